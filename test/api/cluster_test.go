@@ -10,18 +10,18 @@ import (
 // replicates all writes, and can close double write.
 func TestCluster(t *testing.T) {
 	t.Parallel()
-	nodes := upgraded(t)
-	for _, part := range []struct {
+	nodes := startUpgraded(t)
+	for _, step := range []struct {
 		name string
 		run  func(*testing.T, []*proctest.Server)
 	}{
-		{"examples", tryExamples},
-		{"writes", func(t *testing.T, nodes []*proctest.Server) { tryWrites(t, "2.X", nodes) }},
-		{"a switch of one node", debugOfOne},
-		{"a log level of one node", logLevelOfOne},
-		{"close of double write", closeDoubleWrite},
+		{"examples", testExamples},
+		{"writes", func(t *testing.T, nodes []*proctest.Server) { testWrites(t, "2.X", nodes) }},
+		{"node-local switch", testLocalSwitch},
+		{"node-local log level", testLocalLogLevel},
+		{"close double write", closeDoubleWrite},
 	} {
-		if !t.Run(part.name, func(t *testing.T) { part.run(t, nodes) }) {
+		if !t.Run(step.name, func(t *testing.T) { step.run(t, nodes) }) {
 			return
 		}
 	}
@@ -31,6 +31,6 @@ func TestCluster(t *testing.T) {
 func TestClusterOf1X(t *testing.T) {
 	t.Parallel()
 	nodes := proctest.StartCluster(t, 3, "--as-version", "1.4.2")
-	tryWrites(t, "1.X", nodes)
-	debugOfOne(t, nodes)
+	testWrites(t, "1.X", nodes)
+	testLocalSwitch(t, nodes)
 }

@@ -13,12 +13,12 @@ import (
 	"nactor/test/proctest"
 )
 
-var update = flag.Bool("update", false, "write the answers of testdata/endpoints anew; look at what changes")
+var update = flag.Bool("update", false, "rewrite the expected responses in testdata/endpoints; review the diff")
 
-// cases are what the table has of each endpoint.
+// cases are the kinds of request that the table has for each endpoint.
 var cases = []string{"ok", "missing", "bad", "absent"}
 
-// edition is a kind of server that the table is about.
+// edition is a kind of server that the table is run against.
 type edition struct {
 	name, mode string
 	args       []string
@@ -30,7 +30,7 @@ var editions = []edition{
 	{"1.X", "cluster", []string{"--as-version", "1.4.2"}},
 }
 
-// start starts a server, which says itself to be where it is asked.
+// start starts a server that advertises the address that the test connects to.
 func (e edition) start(t *testing.T) *proctest.Server {
 	t.Helper()
 	spec := proctest.Cluster(t, 1)[0]
@@ -42,34 +42,35 @@ func (e edition) start(t *testing.T) *proctest.Server {
 	return s
 }
 
-// known marks, after the name of an edition, the response of Nacos where ours is another.
-const known = "!"
+// knownDiffSuffix follows an edition's name to mark Nacos's response where Nactor's is known to
+// differ.
+const knownDiffSuffix = "!"
 
-// row is a line of the table: a request of an endpoint, and the response of each edition.
+// row is a line of the table: a request to an endpoint and the expected response of each edition.
 type row struct {
-	route   string // "GET /v1/ns/service"
-	kind    string // one of cases, or "given": that the rows below need
-	request string // from the query on; "&…" is a form, "{…}" a body of JSON
-	without string // why there is no such case
-	want    map[string]string
+	route      string // "GET /v1/ns/service"
+	kind       string // one of cases, or "given" for setup that later rows need
+	request    string // "?…" is a query, "&…" a form, "{…}" a JSON body
+	skipReason string // why this case does not apply
+	want       map[string]string
 }
 
-// table is a file of testdata/endpoints. A line at the left margin is an endpoint; below it
-// are its cases, each with the response that follows: one for all editions, or "2.X …" and
-// "1.X …". "given METHOD /path…" prepares. "case - reason" says why there is no such case.
-// "#" begins a comment. ADDR, HOST and PORT are the server's.
+// table is a file in testdata/endpoints. An unindented line names an endpoint. Its cases follow,
+// each with the expected response below it: either one for all editions, or "2.X …" and
+// "1.X …". "given METHOD /path…" is a setup request. "case - reason" says why a case does not
+// apply. "#" starts a comment. ADDR, HOST and PORT are replaced with the server's.
 //
-// The responses are those of Nacos 2.0.3 and 1.4.2, and ours where we differ on purpose.
-// "1.X! …" is the response of 1.4.2 where ours, on the line before, is a known difference.
+// The responses are those of Nacos 2.0.3 and 1.4.2, or Nactor's where it differs on purpose.
+// "1.X! …" is the response of 1.4.2 where Nactor's, on the previous line, is a known difference.
 type table struct {
-	file  string
-	again bool // under other paths: what it needs is given, and it is not written
-	lines []string
-	rows  []*row
-	at    map[*row]int // index of the line of its request
+	file   string
+	alias  bool // a copy under other paths: skips setup and is not written back
+	lines  []string
+	rows   []*row
+	lineOf map[*row]int // line index of each row's request
 }
 
-// readTables returns all tables. That of the operator's endpoints is there twice, since they have
+// readTables returns all tables. The operator table is returned twice, because its endpoints have
 // two paths.
 func readTables(t *testing.T) (all []*table) {
 	t.Helper()
@@ -85,7 +86,7 @@ func readTables(t *testing.T) (all []*table) {
 		all = append(all, readTable(t, file, string(b)))
 		if filepath.Base(file) == "operator.txt" {
 			other := readTable(t, file, strings.ReplaceAll(string(b), "/v1/ns/operator/", "/v1/ns/ops/"))
-			other.again = true
+			other.alias = true
 			all = append(all, other)
 		}
 	}
@@ -94,7 +95,7 @@ func readTables(t *testing.T) (all []*table) {
 
 func readTable(t *testing.T, file, text string) *table {
 	t.Helper()
-	tb := &table{file: file, lines: strings.Split(strings.TrimSuffix(text, "\n"), "\n"), at: map[*row]int{}}
+	tb := &table{file: file, lines: strings.Split(strings.TrimSuffix(text, "\n"), "\n"), lineOf: map[*row]int{}}
 	route := ""
 	var last *row
 	for i, line := range tb.lines {
@@ -108,29 +109,29 @@ func readTable(t *testing.T, file, text string) *table {
 		case indent == 2:
 			last = &row{route: route, kind: word, want: map[string]string{}}
 			if why, ok := strings.CutPrefix(rest, "- "); ok {
-				last.without = why
+				last.skipReason = why
 			} else {
 				last.request = rest
 			}
-			tb.rows, tb.at[last] = append(tb.rows, last), i
+			tb.rows, tb.lineOf[last] = append(tb.rows, last), i
 		case last == nil:
-			t.Fatalf("%s:%d: an answer to nothing", file, i+1)
+			t.Fatalf("%s:%d: a response without a request", file, i+1)
 		default:
-			who, body := "", text
-			if slices.ContainsFunc(editions, func(e edition) bool { return word == e.name || word == e.name+known }) {
-				who, body = word, rest
+			label, body := "", text
+			if slices.ContainsFunc(editions, func(e edition) bool { return word == e.name || word == e.name+knownDiffSuffix }) {
+				label, body = word, rest
 			}
-			last.want[who] = body
+			last.want[label] = body
 		}
 	}
 	return tb
 }
 
-// write writes the file with the responses of each row.
+// write rewrites the file with the current responses of each row.
 func (tb *table) write(t *testing.T) {
 	t.Helper()
 	at := map[int]*row{}
-	for r, i := range tb.at {
+	for r, i := range tb.lineOf {
 		at[i] = r
 	}
 	var out strings.Builder
@@ -143,17 +144,17 @@ func (tb *table) write(t *testing.T) {
 		if r == nil {
 			continue
 		}
-		answers := []string{editions[0].name, editions[1].name}
-		if first := r.want[answers[0]]; first != "" && first == r.want[answers[1]] {
+		labels := []string{editions[0].name, editions[1].name}
+		if first := r.want[labels[0]]; first != "" && first == r.want[labels[1]] {
 			out.WriteString("    " + first + "\n")
-			answers = nil
+			labels = nil
 		}
 		for _, e := range editions {
-			answers = append(answers, e.name+known)
+			labels = append(labels, e.name+knownDiffSuffix)
 		}
-		for _, who := range answers {
-			if w := r.want[who]; w != "" {
-				fmt.Fprintf(&out, "    %s %s\n", who, w)
+		for _, label := range labels {
+			if w := r.want[label]; w != "" {
+				fmt.Fprintf(&out, "    %s %s\n", label, w)
 			}
 		}
 	}
@@ -162,16 +163,16 @@ func (tb *table) write(t *testing.T) {
 	}
 }
 
-// run sends the requests of the table to a server of an edition.
+// run sends the table's requests to a server of the given edition and checks the responses.
 func (tb *table) run(t *testing.T, edition, addr string) {
 	host, port, _ := net.SplitHostPort(addr)
-	names := strings.NewReplacer("ADDR", addr, "HOST", host, "PORT", port)
+	placeholders := strings.NewReplacer("ADDR", addr, "HOST", host, "PORT", port)
 	for _, r := range tb.rows {
-		if r.without != "" || tb.again && r.kind == "given" {
+		if r.skipReason != "" || tb.alias && r.kind == "given" {
 			continue
 		}
 		method, target, _ := strings.Cut(r.route, " ")
-		request := names.Replace(r.request)
+		request := placeholders.Replace(r.request)
 		if r.kind == "given" {
 			method, target, _ = strings.Cut(request, " ")
 			request = ""
@@ -200,9 +201,9 @@ func (tb *table) run(t *testing.T, edition, addr string) {
 		if !ok {
 			want = r.want[""]
 		}
-		bad := differs(names.Replace(want), a)
-		if nacos, ok := r.want[edition+known]; ok && differs(names.Replace(nacos), a) == "" {
-			delete(r.want, edition+known)
+		bad := differs(placeholders.Replace(want), a)
+		if nacos, ok := r.want[edition+knownDiffSuffix]; ok && differs(placeholders.Replace(nacos), a) == "" {
+			delete(r.want, edition+knownDiffSuffix)
 			if !*update {
 				t.Errorf("%s, %s: %s %s: the difference from Nacos %s is gone: run this test with -update", tb.file, r.route, r.kind, r.request, edition)
 			}
@@ -233,7 +234,7 @@ func TestEndpoints(t *testing.T) {
 	}
 	if *update {
 		for _, tb := range tables {
-			if !tb.again {
+			if !tb.alias {
 				tb.write(t)
 			}
 		}
@@ -259,12 +260,12 @@ func TestEndpointTableIsComplete(t *testing.T) {
 				t.Errorf("%s: no row %q", route, kind)
 			}
 			for _, r := range rows {
-				if r.without == "" {
+				if r.skipReason == "" {
 					continue
 				}
 				for _, p := range operations[route].Parameters {
 					if kind == "missing" && p.Required || kind == "bad" && p.Schema.Type != "string" {
-						t.Errorf("%s: there has to be a row %q, since it has the parameter %s", route, kind, p.Name)
+						t.Errorf("%s: needs a row %q, because it has the parameter %s", route, kind, p.Name)
 					}
 				}
 			}
@@ -272,11 +273,11 @@ func TestEndpointTableIsComplete(t *testing.T) {
 	}
 	for route, rows := range have {
 		if !slices.Contains(routes, route) && route != "" {
-			t.Errorf("%s is no route", route)
+			t.Errorf("%s is not a route", route)
 		}
 		for kind := range rows {
 			if kind != "given" && !slices.Contains(cases, kind) {
-				t.Errorf("%s: there is no case %q", route, kind)
+				t.Errorf("%s: unknown case %q", route, kind)
 			}
 		}
 	}

@@ -17,12 +17,12 @@ import (
 	"nactor/test/proctest"
 )
 
-// example is one of testdata/examples.txt.
+// example is an entry of testdata/examples.txt.
 type example struct {
 	title        string
 	method, path string
-	curl         call   // as it is written; zero: there is none
-	answer       string // "ok", or JSON whose names need no quotes, or lines of text
+	curl         call   // verbatim; zero if the example has none
+	response     string // "ok", JSON with optionally unquoted keys, or lines of text
 }
 
 // call is a request.
@@ -42,21 +42,21 @@ func readExamples(t *testing.T) map[string]example {
 	all := map[string]example{}
 	for _, section := range strings.Split(string(b), "\n## ")[1:] {
 		lines := strings.SplitN(section, "\n", 4)
-		e := example{title: lines[0], answer: strings.TrimSpace(lines[3])}
+		e := example{title: lines[0], response: strings.TrimSpace(lines[3])}
 		e.method, e.path, _ = strings.Cut(lines[1], " ")
 		if m := curl.FindStringSubmatch(lines[2]); m != nil {
 			e.curl = call{m[1], m[2]}
 		} else if lines[2] != "" {
-			t.Fatalf("%s: %q is no request", e.title, lines[2])
+			t.Fatalf("%s: %q is not a curl command", e.title, lines[2])
 		}
 		all[e.title] = e
 	}
 	return all
 }
 
-// free are members whose value is not that of the example, which is older than Nacos 2.0.3:
-// 2.0.3 joins ids with "#", names services with their group, and caches for longer.
-var free = []string{"instanceId", "service", "checksum", "lastRefTime", "cacheMillis"}
+// typeOnlyFields are compared only by type, because the examples predate Nacos 2.0.3. That version
+// joins IDs with "#", prefixes service names with the group, and caches for longer.
+var typeOnlyFields = []string{"instanceId", "service", "checksum", "lastRefTime", "cacheMillis"}
 
 // mismatch describes the field, type or value of an example that a response lacks, or returns "".
 func mismatch(sample, got any) string {
@@ -64,16 +64,16 @@ func mismatch(sample, got any) string {
 	case map[string]any:
 		g, ok := got.(map[string]any)
 		if !ok {
-			return fmt.Sprintf("%v is no object", got)
+			return fmt.Sprintf("%v is not an object", got)
 		}
 		for _, name := range slices.Sorted(maps.Keys(s)) {
 			v, ok := g[name]
 			if !ok {
 				return "lacks " + name
 			}
-			if slices.Contains(free, name) {
+			if slices.Contains(typeOnlyFields, name) {
 				if fmt.Sprintf("%T", number(s[name])) != fmt.Sprintf("%T", v) {
-					return fmt.Sprintf("%s is %v, of another type", name, v)
+					return fmt.Sprintf("%s is %v, which has the wrong type", name, v)
 				}
 			} else if bad := mismatch(s[name], v); bad != "" {
 				return name + ": " + bad
@@ -98,7 +98,7 @@ func mismatch(sample, got any) string {
 	return ""
 }
 
-// number makes of a number what JSON makes of it.
+// number converts an int to float64, as JSON decoding does.
 func number(v any) any {
 	if n, ok := v.(int); ok {
 		return float64(n)
@@ -108,14 +108,14 @@ func number(v any) any {
 
 // mismatchIn is [mismatch] for this example.
 func (e example) mismatchIn(a response) error {
-	if a.Code != 200 || e.answer == "ok" && a.Body != "ok" {
+	if a.Code != 200 || e.response == "ok" && a.Body != "ok" {
 		return errors.New(a.String())
 	}
-	if e.answer == "ok" {
+	if e.response == "ok" {
 		return nil
 	}
 	var sample, got any
-	if err := yaml.Unmarshal([]byte(strings.ReplaceAll(e.answer, "\t", " ")), &sample); err != nil {
+	if err := yaml.Unmarshal([]byte(strings.ReplaceAll(e.response, "\t", " ")), &sample); err != nil {
 		return fmt.Errorf("the example: %w", err)
 	}
 	if err := json.Unmarshal([]byte(a.Body), &got); err != nil {
@@ -127,22 +127,22 @@ func (e example) mismatchIn(a response) error {
 	return nil
 }
 
-// spec is a run of the examples against a cluster.
-type spec struct {
+// exampleRun runs the examples against a cluster.
+type exampleRun struct {
 	*testing.T
 	nodes    []*proctest.Server
 	examples map[string]example
 	turn     int
 }
 
-// next returns the address of the node whose turn it is.
-func (s *spec) next() string {
+// next returns the address of the next node, round robin.
+func (s *exampleRun) next() string {
 	s.turn++
 	return s.nodes[s.turn%len(s.nodes)].Addr
 }
 
-// example returns one by its title.
-func (s *spec) example(title string) example {
+// example returns the example with the given title.
+func (s *exampleRun) example(title string) example {
 	s.Helper()
 	e, ok := s.examples[title]
 	if !ok {
@@ -151,8 +151,8 @@ func (s *spec) example(title string) example {
 	return e
 }
 
-// does sends requests, each to another node; all are answered "ok".
-func (s *spec) does(calls ...call) {
+// mustOK sends each request to the next node and requires the response "ok".
+func (s *exampleRun) mustOK(calls ...call) {
 	s.Helper()
 	for _, c := range calls {
 		if a := send(s, s.next(), c.method, c.target, ""); a.Code != 200 || a.Body != "ok" {
@@ -161,13 +161,13 @@ func (s *spec) does(calls ...call) {
 	}
 }
 
-// reads sends a read example to all nodes, verbatim and for each data model, and checks the
+// checkRead sends a read example to all nodes, verbatim and for each data model, and checks the
 // responses.
-func (s *spec) reads(title string) {
+func (s *exampleRun) checkRead(title string) {
 	s.Helper()
 	e := s.example(title)
 	if e.curl.method != e.method || !strings.HasPrefix(e.curl.target, e.path+"?") {
-		s.Errorf("%s: %+v is not of %s %s", title, e.curl, e.method, e.path)
+		s.Errorf("%s: %+v does not match %s %s", title, e.curl, e.method, e.path)
 	}
 	for _, ver := range []string{"", "&ver=v1", "&ver=v2"} {
 		for _, n := range s.nodes {
@@ -176,13 +176,13 @@ func (s *spec) reads(title string) {
 	}
 }
 
-// in waits until something is visible on all nodes in exactly the given data models: "v1", "v2" or
-// both.
-func (s *spec) in(target, text string, structures ...string) {
+// awaitIn waits until the response to target contains text on all nodes in exactly the given data
+// models: "v1", "v2", both or neither.
+func (s *exampleRun) awaitIn(target, text string, models ...string) {
 	s.Helper()
 	for _, n := range s.nodes {
 		for _, ver := range []string{"v1", "v2"} {
-			want := slices.Contains(structures, ver)
+			want := slices.Contains(models, ver)
 			proctest.Eventually(s, proctest.Timeout, fmt.Sprintf("%s in %s: %v", text, ver, want), func() error {
 				a := send(s, n.Addr, "GET", target+"&ver="+ver, "")
 				if strings.Contains(a.Body, text) != want {
@@ -194,88 +194,90 @@ func (s *spec) in(target, text string, structures ...string) {
 	}
 }
 
-// writes sends the example of a write as it is written, and to the path of its section for
-// each of the data models. It adds a thing or removes it, opposite does the other; shown is
-// where text is to be seen while the thing is there.
-func (s *spec) writes(title string, adds bool, opposite call, shown, text string) {
+// checkWrite sends a write example verbatim, and then to its section's path for each data model.
+// The example adds an object if adds is true and removes it otherwise; opposite does the reverse.
+// While the object exists, the response to readTarget must contain text.
+func (s *exampleRun) checkWrite(title string, adds bool, opposite call, readTarget, text string) {
 	s.Helper()
 	e := s.example(title)
 	if e.curl.method != e.method {
-		s.Errorf("%s: %+v is no %s", title, e.curl, e.method)
+		s.Errorf("%s: %+v is not a %s", title, e.curl, e.method)
 	}
-	one := func(write, opposite call, structures ...string) {
+	addAndRemove := func(write, opposite call, models ...string) {
 		s.Helper()
 		add, remove := write, opposite
 		if !adds {
 			add, remove = opposite, write
 		}
-		s.does(add)
-		s.in(shown, text, structures...)
-		s.does(remove)
-		s.in(shown, text)
+		s.mustOK(add)
+		s.awaitIn(readTarget, text, models...)
+		s.mustOK(remove)
+		s.awaitIn(readTarget, text)
 	}
-	one(e.curl, opposite, "v1", "v2")
-	of := func(c call, ver string) call { return call{c.method, e.path + c.query() + "&ver=" + ver} }
-	one(of(e.curl, "v2"), of(opposite, "v2"), "v1", "v2") // writes to the active data model reach the other one
-	one(of(e.curl, "v1"), of(opposite, "v1"), "v1")       // a repair of the other
+	addAndRemove(e.curl, opposite, "v1", "v2")
+	forModel := func(c call, ver string) call { return call{c.method, e.path + c.query() + "&ver=" + ver} }
+	addAndRemove(forModel(e.curl, "v2"), forModel(opposite, "v2"), "v1", "v2") // writes to the active data model reach the other one
+	addAndRemove(forModel(e.curl, "v1"), forModel(opposite, "v1"), "v1")       // a write to the inactive one repairs only that one
 }
 
-// tryExamples sends all examples of the specification, changing only the host, and checks the
+// testExamples sends all examples of the specification, changing only the host, and checks the
 // responses from both data models. It expects double write to be open and no services.
-func tryExamples(t *testing.T, nodes []*proctest.Server) {
-	s := &spec{T: t, nodes: nodes, examples: readExamples(t)}
+func testExamples(t *testing.T, nodes []*proctest.Server) {
+	s := &exampleRun{T: t, nodes: nodes, examples: readExamples(t)}
 	const ops = "/nacos/v1/ns/upgrade/ops"
 
 	metrics := s.example("查看统计")
 	for _, n := range nodes {
-		if bad := sameKeys(metrics.answer, send(t, n.Addr, metrics.method, metrics.path, "").Body); bad != "" {
+		if bad := sameKeys(metrics.response, send(t, n.Addr, metrics.method, metrics.path, "").Body); bad != "" {
 			t.Error(bad)
 		}
 	}
 
-	s.does(call{"POST", "/nacos/v1/ns/service?serviceName=nacos.test.2"}, call{"POST", "/nacos/v1/ns/instance?serviceName=nacos.test.2&ip=10.10.10.10&port=8888&clusterName=c1"})
-	s.reads("查询服务")
-	s.does(call{"DELETE", "/nacos/v1/ns/instance?serviceName=nacos.test.2&ip=10.10.10.10&port=8888&clusterName=c1"},
+	s.mustOK(call{"POST", "/nacos/v1/ns/service?serviceName=nacos.test.2"}, call{"POST", "/nacos/v1/ns/instance?serviceName=nacos.test.2&ip=10.10.10.10&port=8888&clusterName=c1"})
+	s.checkRead("查询服务")
+	s.mustOK(call{"DELETE", "/nacos/v1/ns/instance?serviceName=nacos.test.2&ip=10.10.10.10&port=8888&clusterName=c1"},
 		call{"POST", "/nacos/v1/ns/instance?serviceName=nacos.test.2&ip=10.10.10.10&port=8888&healthy=false"},
 		call{"POST", "/nacos/v1/ns/instance?serviceName=nacos.test.1&ip=10.10.10.10&port=8888"})
-	s.reads("查询实例列表")
-	s.reads("查询实例详情")
+	s.checkRead("查询实例列表")
+	s.checkRead("查询实例详情")
 	for i := range 146 {
-		s.does(call{"POST", fmt.Sprintf("/nacos/v1/ns/service?serviceName=nacos.test.one-of-148.%d", i)})
+		s.mustOK(call{"POST", fmt.Sprintf("/nacos/v1/ns/service?serviceName=nacos.test.one-of-148.%d", i)})
 	}
-	s.reads("查询服务列表")
+	s.checkRead("查询服务列表")
 
-	// The examples of writes name the endpoints of clients; those of their section do the same.
-	s.does(call{"DELETE", "/nacos/v1/ns/instance?serviceName=nacos.test.2&ip=10.10.10.10&port=8888"}, call{"DELETE", "/nacos/v1/ns/service?serviceName=nacos.test.2"})
-	for name, run := range map[string]func(*spec){
-		"services": func(s *spec) {
+	// The write examples use the client endpoints. The endpoints that their sections describe must
+	// behave the same.
+	s.mustOK(call{"DELETE", "/nacos/v1/ns/instance?serviceName=nacos.test.2&ip=10.10.10.10&port=8888"}, call{"DELETE", "/nacos/v1/ns/service?serviceName=nacos.test.2"})
+	for name, run := range map[string]func(*exampleRun){
+		"services": func(s *exampleRun) {
 			services := ops + "/service/list?pageNo=1&pageSize=1000"
-			s.writes("添加服务", true, call{"DELETE", "/nacos/v1/ns/service?serviceName=nacos.test.2"}, services, `"nacos.test.2"`)
-			s.writes("删除服务", false, call{"POST", "/nacos/v1/ns/service?serviceName=nacos.test.2"}, services, `"nacos.test.2"`)
+			s.checkWrite("添加服务", true, call{"DELETE", "/nacos/v1/ns/service?serviceName=nacos.test.2"}, services, `"nacos.test.2"`)
+			s.checkWrite("删除服务", false, call{"POST", "/nacos/v1/ns/service?serviceName=nacos.test.2"}, services, `"nacos.test.2"`)
 		},
-		"registration": func(s *spec) {
-			s.writes("注册实例", true, call{"DELETE", "/nacos/v1/ns/instance?serviceName=nacos.test.3&ip=11.11.11.11&port=8848&namespaceId=n1"},
+		"registration": func(s *exampleRun) {
+			s.checkWrite("注册实例", true, call{"DELETE", "/nacos/v1/ns/instance?serviceName=nacos.test.3&ip=11.11.11.11&port=8848&namespaceId=n1"},
 				ops+"/instance/list?serviceName=nacos.test.3&namespaceId=n1", `"ip":"11.11.11.11","port":8848`)
 		},
-		"deregistration": func(s *spec) {
-			s.writes("注销实例", false, call{"POST", "/nacos/v1/ns/instance?serviceName=nacos.test.1&ip=1.1.1.1&port=8888&clusterName=TEST1"},
+		"deregistration": func(s *exampleRun) {
+			s.checkWrite("注销实例", false, call{"POST", "/nacos/v1/ns/instance?serviceName=nacos.test.1&ip=1.1.1.1&port=8888&clusterName=TEST1"},
 				ops+"/instance/list?serviceName=nacos.test.1", `"ip":"1.1.1.1","port":8888`)
 		},
 	} {
 		t.Run(name, func(t *testing.T) {
 			t.Parallel()
-			run(&spec{T: t, nodes: nodes, examples: s.examples})
+			run(&exampleRun{T: t, nodes: nodes, examples: s.examples})
 		})
 	}
-	tried := []string{"查看统计", "查询服务", "查询服务列表", "查询实例列表", "查询实例详情", "添加服务", "删除服务", "注册实例", "注销实例"}
+	covered := []string{"查看统计", "查询服务", "查询服务列表", "查询实例列表", "查询实例详情", "添加服务", "删除服务", "注册实例", "注销实例"}
 	for title := range s.examples {
-		if !slices.Contains(tried, title) {
-			t.Errorf("the example %s is not tried", title)
+		if !slices.Contains(covered, title) {
+			t.Errorf("the example %s is not tested", title)
 		}
 	}
 }
 
-// closeDoubleWrite sends what the description says of "关闭双写".
+// closeDoubleWrite sends the request from the specification's section "关闭双写" (close double
+// write).
 func closeDoubleWrite(t *testing.T, nodes []*proctest.Server) {
 	// A typo must not close double write, which is irreversible.
 	for _, bad := range []string{"value=ture", "value=", "value=0"} {
@@ -292,7 +294,7 @@ func closeDoubleWrite(t *testing.T, nodes []*proctest.Server) {
 	// While a downgrade is possible, a starting Java node fetches all data without authentication.
 	const datums = "/nacos/v1/ns/distro/datums"
 	if a := send(t, nodes[0].Addr, "GET", datums, ""); a.Code != 200 {
-		t.Errorf("a Java node that comes back gets %+v", a)
+		t.Errorf("while a downgrade is possible, a Java node gets %+v", a)
 	}
 	// curl -X PUT 'localhost:8848/nacos/v1/ns/operator/switches?entry=doubleWriteEnabled&value=false'
 	if a := send(t, nodes[1].Addr, "PUT", "/nacos/v1/ns/operator/switches?entry=doubleWriteEnabled&value=false", ""); a.Code != 200 || a.Body != "ok" {
@@ -310,13 +312,13 @@ func closeDoubleWrite(t *testing.T, nodes []*proctest.Server) {
 			return nil
 		})
 		if a := send(t, n.Addr, "GET", datums, ""); a.Code != 501 {
-			t.Errorf("a Java node that can no longer come back gets %+v", a)
+			t.Errorf("after double write is closed, a Java node gets %+v", a)
 		}
 	}
 }
 
-// sameKeys describes how the lines "key = value" of a response are not those of an example; its
-// values have the types of the example.
+// sameKeys compares the "key = value" lines of a response with an example: the keys must be equal
+// and the values of the same type. It describes the first difference, or returns "".
 func sameKeys(sample, got string) string {
 	want, have := strings.Split(sample, "\n"), strings.Split(strings.TrimSuffix(got, "\n"), "\n")
 	if len(want) != len(have) {
@@ -342,7 +344,7 @@ func sameKeys(sample, got string) string {
 }
 
 // An empty standalone server reports exactly the metrics in the specification.
-func TestExampleOfMetrics(t *testing.T) {
+func TestMetricsExample(t *testing.T) {
 	t.Parallel()
 	n := proctest.Start(t, t.TempDir())
 	e := readExamples(t)["查看统计"]
@@ -350,7 +352,7 @@ func TestExampleOfMetrics(t *testing.T) {
 	for line := range strings.Lines(send(t, n.Addr, e.method, e.path, "").Body) {
 		lines = append(lines, strings.TrimRight(line, " \n"))
 	}
-	if got := strings.Join(lines, "\n"); got != e.answer {
-		t.Errorf("got\n%s\nwant\n%s", got, e.answer)
+	if got := strings.Join(lines, "\n"); got != e.response {
+		t.Errorf("got\n%s\nwant\n%s", got, e.response)
 	}
 }

@@ -12,10 +12,10 @@ func TestMain(m *testing.M) { os.Exit(proctest.Run(m)) }
 
 type response = proctest.Response
 
-// agent is what the requests come from, as the description has it.
+// agent is the User-Agent of the requests. The specification's examples use curl.
 const agent = "curl/7.64.1"
 
-// send sends a request as it is: neither path nor parameters are escaped.
+// send sends a request verbatim, without escaping the path or parameters.
 func send(t testing.TB, addr, method, target, body string) response {
 	t.Helper()
 	a, err := proctest.Send(addr, agent, method, target, body)
@@ -25,8 +25,8 @@ func send(t testing.TB, addr, method, target, body string) response {
 	return a
 }
 
-// upgraded starts a cluster that runs as 2.0 and writes both data models.
-func upgraded(t *testing.T) []*proctest.Server {
+// startUpgraded starts a cluster in 2.0 mode with double write on.
+func startUpgraded(t *testing.T) []*proctest.Server {
 	nodes := proctest.StartCluster(t, 3, "--set", "nactor.upgrade.check-interval=500")
 	for _, n := range nodes {
 		proctest.Eventually(t, proctest.Timeout, "upgraded", func() bool {

@@ -10,10 +10,10 @@ import (
 	"testing"
 )
 
-// differs describes how a response is not what is wanted, "CODE body"; "" when it is. The body is
-// JSON, where members may be in any order and "<number>", "<string>", "<boolean>", "<object>"
-// and "<array>" stand for values; or it is text. In text and strings … stands for any text.
-// The Content-Type has to be that of the body.
+// differs describes how a response differs from want, which has the form "CODE body", or returns
+// "". The body is text or JSON. In JSON, fields may be in any order, and "<number>", "<string>",
+// "<boolean>", "<object>" and "<array>" match any value of that type. In text and strings, …
+// matches any text. The Content-Type must fit the body.
 func differs(want string, a response) string {
 	code, body, _ := strings.Cut(want, " ")
 	if strconv.Itoa(a.Code) != code {
@@ -44,7 +44,7 @@ func differs(want string, a response) string {
 	return diffJSON(v, got)
 }
 
-// matches reports whether text is what a pattern says, … standing for any text.
+// matches reports whether text matches pattern, in which … matches any text.
 func matches(pattern, text string) bool {
 	parts := strings.Split(pattern, "…")
 	rest, ok := strings.CutPrefix(text, parts[0])
@@ -59,7 +59,7 @@ func matches(pattern, text string) bool {
 	return strings.HasSuffix(rest, parts[len(parts)-1])
 }
 
-// decode reads a response that is an object, an array or a boolean.
+// decode parses a response that is a JSON object, array or boolean.
 func decode(s string) (any, bool) {
 	if s != "true" && s != "false" && !strings.HasPrefix(s, "{") && !strings.HasPrefix(s, "[") {
 		return nil, false
@@ -156,7 +156,7 @@ func pattern(a response, names *strings.Replacer) string {
 		}
 		return names.Replace(head)
 	}
-	steady(v)
+	maskVolatile(v)
 	var out strings.Builder
 	e := json.NewEncoder(&out)
 	e.SetEscapeHTML(false)
@@ -166,19 +166,19 @@ func pattern(a response, names *strings.Replacer) string {
 	return names.Replace(strings.TrimSpace(out.String()))
 }
 
-func steady(v any) {
+func maskVolatile(v any) {
 	switch v := v.(type) {
 	case map[string]any:
 		for name, x := range v {
 			if volatileFields[name] && x != nil || x == "active" || x == "passivated" { // an idle actor is passivated
 				v[name] = typeOf(x)
 			} else {
-				steady(x)
+				maskVolatile(x)
 			}
 		}
 	case []any:
 		for _, x := range v {
-			steady(x)
+			maskVolatile(x)
 		}
 	}
 }

@@ -18,7 +18,7 @@ import (
 )
 
 // recorded is a request to a real Nacos server, and its response. testdata/recorded/README says how
-// they were made.
+// they were recorded.
 type recorded struct {
 	Scenario string
 	Step     int
@@ -32,57 +32,58 @@ type recorded struct {
 
 func (r recorded) String() string { return fmt.Sprintf("%s %d", r.Scenario, r.Step) }
 
-// difference is one on purpose, with the steps where it shows: "beats 10 11, lists 3".
+// difference is an intentional difference from Nacos, with the steps that show it, as in "beats 10
+// 11, lists 3".
 type difference struct {
-	what, why    string
-	both         string // answers of both versions
-	old, current string // of 1.4.2 alone, of 2.0.3 alone
+	what, why  string
+	both       string // steps that differ from both versions
+	v142, v203 string // steps that differ from only that version
 }
 
 var differences = []difference{
-	{what: "count of a list of services", why: "the total; 2.0.3 has the size of the page, other versions the total", current: "lists 7 10 12"},
-	{what: "negative size of a page", why: "an empty page is no failure", both: "lists 11"},
-	{what: "catalog beyond its end", why: "empty; Nacos shows all, or one", both: "lists 45 46 47 49"},
-	{what: "services of other recordings", why: "the recorded server had some before", old: "accept 14", current: "accept 17, lists 31 55"},
-	{what: "names in a namespace that is not there", why: "none; 1.4.2 fails inside", old: "lists 30"},
-	{what: "a selector without a type or an expression", why: "what is missing is none; Nacos fails inside", both: "services 21 23", old: "lists 23"},
+	{what: "count of a list of services", why: "the total, as in other versions; 2.0.3 returns the page size", v203: "lists 7 10 12"},
+	{what: "negative page size", why: "returns an empty page instead of failing", both: "lists 11"},
+	{what: "catalog page past the end", why: "empty; Nacos shows all, or one", both: "lists 45 46 47 49"},
+	{what: "services of other recordings", why: "the recorded server already had some", v142: "accept 14", v203: "accept 17, lists 31 55"},
+	{what: "names in a namespace that does not exist", why: "none; 1.4.2 has an internal error", v142: "lists 30"},
+	{what: "a selector without a type or an expression", why: "treated as none; Nacos has an internal error", both: "services 21 23", v142: "lists 23"},
 	{what: "a service that was created although its selector is bad", why: "follows from services 21", both: "services 27"},
-	{what: "words about JSON that cannot be read", why: "ours do not repeat what was sent", both: "beats 13 23, services 24 25 41", old: "lists 24"},
-	{what: "no serviceName", why: "400 with the reason, as in later versions; 1.4.2 fails inside", old: "register_bad 1, encoding 44 45 46 47, beats 10 11, update 28"},
+	{what: "error text for invalid JSON", why: "Nactor does not echo the input", both: "beats 13 23, services 24 25 41", v142: "lists 24"},
+	{what: "no serviceName", why: "400 with the reason, as in later versions; 1.4.2 has an internal error", v142: "register_bad 1, encoding 44 45 46 47, beats 10 11, update 28"},
 	{what: "blank serviceName", why: "there is no service without a name", both: "services 11 47"},
-	{what: "a third part in a grouped name", why: "left out everywhere; Nacos keeps it in ids and texts", both: "register_bad 37", old: "services 30"},
-	{what: "an instance at port 0", why: "listed, as it was acknowledged; 1.4.2 loses it", old: "register_bad 33"},
-	{what: "ephemeral of a host", why: "that of the instance; 2.0.3 shows that of the service", current: "register_bad 33, services 51"},
-	{what: "characters in a URL that must be escaped", why: "they have one meaning; Tomcat refuses them", both: "encoding 22 24 25 26 27 28 29 30"},
-	{what: "names that are not UTF-8", why: "refused: they end up in logs and keys", both: "encoding 23"},
-	{what: "paths that are not normal", why: "unknown paths; Spring's firewall has other words", both: "encoding 32 34 35 36 37"},
-	{what: "type of texts", why: "text, whatever Accept says, and HTML only for our own words; Spring labels any text as what is asked for", both: "accept 4 9 10 11 12", current: "accept 15 16"},
-	{what: "an Accept that nothing fits", why: "answered all the same", both: "accept 7 8"},
-	{what: "OPTIONS and TRACE in the naming API", why: "unknown methods, answered like all others", both: "accept 25 27"},
-	{what: "operations of the upgrade on 1.4.2", why: "served: operators compare nodes of both versions", old: "accept 15 16 17"},
-	{what: "a heartbeat without an ip", why: "refused; Nacos registers an instance without one, and 1.4.2 takes nothing new into its service afterwards", both: "beats 14 28", old: "beats 20 29"},
-	{what: "beat=null", why: "a light heartbeat; 2.0.3 fails inside", current: "beats 24"},
-	{what: "lastBeat of a host", why: "readers are not told of heartbeats", old: "update 12 20"},
-	{what: "one ip:port both ephemeral and persistent", why: "listed once, or consumers would give it twice its share; which of the two is shown or edited differs", old: "update 11 14 16"},
-	{what: "ids by snowflake", why: "ip#port#cluster#service, as in 2.0", old: "timeouts 5"},
-	{what: "PUT /health", why: "works; that of 2.0.3 does nothing", current: "protect 7 8 9 10 12 13 14"},
-	{what: "cluster for clusterName in GET /instance", why: "taken, as by PATCH: the SDK for Python sends it", both: "python_sdk 3"},
-	{what: "pages of Tomcat and of the console", why: "there is another console", both: "unknown_paths 1 3 19"},
-	{what: "configurations and users", why: "not there yet", both: "unknown_paths 13 14"},
-	{what: "Spring's actuator", why: "health and prometheus alone, health as plain JSON", both: "unknown_paths 15 16"},
-	{what: "traffic between servers of Nacos", why: "refused with the reason", both: "unknown_paths 23 24 25 26"},
-	{what: "the API v2", why: "that of later versions is there", both: "unknown_paths 18"},
-	{what: "the API of before 1.0, and the CMDB", why: "not there", both: "unknown_paths 30", old: "unknown_paths 27 28"},
+	{what: "a third part in a grouped name", why: "dropped everywhere; Nacos keeps it in ids and texts", both: "register_bad 37", v142: "services 30"},
+	{what: "an instance at port 0", why: "listed, as it was acknowledged; 1.4.2 loses it", v142: "register_bad 33"},
+	{what: "ephemeral of a host", why: "the instance's flag; 2.0.3 returns the service's", v203: "register_bad 33, services 51"},
+	{what: "characters in a URL that must be escaped", why: "they are unambiguous; Tomcat rejects them", both: "encoding 22 24 25 26 27 28 29 30"},
+	{what: "names that are not UTF-8", why: "rejected: they end up in logs and keys", both: "encoding 23"},
+	{what: "paths that are not normalized", why: "unknown paths; Spring's firewall has a different error text", both: "encoding 32 34 35 36 37"},
+	{what: "Content-Type of text responses", why: "plain text regardless of Accept, and HTML only for Nactor's own text; Spring labels any text with the requested type", both: "accept 4 9 10 11 12", v203: "accept 15 16"},
+	{what: "an Accept header that matches nothing", why: "served anyway", both: "accept 7 8"},
+	{what: "OPTIONS and TRACE in the naming API", why: "unknown methods, handled like any other", both: "accept 25 27"},
+	{what: "upgrade endpoints on 1.4.2", why: "served: operators compare nodes of both versions", v142: "accept 15 16 17"},
+	{what: "a heartbeat without an ip", why: "rejected; Nacos registers an instance without one, and 1.4.2 accepts no new instances for that service afterwards", both: "beats 14 28", v142: "beats 20 29"},
+	{what: "beat=null", why: "a light heartbeat; 2.0.3 has an internal error", v203: "beats 24"},
+	{what: "lastBeat of a host", why: "heartbeats are not published to readers", v142: "update 12 20"},
+	{what: "one ip:port both ephemeral and persistent", why: "listed once, or consumers would give it twice its share; which of the two is shown or edited differs", v142: "update 11 14 16"},
+	{what: "ids by snowflake", why: "ip#port#cluster#service, as in 2.0", v142: "timeouts 5"},
+	{what: "PUT /health", why: "works; in 2.0.3 it does nothing", v203: "protect 7 8 9 10 12 13 14"},
+	{what: "cluster for clusterName in GET /instance", why: "accepted, as by PATCH: the Python SDK sends it", both: "python_sdk 3"},
+	{what: "pages of Tomcat and of the console", why: "Nactor has its own console", both: "unknown_paths 1 3 19"},
+	{what: "configs and users", why: "not implemented yet", both: "unknown_paths 13 14"},
+	{what: "Spring's actuator", why: "only health and prometheus, health as plain JSON", both: "unknown_paths 15 16"},
+	{what: "traffic between Nacos servers", why: "rejected with the reason", both: "unknown_paths 23 24 25 26"},
+	{what: "the v2 API", why: "served as in later versions", both: "unknown_paths 18"},
+	{what: "the pre-1.0 API, and the CMDB", why: "not implemented", both: "unknown_paths 30", v142: "unknown_paths 27 28"},
 }
 
-// knownDifferences returns what differs on purpose, by step.
+// knownDifferences returns the intentional differences from a version, by step.
 func knownDifferences(version string) map[string]*difference {
 	known := map[string]*difference{}
 	for i := range differences {
 		d := &differences[i]
-		steps := d.both + "," + d.current
+		steps := d.both + "," + d.v203
 		if version == "1.4.2" {
-			steps = d.both + "," + d.old
+			steps = d.both + "," + d.v142
 		}
 		for part := range strings.SplitSeq(steps, ",") {
 			if f := strings.Fields(part); len(f) > 0 {
@@ -95,22 +96,22 @@ func knownDifferences(version string) map[string]*difference {
 	return known
 }
 
-// TestRecordedAnswers replays requests recorded from Nacos, in order, and compares the responses.
-func TestRecordedAnswers(t *testing.T) {
+// TestRecordedResponses replays requests recorded from Nacos, in order, and compares the responses.
+func TestRecordedResponses(t *testing.T) {
 	for _, version := range []string{"2.0.3", "1.4.2"} {
 		t.Run(version, func(t *testing.T) {
 			t.Parallel()
 			s := proctest.Start(t, t.TempDir(), "--as-version", version)
 			known := knownDifferences(version)
 			for _, r := range readRecorded(t, version) {
-				got := ask(t, s.Addr, r)
+				got := replay(t, s.Addr, r)
 				bad, d := diffRecorded(r, got), known[r.String()]
 				delete(known, r.String())
 				switch {
 				case bad != "" && d == nil:
 					t.Errorf("%v: %s %s: %s\ngot  %v\nwant %d %s", r, r.Request, r.Body, bad, got, r.Status, r.Answer)
 				case bad == "" && d != nil:
-					t.Errorf("%v: %s is answered as by Nacos: take it off the list of differences (%s)", r, r.Request, d.what)
+					t.Errorf("%v: %s now matches Nacos: remove it from the list of differences (%s)", r, r.Request, d.what)
 				}
 			}
 			for step, d := range known {
@@ -142,7 +143,7 @@ func readRecorded(t *testing.T, version string) (list []recorded) {
 	return list
 }
 
-func ask(t *testing.T, addr string, r recorded) response {
+func replay(t *testing.T, addr string, r recorded) response {
 	t.Helper()
 	method, target, _ := strings.Cut(r.Request, " ")
 	req, err := http.NewRequest(method, "http://"+addr+target, strings.NewReader(r.Body))
@@ -152,7 +153,7 @@ func ask(t *testing.T, addr string, r recorded) response {
 	for name, value := range r.Headers {
 		req.Header.Set(name, value)
 	}
-	resp, err := http.DefaultTransport.RoundTrip(req) // which follows no redirects
+	resp, err := http.DefaultTransport.RoundTrip(req) // does not follow redirects
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -163,7 +164,7 @@ func ask(t *testing.T, addr string, r recorded) response {
 	return response{Code: resp.StatusCode, ContentType: resp.Header.Get("Content-Type"), Body: string(body)}
 }
 
-// created is when Spring's error page was made.
+// created matches the timestamp in Spring's error page.
 var created = regexp.MustCompile(`<div id='created'>[^<]*</div>`)
 
 // diffRecorded describes how a response differs from the recorded one, or returns "". It ignores
@@ -171,13 +172,13 @@ var created = regexp.MustCompile(`<div id='created'>[^<]*</div>`)
 func diffRecorded(r recorded, got response) string {
 	r.Answer, got.Body = created.ReplaceAllString(r.Answer, ""), created.ReplaceAllString(got.Body, "")
 	want, isJSON := decode(r.Answer)
-	have, too := decode(got.Body)
+	have, gotJSON := decode(got.Body)
 	switch {
 	case got.Code != r.Status:
 		return "another status"
 	case got.ContentType != r.Type:
 		return "type " + got.ContentType + ", want " + r.Type
-	case isJSON && too:
+	case isJSON && gotJSON:
 		return diffJSON(normalize(want), normalize(have))
 	case got.Body != r.Answer:
 		return "another text"

@@ -8,8 +8,8 @@ import (
 	"go.yaml.in/yaml/v3"
 )
 
-// readRoutes returns what the server serves, "GET /v1/ns/service" each: the list that a test
-// of package http keeps true.
+// readRoutes returns the server's routes, such as "GET /v1/ns/service". A test in package http
+// keeps the file up to date.
 func readRoutes(t *testing.T) []string {
 	t.Helper()
 	b, err := os.ReadFile("../../http/testdata/routes.txt")
@@ -29,7 +29,7 @@ func readRoutes(t *testing.T) []string {
 	return list
 }
 
-// parameter is one of an endpoint, as docs/api/openapi.yaml describes it.
+// parameter is an endpoint's parameter in docs/api/openapi.yaml.
 type parameter struct {
 	Ref      string `yaml:"$ref"`
 	Name     string
@@ -43,7 +43,7 @@ type operation struct {
 	Parameters []parameter
 }
 
-// readOperations returns the description of each route, its references followed.
+// readOperations returns the OpenAPI operation of each route, with references resolved.
 func readOperations(t *testing.T) map[string]operation {
 	t.Helper()
 	b, err := os.ReadFile("../../docs/api/openapi.yaml")

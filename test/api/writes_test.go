@@ -12,18 +12,18 @@ import (
 	"nactor/test/proctest"
 )
 
-// write is a request that one node is sent, and what the others show of it afterwards.
+// write is a request to one node, and a read that must reflect it on the other nodes.
 type write struct {
-	do   string // "METHOD /path?query", below /nacos/v1
-	read string // "/path?query", below /nacos/v1
-	has  string // part of what is read; "!…": no part of it
-	only string // "persistent" or "ephemeral": the only kind of instance that it is about
-	from string // "2.X": the only edition that has it
+	do      string // "METHOD /path?query", below /nacos/v1
+	read    string // "/path?query", below /nacos/v1
+	has     string // substring of the read's response; "!…" if it must be absent
+	only    string // if set, applies only to "persistent" or "ephemeral" instances
+	edition string // if set, applies only to this edition
 }
 
-// writes are the changes of everything that is shared, in an order in which each finds what
-// it needs. KIND is persistent or ephemeral, EPHEMERAL false or true, TYPE the word for KIND in
-// metadata/batch.
+// writes change every kind of replicated data. The order matters: later writes depend on earlier
+// ones. KIND is replaced with persistent or ephemeral, EPHEMERAL with false or true, and TYPE with
+// the consistencyType that metadata/batch uses for KIND.
 var writes = []write{
 	{do: "POST /ns/service?serviceName=KIND&protectThreshold=0.25&metadata=a=b", read: "/ns/service?serviceName=KIND", has: `"protectThreshold":0.25,"metadata":{"a":"b"}`},
 	{do: "PUT /ns/service?serviceName=KIND&protectThreshold=0.5&metadata=c=d", read: "/ns/service?serviceName=KIND", has: `"protectThreshold":0.5,"metadata":{"c":"d"}`},
@@ -51,12 +51,12 @@ var writes = []write{
 	{do: "PUT /ns/upgrade/ops/instance?ver=v1&serviceName=one-KIND&ip=1.1.1.1&port=80&weight=3&ephemeral=EPHEMERAL", read: "/ns/upgrade/ops/instance?ver=v1&serviceName=one-KIND&ip=1.1.1.1&port=80", has: `"weight":3.0`},
 	{do: "DELETE /ns/upgrade/ops/instance?ver=v1&serviceName=one-KIND&ip=1.1.1.1&port=80&ephemeral=EPHEMERAL", read: "/ns/upgrade/ops/instance/list?ver=v1&serviceName=one-KIND", has: `"hosts":[]`},
 	{do: "DELETE /ns/upgrade/ops/service?ver=v1&serviceName=one-KIND", read: "/ns/upgrade/ops/service/list?ver=v1&pageNo=1&pageSize=100", has: `!"one-KIND"`},
-	{do: "POST /ns/upgrade/ops/service?ver=v2&serviceName=two-KIND&protectThreshold=0.25", read: "/ns/upgrade/ops/service?ver=v2&serviceName=two-KIND", has: `"protectThreshold":0.25`, from: "2.X"},
-	{do: "PUT /ns/upgrade/ops/service?ver=v2&serviceName=two-KIND&protectThreshold=0.5", read: "/ns/upgrade/ops/service?ver=v2&serviceName=two-KIND", has: `"protectThreshold":0.5`, from: "2.X"},
-	{do: "POST /ns/upgrade/ops/instance?ver=v2&serviceName=two-KIND&ip=1.1.1.1&port=80&ephemeral=EPHEMERAL", read: "/ns/upgrade/ops/instance/list?ver=v2&serviceName=two-KIND", has: `"ip":"1.1.1.1"`, from: "2.X"},
-	{do: "PUT /ns/upgrade/ops/instance?ver=v2&serviceName=two-KIND&ip=1.1.1.1&port=80&weight=3&ephemeral=EPHEMERAL", read: "/ns/upgrade/ops/instance?ver=v2&serviceName=two-KIND&ip=1.1.1.1&port=80", has: `"weight":3.0`, from: "2.X"},
-	{do: "DELETE /ns/upgrade/ops/instance?ver=v2&serviceName=two-KIND&ip=1.1.1.1&port=80&ephemeral=EPHEMERAL", read: "/ns/upgrade/ops/instance/list?ver=v2&serviceName=two-KIND", has: `"hosts":[]`, from: "2.X"},
-	{do: "DELETE /ns/upgrade/ops/service?ver=v2&serviceName=two-KIND", read: "/ns/upgrade/ops/service/list?ver=v2&pageNo=1&pageSize=100", has: `!"two-KIND"`, from: "2.X"},
+	{do: "POST /ns/upgrade/ops/service?ver=v2&serviceName=two-KIND&protectThreshold=0.25", read: "/ns/upgrade/ops/service?ver=v2&serviceName=two-KIND", has: `"protectThreshold":0.25`, edition: "2.X"},
+	{do: "PUT /ns/upgrade/ops/service?ver=v2&serviceName=two-KIND&protectThreshold=0.5", read: "/ns/upgrade/ops/service?ver=v2&serviceName=two-KIND", has: `"protectThreshold":0.5`, edition: "2.X"},
+	{do: "POST /ns/upgrade/ops/instance?ver=v2&serviceName=two-KIND&ip=1.1.1.1&port=80&ephemeral=EPHEMERAL", read: "/ns/upgrade/ops/instance/list?ver=v2&serviceName=two-KIND", has: `"ip":"1.1.1.1"`, edition: "2.X"},
+	{do: "PUT /ns/upgrade/ops/instance?ver=v2&serviceName=two-KIND&ip=1.1.1.1&port=80&weight=3&ephemeral=EPHEMERAL", read: "/ns/upgrade/ops/instance?ver=v2&serviceName=two-KIND&ip=1.1.1.1&port=80", has: `"weight":3.0`, edition: "2.X"},
+	{do: "DELETE /ns/upgrade/ops/instance?ver=v2&serviceName=two-KIND&ip=1.1.1.1&port=80&ephemeral=EPHEMERAL", read: "/ns/upgrade/ops/instance/list?ver=v2&serviceName=two-KIND", has: `"hosts":[]`, edition: "2.X"},
+	{do: "DELETE /ns/upgrade/ops/service?ver=v2&serviceName=two-KIND", read: "/ns/upgrade/ops/service/list?ver=v2&pageNo=1&pageSize=100", has: `!"two-KIND"`, edition: "2.X"},
 
 	{do: "POST /console/namespaces?customNamespaceId=KIND&namespaceName=First", read: "/console/namespaces", has: `"namespace":"KIND","namespaceShowName":"First"`},
 	{do: "PUT /console/namespaces?namespace=KIND&namespaceShowName=Second", read: "/console/namespaces", has: `"namespace":"KIND","namespaceShowName":"Second"`},
@@ -83,35 +83,34 @@ var nodeLocalWrites = []string{"POST /v1/cs/configs/listener", "POST /v1/cs/conf
 var testedElsewhere = []string{"POST /v1/core/ops/contents", "PUT /v1/ns/upgrade/ops/lead", "POST /v1/core/cluster/server/leave", "POST /v1/auth/users/login", "POST /v1/auth/users/admin", "PUT /v1/auth/users",
 	"PUT /v1/core/ops/bridge", "DELETE /v1/core/ops/bridge"}
 
-// tryWrites sends the writes that an edition has, each to one node; it is read through the
-// others.
-func tryWrites(t *testing.T, edition string, nodes []*proctest.Server) {
+// testWrites sends each write that the edition supports to one node, and reads it from the others.
+func testWrites(t *testing.T, edition string, nodes []*proctest.Server) {
 	for _, kind := range []string{"persistent", "ephemeral"} {
-		names := strings.NewReplacer("KIND", kind, "EPHEMERAL", fmt.Sprint(kind == "ephemeral"), "TYPE", map[string]string{"persistent": "persist", "ephemeral": "ephemeral"}[kind])
+		placeholders := strings.NewReplacer("KIND", kind, "EPHEMERAL", fmt.Sprint(kind == "ephemeral"), "TYPE", map[string]string{"persistent": "persist", "ephemeral": "ephemeral"}[kind])
 		for i, w := range writes {
-			if w.only != "" && w.only != kind || w.from != "" && w.from != edition {
+			if w.only != "" && w.only != kind || w.edition != "" && w.edition != edition {
 				continue
 			}
-			seenByOthers(t, nodes, i, names.Replace(w.do), names.Replace(w.read), names.Replace(w.has))
+			writeAndAwait(t, nodes, i, placeholders.Replace(w.do), placeholders.Replace(w.read), placeholders.Replace(w.has))
 		}
 	}
 }
 
-// seenByOthers sends a write to a node and waits until the others show it.
-func seenByOthers(t *testing.T, nodes []*proctest.Server, i int, do, read, has string) {
+// writeAndAwait sends a write to one node and waits until it is visible on the others.
+func writeAndAwait(t *testing.T, nodes []*proctest.Server, i int, do, read, has string) {
 	t.Helper()
 	method, target, _ := strings.Cut(do, " ")
-	by := nodes[i%len(nodes)]
-	if a := send(t, by.Addr, method, "/nacos/v1"+target, ""); a.Code != 200 || a.Body == "false" {
+	writer := nodes[i%len(nodes)]
+	if a := send(t, writer.Addr, method, "/nacos/v1"+target, ""); a.Code != 200 || a.Body == "false" {
 		t.Fatalf("%s: %v", do, a)
 	}
-	text, not := strings.CutPrefix(has, "!")
+	text, absent := strings.CutPrefix(has, "!")
 	for _, n := range nodes {
-		if n == by {
+		if n == writer {
 			continue
 		}
 		proctest.Eventually(t, proctest.Timeout, do+": seen by another node", func() error {
-			if a := send(t, n.Addr, "GET", "/nacos/v1"+read, ""); a.Code != 200 && a.Code != 404 || strings.Contains(a.Body, text) == not {
+			if a := send(t, n.Addr, "GET", "/nacos/v1"+read, ""); a.Code != 200 && a.Code != 404 || strings.Contains(a.Body, text) == absent {
 				return errors.New(a.String())
 			}
 			return nil
@@ -119,13 +118,13 @@ func seenByOthers(t *testing.T, nodes []*proctest.Server, i int, do, read, has s
 	}
 }
 
-// debugOfOne sets a switch for one node: the others, which have heard of what was set later,
-// keep theirs.
-func debugOfOne(t *testing.T, nodes []*proctest.Server) {
+// testLocalSwitch sets a switch on one node only. The others keep their value, even after they have
+// received a later cluster-wide update.
+func testLocalSwitch(t *testing.T, nodes []*proctest.Server) {
 	if a := send(t, nodes[0].Addr, "PUT", "/nacos/v1/ns/operator/switches?entry=healthCheckTimes&value=9&debug=true", ""); a.Code != 200 {
 		t.Fatal(a)
 	}
-	seenByOthers(t, nodes, 0, "PUT /ns/operator/switches?entry=clientBeatInterval&value=6003", "/ns/operator/switches", `"clientBeatInterval":6003`)
+	writeAndAwait(t, nodes, 0, "PUT /ns/operator/switches?entry=clientBeatInterval&value=6003", "/ns/operator/switches", `"clientBeatInterval":6003`)
 	for i, n := range nodes {
 		want := `"checkTimes":3,`
 		if i == 0 {
@@ -137,8 +136,8 @@ func debugOfOne(t *testing.T, nodes []*proctest.Server) {
 	}
 }
 
-// logLevelOfOne has one node tell of its pushes; the others do not.
-func logLevelOfOne(t *testing.T, nodes []*proctest.Server) {
+// testLocalLogLevel makes one node log its pushes, and checks that another does not.
+func testLocalLogLevel(t *testing.T, nodes []*proctest.Server) {
 	if a := send(t, nodes[0].Addr, "PUT", "/nacos/v1/ns/operator/log?logName=naming-push&logLevel=DEBUG", ""); a.Code != 200 {
 		t.Fatal(a)
 	}
@@ -155,7 +154,7 @@ func logLevelOfOne(t *testing.T, nodes []*proctest.Server) {
 			t.Fatal(a, err)
 		}
 	}
-	seenByOthers(t, nodes, 2, "POST /ns/instance?serviceName=pushed&ip=1.1.1.1&port=80", "/ns/instance/list?serviceName=pushed", `"ip":"1.1.1.1"`)
+	writeAndAwait(t, nodes, 2, "POST /ns/instance?serviceName=pushed&ip=1.1.1.1&port=80", "/ns/instance/list?serviceName=pushed", `"ip":"1.1.1.1"`)
 	for i, c := range clients {
 		if err := c.SetReadDeadline(time.Now().Add(proctest.Timeout)); err != nil {
 			t.Fatal(err)
@@ -187,7 +186,7 @@ func TestWriteTableIsComplete(t *testing.T) {
 	operations := readOperations(t)
 	for _, route := range readRoutes(t) {
 		if !strings.HasPrefix(route, "GET ") && !slices.Contains(operations[route].Tags, "refused") && !slices.Contains(have, route) {
-			t.Errorf("%s: no write is tried", route)
+			t.Errorf("%s: not covered by any write", route)
 		}
 	}
 }

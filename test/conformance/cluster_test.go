@@ -14,16 +14,16 @@ import (
 	"nactor/test/proctest"
 )
 
-// old has a node be one of 1.X.
-var old = []string{"--as-version", "1.4.2"}
+// as1X makes a node run as 1.X.
+var as1X = []string{"--as-version", "1.4.2"}
 
-// watched is a cluster of three with official clients that know all its addresses.
-type watched struct {
+// watchedCluster is a three-node cluster with official clients that know all its addresses.
+type watchedCluster struct {
 	*testing.T
 	nodes      []*proctest.Server
 	args       [][]string
 	at         addrs
-	service    string // the clients' services are named after it
+	service    string // prefix of the clients' service names
 	clients    map[string]*client
 	steps      int
 	naming     namingMode          // how 2.x naming requests are handled between two steps
@@ -35,17 +35,17 @@ type namingMode int
 
 const (
 	served   namingMode = iota // the cluster runs as 2.0
-	rejected                   // it runs as 1.X
-	changing                   // one or the other
+	rejected                   // the cluster runs as 1.X
+	changing                   // in transition: either may happen
 )
 
-// watchCluster starts a cluster, more being arguments for all nodes.
-func watchCluster(t *testing.T, service string, more ...string) *watched {
+// watchCluster starts a cluster and passes the extra arguments to all nodes.
+func watchCluster(t *testing.T, service string, more ...string) *watchedCluster {
 	t.Helper()
 	if os.Getenv("NACTOR_ADDR") != "" {
-		t.Skip("the servers of NACTOR_ADDR are not ours to kill")
+		t.Skip("cannot kill the external servers in NACTOR_ADDR")
 	}
-	w := &watched{T: t, service: service, clients: map[string]*client{}, rejectedIn: map[string][]string{}}
+	w := &watchedCluster{T: t, service: service, clients: map[string]*client{}, rejectedIn: map[string][]string{}}
 	specs := proctest.Cluster(t, 3)
 	for i, spec := range specs {
 		w.args, w.at = append(w.args, spec.Args), append(w.at, spec.Addr)
@@ -55,24 +55,24 @@ func watchCluster(t *testing.T, service string, more ...string) *watched {
 	return w
 }
 
-// failsOver reports whether a client turns to another node before its instances expire. The one
-// for Rust waits half a minute.
+// failsOver reports whether a client fails over to another node before its instances expire. The
+// Rust client waits 30 s.
 func failsOver(s sdk) bool { return s.Language != "rust" }
 
 // registerClients has each client register an instance and keep it alive.
-func (w *watched) registerClients(connected bool) {
+func (w *watchedCluster) registerClients(grpc bool) {
 	w.Helper()
-	w.Run(fmt.Sprintf("start, connected %v", connected), func(t2 *testing.T) {
+	w.Run(fmt.Sprintf("start, gRPC %v", grpc), func(t2 *testing.T) {
 		for _, s := range clienttest.SDKs() {
-			if s.GRPC != connected || !failsOver(s) {
+			if s.GRPC != grpc || !failsOver(s) {
 				continue
 			}
 			t2.Run(s.Name, func(t3 *testing.T) {
 				_, err := s.Prepare()
 				proctest.Require(t3, err)
-				c := s.Start(w.T, w.at, "") // until the end of the whole test
-				c.Must(register(w.of(s.Name), "10.1.8.1"))
-				proctest.Eventually(t3, proctest.Timeout, "listed everywhere", func() bool { return w.at.all(t3, "", group, w.of(s.Name), count(1)) })
+				c := s.Start(w.T, w.at, "") // runs until the whole test ends
+				c.Must(register(w.serviceOf(s.Name), "10.1.8.1"))
+				proctest.Eventually(t3, proctest.Timeout, "listed everywhere", func() bool { return w.at.all(t3, "", group, w.serviceOf(s.Name), count(1)) })
 				w.clients[s.Name] = c
 			})
 		}
@@ -80,7 +80,7 @@ func (w *watched) registerClients(connected bool) {
 }
 
 // awaitMetrics waits until the metrics of all nodes contain these lines.
-func (w *watched) awaitMetrics(lines ...string) {
+func (w *watchedCluster) awaitMetrics(lines ...string) {
 	w.Helper()
 	w.during(strings.Join(lines, ", "), w.at, func() {
 		proctest.Eventually(w.T, proctest.Timeout, strings.Join(lines, ", "), func() bool {
@@ -97,32 +97,32 @@ func (w *watched) awaitMetrics(lines ...string) {
 	w.awaitComplete()
 }
 
-// of names the service of a client.
-func (w *watched) of(client string) string { return w.service + "-" + client }
+// serviceOf returns the name of a client's service.
+func (w *watchedCluster) serviceOf(client string) string { return w.service + "-" + client }
 
-// during watches what readers of these nodes see while something happens: all that the
-// clients have registered, healthy. Afterwards each client registers something new.
-func (w *watched) during(what string, up addrs, happens func()) {
+// during runs action, and meanwhile checks that the nodes in up list every client's instance as
+// healthy. Afterwards each client registers a new instance.
+func (w *watchedCluster) during(what string, up addrs, action func()) {
 	w.Helper()
 	w.steps++
 	done := make(chan struct{})
-	go func() { defer close(done); happens() }()
-	for over := false; !over; {
+	go func() { defer close(done); action() }()
+	for finished := false; !finished; {
 		select {
 		case <-done:
-			over = true
+			finished = true
 		default:
 		}
 		for name := range w.clients {
 			for _, addr := range up {
-				if h := seen(w.T, addr, "", group, w.of(name)); len(h) != 1 || !h[0].Healthy {
+				if h := listHosts(w.T, addr, "", group, w.serviceOf(name)); len(h) != 1 || !h[0].Healthy {
 					w.Fatalf("%s: %s lists %+v for the client %s", what, addr, h, name)
 				}
 			}
 		}
 	}
 	for name, c := range w.clients {
-		service := fmt.Sprintf("%s-%d", w.of(name), w.steps)
+		service := fmt.Sprintf("%s-%d", w.serviceOf(name), w.steps)
 		if c.SDK.GRPC && w.naming != served {
 			if w.naming == rejected {
 				w.expectRejected(what, c, service)
@@ -131,7 +131,7 @@ func (w *watched) during(what string, up addrs, happens func()) {
 		}
 		began := time.Now()
 		var err error
-		for { // as an application does that could not register
+		for { // retry, as an application would
 			if _, err = c.Do(register(service, "10.1.8.2")); err == nil || time.Since(began) > proctest.Timeout {
 				break
 			}
@@ -146,14 +146,14 @@ func (w *watched) during(what string, up addrs, happens func()) {
 
 // drain redirects a node's 2.x clients to another node, as an operator does before a downgrade.
 // Clients that ignore the redirect are no longer watched.
-func (w *watched) drain(node, to int) {
+func (w *watchedCluster) drain(node, to int) {
 	w.Helper()
 	var left map[string]struct{ MetaInfo struct{ Version string } }
-	w.during("clients sent elsewhere", w.at, func() {
+	w.during("clients redirected", w.at, func() {
 		end := time.Now().Add(10 * time.Second)
 		for {
 			getJSON(w.T, w.at[node], "/v2/core/loader/reloadCurrent?count=0&redirectAddress="+w.at[to], nil)
-			w.quiet(time.Second)
+			w.sleep(time.Second)
 			left = nil
 			if getJSON(w.T, w.at[node], "/v2/core/loader/current", &left); len(left) == 0 || time.Now().After(end) {
 				return
@@ -161,9 +161,9 @@ func (w *watched) drain(node, to int) {
 		}
 	})
 	for _, c := range left {
-		for name, own := range w.clients {
-			if own.SDK.GRPC && strings.Contains(strings.ToLower(c.MetaInfo.Version), own.SDK.Language) {
-				w.Logf("the client %s does not go: it is watched no more", name)
+		for name, cl := range w.clients {
+			if cl.SDK.GRPC && strings.Contains(strings.ToLower(c.MetaInfo.Version), cl.SDK.Language) {
+				w.Logf("the client %s ignores the redirect and is no longer watched", name)
 				delete(w.clients, name)
 			}
 		}
@@ -171,36 +171,36 @@ func (w *watched) drain(node, to int) {
 }
 
 // expectRejected has a 2.x client register while the cluster runs as 1.X.
-func (w *watched) expectRejected(what string, c *client, service string) {
+func (w *watchedCluster) expectRejected(what string, c *client, service string) {
 	w.Helper()
 	_, err := c.Do(register(service, "10.1.8.3"))
 	if err == nil {
-		w.Fatalf("%s: the client %s is not refused", what, c.SDK.Name)
+		w.Fatalf("%s: the client %s is not rejected", what, c.SDK.Name)
 	}
-	// Nacos's text; or what SDKs make of it: Java's of 2.0 hides it behind another, Go's says no more
-	// than false.
+	// Accept Nacos's text or what an SDK turns it into: the Java 2.0 SDK replaces it with its own,
+	// and the Go SDK only returns false.
 	if !slices.ContainsFunc([]string{"Nacos cluster is running with 1.X mode", "Request nacos server failed", "the server refused it"}, func(text string) bool { return strings.Contains(err.Error(), text) }) {
-		w.Errorf("%s: the client %s is refused with %v", what, c.SDK.Name, err)
+		w.Errorf("%s: the client %s is rejected with %v", what, c.SDK.Name, err)
 	}
 	w.rejectedIn[c.SDK.Name] = append(w.rejectedIn[c.SDK.Name], service)
 }
 
 // awaitRedo waits until 2.x clients have retried their rejected registrations by themselves.
-func (w *watched) awaitRedo() {
+func (w *watchedCluster) awaitRedo() {
 	w.Helper()
 	if len(w.rejectedIn) == 0 {
-		w.Error("nothing was refused")
+		w.Error("nothing was rejected")
 	}
 	for name, services := range w.rejectedIn {
 		for _, service := range services {
-			took := proctest.Eventually(w.T, proctest.Timeout, "the client "+name+" registers what it was refused", func() bool { return w.at.all(w.T, "", group, service, count(1)) })
-			w.Logf("the client %s registered what it was refused %v after the switch", name, took.Round(time.Millisecond))
+			took := proctest.Eventually(w.T, proctest.Timeout, "the client "+name+" redoes its rejected registration", func() bool { return w.at.all(w.T, "", group, service, count(1)) })
+			w.Logf("the client %s redid its rejected registration %v after the switch", name, took.Round(time.Millisecond))
 		}
 	}
 	w.rejectedIn = map[string][]string{}
 }
 
-// metrics returns the upgrade metrics of a node with single blanks; "" without a response.
+// metrics returns a node's upgrade metrics with whitespace collapsed, or "" if it does not respond.
 func metrics(addr string) string {
 	a, err := proctest.Send(addr, "", http.MethodGet, "/nacos/v1/ns/upgrade/ops/metrics", "")
 	if err != nil {
@@ -209,18 +209,17 @@ func metrics(addr string) string {
 	return strings.Join(strings.Fields(a.Body), " ")
 }
 
-// quiet lets some time pass.
-func (w *watched) quiet(d time.Duration) { <-time.After(d) }
+func (w *watchedCluster) sleep(d time.Duration) { <-time.After(d) }
 
-// stop ends a node as an operator does.
-func (w *watched) stop(n *proctest.Server) {
+// stop stops a node gracefully.
+func (w *watchedCluster) stop(n *proctest.Server) {
 	if code := n.Stop(proctest.Timeout); code != 0 {
 		w.Errorf("exit code %d", code)
 	}
 }
 
 // awaitComplete waits until all nodes serve and list everything.
-func (w *watched) awaitComplete() {
+func (w *watchedCluster) awaitComplete() {
 	w.Helper()
 	proctest.Eventually(w.T, proctest.Timeout, "all nodes list everything", func() bool {
 		for _, n := range w.nodes {
@@ -229,7 +228,7 @@ func (w *watched) awaitComplete() {
 			}
 		}
 		for name := range w.clients {
-			if !w.at.all(w.T, "", group, w.of(name), func(h []host) bool { return len(h) == 1 && h[0].Healthy }) {
+			if !w.at.all(w.T, "", group, w.serviceOf(name), func(h []host) bool { return len(h) == 1 && h[0].Healthy }) {
 				return false
 			}
 		}
@@ -237,10 +236,9 @@ func (w *watched) awaitComplete() {
 	})
 }
 
-// What clients with the addresses of all nodes have registered stays listed and healthy on
-// every node that is up, and what they register is listed, while nodes are killed, stopped,
-// started again and stalled one after the other. The clients' own retries are all the help
-// there is.
+// Nodes are killed, stopped, restarted and stalled in turn. Instances of clients that know all
+// addresses stay listed and healthy on every running node, and new registrations succeed. Only the
+// clients' own retries are relied on.
 func TestClusterFaults(t *testing.T) {
 	proctest.Long(t)
 	t.Parallel()
@@ -249,12 +247,12 @@ func TestClusterFaults(t *testing.T) {
 	w.awaitMetrics("upgraded = true")
 	w.registerClients(true)
 	victim, up := w.nodes[1], addrs{w.at[0], w.at[2]}
-	again := func() { *victim = *victim.Restart() }
-	w.during("killed", up, func() { victim.Kill(); w.quiet(5 * time.Second) })
-	w.during("back after the kill", up, again)
+	restart := func() { *victim = *victim.Restart() }
+	w.during("killed", up, func() { victim.Kill(); w.sleep(5 * time.Second) })
+	w.during("back after the kill", up, restart)
 	w.during("stopped", up, func() { w.stop(victim) })
-	w.during("back after the stop", up, again)
-	w.during("stalled for 6 s", up, func() { victim.Pause(); w.quiet(6 * time.Second); victim.Resume() })
+	w.during("back after the stop", up, restart)
+	w.during("stalled for 6 s", up, func() { victim.Pause(); w.sleep(6 * time.Second); victim.Resume() })
 	w.awaitComplete()
 }
 
@@ -264,7 +262,7 @@ func TestClusterFaults(t *testing.T) {
 func TestClusterUpgrade(t *testing.T) {
 	proctest.Long(t)
 	t.Parallel()
-	w := watchCluster(t, "upgrade", append(slices.Clone(old), "--set", "nactor.upgrade.check-interval=500")...)
+	w := watchCluster(t, "upgrade", append(slices.Clone(as1X), "--set", "nactor.upgrade.check-interval=500")...)
 	w.registerClients(false)
 	replace := func(i int, version ...string) {
 		w.Helper()
@@ -282,10 +280,10 @@ func TestClusterUpgrade(t *testing.T) {
 	w.registerClients(true)
 	w.drain(1, 0)
 	w.naming = changing
-	replace(1, old...)
+	replace(1, as1X...)
 	w.awaitMetrics("upgraded = false")
 	w.naming = rejected
-	w.during("by 1.X", w.at, func() { w.quiet(naming.DefaultBeatTimeout + 5*time.Second) }) // they send no heartbeats
+	w.during("in 1.X mode", w.at, func() { w.sleep(naming.DefaultBeatTimeout + 5*time.Second) }) // 2.x clients send no heartbeats
 	w.naming = changing
 	replace(1)
 	w.awaitMetrics("upgraded = true")

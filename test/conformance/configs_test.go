@@ -14,14 +14,14 @@ func hasConfigs(s sdk) bool { return s.Language != "rust" }
 
 const largeText = "größe: 服务 🚀\r\nline: \"two\" % + &\n"
 
-// Clients publish, read, listen to and remove configurations, in a namespace and outside.
+// Clients publish, read, listen to and remove configs, in the default and in a custom namespace.
 func TestConfigs(t *testing.T) {
 	t.Parallel()
 	at, _ := server(t)
 	useConfigs(t, at)
 }
 
-// They notice no difference when the configurations are in a database.
+// The same works when the configs are stored in a database.
 func TestConfigsInADatabase(t *testing.T) {
 	proctest.Long(t)
 	t.Parallel()
@@ -39,7 +39,7 @@ func useConfigs(t *testing.T, at addrs) {
 				listener.AwaitConfig(id, largeText)
 				listener.ListenConfig(id, publisher)
 				publisher.Must(clienttest.Config("publishConfig", id, "last"))
-				listener.MustReceive("last", 20*time.Second) // less than a long poll, after which a client finds a change by itself
+				listener.MustReceive("last", 20*time.Second) // shorter than a long poll, so the server must have notified it
 				publisher.Must(clienttest.Config("removeConfig", id, ""))
 				publisher.AwaitConfig(id, "")
 			}
@@ -47,8 +47,8 @@ func useConfigs(t *testing.T, at addrs) {
 	})
 }
 
-// Listeners that know all nodes of a cluster are notified of what is published while one of them is killed,
-// and after it is back.
+// Listeners that know all nodes of a cluster are notified of changes while one node is down, and
+// after it restarts.
 func TestClusterConfigs(t *testing.T) {
 	proctest.Long(t)
 	t.Parallel()
@@ -61,7 +61,7 @@ func TestClusterConfigs(t *testing.T) {
 		w.Run(s.Name, func(t2 *testing.T) {
 			_, err := s.Prepare()
 			proctest.Require(t2, err)
-			c := s.Start(w.T, w.at, "") // until the end of the whole test
+			c := s.Start(w.T, w.at, "") // runs until the whole test ends
 			c.PublishConfig("config-"+s.Name, "first")
 			c.ListenConfig("config-"+s.Name, c)
 			w.clients[s.Name] = c
@@ -71,13 +71,13 @@ func TestClusterConfigs(t *testing.T) {
 		t.Fatal("there are no clients")
 	}
 	victim := w.nodes[1]
-	round := func(text string) {
+	round := func(content string) {
 		t.Helper()
 		for name, c := range w.clients {
-			c.PublishConfig("config-"+name, text)
+			c.PublishConfig("config-"+name, content)
 		}
 		for _, c := range w.clients {
-			c.MustReceive(text, proctest.Timeout) // some wait for the end of a long poll before they turn to another node
+			c.MustReceive(content, proctest.Timeout) // some fail over only after their long poll times out
 		}
 	}
 	victim.Kill()

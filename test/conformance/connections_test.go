@@ -26,7 +26,7 @@ func getJSON(t *testing.T, addr, path string, into any) {
 	}
 }
 
-// awaitPush waits until a client receives a push with an instance.
+// awaitPush waits until a client receives a push that contains the given IP.
 func awaitPush(t *testing.T, c *client, ip string) {
 	t.Helper()
 	for deadline := time.After(proctest.Timeout); ; {
@@ -38,29 +38,29 @@ func awaitPush(t *testing.T, c *client, ip string) {
 				}
 			}
 		case <-deadline:
-			t.Fatalf("%s is not pushed %s", c.SDK.Name, ip)
+			t.Fatalf("%s got no push with %s", c.SDK.Name, ip)
 		}
 	}
 }
 
-// Clients on different nodes of a cluster: what one registers is pushed to the other, whichever
-// kind they are of. Operators see who is connected where, and send them elsewhere, which their
-// subscriptions survive.
+// Clients connect to different nodes of a cluster. What one registers is pushed to the others, for
+// any combination of SDKs. Operators can list the connections of each node and redirect them, and
+// subscriptions survive the redirect.
 func TestClusterConnections(t *testing.T) {
 	proctest.Long(t)
 	t.Parallel()
 	w := watchCluster(t, "connections", "--set", "nactor.upgrade.check-interval=500")
 	w.awaitMetrics("upgraded = true")
 	w.at.stopPolling(t)
-	var publishers, subscribers []*client // on the first node, on one of the others
-	connected := 0
+	var publishers, subscribers []*client // on the first node; on the other nodes
+	grpcClients := 0
 	for _, s := range clienttest.SDKs() {
 		if !failsOver(s) {
 			continue
 		}
 		publishers, subscribers = append(publishers, s.Start(t, w.at[:1], "")), append(subscribers, s.Start(t, w.at[1:], ""))
 		if s.GRPC {
-			connected++
+			grpcClients++
 		}
 	}
 	for _, p := range publishers {
@@ -88,15 +88,15 @@ func TestClusterConnections(t *testing.T) {
 	}
 	proctest.Eventually(t, proctest.Timeout, "the killed clients are gone", func() bool {
 		getJSON(t, w.at[2], "/v2/core/loader/cluster", &load)
-		return load.Total == 2*connected
+		return load.Total == 2*grpcClients
 	})
 	if !load.Completed || load.MemberCount != 3 || load.Detail[0].Address != w.at[0] || load.Detail[0].Metric["sdkConCount"] == "0" {
-		t.Errorf("loads, of %d clients: %+v", 2*connected, load)
+		t.Errorf("loads, of %d clients: %+v", 2*grpcClients, load)
 	}
 	var actors struct{ Data struct{ Count int } }
 	getJSON(t, w.at[0], "/v1/core/ops/actors?kind=client&pageSize=5", &actors)
-	if actors.Data.Count != 2*connected {
-		t.Errorf("%d actors of clients, %d clients", actors.Data.Count, 2*connected)
+	if actors.Data.Count != 2*grpcClients {
+		t.Errorf("%d client actors, %d clients", actors.Data.Count, 2*grpcClients)
 	}
 	type current map[string]struct {
 		Connected bool
@@ -106,8 +106,8 @@ func TestClusterConnections(t *testing.T) {
 	var at1, at2 current
 	getJSON(t, w.at[1], "/v2/core/loader/current", &at1)
 	getJSON(t, w.at[2], "/v2/core/loader/current", &at2)
-	if len(at1)+len(at2) != connected {
-		t.Errorf("%d clients, want %d", len(at1)+len(at2), connected)
+	if len(at1)+len(at2) != grpcClients {
+		t.Errorf("%d clients, want %d", len(at1)+len(at2), grpcClients)
 	}
 	both := maps.Clone(at1)
 	maps.Copy(both, at2)
@@ -116,7 +116,7 @@ func TestClusterConnections(t *testing.T) {
 			t.Errorf("%s: %+v", id, c)
 		}
 	}
-	// All leave the second node when they are told to; some come back by themselves.
+	// All clients leave the second node when redirected. Some reconnect to it by themselves.
 	before := at1
 	getJSON(t, w.at[1], "/v2/core/loader/reloadCurrent?count=0&redirectAddress="+w.at[2], nil)
 	proctest.Eventually(t, proctest.Timeout, "the clients of the second node have left it", func() error {
@@ -124,7 +124,7 @@ func TestClusterConnections(t *testing.T) {
 		getJSON(t, w.at[1], "/v2/core/loader/current", &at1)
 		for id := range before {
 			if c, ok := at1[id]; ok {
-				return fmt.Errorf("%s is still there", c.MetaInfo.Version)
+				return fmt.Errorf("%s is still connected", c.MetaInfo.Version)
 			}
 		}
 		return nil
@@ -133,10 +133,10 @@ func TestClusterConnections(t *testing.T) {
 		at1, at2 = nil, nil
 		getJSON(t, w.at[1], "/v2/core/loader/current", &at1)
 		getJSON(t, w.at[2], "/v2/core/loader/current", &at2)
-		return len(at1)+len(at2) == connected
+		return len(at1)+len(at2) == grpcClients
 	})
 	publishers[0].Must(register("spread-"+publishers[0].SDK.Name, "10.4.0.3"))
 	for _, c := range subscribers {
-		awaitPush(t, c, "10.4.0.3") // Python subscribes again by a timer of 30 s
+		awaitPush(t, c, "10.4.0.3") // Python resubscribes on a 30 s timer
 	}
 }

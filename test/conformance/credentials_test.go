@@ -16,7 +16,7 @@ import (
 	"nactor/test/proctest"
 )
 
-// Users of a server that demands a login.
+// Passwords on a server with authentication enabled.
 const (
 	adminPassword = "correct horse"
 	userPassword  = "battery"
@@ -51,7 +51,7 @@ func startWithAuth(t *testing.T, set ...string) *proctest.Server {
 	}
 	for user, action := range map[string]string{"reader": "r", "writer": "rw"} {
 		if !admin("/v1/auth/roles", url.Values{"role": {user}, "username": {user}}) || !admin("/v1/auth/permissions", url.Values{"role": {user}, "resource": {":*:*"}, "action": {action}}) {
-			t.Fatal("no rights for", user)
+			t.Fatal("cannot grant permissions to", user)
 		}
 	}
 	return s
@@ -73,14 +73,14 @@ func asAdmin(addr, method, path string, v url.Values) (string, error) {
 		return "", err
 	}
 	req.Header.Set("Authorization", "Bearer "+session.AccessToken)
-	answer, err := http.DefaultClient.Do(req)
+	result, err := http.DefaultClient.Do(req)
 	if err != nil {
 		return "", err
 	}
-	defer answer.Body.Close()
-	body, err := io.ReadAll(answer.Body)
-	if err == nil && answer.StatusCode != 200 {
-		err = fmt.Errorf("%d %s", answer.StatusCode, body)
+	defer result.Body.Close()
+	body, err := io.ReadAll(result.Body)
+	if err == nil && result.StatusCode != 200 {
+		err = fmt.Errorf("%d %s", result.StatusCode, body)
 	}
 	return string(body), err
 }
@@ -91,47 +91,48 @@ func healthy(addr, service string) bool {
 	return err == nil && strings.Count(body, `"healthy":true`) == 1
 }
 
-// Clients with a name and a password do what their roles allow, beyond the life of a token.
+// Clients with a username and password can do what their roles allow, even after their first token
+// expires.
 func TestCredentials(t *testing.T) {
 	t.Parallel()
 	s := startWithAuth(t)
 	t.Run("sdk", func(t *testing.T) {
 		takesPassword := func(s sdk) bool { return s.Language != "rust" }
 		eachOf(t, takesPassword, func(t *testing.T, sdk sdk) {
-			as := func(user, password string) *client {
+			loginAs := func(user, password string) *client {
 				c := sdk.Run(t)
-				// Some clients say here already that the password is wrong.
+				// Some clients already report a wrong password here.
 				if _, err := c.Do(args{Op: "create", Servers: s.Addr, Dir: t.TempDir(), User: user, Password: password}); err != nil && password == userPassword {
 					t.Fatal(err)
 				}
 				return c
 			}
 			service := "mine-" + sdk.Name
-			writer := as("writer", userPassword)
+			writer := loginAs("writer", userPassword)
 			writer.Must(register(service, "10.2.1.1"))
 			begin := time.Now()
 			proctest.Eventually(t, proctest.Timeout, "registered", func() bool { return healthy(s.Addr, service) })
 
-			reader := as("reader", userPassword)
+			reader := loginAs("reader", userPassword)
 			if h := reader.Must(args{Op: "list", Service: service}).Hosts; len(h) != 1 {
 				t.Errorf("a reader sees %+v", h)
 			}
 			if _, err := reader.Do(register("reader-"+sdk.Name, "10.2.1.2")); err == nil && healthy(s.Addr, "reader-"+sdk.Name) {
-				t.Error("a reader registers")
+				t.Error("a read-only user could register")
 			}
-			wrong := as("writer", "wrong")
+			wrong := loginAs("writer", "wrong")
 			if _, err := wrong.Do(register("wrong-"+sdk.Name, "10.2.1.3")); err == nil && healthy(s.Addr, "wrong-"+sdk.Name) {
-				t.Error("a wrong password registers")
+				t.Error("a client with a wrong password could register")
 			}
 			reader.Kill()
 			wrong.Kill()
 			if testing.Short() {
 				return
 			}
-			// Heartbeats, and calls, go on with a new token.
+			// Heartbeats and calls continue with a new token.
 			time.Sleep(time.Until(begin.Add(tokenTTL + 20*time.Second)))
 			if !healthy(s.Addr, service) {
-				t.Error("the instance has gone with the first token")
+				t.Error("the instance expired with the first token")
 			}
 			writer.Must(register("late-"+sdk.Name, "10.2.1.4"))
 			proctest.Eventually(t, proctest.Timeout, "registered with a new token", func() bool { return healthy(s.Addr, "late-"+sdk.Name) })
@@ -139,7 +140,7 @@ func TestCredentials(t *testing.T) {
 	})
 }
 
-// Clients of 2.x connect by TLS, with the settings that they have for Nacos.
+// 2.x clients connect over TLS with the same settings that they use for Nacos.
 func TestTLS(t *testing.T) {
 	t.Parallel()
 	dir := t.TempDir()
@@ -153,7 +154,7 @@ func TestTLS(t *testing.T) {
 		}
 		eachOf(t, hasTLS, func(t *testing.T, sdk sdk) {
 			c := sdk.Run(t)
-			// Python's demands a certificate of its own, whether the server does or not.
+			// The Python SDK requires a client certificate, even if the server does not.
 			c.Must(args{Op: "create", Servers: s.Addr, Dir: t.TempDir(), User: "writer", Password: userPassword, CA: ca.File, Cert: cert, Key: key})
 			c.Must(register("tls-"+sdk.Name, "10.2.2.1"))
 			proctest.Eventually(t, proctest.Timeout, "registered", func() bool { return healthy(s.Addr, "tls-"+sdk.Name) })

@@ -12,7 +12,7 @@ import (
 	"nactor/test/proctest"
 )
 
-// The naming API of the Go SDK for 2.x in full: every method that it exports, with what
+// Covers the whole naming API of the 2.x Go SDK: every exported method, and the behavior that
 // applications rely on.
 func TestGoSDK2(t *testing.T) {
 	t.Parallel()
@@ -21,7 +21,7 @@ func TestGoSDK2(t *testing.T) {
 	sdk := clienttest.Named("go-2.3.2")
 	c, consumer := sdk.Start(t, at, ""), sdk.Start(t, at, "")
 	const service = "api"
-	of := func(op string) args { return args{Op: op, Service: service} }
+	opArgs := func(op string) args { return args{Op: op, Service: service} }
 	ips := func(list []host) (out []string) {
 		for _, h := range list {
 			out = append(out, fmt.Sprintf("%s %g %s", h.IP, h.Weight, h.Metadata["k"]))
@@ -29,8 +29,8 @@ func TestGoSDK2(t *testing.T) {
 		slices.Sort(out)
 		return out
 	}
-	// pushed waits for a push with these instances.
-	pushed := func(want ...string) {
+	// awaitHosts waits for a push with exactly these instances.
+	awaitHosts := func(want ...string) {
 		t.Helper()
 		for deadline := time.After(proctest.Timeout); ; {
 			select {
@@ -57,48 +57,49 @@ func TestGoSDK2(t *testing.T) {
 	a := register(service, "10.3.0.1")
 	a.Metadata = map[string]string{"k": "v"}
 	c.Must(a)
-	consumer.Must(of("subscribe"))
-	pushed("10.3.0.1 1 v")
+	consumer.Must(opArgs("subscribe"))
+	awaitHosts("10.3.0.1 1 v")
 
 	a.Op, a.Weight, a.Metadata = "update", 3, map[string]string{"k": "w"}
 	c.Must(a)
-	pushed("10.3.0.1 3 w")
+	awaitHosts("10.3.0.1 3 w")
 
 	b := register(service, "")
 	b.Op, b.IPs = "batch", []string{"10.3.0.2", "10.3.0.3"}
-	c.Must(b) // in place of what the client published before
-	pushed("10.3.0.2 1 ", "10.3.0.3 1 ")
+	c.Must(b) // replaces what the client registered before
+	awaitHosts("10.3.0.2 1 ", "10.3.0.3 1 ")
 	proctest.Eventually(t, proctest.Timeout, "listed by HTTP", func() bool { return at.all(t, "", group, service, count(2)) })
 
-	s := consumer.Must(of("service"))
+	s := consumer.Must(opArgs("service"))
 	if len(s.Hosts) != 2 || s.Services[0] != group+"@@"+service || !s.Serves {
 		t.Errorf("service: %+v", s)
 	}
-	if h := consumer.Must(of("list")).Hosts; len(h) != 2 {
+	if h := consumer.Must(opArgs("list")).Hosts; len(h) != 2 {
 		t.Errorf("list: %+v", h)
 	}
 	if h := consumer.Must(args{Op: "select", Service: service, Healthy: true}).Hosts; len(h) != 2 {
 		t.Errorf("select: %+v", h)
 	}
-	if h := consumer.Must(of("one")).Hosts; len(h) != 1 {
+	if h := consumer.Must(opArgs("one")).Hosts; len(h) != 1 {
 		t.Errorf("one: %+v", h)
 	}
 	if names := consumer.Must(args{Op: "services"}).Services; !slices.Contains(names, service) {
 		t.Errorf("services: %q", names)
 	}
-	consumer.Must(of("unsubscribe"))
+	consumer.Must(opArgs("unsubscribe"))
 
-	// What an operator sets is kept apart from what the client says, which registers again.
-	own := register(service+"-edited", "10.3.0.7")
-	own.Metadata = map[string]string{"k": "client", "own": "yes"}
-	c.Must(own)
-	set := url.Values{"serviceName": {own.Service}, "ip": {own.IP}, "port": {"8080"}, "weight": {"7"}, "enabled": {"true"}, "ephemeral": {"true"}, "metadata": {`{"k":"operator"}`}}
+	// An operator's overrides are stored separately, so they survive when the client registers
+	// again.
+	edited := register(service+"-edited", "10.3.0.7")
+	edited.Metadata = map[string]string{"k": "client", "own": "yes"}
+	c.Must(edited)
+	set := url.Values{"serviceName": {edited.Service}, "ip": {edited.IP}, "port": {"8080"}, "weight": {"7"}, "enabled": {"true"}, "ephemeral": {"true"}, "metadata": {`{"k":"operator"}`}}
 	if err := proctest.OK(proctest.Send(at[0], "", http.MethodPut, "/nacos/v1/ns/instance?"+set.Encode(), "")); err != nil {
 		t.Fatalf("edit an instance: %v", err)
 	}
-	own.Metadata["own"] = "still"
-	c.Must(own)
-	if h := seen(t, at[0], "", group, own.Service); len(h) != 1 || h[0].Weight != 7 || h[0].Metadata["k"] != "operator" || h[0].Metadata["own"] != "still" {
+	edited.Metadata["own"] = "still"
+	c.Must(edited)
+	if h := listHosts(t, at[0], "", group, edited.Service); len(h) != 1 || h[0].Weight != 7 || h[0].Metadata["k"] != "operator" || h[0].Metadata["own"] != "still" {
 		t.Errorf("an edited instance: %+v", h)
 	}
 
@@ -115,5 +116,5 @@ func TestGoSDK2(t *testing.T) {
 	c.Must(gone)
 	consumer.Must(register(service+"-last", "10.3.0.6"))
 	consumer.Must(args{Op: "close"})
-	proctest.Eventually(t, proctest.Timeout, "what a closed client published is gone", func() bool { return at.all(t, "", group, service+"-last", count(0)) })
+	proctest.Eventually(t, proctest.Timeout, "the closed client's instance is gone", func() bool { return at.all(t, "", group, service+"-last", count(0)) })
 }

@@ -23,21 +23,22 @@ type (
 
 const group = clienttest.Group
 
-// addrs are the servers, host:port each, that a scenario runs against: one, or the members
-// of a cluster.
+// addrs are the host:port addresses that a scenario runs against: one server, or the members of a
+// cluster.
 type addrs []string
 
-// server returns a server for one test: a process of its own, or what NACTOR_ADDR names.
-func server(t *testing.T) (at addrs, own *proctest.Server) {
+// server starts a server for one test. If NACTOR_ADDR is set, it returns those addresses and no
+// process instead.
+func server(t *testing.T) (at addrs, proc *proctest.Server) {
 	t.Helper()
 	if at := os.Getenv("NACTOR_ADDR"); at != "" {
 		return strings.Split(at, ","), nil
 	}
-	own = proctest.Start(t, t.TempDir())
-	return addrs{own.Addr}, own
+	proc = proctest.Start(t, t.TempDir())
+	return addrs{proc.Addr}, proc
 }
 
-// stopPolling tells clients to cache lists for an hour, so what they learn was pushed.
+// stopPolling makes clients cache lists for an hour, so any change that they see was pushed.
 func (at addrs) stopPolling(t testing.TB) {
 	t.Helper()
 	for _, entry := range []string{"pushCacheMillis", "defaultCacheMillis"} {
@@ -47,27 +48,27 @@ func (at addrs) stopPolling(t testing.TB) {
 	}
 }
 
-// all reports whether every server lists hosts of the service for which ok is true.
+// all reports whether ok is true for the service's hosts on every server.
 func (at addrs) all(t testing.TB, namespace, group, service string, ok func([]host) bool) bool {
 	t.Helper()
 	for _, addr := range at {
-		if !ok(seen(t, addr, namespace, group, service)) {
+		if !ok(listHosts(t, addr, namespace, group, service)) {
 			return false
 		}
 	}
 	return true
 }
 
-// count is a condition for [addrs.all]: as many hosts.
+// count returns a condition for [addrs.all] that there are exactly n hosts.
 func count(n int) func([]host) bool { return func(h []host) bool { return len(h) == n } }
 
-// seen asks the server itself for the hosts of a service.
-func seen(t testing.TB, addr, namespace, group, service string) []host {
+// listHosts queries the server directly for the hosts of a service.
+func listHosts(t testing.TB, addr, namespace, group, service string) []host {
 	t.Helper()
 	q := url.Values{"serviceName": {service}, "groupName": {group}, "namespaceId": {namespace}}
 	a, err := proctest.Send(addr, "", http.MethodGet, "/nacos/v1/ns/instance/list?"+q.Encode(), "")
 	if err != nil {
-		return nil // between two lives of the server
+		return nil // the server is restarting
 	}
 	var v struct {
 		Hosts []struct {

@@ -31,14 +31,14 @@ func eachOf(t *testing.T, applies func(sdk) bool, scenario func(t *testing.T, s 
 	}
 }
 
-// A test named after a version runs that version, not what a cache or a range of versions
-// had at hand.
+// A subtest named after an SDK version really runs that version, not one that a cache or a version
+// range resolved to.
 func TestVersion(t *testing.T) {
 	t.Parallel()
 	at, _ := server(t)
 	t.Run("sdk", func(t *testing.T) {
 		each(t, func(t *testing.T, s sdk) {
-			// start, and each command after it, fails for another version.
+			// Start and every later command also fail if the version is wrong.
 			if got := s.Start(t, at, "").Must(args{Op: "services"}).SDK; s.Name != s.Language+"-"+got {
 				t.Errorf("%s runs %s", s.Name, got)
 			}
@@ -46,7 +46,7 @@ func TestVersion(t *testing.T) {
 	})
 }
 
-// What is registered is listed with all it was registered with, by another client too.
+// A registered instance is listed with all its fields, by the server and by the client.
 func TestRegisterAndSelect(t *testing.T) {
 	t.Parallel()
 	at, _ := server(t)
@@ -118,20 +118,20 @@ func TestDisabledIsHidden(t *testing.T) {
 	})
 }
 
-// Namespaces and groups do not see each other.
+// Namespaces and groups are isolated from each other.
 func TestIsolation(t *testing.T) {
 	t.Parallel()
 	at, _ := server(t)
 	t.Run("sdk", func(t *testing.T) {
 		each(t, func(t *testing.T, s sdk) {
 			service := "isolated-" + s.Name
-			places := []struct{ namespace, group string }{{"", group}, {"tenant", group}, {"", "other"}}
-			for i, p := range places {
+			scopes := []struct{ namespace, group string }{{"", group}, {"tenant", group}, {"", "other"}}
+			for i, p := range scopes {
 				a := register(service, fmt.Sprintf("10.1.4.%d", i))
 				a.Group = p.group
 				s.Start(t, at, p.namespace).Must(a)
 			}
-			for i, p := range places {
+			for i, p := range scopes {
 				h := s.Start(t, at, p.namespace).Must(args{Op: "list", Service: service, Group: p.group}).Hosts
 				if len(h) != 1 || h[0].IP != fmt.Sprintf("10.1.4.%d", i) {
 					t.Errorf("%+v: %+v", p, h)
@@ -141,7 +141,7 @@ func TestIsolation(t *testing.T) {
 	})
 }
 
-// Subscribers are pushed each change.
+// Each change is pushed to subscribers.
 func TestPush(t *testing.T) {
 	t.Parallel()
 	at, _ := server(t)
@@ -175,12 +175,12 @@ func TestPush(t *testing.T) {
 					}
 				}
 			}
-			// The subscription has to be there before the change.
+			// The subscription must be established before the change.
 			await("first state", time.Time{}, "10.1.5.1")
 			second.Must(register(service, "10.1.5.2"))
 			await("registration", time.Now(), "10.1.5.1", "10.1.5.2")
-			// The new one: a heartbeat of the old one, due 5 s after its registration, may be on its way,
-			// and a heartbeat with the instance in it registers what has just been deregistered.
+			// Deregister the newer instance. The older one's heartbeat, due 5 s after registration,
+			// may be in flight, and a full heartbeat would register it again.
 			a := register(service, "10.1.5.2")
 			a.Op = "deregister"
 			second.Must(a)
@@ -189,8 +189,8 @@ func TestPush(t *testing.T) {
 	})
 }
 
-// A client keeps its instance alive by itself; when it is killed the instance turns
-// unhealthy after 15 s and goes after 30 s.
+// A client keeps its instance alive with heartbeats. After the client is killed, the instance turns
+// unhealthy after 15 s and expires after 30 s.
 func TestBeats(t *testing.T) {
 	t.Parallel()
 	at, _ := server(t)
@@ -201,7 +201,7 @@ func TestBeats(t *testing.T) {
 			c.Must(register(service, "10.1.6.1"))
 			for end := time.Now().Add(33 * time.Second); time.Now().Before(end); {
 				for _, addr := range at {
-					h := seen(t, addr, "", group, service)
+					h := listHosts(t, addr, "", group, service)
 					if len(h) != 1 || !h[0].Healthy {
 						t.Fatalf("%s, %v before the end of 33 s: %+v", addr, time.Until(end), h)
 					}
@@ -224,13 +224,13 @@ func TestBeats(t *testing.T) {
 	})
 }
 
-// A persistent instance survives kill -9 of the server; an ephemeral one comes back by
-// itself, from its client's beats.
+// A persistent instance survives kill -9 of the server. An ephemeral one is restored by its
+// client's heartbeats.
 func TestServerRestart(t *testing.T) {
 	t.Parallel()
-	at, own := server(t)
-	if own == nil {
-		t.Skip("NACTOR_ADDR is not ours to restart")
+	at, proc := server(t)
+	if proc == nil {
+		t.Skip("cannot restart the external servers in NACTOR_ADDR")
 	}
 	var ready []sdk
 	t.Run("before", func(t2 *testing.T) {
@@ -238,7 +238,7 @@ func TestServerRestart(t *testing.T) {
 			t2.Run(s.Name, func(t3 *testing.T) {
 				_, err := s.Prepare()
 				proctest.Require(t3, err)
-				c := s.Start(t, at, "") // until the end of the whole test
+				c := s.Start(t, at, "") // runs until the whole test ends
 				persistent := register("restart-persistent-"+s.Name, "10.1.7.1")
 				persistent.Ephemeral = false
 				c.Must(persistent)
@@ -247,18 +247,18 @@ func TestServerRestart(t *testing.T) {
 			})
 		}
 	})
-	own.Kill()
-	again := own.Restart()
+	proc.Kill()
+	restarted := proc.Restart()
 	addr := at[0]
-	if again.Addr != addr {
-		t.Fatalf("restarted on %s, was %s", again.Addr, addr)
+	if restarted.Addr != addr {
+		t.Fatalf("restarted on %s, was %s", restarted.Addr, addr)
 	}
 	for _, s := range ready {
-		if h := seen(t, addr, "", group, "restart-persistent-"+s.Name); len(h) != 1 || h[0].IP != "10.1.7.1" {
+		if h := listHosts(t, addr, "", group, "restart-persistent-"+s.Name); len(h) != 1 || h[0].IP != "10.1.7.1" {
 			t.Errorf("%s: the persistent instance after the restart: %+v", s.Name, h)
 		}
 		took := proctest.Eventually(t, proctest.Timeout, s.Name+": the ephemeral instance is back", func() bool {
-			h := seen(t, addr, "", group, "restart-ephemeral-"+s.Name)
+			h := listHosts(t, addr, "", group, "restart-ephemeral-"+s.Name)
 			return len(h) == 1 && h[0].Healthy
 		})
 		t.Logf("%s: the ephemeral instance is back %v after the restart", s.Name, took.Round(time.Millisecond))

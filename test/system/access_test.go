@@ -36,25 +36,25 @@ func (c *client) login(user, password string) string {
 }
 
 // User changes on one node take effect on the others at once, with any storage.
-func TestAccessOfACluster(t *testing.T) {
+func TestClusterAuth(t *testing.T) {
 	t.Parallel()
-	t.Run("embedded", func(t *testing.T) { accessOfACluster(t) })
+	t.Run("embedded", func(t *testing.T) { testClusterAuth(t) })
 	t.Run("database", func(t *testing.T) {
-		accessOfACluster(t, databasetest.Start(t, databasetest.MySQL).Create(t, "nacos").ServerArgs()...)
+		testClusterAuth(t, databasetest.Start(t, databasetest.MySQL).Create(t, "nacos").ServerArgs()...)
 	})
 }
 
-func accessOfACluster(t *testing.T, args ...string) {
+func testClusterAuth(t *testing.T, args ...string) {
 	secret, err := nactor(t, "secret")
 	if err != nil {
 		t.Fatal(secret, err)
 	}
 	c := startTrio(t, append(args, "--set", "nacos.core.auth.enabled=true", "--set", tokenKey+"="+strings.TrimSpace(secret), "--set", "nactor.auth.admin-password="+adminPassword)...)
-	admin := c.clients[0].login("nacos", adminPassword) // a node that is ready knows whom its settings name
+	admin := c.clients[0].login("nacos", adminPassword) // a ready node already has the configured admin
 	if admin == "" {
-		t.Fatal("the administrator of the settings cannot sign in yet")
+		t.Fatal("the configured administrator cannot log in yet")
 	}
-	as := func(token string, more ...string) url.Values {
+	withToken := func(token string, more ...string) url.Values {
 		v := url.Values{"accessToken": {token}}
 		for i := 0; i < len(more); i += 2 {
 			v.Set(more[i], more[i+1])
@@ -63,31 +63,31 @@ func accessOfACluster(t *testing.T, args ...string) {
 	}
 	const auth, list = "/nacos/v1/auth", "/nacos/v1/ns/service/list"
 	for round, name := range []string{"ann", "bob", "cid"} {
-		here, there := c.clients[round], c.clients[(round+1)%3]
-		here.must(http.MethodPost, auth+"/users", as(admin, "username", name, "password", "first"))
-		token := there.login(name, "first")
+		nodeA, nodeB := c.clients[round], c.clients[(round+1)%3]
+		nodeA.must(http.MethodPost, auth+"/users", withToken(admin, "username", name, "password", "first"))
+		token := nodeB.login(name, "first")
 		if token == "" {
-			t.Fatalf("%s cannot sign in on another node", name)
+			t.Fatalf("%s cannot log in on another node", name)
 		}
-		if code, body, _ := there.do(http.MethodGet, list, as(token, "pageNo", "1", "pageSize", "9")); code != 403 {
+		if code, body, _ := nodeB.do(http.MethodGet, list, withToken(token, "pageNo", "1", "pageSize", "9")); code != 403 {
 			t.Errorf("without a role: %d %s", code, body)
 		}
-		here.must(http.MethodPost, auth+"/roles", as(admin, "username", name, "role", "R"))
-		here.must(http.MethodPost, auth+"/permissions", as(admin, "role", "R", "resource", ":*:*", "action", "r"))
-		proctest.Eventually(t, proctest.Timeout, "the role counts on another node", func() bool {
-			code, _, _ := there.do(http.MethodGet, list, as(token, "pageNo", "1", "pageSize", "9"))
+		nodeA.must(http.MethodPost, auth+"/roles", withToken(admin, "username", name, "role", "R"))
+		nodeA.must(http.MethodPost, auth+"/permissions", withToken(admin, "role", "R", "resource", ":*:*", "action", "r"))
+		proctest.Eventually(t, proctest.Timeout, "the role takes effect on another node", func() bool {
+			code, _, _ := nodeB.do(http.MethodGet, list, withToken(token, "pageNo", "1", "pageSize", "9"))
 			return code == 200
 		})
-		there.must(http.MethodPut, auth+"/users", as(token, "username", name, "newPassword", "second"))
-		if here.login(name, "second") == "" {
+		nodeB.must(http.MethodPut, auth+"/users", withToken(token, "username", name, "newPassword", "second"))
+		if nodeA.login(name, "second") == "" {
 			t.Errorf("the new password of %s does not work on another node", name)
 		}
-		proctest.Eventually(t, proctest.Timeout, "the old password is over", func() bool { return here.login(name, "first") == "" })
+		proctest.Eventually(t, proctest.Timeout, "the old password is rejected", func() bool { return nodeA.login(name, "first") == "" })
 	}
 }
 
-// The first administrator is made in the home, while the server runs or before it does, and
-// nobody has a password before.
+// The first administrator is created through the home directory, whether or not the server is
+// running. There is no default password.
 func TestFirstAdministrator(t *testing.T) {
 	t.Setenv("XDG_CONFIG_HOME", t.TempDir()) // where nactor login keeps its token
 	t.Setenv("NACTOR_PASSWORD", adminPassword)
@@ -95,10 +95,10 @@ func TestFirstAdministrator(t *testing.T) {
 	s := proctest.Start(t, t.TempDir(), "--set", "nacos.core.auth.enabled=true", "--set", tokenKey+"="+strings.TrimSpace(secret))
 	c := newClient(t, s.Addr)
 	if c.login("nacos", "nacos") != "" || c.login("nacos", "") != "" {
-		t.Fatal("there is a password that everybody knows")
+		t.Fatal("a default password works")
 	}
 	code := filepath.Join(s.Home, "data", "first-admin.code")
-	proctest.Eventually(t, proctest.Timeout, "the code", func() bool { _, err := os.Stat(code); return err == nil })
+	proctest.Eventually(t, proctest.Timeout, "the setup code file exists", func() bool { _, err := os.Stat(code); return err == nil })
 	for _, args := range [][]string{
 		{"user", "create", "nacos", "--admin", "--home", s.Home}, {"login", "--server", s.Addr}, {"members", "--server", s.Addr},
 		{"user", "create", "second", "--admin", "--server", s.Addr}, {"actors", "--server", s.Addr},
@@ -107,7 +107,7 @@ func TestFirstAdministrator(t *testing.T) {
 			t.Fatalf("%v: %v\n%s", args, err, out)
 		}
 	}
-	proctest.Eventually(t, proctest.Timeout, "the code is over", func() bool { _, err := os.Stat(code); return err != nil })
+	proctest.Eventually(t, proctest.Timeout, "the setup code file is removed", func() bool { _, err := os.Stat(code); return err != nil })
 	s.Stop(proctest.Timeout)
 
 	// Recovery for an operator who has lost all passwords but can access the machine.
@@ -133,25 +133,25 @@ func TestOwnHealthChecksAreUnprivileged(t *testing.T) {
 	s := proctest.Start(t, t.TempDir())
 	c := newClient(t, s.Addr)
 	port := s.Addr[strings.LastIndexByte(s.Addr, ':')+1:]
-	own, err := strconv.Atoi(port)
+	ownPort, err := strconv.Atoi(port)
 	if err != nil {
 		t.Fatal(err)
 	}
 	path := "/nacos/v1/core/ops/actors"
 	if code, _, _ := c.do(http.MethodGet, path, nil); code != 200 {
-		t.Fatal("this machine may not ask for it")
+		t.Fatal("the endpoint rejects a request from loopback")
 	}
 	c.must(http.MethodPost, "/nacos/v1/ns/service", url.Values{"serviceName": {"trap"}})
 	c.must(http.MethodPut, "/nacos/v1/ns/cluster", url.Values{"serviceName": {"trap"}, "clusterName": {"DEFAULT"}, "checkPort": {port}, "useInstancePort4Check": {"true"},
 		"healthChecker": {`{"type":"HTTP","path":"` + path + `","headers":"Nactor-Health-Check:|X:y","expectedResponseCode":200}`}})
 	c.must(http.MethodPost, "/nacos/v1/ns/instance", url.Values{"serviceName": {"trap"}, "ip": {"127.0.0.1"}, "port": {port}, "ephemeral": {"false"}})
-	proctest.Eventually(t, proctest.Timeout, "the check is refused", func() bool {
-		return strings.Contains(s.Log("audit.log"), "GET "+path) && !c.healthOf("trap", own)
+	proctest.Eventually(t, proctest.Timeout, "the check is rejected", func() bool {
+		return strings.Contains(s.Log("audit.log"), "GET "+path) && !c.healthOf("trap", ownPort)
 	})
 }
 
-// A token adds little to the CPU time of a heartbeat. Servers with and without authentication
-// take turns until the median ratio is clear.
+// Checking a token adds little to the CPU time of a heartbeat. The test alternates between servers
+// with and without authentication until the median ratio reaches the target.
 func TestTokensAreCheap(t *testing.T) {
 	proctest.Long(t)
 	secret, err := nactor(t, "secret")
@@ -160,15 +160,15 @@ func TestTokensAreCheap(t *testing.T) {
 	}
 	const path = "/nacos/v1/ns/instance"
 	query := instance("beaten", 1)
-	open := newClient(t, proctest.Start(t, t.TempDir()).Addr)
-	guarded := newClient(t, proctest.Start(t, t.TempDir(), "--set", "nacos.core.auth.enabled=true", "--set", tokenKey+"="+strings.TrimSpace(secret), "--set", "nactor.auth.admin-password="+adminPassword).Addr)
-	token := guarded.login("nacos", adminPassword)
-	// An application, whose permissions are checked on each request.
+	noAuth := newClient(t, proctest.Start(t, t.TempDir()).Addr)
+	withAuth := newClient(t, proctest.Start(t, t.TempDir(), "--set", "nacos.core.auth.enabled=true", "--set", tokenKey+"="+strings.TrimSpace(secret), "--set", "nactor.auth.admin-password="+adminPassword).Addr)
+	token := withAuth.login("nacos", adminPassword)
+	// Use an ordinary user, whose permissions are checked on each request.
 	admin := url.Values{"accessToken": {token}, "username": {"app"}, "password": {"battery"}, "role": {"app"}, "resource": {":*:*"}, "action": {"rw"}}
 	for _, what := range []string{"users", "roles", "permissions"} {
-		guarded.must(http.MethodPost, "/nacos/v1/auth/"+what, admin)
+		withAuth.must(http.MethodPost, "/nacos/v1/auth/"+what, admin)
 	}
-	query.Set("accessToken", guarded.login("app", "battery"))
+	query.Set("accessToken", withAuth.login("app", "battery"))
 	cost := func(c *client) float64 {
 		c.must(http.MethodPost, path, query)
 		raw := []byte("PUT " + path + "/beat?" + query.Encode() + " HTTP/1.1\r\nHost: bench\r\nContent-Length: 0\r\n\r\n")
@@ -178,11 +178,11 @@ func TestTokensAreCheap(t *testing.T) {
 	}
 	var ratios []float64
 	for len(ratios) < 60 {
-		without, with := cost(open), cost(guarded)
+		without, with := cost(noAuth), cost(withAuth)
 		ratios = append(ratios, without/with)
 		slices.Sort(ratios)
-		if middle := ratios[len(ratios)/2]; len(ratios) >= 7 && middle >= 0.9 {
-			t.Logf("%.2f after %d turns", middle, len(ratios))
+		if median := ratios[len(ratios)/2]; len(ratios) >= 7 && median >= 0.9 {
+			t.Logf("%.2f after %d rounds", median, len(ratios))
 			return
 		}
 	}

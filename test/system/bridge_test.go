@@ -15,8 +15,8 @@ import (
 	"nactor/test/proctest"
 )
 
-// sides is a local Nactor server or cluster and a remote Nacos, connected by a bridge.
-type sides struct {
+// bridgeTest is a local Nactor server or cluster and a remote Nacos, connected by a bridge.
+type bridgeTest struct {
 	*testing.T
 	local  *client
 	remote *nacostest.Nacos
@@ -27,23 +27,23 @@ var bridged = nacostest.Service{Namespace: "public", Group: "DEFAULT_GROUP", Nam
 // longTimeouts is metadata that keeps instances alive, since these tests send no heartbeats.
 var longTimeouts = map[string]string{"preserved.heart.beat.timeout": "120000", "preserved.ip.delete.timeout": "120000"}
 
-// app is the application at 127.0.1.i, as both servers know it.
+// app returns the instance of the application at 127.0.1.i.
 func app(i int) nacostest.Instance {
 	return nacostest.Instance{IP: fmt.Sprint("127.0.1.", i), Port: 80, Weight: 1, Healthy: true, Enabled: true, Ephemeral: true, Cluster: "DEFAULT", Metadata: longTimeouts}
 }
 
-func (s *sides) registerRemote(i int) { s.remote.Register(fmt.Sprint("app", i), bridged, app(i)) }
-func (s *sides) leaveThere(i int)     { s.remote.Register(fmt.Sprint("app", i), bridged) }
+func (s *bridgeTest) registerRemote(i int)   { s.remote.Register(fmt.Sprint("app", i), bridged, app(i)) }
+func (s *bridgeTest) deregisterRemote(i int) { s.remote.Register(fmt.Sprint("app", i), bridged) }
 
-func (s *sides) registerHere(i int) {
+func (s *bridgeTest) registerLocal(i int) {
 	s.local.must("POST", "/nacos/v1/ns/instance", url.Values{"serviceName": {"s"}, "ip": {app(i).IP}, "port": {"80"}, "metadata": {"preserved.heart.beat.timeout=120000,preserved.ip.delete.timeout=120000"}})
 }
 
-func (s *sides) leaveHere(i int) {
+func (s *bridgeTest) deregisterLocal(i int) {
 	s.local.must("DELETE", "/nacos/v1/ns/instance", url.Values{"serviceName": {"s"}, "ip": {app(i).IP}, "port": {"80"}})
 }
 
-func (s *sides) listedHere() string {
+func (s *bridgeTest) listLocal() string {
 	var out []string
 	for _, h := range s.local.list("s") {
 		one := fmt.Sprint(h.IP, ":", h.Port)
@@ -56,8 +56,8 @@ func (s *sides) listedHere() string {
 	return strings.Join(out, " ")
 }
 
-// show waits until both sides list the same applications.
-func (s *sides) show(applications ...int) {
+// awaitListed waits until both sides list exactly the given applications.
+func (s *bridgeTest) awaitListed(applications ...int) {
 	s.Helper()
 	var want []string
 	for _, i := range applications {
@@ -65,47 +65,48 @@ func (s *sides) show(applications ...int) {
 	}
 	all := strings.Join(want, " ")
 	proctest.Eventually(s, proctest.Timeout, "both sides to list "+all, func() error {
-		if here, there := s.listedHere(), s.remote.Listed(bridged); here != all || there != all {
-			return fmt.Errorf("here %q, there %q", here, there)
+		if local, remote := s.listLocal(), s.remote.Listed(bridged); local != all || remote != all {
+			return fmt.Errorf("local %q, remote %q", local, remote)
 		}
 		return nil
 	})
 }
 
-// steady looks at the lists of the sides that are asked for, again and again until it is ended: an application has to be listed once in each.
-func (s *sides) steady(i int, here, there func() bool) (end func()) {
+// watchListed checks, until end is called, that application i is listed exactly once on each side
+// whose predicate returns true.
+func (s *bridgeTest) watchListed(i int, local, remote func() bool) (end func()) {
 	want := app(i).IP + ":80"
 	return watch(func() bool {
-		if here() {
-			if list := s.listedHere(); strings.Count(list, want) != 1 {
-				s.Errorf("here %s is not listed once: %q", want, list)
+		if local() {
+			if list := s.listLocal(); strings.Count(list, want) != 1 {
+				s.Errorf("%s is not listed exactly once locally: %q", want, list)
 				return false
 			}
 		}
-		if list := s.remote.Listed(bridged); there() && strings.Count(list, want) != 1 {
-			s.Errorf("there %s is not listed once: %q", want, list)
+		if list := s.remote.Listed(bridged); remote() && strings.Count(list, want) != 1 {
+			s.Errorf("%s is not listed exactly once remotely: %q", want, list)
 			return false
 		}
 		return true
 	})
 }
 
-// registered looks whether an application is registered there at any time.
-func (s *sides) registered(i int) (end func()) {
+// watchRegistered checks, until end is called, that application i stays registered remotely.
+func (s *bridgeTest) watchRegistered(i int) (end func()) {
 	return watch(func() bool {
-		is := s.remote.Registered(bridged, app(i).IP)
-		if !is {
-			s.Errorf("%s was not registered there for a moment", app(i).IP)
+		ok := s.remote.Registered(bridged, app(i).IP)
+		if !ok {
+			s.Errorf("%s was briefly not registered remotely", app(i).IP)
 		}
-		return is
+		return ok
 	})
 }
 
-// watch looks again and again, until it is ended or look returns false.
-func watch(look func() bool) (end func()) {
-	quit, over := make(chan struct{}), sync.WaitGroup{}
-	over.Go(func() {
-		for look() {
+// watch polls check until it returns false or end is called.
+func watch(check func() bool) (end func()) {
+	quit, wg := make(chan struct{}), sync.WaitGroup{}
+	wg.Go(func() {
+		for check() {
 			select {
 			case <-time.After(2 * time.Millisecond):
 			case <-quit:
@@ -113,13 +114,13 @@ func watch(look func() bool) (end func()) {
 			}
 		}
 	})
-	return func() { close(quit); over.Wait() }
+	return func() { close(quit); wg.Wait() }
 }
 
 func always() bool { return true }
 func never() bool  { return false }
 
-func (s *sides) start(more ...string) {
+func (s *bridgeTest) start(more ...string) {
 	s.Helper()
 	if out, err := nactor(s.T, append([]string{"bridge", "start", "--to", "http://" + s.remote.Addr, "--server", s.local.addr}, more...)...); err != nil {
 		s.Fatal(out)
@@ -133,9 +134,9 @@ func TestBridge(t *testing.T) {
 		t.Run(version, func(t *testing.T) {
 			t.Parallel()
 			server := proctest.Start(t, t.TempDir())
-			s := &sides{t, newClient(t, server.Addr), nacostest.Start(t, version)}
+			s := &bridgeTest{t, newClient(t, server.Addr), nacostest.Start(t, version)}
 			s.registerRemote(1)
-			s.registerHere(2)
+			s.registerLocal(2)
 			s.remote.PutConfig("old", "a: 1")
 			s.local.must("POST", "/nacos/v1/cs/configs", url.Values{"dataId": {"new"}, "group": {"g"}, "content": {"b: 1"}, "desc": {"ours"}})
 			proctest.Eventually(t, proctest.Timeout, "the old server to list its application", func() bool { return s.remote.Listed(bridged) != "" })
@@ -144,14 +145,14 @@ func TestBridge(t *testing.T) {
 				t.Errorf("%v %s", err, out)
 			}
 			s.start()
-			s.show(1, 2)
+			s.awaitListed(1, 2)
 
-			end := s.steady(1, always, always)
-			s.registerHere(1)
-			s.leaveThere(1)
-			time.Sleep(2 * nacostest.Lag) // what was wrong would be seen by then
+			end := s.watchListed(1, always, always)
+			s.registerLocal(1)
+			s.deregisterRemote(1)
+			time.Sleep(2 * nacostest.Lag) // long enough for an error to show
 			s.registerRemote(1)
-			s.leaveHere(1)
+			s.deregisterLocal(1)
 			time.Sleep(2 * nacostest.Lag)
 			end()
 			out, err = nactor(t, "bridge", "status", "--server", s.local.addr)
@@ -159,129 +160,131 @@ func TestBridge(t *testing.T) {
 				t.Errorf("%v %s", err, out)
 			}
 
-			s.persistent()
-			s.configurations()
+			s.testPersistent()
+			s.testConfigs()
 
-			s.registerHere(3)
-			s.show(1, 2, 3)
-			s.leaveThere(1)
-			s.leaveHere(3)
-			s.show(2)
+			s.registerLocal(3)
+			s.awaitListed(1, 2, 3)
+			s.deregisterRemote(1)
+			s.deregisterLocal(3)
+			s.awaitListed(2)
 			s.registerRemote(1)
-			s.show(1, 2)
+			s.awaitListed(1, 2)
 
 			// The local server restarts; migrated instances stay listed remotely.
-			end = s.steady(2, never, always)
+			end = s.watchListed(2, never, always)
 			if code := server.Stop(proctest.Timeout); code != 0 {
 				t.Error("exit code", code)
 			}
 			server.Restart()
 			time.Sleep(2 * nacostest.Lag)
 			end()
-			s.show(1, 2)
+			s.awaitListed(1, 2)
 
-			// Other settings.
-			end = s.registered(2)
+			// Change the bridge's settings.
+			end = s.watchRegistered(2)
 			s.start("--namespaces", "public")
 			time.Sleep(2 * nacostest.Lag)
 			end()
-			s.show(1, 2)
+			s.awaitListed(1, 2)
 
-			// Nacos starts again, with nothing registered. Meanwhile a configuration changes on both sides.
+			// Nacos restarts and loses its instances. Meanwhile a config changes on both sides.
 			s.remote.PutConfig("contested", "1")
-			s.both("contested", "1")
-			end = s.steady(1, always, never)
+			s.awaitConfig("contested", "1")
+			end = s.watchListed(1, always, never)
 			s.remote.Stop()
 			s.local.must("POST", "/nacos/v1/cs/configs", url.Values{"dataId": {"contested"}, "group": {"g"}, "content": {"earlier"}})
 			s.remote.PutConfig("contested", "later")
 			s.remote.Restart()
-			proctest.Eventually(t, proctest.Timeout, "the copies to be back", func() bool {
+			proctest.Eventually(t, proctest.Timeout, "the mirrored instances to be restored", func() bool {
 				return s.remote.Listed(bridged) == "127.0.1.2:80"
 			})
 			s.registerRemote(1)
-			s.show(1, 2)
+			s.awaitListed(1, 2)
 			end()
-			s.both("contested", "later")
+			s.awaitConfig("contested", "later")
 
-			// It ends when it has just registered something there, which lists do not show yet.
+			// Stop the bridge right after it has registered an instance remotely, before remote
+			// lists show it.
 			kept := nacostest.Service{Namespace: "public", Group: "DEFAULT_GROUP", Name: "kept"}
 			s.local.must("POST", "/nacos/v1/ns/instance", url.Values{"serviceName": {"kept"}, "ip": {app(8).IP}, "port": {"80"}, "ephemeral": {"false"}})
-			proctest.Eventually(t, proctest.Timeout, "the copy to be registered", func() bool { return s.remote.Registered(kept, app(8).IP) })
+			proctest.Eventually(t, proctest.Timeout, "the mirrored instance to be registered", func() bool { return s.remote.Registered(kept, app(8).IP) })
 			if out, err := nactor(t, "bridge", "stop", "--server", s.local.addr); err != nil {
 				t.Error(out)
 			}
-			proctest.Eventually(t, proctest.Timeout, "each side to list its own", func() bool {
-				return s.listedHere() == "127.0.1.2:80" && s.remote.Listed(bridged) == "127.0.1.1:80" && s.remote.Listed(kept) == "" && len(s.local.list("kept")) == 2
+			proctest.Eventually(t, proctest.Timeout, "each side to list only its own instances", func() bool {
+				return s.listLocal() == "127.0.1.2:80" && s.remote.Listed(bridged) == "127.0.1.1:80" && s.remote.Listed(kept) == "" && len(s.local.list("kept")) == 2
 			})
 
-			// It begins again. What has changed meanwhile is copied, and nothing is removed.
+			// Start the bridge again. It copies what changed in the meantime and deletes nothing.
 			s.local.must("POST", "/nacos/v1/cs/configs", url.Values{"dataId": {"many0"}, "group": {"g"}, "content": {"a: 2"}})
 			s.remote.RemoveConfig("many1", false)
 			s.local.must("DELETE", "/nacos/v1/cs/configs", url.Values{"dataId": {"many2"}, "group": {"g"}})
 			s.start()
-			s.both("many0", "a: 2")
-			s.both("many1", "a: 1")
-			s.both("many2", "a: 1")
+			s.awaitConfig("many0", "a: 2")
+			s.awaitConfig("many1", "a: 1")
+			s.awaitConfig("many2", "a: 1")
 		})
 	}
 }
 
-// persistent has a persistent instance registered and deregistered in all orders. Health is each server's own matter.
-func (s *sides) persistent() {
+// testPersistent registers and deregisters a persistent instance on both sides, in every order.
+// Each server checks health on its own.
+func (s *bridgeTest) testPersistent() {
 	s.Helper()
 	service := nacostest.Service{Namespace: "public", Group: "DEFAULT_GROUP", Name: "kept"}
 	in := app(7)
 	in.Ephemeral = false
-	here := func(method string) {
+	local := func(method string) {
 		s.local.must(method, "/nacos/v1/ns/instance", url.Values{"serviceName": {"kept"}, "ip": {in.IP}, "port": {"80"}, "ephemeral": {"false"}, "metadata": {"a=b"}})
 	}
 	both := func(want int) {
 		s.Helper()
 		proctest.Eventually(s, proctest.Timeout, fmt.Sprintf("both sides to list it %d times", want), func() error {
-			if list, there := s.local.list("kept"), s.remote.Listed(service); len(list) != want || strings.Count(there, in.IP) != want {
-				return fmt.Errorf("here %v, there %q", list, there)
+			if list, remote := s.local.list("kept"), s.remote.Listed(service); len(list) != want || strings.Count(remote, in.IP) != want {
+				return fmt.Errorf("local %v, remote %q", list, remote)
 			}
 			return nil
 		})
 	}
-	here("POST")
+	local("POST")
 	both(1)
-	if held := s.remote.Persistent(service, in); held == nil || held.Metadata["a"] != "b" {
-		s.Errorf("the copy is %+v", held)
+	if mirrored := s.remote.Persistent(service, in); mirrored == nil || mirrored.Metadata["a"] != "b" {
+		s.Errorf("the mirrored instance is %+v", mirrored)
 	}
-	time.Sleep(3 * nacostest.Lag) // the bridge has seen it, too
+	time.Sleep(3 * nacostest.Lag) // let the bridge see it too
 	end := watch(func() bool {
 		if list := s.local.list("kept"); len(list) != 1 {
-			s.Errorf("a persistent instance is listed %d times here", len(list))
+			s.Errorf("a persistent instance is listed %d times locally", len(list))
 			return false
 		}
 		return true
 	})
 	s.remote.RegisterPersistent(service, in)
-	here("DELETE")
-	time.Sleep(4 * nacostest.Lag) // what was wrong would be seen by then
+	local("DELETE")
+	time.Sleep(4 * nacostest.Lag) // long enough for an error to show
 	both(1)
-	here("POST")
-	misses := watch(func() bool { // from 2.2 on a server tells soon enough that an application has left
+	local("POST")
+	endRemoteWatch := watch(func() bool { // Nacos 2.2 and later report a deregistration soon enough
 		list := s.remote.Listed(service)
 		if s.remote.Version != "2.0.3" && strings.Count(list, in.IP) != 1 {
-			s.Errorf("a persistent instance that has moved is not listed once there: %q", list)
+			s.Errorf("a migrated persistent instance is not listed exactly once remotely: %q", list)
 			return false
 		}
 		return true
 	})
 	s.remote.DeregisterPersistent(service, in)
 	time.Sleep(4 * nacostest.Lag)
-	misses()
+	endRemoteWatch()
 	both(1)
 	end()
-	here("DELETE")
+	local("DELETE")
 	both(0)
 	s.remote.RegisterPersistent(service, in)
 	both(1)
 	s.remote.DeregisterPersistent(service, in)
 	both(0)
-	here("POST")
+	local("POST")
 	both(1)
 }
 
@@ -289,26 +292,26 @@ func (s *sides) persistent() {
 // reports that as long as the instance is registered.
 func TestBridgeReportsRejectedPersistentInstance(t *testing.T) {
 	t.Parallel()
-	s := &sides{t, newClient(t, proctest.Start(t, t.TempDir()).Addr), nacostest.Start(t, "2.5.1")}
+	s := &bridgeTest{t, newClient(t, proctest.Start(t, t.TempDir()).Addr), nacostest.Start(t, "2.5.1")}
 	s.registerRemote(1)
 	s.start()
-	s.show(1)
-	told := func(want bool) {
+	s.awaitListed(1)
+	awaitProblem := func(want bool) {
 		t.Helper()
-		proctest.Eventually(t, proctest.Timeout, fmt.Sprint("that the bridge has a problem to be ", want), func() bool {
+		proctest.Eventually(t, proctest.Timeout, fmt.Sprint("the status to report a problem: ", want), func() bool {
 			out, err := nactor(t, "bridge", "status", "--server", s.local.addr)
 			return err == nil && strings.Contains(out, "a persistent instance of service public@@DEFAULT_GROUP@@s cannot") == want
 		})
 	}
 	in := url.Values{"serviceName": {"s"}, "ip": {app(2).IP}, "port": {"80"}, "ephemeral": {"false"}}
 	s.local.must("POST", "/nacos/v1/ns/instance", in)
-	told(true)
+	awaitProblem(true)
 	s.local.must("DELETE", "/nacos/v1/ns/instance", in)
-	told(false)
+	awaitProblem(false)
 }
 
-// config returns a configuration, as clients of this side are given it.
-func (s *sides) config(dataID string, more ...string) string {
+// config returns a config as the local server serves it to clients.
+func (s *bridgeTest) config(dataID string, more ...string) string {
 	s.Helper()
 	query := url.Values{"dataId": {dataID}, "group": {"g"}}
 	if len(more) > 0 {
@@ -321,16 +324,16 @@ func (s *sides) config(dataID string, more ...string) string {
 	return text
 }
 
-// both waits until both sides have the same content; "" means no config.
-func (s *sides) both(dataID, want string) {
+// awaitConfig waits until both sides have the same content; "" means no config.
+func (s *bridgeTest) awaitConfig(dataID, want string) {
 	s.Helper()
 	proctest.Eventually(s, proctest.Timeout, dataID+" to be "+want+" on both sides", func() error {
-		there := ""
+		remote := ""
 		if x := s.remote.Config(dataID); x != nil {
-			there = x.Content
+			remote = x.Content
 		}
-		if text := s.config(dataID); there != want || text != want && !(want == "" && strings.Contains(text, "not exist")) {
-			return fmt.Errorf("here %q, there %q", text, there)
+		if text := s.config(dataID); remote != want || text != want && !(want == "" && strings.Contains(text, "not exist")) {
+			return fmt.Errorf("local %q, remote %q", text, remote)
 		}
 		return nil
 	})
@@ -340,22 +343,22 @@ func (s *sides) both(dataID, want string) {
 // instance replaces it.
 func TestBridgeLeavesNothingBehind(t *testing.T) {
 	t.Parallel()
-	for name, end := range map[string]func(*sides){
-		"ended":          func(s *sides) { s.local.must("DELETE", "/nacos/v1/core/ops/bridge", nil) },
-		"other services": func(s *sides) { s.start("--services", "other") },
+	for name, end := range map[string]func(*bridgeTest){
+		"ended":          func(s *bridgeTest) { s.local.must("DELETE", "/nacos/v1/core/ops/bridge", nil) },
+		"other services": func(s *bridgeTest) { s.start("--services", "other") },
 	} {
 		t.Run(name, func(t *testing.T) {
 			t.Parallel()
-			s := &sides{t, newClient(t, proctest.Start(t, t.TempDir()).Addr), nacostest.Start(t, "2.5.1")}
+			s := &bridgeTest{t, newClient(t, proctest.Start(t, t.TempDir()).Addr), nacostest.Start(t, "2.5.1")}
 			s.registerRemote(1)
 			s.registerRemote(2)
 			s.start()
-			s.show(1, 2)
-			s.registerHere(1)
+			s.awaitListed(1, 2)
+			s.registerLocal(1)
 			end(s)
-			proctest.Eventually(t, proctest.Timeout, "only what has moved to be listed", func() bool { return s.listedHere() == "127.0.1.1:80" })
-			s.leaveHere(1)
-			proctest.Eventually(t, proctest.Timeout, "nothing to be listed", func() bool { return s.listedHere() == "" })
+			proctest.Eventually(t, proctest.Timeout, "only the migrated instance to be listed", func() bool { return s.listLocal() == "127.0.1.1:80" })
+			s.deregisterLocal(1)
+			proctest.Eventually(t, proctest.Timeout, "nothing to be listed", func() bool { return s.listLocal() == "" })
 		})
 	}
 }
@@ -367,66 +370,66 @@ func TestBridgeToItself(t *testing.T) {
 	if out, err := nactor(t, "bridge", "start", "--to", addr, "--server", addr); err != nil {
 		t.Fatal(out)
 	}
-	proctest.Eventually(t, proctest.Timeout, "the status to say so", func() bool {
+	proctest.Eventually(t, proctest.Timeout, "the status to report the loop", func() bool {
 		out, err := nactor(t, "bridge", "status", "--server", addr)
 		return err == nil && strings.Contains(out, "points to itself")
 	})
 }
 
-// configurations changes some on both sides.
-func (s *sides) configurations() {
+// testConfigs changes configs on both sides.
+func (s *bridgeTest) testConfigs() {
 	s.Helper()
-	s.both("old", "a: 1")
-	s.both("new", "b: 1")
+	s.awaitConfig("old", "a: 1")
+	s.awaitConfig("new", "b: 1")
 	if x := s.remote.Config("new"); x.Desc != "ours" {
-		s.Errorf("the copy is %+v", x)
+		s.Errorf("the remote copy is %+v", x)
 	}
-	s.remote.PutConfig("new", "b: 1") // which takes away the description
-	proctest.Eventually(s, proctest.Timeout, "the description to go", func() bool { return !strings.Contains(s.config("new", "all"), "ours") })
+	s.remote.PutConfig("new", "b: 1") // clears the description
+	proctest.Eventually(s, proctest.Timeout, "the description to be cleared", func() bool { return !strings.Contains(s.config("new", "all"), "ours") })
 	s.local.must("POST", "/nacos/v1/cs/configs", url.Values{"dataId": {"new"}, "group": {"g"}, "content": {"b: 1"}, "desc": {"ours again"}, "type": {"yaml"}, "use": {"ours only"}})
-	proctest.Eventually(s, proctest.Timeout, "type and description to be there", func() bool {
+	proctest.Eventually(s, proctest.Timeout, "type and description to be synced", func() bool {
 		x := s.remote.Config("new")
 		return x.Desc == "ours again" && x.Type == "yaml"
 	})
-	s.releases()
+	s.testGrayReleases()
 
-	// The other side has encrypted a config. It changes only locally.
+	// The remote side encrypts cipher-* configs. This one is changed only locally.
 	s.remote.PutConfig("cipher-a", "secret")
-	s.both("cipher-a", "secret")
+	s.awaitConfig("cipher-a", "secret")
 	s.local.must("POST", "/nacos/v1/cs/configs", url.Values{"dataId": {"cipher-a"}, "group": {"g"}, "content": {"another secret"}})
-	s.both("cipher-a", "another secret")
+	s.awaitConfig("cipher-a", "another secret")
 	if out, err := nactor(s.T, "bridge", "status", "--server", s.local.addr); err != nil || strings.Contains(out, "cipher-a") {
 		s.Errorf("%v %s", err, out)
 	}
 	s.remote.PutConfig("new", "b: 2")
-	s.both("new", "b: 2")
+	s.awaitConfig("new", "b: 2")
 	if text := s.config("new", "all"); !strings.Contains(text, "ours only") {
-		s.Errorf("what the other side does not tell is lost here: %s", text)
+		s.Errorf("a field that the remote side does not report was lost locally: %s", text)
 	}
 	s.local.must("POST", "/nacos/v1/cs/configs", url.Values{"dataId": {"old"}, "group": {"g"}, "content": {"a: 2"}})
-	s.both("old", "a: 2")
+	s.awaitConfig("old", "a: 2")
 	s.remote.RemoveConfig("new", false)
-	s.both("new", "")
+	s.awaitConfig("new", "")
 	s.remote.RemoveConfig("old", true)
-	s.both("old", "a: 2")
+	s.awaitConfig("old", "a: 2")
 	s.local.must("DELETE", "/nacos/v1/cs/configs", url.Values{"dataId": {"old"}, "group": {"g"}})
-	s.both("old", "")
+	s.awaitConfig("old", "")
 
-	// Clients may use a namespace that nobody has created. What is there is copied once.
+	// Clients may use a namespace that was never created. Its configs are copied only once.
 	before := s.remote.ConfigWrites()
 	s.local.must("POST", "/nacos/v1/cs/configs", url.Values{"tenant": {"nowhere"}, "dataId": {"n"}, "group": {"g"}, "content": {"n: 1"}})
 	proctest.Eventually(s, proctest.Timeout, "the copy", func() bool { return s.remote.ConfigWrites() > before })
-	time.Sleep(3 * time.Second) // the bridge compares each second
+	time.Sleep(3 * time.Second) // the bridge syncs every second
 	if n := s.remote.ConfigWrites() - before; n != 1 {
-		s.Errorf("a configuration was written %d times there", n)
+		s.Errorf("a config was written %d times remotely", n)
 	}
-	s.missing()
+	s.testMassDeletion()
 }
 
-// releases has beta releases and releases for tags begin, change and end on both sides.
-func (s *sides) releases() {
+// testGrayReleases creates, changes and deletes beta and tag gray releases on both sides.
+func (s *bridgeTest) testGrayReleases() {
 	s.Helper()
-	here := func(dataID, name string) string {
+	local := func(dataID, name string) string {
 		for line := range strings.Lines(s.local.must("GET", "/nacos/v1/core/ops/contents", url.Values{"kind": {"configurations"}})) {
 			var page struct {
 				Data []struct {
@@ -447,11 +450,11 @@ func (s *sides) releases() {
 		}
 		return ""
 	}
-	both := func(name, there, want string) {
+	both := func(name, remote, want string) {
 		s.Helper()
 		proctest.Eventually(s, proctest.Timeout, name+" to be "+want+" on both sides", func() error {
-			if ours, theirs := here("new", name), s.remote.Gray("new", there); ours != want || theirs != want {
-				return fmt.Errorf("here %q, there %q", ours, theirs)
+			if gotLocal, gotRemote := local("new", name), s.remote.Gray("new", remote); gotLocal != want || gotRemote != want {
+				return fmt.Errorf("local %q, remote %q", gotLocal, gotRemote)
 			}
 			return nil
 		})
@@ -467,71 +470,71 @@ func (s *sides) releases() {
 	both("tag/blue", "tag_blue", "")
 	s.local.must("DELETE", "/nacos/v1/cs/configs", url.Values{"dataId": {"new"}, "group": {"g"}, "beta": {"true"}})
 	both("beta", "beta", "")
-	s.both("new", main)
+	s.awaitConfig("new", main)
 	s.remote.PutGray("new", "beta", "theirs", "127.0.0.7")
 	both("beta", "beta", "theirs 127.0.0.7")
 	s.remote.RemoveConfig("new", true)
-	s.both("new", main)
+	s.awaitConfig("new", main)
 	both("beta", "beta", "theirs 127.0.0.7")
 }
 
-// missing deletes many remote configs at once, twice. The operator's decision applies only to the
-// first time.
-func (s *sides) missing() {
+// testMassDeletion deletes many remote configs at once, twice. The operator's decision applies only
+// to the first deletion.
+func (s *bridgeTest) testMassDeletion() {
 	s.Helper()
 	const many = 12
-	here := func() int {
+	local := func() int {
 		var page struct{ TotalCount int }
 		if err := json.Unmarshal([]byte(s.local.must("GET", "/nacos/v1/cs/configs", url.Values{"search": {"blur"}, "group": {"g"}, "dataId": {"many*"}, "pageNo": {"1"}, "pageSize": {"1"}})), &page); err != nil {
 			s.Fatal(err)
 		}
 		return page.TotalCount
 	}
-	vanish := func() {
+	createAndDelete := func() {
 		for i := range many {
 			s.remote.PutConfig(fmt.Sprint("many", i), "a: 1")
 		}
-		proctest.Eventually(s, proctest.Timeout, "all configurations to be here", func() bool { return here() == many })
+		proctest.Eventually(s, proctest.Timeout, "all configs to be copied locally", func() bool { return local() == many })
 		for i := range many {
 			s.remote.RemoveConfig(fmt.Sprint("many", i), true)
 		}
-		proctest.Eventually(s, proctest.Timeout, "the bridge to ask", func() bool {
+		proctest.Eventually(s, proctest.Timeout, "the bridge to ask for a decision", func() bool {
 			out, err := nactor(s.T, "bridge", "status", "--server", s.local.addr)
 			return err == nil && strings.Contains(out, "12 configs disappeared")
 		})
 	}
-	vanish()
+	createAndDelete()
 	if out, err := nactor(s.T, "bridge", "missing", "removed", "--server", s.local.addr); err != nil {
 		s.Fatal(out)
 	}
-	proctest.Eventually(s, proctest.Timeout, "them to go here too", func() bool { return here() == 0 })
-	vanish()
-	if n := here(); n != many {
-		s.Errorf("%d configurations are here, want %d", n, many)
+	proctest.Eventually(s, proctest.Timeout, "the local copies to be deleted", func() bool { return local() == 0 })
+	createAndDelete()
+	if n := local(); n != many {
+		s.Errorf("%d local configs, want %d", n, many)
 	}
 	if out, err := nactor(s.T, "bridge", "missing", "lost", "--server", s.local.addr); err != nil {
 		s.Fatal(out)
 	}
-	proctest.Eventually(s, proctest.Timeout, "them to be there again", func() bool { return s.remote.Config("many0") != nil })
+	proctest.Eventually(s, proctest.Timeout, "the remote configs to be restored", func() bool { return s.remote.Config("many0") != nil })
 }
 
 // While the remote side is down, a config is changed on one side and deleted on the other, and a
 // gray release is changed on both. The bridge reports which change won.
 func TestBridgeReportsConflicts(t *testing.T) {
 	t.Parallel()
-	s := &sides{t, newClient(t, proctest.Start(t, t.TempDir()).Addr), nacostest.Start(t, "2.5.1")}
+	s := &bridgeTest{t, newClient(t, proctest.Start(t, t.TempDir()).Addr), nacostest.Start(t, "2.5.1")}
 	for _, dataID := range []string{"a", "b", "c"} {
 		s.remote.PutConfig(dataID, "1")
 	}
 	s.start()
 	for _, dataID := range []string{"a", "b", "c"} {
-		s.both(dataID, "1")
+		s.awaitConfig(dataID, "1")
 	}
 	release := url.Values{"dataId": {"c"}, "group": {"g"}, "content": {"first"}, "tag": {"blue"}}
 	s.local.must("POST", "/nacos/v1/cs/configs", release)
-	proctest.Eventually(t, proctest.Timeout, "the release to be there", func() bool { return s.remote.Gray("c", "tag_blue") == "first" })
-	s.remote.PutConfig("a", "2") // once this is here, the comparison that has copied the release is over
-	s.both("a", "2")
+	proctest.Eventually(t, proctest.Timeout, "the gray release to be synced", func() bool { return s.remote.Gray("c", "tag_blue") == "first" })
+	s.remote.PutConfig("a", "2") // once this arrives, the sync that copied the gray release is done
+	s.awaitConfig("a", "2")
 
 	s.remote.Stop()
 	s.remote.RemoveConfig("a", false)
@@ -542,8 +545,8 @@ func TestBridgeReportsConflicts(t *testing.T) {
 	release.Set("content", "ours")
 	s.local.must("POST", "/nacos/v1/cs/configs", release)
 	s.remote.Restart()
-	s.both("a", "ours")
-	s.both("b", "theirs")
+	s.awaitConfig("a", "ours")
+	s.awaitConfig("b", "theirs")
 	for _, want := range []string{"g/a: the local change wins", "g/b: the remote change wins", "g/c, release tag/blue: the remote change wins"} {
 		proctest.Eventually(t, proctest.Timeout, "the status to say "+want, func() bool {
 			out, err := nactor(t, "bridge", "status", "--server", s.local.addr)
@@ -553,46 +556,46 @@ func TestBridgeReportsConflicts(t *testing.T) {
 }
 
 // Deleting a local config deletes its gray releases. Nacos would keep them.
-func TestBridgeRemovesReleasesWithConfiguration(t *testing.T) {
+func TestBridgeDeletesGrayReleasesWithConfig(t *testing.T) {
 	t.Parallel()
-	s := &sides{t, newClient(t, proctest.Start(t, t.TempDir()).Addr), nacostest.Start(t, "2.0.3")}
+	s := &bridgeTest{t, newClient(t, proctest.Start(t, t.TempDir()).Addr), nacostest.Start(t, "2.0.3")}
 	s.remote.PutConfig("a", "1")
 	s.start()
-	s.both("a", "1")
+	s.awaitConfig("a", "1")
 	s.local.must("POST", "/nacos/v1/cs/configs", url.Values{"dataId": {"a"}, "group": {"g"}, "content": {"2"}, "tag": {"blue"}})
-	proctest.Eventually(t, proctest.Timeout, "the release to be there", func() bool { return s.remote.Gray("a", "tag_blue") == "2" })
+	proctest.Eventually(t, proctest.Timeout, "the gray release to be synced", func() bool { return s.remote.Gray("a", "tag_blue") == "2" })
 	s.local.must("DELETE", "/nacos/v1/cs/configs", url.Values{"dataId": {"a"}, "group": {"g"}})
-	s.both("a", "")
+	s.awaitConfig("a", "")
 	if left := s.remote.Gray("a", "tag_blue"); left != "" {
-		t.Errorf("the release is still there: %q", left)
+		t.Errorf("the gray release still exists remotely: %q", left)
 	}
 }
 
 // Copying many configs is slow, but must not delay later changes by a multiple of that time.
-func TestBridgeAfterManyConfigurations(t *testing.T) {
+func TestBridgeAfterManyConfigs(t *testing.T) {
 	t.Parallel()
-	s := &sides{t, newClient(t, proctest.Start(t, t.TempDir()).Addr), nacostest.Start(t, "2.5.1")}
+	s := &bridgeTest{t, newClient(t, proctest.Start(t, t.TempDir()).Addr), nacostest.Start(t, "2.5.1")}
 	for i := range 16 {
 		s.remote.PutConfig(fmt.Sprint("c", i), "a: 1")
 	}
 	s.remote.SlowConfigs(time.Second)
 	s.start()
-	s.both("c0", "a: 1")
+	s.awaitConfig("c0", "a: 1")
 	s.remote.SlowConfigs(0)
 	s.remote.PutConfig("c0", "a: 2")
-	s.both("c0", "a: 2")
+	s.awaitConfig("c0", "a: 2")
 }
 
-// A node that leads the bridge is killed. Nobody notices.
+// The node that leads the bridge is killed. Clients of both sides are unaffected.
 func TestBridgeLeaderFailover(t *testing.T) {
 	t.Parallel()
 	nodes := proctest.StartCluster(t, 3)
-	s := &sides{t, newClient(t, nodes[0].Addr), nacostest.Start(t, "2.5.1")}
+	s := &bridgeTest{t, newClient(t, nodes[0].Addr), nacostest.Start(t, "2.5.1")}
 	s.registerRemote(1)
-	s.registerHere(2)
+	s.registerLocal(2)
 	s.start()
-	s.show(1, 2)
-	end := s.registered(2)
+	s.awaitListed(1, 2)
+	end := s.watchRegistered(2)
 	s.start("--namespaces", "public")
 	time.Sleep(2 * nacostest.Lag)
 	end()
@@ -602,11 +605,11 @@ func TestBridgeLeaderFailover(t *testing.T) {
 	}
 	t.Log(out)
 	for _, n := range nodes {
-		var led struct{ Data struct{ Leader string } }
-		if err := json.Unmarshal([]byte(newClient(t, n.Addr).must("GET", "/nacos/v1/core/ops/bridge", nil)), &led); err != nil {
+		var status struct{ Data struct{ Leader string } }
+		if err := json.Unmarshal([]byte(newClient(t, n.Addr).must("GET", "/nacos/v1/core/ops/bridge", nil)), &status); err != nil {
 			t.Fatal(err)
 		}
-		if led.Data.Leader != "" {
+		if status.Data.Leader != "" {
 			continue
 		}
 		for _, other := range nodes {
@@ -615,49 +618,49 @@ func TestBridgeLeaderFailover(t *testing.T) {
 			}
 		}
 		kept := url.Values{"serviceName": {"kept"}, "ip": {app(7).IP}, "port": {"80"}, "ephemeral": {"false"}}
-		isKept := func(want bool) {
-			proctest.Eventually(t, proctest.Timeout, fmt.Sprintf("the persistent instance to be there: %v", want), func() error {
+		awaitRemote := func(want bool) {
+			proctest.Eventually(t, proctest.Timeout, fmt.Sprintf("the persistent instance to be registered remotely: %v", want), func() error {
 				if s.remote.Registered(nacostest.Service{Namespace: "public", Group: "DEFAULT_GROUP", Name: "kept"}, app(7).IP) != want {
-					return errors.New("it is not so")
+					return errors.New("not yet")
 				}
 				return nil
 			})
 		}
 		s.local.must("POST", "/nacos/v1/ns/instance", kept)
-		isKept(true)
-		ends := []func(){s.steady(1, always, always), s.steady(2, always, always)}
+		awaitRemote(true)
+		ends := []func(){s.watchListed(1, always, always), s.watchListed(2, always, always)}
 		n.Kill()
-		time.Sleep(6 * time.Second) // the others give it up, and its connections
+		time.Sleep(6 * time.Second) // the others time out the node and its connections
 		for _, end := range ends {
 			end()
 		}
 		s.registerRemote(3)
-		s.show(1, 2, 3)
-		s.local.must("DELETE", "/nacos/v1/ns/instance", kept) // the next leader knows who has made the record there
-		isKept(false)
+		s.awaitListed(1, 2, 3)
+		s.local.must("DELETE", "/nacos/v1/ns/instance", kept) // the new leader knows that the bridge registered it remotely
+		awaitRemote(false)
 		return
 	}
 	t.Error("no node leads the bridge")
 }
 
-// One of the servers of a cluster of Nacos dies, and another one is used.
+// When one server of the remote Nacos cluster dies, the bridge fails over to another.
 func TestBridgeUsesAnotherServer(t *testing.T) {
 	t.Parallel()
 	for _, version := range []string{"1.4.2", "2.5.1"} {
 		t.Run(version, func(t *testing.T) {
 			t.Parallel()
-			s := &sides{t, newClient(t, proctest.Start(t, t.TempDir()).Addr), nacostest.Start(t, version)}
-			next := &sides{t, s.local, nacostest.Start(t, version)}
+			s := &bridgeTest{t, newClient(t, proctest.Start(t, t.TempDir()).Addr), nacostest.Start(t, version)}
+			next := &bridgeTest{t, s.local, nacostest.Start(t, version)}
 			s.registerRemote(1)
-			s.registerHere(2)
+			s.registerLocal(2)
 			if out, err := nactor(t, "bridge", "start", "--to", s.remote.Addr+", "+next.remote.Addr, "--server", s.local.addr); err != nil {
 				t.Fatal(out)
 			}
-			s.show(1, 2)
-			end := s.steady(1, always, never)
+			s.awaitListed(1, 2)
+			end := s.watchListed(1, always, never)
 			s.remote.Stop()
-			next.registerRemote(1) // its clients go there, too
-			next.show(1, 2)
+			next.registerRemote(1) // its clients fail over too
+			next.awaitListed(1, 2)
 			end()
 		})
 	}

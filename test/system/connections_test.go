@@ -13,8 +13,8 @@ import (
 	"nactor/test/proctest"
 )
 
-// clientsAddr returns where clients of 2.x connect.
-func clientsAddr(t testing.TB, httpAddr string) string {
+// grpcAddr returns the address that 2.x clients connect to.
+func grpcAddr(t testing.TB, httpAddr string) string {
 	t.Helper()
 	host, port, err := net.SplitHostPort(httpAddr)
 	if err != nil {
@@ -27,19 +27,19 @@ func clientsAddr(t testing.TB, httpAddr string) string {
 	return net.JoinHostPort(host, strconv.Itoa(n+1000))
 }
 
-// Clients of 2.x that come, register, subscribe and go, half of them abruptly, leave no
-// connection, service, goroutine or file behind, and no memory that grows with each of them.
-func TestClientsLeaveNothing(t *testing.T) {
+// 2.x clients connect, register, subscribe and disconnect, half of them abruptly. They leak no
+// connections, services, goroutines, files or memory.
+func TestClientsDoNotLeak(t *testing.T) {
 	proctest.Long(t)
 	const (
 		clients = 300
 		rounds  = 4
-		// What may be left of a client: the table of actors' names is made of 32,768 maps, each
-		// of which keeps the room of its first entry. A client's actor that is left takes 4.5 KiB.
+		// Bytes that may remain per client. The actor registry has 32,768 maps, and each keeps the
+		// memory allocated for its first entry. A leaked client actor would take 4.5 KiB.
 		allowed = 2560
 	)
 	server := proctest.Start(t, t.TempDir(), "--set", "nacos.naming.clean.empty-service.expired-time=1000")
-	at := clientsAddr(t, server.Addr)
+	addr := grpcAddr(t, server.Addr)
 	ctx, cancel := context.WithTimeout(context.Background(), 2*time.Minute)
 	defer cancel()
 	usage := func(read func(context.Context, string) (bench.Usage, error)) bench.Usage {
@@ -53,18 +53,18 @@ func TestClientsLeaveNothing(t *testing.T) {
 	round := func() bench.Usage {
 		t.Helper()
 		var mu sync.Mutex
-		told := map[string]bool{}
+		pushed := map[string]bool{}
 		var wg sync.WaitGroup
-		few := make(chan struct{}, 32) // connect at a time
+		sem := make(chan struct{}, 32) // limits concurrent connects
 		all := make([]*bench.Client, clients)
 		for i := range all {
-			few <- struct{}{}
+			sem <- struct{}{}
 			wg.Go(func() {
-				defer func() { <-few }()
-				c, err := bench.Connect(ctx, at, func([]byte) {
+				defer func() { <-sem }()
+				c, err := bench.Connect(ctx, addr, func([]byte) {
 					mu.Lock()
 					defer mu.Unlock()
-					told[strconv.Itoa(i)] = true
+					pushed[strconv.Itoa(i)] = true
 				})
 				if err != nil {
 					t.Error(err)
@@ -91,10 +91,10 @@ func TestClientsLeaveNothing(t *testing.T) {
 		if t.Failed() {
 			t.FailNow()
 		}
-		proctest.Eventually(t, proctest.Timeout, "all are pushed", func() bool {
+		proctest.Eventually(t, proctest.Timeout, "every client receives a push", func() bool {
 			mu.Lock()
 			defer mu.Unlock()
-			return len(told) == clients
+			return len(pushed) == clients
 		})
 		for i, c := range all {
 			wg.Go(func() {
@@ -112,20 +112,20 @@ func TestClientsLeaveNothing(t *testing.T) {
 		})
 		return usage(bench.SettledUsage)
 	}
-	first := round() // what is made once is made
+	first := round() // warm up one-time allocations
 	var last bench.Usage
 	for range rounds {
 		last = round()
 	}
 	t.Logf("after %d clients: %+v; after %d: %+v", clients, first, (1+rounds)*clients, last)
-	if more := (last.Heap - first.Heap) / (rounds * clients); more > allowed {
-		t.Errorf("%d bytes are left of each client", more)
+	if growth := (last.Heap - first.Heap) / (rounds * clients); growth > allowed {
+		t.Errorf("%d bytes leaked per client", growth)
 	}
-	// A few goroutines and files are those of requests for the metrics.
-	if more := last.Goroutines - first.Goroutines; more > 10 {
-		t.Errorf("%d goroutines are left", more)
+	// The metrics requests account for a few goroutines and files.
+	if growth := last.Goroutines - first.Goroutines; growth > 10 {
+		t.Errorf("%d goroutines leaked", growth)
 	}
-	if more := last.Files - first.Files; more > 10 {
-		t.Errorf("%d files are left", more)
+	if growth := last.Files - first.Files; growth > 10 {
+		t.Errorf("%d files leaked", growth)
 	}
 }

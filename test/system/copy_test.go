@@ -11,14 +11,14 @@ import (
 	"nactor/test/proctest"
 )
 
-// A node in a copy of another's home ends, and the other does not notice.
+// A node started from a copy of another node's home directory exits, and the cluster is unaffected.
 func TestCopiedHome(t *testing.T) {
 	t.Parallel()
 	specs := proctest.Cluster(t, 4)
 	var servers []*proctest.Server
 	var clients []*client
 	for i := range specs {
-		specs[i].Args[3] = strings.Join(strings.Split(specs[i].Args[3], ",")[:3], ",") // the fourth is nobody's
+		specs[i].Args[3] = strings.Join(strings.Split(specs[i].Args[3], ",")[:3], ",") // the fourth is not a member
 	}
 	for _, spec := range specs[:3] {
 		s := spec.Launch(t)
@@ -35,25 +35,25 @@ func TestCopiedHome(t *testing.T) {
 		t.Fatal(err)
 	}
 	s := copied.Launch(t)
-	ended := make(chan int, 1)
-	go func() { ended <- s.Wait(proctest.Timeout) }()
-	for i, open := 0, true; open; i++ {
+	exited := make(chan int, 1)
+	go func() { exited <- s.Wait(proctest.Timeout) }()
+	for i, running := 0, true; running; i++ {
 		select {
-		case code := <-ended:
+		case code := <-exited:
 			if code == 0 || !strings.Contains(s.Output()+s.Log("nacos.log"), "home was copied") {
-				t.Errorf("the copy ends with code %d and says\n%s", code, s.Output())
+				t.Errorf("the copy exited with code %d and output\n%s", code, s.Output())
 			}
-			open = false
+			running = false
 		default:
 		}
 		for n, c := range clients {
 			service := fmt.Sprintf("s%d-%d", n, i)
 			c.must(http.MethodPost, "/nacos/v1/ns/instance", instance(service, 1))
 			for m, other := range clients {
-				proctest.Eventually(t, proctest.Timeout, fmt.Sprintf("node %d lists what node %d has taken", m, n), func() bool { return len(other.list(service)) == 1 })
+				proctest.Eventually(t, proctest.Timeout, fmt.Sprintf("node %d lists the instance registered on node %d", m, n), func() bool { return len(other.list(service)) == 1 })
 			}
 		}
-		time.Sleep(50 * time.Millisecond) // a pace, not a wait
+		time.Sleep(50 * time.Millisecond) // only paces the loop
 	}
 	for n, c := range clients {
 		if body := c.must(http.MethodGet, "/nacos/v1/core/cluster/nodes", nil); strings.Count(body, `"state":"UP"`) != 3 {

@@ -52,14 +52,14 @@ func (c *client) awaitChange(id, md5 string) <-chan string {
 			return
 		}
 		defer resp.Body.Close()
-		body, _ := io.ReadAll(resp.Body) // what is missing fails the comparison
+		body, _ := io.ReadAll(resp.Body) // a read error fails the caller's comparison
 		out <- string(body)
 	}()
 	return out
 }
 
 // A standalone server works with each kind of database and reports it as Nacos does.
-func TestDatabaseOfOne(t *testing.T) {
+func TestDatabaseStandalone(t *testing.T) {
 	t.Parallel()
 	for _, platform := range []string{databasetest.MySQL, databasetest.PostgreSQL} {
 		t.Run(platform, func(t *testing.T) {
@@ -72,12 +72,12 @@ func TestDatabaseOfOne(t *testing.T) {
 				t.Error(s.Log("nacos.log"))
 			}
 			if strings.Contains(s.Output()+s.Log("nacos.log"), d.Password) {
-				t.Error("the password of the database is in a log")
+				t.Error("the database password was logged")
 			}
 			checkHistoryMoves(t, s)
 			s.Stop(proctest.Timeout)
 
-			// All of it is in the database.
+			// A server with an empty home finds everything in the database.
 			c = newClient(t, proctest.Start(t, t.TempDir(), d.ServerArgs()...).Addr)
 			if got, list := c.read("a"), c.must(http.MethodGet, namespaces, nil); got != "one" || !strings.Contains(list, "Development") {
 				t.Errorf("another server reads %q and %s", got, list)
@@ -86,58 +86,60 @@ func TestDatabaseOfOne(t *testing.T) {
 	}
 }
 
-// A node notifies the others of what it publishes, and they notify their listeners.
-// While the database is away they all go on, but for changes; also one that starts.
-func TestDatabaseOfACluster(t *testing.T) {
+// A node notifies the others of what it publishes, and they notify their listeners. While the
+// database is down, all nodes keep serving everything but config writes, even a node that starts
+// during the outage.
+func TestDatabaseCluster(t *testing.T) {
 	t.Parallel()
 	server := databasetest.Start(t, databasetest.MySQL)
 	d := server.Create(t, "nacos")
 	c := startTrio(t, d.ServerArgs()...)
-	here, there := c.clients[0], c.clients[2]
+	nodeA, nodeB := c.clients[0], c.clients[2]
 
-	// Nodes also poll the history. With the name hidden there, only a notification can help.
+	// Nodes also poll the history table. Hide the data ID there, so that only a notification can
+	// deliver the change.
 	d.Exec(t, "CREATE TRIGGER hide BEFORE INSERT ON his_config_info FOR EACH ROW SET NEW.data_id = 'hidden'")
-	here.must(http.MethodPost, configs, config("heard", "0"))
-	c.everywhere("the text", func(c *client) bool { return c.read("heard") == "0" })
-	notified := there.awaitChange("heard", fmt.Sprintf("%x", md5.Sum([]byte("0"))))
-	proctest.Eventually(t, proctest.Timeout, "the client waits", func() bool {
-		return strings.Contains(there.must(http.MethodGet, configs+"/listener", config("heard", "")), "127.0.0.1")
+	nodeA.must(http.MethodPost, configs, config("heard", "0"))
+	c.awaitAll("the content", func(c *client) bool { return c.read("heard") == "0" })
+	notified := nodeB.awaitChange("heard", fmt.Sprintf("%x", md5.Sum([]byte("0"))))
+	proctest.Eventually(t, proctest.Timeout, "the listener is registered", func() bool {
+		return strings.Contains(nodeB.must(http.MethodGet, configs+"/listener", config("heard", "")), "127.0.0.1")
 	})
-	here.must(http.MethodPost, configs, config("heard", "1"))
+	nodeA.must(http.MethodPost, configs, config("heard", "1"))
 	if got := <-notified; !strings.HasPrefix(got, "heard") {
 		t.Errorf("the long poll ended with %q", got)
 	}
 	d.Exec(t, "DROP TRIGGER hide")
-	here.must(http.MethodPost, namespaces, url.Values{"customNamespaceId": {"dev"}, "namespaceName": {"Development"}})
-	c.everywhere("the namespace", func(c *client) bool { return strings.Contains(c.must(http.MethodGet, namespaces, nil), "Development") })
+	nodeA.must(http.MethodPost, namespaces, url.Values{"customNamespaceId": {"dev"}, "namespaceName": {"Development"}})
+	c.awaitAll("the namespace", func(c *client) bool { return strings.Contains(c.must(http.MethodGet, namespaces, nil), "Development") })
 
-	away := 30 * time.Second
+	outage := 30 * time.Second
 	if testing.Short() {
-		away = 5 * time.Second
+		outage = 5 * time.Second
 	}
-	w := startWriters(t, here, there)
+	w := startWriters(t, nodeA, nodeB)
 	w.await(10)
 	server.Kill()
-	proctest.Eventually(t, proctest.Timeout, "the health tells", func() bool {
-		return strings.Contains(here.must(http.MethodGet, "/nacos/actuator/health", nil), `"db":{"status":"DOWN"}`)
+	proctest.Eventually(t, proctest.Timeout, "the health endpoint reports the outage", func() bool {
+		return strings.Contains(nodeA.must(http.MethodGet, "/nacos/actuator/health", nil), `"db":{"status":"DOWN"}`)
 	})
-	code, body, err := here.do(http.MethodPost, configs, config("refused", "x"))
+	code, body, err := nodeA.do(http.MethodPost, configs, config("refused", "x"))
 	if err != nil || code != http.StatusServiceUnavailable || !strings.Contains(body, "database") {
 		t.Errorf("a change without database: %d %s %v", code, body, err)
 	}
-	if text := here.must(http.MethodGet, "/nacos/actuator/prometheus", nil); !strings.Contains(text, "\nnactor_database_up 0\n") {
-		t.Error("the metric says that the database is there")
+	if text := nodeA.must(http.MethodGet, "/nacos/actuator/prometheus", nil); !strings.Contains(text, "\nnactor_database_up 0\n") {
+		t.Error("the metric says that the database is up")
 	}
 	c.nodes[1].Stop(proctest.Timeout)
 	c.nodes[1] = c.nodes[1].Restart()
 	if got := c.clients[1].read("heard"); got != "1" {
 		t.Errorf("a node that has started without database reads %q", got)
 	}
-	time.Sleep(away) // what holds for a moment has to hold for this long
+	time.Sleep(outage) // service must continue throughout a long outage
 	server.Restart()
 	w.await(10)
 	for id, last := range w.end() {
-		c.everywhere("what was acknowledged of "+id, func(c *client) bool {
+		c.awaitAll("the last acknowledged write of "+id, func(c *client) bool {
 			n, err := strconv.Atoi(c.read(id))
 			return err == nil && n >= last
 		})
@@ -146,32 +148,32 @@ func TestDatabaseOfACluster(t *testing.T) {
 
 // A Java node that shares the cluster and database is notified of changes, because it does not
 // poll.
-func TestDatabaseBesideJava(t *testing.T) {
+func TestDatabaseSharedWithJava(t *testing.T) {
 	t.Parallel()
-	a := amongJava(t, 2)
+	a := startJavaCluster(t, 2)
 	a.stopJava(1)
 	a.specs[1].Args = append(a.specs[1].Args, databasetest.Start(t, databasetest.MySQL).Create(t, "nacos").ServerArgs()...)
 	c := newClient(t, a.start(1).Addr)
-	const main, release = "dataId=a&group=G", "dataId=a&group=G&tag=blue"
-	told := func(what string, times int) {
+	const main, gray = "dataId=a&group=G", "dataId=a&group=G&tag=blue"
+	awaitNotified := func(what string, times int) {
 		t.Helper()
-		proctest.Eventually(t, proctest.Timeout, "the Java node is told of "+what, func() bool {
+		proctest.Eventually(t, proctest.Timeout, "the Java node is notified of "+what, func() bool {
 			return strings.Count(strings.Join(a.java[0].DataChanges(), " ")+" ", what+" ") == times
 		})
 	}
 	c.must(http.MethodPost, configs, config("a", "one"))
-	told(main, 1)
+	awaitNotified(main, 1)
 	blue := config("a", "two")
 	blue.Set("tag", "blue")
 	c.must(http.MethodPost, configs, blue)
-	told(release, 1)
-	c.must(http.MethodDelete, configs, config("a", "")) // its releases go too
-	told(main, 2)
-	told(release, 2)
+	awaitNotified(gray, 1)
+	c.must(http.MethodDelete, configs, config("a", "")) // also deletes its gray releases
+	awaitNotified(main, 2)
+	awaitNotified(gray, 2)
 }
 
-// writers publish one version after another through some nodes, each its own, and use the naming service, which
-// must not fail.
+// writers generate load on some nodes. Each writer publishes successive versions of its own config
+// and registers instances. Registrations must never fail.
 type writers struct {
 	testing.TB
 	stop chan struct{}
@@ -224,10 +226,10 @@ func (w *writers) await(more int) {
 		return w.total
 	}
 	until := count() + more
-	proctest.Eventually(w, proctest.Timeout, "texts are acknowledged", func() bool { return count() >= until })
+	proctest.Eventually(w, proctest.Timeout, "writes are acknowledged", func() bool { return count() >= until })
 }
 
-// end returns the last content of each writer that was acknowledged.
+// end stops the writers and returns the last acknowledged content of each.
 func (w *writers) end() map[string]int {
 	w.once.Do(func() { close(w.stop) })
 	w.wg.Wait()

@@ -13,20 +13,21 @@ import (
 	"nactor/test/proctest"
 )
 
-// A node that cannot write leaves queries and persistent instances to the others, reports why, and
-// recovers by itself. The test takes its database down, which has the same effect as a full disk.
+// A node that cannot write leaves config queries and persistent instances to the others, reports
+// why, and recovers by itself. The test moves its database file away, which has the same effect as
+// a full disk.
 func TestNodeThatCannotWriteBecomesUnready(t *testing.T) {
 	t.Parallel()
 	servers := proctest.StartCluster(t, 3)
-	degraded, well := newClient(t, servers[2].Addr), newClient(t, servers[0].Addr)
+	degraded, healthy := newClient(t, servers[2].Addr), newClient(t, servers[0].Addr)
 	const configs, instances, readiness = "/nacos/v1/cs/configs", "/nacos/v1/ns/instance", "/nacos/v1/console/health/readiness"
 	config := url.Values{"dataId": {"a"}, "group": {"G"}}
-	publish := func(text string) {
-		well.must(http.MethodPost, configs, url.Values{"dataId": {"a"}, "group": {"G"}, "content": {text}})
+	publish := func(content string) {
+		healthy.must(http.MethodPost, configs, url.Values{"dataId": {"a"}, "group": {"G"}, "content": {content}})
 	}
-	reads := func(want string) {
+	awaitContent := func(want string) {
 		t.Helper()
-		proctest.Eventually(t, proctest.Timeout, "it has the configuration "+want, func() error {
+		proctest.Eventually(t, proctest.Timeout, "the node serves the content "+want, func() error {
 			if code, body, err := degraded.do(http.MethodGet, configs, config); code != http.StatusOK || body != want {
 				return fmt.Errorf("%d %s %v", code, body, err)
 			}
@@ -34,31 +35,31 @@ func TestNodeThatCannotWriteBecomesUnready(t *testing.T) {
 		})
 	}
 	publish("old")
-	reads("old")
-	held := make(chan string, 1)
-	go func() { held <- awaitChange(servers[2].Addr) }()
+	awaitContent("old")
+	longPoll := make(chan string, 1)
+	go func() { longPoll <- awaitChange(servers[2].Addr) }()
 
 	database := filepath.Join(servers[2].Home, "data", "nactor.db")
 	if err := os.Rename(database, database+".away"); err != nil {
 		t.Fatal(err)
 	}
 	publish("new")
-	proctest.Eventually(t, proctest.Timeout, "it is not ready, and says why", func() error {
+	proctest.Eventually(t, proctest.Timeout, "the node is unready and reports why", func() error {
 		if code, body, err := degraded.do(http.MethodGet, readiness, nil); code != http.StatusServiceUnavailable || !strings.Contains(body, "was deleted") {
 			return fmt.Errorf("%d %s %v", code, body, err)
 		}
 		return nil
 	})
 	if code, body, _ := degraded.do(http.MethodGet, configs, config); code != http.StatusServiceUnavailable {
-		t.Errorf("a configuration that it may not have: %d %s", code, body)
+		t.Errorf("query for a possibly stale config: %d %s", code, body)
 	}
-	proctest.Eventually(t, proctest.Timeout, "others say what is wrong with it", func() bool {
-		return strings.Contains(well.must(http.MethodGet, "/nacos/v1/core/cluster/nodes", nil), servers[2].Addr+" rejects persistent writes")
+	proctest.Eventually(t, proctest.Timeout, "the other nodes report its problem", func() bool {
+		return strings.Contains(healthy.must(http.MethodGet, "/nacos/v1/core/cluster/nodes", nil), servers[2].Addr+" rejects persistent writes")
 	})
-	for i := range 20 { // more services than chance leaves to the others
+	for i := range 20 { // enough that the degraded node would own some
 		service := fmt.Sprint("s", i)
-		proctest.Eventually(t, proctest.Timeout, "a persistent instance is taken", func() error {
-			code, body, err := well.do(http.MethodPost, instances, instance(service, 1, "ip", "127.0.0.1", "ephemeral", "false"))
+		proctest.Eventually(t, proctest.Timeout, "a persistent instance is accepted", func() error {
+			code, body, err := healthy.do(http.MethodPost, instances, instance(service, 1, "ip", "127.0.0.1", "ephemeral", "false"))
 			if code != http.StatusOK {
 				return fmt.Errorf("%s: %d %s %v", service, code, body, err)
 			}
@@ -67,25 +68,25 @@ func TestNodeThatCannotWriteBecomesUnready(t *testing.T) {
 	}
 	degraded.must(http.MethodPost, instances, instance("e", 1)) // some clients know this node only
 	select {
-	case answer := <-held:
-		if !strings.HasPrefix(answer, "503") {
-			t.Error("who waited for a change is told", answer)
+	case resp := <-longPoll:
+		if !strings.HasPrefix(resp, "503") {
+			t.Error("the long poll ended with", resp)
 		}
 	case <-time.After(proctest.Timeout):
-		t.Error("a client still waits for changes that this node does not hear of")
+		t.Error("a long poll is still pending on a node that receives no changes")
 	}
 
 	if err := os.Rename(database+".away", database); err != nil {
 		t.Fatal(err)
 	}
-	proctest.Eventually(t, proctest.Timeout, "it is ready again", func() bool {
+	proctest.Eventually(t, proctest.Timeout, "the node is ready again", func() bool {
 		code, _, _ := degraded.do(http.MethodGet, readiness, nil)
 		return code == http.StatusOK
 	})
-	reads("new")
+	awaitContent("new")
 }
 
-// awaitChange waits at a server for a configuration that nobody changes, and returns what it is told.
+// awaitChange long-polls a config that never changes, and returns the response status or the error.
 func awaitChange(addr string) string {
 	list := url.Values{"Listening-Configs": {"b\x02G\x02\x01"}}
 	r, err := http.NewRequest(http.MethodPost, "http://"+addr+"/nacos/v1/cs/configs/listener", strings.NewReader(list.Encode()))
@@ -94,10 +95,10 @@ func awaitChange(addr string) string {
 	}
 	r.Header.Set("Content-Type", "application/x-www-form-urlencoded")
 	r.Header.Set("Long-Pulling-Timeout", "60000")
-	answer, err := http.DefaultClient.Do(r)
+	resp, err := http.DefaultClient.Do(r)
 	if err != nil {
 		return err.Error()
 	}
-	defer answer.Body.Close()
-	return answer.Status
+	defer resp.Body.Close()
+	return resp.Status
 }

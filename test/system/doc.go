@@ -1,3 +1,3 @@
-// Package system holds tests of the whole: real server processes on loopback under
-// load and under faults, checked from outside.
+// Package system contains end-to-end tests. They run real server processes on loopback, under load
+// and with injected faults, and check them from outside.
 package system

@@ -11,7 +11,7 @@ import (
 	"nactor/test/proctest"
 )
 
-// Every persistent registration that was acknowledged before kill -9 is there afterwards.
+// Every persistent registration that was acknowledged before kill -9 survives it.
 func TestAcknowledgedSurvivesKill(t *testing.T) {
 	t.Parallel()
 	const (
@@ -66,7 +66,7 @@ func TestAcknowledgedSurvivesKill(t *testing.T) {
 				}
 			})
 		}
-		// A steady stream; the kill comes in the middle of it.
+		// Send at a steady rate, and kill the server midstream.
 		begin := time.Now()
 		tick := time.NewTicker(10 * time.Millisecond)
 		for killed := false; !killed || len(jobs) > 0; {
@@ -75,7 +75,7 @@ func TestAcknowledgedSurvivesKill(t *testing.T) {
 				select {
 				case jobs <- next:
 					next++
-				default: // the server does not keep up: the stream is as fast as it is
+				default: // the server cannot keep up: slow down to its rate
 					n = 0
 				}
 			}

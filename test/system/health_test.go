@@ -14,11 +14,12 @@ import (
 	"nactor/test/proctest"
 )
 
-// quick has checks follow each other as fast as Nacos allows.
-const quick = `{"tcpHealthParams":{"max":3000,"min":500,"factor":0},"httpHealthParams":{"max":3000,"min":500,"factor":0},"mysqlHealthParams":{"max":500,"min":500,"factor":0}}`
+// fastChecks sets the health check intervals to the minimum that Nacos allows.
+const fastChecks = `{"tcpHealthParams":{"max":3000,"min":500,"factor":0},"httpHealthParams":{"max":3000,"min":500,"factor":0},"mysqlHealthParams":{"max":500,"min":500,"factor":0}}`
 
-// healthOf returns how the instance of a service at a port is; it must be there. Lists for
-// clients show instances healthy where none is (the protect threshold, also of 0).
+// healthOf reports whether the service's instance on a port is healthy. The instance must exist. It
+// uses the catalog, because client lists show all instances as healthy when none is, even with a
+// protect threshold of 0.
 func (c *client) healthOf(service string, port int) bool {
 	c.t.Helper()
 	var v struct{ List []host }
@@ -35,7 +36,7 @@ func (c *client) healthOf(service string, port int) bool {
 	return false
 }
 
-// setCluster sets how the cluster DEFAULT of a service is checked.
+// setCluster sets the health checker of a service's DEFAULT cluster.
 func (c *client) setCluster(service string, checkPort int, useInstancePort bool, checker string) {
 	c.t.Helper()
 	c.must(http.MethodPut, "/nacos/v1/ns/cluster", url.Values{
@@ -71,17 +72,17 @@ func portOf(t *testing.T, s *httptest.Server) int {
 	return port
 }
 
-// How persistent instances are checked follows from what PUT /cluster says, for each kind of
-// check; it is shown, and survives a restart.
+// PUT /cluster configures the health check of persistent instances, for each checker type. The
+// catalog shows the setting, and it survives a restart.
 func TestHealthCheckers(t *testing.T) {
 	t.Parallel()
 	home := t.TempDir()
 	server := proctest.Start(t, home)
 	c := newClient(t, server.Addr)
-	c.setSwitch("batch", quick)
+	c.setSwitch("batch", fastChecks)
 
 	open, other := listen(t), listen(t)
-	const nobody = 1 // listens there
+	const closedPort = 1 // nothing listens on it
 	web := httptest.NewServer(http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
 		switch {
 		case r.URL.RequestURI() == "/check?a=b" && r.Header.Get("X-Key") == "k" && r.Host == "h.example":
@@ -94,29 +95,29 @@ func TestHealthCheckers(t *testing.T) {
 	t.Cleanup(web.Close)
 	master := (&mysqltest.Server{User: "u", Password: "p", Results: mysqltest.ReadOnly("OFF")}).Listen(t).Port
 	slave := (&mysqltest.Server{User: "u", Password: "p", Results: mysqltest.ReadOnly("ON")}).Listen(t).Port
-	secret := (&mysqltest.Server{User: "u", Password: "other", Results: mysqltest.ReadOnly("OFF")}).Listen(t).Port
+	wrongPassword := (&mysqltest.Server{User: "u", Password: "other", Results: mysqltest.ReadOnly("OFF")}).Listen(t).Port
 
 	const (
-		demanding = `{"type":"HTTP","path":"/check?a=b","headers":"X-Key:k|Host:h.example","expectedResponseCode":204}`
-		sql       = `{"type":"MYSQL","user":"u","pwd":"p","cmd":"show global variables where variable_name='read_only'"}`
+		strictHTTP = `{"type":"HTTP","path":"/check?a=b","headers":"X-Key:k|Host:h.example","expectedResponseCode":204}`
+		sql        = `{"type":"MYSQL","user":"u","pwd":"p","cmd":"show global variables where variable_name='read_only'"}`
 	)
 	cases := []struct {
 		name            string
-		checker         string // "": the default
+		checker         string // empty for the default
 		checkPort       int
 		useInstancePort bool
-		ports           map[int]bool // of instances, and what becomes of them
+		ports           map[int]bool // expected health by instance port
 	}{
-		{"default", "", 0, false, map[int]bool{open: true, nobody: false}},
-		{"tcp", `{"type":"TCP"}`, nobody, true, map[int]bool{open: true, nobody: false}},
-		{"tcp-port", `{"type":"TCP"}`, other, false, map[int]bool{open: true, nobody: true}},
-		{"tcp-dead-port", `{"type":"TCP"}`, nobody, false, map[int]bool{open: false}},
-		{"http", demanding, nobody, true, map[int]bool{portOf(t, web): true, nobody: false}},
+		{"default", "", 0, false, map[int]bool{open: true, closedPort: false}},
+		{"tcp", `{"type":"TCP"}`, closedPort, true, map[int]bool{open: true, closedPort: false}},
+		{"tcp-port", `{"type":"TCP"}`, other, false, map[int]bool{open: true, closedPort: true}},
+		{"tcp-dead-port", `{"type":"TCP"}`, closedPort, false, map[int]bool{open: false}},
+		{"http", strictHTTP, closedPort, true, map[int]bool{portOf(t, web): true, closedPort: false}},
 		{"http-code", `{"type":"HTTP","path":"/plain","headers":"","expectedResponseCode":204}`, 80, true, map[int]bool{portOf(t, web): false}},
 		{"http-path", `{"type":"HTTP","path":"/plain","headers":""}`, 80, true, map[int]bool{portOf(t, web): true}},
-		{"http-port", demanding, portOf(t, web), false, map[int]bool{open: true, nobody: true}},
-		{"mysql", sql, nobody, true, map[int]bool{master: true, slave: false, secret: false, nobody: false, portOf(t, web): false}},
-		{"mysql-port", sql, nobody, false, map[int]bool{master: true, slave: false}}, // checkPort does not count
+		{"http-port", strictHTTP, portOf(t, web), false, map[int]bool{open: true, closedPort: true}},
+		{"mysql", sql, closedPort, true, map[int]bool{master: true, slave: false, wrongPassword: false, closedPort: false, portOf(t, web): false}},
+		{"mysql-port", sql, closedPort, false, map[int]bool{master: true, slave: false}}, // checkPort is ignored
 	}
 	for _, k := range cases {
 		c.must(http.MethodPost, "/nacos/v1/ns/service", url.Values{"serviceName": {k.name}})
@@ -129,8 +130,9 @@ func TestHealthCheckers(t *testing.T) {
 			})
 		}
 	}
-	// NONE: only an operator changes the health; of the others he may not.
-	for _, port := range []int{open, nobody} {
+	// With checker NONE only an operator changes the health. With any other checker the operator
+	// may not.
+	for _, port := range []int{open, closedPort} {
 		c.must(http.MethodPost, "/nacos/v1/ns/instance", url.Values{"serviceName": {"none"}, "ip": {"127.0.0.1"}, "port": {strconv.Itoa(port)}, "ephemeral": {"false"}, "healthy": {"false"}})
 	}
 	c.setCluster("none", 0, true, `{"type":"NONE"}`)
@@ -141,11 +143,11 @@ func TestHealthCheckers(t *testing.T) {
 		}
 		return code, body
 	}
-	if code, body := health("none", nobody); code != http.StatusOK || body != "ok" {
-		t.Errorf("health of one that is not checked: %d %s", code, body)
+	if code, body := health("none", closedPort); code != http.StatusOK || body != "ok" {
+		t.Errorf("setting the health of an unchecked instance: %d %s", code, body)
 	}
-	if code, body := health("tcp", nobody); code != http.StatusInternalServerError || body != "caused: health check is still working, service: DEFAULT_GROUP@@tcp, cluster: DEFAULT;" {
-		t.Errorf("health of one that is checked: %d %s", code, body)
+	if code, body := health("tcp", closedPort); code != http.StatusInternalServerError || body != "caused: health check is still working, service: DEFAULT_GROUP@@tcp, cluster: DEFAULT;" {
+		t.Errorf("setting the health of a checked instance: %d %s", code, body)
 	}
 
 	for round := range 2 {
@@ -154,14 +156,14 @@ func TestHealthCheckers(t *testing.T) {
 				proctest.Eventually(t, proctest.Timeout, fmt.Sprintf("%s: port %d healthy: %v", k.name, port, healthy), func() bool { return c.healthOf(k.name, port) == healthy })
 			}
 		}
-		if c.healthOf("none", open) || !c.healthOf("none", nobody) {
-			t.Errorf("round %d: what is not checked has changed", round)
+		if c.healthOf("none", open) || !c.healthOf("none", closedPort) {
+			t.Errorf("round %d: the health of an unchecked instance changed", round)
 		}
 		for _, k := range cases {
 			if k.checker == "" {
 				continue
 			}
-			var shown struct {
+			var got struct {
 				Clusters []struct {
 					HealthChecker    map[string]any
 					DefaultCheckPort int
@@ -169,17 +171,17 @@ func TestHealthCheckers(t *testing.T) {
 				}
 			}
 			body := c.must(http.MethodGet, "/nacos/v1/ns/catalog/service", url.Values{"serviceName": {k.name}})
-			if err := json.Unmarshal([]byte(body), &shown); err != nil || len(shown.Clusters) != 1 {
+			if err := json.Unmarshal([]byte(body), &got); err != nil || len(got.Clusters) != 1 {
 				t.Fatalf("%s: %v %s", k.name, err, body)
 			}
 			var want map[string]any
 			if err := json.Unmarshal([]byte(k.checker), &want); err != nil {
 				t.Fatal(err)
 			}
-			s := shown.Clusters[0]
-			for member, value := range want {
-				if s.HealthChecker[member] != value {
-					t.Errorf("%s: %s is shown as %v, want %v", k.name, member, s.HealthChecker[member], value)
+			s := got.Clusters[0]
+			for field, value := range want {
+				if s.HealthChecker[field] != value {
+					t.Errorf("%s: %s is shown as %v, want %v", k.name, field, s.HealthChecker[field], value)
 				}
 			}
 			if s.DefaultCheckPort != k.checkPort || s.UseIPPort4Check != k.useInstancePort {
@@ -193,18 +195,18 @@ func TestHealthCheckers(t *testing.T) {
 		}
 	}
 
-	// Another way to check holds at once.
+	// A new checker takes effect at once.
 	c.setCluster("tcp-dead-port", open, false, `{"type":"TCP"}`)
 	c.setCluster("http-path", 80, true, `{"type":"HTTP","path":"/nothing","headers":""}`)
 	c.setCluster("mysql", 80, true, `{"type":"MYSQL","user":"u","pwd":"p","cmd":"selekt"}`)
-	c.setCluster("none", nobody, false, `{"type":"TCP"}`)
+	c.setCluster("none", closedPort, false, `{"type":"TCP"}`)
 	c.setCluster("tcp", 80, true, `{"type":"NONE"}`)
 	proctest.Eventually(t, proctest.Timeout, "another check port", func() bool { return c.healthOf("tcp-dead-port", open) })
 	proctest.Eventually(t, proctest.Timeout, "another path", func() bool { return !c.healthOf("http-path", portOf(t, web)) })
 	proctest.Eventually(t, proctest.Timeout, "another command", func() bool { return !c.healthOf("mysql", master) })
-	proctest.Eventually(t, proctest.Timeout, "checks where there were none", func() bool { return !c.healthOf("none", nobody) })
-	if code, body := health("tcp", nobody); code != http.StatusOK || !c.healthOf("tcp", nobody) {
-		t.Errorf("checks have ended: %d %s", code, body)
+	proctest.Eventually(t, proctest.Timeout, "checks start for an unchecked cluster", func() bool { return !c.healthOf("none", closedPort) })
+	if code, body := health("tcp", closedPort); code != http.StatusOK || !c.healthOf("tcp", closedPort) {
+		t.Errorf("setting the health after checks were turned off: %d %s", code, body)
 	}
 	gauges := c.must(http.MethodGet, "/nacos/actuator/prometheus", nil)
 	for _, name := range []string{"tcpHealthCheck", "httpHealthCheck", "mysqlHealthCheck"} {

@@ -18,22 +18,22 @@ import (
 // checkTarget is a health check target that records when it is checked.
 type checkTarget struct {
 	*httptest.Server
-	port   int
-	answer func(http.ResponseWriter, *http.Request)
+	port    int
+	handler func(http.ResponseWriter, *http.Request)
 
 	mu sync.Mutex
 	at []time.Time
 }
 
 // newCheckTarget starts a target with the given handler.
-func newCheckTarget(t *testing.T, answer func(http.ResponseWriter, *http.Request)) *checkTarget {
-	c := &checkTarget{answer: answer}
+func newCheckTarget(t *testing.T, handler func(http.ResponseWriter, *http.Request)) *checkTarget {
+	c := &checkTarget{handler: handler}
 	c.Server = httptest.NewServer(http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
 		c.mu.Lock()
 		c.at = append(c.at, time.Now())
-		answer := c.answer
+		handler := c.handler
 		c.mu.Unlock()
-		answer(w, r)
+		handler(w, r)
 	}))
 	t.Cleanup(c.Close)
 	c.port = portOf(t, c.Server)
@@ -41,10 +41,10 @@ func newCheckTarget(t *testing.T, answer func(http.ResponseWriter, *http.Request
 }
 
 // setHandler replaces the handler and clears the recorded checks.
-func (c *checkTarget) setHandler(answer func(http.ResponseWriter, *http.Request)) {
+func (c *checkTarget) setHandler(handler func(http.ResponseWriter, *http.Request)) {
 	c.mu.Lock()
 	defer c.mu.Unlock()
-	c.answer, c.at = answer, nil
+	c.handler, c.at = handler, nil
 }
 
 // checkTimes returns the times of the checks.
@@ -54,7 +54,7 @@ func (c *checkTarget) checkTimes() []time.Time {
 	return slices.Clone(c.at)
 }
 
-// gaps returns the times between the checks.
+// gaps returns the intervals between the checks.
 func (c *checkTarget) gaps() (gaps []time.Duration) {
 	at := c.checkTimes()
 	for i := 1; i < len(at); i++ {
@@ -76,24 +76,24 @@ func respondWith(status int) func(http.ResponseWriter, *http.Request) {
 // respondLate responds after the check has timed out.
 func respondLate(_ http.ResponseWriter, r *http.Request) { <-r.Context().Done() }
 
-// watch registers an instance of a service whose instances are checked over HTTP.
-func (c *client) watch(service string, port int) {
+// registerHTTPChecked creates a service with an HTTP health checker and registers an instance.
+func (c *client) registerHTTPChecked(service string, port int) {
 	c.t.Helper()
 	c.must(http.MethodPost, "/nacos/v1/ns/service", url.Values{"serviceName": {service}})
 	c.setCluster(service, 80, true, `{"type":"HTTP","path":"/","headers":""}`)
 	c.must(http.MethodPost, "/nacos/v1/ns/instance", url.Values{"serviceName": {service}, "ip": {"127.0.0.1"}, "port": {strconv.Itoa(port)}, "ephemeral": {"false"}})
 }
 
-// A definite failure counts at once; a transient failure or a recovery counts the third time. A
+// A definite failure takes effect at once. A transient failure or a recovery takes three checks. A
 // redirect is a failure and is not followed.
 func TestHealthFlips(t *testing.T) {
 	t.Parallel()
 	c := newClient(t, proctest.Start(t, t.TempDir()).Addr)
-	c.setSwitch("batch", quick)
+	c.setSwitch("batch", fastChecks)
 	for _, tt := range []struct {
-		name   string
-		answer func(http.ResponseWriter, *http.Request)
-		checks int
+		name    string
+		handler func(http.ResponseWriter, *http.Request)
+		checks  int
 	}{
 		{"not-found", respondWith(http.StatusNotFound), 1},
 		{"error", respondWith(http.StatusInternalServerError), 1},
@@ -104,39 +104,39 @@ func TestHealthFlips(t *testing.T) {
 		t.Run(tt.name, func(t *testing.T) {
 			t.Parallel()
 			c := newClient(t, c.addr)
-			s := newCheckTarget(t, tt.answer)
-			c.watch(tt.name, s.port)
-			flips := func(healthy bool, checks int) {
+			s := newCheckTarget(t, tt.handler)
+			c.registerHTTPChecked(tt.name, s.port)
+			awaitFlip := func(healthy bool, checks int) {
 				t.Helper()
-				late := 0 // checks that had been made when it had not changed yet
+				beforeFlip := 0 // checks seen while the health was still unchanged
 				proctest.Eventually(t, proctest.Timeout, fmt.Sprintf("healthy: %v", healthy), func() bool {
 					n := len(s.checkTimes())
 					if c.healthOf(tt.name, s.port) == healthy {
 						return true
 					}
-					late = n
+					beforeFlip = n
 					return false
 				})
-				if n := len(s.checkTimes()); n < checks || late > checks+1 { // one may be on its way
-					t.Errorf("healthy: %v after %d to %d checks, want %d", healthy, late, n, checks)
+				if n := len(s.checkTimes()); n < checks || beforeFlip > checks+1 { // one may be in flight
+					t.Errorf("healthy: %v after %d to %d checks, want %d", healthy, beforeFlip, n, checks)
 				}
 			}
-			flips(false, tt.checks)
+			awaitFlip(false, tt.checks)
 			s.setHandler(respondWith(http.StatusOK))
-			flips(true, 3)
+			awaitFlip(true, 3)
 		})
 	}
 }
 
-// In a cluster one node checks an instance, all show the result, and when that node dies
-// another one goes on. Neither disabled instances nor heartbeats nor time change anything.
-func TestHealthChecksOfACluster(t *testing.T) {
+// In a cluster, one node checks an instance and all nodes show the result. When that node dies,
+// another takes over. Disabled instances are never checked.
+func TestHealthChecksInCluster(t *testing.T) {
 	t.Parallel()
 	trio := startTrio(t, "--set", "nactor.upgrade.check-interval=500")
 	c := trio.clients[0]
-	c.setSwitch("batch", quick)
+	c.setSwitch("batch", fastChecks)
 	s, disabled := newCheckTarget(t, respondWith(http.StatusOK)), newCheckTarget(t, respondWith(http.StatusOK))
-	c.watch("checked", s.port)
+	c.registerHTTPChecked("checked", s.port)
 	c.must(http.MethodPost, "/nacos/v1/ns/instance", url.Values{"serviceName": {"checked"}, "ip": {"127.0.0.1"}, "port": {strconv.Itoa(disabled.port)}, "ephemeral": {"false"}, "enabled": {"false"}})
 	proctest.Eventually(t, proctest.Timeout, "ten checks", func() bool { return len(s.gaps()) >= 10 })
 	gaps := s.gaps()
@@ -149,26 +149,26 @@ func TestHealthChecksOfACluster(t *testing.T) {
 	}
 
 	s.setHandler(respondWith(http.StatusNotFound))
-	trio.everywhere("unhealthy", func(c *client) bool { return !c.healthOf("checked", s.port) })
+	trio.awaitAll("unhealthy", func(c *client) bool { return !c.healthOf("checked", s.port) })
 
 	var owner struct{ ResponsibleServer string }
 	if err := json.Unmarshal([]byte(c.must(http.MethodGet, "/nacos/v1/ns/operator/distro/server", url.Values{"serviceName": {"checked"}})), &owner); err != nil {
 		t.Fatal(err)
 	}
-	var left []*client
+	var survivors []*client
 	for i, n := range trio.nodes {
 		if n.Addr == owner.ResponsibleServer {
 			n.Kill()
 		} else {
-			left = append(left, trio.clients[i])
+			survivors = append(survivors, trio.clients[i])
 		}
 	}
-	if len(left) != 2 {
-		t.Fatalf("%q is no node", owner.ResponsibleServer)
+	if len(survivors) != 2 {
+		t.Fatalf("%q is not a member", owner.ResponsibleServer)
 	}
 	s.setHandler(respondWith(http.StatusOK))
-	for _, c := range left {
-		proctest.Eventually(t, proctest.Timeout, "healthy again, as the next node finds", func() bool { return c.healthOf("checked", s.port) })
+	for _, c := range survivors {
+		proctest.Eventually(t, proctest.Timeout, "the new owner marks the instance healthy", func() bool { return c.healthOf("checked", s.port) })
 	}
 	if n := len(disabled.checkTimes()); n > 0 {
 		t.Errorf("a disabled instance was checked %d times", n)

@@ -11,12 +11,13 @@ import (
 	"nactor/test/proctest"
 )
 
-// The limit of connections from one address can be set: behind a load balancer all clients have one.
+// The connection limit per IP address is configurable, because behind a load balancer all clients
+// share one address.
 func TestConnectionsFromOneAddress(t *testing.T) {
 	t.Parallel()
-	const most = 3
-	s := proctest.Start(t, t.TempDir(), "--set", fmt.Sprintf("nactor.http.max-connections-per-ip=%d", most))
-	http.DefaultClient.CloseIdleConnections() // of who asked whether the server is ready
+	const limit = 3
+	s := proctest.Start(t, t.TempDir(), "--set", fmt.Sprintf("nactor.http.max-connections-per-ip=%d", limit))
+	http.DefaultClient.CloseIdleConnections() // left over from the readiness probe
 	served, deadline := 0, time.Now().Add(proctest.Timeout)
 	for {
 		c, err := net.Dial("tcp", s.Addr)
@@ -32,11 +33,11 @@ func TestConnectionsFromOneAddress(t *testing.T) {
 		if err != nil || resp.StatusCode != http.StatusOK {
 			break
 		}
-		if served++; served > most {
-			t.Fatalf("%d connections are served, want %d at most", served, most)
+		if served++; served > limit {
+			t.Fatalf("%d connections are served, want %d at most", served, limit)
 		}
 	}
 	if served == 0 {
-		t.Error("nobody is served")
+		t.Error("no connection was served")
 	}
 }

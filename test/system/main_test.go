@@ -21,8 +21,8 @@ type client struct {
 
 func newClient(t testing.TB, addr string) *client { return &client{t, addr} }
 
-// do sends a request with its parameters in the form body (POST, PUT) or the query and
-// returns status and body; err is about the connection.
+// do sends a request and returns the status and body. The parameters go in the form body for POST
+// and PUT, and otherwise in the query. The error is a transport error.
 func (c *client) do(method, path string, params url.Values) (int, string, error) {
 	query, body := "?"+params.Encode(), ""
 	if method == http.MethodPost || method == http.MethodPut {
@@ -32,7 +32,7 @@ func (c *client) do(method, path string, params url.Values) (int, string, error)
 	return a.Code, a.Body, err
 }
 
-// must is do for requests that have to succeed.
+// must is like do, but fails the test unless the status is 200.
 func (c *client) must(method, path string, params url.Values) string {
 	c.t.Helper()
 	code, body, err := c.do(method, path, params)

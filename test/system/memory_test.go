@@ -20,11 +20,11 @@ import (
 	"nactor/test/proctest"
 )
 
-// However many large requests come, a server takes no more memory than it may, and heartbeats go on meanwhile. Without a
-// budget each of these would take several times as much.
+// A flood of large requests does not push the server over its memory limit, and heartbeats keep
+// working. Without a memory budget, each of these floods would use several times the limit.
 func TestMemory(t *testing.T) {
 	proctest.Long(t)
-	const soft, hard = 64 << 20, 200 << 20 // the second has room for files that are mapped, and for what is not collected yet
+	const soft, hard = 64 << 20, 200 << 20 // hard allows for mapped files and uncollected garbage
 	s := proctest.Spec{
 		Mode: "standalone", Addr: fmt.Sprintf("127.0.0.1:%d", proctest.FreePort(t)), Home: t.TempDir(), Env: []string{fmt.Sprintf("GOMEMLIMIT=%d", soft)},
 	}.Launch(t)
@@ -33,14 +33,14 @@ func TestMemory(t *testing.T) {
 	}
 	c := newClient(t, s.Addr)
 	c.must(http.MethodPost, "/nacos/v1/ns/instance", instance("steady", 1))
-	over, beats := make(chan struct{}), sync.WaitGroup{}
+	done, beats := make(chan struct{}), sync.WaitGroup{}
 	beats.Go(func() {
 		for {
 			if code, body, err := c.do(http.MethodPut, "/nacos/v1/ns/instance/beat", instance("steady", 1)); err != nil || code != http.StatusOK {
 				t.Errorf("a heartbeat: %d %s %v", code, body, err)
 			}
 			select {
-			case <-over:
+			case <-done:
 				return
 			case <-time.After(50 * time.Millisecond):
 			}
@@ -48,15 +48,15 @@ func TestMemory(t *testing.T) {
 	})
 	largeMetadata(t, s.Addr)
 	unfinishedMessages(t, s.Addr)
-	text, names := strings.Repeat("x", 1<<20), strings.Builder{}
+	content, names := strings.Repeat("x", 1<<20), strings.Builder{}
 	for i := range 10_000 {
 		fmt.Fprintf(&names, "name-%d\x02g\x02\x01", i)
 	}
 	flood(t, s.Addr, "/nacos/v1/cs/configs", 40, func(i int) url.Values {
-		return url.Values{"dataId": {strconv.Itoa(i)}, "group": {"g"}, "content": {text}}
+		return url.Values{"dataId": {strconv.Itoa(i)}, "group": {"g"}, "content": {content}}
 	})
 	flood(t, s.Addr, "/nacos/v1/cs/configs/listener", 40, func(int) url.Values { return url.Values{"Listening-Configs": {names.String()}} })
-	close(over)
+	close(done)
 	beats.Wait()
 	if runtime.GOOS != "linux" {
 		return
@@ -65,16 +65,16 @@ func TestMemory(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	_, most, _ := strings.Cut(string(status), "VmHWM:")
-	most, _, _ = strings.Cut(strings.TrimSpace(most), " ")
-	if kb, err := strconv.Atoi(most); err != nil || kb<<10 > hard {
-		t.Errorf("the server took %s KB of memory, %v", most, err)
+	_, peak, _ := strings.Cut(string(status), "VmHWM:")
+	peak, _, _ = strings.Cut(strings.TrimSpace(peak), " ")
+	if kb, err := strconv.Atoi(peak); err != nil || kb<<10 > hard {
+		t.Errorf("the server used %s KB of memory, %v", peak, err)
 	} else {
-		t.Logf("the server took %d MB of memory", kb>>10)
+		t.Logf("the server used %d MB of memory", kb>>10)
 	}
 }
 
-// unfinishedMessages begins messages over gRPC that have no end.
+// unfinishedMessages starts gRPC messages and never finishes them.
 func unfinishedMessages(t *testing.T, addr string) {
 	t.Helper()
 	host, port, err := net.SplitHostPort(addr)
@@ -91,17 +91,18 @@ func unfinishedMessages(t *testing.T, addr string) {
 	}
 	conn.Close()
 	if n := conn.Rejected(); n < 39 {
-		t.Errorf("%d of 40 unfinished messages of 10 MB are refused", n)
+		t.Errorf("%d of 40 unfinished messages of 10 MB were rejected", n)
 	}
 }
 
-// flood sends large requests at once. Some are taken, or held for longer than this waits; the others are rejected.
+// flood sends n large requests at once. Some must succeed or outlast the client's timeout, as long
+// polls do. The others must be rejected with 503.
 func flood(t *testing.T, addr, path string, n int, params func(i int) url.Values) {
 	t.Helper()
-	var all sync.WaitGroup
+	var wg sync.WaitGroup
 	var mu sync.Mutex
-	answers := map[int]int{}
-	impatient := &http.Client{Timeout: 3 * time.Second, Transport: &http.Transport{DisableKeepAlives: true}}
+	statuses := map[int]int{}
+	client := &http.Client{Timeout: 3 * time.Second, Transport: &http.Transport{DisableKeepAlives: true}}
 	for i := range n {
 		req, err := http.NewRequest(http.MethodPost, "http://"+addr+path, strings.NewReader(params(i).Encode()))
 		if err != nil {
@@ -109,32 +110,32 @@ func flood(t *testing.T, addr, path string, n int, params func(i int) url.Values
 		}
 		req.Header.Set("Content-Type", "application/x-www-form-urlencoded")
 		req.Header.Set("Long-Pulling-Timeout", "30000")
-		all.Go(func() {
+		wg.Go(func() {
 			code := http.StatusOK
-			if resp, err := impatient.Do(req); err == nil {
+			if resp, err := client.Do(req); err == nil {
 				code = resp.StatusCode
 				resp.Body.Close()
 			}
 			mu.Lock()
 			defer mu.Unlock()
-			answers[code]++
+			statuses[code]++
 		})
 	}
-	all.Wait()
-	if answers[http.StatusOK] == 0 || answers[http.StatusServiceUnavailable] == 0 || len(answers) > 2 {
-		t.Errorf("%d requests for %s at once are answered with %v", n, path, answers)
+	wg.Wait()
+	if statuses[http.StatusOK] == 0 || statuses[http.StatusServiceUnavailable] == 0 || len(statuses) > 2 {
+		t.Errorf("%d concurrent requests for %s got statuses %v", n, path, statuses)
 	}
 }
 
-// largeMetadata imports an archive of some KB whose metadata unpacks to 16 MB of values.
+// largeMetadata imports an archive of a few KB whose metadata decompresses to 16 MB.
 func largeMetadata(t *testing.T, addr string) {
 	t.Helper()
 	var archive bytes.Buffer
 	z := zip.NewWriter(&archive)
-	for name, text := range map[string]string{"G/a": "x", ".metadata.yml": "metadata: [" + strings.Repeat("{},", 5_500_000) + "]"} {
+	for name, content := range map[string]string{"G/a": "x", ".metadata.yml": "metadata: [" + strings.Repeat("{},", 5_500_000) + "]"} {
 		f, err := z.Create(name)
 		if err == nil {
-			_, err = io.WriteString(f, text)
+			_, err = io.WriteString(f, content)
 		}
 		if err != nil {
 			t.Fatal(err)
@@ -149,7 +150,7 @@ func largeMetadata(t *testing.T, addr string) {
 		t.Fatal(err)
 	}
 	defer resp.Body.Close()
-	if text, err := io.ReadAll(resp.Body); err != nil || resp.StatusCode == http.StatusOK {
-		t.Errorf("an archive with large metadata: %d %s %v", resp.StatusCode, text, err)
+	if content, err := io.ReadAll(resp.Body); err != nil || resp.StatusCode == http.StatusOK {
+		t.Errorf("an archive with large metadata: %d %s %v", resp.StatusCode, content, err)
 	}
 }

@@ -63,11 +63,11 @@ func dump(t *testing.T, addr string, kinds ...backup.Kind) string {
 		if err := proctest.OK(a, err); err != nil {
 			t.Fatal(err)
 		}
-		var answer struct{ Data []*backup.Object }
-		if err := json.Unmarshal([]byte(a.Body), &answer); err != nil {
+		var resp struct{ Data []*backup.Object }
+		if err := json.Unmarshal([]byte(a.Body), &resp); err != nil {
 			t.Fatal(err)
 		}
-		for _, o := range answer.Data {
+		for _, o := range resp.Data {
 			switch {
 			case o.User != nil:
 				o.User.Hash = ""
@@ -100,11 +100,12 @@ func runCLI(t *testing.T, code int, input string, args ...string) string {
 	return string(out)
 }
 
-// A backup is taken while everything changes, the server is lost, and a new one gets all of it.
+// A backup is taken under concurrent writes. Then the server is lost, and the backup restores
+// everything on a new one.
 func TestBackupWipeRestore(t *testing.T) {
 	t.Setenv("XDG_CONFIG_HOME", t.TempDir())
-	lost := proctest.Start(t, t.TempDir())
-	c := newClient(t, lost.Addr)
+	source := proctest.Start(t, t.TempDir())
+	c := newClient(t, source.Addr)
 	fill(c, "")
 	file := filepath.Join(t.TempDir(), "backup.gz")
 
@@ -126,33 +127,33 @@ func TestBackupWipeRestore(t *testing.T) {
 		})
 	}
 	for range 10 {
-		runCLI(t, 0, "", "backup", file, "--server", lost.Addr)
+		runCLI(t, 0, "", "backup", file, "--server", source.Addr)
 		checkBackup(t, file)
 	}
 	close(stop)
 	writers.Wait()
 
-	runCLI(t, 0, "", "backup", file, "--server", lost.Addr)
-	want := dump(t, lost.Addr, backup.BackupKinds...)
-	lost.Kill()
-	found := proctest.Start(t, t.TempDir())
-	if out := runCLI(t, 0, "", "restore", file, "--server", found.Addr); !strings.Contains(out, "Done") {
+	runCLI(t, 0, "", "backup", file, "--server", source.Addr)
+	want := dump(t, source.Addr, backup.BackupKinds...)
+	source.Kill()
+	target := proctest.Start(t, t.TempDir())
+	if out := runCLI(t, 0, "", "restore", file, "--server", target.Addr); !strings.Contains(out, "Done") {
 		t.Error(out)
 	}
-	if got := dump(t, found.Addr, backup.BackupKinds...); got != want {
+	if got := dump(t, target.Addr, backup.BackupKinds...); got != want {
 		t.Errorf("restored\n%s\nwant\n%s", got, want)
 	}
-	if out := runCLI(t, 0, "", "restore", file, "--server", found.Addr, "--overwrite"); !strings.Contains(out, "Nothing to do") {
+	if out := runCLI(t, 0, "", "restore", file, "--server", target.Addr, "--overwrite"); !strings.Contains(out, "Nothing to do") {
 		t.Error(out)
 	}
-	if audit := found.Log("audit.log"); !strings.Contains(audit, "users ann") || strings.Contains(audit, "$2a$") || strings.Contains(audit, "a=ü") {
-		t.Errorf("the audit log has to tell what was written, without hashes of passwords and texts:\n%.2000s", audit)
+	if audit := target.Log("audit.log"); !strings.Contains(audit, "users ann") || strings.Contains(audit, "$2a$") || strings.Contains(audit, "a=ü") {
+		t.Errorf("the audit log must list what was written, without password hashes or config content:\n%.2000s", audit)
 	}
-	// Her password is the one that she had.
-	newClient(t, found.Addr).must(http.MethodPost, "/nacos/v1/auth/users/login", url.Values{"username": {"ann"}, "password": {"correct horse"}})
+	// The user's password still works.
+	newClient(t, target.Addr).must(http.MethodPost, "/nacos/v1/auth/users/login", url.Values{"username": {"ann"}, "password": {"correct horse"}})
 }
 
-// checkBackup sees that each configuration is as it was at one moment.
+// checkBackup checks that each config in the backup is a consistent snapshot.
 func checkBackup(t *testing.T, file string) {
 	t.Helper()
 	f, err := os.Open(file)
@@ -165,16 +166,16 @@ func checkBackup(t *testing.T, file string) {
 			t.Fatal(err)
 		}
 		if c := o.Config; c != nil && strings.HasPrefix(c.DataID, "busy") && c.Content != c.Desc {
-			t.Errorf("%s has text %s and description %s", c.DataID, c.Content, c.Desc)
+			t.Errorf("%s has content %s and description %s", c.DataID, c.Content, c.Desc)
 		}
 	}
 }
 
-// An import is killed, and then the server that it writes to: the next one continues.
+// An import resumes after it is killed, and survives a kill of the target server.
 func TestImportResumes(t *testing.T) {
 	t.Setenv("XDG_CONFIG_HOME", t.TempDir())
 	const all = 2000
-	old, here := proctest.Start(t, t.TempDir()), proctest.Start(t, t.TempDir())
+	old, target := proctest.Start(t, t.TempDir()), proctest.Start(t, t.TempDir())
 	var b bytes.Buffer
 	w, err := backup.NewWriter(&b, "a test", time.Now())
 	if err != nil {
@@ -196,39 +197,39 @@ func TestImportResumes(t *testing.T) {
 
 	count := func() int {
 		var page struct{ TotalCount int }
-		a, err := proctest.Send(here.Addr, "", http.MethodGet, "/nacos/v1/cs/configs?search=blur&dataId=&group=&pageNo=1&pageSize=1", "")
+		a, err := proctest.Send(target.Addr, "", http.MethodGet, "/nacos/v1/cs/configs?search=blur&dataId=&group=&pageNo=1&pageSize=1", "")
 		if err != nil || json.Unmarshal([]byte(a.Body), &page) != nil {
 			return 0
 		}
 		return page.TotalCount
 	}
-	args := []string{"import", "--from", old.Addr, "--server", here.Addr}
-	begin := func(more int) *exec.Cmd {
-		was := count()
+	args := []string{"import", "--from", old.Addr, "--server", target.Addr}
+	startImport := func(more int) *exec.Cmd {
+		before := count()
 		cmd := exec.Command(proctest.Binary(t), args...)
 		cmd.Stdout, cmd.Stderr = &bytes.Buffer{}, &bytes.Buffer{}
 		if err := cmd.Start(); err != nil {
 			t.Fatal(err)
 		}
-		proctest.Eventually(t, proctest.Timeout, "some configurations", func() bool { return count() >= min(was+more, all) })
+		proctest.Eventually(t, proctest.Timeout, "some configs are imported", func() bool { return count() >= min(before+more, all) })
 		return cmd
 	}
-	first := begin(50)
+	first := startImport(50)
 	if err := first.Process.Kill(); err != nil {
 		t.Fatal(err)
 	}
 	_ = first.Wait() // killed
 	t.Logf("killed after %d of %d", count(), all)
 
-	second := begin(200) // more than the first may have left in flight
+	second := startImport(200) // more than the first may have left in flight
 	t.Logf("the server is killed after %d of %d", count(), all)
-	here.Kill()
-	here = here.Restart()
+	target.Kill()
+	target = target.Restart()
 	if err := second.Wait(); err != nil {
-		t.Errorf("an import does not outlast a restart: %v\n%v%v", err, second.Stdout, second.Stderr)
+		t.Errorf("the import did not survive a restart: %v\n%v%v", err, second.Stdout, second.Stderr)
 	}
 	if n := count(); n != all {
-		t.Errorf("%d of %d configurations are there", n, all)
+		t.Errorf("%d of %d configs were imported", n, all)
 	}
 	if out := runCLI(t, 0, "", args...); !strings.Contains(out, "Nothing to do") {
 		t.Error(out)
@@ -241,44 +242,44 @@ func TestImportFromNacos(t *testing.T) {
 		t.Run(release, func(t *testing.T) {
 			t.Setenv("XDG_CONFIG_HOME", t.TempDir())
 			old := startNacos(t, release)
-			here := proctest.Start(t, t.TempDir())
-			if out := runCLI(t, 1, "", "import", "--from", old, "--server", here.Addr); !strings.Contains(out, "nactor login --server "+old) {
+			target := proctest.Start(t, t.TempDir())
+			if out := runCLI(t, 1, "", "import", "--from", old, "--server", target.Addr); !strings.Contains(out, "nactor login --server "+old) {
 				t.Error(out)
 			}
 			runCLI(t, 0, "nacos\n", "login", "--server", old)
 			nacos := newClient(t, old)
 			fill(nacos, nacos.login("nacos", "nacos"))
-			same := proctest.Start(t, t.TempDir())
-			fill(newClient(t, same.Addr), "")
+			reference := proctest.Start(t, t.TempDir())
+			fill(newClient(t, reference.Addr), "")
 
-			// The administrator that every Nacos begins with is rejected for its password.
-			out := runCLI(t, 6, "", "import", "--from", old, "--server", here.Addr)
+			// Nacos's default administrator is rejected because of its password.
+			out := runCLI(t, 6, "", "import", "--from", old, "--server", target.Addr)
 			if !strings.Contains(out, "the password is the same as the user name") || !strings.Contains(out, "1 ephemeral instances") {
 				t.Error(out)
 			}
-			if got, want := dump(t, here.Addr, backup.Kinds...), dump(t, same.Addr, backup.Kinds...); got != want {
+			if got, want := dump(t, target.Addr, backup.Kinds...), dump(t, reference.Addr, backup.Kinds...); got != want {
 				t.Errorf("imported\n%s\nwant\n%s", got, want)
 			}
-			newClient(t, here.Addr).must(http.MethodPost, "/nacos/v1/auth/users/login", url.Values{"username": {"ann"}, "password": {"correct horse"}})
-			if out := runCLI(t, 6, "", "import", "--from", old, "--server", here.Addr); !strings.Contains(out, "Nothing to do") {
+			newClient(t, target.Addr).must(http.MethodPost, "/nacos/v1/auth/users/login", url.Values{"username": {"ann"}, "password": {"correct horse"}})
+			if out := runCLI(t, 6, "", "import", "--from", old, "--server", target.Addr); !strings.Contains(out, "Nothing to do") {
 				t.Error(out)
 			}
 		})
 	}
 }
 
-// All that real servers have reported arrives at a new one, whatever their version.
-func TestImportOfWhatWasRecorded(t *testing.T) {
+// Import works against recorded responses of several real Nacos versions.
+func TestImportFromRecordings(t *testing.T) {
 	t.Setenv("XDG_CONFIG_HOME", t.TempDir())
 	for _, version := range []string{"2.5.1", "3.0.3"} {
 		old := replaytest.Serve(t, "../../internal/nacosclient/testdata/nacos-"+version+".json")
-		here := proctest.Start(t, t.TempDir())
-		args := []string{"import", "--from", old, "--server", here.Addr}
-		if out := runCLI(t, 6, "", args...); !strings.Contains(out, "Done: ") { // each has something that does not come along
+		target := proctest.Start(t, t.TempDir())
+		args := []string{"import", "--from", old, "--server", target.Addr}
+		if out := runCLI(t, 6, "", args...); !strings.Contains(out, "Done: ") { // each has something that cannot be imported
 			t.Errorf("%s: %s", version, out)
 		}
 		if out := runCLI(t, 6, "", args...); !strings.Contains(out, "Nothing to do") {
-			t.Errorf("%s, once more: %s", version, out)
+			t.Errorf("%s, second run: %s", version, out)
 		}
 	}
 }

@@ -11,21 +11,21 @@ import (
 	"nactor/test/proctest"
 )
 
-// nactor runs the program and returns what it prints.
+// nactor runs the binary and returns its output.
 func nactor(t *testing.T, args ...string) (string, error) {
 	t.Helper()
 	out, err := exec.Command(proctest.Binary(t), args...).CombinedOutput()
 	return string(out), err
 }
 
-// A node that starts answers, if only to say what it waits for.
-func TestReadySaysWhatANodeWaitsFor(t *testing.T) {
+// A starting node already responds, and reports what it is waiting for.
+func TestReadyReportsReason(t *testing.T) {
 	t.Parallel()
 	specs := proctest.Cluster(t, 2)
 	first := specs[0].Launch(t)
-	for _, which := range [][]string{{"--home", first.Home}, {"--server", first.Addr}} {
+	for _, target := range [][]string{{"--home", first.Home}, {"--server", first.Addr}} {
 		proctest.Eventually(t, proctest.Timeout, "the reason", func() bool {
-			out, err := nactor(t, append([]string{"ready"}, which...)...)
+			out, err := nactor(t, append([]string{"ready"}, target...)...)
 			if err == nil {
 				t.Fatal("half a cluster is ready")
 			}
@@ -40,14 +40,14 @@ func TestReadySaysWhatANodeWaitsFor(t *testing.T) {
 	}
 }
 
-// Nodes that are stopped together have nobody to hand over to, and do not wait for one another.
-func TestStopOfAll(t *testing.T) {
+// Nodes that are stopped together have no peer to hand off to, and do not wait for one another.
+func TestStopAllNodes(t *testing.T) {
 	t.Parallel()
 	c := startTrio(t)
 	for i := range 30 {
 		c.clients[i%3].must(http.MethodPost, "/nacos/v1/ns/instance", instance(fmt.Sprint("s", i), 1))
 	}
-	for _, n := range c.nodes { // as people do, one after the other
+	for _, n := range c.nodes { // one after the other, as an operator would
 		n.Terminate()
 		proctest.Eventually(t, proctest.Timeout, "the signal", func() bool { return strings.Contains(n.Log("nacos.log"), "Nacos received SIGTERM") })
 	}
@@ -55,10 +55,10 @@ func TestStopOfAll(t *testing.T) {
 		if code := n.Wait(proctest.Timeout); code != 0 {
 			t.Errorf("node %d: exit code %d", i+1, code)
 		}
-		_, ending, _ := strings.Cut(n.Log("nacos.log"), "Nacos received SIGTERM")
+		_, shutdownLog, _ := strings.Cut(n.Log("nacos.log"), "Nacos received SIGTERM")
 		for _, bad := range []string{"left the cluster before the handoff finished", "cannot reach these nodes yet"} {
-			if strings.Contains(ending, bad) {
-				t.Errorf("node %d says %s:\n%s", i+1, bad, ending)
+			if strings.Contains(shutdownLog, bad) {
+				t.Errorf("node %d logged %s:\n%s", i+1, bad, shutdownLog)
 			}
 		}
 	}
@@ -67,24 +67,24 @@ func TestStopOfAll(t *testing.T) {
 // In 1.X mode a service is deleted with its instances, on all nodes and in the store.
 func TestServiceOf1XIsDeletedWithItsInstances(t *testing.T) {
 	t.Parallel()
-	c := startTrio(t, "--set", "nactor.upgrade.check-interval=86400000") // it stays with 1.X
+	c := startTrio(t, "--set", "nactor.upgrade.check-interval=86400000") // stay in 1.X mode
 	service := url.Values{"serviceName": {"doomed"}}
-	shown := func(c *client) bool {
+	listed := func(c *client) bool {
 		return strings.Contains(c.must(http.MethodGet, "/nacos/v1/ns/instance/list", service), `"ip"`)
 	}
 	for i, v := range []string{"", "v1"} {
 		for _, ephemeral := range []string{"true", "false"} {
 			c.clients[i].must(http.MethodPost, "/nacos/v1/ns/instance", url.Values{"serviceName": {"doomed"}, "ip": {"10.0.0.1"}, "port": {"80"}, "ephemeral": {ephemeral}})
 		}
-		c.everywhere("the service", shown)
+		c.awaitAll("the service", listed)
 		path := "/nacos/v1/ns/service"
 		if v != "" {
 			path = "/nacos/v1/ns/upgrade/ops/service"
 		}
 		c.clients[i].must(http.MethodDelete, path, url.Values{"serviceName": {"doomed"}, "ver": {v}})
-		c.everywhere("its end", func(c *client) bool { return !shown(c) })
+		c.awaitAll("the service is deleted", func(c *client) bool { return !listed(c) })
 	}
 	c.kill()
 	c.launch()
-	c.everywhere("its end, in the store too", func(c *client) bool { return !shown(c) })
+	c.awaitAll("the service stays deleted after a restart", func(c *client) bool { return !listed(c) })
 }

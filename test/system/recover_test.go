@@ -30,16 +30,16 @@ func TestRecover(t *testing.T) {
 			}
 		}
 	}
-	says := func(out, text string) {
+	wantOutput := func(out, text string) {
 		t.Helper()
 		if !strings.Contains(out, text) {
 			t.Errorf("%q is missing in:\n%s", text, out)
 		}
 	}
-	says(runCLI(t, 4, "", "recover", "--home", home, "--yes"), "stop it first")
+	wantOutput(runCLI(t, 4, "", "recover", "--home", home, "--yes"), "stop it first")
 	first.Stop(proctest.Timeout)
-	says(runCLI(t, 4, "", "recover", "--home", t.TempDir(), "--yes"), "no data")
-	says(runCLI(t, 2, "yes\n", "recover", "--home", home), "--yes")
+	wantOutput(runCLI(t, 4, "", "recover", "--home", t.TempDir(), "--yes"), "no data")
+	wantOutput(runCLI(t, 2, "yes\n", "recover", "--home", home), "--yes")
 	runCLI(t, 0, "", "recover", "--home", home, "--yes")
 	old := proctest.StartAll(t, specs)
 	hasAll(old...)
@@ -51,12 +51,12 @@ func TestRecover(t *testing.T) {
 	proctest.Eventually(t, proctest.Timeout, "the survivor responds", func() error {
 		return proctest.OK(proctest.Send(survivor.Addr, "", http.MethodGet, "/nacos/v1/core/ops/contents?kind=users&stale=true", ""))
 	})
-	says(runCLI(t, 0, "", "backup", file, "--server", survivor.Addr), "may be stale")
+	wantOutput(runCLI(t, 0, "", "backup", file, "--server", survivor.Addr), "may be stale")
 	survivor.Kill()
-	says(runCLI(t, 0, "", "backup", file, "--home", home), "last change is from")
+	wantOutput(runCLI(t, 0, "", "backup", file, "--home", home), "last change is from")
 	runCLI(t, 0, "", "recover", "--home", home, "--yes")
 
-	// The old majority is back first, and has a leader when it meets the new cluster.
+	// The old majority comes back first, so it has a leader when it contacts the recovered cluster.
 	returned := proctest.StartAll(t, specs[1:])
 	newClient(t, returned[0].Addr).must(http.MethodPost, "/nacos/v1/cs/configs", url.Values{"dataId": {"split"}, "group": {"G"}, "content": {"brain"}})
 	survivor = proctest.StartAll(t, specs[:1])[0]
@@ -115,7 +115,8 @@ func TestRecoveredHomesStayApart(t *testing.T) {
 	}
 }
 
-// checkHistoryMoves restores a history from an embedded store into a server with a database, and back.
+// checkHistoryMoves restores config history from an embedded store into a server with a database,
+// and back.
 func checkHistoryMoves(t *testing.T, database *proctest.Server) {
 	t.Helper()
 	from, file := proctest.Start(t, t.TempDir()), filepath.Join(t.TempDir(), "backup.gz")

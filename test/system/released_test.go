@@ -15,7 +15,7 @@ import (
 	"nactor/test/proctest"
 )
 
-// What released versions have stored is served as they served it.
+// Data stored by earlier releases is served exactly as those releases served it.
 func TestReleasedData(t *testing.T) {
 	t.Parallel()
 	for _, fixture := range []string{"04ea347-backup", "04ea347-cluster", "04ea347-standalone", "new-backup", "new-cluster", "old-cluster-1x", "old-cluster-closed"} {
@@ -26,7 +26,7 @@ func TestReleasedData(t *testing.T) {
 			for i, node := range nodes {
 				words := strings.Fields(node)
 				specs[i].Home = filepath.Join(dir, words[0])
-				if err := os.MkdirAll(specs[i].Home, 0o700); err != nil { // a backup has none
+				if err := os.MkdirAll(specs[i].Home, 0o700); err != nil { // a backup fixture has no home
 					t.Fatal(err)
 				}
 				if len(nodes) == 1 {
@@ -40,17 +40,17 @@ func TestReleasedData(t *testing.T) {
 					t.Fatalf("%v\n%s", err, out)
 				}
 			}
-			sameAnswers(t, servers[0].Addr, readFile(t, dir, "answers.json"))
+			checkResponses(t, servers[0].Addr, readFile(t, dir, "answers.json"))
 			for i, s := range servers {
-				if answers := readFile(t, dir, fmt.Sprintf("answers.%d.json", i)); answers != "" { // of this node alone
-					sameAnswers(t, s.Addr, answers)
+				if responses := readFile(t, dir, fmt.Sprintf("answers.%d.json", i)); responses != "" { // specific to this node
+					checkResponses(t, s.Addr, responses)
 				}
 			}
 		})
 	}
 }
 
-// readFile returns the content of a file, "" if there is none.
+// readFile returns the content of a file, or "" if it does not exist.
 func readFile(t *testing.T, dir, name string) string {
 	t.Helper()
 	b, err := os.ReadFile(filepath.Join(dir, name))
@@ -60,16 +60,16 @@ func readFile(t *testing.T, dir, name string) string {
 	return string(b)
 }
 
-// sameAnswers sends the requests of a file and compares the responses.
-func sameAnswers(t *testing.T, addr, file string) {
+// checkResponses replays the recorded requests in file and compares the responses.
+func checkResponses(t *testing.T, addr, file string) {
 	t.Helper()
-	var noted struct {
+	var recorded struct {
 		Answers [][6]json.RawMessage // method, path, query, form, status, body
 	}
-	if err := json.Unmarshal([]byte(file), &noted); err != nil || len(noted.Answers) == 0 {
-		t.Fatalf("the answers cannot be read: %v", err)
+	if err := json.Unmarshal([]byte(file), &recorded); err != nil || len(recorded.Answers) == 0 {
+		t.Fatalf("cannot parse the recorded responses: %v", err)
 	}
-	for _, a := range noted.Answers {
+	for _, a := range recorded.Answers {
 		var method, path string
 		var query, form map[string]any
 		var status int
@@ -83,7 +83,7 @@ func sameAnswers(t *testing.T, addr, file string) {
 			t.Fatal(err)
 		}
 		body, want := []byte(got.Body), []byte(a[5])
-		if !json.Valid(body) { // a text, which is noted as one
+		if !json.Valid(body) { // plain text is recorded as a JSON string
 			if body, err = json.Marshal(got.Body); err != nil {
 				t.Fatal(err)
 			}

@@ -16,7 +16,7 @@ import (
 	"nactor/test/proctest"
 )
 
-// load registers a fleet and returns what it took.
+// load runs l against a server and returns the outcome. It fails the test if a request fails.
 func load(t *testing.T, addr string, l bench.Load) bench.Outcome {
 	t.Helper()
 	l.Addr, l.Connections = addr, 32
@@ -43,7 +43,7 @@ func (c *client) cpuTime() float64 {
 	return used
 }
 
-// Each registration makes a new service; the last ones are as much work as the first.
+// Each registration creates a new service. The last ones cost about as much CPU time as the first.
 func TestNewServicesDoNotSlowDown(t *testing.T) {
 	proctest.Long(t)
 	server := proctest.Start(t, t.TempDir())
@@ -51,29 +51,29 @@ func TestNewServicesDoNotSlowDown(t *testing.T) {
 	all := bench.Fleet{Services: 100_000, Instances: 1, Prefix: "new"}
 	tenth := all.Size() / 10
 	used := []float64{c.cpuTime()}
-	for part := range 10 {
-		load(t, server.Addr, bench.Load{Count: tenth, Request: func(i int) []byte { return all.Register(part*tenth + i) }})
+	for step := range 10 {
+		load(t, server.Addr, bench.Load{Count: tenth, Request: func(i int) []byte { return all.Register(step*tenth + i) }})
 		used = append(used, c.cpuTime())
 	}
-	t.Logf("seconds of processor time after each tenth of %d new services: %.2f", all.Size(), used)
+	t.Logf("seconds of CPU time after each tenth of %d new services: %.2f", all.Size(), used)
 	if first, last := used[2]-used[0], used[10]-used[8]; last > 2*first {
-		t.Errorf("two tenths take %.2f s of processor time in the beginning, and %.2f s in the end", first, last)
+		t.Errorf("the first fifth took %.2f s of CPU time, the last fifth %.2f s", first, last)
 	}
 }
 
-// Instances whose heartbeats stop together all turn unhealthy and expire, while registrations
-// of others go on.
+// Instances whose heartbeats stop together all turn unhealthy and expire, while other instances
+// keep registering.
 func TestMassExpiry(t *testing.T) {
 	proctest.Long(t)
 	server := proctest.Start(t, t.TempDir())
 	fleet := bench.Fleet{Services: 10_000, Instances: 10, Prefix: "silent"}
-	// Timeouts that leave time to register all before the first turns unhealthy.
+	// These timeouts leave time to register all instances before the first turns unhealthy.
 	overrides := url.QueryEscape(`{"preserved.heart.beat.timeout":"20000","preserved.ip.delete.timeout":"30000"}`)
 	request := func(i int) []byte {
 		return []byte(strings.Replace(string(fleet.Register(i)), "metadata=%7B%7D", "metadata="+overrides, 1))
 	}
-	// The body has grown: its length with it.
-	fix := func(i int) []byte {
+	// The metadata makes the body longer, so update Content-Length.
+	withLength := func(i int) []byte {
 		head, body, _ := strings.Cut(string(request(i)), "\r\n\r\n")
 		at := strings.LastIndex(head, "Content-Length:")
 		return []byte(head[:at] + "Content-Length: " + itoa(len(body)) + "\r\n\r\n" + body)
@@ -85,7 +85,7 @@ func TestMassExpiry(t *testing.T) {
 		n += 100
 	}
 	begin := time.Now()
-	load(t, server.Addr, bench.Load{Count: fleet.Size(), Request: fix})
+	load(t, server.Addr, bench.Load{Count: fleet.Size(), Request: withLength})
 	registered := time.Now()
 	t.Logf("registered %d instances in %v", fleet.Size(), registered.Sub(begin))
 	c := newClient(t, server.Addr)
@@ -97,7 +97,8 @@ func TestMassExpiry(t *testing.T) {
 		}
 		return m.InstanceCount
 	}
-	// What the others register stays for 30 s: count the silent ones by sample.
+	// The total includes the other instances, which last 30 s, so sample the expiring services
+	// instead.
 	sample := func() (healthy, all int) {
 		for s := 0; s < fleet.Services; s += fleet.Services / 20 {
 			for _, h := range c.list(fleet.Name(s)) {

@@ -31,9 +31,9 @@ func TestStartupErrors(t *testing.T) {
 		}
 	}
 	for name, c := range map[string]struct {
-		prepare func(t *testing.T, home string) []string // returns more arguments
+		prepare func(t *testing.T, home string) []string // returns extra arguments
 		code    int
-		says    string
+		message string
 	}{
 		"port in use": {func(t *testing.T, _ string) []string {
 			ln, err := net.Listen("tcp", "127.0.0.1:0")
@@ -55,7 +55,7 @@ func TestStartupErrors(t *testing.T) {
 			if err != nil {
 				return err
 			}
-			_, first := f.WriteAt(make([]byte, 512), 16) // either meta page would do
+			_, first := f.WriteAt(make([]byte, 512), 16) // damage both meta pages, since one is enough to open it
 			_, second := f.WriteAt(make([]byte, 512), 4096+16)
 			return errors.Join(first, second, f.Close())
 		}), 4, "damaged"},
@@ -68,8 +68,8 @@ func TestStartupErrors(t *testing.T) {
 			if code := s.Wait(proctest.Timeout); code != c.code {
 				t.Errorf("exit code %d, want %d", code, c.code)
 			}
-			if out := s.Output() + s.Log("nacos.log"); !strings.Contains(out, c.says) {
-				t.Errorf("nothing about %q in\n%s", c.says, out)
+			if out := s.Output() + s.Log("nacos.log"); !strings.Contains(out, c.message) {
+				t.Errorf("%q is missing from\n%s", c.message, out)
 			}
 		})
 	}
@@ -94,18 +94,18 @@ func TestGracefulStop(t *testing.T) {
 	}
 	s = s.Restart()
 	c = newClient(t, s.Addr)
-	if h := c.list("s"); len(h) != 2 { // also the ephemeral one: no client has to wait for the others
+	if h := c.list("s"); len(h) != 2 { // including the ephemeral one, so clients need not wait for it to re-register
 		t.Errorf("after the restart: %+v", h)
 	}
 	if sw := c.must(http.MethodGet, "/nacos/v1/ns/operator/switches", nil); !strings.Contains(sw, `"healthCheckEnabled":false`) {
-		t.Errorf("the switch is forgotten: %s", sw)
+		t.Errorf("the switch was lost: %s", sw)
 	}
 
-	// A killed server has persisted what it did shortly before.
+	// Even a killed server has persisted its recent changes.
 	c.must(http.MethodDelete, "/nacos/v1/ns/instance", instance("s", 2))
 	last := instance("s", 3)
 	c.must(http.MethodPost, "/nacos/v1/ns/instance", last)
-	proctest.Eventually(t, proctest.Timeout, "the last instance is written down", func() bool {
+	proctest.Eventually(t, proctest.Timeout, "the last instance is persisted", func() bool {
 		text, err := os.ReadFile(filepath.Join(home, "data", "instances.log"))
 		return err == nil && strings.Contains(string(text), last.Get("ip"))
 	})

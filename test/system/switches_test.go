@@ -14,8 +14,8 @@ import (
 	"nactor/test/proctest"
 )
 
-// cutLine returns what is before a prefix in s, and the value on its line in the format of
-// Prometheus.
+// cutLine cuts s, which is in the Prometheus text format, at prefix. It returns the text before
+// prefix and the sample value on that line.
 func cutLine(s, prefix string) (before, value string, found bool) {
 	before, after, found := strings.Cut(s, prefix)
 	line, _, _ := strings.Cut(after, "\n")
@@ -23,8 +23,8 @@ func cutLine(s, prefix string) (before, value string, found bool) {
 	return before, value, found
 }
 
-// as sends a request with a user agent.
-func (c *client) as(agent, method, path string, params url.Values) (int, string) {
+// doAs sends a request with the given User-Agent.
+func (c *client) doAs(agent, method, path string, params url.Values) (int, string) {
 	c.t.Helper()
 	a, err := proctest.Send(c.addr, agent, method, path+"?"+params.Encode(), "")
 	if err != nil {
@@ -33,7 +33,7 @@ func (c *client) as(agent, method, path string, params url.Values) (int, string)
 	return a.Code, a.Body
 }
 
-// switches returns all as they are shown.
+// switches returns all switches as raw JSON, by name.
 func (c *client) switches() map[string]string {
 	c.t.Helper()
 	var raw map[string]json.RawMessage
@@ -59,11 +59,11 @@ func (c *client) beat(service string) map[string]any {
 	return v
 }
 
-// subscribes reports whether a client of this agent is taken for a subscriber.
+// subscribes reports whether the server records a client with this User-Agent as a subscriber.
 func (c *client) subscribes(agent string) bool {
 	c.t.Helper()
 	service := "of-" + url.PathEscape(agent) + "-" + strconv.FormatInt(time.Now().UnixNano(), 36)
-	c.as(agent, http.MethodGet, "/nacos/v1/ns/instance/list", url.Values{"serviceName": {service}, "udpPort": {"9999"}, "clientIP": {"127.0.0.1"}})
+	c.doAs(agent, http.MethodGet, "/nacos/v1/ns/instance/list", url.Values{"serviceName": {service}, "udpPort": {"9999"}, "clientIP": {"127.0.0.1"}})
 	var v struct{ Count int }
 	body := c.must(http.MethodGet, "/nacos/v1/ns/service/subscribers", url.Values{"serviceName": {service}, "pageNo": {"1"}, "pageSize": {"10"}})
 	if err := json.Unmarshal([]byte(body), &v); err != nil {
@@ -72,7 +72,7 @@ func (c *client) subscribes(agent string) bool {
 	return v.Count > 0
 }
 
-// cacheMillis returns how long a list may be used.
+// cacheMillis returns how long clients may cache an instance list.
 func (c *client) cacheMillis() int64 {
 	c.t.Helper()
 	var v struct{ CacheMillis int64 }
@@ -83,18 +83,18 @@ func (c *client) cacheMillis() int64 {
 	return v.CacheMillis
 }
 
-// entry is a row of the table of switches: an entry, what it changes, and what that does. An
-// entry that means nothing here is kept and shown.
-type entry struct {
+// switchCase is a switch update, the fields that it changes and its effect. A switch that has no
+// effect in Nactor is still stored and returned.
+type switchCase struct {
 	name, value string
-	fields      map[string]string      // as shown afterwards
-	effect      func(c *client) string // "": as it should be
-	before      func(c *client)        // what it must not be without it; nil: nothing to prepare
+	fields      map[string]string      // expected fields after the update
+	effect      func(c *client) string // checks the effect; returns a problem or ""
+	before      func(c *client)        // checks the state before the update; may be nil
 }
 
-// effects are all entries of PUT /operator/switches.
-func effects() []entry {
-	shows := func(kv ...string) map[string]string {
+// switchCases covers every entry of PUT /operator/switches.
+func switchCases() []switchCase {
+	fields := func(kv ...string) map[string]string {
 		m := map[string]string{}
 		for i := 0; i+1 < len(kv); i += 2 {
 			m[kv[i]] = kv[i+1]
@@ -109,63 +109,63 @@ func effects() []entry {
 			return ""
 		}
 	}
-	say := func(got, want any) string {
+	diff := func(got, want any) string {
 		if fmt.Sprint(got) != fmt.Sprint(want) {
 			return fmt.Sprintf("%v, want %v", got, want)
 		}
 		return ""
 	}
-	pushVersion := func(kind, version, field, old, recent string) entry {
-		return entry{name: "pushVersion", value: kind + ":" + version, fields: shows(field, strconv.Quote(version)), effect: func(c *client) string {
-			return say([]bool{c.subscribes(old), c.subscribes(recent)}, []bool{false, true})
+	pushVersion := func(kind, version, field, old, recent string) switchCase {
+		return switchCase{name: "pushVersion", value: kind + ":" + version, fields: fields(field, strconv.Quote(version)), effect: func(c *client) string {
+			return diff([]bool{c.subscribes(old), c.subscribes(recent)}, []bool{false, true})
 		}, before: func(c *client) {
 			if !c.subscribes(old) {
 				c.t.Errorf("%s cannot subscribe", old)
 			}
 		}}
 	}
-	return []entry{
-		// batch first: it replaces all others.
+	return []switchCase{
+		// batch comes first because it overwrites all other switches.
 		{name: "batch", value: `{"adWeightMap":{"a":1},"incrementalList":["a"],"enableAuthentication":true,"tcpHealthParams":{"max":3000,"min":500,"factor":0},"httpHealthParams":{"max":4000,"min":600,"factor":0.5},"mysqlHealthParams":{"max":5000,"min":700,"factor":0.25},"healthCheckWhiteList":["x"],"pushCSharpVersion":"9.9.9"}`,
-			fields: shows("adWeightMap", `{"a":1}`, "incrementalList", `["a"]`, "enableAuthentication", "true",
+			fields: fields("adWeightMap", `{"a":1}`, "incrementalList", `["a"]`, "enableAuthentication", "true",
 				"tcpHealthParams", `{"max":3000,"min":500,"factor":0}`, "httpHealthParams", `{"max":4000,"min":600,"factor":0.5}`, "mysqlHealthParams", `{"max":5000,"min":700,"factor":0.25}`,
 				"healthCheckWhiteList", "[]", "pushCSharpVersion", `"0.9.0"`), // as in Nacos a batch sets neither
-			effect: func(c *client) string { // checks go on; internal/healthcheck shows what the bounds do
+			effect: func(c *client) string { // checks still run; internal/healthcheck tests the bounds
 				c.must(http.MethodPost, "/nacos/v1/ns/instance", url.Values{"serviceName": {"quick"}, "ip": {"127.0.0.1"}, "port": {"1"}, "ephemeral": {"false"}})
 				proctest.Eventually(c.t, proctest.Timeout, "unhealthy", func() bool { return !c.healthOf("quick", 1) })
 				return ""
 			}},
-		{name: "clientBeatInterval", value: "7000", fields: shows("clientBeatInterval", "7000"), effect: func(c *client) string {
-			return say(c.beat("beating")["clientBeatInterval"], 7000)
+		{name: "clientBeatInterval", value: "7000", fields: fields("clientBeatInterval", "7000"), effect: func(c *client) string {
+			return diff(c.beat("beating")["clientBeatInterval"], 7000)
 		}},
-		{name: "lightBeatEnabled", value: "no", fields: shows("lightBeatEnabled", "false"), effect: func(c *client) string {
-			return say(c.beat("beating")["lightBeatEnabled"], false)
+		{name: "lightBeatEnabled", value: "no", fields: fields("lightBeatEnabled", "false"), effect: func(c *client) string {
+			return diff(c.beat("beating")["lightBeatEnabled"], false)
 		}},
-		{name: "pushCacheMillis", value: "20000", fields: shows("defaultPushCacheMillis", "20000"), effect: func(c *client) string {
-			return say(c.cacheMillis(), 20000)
+		{name: "pushCacheMillis", value: "20000", fields: fields("defaultPushCacheMillis", "20000"), effect: func(c *client) string {
+			return diff(c.cacheMillis(), 20000)
 		}},
 		pushVersion("java", "1.4.2", "pushJavaVersion", "Nacos-Java-Client:v1.4.1", "Nacos-Java-Client:v1.4.2"),
 		pushVersion("go", "1.1.0", "pushGoVersion", "Nacos-Go-Client:v1.0.9", "Nacos-Go-Client:v1.1.6"),
 		pushVersion("c", "2.0.0", "pushCVersion", "Nacos-C-Client:v1.9.9", "vip-client4cpp:v2.0.0"),
 		pushVersion("python", "1.0.0", "pushPythonVersion", "Nacos-DNS:v0.9.0", "Nacos-DNS:v1.0.0"),
-		{name: "pushEnabled", value: "false", fields: shows("pushEnabled", "false"), effect: func(c *client) string {
-			return say(c.subscribes("Nacos-Java-Client:v1.4.2"), false)
+		{name: "pushEnabled", value: "false", fields: fields("pushEnabled", "false"), effect: func(c *client) string {
+			return diff(c.subscribes("Nacos-Java-Client:v1.4.2"), false)
 		}},
-		{name: "check", value: "false", fields: shows("healthCheckEnabled", "false"), effect: func(c *client) string {
+		{name: "check", value: "false", fields: fields("healthCheckEnabled", "false"), effect: func(c *client) string {
 			c.must(http.MethodPost, "/nacos/v1/ns/instance", url.Values{"serviceName": {"silent"}, "ip": {"10.0.0.1"}, "port": {"80"}, "metadata": {`{"preserved.heart.beat.timeout":"1000","preserved.ip.delete.timeout":"1500"}`}})
 			c.must(http.MethodPost, "/nacos/v1/ns/instance", url.Values{"serviceName": {"unchecked"}, "ip": {"127.0.0.1"}, "port": {"1"}, "ephemeral": {"false"}})
 			<-time.After(6 * time.Second) // the first check would have been made within 5 s
-			return say([]bool{c.healthOf("silent", 80), c.healthOf("unchecked", 1)}, []bool{true, true})
+			return diff([]bool{c.healthOf("silent", 80), c.healthOf("unchecked", 1)}, []bool{true, true})
 		}},
-		{name: "check", value: "TRUE", fields: shows("healthCheckEnabled", "true"), effect: func(c *client) string {
-			proctest.Eventually(c.t, proctest.Timeout, "what was missed is caught up with", func() bool { return len(c.list("silent")) == 0 && !c.healthOf("unchecked", 1) })
+		{name: "check", value: "TRUE", fields: fields("healthCheckEnabled", "true"), effect: func(c *client) string {
+			proctest.Eventually(c.t, proctest.Timeout, "health checks catch up", func() bool { return len(c.list("silent")) == 0 && !c.healthOf("unchecked", 1) })
 			return ""
 		}},
-		{name: "healthCheckTimes", value: "4", fields: shows("checkTimes", "4")}, // internal/healthcheck shows what it does
-		{name: "limitedUrlMap", value: "/nacos/v1/ns/catalog:418,/nacos/v1/ns/catalog/serv:503", fields: shows("limitedUrlMap", `{"/nacos/v1/ns/catalog":418,"/nacos/v1/ns/catalog/serv":503}`), effect: func(c *client) string {
+		{name: "healthCheckTimes", value: "4", fields: fields("checkTimes", "4")}, // internal/healthcheck tests the effect
+		{name: "limitedUrlMap", value: "/nacos/v1/ns/catalog:418,/nacos/v1/ns/catalog/serv:503", fields: fields("limitedUrlMap", `{"/nacos/v1/ns/catalog":418,"/nacos/v1/ns/catalog/serv":503}`), effect: func(c *client) string {
 			return status(418, http.MethodGet, "/nacos/v1/ns/catalog/instances", nil)(c) + status(503, http.MethodGet, "/nacos/v1/ns/catalog/services", nil)(c)
 		}},
-		{name: "defaultInstanceEphemeral", value: "false", fields: shows("defaultInstanceEphemeral", "false"), effect: func(c *client) string {
+		{name: "defaultInstanceEphemeral", value: "false", fields: fields("defaultInstanceEphemeral", "false"), effect: func(c *client) string {
 			c.must(http.MethodPost, "/nacos/v1/ns/instance", instance("lasting", 1))
 			var v struct{ Hosts []struct{ Ephemeral bool } }
 			body := c.must(http.MethodGet, "/nacos/v1/ns/instance/list", url.Values{"serviceName": {"lasting"}})
@@ -174,42 +174,42 @@ func effects() []entry {
 			}
 			return ""
 		}},
-		{name: "overriddenServerStatus", value: "READ_ONLY", fields: shows("overriddenServerStatus", `"READ_ONLY"`), effect: func(c *client) string {
-			bad := status(503, http.MethodPost, "/nacos/v1/ns/instance", instance("refused", 1))(c) + status(200, http.MethodGet, "/nacos/v1/ns/instance/list", url.Values{"serviceName": {"x"}})(c)
+		{name: "overriddenServerStatus", value: "READ_ONLY", fields: fields("overriddenServerStatus", `"READ_ONLY"`), effect: func(c *client) string {
+			problem := status(503, http.MethodPost, "/nacos/v1/ns/instance", instance("refused", 1))(c) + status(200, http.MethodGet, "/nacos/v1/ns/instance/list", url.Values{"serviceName": {"x"}})(c)
 			// How an operator reverts it.
-			if code, body := c.as("Nacos-Server:v2.0.3", http.MethodPut, "/nacos/v1/ns/operator/switches", url.Values{"entry": {"overriddenServerStatus"}, "value": {"null"}}); code != http.StatusOK {
-				return fmt.Sprintf("%s the override cannot be lifted: %d %s", bad, code, body)
+			if code, body := c.doAs("Nacos-Server:v2.0.3", http.MethodPut, "/nacos/v1/ns/operator/switches", url.Values{"entry": {"overriddenServerStatus"}, "value": {"null"}}); code != http.StatusOK {
+				return fmt.Sprintf("%s the override cannot be lifted: %d %s", problem, code, body)
 			}
-			return bad + status(200, http.MethodPost, "/nacos/v1/ns/instance", instance("refused", 1))(c)
+			return problem + status(200, http.MethodPost, "/nacos/v1/ns/instance", instance("refused", 1))(c)
 		}},
-		// In force only in 1.X mode: TestSwitchesOfACluster.
-		{name: "defaultCacheMillis", value: "5000", fields: shows("defaultCacheMillis", "5000"), effect: func(c *client) string { return say(c.cacheMillis(), 20000) }},
+		// This one takes effect only in 1.X mode; see TestSwitchesIn1XCluster.
+		{name: "defaultCacheMillis", value: "5000", fields: fields("defaultCacheMillis", "5000"), effect: func(c *client) string { return diff(c.cacheMillis(), 20000) }},
 		// A standalone server has no double write; the upgrade tests cover clusters.
-		{name: "doubleWriteEnabled", value: "false", fields: shows("doubleWriteEnabled", "false")},
+		{name: "doubleWriteEnabled", value: "false", fields: fields("doubleWriteEnabled", "false")},
 
-		// Kept and shown, as in Nacos 2.0.3, where nothing reads them either, or what reads them
-		// is its traffic between servers.
-		{name: "distroThreshold", value: "0.6", fields: shows("distroThreshold", "0.6")},
-		{name: "masters", value: "a,b", fields: shows("masters", `["a","b"]`)},
-		{name: "distro", value: "false", fields: shows("distroEnabled", "false")},
-		{name: "serviceStatusSynchronizationPeriodMillis", value: "6000", fields: shows("serviceStatusSynchronizationPeriodMillis", "6000")},
-		{name: "serverStatusSynchronizationPeriodMillis", value: "3000", fields: shows("serverStatusSynchronizationPeriodMillis", "3000")},
-		{name: "disableAddIP", value: "true", fields: shows("disableAddIP", "true"), effect: status(200, http.MethodPost, "/nacos/v1/ns/instance", instance("added", 1))},
-		{name: "sendBeatOnly", value: "true", fields: shows("sendBeatOnly", "true")},
-		{name: "enableStandalone", value: "false", fields: shows("enableStandalone", "true")},
-		{name: "distroServerExpiredMillis", value: "20000", fields: shows("distroServerExpiredMillis", "20000")},
-		{name: "autoChangeHealthCheckEnabled", value: "off", fields: shows("autoChangeHealthCheckEnabled", "false")},
-		{name: "healthCheckWhiteList", value: "a", fields: shows("healthCheckWhiteList", "[]")}, // no entry
+		// These are only stored and returned. In Nacos 2.0.3 they are either unused too or only
+		// affect traffic between servers.
+		{name: "distroThreshold", value: "0.6", fields: fields("distroThreshold", "0.6")},
+		{name: "masters", value: "a,b", fields: fields("masters", `["a","b"]`)},
+		{name: "distro", value: "false", fields: fields("distroEnabled", "false")},
+		{name: "serviceStatusSynchronizationPeriodMillis", value: "6000", fields: fields("serviceStatusSynchronizationPeriodMillis", "6000")},
+		{name: "serverStatusSynchronizationPeriodMillis", value: "3000", fields: fields("serverStatusSynchronizationPeriodMillis", "3000")},
+		{name: "disableAddIP", value: "true", fields: fields("disableAddIP", "true"), effect: status(200, http.MethodPost, "/nacos/v1/ns/instance", instance("added", 1))},
+		{name: "sendBeatOnly", value: "true", fields: fields("sendBeatOnly", "true")},
+		{name: "enableStandalone", value: "false", fields: fields("enableStandalone", "true")},
+		{name: "distroServerExpiredMillis", value: "20000", fields: fields("distroServerExpiredMillis", "20000")},
+		{name: "autoChangeHealthCheckEnabled", value: "off", fields: fields("autoChangeHealthCheckEnabled", "false")},
+		{name: "healthCheckWhiteList", value: "a", fields: fields("healthCheckWhiteList", "[]")}, // not a known entry
 	}
 }
 
-// Each entry does what it does in Nacos, or is kept; all outlive a kill.
+// Each switch has the same effect as in Nacos, or is only stored. All of them survive a kill.
 func TestSwitches(t *testing.T) {
 	t.Parallel()
 	server := proctest.Start(t, t.TempDir())
 	c := newClient(t, server.Addr)
 	c.must(http.MethodPost, "/nacos/v1/ns/instance", instance("beating", 1))
-	for _, e := range effects() {
+	for _, e := range switchCases() {
 		t.Run(e.name+"="+e.value[:min(len(e.value), 20)], func(t *testing.T) {
 			c := newClient(t, server.Addr)
 			if e.before != nil {
@@ -226,8 +226,8 @@ func TestSwitches(t *testing.T) {
 				}
 			}
 			if e.effect != nil {
-				if bad := e.effect(c); bad != "" {
-					t.Error(bad)
+				if problem := e.effect(c); problem != "" {
+					t.Error(problem)
 				}
 			}
 		})
@@ -244,7 +244,7 @@ func TestSwitches(t *testing.T) {
 	}
 }
 
-// trio is a cluster of three, with a client of each node.
+// trio is a three-node cluster with a client for each node.
 type trio struct {
 	*testing.T
 	specs   []proctest.Spec
@@ -269,23 +269,23 @@ func (c *trio) launch() {
 	c.nodes = proctest.StartAll(c.T, c.specs)
 }
 
-// kill ends all nodes at once.
+// kill kills all nodes at once.
 func (c *trio) kill() {
 	for _, n := range c.nodes {
 		n.Kill()
 	}
 }
 
-// everywhere waits until something holds on each node.
-func (c *trio) everywhere(what string, ok func(c *client) bool) {
+// awaitAll waits until ok returns true for every node.
+func (c *trio) awaitAll(what string, ok func(c *client) bool) {
 	c.Helper()
 	for i, client := range c.clients {
 		proctest.Eventually(c, proctest.Timeout, fmt.Sprintf("%s on node %d", what, i+1), func() bool { return ok(client) })
 	}
 }
 
-// have reports whether the switches that an entry changes are as it leaves them.
-func (e entry) have(got map[string]string) bool {
+// applied reports whether got has the fields that the update sets.
+func (e switchCase) applied(got map[string]string) bool {
 	for field, want := range e.fields {
 		if got[field] != want {
 			return false
@@ -294,9 +294,9 @@ func (e entry) have(got map[string]string) bool {
 	return true
 }
 
-// In a cluster of 2.0 each entry does on one node what it was set to through another, and
-// all outlive a kill of all nodes at once.
-func TestSwitchesTakeEffectElsewhere(t *testing.T) {
+// In a cluster in 2.0 mode, a switch set through one node takes effect on another. All switches
+// survive a kill of all nodes at once.
+func TestSwitchesTakeEffectOnOtherNodes(t *testing.T) {
 	t.Parallel()
 	c := startTrio(t, "--set", "nactor.upgrade.check-interval=500")
 	for i, client := range c.clients {
@@ -305,17 +305,17 @@ func TestSwitchesTakeEffectElsewhere(t *testing.T) {
 		})
 	}
 	c.clients[0].must(http.MethodPost, "/nacos/v1/ns/instance", instance("beating", 1))
-	for i, e := range effects() {
+	for i, e := range switchCases() {
 		t.Run(e.name+"="+e.value[:min(len(e.value), 20)], func(t *testing.T) {
-			by, on := c.clients[i%3], newClient(t, c.clients[(i+1)%3].addr)
+			writer, reader := c.clients[i%3], newClient(t, c.clients[(i+1)%3].addr)
 			if e.before != nil {
-				e.before(on)
+				e.before(reader)
 			}
-			by.setSwitch(e.name, e.value)
-			c.everywhere(e.name, func(c *client) bool { return e.have(c.switches()) })
+			writer.setSwitch(e.name, e.value)
+			c.awaitAll(e.name, func(c *client) bool { return e.applied(c.switches()) })
 			if e.effect != nil {
-				if bad := e.effect(on); bad != "" {
-					t.Error(bad)
+				if problem := e.effect(reader); problem != "" {
+					t.Error(problem)
 				}
 			}
 		})
@@ -323,49 +323,50 @@ func TestSwitchesTakeEffectElsewhere(t *testing.T) {
 	want := c.clients[0].switches()
 	c.kill()
 	c.launch()
-	c.everywhere("the switches after a kill of all", func(c *client) bool { return maps.Equal(c.switches(), want) })
-	c.everywhere("the interval of beats after it", func(c *client) bool { return c.beat("new")["clientBeatInterval"] == 7000.0 })
-	c.everywhere("double write after it", func(c *client) bool {
+	c.awaitAll("the switches after a kill of all", func(c *client) bool { return maps.Equal(c.switches(), want) })
+	c.awaitAll("the heartbeat interval after the kill", func(c *client) bool { return c.beat("new")["clientBeatInterval"] == 7000.0 })
+	c.awaitAll("double write after the kill", func(c *client) bool {
 		return strings.Contains(c.must(http.MethodGet, "/nacos/v1/ns/upgrade/ops/metrics", nil), "isDoubleWriteEnabled           = false")
 	})
 }
 
-// Switches are those of all nodes, at once; with debug they are one node's until it ends.
-func TestSwitchesOfACluster(t *testing.T) {
+// A switch applies to all nodes at once. With debug=true it applies to one node, until that node
+// restarts.
+func TestSwitchesIn1XCluster(t *testing.T) {
 	t.Parallel()
 	trio := startTrio(t, "--as-version", "1.4.2")
-	nodes, clients, everywhere := trio.nodes, trio.clients, trio.everywhere
-	everywhere("the default", func(c *client) bool { return c.cacheMillis() == 3000 })
+	nodes, clients, awaitAll := trio.nodes, trio.clients, trio.awaitAll
+	awaitAll("the default", func(c *client) bool { return c.cacheMillis() == 3000 })
 	clients[1].must(http.MethodPut, "/nacos/v1/ns/operator/switches", url.Values{"entry": {"healthCheckTimes"}, "value": {"9"}, "debug": {"true"}})
 	clients[1].must(http.MethodPut, "/nacos/v1/ns/operator/switches", url.Values{"entry": {"clientBeatInterval"}, "value": {"9000"}, "debug": {"true"}})
 	at := 0
-	for _, e := range effects() {
+	for _, e := range switchCases() {
 		if e.name == "doubleWriteEnabled" || e.name == "overriddenServerStatus" {
-			continue // the first is rejected while there are nodes of 1.X
+			continue // doubleWriteEnabled is rejected while there are 1.X nodes
 		}
 		c, other := clients[at%3], clients[(at+2)%3]
 		at++
 		before := c.switches()
 		other.must(http.MethodPut, "/nacos/v1/ns/operator/switches", url.Values{"entry": {e.name}, "value": {e.value}, "debug": {"true"}})
-		if got := other.switches(); !e.have(got) {
+		if got := other.switches(); !e.applied(got) {
 			t.Errorf("%s for one node: %v, want %v", e.name, got, e.fields)
 		}
 		if got := c.switches(); !maps.Equal(got, before) {
 			t.Errorf("%s for another node: %v, want %v", e.name, got, before)
 		}
 		c.setSwitch(e.name, e.value)
-		everywhere(e.name, func(c *client) bool { return e.have(c.switches()) })
+		awaitAll(e.name, func(c *client) bool { return e.applied(c.switches()) })
 		if e.name == "batch" {
 			if n := clients[1].switches()["checkTimes"]; n != "9" {
-				t.Errorf("what was set for one node is gone: %s", n)
+				t.Errorf("the node-local override was lost: %s", n)
 			}
 		}
 	}
-	everywhere("defaultCacheMillis", func(c *client) bool { return c.cacheMillis() == 5000 })
-	everywhere("clientBeatInterval", func(c *client) bool { return c.beat("new")["clientBeatInterval"] == 7000.0 })
+	awaitAll("defaultCacheMillis", func(c *client) bool { return c.cacheMillis() == 5000 })
+	awaitAll("clientBeatInterval", func(c *client) bool { return c.beat("new")["clientBeatInterval"] == 7000.0 })
 
-	// The end of double write is a decision of its own, also in a batch: with nodes of 1.X it
-	// is rejected, and the rest with it.
+	// Turning off double write is checked separately, even in a batch. With 1.X nodes it is
+	// rejected, and so is the rest of the batch.
 	for _, debug := range []string{"true", "false"} {
 		code, body, err := clients[0].do(http.MethodPut, "/nacos/v1/ns/operator/switches", url.Values{"entry": {"batch"}, "value": {`{"doubleWriteEnabled":false,"checkTimes":8}`}, "debug": {debug}})
 		if now := clients[0].switches(); code != http.StatusBadRequest || err != nil || now["checkTimes"] != "4" || now["doubleWriteEnabled"] != "true" {
@@ -386,5 +387,5 @@ func TestSwitchesOfACluster(t *testing.T) {
 	nodes[2].Kill()
 	<-nodes[2].Ended()
 	nodes[2].Restart()
-	proctest.Eventually(t, proctest.Timeout, "the switches of all after a restart", func() bool { return maps.Equal(clients[2].switches(), want) })
+	proctest.Eventually(t, proctest.Timeout, "the cluster-wide switches after a restart", func() bool { return maps.Equal(clients[2].switches(), want) })
 }

@@ -13,11 +13,11 @@ import (
 	"nactor/test/proctest"
 )
 
-// The port of HTTP takes TLS, plain HTTP from this machine, and from elsewhere only while that is
-// wanted. A new certificate needs no restart.
+// The HTTP port accepts TLS from anywhere and plain HTTP from this machine. It accepts plain HTTP
+// from elsewhere only if nactor.ssl.plain is set. A new certificate needs no restart.
 func TestTLS(t *testing.T) {
 	t.Parallel()
-	outside := notLoopback(t)
+	hostIP := notLoopback(t)
 	dir := t.TempDir()
 	ca := tlsporttest.NewAuthority(t, dir)
 	cert, key := ca.IssueFiles(t, dir, "first")
@@ -43,8 +43,8 @@ func TestTLS(t *testing.T) {
 		resp.Body.Close()
 		return resp.StatusCode, name, nil
 	}
-	far := net.JoinHostPort(outside, port)
-	for url, want := range map[string]int{"https://" + s.Addr: 200, "https://" + far: 200, "http://" + s.Addr: 200, "http://" + far: 400} {
+	remoteAddr := net.JoinHostPort(hostIP, port)
+	for url, want := range map[string]int{"https://" + s.Addr: 200, "https://" + remoteAddr: 200, "http://" + s.Addr: 200, "http://" + remoteAddr: 400} {
 		if code, _, err := get(url); code != want {
 			t.Errorf("%s: %d %v", url, code, err)
 		}
@@ -58,11 +58,12 @@ func TestTLS(t *testing.T) {
 		t.Error("exit code", code)
 	}
 	s.RestartAs(append(args, "--set", "server.address=", "--set", "nactor.ssl.plain=true")...)
-	if code, _, err := get("http://" + far); code != 200 {
-		t.Errorf("plain HTTP while clients move: %d %v", code, err)
+	if code, _, err := get("http://" + remoteAddr); code != 200 {
+		t.Errorf("plain HTTP with nactor.ssl.plain: %d %v", code, err)
 	}
-	// Scripts ask a server that listens on one address only there, and need no certificate.
-	bound := proctest.Spec{Mode: "standalone", Addr: net.JoinHostPort(outside, strconv.Itoa(proctest.FreePort(t))), Home: t.TempDir(), Args: args}.Launch(t)
+	// Local scripts can reach a server that is bound to a single address only at that address, and
+	// still need no certificate.
+	bound := proctest.Spec{Mode: "standalone", Addr: net.JoinHostPort(hostIP, strconv.Itoa(proctest.FreePort(t))), Home: t.TempDir(), Args: args}.Launch(t)
 	if err := bound.Ready(proctest.Timeout); err != nil {
 		t.Error(err)
 	}
@@ -74,7 +75,7 @@ func TestTLS(t *testing.T) {
 	}
 }
 
-// notLoopback returns another address of this machine.
+// notLoopback returns a non-loopback address of this machine.
 func notLoopback(t *testing.T) string {
 	t.Helper()
 	addrs, err := net.InterfaceAddrs()

@@ -16,8 +16,8 @@ import (
 )
 
 var (
-	rounds = flag.Int("rounds", 1, "how often each cluster is updated and taken back")
-	pause  = flag.Duration("pause", 0, "how long each node runs before the next one is updated")
+	rounds = flag.Int("rounds", 1, "number of upgrades and rollbacks of each cluster")
+	pause  = flag.Duration("pause", 0, "how long each node runs before the next one is upgraded")
 )
 
 func TestMain(m *testing.M) { os.Exit(proctest.Run(m)) }
@@ -25,8 +25,8 @@ func TestMain(m *testing.M) { os.Exit(proctest.Run(m)) }
 //go:embed last-release.txt
 var lastRelease string
 
-// oldProgram returns the binary of the last release, which needs the git history.
-func oldProgram(t *testing.T) string {
+// lastReleaseBinary builds the last release from the git history and returns the binary's path.
+func lastReleaseBinary(t *testing.T) string {
 	t.Helper()
 	bin, err := buildOld()
 	proctest.Require(t, err)
@@ -44,7 +44,7 @@ var buildOld = sync.OnceValues(func() (string, error) {
 	}
 	// The checkout may belong to another account (containers).
 	archive := exec.Command("git", "-c", "safe.directory=*", "archive", "--format=tar", "-o", source+".tar", commit)
-	archive.Dir = "../.." // of the whole repository
+	archive.Dir = "../.." // archive the whole repository
 	if out, err := archive.CombinedOutput(); err != nil {
 		return "", fmt.Errorf("the last release, commit %s, is not in the history: clone the repository without --depth: %w: %s", commit, err, bytes.TrimSpace(out))
 	}
@@ -59,8 +59,9 @@ var buildOld = sync.OnceValues(func() (string, error) {
 	return bin, nil
 })
 
-// laterProgram returns the present program as one that speaks only later versions of the protocol between nodes.
-func laterProgram(t *testing.T) string {
+// futureBinary builds the current code so that it supports only future versions of the peer
+// protocol.
+func futureBinary(t *testing.T) string {
 	t.Helper()
 	dir, err := proctest.BuildDir()
 	if err != nil {

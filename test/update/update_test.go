@@ -19,22 +19,22 @@ const (
 	user, password = "nacos", "only-for-this-test"
 )
 
-// setting is a way to run a cluster.
-type setting struct {
-	args    []string // of all nodes
-	last    []string // of the last node
-	upgrade string   // what the cluster says of the upgrade before it is updated
-	closes  bool     // double write is closed first
-	signIn  bool
-	short   bool     // runs under -short
-	clients []string // official ones of 2.x that are connected
+// scenario is a cluster configuration to upgrade.
+type scenario struct {
+	args             []string // for all nodes
+	last             []string // extra arguments for the last node
+	upgrade          string   // expected upgrade status before the rolling upgrade
+	closeDoubleWrite bool     // double write is closed first
+	auth             bool
+	short            bool     // runs under -short
+	clients          []string // official 2.x SDKs to connect
 }
 
-var settings = map[string]setting{
+var scenarios = map[string]scenario{
 	"1.x":    {last: []string{"--as-version=1.4.2"}, upgrade: "upgraded = false"},
-	"closed": {upgrade: "upgraded = true", closes: true},
-	"double write, a key, sign-in, and a client of 2.x": {
-		short: true, upgrade: "upgraded = true", signIn: true, clients: []string{"go-2.3.2"}, args: []string{
+	"closed": {upgrade: "upgraded = true", closeDoubleWrite: true},
+	"double write, a cluster key, authentication, and a 2.x client": {
+		short: true, upgrade: "upgraded = true", auth: true, clients: []string{"go-2.3.2"}, args: []string{
 			"--set", "nactor.cluster.key=a key for this test: 3f9c1e77a0b2", "--set", "nacos.core.auth.enabled=true",
 			"--set", "nacos.core.auth.plugin.nacos.token.secret.key=" + base64.StdEncoding.EncodeToString([]byte("signs the tokens of this test only")),
 			"--set", "nactor.auth.admin-password=" + password,
@@ -42,35 +42,35 @@ var settings = map[string]setting{
 	},
 }
 
-// cluster are three nodes that are updated.
+// cluster is the three-node cluster under test.
 type cluster struct {
 	t     *testing.T
 	specs []proctest.Spec
 	nodes []*proctest.Server
-	at    []string // their addresses
-	token string   // empty: authentication is off
+	addrs []string
+	token string // empty if authentication is off
 
 	history   *loadtest.History
 	endpoints []*loadtest.Endpoint
 	load      *loadtest.Load
 }
 
-func start(t *testing.T, s setting, program string) *cluster {
+func start(t *testing.T, s scenario, binary string) *cluster {
 	c := &cluster{t: t, specs: proctest.Cluster(t, 3), history: loadtest.NewHistory()}
 	for i := range c.specs {
-		c.specs[i].Binary = program
+		c.specs[i].Binary = binary
 		c.specs[i].Args = append(c.specs[i].Args, "--set", "nactor.upgrade.check-interval=500")
 		c.specs[i].Args = append(c.specs[i].Args, s.args...)
-		c.at = append(c.at, c.specs[i].Addr)
+		c.addrs = append(c.addrs, c.specs[i].Addr)
 	}
 	c.specs[2].Args = append(c.specs[2].Args, s.last...)
 	c.nodes = proctest.StartAll(t, c.specs)
-	if s.signIn {
-		proctest.Eventually(t, proctest.Timeout, "somebody can sign in", c.signIn)
+	if s.auth {
+		proctest.Eventually(t, proctest.Timeout, "login works", c.login)
 	}
 	c.awaitUpgradeStatus(s.upgrade)
-	if s.closes {
-		status, body := c.call(c.at[0], http.MethodPut, "/ns/operator/switches", url.Values{"entry": {"doubleWriteEnabled"}, "value": {"false"}})
+	if s.closeDoubleWrite {
+		status, body := c.call(c.addrs[0], http.MethodPut, "/ns/operator/switches", url.Values{"entry": {"doubleWriteEnabled"}, "value": {"false"}})
 		if status != http.StatusOK {
 			t.Fatalf("double write is not closed: %d %s", status, body)
 		}
@@ -80,18 +80,18 @@ func start(t *testing.T, s setting, program string) *cluster {
 }
 
 // call sends a request to a node. Status 0 means that it did not respond.
-func (c *cluster) call(at, method, path string, params url.Values) (status int, body string) {
+func (c *cluster) call(addr, method, path string, params url.Values) (status int, body string) {
 	if c.token != "" {
 		params.Set("accessToken", c.token)
 	}
-	a, err := proctest.Send(at, "", method, "/nacos/v1"+path+"?"+params.Encode(), "")
+	a, err := proctest.Send(addr, "", method, "/nacos/v1"+path+"?"+params.Encode(), "")
 	if err != nil {
 		return 0, err.Error()
 	}
 	return a.Code, a.Body
 }
 
-// startLoad starts the load, with the official clients that are named.
+// startLoad starts the load, including the named official clients.
 func (c *cluster) startLoad(sdks ...string) {
 	c.t.Helper()
 	p := loadtest.Plan{
@@ -101,11 +101,11 @@ func (c *cluster) startLoad(sdks ...string) {
 	}
 	for _, sdk := range sdks {
 		client := clienttest.Named(sdk).Run(c.t)
-		client.Must(clienttest.Args{Op: "create", Servers: strings.Join(c.at, ","), Dir: c.t.TempDir(), User: user, Password: password})
+		client.Must(clienttest.Args{Op: "create", Servers: strings.Join(c.addrs, ","), Dir: c.t.TempDir(), User: user, Password: password})
 		p.Clients = append(p.Clients, client)
 	}
-	for i, at := range c.at {
-		e := loadtest.NewEndpoint(i, at, nil)
+	for i, addr := range c.addrs {
+		e := loadtest.NewEndpoint(i, addr, nil)
 		e.Token = c.token
 		c.endpoints = append(c.endpoints, e)
 	}
@@ -126,11 +126,11 @@ func (c *cluster) check() {
 	}
 }
 
-func (c *cluster) signIn() bool {
-	_, body := c.call(c.at[0], http.MethodPost, "/auth/login", url.Values{"username": {user}, "password": {password}})
-	var answer struct{ AccessToken string }
-	if json.Unmarshal([]byte(body), &answer) == nil {
-		c.token = answer.AccessToken
+func (c *cluster) login() bool {
+	_, body := c.call(c.addrs[0], http.MethodPost, "/auth/login", url.Values{"username": {user}, "password": {password}})
+	var session struct{ AccessToken string }
+	if json.Unmarshal([]byte(body), &session) == nil {
+		c.token = session.AccessToken
 	}
 	return c.token != ""
 }
@@ -138,53 +138,53 @@ func (c *cluster) signIn() bool {
 // awaitUpgradeStatus waits until all nodes report the same upgrade status.
 func (c *cluster) awaitUpgradeStatus(what string) {
 	c.t.Helper()
-	for _, at := range c.at {
-		proctest.Eventually(c.t, proctest.Timeout, at+" says "+what, func() bool {
-			_, body := c.call(at, http.MethodGet, "/ns/upgrade/ops/metrics", url.Values{})
+	for _, addr := range c.addrs {
+		proctest.Eventually(c.t, proctest.Timeout, addr+" reports "+what, func() bool {
+			_, body := c.call(addr, http.MethodGet, "/ns/upgrade/ops/metrics", url.Values{})
 			return strings.Contains(strings.Join(strings.Fields(body), " "), what)
 		})
 	}
 }
 
-// run stops a node and starts another program in its place.
-func (c *cluster) run(i int, program string) {
+// replace stops node i and launches binary in its place; "" means the current build.
+func (c *cluster) replace(i int, binary string) {
 	c.t.Helper()
 	c.history.NodeDown(i, false)
 	c.nodes[i].Stop(proctest.Timeout)
-	c.specs[i].Binary = program
+	c.specs[i].Binary = binary
 	c.nodes[i] = c.specs[i].Launch(c.t)
 }
 
-// update replaces all nodes, one after the other, by another program.
-func (c *cluster) update(program string) {
+// replaceAll replaces all nodes with binary, one at a time.
+func (c *cluster) replaceAll(binary string) {
 	c.t.Helper()
-	for i, at := range c.at {
-		c.run(i, program)
+	for i, addr := range c.addrs {
+		c.replace(i, binary)
 		if err := c.nodes[i].Ready(proctest.Timeout); err != nil {
 			c.t.Fatal(err)
 		}
 		c.history.NodeUp(i)
-		c.checkReplication(at)
+		c.checkReplication(addr)
 		time.Sleep(*pause)
 	}
 }
 
 // checkReplication checks that nodes of any release form one cluster: a write to one is soon
 // visible on the others.
-func (c *cluster) checkReplication(at string) {
+func (c *cluster) checkReplication(addr string) {
 	c.t.Helper()
-	text := time.Now().String()
+	content := time.Now().String()
 	params := func() url.Values { return url.Values{"dataId": {"updated"}, "group": {"DEFAULT_GROUP"}} }
-	proctest.Eventually(c.t, proctest.Timeout, "a configuration is published at "+at, func() bool {
+	proctest.Eventually(c.t, proctest.Timeout, "a config is published at "+addr, func() bool {
 		p := params()
-		p.Set("content", text)
-		status, _ := c.call(at, http.MethodPost, "/cs/configs", p)
+		p.Set("content", content)
+		status, _ := c.call(addr, http.MethodPost, "/cs/configs", p)
 		return status == http.StatusOK
 	})
-	for _, other := range c.at {
-		proctest.Eventually(c.t, proctest.Timeout, other+" has the configuration that was published at "+at, func() bool {
+	for _, other := range c.addrs {
+		proctest.Eventually(c.t, proctest.Timeout, other+" has the config that was published at "+addr, func() bool {
 			status, body := c.call(other, http.MethodGet, "/cs/configs", params())
-			return status == http.StatusOK && body == text
+			return status == http.StatusOK && body == content
 		})
 	}
 }
@@ -192,23 +192,23 @@ func (c *cluster) checkReplication(at string) {
 // A cluster of the last release is upgraded node by node, and rolled back.
 func TestUpdate(t *testing.T) {
 	t.Parallel()
-	old := oldProgram(t)
-	proctest.Binary(t) // now, not while a node is down
-	for name, s := range settings {
+	old := lastReleaseBinary(t)
+	proctest.Binary(t) // build now, not while a node is down
+	for name, s := range scenarios {
 		t.Run(name, func(t *testing.T) {
 			t.Parallel()
 			if !s.short {
 				proctest.Long(t)
 			}
-			for _, sdk := range s.clients { // building it takes longer than the rest
+			for _, sdk := range s.clients { // build first: it takes longer than the test
 				_, err := clienttest.Named(sdk).Prepare()
 				proctest.Require(t, err)
 			}
 			c := start(t, s, old)
 			c.startLoad(s.clients...)
 			for range *rounds {
-				c.update("")
-				c.update(old)
+				c.replaceAll("")
+				c.replaceAll(old)
 			}
 			c.check()
 		})
@@ -217,34 +217,34 @@ func TestUpdate(t *testing.T) {
 
 // A node that supports only later peer protocol versions does not serve, and reports the
 // incompatible node. The others keep running.
-func TestNoVersionInCommon(t *testing.T) {
+func TestIncompatibleProtocolVersion(t *testing.T) {
 	proctest.Long(t)
 	t.Parallel()
-	later := laterProgram(t)
-	c := start(t, setting{upgrade: "upgraded = true"}, "")
+	later := futureBinary(t)
+	c := start(t, scenario{upgrade: "upgraded = true"}, "")
 	c.startLoad()
-	c.run(2, later)
-	speaks := c.at[2] + " speaks protocol versions 1001-1002"
-	for _, at := range c.at {
-		proctest.Eventually(t, proctest.Timeout, at+" says why "+c.at[2]+" takes no part", func() bool {
-			_, body := c.call(at, http.MethodGet, "/core/cluster/nodes", url.Values{})
-			return strings.Contains(body, speaks)
+	c.replace(2, later)
+	mismatch := c.addrs[2] + " speaks protocol versions 1001-1002"
+	for _, addr := range c.addrs {
+		proctest.Eventually(t, proctest.Timeout, addr+" says why "+c.addrs[2]+" is excluded", func() bool {
+			_, body := c.call(addr, http.MethodGet, "/core/cluster/nodes", url.Values{})
+			return strings.Contains(body, mismatch)
 		})
 	}
 	proctest.Eventually(t, proctest.Timeout, "its readiness says why", func() bool {
-		status, body := c.call(c.at[2], http.MethodGet, "/console/health/readiness", url.Values{})
-		return status == http.StatusServiceUnavailable && strings.Contains(body, speaks)
+		status, body := c.call(c.addrs[2], http.MethodGet, "/console/health/readiness", url.Values{})
+		return status == http.StatusServiceUnavailable && strings.Contains(body, mismatch)
 	})
 	if list, err := c.endpoints[2].List(0); err == nil {
 		t.Errorf("it lists instances: %v", list)
 	}
 	c.check()
 	for i, n := range c.nodes {
-		if !strings.Contains(n.Log("nacos.log"), speaks) {
+		if !strings.Contains(n.Log("nacos.log"), mismatch) {
 			t.Errorf("the log of node %d does not say why", i)
 		}
 	}
-	c.run(2, "") // and back
+	c.replace(2, "") // roll back
 	if err := c.nodes[2].Ready(proctest.Timeout); err != nil {
 		t.Error(err)
 	}
