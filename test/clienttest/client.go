@@ -17,7 +17,7 @@ import (
 	"nactor/test/proctest"
 )
 
-// Host is an instance as a client shows it.
+// Host is an instance as a client reports it.
 type Host struct {
 	IP       string            `json:"ip"`
 	Port     int               `json:"port"`
@@ -28,7 +28,7 @@ type Host struct {
 	Metadata map[string]string `json:"metadata"`
 }
 
-// request is a line to a runner.
+// request is one line of input to a runner.
 type request struct {
 	ID     int    `json:"id"`
 	Op     string `json:"op"`
@@ -47,8 +47,8 @@ type Args struct {
 	Dir       string            `json:"dir,omitempty"`
 	User      string            `json:"user,omitempty"`
 	Password  string            `json:"password,omitempty"`
-	CA        string            `json:"ca,omitempty"`   // PEM file: connect by TLS
-	Cert      string            `json:"cert,omitempty"` // of the client, and its key, PEM
+	CA        string            `json:"ca,omitempty"`   // CA file in PEM; enables TLS
+	Cert      string            `json:"cert,omitempty"` // client certificate in PEM; Key is its key
 	Key       string            `json:"key,omitempty"`
 	Service   string            `json:"service"`
 	Group     string            `json:"group"`
@@ -59,10 +59,10 @@ type Args struct {
 	Metadata  map[string]string `json:"metadata,omitempty"`
 	Ephemeral bool              `json:"ephemeral"`
 	Enabled   bool              `json:"enabled"`
-	Healthy   bool              `json:"healthy"` // select: only these
+	Healthy   bool              `json:"healthy"` // for select: healthy instances only
 	Clusters  []string          `json:"clusters,omitempty"`
-	IPs       []string          `json:"ips,omitempty"`  // of a batch
-	Text      string            `json:"text,omitempty"` // of a configuration, whose data id is in Service
+	IPs       []string          `json:"ips,omitempty"`  // for batch registration
+	Text      string            `json:"text,omitempty"` // config content; the data ID is in Service
 }
 
 // Result is a runner's response to a successful operation.
@@ -79,7 +79,7 @@ type Result struct {
 type Push struct {
 	Service string    `json:"service"`
 	Hosts   []Host    `json:"hosts"`
-	Text    string    `json:"text"` // of a configuration
+	Text    string    `json:"text"` // config content
 	At      time.Time `json:"-"`
 }
 
@@ -89,7 +89,7 @@ type line struct {
 	OK    *Result `json:"ok"`
 	Error string  `json:"error"`
 	Event string  `json:"event"`
-	At    int64   `json:"at"` // ms since 1970
+	At    int64   `json:"at"` // Unix milliseconds
 	Push
 }
 
@@ -106,17 +106,17 @@ type Client struct {
 	mu      sync.Mutex
 	next    int
 	waiting map[int]chan line
-	gone    chan struct{}
+	exited  chan struct{}
 }
 
 // clientName is what the runner calls its only client.
 const clientName = "c"
 
 // Start runs a client against servers until the test ends.
-func (s SDK) Start(t testing.TB, at []string, namespace string) *Client {
+func (s SDK) Start(t testing.TB, addrs []string, namespace string) *Client {
 	t.Helper()
 	c := s.Run(t)
-	c.Must(Args{Op: "create", Servers: strings.Join(at, ","), Namespace: namespace, Dir: t.TempDir()})
+	c.Must(Args{Op: "create", Servers: strings.Join(addrs, ","), Namespace: namespace, Dir: t.TempDir()})
 	return c
 }
 
@@ -125,7 +125,7 @@ func (s SDK) Run(t testing.TB) *Client {
 	t.Helper()
 	command, err := s.Prepare()
 	proctest.Require(t, err)
-	c := &Client{t: t, SDK: s, Pushes: make(chan Push, 1000), waiting: map[int]chan line{}, gone: make(chan struct{})}
+	c := &Client{t: t, SDK: s, Pushes: make(chan Push, 1000), waiting: map[int]chan line{}, exited: make(chan struct{})}
 	c.cmd = exec.Command(command[0], command[1:]...)
 	if c.in, err = c.cmd.StdinPipe(); err != nil {
 		t.Fatal(err)
@@ -153,11 +153,12 @@ func (s SDK) Run(t testing.TB) *Client {
 	return c
 }
 
-// Other returns a client that can publish another instance in the same service.
-func (c *Client) Other(at []string, namespace string) *Client {
+// Other returns a client that can register another instance in the same service. A 2.x client holds
+// only one, so it starts a new client for those.
+func (c *Client) Other(addrs []string, namespace string) *Client {
 	c.t.Helper()
 	if c.SDK.GRPC {
-		return c.SDK.Start(c.t, at, namespace)
+		return c.SDK.Start(c.t, addrs, namespace)
 	}
 	return c
 }
@@ -186,13 +187,13 @@ func (c *Client) read(out io.Reader) {
 		c.mu.Unlock()
 	}
 	c.cmd.Wait()
-	close(c.gone)
+	close(c.exited)
 }
 
-// Kill ends the client at once: its beats stop, nothing is deregistered.
+// Kill kills the client. Its heartbeats stop, and nothing is deregistered.
 func (c *Client) Kill() {
 	c.cmd.Process.Kill()
-	<-c.gone
+	<-c.exited
 }
 
 // Do executes an operation and returns the client's result or error.
@@ -219,19 +220,19 @@ func (c *Client) Do(a Args) (Result, error) {
 		case l.Error != "":
 			return Result{}, errors.New(l.Error)
 		case l.OK == nil:
-			return Result{}, fmt.Errorf("neither ok nor error in the answer to %s", text)
+			return Result{}, fmt.Errorf("neither ok nor error in the response to %s", text)
 		case l.OK.SDK != c.SDK.Version:
 			return Result{}, fmt.Errorf("%s runs version %s", c.SDK.Name, l.OK.SDK)
 		}
 		return *l.OK, nil
-	case <-c.gone:
-		return Result{}, errors.New("the client has ended")
+	case <-c.exited:
+		return Result{}, errors.New("the client has exited")
 	case <-time.After(60 * time.Second):
-		return Result{}, fmt.Errorf("no answer to %s", text)
+		return Result{}, fmt.Errorf("no response to %s", text)
 	}
 }
 
-// Must is Do for operations that have to succeed.
+// Must is like Do, but fails the test on error.
 func (c *Client) Must(a Args) Result {
 	c.t.Helper()
 	r, err := c.Do(a)

@@ -7,7 +7,7 @@ import (
 	"nactor/test/proctest"
 )
 
-// Config is an operation on a configuration.
+// Config returns the arguments of a config operation.
 func Config(op, id, content string) Args { return Args{Op: op, Service: id, Text: content} }
 
 // AwaitConfig waits until the client reads the given content; "" means no config.
@@ -23,8 +23,8 @@ func (c *Client) AwaitConfig(id, content string) {
 }
 
 // Receives reports whether the client's listener receives the content in time.
-func (c *Client) Receives(content string, within time.Duration) bool {
-	for deadline := time.After(within); ; {
+func (c *Client) Receives(content string, timeout time.Duration) bool {
+	for deadline := time.After(timeout); ; {
 		select {
 		case p := <-c.Pushes:
 			if p.Text == content {
@@ -52,10 +52,10 @@ func (c *Client) ListenConfig(id string, publisher *Client) {
 }
 
 // MustReceive fails the test unless the client's listener receives the content in time.
-func (c *Client) MustReceive(content string, within time.Duration) {
+func (c *Client) MustReceive(content string, timeout time.Duration) {
 	c.t.Helper()
-	if !c.Receives(content, within) {
-		c.t.Fatalf("%s did not receive %q within %v", c.SDK.Name, content, within)
+	if !c.Receives(content, timeout) {
+		c.t.Fatalf("%s did not receive %q within %v", c.SDK.Name, content, timeout)
 	}
 }
 

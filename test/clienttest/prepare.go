@@ -44,8 +44,8 @@ func withGRPC(s SDK) SDK {
 	return s
 }
 
-// long leaves a client to make ci-full: it takes long to build, or another version of it speaks
-// the same protocol.
+// long marks a client that runs only in make ci-full, because it is slow to build or another
+// version of it uses the same protocol.
 func long(s SDK) SDK {
 	s.long = true
 	return s
@@ -102,39 +102,40 @@ func run(dir, name string, args ...string) error {
 	return nil
 }
 
-// from returns a file or directory of the sources.
-func (b builder) from(name ...string) string {
+// sourcePath returns a path under the runners' source directory.
+func (b builder) sourcePath(name ...string) string {
 	return filepath.Join(append([]string{b.source}, name...)...)
 }
 
-// go.mod says which version.
+// The SDK version is pinned in each runner's go.mod.
 func (b builder) goClient() ([]string, error)  { return b.compile("gosdk") }
 func (b builder) goClient2() ([]string, error) { return b.compile("gosdk2") }
 
 func (b builder) compile(name string) ([]string, error) {
 	bin := filepath.Join(b.out, name)
-	return []string{bin}, run(b.from(name), "go", "build", "-o", bin, ".")
+	return []string{bin}, run(b.sourcePath(name), "go", "build", "-o", bin, ".")
 }
 
-// package-lock.json says which version, of nacos-naming too: nacos only asks for a range.
+// package-lock.json pins the version, including that of nacos-naming, for which the nacos package
+// only gives a range.
 func (b builder) node() ([]string, error) {
-	runner := []string{"node", b.from("node", "runner.js")}
-	lock, err := os.ReadFile(b.from("node", "package-lock.json"))
+	runner := []string{"node", b.sourcePath("node", "runner.js")}
+	lock, err := os.ReadFile(b.sourcePath("node", "package-lock.json"))
 	if err != nil {
 		return nil, err
 	}
-	// The lock file beside the modules tells what they were installed from.
-	stamp := b.from("node", "node_modules", ".installed-from")
+	// A copy of the lock file in node_modules records what was installed.
+	stamp := b.sourcePath("node", "node_modules", ".installed-from")
 	if have, err := os.ReadFile(stamp); err == nil && string(have) == string(lock) {
 		return runner, nil
 	}
-	if err := run(b.from("node"), "npm", "ci", "--ignore-scripts", "--no-audit", "--no-fund"); err != nil {
+	if err := run(b.sourcePath("node"), "npm", "ci", "--ignore-scripts", "--no-audit", "--no-fund"); err != nil {
 		return nil, err
 	}
 	return runner, os.WriteFile(stamp, lock, 0o644)
 }
 
-// cacheDir is a directory that outlives the run and the checkout, named after what is in it.
+// cacheDir returns a named directory in the user's cache, shared across runs and checkouts.
 func cacheDir(name string) (string, error) {
 	cache, err := os.UserCacheDir()
 	if err != nil {
@@ -144,16 +145,16 @@ func cacheDir(name string) (string, error) {
 	return dir, os.MkdirAll(dir, 0o755)
 }
 
-// python/requirements.txt says which version.
+// python/requirements.txt pins the version.
 func (b builder) python() ([]string, error) {
 	dir, err := cacheDir("python-" + b.version)
 	if err != nil {
 		return nil, err
 	}
-	runner := []string{filepath.Join(dir, "bin", "python"), b.from("python", "runner.py")}
+	runner := []string{filepath.Join(dir, "bin", "python"), b.sourcePath("python", "runner.py")}
 	// The marker file is written only after a complete installation.
 	installed := filepath.Join(dir, "installed.txt")
-	want, err := os.ReadFile(b.from("python", "requirements.txt"))
+	want, err := os.ReadFile(b.sourcePath("python", "requirements.txt"))
 	if err != nil {
 		return nil, err
 	}
@@ -164,7 +165,7 @@ func (b builder) python() ([]string, error) {
 		{"python3", "-m", "venv", "--clear", dir},
 		{runner[0], "-m", "pip", "install", "--quiet", "--disable-pip-version-check", "-r", "requirements.txt", "-c", "constraints.txt"},
 	} {
-		if err := run(b.from("python"), args[0], args[1:]...); err != nil {
+		if err := run(b.sourcePath("python"), args[0], args[1:]...); err != nil {
 			return nil, err
 		}
 	}
@@ -177,7 +178,7 @@ var maven sync.Mutex
 func (b builder) java() ([]string, error) {
 	// Each version gets a clean directory, so that jars of two versions never share a class path.
 	dir := filepath.Join(b.out, "java-"+b.version)
-	if err := os.CopyFS(dir, os.DirFS(b.from("java"))); err != nil {
+	if err := os.CopyFS(dir, os.DirFS(b.sourcePath("java"))); err != nil {
 		return nil, err
 	}
 	maven.Lock()
@@ -191,13 +192,13 @@ func (b builder) java() ([]string, error) {
 		"-Dcom.alibaba.nacos.naming.cache.dir=" + home, "-cp", classes, "Runner"}, nil
 }
 
-// rust/Cargo.lock says which version. The first build takes minutes.
+// rust/Cargo.lock pins the version. The first build takes minutes.
 func (b builder) rust() ([]string, error) {
 	dir, err := cacheDir("rust-" + b.version)
 	if err != nil {
 		return nil, err
 	}
-	if err := run(b.from("rust"), "cargo", "build", "--quiet", "--locked", "--target-dir", dir); err != nil {
+	if err := run(b.sourcePath("rust"), "cargo", "build", "--quiet", "--locked", "--target-dir", dir); err != nil {
 		return nil, err
 	}
 	return []string{filepath.Join(dir, "debug", "runner")}, nil

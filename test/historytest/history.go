@@ -47,7 +47,7 @@ func (k Key) IP() string { return fmt.Sprintf("127.%d.%d.%d", 1+k.ID/62500, k.ID
 // Value is what a key holds. The zero value means that it does not exist.
 type Value struct {
 	N       int  // the content of a config, the weight of an instance, the name of a namespace
-	Offline bool // of an instance: enabled=false
+	Offline bool // for an instance: enabled=false
 }
 
 func (v Value) String() string {

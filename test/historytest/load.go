@@ -56,10 +56,11 @@ func (l *Load) Probe() error {
 	return nil
 }
 
-// maxThink lets a script span the beginning and the end of a fault.
+// maxThink is the longest pause between writes. It lets a script span the start and end of a fault.
 const maxThink = 8 * time.Second
 
-// Start begins a script at each interval, until [Load.Stop]. Two in three pause between their writes.
+// Start starts a script every interval until [Load.Stop]. Two in three scripts pause between
+// writes.
 func (l *Load) Start(interval time.Duration) {
 	l.clients.Go(func() {
 		tick := time.NewTicker(interval)
@@ -79,34 +80,34 @@ func (l *Load) Start(interval time.Duration) {
 // burstScripts is how many scripts a burst runs at a time.
 const burstScripts = 32
 
-// Burst runs scripts back to back for d, in the background, so that a fault that begins meanwhile
-// finds writes at every stage of their way.
+// Burst runs scripts back to back for d, in the background, so that a fault injected meanwhile
+// catches writes at every stage.
 func (l *Load) Burst(d time.Duration) {
 	end := time.Now().Add(d)
 	for i := range burstScripts {
-		some := scripts
+		choices := scripts
 		if i%2 == 0 {
-			some = []script{comeAndGo}
+			choices = []script{registerDeregister}
 		}
 		l.clients.Go(func() {
 			for time.Now().Before(end) {
-				l.run(some, 0)
-				time.Sleep(d / 100) // a script that no node accepts takes no time
+				l.run(choices, 0)
+				time.Sleep(d / 100) // avoid spinning when no node accepts writes
 			}
 		})
 	}
 }
 
-// Stop waits until the scripts that have begun have ended.
+// Stop starts no more scripts and waits for the running ones.
 func (l *Load) Stop() {
 	close(l.stop)
 	l.clients.Wait()
 }
 
-// run runs one of some scripts on a new key.
-func (l *Load) run(some []script, think time.Duration) {
+// run runs a random script from choices on a new key.
+func (l *Load) run(choices []script, think time.Duration) {
 	l.mu.Lock()
-	s, seed := some[l.rand.IntN(len(some))], l.rand.Uint64()
+	s, seed := choices[l.rand.IntN(len(choices))], l.rand.Uint64()
 	key := &record{Key: Key{s.kind, Services + len(l.keys)}, script: s.name, begun: time.Now()}
 	l.keys = append(l.keys, key)
 	l.mu.Unlock()

@@ -13,8 +13,8 @@ const Nodes = 3
 // state is the sequential specification of one key.
 type state struct {
 	value    Value
-	override Value      // what an operator has set for an instance; zero: nothing
-	visible  [Nodes]int // how many operations that bind later reads each node has made
+	override Value      // the operator's override of an instance; zero if none
+	visible  [Nodes]int // per node, how many mustBeVisible operations have been applied
 }
 
 func (s state) exists() bool { return s.value != Value{} }
@@ -63,15 +63,15 @@ func (s state) apply(r Request) state {
 // input is an operation as the model sees it.
 type input struct {
 	op
-	after int // of a read: how many binding operations its node had completed before the call
+	after int // for a read: mustBeVisible operations that its node completed before the call
 }
 
-// binds reports whether later reads from the same node must reflect the operation.
-func (o op) binds() bool { return o.outcome == Acknowledged }
+// mustBeVisible reports whether later reads from the same node must reflect the operation.
+func (o op) mustBeVisible() bool { return o.outcome == Acknowledged }
 
 // step returns the states that may follow an operation; none if it is impossible in s.
 func (s state) step(in input) []any {
-	if in.binds() {
+	if in.mustBeVisible() {
 		s.visible[in.node]++
 	}
 	switch {
@@ -88,7 +88,7 @@ func (s state) step(in input) []any {
 	case in.outcome == Rejected:
 		return nil
 	case in.outcome == Unknown && in.Verb == Put && !s.exists():
-		// It may come so late that the override of the deregistered instance has expired.
+		// The write may be applied so late that the deregistered instance's override has expired.
 		expired := s
 		expired.override = Value{}
 		return []any{s.apply(in.Request), expired.apply(in.Request)}
@@ -113,10 +113,10 @@ func linearizable(ops []op) bool {
 		case o.outcome == Unknown:
 			ret = math.MaxInt64
 		case o.Verb == read:
-			// A stale read is one that took effect before its call.
+			// Model a stale read as one that may take effect before its call.
 			call = 0
 			for _, earlier := range ops {
-				if earlier.node == o.node && earlier.binds() && earlier.ret.order < o.call.order {
+				if earlier.node == o.node && earlier.mustBeVisible() && earlier.ret.order < o.call.order {
 					in.after++
 				}
 			}

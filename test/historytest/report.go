@@ -54,7 +54,8 @@ func (r Report) Err() error {
 	return errors.Join(errs...)
 }
 
-// describe returns the key and its history: seconds of call and response, node, request.
+// describe formats the key and its history, one operation per line: call and return time in
+// seconds, node and request.
 func (key *record) describe() string {
 	var b strings.Builder
 	b.WriteString(key.Key.String())

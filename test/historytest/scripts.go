@@ -6,17 +6,18 @@ import (
 )
 
 // script is what clients do with one key. Scripts are short, and each run has a new key, because a
-// later write would hide what became of an earlier one.
+// later write would hide the outcome of an earlier one.
 type script struct {
 	name    string
 	kind    Kind
-	clients int // that run it concurrently
+	clients int // number of clients that run it concurrently
 	run     func(*client)
 }
 
-// comeAndGo finds a registration that was retried at the next owner and that the old owner writes
-// later. It stays with one node, or the fault would often block the deregistration too.
-var comeAndGo = script{"register, deregister through one node", Instance, 1, func(c *client) {
+// registerDeregister catches a registration that is retried at the new owner and then applied late
+// by the old one. It uses a single node, because otherwise the fault would often block the
+// deregistration too.
+var registerDeregister = script{"register, deregister through one node", Instance, 1, func(c *client) {
 	node := c.node
 	c.write(Put)
 	c.node = node
@@ -62,13 +63,13 @@ var scripts = []script{
 // maxKeyAge ends a script well before the override of a deregistered instance expires (60 s).
 const maxKeyAge = 30 * time.Second
 
-// client runs a script, and sends each write to another node than the one before.
+// client runs a script. It switches to a different node after each write.
 type client struct {
 	load  *Load
 	key   *record
 	rand  *rand.Rand
-	node  int           // of the next request
-	think time.Duration // the longest pause after a write; 0: back to back
+	node  int           // receives the next request
+	think time.Duration // the longest pause after a write; 0 for none
 }
 
 // fresh returns a value that the key has not had.
@@ -97,7 +98,7 @@ func (c *client) send(r Request) {
 	o := op{Request: r, node: c.node, call: c.load.now()}
 	o.outcome = c.load.cluster.Write(c.node, c.key.Key, r)
 	c.load.add(c.key, o)
-	// Not always: over HTTP the read gives the next node time to catch up.
+	// Read back only sometimes, because over HTTP the read gives the next node time to catch up.
 	if o.outcome == Acknowledged && c.rand.IntN(2) == 0 {
 		c.read()
 	}

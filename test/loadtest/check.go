@@ -116,16 +116,16 @@ func (v *Result) String() string {
 func (l *Load) Check() *Result {
 	v, now := l.history.check(), l.history.Now()
 	if v.checked == 0 {
-		v.fail(nothingChecked, 0, now, "nothing was demanded of any list")
+		v.fail(nothingChecked, 0, now, "no expectation applied to any list")
 	}
 	for _, e := range *l.targets.Load() {
 		if v.reads[e.id] == 0 {
-			v.fail(NoReads, e.id, now, "node %d has answered no list", e.id)
+			v.fail(NoReads, e.id, now, "node %d returned no list", e.id)
 		}
 	}
 	for _, c := range l.sdks {
 		if v.reads[c.id] == 0 {
-			v.fail(NoReads, c.id, now, "%s has got no push", c.SDK.Name)
+			v.fail(NoReads, c.id, now, "%s received no push", c.SDK.Name)
 		}
 	}
 	return v
@@ -204,7 +204,7 @@ func (h *History) checkRead(v *Result, r read, instances []*Instance, cache map[
 				alive++
 			}
 			if kind := d.violation(r, in, s, listed); kind != "" {
-				v.fail(kind, in.ID, r.call, "node %d at %v (answered after %v): %s", r.node, r.call, Short(r.ret-r.call), in.describe(d, r))
+				v.fail(kind, in.ID, r.call, "node %d at %v (responded after %v): %s", r.node, r.call, Short(r.ret-r.call), in.describe(d, r))
 				break
 			}
 		}
@@ -243,7 +243,7 @@ func (d expectation) violation(r read, in *Instance, s ListedInstance, listed bo
 // describe formats an instance's writes up to a read.
 func (in *Instance) describe(d expectation, r read) string {
 	var b strings.Builder
-	fmt.Fprintf(&b, "instance %d of %s; write at %v asks for it from %v on;", in.ID, ServiceName(in.Service), d.since, d.from)
+	fmt.Fprintf(&b, "instance %d of %s; write at %v sets the expectation from %v on;", in.ID, ServiceName(in.Service), d.since, d.from)
 	var past []write
 	for _, w := range in.writes {
 		if w.call <= r.ret {

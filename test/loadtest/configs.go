@@ -18,7 +18,7 @@ const (
 	publishEvery = 2 * time.Second
 	// configRetryTimeout is how long an application retries a config write.
 	configRetryTimeout = 15 * time.Second
-	// configFormat is the content of a config: its instance and its edit.
+	// configFormat formats a config's content from its instance ID and edit number.
 	configFormat = "%d-%d"
 )
 
@@ -26,9 +26,9 @@ func (l *Load) startConfigs() {
 	for i := range l.Configs + l.ChangingConfigs {
 		in := l.history.NewInstance(firstConfig+i, true)
 		l.listed = append(l.listed, in.Service)
-		l.spawn(func(begun func()) {
+		l.spawn(func(start func()) {
 			l.configure(in, Register)
-			begun()
+			start()
 			if i >= l.Configs {
 				l.changeConfig(in)
 			}
@@ -58,7 +58,7 @@ func (l *Load) changeConfig(in *Instance) {
 
 // configure writes a config until that is acknowledged or the load stops.
 func (l *Load) configure(in *Instance, op Operation) {
-	for begun := time.Now(); ; {
+	for start := time.Now(); ; {
 		var err error
 		switch {
 		case len(l.sdks) == 0:
@@ -68,7 +68,7 @@ func (l *Load) configure(in *Instance, op Operation) {
 		default:
 			err = l.sdkSend(l.sdks[0], in, op, Acked, clienttest.Config("publishConfig", ServiceName(in.Service), configContent(in)))
 		}
-		if time.Since(begun) > configRetryTimeout {
+		if time.Since(start) > configRetryTimeout {
 			l.reportFailure(in, op, err)
 		}
 		if err == nil || !l.Sleep(200*time.Millisecond) {

@@ -16,12 +16,12 @@ type Variety bool
 
 const (
 	plain Variety = false
-	// Mixed: several namespaces, groups and clusters, contents that change, some instances
-	// disabled.
+	// Mixed uses several namespaces, groups and clusters, changes weights and metadata, and
+	// disables some instances.
 	Mixed Variety = true
 )
 
-// Key returns the service that a number stands for.
+// Key returns the key of the service with the given number.
 func (v Variety) Key(service int) naming.Key {
 	k := naming.Key{Namespace: naming.DefaultNamespace, Group: naming.DefaultGroup, Name: ServiceName(service)}
 	if v == Mixed {
@@ -31,7 +31,7 @@ func (v Variety) Key(service int) naming.Key {
 	return k
 }
 
-// Params names a service as clients do.
+// Params returns the query parameters that identify a service.
 func (v Variety) Params(service int) string {
 	k := v.Key(service)
 	return "serviceName=" + url.QueryEscape(k.Grouped()) + "&namespaceId=" + k.Namespace
@@ -85,14 +85,14 @@ func (v Variety) read(host *fastjson.Value) ListedInstance {
 	host.GetObject("metadata").Visit(func(k []byte, value *fastjson.Value) { c.metadata[string(k)] = string(value.GetStringBytes()) })
 	edit, err := strconv.Atoi(c.metadata[EditKey])
 	s.edit = edit
-	s.torn = err != nil || !v.content(s.ID, edit).within(c) ||
+	s.torn = err != nil || !v.content(s.ID, edit).containedIn(c) ||
 		string(host.GetStringBytes("clusterName")) != v.cluster(s.ID) || !host.GetBool("enabled")
 	return s
 }
 
-// within reports whether other matches c, ignoring extra metadata keys: an edit replaces the
+// containedIn reports whether other matches c, ignoring extra metadata keys: an edit replaces the
 // metadata in 1.x, but is merged into the registration's metadata in 2.0.
-func (c content) within(other content) bool {
+func (c content) containedIn(other content) bool {
 	for k, v := range c.metadata {
 		if other.metadata[k] != v {
 			return false

@@ -1,12 +1,12 @@
-// Package loadtest is the load and the checker of the tests that run real clusters: faults and
-// upgrades, rolling upgrades, and the replacement of Java nodes.
+// Package loadtest provides the load generator and checker for tests that run real clusters: fault
+// injection, data model upgrades, rolling upgrades, and the replacement of Java nodes.
 //
 // A [Load] registers, edits and deregisters instances, sends heartbeats, publishes configs, and
 // reads all of it from every node; its [Plan] may add official clients. A [History] records each
-// write, read and push, and the test adds what it does to the nodes. [Load.Check] derives from the
-// acknowledged writes what each read had to show, and returns the violations.
+// write, read and push, and the test adds the faults that it injects. [Load.Check] derives from the
+// acknowledged writes what each read must return, and reports the violations.
 //
-// The checker does not judge the speed of a busy machine: the time that a write has to reach other
-// nodes grows with what [Stalled] measures, by at most three seconds. Expiry may be late by the
-// stalls.
+// The checker tolerates a busy machine. The deadline for replicating a write is extended by the
+// stall time that [Stalled] measures, up to three seconds. The deadline for expiry is extended by
+// the full stall time.
 package loadtest

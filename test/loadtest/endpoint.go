@@ -16,9 +16,9 @@ import (
 // Endpoint is an HTTP client for one node. It is safe for concurrent use.
 type Endpoint struct {
 	host    *fasthttp.HostClient
-	id      int // of its node in the history
+	id      int // the node's ID in the history
 	addr    string
-	Token   string // access token; empty: authentication is off
+	Token   string // access token; empty if authentication is off
 	Variety Variety
 }
 
@@ -35,12 +35,12 @@ func NewEndpoint(id int, addr string, dial func(string) (net.Conn, error)) *Endp
 	}
 	return &Endpoint{id: id, addr: addr, host: &fasthttp.HostClient{
 		Addr: addr, Dial: dial, MaxConns: 2000, MaxIdleConnDuration: 10 * time.Second, NoDefaultUserAgentHeader: true,
-		MaxIdemponentCallAttempts: 2, // a connection that the server has closed meanwhile
+		MaxIdemponentCallAttempts: 2, // retry if the server closed an idle connection
 	}}
 }
 
 // Do sends a request and passes the body of a 200 response to use, which must not retain it.
-func (e *Endpoint) Do(method, path string, body []byte, within time.Duration, use func(body []byte) error) error {
+func (e *Endpoint) Do(method, path string, body []byte, timeout time.Duration, use func(body []byte) error) error {
 	req, resp := fasthttp.AcquireRequest(), fasthttp.AcquireResponse()
 	defer fasthttp.ReleaseRequest(req)
 	defer fasthttp.ReleaseResponse(resp)
@@ -54,7 +54,7 @@ func (e *Endpoint) Do(method, path string, body []byte, within time.Duration, us
 		req.Header.SetContentType("application/x-www-form-urlencoded")
 		req.SetBody(body)
 	}
-	if err := e.host.DoTimeout(req, resp, within); err != nil {
+	if err := e.host.DoTimeout(req, resp, timeout); err != nil {
 		return err
 	}
 	if code := resp.StatusCode(); code != fasthttp.StatusOK {
@@ -79,7 +79,7 @@ func (e *Endpoint) Get(path string, v any) error {
 	return e.Do(http.MethodGet, path, nil, ReadTimeout, func(body []byte) error { return json.Unmarshal(body, v) })
 }
 
-// Params names an instance. Its id is in its address.
+// Params returns the query parameters that identify an instance. The IP address encodes its ID.
 func (e *Endpoint) Params(in *Instance) string {
 	return fmt.Sprintf("%s&clusterName=%s&ip=%s&port=%d&ephemeral=%v", e.Variety.Params(in.Service), e.Variety.cluster(in.ID), Address(in.ID, in.Persistent), in.port, !in.Persistent)
 }
@@ -93,8 +93,8 @@ func (e *Endpoint) describe(in *Instance) string {
 	return fmt.Sprintf("%s&weight=%v&enabled=%v&metadata=%s", e.Params(in), c.weight, !in.Disabled, url.QueryEscape(c.json()))
 }
 
-// Address returns the address of an instance. Persistent ones are probed by the servers:
-// theirs is on loopback.
+// Address returns the IP address of an instance. Persistent instances are on loopback, because the
+// servers probe them.
 func Address(id int, persistent bool) string {
 	if persistent {
 		return fmt.Sprintf("127.%d.%d.%d", 1+id>>16&31, id>>8&255, id&255)
@@ -102,7 +102,7 @@ func Address(id int, persistent bool) string {
 	return fmt.Sprintf("10.%d.%d.%d", 1+id>>16&31, id>>8&255, id&255)
 }
 
-// idOf returns the instance that has an address, -1 if none can have it.
+// idOf returns the instance ID that an address encodes, or -1 if it encodes none.
 func idOf(ip string) int {
 	var net, a, b, c int
 	if n, _ := fmt.Sscanf(ip, "%d.%d.%d.%d", &net, &a, &b, &c); n != 4 || net != 10 && net != 127 || a < 1 {
@@ -138,7 +138,7 @@ func (e *Endpoint) send(in *Instance, op Operation) (Outcome, error) {
 // send light heartbeats, like the Java client; the rest send full ones, like the Go client.
 func (e *Endpoint) beat(in *Instance) (known bool, err error) {
 	body := []byte{}
-	if in.ID%2 == 1 && !in.Disabled { // a beat cannot say that an instance is disabled
+	if in.ID%2 == 1 && !in.Disabled { // a heartbeat has no enabled field
 		c := e.Variety.content(in.ID, in.edits)
 		body = fmt.Appendf(nil, `beat={"ip":"%s","port":8080,"weight":%v,"serviceName":"%s","cluster":"%s","metadata":%s,"scheduled":true}`,
 			Address(in.ID, in.Persistent), c.weight, e.Variety.Key(in.Service).Grouped(), e.Variety.cluster(in.ID), url.QueryEscape(c.json()))

@@ -91,12 +91,12 @@ func (h *History) visibleAt(w write, node int) Instant {
 	begin := w.call
 	for i := range h.NetworkFaults {
 		// Partitions are ordered by start time; one may begin before the previous one has settled.
-		tr := &h.NetworkFaults[i]
-		if tr.separates(w.node, node) && tr.From <= at && tr.To >= begin {
-			at = max(at, h.After(tr.To, tr.Settle))
+		fault := &h.NetworkFaults[i]
+		if fault.separates(w.node, node) && fault.From <= at && fault.To >= begin {
+			at = max(at, h.After(fault.To, fault.Settle))
 		}
-		if tr.effective >= begin && tr.From <= h.After(w.ret, ListedAfter) {
-			at = max(at, h.After(tr.effective, takeoverDelay)) // the owner may be on the other side
+		if fault.effective >= begin && fault.From <= h.After(w.ret, ListedAfter) {
+			at = max(at, h.After(fault.effective, takeoverDelay)) // the owner may be on the other side
 		}
 	}
 	return at
@@ -179,7 +179,7 @@ func (h *History) edits(in *Instance, node int) []expectation {
 // around a network partition may not have reached the owner; later ones do.
 func (h *History) margin(w write) time.Duration {
 	for i := range h.NetworkFaults {
-		if tr := &h.NetworkFaults[i]; w.ret >= tr.From-Margin && w.call <= tr.To+tr.Settle {
+		if fault := &h.NetworkFaults[i]; w.ret >= fault.From-Margin && w.call <= fault.To+fault.Settle {
 			return lostBeatMargin
 		}
 	}
@@ -196,7 +196,7 @@ func (h *History) diedWithNode(w write) bool {
 
 // settling reports whether a read overlaps the convergence period after a network partition.
 func (h *History) settling(r read) bool {
-	return slices.ContainsFunc(h.NetworkFaults, func(tr NetworkFault) bool { return r.call <= tr.To+tr.Settle && r.ret >= tr.To })
+	return slices.ContainsFunc(h.NetworkFaults, func(fault NetworkFault) bool { return r.call <= fault.To+fault.Settle && r.ret >= fault.To })
 }
 
 // applyDeadline returns the latest time at which an abandoned write may be applied. A paused node
@@ -204,8 +204,8 @@ func (h *History) settling(r read) bool {
 func (h *History) applyDeadline(w write) Instant {
 	end := w.ret
 	for i := range h.NetworkFaults {
-		if tr := &h.NetworkFaults[i]; tr.Paused && tr.Side[w.node] != 0 && tr.From <= w.ret && tr.To >= w.call {
-			end = max(end, tr.To)
+		if fault := &h.NetworkFaults[i]; fault.Paused && fault.Side[w.node] != 0 && fault.From <= w.ret && fault.To >= w.call {
+			end = max(end, fault.To)
 		}
 	}
 	return end + maxLateApply
@@ -231,20 +231,20 @@ func (h *History) Indeterminate(in *Instance) bool {
 	if !in.Persistent {
 		return false
 	}
-	doubt := false
+	uncertain := false
 	for i, w := range in.writes {
 		switch {
 		case w.op == edit:
 		case w.outcome == Acked:
 			// A write sent after the deadlines of all abandoned ones settles the state.
-			doubt = slices.ContainsFunc(in.writes[:i], func(before write) bool {
+			uncertain = slices.ContainsFunc(in.writes[:i], func(before write) bool {
 				return before.op != edit && before.outcome == maybe && h.applyDeadline(before) >= w.call
 			})
 		default:
-			doubt = true
+			uncertain = true
 		}
 	}
-	return doubt
+	return uncertain
 }
 
 // removedBy returns when the instance deregistered by the i-th write must be gone, given that the
@@ -300,15 +300,15 @@ func (h *History) expiry(at Instant) Instant {
 		}
 	}
 	for i := range h.NetworkFaults {
-		tr := &h.NetworkFaults[i]
-		if tr.From > end || tr.To < at {
+		fault := &h.NetworkFaults[i]
+		if fault.From > end || fault.To < at {
 			continue
 		}
 		end += takeoverGrace // the side without the owner takes over
-		if tr.Paused {
-			end += tr.To - tr.From // a paused node does not count the pause
+		if fault.Paused {
+			end += fault.To - fault.From // a paused node does not count the pause
 		}
-		end = max(end, tr.To+tr.Settle)
+		end = max(end, fault.To+fault.Settle)
 	}
 	return end + h.stalls(at, end) // a node does not count the time in which it cannot run
 }

@@ -6,7 +6,7 @@ import (
 	"time"
 )
 
-// Instant is a time since a history began.
+// Instant is the time elapsed since the start of a history.
 type Instant = time.Duration
 
 // forever is later than anything in a history.
@@ -21,7 +21,7 @@ type History struct {
 	// Java says that the cluster has Java nodes. They take longer to replicate a write and do not
 	// read their own writes. While one comes or goes, expiry is paused and a heartbeat may fail.
 	Java      bool
-	probePort int // of persistent instances; 0: nothing listens, and they become unhealthy
+	probePort int // port of persistent instances; if 0, their health checks fail
 
 	mu            sync.Mutex
 	instances     []*Instance
@@ -32,7 +32,7 @@ type History struct {
 	wipes         []Instant // times when all nodes died, losing ephemeral data
 }
 
-// NewHistory begins a history now.
+// NewHistory returns an empty history that starts now.
 func NewHistory() *History {
 	measureStalls()
 	return &History{began: time.Now(), stalled: Stalled}
@@ -40,9 +40,9 @@ func NewHistory() *History {
 
 func (h *History) Now() Instant { return time.Since(h.began) }
 
-// Instance is an address in a service. It may be registered and withdrawn repeatedly, but
-// by one client, which does one thing at a time. A config is modeled as the only persistent
-// instance of a service from [firstConfig] on: to publish it is to register or edit it.
+// Instance is an address in a service. It may be registered and deregistered repeatedly, but only
+// by one client, one request at a time. A config is modeled as the only persistent instance of a
+// service numbered [firstConfig] or higher; publishing it is a registration or an edit.
 type Instance struct {
 	ID         int
 	Service    int
@@ -58,7 +58,7 @@ type Instance struct {
 	edits  int // number of edits requested
 }
 
-// Operation is what a write asks for.
+// Operation is the kind of a write.
 type Operation int
 
 const (
@@ -70,18 +70,19 @@ const (
 
 func (o Operation) String() string { return [...]string{"register", "beat", "deregister", "edit"}[o] }
 
-// Outcome is what became of a write as far as its client knows.
+// Outcome is the result of a write, as far as its client knows.
 type Outcome int
 
 const (
-	// maybe: no response, or an error; the write may have been applied, or be applied later.
+	// maybe means an error or no response. The write may have been applied, or may be applied
+	// later.
 	maybe Outcome = iota
 	Acked
-	// notFound: the server did not know a heartbeat's instance and changed nothing.
+	// notFound means that the server did not know a heartbeat's instance and changed nothing.
 	notFound
 )
 
-func (o Outcome) String() string { return [...]string{"maybe", "acked", "stranger"}[o] }
+func (o Outcome) String() string { return [...]string{"maybe", "acked", "not found"}[o] }
 
 // write is one attempt at one node.
 type write struct {
@@ -89,7 +90,7 @@ type write struct {
 	node      int
 	call, ret Instant
 	outcome   Outcome
-	edit      int // number of edits that its content comes from
+	edit      int // edit number of the content that it carries
 }
 
 // read is one list request to one node.
@@ -132,7 +133,7 @@ type NetworkFault struct {
 	Paused bool // one side is paused rather than disconnected
 }
 
-func (tr *NetworkFault) separates(a, b int) bool { return tr.Side[a] != tr.Side[b] }
+func (fault *NetworkFault) separates(a, b int) bool { return fault.Side[a] != fault.Side[b] }
 
 // Downtime is a period in which a node may be unavailable.
 type Downtime struct {
@@ -142,7 +143,7 @@ type Downtime struct {
 	sudden bool
 }
 
-// NewInstance makes an instance that has not been registered.
+// NewInstance adds an instance that is not registered yet.
 func (h *History) NewInstance(service int, persistent bool) *Instance {
 	h.mu.Lock()
 	defer h.mu.Unlock()
@@ -191,13 +192,13 @@ func (h *History) addRead(r read) {
 }
 
 // Begin records the start of a fault and returns a function that records its end.
-func (h *History) Begin(tr NetworkFault) (over func()) {
+func (h *History) Begin(fault NetworkFault) (end func()) {
 	h.mu.Lock()
 	defer h.mu.Unlock()
 	i := len(h.NetworkFaults)
-	tr.From, tr.To = h.Now(), forever
-	tr.effective = tr.From
-	h.NetworkFaults = append(h.NetworkFaults, tr)
+	fault.From, fault.To = h.Now(), forever
+	fault.effective = fault.From
+	h.NetworkFaults = append(h.NetworkFaults, fault)
 	return func() {
 		h.mu.Lock()
 		defer h.mu.Unlock()
@@ -241,7 +242,7 @@ func (h *History) WasDown(node int, from, to Instant) bool {
 func (h *History) Partitioned(a, b int, from, to Instant) bool {
 	h.mu.Lock()
 	defer h.mu.Unlock()
-	return slices.ContainsFunc(h.NetworkFaults, func(tr NetworkFault) bool { return tr.separates(a, b) && tr.From <= to && tr.To >= from })
+	return slices.ContainsFunc(h.NetworkFaults, func(fault NetworkFault) bool { return fault.separates(a, b) && fault.From <= to && fault.To >= from })
 }
 
 // AllNodesDown records that no node is running.
@@ -280,7 +281,7 @@ func (in *Instance) Edited() (least, most int) {
 	return least, in.edits
 }
 
-// change gives the instance its next content.
+// change advances the instance to its next edit.
 func (in *Instance) change() {
 	in.mu.Lock()
 	defer in.mu.Unlock()

@@ -14,7 +14,7 @@ import (
 	"nactor/test/proctest"
 )
 
-// Plan says what a load does. Its services are numbered in the order of the fields.
+// Plan describes a load. Its services are numbered in the order of the fields.
 type Plan struct {
 	Services, Instances                     int        // ephemeral
 	Permanent                               int        // extra instances in those services, never deregistered
@@ -27,16 +27,17 @@ type Plan struct {
 	Lists                                   int        // list requests per second per node
 	Variety                                 Variety
 
-	// Clients are official clients, which need the plain variety. They share ClientServices with
-	// ClientInstances that never end, and subscribe to services. The first writes the configs.
+	// Clients are official clients, which support only the plain [Variety]. Together they register
+	// ClientInstances permanent instances in ClientServices services, and they subscribe to
+	// services. The first client writes the configs.
 	Clients                         []*clienttest.Client
 	ClientServices, ClientInstances int
-	ClientChurn                     bool // each also has a service whose instance comes and goes
+	ClientChurn                     bool // each also has a service in which it keeps replacing an instance
 
-	Configs, ChangingConfigs int // published once; published and removed all the time
+	Configs, ChangingConfigs int // published once; repeatedly edited, removed and published
 }
 
-// Seconds is a duration.
+// Seconds is a duration in seconds.
 type Seconds float64
 
 // AllServices returns the number of services that the load's own clients write.
@@ -56,7 +57,7 @@ type Load struct {
 	listed  []int // the services and configs that readers read
 	targets atomic.Pointer[[]*Endpoint]
 
-	first  sync.WaitGroup // the first registrations
+	first  sync.WaitGroup // done when each client has made its first write
 	frozen chan struct{}  // closed to stop instance churn
 	stop   chan struct{}
 	wg     sync.WaitGroup
@@ -83,37 +84,37 @@ func Start(t testing.TB, h *History, p Plan, nodes []*Endpoint) *Load {
 		l.listed = append(l.listed, s)
 	}
 	for i := range p.Instances {
-		l.spawn(func(begun func()) { l.runClient(i%p.Services, false, p.Life, begun) })
+		l.spawn(func(started func()) { l.runClient(i%p.Services, false, p.Life, started) })
 	}
 	for i := range p.Permanent {
-		l.spawn(func(begun func()) { l.runClient(i%p.Services, false, [2]Seconds{}, begun) })
+		l.spawn(func(started func()) { l.runClient(i%p.Services, false, [2]Seconds{}, started) })
 	}
 	for i := range p.PersistentInstances {
-		l.spawn(func(begun func()) { l.runClient(p.Services+i%p.PersistentServices, true, p.PersistentLife, begun) })
+		l.spawn(func(started func()) { l.runClient(p.Services+i%p.PersistentServices, true, p.PersistentLife, started) })
 	}
 	l.startSDKs()
 	l.startConfigs()
 	for _, n := range nodes {
-		l.watch(n)
+		l.startReaders(n)
 	}
 	return l
 }
 
-// spawn starts a client, which calls begun after its first write.
-func (l *Load) spawn(client func(begun func())) {
+// spawn starts a client, which calls started after its first write.
+func (l *Load) spawn(client func(started func())) {
 	l.first.Add(1)
 	l.wg.Go(func() {
-		begun := sync.OnceFunc(l.first.Done)
-		defer begun()
-		if l.Sleep(Between([2]Seconds{0, 2})) { // not all at once
-			client(begun)
+		started := sync.OnceFunc(l.first.Done)
+		defer started()
+		if l.Sleep(Between([2]Seconds{0, 2})) { // stagger the starts
+			client(started)
 		}
 	})
 }
 
 // acceptProbes accepts the health checks of persistent instances, and returns the port.
 func acceptProbes(t testing.TB) int {
-	ln, err := net.Listen("tcp4", ":0") // each instance has another address
+	ln, err := net.Listen("tcp4", ":0") // each instance has its own loopback address
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -130,7 +131,7 @@ func acceptProbes(t testing.TB) int {
 	return ln.Addr().(*net.TCPAddr).Port
 }
 
-// Halt ends the load at once.
+// Halt stops the load at once.
 func (l *Load) Halt() {
 	select {
 	case <-l.stop:
@@ -147,10 +148,10 @@ func (l *Load) Settle() { close(l.frozen) }
 func (l *Load) Add(n *Endpoint) {
 	nodes := append(append([]*Endpoint(nil), *l.targets.Load()...), n)
 	l.targets.Store(&nodes)
-	l.watch(n)
+	l.startReaders(n)
 }
 
-// Remove makes clients forget a node. Its readers stay.
+// Remove stops clients from writing to a node. Its readers keep running.
 func (l *Load) Remove(n *Endpoint) {
 	var nodes []*Endpoint
 	for _, other := range *l.targets.Load() {
@@ -161,24 +162,24 @@ func (l *Load) Remove(n *Endpoint) {
 	l.targets.Store(&nodes)
 }
 
-// Pause waits, and reports false when one of the channels was closed first.
-func Pause(d time.Duration, ends ...chan struct{}) bool {
+// Pause sleeps for d. It returns false if one of the channels is closed first.
+func Pause(d time.Duration, cancel ...chan struct{}) bool {
 	timer := time.NewTimer(d)
 	defer timer.Stop()
 	var other chan struct{}
-	if len(ends) > 1 {
-		other = ends[1]
+	if len(cancel) > 1 {
+		other = cancel[1]
 	}
 	select {
 	case <-timer.C:
 		return true
-	case <-ends[0]:
+	case <-cancel[0]:
 	case <-other:
 	}
 	return false
 }
 
-// Sleep lets the load work for some time. It reports false if the load has stopped.
+// Sleep lets the load run for d. It returns false if the load stops first.
 func (l *Load) Sleep(d time.Duration) bool { return Pause(d, l.stop) }
 
 func closed(c chan struct{}) bool {
@@ -194,9 +195,9 @@ func closed(c chan struct{}) bool {
 // continue.
 func (l *Load) Quiet(t testing.TB) (resume func()) {
 	t.Helper()
-	held := make(chan struct{})
+	resumed := make(chan struct{})
 	l.mu.Lock()
-	l.resumed = held
+	l.resumed = resumed
 	l.mu.Unlock()
 	proctest.Eventually(t, time.Minute, "no changes in progress", func() error {
 		l.mu.Lock()
@@ -210,13 +211,13 @@ func (l *Load) Quiet(t testing.TB) (resume func()) {
 		l.mu.Lock()
 		l.resumed = nil
 		l.mu.Unlock()
-		close(held)
+		close(resumed)
 	}
 }
 
 // tryBeginChange reports whether a client may register, deregister or edit now. If so, the caller
 // must call endChange.
-func (l *Load) tryBeginChange() (ok bool, held chan struct{}) {
+func (l *Load) tryBeginChange() (ok bool, resumed chan struct{}) {
 	l.mu.Lock()
 	defer l.mu.Unlock()
 	if l.resumed != nil {
@@ -235,12 +236,12 @@ func (l *Load) endChange() {
 // beginChange is a blocking tryBeginChange. It returns false if the load settles or stops first.
 func (l *Load) beginChange() bool {
 	for {
-		ok, held := l.tryBeginChange()
+		ok, resumed := l.tryBeginChange()
 		if ok {
 			return true
 		}
 		select {
-		case <-held:
+		case <-resumed:
 		case <-l.frozen:
 			return false
 		case <-l.stop:
@@ -249,16 +250,16 @@ func (l *Load) beginChange() bool {
 	}
 }
 
-// runClient runs the lifecycle of one instance after another. It calls begun after the first
+// runClient runs the lifecycle of one instance after another. It calls started after the first
 // registration.
-func (l *Load) runClient(service int, persistent bool, life [2]Seconds, begun func()) {
+func (l *Load) runClient(service int, persistent bool, life [2]Seconds, started func()) {
 	for {
 		in := l.history.NewInstance(service, persistent)
 		for again := true; again; again = rand.IntN(2) == 0 {
 			if !l.register(in) {
 				return
 			}
-			begun()
+			started()
 			if !l.keepAlive(in, life) {
 				return
 			}
@@ -345,9 +346,9 @@ func (l *Load) keepAlive(in *Instance, life [2]Seconds) bool {
 
 // write sends a write and records a violation if no node accepts it.
 func (l *Load) write(in *Instance, op Operation) bool {
-	helpless := l.Outage.Load()
+	outage := l.Outage.Load()
 	err := l.anyNode(in, op)
-	if excused := helpless || l.history.Java && op == beat; !excused {
+	if excused := outage || l.history.Java && op == beat; !excused {
 		l.reportFailure(in, op, err)
 	}
 	return err == nil
@@ -359,7 +360,8 @@ func (l *Load) reportFailure(in *Instance, op Operation, err error) {
 	}
 }
 
-// anyNode tries one node after the other. A beat of an unknown instance registers it.
+// anyNode tries the nodes in random order until one accepts the write. If a heartbeat's instance is
+// unknown, it registers the instance again.
 func (l *Load) anyNode(in *Instance, op Operation) error {
 	nodes := *l.targets.Load()
 	var errs []error

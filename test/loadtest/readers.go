@@ -10,11 +10,11 @@ import (
 	"nactor/test/proctest"
 )
 
-// readers is how many read from a node at once.
+// readers is the number of concurrent readers per node.
 const readers = 2
 
-// watch lists all services at one node, again and again.
-func (l *Load) watch(n *Endpoint) {
+// startReaders starts readers that list all services on one node in a loop.
+func (l *Load) startReaders(n *Endpoint) {
 	done := new(atomic.Int64)
 	l.rounds.Store(n.id, done)
 	for i := range readers {
@@ -65,12 +65,12 @@ func (l *Load) ReadBack() {
 
 // readAll waits until the readers of each node in use have listed all services once more.
 func (l *Load) readAll() {
-	begun := map[int]int64{}
-	l.each(func(id int, lists int64) { begun[id] = lists })
+	before := map[int]int64{}
+	l.forEachNode(func(id int, lists int64) { before[id] = lists })
 	proctest.Eventually(l.t, time.Minute, "all services listed by all nodes", func() error {
 		var err error
-		l.each(func(id int, lists int64) {
-			if lists-begun[id] < int64(len(l.listed)) {
+		l.forEachNode(func(id int, lists int64) {
+			if lists-before[id] < int64(len(l.listed)) {
 				err = errors.New("not yet")
 			}
 		})
@@ -78,7 +78,7 @@ func (l *Load) readAll() {
 	})
 }
 
-func (l *Load) each(f func(id int, lists int64)) {
+func (l *Load) forEachNode(f func(id int, lists int64)) {
 	for _, n := range *l.targets.Load() {
 		lists, _ := l.rounds.Load(n.id)
 		f(n.id, lists.(*atomic.Int64).Load())
@@ -93,8 +93,8 @@ func (l *Load) Registered() (all []*Instance) {
 	return all
 }
 
-// Missing returns the living instances that a node does not list, or lists as unhealthy although
-// they have to be healthy.
+// Missing returns the registered instances that a node does not list, or lists as unhealthy
+// although they must be healthy.
 func (l *Load) Missing(n *Endpoint) (missing []*Instance, err error) {
 	want := map[int][]*Instance{}
 	for _, in := range l.Registered() {

@@ -8,25 +8,26 @@ import (
 	"nactor/test/clienttest"
 )
 
-// sdk is an official client. In the history it is a node with a negative id: the load does not
-// know which node gets its writes, and its pushes are reads.
+// sdk is an official client. The history models it as a node with a negative ID, and its pushes as
+// reads. The load does not know which real node receives its writes.
 type sdk struct {
 	*clienttest.Client
 	id int
-	// calls limits concurrent calls. Java nodes that get hundreds at once forward them to each
-	// other until no thread is left.
+	// calls limits concurrent calls. Java nodes that receive hundreds at once forward them to each
+	// other until they run out of threads.
 	calls chan struct{}
 }
 
 const (
 	// subscriptions is how many services an official client subscribes to, besides those that churn.
 	subscriptions = 20
-	// changeEvery is the least time between two changes of a service. After a node has come or gone,
-	// two Java nodes may both own it, and overwrite each other's changes that are closer.
+	// changeEvery is the minimum interval between two changes of a service. After a membership
+	// change two Java nodes may both own it, and would overwrite each other's more frequent
+	// changes.
 	changeEvery = 5 * time.Second
 	// pushLag is how old the content of a push may be when it arrives.
 	pushLag = MaxStall
-	// noNode is where writes of official clients go.
+	// noNode is the node ID recorded for writes of official clients.
 	noNode = -1
 )
 
@@ -76,8 +77,8 @@ func (l *Load) churn(c *sdk, service int) {
 		if in == nil || !l.Sleep(changeEvery) {
 			return
 		}
-		// Only the second deregistration counts: a heartbeat that leaves the client after the first
-		// registers the instance again.
+		// Deregister twice, and rely only on the second: a heartbeat that the client sends just
+		// after the first registers the instance again.
 		l.registered.Delete(in)
 		l.sdkWrite(c, in, Deregister, maybe)
 		if !l.Sleep(changeEvery) {

@@ -9,9 +9,9 @@ import (
 	"time"
 )
 
-// Stalled returns for how long some process of this machine waited for a CPU or a disk between
-// two times. That bounds how much a busy machine has delayed a server, so a test subtracts it
-// before it checks a time limit. Without Linux's pressure stall information it is zero.
+// Stalled returns how long any process on this machine waited for CPU or disk between two times.
+// That bounds how much a busy machine has delayed a server, so a test subtracts it before it checks
+// a time limit. It returns zero if Linux's pressure stall information is unavailable.
 func Stalled(from, to time.Time) time.Duration {
 	meter.mu.Lock()
 	defer meter.mu.Unlock()
@@ -56,7 +56,7 @@ func readPressure() (total time.Duration, err error) {
 		if err != nil {
 			return 0, err
 		}
-		_, rest, _ := bytes.Cut(text, []byte("total=")) // of the first line, "some"
+		_, rest, _ := bytes.Cut(text, []byte("total=")) // from the first line, "some"
 		var micros time.Duration
 		if _, err := fmt.Sscan(string(rest), &micros); err != nil {
 			return 0, fmt.Errorf("parse %s: %w", file, err)

@@ -4,5 +4,5 @@ package proctest
 
 import "os/exec"
 
-// StartChild starts a process; a test that is killed leaves it behind.
+// StartChild starts a process. On this platform it keeps running if the test process is killed.
 func StartChild(cmd *exec.Cmd) error { return cmd.Start() }

@@ -70,7 +70,7 @@ func binary(t testing.TB, tags string) string {
 	return bin
 }
 
-// Run runs the tests of a package and removes what they have built; for TestMain.
+// Run runs a package's tests and removes the binaries that they built. Call it from TestMain.
 func Run(m *testing.M) int {
 	code := m.Run()
 	if dir := buildDir.Load(); dir != nil {
@@ -134,11 +134,11 @@ func (s *Server) RestartAs(args ...string) *Server {
 	s.t.Helper()
 	spec := s.spec
 	spec.Args = args
-	again := spec.Launch(s.t)
-	if err := again.Ready(Timeout); err != nil {
+	next := spec.Launch(s.t)
+	if err := next.Ready(Timeout); err != nil {
 		s.t.Fatal(err)
 	}
-	return again
+	return next
 }
 
 // Launch starts a server without waiting for it. The server is killed when the test ends or the
@@ -150,14 +150,14 @@ func (spec Spec) Launch(t testing.TB) *Server {
 		t.Fatal(err)
 	}
 	s := &Server{Addr: spec.Addr, Home: spec.Home, t: t, spec: spec, out: &lockedBuffer{}, done: make(chan struct{})}
-	program := spec.Binary
-	if program == "" {
-		program = binary(t, spec.Tags)
+	bin := spec.Binary
+	if bin == "" {
+		bin = binary(t, spec.Tags)
 	}
-	line := append(slices.Clone(spec.Prefix), program, "server", "-m", spec.Mode, "--home", spec.Home,
+	argv := append(slices.Clone(spec.Prefix), bin, "server", "-m", spec.Mode, "--home", spec.Home,
 		"--set", "server.address="+host, "--set", "server.port="+port, "--set", "nactor.check.this-host=true")
-	line = append(line, spec.Args...)
-	s.cmd = exec.Command(line[0], line[1:]...)
+	argv = append(argv, spec.Args...)
+	s.cmd = exec.Command(argv[0], argv[1:]...)
 	s.cmd.Stdout, s.cmd.Stderr = s.out, s.out
 	if len(spec.Env) > 0 {
 		s.cmd.Env = append(os.Environ(), spec.Env...)
@@ -180,8 +180,8 @@ func (spec Spec) Launch(t testing.TB) *Server {
 
 // Ready waits until the server is ready. It returns an error if the server exits or the timeout
 // expires first.
-func (s *Server) Ready(within time.Duration) error {
-	ctx, cancel := context.WithTimeout(context.Background(), within)
+func (s *Server) Ready(timeout time.Duration) error {
+	ctx, cancel := context.WithTimeout(context.Background(), timeout)
 	defer cancel()
 	tick := time.NewTicker(5 * time.Millisecond)
 	defer tick.Stop()
@@ -202,9 +202,9 @@ func (s *Server) Ready(within time.Duration) error {
 		}
 		select {
 		case <-s.done:
-			return fmt.Errorf("the server ended before it was ready: %v\n%s", s.err, s.out.String())
+			return fmt.Errorf("the server exited before it was ready: %v\n%s", s.err, s.out.String())
 		case <-ctx.Done():
-			return fmt.Errorf("the server was not ready within %v\n%s", within, s.out.String())
+			return fmt.Errorf("the server was not ready within %v\n%s", timeout, s.out.String())
 		case <-tick.C:
 		}
 	}
@@ -236,19 +236,19 @@ func (s *Server) Ended() <-chan struct{} { return s.done }
 func (s *Server) Terminate() { s.cmd.Process.Signal(syscall.SIGTERM) }
 
 // Stop sends SIGTERM and returns the exit code. It fails the test on timeout.
-func (s *Server) Stop(within time.Duration) int {
+func (s *Server) Stop(timeout time.Duration) int {
 	s.t.Helper()
 	s.Terminate()
-	return s.Wait(within)
+	return s.Wait(timeout)
 }
 
 // Wait waits for the process to exit and returns its exit code.
-func (s *Server) Wait(within time.Duration) int {
+func (s *Server) Wait(timeout time.Duration) int {
 	s.t.Helper()
 	select {
 	case <-s.done:
-	case <-time.After(within):
-		s.t.Fatalf("the server did not end within %v\n%s", within, s.out.String())
+	case <-time.After(timeout):
+		s.t.Fatalf("the server did not exit within %v\n%s", timeout, s.out.String())
 	}
 	var exit *exec.ExitError
 	if errors.As(s.err, &exit) {
@@ -263,7 +263,7 @@ func (s *Server) Pid() int { return s.cmd.Process.Pid }
 // Output returns what the process has printed so far.
 func (s *Server) Output() string { return s.out.String() }
 
-// Log returns the content of a log file, empty if there is none.
+// Log returns the content of a log file, or "" if it does not exist.
 func (s *Server) Log(name string) string {
 	b, err := os.ReadFile(filepath.Join(s.Home, "logs", name))
 	if err != nil && !errors.Is(err, os.ErrNotExist) {
@@ -298,7 +298,7 @@ func FreePort(t testing.TB) int {
 	return 0
 }
 
-// lockedBuffer is a buffer that a process fills while a test reads.
+// lockedBuffer is a buffer that is safe to read while a process writes to it.
 type lockedBuffer struct {
 	mu sync.Mutex
 	b  bytes.Buffer

@@ -5,9 +5,9 @@ import (
 	"testing"
 )
 
-// Require ends a test whose prerequisite, such as a client, a database or a browser, is
-// missing: err says which. The test is skipped on a developer's machine and fails when CI
-// is set, so that a broken installation cannot turn a run green.
+// Require ends the test if err reports a missing prerequisite, such as a client, a database or a
+// browser. The test is skipped on a developer's machine and fails when CI is set, so that a broken
+// installation cannot turn a run green.
 func Require(t testing.TB, err error) {
 	t.Helper()
 	if err == nil {
@@ -19,7 +19,7 @@ func Require(t testing.TB, err error) {
 	t.Skipf("missing prerequisite: %v", err)
 }
 
-// Long skips a test under -short, which leaves it to make ci-full.
+// Long skips a test under -short. It still runs in make ci-full.
 func Long(t testing.TB) {
 	t.Helper()
 	if testing.Short() {

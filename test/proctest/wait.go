@@ -12,7 +12,7 @@ const Timeout = time.Minute
 
 // Eventually polls until a condition holds and returns how long that took. It fails the test on
 // timeout, with the condition's last error.
-func Eventually[C func() bool | func() error](t testing.TB, within time.Duration, what string, condition C) time.Duration {
+func Eventually[C func() bool | func() error](t testing.TB, timeout time.Duration, what string, condition C) time.Duration {
 	t.Helper()
 	check, ok := any(condition).(func() error)
 	if !ok {
@@ -32,8 +32,8 @@ func Eventually[C func() bool | func() error](t testing.TB, within time.Duration
 		if err == nil {
 			return took
 		}
-		if took > within {
-			t.Fatalf("not within %v: %s: %v", within, what, err)
+		if took > timeout {
+			t.Fatalf("not within %v: %s: %v", timeout, what, err)
 		}
 	}
 }

@@ -11,7 +11,7 @@ import (
 	"time"
 )
 
-// Request is a line from the suite.
+// Request is one line of input from the test.
 type Request struct {
 	ID     int    `json:"id"`
 	Op     string `json:"op"`
@@ -26,7 +26,7 @@ type Args struct {
 	Dir       string            `json:"dir"`
 	User      string            `json:"user"`
 	Password  string            `json:"password"`
-	CA        string            `json:"ca"` // of the server's certificate; empty: no TLS
+	CA        string            `json:"ca"` // CA file; empty disables TLS
 	Service   string            `json:"service"`
 	Group     string            `json:"group"`
 	IP        string            `json:"ip"`
@@ -38,11 +38,11 @@ type Args struct {
 	Enabled   bool              `json:"enabled"`
 	Healthy   bool              `json:"healthy"`
 	Clusters  []string          `json:"clusters"`
-	IPs       []string          `json:"ips"`  // of a batch
-	Text      string            `json:"text"` // of a configuration, whose data id is in Service
+	IPs       []string          `json:"ips"`  // for batch registration
+	Text      string            `json:"text"` // config content; the data ID is in Service
 }
 
-// Result is the answer to an operation that succeeded.
+// Result is the response to a successful operation.
 type Result struct {
 	SDK      string   `json:"sdk,omitempty"`
 	Hosts    []Host   `json:"hosts,omitempty"`
@@ -71,11 +71,11 @@ var (
 	lines  = json.NewEncoder(os.Stdout)
 )
 
-func say(v any) {
+func emit(v any) {
 	stdout.Lock()
 	defer stdout.Unlock()
 	if err := lines.Encode(v); err != nil {
-		os.Exit(1) // nobody listens any more
+		os.Exit(1) // the test has closed the pipe
 	}
 }
 
@@ -84,25 +84,25 @@ func Push(client string, a Args, hosts []Host) {
 	if hosts == nil {
 		hosts = []Host{}
 	}
-	say(struct {
+	emit(struct {
 		Event   string `json:"event"`
 		Client  string `json:"client"`
 		Service string `json:"service"`
 		Group   string `json:"group"`
 		Hosts   []Host `json:"hosts"`
-		At      int64  `json:"at"` // ms since 1970
+		At      int64  `json:"at"` // Unix milliseconds
 	}{"push", client, a.Service, a.Group, hosts, time.Now().UnixMilli()})
 }
 
 // Text reports an event of a config listener.
 func Text(client string, a Args, text string) {
-	say(struct {
+	emit(struct {
 		Event   string `json:"event"`
 		Client  string `json:"client"`
 		Service string `json:"service"`
 		Group   string `json:"group"`
 		Text    string `json:"text"`
-		At      int64  `json:"at"` // ms since 1970
+		At      int64  `json:"at"` // Unix milliseconds
 	}{"config", client, a.Service, a.Group, text, time.Now().UnixMilli()})
 }
 
@@ -125,11 +125,11 @@ func Serve(sdk string, do func(Request) (Result, error)) {
 		go func() {
 			res, err := do(r)
 			if err != nil {
-				say(reply{ID: r.ID, Error: err.Error()})
+				emit(reply{ID: r.ID, Error: err.Error()})
 				return
 			}
 			res.SDK = sdk
-			say(reply{ID: r.ID, OK: &res})
+			emit(reply{ID: r.ID, OK: &res})
 		}()
 	}
 }

@@ -21,7 +21,7 @@ func hosts(list []model.Instance) []gorunner.Host {
 	return out
 }
 
-// pushed returns the instances of a push, of which the SDK does not tell whether they are ephemeral.
+// pushed converts the instances of a push. The SDK does not report whether they are ephemeral.
 func pushed(list []model.SubscribeService) []gorunner.Host {
 	var out []gorunner.Host
 	for _, s := range list {

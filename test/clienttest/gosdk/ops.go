@@ -19,8 +19,8 @@ import (
 	"gorunner"
 )
 
-// client is a client of the SDK with its subscriptions: the SDK identifies a listener by
-// the address of its parameters.
+// client is an SDK client and its subscriptions. It keeps their parameters because the SDK
+// identifies a listener by that pointer.
 type client struct {
 	naming_client.INamingClient
 	param         vo.NacosClientParam
@@ -85,7 +85,7 @@ func do(r gorunner.Request) (gorunner.Result, error) {
 		l, err := c.GetAllServicesInfo(vo.GetAllServiceInfoParam{GroupName: a.Group, PageNo: 1, PageSize: 1000})
 		return gorunner.Result{Services: l.Doms}, err
 	case "close":
-		os.Exit(0) // the SDK has no other way to stop beats
+		os.Exit(0) // the SDK has no other way to stop heartbeats
 	}
 	return c.doConfig(r)
 }
@@ -122,7 +122,7 @@ func key(a gorunner.Args) string {
 	return a.Group + "@@" + a.Service + "@@" + strings.Join(a.Clusters, ",")
 }
 
-// configs returns the client for configurations, created on first use.
+// configs returns the config client, which it creates on first use.
 func (c *client) configs() (config_client.IConfigClient, error) {
 	c.mu.Lock()
 	defer c.mu.Unlock()

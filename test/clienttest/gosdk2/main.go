@@ -12,7 +12,7 @@ import (
 
 func main() { gorunner.Serve(version(), do) }
 
-// version is that of the SDK's module: its own constant lags behind.
+// version returns the SDK's module version, because the SDK's own constant is out of date.
 func version() string {
 	info, _ := debug.ReadBuildInfo()
 	for _, dep := range info.Deps {

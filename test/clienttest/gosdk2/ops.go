@@ -19,8 +19,8 @@ import (
 	"gorunner"
 )
 
-// client is a client of the SDK with its subscriptions: the SDK identifies a listener by
-// the address of its parameters.
+// client is an SDK client and its subscriptions. It keeps their parameters because the SDK
+// identifies a listener by that pointer.
 type client struct {
 	naming_client.INamingClient
 	param         vo.NacosClientParam
@@ -162,7 +162,7 @@ func key(a gorunner.Args) string {
 	return a.Group + "@@" + a.Service + "@@" + strings.Join(a.Clusters, ",")
 }
 
-// configs returns the client for configurations, created on first use.
+// configs returns the config client, which it creates on first use.
 func (c *client) configs() (config_client.IConfigClient, error) {
 	c.mu.Lock()
 	defer c.mu.Unlock()
