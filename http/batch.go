@@ -21,7 +21,7 @@ func (r *request) editMetadata(remove bool) error {
 	if r.err != nil {
 		return r.err
 	}
-	if kind == "persist" && (r.v2 || r.by1X()) {
+	if kind == "persist" && (r.v2 || r.usesV1Model()) {
 		if err := awaitSync(r.s.cfg.SyncStore); err != nil {
 			return err
 		}
@@ -33,7 +33,7 @@ func (r *request) editMetadata(remove bool) error {
 			return nil
 		}
 	}
-	if r.by1X() {
+	if r.usesV1Model() {
 		// In 1.x, consistencyType selects all instances of that kind, and no targets means no
 		// instances.
 		switch {

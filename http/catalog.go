@@ -19,7 +19,7 @@ func (r *request) catalogService() error {
 	if v == nil {
 		return r.notInCatalog(key)
 	}
-	r.json(wire.AppendCatalogService(r.begin(), v, r.by1X()))
+	r.json(wire.AppendCatalogService(r.begin(), v, r.usesV1Model()))
 	return nil
 }
 
@@ -44,13 +44,13 @@ func (r *request) catalogInstances() error {
 			list = append(list, in)
 		}
 	}
-	r.json(wire.AppendCatalogInstances(r.begin(), "list", key, pageOf(list, no, size), len(list), r.by1X()))
+	r.json(wire.AppendCatalogInstances(r.begin(), "list", key, pageOf(list, no, size), len(list), r.usesV1Model()))
 	return nil
 }
 
 // notInCatalog returns the error for an unknown service. Nacos 2.0.3 in 1.X mode omits the group.
 func (r *request) notInCatalog(key naming.Key) error {
-	if r.by1X() && !r.is142() {
+	if r.usesV1Model() && !r.is142() {
 		return naming.Rejected("service not found, namespace: %s, serviceName: %s", key.Namespace, key.Name)
 	}
 	return naming.NotFound("service %s is not found!", key.Grouped())
@@ -65,7 +65,7 @@ func (r *request) catalogServices() error {
 	match := r.namePattern("serviceNameParam", inGroup+"*@@*"+inName)
 	health, worst := r.healthFilter(), r.springBool("worstFirst", false)
 	instanceAddr := ""
-	if r.by1X() && !details { // 2.0 ignores it
+	if r.usesV1Model() && !details { // 2.0 ignores it
 		instanceAddr = strings.TrimSpace(r.springOr("instance", ""))
 	}
 	if r.err != nil {
@@ -99,9 +99,9 @@ func (r *request) catalogServices() error {
 		}
 	}
 	if details {
-		r.json(wire.AppendCatalogDetails(r.begin(), page, r.by1X()))
+		r.json(wire.AppendCatalogDetails(r.begin(), page, r.usesV1Model()))
 	} else {
-		r.json(wire.AppendCatalogServices(r.begin(), page, total, r.by1X()))
+		r.json(wire.AppendCatalogServices(r.begin(), page, total, r.usesV1Model()))
 	}
 	return nil
 }

@@ -12,9 +12,9 @@ import (
 // few in 2.0.3 before the switchover, and more in 1.4.2, which a 1.X node emulates. This file has
 // the differences in responses; package naming/service has those in commands.
 
-// by1X reports whether the response comes from the v1 data model, because that is the serving model
+// usesV1Model reports whether the response comes from the v1 data model, because that is the serving model
 // or because the request selects it.
-func (r *request) by1X() bool {
+func (r *request) usesV1Model() bool {
 	return !r.v2 && (r.dataModel == naming.V1 || r.dataModel == 0 && (r.s.is142 || r.s.cfg.In1XMode()))
 }
 

@@ -151,7 +151,7 @@ func (r *request) findInstance() (naming.Key, *naming.Instance, error) {
 	if err != nil {
 		return key, nil, err
 	}
-	if v == nil || len(v.Instances) == 0 || r.by1X() && !slices.Contains(v.Clusters(), addr.Cluster) {
+	if v == nil || len(v.Instances) == 0 || r.usesV1Model() && !slices.Contains(v.Clusters(), addr.Cluster) {
 		return key, nil, naming.NotFound("no ips found for cluster %s in service %s", addr.Cluster, key.Grouped())
 	}
 	in := v.Find(addr)

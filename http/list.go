@@ -17,7 +17,7 @@ func (r *request) listInstances() error {
 		return r.err
 	}
 	sw := r.s.cfg.Settings.Switches()
-	by1X := r.by1X()
+	by1X := r.usesV1Model()
 	cache := sw.DefaultPushCacheMillis
 	if pushed := udpPort > 0 && sw.PushEnabled && r.subscribe(key, udpPort, clusters, sw); !pushed && by1X {
 		cache = sw.DefaultCacheMillis // 2.0 uses one value for all clients
@@ -40,7 +40,7 @@ func (r *request) instanceStatuses() error {
 		return r.err
 	}
 	v := r.s.cfg.Reader.View(key)
-	if v == nil && r.by1X() {
+	if v == nil && r.usesV1Model() {
 		return r.serviceNotFound(key, naming.NotFound("service: %s not found.", key.Grouped()))
 	}
 	r.json(wire.AppendStatuses(r.begin(), v))

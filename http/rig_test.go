@@ -168,7 +168,7 @@ func (f *registry) ServicesIn(ctx context.Context, ns string, x naming.DataModel
 	return out, nil
 }
 
-// by1X reports whether the v1 data model serves.
+// usesV1Model reports whether the v1 data model serves.
 func (f *registry) by1X() bool {
 	f.mu.Lock()
 	defer f.mu.Unlock()

@@ -89,7 +89,7 @@ func (r *request) showService() error {
 	if err != nil {
 		return err
 	}
-	r.json(wire.AppendService(r.begin(), key, v, r.by1X()))
+	r.json(wire.AppendService(r.begin(), key, v, r.usesV1Model()))
 	return nil
 }
 
@@ -156,7 +156,7 @@ func filterSeq[T any](list iter.Seq[T], keep func(T) bool) iter.Seq[T] {
 // ignores the selector. So do the upgrade operations, where it would cost a remote call per
 // service.
 func (r *request) serviceFilter() func(*naming.View) bool {
-	if !r.by1X() || r.dataModel != 0 {
+	if !r.usesV1Model() || r.dataModel != 0 {
 		return nil
 	}
 	s := r.optionalText("selector")
@@ -176,7 +176,7 @@ func pageOf[T any](list []T, no, size int) []T {
 
 func (r *request) serviceNames() error {
 	ns, expr := strings.TrimSpace(r.springOr("namespaceId", "")), r.springOr("expr", "")
-	ownedOnly := r.springBool("responsibleOnly", false) && r.by1X() // 2.0 ignores it
+	ownedOnly := r.springBool("responsibleOnly", false) && r.usesV1Model() // 2.0 ignores it
 	match := r.namePattern("expr", expr)
 	if r.err != nil {
 		return r.err

@@ -64,7 +64,7 @@ func (r *request) view(key naming.Key) (*naming.View, error) {
 // in Nacos. err142 is the error of Nacos 1.4.2.
 func (r *request) viewOrNotFound(key naming.Key, err142 error) (*naming.View, error) {
 	v, err := r.view(key)
-	if err == nil && v == nil && r.by1X() {
+	if err == nil && v == nil && r.usesV1Model() {
 		err = r.serviceNotFound(key, err142)
 	}
 	return v, err
@@ -85,7 +85,7 @@ func (r *request) services(ns string) (iter.Seq[naming.Key], error) {
 // searchResultName returns a service's name for the results of a name search. For the v1 data model
 // Nacos omits the group.
 func (r *request) searchResultName(k naming.Key) string {
-	if r.by1X() {
+	if r.usesV1Model() {
 		return k.Name
 	}
 	return k.Grouped()

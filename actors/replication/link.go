@@ -39,7 +39,7 @@ type link struct {
 	lastProgress naming.Instant // time of the last resend, or of the last advance of acked
 	reported     bool           // the peer was reported as unresponsive
 
-	merged   receipt         // delayed acknowledgement for the peer
+	merged   pendingAck      // delayed acknowledgement for the peer
 	pull     pull            // this node's exchange with the peer
 	digest   *actorpb.Digest // the peer's digest that is still to be served, or nil
 	digestID uint64          // id of the peer's latest digest

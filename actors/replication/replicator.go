@@ -278,7 +278,7 @@ func (r *Replicator) Receive(from string, message proto.Message) {
 		if l != nil {
 			l.acknowledge(m, newer)
 		} else {
-			r.acknowledge(from, receipt{m.Process, m.From, m.To}, newer)
+			r.acknowledge(from, pendingAck{m.Process, m.From, m.To}, newer)
 		}
 	case *actorpb.Merged:
 		r.cfg.Time.Observe(m.Time)

@@ -9,7 +9,7 @@ import (
 )
 
 // A report survives a round trip. An older node does not send Without1X, so it counts as supporting
-// 1.X nodes, and double write stays open.
+// 1.X nodes, and double write stays enabled.
 func TestReportOnTheWire(t *testing.T) {
 	want := switchover.Report{
 		Node: "n", Process: "p", Applied: switchover.Initial(), Round: 7, Ready: true, Reasons: []string{"one", "two"}, Without1X: true,

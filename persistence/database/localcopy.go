@@ -59,7 +59,8 @@ func newRefreshRound() *refreshRound {
 	return &refreshRound{keys: map[configs.Key]bool{}, done: make(chan struct{})}
 }
 
-// enqueue adds keys, and optionally the lists, to the next round, and returns that round.
+// enqueue adds keys, and optionally the small tables (see [lists]), to the next round, and returns
+// that round.
 func (s *Store) enqueue(keys []configs.Key, lists bool) *refreshRound {
 	s.mu.Lock()
 	defer s.mu.Unlock()

@@ -469,7 +469,8 @@ func TestDamagedSnapshots(t *testing.T) {
 					t.Fatal(err)
 				}
 				c.awaitState(storetest.ServicesOf(t, n))
-				if first, _ := fresh.log.FirstIndex(); first < 5 {
+				// The log is empty, with a first index of 0, if the snapshot covered every entry.
+				if first, _ := fresh.log.FirstIndex(); first != 0 && first < 5 {
 					t.Errorf("its log begins at %d: it did not get a snapshot", first)
 				}
 			})

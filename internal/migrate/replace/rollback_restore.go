@@ -72,7 +72,8 @@ func (r *rollback) handOver(ctx context.Context) (string, error) {
 	return r.giveLeadToJava(ctx)
 }
 
-// giveLeadToJava makes the first Java node lead. Its raft data is restored first, while it does not
+// giveLeadToJava makes the first Java node authoritative for naming data. (That is "the lead" in
+// this package; it is not raft leadership.) Its raft data is restored first, while it does not
 // know the other members: until then it serves no clients, and so expires no instances whose
 // heartbeats go to other nodes.
 func (r *rollback) giveLeadToJava(ctx context.Context) (result string, err error) {

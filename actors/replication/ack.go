@@ -2,12 +2,12 @@ package replication
 
 import "nactor/actors/actorpb"
 
-// receipt is a range of a peer's changes that this node has merged, and has to acknowledge. The
-// zero value is empty. It is unrelated to the receipts of durable commands, naming.Receipt.
-type receipt struct{ process, from, to uint64 }
+// pendingAck is a range of a peer's changes that this node has merged, and has to acknowledge. The
+// zero value is empty.
+type pendingAck struct{ process, from, to uint64 }
 
 // join extends r by o. It returns false if the two are not contiguous.
-func (r *receipt) join(o receipt) bool {
+func (r *pendingAck) join(o pendingAck) bool {
 	if r.process != o.process || o.from > r.to+1 || r.from > o.to+1 {
 		return false
 	}
@@ -18,19 +18,19 @@ func (r *receipt) join(o receipt) bool {
 // acknowledge acknowledges merged changes. If no caller waits for that, it is delayed, so that one
 // acknowledgement covers many messages.
 func (l *link) acknowledge(m *actorpb.Changes, newer [][]byte) {
-	current := receipt{m.Process, m.From, m.To}
+	current := pendingAck{m.Process, m.From, m.To}
 	delay := m.Patient && len(newer) == 0
 	l.mu.Lock()
 	before := l.merged
-	if before != (receipt{}) && current.join(before) {
-		before = receipt{}
+	if before != (pendingAck{}) && current.join(before) {
+		before = pendingAck{}
 	}
-	l.merged = receipt{}
+	l.merged = pendingAck{}
 	if delay {
 		l.merged = current
 	}
 	l.mu.Unlock()
-	if before != (receipt{}) {
+	if before != (pendingAck{}) {
 		l.r.acknowledge(l.peer.ID, before, nil)
 	}
 	if !delay {
@@ -38,18 +38,18 @@ func (l *link) acknowledge(m *actorpb.Changes, newer [][]byte) {
 	}
 }
 
-func (r *Replicator) acknowledge(to string, merged receipt, newer [][]byte) {
+func (r *Replicator) acknowledge(to string, merged pendingAck, newer [][]byte) {
 	r.cfg.Send(to, InboxMerged, &actorpb.Merged{Process: merged.process, From: merged.from, To: merged.to, Services: newer, Time: r.cfg.Time.Now()})
 }
 
 // acknowledgeAll sends the delayed acknowledgements.
 func (r *Replicator) acknowledgeAll() {
-	pending := map[string]receipt{}
+	pending := map[string]pendingAck{}
 	r.mu.Lock()
 	for id, l := range r.links {
 		l.mu.Lock()
-		if l.merged != (receipt{}) {
-			pending[id], l.merged = l.merged, receipt{}
+		if l.merged != (pendingAck{}) {
+			pending[id], l.merged = l.merged, pendingAck{}
 		}
 		l.mu.Unlock()
 	}
