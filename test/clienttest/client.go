@@ -62,7 +62,7 @@ type Args struct {
 	Healthy   bool              `json:"healthy"` // for select: healthy instances only
 	Clusters  []string          `json:"clusters,omitempty"`
 	IPs       []string          `json:"ips,omitempty"`  // for batch registration
-	Text      string            `json:"text,omitempty"` // config content; the data ID is in Service
+	Content   string            `json:"text,omitempty"` // config content; the data ID is in Service
 }
 
 // Result is a runner's response to a successful operation.
@@ -72,14 +72,14 @@ type Result struct {
 	Services []string `json:"services"`
 	Serves   bool     `json:"serves"`
 	Methods  []string `json:"methods"`
-	Text     string   `json:"text"`
+	Content  string   `json:"text"`
 }
 
 // Push is a change that the SDK delivered to its listener.
 type Push struct {
 	Service string    `json:"service"`
 	Hosts   []Host    `json:"hosts"`
-	Text    string    `json:"text"` // config content
+	Content string    `json:"text"` // config content
 	At      time.Time `json:"-"`
 }
 

@@ -8,15 +8,15 @@ import (
 )
 
 // Config returns the arguments of a config operation.
-func Config(op, id, content string) Args { return Args{Op: op, Service: id, Text: content} }
+func Config(op, id, content string) Args { return Args{Op: op, Service: id, Content: content} }
 
 // AwaitConfig waits until the client reads the given content; "" means no config.
 func (c *Client) AwaitConfig(id, content string) {
 	c.t.Helper()
 	proctest.Eventually(c.t, proctest.Timeout, fmt.Sprintf("%s reads %q", c.SDK.Name, content), func() error {
 		r, err := c.Do(Config("getConfig", id, ""))
-		if err == nil && r.Text != content {
-			err = fmt.Errorf("it reads %q", r.Text)
+		if err == nil && r.Content != content {
+			err = fmt.Errorf("it reads %q", r.Content)
 		}
 		return err
 	})
@@ -27,7 +27,7 @@ func (c *Client) Receives(content string, timeout time.Duration) bool {
 	for deadline := time.After(timeout); ; {
 		select {
 		case p := <-c.Pushes:
-			if p.Text == content {
+			if p.Content == content {
 				return true
 			}
 		case <-deadline:

@@ -12,7 +12,7 @@ import (
 // hasConfigs reports whether a client's runner has operations on configs.
 func hasConfigs(s sdk) bool { return s.Language != "rust" }
 
-const largeText = "größe: 服务 🚀\r\nline: \"two\" % + &\n"
+const specialContent = "größe: 服务 🚀\r\nline: \"two\" % + &\n"
 
 // Clients publish, read, listen to and remove configs, in the default and in a custom namespace.
 func TestConfigs(t *testing.T) {
@@ -35,8 +35,8 @@ func useConfigs(t *testing.T, at addrs) {
 			for _, namespace := range []string{"", "dev"} {
 				publisher, listener := s.Start(t, at, namespace), s.Start(t, at, namespace)
 				id := "config-" + s.Name
-				publisher.PublishConfig(id, largeText)
-				listener.AwaitConfig(id, largeText)
+				publisher.PublishConfig(id, specialContent)
+				listener.AwaitConfig(id, specialContent)
 				listener.ListenConfig(id, publisher)
 				publisher.Must(clienttest.Config("publishConfig", id, "last"))
 				listener.MustReceive("last", 20*time.Second) // shorter than a long poll, so the server must have notified it

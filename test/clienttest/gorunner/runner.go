@@ -39,7 +39,7 @@ type Args struct {
 	Healthy   bool              `json:"healthy"`
 	Clusters  []string          `json:"clusters"`
 	IPs       []string          `json:"ips"`  // for batch registration
-	Text      string            `json:"text"` // config content; the data ID is in Service
+	Content   string            `json:"text"` // config content; the data ID is in Service
 }
 
 // Result is the response to a successful operation.
@@ -49,7 +49,7 @@ type Result struct {
 	Services []string `json:"services,omitempty"`
 	Serves   bool     `json:"serves,omitempty"` // the server is healthy, or the service valid
 	Methods  []string `json:"methods,omitempty"`
-	Text     string   `json:"text,omitempty"`
+	Content  string   `json:"text,omitempty"`
 }
 
 // Host is an instance.
@@ -94,16 +94,16 @@ func Push(client string, a Args, hosts []Host) {
 	}{"push", client, a.Service, a.Group, hosts, time.Now().UnixMilli()})
 }
 
-// Text reports an event of a config listener.
-func Text(client string, a Args, text string) {
+// ConfigChanged reports an event of a config listener.
+func ConfigChanged(client string, a Args, content string) {
 	emit(struct {
 		Event   string `json:"event"`
 		Client  string `json:"client"`
 		Service string `json:"service"`
 		Group   string `json:"group"`
-		Text    string `json:"text"`
+		Content string `json:"text"`
 		At      int64  `json:"at"` // Unix milliseconds
-	}{"config", client, a.Service, a.Group, text, time.Now().UnixMilli()})
+	}{"config", client, a.Service, a.Group, content, time.Now().UnixMilli()})
 }
 
 // Serve calls do for each request until stdin is closed. sdk is the version of the SDK.

@@ -142,20 +142,20 @@ func (c *client) doConfig(r gorunner.Request) (gorunner.Result, error) {
 		return gorunner.Result{}, err
 	}
 	a := r.Args
-	p := vo.ConfigParam{DataId: a.Service, Group: a.Group, Content: a.Text}
+	p := vo.ConfigParam{DataId: a.Service, Group: a.Group, Content: a.Content}
 	switch r.Op {
 	case "publishConfig":
 		return done(config.PublishConfig(p))
 	case "removeConfig":
 		return done(config.DeleteConfig(p))
 	case "getConfig":
-		text, err := config.GetConfig(p)
+		content, err := config.GetConfig(p)
 		if err != nil && strings.Contains(err.Error(), "config data not exist") {
 			err = nil
 		}
-		return gorunner.Result{Text: text}, err
+		return gorunner.Result{Content: content}, err
 	case "listenConfig":
-		p.OnChange = func(_, _, _, text string) { gorunner.Text(r.Client, a, text) }
+		p.OnChange = func(_, _, _, content string) { gorunner.ConfigChanged(r.Client, a, content) }
 		return gorunner.Result{}, config.ListenConfig(p)
 	}
 	return gorunner.Result{}, fmt.Errorf("no operation %q", r.Op)
