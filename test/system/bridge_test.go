@@ -300,7 +300,7 @@ func TestBridgeReportsRejectedPersistentInstance(t *testing.T) {
 		t.Helper()
 		proctest.Eventually(t, proctest.Timeout, fmt.Sprint("the status to report a problem: ", want), func() bool {
 			out, err := nactor(t, "bridge", "status", "--server", s.local.addr)
-			return err == nil && strings.Contains(out, "a persistent instance of service public@@DEFAULT_GROUP@@s cannot") == want
+			return err == nil && strings.Contains(out, "cannot register a persistent instance of service public@@DEFAULT_GROUP@@s") == want
 		})
 	}
 	in := url.Values{"serviceName": {"s"}, "ip": {app(2).IP}, "port": {"80"}, "ephemeral": {"false"}}
