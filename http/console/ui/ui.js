@@ -11,8 +11,9 @@ export const html = htm.bind(h)
 const kind = column => column.number ? 'number' : column.narrow ? 'narrow' : ''
 
 // Table renders rows, as cards on a phone. A column is {head, cell, number, narrow}.
+// The wrapper takes the focus, so that a table wider than the page scrolls with the keyboard.
 export function Table({ label, columns, rows, name }) {
-  return html`<div class="table"><table aria-label=${label}>
+  return html`<div class="table" tabindex="0"><table aria-label=${label}>
     <thead><tr>${columns.map(c => html`<th scope="col" class=${kind(c)}>${c.head}</th>`)}</tr></thead>
     <tbody>${rows.map(row => html`<tr key=${name(row)}>${columns.map(c => html`
       <td class=${kind(c)} data-head=${typeof c.head === 'string' ? c.head : ''}>${c.cell(row)}</td>`)}</tr>`)}</tbody>
@@ -31,7 +32,7 @@ export function Pagination({ count, size }) {
   const now = Number(query.page ?? 1), last = Math.ceil(count / size)
   if (last < 2) return null
   const step = (to, text, off) => off ? html`<span class="button off" role="link" aria-disabled="true">${text}</span>` : html`<a class="button" href=${link(page, { ...query, page: to })}>${text}</a>`
-  return html`<nav class="pages" aria-label=${t('Password')}>
+  return html`<nav class="pages" aria-label=${t('Pagination')}>
     ${step(now - 1, t('Previous'), now <= 1)}<span>${t('Page {now} of {last}', { now, last })}</span>${step(now + 1, t('Next'), now >= last)}</nav>`
 }
 

@@ -238,6 +238,7 @@ export default {
   'Page not found': '页面不存在',
   'Page {now} of {last}': '第 {now} 页，共 {last} 页',
   'passivated': '已钝化',
+  'Pagination': '分页',
   'Password': '密码',
   'Path': '路径',
   'Pending double writes': '待双写',
