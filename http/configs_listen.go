@@ -61,7 +61,7 @@ func (r *request) listenToConfigs() error {
 	caller := r.configCaller()
 	var changed []configs.Probe
 	for _, p := range probes {
-		if r.s.cfg.Configs.Entry(p.Key()).MD5(caller) != p.MD5 {
+		if r.s.cfg.Configs.Entry(p.Key()).Outdates(caller, p.MD5) {
 			changed = append(changed, p)
 		}
 	}

@@ -70,6 +70,9 @@ func MD5(content string) string {
 	return hex.EncodeToString(sum[:])
 }
 
+// UnreadableMD5 is the MD5 of a config that exists, but whose content cannot be read.
+const UnreadableMD5 = "unreadable"
+
 // Entry has the summaries of all variants under one key. Immutable.
 type Entry struct {
 	Main  *Summary // nil if not published
@@ -125,6 +128,13 @@ func (e *Entry) MD5(c Caller) string {
 		return s.MD5
 	}
 	return ""
+}
+
+// Outdates reports whether a caller whose copy has the given MD5 should fetch the config. It should
+// not if the config is unreadable: it would retry in a tight loop. e may be nil.
+func (e *Entry) Outdates(c Caller, md5 string) bool {
+	current := e.MD5(c)
+	return current != md5 && current != UnreadableMD5
 }
 
 // Set returns a copy of the entry with one variant replaced, or removed if s is nil. It returns nil

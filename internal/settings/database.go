@@ -19,6 +19,8 @@ type Database struct {
 	ConnectTimeout   time.Duration
 	// The maximum idle time and lifetime of a connection; 0 for no limit.
 	IdleTime, LifeTime time.Duration
+	InitSQL            string // runs on each new connection
+	Repair             bool   // allows changes to Nacos's tables
 }
 
 // The platforms, as Nacos names them.
@@ -96,9 +98,7 @@ func (r *reader) database(platform string) (d Database, warnings []string) {
 	d.MaxIdle = r.int(keyDBPoolIdle, 2, 0, 10_000)
 	d.IdleTime = r.millis(keyDBPoolIdleTime, 10*time.Minute)
 	d.LifeTime = r.millis(keyDBPoolLifeTime, 30*time.Minute)
-	if r.isSet(keyDBPoolInit) {
-		r.problem(keyDBPoolInit, "is not supported: set session variables in the JDBC URL, as in sessionVariables=name=value")
-	}
+	d.InitSQL, d.Repair = r.string(keyDBPoolInit, ""), r.bool(keyDBRepair, false)
 	d.ConnectTimeout = cmp.Or(d.ConnectTimeout, r.millis(keyDBPoolTimeout, 3*time.Second))
 	if slices.Sort(ignored); len(ignored) > 0 {
 		warnings = append(warnings, fmt.Sprintf("%s: these parameters are not supported and are ignored: %s", keyDBURL, strings.Join(slices.Compact(ignored), ", ")))

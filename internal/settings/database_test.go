@@ -27,6 +27,10 @@ func TestDatabase(t *testing.T) {
 			[]string{"u:p@tcp(a:3306)/n?tls=preferred", "u:q@tcp(b:3306)/n?tls=preferred"}},
 		{"servers in one address", login + "db.url.0=jdbc:mysql://a,b:1/n?serverTimezone=UTC", nil,
 			[]string{"nacos:s@c/r:e?t@tcp(a:3306)/n?tls=preferred", "nacos:s@c/r:e?t@tcp(b:1)/n?tls=preferred"}},
+		{"replication", login + "db.url.0=jdbc:mysql:replication://a,b/n?serverTimezone=UTC", nil,
+			[]string{"nacos:s@c/r:e?t@tcp(a:3306)/n?tls=preferred", "nacos:s@c/r:e?t@tcp(b:3306)/n?tls=preferred"}},
+		{"a user with colons", "db.user=prod:shop:nacos\ndb.password=p\ndb.url=jdbc:mysql://a/n?serverTimezone=UTC", nil,
+			[]string{"-:p@tcp(a:3306)/n?tls=preferred&user=prod%3Ashop%3Anacos"}},
 		{"PostgreSQL", login + "db.url.0=jdbc:postgresql://pg/nacos?currentSchema=cfg&connectTimeout=2&reWriteBatchedInserts=true", nil,
 			[]string{"postgres://nacos:s%40c%2Fr%3Ae%3Ft@pg:5432/nacos?search_path=cfg&sslmode=prefer"}},
 		{"Spring's indexed keys", "db.num=1\ndb.user[0]=u\ndb.password[0]=p\ndb.url[0]=jdbc:mysql://a/n?serverTimezone=UTC", nil, []string{"u:p@tcp(a:3306)/n?tls=preferred"}},
@@ -67,8 +71,8 @@ func TestDatabasePool(t *testing.T) {
 	if d.MaxOpen != 20 || d.MaxIdle != 2 || d.ConnectTimeout != 3*time.Second {
 		t.Errorf("%+v", d)
 	}
-	c := mustLoad(t, Options{Home: homeWithProperties(t, text+"db.pool.config.maximum-pool-size=7\ndb.pool.config.max_lifetime=60000\ndb.pool.config.minimumIdle=3\ndb.pool.config.connectionTimeout=500")})
-	if c.Database.MaxOpen != 7 || c.Database.LifeTime != time.Minute || c.Database.MaxIdle != 3 || c.Database.ConnectTimeout != 500*time.Millisecond {
+	c := mustLoad(t, Options{Home: homeWithProperties(t, text+"db.pool.config.maximum-pool-size=7\ndb.pool.config.max_lifetime=60000\ndb.pool.config.minimumIdle=3\ndb.pool.config.connectionTimeout=500\ndb.pool.config.connection-init-sql=SET x=1\nnactor.db.repair=true")})
+	if c.Database.MaxOpen != 7 || c.Database.LifeTime != time.Minute || c.Database.MaxIdle != 3 || c.Database.ConnectTimeout != 500*time.Millisecond || c.Database.InitSQL != "SET x=1" || !c.Database.Repair {
 		t.Errorf("%+v", c.Database)
 	}
 	if len(c.Warnings) != 1 || !strings.Contains(c.Warnings[0], "ignored: x, y") {
@@ -82,7 +86,7 @@ func TestBadDatabase(t *testing.T) {
 		{login + "db.url.0=10.0.0.9:3306", "db.url.0: \"10.0.0.9:3306\" is not a JDBC URL such as jdbc:mysql://"},
 		{login + "db.url.0=jdbc:oracle:thin:@//a:1521/n", "is not a JDBC URL such as"},
 		{login + "db.url.0=jdbc:mysql://a:3306", "names no database: add its name"},
-		{login + "db.url.0=jdbc:mysql:loadbalance://a,b/n", "in the order of preference"},
+		{login + "db.url.0=jdbc:mysql+srv://a/n", "in the order of preference"},
 		{login + "db.url.0=jdbc:mysql://a/n?serverTimezone=CCT", "use one such as UTC"},
 		{login + "db.url.0=jdbc:mysql://a/n?connectTimeout=soon", "connectTimeout that is not a number"},
 		{login + "db.url.0=jdbc:mysql://a/n?sslMode=ON", "not one of DISABLED"},
@@ -97,7 +101,6 @@ func TestBadDatabase(t *testing.T) {
 		{login + "db.url.0=jdbc:mysql://a/n?socketFactory=com.example.F", "has socketFactory, which is not supported: it names a Java class"},
 		{login + "db.url.0=jdbc:postgresql://a/n?targetServerType=secondary", "read-only server"},
 		{login + "db.url.0=jdbc:postgresql://a/n?sslfactory=com.example.F", "sslrootcert"},
-		{login + "db.url.0=jdbc:mysql://a/n\ndb.pool.config.connection-init-sql=SET x=1", "sessionVariables=name=value"},
 	} {
 		_, err := Load(Options{Home: homeWithProperties(t, tt.text), Environ: []string{}})
 		if err == nil || !strings.Contains(err.Error(), tt.want) {

@@ -32,6 +32,10 @@ func parseJDBC(text string) (u jdbcURL, problem string) {
 	const form = "is not a JDBC URL such as jdbc:mysql://10.0.0.9:3306/nacos or jdbc:postgresql://10.0.0.9:5432/nacos"
 	scheme, rest, ok := strings.Cut(strings.TrimPrefix(text, "jdbc:"), "://")
 	port := 0
+	switch driver, mode, _ := strings.Cut(scheme, ":"); mode {
+	case "loadbalance", "replication", "sequential", "failover": // the first writable server is used in any mode
+		scheme = driver
+	}
 	switch {
 	case !ok:
 		return u, form
@@ -40,7 +44,7 @@ func parseJDBC(text string) (u jdbcURL, problem string) {
 	case scheme == "postgresql" || scheme == "postgres":
 		u.platform, port = PostgreSQL, 5432
 	case strings.HasPrefix(scheme, "mysql:"), strings.HasPrefix(scheme, "mysql+"), strings.HasPrefix(scheme, "mariadb:"):
-		return u, "uses driver-side load balancing or server discovery, which is not supported: use jdbc:mysql:// and list the servers in the order of preference"
+		return u, "uses driver-side server discovery, which is not supported: use jdbc:mysql:// and list the servers in the order of preference"
 	default:
 		return u, form
 	}
@@ -161,6 +165,9 @@ func (u *jdbcURL) isTrue(param string) bool { return strings.EqualFold(u.params[
 func (u *jdbcURL) mysql(host jdbcHost) (name, problem string) {
 	c := mysql.NewConfig()
 	c.User, c.Passwd, c.Net, c.Addr, c.DBName, c.Params = host.user, host.password, "tcp", host.addr, u.name, map[string]string{}
+	if strings.Contains(c.User, ":") { // a data source name would split it there
+		c.User, c.Params["user"] = "-", c.User
+	}
 	for variable := range strings.FieldsFuncSeq(u.params["sessionVariables"], func(r rune) bool { return r == ',' || r == ';' }) {
 		key, value, ok := strings.Cut(strings.TrimPrefix(strings.TrimSpace(variable), "@@session."), "=")
 		if !ok || !isIdentifier(key) {

@@ -34,7 +34,8 @@ const (
 	keyDBPoolIdle       = "db.pool.config.minimumIdle"
 	keyDBPoolIdleTime   = "db.pool.config.idleTimeout"
 	keyDBPoolLifeTime   = "db.pool.config.maxLifetime"
-	keyDBPoolInit       = "db.pool.config.connectionInitSql" // rejected
+	keyDBPoolInit       = "db.pool.config.connectionInitSql"
+	keyDBRepair         = "nactor.db.repair"
 	keyMembers          = "nacos.member.list"
 	keyFunctions        = "nacos.functionMode"
 	keyRetention        = "nacos.config.retention.days"
@@ -117,6 +118,8 @@ var keys = []Key{
 	{keyDBPoolIdle, "2", "Idle connections to keep open."},
 	{keyDBPoolIdleTime, "600000", "Idle timeout of a connection, in ms. 0: no limit."},
 	{keyDBPoolLifeTime, "1800000", "Maximum lifetime of a connection, in ms. 0: no limit."},
+	{keyDBPoolInit, "", "SQL statement to run on each new database connection."},
+	{keyDBRepair, "false", "Allow the [repairs](database.md#changes-to-the-database) of Nacos's tables that the log suggests."},
 	{keyMembers, "", "Cluster member list, `ip:port,ip:port`. Used if there is neither `-c` nor `conf/cluster.conf`."},
 	{keyFunctions, "all", "`naming` or `config`: serve only service discovery or only configuration management. Same as `-f`."},
 	{keyRetention, "30", "Retention of the config history, in days."},

@@ -5,6 +5,7 @@ import (
 	"database/sql"
 
 	"nactor/internal/auth"
+	"nactor/internal/naming"
 )
 
 // accounts implements [auth.Store].
@@ -25,6 +26,9 @@ func (a accounts) Changed() <-chan struct{} { return a.store.changed.Next() }
 // serializable: two nodes must not change them concurrently.
 func (a accounts) Change(ctx context.Context, c auth.Change) error {
 	if err := a.store.transact(ctx, a.store.opt.QueryTimeout, sql.LevelSerializable, func(q session) error {
+		if !q.hasAccounts() {
+			return abortError{naming.Rejected("the database has no users, roles and permissions tables of Nacos: create them, and restart")}
+		}
 		current, err := q.accounts()
 		if err != nil {
 			return err
@@ -40,29 +44,35 @@ func (a accounts) Change(ctx context.Context, c auth.Change) error {
 	return a.store.refreshAfterWrite(ctx, nil, true)
 }
 
+func (q session) hasAccounts() bool {
+	return q.columns.has("users", "username", "password") && q.columns.has("roles", "username", "role") && q.columns.has("permissions", "role", "resource", "action")
+}
+
+// accounts reads users, roles and permissions. It skips rows that grant nothing because a column is
+// NULL or empty. A user without a password cannot log in.
 func (q session) accounts() (t auth.Tables, err error) {
-	if err = q.each(func(rows *sql.Rows) error {
+	if err = q.each(func(rows cursor) error {
 		var u auth.User
 		err := rows.Scan(&u.Name, &u.Hash)
 		t.Users = append(t.Users, u)
 		return err
-	}, "SELECT username, password FROM users ORDER BY username"); err != nil {
+	}, "SELECT username, password FROM users WHERE username <> '' ORDER BY username"); err != nil {
 		return t, err
 	}
-	if err = q.each(func(rows *sql.Rows) error {
+	if err = q.each(func(rows cursor) error {
 		var r auth.Role
 		err := rows.Scan(&r.User, &r.Name)
 		t.Roles = append(t.Roles, r)
 		return err
-	}, "SELECT username, role FROM roles ORDER BY username, role"); err != nil {
+	}, "SELECT username, role FROM roles WHERE username <> '' AND role <> '' ORDER BY username, role"); err != nil {
 		return t, err
 	}
-	err = q.each(func(rows *sql.Rows) error {
+	err = q.each(func(rows cursor) error {
 		var p auth.Permission
 		err := rows.Scan(&p.Role, &p.Resource, &p.Action)
 		t.Permissions = append(t.Permissions, p)
 		return err
-	}, "SELECT role, resource, action FROM permissions ORDER BY role, resource, action")
+	}, "SELECT role, resource, action FROM permissions WHERE role <> '' AND resource <> '' AND action <> '' ORDER BY role, resource, action")
 	return t, err
 }
 

@@ -30,6 +30,21 @@ func (c configStore) Scopes() (scopes []configs.Scope, err error) {
 	return scopes, nil
 }
 
+func (q session) hasCapacities() bool {
+	return q.columns.has("group_capacity") && q.columns.has("tenant_capacity")
+}
+
+func (q session) capacities() (all []capacity, err error) {
+	err = q.each(func(rows cursor) error {
+		var c capacity
+		err := rows.Scan(&c.Group, &c.Namespace, &c.Quota, &c.MaxSize, &c.MaxAggrCount, &c.MaxAggrSize)
+		all = append(all, c)
+		return err
+	}, `SELECT group_id, '', quota, max_size, max_aggr_count, max_aggr_size FROM group_capacity WHERE group_id IS NOT NULL
+		UNION ALL SELECT '', tenant_id, quota, max_size, max_aggr_count, max_aggr_size FROM tenant_capacity WHERE tenant_id <> '' ORDER BY 1, 2`)
+	return all, err
+}
+
 // capacityRow returns the table and key of a scope's limits.
 func capacityRow(scope configs.Scope) (table string, name field) {
 	if scope.Namespace != "" {
@@ -41,7 +56,7 @@ func capacityRow(scope configs.Scope) (table string, name field) {
 // capacity reads the limits of a scope. suffix is appended to the query.
 func (q session) capacity(scope configs.Scope, suffix string) (c configs.Capacity, err error) {
 	table, name := capacityRow(scope)
-	err = q.each(func(rows *sql.Rows) error {
+	err = q.each(func(rows cursor) error {
 		return rows.Scan(&c.Quota, &c.MaxSize, &c.MaxAggrCount, &c.MaxAggrSize)
 	}, "SELECT quota, max_size, max_aggr_count, max_aggr_size FROM "+table+" WHERE "+name.column+" = ?"+suffix, name.value)
 	return c, err
@@ -50,6 +65,9 @@ func (q session) capacity(scope configs.Scope, suffix string) (c configs.Capacit
 // checkLimits rejects a change that was validated against limits other than those now in the
 // database.
 func (q session) checkLimits(assumed map[configs.Scope]configs.Capacity) error {
+	if !q.hasCapacities() {
+		return nil
+	}
 	for scope, limits := range assumed {
 		stored, err := q.capacity(scope, "")
 		if err != nil {

@@ -1,7 +1,6 @@
 package database
 
 import (
-	"database/sql"
 	"math"
 	"time"
 
@@ -41,21 +40,35 @@ func (q session) usesDBClock(all columns) (bool, error) {
 			return false, err
 		}
 	}
-	length := all[column{mainTable.name, dataKeyColumn}]
+	length := all[column{mainTable.name, dataKeyColumn}].length
 	return votes > 0 || votes == 0 && length > 0 && length < math.MaxUint16, nil // on a tie, use the schema: the column is shorter since 2.4
 }
 
 // scanTimestamps reads the timestamps of configs as they are stored.
 func (q session) scanTimestamps(from string, args []any, visit func(k configs.Key, created, modified time.Time)) error {
-	return q.each(func(rows *sql.Rows) error {
-		var dataID string
-		var group, tenant sql.NullString
+	return q.each(func(rows cursor) error {
+		var dataID, group, tenant string
 		var created, modified time.Time
 		err := rows.Scan(&dataID, &group, &tenant, &created, &modified)
-		k, _ := q.rowKey(dataID, group, tenant)
-		visit(k, created, modified)
+		visit(q.rowKey(dataID, group, tenant), created, modified)
 		return err
 	}, "SELECT data_id, group_id, tenant_id, gmt_create, gmt_modified FROM "+from, args...)
+}
+
+// encodeTime converts Unix milliseconds to the stored form: the wall clock time in the tables'
+// zone. It drops fractions of a second, because MySQL's columns have none and some versions round
+// up.
+func (m *primary) encodeTime(ms int64) time.Time {
+	t := time.UnixMilli(ms).In(m.tableZone)
+	return time.Date(t.Year(), t.Month(), t.Day(), t.Hour(), t.Minute(), t.Second(), 0, time.UTC)
+}
+
+// decodeTime is the inverse of encodeTime. A missing timestamp becomes 0, the oldest possible.
+func (m *primary) decodeTime(t time.Time) int64 {
+	if t.IsZero() {
+		return 0
+	}
+	return time.Date(t.Year(), t.Month(), t.Day(), t.Hour(), t.Minute(), t.Second(), t.Nanosecond(), m.tableZone).UnixMilli()
 }
 
 // dbClockTime is a UTC time that is converted to the database session's zone when stored.

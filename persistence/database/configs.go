@@ -1,8 +1,10 @@
 package database
 
 import (
+	"cmp"
 	"context"
 	"database/sql"
+	"fmt"
 	"maps"
 	"slices"
 	"time"
@@ -21,7 +23,6 @@ type configStore struct {
 type cachedReads interface {
 	Load() (map[configs.Key]*configs.Entry, error)
 	Entry(configs.Key) (*configs.Entry, error)
-	Get(configs.Name) (*configs.Config, error)
 	OnChange(func([]configs.Key))
 }
 
@@ -29,6 +30,15 @@ var _ configs.Store = configStore{}
 
 // Configurations returns the config store backed by the database.
 func (s *Store) Configurations() configs.Store { return configStore{s, s.copy} }
+
+// Get implements [configs.Store].
+func (c configStore) Get(n configs.Name) (*configs.Config, error) {
+	found, err := c.store.copy.Get(n)
+	if found != nil && found.MD5 == configs.UnreadableMD5 {
+		return nil, fmt.Errorf("cannot read config %s: the content of row %d in the database is NULL; publish or delete the config", n.Key, found.ID)
+	}
+	return found, err
+}
 
 // timeoutPerConfig extends a change's timeout for each config in it.
 const timeoutPerConfig = 5 * time.Millisecond
@@ -173,7 +183,7 @@ func (q session) insertHistory(p *configs.HistoryEntry, extra ...field) error {
 // the public namespace.
 func (q session) configIDs(k configs.Key) (configIDs []any, err error) {
 	where, args := whereKey(k)
-	err = q.each(func(rows *sql.Rows) error {
+	err = q.each(func(rows cursor) error {
 		var id int64
 		err := rows.Scan(&id)
 		configIDs = append(configIDs, id)
@@ -220,6 +230,7 @@ func (q session) publish(c, old *configs.Config) error {
 	if old != nil {
 		at = max(at, old.Modified+999) // Java nodes ignore content whose timestamp is older than their copy's, and the column may store only whole seconds
 	}
+	inserted := false
 	for i, t := range q.tables(c.Variant) {
 		row := []field{
 			{"content", c.Content}, {"md5", c.MD5}, {"gmt_modified", q.encodeConfigTime(at)}, q.sourceIP(t.name, c.IP), {"app_name", c.AppName},
@@ -237,6 +248,7 @@ func (q session) publish(c, old *configs.Config) error {
 		var found int64
 		if old != nil || i > 0 {
 			where, args := t.whereName(c.Name)
+			where += " AND tenant_id IS NOT NULL" // Java nodes see no changes in such a row; add a proper one
 			if found, err = q.update(t.name, append(slices.Clip(row), field{"src_user", orNull(c.User)}), where, args...); err != nil {
 				return err
 			}
@@ -249,7 +261,8 @@ func (q session) publish(c, old *configs.Config) error {
 		if found > 0 {
 			continue
 		}
-		row = append(row, field{"data_id", c.DataID}, field{"group_id", c.Group}, field{"gmt_create", q.encodeConfigTime(c.Created)})
+		inserted = true
+		row = append(row, field{"data_id", c.DataID}, field{"group_id", c.Group}, field{"gmt_create", q.encodeConfigTime(cmp.Or(c.Created, at))})
 		if t.grayColumn != "''" {
 			row = append(row, field{t.grayColumn, t.grayNameOf(c.Variant)})
 		}
@@ -264,7 +277,7 @@ func (q session) publish(c, old *configs.Config) error {
 			return err
 		}
 	}
-	if c.Variant != configs.Main || old == nil && len(c.Tags) == 0 || old != nil && slices.Equal(c.Tags, old.Tags) {
+	if c.Variant != configs.Main || inserted && len(c.Tags) == 0 || !inserted && slices.Equal(c.Tags, old.Tags) {
 		return nil
 	}
 	return q.writeTags(c)
@@ -273,7 +286,7 @@ func (q session) publish(c, old *configs.Config) error {
 // withDataKey adds the encrypted data key to a row. It fails if there is a key but no column for
 // it.
 func (q session) withDataKey(table, key string, row []field) ([]field, error) {
-	if _, hasColumn := q.columns[column{table, dataKeyColumn}]; hasColumn {
+	if q.columns.has(table, dataKeyColumn) {
 		return append(row, field{dataKeyColumn, key}), nil
 	}
 	if key == "" {
@@ -311,7 +324,7 @@ func (q session) deleteTags(ids []any) error {
 
 // sourceIP truncates ip to the column's length, which is too short for IPv6 in old Nacos schemas.
 func (q session) sourceIP(table, ip string) field {
-	if maxLen := q.columns[column{table, "src_ip"}]; maxLen > 0 && len(ip) > maxLen {
+	if maxLen := q.columns[column{table, "src_ip"}].length; maxLen > 0 && len(ip) > maxLen {
 		ip = ip[:maxLen]
 	}
 	return field{"src_ip", orNull(ip)}

@@ -18,13 +18,11 @@ type grayStates map[configs.Key]string
 func (q session) grayStates() (grayStates, error) {
 	all := grayStates{}
 	for _, t := range slices.Concat(q.layout.configTables[1:], q.legacyTables) {
-		if err := q.each(func(rows *sql.Rows) error {
+		if err := q.each(func(rows cursor) error {
 			var id int64
-			var dataID string
-			var group, tenant, md5, modified sql.NullString
+			var dataID, group, tenant, md5, modified string
 			err := rows.Scan(&id, &dataID, &group, &tenant, &modified, &md5)
-			key, _ := q.rowKey(dataID, group, tenant)
-			all[key] += fmt.Sprintln(t.name, id, modified.String, md5.String)
+			all[q.rowKey(dataID, group, tenant)] += fmt.Sprintln(t.name, id, modified, md5)
 			return err
 		}, "SELECT id, data_id, group_id, tenant_id, gmt_modified, md5 FROM "+t.name+" ORDER BY id"); err != nil {
 			return nil, err
@@ -89,7 +87,7 @@ func (q session) migrateGray(keys []configs.Key) error {
 		}
 		for n, c := range found {
 			old := current[n]
-			if old != nil && (old.Modified >= c.Modified || old.MD5 == c.MD5 && slices.Equal(old.IPs, c.IPs)) {
+			if c.MD5 == configs.UnreadableMD5 || old != nil && (old.Modified >= c.Modified || old.MD5 == c.MD5 && slices.Equal(old.IPs, c.IPs)) {
 				continue
 			}
 			deleted := false
@@ -114,7 +112,7 @@ func (q session) migrateGray(keys []configs.Key) error {
 // deletedFromGrayTable reports whether a gray release that is still in a legacy table was deleted
 // by a Nacos that does not maintain that table, one with nacos.config.gray.compatible.model=false.
 func (q session) deletedFromGrayTable(c *configs.Config) (bool, error) {
-	if q.formalFilter == noFilter {
+	if !q.hasGrayHistory() {
 		return false, nil
 	}
 	where, args := whereKey(c.Key)
@@ -123,10 +121,14 @@ func (q session) deletedFromGrayTable(c *configs.Config) (bool, error) {
 	return n > 0, err
 }
 
-// insertGrayHistory adds a history entry for a gray release, if the schema supports that (Nacos 2.5
-// and later).
+// hasGrayHistory reports whether the history can record gray releases, as since Nacos 2.5.
+func (q session) hasGrayHistory() bool {
+	return q.formalFilter != noFilter && q.columns.has(historyTable, "gray_name", "ext_info")
+}
+
+// insertGrayHistory adds a history entry for a gray release, if the schema supports that.
 func (q session) insertGrayHistory(op configs.Op, c *configs.Config, at int64, by configs.Author) error {
-	if q.formalFilter == noFilter {
+	if !q.hasGrayHistory() {
 		return nil
 	}
 	name := grayTable.grayNameOf(c.Variant)

@@ -96,6 +96,12 @@ func testGray(t *testing.T, server *databasetest.Server) {
 		latest = "2038-01-01" // timestamps are not repaired on PostgreSQL
 	}
 	o.Servers = []string{d.DSN()}
+	_, stop = open(t, o)
+	stop()
+	if got := d.QueryString(t, "SELECT COUNT(*) FROM information_schema.columns WHERE table_name = 'config_info_beta' AND column_name = 'encrypted_data_key' AND table_schema IN ('gray', 'public')"); got != "0" {
+		t.Error("a table was altered without the setting")
+	}
+	o.Repair = true
 	s, stop = open(t, o)
 	defer stop()
 	if c, err := s.Configurations().Get(beta); err != nil || c.Content != "newer" {

@@ -34,11 +34,10 @@ func (c configStore) History(key configs.Key, skip, limit int) (list []*configs.
 func (c configStore) HistoryKeys() ([]configs.Key, error) {
 	keys := map[configs.Key]bool{} // deduplicates the two names of the public namespace
 	err := c.store.query(context.Background(), longTimeout, func(q session) error {
-		return q.each(func(rows *sql.Rows) error {
-			var dataID string
-			var group, tenant sql.NullString
+		return q.each(func(rows cursor) error {
+			var dataID, group, tenant string
 			err := rows.Scan(&dataID, &group, &tenant)
-			if key, ok := q.rowKey(dataID, group, tenant); ok {
+			if key := q.rowKey(dataID, group, tenant); isAddressable(key) {
 				keys[key] = true
 			}
 			return err
@@ -76,23 +75,18 @@ func historyError(err error) error {
 }
 
 func (q session) queryHistory(content, where string, args ...any) (list []*configs.HistoryEntry, err error) {
-	dataKey := "''"
-	if _, hasColumn := q.columns[column{historyTable, dataKeyColumn}]; hasColumn {
-		dataKey = dataKeyColumn
-	}
-	err = q.each(func(rows *sql.Rows) error {
+	err = q.each(func(rows cursor) error {
 		p := &configs.HistoryEntry{}
-		var group, tenant, app, md5, user, ip, op sql.NullString
+		var group, tenant, op string
 		var modified time.Time
-		if err := rows.Scan(&p.ID, &p.ConfigID, &p.DataID, &group, &tenant, &app, &md5, &modified, &user, &ip, &op, &p.EncryptedDataKey, &p.Content); err != nil {
+		if err := rows.Scan(&p.ID, &p.ConfigID, &p.DataID, &group, &tenant, &p.AppName, &p.MD5, &modified, &p.By.User, &p.By.IP, &op, &p.EncryptedDataKey, &p.Content); err != nil {
 			return err
 		}
-		p.Key, _ = q.rowKey(p.DataID, group, tenant)
-		p.AppName, p.MD5, p.Modified, p.By = app.String, md5.String, q.decodeTime(modified), configs.Author{User: user.String, IP: ip.String}
-		p.Op = configs.Op(strings.TrimSpace(op.String)) // PostgreSQL pads the column with spaces
+		p.Key, p.Modified = q.rowKey(p.DataID, group, tenant), q.decodeTime(modified)
+		p.Op = configs.Op(strings.TrimSpace(op)) // PostgreSQL pads the column with spaces
 		list = append(list, p)
 		return nil
-	}, fmt.Sprintf("SELECT nid, id, data_id, group_id, tenant_id, app_name, md5, gmt_modified, src_user, src_ip, op_type, %s, %s FROM his_config_info WHERE %s", dataKey, content, where), args...)
+	}, fmt.Sprintf("SELECT nid, id, data_id, group_id, tenant_id, app_name, md5, gmt_modified, src_user, src_ip, op_type, %s, %s FROM his_config_info WHERE %s", q.dataKeyExpr(historyTable), content, where), args...)
 	return list, err
 }
 
@@ -115,7 +109,7 @@ func (c configStore) PruneHistory(ctx context.Context, before int64) error {
 // extInfo returns the ext_info column of a history entry: the type, tags and descriptions, which
 // Nacos 2.5 restores along with the content.
 func (q session) extInfo(c *configs.Config) ([]field, error) {
-	if q.formalFilter == noFilter || c == nil {
+	if !q.hasGrayHistory() || c == nil {
 		return nil, nil
 	}
 	info := map[string]string{

@@ -5,6 +5,7 @@ import (
 	"math"
 	"slices"
 	"strings"
+	"time"
 
 	"nactor/internal/configs"
 )
@@ -16,6 +17,8 @@ type layout struct {
 	// legacyTables are the gray release tables of earlier versions. They are written too, so that
 	// nodes of those versions see gray releases.
 	legacyTables []*configTable
+	// tableZone is the time zone of the timestamps in the tables.
+	tableZone *time.Location
 	// dbClock is set if config timestamps are in the database's time zone instead of the configured
 	// one.
 	dbClock bool
@@ -28,7 +31,10 @@ type layout struct {
 
 // detectLayout infers a database's Nacos version from its tables and columns.
 func (q session) detectLayout(all columns) (layout, error) {
-	l := layout{configTables: []*configTable{mainTable, betaTable, tagTable}, formalFilter: noFilter}
+	l := layout{configTables: []*configTable{mainTable, betaTable, tagTable}, formalFilter: noFilter, tableZone: q.zone}
+	if all[column{mainTable.name, "gmt_modified"}].name == "timestamp with time zone" {
+		l.tableZone = time.UTC // the session's zone
+	}
 	var err error
 	if l.dbClock, err = q.usesDBClock(all); err != nil || !all.has(grayTable.name) { // before 2.5
 		return l, err
@@ -39,7 +45,7 @@ func (q session) detectLayout(all columns) (layout, error) {
 			l.legacyTables = append(l.legacyTables, t)
 		}
 	}
-	if _, hasColumn := all[column{historyTable, "publish_type"}]; hasColumn {
+	if all.has(historyTable, "publish_type") {
 		l.formalFilter = "(publish_type IS NULL OR publish_type <> 'gray')"
 	}
 	duplicates, err := q.queryInt("SELECT COUNT(*) FROM (SELECT id FROM config_info WHERE src_user = ? LIMIT 1) AS copies", migrateUser)
@@ -110,10 +116,12 @@ func (t *configTable) variantOf(grayName string) (v configs.Variant, known bool)
 	case t == betaTable, t == grayTable && grayName == string(configs.Beta):
 		return configs.Beta, true
 	case t == tagTable:
-		return configs.TagVariant(grayName), true
+		return configs.TagVariant(grayName), isTagName(grayName)
 	}
-	return configs.TagVariant(tag), isTag && tag != ""
+	return configs.TagVariant(tag), isTag && isTagName(tag)
 }
+
+func isTagName(s string) bool { return s != "" && !strings.ContainsRune(s, 0) }
 
 // grayRule is the JSON with which Nacos 2.5 selects the clients that get a gray release.
 type grayRule struct {

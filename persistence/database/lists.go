@@ -1,8 +1,6 @@
 package database
 
 import (
-	"cmp"
-	"database/sql"
 	"encoding/json"
 	"errors"
 	"fmt"
@@ -35,33 +33,25 @@ type capacity struct {
 	configs.Capacity
 }
 
-// lists reads the small tables.
-func (q session) lists() (*lists, error) {
-	l := &lists{}
-	var err error
-	if l.Accounts, err = q.accounts(); err != nil {
-		return nil, err
-	}
-	if err := q.each(func(rows *sql.Rows) error {
-		var ns naming.Namespace
-		var name, description sql.NullString
-		err := rows.Scan(&ns.ID, &name, &description)
-		ns.Name, ns.Description = name.String, description.String
-		if ns.ID != naming.DefaultNamespace {
-			l.Namespaces = append(l.Namespaces, ns)
+// lists reads the small tables. For a table that is missing (see [optionalTables]), or that belongs
+// to another application in the same database, it keeps what old has.
+func (q session) lists(old *lists) (l *lists, err error) {
+	l = &lists{Accounts: old.Accounts, Namespaces: old.Namespaces, Capacities: old.Capacities}
+	l.Accounts.Users = slices.Clone(l.Accounts.Users) // setPasswordTimes modifies them
+	if q.hasAccounts() {
+		if l.Accounts, err = q.accounts(); err != nil {
+			return nil, err
 		}
-		return err
-	}, "SELECT tenant_id, tenant_name, tenant_desc FROM tenant_info WHERE kp = '1' AND tenant_id <> ''"); err != nil {
-		return nil, err
 	}
-	slices.SortFunc(l.Namespaces, func(a, b naming.Namespace) int { return cmp.Compare(a.ID, b.ID) })
-	return l, q.each(func(rows *sql.Rows) error {
-		var c capacity
-		err := rows.Scan(&c.Group, &c.Namespace, &c.Quota, &c.MaxSize, &c.MaxAggrCount, &c.MaxAggrSize)
-		l.Capacities = append(l.Capacities, c)
-		return err
-	}, `SELECT group_id, '', quota, max_size, max_aggr_count, max_aggr_size FROM group_capacity
-		UNION ALL SELECT '', tenant_id, quota, max_size, max_aggr_count, max_aggr_size FROM tenant_capacity WHERE tenant_id <> '' ORDER BY 1, 2`)
+	if q.columns.has("tenant_info", "kp", "tenant_id") {
+		if l.Namespaces, err = q.namespaces(); err != nil {
+			return nil, err
+		}
+	}
+	if q.hasCapacities() {
+		l.Capacities, err = q.capacities()
+	}
+	return l, err
 }
 
 // updateLists persists and publishes newly read lists, if they have changed.

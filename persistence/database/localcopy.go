@@ -127,7 +127,7 @@ func (s *Store) runRound(r *refreshRound) error {
 
 func (s *Store) reloadLists() error {
 	var l *lists
-	if err := s.query(context.Background(), s.opt.QueryTimeout, func(q session) (err error) { l, err = q.lists(); return err }); err != nil {
+	if err := s.query(context.Background(), s.opt.QueryTimeout, func(q session) (err error) { l, err = q.lists(s.lists.Load()); return err }); err != nil {
 		return err
 	}
 	return s.updateLists(l)

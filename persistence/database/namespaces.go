@@ -1,8 +1,10 @@
 package database
 
 import (
+	"cmp"
 	"context"
 	"database/sql"
+	"slices"
 	"time"
 
 	"github.com/google/uuid"
@@ -20,6 +22,19 @@ func (s *Store) Namespaces() naming.Namespaces { return namespaces{s} }
 
 // Namespaces implements [naming.Namespaces].
 func (n namespaces) Namespaces() []naming.Namespace { return n.store.lists.Load().Namespaces }
+
+func (q session) namespaces() (all []naming.Namespace, err error) {
+	err = q.each(func(rows cursor) error {
+		var ns naming.Namespace
+		err := rows.Scan(&ns.ID, &ns.Name, &ns.Description)
+		if ns.ID != naming.DefaultNamespace {
+			all = append(all, ns)
+		}
+		return err
+	}, "SELECT tenant_id, tenant_name, tenant_desc FROM tenant_info WHERE kp = '1' AND tenant_id <> ''")
+	slices.SortFunc(all, func(a, b naming.Namespace) int { return cmp.Compare(a.ID, b.ID) })
+	return all, err
+}
 
 // CreateNamespace implements [naming.Namespaces].
 func (n namespaces) CreateNamespace(ctx context.Context, ns naming.Namespace) (created bool, err error) {

@@ -92,7 +92,7 @@ func (s *Store) poll(ctx context.Context) error {
 	if m == nil || s.Health() != nil || time.Since(s.feed.lastReconcile) > reconcileInterval {
 		return s.catchUp(ctx)
 	}
-	if err := m.checkWritable(ctx, s.opt.QueryTimeout); err != nil {
+	if err := s.checkWritable(ctx, m.server); err != nil {
 		return err
 	}
 	var keys, grayChanged []configs.Key
@@ -118,17 +118,15 @@ func (s *Store) poll(ctx context.Context) error {
 // gray releases have changed.
 func (f *feed) read(q session) (keys, grayChanged []configs.Key, err error) {
 	now := time.Now()
-	if err := q.each(func(rows *sql.Rows) error {
+	if err := q.each(func(rows cursor) error {
 		var nid int64
-		var dataID string
-		var group, tenant sql.NullString
+		var dataID, group, tenant string
 		if err := rows.Scan(&nid, &dataID, &group, &tenant); err != nil {
 			return err
 		}
 		if _, seen := f.seen[nid]; !seen {
 			f.seen[nid] = now
-			key, _ := q.rowKey(dataID, group, tenant)
-			keys = append(keys, key)
+			keys = append(keys, q.rowKey(dataID, group, tenant))
 		}
 		return nil
 	}, "SELECT nid, data_id, group_id, tenant_id FROM his_config_info WHERE nid > ?", f.from); err != nil {
@@ -158,7 +156,7 @@ func (s *Store) catchUp(ctx context.Context) error {
 	if err := s.migrateGray(ctx, slices.Collect(maps.Keys(s.feed.grays))); err != nil {
 		return err
 	}
-	if err := s.query(ctx, longTimeout, session.repairTimestamps); err != nil {
+	if err := s.query(ctx, longTimeout, s.repairTimestamps); err != nil {
 		return err
 	}
 	for _, t := range m.configTables {
@@ -179,7 +177,7 @@ func (s *Store) connect(ctx context.Context) (*primary, error) {
 	defer cancel()
 	m := &primary{server: candidate}
 	q := session{ctx, m, m}
-	if m.columns, err = q.ensureTables(); err == nil {
+	if m.columns, err = q.ensureTables(s.opt.Logger); err == nil {
 		s.repairColumns(q, m.columns)
 		m.layout, err = q.detectLayout(m.columns)
 	}
@@ -191,6 +189,15 @@ func (s *Store) connect(ctx context.Context) (*primary, error) {
 	m.md5Expr = "MD5(content)"
 	if _, md5Err := q.queryInt("SELECT LENGTH(MD5(''))"); md5Err != nil {
 		m.md5Expr = "COALESCE(md5, '')"
+	}
+	if m.platform == MySQL { // it cannot log writes at READ COMMITTED as statements
+		statements, err := q.queryInt("SELECT @@log_bin AND @@binlog_format = 'STATEMENT'")
+		if err != nil && classify(err).kind == unavailable {
+			return nil, err
+		}
+		if statements == 1 {
+			m.minIsolation = sql.LevelRepeatableRead
+		}
 	}
 	newest, err := q.queryInt("SELECT MAX(nid) FROM his_config_info")
 	if err == nil && newest == 0 {

@@ -21,7 +21,7 @@ const (
 type rowSummary struct {
 	id       int64
 	name     configs.Name
-	readable bool
+	skipped  bool   // no client could request it
 	md5      string // of the content
 	modified int64
 	size     int // of the content, in bytes
@@ -43,6 +43,7 @@ func (s *Store) reconcile(ctx context.Context, t *configTable) error {
 	}
 	unmatched := maps.Clone(known)
 	b := batch{store: s, table: t}
+	unreadable := 0
 	for last, more := int64(0), true; more; {
 		var page []rowSummary
 		if err := s.query(ctx, longTimeout, func(q session) (err error) { page, err = q.summaries(t, last); return err }); err != nil {
@@ -50,7 +51,12 @@ func (s *Store) reconcile(ctx context.Context, t *configTable) error {
 		}
 		for _, r := range page {
 			last = r.id
-			if !r.readable {
+			if r.skipped || r.md5 == configs.UnreadableMD5 {
+				if unreadable++; unreadable <= maxReportedRows {
+					s.reportUnreadable(t, r)
+				}
+			}
+			if r.skipped {
 				continue
 			}
 			cached := known[r.name]
@@ -68,6 +74,9 @@ func (s *Store) reconcile(ctx context.Context, t *configTable) error {
 		}
 		more = len(page) == pageRows
 	}
+	if unreadable > maxReportedRows {
+		s.opt.Logger.Warn("more rows in the database cannot be served", "table", t.name, "rows", unreadable-maxReportedRows)
+	}
 	for n := range unmatched { // deleted, or now in another row
 		if err := b.add(n.Key, 0); err != nil {
 			return err
@@ -76,18 +85,32 @@ func (s *Store) reconcile(ctx context.Context, t *configTable) error {
 	return b.flush()
 }
 
+// maxReportedRows limits the warnings about one table.
+const maxReportedRows = 100
+
+func (s *Store) reportUnreadable(t *configTable, r rowSummary) {
+	reason := "its content is NULL: publish or delete the config"
+	if r.skipped {
+		reason = "its data ID or group is missing or invalid, or its kind of gray release is not supported"
+	}
+	s.opt.Logger.Warn("a row in the database cannot be served", "table", t.name, "id", r.id, "configuration", r.name.Key.String(), "reason", reason)
+}
+
 // summaries returns one page of a table's rows, those with an id greater than after.
 func (q session) summaries(t *configTable, after int64) (page []rowSummary, err error) {
 	query := fmt.Sprintf("SELECT id, data_id, group_id, tenant_id, %s, %s, OCTET_LENGTH(content), %s FROM %s WHERE id > ? ORDER BY id LIMIT %d", t.grayColumn, q.md5Expr, q.configTimeExpr("gmt_modified"), t.name, pageRows)
-	err = q.each(func(rows *sql.Rows) error {
+	err = q.each(func(rows cursor) error {
 		var r rowSummary
-		var dataID, grayName string
-		var group, tenant sql.NullString
+		var dataID, group, tenant, grayName string
+		var size sql.NullInt64
 		var modified time.Time
-		err := rows.Scan(&r.id, &dataID, &group, &tenant, &grayName, &r.md5, &r.size, &modified)
-		key, readable := q.rowKey(dataID, group, tenant)
+		err := rows.Scan(&r.id, &dataID, &group, &tenant, &grayName, &r.md5, &size, &modified)
+		key := q.rowKey(dataID, group, tenant)
 		variant, known := t.variantOf(grayName)
-		r.name, r.readable, r.modified = configs.Name{Key: key, Variant: variant}, readable && known, q.decodeConfigTime(modified)
+		r.name, r.skipped, r.modified = configs.Name{Key: key, Variant: variant}, !isAddressable(key) || !known, q.decodeConfigTime(modified)
+		if r.size = int(size.Int64); !size.Valid {
+			r.md5 = configs.UnreadableMD5
+		}
 		page = append(page, r)
 		return err
 	}, query, after)

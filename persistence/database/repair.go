@@ -2,37 +2,48 @@ package database
 
 import "slices"
 
-// Early Nactor releases treated Nacos 2.4 and 2.5 databases like those of 2.0. This file repairs
-// the resulting damage, so that Nacos can use the database again.
+// Early Nactor releases treated Nacos 2.4 and 2.5 databases like those of 2.0. This file finds the
+// resulting damage, which would break Nacos after a rollback. It is repaired only if
+// [Options.Repair] is set.
+
+// repair runs a statement if that is allowed. Otherwise, or if it fails, repair logs the problem.
+func (s *Store) repair(q session, problem, statement string) bool {
+	if !s.opt.Repair {
+		s.opt.Logger.Warn(problem+"; to repair it, run the statement or set nactor.db.repair=true", "statement", statement)
+		return false
+	}
+	if _, err := q.exec(statement); err != nil {
+		s.opt.Logger.Warn(problem+", and the repair failed", "statement", statement, "err", err)
+		return false
+	}
+	s.opt.Logger.Info("repaired the database", "statement", statement)
+	return true
+}
 
 // repairColumns adds a column that Nacos 2.5 needs to start.
 func (s *Store) repairColumns(q session, all columns) {
-	if _, hasColumn := all[column{betaTable.name, dataKeyColumn}]; hasColumn || !all.has(grayTable.name) || !all.has(betaTable.name) {
+	if !all.has(grayTable.name) || !all.has(betaTable.name) || all.has(betaTable.name, dataKeyColumn) {
 		return
 	}
-	statement := "ALTER TABLE " + betaTable.name + " ADD " + dataKeyColumn + " varchar(1024) NOT NULL DEFAULT ''"
-	if _, err := q.exec(statement); err != nil {
-		s.opt.Logger.Warn("Nacos will not start with this database: a column is missing, and this user may not add it", "statement", statement, "err", err)
-		return
+	if s.repair(q, "Nacos 2.5 would not start with this database, because a column is missing", "ALTER TABLE "+betaTable.name+" ADD "+dataKeyColumn+" varchar(1024) NOT NULL DEFAULT ''") {
+		all[column{betaTable.name, dataKeyColumn}] = columnType{length: 1024}
 	}
-	all[column{betaTable.name, dataKeyColumn}] = 1024
 }
 
-// repairTimestamps resets config timestamps that are hours ahead of the database's clock. Otherwise
-// Nacos would ignore its own changes as outdated until the clock catches up. Legacy tables are
-// repaired first, because Nacos copies a row from them if it is newer.
-func (q session) repairTimestamps() error {
+// repairTimestamps resets config timestamps that are hours ahead of the database's clock. Legacy
+// tables are repaired first, because Nacos copies a row from them if it is newer.
+func (s *Store) repairTimestamps(q session) error {
 	if !q.dbClock {
 		return nil
 	}
 	for _, t := range slices.Concat(q.legacyTables, q.layout.configTables) {
 		const ahead = " WHERE gmt_modified > NOW() + INTERVAL 10 MINUTE"
 		n, err := q.queryInt("SELECT COUNT(*) FROM " + t.name + ahead) // unlike UPDATE, this waits for no locks
-		if err == nil && n > 0 {
-			_, err = q.exec("UPDATE " + t.name + " SET gmt_modified = NOW()" + ahead)
-		}
 		if err != nil {
 			return err
+		}
+		if n > 0 {
+			s.repair(q, "Nacos would ignore its own changes to some configs, because their timestamps are in the future", "UPDATE "+t.name+" SET gmt_modified = NOW()"+ahead)
 		}
 	}
 	return nil

@@ -1,6 +1,7 @@
 package database
 
 import (
+	"cmp"
 	"database/sql"
 	"fmt"
 	"slices"
@@ -12,24 +13,37 @@ import (
 )
 
 // rowKey returns the config key of a row. Java nodes write the public namespace as "", or as
-// "public" if the client does. ok is false for a NULL group or namespace, which Java nodes cannot
-// read either. MySQL ignores trailing spaces when it compares names, so they are trimmed.
-func (q session) rowKey(dataID string, group, tenant sql.NullString) (k configs.Key, ok bool) {
+// "public" if the client does, and serve NULL as "". MySQL ignores trailing spaces when it compares
+// names, so they are trimmed.
+func (q session) rowKey(dataID, group, tenant string) configs.Key {
 	if q.platform == MySQL {
-		dataID, group.String = strings.TrimRight(dataID, " "), strings.TrimRight(group.String, " ")
+		dataID, group = strings.TrimRight(dataID, " "), strings.TrimRight(group, " ")
 	}
-	if tenant.String == naming.DefaultNamespace {
-		tenant.String = ""
+	if tenant == naming.DefaultNamespace {
+		tenant = ""
 	}
-	return configs.Key{Namespace: tenant.String, Group: group.String, DataID: dataID}, group.Valid && tenant.Valid
+	return configs.Key{Namespace: tenant, Group: group, DataID: dataID}
+}
+
+// isAddressable reports whether a client could request a row with this key.
+func isAddressable(k configs.Key) bool {
+	return k.DataID != "" && k.Group != "" && !strings.ContainsAny(k.DataID+k.Group+k.Namespace, "\x00\uFFFD")
 }
 
 // whereKey returns the SQL condition for the rows of a config.
 func whereKey(k configs.Key) (condition string, args []any) {
 	if k.Namespace == "" {
-		return "(data_id = ? AND group_id = ? AND tenant_id IN ('', 'public'))", []any{k.DataID, k.Group}
+		return "(data_id = ? AND group_id = ? AND (tenant_id IN ('', 'public') OR tenant_id IS NULL))", []any{k.DataID, k.Group}
 	}
 	return "(data_id = ? AND group_id = ? AND tenant_id = ?)", []any{k.DataID, k.Group, k.Namespace}
+}
+
+// dataKeyExpr returns the SQL expression for the encrypted data key in a table.
+func (q session) dataKeyExpr(table string) string {
+	if q.columns.has(table, dataKeyColumn) {
+		return dataKeyColumn
+	}
+	return "''"
 }
 
 // whereName returns the SQL condition for the rows of one variant of a config.
@@ -60,28 +74,24 @@ func (q session) readConfigs(t *configTable, keys []configs.Key, lock bool) (map
 		return nil, nil
 	}
 	where, args := whereKeys(keys)
-	dataKey := "''"
-	if _, hasColumn := q.columns[column{t.name, dataKeyColumn}]; hasColumn {
-		dataKey = dataKeyColumn
-	}
-	query := fmt.Sprintf("SELECT id, data_id, group_id, tenant_id, content, %s, %s, src_user, src_ip, app_name, %s, %s, %s, %s FROM %s WHERE %s ORDER BY tenant_id",
-		q.configTimeExpr("gmt_create"), q.configTimeExpr("gmt_modified"), t.grayColumn, t.ruleColumn, dataKey, t.extraColumns, t.name, where)
+	query := fmt.Sprintf("SELECT id, data_id, group_id, tenant_id, content, %s, %s, src_user, src_ip, app_name, %s, %s, %s, %s FROM %s WHERE %s ORDER BY tenant_id IS NULL, tenant_id, id",
+		q.configTimeExpr("gmt_create"), q.configTimeExpr("gmt_modified"), t.grayColumn, t.ruleColumn, q.dataKeyExpr(t.name), t.extraColumns, t.name, where)
 	if lock {
 		query += " FOR UPDATE"
 	}
 	found := map[configs.Name]*configs.Config{}
-	err := q.each(func(rows *sql.Rows) error {
+	err := q.each(func(rows cursor) error {
 		c := &configs.Config{}
-		var group, tenant, user, ip, app, rule, configType, desc, use, effect, schema sql.NullString
-		var grayName string
+		var group, tenant, grayName, rule string
+		var content sql.NullString
 		var created, modified time.Time
-		if err := rows.Scan(&c.ID, &c.DataID, &group, &tenant, &c.Content, &created, &modified, &user, &ip, &app, &grayName, &rule, &c.EncryptedDataKey, &configType, &desc, &use, &effect, &schema); err != nil {
+		if err := rows.Scan(&c.ID, &c.DataID, &group, &tenant, &content, &created, &modified, &c.User, &c.IP, &c.AppName, &grayName, &rule, &c.EncryptedDataKey, &c.Type, &c.Desc, &c.Use, &c.Effect, &c.Schema); err != nil {
 			return err
 		}
-		key, ok := q.rowKey(c.DataID, group, tenant)
+		key := q.rowKey(c.DataID, group, tenant)
 		variant, known := t.variantOf(grayName)
 		name := configs.Name{Key: key, Variant: variant}
-		if first := found[name]; !ok || !known || first != nil && first.User != migrateUser { // the row under "" sorts first and takes precedence over "public"
+		if first := found[name]; !isAddressable(key) || !known || first != nil && first.User != migrateUser { // "" takes precedence over "public", and that over NULL
 			return nil
 		}
 		if !slices.Contains(keys, key) { // the collation may be case-insensitive
@@ -90,12 +100,11 @@ func (q session) readConfigs(t *configTable, keys []configs.Key, lock bool) (map
 			}
 			return nil
 		}
-		c.Name, c.MD5, c.Type, c.AppName = name, configs.MD5(c.Content), configType.String, app.String
-		if c.Type == "" {
-			c.Type = configs.DefaultType
+		c.Name, c.Content, c.MD5, c.Type = name, content.String, configs.MD5(content.String), cmp.Or(c.Type, configs.DefaultType)
+		if !content.Valid && !lock { // a writer may replace or delete the row
+			c.MD5 = configs.UnreadableMD5
 		}
-		c.IPs, c.Created, c.Modified, c.User, c.IP = t.betaIPs(variant, rule.String), q.decodeConfigTime(created), q.decodeConfigTime(modified), user.String, ip.String
-		c.Desc, c.Use, c.Effect, c.Schema = desc.String, use.String, effect.String, schema.String
+		c.IPs, c.Created, c.Modified = t.betaIPs(variant, rule), q.decodeConfigTime(created), q.decodeConfigTime(modified)
 		found[name] = c
 		return nil
 	}, query, args...)
@@ -115,11 +124,13 @@ func (q session) loadTags(found map[configs.Name]*configs.Config) error {
 	for _, c := range found {
 		byID[c.ID], ids = c, append(ids, c.ID)
 	}
-	return q.each(func(rows *sql.Rows) error {
+	return q.each(func(rows cursor) error {
 		var id int64
 		var tag string
 		err := rows.Scan(&id, &tag)
-		byID[id].Tags = append(byID[id].Tags, tag)
+		if c := byID[id]; c != nil && tag != "" {
+			c.Tags = append(c.Tags, tag)
+		}
 		return err
 	}, "SELECT id, tag_name FROM config_tags_relation WHERE id IN ("+placeholders(len(ids))+") ORDER BY nid", ids...)
 }

@@ -35,14 +35,14 @@ func (q session) rebind(statement string) string {
 }
 
 // each calls scan for each row of a query's result.
-func (q session) each(scan func(*sql.Rows) error, query string, args ...any) error {
+func (q session) each(scan func(cursor) error, query string, args ...any) error {
 	rows, err := q.conn.QueryContext(q.ctx, q.rebind(query), args...)
 	if err != nil {
 		return err
 	}
 	defer rows.Close()
 	for rows.Next() {
-		if err := scan(rows); err != nil {
+		if err := scan(cursor{rows}); err != nil {
 			return fmt.Errorf("read a row: %w", err)
 		}
 	}
@@ -51,9 +51,8 @@ func (q session) each(scan func(*sql.Rows) error, query string, args ...any) err
 
 // queryInt returns the single value of a query, or 0 if there is none.
 func (q session) queryInt(query string, args ...any) (n int64, err error) {
-	var v sql.NullInt64
-	err = q.each(func(rows *sql.Rows) error { return rows.Scan(&v) }, query, args...)
-	return v.Int64, err
+	err = q.each(func(rows cursor) error { return rows.Scan(&n) }, query, args...)
+	return n, err
 }
 
 // exec runs a statement and returns the number of rows that it matched.

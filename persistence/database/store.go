@@ -29,10 +29,15 @@ type Options struct {
 	Platform Platform
 	// Servers are data source names for github.com/go-sql-driver/mysql or github.com/jackc/pgx. The
 	// first writable server is used. Timestamps in the tables are in the zone given by loc (MySQL;
-	// default UTC) or timezone (PostgreSQL; default local). MySQL has four extra parameters:
-	// offset=+05:30 sets a zone without a name, tls-ca names the CA certificate file, tls-name=any
-	// skips host name verification, and tls-oldest=1.0 allows insecure TLS versions.
+	// default UTC) or timezone (PostgreSQL; default local). MySQL has extra parameters: user sets
+	// a user name that contains a colon, offset=+05:30 sets a zone without a name, tls-ca names the
+	// CA certificate file, tls-name=any skips host name verification, and tls-oldest=1.0 allows
+	// insecure TLS versions.
 	Servers []string
+	// InitSQL is a statement to run on each new connection.
+	InitSQL string
+	// Repair allows the changes to Nacos's tables that are listed in repair.go.
+	Repair bool
 
 	MaxOpen, MaxIdle int           // connections; default 20 and 2
 	ConnectTimeout   time.Duration // default 3 s

@@ -15,6 +15,8 @@ type primary struct {
 	columns columns
 	layout
 	md5Expr string // SQL expression for the MD5 of the content
+	// minIsolation is the lowest isolation level at which the server accepts writes.
+	minIsolation sql.IsolationLevel
 }
 
 var errNotConnected = errors.New("not connected to the database yet")
@@ -80,7 +82,7 @@ func (s *Store) transact(ctx context.Context, timeout time.Duration, level sql.I
 }
 
 func (m *primary) attempt(ctx context.Context, level sql.IsolationLevel, compute func(session) error) error {
-	tx, err := m.BeginTx(ctx, &sql.TxOptions{Isolation: level})
+	tx, err := m.BeginTx(ctx, &sql.TxOptions{Isolation: max(level, m.minIsolation)})
 	if err != nil {
 		return err
 	}

@@ -100,7 +100,10 @@ func (p *platform) openData(ctx context.Context) error {
 
 func databaseOptions(cfg *settings.Config) database.Options {
 	d := cfg.Database
-	return database.Options{Platform: database.Platform(d.Platform), Servers: d.Servers, MaxOpen: d.MaxOpen, MaxIdle: d.MaxIdle, ConnectTimeout: d.ConnectTimeout, IdleTime: d.IdleTime, LifeTime: d.LifeTime}
+	return database.Options{
+		Platform: database.Platform(d.Platform), Servers: d.Servers, InitSQL: d.InitSQL, Repair: d.Repair,
+		MaxOpen: d.MaxOpen, MaxIdle: d.MaxIdle, ConnectTimeout: d.ConnectTimeout, IdleTime: d.IdleTime, LifeTime: d.LifeTime,
+	}
 }
 
 // warnIfDefaultPassword warns if the administrator from Nacos's database schema still has the

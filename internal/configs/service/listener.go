@@ -41,7 +41,7 @@ func (t *topic) notifications(k configs.Key, e *configs.Entry) (out []notificati
 		return nil
 	}
 	for l, md5 := range t.md5s {
-		if e.MD5(l.caller) != md5 {
+		if e.Outdates(l.caller, md5) {
 			out = append(out, notification{l, k})
 		}
 	}
@@ -67,7 +67,7 @@ func (l *Listener) Add(k configs.Key, md5 string) (differs bool, err error) {
 		t = &topic{key: k, md5s: map[*Listener]string{}}
 	}
 	current := s.entries[k].MD5(l.caller)
-	if differs = current != md5; differs {
+	if differs = s.entries[k].Outdates(l.caller, md5); current != md5 {
 		current = unknownMD5
 	}
 	if _, listening := t.md5s[l]; !listening {
@@ -92,7 +92,7 @@ func (l *Listener) Stale(k configs.Key) bool {
 		return false
 	}
 	md5, listens := t.md5s[l]
-	return listens && md5 != s.entries[k].MD5(l.caller)
+	return listens && s.entries[k].Outdates(l.caller, md5)
 }
 
 // Remove stops listening to a config.

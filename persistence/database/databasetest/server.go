@@ -37,9 +37,9 @@ type Server struct {
 	exited chan struct{} // closed when the process has exited
 }
 
-// Start starts a server. If the server is not installed, it reports a missing prerequisite with
-// [proctest.Require].
-func Start(t testing.TB, platform string) *Server {
+// Start starts a server, with args added to its command line. If the server is not installed, it
+// reports a missing prerequisite with [proctest.Require].
+func Start(t testing.TB, platform string, args ...string) *Server {
 	t.Helper()
 	s := &Server{Platform: platform, t: t}
 	install, err := s.find()
@@ -53,6 +53,7 @@ func Start(t testing.TB, platform string) *Server {
 	if err := s.install(install, port); err != nil {
 		t.Fatalf("install a database server in %s: %v", s.dir, err)
 	}
+	s.args = append(s.args, args...)
 	t.Cleanup(func() {
 		if s.cmd != nil {
 			s.Kill()

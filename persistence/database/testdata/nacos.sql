@@ -9,4 +9,4 @@ INSERT INTO config_info_beta (data_id, group_id, tenant_id, app_name, content, b
 INSERT INTO config_info_tag (data_id, group_id, tenant_id, tag_id, app_name, content, md5, src_ip) VALUES ('app.yaml', 'DEFAULT_GROUP', '', 'blue', '', 'a: blue', '0', '10.0.0.9');
 INSERT INTO his_config_info (id, data_id, group_id, tenant_id, app_name, content, md5, gmt_modified, src_ip, op_type) VALUES (0, 'app.yaml', 'DEFAULT_GROUP', '', 'shop', 'a: 1', '0', '2021-08-03 14:00:00', '10.0.0.9', 'I'), (7, 'app.yaml', 'DEFAULT_GROUP', '', 'shop', 'a: 1', '0', '2021-08-03 14:30:00', '10.0.0.9', 'U');
 INSERT INTO config_info (data_id, group_id, tenant_id, content) VALUES ('both', 'DEFAULT_GROUP', 'public', 'hidden'), ('both', 'DEFAULT_GROUP', '', 'shown'), ('only', 'DEFAULT_GROUP', 'public', 'of a client that says public');
-INSERT INTO config_info (data_id, group_id, tenant_id, content) VALUES ('unreadable', 'DEFAULT_GROUP', NULL, 'x'), ('unreadable', NULL, '', 'x')
+INSERT INTO config_info (data_id, group_id, tenant_id, content) VALUES ('unreadable', NULL, '', 'x')
