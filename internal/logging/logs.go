@@ -1,14 +1,14 @@
 package logging
 
 import (
+	"context"
 	"errors"
 	"fmt"
-	"io"
 	"log/slog"
 	"os"
 	"path/filepath"
-
-	"gopkg.in/natefinch/lumberjack.v2"
+	"sync"
+	"time"
 )
 
 // Options sets the log levels and rotation limits.
@@ -26,8 +26,11 @@ type Logs struct {
 	Push   *slog.Logger // naming-push.log: pushes to subscribers
 	Audit  *slog.Logger // audit.log: logins, denied requests and administrative changes
 
-	files  []io.Closer
+	files  []*file
 	levels map[string]*slog.LevelVar // by file name
+
+	stop      context.CancelFunc // stops refresher
+	refresher sync.WaitGroup
 }
 
 // auditLog has a fixed level, so that auditing cannot be turned off.
@@ -52,7 +55,8 @@ func Open(dir string, o Options) (*Logs, error) {
 	if err := os.MkdirAll(dir, 0o755); err != nil {
 		return nil, fmt.Errorf("log directory: %w", err)
 	}
-	l := &Logs{levels: map[string]*slog.LevelVar{}}
+	ctx, stop := context.WithCancel(context.Background())
+	l := &Logs{levels: map[string]*slog.LevelVar{}, stop: stop}
 	for _, f := range []struct {
 		name   string
 		level  slog.Level
@@ -64,8 +68,8 @@ func Open(dir string, o Options) (*Logs, error) {
 		{"naming-push.log", o.Push, &l.Push},
 		{auditLog, slog.LevelInfo, &l.Audit},
 	} {
-		w, err := openFile(filepath.Join(dir, f.name), o)
-		if err != nil {
+		w := &file{path: filepath.Join(dir, f.name), maxSize: int64(o.MaxSizeMB) << 20, maxFiles: o.MaxFiles, mode: 0o644}
+		if err := w.refresh(); err != nil {
 			return nil, errors.Join(fmt.Errorf("log file: %w", err), l.Close())
 		}
 		l.files = append(l.files, w)
@@ -74,30 +78,36 @@ func Open(dir string, o Options) (*Logs, error) {
 		l.levels[f.name] = level
 		*f.logger = slog.New(NewHandler(w, level))
 	}
+	l.refresher.Go(func() { l.refresh(ctx) })
 	return l, nil
 }
 
-// openFile creates the file before lumberjack does. That checks that it is writable, and makes it
-// world-readable, a mode that lumberjack keeps when it rotates.
-func openFile(path string, o Options) (*lumberjack.Logger, error) {
-	f, err := os.OpenFile(path, os.O_WRONLY|os.O_CREATE|os.O_APPEND, 0o644)
-	if err != nil {
-		return nil, err
+const refreshInterval = 5 * time.Second
+
+// refresh reopens removed files even if nothing is logged, which frees their disk space.
+func (l *Logs) refresh(ctx context.Context) {
+	for {
+		select {
+		case <-ctx.Done():
+			return
+		case <-time.After(refreshInterval):
+		}
+		for _, f := range l.files {
+			_ = f.refresh() // the next write falls back to stderr
+		}
 	}
-	if err := f.Close(); err != nil {
-		return nil, err
-	}
-	return &lumberjack.Logger{Filename: path, MaxSize: o.MaxSizeMB, MaxBackups: o.MaxFiles, LocalTime: true}, nil
 }
 
 // Discard returns logs that discard everything.
 func Discard() *Logs {
 	l := slog.New(slog.DiscardHandler)
-	return &Logs{Main: l, Naming: l, Raft: l, Push: l, Audit: l}
+	return &Logs{Main: l, Naming: l, Raft: l, Push: l, Audit: l, stop: func() {}}
 }
 
 // Close closes the files. Logging afterwards reopens the file.
 func (l *Logs) Close() error {
+	l.stop()
+	l.refresher.Wait()
 	var errs []error
 	for _, f := range l.files {
 		errs = append(errs, f.Close())
