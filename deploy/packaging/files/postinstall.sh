@@ -8,14 +8,21 @@ fi
 if ! getent passwd nactor >/dev/null; then
     useradd --system --gid nactor --home-dir "$home" --no-create-home --shell /usr/sbin/nologin nactor
 fi
-mkdir -p "$home/data" "$home/logs"
+mkdir -p "$home"
 [ -e "$home/conf" ] || ln -s /etc/nactor "$home/conf"
-chown nactor:nactor "$home" "$home/data" "$home/logs"
-chmod 750 "$home"
-# The settings may hold passwords.
-chown -R root:nactor /etc/nactor
-chmod 750 /etc/nactor
-chmod 640 /etc/nactor/*
+# After the first install, owners and modes are the administrator's. For an upgrade, dpkg passes the
+# previous version and rpm the number of installed versions.
+case "${1:-}:${2:-}" in
+    configure:?* | abort-* | [2-9]:) ;;
+    *)
+        mkdir -p "$home/data" "$home/logs"
+        chown nactor:nactor "$home" "$home/data" "$home/logs"
+        chmod 750 "$home"
+        # The settings may hold passwords. Neither command follows links to other programs' files.
+        chown -R root:nactor /etc/nactor/
+        chmod -R u=rwX,g=rX,o= /etc/nactor/
+        ;;
+esac
 if [ -d /run/systemd/system ]; then
     systemctl daemon-reload
     # An upgrade restarts a running service; after a first install, the administrator starts it.
