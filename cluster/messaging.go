@@ -1,7 +1,6 @@
 package cluster
 
 import (
-	"errors"
 	"fmt"
 	"net"
 	"strings"
@@ -10,6 +9,8 @@ import (
 
 	"github.com/asynkron/protoactor-go/actor"
 	"google.golang.org/protobuf/proto"
+
+	"nactor/internal/errno"
 )
 
 // InboxPrefix is the name prefix of the only actors that other nodes may send to.
@@ -102,7 +103,7 @@ const dialTimeout = 500 * time.Millisecond
 func refusesConnections(m *Member) bool {
 	conn, err := net.DialTimeout("tcp", m.RemoteAddr(), dialTimeout)
 	if err != nil {
-		return errors.Is(err, syscall.ECONNREFUSED)
+		return errno.Is(err, syscall.ECONNREFUSED)
 	}
 	conn.Close()
 	return false

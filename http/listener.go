@@ -1,7 +1,6 @@
 package http
 
 import (
-	"errors"
 	"log/slog"
 	"net"
 	"strings"
@@ -11,6 +10,7 @@ import (
 
 	"github.com/valyala/fasthttp"
 
+	"nactor/internal/errno"
 	"nactor/internal/socket"
 )
 
@@ -42,8 +42,7 @@ func (l retryListener) Accept() (net.Conn, error) {
 
 // isTemporary reports whether an Accept error is worth retrying.
 func isTemporary(err error) bool {
-	return errors.Is(err, syscall.EMFILE) || errors.Is(err, syscall.ENFILE) || errors.Is(err, syscall.ECONNABORTED) ||
-		errors.Is(err, syscall.ENOBUFS) || errors.Is(err, syscall.ENOMEM)
+	return errno.Is(err, syscall.EMFILE, syscall.ENFILE, syscall.ECONNABORTED, syscall.ENOBUFS, syscall.ENOMEM)
 }
 
 // temporaryError presents an error as a timeout, so that fasthttp retries.

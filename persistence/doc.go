@@ -60,8 +60,8 @@
 //
 // raft/snapshots holds snapshots in raft's directory layout; machine/snapshot.go describes their
 // content. Corrupt snapshots are moved to raft/damaged. nactor.db.restore is a database that is
-// being built from a snapshot, and is deleted at startup. recovery-in-progress and
-// before-recovery-TIME belong to package recovery.
+// being built from a snapshot, and nactor.db.spool a snapshot that is being taken on Windows; both
+// are deleted at startup. recovery-in-progress and before-recovery-TIME belong to package recovery.
 //
 // # Protocol between members
 //

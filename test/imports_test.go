@@ -11,7 +11,7 @@ import (
 
 // layers says which packages of this module a package may import. An entry covers a directory and
 // everything below it, and the longest entry that covers a package applies. A name that ends in
-// "/." is one package. Every package may import internal/wake.
+// "/." is one package. Every package may import internal/errno and internal/wake.
 var layers = map[string]string{
 	"cmd":   "actors bench cluster cmd docs http internal persistence",
 	"bench": "internal persistence/file",
@@ -100,7 +100,7 @@ func violated(pkg, imp string, allowed []string) string {
 		return "test helpers are for tests"
 	case ours && covers("internal", pkg) && !covers("internal", own):
 		return "internal imports none of the top-level packages"
-	case ours && own != "internal/wake" && !slices.ContainsFunc(allowed, func(dir string) bool { return covers(dir, own) }):
+	case ours && own != "internal/errno" && own != "internal/wake" && !slices.ContainsFunc(allowed, func(dir string) bool { return covers(dir, own) }):
 		return "not allowed by layers"
 	case strings.Contains(imp, "protoactor") && !covers("actors", pkg) && !covers("cluster", pkg) && !covers("cmd", pkg):
 		return "only actors, cluster and cmd know Proto.Actor"

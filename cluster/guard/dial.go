@@ -9,6 +9,8 @@ import (
 	"net"
 	"syscall"
 	"time"
+
+	"nactor/internal/errno"
 )
 
 // Dial connects to the peer at addr, "host:port", and verifies that it holds the key. It takes at
@@ -96,7 +98,7 @@ func explain(err error) error {
 		return fmt.Errorf("the peer does not use TLS: set %s on that node too: %w", Property, err)
 	case errors.As(err, &op) && op.Op == "remote error":
 		return fmt.Errorf("%w: %w", ErrKeyMismatch, err)
-	case errors.Is(err, io.EOF), errors.Is(err, syscall.ECONNRESET), errors.Is(err, syscall.EPIPE):
+	case errors.Is(err, io.EOF), errno.Is(err, syscall.ECONNRESET, syscall.EPIPE):
 		return fmt.Errorf("the peer closed the connection: is %s set on it, and is this node one of its members? %w", Property, err)
 	}
 	return err

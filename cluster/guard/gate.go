@@ -11,6 +11,8 @@ import (
 	"sync"
 	"syscall"
 	"time"
+
+	"nactor/internal/errno"
 )
 
 const (
@@ -139,7 +141,7 @@ func handshakeReason(err error) string {
 		return ReasonKey
 	case errors.Is(err, os.ErrDeadlineExceeded):
 		return ReasonTimeout
-	case errors.Is(err, io.EOF), errors.Is(err, syscall.ECONNRESET), errors.Is(err, syscall.EPIPE):
+	case errors.Is(err, io.EOF), errno.Is(err, syscall.ECONNRESET, syscall.EPIPE):
 		return ReasonClosed
 	case err != nil && err.Error() == "tls: client didn't provide a certificate":
 		return ReasonKey

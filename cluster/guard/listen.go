@@ -2,7 +2,6 @@ package guard
 
 import (
 	"crypto/tls"
-	"errors"
 	"fmt"
 	"log/slog"
 	"net"
@@ -10,6 +9,8 @@ import (
 	"sync"
 	"syscall"
 	"time"
+
+	"nactor/internal/errno"
 )
 
 // Filter restricts which addresses may connect, in addition to the key check, and sets the logger
@@ -89,14 +90,7 @@ func (l *Listener) run() {
 
 // temporary reports whether an accept error is worth retrying.
 func temporary(err error) bool {
-	for _, errno := range []error{
-		syscall.EMFILE, syscall.ENFILE, syscall.ECONNABORTED, syscall.ENOBUFS, syscall.ENOMEM, syscall.EINTR,
-	} {
-		if errors.Is(err, errno) {
-			return true
-		}
-	}
-	return false
+	return errno.Is(err, syscall.EMFILE, syscall.ENFILE, syscall.ECONNABORTED, syscall.ENOBUFS, syscall.ENOMEM, syscall.EINTR)
 }
 
 // handshake authenticates a connection and passes it to Accept.

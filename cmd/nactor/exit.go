@@ -6,6 +6,7 @@ import (
 	"syscall"
 
 	"nactor/cmd/nactor/node"
+	"nactor/internal/errno"
 )
 
 // The exit codes are a public interface: scripts and docs/operations.md rely on them.
@@ -63,6 +64,6 @@ func exitCode(err error) int {
 
 func isBindError(err error) bool {
 	var op *net.OpError
-	return errors.Is(err, syscall.EADDRINUSE) || errors.Is(err, syscall.EADDRNOTAVAIL) ||
+	return errno.Is(err, syscall.EADDRINUSE, syscall.EADDRNOTAVAIL) ||
 		errors.As(err, &op) && op.Op == "listen"
 }

@@ -52,7 +52,7 @@ func lockHome(dir string) (*homeLock, error) {
 		err = writePID(f)
 	}
 	if err == nil {
-		err = removeIfExists(filepath.Join(dir, addrFile))
+		err = files.Remove(filepath.Join(dir, addrFile))
 	}
 	if err != nil {
 		f.Close()
@@ -80,7 +80,7 @@ func (h *homeLock) writeAddr(addr string) error {
 // release unlocks the data directory.
 func (h *homeLock) release() {
 	// Errors are harmless: only the lock matters, and closing the file releases it.
-	_ = removeIfExists(filepath.Join(h.dir, addrFile))
+	_ = files.Remove(filepath.Join(h.dir, addrFile))
 	_ = h.lock.Truncate(0)
 	backdate(h.dir)
 	_ = h.lock.Close()
@@ -98,8 +98,9 @@ const backdateBy = 5 * time.Second
 
 func backdate(dir string) {
 	instances, t := filepath.Join(dir, node.InstancesFile), time.Now().Add(-backdateBy)
-	if os.Chtimes(instances, t, t) == nil {
-		_ = os.Chtimes(filepath.Join(dir, pidFile), t, t)
+	// Only its owner can backdate pidFile. If that fails, the snapshot must not look stale.
+	if _, err := os.Stat(instances); err == nil && os.Chtimes(filepath.Join(dir, pidFile), t, t) == nil {
+		_ = os.Chtimes(instances, t, t)
 	}
 }
 
@@ -123,13 +124,6 @@ func removeIfOlder(path string, pid *os.File, minAge time.Duration) error {
 		err = os.Remove(path)
 	}
 	return err
-}
-
-func removeIfExists(path string) error {
-	if err := os.Remove(path); err != nil && !errors.Is(err, fs.ErrNotExist) {
-		return err
-	}
-	return nil
 }
 
 // changedSinceStart reports whether the configuration files were modified after the server started.

@@ -9,6 +9,9 @@ import (
 	"os"
 	"path/filepath"
 	"runtime"
+	"syscall"
+
+	"nactor/internal/errno"
 )
 
 // WriteAtomic creates or replaces a file atomically. Readers see either the old or the new content,
@@ -37,19 +40,17 @@ func CreatePending(path string, mode fs.FileMode) (*Pending, error) {
 	if err != nil {
 		return nil, fmt.Errorf("write %s: %w", path, err)
 	}
-	p := &Pending{f, path}
-	if err := os.Chmod(f.Name(), mode); err != nil {
-		p.Discard()
-		return nil, fmt.Errorf("write %s: %w", path, err)
-	}
-	return p, nil
+	// This fails where the mount sets the owner and mode, as on SMB shares. The file is private
+	// until then, so a failure exposes nothing.
+	_ = f.Chmod(mode)
+	return &Pending{f, path}, nil
 }
 
 // Commit syncs the file and renames it to its target.
 func (p *Pending) Commit() error {
 	err := errors.Join(p.Sync(), p.Close())
 	if err == nil {
-		err = os.Rename(p.Name(), p.path)
+		err = Rename(p.Name(), p.path)
 	}
 	if err == nil {
 		err = SyncDir(filepath.Dir(p.path))
@@ -67,8 +68,8 @@ func (p *Pending) Discard() {
 	_ = os.Remove(p.Name())
 }
 
-// SyncDir makes a directory's entries durable. It does nothing on Windows, which cannot sync
-// directories.
+// SyncDir makes a directory's entries durable. It does nothing where directories cannot be synced:
+// on Windows, and on some network file systems.
 func SyncDir(dir string) error {
 	if runtime.GOOS == "windows" {
 		return nil
@@ -77,5 +78,8 @@ func SyncDir(dir string) error {
 	if err != nil {
 		return err
 	}
-	return errors.Join(d.Sync(), d.Close())
+	if err = d.Sync(); errno.Is(err, syscall.EINVAL) || errors.Is(err, errors.ErrUnsupported) {
+		err = nil
+	}
+	return errors.Join(err, d.Close())
 }

@@ -15,6 +15,7 @@ import (
 	"syscall"
 	"time"
 
+	"nactor/internal/errno"
 	"nactor/internal/naming"
 )
 
@@ -176,7 +177,7 @@ func (o *outcome) classify(err error) {
 	switch {
 	case errors.Is(err, errForbidden) || errors.Is(err, errThisHost) || isLocalError(err):
 		o.result = inconclusive
-	case errors.Is(err, syscall.ECONNREFUSED):
+	case errno.Is(err, syscall.ECONNREFUSED):
 		o.result = failedImmediately
 	case errors.As(err, &timeout) && timeout.Timeout():
 		o.result, o.busy = failed, true
@@ -187,12 +188,7 @@ func (o *outcome) classify(err error) {
 
 // isLocalError reports whether an error is this node's fault rather than the instance's.
 func isLocalError(err error) bool {
-	for _, e := range []error{syscall.EMFILE, syscall.ENFILE, syscall.ENOBUFS, syscall.ENOMEM, syscall.EADDRNOTAVAIL} {
-		if errors.Is(err, e) {
-			return true
-		}
-	}
-	return false
+	return errno.Is(err, syscall.EMFILE, syscall.ENFILE, syscall.ENOBUFS, syscall.ENOMEM, syscall.EADDRNOTAVAIL)
 }
 
 // dialer returns the default dial function. Anyone who can register an instance chooses the address

@@ -5,6 +5,7 @@ import (
 	"errors"
 	"fmt"
 	"io/fs"
+	"log/slog"
 	"os"
 	"path/filepath"
 	"time"
@@ -39,7 +40,7 @@ func CreateFile(dir, name string, id *Identity, buckets [][]byte) error {
 	if err = errors.Join(err, db.Close()); err != nil {
 		return fmt.Errorf("write %s: %w", temp, err)
 	}
-	if err := os.Rename(temp, filepath.Join(dir, name)); err != nil {
+	if err := files.Rename(temp, filepath.Join(dir, name)); err != nil {
 		return err
 	}
 	return files.SyncDir(dir)
@@ -70,13 +71,17 @@ func SetIdentity(tx *bbolt.Tx, id *Identity) error {
 
 // MakeDir durably creates a directory that only this user can enter. It also removes group and
 // other permissions from an existing one: records contain passwords, and raft's snapshot files are
-// readable by anyone who can reach them.
+// readable by anyone who can reach them. Another user's directory, such as a Kubernetes volume, is
+// used as it is; the files and directories that the store creates in it are private.
 func MakeDir(dir string) error {
 	if info, err := os.Stat(dir); err == nil {
 		if info.Mode().Perm()&0o077 == 0 {
 			return nil
 		}
-		return os.Chmod(dir, 0o700)
+		if err := os.Chmod(dir, 0o700); err != nil && info.Mode()&(fs.ModeSticky|0o002) == 0o002 {
+			slog.Warn("every local user can replace the files in this directory; have its owner run chmod o-w", "dir", dir, "err", err)
+		}
+		return nil
 	}
 	if err := os.MkdirAll(dir, 0o700); err != nil {
 		return err

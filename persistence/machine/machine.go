@@ -9,8 +9,8 @@ import (
 	"fmt"
 	"io"
 	"log/slog"
-	"os"
 	"path/filepath"
+	"runtime"
 	"slices"
 	"sync"
 	"sync/atomic"
@@ -41,6 +41,7 @@ type Machine struct {
 	path string
 
 	db            atomic.Pointer[bbolt.DB]
+	replacing     sync.Mutex    // held while db is replaced
 	index         atomic.Uint64 // of the last applied entry
 	failed        atomic.Pointer[error]
 	closing       sync.WaitGroup
@@ -86,10 +87,16 @@ type position struct{ index, term uint64 }
 // raft's main loop would have to wait for it.
 const initialMmapSize = 8 << 30
 
+// shortReads is set where no read transaction may wait for raft, because the database must wait for
+// its readers in order to grow or be replaced. Windows allocates the whole mapping on disk, and
+// cannot replace an open file. Tests set it on every platform.
+var shortReads = runtime.GOOS == "windows"
+
 // Open opens the database.
 func Open(o Options) (*Machine, error) {
 	m := &Machine{Options: o, path: filepath.Join(o.Dir, file.DatabaseFile)}
-	if err := removeIfExists(filepath.Join(o.Dir, RestoreFile)); err != nil { // left by an interrupted restore
+	// A crash may have left these.
+	if err := errors.Join(files.Remove(filepath.Join(o.Dir, RestoreFile)), files.Remove(filepath.Join(o.Dir, spoolFile))); err != nil {
 		return nil, err
 	}
 	db, err := m.openDatabase(m.path)
@@ -109,7 +116,7 @@ func Open(o Options) (*Machine, error) {
 
 func (m *Machine) openDatabase(path string) (*bbolt.DB, error) {
 	o := &bbolt.Options{OpenFile: m.OpenFile, NoSync: m.NoSync}
-	if !m.NoSync {
+	if !m.NoSync && !shortReads {
 		o.InitialMmapSize = initialMmapSize
 	}
 	return file.OpenWith(path, o)
@@ -332,10 +339,13 @@ func (m *Machine) View(f func(*bbolt.Tx) error) error {
 	for {
 		db := m.db.Load()
 		err := db.View(f)
-		switch {
-		case !errors.Is(err, berrors.ErrDatabaseNotOpen):
+		if !errors.Is(err, berrors.ErrDatabaseNotOpen) {
 			return err
-		case db == m.db.Load():
+		}
+		m.replacing.Lock()
+		closed := db == m.db.Load()
+		m.replacing.Unlock()
+		if closed {
 			return file.ErrClosed()
 		}
 	}
@@ -349,6 +359,10 @@ func (m *Machine) Snapshot() (raft.FSMSnapshot, error) {
 	tx, err := m.db.Load().Begin(false)
 	if err != nil {
 		return nil, fmt.Errorf("read %s for a snapshot: %w", m.path, err)
+	}
+	if shortReads {
+		defer tx.Rollback() // read-only
+		return spool(tx, filepath.Join(m.Dir, spoolFile))
 	}
 	return &snapshot{tx}, nil
 }
@@ -371,28 +385,20 @@ func (m *Machine) restore(from io.Reader) error {
 	if err != nil {
 		return err // the old database is unchanged
 	}
-	db, err := m.openDatabase(path)
-	if err != nil {
-		return err
-	}
-	if err := errors.Join(os.Rename(path, m.path), files.SyncDir(filepath.Dir(m.path))); err != nil {
-		// It is unknown which database the next start would find.
-		return m.fail(errors.Join(err, db.Close()))
-	}
-	before := m.db.Swap(db)
 	keys := map[naming.Key]bool{} // includes services that the snapshot no longer has
-	for _, d := range []*bbolt.DB{before, db} {
-		if err := d.View(func(tx *bbolt.Tx) error { return collectKeys(tx, keys) }); err != nil {
-			return m.fail(err)
-		}
-	}
-	var at position
-	if err := db.View(func(tx *bbolt.Tx) error { at, err = readApplied(tx); return err }); err != nil {
+	if err := m.View(func(tx *bbolt.Tx) error { return collectKeys(tx, keys) }); err != nil {
 		return m.fail(err)
 	}
-	// Close waits for the old database's readers, so it runs in the background: one of them may be
-	// a snapshot that waits for raft's main loop, which waits for this call.
-	m.closing.Go(func() { _ = before.Close() })
+	if err := m.replaceDatabase(path); err != nil {
+		return m.fail(err) // it is unknown which database the next start would find
+	}
+	var at position
+	if err := m.View(func(tx *bbolt.Tx) error {
+		at, err = readApplied(tx)
+		return errors.Join(err, collectKeys(tx, keys))
+	}); err != nil {
+		return m.fail(err)
+	}
 	m.index.Store(at.index)
 	applied := Applied{Restored: true, Settings: true}
 	for k := range keys {
@@ -408,6 +414,30 @@ func (m *Machine) restore(from io.Reader) error {
 		return m.fail(err)
 	}
 	m.Changed(applied)
+	return nil
+}
+
+// replaceDatabase replaces the database with the file at path.
+func (m *Machine) replaceDatabase(path string) error {
+	m.replacing.Lock()
+	defer m.replacing.Unlock()
+	before := m.db.Load()
+	if shortReads {
+		if err := before.Close(); err != nil {
+			return err
+		}
+	}
+	if err := errors.Join(files.Rename(path, m.path), files.SyncDir(m.Dir)); err != nil {
+		return err
+	}
+	db, err := m.openDatabase(m.path)
+	if err != nil {
+		return err
+	}
+	m.db.Store(db)
+	// Close waits for the old database's readers, so it runs in the background: one of them may be
+	// a snapshot that waits for raft's main loop, which waits for this call.
+	m.closing.Go(func() { _ = before.Close() })
 	return nil
 }
 

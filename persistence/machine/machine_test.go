@@ -216,6 +216,13 @@ func TestDamagedSnapshotIsRejected(t *testing.T) {
 // Reads succeed while a restore replaces the database, and a snapshot in progress does not block
 // the restore.
 func TestReadDuringRestore(t *testing.T) {
+	t.Run("this platform", testReadDuringRestore)
+	defer func(before bool) { shortReads = before }(shortReads)
+	shortReads = true
+	t.Run("as on Windows", testReadDuringRestore)
+}
+
+func testReadDuringRestore(t *testing.T) {
 	m := newMachine(t, t.TempDir())
 	changes, err := records.Plan(storetest.Batch(0, 50))
 	if err != nil {

@@ -14,6 +14,7 @@ import (
 	"github.com/hashicorp/raft"
 	"go.etcd.io/bbolt"
 
+	"nactor/internal/files"
 	"nactor/persistence/entries"
 	"nactor/persistence/file"
 )
@@ -62,7 +63,7 @@ func (m *Machine) verifySnapshots(s raft.SnapshotStore) error {
 		}
 		quarantine := filepath.Join(m.Dir, SnapshotDir, damagedDir)
 		m.Logger.Error("moving a damaged snapshot aside", "snapshot", path, "to", quarantine, "err", err)
-		if err := errors.Join(os.MkdirAll(quarantine, 0o700), os.RemoveAll(filepath.Join(quarantine, d.Name())), os.Rename(path, filepath.Join(quarantine, d.Name()))); err != nil {
+		if err := errors.Join(os.MkdirAll(quarantine, 0o700), os.RemoveAll(filepath.Join(quarantine, d.Name())), files.Rename(path, filepath.Join(quarantine, d.Name()))); err != nil {
 			return fmt.Errorf("move a damaged snapshot aside: %w", err)
 		}
 		m.allowShortLog = true

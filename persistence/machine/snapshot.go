@@ -15,6 +15,7 @@ import (
 	"github.com/hashicorp/raft"
 	"go.etcd.io/bbolt"
 
+	"nactor/internal/files"
 	"nactor/persistence/entries"
 	"nactor/persistence/file"
 )
@@ -183,7 +184,7 @@ func (s *checksumReader) field(limit uint64) ([]byte, error) {
 // On success the database is verified and durable.
 func buildFromSnapshot(from io.Reader, dir string, id *file.Identity) (path string, err error) {
 	path = filepath.Join(dir, RestoreFile)
-	if err := removeIfExists(path); err != nil {
+	if err := files.Remove(path); err != nil {
 		return "", err
 	}
 	db, err := file.OpenWith(path, &bbolt.Options{NoSync: true, NoGrowSync: true})
@@ -238,13 +239,6 @@ func fillFromSnapshot(db *bbolt.DB, from io.Reader, id *file.Identity) error {
 		}
 		return err
 	})
-}
-
-func removeIfExists(path string) error {
-	if err := os.Remove(path); err != nil && !errors.Is(err, os.ErrNotExist) {
-		return err
-	}
-	return nil
 }
 
 // snapshot is a point-in-time view of the database. It holds a read transaction, which does not

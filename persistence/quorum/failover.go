@@ -1,12 +1,13 @@
 package quorum
 
 import (
-	"errors"
 	"slices"
 	"syscall"
 	"time"
 
 	"github.com/hashicorp/raft"
+
+	"nactor/internal/errno"
 )
 
 // Raft replaces a dead leader after one to three election timeouts. Until then nothing can be
@@ -27,7 +28,7 @@ func (r *Store) replaceCrashedLeader() {
 		}
 		leader, known := r.Leader()
 		lastContact := r.raft.LastContact()
-		if !known || time.Since(lastContact) < stagger || !errors.Is(r.ping(r.ctx, leader), syscall.ECONNREFUSED) {
+		if !known || time.Since(lastContact) < stagger || !errno.Is(r.ping(r.ctx, leader), syscall.ECONNREFUSED) {
 			continue
 		}
 		// Followers campaign one after another, to avoid a split vote. One with a shorter log loses

@@ -34,7 +34,7 @@ func ReplaceNode(dir string) (archiveDir string, err error) {
 	// Move the identity file last. If the move is interrupted, Open then fails with ErrLost instead
 	// of starting empty, and ReplaceNode can be run again.
 	for _, name := range []string{raftlog.File, file.DatabaseFile, machine.SnapshotDir, machine.RestoreFile, file.IdentityFile} {
-		if err := os.Rename(filepath.Join(dir, name), filepath.Join(archiveDir, name)); err != nil && !errors.Is(err, os.ErrNotExist) {
+		if err := files.Rename(filepath.Join(dir, name), filepath.Join(archiveDir, name)); err != nil && !errors.Is(err, os.ErrNotExist) {
 			return archiveDir, fmt.Errorf("move the node's data aside: %w", err)
 		}
 	}

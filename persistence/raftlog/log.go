@@ -42,7 +42,6 @@ type Log struct {
 	openFile file.OpenFunc
 	swap     sync.RWMutex // guards db, which Shrink replaces
 	db       *bbolt.DB
-	pinned   atomic.Bool // the open file cannot be replaced, as on Windows
 
 	size        atomic.Int64  // bytes of the entries in the log
 	first, last atomic.Uint64 // 0 if the log is empty

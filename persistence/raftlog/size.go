@@ -34,11 +34,10 @@ func (l *Log) Newest(size int64, limit uint64) (n uint64, err error) {
 const shrinkFile = File + ".shrink"
 
 // Shrink rewrites the file without its free pages if it is larger than limit and mostly free: bbolt
-// reuses pages, but never returns them to the file system. Reads and writes block meanwhile. Once a
-// rename has failed, later calls do nothing.
+// reuses pages, but never returns them to the file system. Reads and writes block meanwhile.
 func (l *Log) Shrink(limit int64) error {
 	info, err := os.Stat(l.path)
-	if err != nil || l.pinned.Load() || info.Size() <= max(limit, 4*l.Size()) {
+	if err != nil || info.Size() <= max(limit, 4*l.Size()) {
 		return err
 	}
 	l.swap.Lock()
@@ -48,31 +47,30 @@ func (l *Log) Shrink(limit int64) error {
 	}
 	dir := filepath.Dir(l.path)
 	temp := filepath.Join(dir, shrinkFile)
-	db, err := l.copyTo(temp)
-	if err != nil {
+	if err := l.copyTo(temp); err != nil {
 		return fmt.Errorf("copy the log to %s: %w", temp, errors.Join(err, os.RemoveAll(temp)))
 	}
-	if err := os.Rename(temp, l.path); err != nil {
-		l.pinned.Store(true)
-		return errors.Join(err, db.Close(), os.Remove(temp))
+	if err := l.db.Close(); err != nil { // Windows cannot replace an open file
+		return l.fail(err)
 	}
-	old := l.db
+	renameErr := files.Rename(temp, l.path) // if it fails, the old file is reopened
+	db, err := file.Open(l.path, l.openFile)
+	if err != nil {
+		return l.fail(err)
+	}
 	l.db = db
 	if err := files.SyncDir(dir); err != nil {
 		// A crash could bring back the old file, without the writes that follow.
-		return l.fail(errors.Join(err, old.Close()))
+		return l.fail(err)
 	}
-	return old.Close()
+	return errors.Join(renameErr, files.Remove(temp))
 }
 
-// copyTo returns a compact, durable copy of the database.
-func (l *Log) copyTo(path string) (*bbolt.DB, error) {
+// copyTo writes a compact, durable copy of the database.
+func (l *Log) copyTo(path string) error {
 	db, err := file.Open(path, l.openFile)
 	if err != nil {
-		return nil, err
+		return err
 	}
-	if err := bbolt.Compact(db, l.db, 0); err != nil {
-		return nil, errors.Join(err, db.Close())
-	}
-	return db, nil
+	return errors.Join(bbolt.Compact(db, l.db, 0), db.Close())
 }

@@ -12,6 +12,7 @@ import (
 	"github.com/hashicorp/raft"
 
 	"nactor/internal/document"
+	"nactor/internal/errno"
 	"nactor/internal/files"
 	"nactor/persistence/file"
 	"nactor/persistence/raftlog"
@@ -49,7 +50,7 @@ func Recover(dir string, o Options) (archiveDir string, err error) {
 		return "", err
 	}
 	if err := stage(dir, o); err != nil {
-		if errors.Is(err, syscall.ENOSPC) {
+		if errno.Is(err, syscall.ENOSPC) {
 			err = fmt.Errorf("%w; nothing was changed: free up space for two copies of %s, and try again", err, file.DatabaseFile)
 		}
 		return "", errors.Join(err, os.RemoveAll(filepath.Join(dir, workDir)))

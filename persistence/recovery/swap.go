@@ -24,7 +24,7 @@ const (
 )
 
 // rename is replaced in tests, which stop a recovery at each step.
-var rename = os.Rename
+var rename = files.Rename
 
 // interrupted reports whether a recovery of dir was committed but not finished.
 func interrupted(dir string) (bool, error) {

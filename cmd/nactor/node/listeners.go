@@ -3,7 +3,6 @@ package node
 import (
 	"context"
 	"crypto/tls"
-	"errors"
 	"fmt"
 	"net"
 	"strconv"
@@ -16,6 +15,7 @@ import (
 	"nactor/docs/api"
 	"nactor/http"
 	"nactor/internal/budget"
+	"nactor/internal/errno"
 	"nactor/internal/grpc"
 	"nactor/internal/naming/switchover"
 	"nactor/internal/settings"
@@ -127,9 +127,9 @@ func (l *listeners) listen(purpose string, port int, t settings.TLS) (net.Listen
 		return &tlsport.Listener{Listener: ln, Config: tlsConfig, AllowPlain: func(from net.Addr) bool { return t.AllowPlain || t.AllowLocalPlain && l.isLocal(from) }}, nil
 	case err == nil:
 		return ln, nil
-	case errors.Is(err, syscall.EADDRINUSE):
+	case errno.Is(err, syscall.EADDRINUSE):
 		return nil, fmt.Errorf("listen for %s on port %d: %w; stop the process that uses it, or set another server.port", purpose, port, err)
-	case errors.Is(err, syscall.EACCES):
+	case errno.Is(err, syscall.EACCES):
 		return nil, fmt.Errorf("listen for %s on port %d: %w; set another server.port", purpose, port, err)
 	}
 	return nil, fmt.Errorf("listen for %s: %w; set server.address to an address of this machine, or unset it to listen on all addresses", purpose, err)

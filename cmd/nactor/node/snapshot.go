@@ -198,11 +198,11 @@ func (sn *snapshot) restoreFrom(path string) {
 		return
 	}
 	if err == nil {
-		defer f.Close()
 		var info fs.FileInfo
 		if info, err = f.Stat(); err == nil && time.Since(info.ModTime()) < naming.DefaultDeleteTimeout {
 			_, err = sn.registry.services.ReadSnapshot(f)
 		}
+		f.Close() // Windows cannot remove an open file
 	}
 	if errors.Is(err, io.ErrUnexpectedEOF) {
 		err = nil // the server was killed mid-write, so the last record is lost

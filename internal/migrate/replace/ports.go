@@ -2,13 +2,13 @@ package replace
 
 import (
 	"context"
-	"errors"
 	"fmt"
 	"net"
 	"strconv"
 	"syscall"
 	"time"
 
+	"nactor/internal/errno"
 	"nactor/internal/migrate/javahome"
 	"nactor/internal/settings"
 )
@@ -55,7 +55,7 @@ func AwaitPorts(ctx context.Context, cfg *settings.Config, check func(*settings.
 func portInUse(host string, ports []int) (int, error) {
 	for _, port := range ports {
 		l, err := net.Listen("tcp", net.JoinHostPort(host, strconv.Itoa(port)))
-		if errors.Is(err, syscall.EADDRINUSE) {
+		if errno.Is(err, syscall.EADDRINUSE) {
 			return port, nil
 		}
 		if err != nil {

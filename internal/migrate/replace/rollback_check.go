@@ -12,6 +12,7 @@ import (
 	"time"
 
 	"nactor/internal/backup"
+	"nactor/internal/errno"
 	"nactor/internal/migrate/distro"
 	"nactor/internal/migrate/distro/handover"
 	"nactor/internal/migrate/javahome"
@@ -150,5 +151,5 @@ func isDown(address string) bool {
 	if err == nil {
 		conn.Close()
 	}
-	return errors.Is(err, syscall.ECONNREFUSED)
+	return errno.Is(err, syscall.ECONNREFUSED)
 }

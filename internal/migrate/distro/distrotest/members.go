@@ -5,6 +5,7 @@ import (
 	"net/http"
 	"syscall"
 
+	"nactor/internal/errno"
 	"nactor/internal/migrate/distro"
 	"nactor/internal/nacosclient"
 )
@@ -61,7 +62,7 @@ func updateState(m *distro.Member, err error) {
 		m.State, m.FailCount = distro.StateUp, 0
 	case responded && (status.Status == http.StatusNotFound || status.Status == http.StatusNotImplemented):
 		// an old version: its state is unchanged
-	case errors.Is(err, syscall.ECONNREFUSED), responded && status.Header.Get(distro.ReportRejection.Header) == distro.ReportRejection.Value:
+	case errno.Is(err, syscall.ECONNREFUSED), responded && status.Header.Get(distro.ReportRejection.Header) == distro.ReportRejection.Value:
 		m.State = distro.StateDown
 	default:
 		m.FailCount++

@@ -16,6 +16,7 @@ import (
 	"time"
 
 	"nactor/internal/document"
+	"nactor/internal/errno"
 	"nactor/internal/migrate/distro"
 	"nactor/internal/naming"
 	"nactor/internal/wake"
@@ -389,7 +390,7 @@ func (o *Observer) takeOver(ctx context.Context) error {
 	ctx, cancel := context.WithTimeout(ctx, takeOverTimeout)
 	defer cancel()
 	err := syncer.Load(ctx)
-	if errors.Is(err, syscall.ECONNREFUSED) {
+	if errno.Is(err, syscall.ECONNREFUSED) {
 		err = nil // they have just stopped
 	}
 	return errors.Join(err, o.reconcileKeys(ctx, syncer.Mirror, o.allKeys(syncer.Mirror)))

@@ -9,6 +9,7 @@ import (
 	"syscall"
 	"time"
 
+	"nactor/internal/errno"
 	"nactor/internal/migrate/distro"
 	"nactor/internal/nacosclient"
 )
@@ -72,7 +73,7 @@ func (o *Observer) probe(ctx context.Context, address string) Peer {
 	peer := Peer{Address: address}
 	store, err := o.fetchStoreState(ctx, address)
 	switch {
-	case errors.Is(err, syscall.ECONNREFUSED):
+	case errno.Is(err, syscall.ECONNREFUSED):
 		peer.Kind = Down
 		return peer
 	case err != nil:
@@ -95,7 +96,7 @@ func (o *Observer) probe(ctx context.Context, address string) Peer {
 		peer.Kind, peer.Members = Java, members
 		peer.LastSeen = time.Now()
 		peer.upSince = peer.LastSeen
-	case errors.Is(err, syscall.ECONNREFUSED):
+	case errno.Is(err, syscall.ECONNREFUSED):
 		peer.Kind = Down
 	}
 	for _, m := range members {
