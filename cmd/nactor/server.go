@@ -7,6 +7,7 @@ import (
 	"io"
 	"log/slog"
 	"os"
+	"runtime/debug"
 	"sync"
 
 	"github.com/KimMachineGun/automemlimit/memlimit"
@@ -83,6 +84,9 @@ func hasClusterFlags(f *pflag.FlagSet, o settings.Options) bool {
 
 // runServer loads the settings, locks the home, opens the logs and runs the node until it stops.
 func runServer(ctx context.Context, o settings.Options, replace bool, stdout, stderr io.Writer) error {
+	// By default a Go crash exits with 2, which service managers would take for exitUsage and not
+	// restart. This makes it end with SIGABRT.
+	debug.SetTraceback("crash")
 	cfg, err := settings.Load(o)
 	if err == nil {
 		err = checkRequired(cfg)
@@ -115,8 +119,9 @@ func runServer(ctx context.Context, o settings.Options, replace bool, stdout, st
 		return err
 	}
 	defer logs.Close()
-	slog.SetDefault(logs.Main)                // for libraries that use the default logger
-	if _, err := memlimit.Set(); err != nil { // GOMEMLIMIT defaults to 90% of the cgroup limit
+	slog.SetDefault(logs.Main) // for libraries that use the default logger
+	// GOMEMLIMIT defaults to 90% of the cgroup limit, where there are cgroups.
+	if _, err := memlimit.Set(); err != nil && !errors.Is(err, memlimit.ErrCgroupsNotSupported) && !errors.Is(err, memlimit.ErrNoCgroup) {
 		logs.Main.Warn("cannot detect the memory limit; set GOMEMLIMIT if there is one", "err", err)
 	}
 	var gcTuner sync.WaitGroup
