@@ -1,12 +1,14 @@
 package http
 
 import (
+	"context"
 	"fmt"
 	"strings"
 
 	"github.com/valyala/fasthttp"
 
 	"nactor/http/console"
+	"nactor/internal/auth/access"
 	"nactor/internal/naming/wire"
 )
 
@@ -107,6 +109,11 @@ func (r *request) serverState() error {
 	// created.
 	control := r.s.cfg.Access
 	b = fmt.Appendf(b, `,"auth_enabled":"%t","auth_admin_request":"%t"`, control.Required(), control.Required() && !control.Accounts().HasAdmin())
+	if string(r.optional("checks")) == "true" { // Nactor only: spares nactor doctor requests that would be denied
+		_, err := control.Authenticate(context.Background(), access.Credentials{Token: r.credentials().Token})
+		b = fmt.Appendf(b, `,"token_valid":"%t","default_password":"%t","default_token_key":"%t"`,
+			err == nil, control.HasDefaultPassword(), control.AcceptsDefaultKey())
+	}
 	if id := r.s.cfg.Bridge.BridgeID(); id != "" { // Nactor only: two bridges between the same servers would keep instances alive forever
 		b = wire.AppendString(append(b, `,"bridge":`...), id)
 	}

@@ -32,7 +32,8 @@ It checks for misspelled or ignored settings, low disk space, closed ports, cloc
 skew, resource limits, nodes that disagree, and default passwords and keys. On Linux
 it uses the flags and environment that the running server was started with.
 
-Exits with 1 if any finding has the level "wrong", and with 0 otherwise.`,
+Exits with 1 if any finding has the level "wrong", as when no server is running, and
+with 0 otherwise.`,
 		Example: `  # Check the server in the default home directory, or in another one
   nactor doctor
   nactor doctor --home /opt/nacos
@@ -48,11 +49,15 @@ Exits with 1 if any finding has the level "wrong", and with 0 otherwise.`,
 			case server != "":
 				findings = checkCluster(cmd.Context(), server)
 			default:
-				dir, err := settings.FindHome(home)
+				dir, err := findHome(home)
 				if err != nil {
-					return &exitError{exitUsage, err}
+					return err
 				}
-				if findings, err = checkHome(cmd.Context(), dir); err != nil {
+				findings, err = checkHome(cmd.Context(), dir)
+				if home == "" && deniedPackageHome(dir, err) {
+					findings = append(checkCluster(cmd.Context(), defaultServer), doctor.Finding{Check: "settings", Level: doctor.Note,
+						Found: "this user cannot read " + dir + ", so only " + defaultServer + " was checked", Advice: "run this with sudo"})
+				} else if err != nil {
 					return err
 				}
 			}
@@ -69,7 +74,7 @@ Exits with 1 if any finding has the level "wrong", and with 0 otherwise.`,
 	}
 	f := c.Flags()
 	f.StringVar(&server, "server", "", "`host:port` of a server or load balancer")
-	f.StringVar(&home, "home", "", "server home `directory` (default: same as nactor server)")
+	f.StringVar(&home, "home", "", homeFlagHelp)
 	f.BoolVar(&asJSON, "json", false, "print the findings as JSON")
 	return c
 }
@@ -107,7 +112,7 @@ func checkHome(ctx context.Context, home string) ([]doctor.Finding, error) {
 	findings = append(findings, doctor.Connectivity(ctx, cfg, runningPeers(ctx, cfg))...)
 	switch {
 	case pid == 0:
-		findings = append(findings, doctor.Finding{Check: "server", Level: doctor.Note, Found: "no server is running in " + home, Advice: "start it and run this again for the remaining checks"})
+		findings = append(findings, doctor.Finding{Check: "server", Level: doctor.Wrong, Found: "no server is running in " + home, Advice: "start it, or specify another one with --home or --server"})
 	case addr == "":
 		findings = append(findings, doctor.Finding{Check: "server", Level: doctor.Note, Found: "the server is starting and does not respond yet", Advice: "wait for it with nactor ready --timeout 60s"})
 	default:

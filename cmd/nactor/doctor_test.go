@@ -18,7 +18,7 @@ func TestDoctorChecksHome(t *testing.T) {
 		code int
 		want []string
 	}{
-		{"sever.port=8858\nmanagement.port=1\n", exitOK, []string{"did you mean server.port?", "ignored by this server: management.port", "no server is running in " + home}},
+		{"sever.port=8858\nmanagement.port=1\n", exitFailure, []string{"did you mean server.port?", "ignored by this server: management.port", "wrong  server", "no server is running in " + home}},
 		{"server.port=abc\nnactor.log.max-files=0\n", exitFailure, []string{`wrong  settings  server.port: "abc" is not a port number`, `wrong  settings  nactor.log.max-files`}},
 	} {
 		if err := os.WriteFile(settings, []byte(tt.text), 0o600); err != nil {
@@ -33,5 +33,24 @@ func TestDoctorChecksHome(t *testing.T) {
 				t.Errorf("%q is missing in\n%s", want, stdout)
 			}
 		}
+	}
+}
+
+func TestFindHomeOfPackage(t *testing.T) {
+	defer func(before string) { packageHome = before }(packageHome)
+	packageHome = t.TempDir()
+	t.Chdir(t.TempDir())
+	for _, command := range []string{"doctor", "ready"} {
+		if code, stdout, stderr := runCLI(command); code != exitFailure || !strings.Contains(stdout+stderr, packageHome) {
+			t.Errorf("%s: exit %d\n%s%s", command, code, stdout, stderr)
+		}
+	}
+	lock, err := lockHome("data")
+	if err != nil {
+		t.Fatal(err)
+	}
+	lock.release()
+	if home, err := findHome(""); err != nil || home == packageHome {
+		t.Errorf("in the home of another server: %s, %v", home, err)
 	}
 }

@@ -41,8 +41,7 @@ have a token can set NACTOR_TOKEN instead of logging in.`,
 			if err != nil {
 				return err
 			}
-			c := newClientWith(server.address(), api.Options{}) // longer timeout: a newly started Nacos is slow
-			return login(cmd.Context(), c, user, password, cmd.OutOrStdout())
+			return login(cmd.Context(), server.address(), user, password, cmd.OutOrStdout())
 		},
 	}
 	server.addFlag(c)
@@ -50,7 +49,11 @@ have a token can set NACTOR_TOKEN instead of logging in.`,
 	return c
 }
 
-func login(ctx context.Context, c *client, user, password string, out io.Writer) error {
+func login(ctx context.Context, server, user, password string, out io.Writer) error {
+	// No saved token is sent: a server or proxy could reject a stale one, or log in its user. The
+	// default timeout is longer than newClient's, because a newly started Nacos is slow.
+	var session api.Session
+	c := newClientWith(server, api.Options{Token: func() string { return session.AccessToken }})
 	session, err := c.Login(ctx, user, password)
 	if err != nil {
 		return err

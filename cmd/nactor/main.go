@@ -2,7 +2,6 @@
 package main
 
 import (
-	"context"
 	"errors"
 	"fmt"
 	"io"
@@ -22,7 +21,7 @@ func run(args []string, stdout, stderr io.Writer) int {
 	// An error before the command starts running is a usage error.
 	running := false
 	root.PersistentPreRun = func(*cobra.Command, []string) { running = true }
-	err := root.ExecuteContext(context.Background())
+	err := execute(root)
 	if err == nil {
 		return exitOK
 	}
@@ -45,7 +44,8 @@ configuration management for Nacos 1.x and 2.x clients.
 
 "nactor server" runs a node. The other commands operate a server, which they find
 by its address (--server) or by its home directory (--home), the directory that
-contains conf, data and logs.
+contains conf, data and logs. Without either, they use the default home of
+"nactor server" or, if that is not a home, the one of the deb or rpm package.
 
 Some messages refer to pages in docs/. That directory is in the home directory
 (archive, container image), /usr/share/doc/nactor (deb, rpm),

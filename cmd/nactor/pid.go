@@ -1,7 +1,10 @@
 package main
 
 import (
+	"errors"
 	"fmt"
+	"io/fs"
+	"os"
 	"path/filepath"
 
 	"github.com/spf13/cobra"
@@ -35,16 +38,41 @@ does not exist.`,
 			return nil
 		},
 	}
-	c.Flags().StringVar(&home, "home", "", "server home `directory` (default: same as nactor server)")
+	c.Flags().StringVar(&home, "home", "", homeFlagHelp)
 	return c
 }
 
-func findDataDir(home string) (string, error) {
-	home, err := settings.FindHome(home)
+// packageHome is the home of the deb and rpm packages. Tests replace it.
+var packageHome = "/var/lib/nactor"
+
+const homeFlagHelp = "server home `directory` (default: see nactor --help)"
+
+// findHome returns the home of an existing server. Without the flag that is the default home of
+// nactor server, unless that is just a working directory and a package is installed.
+func findHome(flag string) (string, error) {
+	home, err := settings.FindHome(flag)
 	if err != nil {
 		return "", &exitError{exitUsage, err}
 	}
-	return dataDirOf(home), nil
+	exists := func(path ...string) bool {
+		_, err := os.Stat(filepath.Join(path...))
+		return err == nil
+	}
+	if flag != "" || !exists(packageHome) || exists(dataDirOf(home), pidFile) || exists(home, "target", "nactor") || exists(home, "conf", "application.properties") {
+		return home, nil
+	}
+	return packageHome, nil
+}
+
+// deniedPackageHome reports whether err means that this user may not look into the package's home,
+// which is closed to all but root and the service account.
+func deniedPackageHome(home string, err error) bool {
+	return home == packageHome && errors.Is(err, fs.ErrPermission)
+}
+
+func findDataDir(flag string) (string, error) {
+	home, err := findHome(flag)
+	return dataDirOf(home), err
 }
 
 func dataDirOf(home string) string { return filepath.Join(home, "data") }

@@ -5,6 +5,7 @@ import (
 	"errors"
 	"fmt"
 	"net"
+	"path/filepath"
 	"time"
 
 	"github.com/spf13/cobra"
@@ -32,18 +33,24 @@ Exits with 0 if the server is ready. Otherwise it prints the reason and exits wi
 			}
 			find := func() (string, error) { return server, nil }
 			if server == "" {
-				dir, err := findDataDir(home)
+				dir, err := findHome(home)
 				if err != nil {
 					return err
 				}
-				find = func() (string, error) { return serverAddress(dir) }
+				find = func() (string, error) {
+					addr, err := serverAddress(dataDirOf(dir))
+					if home == "" && deniedPackageHome(dir, err) {
+						return defaultServer, nil
+					}
+					return addr, err
+				}
 			}
 			return waitReady(cmd.Context(), find, wait)
 		},
 	}
 	f := c.Flags()
 	f.StringVar(&server, "server", "", "`host:port` of the server")
-	f.StringVar(&home, "home", "", "server home `directory` (default: same as nactor server)")
+	f.StringVar(&home, "home", "", homeFlagHelp)
 	f.DurationVar(&wait, "timeout", 0, "how long to wait, such as 60s (default: check once)")
 	return c
 }
@@ -55,7 +62,7 @@ func serverAddress(dir string) (string, error) {
 	case err != nil:
 		return "", err
 	case pid == 0:
-		return "", errors.New("no server is running in this home")
+		return "", errors.New("no server is running in this home: " + filepath.Dir(dir))
 	case addr == "":
 		return "", fmt.Errorf("the server (%d) is still starting and does not respond yet", pid)
 	}

@@ -12,7 +12,6 @@ import (
 	"github.com/spf13/cobra"
 
 	api "nactor/internal/nacosclient"
-	"nactor/internal/settings"
 )
 
 // defaultServer is used if there is no --server flag and no server is running in the home.
@@ -37,7 +36,7 @@ func (t *target) address() string {
 		}
 		return servers[0]
 	}
-	if dir, err := settings.FindHome(""); err == nil {
+	if dir, err := findHome(""); err == nil {
 		if addr, err := serverAddress(dataDirOf(dir)); err == nil {
 			return addr
 		}
@@ -59,7 +58,7 @@ func (t *target) get(ctx context.Context, path string, query url.Values) ([]byte
 	if t.server == "" {
 		body, err := newClient(t.address()).get(ctx, path, query)
 		if errors.As(err, &transportErr) {
-			home, _ := settings.FindHome("")
+			home, _ := findHome("")
 			return nil, fmt.Errorf("%w; specify a server with --server host:port (the home directory is %s)", err, home)
 		}
 		return body, err

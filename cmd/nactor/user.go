@@ -18,6 +18,7 @@ import (
 	"nactor/cmd/nactor/node"
 	"nactor/internal/auth"
 	"nactor/internal/auth/access"
+	"nactor/internal/files"
 )
 
 func userCommand() *cobra.Command {
@@ -60,7 +61,7 @@ the same command in its home directory, and start the node again.`,
 	f := c.Flags()
 	server.addFlag(c)
 	f.StringVar(&password, "password", "", "`password`, visible to other users of this machine (default: prompt)")
-	f.StringVar(&home, "home", "", "server home `directory` (default: same as nactor server)")
+	f.StringVar(&home, "home", "", homeFlagHelp)
 	f.BoolVar(&admin, "admin", false, "create an administrator")
 	return c
 }
@@ -126,9 +127,17 @@ func writePendingAdmin(dir, name, password string) (string, error) {
 	if err != nil {
 		return "", err
 	}
+	path := filepath.Join(dir, node.NewAdminFile)
 	err = os.MkdirAll(dir, 0o755)
 	if err == nil {
-		err = os.WriteFile(filepath.Join(dir, node.NewAdminFile), text, 0o600)
+		err = os.WriteFile(path, text, 0o600)
+	}
+	// Under sudo, the server's user must be able to read the file. A volume may belong to root.
+	for _, model := range []string{filepath.Join(dir, pidFile), dir} {
+		if owner, statErr := os.Stat(model); err == nil && statErr == nil {
+			err = files.ChownLike(path, owner)
+			break
+		}
 	}
 	if err != nil {
 		return "", fmt.Errorf("save the administrator for the next start: %w", err)

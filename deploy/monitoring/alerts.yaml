@@ -45,7 +45,7 @@ groups:
           summary: The nodes report different instance counts
           description: There may be a network partition. Run nactor doctor.
       - alert: NactorErrors
-        expr: sum by (instance) (rate(http_server_requests_seconds_count{job="nactor", status=~"5.."}[5m])) > 0.01 * sum by (instance) (rate(http_server_requests_seconds_count{job="nactor"}[5m]))
+        expr: sum by (instance) (rate(http_server_requests_seconds_count{job="nactor", status=~"5..", uri!~".*/health/readiness"}[5m])) > 0.01 * sum by (instance) (rate(http_server_requests_seconds_count{job="nactor"}[5m]))
         for: 5m
         labels: {severity: warning}
         annotations:

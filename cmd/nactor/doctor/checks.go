@@ -211,14 +211,12 @@ func checkAuth(all []member) (out []Finding) {
 	if first.NeedsAdmin == "true" {
 		out = append(out, finding("sign-in", Wrong, "there is no administrator", "run nactor user create nacos --admin on one of the nodes"))
 	}
-	for _, m := range all {
-		if m.defaultPassword {
-			out = append(out, finding("sign-in", Wrong, "the user nacos has the Nacos default password", "change it: nactor user password nacos"))
-		}
-		if m.defaultKey {
-			out = append(out, finding("sign-in", Wrong, "anyone can forge tokens: the Nacos default token key is accepted",
-				"close double write when the upgrade is done, or replace nacos.core.auth.default.token.secret.key"))
-		}
+	if slices.ContainsFunc(all, func(m member) bool { return m.DefaultPassword == "true" }) {
+		out = append(out, finding("sign-in", Wrong, "the user nacos has the Nacos default password", "change it: nactor user password nacos"))
+	}
+	if slices.ContainsFunc(all, func(m member) bool { return m.AuthEnabled == "true" && m.DefaultKey == "true" }) {
+		out = append(out, finding("sign-in", Wrong, "anyone can forge tokens: the Nacos default token key is accepted",
+			"close double write when the upgrade is done, or replace nacos.core.auth.default.token.secret.key"))
 	}
 	if len(out) == 0 && first.AuthEnabled == "true" {
 		out = append(out, finding("sign-in", OK, "authentication is on and no default credentials are in use", ""))

@@ -62,8 +62,8 @@ func TestRunChecks(t *testing.T) {
 		{"database unreachable", 3, func(all []member) { all[1].metrics = map[string]float64{"nactor_database_up": 0} }, "wrong database 10.0.0.2:8848 cannot reach its database"},
 		{"authentication off", 1, func(all []member) { all[0].AuthEnabled = "false" }, "note sign-in authentication is off"},
 		{"no administrator", 1, func(all []member) { all[0].NeedsAdmin = "true" }, "wrong sign-in there is no administrator"},
-		{"nacos/nacos", 3, func(all []member) { all[0].defaultPassword = true }, "wrong sign-in the user nacos has the Nacos default password"},
-		{"SecretKey0123", 3, func(all []member) { all[0].defaultKey = true }, "wrong sign-in anyone can forge tokens"},
+		{"nacos/nacos", 3, func(all []member) { all[0].DefaultPassword = "true" }, "wrong sign-in the user nacos has the Nacos default password"},
+		{"SecretKey0123", 3, func(all []member) { all[0].DefaultKey = "true" }, "wrong sign-in anyone can forge tokens"},
 	} {
 		all := healthy(tt.count)
 		tt.mutate(all)

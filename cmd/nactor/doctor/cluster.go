@@ -32,7 +32,8 @@ type member struct {
 	problem string // according to the first node queried
 
 	unreachable error // why it does not respond from this machine
-	denied      bool  // listing its members returned 403
+	denied      bool  // it does not list its members to this caller
+	nodes       []nodeResponse
 	notReady    string
 	grpcErr     error         // why its gRPC port is unreachable
 	clockOffset time.Duration // how far its clock is ahead of the local one
@@ -44,11 +45,14 @@ type member struct {
 
 // serverState holds the settings that a node reveals without authentication.
 type serverState struct {
-	Functions       string `json:"function_mode"`
-	AuthEnabled     string `json:"auth_enabled"`
-	NeedsAdmin      string `json:"auth_admin_request"`
-	defaultKey      bool   // it accepts tokens signed with Nacos's default key
-	defaultPassword bool   // the user nacos has the password nacos
+	Functions   string `json:"function_mode"`
+	AuthEnabled string `json:"auth_enabled"`
+	NeedsAdmin  string `json:"auth_admin_request"`
+
+	// These are empty for Nacos and for releases before 0.2.0.
+	TokenValid      string `json:"token_valid"`
+	DefaultKey      string `json:"default_token_key"` // it accepts tokens signed with Nacos's default key
+	DefaultPassword string `json:"default_password"`  // the user nacos has the password nacos
 }
 
 // Cluster checks a running server and all nodes of its cluster. The server may be a load balancer.
@@ -58,9 +62,11 @@ func Cluster(ctx context.Context, server string, o nacosclient.Options) []Findin
 	if first.unreachable != nil {
 		return []Finding{finding("server", Wrong, first.unreachable.Error(), "start it, or specify another server with --server host:port")}
 	}
-	first.checkDefaultCredentials(ctx, server)
-	list, err := listNodes(ctx, server, o)
-	if err != nil {
+	if first.DefaultPassword == "" {
+		first.tryDefaultCredentials(ctx, server)
+	}
+	list := first.nodes
+	if len(list) == 0 {
 		return runChecks([]member{first})
 	}
 	all := make([]member, len(list))
@@ -113,18 +119,22 @@ func probe(ctx context.Context, server string, o nacosclient.Options) member {
 		return m
 	}
 	m.grpcErr = dialGRPC(ctx, m.address)
-	if body, err := c.Get(ctx, "/v1/console/server/state", nil); err == nil {
+	if body, err := c.Get(ctx, "/v1/console/server/state", url.Values{"checks": {"true"}}); err == nil {
 		_ = json.Unmarshal(body, &m.serverState) // Nacos returns fewer fields
 	}
 	if body, err := c.Get(ctx, "/actuator/prometheus", nil); err == nil {
 		m.metrics, m.release = parseMetrics(string(body))
+	}
+	if m.AuthEnabled == "true" && m.TokenValid == "false" {
+		m.denied = true // asking would leave a denial in the audit log
+		return m
 	}
 	sent := time.Now()
 	list, err := listNodes(ctx, server, o)
 	midpoint := sent.Add(time.Since(sent) / 2)
 	statusErr, ok := errors.AsType[*nacosclient.StatusError](err)
 	m.denied = ok && statusErr.Status == http.StatusForbidden
-	m.peerStates = map[string]string{}
+	m.nodes, m.peerStates = list, map[string]string{}
 	for _, n := range list {
 		m.peerStates[n.Address] = n.State
 		if n.Address == m.address || len(list) == 1 { // a node reports its current time for itself
@@ -172,12 +182,12 @@ func parseMetrics(text string) (metrics map[string]float64, release string) {
 	return metrics, release
 }
 
-// checkDefaultCredentials tests whether the server accepts Nacos's well-known default password or
-// token key.
-func (m *member) checkDefaultCredentials(ctx context.Context, server string) {
+// tryDefaultCredentials tries Nacos's well-known default password and token key on a server that
+// does not report whether it accepts them.
+func (m *member) tryDefaultCredentials(ctx context.Context, server string) {
 	anonymous := nacosclient.New(server, nacosclient.Options{Timeout: requestTimeout})
 	defer anonymous.Close()
-	m.defaultPassword = anonymous.HasDefaultPassword(ctx)
+	m.DefaultPassword = strconv.FormatBool(anonymous.HasDefaultPassword(ctx))
 	if m.AuthEnabled != "true" {
 		return
 	}
@@ -185,5 +195,5 @@ func (m *member) checkDefaultCredentials(ctx context.Context, server string) {
 	forger := nacosclient.New(server, nacosclient.Options{Timeout: requestTimeout, Token: func() string { return token }})
 	defer forger.Close()
 	_, err := forger.Get(ctx, "/v1/ns/service/list", url.Values{"pageNo": {"1"}, "pageSize": {"1"}})
-	m.defaultKey = err == nil
+	m.DefaultKey = strconv.FormatBool(err == nil)
 }

@@ -3,6 +3,7 @@ package doctor
 import (
 	"context"
 	"fmt"
+	"os"
 	"strings"
 
 	"nactor/cmd/nactor/node"
@@ -38,9 +39,13 @@ func Home(cfg *settings.Config, err error) (out []Finding) {
 const logFiles = 5
 
 func checkDisk(cfg *settings.Config) []Finding {
-	free, err := files.Free(cfg.Home)
+	dir := cfg.DataDir() // often a volume of its own
+	if _, err := os.Stat(dir); err != nil {
+		dir = cfg.Home
+	}
+	free, err := files.Free(dir)
 	logs := int64(cfg.Logging.MaxSizeMB) << 20 * int64(cfg.Logging.MaxFiles+1) * logFiles
-	found := fmt.Sprintf("%d MB free for %s", free>>20, cfg.Home)
+	found := fmt.Sprintf("%d MB free for %s", free>>20, dir)
 	switch {
 	case err != nil:
 		return []Finding{finding("disk", Wrong, err.Error(), "")}

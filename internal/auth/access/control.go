@@ -47,6 +47,8 @@ type Control struct {
 	tokens    tokenCache
 	denials   denialLog
 	setupCode atomic.Pointer[string] // one-time code for creating the first administrator
+
+	defaultPassword defaultPasswordCheck
 }
 
 // New returns a Control.

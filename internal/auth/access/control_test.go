@@ -285,3 +285,16 @@ func TestFirstAdmin(t *testing.T) {
 		t.Error("the code works twice")
 	}
 }
+
+func TestDefaultCredentials(t *testing.T) {
+	var javaKey auth.Secret
+	r := start(t, func(c *Config) { c.JavaKey = func() (auth.Secret, bool) { return javaKey, false } })
+	if r.HasDefaultPassword() || r.AcceptsDefaultKey() {
+		t.Error("default credentials are reported, but none are in use")
+	}
+	javaKey = auth.DecodeSecret(auth.DefaultNacosSecret)
+	r.change(t, auth.SetPassword{User: r.user(t, "nacos", "nacos")})
+	if !r.HasDefaultPassword() || !r.AcceptsDefaultKey() {
+		t.Error("default credentials are not reported")
+	}
+}
