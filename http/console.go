@@ -94,6 +94,10 @@ func (r *request) openAPI() error {
 }
 
 func (r *request) serverState() error {
+	checks := r.springBool("checks", false)
+	if r.err != nil {
+		return r.err
+	}
 	mode := "cluster"
 	if r.s.cfg.Standalone {
 		mode = "standalone"
@@ -109,7 +113,7 @@ func (r *request) serverState() error {
 	// created.
 	control := r.s.cfg.Access
 	b = fmt.Appendf(b, `,"auth_enabled":"%t","auth_admin_request":"%t"`, control.Required(), control.Required() && !control.Accounts().HasAdmin())
-	if string(r.optional("checks")) == "true" { // Nactor only: spares nactor doctor requests that would be denied
+	if checks { // Nactor only: spares nactor doctor requests that would be denied
 		_, err := control.Authenticate(context.Background(), access.Credentials{Token: r.credentials().Token})
 		b = fmt.Appendf(b, `,"token_valid":"%t","default_password":"%t","default_token_key":"%t"`,
 			err == nil, control.HasDefaultPassword(), control.AcceptsDefaultKey())

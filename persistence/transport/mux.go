@@ -3,6 +3,7 @@ package transport
 import (
 	"errors"
 	"fmt"
+	"io"
 	"net"
 	"os"
 	"sync"
@@ -110,13 +111,16 @@ func (m *mux) handle(c net.Conn) {
 	m.done.Go(func() {
 		if err := m.route(s); err != nil {
 			s.Close()
-			if m.isClosed() {
+			if m.isClosed() || errors.Is(err, errProbe) {
 				return
 			}
 			m.log("rejected a raft connection", "from", c.RemoteAddr(), "err", err)
 		}
 	})
 }
+
+// errProbe means that the peer only checked that the port is open, as nactor doctor does.
+var errProbe = errors.New("closed without data")
 
 // route passes a connection to raft or serves its forwarded requests. It also waits for the first
 // byte of the first message, so that raft allocates a buffer only for a peer that has sent
@@ -129,6 +133,9 @@ func (m *mux) route(s *muxConn) error {
 		k, err := s.Conn.Read(b[n:])
 		if n += k; n == len(b) {
 			break
+		}
+		if n == 0 && errors.Is(err, io.EOF) {
+			return errProbe
 		}
 		if err != nil {
 			return fmt.Errorf("no data received: %w", err)
