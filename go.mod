@@ -50,6 +50,7 @@ require (
 require (
 	github.com/chromedp/cdproto v0.160.1
 	github.com/chromedp/chromedp v0.24.0
+	github.com/pavlo-v-chernykh/keystore-go/v4 v4.6.0
 )
 
 require (

@@ -2,7 +2,12 @@
 
 package http
 
-import "testing"
+import (
+	"strings"
+	"testing"
+
+	"github.com/valyala/fasthttp"
+)
 
 // Guards against new allocations on the hot routes. Only the names and the command, which the
 // registry keeps, are allocated.
@@ -12,6 +17,17 @@ func TestAllocations(t *testing.T) {
 	for _, tt := range benchRequests {
 		if n := testing.AllocsPerRun(1000, s.prepared(t, tt.raw)); n > limits[tt.name] {
 			t.Errorf("%s: %v allocations, want at most %v", tt.name, n, limits[tt.name])
+		}
+	}
+}
+
+func TestContextPathDoesNotAllocate(t *testing.T) {
+	for _, custom := range []string{"/", "/registry"} {
+		s, _ := benchServer(t, func(c *Config) { c.ContextPath = custom })
+		uri := strings.TrimSuffix(custom, "/") + inst + "/list?serviceName=s"
+		var h fasthttp.RequestHeader
+		if n := testing.AllocsPerRun(100, func() { h.SetRequestURI(uri); s.rewriteContextPath(&h) }); n > 0 {
+			t.Errorf("%s: %v allocations", custom, n)
 		}
 	}
 }

@@ -31,6 +31,7 @@ const continueResponse = "HTTP/1.1 100 Continue\r\n\r\n"
 
 // onHeaders is called when the headers of a request have been read.
 func (s *Server) onHeaders(h *fasthttp.RequestHeader) fasthttp.RequestConfig {
+	s.rewriteContextPath(h)
 	if n := h.ContentLength(); n > largeBody || n == chunked {
 		h.Set(fasthttp.HeaderExpect, "100-continue")
 	}

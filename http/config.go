@@ -60,6 +60,10 @@ type Config struct {
 	Logger     *slog.Logger         // defaults to slog.Default()
 	Metrics    *prometheus.Registry // served at /actuator/prometheus; defaults to a new registry
 
+	ContextPath string // served beside /nacos, and used by the Java nodes; "/" for the root; default /nacos
+	NoConsole   bool   // do not serve the web console
+	NoMetrics   bool   // do not serve Metrics
+
 	Limits       Limits
 	Memory       *budget.Budget // for large requests, long polls and imports; nil for no limit
 	ReadTimeout  time.Duration  // per request, or per 64 KiB of it; default 5 s
@@ -119,6 +123,7 @@ func (c Config) withDefaults() Config {
 	if c.PushAllowed == nil {
 		c.PushAllowed = DefaultPushAllowed(c.TrustedCIDRs)
 	}
+	c.ContextPath = or(c.ContextPath, contextPath)
 	c.Limits = c.Limits.withDefaults()
 	c.ReadTimeout = or(c.ReadTimeout, 5*time.Second)
 	c.WriteTimeout = or(c.WriteTimeout, 10*time.Second)

@@ -88,9 +88,9 @@ func (r *request) prefersHTML() bool {
 func (s *Server) notFound(r *request) {
 	path := string(r.URI().PathOriginal())
 	method := string(r.Method())
-	if r.IsGet() || r.IsHead() {
-		if path == contextPath {
-			r.Response.Header.Set(fasthttp.HeaderLocation, contextPath+"/")
+	if (r.IsGet() || r.IsHead()) && !s.cfg.NoConsole {
+		if path == contextPath || path == s.customPath() {
+			r.Response.Header.Set(fasthttp.HeaderLocation, path+"/")
 			r.SetStatusCode(fasthttp.StatusFound)
 			return
 		}

@@ -20,9 +20,9 @@ func (r *request) gate(switches bool) bool {
 		if q := r.URI().QueryString(); len(q) > 0 {
 			target = string(r.Request.Header.RequestURI())
 		}
-		longest := ""
+		longest, custom := "", r.s.underCustomPath(target)
 		for prefix := range sw.LimitedURLMap {
-			if len(prefix) > len(longest) && strings.HasPrefix(target, prefix) {
+			if len(prefix) > len(longest) && (strings.HasPrefix(target, prefix) || strings.HasPrefix(custom, prefix)) {
 				longest = prefix // Nacos picks an arbitrary match
 			}
 		}

@@ -133,7 +133,7 @@ func (r *request) proxyToJava(key naming.Key, timeout time.Duration) bool {
 	req, res := fasthttp.AcquireRequest(), fasthttp.AcquireResponse()
 	defer fasthttp.ReleaseRequest(req)
 	defer fasthttp.ReleaseResponse(res)
-	target := string(r.Request.Header.RequestURI())
+	target := r.s.underCustomPath(string(r.Request.Header.RequestURI()))
 	r.Request.CopyTo(req)
 	for _, h := range []string{fasthttp.HeaderConnection, fasthttp.HeaderAcceptEncoding, fasthttp.HeaderExpect} {
 		req.Header.Del(h)

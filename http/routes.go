@@ -36,6 +36,8 @@ type route struct {
 	handle       func(*request) error
 }
 
+const metricsPath = "/actuator/prometheus"
+
 // routes returns all routes.
 func routes() []route {
 	const (
@@ -131,6 +133,6 @@ func routes() []route {
 
 		route{get, "/v1/openapi.yaml", public, (*request).openAPI},
 		route{get, "/actuator/health", public, (*request).health},
-		route{get, "/actuator/prometheus", public, (*request).prometheus},
+		route{get, metricsPath, public, (*request).prometheus},
 	)
 }

@@ -11,9 +11,6 @@ import (
 	"github.com/valyala/fasthttp"
 )
 
-// contextPath is Nacos's servlet context path.
-const contextPath = "/nacos"
-
 // Server is the HTTP server of a node.
 type Server struct {
 	cfg          Config
@@ -106,8 +103,11 @@ func New(cfg Config) *Server {
 	return s
 }
 
-// serves reports whether a route is enabled by Config.Functions.
+// serves reports whether a route is enabled by the Config.
 func (s *Server) serves(rt route) bool {
+	if rt.path == metricsPath {
+		return !s.cfg.NoMetrics
+	}
 	return !(s.cfg.Functions == "naming" && isConfigPath(contextPath+rt.path) || s.cfg.Functions == "config" && needsNamingData(rt.path))
 }
 

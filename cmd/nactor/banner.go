@@ -6,6 +6,7 @@ import (
 	"io"
 	"net"
 	"strconv"
+	"strings"
 
 	"nactor/internal/settings"
 )
@@ -19,8 +20,8 @@ Port: %d
 Pid: %d
 Home: %s
 Logs: %s
-Console: http://%s/nacos/
-`, version, cfg.AsVersion, modeName(cfg.Mode), cfg.Port, pid, cfg.Home, cfg.LogDir(), net.JoinHostPort(cmp.Or(cfg.BindAddress, "localhost"), strconv.Itoa(cfg.Port)))
+Console: http://%s%s/
+`, version, cfg.AsVersion, modeName(cfg.Mode), cfg.Port, pid, cfg.Home, cfg.LogDir(), net.JoinHostPort(cmp.Or(cfg.BindAddress, "localhost"), strconv.Itoa(cfg.Port)), strings.TrimSuffix(cfg.ContextPath, "/"))
 }
 
 // startedLine returns the log line that Nacos operators and scripts wait for. It must match Nacos

@@ -6,6 +6,7 @@ import (
 	"errors"
 	"fmt"
 	"io"
+	"net/url"
 	"strings"
 	"text/tabwriter"
 
@@ -34,6 +35,9 @@ Exits with 1 if any finding has the level "stop", and with 0 otherwise.`,
 			if err != nil {
 				return err
 			}
+			if u, err := url.Parse("http://" + strings.TrimPrefix(server, "http://")); err == nil && !strings.HasPrefix(server, "https:") {
+				server, client.ContextPath = u.Host, u.Path
+			}
 			client.Token = tokenFor(newClient(server).Name())
 			members, err := handover.Survey(cmd.Context(), client, server)
 			if err != nil {
@@ -51,7 +55,7 @@ Exits with 1 if any finding has the level "stop", and with 0 otherwise.`,
 		},
 	}
 	f := c.Flags()
-	f.StringVar(&server, "server", defaultServer, "`host:port` of any Java node")
+	f.StringVar(&server, "server", defaultServer, "`host:port` of any Java node, followed by its context path unless that is /nacos")
 	f.BoolVar(&asJSON, "json", false, "print the findings as JSON")
 	identity.addFlag(c)
 	return c

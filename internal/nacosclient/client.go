@@ -42,6 +42,8 @@ type Options struct {
 	HTTP *http.Client
 	// MaxResponse limits the size of a response body in bytes. The default is 64 MiB.
 	MaxResponse int
+	// ContextPath is the server's context path, "/" for the root. The default is /nacos.
+	ContextPath string
 }
 
 // Client is a client of one server. It is safe for concurrent use.
@@ -76,7 +78,7 @@ func New(server string, o Options) *Client {
 	if o.HTTP == nil {
 		o.HTTP = &http.Client{Transport: &http.Transport{MaxIdleConnsPerHost: writeConcurrency, IdleConnTimeout: 30 * time.Second}}
 	}
-	return &Client{base: server + contextPath, name: name, options: o}
+	return &Client{base: server + strings.TrimSuffix(cmp.Or(o.ContextPath, contextPath), "/"), name: name, options: o}
 }
 
 // WithHeader returns a client that sends one more header. It shares c's connections.

@@ -50,8 +50,21 @@ func (r *reader) access() Access {
 			r.problem(keyAdminPassword, "is rejected: "+err.Error())
 		}
 	}
-	if kind := r.string(keyAuthType, "nacos"); a.Required && kind != "nacos" && kind != "" {
-		r.problem(keyAuthType, "is not supported: this server uses only its built-in user store; set it to nacos")
+	if !strings.EqualFold(r.string(keyAuthType, "nacos"), "nacos") {
+		report := r.warn
+		if a.Required {
+			report = r.problem
+		}
+		report(keyAuthType, "is not supported: this server uses only its built-in user store; set it to nacos")
+	}
+	// Nacos 3 ships with these on and client authentication off, so they cannot stop the start.
+	for _, key := range []string{"nacos.core.auth.admin.enabled", "nacos.core.auth.console.enabled"} {
+		switch on := r.bool(key, a.Required); {
+		case on && !a.Required:
+			r.warn(key, "is only partly honored: admin operations need an administrator, but anyone can read and change services and configs, also in the console, until "+keyAuth+" is true")
+		case !on && a.Required:
+			r.warn(key, "is ignored: "+keyAuth+" covers all APIs and the console")
+		}
 	}
 	return a
 }

@@ -11,7 +11,7 @@ import (
 // NacosVersion is the Nacos version that a node reports by default.
 const NacosVersion = "2.0.3"
 
-// ContextPath is the prefix of all HTTP paths.
+// ContextPath is the default prefix of all HTTP paths. It is served beside a configured one.
 const ContextPath = "/nacos"
 
 // Mode is the deployment mode: standalone or cluster.
@@ -50,9 +50,11 @@ type Config struct {
 	IP          string // advertised address: an IP address or a host name
 	BindAddress string // listen address; empty for all addresses
 	Port        int    // HTTP port; 0 for any free port
-	ContextPath string // always /nacos
+	ContextPath string // "/" for the root, otherwise without a trailing slash
 	Peers       []Peer // cluster mode only; as listed, may lack this node
 	Join        []Peer // members to join through; need not be all of them
+
+	Console, Metrics bool // whether the HTTP port serves them
 
 	ClusterKey string // secret that the nodes share; may be empty
 	GossipKey  []byte // for gossip only; if nil, derived from ClusterKey

@@ -2,6 +2,7 @@ package settings
 
 import (
 	"fmt"
+	"maps"
 	"slices"
 	"strings"
 	"unicode"
@@ -27,6 +28,13 @@ func (env environment) lookup(key string) (value, name string, ok bool) {
 	for _, name := range envNames(key) {
 		if value, ok := env[name]; ok && !serviceLink(name, value) {
 			return value, name, true
+		}
+	}
+	if guardOf(key) != nil { // Spring also accepts server_ssl_keystore and server.ssl.keyStore
+		for _, name := range slices.Sorted(maps.Keys(env)) {
+			if normalizeKey(name) == normalizeKey(key) && strings.ContainsAny(name, "_.") && !serviceLink(name, env[name]) {
+				return env[name], name, true
+			}
 		}
 	}
 	return env.image(key)
@@ -76,6 +84,29 @@ func serviceLink(name, value string) bool {
 	return strings.HasSuffix(name, "_PORT") && (strings.HasPrefix(value, "tcp://") || strings.HasPrefix(value, "udp://"))
 }
 
+// injectedByKubernetes reports whether a variable may be one of those that describe a service.
+func injectedByKubernetes(name, value string) bool {
+	return serviceLink(name, value) || strings.Contains(name, "_SERVICE_") || strings.Contains(name, "_PORT_")
+}
+
+const javaOptionsSource = "JAVA_OPT"
+
+// javaOptions returns the TLS and authentication settings among the -D flags that Nacos's scripts
+// pass to Java. Ignoring those would leave the server open.
+func (env environment) javaOptions() map[string]string {
+	out := map[string]string{}
+	for flag := range strings.FieldsSeq(env["JAVA_OPT"] + " " + env["JAVA_OPT_EXT"]) {
+		key, value, _ := strings.Cut(strings.TrimPrefix(strings.TrimPrefix(flag, "-D"), "--"), "=")
+		if strings.EqualFold(value, "false") && strings.Contains(strings.ToLower(key), "enable") {
+			continue // a leftover flag must not turn off what the file turns on
+		}
+		if slices.ContainsFunc([]string{"server.ssl.", "spring.ssl.", "nacos.remote.server.rpc.tls.", "nacos.core.auth."}, func(prefix string) bool { return strings.HasPrefix(key, prefix) }) {
+			out[key] = strings.Trim(value, `"'`)
+		}
+	}
+	return out
+}
+
 // warnings reports variables that look like Nactor settings but have no effect.
 func (env environment) warnings() []string {
 	known := map[string]bool{}
@@ -89,8 +120,7 @@ func (env environment) warnings() []string {
 		switch {
 		case serviceLink(name, value) && known[name]:
 			out = append(out, fmt.Sprintf("environment variable %s=%s looks like a Kubernetes service link and is ignored", name, value))
-		case !strings.HasPrefix(name, "NACTOR_") || known[name] || strings.Contains(value, "://"):
-		case strings.Contains(name, "_SERVICE_") || strings.Contains(name, "_PORT_"):
+		case !strings.HasPrefix(name, "NACTOR_") || known[name] || injectedByKubernetes(name, value):
 		default:
 			out = append(out, fmt.Sprintf("environment variable %s sets no property that this version reads", name))
 		}

@@ -44,9 +44,13 @@ var unsupportedImageVariables = []string{
 	"JVM_XMS", "JVM_XMX", "JVM_XMN", "JVM_MS", "JVM_MMS", "JAVA_OPT", "JAVA_OPT_EXT", "NACOS_DEBUG", "NACOS_EXT_PLUGIN_DIRS", "CUSTOM_SEARCH_NAMES",
 	"TOMCAT_ACCESSLOG_ENABLED", "NACOS_SECURITY_IGNORE_URLS", "NACOS_AUTH_CACHE_ENABLE", "NACOS_AUTH_USER_AGENT_AUTH_WHITE_ENABLE",
 	"NACOS_AUTH_ADMIN_ENABLE", "NACOS_AUTH_CONSOLE_ENABLE", "NACOS_AUTH_ALLOW_ANONYMOUS_AI_ENABLED", "NACOS_CONSOLE_PORT",
-	"NACOS_CONSOLE_CONTEXTPATH", "NACOS_CONSOLE_CONTEXT_PATH", "NACOS_CONSOLE_UI_ENABLED", "NACOS_CORE_PARAM_CHECK_ENABLED",
-	"NACOS_DEPLOYMENT_TYPE", "NACOS_AI_REGISTRY_ENABLED", "NACOS_AI_REGISTRY_PORT", "NACOS_AI_PIPELINE_SKILL_SCANNER_ENABLED",
+	"NACOS_CONSOLE_CONTEXTPATH", "NACOS_CONSOLE_CONTEXT_PATH", "NACOS_CORE_PARAM_CHECK_ENABLED",
+	"NACOS_AI_REGISTRY_ENABLED", "NACOS_AI_REGISTRY_PORT", "NACOS_AI_PIPELINE_SKILL_SCANNER_ENABLED",
 	"MYSQL_MASTER_SERVICE_HOST", "MYSQL_SLAVE_SERVICE_HOST",
+}
+
+func isImageVariable(name string) bool {
+	return clusterVariable(name) || slices.Contains(unsupportedImageVariables, name) || slices.ContainsFunc(imageVariables, func(v imageVariable) bool { return v.name == name })
 }
 
 // image finds the variable of Nacos's images that sets a property.
@@ -78,7 +82,11 @@ func (env environment) imageWarnings() (out []string) {
 		names = append(names, "FUNCTION_MODE="+env["FUNCTION_MODE"])
 	}
 	if len(names) > 0 {
-		out = append(out, fmt.Sprintf("these environment variables of Nacos's images are not supported and are ignored: %s", strings.Join(names, ", ")))
+		except := ""
+		if len(env.javaOptions()) > 0 {
+			except = ", except for TLS and authentication settings"
+		}
+		out = append(out, fmt.Sprintf("these environment variables of Nacos's images are not supported and are ignored%s: %s", except, strings.Join(names, ", ")))
 	}
 	return out
 }

@@ -15,6 +15,11 @@ const (
 	keyAddress          = "server.address"
 	keyContextPath      = "server.servlet.contextPath"
 	keyContextPath2     = "server.servlet.context-path"
+	keyContextPath3     = "nacos.server.contextPath"
+	keyConsole          = "nacos.console.ui.enabled"
+	keyDeployment       = "nacos.deployment.type"
+	keyExposed          = "management.endpoints.web.exposure.include"
+	keyHidden           = "management.endpoints.web.exposure.exclude"
 	keyIP               = "nacos.inetutils.ip-address"
 	keyServerIP         = "nacos.server.ip"
 	keyPreferHostname   = "nacos.inetutils.prefer-hostname-over-ip"
@@ -55,6 +60,15 @@ const (
 	keySSLKey           = "server.ssl.certificate-private-key"
 	keySSLStore         = "server.ssl.key-store"
 	keySSLStorePassword = "server.ssl.key-store-password"
+	keySSLAlias         = "server.ssl.key-alias"
+	keySSLKeyPassword   = "server.ssl.key-password"
+	keySSLBundle        = "server.ssl.bundle"
+	keySSLClientAuth    = "server.ssl.client-auth"
+	keySSLTrustCert     = "server.ssl.trust-certificate"
+	keySSLTrustStore    = "server.ssl.trust-store"
+	keySSLTrustPassword = "server.ssl.trust-store-password"
+	keySSLProtocols     = "server.ssl.enabled-protocols"
+	keySSLCiphers       = "server.ssl.ciphers"
 	keySSLPlain         = "nactor.ssl.plain"
 	keyTLS              = "nacos.remote.server.rpc.tls.enableTls"
 	keyTLSPlain         = "nacos.remote.server.rpc.tls.compatibility"
@@ -63,6 +77,8 @@ const (
 	keyTLSMutual        = "nacos.remote.server.rpc.tls.mutualAuthEnable"
 	keyTLSClientCA      = "nacos.remote.server.rpc.tls.trustCollectionCertFile"
 	keyTLSTrustAll      = "nacos.remote.server.rpc.tls.trustAll"
+	keyTLSProtocols     = "nacos.remote.server.rpc.tls.protocols"
+	keyTLSCiphers       = "nacos.remote.server.rpc.tls.ciphers"
 	keyExpireInstance   = "nacos.naming.expireInstance"
 	keyEmptyService     = "nacos.naming.clean.empty-service.expired-time"
 	keyMaxInstances     = "nactor.limit.instances-per-service"
@@ -97,8 +113,13 @@ var keys = []Key{
 	{keyPort, "8848", "HTTP port. The [other ports](operations.md#ports) are derived from it. 0: any free ports."},
 	{keyMainPort, "8848", "Name of `server.port` since Nacos 3.0."},
 	{keyAddress, "", "Listen address. Empty: all addresses."},
-	{keyContextPath, ContextPath, "Context path. Cannot be changed."},
+	{keyContextPath, ContextPath, "Context path of the API and the console, the same on all nodes; `/` for the root. `/nacos` is always served too."},
 	{keyContextPath2, ContextPath, "Alias of `server.servlet.contextPath`."},
+	{keyContextPath3, ContextPath, "Name of the context path since Nacos 3.0."},
+	{keyConsole, "true", "false: do not serve the web console."},
+	{keyDeployment, "merged", "`server`: do not serve the web console."},
+	{keyExposed, "*", "`/actuator/prometheus` is served only if this list has `prometheus` or `*`. A `management.server.port` of its own also turns it off."},
+	{keyHidden, "", "`prometheus` or `*`: do not serve `/actuator/prometheus`. `/actuator/health` is always served."},
 	{keyIP, "", "IP address or host name that this node advertises to other nodes. Empty: this machine's entry in the member list, or else its first non-loopback address."},
 	{keyServerIP, "", "Alias of `nacos.inetutils.ip-address`; takes precedence if both are set."},
 	{keyPreferHostname, "false", "true: advertise the host name instead of the IP address."},
@@ -134,12 +155,21 @@ var keys = []Key{
 	{keyIdentityValue, "", "Value of the server identity header."},
 	{keyAdminPassword, "", "Initial password of the first administrator, `nacos`. Used only while there is no administrator."},
 	{keyTrusted, localhostOnly, "Addresses and networks that may perform admin operations without a token while authentication is off. `none`: no address."},
-	{keySSL, "false", "true: enable HTTPS. Plain HTTP then works only from this machine."},
-	{keySSLCert, "", "PEM file with the HTTPS certificate chain. Relative paths start at the home directory."},
+	{keySSL, "", "true: enable HTTPS; plain HTTP then works only from this machine. Empty: a certificate enables HTTPS, and plain HTTP stays open."},
+	{keySSLCert, "", "PEM file with the HTTPS certificate chain. Relative paths start at the home directory, and `classpath:` at `conf/`."},
 	{keySSLKey, "", "PEM file with the unencrypted HTTPS private key."},
-	{keySSLStore, "", "PKCS12 key store with the certificate and key, instead of the two PEM files."},
+	{keySSLStore, "", "PKCS12 or JKS key store with the certificate and key, instead of the two PEM files."},
 	{keySSLStorePassword, "", "Password of the key store."},
-	{keySSLPlain, "false", "true: also accept plain HTTP from any address, on the same port."},
+	{keySSLAlias, "", "Alias of the key, if the key store has several."},
+	{keySSLKeyPassword, "", "Password of the key in a JKS key store. Empty: that of the key store."},
+	{keySSLBundle, "", "Name of an SSL bundle under `spring.ssl.bundle.pem` or `spring.ssl.bundle.jks`, instead of the files set here."},
+	{keySSLClientAuth, "none", "`need`: mutual TLS; HTTP clients on other machines need a certificate. `want`: verify a certificate if the client has one."},
+	{keySSLTrustCert, "", "PEM file with the CA certificates that client certificates are verified against."},
+	{keySSLTrustStore, "", "PKCS12 or JKS trust store, instead of the PEM file."},
+	{keySSLTrustPassword, "", "Password of the trust store."},
+	{keySSLProtocols, "", "`TLSv1.2` or `TLSv1.3`. Empty: both."},
+	{keySSLCiphers, "", "Comma-separated cipher suites, by IANA or OpenSSL name. Those of TLS 1.3 are offered together or not at all. Empty: Go's defaults."},
+	{keySSLPlain, "", "true: also accept plain HTTP from any address, on the same port. Empty: true unless `server.ssl.enabled` is true or client certificates are required."},
 	{keyTLS, "false", "true: enable TLS for gRPC."},
 	{keyTLSPlain, "true", "false: reject 2.x clients that do not use TLS."},
 	{keyTLSCert, "", "PEM file with the gRPC certificate chain."},
@@ -147,6 +177,8 @@ var keys = []Key{
 	{keyTLSMutual, "false", "true: mutual TLS; 2.x clients need a certificate."},
 	{keyTLSClientCA, "", "PEM file with the CA certificates that client certificates are verified against."},
 	{keyTLSTrustAll, "false", "true: accept any client certificate."},
+	{keyTLSProtocols, "", "Like `server.ssl.enabled-protocols`, for gRPC."},
+	{keyTLSCiphers, "", "Like `server.ssl.ciphers`, for gRPC."},
 	{keyExpireInstance, "true", "false: instances that miss heartbeats become unhealthy but are not removed."},
 	{keyEmptyService, "60000", "Services without instances and metadata are removed after this time, in ms."},
 	{keyMaxInstances, "10000", "Maximum instances per service. Further registrations are rejected. 0: no limit."},

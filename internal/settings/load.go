@@ -42,7 +42,7 @@ func Load(o Options) (*Config, error) {
 		return nil, err
 	}
 	r := &reader{p: p, home: home}
-	c := &Config{Home: home, ContextPath: ContextPath, Raw: p, Warnings: append(p.warnings(), warnUnreadFiles(home)...)}
+	c := &Config{Home: home, Raw: p, Warnings: append(p.warnings(), warnUnreadFiles(home)...)}
 	c.Mode = r.mode(o)
 	platform := r.platform()
 	if c.Mode == Cluster && o.Mode != string(Cluster) && o.Storage == string(Embedded) && platform == "" {
@@ -57,10 +57,10 @@ func Load(o Options) (*Config, error) {
 		c.Warnings = append(c.Warnings, ignored...)
 		c.Warnings = append(c.Warnings, r.embeddedOverridden(o.Storage, platform)...)
 	}
-	r.contextPath()
 	c.IP = r.advertisedAddress()
 	c.BindAddress = r.host(keyAddress)
 	c.Port = r.port(c.Mode)
+	c.ContextPath, c.Console, c.Metrics = r.contextPath(), r.console(), r.metrics(c.Port)
 	c.Access = r.access()
 	if _, err := auth.ParseSecret(r.string(keyTokenSecret20, "")); err != nil && c.Access.JavaSecret != nil {
 		c.Warnings = append(c.Warnings, keyTokenSecret20+" "+err.Error()+". Until double write is closed this server accepts tokens signed with it, as the Java nodes do")
@@ -112,6 +112,8 @@ func Load(o Options) (*Config, error) {
 	if err := errors.Join(r.errs...); err != nil {
 		return nil, err
 	}
+	c.Warnings = slices.Concat(c.Warnings, r.warnings, p.unsupported())
+	p.read = nil // Raw is read-only from here on
 	return c, nil
 }
 
@@ -142,7 +144,8 @@ func loadProperties(home string, o Options) (*Properties, error) {
 	if err != nil {
 		return nil, err
 	}
-	return &Properties{file: normalizeDBKeys(file), fileName: name, env: newEnvironment(environ(o)), set: normalizeDBKeys(set)}, nil
+	env := newEnvironment(environ(o))
+	return &Properties{file: normalizeDBKeys(file), fileName: name, env: env, javaOptions: env.javaOptions(), set: normalizeDBKeys(set), read: map[string]bool{}}, nil
 }
 
 func environ(o Options) []string {
@@ -152,11 +155,12 @@ func environ(o Options) []string {
 	return o.Environ
 }
 
-// reader reads properties and collects their errors.
+// reader reads properties and collects their errors and warnings.
 type reader struct {
-	p    *Properties
-	home string
-	errs []error
+	p        *Properties
+	home     string
+	errs     []error
+	warnings []string
 }
 
 func (r *reader) addError(err error) {
@@ -204,6 +208,22 @@ func (r *reader) level(key string, def slog.Level) slog.Level {
 func (r *reader) problem(key, text string) {
 	value, source, _ := r.p.Lookup(key)
 	r.addError(&Error{Key: key, Value: value, Problem: text, Source: source})
+}
+
+// warn records a warning about key. It does not show the value, which may be secret.
+func (r *reader) warn(key, text string) {
+	_, source, _ := r.p.Lookup(key)
+	r.warnings = append(r.warnings, fmt.Sprintf("%s %s (%s)", key, text, cmp.Or(source, r.p.fileName)))
+}
+
+// list reads comma-separated values.
+func (r *reader) list(key, def string) []string {
+	return strings.Fields(strings.ReplaceAll(r.string(key, def), ",", " "))
+}
+
+// firstSet returns the first of the keys that is set, or else the first.
+func (r *reader) firstSet(keys ...string) string {
+	return keys[max(0, slices.IndexFunc(keys, r.isSet))]
 }
 
 // storage follows Nacos: storage is external if a platform is set. Otherwise it is embedded in
@@ -271,14 +291,6 @@ func (r *reader) networks(key string) (list []netip.Prefix) {
 func (r *reader) isSet(key string) bool {
 	v, _, ok := r.p.Lookup(key)
 	return ok && v != ""
-}
-
-func (r *reader) contextPath() {
-	for _, key := range []string{keyContextPath, keyContextPath2} {
-		if v := r.string(key, ContextPath); strings.TrimSuffix(v, "/") != ContextPath {
-			r.problem(key, "is not supported: this server serves only /nacos, the default of Nacos clients")
-		}
-	}
 }
 
 func (r *reader) host(key string) string {

@@ -190,7 +190,7 @@ func TestErrorsNameKeyValueSourceAndFix(t *testing.T) {
 		{"nactor.store.min-free=lots", Options{}, `nactor.store.min-free: "lots" is not a size such as 67108864 or 64MB`},
 		{"nactor.log.level=loud", Options{}, `nactor.log.level: "loud" is not a log level: debug, info, warn or error`},
 		{"nactor.log.max-files=0", Options{}, `nactor.log.max-files: "0" is not an integer from 1 to 1000`},
-		{"server.servlet.contextPath=/registry", Options{}, `server.servlet.contextPath: "/registry" is not supported`},
+		{"server.servlet.contextPath=/a?b", Options{}, `server.servlet.contextPath: "/a?b" is not a path such as`},
 		{"server.address=10.0.0.300", Options{}, `server.address: "10.0.0.300" is neither an IP address nor a host name`},
 		{"server.port=900", Options{Mode: "cluster"}, `choose one from 1001 to 64533`},
 		{"server.port=65000", Options{Mode: "standalone"}, `leaves no room for the ports of gRPC (+1000): choose one from 1 to 64535`},
@@ -258,7 +258,7 @@ func TestJavaNodeTokenSecret(t *testing.T) {
 
 func TestWarnings(t *testing.T) {
 	c := mustLoad(t, Options{
-		Home:    homeWithProperties(t, "nactor.colour=red\nnacos.naming.expire-instance=false\nnacos.core.auth.system.type=ldap\nmine=1\n"),
+		Home:    homeWithProperties(t, "nactor.colour=red\nnacos.naming.expire-instance=false\nmine=1\n"),
 		Set:     []string{"nactor.store.minfree=1"},
 		Environ: []string{"NACTOR_LOGLEVEL=x", "NACTOR_SERVER_PORT=tcp://10.0.0.1:1", "NACTOR_SERVER_PORT_8848_TCP_ADDR=10.0.0.1", "NACTOR_SERVER_SERVICE_HOST=10.0.0.1", "HOME=/"},
 	})
@@ -355,7 +355,7 @@ func TestUnreadableProperties(t *testing.T) {
 }
 
 func TestCertificatePathsAreRelativeToHome(t *testing.T) {
-	dir := homeWithProperties(t, "server.ssl.certificate=conf/server.pem\nserver.ssl.certificate-private-key=file:/etc/server.key")
+	dir := homeWithProperties(t, "server.ssl.enabled=true\nserver.ssl.certificate=conf/server.pem\nserver.ssl.certificate-private-key=file:/etc/server.key")
 	c := mustLoad(t, Options{Home: dir})
 	if c.HTTP.Cert != filepath.Join(dir, "conf", "server.pem") || c.HTTP.Key != "/etc/server.key" || c.HTTP.KeyStore != "" {
 		t.Errorf("%+v", c.HTTP.Files)

@@ -23,6 +23,9 @@ type Properties struct {
 	fileName string // for error messages
 	env      environment
 	set      map[string]string
+
+	javaOptions map[string]string // between env and set
+	read        map[string]bool   // normalized keys that have been looked up; may be nil
 }
 
 const maxFileSize = 1 << 20
@@ -106,13 +109,19 @@ var afterHyphen = regexp.MustCompile("-[a-z]")
 // Lookup returns the raw value of a property and its source. An empty value counts as unset, and
 // defaults are not consulted.
 func (p *Properties) Lookup(key string) (value, source string, ok bool) {
-	if v := p.set[key]; v != "" {
+	if p.read != nil {
+		p.read[normalizeKey(key)] = true
+	}
+	if v, _ := findKey(p.set, key); v != "" {
 		return v, "--set", true
+	}
+	if v, _ := findKey(p.javaOptions, key); v != "" {
+		return v, javaOptionsSource, true
 	}
 	if v, name, ok := p.env.lookup(key); ok {
 		return v, "environment variable " + name, true
 	}
-	if v := p.file[key]; v != "" {
+	if v, _ := findKey(p.file, key); v != "" {
 		return v, p.fileName, true
 	}
 	return "", "", false
@@ -156,7 +165,7 @@ func (p *Properties) warnings() []string {
 		values map[string]string
 	}{{p.fileName, p.file}, {"--set", p.set}} {
 		for key := range layer.values {
-			if isKnownKey(key) {
+			if isKnownKey(key) || isRelaxedKey(key) {
 				continue
 			}
 			if match := cmp.Or(similar(key), mistyped(key)); match != "" && !isIndexedDBKey(key) {

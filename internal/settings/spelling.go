@@ -1,6 +1,7 @@
 package settings
 
 import (
+	"maps"
 	"slices"
 	"strings"
 )
@@ -15,9 +16,46 @@ func similar(key string) string {
 	return ""
 }
 
+// relaxed returns a key as Spring's relaxed binding compares it: without case, - and _.
+func relaxed(key string) string { return strings.ToLower(withoutDashes.Replace(key)) }
+
+var withoutDashes = strings.NewReplacer("-", "", "_", "")
+
+// isRelaxedKey reports whether key is read as a known key, though it is spelled differently.
+func isRelaxedKey(key string) bool {
+	key = withoutIndex(key)
+	return guardOf(key) != nil && slices.ContainsFunc(keys, func(k Key) bool { return relaxed(k.Name) == relaxed(key) })
+}
+
+func withoutIndex(key string) string {
+	name, _, _ := strings.Cut(key, "[")
+	return name
+}
+
+// findKey returns the value of key in a layer. A guarded key may be in any spelling that Spring
+// accepts, and a list may be written as key[0], key[1], …
+func findKey(layer map[string]string, key string) (value string, ok bool) {
+	if value, ok = layer[key]; value != "" || len(layer) == 0 || guardOf(key) == nil {
+		return value, ok
+	}
+	var items []string
+	for _, name := range slices.Sorted(maps.Keys(layer)) {
+		switch {
+		case relaxed(withoutIndex(name)) != relaxed(key):
+		case name != withoutIndex(name):
+			items = append(items, layer[name])
+		case layer[name] != "":
+			return layer[name], true
+		default:
+			ok = true
+		}
+	}
+	return strings.Join(items, ","), ok || len(items) > 0
+}
+
 // normalizeKey lowercases a key and removes its punctuation.
 func normalizeKey(name string) string {
-	return strings.ToLower(strings.NewReplacer("-", "", "_", "", ".", "").Replace(name))
+	return strings.ReplaceAll(relaxed(name), ".", "")
 }
 
 // mistyped returns the known key within an edit distance of 2 from key, or "". None of the Nacos
@@ -63,6 +101,9 @@ func editDistance(a, b string, limit int) int {
 // warning. Most are Nacos settings.
 func (p *Properties) Ignored() (names []string) {
 	for key, value := range p.file {
+		if g := guardOf(key); g != nil && g.same != "*" {
+			continue // honored, or named in a warning
+		}
 		if value != "" && !isKnownKey(key) && similar(key) == "" && mistyped(key) == "" && !strings.HasPrefix(key, "nactor.") && !isIndexedDBKey(key) {
 			names = append(names, key)
 		}

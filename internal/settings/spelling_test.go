@@ -37,8 +37,8 @@ func TestMistyped(t *testing.T) {
 
 func TestIgnored(t *testing.T) {
 	c := mustLoad(t, Options{Mode: "standalone", Environ: []string{}, Home: homeWithProperties(t,
-		"server.port=8848\nnacos.istio.mcp.server.enabled=false\nserver.tomcat.basedir=\ndb.url.0=x\nsever.address=::1\nnactor.colour=red\nmanagement.endpoints.web.exposure.include=*\n")})
-	if got := c.Raw.Ignored(); !slices.Equal(got, []string{"management.endpoints.web.exposure.include", "nacos.istio.mcp.server.enabled"}) {
+		"server.port=8848\nnacos.cmdb.loadDataAtStart=false\nserver.tomcat.basedir=\ndb.url.0=x\nsever.address=::1\nnactor.colour=red\nmanagement.endpoints.web.exposure.include=*\n")})
+	if got := c.Raw.Ignored(); !slices.Equal(got, []string{"nacos.cmdb.loadDataAtStart"}) {
 		t.Errorf("%q", got)
 	}
 	if len(c.Warnings) != 2 || !strings.HasPrefix(c.Warnings[1], "sever.address: not a property of this server, did you mean server.address?") {

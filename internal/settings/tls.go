@@ -1,6 +1,7 @@
 package settings
 
 import (
+	"errors"
 	"path/filepath"
 	"strings"
 
@@ -16,38 +17,159 @@ type TLS struct {
 }
 
 // httpTLS reads Spring's server.ssl settings, which Nacos uses.
+//
+// As in Spring, a certificate alone enables TLS. Release 0.1.0-dev served plain HTTP with such
+// settings, so plain HTTP stays open then, unless client certificates are required.
 func (r *reader) httpTLS() TLS {
-	t := TLS{Enabled: r.bool(keySSL, false), AllowPlain: r.bool(keySSLPlain, false), AllowLocalPlain: true, Files: tlsport.Files{
-		Cert: r.file(keySSLCert), Key: r.file(keySSLKey), KeyStore: r.file(keySSLStore), KeyStorePassword: r.string(keySSLStorePassword, ""),
-	}}
-	if t.Enabled && t.KeyStore == "" && (t.Cert == "" || t.Key == "") {
-		r.problem(keySSL, "needs certificates: set "+keySSLCert+" and "+keySSLKey+", or "+keySSLStore)
+	clientAuth := strings.ToLower(r.string(keySSLClientAuth, "none"))
+	need := clientAuth != "none" && clientAuth != "want" // an invalid value must not open the port
+	hasCertificate := r.isSet(keySSLCert) || r.isSet(keySSLStore) || r.isSet(keySSLBundle)
+	if !r.bool(keySSL, hasCertificate || need) {
+		if need {
+			r.warn(keySSLClientAuth, "has no effect, because "+keySSL+" is false")
+		}
+		return TLS{}
+	}
+	strict := need || r.bool(keySSL, false)
+	t := TLS{Enabled: true, AllowPlain: r.bool(keySSLPlain, !strict), AllowLocalPlain: true}
+	before := len(r.errs)
+	t.Files = r.httpFiles(clientAuth)
+	if strict {
+		if need && t.AllowPlain {
+			r.warn(keySSLPlain, "lets clients without a certificate in, over plain HTTP")
+		}
+		return t
+	}
+	if !t.AllowPlain {
+		return t
+	}
+	err := errors.Join(r.errs[before:]...)
+	if r.errs = r.errs[:before]; err == nil {
+		err = t.Check()
+	}
+	if err != nil {
+		r.warnings = append(r.warnings, "server.ssl.* cannot be applied, so this server serves ONLY PLAIN HTTP: "+err.Error())
+		return TLS{}
+	}
+	if !r.isSet(keySSLPlain) {
+		r.warnings = append(r.warnings, "HTTPS is on, but plain HTTP is still accepted from any address: set "+keySSL+"=true to close it")
 	}
 	return t
+}
+
+// sslKeys names the settings of the HTTP port's certificates: server.ssl.*, or those of a bundle.
+type sslKeys struct {
+	cert, key                                string
+	store, storePassword, alias, keyPassword string
+	trustCert, trustStore, trustPassword     string
+	protocols, ciphers                       string
+}
+
+func (r *reader) sslKeys() sslKeys {
+	name := r.string(keySSLBundle, "")
+	if name == "" {
+		for _, key := range []string{"server.ssl.key-store-type", "server.ssl.trust-store-type"} {
+			r.string(key, "") // the content tells the type
+		}
+		return sslKeys{
+			keySSLCert, keySSLKey, keySSLStore, keySSLStorePassword, keySSLAlias, keySSLKeyPassword,
+			keySSLTrustCert, keySSLTrustStore, keySSLTrustPassword, keySSLProtocols, keySSLCiphers,
+		}
+	}
+	pem, jks := "spring.ssl.bundle.pem."+name+".", "spring.ssl.bundle.jks."+name+"."
+	used := pem
+	if r.isSet(jks + "keystore.location") {
+		used = jks
+	}
+	for _, key := range []string{"keystore.type", "truststore.type", "reload-on-update"} {
+		r.string(used+key, "") // files are always reloaded
+	}
+	// Spring ignores server.ssl.ciphers beside a bundle. Applying them errs on the safe side.
+	return sslKeys{
+		pem + "keystore.certificate", pem + "keystore.private-key", jks + "keystore.location", jks + "keystore.password", jks + "key.alias", jks + "key.password",
+		pem + "truststore.certificate", jks + "truststore.location", jks + "truststore.password",
+		r.either(used+"options.enabled-protocols", keySSLProtocols), r.either(used+"options.ciphers", keySSLCiphers),
+	}
+}
+
+func (r *reader) httpFiles(clientAuth string) tlsport.Files {
+	k := r.sslKeys()
+	f := tlsport.Files{
+		Cert: r.file(k.cert), Key: r.file(k.key), Policy: r.tlsPolicy(k.protocols, k.ciphers),
+		KeyStore: r.file(k.store), KeyStorePassword: r.string(k.storePassword, ""), KeyAlias: r.string(k.alias, ""), KeyPassword: r.string(k.keyPassword, ""),
+	}
+	if f.KeyStore == "" && (f.Cert == "" || f.Key == "") {
+		r.problem(r.firstSet(keySSLBundle, keySSL, keySSLCert, keySSLClientAuth), "needs certificates: set "+k.cert+" and "+k.key+", or "+k.store)
+	}
+	trust, password := r.file(r.either(k.trustCert, k.trustStore)), r.string(k.trustPassword, "")
+	noTrust := "needs trusted CA certificates: set " + k.trustCert + " or " + k.trustStore
+	switch {
+	case clientAuth == "none":
+	case clientAuth != "want" && clientAuth != "need":
+		r.problem(keySSLClientAuth, "is not one of none, want and need")
+	case trust != "":
+		f.ClientCA, f.ClientCAPassword, f.OptionalClient = trust, password, clientAuth == "want"
+	case clientAuth == "want":
+		r.warn(keySSLClientAuth, noTrust)
+	default:
+		r.problem(keySSLClientAuth, noTrust)
+	}
+	return f
 }
 
 // grpcTLS reads the settings of Nacos 2.2 and later.
 func (r *reader) grpcTLS() TLS {
-	t := TLS{Enabled: r.bool(keyTLS, false), AllowPlain: r.bool(keyTLSPlain, true), Files: tlsport.Files{
-		Cert: r.file(keyTLSCert), Key: r.file(keyTLSKey), NextProtos: []string{"h2"},
-	}}
-	if r.bool(keyTLSMutual, false) {
+	t := TLS{Enabled: r.bool(keyTLS, false), AllowPlain: r.bool(keyTLSPlain, true)}
+	mutual := r.bool(keyTLSMutual, false)
+	if !t.Enabled {
+		if mutual || !t.AllowPlain || r.isSet(keyTLSCert) {
+			r.warn(r.firstSet(keyTLSCert, keyTLSMutual, keyTLSPlain), "has no effect: gRPC is not encrypted unless "+keyTLS+" is true")
+		}
+		return t
+	}
+	t.Files = tlsport.Files{Cert: r.file(keyTLSCert), Key: r.file(keyTLSKey), Policy: r.tlsPolicy(keyTLSProtocols, keyTLSCiphers), NextProtos: []string{"h2"}}
+	if t.Cert == "" || t.Key == "" {
+		r.problem(keyTLS, "needs certificates: set "+keyTLSCert+" and "+keyTLSKey)
+	}
+	if mutual {
 		t.ClientCA, t.AnyClient = r.file(keyTLSClientCA), r.bool(keyTLSTrustAll, false)
-		if t.Enabled && t.ClientCA == "" && !t.AnyClient {
+		if t.ClientCA == "" && !t.AnyClient {
 			r.problem(keyTLSMutual, "needs trusted CA certificates: set "+keyTLSClientCA)
 		}
-	}
-	if t.Enabled && (t.Cert == "" || t.Key == "") {
-		r.problem(keyTLS, "needs certificates: set "+keyTLSCert+" and "+keyTLSKey)
+		if t.AllowPlain {
+			r.warn(keyTLSMutual, "does not stop clients without TLS: set "+keyTLSPlain+"=false")
+		}
 	}
 	return t
 }
 
-// file reads a file path, with or without Spring's file: prefix. A relative path is resolved
-// against the home directory, because the server may be started from anywhere.
+// tlsPolicy reads the lists of protocol versions and cipher suites.
+func (r *reader) tlsPolicy(protocolsKey, ciphersKey string) (p tlsport.Policy) {
+	apply := func(key string, limit func([]string) (string, error)) {
+		if note, err := limit(r.list(key, "")); err != nil {
+			r.problem(key, err.Error())
+		} else if note != "" {
+			r.warn(key, note)
+		}
+	}
+	apply(protocolsKey, p.LimitProtocols)
+	apply(ciphersKey, p.LimitCiphers)
+	return p
+}
+
+// file reads a file path, with or without one of Spring's prefixes. A relative path is resolved
+// against the home directory, because the server may be started from anywhere. conf/ stands for
+// the class path.
 func (r *reader) file(key string) string {
-	name := strings.TrimPrefix(r.string(key, ""), "file:")
-	if name == "" || filepath.IsAbs(name) {
+	name := r.string(key, "")
+	if strings.Contains(name, "-----BEGIN") || strings.HasPrefix(name, "base64:") {
+		r.addError(&Error{Key: key, Value: "(not shown)", Problem: "is not a path: put the content into a file"})
+		return ""
+	}
+	if resource, ok := strings.CutPrefix(name, "classpath:"); ok {
+		return filepath.Join(r.home, "conf", resource)
+	}
+	if name = strings.TrimPrefix(name, "file:"); name == "" || filepath.IsAbs(name) {
 		return name
 	}
 	return filepath.Join(r.home, name)

@@ -2,9 +2,7 @@ package tlsport
 
 import (
 	"crypto/tls"
-	"crypto/x509"
 	"encoding/pem"
-	"errors"
 	"fmt"
 	"log/slog"
 	"os"
@@ -12,20 +10,30 @@ import (
 	"sync"
 	"time"
 
-	"software.sslmate.com/src/go-pkcs12"
-
 	"nactor/internal/textfile"
 )
 
 // Files names the certificate files. Set either Cert and Key, both PEM, or KeyStore.
 type Files struct {
 	Cert, Key        string // the server's certificate chain and private key
-	KeyStore         string // both in a PKCS#12 file, as Java uses
+	KeyStore         string // both in a PKCS#12 or JKS file, as Java uses
 	KeyStorePassword string
+	KeyAlias         string // selects one of several keys in KeyStore; default: the first
+	KeyPassword      string // default: KeyStorePassword
 
-	ClientCA   string // PEM; if set, clients need a certificate signed by one of these CAs
-	AnyClient  bool   // clients need a certificate, but it is not verified
+	ClientCA         string // PEM or a trust store; if set, clients need a certificate signed by one of these CAs
+	ClientCAPassword string // of a trust store
+	OptionalClient   bool   // clients may also come without a certificate
+	AnyClient        bool   // clients need a certificate, but it is not verified
+
+	Policy     Policy
 	NextProtos []string
+}
+
+// Check returns the error that [Load] would return.
+func (f Files) Check() error {
+	_, err := f.config()
+	return err
 }
 
 // reloadInterval is the minimum time between checks for changed files. Checks happen when a client
@@ -96,18 +104,18 @@ func (f Files) config() (*tls.Config, error) {
 	if err != nil {
 		return nil, err
 	}
-	c := &tls.Config{MinVersion: tls.VersionTLS12, NextProtos: f.NextProtos, Certificates: []tls.Certificate{cert}}
+	c := &tls.Config{NextProtos: f.NextProtos, Certificates: []tls.Certificate{cert}}
+	f.Policy.apply(c)
 	switch {
 	case f.AnyClient:
 		c.ClientAuth = tls.RequireAnyClientCert
 	case f.ClientCA != "":
-		text, err := readPEM(f.ClientCA)
-		if err != nil {
+		if c.ClientCAs, err = f.clientCAs(); err != nil {
 			return nil, fmt.Errorf("client CA certificates: %w", err)
 		}
-		c.ClientAuth, c.ClientCAs = tls.RequireAndVerifyClientCert, x509.NewCertPool()
-		if !c.ClientCAs.AppendCertsFromPEM(text) {
-			return nil, fmt.Errorf("%s has no PEM certificates", f.ClientCA)
+		c.ClientAuth = tls.RequireAndVerifyClientCert
+		if f.OptionalClient {
+			c.ClientAuth = tls.VerifyClientCertIfGiven
 		}
 	}
 	return c, nil
@@ -146,24 +154,4 @@ func readPEM(name string) ([]byte, error) {
 		return nil, fmt.Errorf("%s is not a PEM file: convert it with openssl x509 or openssl pkey, using -inform DER", name)
 	}
 	return []byte(textfile.NormalizeNewlines(text)), nil
-}
-
-// fromKeyStore reads a Java key store, which is PKCS#12 since Java 9.
-func (f Files) fromKeyStore() (tls.Certificate, error) {
-	data, err := os.ReadFile(f.KeyStore)
-	if err != nil {
-		return tls.Certificate{}, fmt.Errorf("key store: %w", err)
-	}
-	key, leaf, chain, err := pkcs12.DecodeChain(data, f.KeyStorePassword)
-	if errors.Is(err, pkcs12.ErrIncorrectPassword) {
-		return tls.Certificate{}, fmt.Errorf("key store %s: the password is wrong", f.KeyStore)
-	}
-	if err != nil {
-		return tls.Certificate{}, fmt.Errorf("key store %s: %w; it must be PKCS12 with one key: convert a JKS with keytool -importkeystore -deststoretype PKCS12", f.KeyStore, err)
-	}
-	cert := tls.Certificate{PrivateKey: key, Leaf: leaf, Certificate: [][]byte{leaf.Raw}}
-	for _, c := range chain {
-		cert.Certificate = append(cert.Certificate, c.Raw)
-	}
-	return cert, nil
 }

@@ -192,7 +192,8 @@ func TestKeyStore(t *testing.T) {
 	}
 	for want, f := range map[string]Files{
 		"the password is wrong":   {KeyStore: store, KeyStorePassword: "x"},
-		"keytool -importkeystore": {KeyStore: jks},
+		"the file is damaged":     {KeyStore: jks},
+		"keytool -importkeystore": {KeyStore: encrypted},
 		"no such file":            {KeyStore: store + "x"},
 		"is encrypted":            {Cert: ca.File, Key: encrypted},
 		"certificate and key":     {Cert: ca.File, Key: ca.File},

@@ -92,7 +92,7 @@ func (p *platform) openData(ctx context.Context) error {
 	}
 	p.database = db
 	p.data = external{p}
-	p.javaNotifier = notify.New(notify.Config{Nodes: p.javaMembers, Header: p.serverHeader(), Logger: p.logs.Main})
+	p.javaNotifier = notify.New(notify.Config{Nodes: p.javaMembers, Header: p.serverHeader(), ContextPath: p.cfg.ContextPath, Logger: p.logs.Main})
 	p.tasks.Go(func() { db.Run(p.stopping) })
 	p.tasks.Go(func() { p.javaNotifier.Run(p.stopping) })
 	return nil

@@ -23,6 +23,8 @@ type Config struct {
 	Nodes  func() []string
 	Header http.Header // added to each request, e.g. the server identity; may be nil
 	Logger *slog.Logger
+	// ContextPath is that of the Java nodes. The default is /nacos.
+	ContextPath string
 	// MaxPending limits the notifications queued for an unresponsive node. The default is 10,000.
 	MaxPending int
 }
@@ -43,7 +45,8 @@ func New(cfg Config) *Notifier {
 	if cfg.MaxPending == 0 {
 		cfg.MaxPending = 10_000
 	}
-	return &Notifier{cfg: cfg, client: http.Client{Timeout: requestTimeout}, nodes: map[string]*node{}, recent: map[configs.Name]time.Time{}}
+	direct := &http.Transport{IdleConnTimeout: 30 * time.Second} // a proxy must not see the server identity
+	return &Notifier{cfg: cfg, client: http.Client{Transport: direct, Timeout: requestTimeout}, nodes: map[string]*node{}, recent: map[configs.Name]time.Time{}}
 }
 
 const (
@@ -102,6 +105,7 @@ func (t *node) add(limit int, names []configs.Name) (full bool) {
 // Run sends notifications until ctx is done.
 func (n *Notifier) Run(ctx context.Context) {
 	var wg sync.WaitGroup
+	defer n.client.CloseIdleConnections()
 	defer wg.Wait()
 	t := time.NewTicker(refreshInterval)
 	defer t.Stop()
@@ -203,7 +207,7 @@ func (n *Notifier) notify(ctx context.Context, address string, name configs.Name
 	if name.Variant == configs.Beta {
 		header.Set("isBeta", "true")
 	}
-	java := nacosclient.New(address, nacosclient.Options{Header: header, HTTP: &n.client})
+	java := nacosclient.New(address, nacosclient.Options{Header: header, HTTP: &n.client, ContextPath: n.cfg.ContextPath})
 	_, err := java.Get(ctx, "/v1/cs/communication/dataChange", q)
 	return err
 }

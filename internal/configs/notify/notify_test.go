@@ -78,6 +78,14 @@ func TestRequestFormat(t *testing.T) {
 }
 
 // Failed notifications are retried, once per config; those beyond MaxPending are dropped.
+// The default transport would send the server identity to HTTP_PROXY. It never does so for loopback
+// addresses, so only the transport can be checked here.
+func TestNoProxy(t *testing.T) {
+	if transport, ok := New(Config{}).client.Transport.(*http.Transport); !ok || transport.Proxy != nil {
+		t.Error("notifications may go through a proxy")
+	}
+}
+
 func TestRetry(t *testing.T) {
 	reject := make(chan struct{})
 	n, requests := start(t, 2, reject)

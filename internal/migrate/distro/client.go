@@ -28,6 +28,7 @@ type Client struct {
 	IdentityKey   string // nacos.core.auth.server.identity.key; optional
 	IdentityValue string
 	Token         string        // an administrator's token; needed only with authentication
+	ContextPath   string        // "/" for the root; defaults to /nacos
 	HTTP          *http.Client  // defaults to a shared client without a proxy
 	Timeout       time.Duration // per request; defaults to 30 s
 }
@@ -52,7 +53,7 @@ func (c *Client) timeout() time.Duration { return cmp.Or(c.Timeout, 30*time.Seco
 
 // Catalog returns a client that reads the services of the node at address.
 func (c *Client) Catalog(address string) *nacosclient.Client {
-	return nacosclient.New(address, nacosclient.Options{Header: c.header(), Timeout: c.timeout()})
+	return nacosclient.New(address, nacosclient.Options{Header: c.header(), Timeout: c.timeout(), ContextPath: c.ContextPath})
 }
 
 // Node is a client for the HTTP API of one Java node.
@@ -262,7 +263,7 @@ func (n *Node) call(ctx context.Context, method, path string, query url.Values, 
 	// The timeout covers the whole request, including a slow response body.
 	ctx, cancel := context.WithTimeout(ctx, c.timeout())
 	defer cancel()
-	o := nacosclient.Options{Header: c.header(), Timeout: c.timeout(), HTTP: cmp.Or(c.HTTP, directClient), MaxResponse: maxResponseSize}
+	o := nacosclient.Options{Header: c.header(), Timeout: c.timeout(), HTTP: cmp.Or(c.HTTP, directClient), MaxResponse: maxResponseSize, ContextPath: c.ContextPath}
 	response, err := nacosclient.New(n.Address, o).Do(ctx, method, path, query, contentType, body)
 	if err != nil {
 		return nil, fmt.Errorf("%s %s: %w", method, path, err)

@@ -8,14 +8,15 @@ import (
 	"net/http"
 	"net/url"
 	"strconv"
+	"strings"
 
 	"nactor/internal/naming"
 )
 
-const (
-	contextPath  = "/nacos"
-	switchesPath = "/v1/ns/operator/switches"
-)
+const switchesPath = "/v1/ns/operator/switches"
+
+// pathPrefix returns the context path without a trailing slash.
+func (c *Client) pathPrefix() string { return strings.TrimSuffix(cmp.Or(c.ContextPath, "/nacos"), "/") }
 
 // Switches returns the node's switches. Switches that the node lacks have their defaults.
 func (n *Node) Switches(ctx context.Context) (*naming.Switches, error) {
@@ -99,8 +100,8 @@ type pauseSwitches struct {
 	Limited     map[string]int `json:"limitedUrlMap"`
 }
 
-func (p *pauseSwitches) pause(rejected string) {
-	p.resume()
+func (p *pauseSwitches) pause(contextPath, rejected string) {
+	p.resume(contextPath)
 	if p.Limited == nil {
 		p.Limited = map[string]int{}
 	}
@@ -117,7 +118,7 @@ func (p *pauseSwitches) pause(rejected string) {
 	}
 }
 
-func (p *pauseSwitches) resume() {
+func (p *pauseSwitches) resume(contextPath string) {
 	if p.Limited[pausedMarker] == 0 {
 		return
 	}
@@ -133,13 +134,13 @@ func (p *pauseSwitches) resume() {
 // which the node loses when it restarts. If an operator sets a cluster-wide switch during the
 // pause, the whole cluster gets the switches of a paused node.
 func (n *Node) Pause(ctx context.Context, rejected string) error {
-	_, err := n.updateSwitches(ctx, func(p *pauseSwitches) { p.pause(rejected) })
+	_, err := n.updateSwitches(ctx, func(p *pauseSwitches) { p.pause(n.client.pathPrefix(), rejected) })
 	return err
 }
 
 // Resume undoes [Node.Pause] and reports whether the node was paused.
 func (n *Node) Resume(ctx context.Context) (bool, error) {
-	return n.updateSwitches(ctx, func(p *pauseSwitches) { p.resume() })
+	return n.updateSwitches(ctx, func(p *pauseSwitches) { p.resume(n.client.pathPrefix()) })
 }
 
 func (n *Node) updateSwitches(ctx context.Context, update func(*pauseSwitches)) (changed bool, err error) {
@@ -174,7 +175,7 @@ func (n *Node) updateSwitches(ctx context.Context, update func(*pauseSwitches)) 
 // PausedSwitches returns switches that make a node start paused, with [RejectInstances].
 func (c *Client) PausedSwitches() []byte {
 	p := pauseSwitches{HealthCheck: true}
-	p.pause(RejectInstances)
+	p.pause(c.pathPrefix(), RejectInstances)
 	body, _ := json.Marshal(p) // cannot fail
 	return body
 }

@@ -22,6 +22,7 @@ func (n *localNode) newClient(address string, o api.Options) *client {
 	if o.Token == nil {
 		o.Token = func() string { return n.env.SavedToken(address) }
 	}
+	o.ContextPath = n.cfg.ContextPath
 	return &client{api.New(address, o), n.env}
 }
 

@@ -65,6 +65,7 @@ func (n *localNode) prepare() (err error) {
 	if err != nil {
 		return &UsageError{fmt.Errorf("the settings of this home are not valid for Nactor: %w", err)}
 	}
+	n.client.ContextPath = n.cfg.ContextPath
 	n.self = settings.Peer{Host: n.cfg.IP, Port: n.cfg.Port}.String()
 	return n.authenticate()
 }

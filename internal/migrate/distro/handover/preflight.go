@@ -282,7 +282,7 @@ func (p *preflight) checkConfigs() {
 	if p.denialReason("") == "" {
 		return
 	}
-	anonymous := nacosclient.New(p.java[0], nacosclient.Options{Timeout: requestTimeout}) // with a token, any password would be accepted
+	anonymous := nacosclient.New(p.java[0], nacosclient.Options{Timeout: requestTimeout, ContextPath: p.client.ContextPath}) // with a token, any password would be accepted
 	defer anonymous.Close()
 	if anonymous.HasDefaultPassword(p.ctx) {
 		p.add("administrator", Warning, "the user nacos has Nacos's default password", "change it: Nactor migrates all users unchanged")
@@ -301,7 +301,7 @@ func (p *preflight) checkConfigs() {
 // denialReason returns why a request to list services with this token is denied, or "" if it is
 // not.
 func (p *preflight) denialReason(token string) string {
-	c := nacosclient.New(p.java[0], nacosclient.Options{Timeout: requestTimeout, Token: func() string { return token }})
+	c := nacosclient.New(p.java[0], nacosclient.Options{Timeout: requestTimeout, ContextPath: p.client.ContextPath, Token: func() string { return token }})
 	defer c.Close()
 	_, err := c.Get(p.ctx, "/v1/ns/service/list", url.Values{"pageNo": {"1"}, "pageSize": {"1"}})
 	if r, ok := errors.AsType[*nacosclient.StatusError](err); ok && r.Status == http.StatusForbidden {

@@ -1,0 +1,70 @@
+package settings
+
+import (
+	"path"
+	"regexp"
+	"slices"
+	"strings"
+)
+
+var contextPathPattern = regexp.MustCompile(`^[\w/.~@+-]*$`)
+
+// contextPath returns the first context path that is not the default. The default is served in any
+// case, and shipped files set it explicitly.
+func (r *reader) contextPath() string {
+	found := ContextPath
+	for _, key := range []string{keyContextPath, keyContextPath2, keyContextPath3} {
+		def := ContextPath
+		if value, ok := findKey(r.p.file, key); ok && value == "" {
+			def = "/" // as in Spring
+		}
+		switch p := path.Clean("/" + strings.TrimSpace(r.string(key, def))); {
+		case !contextPathPattern.MatchString(p):
+			r.problem(key, "is not a path such as /nacos or /")
+		case found == ContextPath:
+			found = p
+		case p != ContextPath && p != found:
+			r.warn(key, "is ignored: the context path is already "+found)
+		}
+	}
+	return found
+}
+
+// console reports whether the web console is served.
+func (r *reader) console() bool {
+	switch r.string(keyDeployment, "merged") {
+	case "server":
+		return false
+	case "console":
+		r.warn(keyDeployment, "is not supported: this is a full server, and every node has the console")
+	}
+	return r.bool(keyConsole, true)
+}
+
+// metrics reports whether /actuator/prometheus is served. Unlike in Spring, it is unless a setting
+// takes it off the HTTP port.
+func (r *reader) metrics(port int) bool {
+	listed := func(key, def string) bool {
+		return slices.ContainsFunc(r.list(key, def), func(id string) bool { return id == "*" || strings.EqualFold(id, "prometheus") })
+	}
+	const allEnabled, enabled, access = "management.endpoints.enabled-by-default", "management.endpoint.prometheus.enabled", "management.endpoint.prometheus.access"
+	const ownPort = "management.server.port"
+	serve := true
+	for _, rule := range []struct {
+		key    string
+		closes bool
+	}{
+		{keyExposed, !listed(keyExposed, "*")},
+		{keyHidden, listed(keyHidden, "")},
+		{allEnabled, !r.bool(allEnabled, true) && !r.isSet(enabled) && !r.isSet(access)},
+		{enabled, !r.bool(enabled, true)},
+		{access, strings.EqualFold(r.string(access, ""), "none")},
+		{ownPort, r.int(ownPort, port, -1, 65535) != port},
+	} {
+		if rule.closes {
+			serve = false
+			r.warn(rule.key, "turns off /actuator/prometheus: there is no separate management port. /actuator/health stays on the HTTP port")
+		}
+	}
+	return serve
+}
