@@ -29,7 +29,7 @@ func TestCustomContextPath(t *testing.T) {
 			want("GET", prefix+"/console/main.js", "", "200 //")
 			if prefix != "" {
 				var req fasthttp.Request
-				req.SetRequestURI(prefix)
+				req.SetRequestURI("http://127.0.0.1" + prefix)
 				if got := string(r.handle(&req).Header.Peek("Location")); got != prefix+"/" {
 					t.Errorf("%s redirects to %q", prefix, got)
 				}
