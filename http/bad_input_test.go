@@ -29,13 +29,6 @@ func TestBadInput(t *testing.T) {
 		}
 		return v.Encode()
 	}
-	many := func(n int) string {
-		var b strings.Builder
-		for i := range n {
-			fmt.Fprintf(&b, "k%d=v,", i)
-		}
-		return b.String()
-	}
 	type bad struct {
 		form string
 		code int
@@ -69,25 +62,24 @@ func TestBadInput(t *testing.T) {
 		{with("serviceName", "a\r\nb"), 400, "caused: parameter serviceName has control characters;"},
 		{with("serviceName", "a\xffb"), 400, "caused: parameter serviceName is not valid UTF-8;"},
 		{with("serviceName", "a\xc0\xaf"), 400, "caused: parameter serviceName is not valid UTF-8;"},
-		{with("serviceName", strings.Repeat("x", 513)), 400, "caused: parameter serviceName is longer than 512 bytes;"},
+		{with("serviceName", strings.Repeat("x", 1025)), 400, "caused: parameter serviceName is longer than 1024 bytes;"},
 		{with("serviceName", strings.Repeat("x", 20000)), 400, "caused: parameter serviceName is longer than 1024 bytes;"},
-		{with("serviceName", strings.Repeat("g", 129)+"@@s"), 400, "caused: parameter groupName is longer than 128 bytes;"},
+		{with("serviceName", strings.Repeat("g", 1025)+"@@s"), 400, "caused: parameter serviceName is longer than 1024 bytes;"},
 		{with("serviceName", "s", "groupName", "g\x01"), 400, "caused: parameter groupName has control characters;"},
 		{with("namespaceId", "n@@m"), 400, `caused: service "n@@m@@DEFAULT_GROUP@@s" is illegal: '@@' separates namespace, group and name, which must not be empty or end with '@';`},
-		{with("namespaceId", strings.Repeat("n", 129)), 400, "caused: parameter namespaceId is longer than 128 bytes;"},
+		{with("namespaceId", strings.Repeat("n", 1025)), 400, "caused: parameter namespaceId is longer than 1024 bytes;"},
 		{with("namespaceId", "\xff"), 400, "caused: parameter namespaceId is not valid UTF-8;"},
-		{with("clusterName", strings.Repeat("c", 65)), 400, "caused: parameter clusterName is longer than 64 bytes;"},
+		{with("clusterName", strings.Repeat("c", 1025)), 400, "caused: parameter clusterName is longer than 1024 bytes;"},
 		{with("clusterName", "c\n"+"c"), 400, "caused: parameter clusterName has control characters;"},
-		{with("ip", strings.Repeat("1", 129)), 400, "caused: parameter ip is longer than 128 bytes;"},
+		{with("ip", strings.Repeat("1", 1025)), 400, "caused: parameter ip is longer than 1024 bytes;"},
 		{with("ip", "1.1.1.1\x00"), 400, "caused: parameter ip has control characters;"},
 		{with("ip", "\xfe"), 400, "caused: parameter ip is not valid UTF-8;"},
 		{with("metadata", "a=b,c"), 500, "caused: metadata format incorrect:a=b,c;"},
 		{with("metadata", `{"a":{"b":1}}`), 500, `caused: metadata format incorrect:{"a":{"b":1}};`},
 		{with("metadata", "a=\xff"), 400, "caused: parameter metadata is not valid UTF-8;"},
-		{with("metadata", many(65)), 400, "caused: metadata has 65 keys, at most 64 are allowed;"},
-		{with("metadata", "a="+strings.Repeat("v", 8<<10)), 400, "caused: metadata has 8193 bytes, at most 8192 are allowed;"},
+		{with("metadata", "a="+strings.Repeat("v", 1<<20)), 400, "caused: metadata has 1048577 bytes, at most 1048576 are allowed;"},
 		{with("metadata", strings.Repeat("[", 100_000)), 500, "caused: metadata format incorrect:" + strings.Repeat("[", 256) + "…;"},
-		{strings.Repeat("a&", 1000), 400, "caused: more than 1000 parameters;"},
+		{strings.Repeat("a&", 10_000), 400, "caused: more than 10000 parameters;"},
 	}
 	beats := []bad{
 		{`{`, 500, broken + "not JSON;"},
@@ -115,9 +107,8 @@ func TestBadInput(t *testing.T) {
 		{`{"ip":"1.1.1.1","port":80,"metadata":[]}`, 500, broken + "wrong type of member metadata;"},
 		{`{"ip":"1.1.1.1","port":80,"metadata":{"a":{"b":1}}}`, 500, broken + "wrong type of member metadata;"},
 		{`{"ip":"1.1.1.1\u0000","port":80}`, 400, "caused: parameter ip has control characters;"},
-		{`{"ip":"1.1.1.1","port":80,"cluster":"` + strings.Repeat("c", 65) + `"}`, 400, "caused: parameter clusterName is longer than 64 bytes;"},
-		{`{"ip":"1.1.1.1","port":80,"metadata":{"a":"` + strings.Repeat("v", 8<<10) + `"}}`, 400, "caused: metadata has 8193 bytes, at most 8192 are allowed;"},
-		{`{"ip":"1.1.1.1","port":80,"x":"` + strings.Repeat("v", 64<<10) + `"}`, 400, "caused: parameter beat is larger than 65536 bytes;"},
+		{`{"ip":"1.1.1.1","port":80,"cluster":"` + strings.Repeat("c", 1025) + `"}`, 400, "caused: parameter cluster is longer than 1024 bytes;"},
+		{`{"ip":"1.1.1.1","port":80,"metadata":{"a":"` + strings.Repeat("v", 1<<20) + `"}}`, 400, "caused: metadata has 1048577 bytes, at most 1048576 are allowed;"},
 		{"{\"ip\":\"\xff\",\"port\":80}", 400, "caused: parameter beat is not valid UTF-8;"},
 	}
 	r := start(t)

@@ -90,9 +90,6 @@ type beatInfo struct {
 // parseBeat parses the JSON of a heartbeat. Malformed JSON or a field of the wrong type rejects the
 // whole heartbeat. Fields that Nacos does not know are ignored, and null counts as absent.
 func parseBeat(p *fastjson.Parser, b []byte) (beatInfo, error) {
-	if len(b) > maxBeat {
-		return beatInfo{}, naming.Invalid("parameter beat is larger than %d bytes", maxBeat)
-	}
 	if err := checkUTF8("beat", b); err != nil {
 		return beatInfo{}, err
 	}

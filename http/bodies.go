@@ -9,6 +9,7 @@ import (
 
 	"github.com/valyala/fasthttp"
 
+	"nactor/internal/budget"
 	"nactor/internal/naming"
 )
 
@@ -47,19 +48,14 @@ func (s *Server) expect(ctx *fasthttp.RequestCtx) int {
 	h.Del(fasthttp.HeaderExpect) // handled here; do not forward it
 	limit := s.maxBody(h)
 	n := h.ContentLength()
-	if n == chunked {
-		n = limit
-	}
 	r := s.newRequest(ctx)
 	defer r.release()
 	if n > limit {
 		r.reject(fasthttp.StatusRequestEntityTooLarge, "request body is larger than "+itoa(limit)+" bytes")
 	} else if r.checkTokenEarly() {
-		err := r.reserveMemory(int64(n) * bodyCost)
+		err := r.admitBody(n)
 		if err == nil && expectsContinue(h.RawHeaders()) {
-			// The reason phrase is free text. This one differs from continueResponse, so it is not
-			// dropped.
-			_, err = io.WriteString(ctx.Conn(), "HTTP/1.1 100 Go on\r\n\r\n")
+			err = s.sendContinue(ctx.Conn())
 		}
 		if err == nil {
 			return fasthttp.StatusContinue
@@ -70,6 +66,31 @@ func (s *Server) expect(ctx *fasthttp.RequestCtx) int {
 	status := ctx.Response.StatusCode()
 	s.metrics.requests.WithLabelValues("", "malformed", itoa(status)).Observe(0)
 	return status
+}
+
+// admitBody reserves memory for a body of n bytes, if it is large. A chunked body reserves as it
+// grows.
+func (r *request) admitBody(n int) error {
+	switch {
+	case n == chunked:
+		c := connOf(r.RequestCtx)
+		c.chunked, c.chunkedRead = r.reservation(), 0
+		c.chunked.conn = c
+	case n > largeBody:
+		return r.reserveMemory(int64(n) * bodyCost)
+	}
+	return nil
+}
+
+// sendContinue sends the interim response that a client has asked for.
+func (s *Server) sendContinue(c net.Conn) error {
+	// The deadline is still that of the previous response.
+	if err := c.SetWriteDeadline(time.Now().Add(s.cfg.WriteTimeout)); err != nil {
+		return err
+	}
+	// The reason phrase is free text. This one differs from continueResponse, so it is not dropped.
+	_, err := io.WriteString(c, "HTTP/1.1 100 Go on\r\n\r\n")
+	return err
 }
 
 // expectsContinue reports whether the client itself sent an Expect header.
@@ -103,30 +124,49 @@ func (r *request) checkTokenEarly() bool {
 // reservation is the memory that a request has reserved. fasthttp closes it when the response is
 // written or the connection ends.
 type reservation struct {
-	s *Server
-	n int64
+	budget *budget.Budget
+	n      int64
+	conn   *clientConn // set if the connection grows the reservation
+}
+
+// growTo raises the reservation to n bytes, and returns false if the budget is exhausted.
+func (h *reservation) growTo(n int64) bool {
+	if n > h.n && !h.budget.TryGrow(h.n, n-h.n) {
+		return false
+	}
+	h.n = max(h.n, n)
+	return true
 }
 
 // Close implements [io.Closer].
 func (h *reservation) Close() error {
-	h.s.cfg.Memory.Release(h.n)
+	if h.conn != nil {
+		h.conn.chunked = nil
+	}
+	h.budget.Release(h.n)
 	return nil
 }
 
 type reservationKey struct{}
 
-// reserveMemory reserves n bytes until the response is written. It returns a
-// [naming.KindUnavailable] error if the budget is exhausted.
-func (r *request) reserveMemory(n int64) error {
+// reservation returns the request's reservation, which may be empty.
+func (r *request) reservation() *reservation {
 	h, _ := r.UserValue(reservationKey{}).(*reservation)
 	if h == nil {
-		h = &reservation{s: r.s}
+		h = &reservation{budget: r.s.cfg.Memory}
 		r.SetUserValue(reservationKey{}, h)
 	}
-	if !r.s.cfg.Memory.TryGrow(h.n, n) {
-		return naming.Unavailable("this server has no memory left for large requests: retry later or use another node")
+	return h
+}
+
+var errNoMemory = naming.Unavailable("this server has no memory left for large requests: retry later or use another node")
+
+// reserveMemory reserves n more bytes until the response is written. It returns [errNoMemory] if the
+// budget is exhausted.
+func (r *request) reserveMemory(n int64) error {
+	if h := r.reservation(); !h.growTo(h.n + n) {
+		return errNoMemory
 	}
-	h.n += n
 	return nil
 }
 
@@ -139,7 +179,7 @@ type drainerKey struct{}
 // written. A client that is still sending when the connection closes never sees the response.
 // Draining is limited in time and size.
 func drainAfterResponse(ctx *fasthttp.RequestCtx) {
-	ctx.SetUserValue(drainerKey{}, drainer{ctx.Conn()})
+	ctx.SetUserValue(drainerKey{}, drainer{&connOf(ctx).pacedConn})
 }
 
 // Close implements [io.Closer].

@@ -92,6 +92,9 @@ func (r *request) catalogServices() error {
 		}
 		keys, total = naming.PageOf(found, no, size)
 	}
+	if err := r.reservePage(len(keys)); err != nil {
+		return err
+	}
 	var page []*naming.View
 	for _, k := range keys {
 		if v := r.s.cfg.Reader.View(k); v != nil {

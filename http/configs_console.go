@@ -23,8 +23,8 @@ func (r *request) checkSyntax() error {
 	if r.err != nil {
 		return r.err
 	}
-	if len(content) > configs.MaxContent {
-		return naming.Rejected("invalid content, over %d bytes", configs.MaxContent)
+	if len(content) > r.s.cfg.Limits.Body {
+		return naming.Rejected("invalid content, over %d bytes", r.s.cfg.Limits.Body)
 	}
 	if err := r.reserveMemory(int64(len(content)) * syntaxCheckCost); err != nil {
 		return err

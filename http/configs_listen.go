@@ -146,7 +146,7 @@ func (r *request) awaitChange(caller configs.Caller, probes []configs.Probe, tim
 	case <-released:
 		return nil, r.checkConfigsReady()
 	case <-timer.C:
-	case <-r.Done():
+	case <-r.s.stopping.Done():
 	}
 	return nil, nil
 }

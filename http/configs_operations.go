@@ -212,8 +212,12 @@ func (r *request) searchConfigs() error {
 		configResponse
 		Type string `json:"type"`
 	}
+	page := pageOf(found, no, size)
+	if err := r.reservePage(len(page)); err != nil {
+		return err
+	}
 	items, bytes := []item{}, 0
-	for _, f := range pageOf(found, no, size) {
+	for _, f := range page {
 		c, err := r.s.cfg.Configs.Read(configs.Name{Key: f.Key})
 		if err != nil {
 			return err

@@ -101,19 +101,16 @@ func TestShutdownEndsLongPolls(t *testing.T) {
 	}
 }
 
-// Content of the maximum size can be published even if it is fully escaped.
+// Content as large as the body limit of Nacos can be published even if it is fully escaped.
 func TestLargestConfig(t *testing.T) {
 	r := start(t)
-	content := strings.Repeat("ä", configs.MaxContent/2)
+	content := strings.Repeat("ä", 1<<20)
 	r.publish(t, "dataId=a&group=G&content="+url.QueryEscape(content))
 	if a := r.send("GET", configsPath+"?dataId=a&group=G", ""); a.code != 200 || a.body != content {
 		t.Errorf("%d, %d bytes", a.code, len(a.body))
 	}
 	if a := r.send("POST", configPathV2, "dataId=b&group=G&content="+url.QueryEscape(content)); a.code != 200 {
 		t.Errorf("v2 API: %.200v", a)
-	}
-	if a := r.send("POST", configsPath, "dataId=a&group=G&content="+url.QueryEscape(content+"a")); a.code != 500 || a.body != "caused: invalid content, over 2097152 bytes;" {
-		t.Errorf("one byte over the limit: %.200v", a)
 	}
 	if a := r.send("POST", "/v1/ns/instance", "serviceName="+strings.Repeat("a", 2<<20)); a.code != 413 {
 		t.Errorf("large body on another route: %.200v", a)

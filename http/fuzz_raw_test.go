@@ -31,7 +31,7 @@ func FuzzHTTPRaw(f *testing.F) {
 	f.Fuzz(func(t *testing.T, raw []byte) {
 		fake.reset()
 		c := &scriptedConn{in: bytes.NewReader(raw)}
-		_ = s.fast.ServeConn(c) // the error only describes the invalid input
+		_ = s.fast.ServeConn(s.newConn(c)) // the error only describes the invalid input
 		if text := logged.String(); strings.Contains(text, "panic") {
 			t.Fatalf("panic: %s", text)
 		}

@@ -150,9 +150,9 @@ func TestEveryRouteIsBounded(t *testing.T) {
 	r := handlerRig(t)
 	for _, rt := range routes() {
 		a := r.send(rt.method, rt.path+"?"+strings.Repeat("a&", maxParams), "")
-		want := "caused: more than 1000 parameters;"
+		want := "caused: more than 10000 parameters;"
 		if isV2(rt.path) {
-			want = `{"code":20002,"message":"parameter validate error","data":"more than 1000 parameters"}`
+			want = `{"code":20002,"message":"parameter validate error","data":"more than 10000 parameters"}`
 		}
 		if a.code != 400 || a.body != want {
 			t.Errorf("%s %s: %v", rt.method, rt.path, a)

@@ -1,29 +1,58 @@
 package http
 
 import (
+	"fmt"
 	"log/slog"
 	"net"
 	"strings"
-	"sync"
 	"syscall"
 	"time"
 
 	"github.com/valyala/fasthttp"
 
 	"nactor/internal/errno"
-	"nactor/internal/socket"
 )
 
-// retryListener is a listener that survives resource exhaustion. fasthttp stops on any Accept error
-// but a timeout, after which it waits a second and retries. Accepted connections are wrapped in
-// [pacedConn].
-type retryListener struct {
+// listener accepts connections within the limits, and wraps them in [clientConn].
+type listener struct {
 	net.Listener
-	read, write time.Duration // timeouts
+	s          *Server
+	lastLogged time.Time // of a rejection
 }
 
 // Accept implements [net.Listener].
-func (l retryListener) Accept() (net.Conn, error) {
+func (l *listener) Accept() (net.Conn, error) {
+	for {
+		raw, err := l.accept()
+		if err != nil {
+			return nil, err
+		}
+		c := l.s.newConn(raw)
+		status, reason := c.set.add(c, l.s.cfg.Limits)
+		if status == 0 {
+			return c, nil
+		}
+		l.reject(raw, status, reason)
+	}
+}
+
+// reject responds in plaintext and closes the connection. It must not block, so it cannot wait for a
+// TLS handshake.
+func (l *listener) reject(c net.Conn, status int, reason string) {
+	if time.Since(l.lastLogged) > time.Minute {
+		l.lastLogged = time.Now()
+		l.s.cfg.Logger.Warn("rejected an HTTP connection", "from", c.RemoteAddr(), "reason", reason)
+	}
+	if wrapper, ok := c.(interface{ NetConn() net.Conn }); ok {
+		c = wrapper.NetConn()
+	}
+	_, _ = fmt.Fprintf(c, "HTTP/1.1 %d %s\r\nConnection: close\r\nContent-Type: text/plain\r\nContent-Length: %d\r\n\r\n%s", status, fasthttp.StatusMessage(status), len(reason), reason)
+	c.Close()
+}
+
+// accept survives resource exhaustion. fasthttp stops on any Accept error but a timeout, after
+// which it waits a second and retries.
+func (l *listener) accept() (net.Conn, error) {
 	c, err := l.Listener.Accept()
 	// Retry sooner than fasthttp would: a backlog of closed connections exhausts the descriptors
 	// again and again, each time for a moment.
@@ -34,10 +63,7 @@ func (l retryListener) Accept() (net.Conn, error) {
 	if isTemporary(err) {
 		return nil, temporaryError{err}
 	}
-	if err != nil {
-		return nil, err
-	}
-	return &pacedConn{Conn: socket.Direct(c), reads: slidingDeadline{timeout: l.read}, writes: slidingDeadline{timeout: l.write}}, nil
+	return c, err
 }
 
 // isTemporary reports whether an Accept error is worth retrying.
@@ -51,44 +77,6 @@ type temporaryError struct{ error }
 func (temporaryError) Timeout() bool   { return true }
 func (temporaryError) Temporary() bool { return true }
 func (p temporaryError) Unwrap() error { return p.error }
-
-// connSet tracks the open connections.
-type connSet struct {
-	mu   sync.Mutex
-	open map[net.Conn]struct{}
-}
-
-// onState is fasthttp's ConnState callback.
-func (c *connSet) onState(nc net.Conn, state fasthttp.ConnState) {
-	switch state {
-	case fasthttp.StateNew:
-		c.mu.Lock()
-		if c.open == nil {
-			c.open = map[net.Conn]struct{}{}
-		}
-		c.open[nc] = struct{}{}
-		c.mu.Unlock()
-	case fasthttp.StateClosed, fasthttp.StateHijacked:
-		c.mu.Lock()
-		delete(c.open, nc)
-		c.mu.Unlock()
-	}
-}
-
-func (c *connSet) count() int {
-	c.mu.Lock()
-	defer c.mu.Unlock()
-	return len(c.open)
-}
-
-func (c *connSet) closeAll() int {
-	c.mu.Lock()
-	defer c.mu.Unlock()
-	for nc := range c.open {
-		nc.Close()
-	}
-	return len(c.open)
-}
 
 // fastLog adapts slog to fasthttp's logger.
 type fastLog struct{ *slog.Logger }

@@ -6,6 +6,17 @@ import (
 	"github.com/valyala/fasthttp"
 )
 
+// onReadError handles a request that could not be read with the regular buffer.
+func (s *Server) onReadError(ctx *fasthttp.RequestCtx, err error) {
+	if c := connOf(ctx); errors.As(err, new(*fasthttp.ErrSmallBuffer)) && len(c.buffered) == readBufferSize {
+		if s.serveLargeHeader(c) {
+			return // the connection is closed, so fasthttp's own response is not sent
+		}
+		c.noMemory = true
+	}
+	s.malformed(ctx, err)
+}
+
 // malformed responds to input that fasthttp could not parse as a request. It does not use the text
 // of fasthttp's errors, which echoes the input.
 func (s *Server) malformed(ctx *fasthttp.RequestCtx, err error) {
@@ -13,7 +24,11 @@ func (s *Server) malformed(ctx *fasthttp.RequestCtx, err error) {
 	var small *fasthttp.ErrSmallBuffer
 	var timed interface{ Timeout() bool }
 	switch {
+	case connOf(ctx).noMemory:
+		status, text = fasthttp.StatusServiceUnavailable, errNoMemory.Error()
+		drainAfterResponse(ctx)
 	case errors.As(err, &small):
+		drainAfterResponse(ctx)
 		status, text = fasthttp.StatusRequestHeaderFieldsTooLarge, "request line and headers are larger than "+itoa(s.cfg.Limits.Header)+" bytes"
 	case errors.Is(err, fasthttp.ErrBodyTooLarge):
 		status, text = fasthttp.StatusRequestEntityTooLarge, "request body is larger than "+itoa(s.maxBody(&ctx.Request.Header))+" bytes"

@@ -7,7 +7,7 @@ import "nactor/internal/naming"
 // false for anything else, including invalid JSON.
 func parsePlainBeat(b []byte) (beatInfo, bool) {
 	var zero beatInfo
-	if len(b) > maxBeat || checkUTF8("beat", b) != nil {
+	if checkUTF8("beat", b) != nil {
 		return zero, false
 	}
 	out := beatInfo{present: true, weight: 1, ephemeral: true}

@@ -62,10 +62,10 @@ func TestRawRequests(t *testing.T) {
 		{"lowercase method", "get " + list + " HTTP/1.1\r\n" + host + "\r\n", "405 unknown method"},
 		{"another host", "GET http://evil" + list + " HTTP/1.1\r\n" + host + "\r\n", "400 the request target names another host"},
 		{"absolute", "GET http://node" + list + " HTTP/1.1\r\n" + host + "\r\n", "200 "},
-		{"long header", get(host + "X: " + strings.Repeat("x", 17<<10) + "\r\n"), "431 request line and headers are larger than 16384 bytes"},
-		{"long query", "GET " + list + strings.Repeat("x", 17<<10) + " HTTP/1.1\r\n" + host + "\r\n", "431 request line and headers are larger than 16384 bytes"},
-		{"Expect, body too large", post("Content-Length: 2000000\r\nExpect: 100-continue\r\n", ""), "413 request body is larger than 1048576 bytes"},
-		{"Expect, config content within the limit", "POST /nacos/v1/cs/configs HTTP/1.1\r\n" + host + "Content-Length: 2000000\r\nExpect: 100-continue\r\n\r\n", "408 the request did not arrive in time"},
+		{"long header", get(host + "X: " + strings.Repeat("x", 513<<10) + "\r\n"), "431 request line and headers are larger than 524288 bytes"},
+		{"long query", "GET " + list + strings.Repeat("x", 513<<10) + " HTTP/1.1\r\n" + host + "\r\n", "431 request line and headers are larger than 524288 bytes"},
+		{"Expect, body too large", post("Content-Length: 3000000\r\nExpect: 100-continue\r\n", ""), "413 request body is larger than 2097152 bytes"},
+		{"Expect, config content within the limit", "POST /nacos/v1/cs/configs HTTP/1.1\r\n" + host + "Content-Length: 3000000\r\nExpect: 100-continue\r\n\r\n", "408 the request did not arrive in time"},
 		{"gzip", post("Content-Encoding: gzip\r\nContent-Length: 1\r\n", "x"), "415 request bodies must not be compressed"},
 		{"raw braces", "GET " + list + `&x={"a":"b;c"} HTTP/1.1` + "\r\n" + host + "\r\n", "200 "},
 		{"TLS", "\x16\x03\x01\x02\x00\x01\x00\x01\xfc\x03\x03", "408 the request did not arrive in time"},
@@ -102,14 +102,14 @@ func TestRawRequests(t *testing.T) {
 func TestLargeBody(t *testing.T) {
 	r := start(t)
 	a := r.send("POST", inst, "serviceName=s&ip=1.1.1.1&port=80&metadata="+strings.Repeat("x", 10<<20))
-	if a.code != 413 || a.body != "request body is larger than 1048576 bytes" {
+	if a.code != 413 || a.body != "request body is larger than 2097152 bytes" {
 		t.Errorf("10 MiB: %v", a)
 	}
 	if a := r.send("POST", "/v1/cs/configs", "dataId=d&group=g&content="+strings.Repeat("x", 10<<20)); a.code != 413 || a.body != "request body is larger than 6356992 bytes" {
 		t.Errorf("10 MiB of content: %v", a)
 	}
-	if a := r.send("POST", inst, "serviceName=s&ip=1.1.1.1&port=80&x="+strings.Repeat("x", 1000<<10)); a.code != 200 {
-		t.Errorf("1 MB: %v", a)
+	if a := r.send("POST", inst, "serviceName=s&ip=1.1.1.1&port=80&x="+strings.Repeat("x", 2000<<10)); a.code != 200 {
+		t.Errorf("2 MB: %v", a)
 	}
 }
 

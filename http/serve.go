@@ -17,8 +17,8 @@ import (
 	"nactor/internal/naming"
 )
 
-// maxParams is Tomcat's limit divided by ten; the busiest endpoint takes fourteen.
-const maxParams = 1000
+// maxParams is Tomcat's limit.
+const maxParams = 10_000
 
 // endpoint is a route with its precomputed properties.
 type endpoint struct {

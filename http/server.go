@@ -3,6 +3,7 @@ package http
 import (
 	"context"
 	"fmt"
+	"math"
 	"net"
 	"strings"
 	"sync/atomic"
@@ -15,6 +16,7 @@ import (
 type Server struct {
 	cfg          Config
 	fast         *fasthttp.Server
+	largeHeaders *fasthttp.Server // see serveLargeHeader
 	conns        connSet
 	metrics      *metrics
 	pushes       pushBaseline
@@ -29,6 +31,8 @@ type Server struct {
 	is142        bool              // responds as Nacos 1.4.2
 
 	released atomic.Pointer[chan struct{}] // closed by ReleaseLongPolls
+	stopping context.Context               // ends with Shutdown
+	stop     context.CancelFunc
 
 	upstream *fasthttp.Client // to Java nodes
 }
@@ -37,10 +41,11 @@ type Server struct {
 func New(cfg Config) *Server {
 	s := &Server{cfg: cfg.withDefaults(), methods: map[string]string{}, operations: append(configOperations(), v2Operations()...)}
 	s.is142 = strings.HasPrefix(s.cfg.Version, "1.")
+	s.stopping, s.stop = context.WithCancel(context.Background())
 	s.ReleaseLongPolls()
 	s.metrics = newMetrics(s)
 	s.upstream = &fasthttp.Client{
-		MaxConnsPerHost: s.cfg.Limits.Connections, MaxResponseBodySize: max(s.cfg.Limits.Body, maxConfigBody), NoDefaultUserAgentHeader: true,
+		MaxConnsPerHost: s.cfg.Limits.Connections, MaxResponseBodySize: s.cfg.Limits.maxContentsBody(), NoDefaultUserAgentHeader: true,
 		Dial: func(address string) (net.Conn, error) { return net.DialTimeout("tcp", address, forwardTimeout) },
 		// Do not retry on the same node: some writes are not idempotent.
 		RetryIfErr: func(*fasthttp.Request, int, error) (bool, bool) { return false, false },
@@ -76,12 +81,19 @@ func New(cfg Config) *Server {
 		}
 		unknown(ctx)
 	}
-	s.fast = &fasthttp.Server{
-		Handler:               s.withFastPath(r.Handler),
+	handler := s.withFastPath(r.Handler)
+	s.fast, s.largeHeaders = s.newFastServer(handler), s.newFastServer(handler)
+	s.fast.ErrorHandler = s.onReadError
+	s.largeHeaders.ReadBufferSize, s.largeHeaders.DisableKeepalive = s.cfg.Limits.Header, true
+	return s
+}
+
+func (s *Server) newFastServer(handler fasthttp.RequestHandler) *fasthttp.Server {
+	return &fasthttp.Server{
+		Handler:               handler,
 		ErrorHandler:          s.malformed,
 		ExpectHandler:         s.expect,
 		HeaderReceived:        s.onHeaders,
-		ConnState:             s.conns.onState,
 		Logger:                fastLog{s.cfg.Logger},
 		SecureErrorLogMessage: true,
 		NoDefaultServerHeader: true,
@@ -90,17 +102,15 @@ func New(cfg Config) *Server {
 		// request.parse reads multipart forms, with a size limit.
 		DisablePreParseMultipartForm: true,
 
-		ReadBufferSize:     s.cfg.Limits.Header,
+		ReadBufferSize:     readBufferSize,
 		WriteBufferSize:    8 << 10, // fits a list of twenty instances in one write
 		MaxRequestBodySize: s.cfg.Limits.Body,
-		Concurrency:        s.cfg.Limits.Connections,
-		MaxConnsPerIP:      s.cfg.Limits.ConnectionsByIP,
+		Concurrency:        math.MaxInt32, // see [listener]: fasthttp's rejection blocks on a TLS port
 		MaxRequestsPerConn: 100_000,
 		ReadTimeout:        s.cfg.ReadTimeout,
 		WriteTimeout:       s.cfg.WriteTimeout,
 		IdleTimeout:        s.cfg.IdleTimeout,
 	}
-	return s
 }
 
 // serves reports whether a route is enabled by the Config.
@@ -113,7 +123,7 @@ func (s *Server) serves(rt route) bool {
 
 // Serve accepts connections on ln. It returns nil after Shutdown.
 func (s *Server) Serve(ln net.Listener) error {
-	if err := s.fast.Serve(retryListener{ln, s.cfg.ReadTimeout, s.cfg.WriteTimeout}); err != nil {
+	if err := s.fast.Serve(&listener{Listener: ln, s: s}); err != nil {
 		return fmt.Errorf("serve HTTP on %v: %w", ln.Addr(), err)
 	}
 	return nil
@@ -131,6 +141,7 @@ func (s *Server) ReleaseLongPolls() {
 // idle. If ctx ends first, it closes the remaining connections.
 func (s *Server) Shutdown(ctx context.Context) error {
 	defer s.upstream.CloseIdleConnections()
+	s.stop()
 	err := s.fast.ShutdownWithContext(ctx)
 	if err == nil {
 		return nil

@@ -3,6 +3,7 @@ package http
 import (
 	"bytes"
 	"strings"
+	"unicode/utf8"
 
 	"nactor/internal/naming"
 )
@@ -27,6 +28,9 @@ func (r *request) springKey() naming.Key {
 }
 
 var separator = []byte("@@")
+
+// maxServiceV2 is the limit on service names in Nacos 2.5, which the v2 API follows.
+const maxServiceV2 = 512
 
 // keyOf returns the key for a trimmed serviceName parameter, with or without a group prefix.
 func (r *request) keyOf(name []byte) naming.Key {
@@ -60,5 +64,8 @@ func (r *request) keyOf(name []byte) naming.Key {
 		k, err = naming.NewKey(k.Namespace, k.Group, string(name))
 	}
 	r.setErrIf(err)
+	if r.v2 && utf8.RuneCountInString(k.Name) > maxServiceV2 {
+		r.setErr(naming.Invalid("parameter serviceName is longer than %d characters", maxServiceV2))
+	}
 	return k
 }

@@ -6,6 +6,8 @@ import (
 	"sync"
 	"time"
 
+	"google.golang.org/protobuf/proto"
+
 	"nactor/actors/actorpb"
 	"nactor/actors/clock"
 	"nactor/actors/replica"
@@ -39,8 +41,9 @@ type request struct {
 
 // Limits for each link.
 const (
-	maxWaiting = 20_000 // commands that wait for a response
-	maxBatch   = 256    // commands or replies in a message
+	maxWaiting    = 20_000  // commands that wait for a response
+	maxBatch      = 256     // commands or replies in a message
+	maxBatchBytes = 4 << 20 // a message takes no more of them once it has this size
 )
 
 // batchDelay is how long commands are batched while the previous batch has no response.
@@ -227,13 +230,16 @@ func (l *link) flush(batchTimer *time.Timer) bool {
 // held.
 func (l *link) ready() bool { return !l.batching || len(l.commands) >= maxBatch }
 
-// shift removes up to maxBatch elements from the head of a queue, and reports whether any remain.
-func shift[T any](queue *[]T) ([]T, bool) {
-	all := *queue
-	if len(all) <= maxBatch {
+// shift removes one batch from the head of a queue, and reports whether any elements remain.
+func shift[T proto.Message](queue *[]T) ([]T, bool) {
+	all, n := *queue, 0
+	for size := 0; n < min(len(all), maxBatch) && size < maxBatchBytes; n++ {
+		size += proto.Size(all[n])
+	}
+	if n == len(all) {
 		*queue = nil
 		return all, false
 	}
-	*queue = all[maxBatch:]
-	return all[:maxBatch:maxBatch], true
+	*queue = all[n:]
+	return all[:n:n], true
 }

@@ -2,7 +2,6 @@ package replication
 
 import (
 	"hash/fnv"
-	"slices"
 
 	"nactor/actors/actorpb"
 	"nactor/actors/clock"
@@ -108,7 +107,7 @@ func (l *link) serveDigest() bool {
 			peerMayHaveMore = peerMayHaveMore || m.Sums[i] != 0
 			now := l.r.cfg.Clock.Now()
 			for key, all := range l.r.cfg.Views.Registrations(int(p)) {
-				for chunk := range slices.Chunk(all, maxRegistrations) {
+				for chunk := range chunks(all) {
 					service := actorpb.EncodeService(key, chunk, now)
 					out.Services = append(out.Services, service)
 					if size, total = size+len(service), total+len(service); size > messageSize {

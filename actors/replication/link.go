@@ -1,6 +1,7 @@
 package replication
 
 import (
+	"iter"
 	"runtime"
 	"sync"
 	"time"
@@ -54,6 +55,27 @@ const (
 	// less than a node accepts. It is at least as large as a grain's batch.
 	maxRegistrations = 256
 )
+
+// maxChunkMetadata is the size of metadata at which a chunk ends early.
+const maxChunkMetadata = 4 << 20
+
+// chunks splits the registrations of a service into chunks that fit into a message.
+func chunks(all []naming.Registration) iter.Seq[[]naming.Registration] {
+	return func(yield func([]naming.Registration) bool) {
+		for rest := all; len(rest) > 0; {
+			n := 0
+			for size := 0; n < min(len(rest), maxRegistrations) && size < maxChunkMetadata; n++ {
+				if in := rest[n].Instance; in != nil {
+					size += in.Metadata.Size()
+				}
+			}
+			if !yield(rest[:n:n]) {
+				return
+			}
+			rest = rest[n:]
+		}
+	}
+}
 
 // batchDelay is how long changes that no caller waits for are batched.
 const batchDelay = 5 * time.Millisecond

@@ -81,7 +81,7 @@ func (r *Replicator) Publish(key naming.Key, changes []naming.Registration, awai
 	noPeers := len(r.links) == 0
 	r.mu.Unlock()
 	seq := uint64(0)
-	for part := range slices.Chunk(changes, maxRegistrations) {
+	for part := range chunks(changes) {
 		c := change{key: key, registrations: part, awaited: awaited, skipNode: skipNode}
 		if !noPeers && c.cacheable() {
 			c.encoded = r.encode(c)

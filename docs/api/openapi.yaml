@@ -5342,7 +5342,7 @@ components:
     metadata:
       name: metadata
       in: query
-      description: '`key=value,key=value` or a JSON object of strings, at most 64 keys and 8 KiB.'
+      description: '`key=value,key=value` or a JSON object of strings, at most 1 MiB.'
       schema: {type: string}
       example: zone=a
     protectThreshold:

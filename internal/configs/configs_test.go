@@ -135,8 +135,6 @@ func TestPublishCheck(t *testing.T) {
 	}{
 		{func(*Publish) {}, ""},
 		{func(p *Publish) { p.Content = " \n" }, "content is blank :  \n"},
-		{func(p *Publish) { p.Content = strings.Repeat("a", MaxContent) }, ""},
-		{func(p *Publish) { p.Content = strings.Repeat("a", MaxContent+1) }, "invalid content, over 2097152 bytes"},
 		{func(p *Publish) { p.Content = "a\xff" }, "invalid content, it is not UTF-8"},
 		{func(p *Publish) { p.Desc = text(128) }, ""},
 		{func(p *Publish) { p.Desc = text(129) }, "too long desc, over 128"},

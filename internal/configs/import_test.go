@@ -26,7 +26,7 @@ func TestPlanImport(t *testing.T) {
 			t.Errorf("%s: %d written, %+v, %v", tt.policy, len(c.Write), m, err)
 		}
 	}
-	large := strings.Repeat("x", MaxContent)
+	large := strings.Repeat("x", 2<<20)
 	if c, _, err := PlanImport([]*Publish{item("a", large), item("b", large)}, make([]*Config, 2), Abort, 2); err != nil || len(c.Write) != 2 {
 		t.Errorf("content that fits is counted twice: %v", err)
 	}

@@ -10,8 +10,8 @@ import (
 	"nactor/internal/naming"
 )
 
-// MaxContent is the maximum content size in bytes, the same as Nacos's limit over HTTP.
-const MaxContent = 2 << 20
+// MaxContent is the default limit on the size of content in bytes, as in Nacos.
+const MaxContent = 10 << 20
 
 // Limits on a config's attributes, in characters unless noted.
 const (
@@ -79,7 +79,7 @@ func SplitAddresses(list string) []string {
 	return strings.FieldsFunc(list, func(r rune) bool { return unicode.IsSpace(r) || strings.ContainsRune(",;，；、", r) })
 }
 
-// Check validates the request, with Nacos's error messages.
+// Check validates the request, with Nacos's error messages. The service checks the content's size.
 func (p *Publish) Check() error {
 	if err := p.Key.Check(); err != nil {
 		return err
@@ -87,8 +87,6 @@ func (p *Publish) Check() error {
 	switch {
 	case strings.TrimSpace(p.Content) == "":
 		return naming.Rejected("content is blank : %s", truncate(p.Content))
-	case len(p.Content) > MaxContent:
-		return naming.Rejected("invalid content, over %d bytes", MaxContent)
 	case !utf8.ValidString(p.Content):
 		return naming.Rejected("invalid content, it is not UTF-8")
 	case p.Variant == Beta && len(p.IPs) == 0:

@@ -199,7 +199,7 @@ func (s *Server) stream(_ any, stream grpc.ServerStream) (err error) {
 			if decode(in, &setup) != nil {
 				continue
 			}
-			created, err := s.addClient(t, setup, in.GetMetadata().GetHeaders()["app"])
+			created, err := s.addClient(t, newIdentity(setup, in.GetMetadata()))
 			if err != nil || s.cfg.Starting() {
 				s.cfg.Logger.Warn("rejected a 2.x client connection", "from", t.remote, "reason", err)
 				_ = stream.SendMsg(s.resetMessage("", ""))

@@ -6,6 +6,9 @@ import (
 	"slices"
 	"strings"
 	"time"
+
+	"nactor/internal/grpc/grpcpb"
+	"nactor/internal/naming"
 )
 
 // ClientInfo describes a connected client, for operators.
@@ -74,6 +77,9 @@ func (s *Server) Shrink(keep int, to Redirect) int {
 type identity struct {
 	version, app, tenant string
 	labels               map[string]string
+	// ip is the address that the client reports, if any. It differs from the connection's behind a
+	// proxy or NAT. It selects gray releases, and is never used for limits or authorization.
+	ip string
 }
 
 // Limits on a client's identity, which stays in memory while the client is connected.
@@ -82,10 +88,13 @@ const (
 	maxLabels   = 64
 )
 
-// newIdentity extracts the identity from a setup request. app is the request's "app" header.
-func newIdentity(setup setupRequest, app string) identity {
+// newIdentity extracts the identity from a setup request and its metadata.
+func newIdentity(setup setupRequest, meta *grpcpb.Metadata) identity {
 	out := identity{version: truncate(setup.ClientVersion), tenant: truncate(setup.Tenant), labels: map[string]string{}}
-	for _, a := range []string{app, setup.Labels["AppName"], "unknown"} {
+	if ip := strings.TrimSpace(meta.GetClientIp()); naming.CheckName("clientIp", ip) == nil {
+		out.ip = truncate(ip)
+	}
+	for _, a := range []string{meta.GetHeaders()["app"], setup.Labels["AppName"], "unknown"} {
 		if out.app = truncate(a); out.app != "" {
 			break
 		}

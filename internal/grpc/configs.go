@@ -48,7 +48,7 @@ const tagLabel = "Vipserver-Tag"
 
 // caller returns the client attributes that select a gray release of a config.
 func (c *client) caller() configs.Caller {
-	return configs.Caller{IP: c.transport.remote.Addr().String(), ClientTag: c.labels[tagLabel]}
+	return configs.Caller{IP: cmp.Or(c.ip, c.transport.remote.Addr().String()), ClientTag: c.labels[tagLabel]}
 }
 
 // codeNoConfig is Nacos's error code for a config that does not exist.

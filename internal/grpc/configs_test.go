@@ -111,6 +111,34 @@ func TestConfigPush(t *testing.T) {
 	})
 }
 
+// Behind a proxy, a beta release goes by the address that the client reports.
+func TestBetaBehindProxy(t *testing.T) {
+	r := newRig(t, nil)
+	key := configs.Key{Group: "G", DataID: "a"}
+	for variant, content := range map[configs.Variant]string{configs.Main: "main", configs.Beta: "beta"} {
+		if err := r.server.cfg.Configs.Publish(t.Context(), &configs.Publish{Name: configs.Name{Key: key, Variant: variant}, Content: content, IPs: []string{"127.0.0.77"}}); err != nil {
+			t.Fatal(err)
+		}
+	}
+	p := r.dial()
+	p.open()
+	setup := newPayload(typeSetup, []byte(`{}`))
+	setup.Metadata.ClientIp = "127.0.0.77"
+	if err := p.stream.SendMsg(setup); err != nil {
+		t.Fatal(err)
+	}
+	if _, body := p.call(typeConfigQuery, `{"dataId":"a","group":"G"}`); !strings.Contains(body, `"content":"beta"`) {
+		t.Error(body)
+	}
+	p.call(typeConfigListen, `{"listen":true,"configListenContexts":[{"dataId":"a","group":"G","md5":"`+configs.MD5("beta")+`"}]}`)
+	if got := r.server.cfg.Configs.Listeners(key); got["127.0.0.77"] != configs.MD5("beta") {
+		t.Errorf("listeners: %v", got)
+	}
+	if got := r.server.Clients()[0].Addr.Addr().String(); got != "127.0.0.1" {
+		t.Errorf("the connection is from %s", got)
+	}
+}
+
 func TestDisconnectRemovesConfigListeners(t *testing.T) {
 	r := newRig(t, nil)
 	p := r.dial()

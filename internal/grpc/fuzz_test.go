@@ -53,7 +53,7 @@ func FuzzAccept(f *testing.F) {
 	r := newRig(f, nil)
 	f.Fuzz(func(t *testing.T, kind byte, body []byte) {
 		tr := detachedTransport(2)
-		c, err := r.server.addClient(tr, setupRequest{}, "")
+		c, err := r.server.addClient(tr, newIdentity(setupRequest{}, nil))
 		if err != nil {
 			t.Fatal(err)
 		}
@@ -141,7 +141,7 @@ func FuzzFrames(f *testing.F) {
 		if r.server.Len() != 0 {
 			t.Fatal("the client was not removed")
 		}
-		c, err := r.server.addClient(tr, setupRequest{}, "")
+		c, err := r.server.addClient(tr, newIdentity(setupRequest{}, nil))
 		if err != nil {
 			t.Fatal(err)
 		}

@@ -192,8 +192,7 @@ func (s *Server) allClients() []*client {
 
 // addClient registers a client on a transport. It fails if the server is stopping or a connection
 // limit is reached.
-func (s *Server) addClient(t *transport, setup setupRequest, app string) (*client, error) {
-	id := newIdentity(setup, app)
+func (s *Server) addClient(t *transport, id identity) (*client, error) {
 	ip := t.remote.Addr().String()
 	s.mu.Lock()
 	defer s.mu.Unlock()

@@ -104,7 +104,7 @@ func TestAcceptor(t *testing.T) {
 		}
 		// Names have the same limits as over HTTP.
 		long := strings.Repeat("x", 2000)
-		for _, name := range []string{`"serviceName":"` + long + `"`, `"serviceName":"a\nb"`, `"serviceName":"s","groupName":"` + long[:129] + `"`, `"serviceName":"s","namespace":"\u0000"`} {
+		for _, name := range []string{`"serviceName":"` + long + `"`, `"serviceName":"a\nb"`, `"serviceName":"s","groupName":"` + long[:1022] + `"`, `"serviceName":"s","namespace":"\u0000"`} {
 			expect(p, typeInstance, `{`+name+`,"type":"registerInstance",`+instanceJSON("10.0.0.1")+`}`, 400, "parameter")
 			expect(p, typeSubscribe, `{`+name+`,"subscribe":true}`, 400, "parameter")
 		}

@@ -28,8 +28,8 @@ func TestNewKey(t *testing.T) {
 		{"n@@m", "", "s", Key{}, `service "n@@m@@DEFAULT_GROUP@@s"` + ambiguous},
 		{"", "", "a\nb", Key{}, "parameter serviceName has control characters"},
 		{"", "\xff", "s", Key{}, "parameter groupName is not valid UTF-8"},
-		{strings.Repeat("n", 129), "", "s", Key{}, "parameter namespaceId is longer than 128 bytes"},
-		{"", "", "g@@" + strings.Repeat("s", 513), Key{}, "parameter serviceName is longer than 512 bytes"},
+		{strings.Repeat("n", 1025), "", "s", Key{}, "parameter namespaceId is longer than 1024 bytes"},
+		{"", "", "g@@" + strings.Repeat("s", 1022), Key{}, "parameter serviceName is longer than 1024 bytes"},
 		{"n@", "", "s", Key{}, `service "n@@@DEFAULT_GROUP@@s"` + ambiguous},
 	}
 	for _, tt := range tests {

@@ -5,22 +5,13 @@ import (
 	"unicode/utf8"
 )
 
-// Limits for one set of metadata. Later versions of Nacos warn at 1 KiB.
-const (
-	MaxMetadataKeys  = 64
-	MaxMetadataBytes = 8 << 10
-)
+// MaxMetadataBytes limits the keys and values of one set of metadata. Nacos has no limit before
+// 2.3, and 1 KiB since.
+const MaxMetadataBytes = 1 << 20
 
 // CheckMetadata returns a [KindInvalid] error if the metadata is too large.
 func CheckMetadata(md Metadata) error {
-	size := 0
-	for _, p := range md {
-		size += len(p.Key) + len(p.Value)
-	}
-	switch {
-	case len(md) > MaxMetadataKeys:
-		return Invalid("metadata has %d keys, at most %d are allowed", len(md), MaxMetadataKeys)
-	case size > MaxMetadataBytes:
+	if size := md.Size(); size > MaxMetadataBytes {
 		return Invalid("metadata has %d bytes, at most %d are allowed", size, MaxMetadataBytes)
 	}
 	return nil
@@ -56,31 +47,21 @@ func CheckName[T string | []byte](param string, name T) error {
 	return nil
 }
 
-// Maximum name lengths in bytes, as in later versions of Nacos (ParamCheckRule).
-const (
-	maxNamespace = 128
-	maxGroup     = 128
-	maxService   = 512
-	maxCluster   = 64
-	maxIP        = 128
-)
-
 // Check returns a [KindInvalid] error if a part of the key is too long.
 func (k Key) Check() error {
 	switch {
-	case len(k.Namespace) > maxNamespace:
-		return tooLong("namespaceId", maxNamespace)
-	case len(k.Group) > maxGroup:
-		return tooLong("groupName", maxGroup)
-	case len(k.Name) > maxService:
-		return tooLong("serviceName", maxService)
+	case len(k.Namespace) > MaxName:
+		return tooLong("namespaceId", MaxName)
+	case len(k.Group)+len("@@")+len(k.Name) > MaxName: // clients send both in one parameter
+		return tooLong("serviceName", MaxName)
 	}
 	return nil
 }
 
-// Maximum lengths of a namespace's name and description in characters: the column sizes of Nacos's
-// tables.
+// Maximum lengths of a namespace's ID, name and description in characters: the column sizes of
+// Nacos's tables.
 const (
+	maxNamespace     = 128
 	maxNamespaceName = 128
 	maxNamespaceDesc = 256
 )
@@ -105,12 +86,7 @@ func (ns Namespace) Check() error {
 // Check returns a [KindInvalid] error if the address is invalid. Host names are allowed, as in
 // Nacos.
 func (a Addr) Check() error {
-	switch {
-	case len(a.IP) > maxIP:
-		return tooLong("ip", maxIP)
-	case len(a.Cluster) > maxCluster:
-		return tooLong("clusterName", maxCluster)
-	case a.Port < 0 || a.Port > 65535:
+	if a.Port < 0 || a.Port > 65535 {
 		return Invalid("port %d is not between 0 and 65535", a.Port)
 	}
 	if err := CheckName("ip", a.IP); err != nil {

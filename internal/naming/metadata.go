@@ -39,6 +39,14 @@ func (m Metadata) Get(key string) (string, bool) {
 	return "", false
 }
 
+// Size returns the total length of the keys and values.
+func (m Metadata) Size() (bytes int) {
+	for _, p := range m {
+		bytes += len(p.Key) + len(p.Value)
+	}
+	return bytes
+}
+
 // Map returns m as a new map, never nil.
 func (m Metadata) Map() map[string]string {
 	out := make(map[string]string, len(m))
@@ -79,7 +87,7 @@ func (m Metadata) Merge(over Metadata) Metadata {
 func (m Metadata) Without(drop Metadata) Metadata {
 	out := make(Metadata, 0, len(m))
 	for _, p := range m {
-		if _, ok := drop.Get(p.Key); !ok {
+		if _, ok := slices.BinarySearchFunc(drop, p, comparePairs); !ok {
 			out = append(out, p)
 		}
 	}

@@ -76,6 +76,9 @@ type Config struct {
 	PushTrusted       []netip.Prefix
 	HTTPMaxConns      int
 	HTTPMaxPerIP      int
+	HTTPMaxHeader     int    // bytes
+	HTTPMaxBody       int    // bytes
+	MaxContent        int    // bytes of a config
 	SnapshotThreshold uint64 // log entries between two snapshots of the store
 
 	UpgradeFrom1X        bool // if false on all nodes, a new cluster starts permanently in 2.0 mode

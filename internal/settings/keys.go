@@ -97,6 +97,11 @@ const (
 	keyPushTrusted      = "nactor.push.trusted-networks"
 	keyHTTPMaxConns     = "nactor.http.max-connections"
 	keyHTTPMaxPerIP     = "nactor.http.max-connections-per-ip"
+	keyTomcatMaxConns   = "server.tomcat.max-connections"
+	keyMaxHeader        = "server.max-http-header-size"
+	keyMaxBody          = "server.tomcat.max-http-form-post-size"
+	keyMaxContent       = "maxContent"
+	keyMaxMetadata      = "nacos.naming.service.metadata.length"
 	keyStoreSnapshot    = "nactor.store.snapshot-threshold"
 	keyUpgradeFrom1X    = "nacos.core.support.upgrade.from.1x"
 	keyUpgradeCheck     = "nactor.upgrade.check-interval"
@@ -181,7 +186,7 @@ var keys = []Key{
 	{keyTLSCiphers, "", "Like `server.ssl.ciphers`, for gRPC."},
 	{keyExpireInstance, "true", "false: instances that miss heartbeats become unhealthy but are not removed."},
 	{keyEmptyService, "60000", "Services without instances and metadata are removed after this time, in ms."},
-	{keyMaxInstances, "10000", "Maximum instances per service. Further registrations are rejected. 0: no limit."},
+	{keyMaxInstances, "0", "Maximum instances per service. Further registrations are rejected. 0: no limit."},
 	{keyPushDelay, "500", "Minimum interval between pushes of a service, in ms. Changes within it are batched."},
 	{keyAsVersion, NacosVersion, "`1.4.2`: run as a Nacos 1.4.2 node. See the [upgrade guide](upgrade-1x-to-2.md)."},
 	{keyMinAcks, "1", "Other nodes that must acknowledge a registration before the client gets a response. The response is sent anyway after 3 s, or if there are fewer nodes."},
@@ -190,13 +195,17 @@ var keys = []Key{
 	{keyJoin, "", "Same as `--join`."},
 	{keyDeadServer, "600000", "A dead node is removed from the raft group after this time, in ms, if three others remain."},
 	{keyStoreMinFree, "16MB", "Persistent writes are rejected when free disk space falls below this."},
-	{keyGRPCMaxMessage, "10485760", "Maximum size of a gRPC message from a 2.x client, in bytes."},
+	{keyGRPCMaxMessage, "10485760", "Maximum size of a gRPC message from a 2.x client, in bytes. `nacos.remote.server.grpc.sdk.max-inbound-message-size` raises it too."},
 	{keyGRPCMaxClients, "50000", "Maximum 2.x client connections per node. Further clients are redirected to another node. 0: no limit. Nacos's file `data/loader/limitRule` overrides this."},
 	{keyGRPCMaxPerIP, "0", "Maximum 2.x client connections per IP address. 0: no limit."},
 	{keyCheckThisHost, "false", "true: health checks of persistent instances may also target this machine. That lets users probe its ports."},
 	{keyPushTrusted, "", "Networks, such as `10.0.0.0/8`, in which a 1.x client may receive UDP pushes at an address other than the one it connects from. For clients behind a proxy."},
 	{keyHTTPMaxConns, "20000", "Maximum open HTTP connections. Further ones are rejected."},
-	{keyHTTPMaxPerIP, "5000", "Maximum open HTTP connections per IP address. Raise it behind a load balancer that hides client addresses."},
+	{keyHTTPMaxPerIP, "10000", "Maximum open HTTP connections per IP address. Raise it behind a load balancer that hides client addresses."},
+	{keyTomcatMaxConns, "", "Raises the defaults of both limits on HTTP connections."},
+	{keyMaxHeader, "512KB", "Maximum size of the URL and headers of a request. Can only be raised. Also as `server.max-http-request-header-size`."},
+	{keyMaxBody, "2MB", "Maximum size of a request body; three times as much for configs. Can only be raised. Also as `spring.servlet.multipart.max-file-size`."},
+	{keyMaxContent, "10485760", "Maximum size of a config's content, in bytes. Can only be raised."},
 	{keyStoreSnapshot, "8192", "Raft log entries between snapshots, in cluster mode. The log is also compacted at 32 MiB, which keeps `raft.db` at about 100 MB or less."},
 	{keyUpgradeFrom1X, "true", "false on all nodes: a new cluster starts in 2.0 mode, without double write, and rejects 1.X nodes. If other nodes have true, a node with false stays unready and reports why."},
 	{keyUpgradeCheck, "5000", "Interval between checks of whether this node is ready to upgrade to 2.0, in ms; at least 100."},

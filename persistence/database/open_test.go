@@ -77,7 +77,7 @@ func testManyRows(t *testing.T, server *databasetest.Server) {
 	}
 	o := options(t, d)
 	s, stop := open(t, o)
-	largest := strings.Repeat("'\n", configs.MaxContent/2)
+	largest := strings.Repeat("'\n", 1<<20)
 	publish(t, s, "largest", largest)
 	if get(t, s, "largest").Content != largest {
 		t.Error("the largest content did not round-trip")

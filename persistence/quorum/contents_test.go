@@ -10,6 +10,7 @@ import (
 	"nactor/internal/auth"
 	"nactor/internal/configs"
 	"nactor/internal/naming"
+	"nactor/persistence/entries"
 	"nactor/persistence/records"
 	"nactor/persistence/storetest"
 	"nactor/test/proctest"
@@ -47,8 +48,8 @@ func TestClusterConfigs(t *testing.T) {
 	})
 }
 
-// The largest content can be replaced on any node, although the write holds both the old and the
-// new content.
+// The largest content can be replaced on any node, although the old content goes into the
+// history.
 func TestClusterLargestConfig(t *testing.T) {
 	t.Parallel()
 	inVirtualTime(t, func(t *testing.T) {
@@ -56,7 +57,7 @@ func TestClusterLargestConfig(t *testing.T) {
 		c.leader()
 		n := configs.Name{Key: configs.Key{Group: "G", DataID: "large"}}
 		for i := range c.nodes {
-			p := configs.Publish{Name: n, Content: strings.Repeat(fmt.Sprint(i), configs.MaxContent)}
+			p := configs.Publish{Name: n, Content: strings.Repeat(fmt.Sprint(i), entries.MaxBatch-4<<10)}
 			s := c.nodes[i].Configurations()
 			if err := s.Change(t.Context(), []configs.Name{n}, func(current []*configs.Config) (configs.Changes, error) { return p.Apply(current[0], 1) }); err != nil {
 				t.Fatal(err)
@@ -77,7 +78,7 @@ func TestClusterLargestImport(t *testing.T) {
 		s := c.nodes[0].Configurations()
 		var list []*configs.Publish
 		var names []configs.Name
-		for i, size := range []int{configs.MaxContent, configs.MaxContent, 1 << 20} {
+		for i, size := range []int{2 << 20, 2 << 20, 1 << 20} {
 			p := &configs.Publish{Name: configs.Name{Key: configs.Key{Group: "G", DataID: fmt.Sprint(i)}}, Content: strings.Repeat("x", size)}
 			list, names = append(list, p), append(names, p.Name)
 		}

@@ -152,7 +152,7 @@ func (r *Store) Submit(b file.Batch, done func(error)) {
 		return
 	}
 	j := raftJob{entries.AppendBatch(nil, b), b.Size(), done}
-	err := naming.Invalid("%d records in %d bytes cannot be stored at once, at most %d bytes can: split them", len(b.Changes), len(j.encoded), entries.MaxBatch)
+	err := naming.Invalid("cannot replicate %d bytes: a cluster stores at most %d bytes at once. Split the data, or use an external database for configs", len(j.encoded), entries.MaxBatch)
 	if len(j.encoded) <= entries.MaxBatch {
 		err = r.enqueue(j)
 	}

@@ -235,7 +235,7 @@ func (c *ConfigStore) Change(ctx context.Context, names []configs.Name, compute 
 		return err
 	}
 	if err := submit(ctx, c.log, rest); err != nil {
-		return naming.Unavailable("the configs were written, but not the history of the new ones: %w", err)
+		return naming.Unavailable("the configs were written, but not their history: %w", err)
 	}
 	return nil
 }
@@ -261,8 +261,8 @@ const maxReadBytes = 64 << 20
 const maxBatchContent = 5 << 20
 
 // compute builds a batch that applies only if none of the records that it read has changed. The
-// history entry of a new config duplicates its content; if the two do not fit into one batch, the
-// history is returned as rest, to be written afterwards.
+// history contains content too; if both do not fit into one batch, the history is returned as rest,
+// to be written afterwards.
 func (c *ConfigStore) compute(tx *bbolt.Tx, names []configs.Name, compute func([]*configs.Config) (configs.Changes, error)) (b, rest file.Batch, err error) {
 	settings := tx.Bucket(file.BucketSettings)
 	current := make([]*configs.Config, len(names))
@@ -305,8 +305,7 @@ func (c *ConfigStore) compute(tx *bbolt.Tx, names []configs.Name, compute func([
 	return b, rest, nil
 }
 
-// splitHistory removes and returns the history entries of new configs if the changes are too large
-// for one batch.
+// splitHistory removes and returns the history entries if the changes are too large for one batch.
 func splitHistory(changes *configs.Changes) (rest []*configs.HistoryEntry) {
 	size := 0
 	for _, w := range changes.Write {
@@ -318,12 +317,7 @@ func splitHistory(changes *configs.Changes) (rest []*configs.HistoryEntry) {
 	if size <= maxBatchContent {
 		return nil
 	}
-	changes.History = slices.DeleteFunc(changes.History, func(p *configs.HistoryEntry) bool {
-		if p.Op == configs.Inserted {
-			rest = append(rest, p)
-		}
-		return p.Op == configs.Inserted
-	})
+	rest, changes.History = changes.History, nil
 	return rest
 }
 

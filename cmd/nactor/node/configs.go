@@ -15,7 +15,7 @@ import (
 
 // openConfigs loads the configs and watches for changes by other nodes until the node stops.
 func (p *platform) openConfigs() (err error) {
-	cfg := service.Config{Store: p.data.Configurations(), Logger: p.logs.Main, HistoryRetention: p.cfg.HistoryRetention, Unlimited: !p.cfg.LimitConfigs}
+	cfg := service.Config{Store: p.data.Configurations(), Logger: p.logs.Main, HistoryRetention: p.cfg.HistoryRetention, Unlimited: !p.cfg.LimitConfigs, MaxContent: p.cfg.MaxContent}
 	if p.storage.raft != nil {
 		cfg.PrunesHistory = p.storage.raft.IsLeader
 	}

@@ -82,7 +82,7 @@ func (l *listeners) httpConfig() http.Config {
 		Logger: l.logs.Main, SetLogLevel: l.logs.SetLevel, Metrics: l.metrics(), OpenAPI: api.OpenAPI,
 		Version: l.cfg.AsVersion, Functions: l.cfg.Functions, Standalone: l.cfg.Mode == settings.Standalone,
 		ContextPath: l.cfg.ContextPath, NoConsole: !l.cfg.Console, NoMetrics: !l.cfg.Metrics,
-		Limits: http.Limits{Connections: l.cfg.HTTPMaxConns, ConnectionsByIP: l.cfg.HTTPMaxPerIP}, Memory: l.memory,
+		Limits: http.Limits{Header: l.cfg.HTTPMaxHeader, Body: l.cfg.HTTPMaxBody, Content: l.cfg.MaxContent, Connections: l.cfg.HTTPMaxConns, ConnectionsByIP: l.cfg.HTTPMaxPerIP}, Memory: l.memory,
 		TrustedCIDRs: l.cfg.PushTrusted, Identity: http.Identity(l.cfg.Access.Identity), Access: p.access,
 
 		Registry: r.services.Router, Reader: r.views, Subscriptions: r.views,

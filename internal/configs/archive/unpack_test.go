@@ -135,7 +135,6 @@ func TestInvalidFilesAreSkipped(t *testing.T) {
 		{"G/b (1).yml", "x", "G/b (1).yml: invalid dataId", nil},
 		{"b.yml", "x", "b.yml: is not in a folder", nil},
 		{"G/b/c.yml", "x", "G/b/c.yml: is in a nested folder", nil},
-		{"G/b.yml", strings.Repeat("x", configs.MaxContent+1), "G/b.yml: invalid content, over", nil},
 		{"G/b.yml", "x", "G/b.yml: is not a regular file", func(h *zip.FileHeader) { h.ExternalAttrs, h.CreatorVersion = 0o120777<<16, 3<<8 }},
 	} {
 		list, skipped, err := Unpack(zipped(t, entries{"G/a.yml", "a: 1", tt.name, tt.text}, func(h *zip.FileHeader) {

@@ -1,6 +1,7 @@
 package service
 
 import (
+	"cmp"
 	"context"
 	"fmt"
 	"log/slog"
@@ -26,6 +27,8 @@ type Config struct {
 	HistoryRetention time.Duration
 	// Unlimited disables the operator's capacity limits. They can still be set and read.
 	Unlimited bool
+	// MaxContent limits the size of content in bytes. The default is [configs.MaxContent].
+	MaxContent int
 	// MaxListens limits the number of (listener, config) pairs on this node. The default is
 	// 2,000,000, which takes about 200 MiB.
 	MaxListens int
@@ -69,6 +72,7 @@ func New(cfg Config) (*Service, error) {
 	if cfg.HistoryRetention == 0 {
 		cfg.HistoryRetention = 30 * 24 * time.Hour
 	}
+	cfg.MaxContent = cmp.Or(cfg.MaxContent, configs.MaxContent)
 	if cfg.MaxListens == 0 {
 		cfg.MaxListens = 2_000_000
 	}
@@ -361,7 +365,7 @@ func (s *Service) Read(n configs.Name) (*configs.Config, error) { return s.cfg.S
 // or ctx ends first.
 func (s *Service) Publish(ctx context.Context, p *configs.Publish) error {
 	s.publications.Add(1)
-	if err := p.Check(); err != nil {
+	if err := s.check(p); err != nil {
 		return err
 	}
 	names := []configs.Name{p.Name}
@@ -384,6 +388,13 @@ func (s *Service) Publish(ctx context.Context, p *configs.Publish) error {
 	})
 }
 
+func (s *Service) check(p *configs.Publish) error {
+	if len(p.Content) > s.cfg.MaxContent {
+		return naming.Rejected("invalid content, over %d bytes", s.cfg.MaxContent)
+	}
+	return p.Check()
+}
+
 // Remove removes a variant; [configs.Main] removes all variants of the key. It is idempotent.
 func (s *Service) Remove(ctx context.Context, n configs.Name, by configs.Author) error {
 	if err := n.Check(); err != nil {
@@ -401,7 +412,7 @@ func (s *Service) Import(ctx context.Context, list []*configs.Publish, policy co
 	var result configs.ImportResult
 	names := make([]configs.Name, len(list))
 	for i, p := range list {
-		if err := p.Check(); err != nil {
+		if err := s.check(p); err != nil {
 			return result, err
 		}
 		names[i] = p.Name

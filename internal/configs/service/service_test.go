@@ -92,6 +92,14 @@ func TestGrayReleaseInheritsType(t *testing.T) {
 
 // Listeners on every node are notified of changes made on any node, but only if their own content
 // changes.
+func TestMaxContent(t *testing.T) {
+	s := start(t, &configstest.Memory{}, func(c *Config) { c.MaxContent = 3 })
+	publish(t, s, configs.Main, "abc")
+	if err := s.Publish(t.Context(), &configs.Publish{Name: configs.Name{Key: key}, Content: "abcd"}); err == nil || err.Error() != "invalid content, over 3 bytes" {
+		t.Error(err)
+	}
+}
+
 func TestListeners(t *testing.T) {
 	store := &configstest.Memory{}
 	local, remote := start(t, store), start(t, store)

@@ -1,0 +1,135 @@
+package http
+
+import (
+	"maps"
+	"net"
+	"net/netip"
+	"slices"
+	"sync"
+
+	"nactor/internal/socket"
+
+	"github.com/valyala/fasthttp"
+)
+
+// clientConn is an accepted connection. Only its own goroutine reads from it.
+type clientConn struct {
+	pacedConn
+	set *connSet
+	ip  netip.Addr
+
+	// buffered mirrors fasthttp's read buffer, and replay is what the next reads return first. See
+	// [Server.serveLargeHeader].
+	buffered, replay []byte
+
+	// chunked is the reservation of the chunked body that is being read, if any, and chunkedRead is
+	// how much of it has arrived.
+	chunked     *reservation
+	chunkedRead int
+	noMemory    bool // a read failed because the memory budget is exhausted
+}
+
+func (s *Server) newConn(raw net.Conn) *clientConn {
+	c := &clientConn{set: &s.conns, pacedConn: pacedConn{
+		Conn: socket.Direct(raw), reads: slidingDeadline{timeout: s.cfg.ReadTimeout}, writes: slidingDeadline{timeout: s.cfg.WriteTimeout},
+	}}
+	if remote, ok := raw.RemoteAddr().(*net.TCPAddr); ok {
+		c.ip = remote.AddrPort().Addr().Unmap()
+	}
+	return c
+}
+
+func connOf(ctx *fasthttp.RequestCtx) *clientConn { return ctx.Conn().(*clientConn) }
+
+// Read implements [net.Conn].
+func (c *clientConn) Read(b []byte) (n int, err error) {
+	if len(c.replay) > 0 {
+		n = copy(b, c.replay)
+		c.replay = c.replay[n:]
+		return n, nil
+	}
+	if c.chunked != nil {
+		// fasthttp allocates each chunk in full before it reads it, so b counts too.
+		if size := c.chunkedRead + len(b); size > largeBody+readBufferSize && !c.chunked.growTo(int64(size)*bodyCost) {
+			c.noMemory = true
+			return 0, errNoMemory
+		}
+	}
+	// b is the free part of fasthttp's buffer, so the rest of that holds the bytes read last.
+	switch keep := min(readBufferSize-len(b), len(c.buffered)); {
+	case keep > 0:
+		c.buffered = slices.Delete(c.buffered, 0, len(c.buffered)-keep)
+	case cap(c.buffered) > maxIdleMirror:
+		c.buffered = nil
+	default:
+		c.buffered = c.buffered[:0]
+	}
+	n, err = c.pacedConn.Read(b)
+	if c.chunkedRead += n; len(b) <= readBufferSize {
+		c.buffered = append(c.buffered, b[:n]...)
+	}
+	return n, err
+}
+
+// maxIdleMirror is how much memory an idle connection keeps for [clientConn.buffered].
+const maxIdleMirror = 2 << 10
+
+// Close implements [net.Conn].
+func (c *clientConn) Close() error {
+	c.set.remove(c)
+	return c.pacedConn.Close()
+}
+
+// connSet tracks the open connections, and enforces the limits on their number.
+type connSet struct {
+	mu    sync.Mutex
+	open  map[*clientConn]struct{}
+	perIP map[netip.Addr]int
+}
+
+// add adds a connection. If that would exceed a limit, it returns the status and the reason with
+// which to reject the connection.
+func (s *connSet) add(c *clientConn, limits Limits) (status int, reason string) {
+	s.mu.Lock()
+	defer s.mu.Unlock()
+	switch {
+	case c.ip.IsValid() && s.perIP[c.ip] >= limits.ConnectionsByIP:
+		return fasthttp.StatusTooManyRequests, "too many connections from one IP address: the limit is nactor.http.max-connections-per-ip"
+	case len(s.open) >= limits.Connections:
+		return fasthttp.StatusServiceUnavailable, "too many connections: the limit is nactor.http.max-connections"
+	case s.open == nil:
+		s.open, s.perIP = map[*clientConn]struct{}{}, map[netip.Addr]int{}
+	}
+	s.open[c] = struct{}{}
+	s.perIP[c.ip]++
+	return 0, ""
+}
+
+func (s *connSet) remove(c *clientConn) {
+	s.mu.Lock()
+	defer s.mu.Unlock()
+	if _, open := s.open[c]; !open {
+		return
+	}
+	delete(s.open, c)
+	if s.perIP[c.ip]--; s.perIP[c.ip] == 0 {
+		delete(s.perIP, c.ip)
+	}
+}
+
+func (s *connSet) count() int {
+	s.mu.Lock()
+	defer s.mu.Unlock()
+	return len(s.open)
+}
+
+// closeAll closes all connections and returns their number.
+func (s *connSet) closeAll() int {
+	s.mu.Lock()
+	all := slices.Collect(maps.Keys(s.open))
+	s.mu.Unlock()
+	for _, c := range all {
+		c.Close()
+	}
+	return len(all)
+}
