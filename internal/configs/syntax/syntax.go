@@ -13,8 +13,6 @@ import (
 	"strings"
 
 	"github.com/BurntSushi/toml"
-	"github.com/magiconair/properties"
-	"go.yaml.in/yaml/v3"
 )
 
 // Problem is a syntax error and its position.
@@ -51,7 +49,7 @@ func Format(kind, text string) (string, bool) {
 }
 
 // linePrefix matches the line number at the start of a parser's error.
-var linePrefix = regexp.MustCompile(`(?i)^(?:yaml: |properties: )?line (\d+): (.*)`)
+var linePrefix = regexp.MustCompile(`(?i)^(?:yaml: )?line (\d+): (.*)`)
 
 func problemOf(err error) *Problem {
 	if m := linePrefix.FindStringSubmatch(err.Error()); m != nil {
@@ -59,51 +57,6 @@ func problemOf(err error) *Problem {
 		return &Problem{line, m[2]}
 	}
 	return &Problem{0, strings.TrimPrefix(err.Error(), "yaml: ")}
-}
-
-func checkYAML(text string) *Problem {
-	for d := yaml.NewDecoder(strings.NewReader(text)); ; {
-		var document yaml.Node // a Node does not expand aliases, which could be of any size
-		switch err := d.Decode(&document); {
-		case err == io.EOF:
-			return nil
-		case err != nil:
-			return fixLine(problemOf(err), text)
-		}
-		if f := duplicateKey(&document); f != nil {
-			return f
-		}
-	}
-}
-
-// indentedByTab matches indentation that contains a tab, which YAML forbids.
-var indentedByTab = regexp.MustCompile(`(?m)^ *\t`)
-
-// fixLine corrects the line number where the parser reports the previous line, or none for the
-// first line.
-func fixLine(f *Problem, text string) *Problem {
-	f.Line = max(f.Line, 1)
-	if at := indentedByTab.FindStringIndex(text); at != nil && strings.Contains(f.Reason, "tab character") {
-		f.Line = lineAt(text, at[0])
-	}
-	return f
-}
-
-// duplicateKey finds a key that occurs twice in one mapping, which Java's parser rejects.
-func duplicateKey(n *yaml.Node) *Problem {
-	lines := map[string]int{}
-	for i, child := range n.Content {
-		if n.Kind == yaml.MappingNode && i%2 == 0 && child.Kind == yaml.ScalarNode && child.Value != "<<" {
-			if lines[child.Value] > 0 {
-				return &Problem{child.Line, fmt.Sprintf("duplicate key %s, first defined at line %d", child.Value, lines[child.Value])}
-			}
-			lines[child.Value] = child.Line
-		}
-		if f := duplicateKey(child); f != nil {
-			return f
-		}
-	}
-	return nil
 }
 
 func checkJSON(text string) *Problem {
@@ -152,13 +105,31 @@ func checkXML(text string) *Problem {
 	}
 }
 
+// checkProperties finds the only error that java.util.Properties knows: a malformed \u escape.
 func checkProperties(text string) *Problem {
-	l := properties.Loader{Encoding: properties.UTF8, DisableExpansion: true} // applications expand ${…} themselves
-	if _, err := l.LoadBytes([]byte(text)); err != nil {
-		return problemOf(err)
+	var entry strings.Builder // with its continuation lines
+	lines := strings.Split(strings.NewReplacer("\r\n", "\n", "\r", "\n").Replace(text), "\n")
+	for i, line := range lines {
+		line = strings.TrimLeft(line, " \t\f")
+		if entry.Len() == 0 && strings.IndexAny(line, "#!") == 0 {
+			continue
+		}
+		continued := (len(line)-len(strings.TrimRight(line, `\`)))%2 == 1
+		if continued {
+			line = line[:len(line)-1]
+		}
+		if entry.WriteString(line); continued && i < len(lines)-1 {
+			continue
+		}
+		if malformedEscape.MatchString(entry.String()) {
+			return &Problem{i + 1, `invalid unicode escape: \u needs four hex digits; write \\ for a backslash`}
+		}
+		entry.Reset()
 	}
 	return nil
 }
+
+var malformedEscape = regexp.MustCompile(`^(?:[^\\]|\\[^u]|\\u[[:xdigit:]]{4})*\\u[[:xdigit:]]{0,3}(?:[^[:xdigit:]]|$)`)
 
 func checkTOML(text string) *Problem {
 	depth := 0
