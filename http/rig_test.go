@@ -422,7 +422,7 @@ func (r *rig) handle(req *fasthttp.Request) *fasthttp.Response {
 	bw := bufio.NewWriter(&b)
 	var ctx fasthttp.RequestCtx
 	var in fasthttp.Request
-	err := errors.Join(req.Write(bw), bw.Flush(), in.Read(bufio.NewReaderSize(&b, r.server.cfg.Limits.Header)))
+	err := errors.Join(req.Write(bw), bw.Flush(), in.Read(bufio.NewReaderSize(&b, readBufferSize+len(req.RequestURI()))))
 	if err != nil {
 		r.t.Fatal(err)
 	}
