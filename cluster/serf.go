@@ -25,10 +25,11 @@ import (
 type Gossip struct {
 	Self      Member // the membership sets State, Status and LastSeen, and Protocols if it is zero
 	Logger    *slog.Logger
-	Bind      string   // address to listen on
-	Seeds     []string // serf addresses (host:port) of other nodes; may include this node's
-	Key       []byte   // 16, 24 or 32 bytes; nil disables encryption
-	Snapshot  string   // file that persists the known members; "" for none
+	Bind      string          // IP address to listen on
+	Advertise string          // IP address that other nodes gossip to; needed if Self.Host is a name
+	Seeds     func() []string // serf addresses (host:port) of other nodes; may include this node's
+	Key       []byte          // 16, 24 or 32 bytes; nil disables encryption
+	Snapshot  string          // file that persists the known members; "" for none
 	Transport memberlist.Transport
 
 	// Refused reports whether a member's actor port refuses connections, which means that its
@@ -113,7 +114,7 @@ func Join(cfg Gossip) (*Membership, error) {
 	// and a hanging dial from missing the end of a partition.
 	ml.TCPTimeout = streamTimeout
 	ml.BindAddr, ml.BindPort = cmp.Or(cfg.Bind, "0.0.0.0"), cfg.Self.SerfPort
-	ml.AdvertiseAddr, ml.AdvertisePort = advertiseAddr(cfg.Self.Host), cfg.Self.SerfPort
+	ml.AdvertiseAddr, ml.AdvertisePort = cmp.Or(cfg.Advertise, cfg.Self.Host), cfg.Self.SerfPort
 	ml.SecretKey = cfg.Key
 	ml.Transport = cfg.Transport
 	ml.Logger, ml.LogOutput = c.Logger, nil
@@ -128,14 +129,6 @@ func Join(cfg Gossip) (*Membership, error) {
 	m.wg.Go(m.rebuildLoop)
 	m.wg.Go(m.joinLoop)
 	return m, nil
-}
-
-// advertiseAddr resolves host, because memberlist needs an IP address.
-func advertiseAddr(host string) string {
-	if ips, err := net.LookupIP(host); err == nil && len(ips) > 0 {
-		return ips[0].String()
-	}
-	return host
 }
 
 // Members returns the current membership snapshot.
@@ -476,7 +469,7 @@ func (m *Membership) missingSeeds() []string {
 			alive[net.JoinHostPort(s.Tags[tagHost], s.Tags[tagSerf])] = true
 		}
 	}
-	return slices.DeleteFunc(slices.Clone(m.cfg.Seeds), func(seed string) bool { return alive[seed] })
+	return slices.DeleteFunc(slices.Clone(m.cfg.Seeds()), func(seed string) bool { return alive[seed] })
 }
 
 // logWriter forwards serf's and memberlist's log lines to the node's log. Each line starts with a

@@ -173,12 +173,12 @@ func checkRequired(cfg *settings.Config) error {
 			instead = "remove spring.datasource.platform and " + instead
 		}
 		return errors.New("external storage is selected but no database is configured: set db.url, db.user and db.password in conf/application.properties, or " + instead + " to store configs, users and namespaces on the nodes")
-	case cfg.Mode == settings.Cluster && len(cfg.Peers)+len(cfg.Join) == 0:
+	case cfg.Mode == settings.Cluster && len(cfg.Peers)+len(cfg.Join) == 0 && cfg.AddressServer == "":
 		why := ""
 		if cfg.ClusterHint != "" {
 			why = " (" + cfg.ClusterHint + ")"
 		}
-		return errors.New("cluster mode requires a member list" + why + ": set it in conf/cluster.conf or with -c, or join a running node with --join; for a single server, use -m standalone")
+		return errors.New("cluster mode requires a member list" + why + ": set it in conf/cluster.conf or with -c, set address.server.domain, or join a running node with --join; for a single server, use -m standalone")
 	}
 	return nil
 }

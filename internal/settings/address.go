@@ -1,7 +1,9 @@
 package settings
 
 import (
+	"cmp"
 	"context"
+	"fmt"
 	"net"
 	"net/netip"
 	"os"
@@ -104,6 +106,19 @@ func firstAddress(addrs []netip.Addr) string {
 	return fallback
 }
 
+// SetPeers sets the member list, and this node's address as it is listed there. It returns
+// warnings.
+func (c *Config) SetPeers(peers []Peer) []string {
+	r := &reader{p: c.Raw} // Load reports the errors of these settings
+	c.Peers, c.IP = peers, r.advertisedAddress()
+	if len(c.Peers) == 0 && allLoopback(c.Join) && r.configuredAddress() == "" {
+		c.IP = c.Join[0].Host // only this machine can reach them
+	} else if !slices.Contains(c.Peers, Peer{c.IP, c.Port}) {
+		c.IP = cmp.Or(r.selfFinder().findSelf(c.Peers, c.Port), c.IP)
+	}
+	return warnIfUnlisted(c)
+}
+
 // lookupTimeout limits the DNS lookups for a member list.
 const lookupTimeout = 3 * time.Second
 
@@ -111,7 +126,9 @@ const lookupTimeout = 3 * time.Second
 type selfFinder struct {
 	hostname string
 	isLocal  func(netip.Addr) bool // whether an address is this node's
+	pinned   bool                  // the operator has set this node's IP address
 	lookup   func(ctx context.Context, name string) ([]netip.Addr, error)
+	source   func(to netip.Addr) netip.Addr // the address to reach another machine from; to may be invalid
 }
 
 // selfFinder returns a selfFinder for this machine. If the node has a configured address, or
@@ -121,8 +138,10 @@ func (r *reader) selfFinder() selfFinder {
 		return net.DefaultResolver.LookupNetIP(ctx, "ip", name)
 	}}
 	f.hostname, _ = os.Hostname()
+	f.source = r.sourceAddress
 	for _, host := range []string{r.configuredAddress(), r.host(keyAddress)} {
 		if a, err := netip.ParseAddr(host); err == nil && !a.IsUnspecified() {
+			f.pinned = host == r.configuredAddress()
 			f.isLocal = func(other netip.Addr) bool { return a == other }
 			return f
 		}
@@ -139,61 +158,136 @@ func (r *reader) selfFinder() selfFinder {
 	return f
 }
 
-// findSelf returns the host of the listed peer that is this node: it has this node's port, and its
-// address or name resolves to this machine. It returns "" unless there is exactly one.
-func (f selfFinder) findSelf(peers []Peer, port int) string {
-	var matches, unresolved []string
-	var mu sync.Mutex
-	var lookups sync.WaitGroup
-	ctx, cancel := context.WithTimeout(context.Background(), lookupTimeout)
+// sourceAddress returns this machine's address toward another: the one that the settings select,
+// or else that of the route.
+func (r *reader) sourceAddress(to netip.Addr) netip.Addr {
+	if a, err := netip.ParseAddr(r.configuredAddress()); err == nil {
+		return a
+	}
+	candidates := r.candidateAddresses()
+	if to.IsValid() {
+		if conn, err := net.DialUDP("udp", nil, net.UDPAddrFromAddrPort(netip.AddrPortFrom(to, 9))); err == nil { // sends nothing
+			defer conn.Close()
+			if a := conn.LocalAddr().(*net.UDPAddr).AddrPort().Addr().Unmap(); slices.Contains(candidates, a) {
+				return a
+			}
+		}
+	}
+	return netip.MustParseAddr(firstAddress(candidates))
+}
+
+// resolve returns the addresses of each peer, IPv4 first, or nil for one that does not resolve.
+func (f selfFinder) resolve(ctx context.Context, peers []Peer) [][]netip.Addr {
+	ctx, cancel := context.WithTimeout(ctx, lookupTimeout)
 	defer cancel()
-	for _, p := range peers {
-		if p.Port != port {
+	out := make([][]netip.Addr, len(peers))
+	var lookups sync.WaitGroup
+	for i, p := range peers {
+		if a, err := netip.ParseAddr(p.Host); err == nil {
+			out[i] = []netip.Addr{a.Unmap()}
 			continue
 		}
 		lookups.Go(func() {
-			addrs := []netip.Addr{}
-			a, err := netip.ParseAddr(p.Host)
-			if err == nil {
-				addrs = append(addrs, a)
-			} else {
-				addrs, err = f.lookup(ctx, p.Host)
+			addrs, _ := f.lookup(ctx, p.Host)
+			for _, a := range addrs {
+				out[i] = append(out[i], a.Unmap())
 			}
-			mu.Lock()
-			defer mu.Unlock()
-			switch {
-			case err != nil:
-				unresolved = append(unresolved, p.Host)
-			case slices.ContainsFunc(addrs, func(a netip.Addr) bool { return f.isLocal(a.Unmap()) }):
-				matches = append(matches, p.Host)
-			}
+			slices.SortStableFunc(out[i], func(a, b netip.Addr) int { return a.BitLen() - b.BitLen() })
 		})
 	}
 	lookups.Wait()
-	if len(matches) == 1 {
-		return matches[0]
+	return out
+}
+
+// findSelf returns the host of the listed peer that is this node, or "" unless there is exactly
+// one. It has this node's port, and resolves to this machine. Failing that, it has this machine's
+// host name: a pod may start before its DNS name resolves, or while that has its old address.
+func (f selfFinder) findSelf(peers []Peer, port int) string {
+	peers = slices.DeleteFunc(slices.Clone(peers), func(p Peer) bool { return p.Port != port })
+	var local, named []string
+	for i, addrs := range f.resolve(context.Background(), peers) {
+		host := peers[i].Host
+		if slices.ContainsFunc(addrs, f.isLocal) {
+			local = append(local, host)
+		}
+		if f.isHostname(host) && (!f.pinned || len(addrs) == 0 || addrs[0].IsLoopback()) {
+			named = append(named, host)
+		}
 	}
-	if len(matches) == 0 {
-		matches = unresolved // a pod may start before its DNS name resolves
+	if len(named) == 1 && !f.pinned { // this pod may have been given the old address of another
+		local = slices.DeleteFunc(local, f.isSiblingPod)
 	}
-	matches = slices.DeleteFunc(matches, func(host string) bool { return !f.isHostname(host) })
-	if len(matches) != 1 {
+	switch {
+	case len(local) == 0:
+		local = named
+	case len(local) > 1:
+		local = slices.DeleteFunc(local, func(host string) bool { return !f.isHostname(host) })
+	}
+	if len(local) != 1 {
 		return ""
 	}
-	return matches[0]
+	return local[0]
+}
+
+func firstLabel(host string) string {
+	label, _, _ := strings.Cut(strings.ToLower(host), ".")
+	return label
 }
 
 // isHostname reports whether host is this machine's host name, ignoring the domain.
 func (f selfFinder) isHostname(host string) bool {
-	first, _, _ := strings.Cut(host, ".")
-	own, _, _ := strings.Cut(f.hostname, ".")
-	return own != "" && strings.EqualFold(first, own)
+	return f.hostname != "" && firstLabel(host) == firstLabel(f.hostname)
+}
+
+// isSiblingPod reports whether host names another pod of this pod's StatefulSet.
+func (f selfFinder) isSiblingPod(host string) bool {
+	own, other := podName.FindStringSubmatch(firstLabel(f.hostname)), podName.FindStringSubmatch(firstLabel(host))
+	return own != nil && other != nil && own[1] == other[1] && own[0] != other[0]
+}
+
+// ResolveSelf returns the IP address at which the other nodes reach this one. bind is the listen
+// address, invalid for all addresses, and leadsHere tests an address. An error may be temporary.
+func (c *Config) ResolveSelf(ctx context.Context, bind netip.Addr, leadsHere func(netip.Addr) bool) (netip.Addr, error) {
+	self := Peer{c.IP, c.Port}
+	others := slices.DeleteFunc(slices.Concat(c.Peers, c.Join), func(p Peer) bool { return p == self })
+	return (&reader{p: c.Raw}).selfFinder().resolveSelf(ctx, self, others, bind, leadsHere)
+}
+
+func (f selfFinder) resolveSelf(ctx context.Context, self Peer, others []Peer, bind netip.Addr, leadsHere func(netip.Addr) bool) (netip.Addr, error) {
+	if a, err := netip.ParseAddr(self.Host); err == nil {
+		return a, nil
+	}
+	all := f.resolve(ctx, append([]Peer{self}, others...))
+	own, remote, oneMachine := all[0], netip.Addr{}, len(others) > 0
+	for _, addrs := range all[1:] {
+		if i := slices.IndexFunc(addrs, netip.Addr.IsGlobalUnicast); i >= 0 {
+			remote = cmp.Or(remote, addrs[i])
+		}
+		oneMachine = oneMachine && len(addrs) > 0 && !remote.IsValid()
+	}
+	outward := cmp.Or(bind, f.source(remote))
+	if slices.Contains(own, outward) {
+		return outward, nil
+	}
+	for _, a := range own {
+		if a.IsGlobalUnicast() && leadsHere(a) {
+			return a, nil
+		}
+	}
+	i := slices.IndexFunc(own, netip.Addr.IsLoopback)
+	switch {
+	case i < 0:
+		return netip.Addr{}, fmt.Errorf("%s resolves to %v, and not to this machine: correct DNS, or set %s to an address of this machine that the other nodes can use", self.Host, own, keyIP)
+	case oneMachine || strings.EqualFold(self.Host, "localhost"):
+		return own[i], nil
+	}
+	return outward, nil // Debian puts the host name at 127.0.1.1, but only on the machine itself
 }
 
 // allLoopback reports whether there are peers and all have loopback addresses.
 func allLoopback(peers []Peer) bool {
 	for _, p := range peers {
-		if a, err := netip.ParseAddr(p.Host); err != nil || !a.IsLoopback() {
+		if a, _ := netip.ParseAddr(p.Host); !a.IsLoopback() && p.Host != "localhost" {
 			return false
 		}
 	}

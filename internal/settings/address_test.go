@@ -12,7 +12,7 @@ import (
 func TestFindSelf(t *testing.T) {
 	names := map[string]string{
 		"nacos-0.nacos.default.svc.cluster.local": "10.0.0.4", "nacos-1.nacos.default.svc.cluster.local": "10.0.0.5",
-		"db": "10.0.0.4", "six": "fd00::4", "lo": "127.0.1.1",
+		"nacos-0.stale": "10.0.0.9", "nacos-1.stale": "10.0.0.4", "db": "10.0.0.4", "six": "fd00::4", "lo": "127.0.1.1",
 	}
 	f := selfFinder{
 		hostname: "nacos-0",
@@ -33,8 +33,11 @@ func TestFindSelf(t *testing.T) {
 		{"six,nacos-1", "six"},               // a name with an IPv6 address
 		{"lo,10.0.0.5", "lo"},                // as Debian writes to /etc/hosts
 		{"db,nacos-0.nacos.default.svc.cluster.local", "nacos-0.nacos.default.svc.cluster.local"}, // two local names: the host name wins
-		{"db,six", ""},              // ambiguous
-		{"10.0.0.4:1,10.0.0.5", ""}, // another server on this machine
+		{"nacos-0.stale,nacos-2.stale", "nacos-0.stale"},                                          // still has its old address
+		{"nacos-0.stale,nacos-1.stale", "nacos-0.stale"},                                          // and another pod's name has this one's
+		{"nacos-0.stale,10.0.0.4", "10.0.0.4"},                                                    // a namesake in another domain
+		{"db,six", ""},                                                                            // ambiguous
+		{"10.0.0.4:1,10.0.0.5", ""},                                                               // another server on this machine
 		{"nacos-1.nacos.default.svc.cluster.local", ""},
 	} {
 		peers, err := parseMembers(tt.list, "list", 8848)
@@ -52,5 +55,42 @@ func TestFindSelf(t *testing.T) {
 	c = mustLoad(t, Options{Home: t.TempDir(), Mode: "cluster", Members: "localhost:8848", Set: []string{"nacos.server.ip=127.0.0.1"}})
 	if c.IP != "localhost" || strings.Contains(strings.Join(c.Warnings, ""), "not in the member list") {
 		t.Errorf("a node with the address of a listed name is %s, %q", c.IP, c.Warnings)
+	}
+}
+
+// A node that is listed by name advertises an address that the others can reach.
+func TestResolveSelf(t *testing.T) {
+	const outward, second, nat = "10.0.0.4", "172.17.0.1", "192.0.2.4"
+	for _, tt := range []struct{ name, self, addresses, others, bind, want string }{
+		{"plain", "self", outward, "remote", "", outward},
+		{"Debian", "self", "127.0.1.1", "remote", "", outward},
+		{"Debian, before the others resolve", "self", "127.0.1.1", "unknown", "", outward},
+		{"Debian, bound", "self", "127.0.1.1", "remote", second, second},
+		{"one machine", "self", "127.0.1.1", "127.0.0.1:1", "", "127.0.1.1"},
+		{"localhost", "localhost", "::1 127.0.0.1", "", "", "127.0.0.1"},
+		{"several addresses", "self", "10.0.0.9 " + second + " " + outward, "remote", "", outward},
+		{"IPv6", "self", "::1 fe80::4 fd00::4", "remote", "", "fd00::4"},
+		{"NAT", "self", nat, "remote", "", nat},
+		{"stale", "self", "10.0.0.9", "remote", "", "invalid IP"},
+		{"late", "self", "", "remote", "", "invalid IP"},
+	} {
+		f := selfFinder{
+			source: func(netip.Addr) netip.Addr { return netip.MustParseAddr(outward) },
+			lookup: func(_ context.Context, name string) (out []netip.Addr, err error) {
+				for a := range strings.FieldsSeq(map[string]string{tt.self: tt.addresses, "remote": "10.0.0.5"}[name]) {
+					out = append(out, netip.MustParseAddr(a))
+				}
+				return out, nil
+			},
+		}
+		others, err := parseMembers(tt.others, "list", 8848)
+		if err != nil {
+			t.Fatal(err)
+		}
+		bind, _ := netip.ParseAddr(tt.bind)
+		got, err := f.resolveSelf(t.Context(), Peer{tt.self, 8848}, others, bind, func(a netip.Addr) bool { return a.String() != "10.0.0.9" })
+		if got.String() != tt.want || (err == nil) != got.IsValid() {
+			t.Errorf("%s: %v, %v; want %s", tt.name, got, err, tt.want)
+		}
 	}
 }

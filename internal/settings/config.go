@@ -32,7 +32,8 @@ const (
 	External Storage = "external"
 )
 
-// Config is a node's startup configuration. It does not change afterwards.
+// Config is a node's startup configuration. It does not change afterwards, except that the first
+// list from an address server is applied with [Config.SetPeers].
 type Config struct {
 	Home string // absolute
 	Mode Mode
@@ -47,12 +48,13 @@ type Config struct {
 	HistoryRetention time.Duration // of config history
 	LimitConfigs     bool          // enforce the capacity limits on configs
 
-	IP          string // advertised address: an IP address or a host name
-	BindAddress string // listen address; empty for all addresses
-	Port        int    // HTTP port; 0 for any free port
-	ContextPath string // "/" for the root, otherwise without a trailing slash
-	Peers       []Peer // cluster mode only; as listed, may lack this node
-	Join        []Peer // members to join through; need not be all of them
+	IP            string // advertised address: an IP address or a host name
+	BindAddress   string // listen address; empty for all addresses
+	Port          int    // HTTP port; 0 for any free port
+	ContextPath   string // "/" for the root, otherwise without a trailing slash
+	Peers         []Peer // cluster mode only; as listed, may lack this node
+	AddressServer string // URL of the member list; "" for none
+	Join          []Peer // members to join through; need not be all of them
 
 	Console, Metrics bool // whether the HTTP port serves them
 

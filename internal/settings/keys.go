@@ -42,6 +42,10 @@ const (
 	keyDBPoolInit       = "db.pool.config.connectionInitSql"
 	keyDBRepair         = "nactor.db.repair"
 	keyMembers          = "nacos.member.list"
+	keyLookup           = "nacos.core.member.lookup.type"
+	keyAddressDomain    = "address.server.domain"
+	keyAddressPort      = "address.server.port"
+	keyAddressURL       = "address.server.url"
 	keyFunctions        = "nacos.functionMode"
 	keyRetention        = "nacos.config.retention.days"
 	keyLimits           = "isCapacityLimitCheck"
@@ -147,6 +151,10 @@ var keys = []Key{
 	{keyDBPoolInit, "", "SQL statement to run on each new database connection."},
 	{keyDBRepair, "false", "Allow the [repairs](database.md#changes-to-the-database) of Nacos's tables that the log suggests."},
 	{keyMembers, "", "Cluster member list, `ip:port,ip:port`. Used if there is neither `-c` nor `conf/cluster.conf`."},
+	{keyLookup, "", "`address-server`: get the member list from the [address server](clustering.md#address-server). `file`: do not. Empty: use it if there is no other member list."},
+	{keyAddressDomain, "", "Host of the address server. There is no default."},
+	{keyAddressPort, "8080", "Port of the address server."},
+	{keyAddressURL, "", "Path of the member list on the address server. Empty: the context path and `/serverlist`."},
 	{keyFunctions, "all", "`naming` or `config`: serve only service discovery or only configuration management. Same as `-f`."},
 	{keyRetention, "30", "Retention of the config history, in days."},
 	{keyLimits, "", "true: enforce the capacity limits of `/v1/cs/capacity`. Empty: enforced with embedded storage, but not with a database, where Nacos has written limits that it never enforced."},

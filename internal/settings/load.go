@@ -99,12 +99,12 @@ func Load(o Options) (*Config, error) {
 		r.addError(err)
 		c.ClusterKey = r.string(keyClusterKey, "")
 		c.GossipKey = r.gossipKey(keyEncryptKey)
-		if len(c.Peers) == 0 && allLoopback(c.Join) && r.configuredAddress() == "" {
-			c.IP = c.Join[0].Host // only this machine can reach them
-		} else if !slices.Contains(c.Peers, Peer{c.IP, c.Port}) {
-			c.IP = cmp.Or(r.selfFinder().findSelf(c.Peers, c.Port), c.IP)
+		if c.AddressServer = r.addressServer(c.ContextPath, len(c.Peers) > 0); c.AddressServer != "" {
+			if cached := c.cachedMembers(); cached != nil {
+				c.Peers = cached
+			}
 		}
-		c.Warnings = append(c.Warnings, warnIfUnlisted(c)...)
+		c.Warnings = append(c.Warnings, c.SetPeers(c.Peers)...)
 	}
 	if err := errors.Join(r.errs...); err != nil {
 		return nil, err

@@ -94,11 +94,12 @@ func (w *world) boot(name string) *node {
 	n.wg.Go(func() { n.services.Run(running) })
 	n.wg.Go(n.store.applyLoop)
 	n.wg.Go(n.observeClock)
+	seeds := w.seeds()
 	m, err := cluster.Join(cluster.Gossip{
 		Self: cluster.Member{
 			ID: name, Host: n.host.IP(), HTTPPort: 8848, RemotePort: 9849, RaftPort: 7848, SerfPort: serfPort, Version: n.version,
 		},
-		Logger: w.discardLogger(), Bind: n.host.IP(), Seeds: w.seeds(), Transport: n.host, Changed: n.membershipChanged,
+		Logger: w.discardLogger(), Bind: n.host.IP(), Seeds: func() []string { return seeds }, Transport: n.host, Changed: n.membershipChanged,
 		Refused: func(m *cluster.Member) bool { return n.host.Refused(m.ID) },
 	})
 	if err != nil {

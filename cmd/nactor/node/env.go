@@ -6,6 +6,7 @@ import (
 	"slices"
 	"strconv"
 	"sync"
+	"sync/atomic"
 	"time"
 
 	"github.com/prometheus/client_golang/prometheus"
@@ -22,6 +23,8 @@ type env struct {
 	release prometheus.Labels // version and commit of this binary
 	key     guard.Key
 
+	fetchedPeers atomic.Pointer[[]settings.Peer] // from the address server; nil until it has responded
+
 	stopping context.Context // canceled when Stop is called, before any component stops
 	failed   chan struct{}   // closed when the node has failed
 	failOnce sync.Once
@@ -34,8 +37,16 @@ func clustered(c *settings.Config) bool { return c.Mode == settings.Cluster }
 // diskFailed fails the node with a [DiskError].
 func (e *env) diskFailed(err error) { e.fail(&DiskError{err}) }
 
+// memberList returns the current member list. Do not modify it.
+func (e *env) memberList() []settings.Peer {
+	if peers := e.fetchedPeers.Load(); peers != nil {
+		return *peers
+	}
+	return e.cfg.Peers
+}
+
 func (e *env) inMemberList(addr string) bool {
-	return slices.ContainsFunc(e.cfg.Peers, func(p settings.Peer) bool { return p.String() == addr })
+	return slices.ContainsFunc(e.memberList(), func(p settings.Peer) bool { return p.String() == addr })
 }
 
 // every calls f at the given interval until the node stops.

@@ -109,7 +109,7 @@ func (j *javaNodes) resolve() {
 	if old := j.hosts.Load(); old != nil {
 		maps.Copy(all, *old) // keep the old addresses if a lookup fails
 	}
-	for _, p := range j.mg.cfg.Peers {
+	for _, p := range j.mg.memberList() {
 		ips, err := net.LookupIP(p.Host)
 		if err != nil {
 			j.mg.logs.Main.Debug("cannot resolve a member; using its last known address", "node", p, "err", err)
@@ -141,7 +141,7 @@ func (j *javaNodes) Listed(a netip.Addr) bool {
 
 func (j *javaNodes) memberList() []string {
 	var out []string
-	for _, p := range j.mg.cfg.Peers {
+	for _, p := range j.mg.memberList() {
 		out = append(out, p.String())
 	}
 	return out

@@ -73,7 +73,7 @@ func (mb *membership) Members() []http.Member {
 			added[addr] = true
 		}
 	}
-	for _, p := range mb.cfg.Peers {
+	for _, p := range mb.memberList() {
 		if s := mb.migration.java.peerAt(p.String()); s != nil && !added[s.Address] {
 			out = append(out, mb.migration.java.member(s))
 			added[s.Address] = true

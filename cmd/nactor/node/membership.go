@@ -5,6 +5,7 @@ import (
 	"fmt"
 	"maps"
 	"net"
+	"net/netip"
 	"path/filepath"
 	"slices"
 	"strconv"
@@ -28,7 +29,9 @@ type membership struct {
 	registry  *registry
 	migration *migration
 	listeners *listeners
+	tasks     *tasks
 
+	ip      netip.Addr // at which other nodes reach this one; cfg.IP may be a name
 	cluster *cluster.Cluster
 	remote  *guard.Remote // nil if standalone
 }
@@ -44,7 +47,10 @@ func (mb *membership) start(context.Context) error {
 	return nil
 }
 
-func (mb *membership) stop(ctx context.Context) error { return mb.cluster.Stop(ctx) }
+func (mb *membership) stop(ctx context.Context) error {
+	mb.tasks.stop()
+	return mb.cluster.Stop(ctx)
+}
 
 // self returns this node as it advertises itself in gossip.
 func (mb *membership) self() cluster.Member {
@@ -75,14 +81,22 @@ func clusterKey(cfg *settings.Config) (key guard.Key, err error) {
 			return key, &SettingsError{err}
 		}
 	}
-	hosts := []string{cfg.IP}
-	for _, p := range slices.Concat(cfg.Peers, cfg.Join) {
+	if cfg.AddressServer != "" && len(cfg.Peers)+len(cfg.Join) == 0 {
+		return key, nil // checked again when the members are known
+	}
+	return key, checkKeyFor(key, slices.Concat([]settings.Peer{{Host: cfg.IP}}, cfg.Peers, cfg.Join))
+}
+
+// checkKeyFor returns an error if these nodes need a cluster key and there is none.
+func checkKeyFor(key guard.Key, peers []settings.Peer) error {
+	var hosts []string
+	for _, p := range peers {
 		hosts = append(hosts, p.Host)
 	}
 	if err := guard.CheckKey(key, hosts); err != nil {
-		return key, &SettingsError{err}
+		return &SettingsError{err}
 	}
-	return key, nil
+	return nil
 }
 
 // join starts the actor system and gossip. It does not make the node ready.
@@ -104,22 +118,29 @@ func (mb *membership) join() error {
 	inboxes := mb.registry.services.Inboxes()
 	maps.Copy(inboxes, mb.migration.upgrade.Inboxes())
 	inboxes[databaseInbox] = mb.platform.databaseChanged
+	bind := ""
+	if a := mb.bindAddr(); a.IsValid() {
+		bind = a.String()
+	}
 	err = mb.cluster.Start(cluster.Config{
 		Logger: mb.logs.Main, Kinds: mb.migration.upgrade.Kinds(), Hosts: []cluster.Host{mb.registry.services.Host},
 		Remote: mb.remote.Options(), Inboxes: inboxes,
 		Gossip: cluster.Gossip{
-			Self: self, Logger: mb.logs.Main, Bind: mb.cfg.BindAddress, Seeds: mb.seeds(), Key: gossipKey,
+			Self: self, Logger: mb.logs.Main, Bind: bind, Advertise: mb.ip.String(), Seeds: mb.seeds, Key: gossipKey,
 			Snapshot: filepath.Join(mb.cfg.DataDir(), "members.snapshot"), Changed: mb.membersChanged, Removed: mb.storage.isRemoved,
 		},
 	})
 	if err != nil {
 		return err
 	}
-	if err := checkReachable(self.RemoteAddr()); err != nil {
+	if err := checkReachable(net.JoinHostPort(mb.ip.String(), strconv.Itoa(self.RemotePort))); err != nil {
 		return err
 	}
 	mb.registry.services.Host.SetSystem(mb.cluster.System())
 	mb.cluster.OnLost(mb.registry.services.Router.ConnectionLost)
+	if mb.cfg.AddressServer != "" {
+		mb.tasks.Go(mb.pollAddressServer)
+	}
 	return nil
 }
 
@@ -140,7 +161,7 @@ func (mb *membership) gossip() *cluster.Membership { return mb.cluster.Membershi
 // seeds returns the gossip addresses of the nodes to join.
 func (mb *membership) seeds() []string {
 	var out []string
-	for _, p := range slices.Concat(mb.cfg.Peers, mb.cfg.Join) {
+	for _, p := range slices.Concat(mb.memberList(), mb.cfg.Join) {
 		out = append(out, net.JoinHostPort(p.Host, strconv.Itoa(p.Port+mb.cfg.SerfPort()-mb.cfg.Port)))
 	}
 	return out
@@ -183,7 +204,7 @@ func (mb *membership) owners() []string {
 func (mb *membership) missing() []string {
 	var out []string
 	ms := mb.gossip().Members()
-	for _, p := range slices.Concat(mb.cfg.Peers, mb.cfg.Join) {
+	for _, p := range slices.Concat(mb.memberList(), mb.cfg.Join) {
 		if m := ms.At(p.String()); (m == nil || !m.Up()) && mb.migration.java.peerAt(p.String()) == nil {
 			out = append(out, p.String())
 		}

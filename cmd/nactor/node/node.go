@@ -62,6 +62,7 @@ func Start(ctx context.Context, o Options) (*Node, error) {
 func (n *Node) start(ctx context.Context, serving func(addr string) error) error {
 	for _, step := range []func(context.Context) error{
 		n.listeners.open, // first: the cheapest way to detect another running server
+		n.membership.locate,
 		n.storage.start,
 		n.platform.start,
 		n.registry.open,
@@ -145,7 +146,7 @@ func newNode(o Options, key guard.Key) *Node {
 		readiness: &n.readiness,
 	}
 	n.membership = membership{
-		env: e, cluster: cluster.New(),
+		env: e, tasks: newTasks(), cluster: cluster.New(),
 		storage: &n.storage, peers: &n.peers, platform: &n.platform, registry: &n.registry,
 		migration: &n.migration, listeners: &n.listeners,
 	}

@@ -90,7 +90,7 @@ func (rp *raftPeers) run(ctx context.Context) {
 // bootstrap creates the raft cluster from the member list, once all of its nodes are up.
 func (rp *raftPeers) bootstrap() {
 	var list []string
-	for _, p := range rp.cfg.Peers {
+	for _, p := range rp.memberList() {
 		list = append(list, p.String())
 	}
 	first := voters.Initial(list, rp.clusterState().Nodes, rp.storage.id())
@@ -132,7 +132,7 @@ func (rp *raftPeers) adjustVoters(ctx context.Context) {
 // clusterState returns the input for decisions about the raft configuration.
 func (rp *raftPeers) clusterState() *voters.Cluster {
 	c := &voters.Cluster{
-		Listed: rp.inMemberList, HasList: len(rp.cfg.Peers) > 0, Removed: rp.storage.isRemoved, Address: rp.httpAddr, GracePeriod: rp.cfg.DeadServerTimeout, Started: rp.started,
+		Listed: rp.inMemberList, HasList: len(rp.memberList()) > 0, Removed: rp.storage.isRemoved, Address: rp.httpAddr, GracePeriod: rp.cfg.DeadServerTimeout, Started: rp.started,
 	}
 	for _, m := range rp.membership.gossip().Members().All() {
 		c.Nodes = append(c.Nodes, voters.Node{
