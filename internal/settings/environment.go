@@ -109,7 +109,8 @@ func (env environment) javaOptions() map[string]string {
 
 // warnings reports variables that look like Nactor settings but have no effect.
 func (env environment) warnings() []string {
-	known := map[string]bool{}
+	// These are for the systemd unit and the other commands.
+	known := map[string]bool{"NACTOR_ARGS": true, "NACTOR_TOKEN": true, "NACTOR_PASSWORD": true}
 	for _, k := range keys {
 		for _, name := range envNames(k.Name) {
 			known[name] = true
