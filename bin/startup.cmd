@@ -25,13 +25,15 @@ set START_ARGS=%*
 start "nacos" /min cmd /c call "%~f0" --in-window
 
 set WAITED=0
+set CODE=
 :wait
 "%PROGRAM%" ready --home "%BASE_DIR%" --timeout 1s >nul 2>&1
 if not errorlevel 1 (
     echo nacos is ready
     exit /b 0
 )
-if exist "%START_CODE%" goto exited
+if exist "%START_CODE%" for /f "usebackq" %%C in ("%START_CODE%") do set "CODE=%%C"
+if defined CODE goto exited
 set /a WAITED+=1
 if %WAITED% LSS %STARTUP_TIMEOUT% goto wait
 echo nacos is not ready after %STARTUP_TIMEOUT% s: see "%START_LOG%" and "%BASE_DIR%\logs\nacos.log".
@@ -39,8 +41,6 @@ echo nacos is not ready after %STARTUP_TIMEOUT% s: see "%START_LOG%" and "%BASE_
 exit /b 1
 
 :exited
-set CODE=1
-set /p CODE=<"%START_CODE%"
 echo nacos did not start: the server stopped with exit code %CODE%. From "%START_LOG%":
 type "%START_LOG%"
 if "%CODE%"=="0" exit /b 1
@@ -48,4 +48,4 @@ exit /b %CODE%
 
 :serve
 "%PROGRAM%" server --home "%BASE_DIR%" %START_ARGS% >"%START_LOG%" 2>&1
-(echo %ERRORLEVEL%)>"%START_CODE%"
+echo %ERRORLEVEL% >"%START_CODE%"
