@@ -53,7 +53,7 @@ ci: ## run the checks that every change must pass (called by .ci/run)
 
 .PHONY: ci-full
 ci-full: ## run the checks that every release must pass, including the long tests (needs root)
-	@SHORT= SEEDS=100 SEED=2 .ci/stages $(STAGES) fuzz systems packages-try
+	@SHORT= SEEDS=100 SEED=2 .ci/stages $(STAGES) fuzz systems packages-try deploy
 
 .PHONY: vet
 vet: ## run gofmt and go vet
@@ -64,7 +64,7 @@ vet: ## run gofmt and go vet
 lint: ## lint Go, shell scripts, workflows and the console's JavaScript (needs ShellCheck and npm)
 	go tool staticcheck ./...
 	for module in test/clienttest/go*/; do go vet -C "$$module" ./...; done
-	shellcheck bin/*.sh deploy/packaging/*.sh deploy/packaging/files/*.sh .ci/*
+	shellcheck bin/*.sh deploy/packaging/*.sh deploy/packaging/files/*.sh test/deploy/*.sh .ci/*
 	go run github.com/rhysd/actionlint/cmd/actionlint@v1.7.12 .github/workflows/*.yaml
 	@mkdir -p target/.lint && cp http/console/lint/* target/.lint
 	@npm ci --prefix target/.lint --ignore-scripts --no-audit --no-fund --silent
@@ -166,6 +166,11 @@ packages: ## build a deb and an rpm for this machine's architecture in target/di
 .PHONY: packages-try
 packages-try: packages ## test installing, starting, upgrading and removing the deb in a namespace (needs root)
 	deploy/packaging/try-deb.sh
+
+DEPLOY ?= alerts logrotate nginx systemd container wine
+.PHONY: deploy
+deploy: packages ## run the files in deploy/ and bin/ with nginx, systemd, Podman, Wine and others (needs root)
+	@status=0; for name in $(DEPLOY); do echo "-- $$name"; test/deploy/$$name.sh || status=1; done; exit $$status
 
 .PHONY: generate
 generate: ## regenerate the protobuf code (needs protoc)

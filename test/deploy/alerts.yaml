@@ -1,0 +1,29 @@
+# Input of promtool test rules: one node is healthy but polled while unready, the other has every problem.
+rule_files: [../../deploy/monitoring/alerts.yaml]
+tests:
+  - interval: 1m
+    input_series:
+      - {series: 'up{job="nactor", instance="a"}', values: 1x120}
+      - {series: 'http_server_requests_seconds_count{job="nactor", instance="a", status="503", uri="/v1/console/health/readiness"}', values: 0+600x120}
+      - {series: 'nacos_monitor{job="nactor", instance="a", module="naming", name="ipCount"}', values: 100x120}
+      - {series: 'nactor_info{job="nactor", instance="a", version="1", commit="1"}', values: 1x120}
+      - {series: 'up{job="nactor", instance="b"}', values: 0x120}
+      - {series: 'http_server_requests_seconds_count{job="nactor", instance="b", status="503", uri="/v1/cs/configs"}', values: 0+600x120}
+      - {series: 'nacos_monitor{job="nactor", instance="b", module="naming", name="ipCount"}', values: 50x120}
+      - {series: 'nacos_monitor{job="nactor", instance="b", module="naming", name="leaderStatus"}', values: 0x120}
+      - {series: 'nactor_info{job="nactor", instance="b", version="2", commit="2"}', values: 1x120}
+      - {series: 'nactor_store_writable{job="nactor", instance="b"}', values: 0x120}
+      - {series: 'nactor_store_behind_seconds{job="nactor", instance="b"}', values: 60x120}
+      - {series: 'nactor_database_up{job="nactor", instance="b"}', values: 0x120}
+      - {series: 'nactor_replication_alone_total{job="nactor", instance="b"}', values: 0+1x120}
+      - {series: 'nactor_beats_dropped_total{job="nactor", instance="b"}', values: 0+1x120}
+      - {series: 'nactor_request_memory_refused_total{job="nactor", instance="b"}', values: 0+1x120}
+      - {series: 'process_open_fds{job="nactor", instance="b"}', values: 900x120}
+      - {series: 'process_max_fds{job="nactor", instance="b"}', values: 1000x120}
+    promql_expr_test:
+      - expr: count(ALERTS{instance!="a"})
+        eval_time: 1h
+        exp_samples: [{value: 12}]
+      - expr: ALERTS{instance="a"}
+        eval_time: 1h
+        exp_samples: []
