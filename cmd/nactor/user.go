@@ -77,6 +77,9 @@ func createUser(ctx context.Context, server target, home, name, password string,
 			return "", err
 		}
 		pid, addr, err := runningServer(dir)
+		if home == "" && deniedPackageHome(filepath.Dir(dir), err) {
+			return createUser(ctx, target{defaultServer}, "", name, password, admin)
+		}
 		if err != nil {
 			return "", err
 		}

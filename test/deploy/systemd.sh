@@ -60,7 +60,7 @@ guest systemctl enable --quiet --now nactor
 guest nactor ready --timeout 3m
 guest nactor doctor >"$work/doctor.out"
 grep -q 'all settings are valid' "$work/doctor.out"
-guest setpriv --reuid nobody --regid nogroup --clear-groups sh -c 'nactor ready && nactor doctor' >"$work/doctor.out"
+guest setpriv --reuid nobody --regid nogroup --clear-groups sh -c 'nactor ready && nactor doctor && nactor user create ann --password battery-staple' >"$work/doctor.out"
 publish $server kept
 
 step a crash is restarted
