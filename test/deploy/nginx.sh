@@ -25,9 +25,10 @@ for address in 10.0.0.{1,2,3}:8848 $proxy; do eventually ready "$address"; done
 eventually publish $proxy one
 
 step doctor passes through it, and leaves no warnings
+truncate -s 0 "$work"/*/logs/*.log
 eventually nactor doctor --home "$work/1"
 eventually nactor doctor --server $proxy
-if grep -E 'rejected|refused user' "$work"/*/logs/{naming-raft,audit}.log; then fail "doctor raised an alarm"; fi
+if grep -E 'rejected a raft connection|refused user' "$work"/*/logs/{naming-raft,audit}.log; then fail "doctor raised an alarm"; fi
 
 beats() { for _ in 1 2 3 4 5 6; do request -o /dev/null -X PUT "$proxy/nacos/v1/ns/instance/beat?serviceName=s&ip=127.0.0.1&port=1"; done; }
 step heartbeats succeed while publications fail

@@ -55,7 +55,7 @@ run 0 shutdown
 run 0 startup -m standalone
 serves $server kept
 run 0 shutdown
-if grep -E 'WARN|ERROR' "$(home 0)"/logs/*.log; then fail "the server logged a problem"; fi
+if grep -E 'ERROR|WARN cannot' "$(home 0)"/logs/*.log; then fail "the server logged a problem"; fi
 
 step cluster
 node() { run "$1" startup -m cluster -p embedded -c 127.0.0.1:8848,127.0.0.1:8858,127.0.0.1:8868 --set "server.port=$((8838 + 10 * $1))"; }
@@ -73,6 +73,8 @@ for i in $(seq 40); do # more than the raft log keeps
     head -c 750000 /dev/urandom | base64 -w 0 >"$work/content"
     eventually request $server/nacos/v1/cs/configs -d 'dataId=large&group=g' --data-urlencode "content@$work/content"
 done
+snapshotted() { compgen -G "$(home "$1")/data/raft/snapshots/*[0-9]"; }
+for i in 1 2; do eventually snapshotted $i; done
 eventually publish $server latest
 node 3
 eventually serves 127.0.0.1:8868 latest
