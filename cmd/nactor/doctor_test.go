@@ -18,7 +18,7 @@ func TestDoctorChecksHome(t *testing.T) {
 		code int
 		want []string
 	}{
-		{"sever.port=8858\nmanagement.port=1\n", exitFailure, []string{"did you mean server.port?", "ignored by this server: management.port", "wrong  server", "no server is running in " + home}},
+		{"sever.port=8858\nspring.main.banner-mode=1\n", exitFailure, []string{"did you mean server.port?", "ignored by this server: spring.main.banner-mode", "wrong  server", "no server is running in " + home}},
 		{"server.port=abc\nnactor.log.max-files=0\n", exitFailure, []string{`wrong  settings  server.port: "abc" is not a port number`, `wrong  settings  nactor.log.max-files`}},
 	} {
 		if err := os.WriteFile(settings, []byte(tt.text), 0o600); err != nil {
