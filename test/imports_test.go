@@ -51,7 +51,7 @@ var layers = map[string]string{
 	"internal/configs":     "internal/configs internal/naming internal/textfile",
 	"internal/healthcheck": "internal/naming",
 	"internal/tlsport":     "internal/textfile",
-	"internal/settings":    "internal/auth internal/logging internal/textfile internal/tlsport",
+	"internal/settings":    "internal/auth internal/configs/. internal/logging internal/naming/. internal/textfile internal/tlsport",
 	"internal/backup":      "internal/auth internal/backup internal/configs internal/naming internal/textfile",
 	"internal/grpc":        "internal/auth internal/budget internal/configs internal/grpc internal/naming",
 	"internal/nacosclient": "internal/auth internal/backup internal/configs internal/grpc/grpcpb internal/naming",
