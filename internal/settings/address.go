@@ -116,7 +116,7 @@ func (c *Config) SetPeers(peers []Peer) []string {
 	} else if !slices.Contains(c.Peers, Peer{c.IP, c.Port}) {
 		c.IP = cmp.Or(r.selfFinder().findSelf(c.Peers, c.Port), c.IP)
 	}
-	return warnIfUnlisted(c)
+	return append(warnIfUnlisted(c), warnIfLoopback(c)...)
 }
 
 // lookupTimeout limits the DNS lookups for a member list.

@@ -280,6 +280,10 @@ func TestWarnsIfNotInMemberList(t *testing.T) {
 	if len(c.Warnings) != 1 || !strings.HasPrefix(c.Warnings[0], "this node, 10.0.0.9:8848, is not in the member list") {
 		t.Errorf("%q", c.Warnings)
 	}
+	c = mustLoad(t, Options{Mode: "cluster", Home: t.TempDir(), Members: "192.0.2.1:8848,127.0.0.1:8848"})
+	if len(c.Warnings) != 1 || !strings.Contains(c.Warnings[0], "other machines cannot reach") {
+		t.Errorf("%q", c.Warnings)
+	}
 	for _, o := range []Options{
 		{Members: "10.0.0.1:8848,10.0.0.9:8848"},
 		{Members: "10.0.0.1:8848", Join: []string{"10.0.0.1:8848"}}, // a new node that joins

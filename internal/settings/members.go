@@ -124,6 +124,19 @@ func warnIfUnlisted(c *Config) []string {
 		"Add it to conf/cluster.conf on all nodes, or set %s to its address in the list", self, keyIP)}
 }
 
+// warnIfLoopback warns if this node advertises a loopback address to nodes on other machines.
+func warnIfLoopback(c *Config) []string {
+	self := Peer{c.IP, c.Port}
+	remote := slices.ContainsFunc(c.Peers, func(p Peer) bool {
+		a, _ := netip.ParseAddr(p.Host)
+		return a.IsGlobalUnicast()
+	})
+	if !remote || !slices.Contains(c.Peers, self) || !allLoopback([]Peer{self}) {
+		return nil
+	}
+	return []string{fmt.Sprintf("this node is listed as %s, which nodes on other machines cannot reach: list it by an address that they can use", self)}
+}
+
 // loadMembers returns the member list from the first source that has one: -c, the variables of
 // Nacos's images, conf/cluster.conf, nacos.member.list.
 func loadMembers(flag, home string, p *Properties, port int) ([]Peer, error) {

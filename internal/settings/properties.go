@@ -109,9 +109,7 @@ var afterHyphen = regexp.MustCompile("-[a-z]")
 // Lookup returns the raw value of a property and its source. An empty value counts as unset, and
 // defaults are not consulted.
 func (p *Properties) Lookup(key string) (value, source string, ok bool) {
-	if p.read != nil {
-		p.read[normalizeKey(key)] = true
-	}
+	p.markRead(key)
 	if v, _ := findKey(p.set, key); v != "" {
 		return v, "--set", true
 	}
@@ -125,6 +123,13 @@ func (p *Properties) Lookup(key string) (value, source string, ok bool) {
 		return v, p.fileName, true
 	}
 	return "", "", false
+}
+
+// markRead exempts a key from the warning about unsupported settings.
+func (p *Properties) markRead(key string) {
+	if p.read != nil {
+		p.read[normalizeKey(key)] = true
+	}
 }
 
 // get returns a property with its references expanded. ok is false if it is unset or expands to

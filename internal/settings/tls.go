@@ -28,6 +28,11 @@ func (r *reader) httpTLS() TLS {
 		if need {
 			r.warn(keySSLClientAuth, "has no effect, because "+keySSL+" is false")
 		}
+		for _, k := range keys { // turned off on purpose, so the rest needs no warning
+			if r.isSet(keySSL) && strings.HasPrefix(k.Name, "server.ssl.") {
+				r.p.markRead(k.Name)
+			}
+		}
 		return TLS{}
 	}
 	strict := need || r.bool(keySSL, false)
@@ -69,7 +74,7 @@ func (r *reader) sslKeys() sslKeys {
 	name := r.string(keySSLBundle, "")
 	if name == "" {
 		for _, key := range []string{"server.ssl.key-store-type", "server.ssl.trust-store-type"} {
-			r.string(key, "") // the content tells the type
+			r.p.markRead(key) // the content tells the type
 		}
 		return sslKeys{
 			keySSLCert, keySSLKey, keySSLStore, keySSLStorePassword, keySSLAlias, keySSLKeyPassword,
@@ -82,7 +87,7 @@ func (r *reader) sslKeys() sslKeys {
 		used = jks
 	}
 	for _, key := range []string{"keystore.type", "truststore.type", "reload-on-update"} {
-		r.string(used+key, "") // files are always reloaded
+		r.p.markRead(used + key) // files are always reloaded
 	}
 	// Spring ignores server.ssl.ciphers beside a bundle. Applying them errs on the safe side.
 	return sslKeys{

@@ -103,19 +103,23 @@ func guardOf(name string) *guard {
 func (p *Properties) unsupported() (out []string) {
 	check := func(name, value, source string) {
 		g := guardOf(name)
-		if g == nil || p.read[normalizeKey(withoutIndex(name))] || isKnownKey(name) || similar(name) != "" {
+		if g == nil || p.read[normalizeKey(withoutIndex(name))] {
 			return
 		}
 		if expanded, err := (&expander{lookup: p.resolve}).expand(value, nil); err == nil {
 			value = strings.TrimSpace(expanded)
 		}
-		if value != "" && g.same != "*" && !strings.EqualFold(value, g.same) {
-			out = append(out, fmt.Sprintf("%s: not supported, %s (%s)", name, cmp.Or(g.instead, "ignored"), source))
+		same, problem := g.same, "not supported, "+cmp.Or(g.instead, "ignored")
+		if i := slices.IndexFunc(keys, func(k Key) bool { return normalizeKey(k.Name) == normalizeKey(withoutIndex(name)) }); i >= 0 {
+			same, problem = keys[i].Default, "has no effect with the other settings"
+		}
+		if value != "" && same != "*" && !strings.EqualFold(value, same) {
+			out = append(out, fmt.Sprintf("%s: %s (%s)", name, problem, source))
 		}
 	}
 	for source, layer := range map[string]map[string]string{p.fileName: p.file, "--set": p.set, javaOptionsSource: p.javaOptions} {
 		for key, value := range layer {
-			if mistyped(key) == "" { // which has its own warning
+			if isKnownKey(key) || isRelaxedKey(key) || mistyped(key) == "" { // otherwise it has a warning already
 				check(key, value, source)
 			}
 		}

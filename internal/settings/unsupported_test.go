@@ -30,6 +30,7 @@ func loadLines(t *testing.T, dir, lines string) (*Config, error) {
 func TestUnsupportedSettingsAreNamed(t *testing.T) {
 	dir := home(t, nil)
 	for line := range strings.FieldsSeq(`
+		server.ssl.ciphers=x server.ssl.trustStore=x nacos.remote.server.rpc.tls.protocols=TLSv1.3 address.server.domain=127.0.0.1
 		server.ssl.key-store-provider=x server.ssl.protocol=TLSv1.3 server.ssl.serverNameBundles[0].bundle=a $SERVER_SSL_TRUSTSTOREPROVIDER=x
 		spring.ssl.bundle.pem.unused.keystore.certificate=a server.forward-headers-strategy=native server.tomcat.remoteip.internal-proxies=a
 		server.tomcat.remote-ip-header=a server.servlet.session.cookie.secure=true server.context-path=/a server.future=1 spring.mvc.servlet.path=/a
