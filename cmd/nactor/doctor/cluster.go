@@ -110,7 +110,8 @@ func listNodes(ctx context.Context, server string, o nacosclient.Options) ([]nod
 func probe(ctx context.Context, server string, o nacosclient.Options) member {
 	c := nacosclient.New(server, o)
 	defer c.Close()
-	m := member{address: c.Name()}
+	address, _, _ := strings.Cut(c.Name(), "/") // the URL may have a context path
+	m := member{address: address}
 	_, err := c.Get(ctx, "/v1/console/health/readiness", nil)
 	if statusErr, ok := errors.AsType[*nacosclient.StatusError](err); ok {
 		m.notReady = statusErr.Reason
