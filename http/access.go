@@ -25,12 +25,12 @@ func (r *request) admit(rt *route) bool {
 	if !r.plainHeaders && mayMutate(r, rt) && r.crossSite() {
 		return r.deny(errCrossSite)
 	}
-	return r.checkAccess(rt)
+	return r.checkAccess()
 }
 
 // checkAccess authorizes the caller. If that fails it writes the error response and returns false.
-func (r *request) checkAccess(rt *route) bool {
-	err := r.authorize(rt)
+func (r *request) checkAccess() bool {
+	err := r.authorize()
 	if err == nil {
 		return true
 	}
@@ -46,16 +46,16 @@ var (
 	errAdminOnly = errors.New("administrator required: log in as one, or send the request from the server's host")
 )
 
-func (r *request) authorize(rt *route) error {
-	if rt.path == statusesPath && r.fromNode() {
+func (r *request) authorize() error {
+	if r.op.is(calledByNodes) && r.fromNode() {
 		return nil // Java nodes call each other without logging in
 	}
-	if rt.access == clientWrite && r.authorizedByJava() {
+	if r.op.access == clientWrite && r.authorizedByJava() {
 		return nil
 	}
 	control := r.s.cfg.Access
 	open := !control.Required()
-	switch rt.access {
+	switch r.op.access {
 	case public, unsupported:
 		return nil
 	case clusterOnly:
@@ -77,7 +77,7 @@ func (r *request) authorize(rt *route) error {
 	}
 	caller, err := control.Authenticate(context.Background(), cred) // blocks only briefly
 	if err != nil || caller.Name != "" {                            // the cluster key needs no account
-		if stale := r.staleAccounts(); stale != nil && !servedWhenIsolated(rt) {
+		if stale := r.staleAccounts(); stale != nil && !r.op.is(servedIsolated) {
 			return stale
 		}
 	}
@@ -85,10 +85,10 @@ func (r *request) authorize(rt *route) error {
 		return err
 	}
 	r.caller = caller
-	if caller.Admin() || rt.access == authenticated || rt.access == account {
+	if caller.Admin() || r.op.access == authenticated || r.op.access == account {
 		return nil
 	}
-	return r.checkPermission(rt)
+	return r.checkPermission()
 }
 
 // staleAccounts rejects authentication on an isolated node: the user may have been deleted, and
@@ -100,34 +100,28 @@ func (r *request) staleAccounts() error {
 	return nil
 }
 
-// servedWhenIsolated reports whether the last known accounts are good enough for a route.
-// Heartbeats keep the instances of valid clients alive, and the node list is needed for diagnosis.
-func servedWhenIsolated(rt *route) bool {
-	return strings.HasSuffix(rt.path, "/instance/beat") || rt.path == "/v1/core/cluster/nodes"
-}
-
 // checkPermission checks the caller's permission on the resource that the handler will read or
 // change. It identifies the resource with the same functions as the handler.
-func (r *request) checkPermission(rt *route) error {
+func (r *request) checkPermission() error {
 	action, key := auth.Read, naming.Key{}
 	switch {
-	case rt.access == admin, rt.access == clusterOnly:
+	case r.op.access == admin, r.op.access == clusterOnly:
 		return auth.ErrNotAllowed
-	case rt.access == configRead:
-		return r.checkConfigPermission(auth.Read, rt)
-	case rt.access == configWrite:
-		return r.checkConfigPermission(auth.Write, rt)
-	case rt.access == clientList:
+	case r.op.access == configRead:
+		return r.checkConfigPermission(auth.Read)
+	case r.op.access == configWrite:
+		return r.checkConfigPermission(auth.Write)
+	case r.op.access == clientList:
 		key = naming.Key{Namespace: r.name("namespaceId", naming.DefaultNamespace), Group: r.name("groupName", "*"), Name: "*"}
-	case strings.Contains(rt.path, "/instance/statuses"):
-		key = r.statusesKey()
+	case r.op.service != nil:
+		key = r.op.service(r)
 	default:
 		key = r.key()
 	}
 	if r.err != nil {
 		return r.err
 	}
-	if rt.access == clientWrite {
+	if r.op.access == clientWrite {
 		action = auth.Write
 	}
 	if !r.caller.Allows(action, resource(key)) {
@@ -185,7 +179,7 @@ func (r *request) credentials() access.Credentials {
 		c.Token = bytes.TrimSpace(token)
 		return c
 	}
-	if c.Token = r.optional("accessToken"); len(c.Token) == 0 && r.v2 {
+	if c.Token = r.optional("accessToken"); len(c.Token) == 0 && r.sinceV2() {
 		c.Token = bytes.TrimSpace(r.Request.Header.Peek("accessToken"))
 	}
 	if len(c.Token) == 0 {
@@ -236,11 +230,11 @@ func (r *request) direct() bool {
 
 // mayMutate reports whether a request may change state.
 func mayMutate(r *request, rt *route) bool {
-	if rt.access == unsupported {
+	if r.op.access == unsupported {
 		return false
 	}
 	read := rt.method == fasthttp.MethodGet || rt.method == ""
-	return !read || rt.access == admin || len(r.raw("reset")) > 0
+	return !read || r.op.access == admin || len(r.raw("reset")) > 0
 }
 
 // crossSite reports whether a browser sent the request for a page of another site. Browsers
@@ -280,7 +274,7 @@ var secretParams = []string{"password", "newPassword", "accessToken", "code"}
 
 // audit logs changes made by an administrator, or by a user to their own account.
 func (r *request) audit(rt *route) {
-	if rt.access != admin && rt.access != account || rt.method == fasthttp.MethodGet && rt.path != contentsPath && !strings.HasPrefix(rt.path, "/v2/core/loader/reload") && !strings.HasPrefix(rt.path, "/v2/core/loader/smart") {
+	if r.op.access != admin && r.op.access != account || rt.method == fasthttp.MethodGet && !r.op.is(audited) {
 		return
 	}
 	entry := []byte(rt.method + " " + rt.path)

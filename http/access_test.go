@@ -201,7 +201,7 @@ func TestIsolatedNodeTrustsNoAccount(t *testing.T) {
 		}
 	}
 	slices.Sort(served)
-	if want := []string{"/v1/core/cluster/nodes", "/v1/ns/instance/beat", "/v2/ns/instance/beat"}; !slices.Equal(served, want) {
+	if want := []string{"/v1/core/cluster/nodes", "/v1/ns/instance/beat", "/v2/core/cluster/node/list", "/v2/ns/instance/beat"}; !slices.Equal(served, want) {
 		t.Errorf("served: %v, want %v", served, want)
 	}
 	for _, path := range []string{"/v1/auth/login", "/v1/auth/users/login"} {

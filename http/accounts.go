@@ -13,29 +13,26 @@ import (
 	"nactor/internal/naming/wire"
 )
 
-// accountRoutes returns the routes for users, roles and permissions. Nacos also serves the user
+// accountRows returns the routes for users, roles and permissions. Nacos also serves the user
 // routes directly under /v1/auth; see [aliasOf].
-func accountRoutes() []route {
-	const (
-		get, post, put, deleteAny = fasthttp.MethodGet, fasthttp.MethodPost, fasthttp.MethodPut, fasthttp.MethodDelete
-		users, roles, permissions = usersPath, "/v1/auth/roles", "/v1/auth/permissions"
-	)
-	return []route{
-		{post, users + "/login", public, (*request).login},
-		{post, firstAdminPath, public, (*request).createFirstAdmin},
-		{get, users, admin, (*request).listUsers},
-		{get, users + "/search", admin, (*request).searchUsers},
-		{post, users, admin, (*request).createUser},
-		{put, users, account, (*request).updateUser},
-		{deleteAny, users, admin, (*request).removeUser},
-		{get, roles, admin, (*request).listRoles},
-		{get, roles + "/search", admin, (*request).searchRoles},
-		{post, roles, admin, (*request).addRole},
-		{deleteAny, roles, admin, (*request).removeRole},
-		{get, permissions, admin, (*request).listPermissions},
-		{post, permissions, admin, (*request).addPermission},
-		{deleteAny, permissions, admin, (*request).removePermission},
-		{get, "/v1/auth/refusals", admin, (*request).listDenials},
+func accountRows() []row {
+	const users, roles, permissions = usersPath, "/v1/auth/roles", "/v1/auth/permissions"
+	return []row{
+		{post, users + "/login", opLogin},
+		{post, firstAdminPath, opCreateFirstAdmin},
+		{get, users, opListUsers},
+		{get, users + "/search", opSearchUsers},
+		{post, users, opCreateUser},
+		{put, users, opUpdateUser},
+		{deleteAny, users, opRemoveUser},
+		{get, roles, opListRoles},
+		{get, roles + "/search", opSearchRoles},
+		{post, roles, opAddRole},
+		{deleteAny, roles, opRemoveRole},
+		{get, permissions, opListPermissions},
+		{post, permissions, opAddPermission},
+		{deleteAny, permissions, opRemovePermission},
+		{get, "/v1/auth/refusals", opListDenials},
 	}
 }
 

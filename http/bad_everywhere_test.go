@@ -52,10 +52,10 @@ func TestBadInputEverywhere(t *testing.T) {
 	for kind := range kinds {
 		t.Run(kind, func(t *testing.T) {
 			r := handlerRig(t, func(c *Config) { c.Version = kinds[kind].version })
-			requests, unsupportedList := 0, unsupportedRoutes()
+			requests, unsupportedList := 0, unsupportedRows()
 			for _, rt := range routes() {
 				// Skip routes that read no parameters, and aliases.
-				if slices.ContainsFunc(unsupportedList, func(f route) bool { return f.path == rt.path && f.method == rt.method }) ||
+				if slices.ContainsFunc(unsupportedList, func(f row) bool { return f.path == rt.path && f.method == rt.method }) ||
 					strings.HasPrefix(rt.path, "/v1/ns/ops/") || rt.path == "/actuator/prometheus" {
 					continue
 				}

@@ -21,13 +21,13 @@ func (r *request) editMetadata(remove bool) error {
 	if r.err != nil {
 		return r.err
 	}
-	if kind == "persist" && (r.v2 || r.usesV1Model()) {
+	if kind == "persist" && (r.sinceV2() || r.usesV1Model()) {
 		if err := awaitSync(r.s.cfg.SyncStore); err != nil {
 			return err
 		}
 	}
 	validKind := kind == "ephemeral" || kind == "persist"
-	if r.v2 && validKind && len(cmd.Targets) == 0 {
+	if r.sinceV2() && validKind && len(cmd.Targets) == 0 {
 		if cmd.Targets = r.instancesOfKind(key, kind == "ephemeral"); len(cmd.Targets) == 0 {
 			r.json(wire.AppendUpdated(r.begin(), nil))
 			return nil

@@ -106,13 +106,14 @@ func expectsContinue(headers []byte) bool {
 // checkTokenEarly denies a request with config content if its headers or query carry an invalid
 // token. The rest of authorization has to wait, because it may depend on the body.
 func (r *request) checkTokenEarly() bool {
-	if !carriesContent(&r.Request.Header) || !r.s.cfg.Access.Required() {
+	rt := r.s.largeBodyRoute(&r.Request.Header)
+	if rt == nil || rt.is(peerBody) || !r.s.cfg.Access.Required() {
 		return true
 	}
 	if _, ok := r.s.cfg.Access.Trusted(r.remoteIP()); ok && r.direct() {
 		return true
 	}
-	r.v2 = isV2(string(bytes.TrimPrefix(r.Path(), []byte(contextPath))))
+	r.api, r.op = rt.api, &rt.operation
 	cred := r.credentials()
 	if len(cred.Token) == 0 {
 		return true

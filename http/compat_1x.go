@@ -15,12 +15,12 @@ import (
 // usesV1Model reports whether the response comes from the v1 data model, because that is the serving model
 // or because the request selects it.
 func (r *request) usesV1Model() bool {
-	return !r.v2 && (r.dataModel == naming.V1 || r.dataModel == 0 && (r.s.is142 || r.s.cfg.In1XMode()))
+	return !r.sinceV2() && (r.dataModel == naming.V1 || r.dataModel == 0 && (r.s.is142 || r.s.cfg.In1XMode()))
 }
 
 // is142 reports whether to respond as Nacos 1.4.2. That excludes the upgrade operations, which
 // 1.4.2 lacks, and the v2 API, which has only one response format.
-func (r *request) is142() bool { return r.s.is142 && r.dataModel == 0 && !r.v2 }
+func (r *request) is142() bool { return r.s.is142 && r.dataModel == 0 && !r.sinceV2() }
 
 // serviceNotFound returns the error for a service that is missing from the v1 data model. Nacos
 // 2.0.3 has one message for all endpoints; 1.4.2 has one per endpoint, passed as err142.

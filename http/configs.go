@@ -22,31 +22,32 @@ const (
 	capacityPath = "/v1/cs/capacity"
 )
 
-// configRoutes returns the routes of the config API.
-func configRoutes() []route {
-	const get, post, remove = fasthttp.MethodGet, fasthttp.MethodPost, fasthttp.MethodDelete
-	return []route{
-		dispatchRoute(get, configsPath, (*request).getConfig),
-		dispatchRoute(post, configsPath, (*request).publishConfig),
-		dispatchRoute(remove, configsPath, (*request).removeConfig),
-		{get, configsPath + "/catalog", configRead, (*request).describeConfig},
-		{post, checkPath, authenticated, (*request).checkSyntax},
-		{get, configsPath + "/releases", configRead, (*request).listGrayReleases},
-		{post, listenerPath, configRead, (*request).listenToConfigs},
-		{get, listenerPath, configRead, (*request).configListeners},
-		{get, "/v1/cs/listener", authenticated, (*request).listenedConfigs},
-		dispatchRoute(get, historyPath, (*request).showHistoryEntry),
-		{get, historyPath + "/previous", configRead, (*request).showPrevious},
-		{get, capacityPath, authenticated, (*request).showCapacity},
-		{post, capacityPath, admin, (*request).setCapacity},
-		{get, "/v1/cs/health", public, (*request).configHealth},
-		{get, "/v1/cs/communication/dataChange", clusterOnly, (*request).configChanged},
+// configRows returns the routes of the config API.
+func configRows() []row {
+	return []row{
+		{get, configsPath, opGetConfig.or(
+			variant{"show", "all", opShowConfig},
+			variant{"search", "accurate", opSearchConfigs},
+			variant{"search", "blur", opSearchConfigs},
+			variant{"beta", "true", opShowBeta},
+			variant{"export", "true", opExportConfigs},
+			variant{"exportV2", "true", opExportConfigs},
+		)},
+		{post, configsPath, opPublishConfig.or(variant{"import", "true", opImportConfigs}, variant{"clone", "true", opCloneConfigs})},
+		{deleteAny, configsPath, opRemoveConfig.or(variant{"delType", "ids", opRemoveConfigs}, variant{"beta", "true", opStopBeta})},
+		{get, configsPath + "/catalog", opDescribeConfig},
+		{post, checkPath, opCheckSyntax},
+		{get, configsPath + "/releases", opListGrayReleases},
+		{post, listenerPath, opListenToConfigs},
+		{get, listenerPath, opConfigListeners},
+		{get, "/v1/cs/listener", opListenedConfigs},
+		{get, historyPath, opShowHistoryEntry.or(variant{"search", "accurate", opListHistory})},
+		{get, historyPath + "/previous", opShowPrevious},
+		{get, capacityPath, opShowCapacity},
+		{post, capacityPath, opSetCapacity},
+		{get, "/v1/cs/health", opConfigHealth},
+		{get, "/v1/cs/communication/dataChange", opConfigChanged},
 	}
-}
-
-// isConfigPath reports whether a path belongs to the config API.
-func isConfigPath(path string) bool {
-	return strings.HasPrefix(path, contextPath+"/v1/cs/") || strings.HasPrefix(path, contextPath+"/v2/cs/")
 }
 
 // checkConfigsReady rejects config requests while this node may be missing configs. A client that
@@ -132,14 +133,10 @@ func configResource(k configs.Key) auth.Resource {
 
 // checkConfigPermission checks the caller's permission on every config that the handler will read
 // or change.
-func (r *request) checkConfigPermission(action auth.Action, rt *route) error {
+func (r *request) checkConfigPermission(action auth.Action) error {
 	var keys []configs.Key
-	if rt.path == listenerPath && rt.method == fasthttp.MethodPost {
-		for _, p := range r.probes() {
-			keys = append(keys, p.Key())
-		}
-	} else if f := r.operationOf(rt.method, rt.path); f != nil {
-		keys = f.resources(r)
+	if r.op.configs != nil {
+		keys = r.op.configs(r)
 	} else {
 		keys = []configs.Key{r.configKey()}
 	}
@@ -170,7 +167,7 @@ func (r *request) getConfig() error {
 	if err != nil {
 		return err
 	}
-	if c == nil && r.v2 {
+	if c == nil && r.sinceV2() {
 		return naming.NotFound("config data not exist")
 	}
 	if c == nil {

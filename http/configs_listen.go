@@ -30,6 +30,13 @@ func (r *request) probes() []configs.Probe {
 	return probes
 }
 
+func (r *request) probedConfigs() (keys []configs.Key) {
+	for _, p := range r.probes() {
+		keys = append(keys, p.Key())
+	}
+	return keys
+}
+
 // A long poll ends after the client's timeout, less longPollMargin for the response to arrive. It
 // lasts at least minLongPoll, as in Nacos, and at most maxLongPoll.
 const (

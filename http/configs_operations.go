@@ -15,58 +15,9 @@ import (
 	"nactor/internal/naming"
 )
 
-// configOperation is one of several operations that Nacos serves under the same method and path,
-// and distinguishes by a parameter.
-type configOperation struct {
-	method, path string
-	param, value string // both "" if the route has only this operation
-	// resources returns the configs on which the caller needs permission; * is a wildcard. A list
-	// handler may filter its results further.
-	resources func(*request) []configs.Key
-	handle    func(*request) error
-}
-
-func configOperations() []configOperation {
-	const get, post, remove = fasthttp.MethodGet, fasthttp.MethodPost, fasthttp.MethodDelete
-	one := func(r *request) []configs.Key { return []configs.Key{r.configKey()} }
-	return []configOperation{
-		{get, configsPath, "show", "all", one, (*request).showConfig},
-		{get, configsPath, "search", "accurate", (*request).searchedConfigs, (*request).searchConfigs},
-		{get, configsPath, "search", "blur", (*request).searchedConfigs, (*request).searchConfigs},
-		{get, configsPath, "beta", "true", one, (*request).showBeta},
-		{get, configsPath, "export", "true", (*request).selectedConfigs, (*request).exportConfigs},
-		{get, configsPath, "exportV2", "true", (*request).selectedConfigs, (*request).exportConfigs},
-		{post, configsPath, "import", "true", func(r *request) []configs.Key { return keyPattern(r.springOr("namespace", ""), "", "") }, (*request).importConfigs},
-		{post, configsPath, "clone", "true", func(r *request) []configs.Key { return keyPattern(r.springOr("tenant", ""), "", "") }, (*request).cloneConfigs},
-		{remove, configsPath, "delType", "ids", (*request).selectedConfigs, (*request).removeConfigs},
-		{remove, configsPath, "beta", "true", one, (*request).stopBeta},
-		{get, historyPath, "search", "accurate", (*request).searchedConfigs, (*request).listHistory},
-	}
-}
-
-// operationOf returns the operation that the request selects, or nil for the route's default.
-func (r *request) operationOf(method, path string) *configOperation {
-	for i := range r.s.operations {
-		if f := &r.s.operations[i]; f.method == method && f.path == path && (f.param == "" || string(r.raw(f.param)) == f.value) {
-			return f
-		}
-	}
-	return nil
-}
-
-// dispatchRoute returns a route with several operations. fallback handles requests that select
-// none.
-func dispatchRoute(method, path string, fallback func(*request) error) route {
-	level := configWrite
-	if method == fasthttp.MethodGet {
-		level = configRead
-	}
-	return route{method, path, level, func(r *request) error {
-		if f := r.operationOf(method, path); f != nil {
-			return f.handle(r)
-		}
-		return fallback(r)
-	}}
+// namespaceIn returns a function that selects all configs of the namespace in a parameter.
+func namespaceIn(param string) func(*request) []configs.Key {
+	return func(r *request) []configs.Key { return keyPattern(r.springOr(param, ""), "", "") }
 }
 
 // keyPattern returns the key pattern that a query covers. An empty group or data ID becomes *.

@@ -8,13 +8,13 @@ import (
 	"nactor/http/console"
 )
 
-type row struct {
+type endpointCase struct {
 	method, path, form string
 	code               int
 	body               string // with the prefix "…", a substring of the body
 }
 
-func (r *rig) rows(rows []row) {
+func (r *rig) rows(rows []endpointCase) {
 	r.t.Helper()
 	for _, tt := range rows {
 		a := r.send(tt.method, tt.path, tt.form)
@@ -125,10 +125,10 @@ func TestUnknownRoutes(t *testing.T) {
 	spring := func(status, reason, message, path string) string {
 		return `{"timestamp":"","status":` + status + `,"error":"` + reason + `","message":"` + message + `","path":"` + path + `"}`
 	}
-	none := func(method, path string) row {
-		return row{method, path, "", 501, spring("501", "Not Implemented", "no such api:"+method+":/nacos"+path, "/nacos"+path)}
+	none := func(method, path string) endpointCase {
+		return endpointCase{method, path, "", 501, spring("501", "Not Implemented", "no such api:"+method+":/nacos"+path, "/nacos"+path)}
 	}
-	r.rows([]row{
+	r.rows([]endpointCase{
 		none("GET", "/v1/ns/instances"),
 		none("GET", "/v1/ns"),
 		none("POST", inst+"/list"),

@@ -33,9 +33,10 @@ func (r *request) fail(err error) {
 			r.s.cfg.Logger.Error("request failed", "method", string(r.Method()), "path", truncate(string(r.Path())), "error", err)
 		}
 	}
+	r.enveloped = false
 	r.Response.ResetBody()
 	r.SetStatusCode(status)
-	if r.v2 {
+	if r.sinceV2() {
 		r.failV2(err)
 		return
 	}

@@ -13,9 +13,9 @@ import (
 // blocked, then the server status, and reports whether the request may proceed. The switches
 // endpoint is exempt from blocked URLs and from a status override, so that operators cannot lock
 // themselves out.
-func (r *request) gate(switches bool) bool {
-	sw := r.s.cfg.Settings.Switches()
-	if len(sw.LimitedURLMap) > 0 && !switches {
+func (r *request) gate() bool {
+	sw, exempt := r.s.cfg.Settings.Switches(), r.op.is(neverBlocked)
+	if len(sw.LimitedURLMap) > 0 && !exempt {
 		target := string(r.URI().PathOriginal()) + "?null"
 		if q := r.URI().QueryString(); len(q) > 0 {
 			target = string(r.Request.Header.RequestURI())
@@ -32,14 +32,13 @@ func (r *request) gate(switches bool) bool {
 		}
 	}
 	st := r.s.status()
-	if st.State == "UP" || switches && overridden(sw) {
+	if st.State == "UP" || exempt && overridden(sw) {
 		return true
 	}
-	get := r.IsGet()
 	switch {
-	case bytes.HasPrefix(r.agent(), []byte("Nacos-Server")) && !(st.State == "STARTING" && get && listsServices(r.Path())):
+	case bytes.HasPrefix(r.agent(), []byte("Nacos-Server")) && !(st.State == "STARTING" && r.op.is(listsAll)):
 		return true // as in Nacos
-	case st.State == "WRITE_ONLY" && !get, st.State == "READ_ONLY" && get:
+	case st.State == "WRITE_ONLY" && !r.IsGet(), st.State == "READ_ONLY" && r.IsGet():
 		return true
 	case st.State == "STARTING" && r.forwardWhileStarting():
 		return false
@@ -52,13 +51,6 @@ func (r *request) gate(switches bool) bool {
 	r.SetContentType("") // Nacos sends none
 	r.SetBodyString(text)
 	return false
-}
-
-// listsServices reports whether a path lists all services. A starting node must not serve such a
-// list to peers: if it has just taken over another node's address, a peer that syncs from it would
-// treat every missing service as deleted.
-func listsServices(path []byte) bool {
-	return bytes.HasPrefix(path, []byte(contextPath+"/v1/ns/catalog/")) || string(path) == contextPath+"/v1/ns/service/names"
 }
 
 // status returns the server status, or the operator's override if there is one.

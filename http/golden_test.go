@@ -77,7 +77,7 @@ func TestGoldensOfEveryRoute(t *testing.T) {
 	d := readDocument(t)
 	all := goldens(t)
 	alwaysRejected := map[string]bool{}
-	for _, rt := range unsupportedRoutes() {
+	for _, rt := range unsupportedRows() {
 		alwaysRejected[rt.method+" "+rt.path] = rt.path != "/v1/core/cluster/report"
 	}
 	for _, rt := range routes() {
@@ -151,7 +151,7 @@ func TestEveryRouteIsBounded(t *testing.T) {
 	for _, rt := range routes() {
 		a := r.send(rt.method, rt.path+"?"+strings.Repeat("a&", maxParams), "")
 		want := "caused: more than 10000 parameters;"
-		if isV2(rt.path) {
+		if rt.api.version == 2 {
 			want = `{"code":20002,"message":"parameter validate error","data":"more than 10000 parameters"}`
 		}
 		if a.code != 400 || a.body != want {
@@ -162,7 +162,8 @@ func TestEveryRouteIsBounded(t *testing.T) {
 	for _, rt := range routes() {
 		a := r.send(rt.method, rt.path, "")
 		upgradeStatus := rt.access == public && strings.HasPrefix(rt.path, "/v1/ns/upgrade/") // still served, since it explains why the node is down
-		if gated := needsNamingData(rt.path) && !upgradeStatus; gated != (a.body == "server is DOWNnow, please try again later!") {
+		isNaming := strings.Contains(rt.path, "/ns/") || strings.HasPrefix(rt.path, targetsPath)
+		if gated := isNaming && !upgradeStatus; gated != (a.body == "server is DOWNnow, please try again later!") {
 			t.Errorf("%s %s: %v", rt.method, rt.path, a)
 		}
 	}

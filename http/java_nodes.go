@@ -4,7 +4,6 @@ import (
 	"bytes"
 	"context"
 	"net/netip"
-	"strings"
 	"time"
 
 	"github.com/valyala/fasthttp"
@@ -84,29 +83,22 @@ func (r *request) forwardWrite() bool {
 	if !r.proxyToJava(key, forwardTimeout) {
 		return false // the last Java node has left, and this cluster has taken over
 	}
-	if r.Response.StatusCode() == fasthttp.StatusOK && key != (naming.Key{}) && !strings.HasSuffix(string(r.Path()), "/beat") {
-		java.Written(key, r.IsDelete() && strings.HasSuffix(string(r.Path()), "/v1/ns/service"))
+	if r.Response.StatusCode() == fasthttp.StatusOK && key != (naming.Key{}) && !r.op.is(heartbeat) {
+		java.Written(key, r.op.is(removesService))
 	}
 	return true
 }
 
-// storedByJava returns a function that reports whether Java nodes keep a route's data in embedded
-// storage, or nil if they never do.
-func storedByJava(path string) func(JavaNodes) bool {
-	switch {
-	case isConfigPath(contextPath + path), strings.HasPrefix(path, "/v1/console/namespaces"), strings.HasPrefix(path, "/v2/console/namespace"):
-		return JavaNodes.StoreConfigs
-	case strings.HasPrefix(path, "/v1/auth/") && path != firstAdminPath:
-		return JavaNodes.StoreAccounts
-	}
-	return nil
+// storedByJava reports whether Java nodes keep the data of an area in embedded storage.
+func storedByJava(java JavaNodes, a area) bool {
+	return (a == configArea || a == namespaceArea) && java.StoreConfigs() || a == accountArea && java.StoreAccounts()
 }
 
 // forwardIfStoredByJava forwards a request for data that is in the Java nodes' embedded storage. It
 // returns false if the request is to be handled locally.
-func (r *request) forwardIfStoredByJava(stored func(JavaNodes) bool) bool {
+func (r *request) forwardIfStoredByJava() bool {
 	java := r.s.cfg.JavaNodes
-	if java == nil || stored == nil || !stored(java) || r.forwardedByJava() {
+	if java == nil || !storedByJava(java, r.op.area) || r.forwardedByJava() {
 		return false
 	}
 	return r.proxyToJava(naming.Key{}, forwardLongPollTimeout)
@@ -125,7 +117,7 @@ const forwardLongPollTimeout = 40 * time.Second
 // proxyToJava proxies the request to a Java node, trying the one responsible for key first. timeout
 // applies to each attempt. It returns false if Java nodes no longer lead.
 func (r *request) proxyToJava(key naming.Key, timeout time.Duration) bool {
-	if r.v2 {
+	if r.sinceV2() {
 		r.fail(naming.Unavailable("Java nodes lead this cluster, and they support only the v1 API: use /nacos/v1"))
 		return true
 	}
@@ -197,27 +189,26 @@ func (r *request) authorizedByJava() bool {
 	return r.forwardedByJava() && len(r.s.cfg.JavaNodes.NodesFor(naming.Key{})) > 0 && r.s.cfg.JavaNodes.CanServe() && (r.s.cfg.Identity.Value == "" || r.hasServerIdentity())
 }
 
-// peerRoutes returns the routes that Java nodes call on each other. Other callers are rejected.
-func peerRoutes() []route {
-	const get, post, put = fasthttp.MethodGet, fasthttp.MethodPost, fasthttp.MethodPut
-	peerRoute := func(method, path string, handle, reject func(*request) error) route {
-		return route{method, path, unsupported, func(r *request) error {
+// peerRows returns the routes that Java nodes call on each other. Other callers are rejected.
+func peerRows() []row {
+	peerRow := func(method, path string, handle func(*request) error) row {
+		return row{method, path, op(namingArea, unsupported, func(r *request) error {
 			if r.fromNode() {
 				return handle(r)
 			}
-			return reject(r)
-		}}
+			return r.rejectPeer()
+		}).with(peerBody)}
 	}
 	status := func(r *request) error { r.text("ok"); return nil }
-	return []route{
-		peerRoute(put, datumPath, (*request).receiveDatums, (*request).rejectPeer),
-		peerRoute(get, datumPath, (*request).serveDatum, (*request).rejectPeer),
-		peerRoute(get, "/v1/ns/distro/datums", (*request).serveDatums, (*request).rejectPeer),
-		peerRoute(put, "/v1/ns/distro/checksum", (*request).receiveChecksums, (*request).rejectPeer),
-		peerRoute(post, "/v1/ns/service/status", (*request).receiveStatus, (*request).rejectPeer),
-		peerRoute(get, "/v1/ns/operator/server/status", status, (*request).rejectPeer),
-		peerRoute(get, "/v1/ns/ops/server/status", status, (*request).rejectPeer),
-		{post, "/v1/core/cluster/report", unsupported, (*request).memberReport},
+	return []row{
+		peerRow(put, datumPath, (*request).receiveDatums),
+		peerRow(get, datumPath, (*request).serveDatum),
+		peerRow(get, "/v1/ns/distro/datums", (*request).serveDatums),
+		peerRow(put, "/v1/ns/distro/checksum", (*request).receiveChecksums),
+		peerRow(post, "/v1/ns/service/status", (*request).receiveStatus),
+		peerRow(get, "/v1/ns/operator/server/status", status),
+		peerRow(get, "/v1/ns/ops/server/status", status),
+		{post, "/v1/core/cluster/report", op(coreArea, unsupported, (*request).memberReport)},
 	}
 }
 

@@ -220,7 +220,7 @@ func TestAuthorizedByJava(t *testing.T) {
 func TestPeerRoutesNeedListedNode(t *testing.T) {
 	r := handlerRig(t, func(c *Config) { c.JavaNodes = &fakeJavaNodes{} })
 	r.status = Status{State: "STARTING"}
-	for _, rt := range peerRoutes() {
+	for _, rt := range peerRows() {
 		if rt.path == "/v1/core/cluster/report" {
 			continue
 		}

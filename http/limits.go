@@ -2,7 +2,6 @@ package http
 
 import (
 	"bytes"
-	"strings"
 	"unicode/utf8"
 
 	"github.com/valyala/fasthttp"
@@ -40,26 +39,28 @@ func (l Limits) maxContentsBody() int { return max(l.maxConfigBody(), 3*l.Conten
 // maxBody returns the body limit of a request: [Limits.Body], or more for config content and Distro
 // messages.
 func (s *Server) maxBody(h *fasthttp.RequestHeader) int {
-	path, _, _ := bytes.Cut(h.RequestURI(), []byte("?"))
-	switch {
-	case carriesContent(h) && bytes.HasSuffix(path, []byte(contentsPath)):
+	switch rt := s.largeBodyRoute(h); {
+	case rt == nil:
+	case rt.is(backupBody):
 		return s.cfg.Limits.maxContentsBody()
-	case carriesContent(h):
+	case rt.is(contentBody):
 		return s.cfg.Limits.maxConfigBody()
-	case s.cfg.JavaNodes != nil && s.cfg.JavaNodes.Lead() && (h.IsPut() || h.IsPost()) && isPeerPath(string(path)):
+	case s.cfg.JavaNodes != nil && s.cfg.JavaNodes.Lead():
 		return max(maxPeerBody, s.cfg.Limits.Body)
 	}
 	return s.cfg.Limits.Body
 }
 
-// carriesContent reports whether a request's body carries config content.
-func carriesContent(h *fasthttp.RequestHeader) bool {
-	if !h.IsPost() {
-		return false
+// largeBodyRoute returns the route of a request if it has a body limit of its own, and otherwise
+// nil. The limit is needed before the router runs.
+func (s *Server) largeBodyRoute(h *fasthttp.RequestHeader) *route {
+	path, _, _ := bytes.Cut(h.RequestURI(), questionMark)
+	for _, rt := range s.largeBodies[string(bytes.TrimSuffix(path, []byte("/")))] {
+		if rt.method == string(h.Method()) {
+			return rt
+		}
 	}
-	path, _, _ := bytes.Cut(h.RequestURI(), []byte("?"))
-	name, _ := strings.CutPrefix(trimSlash(string(path)), contextPath)
-	return name == configsPath || name == checkPath || name == configPathV2 || name == contentsPath
+	return nil
 }
 
 // maxPeerBody is the body limit for Java nodes, which may send all instances of 1,000 services, or

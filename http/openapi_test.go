@@ -23,12 +23,12 @@ type document struct {
 	t     *testing.T
 	raw   []byte
 	root  map[string]any
-	paths map[string]map[string]operation
+	paths map[string]map[string]docOperation
 	users []auth.Change // users of the examples; created once, as hashing is slow
 }
 
-// operation is one method of a path, with its references resolved.
-type operation struct {
+// docOperation is one method of a path, with its references resolved.
+type docOperation struct {
 	id        string
 	params    []parameter
 	body      string                    // example request body, or ""
@@ -48,7 +48,7 @@ func readDocument(t *testing.T) *document {
 	if err != nil {
 		t.Fatal(err)
 	}
-	d := &document{t: t, raw: raw, paths: map[string]map[string]operation{}}
+	d := &document{t: t, raw: raw, paths: map[string]map[string]docOperation{}}
 	for name, password := range map[string]string{"nacos": "correct horse", "reader": "reader1"} {
 		d.users = append(d.users, auth.CreateUser{User: authtest.User(t, name, password)})
 	}
@@ -56,7 +56,7 @@ func readDocument(t *testing.T) *document {
 		t.Fatal(err)
 	}
 	for path, item := range d.object(d.root["paths"]) {
-		d.paths[path] = map[string]operation{}
+		d.paths[path] = map[string]docOperation{}
 		for method, v := range d.object(item) {
 			d.paths[path][strings.ToUpper(method)] = d.operation(path, d.object(v))
 		}
@@ -64,8 +64,8 @@ func readDocument(t *testing.T) *document {
 	return d
 }
 
-func (d *document) operation(path string, v map[string]any) operation {
-	op := operation{id: v["operationId"].(string), responses: map[string]map[string]any{}}
+func (d *document) operation(path string, v map[string]any) docOperation {
+	op := docOperation{id: v["operationId"].(string), responses: map[string]map[string]any{}}
 	list, _ := v["parameters"].([]any)
 	for _, p := range list {
 		o := d.object(p)
@@ -262,7 +262,7 @@ func TestOpenAPI(t *testing.T) {
 }
 
 // callOperation calls one operation on a kind of node.
-func (d *document) callOperation(t *testing.T, kind, method, path string, op operation) {
+func (d *document) callOperation(t *testing.T, kind, method, path string, op docOperation) {
 	r := seededRig(t, d, kind)
 	call := func(without string) response {
 		args := url.Values{}
@@ -306,7 +306,7 @@ func expandPath(path string, args url.Values) string {
 }
 
 // checkResponse validates a response against the operation's schema.
-func (d *document) checkResponse(t *testing.T, op operation, a response) {
+func (d *document) checkResponse(t *testing.T, op docOperation, a response) {
 	t.Helper()
 	content, ok := op.responses[strconv.Itoa(a.code)]
 	if !ok {

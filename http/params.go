@@ -19,9 +19,7 @@ func (r *request) raw(param string) []byte {
 	if r.fastPath {
 		return r.params.value(param)
 	}
-	if r.v2 {
-		param = r.v2Name(param)
-	}
+	param = r.paramName(param)
 	if b := r.QueryArgs().Peek(param); b != nil || r.QueryArgs().Has(param) {
 		return b
 	}
@@ -32,11 +30,14 @@ func (r *request) raw(param string) []byte {
 }
 
 // has reports whether a parameter is present. raw may return nil for an empty one.
-func (r *request) has(param string) bool {
-	if r.v2 {
-		param = r.v2Name(param)
+func (r *request) has(param string) bool { return r.hasExact(r.paramName(param)) }
+
+// paramName returns the name under which the request passes a v1 parameter.
+func (r *request) paramName(param string) string {
+	if name := r.api.names[param]; name != "" && r.hasExact(name) {
+		return name
 	}
-	return r.hasExact(param)
+	return param
 }
 
 func (r *request) hasExact(param string) bool {
@@ -172,7 +173,7 @@ func (r *request) springBool(param string, def bool) bool {
 // looseBool returns a boolean parameter that also accepts yes, on and the like, or def if it is
 // blank.
 func (r *request) looseBool(param string, def bool) bool {
-	if r.v2 { // the v2 API rejects unknown values
+	if r.sinceV2() { // the v2 API rejects unknown values
 		return r.springBool(param, def)
 	}
 	b := r.optional(param)

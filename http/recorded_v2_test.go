@@ -145,7 +145,7 @@ func TestRecordedV2(t *testing.T) {
 
 // isRecordedV2 reports whether the recording covers a route.
 func isRecordedV2(rt route) bool {
-	return isV2(rt.path) || strings.HasPrefix(rt.path, targetsPath)
+	return rt.api.version == 2 || strings.HasPrefix(rt.path, targetsPath)
 }
 
 // routeOf returns the route of a recorded request, or nil if there is none.

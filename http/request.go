@@ -23,6 +23,8 @@ const (
 type request struct {
 	*fasthttp.RequestCtx
 	s    *Server
+	api  *api
+	op   *operation
 	form *fasthttp.Args // parameters in the body, or nil
 
 	params       paramList // all parameters, on the fast path
@@ -35,9 +37,7 @@ type request struct {
 
 	registry naming.Registry // if set, replaces Config.Registry
 
-	// v2 marks a request of the v2 API, which has its own parameter names and errors. enveloped
-	// wraps the response in that API's envelope. See v2.go.
-	v2, enveloped bool
+	enveloped bool // wrap the response in the API's envelope
 
 	// dataModel is the data model that the request selects, or 0 for the serving one.
 	dataModel naming.DataModel
@@ -51,9 +51,16 @@ var requestPool = sync.Pool{New: func() any { return &request{} }}
 
 func (s *Server) newRequest(ctx *fasthttp.RequestCtx) *request {
 	r := requestPool.Get().(*request)
-	r.RequestCtx, r.s = ctx, s
+	r.RequestCtx, r.s, r.api, r.op = ctx, s, v1API, &noOperation
 	return r
 }
+
+// noOperation is the operation of a request that has not been routed.
+var noOperation operation
+
+// sinceV2 reports whether the request follows the conventions that came with the v2 API: error
+// codes, strict parameters, and one response format for both data models.
+func (r *request) sinceV2() bool { return r.api.version >= 2 }
 
 func (r *request) release() {
 	if r.form != nil && len(r.Request.Body()) <= maxPooledBody {

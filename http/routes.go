@@ -6,133 +6,145 @@ import (
 	"github.com/valyala/fasthttp"
 )
 
-// accessLevel says who may use a route. With authentication off, everyone may use clientWrite and
-// the levels listed after it.
-type accessLevel uint8
-
+// The methods of the route tables.
 const (
-	admin         accessLevel = iota // administrators; the zero value, and so the default
-	clusterOnly                      // other servers of the cluster, and administrators
-	account                          // users for their own account, administrators for any
-	clientWrite                      // write permission on the service; forwarded while Java nodes lead
-	clientList                       // read permission on services; the list is filtered
-	clientRead                       // read permission on the service
-	configWrite                      // write permission on the config
-	configRead                       // read permission on the config
-	authenticated                    // any user
-	public                           // everyone, always
-	unsupported                      // everyone, but only Java nodes of this cluster get more than an error
+	get, post, put   = fasthttp.MethodGet, fasthttp.MethodPost, fasthttp.MethodPut
+	patch, deleteAny = fasthttp.MethodPatch, fasthttp.MethodDelete
 )
 
-func (l accessLevel) String() string {
-	return [...]string{"admin", "cluster", "account", "client-write", "client-list", "client-read", "config-write", "config-read", "signed-in", "public", "refused"}[l]
+// row binds an operation to a method and a path below the context path. Each path is also served
+// with a trailing slash.
+type row struct {
+	method, path string
+	operation
 }
 
-// route is a method and a path below the context path. Each path is also served with a trailing
-// slash.
-type route struct {
-	method, path string
-	access       accessLevel
-	handle       func(*request) error
+// api is a version of the HTTP API: what its routes have in common.
+type api struct {
+	version   int
+	names     map[string]string // its names for the v1 parameters, which the handlers use
+	enveloped bool              // successful responses are wrapped in [envelope]
 }
+
+// route is a row of an API's table.
+type route struct {
+	row
+	api *api
+}
+
+// routes returns the routes for rows of a's table.
+func (a *api) routes(rows []row) []route {
+	list := make([]route, len(rows))
+	for i, row := range rows {
+		list[i] = route{row, a}
+	}
+	return list
+}
+
+// bare returns the API without its envelope.
+func (a api) bare() *api {
+	a.enveloped = false
+	return &a
+}
+
+// routes returns all routes.
+func routes() []route { return slices.Concat(v1API.routes(v1Rows()), v2Routes()) }
+
+var v1API = &api{version: 1}
 
 const metricsPath = "/actuator/prometheus"
 
-// routes returns all routes.
-func routes() []route {
-	const (
-		get, post, put   = fasthttp.MethodGet, fasthttp.MethodPost, fasthttp.MethodPut
-		patch, deleteAny = fasthttp.MethodPatch, fasthttp.MethodDelete
-	)
-	list := []route{
-		{post, "/v1/ns/instance", clientWrite, (*request).registerInstance},
-		{deleteAny, "/v1/ns/instance", clientWrite, (*request).deregisterInstance},
-		{put, "/v1/ns/instance", clientWrite, (*request).updateInstance},
-		{patch, "/v1/ns/instance", clientWrite, (*request).patchInstance},
-		{get, "/v1/ns/instance", clientRead, (*request).showInstance},
-		{get, "/v1/ns/instance/list", clientRead, (*request).listInstances},
-		{put, "/v1/ns/instance/beat", clientWrite, (*request).beat},
-		{put, "/v1/ns/instance/metadata/batch", clientWrite, (*request).putMetadata},
-		{deleteAny, "/v1/ns/instance/metadata/batch", clientWrite, (*request).removeMetadata},
-		{get, statusesPath, clientRead, (*request).instanceStatuses},
+// v1Rows returns the v1 API, and the other routes that follow its conventions.
+func v1Rows() []row {
+	list := []row{
+		{post, "/v1/ns/instance", opRegisterInstance},
+		{deleteAny, "/v1/ns/instance", opDeregisterInstance},
+		{put, "/v1/ns/instance", opUpdateInstance},
+		{patch, "/v1/ns/instance", opPatchInstance},
+		{get, "/v1/ns/instance", opShowInstance},
+		{get, "/v1/ns/instance/list", opListInstances},
+		{put, "/v1/ns/instance/beat", opBeat},
+		{put, "/v1/ns/instance/metadata/batch", opPutMetadata},
+		{deleteAny, "/v1/ns/instance/metadata/batch", opRemoveMetadata},
+		{get, statusesPath, opInstanceStatuses},
 
-		{post, "/v1/ns/service", clientWrite, (*request).createService},
-		{deleteAny, "/v1/ns/service", clientWrite, (*request).removeService},
-		{put, "/v1/ns/service", clientWrite, (*request).updateService},
-		{get, "/v1/ns/service", clientRead, (*request).showService},
-		{get, "/v1/ns/service/list", clientList, (*request).listServices},
-		{get, "/v1/ns/service/names", clientList, (*request).serviceNames},
-		{get, "/v1/ns/service/subscribers", clientRead, (*request).listSubscribers},
+		{post, "/v1/ns/service", opCreateService},
+		{deleteAny, "/v1/ns/service", opRemoveService},
+		{put, "/v1/ns/service", opUpdateService},
+		{get, "/v1/ns/service", opShowService},
+		{get, "/v1/ns/service/list", opListServices},
+		{get, "/v1/ns/service/names", opServiceNames},
+		{get, "/v1/ns/service/subscribers", opListSubscribers},
 
-		{get, "/v1/ns/catalog/service", clientRead, (*request).catalogService},
-		{get, "/v1/ns/catalog/services", clientList, (*request).catalogServices},
-		{get, "/v1/ns/catalog/instances", clientRead, (*request).catalogInstances},
-		{get, "/v1/ns/catalog/rt/service", clientRead, (*request).checkResponseTimes},
+		{get, "/v1/ns/catalog/service", opCatalogService},
+		{get, "/v1/ns/catalog/services", opCatalogServices},
+		{get, "/v1/ns/catalog/instances", opCatalogInstances},
+		{get, "/v1/ns/catalog/rt/service", opCheckResponseTimes},
 
-		{put, "/v1/ns/cluster", clientWrite, (*request).updateCluster},
-		{put, "/v1/ns/health", clientWrite, (*request).setHealth},
-		{put, "/v1/ns/health/instance", clientWrite, (*request).setHealth},
-		{get, "/v1/ns/health/server", public, (*request).healthServer},
-		{get, "/v1/ns/health/checkers", public, (*request).healthCheckers},
+		{put, "/v1/ns/cluster", opUpdateCluster},
+		{put, "/v1/ns/health", opSetHealth},
+		{put, "/v1/ns/health/instance", opSetHealth},
+		{get, "/v1/ns/health/server", opHealthServer},
+		{get, "/v1/ns/health/checkers", opHealthCheckers},
 	}
 	for _, operator := range []string{"/v1/ns/operator", "/v1/ns/ops"} {
 		list = append(list,
-			route{get, operator + "/switches", authenticated, (*request).showSwitches},
-			route{put, operator + "/switches", admin, (*request).setSwitch},
-			route{get, operator + "/metrics", public, (*request).operatorMetrics},
-			route{get, operator + "/servers", public, (*request).operatorServers},
-			route{get, operator + "/cluster/state", authenticated, (*request).clusterState},
-			route{get, operator + "/push/state", authenticated, (*request).pushState},
-			route{get, operator + "/distro/server", clientRead, (*request).responsibleForService},
-			route{get, operator + "/distro/client", authenticated, since2((*request).responsibleForClient)},
-			route{get, operator + "/distro/status", authenticated, only142((*request).distroStatus)},
-			route{put, operator + "/log", admin, (*request).setLogLevel},
+			row{get, operator + "/switches", opShowSwitches},
+			row{put, operator + "/switches", opSetSwitch},
+			row{get, operator + "/metrics", opOperatorMetrics},
+			row{get, operator + "/servers", opOperatorServers},
+			row{get, operator + "/cluster/state", opClusterState},
+			row{get, operator + "/push/state", opPushState},
+			row{get, operator + "/distro/server", opResponsibleForService},
+			row{get, operator + "/distro/client", opResponsibleForClient},
+			row{get, operator + "/distro/status", opDistroStatus},
+			row{put, operator + "/log", opSetLogLevel},
 		)
 	}
 	list = append(list,
-		route{get, "/v1/ns/upgrade/ops/metrics", public, (*request).upgradeMetrics},
-		route{get, "/v1/ns/upgrade/ops/explain", public, (*request).explainUpgrade},
-		route{put, "/v1/ns/upgrade/ops/lead", admin, (*request).setLead},
+		row{get, "/v1/ns/upgrade/ops/metrics", opUpgradeMetrics},
+		row{get, "/v1/ns/upgrade/ops/explain", opExplainUpgrade},
+		row{put, "/v1/ns/upgrade/ops/lead", opSetLead},
 	)
-	list = slices.Concat(list, upgradeOpsRoutes(), unsupportedRoutes(), accountRoutes(), configRoutes(), v2Routes(), targetRoutes())
+	list = slices.Concat(list, upgradeOpsRows(), unsupportedRows(), accountRows(), configRows(), targetRows())
 	return append(list,
-		route{get, "/v1/console/namespaces", authenticated, (*request).listNamespaces},
-		route{post, "/v1/console/namespaces", admin, (*request).createNamespace},
-		route{put, "/v1/console/namespaces", admin, (*request).updateNamespace},
-		route{deleteAny, "/v1/console/namespaces", admin, (*request).removeNamespace},
-		route{get, "/v1/console/health/liveness", public, (*request).liveness},
-		route{get, "/v1/console/health/readiness", public, (*request).readiness},
-		route{get, "/v1/console/server/state", public, (*request).serverState},
-		route{get, "/v1/console/troubles", authenticated, (*request).showProblems},
-		route{get, "/v1/console/figures", authenticated, (*request).listSamples},
-		route{get, "/v1/console/clients", authenticated, (*request).showClients},
-		route{get, "/v1/console/client", authenticated, (*request).showClient},
+		row{get, "/v1/console/namespaces", opListNamespaces},
+		row{post, "/v1/console/namespaces", opCreateNamespace},
+		row{put, "/v1/console/namespaces", opUpdateNamespace},
+		row{deleteAny, "/v1/console/namespaces", opRemoveNamespace},
+		row{get, "/v1/console/health/liveness", opLiveness},
+		row{get, "/v1/console/health/readiness", opReadiness},
+		row{get, "/v1/console/server/state", opServerState},
+		row{get, "/v1/console/troubles", opShowProblems},
+		row{get, "/v1/console/figures", opListSamples},
+		row{get, "/v1/console/clients", opShowClients},
+		row{get, "/v1/console/client", opShowClient},
 
-		route{get, "/v1/core/cluster/nodes", authenticated, (*request).clusterNodes},
-		route{get, "/v1/core/cluster/simple/nodes", authenticated, (*request).clusterSimpleNodes},
-		route{get, "/v1/core/cluster/self", authenticated, (*request).clusterSelf},
-		route{get, "/v1/core/cluster/health", public, (*request).clusterHealth},
-		route{get, "/v1/core/cluster/store", public, (*request).storeState},
-		route{post, "/v1/core/cluster/server/leave", admin, (*request).removeMembers},
-		route{get, "/v1/core/ops/idInfo", authenticated, (*request).idInfo},
-		route{put, "/v1/core/ops/log", admin, (*request).setCoreLogLevel},
-		route{get, "/v1/core/ops/actors", admin, (*request).listActors},
-		route{get, "/v1/core/ops/actors/detail", admin, (*request).actorDetail},
-		route{get, bridgePath, admin, (*request).showBridge},
-		route{put, bridgePath, admin, (*request).setBridge},
-		route{deleteAny, bridgePath, admin, (*request).stopBridge},
-		route{get, contentsPath, admin, (*request).listContents},
-		route{get, contentsPath + "/age", admin, (*request).contentsAge},
-		route{post, contentsPath, admin, (*request).putContent},
+		row{get, "/v1/core/cluster/nodes", opClusterNodes},
+		row{get, "/v1/core/cluster/simple/nodes", opClusterSimpleNodes},
+		row{get, "/v1/core/cluster/self", opClusterSelf},
+		row{get, "/v1/core/cluster/health", opClusterHealth},
+		row{get, "/v1/core/cluster/store", opStoreState},
+		row{post, "/v1/core/cluster/server/leave", opRemoveMembers},
+		row{get, "/v1/core/ops/idInfo", opIdInfo},
+		row{put, "/v1/core/ops/log", opSetCoreLogLevel},
+		row{get, "/v1/core/ops/actors", opListActors},
+		row{get, "/v1/core/ops/actors/detail", opActorDetail},
+		row{get, bridgePath, opShowBridge},
+		row{put, bridgePath, opSetBridge},
+		row{deleteAny, bridgePath, opStopBridge},
+		row{get, contentsPath, opListContents},
+		row{get, contentsPath + "/age", opContentsAge},
+		row{post, contentsPath, opPutContent},
 
-		route{get, "/v2/core/loader/current", admin, (*request).listClients},
-		route{get, "/v2/core/loader/cluster", admin, (*request).clusterLoad},
-		route{get, "/v2/core/loader/reloadCurrent", admin, (*request).reloadClients},
-		route{get, "/v2/core/loader/reloadClient", admin, (*request).reloadClient},
-		route{get, "/v2/core/loader/smartReloadCluster", admin, (*request).rebalanceClients},
+		row{get, "/v2/core/loader/current", opListClients},
+		row{get, "/v2/core/loader/cluster", opClusterLoad},
+		row{get, "/v2/core/loader/reloadCurrent", opReloadClients},
+		row{get, "/v2/core/loader/reloadClient", opReloadClient},
+		row{get, "/v2/core/loader/smartReloadCluster", opRebalanceClients},
 
-		route{get, "/v1/openapi.yaml", public, (*request).openAPI},
-		route{get, "/actuator/health", public, (*request).health},
-		route{get, metricsPath, public, (*request).prometheus},
+		row{get, "/v1/openapi.yaml", opOpenAPI},
+		row{get, "/actuator/health", opHealth},
+		row{get, metricsPath, opPrometheus},
 	)
 }

@@ -20,29 +20,15 @@ import (
 // maxParams is Tomcat's limit.
 const maxParams = 10_000
 
-// endpoint is a route with its precomputed properties.
+// endpoint is a route of a server.
 type endpoint struct {
 	route
-	ok                prometheus.Observer // latency of responses with status 200
-	gated             bool                // subject to the server status; see gate
-	switches          bool
-	isConfig          bool
-	storedByJava      func(JavaNodes) bool
-	v2, hasPathParams bool
+	ok            prometheus.Observer // latency of responses with status 200
+	hasPathParams bool
 }
 
 func (s *Server) newEndpoint(rt route) *endpoint {
-	return &endpoint{
-		route: rt,
-		ok:    s.metrics.requests.WithLabelValues(rt.method, rt.path, "200"),
-		// The upgrade status is needed most while a node does not serve yet.
-		gated:         needsNamingData(rt.path) && (rt.access != public || !strings.HasPrefix(rt.path, "/v1/ns/upgrade/")),
-		switches:      strings.HasSuffix(rt.path, "/switches"),
-		isConfig:      isConfigPath(contextPath + rt.path),
-		storedByJava:  storedByJava(rt.path),
-		v2:            isV2(rt.path),
-		hasPathParams: strings.Contains(rt.path, "{"),
-	}
+	return &endpoint{rt, s.metrics.requests.WithLabelValues(rt.method, rt.path, "200"), strings.Contains(rt.path, "{")}
 }
 
 // handler returns the fasthttp handler of a route.
@@ -54,29 +40,31 @@ func (s *Server) handler(rt route) fasthttp.RequestHandler {
 // serve runs the steps that all routes share, and the route's handler.
 func (r *request) serve(rt *endpoint) {
 	defer r.finish(rt)
-	r.v2 = rt.v2
+	r.api, r.op = rt.api, &rt.operation
 	r.Response.Header.SetCanonical(nosniffName, nosniff)
 	if !r.wellFormed() {
 		return
 	}
-	if (rt.gated || rt.method == "" && isNamingPath(string(r.URI().PathOriginal()))) && !(rt.access == unsupported && r.fromNode()) && !r.gate(rt.switches) {
+	if rt.area == namingArea && !rt.is(ungated) && !(rt.access == unsupported && r.fromNode()) && !r.gate() {
 		return
 	}
 	err := r.parse()
 	if err == nil && rt.hasPathParams {
 		err = r.parsePath()
 	}
-	if err == nil && r.forwardIfStoredByJava(rt.storedByJava) {
+	if err == nil && r.forwardIfStoredByJava() {
 		return
 	}
-	if err == nil && rt.isConfig {
+	if err == nil && rt.area == configArea {
 		err = r.checkConfigsReady()
 	}
 	if err == nil {
-		if !r.admit(&rt.route) || rt.access == clientWrite && r.forwardWrite() {
+		r.op = rt.selectedBy(r)
+		if !r.admit(&rt.route) || r.op.access == clientWrite && r.forwardWrite() {
 			return
 		}
-		err = rt.handle(r)
+		r.enveloped = rt.api.enveloped
+		err = r.op.handle(r)
 	}
 	if err != nil {
 		r.fail(err)
@@ -269,11 +257,6 @@ func hasPrefixFold(b []byte, prefix string) bool {
 func isNamingPath(path string) bool {
 	rest, ok := strings.CutPrefix(path, contextPath+"/v1/ns")
 	return ok && (rest == "" || rest[0] == '/')
-}
-
-// needsNamingData reports whether a route is unavailable while this node may be missing services.
-func needsNamingData(path string) bool {
-	return isNamingPath(contextPath+path) || strings.HasPrefix(path, "/v2/ns/") || strings.HasPrefix(path, targetsPath)
 }
 
 func trimSlash(path string) string { return strings.TrimSuffix(path, "/") }

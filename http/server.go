@@ -25,10 +25,10 @@ type Server struct {
 	unhealthy    cached[[]serviceHealth]
 	metadata     metadataCache
 	samples      sampleHistory
-	methods      map[string]string // allowed methods by path, for 405
-	operations   []configOperation // of the config API
-	longPolls    atomic.Int64      // number of waiting long polls
-	is142        bool              // responds as Nacos 1.4.2
+	methods      map[string]string   // allowed methods by path, for 405
+	largeBodies  map[string][]*route // by path; see largeBodyRoute
+	longPolls    atomic.Int64        // number of waiting long polls
+	is142        bool                // responds as Nacos 1.4.2
 
 	released atomic.Pointer[chan struct{}] // closed by ReleaseLongPolls
 	stopping context.Context               // ends with Shutdown
@@ -39,7 +39,7 @@ type Server struct {
 
 // New returns a server. Call [Server.Serve] to start it.
 func New(cfg Config) *Server {
-	s := &Server{cfg: cfg.withDefaults(), methods: map[string]string{}, operations: append(configOperations(), v2Operations()...)}
+	s := &Server{cfg: cfg.withDefaults(), methods: map[string]string{}, largeBodies: map[string][]*route{}}
 	s.is142 = strings.HasPrefix(s.cfg.Version, "1.")
 	s.stopping, s.stop = context.WithCancel(context.Background())
 	s.ReleaseLongPolls()
@@ -68,9 +68,15 @@ func New(cfg Config) *Server {
 			// Spring accepts HEAD wherever it accepts GET; the naming API's route check does not.
 			r.Handle(fasthttp.MethodHead, path, h)
 		}
+		if rt.is(contentBody|backupBody|peerBody) && rt.method != fasthttp.MethodGet {
+			s.largeBodies[path] = append(s.largeBodies[path], &rt)
+		}
 		s.methods[path] = strings.TrimPrefix(s.methods[path]+", "+rt.method, ", ")
 	}
-	unknown := s.handler(route{path: "other", access: public, handle: func(r *request) error { s.notFound(r); return nil }})
+	unknownIn := func(a area) fasthttp.RequestHandler {
+		return s.handler(route{row{"", "other", op(a, public, func(r *request) error { s.notFound(r); return nil })}, v1API})
+	}
+	unknown, unknownNaming := unknownIn(coreArea), unknownIn(namingArea)
 	r.NotFound = func(ctx *fasthttp.RequestCtx) {
 		// Nacos accepts a trailing slash on any path, but the router cannot register both forms.
 		if path, ok := strings.CutSuffix(string(ctx.URI().PathOriginal()), "/"); ok {
@@ -78,6 +84,10 @@ func New(cfg Config) *Server {
 				h(ctx)
 				return
 			}
+		}
+		if isNamingPath(string(ctx.URI().PathOriginal())) { // Nacos's gate comes before its routing
+			unknownNaming(ctx)
+			return
 		}
 		unknown(ctx)
 	}
@@ -115,10 +125,10 @@ func (s *Server) newFastServer(handler fasthttp.RequestHandler) *fasthttp.Server
 
 // serves reports whether a route is enabled by the Config.
 func (s *Server) serves(rt route) bool {
-	if rt.path == metricsPath {
+	if rt.is(exportsMetrics) {
 		return !s.cfg.NoMetrics
 	}
-	return !(s.cfg.Functions == "naming" && isConfigPath(contextPath+rt.path) || s.cfg.Functions == "config" && needsNamingData(rt.path))
+	return !(s.cfg.Functions == "naming" && rt.area == configArea || s.cfg.Functions == "config" && rt.area == namingArea)
 }
 
 // Serve accepts connections on ln. It returns nil after Shutdown.

@@ -64,7 +64,7 @@ func (r *request) keyOf(name []byte) naming.Key {
 		k, err = naming.NewKey(k.Namespace, k.Group, string(name))
 	}
 	r.setErrIf(err)
-	if r.v2 && utf8.RuneCountInString(k.Name) > maxServiceV2 {
+	if r.sinceV2() && utf8.RuneCountInString(k.Name) > maxServiceV2 {
 		r.setErr(naming.Invalid("parameter serviceName is longer than %d characters", maxServiceV2))
 	}
 	return k

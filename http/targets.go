@@ -17,12 +17,12 @@ import (
 
 const targetsPath = "/prometheus"
 
-func targetRoutes() []route {
-	const get, ofNamespace = fasthttp.MethodGet, targetsPath + "/namespaceId/{namespaceId}"
-	return []route{
-		{get, targetsPath, authenticated, (*request).listTargets},
-		{get, ofNamespace, authenticated, (*request).listTargets},
-		{get, ofNamespace + "/service/{service}", authenticated, (*request).listTargets},
+func targetRows() []row {
+	const ofNamespace = targetsPath + "/namespaceId/{namespaceId}"
+	return []row{
+		{get, targetsPath, opListTargets},
+		{get, ofNamespace, opListTargets},
+		{get, ofNamespace + "/service/{service}", opListTargets},
 	}
 }
 
@@ -89,7 +89,7 @@ func labelOf(key string) string {
 // basicAuth returns Basic credentials, for the Prometheus routes only. On other routes the header
 // may be meant for a proxy in front of this server.
 func (r *request) basicAuth() (c access.Credentials, ok bool) {
-	if !bytes.HasPrefix(r.Path(), []byte(contextPath+targetsPath)) {
+	if !r.op.is(basicAuth) {
 		return c, false
 	}
 	text, ok := bytes.CutPrefix(r.Request.Header.Peek(fasthttp.HeaderAuthorization), []byte("Basic "))

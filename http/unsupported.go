@@ -19,30 +19,30 @@ const (
 	noCommands = "not supported: raft membership follows the node list, and the leader is elected automatically"
 )
 
-// unsupportedRoutes returns the routes that are rejected.
-func unsupportedRoutes() []route {
-	const get, post, put, deleteAny = fasthttp.MethodGet, fasthttp.MethodPost, fasthttp.MethodPut, fasthttp.MethodDelete
-	var list []route
-	add := func(handle func(*request) error, path string, methods ...string) {
+// unsupportedRows returns the routes that are rejected.
+func unsupportedRows() []row {
+	var list []row
+	add := func(o operation, path string, methods ...string) {
 		for _, m := range methods {
-			list = append(list, route{m, path, unsupported, handle})
+			list = append(list, row{m, path, o})
 		}
 	}
 	const raft = "/v1/ns/raft"
-	add((*request).oldRaft, raft+"/vote", post)
-	add((*request).oldRaft, raft+"/beat", post)
-	add((*request).oldRaft, raft+"/peer", get)
-	add((*request).oldRaft, raft+"/datum", get, post, deleteAny)
-	add((*request).oldRaft, raft+"/datum/reload", put)
-	add((*request).oldRaft, raft+"/datum/commit", post, deleteAny)
-	add((*request).oldRaft, raft+"/state", get)
-	add((*request).oldRaft, raft+"/leader", get)
-	add((*request).oldRaft, raft+"/listeners", get)
+	oldRaft := op(namingArea, unsupported, (*request).oldRaft)
+	add(oldRaft, raft+"/vote", post)
+	add(oldRaft, raft+"/beat", post)
+	add(oldRaft, raft+"/peer", get)
+	add(oldRaft, raft+"/datum", get, post, deleteAny)
+	add(oldRaft, raft+"/datum/reload", put)
+	add(oldRaft, raft+"/datum/commit", post, deleteAny)
+	add(oldRaft, raft+"/state", get)
+	add(oldRaft, raft+"/leader", get)
+	add(oldRaft, raft+"/listeners", get)
 
-	add((*request).rejectPeer, "/v1/ns/service/checksum", put)
+	add(op(namingArea, unsupported, (*request).rejectPeer).with(peerBody), "/v1/ns/service/checksum", put)
 	add(unsupportedOp(noLookup), "/v1/core/cluster/switch/lookup", post)
 	add(unsupportedOp(noCommands), "/v1/core/ops/raft", post)
-	return append(list, peerRoutes()...)
+	return append(list, peerRows()...)
 }
 
 // oldRaft responds like a Nacos cluster whose members are all 1.4 or later.
@@ -76,12 +76,12 @@ func (r *request) unknownMember() error {
 	return r.result("false")
 }
 
-// unsupportedOp returns a handler that rejects a core API operation in that API's format: HTTP
+// unsupportedOp returns an operation that is rejected in the core API's format: HTTP
 // status 200 with code 500.
-func unsupportedOp(why string) func(*request) error {
-	return func(r *request) error {
+func unsupportedOp(why string) operation {
+	return op(coreArea, unsupported, func(r *request) error {
 		b := wire.AppendString(append(r.begin(), `{"code":500,"message":`...), why)
 		r.json(append(b, `,"data":null}`...))
 		return nil
-	}
+	})
 }

@@ -6,8 +6,6 @@ import (
 	"slices"
 	"time"
 
-	"github.com/valyala/fasthttp"
-
 	"nactor/internal/naming"
 	"nactor/internal/naming/wire"
 )
@@ -15,24 +13,25 @@ import (
 // The upgrade/ops endpoints mirror the service and instance endpoints, but act on the data model
 // that the request selects, so that an operator can compare the two models and repair one.
 
-// upgradeOpsRoutes returns the routes that take ver=v1 or ver=v2.
-func upgradeOpsRoutes() []route {
+// upgradeOpsRows returns the routes that take ver=v1 or ver=v2.
+func upgradeOpsRows() []row {
 	const ops = "/v1/ns/upgrade/ops"
-	list := []route{
-		{fasthttp.MethodPost, ops + "/service", clientWrite, (*request).createService},
-		{fasthttp.MethodDelete, ops + "/service", clientWrite, (*request).removeService},
-		{fasthttp.MethodPut, ops + "/service", clientWrite, (*request).updateService},
-		{fasthttp.MethodGet, ops + "/service", clientRead, (*request).showService},
-		{fasthttp.MethodGet, ops + "/service/list", clientList, (*request).listServices},
-		{fasthttp.MethodGet, ops + "/service/names", clientList, (*request).serviceNames},
-		{fasthttp.MethodPost, ops + "/instance", clientWrite, (*request).registerInstance},
-		{fasthttp.MethodDelete, ops + "/instance", clientWrite, (*request).deregisterInstance},
-		{fasthttp.MethodPut, ops + "/instance", clientWrite, (*request).updateInstance},
-		{fasthttp.MethodGet, ops + "/instance", clientRead, (*request).showInstance},
-		{fasthttp.MethodGet, ops + "/instance/list", clientRead, (*request).listInstancesInModel},
+	list := []row{
+		{post, ops + "/service", opCreateService},
+		{deleteAny, ops + "/service", opRemoveService},
+		{put, ops + "/service", opUpdateService},
+		{get, ops + "/service", opShowService},
+		{get, ops + "/service/list", opListServices},
+		{get, ops + "/service/names", opServiceNames},
+		{post, ops + "/instance", opRegisterInstance},
+		{deleteAny, ops + "/instance", opDeregisterInstance},
+		{put, ops + "/instance", opUpdateInstance},
+		{get, ops + "/instance", opShowInstance},
+		{get, ops + "/instance/list", opListInstances.by((*request).listInstancesInModel)},
 	}
 	for i := range list {
 		list[i].handle = withDataModel(list[i].handle)
+		list[i].traits &^= removesService // it may stay in the other data model
 	}
 	return list
 }

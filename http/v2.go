@@ -2,7 +2,6 @@ package http
 
 import (
 	"errors"
-	"strings"
 
 	"github.com/valyala/fasthttp"
 
@@ -15,102 +14,84 @@ import (
 // response envelope and error codes. The shared handlers are unaware of those differences. Handlers
 // that only the v2 API has are in v2_*.go.
 
-// isV2 reports whether a route belongs to the v2 API. The /v2/core/loader routes predate it.
-func isV2(path string) bool {
-	return strings.HasPrefix(path, "/v2/") && !strings.HasPrefix(path, "/v2/core/loader/")
-}
+var v2API = &api{version: 2, names: v2Names, enveloped: true}
 
 const configPathV2 = "/v2/cs/config"
 
-// v2Routes returns the routes of the v2 API. Each has the access level of its v1 equivalent.
+// v2Routes returns the routes of the v2 API.
 func v2Routes() []route {
 	const (
-		get, post, put   = fasthttp.MethodGet, fasthttp.MethodPost, fasthttp.MethodPut
-		patch, deleteAny = fasthttp.MethodPatch, fasthttp.MethodDelete
-		ns, cs, client   = "/v2/ns", "/v2/cs", "/v2/ns/client"
-		console, core    = "/v2/console", "/v2/core"
+		ns, cs, client = "/v2/ns", "/v2/cs", "/v2/ns/client"
+		console, core  = "/v2/console", "/v2/core"
 	)
-	list := []route{
-		{post, ns + "/instance", clientWrite, (*request).registerInstance},
-		{deleteAny, ns + "/instance", clientWrite, (*request).deregisterInstance},
-		{put, ns + "/instance", clientWrite, withRejectCode(codeInstanceError, (*request).updateInstance)},
-		{get, ns + "/instance", clientRead, (*request).showInstanceV2},
-		{get, ns + "/instance/list", clientRead, (*request).listInstances},
-		{put, ns + "/instance/metadata/batch", clientWrite, (*request).putMetadata},
-		{deleteAny, ns + "/instance/metadata/batch", clientWrite, (*request).removeMetadata},
+	list := []row{
+		{post, ns + "/instance", opRegisterInstance},
+		{deleteAny, ns + "/instance", opDeregisterInstance},
+		{put, ns + "/instance", opUpdateInstance.rejecting(codeInstanceError)},
+		{get, ns + "/instance", opShowInstance.by((*request).showInstanceV2)},
+		{get, ns + "/instance/list", opListInstances},
+		{put, ns + "/instance/metadata/batch", opPutMetadata},
+		{deleteAny, ns + "/instance/metadata/batch", opRemoveMetadata},
 
-		{post, ns + "/service", clientWrite, withRejectCode(codeServiceExists, (*request).createService)},
-		{deleteAny, ns + "/service", clientWrite, withRejectCode(codeServiceNotEmpty, (*request).removeServiceV2)},
-		{put, ns + "/service", clientWrite, withRejectCode(codeServiceNotFound, (*request).updateServiceV2)},
-		{get, ns + "/service", clientRead, (*request).showServiceV2},
-		{get, ns + "/service/list", clientList, (*request).listServicesV2},
+		{post, ns + "/service", opCreateService.rejecting(codeServiceExists)},
+		{deleteAny, ns + "/service", opRemoveService.by((*request).removeServiceV2).rejecting(codeServiceNotEmpty)},
+		{put, ns + "/service", opUpdateService.by((*request).updateServiceV2).rejecting(codeServiceNotFound)},
+		{get, ns + "/service", opShowService.by((*request).showServiceV2)},
+		{get, ns + "/service/list", opListServices.by((*request).listServicesV2)},
 
-		{get, ns + "/catalog/instances", clientRead, (*request).catalogInstancesV2},
-		{put, ns + "/health", clientWrite, (*request).setHealth},
-		{put, ns + "/health/instance", clientWrite, (*request).setHealth},
+		{get, ns + "/catalog/instances", opCatalogInstances.by((*request).catalogInstancesV2)},
+		{put, ns + "/health", opSetHealth},
+		{put, ns + "/health/instance", opSetHealth},
 
-		{get, client + "/list", authenticated, (*request).listClientIDs},
-		{get, client, authenticated, (*request).showClientV2},
-		{get, client + "/publish/list", authenticated, (*request).listPublished},
-		{get, client + "/subscribe/list", authenticated, (*request).listSubscribed},
-		{get, client + "/service/publisher/list", clientRead, (*request).listPublishers},
-		{get, client + "/service/subscriber/list", clientRead, (*request).listSubscribersV2},
+		{get, client + "/list", opListClientIDs},
+		{get, client, opShowClientV2},
+		{get, client + "/publish/list", opListPublished},
+		{get, client + "/subscribe/list", opListSubscribed},
+		{get, client + "/service/publisher/list", opListPublishers},
+		{get, client + "/service/subscriber/list", opListSubscribers.by((*request).listSubscribersV2)},
 
-		{get, configPathV2, configRead, (*request).getConfig},
-		{post, configPathV2, configWrite, withRejectCode(codeBadParameter, (*request).publishConfig)},
-		{deleteAny, configPathV2, configWrite, withRejectCode(codeBadParameter, (*request).removeConfig)},
-		{get, cs + "/history", configRead, (*request).showHistoryEntryV2},
-		{get, cs + "/history/detail", configRead, (*request).showChange},
-		{get, cs + "/history/previous", configRead, (*request).showPreviousV2},
-		{get, cs + "/history/list", configRead, (*request).listHistoryV2},
-		dispatchRoute(get, cs+"/history/configs", nil),
+		{get, configPathV2, opGetConfig},
+		{post, configPathV2, opPublishConfig.rejecting(codeBadParameter)},
+		{deleteAny, configPathV2, opRemoveConfig.rejecting(codeBadParameter)},
+		{get, cs + "/history", opShowHistoryEntry.by((*request).showHistoryEntryV2)},
+		{get, cs + "/history/detail", opShowChange},
+		{get, cs + "/history/previous", opShowPrevious.by((*request).showPreviousV2)},
+		{get, cs + "/history/list", opListHistory.by((*request).listHistoryV2)},
+		{get, cs + "/history/configs", opListConfigs},
 
-		{get, console + "/health/liveness", public, (*request).livenessV2},
-		{get, console + "/health/readiness", public, (*request).readinessV2},
-		{get, console + "/namespace/list", authenticated, (*request).listNamespacesV2},
-		{get, console + "/namespace", authenticated, withRejectCode(codeNamespaceNotFound, (*request).showNamespaceV2)},
-		{post, console + "/namespace", admin, withRejectCode(codeBadNamespace, (*request).createNamespaceV2)},
-		{put, console + "/namespace", admin, (*request).updateNamespace},
-		{deleteAny, console + "/namespace", admin, (*request).removeNamespace},
+		{get, console + "/health/liveness", opLiveness.by((*request).livenessV2)},
+		{get, console + "/health/readiness", opReadiness.by((*request).readinessV2)},
+		{get, console + "/namespace/list", opListNamespaces.by((*request).listNamespacesV2)},
+		{get, console + "/namespace", opListNamespaces.by((*request).showNamespaceV2).rejecting(codeNamespaceNotFound)},
+		{post, console + "/namespace", opCreateNamespace.by((*request).createNamespaceV2).rejecting(codeBadNamespace)},
+		{put, console + "/namespace", opUpdateNamespace},
+		{deleteAny, console + "/namespace", opRemoveNamespace},
 
-		{get, core + "/cluster/node/self", authenticated, (*request).clusterSelf},
-		{get, core + "/cluster/node/self/health", public, (*request).clusterHealth},
-		{get, core + "/cluster/node/list", authenticated, (*request).clusterNodes},
+		{get, core + "/cluster/node/self", opClusterSelf},
+		{get, core + "/cluster/node/self/health", opClusterHealth},
+		{get, core + "/cluster/node/list", opClusterNodes},
 	}
 	for _, operator := range []string{ns + "/operator", ns + "/ops"} {
 		list = append(list,
-			route{get, operator + "/switches", authenticated, (*request).showSwitches},
-			route{put, operator + "/switches", admin, (*request).setSwitch},
-			route{get, operator + "/metrics", public, (*request).operatorMetricsV2},
+			row{get, operator + "/switches", opShowSwitches},
+			row{put, operator + "/switches", opSetSwitch},
+			row{get, operator + "/metrics", opOperatorMetrics.by((*request).operatorMetricsV2)},
 		)
 	}
-	for i := range list {
-		list[i].handle = enveloped(list[i].handle)
-	}
 	// These respond without an envelope, or with that of the core API.
-	return append(list,
-		route{patch, ns + "/instance", clientWrite, (*request).patchInstance},
-		route{put, ns + "/instance/beat", clientWrite, (*request).beat},
-		route{get, ns + "/instance/statuses/{key}", clientRead, (*request).instanceStatuses},
-		dispatchRoute(get, configPathV2+"/searchDetail", nil),
+	return append(v2API.routes(list), v2API.bare().routes([]row{
+		{patch, ns + "/instance", opPatchInstance},
+		{put, ns + "/instance/beat", opBeat},
+		{get, ns + "/instance/statuses/{key}", opInstanceStatuses},
+		{get, configPathV2 + "/searchDetail", opSearchConfigs},
 
-		route{get, core + "/ops/ids", authenticated, (*request).listIDs},
-		route{put, core + "/ops/log", admin, (*request).setLogLevelV2},
-		route{post, core + "/ops/raft", unsupported, unsupportedOp(noCommands)},
-		route{put, core + "/cluster/lookup", unsupported, unsupportedOp(noLookup)},
-		route{put, core + "/cluster/node/list", unsupported, unsupportedOp("not supported: nodes exchange their member information by gossip")},
-		route{deleteAny, core + "/cluster/nodes", unsupported, unsupportedOp("not supported: live nodes cannot be removed; POST /v1/core/cluster/server/leave removes dead ones")},
-	)
-}
-
-// v2Operations returns the config lists of the v2 API, whose permission depends on the search
-// parameters.
-func v2Operations() []configOperation {
-	const get = fasthttp.MethodGet
-	return []configOperation{
-		{get, configPathV2 + "/searchDetail", "", "", (*request).searchedConfigs, (*request).searchConfigs},
-		{get, "/v2/cs/history/configs", "", "", (*request).searchedConfigs, (*request).listConfigs},
-	}
+		{get, core + "/ops/ids", opIdInfo.by((*request).listIDs)},
+		{put, core + "/ops/log", opSetCoreLogLevel.by((*request).setLogLevelV2)},
+		{post, core + "/ops/raft", unsupportedOp(noCommands)},
+		{put, core + "/cluster/lookup", unsupportedOp(noLookup)},
+		{put, core + "/cluster/node/list", unsupportedOp("not supported: nodes exchange their member information by gossip")},
+		{deleteAny, core + "/cluster/nodes", unsupportedOp("not supported: live nodes cannot be removed; POST /v1/core/cluster/server/leave removes dead ones")},
+	})...)
 }
 
 // v2Names maps v1 parameter names, which the handlers use, to their v2 names. The v1 name is
@@ -129,26 +110,8 @@ var v2Names = map[string]string{
 	"namespaceShowName": "namespaceName",
 }
 
-// v2Name returns the name under which a v2 request passes a parameter.
-func (r *request) v2Name(param string) string {
-	if name := v2Names[param]; name != "" && r.hasExact(name) {
-		return name
-	}
-	return param
-}
-
 // envelope is the prefix of a successful v2 response.
 const envelope = `{"code":0,"message":"success","data":`
-
-// enveloped wraps a handler's response in the envelope.
-func enveloped(handle func(*request) error) func(*request) error {
-	return func(r *request) error {
-		r.enveloped = true
-		err := handle(r)
-		r.enveloped = r.enveloped && err == nil
-		return err
-	}
-}
 
 // Error codes of the v2 API. Each has a fixed message; the details go in the data field.
 const (
@@ -201,23 +164,25 @@ func withCode(code int, err error) error {
 	return codedError{code, err}
 }
 
-// withRejectCode attaches a code to the errors with which handle rejects a well-formed request.
-func withRejectCode(code int, handle func(*request) error) func(*request) error {
-	return func(r *request) error {
+// rejecting returns the operation with a code attached to the errors with which it rejects a
+// well-formed request.
+func (o operation) rejecting(code int) operation {
+	handle := o.handle
+	return o.by(func(r *request) error {
 		err := handle(r)
 		if kind := naming.KindOf(err); r.err == nil && (kind == naming.KindRejected || kind == naming.KindNotFound) && !errors.As(err, new(codedError)) {
 			return codedError{code, err}
 		}
 		return err
-	}
+	})
 }
 
 // missing returns the error for a missing parameter. On the v1 API it returns the given v1 error.
 func (r *request) missing(param string, v1 error) error {
-	if !r.v2 {
+	if !r.sinceV2() {
 		return v1
 	}
-	if name := v2Names[param]; name != "" {
+	if name := r.api.names[param]; name != "" {
 		param = name
 	}
 	return codedError{codeMissingParameter, naming.Invalid("required parameter '%s' is missing", param)}
