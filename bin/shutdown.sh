@@ -19,8 +19,8 @@ fi
 
 pid=$("$PROGRAM" pid --home "$BASE_DIR")
 if [ -z "$pid" ]; then
-    echo "No nacosServer running."
-    exit 255
+    # Nactor may have been unpacked over a running Java node.
+    exec "$PROGRAM" upgrade stop --home "$BASE_DIR"
 fi
 
 echo "The nacosServer($pid) is running..."

@@ -30,7 +30,7 @@ Java. See docs/upgrade-1x-to-2.md for the procedure.`,
 		Args: cobra.NoArgs,
 		RunE: func(cmd *cobra.Command, _ []string) error { return cmd.Help() },
 	}
-	c.AddCommand(upgradeStatusCommand(), upgradePreflightCommand(), upgradeReplaceCommand(), upgradeReturnCommand())
+	c.AddCommand(upgradeStatusCommand(), upgradePreflightCommand(), upgradeReplaceCommand(), upgradeStopCommand(), upgradeReturnCommand())
 	return c
 }
 

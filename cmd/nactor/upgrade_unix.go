@@ -6,6 +6,7 @@ import (
 	"cmp"
 	"context"
 	"errors"
+	"fmt"
 	"io"
 	"os"
 	"os/signal"
@@ -53,6 +54,36 @@ roll back.`,
 	f.StringVarP(&o.Storage, "storage", "p", "", "storage `type`: embedded or external (default: same as the Java node)")
 	f.StringVar(&restart, "restart", "", "`command` that restarts the node, if systemd manages it")
 	f.BoolVar(&skipCopy, "skip-copy", false, "continue even if configs and users cannot be read from the last Java node")
+	identity.addFlag(c)
+	return c
+}
+
+// exitNotRunning is the exit code of Nacos's shutdown.sh if no server is running.
+const exitNotRunning = 255
+
+func upgradeStopCommand() *cobra.Command {
+	var o replace.Options
+	var identity identityFlag
+	c := &cobra.Command{
+		Use:   "stop",
+		Short: "Stop a Java Nacos node without losing instances",
+		Long: `Prepares the other Java nodes of the cluster, and stops the Java node running in a
+home directory on this machine. If they cannot be prepared, it warns and stops the
+node anyway. Nactor's bin/shutdown.sh runs this command if the home runs Java.
+
+Exits with 255 if no Java node is running there.`,
+		Example: `  nactor upgrade stop --home /opt/nacos`,
+		Args:    cobra.NoArgs,
+		RunE: func(cmd *cobra.Command, _ []string) error {
+			err := runProcedure(cmd, &identity, o, replace.Stop)
+			if errors.Is(err, replace.ErrNotRunning) {
+				fmt.Fprintln(cmd.OutOrStdout(), "No nacosServer running.")
+				return &exitError{exitNotRunning, errSilent}
+			}
+			return err
+		},
+	}
+	c.Flags().StringVar(&o.Home, "home", "", "home `directory` of the Java node (default: the one that contains target/nactor)")
 	identity.addFlag(c)
 	return c
 }

@@ -17,6 +17,10 @@ func upgradeReplaceCommand() *cobra.Command {
 	return unsupportedCommand("replace", "Replace a Java Nacos node with Nactor (Linux only)")
 }
 
+func upgradeStopCommand() *cobra.Command {
+	return unsupportedCommand("stop", "Stop a Java Nacos node without losing instances (Linux only)")
+}
+
 func upgradeReturnCommand() *cobra.Command {
 	return unsupportedCommand("return", "Roll a node back to Java Nacos (Linux only)")
 }

@@ -41,6 +41,8 @@ type Node struct {
 	Addr string // HTTP host:port, also its name in the cluster
 	Home string
 	Env  []string // for commands that start Java in the home
+	// External makes the node use the database in its settings instead of embedded storage.
+	External bool
 	// Timeout detects a hang in the start of the node, or in a command that replaces or starts it.
 	Timeout time.Duration
 
@@ -89,10 +91,11 @@ func newNode(t testing.TB, release, addr string, members []string) *Node {
 // Start starts a cluster with a node of each release, and waits until all serve.
 func Start(t testing.TB, releases ...string) []*Node {
 	t.Helper()
-	return start(t, Cluster(t, releases...))
+	return StartNodes(t, Cluster(t, releases...))
 }
 
-func start(t testing.TB, nodes []*Node) []*Node {
+// StartNodes starts the nodes of a [Cluster], and waits until all serve.
+func StartNodes(t testing.TB, nodes []*Node) []*Node {
 	t.Helper()
 	for _, node := range nodes {
 		node.Launch()
@@ -195,7 +198,7 @@ func javaEnv() []string {
 // not wait for it. The process does not outlive the test.
 func (n *Node) Launch(options ...string) {
 	n.t.Helper()
-	args := append(slices.Clone(jvmOptions), "-DembeddedStorage=true", "-Dnacos.member.list=", "-Dnacos.home="+n.Home, "-Dloader.path="+n.Home+"/plugins/health,"+n.Home+"/plugins/cmdb")
+	args := append(slices.Clone(jvmOptions), "-DembeddedStorage="+strconv.FormatBool(!n.External), "-Dnacos.member.list=", "-Dnacos.home="+n.Home, "-Dloader.path="+n.Home+"/plugins/health,"+n.Home+"/plugins/cmdb")
 	args = append(args, options...)
 	args = append(args, "-jar", n.Home+"/target/nacos-server.jar", "--spring.config.additional-location=file:"+n.Home+"/conf/",
 		"--logging.config="+n.Home+"/conf/nacos-logback.xml", "--server.max-http-header-size=524288", "nacos.nacos")
@@ -219,6 +222,19 @@ func (n *Node) Launch(options ...string) {
 		_ = n.cmd.Wait() // the exit code after a signal is meaningless
 		close(done)
 	}()
+}
+
+// Configure appends lines to the node's settings.
+func (n *Node) Configure(lines string) {
+	n.t.Helper()
+	settings, err := os.OpenFile(filepath.Join(n.Home, "conf/application.properties"), os.O_APPEND|os.O_WRONLY, 0)
+	if err == nil {
+		_, err = fmt.Fprintln(settings, lines)
+		err = errors.Join(err, settings.Close())
+	}
+	if err != nil {
+		n.t.Fatal(err)
+	}
 }
 
 func (n *Node) outputFile() string { return filepath.Join(n.Home, "logs/start.out") }

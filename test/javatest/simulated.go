@@ -86,7 +86,7 @@ func Simulate(t testing.TB, n int) []*Node {
 		node.Env = append(node.Env, socketEnv+"="+l.Addr().String(), "PATH="+dir+string(os.PathListSeparator)+os.Getenv("PATH"))
 		nodes = append(nodes, node)
 	}
-	return start(t, nodes)
+	return StartNodes(t, nodes)
 }
 
 // BeJava runs the process of a simulated node and never returns in one. In any other process it

@@ -9,7 +9,6 @@ import (
 	"net/http"
 	"os"
 	"os/exec"
-	"path/filepath"
 	"slices"
 	"sync"
 	"testing"
@@ -38,15 +37,7 @@ func startJava(t *testing.T, releases ...string) ([]*javatest.Node, *load) {
 	}
 	nodes := javatest.Start(t, releases...)
 	for _, n := range nodes {
-		// The health-checked instances are on this machine.
-		settings, err := os.OpenFile(filepath.Join(n.Home, "conf/application.properties"), os.O_APPEND|os.O_WRONLY, 0)
-		if err != nil {
-			t.Fatal(err)
-		}
-		if _, err := settings.WriteString("nactor.check.this-host=true\n"); err != nil {
-			t.Fatal(err)
-		}
-		settings.Close()
+		n.Configure("nactor.check.this-host=true") // the health-checked instances are on this machine
 	}
 	p := loadtest.Plan{
 		ClientServices: *services, ClientInstances: *services * *perService, ClientChurn: true,

@@ -2,9 +2,11 @@ package node
 
 import (
 	"context"
+	"errors"
 
 	"nactor/actors/upgrade"
 	"nactor/internal/migrate/bridge"
+	"nactor/internal/migrate/distro"
 )
 
 // migration covers the 1.x to 2.0 upgrade (upgrade.go), the replacement of Java nodes (java.go) and
@@ -40,6 +42,25 @@ func (mg *migration) start(context.Context) error {
 		mg.runJavaNodes(mg.tasks.ctx)
 	}
 	return nil
+}
+
+// prepareDowngrade lets a Java node start in this home in place of the stopping server, as in the
+// downgrade steps of the Nacos manual. Java nodes cannot store persistent data until most of them are
+// back, so it is written to their files.
+func (mg *migration) prepareDowngrade(ctx context.Context) {
+	if mg.java == nil || mg.upgrade.Stored().Closed() {
+		return
+	}
+	err := mg.java.PrepareForJava(ctx)
+	if distro.HasStore(mg.cfg.Home) {
+		skipped, writeErr := distro.WriteStore(mg.cfg.Home, mg.registry.views, mg.storage.settings.Switches())
+		if err = errors.Join(err, writeErr); len(skipped) > 0 {
+			mg.logs.Naming.Warn("a Java node could not store these services, because of their names", "services", skipped)
+		}
+	}
+	if err != nil {
+		mg.logs.Naming.Warn("cannot prepare for a manual downgrade; to downgrade, use nactor upgrade return", "err", err)
+	}
 }
 
 func (mg *migration) stop(context.Context) error {

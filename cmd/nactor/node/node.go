@@ -95,6 +95,9 @@ func (n *Node) start(ctx context.Context, serving func(addr string) error) error
 // Stop shuts the node down gracefully: it finishes accepted requests and flushes pending writes. It
 // returns when that is complete or ctx is done.
 func (n *Node) Stop(ctx context.Context) (err error) {
+	if n.Err() == nil && n.readiness.Status().State == "UP" { // only complete data
+		n.migration.prepareDowngrade(ctx)
+	}
 	n.beginStop()
 	n.listeners.drainGRPC(ctx)
 	if n.Err() == nil {

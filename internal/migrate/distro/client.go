@@ -8,7 +8,6 @@ import (
 	"fmt"
 	"net/http"
 	"net/url"
-	"slices"
 	"strings"
 	"time"
 
@@ -132,7 +131,10 @@ const maxBatch = 1000
 // Send overwrites the node's instance lists with d. The node accepts them unchecked and treats
 // every instance as having just sent a heartbeat: if it owns the service, it waits a full timeout
 // for the next one.
-func (n *Node) Send(ctx context.Context, d Datums) error {
+func (n *Node) Send(ctx context.Context, d Datums) error { return n.Put(ctx, d.WithLastBeat(0)) }
+
+// Put is like [Node.Send], but keeps the heartbeat times in d.
+func (n *Node) Put(ctx context.Context, d Datums) error {
 	batch := make(Datums, min(len(d), maxBatch))
 	send := func() error {
 		if len(batch) == 0 {
@@ -143,10 +145,7 @@ func (n *Node) Send(ctx context.Context, d Datums) error {
 		return err
 	}
 	for k, list := range d {
-		batch[k] = slices.Clone(list)
-		for i := range list {
-			batch[k][i].LastBeat = 0
-		}
+		batch[k] = list
 		if len(batch) == maxBatch {
 			if err := send(); err != nil {
 				return err

@@ -47,19 +47,21 @@ func (in *Instance) ToNaming() *naming.Instance {
 
 // InstancesOf returns the ephemeral instances of v in Java's format. A nil view yields an empty
 // list.
-func InstancesOf(v *naming.View) []Instance {
+func InstancesOf(v *naming.View) []Instance { return instancesOf(v, true) }
+
+func instancesOf(v *naming.View, ephemeral bool) []Instance {
 	list := []Instance{}
 	if v == nil {
 		return list
 	}
 	for _, in := range v.Instances {
-		if !in.Ephemeral {
+		if in.Ephemeral != ephemeral {
 			continue
 		}
 		grouped := v.Key.Grouped()
 		list = append(list, Instance{
 			ID: in.IP + "#" + strconv.Itoa(in.Port) + "#" + in.Cluster + "#" + grouped,
-			IP: in.IP, Port: in.Port, Weight: in.Weight, Healthy: in.Healthy, Enabled: in.Enabled, Ephemeral: true,
+			IP: in.IP, Port: in.Port, Weight: in.Weight, Healthy: in.Healthy, Enabled: in.Enabled, Ephemeral: ephemeral,
 			Cluster: in.Cluster, Service: grouped, Metadata: in.Metadata.Map(), App: "DEFAULT",
 		})
 	}
@@ -83,6 +85,18 @@ func (d Datums) add(v *naming.View) {
 	if list := InstancesOf(v); len(list) > 0 {
 		d[v.Key] = list
 	}
+}
+
+// WithLastBeat returns a copy with the time of every instance's last heartbeat set to ms.
+func (d Datums) WithLastBeat(ms int64) Datums {
+	out := make(Datums, len(d))
+	for k, list := range d {
+		out[k] = slices.Clone(list)
+		for i := range list {
+			out[k][i].LastBeat = ms
+		}
+	}
+	return out
 }
 
 // Counts returns the number of instances of each service.

@@ -12,17 +12,14 @@ import (
 	"nactor/internal/naming"
 )
 
-const (
-	namingData     = "data/naming/data"
-	importedMarker = "data/naming/taken-by-nactor" // archived together with the data
-)
+const importedMarker = "data/naming/taken-by-nactor" // archived together with the data
 
 // ClusterMetadata reads the metadata of each service's clusters from a Java node's data files,
 // keyed by service and cluster name. Every Java node has it on disk, but only the node on which it
 // was set returns it through the API.
 func ClusterMetadata(home string) (map[naming.Key]map[string]naming.Metadata, error) {
 	all := map[naming.Key]map[string]naming.Metadata{}
-	err := filepath.WalkDir(filepath.Join(home, namingData), func(name string, entry fs.DirEntry, err error) error {
+	err := filepath.WalkDir(filepath.Join(home, distro.StoreDir), func(name string, entry fs.DirEntry, err error) error {
 		if err != nil || !entry.Type().IsRegular() {
 			if errors.Is(err, fs.ErrNotExist) {
 				err = nil // removed meanwhile, or there is no data

@@ -7,12 +7,11 @@ import (
 	"io/fs"
 	"os"
 	"path/filepath"
+
+	"nactor/internal/migrate/distro"
 )
 
-const (
-	switchesKey  = "com.alibaba.nacos.naming.domains.meta.00-00---000-NACOS_SWITCH_DOMAIN-000---00-00"
-	switchesFile = "data/naming/data/" + switchesKey
-)
+const switchesFile = distro.StoreDir + "/" + distro.SwitchesKey
 
 // WriteSwitches makes the home's Java node start with the given switches. Call [RemoveSwitches] as
 // soon as the node listens, or it would merge the next switch update into them and replicate them
@@ -30,7 +29,7 @@ func WriteSwitches(home string, switches json.RawMessage) error {
 }
 
 func switchesDatum(switches json.RawMessage) ([]byte, error) {
-	return json.Marshal(map[string]any{"key": switchesKey, "value": switches, "timestamp": 1})
+	return json.Marshal(map[string]any{"key": distro.SwitchesKey, "value": switches, "timestamp": 1})
 }
 
 // RemoveSwitches removes the file written by [WriteSwitches], unless Java has overwritten it with

@@ -1,5 +1,6 @@
 // Package replace implements nactor upgrade replace ([Replace]) and nactor upgrade return
-// ([Rollback]). They swap a Java node of Nacos for a Nactor node, or back, in the same home and at
+// ([Rollback]), and nactor upgrade stop ([Stop]), which is the first half of a replacement.
+// The first two swap a Java node of Nacos for a Nactor node, or back, in the same home and at
 // the same address, while the cluster keeps serving.
 //
 // Each procedure is a list of steps in its run method. It may be interrupted at any point: the next

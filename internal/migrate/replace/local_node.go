@@ -58,16 +58,27 @@ func (n *localNode) prepare() (err error) {
 	if known && owner != os.Geteuid() {
 		return &UsageError{fmt.Errorf("the files of this home belong to user %s: run this command as that user, because the new node must write to them", userName(owner))}
 	}
-	n.cfg, err = settings.Load(n.options())
-	if err == nil {
-		err = n.env.CheckSettings(n.cfg)
+	if err := n.loadSettings(); err != nil {
+		return err
 	}
-	if err != nil {
-		return &UsageError{fmt.Errorf("the settings of this home are not valid for Nactor: %w", err)}
+	return invalidSettings(n.env.CheckSettings(n.cfg))
+}
+
+// loadSettings loads the home's settings, and the credentials in them.
+func (n *localNode) loadSettings() (err error) {
+	if n.cfg, err = settings.Load(n.options()); err != nil {
+		return invalidSettings(err)
 	}
 	n.client.ContextPath = n.cfg.ContextPath
 	n.self = settings.Peer{Host: n.cfg.IP, Port: n.cfg.Port}.String()
-	return n.authenticate()
+	return invalidSettings(n.authenticate())
+}
+
+func invalidSettings(err error) error {
+	if err == nil {
+		return nil
+	}
+	return &UsageError{fmt.Errorf("the settings of this home are not valid for Nactor: %w", err)}
 }
 
 func userName(uid int) string {
@@ -107,12 +118,15 @@ func (n *localNode) environ() []string { return slices.Concat(n.command().Env, o
 const stopTimeout = 30 * time.Second
 
 // killJava kills the Java node and waits for it to exit.
-func (n *localNode) killJava(ctx context.Context) error {
-	if err := syscall.Kill(n.javaProc.PID, syscall.SIGKILL); err != nil && !errors.Is(err, syscall.ESRCH) {
+func (n *localNode) killJava(ctx context.Context) error { return n.signalJava(ctx, syscall.SIGKILL) }
+
+// signalJava sends a signal to the Java node and waits for it to exit.
+func (n *localNode) signalJava(ctx context.Context, signal syscall.Signal) error {
+	if err := syscall.Kill(n.javaProc.PID, signal); err != nil && !errors.Is(err, syscall.ESRCH) {
 		return err
 	}
 	n.javaProc = nil
-	wait, cancel := context.WithTimeout(ctx, stopTimeout)
+	wait, cancel := context.WithTimeout(ctx, 2*stopTimeout)
 	defer cancel()
 	return poll(wait, 50*time.Millisecond, func() error {
 		java, err := javahome.Find(n.home)

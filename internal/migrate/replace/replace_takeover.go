@@ -25,14 +25,40 @@ func (r *replacement) takeOver(ctx context.Context) (result string, err error) {
 	if err := r.serverExited(); err != nil {
 		return "", err
 	}
+	var downtime func() time.Duration
+	moved, err := r.handOver(ctx, func() {
+		downtime = watchDowntime(r.newClient(r.address(), api.Options{Timeout: time.Second, Token: r.token}))
+	})
+	if downtime != nil {
+		defer func() {
+			result = fmt.Sprintf("this node was unavailable for %.1f s; %d services changed owners", downtime().Seconds(), moved)
+		}()
+	}
+	if err != nil {
+		return "", err
+	}
+	ctx, cancel := context.WithTimeout(context.WithoutCancel(ctx), time.Minute)
+	defer cancel()
+	return "", r.pollServer(ctx, 10*time.Millisecond, func() error {
+		address, err := r.env.ServerAddress(r.cfg.DataDir())
+		if err == nil {
+			_, err = r.clientFor(address).Get(ctx, "/v1/ns/instance/list", url.Values{"serviceName": {"any"}})
+		}
+		return err
+	})
+}
+
+// handOver pauses the other Java nodes, stops this one, and gives its services to the others. It
+// calls stopping just before the stop, and returns the number of services that changed owners.
+func (r *replacement) handOver(ctx context.Context, stopping func()) (moved int, err error) {
 	cluster := r.javaCluster()
 	if err := cluster.PauseOthers(ctx, r.self); err != nil { // may fail if a Java node has lost its quorum
 		fmt.Fprintf(r.out, "(%v) ", err)
 	}
 	ring := distro.NewRing(cluster.Nodes...)
-	moved, err := cluster.RefreshMoving(ctx, ring, ring.Without(r.self))
+	moved, err = cluster.RefreshMoving(ctx, ring, ring.Without(r.self))
 	if err != nil {
-		return "", err
+		return 0, err
 	}
 	var others, nactor []string
 	for _, m := range r.members {
@@ -49,13 +75,10 @@ func (r *replacement) takeOver(ctx context.Context) (result string, err error) {
 			fmt.Fprintf(r.out, "(%v) ", err)
 		}
 	}
-	downtime := watchDowntime(r.newClient(r.address(), api.Options{Timeout: time.Second, Token: r.token}))
-	defer func() {
-		result = fmt.Sprintf("this node was unavailable for %.1f s; %d services changed owners", downtime().Seconds(), moved)
-	}()
+	stopping()
 	owned, known, err := r.stopAndList(ctx, cluster, others)
 	if err != nil {
-		return "", err
+		return 0, err
 	}
 	ctx, cancel := context.WithTimeout(context.WithoutCancel(ctx), time.Minute) // an interrupt now would lose the owned lists
 	defer cancel()
@@ -70,13 +93,7 @@ func (r *replacement) takeOver(ctx context.Context) (result string, err error) {
 			fmt.Fprintf(r.out, "(%v) ", err)
 		}
 	}
-	return "", r.pollServer(ctx, 10*time.Millisecond, func() error {
-		address, err := r.env.ServerAddress(r.cfg.DataDir())
-		if err == nil {
-			_, err = r.clientFor(address).Get(ctx, "/v1/ns/instance/list", url.Values{"serviceName": {"any"}})
-		}
-		return err
-	})
+	return moved, nil
 }
 
 // announceDowngrade reports to the remaining Nacos 2.0 nodes that this address is now a 1.4 node.

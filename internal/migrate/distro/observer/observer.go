@@ -62,6 +62,8 @@ type Observer struct {
 	frozen          atomic.Pointer[freezeState]
 	lastConfigSync  configSync    // used only by CopyConfigs
 	wake            wake.Signal   // the lead or the number of Java nodes changed
+	probed          wake.Signal   // a round of probes has finished
+	disconnected    wake.Signal   // a Java node has closed the connection of watchExit
 	reconciling     chan struct{} // semaphore of capacity 1
 	editMu          sync.Mutex    // serializes list updates; see Do
 	unpushed        keySet        // lists to push to the other nodes
@@ -73,7 +75,7 @@ type Observer struct {
 
 // New returns an observer that watches the lead in the local store.
 func New(cfg Config) (*Observer, error) {
-	o := &Observer{Config: cfg, wake: wake.New(), reconciling: make(chan struct{}, 1), unpushed: newKeySet(), written: newKeySet(), removed: newKeySet()}
+	o := &Observer{Config: cfg, wake: wake.New(), probed: wake.New(), disconnected: wake.New(), reconciling: make(chan struct{}, 1), unpushed: newKeySet(), written: newKeySet(), removed: newKeySet()}
 	onError := func(err error) {
 		o.Logger.Error("cannot decode the lead in the store; keeping the previous one", "err", err)
 	}
@@ -158,12 +160,14 @@ func (o *Observer) Run(ctx context.Context) {
 	var wg sync.WaitGroup
 	defer wg.Wait()
 	wg.Go(func() { o.syncLoop(ctx) })
+	wg.Go(func() { o.guard(ctx) })
 	absentRounds := 0 // consecutive rounds without a Java node
 	timer := time.NewTimer(0)
 	defer timer.Stop()
 	for {
 		select {
 		case <-timer.C:
+		case <-o.disconnected:
 		case <-ctx.Done():
 			return
 		}
@@ -172,6 +176,7 @@ func (o *Observer) Run(ctx context.Context) {
 			return
 		}
 		o.updatePeers(peers)
+		o.probed.Send()
 		if allGone(peers) {
 			absentRounds++
 		} else {

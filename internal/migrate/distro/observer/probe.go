@@ -104,6 +104,12 @@ func (o *Observer) probe(ctx context.Context, address string) Peer {
 			peer.Version = m.ExtendInfo.Version
 		}
 	}
+	if peer.Kind == Java && peer.Version == "" { // a node that has just started has not recorded its own version
+		catalog := o.Client.Catalog(address)
+		defer catalog.Close()
+		state, _ := catalog.State(ctx)
+		peer.Version = state.Version
+	}
 	return peer
 }
 

@@ -54,9 +54,9 @@ func (o *Observer) Datum(body []byte) ([]byte, error) {
 // because other Nactor nodes update it too.
 func (o *Observer) Datums() ([]byte, error) {
 	if syncer := o.activeSyncer(); syncer != nil && syncer.Mirror.CheckComplete() == nil {
-		return json.Marshal(syncer.Mirror.Datums())
+		return json.Marshal(leased(syncer.Mirror.Datums()))
 	}
-	return json.Marshal(distro.DatumsOf(o.Reader))
+	return json.Marshal(leased(distro.DatumsOf(o.Reader)))
 }
 
 // ReportRejection returns the response to member reports that keeps this node out of the Java nodes' ring.

@@ -1,0 +1,187 @@
+package observer
+
+import (
+	"context"
+	"errors"
+	"maps"
+	"net"
+	"slices"
+	"sync"
+	"sync/atomic"
+	"time"
+
+	"nactor/internal/migrate/distro"
+	"nactor/internal/naming"
+)
+
+// When a Java node stops or starts, most services get a new owner. It has seen none of their
+// heartbeats, and would delete live instances. The guard prevents that: it resends the instance
+// lists, which resets their timeouts. Pausing the nodes would not work here, because Java needs its
+// raft leader to change a switch, and that may be the node that has stopped.
+
+const (
+	// refreshInterval is how often lists are resent while a node disagrees about the members. It is
+	// well below the heartbeat timeout.
+	refreshInterval = 4 * time.Second
+	// startupLease is how long a starting Java node keeps the instances that it has loaded. It
+	// expires them even before it listens, when no heartbeat and no refresh can reach it.
+	startupLease = 3 * time.Minute
+	// abandonedPause is how long a node may stay paused in a complete, settled cluster. The upgrade
+	// commands need at most a minute then, so whoever paused it has been killed.
+	abandonedPause = 90 * time.Second
+	// pauseCheckInterval is how often nodes are checked for an abandoned pause.
+	pauseCheckInterval = 5 * time.Second
+)
+
+// guardedNode is what the guard knows about a Java node.
+type guardedNode struct {
+	ring        distro.Ring // by which it last received heartbeats; nil if it has just started
+	refreshedAt time.Time
+	checkedAt   time.Time   // for a pause
+	pausedSince time.Time   // zero unless it is paused in a settled cluster
+	watched     atomic.Bool // watchExit is running
+}
+
+// guard protects the Java nodes after each round of probes, until ctx is done. Every Nactor node
+// runs it, so that it needs no quorum.
+func (o *Observer) guard(ctx context.Context) {
+	nodes := map[string]*guardedNode{}
+	var watchers sync.WaitGroup
+	defer watchers.Wait()
+	for {
+		select {
+		case <-o.probed:
+		case <-ctx.Done():
+			return
+		}
+		peers := o.Peers()
+		live := distro.NewRing(o.JavaNodes()...)
+		settled := !slices.ContainsFunc(peers, func(p Peer) bool {
+			return p.Kind != Nactor && (p.Kind != Java || !slices.Equal(distro.RingOf(p.Members), live))
+		})
+		var wg sync.WaitGroup
+		for _, peer := range peers {
+			n := nodes[peer.Address]
+			switch {
+			case peer.Kind == Down:
+				nodes[peer.Address] = &guardedNode{}
+			case peer.Kind != Java || len(peer.Members) == 0:
+			case n == nil: // it ran before this node did
+				nodes[peer.Address] = &guardedNode{ring: distro.RingOf(peer.Members)}
+			default:
+				if !n.watched.Swap(true) {
+					watchers.Go(func() { o.watchExit(ctx, peer.Address); n.watched.Store(false) })
+				}
+				wg.Go(func() {
+					o.refresh(ctx, peer, n, live)
+					o.resumeIfAbandoned(ctx, peer, n, settled)
+				})
+			}
+		}
+		wg.Wait()
+	}
+}
+
+// watchExit holds an idle connection to a Java node, and triggers a probe when it closes. So the
+// guard usually learns of a crash before the other Java nodes do.
+func (o *Observer) watchExit(ctx context.Context, address string) {
+	conn, err := (&net.Dialer{Timeout: probeTimeout}).DialContext(ctx, "tcp", address)
+	if err != nil {
+		return
+	}
+	defer conn.Close()
+	defer context.AfterFunc(ctx, func() { conn.Close() })()
+	connected := time.Now()
+	if _, _ = conn.Read(make([]byte, 1)); time.Since(connected) > probeInterval { // do not spin if it closes at once
+		o.disconnected.Send()
+	}
+}
+
+// refresh resets the timeouts of the instances that a node may come to own, if its ring has changed
+// or is about to.
+func (o *Observer) refresh(ctx context.Context, peer Peer, n *guardedNode, live distro.Ring) {
+	view := distro.RingOf(peer.Members)
+	syncer := o.activeSyncer()
+	switch {
+	case !o.Lead().Java: // the handover sends all lists
+		n.ring = view
+		return
+	case slices.Equal(view, live) && slices.Equal(view, n.ring), syncer == nil, syncer.Mirror.CheckComplete() != nil:
+		return
+	}
+	if time.Since(n.refreshedAt) >= refreshInterval {
+		ctx, cancel := context.WithTimeout(ctx, refreshInterval)
+		defer cancel()
+		node := o.Client.Node(peer.Address)
+		switches, err := node.Switches(ctx)
+		if err == nil && !distro.Paused(switches) { // otherwise an upgrade command is in charge
+			if time.Since(n.refreshedAt) > time.Minute {
+				o.Logger.Info("the Java nodes have changed: resetting heartbeat timeouts", "node", peer.Address)
+			}
+			err = node.Send(ctx, notOwned(syncer.Mirror, n.ring, peer.Address))
+		}
+		if err != nil {
+			o.Logger.Warn("cannot reset heartbeat timeouts on a Java node; retrying", "node", peer.Address, "err", err)
+			return
+		}
+		n.refreshedAt = time.Now()
+	}
+	n.ring = view
+}
+
+// notOwned returns the lists of the services that a node does not own. The others must not be
+// overwritten, because the node's own are newer.
+func notOwned(m *distro.Mirror, ring distro.Ring, address string) distro.Datums {
+	lists := m.Datums()
+	maps.DeleteFunc(lists, func(k naming.Key, _ []distro.Instance) bool { return ring.Owner(k) == address })
+	return lists
+}
+
+// leased dates the heartbeats in lists ahead. The next heartbeat or refresh ends the lease.
+func leased(lists distro.Datums) distro.Datums {
+	return lists.WithLastBeat(time.Now().Add(startupLease).UnixMilli())
+}
+
+// PrepareForJava prepares the Java nodes for one that may start in place of this stopping node. That
+// one loads their lists, and no Nactor node may be left to guard them.
+func (o *Observer) PrepareForJava(ctx context.Context) error {
+	syncer := o.activeSyncer()
+	if syncer == nil || syncer.Mirror.CheckComplete() != nil {
+		return nil
+	}
+	ctx, cancel := context.WithTimeout(ctx, refreshInterval)
+	defer cancel()
+	var errs []error
+	for _, peer := range o.Peers() {
+		if peer.Kind == Java && len(peer.Members) > 0 {
+			errs = append(errs, o.Client.Node(peer.Address).Put(ctx, leased(notOwned(syncer.Mirror, distro.RingOf(peer.Members), peer.Address))))
+		}
+	}
+	return errors.Join(errs...)
+}
+
+// resumeIfAbandoned resumes a node that a killed upgrade command has left paused.
+func (o *Observer) resumeIfAbandoned(ctx context.Context, peer Peer, n *guardedNode, settled bool) {
+	if !settled || !o.Lead().Java {
+		n.pausedSince = time.Time{}
+		return
+	}
+	if time.Since(n.checkedAt) < pauseCheckInterval {
+		return
+	}
+	n.checkedAt = time.Now()
+	ctx, cancel := context.WithTimeout(ctx, probeTimeout)
+	defer cancel()
+	node := o.Client.Node(peer.Address)
+	switches, err := node.Switches(ctx)
+	switch {
+	case err != nil:
+	case !distro.Paused(switches) || node.CheckServing(ctx) != nil: // a node that rejects clients still lacks data
+		n.pausedSince = time.Time{}
+	case n.pausedSince.IsZero():
+		n.pausedSince = time.Now()
+	case time.Since(n.pausedSince) > abandonedPause:
+		_, err := node.Resume(ctx)
+		o.Logger.Warn("resuming a Java node that an interrupted upgrade command left paused", "node", peer.Address, "err", err)
+	}
+}

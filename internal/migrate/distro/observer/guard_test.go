@@ -1,0 +1,92 @@
+package observer
+
+import (
+	"fmt"
+	"testing"
+	"time"
+
+	"nactor/internal/migrate/distro"
+	"nactor/internal/migrate/distro/distrotest"
+)
+
+// startGuarded starts two Java nodes with some services, and an observer that mirrors them.
+func startGuarded(t *testing.T) (*Observer, []*distrotest.Node) {
+	nodes := distrotest.Cluster(t, 2, distrotest.Options{Timing: distrotest.NoExpiry})
+	eventually(t, "the nodes see each other", func() bool {
+		return len(distro.RingOf(nodes[0].Members())) == 2 && len(distro.RingOf(nodes[1].Members())) == 2
+	})
+	const services = 10
+	for i := range services {
+		register(t, nodes[0].Address, fmt.Sprint("s", i), "127.0.0.9")
+	}
+	eventually(t, "both have all services", func() bool { return len(nodes[0].Datums()) == services && len(nodes[1].Datums()) == services })
+	self := distrotest.Addresses(t, 1)[0]
+	o, _ := startObserver(t, []string{nodes[0].Address, nodes[1].Address, self}, self, nil)
+	eventually(t, "the sync is complete", func() bool { return o.Lead().Java && o.NotReadyReason() == "" })
+	return o, nodes
+}
+
+// sinceLastBeat returns the age of a node's newest heartbeat among the services that it owns in
+// ring, and that of its oldest among the others.
+func sinceLastBeat(n *distrotest.Node, ring distro.Ring) (newestOwned, oldestOther time.Duration) {
+	newestOwned, oldestOther = time.Hour, -time.Hour
+	for k, list := range n.Datums() {
+		if age := time.Since(time.UnixMilli(list[0].LastBeat)); ring.Owner(k) == n.Address {
+			newestOwned = min(newestOwned, age)
+		} else {
+			oldestOther = max(oldestOther, age)
+		}
+	}
+	return newestOwned, oldestOther
+}
+
+// When a Java node stops, the other gets fresh timeouts for the services that it takes over.
+func TestGuardRefreshes(t *testing.T) {
+	t.Parallel()
+	o, nodes := startGuarded(t)
+	ring, survivor := distro.NewRing(nodes[0].Address, nodes[1].Address), nodes[0]
+	const age = 20 * time.Minute
+	survivor.Age(age)
+	rounds := o.rounds.Load()
+	eventually(t, "the guard has seen the settled cluster", func() bool { return o.rounds.Load() > rounds+2 })
+	if _, other := sinceLastBeat(survivor, ring); other < age {
+		t.Error("lists were resent in a settled cluster")
+	}
+	if err := o.PrepareForJava(t.Context()); err != nil {
+		t.Fatal(err)
+	}
+	if owned, other := sinceLastBeat(survivor, ring); owned < age || other >= 0 {
+		t.Errorf("with a lease, the last heartbeats are %v old for its own services, and %v for the others", owned, other)
+	}
+	survivor.Age(age)
+	nodes[1].Stop()
+	eventually(t, "the timeouts are reset", func() bool { _, other := sinceLastBeat(survivor, ring); return other < age/2 })
+	if owned, _ := sinceLastBeat(survivor, ring); owned < age {
+		t.Error("the node's own lists were overwritten")
+	}
+}
+
+func TestGuardResumesAbandonedNodes(t *testing.T) {
+	t.Parallel()
+	o, nodes := startGuarded(t)
+	node := o.Client.Node(nodes[0].Address)
+	for _, tt := range []struct {
+		name, rejected string
+		settled        bool
+		since          time.Duration
+		wantPaused     bool
+	}{
+		{"a recent pause", distro.RejectNothing, true, 0, true},
+		{"a member is missing", distro.RejectNothing, false, time.Hour, true},
+		{"it lacks data", distro.RejectInstances, true, time.Hour, true},
+		{"abandoned", distro.RejectNothing, true, time.Hour, false},
+	} {
+		if err := node.Pause(t.Context(), tt.rejected); err != nil {
+			t.Fatal(err)
+		}
+		o.resumeIfAbandoned(t.Context(), Peer{Address: node.Address}, &guardedNode{pausedSince: time.Now().Add(-tt.since)}, tt.settled)
+		if s, err := node.Switches(t.Context()); err != nil || distro.Paused(s) != tt.wantPaused {
+			t.Errorf("%s: want paused to be %t, %v", tt.name, tt.wantPaused, err)
+		}
+	}
+}

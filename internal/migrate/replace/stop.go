@@ -1,0 +1,75 @@
+package replace
+
+import (
+	"cmp"
+	"context"
+	"errors"
+	"fmt"
+	"slices"
+	"syscall"
+
+	"nactor/internal/migrate/distro/handover"
+	"nactor/internal/migrate/javahome"
+	"nactor/internal/settings"
+)
+
+// ErrNotRunning means that no Java node is running in a home.
+var ErrNotRunning = errors.New("no Java node is running in this home")
+
+// Stop prepares the other Java nodes, and stops the Java node of a home. It is for operators who
+// start Nactor themselves. If the others cannot be prepared, it warns and stops the node anyway.
+func Stop(ctx context.Context, o Options) (err error) {
+	r := replacement{localNode: newLocalNode(o)}
+	if r.home, err = settings.FindHome(r.home); err != nil {
+		return &UsageError{err}
+	}
+	if r.javaProc, err = javahome.Find(r.home); err != nil || r.javaProc == nil {
+		return cmp.Or(err, ErrNotRunning)
+	}
+	pid := r.javaProc.PID
+	if err := syscall.Kill(pid, 0); err != nil {
+		return &UsageError{fmt.Errorf("cannot signal the Java node, process %d: run this as user %s: %w", pid, userName(r.javaProc.UID), err)}
+	}
+	fmt.Fprintf(r.out, "The nacosServer(%d) is running...\n", pid)
+	if !r.javaProc.Command.Standalone() {
+		if err := r.stopPrepared(ctx); ctx.Err() != nil {
+			r.cleanUp(context.WithoutCancel(ctx))
+			return err
+		} else if err != nil {
+			fmt.Fprintf(r.out, "Warning: the other nodes may drop instances for some seconds: %v\n", err)
+			defer r.resumeOthers(context.WithoutCancel(ctx))
+		}
+	}
+	if err := r.signalJava(ctx, syscall.SIGTERM); err != nil {
+		return err
+	}
+	fmt.Fprintf(r.out, "nacosServer(%d) has stopped\n", pid)
+	return nil
+}
+
+// stopPrepared runs the steps of a replacement that do not involve the new server.
+func (r *replacement) stopPrepared(ctx context.Context) error {
+	if err := r.loadSettings(); err != nil {
+		return err
+	}
+	return runSteps(ctx, r.out, []step{
+		{"check the cluster", func(ctx context.Context) (string, error) {
+			if err := errors.Join(r.javaProc.Command.Save(r.home), r.survey(ctx)); err != nil {
+				return "", err
+			}
+			java := handover.JavaNodes(r.members)
+			if !slices.Contains(java, r.self) {
+				return "", fmt.Errorf("no Java node responds as %s: check nacos.inetutils.ip-address", r.self)
+			}
+			return fmt.Sprintf("%d Java nodes respond", len(java)), nil
+		}},
+		{"repair persistent services", r.repair},
+		{"leave the raft groups", r.leaveRaft},
+		{"copy configs and users", r.copyEmbedded},
+		{"stop Java", func(ctx context.Context) (string, error) {
+			moved, err := r.handOver(ctx, func() {})
+			return fmt.Sprintf("%d services changed owners", moved), err
+		}},
+		{"wait for heartbeats", r.awaitHeartbeats},
+	})
+}

@@ -1,0 +1,143 @@
+package replace
+
+import (
+	"fmt"
+	"net/url"
+	"os"
+	"os/exec"
+	"path/filepath"
+	"regexp"
+	"slices"
+	"strings"
+	"testing"
+	"time"
+
+	"nactor/internal/migrate/distro"
+	"nactor/internal/migrate/javahome"
+	"nactor/persistence/database/databasetest"
+	"nactor/test/javatest"
+	"nactor/test/loadtest"
+	"nactor/test/proctest"
+)
+
+// unpack copies Nactor's scripts and binary over a home, as unpacking the archive does.
+func unpack(t *testing.T, n *javatest.Node) {
+	t.Helper()
+	for from, to := range map[string]string{proctest.Binary(t): "target/nactor", "../../bin/startup.sh": "bin/startup.sh", "../../bin/shutdown.sh": "bin/shutdown.sh"} {
+		if out, err := exec.Command("install", from, filepath.Join(n.Home, to)).CombinedOutput(); err != nil {
+			t.Fatalf("%v: %s", err, out)
+		}
+	}
+}
+
+// script runs a script in the home's bin.
+func script(t *testing.T, n *javatest.Node, name string, args ...string) {
+	t.Helper()
+	cmd := exec.Command(filepath.Join(n.Home, "bin", name), args...)
+	cmd.Env = append(n.Env, "STARTUP_TIMEOUT=300")
+	out, err := cmd.CombinedOutput()
+	t.Logf("%s of %s:\n%s", name, n.Addr, out)
+	if err != nil {
+		t.Fatal(err)
+	}
+}
+
+// upgradeManually stops a Java node, unpacks Nactor and starts it. For the first node it unpacks
+// first, because no Nactor node protects the others yet.
+func (c *cluster) upgradeManually(n *javatest.Node, args ...string) {
+	c.t.Helper()
+	c.markChanging(n)
+	if n == c.nodes[0] {
+		unpack(c.t, n)
+		script(c.t, n, "shutdown.sh")
+	} else {
+		n.Terminate()
+		proctest.Eventually(c.t, n.Timeout, "Java exits", func() bool { java, _ := javahome.Find(n.Home); return java == nil })
+		unpack(c.t, n)
+	}
+	script(c.t, n, "startup.sh", args...)
+}
+
+// startOnDatabase starts three real 1.x nodes that share a database.
+func startOnDatabase(t *testing.T) []*javatest.Node {
+	nodes := javatest.Cluster(t, slices.Repeat([]string{javatest.Nacos1}, 3)...)
+	db := databasetest.Start(t, databasetest.MySQL).Create(t, "nacos")
+	schema, err := os.ReadFile(filepath.Join(nodes[0].Home, "conf/nacos-mysql.sql"))
+	if err != nil {
+		t.Fatal(err)
+	}
+	statements := regexp.MustCompile(`(?s)/\*.*?\*/`).ReplaceAllString(string(schema), "")
+	db.Exec(t, strings.Split(strings.TrimSuffix(strings.TrimSpace(statements), ";"), ";\n")...)
+	for _, n := range nodes {
+		n.External = true
+		n.Configure(fmt.Sprintf("spring.datasource.platform=mysql\ndb.num=1\ndb.url.0=jdbc:mysql://%s/nacos?useSSL=false&serverTimezone=UTC\ndb.user.0=%s\ndb.password.0=%s\nnactor.check.this-host=true",
+			db.Addr, db.User, db.Password))
+	}
+	return javatest.StartNodes(t, nodes)
+}
+
+// TestManual follows the upgrade and downgrade steps of the Nacos manual.
+func TestManual(t *testing.T) {
+	proctest.Long(t)
+	proctest.Binary(t)
+	nodes := startOnDatabase(t)
+	c := &cluster{t: t, load: startLoad(t, nodes, loadtest.Plan{
+		Services: *services, Permanent: *services * *perService, Beat: [2]loadtest.Seconds{5, 5},
+		PersistentServices: *persistent, PersistentInstances: 2 * *persistent, Probed: true, Lists: 20,
+	})}
+	pause(t, settleTime) // until only the owners have recent heartbeat times
+	proctest.Eventually(t, 5*proctest.Timeout, "all nodes list everything", c.repair)
+	c.report("before")
+	for _, n := range nodes {
+		c.upgradeManually(n)
+		pause(t, settleTime)
+		c.checkNoViolations("upgraded " + n.Addr)
+	}
+	c.step(nodes[0], "status", "--wait", "v2")
+	c.registerPersistent(nodes[0])
+	const service = "serviceName=a:b&groupName=G&namespaceId=dev"
+	for _, request := range []string{
+		"POST /nacos/v1/ns/service?" + service + "&protectThreshold=0.5&metadata=k%3Da%26b&selector=" + url.QueryEscape(`{"type":"label","expression":"CONSUMER.label.zone = PROVIDER.label.zone"}`),
+		"PUT /nacos/v1/ns/cluster?serviceName=G@@a:b&namespaceId=dev&clusterName=c&checkPort=81&useInstancePort4Check=false&healthChecker=" + url.QueryEscape(`{"type":"HTTP","path":"/up"}`),
+		"PUT /nacos/v1/ns/operator/switches?entry=pushCacheMillis&value=12345",
+	} {
+		method, target, _ := strings.Cut(request, " ")
+		if err := proctest.OK(proctest.Send(nodes[0].Addr, "", method, target, "")); err != nil {
+			t.Fatal(err)
+		}
+	}
+	for _, n := range nodes {
+		c.markChanging(n)
+		script(t, n, "shutdown.sh")
+		n.Launch()
+		n.WaitReady()
+		pause(t, settleTime)
+		c.checkNoViolations("downgraded " + n.Addr)
+	}
+	for target, parts := range map[string][]string{
+		"/nacos/v1/ns/service?serviceName=G@@a:b&namespaceId=dev": {`"protectThreshold":0.5`, `"k":"a&b"`, "CONSUMER.label.zone", `"path":"/up"`},
+		"/nacos/v1/ns/operator/switches":                          {"12345"},
+	} {
+		a, err := proctest.Send(nodes[2].Addr, "", "GET", target, "")
+		if err != nil || slices.ContainsFunc(parts, func(part string) bool { return !strings.Contains(a.Body, part) }) {
+			t.Errorf("%s lacks one of %q: %v, %v", target, parts, a, err)
+		}
+	}
+	c.registerPersistent(nodes[0])
+	c.awaitComplete()
+}
+
+// TestShutdownScript stops a Java node with Nactor's shutdown.sh.
+func TestShutdownScript(t *testing.T) {
+	c := startSimulated(t)
+	pause(t, 16*time.Second) // until the heartbeats that non-owners know have timed out
+	c.report("before")
+	c.upgradeManually(c.nodes[0], "-p", "embedded")
+	c.awaitComplete()
+	c.checkNoViolations("upgraded")
+	for _, n := range c.nodes[1:] {
+		if s, err := (&distro.Client{}).Node(n.Addr).Switches(t.Context()); err != nil || distro.Paused(s) {
+			t.Errorf("%s is stopped or still paused: %v", n.Addr, err)
+		}
+	}
+}
