@@ -25,9 +25,10 @@ type Views struct {
 	revision                         atomic.Uint64
 	model                            atomic.Uint32
 
-	now      func() naming.Instant
-	onChange func(Notice)
-	watcher  atomic.Pointer[func(naming.Key)]
+	now        func() naming.Instant
+	onChange   func(Notice)
+	watcher    atomic.Pointer[func(naming.Key)]
+	onPresence atomic.Pointer[func(naming.Key)]
 }
 
 // shard holds the services of one partition.
@@ -81,6 +82,10 @@ func (s *Views) Watch(f func(naming.Key)) {
 	}
 	s.watcher.Store(&f)
 }
+
+// OnPresence sets a callback for a service that gets its first instance or loses its last one. f
+// must not block or read the replica.
+func (s *Views) OnPresence(f func(naming.Key)) { s.onPresence.Store(&f) }
 
 // DataModel returns the serving data model.
 func (s *Views) DataModel() naming.DataModel { return naming.DataModel(s.model.Load()) }
@@ -141,6 +146,9 @@ func (s *Views) publish(key naming.Key, sh *shard, e *entry, next *naming.View, 
 	sh.reindex(key, e)
 	if w := s.watcher.Load(); w != nil && (visibleChange || (old == nil) != (next == nil)) {
 		(*w)(key)
+	}
+	if f := s.onPresence.Load(); f != nil && (before == 0) != (after == 0) {
+		(*f)(key)
 	}
 	return next != nil && (visibleChange || old == nil) && (e.subs.Len() > 0 || len(e.connSubs) > 0)
 }

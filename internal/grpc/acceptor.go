@@ -43,6 +43,9 @@ var handlers = map[string]handler{
 	typeConfigPublish: {typeConfigPublishResponse, auth.Write, true, (*client).publishConfig},
 	typeConfigRemove:  {typeConfigRemoveResponse, auth.Write, true, (*client).removeConfig},
 	typeConfigListen:  {typeConfigListenResponse, auth.Read, true, (*client).batchListen},
+
+	typeConfigWatch:  {typeConfigWatchResponse, auth.Read, true, (*client).watchConfigs},
+	typeServiceWatch: {typeServiceWatchResponse, auth.Read, false, (*client).watchServices},
 }
 
 // unary serves /Request/request.
@@ -86,7 +89,7 @@ func (s *Server) accept(ctx context.Context, in *grpcpb.Payload) (out *grpcpb.Pa
 		return errorReply("", codeStarting, "Server is starting,please try later.")
 	}
 	if kind == typeServerCheck {
-		return reply(typeServerCheckResponse, response{ConnectionID: t.id})
+		return reply(typeServerCheckResponse, response{ConnectionID: t.id, Negotiates: true})
 	}
 	h, known := handlers[kind]
 	if f := s.cfg.Functions; !known || h.action != 0 && f != "" && h.isConfig != (f == "config") {
@@ -96,14 +99,13 @@ func (s *Server) accept(ctx context.Context, in *grpcpb.Payload) (out *grpcpb.Pa
 	if c == nil {
 		return errorReply("", codeUnregistered, "Connection is unregistered.")
 	}
-	req := &request{}
+	req := &request{Listen: true, payloadHeaders: in.GetMetadata().GetHeaders()}
 	if err := decode(in, req); err != nil {
 		return errorReply("", codeMalformed, err.Error())
 	}
 	t.touch()
-	req.label = in.GetMetadata().GetHeaders()[tagLabel]
 	if h.action != 0 {
-		if err := c.authorize(ctx, h.action, in, req); err != nil {
+		if err := c.authorize(ctx, h.action, kind, req); err != nil {
 			code := codeForbidden
 			if naming.KindOf(err) != naming.KindInternal {
 				code = codeOf(err) // the request is invalid, or the server is not ready to authorize it
@@ -210,12 +212,23 @@ func (s *Server) stream(_ any, stream grpc.ServerStream) (err error) {
 				return nil
 			}
 			c = created
+			if setup.Abilities != nil {
+				c.sendControl(s.setupAck())
+			}
 			go c.run(stream) // exits with the client; the deferred function waits for it
 		case c != nil && kind != typeSetup:
 			a := ack{}
 			if decode(in, &a) == nil {
 				c.handleAck(a.RequestID, time.Now())
+				c.handleWatchAck(a.RequestID)
 			}
 		}
 	}
+}
+
+// setupAck returns the server's abilities. It has no request ID, and clients do not respond. In 1.X
+// mode they keep registering persistent instances over HTTP, which works then.
+func (s *Server) setupAck() *grpcpb.Payload {
+	const body = `{"headers":{},"abilityTable":{"supportPersistentInstanceByGrpc":%t,"fuzzyWatch":true},"module":"internal"}`
+	return newPayload(typeSetupAck, fmt.Appendf(nil, body, !s.cfg.In1XMode()))
 }

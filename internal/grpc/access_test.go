@@ -50,6 +50,9 @@ func TestAccess(t *testing.T) {
 		typeConfigRemove:  `{"dataId":"none","group":"G"}`,
 		typeConfigQuery:   `{` + config + `}`,
 		typeConfigListen:  `{"listen":true,"configListenContexts":[{` + config + `}]}`,
+
+		typeConfigWatch:  `{"watchType":"WATCH","groupKeyPattern":"public>>*>>*"}`,
+		typeServiceWatch: `{"watchType":"WATCH","groupKeyPattern":"public>>*>>*"}`,
 	}
 	with := func(name string) map[string]string { return map[string]string{"accessToken": token(name)} }
 	callers := []struct {
@@ -68,6 +71,7 @@ func TestAccess(t *testing.T) {
 		{"writer", with(accesstest.Writer), nil, true, true},
 		{"administrator", with(accesstest.Admin), nil, true, true},
 		{"a bearer", map[string]string{"Authorization": "Bearer " + token(accesstest.Admin)}, nil, true, true},
+		{"a header in another case", map[string]string{"accesstoken": token(accesstest.Writer)}, nil, true, true},
 		{"name and password", map[string]string{"username": accesstest.Writer, "password": accesstest.Password}, nil, true, true},
 	}
 	if err := r.server.cfg.Configs.Publish(t.Context(), &configs.Publish{Name: configs.Name{Key: configs.Key{Group: "G", DataID: "d"}}, Content: "x"}); err != nil {

@@ -23,19 +23,22 @@ type configName struct {
 func (n configName) key() configs.Key { return configs.NewKey(n.Tenant, n.Group, n.DataID) }
 
 func (n configName) resource() auth.Resource {
-	k := n.key()
+	return configResource(n.key())
+}
+
+func configResource(k configs.Key) auth.Resource {
 	return auth.Resource{Namespace: cmp.Or(k.Namespace, naming.DefaultNamespace), Group: k.Group, Name: k.DataID, Kind: auth.Config}
 }
 
 // configQueryFields are the fields specific to a ConfigQueryResponse.
 type configQueryFields struct {
-	Content     string `json:"content,omitempty"`
-	ContentType string `json:"contentType,omitempty"`
-	MD5         string `json:"md5,omitempty"`
-	Modified    int64  `json:"lastModified"`
-	Tag         string `json:"tag,omitempty"`
-	Beta        bool   `json:"beta"`
-	DataKey     string `json:"encryptedDataKey,omitempty"`
+	Content     string  `json:"content,omitempty"`
+	ContentType string  `json:"contentType,omitempty"`
+	MD5         string  `json:"md5,omitempty"`
+	Modified    int64   `json:"lastModified"`
+	Tag         string  `json:"tag,omitempty"`
+	Beta        bool    `json:"beta"`
+	DataKey     *string `json:"encryptedDataKey,omitempty"` // even if empty: Hyperf requires it
 }
 
 // configListenFields are the fields specific to a ConfigChangeBatchListenResponse.
@@ -56,8 +59,7 @@ const codeNoConfig = 300
 
 func (c *client) queryConfig(_ context.Context, r *request) (response, error) {
 	key, caller := r.configName.key(), c.caller()
-	header, _ := r.Headers[tagLabel].(string)
-	caller.Tag, caller.ClientTag = r.Tag, cmp.Or(r.label, header, caller.ClientTag)
+	caller.Tag, caller.ClientTag = r.Tag, cmp.Or(r.header(tagLabel), caller.ClientTag)
 	if err := key.Check(); err != nil {
 		return response{}, err
 	}
@@ -65,10 +67,13 @@ func (c *client) queryConfig(_ context.Context, r *request) (response, error) {
 	if err != nil {
 		return response{}, err
 	}
+	if caller == c.caller() {
+		c.fetched(key, found)
+	}
 	if found == nil {
 		return response{ErrorCode: codeNoConfig, Message: "config data not exist", configQueryFields: &configQueryFields{}}, nil
 	}
-	q := &configQueryFields{Content: found.Content, ContentType: found.Type, MD5: found.MD5, Modified: found.Modified, Beta: found.Variant == configs.Beta, DataKey: found.EncryptedDataKey}
+	q := &configQueryFields{Content: found.Content, ContentType: found.Type, MD5: found.MD5, Modified: found.Modified, Beta: found.Variant == configs.Beta, DataKey: &found.EncryptedDataKey}
 	if caller.Tag == "" {
 		q.Tag = found.Variant.Tag()
 	}
@@ -128,8 +133,8 @@ const (
 	maxRenotifyBackoff = time.Minute
 )
 
-// scheduleRenotify schedules another notification, which is dropped if the client reports the
-// current MD5 first.
+// scheduleRenotify schedules another notification, which is dropped if the client fetches the
+// current content or reports its MD5 first.
 func (s *subscription) scheduleRenotify(now time.Time) {
 	s.backoff = min(max(2*s.backoff, minRenotifyBackoff), maxRenotifyBackoff)
 	s.forceAt = now.Add(s.backoff)
@@ -202,12 +207,30 @@ func (c *client) listen(key configs.Key, name configName, md5 string) (differs b
 		c.wake.Send()
 	}
 	c.mu.Unlock()
-	select {
-	case <-c.quit: // the client closed concurrently, so nothing else would close the listener
+	if c.closed() { // concurrently, so nothing else would close the listener
 		l.Close()
-	default:
 	}
 	return differs, err
+}
+
+// fetched records which content a listening client has, because some clients never report the new
+// MD5. found is nil if the config does not exist.
+func (c *client) fetched(key configs.Key, found *configs.Config) {
+	c.mu.Lock()
+	defer c.mu.Unlock()
+	sub := c.configs[key]
+	if sub == nil || c.closed() {
+		return
+	}
+	md5 := ""
+	if found != nil {
+		md5 = found.MD5
+	}
+	if differs, err := c.listener.Add(key, md5); err == nil && differs { // it has just changed again
+		sub.scheduleRenotify(time.Now())
+		c.configQueue.update(sub)
+		c.wake.Send()
+	}
 }
 
 // unlisten stops listening to a config.

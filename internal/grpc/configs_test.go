@@ -67,6 +67,10 @@ func TestEncryptedConfig(t *testing.T) {
 	if _, body := p.call("ConfigQueryRequest", `{`+name+`}`); normalize(t, body)["encryptedDataKey"] != "7Yq+/w==" {
 		t.Error(body)
 	}
+	p.call("ConfigPublishRequest", `{"dataId":"plain","group":"G","content":"x"}`)
+	if _, body := p.call("ConfigQueryRequest", `{"dataId":"plain","group":"G"}`); !strings.Contains(body, `"encryptedDataKey":""`) {
+		t.Error(body)
+	}
 }
 
 func normalize(t *testing.T, body string) map[string]any {
@@ -74,6 +78,9 @@ func normalize(t *testing.T, body string) map[string]any {
 	out := map[string]any{}
 	if err := json.Unmarshal([]byte(body), &out); err != nil {
 		t.Fatalf("%s: %v", body, err)
+	}
+	if out["encryptedDataKey"] == "" { // since Nacos 2.1
+		delete(out, "encryptedDataKey")
 	}
 	if out["lastModified"] != 0.0 && out["lastModified"] != nil {
 		out["lastModified"] = "some time"
@@ -186,6 +193,32 @@ func TestConfigRenotify(t *testing.T) {
 	expectPush(now, true)
 	reportMD5(configs.MD5("one"))
 	expectPush(now.Add(time.Hour), false)
+}
+
+// A client that fetches the new content but never reports its MD5, like the nginx module, is
+// notified once of each change, even of one back to the content that it reported.
+func TestConfigFetchEndsRenotify(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		r := newMemRig(t, nil)
+		p := r.dial()
+		p.setup()
+		const name = `"dataId":"a","group":"G"`
+		p.call(typeConfigPublish, `{`+name+`,"content":"one"}`)
+		p.call(typeConfigListen, `{"configListenContexts":[{`+name+`,"md5":"`+configs.MD5("one")+`"}]}`) // listen defaults to true
+		for _, content := range []string{"two", "one"} {
+			p.call(typeConfigPublish, `{`+name+`,"content":"`+content+`"}`)
+			kind, body := p.awaitPush()
+			if kind != typeConfigNotify {
+				t.Fatalf("after %q: %s", content, kind)
+			}
+			p.send("ConfigChangeNotifyResponse", `{"requestId":"`+body["requestId"].(string)+`"}`)
+			p.call(typeConfigQuery, `{`+name+`}`)
+			time.Sleep(4 * minRenotifyBackoff)
+			if len(p.pushes) > 0 {
+				t.Fatalf("notified of %q again", content)
+			}
+		}
+	})
 }
 
 // A naming-only server has no config handlers, and vice versa.

@@ -12,8 +12,11 @@
 //	acceptor.go   request dispatch and rejection
 //	access.go     authentication and authorization
 //	message.go    JSON requests and responses
+//	lenient.go    JSON scalars of the wrong type
 //	naming.go     naming request handlers
 //	configs.go    config request handlers
+//	watch.go      fuzzy watch: requests and pushes
+//	watchable.go  fuzzy watch: patterns, and what differs between configs and services
 //	push.go       per-client push loop
 //	pushqueue.go  push scheduling
 package grpc

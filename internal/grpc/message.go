@@ -3,6 +3,7 @@ package grpc
 import (
 	"encoding/json"
 	"fmt"
+	"strings"
 
 	"google.golang.org/protobuf/types/known/anypb"
 
@@ -21,6 +22,9 @@ const (
 	codeUnregistered = 301
 	codeNoHandler    = 302
 
+	codeTooManyPatterns = 50310
+	codeTooManyMatches  = 50311
+
 	resultOK   = 200
 	resultFail = 500
 )
@@ -30,6 +34,7 @@ const (
 	typeServerCheck         = "ServerCheckRequest"
 	typeHealthCheck         = "HealthCheckRequest"
 	typeSetup               = "ConnectionSetupRequest"
+	typeSetupAck            = "SetupAckRequest"
 	typeReset               = "ConnectResetRequest"
 	typeDetection           = "ClientDetectionRequest"
 	typeInstance            = "InstanceRequest"
@@ -44,6 +49,8 @@ const (
 	typeConfigRemove        = "ConfigRemoveRequest"
 	typeConfigListen        = "ConfigBatchListenRequest"
 	typeConfigNotify        = "ConfigChangeNotifyRequest"
+	typeConfigWatch         = "ConfigFuzzyWatchRequest"
+	typeServiceWatch        = "NamingFuzzyWatchRequest"
 	typeError               = "ErrorResponse"
 	typeServerCheckResponse = "ServerCheckResponse"
 	typeHealthCheckResponse = "HealthCheckResponse"
@@ -57,6 +64,8 @@ const (
 	typeConfigPublishResponse = "ConfigPublishResponse"
 	typeConfigRemoveResponse  = "ConfigRemoveResponse"
 	typeConfigListenResponse  = "ConfigChangeBatchListenResponse"
+	typeConfigWatchResponse   = "ConfigFuzzyWatchResponse"
+	typeServiceWatchResponse  = "NamingFuzzyWatchResponse"
 )
 
 // response is the union of all response types. Some clients check success, others resultCode.
@@ -67,9 +76,10 @@ type response struct {
 	RequestID  string `json:"requestId,omitempty"`
 	Success    bool   `json:"success"`
 
-	ConnectionID string          `json:"connectionId,omitempty"` // ServerCheckResponse
-	Type         string          `json:"type,omitempty"`         // InstanceResponse, BatchInstanceResponse
-	ServiceInfo  json.RawMessage `json:"serviceInfo,omitempty"`  // QueryServiceResponse, SubscribeServiceResponse
+	ConnectionID string          `json:"connectionId,omitempty"`              // ServerCheckResponse
+	Negotiates   bool            `json:"supportAbilityNegotiation,omitempty"` // ServerCheckResponse
+	Type         string          `json:"type,omitempty"`                      // InstanceResponse, BatchInstanceResponse
+	ServiceInfo  json.RawMessage `json:"serviceInfo,omitempty"`               // QueryServiceResponse, SubscribeServiceResponse
 	*serviceListFields
 	*configQueryFields
 	*configListenFields
@@ -111,8 +121,32 @@ type request struct {
 		MD5 *string `json:"md5"`
 	} `json:"configListenContexts"`
 
-	label string // the sender's gray release tag, from the payload headers
-	user  string // the authenticated user; empty if authentication is off
+	Pattern      string   `json:"groupKeyPattern"`
+	WatchType    string   `json:"watchType"`
+	Initializing bool     `json:"initializing"`
+	Received     []string `json:"receivedGroupKeys"`
+
+	payloadHeaders map[string]string
+	user           string // the authenticated user; empty if authentication is off
+}
+
+// header returns a header of the payload or, failing that, of the body. As in Nacos, the case of
+// its name does not matter.
+func (r *request) header(name string) string {
+	if value, ok := r.payloadHeaders[name]; ok {
+		return value
+	}
+	for k, value := range r.payloadHeaders {
+		if strings.EqualFold(k, name) {
+			return value
+		}
+	}
+	for k, value := range r.Headers {
+		if s, ok := value.(string); ok && strings.EqualFold(k, name) {
+			return s
+		}
+	}
+	return ""
 }
 
 // instance is Nacos's Instance as clients send it.
@@ -131,6 +165,7 @@ type setupRequest struct {
 	ClientVersion string            `json:"clientVersion"`
 	Tenant        string            `json:"tenant"`
 	Labels        map[string]string `json:"labels"`
+	Abilities     any               `json:"abilityTable"` // if present, the client expects the server's
 }
 
 // ack is a client's response to a push. Some SDKs send success=false in it, so any response counts
@@ -145,7 +180,7 @@ func decode(p *grpcpb.Payload, into any) error {
 	if len(body) == 0 {
 		return naming.Invalid("Invalid request")
 	}
-	if err := json.Unmarshal(body, into); err != nil {
+	if err := unmarshalLenient(body, into); err != nil {
 		return fmt.Errorf("decode %s: %w", p.GetMetadata().GetType(), err)
 	}
 	return nil

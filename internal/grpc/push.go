@@ -48,6 +48,10 @@ type client struct {
 	acks         map[string]*subscription // subscriptions with an unacknowledged push, by request ID
 	serviceQueue pushQueue
 	configQueue  pushQueue
+
+	// watchMu guards watches and their state. Unlike mu, it is held while reading the registry.
+	watchMu sync.Mutex
+	watches []*watch
 }
 
 // queueOf returns the queue that a subscription belongs to.
@@ -74,12 +78,22 @@ func (c *client) close() {
 	c.once.Do(func() {
 		close(c.quit)
 		c.closeListener()
+		c.closeWatches()
 		if c.resetAt.Load() != 0 {
 			c.connection.Detach()
 		} else {
 			c.connection.Close()
 		}
 	})
+}
+
+func (c *client) closed() bool {
+	select {
+	case <-c.quit:
+		return true
+	default:
+		return false
+	}
 }
 
 // sendControl queues a connection-level message. If the queue is full the message is dropped: the
@@ -147,7 +161,7 @@ func (c *client) serviceChanged(key naming.Key) {
 	c.mu.Lock()
 	defer c.mu.Unlock()
 	sub := c.subs[key]
-	if sub == nil || sub.dirty || !c.server.canRead(sub.user, key) {
+	if sub == nil || sub.dirty || !c.server.canRead(sub.user, resource(key)) {
 		return
 	}
 	sub.dirty = true
@@ -198,6 +212,9 @@ func (c *client) run(stream grpc.ServerStream) {
 		}
 		for {
 			push, delay := c.nextPush(time.Now())
+			if push == nil {
+				push, delay = c.nextWatchPush(time.Now(), delay)
+			}
 			if push == nil {
 				timer.Reset(delay)
 				break

@@ -98,6 +98,7 @@ func rigOn(t testing.TB, l net.Listener, configure func(*Config)) *rig {
 		configure(&cfg)
 	}
 	r.server = New(cfg)
+	configService.OnPresence(r.server.ConfigPresenceChanged)
 	r.addr = l.Addr().String()
 	done := make(chan error, 1)
 	go func() { done <- r.server.Serve(l) }()

@@ -43,6 +43,8 @@ type Config struct {
 	MaxMessage int            // in bytes; default 10 MiB, as in Nacos
 	PushWindow time.Duration  // longest time to coalesce changes after a push; default 500 ms, as in Nacos
 	Limits     func() *Limits // returns a new pointer after a change; default [DefaultLimits]
+
+	ConfigWatches, ServiceWatches WatchLimits
 }
 
 const (
@@ -79,6 +81,8 @@ type Server struct {
 	clients      map[string]*client // by connection ID
 	clientsPerIP map[string]int
 	closing      bool
+
+	watches watchIndex
 
 	lastRequestID atomic.Uint64 // of server-to-client requests
 	stats         pushStats

@@ -95,7 +95,7 @@ func TestAcceptor(t *testing.T) {
 		expect(unregistered, "PushAckRequest", `{}`, 302, "RequestHandler Not Found")
 		expect(unregistered, "", ``, 302, "RequestHandler Not Found")
 		expect(unregistered, typeQuery, `{}`, 301, "Connection is unregistered.")
-		for _, body := range []string{``, `{`, `[]`, `"x"`, `{"serviceName":5}`, `{"instance":[]}`, `{"pageNo":1e99}`, strings.Repeat(`[`, 20_000), "\xff"} {
+		for _, body := range []string{``, `{`, `[]`, `"x"`, `{"serviceName":[5]}`, `{"instance":[]}`, `{"pageNo":1e99}`, strings.Repeat(`[`, 20_000), "\xff"} {
 			expect(p, typeQuery, body, 502, "")
 		}
 		expect(p, typeQuery, `null`, 400, "serviceName")

@@ -74,6 +74,10 @@ type Config struct {
 	GRPCMaxMessage    int           // bytes
 	GRPCMaxClients    int           // 0 for no limit
 	GRPCMaxPerIP      int           // 0 for no limit
+
+	ConfigWatchPatterns, ServiceWatchPatterns int // fuzzy watches per connection
+	ConfigWatchMatches, ServiceWatchMatches   int // names per fuzzy watch
+
 	CheckThisHost     bool
 	PushTrusted       []netip.Prefix
 	HTTPMaxConns      int

@@ -97,6 +97,10 @@ const (
 	keyGRPCMaxMessage   = "nacos.remote.server.grpc.maxinbound.message.size"
 	keyGRPCMaxClients   = "nactor.grpc.max-clients"
 	keyGRPCMaxPerIP     = "nactor.grpc.max-clients-per-ip"
+	keyConfigPatterns   = "nacos.config.fuzzy.watch.max.pattern.count"
+	keyConfigMatches    = "nacos.config.fuzzy.watch.max.pattern.match.config.count"
+	keyServicePatterns  = "nacos.naming.fuzzy.watch.max.pattern.count"
+	keyServiceMatches   = "nacos.naming.fuzzy.watch.max.pattern.match.service.count"
 	keyCheckThisHost    = "nactor.check.this-host"
 	keyPushTrusted      = "nactor.push.trusted-networks"
 	keyHTTPMaxConns     = "nactor.http.max-connections"
@@ -206,6 +210,10 @@ var keys = []Key{
 	{keyGRPCMaxMessage, "10485760", "Maximum size of a gRPC message from a 2.x client, in bytes. `nacos.remote.server.grpc.sdk.max-inbound-message-size` raises it too."},
 	{keyGRPCMaxClients, "50000", "Maximum 2.x client connections per node. Further clients are redirected to another node. 0: no limit. Nacos's file `data/loader/limitRule` overrides this."},
 	{keyGRPCMaxPerIP, "0", "Maximum 2.x client connections per IP address. 0: no limit."},
+	{keyConfigPatterns, "20", "Maximum fuzzy watch patterns for configs, per connection."},
+	{keyConfigMatches, "500", "Maximum configs that one pattern reports."},
+	{keyServicePatterns, "20", "Maximum fuzzy watch patterns for services, per connection."},
+	{keyServiceMatches, "500", "Maximum services that one pattern reports."},
 	{keyCheckThisHost, "false", "true: health checks of persistent instances may also target this machine. That lets users probe its ports."},
 	{keyPushTrusted, "", "Networks, such as `10.0.0.0/8`, in which a 1.x client may receive UDP pushes at an address other than the one it connects from. For clients behind a proxy."},
 	{keyHTTPMaxConns, "20000", "Maximum open HTTP connections. Further ones are rejected."},

@@ -20,6 +20,8 @@ func (r *reader) limits(c *Config) {
 	c.GRPCMaxMessage = r.raised(r.int(keyGRPCMaxMessage, 10<<20, 1<<10, 1<<30), "nacos.remote.server.grpc.sdk.max-inbound-message-size")
 	c.HTTPMaxConns = r.int(keyHTTPMaxConns, r.raised(20_000, keyTomcatMaxConns), 1, 1<<30)
 	c.HTTPMaxPerIP = r.int(keyHTTPMaxPerIP, r.raised(10_000, keyTomcatMaxConns), 1, 1<<30)
+	c.ConfigWatchPatterns, c.ConfigWatchMatches = r.int(keyConfigPatterns, 20, 1, 1<<30), r.int(keyConfigMatches, 500, 1, 1<<30)
+	c.ServiceWatchPatterns, c.ServiceWatchMatches = r.int(keyServicePatterns, 20, 1, 1<<30), r.int(keyServiceMatches, 500, 1, 1<<30)
 	c.MaxInstances = r.int(keyMaxInstances, 0, 0, 1<<30)
 	if r.raised(naming.MaxMetadataBytes, keyMaxMetadata) > naming.MaxMetadataBytes {
 		c.Warnings = append(c.Warnings, fmt.Sprintf("%s is too high: metadata is limited to %d bytes", keyMaxMetadata, naming.MaxMetadataBytes))

@@ -13,6 +13,7 @@
 // The naming operations are create, register, deregister, list (all instances), select (healthy
 // ones if args.healthy), subscribe, unsubscribe, services and close. The config operations take the
 // data ID in args.service; they are publishConfig, getConfig, removeConfig and listenConfig, which
-// reports changes as "config" events. Each reply includes the version that the SDK or its package
-// reports, and the tests check it against the client's name.
+// reports changes as "config" events. The Java client 3.x also has watchConfigs and watchServices,
+// which take a pattern and report "name" events. Each reply includes the version that the SDK or
+// its package reports, and the tests check it against the client's name.
 package clienttest

@@ -155,7 +155,11 @@ func (l *listeners) serveGRPC() {
 		Logger:    l.logs.Main, Registry: l.registry.services.Router, Reader: l.registry.views, Connections: l.registry.clients, Configs: l.platform.configs, Functions: l.cfg.Functions, Switches: l.storage.settings.Switches, Access: l.platform.access,
 		Starting: func() bool { return l.readiness.Status().State != "UP" }, In1XMode: l.migration.in1XMode, MaxMessage: l.cfg.GRPCMaxMessage,
 		PushWindow: l.cfg.PushDelay, Limits: l.limitRule.limits, Memory: l.memory,
+		ConfigWatches:  grpc.WatchLimits{Patterns: l.cfg.ConfigWatchPatterns, Matches: l.cfg.ConfigWatchMatches},
+		ServiceWatches: grpc.WatchLimits{Patterns: l.cfg.ServiceWatchPatterns, Matches: l.cfg.ServiceWatchMatches},
 	})
+	l.registry.views.OnPresence(server.ServicePresenceChanged)
+	l.platform.configs.OnPresence(server.ConfigPresenceChanged)
 	l.grpcServer.Store(server)
 	l.registry.clients.SetServer(localConnections{l})
 	l.tasks.Go(func() {

@@ -50,7 +50,8 @@ type Service struct {
 	counts  map[string]int // number of configs by namespace
 	topics  map[configs.Key]*topic
 	// listens is the number of (listener, topic) pairs.
-	listens int
+	listens    int
+	onPresence func(configs.Key)
 
 	dirty dirtySet
 	cache contentCache
@@ -282,7 +283,12 @@ func (s *Service) reload(k configs.Key) error {
 
 // put replaces an entry and returns the notifications to send.
 func (s *Service) put(k configs.Key, e *configs.Entry) []notification {
-	if old := s.entries[k]; old != nil && old.Main != nil {
+	old := s.entries[k]
+	existed, exists := old != nil && old.Main != nil, e != nil && e.Main != nil
+	if existed != exists && s.onPresence != nil {
+		s.onPresence(k)
+	}
+	if existed {
 		delete(s.byID, old.Main.ID)
 		if s.counts[k.Namespace]--; s.counts[k.Namespace] == 0 {
 			delete(s.counts, k.Namespace)
@@ -298,6 +304,27 @@ func (s *Service) put(k configs.Key, e *configs.Entry) []notification {
 		}
 	}
 	return s.topics[k].notifications(k, e)
+}
+
+// OnPresence sets a callback for a config that is created or removed. Gray releases do not count. f
+// must not block or call the service.
+func (s *Service) OnPresence(f func(configs.Key)) {
+	s.mu.Lock()
+	defer s.mu.Unlock()
+	s.onPresence = f
+}
+
+// Keys returns the keys that match, in no particular order. match must not call the service.
+func (s *Service) Keys(match func(configs.Key) bool) []configs.Key {
+	s.mu.RLock()
+	defer s.mu.RUnlock()
+	var out []configs.Key
+	for k, e := range s.entries {
+		if e.Main != nil && match(k) {
+			out = append(out, k)
+		}
+	}
+	return out
 }
 
 // Entry returns the entry for a key, or nil if there is none.

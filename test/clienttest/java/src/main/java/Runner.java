@@ -18,9 +18,12 @@ import java.io.InputStream;
 import java.io.InputStreamReader;
 import java.io.PrintStream;
 import java.io.UncheckedIOException;
+import java.lang.reflect.Method;
+import java.lang.reflect.Proxy;
 import java.net.URL;
 import java.nio.charset.StandardCharsets;
 import java.util.ArrayList;
+import java.util.Arrays;
 import java.util.Collections;
 import java.util.HashMap;
 import java.util.List;
@@ -32,6 +35,7 @@ import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.Executor;
 import java.util.concurrent.ExecutorService;
 import java.util.concurrent.Executors;
+import java.util.concurrent.Future;
 
 /**
  * The runner for the Nacos Java client: it executes JSON requests from stdin and
@@ -185,6 +189,9 @@ public class Runner {
             case "services":
                 ok.set("services", JSON.valueToTree(client.getServicesOfServer(1, 1000, group).getData()));
                 break;
+            case "watchServices":
+                fuzzyWatch(NamingService.class, client, a, "getServiceName", "getChangeType");
+                break;
             case "close":
                 CLIENTS.remove(name);
                 client.shutDown();
@@ -230,9 +237,29 @@ public class Runner {
                     }
                 });
                 break;
+            case "watchConfigs":
+                fuzzyWatch(ConfigService.class, configs, a, "getDataId", "getChangedType");
+                break;
             default:
                 throw new IllegalArgumentException("no operation " + op);
         }
+    }
+
+    // Uses reflection because only 3.x clients have fuzzy watch. Returns after the initial list.
+    private static void fuzzyWatch(Class<?> api, Object client, JsonNode a, String getName, String getChange) throws Exception {
+        Method watch = Arrays.stream(api.getMethods())
+            .filter(m -> m.getName().startsWith("fuzzyWatchWith") && m.getParameterCount() == 3).findAny().orElseThrow();
+        Class<?> type = watch.getParameterTypes()[2];
+        Object identity = new Object();
+        Object watcher = Proxy.newProxyInstance(type.getClassLoader(), new Class<?>[] {type}, (self, m, args) -> {
+            if (m.getName().equals("onEvent")) {
+                Class<?> event = args[0].getClass();
+                String text = event.getMethod(getChange).invoke(args[0]) + " " + event.getMethod(getName).invoke(args[0]);
+                say(JSON.createObjectNode().put("event", "name").put("text", text).put("at", System.currentTimeMillis()));
+            }
+            return m.getDeclaringClass() == Object.class ? m.invoke(identity, args) : null;
+        });
+        ((Future<?>) watch.invoke(client, a.path("service").asText(), a.path("group").asText(), watcher)).get();
     }
 
     private static void done(boolean ok) {

@@ -1,0 +1,32 @@
+package grpc
+
+import (
+	"encoding/json"
+	"reflect"
+	"testing"
+)
+
+func TestUnmarshalLenient(t *testing.T) {
+	for loose, strict := range map[string]string{
+		`{"instance":{"port":"8080","weight":" 1.5","healthy":"false","enabled":1}}`:  `{"instance":{"port":8080,"weight":1.5,"healthy":false,"enabled":true}}`,
+		`{"instances":[{"port":80.0,"weight":"","metadata":{"v":2.50,"c":true}}]}`:    `{"instances":[{"port":80,"metadata":{"v":"2.50","c":"true"}}]}`,
+		`{"requestId":12345678901234567890,"dataId":1,"pageNo":"2","unknown":[{}]}`:   `{"requestId":"12345678901234567890","dataId":"1","pageNo":2}`,
+		`{"listen":"true","configListenContexts":[{"group":7,"md5":null},{"md5":1}]}`: `{"listen":true,"configListenContexts":[{"group":"7"},{"md5":"1"}]}`,
+	} {
+		var got, want request
+		if err := json.Unmarshal([]byte(strict), &want); err != nil {
+			t.Fatal(err)
+		}
+		if err := unmarshalLenient([]byte(loose), &got); err != nil || !reflect.DeepEqual(got, want) {
+			t.Errorf("%s: %+v, %v", loose, got, err)
+		}
+	}
+	for _, bad := range []string{
+		`[]`, `"x"`, `{"pageNo":"x"}`, `{"pageNo":true}`, `{"pageNo":"1e30"}`, `{"listen":"maybe"}`, `{"dataId":{}}`, `{"instance":""}`,
+		`{"instance":{"weight":"NaN"}}`, `{"instance":{"metadata":{"a":[1]}}}`,
+	} {
+		if err := unmarshalLenient([]byte(bad), &request{}); err == nil {
+			t.Errorf("%s was accepted", bad)
+		}
+	}
+}
