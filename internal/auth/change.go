@@ -181,6 +181,9 @@ const (
 	maxResource = 255
 )
 
+// ValidUserName reports whether a user may have this name.
+func ValidUserName(name string) bool { return checkName("username", name, maxUserName) == nil }
+
 func checkName(field, name string, maxLen int) error {
 	if name == "" || utf8.RuneCountInString(name) > maxLen {
 		return naming.Invalid("%s must have 1 to %d characters", field, maxLen)

@@ -7,6 +7,7 @@ import (
 	"time"
 
 	"nactor/internal/auth"
+	"nactor/internal/auth/ldap"
 )
 
 // Access holds the authentication settings.
@@ -18,6 +19,7 @@ type Access struct {
 	AdminPassword string         // initial password of the first administrator; if empty, someone has to create one
 	Trusted       []netip.Prefix // callers from these networks are administrators, unless Required
 	Identity      Identity
+	LDAP          *ldap.Config // nil if there is no directory
 }
 
 // Identity is the header that Nacos servers use to authenticate each other. The zero value means
@@ -50,12 +52,16 @@ func (r *reader) access() Access {
 			r.problem(keyAdminPassword, "is rejected: "+err.Error())
 		}
 	}
-	if !strings.EqualFold(r.string(keyAuthType, "nacos"), "nacos") {
-		report := r.warn
-		if a.Required {
-			report = r.problem
-		}
-		report(keyAuthType, "is not supported: this server uses only its built-in user store; set it to nacos")
+	report := r.warn
+	if a.Required {
+		report = r.problem
+	}
+	switch strings.ToLower(r.string(keyAuthType, "nacos")) {
+	case "nacos":
+	case "ldap":
+		a.LDAP = r.ldap(report)
+	default:
+		report(keyAuthType, "is not supported: set it to nacos or ldap")
 	}
 	// Nacos 3 ships with these on and client authentication off, so they cannot stop the start.
 	for _, key := range []string{"nacos.core.auth.admin.enabled", "nacos.core.auth.console.enabled"} {

@@ -59,6 +59,15 @@ const (
 	keyIdentityValue    = "nacos.core.auth.server.identity.value"
 	keyAdminPassword    = "nactor.auth.admin-password"
 	keyTrusted          = "nactor.auth.trusted-networks"
+	keyLDAPURL          = "nacos.core.auth.ldap.url"
+	keyLDAPBaseDN       = "nacos.core.auth.ldap.basedc"
+	keyLDAPBindDN       = "nacos.core.auth.ldap.userDn"
+	keyLDAPPassword     = "nacos.core.auth.ldap.password"
+	keyLDAPAttribute    = "nacos.core.auth.ldap.filter.prefix"
+	keyLDAPCase         = "nacos.core.auth.ldap.case.sensitive"
+	keyLDAPTimeout      = "nacos.core.auth.ldap.timeout"
+	keyLDAPStartTLS     = "nactor.auth.ldap.start-tls"
+	keyLDAPCA           = "nactor.auth.ldap.ca-file"
 	keySSL              = "server.ssl.enabled"
 	keySSLCert          = "server.ssl.certificate"
 	keySSLKey           = "server.ssl.certificate-private-key"
@@ -163,7 +172,7 @@ var keys = []Key{
 	{keyRetention, "30", "Retention of the config history, in days."},
 	{keyLimits, "", "true: enforce the capacity limits of `/v1/cs/capacity`. Empty: enforced with embedded storage, but not with a database, where Nacos has written limits that it never enforced."},
 	{keyAuth, "false", "true: require authentication. See the [security guide](authentication.md)."},
-	{keyAuthType, "nacos", "Authentication plugin. Cannot be changed."},
+	{keyAuthType, "nacos", "`ldap`: also log in [LDAP users](authentication.md#ldap)."},
 	{keyTokenSecret, "", "Key that signs tokens: base64 of at least 32 bytes, the same on all nodes. `nactor secret` generates one."},
 	{keyTokenSecret20, "", "Name of the token key before Nacos 2.1. If both are set, this one is the key of the cluster's Java nodes."},
 	{keyTokenTTL, "18000", "Token lifetime, in seconds."},
@@ -172,6 +181,15 @@ var keys = []Key{
 	{keyIdentityValue, "", "Value of the server identity header."},
 	{keyAdminPassword, "", "Initial password of the first administrator, `nacos`. Used only while there is no administrator."},
 	{keyTrusted, localhostOnly, "Addresses and networks that may perform admin operations without a token while authentication is off. `none`: no address."},
+	{keyLDAPURL, "ldap://localhost:389", "URL of the LDAP server, `ldap://` or `ldaps://`."},
+	{keyLDAPBaseDN, "dc=example,dc=org", "DN below which users are searched."},
+	{keyLDAPBindDN, "", "DN of the account that searches; empty to search anonymously. With `{0}` for the username: the DN of each user, without a search."},
+	{keyLDAPPassword, "", "Password of the account that searches."},
+	{keyLDAPAttribute, "uid", "Attribute that holds the username."},
+	{keyLDAPCase, "true", "false: convert LDAP usernames to lower case."},
+	{keyLDAPTimeout, "3000", "Timeout of an LDAP login, in ms."},
+	{keyLDAPStartTLS, "false", "true: require StartTLS on `ldap://` connections."},
+	{keyLDAPCA, "", "PEM file with the CAs that the LDAP server's certificate is verified against. Empty: the system's."},
 	{keySSL, "", "true: enable HTTPS; plain HTTP then works only from this machine. Empty: a certificate enables HTTPS, and plain HTTP stays open."},
 	{keySSLCert, "", "PEM file with the HTTPS certificate chain. Relative paths start at the home directory, and `classpath:` at `conf/`."},
 	{keySSLKey, "", "PEM file with the unencrypted HTTPS private key."},

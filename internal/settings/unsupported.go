@@ -62,6 +62,7 @@ var guards = []guard{
 	{"nacos.security.", "", ownPermissions},
 	{"nacos.core.auth.caching.enabled", "*", ""}, // changes take effect immediately
 	{"nacos.core.auth.plugin.nacos.token.cache.enable", "*", ""},
+	{"nacos.core.auth.ldap.ignore.partial.result.exception", "*", ""}, // referrals are always ignored
 	{"nacos.core.auth.enable.userAgentAuthWhite", "false", "a User-Agent authenticates no one"},
 	{"nacos.core.auth.", "", ""},
 	{"nacos.plugin.auth.", "", ""},

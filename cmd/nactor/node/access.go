@@ -14,6 +14,7 @@ import (
 
 	"nactor/internal/auth"
 	"nactor/internal/auth/access"
+	"nactor/internal/auth/ldap"
 	"nactor/internal/document"
 	"nactor/internal/naming"
 	"nactor/internal/settings"
@@ -32,6 +33,9 @@ func (p *platform) openAccess() {
 	}
 	if p.cfg.Access.JavaSecret != nil {
 		cfg.JavaKey = p.javaSecret
+	}
+	if p.cfg.Access.LDAP != nil {
+		cfg.Directory = ldap.New(*p.cfg.Access.LDAP, p.logs.Main)
 	}
 	if clustered(p.cfg) {
 		cfg.ReplicationWait = replicationWait

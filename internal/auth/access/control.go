@@ -25,6 +25,9 @@ type Config struct {
 	// read a node's settings.
 	ClusterKey auth.Secret
 
+	// Directory, if not nil, is asked when a password is not that of a stored user.
+	Directory Directory
+
 	Store  auth.Store
 	Secret func() (auth.Secret, error) // returns the key that signs users' tokens
 	// JavaKey returns the key of the Java nodes in a mixed cluster while their tokens are accepted,
@@ -65,7 +68,7 @@ func New(cfg Config) *Control {
 	if cfg.BcryptCost == 0 {
 		cfg.BcryptCost = defaultCost
 	}
-	return &Control{cfg: cfg, passwords: newPasswordChecker(cfg.BcryptCost)}
+	return &Control{cfg: cfg, passwords: newPasswordChecker(cfg.BcryptCost, cfg.Directory)}
 }
 
 // Required reports whether clients must authenticate.
@@ -234,12 +237,15 @@ func (c *Control) Login(ctx context.Context, cred Credentials) (Session, error) 
 func (c *Control) byPassword(ctx context.Context, cred Credentials) (caller Caller, err error) {
 	err = c.retryOnChange(ctx, func() error {
 		accounts := c.Accounts()
-		user, _ := accounts.User(cred.User)
-		if err := c.passwords.check(user, cred, c.cfg.Now()); err != nil {
-			return err
+		user := c.localUser(accounts, cred.User)
+		name, err := c.passwords.check(user, cred, c.cfg.Now())
+		if err == nil && name != user.Name {
+			accounts, err = c.ensureAccount(ctx, name)
 		}
-		caller = Caller{Name: user.Name, accounts: accounts}
-		return nil
+		if err == nil {
+			caller = Caller{Name: name, accounts: accounts}
+		}
+		return err
 	})
 	if err != nil {
 		c.AuditDenial(cred.User, cred.From, "sign in", err)

@@ -65,13 +65,24 @@ type passwordChecker struct {
 	sem   chan struct{}  // limits the CPUs that bcrypt may use
 	decoy func() string  // a dummy hash, so that a login takes equally long for an unknown user
 
+	directory Directory // may be nil
+
 	mu       sync.Mutex
 	throttle auth.Throttle
-	verified map[string]auth.Digest // by user
+	verified map[string]verification // by login name
 }
 
-func newPasswordChecker(cost int) *passwordChecker {
-	p := &passwordChecker{seed: maphash.MakeSeed(), sem: make(chan struct{}, max(1, runtime.GOMAXPROCS(0)/2)), verified: map[string]auth.Digest{}}
+// verification is a cached correct password.
+type verification struct {
+	digest  auth.Digest
+	account string
+	expires time.Time // zero for a stored password, whose hash is part of the digest
+}
+
+const maxVerified = 50_000
+
+func newPasswordChecker(cost int, directory Directory) *passwordChecker {
+	p := &passwordChecker{seed: maphash.MakeSeed(), sem: make(chan struct{}, max(1, runtime.GOMAXPROCS(0)/2)), verified: map[string]verification{}, directory: directory}
 	rand.Read(p.salt[:]) // never fails
 	p.decoy = sync.OnceValue(func() string {
 		h, err := hash(rand.Text(), cost)
@@ -83,8 +94,9 @@ func newPasswordChecker(cost int) *passwordChecker {
 	return p
 }
 
-// check returns nil if the password is correct. A user with an empty name does not exist.
-func (p *passwordChecker) check(user auth.User, cred Credentials, now time.Time) error {
+// check returns the name of the account that the credentials are for: user's, or else that of a
+// directory user. A user with an empty name does not exist.
+func (p *passwordChecker) check(user auth.User, cred Credentials, now time.Time) (account string, err error) {
 	key := auth.ThrottleKey{User: cred.User, Address: throttleAddress(cred.From)}
 	lock := &p.locks[maphash.Comparable(p.seed, key)%uint64(len(p.locks))]
 	lock.Lock()
@@ -93,26 +105,49 @@ func (p *passwordChecker) check(user auth.User, cred Credentials, now time.Time)
 	digest := p.digest(user.Hash, cred.Password)
 	p.mu.Lock()
 	wait, wrong := p.throttle.Wait(key, now), p.throttle.KnownWrong(key, digest, now)
-	known, ok := p.verified[user.Name]
+	known := p.verified[cred.User]
 	p.mu.Unlock()
 	switch {
 	case wrong:
-		return auth.ErrUnknownUser
+		return "", auth.ErrUnknownUser
 	case wait > 0:
-		return ThrottledError{wait}
-	case ok && known == digest:
-		return nil
+		return "", ThrottledError{wait}
+	case known.digest == digest && (known.expires.IsZero() || now.Before(known.expires)):
+		return known.account, nil
 	}
-	matches := p.compare(user, cred.Password)
+	known, err = p.verify(user, cred, now)
 	p.mu.Lock()
 	defer p.mu.Unlock()
-	if !matches {
+	switch err {
+	case auth.ErrUnknownUser:
 		p.throttle.Failed(key, digest, now)
-		return auth.ErrUnknownUser
+	case nil:
+		p.throttle.Succeeded(key)
+		if len(p.verified) >= maxVerified {
+			clear(p.verified)
+		}
+		known.digest = digest
+		p.verified[cred.User] = known
 	}
-	p.throttle.Succeeded(key)
-	p.verified[user.Name] = digest // bounded by the number of users
-	return nil
+	return known.account, err
+}
+
+// verify tries the stored password and then the directory, as Nacos does.
+func (p *passwordChecker) verify(user auth.User, cred Credentials, now time.Time) (verification, error) {
+	if p.compare(user, cred.Password) {
+		return verification{account: user.Name}, nil
+	}
+	if p.directory == nil || cred.Password == "" || !auth.ValidUserName(directoryPrefix+cred.User) {
+		return verification{}, auth.ErrUnknownUser
+	}
+	name, err := p.directory.Authenticate(cred.User, cred.Password)
+	switch {
+	case err == nil:
+		return verification{account: directoryPrefix + name, expires: now.Add(directoryCacheTTL)}, nil
+	case user.Name != "": // the guess at the stored password counts, even if the directory is down
+		return verification{}, auth.ErrUnknownUser
+	}
+	return verification{}, err
 }
 
 func (p *passwordChecker) compare(user auth.User, password string) bool {
