@@ -3,6 +3,8 @@ package http
 import (
 	"context"
 	"time"
+
+	"nactor/internal/configs"
 )
 
 // Bridge keeps this registry and a remote one in sync; see package bridge.
@@ -15,14 +17,20 @@ type Bridge interface {
 	SetBridge(ctx context.Context, settings []byte) error
 	// PreviewBridge is a dry run of SetBridge. The result is to be encoded as JSON.
 	PreviewBridge(ctx context.Context, settings []byte) (any, error)
-	StopBridge(context.Context) error
+	// VerifyBridge compares both sides as the JSON request says. The result is to be encoded as JSON.
+	VerifyBridge(ctx context.Context, request []byte) (any, error)
+	// StopBridge syncs once more, also in the given namespaces, and stops the bridge. Unless forced,
+	// it may refuse instead. The result is to be encoded as JSON.
+	StopBridge(ctx context.Context, force bool, namespaces []string) (result any, refusal, err error)
 }
 
 const (
 	bridgePath    = "/v1/core/ops/bridge"
-	bridgeTimeout = 15 * time.Second // to reach the remote side and persist the settings
+	bridgeTimeout = 2 * time.Minute // to log in to a busy remote side and persist the settings
 	// previewTimeout allows for listing everything on a large server.
 	previewTimeout = 5 * time.Minute
+	// compareTimeout allows for reading everything on a large server, twice.
+	compareTimeout = 20 * time.Minute
 )
 
 func (r *request) showBridge() error {
@@ -61,14 +69,39 @@ func (r *request) setBridge() error {
 	return r.result("ok")
 }
 
-func (r *request) stopBridge() error {
-	ctx, cancel := context.WithTimeout(context.Background(), bridgeTimeout)
+func (r *request) verifyBridge() error {
+	r.auditSubject = "a bridge" // the body may contain a password
+	ctx, cancel := context.WithTimeout(context.Background(), compareTimeout)
 	defer cancel()
 	if err := awaitSync(r.s.cfg.SyncStore); err != nil {
 		return err
 	}
-	if err := r.s.cfg.Bridge.StopBridge(ctx); err != nil {
+	report, err := r.s.cfg.Bridge.VerifyBridge(ctx, r.Request.Body())
+	if err != nil {
 		return err
+	}
+	return r.result(report)
+}
+
+func (r *request) stopBridge() error {
+	force, report := r.springBool("force", false), r.springBool("report", false)
+	namespaces := configs.SplitList(r.springOr("namespaces", ""))
+	if r.err != nil {
+		return r.err
+	}
+	ctx, cancel := context.WithTimeout(context.Background(), compareTimeout)
+	defer cancel()
+	if err := awaitSync(r.s.cfg.SyncStore); err != nil {
+		return err
+	}
+	result, refusal, err := r.s.cfg.Bridge.StopBridge(ctx, force, namespaces)
+	switch {
+	case err != nil:
+		return err
+	case report:
+		return r.result(result)
+	case refusal != nil:
+		return refusal
 	}
 	return r.result("ok")
 }

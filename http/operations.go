@@ -126,6 +126,7 @@ var (
 	opActorDetail        = op(coreArea, admin, (*request).actorDetail)
 	opShowBridge         = op(coreArea, admin, (*request).showBridge)
 	opSetBridge          = op(coreArea, admin, (*request).setBridge)
+	opVerifyBridge       = op(coreArea, admin, (*request).verifyBridge)
 	opStopBridge         = op(coreArea, admin, (*request).stopBridge)
 	opListContents       = op(coreArea, admin, (*request).listContents).with(audited)
 	opContentsAge        = op(coreArea, admin, (*request).contentsAge)

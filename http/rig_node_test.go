@@ -183,7 +183,16 @@ func (b fakeBridge) PreviewBridge(ctx context.Context, _ []byte) (any, error) {
 	return map[string]any{"version": "2.0.3", "servicesHere": none, "servicesThere": none, "configurationsHere": none, "configurationsThere": none, "configurationsReplaced": none}, b.failure()
 }
 
-func (b fakeBridge) StopBridge(context.Context) error { return b.failure() }
+func (b fakeBridge) VerifyBridge(_ context.Context, request []byte) (any, error) {
+	if len(request) > 0 && request[0] != '{' {
+		return nil, naming.Invalid("invalid request")
+	}
+	return map[string]any{"compared": map[string]int{"config": 1}, "differences": []any{map[string]any{"kind": "config", "name": "public/g/a", "state": "remote-only", "synced": true}}}, b.failure()
+}
+
+func (b fakeBridge) StopBridge(context.Context, bool, []string) (result any, refusal, err error) {
+	return map[string]any{"stopped": true}, nil, b.failure()
+}
 
 func (b fakeBridge) failure() error {
 	b.f.mu.Lock()

@@ -132,6 +132,7 @@ func v1Rows() []row {
 		row{get, "/v1/core/ops/actors/detail", opActorDetail},
 		row{get, bridgePath, opShowBridge},
 		row{put, bridgePath, opSetBridge},
+		row{post, bridgePath + "/verify", opVerifyBridge},
 		row{deleteAny, bridgePath, opStopBridge},
 		row{get, contentsPath, opListContents},
 		row{get, contentsPath + "/age", opContentsAge},

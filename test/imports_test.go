@@ -57,9 +57,9 @@ var layers = map[string]string{
 	"internal/nacosclient": "internal/auth internal/backup internal/configs internal/grpc/grpcpb internal/naming",
 	"internal/migrate":     "internal",
 
-	"internal/configs/notify":             "internal/configs/. internal/nacosclient",
-	"internal/migrate/bridge/services":    "internal/naming",
-	"internal/migrate/bridge/configrules": "internal/configs",
+	"internal/configs/notify":          "internal/configs/. internal/nacosclient",
+	"internal/migrate/bridge/services": "internal/naming",
+	"internal/migrate/bridge/merge":    "",
 }
 
 // TestImports checks every import rule. Tests and test helpers may import anything.

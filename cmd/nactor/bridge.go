@@ -8,6 +8,9 @@ import (
 	"fmt"
 	"io"
 	"net/http"
+	"net/url"
+	"slices"
+	"strconv"
 	"strings"
 	"time"
 
@@ -22,6 +25,8 @@ const (
 	// previewTimeout exceeds the longest time that a server may take to read all data of a large
 	// remote Nacos.
 	previewTimeout = 6 * time.Minute
+	// compareTimeout exceeds the longest time that a server may take for a full comparison.
+	compareTimeout = 21 * time.Minute
 )
 
 func bridgeCommand() *cobra.Command {
@@ -36,7 +41,7 @@ Start the bridge, point your applications at this server, and stop the bridge wh
 		Args: cobra.NoArgs,
 		RunE: func(cmd *cobra.Command, _ []string) error { return cmd.Help() },
 	}
-	c.AddCommand(bridgeStartCommand(), bridgeStatusCommand(), bridgeMissingCommand(), bridgeStopCommand())
+	c.AddCommand(bridgeStartCommand(), bridgeStatusCommand(), bridgeVerifyCommand(), bridgeMissingCommand(), bridgeStopCommand())
 	return c
 }
 
@@ -68,12 +73,8 @@ log in again whenever its token expires.`,
 			if opts.To == "" {
 				return &exitError{exitUsage, errors.New("--to is required: the address of the remote server, such as http://old-nacos:8848")}
 			}
-			if opts.User != "" {
-				password, err := readPassword(cmd, "NACTOR_BRIDGE_PASSWORD", "Password for "+sanitize(opts.User)+" on the remote server: ")
-				if err != nil {
-					return err
-				}
-				opts.Password = password
+			if err := readRemotePassword(cmd, &opts); err != nil {
+				return err
 			}
 			payload, err := json.Marshal(opts)
 			if err != nil {
@@ -96,14 +97,27 @@ log in again whenever its token expires.`,
 	}
 	server.addFlag(c)
 	f := c.Flags()
-	f.StringVar(&opts.To, "to", "", "`address` of the remote server; comma-separated for a cluster")
+	remoteFlags(c, &opts)
 	f.BoolVar(&preview, "preview", false, "show what would be synced, without changing anything")
-	f.StringVar(&opts.User, "user", "", "user `name` on the remote server")
-	f.BoolVar(&opts.GRPCTLS, "grpc-tls", false, "use TLS for the remote server's gRPC port")
 	f.StringSliceVar(&opts.Namespaces, "namespaces", nil, "sync only these `namespaces` (comma-separated; * is a wildcard)")
 	f.StringSliceVar(&opts.Groups, "groups", nil, "sync only these `groups`")
 	f.StringSliceVar(&opts.Services, "services", nil, "sync only these `services`")
 	return c
+}
+
+// remoteFlags adds the flags that say how to reach the remote server.
+func remoteFlags(c *cobra.Command, opts *bridge.Settings) {
+	f := c.Flags()
+	f.StringVar(&opts.To, "to", "", "`address` of the remote server; comma-separated for a cluster")
+	f.StringVar(&opts.User, "user", "", "user `name` on the remote server")
+	f.BoolVar(&opts.GRPCTLS, "grpc-tls", false, "use TLS for the remote server's gRPC port")
+}
+
+func readRemotePassword(cmd *cobra.Command, opts *bridge.Settings) (err error) {
+	if opts.User != "" {
+		opts.Password, err = readPassword(cmd, "NACTOR_BRIDGE_PASSWORD", "Password for "+sanitize(opts.User)+" on the remote server: ")
+	}
+	return err
 }
 
 func printPreview(w io.Writer, body []byte) error {
@@ -135,7 +149,9 @@ func bridgeStatusCommand() *cobra.Command {
 	c := &cobra.Command{
 		Use:   "status",
 		Short: "Show the sync state and which instances have not migrated yet",
-		Args:  cobra.NoArgs,
+		Long: `Shows the sync state, conflicts, and the instances that have not migrated yet. Once all
+have, it compares both sides in full, and advises stopping only if they are the same.`,
+		Args: cobra.NoArgs,
 		RunE: func(cmd *cobra.Command, _ []string) error {
 			body, err := bridgeStatus(cmd.Context(), &server)
 			if err != nil {
@@ -144,7 +160,14 @@ func bridgeStatusCommand() *cobra.Command {
 			if asJSON {
 				return printJSON(cmd.OutOrStdout(), body)
 			}
-			return printBridge(cmd.OutOrStdout(), body)
+			var resp bridgeResponse
+			if err := json.Unmarshal(body, &resp); err != nil {
+				return fmt.Errorf("invalid bridge status response: %w", err)
+			}
+			if migrated := printBridge(cmd.OutOrStdout(), resp.Data); migrated {
+				adviseStop(cmd.Context(), cmd.OutOrStdout(), &server)
+			}
+			return nil
 		},
 	}
 	server.addFlag(c)
@@ -170,15 +193,11 @@ func bridgeStatus(ctx context.Context, server *target) ([]byte, error) {
 	return body, nil
 }
 
-func printBridge(w io.Writer, body []byte) error {
-	var resp bridgeResponse
-	if err := json.Unmarshal(body, &resp); err != nil {
-		return fmt.Errorf("invalid bridge status response: %w", err)
-	}
-	s := resp.Data
+// printBridge prints a status, and reports whether nothing in it speaks against stopping.
+func printBridge(w io.Writer, s bridge.Status) (migrated bool) {
 	if !s.On {
 		fmt.Fprintln(w, "No bridge is running. Start one with nactor bridge start --to http://old-nacos:8848")
-		return nil
+		return false
 	}
 	fmt.Fprintf(w, "Bridge to %s, Nacos %s\n", sanitize(s.To), cmp.Or(sanitize(s.Version), "(not reached yet)"))
 	for _, filter := range []struct {
@@ -199,18 +218,35 @@ func printBridge(w io.Writer, body []byte) error {
 	for _, conflict := range s.Conflicts {
 		fmt.Fprintf(w, "  changed on both sides: %s\n", sanitize(conflict))
 	}
+	printDifferences(w, "Not synced:", s.Differences)
 	fmt.Fprintf(w, "%d instances are registered here, %d only on the remote server\n", s.Local, s.Remote)
 	for _, key := range s.Remaining {
 		fmt.Fprintf(w, "  %s\n", sanitize(key))
 	}
 	if s.Leader != "" {
 		fmt.Fprintf(w, "The bridge leader is %[1]s. For details, run nactor bridge status --server %[1]s\n", sanitize(s.Leader))
-		return nil
+		return false
 	}
-	if s.Remote == 0 && s.Local > 0 && s.Problem == "" {
-		fmt.Fprintln(w, "All applications have migrated. Run nactor bridge stop, then shut down the remote server.")
+	return s.Remote == 0 && s.Local > 0 && s.Problem == "" && s.Missing == 0 && len(s.Differences) == 0
+}
+
+// adviseStop advises stopping the bridge if a full comparison finds nothing left for it to copy.
+func adviseStop(ctx context.Context, w io.Writer, server *target) {
+	_, report, err := verifyBridge(ctx, server, bridge.VerifyRequest{SelectedOnly: true})
+	if err != nil {
+		fmt.Fprintf(w, "No instances are left to migrate, but the two sides could not be compared: %s\n", sanitize(err.Error()))
+		return
 	}
-	return nil
+	all := len(report.Differences)
+	synced := slices.DeleteFunc(report.Differences, func(d bridge.Difference) bool { return !d.Synced })
+	if len(synced) > 0 {
+		printDifferences(w, "No instances are left to migrate, but this is not synced yet:", synced)
+		return
+	}
+	if all > 0 {
+		fmt.Fprintf(w, "%d objects that the bridge does not copy differ: see nactor bridge verify\n", all)
+	}
+	fmt.Fprintln(w, "All applications have migrated. Run nactor bridge stop, then shut down the remote server.")
 }
 
 func bridgeMissingCommand() *cobra.Command {
@@ -222,7 +258,10 @@ func bridgeMissingCommand() *cobra.Command {
 the deletions until you say what happened:
 
   removed  they were deleted on purpose: delete them on this server too
-  lost     they were lost: copy them back to the remote server`,
+  lost     they were lost: copy them back to the remote server
+
+This also decides on the persistent instances and namespaces that "nactor bridge status"
+lists as deleted on the remote server.`,
 		Args:      cobra.MatchAll(cobra.ExactArgs(1), cobra.OnlyValidArgs),
 		ValidArgs: []string{bridge.MissingRemoved, bridge.MissingLost},
 		RunE: func(cmd *cobra.Command, args []string) error {
@@ -241,20 +280,49 @@ the deletions until you say what happened:
 
 func bridgeStopCommand() *cobra.Command {
 	var server target
+	var force bool
+	var namespaces []string
 	c := &cobra.Command{
 		Use:   "stop",
-		Short: "Stop syncing",
-		Long:  `Stops the bridge. Each server then lists only the instances registered with it.`,
-		Args:  cobra.NoArgs,
+		Short: "Sync one last time, and stop syncing",
+		Long: `Syncs everything one last time, lists what still differs, and stops the bridge. Each
+server then lists only the instances registered with it.
+
+While configs or gray releases exist only on the remote server, it exits with 1 and the
+bridge keeps running, unless --force is given. If the remote server is unreachable, the
+bridge stops without a last sync.`,
+		Args: cobra.NoArgs,
 		RunE: func(cmd *cobra.Command, _ []string) error {
-			c := newClientWith(server.address(), api.Options{})
-			if _, err := c.Send(cmd.Context(), http.MethodDelete, bridgePath, nil); err != nil {
+			c := newClientWith(server.address(), api.Options{Timeout: compareTimeout})
+			query := url.Values{"report": {"true"}, "force": {strconv.FormatBool(force)}, "namespaces": {strings.Join(namespaces, ",")}}
+			body, err := c.Send(cmd.Context(), http.MethodDelete, bridgePath, query)
+			if err != nil {
 				return c.withLoginHint(err)
 			}
-			fmt.Fprintln(cmd.OutOrStdout(), "Bridge stopped.")
-			return nil
+			var resp struct{ Data bridge.StopResult }
+			if json.Unmarshal(body, &resp) != nil { // "ok"
+				resp.Data = bridge.StopResult{Stopped: true, Problem: "this server runs an older release"}
+			}
+			return printStop(cmd.OutOrStdout(), resp.Data)
 		},
 	}
 	server.addFlag(c)
+	c.Flags().BoolVar(&force, "force", false, "stop even if configs exist only on the remote server")
+	namespaceFlag(c, &namespaces)
 	return c
+}
+
+func printStop(w io.Writer, result bridge.StopResult) error {
+	if result.Report != nil {
+		printDifferences(w, "Still different after the last sync:", result.Report.Differences)
+		printHidden(w, result.Report.Hidden)
+	}
+	if result.Problem != "" {
+		fmt.Fprintf(w, "The two sides were not compared, so recent changes may be missing: %s\n", sanitize(result.Problem))
+	}
+	if !result.Stopped {
+		return errors.New("the bridge keeps running, because configs or gray releases exist only on the remote server: copy or delete them, or use --force")
+	}
+	fmt.Fprintln(w, "Bridge stopped.")
+	return nil
 }

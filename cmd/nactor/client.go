@@ -27,6 +27,7 @@ func newClient(server string) *client {
 func newClientWith(server string, o api.Options) *client {
 	server = strings.TrimSuffix(strings.TrimSuffix(server, "/"), settings.ContextPath)
 	c := &client{server: strings.TrimPrefix(server, "http://")}
+	o.GRPC = true
 	if o.Token == nil {
 		o.Token = func() string { return tokenFor(c.Name()) }
 	}

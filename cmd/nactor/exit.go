@@ -27,7 +27,7 @@ const exitCodesHelp = `Exit codes:
   3  cannot listen: the port is in use, or the address is not local
   4  cannot use the data directory: in use, corrupt, copied, or wrong mode or version
   5  a disk write failed
-  6  import, backup or restore finished but skipped some data; see its output`
+  6  import, backup or restore skipped some data, or bridge verify found differences; see the output`
 
 // exitError is an error with an explicit exit code.
 type exitError struct {

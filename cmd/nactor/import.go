@@ -12,6 +12,7 @@ import (
 
 func importCommand() *cobra.Command {
 	var from string
+	var grpcTLS bool
 	m := copier{all: backup.Kinds}
 	c := &cobra.Command{
 		Use:   "import --from http://old-nacos:8848",
@@ -41,13 +42,15 @@ Exits with 6 if some objects were skipped or rejected; the output lists them.`,
 			if from == "" {
 				return &exitError{exitUsage, errors.New("--from is required: the address of the source server, such as http://old-nacos:8848")}
 			}
-			src := newClientWith(from, api.Options{RetryTimeout: retryTimeout, Token: func() string { return sourceToken(from) }})
+			src := newClientWith(from, api.Options{RetryTimeout: retryTimeout, GRPCTLS: grpcTLS, Token: func() string { return sourceToken(from) }})
 			defer src.Close()
+			_, _ = src.State(cmd.Context()) // finds the context path; a failure recurs in the next request
 			return src.withLoginHint(m.run(cmd, src.Contents))
 		},
 	}
 	m.addFlags(c)
 	c.Flags().StringVar(&from, "from", "", "`address` of the source server")
+	c.Flags().BoolVar(&grpcTLS, "grpc-tls", false, "use TLS for the source server's gRPC port, which serves encrypted configs")
 	return c
 }
 

@@ -3396,7 +3396,19 @@ paths:
       operationId: stopBridge
       tags: [core]
       summary: Stops the bridge.
-      description: Mirrored instances are removed from both sides.
+      description: Syncs everything one last time. Unless forced, it is rejected while configs or gray releases exist only on a reachable remote server. Mirrored instances are removed from both sides.
+      parameters:
+      - name: force
+        in: query
+        schema: {type: boolean, default: false}
+      - name: report
+        in: query
+        description: Returns what still differs, and whether the bridge has stopped, instead of `ok` or an error.
+        schema: {type: boolean, default: false}
+      - name: namespaces
+        in: query
+        description: Comma-separated namespaces that the remote server may not reveal.
+        schema: {type: string}
       responses:
         '200':
           description: Success.
@@ -3407,7 +3419,51 @@ paths:
                 properties:
                   code: {type: integer}
                   message: {type: [string, 'null']}
-                  data: {type: string}
+                  data:
+                    oneOf:
+                    - {type: string}
+                    - type: object
+                      properties:
+                        stopped: {type: boolean}
+                        problem: {type: string, description: Why the two sides could not be compared.}
+                        report: {$ref: '#/components/schemas/BridgeReport'}
+                      required: [stopped]
+                      additionalProperties: false
+                required: [code, message, data]
+                additionalProperties: false
+        '400': {$ref: '#/components/responses/Invalid'}
+        '500': {$ref: '#/components/responses/Refused'}
+        '503': {$ref: '#/components/responses/Unavailable'}
+  /v1/core/ops/bridge/verify:
+    post:
+      operationId: verifyBridge
+      tags: [core]
+      summary: Compares this server with the remote server of a bridge.
+      description: It changes nothing. Without `to`, the remote server is that of the running bridge.
+      requestBody:
+        content:
+          application/json:
+            schema:
+              type: object
+              properties:
+                to: {type: string}
+                user: {type: string}
+                password: {type: string}
+                grpcTls: {type: boolean}
+                also: {type: array, items: {type: string}, description: Namespaces that the remote server may not reveal.}
+                selectedOnly: {type: boolean, description: Skips what the bridge's filters exclude.}
+            example: {also: [dev]}
+      responses:
+        '200':
+          description: Success.
+          content:
+            application/json:
+              schema:
+                type: object
+                properties:
+                  code: {type: integer}
+                  message: {type: [string, 'null']}
+                  data: {$ref: '#/components/schemas/BridgeReport'}
                 required: [code, message, data]
                 additionalProperties: false
         '400': {$ref: '#/components/responses/Invalid'}
@@ -5476,6 +5532,34 @@ components:
         groups: {type: array, items: {type: string}}
         services: {type: array, items: {type: string}}
         missing: {type: string, enum: [removed, lost], description: Sent without other fields. States what happened to configs that disappeared from the remote server all at once.}
+    BridgeReport:
+      type: object
+      properties:
+        compared: {type: object, additionalProperties: {type: integer}, description: Number of objects by kind.}
+        differences: {type: array, items: {$ref: '#/components/schemas/BridgeDifference'}}
+        hidden: {type: array, items: {type: string}, description: What the remote server may have but does not reveal.}
+      required: [compared, differences]
+      additionalProperties: false
+    BridgeDifference:
+      type: object
+      properties:
+        kind: {type: string, enum: [namespace, config, gray release, persistent instance, user, permission]}
+        name: {type: string}
+        state: {type: string, enum: [local-only, remote-only, different, unreadable]}
+        fields:
+          type: array
+          description: The fields that differ. Content is represented by its MD5.
+          items:
+            type: object
+            properties:
+              name: {type: string}
+              local: {type: string}
+              remote: {type: string}
+            additionalProperties: false
+        note: {type: string}
+        synced: {type: boolean, description: Whether the bridge is meant to keep it the same.}
+      required: [kind, name, state, synced]
+      additionalProperties: false
     BridgePreview:
       type: object
       properties:
@@ -5514,6 +5598,7 @@ components:
         configurations: {type: integer, description: Number of configs that are in sync.}
         conflicts: {type: array, items: {type: string}, description: 'Configs that changed on both sides, and which change won.'}
         missing: {type: integer, description: Number of configs that disappeared from the remote server all at once. They are kept locally until an operator decides.}
+        differences: {type: array, items: {$ref: '#/components/schemas/BridgeDifference'}, description: Up to 100 differences that the sync has found and not resolved.}
       required: [on, here, there, configurations]
       additionalProperties: false
     Content:

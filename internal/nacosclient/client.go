@@ -16,6 +16,7 @@ import (
 	"net/http"
 	"net/url"
 	"strings"
+	"sync"
 	"sync/atomic"
 	"time"
 )
@@ -44,15 +45,29 @@ type Options struct {
 	MaxResponse int
 	// ContextPath is the server's context path, "/" for the root. The default is /nacos.
 	ContextPath string
+	// GRPC allows the client to use the server's gRPC port for the configs that the HTTP API cannot
+	// read or write faithfully. The caller must then call [Client.Close].
+	GRPC bool
+	// GRPCTLS means that the gRPC port requires TLS.
+	GRPCTLS bool
 }
 
 // Client is a client of one server. It is safe for concurrent use.
 type Client struct {
-	base    string
-	name    string
+	*endpoint
 	options Options
+}
+
+// endpoint is the state that a client shares with the clients derived from it.
+type endpoint struct {
+	url     string // without /nacos
+	name    string
+	bare    atomic.Bool // the API is directly below url; see [Client.State]
 	reached atomic.Bool // the server has responded at least once
-	offset  atomic.Int64
+
+	mu        sync.Mutex
+	conn      *Conn             // see [Client.configRequest]
+	grayNames map[string]string // by the ID of a history entry; see [nacos3.history]
 }
 
 // contextPath is Nacos's default context path.
@@ -78,7 +93,10 @@ func New(server string, o Options) *Client {
 	if o.HTTP == nil {
 		o.HTTP = &http.Client{Transport: &http.Transport{MaxIdleConnsPerHost: writeConcurrency, IdleConnTimeout: 30 * time.Second}}
 	}
-	return &Client{base: server + strings.TrimSuffix(cmp.Or(o.ContextPath, contextPath), "/"), name: name, options: o}
+	// Following a redirect would turn a write into a GET, whose success would pass for the write's.
+	o.HTTP = new(*o.HTTP)
+	o.HTTP.CheckRedirect = func(*http.Request, []*http.Request) error { return http.ErrUseLastResponse }
+	return &Client{&endpoint{url: server, name: name}, o}
 }
 
 // WithHeader returns a client that sends one more header. It shares c's connections.
@@ -86,35 +104,23 @@ func (c *Client) WithHeader(name, value string) *Client {
 	o := c.options
 	o.Header = http.Header{name: {value}}
 	maps.Copy(o.Header, c.options.Header)
-	return &Client{base: c.base, name: c.name, options: o}
+	return &Client{c.endpoint, o}
 }
 
 // Name returns the server's host and port, for use in messages.
 func (c *Client) Name() string { return c.name }
 
-// ClockOffset returns how far the server's clock is ahead of the local one, estimated from the Date
-// headers of its responses. It returns 0 for a difference of less than two seconds.
-func (c *Client) ClockOffset() time.Duration {
-	offset := time.Duration(c.offset.Load())
-	if offset.Abs() < 2*time.Second {
-		return 0
-	}
-	return offset
-}
-
-// observeClock records a sample of the clock offset. The Date header is truncated to seconds, so
-// the largest sample is the most accurate, unless one of the clocks has been adjusted since.
-func (c *Client) observeClock(offset time.Duration) {
-	if before := time.Duration(c.offset.Load()); before == 0 || offset > before || before-offset > time.Second+maxResponseDelay {
-		c.offset.Store(int64(offset))
+// Close closes idle connections and the gRPC connection.
+func (c *Client) Close() {
+	c.options.HTTP.CloseIdleConnections()
+	c.mu.Lock()
+	conn := c.conn
+	c.conn = nil
+	c.mu.Unlock()
+	if conn != nil {
+		conn.Close()
 	}
 }
-
-// maxResponseDelay is the assumed upper bound on the age of a Date header when it arrives.
-const maxResponseDelay = time.Second
-
-// Close closes idle connections.
-func (c *Client) Close() { c.options.HTTP.CloseIdleConnections() }
 
 // Get sends a GET request and returns the body of a successful response.
 func (c *Client) Get(ctx context.Context, path string, query url.Values) ([]byte, error) {
@@ -149,7 +155,7 @@ func (c *Client) Send(ctx context.Context, method, path string, values url.Value
 // retryInterval is the delay between retries.
 const retryInterval = 250 * time.Millisecond
 
-// Do sends a request to a path below /nacos and returns the body of a 200 response. Any other
+// Do sends a request to a path below the context path and returns the body of a 200 response. Any other
 // status is a [StatusError], and a failure to get a response is a [TransportError].
 func (c *Client) Do(ctx context.Context, method, path string, query url.Values, contentType string, body []byte) ([]byte, error) {
 	deadline := time.Now().Add(c.options.RetryTimeout)
@@ -176,7 +182,10 @@ func temporary(err error) bool {
 }
 
 func (c *Client) doOnce(ctx context.Context, method, path string, query url.Values, contentType string, body []byte) ([]byte, error) {
-	target := c.base + path
+	target := c.url + strings.TrimSuffix(cmp.Or(c.options.ContextPath, contextPath), "/") + path
+	if c.bare.Load() {
+		target = c.url + path
+	}
 	if len(query) > 0 {
 		target += "?" + query.Encode()
 	}
@@ -203,9 +212,6 @@ func (c *Client) doOnce(ctx context.Context, method, path string, query url.Valu
 		return nil, c.transportError(timeoutCause(ctx, err))
 	}
 	c.reached.Store(true)
-	if date, err := http.ParseTime(resp.Header.Get("Date")); err == nil {
-		c.observeClock(time.Until(date))
-	}
 	defer resp.Body.Close()
 	respBody, err := io.ReadAll(io.LimitReader(progressReader{resp.Body, func() { idleTimer.Reset(c.options.Timeout) }}, int64(c.options.MaxResponse)+1))
 	if err != nil {
@@ -218,7 +224,15 @@ func (c *Client) doOnce(ctx context.Context, method, path string, query url.Valu
 		c.denied()
 	}
 	if resp.StatusCode != http.StatusOK {
-		return nil, &StatusError{Server: c.name, Path: path, Status: resp.StatusCode, Reason: reason(respBody), Header: resp.Header}
+		statusErr := &StatusError{Server: c.name, Path: path, Status: resp.StatusCode, Reason: reason(respBody), Header: resp.Header}
+		if to, err := resp.Location(); err == nil {
+			statusErr.Reason = fmt.Sprintf("it redirects to %s://%s%s; use the server's final address", to.Scheme, to.Host, to.Path)
+		}
+		var envelope struct{ Code int }
+		if json.Unmarshal(respBody, &envelope) == nil {
+			statusErr.Code = envelope.Code
+		}
+		return nil, statusErr
 	}
 	return respBody, nil
 }
@@ -304,19 +318,13 @@ func (e *TransportError) Unwrap() error { return e.err }
 type StatusError struct {
 	Server, Path string
 	Status       int
+	Code         int // Nacos's own error code, in the v2 and v3 APIs
 	Reason       string
 	Header       http.Header
 }
 
 func (e *StatusError) Error() string {
 	return fmt.Sprintf("the server at %s returned %d %s: %.500s", e.Server, e.Status, http.StatusText(e.Status), e.Reason)
-}
-
-// saysNotFound reports whether a server rejected a request because the resource does not exist.
-// Nacos versions use different status codes for that, but the same message.
-func saysNotFound(err error) bool {
-	statusErr, ok := errors.AsType[*StatusError](err)
-	return ok && strings.Contains(statusErr.Reason, "not found")
 }
 
 // reason extracts the message from an error response of Nacos.

@@ -21,7 +21,7 @@ const contentsPath = "/v1/core/ops/contents"
 func (c *Client) Contents(ctx context.Context, kind backup.Kind) iter.Seq2[*backup.Object, error] {
 	return func(yield func(*backup.Object, error) bool) {
 		read := c.fromNactor
-		if _, err := c.page(ctx, backup.Switches, ""); isNotFound(err) {
+		if _, err := c.page(ctx, backup.Switches, ""); noSuchAPI(err) {
 			api, err := c.detectAPI(ctx)
 			if err != nil {
 				yield(nil, err)
@@ -47,18 +47,12 @@ func (c *Client) Contents(ctx context.Context, kind backup.Kind) iter.Seq2[*back
 }
 
 // detectAPI returns the API that a Nacos server supports.
-func (c *Client) detectAPI(ctx context.Context) (exportAPI, error) {
+func (c *Client) detectAPI(ctx context.Context) (dialect, error) {
 	_, err := c.Get(ctx, statePath3, nil)
-	if _, rejected := errors.AsType[*StatusError](err); rejected {
+	if isStatusError(err) {
 		return c, nil
 	}
 	return nacos3{c}, err
-}
-
-// isNotFound reports whether err is a 404 response.
-func isNotFound(err error) bool {
-	statusErr, ok := errors.AsType[*StatusError](err)
-	return ok && statusErr.Status == http.StatusNotFound
 }
 
 // page returns the next page of objects of a kind after an ID.
@@ -127,7 +121,7 @@ func (c *Client) Put(ctx context.Context, objects iter.Seq[*backup.Object], opts
 			return nil, err
 		}
 		resp, err := c.Do(ctx, http.MethodPost, contentsPath, query, "application/json", body)
-		if isNotFound(err) {
+		if noSuchAPI(err) {
 			return nil, fmt.Errorf("the server at %s is not Nactor, or is too old to import data: %w", c.name, err)
 		}
 		if statusErr, ok := errors.AsType[*StatusError](err); ok && (statusErr.Status == http.StatusBadRequest || statusErr.Status == http.StatusInternalServerError) {

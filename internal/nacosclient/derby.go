@@ -7,11 +7,11 @@ import (
 	"fmt"
 	"iter"
 	"net/url"
-	"slices"
 	"strings"
 
 	"nactor/internal/backup"
 	"nactor/internal/configs"
+	"nactor/internal/naming"
 )
 
 // derbyPath lets administrators query the tables of a Nacos that uses embedded storage (Derby).
@@ -26,6 +26,7 @@ type row struct {
 	Tenant  string `json:"TENANT_ID"`
 	AppName string `json:"APP_NAME"`
 	Content string
+	DataKey string `json:"ENCRYPTED_DATA_KEY"`
 
 	Type, Effect string
 	Desc         string `json:"C_DESC"`
@@ -35,6 +36,9 @@ type row struct {
 	BetaIPs string `json:"BETA_IPS"`
 	Tag     string `json:"TAG_ID"`
 	TagName string `json:"TAG_NAME"`
+
+	GrayName string `json:"GRAY_NAME"`
+	GrayRule string `json:"GRAY_RULE"`
 }
 
 func (r *row) name() configName { return configName{r.Tenant, r.Group, r.DataID} }
@@ -42,7 +46,34 @@ func (r *row) name() configName { return configName{r.Tenant, r.Group, r.DataID}
 func (r *row) config(variant configs.Variant) *backup.Config {
 	key := r.name().key()
 	return &backup.Config{Namespace: key.Namespace, Group: key.Group, DataID: key.DataID, GrayRelease: string(variant), BetaIPs: configs.SplitList(r.BetaIPs),
-		Type: r.Type, AppName: r.AppName, Desc: r.Desc, Use: r.Use, Effect: r.Effect, Schema: r.Schema, Content: r.Content}
+		Type: r.Type, AppName: r.AppName, Desc: r.Desc, Use: r.Use, Effect: r.Effect, Schema: r.Schema, Content: r.Content, EncryptedDataKey: r.DataKey}
+}
+
+// grayRelease converts a row of one of the [Client.grayTables].
+func (r *row) grayRelease() (*backup.Object, error) {
+	variant := configs.Beta
+	if r.Tag != "" {
+		variant = configs.TagVariant(r.Tag)
+	}
+	if r.GrayName != "" {
+		var rule struct{ Expr string }
+		var ok bool
+		if variant, ok = variantOf(r.GrayName); !ok || json.Unmarshal([]byte(r.GrayRule), &rule) != nil {
+			return nil, &backup.OmittedError{What: fmt.Sprintf("the gray release %s of config %s: %v", r.GrayName, r.name().key(), errGrayRule)}
+		}
+		if variant == configs.Beta {
+			r.BetaIPs = rule.Expr
+		}
+	}
+	return &backup.Object{Config: r.config(variant)}, nil
+}
+
+// grayTables returns the tables that hold the gray releases.
+func (c *Client) grayTables(ctx context.Context) []string {
+	if state, err := c.State(ctx); err == nil && hasGrayHistory(naming.ParseNacosVersion(state.Version)) {
+		return []string{"config_info_gray"}
+	}
+	return []string{"config_info_beta", "config_info_tag"}
 }
 
 // query runs a SQL query and returns its rows.
@@ -116,10 +147,10 @@ func (c *Client) rows(ctx context.Context, table, order string) iter.Seq2[*row, 
 	}
 }
 
-// yieldFromTables yields the configs of the given namespaces, then their gray releases. It skips
-// the rows that Nacos leaves behind: configs of deleted namespaces and gray releases of deleted
-// configs.
-func (c *Client) yieldFromTables(ctx context.Context, tenants []string, known tenantIndex, yield func(*backup.Object, error) bool) {
+// yieldFromTables yields all configs, then their gray releases. It skips the gray releases of
+// deleted configs, which Nacos leaves behind.
+func (c *Client) yieldFromTables(ctx context.Context, yield func(*backup.Object, error) bool) {
+	known := tenantIndex{}
 	tags := map[int64][]string{}
 	for r, err := range c.rows(ctx, "config_tags_relation", "nid") {
 		if err != nil {
@@ -134,9 +165,6 @@ func (c *Client) yieldFromTables(ctx context.Context, tenants []string, known te
 			yield(nil, err)
 			return
 		}
-		if !slices.Contains(tenants, r.Tenant) {
-			continue
-		}
 		if err := known.add(r.name()); err != nil {
 			if !yield(nil, err) {
 				return
@@ -150,7 +178,7 @@ func (c *Client) yieldFromTables(ctx context.Context, tenants []string, known te
 			return
 		}
 	}
-	for _, table := range []string{"config_info_beta", "config_info_tag"} {
+	for _, table := range c.grayTables(ctx) {
 		for r, err := range c.rows(ctx, table, byNamespace) {
 			if err != nil {
 				yield(nil, err)
@@ -159,12 +187,8 @@ func (c *Client) yieldFromTables(ctx context.Context, tenants []string, known te
 			if tenant, ok := known[r.name().key()]; !ok || tenant != r.Tenant {
 				continue
 			}
-			variant := configs.Beta
-			if r.Tag != "" {
-				variant = configs.TagVariant(r.Tag)
-			}
 			r.Type = types[r.name().key()]
-			if !yield(&backup.Object{Config: r.config(variant)}, nil) {
+			if !yield(r.grayRelease()) {
 				return
 			}
 		}

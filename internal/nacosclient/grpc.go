@@ -1,11 +1,15 @@
 package nacosclient
 
 import (
+	"cmp"
 	"context"
 	"crypto/tls"
 	"encoding/json"
 	"errors"
 	"fmt"
+	"net"
+	"net/url"
+	"strconv"
 	"strings"
 	"sync"
 	"time"
@@ -53,9 +57,8 @@ func HasCode(err error, code int) bool {
 
 // DialOptions configure a [Conn].
 type DialOptions struct {
-	Address       string // host:port of the gRPC port
-	TLS           bool
 	ClientVersion string // shown in the server's list of connections
+	ClientIP      string // selects a config's beta release
 	// OnPush, if set, receives the server's pushes one at a time. It must not block.
 	OnPush func(kind string, body []byte)
 }
@@ -66,6 +69,7 @@ type Conn struct {
 	cc     *grpc.ClientConn
 	stream grpc.ClientStream
 	onPush func(kind string, body []byte)
+	ip     string
 
 	sendMu sync.Mutex // serializes sends on the stream
 	wg     sync.WaitGroup
@@ -73,24 +77,35 @@ type Conn struct {
 	cancel context.CancelCauseFunc
 }
 
+// GRPCAddress returns the host:port of the server's gRPC port, which is 1000 above its HTTP port.
+func (c *Client) GRPCAddress() string {
+	const defaultPort, offset = 8848, 1000
+	u, err := url.Parse(c.url)
+	if err != nil {
+		return c.name
+	}
+	port, _ := strconv.Atoi(u.Port())
+	return net.JoinHostPort(u.Hostname(), strconv.Itoa(cmp.Or(port, defaultPort)+offset))
+}
+
 // Dial opens a connection that lasts until ctx is done, and returns once the server accepts
-// requests over it. The client's Token, OnDenied, Timeout and MaxResponse options apply.
+// requests over it. The client's Token, OnDenied, Timeout, MaxResponse and GRPCTLS options apply.
 func (c *Client) Dial(ctx context.Context, o DialOptions) (*Conn, error) {
 	creds := insecure.NewCredentials()
-	if o.TLS {
+	if c.options.GRPCTLS {
 		creds = credentials.NewTLS(&tls.Config{MinVersion: tls.VersionTLS12})
 	}
 	limit := c.options.MaxResponse
-	cc, err := grpc.NewClient("passthrough:///"+o.Address, grpc.WithTransportCredentials(creds), grpc.WithNoProxy(),
+	cc, err := grpc.NewClient("passthrough:///"+c.GRPCAddress(), grpc.WithTransportCredentials(creds), grpc.WithNoProxy(),
 		grpc.WithDefaultCallOptions(grpc.MaxCallRecvMsgSize(limit), grpc.MaxCallSendMsgSize(limit)))
 	if err != nil {
 		return nil, err
 	}
-	conn := &Conn{client: c, cc: cc, onPush: o.OnPush}
+	conn := &Conn{client: c, cc: cc, onPush: o.OnPush, ip: o.ClientIP}
 	conn.ctx, conn.cancel = context.WithCancelCause(ctx)
 	if err := conn.setup(o.ClientVersion); err != nil {
 		conn.Close()
-		return nil, err
+		return nil, fmt.Errorf("connect to the gRPC port %s: %w", c.GRPCAddress(), err)
 	}
 	return conn, nil
 }
@@ -195,7 +210,7 @@ func (c *Conn) receive() {
 
 func (c *Conn) encode(kind string, value any) (*grpcpb.Payload, error) {
 	body, err := json.Marshal(value)
-	metadata := &grpcpb.Metadata{Type: kind}
+	metadata := &grpcpb.Metadata{Type: kind, ClientIp: c.ip}
 	if token := c.client.token(); token != "" {
 		metadata.Headers = map[string]string{"accessToken": token}
 	}

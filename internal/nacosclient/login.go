@@ -7,6 +7,7 @@ import (
 	"fmt"
 	"net/http"
 	"net/url"
+	"time"
 )
 
 // Session is the response to a login.
@@ -18,10 +19,28 @@ type Session struct {
 
 var errNoToken = errors.New("sent no token: is it a Nacos server?")
 
-// Login exchanges a password for a token. If the client already sends a valid token, Java Nacos
-// ignores the password and returns that token again.
+// loginTimeout is the least time that a login may take. Checking a password is slow by design, and a
+// busy server gets slower still if clients give up and try again.
+const loginTimeout = 30 * time.Second
+
+// Login exchanges a password for a token. It sends no token, because Java Nacos would then ignore
+// the password.
 func (c *Client) Login(ctx context.Context, user, password string) (Session, error) {
-	body, err := c.Form(ctx, http.MethodPost, "/v1/auth/users/login", url.Values{"username": {user}, "password": {password}})
+	o := c.options
+	o.Token, o.OnDenied, o.Timeout = nil, nil, max(o.Timeout, loginTimeout)
+	c = &Client{c.endpoint, o}
+	form := url.Values{"username": {user}, "password": {password}}
+	body, err := c.Form(ctx, http.MethodPost, "/v1/auth/users/login", form)
+	if noSuchAPI(err) {
+		if body3, err3 := c.Form(ctx, http.MethodPost, "/v3/auth/user/login", form); !noSuchAPI(err3) {
+			body, err = body3, err3
+		}
+	}
+	if bare := c.bare.Load(); noSuchAPI(err) {
+		if _, _ = c.State(ctx); !bare && c.bare.Load() { // it has another context path
+			return c.Login(ctx, user, password)
+		}
+	}
 	if err != nil {
 		return Session{}, err
 	}
@@ -32,8 +51,7 @@ func (c *Client) Login(ctx context.Context, user, password string) (Session, err
 	return s, nil
 }
 
-// HasDefaultPassword reports whether the server accepts the login nacos/nacos. Use a client without
-// a token.
+// HasDefaultPassword reports whether the server accepts the login nacos/nacos.
 func (c *Client) HasDefaultPassword(ctx context.Context) bool {
 	_, err := c.Login(ctx, "nacos", "nacos")
 	// Without nacos.core.auth.system.type, Java Nacos returns the token in another format.

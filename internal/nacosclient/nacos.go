@@ -2,10 +2,12 @@ package nacosclient
 
 import (
 	"context"
+	"encoding/json"
 	"errors"
 	"fmt"
 	"iter"
 	"maps"
+	"net/http"
 	"net/url"
 	"slices"
 	"strconv"
@@ -16,20 +18,33 @@ import (
 	"nactor/internal/naming"
 )
 
-// exportAPI abstracts over the APIs of Nacos 1.x and 2.x ([Client]) and of Nacos 3 ([nacos3]).
-type exportAPI interface {
+// dialect abstracts over the APIs of Nacos 1.x and 2.x ([Client]) and of Nacos 3 ([nacos3]).
+type dialect interface {
+	Keys(context.Context) ([]naming.Key, error)
+	Accounts(context.Context) (auth.Tables, error)
+	PersistentInstances(ctx context.Context, key naming.Key, cluster string) ([]*naming.Instance, error)
+	LastModified(context.Context, naming.Addr) (int64, error)
+
 	getJSON(ctx context.Context, path string, query url.Values, v any) error
 	namespaces(context.Context) ([]*backup.Object, error)
-	Accounts(context.Context) (auth.Tables, error)
 	switches(context.Context) (*naming.Switches, error)
 	listServices(context.Context) (list []serviceSummary, total int, err error)
 	service(context.Context, serviceSummary) (*Service, error)
 	yieldConfigs(ctx context.Context, yield func(*backup.Object, error) bool)
 	configCount(context.Context) (int, error)
+
+	listConfigs(ctx context.Context, tenant string) ([]ListedConfig, error)
+	// searchTenants returns the namespaces of all configs, or nil if the server does not allow a
+	// search across namespaces.
+	searchTenants(context.Context) []string
+	// mainConfig and betaConfig return nil if the server says that there is none.
+	mainConfig(context.Context, configName) (*configResponse, error)
+	betaConfig(context.Context, configName) (*configResponse, error)
+	history(context.Context, configName) ([]historyEntry, error)
 }
 
 // fromNacos reads the data of a Nacos server through its console API.
-func fromNacos(ctx context.Context, api exportAPI, kind backup.Kind) iter.Seq2[*backup.Object, error] {
+func fromNacos(ctx context.Context, api dialect, kind backup.Kind) iter.Seq2[*backup.Object, error] {
 	switch kind {
 	case backup.Namespaces:
 		return yieldAll(func() ([]*backup.Object, error) { return api.namespaces(ctx) })
@@ -107,7 +122,7 @@ func yieldAll(read func() ([]*backup.Object, error)) iter.Seq2[*backup.Object, e
 // readAllPages returns all items of a paged list. Nacos does not sort its lists, so pages may skip
 // or repeat items if the list changes meanwhile. The list is therefore read again until the number
 // of items reaches the reported total.
-func readAllPages[T comparable](ctx context.Context, api exportAPI, path string, query url.Values, size int) ([]T, error) {
+func readAllPages[T comparable](ctx context.Context, api dialect, path string, query url.Values, size int) ([]T, error) {
 	q := maps.Clone(query)
 	if q == nil {
 		q = url.Values{}
@@ -147,13 +162,16 @@ func readAllPages[T comparable](ctx context.Context, api exportAPI, path string,
 	}
 }
 
-const configsPath = "/v1/cs/configs"
+const (
+	configsPath    = "/v1/cs/configs"
+	namespacesPath = "/v1/console/namespaces"
+)
 
 // publicType is the type of the built-in public namespace.
 const publicType = 0
 
 func (c *Client) namespaces(ctx context.Context) (out []*backup.Object, err error) {
-	const path = "/v1/console/namespaces"
+	const path = namespacesPath
 	var list struct {
 		Data []struct {
 			Namespace string
@@ -162,6 +180,9 @@ func (c *Client) namespaces(ctx context.Context) (out []*backup.Object, err erro
 	}
 	if err := c.getJSON(ctx, path, nil, &list); err != nil {
 		return nil, err
+	}
+	if len(list.Data) == 0 { // an error with status 200
+		return nil, fmt.Errorf("the server at %s does not even list the public namespace", c.name)
 	}
 	for _, ns := range list.Data {
 		if ns.Type == publicType {
@@ -193,72 +214,62 @@ func (c *Client) Accounts(ctx context.Context) (t auth.Tables, err error) {
 // tables if they are accessible, which is fast and complete; otherwise it reads the configs one by
 // one.
 func (c *Client) yieldConfigs(ctx context.Context, yield func(*backup.Object, error) bool) {
+	reason, unavailable := c.tablesUnavailable(ctx)
+	if !unavailable {
+		c.yieldFromTables(ctx, yield)
+		return
+	}
 	tenants, err := c.tenants(ctx)
 	if err != nil {
 		yield(nil, err)
 		return
 	}
-	known := tenantIndex{}
-	reason, unavailable := c.tablesUnavailable(ctx)
-	if !unavailable {
-		c.yieldFromTables(ctx, tenants, known, yield)
-		return
+	state, err := c.State(ctx)
+	grayHistory := err == nil && hasGrayHistory(naming.ParseNacosVersion(state.Version))
+	note := expiredTagsNote
+	if !grayHistory {
+		note = "tag gray releases, if any: Nacos lists them only with embedded storage (" + reason + ")"
 	}
-	if c.hasGrayHistory(ctx) {
-		if yieldEachConfig(ctx, tenants, known, c.listConfigs, c.configWithTags, yield) {
-			yield(nil, &backup.OmittedError{What: expiredTagsNote})
-		}
-		return
+	if (configReader{c, c, grayHistory}).yieldAll(ctx, tenants, yield) {
+		yield(nil, &backup.OmittedError{What: note})
 	}
-	if !yieldEachConfig(ctx, tenants, known, c.listConfigs, c.config, yield) {
-		return
-	}
-	yield(nil, &backup.OmittedError{What: "tag gray releases, if any: Nacos lists them only with embedded storage (" + reason + ")"})
 }
 
-// yieldEachConfig yields the configs of the given namespaces, reading each one separately. It
-// returns false if the iteration must stop.
-func yieldEachConfig(ctx context.Context, tenants []string, known tenantIndex, list func(context.Context, string) ([]configName, error),
-	read func(context.Context, configName) (configExport, error), yield func(*backup.Object, error) bool) bool {
-	for _, tenant := range tenants {
-		names, err := list(ctx, tenant)
+// yieldAll yields the configs of the given namespaces and of those that a search reveals, reading
+// each one separately. It returns false if the iteration must stop.
+func (r configReader) yieldAll(ctx context.Context, tenants []string, yield func(*backup.Object, error) bool) bool {
+	found := r.api.searchTenants(ctx)
+	known := tenantIndex{}
+	for _, tenant := range slices.Compact(slices.Sorted(slices.Values(slices.Concat(tenants, found)))) {
+		list, err := r.api.listConfigs(ctx, tenant)
 		if err != nil {
 			yield(nil, fmt.Errorf("list the configs of namespace %q: %w", tenant, err))
 			return false
 		}
 		var accepted []configName
-		for _, n := range names {
+		for _, listed := range list {
+			n := nameOf(listed.Key)
 			if err := known.add(n); err == nil {
 				accepted = append(accepted, n)
 			} else if !yield(nil, err) {
 				return false
 			}
 		}
-		for export, err := range inOrder(ctx, readConcurrency, slices.Values(accepted), read) {
+		read := func(ctx context.Context, n configName) (*ConfigState, error) { return r.read(ctx, n, nil) }
+		for state, err := range inOrder(ctx, readConcurrency, slices.Values(accepted), read) {
 			if err != nil {
 				yield(nil, err)
 				return false
 			}
-			for _, config := range export.variants {
-				if !yield(&backup.Object{Config: config}, nil) {
-					return false
-				}
-			}
-			for _, what := range export.skipped {
-				if !yield(nil, &backup.OmittedError{What: what}) {
-					return false
-				}
+			if !state.yield(yield) {
+				return false
 			}
 		}
 	}
-	return true
+	return found != nil || yield(nil, &backup.OmittedError{What: hiddenNamespacesNote})
 }
 
-// configExport is a config with its gray releases. It is empty if the config has been deleted.
-type configExport struct {
-	variants []*backup.Config // the main config first
-	skipped  []string         // the parts that could not be read
-}
+const hiddenNamespacesNote = "configs in namespaces that were never created and have no services, if any: create such a namespace on the source server first"
 
 // tenantIndex maps each config to its namespace as Nacos spells it. Nacos distinguishes "" from
 // "public"; Nactor does not.
@@ -294,7 +305,6 @@ func (c *Client) tenants(ctx context.Context) ([]string, error) {
 			out = append(out, ns)
 		}
 	}
-	slices.Sort(out)
 	return out, nil
 }
 
@@ -307,57 +317,87 @@ func (n configName) query(param, value string) url.Values {
 	return url.Values{param: {value}, "tenant": {n.Tenant}, "group": {n.Group}, "dataId": {n.DataID}}
 }
 
-// listConfigs returns the names of a namespace's configs. The listing includes their content, so it
-// uses small pages, and smaller ones if a response is too large.
-func (c *Client) listConfigs(ctx context.Context, tenant string) ([]configName, error) {
-	const defaultSize, minSize = 100, 20
-	query := configName{Tenant: tenant}.query("search", "accurate")
-	list, err := readAllPages[configName](ctx, c, "/v1/cs/configs", query, defaultSize)
-	if errors.Is(err, errTooLarge) {
-		list, err = readAllPages[configName](ctx, c, "/v1/cs/configs", query, minSize)
-	}
-	slices.SortFunc(list, func(a, b configName) int { return a.key().Compare(b.key()) })
-	return slices.Compact(list), err
+func nameOf(k configs.Key) configName { return configName{k.Namespace, k.Group, k.DataID} }
+
+// ListedConfig is a config in a listing. Its namespace is spelled as the server spells it.
+type ListedConfig struct {
+	configs.Key
+	// MD5 may be that of the plaintext if the config is encrypted.
+	MD5, Type, AppName string
 }
 
-// config returns a config and its beta release.
-func (c *Client) config(ctx context.Context, name configName) (export configExport, err error) {
-	var main struct {
-		backup.Config
-		ConfigTags string
+// listConfigs returns the configs of a namespace, sorted. The listing includes their content, so it
+// uses small pages, and smaller ones if a response is too large.
+func (c *Client) listConfigs(ctx context.Context, tenant string) (out []ListedConfig, err error) {
+	type item struct {
+		configName
+		Content       checksum
+		Type, AppName string
 	}
+	list, err := readConfigPages[item](ctx, c, configName{Tenant: tenant}.query("search", "accurate"))
+	for _, x := range list {
+		out = append(out, ListedConfig{configs.Key{Namespace: x.Tenant, Group: x.Group, DataID: x.DataID}, string(x.Content), x.Type, x.AppName})
+	}
+	return sortListed(out), err
+}
+
+func readConfigPages[T comparable](ctx context.Context, c *Client, query url.Values) ([]T, error) {
+	const defaultSize, minSize = 100, 20
+	list, err := readAllPages[T](ctx, c, configsPath, query, defaultSize)
+	if errors.Is(err, errTooLarge) {
+		list, err = readAllPages[T](ctx, c, configsPath, query, minSize)
+	}
+	return list, err
+}
+
+// sortListed sorts a listing. A config that changed while the pages were read is kept only once.
+func sortListed(list []ListedConfig) []ListedConfig {
+	slices.SortFunc(list, func(a, b ListedConfig) int { return a.Key.Compare(b.Key) })
+	return slices.CompactFunc(list, func(a, b ListedConfig) bool { return a.Key == b.Key })
+}
+
+// checksum decodes a config's content as its MD5. The content is dropped, because all of a server's
+// configs may not fit in memory.
+type checksum string
+
+func (c *checksum) UnmarshalJSON(b []byte) error {
+	var content string
+	err := json.Unmarshal(b, &content)
+	*c = checksum(configs.MD5(content))
+	return err
+}
+
+func (c *Client) searchTenants(ctx context.Context) (tenants []string) {
+	list, _ := readConfigPages[configName](ctx, c, configName{Tenant: "*"}.query("search", "blur"))
+	for _, n := range list {
+		tenants = append(tenants, n.Tenant)
+	}
+	slices.Sort(tenants)
+	return slices.Compact(tenants)
+}
+
+func (c *Client) mainConfig(ctx context.Context, name configName) (resp *configResponse, err error) {
 	body, err := c.Get(ctx, configsPath, name.query("show", "all"))
 	if err != nil || len(body) == 0 {
-		return export, err
+		return nil, err
 	}
-	if err := c.decode(configsPath, body, &main); err != nil {
-		return export, err
-	}
-	key := name.key()
-	main.Namespace, main.Group, main.DataID, main.Tags = key.Namespace, key.Group, key.DataID, configs.SplitList(main.ConfigTags)
-	export.variants = []*backup.Config{&main.Config}
-	var beta struct {
-		Data *struct{ Content, AppName, BetaIPs, EncryptedDataKey string }
-	}
-	if err := c.getJSON(ctx, configsPath, name.query("beta", "true"), &beta); err != nil {
-		return export, err
-	}
-	if b := beta.Data; b != nil {
-		export.variants = append(export.variants, &backup.Config{Namespace: key.Namespace, Group: key.Group, DataID: key.DataID, GrayRelease: string(configs.Beta),
-			BetaIPs: configs.SplitList(b.BetaIPs), Type: main.Type, AppName: b.AppName, Content: b.Content, EncryptedDataKey: b.EncryptedDataKey})
-	}
-	return export, nil
+	err = c.decode(configsPath, body, &resp)
+	return resp, err
 }
 
-// configWithTags is like config, but includes the tag releases.
-func (c *Client) configWithTags(ctx context.Context, name configName) (configExport, error) {
-	export, err := c.config(ctx, name)
-	if err != nil || len(export.variants) == 0 {
-		return export, err
+func (c *Client) betaConfig(ctx context.Context, name configName) (*configResponse, error) {
+	var resp struct {
+		Code    int
+		Message string
+		Data    *configResponse
 	}
-	history, err := readAllPages[historyEntry](ctx, c, "/v1/cs/history", name.query("search", "accurate"), historyPageSize)
-	if err != nil {
-		return export, err
+	err := c.getJSON(ctx, configsPath, name.query("beta", "true"), &resp)
+	if err == nil && resp.Code != http.StatusOK { // a failure has no data either
+		err = &StatusError{Server: c.name, Path: configsPath, Status: resp.Code, Reason: resp.Message}
 	}
-	return export, c.addTagReleases(ctx, name, &export, history)
+	return resp.Data, err
+}
+
+func (c *Client) history(ctx context.Context, name configName) ([]historyEntry, error) {
+	return readAllPages[historyEntry](ctx, c, "/v1/cs/history", name.query("search", "accurate"), historyPageSize)
 }

@@ -5,7 +5,6 @@ import (
 	"context"
 	"encoding/json"
 	"fmt"
-	"maps"
 	"net/url"
 	"slices"
 	"strings"
@@ -23,6 +22,8 @@ const (
 	configsPath3   = "/v3/admin/cs/config"
 	historyPath3   = "/v3/admin/cs/history"
 )
+
+const hiddenFieldsNote = "the fields use, effect and schema of configs"
 
 // nacos3 is the client for Nacos 3, which serves the same data as older versions under different
 // paths and field names.
@@ -48,7 +49,7 @@ func (n nacos3) unwrap(path string, body []byte, data any) error {
 		return err
 	}
 	if resp.Code != 0 {
-		return &StatusError{Server: n.name, Path: path, Status: resp.Code, Reason: resp.Message}
+		return &StatusError{Server: n.name, Path: path, Status: resp.Code, Code: resp.Code, Reason: resp.Message}
 	}
 	return n.decode(path, resp.Data, data)
 }
@@ -105,7 +106,7 @@ func (n nacos3) implicitNamespaces(ctx context.Context, known []string) ([]strin
 	type service struct{ NamespaceID string }
 	var out []string
 	for services, err := range inOrder(ctx, readConcurrency, slices.Values(clients), func(ctx context.Context, id string) (list []service, err error) {
-		if err = n.getJSON(ctx, path+"/publish/list", url.Values{"clientId": {id}}, &list); isNotFound(err) {
+		if err = n.getJSON(ctx, path+"/publish/list", url.Values{"clientId": {id}}, &list); resourceNotFound(err) {
 			err = nil // the client is gone
 		}
 		return list, err
@@ -173,7 +174,7 @@ func (n nacos3) service(ctx context.Context, summary serviceSummary) (*Service, 
 	}
 	query := keyParams3(summary.key.Namespace, summary.key.Group, "serviceName", summary.key.Name)
 	if err := n.getJSON(ctx, "/v3/admin/ns/service", query, &detail); err != nil {
-		if saysNotFound(err) {
+		if ServiceNotFound(err, summary.key) {
 			return nil, nil
 		}
 		return nil, fmt.Errorf("read service %s: %w", summary.key, err)
@@ -197,21 +198,35 @@ func (n nacos3) service(ctx context.Context, summary serviceSummary) (*Service, 
 	return s, nil
 }
 
-// configSummary is a config in a listing.
-type configSummary struct{ GroupName, DataID, MD5 string }
-
-func (n nacos3) listSummaries(ctx context.Context, tenant string) ([]configSummary, error) {
-	return readAllPages[configSummary](ctx, n, configsPath3+"/list", url.Values{"namespaceId": {tenant}}, pageSize)
+// Keys returns the keys of the services in created namespaces. Finding the others would take one
+// request per client of the server.
+func (n nacos3) Keys(ctx context.Context) ([]naming.Key, error) {
+	namespaces, err := n.tenants(ctx)
+	if err != nil {
+		return nil, err
+	}
+	list, err := n.listNamespaces(ctx, namespaces)
+	return keysOf(list), err
 }
 
-func (n nacos3) listConfigs(ctx context.Context, tenant string) ([]configName, error) {
-	list, err := n.listSummaries(ctx, tenant)
-	names := make([]configName, len(list))
-	for i, c := range list {
-		names[i] = configName{tenant, c.GroupName, c.DataID}
+// configSummary is a config in a listing.
+type configSummary struct{ NamespaceID, GroupName, DataID, MD5, Type, AppName string }
+
+func (n nacos3) listConfigs(ctx context.Context, tenant string) (out []ListedConfig, err error) {
+	list, err := readAllPages[configSummary](ctx, n, configsPath3+"/list", url.Values{"namespaceId": {cmp.Or(tenant, naming.DefaultNamespace)}}, pageSize)
+	for _, x := range list {
+		out = append(out, ListedConfig{configs.NewKey(x.NamespaceID, x.GroupName, x.DataID), x.MD5, x.Type, x.AppName})
 	}
-	slices.SortFunc(names, func(a, b configName) int { return a.key().Compare(b.key()) })
-	return names, err
+	return sortListed(out), err
+}
+
+func (n nacos3) searchTenants(ctx context.Context) (tenants []string) {
+	list, _ := readAllPages[configSummary](ctx, n, configsPath3+"/list", url.Values{"namespaceId": {"*"}, "search": {"blur"}}, pageSize)
+	for _, x := range list {
+		tenants = append(tenants, cmp.Or(x.NamespaceID, naming.DefaultNamespace))
+	}
+	slices.Sort(tenants)
+	return slices.Compact(tenants)
 }
 
 func (n nacos3) yieldConfigs(ctx context.Context, yield func(*backup.Object, error) bool) {
@@ -220,62 +235,70 @@ func (n nacos3) yieldConfigs(ctx context.Context, yield func(*backup.Object, err
 		yield(nil, err)
 		return
 	}
-	if yieldEachConfig(ctx, tenants, tenantIndex{}, n.listConfigs, n.config, yield) {
-		yield(nil, &backup.OmittedError{What: "the fields use, effect and schema of configs, and any configs in namespaces that were never created"})
+	if (configReader{n.Client, n, true}).yieldAll(ctx, tenants, yield) && yield(nil, &backup.OmittedError{What: hiddenFieldsNote}) {
 		yield(nil, &backup.OmittedError{What: expiredTagsNote})
 	}
 }
 
-// config returns a config and its gray releases.
-func (n nacos3) config(ctx context.Context, name configName) (configExport, error) {
-	return n.configWithGrays(ctx, name, nil)
+func (n configName) query3() url.Values { return keyParams3(n.Tenant, n.Group, "dataId", n.DataID) }
+
+func (n nacos3) mainConfig(ctx context.Context, name configName) (*configResponse, error) {
+	resp := new(configResponse)
+	if err := n.getJSON(ctx, configsPath3, name.query3(), resp); err != nil {
+		return nil, ignoreNotFound(err)
+	}
+	return resp, nil
 }
 
-// GrayReleases implements [SyncAPI].
-func (n nacos3) GrayReleases(ctx context.Context, k configs.Key, tags []string) ([]*backup.Config, bool, error) {
-	export, err := n.configWithGrays(ctx, nameOf(k), tags)
-	return export.grays(err)
+func (n nacos3) betaConfig(ctx context.Context, name configName) (*configResponse, error) {
+	var resp struct {
+		configResponse
+		GrayRule string
+	}
+	if err := n.getJSON(ctx, configsPath3+"/beta", name.query3(), &resp); err != nil {
+		return nil, ignoreNotFound(err)
+	}
+	var rule struct{ Expr string }
+	if err := json.Unmarshal([]byte(resp.GrayRule), &rule); err != nil {
+		return nil, fmt.Errorf("read the beta IPs of config %s: %w", name.key(), err)
+	}
+	resp.BetaIPs = rule.Expr
+	return &resp.configResponse, nil
 }
 
-// configWithGrays is like config, but also looks for the given tags, which the history may not
-// have.
-func (n nacos3) configWithGrays(ctx context.Context, name configName, tags []string) (export configExport, err error) {
-	key := name.key()
-	main, _, err := n.Config(ctx, key)
-	if err != nil || main == nil {
-		return export, err
-	}
-	export.variants = []*backup.Config{main}
-	query := keyParams3(name.Tenant, name.Group, "dataId", name.DataID)
-	var beta struct{ AppName, Content, EncryptedDataKey, GrayRule string }
-	err = n.getJSON(ctx, configsPath3+"/beta", query, &beta)
-	if err != nil && !isNotFound(err) {
-		return export, err
-	}
-	if err == nil {
-		var rule struct{ Expr string }
-		if err := json.Unmarshal([]byte(beta.GrayRule), &rule); err != nil {
-			return export, fmt.Errorf("read the beta IPs of config %s: %w", key, err)
-		}
-		export.variants = append(export.variants, &backup.Config{Namespace: key.Namespace, Group: key.Group, DataID: key.DataID, GrayRelease: string(configs.Beta),
-			BetaIPs: configs.SplitList(rule.Expr), Type: main.Type, AppName: beta.AppName, Content: beta.Content, EncryptedDataKey: beta.EncryptedDataKey})
-	}
-	history, err := readAllPages[historyEntry](ctx, n, historyPath3+"/list", query, historyPageSize)
+// maxGrayNames bounds the cache of gray names.
+const maxGrayNames = 100_000
+
+// history returns a config's history. The gray name of an entry takes a request of its own, so it
+// is cached.
+func (n nacos3) history(ctx context.Context, name configName) ([]historyEntry, error) {
+	history, err := readAllPages[historyEntry](ctx, n, historyPath3+"/list", name.query3(), historyPageSize)
 	if err != nil {
-		return export, err
+		return nil, err
 	}
-	for i, h := range history {
+	for i := range history {
+		h := &history[i]
 		if h.PublishType != publishTypeGray {
 			continue
 		}
-		q := maps.Clone(query)
-		q.Set("nid", h.ID)
-		if err := n.getJSON(ctx, historyPath3, q, &history[i]); err != nil && !isNotFound(err) { // old entries expire
-			return export, err
+		id := name.key().String() + "/" + h.ID
+		n.mu.Lock()
+		h.GrayName = n.grayNames[id]
+		n.mu.Unlock()
+		if h.GrayName != "" {
+			continue
 		}
+		query := name.query3()
+		query.Set("nid", h.ID)
+		if err := ignoreNotFound(n.getJSON(ctx, historyPath3, query, h)); err != nil { // old entries expire
+			return nil, err
+		}
+		n.mu.Lock()
+		if n.grayNames == nil || len(n.grayNames) >= maxGrayNames {
+			n.grayNames = map[string]string{}
+		}
+		n.grayNames[id] = h.GrayName
+		n.mu.Unlock()
 	}
-	if name.Tenant == naming.DefaultNamespace {
-		name.Tenant = ""
-	}
-	return export, n.addTagReleases(ctx, name, &export, append(history, entriesForTags(tags)...))
+	return history, nil
 }

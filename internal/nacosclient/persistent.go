@@ -16,7 +16,7 @@ func (c *Client) PersistentInstances(ctx context.Context, key naming.Key, cluste
 	return s.Instances, err
 }
 
-// PersistentInstances implements [SyncAPI].
+// PersistentInstances implements [dialect].
 func (n nacos3) PersistentInstances(ctx context.Context, key naming.Key, cluster string) ([]*naming.Instance, error) {
 	s := &Service{Key: key}
 	err := n.instances(ctx, s, cluster)
@@ -28,7 +28,7 @@ func (n nacos3) instances(ctx context.Context, s *Service, cluster string) error
 	query := keyParams3(s.Key.Namespace, s.Key.Group, "serviceName", s.Key.Name)
 	query.Set("clusterName", cluster)
 	var list []instanceResponse
-	if err := n.getJSON(ctx, "/v3/admin/ns/instance/list", query, &list); err != nil && !saysNotFound(err) {
+	if err := n.getJSON(ctx, "/v3/admin/ns/instance/list", query, &list); err != nil && !ServiceNotFound(err, s.Key) {
 		return err
 	}
 	for _, in := range list {
@@ -48,7 +48,7 @@ func (c *Client) LastModified(ctx context.Context, addr naming.Addr) (int64, err
 	return resp.Data.LastUpdatedTime, ignoreNotFound(err)
 }
 
-// LastModified implements [SyncAPI].
+// LastModified implements [dialect].
 func (n nacos3) LastModified(ctx context.Context, addr naming.Addr) (int64, error) {
 	var resp struct{ LastUpdatedTime int64 }
 	err := n.getJSON(ctx, "/v3/admin/ns/client", clientIDParams(addr), &resp)
@@ -60,9 +60,9 @@ func clientIDParams(addr naming.Addr) url.Values {
 	return url.Values{"clientId": {fmt.Sprintf("%s:%d#false", addr.IP, addr.Port)}}
 }
 
-// ignoreNotFound returns nil for a 404 response, and err otherwise.
+// ignoreNotFound returns nil if err says that the client does not exist, and err otherwise.
 func ignoreNotFound(err error) error {
-	if isNotFound(err) {
+	if resourceNotFound(err) {
 		return nil
 	}
 	return err

@@ -217,7 +217,7 @@ func (c *Client) service(ctx context.Context, summary serviceSummary) (*Service,
 	}
 	query := url.Values{"namespaceId": {summary.key.Namespace}, "serviceName": {summary.key.Grouped()}}
 	if err := c.getJSON(ctx, "/v1/ns/catalog/service", query, &detail); err != nil {
-		if saysNotFound(err) {
+		if ServiceNotFound(err, summary.key) {
 			return nil, nil
 		}
 		return nil, fmt.Errorf("read service %s: %w", summary.key, err)
@@ -306,7 +306,7 @@ func (c *Client) instances(ctx context.Context, s *Service, cluster string) erro
 		query := url.Values{"namespaceId": {s.Key.Namespace}, "serviceName": {s.Key.Grouped()}, "clusterName": {cluster},
 			"pageNo": {strconv.Itoa(pageNo)}, "pageSize": {strconv.Itoa(pageSize)}}
 		if err := c.getJSON(ctx, "/v1/ns/catalog/instances", query, &page); err != nil {
-			if saysNotFound(err) {
+			if ServiceNotFound(err, s.Key) {
 				return nil
 			}
 			return err

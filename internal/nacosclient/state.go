@@ -3,8 +3,7 @@ package nacosclient
 import (
 	"cmp"
 	"context"
-	"errors"
-	"net/http"
+	"fmt"
 )
 
 // State is what a server reports about itself.
@@ -15,7 +14,25 @@ type State struct {
 }
 
 // State returns the state of a server, which may be Nactor or any version of Nacos.
+//
+// It also locates the API for later requests: if there is none below /nacos, the server's URL is
+// taken to include the context path.
 func (c *Client) State(ctx context.Context) (State, error) {
+	state, err := c.state(ctx)
+	if !isStatusError(err) {
+		return state, err
+	}
+	other := &Client{&endpoint{url: c.url, name: c.name}, c.options}
+	other.bare.Store(!c.bare.Load())
+	otherState, otherErr := other.state(ctx)
+	if otherErr == nil && otherState.Version != "" || noSuchAPI(err) && Denied(otherErr) {
+		c.bare.Store(other.bare.Load())
+		return otherState, otherErr
+	}
+	return state, err
+}
+
+func (c *Client) state(ctx context.Context) (State, error) {
 	var resp struct {
 		Version        string
 		StandaloneMode string `json:"standalone_mode"`
@@ -23,8 +40,11 @@ func (c *Client) State(ctx context.Context) (State, error) {
 		Bridge         string
 	}
 	err := c.getJSON(ctx, "/v1/console/server/state", nil, &resp)
-	if statusErr, ok := errors.AsType[*StatusError](err); ok && (statusErr.Status == http.StatusGone || statusErr.Status == http.StatusNotFound) {
+	if noSuchAPI(err) {
 		err = nacos3{c}.getJSON(ctx, statePath3, nil, &resp)
+	}
+	if noSuchAPI(err) {
+		err = fmt.Errorf("%w; if its context path is not /nacos, add the path to the address", err)
 	}
 	return State{resp.Version, cmp.Or(resp.StartupMode, resp.StandaloneMode) == "standalone", resp.Bridge}, err
 }

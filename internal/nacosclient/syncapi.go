@@ -1,6 +1,7 @@
 package nacosclient
 
 import (
+	"cmp"
 	"context"
 	"encoding/json"
 	"errors"
@@ -8,180 +9,256 @@ import (
 	"maps"
 	"net/http"
 	"net/url"
+	"slices"
+	"strconv"
 	"strings"
 
 	"nactor/internal/backup"
 	"nactor/internal/configs"
 	"nactor/internal/naming"
+	"nactor/internal/naming/wire"
 )
 
-// SyncAPI is the API needed to keep a server in sync with another. [Client] implements it for
-// Nactor and for Nacos 1.4 to 2.5; [Client.SyncAPI3] returns it for Nacos 3.
-type SyncAPI interface {
-	Keys(context.Context) ([]naming.Key, error)
-	Checksums(ctx context.Context, used map[string]bool) (sums map[configs.Key]string, created []naming.Namespace, err error)
-	Config(context.Context, configs.Key) (config *backup.Config, modified int64, err error)
-	PutConfig(ctx context.Context, config *backup.Config, sum string) error
-	RemoveConfig(context.Context, configs.Name) error
-	WasDeleted(context.Context, configs.Key) (bool, error)
-	GrayReleases(ctx context.Context, k configs.Key, tags []string) (list []*backup.Config, complete bool, err error)
-	CreateNamespace(context.Context, naming.Namespace) error
-
-	PersistentInstances(ctx context.Context, key naming.Key, cluster string) ([]*naming.Instance, error)
-	LastModified(context.Context, naming.Addr) (int64, error)
+// SyncAPI has the operations needed to keep a server in sync with another, for Nactor and for Nacos
+// 1.4 to 3. Nacos 3 requires an administrator unless its admin API is open to everyone.
+//
+// Config keys name their namespace as [SyncAPI.ListConfigs] does.
+type SyncAPI struct {
+	dialect
+	c       *Client
+	version naming.NacosVersion
+	v3      bool
 }
 
-// Checksums returns the checksums of all configs, and the namespaces that have been created on the
-// server. It also covers the namespaces in used, because clients may use a namespace without
-// creating it, and no server lists those. It sends one request per hundred configs in each
-// namespace.
-func (c *Client) Checksums(ctx context.Context, used map[string]bool) (sums map[configs.Key]string, created []naming.Namespace, err error) {
-	var list struct {
-		Data []struct {
-			Namespace, NamespaceShowName string
-			Type                         int
-		}
+// SyncAPI returns the API of a server with the given Nacos version. An unknown version counts as
+// the latest.
+func (c *Client) SyncAPI(version string) *SyncAPI {
+	s := &SyncAPI{dialect: c, c: c, version: naming.ParseNacosVersion(version)}
+	if s.v3 = !s.version.Before(3, 0); s.v3 {
+		s.dialect = nacos3{c}
 	}
-	if err := c.getJSON(ctx, "/v1/console/namespaces", nil, &list); err != nil {
-		return nil, nil, err
-	}
-	tenants := map[string]bool{"": true}
-	maps.Copy(tenants, used)
-	for _, ns := range list.Data {
-		if ns.Type != publicType {
-			created = append(created, naming.Namespace{ID: ns.Namespace, Name: ns.NamespaceShowName})
-			tenants[ns.Namespace] = true
-		}
-	}
-	type item struct {
-		Tenant, Group, DataID string
-		Content               checksum
-	}
-	sums = map[configs.Key]string{}
-	for tenant := range tenants {
-		all, err := readAllPages[item](ctx, c, configsPath, configName{Tenant: tenant}.query("search", "accurate"), 100)
-		if err != nil {
-			return nil, nil, fmt.Errorf("list the configs of namespace %q: %w", tenant, err)
-		}
-		for _, t := range all {
-			sums[configs.NewKey(t.Tenant, t.Group, t.DataID)] = string(t.Content)
-		}
-	}
-	return sums, created, nil
+	return s
 }
 
-// checksum decodes a config's content as its MD5. The content is dropped, because all of a server's
-// configs may not fit in memory.
-type checksum string
+// HidesFields reports whether the server omits the use, effect and schema of configs.
+func (s *SyncAPI) HidesFields() bool { return s.v3 }
 
-func (c *checksum) UnmarshalJSON(b []byte) error {
-	var content string
-	err := json.Unmarshal(b, &content)
-	*c = checksum(configs.MD5(content))
-	return err
+// Namespaces returns the namespaces that have been created.
+func (s *SyncAPI) Namespaces(ctx context.Context) (out []naming.Namespace, err error) {
+	list, err := s.namespaces(ctx)
+	for _, o := range list {
+		out = append(out, naming.Namespace(*o.Namespace))
+	}
+	return out, err
 }
 
-func nameOf(k configs.Key) configName { return configName{k.Namespace, k.Group, k.DataID} }
+// PutNamespace creates a namespace, or updates it if it exists.
+func (s *SyncAPI) PutNamespace(ctx context.Context, ns naming.Namespace, exists bool) error {
+	method, path, idParam, nameParam := http.MethodPost, namespacesPath, "customNamespaceId", "namespaceName"
+	if exists {
+		method, idParam, nameParam = http.MethodPut, "namespace", "namespaceShowName"
+	}
+	if s.v3 {
+		path, idParam, nameParam = namespacePath3, "namespaceId", "namespaceName"
+	}
+	return s.acknowledged(s.c.Send(ctx, method, path, url.Values{idParam: {ns.ID}, nameParam: {ns.Name}, "namespaceDesc": {ns.Description}}))
+}
 
-// Config returns a config without its gray releases, and its modification time in Unix
-// milliseconds. It returns nil if the config does not exist.
-func (c *Client) Config(ctx context.Context, k configs.Key) (*backup.Config, int64, error) {
+// RemoveNamespace deletes a namespace, but not its contents.
+func (s *SyncAPI) RemoveNamespace(ctx context.Context, id string) error {
+	path := namespacesPath
+	if s.v3 {
+		path = namespacePath3
+	}
+	return s.acknowledged(s.c.Send(ctx, http.MethodDelete, path, url.Values{"namespaceId": {id}}))
+}
+
+// acknowledged checks the response to a write. Nacos reports some failures with status 200.
+func (s *SyncAPI) acknowledged(body []byte, err error) error {
+	if err != nil {
+		return err
+	}
 	var resp struct {
-		backup.Config
-		ConfigTags string
-		ModifyTime int64
+		Code int
+		Data any
 	}
-	body, err := c.Get(ctx, configsPath, nameOf(k).query("show", "all"))
-	if err != nil || len(body) == 0 || string(body) == "null" {
-		return nil, 0, err
+	if strings.TrimSpace(string(body)) == "false" || json.Unmarshal(body, &resp) == nil && (resp.Code != 0 && resp.Code != http.StatusOK || resp.Data == false) {
+		return &StatusError{Server: s.c.name, Status: http.StatusOK, Code: resp.Code, Reason: "but it rejected the write: " + reason(body)}
 	}
-	if err := c.decode(configsPath, body, &resp); err != nil {
-		return nil, 0, err
-	}
-	resp.Namespace, resp.Group, resp.DataID, resp.Tags = k.Namespace, k.Group, k.DataID, configs.SplitList(resp.ConfigTags)
-	return &resp.Config, resp.ModifyTime, nil
+	return nil
 }
 
-// PutConfig publishes a config if its current checksum is sum (compare-and-swap). Nacos before 2.3
-// ignores the condition. sum is "" for a new config or a gray release.
-func (c *Client) PutConfig(ctx context.Context, config *backup.Config, sum string) error {
-	c = c.withPublishHeaders(config, sum)
-	form := publishForm(config)
-	form.Set("tenant", config.Namespace)
-	form.Set("group", config.Group)
-	form.Set("config_tags", strings.Join(config.Tags, ","))
-	_, err := c.Form(ctx, http.MethodPost, configsPath, form)
-	return err
+// ListConfigs returns the configs of a namespace, without gray releases. Before Nacos 3, "public"
+// may be another namespace than "", so both are listed for "", in this order.
+func (s *SyncAPI) ListConfigs(ctx context.Context, namespace string) ([]ListedConfig, error) {
+	list, err := s.listConfigs(ctx, namespace)
+	if namespace == "" && !s.v3 && err == nil {
+		var more []ListedConfig
+		more, err = s.listConfigs(ctx, naming.DefaultNamespace)
+		list = append(list, slices.DeleteFunc(more, func(c ListedConfig) bool { return c.Namespace == "" })...)
+	}
+	if err != nil {
+		return nil, fmt.Errorf("list the configs of namespace %s: %w", cmp.Or(namespace, naming.DefaultNamespace), err)
+	}
+	return list, nil
 }
 
-// withPublishHeaders returns a client that sends the headers of a publish request.
-func (c *Client) withPublishHeaders(config *backup.Config, sum string) *Client {
-	if sum != "" {
-		c = c.WithHeader("casMd5", sum)
-	}
-	if len(config.BetaIPs) > 0 {
-		c = c.WithHeader("betaIps", strings.Join(config.BetaIPs, ","))
-	}
-	return c
+// Discovery is what a server reveals beyond its ordinary listings.
+type Discovery struct {
+	Namespaces []string                 // that have configs, whether created or not
+	Tags       map[configs.Key][]string // of tag gray releases
+	Hidden     []string                 // describes what may exist but cannot be found
 }
 
-// publishForm returns the publish parameters whose names are the same in all Nacos versions.
-func publishForm(config *backup.Config) url.Values {
-	form := url.Values{
-		"dataId": {config.DataID}, "content": {config.Content}, "type": {config.Type}, "desc": {config.Desc},
-		"appName": {config.AppName}, "use": {config.Use}, "effect": {config.Effect}, "schema": {config.Schema}, "encryptedDataKey": {config.EncryptedDataKey},
+// Discover finds the namespaces that were never created and the tag gray releases, as far as the
+// server allows. It may read all configs.
+func (s *SyncAPI) Discover(ctx context.Context) (d Discovery) {
+	d.Tags = map[configs.Key][]string{}
+	namespaces := map[string]bool{}
+	complete := true
+	add := func(o *backup.Object, err error) bool {
+		if err != nil {
+			complete = errors.As(err, new(*backup.OmittedError))
+			return complete
+		}
+		name := o.Config.Name()
+		if namespaces[name.Namespace] = true; name.Variant.Tag() != "" {
+			d.Tags[name.Key] = append(d.Tags[name.Key], name.Variant.Tag())
+		}
+		return true
 	}
+	if s.c.fromNactor(ctx, backup.Configs)(add); !complete && !s.v3 {
+		complete = true
+		s.c.yieldFromTables(ctx, add)
+	}
+	if d.Namespaces = slices.Collect(maps.Keys(namespaces)); complete {
+		return d
+	}
+	if d.Namespaces = s.searchTenants(ctx); d.Namespaces == nil {
+		d.Hidden = append(d.Hidden, "namespaces that were never created and have no services")
+	}
+	if hasGrayHistory(s.version) {
+		d.Hidden = append(d.Hidden, "tag gray releases that exist only there and whose history entries have expired")
+	} else {
+		d.Hidden = append(d.Hidden, "tag gray releases that exist only there")
+	}
+	if s.v3 {
+		d.Hidden = append(d.Hidden, hiddenFieldsNote)
+	}
+	return d
+}
+
+// Config returns the state of a config. tags names tag releases that the server may not list.
+func (s *SyncAPI) Config(ctx context.Context, k configs.Key, tags []string) (*ConfigState, error) {
+	return configReader{s.c, s.dialect, hasGrayHistory(s.version)}.read(ctx, nameOf(k), tags)
+}
+
+// PutConfig publishes a config or gray release under a key. If md5 is set, the current content must
+// have that checksum; Nacos before 2.3 ignores the condition.
+func (s *SyncAPI) PutConfig(ctx context.Context, k configs.Key, config *backup.Config, md5 string) error {
+	fields := map[string]string{"type": config.Type, "desc": config.Desc, "appName": config.AppName, "use": config.Use, "effect": config.Effect,
+		"schema": config.Schema, "config_tags": strings.Join(config.Tags, ","), "encryptedDataKey": config.EncryptedDataKey}
 	if tag := config.Name().Variant.Tag(); tag != "" {
-		form.Set("tag", tag)
+		fields["tag"] = tag
 	}
-	return form
+	betaIPs := strings.Join(config.BetaIPs, ",")
+	if config.EncryptedDataKey != "" && s.version.Before(2, 3) { // its HTTP API would drop the key, or encrypt again
+		if s.version.Before(2, 1) {
+			return errors.New("it is encrypted, and Nacos before 2.1 cannot store its data key")
+		}
+		fields["betaIps"] = betaIPs
+		request := nameOf(k).request()
+		request["content"], request["casMd5"], request["additionMap"] = config.Content, md5, fields
+		return s.c.configRequest(ctx, "", "ConfigPublishRequest", request, nil)
+	}
+	path, form := s.configParams(k)
+	form.Set("content", config.Content)
+	for name, value := range fields {
+		if s.v3 && name == "config_tags" {
+			name = "configTags"
+		}
+		form.Set(name, value)
+	}
+	c := s.c
+	if md5 != "" {
+		c = c.WithHeader("casMd5", md5)
+	}
+	if betaIPs != "" {
+		c = c.WithHeader("betaIps", betaIPs)
+	}
+	return s.acknowledged(c.Form(ctx, http.MethodPost, path, form))
+}
+
+func (s *SyncAPI) configParams(k configs.Key) (path string, params url.Values) {
+	if s.v3 {
+		return configsPath3, nameOf(k).query3()
+	}
+	return configsPath, url.Values{"tenant": {k.Namespace}, "group": {k.Group}, "dataId": {k.DataID}}
 }
 
 // RemoveConfig deletes a config or one of its gray releases.
-func (c *Client) RemoveConfig(ctx context.Context, name configs.Name) error {
-	query := url.Values{"tenant": {name.Namespace}, "group": {name.Group}, "dataId": {name.DataID}}
-	remove := func() error {
-		_, err := c.Send(ctx, http.MethodDelete, configsPath, query)
-		return err
-	}
-	if name.Variant == configs.Beta {
+func (s *SyncAPI) RemoveConfig(ctx context.Context, name configs.Name) error {
+	path, query := s.configParams(name.Key)
+	switch tag := name.Variant.Tag(); {
+	case name.Variant == configs.Beta && s.v3:
+		path += "/beta"
+	case name.Variant == configs.Beta:
 		query.Set("beta", "true")
+	case tag != "":
+		// Since 2.5 this endpoint expects the gray name, and acknowledges any other without effect.
+		// The version does not always tell, so both are sent unless one names another release.
+		params := []string{tag, tagPrefix + tag}
+		other := configs.TagVariant(tagPrefix + tag)
+		if hasGrayHistory(s.version) {
+			slices.Reverse(params)
+			other, _ = variantOf(tag)
+		}
+		state, err := s.Config(ctx, name.Key, []string{cmp.Or(other.Tag(), tag)})
+		if err != nil {
+			return err
+		}
+		query.Set("tag", params[0])
+		if err := s.acknowledged(s.c.Send(ctx, http.MethodDelete, path, query)); err != nil || state.Variants[other] != nil || state.Unreadable[other] != nil {
+			return err
+		}
+		query.Set("tag", params[1])
+		_, _ = s.c.Send(ctx, http.MethodDelete, path, query) // with Derby, an unknown name is an error
+		return nil
 	}
-	tag := name.Variant.Tag()
-	if tag == "" {
-		return remove()
-	}
-	query.Set("tag", tag)
-	err := remove()
-	if _, rejected := errors.AsType[*StatusError](err); rejected {
-		query.Set("tag", tagPrefix+tag) // since 2.5, this endpoint alone expects the gray name
-		err = remove()
-	}
-	return err
+	return s.acknowledged(s.c.Send(ctx, http.MethodDelete, path, query))
 }
 
-// WasDeleted reports whether the latest history entry of a config is a deletion.
-func (c *Client) WasDeleted(ctx context.Context, k configs.Key) (bool, error) {
-	query := nameOf(k).query("search", "accurate")
-	query.Set("pageNo", "1")
-	query.Set("pageSize", "1")
-	var last historyPage
-	err := c.getJSON(ctx, "/v1/cs/history", query, &last)
-	return last.removed(), err
+// Service returns the definition of a service, or nil if it does not exist.
+func (s *SyncAPI) Service(ctx context.Context, key naming.Key) (*Service, error) {
+	return s.service(ctx, serviceSummary{key: key, instances: unknownCount})
 }
 
-// historyPage is a page of a config's history, newest first.
-type historyPage struct{ PageItems []struct{ OpType string } }
-
-func (c historyPage) removed() bool {
-	return len(c.PageItems) > 0 && configs.Op(strings.TrimSpace(c.PageItems[0].OpType)) == configs.Deleted
+// AllKeys is like Keys, but on Nacos 3 it also finds the services with persistent instances in
+// namespaces that were never created, which is slow.
+func (s *SyncAPI) AllKeys(ctx context.Context) ([]naming.Key, error) {
+	list, _, err := s.listServices(ctx)
+	return keysOf(list), err
 }
 
-// CreateNamespace creates a namespace.
-func (c *Client) CreateNamespace(ctx context.Context, ns naming.Namespace) error {
-	body, err := c.Form(ctx, http.MethodPost, "/v1/console/namespaces", url.Values{"customNamespaceId": {ns.ID}, "namespaceName": {ns.Name}, "namespaceDesc": {ns.Description}})
-	if err == nil && strings.TrimSpace(string(body)) == "false" {
-		err = fmt.Errorf("the server at %s rejected the write without a reason", c.name)
+// WriteInstance registers (POST), updates (PUT) or deregisters (DELETE) an instance.
+func (s *SyncAPI) WriteInstance(ctx context.Context, method string, key naming.Key, in *naming.Instance) error {
+	path, query := "/v1/ns/instance", InstanceParams(key, in, method != http.MethodDelete)
+	if s.v3 {
+		path = "/v3/admin/ns/instance"
+		maps.Copy(query, keyParams3(key.Namespace, key.Group, "serviceName", key.Name))
 	}
-	return err
+	return s.acknowledged(s.c.Send(ctx, method, path, query))
+}
+
+// InstanceParams returns the v1 parameters that identify an instance, and optionally its state.
+func InstanceParams(key naming.Key, in *naming.Instance, withState bool) url.Values {
+	query := url.Values{"namespaceId": {key.Namespace}, "serviceName": {key.Grouped()}, "ip": {in.IP}, "port": {strconv.Itoa(in.Port)}, "clusterName": {in.Cluster},
+		"ephemeral": {strconv.FormatBool(in.Ephemeral)}}
+	if withState {
+		query.Set("weight", strconv.FormatFloat(in.Weight, 'g', -1, 64))
+		query.Set("enabled", strconv.FormatBool(in.Enabled))
+		query.Set("healthy", strconv.FormatBool(in.Healthy))
+		query.Set("metadata", string(wire.AppendMetadata(nil, in.Metadata)))
+	}
+	return query
 }

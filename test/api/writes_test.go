@@ -81,7 +81,7 @@ var nodeLocalWrites = []string{"POST /v1/cs/configs/listener", "POST /v1/cs/conf
 // testedElsewhere are the writes that need a fault or affect permissions. The system tests cover
 // them.
 var testedElsewhere = []string{"POST /v1/core/ops/contents", "PUT /v1/ns/upgrade/ops/lead", "POST /v1/core/cluster/server/leave", "POST /v1/auth/users/login", "POST /v1/auth/users/admin", "PUT /v1/auth/users",
-	"PUT /v1/core/ops/bridge", "DELETE /v1/core/ops/bridge"}
+	"PUT /v1/core/ops/bridge", "DELETE /v1/core/ops/bridge", "POST /v1/core/ops/bridge/verify"}
 
 // testWrites sends each write that the edition supports to one node, and reads it from the others.
 func testWrites(t *testing.T, edition string, nodes []*proctest.Server) {

@@ -15,7 +15,8 @@ import (
 const recordedAddr = "127.0.0.1:8848"
 
 // Serve starts a server that replays the responses in file, keyed by path and query, and returns
-// its address. That address replaces the recorded one in the responses.
+// its address. That address replaces the recorded one in the responses. A key that starts with
+// "404 " has that status.
 func Serve(t testing.TB, file string) string {
 	t.Helper()
 	text, err := os.ReadFile(file)
@@ -30,8 +31,11 @@ func Serve(t testing.TB, file string) string {
 	s := httptest.NewServer(http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
 		response, ok := responses[r.URL.RequestURI()]
 		if !ok {
-			http.NotFound(w, r)
-			return
+			if response, ok = responses["404 "+r.URL.RequestURI()]; !ok {
+				http.NotFound(w, r)
+				return
+			}
+			w.WriteHeader(http.StatusNotFound)
 		}
 		body := string(response)
 		if text := ""; json.Unmarshal(response, &text) == nil { // a non-JSON body, stored as a string

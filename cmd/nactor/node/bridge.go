@@ -2,7 +2,9 @@ package node
 
 import (
 	"context"
+	"slices"
 
+	"nactor/cluster"
 	"nactor/cluster/protocol"
 	"nactor/http"
 	"nactor/internal/backup/server"
@@ -15,7 +17,9 @@ var _ http.Bridge = (*migration)(nil)
 // openBridge creates this node's part of a bridge to another registry.
 func (mg *migration) openBridge() {
 	mg.bridge = bridge.New(bridge.Config{
-		Logger: mg.logs.Main, Clock: mg.registry.clock, Registry: mg.registry.services.Router, Views: mg.registry.views, Documents: mg.storage.store, Contents: &server.Server{Settings: mg.platform.data.Settings(mg.storage.settings), Configs: mg.platform.configs}, ProcessID: mg.registry.services.Table.Process, Role: mg.bridgeRole, Standalone: !clustered(mg.cfg),
+		Logger: mg.logs.Main, Clock: mg.registry.clock, Registry: mg.registry.services.Router, Views: mg.registry.views, Documents: mg.storage.store,
+		Contents:  &server.Server{Settings: mg.platform.data.Settings(mg.storage.settings), Configs: mg.platform.configs, Access: mg.platform.access},
+		ProcessID: mg.registry.services.Table.Process, Role: mg.bridgeRole, Standalone: !clustered(mg.cfg), AllRecordClaims: mg.allRecordClaims,
 	})
 	mg.registry.views.Watch(mg.bridge.Changed)
 }
@@ -30,6 +34,11 @@ func (mg *migration) bridgeNodes() (ids []string) {
 		}
 	}
 	return ids
+}
+
+// allRecordClaims reports whether no node runs 0.1.0-dev, which records no claims for the bridge.
+func (mg *migration) allRecordClaims() bool {
+	return !clustered(mg.cfg) || !slices.ContainsFunc(mg.membership.gossip().Members().All(), func(m *cluster.Member) bool { return m.Process != "" && m.Release == "" })
 }
 
 // bridgeRole returns this node's role in the bridge.
@@ -80,5 +89,13 @@ func (mg *migration) PreviewBridge(ctx context.Context, settings []byte) (any, e
 	return mg.bridge.Preview(ctx, settings)
 }
 
+// VerifyBridge implements http.Bridge.
+func (mg *migration) VerifyBridge(ctx context.Context, request []byte) (any, error) {
+	return mg.bridge.Verify(ctx, request)
+}
+
 // StopBridge implements http.Bridge.
-func (mg *migration) StopBridge(ctx context.Context) error { return mg.bridge.Stop(ctx) }
+func (mg *migration) StopBridge(ctx context.Context, force bool, namespaces []string) (result any, refusal, err error) {
+	stop, err := mg.bridge.Stop(ctx, force, namespaces)
+	return stop, stop.Refusal(), err
+}

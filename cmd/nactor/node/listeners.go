@@ -85,7 +85,7 @@ func (l *listeners) httpConfig() http.Config {
 		Limits: http.Limits{Header: l.cfg.HTTPMaxHeader, Body: l.cfg.HTTPMaxBody, Content: l.cfg.MaxContent, Connections: l.cfg.HTTPMaxConns, ConnectionsByIP: l.cfg.HTTPMaxPerIP}, Memory: l.memory,
 		TrustedCIDRs: l.cfg.PushTrusted, Identity: http.Identity(l.cfg.Access.Identity), Access: p.access,
 
-		Registry: r.services.Router, Reader: r.views, Subscriptions: r.views,
+		Registry: mg.bridge.Registry(), Reader: r.views, Subscriptions: r.views,
 		DataModels: r.services.Querier, Audience: r.services.Querier, Pushes: l.pushStats, Checks: r.checkStats,
 		Configs: p.configs, Listeners: p.configListeners(), SyncConfigs: p.sync,
 		Settings: p.data.Settings(mg.upgradeSettings()),
@@ -152,7 +152,7 @@ func (l *listeners) serveGRPC() {
 	l.tasks.Go(func() { l.every(limitRuleInterval, l.limitRule.reload) })
 	server := grpc.New(grpc.Config{
 		OnRequest: func(kind string, took time.Duration) { l.grpcRequests.WithLabelValues(kind).Observe(took.Seconds()) },
-		Logger:    l.logs.Main, Registry: l.registry.services.Router, Reader: l.registry.views, Connections: l.registry.clients, Configs: l.platform.configs, Functions: l.cfg.Functions, Switches: l.storage.settings.Switches, Access: l.platform.access,
+		Logger:    l.logs.Main, Registry: l.migration.bridge.Registry(), Reader: l.registry.views, Connections: l.registry.clients, Configs: l.platform.configs, Functions: l.cfg.Functions, Switches: l.storage.settings.Switches, Access: l.platform.access,
 		Starting: func() bool { return l.readiness.Status().State != "UP" }, In1XMode: l.migration.in1XMode, MaxMessage: l.cfg.GRPCMaxMessage,
 		PushWindow: l.cfg.PushDelay, Limits: l.limitRule.limits, Memory: l.memory,
 		ConfigWatches:  grpc.WatchLimits{Patterns: l.cfg.ConfigWatchPatterns, Matches: l.cfg.ConfigWatchMatches},

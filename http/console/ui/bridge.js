@@ -19,7 +19,7 @@ export function view(bridge) {
       <p>${t('A bridge syncs services and configurations between this server and another Nacos cluster, so that you can migrate applications one at a time.')}</p>
       <${Command}>nactor bridge start --to http://old-nacos:8848<//></section>`
   }
-  const migrated = !bridge.there && bridge.here > 0 && !bridge.problem && !bridge.leader
+  const migrated = !bridge.there && bridge.here > 0 && !bridge.problem && !bridge.leader && !bridge.missing && !bridge.differences
   return html`
     <p>${bridge.problem ? html`<${Badge} kind="warn">${t('out of sync')}<//> ${translateMessage(bridge.problem)}` : !bridge.leader && html`<${Badge} kind="ok">${t('connected')}<//>`}
       ${' '}<span class="code">${bridge.to}</span> ${bridge.version && `Nacos ${bridge.version}`}</p>
@@ -27,8 +27,10 @@ export function view(bridge) {
     ${bridge.missing > 0 && html`<p>${t('{n} configurations disappeared from the remote server at once. They are kept on this server until you decide how to handle them:', { n: number(bridge.missing) })}</p>
       <${Command}>nactor bridge missing --help<//>`}
     ${bridge.conflicts?.map(c => html`<p class="muted">${t('Changed on both sides:')} ${c}</p>`)}
+    ${bridge.differences?.map(d => html`<p class="muted">${t('Not synced:')} <span class="code">${d.name}</span> ${d.note}</p>`)}
     <p>${t('Instances registered on this server: {n}', { n: number(bridge.here) })}<br />${t('Instances only on the remote server: {n}', { n: number(bridge.there) })}</p>
-    ${migrated && html`<p>${t('All applications have migrated. Stop the bridge, then shut down the remote server.')}</p>`}
+    ${migrated && html`<p>${t('All applications have migrated. Compare both servers before you stop the bridge:')}</p>
+      <${Command}>nactor bridge verify<//>`}
     ${bridge.remain && html`<${Table} label=${t('Services not yet migrated')} rows=${bridge.remain.map(parse)} name=${s => s.key} columns=${[
       { head: t('Services not yet migrated'), cell: s => html`<a href=${link('service', { ns: s.ns === 'public' ? '' : s.ns, group: s.group, name: s.name })}>${s.name}</a>` },
       { head: t('Group'), cell: s => s.group },

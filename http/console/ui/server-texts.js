@@ -99,6 +99,7 @@ const chinese = {
   'the services of namespace %s are not being synced: ': '命名空间 $1 的服务暂时没有同步：',
   'cannot register a persistent instance of service %s on the remote server: ': '服务 $1 的持久化实例无法注册到另一台服务器：',
   'cannot register instances on the remote server: ': '有内容无法注册到另一台服务器：',
+  'the bridge keeps running, because %d configs or gray releases exist only on the remote server, such as %s: see nactor bridge stop --help': '桥接没有结束：有 $1 个配置或灰度发布只存在于另一台服务器，例如 $2。请参阅 nactor bridge stop --help',
   'this bridge points to itself: stop it and specify the remote server': '桥接指向了自己：请结束桥接，并指定另一台服务器',
   'the remote server also runs a bridge: stop one of them with nactor bridge stop': '另一台服务器也有桥接：只需保留一个，请用 nactor bridge stop 结束其中一个',
 

@@ -27,7 +27,7 @@ type PutOptions struct {
 // removes anything. An error of kind [naming.KindInvalid] or [naming.KindRejected] is permanent;
 // one of kind [naming.KindUnavailable] may be retried.
 func (s *Server) Put(ctx context.Context, o *backup.Object, opts PutOptions) (backup.Result, error) {
-	p := restorer{Server: s, ctx: ctx, PutOptions: opts}
+	p := restorer{Server: s, ctx: context.WithValue(ctx, restoringKey{}, true), PutOptions: opts}
 	var err error
 	switch o.Kind() {
 	case backup.Namespaces:
@@ -51,6 +51,11 @@ func (s *Server) Put(ctx context.Context, o *backup.Object, opts PutOptions) (ba
 	}
 	return p.result, err
 }
+
+type restoringKey struct{}
+
+// Restoring reports whether a write with this context comes from [Server.Put], not from a client.
+func Restoring(ctx context.Context) bool { return ctx.Value(restoringKey{}) != nil }
 
 // restorer holds the state of one call to [Server.Put].
 type restorer struct {

@@ -8,6 +8,7 @@ import (
 	"time"
 
 	"nactor/internal/backup/server"
+	"nactor/internal/migrate/bridge/nacos"
 	"nactor/internal/naming"
 )
 
@@ -17,11 +18,13 @@ type Config struct {
 	Clock      interface{ Now() naming.Instant }
 	Registry   naming.Registry
 	Views      naming.Reader
-	Contents   *server.Server // configs and namespaces
+	Contents   *server.Server // configs, namespaces and accounts
 	Documents  Documents
 	ProcessID  func() string // identifies this run of this node
 	Role       func() Role   // this node's current role
 	Standalone bool          // there are no other nodes
+	// AllRecordClaims reports whether all nodes use [Bridge.Registry]. Older releases do not.
+	AllRecordClaims func() bool
 }
 
 // Role is a node's role in the bridge.
@@ -40,6 +43,9 @@ type Bridge struct {
 
 	mu      sync.Mutex
 	session *session
+	// token is shared by the sessions with the same login, because logging in can be slow.
+	token      *nacos.Token
+	tokenLogin [3]string
 }
 
 // New returns a bridge. The caller must call [Bridge.Run].
@@ -70,7 +76,8 @@ const (
 	// handoverTime is how long a node keeps working after it has lost its role, so that its
 	// successor can take over.
 	handoverTime = 10 * time.Second
-	// connectTimeout is how long one remote server is tried before failing over to the next.
+	// connectTimeout is how long a remote server that fails is retried before failing over to the
+	// next. An attempt that is merely slow is not cut short.
 	connectTimeout = 3 * time.Second
 	// reconnectTimeout replaces connectTimeout after a server has closed the connection. It is
 	// short because instances that migrate in the meantime are missing on the remote.
@@ -112,12 +119,12 @@ func (b *Bridge) Run(ctx context.Context) {
 			}
 			stop(!sameRemote)
 			current, clean = desired, false
-			stop = b.startSession(ctx, desired, serverIndex, active)
+			stop = b.startSession(ctx, desired, serverIndex, active, nil)
 		}
 		if s := b.current(); s != nil && s.shouldFailOver() {
 			stop(false)
 			serverIndex++
-			stop = b.startSession(ctx, current, serverIndex, active)
+			stop = b.startSession(ctx, current, serverIndex, active, s)
 		}
 		if s := b.current(); s != nil {
 			s.setLeader(role == RoleLeader)
@@ -159,15 +166,19 @@ func (b *Bridge) park() {
 }
 
 // startSession starts a session if one is needed and returns the function that stops it. final
-// means that no session to the same remote will follow, so the copies are withdrawn.
-func (b *Bridge) startSession(ctx context.Context, settings Settings, serverIndex int, active bool) (stop func(final bool)) {
+// means that no session to the same remote will follow, so the copies are withdrawn. failed is the
+// session that this one takes over from, or nil.
+func (b *Bridge) startSession(ctx context.Context, settings Settings, serverIndex int, active bool, failed *session) (stop func(final bool)) {
 	if !active || !settings.On() {
 		return func(bool) {}
 	}
-	s, err := newSession(b.cfg, settings, serverIndex)
+	s, err := b.newSession(settings, serverIndex)
 	if err != nil {
 		b.cfg.Logger.Error("cannot start the bridge", "err", err)
 		return func(bool) {}
+	}
+	if failed != nil { // the status keeps saying why
+		s.connErr, s.loggedAt = failed.connErr, failed.loggedAt
 	}
 	ctx, cancel := context.WithCancel(context.WithoutCancel(ctx)) // parking may happen after ctx is done
 	stopped := make(chan struct{})

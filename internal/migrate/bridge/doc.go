@@ -3,13 +3,14 @@
 // the store, so it survives the failure of any node.
 //
 //	services     sync rules for services
-//	configrules  sync rules for configs
+//	merge        sync rules for durable objects
 //	nacos        client of the remote
 //
 // A local instance that the bridge registers on the remote is a copy. A remote instance that it
 // registers locally is a mirrored instance. Two nodes at a time register the copies, so that none
 // disappears when one node dies. One of the two, the leader, also mirrors the remote's instances
-// and syncs the configs.
+// and syncs the durable objects: namespaces, configs and persistent instances. For those,
+// compare.go reads both sides, syncer.go schedules, and reconcile.go writes.
 //
 // Imports: its subpackages, configs, backup/server, naming.
 package bridge

@@ -2,6 +2,7 @@ package bridge
 
 import (
 	"errors"
+	"log/slog"
 	"testing"
 	"testing/synctest"
 	"time"
@@ -14,7 +15,7 @@ import (
 func TestFastFailoverAfterDisconnect(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		newTestSession := func() *session {
-			return &session{settings: Settings{To: "a,b"}, server: &nacos.Server{}, connErr: errConnecting, failoverAt: time.Now().Add(connectTimeout)}
+			return &session{cfg: Config{Logger: slog.New(slog.DiscardHandler)}, settings: Settings{To: "a,b"}, server: &nacos.Server{}, connErr: errConnecting, failoverAt: time.Now().Add(connectTimeout)}
 		}
 		lost := newTestSession()
 		lost.setConnErr(nil)
@@ -30,6 +31,12 @@ func TestFastFailoverAfterDisconnect(t *testing.T) {
 		}
 		if slow.shouldFailOver() {
 			t.Error("failed over after only a second of the first connection attempt")
+		}
+		if time.Sleep(time.Minute); slow.shouldFailOver() {
+			t.Error("cut a slow login short")
+		}
+		if slow.setConnErr(errors.New("timed out")); !slow.shouldFailOver() {
+			t.Error("no failover after the attempt has failed")
 		}
 	})
 }

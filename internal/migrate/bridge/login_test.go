@@ -25,7 +25,7 @@ func TestLoginAfterKeyChange(t *testing.T) {
 		}
 	}))
 	defer remote.Close()
-	s, err := newSession(Config{Logger: slog.New(slog.DiscardHandler), ProcessID: func() string { return "" }}, Settings{To: remote.URL, User: "u", Password: "p"}, 0)
+	s, err := New(Config{Logger: slog.New(slog.DiscardHandler), ProcessID: func() string { return "" }}).newSession(Settings{To: remote.URL, User: "u", Password: "p"}, 0)
 	if err != nil {
 		t.Fatal(err)
 	}

@@ -14,7 +14,7 @@ import (
 )
 
 // A persistent instance that an application has registered locally becomes a record on the remote.
-// The leader creates and withdraws these records.
+// The leader creates and withdraws these records, as far as the syncer permits; see instances.go.
 
 const (
 	maxTakeovers       = 8                // concurrent takeovers
@@ -46,13 +46,14 @@ func (s *session) syncRecords(ctx context.Context, key naming.Key, svc *service,
 			r.retryAt = s.cfg.Clock.Now().Add(pause)
 		}
 	}
-	if !r.idle() {
+	permit := s.syncer.permits(key)
+	if !r.idle() || permit == nil {
 		return
 	}
 	var changes []recordChange
-	for _, r := range svc.rules.Records(view) {
+	for _, r := range svc.rules.Records(view, permit) {
 		if !r.Delete {
-			r.Instance = svc.rules.Marked(r.Instance)
+			r.Instance = services.Marked(r.Instance, s.mark)
 		}
 		if r.Shared {
 			s.takeOver(ctx, key, r.Instance)

@@ -5,9 +5,9 @@ import (
 	"fmt"
 	"maps"
 	"slices"
+	"sync"
 
-	"nactor/internal/configs"
-	"nactor/internal/migrate/bridge/configrules"
+	"nactor/internal/migrate/bridge/merge"
 	"nactor/internal/migrate/bridge/services"
 	"nactor/internal/naming"
 )
@@ -41,44 +41,77 @@ func (p *PreviewList) add(name string) {
 
 // Preview is a dry run of [Bridge.Set]: it compares both sides and changes nothing.
 func (b *Bridge) Preview(ctx context.Context, body []byte) (out Preview, err error) {
-	s, err := b.probe(ctx, body)
+	settings, err := b.parseSettings(body)
+	if err != nil {
+		return out, err
+	}
+	s, err := b.probe(ctx, settings)
 	if err != nil {
 		return out, err
 	}
 	defer s.server.Close()
 	out.Version = s.server.Version()
-	if err := s.previewServices(ctx, &out); err != nil {
+	keys, err := s.server.API.Keys(ctx)
+	if err == nil {
+		err = s.previewServices(ctx, keys, &out)
+	}
+	if err != nil {
 		return out, naming.Unavailable("list the services of the remote server: %w", err)
 	}
-	remote, _, err := s.server.API.Checksums(ctx, s.localNamespaces())
-	if err != nil {
+	if err := s.previewConfigs(ctx, keys, &out); err != nil {
 		return out, naming.Unavailable("list the configs of the remote server: %w", err)
-	}
-	local, remote := s.selectedSums(remote)
-	c := &configSyncer{session: s}
-	if err := c.loadBaseline(); err != nil {
-		return out, err
-	}
-	c.pruneInherited(local, remote)
-	for _, step := range configrules.Compare(c.baseline, local, remote) {
-		_, exists := local[step.Key]
-		switch {
-		case step.Action == configrules.Push:
-			out.ConfigsRemote.add(step.Key.String())
-		case step.Action == configrules.Pull && exists, step.Action == configrules.Conflict:
-			out.ConfigsReplaced.add(step.Key.String())
-		case step.Action == configrules.Pull:
-			out.ConfigsLocal.add(step.Key.String())
-		}
 	}
 	return out, nil
 }
 
-func (s *session) previewServices(ctx context.Context, out *Preview) error {
-	keys, err := s.server.API.Keys(ctx)
+// previewConfigs adds the configs whose content would be copied. It reads only those whose listed
+// checksums differ.
+func (s *session) previewConfigs(ctx context.Context, services []naming.Key, out *Preview) error {
+	c, err := s.newComparer(ctx)
 	if err != nil {
 		return err
 	}
+	var namespaces []string
+	for _, key := range services {
+		namespaces = append(namespaces, key.Namespace)
+	}
+	c.discovery = c.api.Discover(ctx)
+	if err := c.list(ctx, namespaces); err != nil {
+		return err
+	}
+	if seeded, err := c.seeded(); err != nil {
+		return err
+	} else if !seeded {
+		c.seed()
+	}
+	subjects := slices.DeleteFunc(slices.SortedFunc(maps.Keys(c.configSubjects()), subject.compare), func(s subject) bool {
+		e := c.cfg.Contents.Configs.Entry(s.configKey())
+		return e != nil && e.Main != nil && e.Main.MD5 == c.listing.configs[s.configKey()].MD5
+	})
+	var mu sync.Mutex
+	plans, errs := map[subject]merge.Plan{}, slices.Collect(maps.Values(c.listing.failed))
+	forEach(ctx, subjects, func(s subject) {
+		objects, err := c.inspect(ctx, s)
+		mu.Lock()
+		defer mu.Unlock()
+		if errs = append(errs, err); err == nil && objects[0].unreadable == nil {
+			plans[s] = merge.Merge(c.baseline.get(s, "").Base, objects[0].State)
+		}
+	})
+	for _, s := range subjects {
+		switch p := plans[s]; {
+		case p.Action == merge.CreateLocal:
+			out.ConfigsLocal.add(s.configKey().String())
+		case slices.Contains(p.Pull, fieldContent):
+			out.ConfigsReplaced.add(s.configKey().String())
+		case slices.Contains(p.Push, fieldContent):
+			out.ConfigsRemote.add(s.configKey().String())
+		}
+	}
+	return firstError(append(errs, ctx.Err()))
+}
+
+func (s *session) previewServices(ctx context.Context, keys []naming.Key, out *Preview) error {
 	remote := map[naming.Key][]*naming.Instance{}
 	seen := map[string]bool{}
 	for _, key := range keys {
@@ -117,36 +150,4 @@ func (s *session) previewServices(ctx context.Context, out *Preview) error {
 		}
 	}
 	return nil
-}
-
-// selectedSums returns the checksums of the selected configs on both sides. The argument holds all
-// of the remote's checksums and is filtered in place.
-func (s *session) selectedSums(all configrules.Sums) (local, remote configrules.Sums) {
-	local = configrules.Sums{}
-	for _, name := range s.cfg.Contents.Configs.Names() {
-		if sum := s.localSum(name.Key); sum != "" && name.Variant == configs.Main && s.settings.selectsConfig(name.Key) {
-			local[name.Key] = sum
-		}
-	}
-	maps.DeleteFunc(all, func(k configs.Key, _ string) bool { return !s.settings.selectsConfig(k) })
-	return local, all
-}
-
-// localNamespaces returns the namespaces of the selected local configs.
-func (s *session) localNamespaces() map[string]bool {
-	used := map[string]bool{}
-	for _, name := range s.cfg.Contents.Configs.Names() {
-		if s.settings.selectsConfig(name.Key) {
-			used[name.Namespace] = true
-		}
-	}
-	return used
-}
-
-// localSum returns the checksum of a local config, or "" if it does not exist.
-func (s *session) localSum(k configs.Key) string {
-	if e := s.cfg.Contents.Configs.Entry(k); e != nil && e.Main != nil {
-		return e.Main.MD5
-	}
-	return ""
 }

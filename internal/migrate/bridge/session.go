@@ -3,6 +3,7 @@ package bridge
 import (
 	"context"
 	"errors"
+	"maps"
 	"slices"
 	"sync"
 	"time"
@@ -14,9 +15,10 @@ import (
 )
 
 const (
-	discoverInterval = time.Second // between listings of the remote's services
-	retryInterval    = time.Second // after a failure
-	maxInFlight      = 64          // concurrent local commands, and remote writes
+	discoverInterval   = time.Second // between listings of the remote's services
+	retryInterval      = time.Second // after a failure
+	maxInFlight        = 64          // concurrent local commands, and remote writes
+	connErrLogInterval = time.Minute
 	// minLoginInterval limits how often a denied request causes a new login.
 	minLoginInterval = 5 * time.Second
 )
@@ -42,10 +44,12 @@ type session struct {
 	ownerEpoch  int                  // incremented when services may have new owners
 	wake        wake.Signal
 	connErr     error     // nil while the publisher is connected
+	failed      bool      // connErr is from this session's server
 	failoverAt  time.Time // when to try the next server if still disconnected
+	loggedAt    time.Time // when connErr was last logged
 
 	publisher nacos.Publisher
-	configs   *configSyncer // nil unless this node is the leader
+	syncer    *syncer // nil unless this node is the leader
 
 	// The remaining fields are owned by run.
 	published map[naming.Key][]*naming.Instance
@@ -81,13 +85,23 @@ type service struct {
 	nextSync   naming.Instant
 
 	records recordSync
+	// The states of both sides that the syncer has been notified of.
+	view *naming.View
+	list []*naming.Instance
 }
 
 var errConnecting = errors.New("connecting to the remote server")
 
 // newSession returns a session with the remote server at serverIndex.
-func newSession(cfg Config, settings Settings, serverIndex int) (*session, error) {
-	server, err := nacos.New(settings.serverOptions(serverIndex))
+func (b *Bridge) newSession(settings Settings, serverIndex int) (*session, error) {
+	cfg, options := b.cfg, settings.serverOptions(serverIndex)
+	b.mu.Lock()
+	if login := [3]string{settings.To, settings.User, settings.Password}; login != b.tokenLogin {
+		b.token, b.tokenLogin = &nacos.Token{}, login
+	}
+	options.Token = b.token
+	b.mu.Unlock()
+	server, err := nacos.New(options)
 	return &session{cfg: cfg, settings: settings, server: server, mirrorClient: naming.MirrorClient(cfg.ProcessID()), sem: make(chan struct{}, maxInFlight), recordSem: make(chan struct{}, maxInFlight), takeoverSem: make(chan struct{}, maxTakeovers), rejected: map[naming.Key]error{}, connErr: errConnecting, discoverErr: errConnecting, failoverAt: time.Now().Add(connectTimeout),
 		pending: map[naming.Key]*serviceUpdate{}, namespaces: map[string]namespaceState{}, wake: wake.New()}, err
 }
@@ -146,6 +160,23 @@ func (s *session) setConnected(namespace string, up bool) {
 	s.mu.Unlock()
 	s.cfg.Logger.Info("connection to the remote server changed", "namespace", namespace, "connected", up)
 	s.enqueueAll()
+}
+
+// connectionEpoch returns a number that grows whenever a watch connection is lost.
+func (s *session) connectionEpoch() (epoch int) {
+	s.mu.Lock()
+	defer s.mu.Unlock()
+	for _, ns := range s.namespaces {
+		epoch += ns.epoch - 1
+	}
+	return epoch
+}
+
+// remoteNamespaces returns the namespaces of the remote's services.
+func (s *session) remoteNamespaces() []string {
+	s.mu.Lock()
+	defer s.mu.Unlock()
+	return slices.Collect(maps.Keys(s.namespaces))
 }
 
 // enqueueAll schedules all local services for syncing.
@@ -227,7 +258,12 @@ func (s *session) setConnErr(err error) {
 		}
 		s.failoverAt = time.Now().Add(timeout)
 	}
-	s.connErr = err
+	if s.connErr, s.failed = err, err != nil; err == nil {
+		s.loggedAt = time.Time{}
+	} else if time.Since(s.loggedAt) > connErrLogInterval && !errors.Is(err, context.Canceled) {
+		s.loggedAt = time.Now()
+		s.cfg.Logger.Warn("the bridge is not connected to the remote server; retrying", "err", err)
+	}
 }
 
 // shouldFailOver reports whether the session has been disconnected for so long that the next remote
@@ -235,7 +271,7 @@ func (s *session) setConnErr(err error) {
 func (s *session) shouldFailOver() bool {
 	s.mu.Lock()
 	defer s.mu.Unlock()
-	return s.connErr != nil && time.Now().After(s.failoverAt) && len(s.settings.addresses()) > 1
+	return s.failed && time.Now().After(s.failoverAt) && len(s.settings.addresses()) > 1
 }
 
 // withdraw deregisters the copies on the remote.
@@ -278,6 +314,9 @@ func (s *session) park() {
 // ctx is done first.
 func (s *session) connect(ctx context.Context) bool {
 	for {
+		s.mu.Lock()
+		s.failed = false
+		s.mu.Unlock()
 		err := s.server.Handshake(ctx)
 		if err == nil {
 			err = s.checkNoRemoteBridge(ctx)
@@ -326,7 +365,7 @@ func (s *session) startPublisher(ctx context.Context) {
 func (s *session) startLeading(ctx context.Context, leader bool) (stop func()) {
 	s.watcher, s.services = nil, nil
 	s.mu.Lock()
-	s.configs, s.namespaces = nil, map[string]namespaceState{}
+	s.syncer, s.namespaces = nil, map[string]namespaceState{}
 	s.mu.Unlock()
 	if !leader {
 		return func() {}
@@ -337,9 +376,9 @@ func (s *session) startLeading(ctx context.Context, leader bool) (stop func()) {
 	}
 	watcher := s.server.NewWatcher(ctx, s)
 	s.watcher, s.services = watcher, map[naming.Key]*service{}
-	syncer := &configSyncer{session: s}
+	syncer := newSyncer(s)
 	s.mu.Lock()
-	s.configs = syncer
+	s.syncer = syncer
 	s.mu.Unlock()
 	var wg sync.WaitGroup
 	wg.Go(func() { s.discoverServices(ctx, watcher) })
@@ -409,6 +448,12 @@ func (s *session) syncService(ctx context.Context, key naming.Key, update *servi
 	}
 	if update.done {
 		svc.busy = false
+	}
+	if view != svc.view || update.listed && !(s.server.OverHTTP && slices.EqualFunc(update.list, svc.list, sameCopy)) { // 1.x is polled
+		if svc.view = view; update.listed {
+			svc.list = update.list
+		}
+		s.syncer.touch(key)
 	}
 	s.syncRecords(ctx, key, svc, update, view)
 	if update.failed {

@@ -46,9 +46,26 @@ func (s Settings) selects(key naming.Key) bool {
 	return s.On() && matches(s.Namespaces, key.Namespace) && matches(s.Groups, key.Group) && matches(s.Services, key.Name)
 }
 
-// selectsConfig reports whether a config is synced. A service filter turns config sync off.
+// selectsNamespace reports whether a namespace of configs is synced. A service filter turns config
+// sync off.
+func (s Settings) selectsNamespace(id string) bool {
+	return len(s.Services) == 0 && matches(s.Namespaces, cmp.Or(id, naming.DefaultNamespace))
+}
+
+// selectsConfig reports whether a config is synced.
 func (s Settings) selectsConfig(k configs.Key) bool {
-	return len(s.Services) == 0 && matches(s.Namespaces, cmp.Or(k.Namespace, naming.DefaultNamespace)) && matches(s.Groups, k.Group)
+	return s.selectsNamespace(k.Namespace) && matches(s.Groups, k.Group)
+}
+
+// selectsObject reports whether a part of a subject is synced.
+func (s Settings) selectsObject(o subject, part string) bool {
+	switch o.Kind {
+	case KindConfig:
+		return s.selectsConfig(o.configKey())
+	case KindInstance:
+		return s.selects(o.serviceKey())
+	}
+	return s.selectsNamespace(part)
 }
 
 func matches(patterns []string, name string) bool {

@@ -4,10 +4,7 @@ import (
 	"context"
 	"crypto/rand"
 	"encoding/json"
-	"errors"
 	"fmt"
-	"net/http"
-	"slices"
 	"strings"
 
 	"nactor/internal/migrate/bridge/nacos"
@@ -36,9 +33,13 @@ type Status struct {
 	Configs   int      `json:"configurations"`
 	Conflicts []string `json:"conflicts,omitempty"` // recent conflicts and their winners, newest last
 	Missing   int      `json:"missing,omitempty"`   // configs missing on the remote that await a decision
+
+	// Differences are those that the sync has found and not resolved, truncated. Only
+	// [Bridge.Verify] can tell that there are no others.
+	Differences []Difference `json:"differences,omitempty"`
 }
 
-// maxRemaining limits the length of [Status.Remaining].
+// maxRemaining limits the length of [Status.Remaining] and [Status.Differences].
 const maxRemaining = 100
 
 // Status returns the bridge's status. leader is the address of its leader, or "" for this node.
@@ -48,6 +49,9 @@ func (b *Bridge) Status(leader string) (Status, error) {
 		return Status{}, err
 	}
 	out := Status{On: true, ID: settings.ID, To: settings.To, User: settings.User, Namespaces: settings.Namespaces, Groups: settings.Groups, Services: settings.Services, Leader: leader}
+	if out.Conflicts, err = readConflicts(b.cfg.Documents, settings); err != nil {
+		return out, err
+	}
 	for key := range b.cfg.Views.Services("") {
 		view := b.cfg.Views.View(key)
 		if view == nil || !settings.selects(key) {
@@ -68,25 +72,15 @@ func (b *Bridge) Status(leader string) (Status, error) {
 	if s := b.current(); s != nil {
 		out.Version, out.Problem = s.server.Version(), s.problem()
 		s.mu.Lock()
-		c := s.configs
+		syncer := s.syncer
 		s.mu.Unlock()
-		if c != nil {
-			c.fillStatus(&out)
+		if syncer != nil {
+			syncer.fillStatus(&out)
 		}
 	} else if leader == "" {
 		out.Problem = errConnecting.Error()
 	}
 	return out, nil
-}
-
-// fillStatus adds the state of config sync to a status.
-func (c *configSyncer) fillStatus(out *Status) {
-	c.mu.Lock()
-	defer c.mu.Unlock()
-	out.Configs, out.Conflicts, out.Missing = c.localCount, slices.Clone(c.conflicts), c.undecided
-	if c.lastErr != nil && out.Problem == "" {
-		out.Problem = c.lastErr.Error()
-	}
 }
 
 // problem returns why the two sides are out of sync, or "" if they are in sync.
@@ -124,33 +118,43 @@ func (b *Bridge) Set(ctx context.Context, body []byte) error {
 	if json.Unmarshal(body, &request) == nil && request.Missing != "" {
 		return b.resolveMissing(ctx, request.Missing)
 	}
-	s, err := b.probe(ctx, body)
+	settings, err := b.parseSettings(body)
+	if err != nil {
+		return err
+	}
+	s, err := b.probe(ctx, settings)
 	if err != nil {
 		return err
 	}
 	s.server.Close()
-	current, err := b.Settings()
-	if err != nil {
-		return err
-	}
-	if s.settings.ID = current.ID; !current.sameRemote(s.settings) {
-		s.settings.ID = rand.Text()
-	}
-	return b.put(ctx, s.settings)
+	return b.put(ctx, settings)
 }
 
-// probe parses settings and returns a session with the first remote server that is reachable.
-func (b *Bridge) probe(ctx context.Context, body []byte) (*session, error) {
-	var settings Settings
+// parseSettings parses the settings in a request, and assigns their ID.
+func (b *Bridge) parseSettings(body []byte) (settings Settings, err error) {
 	if err := json.Unmarshal(body, &settings); err != nil {
-		return nil, naming.Invalid("invalid bridge settings: %v", err)
+		return settings, naming.Invalid("invalid bridge settings: %v", err)
 	}
 	if !settings.On() {
-		return nil, naming.Invalid("the address of the remote server is missing")
+		return settings, naming.Invalid("the address of the remote server is missing")
 	}
-	var errs []error
+	return b.withID(settings)
+}
+
+// withID assigns the ID of the running bridge if that has the same remote, and otherwise a new one.
+func (b *Bridge) withID(settings Settings) (Settings, error) {
+	current, err := b.Settings()
+	if settings.ID = current.ID; !current.sameRemote(settings) {
+		settings.ID = rand.Text()
+	}
+	return settings, err
+}
+
+// probe returns a session with the first remote server that is reachable.
+func (b *Bridge) probe(ctx context.Context, settings Settings) (*session, error) {
+	var reasons []string
 	for i := range settings.addresses() {
-		s, err := newSession(b.cfg, settings, i)
+		s, err := b.newSession(settings, i)
 		if err != nil {
 			return nil, naming.Invalid("%v", err)
 		}
@@ -158,20 +162,17 @@ func (b *Bridge) probe(ctx context.Context, body []byte) (*session, error) {
 		if err == nil {
 			_, err = s.server.API.Keys(ctx)
 		}
-		if statusErr, ok := errors.AsType[*nacosclient.StatusError](err); ok && statusErr.Status == http.StatusForbidden && settings.User == "" {
+		if nacosclient.Denied(err) && settings.User == "" {
 			err = fmt.Errorf("the remote server requires authentication; specify one of its administrators with --user: %w", err)
 		}
 		if err == nil {
 			return s, nil
 		}
-		errs = append(errs, err)
+		reasons = append(reasons, err.Error())
 		s.server.Close()
 	}
-	return nil, naming.Rejected("cannot use the remote server: %v", errors.Join(errs...))
+	return nil, naming.Rejected("cannot use the remote server: %s", strings.Join(reasons, "; "))
 }
-
-// Stop stops the bridge. The instances that it has registered are removed from both sides.
-func (b *Bridge) Stop(ctx context.Context) error { return b.put(ctx, Settings{}) }
 
 func (b *Bridge) put(ctx context.Context, settings Settings) error {
 	body, err := json.Marshal(settings)

@@ -3,11 +3,9 @@ package nacos
 import (
 	"context"
 	"encoding/json"
-	"errors"
 	"fmt"
 	"net/http"
 	"net/url"
-	"strings"
 	"sync"
 	"time"
 
@@ -237,7 +235,7 @@ const codeNotFound = 20404
 // syncCopy creates, renews or deletes the record of a copy. It reports whether the bridge owns the
 // resulting record.
 func (s *Server) syncCopy(ctx context.Context, task copyTask) (owned bool, err error) {
-	query := instanceParams(task.key, task.in)
+	query := api.InstanceParams(task.key, task.in, false)
 	// An application that was killed leaves its remote record behind, and the bridge's heartbeats
 	// would keep that stale record alive forever. So the record is checked, and overwritten if it
 	// differs.
@@ -274,7 +272,7 @@ func (s *Server) syncCopy(ctx context.Context, task copyTask) (owned bool, err e
 			return task.owned, nil
 		}
 	}
-	query = registerParams(task.key, task.in)
+	query = api.InstanceParams(task.key, task.in, true)
 	query.Set("app", appMark)
 	_, err = s.Send(ctx, http.MethodPost, "/v1/ns/instance", query)
 	return err == nil, err
@@ -284,7 +282,7 @@ func (s *Server) syncCopy(ctx context.Context, task copyTask) (owned bool, err e
 func (s *Server) lookupRecord(ctx context.Context, key naming.Key, in *naming.Instance) (found *naming.Instance, owned bool, err error) {
 	body, err := s.Get(ctx, "/v1/ns/catalog/instances", url.Values{"namespaceId": {key.Namespace}, "serviceName": {key.Grouped()}, "clusterName": {in.Cluster},
 		"pageNo": {"1"}, "pageSize": {maxPageSize}})
-	if statusErr, ok := errors.AsType[*api.StatusError](err); ok && strings.Contains(statusErr.Reason, "not found") {
+	if api.ServiceNotFound(err, key) {
 		return nil, false, nil
 	}
 	if err != nil {

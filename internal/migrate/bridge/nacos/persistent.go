@@ -21,8 +21,8 @@ const ListLag = time.Second
 // ErrConcurrentChange means that someone else has just changed the record.
 var ErrConcurrentChange = errors.New("another client is registering it on the remote server")
 
-// WriteRecord registers a persistent instance, or deregisters it if remove is set. It changes an
-// existing record only if isOwn returns true for the record's metadata.
+// WriteRecord registers a persistent instance, or deregisters it if remove is set. It never
+// replaces a record, and removes one only if isOwn returns true for the record's metadata.
 func (s *Server) WriteRecord(ctx context.Context, key naming.Key, in *naming.Instance, remove bool, isOwn func(naming.Metadata) bool) error {
 	modTime, err := s.lastModified(ctx, in)
 	if err != nil {
@@ -39,7 +39,7 @@ func (s *Server) WriteRecord(ctx context.Context, key naming.Key, in *naming.Ins
 	if err != nil {
 		return err
 	}
-	if existing := find(all, in); existing == nil && remove || existing != nil && !isOwn(existing.Metadata) {
+	if existing := find(all, in); remove != (existing != nil) || remove && !isOwn(existing.Metadata) {
 		return nil
 	}
 	latest, err := s.lastModified(ctx, in)
@@ -50,11 +50,9 @@ func (s *Server) WriteRecord(ctx context.Context, key naming.Key, in *naming.Ins
 		return ErrConcurrentChange
 	}
 	if remove {
-		_, err = s.Send(ctx, http.MethodDelete, "/v1/ns/instance", instanceParams(key, in))
-	} else {
-		_, err = s.Send(ctx, http.MethodPost, "/v1/ns/instance", registerParams(key, in))
+		return s.API.WriteInstance(ctx, http.MethodDelete, key, in)
 	}
-	return err
+	return s.API.WriteInstance(ctx, http.MethodPost, key, in)
 }
 
 // The poll interval and timeout of TakeOver. Lists reflect a change only after half a second, so
@@ -76,7 +74,7 @@ func (s *Server) TakeOver(ctx context.Context, key naming.Key, in *naming.Instan
 	for deadline := time.Now().Add(takeoverTimeout); time.Now().Before(deadline) && stillNeeded(); {
 		exists, err := s.hasRecord(ctx, key, in)
 		if err == nil && !exists && stillNeeded() {
-			_, _ = s.Send(ctx, http.MethodPost, "/v1/ns/instance", registerParams(key, in)) // on failure, the next list triggers a regular write
+			_ = s.API.WriteInstance(ctx, http.MethodPost, key, in) // on failure, the next list triggers a regular write
 			return
 		}
 		select {

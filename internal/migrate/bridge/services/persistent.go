@@ -20,10 +20,10 @@ type records struct {
 // reset clears the state that depends on the connection.
 func (r *records) reset() { r.listed, r.requested, r.shared = false, nil, nil }
 
-// Marked returns a copy of an instance with the bridge's mark.
-func (s *Service) Marked(in *naming.Instance) *naming.Instance {
+// Marked returns a copy of an instance with a bridge's mark.
+func Marked(in *naming.Instance, mark string) *naming.Instance {
 	out := *in
-	out.Metadata = in.Metadata.Merge(naming.MetadataOf(map[string]string{naming.MetaBridge: s.Mark}))
+	out.Metadata = in.Metadata.Merge(naming.MetadataOf(map[string]string{naming.MetaBridge: mark}))
 	return &out
 }
 
@@ -52,9 +52,19 @@ type Record struct {
 	Shared bool
 }
 
-// Records returns the changes that the remote's records need. Each change is returned only once,
-// unless [Service.Failed] is called.
-func (s *Service) Records(view *naming.View) (out []Record) {
+// Permit says what the bridge may do with the record of a local instance.
+type Permit int
+
+// The permits.
+const (
+	MayNot      Permit = iota // whatever has happened to the record, a person has done it
+	MayCreate                 // create a marked record
+	MayTakeOver               // also replace the application's record when that is deregistered
+)
+
+// Records returns the records to create and delete on the remote; updating them is up to the merge.
+// Each change is returned only once, unless [Service.Failed] is called.
+func (s *Service) Records(view *naming.View, permit func(*naming.Instance) Permit) (out []Record) {
 	if !s.listed {
 		return nil
 	}
@@ -65,14 +75,19 @@ func (s *Service) Records(view *naming.View) (out []Record) {
 		}
 		h := hostOf(in)
 		local[h] = in
-		if r := s.remote[h]; r != nil && !r.retained && (!r.marked || sameRecord(r.Instance, in)) {
-			if !r.marked && !s.shared[h] {
+		may := permit(in)
+		if may == MayNot {
+			delete(s.requested, h)
+			continue
+		}
+		if r := s.remote[h]; r != nil && !r.retained && (!r.marked || r.Cluster == in.Cluster) {
+			if !r.marked && !s.shared[h] && may == MayTakeOver {
 				s.markShared(h)
 				out = append(out, Record{Instance: in, Shared: true})
 			}
 			continue
 		}
-		if req := s.requested[h]; req == nil || !sameRecord(req, in) {
+		if req := s.requested[h]; req == nil || req.Cluster != in.Cluster {
 			s.setRequested(h, in)
 			out = append(out, Record{Instance: in})
 		}
@@ -120,13 +135,8 @@ func (s *Service) Failed() { s.requested = nil }
 func (s *Service) dropConfirmed(before map[host]*remoteInstance) {
 	for h := range s.requested {
 		prev, cur := before[h], s.remote[h]
-		if (prev == nil) != (cur == nil) || prev != nil && (cur.retained || prev.marked != cur.marked || !sameRecord(prev.Instance, cur.Instance)) {
+		if (prev == nil) != (cur == nil) || prev != nil && (cur.retained || prev.marked != cur.marked || prev.Cluster != cur.Cluster) {
 			delete(s.requested, h)
 		}
 	}
-}
-
-// sameRecord compares two records except for health, which each side checks itself.
-func sameRecord(a, b *naming.Instance) bool {
-	return a.Cluster == b.Cluster && a.Weight == b.Weight && a.Enabled == b.Enabled && a.Metadata.Equal(b.Metadata)
 }

@@ -277,7 +277,7 @@ func (w *simulation) step() {
 		w.commands++
 		w.do(cmd)
 	}
-	for _, r := range w.bridge.Records(w.local.View()) {
+	for _, r := range w.bridge.Records(w.local.View(), func(*naming.Instance) Permit { return MayTakeOver }) {
 		w.after(latency, func() {
 			existing := w.remote[r.IP][0]
 			switch {
@@ -286,7 +286,7 @@ func (w *simulation) step() {
 			case r.Delete:
 				w.put(r.IP, 0, nil)
 			default:
-				w.put(r.IP, 0, w.bridge.Marked(r.Instance))
+				w.put(r.IP, 0, Marked(r.Instance, w.bridge.Mark))
 			}
 		})
 	}

@@ -3,6 +3,7 @@ package nacostest
 import (
 	"encoding/json"
 	"net/http"
+	"slices"
 )
 
 // host is an instance in the service catalog.
@@ -53,4 +54,36 @@ func (n *Nacos) services(namespace string) (brief, full []map[string]any) {
 		full = append(full, map[string]any{"serviceName": s.Name, "groupName": s.Group, "clusterMap": clusters})
 	}
 	return brief, full
+}
+
+var tcpChecker = map[string]string{"type": "TCP"}
+
+// clusters returns the clusters of a service, and whether it exists.
+func (n *Nacos) clusters(s Service) (names []string, exists bool) {
+	n.mu.Lock()
+	defer n.mu.Unlock()
+	all, exists := n.listed[s]
+	if n.is1() {
+		all, exists = n.recordInstances(s), n.records[s] != nil
+	}
+	for _, in := range all {
+		if !slices.Contains(names, in.Cluster) {
+			names = append(names, in.Cluster)
+		}
+	}
+	return names, exists
+}
+
+func (n *Nacos) catalogService(w http.ResponseWriter, r *http.Request) {
+	s, _ := instanceOf(r)
+	names, exists := n.clusters(s)
+	if !exists {
+		http.Error(w, "service "+s.Group+"@@"+s.Name+" is not found!", http.StatusNotFound)
+		return
+	}
+	var clusters []map[string]any
+	for _, name := range names {
+		clusters = append(clusters, map[string]any{"name": name, "healthChecker": tcpChecker, "defaultCheckPort": 80, "useIPPort4Check": true})
+	}
+	writeJSON(w, map[string]any{"clusters": clusters})
 }

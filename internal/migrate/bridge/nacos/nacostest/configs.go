@@ -2,218 +2,277 @@ package nacostest
 
 import (
 	"crypto/md5"
+	"encoding/base64"
 	"encoding/hex"
-	"encoding/json"
-	"net/http"
+	"fmt"
+	"maps"
+	"slices"
 	"strconv"
 	"strings"
 	"sync"
 	"time"
 )
 
-type configKey struct{ tenant, group, dataID string }
+// The config store has these quirks:
+//   - Gray releases are not listed. Since 2.5 the history has them under their gray name: "beta", or
+//     "tag_" and the tag. They survive the deletion of their config.
+//   - Modification times are eight hours early, as with the shipped db.url and a database in UTC.
+//   - Since 2.1 it has an encryption plugin for data IDs that start with "cipher-". Only gRPC returns
+//     the ciphertext, but checksums are those of the ciphertext. After a restart, it returns gray
+//     releases without their data key until they are published again.
 
-// Config is a config as Nacos returns it.
+const (
+	beta         = "beta"
+	tagPrefix    = "tag_"
+	timeZoneSkew = 8 * time.Hour
+)
+
+// configKey identifies a config, or with gray set, one of its gray releases.
+type configKey struct{ tenant, group, dataID, gray string }
+
+func (k configKey) with(gray string) configKey { k.gray = gray; return k }
+
+// Config is a config or gray release, in the form of the v1 API.
 type Config struct {
 	Tenant     string `json:"tenant"`
 	Group      string `json:"group"`
 	DataID     string `json:"dataId"`
-	Content    string `json:"content"`
+	Content    string `json:"content,omitempty"`
+	MD5        string `json:"md5,omitempty"`
+	DataKey    string `json:"encryptedDataKey"`
 	Type       string `json:"type"`
-	Desc       string `json:"desc"`
-	ConfigTags string `json:"configTags"`
+	AppName    string `json:"appName"`
+	Desc       string `json:"desc,omitempty"`
+	Use        string `json:"use,omitempty"`
+	ConfigTags string `json:"configTags,omitempty"`
+	BetaIPs    string `json:"betaIps,omitempty"`
 	ModifyTime int64  `json:"modifyTime"`
+
+	reloaded bool // at a restart
 }
+
+type historyEntry struct {
+	ID          string `json:"id"`
+	OpType      string `json:"opType"`
+	PublishType string `json:"publishType,omitempty"`
+	GrayName    string `json:"grayName,omitempty"`
+}
+
+// Namespace is a created namespace.
+type Namespace struct{ Name, Desc string }
 
 type configStore struct {
-	mu      sync.Mutex
-	all     map[configKey]*Config
-	removed map[configKey]bool // the latest history entry is a deletion
-	created []string           // IDs of the created namespaces
+	version string
 
-	encrypts  bool
-	readDelay time.Duration
-
-	grays  map[configKey]map[string]grayRelease // by name
-	writes int
+	mu         sync.Mutex
+	all        map[configKey]Config
+	history    map[configKey][]historyEntry // newest first
+	namespaces map[string]Namespace
+	writes     int
 }
 
-// PutConfig publishes a config in the public namespace, as a client would.
-func (n *Nacos) PutConfig(dataID, content string) {
-	n.configs.put(&Config{Group: "g", DataID: dataID, Content: content, Type: "text"})
+// testKey returns the key of a config in group "g". The name is a data ID, or "namespace/dataId".
+func testKey(name, gray string) configKey {
+	if tenant, dataID, ok := strings.Cut(name, "/"); ok {
+		return configKey{tenant, "g", dataID, gray}
+	}
+	return configKey{"", "g", name, gray}
 }
 
-// SlowConfigs delays each read of a single config by d.
-func (n *Nacos) SlowConfigs(d time.Duration) {
-	n.configs.mu.Lock()
-	defer n.configs.mu.Unlock()
-	n.configs.readDelay = d
+// PutConfig publishes a config as a client would, which clears its description. The name is a data
+// ID in the public namespace, or "namespace/dataId".
+func (n *Nacos) PutConfig(name, content string) {
+	n.configs.put(testKey(name, ""), Config{Content: content, Type: "text"})
 }
 
-// RemoveConfig deletes a config. If lost is set, it leaves no trace in the history.
-func (n *Nacos) RemoveConfig(dataID string, lost bool) {
-	n.configs.remove(configKey{"", "g", dataID}, lost)
+// EditConfig changes a config as an operator would in the console.
+func (n *Nacos) EditConfig(name string, edit func(*Config)) {
+	x := n.Config(name)
+	edit(x)
+	n.configs.put(testKey(name, ""), *x)
 }
 
-// Config returns a config, or nil if it does not exist.
-func (n *Nacos) Config(dataID string) *Config {
-	n.configs.mu.Lock()
-	defer n.configs.mu.Unlock()
-	return n.configs.all[configKey{"", "g", dataID}]
+// RemoveConfig deletes a config. If lost is set, its history and gray releases vanish too.
+func (n *Nacos) RemoveConfig(name string, lost bool) {
+	c, k := &n.configs, testKey(name, "")
+	if !lost {
+		c.remove(k)
+		return
+	}
+	c.mu.Lock()
+	defer c.mu.Unlock()
+	maps.DeleteFunc(c.all, func(other configKey, _ Config) bool { return other.with("") == k })
+	delete(c.history, k)
 }
 
-// ConfigWrites returns the number of config writes so far.
+// Config returns a config as it is stored, or nil if it does not exist.
+func (n *Nacos) Config(name string) *Config { return n.configs.get(testKey(name, "")) }
+
+// PutGray publishes a gray release, as an operator would. Empty content deletes it.
+func (n *Nacos) PutGray(name, gray, content, ips string) {
+	if content == "" {
+		n.configs.remove(testKey(name, gray))
+	} else {
+		n.configs.put(testKey(name, gray), Config{Content: content, BetaIPs: ips})
+	}
+}
+
+// Gray returns the stored content and the beta IPs of a gray release, or "" if it does not exist.
+func (n *Nacos) Gray(name, gray string) string {
+	if x := n.configs.get(testKey(name, gray)); x != nil {
+		return strings.TrimSpace(x.Content + " " + x.BetaIPs)
+	}
+	return ""
+}
+
+// ConfigWrites returns the number of writes to configs and gray releases so far.
 func (n *Nacos) ConfigWrites() int {
 	n.configs.mu.Lock()
 	defer n.configs.mu.Unlock()
 	return n.configs.writes
 }
 
-func (c *configStore) put(x *Config) {
-	c.mu.Lock()
-	defer c.mu.Unlock()
-	x.ModifyTime = clock().UnixMilli()
-	k := configKey{x.Tenant, x.Group, x.DataID}
-	c.all[k] = x
-	delete(c.removed, k)
-	c.writes++
+// PutNamespace creates or updates a namespace. The zero Namespace deletes it.
+func (n *Nacos) PutNamespace(id string, ns Namespace) {
+	n.configs.mu.Lock()
+	defer n.configs.mu.Unlock()
+	if n.configs.namespaces[id] = ns; ns == (Namespace{}) {
+		delete(n.configs.namespaces, id)
+	}
 }
 
-func (c *configStore) remove(k configKey, lost bool) {
+// Namespace returns a namespace, or the zero Namespace.
+func (n *Nacos) Namespace(id string) Namespace {
+	n.configs.mu.Lock()
+	defer n.configs.mu.Unlock()
+	return n.configs.namespaces[id]
+}
+
+// DataKey is the key with which the server encrypts configs.
+const DataKey = "data-key"
+
+// Encrypt returns the ciphertext of content.
+func Encrypt(content string) string { return base64.StdEncoding.EncodeToString([]byte(content)) }
+
+func (c *configStore) encrypts(k configKey) bool {
+	return c.version >= "2.1" && strings.HasPrefix(k.dataID, "cipher-")
+}
+
+// put stores a config, and encrypts it unless it has a data key.
+func (c *configStore) put(k configKey, x Config) {
+	if c.encrypts(k) && x.DataKey == "" {
+		x.Content, x.DataKey = Encrypt(x.Content), DataKey
+	}
+	x.Tenant, x.Group, x.DataID, x.MD5, x.ModifyTime = k.tenant, k.group, k.dataID, sum(x.Content), clock().Add(-timeZoneSkew).UnixMilli()
 	c.mu.Lock()
 	defer c.mu.Unlock()
-	if c.removed == nil {
-		c.removed = map[configKey]bool{}
+	x.reloaded = false
+	c.all[k] = x
+	c.record(k, "U")
+}
+
+func (c *configStore) remove(k configKey) {
+	c.mu.Lock()
+	defer c.mu.Unlock()
+	if _, ok := c.all[k]; ok {
+		delete(c.all, k)
+		c.record(k, "D")
 	}
-	delete(c.all, k)
-	if lost { // gray releases survive an ordinary deletion
-		delete(c.grays, k)
+}
+
+func (c *configStore) reload() {
+	c.mu.Lock()
+	defer c.mu.Unlock()
+	for k, x := range c.all {
+		x.reloaded = k.gray != ""
+		c.all[k] = x
 	}
-	c.removed[k] = !lost
+}
+
+// record adds a history entry. mu must be held.
+func (c *configStore) record(k configKey, op string) {
 	c.writes++
+	e := historyEntry{ID: strconv.Itoa(c.writes), OpType: fmt.Sprintf("%-10s", op), GrayName: k.gray}
+	if c.version >= "2.5" {
+		e.PublishType = map[bool]string{true: "formal", false: "gray"}[k.gray == ""]
+	} else if k.gray != "" {
+		return
+	}
+	c.history[k.with("")] = append([]historyEntry{e}, c.history[k.with("")]...)
+}
+
+func (c *configStore) historyOf(k configKey) []historyEntry {
+	c.mu.Lock()
+	defer c.mu.Unlock()
+	return slices.Clone(c.history[k])
 }
 
 // publish applies a publish request. It returns false if the compare-and-swap fails.
-func (c *configStore) publish(k configKey, r *http.Request, tags string) bool {
-	if c.handleGrayPublish(k, r) {
-		return true
+func (c *configStore) publish(k configKey, param func(string) string, content, tags, betaIPs, casMD5 string) bool {
+	if tag := param("tag"); tag != "" {
+		k.gray = tagPrefix + tag
 	}
-	current := c.get(k)
-	if want := r.Header.Get("casMd5"); want != "" && (current == nil || c.listedSum(current) != want) {
+	if betaIPs != "" {
+		k.gray = beta
+	}
+	if current := c.get(k); casMD5 != "" && current != nil && current.MD5 != casMD5 {
 		return false
 	}
-	c.put(&Config{k.tenant, k.group, k.dataID, r.FormValue("content"), r.FormValue("type"), r.FormValue("desc"), tags, 0})
+	c.put(k, Config{Content: content, DataKey: param("encryptedDataKey"), Type: param("type"), AppName: param("appName"), Desc: param("desc"), Use: param("use"), ConfigTags: tags, BetaIPs: betaIPs})
 	return true
-}
-
-// listedSum returns the checksum that 3.x lists. For an encrypted config it is that of the
-// ciphertext, although reads return the plaintext.
-func (c *configStore) listedSum(x *Config) string {
-	if c.encrypts && strings.HasPrefix(x.DataID, "cipher-") {
-		return sum("encrypted " + x.Content)
-	}
-	return sum(x.Content)
 }
 
 func (c *configStore) get(k configKey) *Config {
 	c.mu.Lock()
 	defer c.mu.Unlock()
-	return c.all[k]
+	if x, ok := c.all[k]; ok {
+		return &x
+	}
+	return nil
 }
 
-// inNamespace returns the configs of a namespace.
-func (c *configStore) inNamespace(tenant string) (all []*Config) {
+// decrypted returns a config as the HTTP APIs do, or nil.
+func (c *configStore) decrypted(x *Config) *Config {
+	if x != nil && c.encrypts(configKey{dataID: x.DataID}) {
+		plain, _ := base64.StdEncoding.DecodeString(x.Content)
+		x.Content = string(plain)
+	}
+	return x
+}
+
+// served returns what a client with an address and a tag gets, or nil.
+func (c *configStore) served(k configKey, ip, tag string) *Config {
+	if x := c.get(k.with(beta)); x != nil && slices.Contains(strings.Split(x.BetaIPs, ","), ip) {
+		return x
+	}
+	if tag != "" {
+		k.gray = tagPrefix + tag
+	}
+	return c.get(k)
+}
+
+// list returns the configs of a namespace, or of all for "*", with the fields that listings have.
+func (c *configStore) list(tenant string) (all []*Config) {
 	c.mu.Lock()
 	defer c.mu.Unlock()
 	for k, x := range c.all {
-		if k.tenant == tenant {
-			all = append(all, x)
+		if k.gray == "" && (k.tenant == tenant || tenant == "*") {
+			x.Desc, x.Use, x.ConfigTags = "", "", ""
+			all = append(all, c.decrypted(&x))
 		}
 	}
+	slices.SortFunc(all, func(a, b *Config) int { return strings.Compare(a.Tenant+"/"+a.DataID, b.Tenant+"/"+b.DataID) })
 	return all
 }
 
-func (c *configStore) history(k configKey) (entries []map[string]string) {
-	c.mu.Lock()
-	defer c.mu.Unlock()
-	if c.removed[k] {
-		entries = append(entries, map[string]string{"opType": "D         "})
-	}
-	return entries
-}
-
-func (c *configStore) create(namespace string) bool {
-	c.mu.Lock()
-	defer c.mu.Unlock()
-	c.created = append(c.created, namespace)
-	return true
-}
-
-func (c *configStore) namespaces() []map[string]any {
+func (c *configStore) listNamespaces() []map[string]any {
 	c.mu.Lock()
 	defer c.mu.Unlock()
 	list := []map[string]any{{"namespace": "", "namespaceShowName": "public", "type": 0}}
-	for _, id := range c.created {
-		list = append(list, map[string]any{"namespace": id, "namespaceShowName": id, "type": 2})
+	for _, id := range slices.Sorted(maps.Keys(c.namespaces)) {
+		list = append(list, map[string]any{"namespace": id, "namespaceShowName": c.namespaces[id].Name, "namespaceDesc": c.namespaces[id].Desc, "type": 2})
 	}
 	return list
-}
-
-func (n *Nacos) routeConfigs(mux *http.ServeMux) {
-	c := &n.configs
-	write := func(w http.ResponseWriter, v any) {
-		w.Header().Set("Content-Type", "application/json")
-		json.NewEncoder(w).Encode(v)
-	}
-	mux.HandleFunc("/nacos/v1/console/namespaces", func(w http.ResponseWriter, r *http.Request) {
-		if r.Method == http.MethodPost {
-			write(w, c.create(r.FormValue("customNamespaceId")))
-			return
-		}
-		write(w, map[string]any{"code": 200, "data": c.namespaces()})
-	})
-	mux.HandleFunc("/nacos/v1/cs/history", func(w http.ResponseWriter, r *http.Request) {
-		k := configKey{r.FormValue("tenant"), r.FormValue("group"), r.FormValue("dataId")}
-		write(w, page(r, append(c.history(k), n.grayHistory(k)...)))
-	})
-	mux.HandleFunc("/nacos/v1/cs/configs", func(w http.ResponseWriter, r *http.Request) {
-		k := configKey{r.FormValue("tenant"), r.FormValue("group"), r.FormValue("dataId")}
-		switch {
-		case r.Method == http.MethodPost:
-			if !c.publish(k, r, r.FormValue("config_tags")) {
-				http.Error(w, "Cas publish fail", http.StatusInternalServerError)
-				return
-			}
-			write(w, true)
-		case r.Method == http.MethodDelete:
-			if isGray, ok := n.handleGrayDelete(k, r); isGray && !ok {
-				http.Error(w, "there is no such release", http.StatusInternalServerError)
-				return
-			} else if !isGray {
-				c.remove(k, false)
-			}
-			write(w, true)
-		case r.FormValue("search") != "":
-			write(w, page(r, c.inNamespace(k.tenant)))
-		case n.handleGrayRead(w, r, k):
-		default: // show=all
-			c.mu.Lock()
-			readDelay := c.readDelay
-			c.mu.Unlock()
-			time.Sleep(readDelay)
-			if x := c.get(k); x != nil {
-				write(w, x)
-			}
-		}
-	})
-}
-
-// page returns the requested page of a list.
-func page[T any](r *http.Request, all []T) map[string]any {
-	pageNo, _ := strconv.Atoi(r.FormValue("pageNo"))
-	size, _ := strconv.Atoi(r.FormValue("pageSize"))
-	from, to := min(len(all), (pageNo-1)*size), min(len(all), pageNo*size)
-	return map[string]any{"totalCount": len(all), "pageItems": append([]T{}, all[from:to]...)}
 }
 
 func sum(content string) string {

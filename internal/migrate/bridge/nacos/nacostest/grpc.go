@@ -16,6 +16,7 @@ import (
 
 // client is a gRPC client connection.
 type client struct {
+	ip         string // as the client declares it
 	subscribed map[Service]bool
 	pushes     chan *grpcpb.Payload
 }
@@ -29,7 +30,7 @@ func payload(kind string, value any) *grpcpb.Payload {
 }
 
 func serviceInfo(s Service, hosts []Instance) map[string]any {
-	return map[string]any{"name": s.Name, "groupName": s.Group, "hosts": append([]Instance{}, hosts...), "lastRefTime": time.Now().UnixMilli(), "valid": true}
+	return map[string]any{"name": s.Name, "groupName": s.Group, "hosts": enabled(hosts), "lastRefTime": time.Now().UnixMilli(), "valid": true}
 }
 
 // push sends a service's instance list to the client. It drops the push if the queue is full, which
@@ -62,11 +63,12 @@ func (n *Nacos) newGRPC() *grpc.Server {
 
 // stream serves a client's bidirectional stream, which starts with a setup request.
 func (n *Nacos) stream(_ any, stream grpc.ServerStream) error {
-	if err := stream.RecvMsg(&grpcpb.Payload{}); err != nil {
+	setup := &grpcpb.Payload{}
+	if err := stream.RecvMsg(setup); err != nil {
 		return err
 	}
 	p, _ := peer.FromContext(stream.Context())
-	id, c := p.Addr.String(), &client{subscribed: map[Service]bool{}, pushes: make(chan *grpcpb.Payload, 1000)}
+	id, c := p.Addr.String(), &client{ip: setup.GetMetadata().GetClientIp(), subscribed: map[Service]bool{}, pushes: make(chan *grpcpb.Payload, 1000)}
 	n.mu.Lock()
 	n.clients[id] = c
 	n.mu.Unlock()
@@ -123,6 +125,8 @@ func (n *Nacos) handle(id string, m *grpcpb.Payload) *grpcpb.Payload {
 	s, resp := Service{r.Namespace, r.GroupName, r.ServiceName}, map[string]any{"resultCode": 200}
 	switch kind + " " + r.Type {
 	case "HealthCheckRequest ":
+	case "ConfigQueryRequest ", "ConfigPublishRequest ":
+		resp = n.handleConfigRequest(kind, c.ip, m.GetBody().GetValue())
 	case "SubscribeServiceRequest ":
 		c.subscribed[s] = r.Subscribe
 		resp["serviceInfo"] = serviceInfo(s, n.listed[s])

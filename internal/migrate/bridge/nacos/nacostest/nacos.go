@@ -7,6 +7,8 @@
 //   - 1.x has one record per address; see records.go.
 //   - A restart keeps only persistent instances (see persistent.go); others must register again.
 //   - Its clock is behind by [ClockSkew].
+//   - Lists for clients omit disabled instances. An operator's override outlives a registration.
+//   - Configs have quirks of their own; see configs.go.
 package nacostest
 
 import (
@@ -19,6 +21,7 @@ import (
 	"slices"
 	"strings"
 	"sync"
+	"sync/atomic"
 	"testing"
 	"time"
 
@@ -32,11 +35,6 @@ const Lag = 500 * time.Millisecond
 
 // ClockSkew is how far the server's clock is behind.
 const ClockSkew = time.Minute
-
-// dateLag is how far the Date header is behind the server's clock. The header has a resolution of
-// one second, so a bridge never knows the server's clock exactly. The error is exaggerated so that
-// a test fails if the bridge relies on timestamps for anything but resolving a real conflict.
-const dateLag = 3 * time.Second
 
 func clock() time.Time { return time.Now().Add(-ClockSkew) }
 
@@ -70,7 +68,9 @@ type Nacos struct {
 	modified    map[string]time.Time           // by the client ID of a persistent instance
 	records     map[Service]map[string]*record // 1.x only, by IP
 	owners      map[string]string              // 1.x only: the IP that each client has registered
+	overrides   map[overrideKey]Instance
 	configs     configStore
+	intercept   atomic.Pointer[Interceptor]
 	requests    int
 	http        *http.Server
 	grpc        *grpc.Server
@@ -81,7 +81,8 @@ type Nacos struct {
 // Start starts a fake Nacos of the given version, which stops when the test ends.
 func Start(t testing.TB, version string, grpcOptions ...grpc.ServerOption) *Nacos {
 	t.Helper()
-	n := &Nacos{t: t, Version: version, grpcOptions: grpcOptions, configs: configStore{all: map[configKey]*Config{}, encrypts: version >= "3"}, modified: map[string]time.Time{}}
+	n := &Nacos{t: t, Version: version, grpcOptions: grpcOptions, modified: map[string]time.Time{}, overrides: map[overrideKey]Instance{},
+		configs: configStore{version: version, all: map[configKey]Config{}, history: map[configKey][]historyEntry{}, namespaces: map[string]Namespace{}}}
 	t.Cleanup(n.Stop)
 	if err := n.serve(fmt.Sprint("127.0.0.1:", proctest.FreePort(t))); err != nil {
 		t.Fatal(err)
@@ -112,10 +113,13 @@ func (n *Nacos) serve(addr string) error {
 	n.listed, n.dirty, n.clients, n.owners = map[Service][]Instance{}, map[Service]bool{}, map[string]*client{}, map[string]string{}
 	routes := n.routes()
 	n.http, n.grpc = &http.Server{Handler: http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
-		w.Header().Set("Date", clock().Add(-dateLag).UTC().Format(http.TimeFormat))
-		routes.ServeHTTP(w, r)
+		w.Header().Set("Date", clock().UTC().Format(http.TimeFormat))
+		if f := n.intercept.Load(); f == nil || *f == nil || !(*f)(w, r) {
+			routes.ServeHTTP(w, r)
+		}
 	})}, n.newGRPC()
 	n.dropEphemeral()
+	n.configs.reload()
 	go n.http.Serve(web)
 	if n.is1() {
 		rpc.Close()
@@ -151,6 +155,12 @@ func (n *Nacos) Restart() {
 	}
 	n.t.Fatal(err)
 }
+
+// Interceptor sees an HTTP request first, like a proxy. It returns true if it has responded.
+type Interceptor func(http.ResponseWriter, *http.Request) bool
+
+// Intercept sets the interceptor, or removes it if f is nil.
+func (n *Nacos) Intercept(f Interceptor) { n.intercept.Store(&f) }
 
 // Stall blocks the server for d.
 func (n *Nacos) Stall(d time.Duration) {
@@ -218,7 +228,13 @@ func (n *Nacos) registered(s Service) (all []Instance) {
 	}
 	for _, client := range slices.Sorted(maps.Keys(n.publishes)) {
 		for _, in := range n.publishes[client][s] {
-			if in.Enabled && !slices.ContainsFunc(all, func(other Instance) bool { return reflect.DeepEqual(in, other) }) {
+			if o, ok := n.overrides[overrideKey{s, in.IP}]; ok {
+				metadata := map[string]string{}
+				maps.Copy(metadata, in.Metadata)
+				maps.Copy(metadata, o.Metadata)
+				in.Weight, in.Enabled, in.Metadata = o.Weight, o.Enabled, metadata
+			}
+			if !slices.ContainsFunc(all, func(other Instance) bool { return reflect.DeepEqual(in, other) }) {
 				all = append(all, in)
 			}
 		}
@@ -238,7 +254,7 @@ func (n *Nacos) Listed(s Service) string {
 	n.mu.Lock()
 	defer n.mu.Unlock()
 	var out []string
-	for _, in := range n.listed[s] {
+	for _, in := range enabled(n.listed[s]) {
 		entry := fmt.Sprint(in.IP, ":", in.Port)
 		if !in.Healthy {
 			entry += "-"
@@ -247,6 +263,10 @@ func (n *Nacos) Listed(s Service) string {
 	}
 	slices.Sort(out)
 	return strings.Join(out, " ")
+}
+
+func enabled(all []Instance) []Instance {
+	return slices.DeleteFunc(append([]Instance{}, all...), func(in Instance) bool { return !in.Enabled })
 }
 
 func (n *Nacos) routes() http.Handler {
@@ -260,10 +280,18 @@ func (n *Nacos) routes() http.Handler {
 		n.routeRecords(mux)
 		return mux
 	}
-	mux.HandleFunc("/nacos/v1/ns/instance", func(w http.ResponseWriter, r *http.Request) {
+	path := "/nacos/v1/ns/instance"
+	if n.is3() {
+		path = "/nacos/v3/admin/ns/instance"
+	}
+	mux.HandleFunc(path, func(w http.ResponseWriter, r *http.Request) {
+		s, in := instanceOf(r)
+		if r.Method == http.MethodPut {
+			n.UpdateInstance(s, in)
+			return
+		}
 		n.mu.Lock()
 		defer n.mu.Unlock()
-		s, in := instanceOf(r)
 		all := []Instance{in}
 		if r.Method == http.MethodDelete {
 			all = nil
@@ -311,5 +339,6 @@ func (n *Nacos) routeV1(mux *http.ServeMux) {
 		return map[string]any{key: names, "count": len(names)}
 	})
 	mux.HandleFunc("/nacos/v1/ns/catalog/services", n.catalog)
+	mux.HandleFunc("/nacos/v1/ns/catalog/service", n.catalogService)
 	n.routeConfigs(mux)
 }

@@ -1,7 +1,6 @@
 package nacostest
 
 import (
-	"encoding/json"
 	"fmt"
 	"maps"
 	"net/http"
@@ -22,6 +21,24 @@ func (n *Nacos) RegisterPersistent(s Service, in Instance) { n.setPersistent(s, 
 
 // DeregisterPersistent deregisters a persistent instance.
 func (n *Nacos) DeregisterPersistent(s Service, in Instance) { n.setPersistent(s, in, nil) }
+
+// overrideKey identifies the instance that an override applies to.
+type overrideKey struct {
+	Service
+	ip string
+}
+
+// UpdateInstance sets the weight, state and metadata of an instance, as an operator would.
+func (n *Nacos) UpdateInstance(s Service, in Instance) {
+	n.mu.Lock()
+	defer n.mu.Unlock()
+	if n.is1() {
+		n.write(s, in, "")
+		return
+	}
+	n.overrides[overrideKey{s, in.IP}] = in
+	n.scheduleList(s)
+}
 
 func (n *Nacos) setPersistent(s Service, in Instance, all []Instance) {
 	n.mu.Lock()
@@ -97,19 +114,15 @@ func (n *Nacos) dropEphemeral() {
 }
 
 func (n *Nacos) routePersistent(mux *http.ServeMux) {
-	write := func(w http.ResponseWriter, v any) {
-		w.Header().Set("Content-Type", "application/json")
-		json.NewEncoder(w).Encode(v)
-	}
 	client := func(w http.ResponseWriter, r *http.Request) {
 		n.mu.Lock()
 		defer n.mu.Unlock()
 		at, ok := n.modified[r.FormValue("clientId")]
-		if !ok || n.Version < "2.2" {
-			w.WriteHeader(http.StatusNotFound)
+		if !ok {
+			respond(w, notFound)
 			return
 		}
-		write(w, map[string]any{"code": 0, "data": map[string]int64{"lastUpdatedTime": at.UnixNano()}})
+		respond(w, map[string]int64{"lastUpdatedTime": at.UnixNano()})
 	}
 	inCluster := func(s Service, cluster string) []Instance {
 		n.mu.Lock()
@@ -127,18 +140,19 @@ func (n *Nacos) routePersistent(mux *http.ServeMux) {
 		mux.HandleFunc("/nacos/v3/admin/ns/instance/list", func(w http.ResponseWriter, r *http.Request) {
 			s := Service{r.FormValue("namespaceId"), r.FormValue("groupName"), r.FormValue("serviceName")}
 			if !n.exists(s) {
-				w.WriteHeader(http.StatusNotFound)
-				write(w, map[string]any{"code": 30000, "message": "server error", "data": "service " + s.Name + " is not found!"})
+				respond(w, apiError{http.StatusNotFound, 30000, "service " + s.Group + "@@" + s.Name + " is not found!"})
 				return
 			}
-			write(w, map[string]any{"code": 0, "data": inCluster(s, r.FormValue("clusterName"))})
+			respond(w, inCluster(s, r.FormValue("clusterName")))
 		})
 		return
 	}
-	mux.HandleFunc("/nacos/v2/ns/client", client)
+	if n.Version >= "2.2" {
+		mux.HandleFunc("/nacos/v2/ns/client", client)
+	}
 	mux.HandleFunc("/nacos/v1/ns/catalog/instances", func(w http.ResponseWriter, r *http.Request) {
 		s, in := instanceOf(r)
 		all := inCluster(s, in.Cluster)
-		write(w, map[string]any{"count": len(all), "list": all})
+		writeJSON(w, map[string]any{"count": len(all), "list": all})
 	})
 }

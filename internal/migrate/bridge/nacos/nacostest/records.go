@@ -92,7 +92,10 @@ func (n *Nacos) registerRecord(client string, s Service, all []Instance) {
 
 // instanceOf parses the parameters of an instance request.
 func instanceOf(r *http.Request) (Service, Instance) {
-	group, name, _ := strings.Cut(r.FormValue("serviceName"), "@@")
+	group, name, grouped := strings.Cut(r.FormValue("serviceName"), "@@")
+	if !grouped {
+		group, name = r.FormValue("groupName"), group
+	}
 	in := Instance{IP: r.FormValue("ip"), Ephemeral: r.FormValue("ephemeral") != "false", Cluster: r.FormValue("clusterName"), Healthy: r.FormValue("healthy") != "false", Enabled: r.FormValue("enabled") != "false"}
 	in.Port, _ = strconv.Atoi(r.FormValue("port"))
 	in.Weight, _ = strconv.ParseFloat(r.FormValue("weight"), 64)

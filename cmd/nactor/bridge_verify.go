@@ -1,0 +1,105 @@
+package main
+
+import (
+	"context"
+	"encoding/json"
+	"fmt"
+	"io"
+	"maps"
+	"slices"
+	"strings"
+
+	"github.com/spf13/cobra"
+
+	"nactor/internal/migrate/bridge"
+	api "nactor/internal/nacosclient"
+)
+
+func bridgeVerifyCommand() *cobra.Command {
+	var server target
+	var request bridge.VerifyRequest
+	var asJSON bool
+	c := &cobra.Command{
+		Use:   "verify",
+		Short: "Compare both servers in full, and list the differences",
+		Long: `Compares namespaces, configs with all fields, gray releases, persistent instances,
+users and permissions. It changes nothing, and ignores the bridge's filters. Without
+a running bridge, name the remote server with --to.
+
+Exits with 0 if both sides are the same, and with 6 if something differs or could not
+be read.`,
+		Example: `  nactor bridge verify
+  nactor bridge verify --to http://old-nacos:8848 --namespace legacy --json`,
+		Args: cobra.NoArgs,
+		RunE: func(cmd *cobra.Command, _ []string) error {
+			if err := readRemotePassword(cmd, &request.Settings); err != nil {
+				return err
+			}
+			body, report, err := verifyBridge(cmd.Context(), &server, request)
+			if err != nil {
+				return err
+			}
+			if !asJSON {
+				printReport(cmd.OutOrStdout(), report)
+			} else if err := printJSON(cmd.OutOrStdout(), body); err != nil {
+				return err
+			}
+			if len(report.Differences) > 0 {
+				return &exitError{exitPartial, errSilent}
+			}
+			return nil
+		},
+	}
+	server.addFlag(c)
+	remoteFlags(c, &request.Settings)
+	namespaceFlag(c, &request.Also)
+	c.Flags().BoolVar(&asJSON, "json", false, "print the response as JSON")
+	return c
+}
+
+func namespaceFlag(c *cobra.Command, namespaces *[]string) {
+	c.Flags().StringSliceVar(namespaces, "namespace", nil, "also look in these `namespaces`, which were never created on the remote server")
+}
+
+func verifyBridge(ctx context.Context, server *target, request bridge.VerifyRequest) (body []byte, report bridge.Report, err error) {
+	body, err = newClientWith(server.address(), api.Options{Timeout: compareTimeout}).post(ctx, bridgePath+"/verify", request)
+	if err != nil {
+		return nil, report, err
+	}
+	var resp struct{ Data bridge.Report }
+	if err := json.Unmarshal(body, &resp); err != nil {
+		return nil, report, fmt.Errorf("invalid verification response: %w", err)
+	}
+	return body, resp.Data, nil
+}
+
+func printReport(w io.Writer, report bridge.Report) {
+	counts := []string{"nothing"}
+	for i, kind := range slices.Sorted(maps.Keys(report.Compared)) {
+		counts = append(counts[:i], fmt.Sprintf("%d %ss", report.Compared[kind], sanitize(kind)))
+	}
+	fmt.Fprintf(w, "Compared %s.\n", strings.Join(counts, ", "))
+	printDifferences(w, fmt.Sprintf("%d differ:", len(report.Differences)), report.Differences)
+	if len(report.Differences) == 0 {
+		fmt.Fprintln(w, "No differences.")
+	}
+	printHidden(w, report.Hidden)
+}
+
+func printDifferences(w io.Writer, title string, list []bridge.Difference) {
+	if len(list) > 0 {
+		fmt.Fprintln(w, title)
+	}
+	for _, d := range list {
+		fmt.Fprintf(w, "  %s\n", sanitize(d.String()))
+	}
+}
+
+func printHidden(w io.Writer, hidden []string) {
+	if len(hidden) > 0 {
+		fmt.Fprintln(w, "Cannot be seen on the remote server:")
+	}
+	for _, what := range hidden {
+		fmt.Fprintf(w, "  %s\n", sanitize(what))
+	}
+}

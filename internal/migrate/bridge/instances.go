@@ -1,0 +1,232 @@
+package bridge
+
+import (
+	"context"
+	"maps"
+	"net"
+	"net/http"
+	"slices"
+	"strconv"
+	"sync"
+	"time"
+
+	"nactor/internal/migrate/bridge/merge"
+	"nactor/internal/migrate/bridge/nacos"
+	"nactor/internal/migrate/bridge/services"
+	"nactor/internal/naming"
+	"nactor/internal/naming/wire"
+)
+
+// The merge covers the persistent instances that both sides have, or have had. Creating and
+// withdrawing copies must not wait for it, so persistent.go does that.
+
+const (
+	fieldWeight   = "weight"
+	fieldEnabled  = "enabled"
+	fieldMetadata = "metadata"
+)
+
+// instancePart identifies an instance within its service.
+func instancePart(in *naming.Instance) string { return net.JoinHostPort(in.IP, strconv.Itoa(in.Port)) }
+
+var markKey = naming.Metadata{{Key: naming.MetaBridge}}
+
+// instanceFields returns the fields of an instance, which may be nil. Each side checks the health
+// itself.
+func instanceFields(in *naming.Instance) merge.Fields {
+	if in == nil {
+		return nil
+	}
+	return merge.Fields{fieldWeight: strconv.FormatFloat(in.Weight, 'g', -1, 64), fieldEnabled: strconv.FormatBool(in.Enabled),
+		fieldMetadata: fieldValue(string(wire.AppendMetadata(nil, in.Metadata.Without(markKey))))}
+}
+
+// withInstanceFields returns a copy of in with the named fields of from, and without a mark.
+func withInstanceFields(in, from *naming.Instance, names []string) *naming.Instance {
+	out := &naming.Instance{IP: in.IP, Port: in.Port, Cluster: in.Cluster, Weight: in.Weight, Enabled: in.Enabled, Healthy: in.Healthy, Metadata: in.Metadata}
+	for _, name := range names {
+		switch name {
+		case fieldWeight:
+			out.Weight = from.Weight
+		case fieldEnabled:
+			out.Enabled = from.Enabled
+		case fieldMetadata:
+			out.Metadata = from.Metadata
+		}
+	}
+	out.Metadata = out.Metadata.Without(markKey)
+	return out
+}
+
+func persistentByPart(list []*naming.Instance) map[string]*naming.Instance {
+	out := map[string]*naming.Instance{}
+	for _, in := range list {
+		if !in.Ephemeral && out[instancePart(in)] == nil {
+			out[instancePart(in)] = in
+		}
+	}
+	return out
+}
+
+func (c *comparer) localInstances(key naming.Key) map[string]*naming.Instance {
+	return persistentByPart(services.Applications(c.cfg.Views.View(key)))
+}
+
+func (c *comparer) remoteInstances(ctx context.Context, key naming.Key) (map[string]*naming.Instance, error) {
+	service, err := c.api.Service(ctx, key)
+	if service == nil {
+		return nil, err
+	}
+	return persistentByPart(service.Instances), nil
+}
+
+// inspectService returns the persistent instances of a service.
+func (c *comparer) inspectService(ctx context.Context, s subject) (objects []*object, err error) {
+	key, base := s.serviceKey(), c.baseline.of(s)
+	remote, err := c.remoteInstances(ctx, key)
+	if err != nil {
+		return nil, err
+	}
+	local := c.localInstances(key)
+	claims, err := c.claims(key) // after the instances, because a claim precedes its registration
+	if err != nil {
+		return nil, err
+	}
+	parts := slices.Concat(slices.Collect(maps.Keys(local)), slices.Collect(maps.Keys(remote)), slices.Collect(maps.Keys(base)))
+	slices.Sort(parts)
+	for _, part := range slices.Compact(parts) {
+		w := &instanceWriter{c, key, local[part], remote[part], remote[part] != nil && services.HasMark(remote[part].Metadata, c.mark), claims[part]}
+		o := &object{subject: s, part: part, kind: KindInstance, name: key.String() + " " + part, writer: w,
+			holdNote: "it was deregistered on the remote server: deregister it here too, or register it again"}
+		o.Local, o.Remote, o.Absence = instanceFields(w.local), instanceFields(w.remote), merge.Deleted
+		agreed, claimed := base[part], c.claimed(w.claims, base[part])
+		switch {
+		case w.local != nil && w.remote != nil:
+			if w.local.Cluster != w.remote.Cluster {
+				o.Local["cluster"], o.Remote["cluster"] = w.local.Cluster, w.remote.Cluster
+				o.blocked = "it is in different clusters: deregister it on one side"
+			}
+		case w.local != nil && (agreed.Fields == nil || claimed):
+			o.blocked = "it is being copied"
+		case w.local != nil && agreed.Copy: // deleting a copy must not end the application's own registration
+			o.Absence = merge.Unexplained
+		case w.marked:
+			o.blocked = "its copy is being removed"
+		case w.remote != nil && (agreed.Copy || claimed || merge.Merge(agreed.Base, o.State).Action != merge.DeleteRemote):
+			o.blocked, o.writer = "it is listed here only while the bridge runs: nactor import copies it", nil
+		}
+		objects = append(objects, o)
+	}
+	return objects, nil
+}
+
+// instanceWriter writes one persistent instance. It never creates one.
+type instanceWriter struct {
+	*comparer
+	key           naming.Key
+	local, remote *naming.Instance
+	marked        bool // the remote instance is this bridge's copy
+	claims        int
+}
+
+// An operator's override hides a registration, and outlives it. So both writers register first, and
+// add an override only if that has had no effect.
+
+func (w *instanceWriter) writeLocal(ctx context.Context, p merge.Plan) error {
+	do := func(cmd naming.Command) error {
+		ctx, cancel := context.WithTimeout(ctx, naming.MaxRequestTime)
+		defer cancel()
+		_, err := w.cfg.Registry.Do(ctx, w.key, cmd)
+		return err
+	}
+	current := func() merge.Fields { return instanceFields(w.localInstances(w.key)[instancePart(w.local)]) }
+	if !maps.Equal(current(), instanceFields(w.local)) {
+		return errChanging
+	}
+	if p.Action == merge.DeleteLocal {
+		return do(naming.Deregister{Addr: w.local.Addr()})
+	}
+	want := withInstanceFields(w.local, w.remote, p.Pull)
+	if err := do(naming.Register{Instance: new(*want)}); err != nil || len(current().Differing(instanceFields(want))) == 0 {
+		return err
+	}
+	return do(naming.Update{Addr: want.Addr(), Override: naming.Override{Weight: want.Weight, Enabled: want.Enabled, Metadata: want.Metadata}})
+}
+
+func (w *instanceWriter) writeRemote(ctx context.Context, p merge.Plan) error {
+	if p.Action == merge.DeleteRemote {
+		return w.api.WriteInstance(ctx, http.MethodDelete, w.key, w.remote)
+	}
+	want := withInstanceFields(w.remote, w.local, p.Push)
+	registration := want
+	if w.marked {
+		registration = services.Marked(want, w.mark)
+	}
+	if err := w.api.WriteInstance(ctx, http.MethodPost, w.key, registration); err != nil {
+		return err
+	}
+	if !sleep(ctx, 2*nacos.ListLag) {
+		return ctx.Err()
+	}
+	remote, err := w.remoteInstances(ctx, w.key)
+	if in := remote[instancePart(want)]; err != nil || !slices.ContainsFunc(p.Push, func(name string) bool { return instanceFields(in)[name] == instanceFields(w.remote)[name] }) {
+		return err
+	}
+	return w.api.WriteInstance(ctx, http.MethodPut, w.key, want)
+}
+
+// sleep waits for d. It returns false if ctx is done first.
+func sleep(ctx context.Context, d time.Duration) bool {
+	select {
+	case <-time.After(d):
+		return true
+	case <-ctx.Done():
+		return false
+	}
+}
+
+// trackInstance updates the entry of an instance, and reports whether the merge decides on it. An
+// instance that only one side has, and that was not deleted on the other, is left to the session.
+func (y *syncer) trackInstance(o *object, e *entry) bool {
+	w, _ := o.writer.(*instanceWriter)
+	switch {
+	case w == nil, w.local == nil && w.marked:
+		y.baseline.set(o.subject, o.part, entry{})
+		return false
+	case w.local != nil && w.remote == nil && (e.Fields == nil || o.Absence == merge.Lost || y.claimed(w.claims, *e) || e.Early && len(e.Fields.Differing(o.Local)) > 0):
+		y.baseline.set(o.subject, o.part, entry{})
+		y.session.changed(w.key)
+		return false
+	case w.local != nil && w.remote != nil && o.blocked == "":
+		if w.marked && !e.Copy { // a new copy: whatever differs has changed locally since
+			e.Base = merge.Base{Fields: o.Remote}
+		}
+		if e.Copy, e.Claims = w.marked, 0; w.marked {
+			e.Claims = w.claims
+		}
+	}
+	return true
+}
+
+// permits returns what the session may do with the records of a service's persistent instances, or
+// nil if that is not known yet.
+func (y *syncer) permits(key naming.Key) func(*naming.Instance) services.Permit {
+	y.mu.Lock()
+	c := y.loaded
+	y.mu.Unlock()
+	if c == nil {
+		return nil
+	}
+	claims := sync.OnceValues(func() (map[string]int, error) { return c.claims(key) })
+	return func(in *naming.Instance) services.Permit {
+		counts, err := claims()
+		switch base := c.baseline.get(serviceSubject(key), instancePart(in)); {
+		case err != nil:
+		case c.claimed(counts[instancePart(in)], base):
+			return services.MayTakeOver
+		case base.Fields == nil:
+			return services.MayCreate
+		}
+		return services.MayNot
+	}
+}

@@ -1,0 +1,157 @@
+package bridge
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"maps"
+	"slices"
+	"time"
+
+	"nactor/internal/migrate/bridge/merge"
+)
+
+const (
+	// readBackTimeout is how long the remote may take to show a write that it has acknowledged.
+	// Nacos serves tag releases and instances from caches.
+	readBackTimeout  = 5 * time.Second
+	readBackInterval = 250 * time.Millisecond
+	// maxPasses bounds the writes to a subject in one round, in case it keeps changing.
+	maxPasses = 6
+)
+
+var (
+	errChanging  = errors.New("it changed while it was being synced")
+	errNotStored = errors.New("the remote server acknowledged the write, but does not show it")
+)
+
+// sentWrite is a write that the remote has acknowledged.
+type sentWrite struct {
+	before, sent merge.Fields // sent is nil for a deletion
+}
+
+// pending reports whether the remote still shows what the write was to replace.
+func (w sentWrite) pending(remote merge.Fields) bool {
+	if w.sent == nil || w.before == nil || remote == nil {
+		return (remote == nil) == (w.before == nil) && len(remote.Differing(w.before)) == 0
+	}
+	return slices.ContainsFunc(w.sent.Differing(remote), func(name string) bool { return remote[name] == w.before[name] })
+}
+
+// reconcile merges the objects of a subject and returns those that still differ. It reads the
+// subject again after each pass that has written, so every write is read back. again means that the
+// subject needs another look soon.
+func (y *syncer) reconcile(ctx context.Context, s subject) (differences []Difference, again bool, err error) {
+	sent, failed := map[string]sentWrite{}, map[string]error{} // by part
+	missed := map[string]bool{}
+	var deadline time.Time
+	for pass := 0; ; {
+		objects, err := y.inspect(ctx, s)
+		if err != nil {
+			d := unreadable(s, err)
+			return []Difference{d}, false, fmt.Errorf("%s %s: %w", d.Kind, d.Name, err)
+		}
+		reread, waiting := false, false
+		again = false
+		for _, o := range objects {
+			again = y.assess(o) || again
+			if w, ok := sent[o.part]; ok && o.unreadable == nil && !w.pending(o.Remote) {
+				y.confirm(o, w)
+				delete(sent, o.part)
+			}
+			_, pending := sent[o.part]
+			switch {
+			case failed[o.part] != nil:
+			case pending && time.Now().Before(deadline):
+				waiting = true
+			case pending:
+				failed[o.part] = fmt.Errorf("%s %s: %w", o.kind, o.name, errNotStored)
+			case o.unreadable != nil:
+			case pass == maxPasses:
+				again = true
+			case o.Remote == nil && o.Local != nil && !missed[o.part] && y.baseline.get(s, o.part).Fields != nil:
+				// A subject takes several requests, so read it again before acting on an absence.
+				missed[o.part], reread = true, true
+			default:
+				wrote, err := y.apply(ctx, o, sent)
+				if reread = reread || wrote; err != nil {
+					failed[o.part] = fmt.Errorf("%s %s: %w", o.kind, o.name, err)
+				}
+			}
+		}
+		if reread {
+			pass, deadline = pass+1, time.Now().Add(readBackTimeout)
+		} else if !waiting || !sleep(ctx, readBackInterval) {
+			var errs []error
+			for _, part := range slices.Sorted(maps.Keys(failed)) {
+				errs = append(errs, failed[part])
+			}
+			return y.differences(objects), again, firstError(errs)
+		}
+	}
+}
+
+// confirm makes a write that has taken effect the base. If the remote shows other values by now,
+// that is a later change, or the server has encrypted the content.
+func (y *syncer) confirm(o *object, w sentWrite) {
+	e := y.baseline.get(o.subject, o.part)
+	if e.Base = (merge.Base{Fields: e.Fields.With(w.sent, slices.Collect(maps.Keys(w.sent)))}); w.sent == nil {
+		e = entry{}
+	}
+	y.baseline.set(o.subject, o.part, e)
+}
+
+// apply merges one object, and reports whether it has written to either side. It adds an
+// acknowledged write to the remote to sent.
+func (y *syncer) apply(ctx context.Context, o *object, sent map[string]sentWrite) (wrote bool, err error) {
+	e := y.baseline.get(o.subject, o.part)
+	if o.kind == KindInstance && !y.trackInstance(o, &e) || o.blocked != "" && (o.Local != nil || o.Remote != nil) {
+		return false, nil
+	}
+	p := merge.Merge(e.Base, o.State)
+	e.Base = p.Base
+	y.baseline.set(o.subject, o.part, e)
+	if p.Conflict {
+		if err := y.reportConflict(ctx, o, p); err != nil {
+			return false, err
+		}
+	}
+	if p.Action == merge.DeleteLocal || len(p.Pull) > 0 {
+		if err := o.writeLocal(ctx, p); err != nil {
+			return false, err
+		}
+		if e.Fields, e.Early = e.Fields.With(o.Remote, p.Pull), false; p.Action == merge.DeleteLocal {
+			e = entry{}
+		}
+		y.baseline.set(o.subject, o.part, e)
+		return true, nil // anything to push waits for the next pass, which reads the remote afresh
+	}
+	if p.Action != merge.DeleteRemote && len(p.Push) == 0 {
+		return false, nil
+	}
+	w := sentWrite{before: o.Remote}
+	if p.Action != merge.DeleteRemote {
+		w.sent = merge.Fields{}.With(o.Local, p.Push)
+		e.Sent = w.sent
+		y.baseline.set(o.subject, o.part, e)
+	}
+	if p.Action == merge.Update { // after a crash, this write must not pass for a change on the remote
+		if err := y.baseline.save(ctx); err != nil {
+			return false, err
+		}
+	}
+	if o.kind == KindConfig && p.Action == merge.CreateRemote && e.Fields != nil && !e.Early {
+		y.baseline.set(allNamespaces, o.Namespace, entry{}) // if its namespace was lost too, restore that
+	}
+	if err := o.writeRemote(ctx, p); err != nil {
+		return false, err
+	}
+	sent[o.part] = w
+	return true, nil
+}
+
+// unreadable returns the difference for a subject that could not be read.
+func unreadable(s subject, err error) Difference {
+	name := map[string]string{KindConfig: s.configKey().String(), KindInstance: s.serviceKey().String() + " *", KindNamespace: "*"}[s.Kind]
+	return Difference{Kind: s.Kind, Name: name, State: Unreadable, Note: err.Error(), Synced: true}
+}

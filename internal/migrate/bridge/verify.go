@@ -1,0 +1,176 @@
+package bridge
+
+import (
+	"context"
+	"encoding/json"
+	"errors"
+	"fmt"
+	"iter"
+	"maps"
+	"slices"
+	"strings"
+	"sync"
+
+	"nactor/internal/backup"
+	"nactor/internal/configs"
+	"nactor/internal/migrate/bridge/merge"
+	"nactor/internal/naming"
+)
+
+// VerifyRequest says what to compare.
+type VerifyRequest struct {
+	// Settings name a remote server. If To is empty, those of the running bridge are used.
+	Settings
+	// Also names namespaces that the remote may not reveal.
+	Also []string `json:"also,omitempty"`
+	// SelectedOnly skips what the bridge's filters exclude.
+	SelectedOnly bool `json:"selectedOnly,omitempty"`
+}
+
+// Report is the result of a full comparison of both sides.
+type Report struct {
+	Compared    map[string]int `json:"compared"` // the number of objects, by kind
+	Differences []Difference   `json:"differences"`
+	Hidden      []string       `json:"hidden,omitempty"` // what the remote may have but does not reveal
+}
+
+// Verify compares both sides in full, and changes nothing. body is a JSON [VerifyRequest].
+func (b *Bridge) Verify(ctx context.Context, body []byte) (Report, error) {
+	var request VerifyRequest
+	if len(body) > 0 {
+		if err := json.Unmarshal(body, &request); err != nil {
+			return Report{}, naming.Invalid("invalid request: %v", err)
+		}
+	}
+	if err := checkNamespaces(request.Also); err != nil {
+		return Report{}, err
+	}
+	settings, err := b.withID(request.Settings)
+	if err == nil && !request.On() {
+		settings, err = b.Settings()
+	}
+	if err != nil {
+		return Report{}, err
+	}
+	if !settings.On() {
+		return Report{}, naming.Invalid("no bridge is running: name the remote server with --to")
+	}
+	s, err := b.probe(ctx, settings)
+	if err != nil {
+		return Report{}, err
+	}
+	defer s.server.Close()
+	report, err := s.verify(ctx, request.Also, request.SelectedOnly)
+	if err != nil {
+		err = naming.Unavailable("compare with the remote server: %w", err)
+	}
+	return report, err
+}
+
+func checkNamespaces(names []string) error {
+	for _, name := range names {
+		if configs.CheckNamespace(name) != nil {
+			return naming.Invalid("%.200q is not a valid namespace", name)
+		}
+	}
+	return nil
+}
+
+func (s *session) verify(ctx context.Context, also []string, selectedOnly bool) (Report, error) {
+	c, err := s.newComparer(ctx)
+	if err != nil {
+		return Report{}, err
+	}
+	if !selectedOnly {
+		c.settings.Namespaces, c.settings.Groups, c.settings.Services = nil, nil, nil
+	}
+	keys, err := c.api.AllKeys(ctx)
+	if err != nil {
+		return Report{}, err
+	}
+	c.discovery = c.api.Discover(ctx)
+	report := Report{Compared: map[string]int{}, Differences: []Difference{}, Hidden: c.discovery.Hidden}
+	add := func(objects []*object) {
+		for _, o := range objects {
+			if o.Local != nil || o.Remote != nil {
+				report.Compared[o.kind]++
+			}
+			if o.writer != nil && !s.settings.selectsObject(o.subject, o.part) {
+				o.writer, o.blocked = nil, "the bridge's filters exclude it"
+			}
+		}
+		report.Differences = append(report.Differences, c.differences(objects)...)
+	}
+	also = slices.Concat(also, s.settings.Namespaces)
+	for _, kind := range []backup.Kind{backup.Users, backup.Permissions} {
+		objects, err := c.inspectAccounts(kind, s.server.Contents(ctx, kind))
+		if err != nil {
+			report.Hidden = append(report.Hidden, fmt.Sprintf("%s (%v)", kind, err))
+		}
+		for _, o := range objects {
+			also = append(also, o.Namespace) // a permission reveals its namespace
+		}
+		add(objects)
+	}
+	services := map[subject]bool{}
+	for _, key := range keys {
+		also, services[serviceSubject(key)] = append(also, key.Namespace), true
+	}
+	for key := range c.cfg.Views.Services("") {
+		if len(c.localInstances(key)) > 0 {
+			services[serviceSubject(key)] = true
+		}
+	}
+	maps.DeleteFunc(services, func(s subject, _ bool) bool { return !c.settings.selects(s.serviceKey()) })
+	if err := c.list(ctx, also); err != nil {
+		return Report{}, err
+	}
+	subjects := slices.Concat([]subject{allNamespaces}, slices.Collect(maps.Keys(c.configSubjects())), slices.Collect(maps.Keys(services)))
+	var mu sync.Mutex
+	forEach(ctx, subjects, func(s subject) {
+		objects, err := c.inspect(ctx, s)
+		mu.Lock()
+		defer mu.Unlock()
+		if add(objects); err != nil {
+			d := unreadable(s, err)
+			if _, listed := c.listing.configs[s.configKey()]; s.Kind == KindConfig && listed && c.cfg.Contents.Configs.Entry(s.configKey()) == nil {
+				d.State = RemoteOnly
+			}
+			report.Differences = append(report.Differences, d)
+		}
+	})
+	report.Differences = append(report.Differences, c.listingDifferences()...)
+	sortDifferences(report.Differences)
+	return report, ctx.Err()
+}
+
+// inspectAccounts returns the users or the permissions of both sides. The bridge never writes them.
+func (c *comparer) inspectAccounts(kind backup.Kind, remote iter.Seq2[*backup.Object, error]) ([]*object, error) {
+	objects := map[string]*object{}
+	for side, contents := range []iter.Seq2[*backup.Object, error]{remote, c.cfg.Contents.Contents(kind)} {
+		for account, err := range contents {
+			if errors.As(err, new(*backup.OmittedError)) {
+				continue
+			} else if err != nil {
+				return nil, err
+			}
+			o := objects[account.ID()]
+			if o == nil {
+				o = &object{kind: KindPermission, name: account.ID(), blocked: "the bridge does not sync it; nactor import copies it from the remote server"}
+				objects[o.name] = o
+			}
+			fields := merge.Fields{}
+			if u := account.User; u != nil { // not the hash itself, which would allow guessing the password
+				o.kind, fields["roles"], fields["password hash"] = KindUser, strings.Join(u.Roles, ","), configs.MD5(u.Hash)[:8]
+			} else {
+				o.Namespace, _, _ = strings.Cut(account.Permission.Resource, ":")
+			}
+			if side == 0 {
+				o.Remote = fields
+			} else {
+				o.Local = fields
+			}
+		}
+	}
+	return slices.Collect(maps.Values(objects)), nil
+}
