@@ -85,8 +85,9 @@ func TestManual(t *testing.T) {
 		Services: *services, Permanent: *services * *perService, Beat: [2]loadtest.Seconds{5, 5},
 		PersistentServices: *persistent, PersistentInstances: 2 * *persistent, Probed: true, Lists: 20,
 	})}
-	pause(t, settleTime) // until only the owners have recent heartbeat times
-	proctest.Eventually(t, 5*proctest.Timeout, "all nodes list everything", c.repair)
+	pause(t, settleTime)                                                              // until only the owners have recent heartbeat times
+	proctest.Eventually(t, 5*proctest.Timeout, "all nodes list everything", c.repair) // slow Java nodes lose services on their own
+	pause(t, 10*time.Second)
 	c.report("before")
 	for _, n := range nodes {
 		c.upgradeManually(n)
