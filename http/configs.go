@@ -282,7 +282,7 @@ func (r *request) removeConfig() error {
 	if r.err != nil {
 		return r.err
 	}
-	if err := r.s.cfg.Configs.Remove(context.Background(), n, by); err != nil {
+	if err := r.s.cfg.Configs.RemoveIf(context.Background(), n, string(r.Request.Header.Peek(casHeader)), by); err != nil {
 		return err
 	}
 	return r.respondBool(true)

@@ -21,6 +21,7 @@ func backupCommand() *cobra.Command {
 	var server target
 	var home string
 	var only []string
+	var asJSON bool
 	c := &cobra.Command{
 		Use:   "backup FILE",
 		Short: "Back up a running or stopped server to a file",
@@ -62,6 +63,7 @@ Exits with 6 if some data could not be backed up; the output lists it.`,
 			}
 			ctx, stop := interruptible(cmd.Context())
 			defer stop()
+			jsonOut := divertText(cmd, asJSON)
 			b := backupRun{cmd: cmd, path: args[0], kinds: kinds}
 			if stoppedDir != "" {
 				err = b.fromHome(ctx, stoppedDir)
@@ -72,15 +74,17 @@ Exits with 6 if some data could not be backed up; the output lists it.`,
 				return fmt.Errorf("backup failed: %w", err)
 			}
 			fmt.Fprintf(cmd.OutOrStdout(), "\nWritten to %s\nSee nactor backup --help for what a backup does not include.\n", args[0])
+			err = encodeJSON(jsonOut, map[string]any{"file": args[0], "complete": !b.incomplete, "stale": b.stale || stoppedDir != "", "kinds": b.counts})
 			if b.incomplete {
 				return &exitError{exitPartial, errSilent}
 			}
-			return nil
+			return err
 		},
 	}
 	server.addFlag(c)
 	c.Flags().StringVar(&home, "home", "", "server home `directory`; a stopped server's files are only read")
 	kindsFlag(c, &only, backup.BackupKinds)
+	jsonReportFlag(c, &asJSON)
 	return c
 }
 
@@ -112,6 +116,8 @@ type backupRun struct {
 	path       string
 	kinds      []backup.Kind
 	incomplete bool // data was omitted; the output says what
+	stale      bool // the server may lack recent changes
+	counts     map[backup.Kind]int
 }
 
 func (b *backupRun) fromServer(ctx context.Context, address string) error {
@@ -130,6 +136,7 @@ func (b *backupRun) fromServer(ctx context.Context, address string) error {
 	if err != nil || age.LastChange.IsZero() {
 		return from.withLoginHint(err)
 	}
+	b.stale = true
 	out := b.cmd.OutOrStdout()
 	fmt.Fprintf(out, "\nWarning: the data of this node may be stale: %s.\n", sanitize(age.Stale))
 	fmt.Fprintf(out, "Its last change is from %s. Later changes in its cluster may be missing.\n", ago(age.LastChange))
@@ -154,16 +161,18 @@ func (b *backupRun) fromHome(ctx context.Context, dir string) error {
 // write writes the backup file. It calls check after everything has been read and before an
 // existing file is replaced.
 func (b *backupRun) write(ctx context.Context, name string, from source, check func() error) error {
+	b.counts = map[backup.Kind]int{}
 	return writePrivateFile(b.path, func(w io.Writer) (err error) {
-		if b.incomplete, err = runBackup(ctx, b.cmd, name, from, b.kinds, w); err != nil {
+		if b.incomplete, err = runBackup(ctx, b.cmd, name, from, b.kinds, b.counts, w); err != nil {
 			return err
 		}
 		return check()
 	})
 }
 
-// runBackup writes the objects of the source to w. It reports whether the source omitted any.
-func runBackup(ctx context.Context, cmd *cobra.Command, name string, from source, kinds []backup.Kind, w io.Writer) (incomplete bool, err error) {
+// runBackup writes the objects of the source to w, and counts them. It reports whether the source
+// omitted any.
+func runBackup(ctx context.Context, cmd *cobra.Command, name string, from source, kinds []backup.Kind, counts map[backup.Kind]int, w io.Writer) (incomplete bool, err error) {
 	b, err := backup.NewWriter(w, name, time.Now())
 	if err != nil {
 		return false, err
@@ -191,6 +200,7 @@ func runBackup(ctx context.Context, cmd *cobra.Command, name string, from source
 			progress.show("%s: %d", kind, n)
 		}
 		progress.clear()
+		counts[kind] = n
 		fmt.Fprintf(cmd.OutOrStdout(), "%-16s%10d\n", kind, n)
 	}
 	return incomplete, b.Close()

@@ -1,6 +1,7 @@
 package main
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"fmt"
@@ -33,6 +34,7 @@ type copier struct {
 	all        []backup.Kind // the kinds that the source can contain
 	kinds      []string
 	putOptions api.PutOptions
+	asJSON     bool
 	token      func() string // for the destination; nil uses the saved token
 }
 
@@ -42,6 +44,22 @@ func (m *copier) addFlags(c *cobra.Command) {
 	f.BoolVar(&m.putOptions.Overwrite, "overwrite", false, "overwrite objects that differ (default: skip and report them)")
 	f.BoolVar(&m.putOptions.DryRun, "dry-run", false, "show what would be done, without writing anything")
 	kindsFlag(c, &m.kinds, m.all)
+	jsonReportFlag(c, &m.asJSON)
+}
+
+func jsonReportFlag(c *cobra.Command, asJSON *bool) {
+	c.Flags().BoolVar(asJSON, "json", false, "print the result as JSON, and the text on standard error")
+}
+
+// divertText sends a command's text to standard error if it prints JSON. It returns the writer for
+// the JSON, which discards it otherwise.
+func divertText(cmd *cobra.Command, asJSON bool) io.Writer {
+	if !asJSON {
+		return io.Discard
+	}
+	stdout := cmd.OutOrStdout()
+	cmd.SetOut(cmd.ErrOrStderr())
+	return stdout
 }
 
 func kindsFlag(c *cobra.Command, kinds *[]string, all []backup.Kind) {
@@ -83,8 +101,13 @@ func (m *copier) run(cmd *cobra.Command, from source) error {
 	m.putOptions.WithHistory = m.putOptions.WithHistory && slices.Contains(kinds, backup.Histories)
 	ctx, stop := interruptible(cmd.Context())
 	defer stop()
+	jsonOut := divertText(cmd, m.asJSON)
 	r := newReport(cmd, m.putOptions)
-	return r.summarize(ctx, m.copyAll(ctx, kinds, from, r))
+	err = r.summarize(ctx, m.copyAll(ctx, kinds, from, r))
+	return cmp.Or(err, encodeJSON(jsonOut, map[string]any{
+		"complete": err == nil, "dryRun": m.putOptions.DryRun, "written": r.written, "kinds": r.kinds,
+		"different": append([]string{}, r.conflicts...), "rejected": append([]string{}, r.rejections...), "omitted": append([]string{}, r.omitted...),
+	}))
 }
 
 func (m *copier) copyAll(ctx context.Context, kinds []backup.Kind, from source, r *report) error {
@@ -134,7 +157,8 @@ type report struct {
 
 	kind                                             backup.Kind
 	created, updated, unchanged, different, rejected int
-	written                                          int // total over all kinds
+	written                                          int                            // total over all kinds
+	kinds                                            map[backup.Kind]map[string]int // counts of the finished kinds
 	conflicts, rejections, omitted                   []string
 	moreConflicts, moreRejections                    int
 	ephemeral, withEphemeral, overrides              int
@@ -195,6 +219,10 @@ func (r *report) add(d *api.PutResult) {
 }
 
 func (r *report) endKind() {
+	if r.kinds == nil {
+		r.kinds = map[backup.Kind]map[string]int{}
+	}
+	r.kinds[r.kind] = map[string]int{"created": r.created, "updated": r.updated, "unchanged": r.unchanged, "different": r.different, "rejected": r.rejected}
 	r.progress.clear()
 	fmt.Fprintf(r.out, reportLine, r.kind, r.created, r.updated, r.unchanged, r.different, r.rejected)
 }

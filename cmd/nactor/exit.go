@@ -11,13 +11,15 @@ import (
 
 // The exit codes are a public interface: scripts and docs/operations.md rely on them.
 const (
-	exitOK      = 0
-	exitFailure = 1
-	exitUsage   = 2
-	exitBind    = 3
-	exitData    = 4
-	exitStorage = 5
-	exitPartial = 6
+	exitOK       = 0
+	exitFailure  = 1
+	exitUsage    = 2
+	exitBind     = 3
+	exitData     = 4
+	exitStorage  = 5
+	exitPartial  = 6
+	exitNotFound = 7
+	exitConflict = 8
 )
 
 const exitCodesHelp = `Exit codes:
@@ -27,7 +29,9 @@ const exitCodesHelp = `Exit codes:
   3  cannot listen: the port is in use, or the address is not local
   4  cannot use the data directory: in use, corrupt, copied, or wrong mode or version
   5  a disk write failed
-  6  import, backup or restore skipped some data, or bridge verify found differences; see the output`
+  6  import, backup or restore skipped some data, or bridge verify found differences; see the output
+  7  the config, change, service or instance does not exist
+  8  nothing was written, because of a newer change or a safety check`
 
 // exitError is an error with an explicit exit code.
 type exitError struct {

@@ -2317,7 +2317,7 @@ paths:
       summary: Publishes a configuration.
       description: |
         The `betaIps` header publishes a gray release for those addresses, and `tag` one for clients with that tag.
-        Omitted fields are unchanged. Content is limited to 2 MiB. With the `casMd5` header, the config is published
+        Omitted fields are unchanged. Content is limited to 10 MiB. With the `casMd5` header, the config is published
         only if its current content has that MD5.
 
         `import=true` publishes the configs of the archive in the form field `file` to the namespace `namespace`.

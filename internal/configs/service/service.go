@@ -424,12 +424,21 @@ func (s *Service) check(p *configs.Publish) error {
 
 // Remove removes a variant; [configs.Main] removes all variants of the key. It is idempotent.
 func (s *Service) Remove(ctx context.Context, n configs.Name, by configs.Author) error {
+	return s.RemoveIf(ctx, n, "", by)
+}
+
+// RemoveIf is like [Service.Remove], but fails with [configs.ErrStale] if md5 is set and the content
+// has another one.
+func (s *Service) RemoveIf(ctx context.Context, n configs.Name, md5 string, by configs.Author) error {
 	if err := n.Check(); err != nil {
 		return err
 	}
 	ctx, cancel := context.WithTimeout(ctx, naming.MaxRequestTime)
 	defer cancel()
 	return s.change(ctx, []configs.Name{n}, func(current []*configs.Config, at int64) (configs.Changes, error) {
+		if md5 != "" && current[0] != nil && current[0].MD5 != md5 {
+			return configs.Changes{}, naming.Rejected("the config was not deleted: %w", configs.ErrStale)
+		}
 		return configs.Remove(n, current[0], at, by), nil
 	})
 }

@@ -100,6 +100,17 @@ func TestMaxContent(t *testing.T) {
 	}
 }
 
+func TestRemoveIf(t *testing.T) {
+	s := start(t, &configstest.Memory{})
+	publish(t, s, configs.Main, "new")
+	if err := s.RemoveIf(t.Context(), configs.Name{Key: key}, configs.MD5("old"), configs.Author{}); !errors.Is(err, configs.ErrStale) || s.Total() != 1 {
+		t.Errorf("with a stale MD5: %v", err)
+	}
+	if err := s.RemoveIf(t.Context(), configs.Name{Key: key}, configs.MD5("new"), configs.Author{}); err != nil || s.Total() != 0 {
+		t.Errorf("with the current MD5: %v", err)
+	}
+}
+
 func TestListeners(t *testing.T) {
 	store := &configstest.Memory{}
 	local, remote := start(t, store), start(t, store)

@@ -1,0 +1,308 @@
+package main
+
+import (
+	"cmp"
+	"context"
+	"errors"
+	"fmt"
+	"io"
+	"net/http"
+	"net/url"
+	"os"
+	"path"
+	"strconv"
+	"strings"
+
+	"github.com/spf13/cobra"
+
+	"nactor/internal/configs"
+	"nactor/internal/configs/syntax"
+	api "nactor/internal/nacosclient"
+	"nactor/internal/textfile"
+)
+
+const configsPath = "/v1/cs/configs"
+
+func configCommand() *cobra.Command {
+	c := &cobra.Command{
+		Use:   "config",
+		Short: "Read, publish, compare and roll back configs",
+		Example: `  # Find the last change to a config, and undo it
+  nactor config history orders.yaml -g SHOP
+  nactor config diff orders.yaml -g SHOP
+  nactor config rollback orders.yaml -g SHOP`,
+		Args: cobra.NoArgs,
+		RunE: func(cmd *cobra.Command, _ []string) error { return cmd.Help() },
+	}
+	c.AddCommand(configListCommand(), configGetCommand(), configPutCommand(), configDeleteCommand(), configHistoryCommand(), configDiffCommand(), configRollbackCommand())
+	return c
+}
+
+// config is a config as the API returns it and --json prints it.
+type config struct {
+	DataID  string `json:"dataId"`
+	Group   string `json:"group"`
+	Type    string `json:"type"`
+	MD5     string `json:"md5"`
+	Content string `json:"content,omitempty"`
+	DataKey string `json:"encryptedDataKey,omitempty"`
+}
+
+// configScope addresses the configs of a namespace.
+type configScope struct{ scope }
+
+// command also completes the first argument with data IDs.
+func (s *configScope) command(c *cobra.Command) *cobra.Command {
+	dataIDs := completeNames(func(ctx context.Context, _ []string) (ids []string, err error) {
+		list, err := s.list(ctx, "", s.groupOrDefault())
+		for _, c := range list {
+			ids = append(ids, c.DataID)
+		}
+		return ids, err
+	})
+	c.ValidArgsFunction = func(cmd *cobra.Command, args []string, prefix string) ([]string, cobra.ShellCompDirective) {
+		if len(args) > 0 {
+			return nil, cobra.ShellCompDirectiveDefault
+		}
+		return dataIDs(cmd, args, prefix)
+	}
+	return s.scope.command(c)
+}
+
+func (s *configScope) key(dataID string) configs.Key {
+	return configs.NewKey(s.namespace, s.groupOrDefault(), dataID)
+}
+
+// params returns the parameters that name a config, followed by the given names and values.
+func params(k configs.Key, more ...string) url.Values {
+	v := url.Values{"tenant": {k.Namespace}, "group": {k.Group}, "dataId": {k.DataID}}
+	for i := 0; i < len(more); i += 2 {
+		v.Set(more[i], more[i+1])
+	}
+	return v
+}
+
+// read returns a config, or nil if it does not exist. It never returns a gray release.
+func (s *configScope) read(ctx context.Context, k configs.Key) (c *config, err error) {
+	err = s.getJSON(ctx, configsPath, params(k, "show", "all"), &c)
+	return c, err
+}
+
+func (s *configScope) mustRead(ctx context.Context, k configs.Key) (*config, error) {
+	c, err := s.read(ctx, k)
+	if err == nil && c == nil {
+		err = notFound("there is no config %s: check --namespace and --group", k)
+	}
+	return c, err
+}
+
+// list returns the configs that match the patterns, without content.
+func (s *configScope) list(ctx context.Context, dataID, group string) ([]config, error) {
+	all := []config{}
+	for no := 1; ; no++ {
+		var page struct {
+			PagesAvailable int
+			PageItems      []config
+		}
+		query := params(configs.NewKey(s.namespace, group, dataID), "search", "blur", "pageNo", strconv.Itoa(no), "pageSize", "100")
+		if err := s.getJSON(ctx, configsPath, query, &page); err != nil {
+			return nil, err
+		}
+		for _, c := range page.PageItems {
+			all = append(all, config{DataID: c.DataID, Group: c.Group, Type: c.Type, MD5: configs.MD5(c.Content)})
+		}
+		if no >= page.PagesAvailable {
+			return all, nil
+		}
+	}
+}
+
+// absent is the --cas value for a config that must not exist. It matches no MD5, and a
+// compare-and-set creates a missing config whatever the MD5.
+const absent = "none"
+
+// write sends a publication or deletion that applies only if the content has the MD5 in cas.
+func (s *configScope) write(ctx context.Context, method string, k configs.Key, values url.Values, cas string) error {
+	c, send := s.client().WithHeader("casMd5", cas), (*api.Client).Form
+	if method == http.MethodDelete {
+		send = (*api.Client).Send
+	}
+	_, err := send(c, ctx, method, configsPath, values)
+	if statusErr, ok := errors.AsType[*api.StatusError](err); ok && strings.Contains(statusErr.Reason, configs.ErrStale.Error()) {
+		return conflict("config %s has changed, so nothing was written: see nactor config history", k)
+	}
+	return s.client().withLoginHint(err)
+}
+
+// publish publishes c and prints the result.
+func (s *configScope) publish(cmd *cobra.Command, k configs.Key, c config, cas string) error {
+	values := params(k, "content", c.Content, "type", c.Type, "encryptedDataKey", c.DataKey)
+	if err := s.write(cmd.Context(), http.MethodPost, k, values, cas); err != nil {
+		return err
+	}
+	result := config{DataID: k.DataID, Group: k.Group, Type: c.Type, MD5: configs.MD5(c.Content)}
+	return s.print(cmd, result, func(w io.Writer) { fmt.Fprintf(w, "Published %s, MD5 %s\n", k, result.MD5) })
+}
+
+// typeOf returns the type of an existing config, or else the one that its name suggests.
+func typeOf(existing *config, dataID string) string {
+	if existing != nil {
+		return existing.Type
+	}
+	return configs.TypeOf(strings.Replace(strings.TrimPrefix(path.Ext(strings.ToLower(dataID)), "."), "yml", "yaml", 1))
+}
+
+func configListCommand() *cobra.Command {
+	var s configScope
+	return s.command(&cobra.Command{
+		Use:     "list [PATTERN]",
+		Short:   "List the configs of a namespace",
+		Example: `  nactor config list 'orders*' --namespace prod`,
+		Args:    cobra.MaximumNArgs(1),
+		RunE: func(cmd *cobra.Command, args []string) error {
+			list, err := s.list(cmd.Context(), strings.Join(args, ""), s.group)
+			if err != nil {
+				return err
+			}
+			return s.print(cmd, list, func(w io.Writer) {
+				fmt.Fprintln(w, "DATA ID\tGROUP\tTYPE\tMD5")
+				for _, c := range list {
+					fmt.Fprintf(w, "%s\t%s\t%s\t%s\n", cell(c.DataID), cell(c.Group), cell(c.Type), c.MD5)
+				}
+			})
+		},
+	})
+}
+
+func configGetCommand() *cobra.Command {
+	var s configScope
+	return s.command(&cobra.Command{
+		Use:   "get DATA_ID",
+		Short: "Print the content of a config",
+		Long: `Prints the content of a config unchanged. With --json, it also prints the type and
+the MD5 for --cas. Exits with 7 if the config does not exist.`,
+		Example: `  nactor config get orders.yaml -g SHOP > orders.yaml`,
+		Args:    cobra.ExactArgs(1),
+		RunE: func(cmd *cobra.Command, args []string) error {
+			c, err := s.mustRead(cmd.Context(), s.key(args[0]))
+			if err != nil {
+				return err
+			}
+			if s.asJSON {
+				return encodeJSON(cmd.OutOrStdout(), c)
+			}
+			_, err = io.WriteString(cmd.OutOrStdout(), c.Content)
+			return err
+		},
+	})
+}
+
+func configPutCommand() *cobra.Command {
+	var s configScope
+	var cas, configType string
+	var force bool
+	c := s.command(&cobra.Command{
+		Use:   "put DATA_ID [FILE]",
+		Short: "Publish a config from a file or standard input",
+		Long: `Publishes FILE, or standard input if FILE is missing or "-". Content with a syntax
+error is rejected unless --force is given. Exits with 8 if --cas does not match.`,
+		Example: `  nactor config put orders.yaml ./orders.yaml -g SHOP
+
+  # Publish only if nobody has changed it meanwhile
+  md5=$(nactor config get app.properties --json | jq -r .md5)
+  echo pool=20 | nactor config put app.properties --cas "$md5"`,
+		Args: cobra.RangeArgs(1, 2),
+		RunE: func(cmd *cobra.Command, args []string) error {
+			if err := checkCAS(cmd, cas); err != nil {
+				return err
+			}
+			content, err := readContent(cmd, strings.Join(args[1:], ""))
+			if err != nil {
+				return err
+			}
+			k := s.key(args[0])
+			existing, err := s.read(cmd.Context(), k)
+			if err != nil {
+				return err
+			}
+			if existing == nil && cas != "" && cas != absent {
+				return conflict("config %s does not exist, so --cas does not match", k)
+			}
+			next := config{Content: content, Type: cmp.Or(configType, typeOf(existing, k.DataID))}
+			if configs.TypeOf(next.Type) != next.Type && configType != "" {
+				return &exitError{exitUsage, fmt.Errorf("--type: %q is not one of text, json, yaml, properties, xml, html and toml", configType)}
+			}
+			if p := syntax.Check(next.Type, content); p != nil && !force && (existing == nil || existing.DataKey == "") {
+				return fmt.Errorf("invalid %s at line %d: %s; fix it, or add --force", next.Type, p.Line, p.Reason)
+			}
+			return s.publish(cmd, k, next, cas)
+		},
+	})
+	f := c.Flags()
+	f.StringVar(&cas, "cas", "", "publish only if the current content has this `MD5`; "+absent+": only if the config is new")
+	f.StringVar(&configType, "type", "", "content `type`, such as yaml (default: unchanged, or from the data ID's extension)")
+	f.BoolVar(&force, "force", false, "publish despite a syntax error")
+	return c
+}
+
+// checkCAS rejects an empty --cas, which a script passes when it has failed to read the MD5.
+func checkCAS(cmd *cobra.Command, cas string) error {
+	if cmd.Flags().Changed("cas") && cas == "" {
+		return &exitError{exitUsage, errors.New("--cas is empty: give the MD5 that nactor config get --json prints")}
+	}
+	return nil
+}
+
+// readContent reads a file, or standard input for "" and "-". It removes a byte order mark and
+// converts UTF-16, which Windows editors and shells write.
+func readContent(cmd *cobra.Command, file string) (string, error) {
+	var data []byte
+	var err error
+	if file == "" || file == "-" {
+		file = "standard input"
+		data, err = io.ReadAll(cmd.InOrStdin())
+	} else {
+		data, err = os.ReadFile(file)
+	}
+	if err != nil {
+		return "", err
+	}
+	content, err := textfile.Decode(data)
+	if err != nil {
+		return "", fmt.Errorf("%s %w", file, err)
+	}
+	return content, nil
+}
+
+func configDeleteCommand() *cobra.Command {
+	var s configScope
+	var cas string
+	c := s.command(&cobra.Command{
+		Use:   "delete DATA_ID",
+		Short: "Delete a config",
+		Long: `Deletes a config and its gray releases. "nactor config rollback" restores the config.
+Exits with 7 if it does not exist, and with 8 if --cas does not match.`,
+		Example: `  nactor config delete orders.yaml -g SHOP`,
+		Args:    cobra.ExactArgs(1),
+		RunE: func(cmd *cobra.Command, args []string) error {
+			if err := checkCAS(cmd, cas); err != nil {
+				return err
+			}
+			k := s.key(args[0])
+			old, err := s.mustRead(cmd.Context(), k)
+			if err != nil {
+				return err
+			}
+			if cas != "" && cas != old.MD5 { // other servers ignore the header
+				return conflict("config %s has changed, so it was not deleted: see nactor config history", k)
+			}
+			if err := s.write(cmd.Context(), http.MethodDelete, k, params(k), cas); err != nil {
+				return err
+			}
+			old.Content, old.DataKey = "", ""
+			return s.print(cmd, old, func(w io.Writer) { fmt.Fprintf(w, "Deleted %s\n", k) })
+		},
+	})
+	c.Flags().StringVar(&cas, "cas", "", "delete only if the current content has this `MD5`")
+	return c
+}

@@ -1,0 +1,266 @@
+package main
+
+import (
+	"cmp"
+	"context"
+	"errors"
+	"fmt"
+	"io"
+	"iter"
+	"strconv"
+	"strings"
+	"time"
+	"unicode"
+
+	"github.com/aymanbagabas/go-udiff"
+	"github.com/spf13/cobra"
+
+	"nactor/internal/configs"
+)
+
+const historyPath = "/v1/cs/history"
+
+// change is one change to a config.
+type change struct {
+	ID      string    `json:"id"`
+	Time    time.Time `json:"time"`
+	Kind    string    `json:"change"` // created, updated or deleted
+	User    string    `json:"user"`
+	IP      string    `json:"ip"`
+	Added   int       `json:"linesAdded"`
+	Removed int       `json:"linesRemoved"`
+
+	before, after config // Content is empty if the config did not exist
+}
+
+// historyEntry is an entry as the API returns it. Its content is that before an update or deletion,
+// and that after a creation.
+type historyEntry struct {
+	config
+	ID, OpType, SrcUser, SrcIP string
+	LastModifiedTime           string
+}
+
+// changes yields the changes to a config, newest first.
+func (s *configScope) changes(ctx context.Context, k configs.Key) iter.Seq2[*change, error] {
+	return func(yield func(*change, error) bool) {
+		current, err := s.read(ctx, k)
+		var later config
+		if current != nil {
+			later = *current
+		}
+		for no := 1; err == nil; no++ {
+			var page struct {
+				PagesAvailable int
+				PageItems      []historyEntry
+			}
+			err = s.getJSON(ctx, historyPath, params(k, "search", "accurate", "pageNo", strconv.Itoa(no), "pageSize", "100"), &page)
+			for _, e := range page.PageItems {
+				if err = s.getJSON(ctx, historyPath, params(k, "nid", e.ID), &e); err != nil {
+					break
+				}
+				c := e.change(later)
+				if later = c.before; !yield(c, nil) {
+					return
+				}
+			}
+			if err == nil && no >= page.PagesAvailable {
+				return
+			}
+		}
+		yield(nil, err)
+	}
+}
+
+// change returns the change that an entry records. after is the config that it resulted in.
+func (e *historyEntry) change(after config) *change {
+	c := &change{ID: e.ID, Kind: "updated", User: e.SrcUser, IP: e.SrcIP, before: e.config, after: after}
+	c.Time, _ = time.Parse(time.RFC3339, e.LastModifiedTime) // Nacos 1.x has another format
+	switch configs.Op(strings.TrimSpace(e.OpType)) {
+	case configs.Inserted:
+		c.Kind, c.before, c.after = "created", config{}, e.config
+	case configs.Deleted:
+		c.Kind, c.after = "deleted", config{}
+	}
+	for line := range strings.Lines(udiff.Unified("", "", c.before.Content, c.after.Content)) {
+		switch line[0] {
+		case '+':
+			c.Added++
+		case '-':
+			c.Removed++
+		}
+	}
+	c.Added, c.Removed = max(c.Added-1, 0), max(c.Removed-1, 0) // the two header lines
+	return c
+}
+
+// findChange returns the change with the ID in args, or else the latest, and the changes since.
+func (s *configScope) findChange(ctx context.Context, k configs.Key, args []string) (found *change, newer []*change, err error) {
+	for c, err := range s.changes(ctx, k) {
+		if err != nil || len(args) == 0 || c.ID == args[0] {
+			return c, newer, err
+		}
+		newer = append(newer, c)
+	}
+	if len(newer) == 0 {
+		return nil, nil, errNoHistory(k)
+	}
+	return nil, nil, notFound("config %s has no change %s: see nactor config history", k, args[0])
+}
+
+func errNoHistory(k configs.Key) error {
+	return notFound("config %s has no history: check --namespace and --group", k)
+}
+
+func configHistoryCommand() *cobra.Command {
+	var s configScope
+	var limit int
+	c := s.command(&cobra.Command{
+		Use:     "history DATA_ID",
+		Short:   "List the changes to a config, newest first",
+		Example: `  nactor config history orders.yaml -g SHOP`,
+		Args:    cobra.ExactArgs(1),
+		RunE: func(cmd *cobra.Command, args []string) error {
+			var list []*change
+			for c, err := range s.changes(cmd.Context(), s.key(args[0])) {
+				if err != nil {
+					return err
+				}
+				if list = append(list, c); len(list) == limit {
+					break
+				}
+			}
+			if len(list) == 0 {
+				return errNoHistory(s.key(args[0]))
+			}
+			return s.print(cmd, list, func(w io.Writer) {
+				fmt.Fprintln(w, "ID\tTIME\tCHANGE\tLINES\tUSER\tIP")
+				for _, c := range list {
+					fmt.Fprintf(w, "%s\t%s\t%s\t+%d -%d\t%s\t%s\n", cell(c.ID), c.Time.Local().Format(time.DateTime), c.Kind, c.Added, c.Removed, cell(c.User), cell(c.IP))
+				}
+			})
+		},
+	})
+	c.Flags().IntVar(&limit, "limit", 20, "maximum `number` of changes; 0 for all")
+	return c
+}
+
+func configDiffCommand() *cobra.Command {
+	var s configScope
+	var file, other string
+	c := s.command(&cobra.Command{
+		Use:   "diff DATA_ID [ID [ID]]",
+		Short: "Show what a change did, or compare a config",
+		Long: `Prints a unified diff of the change with the given ID, or else of the latest change.
+With two IDs, it compares the content after the first change with that after the second.`,
+		Example: `  nactor config diff orders.yaml
+
+  # What would publishing a file change?
+  nactor config diff orders.yaml --file ./orders.yaml
+
+  # How does staging differ from production?
+  nactor config diff orders.yaml -n prod --to-namespace staging`,
+		Args: cobra.RangeArgs(1, 3),
+		RunE: func(cmd *cobra.Command, args []string) error {
+			if len(args) > 1 && file+other != "" {
+				return &exitError{exitUsage, errors.New("give either IDs, --file or --to-namespace")}
+			}
+			sides, err := s.diffSides(cmd, s.key(args[0]), args[1:], file, other)
+			if err != nil {
+				return err
+			}
+			diff := udiff.Unified(sides[0].label, sides[1].label, sides[0].content, sides[1].content)
+			if s.asJSON {
+				return encodeJSON(cmd.OutOrStdout(), map[string]string{"from": sides[0].label, "to": sides[1].label, "diff": diff})
+			}
+			_, err = io.WriteString(cmd.OutOrStdout(), strings.Map(withoutEscapes, diff))
+			return err
+		},
+	})
+	c.Flags().StringVar(&file, "file", "", "compare the config with this `file`; - for standard input")
+	c.Flags().StringVar(&other, "to-namespace", "", "compare the config with the same one in this namespace `ID`")
+	c.MarkFlagsMutuallyExclusive("file", "to-namespace")
+	return c
+}
+
+// withoutEscapes replaces the control characters with which content could drive a terminal.
+func withoutEscapes(r rune) rune {
+	if unicode.IsControl(r) && !unicode.IsSpace(r) {
+		return unicode.ReplacementChar
+	}
+	return r
+}
+
+type diffSide struct{ label, content string }
+
+func (s *configScope) diffSides(cmd *cobra.Command, k configs.Key, ids []string, file, namespace string) (sides [2]diffSide, err error) {
+	ctx := cmd.Context()
+	switch {
+	case len(ids) == 2:
+		for i := range sides {
+			c, _, err := s.findChange(ctx, k, ids[i:])
+			if err != nil {
+				return sides, err
+			}
+			sides[i] = diffSide{"after " + c.ID, c.after.Content}
+		}
+		return sides, nil
+	case file == "" && namespace == "":
+		c, _, err := s.findChange(ctx, k, ids)
+		if err != nil {
+			return sides, err
+		}
+		return [2]diffSide{{"before " + c.ID, c.before.Content}, {"after " + c.ID, c.after.Content}}, nil
+	}
+	current, err := s.mustRead(ctx, k)
+	if err != nil {
+		return sides, err
+	}
+	sides[0] = diffSide{k.String(), current.Content}
+	if file != "" {
+		content, err := readContent(cmd, file)
+		return [2]diffSide{sides[0], {file, content}}, err
+	}
+	k = configs.NewKey(namespace, k.Group, k.DataID)
+	if current, err = s.mustRead(ctx, k); err == nil {
+		sides[1] = diffSide{k.String(), current.Content}
+	}
+	return sides, err
+}
+
+func configRollbackCommand() *cobra.Command {
+	var s configScope
+	var force bool
+	c := s.command(&cobra.Command{
+		Use:   "rollback DATA_ID [ID]",
+		Short: "Undo a change to a config, or its deletion",
+		Long: `Publishes the content that a config had before the change with the given ID, or else
+before the latest change. Give the ID, so that you do not undo a colleague's newer fix:
+if there are newer changes, it exits with 8 unless --force is given.`,
+		Example: `  nactor config rollback orders.yaml 1798303166477 -g SHOP`,
+		Args:    cobra.RangeArgs(1, 2),
+		RunE: func(cmd *cobra.Command, args []string) error {
+			k := s.key(args[0])
+			undone, newer, err := s.findChange(cmd.Context(), k, args[1:])
+			if err != nil {
+				return err
+			}
+			if undone.Kind == "created" {
+				return fmt.Errorf("change %s created config %s: to undo it, use nactor config delete", undone.ID, k)
+			}
+			latest := append(newer, undone)[0]
+			if latest != undone && !force {
+				return conflict("config %s was changed again at %s by %s: see nactor config history, or add --force to undo that too",
+					k, latest.Time.Local().Format(time.DateTime), cell(cmp.Or(latest.User, latest.IP)))
+			}
+			restored, cas := undone.before, absent
+			restored.Type = typeOf(nil, k.DataID)
+			if latest.Kind != "deleted" {
+				restored.Type, cas = cmp.Or(latest.after.Type, restored.Type), configs.MD5(latest.after.Content)
+			}
+			return s.publish(cmd, k, restored, cas)
+		},
+	})
+	c.Flags().BoolVar(&force, "force", false, "also undo newer changes")
+	return c
+}

@@ -1,0 +1,89 @@
+package main
+
+import (
+	"fmt"
+	"io"
+	"net/http"
+	"slices"
+	"strconv"
+
+	"github.com/spf13/cobra"
+)
+
+func instanceCommand() *cobra.Command {
+	c := &cobra.Command{
+		Use:     "instance",
+		Short:   "Take instances offline, and bring them back online",
+		Example: `  nactor instance offline orders 10.0.0.5:8080 -g SHOP`,
+		Args:    cobra.NoArgs,
+		RunE:    func(cmd *cobra.Command, _ []string) error { return cmd.Help() },
+	}
+	c.AddCommand(
+		setEnabledCommand(false, &cobra.Command{
+			Use:   "offline SERVICE ADDRESS...",
+			Short: "Hide instances from clients",
+			Long: `Hides instances from clients. They stay registered. An ADDRESS is ip:port, or an IP
+address for all of its ports.
+
+Exits with 7 if an address has no instance, and with 8 if clients would be left
+without a healthy one, unless --force is given.`,
+			Example: `  nactor instance offline orders 10.0.0.5:8080 -g SHOP`,
+		}),
+		setEnabledCommand(true, &cobra.Command{
+			Use:     "online SERVICE ADDRESS...",
+			Short:   "Show offline instances to clients again",
+			Example: `  nactor instance online orders 10.0.0.5:8080 -g SHOP`,
+		}),
+	)
+	return c
+}
+
+func setEnabledCommand(enabled bool, c *cobra.Command) *cobra.Command {
+	var s serviceScope
+	var force bool
+	c.Args = cobra.MinimumNArgs(2)
+	c.RunE = func(cmd *cobra.Command, args []string) error {
+		rest, err := s.instances(cmd.Context(), args[0])
+		if err != nil {
+			return err
+		}
+		var selected []instance
+		for _, address := range args[1:] {
+			matches := func(in instance) bool { return in.address() == address || in.IP == address }
+			rest = slices.DeleteFunc(rest, func(in instance) bool {
+				if matches(in) {
+					selected = append(selected, in)
+				}
+				return matches(in)
+			})
+			if !slices.ContainsFunc(selected, matches) {
+				return notFound("service %s has no instance at %s, so nothing was changed: see nactor service show", args[0], address)
+			}
+		}
+		serving := func(in instance) bool { return in.serving() }
+		if !enabled && !force && slices.ContainsFunc(selected, serving) && !slices.ContainsFunc(rest, serving) {
+			return conflict("service %s would have no healthy instance left, so nothing was changed: add --force to continue", args[0])
+		}
+		for i, in := range selected {
+			values := s.params(args[0])
+			values.Set("ip", in.IP)
+			values.Set("port", strconv.Itoa(in.Port))
+			values.Set("clusterName", in.Cluster)
+			values.Set("ephemeral", strconv.FormatBool(in.Ephemeral))
+			values.Set("enabled", strconv.FormatBool(enabled))
+			if _, err := s.client().Send(cmd.Context(), http.MethodPatch, "/v1/ns/instance", values); err != nil {
+				return fmt.Errorf("change %s, after %d of %d instances: %w", cell(in.address()), i, len(selected), s.client().withLoginHint(err))
+			}
+			selected[i].Enabled = enabled
+		}
+		return s.print(cmd, selected, func(w io.Writer) {
+			for _, in := range selected {
+				fmt.Fprintf(w, "%s is %s\n", cell(in.address()), cmd.Name())
+			}
+		})
+	}
+	if !enabled {
+		c.Flags().BoolVar(&force, "force", false, "also take the last healthy instances offline")
+	}
+	return s.command(c)
+}

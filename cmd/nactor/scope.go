@@ -1,0 +1,109 @@
+package main
+
+import (
+	"cmp"
+	"context"
+	"encoding/json"
+	"fmt"
+	"io"
+	"net/url"
+	"text/tabwriter"
+	"time"
+
+	"github.com/spf13/cobra"
+
+	api "nactor/internal/nacosclient"
+	"nactor/internal/naming"
+)
+
+// scope has the flags that the config, service and instance commands share.
+type scope struct {
+	target
+	namespace, group string
+	asJSON           bool
+
+	connected *client
+}
+
+// command returns a command with the scope's flags.
+func (s *scope) command(c *cobra.Command) *cobra.Command {
+	s.addFlag(c)
+	f := c.Flags()
+	f.StringVarP(&s.namespace, "namespace", "n", naming.DefaultNamespace, "namespace `ID`")
+	f.StringVarP(&s.group, "group", "g", "", "group `name` (default: "+naming.DefaultGroup+"; lists show all groups)")
+	f.BoolVar(&s.asJSON, "json", false, "print JSON")
+	_ = c.RegisterFlagCompletionFunc("namespace", completeNames(s.namespaces)) // the flag exists
+	return c
+}
+
+func (s *scope) groupOrDefault() string { return cmp.Or(s.group, naming.DefaultGroup) }
+
+// client returns the same client for all requests of a command, so that it reads its own writes.
+func (s *scope) client() *client {
+	if s.connected == nil {
+		s.connected = newClientWith(s.address(), api.Options{Timeout: 30 * time.Second})
+	}
+	return s.connected
+}
+
+// getJSON decodes a response into v. An empty response leaves v unchanged.
+func (s *scope) getJSON(ctx context.Context, path string, query url.Values, v any) error {
+	body, err := s.client().get(ctx, path, query)
+	if err != nil || len(body) == 0 {
+		return err
+	}
+	if err := json.Unmarshal(body, v); err != nil {
+		return fmt.Errorf("read the response to %s: %w", path, err)
+	}
+	return nil
+}
+
+// print prints value as JSON with --json. Otherwise it calls text, and aligns tab-separated columns.
+func (s *scope) print(cmd *cobra.Command, value any, text func(w io.Writer)) error {
+	if s.asJSON {
+		return encodeJSON(cmd.OutOrStdout(), value)
+	}
+	w := tabwriter.NewWriter(cmd.OutOrStdout(), 0, 0, 2, ' ', 0)
+	text(w)
+	return w.Flush()
+}
+
+// encodeJSON prints value on one line.
+func encodeJSON(w io.Writer, value any) error {
+	e := json.NewEncoder(w)
+	e.SetEscapeHTML(false)
+	return e.Encode(value)
+}
+
+func (s *scope) namespaces(ctx context.Context, _ []string) (ids []string, err error) {
+	var list struct{ Data []struct{ Namespace string } }
+	err = s.getJSON(ctx, "/v1/console/namespaces", nil, &list)
+	for _, n := range list.Data {
+		ids = append(ids, cmp.Or(n.Namespace, naming.DefaultNamespace))
+	}
+	return ids, err
+}
+
+// completeNames returns a shell completion that offers what names returns for the arguments so far.
+func completeNames(names func(ctx context.Context, args []string) ([]string, error)) cobra.CompletionFunc {
+	return func(cmd *cobra.Command, args []string, _ string) ([]string, cobra.ShellCompDirective) {
+		ctx, cancel := context.WithTimeout(cmd.Context(), 2*time.Second)
+		defer cancel()
+		list, _ := names(ctx, args) // a shell cannot show the error
+		for i, name := range list {
+			list[i] = sanitize(name)
+		}
+		return list, cobra.ShellCompDirectiveNoFileComp
+	}
+}
+
+func notFound(format string, args ...any) error {
+	return &exitError{exitNotFound, fmt.Errorf(format, args...)}
+}
+
+func conflict(format string, args ...any) error {
+	return &exitError{exitConflict, fmt.Errorf(format, args...)}
+}
+
+// cell formats untrusted text for a table.
+func cell(text string) string { return cmp.Or(sanitize(text), "-") }

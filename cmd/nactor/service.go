@@ -1,0 +1,271 @@
+package main
+
+import (
+	"cmp"
+	"context"
+	"errors"
+	"fmt"
+	"io"
+	"maps"
+	"net"
+	"net/url"
+	"reflect"
+	"slices"
+	"strconv"
+	"strings"
+	"time"
+
+	"github.com/spf13/cobra"
+
+	api "nactor/internal/nacosclient"
+)
+
+func serviceCommand() *cobra.Command {
+	c := &cobra.Command{
+		Use:     "service",
+		Short:   "List, show and watch services",
+		Example: `  nactor service show orders -g SHOP`,
+		Args:    cobra.NoArgs,
+		RunE:    func(cmd *cobra.Command, _ []string) error { return cmd.Help() },
+	}
+	c.AddCommand(serviceListCommand(), serviceShowCommand(), serviceWatchCommand())
+	return c
+}
+
+// instance is an instance as the API returns it and --json prints it.
+type instance struct {
+	IP        string            `json:"ip"`
+	Port      int               `json:"port"`
+	Cluster   string            `json:"clusterName"`
+	Healthy   bool              `json:"healthy"`
+	Enabled   bool              `json:"enabled"`
+	Ephemeral bool              `json:"ephemeral"`
+	Weight    float64           `json:"weight"`
+	Metadata  map[string]string `json:"metadata"`
+}
+
+func (in *instance) address() string { return net.JoinHostPort(in.IP, strconv.Itoa(in.Port)) }
+
+// serving reports whether clients send requests to the instance.
+func (in *instance) serving() bool { return in.Enabled && in.Healthy && in.Weight > 0 }
+
+func (in *instance) status() string {
+	switch {
+	case !in.Enabled:
+		return "offline"
+	case !in.Healthy:
+		return "unhealthy"
+	}
+	return "healthy"
+}
+
+func (in *instance) metadata() string {
+	var pairs []string
+	for _, k := range slices.Sorted(maps.Keys(in.Metadata)) {
+		pairs = append(pairs, k+"="+in.Metadata[k])
+	}
+	return cell(strings.Join(pairs, ","))
+}
+
+// serviceScope addresses the services of a namespace.
+type serviceScope struct{ scope }
+
+// command also completes the first argument with service names, and the second with addresses.
+func (s *serviceScope) command(c *cobra.Command) *cobra.Command {
+	c.ValidArgsFunction = completeNames(func(ctx context.Context, args []string) (names []string, err error) {
+		if len(args) > 0 {
+			list, err := s.instances(ctx, args[0])
+			for _, in := range list {
+				names = append(names, in.address())
+			}
+			return names, err
+		}
+		list, err := s.services(ctx, "", s.groupOrDefault())
+		for _, service := range list {
+			names = append(names, service.Name)
+		}
+		return names, err
+	})
+	return s.scope.command(c)
+}
+
+// params returns the parameters that name a service, which may be given as group@@name.
+func (s *serviceScope) params(name string) url.Values {
+	if !strings.Contains(name, "@@") {
+		name = s.groupOrDefault() + "@@" + name
+	}
+	return url.Values{"namespaceId": {s.namespace}, "serviceName": {name}}
+}
+
+const servicePageSize = 1000 // the largest that earlier releases return
+
+type serviceSummary struct {
+	Name      string `json:"name"`
+	Group     string `json:"groupName"`
+	Instances int    `json:"ipCount"`
+	Healthy   int    `json:"healthyInstanceCount"`
+}
+
+// services returns the services whose names contain part, in one group or, for "", in all.
+func (s *serviceScope) services(ctx context.Context, part, group string) ([]serviceSummary, error) {
+	all := []serviceSummary{}
+	for no := 1; ; no++ {
+		var page struct{ ServiceList []serviceSummary }
+		query := url.Values{"namespaceId": {s.namespace}, "serviceNameParam": {part}, "groupNameParam": {group}, "pageNo": {strconv.Itoa(no)}, "pageSize": {strconv.Itoa(servicePageSize)}}
+		if err := s.getJSON(ctx, "/v1/ns/catalog/services", query, &page); err != nil {
+			return nil, err
+		}
+		if all = append(all, page.ServiceList...); len(page.ServiceList) < servicePageSize {
+			return slices.DeleteFunc(all, func(s serviceSummary) bool { return group != "" && s.Group != group }), nil
+		}
+	}
+}
+
+// instances returns all instances of a service, including offline ones.
+func (s *serviceScope) instances(ctx context.Context, name string) ([]instance, error) {
+	all, query := []instance{}, s.params(name)
+	query.Set("clusterName", "")
+	query.Set("pageSize", strconv.Itoa(servicePageSize))
+	for no := 1; ; no++ {
+		var page struct{ List []instance }
+		query.Set("pageNo", strconv.Itoa(no))
+		err := s.getJSON(ctx, "/v1/ns/catalog/instances", query, &page)
+		if statusErr, ok := errors.AsType[*api.StatusError](err); ok && strings.Contains(statusErr.Reason, "service") && strings.Contains(statusErr.Reason, "not found") {
+			err = notFound("there is no service %s in namespace %s: check --namespace and --group", query.Get("serviceName"), s.namespace)
+		}
+		if all = append(all, page.List...); err != nil || len(page.List) < servicePageSize {
+			return all, err
+		}
+	}
+}
+
+func serviceListCommand() *cobra.Command {
+	var s serviceScope
+	return s.scope.command(&cobra.Command{
+		Use:     "list [TEXT]",
+		Short:   "List the services of a namespace, or those whose names contain TEXT",
+		Example: `  nactor service list --namespace prod`,
+		Args:    cobra.MaximumNArgs(1),
+		RunE: func(cmd *cobra.Command, args []string) error {
+			list, err := s.services(cmd.Context(), strings.Join(args, ""), s.group)
+			if err != nil {
+				return err
+			}
+			return s.print(cmd, list, func(w io.Writer) {
+				fmt.Fprintln(w, "SERVICE\tGROUP\tHEALTHY\tINSTANCES")
+				for _, service := range list {
+					fmt.Fprintf(w, "%s\t%s\t%d\t%d\n", cell(service.Name), cell(service.Group), service.Healthy, service.Instances)
+				}
+			})
+		},
+	})
+}
+
+func serviceShowCommand() *cobra.Command {
+	var s serviceScope
+	return s.command(&cobra.Command{
+		Use:     "show SERVICE",
+		Short:   "List the instances of a service",
+		Long:    "Lists all instances of a service, including offline ones. Exits with 7 if it does not exist.",
+		Example: `  nactor service show orders -g SHOP`,
+		Args:    cobra.ExactArgs(1),
+		RunE: func(cmd *cobra.Command, args []string) error {
+			list, err := s.instances(cmd.Context(), args[0])
+			if err != nil {
+				return err
+			}
+			return s.print(cmd, list, func(w io.Writer) {
+				fmt.Fprintln(w, "ADDRESS\tSTATUS\tCLUSTER\tWEIGHT\tTYPE\tMETADATA")
+				for _, in := range list {
+					kind := map[bool]string{true: "ephemeral", false: "persistent"}[in.Ephemeral]
+					fmt.Fprintf(w, "%s\t%s\t%s\t%g\t%s\t%s\n", cell(in.address()), in.status(), cell(in.Cluster), in.Weight, kind, in.metadata())
+				}
+			})
+		},
+	})
+}
+
+// instanceEvent is a change that nactor service watch has seen.
+type instanceEvent struct {
+	Time     time.Time `json:"time"`
+	Event    string    `json:"event"` // added, changed or removed
+	Instance instance  `json:"instance"`
+}
+
+// instanceEvents returns the differences between two lists of instances.
+func instanceEvents(before, after []instance, at time.Time) (events []instanceEvent) {
+	type id struct{ cluster, address string }
+	old := map[id]instance{}
+	for _, in := range before {
+		old[id{in.Cluster, in.address()}] = in
+	}
+	for _, in := range after {
+		key := id{in.Cluster, in.address()}
+		if previous, known := old[key]; !known {
+			events = append(events, instanceEvent{at, "added", in})
+		} else if !reflect.DeepEqual(previous, in) {
+			events = append(events, instanceEvent{at, "changed", in})
+		}
+		delete(old, key)
+	}
+	for _, in := range before {
+		if _, gone := old[id{in.Cluster, in.address()}]; gone {
+			events = append(events, instanceEvent{at, "removed", in})
+		}
+	}
+	return events
+}
+
+func serviceWatchCommand() *cobra.Command {
+	var s serviceScope
+	return s.command(&cobra.Command{
+		Use:   "watch SERVICE",
+		Short: "Print the instances of a service, and then each change",
+		Long: `Polls a service every second until it is interrupted, and prints a line for each
+instance that was added, changed or removed. The service need not exist yet.`,
+		Example: `  nactor service watch orders -g SHOP`,
+		Args:    cobra.ExactArgs(1),
+		RunE: func(cmd *cobra.Command, args []string) error {
+			ctx, stop := interruptible(cmd.Context())
+			defer stop()
+			return s.watch(ctx, cmd, args[0])
+		},
+	})
+}
+
+func (s *serviceScope) watch(ctx context.Context, cmd *cobra.Command, name string) error {
+	tick := time.NewTicker(time.Second)
+	defer tick.Stop()
+	var known []instance
+	for first, lastErr := true, ""; ; first = false {
+		list, err := s.instances(ctx, name)
+		switch {
+		case ctx.Err() != nil:
+			return nil
+		case err == nil, exitCode(err) == exitNotFound:
+			for _, e := range instanceEvents(known, list, time.Now()) {
+				in := e.Instance
+				if err := s.print(cmd, e, func(w io.Writer) {
+					fmt.Fprintf(w, "%s  %-7s  %-21s  %-9s  weight %g  %s\n", e.Time.Format(time.TimeOnly), e.Event, cell(in.address()), in.status(), in.Weight, in.metadata())
+				}); err != nil {
+					return err
+				}
+			}
+			known = list
+		case first:
+			return err
+		default:
+			s.connected = nil // try the other servers
+		}
+		if text := fmt.Sprint(cmp.Or(err, errSilent)); text != lastErr {
+			if lastErr = text; text != "" {
+				fmt.Fprintf(cmd.ErrOrStderr(), "nactor: %s; still watching\n", text)
+			}
+		}
+		select {
+		case <-tick.C:
+		case <-ctx.Done():
+			return nil
+		}
+	}
+}

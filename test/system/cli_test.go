@@ -1,0 +1,126 @@
+package system
+
+import (
+	"bufio"
+	"crypto/md5"
+	"encoding/json"
+	"fmt"
+	"os"
+	"os/exec"
+	"path/filepath"
+	"strings"
+	"testing"
+
+	"nactor/test/proctest"
+)
+
+// cliFor returns a function that runs a command line against a server. It checks the exit code, and
+// that the output has all of want.
+func cliFor(t *testing.T, server string) func(input, line string, code int, want ...string) string {
+	return func(input, line string, code int, want ...string) string {
+		t.Helper()
+		out := runCLI(t, code, input, append(strings.Fields(line), "--server", server)...)
+		for _, part := range want {
+			if !strings.Contains(out, part) {
+				t.Errorf("nactor %s lacks %q:\n%s", line, part, out)
+			}
+		}
+		return out
+	}
+}
+
+func md5Of(s string) string { return fmt.Sprintf("%x", md5.Sum([]byte(s))) }
+
+// An incident: find a bad change to a long YAML, and roll it back.
+func TestConfigCommands(t *testing.T) {
+	t.Parallel()
+	s := proctest.Start(t, t.TempDir())
+	run := cliFor(t, s.Addr)
+	good := ""
+	for i := range 300 {
+		good += fmt.Sprintf("key%d: %d\n", i, i)
+	}
+	bad := strings.Replace(good, "key150: 150", "key150: 0", 1)
+	file := filepath.Join(t.TempDir(), "orders.yaml")
+	if err := os.WriteFile(file, []byte("\ufeff"+good), 0o644); err != nil {
+		t.Fatal(err)
+	}
+	run("", "config get orders.yaml", 7)
+	run("", "config put orders.yaml "+file+" --cas none", 0, md5Of(good))
+	run(bad, "config put orders.yaml --cas none", 8)
+	run("a: 1\nb: 2: 3\n", "config put orders.yaml", 1, "invalid yaml at line 2")
+	run("caf\xe9", "config put orders.yaml", 1, "UTF-8")
+	run(bad, "config diff orders.yaml --file -", 0, "+key150: 0\n")
+	run(bad, "config put orders.yaml --cas "+md5Of(good), 0)
+	run("", "config list ord*", 0, "orders.yaml  DEFAULT_GROUP  yaml  "+md5Of(bad))
+
+	var history []struct {
+		ID, Change               string
+		LinesAdded, LinesRemoved int
+	}
+	if err := json.Unmarshal([]byte(run("", "config history orders.yaml --json", 0)), &history); err != nil || len(history) != 2 {
+		t.Fatalf("%+v, %v", history, err)
+	}
+	if c := history[0]; c.Change != "updated" || c.LinesAdded != 1 || c.LinesRemoved != 1 || history[1].LinesAdded != 300 {
+		t.Errorf("%+v", history)
+	}
+	id := history[0].ID
+	run("", "config diff orders.yaml", 0, "-key150: 150\n+key150: 0\n")
+	run(bad+"fix: 1\n", "config put orders.yaml", 0)
+	run("", "config diff orders.yaml "+history[1].ID+" "+id, 0, "+key150: 0\n")
+	run("", "config rollback orders.yaml "+id, 8, "changed again")
+	run("", "config rollback orders.yaml "+history[1].ID, 1, "config delete")
+	run("", "config rollback orders.yaml 1", 7)
+	run("", "config rollback orders.yaml --force "+id, 0)
+
+	run(bad, "config put orders.yaml -n staging", 0)
+	run("", "config diff orders.yaml --to-namespace staging", 0, "+++ staging/", "+key150: 0\n")
+	run("", "config delete orders.yaml --cas "+md5Of(bad), 8)
+	run("", "config delete orders.yaml --cas "+md5Of(good), 0)
+	run("", "config rollback orders.yaml", 0)
+	if got := run("", "config get orders.yaml", 0); got != good {
+		t.Errorf("the restored content is %.100q", got)
+	}
+	if got := runCLI(t, 0, "", "__complete", "config", "get", "--server", s.Addr, ""); !strings.HasPrefix(got, "orders.yaml\n") {
+		t.Errorf("completion: %q", got)
+	}
+
+	archive := filepath.Join(t.TempDir(), "backup.gz")
+	run("", "backup --json "+archive, 0, `"complete":true`, `"configurations":2`)
+	run("", "restore --json "+archive, 0, `"complete":true`, `"unchanged":2`)
+}
+
+func TestServiceCommands(t *testing.T) {
+	t.Parallel()
+	s := proctest.Start(t, t.TempDir())
+	run := cliFor(t, s.Addr)
+	run("", "service show orders -g SHOP", 7)
+	watch := exec.Command(proctest.Binary(t), "service", "watch", "SHOP@@orders", "--json", "--server", s.Addr)
+	stdout, err := watch.StdoutPipe()
+	if err == nil {
+		err = proctest.StartChild(watch)
+	}
+	if err != nil {
+		t.Fatal(err)
+	}
+	defer func() { _, _ = watch.Process.Kill(), watch.Wait() }()
+	for _, ip := range []string{"127.0.0.5", "127.0.0.6"} { // without heartbeats, they stay healthy for an hour
+		if err := proctest.OK(proctest.Send(s.Addr, "", "POST", "/nacos/v1/ns/instance?serviceName=SHOP@@orders&port=80&weight=3&ip="+ip+
+			"&metadata=preserved.heart.beat.timeout%3D3600000,preserved.ip.delete.timeout%3D3600000", "")); err != nil {
+			t.Fatal(err)
+		}
+	}
+	run("", "service list --json", 0, `[{"name":"orders","groupName":"SHOP","ipCount":2,"healthyInstanceCount":2}]`)
+	run("", "instance offline orders 127.0.0.5:80 127.0.0.7 -g SHOP", 7)
+	run("", "instance offline orders 127.0.0.5:80 -g SHOP", 0)
+	run("", "instance offline orders 127.0.0.6 -g SHOP", 8)
+	run("", "service show orders -g SHOP", 0, "127.0.0.5:80  offline  DEFAULT  3", "127.0.0.6:80  healthy")
+	lines := bufio.NewScanner(stdout)
+	for !strings.Contains(lines.Text(), `"enabled":false`) {
+		if !lines.Scan() {
+			t.Fatal("watch has ended")
+		}
+	}
+	run("", "instance online orders 127.0.0.5:80 -g SHOP", 0)
+	run("", "service show orders -g SHOP", 0, "127.0.0.5:80  healthy")
+}
