@@ -46,6 +46,12 @@ var (
 	errAdminOnly = errors.New("administrator required: log in as one, or send the request from the server's host")
 )
 
+// authRequired reports whether authentication is on for the request's API.
+func (r *request) authRequired() bool {
+	c := &r.s.cfg
+	return c.Access.Required() || r.api.group == adminGroup && c.AdminAPIAuth || r.api.group == consoleGroup && c.ConsoleAPIAuth
+}
+
 func (r *request) authorize() error {
 	if r.op.is(calledByNodes) && r.fromNode() {
 		return nil // Java nodes call each other without logging in
@@ -54,7 +60,7 @@ func (r *request) authorize() error {
 		return nil
 	}
 	control := r.s.cfg.Access
-	open := !control.Required()
+	open := !r.authRequired()
 	switch r.op.access {
 	case public, unsupported:
 		return nil
@@ -146,11 +152,11 @@ func resource(k naming.Key) auth.Resource {
 
 // canRead reports whether the caller may read a service. Lists omit all others.
 func (r *request) canRead(k naming.Key) bool {
-	return !r.s.cfg.Access.Required() || r.caller.Allows(auth.Read, resource(k))
+	return !r.authRequired() || r.caller.Allows(auth.Read, resource(k))
 }
 
 // canReadAll reports whether the caller may read every service.
-func (r *request) canReadAll() bool { return !r.s.cfg.Access.Required() || r.caller.Admin() }
+func (r *request) canReadAll() bool { return !r.authRequired() || r.caller.Admin() }
 
 // canReadGroup reports whether the caller may read every service of a group, or of all groups for
 // "*". In a permission * is a wildcard, so only a caller who may read all of them matches the

@@ -178,7 +178,7 @@ func TestCrossSiteRequests(t *testing.T) {
 			r.reset()
 			a := r.example(d, rt, tt.headers...)
 			// A login with the examples' wrong password also gets 403.
-			if denied := a.code == 403 && rt.path != usersPath+"/login" || strings.Contains(a.body, errCrossSite.Error()); denied != tt.rejected {
+			if denied := a.code == 403 && !isLogin(rt) || strings.Contains(a.body, errCrossSite.Error()); denied != tt.rejected {
 				t.Errorf("%s %s with %q: %v", rt.method, rt.path, tt.headers, a)
 			}
 			if tt.rejected && len(r.commands)+len(r.switchesSet)+len(r.namespaces) > 0 {
@@ -201,7 +201,8 @@ func TestIsolatedNodeTrustsNoAccount(t *testing.T) {
 		}
 	}
 	slices.Sort(served)
-	if want := []string{"/v1/core/cluster/nodes", "/v1/ns/instance/beat", "/v2/core/cluster/node/list", "/v2/ns/instance/beat"}; !slices.Equal(served, want) {
+	if want := []string{"/v1/core/cluster/nodes", "/v1/ns/instance/beat", "/v2/core/cluster/node/list", "/v2/ns/instance/beat",
+		"/v3/admin/core/cluster/node/list", "/v3/console/core/cluster/nodes"}; !slices.Equal(served, want) {
 		t.Errorf("served: %v, want %v", served, want)
 	}
 	for _, path := range []string{"/v1/auth/login", "/v1/auth/users/login"} {

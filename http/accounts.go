@@ -152,14 +152,25 @@ func mapNonEmpty[T any](all []T, f func(T) string) []string {
 	return out
 }
 
+// nameFilter returns a filter for the name in an optional parameter. With search=blur, * in it is a
+// wildcard.
+func (r *request) nameFilter(param string) func(string) bool {
+	want, blur := r.springOr(param, ""), r.springOr("search", "") == "blur"
+	return func(name string) bool { return want == "" || name == want || blur && naming.Match(want, name) }
+}
+
 func (r *request) listUsers() error {
 	type userResponse struct {
 		Name     string `json:"username"`
 		Password string `json:"password"` // the console requires a string; Nacos returns the hash
 	}
+	user := r.nameFilter("username")
+	filtered := r.sinceV2() || r.has("search") // otherwise username can only be the caller's
 	return respondPage(r, func() (out []userResponse) {
 		for _, u := range r.s.cfg.Access.Accounts().Tables().Users {
-			out = append(out, userResponse{u.Name, "******"})
+			if !filtered || user(u.Name) {
+				out = append(out, userResponse{u.Name, "******"})
+			}
 		}
 		return out
 	})
@@ -212,10 +223,10 @@ func (r *request) removeUser() error {
 }
 
 func (r *request) listRoles() error {
-	user := r.springOr("username", "")
+	user, name := r.nameFilter("username"), r.nameFilter("role")
 	return respondPage(r, func() (out []auth.Role) {
 		for _, role := range r.s.cfg.Access.Accounts().Tables().Roles {
-			if user == "" || role.User == user {
+			if user(role.User) && name(role.Name) {
 				out = append(out, role)
 			}
 		}
@@ -246,10 +257,10 @@ func (r *request) removeRole() error {
 }
 
 func (r *request) listPermissions() error {
-	role := r.springOr("role", "")
+	role := r.nameFilter("role")
 	return respondPage(r, func() (out []auth.Permission) {
 		for _, p := range r.s.cfg.Access.Accounts().Tables().Permissions {
-			if role == "" || p.Role == role {
+			if role(p.Role) {
 				out = append(out, p)
 			}
 		}

@@ -59,6 +59,9 @@ func TestBadInputEverywhere(t *testing.T) {
 					strings.HasPrefix(rt.path, "/v1/ns/ops/") || rt.path == "/actuator/prometheus" {
 					continue
 				}
+				if testing.Short() && strings.HasPrefix(rt.path, "/v3/console/") {
+					continue // nearly all have the handlers of /v3/admin
+				}
 				if kind != "2.0" && !strings.HasPrefix(rt.path, inst) && !strings.HasPrefix(rt.path, svc) && !strings.HasPrefix(rt.path, "/v1/ns/catalog") {
 					continue // same response on every kind of node
 				}
@@ -132,7 +135,7 @@ func checkHostile(t testing.TB, ctx *fasthttp.RequestCtx, body []byte) {
 		t.Error("no nosniff")
 	}
 	switch ct := string(ctx.Response.Header.ContentType()); {
-	case ct == jsonText, ct == "application/yaml":
+	case ct == jsonText, ct == "application/yaml", strings.HasPrefix(ct, "application/octet-stream"):
 		return
 	case ct != plainText && len(body) > 0:
 		t.Errorf("%s: %.200s", ct, body)

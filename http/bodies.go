@@ -107,13 +107,15 @@ func expectsContinue(headers []byte) bool {
 // token. The rest of authorization has to wait, because it may depend on the body.
 func (r *request) checkTokenEarly() bool {
 	rt := r.s.largeBodyRoute(&r.Request.Header)
-	if rt == nil || rt.is(peerBody) || !r.s.cfg.Access.Required() {
+	if rt == nil || rt.is(peerBody) {
+		return true
+	}
+	if r.api, r.op = rt.api, &rt.operation; !r.authRequired() {
 		return true
 	}
 	if _, ok := r.s.cfg.Access.Trusted(r.remoteIP()); ok && r.direct() {
 		return true
 	}
-	r.api, r.op = rt.api, &rt.operation
 	cred := r.credentials()
 	if len(cred.Token) == 0 {
 		return true

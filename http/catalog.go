@@ -57,10 +57,24 @@ func (r *request) notInCatalog(key naming.Key) error {
 }
 
 func (r *request) catalogServices() error {
-	ns := r.springOr("namespaceId", naming.DefaultNamespace)
 	details := r.springBool("withInstances", false)
+	page, total, err := r.catalogPage(r.springPrimitive("pageNo"), r.springPrimitive("pageSize"), details)
+	if err != nil {
+		return err
+	}
+	if details {
+		r.json(wire.AppendCatalogDetails(r.begin(), page, r.usesV1Model()))
+	} else {
+		r.json(wire.AppendCatalogServices(r.begin(), page, total, r.usesV1Model()))
+	}
+	return nil
+}
+
+// catalogPage returns one page of the services that match the request's filters, and their total
+// count.
+func (r *request) catalogPage(no, size int, details bool) (page []*naming.View, total int, err error) {
+	ns := r.springOr("namespaceId", naming.DefaultNamespace)
 	nonEmpty := r.springBool("hasIpCount", false)
-	no, size := r.springPrimitive("pageNo"), r.springPrimitive("pageSize")
 	inGroup, inName := r.springOr("groupNameParam", ""), r.springOr("serviceNameParam", "")
 	match := r.namePattern("serviceNameParam", inGroup+"*@@*"+inName)
 	health, worst := r.healthFilter(), r.springBool("worstFirst", false)
@@ -69,11 +83,10 @@ func (r *request) catalogServices() error {
 		instanceAddr = strings.TrimSpace(r.springOr("instance", ""))
 	}
 	if r.err != nil {
-		return r.err
+		return nil, 0, r.err
 	}
 	size = min(size, maxPageSize)
 	var keys []naming.Key
-	var total int
 	if inGroup+inName+instanceAddr+health == "" && !worst && r.canReadGroup(ns, "*") {
 		keys, total = r.s.cfg.Reader.ServicePage(ns, "", nonEmpty, no, size)
 	} else {
@@ -93,20 +106,14 @@ func (r *request) catalogServices() error {
 		keys, total = naming.PageOf(found, no, size)
 	}
 	if err := r.reservePage(len(keys)); err != nil {
-		return err
+		return nil, 0, err
 	}
-	var page []*naming.View
 	for _, k := range keys {
 		if v := r.s.cfg.Reader.View(k); v != nil {
 			page = append(page, v)
 		}
 	}
-	if details {
-		r.json(wire.AppendCatalogDetails(r.begin(), page, r.usesV1Model()))
-	} else {
-		r.json(wire.AppendCatalogServices(r.begin(), page, total, r.usesV1Model()))
-	}
-	return nil
+	return page, total, nil
 }
 
 // hasInstance reports whether a service has an instance at "ip" or "ip:port".

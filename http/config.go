@@ -64,6 +64,9 @@ type Config struct {
 	NoConsole   bool   // do not serve the web console
 	NoMetrics   bool   // do not serve Metrics
 
+	// These require authentication on /v3/admin and /v3/console, even if Access does not.
+	AdminAPIAuth, ConsoleAPIAuth bool
+
 	Limits       Limits
 	Memory       *budget.Budget // for large requests, long polls and imports; nil for no limit
 	ReadTimeout  time.Duration  // per request, or per 64 KiB of it; default 5 s

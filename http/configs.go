@@ -120,7 +120,7 @@ func (r *request) author() configs.Author {
 
 // allowsConfig reports whether the caller may perform an action on a config.
 func (r *request) allowsConfig(action auth.Action, k configs.Key) bool {
-	return !r.s.cfg.Access.Required() || r.caller.Allows(action, configResource(k))
+	return !r.authRequired() || r.caller.Allows(action, configResource(k))
 }
 
 func configResource(k configs.Key) auth.Resource {

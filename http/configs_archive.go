@@ -2,6 +2,7 @@ package http
 
 import (
 	"bytes"
+	"cmp"
 	"context"
 	"encoding/json"
 	"errors"
@@ -20,7 +21,7 @@ import (
 const maxExport = 256 << 20
 
 func (r *request) exportConfigs() error {
-	if !r.has("ids") {
+	if !r.has("ids") && !r.sinceV2() {
 		r.setErr(naming.Rejected("Required String parameter 'ids' is not present"))
 	}
 	var keys []configs.Key
@@ -39,7 +40,7 @@ func (r *request) exportConfigs() error {
 		return r.err
 	}
 	var b bytes.Buffer
-	p, size := archive.NewPacker(&b, string(r.raw("exportV2")) != "true"), 0
+	p, size := archive.NewPacker(&b, string(r.raw("exportV2")) != "true" && !r.sinceV2()), 0
 	for _, k := range keys {
 		c, err := r.s.cfg.Configs.Read(configs.Name{Key: k})
 		if err != nil {
@@ -204,6 +205,9 @@ func (r *request) cloneConfigs() error {
 		ID     json.Number `json:"cfgId"`
 		DataID string      `json:"dataId"`
 		Group  string      `json:"group"`
+		// The same in the v3 admin API.
+		ConfigID                      json.Number
+		TargetDataID, TargetGroupName string
 	}
 	if err := json.Unmarshal(r.Request.Body(), &requested); err != nil {
 		return naming.Invalid(`the body must list the configs to clone, as in [{"cfgId":"1"}]`)
@@ -221,7 +225,7 @@ func (r *request) cloneConfigs() error {
 	}
 	var list []*configs.Publish
 	for _, a := range requested {
-		id, _ := a.ID.Int64() // an invalid ID is treated as unknown
+		id, _ := cmp.Or(a.ID, a.ConfigID).Int64() // an invalid ID is treated as unknown
 		k, ok := r.s.cfg.Configs.ByID(id)
 		if !ok {
 			continue
@@ -235,7 +239,7 @@ func (r *request) cloneConfigs() error {
 			return err
 		}
 		if c != nil {
-			list = append(list, c.Copy(namespace, or(a.Group, c.Group), or(a.DataID, c.DataID)))
+			list = append(list, c.Copy(namespace, cmp.Or(a.Group, a.TargetGroupName, c.Group), cmp.Or(a.DataID, a.TargetDataID, c.DataID)))
 		}
 	}
 	return r.importAll(list, nil, "Clone Completed Successfully")

@@ -22,6 +22,8 @@ type capacityResponse struct {
 	Modified     *string `json:"gmtModified"`
 	Group        *string `json:"group,omitempty"`
 	Tenant       *string `json:"tenant,omitempty"`
+	GroupV3      *string `json:"groupName,omitempty"`
+	TenantV3     *string `json:"namespaceId,omitempty"`
 }
 
 // capacityScope reads the scope of a capacity request: a group ("" for the whole cluster) or a
@@ -64,6 +66,9 @@ func (r *request) showCapacity() error {
 		}
 	}
 	out.Quota = or(c.Quota, quota)
+	if r.sinceV2() {
+		out.GroupV3, out.TenantV3, out.Group, out.Tenant = out.Group, out.Tenant, nil, nil
+	}
 	return r.result(out)
 }
 

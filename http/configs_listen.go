@@ -193,22 +193,31 @@ func (r *request) configListeners() error {
 // listenedConfigs lists the configs that the clients at an address listen to: in one namespace
 // (public by default), or in all with all=true.
 func (r *request) listenedConfigs() error {
+	status, err := r.listenedBy("")
+	if err != nil {
+		return err
+	}
+	return r.marshal(listenersResponse{fasthttp.StatusOK, status})
+}
+
+// listenedBy returns the MD5s for listenedConfigs. public is the name of the public namespace.
+func (r *request) listenedBy(public string) (map[string]string, error) {
 	ip := r.springString("ip")
 	all, tenant := r.springBool("all", false), configs.Namespace(r.springOr("tenant", ""))
 	if r.err != nil {
-		return r.err
+		return nil, r.err
 	}
-	out := listenersResponse{fasthttp.StatusOK, map[string]string{}}
+	out := map[string]string{}
 	escape := strings.NewReplacer("+", "%2B", "%", "%25")
 	for k, md5 := range r.s.cfg.Listeners.At(context.Background(), ip) {
 		if !all && k.Namespace != tenant || !r.allowsConfig(auth.Read, k) {
 			continue
 		}
 		name := escape.Replace(k.DataID) + "+" + escape.Replace(k.Group)
-		if k.Namespace != "" {
-			name += "+" + escape.Replace(k.Namespace)
+		if namespace := or(k.Namespace, public); namespace != "" {
+			name += "+" + escape.Replace(namespace)
 		}
-		out.Status[name] = md5
+		out[name] = md5
 	}
-	return r.marshal(out)
+	return out, nil
 }

@@ -2,6 +2,7 @@ package http
 
 import (
 	"bytes"
+	"cmp"
 	"context"
 	"slices"
 	"strconv"
@@ -224,8 +225,21 @@ func (r *request) filterByContent(list []service.SearchResult, pattern string) (
 	return out, nil
 }
 
-// restResult responds with a code, a message and data in Nacos's RestResult envelope.
+// restResult responds with a code, a message and data in Nacos's RestResult envelope, or with
+// their equivalents in the API's own envelope.
 func (r *request) restResult(code int, message string, data any) error {
+	switch {
+	case !r.enveloped:
+		return r.respondCode(code, message, data)
+	case code == fasthttp.StatusOK:
+		return r.marshal(data)
+	}
+	return r.respondCode(cmp.Or(r.api.codes[code], code), cmp.Or(codeMessages[code], message), data)
+}
+
+// respondCode responds with an envelope that has the given code.
+func (r *request) respondCode(code int, message string, data any) error {
+	r.enveloped = false
 	return r.marshal(struct {
 		Code    int    `json:"code"`
 		Message string `json:"message"`

@@ -81,7 +81,7 @@ func TestGoldensOfEveryRoute(t *testing.T) {
 		alwaysRejected[rt.method+" "+rt.path] = rt.path != "/v1/core/cluster/report"
 	}
 	for _, rt := range routes() {
-		if isRecordedV2(rt) { // covered by TestRecordedV2
+		if isRecordedV2(rt) || rt.api.version == 3 { // covered by TestRecordedV2 and TestRecordedV3
 			continue
 		}
 		path := strings.Replace(rt.path, "/v1/ns/ops/", "/v1/ns/operator/", 1) // scenarios are replayed under both paths
@@ -151,7 +151,7 @@ func TestEveryRouteIsBounded(t *testing.T) {
 	for _, rt := range routes() {
 		a := r.send(rt.method, rt.path+"?"+strings.Repeat("a&", maxParams), "")
 		want := "caused: more than 10000 parameters;"
-		if rt.api.version == 2 {
+		if rt.api.version >= 2 {
 			want = `{"code":20002,"message":"parameter validate error","data":"more than 10000 parameters"}`
 		}
 		if a.code != 400 || a.body != want {

@@ -104,6 +104,12 @@ func (r *request) forwardIfStoredByJava() bool {
 	return r.proxyToJava(naming.Key{}, forwardLongPollTimeout)
 }
 
+// hiddenByJava reports whether the request is for the v3 API while Java nodes lead. Only a part of it
+// could work then, and programs fall back to the v1 API only if they get 404.
+func (r *request) hiddenByJava() bool {
+	return r.api.version >= 3 && !r.op.is(probe) && r.s.cfg.JavaNodes != nil && r.s.cfg.JavaNodes.Lead()
+}
+
 // forwardWhileStarting forwards a request to a Java node while this node starts and has not
 // finished syncing.
 func (r *request) forwardWhileStarting() bool {

@@ -121,22 +121,24 @@ func (r *request) loads() (list []ClientLoad, avg int) {
 
 // clusterLoad reports how the clients are distributed over the nodes.
 func (r *request) clusterLoad() error {
-	type detail struct {
-		Address string            `json:"address"`
-		Metric  map[string]string `json:"metric"`
-	}
+	return r.respondLoads(func(l ClientLoad) any {
+		return map[string]any{"address": l.Address, "metric": map[string]string{
+			"conCount": strconv.Itoa(l.All), "sdkConCount": strconv.Itoa(l.SDK), "limitRule": l.Limits,
+			"load": javaFloat(l.Load), "cpu": javaFloat(-1), // nodes do not exchange CPU usage
+			"release": l.Release, "diskFree": strconv.FormatInt(l.DiskFree, 10), // Nactor only
+		}}
+	})
+}
+
+// respondLoads responds with the loads of the nodes, each converted with detail, and their totals.
+func (r *request) respondLoads(detail func(ClientLoad) any) error {
 	list, avg := r.loads()
-	details, maxSDK, minSDK, total := []detail{}, 0, -1, 0
+	details, maxSDK, minSDK, total := mapSlice(list, detail), 0, -1, 0
 	for _, l := range list {
 		maxSDK, total = max(maxSDK, l.SDK), total+l.SDK
 		if minSDK < 0 || l.SDK < minSDK {
 			minSDK = l.SDK
 		}
-		details = append(details, detail{l.Address, map[string]string{
-			"conCount": strconv.Itoa(l.All), "sdkConCount": strconv.Itoa(l.SDK), "limitRule": l.Limits,
-			"load": javaFloat(l.Load), "cpu": javaFloat(-1), // nodes do not exchange CPU usage
-			"release": l.Release, "diskFree": strconv.FormatInt(l.DiskFree, 10), // Nactor only
-		}})
 	}
 	members := len(r.s.cfg.Members.Members())
 	return r.marshal(map[string]any{

@@ -40,7 +40,7 @@ func (r *request) listNamespaces() error {
 
 // visibleNamespaces returns the namespaces in which the caller has any permission.
 func (r *request) visibleNamespaces(all []naming.Namespace) []naming.Namespace {
-	if !r.s.cfg.Access.Required() || r.caller.Admin() {
+	if !r.authRequired() || r.caller.Admin() {
 		return all
 	}
 	var out []naming.Namespace

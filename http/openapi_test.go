@@ -255,6 +255,9 @@ func TestOpenAPI(t *testing.T) {
 	for _, path := range slices.Sorted(maps.Keys(d.paths)) {
 		for method, op := range d.paths[path] {
 			for kind := range kinds {
+				if kind != "2.0" && strings.HasPrefix(op.id, "v3") { // one format, and absent from 1.4.2
+					continue
+				}
 				t.Run(op.id+" "+kind, func(t *testing.T) { d.callOperation(t, kind, method, path, op) })
 			}
 		}
@@ -289,6 +292,9 @@ func (d *document) callOperation(t *testing.T, kind, method, path string, op doc
 			t.Errorf("without %s: %v", p.name, a)
 		}
 	}
+	if strings.HasSuffix(path, "/beta") || strings.HasSuffix(path, "/gray") {
+		r.send("POST", configsPath, "dataId=app.yaml&group=DEFAULT_GROUP&content=c", "betaIps: 10.0.0.5")
+	}
 	a := call("")
 	d.checkResponse(t, op, a)
 	_, canSucceed := op.responses["200"]
@@ -309,6 +315,9 @@ func expandPath(path string, args url.Values) string {
 func (d *document) checkResponse(t *testing.T, op docOperation, a response) {
 	t.Helper()
 	content, ok := op.responses[strconv.Itoa(a.code)]
+	if !ok && a.code != 200 {
+		content, ok = op.responses["default"]
+	}
 	if !ok {
 		t.Errorf("%d is not in the document: %s", a.code, a.body)
 		return

@@ -76,6 +76,7 @@ const (
 
 	heartbeat      // a write that usually changes nothing
 	removesService // a write after which the service is gone
+	probe          // a liveness or readiness probe
 	exportsMetrics // see [Config].NoMetrics
 )
 

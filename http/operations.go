@@ -44,7 +44,7 @@ var (
 	opSetLead               = op(namingArea, admin, (*request).setLead)
 	opListTargets           = op(namingArea, authenticated, (*request).listTargets).with(basicAuth)
 	opListClientIDs         = op(namingArea, authenticated, (*request).listClientIDs)
-	opShowClientV2          = op(namingArea, authenticated, (*request).showClientV2)
+	opShowNamingClient      = op(namingArea, authenticated, (*request).showClientV2)
 	opListPublished         = op(namingArea, authenticated, (*request).listPublished)
 	opListSubscribed        = op(namingArea, authenticated, (*request).listSubscribed)
 	opListPublishers        = op(namingArea, clientRead, (*request).listPublishers)
@@ -107,8 +107,8 @@ var (
 
 // The node and the cluster.
 var (
-	opLiveness           = op(coreArea, public, (*request).liveness)
-	opReadiness          = op(coreArea, public, (*request).readiness)
+	opLiveness           = op(coreArea, public, (*request).liveness).with(probe)
+	opReadiness          = op(coreArea, public, (*request).readiness).with(probe)
 	opServerState        = op(coreArea, public, (*request).serverState)
 	opShowProblems       = op(coreArea, authenticated, (*request).showProblems)
 	opListSamples        = op(coreArea, authenticated, (*request).listSamples)
@@ -120,7 +120,7 @@ var (
 	opClusterHealth      = op(coreArea, public, (*request).clusterHealth)
 	opStoreState         = op(coreArea, public, (*request).storeState)
 	opRemoveMembers      = op(coreArea, admin, (*request).removeMembers)
-	opIdInfo             = op(coreArea, authenticated, (*request).idInfo)
+	opIDInfo             = op(coreArea, authenticated, (*request).idInfo)
 	opSetCoreLogLevel    = op(coreArea, admin, (*request).setCoreLogLevel)
 	opListActors         = op(coreArea, admin, (*request).listActors)
 	opActorDetail        = op(coreArea, admin, (*request).actorDetail)
@@ -137,7 +137,7 @@ var (
 	opReloadClient       = op(coreArea, admin, (*request).reloadClient).with(audited)
 	opRebalanceClients   = op(coreArea, admin, (*request).rebalanceClients).with(audited)
 	opOpenAPI            = op(coreArea, public, (*request).openAPI)
-	opHealth             = op(coreArea, public, (*request).health)
+	opHealth             = op(coreArea, public, (*request).health).with(probe)
 	opPrometheus         = op(coreArea, public, (*request).prometheus).with(exportsMetrics)
 	opCreateFirstAdmin   = op(coreArea, public, (*request).createFirstAdmin)
 	opListDenials        = op(coreArea, admin, (*request).listDenials)

@@ -154,7 +154,7 @@ func (r *request) pushState() error {
 	if r.err != nil {
 		return r.err
 	}
-	if reset && r.s.cfg.Access.Required() && !r.caller.Admin() { // a reset affects all users
+	if reset && r.authRequired() && !r.caller.Admin() { // a reset affects all users
 		r.deny(auth.ErrNotAllowed)
 		return nil
 	}

@@ -32,9 +32,10 @@ func (r *request) raw(param string) []byte {
 // has reports whether a parameter is present. raw may return nil for an empty one.
 func (r *request) has(param string) bool { return r.hasExact(r.paramName(param)) }
 
-// paramName returns the name under which the request passes a v1 parameter.
+// paramName returns the name under which the request passes a v1 parameter. The v2 API falls back
+// to the v1 name.
 func (r *request) paramName(param string) string {
-	if name := r.api.names[param]; name != "" && r.hasExact(name) {
+	if name := r.api.names[param]; name != "" && (r.api.version > 2 || r.hasExact(name)) {
 		return name
 	}
 	return param

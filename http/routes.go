@@ -23,7 +23,9 @@ type row struct {
 type api struct {
 	version   int
 	names     map[string]string // its names for the v1 parameters, which the handlers use
-	enveloped bool              // successful responses are wrapped in [envelope]
+	codes     map[int]int       // its error codes for those of the v1 API
+	group     apiGroup
+	enveloped bool // successful responses are wrapped in [envelope]
 }
 
 // route is a row of an API's table.
@@ -48,7 +50,7 @@ func (a api) bare() *api {
 }
 
 // routes returns all routes.
-func routes() []route { return slices.Concat(v1API.routes(v1Rows()), v2Routes()) }
+func routes() []route { return slices.Concat(v1API.routes(v1Rows()), v2Routes(), v3Routes()) }
 
 var v1API = &api{version: 1}
 
@@ -126,7 +128,7 @@ func v1Rows() []row {
 		row{get, "/v1/core/cluster/health", opClusterHealth},
 		row{get, "/v1/core/cluster/store", opStoreState},
 		row{post, "/v1/core/cluster/server/leave", opRemoveMembers},
-		row{get, "/v1/core/ops/idInfo", opIdInfo},
+		row{get, "/v1/core/ops/idInfo", opIDInfo},
 		row{put, "/v1/core/ops/log", opSetCoreLogLevel},
 		row{get, "/v1/core/ops/actors", opListActors},
 		row{get, "/v1/core/ops/actors/detail", opActorDetail},

@@ -12,7 +12,7 @@ import (
 func TestRoutes(t *testing.T) {
 	var b strings.Builder
 	for _, rt := range routes() {
-		fmt.Fprintf(&b, "%-7s%-36s%s\n", rt.method, rt.path, rt.access)
+		fmt.Fprintf(&b, "%-7s%-35s %s\n", rt.method, rt.path, rt.access)
 	}
 	want, err := os.ReadFile("testdata/routes.txt")
 	if err != nil {
@@ -22,8 +22,10 @@ func TestRoutes(t *testing.T) {
 		t.Errorf("testdata/routes.txt should be:\n%s", got)
 	}
 	for _, rt := range routes() {
-		if rt.method != "GET" && rt.access == public && rt.path != usersPath+"/login" && rt.path != usersPath+"/admin" {
+		if rt.method != "GET" && rt.access == public && !isLogin(rt) && rt.path != firstAdminPath && rt.path != "/v3/auth/user/admin" {
 			t.Errorf("%s %s changes something and is public", rt.method, rt.path)
 		}
 	}
 }
+
+func isLogin(rt route) bool { return strings.HasSuffix(rt.path, "/login") }

@@ -2,6 +2,7 @@ package http
 
 import (
 	"context"
+	"errors"
 	"fmt"
 	"math"
 	"net"
@@ -17,6 +18,7 @@ type Server struct {
 	cfg          Config
 	fast         *fasthttp.Server
 	largeHeaders *fasthttp.Server // see serveLargeHeader
+	consolePort  *fasthttp.Server
 	conns        connSet
 	metrics      *metrics
 	pushes       pushBaseline
@@ -93,6 +95,7 @@ func New(cfg Config) *Server {
 	}
 	handler := s.withFastPath(r.Handler)
 	s.fast, s.largeHeaders = s.newFastServer(handler), s.newFastServer(handler)
+	s.consolePort = s.newConsolePort(handler)
 	s.fast.ErrorHandler = s.onReadError
 	s.largeHeaders.ReadBufferSize, s.largeHeaders.DisableKeepalive = s.cfg.Limits.Header, true
 	return s
@@ -125,6 +128,9 @@ func (s *Server) newFastServer(handler fasthttp.RequestHandler) *fasthttp.Server
 
 // serves reports whether a route is enabled by the Config.
 func (s *Server) serves(rt route) bool {
+	if rt.api.version >= 3 && s.is142 {
+		return false
+	}
 	if rt.is(exportsMetrics) {
 		return !s.cfg.NoMetrics
 	}
@@ -132,8 +138,10 @@ func (s *Server) serves(rt route) bool {
 }
 
 // Serve accepts connections on ln. It returns nil after Shutdown.
-func (s *Server) Serve(ln net.Listener) error {
-	if err := s.fast.Serve(&listener{Listener: ln, s: s}); err != nil {
+func (s *Server) Serve(ln net.Listener) error { return s.serveOn(s.fast, ln) }
+
+func (s *Server) serveOn(server *fasthttp.Server, ln net.Listener) error {
+	if err := server.Serve(&listener{Listener: ln, s: s}); err != nil {
 		return fmt.Errorf("serve HTTP on %v: %w", ln.Addr(), err)
 	}
 	return nil
@@ -152,7 +160,7 @@ func (s *Server) ReleaseLongPolls() {
 func (s *Server) Shutdown(ctx context.Context) error {
 	defer s.upstream.CloseIdleConnections()
 	s.stop()
-	err := s.fast.ShutdownWithContext(ctx)
+	err := errors.Join(s.consolePort.ShutdownWithContext(ctx), s.fast.ShutdownWithContext(ctx))
 	if err == nil {
 		return nil
 	}

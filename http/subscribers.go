@@ -14,13 +14,26 @@ import (
 // strings: on all nodes, or with aggregation=false on this one.
 func (r *request) listSubscribers() error {
 	no, size := r.lenientInt("pageNo", 1), r.lenientInt("pageSize", 1000)
+	all, err := r.subscribers()
+	if err != nil {
+		return err
+	}
+	page, count := pageOf(all, no, min(size, maxPageSize)), len(all)
+	if size > 0 && no-1 > count/size {
+		count = 0 // as Nacos does for a page past the end
+	}
+	r.json(wire.AppendSubscribers(r.begin(), page, count, r.is142()))
+	return nil
+}
+
+func (r *request) subscribers() ([]naming.Subscription, error) {
 	key := r.key()
 	everywhere := true
 	if b := r.optional("aggregation"); len(b) > 0 {
 		everywhere = parseStrict(b)
 	}
 	if r.err != nil {
-		return r.err
+		return nil, r.err
 	}
 	ctx, cancel := context.WithTimeout(context.Background(), inspectTimeout)
 	defer cancel()
@@ -34,11 +47,5 @@ func (r *request) listSubscribers() error {
 	slices.SortFunc(all, func(a, b naming.Subscription) int {
 		return cmp.Or(a.Key.Compare(b.Key), a.Addr.Compare(b.Addr), cmp.Compare(a.Agent, b.Agent), cmp.Compare(a.App, b.App), cmp.Compare(a.Clusters, b.Clusters))
 	})
-	all = slices.Compact(all) // a client may subscribe on several nodes or connections
-	page, count := pageOf(all, no, min(size, maxPageSize)), len(all)
-	if size > 0 && no-1 > count/size {
-		count = 0 // as Nacos does for a page past the end
-	}
-	r.json(wire.AppendSubscribers(r.begin(), page, count, r.is142()))
-	return nil
+	return slices.Compact(all), nil // a client may subscribe on several nodes or connections
 }

@@ -15,8 +15,9 @@ import (
 // with a reason, so that the error is not mistaken for a typo in the URL.
 
 const (
-	noLookup   = "not supported: nodes discover each other by gossip, seeded from conf/cluster.conf or --join, so there is no lookup mode to switch"
-	noCommands = "not supported: raft membership follows the node list, and the leader is elected automatically"
+	noLookup        = "not supported: nodes discover each other by gossip, seeded from conf/cluster.conf or --join, so there is no lookup mode to switch"
+	noMemberUpdates = "not supported: nodes exchange their member information by gossip"
+	noCommands      = "not supported: raft membership follows the node list, and the leader is elected automatically"
 )
 
 // unsupportedRows returns the routes that are rejected.

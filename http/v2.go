@@ -44,7 +44,7 @@ func v2Routes() []route {
 		{put, ns + "/health/instance", opSetHealth},
 
 		{get, client + "/list", opListClientIDs},
-		{get, client, opShowClientV2},
+		{get, client, opShowNamingClient},
 		{get, client + "/publish/list", opListPublished},
 		{get, client + "/subscribe/list", opListSubscribed},
 		{get, client + "/service/publisher/list", opListPublishers},
@@ -85,11 +85,11 @@ func v2Routes() []route {
 		{get, ns + "/instance/statuses/{key}", opInstanceStatuses},
 		{get, configPathV2 + "/searchDetail", opSearchConfigs},
 
-		{get, core + "/ops/ids", opIdInfo.by((*request).listIDs)},
+		{get, core + "/ops/ids", opIDInfo.by((*request).listIDs)},
 		{put, core + "/ops/log", opSetCoreLogLevel.by((*request).setLogLevelV2)},
 		{post, core + "/ops/raft", unsupportedOp(noCommands)},
 		{put, core + "/cluster/lookup", unsupportedOp(noLookup)},
-		{put, core + "/cluster/node/list", unsupportedOp("not supported: nodes exchange their member information by gossip")},
+		{put, core + "/cluster/node/list", unsupportedOp(noMemberUpdates)},
 		{deleteAny, core + "/cluster/nodes", unsupportedOp("not supported: live nodes cannot be removed; POST /v1/core/cluster/server/leave removes dead ones")},
 	})...)
 }
@@ -113,7 +113,7 @@ var v2Names = map[string]string{
 // envelope is the prefix of a successful v2 response.
 const envelope = `{"code":0,"message":"success","data":`
 
-// Error codes of the v2 API. Each has a fixed message; the details go in the data field.
+// Error codes of the v2 and v3 APIs. Each has a fixed message; the details go in the data field.
 const (
 	codeMissingParameter  = 10000
 	codeBadParameter      = 20002
@@ -121,6 +121,7 @@ const (
 	codeConflict          = 20005
 	codeWeightError       = 21001
 	codeMetadataError     = 21002
+	codeInstanceNotFound  = 21003
 	codeInstanceError     = 21004
 	codeSelectorError     = 21006
 	codeServiceExists     = 21007
@@ -128,6 +129,7 @@ const (
 	codeServiceNotEmpty   = 21009
 	codeBadNamespace      = 22000
 	codeNamespaceNotFound = 22001
+	codeNamespaceExists   = 22002
 	codeServerError       = 30000
 )
 
@@ -138,6 +140,7 @@ var codeMessages = map[int]string{
 	codeConflict:          "resource conflict",
 	codeWeightError:       "weight error",
 	codeMetadataError:     "instance metadata error",
+	codeInstanceNotFound:  "instance not found",
 	codeInstanceError:     "instance error",
 	codeSelectorError:     "selector error",
 	codeServiceExists:     "service already exist",
@@ -145,7 +148,13 @@ var codeMessages = map[int]string{
 	codeServiceNotEmpty:   "service delete failure",
 	codeBadNamespace:      "illegal namespace",
 	codeNamespaceNotFound: "namespace not exist",
+	codeNamespaceExists:   "namespace already exist",
 	codeServerError:       "server error",
+
+	codeNoNamespace:  "namespace not exist",
+	codeBadMetadata:  "imported metadata is invalid",
+	codeEmptyImport:  "imported file data is empty",
+	codeNoneSelected: "no configuration selected",
 }
 
 // codedError is an error with a v2 error code.

@@ -170,18 +170,32 @@ func (r *request) findClient() (id string, list []publishedInstance, subs []nami
 	return id, list, subs, err
 }
 
+// clientResponse is a client. The last three fields are set for a connection.
+type clientResponse struct {
+	ID        string  `json:"clientId"`
+	Ephemeral bool    `json:"ephemeral"`
+	Updated   uint64  `json:"lastUpdatedTime"`
+	Type      string  `json:"clientType"`
+	IP        string  `json:"clientIp"`
+	Port      string  `json:"clientPort"`
+	Connect   string  `json:"connectType,omitempty"`
+	App       *string `json:"appName,omitempty"`
+	Version   *string `json:"version,omitempty"`
+}
+
 func (r *request) showClientV2() error {
-	id, list, subs, err := r.findClient()
+	c, err := r.client()
 	if err != nil {
 		return err
 	}
-	type clientResponse struct {
-		ID        string `json:"clientId"`
-		Ephemeral bool   `json:"ephemeral"`
-		Updated   uint64 `json:"lastUpdatedTime"`
-		Type      string `json:"clientType"`
-		IP        string `json:"clientIp"`
-		Port      string `json:"clientPort"`
+	return r.marshal(c)
+}
+
+// client describes the requested client.
+func (r *request) client() (clientResponse, error) {
+	id, list, subs, err := r.findClient()
+	if err != nil {
+		return clientResponse{}, err
 	}
 	out := clientResponse{ID: id, Ephemeral: !strings.HasSuffix(id, "#false"), Type: "ipPort"}
 	for _, p := range list {
@@ -190,27 +204,21 @@ func (r *request) showClientV2() error {
 	if !isConnection(id) {
 		at, _, _ := strings.Cut(id, "#")
 		out.IP, out.Port, _ = net.SplitHostPort(at)
-		return r.marshal(out)
+		return out, nil
 	}
-	out.Type = "connection"
+	out.Type, out.Connect, out.App, out.Version = "connection", "GRPC", new(""), new("")
 	if parts := strings.SplitN(id, "_", 3); len(parts) == 3 {
 		out.IP, out.Port = parts[1], parts[2]
 	}
-	connection := struct {
-		clientResponse
-		Connect string `json:"connectType"`
-		App     string `json:"appName"`
-		Version string `json:"version"`
-	}{out, "GRPC", "", ""}
 	for _, sub := range subs {
-		connection.App, connection.Version = sub.App, sub.Agent
+		out.App, out.Version = &sub.App, &sub.Agent
 	}
 	for _, c := range r.s.cfg.Loader.Clients() {
 		if c.ID == id {
-			connection.App, connection.Version = c.App, c.Version
+			out.App, out.Version = &c.App, &c.Version
 		}
 	}
-	return r.marshal(connection)
+	return out, nil
 }
 
 // serviceRef names a service that a client publishes or subscribes to.
@@ -275,44 +283,63 @@ func (r *request) addrFilter() func(ip string, port int) bool {
 }
 
 func (r *request) listPublishers() error {
-	key, matches := r.key(), r.addrFilter()
-	if r.err != nil {
-		return r.err
+	list, err := r.publishers()
+	if err != nil {
+		return err
 	}
 	type item struct {
 		instanceRef
 		ID string `json:"clientId"`
 	}
-	out := []item{}
+	return r.marshal(mapSlice(list, func(in *naming.Instance) item { return item{instanceRef{in.IP, in.Port, in.Cluster}, publisherID(in)} }))
+}
+
+// publishers returns the instances of the requested service that match the address filter.
+func (r *request) publishers() (list []*naming.Instance, err error) {
+	key, matches := r.key(), r.addrFilter()
+	if r.err != nil {
+		return nil, r.err
+	}
 	if v := r.s.cfg.Reader.View(key); v != nil {
 		for _, in := range v.Instances {
 			if matches(in.IP, in.Port) {
-				out = append(out, item{instanceRef{in.IP, in.Port, in.Cluster}, publisherID(in)})
+				list = append(list, in)
 			}
 		}
 	}
-	return r.marshal(out)
+	return list, nil
 }
 
-// listSubscribersV2 lists the subscribers of a service on all nodes.
 func (r *request) listSubscribersV2() error {
-	key, matches := r.key(), r.addrFilter()
-	if r.err != nil {
-		return r.err
+	list, err := r.subscriberClients()
+	if err != nil {
+		return err
 	}
-	ctx, cancel := context.WithTimeout(context.Background(), inspectTimeout)
-	defer cancel()
 	type item struct {
 		ID   string `json:"clientId"`
 		IP   string `json:"ip"`
-		Port int    `json:"port"`
+		Port uint16 `json:"port"`
 	}
-	out := []item{}
-	for _, s := range r.s.cfg.Audience.SubscribersLike(ctx, key, true) {
-		if ip, port := s.Addr.Addr().String(), int(s.Addr.Port()); s.Key == key && matches(ip, port) {
-			out = append(out, item{subscriberID(s.Subscriber), ip, port})
-		}
+	return r.marshal(mapSlice(list, func(s naming.Subscription) item {
+		return item{subscriberID(s.Subscriber), s.Addr.Addr().String(), s.Addr.Port()}
+	}))
+}
+
+// subscriberClients returns the subscribers of the requested service on all nodes that match the
+// address filter, one for each client.
+func (r *request) subscriberClients() ([]naming.Subscription, error) {
+	key, matches := r.key(), r.addrFilter()
+	if r.err != nil {
+		return nil, r.err
 	}
-	slices.SortFunc(out, func(a, b item) int { return cmp.Compare(a.ID, b.ID) })
-	return r.marshal(slices.Compact(out)) // a client may subscribe on several nodes
+	ctx, cancel := context.WithTimeout(context.Background(), inspectTimeout)
+	defer cancel()
+	list := slices.DeleteFunc(r.s.cfg.Audience.SubscribersLike(ctx, key, true), func(s naming.Subscription) bool {
+		return s.Key != key || !matches(s.Addr.Addr().String(), int(s.Addr.Port()))
+	})
+	byID := func(a, b naming.Subscription) int {
+		return cmp.Compare(subscriberID(a.Subscriber), subscriberID(b.Subscriber))
+	}
+	slices.SortFunc(list, byID)
+	return slices.CompactFunc(list, func(a, b naming.Subscription) bool { return byID(a, b) == 0 }), nil // a client may subscribe on several nodes
 }

@@ -44,6 +44,10 @@ tags:
   description: |
     The v2 API of Nacos 2.2 to 2.5. Responses are `{"code":0,"message":"success","data":…}`. On error,
     `code` gives the kind and `data` the details. A token may also come in the header `accessToken`.
+- name: v3
+  description: |
+    The v3 API of Nacos 3, with the envelope of the v2 API. `/v3/console` and `/v3/auth` are also served on
+    `nactor.http.console-port`, without `/nacos`.
 - name: targets
   description: Prometheus service discovery.
 - name: refused
@@ -5318,8 +5322,1953 @@ paths:
               schema: {type: array, items: {type: object, properties: {targets: {type: array, items: {type: string}}, labels: {$ref: '#/components/schemas/Metadata'}}}}
         '400': {$ref: '#/components/responses/Invalid'}
         '503': {$ref: '#/components/responses/Unavailable'}
+  /v3/client/cs/config:
+    get:
+      operationId: v3GetClientCsConfig
+      tags: [v3]
+      summary: Returns the content that applies to the caller; code 20004 if there is none.
+      parameters:
+      - {$ref: '#/components/parameters/dataId'}
+      - {$ref: '#/components/parameters/configGroup'}
+      - {$ref: '#/components/parameters/namespaceId'}
+      responses:
+        '200':
+          description: Success.
+          content:
+            application/json:
+              schema: {type: object, required: [code, message, data], properties: {data: {oneOf: [{type: object, properties: {content: {type: string}, contentType: {type: string}, md5: {type: string}, lastModified: {type: integer}, encryptedDataKey: {type: string}, beta: {type: boolean}}}, {type: 'null'}]}}}
+        default: {$ref: '#/components/responses/FaultV3'}
+  /v3/client/ns/instance:
+    post:
+      operationId: v3PostClientNsInstance
+      tags: [v3]
+      summary: Registers an instance, or keeps it alive; code 21003 means that it must register again.
+      parameters:
+      - {$ref: '#/components/parameters/serviceName'}
+      - {$ref: '#/components/parameters/groupName'}
+      - {$ref: '#/components/parameters/namespaceId'}
+      - {$ref: '#/components/parameters/ip'}
+      - {$ref: '#/components/parameters/port'}
+      - {$ref: '#/components/parameters/clusterName'}
+      - {$ref: '#/components/parameters/weight'}
+      - {$ref: '#/components/parameters/enabled'}
+      - {$ref: '#/components/parameters/healthy'}
+      - {$ref: '#/components/parameters/ephemeral'}
+      - {$ref: '#/components/parameters/metadata'}
+      - {name: heartBeat, in: query, description: Only a heartbeat., schema: {type: boolean}}
+      responses:
+        '200':
+          description: Success.
+          content:
+            application/json:
+              schema: {type: object, required: [code, message, data], properties: {data: {oneOf: [{type: string}, {type: 'null'}]}}}
+        default: {$ref: '#/components/responses/FaultV3'}
+    delete:
+      operationId: v3DeleteClientNsInstance
+      tags: [v3]
+      summary: Removes an instance; succeeds if it does not exist.
+      parameters:
+      - {$ref: '#/components/parameters/serviceName'}
+      - {$ref: '#/components/parameters/groupName'}
+      - {$ref: '#/components/parameters/namespaceId'}
+      - {$ref: '#/components/parameters/ip'}
+      - {$ref: '#/components/parameters/port'}
+      - {$ref: '#/components/parameters/clusterName'}
+      - {$ref: '#/components/parameters/ephemeral'}
+      responses:
+        '200': {$ref: '#/components/responses/DoneV2'}
+        default: {$ref: '#/components/responses/FaultV3'}
+  /v3/client/ns/instance/list:
+    get:
+      operationId: v3GetClientNsInstanceList
+      tags: [v3]
+      summary: Lists the enabled instances, healthy or not.
+      parameters:
+      - {$ref: '#/components/parameters/serviceName'}
+      - {$ref: '#/components/parameters/groupName'}
+      - {$ref: '#/components/parameters/namespaceId'}
+      - {name: clusterName, in: query, description: 'Clusters, separated by commas; by default all.', schema: {type: string}}
+      responses:
+        '200':
+          description: Success.
+          content:
+            application/json:
+              schema: {type: object, required: [code, message, data], properties: {data: {type: array, items: {$ref: '#/components/schemas/Instance'}}}}
+        default: {$ref: '#/components/responses/FaultV3'}
+  /v3/auth/user/admin:
+    post:
+      operationId: v3PostAuthUserAdmin
+      tags: [v3]
+      summary: Creates the first administrator, given the code in this node's log; code 409 if there is one.
+      parameters:
+      - {name: username, in: query, description: User name. Defaults to nacos., schema: {type: string}}
+      - {name: password, in: query, description: The password., required: true, schema: {type: string}, example: correct horse}
+      - {name: code, in: query, description: Printed in this node's log while there is no administrator., required: true, schema: {type: string}, example: 2K7T…}
+      responses:
+        '200':
+          description: Success.
+          content:
+            application/json:
+              schema: {type: object, required: [code, message, data], properties: {data: {oneOf: [{type: object, properties: {username: {type: string}, password: {type: string}}}, {type: 'null'}]}}}
+        default: {$ref: '#/components/responses/FaultV3'}
+  /v3/auth/user:
+    post:
+      operationId: v3PostAuthUser
+      tags: [v3]
+      summary: Creates a user.
+      parameters:
+      - {name: username, in: query, description: User name., required: true, schema: {type: string}, example: writer}
+      - {name: password, in: query, description: The password., required: true, schema: {type: string}, example: writer1}
+      - {name: admin, in: query, description: Makes the user an administrator., schema: {type: boolean}}
+      responses:
+        '200': {$ref: '#/components/responses/DoneV2'}
+        default: {$ref: '#/components/responses/FaultV3'}
+    put:
+      operationId: v3PutAuthUser
+      tags: [v3]
+      summary: Changes a password. Users can change their own, administrators anyone's.
+      parameters:
+      - {name: username, in: query, description: User name., required: true, schema: {type: string}, example: reader}
+      - {name: newPassword, in: query, description: The new password., required: true, schema: {type: string}, example: reader2}
+      responses:
+        '200': {$ref: '#/components/responses/DoneV2'}
+        default: {$ref: '#/components/responses/FaultV3'}
+    delete:
+      operationId: v3DeleteAuthUser
+      tags: [v3]
+      summary: Removes a user and its roles; succeeds if it does not exist.
+      parameters:
+      - {name: username, in: query, description: User name., required: true, schema: {type: string}, example: reader}
+      responses:
+        '200': {$ref: '#/components/responses/DoneV2'}
+        default: {$ref: '#/components/responses/FaultV3'}
+  /v3/auth/user/list:
+    get:
+      operationId: v3GetAuthUserList
+      tags: [v3]
+      summary: Lists users.
+      parameters:
+      - {name: pageNo, in: query, description: 'Page number, starting at 1.', required: true, schema: {type: integer}, example: 1}
+      - {name: pageSize, in: query, description: Page size., required: true, schema: {type: integer}, example: 10}
+      - {name: username, in: query, description: Only this one., schema: {type: string}}
+      - {name: search, in: query, description: 'With blur, `*` in names is a wildcard.', schema: {type: string, enum: [accurate, blur], default: accurate}}
+      responses:
+        '200':
+          description: Success.
+          content:
+            application/json:
+              schema: {type: object, required: [code, message, data], properties: {data: {$ref: '#/components/schemas/Users'}}}
+        default: {$ref: '#/components/responses/FaultV3'}
+  /v3/auth/user/search:
+    get:
+      operationId: v3GetAuthUserSearch
+      tags: [v3]
+      summary: Lists the user names that contain a string.
+      parameters:
+      - {name: username, in: query, description: User name., required: true, schema: {type: string}, example: reader}
+      responses:
+        '200':
+          description: Success.
+          content:
+            application/json:
+              schema: {type: object, required: [code, message, data], properties: {data: {type: array, items: {type: string}}}}
+        default: {$ref: '#/components/responses/FaultV3'}
+  /v3/auth/role:
+    post:
+      operationId: v3PostAuthRole
+      tags: [v3]
+      summary: Assigns a role to a user.
+      parameters:
+      - {name: role, in: query, description: The role., required: true, schema: {type: string}, example: R_READ}
+      - {name: username, in: query, description: User name., required: true, schema: {type: string}, example: reader}
+      responses:
+        '200': {$ref: '#/components/responses/DoneV2'}
+        default: {$ref: '#/components/responses/FaultV3'}
+    delete:
+      operationId: v3DeleteAuthRole
+      tags: [v3]
+      summary: Revokes a role from a user.
+      parameters:
+      - {name: role, in: query, description: The role., required: true, schema: {type: string}, example: R_READ}
+      - {name: username, in: query, description: 'User name. If omitted, the role is revoked from all users.', schema: {type: string}}
+      responses:
+        '200': {$ref: '#/components/responses/DoneV2'}
+        default: {$ref: '#/components/responses/FaultV3'}
+  /v3/auth/role/list:
+    get:
+      operationId: v3GetAuthRoleList
+      tags: [v3]
+      summary: Lists roles.
+      parameters:
+      - {name: pageNo, in: query, description: 'Page number, starting at 1.', required: true, schema: {type: integer}, example: 1}
+      - {name: pageSize, in: query, description: Page size., required: true, schema: {type: integer}, example: 10}
+      - {name: username, in: query, description: Roles of this user only., schema: {type: string}}
+      - {name: role, in: query, description: Only this one., schema: {type: string}}
+      - {name: search, in: query, description: 'With blur, `*` in names is a wildcard.', schema: {type: string, enum: [accurate, blur], default: accurate}}
+      responses:
+        '200':
+          description: Success.
+          content:
+            application/json:
+              schema: {type: object, required: [code, message, data], properties: {data: {$ref: '#/components/schemas/Roles'}}}
+        default: {$ref: '#/components/responses/FaultV3'}
+  /v3/auth/role/search:
+    get:
+      operationId: v3GetAuthRoleSearch
+      tags: [v3]
+      summary: Lists the role names that contain a string.
+      parameters:
+      - {name: role, in: query, description: The role., required: true, schema: {type: string}, example: R_READ}
+      responses:
+        '200':
+          description: Success.
+          content:
+            application/json:
+              schema: {type: object, required: [code, message, data], properties: {data: {type: array, items: {type: string}}}}
+        default: {$ref: '#/components/responses/FaultV3'}
+  /v3/auth/permission:
+    post:
+      operationId: v3PostAuthPermission
+      tags: [v3]
+      summary: Grants a permission to a role.
+      parameters:
+      - {name: role, in: query, description: The role., required: true, schema: {type: string}, example: R_READ}
+      - {name: resource, in: query, description: '`namespace:group:naming/service`, where `*` is a wildcard. The public namespace may be left empty.', required: true, schema: {type: string}, example: ':*:*'}
+      - {name: action, in: query, description: '`r`, `w` or `rw`.', required: true, schema: {type: string}, example: r}
+      responses:
+        '200': {$ref: '#/components/responses/DoneV2'}
+        default: {$ref: '#/components/responses/FaultV3'}
+    delete:
+      operationId: v3DeleteAuthPermission
+      tags: [v3]
+      summary: Revokes a permission; succeeds if it does not exist.
+      parameters:
+      - {name: role, in: query, description: The role., required: true, schema: {type: string}, example: R_READ}
+      - {name: resource, in: query, description: '`namespace:group:naming/service`, where `*` is a wildcard. The public namespace may be left empty.', required: true, schema: {type: string}, example: ':*:*'}
+      - {name: action, in: query, description: '`r`, `w` or `rw`.', required: true, schema: {type: string}, example: r}
+      responses:
+        '200': {$ref: '#/components/responses/DoneV2'}
+        default: {$ref: '#/components/responses/FaultV3'}
+    get:
+      operationId: v3GetAuthPermission
+      tags: [v3]
+      summary: Reports whether a role has a permission.
+      parameters:
+      - {name: role, in: query, description: The role., required: true, schema: {type: string}, example: R_READ}
+      - {name: resource, in: query, description: '`namespace:group:naming/service`, where `*` is a wildcard. The public namespace may be left empty.', required: true, schema: {type: string}, example: ':*:*'}
+      - {name: action, in: query, description: '`r`, `w` or `rw`.', required: true, schema: {type: string}, example: r}
+      responses:
+        '200': {$ref: '#/components/responses/TrueV2'}
+        default: {$ref: '#/components/responses/FaultV3'}
+  /v3/auth/permission/list:
+    get:
+      operationId: v3GetAuthPermissionList
+      tags: [v3]
+      summary: Lists permissions.
+      parameters:
+      - {name: pageNo, in: query, description: 'Page number, starting at 1.', required: true, schema: {type: integer}, example: 1}
+      - {name: pageSize, in: query, description: Page size., required: true, schema: {type: integer}, example: 10}
+      - {name: role, in: query, description: Permissions of this role only., schema: {type: string}}
+      - {name: search, in: query, description: 'With blur, `*` in names is a wildcard.', schema: {type: string, enum: [accurate, blur], default: accurate}}
+      responses:
+        '200':
+          description: Success.
+          content:
+            application/json:
+              schema: {type: object, required: [code, message, data], properties: {data: {$ref: '#/components/schemas/Permissions'}}}
+        default: {$ref: '#/components/responses/FaultV3'}
+  /v3/auth/user/login:
+    post:
+      operationId: v3PostAuthUserLogin
+      tags: [v3]
+      summary: Issues a token, without an envelope.
+      parameters:
+      - {name: username, in: query, description: User name., required: true, schema: {type: string}, example: nacos}
+      - {name: password, in: query, description: The password., required: true, schema: {type: string}, example: correct horse}
+      responses:
+        '200':
+          description: Success.
+          content:
+            application/json:
+              schema: {$ref: '#/components/schemas/Session'}
+        '403': {description: Unknown user or wrong password., content: {text/plain: {}}}
+        default: {$ref: '#/components/responses/FaultV3'}
+  /actuator/health/liveness:
+    get:
+      operationId: v3GetActuatorHealthLiveness
+      tags: [console]
+      summary: Liveness in Spring Boot's format.
+      responses:
+        '200':
+          description: Success.
+          content:
+            application/json:
+              schema: {type: object, properties: {status: {type: string}}}
+  /actuator/health/readiness:
+    get:
+      operationId: v3GetActuatorHealthReadiness
+      tags: [console]
+      summary: The same as /actuator/health.
+      responses:
+        '200':
+          description: Success.
+          content:
+            application/json:
+              schema: {type: object, properties: {status: {type: string}}}
+  /v3/admin/ns/instance:
+    put:
+      operationId: v3PutAdminNsInstance
+      tags: [v3]
+      summary: Overrides the weight, enabled flag and metadata of an instance.
+      parameters:
+      - {$ref: '#/components/parameters/serviceName'}
+      - {$ref: '#/components/parameters/groupName'}
+      - {$ref: '#/components/parameters/namespaceId'}
+      - {$ref: '#/components/parameters/ip'}
+      - {$ref: '#/components/parameters/port'}
+      - {$ref: '#/components/parameters/clusterName'}
+      - {$ref: '#/components/parameters/weight'}
+      - {$ref: '#/components/parameters/enabled'}
+      - {$ref: '#/components/parameters/healthy'}
+      - {$ref: '#/components/parameters/ephemeral'}
+      - {$ref: '#/components/parameters/metadata'}
+      responses:
+        '200': {$ref: '#/components/responses/DoneV2'}
+        default: {$ref: '#/components/responses/FaultV3'}
+    post:
+      operationId: v3PostAdminNsInstance
+      tags: [v3]
+      summary: Registers or re-registers an instance.
+      parameters:
+      - {$ref: '#/components/parameters/serviceName'}
+      - {$ref: '#/components/parameters/groupName'}
+      - {$ref: '#/components/parameters/namespaceId'}
+      - {$ref: '#/components/parameters/ip'}
+      - {$ref: '#/components/parameters/port'}
+      - {$ref: '#/components/parameters/clusterName'}
+      - {$ref: '#/components/parameters/weight'}
+      - {$ref: '#/components/parameters/enabled'}
+      - {$ref: '#/components/parameters/healthy'}
+      - {$ref: '#/components/parameters/ephemeral'}
+      - {$ref: '#/components/parameters/metadata'}
+      responses:
+        '200': {$ref: '#/components/responses/DoneV2'}
+        default: {$ref: '#/components/responses/FaultV3'}
+    delete:
+      operationId: v3DeleteAdminNsInstance
+      tags: [v3]
+      summary: Removes an instance; succeeds if it does not exist.
+      parameters:
+      - {$ref: '#/components/parameters/serviceName'}
+      - {$ref: '#/components/parameters/groupName'}
+      - {$ref: '#/components/parameters/namespaceId'}
+      - {$ref: '#/components/parameters/ip'}
+      - {$ref: '#/components/parameters/port'}
+      - {$ref: '#/components/parameters/clusterName'}
+      - {$ref: '#/components/parameters/ephemeral'}
+      responses:
+        '200': {$ref: '#/components/responses/DoneV2'}
+        default: {$ref: '#/components/responses/FaultV3'}
+    get:
+      operationId: v3GetAdminNsInstance
+      tags: [v3]
+      summary: Returns an instance.
+      parameters:
+      - {$ref: '#/components/parameters/serviceName'}
+      - {$ref: '#/components/parameters/groupName'}
+      - {$ref: '#/components/parameters/namespaceId'}
+      - {$ref: '#/components/parameters/ip'}
+      - {$ref: '#/components/parameters/port'}
+      - {$ref: '#/components/parameters/clusterName'}
+      responses:
+        '200':
+          description: Success.
+          content:
+            application/json:
+              schema: {type: object, required: [code, message, data], properties: {data: {$ref: '#/components/schemas/Instance'}}}
+        default: {$ref: '#/components/responses/FaultV3'}
+  /v3/admin/ns/service:
+    post:
+      operationId: v3PostAdminNsService
+      tags: [v3]
+      summary: Creates a service.
+      parameters:
+      - {name: serviceName, in: query, description: 'The service, as `group@@name`, or as `name` together with `groupName`.', required: true, schema: {type: string}, example: new}
+      - {$ref: '#/components/parameters/groupName'}
+      - {$ref: '#/components/parameters/namespaceId'}
+      - {$ref: '#/components/parameters/protectThreshold'}
+      - {$ref: '#/components/parameters/metadata'}
+      - {$ref: '#/components/parameters/selector'}
+      responses:
+        '200': {$ref: '#/components/responses/DoneV2'}
+        default: {$ref: '#/components/responses/FaultV3'}
+    put:
+      operationId: v3PutAdminNsService
+      tags: [v3]
+      summary: Replaces the settings of a service.
+      parameters:
+      - {$ref: '#/components/parameters/serviceName'}
+      - {$ref: '#/components/parameters/groupName'}
+      - {$ref: '#/components/parameters/namespaceId'}
+      - {$ref: '#/components/parameters/protectThreshold'}
+      - {$ref: '#/components/parameters/metadata'}
+      - {$ref: '#/components/parameters/selector'}
+      responses:
+        '200': {$ref: '#/components/responses/DoneV2'}
+        default: {$ref: '#/components/responses/FaultV3'}
+    delete:
+      operationId: v3DeleteAdminNsService
+      tags: [v3]
+      summary: Removes a service without instances.
+      parameters:
+      - {name: serviceName, in: query, description: 'The service, as `group@@name`, or as `name` together with `groupName`.', required: true, schema: {type: string}, example: empty}
+      - {$ref: '#/components/parameters/groupName'}
+      - {$ref: '#/components/parameters/namespaceId'}
+      responses:
+        '200': {$ref: '#/components/responses/DoneV2'}
+        default: {$ref: '#/components/responses/FaultV3'}
+    get:
+      operationId: v3GetAdminNsService
+      tags: [v3]
+      summary: Returns a service.
+      parameters:
+      - {$ref: '#/components/parameters/serviceName'}
+      - {$ref: '#/components/parameters/groupName'}
+      - {$ref: '#/components/parameters/namespaceId'}
+      responses:
+        '200':
+          description: Success.
+          content:
+            application/json:
+              schema: {type: object, required: [code, message, data], properties: {data: {$ref: '#/components/schemas/ServiceV3'}}}
+        default: {$ref: '#/components/responses/FaultV3'}
+  /v3/admin/ns/service/list:
+    get:
+      operationId: v3GetAdminNsServiceList
+      tags: [v3]
+      summary: Lists services with their counts, or with their instances.
+      parameters:
+      - {$ref: '#/components/parameters/namespaceId'}
+      - {$ref: '#/components/parameters/pageNoV3'}
+      - {$ref: '#/components/parameters/pageSizeV3'}
+      - {name: serviceNameParam, in: query, description: Part of the name., schema: {type: string}}
+      - {name: groupNameParam, in: query, description: Part of the group., schema: {type: string}}
+      - {name: ignoreEmptyService, in: query, description: Omit services without instances., schema: {type: boolean}}
+      - {name: withInstances, in: query, description: Include the instances., schema: {type: boolean}}
+      responses:
+        '200':
+          description: Success.
+          content:
+            application/json:
+              schema: {type: object, required: [code, message, data], properties: {data: {type: object, properties: {totalCount: {type: integer}, pageNumber: {type: integer}, pagesAvailable: {type: integer}, pageItems: {type: array, items: {type: object}}}}}}
+        default: {$ref: '#/components/responses/FaultV3'}
+  /v3/admin/ns/service/subscribers:
+    get:
+      operationId: v3GetAdminNsServiceSubscribers
+      tags: [v3]
+      summary: Lists the subscribers of a service.
+      parameters:
+      - {$ref: '#/components/parameters/serviceName'}
+      - {$ref: '#/components/parameters/groupName'}
+      - {$ref: '#/components/parameters/namespaceId'}
+      - {$ref: '#/components/parameters/pageNoV3'}
+      - {$ref: '#/components/parameters/pageSizeV3'}
+      - {name: aggregation, in: query, description: 'false: only on this node.', schema: {type: boolean}}
+      responses:
+        '200':
+          description: Success.
+          content:
+            application/json:
+              schema: {type: object, required: [code, message, data], properties: {data: {type: object, properties: {totalCount: {type: integer}, pageNumber: {type: integer}, pagesAvailable: {type: integer}, pageItems: {type: array, items: {type: object, properties: {namespaceId: {type: string}, groupName: {type: string}, serviceName: {type: string}, ip: {type: string}, port: {type: integer}, address: {type: string}, agent: {type: string}, appName: {type: string}}}}}}}}
+        default: {$ref: '#/components/responses/FaultV3'}
+  /v3/admin/ns/service/selector/types:
+    get:
+      operationId: v3GetAdminNsServiceSelectorTypes
+      tags: [v3]
+      summary: Lists the types of selector.
+      responses:
+        '200':
+          description: Success.
+          content:
+            application/json:
+              schema: {type: object, required: [code, message, data], properties: {data: {type: array, items: {type: string}}}}
+        default: {$ref: '#/components/responses/FaultV3'}
+  /v3/admin/cs/config:
+    post:
+      operationId: v3PostAdminCsConfig
+      tags: [v3]
+      summary: Publishes a config. The header `betaIps` makes it a beta release, and `casMd5` makes it conditional.
+      parameters:
+      - {$ref: '#/components/parameters/dataId'}
+      - {$ref: '#/components/parameters/configGroup'}
+      - {$ref: '#/components/parameters/namespaceId'}
+      - {name: content, in: query, description: The content., required: true, schema: {type: string}, example: 'a: 1'}
+      - {name: tag, in: query, description: Publishes a gray release for clients with this tag., schema: {type: string, maxLength: 16}}
+      - {name: type, in: query, description: '`properties`, `xml`, `json`, `text`, `html`, `yaml`.', schema: {type: string}}
+      - {name: configTags, in: query, description: Comma-separated search tags., schema: {type: string}}
+      - {name: appName, in: query, description: The application that it is for., schema: {type: string}}
+      - {name: desc, in: query, description: Description of the config., schema: {type: string}}
+      - {name: use, in: query, description: What it is for., schema: {type: string}}
+      - {name: effect, in: query, description: Effect of the config., schema: {type: string}}
+      - {name: schema, in: query, description: Schema of the config., schema: {type: string}}
+      - {name: srcUser, in: query, description: Author recorded in the history while authentication is off., schema: {type: string}}
+      - {name: encryptedDataKey, in: query, description: Data key of encrypted content., schema: {type: string}}
+      responses:
+        '200': {$ref: '#/components/responses/TrueV2'}
+        default: {$ref: '#/components/responses/FaultV3'}
+    delete:
+      operationId: v3DeleteAdminCsConfig
+      tags: [v3]
+      summary: Removes a config, or its tag release.
+      parameters:
+      - {$ref: '#/components/parameters/dataId'}
+      - {$ref: '#/components/parameters/configGroup'}
+      - {$ref: '#/components/parameters/namespaceId'}
+      - {name: tag, in: query, description: Only the release with this tag., schema: {type: string}}
+      responses:
+        '200': {$ref: '#/components/responses/TrueV2'}
+        default: {$ref: '#/components/responses/FaultV3'}
+    get:
+      operationId: v3GetAdminCsConfig
+      tags: [v3]
+      summary: Returns a config with its metadata.
+      parameters:
+      - {$ref: '#/components/parameters/dataId'}
+      - {$ref: '#/components/parameters/configGroup'}
+      - {$ref: '#/components/parameters/namespaceId'}
+      responses:
+        '200':
+          description: Success.
+          content:
+            application/json:
+              schema: {type: object, required: [code, message, data], properties: {data: {$ref: '#/components/schemas/ConfigV3'}}}
+        default: {$ref: '#/components/responses/FaultV3'}
+  /v3/admin/cs/config/list:
+    get:
+      operationId: v3GetAdminCsConfigList
+      tags: [v3]
+      summary: Searches configs; the results have no content.
+      parameters:
+      - {name: dataId, in: query, description: A data ID., schema: {type: string}}
+      - {name: groupName, in: query, description: A group., schema: {type: string}}
+      - {$ref: '#/components/parameters/namespaceId'}
+      - {name: search, in: query, description: 'With blur, `*` in names is a wildcard.', schema: {type: string, enum: [blur, accurate], default: blur}}
+      - {name: appName, in: query, description: An application., schema: {type: string}}
+      - {name: configTags, in: query, description: 'Any of these tags, separated by commas.', schema: {type: string}}
+      - {name: type, in: query, description: Any of these types., schema: {type: string}}
+      - {name: configDetail, in: query, description: The whole content; `*` is a wildcard., schema: {type: string}}
+      - {$ref: '#/components/parameters/pageNoV3'}
+      - {$ref: '#/components/parameters/pageSizeV3'}
+      responses:
+        '200':
+          description: Success.
+          content:
+            application/json:
+              schema: {type: object, required: [code, message, data], properties: {data: {type: object, properties: {totalCount: {type: integer}, pageNumber: {type: integer}, pagesAvailable: {type: integer}, pageItems: {type: array, items: {$ref: '#/components/schemas/ConfigSummaryV3'}}}}}}
+        default: {$ref: '#/components/responses/FaultV3'}
+  /v3/admin/cs/config/beta:
+    delete:
+      operationId: v3DeleteAdminCsConfigBeta
+      tags: [v3]
+      summary: Removes the beta release; code 30000 if there is none.
+      parameters:
+      - {$ref: '#/components/parameters/dataId'}
+      - {$ref: '#/components/parameters/configGroup'}
+      - {$ref: '#/components/parameters/namespaceId'}
+      responses:
+        '200': {$ref: '#/components/responses/TrueV2'}
+        default: {$ref: '#/components/responses/FaultV3'}
+    get:
+      operationId: v3GetAdminCsConfigBeta
+      tags: [v3]
+      summary: Returns the beta release.
+      parameters:
+      - {$ref: '#/components/parameters/dataId'}
+      - {$ref: '#/components/parameters/configGroup'}
+      - {$ref: '#/components/parameters/namespaceId'}
+      responses:
+        '200':
+          description: Success.
+          content:
+            application/json:
+              schema: {type: object, required: [code, message, data], properties: {data: {$ref: '#/components/schemas/ConfigV3'}}}
+        default: {$ref: '#/components/responses/FaultV3'}
+  /v3/admin/cs/config/listener:
+    get:
+      operationId: v3GetAdminCsConfigListener
+      tags: [v3]
+      summary: Lists the addresses that listen to a config.
+      parameters:
+      - {$ref: '#/components/parameters/dataId'}
+      - {$ref: '#/components/parameters/configGroup'}
+      - {$ref: '#/components/parameters/namespaceId'}
+      responses:
+        '200':
+          description: Success.
+          content:
+            application/json:
+              schema: {type: object, required: [code, message, data], properties: {data: {$ref: '#/components/schemas/ListenersV3'}}}
+        default: {$ref: '#/components/responses/FaultV3'}
+  /v3/admin/cs/config/import:
+    post:
+      operationId: v3PostAdminCsConfigImport
+      tags: [v3]
+      summary: Imports the zip archive in the multipart field `file`.
+      parameters:
+      - {$ref: '#/components/parameters/namespaceId'}
+      - {$ref: '#/components/parameters/policyV3'}
+      responses:
+        '200':
+          description: Success.
+          content:
+            application/json:
+              schema: {type: object, required: [code, message, data], properties: {data: {$ref: '#/components/schemas/ImportResultV3'}}}
+        default: {$ref: '#/components/responses/FaultV3'}
+  /v3/admin/cs/history:
+    get:
+      operationId: v3GetAdminCsHistory
+      tags: [v3]
+      summary: Returns a history entry.
+      parameters:
+      - {$ref: '#/components/parameters/dataId'}
+      - {$ref: '#/components/parameters/configGroup'}
+      - {$ref: '#/components/parameters/namespaceId'}
+      - {name: nid, in: query, description: The ID of the entry., required: true, schema: {type: integer}, example: 2}
+      responses:
+        '200':
+          description: Success.
+          content:
+            application/json:
+              schema: {type: object, required: [code, message, data], properties: {data: {$ref: '#/components/schemas/HistoryEntryV3'}}}
+        default: {$ref: '#/components/responses/FaultV3'}
+  /v3/admin/cs/history/previous:
+    get:
+      operationId: v3GetAdminCsHistoryPrevious
+      tags: [v3]
+      summary: Returns the latest history entry of a config.
+      parameters:
+      - {$ref: '#/components/parameters/dataId'}
+      - {$ref: '#/components/parameters/configGroup'}
+      - {$ref: '#/components/parameters/namespaceId'}
+      - {name: id, in: query, description: The ID of the config., required: true, schema: {type: integer}, example: 1}
+      responses:
+        '200':
+          description: Success.
+          content:
+            application/json:
+              schema: {type: object, required: [code, message, data], properties: {data: {$ref: '#/components/schemas/HistoryEntryV3'}}}
+        default: {$ref: '#/components/responses/FaultV3'}
+  /v3/admin/cs/history/list:
+    get:
+      operationId: v3GetAdminCsHistoryList
+      tags: [v3]
+      summary: Lists the history of a config, newest first.
+      parameters:
+      - {$ref: '#/components/parameters/dataId'}
+      - {$ref: '#/components/parameters/configGroup'}
+      - {$ref: '#/components/parameters/namespaceId'}
+      - {$ref: '#/components/parameters/pageNoV3'}
+      - {$ref: '#/components/parameters/pageSizeV3'}
+      responses:
+        '200':
+          description: Success.
+          content:
+            application/json:
+              schema: {type: object, required: [code, message, data], properties: {data: {type: object, properties: {totalCount: {type: integer}, pageNumber: {type: integer}, pagesAvailable: {type: integer}, pageItems: {type: array, items: {$ref: '#/components/schemas/HistoryEntryV3'}}}}}}
+        default: {$ref: '#/components/responses/FaultV3'}
+  /v3/admin/cs/history/configs:
+    get:
+      operationId: v3GetAdminCsHistoryConfigs
+      tags: [v3]
+      summary: Lists the configs of a namespace.
+      parameters:
+      - {name: namespaceId, in: query, description: The ID of the namespace., required: true, schema: {type: string}, example: public}
+      responses:
+        '200':
+          description: Success.
+          content:
+            application/json:
+              schema: {type: object, required: [code, message, data], properties: {data: {type: array, items: {$ref: '#/components/schemas/ConfigSummaryV3'}}}}
+        default: {$ref: '#/components/responses/FaultV3'}
+  /v3/admin/core/namespace/list:
+    get:
+      operationId: v3GetAdminCoreNamespaceList
+      tags: [v3]
+      summary: Lists the namespaces that the caller may see.
+      responses:
+        '200':
+          description: Success.
+          content:
+            application/json:
+              schema: {type: object, required: [code, message, data], properties: {data: {type: array, items: {$ref: '#/components/schemas/NamespaceV3'}}}}
+        default: {$ref: '#/components/responses/FaultV3'}
+  /v3/admin/core/namespace:
+    get:
+      operationId: v3GetAdminCoreNamespace
+      tags: [v3]
+      summary: Returns a namespace.
+      parameters:
+      - {name: namespaceId, in: query, description: The ID of the namespace., required: true, schema: {type: string}, example: public}
+      responses:
+        '200':
+          description: Success.
+          content:
+            application/json:
+              schema: {type: object, required: [code, message, data], properties: {data: {$ref: '#/components/schemas/NamespaceV3'}}}
+        default: {$ref: '#/components/responses/FaultV3'}
+    put:
+      operationId: v3PutAdminCoreNamespace
+      tags: [v3]
+      summary: Replaces the name and the description of a namespace.
+      parameters:
+      - {name: namespaceId, in: query, description: Its id., required: true, schema: {type: string}, example: dev}
+      - {name: namespaceName, in: query, description: Its name., required: true, schema: {type: string, maxLength: 256}, example: Dev}
+      - {name: namespaceDesc, in: query, description: What it is for., schema: {type: string, maxLength: 256}}
+      responses:
+        '200': {$ref: '#/components/responses/TrueV2'}
+        default: {$ref: '#/components/responses/FaultV3'}
+    delete:
+      operationId: v3DeleteAdminCoreNamespace
+      tags: [v3]
+      summary: Removes a namespace.
+      parameters:
+      - {name: namespaceId, in: query, description: Its id., required: true, schema: {type: string}, example: dev}
+      responses:
+        '200': {$ref: '#/components/responses/TrueV2'}
+        default: {$ref: '#/components/responses/FaultV3'}
+    post:
+      operationId: v3PostAdminCoreNamespace
+      tags: [v3]
+      summary: Creates a namespace.
+      parameters:
+      - {name: namespaceId, in: query, description: 'Its ID; if empty, one is generated.', required: true, schema: {type: string}, example: dev}
+      - {name: namespaceName, in: query, description: Its display name., required: true, schema: {type: string}, example: Development}
+      - {name: namespaceDesc, in: query, description: Its description., schema: {type: string}}
+      responses:
+        '200': {$ref: '#/components/responses/TrueV2'}
+        default: {$ref: '#/components/responses/FaultV3'}
+  /v3/admin/ns/instance/partial:
+    put:
+      operationId: v3PutAdminNsInstancePartial
+      tags: [v3]
+      summary: Changes the given fields of an instance.
+      parameters:
+      - {$ref: '#/components/parameters/serviceName'}
+      - {$ref: '#/components/parameters/groupName'}
+      - {$ref: '#/components/parameters/namespaceId'}
+      - {$ref: '#/components/parameters/ip'}
+      - {$ref: '#/components/parameters/port'}
+      - {$ref: '#/components/parameters/clusterName'}
+      - {$ref: '#/components/parameters/weight'}
+      - {$ref: '#/components/parameters/enabled'}
+      - {$ref: '#/components/parameters/metadata'}
+      responses:
+        '200': {$ref: '#/components/responses/DoneV2'}
+        default: {$ref: '#/components/responses/FaultV3'}
+  /v3/admin/ns/instance/list:
+    get:
+      operationId: v3GetAdminNsInstanceList
+      tags: [v3]
+      summary: Lists the instances, including disabled ones.
+      parameters:
+      - {$ref: '#/components/parameters/serviceName'}
+      - {$ref: '#/components/parameters/groupName'}
+      - {$ref: '#/components/parameters/namespaceId'}
+      - {name: clusterName, in: query, description: Only this cluster; by default all., schema: {type: string}}
+      - {$ref: '#/components/parameters/healthyOnly'}
+      responses:
+        '200':
+          description: Success.
+          content:
+            application/json:
+              schema: {type: object, required: [code, message, data], properties: {data: {type: array, items: {$ref: '#/components/schemas/Instance'}}}}
+        default: {$ref: '#/components/responses/FaultV3'}
+  /v3/admin/ns/instance/metadata/batch:
+    put:
+      operationId: v3PutAdminNsInstanceMetadataBatch
+      tags: [v3]
+      summary: Sets metadata on several instances.
+      parameters:
+      - {$ref: '#/components/parameters/serviceName'}
+      - {$ref: '#/components/parameters/groupName'}
+      - {$ref: '#/components/parameters/namespaceId'}
+      - {$ref: '#/components/parameters/batchMetadata'}
+      - {$ref: '#/components/parameters/instances'}
+      - {name: consistencyType, in: query, description: '`ephemeral` or `persist`. Without `instances`, selects the instances of this kind; otherwise all.', schema: {type: string}}
+      responses:
+        '200':
+          description: Success.
+          content:
+            application/json:
+              schema: {type: object, required: [code, message, data], properties: {data: {$ref: '#/components/schemas/Updated'}}}
+        default: {$ref: '#/components/responses/FaultV3'}
+    delete:
+      operationId: v3DeleteAdminNsInstanceMetadataBatch
+      tags: [v3]
+      summary: Removes metadata from several instances.
+      parameters:
+      - {$ref: '#/components/parameters/serviceName'}
+      - {$ref: '#/components/parameters/groupName'}
+      - {$ref: '#/components/parameters/namespaceId'}
+      - {$ref: '#/components/parameters/batchMetadata'}
+      - {$ref: '#/components/parameters/instances'}
+      - {name: consistencyType, in: query, description: '`ephemeral` or `persist`. Without `instances`, selects the instances of this kind; otherwise all.', schema: {type: string}}
+      responses:
+        '200':
+          description: Success.
+          content:
+            application/json:
+              schema: {type: object, required: [code, message, data], properties: {data: {$ref: '#/components/schemas/Updated'}}}
+        default: {$ref: '#/components/responses/FaultV3'}
+  /v3/admin/ns/cluster:
+    put:
+      operationId: v3PutAdminNsCluster
+      tags: [v3]
+      summary: Replaces the settings of a cluster.
+      parameters:
+      - {$ref: '#/components/parameters/serviceName'}
+      - {$ref: '#/components/parameters/groupName'}
+      - {$ref: '#/components/parameters/namespaceId'}
+      - {$ref: '#/components/parameters/anyCluster'}
+      - {name: checkPort, in: query, description: Port to check., required: true, schema: {type: integer, minimum: 0, maximum: 65535}, example: 80}
+      - {name: useInstancePort4Check, in: query, description: Checks the port of the instance instead., required: true, schema: {type: boolean}, example: true}
+      - {name: healthChecker, in: query, description: 'JSON with a `type`: TCP, HTTP, MYSQL or NONE.', required: true, schema: {type: string}, example: '{"type":"TCP"}'}
+      - {$ref: '#/components/parameters/metadata'}
+      responses:
+        '200': {$ref: '#/components/responses/DoneV2'}
+        default: {$ref: '#/components/responses/FaultV3'}
+  /v3/admin/ns/health/instance:
+    put:
+      operationId: v3PutAdminNsHealthInstance
+      tags: [v3]
+      summary: Sets the health of a persistent instance that has no checker.
+      parameters:
+      - {name: serviceName, in: query, description: 'The service, as `group@@name`, or as `name` together with `groupName`.', required: true, schema: {type: string}, example: unchecked}
+      - {$ref: '#/components/parameters/groupName'}
+      - {$ref: '#/components/parameters/namespaceId'}
+      - {$ref: '#/components/parameters/ip'}
+      - {$ref: '#/components/parameters/port'}
+      - {$ref: '#/components/parameters/clusterName'}
+      - {name: healthy, in: query, description: The health., required: true, schema: {type: boolean}, example: false}
+      responses:
+        '200': {$ref: '#/components/responses/DoneV2'}
+        default: {$ref: '#/components/responses/FaultV3'}
+  /v3/admin/ns/health/checkers:
+    get:
+      operationId: v3GetAdminNsHealthCheckers
+      tags: [v3]
+      summary: Lists the types of health checker.
+      responses:
+        '200':
+          description: Success.
+          content:
+            application/json:
+              schema: {type: object, required: [code, message, data], properties: {data: {type: object}}}
+        default: {$ref: '#/components/responses/FaultV3'}
+  /v3/admin/ns/client/list:
+    get:
+      operationId: v3GetAdminNsClientList
+      tags: [v3]
+      summary: Lists the IDs of the clients.
+      responses:
+        '200':
+          description: Success.
+          content:
+            application/json:
+              schema: {type: object, required: [code, message, data], properties: {data: {type: array, items: {type: string}}}}
+        default: {$ref: '#/components/responses/FaultV3'}
+  /v3/admin/ns/client:
+    get:
+      operationId: v3GetAdminNsClient
+      tags: [v3]
+      summary: Returns a client.
+      parameters:
+      - {name: clientId, in: query, description: 'Client id, as listed by `client/list`.', required: true, schema: {type: string}, example: '10.0.0.5:8080#true'}
+      responses:
+        '200':
+          description: Success.
+          content:
+            application/json:
+              schema: {type: object, required: [code, message, data], properties: {data: {type: object, properties: {clientId: {type: string}, ephemeral: {type: boolean}, lastUpdatedTime: {type: integer}, clientType: {type: string}, clientIp: {type: string}, clientPort: {type: integer}, connectType: {type: string}, appName: {type: string}, version: {type: string}}}}}
+        default: {$ref: '#/components/responses/FaultV3'}
+  /v3/admin/ns/client/publish/list:
+    get:
+      operationId: v3GetAdminNsClientPublishList
+      tags: [v3]
+      summary: Lists the instances of a client.
+      parameters:
+      - {name: clientId, in: query, description: 'Client id, as listed by `client/list`.', required: true, schema: {type: string}, example: '10.0.0.5:8080#true'}
+      responses:
+        '200':
+          description: Success.
+          content:
+            application/json:
+              schema: {type: object, required: [code, message, data], properties: {data: {type: array, items: {$ref: '#/components/schemas/ClientServiceV3'}}}}
+        default: {$ref: '#/components/responses/FaultV3'}
+  /v3/admin/ns/client/subscribe/list:
+    get:
+      operationId: v3GetAdminNsClientSubscribeList
+      tags: [v3]
+      summary: Lists the subscriptions of a client on this node.
+      parameters:
+      - {name: clientId, in: query, description: 'Client id, as listed by `client/list`.', required: true, schema: {type: string}, example: '10.0.0.5:8080#true'}
+      responses:
+        '200':
+          description: Success.
+          content:
+            application/json:
+              schema: {type: object, required: [code, message, data], properties: {data: {type: array, items: {$ref: '#/components/schemas/ClientServiceV3'}}}}
+        default: {$ref: '#/components/responses/FaultV3'}
+  /v3/admin/ns/client/service/publisher/list:
+    get:
+      operationId: v3GetAdminNsClientServicePublisherList
+      tags: [v3]
+      summary: Lists the clients that publish a service.
+      parameters:
+      - {$ref: '#/components/parameters/serviceName'}
+      - {$ref: '#/components/parameters/groupName'}
+      - {$ref: '#/components/parameters/namespaceId'}
+      - {name: ip, in: query, description: Only clients at this address., schema: {type: string}}
+      - {name: port, in: query, description: Only clients at this port., schema: {type: integer}}
+      responses:
+        '200':
+          description: Success.
+          content:
+            application/json:
+              schema: {type: object, required: [code, message, data], properties: {data: {type: array, items: {type: object, properties: {clientId: {type: string}, ip: {type: string}, port: {type: integer}, clusterName: {type: string}}}}}}
+        default: {$ref: '#/components/responses/FaultV3'}
+  /v3/admin/ns/client/service/subscriber/list:
+    get:
+      operationId: v3GetAdminNsClientServiceSubscriberList
+      tags: [v3]
+      summary: Lists the clients that subscribe to a service.
+      parameters:
+      - {$ref: '#/components/parameters/serviceName'}
+      - {$ref: '#/components/parameters/groupName'}
+      - {$ref: '#/components/parameters/namespaceId'}
+      - {name: ip, in: query, description: Only clients at this address., schema: {type: string}}
+      - {name: port, in: query, description: Only clients at this port., schema: {type: integer}}
+      responses:
+        '200':
+          description: Success.
+          content:
+            application/json:
+              schema: {type: object, required: [code, message, data], properties: {data: {type: array, items: {type: object, properties: {clientId: {type: string}, appName: {type: string}, agent: {type: string}, address: {type: string}}}}}}
+        default: {$ref: '#/components/responses/FaultV3'}
+  /v3/admin/ns/client/distro:
+    get:
+      operationId: v3GetAdminNsClientDistro
+      tags: [v3]
+      summary: 'Returns this node: any node serves any client.'
+      parameters:
+      - {name: ip, in: query, description: Address of the client., required: true, schema: {type: string}, example: 10.0.0.5}
+      - {name: port, in: query, description: Its port., required: true, schema: {type: integer}, example: 8080}
+      responses:
+        '200':
+          description: Success.
+          content:
+            application/json:
+              schema: {type: object, required: [code, message, data], properties: {data: {type: object, properties: {responsibleServer: {type: string}}}}}
+        default: {$ref: '#/components/responses/FaultV3'}
+  /v3/admin/ns/ops/switches:
+    get:
+      operationId: v3GetAdminNsOpsSwitches
+      tags: [v3]
+      summary: Returns the switches.
+      responses:
+        '200':
+          description: Success.
+          content:
+            application/json:
+              schema: {type: object, required: [code, message, data], properties: {data: {$ref: '#/components/schemas/Switches'}}}
+        default: {$ref: '#/components/responses/FaultV3'}
+    put:
+      operationId: v3PutAdminNsOpsSwitches
+      tags: [v3]
+      summary: Sets a switch.
+      parameters:
+      - {name: entry, in: query, description: Name of the switch., required: true, schema: {type: string}, example: check}
+      - {name: value, in: query, description: Its value., required: true, schema: {type: string}, example: 'true'}
+      - {name: debug, in: query, description: 'Only on this node, until it restarts.', schema: {type: boolean, default: false}}
+      responses:
+        '200': {$ref: '#/components/responses/DoneV2'}
+        default: {$ref: '#/components/responses/FaultV3'}
+  /v3/admin/ns/ops/metrics:
+    get:
+      operationId: v3GetAdminNsOpsMetrics
+      tags: [v3]
+      summary: Returns the status of this node, and optionally its counts.
+      parameters:
+      - {name: onlyStatus, in: query, description: Leaves out the counts., schema: {type: boolean, default: true}}
+      responses:
+        '200':
+          description: Success.
+          content:
+            application/json:
+              schema: {type: object, required: [code, message, data], properties: {data: {type: object}}}
+        default: {$ref: '#/components/responses/FaultV3'}
+  /v3/admin/ns/ops/log:
+    put:
+      operationId: v3PutAdminNsOpsLog
+      tags: [v3]
+      summary: Sets the level of a log.
+      parameters:
+      - {name: logName, in: query, description: 'naming-server, naming-raft or naming-push; others are ignored.', required: true, schema: {type: string}, example: naming-server}
+      - {name: logLevel, in: query, description: The level., required: true, schema: {type: string, enum: [ALL, TRACE, DEBUG, INFO, WARN, ERROR, 'OFF']}, example: INFO}
+      responses:
+        '200': {$ref: '#/components/responses/DoneV2'}
+        default: {$ref: '#/components/responses/FaultV3'}
+  /v3/admin/cs/config/batch:
+    delete:
+      operationId: v3DeleteAdminCsConfigBatch
+      tags: [v3]
+      summary: Removes configs by ID.
+      parameters:
+      - {name: ids, in: query, description: 'Config IDs, separated by commas.', required: true, schema: {type: string}, example: '1'}
+      responses:
+        '200': {$ref: '#/components/responses/TrueV2'}
+        default: {$ref: '#/components/responses/FaultV3'}
+  /v3/admin/cs/config/metadata:
+    put:
+      operationId: v3PutAdminCsConfigMetadata
+      tags: [v3]
+      summary: Changes the description or the tags of a config.
+      parameters:
+      - {$ref: '#/components/parameters/dataId'}
+      - {$ref: '#/components/parameters/configGroup'}
+      - {$ref: '#/components/parameters/namespaceId'}
+      - {name: desc, in: query, description: Its description., schema: {type: string}}
+      - {name: configTags, in: query, description: 'Its tags, separated by commas.', schema: {type: string}}
+      responses:
+        '200': {$ref: '#/components/responses/TrueV2'}
+        default: {$ref: '#/components/responses/FaultV3'}
+  /v3/admin/cs/config/gray:
+    get:
+      operationId: v3GetAdminCsConfigGray
+      tags: [v3]
+      summary: Returns a gray release.
+      parameters:
+      - {$ref: '#/components/parameters/dataId'}
+      - {$ref: '#/components/parameters/configGroup'}
+      - {$ref: '#/components/parameters/namespaceId'}
+      - {name: grayName, in: query, description: '`beta`, or `tag_` and a tag.', required: true, schema: {type: string}, example: beta}
+      responses:
+        '200':
+          description: Success.
+          content:
+            application/json:
+              schema: {type: object, required: [code, message, data], properties: {data: {$ref: '#/components/schemas/ConfigV3'}}}
+        default: {$ref: '#/components/responses/FaultV3'}
+    delete:
+      operationId: v3DeleteAdminCsConfigGray
+      tags: [v3]
+      summary: Removes a gray release; code 30000 if there is none.
+      parameters:
+      - {$ref: '#/components/parameters/dataId'}
+      - {$ref: '#/components/parameters/configGroup'}
+      - {$ref: '#/components/parameters/namespaceId'}
+      - {name: grayName, in: query, description: '`beta`, or `tag_` and a tag.', required: true, schema: {type: string}, example: beta}
+      responses:
+        '200': {$ref: '#/components/responses/TrueV2'}
+        default: {$ref: '#/components/responses/FaultV3'}
+    post:
+      operationId: v3PostAdminCsConfigGray
+      tags: [refused]
+      summary: Not supported; the response gives the reason.
+      responses:
+        '501': {$ref: '#/components/responses/FaultV3'}
+  /v3/admin/cs/config/export:
+    get:
+      operationId: v3GetAdminCsConfigExport
+      tags: [v3]
+      summary: Exports configs as a zip archive.
+      parameters:
+      - {$ref: '#/components/parameters/namespaceId'}
+      - {name: ids, in: query, description: 'Config IDs, separated by commas; or else the filters apply.', schema: {type: string}}
+      - {name: dataId, in: query, description: A data ID., schema: {type: string}}
+      - {name: groupName, in: query, description: A group., schema: {type: string}}
+      - {name: appName, in: query, description: An application., schema: {type: string}}
+      responses:
+        '200': {description: The archive., content: {application/octet-stream: {}}}
+        default: {$ref: '#/components/responses/FaultV3'}
+  /v3/admin/cs/config/clone:
+    post:
+      operationId: v3PostAdminCsConfigClone
+      tags: [v3]
+      summary: Copies configs to a namespace.
+      parameters:
+      - {name: namespaceId, in: query, description: The target., required: true, schema: {type: string}, example: public}
+      - {$ref: '#/components/parameters/policyV3'}
+      requestBody: {required: true, content: {application/json: {schema: {type: array}, example: [{configId: 1, targetDataId: copy.yaml, targetGroupName: DEFAULT_GROUP}]}}}
+      responses:
+        '200':
+          description: Success.
+          content:
+            application/json:
+              schema: {type: object, required: [code, message, data], properties: {data: {$ref: '#/components/schemas/ImportResultV3'}}}
+        default: {$ref: '#/components/responses/FaultV3'}
+  /v3/admin/cs/listener:
+    get:
+      operationId: v3GetAdminCsListener
+      tags: [v3]
+      summary: Lists the configs that an address listens to.
+      parameters:
+      - {name: ip, in: query, description: The address of the clients., required: true, schema: {type: string}, example: 10.0.0.5}
+      - {name: all, in: query, description: All namespaces., schema: {type: boolean}}
+      - {$ref: '#/components/parameters/namespaceId'}
+      responses:
+        '200':
+          description: Success.
+          content:
+            application/json:
+              schema: {type: object, required: [code, message, data], properties: {data: {$ref: '#/components/schemas/ListenersV3'}}}
+        default: {$ref: '#/components/responses/FaultV3'}
+  /v3/admin/cs/capacity:
+    get:
+      operationId: v3GetAdminCsCapacity
+      tags: [v3]
+      summary: Returns the limits and the usage of a group or namespace.
+      parameters:
+      - {name: groupName, in: query, description: A group., schema: {type: string}, example: DEFAULT_GROUP}
+      - {$ref: '#/components/parameters/namespaceId'}
+      responses:
+        '200':
+          description: Success.
+          content:
+            application/json:
+              schema: {type: object, required: [code, message, data], properties: {data: {type: object}}}
+        default: {$ref: '#/components/responses/FaultV3'}
+    post:
+      operationId: v3PostAdminCsCapacity
+      tags: [v3]
+      summary: Sets the limits of a group or namespace.
+      parameters:
+      - {name: groupName, in: query, description: The group. Empty for the whole server., schema: {type: string}, example: DEFAULT_GROUP}
+      - {$ref: '#/components/parameters/tenant'}
+      - {name: quota, in: query, description: Maximum number of configs., schema: {type: integer, minimum: 0}, example: 500}
+      - {name: maxSize, in: query, description: Maximum content size in bytes., schema: {type: integer, minimum: 0}}
+      - {name: maxAggrCount, in: query, description: Stored and returned unchanged., schema: {type: integer, minimum: 0}}
+      - {name: maxAggrSize, in: query, description: Stored and returned unchanged., schema: {type: integer, minimum: 0}}
+      responses:
+        '200': {$ref: '#/components/responses/TrueV2'}
+        default: {$ref: '#/components/responses/FaultV3'}
+  /v3/admin/cs/metrics/ip:
+    get:
+      operationId: v3GetAdminCsMetricsIp
+      tags: [refused]
+      summary: Not supported; the response gives the reason.
+      responses:
+        '501': {$ref: '#/components/responses/FaultV3'}
+  /v3/admin/cs/metrics/cluster:
+    get:
+      operationId: v3GetAdminCsMetricsCluster
+      tags: [refused]
+      summary: Not supported; the response gives the reason.
+      responses:
+        '501': {$ref: '#/components/responses/FaultV3'}
+  /v3/admin/cs/ops/localCache:
+    post:
+      operationId: v3PostAdminCsOpsLocalCache
+      tags: [v3]
+      summary: Waits until this node has every acknowledged change of configs.
+      responses:
+        '200': {$ref: '#/components/responses/DoneV2'}
+        default: {$ref: '#/components/responses/FaultV3'}
+  /v3/admin/cs/ops/log:
+    put:
+      operationId: v3PutAdminCsOpsLog
+      tags: [v3]
+      summary: Sets the level of a log.
+      parameters:
+      - {name: logName, in: query, description: 'naming-server, naming-raft or naming-push; others are ignored.', required: true, schema: {type: string}, example: naming-server}
+      - {name: logLevel, in: query, description: The level., required: true, schema: {type: string, enum: [ALL, TRACE, DEBUG, INFO, WARN, ERROR, 'OFF']}, example: INFO}
+      responses:
+        '200': {$ref: '#/components/responses/DoneV2'}
+        default: {$ref: '#/components/responses/FaultV3'}
+  /v3/admin/cs/ops/derby:
+    get:
+      operationId: v3GetAdminCsOpsDerby
+      tags: [refused]
+      summary: Not supported; the response gives the reason.
+      responses:
+        '501': {$ref: '#/components/responses/FaultV3'}
+  /v3/admin/cs/ops/derby/import:
+    post:
+      operationId: v3PostAdminCsOpsDerbyImport
+      tags: [refused]
+      summary: Not supported; the response gives the reason.
+      responses:
+        '501': {$ref: '#/components/responses/FaultV3'}
+  /v3/admin/core/state:
+    get:
+      operationId: v3GetAdminCoreState
+      tags: [v3]
+      summary: Returns the version and the modes of this server.
+      responses:
+        '200':
+          description: Success.
+          content:
+            application/json:
+              schema: {type: object, required: [code, message, data], properties: {data: {type: object}}}
+        default: {$ref: '#/components/responses/FaultV3'}
+  /v3/admin/core/state/liveness:
+    get:
+      operationId: v3GetAdminCoreStateLiveness
+      tags: [v3]
+      summary: Succeeds while the server runs.
+      responses:
+        '200': {$ref: '#/components/responses/DoneV2'}
+        default: {$ref: '#/components/responses/FaultV3'}
+  /v3/admin/core/state/readiness:
+    get:
+      operationId: v3GetAdminCoreStateReadiness
+      tags: [v3]
+      summary: Succeeds while this node can serve.
+      responses:
+        '200': {$ref: '#/components/responses/DoneV2'}
+        default: {$ref: '#/components/responses/FaultV3'}
+  /v3/admin/core/namespace/check:
+    get:
+      operationId: v3GetAdminCoreNamespaceCheck
+      tags: [v3]
+      summary: Returns 1 if a namespace with this ID was created, otherwise 0.
+      parameters:
+      - {name: namespaceId, in: query, description: The ID of the namespace., required: true, schema: {type: string}, example: public}
+      responses:
+        '200':
+          description: Success.
+          content:
+            application/json:
+              schema: {type: object, required: [code, message, data], properties: {data: {type: integer}}}
+        default: {$ref: '#/components/responses/FaultV3'}
+  /v3/admin/core/cluster/node/self:
+    get:
+      operationId: v3GetAdminCoreClusterNodeSelf
+      tags: [v3]
+      summary: Returns this node.
+      responses:
+        '200':
+          description: Success.
+          content:
+            application/json:
+              schema: {type: object, required: [code, message, data], properties: {data: {$ref: '#/components/schemas/Member'}}}
+        default: {$ref: '#/components/responses/FaultV3'}
+  /v3/admin/core/cluster/node/list:
+    get:
+      operationId: v3GetAdminCoreClusterNodeList
+      tags: [v3]
+      summary: Lists the nodes.
+      parameters:
+      - {name: address, in: query, description: Address prefix., schema: {type: string}}
+      - {name: state, in: query, description: Only those in this state., schema: {type: string}}
+      responses:
+        '200':
+          description: Success.
+          content:
+            application/json:
+              schema: {type: object, required: [code, message, data], properties: {data: {type: array, items: {$ref: '#/components/schemas/Member'}}}}
+        default: {$ref: '#/components/responses/FaultV3'}
+    put:
+      operationId: v3PutAdminCoreClusterNodeList
+      tags: [refused]
+      summary: Not supported; the response gives the reason.
+      responses:
+        '501': {$ref: '#/components/responses/FaultV3'}
+  /v3/admin/core/cluster/lookup:
+    put:
+      operationId: v3PutAdminCoreClusterLookup
+      tags: [refused]
+      summary: Not supported; the response gives the reason.
+      responses:
+        '501': {$ref: '#/components/responses/FaultV3'}
+  /v3/admin/core/loader/current:
+    get:
+      operationId: v3GetAdminCoreLoaderCurrent
+      tags: [v3]
+      summary: Lists the gRPC connections of this node.
+      responses:
+        '200':
+          description: Success.
+          content:
+            application/json:
+              schema: {type: object, required: [code, message, data], properties: {data: {type: object, additionalProperties: {$ref: '#/components/schemas/Connection'}}}}
+        default: {$ref: '#/components/responses/FaultV3'}
+  /v3/admin/core/loader/cluster:
+    get:
+      operationId: v3GetAdminCoreLoaderCluster
+      tags: [v3]
+      summary: Counts the gRPC connections of each node.
+      responses:
+        '200':
+          description: Success.
+          content:
+            application/json:
+              schema: {type: object, required: [code, message, data], properties: {data: {type: object}}}
+        default: {$ref: '#/components/responses/FaultV3'}
+  /v3/admin/core/loader/reloadCurrent:
+    post:
+      operationId: v3PostAdminCoreLoaderReloadCurrent
+      tags: [v3]
+      summary: Redirects 2.x clients to another node until the given number remain.
+      parameters:
+      - {name: count, in: query, description: Number of clients to keep., required: true, schema: {type: integer}, example: 100}
+      - {name: address, in: query, description: 'Address of another node, to redirect its clients instead.', schema: {type: string}}
+      - {name: redirectAddress, in: query, description: 'HTTP `ip:port` of the target node in this cluster. If omitted, clients pick any node that they know.', schema: {type: string}, example: '10.0.0.2:8848'}
+      responses:
+        '200': {$ref: '#/components/responses/DoneV2'}
+        default: {$ref: '#/components/responses/FaultV3'}
+  /v3/admin/core/loader/reloadClient:
+    post:
+      operationId: v3PostAdminCoreLoaderReloadClient
+      tags: [v3]
+      summary: Redirects one 2.x client to another node.
+      parameters:
+      - {name: connectionId, in: query, description: 'Connection id, as listed by `current`. An unknown id is ignored.', required: true, schema: {type: string}, example: 1700000000000_10.0.0.9_40000}
+      - {name: redirectAddress, in: query, description: 'HTTP `ip:port` of the target node in this cluster. If omitted, clients pick any node that they know.', schema: {type: string}, example: '10.0.0.2:8848'}
+      responses:
+        '200': {$ref: '#/components/responses/DoneV2'}
+        default: {$ref: '#/components/responses/FaultV3'}
+  /v3/admin/core/loader/smartReloadCluster:
+    post:
+      operationId: v3PostAdminCoreLoaderSmartReloadCluster
+      tags: [v3]
+      summary: Rebalances 2.x clients across the nodes, one step per call.
+      parameters:
+      - {name: loaderFactor, in: query, description: Fraction by which a node must deviate from the average to be rebalanced., schema: {type: number, default: 0.1}}
+      responses:
+        '200': {$ref: '#/components/responses/DoneV2'}
+        default: {$ref: '#/components/responses/FaultV3'}
+  /v3/admin/core/ops/ids:
+    get:
+      operationId: v3GetAdminCoreOpsIds
+      tags: [v3]
+      summary: Lists the ID generators; there are none.
+      responses:
+        '200':
+          description: Success.
+          content:
+            application/json:
+              schema: {type: object, required: [code, message, data], properties: {data: {type: array}}}
+        default: {$ref: '#/components/responses/FaultV3'}
+  /v3/admin/core/ops/log:
+    put:
+      operationId: v3PutAdminCoreOpsLog
+      tags: [v3]
+      summary: Sets the level of a log.
+      requestBody: {required: true, content: {application/json: {schema: {type: object}, example: {logName: core, logLevel: INFO}}}}
+      responses:
+        '200':
+          description: Success.
+          content:
+            application/json:
+              schema: {type: object, required: [code, message, data], properties: {data: {type: 'null'}}}
+        default: {$ref: '#/components/responses/FaultV3'}
+  /v3/admin/core/ops/raft:
+    post:
+      operationId: v3PostAdminCoreOpsRaft
+      tags: [refused]
+      summary: Not supported; the response gives the reason.
+      responses:
+        '501': {$ref: '#/components/responses/FaultV3'}
+  /v3/admin/core/plugin/list:
+    get:
+      operationId: v3GetAdminCorePluginList
+      tags: [refused]
+      summary: Not supported; the response gives the reason.
+      responses:
+        '501': {$ref: '#/components/responses/FaultV3'}
+  /v3/admin/core/plugin/detail:
+    get:
+      operationId: v3GetAdminCorePluginDetail
+      tags: [refused]
+      summary: Not supported; the response gives the reason.
+      responses:
+        '501': {$ref: '#/components/responses/FaultV3'}
+  /v3/admin/core/plugin/status:
+    put:
+      operationId: v3PutAdminCorePluginStatus
+      tags: [refused]
+      summary: Not supported; the response gives the reason.
+      responses:
+        '501': {$ref: '#/components/responses/FaultV3'}
+  /v3/admin/core/plugin/config:
+    put:
+      operationId: v3PutAdminCorePluginConfig
+      tags: [refused]
+      summary: Not supported; the response gives the reason.
+      responses:
+        '501': {$ref: '#/components/responses/FaultV3'}
+  /v3/console/ns/instance:
+    put:
+      operationId: v3PutConsoleNsInstance
+      tags: [v3]
+      summary: Overrides the weight, enabled flag and metadata of an instance.
+      parameters:
+      - {$ref: '#/components/parameters/serviceName'}
+      - {$ref: '#/components/parameters/groupName'}
+      - {$ref: '#/components/parameters/namespaceId'}
+      - {$ref: '#/components/parameters/ip'}
+      - {$ref: '#/components/parameters/port'}
+      - {$ref: '#/components/parameters/clusterName'}
+      - {$ref: '#/components/parameters/weight'}
+      - {$ref: '#/components/parameters/enabled'}
+      - {$ref: '#/components/parameters/healthy'}
+      - {$ref: '#/components/parameters/ephemeral'}
+      - {$ref: '#/components/parameters/metadata'}
+      responses:
+        '200': {$ref: '#/components/responses/DoneV2'}
+        default: {$ref: '#/components/responses/FaultV3'}
+  /v3/console/ns/service:
+    post:
+      operationId: v3PostConsoleNsService
+      tags: [v3]
+      summary: Creates a service.
+      parameters:
+      - {name: serviceName, in: query, description: 'The service, as `group@@name`, or as `name` together with `groupName`.', required: true, schema: {type: string}, example: new}
+      - {$ref: '#/components/parameters/groupName'}
+      - {$ref: '#/components/parameters/namespaceId'}
+      - {$ref: '#/components/parameters/protectThreshold'}
+      - {$ref: '#/components/parameters/metadata'}
+      - {$ref: '#/components/parameters/selector'}
+      responses:
+        '200': {$ref: '#/components/responses/DoneV2'}
+        default: {$ref: '#/components/responses/FaultV3'}
+    put:
+      operationId: v3PutConsoleNsService
+      tags: [v3]
+      summary: Replaces the settings of a service.
+      parameters:
+      - {$ref: '#/components/parameters/serviceName'}
+      - {$ref: '#/components/parameters/groupName'}
+      - {$ref: '#/components/parameters/namespaceId'}
+      - {$ref: '#/components/parameters/protectThreshold'}
+      - {$ref: '#/components/parameters/metadata'}
+      - {$ref: '#/components/parameters/selector'}
+      responses:
+        '200': {$ref: '#/components/responses/DoneV2'}
+        default: {$ref: '#/components/responses/FaultV3'}
+    delete:
+      operationId: v3DeleteConsoleNsService
+      tags: [v3]
+      summary: Removes a service without instances.
+      parameters:
+      - {name: serviceName, in: query, description: 'The service, as `group@@name`, or as `name` together with `groupName`.', required: true, schema: {type: string}, example: empty}
+      - {$ref: '#/components/parameters/groupName'}
+      - {$ref: '#/components/parameters/namespaceId'}
+      responses:
+        '200': {$ref: '#/components/responses/DoneV2'}
+        default: {$ref: '#/components/responses/FaultV3'}
+    get:
+      operationId: v3GetConsoleNsService
+      tags: [v3]
+      summary: Returns a service.
+      parameters:
+      - {$ref: '#/components/parameters/serviceName'}
+      - {$ref: '#/components/parameters/groupName'}
+      - {$ref: '#/components/parameters/namespaceId'}
+      responses:
+        '200':
+          description: Success.
+          content:
+            application/json:
+              schema: {type: object, required: [code, message, data], properties: {data: {$ref: '#/components/schemas/ServiceV3'}}}
+        default: {$ref: '#/components/responses/FaultV3'}
+  /v3/console/ns/service/list:
+    get:
+      operationId: v3GetConsoleNsServiceList
+      tags: [v3]
+      summary: Lists services with their counts, or with their instances.
+      parameters:
+      - {$ref: '#/components/parameters/namespaceId'}
+      - {$ref: '#/components/parameters/pageNoV3'}
+      - {$ref: '#/components/parameters/pageSizeV3'}
+      - {name: serviceNameParam, in: query, description: Part of the name., schema: {type: string}}
+      - {name: groupNameParam, in: query, description: Part of the group., schema: {type: string}}
+      - {name: ignoreEmptyService, in: query, description: Omit services without instances., schema: {type: boolean}}
+      - {name: withInstances, in: query, description: Include the instances., schema: {type: boolean}}
+      responses:
+        '200':
+          description: Success.
+          content:
+            application/json:
+              schema: {type: object, required: [code, message, data], properties: {data: {type: object, properties: {totalCount: {type: integer}, pageNumber: {type: integer}, pagesAvailable: {type: integer}, pageItems: {type: array, items: {type: object}}}}}}
+        default: {$ref: '#/components/responses/FaultV3'}
+  /v3/console/ns/service/subscribers:
+    get:
+      operationId: v3GetConsoleNsServiceSubscribers
+      tags: [v3]
+      summary: Lists the subscribers of a service.
+      parameters:
+      - {$ref: '#/components/parameters/serviceName'}
+      - {$ref: '#/components/parameters/groupName'}
+      - {$ref: '#/components/parameters/namespaceId'}
+      - {$ref: '#/components/parameters/pageNoV3'}
+      - {$ref: '#/components/parameters/pageSizeV3'}
+      - {name: aggregation, in: query, description: 'false: only on this node.', schema: {type: boolean}}
+      responses:
+        '200':
+          description: Success.
+          content:
+            application/json:
+              schema: {type: object, required: [code, message, data], properties: {data: {type: object, properties: {totalCount: {type: integer}, pageNumber: {type: integer}, pagesAvailable: {type: integer}, pageItems: {type: array, items: {type: object, properties: {namespaceId: {type: string}, groupName: {type: string}, serviceName: {type: string}, ip: {type: string}, port: {type: integer}, address: {type: string}, agent: {type: string}, appName: {type: string}}}}}}}}
+        default: {$ref: '#/components/responses/FaultV3'}
+  /v3/console/ns/service/selector/types:
+    get:
+      operationId: v3GetConsoleNsServiceSelectorTypes
+      tags: [v3]
+      summary: Lists the types of selector.
+      responses:
+        '200':
+          description: Success.
+          content:
+            application/json:
+              schema: {type: object, required: [code, message, data], properties: {data: {type: array, items: {type: string}}}}
+        default: {$ref: '#/components/responses/FaultV3'}
+  /v3/console/cs/config:
+    post:
+      operationId: v3PostConsoleCsConfig
+      tags: [v3]
+      summary: Publishes a config. The header `betaIps` makes it a beta release, and `casMd5` makes it conditional.
+      parameters:
+      - {$ref: '#/components/parameters/dataId'}
+      - {$ref: '#/components/parameters/configGroup'}
+      - {$ref: '#/components/parameters/namespaceId'}
+      - {name: content, in: query, description: The content., required: true, schema: {type: string}, example: 'a: 1'}
+      - {name: tag, in: query, description: Publishes a gray release for clients with this tag., schema: {type: string, maxLength: 16}}
+      - {name: type, in: query, description: '`properties`, `xml`, `json`, `text`, `html`, `yaml`.', schema: {type: string}}
+      - {name: configTags, in: query, description: Comma-separated search tags., schema: {type: string}}
+      - {name: appName, in: query, description: The application that it is for., schema: {type: string}}
+      - {name: desc, in: query, description: Description of the config., schema: {type: string}}
+      - {name: use, in: query, description: What it is for., schema: {type: string}}
+      - {name: effect, in: query, description: Effect of the config., schema: {type: string}}
+      - {name: schema, in: query, description: Schema of the config., schema: {type: string}}
+      - {name: srcUser, in: query, description: Author recorded in the history while authentication is off., schema: {type: string}}
+      - {name: encryptedDataKey, in: query, description: Data key of encrypted content., schema: {type: string}}
+      responses:
+        '200': {$ref: '#/components/responses/TrueV2'}
+        default: {$ref: '#/components/responses/FaultV3'}
+    delete:
+      operationId: v3DeleteConsoleCsConfig
+      tags: [v3]
+      summary: Removes a config, or its tag release.
+      parameters:
+      - {$ref: '#/components/parameters/dataId'}
+      - {$ref: '#/components/parameters/configGroup'}
+      - {$ref: '#/components/parameters/namespaceId'}
+      - {name: tag, in: query, description: Only the release with this tag., schema: {type: string}}
+      responses:
+        '200': {$ref: '#/components/responses/TrueV2'}
+        default: {$ref: '#/components/responses/FaultV3'}
+    get:
+      operationId: v3GetConsoleCsConfig
+      tags: [v3]
+      summary: Returns a config with its metadata, or null.
+      parameters:
+      - {$ref: '#/components/parameters/dataId'}
+      - {$ref: '#/components/parameters/configGroup'}
+      - {$ref: '#/components/parameters/namespaceId'}
+      responses:
+        '200':
+          description: Success.
+          content:
+            application/json:
+              schema: {type: object, required: [code, message, data], properties: {data: {oneOf: [{$ref: '#/components/schemas/ConfigV3'}, {type: 'null'}]}}}
+        default: {$ref: '#/components/responses/FaultV3'}
+  /v3/console/cs/config/list:
+    get:
+      operationId: v3GetConsoleCsConfigList
+      tags: [v3]
+      summary: Searches configs; the results have no content.
+      parameters:
+      - {name: dataId, in: query, description: A data ID., schema: {type: string}}
+      - {name: groupName, in: query, description: A group., schema: {type: string}}
+      - {$ref: '#/components/parameters/namespaceId'}
+      - {name: search, in: query, description: 'With blur, `*` in names is a wildcard.', schema: {type: string, enum: [blur, accurate], default: blur}}
+      - {name: appName, in: query, description: An application., schema: {type: string}}
+      - {name: configTags, in: query, description: 'Any of these tags, separated by commas.', schema: {type: string}}
+      - {name: type, in: query, description: Any of these types., schema: {type: string}}
+      - {name: configDetail, in: query, description: The whole content; `*` is a wildcard., schema: {type: string}}
+      - {$ref: '#/components/parameters/pageNoV3'}
+      - {$ref: '#/components/parameters/pageSizeV3'}
+      responses:
+        '200':
+          description: Success.
+          content:
+            application/json:
+              schema: {type: object, required: [code, message, data], properties: {data: {type: object, properties: {totalCount: {type: integer}, pageNumber: {type: integer}, pagesAvailable: {type: integer}, pageItems: {type: array, items: {$ref: '#/components/schemas/ConfigSummaryV3'}}}}}}
+        default: {$ref: '#/components/responses/FaultV3'}
+  /v3/console/cs/config/beta:
+    delete:
+      operationId: v3DeleteConsoleCsConfigBeta
+      tags: [v3]
+      summary: Removes the beta release; code 30000 if there is none.
+      parameters:
+      - {$ref: '#/components/parameters/dataId'}
+      - {$ref: '#/components/parameters/configGroup'}
+      - {$ref: '#/components/parameters/namespaceId'}
+      responses:
+        '200': {$ref: '#/components/responses/TrueV2'}
+        default: {$ref: '#/components/responses/FaultV3'}
+    get:
+      operationId: v3GetConsoleCsConfigBeta
+      tags: [v3]
+      summary: Returns the beta release, or null.
+      parameters:
+      - {$ref: '#/components/parameters/dataId'}
+      - {$ref: '#/components/parameters/configGroup'}
+      - {$ref: '#/components/parameters/namespaceId'}
+      responses:
+        '200':
+          description: Success.
+          content:
+            application/json:
+              schema: {type: object, required: [code, message, data], properties: {data: {oneOf: [{$ref: '#/components/schemas/ConfigV3'}, {type: 'null'}]}}}
+        default: {$ref: '#/components/responses/FaultV3'}
+  /v3/console/cs/config/listener:
+    get:
+      operationId: v3GetConsoleCsConfigListener
+      tags: [v3]
+      summary: Lists the addresses that listen to a config.
+      parameters:
+      - {$ref: '#/components/parameters/dataId'}
+      - {$ref: '#/components/parameters/configGroup'}
+      - {$ref: '#/components/parameters/namespaceId'}
+      responses:
+        '200':
+          description: Success.
+          content:
+            application/json:
+              schema: {type: object, required: [code, message, data], properties: {data: {$ref: '#/components/schemas/ListenersV3'}}}
+        default: {$ref: '#/components/responses/FaultV3'}
+  /v3/console/cs/config/import:
+    post:
+      operationId: v3PostConsoleCsConfigImport
+      tags: [v3]
+      summary: Imports the zip archive in the multipart field `file`.
+      parameters:
+      - {$ref: '#/components/parameters/namespaceId'}
+      - {$ref: '#/components/parameters/policyV3'}
+      responses:
+        '200':
+          description: Success.
+          content:
+            application/json:
+              schema: {type: object, required: [code, message, data], properties: {data: {$ref: '#/components/schemas/ImportResultV3'}}}
+        default: {$ref: '#/components/responses/FaultV3'}
+  /v3/console/cs/history:
+    get:
+      operationId: v3GetConsoleCsHistory
+      tags: [v3]
+      summary: Returns a history entry.
+      parameters:
+      - {$ref: '#/components/parameters/dataId'}
+      - {$ref: '#/components/parameters/configGroup'}
+      - {$ref: '#/components/parameters/namespaceId'}
+      - {name: nid, in: query, description: The ID of the entry., required: true, schema: {type: integer}, example: 2}
+      responses:
+        '200':
+          description: Success.
+          content:
+            application/json:
+              schema: {type: object, required: [code, message, data], properties: {data: {$ref: '#/components/schemas/HistoryEntryV3'}}}
+        default: {$ref: '#/components/responses/FaultV3'}
+  /v3/console/cs/history/previous:
+    get:
+      operationId: v3GetConsoleCsHistoryPrevious
+      tags: [v3]
+      summary: Returns the latest history entry of a config.
+      parameters:
+      - {$ref: '#/components/parameters/dataId'}
+      - {$ref: '#/components/parameters/configGroup'}
+      - {$ref: '#/components/parameters/namespaceId'}
+      - {name: id, in: query, description: The ID of the config., required: true, schema: {type: integer}, example: 1}
+      responses:
+        '200':
+          description: Success.
+          content:
+            application/json:
+              schema: {type: object, required: [code, message, data], properties: {data: {$ref: '#/components/schemas/HistoryEntryV3'}}}
+        default: {$ref: '#/components/responses/FaultV3'}
+  /v3/console/cs/history/list:
+    get:
+      operationId: v3GetConsoleCsHistoryList
+      tags: [v3]
+      summary: Lists the history of a config, newest first.
+      parameters:
+      - {$ref: '#/components/parameters/dataId'}
+      - {$ref: '#/components/parameters/configGroup'}
+      - {$ref: '#/components/parameters/namespaceId'}
+      - {$ref: '#/components/parameters/pageNoV3'}
+      - {$ref: '#/components/parameters/pageSizeV3'}
+      responses:
+        '200':
+          description: Success.
+          content:
+            application/json:
+              schema: {type: object, required: [code, message, data], properties: {data: {type: object, properties: {totalCount: {type: integer}, pageNumber: {type: integer}, pagesAvailable: {type: integer}, pageItems: {type: array, items: {$ref: '#/components/schemas/HistoryEntryV3'}}}}}}
+        default: {$ref: '#/components/responses/FaultV3'}
+  /v3/console/cs/history/configs:
+    get:
+      operationId: v3GetConsoleCsHistoryConfigs
+      tags: [v3]
+      summary: Lists the configs of a namespace.
+      parameters:
+      - {name: namespaceId, in: query, description: The ID of the namespace., required: true, schema: {type: string}, example: public}
+      responses:
+        '200':
+          description: Success.
+          content:
+            application/json:
+              schema: {type: object, required: [code, message, data], properties: {data: {type: array, items: {$ref: '#/components/schemas/ConfigSummaryV3'}}}}
+        default: {$ref: '#/components/responses/FaultV3'}
+  /v3/console/core/namespace/list:
+    get:
+      operationId: v3GetConsoleCoreNamespaceList
+      tags: [v3]
+      summary: Lists the namespaces that the caller may see.
+      responses:
+        '200':
+          description: Success.
+          content:
+            application/json:
+              schema: {type: object, required: [code, message, data], properties: {data: {type: array, items: {$ref: '#/components/schemas/NamespaceV3'}}}}
+        default: {$ref: '#/components/responses/FaultV3'}
+  /v3/console/core/namespace:
+    get:
+      operationId: v3GetConsoleCoreNamespace
+      tags: [v3]
+      summary: Returns a namespace.
+      parameters:
+      - {name: namespaceId, in: query, description: The ID of the namespace., required: true, schema: {type: string}, example: public}
+      responses:
+        '200':
+          description: Success.
+          content:
+            application/json:
+              schema: {type: object, required: [code, message, data], properties: {data: {$ref: '#/components/schemas/NamespaceV3'}}}
+        default: {$ref: '#/components/responses/FaultV3'}
+    put:
+      operationId: v3PutConsoleCoreNamespace
+      tags: [v3]
+      summary: Replaces the name and the description of a namespace.
+      parameters:
+      - {name: namespaceId, in: query, description: Its id., required: true, schema: {type: string}, example: dev}
+      - {name: namespaceName, in: query, description: Its name., required: true, schema: {type: string, maxLength: 256}, example: Dev}
+      - {name: namespaceDesc, in: query, description: What it is for., schema: {type: string, maxLength: 256}}
+      responses:
+        '200': {$ref: '#/components/responses/TrueV2'}
+        default: {$ref: '#/components/responses/FaultV3'}
+    delete:
+      operationId: v3DeleteConsoleCoreNamespace
+      tags: [v3]
+      summary: Removes a namespace.
+      parameters:
+      - {name: namespaceId, in: query, description: Its id., required: true, schema: {type: string}, example: dev}
+      responses:
+        '200': {$ref: '#/components/responses/TrueV2'}
+        default: {$ref: '#/components/responses/FaultV3'}
+    post:
+      operationId: v3PostConsoleCoreNamespace
+      tags: [v3]
+      summary: Creates a namespace.
+      parameters:
+      - {name: customNamespaceId, in: query, description: 'Its ID; if empty, one is generated.', schema: {type: string}, example: dev}
+      - {name: namespaceName, in: query, description: Its display name., required: true, schema: {type: string}, example: Development}
+      - {name: namespaceDesc, in: query, description: Its description., schema: {type: string}}
+      responses:
+        '200': {$ref: '#/components/responses/TrueV2'}
+        default: {$ref: '#/components/responses/FaultV3'}
+  /v3/console/ns/instance/list:
+    get:
+      operationId: v3GetConsoleNsInstanceList
+      tags: [v3]
+      summary: Lists the instances, including disabled ones.
+      parameters:
+      - {$ref: '#/components/parameters/serviceName'}
+      - {$ref: '#/components/parameters/groupName'}
+      - {$ref: '#/components/parameters/namespaceId'}
+      - {name: clusterName, in: query, description: Only this cluster; by default all., schema: {type: string}}
+      - {$ref: '#/components/parameters/healthyOnly'}
+      - {$ref: '#/components/parameters/pageNoV3'}
+      - {$ref: '#/components/parameters/pageSizeV3'}
+      responses:
+        '200':
+          description: Success.
+          content:
+            application/json:
+              schema: {type: object, required: [code, message, data], properties: {data: {type: object, properties: {totalCount: {type: integer}, pageNumber: {type: integer}, pagesAvailable: {type: integer}, pageItems: {type: array, items: {$ref: '#/components/schemas/Instance'}}}}}}
+        default: {$ref: '#/components/responses/FaultV3'}
+  /v3/console/ns/service/cluster:
+    put:
+      operationId: v3PutConsoleNsServiceCluster
+      tags: [v3]
+      summary: Replaces the settings of a cluster.
+      parameters:
+      - {$ref: '#/components/parameters/serviceName'}
+      - {$ref: '#/components/parameters/groupName'}
+      - {$ref: '#/components/parameters/namespaceId'}
+      - {$ref: '#/components/parameters/anyCluster'}
+      - {name: checkPort, in: query, description: Port to check., required: true, schema: {type: integer, minimum: 0, maximum: 65535}, example: 80}
+      - {name: useInstancePort4Check, in: query, description: Checks the port of the instance instead., required: true, schema: {type: boolean}, example: true}
+      - {name: healthChecker, in: query, description: 'JSON with a `type`: TCP, HTTP, MYSQL or NONE.', required: true, schema: {type: string}, example: '{"type":"TCP"}'}
+      - {$ref: '#/components/parameters/metadata'}
+      responses:
+        '200': {$ref: '#/components/responses/DoneV2'}
+        default: {$ref: '#/components/responses/FaultV3'}
+  /v3/console/cs/config/batchDelete:
+    delete:
+      operationId: v3DeleteConsoleCsConfigBatchDelete
+      tags: [v3]
+      summary: Removes configs by ID.
+      parameters:
+      - {name: ids, in: query, description: 'Config IDs, separated by commas.', required: true, schema: {type: string}, example: '1'}
+      responses:
+        '200': {$ref: '#/components/responses/TrueV2'}
+        default: {$ref: '#/components/responses/FaultV3'}
+  /v3/console/cs/config/searchDetail:
+    get:
+      operationId: v3GetConsoleCsConfigSearchDetail
+      tags: [v3]
+      summary: Searches configs; the results have no content.
+      parameters:
+      - {name: dataId, in: query, description: A data ID., schema: {type: string}}
+      - {name: groupName, in: query, description: A group., schema: {type: string}}
+      - {$ref: '#/components/parameters/namespaceId'}
+      - {name: search, in: query, description: 'With blur, `*` in names is a wildcard.', schema: {type: string, enum: [blur, accurate], default: blur}}
+      - {name: appName, in: query, description: An application., schema: {type: string}}
+      - {name: configTags, in: query, description: 'Any of these tags, separated by commas.', schema: {type: string}}
+      - {name: type, in: query, description: Any of these types., schema: {type: string}}
+      - {name: configDetail, in: query, description: The whole content; `*` is a wildcard., schema: {type: string}}
+      - {$ref: '#/components/parameters/pageNoV3'}
+      - {$ref: '#/components/parameters/pageSizeV3'}
+      responses:
+        '200':
+          description: Success.
+          content:
+            application/json:
+              schema: {type: object, required: [code, message, data], properties: {data: {type: object, properties: {totalCount: {type: integer}, pageNumber: {type: integer}, pagesAvailable: {type: integer}, pageItems: {type: array, items: {$ref: '#/components/schemas/ConfigSummaryV3'}}}}}}
+        default: {$ref: '#/components/responses/FaultV3'}
+  /v3/console/cs/config/listener/ip:
+    get:
+      operationId: v3GetConsoleCsConfigListenerIp
+      tags: [v3]
+      summary: Lists the configs that an address listens to.
+      parameters:
+      - {name: ip, in: query, description: The address of the clients., required: true, schema: {type: string}, example: 10.0.0.5}
+      - {name: all, in: query, description: All namespaces., schema: {type: boolean}}
+      - {$ref: '#/components/parameters/namespaceId'}
+      responses:
+        '200':
+          description: Success.
+          content:
+            application/json:
+              schema: {type: object, required: [code, message, data], properties: {data: {$ref: '#/components/schemas/ListenersV3'}}}
+        default: {$ref: '#/components/responses/FaultV3'}
+  /v3/console/cs/config/export2:
+    get:
+      operationId: v3GetConsoleCsConfigExport2
+      tags: [v3]
+      summary: Exports configs as a zip archive.
+      parameters:
+      - {$ref: '#/components/parameters/namespaceId'}
+      - {name: ids, in: query, description: 'Config IDs, separated by commas; or else the filters apply.', schema: {type: string}}
+      - {name: dataId, in: query, description: A data ID., schema: {type: string}}
+      - {name: groupName, in: query, description: A group., schema: {type: string}}
+      - {name: appName, in: query, description: An application., schema: {type: string}}
+      responses:
+        '200': {description: The archive., content: {application/octet-stream: {}}}
+        default: {$ref: '#/components/responses/FaultV3'}
+  /v3/console/core/namespace/exist:
+    get:
+      operationId: v3GetConsoleCoreNamespaceExist
+      tags: [v3]
+      summary: Reports whether a namespace with this ID was created.
+      parameters:
+      - {name: customNamespaceId, in: query, description: The ID., required: true, schema: {type: string}, example: dev}
+      responses:
+        '200': {$ref: '#/components/responses/TrueV2'}
+        default: {$ref: '#/components/responses/FaultV3'}
+  /v3/console/health/liveness:
+    get:
+      operationId: v3GetConsoleHealthLiveness
+      tags: [v3]
+      summary: Succeeds while the server runs.
+      responses:
+        '200': {$ref: '#/components/responses/DoneV2'}
+        default: {$ref: '#/components/responses/FaultV3'}
+  /v3/console/health/readiness:
+    get:
+      operationId: v3GetConsoleHealthReadiness
+      tags: [v3]
+      summary: Succeeds while this node can serve.
+      responses:
+        '200': {$ref: '#/components/responses/DoneV2'}
+        default: {$ref: '#/components/responses/FaultV3'}
+  /v3/console/server/announcement:
+    get:
+      operationId: v3GetConsoleServerAnnouncement
+      tags: [v3]
+      summary: Always empty.
+      responses:
+        '200': {$ref: '#/components/responses/DoneV2'}
+        default: {$ref: '#/components/responses/FaultV3'}
+  /v3/console/server/guide:
+    get:
+      operationId: v3GetConsoleServerGuide
+      tags: [v3]
+      summary: Always empty.
+      responses:
+        '200': {$ref: '#/components/responses/DoneV2'}
+        default: {$ref: '#/components/responses/FaultV3'}
+  /v3/console/server/state:
+    get:
+      operationId: v3GetConsoleServerState
+      tags: [v3]
+      summary: Returns the version and the modes of this server, without an envelope.
+      responses:
+        '200':
+          description: Success.
+          content:
+            application/json:
+              schema: {type: object}
+        default: {$ref: '#/components/responses/FaultV3'}
+  /v3/console/cs/config/clone:
+    post:
+      operationId: v3PostConsoleCsConfigClone
+      tags: [v3]
+      summary: Copies configs to a namespace.
+      parameters:
+      - {name: targetNamespaceId, in: query, description: The target., required: true, schema: {type: string}, example: public}
+      - {$ref: '#/components/parameters/policyV3'}
+      requestBody: {required: true, content: {application/json: {schema: {type: array}, example: [{cfgId: '1', dataId: copy.yaml, group: DEFAULT_GROUP}]}}}
+      responses:
+        '200':
+          description: Success.
+          content:
+            application/json:
+              schema: {type: object, required: [code, message, data], properties: {data: {$ref: '#/components/schemas/ImportResultV3'}}}
+        default: {$ref: '#/components/responses/FaultV3'}
+  /v3/console/core/cluster/nodes:
+    get:
+      operationId: v3GetConsoleCoreClusterNodes
+      tags: [v3]
+      summary: Lists the nodes.
+      parameters:
+      - {name: keyword, in: query, description: Address prefix., schema: {type: string}}
+      - {name: state, in: query, description: Only those in this state., schema: {type: string}}
+      responses:
+        '200':
+          description: Success.
+          content:
+            application/json:
+              schema: {type: object, required: [code, message, data], properties: {data: {type: array, items: {$ref: '#/components/schemas/Member'}}}}
+        default: {$ref: '#/components/responses/FaultV3'}
 components:
   parameters:
+    configGroup: {name: groupName, in: query, description: The group of the config., required: true, schema: {type: string}, example: DEFAULT_GROUP}
+    pageNoV3: {name: pageNo, in: query, description: From 1., schema: {type: integer, default: 1}}
+    pageSizeV3: {name: pageSize, in: query, description: Items per page., schema: {type: integer, default: 100}}
+    policyV3: {name: policy, in: query, description: What to do with configs that exist., schema: {type: string, enum: [ABORT, SKIP, OVERWRITE], default: ABORT}}
     dataId:
       name: dataId
       in: query
@@ -5520,7 +7469,105 @@ components:
         application/json:
           schema: {$ref: '#/components/schemas/StringResult'}
           example: {code: 21008, message: service not exist, data: 'service not found, namespace: public, serviceName: DEFAULT_GROUP@@orders'}
+    FaultV3:
+      description: An error code and message, with the details in `data`.
+      content:
+        application/json:
+          schema: {type: object, required: [code, message, data], properties: {code: {type: integer}, message: {type: string}}}
+          example: {code: 20004, message: resource not found, data: the config does not exist}
   schemas:
+    ConfigSummaryV3:
+      type: object
+      properties:
+        id: {type: string}
+        namespaceId: {type: string}
+        groupName: {type: string}
+        dataId: {type: string}
+        md5: {type: string}
+        type: {type: string}
+        appName: {type: string}
+        createTime: {type: integer}
+        modifyTime: {type: integer}
+    ConfigV3:
+      type: object
+      properties:
+        id: {type: string}
+        namespaceId: {type: string}
+        groupName: {type: string}
+        dataId: {type: string}
+        md5: {type: string}
+        type: {type: string}
+        appName: {type: string}
+        createTime: {type: integer}
+        modifyTime: {type: integer}
+        content: {type: string}
+        desc: {type: [string, 'null']}
+        encryptedDataKey: {type: string}
+        createUser: {type: [string, 'null']}
+        createIp: {type: [string, 'null']}
+        configTags: {type: [string, 'null']}
+        grayName: {type: string}
+        grayRule: {type: string}
+    HistoryEntryV3:
+      type: object
+      properties:
+        id: {type: string}
+        namespaceId: {type: string}
+        groupName: {type: string}
+        dataId: {type: string}
+        md5: {type: string}
+        type: {type: string}
+        appName: {type: string}
+        createTime: {type: integer}
+        modifyTime: {type: integer}
+        srcIp: {type: string}
+        srcUser: {type: [string, 'null']}
+        opType: {type: string}
+        publishType: {type: string}
+        content: {type: string}
+        encryptedDataKey: {type: string}
+        grayName: {type: string}
+        extInfo: {type: string}
+    ListenersV3:
+      type: object
+      properties:
+        queryType: {type: string}
+        listenersStatus: {type: object}
+    ImportResultV3:
+      type: object
+      properties:
+        succCount: {type: integer}
+        skipCount: {type: integer}
+        failData: {type: array}
+        skipData: {type: array}
+    ServiceV3:
+      type: object
+      properties:
+        namespaceId: {type: string}
+        groupName: {type: string}
+        serviceName: {type: string}
+        protectThreshold: {type: number}
+        metadata: {$ref: '#/components/schemas/Metadata'}
+        selector: {$ref: '#/components/schemas/Selector'}
+        clusterMap: {type: object}
+        ephemeral: {type: boolean}
+    NamespaceV3:
+      type: object
+      properties:
+        namespace: {type: string}
+        namespaceShowName: {type: string}
+        namespaceDesc: {type: string}
+        quota: {type: integer}
+        configCount: {type: integer}
+        type: {type: integer}
+    ClientServiceV3:
+      type: object
+      properties:
+        namespaceId: {type: string}
+        groupName: {type: string}
+        serviceName: {type: string}
+        publisherInfo: {type: [object, 'null']}
+        subscriberInfo: {type: [object, 'null']}
     BridgeSettings:
       type: object
       properties:

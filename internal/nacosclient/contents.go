@@ -8,6 +8,7 @@ import (
 	"iter"
 	"net/http"
 	"net/url"
+	"strings"
 	"strconv"
 
 	"nactor/internal/backup"
@@ -46,10 +47,12 @@ func (c *Client) Contents(ctx context.Context, kind backup.Kind) iter.Seq2[*back
 	}
 }
 
-// detectAPI returns the API that a Nacos server supports.
+// detectAPI returns the API that a server supports. Nactor serves the v3 API too, but reports an
+// older version, and its v1 API is the more complete.
 func (c *Client) detectAPI(ctx context.Context) (dialect, error) {
-	_, err := c.Get(ctx, statePath3, nil)
-	if isStatusError(err) {
+	var state struct{ Version string }
+	err := nacos3{c}.getJSON(ctx, statePath3, nil, &state)
+	if isStatusError(err) || err == nil && strings.HasPrefix(state.Version, "2.") {
 		return c, nil
 	}
 	return nacos3{c}, err

@@ -20,6 +20,8 @@ type Access struct {
 	Trusted       []netip.Prefix // callers from these networks are administrators, unless Required
 	Identity      Identity
 	LDAP          *ldap.Config // nil if there is no directory
+
+	AdminAPI, ConsoleAPI bool // authentication is required on /v3/admin, and on /v3/console
 }
 
 // Identity is the header that Nacos servers use to authenticate each other. The zero value means
@@ -63,16 +65,21 @@ func (r *reader) access() Access {
 	default:
 		report(keyAuthType, "is not supported: set it to nacos or ldap")
 	}
-	// Nacos 3 ships with these on and client authentication off, so they cannot stop the start.
-	for _, key := range []string{"nacos.core.auth.admin.enabled", "nacos.core.auth.console.enabled"} {
-		switch on := r.bool(key, a.Required); {
-		case on && !a.Required:
-			r.warn(key, "is only partly honored: admin operations need an administrator, but anyone can read and change services and configs, also in the console, until "+keyAuth+" is true")
-		case !on && a.Required:
-			r.warn(key, "is ignored: "+keyAuth+" covers all APIs and the console")
-		}
-	}
+	a.AdminAPI, a.ConsoleAPI = r.v3Auth(keyAdminAuth, "/v3/admin", a.Required), r.v3Auth(keyConsoleAuth, "/v3/console", a.Required)
 	return a
+}
+
+// v3Auth reads a switch that requires authentication on a part of the v3 API. It cannot open what
+// keyAuth closes. Nacos 3 ships with these switches on and keyAuth off, so that only gets a warning.
+func (r *reader) v3Auth(key, path string, required bool) bool {
+	on := r.bool(key, required)
+	switch {
+	case on && !required:
+		r.warn(key, "protects only "+path+": anyone can read and change services and configs through the other APIs and the web console until "+keyAuth+" is true")
+	case !on && required:
+		r.warn(key, "is ignored: "+keyAuth+" covers all APIs and the console")
+	}
+	return on || required
 }
 
 // trustedNetworks parses the trusted networks; "none" means none. The default also includes the

@@ -17,6 +17,9 @@ const (
 	keyContextPath2     = "server.servlet.context-path"
 	keyContextPath3     = "nacos.server.contextPath"
 	keyConsole          = "nacos.console.ui.enabled"
+	keyConsolePort      = "nactor.http.console-port"
+	keyAdminAuth        = "nacos.core.auth.admin.enabled"
+	keyConsoleAuth      = "nacos.core.auth.console.enabled"
 	keyDeployment       = "nacos.deployment.type"
 	keyExposed          = "management.endpoints.web.exposure.include"
 	keyHidden           = "management.endpoints.web.exposure.exclude"
@@ -139,6 +142,7 @@ var keys = []Key{
 	{keyContextPath2, ContextPath, "Alias of `server.servlet.contextPath`."},
 	{keyContextPath3, ContextPath, "Name of the context path since Nacos 3.0."},
 	{keyConsole, "true", "false: do not serve the web console."},
+	{keyConsolePort, "", "A second HTTP port that serves `/v3/console` and `/v3/auth`, as port 8080 of Nacos 3 does. Empty: none."},
 	{keyDeployment, "merged", "`server`: do not serve the web console."},
 	{keyExposed, "*", "`/actuator/prometheus` is served only if this list has `prometheus` or `*`. A `management.server.port` of its own also turns it off."},
 	{keyHidden, "", "`prometheus` or `*`: do not serve `/actuator/prometheus`. `/actuator/health` is always served."},
@@ -172,6 +176,8 @@ var keys = []Key{
 	{keyRetention, "30", "Retention of the config history, in days."},
 	{keyLimits, "", "true: enforce the capacity limits of `/v1/cs/capacity`. Empty: enforced with embedded storage, but not with a database, where Nacos has written limits that it never enforced."},
 	{keyAuth, "false", "true: require authentication. See the [security guide](authentication.md)."},
+	{keyAdminAuth, "false", "true: require authentication on `/v3/admin` in any case. The v1 and v2 APIs are not affected."},
+	{keyConsoleAuth, "false", "The same for `/v3/console`."},
 	{keyAuthType, "nacos", "`ldap`: also log in [LDAP users](authentication.md#ldap)."},
 	{keyTokenSecret, "", "Key that signs tokens: base64 of at least 32 bytes, the same on all nodes. `nactor secret` generates one."},
 	{keyTokenSecret20, "", "Name of the token key before Nacos 2.1. If both are set, this one is the key of the cluster's Java nodes."},

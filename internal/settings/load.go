@@ -61,6 +61,7 @@ func Load(o Options) (*Config, error) {
 	c.BindAddress = r.host(keyAddress)
 	c.Port = r.port(c.Mode)
 	c.ContextPath, c.Console, c.Metrics = r.contextPath(), r.console(), r.metrics(c.Port)
+	c.ConsolePort = r.int(keyConsolePort, 0, 1, 65535)
 	c.Access = r.access()
 	if _, err := auth.ParseSecret(r.string(keyTokenSecret20, "")); err != nil && c.Access.JavaSecret != nil {
 		c.Warnings = append(c.Warnings, keyTokenSecret20+" "+err.Error()+". Until double write is closed this server accepts tokens signed with it, as the Java nodes do")

@@ -19,7 +19,8 @@ func readRoutes(t *testing.T) []string {
 	var list []string
 	for line := range strings.Lines(string(b)) {
 		f := strings.Fields(line)
-		if len(f) >= 2 && (!strings.HasPrefix(f[1], "/v2/") || strings.HasPrefix(f[1], "/v2/core/loader/")) && !strings.HasPrefix(f[1], "/prometheus") {
+		if len(f) >= 2 && (!strings.HasPrefix(f[1], "/v2/") || strings.HasPrefix(f[1], "/v2/core/loader/")) &&
+			!strings.HasPrefix(f[1], "/prometheus") && !strings.HasPrefix(f[1], "/v3/") && !strings.HasPrefix(f[1], "/actuator/health/") {
 			list = append(list, f[0]+" "+f[1])
 		}
 	}

@@ -34,19 +34,25 @@ type listeners struct {
 	readiness  *readiness
 	tasks      *tasks
 
-	httpListener net.Listener
-	httpServer   *http.Server
-	grpcListener net.Listener                // nil when running as 1.x
-	grpcServer   atomic.Pointer[grpc.Server] // nil when running as 1.x
-	grpcRequests *prometheus.SummaryVec
-	limitRule    *limitRule
-	memory       *budget.Budget // for large requests
+	httpListener    net.Listener
+	consoleListener net.Listener // nil without a console port
+	httpServer      *http.Server
+	grpcListener    net.Listener                // nil when running as 1.x
+	grpcServer      atomic.Pointer[grpc.Server] // nil when running as 1.x
+	grpcRequests    *prometheus.SummaryVec
+	limitRule       *limitRule
+	memory          *budget.Budget // for large requests
 }
 
 // open binds the ports.
 func (l *listeners) open(context.Context) (err error) {
-	if l.httpListener, err = l.listen("HTTP", l.cfg.Port, l.cfg.HTTP); err != nil {
+	if l.httpListener, err = l.listen("HTTP", "server.port", l.cfg.Port, l.cfg.HTTP); err != nil {
 		return err
+	}
+	if port := l.cfg.ConsolePort; port != 0 {
+		if l.consoleListener, err = l.listen("the v3 console API", "nactor.http.console-port", port, l.cfg.HTTP); err != nil {
+			return err
+		}
 	}
 	return l.listenGRPC()
 }
@@ -60,6 +66,13 @@ func (l *listeners) start(context.Context) error {
 			l.fail(err)
 		}
 	})
+	if l.consoleListener != nil {
+		l.tasks.Go(func() {
+			if err := l.httpServer.ServeConsolePort(l.consoleListener); err != nil {
+				l.fail(err)
+			}
+		})
+	}
 	l.serveGRPC()
 	return nil
 }
@@ -69,8 +82,10 @@ func (l *listeners) stop(ctx context.Context) (err error) {
 	if l.httpServer != nil {
 		err = l.httpServer.Shutdown(ctx)
 	}
-	if l.httpListener != nil {
-		_ = l.httpListener.Close() // Shutdown closes it only if Serve has started
+	for _, ln := range []net.Listener{l.httpListener, l.consoleListener} {
+		if ln != nil {
+			_ = ln.Close() // Shutdown closes it only if Serve has started
+		}
 	}
 	l.tasks.stop()
 	return err
@@ -84,6 +99,7 @@ func (l *listeners) httpConfig() http.Config {
 		ContextPath: l.cfg.ContextPath, NoConsole: !l.cfg.Console, NoMetrics: !l.cfg.Metrics,
 		Limits: http.Limits{Header: l.cfg.HTTPMaxHeader, Body: l.cfg.HTTPMaxBody, Content: l.cfg.MaxContent, Connections: l.cfg.HTTPMaxConns, ConnectionsByIP: l.cfg.HTTPMaxPerIP}, Memory: l.memory,
 		TrustedCIDRs: l.cfg.PushTrusted, Identity: http.Identity(l.cfg.Access.Identity), Access: p.access,
+		AdminAPIAuth: l.cfg.Access.AdminAPI, ConsoleAPIAuth: l.cfg.Access.ConsoleAPI,
 
 		Registry: mg.bridge.Registry(), Reader: r.views, Subscriptions: r.views,
 		DataModels: r.services.Querier, Audience: r.services.Querier, Pushes: l.pushStats, Checks: r.checkStats,
@@ -109,12 +125,12 @@ func (l *listeners) listenGRPC() (err error) {
 	if switchover.Is1X(l.cfg.AsVersion) {
 		return nil
 	}
-	l.grpcListener, err = l.listen("2.x clients (gRPC)", l.cfg.GRPCPort(), l.cfg.GRPC)
+	l.grpcListener, err = l.listen("2.x clients (gRPC)", "server.port", l.cfg.GRPCPort(), l.cfg.GRPC)
 	return err
 }
 
 // listen binds a client port. Its errors name the setting to change.
-func (l *listeners) listen(purpose string, port int, t settings.TLS) (net.Listener, error) {
+func (l *listeners) listen(purpose, setting string, port int, t settings.TLS) (net.Listener, error) {
 	var tlsConfig *tls.Config
 	if t.Enabled {
 		var err error
@@ -129,9 +145,9 @@ func (l *listeners) listen(purpose string, port int, t settings.TLS) (net.Listen
 	case err == nil:
 		return ln, nil
 	case errno.Is(err, syscall.EADDRINUSE):
-		return nil, fmt.Errorf("listen for %s on port %d: %w; stop the process that uses it, or set another server.port", purpose, port, err)
+		return nil, fmt.Errorf("listen for %s on port %d: %w; stop the process that uses it, or set another %s", purpose, port, err, setting)
 	case errno.Is(err, syscall.EACCES):
-		return nil, fmt.Errorf("listen for %s on port %d: %w; set another server.port", purpose, port, err)
+		return nil, fmt.Errorf("listen for %s on port %d: %w; set another %s", purpose, port, err, setting)
 	}
 	return nil, fmt.Errorf("listen for %s: %w; set server.address to an address of this machine, or unset it to listen on all addresses", purpose, err)
 }

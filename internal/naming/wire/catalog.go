@@ -63,19 +63,24 @@ func AppendCatalogServices(dst []byte, page []*naming.View, count int, v1 bool) 
 		if i > 0 {
 			dst = append(dst, ',')
 		}
-		healthy, total := v.Count()
-		dst = appendStringField(dst, `{"name":`, v.Key.Name)
-		dst = appendStringField(dst, `,"groupName":`, v.Key.Group)
-		dst = appendIntField(dst, `,"clusterCount":`, int64(len(clustersOf(v, v1))))
-		dst = appendIntField(dst, `,"ipCount":`, int64(total))
-		dst = appendIntField(dst, `,"healthyInstanceCount":`, int64(healthy))
-		// Nacos sends this as a string. Unlike instance lists, it ignores whether the service has
-		// metadata.
-		triggered := total > 0 && float32(healthy)/float32(total) <= float32(metaOf(v).ProtectThreshold)
-		dst = appendBoolField(dst, `,"triggerFlag":"`, triggered)
-		dst = append(dst, `"}`...)
+		dst = AppendServiceSummary(dst, v, v1)
 	}
 	return append(dst, `]}`...)
+}
+
+// AppendServiceSummary appends one service of a service list, with its counts.
+func AppendServiceSummary(dst []byte, v *naming.View, v1 bool) []byte {
+	healthy, total := v.Count()
+	dst = appendStringField(dst, `{"name":`, v.Key.Name)
+	dst = appendStringField(dst, `,"groupName":`, v.Key.Group)
+	dst = appendIntField(dst, `,"clusterCount":`, int64(len(clustersOf(v, v1))))
+	dst = appendIntField(dst, `,"ipCount":`, int64(total))
+	dst = appendIntField(dst, `,"healthyInstanceCount":`, int64(healthy))
+	// Nacos sends this as a string. Unlike instance lists, it ignores whether the service has
+	// metadata.
+	triggered := total > 0 && float32(healthy)/float32(total) <= float32(metaOf(v).ProtectThreshold)
+	dst = appendBoolField(dst, `,"triggerFlag":"`, triggered)
+	return append(dst, `"}`...)
 }
 
 // AppendCatalogDetails appends the response to GET /catalog/services with instances.

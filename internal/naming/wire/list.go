@@ -56,6 +56,15 @@ func AppendServiceInfo(dst []byte, key naming.Key, v *naming.View, q Query) []by
 	return appendRest(dst, q, protected)
 }
 
+// AppendHosts appends the instances of [AppendList] as a bare array.
+func AppendHosts(dst []byte, v *naming.View, q Query) []byte {
+	if v == nil {
+		return append(dst, `[]`...)
+	}
+	dst, _ = appendSelected(dst, v, q)
+	return dst
+}
+
 // appendInfo appends the fields that lists and pushes share, up to the hosts.
 func appendInfo(dst []byte, q Query) []byte {
 	dst = appendStringField(dst, `,"clusters":`, q.Clusters)

@@ -57,6 +57,33 @@ func AppendServiceV2(dst []byte, v *naming.View) []byte {
 	return append(appendBoolField(dst, `},"ephemeral":`, v.Ephemeral()), '}')
 }
 
+// AppendServiceV3 is [AppendService] for the v3 HTTP API, optionally with each cluster's instances.
+func AppendServiceV3(dst []byte, v *naming.View, withHosts bool) []byte {
+	dst = appendStringField(dst, `{"namespaceId":`, v.Key.Namespace)
+	dst = appendStringField(dst, `,"serviceName":`, v.Key.Name)
+	dst = appendStringField(dst, `,"groupName":`, v.Key.Group)
+	meta := metaOf(v)
+	dst = append(appendMeta(dst, meta), `,"clusterMap":{`...)
+	for i, name := range v.Clusters() {
+		if i > 0 {
+			dst = append(dst, ',')
+		}
+		c := ClusterOf(meta, name)
+		dst = appendStringField(append(AppendString(dst, name), ':'), `{"clusterName":`, name)
+		dst = AppendChecker(append(dst, `,"healthChecker":`...), c.Checker)
+		dst = appendIntField(dst, `,"healthyCheckPort":`, int64(c.CheckPort))
+		dst = appendBoolField(dst, `,"useInstancePortForCheck":`, c.UseInstancePort)
+		dst = append(AppendMetadata(append(dst, `,"metadata":`...), c.Metadata), `,"hosts":`...)
+		if withHosts {
+			dst = appendHosts(dst, v.Key, slices.DeleteFunc(slices.Clone(v.Registered()), func(in *naming.Instance) bool { return in.Cluster != name }), false)
+		} else {
+			dst = append(dst, "null"...)
+		}
+		dst = append(dst, '}')
+	}
+	return append(appendBoolField(dst, `},"ephemeral":`, v.Ephemeral()), '}')
+}
+
 // appendMeta appends threshold, metadata and selector.
 func appendMeta(dst []byte, meta naming.ServiceMeta) []byte {
 	dst = append(dst, `,"protectThreshold":`...)

@@ -1,0 +1,135 @@
+package http
+
+import (
+	"archive/zip"
+	"fmt"
+	"io"
+	"net/url"
+	"slices"
+	"strings"
+	"testing"
+
+	"nactor/internal/auth"
+	"nactor/internal/auth/access"
+	"nactor/internal/auth/access/accesstest"
+	"nactor/internal/naming"
+)
+
+// secret marks the data of the public namespace, to which the examples of the OpenAPI document
+// refer.
+const secret = "s3cret"
+
+// Every operation of every API version is called as nobody and as a reader of another namespace,
+// who also names that namespace under each parameter name. Neither learns or changes anything.
+func TestNamespaceIsolation(t *testing.T) {
+	d := readDocument(t)
+	r, token := secretRig(t)
+	walk := func(user string, visit func(what string, a response)) {
+		headers := caller{user: user}.withToken(token)
+		for _, rt := range routes() {
+			if user == accesstest.Admin && rt.method != get {
+				continue
+			}
+			for _, args := range d.argumentsFor(rt) {
+				target := expandPath(rt.path, args)
+				visit(rt.method+" "+target, r.send(rt.method, target, d.paths[rt.path][rt.method].body, headers...))
+			}
+		}
+	}
+	for _, user := range []string{"", accesstest.Plain} {
+		before := r.state()
+		walk(user, func(what string, a response) {
+			if reveals(a) {
+				t.Errorf("%q learns from %s: %.300v", user, what, a)
+			}
+			if after := r.state(); after != before {
+				t.Fatalf("%q changes something with %s: %v", user, what, a)
+			}
+		})
+	}
+	// The walk does reach the data.
+	found := map[string]bool{}
+	walk(accesstest.Admin, func(what string, a response) {
+		path, _, _ := strings.Cut(what, "?")
+		found[path] = found[path] || reveals(a)
+	})
+	for _, path := range []string{configsPath, historyPath, "/v2/ns/instance/list", "/v3/admin/cs/config/export", "/v3/admin/cs/history", "/v3/console/ns/service/list", "/v3/admin/ns/client/publish/list"} {
+		if !found["GET "+path] {
+			t.Errorf("an administrator finds nothing at %s", path)
+		}
+	}
+}
+
+// secretRig returns a server with marked data, on which the user Plain may read only the namespace
+// dev.
+func secretRig(t *testing.T) (*rig, func(string) string) {
+	r, token := authRig(t, func(c *access.Config) { c.Required = true })
+	r.from = remoteAddr
+	for _, change := range []auth.Change{
+		auth.AddRole{Role: auth.Role{Name: "DEV", User: accesstest.Plain}},
+		auth.AddPermission{Permission: auth.Permission{Role: "DEV", Resource: "dev:*:*", Action: "r"}},
+	} {
+		if err := r.server.cfg.Access.Change(t.Context(), change); err != nil {
+			t.Fatal(err)
+		}
+	}
+	const config, instance = "cs/configs?group=DEFAULT_GROUP&desc=" + secret, "ns/instance?ip=10.0.0.5&port=8080&metadata=key=" + secret
+	for _, target := range []string{
+		config + "&dataId=app.yaml&content=" + secret, config + "&dataId=app.yaml&content=2" + secret, config + "&content=a&dataId=" + secret,
+		config + "&dataId=app.yaml&tag=blue&content=" + secret, instance + "&serviceName=orders", instance + "&serviceName=" + secret,
+		"console/namespaces?customNamespaceId=dev&namespaceName=dev", "console/namespaces?customNamespaceId=prod&namespaceName=" + secret,
+	} {
+		if a := r.send("POST", "/v1/"+target, "", "Authorization: Bearer "+token(accesstest.Admin)); a.code != 200 {
+			t.Fatalf("%s: %v", target, a)
+		}
+	}
+	r.Subscribe(naming.Key{Namespace: "public", Group: "DEFAULT_GROUP", Name: "orders"}, naming.Subscriber{Agent: secret})
+	return r, token
+}
+
+// argumentsFor returns the example arguments of a route, for each of its variants, and each with
+// the namespace dev under none, one or all of the parameter names.
+func (d *document) argumentsFor(rt route) (list []url.Values) {
+	names := []string{"namespaceId", "tenant", "namespace", "targetNamespaceId"}
+	for _, v := range append([]variant{{}}, rt.variants...) {
+		for _, asDev := range append(slices.Collect(slices.Chunk(names, 1)), nil, names) {
+			args := url.Values{"ids": {"1"}, "nid": {"2"}, "id": {"1"}, "pageNo": {"1"}, "pageSize": {"10"}}
+			for _, p := range d.paths[rt.path][rt.method].params {
+				if p.example != nil && !args.Has(p.name) {
+					args.Set(p.name, fmt.Sprint(p.example))
+				}
+			}
+			for _, other := range rt.variants {
+				args.Del(other.param)
+			}
+			if v.param != "" {
+				args.Set(v.param, v.value)
+			}
+			for _, name := range asDev {
+				args.Set(name, "dev")
+			}
+			list = append(list, args)
+		}
+	}
+	return list
+}
+
+// reveals reports whether a response, which may be an archive, contains the secret.
+func reveals(a response) bool {
+	text := a.body
+	if archive, err := zip.NewReader(strings.NewReader(text), int64(len(text))); err == nil {
+		for _, f := range archive.File {
+			content, _ := f.Open()
+			b, _ := io.ReadAll(content)
+			text += string(b)
+		}
+	}
+	return strings.Contains(text, secret)
+}
+
+// state summarizes everything that a request could change.
+func (r *rig) state() string {
+	c := &r.server.cfg
+	_, publications := c.Configs.RequestCounts()
+	return fmt.Sprintf("%d %v %v %d %d %p", len(r.commands), r.switchesSet, r.namespaces, publications, len(c.Configs.Names()), c.Access.Accounts())
+}

@@ -1,0 +1,272 @@
+package http
+
+import (
+	"cmp"
+	"context"
+	"encoding/json"
+	"math"
+	"slices"
+	"strconv"
+	"strings"
+
+	"nactor/internal/configs"
+	"nactor/internal/configs/service"
+	"nactor/internal/naming"
+)
+
+// getConfigV3 responds with the content that applies to the caller. As in Nacos, tags are ignored,
+// and an absent config has status 200.
+func (r *request) getConfigV3() error {
+	key := r.configKey()
+	if r.err != nil {
+		return r.err
+	}
+	c, err := r.s.cfg.Configs.Get(key, configs.Caller{IP: r.clientIP()})
+	if err != nil {
+		return err
+	}
+	r.setNoCache()
+	if c == nil {
+		return r.respondCode(codeResourceNotFound, codeMessages[codeResourceNotFound], nil)
+	}
+	return r.marshal(map[string]any{
+		"content": c.Content, "contentType": c.Type, "md5": c.MD5, "lastModified": c.Modified, "encryptedDataKey": c.EncryptedDataKey,
+		"beta": c.Variant == configs.Beta, "tag": nil, "resultCode": 200, "errorCode": 0, "success": true, "message": nil, "requestId": nil,
+	})
+}
+
+// configSummaryV3 is a config in a list. The ID is a string, since some clients read no number.
+type configSummaryV3 struct {
+	ID        string `json:"id"`
+	Namespace string `json:"namespaceId"`
+	Group     string `json:"groupName"`
+	DataID    string `json:"dataId"`
+	MD5       string `json:"md5"`
+	Type      string `json:"type"`
+	AppName   string `json:"appName"`
+	Created   int64  `json:"createTime"`
+	Modified  int64  `json:"modifyTime"`
+}
+
+func configSummaryV3Of(f service.SearchResult) configSummaryV3 {
+	return configSummaryV3{strconv.FormatInt(f.ID, 10), cmp.Or(f.Namespace, naming.DefaultNamespace), f.Group, f.DataID, f.MD5, f.Type, f.AppName, 0, f.Modified}
+}
+
+// configV3 is a config or a gray release with its content.
+type configV3 struct {
+	configSummaryV3
+	Content  string  `json:"content"`
+	Desc     *string `json:"desc"`
+	DataKey  string  `json:"encryptedDataKey"`
+	User     *string `json:"createUser"`
+	IP       *string `json:"createIp"`
+	Tags     *string `json:"configTags"`
+	GrayName string  `json:"grayName,omitempty"`
+	GrayRule string  `json:"grayRule,omitempty"`
+}
+
+func configV3Of(c *configs.Config) configV3 {
+	out := configV3{configSummaryV3Of(service.SearchResult{Key: c.Key, Summary: &c.Summary}),
+		c.Content, orNull(c.Desc), c.EncryptedDataKey, orNull(c.User), orNull(c.IP), orNull(strings.Join(c.Tags, ",")), "", ""}
+	out.Created = c.Created
+	return out
+}
+
+var errNoConfig = naming.NotFound("the config does not exist")
+
+func (r *request) showConfigV3() error {
+	c, err := r.mainConfig()
+	if err != nil || c == nil {
+		return cmp.Or(err, errNoConfig)
+	}
+	return r.marshal(configV3Of(c))
+}
+
+// updateConfigMetadata changes the description and the tags of a config, if they are given.
+func (r *request) updateConfigMetadata() error {
+	if err := awaitSync(r.s.cfg.SyncConfigs); err != nil {
+		return err
+	}
+	p := configs.Publish{Desc: r.paramOrNil("desc"), By: r.author()}
+	if tags := r.paramOrNil("config_tags"); tags != nil {
+		p.Tags = new(configs.SplitList(*tags))
+	}
+	c, err := r.mainConfig()
+	if err != nil || c == nil {
+		return cmp.Or(err, withCode(codeServerError, errNoConfig))
+	}
+	p.Key, p.Content, p.CAS = c.Key, c.Content, c.MD5 // never overwrite newer content
+	if err := r.s.cfg.Configs.Publish(context.Background(), &p); err != nil {
+		return err
+	}
+	return r.respondBool(true)
+}
+
+func (r *request) searchConfigsV3() error {
+	no, size := r.pageParams()
+	types := configs.SplitList(r.springOr("type", ""))
+	found, err := r.matchingConfigs(r.springOr("search", "blur") == "blur")
+	if err != nil {
+		return err
+	}
+	found = slices.DeleteFunc(found, func(f service.SearchResult) bool { return len(types) > 0 && !slices.Contains(types, f.Type) })
+	return respondItems(r, pageOf(found, no, size), len(found), no, size, configSummaryV3Of)
+}
+
+func (r *request) listConfigsV3() error {
+	namespace := configs.Namespace(r.springString("tenant"))
+	if r.err != nil {
+		return r.err
+	}
+	return r.marshal(mapSlice(r.findReadable(configs.Search{Namespace: namespace}), configSummaryV3Of))
+}
+
+// batchConfigs returns the configs with the given IDs, in whatever namespace. If there are none, the
+// caller needs permission on the requested namespace, as in Nacos.
+func (r *request) batchConfigs() []configs.Key {
+	if keys := r.keysByID(); len(keys) > 0 {
+		return keys
+	}
+	return namespaceIn("tenant")(r)
+}
+
+// grayHandler handles a request for one gray release of a config.
+type grayHandler func(*request, configs.Variant) error
+
+func ofBeta(handle grayHandler) func(*request) error {
+	return func(r *request) error { return handle(r, configs.Beta) }
+}
+
+// ofGrayName selects the gray release by Nacos's name for it.
+func ofGrayName(handle grayHandler) func(*request) error {
+	return func(r *request) error {
+		name := r.requiredName("grayName")
+		switch tag, isTag := strings.CutPrefix(name, "tag_"); {
+		case r.err != nil:
+			return r.err
+		case name == "beta":
+			return handle(r, configs.Beta)
+		case isTag && tag != "" && configs.CheckTag(tag) == nil:
+			return handle(r, configs.TagVariant(tag))
+		}
+		return errNoGrayRelease
+	}
+}
+
+var errNoGrayRelease = naming.NotFound("the gray release does not exist")
+
+func (r *request) grayRelease(variant configs.Variant) (*configs.Config, error) {
+	key := r.configKey()
+	if r.err != nil {
+		return nil, r.err
+	}
+	return r.s.cfg.Configs.Read(configs.Name{Key: key, Variant: variant})
+}
+
+func (r *request) showGrayV3(variant configs.Variant) error {
+	c, err := r.grayRelease(variant)
+	if err != nil || c == nil {
+		return cmp.Or(err, errNoGrayRelease)
+	}
+	out := configV3Of(c)
+	rule := struct {
+		Type     string `json:"type"`
+		Version  string `json:"version"`
+		Expr     string `json:"expr"`
+		Priority int    `json:"priority"`
+	}{"beta", "1.0.0", strings.Join(c.IPs, ","), math.MaxInt32}
+	out.GrayName = "beta"
+	if tag := variant.Tag(); tag != "" {
+		out.GrayName, rule.Type, rule.Expr, rule.Priority = "tag_"+tag, "tag", tag, math.MaxInt32-1
+	}
+	text, _ := json.Marshal(rule) // cannot fail for these types
+	out.GrayRule = string(text)
+	return r.marshal(out)
+}
+
+func (r *request) removeGrayV3(variant configs.Variant) error {
+	if err := awaitSync(r.s.cfg.SyncConfigs); err != nil {
+		return err
+	}
+	by := r.author()
+	c, err := r.grayRelease(variant)
+	if err != nil {
+		return err
+	}
+	if c == nil {
+		return r.respondCode(codeServerError, errNoGrayRelease.Error(), false)
+	}
+	if err := r.s.cfg.Configs.Remove(context.Background(), c.Name, by); err != nil {
+		return err
+	}
+	return r.respondBool(true)
+}
+
+// historyEntryV3 is a history entry in a list.
+type historyEntryV3 struct {
+	configSummaryV3
+	IP          string  `json:"srcIp"`
+	User        *string `json:"srcUser"`
+	Op          string  `json:"opType"`
+	PublishType string  `json:"publishType"`
+}
+
+func historyEntryV3Of(p *configs.HistoryEntry) historyEntryV3 {
+	summary := configSummaryV3{strconv.FormatInt(p.ID, 10), cmp.Or(p.Namespace, naming.DefaultNamespace), p.Group, p.DataID, p.MD5, p.Type, p.AppName, p.Modified, p.Modified}
+	return historyEntryV3{summary, p.By.IP, orNull(p.By.User), string(p.Op), "formal"}
+}
+
+func (r *request) listHistoryV3() error {
+	r.pageParams() // rejects what historyPage would correct
+	return historyPage(r, historyEntryV3Of)
+}
+
+func (r *request) showHistoryEntryV3() error {
+	return r.respondHistoryEntryV3(r.historyEntry("nid", r.s.cfg.Configs.HistoryEntry))
+}
+
+func (r *request) showPreviousV3() error {
+	return r.respondHistoryEntryV3(r.historyEntry("id", r.s.cfg.Configs.Previous))
+}
+
+func (r *request) respondHistoryEntryV3(p *configs.HistoryEntry, err error) error {
+	if err != nil || p == nil {
+		return cmp.Or(err, naming.Invalid("the config has no such history entry"))
+	}
+	return r.marshal(struct {
+		historyEntryV3
+		Content  string `json:"content"`
+		DataKey  string `json:"encryptedDataKey"`
+		GrayName string `json:"grayName"`
+		ExtInfo  string `json:"extInfo"`
+	}{historyEntryV3Of(p), p.Content, p.EncryptedDataKey, "", extInfo(p.Type)})
+}
+
+type listenersV3 struct {
+	Type   string            `json:"queryType"`
+	Status map[string]string `json:"listenersStatus"`
+}
+
+func (r *request) configListenersV3() error {
+	key := r.configKey()
+	if r.err != nil {
+		return r.err
+	}
+	return r.marshal(listenersV3{"config", r.s.cfg.Listeners.Of(context.Background(), key)})
+}
+
+func (r *request) listenedConfigsV3() error {
+	status, err := r.listenedBy(naming.DefaultNamespace)
+	if err != nil {
+		return err
+	}
+	return r.marshal(listenersV3{"ip", status})
+}
+
+// syncConfigs responds once this node's cache has every acknowledged change.
+func (r *request) syncConfigs() error {
+	if err := awaitSync(r.s.cfg.SyncConfigs); err != nil {
+		return err
+	}
+	return r.marshal("Local cache updated from store successfully!")
+}

@@ -1,0 +1,127 @@
+package http
+
+import (
+	"cmp"
+	"context"
+	"slices"
+	"strconv"
+	"strings"
+
+	"github.com/valyala/fasthttp"
+
+	"nactor/internal/auth"
+	"nactor/internal/naming"
+)
+
+// serverStateV3 reports the same version as the v1 API: Nactor's own commands rely on that to tell
+// this server from Nacos 3.
+func (r *request) serverStateV3() error {
+	c, mode := &r.s.cfg, "cluster"
+	if c.Standalone {
+		mode = "standalone"
+	}
+	return r.marshal(map[string]any{
+		"version": c.Version, "startup_mode": mode, "function_mode": orNull(c.Functions), "server_port": itoa(c.Members.Self().Port),
+		"auth_system_type": "nacos", "auth_enabled": strconv.FormatBool(r.authRequired()), "login_page_enabled": strconv.FormatBool(r.authRequired()),
+		"auth_admin_request": strconv.FormatBool(r.authRequired() && !c.Access.Accounts().HasAdmin()),
+		"console_ui_enabled": strconv.FormatBool(!c.NoConsole), "maxContent": itoa(c.Limits.Content),
+	})
+}
+
+// livenessStatus is liveness in Spring Boot's format.
+func (r *request) livenessStatus() error { return r.marshal(map[string]string{"status": "UP"}) }
+
+// namespacesV3 returns the namespaces that the caller may see.
+func (r *request) namespacesV3() []namespaceResponse {
+	return mapSlice(r.namespaces(), func(ns namespaceResponse) namespaceResponse {
+		ns.ID, ns.Type = cmp.Or(ns.ID, naming.DefaultNamespace), min(ns.Type, 1)
+		return ns
+	})
+}
+
+func (r *request) listNamespacesV3() error { return r.marshal(r.namespacesV3()) }
+
+func (r *request) showNamespaceV3() error {
+	id := cmp.Or(strings.TrimSpace(r.springString("namespaceId")), naming.DefaultNamespace)
+	if r.err != nil {
+		return r.err
+	}
+	for _, ns := range r.namespacesV3() {
+		if ns.ID == id {
+			return r.marshal(ns)
+		}
+	}
+	return naming.NotFound("namespaceId [ %s ] not exist", echo([]byte(id)))
+}
+
+// namespaceExists returns a handler that responds with yes if the namespace in param was created.
+func namespaceExists(param string, yes, no any) func(*request) error {
+	return func(r *request) error {
+		id := r.springString(param)
+		if r.err != nil {
+			return r.err
+		}
+		if _, found := findNamespace(r.visibleNamespaces(r.s.cfg.Settings.Namespaces()), id); found {
+			return r.marshal(yes)
+		}
+		return r.marshal(no)
+	}
+}
+
+// createNamespaceV3 returns a handler that creates the namespace with the ID in param, or with a
+// generated ID if that is empty.
+func createNamespaceV3(param string) func(*request) error {
+	return func(r *request) error {
+		ns := naming.Namespace{ID: strings.TrimSpace(r.springOr(param, "")), Name: r.springString("namespaceName"), Description: r.springOr("namespaceDesc", "")}
+		if r.err != nil {
+			return r.err
+		}
+		taken := withCode(codeNamespaceExists, naming.Rejected("namespace %s already exists", echo([]byte(ns.ID))))
+		if ns.ID == naming.DefaultNamespace {
+			return taken
+		}
+		if ns.ID != "" {
+			if err := ns.Check(); err != nil {
+				return withCode(codeBadNamespace, err)
+			}
+		}
+		ctx, cancel := context.WithTimeout(context.Background(), naming.MaxRequestTime)
+		defer cancel()
+		if created, err := r.s.cfg.Settings.CreateNamespace(ctx, ns); err != nil || !created {
+			return cmp.Or(err, taken)
+		}
+		return r.respondBool(true)
+	}
+}
+
+func (r *request) clusterLoadV3() error {
+	return r.respondLoads(func(l ClientLoad) any {
+		return map[string]any{"address": l.Address, "conCount": l.All, "sdkConCount": l.SDK, "load": javaFloat(l.Load), "cpu": javaFloat(-1)}
+	})
+}
+
+// createFirstAdminV3 needs the setup code, like its v1 sibling. Nacos lets anyone in.
+func (r *request) createFirstAdminV3() error {
+	if r.s.cfg.Access.Accounts().HasAdmin() {
+		return r.respondCode(fasthttp.StatusConflict, auth.ErrHasAdmin.Error(), nil)
+	}
+	if !r.has("code") {
+		return withCode(codeMissingParameter, naming.Invalid("required parameter 'code' is missing: find it in this node's nacos.log or in data/first-admin.code"))
+	}
+	if err := r.createFirstAdmin(); err != nil {
+		return err
+	}
+	r.Response.Header.Set(fasthttp.HeaderCacheControl, "no-store")
+	return r.marshal(map[string]string{"username": r.springOr("username", "nacos"), "password": r.springString("password")})
+}
+
+// hasPermissionV3 reports whether a role already has a permission.
+func (r *request) hasPermissionV3() error {
+	want := r.permission()
+	if r.err != nil {
+		return r.err
+	}
+	return r.respondBool(slices.ContainsFunc(r.s.cfg.Access.Accounts().Tables().Permissions, func(p auth.Permission) bool {
+		return p.Role == want.Role && p.Resource == want.Resource && (p.Action == want.Action || p.Action == "rw")
+	}))
+}

@@ -1,0 +1,105 @@
+package http
+
+import (
+	"io"
+	"net"
+	nethttp "net/http"
+	"strings"
+	"testing"
+
+	"nactor/internal/auth/access"
+	"nactor/internal/auth/access/accesstest"
+)
+
+// With authentication off, Nacos 3's switches close their own API and no other.
+func TestV3Switches(t *testing.T) {
+	const query = "?serviceName=orders"
+	for closed, set := range map[string]func(*Config){
+		"/v3/admin/ns/service/subscribers":   func(c *Config) { c.AdminAPIAuth = true },
+		"/v3/console/ns/service/subscribers": func(c *Config) { c.ConsoleAPIAuth = true },
+	} {
+		r, token := authRig(t, func(c *access.Config) { c.Required = false })
+		r.from = remoteAddr
+		set(&r.server.cfg)
+		for _, path := range []string{"/v3/admin/ns/service/subscribers", "/v3/console/ns/service/subscribers", "/v3/client/ns/instance/list", inst + "/list"} {
+			for user, allowed := range map[string]bool{"": path != closed, accesstest.Plain: path != closed, accesstest.Reader: true} {
+				if a := r.send("GET", path+query, "", caller{user: user}.withToken(token)...); (a.code == 200) != allowed {
+					t.Errorf("%s closed: %q at %s: %v", closed, user, path, a)
+				}
+			}
+		}
+	}
+}
+
+// Programs fall back to the v1 API only if all of v3 is absent.
+func TestV3IsAbsentFrom1X(t *testing.T) {
+	old := handlerRig(t, func(c *Config) { c.Version = "1.4.2" })
+	led := handlerRig(t, func(c *Config) { c.JavaNodes = leadingJava{} })
+	for _, rt := range v3Routes() {
+		if a := old.send(rt.method, rt.path, ""); a.code != 404 {
+			t.Errorf("as 1.4.2: %s %s: %v", rt.method, rt.path, a)
+		}
+		if a := led.send(rt.method, rt.path, ""); (a.code == 404) == (strings.HasSuffix(rt.path, "/liveness") || strings.HasSuffix(rt.path, "/readiness")) {
+			t.Errorf("while Java nodes lead: %s %s: %v", rt.method, rt.path, a)
+		}
+	}
+}
+
+type leadingJava struct{ JavaNodes }
+
+func (leadingJava) Lead() bool { return true }
+
+func TestV3GrayReleasesAndMetadata(t *testing.T) {
+	const config, key = "/v3/admin/cs/config", "?dataId=a&groupName=G"
+	r := handlerRig(t)
+	for _, tt := range []struct{ method, target, want string }{
+		{"POST", config + key + "&content=main&desc=one&configTags=t", `"data":true`},
+		{"POST", config + key + "&content=gray&tag=blue", `"data":true`},
+		{"GET", config + "/gray" + key + "&grayName=tag_blue", `"grayName":"tag_blue","grayRule":"{\"type\":\"tag\",\"version\":\"1.0.0\",\"expr\":\"blue\"`},
+		{"GET", config + "/gray" + key + "&grayName=tag_", `"code":20004`},
+		{"DELETE", config + "/gray" + key + "&grayName=tag_blue", `"data":true`},
+		{"GET", config + "/gray" + key + "&grayName=tag_blue", `"code":20004`},
+		{"PUT", config + "/metadata" + key + "&desc=two", `"data":true`},
+		{"GET", config + key, `"content":"main","desc":"two","encryptedDataKey":"","createUser":null,"createIp":"127.0.0.1","configTags":"t"`},
+		{"PUT", config + "/metadata?dataId=none&groupName=G&desc=two", `"code":30000`},
+	} {
+		if a := r.send(tt.method, tt.target, ""); !strings.Contains(a.body, tt.want) {
+			t.Errorf("%s %s: %v, want %s", tt.method, tt.target, a, tt.want)
+		}
+	}
+}
+
+func TestConsolePort(t *testing.T) {
+	r := start(t, func(c *Config) { c.Limits.Body = 1 << 10 })
+	ln, err := net.Listen("tcp", "127.0.0.1:0")
+	if err != nil {
+		t.Fatal(err)
+	}
+	go r.server.ServeConsolePort(ln) // ends when the rig shuts down
+	client := nethttp.Client{Transport: &nethttp.Transport{DisableKeepAlives: true}}
+	for _, tt := range []struct {
+		method, target, body string
+		want                 int
+	}{
+		{"GET", "/v3/console/health/readiness", "", 200},
+		{"GET", "/nacos/v3/console/health/readiness", "", 200},
+		{"POST", "/v3/auth/user/login", "username=a&password=b", 403},
+		{"POST", "/v3/console/cs/config?dataId=a&groupName=G", "content=" + strings.Repeat("a", 2*largeBody), 200}, // the limit for content
+		{"GET", "/v3/admin/core/state", "", 404},
+		{"GET", "/v3/console/../admin/core/state", "", 404},
+		{"GET", "/nacos/v1/ns/instance/list?serviceName=s", "", 404},
+		{"GET", "/nacos/", "", 404},
+	} {
+		req, _ := nethttp.NewRequest(tt.method, "http://"+ln.Addr().String()+tt.target, strings.NewReader(tt.body))
+		req.Header.Set("Content-Type", "application/x-www-form-urlencoded")
+		resp, err := client.Do(req)
+		if err != nil {
+			t.Fatal(err)
+		}
+		body, _ := io.ReadAll(resp.Body)
+		resp.Body.Close()
+		if resp.StatusCode != tt.want {
+			t.Errorf("%s %s: %d %s", tt.method, tt.target, resp.StatusCode, body)
+		}
+	}
+}
