@@ -53,7 +53,7 @@ func (s *Server) expect(ctx *fasthttp.RequestCtx) int {
 	if n > limit {
 		r.reject(fasthttp.StatusRequestEntityTooLarge, "request body is larger than "+itoa(limit)+" bytes")
 	} else if r.checkTokenEarly() {
-		err := r.admitBody(n)
+		err := r.admitBody(n, limit)
 		if err == nil && expectsContinue(h.RawHeaders()) {
 			err = s.sendContinue(ctx.Conn())
 		}
@@ -70,12 +70,15 @@ func (s *Server) expect(ctx *fasthttp.RequestCtx) int {
 
 // admitBody reserves memory for a body of n bytes, if it is large. A chunked body reserves as it
 // grows.
-func (r *request) admitBody(n int) error {
+func (r *request) admitBody(n, limit int) error {
 	switch {
 	case n == chunked:
 		c := connOf(r.RequestCtx)
 		c.chunked, c.chunkedRead = r.reservation(), 0
 		c.chunked.conn = c
+		if limit > r.s.cfg.Limits.Body { // fasthttp allocates a chunk before the connection learns its size
+			return r.reserveMemory(int64(limit))
+		}
 	case n > largeBody:
 		return r.reserveMemory(int64(n) * bodyCost)
 	}

@@ -4,6 +4,7 @@ import (
 	"bytes"
 	"cmp"
 	"context"
+	"errors"
 	"slices"
 	"strconv"
 	"strings"
@@ -171,6 +172,9 @@ func (r *request) searchConfigs() error {
 	items, bytes := []item{}, 0
 	for _, f := range page {
 		c, err := r.s.cfg.Configs.Read(configs.Name{Key: f.Key})
+		if errors.Is(err, configs.ErrUnreadable) { // list it, so that it can be deleted
+			c, err = &configs.Config{Name: configs.Name{Key: f.Key}, Summary: *f.Summary}, nil
+		}
 		if err != nil {
 			return err
 		}
@@ -215,7 +219,7 @@ func (r *request) filterByContent(list []service.SearchResult, pattern string) (
 	var out []service.SearchResult
 	for _, f := range list {
 		c, err := r.s.cfg.Configs.Read(configs.Name{Key: f.Key})
-		if err != nil {
+		if err != nil && !errors.Is(err, configs.ErrUnreadable) {
 			return nil, err
 		}
 		if c != nil && naming.Match(pattern, c.Content) {

@@ -110,11 +110,12 @@ func TestLargeHeader(t *testing.T) {
 func TestChunkedBodies(t *testing.T) {
 	memory := budget.New(10 << 20)
 	r := start(t, func(c *Config) { c.Memory = memory })
-	const head = "POST /nacos/v1/cs/configs?dataId=d&group=g HTTP/1.1\r\nHost: node\r\nContent-Type: application/x-www-form-urlencoded\r\n"
+	const head = "POST /nacos/v1/ns/instance?serviceName=s&ip=127.0.0.9&port=80 HTTP/1.1\r\nHost: node\r\nContent-Type: application/x-www-form-urlencoded\r\n"
 	chunked := func(chunks, size int) string {
 		return head + "Transfer-Encoding: chunked\r\n\r\n8\r\ncontent=\r\n" + strings.Repeat(fmt.Sprintf("%x\r\n%s\r\n", size, strings.Repeat("x", size)), chunks) + "0\r\n\r\n"
 	}
 	r.expectStatus(t, "a large body", fasthttp.StatusOK, chunked(100, 1000), livenessRequest)
+	r.expectStatus(t, "a large trailer", fasthttp.StatusRequestHeaderFieldsTooLarge, strings.TrimSuffix(chunked(1, 1), "\r\n")+"GET /nacos/v1/console/health/liveness?a="+strings.Repeat("a", readBufferSize)+" HTTP/1.1\r\nHost: node\r\n\r\n")
 	awaitReserved(t, memory, false)
 	memory.TryAcquire(10 << 20)
 	r.expectStatus(t, "small bodies", fasthttp.StatusOK, slices.Repeat([]string{chunked(2, 5000)}, 10)...)

@@ -3,6 +3,7 @@ package http
 import (
 	"context"
 	"fmt"
+	"strconv"
 	"strings"
 
 	"github.com/valyala/fasthttp"
@@ -114,9 +115,12 @@ func (r *request) serverState() error {
 	control := r.s.cfg.Access
 	b = fmt.Appendf(b, `,"auth_enabled":"%t","auth_admin_request":"%t"`, control.Required(), control.Required() && !control.Accounts().HasAdmin())
 	if checks { // Nactor only: spares nactor doctor requests that would be denied
-		_, err := control.Authenticate(context.Background(), access.Credentials{Token: r.credentials().Token})
-		b = fmt.Appendf(b, `,"token_valid":"%t","default_password":"%t","default_token_key":"%t"`,
-			err == nil, control.HasDefaultPassword(), control.AcceptsDefaultKey())
+		caller, err := control.Authenticate(context.Background(), access.Credentials{Token: r.credentials().Token})
+		password, key := "unknown", "unknown" // others would learn this without leaving an audit entry
+		if err == nil && caller.Admin() || r.remoteIP().IsLoopback() && r.direct() {
+			password, key = strconv.FormatBool(control.HasDefaultPassword()), strconv.FormatBool(control.AcceptsDefaultKey())
+		}
+		b = fmt.Appendf(b, `,"token_valid":"%t","default_password":%q,"default_token_key":%q`, err == nil, password, key)
 	}
 	if id := r.s.cfg.Bridge.BridgeID(); id != "" { // Nactor only: two bridges between the same servers would keep instances alive forever
 		b = wire.AppendString(append(b, `,"bridge":`...), id)

@@ -2,19 +2,26 @@ package http
 
 import (
 	"errors"
+	"strings"
 
 	"github.com/valyala/fasthttp"
 )
 
 // onReadError handles a request that could not be read with the regular buffer.
 func (s *Server) onReadError(ctx *fasthttp.RequestCtx, err error) {
-	if c := connOf(ctx); errors.As(err, new(*fasthttp.ErrSmallBuffer)) && len(c.buffered) == readBufferSize {
+	if c := connOf(ctx); isHeaderOverflow(err) && len(c.buffered) == readBufferSize {
 		if s.serveLargeHeader(c) {
 			return // the connection is closed, so fasthttp's own response is not sent
 		}
 		c.noMemory = true
 	}
 	s.malformed(ctx, err)
+}
+
+// isHeaderOverflow reports whether a request's headers overflowed the buffer. fasthttp has the same
+// error type for trailers, which must not be read again as a request.
+func isHeaderOverflow(err error) bool {
+	return errors.As(err, new(*fasthttp.ErrSmallBuffer)) && strings.Contains(err.Error(), "request headers")
 }
 
 // malformed responds to input that fasthttp could not parse as a request. It does not use the text

@@ -10,7 +10,7 @@ import (
 
 // Large commands end a batch early, so that no message exceeds what a node accepts.
 func TestShift(t *testing.T) {
-	large := &actorpb.Command{Key: &actorpb.Key{Name: strings.Repeat("x", 1<<20)}}
+	large := &actorpb.Command{Key: &actorpb.Key{Name: strings.Repeat("x", maxBatchBytes/4)}}
 	queue := append(slices.Repeat([]*actorpb.Command{large}, 5), slices.Repeat([]*actorpb.Command{{}}, 300)...)
 	var sizes []int
 	for more := true; more; {

@@ -43,7 +43,7 @@ type request struct {
 const (
 	maxWaiting    = 20_000  // commands that wait for a response
 	maxBatch      = 256     // commands or replies in a message
-	maxBatchBytes = 4 << 20 // a message takes no more of them once it has this size
+	maxBatchBytes = 1 << 20 // a message takes no more of them once it has this size
 )
 
 // batchDelay is how long commands are batched while the previous batch has no response.

@@ -57,7 +57,7 @@ const (
 )
 
 // maxChunkMetadata is the size of metadata at which a chunk ends early.
-const maxChunkMetadata = 4 << 20
+const maxChunkMetadata = messageSize
 
 // chunks splits the registrations of a service into chunks that fit into a message.
 func chunks(all []naming.Registration) iter.Seq[[]naming.Registration] {

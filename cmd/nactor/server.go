@@ -87,6 +87,9 @@ func runServer(ctx context.Context, o settings.Options, replace bool, stdout, st
 	// By default a Go crash exits with 2, which service managers would take for exitUsage and not
 	// restart. This makes it end with SIGABRT.
 	debug.SetTraceback("crash")
+	if os.Getenv("GOTRACEBACK") == "" {
+		disableCoreDumps() // they would contain passwords and keys
+	}
 	cfg, err := settings.Load(o)
 	if err == nil {
 		err = checkRequired(cfg)

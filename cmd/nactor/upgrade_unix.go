@@ -69,7 +69,8 @@ func upgradeStopCommand() *cobra.Command {
 		Short: "Stop a Java Nacos node without losing instances",
 		Long: `Prepares the other Java nodes of the cluster, and stops the Java node running in a
 home directory on this machine. If they cannot be prepared, it warns and stops the
-node anyway. Nactor's bin/shutdown.sh runs this command if the home runs Java.
+node anyway, unless that would lose configs or users.
+Nactor's bin/shutdown.sh runs this command if the home runs Java.
 
 Exits with 255 if no Java node is running there.`,
 		Example: `  nactor upgrade stop --home /opt/nacos`,

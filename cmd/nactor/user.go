@@ -133,7 +133,7 @@ func writePendingAdmin(dir, name, password string) (string, error) {
 	path := filepath.Join(dir, node.NewAdminFile)
 	err = os.MkdirAll(dir, 0o755)
 	if err == nil {
-		err = os.WriteFile(path, text, 0o600)
+		err = files.WriteAtomic(path, text, 0o600) // does not follow a link that the server's user has put there
 	}
 	// Under sudo, the server's user must be able to read the file. A volume may belong to root.
 	for _, model := range []string{filepath.Join(dir, pidFile), dir} {

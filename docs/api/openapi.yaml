@@ -2930,8 +2930,8 @@ paths:
                   auth_enabled: {type: string, enum: ['true', 'false'], description: Whether authentication is enabled.}
                   auth_admin_request: {type: string, enum: ['true', 'false'], description: Whether the first administrator has yet to be created.}
                   token_valid: {type: string, enum: ['true', 'false'], description: 'With `checks`: whether the request has a valid token.'}
-                  default_password: {type: string, enum: ['true', 'false'], description: 'With `checks`: whether the user `nacos` has the default password.'}
-                  default_token_key: {type: string, enum: ['true', 'false'], description: 'With `checks`: whether the default token key of Nacos is accepted.'}
+                  default_password: {type: string, enum: ['true', 'false', unknown], description: 'With `checks`: whether the user `nacos` has the default password.'}
+                  default_token_key: {type: string, enum: ['true', 'false', unknown], description: 'With `checks`: whether the default token key of Nacos is accepted.'}
                   bridge: {type: string, description: Id of this server's bridge to a remote server. Omitted if there is none.}
                 required: [version, standalone_mode, function_mode, auth_enabled, auth_admin_request]
                 additionalProperties: false

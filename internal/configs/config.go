@@ -3,6 +3,7 @@ package configs
 import (
 	"crypto/md5"
 	"encoding/hex"
+	"errors"
 	"iter"
 	"slices"
 	"strings"
@@ -72,6 +73,9 @@ func MD5(content string) string {
 
 // UnreadableMD5 is the MD5 of a config that exists, but whose content cannot be read.
 const UnreadableMD5 = "unreadable"
+
+// ErrUnreadable is the error for such a config.
+var ErrUnreadable = errors.New("its content cannot be read")
 
 // Entry has the summaries of all variants under one key. Immutable.
 type Entry struct {

@@ -67,7 +67,7 @@ func PlanImport(list []*Publish, current []*Config, policy Policy, at int64) (c 
 		c.Write, c.History = append(c.Write, one.Write...), append(c.History, one.History...)
 		result.Imported++
 	}
-	if size > maxImportBytes {
+	if size > maxImportBytes && len(c.Write) > 1 { // a single config is written like any publication
 		return Changes{}, ImportResult{}, naming.Rejected("the import would write %d bytes, at most %d can be written at once: nothing was imported, split it", size, maxImportBytes)
 	}
 	return c, result, nil

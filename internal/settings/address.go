@@ -210,11 +210,11 @@ func (f selfFinder) findSelf(peers []Peer, port int) string {
 		if slices.ContainsFunc(addrs, f.isLocal) {
 			local = append(local, host)
 		}
-		if f.isHostname(host) && (!f.pinned || len(addrs) == 0 || addrs[0].IsLoopback()) {
+		if f.isHostname(host) && (f.mayBeStale(host) || len(addrs) == 0 || addrs[0].IsLoopback()) {
 			named = append(named, host)
 		}
 	}
-	if len(named) == 1 && !f.pinned { // this pod may have been given the old address of another
+	if len(named) == 1 { // this pod may have been given the old address of another
 		local = slices.DeleteFunc(local, f.isSiblingPod)
 	}
 	switch {
@@ -227,6 +227,14 @@ func (f selfFinder) findSelf(peers []Peer, port int) string {
 		return ""
 	}
 	return local[0]
+}
+
+// mayBeStale reports whether a name with this machine's first label may be its own, although it
+// resolves to another machine. A namesake in another domain is not.
+func (f selfFinder) mayBeStale(host string) bool {
+	_, domain, _ := strings.Cut(host, ".")
+	_, own, _ := strings.Cut(f.hostname, ".")
+	return podName.MatchString(firstLabel(host)) && own == "" || !f.pinned && (own == "" || domain == "" || strings.HasPrefix(domain, own) || strings.HasPrefix(own, domain))
 }
 
 func firstLabel(host string) string {

@@ -97,9 +97,6 @@ func (env environment) javaOptions() map[string]string {
 	out := map[string]string{}
 	for flag := range strings.FieldsSeq(env["JAVA_OPT"] + " " + env["JAVA_OPT_EXT"]) {
 		key, value, _ := strings.Cut(strings.TrimPrefix(strings.TrimPrefix(flag, "-D"), "--"), "=")
-		if strings.EqualFold(value, "false") && strings.Contains(strings.ToLower(key), "enable") {
-			continue // a leftover flag must not turn off what the file turns on
-		}
 		if slices.ContainsFunc([]string{"server.ssl.", "spring.ssl.", "nacos.remote.server.rpc.tls.", "nacos.core.auth."}, func(prefix string) bool { return strings.HasPrefix(key, prefix) }) {
 			out[key] = strings.Trim(value, `"'`)
 		}

@@ -100,7 +100,7 @@ func Load(o Options) (*Config, error) {
 		r.addError(err)
 		c.ClusterKey = r.string(keyClusterKey, "")
 		c.GossipKey = r.gossipKey(keyEncryptKey)
-		if c.AddressServer = r.addressServer(c.ContextPath, len(c.Peers) > 0); c.AddressServer != "" {
+		if c.AddressServer = r.addressServer(c.ContextPath, len(c.Peers)+len(c.Join) > 0); c.AddressServer != "" {
 			if cached := c.cachedMembers(); cached != nil {
 				c.Peers = cached
 			}

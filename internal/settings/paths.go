@@ -33,7 +33,7 @@ func (r *reader) contextPath() string {
 // console reports whether the web console is served.
 func (r *reader) console() bool {
 	switch r.string(keyDeployment, "merged") {
-	case "server":
+	case "server", "serverWithMcp":
 		return false
 	case "console":
 		r.warn(keyDeployment, "is not supported: this is a full server, and every node has the console")
@@ -48,6 +48,7 @@ func (r *reader) metrics(port int) bool {
 		return slices.ContainsFunc(r.list(key, def), func(id string) bool { return id == "*" || strings.EqualFold(id, "prometheus") })
 	}
 	const allEnabled, enabled, access = "management.endpoints.enabled-by-default", "management.endpoint.prometheus.enabled", "management.endpoint.prometheus.access"
+	const allAccess, exported, exported3 = "management.endpoints.access.default", "management.metrics.export.prometheus.enabled", "management.prometheus.metrics.export.enabled"
 	const ownPort = "management.server.port"
 	serve := true
 	for _, rule := range []struct {
@@ -59,6 +60,9 @@ func (r *reader) metrics(port int) bool {
 		{allEnabled, !r.bool(allEnabled, true) && !r.isSet(enabled) && !r.isSet(access)},
 		{enabled, !r.bool(enabled, true)},
 		{access, strings.EqualFold(r.string(access, ""), "none")},
+		{allAccess, strings.EqualFold(r.string(allAccess, ""), "none") && !r.isSet(enabled) && !r.isSet(access)},
+		{exported, !r.bool(exported, true)},
+		{exported3, !r.bool(exported3, true)},
 		{ownPort, r.int(ownPort, port, -1, 65535) != port},
 	} {
 		if rule.closes {

@@ -24,7 +24,7 @@ type Properties struct {
 	env      environment
 	set      map[string]string
 
-	javaOptions map[string]string // between env and set
+	javaOptions map[string]string // see [Properties.Lookup]
 	read        map[string]bool   // normalized keys that have been looked up; may be nil
 }
 
@@ -113,14 +113,20 @@ func (p *Properties) Lookup(key string) (value, source string, ok bool) {
 	if v, _ := findKey(p.set, key); v != "" {
 		return v, "--set", true
 	}
-	if v, _ := findKey(p.javaOptions, key); v != "" {
-		return v, javaOptionsSource, true
+	// A leftover flag must not open what the other layers close. So it comes last, unless it turns
+	// on TLS or authentication.
+	flag, _ := findKey(p.javaOptions, key)
+	if strings.EqualFold(flag, "true") && (strings.HasSuffix(key, ".enabled") || strings.HasSuffix(key, ".enableTls")) {
+		return flag, javaOptionsSource, true
 	}
 	if v, name, ok := p.env.lookup(key); ok {
 		return v, "environment variable " + name, true
 	}
 	if v, _ := findKey(p.file, key); v != "" {
 		return v, p.fileName, true
+	}
+	if flag != "" {
+		return flag, javaOptionsSource, true
 	}
 	return "", "", false
 }

@@ -123,6 +123,7 @@ func TestHTTPS(t *testing.T) {
 		{pem + "$server_ssl_enabled=true", "tls", ""},
 		{pem + "$JAVA_OPT=-Xmx1g -Dserver.ssl.enabled=true", "tls", "JAVA_OPT"},
 		{on + "$JAVA_OPT=-Dserver.ssl.enabled=false", "tls", "JAVA_OPT"},
+		{on + `$JAVA_OPT=-Dserver.ssl.enabled="off"`, "tls", "JAVA_OPT"},
 		{"server.ssl.key-store=classpath:gone.p12", "plain", "ONLY PLAIN HTTP"},
 		{"server.ssl.bundle=gone", "plain", "spring.ssl.bundle.pem.gone.keystore.certificate"},
 		{bundle + "server.ssl.enabled=true", "tls", ""},

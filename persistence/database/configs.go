@@ -35,7 +35,7 @@ func (s *Store) Configurations() configs.Store { return configStore{s, s.copy} }
 func (c configStore) Get(n configs.Name) (*configs.Config, error) {
 	found, err := c.store.copy.Get(n)
 	if found != nil && found.MD5 == configs.UnreadableMD5 {
-		return nil, fmt.Errorf("cannot read config %s: the content of row %d in the database is NULL; publish or delete the config", n.Key, found.ID)
+		return nil, fmt.Errorf("config %s: %w: row %d in the database has NULL there; fix the row, or delete the config", n.Key, configs.ErrUnreadable, found.ID)
 	}
 	return found, err
 }

@@ -180,6 +180,9 @@ func checkLimits(all []member) (out []Finding) {
 		out = append(out, finding(check, level, m.address+" "+found, advice))
 	}
 	for _, m := range all {
+		if m.metrics == nil && m.DefaultPassword != "" && m.unreachable == nil {
+			add(m, "metrics", Note, "does not serve /actuator/prometheus, so its database, memory and open files were not checked", "see the management.* settings")
+		}
 		limit, open := m.metrics["process_max_fds"], m.metrics["process_open_fds"]
 		const raise = "raise the limit: LimitNOFILE= in a systemd unit, or ulimit -n. Each client needs one descriptor"
 		switch {

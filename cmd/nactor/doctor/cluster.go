@@ -25,11 +25,12 @@ const requestTimeout = 3 * time.Second
 
 // member is what a node reports about itself, and what the other nodes report about it.
 type member struct {
-	address string
-	listed  bool   // in the member list; false for a load balancer
-	version string // the Nacos version that it reports
-	state   string // according to the first node queried
-	problem string // according to the first node queried
+	hasState bool // it has returned its serverState
+	address  string
+	listed   bool   // in the member list; false for a load balancer
+	version  string // the Nacos version that it reports
+	state    string // according to the first node queried
+	problem  string // according to the first node queried
 
 	unreachable error // why it does not respond from this machine
 	denied      bool  // it does not list its members to this caller
@@ -62,7 +63,7 @@ func Cluster(ctx context.Context, server string, o nacosclient.Options) []Findin
 	if first.unreachable != nil {
 		return []Finding{finding("server", Wrong, first.unreachable.Error(), "start it, or specify another server with --server host:port")}
 	}
-	if first.DefaultPassword == "" {
+	if first.DefaultPassword == "" && first.hasState { // Nacos, or an earlier release
 		first.tryDefaultCredentials(ctx, server)
 	}
 	list := first.nodes
@@ -122,6 +123,7 @@ func probe(ctx context.Context, server string, o nacosclient.Options) member {
 	m.grpcErr = dialGRPC(ctx, m.address)
 	if body, err := c.Get(ctx, "/v1/console/server/state", url.Values{"checks": {"true"}}); err == nil {
 		_ = json.Unmarshal(body, &m.serverState) // Nacos returns fewer fields
+		m.hasState = true
 	}
 	if body, err := c.Get(ctx, "/actuator/prometheus", nil); err == nil {
 		m.metrics, m.release = parseMetrics(string(body))

@@ -48,11 +48,12 @@ func (mg *migration) start(context.Context) error {
 // downgrade steps of the Nacos manual. Java nodes cannot store persistent data until most of them are
 // back, so it is written to their files.
 func (mg *migration) prepareDowngrade(ctx context.Context) {
-	if mg.java == nil || mg.upgrade.Stored().Closed() {
-		return
+	if mg.java == nil || !mg.java.Observer.Lead().Decided() || mg.upgrade.Stored().Closed() {
+		return // this cluster did not replace Java nodes, or cannot be downgraded
 	}
 	err := mg.java.PrepareForJava(ctx)
 	if distro.HasStore(mg.cfg.Home) {
+		mg.logs.Naming.Info("writing the persistent services to the files of the Java node, for a downgrade")
 		skipped, writeErr := distro.WriteStore(mg.cfg.Home, mg.registry.views, mg.storage.settings.Switches())
 		if err = errors.Join(err, writeErr); len(skipped) > 0 {
 			mg.logs.Naming.Warn("a Java node could not store these services, because of their names", "services", skipped)

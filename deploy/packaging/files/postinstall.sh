@@ -8,14 +8,15 @@ fi
 if ! getent passwd nactor >/dev/null; then
     useradd --system --gid nactor --home-dir "$home" --no-create-home --shell /usr/sbin/nologin nactor
 fi
-mkdir -p "$home"
+for dir in "$home" "$home/data" "$home/logs"; do
+    [ -e "$dir" ] || install -d -o nactor -g nactor -m 750 "$dir"
+done
 [ -e "$home/conf" ] || ln -s /etc/nactor "$home/conf"
 # After the first install, owners and modes are the administrator's. For an upgrade, dpkg passes the
 # previous version and rpm the number of installed versions.
 case "${1:-}:${2:-}" in
     configure:?* | abort-* | [2-9]:) ;;
     *)
-        mkdir -p "$home/data" "$home/logs"
         chown nactor:nactor "$home" "$home/data" "$home/logs"
         chmod 750 "$home"
         # The settings may hold passwords. Neither command follows links to other programs' files.

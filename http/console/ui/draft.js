@@ -57,7 +57,7 @@ export class Draft extends Component {
   review = async () => {
     const { of: key } = this.props, { text, type = this.format(), to = {} } = this.state
     const current = await getConfig(key) // someone else may have published in the meantime
-    const syntaxError = validatedFormats.includes(type) && text ? await check(type, text) : { right: true }
+    const syntaxError = validatedFormats.includes(type) && text ? await check(type, text).catch(() => ({ right: true })) : { right: true }
     openDialog({
       title: t('Publish {what}?', { what: key.dataId }), action: syntaxError.right ? t('Publish') : t('Publish anyway'), wide: true,
       text: current?.md5 !== this.original?.md5 ? t('Someone else published this configuration while you were editing. Publishing overwrites their version as follows:') : t('Listening clients receive the new content immediately.'),

@@ -2,6 +2,7 @@ package server
 
 import (
 	"context"
+	"errors"
 	"fmt"
 	"reflect"
 	"slices"
@@ -190,7 +191,7 @@ func (p *restorer) config(c *backup.Config) error {
 	}
 	want.By = p.By
 	current, err := p.Configs.Read(want.Name)
-	if err != nil {
+	if err != nil && !errors.Is(err, configs.ErrUnreadable) { // such a config has nothing to preserve
 		return err
 	}
 	if current == nil {

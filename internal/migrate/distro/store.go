@@ -5,7 +5,6 @@ import (
 	"encoding/json"
 	"errors"
 	"fmt"
-	"io/fs"
 	"os"
 	"path/filepath"
 	"strings"
@@ -20,6 +19,8 @@ import (
 const (
 	StoreDir = "data/naming/data"
 	groupDir = "data/protocol/raft/" + PersistentGroup
+	// writtenMarker exists if Nactor has written the files.
+	writtenMarker = "data/naming/written-by-nactor"
 
 	// SwitchesKey is the datum key of the switches, and the name of their file.
 	SwitchesKey      = metaPrefix + "00-00---000-NACOS_SWITCH_DOMAIN-000---00-00"
@@ -63,16 +64,18 @@ func WriteStore(home string, services naming.Reader, switches *naming.Switches) 
 	if err := os.RemoveAll(store); err != nil {
 		return nil, err
 	}
-	return skipped, os.Rename(next, store)
+	return skipped, errors.Join(os.Rename(next, store), os.WriteFile(filepath.Join(home, writtenMarker), nil, 0o644))
 }
 
-// archiveStore moves the files and the raft log aside if a Java node has run since the last call.
+// archiveStore moves the files and the raft log aside, unless Nactor wrote the files and no Java
+// node has run since.
 func archiveStore(home string) error {
-	if _, err := os.Stat(filepath.Join(home, groupDir)); errors.Is(err, fs.ErrNotExist) {
+	exists := func(name string) bool { _, err := os.Stat(filepath.Join(home, name)); return err == nil }
+	if exists(writtenMarker) && !exists(groupDir) {
 		return nil
 	}
 	archive, err := os.MkdirTemp(filepath.Join(home, "data"), time.Now().Format("java-20060102-150405-*"))
-	if err == nil {
+	if err == nil && exists(groupDir) {
 		err = os.Rename(filepath.Join(home, groupDir), filepath.Join(archive, PersistentGroup))
 	}
 	if err == nil {

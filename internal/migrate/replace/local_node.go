@@ -125,6 +125,10 @@ func (n *localNode) signalJava(ctx context.Context, signal syscall.Signal) error
 	if err := syscall.Kill(n.javaProc.PID, signal); err != nil && !errors.Is(err, syscall.ESRCH) {
 		return err
 	}
+	return n.awaitJavaExit(ctx)
+}
+
+func (n *localNode) awaitJavaExit(ctx context.Context) error {
 	n.javaProc = nil
 	wait, cancel := context.WithTimeout(ctx, 2*stopTimeout)
 	defer cancel()

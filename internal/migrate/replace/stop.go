@@ -5,6 +5,7 @@ import (
 	"context"
 	"errors"
 	"fmt"
+	"os"
 	"slices"
 	"syscall"
 
@@ -17,7 +18,8 @@ import (
 var ErrNotRunning = errors.New("no Java node is running in this home")
 
 // Stop prepares the other Java nodes, and stops the Java node of a home. It is for operators who
-// start Nactor themselves. If the others cannot be prepared, it warns and stops the node anyway.
+// start Nactor themselves. If the others cannot be prepared, it warns and stops the node anyway,
+// unless that would lose configs or users.
 func Stop(ctx context.Context, o Options) (err error) {
 	r := replacement{localNode: newLocalNode(o)}
 	if r.home, err = settings.FindHome(r.home); err != nil {
@@ -31,20 +33,33 @@ func Stop(ctx context.Context, o Options) (err error) {
 		return &UsageError{fmt.Errorf("cannot signal the Java node, process %d: run this as user %s: %w", pid, userName(r.javaProc.UID), err)}
 	}
 	fmt.Fprintf(r.out, "The nacosServer(%d) is running...\n", pid)
+	if unit := r.javaProc.Unit; unit != "" {
+		fmt.Fprintf(r.out, "systemd manages it, and may restart it: see systemctl status %s\n", unit)
+	}
 	if !r.javaProc.Command.Standalone() {
-		if err := r.stopPrepared(ctx); ctx.Err() != nil {
+		if err := r.stopPrepared(ctx); err != nil && (ctx.Err() != nil || !r.javaStopped && r.holdsLastCopy()) {
 			r.cleanUp(context.WithoutCancel(ctx))
-			return err
+			return fmt.Errorf("%w\nTo stop the Java node regardless: kill %d", err, pid)
 		} else if err != nil {
 			fmt.Fprintf(r.out, "Warning: the other nodes may drop instances for some seconds: %v\n", err)
 			defer r.resumeOthers(context.WithoutCancel(ctx))
 		}
 	}
-	if err := r.signalJava(ctx, syscall.SIGTERM); err != nil {
+	if r.javaStopped {
+		err = r.awaitJavaExit(ctx)
+	} else {
+		err = r.signalJava(ctx, syscall.SIGTERM)
+	}
+	if err != nil {
 		return err
 	}
 	fmt.Fprintf(r.out, "nacosServer(%d) has stopped\n", pid)
 	return nil
+}
+
+// holdsLastCopy reports whether this is the last Java node with embedded storage in a mixed cluster.
+func (r *replacement) holdsLastCopy() bool {
+	return r.javaProc.Command.Embedded() && len(r.others().Nodes) == 0 && slices.ContainsFunc(r.members, func(m handover.Member) bool { return m.Nactor })
 }
 
 // stopPrepared runs the steps of a replacement that do not involve the new server.
@@ -54,7 +69,11 @@ func (r *replacement) stopPrepared(ctx context.Context) error {
 	}
 	return runSteps(ctx, r.out, []step{
 		{"check the cluster", func(ctx context.Context) (string, error) {
-			if err := errors.Join(r.javaProc.Command.Save(r.home), r.survey(ctx)); err != nil {
+			err := errors.Join(r.survey(ctx), javahome.ResetMetadataImported(r.home))
+			if err == nil && r.javaProc.UID == os.Geteuid() { // a rollback runs as the owner of this file
+				err = r.javaProc.Command.Save(r.home)
+			}
+			if err != nil {
 				return "", err
 			}
 			java := handover.JavaNodes(r.members)

@@ -109,7 +109,11 @@ func (o *Observer) refresh(ctx context.Context, peer Peer, n *guardedNode, live 
 	case slices.Equal(view, live) && slices.Equal(view, n.ring), syncer == nil, syncer.Mirror.CheckComplete() != nil:
 		return
 	}
-	if time.Since(n.refreshedAt) >= refreshInterval {
+	interval := refreshInterval
+	if slices.Equal(view, live) { // the change is complete, so a recent refresh has covered it
+		interval *= 2
+	}
+	if time.Since(n.refreshedAt) >= interval {
 		ctx, cancel := context.WithTimeout(ctx, refreshInterval)
 		defer cancel()
 		node := o.Client.Node(peer.Address)
@@ -118,7 +122,7 @@ func (o *Observer) refresh(ctx context.Context, peer Peer, n *guardedNode, live 
 			if time.Since(n.refreshedAt) > time.Minute {
 				o.Logger.Info("the Java nodes have changed: resetting heartbeat timeouts", "node", peer.Address)
 			}
-			err = node.Send(ctx, notOwned(syncer.Mirror, n.ring, peer.Address))
+			err = resend(ctx, node, notOwned(syncer.Mirror, n.ring, peer.Address), view)
 		}
 		if err != nil {
 			o.Logger.Warn("cannot reset heartbeat timeouts on a Java node; retrying", "node", peer.Address, "err", err)
@@ -127,6 +131,20 @@ func (o *Observer) refresh(ctx context.Context, peer Peer, n *guardedNode, live 
 		n.refreshedAt = time.Now()
 	}
 	n.ring = view
+}
+
+// resend sends lists to a node. For the services that it already owns in its ring, it sends the
+// node's own lists instead, which may be newer.
+func resend(ctx context.Context, node *distro.Node, lists distro.Datums, ring distro.Ring) error {
+	owned := slices.DeleteFunc(slices.Collect(maps.Keys(lists)), func(k naming.Key) bool { return ring.Owner(k) != node.Address })
+	if len(owned) > 0 {
+		own, err := node.Datum(ctx, owned...)
+		if err != nil {
+			return err
+		}
+		maps.Copy(lists, own)
+	}
+	return node.Send(ctx, lists)
 }
 
 // notOwned returns the lists of the services that a node does not own. The others must not be
