@@ -59,8 +59,8 @@ func TestBadInputEverywhere(t *testing.T) {
 					strings.HasPrefix(rt.path, "/v1/ns/ops/") || rt.path == "/actuator/prometheus" {
 					continue
 				}
-				if testing.Short() && strings.HasPrefix(rt.path, "/v3/console/") {
-					continue // nearly all have the handlers of /v3/admin
+				if testing.Short() && rt.api.version == 3 {
+					continue // it reads its parameters with the functions of v2
 				}
 				if kind != "2.0" && !strings.HasPrefix(rt.path, inst) && !strings.HasPrefix(rt.path, svc) && !strings.HasPrefix(rt.path, "/v1/ns/catalog") {
 					continue // same response on every kind of node

@@ -18,8 +18,9 @@ var hotRoutes = [][2]string{
 // passes all other requests to next. Both paths run the same handlers.
 func (s *Server) withFastPath(next fasthttp.RequestHandler) fasthttp.RequestHandler {
 	var endpoints []*endpoint
+	v1 := v1API.routes(v1Rows())
 	for _, f := range hotRoutes {
-		for _, rt := range routes() {
+		for _, rt := range v1 {
 			if rt.method == f[0] && rt.path == f[1] && s.serves(rt) {
 				endpoints = append(endpoints, s.newEndpoint(rt))
 			}
