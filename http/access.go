@@ -173,9 +173,9 @@ func (r *request) readable(list iter.Seq[naming.Key]) iter.Seq[naming.Key] {
 	return filterSeq(list, r.canRead)
 }
 
-// credentials returns the caller's credentials, looked up in Nacos's order: a bearer token, valid
-// or not; the accessToken parameter, or in the v2 API a header of that name; username and password,
-// which Node.js clients send with every request.
+// credentials returns the caller's credentials: a bearer token, valid or not; else accessToken, or
+// username and password, which Node.js clients send with every request. These may be parameters or
+// headers.
 func (r *request) credentials() access.Credentials {
 	if c, ok := r.basicAuth(); ok {
 		return c
@@ -185,11 +185,16 @@ func (r *request) credentials() access.Credentials {
 		c.Token = bytes.TrimSpace(token)
 		return c
 	}
-	if c.Token = r.optional("accessToken"); len(c.Token) == 0 && r.sinceV2() {
-		c.Token = bytes.TrimSpace(r.Request.Header.Peek("accessToken"))
+	header := &r.Request.Header
+	if c.Token = r.optional("accessToken"); len(c.Token) > 0 {
+		return c
 	}
-	if len(c.Token) == 0 {
-		c.User, c.Password = string(r.raw("username")), string(r.raw("password"))
+	c.User, c.Password = string(r.raw("username")), string(r.raw("password"))
+	if r.is142() || c.Password != "" && !r.sinceV2() { // in the v1 API, parameters win over headers
+		return c
+	}
+	if c.Token = bytes.TrimSpace(header.Peek("accessToken")); c.Password == "" && len(header.Peek("password")) > 0 {
+		c.User, c.Password = string(header.Peek("username")), string(header.Peek("password"))
 	}
 	return c
 }

@@ -126,6 +126,28 @@ func (r *rig) example(d *document, rt route, headers ...string) response {
 	return r.send(rt.method, expandPath(rt.path, args), op.body, headers...)
 }
 
+func TestCredentialsInHeaders(t *testing.T) {
+	r, token := authRig(t, nil)
+	r.from = remoteAddr
+	const target = "/v1/ns/instance/list?serviceName=s"
+	password := url.Values{"username": {accesstest.Reader}, "password": {accesstest.Password}}.Encode()
+	for _, tt := range []struct {
+		params  string
+		headers []string
+		want    int
+	}{
+		{"", []string{"accessToken: " + token(accesstest.Reader)}, 200},
+		{"", []string{"username: " + accesstest.Reader, "password: " + accesstest.Password}, 200},
+		{"", []string{"username: " + accesstest.Reader, "password: wrong"}, 403},
+		{"", []string{"accessToken: " + token(accesstest.Plain)}, 403},
+		{"&" + password, []string{"accessToken: outdated", "password: wrong"}, 200},
+	} {
+		if a := r.send("GET", target+tt.params, "", tt.headers...); a.code != tt.want {
+			t.Errorf("%q %q: %v", tt.params, tt.headers, a)
+		}
+	}
+}
+
 // Any user may read the push statistics, but only an administrator may reset them.
 func TestOnlyAdminResetsPushStatistics(t *testing.T) {
 	r, token := authRig(t, func(c *access.Config) { c.Required = true })

@@ -3,6 +3,7 @@ package http
 import (
 	"context"
 	"errors"
+	"slices"
 	"strings"
 
 	"github.com/valyala/fasthttp"
@@ -256,7 +257,15 @@ func (r *request) removeRole() error {
 	return r.changeAccounts(auth.RemoveRole{Role: role}, "delete role of user "+role.User+" ok!")
 }
 
+// listPermissions lists permissions or, given one instead of a page, reports whether it exists.
 func (r *request) listPermissions() error {
+	if r.has("resource") && !r.has("pageNo") && !r.sinceV2() && !r.is142() {
+		has := r.hasPermission()
+		if r.err != nil {
+			return r.err
+		}
+		return r.respondCode(0, "success", has)
+	}
 	role := r.nameFilter("role")
 	return respondPage(r, func() (out []auth.Permission) {
 		for _, p := range r.s.cfg.Access.Accounts().Tables().Permissions {
@@ -270,6 +279,14 @@ func (r *request) listPermissions() error {
 
 func (r *request) permission() auth.Permission {
 	return auth.Permission{Role: r.springString("role"), Resource: r.springString("resource"), Action: r.springString("action")}
+}
+
+// hasPermission reports whether a role already has the permission in the request.
+func (r *request) hasPermission() bool {
+	want := r.permission()
+	return slices.ContainsFunc(r.s.cfg.Access.Accounts().Tables().Permissions, func(p auth.Permission) bool {
+		return p.Role == want.Role && p.Resource == want.Resource && (p.Action == want.Action || p.Action == "rw")
+	})
 }
 
 func (r *request) addPermission() error {

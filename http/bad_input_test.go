@@ -234,8 +234,8 @@ func TestErrorKinds(t *testing.T) {
 		log  bool
 	}{
 		{naming.Invalid("a"), 400, "caused: a;", false},
-		{naming.Rejected("a"), 500, "caused: a;", false},
-		{naming.NotFound("a"), 500, "caused: a;", false},
+		{naming.Rejected("a"), 400, "caused: a;", false},
+		{naming.NotFound("a"), 404, "caused: a;", false},
 		{naming.Unavailable("overloaded"), 503, "overloaded", false},
 		{fmt.Errorf("disk on fire"), 500, "caused: disk on fire;", true},
 		{fmt.Errorf("wrapped: %w", naming.Invalid("a")), 400, "caused: wrapped: a;", false},

@@ -23,6 +23,7 @@ func (r *request) beat() error {
 			defer beatParsers.Put(p)
 			var err error
 			if full, err = parseBeat(p, b); err != nil {
+				r.setErr(err)
 				return err
 			}
 		}

@@ -43,8 +43,11 @@ func configRows() []row {
 		{get, "/v1/cs/listener", opListenedConfigs},
 		{get, historyPath, opShowHistoryEntry.or(variant{"search", "accurate", opListHistory})},
 		{get, historyPath + "/previous", opShowPrevious},
+		{get, historyPath + "/configs", opListConfigs.with(absentIn142)},
 		{get, capacityPath, opShowCapacity},
 		{post, capacityPath, opSetCapacity},
+		{post, "/v1/cs/ops/localCache", opSyncConfigs.by((*request).syncConfigsV1).with(absentIn142)},
+		{put, "/v1/cs/ops/log", opSetCoreLogLevel.with(absentIn142)},
 		{get, "/v1/cs/health", opConfigHealth},
 		{get, "/v1/cs/communication/dataChange", opConfigChanged},
 	}
@@ -114,6 +117,9 @@ func (r *request) author() configs.Author {
 	a := configs.Author{User: r.caller.Name, IP: r.clientIP()}
 	if a.User == "" {
 		a.User = r.name("username", r.name("srcUser", ""))
+	}
+	if user := r.raw("src_user"); a.User == "" && !r.is142() && naming.CheckName("src_user", user) == nil {
+		a.User = string(user)
 	}
 	return a
 }

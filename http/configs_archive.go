@@ -80,10 +80,10 @@ var importMessages = map[int]string{codeNoNamespace: "目标 namespace 不存在
 
 // rejectImport responds that nothing was imported. ignored lists the unusable entries, each with
 // its reason.
-func (r *request) rejectImport(code int, ignored ...string) error {
+func (r *request) rejectImport(code int, ignored ...archive.Skipped) error {
 	text := importMessages[code]
 	if len(ignored) > 0 { // the message may be all that the user sees
-		text += ": " + strings.Join(ignored[:min(len(ignored), 10)], "; ")
+		text += ": " + strings.Join(mapNonEmpty(ignored[:min(len(ignored), 10)], archive.Skipped.String), "; ")
 	}
 	return r.restResult(code, text, struct {
 		Done int `json:"succCount"`
@@ -91,17 +91,16 @@ func (r *request) rejectImport(code int, ignored ...string) error {
 	}{unrecognized: unrecognizedOf(ignored)})
 }
 
-// unrecognized lists the archive entries that were not imported. Nacos's console shows only their
-// names, so each name is followed by the reason.
+// unrecognized lists the archive entries that were not imported.
 type unrecognized struct {
 	Count   int                `json:"unrecognizedCount,omitempty"`
 	Entries []unrecognizedItem `json:"unrecognizedData,omitempty"`
 }
 
-func unrecognizedOf(ignored []string) unrecognized {
+func unrecognizedOf(ignored []archive.Skipped) unrecognized {
 	out := unrecognized{Count: len(ignored)}
-	for _, text := range ignored {
-		out.Entries = append(out.Entries, unrecognizedItem{text})
+	for _, s := range ignored {
+		out.Entries = append(out.Entries, unrecognizedItem(s))
 	}
 	return out
 }
@@ -114,7 +113,8 @@ type (
 		Group  string `json:"group"`
 	}
 	unrecognizedItem struct {
-		Name string `json:"itemName"`
+		Name   string `json:"itemName"`
+		Reason string `json:"reason,omitempty"`
 	}
 )
 
@@ -126,7 +126,7 @@ func configNames(keys []configs.Key) (out []configName) {
 }
 
 // importAll imports configs and responds with the outcome, including the ignored entries.
-func (r *request) importAll(list []*configs.Publish, ignored []string, message string) error {
+func (r *request) importAll(list []*configs.Publish, ignored []archive.Skipped, message string) error {
 	if r.springBool("preview", false) {
 		return r.previewImport(list, ignored)
 	}

@@ -7,6 +7,7 @@ import (
 
 	"nactor/internal/auth"
 	"nactor/internal/configs"
+	"nactor/internal/configs/archive"
 	"nactor/internal/configs/syntax"
 	"nactor/internal/naming"
 )
@@ -82,7 +83,7 @@ func (r *request) listGrayReleases() error {
 }
 
 // previewImport is a dry run of an import: it reports what would happen to each config.
-func (r *request) previewImport(list []*configs.Publish, ignored []string) error {
+func (r *request) previewImport(list []*configs.Publish, ignored []archive.Skipped) error {
 	type item struct {
 		configName
 		Exists bool `json:"exists"`

@@ -38,7 +38,12 @@ func historyResponseOf(p *configs.HistoryEntry) historyResponse {
 // maxHistoryPage is Nacos's limit on the page size.
 const maxHistoryPage = 500
 
-func (r *request) listHistory() error { return historyPage(r, historyResponseOf) }
+func (r *request) listHistory() error {
+	if r.is142() {
+		return historyPage(r, historyResponseOf)
+	}
+	return r.listHistoryV2()
+}
 
 // historyPage responds with a page of the history, converting each entry with render.
 func historyPage[T any](r *request, render func(*configs.HistoryEntry) T) error {
@@ -108,7 +113,10 @@ func (r *request) respondHistoryEntry(param string, find func(group, dataID stri
 		r.SetContentType(plainText)
 		return nil
 	}
-	return r.marshal(fullHistoryResponseOf(p))
+	if r.is142() {
+		return r.marshal(fullHistoryResponseOf(p))
+	}
+	return r.marshal(fullHistoryResponseV2Of(p))
 }
 
 func (r *request) showHistoryEntry() error {

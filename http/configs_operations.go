@@ -97,11 +97,15 @@ type configResponse struct {
 	MD5     *string `json:"md5"`
 	Tenant  string  `json:"tenant"`
 	AppName string  `json:"appName"`
-	DataKey string  `json:"encryptedDataKey,omitempty"`
+	DataKey *string `json:"encryptedDataKey,omitempty"`
 }
 
-func configResponseOf(c *configs.Config) configResponse {
-	return configResponse{strconv.FormatInt(c.ID, 10), c.DataID, c.Group, c.Content, nil, c.Namespace, c.AppName, c.EncryptedDataKey}
+func (r *request) configResponseOf(c *configs.Config) configResponse {
+	dataKey := &c.EncryptedDataKey
+	if r.is142() {
+		dataKey = orNull(c.EncryptedDataKey)
+	}
+	return configResponse{strconv.FormatInt(c.ID, 10), c.DataID, c.Group, c.Content, nil, c.Namespace, c.AppName, dataKey}
 }
 
 // mainConfig returns the requested config, ignoring gray releases, or nil if it does not exist.
@@ -126,7 +130,7 @@ func (r *request) showConfig() error {
 	resp := struct {
 		configResponse
 		configDetails
-	}{configResponseOf(c), configDetailsOf(c)}
+	}{r.configResponseOf(c), configDetailsOf(c)}
 	resp.MD5 = &c.MD5
 	return r.marshal(resp)
 }
@@ -184,7 +188,7 @@ func (r *request) searchConfigs() error {
 		if bytes += len(c.Content); bytes > maxPageBytes {
 			return naming.Rejected("the configs on this page exceed %d bytes: use a smaller pageSize", maxPageBytes)
 		}
-		items = append(items, item{configResponseOf(c), c.Type})
+		items = append(items, item{r.configResponseOf(c), c.Type})
 	}
 	return r.marshal(struct {
 		Total int    `json:"totalCount"`
@@ -208,6 +212,9 @@ func (r *request) matchingConfigs(blur bool) ([]service.SearchResult, error) {
 		return nil, r.err
 	}
 	found := r.findReadable(q)
+	if types := configs.SplitList(string(r.raw("types"))); len(types) > 0 && !r.is142() {
+		found = slices.DeleteFunc(found, func(f service.SearchResult) bool { return !slices.Contains(types, f.Type) })
+	}
 	if text == "" {
 		return found, nil
 	}
@@ -270,7 +277,7 @@ func (r *request) showBeta() error {
 		Type     *string `json:"type"`
 		IPs      string  `json:"betaIps"`
 		Modified int64   `json:"lastModified"`
-	}{configResponseOf(c), &c.Type, strings.Join(c.IPs, ","), c.Modified})
+	}{r.configResponseOf(c), &c.Type, strings.Join(c.IPs, ","), c.Modified})
 }
 
 func (r *request) stopBeta() error {
@@ -303,6 +310,15 @@ func (r *request) removeConfigs() error {
 		}
 	}
 	return r.result(true)
+}
+
+// syncConfigsV1 is like [request.syncConfigs], with the response of the v1 API.
+func (r *request) syncConfigsV1() error {
+	if err := awaitSync(r.s.cfg.SyncConfigs); err != nil {
+		return err
+	}
+	r.text("200")
+	return nil
 }
 
 // configHealth reports the health of the database in Nacos's format.

@@ -94,6 +94,9 @@ func (r *request) openAPI() error {
 	return nil
 }
 
+// consoleNotice returns a notice for Nacos's console to display. There is none.
+func (r *request) consoleNotice() error { return r.result("") }
+
 func (r *request) serverState() error {
 	checks := r.springBool("checks", false)
 	if r.err != nil {
@@ -114,6 +117,10 @@ func (r *request) serverState() error {
 	// created.
 	control := r.s.cfg.Access
 	b = fmt.Appendf(b, `,"auth_enabled":"%t","auth_admin_request":"%t"`, control.Required(), control.Required() && !control.Accounts().HasAdmin())
+	if !r.is142() {
+		b = fmt.Appendf(b, `,"startup_mode":"%s","server_port":"%d","auth_system_type":"%s","login_page_enabled":"%t","console_ui_enabled":"%t","maxContent":"%d"`,
+			mode, r.s.cfg.Members.Self().Port, control.SystemType(), control.Required(), !r.s.cfg.NoConsole, r.s.cfg.Limits.Content)
+	}
 	if checks { // Nactor only: spares nactor doctor requests that would be denied
 		caller, err := control.Authenticate(context.Background(), access.Credentials{Token: r.credentials().Token})
 		password, key := "unknown", "unknown" // others would learn this without leaving an audit entry

@@ -133,7 +133,6 @@ func TestUnknownRoutes(t *testing.T) {
 		none("GET", "/v1/ns"),
 		none("POST", inst+"/list"),
 		none("OPTIONS", inst),
-		none("GET", svc+"/selector/types"),
 		none("POST", svc+"/names"),
 		none("GET", inst+"//list"),
 		none("GET", inst+"/list//"),

@@ -24,6 +24,14 @@ func (r *request) fail(err error) {
 	switch naming.KindOf(err) {
 	case naming.KindInvalid:
 		status = fasthttp.StatusBadRequest
+	case naming.KindRejected:
+		if r.reportsClientErrors() {
+			status = fasthttp.StatusBadRequest
+		}
+	case naming.KindNotFound:
+		if r.reportsClientErrors() {
+			status = fasthttp.StatusNotFound
+		}
 	case naming.KindUnavailable:
 		// Nacos would keep the client waiting instead. On 503, clients try another server.
 		status, body = fasthttp.StatusServiceUnavailable, err.Error()
@@ -43,6 +51,13 @@ func (r *request) fail(err error) {
 	// Never HTML: the message may echo client input.
 	r.SetContentType(plainText)
 	r.SetBodyString(printable(body))
+}
+
+// reportsClientErrors reports whether a well-formed request that is rejected gets 400 or 404 instead
+// of 500. Later versions of Nacos corrected that for services and instances.
+func (r *request) reportsClientErrors() bool {
+	level := r.op.access
+	return (level == clientRead || level == clientWrite) && r.err == nil && r.dataModel == 0 && !r.usesV1Model()
 }
 
 // printable replaces invalid UTF-8 and control characters in client input.

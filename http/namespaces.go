@@ -28,13 +28,19 @@ func (r *request) listNamespaces() error {
 		}
 		return r.showNamespace(list, strings.TrimSpace(id))
 	}
-	b := append(r.begin(), `{"code":200,"message":null,"data":[{"namespace":"","namespaceShowName":"public","quota":200,"configCount":`+itoa(r.s.cfg.Configs.Count(""))+`,"type":0}`...)
-	for _, ns := range list {
-		b = wire.AppendString(append(b, `,{"namespace":`...), ns.ID)
-		b = wire.AppendString(append(b, `,"namespaceShowName":`...), ns.Name)
-		b = append(b, `,"quota":200,"configCount":`+itoa(r.s.cfg.Configs.Count(ns.ID))+`,"type":2}`...)
+	b := append(r.begin(), `{"code":200,"message":null,"data":[{"namespace":"","namespaceShowName":"public","quota":200,"configCount":`+itoa(r.s.cfg.Configs.Count(""))+`,"type":0`...)
+	if !r.is142() {
+		b = append(b, `,"namespaceDesc":null`...)
 	}
-	r.json(append(b, `]}`...))
+	for _, ns := range list {
+		b = wire.AppendString(append(b, `},{"namespace":`...), ns.ID)
+		b = wire.AppendString(append(b, `,"namespaceShowName":`...), ns.Name)
+		b = append(b, `,"quota":200,"configCount":`+itoa(r.s.cfg.Configs.Count(ns.ID))+`,"type":2`...)
+		if !r.is142() {
+			b = wire.AppendString(append(b, `,"namespaceDesc":`...), ns.Description)
+		}
+	}
+	r.json(append(b, `}]}`...))
 	return nil
 }
 

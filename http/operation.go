@@ -77,6 +77,7 @@ const (
 	heartbeat      // a write that usually changes nothing
 	removesService // a write after which the service is gone
 	probe          // a liveness or readiness probe
+	absentIn142    // not served by a node that runs as Nacos 1.4.2
 	exportsMetrics // see [Config].NoMetrics
 )
 

@@ -19,6 +19,7 @@ var (
 	opUpdateService         = op(namingArea, clientWrite, (*request).updateService)
 	opShowService           = op(namingArea, clientRead, (*request).showService)
 	opListServices          = op(namingArea, clientList, (*request).listServices)
+	opSelectorTypes         = op(namingArea, authenticated, (*request).selectorTypes)
 	opServiceNames          = op(namingArea, clientList, (*request).serviceNames).with(listsAll)
 	opListSubscribers       = op(namingArea, clientRead, (*request).listSubscribers)
 	opCatalogService        = op(namingArea, clientRead, (*request).catalogService).with(listsAll)
@@ -77,6 +78,7 @@ var (
 	opShowHistoryEntry = op(configArea, configRead, (*request).showHistoryEntry)
 	opListHistory      = op(configArea, configRead, (*request).listHistory).onConfigs((*request).searchedConfigs)
 	opShowChange       = op(configArea, configRead, (*request).showChange)
+	opSyncConfigs      = op(configArea, admin, (*request).syncConfigs)
 	opListConfigs      = op(configArea, configRead, (*request).listConfigs).onConfigs((*request).searchedConfigs)
 )
 
@@ -109,6 +111,7 @@ var (
 var (
 	opLiveness           = op(coreArea, public, (*request).liveness).with(probe)
 	opReadiness          = op(coreArea, public, (*request).readiness).with(probe)
+	opConsoleNotice      = op(coreArea, public, (*request).consoleNotice).with(absentIn142)
 	opServerState        = op(coreArea, public, (*request).serverState)
 	opShowProblems       = op(coreArea, authenticated, (*request).showProblems)
 	opListSamples        = op(coreArea, authenticated, (*request).listSamples)

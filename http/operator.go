@@ -2,6 +2,7 @@ package http
 
 import (
 	"context"
+	"fmt"
 	"strconv"
 	"sync"
 	"sync/atomic"
@@ -55,6 +56,12 @@ func (r *request) operatorMetrics() error {
 			m := r.s.cfg.Upgrade.UpgradeMetrics()
 			return ownedCounts{m.OwnServices1, m.OwnInstances1}
 		})
+		if !r.is142() {
+			c := r.s.clientCounts.get(countsTTL, r.s.countClients)
+			all := c.connections + c.ephemeral + c.persistent
+			b = fmt.Appendf(b, `,"clientCount":%d,"connectionBasedClientCount":%d,"ephemeralIpPortClientCount":%d,"persistentIpPortClientCount":%d,"responsibleClientCount":%d`,
+				all, c.connections, c.ephemeral, c.persistent, all)
+		}
 		l := readLoad()
 		b = strconv.AppendInt(append(b, `,"raftNotifyTaskCount":0,"responsibleServiceCount":`...), int64(owned.services), 10)
 		b = strconv.AppendInt(append(b, `,"responsibleInstanceCount":`...), int64(owned.instances), 10)

@@ -7,9 +7,11 @@ import (
 	"encoding/json"
 	"fmt"
 	"io"
+	"maps"
 	"os"
 	"reflect"
 	"regexp"
+	"slices"
 	"strings"
 	"testing"
 
@@ -37,8 +39,7 @@ var configDifferences = map[string][]string{
 	"different error messages for invalid parameters":                  {"export-without-ids", "import-bad-policy", "import-no-file"},
 	"the capacity API works; in Nacos with Derby it fails":             {"capacity-group", "capacity-set-none", "capacity-set"},
 	"there is no address server":                                       {"health"},
-	"server-to-server API of Nacos":                                    {"comm-configWatchers", "comm-watcherConfigs", "ops-localCache", "metrics-current", "metrics-cluster"},
-	"log levels are set elsewhere":                                     {"ops-log"},
+	"server-to-server API of Nacos":                                    {"comm-configWatchers", "comm-watcherConfigs", "metrics-current", "metrics-cluster"},
 	"there is no SQL endpoint":                                         {"ops-derby", "ops-derby-group-capacity", "ops-derby-history", "ops-derby-tags", "ops-derby-bad-sql", "ops-derby-write"},
 	"there are no aggregated configs":                                  {"aggr-single-publish-refused"},
 	"an unsupported method gets 405":                                   {"method-put"},
@@ -218,12 +219,19 @@ func mapIDs(want, have any, ids map[string]string) {
 	}
 }
 
+// laterFields were added by Nacos after 2.0.3.
+var laterFields = []string{"encryptedDataKey", "namespaceDesc", "publishType", "grayName", "extInfo"}
+
 // diffJSON describes the first difference between two JSON values, or returns "". It ignores
 // timestamps and IDs.
 func diffJSON(at string, want, have any) string {
 	switch w := want.(type) {
 	case map[string]any:
 		h, ok := have.(map[string]any)
+		maps.DeleteFunc(h, func(k string, _ any) bool {
+			_, recorded := w[k]
+			return !recorded && slices.Contains(laterFields, k)
+		})
 		if !ok || len(h) != len(w) {
 			return at + ": fields differ"
 		}

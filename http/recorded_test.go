@@ -36,6 +36,8 @@ var authDifferences = map[int]int{
 	10: 405,
 	// Username and password take precedence over a token in the same request.
 	12: 403,
+	// As in later versions, accessToken may be a header, and namespaces have a description.
+	17: 200, 88: 200, 102: 200,
 	// A token must expire.
 	25: 403,
 	// Empty usernames and passwords are rejected.

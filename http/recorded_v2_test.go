@@ -397,7 +397,7 @@ var v2Differences = map[string][]string{
 		"ops.raft: transferLeader to itself",
 	},
 	"permissions follow the v1 API: Nacos's open routes need a login, and reads need no administrator": {
-		"signin: prometheus by namespace without anything (open)", "signin: prometheus by service without anything (open)",
+		"signin: prometheus with a token", "signin: prometheus by namespace without anything (open)", "signin: prometheus by service without anything (open)",
 		"signin: namespace.list without a token (open)", "signin: namespace.get, reader of dev", "signin: client.list, reader of dev",
 		"signin: cluster.self, reader of dev", "signin: cluster.self.health with a wrong identity", "signin: ops.ids without a token (open)",
 		"signin: operator.switches without a token (open)", "signin: instance.statuses without a token (open)",

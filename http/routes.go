@@ -77,6 +77,7 @@ func v1Rows() []row {
 		{get, "/v1/ns/service/list", opListServices},
 		{get, "/v1/ns/service/names", opServiceNames},
 		{get, "/v1/ns/service/subscribers", opListSubscribers},
+		{get, "/v1/ns/service/selector/types", opSelectorTypes.with(absentIn142)},
 
 		{get, "/v1/ns/catalog/service", opCatalogService},
 		{get, "/v1/ns/catalog/services", opCatalogServices},
@@ -117,6 +118,8 @@ func v1Rows() []row {
 		row{get, "/v1/console/health/liveness", opLiveness},
 		row{get, "/v1/console/health/readiness", opReadiness},
 		row{get, "/v1/console/server/state", opServerState},
+		row{get, "/v1/console/server/announcement", opConsoleNotice},
+		row{get, "/v1/console/server/guide", opConsoleNotice},
 		row{get, "/v1/console/troubles", opShowProblems},
 		row{get, "/v1/console/figures", opListSamples},
 		row{get, "/v1/console/clients", opShowClients},

@@ -167,7 +167,7 @@ func (r *scenarioRunner) request(request string) {
 }
 
 // Response fields that vary between runs.
-var volatileFields = regexp.MustCompile(`"(accessToken|lastRefTime|timestamp|cpu|load|mem|at|lastModified)":("[^"]*"|[-\d.E]+)`)
+var volatileFields = regexp.MustCompile(`"(accessToken|lastRefTime|timestamp|cpu|load|mem|at|lastModified|createdTime|lastModifiedTime)":("[^"]*"|[-\d.E]+)`)
 
 // normalize zeroes the fields that vary between runs.
 func normalize(body string) string {

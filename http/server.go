@@ -128,7 +128,7 @@ func (s *Server) newFastServer(handler fasthttp.RequestHandler) *fasthttp.Server
 
 // serves reports whether a route is enabled by the Config.
 func (s *Server) serves(rt route) bool {
-	if rt.api.version >= 3 && s.is142 {
+	if s.is142 && (rt.api.version >= 3 || rt.is(absentIn142)) {
 		return false
 	}
 	if rt.is(exportsMetrics) {

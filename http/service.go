@@ -80,6 +80,8 @@ func (r *request) selector() naming.Selector {
 	return sel
 }
 
+func (r *request) selectorTypes() error { return r.result([]string{"label", "none"}) }
+
 func (r *request) showService() error {
 	key := r.springKey()
 	if r.err != nil {
@@ -88,6 +90,9 @@ func (r *request) showService() error {
 	v, err := r.viewOrNotFound(key, naming.NotFound("service %s is not found!", key.Grouped()))
 	if err != nil {
 		return err
+	}
+	if v == nil && r.dataModel == 0 { // Nacos 2.0.3 alone makes up a service
+		return r.serviceNotFound(key, nil)
 	}
 	r.json(wire.AppendService(r.begin(), key, v, r.usesV1Model()))
 	return nil

@@ -42,9 +42,13 @@ func (r *request) respondHistoryEntryV2(param string, find func(group, dataID st
 	if p == nil {
 		return r.marshal(nil)
 	}
+	return r.marshal(fullHistoryResponseV2Of(p))
+}
+
+func fullHistoryResponseV2Of(p *configs.HistoryEntry) historyResponseV2 {
 	resp := historyResponseV2Of(p)
 	resp.historyResponse = fullHistoryResponseOf(p)
-	return r.marshal(resp)
+	return resp
 }
 
 // configVersion is one version of a config in the history.

@@ -104,7 +104,7 @@ func v3SharedRows() []row {
 		{get, "/ns/service", opShowService.by((*request).showServiceV3)},
 		{get, "/ns/service/list", opCatalogServices.by((*request).listServicesV3)},
 		{get, "/ns/service/subscribers", opListSubscribers.by((*request).listSubscribersV3)},
-		{get, "/ns/service/selector/types", op(namingArea, authenticated, constant([]string{"label", "none"}))},
+		{get, "/ns/service/selector/types", opSelectorTypes},
 
 		{post, "/cs/config", opPublishConfig.rejecting(codeBadParameter)},
 		{deleteAny, "/cs/config", opRemoveConfig.rejecting(codeBadParameter)},
@@ -168,7 +168,7 @@ func v3AdminRows() []row {
 		{post, "/cs/capacity", opSetCapacity},
 		{get, "/cs/metrics/ip", notServed(noClientCaches)},
 		{get, "/cs/metrics/cluster", notServed(noClientCaches)},
-		{post, "/cs/ops/localCache", op(configArea, admin, (*request).syncConfigs)},
+		{post, "/cs/ops/localCache", opSyncConfigs},
 		{put, "/cs/ops/log", opSetCoreLogLevel.by((*request).setLogLevel)},
 		{get, "/cs/ops/derby", notServed(noDerby)},
 		{post, "/cs/ops/derby/import", notServed(noDerby)},

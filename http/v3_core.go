@@ -3,7 +3,6 @@ package http
 import (
 	"cmp"
 	"context"
-	"slices"
 	"strconv"
 	"strings"
 
@@ -22,7 +21,7 @@ func (r *request) serverStateV3() error {
 	}
 	return r.marshal(map[string]any{
 		"version": c.Version, "startup_mode": mode, "function_mode": orNull(c.Functions), "server_port": itoa(c.Members.Self().Port),
-		"auth_system_type": "nacos", "auth_enabled": strconv.FormatBool(r.authRequired()), "login_page_enabled": strconv.FormatBool(r.authRequired()),
+		"auth_system_type": c.Access.SystemType(), "auth_enabled": strconv.FormatBool(r.authRequired()), "login_page_enabled": strconv.FormatBool(r.authRequired()),
 		"auth_admin_request": strconv.FormatBool(r.authRequired() && !c.Access.Accounts().HasAdmin()),
 		"console_ui_enabled": strconv.FormatBool(!c.NoConsole), "maxContent": itoa(c.Limits.Content),
 	})
@@ -115,13 +114,10 @@ func (r *request) createFirstAdminV3() error {
 	return r.marshal(map[string]string{"username": r.springOr("username", "nacos"), "password": r.springString("password")})
 }
 
-// hasPermissionV3 reports whether a role already has a permission.
 func (r *request) hasPermissionV3() error {
-	want := r.permission()
+	has := r.hasPermission()
 	if r.err != nil {
 		return r.err
 	}
-	return r.respondBool(slices.ContainsFunc(r.s.cfg.Access.Accounts().Tables().Permissions, func(p auth.Permission) bool {
-		return p.Role == want.Role && p.Resource == want.Resource && (p.Action == want.Action || p.Action == "rw")
-	}))
+	return r.respondBool(has)
 }

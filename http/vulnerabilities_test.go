@@ -41,7 +41,7 @@ func TestKnownVulnerabilities(t *testing.T) {
 		{"a permission on one object, a change of another", "POST /v1/ns/instance?serviceName=OTHER@@s&groupName=MINE&namespaceId=ns2&ip=1.1.1.1&port=80", accesstest.Plain, nil, 403},
 		{"the same in a batch", "PUT /v1/ns/instance/metadata/batch?serviceName=OTHER@@s&groupName=MINE&namespaceId=ns2&metadata=a%3Db", accesstest.Plain, nil, 403},
 		{"a change of the permitted object succeeds", "POST /v1/ns/instance?serviceName=MINE@@s&groupName=OTHER&namespaceId=ns2&ip=1.1.1.1&port=80", accesstest.Plain, nil, 200},
-		{"an admin token in a cookie or any other header", "GET " + users, "", []string{"accessToken: {admin}", "Cookie: accessToken={admin}"}, 403},
+		{"an admin token in a cookie or any other header", "GET " + users, "", []string{"X-Token: {admin}", "Cookie: accessToken={admin}"}, 403},
 	} {
 		r, token := authRig(t, nil)
 		r.from = remoteAddr

@@ -14,7 +14,7 @@ info:
     (`--as-version 1.4.2`) responds like Nacos 1.4.2: those forms are among the schemas.
 
     A request without permission gets 403, with the reason in `message`. `docs/authentication.md` describes authentication and permissions.
-    A token goes into the header `Authorization: Bearer …` or the parameter `accessToken`.
+    A token goes into the header `Authorization: Bearer …`, or a parameter or header named `accessToken`.
 servers:
 - url: http://localhost:8848/nacos
 tags:
@@ -154,6 +154,7 @@ paths:
               schema: {type: string}
               example: ok
         '400': {$ref: '#/components/responses/Invalid'}
+        '404': {$ref: '#/components/responses/NotFound'}
         '500': {$ref: '#/components/responses/Refused'}
         '503': {$ref: '#/components/responses/Unavailable'}
     get:
@@ -174,6 +175,7 @@ paths:
             application/json:
               schema: {$ref: '#/components/schemas/InstanceDetail'}
         '400': {$ref: '#/components/responses/Invalid'}
+        '404': {$ref: '#/components/responses/NotFound'}
         '500': {$ref: '#/components/responses/Refused'}
         '503': {$ref: '#/components/responses/Unavailable'}
   /v1/ns/instance/list:
@@ -464,6 +466,20 @@ paths:
         '400': {$ref: '#/components/responses/Invalid'}
         '500': {$ref: '#/components/responses/Refused'}
         '503': {$ref: '#/components/responses/Unavailable'}
+  /v1/ns/service/selector/types:
+    get:
+      operationId: selectorTypes
+      tags: [services]
+      summary: Lists the types of selectors.
+      responses:
+        '200':
+          description: Success.
+          content:
+            application/json:
+              schema: {type: object}
+        '400': {$ref: '#/components/responses/Invalid'}
+        '500': {$ref: '#/components/responses/Refused'}
+        '503': {$ref: '#/components/responses/Unavailable'}
   /v1/ns/service/subscribers:
     get:
       operationId: listSubscribers
@@ -510,6 +526,7 @@ paths:
             application/json:
               schema: {$ref: '#/components/schemas/CatalogService'}
         '400': {$ref: '#/components/responses/Invalid'}
+        '404': {$ref: '#/components/responses/NotFound'}
         '500': {$ref: '#/components/responses/Refused'}
         '503': {$ref: '#/components/responses/Unavailable'}
   /v1/ns/catalog/services:
@@ -595,6 +612,7 @@ paths:
                 required: [list, count]
                 additionalProperties: false
         '400': {$ref: '#/components/responses/Invalid'}
+        '404': {$ref: '#/components/responses/NotFound'}
         '500': {$ref: '#/components/responses/Refused'}
         '503': {$ref: '#/components/responses/Unavailable'}
   /v1/ns/catalog/rt/service:
@@ -2139,6 +2157,7 @@ paths:
       operationId: listPermissions
       tags: [accounts]
       summary: Lists permissions.
+      description: With `role`, `resource` and `action` instead of a page, `data` says whether the role has that permission.
       parameters:
       - name: pageNo
         in: query
@@ -2325,7 +2344,7 @@ paths:
         only if its current content has that MD5.
 
         `import=true` publishes the configs of the archive in the form field `file` to the namespace `namespace`.
-        `unrecognizedData` lists the files that cannot be imported, with reasons. `clone=true` copies the configs
+        `unrecognizedData` lists the files that cannot be imported (`itemName`, `reason`). `clone=true` copies the configs
         listed in the body, `[{"cfgId":"1"}]`, to `tenant`; `dataId` and `group` rename them.
       parameters:
       - {$ref: '#/components/parameters/dataId'}
@@ -2670,6 +2689,53 @@ paths:
         '400': {$ref: '#/components/responses/Invalid'}
         '500': {$ref: '#/components/responses/Refused'}
         '503': {$ref: '#/components/responses/Unavailable'}
+  /v1/cs/history/configs:
+    get:
+      operationId: namespaceConfigs
+      tags: [configurations]
+      summary: Lists the configs of a namespace, without their content.
+      parameters:
+      - {name: tenant, in: query, required: true, schema: {type: string}, example: public, description: The namespace.}
+      responses:
+        '200':
+          description: Success.
+          content:
+            application/json:
+              schema: {type: array, items: {type: object}}
+        '400': {$ref: '#/components/responses/Invalid'}
+        '500': {$ref: '#/components/responses/Refused'}
+        '503': {$ref: '#/components/responses/Unavailable'}
+  /v1/cs/ops/localCache:
+    post:
+      operationId: syncConfigs
+      tags: [configurations]
+      summary: Responds once this node serves every acknowledged change.
+      responses:
+        '200':
+          description: Success.
+          content:
+            text/plain:
+              schema: {type: string}
+        '400': {$ref: '#/components/responses/Invalid'}
+        '500': {$ref: '#/components/responses/Refused'}
+        '503': {$ref: '#/components/responses/Unavailable'}
+  /v1/cs/ops/log:
+    put:
+      operationId: setConfigLogLevel
+      tags: [configurations]
+      summary: Sets the level of a log on this node, until it restarts.
+      parameters:
+      - {name: logName, in: query, required: true, schema: {type: string}, example: core, description: Unknown names are ignored.}
+      - {name: logLevel, in: query, required: true, schema: {type: string}, example: INFO, description: The level.}
+      responses:
+        '200':
+          description: Success.
+          content:
+            text/plain:
+              schema: {type: string}
+        '400': {$ref: '#/components/responses/Invalid'}
+        '500': {$ref: '#/components/responses/Refused'}
+        '503': {$ref: '#/components/responses/Unavailable'}
   /v1/cs/capacity:
     get:
       operationId: configCapacity
@@ -2929,12 +2995,40 @@ paths:
                   function_mode: {type: [string, 'null'], description: 'Enabled function: `naming`, `config`, or null for both.'}
                   auth_enabled: {type: string, enum: ['true', 'false'], description: Whether authentication is enabled.}
                   auth_admin_request: {type: string, enum: ['true', 'false'], description: Whether the first administrator has yet to be created.}
+                  startup_mode: {type: string, enum: [standalone, cluster]}
+                  server_port: {type: string}
+                  auth_system_type: {type: string, enum: [nacos, ldap]}
+                  login_page_enabled: {type: string, enum: ['true', 'false']}
+                  console_ui_enabled: {type: string, enum: ['true', 'false']}
+                  maxContent: {type: string, description: Maximum size of a config's content in bytes.}
                   token_valid: {type: string, enum: ['true', 'false'], description: 'With `checks`: whether the request has a valid token.'}
                   default_password: {type: string, enum: ['true', 'false', unknown], description: 'With `checks`: whether the user `nacos` has the default password.'}
                   default_token_key: {type: string, enum: ['true', 'false', unknown], description: 'With `checks`: whether the default token key of Nacos is accepted.'}
                   bridge: {type: string, description: Id of this server's bridge to a remote server. Omitted if there is none.}
                 required: [version, standalone_mode, function_mode, auth_enabled, auth_admin_request]
                 additionalProperties: false
+  /v1/console/server/announcement:
+    get:
+      operationId: consoleAnnouncement
+      tags: [console]
+      summary: Returns an empty announcement, for Nacos's console.
+      responses:
+        '200':
+          description: Success.
+          content:
+            application/json:
+              schema: {type: object}
+  /v1/console/server/guide:
+    get:
+      operationId: consoleGuide
+      tags: [console]
+      summary: Returns an empty guide, for Nacos's console.
+      responses:
+        '200':
+          description: Success.
+          content:
+            application/json:
+              schema: {type: object}
   /v1/console/troubles:
     get:
       operationId: showTroubles
@@ -7429,11 +7523,16 @@ components:
       example: DEFAULT
   responses:
     Invalid:
-      description: A parameter is missing or malformed.
+      description: A parameter is missing or malformed, or the request breaks a rule for services and instances.
       content:
         text/plain:
           schema: {type: string}
           example: 'caused: Param ''serviceName'' is required.;'
+    NotFound:
+      description: The service or instance does not exist. In 1.x mode the status is 500.
+      content:
+        text/plain:
+          schema: {type: string}
     Refused:
       description: The request was rejected, or the resource does not exist.
       content:
@@ -8267,6 +8366,11 @@ components:
         subscribeCount: {type: integer}
         raftNotifyTaskCount: {type: integer}
         responsibleServiceCount: {type: integer}
+        clientCount: {type: integer}
+        connectionBasedClientCount: {type: integer}
+        ephemeralIpPortClientCount: {type: integer}
+        persistentIpPortClientCount: {type: integer}
+        responsibleClientCount: {type: integer}
         responsibleInstanceCount: {type: integer}
         cpu: {type: number}
         load: {type: number}
@@ -8421,7 +8525,7 @@ components:
         quota: {type: integer}
         configCount: {type: integer}
         type: {type: integer}
-        namespaceDesc: {type: string}
+        namespaceDesc: {type: [string, 'null']}
       required: [namespace, namespaceShowName, quota, configCount, type]
       additionalProperties: false
     Namespaces:

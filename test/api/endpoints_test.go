@@ -192,7 +192,7 @@ func (tb *table) run(t *testing.T, edition, addr string) {
 			}
 			continue
 		}
-		if path, query, ok := strings.Cut(target, "?"); ok && method != "GET" && query != "" && a.Code >= 400 && a.Code != 501 {
+		if path, query, ok := strings.Cut(target, "?"); ok && method != "GET" && query != "" && a.Code >= 400 && !strings.Contains(a.Body, `"timestamp"`) {
 			if b := send(t, addr, method, "/nacos"+path, query); b != a { // the request had no effect, so it can be repeated
 				t.Errorf("%s, %s: %s %s:\nas a form %v\nas a query %v", tb.file, r.route, r.kind, r.request, b, a)
 			}

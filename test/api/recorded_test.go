@@ -42,6 +42,7 @@ type difference struct {
 
 var differences = []difference{
 	{what: "count of a list of services", why: "the total, as in other versions; 2.0.3 returns the page size", v203: "lists 7 10 12"},
+	{what: "an unknown service", why: "not found, as in other versions; 2.0.3 returns an empty one", v203: "services 6 16 44 45 63"},
 	{what: "negative page size", why: "returns an empty page instead of failing", both: "lists 11"},
 	{what: "catalog page past the end", why: "empty; Nacos shows all, or one", both: "lists 45 46 47 49"},
 	{what: "services of other recordings", why: "the recorded server already had some", v142: "accept 14", v203: "accept 17, lists 31 55"},
@@ -105,6 +106,9 @@ func TestRecordedResponses(t *testing.T) {
 			known := knownDifferences(version)
 			for _, r := range readRecorded(t, version) {
 				got := replay(t, s.Addr, r)
+				if version == "2.0.3" && r.Status == 500 && (got.Code == 400 || got.Code == 404) && got.Body == r.Answer {
+					r.Status = got.Code // corrected in later versions; testdata/endpoints has the statuses
+				}
 				bad, d := diffRecorded(r, got), known[r.String()]
 				delete(known, r.String())
 				switch {
@@ -191,7 +195,9 @@ func normalize(v any) any {
 	switch v := v.(type) {
 	case map[string]any:
 		for name, x := range v {
-			if volatileFields[name] || name == "checksum" {
+			if name == "namespaceDesc" && x == nil { // added in Nacos 2.1
+				delete(v, name)
+			} else if volatileFields[name] || name == "checksum" {
 				v[name] = nil
 			} else {
 				v[name] = normalize(x)

@@ -146,7 +146,7 @@ func TestHealthCheckers(t *testing.T) {
 	if code, body := health("none", closedPort); code != http.StatusOK || body != "ok" {
 		t.Errorf("setting the health of an unchecked instance: %d %s", code, body)
 	}
-	if code, body := health("tcp", closedPort); code != http.StatusInternalServerError || body != "caused: health check is still working, service: DEFAULT_GROUP@@tcp, cluster: DEFAULT;" {
+	if code, body := health("tcp", closedPort); code != http.StatusBadRequest || body != "caused: health check is still working, service: DEFAULT_GROUP@@tcp, cluster: DEFAULT;" {
 		t.Errorf("setting the health of a checked instance: %d %s", code, body)
 	}
 

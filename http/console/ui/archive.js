@@ -20,7 +20,7 @@ export const policyField = () => ({ name: 'policy', label: t('If a configuration
 
 // showImportResult reports the outcome of an import or clone.
 export function showImportResult({ succCount, failData = [], skipData = [], unrecognizedData = [] }, title) {
-  const notImported = [...failData, ...skipData].map(c => c.dataId).concat(unrecognizedData.map(u => translateMessage(u.itemName)))
+  const notImported = [...failData, ...skipData].map(c => c.dataId).concat(unrecognizedData.map(u => translateMessage(u.reason ? `${u.itemName}: ${u.reason}` : u.itemName)))
   refresh()
   openDialog({ title: title(number(succCount)), text: notImported.length > 0 && t('Not imported: {names}', { names: notImported.join(', ') }), action: t('Close'), run: () => {} })
 }

@@ -24,6 +24,14 @@ const directoryPrefix = "LDAP_"
 // clients send the password with every request.
 const directoryCacheTTL = time.Minute
 
+// SystemType returns Nacos's name for the kind of login: nacos or ldap.
+func (c *Control) SystemType() string {
+	if c.cfg.Directory != nil {
+		return "ldap"
+	}
+	return "nacos"
+}
+
 // localUser returns the user whose stored password applies to a name, or the zero User. It never
 // applies to directory users, for whom Nacos stores a well-known one.
 func (c *Control) localUser(accounts *auth.Accounts, name string) auth.User {

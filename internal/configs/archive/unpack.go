@@ -22,13 +22,24 @@ var (
 	ErrBadMetadata = errors.New("the metadata in the file is invalid")
 )
 
+// Skipped is a file that is not imported. Reason is empty if Name is one of Nacos's messages, which
+// include it.
+type Skipped struct{ Name, Reason string }
+
+func (s Skipped) String() string {
+	if s.Reason == "" {
+		return s.Name
+	}
+	return s.Name + ": " + s.Reason
+}
+
 // Unpack reads the configs in an archive as requests to publish them in a namespace. It accepts
 // exports of Nacos 1.4 to 3.x and of [Packer], even if they were repacked. skipped lists each file
 // that is not a valid config, with the reason; junk files such as .DS_Store are ignored silently.
 //
 // It fails with [ErrNoArchive], with [ErrBadMetadata] (skipped has the reason, if known), or with
 // kind [naming.KindRejected] if the archive is too large or contains several exports.
-func Unpack(data []byte, namespace string) (list []*configs.Publish, skipped []string, err error) {
+func Unpack(data []byte, namespace string) (list []*configs.Publish, skipped []Skipped, err error) {
 	files, err := readArchive(data)
 	if err != nil {
 		return nil, nil, err
@@ -44,7 +55,7 @@ func Unpack(data []byte, namespace string) (list []*configs.Publish, skipped []s
 		name = strings.ReplaceAll(name, escapedDot, ".")
 		switch {
 		case !inside:
-			u.skip(f, f.name)
+			u.skip(f, Skipped{f.name, "is outside the folder of the export"})
 		case name == newMetadata:
 			meta = f
 		case name == oldMetadata:
@@ -114,13 +125,13 @@ type unpacker struct {
 	files     map[string]*file // by group/dataId
 	names     []string         // keys of files, in archive order
 	list      []*configs.Publish
-	skipped   []string
+	skipped   []Skipped
 }
 
 // skip reports a file as skipped, unless it is junk.
-func (u *unpacker) skip(f *file, reason string) {
+func (u *unpacker) skip(f *file, s Skipped) {
 	if !f.isJunk() {
-		u.skipped = append(u.skipped, reason)
+		u.skipped = append(u.skipped, s)
 	}
 }
 
@@ -145,23 +156,24 @@ func (u *unpacker) readNew(f *file) error {
 		err = yaml.Unmarshal([]byte(f.content), &m)
 	}
 	if err != nil {
-		u.skipped = []string{newMetadata + ": " + err.Error()}
+		u.skipped = []Skipped{{newMetadata, err.Error()}}
 	}
 	if err != nil || len(m.Metadata) == 0 {
 		return ErrBadMetadata
 	}
 	added := map[string]bool{}
-	var missing, unknown []string
+	var missing []Skipped
+	var unknown []string
 	for i, d := range m.Metadata {
 		name := d.Group + "/" + d.DataID
 		if d.Group == "" || d.DataID == "" {
-			u.skipped = append(u.skipped, fmt.Sprintf("%s: entry %d has no group or no dataId", newMetadata, i+1))
+			u.skipped = append(u.skipped, Skipped{newMetadata, fmt.Sprintf("entry %d has no group or no dataId", i+1)})
 			continue
 		}
 		at := u.find(name)
 		switch {
 		case at == "":
-			missing = append(missing, "未在文件中找到: "+name)
+			missing = append(missing, Skipped{Name: "未在文件中找到: " + name})
 		case !added[at]:
 			u.add(at, &d)
 		}
@@ -174,12 +186,12 @@ func (u *unpacker) readNew(f *file) error {
 	}
 	for _, name := range u.names {
 		if !added[name] {
-			u.skip(u.files[name], "未在元数据中找到: "+name)
+			u.skip(u.files[name], Skipped{Name: "未在元数据中找到: " + name})
 		}
 	}
 	slices.Sort(unknown)
 	for _, field := range unknown {
-		missing = append(missing, fmt.Sprintf("%s: %s is not supported by this server", newMetadata, field))
+		missing = append(missing, Skipped{newMetadata, field + " is not supported by this server"})
 	}
 	u.skipped = append(u.skipped, missing...)
 	return nil
@@ -230,9 +242,9 @@ func (u *unpacker) addAll(apps map[string]string) {
 		switch {
 		case u.files[name].isJunk():
 		case !ok:
-			u.skipped = append(u.skipped, name+": is not in a folder named after its group")
+			u.skipped = append(u.skipped, Skipped{name, "is not in a folder named after its group"})
 		case strings.Contains(dataID, "/"):
-			u.skipped = append(u.skipped, name+": is in a nested folder; the path must be group/dataId")
+			u.skipped = append(u.skipped, Skipped{name, "is in a nested folder; the path must be group/dataId"})
 		default:
 			u.add(name, &metadataEntry{AppName: apps[legacyKey(group, dataID)], DataID: dataID, Group: group})
 		}
@@ -264,7 +276,7 @@ func (u *unpacker) add(name string, d *metadataEntry) {
 		err = p.Check()
 	}
 	if err != nil {
-		u.skipped = append(u.skipped, name+": "+err.Error())
+		u.skipped = append(u.skipped, Skipped{name, err.Error()})
 		return
 	}
 	u.list = append(u.list, p)

@@ -142,19 +142,19 @@ func TestInvalidFilesAreSkipped(t *testing.T) {
 				tt.change(h)
 			}
 		}), "")
-		if err != nil || describe(list) != "G/a.yml(yaml)=a: 1" || len(skipped) != 1 || !strings.HasPrefix(skipped[0], tt.want) {
+		if err != nil || describe(list) != "G/a.yml(yaml)=a: 1" || len(skipped) != 1 || !strings.HasPrefix(skipped[0].String(), tt.want) {
 			t.Errorf("%s: %s, skipped %q, %v", tt.name, describe(list), skipped, err)
 		}
 	}
-	if list, skipped, err := Unpack(zipped(t, entries{"e/notes.txt", "x", "e/G/a", "1", "e/G/b", "2"}, nil), ""); err != nil || describe(list) != "G/a(text)=1; G/b(text)=2" || len(skipped) != 1 || !strings.HasPrefix(skipped[0], "notes.txt: is not in a folder") {
+	if list, skipped, err := Unpack(zipped(t, entries{"e/notes.txt", "x", "e/G/a", "1", "e/G/b", "2"}, nil), ""); err != nil || describe(list) != "G/a(text)=1; G/b(text)=2" || len(skipped) != 1 || !strings.HasPrefix(skipped[0].String(), "notes.txt: is not in a folder") {
 		t.Errorf("a folder with a note in it: %s, skipped %q, %v", describe(list), skipped, err)
 	}
 	meta := "metadata:\n- {dataId: a, group: G, colour: red}\n- {dataId: b}\n- {dataId: c, group: G}\n"
-	want := []string{".metadata.yml: entry 2 has no group or no dataId", "未在元数据中找到: G/d", "未在文件中找到: G/c", ".metadata.yml: colour is not supported by this server"}
+	want := []Skipped{{".metadata.yml", "entry 2 has no group or no dataId"}, {Name: "未在元数据中找到: G/d"}, {Name: "未在文件中找到: G/c"}, {".metadata.yml", "colour is not supported by this server"}}
 	if list, skipped, err := Unpack(zipped(t, entries{"G/a", "1", "G/d", "2", ".metadata.yml", meta}, nil), ""); err != nil || describe(list) != "G/a(text)=1" || !slices.Equal(skipped, want) {
 		t.Errorf("%s, skipped %q, %v", describe(list), skipped, err)
 	}
-	if _, skipped, err := Unpack(zipped(t, entries{"G/a", "1", ".metadata.yml", "metadata:\n - a\n- b"}, nil), ""); !errors.Is(err, ErrBadMetadata) || len(skipped) != 1 || !strings.Contains(skipped[0], "line") {
+	if _, skipped, err := Unpack(zipped(t, entries{"G/a", "1", ".metadata.yml", "metadata:\n - a\n- b"}, nil), ""); !errors.Is(err, ErrBadMetadata) || len(skipped) != 1 || !strings.Contains(skipped[0].String(), "line") {
 		t.Errorf("invalid YAML: %q, %v", skipped, err)
 	}
 	if _, _, err := Unpack(zipped(t, entries{"dev/.metadata.yml", metadataYAML, "prod/.metadata.yml", metadataYAML}, nil), ""); naming.KindOf(err) != naming.KindRejected || !strings.Contains(err.Error(), "dev/ and prod/") {
