@@ -17,7 +17,7 @@ import (
 type configName struct {
 	Group  string `json:"group"`
 	DataID string `json:"dataId"`
-	Tenant string `json:"tenant,omitempty"`
+	Tenant string `json:"tenant"`
 }
 
 func (n configName) key() configs.Key { return configs.NewKey(n.Tenant, n.Group, n.DataID) }
@@ -71,7 +71,7 @@ func (c *client) queryConfig(_ context.Context, r *request) (response, error) {
 		c.fetched(key, found)
 	}
 	if found == nil {
-		return response{ErrorCode: codeNoConfig, Message: "config data not exist", configQueryFields: &configQueryFields{}}, nil
+		return response{ErrorCode: codeNoConfig, Message: "config data not exist", configQueryFields: &configQueryFields{Tag: r.Tag}}, nil
 	}
 	q := &configQueryFields{Content: found.Content, ContentType: found.Type, MD5: found.MD5, Modified: found.Modified, Beta: found.Variant == configs.Beta, DataKey: &found.EncryptedDataKey}
 	if caller.Tag == "" {

@@ -17,7 +17,7 @@ import (
 var knownDifferences = map[string]string{
 	"grpc-03": "encryptedDataKey is stored",
 	"grpc-04": "public is the public namespace, whatever it is called",
-	"grpc-07": "an empty namespace is left out, which is the same to clients",
+	"grpc-07": "a null namespace is returned as an empty one",
 	"grpc-08": "a failed CAS is reported; Nacos on Derby drops the change and reports success",
 	"grpc-09": "encryptedDataKey is stored",
 	"grpc-13": "there is no such namespace",

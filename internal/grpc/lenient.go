@@ -4,6 +4,7 @@ import (
 	"bytes"
 	"encoding/json"
 	"errors"
+	"math"
 	"reflect"
 	"strconv"
 	"strings"
@@ -85,12 +86,14 @@ func coerceScalar(value any, text string, to reflect.Kind) any {
 		return value
 	case text == "":
 		return nil
-	case to == reflect.Bool:
-		if b, err := strconv.ParseBool(text); err == nil {
-			return b
-		}
+	case to == reflect.Bool && err == nil:
+		return number != 0
+	case to == reflect.Bool && (strings.EqualFold(text, "true") || strings.EqualFold(text, "false")):
+		return strings.EqualFold(text, "true")
+	case to == reflect.Int && err == nil:
+		return math.Trunc(number) // marshaled without a fraction
 	case err == nil:
-		return number // a whole number is marshaled without a fraction
+		return number
 	}
 	return value
 }
