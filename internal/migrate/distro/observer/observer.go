@@ -200,7 +200,10 @@ func (o *Observer) updatePeers(peers []Peer) {
 			if old.Address != peer.Address {
 				continue
 			}
-			o.javaRestarted = o.javaRestarted || peer.Kind == Java && old.Kind == Down // an unresponsive node may never have stopped
+			// An unresponsive node may never have stopped, but a starting one is unresponsive too.
+			stopped := old.Kind == Down || old.starting
+			peers[i].starting = stopped && peer.Kind == Unresponsive
+			o.javaRestarted = o.javaRestarted || stopped && peer.Kind == Java
 			if peer.Kind != old.Kind && (peer.Kind == Java || old.Kind == Java) {
 				o.Logger.Info("a Java node came up or went down", "address", peer.Address, "found", peer.Kind, "before", old.Kind)
 			}

@@ -18,6 +18,7 @@ import (
 	"nactor/internal/migrate/distro/distrotest"
 	"nactor/internal/naming"
 	"nactor/internal/naming/namingtest"
+	"nactor/internal/wake"
 	"nactor/test/proctest"
 )
 
@@ -406,5 +407,25 @@ func TestDatums(t *testing.T) {
 	d, err := distro.ParseDatums(body)
 	if err != nil || len(d[key("s")]) != 1 {
 		t.Errorf("got %+v, %v", d, err)
+	}
+}
+
+// A starting Java node listens before it responds. That must not hide its restart.
+func TestRestartDetection(t *testing.T) {
+	for _, tc := range []struct {
+		kinds []Kind
+		want  bool
+	}{
+		{[]Kind{Down, Java}, true},
+		{[]Kind{Down, Unresponsive, Unresponsive, Java}, true},
+		{[]Kind{Java, Unresponsive, Java}, false},
+	} {
+		o := &Observer{Config: Config{Logger: slog.New(slog.DiscardHandler)}, wake: wake.New()}
+		for _, kind := range tc.kinds {
+			o.updatePeers([]Peer{{Address: "127.0.0.1:8848", Kind: kind}})
+		}
+		if o.javaRestarted != tc.want {
+			t.Errorf("%v: restarted is %t", tc.kinds, o.javaRestarted)
+		}
 	}
 }

@@ -31,6 +31,7 @@ type Peer struct {
 	Kind     Kind
 	LastSeen time.Time // last response of a Java node; zero if none since startup
 	upSince  time.Time // when the Java node began responding
+	starting bool      // unresponsive since it was down
 
 	// As reported by a Java node:
 	Version string // empty if not reported
