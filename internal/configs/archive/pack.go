@@ -24,7 +24,7 @@ const (
 // metadataEntry describes one config in the new format. Nacos supports tags since 3.0 and ignores
 // unknown fields; use, effect, schema and encryptedDataKey are Nactor's extensions.
 type metadataEntry struct {
-	AppName string         `yaml:"appName,omitempty"`
+	AppName string         `yaml:"appName"`
 	Tags    string         `yaml:"configTags,omitempty"`
 	DataID  string         `yaml:"dataId"`
 	Desc    string         `yaml:"desc,omitempty"`

@@ -184,6 +184,9 @@ func (u *unpacker) readNew(f *file) error {
 			}
 		}
 	}
+	if len(added) == 0 { // no entry names a config
+		return ErrBadMetadata
+	}
 	for _, name := range u.names {
 		if !added[name] {
 			u.skip(u.files[name], Skipped{Name: "未在元数据中找到: " + name})

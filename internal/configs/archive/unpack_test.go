@@ -157,6 +157,9 @@ func TestInvalidFilesAreSkipped(t *testing.T) {
 	if _, skipped, err := Unpack(zipped(t, entries{"G/a", "1", ".metadata.yml", "metadata:\n - a\n- b"}, nil), ""); !errors.Is(err, ErrBadMetadata) || len(skipped) != 1 || !strings.Contains(skipped[0].String(), "line") {
 		t.Errorf("invalid YAML: %q, %v", skipped, err)
 	}
+	if _, skipped, err := Unpack(zipped(t, entries{"G/a", "1", ".metadata.yml", "metadata:\n- {group: G}"}, nil), ""); !errors.Is(err, ErrBadMetadata) || len(skipped) != 1 {
+		t.Errorf("no usable entry: %q, %v", skipped, err)
+	}
 	if _, _, err := Unpack(zipped(t, entries{"dev/.metadata.yml", metadataYAML, "prod/.metadata.yml", metadataYAML}, nil), ""); naming.KindOf(err) != naming.KindRejected || !strings.Contains(err.Error(), "dev/ and prod/") {
 		t.Errorf("two exports: %v", err)
 	}
