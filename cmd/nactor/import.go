@@ -1,12 +1,16 @@
 package main
 
 import (
+	"context"
+	"encoding/json"
 	"errors"
+	"iter"
 	"os"
 
 	"github.com/spf13/cobra"
 
 	"nactor/internal/backup"
+	"nactor/internal/migrate/bridge"
 	api "nactor/internal/nacosclient"
 )
 
@@ -45,13 +49,35 @@ Exits with 6 if some objects were skipped or rejected; the output lists them.`,
 			src := newClientWith(from, api.Options{RetryTimeout: retryTimeout, GRPCTLS: grpcTLS, Token: func() string { return sourceToken(from) }})
 			defer src.Close()
 			_, _ = src.State(cmd.Context()) // finds the context path; a failure recurs in the next request
-			return src.withLoginHint(m.run(cmd, src.Contents))
+			imported := &bridge.Imported{From: from}
+			err := m.run(cmd, func(ctx context.Context, kind backup.Kind) iter.Seq2[*backup.Object, error] {
+				return func(yield func(*backup.Object, error) bool) {
+					src.Contents(ctx, kind)(func(o *backup.Object, err error) bool {
+						if err == nil {
+							imported.Add(o)
+						}
+						return yield(o, err)
+					})
+				}
+			})
+			if !m.putOptions.DryRun {
+				recordImport(cmd.Context(), &m.server, imported)
+			}
+			return src.withLoginHint(err)
 		},
 	}
 	m.addFlags(c)
 	c.Flags().StringVar(&from, "from", "", "`address` of the source server")
 	c.Flags().BoolVar(&grpcTLS, "grpc-tls", false, "use TLS for the source server's gRPC port, which serves encrypted configs")
 	return c
+}
+
+// recordImport tells the server what a later bridge must not copy back. That is only a precaution,
+// and older releases reject it, so a failure is ignored.
+func recordImport(ctx context.Context, server *target, imported *bridge.Imported) {
+	if body, err := json.Marshal(map[string]any{"imported": imported}); err == nil && len(imported.Namespaces)+len(imported.Services) > 0 {
+		_, _ = newClientWith(server.address(), api.Options{}).PutJSON(ctx, bridgePath, body)
+	}
 }
 
 // sourceToken returns the token for the source server. It ignores NACTOR_TOKEN, so that the

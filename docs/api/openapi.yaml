@@ -7677,6 +7677,7 @@ components:
         namespaces: {type: array, items: {type: string}, description: Limits the bridge to these; `*` is a wildcard.}
         groups: {type: array, items: {type: string}}
         services: {type: array, items: {type: string}}
+        imported: {type: object, description: Sent by `nactor import` without other fields. Lists the namespaces and persistent instances that a later bridge must not copy back.}
         missing: {type: string, enum: [removed, lost], description: Sent without other fields. States what happened to configs that disappeared from the remote server all at once.}
     BridgeReport:
       type: object

@@ -80,14 +80,23 @@ const (
 	writeConcurrency = 64
 )
 
-// New returns a client for the server at "host:port" or a URL. It connects on the first request.
-func New(server string, o Options) *Client {
+// normalize returns the URL of the server at "host:port" or a URL, without /nacos.
+func normalize(server string) string {
 	server = strings.TrimSuffix(server, "/")
 	if !strings.Contains(server, "://") {
 		server = "http://" + server
 	}
-	server = strings.TrimSuffix(server, contextPath)
-	_, name, _ := strings.Cut(server, "://")
+	return strings.TrimSuffix(server, contextPath)
+}
+
+// ServerName returns the [Client.Name] for an address, which is the same however it is spelled.
+func ServerName(server string) string {
+	_, name, _ := strings.Cut(normalize(server), "://")
+	return name
+}
+
+// New returns a client for the server at "host:port" or a URL. It connects on the first request.
+func New(server string, o Options) *Client {
 	o.Timeout = cmp.Or(o.Timeout, 30*time.Second)
 	o.MaxResponse = cmp.Or(o.MaxResponse, 64<<20)
 	if o.HTTP == nil {
@@ -96,7 +105,7 @@ func New(server string, o Options) *Client {
 	// Following a redirect would turn a write into a GET, whose success would pass for the write's.
 	o.HTTP = new(*o.HTTP)
 	o.HTTP.CheckRedirect = func(*http.Request, []*http.Request) error { return http.ErrUseLastResponse }
-	return &Client{&endpoint{url: server, name: name}, o}
+	return &Client{&endpoint{url: normalize(server), name: ServerName(server)}, o}
 }
 
 // WithHeader returns a client that sends one more header. It shares c's connections.

@@ -202,15 +202,24 @@ func TestBridgeKeepsEarlierDeletions(t *testing.T) {
 		s.remote.PutConfig(dataID, "1")
 	}
 	s.remote.PutGray("gray", "beta", "withdrawn", "127.0.0.7")
-	s.run("import --only configurations --from "+s.remote.Addr, 6)
+	s.remote.PutNamespace("dropped", nacostest.Namespace{Name: "dropped"})
+	kept, in := nacostest.Service{Namespace: "public", Group: "DEFAULT_GROUP", Name: "kept"}, app(7)
+	in.Ephemeral = false
+	s.remote.RegisterPersistent(kept, in)
+	proctest.Eventually(t, proctest.Timeout, "the instance", func() bool { return s.remote.Listed(kept) != "" })
+	s.run("import --only namespaces,configurations,services --from "+s.remote.Addr, 6)
+	s.remote.PutNamespace("dropped", nacostest.Namespace{})
+	s.remote.DeregisterPersistent(kept, in)
+	proctest.Eventually(t, proctest.Timeout, "no instance", func() bool { return s.remote.Listed(kept) == "" })
 	s.remote.RemoveConfig("there", false)
 	s.remote.PutGray("gray", "beta", "", "")
 	s.remove("here")
 	writes := s.remote.ConfigWrites()
 	s.registerLocal(1)
 	s.start()
-	want := []string{"config public/g/here: only on the remote server", "config public/g/there: only on this server", "public/g/gray, release beta: only on this server"}
-	s.awaitStatus(want[2])
+	want := []string{"config public/g/here: only on the remote server", "config public/g/there: only on this server", "public/g/gray, release beta: only on this server",
+		"namespace dropped: only on this server", "kept 127.0.1.7:80: only on this server"}
+	s.awaitStatus(want[4])
 	s.run("bridge stop", 1, append(want, "keeps running")...)
 	if status, _, _ := s.local.do("DELETE", "/nacos/v1/core/ops/bridge", nil); status != http.StatusInternalServerError {
 		t.Errorf("the API stops the bridge: %d", status)
@@ -219,7 +228,7 @@ func TestBridgeKeepsEarlierDeletions(t *testing.T) {
 		t.Errorf("the status advises stopping:\n%s", out)
 	}
 	s.run("bridge verify", 6, want...)
-	if s.remote.ConfigWrites() != writes || s.stored("here", "").Content != "" {
+	if s.remote.ConfigWrites() != writes || s.stored("here", "").Content != "" || s.remote.Registered(kept, in.IP) {
 		t.Error("the bridge has written")
 	}
 	s.publish("there", "wanted after all")

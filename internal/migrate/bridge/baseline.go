@@ -270,3 +270,10 @@ func (b *baseline) takeShard(i int) (doc baselineDocument, dirty bool) {
 	}
 	return doc, true
 }
+
+// setEarly records that an object predates the bridge, unless more is known about it.
+func (b *baseline) setEarly(s subject, part string) {
+	if b.get(s, part).Fields == nil {
+		b.set(s, part, entry{Base: merge.Base{Fields: merge.Fields{}, Early: true}})
+	}
+}

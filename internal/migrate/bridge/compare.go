@@ -162,9 +162,8 @@ func (c *comparer) seed() {
 		names = append(names, configs.Name{Key: k})
 	}
 	for _, name := range names {
-		s, part := configSubject(name.Key), string(name.Variant)
-		if c.settings.selectsConfig(name.Key) && c.baseline.get(s, part).Fields == nil {
-			c.baseline.set(s, part, entry{Base: merge.Base{Fields: merge.Fields{}, Early: true}})
+		if c.settings.selectsConfig(name.Key) {
+			c.baseline.setEarly(configSubject(name.Key), string(name.Variant))
 		}
 	}
 }

@@ -4,6 +4,7 @@ import (
 	"context"
 	"encoding/json"
 	"fmt"
+	"slices"
 	"strings"
 
 	"nactor/internal/migrate/bridge/merge"
@@ -57,7 +58,7 @@ func (y *syncer) reportConflict(ctx context.Context, o *object, p merge.Plan) er
 		return err
 	}
 	y.cfg.Logger.Warn("conflict: changed on both sides, the local change is overwritten", "kind", o.kind, "conflict", text)
-	list = append(list, text)
+	list = append(slices.DeleteFunc(list, func(c string) bool { return c == text }), text)
 	data, err := json.Marshal(conflictList{y.settings.ID, list[max(0, len(list)-maxConflicts):]})
 	if err != nil {
 		return err

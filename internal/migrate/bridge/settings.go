@@ -6,6 +6,7 @@ import (
 	"slices"
 
 	"nactor/internal/configs"
+	"nactor/internal/nacosclient"
 	"nactor/internal/naming"
 )
 
@@ -38,7 +39,9 @@ func (s Settings) On() bool { return s.To != "" }
 
 // sameRemote reports whether two settings have a remote server in common.
 func (s Settings) sameRemote(o Settings) bool {
-	return s.On() && slices.ContainsFunc(s.addresses(), func(a string) bool { return slices.Contains(o.addresses(), a) })
+	return s.On() && slices.ContainsFunc(s.addresses(), func(a string) bool {
+		return slices.ContainsFunc(o.addresses(), func(b string) bool { return nacosclient.ServerName(a) == nacosclient.ServerName(b) })
+	})
 }
 
 // selects reports whether a service is synced.

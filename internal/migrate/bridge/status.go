@@ -112,11 +112,17 @@ func (s *session) problem() string {
 // Set starts or reconfigures the bridge with the JSON settings in body, after checking that the
 // remote is reachable with them. If body has the field "missing", Set instead records the
 // operator's decision on the configs that are missing from the remote: [MissingRemoved] or
-// [MissingLost].
+// [MissingLost]. If it has the field "imported", Set records that [Imported].
 func (b *Bridge) Set(ctx context.Context, body []byte) error {
-	var request struct{ Missing string }
-	if json.Unmarshal(body, &request) == nil && request.Missing != "" {
+	var request struct {
+		Missing  string
+		Imported *Imported
+	}
+	switch err := json.Unmarshal(body, &request); {
+	case err == nil && request.Missing != "":
 		return b.resolveMissing(ctx, request.Missing)
+	case err == nil && request.Imported != nil:
+		return b.recordImport(ctx, request.Imported)
 	}
 	settings, err := b.parseSettings(body)
 	if err != nil {
@@ -158,9 +164,13 @@ func (b *Bridge) probe(ctx context.Context, settings Settings) (*session, error)
 		if err != nil {
 			return nil, naming.Invalid("%v", err)
 		}
-		err = s.server.Handshake(ctx)
-		if err == nil {
-			_, err = s.server.API.Keys(ctx)
+		for range 2 { // a cached token may have become invalid
+			if err = s.server.Handshake(ctx); err != nil {
+				break
+			}
+			if _, err = s.server.API.Keys(ctx); !nacosclient.Denied(err) {
+				break
+			}
 		}
 		if nacosclient.Denied(err) && settings.User == "" {
 			err = fmt.Errorf("the remote server requires authentication; specify one of its administrators with --user: %w", err)

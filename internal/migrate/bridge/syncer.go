@@ -26,7 +26,8 @@ const (
 	sweepRate         = 5
 	discoveryInterval = 5 * time.Minute
 	maxRetryDelay     = time.Minute
-	saveInterval      = 256 // subjects, in a long round
+	saveInterval      = 30 * time.Second // in a long round
+	batchSize         = 256
 	finalSaveTimeout  = 2 * time.Second
 )
 
@@ -74,6 +75,13 @@ func newSyncer(s *session) *syncer {
 
 // run syncs periodically until ctx is done.
 func (y *syncer) run(ctx context.Context) {
+	defer func() { // the next leader must not mistake the last writes for a person's
+		if y.comparer != nil {
+			ctx, cancel := context.WithTimeout(context.WithoutCancel(ctx), finalSaveTimeout)
+			defer cancel()
+			_ = y.baseline.save(ctx) // it fails if that leader has already started
+		}
+	}()
 	for pause := roundInterval; ctx.Err() == nil; {
 		also, done := acceptFullSync(ctx, y.session.cfg.Documents)
 		y.also = append(y.also, also...)
@@ -144,21 +152,20 @@ func (y *syncer) round(ctx context.Context, full bool, sweep int) (listTime time
 	}
 	y.decision, _ = readTimed(y.cfg.Documents, missingDocument, missingTTL)
 	hints := y.hints()
-	defer func() { // even if ctx is done: the next leader must not mistake these writes for a person's
-		ctx, cancel := context.WithTimeout(context.WithoutCancel(ctx), finalSaveTimeout)
-		defer cancel()
-		err = firstError([]error{err, y.baseline.save(ctx)})
-	}()
-	for batch := range slices.Chunk(y.due(hints, full, sweep), saveInterval) {
+	savedAt := time.Now()
+	for batch := range slices.Chunk(y.due(hints, full, sweep), batchSize) {
 		forEach(ctx, batch, func(s subject) {
 			differences, again, err := y.reconcile(ctx, s)
 			y.record(s, hints[s], differences, again, err)
 		})
-		if err := y.baseline.save(ctx); err != nil {
-			return listTime, err
+		if time.Since(savedAt) > saveInterval {
+			if err := y.baseline.save(ctx); err != nil {
+				return listTime, err
+			}
+			savedAt = time.Now()
 		}
 	}
-	err = y.firstFailure()
+	err = firstError([]error{y.baseline.save(ctx), y.firstFailure()})
 	if y.decision != "" && err == nil && ctx.Err() == nil { // a decision applies only once
 		err = putDocument(ctx, y.cfg.Documents, missingDocument, nil)
 	}
