@@ -70,6 +70,8 @@ type ConfigState struct {
 	// LastOp is the latest operation on each variant that the history has. For the config itself it
 	// is only certain to be set if the config does not exist.
 	LastOp map[configs.Variant]configs.Op
+
+	main configResponse // as it was returned; zero if the config does not exist
 }
 
 // yield yields the variants, starting with the config itself. It returns false if the iteration
@@ -99,7 +101,7 @@ type configReader struct {
 // read returns the state of a config. It looks for the given tag releases and for those that the
 // history names.
 func (r configReader) read(ctx context.Context, name configName, tags []string) (*ConfigState, error) {
-	s := &ConfigState{name.key(), map[configs.Variant]*backup.Config{}, map[configs.Variant]error{}, map[configs.Variant]configs.Op{}}
+	s := &ConfigState{Key: name.key(), Variants: map[configs.Variant]*backup.Config{}, Unreadable: map[configs.Variant]error{}, LastOp: map[configs.Variant]configs.Op{}}
 	main, err := r.api.mainConfig(ctx, name)
 	if err != nil {
 		return nil, err
@@ -114,6 +116,7 @@ func (r configReader) read(ctx context.Context, name configName, tags []string) 
 	if main == nil {
 		return s, nil
 	}
+	s.main = *main
 	add := func(v configs.Variant, resp *configResponse, err error) {
 		if err != nil {
 			s.Unreadable[v] = err

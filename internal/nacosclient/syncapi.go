@@ -153,6 +153,12 @@ func (s *SyncAPI) Config(ctx context.Context, k configs.Key, tags []string) (*Co
 	return configReader{s.c, s.dialect, hasGrayHistory(s.version)}.read(ctx, nameOf(k), tags)
 }
 
+// Changed reports whether a config, apart from its gray releases, has changed since state was read.
+func (s *SyncAPI) Changed(ctx context.Context, k configs.Key, state *ConfigState) (bool, error) {
+	main, err := s.mainConfig(ctx, nameOf(k))
+	return *cmp.Or(main, &configResponse{}) != state.main, err
+}
+
 // PutConfig publishes a config or gray release under a key. If md5 is set, the current content must
 // have that checksum; Nacos before 2.3 ignores the condition.
 func (s *SyncAPI) PutConfig(ctx context.Context, k configs.Key, config *backup.Config, md5 string) error {

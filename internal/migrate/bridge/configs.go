@@ -245,6 +245,10 @@ func (w *configWriter) forgetGrays(p merge.Plan) {
 func (w *configWriter) writeRemote(ctx context.Context, p merge.Plan) error {
 	v := w.name.Variant
 	remote := w.remote.Variants[v]
+	// Nacos's compare-and-set covers neither the other fields, nor creation, nor deletion.
+	if changed, err := w.api.Changed(ctx, w.remoteKey, w.remote); err != nil || changed {
+		return cmp.Or(err, errChanging)
+	}
 	if p.Action == merge.DeleteRemote {
 		// Nacos would keep the gray releases, and they would reappear with the next config of this name.
 		for _, gray := range slices.Concat(slices.Collect(maps.Keys(w.remote.Variants)), slices.Collect(maps.Keys(w.remote.Unreadable))) {
