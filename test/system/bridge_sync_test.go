@@ -253,14 +253,16 @@ func TestBridgeLastSync(t *testing.T) {
 		s.remote.PutConfig(fmt.Sprintf("c%03d", i), "1")
 	}
 	s.remote.PutConfig("by-service/a", "1")
-	s.remote.Register("app", nacostest.Service{Namespace: "by-service", Group: "DEFAULT_GROUP", Name: "s"}, app(2))
+	revealing := nacostest.Service{Namespace: "by-service", Group: "DEFAULT_GROUP", Name: "s"}
+	s.remote.Register("app", revealing, app(2))
+	proctest.Eventually(t, proctest.Timeout, "the service", func() bool { return s.remote.Listed(revealing) != "" })
 	s.remote.PutConfig("public/spelled", "1")
 	s.remote.PutConfig("unseen/b", "1")
 	s.start()
 	s.awaitDifferences()
 	s.run("bridge verify", 0, "Compared 202 configs", "namespaces that were never created")
 	s.run("bridge verify --namespace unseen", 6, "unseen/g/b: only on the remote server")
-	s.remote.Register("app", nacostest.Service{Namespace: "by-service", Group: "DEFAULT_GROUP", Name: "s"})
+	s.remote.Register("app", revealing)
 	s.registerLocal(1)
 	s.awaitStatus("Run nactor bridge stop")
 
@@ -305,6 +307,7 @@ func TestBridgeDistrustsResponses(t *testing.T) {
 			}
 			return hit
 		})
+		s.remote.PutConfig("a", param) // ends the bridge's backoff
 		proctest.Eventually(t, proctest.Timeout, "two reads of "+param, func() bool { return seen.Load() >= 2 })
 		s.run("bridge verify", 6, "could not be compared")
 		if s.stored("a", "beta").Content != "beta" || s.stored("a", "tag/blue").Content != "blue" {
@@ -392,6 +395,7 @@ func TestBridgePersistentChanges(t *testing.T) {
 			})
 			s.start()
 			local("POST", 7)
+			local("POST", 8, "enabled", "false")
 			s.awaitAgreed()
 
 			s.remote.UpdateInstance(bridged, instance(1, 9, true))
@@ -399,6 +403,7 @@ func TestBridgePersistentChanges(t *testing.T) {
 			local("PUT", 3, "weight", "5", "enabled", "false")
 			s.remote.DeregisterPersistent(bridged, instance(4, 1, true))
 			local("DELETE", 5)
+			local("DELETE", 8)
 			local("POST", 6) // its application migrates
 			s.remote.DeregisterPersistent(bridged, instance(6, 1, true))
 			s.remote.DeregisterPersistent(bridged, instance(7, 1, true)) // the bridge's copy
@@ -408,7 +413,7 @@ func TestBridgePersistentChanges(t *testing.T) {
 			local("PUT", 1, "weight", "4") // hidden by the override on the remote
 			s.awaitDifferences(held + " local-only")
 			var got []string
-			for i := 1; i <= 7; i++ {
+			for i := 1; i <= 8; i++ {
 				if in := s.remote.Persistent(bridged, instance(i, 0, false)); in != nil {
 					got = append(got, fmt.Sprint(i, in.Weight, in.Enabled))
 				}

@@ -6,6 +6,7 @@ import (
 	"fmt"
 	"net/http"
 	"net/url"
+	"runtime"
 	"slices"
 	"strings"
 	"sync"
@@ -77,15 +78,16 @@ func (s *bridgeTest) awaitListed(applications ...int) {
 // whose predicate returns true.
 func (s *bridgeTest) watchListed(i int, local, remote func() bool) (end func()) {
 	want := app(i).IP + ":80"
+	_, _, line, _ := runtime.Caller(1)
 	return watch(func() bool {
 		if local() {
 			if list := s.listLocal(); strings.Count(list, want) != 1 {
-				s.Errorf("%s is not listed exactly once locally: %q", want, list)
+				s.Errorf("line %d: %s is not listed exactly once locally: %q", line, want, list)
 				return false
 			}
 		}
 		if list := s.remote.Listed(bridged); remote() && strings.Count(list, want) != 1 {
-			s.Errorf("%s is not listed exactly once remotely: %q", want, list)
+			s.Errorf("line %d: %s is not listed exactly once remotely: %q", line, want, list)
 			return false
 		}
 		return true

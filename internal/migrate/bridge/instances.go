@@ -110,8 +110,9 @@ func (c *comparer) inspectService(ctx context.Context, s subject) (objects []*ob
 			o.blocked = "it is being copied"
 		case w.local != nil && agreed.Copy: // deleting a copy must not end the application's own registration
 			o.Absence = merge.Unexplained
-		case w.marked:
+		case w.marked && w.remote.Enabled:
 			o.blocked = "its copy is being removed"
+		case w.marked: // the session cannot withdraw this copy, because lists omit disabled instances
 		case w.remote != nil && (agreed.Copy || claimed || merge.Merge(agreed.Base, o.State).Action != merge.DeleteRemote):
 			o.blocked, o.writer = "it is listed here only while the bridge runs: nactor import copies it", nil
 		}
@@ -190,6 +191,8 @@ func sleep(ctx context.Context, d time.Duration) bool {
 func (y *syncer) trackInstance(o *object, e *entry) bool {
 	w, _ := o.writer.(*instanceWriter)
 	switch {
+	case w != nil && w.local == nil && w.marked && o.blocked == "":
+		e.Base = merge.Base{Fields: o.Remote}
 	case w == nil, w.local == nil && w.marked:
 		y.baseline.set(o.subject, o.part, entry{})
 		return false
