@@ -20,6 +20,9 @@ type Directory interface {
 // directoryPrefix starts the name of the account that holds a directory user's roles, as in Nacos.
 const directoryPrefix = "LDAP_"
 
+// placeholderPassword is what Nacos stores for those accounts. It is never accepted for them.
+const placeholderPassword = "nacos"
+
 // directoryCacheTTL is how long a directory's verdict that a password is right stays valid. Some
 // clients send the password with every request.
 const directoryCacheTTL = time.Minute

@@ -5,6 +5,7 @@ import (
 	"fmt"
 	"net/netip"
 	"testing"
+	"testing/synctest"
 	"time"
 
 	"golang.org/x/crypto/bcrypt"
@@ -75,4 +76,64 @@ func TestDirectoryLogin(t *testing.T) {
 	expect("nacos", "guess", ThrottledError{time.Second}.Error())
 	directory.err = nil
 	expect("alice", "changed", "LDAP_alice admin=false")
+
+	// A directory password that is tried during an outage counts once, and works afterwards.
+	now, directory.err = now.Add(time.Hour), errors.New("down")
+	for range 10 {
+		expect("nacos", "three", rejected)
+	}
+	directory.err = nil
+	expect("nacos", "three", "LDAP_nacos admin=false")
+
+	// All spellings of a name share one limit.
+	for _, name := range []string{"alice", "Alice", "ALICE", "aLice", "alicE"} {
+		expect(name, "guess", rejected)
+	}
+	expect("ALice", "guess", ThrottledError{time.Second}.Error())
+}
+
+func TestPlaceholderPasswordWithoutDirectory(t *testing.T) {
+	p := newPasswordChecker(bcrypt.MinCost, nil)
+	for _, c := range []struct {
+		name, stored, given string
+		want                error
+	}{
+		{"LDAP_bob", "nacos", "nacos", auth.ErrUnknownUser},
+		{"LDAP_bob", "nacos", "nacos\x00nacos", auth.ErrUnknownUser}, // the same to bcrypt
+		{"LDAP_bob", "changed", "changed", nil},
+		{"bob", "nacos", "nacos", nil},
+	} {
+		if _, err := p.check(authtest.User(t, c.name, c.stored), Credentials{User: c.name, Password: c.given}, time.Now()); err != c.want {
+			t.Errorf("%s with %q: %v", c.name, c.given, err)
+		}
+	}
+}
+
+// hungDirectory fails with the errors that it receives.
+type hungDirectory chan error
+
+func (d hungDirectory) Authenticate(string, string) (string, error) { return "", <-d }
+
+// Logins that wait for the directory neither delay a cached password nor spend CPU on bcrypt.
+func TestHungDirectory(t *testing.T) {
+	local := authtest.User(t, "nacos", "local password")
+	synctest.Test(t, func(t *testing.T) {
+		directory := make(hungDirectory)
+		p := newPasswordChecker(bcrypt.MinCost, directory)
+		p.decoy = func() string { t.Error("compared with the decoy"); return "" }
+		login := func() {
+			if _, err := p.check(local, Credentials{User: local.Name, Password: "local password"}, time.Now()); err != nil {
+				t.Error(err)
+			}
+		}
+		login()
+		for i := range 2 * maxRunning {
+			go p.check(auth.User{}, Credentials{User: fmt.Sprint("user", i), Password: "x"}, time.Now())
+		}
+		synctest.Wait()
+		login()
+		for range 2 * maxRunning {
+			directory <- errors.New("down")
+		}
+	})
 }
