@@ -32,6 +32,11 @@ const (
 // maxChanged is how many changed names a watch queues. Beyond that it lists all names again.
 const maxChanged = 256
 
+const (
+	maxStaleBytes = 1 << 20 // per connection, for pushes that remove keys which the client claims
+	pushOverhead  = 400     // approximate bytes of a queued push, without its key
+)
+
 // watch is a fuzzy watch: it reports the names that match a pattern as they come and go. It sends
 // one push at a time, so that a retry cannot overtake a later change.
 type watch struct {
@@ -46,10 +51,11 @@ type watch struct {
 	overflow bool
 
 	// Guarded by the client's watchMu.
-	known     map[string]bool // the keys that the client has once the outbox is delivered
-	outbox    []watchPush
-	pendingID string    // request ID of outbox[0], once it has been sent
-	retryAt   time.Time // when to send it again
+	known      map[string]bool // the keys that the client has once the outbox is delivered
+	outbox     []watchPush
+	pendingID  string    // request ID of outbox[0], once it has been sent
+	retryAt    time.Time // when to send it again
+	staleBytes int       // its share of maxStaleBytes
 }
 
 func (c *client) watchConfigs(_ context.Context, r *request) (response, error) {
@@ -80,12 +86,7 @@ func (c *client) watch(r *request, of *watchable, limits WatchLimits) (response,
 		return response{ErrorCode: codeTooManyPatterns, Message: fmt.Sprintf("this client has reached the limit of %d fuzzy watch patterns", limit)}, nil
 	}
 	w := &watch{client: c, of: of, pattern: p, user: r.user, limit: cmp.Or(limits.Matches, 500), known: map[string]bool{}}
-	// The client may have more keys than the limit, from other patterns or another node.
-	for _, key := range r.Received[:min(len(r.Received), w.limit+maxChanged)] {
-		if len(key) <= maxWatchText {
-			w.known[key] = true
-		}
-	}
+	w.claim(r.Received)
 	c.watches = append(c.watches, w)
 	c.server.watches.add(w) // before the names are read, so that no change is missed
 	complete := w.resync(r.Initializing)
@@ -94,6 +95,29 @@ func (c *client) watch(r *request, of *watchable, limits WatchLimits) (response,
 		return response{ErrorCode: codeTooManyMatches, Message: fmt.Sprintf("the pattern matches more than %d names: use a narrower one", w.limit)}, nil
 	}
 	return response{}, nil
+}
+
+// claim records the keys that the client says it has. Each stale one becomes a push, so they have a
+// budget; the client reports the rest again when it renews the watch. c.watchMu must be held.
+func (w *watch) claim(keys []string) {
+	budget := maxStaleBytes
+	for _, other := range w.client.watches {
+		budget -= other.staleBytes
+	}
+	// The client may have more keys than the limit, from other patterns or another node.
+	for _, key := range keys[:min(len(keys), w.limit+maxChanged)] {
+		r, ok := w.of.parse(key)
+		if !ok || !w.pattern.matches(r) {
+			continue
+		}
+		if !w.visible(r) {
+			if w.staleBytes+len(key)+pushOverhead > budget {
+				continue
+			}
+			w.staleBytes += len(key) + pushOverhead
+		}
+		w.known[key] = true
+	}
 }
 
 // removeWatches ends the watches that match. c.watchMu must be held.

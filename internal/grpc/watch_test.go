@@ -123,7 +123,7 @@ func TestWatchConfigs(t *testing.T) {
 		r.setConfig("", "a1", "")
 		p.expectPushes("CONFIG_CHANGED a4+G+public", "DELETE_CONFIG a1+G+public")
 
-		p.call(typeConfigWatch, watchBody("public>>G>>a*", false, "a4+G+public"))
+		p.call(typeConfigWatch, watchBody("public>>G>>a*", false, "a4+G+public", "a", "b9+G+public", "a9+G+dev", "a?+G+public"))
 		p.expectPushes()
 		p.call(typeConfigWatch, watchBody("public>>G>>a*", false, "a1+G+public"))
 		p.expectPushes("DELETE_CONFIG a1+G+public", syncDiff+" 1/1 a4+G+public")
@@ -159,6 +159,26 @@ func TestWatchServices(t *testing.T) {
 		change(opRegister, "s2")
 		change(opDeregister, "s1")
 		p.expectPushes("ADD_SERVICE public@@G@@s2", "DELETE_SERVICE public@@G@@s1")
+		p.call(typeServiceWatch, watchBody("public>>*>>*", false, "public@@G@@s1", "public@@G@@s2", "public@@G", "dev@@G@@s1"))
+		p.expectPushes("DELETE_SERVICE public@@G@@s1")
+	})
+}
+
+func TestWatchBoundsStaleKeys(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		p := newMemRig(t, nil).dial()
+		p.setup()
+		const size = 250
+		for group := range 4 {
+			var keys []string
+			for i := range 500 {
+				keys = append(keys, fmt.Sprintf("%0*d+%d+public", size-len("+0+public"), i, group))
+			}
+			p.call(typeConfigWatch, watchBody(fmt.Sprintf("public>>%d>>*", group), false, keys...))
+		}
+		if got, want := len(p.drain()), maxStaleBytes/(size+pushOverhead); got != want {
+			t.Errorf("%d pushes, want %d", got, want)
+		}
 	})
 }
 

@@ -12,7 +12,7 @@ import (
 // pattern selects the names of a fuzzy watch. Clients spell it namespace>>group>>name.
 type pattern struct{ namespace, group, name string }
 
-// maxWatchText bounds the length of a pattern, and of a key that a client reports.
+// maxWatchText bounds the length of a pattern.
 const maxWatchText = 2048
 
 func parsePattern(s string) (pattern, error) {
@@ -51,6 +51,7 @@ type watchable struct {
 	find   func(*Config, pattern) []auth.Resource // the matching names; they need not exist
 	exists func(*Config, auth.Resource) bool
 	key    func(auth.Resource) string // the name as clients spell it
+	parse  func(key string) (r auth.Resource, valid bool)
 
 	// The vocabulary of the pushes.
 	module, listType, changeType string
@@ -76,6 +77,11 @@ var watchableConfigs = &watchable{
 	key: func(r auth.Resource) string {
 		return groupKeyEscaper.Replace(r.Name) + "+" + groupKeyEscaper.Replace(r.Group) + "+" + groupKeyEscaper.Replace(r.Namespace)
 	},
+	parse: func(key string) (auth.Resource, bool) { // valid names need no escapes
+		name, group, namespace := splitKey(key, "+")
+		k := configs.NewKey(namespace, group, name)
+		return auth.Resource{Namespace: namespace, Group: group, Name: name, Kind: auth.Config}, k.Check() == nil
+	},
 	module: "config", listType: "ConfigFuzzyWatchSyncRequest", changeType: "ConfigFuzzyWatchChangeNotifyRequest",
 	keyField: "groupKey", changeField: "changeType",
 	listed: "ADD_CONFIG", added: "CONFIG_CHANGED", removed: "DELETE_CONFIG",
@@ -99,11 +105,22 @@ var watchableServices = &watchable{
 		v := cfg.Reader.View(serviceKey(r))
 		return v != nil && len(v.Instances) > 0
 	},
-	key:    func(r auth.Resource) string { return serviceKey(r).String() },
+	key: func(r auth.Resource) string { return serviceKey(r).String() },
+	parse: func(key string) (auth.Resource, bool) {
+		namespace, group, name := splitKey(key, "@@")
+		k := naming.Key{Namespace: namespace, Group: group, Name: name}
+		return resource(k), name != "" && k.Check() == nil
+	},
 	module: "naming", listType: "NamingFuzzyWatchSyncRequest", changeType: "NamingFuzzyWatchChangeNotifyRequest",
 	keyField: "serviceKey", changeField: "changedType",
 	listed: "ADD_SERVICE", added: "ADD_SERVICE", removed: "DELETE_SERVICE",
 	batchSize: 10,
+}
+
+func splitKey(key, separator string) (first, second, rest string) {
+	first, rest, _ = strings.Cut(key, separator)
+	second, rest, _ = strings.Cut(rest, separator)
+	return first, second, rest
 }
 
 func serviceKey(r auth.Resource) naming.Key {
