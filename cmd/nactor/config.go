@@ -205,7 +205,8 @@ func configPutCommand() *cobra.Command {
 		Use:   "put DATA_ID [FILE]",
 		Short: "Publish a config from a file or standard input",
 		Long: `Publishes FILE, or standard input if FILE is missing or "-". Content with a syntax
-error is rejected unless --force is given. Exits with 8 if --cas does not match.`,
+error is rejected unless --force is given, and so is a change to an encrypted config.
+Exits with 8 if --cas does not match.`,
 		Example: `  nactor config put orders.yaml ./orders.yaml -g SHOP
 
   # Publish only if nobody has changed it meanwhile
@@ -228,6 +229,9 @@ error is rejected unless --force is given. Exits with 8 if --cas does not match.
 			if existing == nil && cas != "" && cas != absent {
 				return conflict("config %s does not exist, so --cas does not match", k)
 			}
+			if existing != nil && existing.DataKey != "" && content != existing.Content && !force {
+				return fmt.Errorf("config %s is encrypted: publish it with a client that has the encryption plugin, or add --force to store plain text", k)
+			}
 			next := config{Content: content, Type: cmp.Or(configType, typeOf(existing, k.DataID))}
 			if configs.TypeOf(next.Type) != next.Type && configType != "" {
 				return &exitError{exitUsage, fmt.Errorf("--type: %q is not one of text, json, yaml, properties, xml, html and toml", configType)}
@@ -241,7 +245,7 @@ error is rejected unless --force is given. Exits with 8 if --cas does not match.
 	f := c.Flags()
 	f.StringVar(&cas, "cas", "", "publish only if the current content has this `MD5`; "+absent+": only if the config is new")
 	f.StringVar(&configType, "type", "", "content `type`, such as yaml (default: unchanged, or from the data ID's extension)")
-	f.BoolVar(&force, "force", false, "publish despite a syntax error")
+	f.BoolVar(&force, "force", false, "publish despite a syntax error, or replace encrypted content")
 	return c
 }
 

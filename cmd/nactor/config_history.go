@@ -3,6 +3,7 @@ package main
 import (
 	"cmp"
 	"context"
+	"encoding/json"
 	"errors"
 	"fmt"
 	"io"
@@ -106,6 +107,17 @@ func (s *configScope) findChange(ctx context.Context, k configs.Key, args []stri
 		return nil, nil, errNoHistory(k)
 	}
 	return nil, nil, notFound("config %s has no change %s: see nactor config history", k, args[0])
+}
+
+// recordedType returns the config type in a history entry, or "" if the server does not report it.
+func (s *configScope) recordedType(ctx context.Context, k configs.Key, id string) string {
+	var entry struct{ Data struct{ ExtInfo string } }
+	var info struct{ Type string }
+	if s.getJSON(ctx, "/v2/cs/history", params(k, "namespaceId", k.Namespace, "nid", id), &entry) != nil ||
+		json.Unmarshal([]byte(entry.Data.ExtInfo), &info) != nil {
+		return ""
+	}
+	return info.Type
 }
 
 func errNoHistory(k configs.Key) error {
@@ -254,10 +266,12 @@ if there are newer changes, it exits with 8 unless --force is given.`,
 					k, latest.Time.Local().Format(time.DateTime), cell(cmp.Or(latest.User, latest.IP)))
 			}
 			restored, cas := undone.before, absent
-			restored.Type = typeOf(nil, k.DataID)
-			if latest.Kind != "deleted" {
-				restored.Type, cas = cmp.Or(latest.after.Type, restored.Type), configs.MD5(latest.after.Content)
+			if latest.Kind == "deleted" {
+				restored.Type = s.recordedType(cmd.Context(), k, latest.ID)
+			} else {
+				restored.Type, cas = latest.after.Type, configs.MD5(latest.after.Content)
 			}
+			restored.Type = cmp.Or(restored.Type, typeOf(nil, k.DataID))
 			return s.publish(cmd, k, restored, cas)
 		},
 	})

@@ -5,6 +5,8 @@ import (
 	"crypto/md5"
 	"encoding/json"
 	"fmt"
+	"net/http"
+	"net/url"
 	"os"
 	"os/exec"
 	"path/filepath"
@@ -81,13 +83,28 @@ func TestConfigCommands(t *testing.T) {
 	if got := run("", "config get orders.yaml", 0); got != good {
 		t.Errorf("the restored content is %.100q", got)
 	}
-	if got := runCLI(t, 0, "", "__complete", "config", "get", "--server", s.Addr, ""); !strings.HasPrefix(got, "orders.yaml\n") {
-		t.Errorf("completion: %q", got)
-	}
+	proctest.Eventually(t, proctest.Timeout, "completion of data IDs", func() bool { // it gives up on a slow server
+		return strings.HasPrefix(runCLI(t, 0, "", "__complete", "config", "get", "--server", s.Addr, ""), "orders.yaml\n")
+	})
 
 	archive := filepath.Join(t.TempDir(), "backup.gz")
 	run("", "backup --json "+archive, 0, `"complete":true`, `"configurations":2`)
 	run("", "restore --json "+archive, 0, `"complete":true`, `"unchanged":2`)
+
+	// A deleted config fails --cas, and comes back with its type.
+	run("{}", "config put rules -n staging --type json", 0)
+	run("", "config delete rules -n staging", 0)
+	run("{}", "config put rules -n staging --cas "+md5Of("{}"), 8, "does not exist")
+	run("", "config rollback rules -n staging --json", 0, `"type":"json"`)
+
+	resp, err := http.PostForm("http://"+s.Addr+"/nacos/v1/cs/configs", url.Values{"dataId": {"cipher-db"}, "group": {"G"}, "content": {"sealed"}, "encryptedDataKey": {"key"}})
+	if err != nil {
+		t.Fatal(err)
+	}
+	resp.Body.Close()
+	run("sealed", "config put cipher-db -g G", 0)
+	run("plain", "config put cipher-db -g G", 1, "is encrypted")
+	run("plain", "config put cipher-db -g G --force", 0)
 }
 
 func TestServiceCommands(t *testing.T) {
