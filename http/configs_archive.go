@@ -6,6 +6,7 @@ import (
 	"context"
 	"encoding/json"
 	"errors"
+	"slices"
 	"strings"
 	"time"
 
@@ -27,6 +28,11 @@ func (r *request) exportConfigs() error {
 	var keys []configs.Key
 	if len(bytes.TrimSpace(r.raw("ids"))) > 0 {
 		keys = r.keysByID()
+		// Authorize again: the IDs may resolve to more configs now than when the request was admitted.
+		if slices.ContainsFunc(keys, func(k configs.Key) bool { return !r.allowsConfig(auth.Read, k) }) {
+			r.deny(auth.ErrNotAllowed)
+			return nil
+		}
 	} else {
 		found, err := r.matchingConfigs(true)
 		if err != nil {

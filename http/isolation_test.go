@@ -19,8 +19,8 @@ import (
 // refer.
 const secret = "s3cret"
 
-// Every operation of every API version is called as nobody and as a reader of another namespace,
-// who also names that namespace under each parameter name. Neither learns or changes anything.
+// Every operation of every API version is called as nobody, and as a reader and a writer of another
+// namespace, who also name it under each parameter name. None learns or changes anything outside it.
 func TestNamespaceIsolation(t *testing.T) {
 	d := readDocument(t)
 	r, token := secretRig(t)
@@ -36,16 +36,26 @@ func TestNamespaceIsolation(t *testing.T) {
 			}
 		}
 	}
-	for _, user := range []string{"", accesstest.Plain} {
-		before := r.state()
+	expectIsolated := func(user string, state func() string) {
+		before := state()
 		walk(user, func(what string, a response) {
 			if reveals(a) {
 				t.Errorf("%q learns from %s: %.300v", user, what, a)
 			}
-			if after := r.state(); after != before {
+			if after := state(); after != before {
 				t.Fatalf("%q changes something with %s: %v", user, what, a)
 			}
 		})
+	}
+	expectIsolated("", r.state)
+	expectIsolated(accesstest.Plain, r.state)
+	if err := r.server.cfg.Access.Change(t.Context(), auth.AddPermission{Permission: auth.Permission{Role: "DEV", Resource: "dev:*:*", Action: "rw"}}); err != nil {
+		t.Fatal(err)
+	}
+	before := r.state()
+	expectIsolated(accesstest.Plain, r.stateOutsideDev)
+	if r.state() == before {
+		t.Error("the writer has written nothing")
 	}
 	// The walk does reach the data.
 	found := map[string]bool{}
@@ -132,4 +142,19 @@ func (r *rig) state() string {
 	c := &r.server.cfg
 	_, publications := c.Configs.RequestCounts()
 	return fmt.Sprintf("%d %v %v %d %d %p", len(r.commands), r.switchesSet, r.namespaces, publications, len(c.Configs.Names()), c.Access.Accounts())
+}
+
+// stateOutsideDev is like state, without the services and configs of the namespace dev, unless they
+// are copies of the secret.
+func (r *rig) stateOutsideDev() string {
+	c := &r.server.cfg
+	items := slices.DeleteFunc(slices.Clone(r.commands), func(command string) bool { return strings.Contains(command, "dev@@") })
+	for _, name := range c.Configs.Names() {
+		config, err := c.Configs.Read(name)
+		if text := fmt.Sprint(config, err); name.Namespace != "dev" || strings.Contains(text, secret) {
+			items = append(items, text)
+		}
+	}
+	slices.Sort(items)
+	return fmt.Sprintf("%q %v %v %p", items, r.switchesSet, r.namespaces, c.Access.Accounts())
 }

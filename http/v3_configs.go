@@ -95,7 +95,7 @@ func (r *request) updateConfigMetadata() error {
 	if err != nil || c == nil {
 		return cmp.Or(err, withCode(codeServerError, errNoConfig))
 	}
-	p.Key, p.Content, p.CAS = c.Key, c.Content, c.MD5 // never overwrite newer content
+	p.Key, p.Content, p.CAS, p.MustExist = c.Key, c.Content, c.MD5, true // never undo a concurrent change
 	if err := r.s.cfg.Configs.Publish(context.Background(), &p); err != nil {
 		return err
 	}

@@ -109,6 +109,9 @@ func TestPublishKeepsUnsetAttributes(t *testing.T) {
 	if _, err = (&Publish{Name: name, Content: "3", CAS: "other"}).Apply(current, 3); err == nil {
 		t.Error("compare-and-set succeeded with the wrong MD5")
 	}
+	if _, err = (&Publish{Name: name, Content: "3", CAS: current.MD5, MustExist: true}).Apply(nil, 3); err == nil {
+		t.Error("MustExist created a config")
+	}
 	if _, err = (&Publish{Name: name, Content: "3", CAS: current.MD5}).Apply(current, 3); err != nil {
 		t.Error(err)
 	}

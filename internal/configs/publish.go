@@ -32,6 +32,8 @@ type Publish struct {
 	Content string
 	IPs     []string // the clients that get a [Beta] release
 	CAS     string   // if set, the MD5 that the current content must have
+	// MustExist fails the request if the config is absent. As in Nacos, CAS alone then creates it.
+	MustExist bool
 	// EncryptedDataKey belongs to Content. If it is empty and the content is unchanged, the current
 	// key is kept.
 	EncryptedDataKey string
@@ -140,7 +142,7 @@ func errStale(v Variant) error {
 // config, or nil. A request that changes nothing is a no-op: it adds no history and keeps the
 // modification time.
 func (p *Publish) Apply(current *Config, at int64) (Changes, error) {
-	if current != nil && p.CAS != "" && p.CAS != current.MD5 {
+	if current == nil && p.MustExist || current != nil && p.CAS != "" && p.CAS != current.MD5 {
 		return Changes{}, errStale(p.Variant)
 	}
 	next := Config{Name: p.Name, Created: at}
