@@ -109,6 +109,14 @@ func (y *syncer) apply(ctx context.Context, o *object, sent map[string]sentWrite
 		return false, nil
 	}
 	p := merge.Merge(e.Base, o.State)
+	// After a crash, a write that the baseline lacks would pass for a person's change. Only the
+	// first copy of everything is saved in bulk.
+	save := func() error {
+		if p.Base.Early {
+			return nil
+		}
+		return y.baseline.save(ctx)
+	}
 	e.Base = p.Base
 	y.baseline.set(o.subject, o.part, e)
 	if p.Conflict {
@@ -124,7 +132,7 @@ func (y *syncer) apply(ctx context.Context, o *object, sent map[string]sentWrite
 			e = entry{}
 		}
 		y.baseline.set(o.subject, o.part, e)
-		return true, nil // anything to push waits for the next pass, which reads the remote afresh
+		return true, save() // anything to push waits for the next pass, which reads the remote afresh
 	}
 	if p.Action != merge.DeleteRemote && len(p.Push) == 0 {
 		return false, nil
@@ -134,9 +142,7 @@ func (y *syncer) apply(ctx context.Context, o *object, sent map[string]sentWrite
 		w.sent = merge.Fields{}.With(o.Local, p.Push)
 		e.Sent = w.sent
 		y.baseline.set(o.subject, o.part, e)
-	}
-	if p.Action == merge.Update { // after a crash, this write must not pass for a change on the remote
-		if err := y.baseline.save(ctx); err != nil {
+		if err := save(); err != nil {
 			return false, err
 		}
 	}
