@@ -94,8 +94,8 @@ func (s *ConfigState) yield(yield func(*backup.Object, error) bool) bool {
 // configReader reads configs one by one.
 type configReader struct {
 	*Client
-	api         dialect
-	grayHistory bool
+	api     dialect
+	version naming.NacosVersion
 }
 
 // read returns the state of a config. It looks for the given tag releases and for those that the
@@ -106,7 +106,7 @@ func (r configReader) read(ctx context.Context, name configName, tags []string) 
 	if err != nil {
 		return nil, err
 	}
-	if main == nil || r.grayHistory {
+	if main == nil || hasGrayHistory(r.version) {
 		history, err := r.api.history(ctx, name)
 		if err != nil {
 			return nil, err
@@ -230,7 +230,7 @@ func (r configReader) restoreCiphertext(ctx context.Context, name configName, re
 // tagConfig returns a tag release, or nil if there is none. It falls back to gRPC if the v1 API is
 // gone, might decrypt it, or returns the beta release because this machine is among the beta IPs.
 func (r configReader) tagConfig(ctx context.Context, name configName, tag string, beta *configResponse) (*configResponse, error) {
-	if !strings.HasPrefix(name.DataID, cipherPrefix) {
+	if !strings.HasPrefix(name.DataID, cipherPrefix) || r.version.Before(2, 1) { // no encryption plugins
 		content, err := r.Get(ctx, configsPath, name.query("tag", tag))
 		switch {
 		case configNotFound(err):

@@ -8,8 +8,8 @@ import (
 	"iter"
 	"net/http"
 	"net/url"
-	"strings"
 	"strconv"
+	"strings"
 
 	"nactor/internal/backup"
 )

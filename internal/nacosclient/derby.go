@@ -159,7 +159,7 @@ func (c *Client) yieldFromTables(ctx context.Context, yield func(*backup.Object,
 		}
 		tags[r.ID] = append(tags[r.ID], r.TagName)
 	}
-	types := map[configs.Key]string{}
+	types, encrypted := map[configs.Key]string{}, map[configs.Key]bool{}
 	for r, err := range c.rows(ctx, "config_info", byNamespace) {
 		if err != nil {
 			yield(nil, err)
@@ -173,7 +173,7 @@ func (c *Client) yieldFromTables(ctx context.Context, yield func(*backup.Object,
 		}
 		config := r.config(configs.Main)
 		config.Tags = tags[r.ID]
-		types[r.name().key()] = r.Type
+		types[r.name().key()], encrypted[r.name().key()] = r.Type, r.DataKey != ""
 		if !yield(&backup.Object{Config: config}, nil) {
 			return
 		}
@@ -188,7 +188,12 @@ func (c *Client) yieldFromTables(ctx context.Context, yield func(*backup.Object,
 				continue
 			}
 			r.Type = types[r.name().key()]
-			if !yield(r.grayRelease()) {
+			o, err := r.grayRelease()
+			if !yield(o, err) {
+				return
+			}
+			if err == nil && encrypted[r.name().key()] && r.DataKey == "" &&
+				!yield(nil, &backup.OmittedError{What: "the data key of config " + o.ID() + ": Nacos has not stored it, so clients cannot decrypt it; publish it again"}) {
 				return
 			}
 		}

@@ -224,13 +224,13 @@ func (c *Client) yieldConfigs(ctx context.Context, yield func(*backup.Object, er
 		yield(nil, err)
 		return
 	}
-	state, err := c.State(ctx)
-	grayHistory := err == nil && hasGrayHistory(naming.ParseNacosVersion(state.Version))
+	state, _ := c.State(ctx) // an unknown version only limits what is found
+	version := naming.ParseNacosVersion(state.Version)
 	note := expiredTagsNote
-	if !grayHistory {
+	if !hasGrayHistory(version) {
 		note = "tag gray releases, if any: Nacos lists them only with embedded storage (" + reason + ")"
 	}
-	if (configReader{c, c, grayHistory}).yieldAll(ctx, tenants, yield) {
+	if (configReader{c, c, version}).yieldAll(ctx, tenants, yield) {
 		yield(nil, &backup.OmittedError{What: note})
 	}
 }

@@ -235,7 +235,7 @@ func (n nacos3) yieldConfigs(ctx context.Context, yield func(*backup.Object, err
 		yield(nil, err)
 		return
 	}
-	if (configReader{n.Client, n, true}).yieldAll(ctx, tenants, yield) && yield(nil, &backup.OmittedError{What: hiddenFieldsNote}) {
+	if (configReader{n.Client, n, naming.ParseNacosVersion("3.0.0")}).yieldAll(ctx, tenants, yield) && yield(nil, &backup.OmittedError{What: hiddenFieldsNote}) {
 		yield(nil, &backup.OmittedError{What: expiredTagsNote})
 	}
 }
