@@ -256,7 +256,7 @@ func (r *request) crossSite() bool {
 	}
 	origin := r.Request.Header.Peek(fasthttp.HeaderOrigin)
 	_, host, _ := strings.Cut(string(origin), "://")
-	return len(origin) > 0 && !strings.EqualFold(host, string(r.Host())) && len(r.Request.Header.Peek(pageHeader)) == 0
+	return len(origin) > 0 && !strings.EqualFold(host, string(r.Host())) && !r.fromConsole()
 }
 
 const fetchSite = "Sec-Fetch-Site"
@@ -279,34 +279,3 @@ func (r *request) deny(err error) bool {
 	r.springError(fasthttp.StatusForbidden, err.Error())
 	return false
 }
-
-// secretParams are kept out of the audit log.
-var secretParams = []string{"password", "newPassword", "accessToken", "code"}
-
-// audit logs changes made by an administrator, or by a user to their own account.
-func (r *request) audit(rt *route) {
-	if r.op.access != admin && r.op.access != account || rt.method == fasthttp.MethodGet && !r.op.is(audited) {
-		return
-	}
-	entry := []byte(rt.method + " " + rt.path)
-	addParam := func(k, v []byte) {
-		if !slices.Contains(secretParams, string(k)) {
-			entry = append(append(append(append(entry, ' '), k...), '='), v...)
-		}
-	}
-	for k, v := range r.QueryArgs().All() {
-		addParam(k, v)
-	}
-	if r.auditSubject != "" {
-		entry = append(append(entry, ' '), r.auditSubject...)
-	} else if r.form != nil {
-		for k, v := range r.form.All() {
-			addParam(k, v)
-		}
-	} else if body := r.Request.Body(); len(body) > 0 {
-		entry = append(append(entry, ' '), body...)
-	}
-	r.s.cfg.Access.AuditChange(r.caller, r.remoteIP(), printable(string(entry[:min(len(entry), maxAudit)])), r.Response.StatusCode())
-}
-
-const maxAudit = 1000 // bytes logged per request

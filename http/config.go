@@ -53,6 +53,13 @@ type Config struct {
 	Pushes      func() PushStats                   // optional
 	Checks      func() CheckStats                  // optional
 
+	// FailedChecks returns the latest health checks of a service's unhealthy instances. Optional.
+	FailedChecks func(context.Context, naming.Key) []naming.CheckResult
+	// Changes returns the recent changes by node address, and the nodes that did not respond. It
+	// defaults to this node's changes.
+	Changes func(context.Context) (byNode map[string][]access.Change, missing []string)
+
+	Home       string // for the commands that the console shows
 	OpenAPI    []byte // served at /v1/openapi.yaml; optional
 	Version    string // Nacos version reported to clients; default 2.0.3
 	Functions  string // "naming" or "config" to serve only that; "" for both
@@ -116,6 +123,14 @@ func (c Config) withDefaults() Config {
 	}
 	if c.Checks == nil {
 		c.Checks = func() CheckStats { return CheckStats{} }
+	}
+	if c.FailedChecks == nil {
+		c.FailedChecks = func(context.Context, naming.Key) []naming.CheckResult { return nil }
+	}
+	if c.Changes == nil {
+		c.Changes = func(context.Context) (map[string][]access.Change, []string) {
+			return map[string][]access.Change{c.Members.Self().Address(): c.Access.Changes()}, nil
+		}
 	}
 	if c.Loader == nil {
 		c.Loader = noLoader{}

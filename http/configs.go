@@ -44,6 +44,7 @@ func configRows() []row {
 		{get, historyPath, opShowHistoryEntry.or(variant{"search", "accurate", opListHistory})},
 		{get, historyPath + "/previous", opShowPrevious},
 		{get, historyPath + "/configs", opListConfigs.with(absentIn142)},
+		{get, historyPath + "/deleted", opListDeleted},
 		{get, capacityPath, opShowCapacity},
 		{post, capacityPath, opSetCapacity},
 		{post, "/v1/cs/ops/localCache", opSyncConfigs.by((*request).syncConfigsV1).with(absentIn142)},
@@ -114,7 +115,7 @@ func (r *request) configCaller() configs.Caller {
 
 // author returns the caller as recorded in the history.
 func (r *request) author() configs.Author {
-	a := configs.Author{User: r.caller.Name, IP: r.clientIP()}
+	a := configs.Author{User: r.identify().Name, IP: r.clientIP()}
 	if a.User == "" {
 		a.User = r.name("username", r.name("srcUser", ""))
 	}

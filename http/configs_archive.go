@@ -154,6 +154,15 @@ func (r *request) importAll(list []*configs.Publish, ignored []archive.Skipped, 
 	if err != nil {
 		return err
 	}
+	unwritten := map[configs.Key]bool{}
+	for _, k := range slices.Concat(m.Failed, m.Skipped) {
+		unwritten[k] = true
+	}
+	for _, p := range list {
+		if !unwritten[p.Key] {
+			r.auditBatch = append(r.auditBatch, batchChange{p.Key, " contentMd5=" + configs.MD5(p.Content)})
+		}
+	}
 	out := struct {
 		Done    int          `json:"succCount"`
 		Skips   int          `json:"skipCount"`

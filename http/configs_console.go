@@ -102,3 +102,34 @@ func (r *request) previewImport(list []*configs.Publish, ignored []archive.Skipp
 		unrecognized
 	}{items, unrecognizedOf(ignored)})
 }
+
+// listDeleted lists the deleted configs that can be restored from the history, by name.
+func (r *request) listDeleted() error {
+	search := r.searchedConfigs()[0]
+	no, size := r.page(1, 20)
+	if r.err != nil {
+		return r.err
+	}
+	keys, err := r.s.cfg.Configs.HistoryKeys()
+	if err != nil {
+		return err
+	}
+	keys = slices.DeleteFunc(keys, func(k configs.Key) bool {
+		e := r.s.cfg.Configs.Entry(k)
+		return e != nil && e.Main != nil || k.Namespace != search.Namespace ||
+			!naming.Match(search.Group, k.Group) || !naming.Match(search.DataID, k.DataID) || !r.allowsConfig(auth.Read, k)
+	})
+	slices.SortFunc(keys, configs.Key.Compare)
+	items := []historyResponse{}
+	for _, k := range pageOf(keys, no, min(size, maxHistoryPage)) {
+		latest, _, err := r.s.cfg.Configs.History(k, 0, 1)
+		if err != nil {
+			return err
+		}
+		items = append(items, mapSlice(latest, historyResponseOf)...)
+	}
+	return r.marshal(struct {
+		Total int               `json:"totalCount"`
+		Items []historyResponse `json:"pageItems"`
+	}{len(keys), items})
+}

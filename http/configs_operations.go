@@ -285,7 +285,7 @@ func (r *request) stopBeta() error {
 	if r.err != nil {
 		return r.err
 	}
-	if err := r.s.cfg.Configs.Remove(context.Background(), configs.Name{Key: key, Variant: configs.Beta}, by); err != nil {
+	if err := r.s.cfg.Configs.RemoveIf(context.Background(), configs.Name{Key: key, Variant: configs.Beta}, string(r.Request.Header.Peek(casHeader)), by); err != nil {
 		return err
 	}
 	return r.restResult(fasthttp.StatusOK, betaMessage, true)
@@ -308,6 +308,7 @@ func (r *request) removeConfigs() error {
 		if err := r.s.cfg.Configs.Remove(context.Background(), configs.Name{Key: k}, by); err != nil {
 			return err
 		}
+		r.auditBatch = append(r.auditBatch, batchChange{key: k})
 	}
 	return r.result(true)
 }

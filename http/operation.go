@@ -63,7 +63,8 @@ const (
 	backupBody                     // the body is a backup object, with the highest limit
 	peerBody                       // the body is a Distro message
 
-	audited        // logged even as a GET; other methods are, if they need admin or account
+	audited        // in the audit log although it is a GET
+	registration   // an application's own: in the audit log only if the console sends it
 	servedIsolated // the last known accounts are good enough on an isolated node
 	calledByNodes  // Java nodes call it without logging in
 	basicAuth      // accepts Basic credentials

@@ -4,8 +4,8 @@ package http
 
 // Naming.
 var (
-	opRegisterInstance      = op(namingArea, clientWrite, (*request).registerInstance)
-	opDeregisterInstance    = op(namingArea, clientWrite, (*request).deregisterInstance)
+	opRegisterInstance      = op(namingArea, clientWrite, (*request).registerInstance).with(registration)
+	opDeregisterInstance    = op(namingArea, clientWrite, (*request).deregisterInstance).with(registration)
 	opUpdateInstance        = op(namingArea, clientWrite, (*request).updateInstance)
 	opPatchInstance         = op(namingArea, clientWrite, (*request).patchInstance)
 	opShowInstance          = op(namingArea, clientRead, (*request).showInstance)
@@ -25,6 +25,8 @@ var (
 	opCatalogService        = op(namingArea, clientRead, (*request).catalogService).with(listsAll)
 	opCatalogServices       = op(namingArea, clientList, (*request).catalogServices).with(listsAll)
 	opCatalogInstances      = op(namingArea, clientRead, (*request).catalogInstances).with(listsAll)
+	opListServiceHealth     = op(namingArea, clientList, (*request).listServiceHealth)
+	opShowServiceHealth     = op(namingArea, clientRead, (*request).showServiceHealth)
 	opCheckResponseTimes    = op(namingArea, clientRead, (*request).checkResponseTimes).with(listsAll)
 	opUpdateCluster         = op(namingArea, clientWrite, (*request).updateCluster)
 	opSetHealth             = op(namingArea, clientWrite, (*request).setHealth)
@@ -77,6 +79,7 @@ var (
 	opStopBeta         = op(configArea, configWrite, (*request).stopBeta)
 	opShowHistoryEntry = op(configArea, configRead, (*request).showHistoryEntry)
 	opListHistory      = op(configArea, configRead, (*request).listHistory).onConfigs((*request).searchedConfigs)
+	opListDeleted      = op(configArea, configRead, (*request).listDeleted).onConfigs((*request).searchedConfigs)
 	opShowChange       = op(configArea, configRead, (*request).showChange)
 	opSyncConfigs      = op(configArea, admin, (*request).syncConfigs)
 	opListConfigs      = op(configArea, configRead, (*request).listConfigs).onConfigs((*request).searchedConfigs)
@@ -114,6 +117,8 @@ var (
 	opConsoleNotice      = op(coreArea, public, (*request).consoleNotice).with(absentIn142)
 	opServerState        = op(coreArea, public, (*request).serverState)
 	opShowProblems       = op(coreArea, authenticated, (*request).showProblems)
+	opShowAccess         = op(coreArea, authenticated, (*request).showAccess)
+	opListChanges        = op(coreArea, admin, (*request).listChanges)
 	opListSamples        = op(coreArea, authenticated, (*request).listSamples)
 	opShowClients        = op(coreArea, authenticated, (*request).showClients)
 	opShowClient         = op(coreArea, authenticated, (*request).showClient)

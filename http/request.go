@@ -34,6 +34,7 @@ type request struct {
 
 	caller       access.Caller // set if the request was authenticated
 	auditSubject string        // if set, replaces the body in the audit log
+	auditBatch   []batchChange
 
 	registry naming.Registry // if set, replaces Config.Registry
 

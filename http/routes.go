@@ -83,6 +83,8 @@ func v1Rows() []row {
 		{get, "/v1/ns/catalog/services", opCatalogServices},
 		{get, "/v1/ns/catalog/instances", opCatalogInstances},
 		{get, "/v1/ns/catalog/rt/service", opCheckResponseTimes},
+		{get, "/v1/ns/catalog/health/services", opListServiceHealth},
+		{get, "/v1/ns/catalog/health/service", opShowServiceHealth},
 
 		{put, "/v1/ns/cluster", opUpdateCluster},
 		{put, "/v1/ns/health", opSetHealth},
@@ -121,6 +123,8 @@ func v1Rows() []row {
 		row{get, "/v1/console/server/announcement", opConsoleNotice},
 		row{get, "/v1/console/server/guide", opConsoleNotice},
 		row{get, "/v1/console/troubles", opShowProblems},
+		row{get, "/v1/console/access", opShowAccess},
+		row{get, "/v1/console/changes", opListChanges},
 		row{get, "/v1/console/figures", opListSamples},
 		row{get, "/v1/console/clients", opShowClients},
 		row{get, "/v1/console/client", opShowClient},

@@ -62,16 +62,19 @@ func (r *request) serve(rt *endpoint) {
 	if err == nil && rt.area == configArea {
 		err = r.checkConfigsReady()
 	}
-	if err == nil {
-		r.op = rt.selectedBy(r)
-		if !r.admit(&rt.route) || r.op.access == clientWrite && r.forwardWrite() {
-			return
-		}
-		r.enveloped = rt.api.enveloped
-		err = r.op.handle(r)
-	}
 	if err != nil {
 		r.fail(err)
+		return
+	}
+	r.op = rt.selectedBy(r)
+	if !r.admit(&rt.route) {
+		return
+	}
+	if r.op.access != clientWrite || !r.forwardWrite() {
+		r.enveloped = rt.api.enveloped
+		if err := r.op.handle(r); err != nil {
+			r.fail(err)
+		}
 	}
 	r.audit(&rt.route)
 }

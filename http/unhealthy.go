@@ -2,6 +2,7 @@ package http
 
 import (
 	"cmp"
+	"context"
 	"iter"
 	"slices"
 	"time"
@@ -9,19 +10,20 @@ import (
 	"nactor/internal/naming"
 )
 
-// serviceHealth counts the instances of a service and the healthy ones among them.
+// serviceHealth counts the instances of a service.
 type serviceHealth struct {
-	key                naming.Key
-	instances, healthy int
+	key                         naming.Key
+	instances, healthy, offline int
+	available                   int // clients send requests to these: healthy, online and with a weight
 }
 
-// rank is 0 if no instance is healthy, 1 if some are unhealthy, 2 if all are healthy, and 3 if the
+// rank is 0 if no instance is available, 1 if some are unhealthy, 2 if all are healthy, and 3 if the
 // service is empty.
 func (c serviceHealth) rank() int {
 	switch {
 	case c.instances == 0:
 		return 3
-	case c.healthy == 0:
+	case c.available == 0:
 		return 0
 	case c.healthy < c.instances:
 		return 1
@@ -29,13 +31,38 @@ func (c serviceHealth) rank() int {
 	return 2
 }
 
+// serviceHealthResponse is the health of a service.
+type serviceHealthResponse struct {
+	Namespace string `json:"namespaceId"`
+	Group     string `json:"groupName"`
+	Name      string `json:"name"`
+	Instances int    `json:"ipCount"`
+	Healthy   int    `json:"healthyInstanceCount"`
+	Offline   int    `json:"offlineInstanceCount"`
+	Available int    `json:"availableInstanceCount"`
+	Protected bool   `json:"protected"` // clients get the unhealthy instances as healthy
+}
+
+func (r *request) serviceHealthResponseOf(c serviceHealth) serviceHealthResponse {
+	v := r.s.cfg.Reader.View(c.key)
+	return serviceHealthResponse{c.key.Namespace, c.key.Group, c.key.Name, c.instances, c.healthy, c.offline, c.available, v != nil && v.Select(nil, true).Protected}
+}
+
 func worstFirst(a, b serviceHealth) int {
 	return cmp.Or(cmp.Compare(a.rank(), b.rank()), cmp.Compare(b.instances-b.healthy, a.instances-a.healthy), a.key.Compare(b.key))
 }
 
 func healthOf(v *naming.View) serviceHealth {
-	healthy, all := v.Count()
-	return serviceHealth{v.Key, all, healthy}
+	c := serviceHealth{key: v.Key}
+	c.healthy, c.instances = v.Count()
+	for _, in := range v.Registered() {
+		if !in.Enabled {
+			c.offline++
+		} else if in.Healthy && in.Weight > 0 {
+			c.available++
+		}
+	}
+	return c
 }
 
 // healthOfAll yields the health of each service, skipping those that were removed concurrently.
@@ -60,8 +87,8 @@ func (s *Server) sortWorstFirst(list iter.Seq[naming.Key]) iter.Seq[naming.Key] 
 	}
 }
 
-// Values of the health parameter: services with an unhealthy instance, and those with no healthy
-// one.
+// Values of the health parameter: services with an unhealthy instance, and those with no
+// available one.
 const (
 	someUnhealthy = "unhealthy"
 	noneHealthy   = "none"
@@ -96,32 +123,80 @@ func (s *Server) unhealthyServices() []serviceHealth {
 // showProblems reports what needs an operator's attention: unhealthy services, and whether changes
 // can be saved.
 func (r *request) showProblems() error {
-	type service struct {
-		Namespace string `json:"namespaceId"`
-		Group     string `json:"groupName"`
-		Name      string `json:"name"`
-		Instances int    `json:"ipCount"`
-		Healthy   int    `json:"healthyInstanceCount"`
-	}
 	out := struct {
-		Services  int       `json:"serviceCount"`
-		Without   int       `json:"withoutHealthyCount"`
-		Instances int       `json:"unhealthyInstanceCount"`
-		Worst     []service `json:"services"`
-		Saves     bool      `json:"savesChanges"`
-	}{Worst: []service{}, Saves: r.s.cfg.Database() == nil} // the reason is only logged, not exposed
+		Services  int                     `json:"serviceCount"`
+		Without   int                     `json:"withoutHealthyCount"`
+		Instances int                     `json:"unhealthyInstanceCount"`
+		Worst     []serviceHealthResponse `json:"services"`
+		Saves     bool                    `json:"savesChanges"`
+	}{Worst: []serviceHealthResponse{}, Saves: r.s.cfg.Database() == nil} // the reason is only logged, not exposed
 	for _, c := range r.s.unhealthy.get(unhealthyTTL, r.s.unhealthyServices) {
 		if !r.canRead(c.key) {
 			continue
 		}
 		out.Services++
 		out.Instances += c.instances - c.healthy
-		if c.healthy == 0 {
+		if c.available == 0 {
 			out.Without++
 		}
 		if len(out.Worst) < maxUnhealthyListed {
-			out.Worst = append(out.Worst, service{c.key.Namespace, c.key.Group, c.key.Name, c.instances, c.healthy})
+			out.Worst = append(out.Worst, r.serviceHealthResponseOf(c))
 		}
 	}
 	return r.result(out)
+}
+
+// listServiceHealth is the catalog's list of services, with their health as clients see it.
+func (r *request) listServiceHealth() error {
+	no, size := r.page(1, 20)
+	page, total, err := r.catalogPage(no, size, false)
+	if err != nil {
+		return err
+	}
+	return r.result(struct {
+		Count    int                     `json:"count"`
+		Services []serviceHealthResponse `json:"services"`
+	}{total, mapSlice(page, func(v *naming.View) serviceHealthResponse { return r.serviceHealthResponseOf(healthOf(v)) })})
+}
+
+// showServiceHealth reports the health of a service, and why its instances are unhealthy.
+func (r *request) showServiceHealth() error {
+	key := r.springKey()
+	if r.err != nil {
+		return r.err
+	}
+	v := r.s.cfg.Reader.View(key)
+	if v == nil {
+		return r.notInCatalog(key)
+	}
+	type instance struct {
+		IP        string `json:"ip"`
+		Port      int    `json:"port"`
+		Cluster   string `json:"clusterName"`
+		Ephemeral bool   `json:"ephemeral"`
+		Since     int64  `json:"since,omitempty"`
+		CheckedAt int64  `json:"checkedAt,omitempty"`
+		Output    string `json:"checkOutput,omitempty"`
+	}
+	checks := map[naming.Addr]naming.CheckResult{}
+	if slices.ContainsFunc(v.Instances, func(in *naming.Instance) bool { return !in.Healthy && !in.Ephemeral }) {
+		for _, c := range r.s.cfg.FailedChecks(context.Background(), key) {
+			checks[c.Addr] = c
+		}
+	}
+	unhealthy := []instance{}
+	for _, in := range v.Registered() {
+		if in.Healthy {
+			continue
+		}
+		x := instance{IP: in.IP, Port: in.Port, Cluster: in.Cluster, Ephemeral: in.Ephemeral, Since: int64(in.HealthTime / uint64(time.Millisecond))}
+		if c, ok := checks[in.Addr()]; ok && !in.Ephemeral {
+			x.CheckedAt, x.Output = c.Time.UnixMilli(), c.Output
+		}
+		unhealthy = append(unhealthy, x)
+	}
+	return r.result(struct {
+		serviceHealthResponse
+		Unhealthy []instance `json:"unhealthyInstances"`
+	}{r.serviceHealthResponseOf(healthOf(v)), unhealthy})
 }

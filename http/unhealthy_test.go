@@ -21,8 +21,8 @@ func TestUnhealthyServices(t *testing.T) {
 		t.Fatal(a)
 	}
 	const want = `{"serviceCount":2,"withoutHealthyCount":1,"unhealthyInstanceCount":2,"services":[` +
-		`{"namespaceId":"public","groupName":"DEFAULT_GROUP","name":"dead","ipCount":1,"healthyInstanceCount":0},` +
-		`{"namespaceId":"public","groupName":"DEFAULT_GROUP","name":"half","ipCount":2,"healthyInstanceCount":1}],"savesChanges":true}`
+		`{"namespaceId":"public","groupName":"DEFAULT_GROUP","name":"dead","ipCount":1,"healthyInstanceCount":0,"offlineInstanceCount":0,"availableInstanceCount":0,"protected":false},` +
+		`{"namespaceId":"public","groupName":"DEFAULT_GROUP","name":"half","ipCount":2,"healthyInstanceCount":1,"offlineInstanceCount":0,"availableInstanceCount":1,"protected":false}],"savesChanges":true}`
 	if a := r.send("GET", "/v1/console/troubles", ""); !strings.Contains(a.body, want) {
 		t.Errorf("%v, want %s", a, want)
 	}
@@ -46,6 +46,17 @@ func TestUnhealthyServices(t *testing.T) {
 	if a := r.send("GET", "/v1/ns/catalog/services?pageNo=1&pageSize=9&health=bad", ""); a.code != 400 {
 		t.Errorf("invalid health filter: %v", a)
 	}
+}
+
+// Clients send nothing to an instance that is offline or has no weight, however healthy it is.
+func TestUnavailableService(t *testing.T) {
+	r := handlerRig(t)
+	r.send("POST", inst+"?serviceName=s&ip=127.0.0.5&port=80&enabled=false", "")
+	r.send("POST", inst+"?serviceName=s&ip=127.0.0.6&port=80&weight=0", "")
+	r.rows([]endpointCase{
+		{"GET", "/v1/console/troubles", "", 200, `…"withoutHealthyCount":1`},
+		{"GET", "/v1/ns/catalog/health/services?health=none", "", 200, `…"healthyInstanceCount":2,"offlineInstanceCount":1,"availableInstanceCount":0`},
+	})
 }
 
 // Unhealthy services are filtered by permission, and administrators can list denied requests.

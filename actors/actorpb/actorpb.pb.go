@@ -2861,6 +2861,280 @@ func (x *ConfigListener) GetMd5() string {
 	return ""
 }
 
+// DiagnosticsQuery requests what only one node knows. The response is DiagnosticsAnswer; nodes of
+// the first release drop the query.
+type DiagnosticsQuery struct {
+	state         protoimpl.MessageState `protogen:"open.v1"`
+	Id            uint64                 `protobuf:"varint,1,opt,name=id,proto3" json:"id,omitempty"`
+	Checks        *Key                   `protobuf:"bytes,2,opt,name=checks,proto3" json:"checks,omitempty"`    // the service whose failed health checks to list
+	Changes       bool                   `protobuf:"varint,3,opt,name=changes,proto3" json:"changes,omitempty"` // list the recent audit entries
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
+}
+
+func (x *DiagnosticsQuery) Reset() {
+	*x = DiagnosticsQuery{}
+	mi := &file_actors_actorpb_actorpb_proto_msgTypes[39]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *DiagnosticsQuery) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*DiagnosticsQuery) ProtoMessage() {}
+
+func (x *DiagnosticsQuery) ProtoReflect() protoreflect.Message {
+	mi := &file_actors_actorpb_actorpb_proto_msgTypes[39]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use DiagnosticsQuery.ProtoReflect.Descriptor instead.
+func (*DiagnosticsQuery) Descriptor() ([]byte, []int) {
+	return file_actors_actorpb_actorpb_proto_rawDescGZIP(), []int{39}
+}
+
+func (x *DiagnosticsQuery) GetId() uint64 {
+	if x != nil {
+		return x.Id
+	}
+	return 0
+}
+
+func (x *DiagnosticsQuery) GetChecks() *Key {
+	if x != nil {
+		return x.Checks
+	}
+	return nil
+}
+
+func (x *DiagnosticsQuery) GetChanges() bool {
+	if x != nil {
+		return x.Changes
+	}
+	return false
+}
+
+type DiagnosticsAnswer struct {
+	state         protoimpl.MessageState `protogen:"open.v1"`
+	Id            uint64                 `protobuf:"varint,1,opt,name=id,proto3" json:"id,omitempty"`
+	Checks        []*CheckResult         `protobuf:"bytes,2,rep,name=checks,proto3" json:"checks,omitempty"`
+	Changes       []*AuditEntry          `protobuf:"bytes,3,rep,name=changes,proto3" json:"changes,omitempty"`
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
+}
+
+func (x *DiagnosticsAnswer) Reset() {
+	*x = DiagnosticsAnswer{}
+	mi := &file_actors_actorpb_actorpb_proto_msgTypes[40]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *DiagnosticsAnswer) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*DiagnosticsAnswer) ProtoMessage() {}
+
+func (x *DiagnosticsAnswer) ProtoReflect() protoreflect.Message {
+	mi := &file_actors_actorpb_actorpb_proto_msgTypes[40]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use DiagnosticsAnswer.ProtoReflect.Descriptor instead.
+func (*DiagnosticsAnswer) Descriptor() ([]byte, []int) {
+	return file_actors_actorpb_actorpb_proto_rawDescGZIP(), []int{40}
+}
+
+func (x *DiagnosticsAnswer) GetId() uint64 {
+	if x != nil {
+		return x.Id
+	}
+	return 0
+}
+
+func (x *DiagnosticsAnswer) GetChecks() []*CheckResult {
+	if x != nil {
+		return x.Checks
+	}
+	return nil
+}
+
+func (x *DiagnosticsAnswer) GetChanges() []*AuditEntry {
+	if x != nil {
+		return x.Changes
+	}
+	return nil
+}
+
+type CheckResult struct {
+	state         protoimpl.MessageState `protogen:"open.v1"`
+	Addr          *Addr                  `protobuf:"bytes,1,opt,name=addr,proto3" json:"addr,omitempty"`
+	Time          int64                  `protobuf:"varint,2,opt,name=time,proto3" json:"time,omitempty"` // Unix ns
+	Output        string                 `protobuf:"bytes,3,opt,name=output,proto3" json:"output,omitempty"`
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
+}
+
+func (x *CheckResult) Reset() {
+	*x = CheckResult{}
+	mi := &file_actors_actorpb_actorpb_proto_msgTypes[41]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *CheckResult) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*CheckResult) ProtoMessage() {}
+
+func (x *CheckResult) ProtoReflect() protoreflect.Message {
+	mi := &file_actors_actorpb_actorpb_proto_msgTypes[41]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use CheckResult.ProtoReflect.Descriptor instead.
+func (*CheckResult) Descriptor() ([]byte, []int) {
+	return file_actors_actorpb_actorpb_proto_rawDescGZIP(), []int{41}
+}
+
+func (x *CheckResult) GetAddr() *Addr {
+	if x != nil {
+		return x.Addr
+	}
+	return nil
+}
+
+func (x *CheckResult) GetTime() int64 {
+	if x != nil {
+		return x.Time
+	}
+	return 0
+}
+
+func (x *CheckResult) GetOutput() string {
+	if x != nil {
+		return x.Output
+	}
+	return ""
+}
+
+type AuditEntry struct {
+	state         protoimpl.MessageState `protogen:"open.v1"`
+	Time          int64                  `protobuf:"varint,1,opt,name=time,proto3" json:"time,omitempty"` // Unix ns
+	User          string                 `protobuf:"bytes,2,opt,name=user,proto3" json:"user,omitempty"`
+	From          string                 `protobuf:"bytes,3,opt,name=from,proto3" json:"from,omitempty"`
+	What          string                 `protobuf:"bytes,4,opt,name=what,proto3" json:"what,omitempty"`
+	Status        int32                  `protobuf:"varint,5,opt,name=status,proto3" json:"status,omitempty"`
+	Target        *Key                   `protobuf:"bytes,6,opt,name=target,proto3" json:"target,omitempty"`
+	Config        bool                   `protobuf:"varint,7,opt,name=config,proto3" json:"config,omitempty"` // the target is a config
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
+}
+
+func (x *AuditEntry) Reset() {
+	*x = AuditEntry{}
+	mi := &file_actors_actorpb_actorpb_proto_msgTypes[42]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *AuditEntry) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*AuditEntry) ProtoMessage() {}
+
+func (x *AuditEntry) ProtoReflect() protoreflect.Message {
+	mi := &file_actors_actorpb_actorpb_proto_msgTypes[42]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use AuditEntry.ProtoReflect.Descriptor instead.
+func (*AuditEntry) Descriptor() ([]byte, []int) {
+	return file_actors_actorpb_actorpb_proto_rawDescGZIP(), []int{42}
+}
+
+func (x *AuditEntry) GetTime() int64 {
+	if x != nil {
+		return x.Time
+	}
+	return 0
+}
+
+func (x *AuditEntry) GetUser() string {
+	if x != nil {
+		return x.User
+	}
+	return ""
+}
+
+func (x *AuditEntry) GetFrom() string {
+	if x != nil {
+		return x.From
+	}
+	return ""
+}
+
+func (x *AuditEntry) GetWhat() string {
+	if x != nil {
+		return x.What
+	}
+	return ""
+}
+
+func (x *AuditEntry) GetStatus() int32 {
+	if x != nil {
+		return x.Status
+	}
+	return 0
+}
+
+func (x *AuditEntry) GetTarget() *Key {
+	if x != nil {
+		return x.Target
+	}
+	return nil
+}
+
+func (x *AuditEntry) GetConfig() bool {
+	if x != nil {
+		return x.Config
+	}
+	return false
+}
+
 // DatabaseChanged tells a node which configs have changed in the shared database. An empty list means
 // that something else has changed.
 type DatabaseChanged struct {
@@ -2872,7 +3146,7 @@ type DatabaseChanged struct {
 
 func (x *DatabaseChanged) Reset() {
 	*x = DatabaseChanged{}
-	mi := &file_actors_actorpb_actorpb_proto_msgTypes[39]
+	mi := &file_actors_actorpb_actorpb_proto_msgTypes[43]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2884,7 +3158,7 @@ func (x *DatabaseChanged) String() string {
 func (*DatabaseChanged) ProtoMessage() {}
 
 func (x *DatabaseChanged) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_actorpb_actorpb_proto_msgTypes[39]
+	mi := &file_actors_actorpb_actorpb_proto_msgTypes[43]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2897,7 +3171,7 @@ func (x *DatabaseChanged) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use DatabaseChanged.ProtoReflect.Descriptor instead.
 func (*DatabaseChanged) Descriptor() ([]byte, []int) {
-	return file_actors_actorpb_actorpb_proto_rawDescGZIP(), []int{39}
+	return file_actors_actorpb_actorpb_proto_rawDescGZIP(), []int{43}
 }
 
 func (x *DatabaseChanged) GetConfigurations() []*Key {
@@ -2924,7 +3198,7 @@ type ClientsQuery struct {
 
 func (x *ClientsQuery) Reset() {
 	*x = ClientsQuery{}
-	mi := &file_actors_actorpb_actorpb_proto_msgTypes[40]
+	mi := &file_actors_actorpb_actorpb_proto_msgTypes[44]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2936,7 +3210,7 @@ func (x *ClientsQuery) String() string {
 func (*ClientsQuery) ProtoMessage() {}
 
 func (x *ClientsQuery) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_actorpb_actorpb_proto_msgTypes[40]
+	mi := &file_actors_actorpb_actorpb_proto_msgTypes[44]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2949,7 +3223,7 @@ func (x *ClientsQuery) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ClientsQuery.ProtoReflect.Descriptor instead.
 func (*ClientsQuery) Descriptor() ([]byte, []int) {
-	return file_actors_actorpb_actorpb_proto_rawDescGZIP(), []int{40}
+	return file_actors_actorpb_actorpb_proto_rawDescGZIP(), []int{44}
 }
 
 func (x *ClientsQuery) GetId() uint64 {
@@ -3020,7 +3294,7 @@ type ClientsAnswer struct {
 
 func (x *ClientsAnswer) Reset() {
 	*x = ClientsAnswer{}
-	mi := &file_actors_actorpb_actorpb_proto_msgTypes[41]
+	mi := &file_actors_actorpb_actorpb_proto_msgTypes[45]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3032,7 +3306,7 @@ func (x *ClientsAnswer) String() string {
 func (*ClientsAnswer) ProtoMessage() {}
 
 func (x *ClientsAnswer) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_actorpb_actorpb_proto_msgTypes[41]
+	mi := &file_actors_actorpb_actorpb_proto_msgTypes[45]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3045,7 +3319,7 @@ func (x *ClientsAnswer) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ClientsAnswer.ProtoReflect.Descriptor instead.
 func (*ClientsAnswer) Descriptor() ([]byte, []int) {
-	return file_actors_actorpb_actorpb_proto_rawDescGZIP(), []int{41}
+	return file_actors_actorpb_actorpb_proto_rawDescGZIP(), []int{45}
 }
 
 func (x *ClientsAnswer) GetId() uint64 {
@@ -3138,7 +3412,7 @@ type ClientState struct {
 
 func (x *ClientState) Reset() {
 	*x = ClientState{}
-	mi := &file_actors_actorpb_actorpb_proto_msgTypes[42]
+	mi := &file_actors_actorpb_actorpb_proto_msgTypes[46]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3150,7 +3424,7 @@ func (x *ClientState) String() string {
 func (*ClientState) ProtoMessage() {}
 
 func (x *ClientState) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_actorpb_actorpb_proto_msgTypes[42]
+	mi := &file_actors_actorpb_actorpb_proto_msgTypes[46]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3163,7 +3437,7 @@ func (x *ClientState) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ClientState.ProtoReflect.Descriptor instead.
 func (*ClientState) Descriptor() ([]byte, []int) {
-	return file_actors_actorpb_actorpb_proto_rawDescGZIP(), []int{42}
+	return file_actors_actorpb_actorpb_proto_rawDescGZIP(), []int{46}
 }
 
 func (x *ClientState) GetAddr() string {
@@ -3211,7 +3485,7 @@ type Publication struct {
 
 func (x *Publication) Reset() {
 	*x = Publication{}
-	mi := &file_actors_actorpb_actorpb_proto_msgTypes[43]
+	mi := &file_actors_actorpb_actorpb_proto_msgTypes[47]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3223,7 +3497,7 @@ func (x *Publication) String() string {
 func (*Publication) ProtoMessage() {}
 
 func (x *Publication) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_actorpb_actorpb_proto_msgTypes[43]
+	mi := &file_actors_actorpb_actorpb_proto_msgTypes[47]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3236,7 +3510,7 @@ func (x *Publication) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Publication.ProtoReflect.Descriptor instead.
 func (*Publication) Descriptor() ([]byte, []int) {
-	return file_actors_actorpb_actorpb_proto_rawDescGZIP(), []int{43}
+	return file_actors_actorpb_actorpb_proto_rawDescGZIP(), []int{47}
 }
 
 func (x *Publication) GetKey() *Key {
@@ -3265,7 +3539,7 @@ type StructureQuery struct {
 
 func (x *StructureQuery) Reset() {
 	*x = StructureQuery{}
-	mi := &file_actors_actorpb_actorpb_proto_msgTypes[44]
+	mi := &file_actors_actorpb_actorpb_proto_msgTypes[48]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3277,7 +3551,7 @@ func (x *StructureQuery) String() string {
 func (*StructureQuery) ProtoMessage() {}
 
 func (x *StructureQuery) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_actorpb_actorpb_proto_msgTypes[44]
+	mi := &file_actors_actorpb_actorpb_proto_msgTypes[48]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3290,7 +3564,7 @@ func (x *StructureQuery) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use StructureQuery.ProtoReflect.Descriptor instead.
 func (*StructureQuery) Descriptor() ([]byte, []int) {
-	return file_actors_actorpb_actorpb_proto_rawDescGZIP(), []int{44}
+	return file_actors_actorpb_actorpb_proto_rawDescGZIP(), []int{48}
 }
 
 func (x *StructureQuery) GetId() uint64 {
@@ -3319,7 +3593,7 @@ type StructureAnswer struct {
 
 func (x *StructureAnswer) Reset() {
 	*x = StructureAnswer{}
-	mi := &file_actors_actorpb_actorpb_proto_msgTypes[45]
+	mi := &file_actors_actorpb_actorpb_proto_msgTypes[49]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3331,7 +3605,7 @@ func (x *StructureAnswer) String() string {
 func (*StructureAnswer) ProtoMessage() {}
 
 func (x *StructureAnswer) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_actorpb_actorpb_proto_msgTypes[45]
+	mi := &file_actors_actorpb_actorpb_proto_msgTypes[49]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3344,7 +3618,7 @@ func (x *StructureAnswer) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use StructureAnswer.ProtoReflect.Descriptor instead.
 func (*StructureAnswer) Descriptor() ([]byte, []int) {
-	return file_actors_actorpb_actorpb_proto_rawDescGZIP(), []int{45}
+	return file_actors_actorpb_actorpb_proto_rawDescGZIP(), []int{49}
 }
 
 func (x *StructureAnswer) GetId() uint64 {
@@ -3387,7 +3661,7 @@ type SubscribersQuery struct {
 
 func (x *SubscribersQuery) Reset() {
 	*x = SubscribersQuery{}
-	mi := &file_actors_actorpb_actorpb_proto_msgTypes[46]
+	mi := &file_actors_actorpb_actorpb_proto_msgTypes[50]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3399,7 +3673,7 @@ func (x *SubscribersQuery) String() string {
 func (*SubscribersQuery) ProtoMessage() {}
 
 func (x *SubscribersQuery) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_actorpb_actorpb_proto_msgTypes[46]
+	mi := &file_actors_actorpb_actorpb_proto_msgTypes[50]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3412,7 +3686,7 @@ func (x *SubscribersQuery) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use SubscribersQuery.ProtoReflect.Descriptor instead.
 func (*SubscribersQuery) Descriptor() ([]byte, []int) {
-	return file_actors_actorpb_actorpb_proto_rawDescGZIP(), []int{46}
+	return file_actors_actorpb_actorpb_proto_rawDescGZIP(), []int{50}
 }
 
 func (x *SubscribersQuery) GetId() uint64 {
@@ -3439,7 +3713,7 @@ type SubscribersAnswer struct {
 
 func (x *SubscribersAnswer) Reset() {
 	*x = SubscribersAnswer{}
-	mi := &file_actors_actorpb_actorpb_proto_msgTypes[47]
+	mi := &file_actors_actorpb_actorpb_proto_msgTypes[51]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3451,7 +3725,7 @@ func (x *SubscribersAnswer) String() string {
 func (*SubscribersAnswer) ProtoMessage() {}
 
 func (x *SubscribersAnswer) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_actorpb_actorpb_proto_msgTypes[47]
+	mi := &file_actors_actorpb_actorpb_proto_msgTypes[51]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3464,7 +3738,7 @@ func (x *SubscribersAnswer) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use SubscribersAnswer.ProtoReflect.Descriptor instead.
 func (*SubscribersAnswer) Descriptor() ([]byte, []int) {
-	return file_actors_actorpb_actorpb_proto_rawDescGZIP(), []int{47}
+	return file_actors_actorpb_actorpb_proto_rawDescGZIP(), []int{51}
 }
 
 func (x *SubscribersAnswer) GetId() uint64 {
@@ -3495,7 +3769,7 @@ type Subscription struct {
 
 func (x *Subscription) Reset() {
 	*x = Subscription{}
-	mi := &file_actors_actorpb_actorpb_proto_msgTypes[48]
+	mi := &file_actors_actorpb_actorpb_proto_msgTypes[52]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3507,7 +3781,7 @@ func (x *Subscription) String() string {
 func (*Subscription) ProtoMessage() {}
 
 func (x *Subscription) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_actorpb_actorpb_proto_msgTypes[48]
+	mi := &file_actors_actorpb_actorpb_proto_msgTypes[52]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3520,7 +3794,7 @@ func (x *Subscription) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Subscription.ProtoReflect.Descriptor instead.
 func (*Subscription) Descriptor() ([]byte, []int) {
-	return file_actors_actorpb_actorpb_proto_rawDescGZIP(), []int{48}
+	return file_actors_actorpb_actorpb_proto_rawDescGZIP(), []int{52}
 }
 
 func (x *Subscription) GetKey() *Key {
@@ -3576,7 +3850,7 @@ type ActorQuery struct {
 
 func (x *ActorQuery) Reset() {
 	*x = ActorQuery{}
-	mi := &file_actors_actorpb_actorpb_proto_msgTypes[49]
+	mi := &file_actors_actorpb_actorpb_proto_msgTypes[53]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3588,7 +3862,7 @@ func (x *ActorQuery) String() string {
 func (*ActorQuery) ProtoMessage() {}
 
 func (x *ActorQuery) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_actorpb_actorpb_proto_msgTypes[49]
+	mi := &file_actors_actorpb_actorpb_proto_msgTypes[53]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3601,7 +3875,7 @@ func (x *ActorQuery) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ActorQuery.ProtoReflect.Descriptor instead.
 func (*ActorQuery) Descriptor() ([]byte, []int) {
-	return file_actors_actorpb_actorpb_proto_rawDescGZIP(), []int{49}
+	return file_actors_actorpb_actorpb_proto_rawDescGZIP(), []int{53}
 }
 
 func (x *ActorQuery) GetId() uint64 {
@@ -3642,7 +3916,7 @@ type ActorAnswer struct {
 
 func (x *ActorAnswer) Reset() {
 	*x = ActorAnswer{}
-	mi := &file_actors_actorpb_actorpb_proto_msgTypes[50]
+	mi := &file_actors_actorpb_actorpb_proto_msgTypes[54]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3654,7 +3928,7 @@ func (x *ActorAnswer) String() string {
 func (*ActorAnswer) ProtoMessage() {}
 
 func (x *ActorAnswer) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_actorpb_actorpb_proto_msgTypes[50]
+	mi := &file_actors_actorpb_actorpb_proto_msgTypes[54]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3667,7 +3941,7 @@ func (x *ActorAnswer) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ActorAnswer.ProtoReflect.Descriptor instead.
 func (*ActorAnswer) Descriptor() ([]byte, []int) {
-	return file_actors_actorpb_actorpb_proto_rawDescGZIP(), []int{50}
+	return file_actors_actorpb_actorpb_proto_rawDescGZIP(), []int{54}
 }
 
 func (x *ActorAnswer) GetId() uint64 {
@@ -3801,7 +4075,7 @@ type UpgradeReport struct {
 
 func (x *UpgradeReport) Reset() {
 	*x = UpgradeReport{}
-	mi := &file_actors_actorpb_actorpb_proto_msgTypes[51]
+	mi := &file_actors_actorpb_actorpb_proto_msgTypes[55]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3813,7 +4087,7 @@ func (x *UpgradeReport) String() string {
 func (*UpgradeReport) ProtoMessage() {}
 
 func (x *UpgradeReport) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_actorpb_actorpb_proto_msgTypes[51]
+	mi := &file_actors_actorpb_actorpb_proto_msgTypes[55]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3826,7 +4100,7 @@ func (x *UpgradeReport) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use UpgradeReport.ProtoReflect.Descriptor instead.
 func (*UpgradeReport) Descriptor() ([]byte, []int) {
-	return file_actors_actorpb_actorpb_proto_rawDescGZIP(), []int{51}
+	return file_actors_actorpb_actorpb_proto_rawDescGZIP(), []int{55}
 }
 
 func (x *UpgradeReport) GetProcess() string {
@@ -3909,7 +4183,7 @@ type UpgradeDiffering struct {
 
 func (x *UpgradeDiffering) Reset() {
 	*x = UpgradeDiffering{}
-	mi := &file_actors_actorpb_actorpb_proto_msgTypes[52]
+	mi := &file_actors_actorpb_actorpb_proto_msgTypes[56]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3921,7 +4195,7 @@ func (x *UpgradeDiffering) String() string {
 func (*UpgradeDiffering) ProtoMessage() {}
 
 func (x *UpgradeDiffering) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_actorpb_actorpb_proto_msgTypes[52]
+	mi := &file_actors_actorpb_actorpb_proto_msgTypes[56]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3934,7 +4208,7 @@ func (x *UpgradeDiffering) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use UpgradeDiffering.ProtoReflect.Descriptor instead.
 func (*UpgradeDiffering) Descriptor() ([]byte, []int) {
-	return file_actors_actorpb_actorpb_proto_rawDescGZIP(), []int{52}
+	return file_actors_actorpb_actorpb_proto_rawDescGZIP(), []int{56}
 }
 
 func (x *UpgradeDiffering) GetService() string {
@@ -3963,7 +4237,7 @@ type UpgradeAsk struct {
 
 func (x *UpgradeAsk) Reset() {
 	*x = UpgradeAsk{}
-	mi := &file_actors_actorpb_actorpb_proto_msgTypes[53]
+	mi := &file_actors_actorpb_actorpb_proto_msgTypes[57]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3975,7 +4249,7 @@ func (x *UpgradeAsk) String() string {
 func (*UpgradeAsk) ProtoMessage() {}
 
 func (x *UpgradeAsk) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_actorpb_actorpb_proto_msgTypes[53]
+	mi := &file_actors_actorpb_actorpb_proto_msgTypes[57]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3988,7 +4262,7 @@ func (x *UpgradeAsk) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use UpgradeAsk.ProtoReflect.Descriptor instead.
 func (*UpgradeAsk) Descriptor() ([]byte, []int) {
-	return file_actors_actorpb_actorpb_proto_rawDescGZIP(), []int{53}
+	return file_actors_actorpb_actorpb_proto_rawDescGZIP(), []int{57}
 }
 
 func (x *UpgradeAsk) GetRound() uint64 {
@@ -4017,7 +4291,7 @@ type UpgradeDecided struct {
 
 func (x *UpgradeDecided) Reset() {
 	*x = UpgradeDecided{}
-	mi := &file_actors_actorpb_actorpb_proto_msgTypes[54]
+	mi := &file_actors_actorpb_actorpb_proto_msgTypes[58]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -4029,7 +4303,7 @@ func (x *UpgradeDecided) String() string {
 func (*UpgradeDecided) ProtoMessage() {}
 
 func (x *UpgradeDecided) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_actorpb_actorpb_proto_msgTypes[54]
+	mi := &file_actors_actorpb_actorpb_proto_msgTypes[58]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -4042,7 +4316,7 @@ func (x *UpgradeDecided) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use UpgradeDecided.ProtoReflect.Descriptor instead.
 func (*UpgradeDecided) Descriptor() ([]byte, []int) {
-	return file_actors_actorpb_actorpb_proto_rawDescGZIP(), []int{54}
+	return file_actors_actorpb_actorpb_proto_rawDescGZIP(), []int{58}
 }
 
 func (x *UpgradeDecided) GetVersion() uint64 {
@@ -4071,7 +4345,7 @@ type UpgradeExplain struct {
 
 func (x *UpgradeExplain) Reset() {
 	*x = UpgradeExplain{}
-	mi := &file_actors_actorpb_actorpb_proto_msgTypes[55]
+	mi := &file_actors_actorpb_actorpb_proto_msgTypes[59]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -4083,7 +4357,7 @@ func (x *UpgradeExplain) String() string {
 func (*UpgradeExplain) ProtoMessage() {}
 
 func (x *UpgradeExplain) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_actorpb_actorpb_proto_msgTypes[55]
+	mi := &file_actors_actorpb_actorpb_proto_msgTypes[59]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -4096,7 +4370,7 @@ func (x *UpgradeExplain) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use UpgradeExplain.ProtoReflect.Descriptor instead.
 func (*UpgradeExplain) Descriptor() ([]byte, []int) {
-	return file_actors_actorpb_actorpb_proto_rawDescGZIP(), []int{55}
+	return file_actors_actorpb_actorpb_proto_rawDescGZIP(), []int{59}
 }
 
 func (x *UpgradeExplain) GetId() uint64 {
@@ -4122,7 +4396,7 @@ type UpgradeClose struct {
 
 func (x *UpgradeClose) Reset() {
 	*x = UpgradeClose{}
-	mi := &file_actors_actorpb_actorpb_proto_msgTypes[56]
+	mi := &file_actors_actorpb_actorpb_proto_msgTypes[60]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -4134,7 +4408,7 @@ func (x *UpgradeClose) String() string {
 func (*UpgradeClose) ProtoMessage() {}
 
 func (x *UpgradeClose) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_actorpb_actorpb_proto_msgTypes[56]
+	mi := &file_actors_actorpb_actorpb_proto_msgTypes[60]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -4147,7 +4421,7 @@ func (x *UpgradeClose) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use UpgradeClose.ProtoReflect.Descriptor instead.
 func (*UpgradeClose) Descriptor() ([]byte, []int) {
-	return file_actors_actorpb_actorpb_proto_rawDescGZIP(), []int{56}
+	return file_actors_actorpb_actorpb_proto_rawDescGZIP(), []int{60}
 }
 
 func (x *UpgradeClose) GetId() uint64 {
@@ -4170,7 +4444,7 @@ type UpgradeAnswer struct {
 
 func (x *UpgradeAnswer) Reset() {
 	*x = UpgradeAnswer{}
-	mi := &file_actors_actorpb_actorpb_proto_msgTypes[57]
+	mi := &file_actors_actorpb_actorpb_proto_msgTypes[61]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -4182,7 +4456,7 @@ func (x *UpgradeAnswer) String() string {
 func (*UpgradeAnswer) ProtoMessage() {}
 
 func (x *UpgradeAnswer) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_actorpb_actorpb_proto_msgTypes[57]
+	mi := &file_actors_actorpb_actorpb_proto_msgTypes[61]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -4195,7 +4469,7 @@ func (x *UpgradeAnswer) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use UpgradeAnswer.ProtoReflect.Descriptor instead.
 func (*UpgradeAnswer) Descriptor() ([]byte, []int) {
-	return file_actors_actorpb_actorpb_proto_rawDescGZIP(), []int{57}
+	return file_actors_actorpb_actorpb_proto_rawDescGZIP(), []int{61}
 }
 
 func (x *UpgradeAnswer) GetId() uint64 {
@@ -4464,7 +4738,28 @@ const file_actors_actorpb_actorpb_proto_rawDesc = "" +
 	"\tnamespace\x18\x02 \x01(\tR\tnamespace\x12\x14\n" +
 	"\x05group\x18\x03 \x01(\tR\x05group\x12\x17\n" +
 	"\adata_id\x18\x04 \x01(\tR\x06dataId\x12\x10\n" +
-	"\x03md5\x18\x05 \x01(\tR\x03md5\"M\n" +
+	"\x03md5\x18\x05 \x01(\tR\x03md5\"h\n" +
+	"\x10DiagnosticsQuery\x12\x0e\n" +
+	"\x02id\x18\x01 \x01(\x04R\x02id\x12*\n" +
+	"\x06checks\x18\x02 \x01(\v2\x12.nactor.actors.KeyR\x06checks\x12\x18\n" +
+	"\achanges\x18\x03 \x01(\bR\achanges\"\x8c\x01\n" +
+	"\x11DiagnosticsAnswer\x12\x0e\n" +
+	"\x02id\x18\x01 \x01(\x04R\x02id\x122\n" +
+	"\x06checks\x18\x02 \x03(\v2\x1a.nactor.actors.CheckResultR\x06checks\x123\n" +
+	"\achanges\x18\x03 \x03(\v2\x19.nactor.actors.AuditEntryR\achanges\"b\n" +
+	"\vCheckResult\x12'\n" +
+	"\x04addr\x18\x01 \x01(\v2\x13.nactor.actors.AddrR\x04addr\x12\x12\n" +
+	"\x04time\x18\x02 \x01(\x03R\x04time\x12\x16\n" +
+	"\x06output\x18\x03 \x01(\tR\x06output\"\xb8\x01\n" +
+	"\n" +
+	"AuditEntry\x12\x12\n" +
+	"\x04time\x18\x01 \x01(\x03R\x04time\x12\x12\n" +
+	"\x04user\x18\x02 \x01(\tR\x04user\x12\x12\n" +
+	"\x04from\x18\x03 \x01(\tR\x04from\x12\x12\n" +
+	"\x04what\x18\x04 \x01(\tR\x04what\x12\x16\n" +
+	"\x06status\x18\x05 \x01(\x05R\x06status\x12*\n" +
+	"\x06target\x18\x06 \x01(\v2\x12.nactor.actors.KeyR\x06target\x12\x16\n" +
+	"\x06config\x18\a \x01(\bR\x06config\"M\n" +
 	"\x0fDatabaseChanged\x12:\n" +
 	"\x0econfigurations\x18\x01 \x03(\v2\x12.nactor.actors.KeyR\x0econfigurations\"\xaa\x01\n" +
 	"\fClientsQuery\x12\x0e\n" +
@@ -4591,7 +4886,7 @@ func file_actors_actorpb_actorpb_proto_rawDescGZIP() []byte {
 	return file_actors_actorpb_actorpb_proto_rawDescData
 }
 
-var file_actors_actorpb_actorpb_proto_msgTypes = make([]protoimpl.MessageInfo, 58)
+var file_actors_actorpb_actorpb_proto_msgTypes = make([]protoimpl.MessageInfo, 62)
 var file_actors_actorpb_actorpb_proto_goTypes = []any{
 	(*Key)(nil),                   // 0: nactor.actors.Key
 	(*Addr)(nil),                  // 1: nactor.actors.Addr
@@ -4632,25 +4927,29 @@ var file_actors_actorpb_actorpb_proto_goTypes = []any{
 	(*ConfigListenersQuery)(nil),  // 36: nactor.actors.ConfigListenersQuery
 	(*ConfigListenersAnswer)(nil), // 37: nactor.actors.ConfigListenersAnswer
 	(*ConfigListener)(nil),        // 38: nactor.actors.ConfigListener
-	(*DatabaseChanged)(nil),       // 39: nactor.actors.DatabaseChanged
-	(*ClientsQuery)(nil),          // 40: nactor.actors.ClientsQuery
-	(*ClientsAnswer)(nil),         // 41: nactor.actors.ClientsAnswer
-	(*ClientState)(nil),           // 42: nactor.actors.ClientState
-	(*Publication)(nil),           // 43: nactor.actors.Publication
-	(*StructureQuery)(nil),        // 44: nactor.actors.StructureQuery
-	(*StructureAnswer)(nil),       // 45: nactor.actors.StructureAnswer
-	(*SubscribersQuery)(nil),      // 46: nactor.actors.SubscribersQuery
-	(*SubscribersAnswer)(nil),     // 47: nactor.actors.SubscribersAnswer
-	(*Subscription)(nil),          // 48: nactor.actors.Subscription
-	(*ActorQuery)(nil),            // 49: nactor.actors.ActorQuery
-	(*ActorAnswer)(nil),           // 50: nactor.actors.ActorAnswer
-	(*UpgradeReport)(nil),         // 51: nactor.actors.UpgradeReport
-	(*UpgradeDiffering)(nil),      // 52: nactor.actors.UpgradeDiffering
-	(*UpgradeAsk)(nil),            // 53: nactor.actors.UpgradeAsk
-	(*UpgradeDecided)(nil),        // 54: nactor.actors.UpgradeDecided
-	(*UpgradeExplain)(nil),        // 55: nactor.actors.UpgradeExplain
-	(*UpgradeClose)(nil),          // 56: nactor.actors.UpgradeClose
-	(*UpgradeAnswer)(nil),         // 57: nactor.actors.UpgradeAnswer
+	(*DiagnosticsQuery)(nil),      // 39: nactor.actors.DiagnosticsQuery
+	(*DiagnosticsAnswer)(nil),     // 40: nactor.actors.DiagnosticsAnswer
+	(*CheckResult)(nil),           // 41: nactor.actors.CheckResult
+	(*AuditEntry)(nil),            // 42: nactor.actors.AuditEntry
+	(*DatabaseChanged)(nil),       // 43: nactor.actors.DatabaseChanged
+	(*ClientsQuery)(nil),          // 44: nactor.actors.ClientsQuery
+	(*ClientsAnswer)(nil),         // 45: nactor.actors.ClientsAnswer
+	(*ClientState)(nil),           // 46: nactor.actors.ClientState
+	(*Publication)(nil),           // 47: nactor.actors.Publication
+	(*StructureQuery)(nil),        // 48: nactor.actors.StructureQuery
+	(*StructureAnswer)(nil),       // 49: nactor.actors.StructureAnswer
+	(*SubscribersQuery)(nil),      // 50: nactor.actors.SubscribersQuery
+	(*SubscribersAnswer)(nil),     // 51: nactor.actors.SubscribersAnswer
+	(*Subscription)(nil),          // 52: nactor.actors.Subscription
+	(*ActorQuery)(nil),            // 53: nactor.actors.ActorQuery
+	(*ActorAnswer)(nil),           // 54: nactor.actors.ActorAnswer
+	(*UpgradeReport)(nil),         // 55: nactor.actors.UpgradeReport
+	(*UpgradeDiffering)(nil),      // 56: nactor.actors.UpgradeDiffering
+	(*UpgradeAsk)(nil),            // 57: nactor.actors.UpgradeAsk
+	(*UpgradeDecided)(nil),        // 58: nactor.actors.UpgradeDecided
+	(*UpgradeExplain)(nil),        // 59: nactor.actors.UpgradeExplain
+	(*UpgradeClose)(nil),          // 60: nactor.actors.UpgradeClose
+	(*UpgradeAnswer)(nil),         // 61: nactor.actors.UpgradeAnswer
 }
 var file_actors_actorpb_actorpb_proto_depIdxs = []int32{
 	2,  // 0: nactor.actors.Instance.registered:type_name -> nactor.actors.Instance
@@ -4701,28 +5000,33 @@ var file_actors_actorpb_actorpb_proto_depIdxs = []int32{
 	35, // 45: nactor.actors.Activation.stats:type_name -> nactor.actors.ActorStats
 	38, // 46: nactor.actors.ConfigListenersQuery.like:type_name -> nactor.actors.ConfigListener
 	38, // 47: nactor.actors.ConfigListenersAnswer.listeners:type_name -> nactor.actors.ConfigListener
-	0,  // 48: nactor.actors.DatabaseChanged.configurations:type_name -> nactor.actors.Key
-	34, // 49: nactor.actors.ClientsAnswer.actors:type_name -> nactor.actors.Activation
-	42, // 50: nactor.actors.ClientsAnswer.client:type_name -> nactor.actors.ClientState
-	43, // 51: nactor.actors.ClientState.publications:type_name -> nactor.actors.Publication
-	0,  // 52: nactor.actors.ClientState.subscriptions:type_name -> nactor.actors.Key
-	0,  // 53: nactor.actors.Publication.key:type_name -> nactor.actors.Key
-	1,  // 54: nactor.actors.Publication.addr:type_name -> nactor.actors.Addr
-	0,  // 55: nactor.actors.StructureAnswer.missing:type_name -> nactor.actors.Key
-	0,  // 56: nactor.actors.StructureAnswer.extra:type_name -> nactor.actors.Key
-	0,  // 57: nactor.actors.SubscribersQuery.like:type_name -> nactor.actors.Key
-	48, // 58: nactor.actors.SubscribersAnswer.subscriptions:type_name -> nactor.actors.Subscription
-	0,  // 59: nactor.actors.Subscription.key:type_name -> nactor.actors.Key
-	35, // 60: nactor.actors.ActorAnswer.stats:type_name -> nactor.actors.ActorStats
-	7,  // 61: nactor.actors.ActorAnswer.v1_state:type_name -> nactor.actors.View
-	7,  // 62: nactor.actors.ActorAnswer.v2_state:type_name -> nactor.actors.View
-	52, // 63: nactor.actors.UpgradeReport.differing:type_name -> nactor.actors.UpgradeDiffering
-	34, // 64: nactor.actors.UpgradeAnswer.actor:type_name -> nactor.actors.Activation
-	65, // [65:65] is the sub-list for method output_type
-	65, // [65:65] is the sub-list for method input_type
-	65, // [65:65] is the sub-list for extension type_name
-	65, // [65:65] is the sub-list for extension extendee
-	0,  // [0:65] is the sub-list for field type_name
+	0,  // 48: nactor.actors.DiagnosticsQuery.checks:type_name -> nactor.actors.Key
+	41, // 49: nactor.actors.DiagnosticsAnswer.checks:type_name -> nactor.actors.CheckResult
+	42, // 50: nactor.actors.DiagnosticsAnswer.changes:type_name -> nactor.actors.AuditEntry
+	1,  // 51: nactor.actors.CheckResult.addr:type_name -> nactor.actors.Addr
+	0,  // 52: nactor.actors.AuditEntry.target:type_name -> nactor.actors.Key
+	0,  // 53: nactor.actors.DatabaseChanged.configurations:type_name -> nactor.actors.Key
+	34, // 54: nactor.actors.ClientsAnswer.actors:type_name -> nactor.actors.Activation
+	46, // 55: nactor.actors.ClientsAnswer.client:type_name -> nactor.actors.ClientState
+	47, // 56: nactor.actors.ClientState.publications:type_name -> nactor.actors.Publication
+	0,  // 57: nactor.actors.ClientState.subscriptions:type_name -> nactor.actors.Key
+	0,  // 58: nactor.actors.Publication.key:type_name -> nactor.actors.Key
+	1,  // 59: nactor.actors.Publication.addr:type_name -> nactor.actors.Addr
+	0,  // 60: nactor.actors.StructureAnswer.missing:type_name -> nactor.actors.Key
+	0,  // 61: nactor.actors.StructureAnswer.extra:type_name -> nactor.actors.Key
+	0,  // 62: nactor.actors.SubscribersQuery.like:type_name -> nactor.actors.Key
+	52, // 63: nactor.actors.SubscribersAnswer.subscriptions:type_name -> nactor.actors.Subscription
+	0,  // 64: nactor.actors.Subscription.key:type_name -> nactor.actors.Key
+	35, // 65: nactor.actors.ActorAnswer.stats:type_name -> nactor.actors.ActorStats
+	7,  // 66: nactor.actors.ActorAnswer.v1_state:type_name -> nactor.actors.View
+	7,  // 67: nactor.actors.ActorAnswer.v2_state:type_name -> nactor.actors.View
+	56, // 68: nactor.actors.UpgradeReport.differing:type_name -> nactor.actors.UpgradeDiffering
+	34, // 69: nactor.actors.UpgradeAnswer.actor:type_name -> nactor.actors.Activation
+	70, // [70:70] is the sub-list for method output_type
+	70, // [70:70] is the sub-list for method input_type
+	70, // [70:70] is the sub-list for extension type_name
+	70, // [70:70] is the sub-list for extension extendee
+	0,  // [0:70] is the sub-list for field type_name
 }
 
 func init() { file_actors_actorpb_actorpb_proto_init() }
@@ -4753,7 +5057,7 @@ func file_actors_actorpb_actorpb_proto_init() {
 			GoPackagePath: reflect.TypeOf(x{}).PkgPath(),
 			RawDescriptor: unsafe.Slice(unsafe.StringData(file_actors_actorpb_actorpb_proto_rawDesc), len(file_actors_actorpb_actorpb_proto_rawDesc)),
 			NumEnums:      0,
-			NumMessages:   58,
+			NumMessages:   62,
 			NumExtensions: 0,
 			NumServices:   0,
 		},

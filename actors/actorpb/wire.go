@@ -7,7 +7,7 @@ func MessageNames() []string {
 	var out []string
 	for _, m := range []proto.Message{&Changes{}, &Merged{}, &Digest{}, &Known{}, &Commands{}, &Replies{}, &Beats{}, &BeatsTaken{},
 		&ActorsQuery{}, &ActorsAnswer{}, &ActorQuery{}, &ActorAnswer{}, &StructureQuery{}, &StructureAnswer{}, &SubscribersQuery{}, &SubscribersAnswer{},
-		&ClientsQuery{}, &ClientsAnswer{}, &ConfigListenersQuery{}, &ConfigListenersAnswer{}, &DatabaseChanged{},
+		&ClientsQuery{}, &ClientsAnswer{}, &ConfigListenersQuery{}, &ConfigListenersAnswer{}, &DiagnosticsQuery{}, &DiagnosticsAnswer{}, &DatabaseChanged{},
 		&UpgradeReport{}, &UpgradeAsk{}, &UpgradeDecided{}, &UpgradeExplain{}, &UpgradeClose{}, &UpgradeAnswer{}} {
 		out = append(out, string(proto.MessageName(m)))
 	}

@@ -3,6 +3,7 @@ package query
 import (
 	"context"
 	"sync"
+	"sync/atomic"
 
 	"google.golang.org/protobuf/proto"
 
@@ -34,6 +35,8 @@ type Querier struct {
 	cfg      Config
 	requests *Requests
 	wg       sync.WaitGroup
+
+	diagnostics atomic.Pointer[Diagnostics]
 
 	mu      sync.Mutex
 	closed  bool
@@ -100,7 +103,7 @@ func (a *Querier) Receive(from string, message proto.Message) {
 	if m, ok := message.(interface{ GetId() uint64 }); ok {
 		switch message.(type) {
 		case *actorpb.ActorsAnswer, *actorpb.ActorAnswer, *actorpb.ClientsAnswer, *actorpb.StructureAnswer, *actorpb.SubscribersAnswer,
-			*actorpb.ConfigListenersAnswer:
+			*actorpb.ConfigListenersAnswer, *actorpb.DiagnosticsAnswer:
 			a.requests.Deliver(m.GetId(), message)
 			return
 		}
@@ -144,6 +147,8 @@ func (a *Querier) handle(ctx context.Context, request proto.Message, clients fun
 		}
 		out.Id = m.Id
 		return out
+	case *actorpb.DiagnosticsQuery:
+		return a.diagnose(m)
 	case *actorpb.StructureQuery:
 		x := a.mismatches(naming.DataModel(m.Structure))
 		out := &actorpb.StructureAnswer{Id: m.Id, Kept: x.maintained}

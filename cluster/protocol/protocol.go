@@ -10,8 +10,8 @@
 //
 // # Adding or changing a message
 //
-// A new field needs no new version if a node that ignores it still behaves correctly. For any other
-// change:
+// A new field needs no new version if a node that ignores it still behaves correctly. Neither does
+// a query that may go unanswered, since nodes drop unknown messages. For any other change:
 //
 //   - Use the newest version above if it is unreleased. Otherwise add one and raise the second
 //     number of [spoken]. Describe the change in the history.

@@ -560,11 +560,11 @@ paths:
         schema: {type: string}
       - name: health
         in: query
-        description: '`unhealthy`: only services with an unhealthy instance. `none`: only those that have instances, none of them healthy.'
+        description: '`unhealthy`: only services with an unhealthy instance. `none`: only those that have instances, none of them healthy, online and with a weight.'
         schema: {type: string, enum: [unhealthy, none]}
       - name: worstFirst
         in: query
-        description: 'Sorted by health: services without a healthy instance first, empty ones last.'
+        description: 'Sorted by health: services without an available instance first, empty ones last.'
         schema: {type: boolean, default: false}
       responses:
         '200':
@@ -2689,6 +2689,32 @@ paths:
         '400': {$ref: '#/components/responses/Invalid'}
         '500': {$ref: '#/components/responses/Refused'}
         '503': {$ref: '#/components/responses/Unavailable'}
+  /v1/cs/history/deleted:
+    get:
+      operationId: listDeletedConfigs
+      tags: [configurations]
+      summary: Lists the deleted configs that have a history, each with its latest entry.
+      parameters:
+      - {$ref: '#/components/parameters/tenant'}
+      - {name: group, in: query, description: 'Group, with * as a wildcard.', schema: {type: string}}
+      - {name: dataId, in: query, description: 'Data ID, with * as a wildcard.', schema: {type: string}}
+      - {name: pageNo, in: query, description: 'Page number, starting at 1.', schema: {type: integer, default: 1}}
+      - {name: pageSize, in: query, description: 'Page size.', schema: {type: integer, default: 20}}
+      responses:
+        '200':
+          description: Success.
+          content:
+            application/json:
+              schema:
+                type: object
+                properties:
+                  totalCount: {type: integer}
+                  pageItems: {type: array, items: {type: object}}
+                required: [totalCount, pageItems]
+                additionalProperties: false
+        '400': {$ref: '#/components/responses/Invalid'}
+        '500': {$ref: '#/components/responses/Refused'}
+        '503': {$ref: '#/components/responses/Unavailable'}
   /v1/cs/history/configs:
     get:
       operationId: namespaceConfigs
@@ -3047,26 +3073,173 @@ paths:
                   data:
                     type: object
                     properties:
-                      serviceCount: {type: integer, description: Services with an unhealthy instance.}
-                      withoutHealthyCount: {type: integer, description: Services with instances but no healthy one.}
+                      serviceCount: {type: integer, description: Services with an unhealthy instance or no available one.}
+                      withoutHealthyCount: {type: integer, description: Services with instances but no available one.}
                       unhealthyInstanceCount: {type: integer}
                       services:
                         type: array
                         description: The worst 20 of them.
-                        items:
-                          type: object
-                          properties:
-                            namespaceId: {type: string}
-                            groupName: {type: string}
-                            name: {type: string}
-                            ipCount: {type: integer}
-                            healthyInstanceCount: {type: integer}
-                          required: [namespaceId, groupName, name, ipCount, healthyInstanceCount]
-                          additionalProperties: false
+                        items: {$ref: '#/components/schemas/ServiceHealth'}
                       savesChanges: {type: boolean, description: False if this node cannot persist changes because its database is unreachable or its disk is full. See its log for the reason.}
                     required: [serviceCount, withoutHealthyCount, unhealthyInstanceCount, services, savesChanges]
                     additionalProperties: false
                 required: [code, data]
+        '500': {$ref: '#/components/responses/Refused'}
+        '503': {$ref: '#/components/responses/Unavailable'}
+  /v1/console/access:
+    get:
+      operationId: showAccess
+      tags: [console]
+      summary: Reports what the caller may do.
+      responses:
+        '200':
+          description: Success.
+          content:
+            application/json:
+              schema:
+                type: object
+                properties:
+                  code: {type: integer}
+                  message: {type: 'null'}
+                  data:
+                    type: object
+                    properties:
+                      admin: {type: boolean}
+                      permissions:
+                        type: array
+                        items:
+                          type: object
+                          properties:
+                            resource: {type: string}
+                            action: {type: string}
+                      home: {type: string, description: The node's home. For administrators only.}
+                      database: {type: boolean, description: Configs are stored in an external database.}
+                    required: [admin, permissions, database]
+                    additionalProperties: false
+                required: [code, data]
+        '500': {$ref: '#/components/responses/Refused'}
+        '503': {$ref: '#/components/responses/Unavailable'}
+  /v1/console/changes:
+    get:
+      operationId: listChanges
+      tags: [console]
+      summary: Lists the latest 1,000 audited changes of each node since it started, newest first.
+      parameters:
+      - {name: search, in: query, description: 'Part of the user, address or request.', schema: {type: string}}
+      - {name: pageNo, in: query, description: 'Page number, starting at 1.', schema: {type: integer, default: 1}}
+      - {name: pageSize, in: query, description: 'Page size.', schema: {type: integer, default: 50}}
+      responses:
+        '200':
+          description: Success.
+          content:
+            application/json:
+              schema:
+                type: object
+                properties:
+                  code: {type: integer}
+                  message: {type: 'null'}
+                  data:
+                    type: object
+                    properties:
+                      count: {type: integer}
+                      changes:
+                        type: array
+                        items:
+                          type: object
+                          properties:
+                            time: {type: integer, description: Unix ms.}
+                            node: {type: string}
+                            username: {type: string}
+                            address: {type: string}
+                            request: {type: string}
+                            target:
+                              type: object
+                              properties:
+                                kind: {type: string, enum: [service, config]}
+                                namespaceId: {type: string}
+                                group: {type: string}
+                                name: {type: string}
+                            status: {type: integer, description: HTTP status.}
+                          required: [time, node, username, address, request, status]
+                          additionalProperties: false
+                      missingNodes: {type: array, items: {type: string}, description: Nodes that did not respond.}
+                    required: [count, changes, missingNodes]
+                    additionalProperties: false
+                required: [code, data]
+        '400': {$ref: '#/components/responses/Invalid'}
+        '500': {$ref: '#/components/responses/Refused'}
+        '503': {$ref: '#/components/responses/Unavailable'}
+  /v1/ns/catalog/health/services:
+    get:
+      operationId: listServiceHealth
+      tags: [console]
+      summary: Lists services with their health. It also takes the filters of /v1/ns/catalog/services.
+      parameters:
+      - {$ref: '#/components/parameters/namespaceId'}
+      - {name: pageNo, in: query, description: 'Page number, starting at 1.', schema: {type: integer, default: 1}}
+      - {name: pageSize, in: query, description: 'Page size.', schema: {type: integer, default: 20}}
+      responses:
+        '200':
+          description: Success.
+          content:
+            application/json:
+              schema:
+                type: object
+                properties:
+                  code: {type: integer}
+                  message: {type: 'null'}
+                  data:
+                    type: object
+                    properties:
+                      count: {type: integer}
+                      services: {type: array, items: {$ref: '#/components/schemas/ServiceHealth'}}
+                    required: [count, services]
+                    additionalProperties: false
+                required: [code, data]
+        '400': {$ref: '#/components/responses/Invalid'}
+        '500': {$ref: '#/components/responses/Refused'}
+        '503': {$ref: '#/components/responses/Unavailable'}
+  /v1/ns/catalog/health/service:
+    get:
+      operationId: showServiceHealth
+      tags: [console]
+      summary: Returns the health of a service, and why its instances are unhealthy.
+      parameters:
+      - {$ref: '#/components/parameters/serviceName'}
+      - {$ref: '#/components/parameters/groupName'}
+      - {$ref: '#/components/parameters/namespaceId'}
+      responses:
+        '200':
+          description: Success.
+          content:
+            application/json:
+              schema:
+                type: object
+                properties:
+                  code: {type: integer}
+                  message: {type: 'null'}
+                  data:
+                    type: object
+                    description: The fields of ServiceHealth, and this one.
+                    properties:
+                      unhealthyInstances:
+                        type: array
+                        items:
+                          type: object
+                          properties:
+                            ip: {type: string}
+                            port: {type: integer}
+                            clusterName: {type: string}
+                            ephemeral: {type: boolean}
+                            since: {type: integer, description: Unix ms. Absent if unknown.}
+                            checkedAt: {type: integer, description: Unix ms of the latest failed health check.}
+                            checkOutput: {type: string}
+                          required: [ip, port, clusterName, ephemeral]
+                          additionalProperties: false
+                    required: [unhealthyInstances]
+                required: [code, data]
+        '400': {$ref: '#/components/responses/Invalid'}
+        '404': {$ref: '#/components/responses/NotFound'}
         '500': {$ref: '#/components/responses/Refused'}
         '503': {$ref: '#/components/responses/Unavailable'}
   /v1/console/figures:
@@ -7607,6 +7780,19 @@ components:
         configTags: {type: [string, 'null']}
         grayName: {type: string}
         grayRule: {type: string}
+    ServiceHealth:
+      type: object
+      properties:
+        namespaceId: {type: string}
+        groupName: {type: string}
+        name: {type: string}
+        ipCount: {type: integer}
+        healthyInstanceCount: {type: integer}
+        offlineInstanceCount: {type: integer}
+        availableInstanceCount: {type: integer, description: 'Healthy, online and with a weight above 0.'}
+        protected: {type: boolean, description: The protect threshold is reached.}
+      required: [namespaceId, groupName, name, ipCount, healthyInstanceCount, offlineInstanceCount, availableInstanceCount, protected]
+      additionalProperties: false
     HistoryEntryV3:
       type: object
       properties:

@@ -125,6 +125,22 @@ func (a *Accounts) Allows(user string, action Action, r Resource) bool {
 	return false
 }
 
+// Permissions returns the permissions of a user's roles.
+func (a *Accounts) Permissions(user string) []Permission {
+	var out []Permission
+	for _, r := range a.tables.Roles {
+		if r.User != user {
+			continue
+		}
+		for _, p := range a.tables.Permissions {
+			if p.Role == r.Name {
+				out = append(out, p)
+			}
+		}
+	}
+	return out
+}
+
 // CanAccessNamespace reports whether a user has any permission in a namespace.
 func (a *Accounts) CanAccessNamespace(user, namespace string) bool {
 	m := a.members[user]

@@ -111,7 +111,7 @@ func (c *client) publishConfig(ctx context.Context, r *request) (response, error
 	} else if tag := r.Additions["tag"]; tag != "" {
 		p.Variant = configs.TagVariant(tag)
 	}
-	return response{}, c.server.cfg.Configs.Publish(ctx, &p)
+	return response{}, c.audit(r, typeConfigPublish, p.Name, &p.Content, c.server.cfg.Configs.Publish(ctx, &p))
 }
 
 func (c *client) removeConfig(ctx context.Context, r *request) (response, error) {
@@ -119,7 +119,7 @@ func (c *client) removeConfig(ctx context.Context, r *request) (response, error)
 	if r.Tag != "" {
 		n.Variant = configs.TagVariant(r.Tag)
 	}
-	return response{}, c.server.cfg.Configs.Remove(ctx, n, c.author(r))
+	return response{}, c.audit(r, typeConfigRemove, n, nil, c.server.cfg.Configs.Remove(ctx, n, c.author(r)))
 }
 
 // listenedConfig is a config that a client listens to, under the name the client used.

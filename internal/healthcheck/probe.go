@@ -86,6 +86,8 @@ type target struct {
 	removed             bool // no longer watched
 	successes, failures int  // consecutive results that contradict healthy
 
+	last *naming.CheckResult // nil unless the latest check failed
+
 	interval time.Duration // adaptive; Nacos's checkRtNormalized
 	due      time.Duration // relative to Prober.started
 	index    int           // in Prober.due; -1 if not queued
@@ -265,6 +267,20 @@ func (p *Prober) drop(t *target) {
 	t.removed = true
 	p.targets--
 	p.due.remove(t)
+}
+
+// Failures returns the latest check of each instance of a service that did not pass it.
+func (p *Prober) Failures(key naming.Key) (out []naming.CheckResult) {
+	p.mu.Lock()
+	defer p.mu.Unlock()
+	if s := p.services[key]; s != nil {
+		for _, t := range s.targets {
+			if t.last != nil {
+				out = append(out, *t.last)
+			}
+		}
+	}
+	return out
 }
 
 // Stats holds a prober's counters, for metrics.

@@ -6,6 +6,7 @@ import (
 	"fmt"
 	"math/rand/v2"
 	"slices"
+	"strings"
 	"sync"
 	"time"
 
@@ -205,6 +206,10 @@ func (p *Prober) check(t *target) {
 	defer p.mu.Unlock()
 	if t.removed {
 		return
+	}
+	t.last = nil
+	if out.result != passed {
+		t.last = &naming.CheckResult{Addr: t.addr, Time: begin, Output: fmt.Sprintf("%.300s", strings.ToValidUTF8(out.String(), ""))}
 	}
 	params := plan.params(switches)
 	switch {

@@ -142,7 +142,7 @@ var volatileFields = map[string]bool{
 	"lastRefTime": true, "timestamp": true, "lastRefreshTime": true, "cpu": true, "load": true, "mem": true, "term": true, "pid": true,
 	"revision": true, "handled": true, "lastBeat": true, "lastBeatMillisAgo": true, "serviceCount": true, "instanceCount": true,
 	"raftMetaData": true, "raftPort": true, "total": true, "succeed": true, "decidedAt": true, "epoch": true, "mailbox": true, "id": true,
-	"nactorVersion": true, "idleMillis": true,
+	"nactorVersion": true, "idleMillis": true, "home": true,
 }
 
 // pattern turns a response into a pattern for [differs], with placeholders for server-specific

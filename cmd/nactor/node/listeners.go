@@ -12,6 +12,7 @@ import (
 
 	"github.com/prometheus/client_golang/prometheus"
 
+	"nactor/actors/query"
 	"nactor/docs/api"
 	"nactor/http"
 	"nactor/internal/budget"
@@ -58,6 +59,7 @@ func (l *listeners) open(context.Context) (err error) {
 }
 
 func (l *listeners) start(context.Context) error {
+	l.registry.services.Querier.HandleDiagnostics(query.Diagnostics{Checks: l.registry.prober.Failures, Changes: l.localChanges})
 	l.httpServer = http.New(l.httpConfig())
 	l.httpServer.RecordSample()
 	l.tasks.Go(func() { l.every(http.SampleInterval, l.httpServer.RecordSample) })
@@ -110,6 +112,7 @@ func (l *listeners) httpConfig() http.Config {
 		Members: members{l.membership, l.readiness, l.peers}, Owner: l.membership.owner,
 		Upgrade: mg, Bridge: mg, In1XMode: mg.in1XMode,
 		Inspector: &inspector{l.env, l.membership, r, mg.upgrade}, Loader: loader{l},
+		FailedChecks: r.services.Querier.Checks, Changes: l.changes, Home: l.cfg.Home,
 	}
 	if mg.java != nil {
 		c.JavaNodes = mg.java

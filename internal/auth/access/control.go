@@ -49,6 +49,7 @@ type Control struct {
 	passwords *passwordChecker
 	tokens    tokenCache
 	denials   denialLog
+	changes   changeLog
 	setupCode atomic.Pointer[string] // one-time code for creating the first administrator
 
 	defaultPassword defaultPasswordCheck
@@ -273,11 +274,6 @@ func (c *Control) NewUser(name, password string, admin bool) (auth.User, error) 
 // NewUserWithHash returns a user with a password hash from another server.
 func (c *Control) NewUserWithHash(name, hash string) auth.User {
 	return auth.User{Name: name, Hash: hash, Since: c.cfg.Now().Unix()}
-}
-
-// AuditChange writes an administrative change to the audit log.
-func (c *Control) AuditChange(by Caller, from netip.Addr, what string, status int) {
-	c.cfg.Audit.Info("change", "user", by.String(), "from", from, "what", what, "status", status)
 }
 
 // AuditDenial writes a rejected request to the audit log, at most once a minute per user, address

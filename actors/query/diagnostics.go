@@ -1,0 +1,62 @@
+package query
+
+import (
+	"context"
+	"time"
+
+	"google.golang.org/protobuf/proto"
+
+	"nactor/actors/actorpb"
+	"nactor/internal/naming"
+)
+
+// Diagnostics has what only this node knows, for operators on any node.
+type Diagnostics struct {
+	Checks  func(naming.Key) []naming.CheckResult // of the unhealthy instances of a service
+	Changes func() []*actorpb.AuditEntry
+}
+
+// HandleDiagnostics sets the source for [Querier.Checks] and [Querier.Changes].
+func (a *Querier) HandleDiagnostics(d Diagnostics) { a.diagnostics.Store(&d) }
+
+func (a *Querier) diagnose(q *actorpb.DiagnosticsQuery) *actorpb.DiagnosticsAnswer {
+	out, d := &actorpb.DiagnosticsAnswer{Id: q.Id}, a.diagnostics.Load()
+	if d != nil && q.Changes {
+		out.Changes = d.Changes()
+	}
+	if d != nil && q.Checks != nil {
+		checks := d.Checks(q.Checks.Naming())
+		for _, c := range checks[:min(len(checks), maxInstances)] {
+			out.Checks = append(out.Checks, &actorpb.CheckResult{Addr: actorpb.FromAddr(c.Addr), Time: c.Time.UnixNano(), Output: c.Output})
+		}
+	}
+	return out
+}
+
+// Checks returns the latest health checks of a service's unhealthy instances, or none if its owner
+// does not respond.
+func (a *Querier) Checks(ctx context.Context, key naming.Key) []naming.CheckResult {
+	request := func(id uint64) *actorpb.DiagnosticsQuery {
+		return &actorpb.DiagnosticsQuery{Id: id, Checks: actorpb.FromKey(key)}
+	}
+	var m *actorpb.DiagnosticsAnswer
+	if owner := a.cfg.Owner(key); owner == "" || owner == a.cfg.Self {
+		m = a.diagnose(request(0))
+	} else {
+		m, _ = One[*actorpb.DiagnosticsAnswer](ctx, a, owner, func(id uint64) proto.Message { return request(id) })
+	}
+	var out []naming.CheckResult
+	for _, c := range m.GetChecks() {
+		out = append(out, naming.CheckResult{Addr: c.Addr.Naming(), Time: time.Unix(0, c.Time), Output: c.Output})
+	}
+	return out
+}
+
+// Changes returns the recent audit entries of the other nodes by id, and the nodes that did not
+// respond.
+func (a *Querier) Changes(ctx context.Context) (byNode map[string][]*actorpb.AuditEntry, failed []string) {
+	byNode = map[string][]*actorpb.AuditEntry{}
+	failed = All(ctx, a, "", func(id uint64) proto.Message { return &actorpb.DiagnosticsQuery{Id: id, Changes: true} },
+		func(node string, m *actorpb.DiagnosticsAnswer) { byNode[node] = m.Changes })
+	return byNode, failed
+}
