@@ -107,8 +107,8 @@ console: ## test the web console in Chromium: workflows and accessibility
 	$(SUITE) ./test/console
 
 .PHONY: screenshots
-screenshots: ## save screenshots of all console pages to target/screenshots
-	go test -count=1 -run '^TestPages$$' ./test/console -args -screenshots "$(CURDIR)/target/screenshots"
+screenshots: ## save screenshots of all console pages and the main dialogs to target/screenshots
+	go test -count=1 -short ./test/console -args -screenshots "$(CURDIR)/target/screenshots"
 
 .PHONY: bench
 bench: build ## benchmark a server on this machine against a bare HTTP handler
@@ -175,6 +175,14 @@ deploy: packages ## run the files in deploy/ and bin/ with nginx, systemd, Podma
 .PHONY: generate
 generate: ## regenerate the protobuf code (needs protoc)
 	go generate ./...
+
+.PHONY: editor
+editor: ## rebuild the console's CodeMirror bundle from its lock file (needs npm)
+	@mkdir -p target/.editor && cp http/console/editor/* target/.editor
+	npm ci --prefix target/.editor --ignore-scripts --no-audit --no-fund --silent
+	cd target/.editor && node_modules/.bin/esbuild index.js --bundle --minify --format=esm --outfile=../../http/console/ui/vendor/codemirror.js
+	cd target/.editor/node_modules && { LC_ALL=C grep -h '^Copyright' @*/*/LICENSE crelt/LICENSE style-mod/LICENSE w3c-keyname/LICENSE | LC_ALL=C sort -u; \
+		sed '1,/^Copyright/d' @codemirror/view/LICENSE; } > ../../../http/console/ui/vendor/LICENSE-codemirror
 
 .PHONY: clean
 clean: ## remove the build output; keeps data/ and logs/

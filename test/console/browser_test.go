@@ -7,6 +7,7 @@ import (
 	"fmt"
 	"os"
 	"os/exec"
+	"path/filepath"
 	"strings"
 	"sync"
 	"testing"
@@ -122,7 +123,38 @@ func (p *page) reload() {
 // waitForText waits until the page contains text.
 func (p *page) waitForText(text string) {
 	p.t.Helper()
-	p.waitUntil("the page says "+text, "document.body?.innerText.includes("+quoted(text)+")")
+	p.waitUntil("the page says "+text, "[document.body, ..."+inEditors(".cm-editor")+"].some(e => e?.innerText.includes("+quoted(text)+"))")
+}
+
+// inEditors returns an expression for the elements in editors and diffs that match a selector.
+func inEditors(selector string) string {
+	return "[...document.querySelectorAll('.editor, .diff > div')].flatMap(e => [...e.shadowRoot?.querySelectorAll(" + quoted(selector) + ") ?? []])"
+}
+
+// waitForDiff waits for a diff with these changed lines, ignoring indentation.
+func (p *page) waitForDiff(removed, added string) {
+	p.t.Helper()
+	p.waitUntil("a diff changes "+removed+" to "+added, inEditors(".cm-mergeView")+`.some(diff => {
+		const changed = side => [...diff.querySelectorAll(side + ' .cm-changedLine')].map(line => line.textContent.trim()).join('\n').trim()
+		return changed('.cm-merge-a') === `+quoted(removed)+` && changed('.cm-merge-b') === `+quoted(added)+`
+	})`)
+}
+
+func (p *page) waitForNoDialog() {
+	p.t.Helper()
+	p.waitUntil("the dialog is closed", "!document.querySelector('dialog')")
+}
+
+// choose selects an option in the dropdown with the given label.
+func (p *page) choose(label, value string) {
+	p.t.Helper()
+	p.waitUntil(label+" has the option "+value, `(() => {
+		const all = [...(document.querySelector('dialog') ?? document).querySelectorAll('label')]
+		const found = all.find(e => e.firstChild.textContent.trim() === `+quoted(label)+`)?.control
+		if (![...found?.options ?? []].some(o => o.value === `+quoted(value)+`)) return false
+		found.value = `+quoted(value)+`
+		return found.dispatchEvent(new Event('change', { bubbles: true }))
+	})()`)
 }
 
 // waitUntil waits until a JavaScript expression is true.
@@ -166,9 +198,15 @@ func (p *page) fill(label, text string) {
 // setEditor replaces the content of the editor.
 func (p *page) setEditor(text string) {
 	p.t.Helper()
-	p.waitUntil("there is an editor", "!document.querySelector('dialog') && document.querySelector('.editor textarea')")
-	// Select and insert in one step: a re-render in between would clear the selection.
-	p.eval("(() => { const e = document.querySelector('.editor textarea'); e.focus(); e.select(); document.execCommand('insertText', false, " + quoted(text) + ") })()")
+	// Select all and paste, in one step.
+	p.waitUntil("there is an editor", `!document.querySelector('dialog') && `+inEditors(".cm-content")+`.some(editor => {
+		const clipboardData = new DataTransfer()
+		clipboardData.setData('text/plain', `+quoted(text)+`)
+		editor.focus()
+		editor.dispatchEvent(new KeyboardEvent('keydown', { key: 'a', [/Mac/.test(navigator.platform) ? 'metaKey' : 'ctrlKey']: true }))
+		editor.dispatchEvent(new ClipboardEvent('paste', { clipboardData }))
+		return true
+	})`)
 }
 
 // insert types into the field that has the focus.
@@ -199,8 +237,17 @@ func (p *page) setViewport(width, height int64, dark bool) {
 // screenshot saves a screenshot of the page to file.
 func (p *page) screenshot(file string) {
 	p.t.Helper()
-	if err := os.WriteFile(file, run(p, "take a screenshot", chromedp.CaptureScreenshot()), 0o644); err != nil {
+	if err := errors.Join(os.MkdirAll(filepath.Dir(file), 0o755), os.WriteFile(file, run(p, "take a screenshot", chromedp.CaptureScreenshot()), 0o644)); err != nil {
 		p.t.Fatal(err)
+	}
+}
+
+// picture saves a desktop screenshot if the -screenshots flag is set.
+func (p *page) picture(name string) {
+	p.t.Helper()
+	if *screenshots != "" {
+		p.setViewport(1440, 900, false)
+		p.screenshot(filepath.Join(*screenshots, name+".png"))
 	}
 }
 

@@ -7,8 +7,8 @@ import (
 	"nactor/test/proctest"
 )
 
-// An operator publishes a config, reviews the diff and publishes new content, then restores the
-// first version from the history. Clients get each version. A server without the config module has
+// An operator publishes a config, reviews the diff and publishes new content, also as a gray
+// release. Clients get each version. A server without the config module has
 // no menu entry for it.
 func TestConfigs(t *testing.T) {
 	b := startBrowser(t)
@@ -35,26 +35,23 @@ func TestConfigs(t *testing.T) {
 	p.click("Continue")
 	p.setEditor("pool: 20\nttl: 30")
 	p.click("Publish…")
-	p.waitForText("+ pool: 20")
+	p.waitForDiff("", "pool: 20\nttl: 30")
 	p.click("Publish")
 	clientsRead("pool: 20\nttl: 30")
 	p.waitForText("created")
 	p.setEditor("pool: 40\nttl: 30")
 	p.click("Publish…")
-	p.waitForText("- pool: 20")
+	p.waitForDiff("pool: 20", "pool: 40")
 	p.click("Publish")
 	clientsRead("pool: 40\nttl: 30")
-	p.click("View previous version")
-	p.waitForText("+ pool: 20")
-	p.click("Roll back")
-	clientsRead("pool: 20\nttl: 30")
+	p.waitForText("updated")
 
 	p.setEditor("pool: 60")
 	p.click("Publish…")
 	p.fill("Beta release IPs", "10.0.0.5")
 	p.click("Publish")
 	p.waitForText("Gray release target")
-	clientsRead("pool: 20\nttl: 30")
+	clientsRead("pool: 40\nttl: 30")
 	p.click("Publish to all…")
 	p.click("Publish")
 	clientsRead("pool: 60")
@@ -68,10 +65,26 @@ func TestConfigs(t *testing.T) {
 	p.click("Publish anyway")
 	p.waitForText("clients with tag green")
 	clientsRead("pool: 60")
+
+	// Changing the target in the dialog leads to a review against that target.
+	p.click("Edit")
+	p.click("Publish…")
+	p.waitForText("Gray release tag")
+	p.eval("document.querySelector('dialog [name=tag]').value = ''")
+	p.click("Publish anyway")
+	p.waitUntil("there is a diff", inEditors(".cm-mergeView")+".length")
+	clientsRead("pool: 60")
+	p.waitUntil("the first dialog is closed", "document.querySelectorAll('dialog').length === 1")
+	p.click("Cancel")
+	p.click("Discard changes")
+
 	p.click("Edit details")
 	p.fill("Tags", "shop,red")
 	p.click("Save")
 	p.waitForText("shop, red")
+	p.click("Stop…")
+	p.click("Stop")
+	p.waitUntil("the gray release has ended", "!document.body.innerText.includes('Gray release target')")
 	clientsRead("pool: 60")
 
 	// An export can be imported, and existing configs are skipped.
@@ -109,7 +122,7 @@ func TestCloneAndDeleteConfigs(t *testing.T) {
 	p.click("Continue")
 	p.waitForText("already exist with different content: 1.")
 	p.eval("document.querySelector('dialog summary').click()")
-	p.waitForText("- b: 0")
+	p.waitForDiff("b: 0", "b: 1")
 	p.eval(`document.querySelector('dialog [name=policy]').value = 'OVERWRITE'`)
 	p.click("Clone")
 	p.waitForText("2 cloned")
@@ -134,24 +147,4 @@ func hasConfigs(t *testing.T, addr string) bool {
 		t.Fatal(err)
 	}
 	return a.Code != http.StatusNotFound
-}
-
-// A diff contains all lines of both inputs and removes no more lines than necessary.
-func TestDiff(t *testing.T) {
-	b := startBrowser(t)
-	s := proctest.Start(t, t.TempDir())
-	p := b.open(s.Addr, "#/sign-in")
-	p.waitForText("Password")
-	if wrong := p.eval(`import('./console/diff.js').then(({ compare }) => {
-		const text = () => Array.from({ length: Math.random() * 8 }, () => 'abc'[Math.floor(Math.random() * 3)])
-		for (let i = 0; i < 2000; i++) {
-			const before = text(), after = text(), lines = compare(before, after)
-			const without = sign => lines.filter(l => l.sign !== sign).map(l => l.text).join()
-			if (without('+') !== before.join() || without('-') !== after.join()) return before + ' to ' + after + ': ' + JSON.stringify(lines)
-		}
-		const small = compare(['a', 'b', 'c', 'd'], ['a', 'c', 'x', 'd']).map(l => l.sign + l.text).join()
-		return small === ' a,-b, c,+x, d' ? '' : small
-	})`); wrong != "" {
-		t.Errorf("wrong diff: %v", wrong)
-	}
 }

@@ -37,8 +37,11 @@ func TestServices(t *testing.T) {
 	p.click("Save")
 	p.waitForText("with string values")
 	p.fill("Metadata", `{"zone": "b"}`)
+	mustSend(t, s.Addr, "PATCH", "/v1/ns/instance?serviceName=orders&ip=127.0.0.5&port=8080&weight=7")
 	p.click("Save")
-	p.waitUntil("the dialog is closed", "!document.querySelector('dialog')")
+	p.waitForDiff(`"weight": 1`, `"weight": 7`)
+	p.click("Save")
+	p.waitForNoDialog()
 	hosts := func() string { return mustSend(t, s.Addr, "GET", "/v1/ns/instance/list?serviceName=orders") }
 	if list := hosts(); !strings.Contains(list, `"weight":2.5`) || !strings.Contains(list, `"zone":"b"`) {
 		t.Errorf("clients see %s", list)
@@ -46,6 +49,10 @@ func TestServices(t *testing.T) {
 	pushed := subscribe(t, s.Addr, "orders")
 	p.waitForText(subscriberAgent)
 	p.click("Take offline")
+	p.waitForText("orders will have no available instance, and calls to it will fail. Subscribers: 1")
+	p.picture("last-instance")
+	p.click("Take offline")
+	p.waitForText("unavailable")
 	proctest.Eventually(t, proctest.Timeout, "a subscriber is pushed an empty list", func() bool { return strings.Contains(pushed(), `"hosts":[]`) })
 	p.click("Bring online")
 	proctest.Eventually(t, proctest.Timeout, "a subscriber is pushed the instance again", func() bool { return strings.Contains(pushed(), "127.0.0.5") })
@@ -103,10 +110,12 @@ func TestAdministration(t *testing.T) {
 	p.click("Create user")
 	p.fill("Username", "ann")
 	p.fill("Password", "battery staple")
-	p.eval(`document.querySelector('dialog [name=may]').value = 'r'`)
-	p.eval(`document.querySelector('dialog [name=namespace]').value = 'test'`)
+	p.choose("Namespace", "test")
+	p.choose("Services", "r")
+	p.picture("create-user")
 	p.click("Create")
-	p.waitForText("test:*:*")
+	p.waitForText("test:*:config/*")
+	p.waitForText("Services: discover")
 	if strings.Contains(p.eval("document.documentElement.outerHTML").(string), "battery staple") {
 		t.Error("the page shows a password")
 	}
@@ -120,6 +129,14 @@ func TestAdministration(t *testing.T) {
 	p.click("Services") // of the only namespace that ann may read
 	p.waitUntil("the namespace of ann is selected", "location.hash === '#/services?ns=test'")
 	p.waitForText("No services registered yet")
+	if text := p.eval("document.body.innerText").(string); strings.Contains(text, "Create service") || strings.Contains(text, "Users") {
+		t.Errorf("the page offers what ann may not do:\n%s", text)
+	}
+	p.eval("location.hash = '#/config?ns=test&group=G&name=a'")
+	p.waitForText("No history yet.")
+	if text := p.eval("document.body.innerText").(string); strings.Contains(text, "Publish") {
+		t.Errorf("the page offers what ann may not do:\n%s", text)
+	}
 }
 
 // disableHealthChecks keeps the server from probing persistent instances. Nothing listens at the
@@ -142,12 +159,6 @@ func TestPlainAddress(t *testing.T) {
 	p.click("Create")
 	p.waitForText("Total: 1")
 	p.click("Switches")
-	turnOff := func() {
-		p.click("Change")
-		p.eval(`document.querySelector('dialog [name=value]').value = 'false'`)
-		p.click("Save")
-	}
-	turnOff()
 	p.waitForText("Administrator access is required.")
 	p.waitForText("nactor user create nacos --admin")
 	mustSend(t, s.Addr, "POST", "/v1/auth/users?username=nacos&password=correct+horse&admin=true")
@@ -155,7 +166,9 @@ func TestPlainAddress(t *testing.T) {
 	p.fill("Username", "nacos")
 	p.fill("Password", "correct horse")
 	p.press("Enter")
-	turnOff()
+	p.click("Change")
+	p.choose("Value", "false")
+	p.click("Save")
 	proctest.Eventually(t, proctest.Timeout, "the switch is off", func() bool {
 		return strings.Contains(mustSend(t, s.Addr, "GET", "/v1/ns/operator/switches"), `"pushEnabled":false`)
 	})
@@ -186,7 +199,7 @@ func TestOverviewWarnings(t *testing.T) {
 	if a, err := proctest.Send(s.Addr, "", "POST", "/nacos/v1/auth/users/login?username=nacos&password=wrong", ""); err != nil || a.Code != 403 {
 		t.Fatal(a, err)
 	}
-	p.waitForText("Services with no healthy instances: 1")
+	p.waitForText("Services with no available instances: 1")
 	p.waitForText("Rejected requests from nacos, 127.0.0.1 (1×)")
 	p.click("Details")
 	p.waitForText("1 unhealthy")

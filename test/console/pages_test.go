@@ -41,6 +41,9 @@ var pages = []pageCase{
 var configPages = []pageCase{
 	{"configs", "#/configs", "orders.yaml"},
 	{"config", "#/config?group=SHOP&name=orders.yaml", "created"},
+	{"compare", "#/compare?group=SHOP&name=orders.yaml&left=in:prod", "jdbc:mysql"},
+	{"deleted", "#/deleted", "No deleted configurations found."},
+	{"changes", "#/changes", "Publish configuration"},
 }
 
 // startShop starts a half-upgraded cluster with the data of a small shop. It returns a node's
@@ -110,15 +113,31 @@ func readAxe(t *testing.T) string {
 	return string(script)
 }
 
-// Each page loads and has no serious accessibility violations, at three sizes, light and dark.
+// pressButtons presses each kind of button on a page and closes the dialog that it opens. It returns the
+// errors that the page shows.
+const pressButtons = `(async () => {
+	const tick = () => new Promise(resolve => setTimeout(resolve, 10)), pressed = new Set()
+	const name = button => button.closest('table')?.ariaLabel + button.textContent
+	URL.createObjectURL = () => location.hash
+	document.querySelectorAll('main details').forEach(d => { d.open = true })
+	await tick()
+	for (let button; (button = [...document.querySelectorAll('main button')].find(b => !b.disabled && !pressed.has(name(b))));) {
+		pressed.add(name(button))
+		button.click()
+		do await tick(); while (button.isConnected && button.disabled)
+		document.querySelector('dialog')?.close()
+		while (document.querySelector('dialog')) await tick()
+	}
+	return [...document.querySelectorAll('.error')].map(e => e.innerText).join()
+})()`
+
+// Each page loads and has no serious accessibility violations, at three sizes, light and dark. Its
+// buttons work.
 func TestPages(t *testing.T) {
 	b := startBrowser(t)
 	script := readAxe(t)
 	addr, pages := startShop(t)
 	if *screenshots != "" {
-		if err := os.MkdirAll(*screenshots, 0o755); err != nil {
-			t.Fatal(err)
-		}
 		keepBusy(t, addr)
 	}
 	for _, tc := range pages {
@@ -152,6 +171,9 @@ func TestPages(t *testing.T) {
 				p.setViewport(1440, 900, dark)
 				p.screenshot(filepath.Join(*screenshots, tc.name+"-chinese-"+scheme+".png"))
 			}
+		}
+		if shown := p.eval(pressButtons); shown != "" {
+			t.Errorf("%s: %v", tc.name, shown)
 		}
 		p.close() // or it would keep polling and rendering
 	}

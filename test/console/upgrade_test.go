@@ -53,7 +53,7 @@ func TestUpgrade(t *testing.T) {
 	p.click("Turn off double write…")
 	p.waitForText("You cannot roll back to 1.X")
 	p.press("Escape")
-	p.waitUntil("the dialog is closed", "!document.querySelector('dialog')")
+	p.waitForNoDialog()
 	p.waitForText("Next: monitor the cluster") // the dialog was canceled
 	p.click("Turn off double write…")
 	p.click("Turn off permanently")

@@ -2,7 +2,8 @@
 import { html, Badge } from './ui.js'
 import { link } from './router.js'
 import { t, number } from './i18n.js'
-import { get, getAsAdmin } from './api.js'
+import { get } from './api.js'
+import { getAsAdmin } from './access.js'
 import { translateMessage } from './server-texts.js'
 
 // loadAlerts fetches the data for Alerts.
@@ -17,7 +18,7 @@ const maxNamed = 5 // items named per kind of alert
 // alertsOf returns a list of {kind, text, names, to}. names links to the affected services, and to
 // links to the full list.
 export function alertsOf({ services, serviceCount, withoutHealthyCount, savesChanges, nodes, rejections }) {
-  const down = services.filter(s => !s.healthyInstanceCount), degraded = services.filter(s => s.healthyInstanceCount)
+  const down = services.filter(s => !s.availableInstanceCount), degraded = services.filter(s => s.availableInstanceCount)
   const ns = s => s.namespaceId === 'public' ? '' : s.namespaceId
   const names = list => list.slice(0, maxNamed).map(s => ({ to: link('service', { ns: ns(s), group: s.groupName, name: s.name }), text: ns(s) ? `${s.name} (${ns(s)})` : s.name }))
   const all = (list, health) => list.length > 0 && link('services', { ns: ns(list[0]), health, worst: 'true' })
@@ -26,7 +27,7 @@ export function alertsOf({ services, serviceCount, withoutHealthyCount, savesCha
     ...savesChanges ? [] : [{ kind: 'bad', text: t('This node cannot persist changes: its database is unavailable or its disk is full. See its log for details.'), to: link('nodes') }],
     ...unavailable.map(n => ({ kind: 'bad', text: t('{node} is unavailable: {state}', { node: n.address, state: n.state }), to: link('nodes') })),
     ...withProblem.map(n => ({ kind: n.state === 'UP' ? 'warn' : 'bad', text: translateMessage(n.extendInfo.problem), to: link('nodes') })),
-    ...withoutHealthyCount ? [{ kind: 'bad', text: t('Services with no healthy instances: {n}', { n: number(withoutHealthyCount) }), names: names(down), to: all(down, 'none') }] : [],
+    ...withoutHealthyCount ? [{ kind: 'bad', text: t('Services with no available instances: {n}', { n: number(withoutHealthyCount) }), names: names(down), to: all(down, 'none') }] : [],
     ...serviceCount > withoutHealthyCount ? [{ kind: 'warn', text: t('Services with unhealthy instances: {n}', { n: number(serviceCount - withoutHealthyCount) }), names: names(degraded), to: all(degraded, 'unhealthy') }] : [],
     ...rejections.slice(0, maxNamed).map(r => ({ kind: 'warn', text: t('Rejected requests from {who} ({n}×): {why}', { who: [r.username, r.address].filter(Boolean).join(', '), n: number(r.count), why: translateMessage(r.reason) }), to: link('users') })),
   ]

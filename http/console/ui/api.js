@@ -10,6 +10,12 @@ export class UserError extends Error {
   }
 }
 
+// reported returns an error that is to be shown. If it is a bug, it also goes to the browser's console.
+export function reported(error) {
+  if (!(error instanceof UserError) && error.name !== 'AbortError') reportError(error)
+  return error
+}
+
 // The token is kept in localStorage, where only scripts from this origin can read it. Unlike a cookie,
 // it is never attached to cross-site requests.
 const sessionKey = 'nactor-session'
@@ -26,34 +32,20 @@ export async function logIn(username, password) {
 
 export const logOut = () => localStorage.removeItem(sessionKey)
 
-let adminRejected = false // the server rejected an admin request
-
-// mayBeAdmin reports whether admin requests are likely to succeed. The server records every rejected
-// request, so the console avoids sending them in vain.
-export const mayBeAdmin = () => session() ? session().admin : !adminRejected && ['localhost', '127.0.0.1', '[::1]'].includes(location.hostname)
-
 export const get = (path, params, signal) => send('GET', path, params, signal)
 
-// getAsAdmin fetches an admin-only resource. It returns fallback if the user is not an administrator.
-export async function getAsAdmin(path, signal, fallback) {
-  if (!mayBeAdmin()) return fallback
-  try {
-    return await get(path, {}, signal)
-  } catch (error) {
-    if (error.status !== 403) throw error
-    adminRejected = true // localhost is a container's published port or a tunnel
-    return fallback
-  }
-}
-
-// forEachConcurrently calls run on every item, four at a time. When all calls have finished, it throws
-// the first error, if any.
-export async function forEachConcurrently(list, run) {
-  const queue = [...list], failures = []
+// mapConcurrently calls run on every item, four at a time, and returns the results. When all calls have
+// finished, it throws the first error, if any.
+export async function mapConcurrently(list, run) {
+  const queue = [...list.keys()], results = [], failures = []
   await Promise.all(Array.from({ length: 4 }, async () => {
-    while (queue.length) await run(queue.shift()).catch(error => failures.push(error))
+    while (queue.length) {
+      const i = queue.shift()
+      results[i] = await run(list[i]).catch(error => failures.push(error))
+    }
   }))
   if (failures.length) throw failures[0]
+  return results
 }
 
 // nullIfUnavailable resolves to the response, or to null on a 404 or 503.
@@ -90,13 +82,16 @@ export async function send(method, path, params = {}, signal, headers = {}) {
     throw new UserError(t('This node is not responding. Check that it is running and reachable. The page retries automatically.'))
   }
   const json = response.headers.get('Content-Type')?.startsWith('application/json') && text ? JSON.parse(text) : null
-  if (response.ok && (json?.code ?? 200) === 200) return json ?? text
+  if (response.ok && [0, 200].includes(json?.code ?? 200)) return json ?? text
   const isHTML = response.headers.get('Content-Type')?.startsWith('text/html') // a proxy's error page
   const message = json?.message ?? (isHTML ? '' : text).replace(/^caused: (.*);$/s, '$1')
   if (response.status === 403 && /^(token (expired|invalid)|unknown user)!/.test(message)) {
     if (!token) throw new UserError(t('Invalid username or password.'))
     logOut()
     throw new UserError(t('Your session has expired. Log in again.'))
+  }
+  if (message.includes('server md5 may have changed')) {
+    throw Object.assign(new UserError(t('Someone else changed this configuration in the meantime. Cancel, review it and try again.')), { stale: true })
   }
   throw new UserError(translateMessage(message) || t('The server returned status {status}.', { status: response.status }), response.status)
 }

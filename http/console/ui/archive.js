@@ -22,7 +22,7 @@ export const policyField = () => ({ name: 'policy', label: t('If a configuration
 export function showImportResult({ succCount, failData = [], skipData = [], unrecognizedData = [] }, title) {
   const notImported = [...failData, ...skipData].map(c => c.dataId).concat(unrecognizedData.map(u => translateMessage(u.reason ? `${u.itemName}: ${u.reason}` : u.itemName)))
   refresh()
-  openDialog({ title: title(number(succCount)), text: notImported.length > 0 && t('Not imported: {names}', { names: notImported.join(', ') }), action: t('Close'), run: () => {} })
+  openDialog({ title: title(number(succCount)), text: notImported.length > 0 && t('Not imported: {names}', { names: notImported.join(', ') }) })
 }
 
 export const importConfigs = (ns = '') => openDialog({

@@ -3,7 +3,8 @@ import { html, Component, Table, Badge, ErrorMessage } from './ui.js'
 import { openDialog } from './form.js'
 import { t } from './i18n.js'
 import { get, send } from './api.js'
-import { Diff } from './diff.js'
+import { Diff } from './editor.js'
+import { mayCreate } from './access.js'
 import { policyField, showImportResult } from './archive.js'
 
 const path = 'v1/cs/configs'
@@ -12,10 +13,10 @@ const request = (query, list) => send('POST', `${path}?${new URLSearchParams({ c
 // clone prompts for the target namespace, previews conflicts, and then copies the configs.
 export async function clone(list, from, done) {
   const { data: namespaces } = await get('v1/console/namespaces')
-  const others = namespaces.filter(n => n.namespace !== from)
+  const others = namespaces.filter(n => n.namespace !== from && mayCreate('config', n.namespace))
   openDialog({
     title: t('Clone to another namespace'), action: t('Continue'),
-    text: others.length ? t('The next step previews conflicts with existing configurations. Nothing is changed yet.') : t('There is no other namespace. Create one first.'),
+    text: others.length ? t('The next step previews conflicts with existing configurations. Nothing is changed yet.') : t('There is no other namespace that you may write to.'),
     fields: others.length ? [{ name: 'to', label: t('Namespace'), options: others.map(n => ({ value: n.namespace, label: n.namespaceShowName })) }] : [],
     run: async ({ to }) => {
       if (to !== undefined) await preview(list, from, others.find(n => n.namespace === to), done)

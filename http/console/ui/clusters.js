@@ -3,7 +3,9 @@ import { html, Table } from './ui.js'
 import { openDialog } from './form.js'
 import { Metadata, metadataField, readMetadata } from './metadata.js'
 import { t } from './i18n.js'
-import { send } from './api.js'
+import { get, send } from './api.js'
+import { mayWriteService } from './access.js'
+import { unlessChanged } from './conflict.js'
 
 const port = c => c.useIPPort4Check ? t('the instance port') : t('port {port}', { port: c.defaultCheckPort })
 
@@ -20,11 +22,14 @@ export const Clusters = ({ of: key, list }) => html`<h2>${t('Clusters')}</h2>
     { head: t('Name'), cell: c => c.name },
     { head: t('Health check'), cell: c => html`<b>${c.healthChecker.type}</b>, ${checks()[c.healthChecker.type]?.(c)}` },
     { head: t('Metadata'), cell: c => html`<${Metadata} of=${c.metadata} />` },
-    { head: t('Actions'), cell: c => html`<button onClick=${() => edit(key, c)}>${t('Edit')}</button>` },
+    mayWriteService(key) && { head: t('Actions'), cell: c => html`<button onClick=${() => edit(key, c)}>${t('Edit')}</button>` },
   ]} />`
+
+const settings = c => c && { check: { ...c.healthChecker, pwd: undefined }, port: port(c), metadata: c.metadata }
 
 const edit = (key, c) => {
   const old = c.healthChecker, is = type => values => (values.type ?? old.type) === type, checked = values => !is('NONE')(values)
+  const reread = async () => settings((await get('v1/ns/catalog/service', key)).clusters.find(({ name }) => name === c.name))
   openDialog({
     title: t('Cluster {name}', { name: c.name }), action: t('Save'),
     fields: [
@@ -39,9 +44,9 @@ const edit = (key, c) => {
       { name: 'cmd', label: t('Command'), value: old.cmd ?? 'show global variables where variable_name=\'read_only\'', when: is('MYSQL') },
       metadataField(c.metadata),
     ],
-    run: ({ type, port, path, headers, code, user, pwd, cmd, metadata }) => send('PUT', 'v1/ns/cluster', {
+    run: unlessChanged(settings(c), reread, ({ type, port, path, headers, code, user, pwd, cmd, metadata }) => send('PUT', 'v1/ns/cluster', {
       ...key, clusterName: c.name, metadata: readMetadata(metadata), checkPort: port || c.defaultCheckPort, useInstancePort4Check: !port,
       healthChecker: JSON.stringify({ type, ...type === 'HTTP' && { path, headers, expectedResponseCode: Number(code) }, ...type === 'MYSQL' && { user, pwd, cmd } }),
-    }),
+    })),
   })
 }

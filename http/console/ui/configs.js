@@ -4,13 +4,14 @@ import { currentRoute, link } from './router.js'
 import { openDialog, ActionButton } from './form.js'
 import { Selection } from './selection.js'
 import { t, number } from './i18n.js'
-import { get, send } from './api.js'
+import { get } from './api.js'
+import { mayCreate, mayWriteConfig } from './access.js'
+import { path, reviewDelete } from './publish.js'
 import { exportConfigs, importConfigs } from './archive.js'
 import { clone } from './clone.js'
 
 const size = 20
 
-export const path = 'v1/cs/configs'
 export const title = () => t('Configurations')
 export const functionMode = 'config'
 export const namespaced = true
@@ -25,8 +26,10 @@ export const load = ({ page = 1, ...query }, signal) => get(path, {
 
 export function view({ totalCount, pageItems }, query) {
   const ns = query.ns ?? ''
-  const add = html`<span class="actions">${totalCount > 0 && html`<${ActionButton} run=${() => exportConfigs(ns, searchParams(query))}>${t('Export')}<//>`}
-    <button onClick=${() => importConfigs(ns)}>${t('Import…')}</button><button onClick=${create}>${t('Create configuration')}</button></span>`
+  const add = html`<span class="actions"><a href=${link('deleted', { group: query.group })}>${t('Deleted configurations')}</a>
+    ${totalCount > 0 && html`<${ActionButton} run=${() => exportConfigs(ns, searchParams(query))}>${t('Export')}<//>`}
+    ${mayCreate('config', ns) && html`<button onClick=${() => importConfigs(ns)}>${t('Import…')}</button><button onClick=${create}>${t('Create configuration')}</button>`}</span>`
+  const keyOf = c => ({ dataId: c.dataId, group: c.group, tenant: ns })
   if (!totalCount && !Object.values(searchParams(query)).some(Boolean)) return html`<${Empty} title=${t('No configurations yet')}>
     <p>${t('Clients read a configuration by Data ID and group, and are notified when it changes.')}</p><p>${add}</p><//>`
   return html`<div class="filters"><${Filter} name="q" label=${t('Data ID')} /><${Filter} name="group" label=${t('Group')} /><${Filter} name="tag" label=${t('Tag')} />
@@ -38,7 +41,7 @@ export function view({ totalCount, pageItems }, query) {
       { head: t('Application'), cell: c => c.appName || '–' },
     ]} actions=${(selected, clear) => html`<${ActionButton} run=${() => clone(selected, ns, clear)}>${t('Clone…')}<//>
       <${ActionButton} run=${() => exportConfigs(ns, {}, selected.map(c => c.id).join())}>${t('Export')}<//>
-      <button onClick=${() => remove(selected, clear)}>${t('Delete…')}</button>`} />
+      ${selected.map(keyOf).every(mayWriteConfig) && html`<${ActionButton} run=${() => reviewDelete(selected.map(keyOf), clear)}>${t('Delete…')}<//>`}`} />
       <p class="muted">${t('Total: {count}', { count: number(totalCount) })}</p><${Pagination} count=${totalCount} size=${size} />`
       : html`<p>${t('No matching configurations. Tag and application must match exactly.')}</p>`}`
 }
@@ -47,14 +50,4 @@ const create = () => openDialog({
   title: t('Create configuration'), action: t('Continue'),
   fields: [{ name: 'name', label: t('Data ID'), hint: t('The file extension sets the format. Example: {example}', { example: 'orders.yaml' }) }, { name: 'group', label: t('Group'), value: 'DEFAULT_GROUP' }],
   run: values => { location.hash = link('config', { ns: currentRoute().query.ns, ...values }) },
-})
-
-const remove = (selected, clear) => openDialog({
-  title: t('Delete {n} configurations?', { n: selected.length }), danger: true, action: t('Delete'),
-  text: t('Clients can no longer read these configurations. Their content remains in the history.'),
-  body: html`<ul class="names" tabindex="0" aria-label=${t('Configurations')}>${selected.map(c => html`<li>${c.group} / ${c.dataId}</li>`)}</ul>`,
-  run: async () => {
-    await send('DELETE', path, { delType: 'ids', ids: selected.map(c => c.id).join() })
-    clear()
-  },
 })

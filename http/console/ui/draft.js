@@ -1,35 +1,49 @@
-// Editing a config's content and publishing it, to all clients or as a gray release.
-import { html, Component, Table } from './ui.js'
-import { openDialog, ActionButton } from './form.js'
-import { t, time } from './i18n.js'
-import { get, send, UserError } from './api.js'
+// Editing a config's content. Unpublished edits are kept for as long as the browser tab is open.
+import { html, Component, Badge } from './ui.js'
+import { ActionButton } from './form.js'
+import { t } from './i18n.js'
+import { send, session } from './api.js'
+import { mayWriteConfig } from './access.js'
 import { translateMessage } from './server-texts.js'
-import { path } from './configs.js'
 import { Editor, formats, formatOf } from './editor.js'
-import { Diff } from './diff.js'
-
-// getConfig returns a config with its metadata, or null if it does not exist.
-export const getConfig = async (key, signal) => await get(path, { ...key, show: 'all' }, signal) || null
-
-// publish sends the content with its encrypted data key, if any. The config's metadata is preserved.
-export const publish = (key, { content, encryptedDataKey }, type, { betaIps, tag } = {}, headers = {}) => send('POST', path, { ...key, content, encryptedDataKey, type, tag }, undefined,
-  betaIps ? { ...headers, betaIps: betaIps.replace(/[\s,;，；、]+/g, ',') } : headers) // Chinese punctuation is not valid in a header
+import { path, reviewPublish } from './publish.js'
+import { GrayReleases } from './gray.js'
 
 const check = async (type, content, format) => (await send('POST', `${path}/check`, { type, content, format })).data
 const validatedFormats = ['yaml', 'json', 'xml', 'properties', 'toml']
 
-const syntaxErrorText = ({ line, reason }, format) => line ? t('Invalid {format} at line {line}: {why}', { line, format: format.toUpperCase(), why: translateMessage(reason) })
-  : t('Invalid {format}: {why}', { format: format.toUpperCase(), why: translateMessage(reason) })
+// syntaxErrorOf returns {line, message}, or null. Validation is best effort.
+async function syntaxErrorOf(format, text) {
+  const { right = true, line, reason } = text && validatedFormats.includes(format) ? await check(format, text).catch(() => ({})) : {}
+  if (right) return null
+  const values = { line, format: format.toUpperCase(), why: translateMessage(reason) }
+  return { line, message: line ? t('Invalid {format} at line {line}: {why}', values) : t('Invalid {format}: {why}', values) }
+}
 
-// Draft tracks the server's content until the user starts editing.
+// Draft shows the published content until the user edits it. A draft is {text, type, base, to}: base is
+// the version that it started from, and to is the gray release that it is meant for.
 export class Draft extends Component {
-  state = {}
+  storageKey = `nactor-draft ${JSON.stringify([session()?.user, this.props.of])}`
+  state = { draft: JSON.parse(sessionStorage.getItem(this.storageKey)) }
   componentDidMount() { this.validate() }
   componentDidUpdate() { this.validate() }
   componentWillUnmount() { clearTimeout(this.timer) }
 
-  format = () => this.state.type ?? formatOf(this.props.config, this.props.of.dataId)
-  text = () => this.state.text ?? this.props.config?.content ?? ''
+  format = () => this.state.draft?.type ?? formatOf(this.props.config, this.props.of.dataId)
+  text = () => this.state.draft?.text ?? this.props.config?.content ?? ''
+
+  save(draft) {
+    let unsaved = false
+    sessionStorage.removeItem(this.storageKey)
+    try {
+      if (draft) sessionStorage.setItem(this.storageKey, JSON.stringify(draft))
+    } catch {
+      unsaved = true // over the browser's quota
+    }
+    this.setState({ draft, unsaved })
+  }
+  edit = change => this.save({ text: this.text(), base: this.props.config, ...this.state.draft, ...change })
+  editGray = release => this.save({ text: release.content, base: release, to: { tag: release.tag, betaIps: release.betaIps } })
 
   // validate has the server check the syntax, debounced while the user types.
   validate() {
@@ -37,75 +51,37 @@ export class Draft extends Component {
     if (input === this.validated) return
     this.validated = input
     clearTimeout(this.timer)
-    if (!text || !validatedFormats.includes(format)) return this.state.syntaxError && this.setState({ syntaxError: null })
     this.timer = setTimeout(async () => {
-      const syntaxError = await check(format, text).catch(() => ({ right: true })) // validation is best effort
-      if (input === this.validated) this.setState({ syntaxError: syntaxError.right ? null : syntaxError })
+      const syntaxError = await syntaxErrorOf(format, text)
+      if (input === this.validated) this.setState({ syntaxError })
     }, 400)
-  }
-  goTo = line => {
-    const field = this.base.querySelector('textarea'), lines = this.text().split('\n')
-    const at = lines.slice(0, line - 1).join('\n').length + (line > 1)
-    field.focus()
-    field.setSelectionRange(at, at + lines[line - 1].length)
-    field.parentNode.scrollTop = (line - 5) * 20
   }
   reformat = async () => {
     const { formatted } = await check(this.format(), this.text(), true)
-    if (formatted !== undefined) this.setState({ text: formatted })
+    if (formatted !== undefined) this.edit({ text: formatted })
   }
   review = async () => {
-    const { of: key } = this.props, { text, type = this.format(), to = {} } = this.state
-    const current = await getConfig(key) // someone else may have published in the meantime
-    const syntaxError = validatedFormats.includes(type) && text ? await check(type, text).catch(() => ({ right: true })) : { right: true }
-    openDialog({
-      title: t('Publish {what}?', { what: key.dataId }), action: syntaxError.right ? t('Publish') : t('Publish anyway'), wide: true,
-      text: current?.md5 !== this.original?.md5 ? t('Someone else published this configuration while you were editing. Publishing overwrites their version as follows:') : t('Listening clients receive the new content immediately.'),
-      body: html`${!syntaxError.right && html`<p class="note" role="alert">${syntaxErrorText(syntaxError, type)}</p>`}<${Diff} before=${to.content ?? current?.content ?? ''} after=${text ?? current?.content ?? ''} />`,
-      fields: [{ name: 'betaIps', label: t('Beta release IPs'), value: to.betaIps, optional: true, hint: t('Leave empty to publish to all clients. Example: {example}', { example: '10.0.0.5,10.0.0.6' }) },
-        { name: 'tag', label: t('Gray release tag'), value: to.tag, optional: true, maxlength: 16, hint: t('Clients send the tag in the Vipserver-Tag header.') }],
-      run: async ({ betaIps, tag }) => {
-        if (betaIps && tag) throw new UserError(t('Enter either beta IPs or a tag. To target both, publish twice.'))
-        await publish(key, text === undefined && current ? current : { content: text ?? '' }, type, { betaIps, tag: tag || null },
-          current && !betaIps && !tag ? { casMd5: current.md5 } : {}) // overwrite only the version in the diff
-        this.setState({ text: undefined, type: undefined, to: undefined })
-      },
+    const { of: key } = this.props, { text, base, to } = this.state.draft, format = this.format(), syntaxError = await syntaxErrorOf(format, text)
+    await reviewPublish({
+      key, base, to, format, chooseTarget: true, version: text === base?.content ? base : { content: text }, done: () => this.save(null),
+      title: t('Publish {what}?', { what: key.dataId }), action: syntaxError ? t('Publish anyway') : t('Publish'), note: syntaxError?.message,
     })
   }
-  render({ of: key, config, releases }, { text, type, syntaxError }) {
-    if (text === undefined) this.original = config
-    const format = this.format()
+  render({ of: key, config, releases }, { draft, unsaved, syntaxError }) {
+    const format = this.format(), writable = mayWriteConfig(key)
     return html`<div class="draft">
-      ${releases.length > 0 && html`<${GrayReleases} of=${key} config=${config} list=${releases} edit=${r => this.setState({ text: r.content, to: r })} />`}
-      <${Editor} label=${t('Content')} format=${format} value=${this.text()} change=${text => this.setState({ text })} />
-      <div role="status">${syntaxError && html`<p class="note">${syntaxErrorText(syntaxError, format)} ${syntaxError.line && html`<button onClick=${() => this.goTo(syntaxError.line)}>${t('Go to line {line}', { line: syntaxError.line })}</button>`}</p>`}</div>
-      <div class="actions"><${ActionButton} class="primary" disabled=${text === undefined && type === undefined} run=${this.review}>${t('Publish…')}<//>
-        ${text !== undefined && html`<button onClick=${() => this.setState({ text: undefined, to: undefined })}>${t('Discard changes')}</button>`}
-        <label class="filter">${t('Format')}<select onChange=${e => this.setState({ type: e.target.value })}>${formats.map(f =>
-          html`<option value=${f} selected=${f === format}>${f}</option>`)}</select></label>
-        ${format === 'json' && html`<${ActionButton} run=${this.reformat}>${t('Format JSON')}<//>`}</div></div>`
+      ${releases.length > 0 && html`<${GrayReleases} of=${key} config=${config} list=${releases} edit=${!draft && this.editGray} />`}
+      <${Editor} label=${t('Content')} format=${format} value=${this.text()} readOnly=${!writable} error=${syntaxError}
+        change=${text => this.edit({ text })} ready=${editor => { this.editor = editor }} />
+      <div role="status">${syntaxError && html`<p class="note">${syntaxError.message}
+          ${syntaxError.line && html`<button onClick=${() => this.editor?.goTo(syntaxError.line)}>${t('Go to line {line}', { line: syntaxError.line })}</button>`}</p>`}
+        ${unsaved && html`<p class="note">${t('The browser cannot store these edits. They are lost if you leave this page.')}</p>`}</div>
+      <div class="actions">${writable && html`<${ActionButton} class="primary" disabled=${!draft} run=${this.review}>${t('Publish…')}<//>`}
+        ${draft && html`<button onClick=${() => this.save(null)}>${t('Discard changes')}</button><${Badge} kind="warn">${draft.to ? t('unpublished changes to a gray release') : t('unpublished changes')}<//>`}
+        <button onClick=${() => this.editor?.search()}>${writable ? t('Find and replace') : t('Find')}</button>
+        ${writable && html`<label class="filter">${t('Format')}<select onChange=${e => this.edit({ type: e.target.value })}>${formats.map(f =>
+          html`<option value=${f} selected=${f === format}>${f}</option>`)}</select></label>`}
+        ${writable && format === 'json' && html`<${ActionButton} run=${this.reformat}>${t('Format JSON')}<//>`}
+        <small>${t('Press Esc and then Tab to leave the editor.')}</small></div></div>`
   }
 }
-
-// GrayReleases lists a config's beta and tag releases.
-const GrayReleases = ({ of: key, config, list, edit }) => html`<${Table} label=${t('Gray releases')} rows=${list} name=${r => r.tag} columns=${[
-  { head: t('Gray release target'), cell: r => r.tag ? t('clients with tag {tag}', { tag: r.tag }) : r.betaIps },
-  { head: t('Published'), cell: r => time(r.lastModified) },
-  { head: t('Actions'), cell: r => html`<div class="actions"><button onClick=${() => edit(r)}>${t('Edit')}</button>
-    <button onClick=${() => promoteGray(key, config, r)}>${t('Publish to all…')}</button><button onClick=${() => stopGray(key, r)}>${t('Stop…')}</button></div>` }]} />`
-
-const deleteGray = (key, { tag }) => send('DELETE', path, { ...key, ...tag ? { tag } : { beta: true } })
-
-const stopGray = (key, r) => openDialog({
-  title: t('Stop this gray release?'), action: t('Stop'), danger: true, text: t('Its clients revert to the regular published content.'),
-  run: () => deleteGray(key, r),
-})
-
-const promoteGray = (key, config, r) => openDialog({
-  title: t('Publish to all clients?'), action: t('Publish'), wide: true,
-  body: html`<${Diff} before=${config?.content ?? ''} after=${r.content} />`,
-  run: async () => {
-    await publish(key, r, formatOf(config, key.dataId))
-    await deleteGray(key, r)
-  },
-})

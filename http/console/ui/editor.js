@@ -1,5 +1,8 @@
-// The config editor, with syntax highlighting.
-import { html } from './ui.js'
+// The config editor and the diff view.
+import { createRef } from './vendor/preact.js'
+import { html, Component, ErrorMessage } from './ui.js'
+import { t } from './i18n.js'
+import { UserError } from './api.js'
 
 export const formats = ['text', 'json', 'xml', 'yaml', 'html', 'properties', 'toml']
 
@@ -9,31 +12,32 @@ export function formatOf(config, name) {
   return config?.type || { yml: 'yaml' }[extension] || (formats.includes(extension) ? extension : 'text')
 }
 
-const string = String.raw`"(?:[^"\\\n]|\\.)*"|'[^'\n]*'`
-const value = String.raw`\b(?:true|false|null|\d+(?:\.\d+)?)\b`
-const markup = /(?<comment><!--[^]*?-->)|(?<key><[/?!]?[\w:.-]+|[/?]?>)|(?<string>"[^"]*")/g
-const assignments = new RegExp(String.raw`(?<comment>^\s*[#!;].*)|(?<key>^[^=:\n]+(?=[=:]))`, 'gm')
-const grammars = {
-  json: new RegExp(`(?<key>"(?:[^"\\\\\\n]|\\\\.)*"(?=\\s*:))|(?<string>${string})|(?<value>${value})`, 'g'),
-  yaml: new RegExp(String.raw`(?<comment>(?<=^|\s)#.*)|(?<key>^[ \t-]*[^\s#:"'][^:#\n]*(?=:(?:\s|$)))|(?<string>${string})|(?<value>${value})`, 'gm'),
-  xml: markup, html: markup, properties: assignments, toml: assignments,
-}
+export const loadCodeMirror = () => import('./codemirror.js').catch(() => { throw new UserError(t('The editor could not be loaded. Reload the page.')) })
 
-// highlight wraps tokens in spans. Long content is left plain to keep typing responsive.
-function highlight(text, format) {
-  const grammar = grammars[format]
-  if (!grammar || text.length > 100_000) return text
-  const out = []
-  let at = 0
-  for (const m of text.matchAll(grammar)) {
-    const [kind] = Object.entries(m.groups).find(([, v]) => v !== undefined)
-    out.push(text.slice(at, m.index), html`<span class="is-${kind}">${m[0]}</span>`)
-    at = m.index + m[0].length
+// View hosts the view that the function named by create returns, and passes it to ready.
+class View extends Component {
+  state = {}
+  host = createRef()
+  componentDidMount() {
+    loadCodeMirror().then(codeMirror => {
+      if (!this.host.current) return
+      this.view = codeMirror[this.props.create](this.host.current.attachShadow({ mode: 'open' }), this.props)
+      this.view.update(this.props)
+      this.props.ready?.(this.view)
+    }, error => this.setState({ error }))
   }
-  return [...out, text.slice(at)]
+  componentDidUpdate() { this.view?.update(this.props) }
+  componentWillUnmount() { this.view?.destroy() }
+  render(props, { error }) { return error ? html`<${ErrorMessage} error=${error} />` : html`<div class=${props.class} ref=${this.host}></div>` }
 }
 
-// Editor overlays a textarea on a highlighted copy of its content.
-export const Editor = ({ label, value, format, change }) => html`<div class="editor">
-  <pre aria-hidden="true">${highlight(value, format)}${'\n'}</pre>
-  <textarea aria-label=${label} spellcheck="false" wrap="off" value=${value} onInput=${e => change(e.target.value)}></textarea></div>`
+// Editor takes {label, value, format, readOnly, error: {line, message}, change(text), ready(editor)}.
+export const Editor = props => html`<${View} class="editor" create="createEditor" ...${props} />`
+
+// Diff shows two texts side by side. labels names them.
+export function Diff({ before = '', after = '', format, labels = [t('Before'), t('After')] }) {
+  if (before === after) return html`<p>${t('The content is the same.')}</p>`
+  if (before.replaceAll('\r\n', '\n') === after.replaceAll('\r\n', '\n')) return html`<p>${t('Only the line endings differ.')}</p>`
+  return html`<div class="diff"><span>${labels[0]}</span><span>${labels[1]}</span>
+    <${View} create="createDiff" before=${before} after=${after} format=${format} labels=${labels} /></div>`
+}

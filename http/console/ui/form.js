@@ -3,6 +3,7 @@ import { createRef } from './vendor/preact.js'
 import { refresh } from './router.js'
 import { html, render, Component, ErrorMessage } from './ui.js'
 import { t } from './i18n.js'
+import { reported } from './api.js'
 
 // Form renders fields and calls run with their values on submit. A field is {name, label, value, type,
 // hint, options, optional, when}; when(values) decides whether the field is visible.
@@ -15,7 +16,7 @@ export class Form extends Component {
     try {
       await this.props.run(values)
     } catch (error) {
-      this.setState({ busy: false, error })
+      this.setState({ busy: false, error: reported(error) })
     }
   }
   trackValues = event => this.setState({ values: Object.fromEntries(new FormData(event.currentTarget)) })
@@ -23,8 +24,8 @@ export class Form extends Component {
     return html`<form onSubmit=${this.submit} onChange=${this.trackValues}>
       ${fields.filter(f => !f.when || f.when(values)).map(f => html`<label key=${f.name}>${f.label}${field(f)}${f.hint && html`<small>${f.hint}</small>`}</label>`)}
       ${error && html`<${ErrorMessage} error=${error} />`}
-      <div class="actions"><button class=${danger ? 'danger' : 'primary'} disabled=${busy}>${action}</button>
-        ${cancel && html`<button type="button" onClick=${cancel}>${t('Cancel')}</button>`}</div>
+      <div class="actions">${action && html`<button class=${danger ? 'danger' : 'primary'} disabled=${busy}>${action}</button>`}
+        ${cancel && html`<button type="button" autofocus=${danger} onClick=${cancel}>${action ? t('Cancel') : t('Close')}</button>`}</div>
     </form>`
   }
 }
@@ -57,7 +58,8 @@ class Dialog extends Component {
   }
 }
 
-// openDialog opens a modal form: {title, text, body, fields, action, danger, wide, run}.
+// openDialog opens a modal form: {title, text, body, fields, action, danger, wide, run}. Without an
+// action it only shows its body.
 export function openDialog(spec) {
   const container = document.body.appendChild(document.createElement('div'))
   render(html`<${Dialog} ...${spec} closed=${() => { render(null, container); container.remove() }} />`, container)
@@ -73,7 +75,7 @@ export class ActionButton extends Component {
       refresh()
       this.setState({ busy: false })
     } catch (error) {
-      this.setState({ busy: false, error })
+      this.setState({ busy: false, error: reported(error) })
     }
   }
   render({ children, run, disabled, ...more }, { busy, error }) {

@@ -1,44 +1,88 @@
 // A service's instance list, with single and bulk actions.
-import { html, Badge, CheckboxFilter, Pagination } from './ui.js'
+import { html, Badge, CheckboxFilter, Pagination, Table } from './ui.js'
 import { openDialog, ActionButton } from './form.js'
 import { Selection } from './selection.js'
 import { Client } from './clients.js'
 import { Metadata, metadataField, readMetadata } from './metadata.js'
-import { t } from './i18n.js'
-import { send, forEachConcurrently } from './api.js'
+import { t, time, number } from './i18n.js'
+import { get, send, mapConcurrently } from './api.js'
+import { mayWriteService } from './access.js'
+import { unlessChanged } from './conflict.js'
+import { getHealth, getSubscribers } from './service-health.js'
 
 export const size = 50
 
 const address = i => `${i.ip}:${i.port}`
+const id = i => `${address(i)} ${i.clusterName} ${i.ephemeral}`
 
-// Instances shows one page of instances. If clusters is true, it adds a cluster column.
-export const Instances = ({ of: key, list, count, clusters }) => html`
-  <div class="filters"><${CheckboxFilter} name="sick" label=${t('Unhealthy only')} /></div>
-  ${count ? html`<${Selection} key=${JSON.stringify(key)} label=${t('Instances')} rows=${list} name=${i => i.instanceId + i.ephemeral} rowLabel=${address} columns=${[
+// Instances shows one page of instances. unhealthy has the reasons. If clusters is true, it adds a
+// cluster column.
+export function Instances({ of: key, list, count, unhealthy, clusters }) {
+  const writable = mayWriteService(key), reasons = new Map(unhealthy.map(i => [id(i), i]))
+  const columns = [
     { head: t('Address'), cell: i => html`<${Client} ip=${i.ip}>${address(i)}<//>` },
-    { head: t('Status'), cell: i => html`${i.healthy ? html`<${Badge} kind="ok">${t('healthy')}<//>` : html`<${Badge} kind="bad">${t('unhealthy')}<//>`}
-      ${!i.enabled && html` <${Badge} kind="warn">${t('offline')}<//>`}` },
-    ...clusters ? [{ head: t('Cluster'), cell: i => i.clusterName }] : [],
+    { head: t('Status'), cell: i => html`<div>${i.enabled && i.healthy && html`<${Badge} kind="ok">${t('healthy')}<//>`}${!i.enabled && html`<${Badge} kind="warn">${t('offline')}<//>`}
+      ${!i.healthy && html`<${Badge} kind="bad">${t('unhealthy')}<//><${Reason} ...${reasons.get(id(i))} ephemeral=${i.ephemeral} />`}</div>` },
+    clusters && { head: t('Cluster'), cell: i => i.clusterName },
     { head: t('Weight'), number: true, cell: i => i.weight },
     { head: t('Type'), cell: i => i.ephemeral ? t('ephemeral') : t('persistent') },
     { head: t('Metadata'), cell: i => html`<${Metadata} of=${i.metadata} />` },
-    { head: t('Actions'), cell: i => html`<div class="actions"><button onClick=${() => edit(key, i)}>${t('Edit')}</button>
-      <${ActionButton} run=${() => change(key, i, { enabled: !i.enabled })}>${i.enabled ? t('Take offline') : t('Bring online')}<//>
-      ${!i.ephemeral && html`<button onClick=${() => remove(key, i)}>${t('Remove')}</button>`}</div>` },
-  ]} actions=${(selected, clear) => [[false, t('Take offline')], [true, t('Bring online')]].map(([enabled, text]) => html`<${ActionButton} run=${async () => {
-    await forEachConcurrently(selected, i => change(key, i, { enabled }))
-    clear()
-  }}>${text}<//>`)} /><${Pagination} count=${count} size=${size} />` : html`<p class="muted">${t('No instances found.')}</p>`}`
+    writable && { head: t('Actions'), cell: i => html`<div class="actions"><button onClick=${() => edit(key, i)}>${t('Edit')}</button>
+      <${ActionButton} run=${() => setEnabled(key, [i], !i.enabled)}>${i.enabled ? t('Take offline') : t('Bring online')}<//>
+      ${!i.ephemeral && html`<${ActionButton} run=${() => remove(key, i)}>${t('Remove')}<//>`}</div>` },
+  ]
+  const actions = (selected, clear) => [[false, t('Take offline')], [true, t('Bring online')]].map(([enabled, text]) =>
+    html`<${ActionButton} run=${() => setEnabled(key, selected, enabled, clear)}>${text}<//>`)
+  return html`<div class="filters"><${CheckboxFilter} name="sick" label=${t('Unhealthy only')} /></div>
+    ${count ? html`<${writable ? Selection : Table} key=${JSON.stringify(key)} label=${t('Instances')} rows=${list} name=${id} rowLabel=${address} columns=${columns} actions=${actions} />
+      <${Pagination} count=${count} size=${size} />` : html`<p class="muted">${t('No instances found.')}</p>`}`
+}
+
+const Reason = ({ ephemeral, since, checkedAt, checkOutput }) => html`<ul class="muted">
+  ${since && html`<li>${t('since {time}', { time: time(since) })}</li>`}
+  <li>${checkOutput ? html`${t('last check at {time}:', { time: time(checkedAt) })} <span class="code">${checkOutput}</span>`
+    : ephemeral ? t('no heartbeat, or its client reported it') : t('no failed check: it was registered or marked as unhealthy')}</li></ul>`
 
 const change = (key, i, changes) => send('PATCH', 'v1/ns/instance', { ...key, ip: i.ip, port: i.port, clusterName: i.clusterName, ...changes })
+
+// currentOf returns the current state of instances.
+async function currentOf(key, instances) {
+  const { list } = await get('v1/ns/catalog/instances', { ...key, clusterName: '', pageNo: 1, pageSize: 100_000 }), ids = new Set(instances.map(id))
+  return list.filter(i => ids.has(id(i)))
+}
+
+// outageWarning returns a warning if the service has no available instance besides these, or null.
+async function outageWarning(key, instances) {
+  const [health, current, { subscribers }] = await Promise.all([getHealth(key), currentOf(key, instances), getSubscribers(key, undefined, 100_000)])
+  const available = current.filter(i => i.enabled && i.healthy && i.weight > 0).length
+  if (available === 0 || available < health.availableInstanceCount) return null
+  return html`<p class="note" role="alert">${t('{what} will have no available instance, and calls to it will fail. Subscribers: {n}', { what: key.serviceName, n: number(subscribers.length) })}</p>
+    ${subscribers.length > 0 && html`<ul class="names" tabindex="0" aria-label=${t('Subscribers')}>${subscribers.map(s => html`<li><span class="code">${s.addrStr}</span> ${s.app}</li>`)}</ul>`}`
+}
+
+// confirmOutage calls run, after a confirmation if it ends the traffic to the last available instances.
+async function confirmOutage(key, instances, action, run) {
+  const body = await outageWarning(key, instances)
+  return body ? openDialog({ title: t('Stop all traffic to {what}?', { what: key.serviceName }), body, action, danger: true, run }) : run()
+}
+
+function setEnabled(key, instances, enabled, done) {
+  const run = () => mapConcurrently(instances, i => change(key, i, { enabled })).then(done)
+  return enabled ? run() : confirmOutage(key, instances, t('Take offline'), run)
+}
+
+const settings = i => i && { weight: i.weight, metadata: i.metadata }
 
 const edit = (key, i) => openDialog({
   title: address(i), action: t('Save'),
   fields: [{ name: 'weight', label: t('Weight'), type: 'number', min: 0, max: 10000, step: 'any', value: i.weight, hint: t('Relative share of requests that clients send to this instance. 0 means no traffic.') }, metadataField(i.metadata)],
-  run: ({ weight, metadata }) => change(key, i, { weight, metadata: readMetadata(metadata) }),
+  run: unlessChanged(settings(i), async () => settings((await currentOf(key, [i]))[0]), values => {
+    const changes = { weight: values.weight, metadata: readMetadata(values.metadata) }, run = () => change(key, i, changes)
+    return Number(values.weight) > 0 ? run() : confirmOutage(key, [i], t('Save'), run)
+  }),
 })
 
-const remove = (key, i) => openDialog({
-  title: t('Remove {what}?', { what: address(i) }), text: t('Clients stop using this instance until it is registered again.'), action: t('Remove'), danger: true,
+const remove = async (key, i) => openDialog({
+  title: t('Remove {what}?', { what: address(i) }), text: t('Clients stop using this instance until it is registered again.'), body: await outageWarning(key, [i]), action: t('Remove'), danger: true,
   run: () => send('DELETE', 'v1/ns/instance', { ...key, ip: i.ip, port: i.port, clusterName: i.clusterName, ephemeral: false }),
 })

@@ -2,14 +2,16 @@
 import { html, render, ErrorMessage } from './ui.js'
 import { currentRoute, link, updateQuery, loginLink } from './router.js'
 import { t, language, setLanguage } from './i18n.js'
-import { get, session, logOut } from './api.js'
+import { get, session, logOut, reported } from './api.js'
+import { loadAccess, isAdmin, mayUse } from './access.js'
 import { loginPage, firstAdminPage } from './login.js'
 import { pages } from './pages.js'
 import { changePassword } from './users.js'
 
 // menu returns the pages that are available to this user on this server.
 const menu = () => Object.entries(pages).filter(([, page]) =>
-  !page.parentPage && !(page.adminOnly && session() && !session().admin) && !(page.functionMode && server?.function_mode && server.function_mode !== page.functionMode))
+  !page.parentPage && !(page.adminOnly && session() && !isAdmin()) &&
+  !(page.functionMode && (server?.function_mode && server.function_mode !== page.functionMode || !mayUse(page.functionMode))))
 
 let server, namespaces = [] // as last reported by the server
 let rendered = {} // the rendered page, query, data and failure; may lag behind the URL
@@ -20,7 +22,7 @@ async function load() {
   loading?.abort()
   const controller = loading = new AbortController()
   const { page, query } = currentRoute()
-  if (page !== rendered.page || query.name !== rendered.query.name) {
+  if (page !== rendered.page || ['name', 'ns'].some(k => query[k] !== rendered.query[k]) || query.name && query.group !== rendered.query.group) {
     rendered = { page, query }
     renderPage()
   }
@@ -28,13 +30,14 @@ async function load() {
   try {
     server = await get('v1/console/server/state', {}, controller.signal)
     const current = pageAt(page)
+    if (current !== loginPage && current !== firstAdminPage) await loadAccess(controller.signal)
     if (current.namespaced) namespaces = (await get('v1/console/namespaces', {}, controller.signal)).data
     data = await current.load?.(query, controller.signal)
   } catch (error) {
     if (!controller.signal.aborted && error.status === 403 && !query.ns && pages[page]?.namespaced && namespaces.length > 1) {
       return updateQuery({ ns: namespaces[1].namespace }) // the user may lack access to the first one, public
     }
-    failure = error
+    failure = reported(error)
     data = rendered.data
   }
   if (controller !== loading) return
@@ -69,7 +72,7 @@ function renderPage() {
       <div class="about">
         ${server?.auth_enabled === 'false' && html`<p>${t('Authentication is off: anyone who can reach this port can read and change services and configurations.')}</p>`}
         ${session() ? html`<p>${session().user}</p><button class="plain" onClick=${() => changePassword(session().user)}>${t('Change password')}</button>
-          <button class="plain" onClick=${() => { logOut(); load() }}>${t('Log out')}</button>`
+          <button class="plain" onClick=${() => { logOut(); sessionStorage.clear(); load() }}>${t('Log out')}</button>`
           : server?.auth_enabled === 'false' && !authPage && html`<a href=${loginLink()}>${t('Log in')}</a>`}
         <button class="plain" lang=${language === 'zh' ? 'en' : 'zh'} onClick=${() => setLanguage(language === 'zh' ? 'en' : 'zh')}>${language === 'zh' ? 'English' : '中文'}</button>
       </div>

@@ -2,7 +2,8 @@
 import { html, Table, Badge } from './ui.js'
 import { openDialog, ActionButton } from './form.js'
 import { t, number, time } from './i18n.js'
-import { get, send, nullIfUnavailable, mayBeAdmin, getAsAdmin } from './api.js'
+import { get, send, nullIfUnavailable } from './api.js'
+import { isAdmin, getAsAdmin } from './access.js'
 import { translateMessage } from './server-texts.js'
 
 export const title = () => t('Nodes')
@@ -17,7 +18,7 @@ export async function load(_, signal) {
 const up = n => n.state === 'UP'
 const lastSeen = at => at ? time(at) : '–'
 const versionCell = ({ nactorVersion, version }) => nactorVersion
-  ? html`<span class="release">Nactor ${nactorVersion}<br /><small>${t('compatible with Nacos {version}', { version })}</small></span>`
+  ? html`<span class="nowrap">Nactor ${nactorVersion}<br /><small>${t('compatible with Nacos {version}', { version })}</small></span>`
   : version ? `Nacos ${version}` : '–'
 const size = bytes => bytes >= 1 << 30 ? `${number(bytes / (1 << 30))} GiB` : `${number(bytes / (1 << 20))} MiB`
 
@@ -27,7 +28,7 @@ export const view = nodes => html`
     { head: t('Status'), cell: n => html`<${Badge} kind=${up(n) && !n.extendInfo.problem ? 'ok' : 'bad'}>${n.state}<//>
       ${n.extendInfo.problem && html`<p>${translateMessage(n.extendInfo.problem)}</p>`}` },
     { head: t('Version'), cell: n => versionCell(n.extendInfo) },
-    ...mayBeAdmin() ? [
+    ...isAdmin() ? [
       { head: t('Load'), number: true, cell: n => n.load >= 0 ? number(n.load) : '–' },
       { head: t('Free disk space'), number: true, cell: n => n.diskFree > 0 ? size(n.diskFree) : '–' },
       { head: t('Connected clients'), number: true, cell: n => n.sdkConCount ? number(n.sdkConCount) : '–' },
@@ -35,7 +36,7 @@ export const view = nodes => html`
     { head: t('Last seen'), cell: n => lastSeen(n.extendInfo.lastRefreshTime) },
     { head: t('Metadata'), cell: n => html`<details><summary>${'readyToUpgrade' in n.extendInfo ? `readyToUpgrade: ${n.extendInfo.readyToUpgrade}` : t('Details')}</summary>
       <pre class="code" tabindex="0">${JSON.stringify({ ...n.extendInfo, abilities: n.abilities }, null, 2)}</pre></details>` },
-    ...nodes.some(n => !up(n) || n.sdkConCount > 0) && nodes.length > 1 ? [{ head: t('Actions'), cell: n => up(n) ? n.sdkConCount > 0 && html`<button onClick=${() => move(n, nodes)}>${t('Move clients…')}</button>`
+    ...isAdmin() && nodes.some(n => !up(n) || n.sdkConCount > 0) && nodes.length > 1 ? [{ head: t('Actions'), cell: n => up(n) ? n.sdkConCount > 0 && html`<button onClick=${() => move(n, nodes)}>${t('Move clients…')}</button>`
       : html`<button onClick=${() => remove(n)}>${t('Remove')}</button>` }] : [],
   ]} />
   ${nodes.some(n => n.sdkConCount > 0) && html`<p class="actions"><${ActionButton} run=${() => get('v2/core/loader/smartReloadCluster')}>${t('Rebalance clients')}<//>

@@ -13,6 +13,9 @@ import * as services from './services.js'
 import * as service from './service.js'
 import * as configs from './configs.js'
 import * as config from './config.js'
+import * as compare from './compare.js'
+import * as deleted from './deleted.js'
+import * as changes from './changes.js'
 import * as clients from './clients.js'
 import * as client from './client.js'
 import * as upgrade from './upgrade.js'
@@ -26,5 +29,5 @@ import * as actor from './actor.js'
 
 export const pages = {
   __proto__: null, // the URL may contain any key, such as "constructor"
-  '': overview, services, service, configs, config, clients, client, upgrade, bridge, nodes, namespaces, users, switches, actors, actor,
+  '': overview, services, service, configs, config, compare, deleted, changes, clients, client, upgrade, bridge, nodes, namespaces, users, switches, actors, actor,
 }

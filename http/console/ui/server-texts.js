@@ -51,7 +51,6 @@ const chinese = {
   'too much config_tags, over %d': '标签过多，最多 $1 个',
   'content is blank': '内容为空',
   'invalid content, over %d bytes': '内容过大，最多 $1 字节',
-  'server md5 may have changed': '期间已有人发布了新内容，请重新打开后再试',
   'the configs exceed %d bytes in total: export fewer at once': '内容超过 $1 字节：请减少一次导出的数量',
   'too many configs (%d): at most %d can be cloned at once': '$1 个配置过多，一次最多复制 $2 个',
   'the import would write %d bytes, at most %d can be written at once: nothing was imported, split it': '导入需写入 $1 字节，一次最多 $2 字节：未导入任何内容，请分批导入',

@@ -4,6 +4,9 @@ import { link } from './router.js'
 import { openDialog } from './form.js'
 import { t } from './i18n.js'
 import { get, send } from './api.js'
+import { mayWriteService } from './access.js'
+import { unlessChanged } from './conflict.js'
+import { Health, getHealth, getSubscribers } from './service-health.js'
 import { Metadata, metadataField, readMetadata } from './metadata.js'
 import { Instances, size } from './instances.js'
 import { Clusters } from './clusters.js'
@@ -17,29 +20,28 @@ const keyOf = ({ ns, group, name }) => ({ namespaceId: ns, groupName: group, ser
 
 export async function load(query, signal) {
   const key = keyOf(query)
-  const [{ service, clusters }, { list, count }, { subscribers, count: subscriberCount }] = await Promise.all([
+  const [{ service, clusters }, { list, count }, subscribers, health] = await Promise.all([
     get('v1/ns/catalog/service', key, signal),
     get('v1/ns/catalog/instances', { ...key, clusterName: query.cluster ?? '', health: query.sick ? 'unhealthy' : null, pageNo: query.page ?? 1, pageSize: size }, signal),
-    get('v1/ns/service/subscribers', { ...key, pageNo: 1, pageSize: 100 }, signal)])
-  // The response includes subscribers of every service whose name contains this one.
-  const matching = subscribers.filter(s => s.serviceName === `${service.groupName}@@${service.name}`)
-  return { service, clusters, list, count, subscribers: matching, more: subscriberCount > subscribers.length }
+    getSubscribers(key, signal), getHealth(key, signal)])
+  return { service, clusters, list, count, health, ...subscribers }
 }
 
-export function view({ service, clusters, list, count, subscribers, more }, query) {
+export function view({ service, clusters, list, count, health, subscribers, more }, query) {
   const key = keyOf(query), { cluster = '' } = query, several = clusters.length > 1
   const tab = (name, text) => html`<a href=${link('service', { ...query, cluster: name, page: '' })} aria-current=${name === cluster && 'true'}>${text}</a>`
   return html`
-    <dl class="properties"><div><dt>${t('Group')}</dt><dd>${service.groupName}</dd></div>
+    <dl class="properties"><div><dt>${t('Health')}</dt><dd><${Health} ...${health} /></dd></div>
+      <div><dt>${t('Group')}</dt><dd>${service.groupName}</dd></div>
       <div><dt>${t('Namespace')}</dt><dd>${query.ns ?? 'public'}</dd></div>
       <div><dt>${t('Protect threshold')}</dt><dd>${service.protectThreshold}</dd></div>
       <div><dt>${t('Metadata')}</dt><dd><${Metadata} of=${service.metadata} /></dd></div></dl>
-    <p class="actions"><button onClick=${() => edit(key, service)}>${t('Edit service')}</button>
-      <button onClick=${() => remove(key)}>${t('Delete service')}</button></p>
+    ${mayWriteService(key) && html`<p class="actions"><button onClick=${() => edit(key, service)}>${t('Edit service')}</button>
+      <button onClick=${() => remove(key)}>${t('Delete service')}</button></p>`}
     <${Examples} key=${JSON.stringify(key)} of=${serviceExamples(query.ns ?? '', query.group, query.name)} />
     <h2>${t('Instances')}</h2>
     ${several && html`<nav class="tabs" aria-label=${t('Clusters')}>${tab('', t('All clusters'))}${clusters.map(c => tab(c.name, c.name))}</nav>`}
-    <${Instances} of=${key} list=${list} count=${count} clusters=${several && !cluster} />
+    <${Instances} of=${key} list=${list} count=${count} unhealthy=${health.unhealthyInstances} clusters=${several && !cluster} />
     ${clusters.length > 0 && html`<${Clusters} of=${key} list=${clusters} />`}
     <h2>${t('Subscribers')}</h2>
     ${subscribers.length ? html`<${Table} label=${t('Subscribers')} rows=${subscribers} name=${s => s.addrStr + s.agent + s.app} columns=${[
@@ -52,8 +54,9 @@ export function view({ service, clusters, list, count, subscribers, more }, quer
 const edit = (key, s) => openDialog({
   title: s.name, action: t('Save'),
   fields: [{ name: 'protectThreshold', label: t('Protect threshold'), type: 'number', min: 0, max: 1, step: 'any', value: s.protectThreshold,
-    hint: t('When the ratio of healthy instances drops to this value, clients receive all instances so that the healthy ones are not overloaded. 0 disables protection.') }, metadataField(s.metadata)],
-  run: ({ protectThreshold, metadata }) => send('PUT', 'v1/ns/service', { ...key, protectThreshold, metadata: readMetadata(metadata), selector: JSON.stringify(s.selector) }),
+    hint: t('When the ratio of healthy instances drops to this value, clients receive all instances so that the healthy ones are not overloaded. At 0, that happens only if none is healthy.') }, metadataField(s.metadata)],
+  run: unlessChanged(s, async () => (await get('v1/ns/catalog/service', key)).service,
+    ({ protectThreshold, metadata }) => send('PUT', 'v1/ns/service', { ...key, protectThreshold, metadata: readMetadata(metadata), selector: JSON.stringify(s.selector) })),
 })
 
 const remove = key => openDialog({

@@ -1,8 +1,10 @@
-import { html, Table, Badge, Empty, Pagination, Filter, SelectFilter, CheckboxFilter, Command } from './ui.js'
+import { html, Table, Empty, Pagination, Filter, SelectFilter, CheckboxFilter, Command } from './ui.js'
 import { link } from './router.js'
 import { openDialog } from './form.js'
 import { t, number } from './i18n.js'
 import { get, send } from './api.js'
+import { mayCreate } from './access.js'
+import { Health } from './service-health.js'
 
 const size = 20
 
@@ -10,21 +12,21 @@ export const title = () => t('Services')
 export const functionMode = 'naming'
 export const namespaced = true
 
-export const load = ({ ns, q, group, health, worst, full, page = 1 }, signal) => get('v1/ns/catalog/services', {
-  namespaceId: ns, serviceNameParam: q, groupNameParam: group, pageNo: page, pageSize: size, withInstances: false,
-  health: health || null, worstFirst: worst, hasIpCount: full }, signal)
+export const load = async ({ ns, q, group, health, worst, full, page = 1 }, signal) => (await get('v1/ns/catalog/health/services', {
+  namespaceId: ns, serviceNameParam: q, groupNameParam: group, pageNo: page, pageSize: size, health: health || null, worstFirst: worst, hasIpCount: full }, signal)).data
 
-export function view({ count, serviceList }, { ns, q, group, health, full }) {
+export function view({ count, services }, { ns, q, group, health, full }) {
+  const add = mayCreate('naming', ns) && html`<button onClick=${() => create(ns)}>${t('Create service')}</button>`
   const filtered = q || group || health || full
   if (!count && !filtered) return html`<${Empty} title=${t('No services registered yet')}>
     <p>${t('Clients register their services at startup. To register a test instance manually:')}</p>
     <${Command}>${example(ns)}<//>
-    <p><button onClick=${() => create(ns)}>${t('Create service')}</button></p><//>`
+    <p>${add}</p><//>`
   return html`<div class="filters"><${Filter} name="q" label=${t('Name')} /><${Filter} name="group" label=${t('Group')} />
-      <${SelectFilter} name="health" label=${t('Health')} options=${[['', t('any')], ['unhealthy', t('with unhealthy instances')], ['none', t('with no healthy instances')]]} />
+      <${SelectFilter} name="health" label=${t('Health')} options=${[['', t('any')], ['unhealthy', t('with unhealthy instances')], ['none', t('with no available instances')]]} />
       <${CheckboxFilter} name="worst" label=${t('Least healthy first')} /><${CheckboxFilter} name="full" label=${t('Hide empty services')} />
-      <button onClick=${() => create(ns)}>${t('Create service')}</button></div>
-    ${count ? html`<${Table} label=${t('Services')} rows=${serviceList} name=${s => `${s.groupName}@@${s.name}`} columns=${columns} />
+      ${add}</div>
+    ${count ? html`<${Table} label=${t('Services')} rows=${services} name=${s => `${s.groupName}@@${s.name}`} columns=${columns} />
       <p class="muted">${t('Total: {count}', { count: number(count) })}</p><${Pagination} count=${count} size=${size} />`
       : html`<p>${t('No matching services. The search is case-sensitive and matches any part of a name.')}</p>`}`
 }
@@ -40,17 +42,10 @@ export function example(ns) {
 const columns = [
   { head: t('Name'), cell: s => html`<a href=${link('service', { group: s.groupName, name: s.name })}>${s.name}</a>` },
   { head: t('Group'), cell: s => s.groupName },
-  { head: t('Health'), cell: s => html`<${Health} all=${s.ipCount} healthy=${s.healthyInstanceCount} />
-    ${s.triggerFlag === 'true' && html`<${Badge} kind="warn">${t('protect threshold reached')}<//>`}` },
+  { head: t('Health'), cell: s => html`<${Health} ...${s} />` },
+  { head: t('Available'), number: true, cell: s => number(s.availableInstanceCount) },
   { head: t('Instances'), number: true, cell: s => number(s.ipCount) },
-  { head: t('Clusters'), number: true, cell: s => number(s.clusterCount) },
 ]
-
-function Health({ all, healthy }) {
-  if (!all) return html`<${Badge}>${t('empty')}<//>`
-  if (healthy === all) return html`<${Badge} kind="ok">${t('healthy')}<//>`
-  return html`<${Badge} kind=${healthy ? 'warn' : 'bad'}>${t('{n} unhealthy', { n: number(all - healthy) })}<//>`
-}
 
 const create = ns => openDialog({
   title: t('Create service'), action: t('Create'),

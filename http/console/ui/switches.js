@@ -1,9 +1,11 @@
 // Switches: cluster-wide settings that can be changed at runtime.
-import { html, Table, Badge } from './ui.js'
+import { html, Table, Badge, AdminOnly } from './ui.js'
 import { link } from './router.js'
 import { openDialog } from './form.js'
 import { t } from './i18n.js'
 import { get, send } from './api.js'
+import { isAdmin } from './access.js'
+import { unlessChanged } from './conflict.js'
 
 const path = 'v1/ns/operator/switches'
 
@@ -30,11 +32,11 @@ const switches = () => [
 
 export function view(data) {
   const value = s => String(data[s.field ?? s.entry])
-  return html`<p>${t('Changes apply to all nodes immediately and persist across restarts.')}</p>
+  return html`<p>${t('Changes apply to all nodes immediately and persist across restarts.')}</p><${AdminOnly} />
     <${Table} label=${t('Switches')} rows=${switches()} name=${s => s.entry} columns=${[
       { head: t('Description'), cell: s => html`<div>${s.text}<br /><small class="code">${s.entry}</small></div>` },
       { head: t('Value'), cell: s => s.options ? html`<${Badge} kind=${{ true: 'ok', false: 'warn' }[value(s)]}>${s.options.find(o => o.value === value(s))?.label ?? value(s)}<//>` : value(s) },
-      { head: t('Actions'), cell: s => html`<button onClick=${() => change(s, value(s))}>${t('Change')}</button>` },
+      isAdmin() && { head: t('Actions'), cell: s => html`<button onClick=${() => change(s, value(s))}>${t('Change')}</button>` },
     ]} />
     <p>${t('To turn off double write, open Upgrade.')} <a href=${link('upgrade')}>${t('Upgrade')}</a></p>`
 }
@@ -42,5 +44,5 @@ export function view(data) {
 const change = (s, value) => openDialog({
   title: s.entry, text: s.text, action: t('Save'),
   fields: [{ name: 'value', label: t('Value'), value, ...s.options ? { options: s.options } : { type: 'number', min: 0 } }],
-  run: ({ value }) => send('PUT', path, { entry: s.entry, value }),
+  run: unlessChanged(value, async () => String((await get(path))[s.field ?? s.entry]), ({ value }) => send('PUT', path, { entry: s.entry, value })),
 })

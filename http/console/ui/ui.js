@@ -3,6 +3,7 @@ import { h, render, Component, createRef } from './vendor/preact.js'
 import htm from './vendor/htm.js'
 import { t } from './i18n.js'
 import { session } from './api.js'
+import { isAdmin } from './access.js'
 import { currentRoute, link, updateQuery, loginLink } from './router.js'
 
 export { render, Component }
@@ -10,9 +11,10 @@ export const html = htm.bind(h)
 
 const kind = column => column.number ? 'number' : column.narrow ? 'narrow' : ''
 
-// Table renders rows, as cards on a phone. A column is {head, cell, number, narrow}.
+// Table renders rows, as cards on a phone. A column is {head, cell, number, narrow}, or false.
 // The wrapper takes the focus, so that a table wider than the page scrolls with the keyboard.
 export function Table({ label, columns, rows, name }) {
+  columns = columns.filter(Boolean)
   return html`<div class="table" tabindex="0"><table aria-label=${label}>
     <thead><tr>${columns.map(c => html`<th scope="col" class=${kind(c)}>${c.head}</th>`)}</tr></thead>
     <tbody>${rows.map(row => html`<tr key=${name(row)}>${columns.map(c => html`
@@ -40,10 +42,10 @@ export function Pagination({ count, size }) {
 export const Filter = ({ name, label }) => html`<label class="filter">${label}
   <input type="search" value=${currentRoute().query[name] ?? ''} onInput=${e => updateQuery({ [name]: e.target.value })} /></label>`
 
-// SelectFilter is a dropdown bound to a query parameter. Options are [value, text]; the first is the
-// default.
-export const SelectFilter = ({ name, label, options }) => html`<label class="filter">${label}<select onChange=${e => updateQuery({ [name]: e.target.value })}>${options.map(([value, text]) =>
-  html`<option value=${value} selected=${value === (currentRoute().query[name] ?? options[0][0])}>${text}</option>`)}</select></label>`
+// SelectFilter is a dropdown bound to a query parameter. Options are [value, text]; the default is
+// fallback, or else the first.
+export const SelectFilter = ({ name, label, options, fallback = options[0][0] }) => html`<label class="filter">${label}<select onChange=${e => updateQuery({ [name]: e.target.value })}>${options.map(([value, text]) =>
+  html`<option value=${value} selected=${value === (currentRoute().query[name] ?? fallback)}>${text}</option>`)}</select></label>`
 
 // CheckboxFilter is a checkbox bound to a query parameter.
 export const CheckboxFilter = ({ name, label }) => html`<label class="check"><input type="checkbox" checked=${currentRoute().query[name] === 'true'} onChange=${e => updateQuery({ [name]: e.target.checked ? 'true' : '' })} />${label}</label>`
@@ -53,11 +55,10 @@ export class Command extends Component {
   state = { copied: false }
   text = createRef()
   copy = async () => {
-    // The Clipboard API exists only on localhost and over TLS; elsewhere, fall back to execCommand.
+    // The Clipboard API exists only on localhost and over TLS, and may be denied.
     const at = getSelection()
     at.selectAllChildren(this.text.current)
-    if (navigator.clipboard) await navigator.clipboard.writeText(this.props.children)
-    else document.execCommand('copy')
+    await (navigator.clipboard?.writeText(this.props.children) ?? Promise.reject()).catch(() => document.execCommand('copy'))
     this.setState({ copied: true })
   }
   render({ children }, { copied }) {
@@ -69,10 +70,15 @@ export class Command extends Component {
 // ErrorMessage shows an error and, for a 403, how to get access.
 export function ErrorMessage({ error }) {
   if (error.status !== 403 || session()) {
-    return html`<div class="error" role="alert"><p>${error.message}</p>
+    return html`<div class="error" role="alert"><p>${error.message}</p>${error.details}
       ${error.status === 403 && html`<p>${t('You are logged in as {user}, who does not have permission to do this.', { user: session().user })}</p>`}</div>`
   }
-  return html`<div class="error" role="alert"><p>${t('Administrator access is required.')} <a href=${loginLink()}>${t('Log in')}</a></p>
-    <p>${t('Or open http://localhost:{port}/nacos/ on the server host, where no login is required. You can also create the first administrator there:', { port: location.port || 80 })}
-      <code> nactor user create nacos --admin</code></p></div>`
+  return html`<div class="error" role="alert"><${AdminLogin} /></div>`
 }
+
+const AdminLogin = () => html`<p>${t('Administrator access is required.')} <a href=${loginLink()}>${t('Log in')}</a></p>
+  <p>${t('Or open http://localhost:{port}/nacos/ on the server host, where no login is required. You can also create the first administrator there:', { port: location.port || 80 })}
+    <code> nactor user create nacos --admin</code></p>`
+
+// AdminOnly shows its children to administrators, and tells those who are not logged in how to become one.
+export const AdminOnly = ({ children }) => isAdmin() ? children : !session() && html`<div class="note"><${AdminLogin} /></div>`

@@ -1,9 +1,10 @@
 // The upgrade from 1.X to 2.0: progress, blockers and the next step.
-import { html, Table, Badge, Command } from './ui.js'
+import { html, Table, Badge, Command, AdminOnly } from './ui.js'
 import { link } from './router.js'
 import { openDialog } from './form.js'
 import { t, number } from './i18n.js'
 import { get, send } from './api.js'
+import { installation } from './access.js'
 import { translateMessage } from './server-texts.js'
 
 export const title = () => t('Upgrade')
@@ -15,7 +16,7 @@ let countedAt = 0
 
 export async function load(_, signal) {
   const upgrade = await get('v1/ns/upgrade/ops/explain', {}, signal)
-  if (upgrade.phase !== 'closed' && Date.now() - countedAt > 15_000) {
+  if (stage(upgrade) && Date.now() - countedAt > 15_000) {
     counts = await get('v1/ns/upgrade/ops/metrics', { json: true }, signal)
     countedAt = Date.now()
   }
@@ -38,6 +39,10 @@ export function view({ upgrade, counts }) {
   const replaced = members.filter(m => !isV1(m)).length, ready = members.filter(m => m.ready && !isDown(m)).length
   if (phase === 'closed') {
     return html`<p><${Badge} kind="ok">${t('complete')}<//> ${t('The cluster has permanently switched to the 2.0 data model.')}</p><p class="muted">${translateMessage(cause)}</p><${Nodes} upgrade=${upgrade} />`
+  }
+  if (!stage(upgrade) && phase === 'done') {
+    return html`<p><${Badge} kind="ok">${t('up to date')}<//> ${t('This cluster started with the 2.0 data model. There is nothing to upgrade.')}</p><${Nodes} upgrade=${upgrade} />
+      <details><summary>${t('Double write')}</summary><p>${t('While double write is on, 1.X nodes can join this cluster.')}</p><${TurnOffDoubleWrite} /></details>`
   }
   const switched = mode === 'v2' && phase === 'done'
   const steps = [
@@ -67,14 +72,14 @@ function NextStep({ upgrade: { members, phase, mode, waitsFor, lead }, switched 
   if (missing) {
     return html`<h2>${t('Next: bring {node} back', { node: missing.address })}</h2>
       <p>${t('The node is not responding, and the other nodes are waiting for it. Start it on its host:')}</p>
-      <${Command}>sh /opt/nacos/bin/startup.sh -p embedded<//>
+      <${Command}>${commands().start}<//>
       <p>${t('If it has failed permanently, remove it from the cluster. Run this on another node:')}</p>
       <${Command}>${`nactor members remove ${missing.address} --yes`}<//>`
   }
   if (first) {
     return html`<h2>${t('Next: replace {node}', { node: first.address })}</h2>
-      <p>${t('Run this on its host, assuming that it is installed in /opt/nacos. Clients fail over to the other nodes in the meantime.')}</p>
-      <${Command}>${lead ? 'nactor upgrade replace --home /opt/nacos' : replaceCommands}<//>${members.some(m => !isV1(m)) && html`<${Rollback} java=${lead} />`}`
+      <p>${t('Run this on its host, assuming that it is installed in {home}. Clients fail over to the other nodes in the meantime.', installation())}</p>
+      <${Command}>${lead ? commands().replaceJava : commands().stopSimulating}<//>${members.some(m => !isV1(m)) && html`<${Rollback} java=${lead} />`}`
   }
   if (!switched) {
     return html`<h2>${t('Next: wait for the switch')}</h2>
@@ -83,22 +88,26 @@ function NextStep({ upgrade: { members, phase, mode, waitsFor, lead }, switched 
   }
   return html`<h2>${t('Next: monitor the cluster')}</h2>
     <p>${t('The cluster is serving from the 2.0 data model. While double write is on, you can still roll back to 1.X. Turn it off once you are sure that you will not need to.')}</p>
-    <p><button onClick=${turnOffDoubleWrite}>${t('Turn off double write…')}</button></p><${Rollback} java=${lead} />`
+    <${TurnOffDoubleWrite} /><${Rollback} java=${lead} />`
 }
 
 const Rollback = ({ java }) => html`<details><summary>${t('Roll back to 1.X')}</summary>
   <p>${t('Replace the 2.X nodes with 1.X, one at a time. Two seconds after the first 1.X node joins, the cluster switches back to the 1.X data model without data loss. You can upgrade again at any time.')}</p>
-  <${Command}>${java ? 'nactor upgrade return --home /opt/nacos' : rollbackCommands}<//></details>`
+  <${Command}>${java ? commands().returnJava : commands().simulate}<//></details>`
 
-const replaceCommands = `sh /opt/nacos/bin/shutdown.sh
-tar xzf nactor-VERSION.tar.gz
-cp -R nacos/bin nacos/target /opt/nacos/
-sed -i /nactor.as-version/d /opt/nacos/conf/application.properties
-sh /opt/nacos/bin/startup.sh -p embedded`
+// commands returns the commands for a node that is installed like this one. In a cluster that has never
+// had Java nodes, a 1.X node is Nactor with nactor.as-version.
+function commands() {
+  const { home: path, database } = installation(), home = /^[\w./-]+$/.test(path) ? path : `'${path.replaceAll("'", "'\\''")}'`
+  const start = `sh ${home}/bin/startup.sh${database ? '' : ' -p embedded'}`, settings = `${home}/conf/application.properties`
+  const restart = change => `sh ${home}/bin/shutdown.sh\n${change}\n${start}`
+  return {
+    start, replaceJava: `nactor upgrade replace --home ${home}`, returnJava: `nactor upgrade return --home ${home}`,
+    stopSimulating: restart(`sed -i /nactor.as-version/d ${settings}`), simulate: restart(`echo nactor.as-version=1.4.2 >> ${settings}`),
+  }
+}
 
-const rollbackCommands = `sh /opt/nacos/bin/shutdown.sh
-echo nactor.as-version=1.4.2 >> /opt/nacos/conf/application.properties
-sh /opt/nacos/bin/startup.sh -p embedded`
+const TurnOffDoubleWrite = () => html`<${AdminOnly}><p><button onClick=${turnOffDoubleWrite}>${t('Turn off double write…')}</button></p><//>`
 
 const turnOffDoubleWrite = () => openDialog({
   title: t('Turn off double write permanently?'), danger: true, action: t('Turn off permanently'),

@@ -3,6 +3,7 @@ import { html, Table, Badge, Empty } from './ui.js'
 import { openDialog } from './form.js'
 import { t } from './i18n.js'
 import { get, send } from './api.js'
+import { covers } from './access.js'
 
 const users = 'v1/auth/users', roles = 'v1/auth/roles', permissions = 'v1/auth/permissions'
 const all = { pageNo: 1, pageSize: 1000 }
@@ -32,25 +33,43 @@ export function view({ userList, bindings, grants, namespaces }) {
     <p class="muted">${t('{role} has all permissions.', { role: admin })}</p>
     ${grants.length > 0 && html`<${Table} label=${t('Permissions')} rows=${grants} name=${p => p.role + p.resource + p.action} columns=${[
       { head: t('Role'), cell: p => p.role }, { head: t('Resource'), cell: p => html`<span class="code">${p.resource}</span>` },
-      { head: t('Permission'), cell: p => actionOptions().find(r => r.value === p.action)?.label ?? p.action },
+      { head: t('Allows'), cell: p => html`<ul>${Object.entries(kinds()).filter(([kind]) => covers(p.resource, kind)).map(([, { label, actions }]) =>
+        html`<li>${label}: ${actions[p.action] ?? p.action}</li>`)}</ul>` },
       { head: t('Actions'), cell: p => html`<button onClick=${() => removePermission(p)}>${t('Remove')}</button>` },
     ]} />`}`
 }
 
-const actionOptions = () => [{ value: 'rw', label: t('read and write') }, { value: 'r', label: t('read only') }, { value: 'w', label: t('write only') }]
+// What each action allows, by the kind of resource.
+const kinds = () => ({
+  naming: { label: t('Services'), actions: { rw: t('discover, register, change and delete'), r: t('discover'), w: t('register, change and delete') } },
+  config: { label: t('Configurations'), actions: { r: t('read'), rw: t('read, publish and delete'), w: t('publish and delete') } },
+})
+
+// actionFields has one field for each kind. The defaults are what an application needs.
+const actionFields = when => Object.entries(kinds()).map(([name, { label, actions }]) => (
+  { name, label, when, options: [...Object.entries(actions).map(([value, label]) => ({ value, label })), { value: '', label: t('no access') }] }))
+
+async function grant(role, { namespace, group = '*', name = '*', ...actions }) {
+  for (const kind of Object.keys(kinds())) {
+    if (actions[kind]) await send('POST', permissions, { role, resource: `${namespace}:${group}:${kind}/${name}`, action: actions[kind] })
+  }
+}
+
+const isRegular = values => values.admin !== 'true'
 const password = { name: 'password', label: t('Password'), type: 'password', autocomplete: 'new-password' }
 const namespaceField = namespaces => ({ name: 'namespace', label: t('Namespace'), options: namespaces.map(n => ({ value: n.namespace, label: n.namespaceShowName })) })
 
 const createUser = namespaces => openDialog({
   title: t('Create user'), action: t('Create'),
   fields: [{ name: 'username', label: t('Username'), autocomplete: 'off' }, password,
-    { name: 'may', label: t('Permission'), options: [...actionOptions(), { value: 'admin', label: t('administrator (full access)') }, { value: '', label: t('no permissions') }] }, namespaceField(namespaces)],
-  run: async ({ username, password, may, namespace }) => {
-    await send('POST', users, { username, password, admin: may === 'admin' })
-    if (!may || may === 'admin') return
-    const role = `${username}-${namespace || 'public'}`
+    { name: 'admin', label: t('Type'), options: [{ value: 'false', label: t('user or application') }, { value: 'true', label: t('administrator (full access)') }] },
+    { ...namespaceField(namespaces), when: isRegular }, ...actionFields(isRegular)],
+  run: async ({ username, password, admin, ...values }) => {
+    await send('POST', users, { username, password, admin })
+    if (!values.naming && !values.config) return
+    const role = `${username}-${values.namespace || 'public'}`
     await send('POST', roles, { username, role })
-    await send('POST', permissions, { role, resource: `${namespace}:*:*`, action: may })
+    await grant(role, values)
   },
 })
 
@@ -78,8 +97,8 @@ const unbindRole = ({ username, role }) => openDialog({
 const addPermission = namespaces => openDialog({
   title: t('Add permission'), action: t('Save'),
   fields: [{ name: 'role', label: t('Role') }, namespaceField(namespaces),
-    { name: 'what', label: t('Resource'), value: '*:*', hint: t('Format: group:naming/name, with * as a wildcard. *:* matches all services and configurations in the namespace.') }, { name: 'action', label: t('Permission'), options: actionOptions() }],
-  run: ({ role, namespace, what, action }) => send('POST', permissions, { role, resource: `${namespace}:${what}`, action }),
+    { name: 'group', label: t('Group'), value: '*' }, { name: 'name', label: t('Service name or Data ID'), value: '*', hint: t('* is a wildcard.') }, ...actionFields()],
+  run: ({ role, ...values }) => grant(role, values),
 })
 
 const removePermission = p => openDialog({

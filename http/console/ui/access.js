@@ -1,0 +1,32 @@
+// What the user may do, so that pages offer nothing else. The server still checks every request.
+import { get, nullIfUnavailable } from './api.js'
+
+let access = { admin: true, permissions: [{ resource: '*:*:*', action: 'rw' }] } // until the server says otherwise
+
+export async function loadAccess(signal) {
+  access = (await nullIfUnavailable(get('v1/console/access', {}, signal)))?.data ?? access
+}
+
+export const isAdmin = () => access.admin
+
+// installation returns this node's home, which only administrators see, and its kind of storage.
+export const installation = () => ({ home: access.home ?? '/opt/nacos', database: access.database })
+
+// getAsAdmin fetches an admin-only resource, or returns fallback: the server would log a denial.
+export const getAsAdmin = (path, signal, fallback) => isAdmin() ? get(path, {}, signal) : fallback
+
+const matches = (pattern, text) => new RegExp(`^${pattern.split('*').map(part => part.replace(/[.+?^${}()|[\]\\]/g, String.raw`\$&`)).join('.*')}$`).test(text)
+
+// covers reports whether a permission's resource can match services (kind 'naming') or configs.
+export function covers(resource, kind) {
+  const name = resource.split(':').slice(2).join(':')
+  return !name.startsWith(kind === 'config' ? 'naming' : 'config')
+}
+
+const writable = () => access.permissions.filter(p => p.action.includes('w')).map(p => p.resource.replace(/^(?=:)/, 'public'))
+
+export const mayUse = kind => access.permissions.some(p => covers(p.resource, kind))
+export const mayCreate = (kind, ns) => writable().some(r => covers(r, kind) && matches(r.split(':')[0], ns || 'public'))
+const mayWrite = (kind, ns, group, name) => writable().some(r => matches(r, `${ns || 'public'}:${group || 'DEFAULT_GROUP'}:${kind}/${name}`))
+export const mayWriteConfig = key => mayWrite('config', key.tenant, key.group, key.dataId)
+export const mayWriteService = key => mayWrite('naming', key.namespaceId, key.groupName, key.serviceName)

@@ -1,0 +1,21 @@
+// The health of a service as its clients see it, and who these clients are.
+import { html, Badge } from './ui.js'
+import { t, number } from './i18n.js'
+import { get } from './api.js'
+
+export const getHealth = async (key, signal) => (await get('v1/ns/catalog/health/service', key, signal)).data
+
+export async function getSubscribers(key, signal, pageSize = 100) {
+  const { subscribers, count } = await get('v1/ns/service/subscribers', { ...key, pageNo: 1, pageSize }, signal)
+  // The response includes subscribers of every service whose name contains this one.
+  return { subscribers: subscribers.filter(s => s.serviceName === `${key.groupName || 'DEFAULT_GROUP'}@@${key.serviceName}`), more: count > subscribers.length }
+}
+
+// Health shows badges. An instance is available if it is healthy, online and has a weight.
+export function Health({ ipCount: all, healthyInstanceCount: healthy, offlineInstanceCount: offline, availableInstanceCount: available, protected: isProtected }) {
+  if (!all) return html`<${Badge}>${t('empty')}<//>`
+  return html`<span>${!available && html`<${Badge} kind="bad">${t('unavailable')}<//>`}${available > 0 && healthy === all && html`<${Badge} kind="ok">${t('healthy')}<//>`}
+    ${healthy < all && html`<${Badge} kind="warn">${t('{n} unhealthy', { n: number(all - healthy) })}<//>`}
+    ${offline > 0 && html`<${Badge}>${t('{n} offline', { n: number(offline) })}<//>`}
+    ${isProtected && html`<${Badge} kind="warn">${t('protect threshold reached')}<//>`}</span>`
+}

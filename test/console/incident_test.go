@@ -1,0 +1,173 @@
+package console
+
+import (
+	"fmt"
+	"net"
+	"net/url"
+	"strings"
+	"testing"
+
+	"nactor/test/proctest"
+)
+
+const ordersConfig = "/v1/cs/configs?group=SHOP&dataId=orders.yaml"
+
+// ordersYAML returns 300 lines with a pool size in line 181.
+func ordersYAML(pool int) string {
+	var b strings.Builder
+	for line := 1; line <= 300; line++ {
+		switch {
+		case line == 181:
+			fmt.Fprintf(&b, "  pool: %d\n", pool)
+		case line%50 == 1:
+			fmt.Fprintf(&b, "section%d:\n", line)
+		default:
+			fmt.Fprintf(&b, "  key%d: \"value %d\"\n", line, line)
+		}
+	}
+	return b.String()
+}
+
+func publishAs(t *testing.T, addr, user, content string) {
+	t.Helper()
+	if err := proctest.OK(proctest.Send(addr, "", "POST", "/nacos"+ordersConfig, url.Values{"type": {"yaml"}, "username": {user}, "content": {content}}.Encode())); err != nil {
+		t.Fatal(err)
+	}
+}
+
+func awaitContent(t *testing.T, addr, want string) {
+	t.Helper()
+	proctest.Eventually(t, proctest.Timeout, "clients read the new content", func() bool {
+		a, err := proctest.Send(addr, "", "GET", "/nacos"+ordersConfig, "")
+		return err == nil && a.Body == want
+	})
+}
+
+// An operator finds a bad change that was made on another node, and rolls it back. A fix that is
+// published while the dialog is open is not overwritten unseen.
+func TestIncident(t *testing.T) {
+	b := startBrowser(t)
+	nodes := proctest.StartAll(t, proctest.Cluster(t, 2))
+	addr := nodes[0].Addr
+	for pool := 10; pool <= 20; pool++ {
+		publishAs(t, addr, "ann", ordersYAML(pool))
+	}
+	publishAs(t, nodes[1].Addr, "bob", ordersYAML(2))
+	awaitContent(t, addr, ordersYAML(2))
+
+	p := b.open(addr, "#/changes")
+	p.waitForText(nodes[1].Addr)
+	p.waitForText("Publish configuration orders.yaml")
+	p.picture("incident-changes")
+	p.click("orders.yaml")
+	p.waitForText("bob, 127.0.0.1")
+	p.waitForText("+1 −1")
+	p.click("Next")
+	p.waitForText("+300 −0")
+	p.click("Previous")
+	p.waitForText("bob, 127.0.0.1")
+	p.click("Show diff")
+	p.waitForDiff("pool: 20", "pool: 2")
+	p.picture("incident-diff")
+	p.click("Close")
+
+	p.click("Roll back…")
+	p.waitForDiff("pool: 2", "pool: 20")
+	publishAs(t, addr, "eve", ordersYAML(25))
+	p.click("Roll back")
+	p.waitForText("eve published another version")
+	p.waitForDiff("pool: 2", "pool: 25")
+	p.waitForDiff("pool: 25", "pool: 20")
+	p.picture("incident-conflict")
+	awaitContent(t, addr, ordersYAML(25))
+	p.click("Overwrite")
+	awaitContent(t, addr, ordersYAML(20))
+
+	mustSend(t, addr, "POST", "/v1/console/namespaces?customNamespaceId=prod&namespaceName=Production")
+	mustSend(t, addr, "POST", ordersConfig+"&tenant=prod&content=%s", url.QueryEscape(ordersYAML(99)))
+	p.waitForNoDialog()
+	p.click("Compare versions or namespaces")
+	p.waitForDiff("pool: 25", "pool: 20")
+	p.choose("Right", "in:prod")
+	p.waitForDiff("pool: 25", "pool: 99")
+
+	p.click("Back to the configuration")
+	p.click("Delete")
+	p.waitForText("Delete orders.yaml?")
+	p.click("Delete")
+	p.click("Deleted configurations")
+	p.waitForText("Open a configuration to restore it")
+	p.click("orders.yaml")
+	p.click("Restore…")
+	p.click("Restore")
+	awaitContent(t, addr, ordersYAML(20))
+	p.waitForNoDialog()
+
+	p.click("Upgrade")
+	p.waitForText("There is nothing to upgrade.")
+}
+
+// Two users edit one config. Edits survive a reload, and line endings survive the editor.
+func TestEditor(t *testing.T) {
+	b := startBrowser(t)
+	s := proctest.Start(t, t.TempDir())
+	crlf := func(text string) string { return strings.ReplaceAll(text, "\n", "\r\n") }
+	publishAs(t, s.Addr, "ann", crlf(ordersYAML(20)))
+	const page = "#/config?group=SHOP&name=orders.yaml"
+	p := b.open(s.Addr, page)
+	p.waitForText("section1:")
+	p.setEditor(strings.Replace(ordersYAML(20), "pool: 20", "pool: 1: 2", 1))
+	p.click("Go to line 181")
+	p.picture("editor-error")
+	p.insert("  pool: 30")
+	p.waitUntil("the error is gone", "!document.body.innerText.includes('Invalid YAML')")
+	p.click("Services")
+	p.eval("location.hash = " + quoted(page))
+	p.reload()
+	p.waitForText("unpublished changes")
+
+	other := b.open(s.Addr, page)
+	other.waitForText("section1:")
+	other.click("Find and replace")
+	other.waitForText("replace all")
+	other.picture("editor-search")
+	other.eval(`(() => {
+		const field = name => document.querySelector('.editor').shadowRoot.querySelector('[name=' + name + ']')
+		field('search').value = 'pool: 20'
+		field('replace').value = 'pool: 40'
+		field('replace').dispatchEvent(new Event('change'))
+		field('replaceAll').click()
+	})()`)
+	other.click("Publish…")
+	other.click("Publish")
+	awaitContent(t, s.Addr, crlf(ordersYAML(40)))
+
+	p.click("Publish…")
+	p.waitForDiff("pool: 20", "pool: 40")
+	p.waitForDiff("pool: 40", "pool: 30")
+	p.click("Cancel")
+	p.click("Discard changes")
+	p.waitUntil("the draft is gone", "sessionStorage.length === 0")
+}
+
+// An unhealthy instance shows its last check, also on a node that does not own the service.
+func TestUnhealthyReason(t *testing.T) {
+	b := startBrowser(t)
+	specs := proctest.Cluster(t, 2)
+	for i := range specs {
+		specs[i].Args = append(specs[i].Args, "--set", "nactor.check.this-host=true")
+	}
+	nodes := proctest.StartAll(t, specs)
+	host, port, _ := net.SplitHostPort(nodes[0].Addr)
+	mustSend(t, nodes[0].Addr, "POST", "/v1/ns/instance?serviceName=orders&ip=%s&port=%s&ephemeral=false", host, port)
+	mustSend(t, nodes[0].Addr, "PUT", "/v1/ns/cluster?serviceName=orders&clusterName=DEFAULT&checkPort=80&useInstancePort4Check=true&healthChecker=%s",
+		url.QueryEscape(`{"type":"HTTP","path":"/missing"}`))
+	mustSend(t, nodes[0].Addr, "PUT", "/v1/ns/operator/switches?entry=healthCheckTimes&value=1")
+	for _, n := range nodes {
+		p := b.open(n.Addr, "#/service?group=DEFAULT_GROUP&name=orders")
+		p.waitForText("http:404")
+		p.waitForText("since ")
+		p.picture("unhealthy")
+		p.close()
+	}
+}
