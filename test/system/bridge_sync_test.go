@@ -129,10 +129,9 @@ func (s *bridgeTest) pause(change func()) {
 func (s *bridgeTest) awaitAgreed() {
 	s.Helper()
 	s.awaitDifferences()
-	for _, content := range []string{"1", "2"} { // a whole round lies between the two
-		content += fmt.Sprint(" ", s.remote.ConfigWrites())
-		s.remote.PutConfig("round", content)
-		s.awaitConfig("round", content)
+	for _, dataID := range []string{"round1", "round2"} { // each takes a new listing, so a whole round ends
+		s.remote.PutConfig(dataID, "1")
+		s.awaitConfig(dataID, "1")
 	}
 }
 
