@@ -73,7 +73,7 @@ func licenseName(text string) string {
 }
 
 // legalFile matches the names of the files that must be redistributed.
-var legalFile = regexp.MustCompile(`(?i)^(licen[cs]e|notice|patents|copying|copyright)(\.(txt|md))?$`)
+var legalFile = regexp.MustCompile(`(?i)^(licen[cs]e|notice|patents|copying|copyright)(-\w+)?(\.(txt|md))?$`)
 
 // write prints the notices for the given main packages.
 func write(w io.Writer, pkgs []string) error {
@@ -81,12 +81,15 @@ func write(w io.Writer, pkgs []string) error {
 	if err != nil {
 		return err
 	}
-	out, err := exec.Command("go", "env", "GOVERSION", "GOROOT").Output()
+	out, err := exec.Command("go", "env", "GOVERSION", "GOROOT", "GOMOD").Output()
 	if err != nil {
 		return fmt.Errorf("find the license of Go: %w", err)
 	}
-	version, root, _ := strings.Cut(strings.TrimSpace(string(out)), "\n")
-	modules = append([]module{{"the Go programming language", version, root}}, modules...)
+	env := strings.Split(strings.TrimSpace(string(out)), "\n")
+	modules = append([]module{
+		{"the Go programming language", env[0], env[1]},
+		{"CodeMirror, htm and Preact", "in the web console", filepath.Join(filepath.Dir(env[2]), "http/console/ui/vendor")},
+	}, modules...)
 	var b bytes.Buffer
 	b.WriteString("Nactor is licensed under the Apache License 2.0 (see LICENSE). Its programs contain the following works.\n")
 	var errs []error
@@ -96,7 +99,7 @@ func write(w io.Writer, pkgs []string) error {
 			return fmt.Errorf("read the license of %s: %w", m.path, err)
 		}
 		var texts bytes.Buffer
-		license := ""
+		var licenses []string
 		for _, f := range files {
 			if f.IsDir() || !legalFile.MatchString(f.Name()) {
 				continue
@@ -105,17 +108,17 @@ func write(w io.Writer, pkgs []string) error {
 			if err != nil {
 				return fmt.Errorf("read the license of %s: %w", m.path, err)
 			}
-			if k := licenseName(string(text)); k != "" && license == "" {
-				license = k
+			if k := licenseName(string(text)); k != "" && !slices.Contains(licenses, k) {
+				licenses = append(licenses, k)
 			}
 			fmt.Fprintf(&texts, "\n%s\n", bytes.TrimRight(bytes.ReplaceAll(text, []byte("\r\n"), []byte("\n")), "\n"))
 		}
-		if license == "" {
+		if len(licenses) == 0 {
 			errs = append(errs, fmt.Errorf("%s %s has no recognized license: review it, then add it to knownLicenses or drop the module", m.path, m.version))
 			continue
 		}
-		fmt.Fprintf(&b, "\n%s\n%s %s: %s\n", strings.Repeat("=", 80), m.path, m.version, license)
-		if license == "MPL-2.0" {
+		fmt.Fprintf(&b, "\n%s\n%s %s: %s\n", strings.Repeat("=", 80), m.path, m.version, strings.Join(licenses, ", "))
+		if slices.Contains(licenses, "MPL-2.0") {
 			fmt.Fprintf(&b, "Its source code, which was not changed, is at https://%s\n", m.path)
 		}
 		b.Write(texts.Bytes())
