@@ -19,14 +19,10 @@ func (s *Server) rewriteContextPath(h *fasthttp.RequestHeader) {
 		return
 	}
 	uri := h.RequestURI()
-	if !isBelow(uri, custom) {
+	if !isBelow(uri, custom) || custom == "" && isAtOrBelow(uri, contextPath) {
 		return
 	}
-	prefix := []byte(contextPath)
-	if isAtOrBelow(uri[len(custom):], contextPath) {
-		prefix = nil // below the root, or from a command that appends /nacos to the URL in --server
-	}
-	h.SetRequestURIBytes(slices.Replace(uri, 0, len(custom), prefix...)) // in place
+	h.SetRequestURIBytes(slices.Replace(uri, 0, len(custom), []byte(contextPath)...)) // in place
 }
 
 // customPath returns the configured context path as a prefix: "" for the root.

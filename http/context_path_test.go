@@ -36,7 +36,6 @@ func TestCustomContextPath(t *testing.T) {
 			}
 		}
 		want("POST", custom+configsPath, "dataId=a&group=g&content="+strings.Repeat("x", 1<<20), "200 true")
-		want("GET", custom+"/nacos/v1/console/health/liveness", "", "200 OK")
 		want("GET", "/other"+inst+"/list?serviceName=s", "", "404 {")
 		want("PUT", custom+"/v1/ns/operator/switches?entry=limitedUrlMap&value="+custom+inst+":503", "", "200 ok")
 		want("GET", custom+inst+"/list?serviceName=s", "", "503 ")

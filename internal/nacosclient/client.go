@@ -60,10 +60,11 @@ type Client struct {
 
 // endpoint is the state that a client shares with the clients derived from it.
 type endpoint struct {
-	url     string // without /nacos
-	name    string
-	bare    atomic.Bool // the API is directly below url; see [Client.State]
-	reached atomic.Bool // the server has responded at least once
+	url         string // without /nacos
+	name        string
+	bare        atomic.Bool // the API is directly below url; see [Client.State]
+	reached     atomic.Bool // the server has responded at least once
+	pathChecked atomic.Bool // see [Client.findContextPath]
 
 	mu        sync.Mutex
 	conn      *Conn             // see [Client.configRequest]
@@ -169,7 +170,11 @@ const retryInterval = 250 * time.Millisecond
 func (c *Client) Do(ctx context.Context, method, path string, query url.Values, contentType string, body []byte) ([]byte, error) {
 	deadline := time.Now().Add(c.options.RetryTimeout)
 	for {
+		bare := c.bare.Load()
 		respBody, err := c.doOnce(ctx, method, path, query, contentType, body)
+		if !bare && noSuchAPI(err) && c.findContextPath(ctx) {
+			respBody, err = c.doOnce(ctx, method, path, query, contentType, body)
+		}
 		if err == nil || !c.reached.Load() || !temporary(err) || time.Now().After(deadline) {
 			return respBody, err
 		}
@@ -179,6 +184,23 @@ func (c *Client) Do(ctx context.Context, method, path string, query url.Values, 
 			return nil, err
 		}
 	}
+}
+
+// findContextPath reports whether the path of the server's URL turns out to be its context path,
+// and not a proxy's prefix for /nacos. It checks once.
+func (c *Client) findContextPath(ctx context.Context) bool {
+	if !strings.Contains(c.name, "/") || c.pathChecked.Load() {
+		return c.bare.Load()
+	}
+	probe := &Client{&endpoint{url: c.url, name: c.name}, c.options}
+	probe.bare.Store(true)
+	state, err := probe.state(ctx)
+	found := err == nil && state.Version != ""
+	if found {
+		c.bare.Store(true)
+	}
+	c.pathChecked.Store(true)
+	return found
 }
 
 // temporary reports whether a retry may succeed.

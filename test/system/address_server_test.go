@@ -5,6 +5,7 @@ import (
 	"net"
 	"net/http"
 	"net/http/httptest"
+	"os/exec"
 	"strings"
 	"sync/atomic"
 	"testing"
@@ -51,6 +52,10 @@ func TestAddressServer(t *testing.T) {
 		if err := n.Ready(proctest.Timeout); err != nil {
 			t.Fatal(err)
 		}
+	}
+
+	if out, err := exec.Command(proctest.Binary(t), "members", "--server", nodes[0].Addr+"/registry").CombinedOutput(); err != nil {
+		t.Errorf("a command with the context path: %v: %s", err, out)
 	}
 
 	third := net.JoinHostPort(proctest.Host(), proctest.Port)
