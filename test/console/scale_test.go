@@ -54,7 +54,7 @@ func TestManyServices(t *testing.T) {
 		{"worst first", "#/services?worst=true", "service-00019"},
 		{"configs", "#/configs", "config-00019"},
 		{"text", fmt.Sprint("#/configs?text=", services-1), fmt.Sprintf("config-%05d", services-1)},
-		{"config", "#/config?group=G&name=config-00001.yaml", "number"},
+		{"config", "#/config?group=G&name=config-00001.yaml", "created"},
 		{"clients", "#/clients", "10.0.0.1"},
 		{"client", "#/client?name=10.0.0.1", "service-00000"},
 		{"upgrade", "#/upgrade", "complete"},

@@ -34,8 +34,8 @@ export const view = ({ count, changes, missingNodes }) => html`
   ${missingNodes.length > 0 && html`<p class="note">${t('These nodes did not respond, so their changes are missing: {nodes}', { nodes: missingNodes.join(', ') })}</p>`}
   ${count ? html`<${Table} label=${t('Changes')} rows=${changes} name=${c => `${c.node} ${changes.indexOf(c)}`} columns=${[
     { head: t('Time'), cell: c => html`<span class="nowrap">${time(c.time)}</span>` },
-    { head: t('Operator'), cell: c => html`<div>${c.username}<br /><small class="code">${c.address}</small></div>` },
-    { head: t('Change'), cell: c => html`<div class="identity">${actions().find(([pattern]) => pattern.test(c.request))?.[1]} ${c.target && html`<${Target} ...${c.target} />`}
+    { head: t('Operator'), cell: c => html`<div class="nowrap">${['(nobody)', '(by address)'].includes(c.username) ? t('not logged in') : c.username}<br /><small class="code">${c.address}</small></div>` },
+    { head: t('Change'), cell: c => html`<div class="identity change">${actions().find(([pattern]) => pattern.test(c.request))?.[1]} ${c.target && html`<${Target} ...${c.target} />`}
       ${' '}${c.status !== 200 && html`<${Badge} kind="bad">${t('failed')}<//>`}<br /><small class="code">${c.request}</small></div>` },
     { head: t('Node'), cell: c => html`<span class="code">${c.node}</span>` },
   ]} /><${Pagination} count=${count} size=${size} />` : html`<p>${t('No changes found.')}</p>`}

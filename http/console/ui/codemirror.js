@@ -23,7 +23,7 @@ const tint = color => ({ background: `color-mix(in srgb, var(${color}) 22%, tran
 const theme = EditorView.theme({
   '&': { color: 'var(--text)', background: 'var(--card)', maxHeight: 'var(--editor-height, none)' },
   '.cm-scroller': { font: '13px/20px var(--monospace)' },
-  '.cm-content': { minHeight: 'var(--editor-min-height, 0)' },
+  '.cm-content, .cm-gutter': { minHeight: 'var(--editor-min-height, 0)' },
   '.cm-cursor': { borderColor: 'var(--text)' },
   '.cm-gutters, .cm-panels, .cm-foldPlaceholder, .cm-tooltip, .cm-collapsedLines': { background: 'var(--bg)', color: 'var(--muted)', borderColor: 'var(--line)' },
   '.cm-collapsedLines:before, .cm-collapsedLines:after': { content: 'none' }, // few fonts have their glyphs
