@@ -13,10 +13,12 @@ export const pollInterval = 1000
 
 let counts // fetched rarely, because the server scans all services for it
 let countedAt = 0
+let sawUpgrade = false // the first upgrade of simulated 1.X nodes leaves the same state as a new cluster
 
 export async function load(_, signal) {
   const upgrade = await get('v1/ns/upgrade/ops/explain', {}, signal)
-  if (stage(upgrade) && Date.now() - countedAt > 15_000) {
+  sawUpgrade ||= upgrade.members.some(isV1)
+  if (upgrade.phase !== 'closed' && Date.now() - countedAt > 15_000) {
     counts = await get('v1/ns/upgrade/ops/metrics', { json: true }, signal)
     countedAt = Date.now()
   }
@@ -40,8 +42,8 @@ export function view({ upgrade, counts }) {
   if (phase === 'closed') {
     return html`<p><${Badge} kind="ok">${t('complete')}<//> ${t('The cluster has permanently switched to the 2.0 data model.')}</p><p class="muted">${translateMessage(cause)}</p><${Nodes} upgrade=${upgrade} />`
   }
-  if (!stage(upgrade) && phase === 'done') {
-    return html`<p><${Badge} kind="ok">${t('up to date')}<//> ${t('This cluster started with the 2.0 data model. There is nothing to upgrade.')}</p><${Nodes} upgrade=${upgrade} />
+  if (!stage(upgrade) && !sawUpgrade && phase === 'done') {
+    return html`<p><${Badge} kind="ok">${t('up to date')}<//> ${t('All nodes use the 2.0 data model. There is nothing to upgrade.')}</p><${Nodes} upgrade=${upgrade} />
       <details><summary>${t('Double write')}</summary><p>${t('While double write is on, 1.X nodes can join this cluster.')}</p><${TurnOffDoubleWrite} /></details>`
   }
   const switched = mode === 'v2' && phase === 'done'
