@@ -27,7 +27,7 @@ type bridgeTest struct {
 var bridged = nacostest.Service{Namespace: "public", Group: "DEFAULT_GROUP", Name: "s"}
 
 // longTimeouts is metadata that keeps instances alive, since these tests send no heartbeats.
-var longTimeouts = map[string]string{"preserved.heart.beat.timeout": "120000", "preserved.ip.delete.timeout": "120000"}
+var longTimeouts = map[string]string{"preserved.heart.beat.timeout": "600000", "preserved.ip.delete.timeout": "600000"}
 
 // app returns the instance of the application at 127.0.1.i.
 func app(i int) nacostest.Instance {
@@ -38,7 +38,7 @@ func (s *bridgeTest) registerRemote(i int)   { s.remote.Register(fmt.Sprint("app
 func (s *bridgeTest) deregisterRemote(i int) { s.remote.Register(fmt.Sprint("app", i), bridged) }
 
 func (s *bridgeTest) registerLocal(i int) {
-	s.local.must("POST", "/nacos/v1/ns/instance", url.Values{"serviceName": {"s"}, "ip": {app(i).IP}, "port": {"80"}, "metadata": {"preserved.heart.beat.timeout=120000,preserved.ip.delete.timeout=120000"}})
+	s.local.must("POST", "/nacos/v1/ns/instance", url.Values{"serviceName": {"s"}, "ip": {app(i).IP}, "port": {"80"}, "metadata": {"preserved.heart.beat.timeout=600000,preserved.ip.delete.timeout=600000"}})
 }
 
 func (s *bridgeTest) deregisterLocal(i int) {
@@ -92,6 +92,15 @@ func (s *bridgeTest) watchListed(i int, local, remote func() bool) (end func()) 
 		}
 		return true
 	})
+}
+
+// awaitTakeover calls deregister, and waits for the bridge to register the address on the remote.
+// Lists are frozen meanwhile, so it must do that before they show the gap, however slow the machine.
+func (s *bridgeTest) awaitTakeover(service nacostest.Service, ip string, deregister func()) {
+	s.Helper()
+	defer s.remote.FreezeLists()()
+	deregister()
+	proctest.Eventually(s, proctest.Timeout, "the bridge to take over "+ip, func() bool { return s.remote.Registered(service, ip) })
 }
 
 // watchRegistered checks, until end is called, that application i stays registered remotely.
@@ -155,8 +164,11 @@ func TestBridge(t *testing.T) {
 
 			end := s.watchListed(1, always, always)
 			s.registerLocal(1)
-			s.deregisterRemote(1)
-			time.Sleep(2 * nacostest.Lag) // long enough for an error to show
+			s.awaitTakeover(bridged, app(1).IP, func() { s.deregisterRemote(1) })
+			s.registerRemote(9) // once this has come and gone, the bridge has seen the above
+			s.awaitListed(1, 2, 9)
+			s.deregisterRemote(9)
+			s.awaitListed(1, 2)
 			s.registerRemote(1)
 			s.deregisterLocal(1)
 			time.Sleep(2 * nacostest.Lag)
@@ -256,7 +268,15 @@ func (s *bridgeTest) testPersistent() {
 	if mirrored := s.remote.Persistent(service, in); mirrored == nil || mirrored.Metadata["a"] != "b" {
 		s.Errorf("the mirrored instance is %+v", mirrored)
 	}
-	time.Sleep(3 * nacostest.Lag) // let the bridge see it too
+	marker := in // once it has come and gone, the bridge has seen its copy too
+	marker.IP = app(9).IP
+	awaitLocal := func(want int) {
+		proctest.Eventually(s, proctest.Timeout, fmt.Sprint(want, " local instances"), func() bool { return len(s.local.list("kept")) == want })
+	}
+	s.remote.RegisterPersistent(service, marker)
+	awaitLocal(2)
+	s.remote.DeregisterPersistent(service, marker)
+	awaitLocal(1)
 	end := watch(func() bool {
 		if list := s.local.list("kept"); len(list) != 1 {
 			s.Errorf("a persistent instance is listed %d times locally", len(list))
@@ -277,8 +297,12 @@ func (s *bridgeTest) testPersistent() {
 		}
 		return true
 	})
-	s.remote.DeregisterPersistent(service, in)
-	time.Sleep(4 * nacostest.Lag)
+	if deregister := func() { s.remote.DeregisterPersistent(service, in) }; s.remote.Version == "2.0.3" {
+		deregister()
+	} else {
+		s.awaitTakeover(service, in.IP, deregister)
+	}
+	time.Sleep(4 * nacostest.Lag) // long enough for an error to show
 	endRemoteWatch()
 	both(1)
 	end()

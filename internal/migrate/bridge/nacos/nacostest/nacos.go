@@ -64,6 +64,7 @@ type Nacos struct {
 	publishes   map[string]map[Service][]Instance // by client
 	listed      map[Service][]Instance
 	dirty       map[Service]bool // services whose list is about to be updated
+	frozen      bool             // see FreezeLists
 	clients     map[string]*client
 	modified    map[string]time.Time           // by the client ID of a persistent instance
 	records     map[Service]map[string]*record // 1.x only, by IP
@@ -169,6 +170,17 @@ func (n *Nacos) Stall(d time.Duration) {
 	time.Sleep(d)
 }
 
+// FreezeLists extends the [Lag] of lists until thaw is called.
+func (n *Nacos) FreezeLists() (thaw func()) {
+	set := func(frozen bool) {
+		n.mu.Lock()
+		defer n.mu.Unlock()
+		n.frozen = frozen
+	}
+	set(true)
+	return func() { set(false) }
+}
+
 // Register replaces a client's instances in a service. Without instances it deregisters.
 func (n *Nacos) Register(client string, s Service, all ...Instance) {
 	n.mu.Lock()
@@ -211,7 +223,10 @@ func (n *Nacos) scheduleList(s Service) {
 		if n.stopped || n.http != server {
 			return
 		}
-		delete(n.dirty, s)
+		if delete(n.dirty, s); n.frozen {
+			n.scheduleList(s)
+			return
+		}
 		n.listed[s] = n.registered(s)
 		for _, c := range n.clients {
 			if c.subscribed[s] {

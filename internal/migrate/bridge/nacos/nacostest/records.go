@@ -38,6 +38,14 @@ const (
 	deleteTimeout = 30 * time.Second
 )
 
+// timeout returns the timeout that the metadata sets under a key, or else the default.
+func (r *record) timeout(key string, byDefault time.Duration) time.Duration {
+	if ms, err := strconv.Atoi(r.Metadata[key]); err == nil {
+		return time.Duration(ms) * time.Millisecond
+	}
+	return byDefault
+}
+
 // is1 reports whether the server is Nacos 1.x.
 func (n *Nacos) is1() bool { return n.Version < "2" }
 
@@ -62,12 +70,12 @@ func (n *Nacos) recordInstances(s Service) (all []Instance) {
 		if !r.Ephemeral {
 			sinceBeat = 0
 		}
-		if sinceBeat > deleteTimeout {
+		if sinceBeat > r.timeout("preserved.ip.delete.timeout", deleteTimeout) {
 			delete(n.records[s], ip)
 			continue
 		}
 		in := r.Instance
-		in.Healthy = in.Healthy && sinceBeat < beatTimeout
+		in.Healthy = in.Healthy && sinceBeat < r.timeout("preserved.heart.beat.timeout", beatTimeout)
 		all = append(all, in)
 	}
 	return all
