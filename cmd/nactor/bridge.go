@@ -237,6 +237,7 @@ func adviseStop(ctx context.Context, w io.Writer, server *target) {
 		fmt.Fprintf(w, "No instances are left to migrate, but the two sides could not be compared: %s\n", sanitize(err.Error()))
 		return
 	}
+	printHidden(w, report.Hidden)
 	all := len(report.Differences)
 	synced := slices.DeleteFunc(report.Differences, func(d bridge.Difference) bool { return !d.Synced })
 	if len(synced) > 0 {
@@ -288,9 +289,9 @@ func bridgeStopCommand() *cobra.Command {
 		Long: `Syncs everything one last time, lists what still differs, and stops the bridge. Each
 server then lists only the instances registered with it.
 
-While configs or gray releases exist only on the remote server, it exits with 1 and the
-bridge keeps running, unless --force is given. If the remote server is unreachable, the
-bridge stops without a last sync.`,
+While configs or gray releases exist only on the remote server, or its configs cannot be
+read, it exits with 1 and the bridge keeps running, unless --force is given. If the
+remote server is unreachable, the bridge stops without a last sync.`,
 		Args: cobra.NoArgs,
 		RunE: func(cmd *cobra.Command, _ []string) error {
 			c := newClientWith(server.address(), api.Options{Timeout: compareTimeout})
@@ -313,12 +314,20 @@ bridge stops without a last sync.`,
 }
 
 func printStop(w io.Writer, result bridge.StopResult) error {
+	title := "Still different after the last sync:"
+	if result.SyncProblem != "" {
+		fmt.Fprintf(w, "The last sync is incomplete: %s\n", sanitize(result.SyncProblem))
+		title = "Still different:"
+	}
 	if result.Report != nil {
-		printDifferences(w, "Still different after the last sync:", result.Report.Differences)
+		printDifferences(w, title, result.Report.Differences)
 		printHidden(w, result.Report.Hidden)
 	}
 	if result.Problem != "" {
 		fmt.Fprintf(w, "The two sides were not compared, so recent changes may be missing: %s\n", sanitize(result.Problem))
+	}
+	if !result.Stopped && result.Problem != "" {
+		return errors.New("the bridge keeps running, because configs may exist only on the remote server: try again, or use --force")
 	}
 	if !result.Stopped {
 		return errors.New("the bridge keeps running, because configs or gray releases exist only on the remote server: copy or delete them, or use --force")

@@ -172,7 +172,7 @@ func (c *Client) Do(ctx context.Context, method, path string, query url.Values, 
 	for {
 		bare := c.bare.Load()
 		respBody, err := c.doOnce(ctx, method, path, query, contentType, body)
-		if !bare && noSuchAPI(err) && c.findContextPath(ctx) {
+		if !bare && NoSuchAPI(err) && c.findContextPath(ctx) {
 			respBody, err = c.doOnce(ctx, method, path, query, contentType, body)
 		}
 		if err == nil || !c.reached.Load() || !temporary(err) || time.Now().After(deadline) {

@@ -237,7 +237,7 @@ func (r configReader) tagConfig(ctx context.Context, name configName, tag string
 			return nil, nil
 		case err == nil && (beta == nil || beta.Content != string(content)):
 			return &configResponse{Content: string(content)}, nil
-		case err != nil && !noSuchAPI(err):
+		case err != nil && !NoSuchAPI(err):
 			return nil, err
 		}
 	}

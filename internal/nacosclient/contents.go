@@ -22,7 +22,7 @@ const contentsPath = "/v1/core/ops/contents"
 func (c *Client) Contents(ctx context.Context, kind backup.Kind) iter.Seq2[*backup.Object, error] {
 	return func(yield func(*backup.Object, error) bool) {
 		read := c.fromNactor
-		if _, err := c.page(ctx, backup.Switches, ""); noSuchAPI(err) {
+		if _, err := c.page(ctx, backup.Switches, ""); NoSuchAPI(err) {
 			api, err := c.detectAPI(ctx)
 			if err != nil {
 				yield(nil, err)
@@ -124,7 +124,7 @@ func (c *Client) Put(ctx context.Context, objects iter.Seq[*backup.Object], opts
 			return nil, err
 		}
 		resp, err := c.Do(ctx, http.MethodPost, contentsPath, query, "application/json", body)
-		if noSuchAPI(err) {
+		if NoSuchAPI(err) {
 			return nil, fmt.Errorf("the server at %s is not Nactor, or is too old to import data: %w", c.name, err)
 		}
 		if statusErr, ok := errors.AsType[*StatusError](err); ok && (statusErr.Status == http.StatusBadRequest || statusErr.Status == http.StatusInternalServerError) {

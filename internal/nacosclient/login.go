@@ -31,12 +31,12 @@ func (c *Client) Login(ctx context.Context, user, password string) (Session, err
 	c = &Client{c.endpoint, o}
 	form := url.Values{"username": {user}, "password": {password}}
 	body, err := c.Form(ctx, http.MethodPost, "/v1/auth/users/login", form)
-	if noSuchAPI(err) {
-		if body3, err3 := c.Form(ctx, http.MethodPost, "/v3/auth/user/login", form); !noSuchAPI(err3) {
+	if NoSuchAPI(err) {
+		if body3, err3 := c.Form(ctx, http.MethodPost, "/v3/auth/user/login", form); !NoSuchAPI(err3) {
 			body, err = body3, err3
 		}
 	}
-	if bare := c.bare.Load(); noSuchAPI(err) {
+	if bare := c.bare.Load(); NoSuchAPI(err) {
 		if _, _ = c.State(ctx); !bare && c.bare.Load() { // it has another context path
 			return c.Login(ctx, user, password)
 		}

@@ -29,8 +29,8 @@ func Denied(err error) bool {
 	return ok && (e.Status == http.StatusUnauthorized || e.Status == http.StatusForbidden)
 }
 
-// noSuchAPI reports whether a response may mean that the server does not have the requested API.
-func noSuchAPI(err error) bool {
+// NoSuchAPI reports whether a response may mean that the server does not have the requested API.
+func NoSuchAPI(err error) bool {
 	e, ok := errors.AsType[*StatusError](err)
 	return ok && (e.Status == http.StatusNotFound || e.Status == http.StatusGone || e.Status == http.StatusNotImplemented)
 }

@@ -25,7 +25,7 @@ func (c *Client) State(ctx context.Context) (State, error) {
 	other := &Client{&endpoint{url: c.url, name: c.name}, c.options}
 	other.bare.Store(!c.bare.Load())
 	otherState, otherErr := other.state(ctx)
-	if otherErr == nil && otherState.Version != "" || noSuchAPI(err) && Denied(otherErr) {
+	if otherErr == nil && otherState.Version != "" || NoSuchAPI(err) && Denied(otherErr) {
 		c.bare.Store(other.bare.Load())
 		return otherState, otherErr
 	}
@@ -40,10 +40,10 @@ func (c *Client) state(ctx context.Context) (State, error) {
 		Bridge         string
 	}
 	err := c.getJSON(ctx, "/v1/console/server/state", nil, &resp)
-	if noSuchAPI(err) {
+	if NoSuchAPI(err) {
 		err = nacos3{c}.getJSON(ctx, statePath3, nil, &resp)
 	}
-	if noSuchAPI(err) {
+	if NoSuchAPI(err) {
 		err = fmt.Errorf("%w; if its context path is not /nacos, add the path to the address", err)
 	}
 	return State{resp.Version, cmp.Or(resp.StartupMode, resp.StandaloneMode) == "standalone", resp.Bridge}, err

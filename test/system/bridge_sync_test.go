@@ -201,6 +201,7 @@ func TestBridgeKeepsEarlierDeletions(t *testing.T) {
 		s.remote.PutConfig(dataID, "1")
 	}
 	s.remote.PutGray("gray", "beta", "withdrawn", "127.0.0.7")
+	s.remote.PutGray("gray", "tag_blue", "stopped here", "")
 	s.remote.PutNamespace("dropped", nacostest.Namespace{Name: "dropped"})
 	kept, in := nacostest.Service{Namespace: "public", Group: "DEFAULT_GROUP", Name: "kept"}, app(7)
 	in.Ephemeral = false
@@ -213,11 +214,12 @@ func TestBridgeKeepsEarlierDeletions(t *testing.T) {
 	s.remote.RemoveConfig("there", false)
 	s.remote.PutGray("gray", "beta", "", "")
 	s.remove("here")
+	s.remove("gray", "tag", "blue")
 	writes := s.remote.ConfigWrites()
 	s.registerLocal(1)
 	s.start()
 	want := []string{"config public/g/here: only on the remote server", "config public/g/there: only on this server", "public/g/gray, release beta: only on this server",
-		"namespace dropped: only on this server", "kept 127.0.1.7:80: only on this server"}
+		"namespace dropped: only on this server", "kept 127.0.1.7:80: only on this server", "release tag/blue: only on the remote server"}
 	s.awaitStatus(want[4])
 	s.run("bridge stop", 1, append(want, "keeps running")...)
 	if status, _, _ := s.local.do("DELETE", "/nacos/v1/core/ops/bridge", nil); status != http.StatusInternalServerError {
@@ -328,6 +330,54 @@ func TestBridgeDistrustsResponses(t *testing.T) {
 	}
 }
 
+// Neither deletions nor errors cost more than what a person has deleted.
+func TestBridgeDeletesWithCare(t *testing.T) {
+	t.Parallel()
+	s, _ := newBridgeTest(t, "2.0.3")
+	s.remote.PutConfig("public/spelled", "1")
+	s.remote.PutConfig("again", "1")
+	s.remote.PutNamespace("used", nacostest.Namespace{Name: "used"})
+	s.local.must("POST", "/nacos/v1/ns/instance", url.Values{"namespaceId": {"used"}, "serviceName": {"s"}, "ip": {app(1).IP}, "port": {"80"}, "ephemeral": {"false"}})
+	s.start()
+	s.awaitAgreed()
+
+	// The bridge's deletion takes effect, but it gets an error, and the config is published again.
+	republished := make(chan struct{})
+	s.remote.Intercept(func(w http.ResponseWriter, r *http.Request) bool {
+		if r.Method != http.MethodDelete {
+			return false
+		}
+		s.remote.RemoveConfig("again", false)
+		select {
+		case <-republished:
+		case <-r.Context().Done():
+		}
+		w.WriteHeader(http.StatusGatewayTimeout)
+		return true
+	})
+	s.remove("again")
+	proctest.Eventually(t, proctest.Timeout, "the deletion", func() bool { return s.remote.Config("again") == nil })
+	s.publish("again", "2")
+	close(republished)
+	s.awaitConfig("again", "2")
+	s.remote.Intercept(nil)
+
+	s.remote.RemoveConfig("public/spelled", false)
+	s.remote.PutNamespace("used", nacostest.Namespace{})
+	s.awaitStatus("namespace used: only on this server (it was deleted on the other side")
+	s.awaitConfig("spelled", "")
+
+	s.remote.Intercept(func(w http.ResponseWriter, r *http.Request) bool {
+		failing := r.URL.Query().Get("tenant") == "used" || strings.Contains(r.URL.Path, "/auth/")
+		if failing {
+			w.WriteHeader(http.StatusInternalServerError)
+		}
+		return failing
+	})
+	s.run("bridge stop", 1, "The last sync is incomplete", "user *: could not be compared", "keeps running")
+	s.run("bridge stop --force", 0, "Bridge stopped")
+}
+
 // Encrypted configs stay encrypted in both directions, although the HTTP APIs decrypt them.
 func TestEncryptedConfigs(t *testing.T) {
 	t.Parallel()
@@ -392,6 +442,9 @@ func TestBridgePersistentChanges(t *testing.T) {
 				nactor(t, "import", "--only", "services", "--from", s.remote.Addr, "--server", s.local.addr)
 				return len(s.local.list("s")) == 6
 			})
+			s.remote.RegisterPersistent(bridged, instance(9, 1, true))
+			local("POST", 9) // its application migrates before the bridge starts
+			proctest.Eventually(t, proctest.Timeout, "the list", func() bool { return strings.Contains(s.remote.Listed(bridged), app(9).IP) })
 			s.start()
 			local("POST", 7)
 			local("POST", 8, "enabled", "false")
@@ -406,11 +459,13 @@ func TestBridgePersistentChanges(t *testing.T) {
 			local("POST", 6) // its application migrates
 			s.remote.DeregisterPersistent(bridged, instance(6, 1, true))
 			s.remote.DeregisterPersistent(bridged, instance(7, 1, true)) // the bridge's copy
+			s.remote.DeregisterPersistent(bridged, instance(9, 1, true))
+			early := "public@@DEFAULT_GROUP@@s " + app(9).IP + ":80 local-only"
 			held := "public@@DEFAULT_GROUP@@s " + app(7).IP + ":80"
 			s.awaitStatus(held + ": only on this server (it was deregistered")
-			s.awaitDifferences(held + " local-only")
+			s.awaitDifferences(held+" local-only", early)
 			local("PUT", 1, "weight", "4") // hidden by the override on the remote
-			s.awaitDifferences(held + " local-only")
+			s.awaitDifferences(held+" local-only", early)
 			var got []string
 			for i := 1; i <= 8; i++ {
 				if in := s.remote.Persistent(bridged, instance(i, 0, false)); in != nil {

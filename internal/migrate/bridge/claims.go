@@ -6,19 +6,25 @@ import (
 	"fmt"
 
 	"nactor/internal/backup/server"
+	"nactor/internal/migrate/bridge/services"
 	"nactor/internal/naming"
 )
 
 // When a persistent instance that both sides have is deregistered on the remote, either its
 // application has migrated or someone has taken it out of service. The registry cannot tell these
 // apart, because registering an imported instance again changes nothing. So each local registration
-// during a bridge is counted as a claim.
+// during a bridge is counted as a claim, and any local registration ends the status of an import.
 
 // claimsDocument is one shard of the claims as it is stored.
 type claimsDocument struct {
 	Bridge string                    `json:"bridge"` // Settings.ID
 	Counts map[string]map[string]int `json:"counts"` // by service and address
+	// Imported has the instances that an import has created and no application has registered since,
+	// with or without a bridge. Only their deregistration is copied.
+	Imported map[string]bool `json:"imported,omitempty"`
 }
+
+func importedName(key naming.Key, part string) string { return key.String() + " " + part }
 
 func claimsDocumentName(key naming.Key) string {
 	return fmt.Sprintf("%s/claims/%02d", Document, serviceSubject(key).shard())
@@ -30,7 +36,10 @@ func readClaims(documents Documents, settings Settings, key naming.Key) (doc cla
 		err = json.Unmarshal(data, &doc)
 	}
 	if doc.Bridge != settings.ID || doc.Counts == nil {
-		doc = claimsDocument{settings.ID, map[string]map[string]int{}}
+		doc.Bridge, doc.Counts = settings.ID, map[string]map[string]int{}
+	}
+	if doc.Imported == nil {
+		doc.Imported = map[string]bool{}
 	}
 	return doc, version, err
 }
@@ -41,30 +50,50 @@ func (b *Bridge) Registry() naming.Registry { return claimingRegistry{b} }
 type claimingRegistry struct{ *Bridge }
 
 func (r claimingRegistry) Do(ctx context.Context, key naming.Key, cmd naming.Command) (naming.Result, error) {
-	if register, ok := cmd.(naming.Register); ok && !register.Instance.Ephemeral && !server.Restoring(ctx) {
-		if err := r.claim(ctx, key, register.Instance); err != nil {
-			return naming.Result{}, naming.Unavailable("record the registration for the bridge: %w", err)
+	if register, ok := cmd.(naming.Register); ok && !register.Instance.Ephemeral {
+		part := instancePart(register.Instance)
+		if !server.Restoring(ctx) {
+			if err := r.claim(ctx, key, part); err != nil {
+				return naming.Result{}, naming.Unavailable("record the registration for the bridge: %w", err)
+			}
+		} else if persistentByPart(services.Applications(r.cfg.Views.View(key)))[part] == nil {
+			// If this fails, a bridge only reports the instance instead of deleting it.
+			_ = r.updateClaims(ctx, key, func(doc *claimsDocument, _ Settings) bool {
+				doc.Imported[importedName(key, part)] = true
+				return true
+			})
 		}
 	}
 	return r.cfg.Registry.Do(ctx, key, cmd)
 }
 
-func (b *Bridge) claim(ctx context.Context, key naming.Key, in *naming.Instance) error {
+func (b *Bridge) claim(ctx context.Context, key naming.Key, part string) error {
+	return b.updateClaims(ctx, key, func(doc *claimsDocument, settings Settings) bool {
+		imported := doc.Imported[importedName(key, part)]
+		if delete(doc.Imported, importedName(key, part)); !settings.selects(key) {
+			return imported
+		}
+		if doc.Counts[key.String()] == nil {
+			doc.Counts[key.String()] = map[string]int{}
+		}
+		doc.Counts[key.String()][part]++
+		return true
+	})
+}
+
+// updateClaims applies change to a service's shard, and stores that if change returns true.
+func (b *Bridge) updateClaims(ctx context.Context, key naming.Key, change func(*claimsDocument, Settings) bool) error {
 	settings, err := b.Settings()
-	if err != nil || !settings.selects(key) {
+	if err != nil {
 		return nil
 	}
 	ctx, cancel := context.WithTimeout(ctx, naming.MaxRequestTime)
 	defer cancel()
 	for {
 		doc, version, err := readClaims(b.cfg.Documents, settings, key)
-		if err != nil {
+		if err != nil || !change(&doc, settings) {
 			return err
 		}
-		if doc.Counts[key.String()] == nil {
-			doc.Counts[key.String()] = map[string]int{}
-		}
-		doc.Counts[key.String()][instancePart(in)]++
 		data, err := json.Marshal(doc)
 		if err != nil {
 			return err

@@ -79,13 +79,14 @@ type listing struct {
 	namespaces []naming.Namespace
 	configs    map[configs.Key]nacosclient.ListedConfig
 	failed     map[string]error // the namespaces that could not be listed
+	used       map[string]bool  // the namespaces that have configs, selected or not
 	shadowed   []configs.Key    // in Nacos's namespace "public", with a namesake in the default one
 }
 
 // list lists the remote's configs. Clients may use a namespace without creating it, so it looks in
 // every namespace that anything has revealed, and in those of also.
 func (c *comparer) list(ctx context.Context, also []string) (err error) {
-	l := &listing{configs: map[configs.Key]nacosclient.ListedConfig{}, failed: map[string]error{}}
+	l := &listing{configs: map[configs.Key]nacosclient.ListedConfig{}, failed: map[string]error{}, used: map[string]bool{}}
 	if len(c.settings.Services) > 0 {
 		c.listing = l
 		return nil
@@ -114,6 +115,7 @@ func (c *comparer) list(ctx context.Context, also []string) (err error) {
 		} else if err != nil {
 			return err
 		}
+		l.used[namespace] = len(list) > 0
 		for _, listed := range list {
 			k := configs.NewKey(listed.Namespace, listed.Group, listed.DataID)
 			if !c.settings.selectsConfig(k) {

@@ -13,6 +13,7 @@ import (
 	"nactor/internal/configs"
 	"nactor/internal/migrate/bridge/merge"
 	"nactor/internal/nacosclient"
+	"nactor/internal/naming"
 )
 
 // bridgeAuthor is the author that the config history records for the bridge's writes.
@@ -101,6 +102,25 @@ func (c *comparer) localVariants(k configs.Key) (map[configs.Variant]*backup.Con
 	return out, nil
 }
 
+// remoteConfig reads a config from the remote, and returns its key there. Before Nacos 3, one of the
+// default namespace may be in the tenant "public", which after its deletion only the history shows.
+func (c *comparer) remoteConfig(ctx context.Context, k configs.Key, tags []string) (configs.Key, *nacosclient.ConfigState, error) {
+	listed, isListed := c.listing.configs[k]
+	key := cmp.Or(listed.Key, k)
+	known := func(s *nacosclient.ConfigState) bool {
+		return s.Variants[configs.Main] != nil || s.Unreadable[configs.Main] != nil || s.LastOp[configs.Main] != ""
+	}
+	state, err := c.api.Config(ctx, key, tags)
+	if err != nil || isListed || k.Namespace != "" || known(state) {
+		return key, state, err
+	}
+	k.Namespace = naming.DefaultNamespace
+	if public, err := c.api.Config(ctx, k, tags); err != nil || known(public) {
+		return k, public, err
+	}
+	return key, state, nil
+}
+
 // inspectConfig returns a config, and then its gray releases.
 func (c *comparer) inspectConfig(ctx context.Context, s subject) ([]*object, error) {
 	k, base := s.configKey(), c.baseline.of(s)
@@ -117,8 +137,7 @@ func (c *comparer) inspectConfig(ctx context.Context, s subject) ([]*object, err
 			tags = append(tags, v.Tag())
 		}
 	}
-	remoteKey := cmp.Or(c.listing.configs[k].Key, k)
-	remote, err := c.api.Config(ctx, remoteKey, tags)
+	remoteKey, remote, err := c.remoteConfig(ctx, k, tags)
 	if err != nil {
 		return nil, err
 	}

@@ -88,18 +88,19 @@ func (c *comparer) inspectService(ctx context.Context, s subject) (objects []*ob
 		return nil, err
 	}
 	local := c.localInstances(key)
-	claims, err := c.claims(key) // after the instances, because a claim precedes its registration
+	doc, _, err := readClaims(c.cfg.Documents, c.settings, key) // after the instances, because a claim precedes its registration
 	if err != nil {
 		return nil, err
 	}
 	parts := slices.Concat(slices.Collect(maps.Keys(local)), slices.Collect(maps.Keys(remote)), slices.Collect(maps.Keys(base)))
 	slices.Sort(parts)
 	for _, part := range slices.Compact(parts) {
-		w := &instanceWriter{c, key, local[part], remote[part], remote[part] != nil && services.HasMark(remote[part].Metadata, c.mark), claims[part]}
+		w := &instanceWriter{c, key, local[part], remote[part], remote[part] != nil && services.HasMark(remote[part].Metadata, c.mark), doc.Counts[key.String()][part]}
 		o := &object{subject: s, part: part, kind: KindInstance, name: key.String() + " " + part, writer: w,
 			holdNote: "it was deregistered on the remote server: deregister it here too, or register it again"}
 		o.Local, o.Remote, o.Absence = instanceFields(w.local), instanceFields(w.remote), merge.Deleted
 		agreed, claimed := base[part], c.claimed(w.claims, base[part])
+		own := agreed.Copy || !doc.Imported[importedName(key, part)] // an application may have registered it locally
 		switch {
 		case w.local != nil && w.remote != nil:
 			if w.local.Cluster != w.remote.Cluster {
@@ -108,12 +109,12 @@ func (c *comparer) inspectService(ctx context.Context, s subject) (objects []*ob
 			}
 		case w.local != nil && (agreed.Fields == nil || claimed):
 			o.blocked = "it is being copied"
-		case w.local != nil && agreed.Copy: // deleting a copy must not end the application's own registration
+		case w.local != nil && own: // a deletion on the remote must not end the application's own registration
 			o.Absence = merge.Unexplained
 		case w.marked && w.remote.Enabled:
 			o.blocked = "its copy is being removed"
 		case w.marked: // the session cannot withdraw this copy, because lists omit disabled instances
-		case w.remote != nil && (agreed.Copy || claimed || merge.Merge(agreed.Base, o.State).Action != merge.DeleteRemote):
+		case w.remote != nil && (own || claimed || merge.Merge(agreed.Base, o.State).Action != merge.DeleteRemote):
 			o.blocked, o.writer = "it is listed here only while the bridge runs: nactor import copies it", nil
 		}
 		objects = append(objects, o)

@@ -35,16 +35,23 @@ func (c *comparer) inspectNamespaces(ctx context.Context) (objects []*object, er
 	for _, ns := range c.cfg.Contents.Settings.Namespaces() {
 		states[ns.ID] = merge.State{Local: namespaceFields(ns), Remote: states[ns.ID].Remote}
 	}
-	used := map[string]bool{}
-	for k := range c.listing.configs {
-		used[k.Namespace] = true
+	keys, err := c.api.Keys(ctx)
+	if err != nil {
+		return nil, err
+	}
+	used := maps.Clone(c.listing.used)
+	for _, key := range keys {
+		used[key.Namespace] = true
+	}
+	for key := range c.cfg.Views.Services("") {
+		used[key.Namespace] = true
 	}
 	for _, id := range slices.Sorted(maps.Keys(states)) {
 		if configs.Namespace(id) == "" || !c.settings.selectsNamespace(id) {
 			continue
 		}
 		o := &object{subject: allNamespaces, part: id, kind: KindNamespace, name: id, State: states[id],
-			holdNote: "it was deleted on the other side, but still has configs: delete those, or create it again"}
+			holdNote: "it was deleted on the other side, but still has configs or services: delete those, or create it again"}
 		// Namespaces have no history, so a deletion is copied only if that loses next to nothing.
 		if !used[id] && c.listing.failed[id] == nil && c.cfg.Contents.Configs.Count(id) == 0 {
 			o.Absence = merge.Deleted

@@ -141,10 +141,11 @@ func (y *syncer) apply(ctx context.Context, o *object, sent map[string]sentWrite
 	if p.Action != merge.DeleteRemote {
 		w.sent = merge.Fields{}.With(o.Local, p.Push)
 		e.Sent = w.sent
-		y.baseline.set(o.subject, o.part, e)
-		if err := save(); err != nil {
-			return false, err
-		}
+	}
+	e.Deleting = p.Action == merge.DeleteRemote && o.kind != KindInstance // an instance's return is a claim
+	y.baseline.set(o.subject, o.part, e)
+	if err := save(); err != nil {
+		return false, err
 	}
 	if o.kind == KindConfig && p.Action == merge.CreateRemote && e.Fields != nil && !e.Early {
 		y.baseline.set(allNamespaces, o.Namespace, entry{}) // if its namespace was lost too, restore that

@@ -1,26 +1,34 @@
 package bridge
 
 import (
+	"cmp"
 	"context"
 	"encoding/json"
+	"errors"
 	"slices"
 	"time"
 
+	"nactor/internal/nacosclient"
 	"nactor/internal/naming"
 )
 
 // StopResult is the outcome of [Bridge.Stop].
 type StopResult struct {
 	Stopped bool `json:"stopped"`
-	// Problem is why the sides could not be compared. Report is then nil.
+	// Problem is why the sides could not be compared in full. Report may then be nil.
 	Problem string  `json:"problem,omitempty"`
 	Report  *Report `json:"report,omitempty"` // what still differs after the last sync
+	// SyncProblem is why the last sync has failed or has not run.
+	SyncProblem string `json:"syncProblem,omitempty"`
 }
 
 // Refusal returns why the bridge was not stopped, or nil if it was.
 func (r StopResult) Refusal() error {
-	if r.Stopped || r.Report == nil {
+	if r.Stopped {
 		return nil
+	}
+	if r.Problem != "" {
+		return naming.Unavailable("compare with the remote server: %s; the bridge keeps running: see nactor bridge stop --help", r.Problem)
 	}
 	blocking := slices.DeleteFunc(slices.Clone(r.Report.Differences), func(d Difference) bool { return !d.Blocking() })
 	return naming.Rejected("the bridge keeps running, because %d configs or gray releases exist only on the remote server, such as %s: see nactor bridge stop --help", len(blocking), blocking[0].Name)
@@ -42,16 +50,20 @@ const (
 
 // Stop syncs everything one last time, compares both sides, and stops the bridge. The instances
 // that it has registered are then removed from both sides. Unless force is set, the bridge keeps
-// running if there is a [Difference.Blocking]. also names namespaces that the remote may not reveal.
+// running if there is a [Difference.Blocking], or if a reachable remote could not be checked for
+// one. also names namespaces that the remote may not reveal.
 func (b *Bridge) Stop(ctx context.Context, force bool, also []string) (out StopResult, err error) {
 	if err := checkNamespaces(also); err != nil {
 		return out, err
 	}
-	if settings, err := b.Settings(); err == nil && settings.On() {
-		report, err := b.finish(ctx, settings, also)
-		if err != nil {
-			out.Problem = err.Error()
-		} else if out.Report = &report; !force && slices.ContainsFunc(report.Differences, Difference.Blocking) {
+	if settings, err := b.Settings(); err != nil && !force {
+		return out, err
+	} else if err == nil && settings.On() {
+		if err := b.finish(ctx, settings, also, &out); err != nil {
+			if out.Problem = err.Error(); !force && !b.unusable(ctx, settings) {
+				return out, nil
+			}
+		} else if !force && slices.ContainsFunc(out.Report.Differences, Difference.Blocking) {
 			return out, nil
 		}
 	}
@@ -64,62 +76,100 @@ func (b *Bridge) Stop(ctx context.Context, force bool, also []string) (out StopR
 	return out, nil
 }
 
-// finish has the leader sync everything, and then compares both sides.
-func (b *Bridge) finish(ctx context.Context, settings Settings, also []string) (Report, error) {
+// finish has the leader sync everything, and then compares both sides. It returns an error if
+// anything may exist unnoticed on the remote alone.
+func (b *Bridge) finish(ctx context.Context, settings Settings, also []string, out *StopResult) error {
 	probeCtx, cancel := context.WithTimeout(ctx, stopProbeTimeout)
 	defer cancel()
 	s, err := b.probe(probeCtx, settings)
 	if err != nil {
-		return Report{}, err
+		return err
 	}
 	defer s.server.Close()
 	if err := s.checkNoRemoteBridge(probeCtx); err != nil {
-		return Report{}, err
+		return err
 	}
 	if err := awaitFullSync(ctx, b.cfg.Documents, also); err != nil {
-		return Report{}, err
+		out.SyncProblem = err.Error()
 	}
-	return s.verify(ctx, also, true)
+	report, err := s.verify(ctx, also, true)
+	if err != nil {
+		return err
+	}
+	out.Report = &report
+	for _, d := range report.Differences {
+		if d.Synced && d.Kind == KindConfig && d.State == Unreadable {
+			return errors.New(d.String())
+		}
+	}
+	return nil
+}
+
+// unusable reports whether trying again is pointless: no server of the remote responds, or it runs
+// a bridge itself.
+func (b *Bridge) unusable(ctx context.Context, settings Settings) bool {
+	for i := range settings.addresses() {
+		s, err := b.newSession(settings, i)
+		if err != nil {
+			continue
+		}
+		state, err := s.server.State(context.WithoutCancel(ctx)) // it has a timeout of its own
+		s.server.Close()
+		if _, silent := errors.AsType[*nacosclient.TransportError](err); !silent {
+			return state.Bridge != ""
+		}
+	}
+	return true
 }
 
 // Only the leader writes the baseline, so other nodes request a full sync through the store.
 const fullSyncDocument = Document + "/full-sync"
 
-// fullSync is a request for a full sync. The document is empty once that is done.
+// fullSync is a request for a full sync. The document is empty once that has succeeded.
 type fullSync struct {
 	Accepted bool     `json:"accepted"`
 	Also     []string `json:"also,omitempty"`
+	Failure  string   `json:"failure,omitempty"` // ends the request
 }
 
-func readFullSync(documents Documents) (request *fullSync, version uint64) {
+// pending reports whether there is a request that the leader has yet to serve.
+func (r *fullSync) pending() bool { return r != nil && r.Failure == "" }
+
+func readFullSync(documents Documents) (request *fullSync, version uint64, err error) {
 	data, version, err := documents.Document(fullSyncDocument)
-	if err != nil || json.Unmarshal(data, &request) != nil {
-		return nil, 0
+	if err == nil && len(data) > 0 {
+		err = json.Unmarshal(data, &request)
 	}
-	return request, version
+	return request, version, err
 }
 
-// awaitFullSync requests a full sync, and waits until it is done or overdue.
+// awaitFullSync requests a full sync, and returns an error if that fails or is overdue.
 func awaitFullSync(ctx context.Context, documents Documents, also []string) error {
 	data, err := json.Marshal(fullSync{Also: also})
 	if err == nil {
 		err = putDocument(ctx, documents, fullSyncDocument, data)
 	}
 	for start := time.Now(); err == nil && sleep(ctx, pollInterval); {
-		request, _ := readFullSync(documents)
-		if request == nil || time.Since(start) > fullSyncTimeout || !request.Accepted && time.Since(start) > acceptTimeout {
-			break
+		switch request, _, err := readFullSync(documents); {
+		case err != nil, request == nil:
+			return err
+		case request.Failure != "":
+			return errors.New(request.Failure)
+		case !request.Accepted && time.Since(start) > acceptTimeout:
+			return errors.New("the bridge leader did not start it in time")
+		case time.Since(start) > fullSyncTimeout:
+			return errors.New("the bridge leader did not finish it in time")
 		}
 	}
-	return err
+	return cmp.Or(err, ctx.Err())
 }
 
 // acceptFullSync accepts the pending request for a full sync. It returns the namespaces that the
-// request names, and the function to call afterwards, which is nil if there is no request. If a
-// write fails, the request stays and is served again.
-func acceptFullSync(ctx context.Context, documents Documents) (also []string, done func()) {
-	request, version := readFullSync(documents)
-	if request == nil {
+// request names, and the function to call with the outcome, which is nil if there is no request. If
+// a write fails, the request stays and is served again.
+func acceptFullSync(ctx context.Context, documents Documents) (also []string, done func(error)) {
+	request, version, _ := readFullSync(documents)
+	if !request.pending() {
 		return nil, nil
 	}
 	request.Accepted = true
@@ -130,5 +180,13 @@ func acceptFullSync(ctx context.Context, documents Documents) (also []string, do
 	if err != nil {
 		return nil, nil
 	}
-	return request.Also, func() { _, _ = documents.PutDocument(ctx, fullSyncDocument, version, nil) }
+	return request.Also, func(err error) {
+		var outcome []byte
+		if err != nil {
+			outcome, _ = json.Marshal(fullSync{Accepted: true, Failure: err.Error()})
+		}
+		if ctx.Err() == nil { // otherwise the sync was cut short, and the next leader repeats it
+			_, _ = documents.PutDocument(ctx, fullSyncDocument, version, outcome)
+		}
+	}
 }

@@ -87,7 +87,7 @@ func (y *syncer) run(ctx context.Context) {
 		y.also = append(y.also, also...)
 		listTime, err := y.round(ctx, done != nil, int(pause.Seconds()*sweepRate))
 		if done != nil {
-			done()
+			done(err)
 		}
 		y.mu.Lock()
 		prevErr := y.lastErr
@@ -98,7 +98,7 @@ func (y *syncer) run(ctx context.Context) {
 		}
 		pause = max(roundInterval, listBackoffFactor*listTime)
 		for end := time.Now().Add(pause); time.Now().Before(end) && sleep(ctx, pollInterval); {
-			if request, _ := readFullSync(y.session.cfg.Documents); request != nil {
+			if request, _, _ := readFullSync(y.session.cfg.Documents); request.pending() {
 				break
 			}
 		}
@@ -166,8 +166,9 @@ func (y *syncer) round(ctx context.Context, full bool, sweep int) (listTime time
 		}
 	}
 	err = firstError([]error{y.baseline.save(ctx), y.firstFailure()})
-	if y.decision != "" && err == nil && ctx.Err() == nil { // a decision applies only once
-		err = putDocument(ctx, y.cfg.Documents, missingDocument, nil)
+	// A decision applies only once. After a failure, only the one that deletes nothing is retried.
+	if (y.decision == MissingRemoved || y.decision != "" && err == nil) && ctx.Err() == nil {
+		err = firstError([]error{err, putDocument(ctx, y.cfg.Documents, missingDocument, nil)})
 	}
 	return listTime, err
 }

@@ -14,6 +14,7 @@ import (
 	"nactor/internal/backup"
 	"nactor/internal/configs"
 	"nactor/internal/migrate/bridge/merge"
+	"nactor/internal/nacosclient"
 	"nactor/internal/naming"
 )
 
@@ -104,8 +105,14 @@ func (s *session) verify(ctx context.Context, also []string, selectedOnly bool) 
 	also = slices.Concat(also, s.settings.Namespaces)
 	for _, kind := range []backup.Kind{backup.Users, backup.Permissions} {
 		objects, err := c.inspectAccounts(kind, s.server.Contents(ctx, kind))
-		if err != nil {
+		if nacosclient.NoSuchAPI(err) {
 			report.Hidden = append(report.Hidden, fmt.Sprintf("%s (%v)", kind, err))
+		} else if err != nil {
+			d := Difference{Kind: KindUser, Name: "*", State: Unreadable, Note: err.Error()}
+			if kind == backup.Permissions {
+				d.Kind = KindPermission
+			}
+			report.Differences = append(report.Differences, d)
 		}
 		for _, o := range objects {
 			also = append(also, o.Namespace) // a permission reveals its namespace

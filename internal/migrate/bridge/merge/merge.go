@@ -45,6 +45,8 @@ type Base struct {
 	Fields Fields `json:"fields"`
 	// Sent has the fields of a write to the remote that has not been read back yet.
 	Sent Fields `json:"sent,omitempty"`
+	// Deleting means that a deletion has been sent to the remote, and has not been read back yet.
+	Deleting bool `json:"deleting,omitempty"`
 	// Early means that the object predates this bridge, which has not seen it on both sides. If it
 	// was deleted on one side, that was meant for that side only.
 	Early bool `json:"early,omitempty"`
@@ -97,6 +99,9 @@ type Plan struct {
 
 // Merge returns what brings both sides in sync.
 func Merge(base Base, s State) Plan {
+	if base.Deleting && s.Remote == nil {
+		base = Base{}
+	}
 	for name, sent := range base.Sent {
 		if value, known := s.Remote[name]; known && value == sent {
 			base.Fields = base.Fields.With(base.Sent, []string{name})
