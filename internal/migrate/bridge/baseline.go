@@ -57,10 +57,12 @@ func (s subject) compare(o subject) int {
 // to 1 MiB.
 const shards = 64
 
-func (s subject) shard() int {
+func (s subject) shard() int { return int(s.hash() % shards) }
+
+func (s subject) hash() uint32 {
 	h := fnv.New32a()
 	h.Write([]byte(s.configKey().String()))
-	return int(h.Sum32() % shards)
+	return h.Sum32()
 }
 
 // entry is the baseline of one object.

@@ -26,8 +26,12 @@ type claimsDocument struct {
 
 func importedName(key naming.Key, part string) string { return key.String() + " " + part }
 
+// claimShards keeps the documents small: each persistent registration reads one, and a restore
+// rewrites one for each instance.
+const claimShards = 1 << 14
+
 func claimsDocumentName(key naming.Key) string {
-	return fmt.Sprintf("%s/claims/%02d", Document, serviceSubject(key).shard())
+	return fmt.Sprintf("%s/claims/%04x", Document, serviceSubject(key).hash()%claimShards)
 }
 
 func readClaims(documents Documents, settings Settings, key naming.Key) (doc claimsDocument, version uint64, err error) {
