@@ -170,7 +170,7 @@ func (c *Clients) sweep(from, to int) {
 	})
 	c.mu.Unlock()
 	for p := from; p < to; p++ {
-		for _, v := range c.cfg.Views.Partition(p) {
+		for _, v := range c.cfg.Views.Connected(p) {
 			for _, in := range v.Instances {
 				if in.Client == nil || in.Client.Node != process || in.Client.IsMirror() { // a bridge removes its own instances
 					continue

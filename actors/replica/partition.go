@@ -48,6 +48,27 @@ func (s *Views) Partition(partition int) []*naming.View {
 	return out
 }
 
+// Connected returns those views of a partition that may have instances registered over a
+// connection. It does not visit the others.
+func (s *Views) Connected(partition int) (out []*naming.View) {
+	sh := &s.shards[partition]
+	sh.RLock()
+	defer sh.RUnlock()
+	for e := range sh.connected {
+		if e.view != nil {
+			out = append(out, e.view)
+		}
+	}
+	return out
+}
+
+func (sh *shard) markConnected(e *entry) {
+	if sh.connected == nil {
+		sh.connected = map[*entry]struct{}{}
+	}
+	sh.connected[e] = struct{}{}
+}
+
 // Registrations returns the listed instances and the tombstones of a partition, by service.
 func (s *Views) Registrations(partition int) map[naming.Key][]naming.Registration {
 	sh := &s.shards[partition]

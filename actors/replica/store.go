@@ -34,13 +34,14 @@ type Views struct {
 // shard holds the services of one partition.
 type shard struct {
 	sync.RWMutex
-	entries  map[naming.Key]*entry
-	expiring map[naming.Key]*entry // the entries with something that will expire; usually few
-	changed  []naming.Key          // since [Views.TakeChanged]; may have removed services and duplicates
-	round    uint64                // counts calls of TakeChanged; an entry is recorded once per round
-	tracking bool                  // whether changed is maintained
-	sum      uint64                // checksum of the versions and health states of the listed instances
-	model    atomic.Uint32         // the serving data model; written under the lock
+	entries   map[naming.Key]*entry
+	expiring  map[naming.Key]*entry // the entries with something that will expire; usually few
+	connected map[*entry]struct{}   // the entries that have had an instance registered over a connection
+	changed   []naming.Key          // since [Views.TakeChanged]; may have removed services and duplicates
+	round     uint64                // counts calls of TakeChanged; an entry is recorded once per round
+	tracking  bool                  // whether changed is maintained
+	sum       uint64                // checksum of the versions and health states of the listed instances
+	model     atomic.Uint32         // the serving data model; written under the lock
 }
 
 // entry holds one service and its subscribers, who may subscribe before it exists.
@@ -300,5 +301,6 @@ func (sh *shard) reindex(key naming.Key, e *entry) {
 	delete(sh.expiring, key)
 	if e.view == nil && len(e.connSubs) == 0 {
 		delete(sh.entries, key)
+		delete(sh.connected, e)
 	}
 }
