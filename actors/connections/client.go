@@ -100,6 +100,10 @@ func (c *client) publish(m *publish) {
 		p = &publication{}
 		c.pubs[m.key] = p
 	}
+	if !p.busy && len(p.applied) > 0 && slices.EqualFunc(p.applied, m.desired, (*naming.Instance).Same) && !c.anyMissing(m.key, p) {
+		m.reply(nil) // repeated
+		return
+	}
 	p.desired = m.desired
 	p.generation++
 	p.waiters = append(p.waiters, waiter{p.generation, m.reply})

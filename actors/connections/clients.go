@@ -74,6 +74,10 @@ const (
 	maxInFlight = 512 // registry requests, across all clients
 )
 
+// inline runs an idle client actor on the sender's goroutine. Its Receive is short and never blocks,
+// and a goroutine for each message would cost more than the work. So send without holding a lock.
+var inline = actor.NewSynchronizedDispatcher(300)
+
 var errClosed = naming.Unavailable("the connection is closed")
 
 // New returns an empty set of connections.
@@ -89,7 +93,7 @@ func (c *Clients) Connect(info naming.ConnectionInfo) naming.Connection {
 	conn := &connection{clients: c, info: info, identity: &naming.Client{ID: info.ID, Node: c.cfg.Process()}, subs: map[naming.Key]bool{}}
 	props := conn.meter.Props(func() actor.Actor {
 		return &client{Clients: c, connection: conn, pubs: map[naming.Key]*publication{}}
-	})
+	}, actor.WithDispatcher(inline))
 	conn.pid = c.cfg.System.Root.SpawnPrefix(props, ClientKind)
 	c.mu.Lock()
 	defer c.mu.Unlock()
@@ -228,6 +232,9 @@ func (c *Clients) tryBackground(request func(context.Context)) {
 func (c *connection) Publish(ctx context.Context, key naming.Key, instances []*naming.Instance) error {
 	done := make(chan error, 1)
 	c.clients.cfg.System.Root.Send(c.pid, &publish{key, instances, func(err error) { done <- err }})
+	if len(done) > 0 { // nothing had to change
+		return <-done
+	}
 	timer := time.NewTimer(naming.MaxRequestTime)
 	defer timer.Stop()
 	select {

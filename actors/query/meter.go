@@ -26,7 +26,7 @@ type Meter struct {
 }
 
 // Props returns the props of a metered actor. Spawning one resets the meter.
-func (m *Meter) Props(produce actor.Producer) *actor.Props {
+func (m *Meter) Props(produce actor.Producer, options ...actor.PropsOption) *actor.Props {
 	return actor.PropsFromProducer(func() actor.Actor { return metered{produce(), m} }, actor.WithMailbox(func() actor.Mailbox {
 		mailbox := actor.Unbounded()()
 		m.mailbox.Store(&mailbox)
@@ -34,7 +34,7 @@ func (m *Meter) Props(produce actor.Producer) *actor.Props {
 		m.restarts.Store(0)
 		m.last.Store(0)
 		return mailbox
-	}))
+	})).Configure(options...)
 }
 
 // Read describes the actor, which has been spawned as pid.
