@@ -53,7 +53,7 @@ var layers = map[string]string{
 	"internal/tlsport":     "internal/textfile",
 	"internal/settings":    "internal/auth internal/configs/. internal/logging internal/naming/. internal/textfile internal/tlsport",
 	"internal/backup":      "internal/auth internal/backup internal/configs internal/naming internal/textfile",
-	"internal/grpc":        "internal/auth internal/budget internal/configs internal/grpc internal/naming",
+	"internal/grpc":        "internal/auth internal/budget internal/configs internal/grpc internal/naming internal/socket",
 	"internal/nacosclient": "internal/auth internal/backup internal/configs internal/grpc/grpcpb internal/naming",
 	"internal/migrate":     "internal",
 

@@ -195,10 +195,11 @@ func TestSetDataModel(t *testing.T) {
 		}
 		r.Subscribe(key, subscriber(1))
 		r.takeNotices()
-		r.View(key).CacheRendering(0, []byte("list"))
+		r.View(key).CacheRendering(naming.RenderingKey{}, naming.Rendering{})
 		r.SetDataModel(naming.V2)
 		r.checkConsistent(t)
-		notices, kept := len(r.notices), r.View(key).Rendering(0) != nil
+		_, kept := r.View(key).Rendering(naming.RenderingKey{})
+		notices := len(r.notices)
 		if got := r.listed(); got != tt.inV2 || kept != (notices == 0) || r.View(key).DataModel != naming.V2 {
 			t.Errorf("%s: 2.0 lists %s, want %s; %d notices, the rendering is kept: %v", tt.name, got, tt.inV2, notices, kept)
 		}

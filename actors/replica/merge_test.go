@@ -418,9 +418,10 @@ func TestOnlyVisibleChangesNotify(t *testing.T) {
 		if r.takeNotices() != 2 { // the subscriber, the instance
 			t.Fatal("not notified of a new service")
 		}
-		r.View(key).CacheRendering(3, []byte("list"))
+		r.View(key).CacheRendering(naming.RenderingKey{}, naming.Rendering{})
 		r.merge(FromOwner, tt.incoming)
-		if notices, kept := r.takeNotices(), r.View(key).Rendering(3) != nil; (notices == 1) != tt.notifies || kept == tt.notifies {
+		_, kept := r.View(key).Rendering(naming.RenderingKey{})
+		if notices := r.takeNotices(); (notices == 1) != tt.notifies || kept == tt.notifies {
 			t.Errorf("%s: %d notices, the rendering is kept: %v", tt.name, notices, kept)
 		}
 	}

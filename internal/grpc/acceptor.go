@@ -50,6 +50,7 @@ var handlers = map[string]handler{
 
 // unary serves /Request/request.
 func (s *Server) unary(_ any, ctx context.Context, dec func(any) error, _ grpc.UnaryServerInterceptor) (any, error) {
+	growStack(0)
 	in := &grpcpb.Payload{}
 	if err := dec(in); err != nil {
 		return nil, err
@@ -74,9 +75,19 @@ func (s *Server) unary(_ any, ctx context.Context, dec func(any) error, _ grpc.U
 	return out, nil
 }
 
+// growStack grows the stack of a call's new goroutine to 8 KiB while it has few frames to copy.
+// Otherwise it grows repeatedly, deep in the decoders. gRPC's worker pool would avoid that, but the
+// clients' streams never end and would occupy all workers.
+//
+//go:noinline
+func growStack(i int) byte {
+	var frame [4 << 10]byte
+	return frame[i]
+}
+
 // accept handles a request, running its checks in the same order as Nacos's GrpcRequestAcceptor. A
 // panic fails only this request.
-func (s *Server) accept(ctx context.Context, in *grpcpb.Payload) (out *grpcpb.Payload) {
+func (s *Server) accept(ctx context.Context, in *grpcpb.Payload) (out *message) {
 	kind := in.GetMetadata().GetType()
 	defer func() {
 		if p := recover(); p != nil {
@@ -85,11 +96,11 @@ func (s *Server) accept(ctx context.Context, in *grpcpb.Payload) (out *grpcpb.Pa
 		}
 	}()
 	t := transportOf(ctx)
-	if t == nil || s.cfg.Starting() {
+	if s.cfg.Starting() {
 		return errorReply("", codeStarting, "Server is starting,please try later.")
 	}
 	if kind == typeServerCheck {
-		return reply(typeServerCheckResponse, response{ConnectionID: t.id, Negotiates: true})
+		return reply(typeServerCheckResponse, response{fields: serverCheckFields{t.id}})
 	}
 	h, known := handlers[kind]
 	if f := s.cfg.Functions; !known || h.action != 0 && f != "" && h.isConfig != (f == "config") {
@@ -164,13 +175,10 @@ func (s *Server) stream(_ any, stream grpc.ServerStream) (err error) {
 		}
 	}()
 	t := transportOf(stream.Context())
-	if t == nil {
-		return fmt.Errorf("no connection")
-	}
 	// Close the connection if no setup request arrives on the stream.
 	setupTimer := time.AfterFunc(idleTimeout, func() {
 		if t.client.Load() == nil {
-			t.close()
+			t.Close()
 		}
 	})
 	defer setupTimer.Stop()
@@ -182,7 +190,7 @@ func (s *Server) stream(_ any, stream grpc.ServerStream) (err error) {
 		s.removeClient(c)
 		// gRPC forbids sending on the stream after this handler returns, so wait for the sender.
 		// Closing the connection unblocks it if it is stuck in a send.
-		closeTimer := time.AfterFunc(shutdownGrace, t.close)
+		closeTimer := time.AfterFunc(shutdownGrace, func() { t.Close() })
 		<-c.done
 		closeTimer.Stop()
 	}()
@@ -228,7 +236,7 @@ func (s *Server) stream(_ any, stream grpc.ServerStream) (err error) {
 
 // setupAck returns the server's abilities. It has no request ID, and clients do not respond. In 1.X
 // mode they keep registering persistent instances over HTTP, which works then.
-func (s *Server) setupAck() *grpcpb.Payload {
+func (s *Server) setupAck() *message {
 	const body = `{"headers":{},"abilityTable":{"supportPersistentInstanceByGrpc":%t,"fuzzyWatch":true},"module":"internal"}`
-	return newPayload(typeSetupAck, fmt.Appendf(nil, body, !s.cfg.In1XMode()))
+	return &message{kind: typeSetupAck, body: fmt.Appendf(nil, body, !s.cfg.In1XMode())}
 }

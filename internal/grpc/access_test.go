@@ -11,15 +11,23 @@ import (
 	"nactor/internal/grpc/grpcpb"
 )
 
+// decodedResponse has the fields of a response that the tests check.
+type decodedResponse struct {
+	ResultCode, ErrorCode int
+	Message, RequestID    string
+	Success               bool
+	ServiceInfo           json.RawMessage
+	Content               string
+}
+
 // callWithHeaders sends a request with headers and returns the decoded response.
-func (p *peer) callWithHeaders(headers map[string]string, kind, body string) (respType string, a response) {
+func (p *peer) callWithHeaders(headers map[string]string, kind, body string) (respType string, a decodedResponse) {
 	p.t.Helper()
 	in, out := newPayload(kind, []byte(body)), &grpcpb.Payload{}
 	in.Metadata.Headers = headers
 	if err := p.conn.Invoke(p.t.Context(), "/Request/request", in, out); err != nil {
 		p.t.Fatalf("%s: %v", kind, err)
 	}
-	a.serviceListFields, a.configQueryFields, a.configListenFields = &serviceListFields{}, &configQueryFields{}, &configListenFields{}
 	if err := json.Unmarshal(out.GetBody().GetValue(), &a); err != nil {
 		p.t.Fatal(err)
 	}

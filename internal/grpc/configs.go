@@ -3,14 +3,15 @@ package grpc
 import (
 	"cmp"
 	"context"
-	"encoding/json"
+	"slices"
+	"strconv"
 	"strings"
 	"time"
 
 	"nactor/internal/auth"
 	"nactor/internal/configs"
-	"nactor/internal/grpc/grpcpb"
 	"nactor/internal/naming"
+	"nactor/internal/naming/wire"
 )
 
 // configName identifies a config in requests and responses.
@@ -30,20 +31,45 @@ func configResource(k configs.Key) auth.Resource {
 	return auth.Resource{Namespace: cmp.Or(k.Namespace, naming.DefaultNamespace), Group: k.Group, Name: k.DataID, Kind: auth.Config}
 }
 
-// configQueryFields are the fields specific to a ConfigQueryResponse.
-type configQueryFields struct {
-	Content     string  `json:"content,omitempty"`
-	ContentType string  `json:"contentType,omitempty"`
-	MD5         string  `json:"md5,omitempty"`
-	Modified    int64   `json:"lastModified"`
-	Tag         string  `json:"tag,omitempty"`
-	Beta        bool    `json:"beta"`
-	DataKey     *string `json:"encryptedDataKey,omitempty"` // even if empty: Hyperf requires it
+// appendMembers appends the name as JSON members.
+func (n configName) appendMembers(b []byte) []byte {
+	b = wire.AppendString(append(b, `"group":`...), n.Group)
+	b = wire.AppendString(append(b, `,"dataId":`...), n.DataID)
+	return wire.AppendString(append(b, `,"tenant":`...), n.Tenant)
 }
 
-// configListenFields are the fields specific to a ConfigChangeBatchListenResponse.
-type configListenFields struct {
-	Configs []configName `json:"changedConfigs"`
+// configQueryFields are those of a ConfigQueryResponse.
+type configQueryFields struct {
+	found *configs.Config // nil if it does not exist
+	tag   string
+}
+
+func (f configQueryFields) appendTo(m *message) {
+	c := cmp.Or(f.found, &configs.Config{})
+	b := slices.Grow(m.body, len(c.Content)+len(c.Content)/8) // with room for escapes
+	b = appendOptional(b, `,"content":`, c.Content)
+	b = appendOptional(b, `,"contentType":`, c.Type)
+	b = appendOptional(b, `,"md5":`, c.MD5)
+	b = strconv.AppendInt(append(b, `,"lastModified":`...), c.Modified, 10)
+	b = appendOptional(b, `,"tag":`, f.tag)
+	m.body = strconv.AppendBool(append(b, `,"beta":`...), c.Variant == configs.Beta)
+	if f.found != nil { // even if it is empty: Hyperf requires it
+		m.body = wire.AppendString(append(m.body, `,"encryptedDataKey":`...), c.EncryptedDataKey)
+	}
+}
+
+// configListenFields are those of a ConfigChangeBatchListenResponse: the changed configs.
+type configListenFields []configName
+
+func (f configListenFields) appendTo(m *message) {
+	b := append(m.body, `,"changedConfigs":[`...)
+	for i, name := range f {
+		if i > 0 {
+			b = append(b, ',')
+		}
+		b = append(name.appendMembers(append(b, '{')), '}')
+	}
+	m.body = append(b, ']')
 }
 
 // tagLabel is the connection label or request header that carries a client's gray release tag.
@@ -51,7 +77,7 @@ const tagLabel = "Vipserver-Tag"
 
 // caller returns the client attributes that select a gray release of a config.
 func (c *client) caller() configs.Caller {
-	return configs.Caller{IP: cmp.Or(c.ip, c.transport.remote.Addr().String()), ClientTag: c.labels[tagLabel]}
+	return configs.Caller{IP: cmp.Or(c.ip, c.transport.remoteIP), ClientTag: c.labels[tagLabel]}
 }
 
 // codeNoConfig is Nacos's error code for a config that does not exist.
@@ -71,13 +97,13 @@ func (c *client) queryConfig(_ context.Context, r *request) (response, error) {
 		c.fetched(key, found)
 	}
 	if found == nil {
-		return response{ErrorCode: codeNoConfig, Message: "config data not exist", configQueryFields: &configQueryFields{Tag: r.Tag}}, nil
+		return response{ErrorCode: codeNoConfig, Message: "config data not exist", fields: configQueryFields{tag: r.Tag}}, nil
 	}
-	q := &configQueryFields{Content: found.Content, ContentType: found.Type, MD5: found.MD5, Modified: found.Modified, Beta: found.Variant == configs.Beta, DataKey: &found.EncryptedDataKey}
+	fields := configQueryFields{found: found}
 	if caller.Tag == "" {
-		q.Tag = found.Variant.Tag()
+		fields.tag = found.Variant.Tag()
 	}
-	return response{configQueryFields: q}, nil
+	return response{fields: fields}, nil
 }
 
 // addition returns an entry of the request's additionMap, or nil if it is missing or empty. SDKs
@@ -90,7 +116,7 @@ func (r *request) addition(name string) *string {
 }
 
 func (c *client) author(r *request) configs.Author {
-	return configs.Author{User: cmp.Or(r.user, truncate(r.Additions["src_user"])), IP: c.transport.remote.Addr().String()}
+	return configs.Author{User: cmp.Or(r.user, truncate(r.Additions["src_user"])), IP: c.transport.remoteIP}
 }
 
 func (c *client) publishConfig(ctx context.Context, r *request) (response, error) {
@@ -141,23 +167,16 @@ func (s *subscription) scheduleRenotify(now time.Time) {
 }
 
 // notification returns a ConfigChangeNotifyRequest, which carries only the config's name.
-func (l *listenedConfig) notification(id string) *grpcpb.Payload {
-	body, err := json.Marshal(struct {
-		Headers   struct{} `json:"headers"`
-		RequestID string   `json:"requestId"`
-		configName
-		Module string `json:"module"`
-	}{RequestID: id, configName: l.name, Module: "config"})
-	if err != nil {
-		panic(err) // marshaling strings cannot fail
-	}
-	return newPayload(typeConfigNotify, body)
+func (l *listenedConfig) notification(id string) *message {
+	m := newPush(typeConfigNotify, id, "config")
+	m.body = append(l.name.appendMembers(append(m.body, ',')), '}')
+	return m
 }
 
 // batchListen adds or removes config listeners and returns the configs whose MD5 differs from the
 // client's.
 func (c *client) batchListen(_ context.Context, r *request) (response, error) {
-	out := &configListenFields{Configs: []configName{}}
+	var changed configListenFields
 	for _, l := range r.Listens {
 		key := l.key()
 		if !r.Listen {
@@ -176,10 +195,10 @@ func (c *client) batchListen(_ context.Context, r *request) (response, error) {
 			return response{}, err
 		}
 		if differs {
-			out.Configs = append(out.Configs, l.configName)
+			changed = append(changed, l.configName)
 		}
 	}
-	return response{configListenFields: out}, nil
+	return response{fields: changed}, nil
 }
 
 func (c *client) listen(key configs.Key, name configName, md5 string) (differs bool, err error) {

@@ -6,11 +6,13 @@ import (
 	"errors"
 	"fmt"
 	"io"
+	"net"
 	"net/netip"
 	"sync/atomic"
 	"testing"
 
 	"google.golang.org/grpc"
+	grpcpeer "google.golang.org/grpc/peer"
 	"google.golang.org/protobuf/encoding/protowire"
 	"google.golang.org/protobuf/proto"
 
@@ -20,15 +22,17 @@ import (
 // fuzzKinds are the unary request types, plus an unknown one.
 var fuzzKinds = []string{typeInstance, typeBatch, typePersistent, typeQuery, typeList, typeSubscribe, typeHealthCheck, typeServerCheck, "x"}
 
-// detachedTransport returns a transport without a connection.
-func detachedTransport(n int) *transport {
-	addr := netip.AddrPortFrom(netip.MustParseAddr("127.0.0.1"), uint16(n))
-	return &transport{id: fmt.Sprint("1_127.0.0.1_", n), remote: addr, registered: make(chan struct{})}
+// detachedTransport returns a transport that no gRPC server reads, and the context of a call on it.
+func detachedTransport(t testing.TB) (*transport, context.Context) {
+	conn, _ := net.Pipe()
+	tr := &transport{Conn: conn, listener: &trackingListener{}, id: "1_127.0.0.1_2", remote: netip.MustParseAddrPort("127.0.0.1:2"), remoteIP: "127.0.0.1", registered: make(chan struct{})}
+	return tr, grpcpeer.NewContext(t.Context(), &grpcpeer.Peer{Addr: tr.RemoteAddr()})
 }
 
 // checkResponse fails the test unless out is JSON with a success field and does not report a panic.
-func checkResponse(t *testing.T, out *grpcpb.Payload) {
+func checkResponse(t *testing.T, m *message) {
 	t.Helper()
+	out := m.payload()
 	var a map[string]any
 	if err := json.Unmarshal(out.GetBody().GetValue(), &a); err != nil {
 		t.Fatalf("%s: %v", out.GetBody().GetValue(), err)
@@ -52,13 +56,13 @@ func FuzzAccept(f *testing.F) {
 	}
 	r := newRig(f, nil)
 	f.Fuzz(func(t *testing.T, kind byte, body []byte) {
-		tr := detachedTransport(2)
+		tr, ctx := detachedTransport(t)
 		c, err := r.server.addClient(tr, newIdentity(setupRequest{}, nil))
 		if err != nil {
 			t.Fatal(err)
 		}
 		defer r.server.removeClient(c)
-		checkResponse(t, r.server.accept(context.WithValue(t.Context(), transportKey{}, tr), newPayload(fuzzKinds[int(kind)%len(fuzzKinds)], body)))
+		checkResponse(t, r.server.accept(ctx, newPayload(fuzzKinds[int(kind)%len(fuzzKinds)], body)))
 	})
 }
 
@@ -86,7 +90,7 @@ func (s *scriptedStream) RecvMsg(m any) error {
 }
 
 func (s *scriptedStream) SendMsg(m any) error {
-	if p, ok := m.(*grpcpb.Payload); !ok || !json.Valid(p.GetBody().GetValue()) {
+	if p, ok := m.(*message); !ok || !json.Valid(p.payload().GetBody().GetValue()) {
 		text := fmt.Sprint(m)
 		s.bad.Store(&text)
 		return errors.New("invalid message")
@@ -129,8 +133,7 @@ func FuzzFrames(f *testing.F) {
 			}
 			frames, data = append(frames, one), data[n:]
 		}
-		tr := detachedTransport(3)
-		ctx := context.WithValue(t.Context(), transportKey{}, tr)
+		tr, ctx := detachedTransport(t)
 		s := &scriptedStream{ctx: ctx, in: frames}
 		if err := r.server.stream(nil, s); err != nil {
 			t.Fatal(err)

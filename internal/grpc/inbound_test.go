@@ -17,9 +17,9 @@ import (
 	"nactor/internal/grpc/grpctest"
 )
 
-// message returns the prefix of an n-byte message, followed by the first received bytes of its
+// prefixed returns the prefix of an n-byte message, followed by the first received bytes of its
 // body.
-func message(n, received int) []byte {
+func prefixed(n, received int) []byte {
 	b := binary.BigEndian.AppendUint32([]byte{0}, uint32(n))
 	return append(b, make([]byte, received)...)
 }
@@ -37,12 +37,12 @@ func TestInboundTrackerFollowsEveryStream(t *testing.T) {
 		for id := uint32(1); id < 12; id += 2 {
 			for range 1 + rng.IntN(3) {
 				n := []int{0, 10, 3000, 40_000, 200_000}[rng.IntN(5)]
-				rest[id] = append(rest[id], message(n, n)...)
+				rest[id] = append(rest[id], prefixed(n, n)...)
 			}
 		}
 		unfinished := rng.IntN(2) == 0 // the last stream lacks a byte
 		if unfinished {
-			rest[13] = message(100_000, 99_999)
+			rest[13] = prefixed(100_000, 99_999)
 		}
 		for len(rest) > 0 {
 			for id, b := range rest {

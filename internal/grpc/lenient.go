@@ -1,99 +1,100 @@
 package grpc
 
 import (
-	"bytes"
-	"encoding/json"
 	"errors"
+	"fmt"
 	"math"
-	"reflect"
 	"strconv"
 	"strings"
+
+	"github.com/go-json-experiment/json"
+	"github.com/go-json-experiment/json/jsontext"
+	jsonv1 "github.com/go-json-experiment/json/v1"
 )
+
+// The package is encoding/json/v2, which decodes requests twice as fast as encoding/json. These
+// options make it accept the same input.
+var strictOptions = json.JoinOptions(
+	json.MatchCaseInsensitiveNames(true), jsonv1.MatchCaseSensitiveDelimiter(true), jsonv1.MergeWithLegacySemantics(true),
+	jsontext.AllowDuplicateNames(true), jsontext.AllowInvalidUTF8(true))
+
+var lenientOptions = json.JoinOptions(strictOptions, json.WithUnmarshalers(json.JoinUnmarshalers(
+	json.UnmarshalFromFunc(stringFromScalar),
+	fromScalar(parseInt), fromScalar(parseBool), fromScalar(optional(parseBool)), fromScalar(optional(parseFloat)))))
 
 // unmarshalLenient is like [json.Unmarshal], but converts between strings, numbers and booleans as
 // Nacos's JSON library does. Clients in PHP and JavaScript rely on that. Well-typed input is
-// decoded only once.
+// decoded only once, without the conversions.
 func unmarshalLenient(body []byte, into any) error {
-	err := json.Unmarshal(body, into)
-	if _, mistyped := errors.AsType[*json.UnmarshalTypeError](err); !mistyped {
-		return err
+	err := json.Unmarshal(body, into, strictOptions)
+	if _, mistyped := errors.AsType[*json.SemanticError](err); mistyped {
+		return json.Unmarshal(body, into, lenientOptions)
 	}
-	var tree any
-	d := json.NewDecoder(bytes.NewReader(body))
-	d.UseNumber()
-	if err := d.Decode(&tree); err != nil {
-		return err
+	return err
+}
+
+// readScalar returns the text of a string, number or boolean. It leaves other values to the default
+// decoding.
+func readScalar(dec *jsontext.Decoder) (string, error) {
+	switch dec.PeekKind() {
+	case '"', '0', 't', 'f':
+		token, err := dec.ReadToken()
+		return token.String(), err
 	}
-	body, err = json.Marshal(coerce(tree, reflect.TypeOf(into)))
+	return "", json.SkipFunc
+}
+
+func stringFromScalar(dec *jsontext.Decoder, into *string) error {
+	text, err := readScalar(dec)
+	if err == nil {
+		*into = text
+	}
+	return err
+}
+
+// fromScalar decodes a T from the text of any scalar. A blank string is like null.
+func fromScalar[T any](parse func(string) (T, error)) *json.Unmarshalers {
+	return json.UnmarshalFromFunc(func(dec *jsontext.Decoder, into *T) error {
+		text, err := readScalar(dec)
+		if text = strings.TrimSpace(text); err == nil && text != "" {
+			*into, err = parse(text)
+		}
+		return err
+	})
+}
+
+func optional[T any](parse func(string) (T, error)) func(string) (*T, error) {
+	return func(text string) (*T, error) {
+		v, err := parse(text)
+		return &v, err
+	}
+}
+
+func parseFloat(text string) (float64, error) {
+	f, err := strconv.ParseFloat(text, 64)
+	if err != nil || math.IsNaN(f) || math.IsInf(f, 0) {
+		return 0, fmt.Errorf("%.40q is not a number", text)
+	}
+	return f, nil
+}
+
+// parseInt drops a fraction.
+func parseInt(text string) (int, error) {
+	f, err := parseFloat(text)
+	if math.Abs(f) >= math.MaxInt {
+		return 0, fmt.Errorf("%.40q is out of range", text)
+	}
+	return int(f), err
+}
+
+// parseBool accepts numbers too: all but 0 are true.
+func parseBool(text string) (bool, error) {
+	if is := strings.EqualFold(text, "true"); is || strings.EqualFold(text, "false") {
+		return is, nil
+	}
+	f, err := parseFloat(text)
 	if err != nil {
-		return err
+		return false, fmt.Errorf("%.40q is not a boolean", text)
 	}
-	return json.Unmarshal(body, into)
-}
-
-// coerce converts the scalars in a decoded JSON value to the types that t has for them. What cannot
-// be converted is left as it is.
-func coerce(value any, t reflect.Type) any {
-	for t.Kind() == reflect.Pointer {
-		t = t.Elem()
-	}
-	switch v := value.(type) {
-	case []any:
-		if t.Kind() == reflect.Slice {
-			for i := range v {
-				v[i] = coerce(v[i], t.Elem())
-			}
-		}
-	case map[string]any:
-		coerceObject(v, t)
-	case string:
-		return coerceScalar(value, v, t.Kind())
-	case json.Number:
-		return coerceScalar(value, v.String(), t.Kind())
-	case bool:
-		return coerceScalar(value, strconv.FormatBool(v), t.Kind())
-	}
-	return value
-}
-
-func coerceObject(object map[string]any, t reflect.Type) {
-	switch t.Kind() {
-	case reflect.Map:
-		for name, member := range object {
-			object[name] = coerce(member, t.Elem())
-		}
-	case reflect.Struct:
-		for f := range t.Fields() {
-			name, _, _ := strings.Cut(f.Tag.Get("json"), ",")
-			if member, ok := object[name]; ok && name != "" {
-				object[name] = coerce(member, f.Type)
-			} else if f.Anonymous {
-				coerceObject(object, f.Type)
-			}
-		}
-	}
-}
-
-// coerceScalar converts value, whose text form is text.
-func coerceScalar(value any, text string, to reflect.Kind) any {
-	if to == reflect.String {
-		return text
-	}
-	text = strings.TrimSpace(text)
-	number, err := strconv.ParseFloat(text, 64)
-	switch {
-	case to != reflect.Bool && to != reflect.Int && to != reflect.Float64:
-		return value
-	case text == "":
-		return nil
-	case to == reflect.Bool && err == nil:
-		return number != 0
-	case to == reflect.Bool && (strings.EqualFold(text, "true") || strings.EqualFold(text, "false")):
-		return strings.EqualFold(text, "true")
-	case to == reflect.Int && err == nil:
-		return math.Trunc(number) // marshaled without a fraction
-	case err == nil:
-		return number
-	}
-	return value
+	return f != 0, nil
 }

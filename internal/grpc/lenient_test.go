@@ -8,10 +8,12 @@ import (
 
 func TestUnmarshalLenient(t *testing.T) {
 	for loose, strict := range map[string]string{
-		`{"instance":{"port":"8080","weight":" 1.5","healthy":"false","enabled":2}}`:  `{"instance":{"port":8080,"weight":1.5,"healthy":false,"enabled":true}}`,
-		`{"instances":[{"port":80.7,"weight":"","metadata":{"v":2.50,"c":true}}]}`:    `{"instances":[{"port":80,"metadata":{"v":"2.50","c":"true"}}]}`,
-		`{"requestId":12345678901234567890,"dataId":1,"pageNo":"2","unknown":[{}]}`:   `{"requestId":"12345678901234567890","dataId":"1","pageNo":2}`,
-		`{"listen":"true","configListenContexts":[{"group":7,"md5":null},{"md5":1}]}`: `{"listen":true,"configListenContexts":[{"group":"7"},{"md5":"1"}]}`,
+		`{"instance":{"port":"8080","weight":" 1.5","healthy":"false","enabled":2}}`:      `{"instance":{"port":8080,"weight":1.5,"healthy":false,"enabled":true}}`,
+		`{"instances":[{"port":80.7,"weight":"","metadata":{"v":2.50,"c":true}}]}`:        `{"instances":[{"port":80,"metadata":{"v":"2.50","c":"true"}}]}`,
+		`{"requestId":12345678901234567890,"dataId":1,"pageNo":"2","unknown":[{}]}`:       `{"requestId":"12345678901234567890","dataId":"1","pageNo":2}`,
+		`{"listen":"true","configListenContexts":[{"group":7,"md5":null},{"md5":1}]}`:     `{"listen":true,"configListenContexts":[{"group":"7"},{"md5":"1"}]}`,
+		`{"pageNo":"1","instance":{"weight":"","healthy":"","enabled":null,"port":null}}`: `{"pageNo":1,"instance":{}}`,
+		`{"pageNo":"1","headers":{"a":1,"b":true,"c":"x"}}`:                               `{"pageNo":1,"headers":{"a":1,"b":true,"c":"x"}}`,
 	} {
 		var got, want request
 		if err := json.Unmarshal([]byte(strict), &want); err != nil {
@@ -29,4 +31,24 @@ func TestUnmarshalLenient(t *testing.T) {
 			t.Errorf("%s was accepted", bad)
 		}
 	}
+}
+
+// Whatever encoding/json accepts, as released versions used it, decodes to the same request.
+func FuzzDecodesLikeEncodingJSON(f *testing.F) {
+	for _, body := range []string{
+		`null`, `{"listen":null,"instance":null,"additionMap":{"a":null}}`, `{"SERVICENAME":"s","group_name":"g","dataid":"a","dataId":"b"}`,
+		"{\"content\":\"\xff\\ud800\"}", `{"instance":{"ip":"a"},"instance":{"port":1}}`, `{"instances":[null,{"weight":1e3,"metadata":{}}]}`,
+		`{"headers":{"a":{"b":[1]}},"configListenContexts":[{"tenant":"t","md5":null}],"receivedGroupKeys":[]}`,
+	} {
+		f.Add([]byte(body))
+	}
+	f.Fuzz(func(t *testing.T, body []byte) {
+		got, want := request{Listen: true, user: "kept"}, request{Listen: true, user: "kept"}
+		if json.Unmarshal(body, &want) != nil {
+			return
+		}
+		if err := unmarshalLenient(body, &got); err != nil || !reflect.DeepEqual(got, want) {
+			t.Errorf("%s: %+v, %v; want %+v", body, got, err, want)
+		}
+	})
 }

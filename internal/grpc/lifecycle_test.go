@@ -342,7 +342,7 @@ func TestListAndResetClients(t *testing.T) {
 		if n := r.server.Shrink(-1, ""); n != 2 {
 			t.Errorf("%d clients were reset", n)
 		}
-		if strings.Contains(string(r.server.resetMessage("", "").GetBody().GetValue()), "serverIp") {
+		if strings.Contains(string(r.server.resetMessage("", "").payload().GetBody().GetValue()), "serverIp") {
 			t.Error("a reset without a target has a serverIp")
 		}
 	})

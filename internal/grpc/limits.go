@@ -75,11 +75,11 @@ func (s *Server) excess() []*client {
 	for _, c := range s.clients {
 		if c.resetAt.Load() == 0 {
 			kept = append(kept, c)
-			perIP[c.transport.remote.Addr().String()]++
+			perIP[c.transport.remoteIP]++
 		}
 	}
 	kept = slices.DeleteFunc(kept, func(c *client) bool {
-		ip := c.transport.remote.Addr().String()
+		ip := c.transport.remoteIP
 		n := l.limitFor(ip, c.app)
 		if n < 0 || perIP[ip] <= n {
 			return false

@@ -1,11 +1,10 @@
 package grpc
 
 import (
-	"fmt"
 	"net"
+	"strconv"
 	"time"
 
-	"nactor/internal/grpc/grpcpb"
 	"nactor/internal/naming/wire"
 )
 
@@ -81,7 +80,7 @@ func (c *client) checkLiveness(now time.Time) {
 
 func (c *client) eject(reason string, now time.Time) {
 	c.server.cfg.Logger.Info(reason, "connection", c.transport.id, "app", c.app, "version", c.version, "idle", c.transport.idle(now).Round(time.Second))
-	c.transport.close()
+	c.transport.Close()
 	c.server.removeClient(c)
 }
 
@@ -92,7 +91,7 @@ func (c *client) reset(ip, port string) {
 	c.sendControl(c.server.resetMessage(ip, port))
 }
 
-func (s *Server) resetMessage(ip, port string) *grpcpb.Payload {
+func (s *Server) resetMessage(ip, port string) *message {
 	var extraFields []byte
 	if ip != "" {
 		extraFields = wire.AppendString([]byte(`,"serverIp":`), ip)
@@ -116,7 +115,8 @@ func (r Redirect) split() (ip, port string) {
 
 // serverRequest builds a server-to-client request with a new request ID. extraFields holds JSON
 // members, each preceded by a comma.
-func (s *Server) serverRequest(kind string, extraFields []byte) *grpcpb.Payload {
-	body := fmt.Appendf(nil, `{"headers":{},"requestId":"%d","module":"internal"`, s.lastRequestID.Add(1))
-	return newPayload(kind, append(append(body, extraFields...), '}'))
+func (s *Server) serverRequest(kind string, extraFields []byte) *message {
+	m := newPush(kind, strconv.FormatUint(s.lastRequestID.Add(1), 10), "internal")
+	m.body = append(append(m.body, extraFields...), '}')
+	return m
 }

@@ -126,15 +126,15 @@ func (c *client) query(_ context.Context, r *request) (response, error) {
 	if err != nil {
 		return response{}, err
 	}
-	return response{ServiceInfo: c.serviceInfo(key, wire.Query{Clusters: r.Cluster, HealthyOnly: r.HealthyOnly})}, nil
+	return response{fields: c.serviceInfo(key, wire.Query{Clusters: r.Cluster, HealthyOnly: r.HealthyOnly})}, nil
 }
 
-// serviceInfo returns a service as JSON. Clients accept it only if its lastRefTime is newer than
+// serviceInfo returns the current state of a service. Clients accept it only if its lastRefTime is newer than
 // that of their cached copy.
-func (c *client) serviceInfo(key naming.Key, q wire.Query) []byte {
+func (c *client) serviceInfo(key naming.Key, q wire.Query) serviceFields {
 	q.CacheMillis = c.server.cfg.Switches().DefaultPushCacheMillis
 	q.Now = c.nextRefTime(key, time.Now())
-	return wire.AppendServiceInfo(nil, key, c.server.cfg.Reader.View(key), q)
+	return serviceFields{key, c.server.cfg.Reader.View(key), q}
 }
 
 // group returns the namespace and group of a list request, with defaults applied.
@@ -150,7 +150,7 @@ func (c *client) list(_ context.Context, r *request) (response, error) {
 	for i, k := range keys {
 		page[i] = k.Name
 	}
-	return response{serviceListFields: &serviceListFields{Count: total, ServiceNames: page}}, nil
+	return response{fields: serviceListFields{total, page}}, nil
 }
 
 // subscribe adds or removes a subscription and returns the service.
@@ -168,5 +168,5 @@ func (c *client) subscribe(_ context.Context, r *request) (response, error) {
 	if !r.Subscribe {
 		c.removeSubscription(key)
 	}
-	return response{Message: "success", ServiceInfo: c.serviceInfo(key, wire.Query{Clusters: r.Clusters})}, nil
+	return response{Message: "success", fields: c.serviceInfo(key, wire.Query{Clusters: r.Clusters})}, nil
 }

@@ -10,7 +10,6 @@ import (
 
 	"nactor/internal/configs"
 	"nactor/internal/configs/service"
-	"nactor/internal/grpc/grpcpb"
 	"nactor/internal/naming"
 	"nactor/internal/naming/wire"
 	"nactor/internal/wake"
@@ -35,7 +34,7 @@ type client struct {
 	detectingSince atomic.Int64 // when the pending liveness probe was sent, in Unix ns; 0 if none
 	sendingSince   atomic.Int64 // when the send in progress started, in Unix ns; 0 if none
 
-	controls chan *grpcpb.Payload
+	controls chan *message
 	wake     wake.Signal
 	quit     chan struct{} // closed by close
 	done     chan struct{} // closed when run has exited
@@ -65,7 +64,7 @@ func (c *client) queueOf(s *subscription) *pushQueue {
 func newClient(s *Server, t *transport, id identity) *client {
 	c := &client{
 		server: s, transport: t, identity: id, connectedAt: time.Now(),
-		controls: make(chan *grpcpb.Payload, maxControl), wake: wake.New(), quit: make(chan struct{}), done: make(chan struct{}),
+		controls: make(chan *message, maxControl), wake: wake.New(), quit: make(chan struct{}), done: make(chan struct{}),
 		subs: map[naming.Key]*subscription{}, configs: map[configs.Key]*subscription{}, acks: map[string]*subscription{},
 	}
 	c.connection = s.cfg.Connections.Connect(naming.ConnectionInfo{ID: t.id, Addr: t.remote, Agent: id.version, App: id.app, Changed: c.serviceChanged})
@@ -98,7 +97,7 @@ func (c *client) closed() bool {
 
 // sendControl queues a connection-level message. If the queue is full the message is dropped: the
 // client is not reading and will be ejected.
-func (c *client) sendControl(p *grpcpb.Payload) {
+func (c *client) sendControl(p *message) {
 	select {
 	case c.controls <- p:
 	default:
@@ -228,14 +227,14 @@ func (c *client) run(stream grpc.ServerStream) {
 }
 
 // send sends a message. It blocks if the client is not reading.
-func (c *client) send(stream grpc.ServerStream, p *grpcpb.Payload) error {
+func (c *client) send(stream grpc.ServerStream, p *message) error {
 	c.sendingSince.Store(time.Now().UnixNano())
 	defer c.sendingSince.Store(0)
 	return stream.SendMsg(p)
 }
 
 // nextPush returns the next push that is due, or nil and how long to wait.
-func (c *client) nextPush(now time.Time) (*grpcpb.Payload, time.Duration) {
+func (c *client) nextPush(now time.Time) (*message, time.Duration) {
 	c.mu.Lock()
 	sub, delay := c.firstDue(&c.configQueue, now)
 	if sub == nil && c.server.cfg.Switches().PushEnabled { // monitor wakes the client when pushes are re-enabled
@@ -257,13 +256,20 @@ func (c *client) nextPush(now time.Time) (*grpcpb.Payload, time.Duration) {
 		return config.notification(id), 0
 	}
 	c.server.stats.sent.Add(1)
-	info := c.serviceInfo(sub.key, wire.Query{Clusters: clusters})
-	body := append([]byte(`{"headers":{},"requestId":"`+id+`","module":"naming","serviceInfo":`), info...)
+	push := newPush(typeNotify, id, "naming")
+	c.serviceInfo(sub.key, wire.Query{Clusters: clusters}).appendTo(push)
+	push.body = append(push.body, '}')
 	c.mu.Lock()
-	sub.notBefore = now.Add(coalesceDelay(len(body), c.server.cfg.PushWindow))
+	sub.notBefore = now.Add(coalesceDelay(push.size(), c.server.cfg.PushWindow))
 	c.serviceQueue.update(sub) // it may have been requeued meanwhile with the old notBefore
 	c.mu.Unlock()
-	return newPayload(typeNotify, append(body, '}')), 0
+	return push, 0
+}
+
+// newPush returns a server-to-client request whose JSON object is still open.
+func newPush(kind, id, module string) *message {
+	b := append(append(make([]byte, 0, initialBody), `{"headers":{},"requestId":"`...), id...)
+	return &message{kind: kind, body: wire.AppendString(append(b, `","module":`...), module)}
 }
 
 // firstDue returns the first subscription in the queue that is due for a push, or nil and how long

@@ -181,8 +181,8 @@ func TestPushAfterSubscription(t *testing.T) {
 		if got := push != nil; got != want {
 			t.Fatalf("pushed %v, want %v", got, want)
 		}
-		if want && !strings.Contains(string(push.GetBody().GetValue()), `"ip":"10.0.0.1"`) {
-			t.Fatalf("pushed %s", push.GetBody().GetValue())
+		if want && !strings.Contains(string(push.payload().GetBody().GetValue()), `"ip":"10.0.0.1"`) {
+			t.Fatalf("pushed %s", push.payload().GetBody().GetValue())
 		}
 		c.acknowledge(key)
 	}

@@ -13,6 +13,8 @@ import (
 	"google.golang.org/grpc"
 	"google.golang.org/grpc/credentials/insecure"
 	"google.golang.org/grpc/test/bufconn"
+	"google.golang.org/protobuf/proto"
+	"google.golang.org/protobuf/types/known/anypb"
 
 	"nactor/internal/auth/access"
 	"nactor/internal/auth/authtest"
@@ -207,6 +209,19 @@ func (c *fakeConnection) Close() {
 		}
 	}
 	c.Detach()
+}
+
+func newPayload(kind string, body []byte) *grpcpb.Payload {
+	return &grpcpb.Payload{Metadata: &grpcpb.Metadata{Type: kind}, Body: &anypb.Any{Value: body}}
+}
+
+// payload returns the message as a client decodes it, or nil if it cannot.
+func (m *message) payload() *grpcpb.Payload {
+	out := &grpcpb.Payload{}
+	if data, err := (codec{}).Marshal(m); err != nil || proto.Unmarshal(data.Materialize(), out) != nil {
+		return nil
+	}
+	return out
 }
 
 // peer is a raw gRPC client, without any SDK logic.

@@ -11,6 +11,8 @@ import (
 	"time"
 
 	"google.golang.org/grpc"
+	"google.golang.org/grpc/encoding"
+	"google.golang.org/grpc/encoding/proto"
 	"google.golang.org/grpc/keepalive"
 
 	"nactor/internal/auth/access"
@@ -103,7 +105,7 @@ func New(cfg Config) *Server {
 	}
 	s := &Server{cfg: cfg, clients: map[string]*client{}, clientsPerIP: map[string]int{}, quit: make(chan struct{}), conns: &trackingListener{memory: cfg.Memory, maxMessage: cfg.MaxMessage}}
 	s.grpc = grpc.NewServer(
-		grpc.StatsHandler(s),
+		grpc.ForceServerCodecV2(codec{encoding.GetCodecV2(proto.Name)}),
 		grpc.MaxRecvMsgSize(cfg.MaxMessage),
 		grpc.ReadBufferSize(readBuffer),
 		grpc.InitialWindowSize(flowWindow),
@@ -197,7 +199,7 @@ func (s *Server) allClients() []*client {
 // addClient registers a client on a transport. It fails if the server is stopping or a connection
 // limit is reached.
 func (s *Server) addClient(t *transport, id identity) (*client, error) {
-	ip := t.remote.Addr().String()
+	ip := t.remoteIP
 	s.mu.Lock()
 	defer s.mu.Unlock()
 	if s.closing {
@@ -216,7 +218,7 @@ func (s *Server) addClient(t *transport, id identity) (*client, error) {
 
 // removeClient unregisters and closes a client. It is idempotent.
 func (s *Server) removeClient(c *client) {
-	ip := c.transport.remote.Addr().String()
+	ip := c.transport.remoteIP
 	s.mu.Lock()
 	_, found := s.clients[c.transport.id]
 	if found {

@@ -10,17 +10,21 @@ import (
 	"sync/atomic"
 	"time"
 
-	"google.golang.org/grpc/stats"
+	grpcpeer "google.golang.org/grpc/peer"
 
 	"nactor/internal/budget"
+	"nactor/internal/socket"
 )
 
 // transport is one TCP connection. Its ID, "<unix ms>_<ip>_<port>", also identifies the client
 // registered on it, because a client sends all its requests over one connection.
 type transport struct {
-	id     string
-	remote netip.AddrPort
-	conn   net.Conn // nil if unknown; close is then a no-op
+	net.Conn
+	listener *trackingListener
+	inbound  inboundTracker
+	id       string
+	remote   netip.AddrPort
+	remoteIP string
 
 	once       sync.Once
 	registered chan struct{} // closed when a client has registered
@@ -34,50 +38,10 @@ func (t *transport) idle(now time.Time) time.Duration {
 	return now.Sub(time.Unix(0, t.lastActive.Load()))
 }
 
-func (t *transport) close() {
-	if t.conn != nil {
-		t.conn.Close()
-	}
-}
-
-type transportKey struct{}
-
-func transportOf(ctx context.Context) *transport {
-	t, _ := ctx.Value(transportKey{}).(*transport)
-	return t
-}
-
-// trackingListener indexes open TCP connections by remote address, because gRPC does not expose
-// them.
-type trackingListener struct {
-	net.Listener
-	memory     *budget.Budget
-	maxMessage int      // in bytes
-	open       sync.Map // remote address to *trackedConn
-}
-
-// Accept implements [net.Listener].
-func (c *trackingListener) Accept() (net.Conn, error) {
-	conn, err := c.Listener.Accept()
-	if err != nil {
-		return nil, err
-	}
-	tracked := &trackedConn{Conn: conn, listener: c, key: conn.RemoteAddr().String(), inbound: inboundTracker{memory: c.memory, maxMessage: c.maxMessage}}
-	c.open.Store(tracked.key, tracked)
-	return tracked, nil
-}
-
-type trackedConn struct {
-	net.Conn
-	listener *trackingListener
-	key      string
-	inbound  inboundTracker
-}
-
 var errNoMemory = errors.New("message exceeds the memory available for large requests")
 
 // Read implements [net.Conn].
-func (t *trackedConn) Read(b []byte) (int, error) {
+func (t *transport) Read(b []byte) (int, error) {
 	n, err := t.Conn.Read(b)
 	if !t.inbound.scan(b[:n]) {
 		return 0, errNoMemory
@@ -85,53 +49,60 @@ func (t *trackedConn) Read(b []byte) (int, error) {
 	return n, err
 }
 
-// closeStalled closes connections whose incomplete messages are making no progress.
-func (c *trackingListener) closeStalled(now time.Time) {
-	c.open.Range(func(_, conn any) bool {
-		if t := conn.(*trackedConn); t.inbound.stalled(now) {
-			t.Close()
-		}
-		return true
-	})
-}
-
 // Close implements [net.Conn].
-func (t *trackedConn) Close() error {
-	t.listener.open.CompareAndDelete(t.key, t)
+func (t *transport) Close() error {
+	t.listener.open.Delete(t)
 	t.inbound.close()
 	return t.Conn.Close()
 }
 
-// TagConn implements [stats.Handler]. It attaches a transport to a new TCP connection.
-func (s *Server) TagConn(ctx context.Context, info *stats.ConnTagInfo) context.Context {
-	remote, _ := netip.ParseAddrPort(info.RemoteAddr.String())
-	remote = netip.AddrPortFrom(remote.Addr().Unmap(), remote.Port())
-	t := &transport{
-		id:         fmt.Sprintf("%d_%s_%d", time.Now().UnixMilli(), remote.Addr(), remote.Port()),
-		remote:     remote,
-		registered: make(chan struct{}),
-	}
-	if conn, ok := s.conns.open.Load(info.RemoteAddr.String()); ok {
-		t.conn = conn.(net.Conn)
-	}
-	t.touch()
-	return context.WithValue(ctx, transportKey{}, t)
+// transportAddr is a remote address that leads back to its connection, which gRPC does not expose
+// to handlers. A stats handler could provide that too, but makes every call slower.
+type transportAddr struct {
+	net.Addr
+	transport *transport
 }
 
-// HandleConn implements [stats.Handler]. It removes the client when its TCP connection ends.
-func (s *Server) HandleConn(ctx context.Context, event stats.ConnStats) {
-	if _, ended := event.(*stats.ConnEnd); !ended {
-		return
+// RemoteAddr implements [net.Conn].
+func (t *transport) RemoteAddr() net.Addr { return transportAddr{t.Conn.RemoteAddr(), t} }
+
+// transportOf returns the connection of a call.
+func transportOf(ctx context.Context) *transport {
+	p, _ := grpcpeer.FromContext(ctx)
+	return p.Addr.(transportAddr).transport
+}
+
+// trackingListener accepts transports, and keeps the set of open ones.
+type trackingListener struct {
+	net.Listener
+	memory     *budget.Budget
+	maxMessage int      // in bytes
+	open       sync.Map // keyed by *transport
+}
+
+// Accept implements [net.Listener].
+func (l *trackingListener) Accept() (net.Conn, error) {
+	conn, err := l.Listener.Accept()
+	if err != nil {
+		return nil, err
 	}
-	if t := transportOf(ctx); t != nil {
-		if c := t.client.Load(); c != nil {
-			s.removeClient(c)
+	remote, _ := netip.ParseAddrPort(conn.RemoteAddr().String())
+	remote = netip.AddrPortFrom(remote.Addr().Unmap(), remote.Port())
+	t := &transport{
+		Conn: socket.Direct(conn), listener: l, inbound: inboundTracker{memory: l.memory, maxMessage: l.maxMessage},
+		id:     fmt.Sprintf("%d_%s_%d", time.Now().UnixMilli(), remote.Addr(), remote.Port()),
+		remote: remote, remoteIP: remote.Addr().String(), registered: make(chan struct{}),
+	}
+	t.touch()
+	l.open.Store(t, nil)
+	return t, nil
+}
+
+// closeStalled closes connections whose incomplete messages are making no progress.
+func (l *trackingListener) closeStalled(now time.Time) {
+	for key := range l.open.Range {
+		if t := key.(*transport); t.inbound.stalled(now) {
+			t.Close()
 		}
 	}
 }
-
-// TagRPC implements [stats.Handler].
-func (s *Server) TagRPC(ctx context.Context, _ *stats.RPCTagInfo) context.Context { return ctx }
-
-// HandleRPC implements [stats.Handler].
-func (s *Server) HandleRPC(context.Context, stats.RPCStats) {}

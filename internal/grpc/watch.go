@@ -13,7 +13,6 @@ import (
 
 	"nactor/internal/auth"
 	"nactor/internal/configs"
-	"nactor/internal/grpc/grpcpb"
 	"nactor/internal/naming"
 )
 
@@ -190,7 +189,7 @@ func (w *watch) applyChanges() {
 }
 
 // nextWatchPush returns the next push of a fuzzy watch, or nil and how long to wait, at most delay.
-func (c *client) nextWatchPush(now time.Time, delay time.Duration) (*grpcpb.Payload, time.Duration) {
+func (c *client) nextWatchPush(now time.Time, delay time.Duration) (*message, time.Duration) {
 	c.watchMu.Lock()
 	defer c.watchMu.Unlock()
 	for _, w := range c.watches {
@@ -212,7 +211,7 @@ func (c *client) nextWatchPush(now time.Time, delay time.Duration) (*grpcpb.Payl
 			if err != nil {
 				panic(err) // marshaling numbers and strings cannot fail
 			}
-			return newPayload(push.kind, body), 0
+			return &message{kind: push.kind, body: body}, 0
 		}
 	}
 	return nil, delay

@@ -21,11 +21,8 @@ type View struct {
 	// ip:port in a second cluster. They are to be deleted from the store.
 	Surplus []Addr
 
-	renderings atomic.Pointer[renderings] // nil until the view is first rendered
+	renderings atomic.Pointer[cachedRendering] // nil until the view is first rendered
 }
-
-// renderings caches the serialized forms of a view, by slot.
-type renderings [5]atomic.Pointer[[]byte]
 
 // Ephemeral reports whether the service counts as ephemeral: all its instances are ephemeral or, if
 // it is empty, no operator created it.
@@ -37,28 +34,6 @@ func (v *View) Ephemeral() bool {
 	}
 	return len(v.Instances) > 0 || v.Meta == nil
 }
-
-// Rendering returns what [View.CacheRendering] stored in slot n, or nil.
-func (v *View) Rendering(n int) []byte {
-	if all := v.renderings.Load(); all != nil {
-		if p := all[n].Load(); p != nil {
-			return *p
-		}
-	}
-	return nil
-}
-
-// CacheRendering caches a serialized form of the whole view in slot n (0 to 4), so that it is built
-// once per revision rather than once per read. Package wire assigns the slots.
-func (v *View) CacheRendering(n int, b []byte) {
-	if v.renderings.Load() == nil {
-		v.renderings.CompareAndSwap(nil, &renderings{})
-	}
-	v.renderings.Load()[n].Store(&b)
-}
-
-// ShareRenderings reuses the cache of another view that looks the same to readers.
-func (v *View) ShareRenderings(of *View) { v.renderings.Store(of.renderings.Load()) }
 
 // Selection is the result of a list query.
 type Selection struct {

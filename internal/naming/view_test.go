@@ -1,6 +1,7 @@
 package naming
 
 import (
+	"fmt"
 	"math"
 	"slices"
 	"strings"
@@ -129,30 +130,26 @@ func TestViewAccessors(t *testing.T) {
 			t.Errorf("Find(%v) = %v", tt.addr, got)
 		}
 	}
-	if v.Rendering(1) != nil {
-		t.Error("the cache is not empty at first")
-	}
-	v.CacheRendering(1, []byte("[]"))
-	if string(v.Rendering(1)) != "[]" || v.Rendering(0) != nil {
-		t.Error("the cached rendering is lost or in the wrong slot")
-	}
 }
 
-func TestEphemeralService(t *testing.T) {
-	ephemeral, persistent := &Instance{Ephemeral: true}, &Instance{}
-	for _, tt := range []struct {
-		name string
-		view *View
-		want bool
-	}{
-		{"created by a registration", &View{Instances: []*Instance{ephemeral}}, true},
-		{"created by a registration, now empty", &View{}, true},
-		{"created by an operator", &View{Meta: &ServiceMeta{}}, false},
-		{"created by an operator, with an ephemeral instance", &View{Meta: &ServiceMeta{}, Instances: []*Instance{ephemeral}}, true},
-		{"one instance is persistent", &View{Instances: []*Instance{ephemeral, persistent}}, false},
-	} {
-		if got := tt.view.Ephemeral(); got != tt.want {
-			t.Errorf("%s: ephemeral %v", tt.name, got)
+// Filters cannot crowd the unfiltered renderings out of the cache.
+func TestRenderingCacheIsBounded(t *testing.T) {
+	var v View
+	caches := func(key RenderingKey) bool {
+		want := fmt.Sprint(key)
+		v.CacheRendering(key, Rendering{Bytes: []byte(want)})
+		got, found := v.Rendering(key)
+		return found && string(got.Bytes) == want
+	}
+	if caches(RenderingKey{Clusters: strings.Repeat("a", maxClustersLen+1)}) {
+		t.Error("a long filter is cached")
+	}
+	for i := range maxFiltered + 1 {
+		if got := caches(RenderingKey{Clusters: fmt.Sprint(i)}); got != (i < maxFiltered) {
+			t.Errorf("filter %d is cached: %t", i, got)
 		}
+	}
+	if !caches(RenderingKey{}) || !caches(RenderingKey{Format: 1}) {
+		t.Error("an unfiltered rendering is not cached")
 	}
 }

@@ -3,7 +3,6 @@ package wire
 import (
 	"crypto/md5"
 	"encoding/hex"
-	"slices"
 	"strconv"
 	"time"
 
@@ -21,28 +20,11 @@ func AppendListV1(dst []byte, key naming.Key, v *naming.View, q Query) []byte {
 		q.Now = time.UnixMilli(0)
 		return appendRest(append(dst, `[]`...), q, false)
 	}
-	clusters := SplitClusters(q.Clusters)
-	unfiltered := len(clusters) == 0 && !q.HealthyOnly
-	cached := v.Rendering(slotHostsV1)
-	protected := false
-	if unfiltered && cached != nil {
-		dst = append(dst, cached...)
-	} else {
-		sel := v.Select(clusters, q.HealthyOnly)
-		protected = sel.Protected
-		begin := len(dst)
-		if protected {
-			dst = appendHosts(dst, key, sel.Instances, true) // Nacos returns copies here, without the 1.x fields
-		} else {
-			dst = appendCoreHosts(dst, key, sel.Instances)
-		}
-		if unfiltered && !protected {
-			v.CacheRendering(slotHostsV1, slices.Clone(dst[begin:]))
-		}
-	}
+	r := hosts(v, formatHostsV1, q)
+	dst = append(dst, r.Bytes...)
 	dst = appendIntField(dst, `,"lastRefTime":`, q.Now.UnixMilli())
 	dst = append(append(dst, `,"checksum":"`...), checksum(v)...)
-	dst = appendBoolField(dst, `","allIPs":false,"reachProtectionThreshold":`, protected)
+	dst = appendBoolField(dst, `","allIPs":false,"reachProtectionThreshold":`, r.Protected)
 	return append(dst, `,"valid":true}`...)
 }
 
@@ -82,8 +64,13 @@ func AppendList142(dst []byte, key naming.Key, v *naming.View, q Query142) []byt
 		dst = append(dst, '"')
 		return append(appendInfo(dst, q.Query), `[]}`...)
 	}
-	dst = append(dst, `{"hosts":`...)
-	dst = append142Hosts(dst, key, v, q)
+	format := formatHosts142Ungrouped
+	if q.Grouped {
+		format = formatHosts142
+	}
+	// 1.4.2 counts disabled instances toward the protect threshold and filters them out afterwards;
+	// 2.0.3 does not count them. Nactor does as 2.0.3, so that all nodes of a cluster agree.
+	dst = append(append(dst, `{"hosts":`...), hosts(v, format, q.Query).Bytes...)
 	dst = append142Name(append(dst, `,"dom":"`...), key, q.Grouped)
 	dst = append(dst, `","name":"`...)
 	dst = appendGrouped(dst, key)
@@ -97,21 +84,7 @@ func AppendList142(dst []byte, key naming.Key, v *naming.View, q Query142) []byt
 	return append(dst, '}')
 }
 
-// append142Hosts appends the hosts that match a query. The unfiltered list is cached.
-func append142Hosts(dst []byte, key naming.Key, v *naming.View, q Query142) []byte {
-	clusters := SplitClusters(q.Clusters)
-	slot := slotHosts142Ungrouped
-	if q.Grouped {
-		slot = slotHosts142
-	}
-	unfiltered := len(clusters) == 0 && !q.HealthyOnly
-	if cached := v.Rendering(slot); unfiltered && cached != nil {
-		return append(dst, cached...)
-	}
-	begin := len(dst)
-	// 1.4.2 counts disabled instances toward the protect threshold and filters them out afterwards;
-	// 2.0.3 does not count them. Nactor does as 2.0.3, so that all nodes of a cluster agree.
-	sel := v.Select(clusters, q.HealthyOnly)
+func append142Hosts(dst []byte, key naming.Key, sel naming.Selection, grouped bool) []byte {
 	dst = append(dst, '[')
 	for i, in := range sel.Instances {
 		if i > 0 {
@@ -129,15 +102,11 @@ func append142Hosts(dst []byte, key naming.Key, v *naming.View, q Query142) []by
 		dst = append(dst, `,"enabled":true,"weight":`...)
 		dst = AppendDouble(dst, in.Weight)
 		dst = appendStringField(dst, `,"clusterName":`, in.Cluster)
-		dst = append142Name(append(dst, `,"serviceName":"`...), key, q.Grouped)
+		dst = append142Name(append(dst, `,"serviceName":"`...), key, grouped)
 		dst = appendBoolField(dst, `","ephemeral":`, in.Ephemeral)
 		dst = append(dst, '}')
 	}
-	dst = append(dst, ']')
-	if unfiltered {
-		v.CacheRendering(slot, slices.Clone(dst[begin:]))
-	}
-	return dst
+	return append(dst, ']')
 }
 
 func append142Name(dst []byte, key naming.Key, grouped bool) []byte {
@@ -151,8 +120,9 @@ func append142Name(dst []byte, key naming.Key, grouped bool) []byte {
 // The value differs from Nacos's, which depends on hash map order, but clients only compare
 // checksums with each other.
 func checksum(v *naming.View) []byte {
-	if cached := v.Rendering(slotChecksum); cached != nil {
-		return cached
+	key := naming.RenderingKey{Format: formatChecksum}
+	if cached, found := v.Rendering(key); found {
+		return cached.Bytes
 	}
 	b := AppendService(nil, v.Key, v, true)
 	for _, in := range v.Instances {
@@ -164,6 +134,6 @@ func checksum(v *naming.View) []byte {
 	}
 	sum := md5.Sum(b)
 	digits := hex.AppendEncode(nil, sum[:])
-	v.CacheRendering(slotChecksum, digits)
+	v.CacheRendering(key, naming.Rendering{Bytes: digits})
 	return digits
 }

@@ -3,7 +3,6 @@ package wire
 import (
 	"slices"
 	"strconv"
-	"sync"
 
 	"nactor/internal/naming"
 )
@@ -18,10 +17,8 @@ func AppendPushData(dst []byte, v *naming.View, q Query) []byte {
 	dst = appendInfo(dst, q)
 	clusters := SplitClusters(q.Clusters)
 	if len(clusters) == 0 {
-		q.HealthyOnly = false
-		var protected bool
-		dst, protected = appendSelected(dst, v, q)
-		return appendRest(dst, q, protected)
+		r := hosts(v, formatHosts, Query{})
+		return appendRest(append(dst, r.Bytes...), q, r.Protected)
 	}
 	sel := v.Select(nil, false)
 	list := slices.DeleteFunc(slices.Clone(sel.Instances), func(in *naming.Instance) bool { return !slices.Contains(clusters, in.Cluster) })
@@ -29,20 +26,18 @@ func AppendPushData(dst []byte, v *naming.View, q Query) []byte {
 	return appendRest(dst, q, sel.Protected)
 }
 
-var pushData = sync.Pool{New: func() any { return new([]byte) }}
-
 // AppendPush appends a push packet. Clients acknowledge it by ref. Some parse ref as a double, so
 // keep it below 2^53.
 func AppendPush(dst []byte, v *naming.View, q Query, ref int64) []byte {
-	buf := pushData.Get().(*[]byte)
+	buf := scratch.Get().(*[]byte)
 	data := AppendPushData((*buf)[:0], v, q)
 	dst = append(dst, `{"type":"dom","data":`...)
 	dst = AppendString(dst, string(data))
 	dst = append(dst, `,"lastRefTime":`...)
 	dst = strconv.AppendInt(dst, ref, 10)
-	if cap(data) <= 1<<20 {
+	if cap(data) <= maxScratch {
 		*buf = data
-		pushData.Put(buf)
+		scratch.Put(buf)
 	}
 	return append(dst, '}')
 }

@@ -93,8 +93,19 @@ func TestList(t *testing.T) {
 	v = view(instance("1.1.1.1", "DEFAULT", true, nil), instance("2.2.2.2", "DEFAULT", false, nil))
 	v.Meta = &naming.ServiceMeta{ProtectThreshold: 0.8}
 	golden(t, "list_protected", AppendList(nil, key, v, q))
-	if v.Rendering(slotHosts) != nil {
-		t.Error("a protected list was cached")
+	golden(t, "list_protected", AppendList(nil, key, v, q)) // from the cache
+}
+
+// A view is encoded once for each selection, however many responses and pushes contain it.
+func TestHostsAreShared(t *testing.T) {
+	v := view(instance("1.1.1.1", "a", true, nil), instance("2.2.2.2", "b", true, nil))
+	first := func(q Query) *byte {
+		_, shared, _ := AppendServiceInfo(nil, key, v, q)
+		return &shared[0]
+	}
+	all, one := first(Query{HealthyOnly: true}), first(Query{Clusters: "a"})
+	if first(Query{}) != all || first(Query{Clusters: "a,b"}) != all || first(Query{Clusters: "a"}) != one || one == all {
+		t.Error("equal selections were encoded separately, or different ones share an encoding")
 	}
 }
 

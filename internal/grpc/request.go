@@ -1,11 +1,8 @@
 package grpc
 
 import (
-	"encoding/json"
 	"fmt"
 	"strings"
-
-	"google.golang.org/protobuf/types/known/anypb"
 
 	"nactor/internal/grpc/grpcpb"
 	"nactor/internal/naming"
@@ -24,9 +21,6 @@ const (
 
 	codeTooManyPatterns = 50310
 	codeTooManyMatches  = 50311
-
-	resultOK   = 200
-	resultFail = 500
 )
 
 // Message types.
@@ -67,29 +61,6 @@ const (
 	typeConfigWatchResponse   = "ConfigFuzzyWatchResponse"
 	typeServiceWatchResponse  = "NamingFuzzyWatchResponse"
 )
-
-// response is the union of all response types. Some clients check success, others resultCode.
-type response struct {
-	ResultCode int    `json:"resultCode"`
-	ErrorCode  int    `json:"errorCode"`
-	Message    string `json:"message,omitempty"`
-	RequestID  string `json:"requestId,omitempty"`
-	Success    bool   `json:"success"`
-
-	ConnectionID string          `json:"connectionId,omitempty"`              // ServerCheckResponse
-	Negotiates   bool            `json:"supportAbilityNegotiation,omitempty"` // ServerCheckResponse
-	Type         string          `json:"type,omitempty"`                      // InstanceResponse, BatchInstanceResponse
-	ServiceInfo  json.RawMessage `json:"serviceInfo,omitempty"`               // QueryServiceResponse, SubscribeServiceResponse
-	*serviceListFields
-	*configQueryFields
-	*configListenFields
-}
-
-// serviceListFields are the fields specific to a ServiceListResponse.
-type serviceListFields struct {
-	Count        int      `json:"count"`
-	ServiceNames []string `json:"serviceNames"`
-}
 
 // request is the union of all request types. Unknown fields are ignored, as in Nacos.
 type request struct {
@@ -184,29 +155,4 @@ func decode(p *grpcpb.Payload, into any) error {
 		return fmt.Errorf("decode %s: %w", p.GetMetadata().GetType(), err)
 	}
 	return nil
-}
-
-// newPayload wraps a JSON body in a payload of the given message type.
-func newPayload(kind string, body []byte) *grpcpb.Payload {
-	return &grpcpb.Payload{Metadata: &grpcpb.Metadata{Type: kind}, Body: &anypb.Any{Value: body}}
-}
-
-// reply encodes a response as a payload.
-func reply(kind string, resp response) *grpcpb.Payload {
-	if resp.Success = resp.ErrorCode == 0; resp.Success {
-		resp.ResultCode = resultOK
-	} else {
-		resp.ResultCode = resultFail
-	}
-	body, err := json.Marshal(resp)
-	if err != nil {
-		// This can only happen if ServiceInfo is invalid JSON.
-		return errorReply(resp.RequestID, codeServerError, "cannot encode the response: "+err.Error())
-	}
-	return newPayload(kind, body)
-}
-
-// errorReply returns an ErrorResponse.
-func errorReply(requestID string, code int, message string) *grpcpb.Payload {
-	return reply(typeError, response{ErrorCode: code, Message: message, RequestID: requestID})
 }
