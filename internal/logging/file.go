@@ -27,7 +27,7 @@ type file struct {
 	mode   fs.FileMode // last seen; a new file inherits it
 }
 
-// Write appends a line. If the file cannot be opened, the line goes to stderr.
+// Write appends lines. If the file cannot be opened, they go to stderr.
 func (w *file) Write(line []byte) (int, error) {
 	w.mu.Lock()
 	defer w.mu.Unlock()

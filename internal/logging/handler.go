@@ -12,18 +12,12 @@ import (
 	"unicode/utf8"
 )
 
-// Handler is a [slog.Handler] that writes lines for operators. Each record is one Write.
+// Handler is a [slog.Handler] that writes lines for operators. Each Write has whole lines.
 type Handler struct {
 	level  slog.Leveler
 	out    *output
 	attrs  []byte // already rendered
 	prefix string // of attribute keys, from groups
-}
-
-// output is shared by a handler and all handlers derived from it.
-type output struct {
-	mu sync.Mutex
-	w  io.Writer
 }
 
 // NewHandler returns a handler that writes records of level and above to w.
@@ -54,10 +48,7 @@ func (h *Handler) Handle(_ context.Context, r slog.Record) error {
 	})
 	b = append(b, '\n')
 	*buf = b
-	h.out.mu.Lock()
-	defer h.out.mu.Unlock()
-	_, err := h.out.w.Write(b)
-	return err
+	return h.out.write(b)
 }
 
 // WithAttrs implements [slog.Handler].

@@ -76,7 +76,9 @@ func Open(dir string, o Options) (*Logs, error) {
 		level := &slog.LevelVar{}
 		level.Set(f.level)
 		l.levels[f.name] = level
-		*f.logger = slog.New(NewHandler(w, level))
+		h := NewHandler(w, level)
+		h.out.yield = f.name == auditLog
+		*f.logger = slog.New(h)
 	}
 	l.refresher.Go(func() { l.refresh(ctx) })
 	return l, nil

@@ -17,11 +17,18 @@ func capacityKey(s configs.Scope) []byte {
 	return []byte(capacityPrefix + s.Group + "\x00" + s.Namespace)
 }
 
-func readCapacity(settings *bbolt.Bucket, s configs.Scope) (limits configs.Capacity, err error) {
+func readCapacity(settings *bbolt.Bucket, s configs.Scope) (configs.Capacity, error) {
 	key := capacityKey(s)
-	if v := settings.Get(key); v != nil {
-		err = decode(file.BucketSettings, key, v, &limits)
+	return decodeCapacity(key, settings.Get(key))
+}
+
+// decodeCapacity returns no limits if value is nil.
+func decodeCapacity(key, value []byte) (configs.Capacity, error) {
+	if value == nil {
+		return configs.Capacity{}, nil
 	}
+	var limits configs.Capacity
+	err := decode(file.BucketSettings, key, value, &limits)
 	return limits, err
 }
 

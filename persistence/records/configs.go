@@ -265,12 +265,18 @@ const maxBatchContent = 5 << 20
 // to be written afterwards.
 func (c *ConfigStore) compute(tx *bbolt.Tx, names []configs.Name, compute func([]*configs.Config) (configs.Changes, error)) (b, rest file.Batch, err error) {
 	settings := tx.Bucket(file.BucketSettings)
+	expect := func(key []byte) (value []byte) {
+		value = settings.Get(key)
+		b.Expects = append(b.Expects, file.ExpectationOf(file.BucketSettings, key, value))
+		return value
+	}
+	b.Expects = make([]file.Expect, 0, 2*len(names)+2)
 	current := make([]*configs.Config, len(names))
 	size := 0
 	for i, n := range names {
 		key := configKey(n)
-		value := settings.Get(key)
-		b.Expects = append(b.Expects, file.ExpectationOf(file.BucketSettings, key, value), file.Expectation(tx, file.BucketSettings, configRevision(n.Key)))
+		value := expect(key)
+		expect(configRevision(n.Key))
 		if current[i], err = decodeConfig(n, key, value); err != nil {
 			return b, rest, err
 		}
@@ -286,10 +292,10 @@ func (c *ConfigStore) compute(tx *bbolt.Tx, names []configs.Name, compute func([
 		return b, rest, err
 	}
 	for scope, assumed := range changes.Limits {
-		if stored, err := readCapacity(settings, scope); err != nil || stored != assumed {
+		key := capacityKey(scope)
+		if stored, err := decodeCapacity(key, expect(key)); err != nil || stored != assumed {
 			return b, rest, cmp.Or(err, configs.ErrLimitsChanged)
 		}
-		b.Expects = append(b.Expects, file.Expectation(tx, file.BucketSettings, capacityKey(scope)))
 	}
 	if rest.Changes, err = c.plan(settings, configs.Changes{History: splitHistory(&changes)}); err != nil {
 		return b, rest, err

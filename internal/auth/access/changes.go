@@ -1,6 +1,8 @@
 package access
 
 import (
+	"context"
+	"log/slog"
 	"net/netip"
 	"slices"
 	"sync"
@@ -30,7 +32,8 @@ type changeLog struct {
 // AuditChange writes a change to the audit log. It sets the time.
 func (c *Control) AuditChange(x Change) {
 	x.Time = c.cfg.Now()
-	c.cfg.Audit.Info("change", "user", x.User, "from", x.From, "what", x.What, "status", x.Status)
+	c.cfg.Audit.LogAttrs(context.Background(), slog.LevelInfo, "change",
+		slog.String("user", x.User), slog.String("from", x.From.String()), slog.String("what", x.What), slog.Int("status", x.Status))
 	c.changes.mu.Lock()
 	defer c.changes.mu.Unlock()
 	c.changes.recent = append(c.changes.recent[max(0, len(c.changes.recent)-MaxChanges+1):], x)

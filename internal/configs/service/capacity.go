@@ -3,6 +3,8 @@ package service
 import (
 	"context"
 	"errors"
+	"maps"
+	"slices"
 
 	"nactor/internal/configs"
 	"nactor/internal/naming"
@@ -58,10 +60,7 @@ const headroom = 1000
 // serializes its additions. Concurrent additions on different nodes may still each exceed the
 // limit.
 func (s *Service) admit(ctx context.Context, list []*configs.Publish, publish func(limits map[configs.Scope]configs.Capacity) error) error {
-	limits, err := s.limits(list)
-	if err != nil {
-		return err
-	}
+	limits := s.assumedLimits(list)
 	if s.checkLimits(list, limits, headroom) == nil {
 		if err := publish(limits); !errors.Is(err, configs.ErrLimitsChanged) {
 			return err
@@ -72,8 +71,16 @@ func (s *Service) admit(ctx context.Context, list []*configs.Publish, publish fu
 	}
 	s.addMu.Lock()
 	defer s.addMu.Unlock()
-	if limits, err = s.limits(list); err != nil {
+	limits, err := s.cfg.Store.Capacity(slices.Collect(maps.Keys(limits))...)
+	if err != nil {
 		return err
+	}
+	for scope, l := range limits {
+		if l == (configs.Capacity{}) {
+			s.knownLimits.Delete(scope)
+		} else {
+			s.knownLimits.Store(scope, l)
+		}
 	}
 	if err := s.checkLimits(list, limits, 0); err != nil {
 		return err
@@ -81,18 +88,23 @@ func (s *Service) admit(ctx context.Context, list []*configs.Publish, publish fu
 	return publish(nil) // the limits were current during this request
 }
 
-// limits returns the capacities that apply to a list; nil if the server ignores them.
-func (s *Service) limits(list []*configs.Publish) (map[configs.Scope]configs.Capacity, error) {
+// assumedLimits returns the capacities that apply to a list, as last read from the store; nil if
+// the server ignores them.
+func (s *Service) assumedLimits(list []*configs.Publish) map[configs.Scope]configs.Capacity {
 	if s.cfg.Unlimited {
-		return nil, nil
+		return nil
 	}
-	var scopes []configs.Scope
+	limits := map[configs.Scope]configs.Capacity{}
 	for _, p := range list {
-		if p.Variant == configs.Main {
-			scopes = append(scopes, configs.Scope{}, configs.ScopeOf(p.Key))
+		if p.Variant != configs.Main {
+			continue
+		}
+		for _, scope := range [...]configs.Scope{{}, configs.ScopeOf(p.Key)} {
+			known, _ := s.knownLimits.Load(scope)
+			limits[scope], _ = known.(configs.Capacity)
 		}
 	}
-	return s.cfg.Store.Capacity(scopes...)
+	return limits
 }
 
 // checkLimits returns an error if list is over a size limit, or would leave a scope with less free

@@ -58,7 +58,8 @@ type Service struct {
 
 	reads, publications atomic.Int64
 
-	addMu sync.Mutex // serializes additions to a scope that is nearly full
+	addMu       sync.Mutex // serializes additions to a scope that is nearly full
+	knownLimits sync.Map   // configs.Scope to configs.Capacity, for the scopes that have limits; may be stale
 }
 
 // New loads all summaries from the store. [Service.Run] must run for as long as the service is
@@ -98,12 +99,16 @@ type dirtySet struct {
 // mark marks keys as dirty. No keys means all keys.
 func (c *dirtySet) mark(keys []configs.Key) {
 	c.mu.Lock()
+	c.all = c.all || len(keys) == 0
+	reload := c.all
 	for _, k := range keys {
 		c.keys[k] = true
+		reload = reload || c.writing[k] == 0 // otherwise the writer reloads it, or end wakes Run
 	}
-	c.all = c.all || len(keys) == 0
 	c.mu.Unlock()
-	c.wake.Send()
+	if reload {
+		c.wake.Send()
+	}
 }
 
 // begin records the start of a local write to a key.

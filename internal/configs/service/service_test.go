@@ -284,6 +284,12 @@ func TestLimits(t *testing.T) {
 	if err := unlimited.Publish(t.Context(), long); err != nil {
 		t.Error(err)
 	}
+	if err := unlimited.SetCapacity(t.Context(), configs.Scope{Group: key.Group}, configs.Capacity{}); err != nil {
+		t.Fatal(err)
+	}
+	if err := limited.Publish(t.Context(), long); err != nil {
+		t.Errorf("after another node removed the limit: %v", err)
+	}
 }
 
 // Concurrent writers cannot exceed a quota, and updates do not count as additions.
