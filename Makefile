@@ -111,7 +111,7 @@ screenshots: ## save screenshots of all console pages and the main dialogs to ta
 	go test -count=1 -short ./test/console -args -screenshots "$(CURDIR)/target/screenshots"
 
 .PHONY: bench
-bench: build ## benchmark a server on this machine against a bare HTTP handler
+bench: build ## benchmark a server over HTTP and gRPC against bare servers
 	target/nactor-bench
 
 .PHONY: bench-cluster
@@ -121,6 +121,11 @@ bench-cluster: build ## benchmark the overhead of forwarding and double write in
 .PHONY: bench-connections
 bench-connections: build ## benchmark resource use and push latency with 5,000 2.x clients
 	target/nactor-bench connections
+
+.PHONY: bench-fanout
+bench-fanout: build ## benchmark one change to 5,000 2.x clients, and 10,000 that reconnect at once
+	target/nactor-bench fanout
+	target/nactor-bench reconnect
 
 .PHONY: bench-configs
 bench-configs: build ## benchmark 10,000 configs, and notification latency with 5,000 listeners

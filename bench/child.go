@@ -22,16 +22,6 @@ type child struct {
 	done chan error
 }
 
-// freePort returns a loopback TCP port that is currently unused.
-func freePort() (int, error) {
-	ln, err := net.Listen("tcp", "127.0.0.1:0")
-	if err != nil {
-		return 0, fmt.Errorf("find a free port: %w", err)
-	}
-	defer ln.Close()
-	return ln.Addr().(*net.TCPAddr).Port, nil
-}
-
 func startChild(addr, program string, args ...string) (*child, error) {
 	c := &child{cmd: exec.Command(program, args...), addr: addr, done: make(chan error, 1)}
 	c.cmd.Stdout, c.cmd.Stderr = &c.out, &c.out
@@ -118,35 +108,49 @@ func cpuTime(pid int) time.Duration {
 	return time.Duration(user+system) * 10 * time.Millisecond
 }
 
-func startBare(ctx context.Context, size int) (*child, error) {
-	port, err := freePort()
-	if err != nil {
-		return nil, err
-	}
-	addr := fmt.Sprintf("127.0.0.1:%d", port)
+// startBare starts a bare server for the given number of connections. Its address is the HTTP
+// one, as a real server's is.
+func startBare(ctx context.Context, p protocol, size, connections int) (*child, error) {
 	self, err := os.Executable()
 	if err != nil {
 		return nil, fmt.Errorf("find this executable: %w", err)
 	}
-	c, err := startChild(addr, self, "bare", "--listen", addr, "--size", fmt.Sprint(size))
+	addr := newAddress()
+	to, err := p.address(addr)
 	if err != nil {
 		return nil, err
 	}
-	if err := c.awaitReady(ctx); err != nil {
-		c.stop()
+	args := []string{"bare", "--listen", to.String(), "--size", fmt.Sprint(size)}
+	if _, ok := p.(overGRPC); ok {
+		args = append(args, "--grpc-workers", fmt.Sprint(4*connections)) // each connection's stream occupies one
+	}
+	c, err := startChild(addr, self, args...)
+	if err != nil {
 		return nil, err
+	}
+	err = await(ctx, func() error {
+		conn, err := net.Dial("tcp", to.String())
+		if err == nil {
+			conn.Close()
+		}
+		return err
+	})
+	if err != nil {
+		c.kill()
+		return nil, fmt.Errorf("start a bare server: %w\n%s", err, &c.out)
 	}
 	return c, nil
 }
 
-func startServer(ctx context.Context, home string) (*child, error) {
-	port, err := freePort()
-	if err != nil {
-		return nil, err
+// startServer starts a standalone server and waits until it is ready.
+func startServer(ctx context.Context, home string, args ...string) (*child, error) {
+	if err := os.MkdirAll(home, 0o755); err != nil {
+		return nil, fmt.Errorf("create a home directory for the server: %w", err)
 	}
-	addr := fmt.Sprintf("127.0.0.1:%d", port)
-	c, err := startChild(addr, serverBinary, "server", "-m", "standalone", "--home", home,
-		"--set", "server.address=127.0.0.1", "--set", fmt.Sprintf("server.port=%d", port))
+	addr := newAddress()
+	host, port, _ := strings.Cut(addr, ":")
+	c, err := startChild(addr, serverBinary, append([]string{"server", "-m", "standalone", "--home", home,
+		"--set", "server.address=" + host, "--set", "server.port=" + port}, args...)...)
 	if err != nil {
 		return nil, err
 	}

@@ -67,7 +67,7 @@ func RunCluster(ctx context.Context, o Options, out, progress io.Writer) error {
 		if err := g.awaitV2(ctx, g == double); err != nil {
 			return err
 		}
-		if err := t.registerAll(ctx, g.members[0].addr); err != nil {
+		if err := t.registerAll(ctx, g.target()); err != nil {
 			return err
 		}
 	}
@@ -138,18 +138,15 @@ const comparisonRow = "%-46s %10s %10s %7s %9s %9s\n"
 // first's and the CPU time per request, summed over all nodes.
 func (t *runner) compareLoads(ctx context.Context, name string, sides ...variant) error {
 	scores := make([]score, len(sides))
-	for i := range scores {
-		scores[i].total.Latency = histogram()
-	}
 	for range t.Rounds {
 		for i, s := range sides {
-			before := s.cpuTime()
+			before := s.target().cpuTime()
 			o, err := Load{Addr: s.members[0].addr, Connections: t.Connections, Time: t.Time, Request: s.request}.Run(ctx)
 			if err != nil {
 				return err
 			}
 			t.count(o)
-			scores[i].add(o, s.cpuTime()-before, nil)
+			scores[i].add(o, s.target().cpuTime()-before)
 		}
 	}
 	first, second := scores[0], scores[1]

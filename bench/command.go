@@ -28,6 +28,10 @@ type Options struct {
 	Time        time.Duration // duration of each measurement
 	Persistent  bool
 	Only        string // measure only requests whose name contains this
+	Pause       bool   // pause the servers that are not being measured, if there are several
+	Cluster     bool   // start a cluster instead of a standalone server
+	Auth        bool   // also start a server with authentication on
+	JSON        string // file for the results
 }
 
 // Command returns the root command of nactor-bench.
@@ -35,11 +39,12 @@ func Command() *cobra.Command {
 	o := Options{}
 	c := &cobra.Command{
 		Use:   "nactor-bench",
-		Short: "Benchmark registrations, heartbeats and queries against a bare HTTP handler",
-		Long: "Registers services × instances, then sends client requests alternately to the server and to a bare fasthttp handler\n" +
-			"with the same response size. Prints the throughput relative to that handler and the CPU time per request.\n" +
-			"Without --server it starts a standalone server in a temporary directory. Several servers, including Nacos, can be\n" +
-			"compared in one run:\n\n" +
+		Short: "Benchmark naming and config requests over HTTP and gRPC",
+		Long: "Registers services × instances, then sends client requests in turns to the server and to a bare fasthttp or grpc-go\n" +
+			"server with the same response size. Prints the peak rate, its ratio to the bare server's, the CPU time per request,\n" +
+			"and the latency at half of the peak rate. Without --server it starts a standalone server in a temporary directory.\n" +
+			"Several servers, including Nacos, can be compared in one run. Each one with a --pid is then paused (SIGSTOP) while\n" +
+			"another is measured:\n\n" +
 			"  nactor-bench --server new=127.0.0.1:8848 --pid 4711 --server old=127.0.0.1:8858 --pid 4712\n\n" +
 			"Load is sent only to the given servers, and stops when the rounds are done.",
 		SilenceUsage: true,
@@ -63,13 +68,17 @@ func Command() *cobra.Command {
 	f.DurationVar(&o.Time, "time", time.Second, "duration of each measurement")
 	f.BoolVar(&o.Persistent, "persistent", false, "register persistent instances (no heartbeats)")
 	f.StringVar(&o.Only, "only", "", "measure only requests whose name contains this `text`, such as heartbeat")
-	c.AddCommand(bareCommand(), clusterCommand(), connectionsCommand(), configsCommand(), upgradeCommand())
+	f.BoolVar(&o.Pause, "pause", true, "when comparing servers, pause those that are not being measured; turn it off for cluster nodes")
+	f.BoolVar(&o.Cluster, "cluster", false, "start a three-node cluster instead of a standalone server, and spread the load over its nodes")
+	f.BoolVar(&o.Auth, "auth", false, "also measure a temporary server with authentication on")
+	f.StringVar(&o.JSON, "json", "", "write the results to this `file`, for nactor-bench chart")
+	c.AddCommand(bareCommand(), chartCommand(), fanOutCommand(), reconnectCommand(), clusterCommand(), connectionsCommand(), configsCommand(), upgradeCommand())
 	return c
 }
 
 func bareCommand() *cobra.Command {
 	var listen string
-	var size int
+	var size, grpcWorkers int
 	c := &cobra.Command{
 		Use: "bare", Short: "Serve the bare handler that is the benchmark's baseline", Hidden: true, Args: cobra.NoArgs,
 		RunE: func(*cobra.Command, []string) error {
@@ -77,11 +86,15 @@ func bareCommand() *cobra.Command {
 			if err != nil {
 				return fmt.Errorf("listen: %w", err)
 			}
+			if grpcWorkers > 0 {
+				return serveBareGRPC(ln, size, grpcWorkers)
+			}
 			return ServeBare(ln, size)
 		},
 	}
 	c.Flags().StringVar(&listen, "listen", "127.0.0.1:0", "address")
 	c.Flags().IntVar(&size, "size", 2, "response size in bytes")
+	c.Flags().IntVar(&grpcWorkers, "grpc-workers", 0, "serve gRPC instead of HTTP, with this many workers")
 	return c
 }
 
@@ -94,48 +107,58 @@ func progressOf(cmd *cobra.Command) io.Writer {
 	return io.Discard
 }
 
-// Run runs the HTTP benchmark, writing results to out and progress to progress. It returns an error
+// Run runs the main benchmark, writing results to out and progress to progress. It returns an error
 // if the setup or any request fails.
 func Run(ctx context.Context, o Options, out, progress io.Writer) (err error) {
 	if o.Services < 1 || o.Instances < 1 || o.Connections < 1 || o.Rounds < 1 || o.Time <= 0 {
 		return errors.New("services, instances, connections, rounds and time must be positive")
 	}
+	if o.Cluster && (o.Auth || len(o.Servers) > 0) {
+		return errors.New("--cluster cannot be combined with --server or --auth, because a cluster cannot be paused: measure it in a run of its own")
+	}
 	servers, err := o.servers()
 	if err != nil {
 		return err
 	}
-	t := runner{Options: o, out: out, progress: progress,
+	t := runner{Options: o, servers: servers, out: out, progress: progress,
 		fleet: Fleet{Services: o.Services, Instances: o.Instances, Prefix: fmt.Sprintf("bench-%d", time.Now().UnixMilli()), Persistent: o.Persistent, LongTTL: true}}
 	scenarios := t.scenarios()
 	if len(scenarios) == 0 {
 		return fmt.Errorf("no request name contains %q: run without --only to see the names", o.Only)
 	}
-	if len(servers) == 0 {
-		home, err := os.MkdirTemp("", "nactor-bench-")
-		if err != nil {
-			return fmt.Errorf("create a home directory for the server: %w", err)
-		}
-		defer os.RemoveAll(home)
-		begin := time.Now()
-		server, err := startServer(ctx, home)
-		if err != nil {
+	home, err := os.MkdirTemp("", "nactor-bench-")
+	if err != nil {
+		return fmt.Errorf("create home directories for the servers: %w", err)
+	}
+	defer os.RemoveAll(home)
+	stop, err := t.startTargets(ctx, home)
+	defer stop()
+	if err != nil {
+		return err
+	}
+	for _, s := range t.servers {
+		if err := t.setPaused(s, true); err != nil {
 			return err
 		}
-		defer server.stop()
-		servers = []target{{name: "server", addr: server.addr, pid: server.cmd.Process.Pid, home: home}}
-		fmt.Fprintf(out, "temporary server: ready after %v, %d MiB resident\n", time.Since(begin).Round(time.Millisecond), residentMemory(servers[0].pid)>>20)
+		defer t.setPaused(s, false)
 	}
-	t.servers = servers
-	for _, s := range servers {
-		err := t.registerAll(ctx, s.addr)
-		if err == nil {
-			err = t.publishAll(ctx, s.addr)
-		}
+	return t.run(ctx, scenarios)
+}
+
+// run populates the servers, measures the scenarios and reports the results.
+func (t *runner) run(ctx context.Context, scenarios []scenario) error {
+	all := results{Machine: machine(), Services: t.Services, Instances: t.Instances, Connections: t.Connections, Rounds: t.Rounds, Memory: map[string]int64{}}
+	for _, s := range t.servers {
+		err := t.whileRunning(s, func() error {
+			memory, err := t.populate(ctx, s)
+			if err == nil && memory > 0 {
+				all.Memory[s.name] = memory >> 20
+				fmt.Fprintf(t.out, "%s holds %d instances in %d MiB resident\n", s.name, t.fleet.Size(), memory>>20)
+			}
+			return err
+		})
 		if err != nil {
 			return fmt.Errorf("populate %s: %w", s.name, err)
-		}
-		if s.pid != 0 {
-			fmt.Fprintf(out, "%s holds %d instances in %d MiB resident\n", s.name, t.fleet.Size(), residentMemory(s.pid)>>20)
 		}
 	}
 	t.printHeader()
@@ -147,9 +170,15 @@ func Run(ctx context.Context, o Options, out, progress io.Writer) (err error) {
 		}
 		t.printScores(c, list)
 		scores = append(scores, list)
+		all.add(c, t.servers, list)
 	}
-	if len(servers) > 1 {
+	if len(t.servers) > 1 {
 		if err := t.printSummary(scenarios, scores); err != nil {
+			return err
+		}
+	}
+	if t.JSON != "" {
+		if err := all.write(t.JSON); err != nil {
 			return err
 		}
 	}

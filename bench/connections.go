@@ -118,7 +118,7 @@ func (b *connectionsBench) node(i int) (http, grpc string) {
 	http = b.cluster.members[i].addr
 	host, port, _ := net.SplitHostPort(http)
 	n, _ := strconv.Atoi(port)
-	return http, net.JoinHostPort(host, strconv.Itoa(n+1000))
+	return http, net.JoinHostPort(host, strconv.Itoa(n+grpcPortOffset))
 }
 
 func (b *connectionsBench) run(ctx context.Context) error {
@@ -134,7 +134,7 @@ func (b *connectionsBench) run(ctx context.Context) error {
 	if err != nil {
 		return err
 	}
-	bare, err := startBare(ctx, 2)
+	bare, err := startBare(ctx, overHTTP{}, 2, 1)
 	if err != nil {
 		return err
 	}

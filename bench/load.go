@@ -36,6 +36,7 @@ type Outcome struct {
 	Requests, Errors int64
 	FirstError       error
 	Elapsed          time.Duration
+	ResponseSize     int                     // of the last response; only a generator sets it
 	Latency          *hdrhistogram.Histogram // in microseconds
 }
 

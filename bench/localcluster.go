@@ -38,17 +38,21 @@ type member struct {
 // finds its ports free.
 const nodePort = 21848
 
-// clusterCount counts this process's clusters, to give each its own addresses.
-var clusterCount atomic.Int64
+var addressCount atomic.Int64
 
-// newLocalCluster prepares a cluster without starting it. Its loopback addresses are derived from
-// the process ID and the cluster's number.
+// newAddress returns an address for a server on an unused loopback IP, which is derived from the
+// process ID.
+func newAddress() string {
+	pid := os.Getpid()
+	return fmt.Sprintf("127.%d.%d.%d:%d", 32|pid>>8&31, pid&255, addressCount.Add(1), nodePort)
+}
+
+// newLocalCluster prepares a cluster without starting it.
 func newLocalCluster(name, home string, args ...string) (*localCluster, error) {
 	g := &localCluster{name: name, args: args}
-	pid, block := os.Getpid(), int(clusterCount.Add(1)-1)*clusterSize
 	addrs := make([]string, clusterSize)
 	for i := range addrs {
-		addrs[i] = fmt.Sprintf("127.%d.%d.%d:%d", 32|pid>>8&31, pid&255, block+i+1, nodePort)
+		addrs[i] = newAddress()
 	}
 	for i, addr := range addrs {
 		m := &member{addr: addr, home: filepath.Join(home, strings.ReplaceAll(name, " ", "-"), fmt.Sprint(i+1)), memberList: strings.Join(addrs, ",")}
@@ -56,6 +60,22 @@ func newLocalCluster(name, home string, args ...string) (*localCluster, error) {
 			return nil, fmt.Errorf("create a home directory for node %d: %w", i+1, err)
 		}
 		g.members = append(g.members, m)
+	}
+	return g, nil
+}
+
+// startCluster starts a cluster that never had double write, and waits until it serves 2.x clients.
+func startCluster(ctx context.Context, home string) (*localCluster, error) {
+	g, err := newLocalCluster("cluster", home, without1X...)
+	if err != nil {
+		return nil, err
+	}
+	if err = g.start(ctx); err == nil {
+		err = g.awaitV2(ctx, false)
+	}
+	if err != nil {
+		g.killAll()
+		return nil, err
 	}
 	return g, nil
 }
@@ -98,12 +118,15 @@ func (m *member) replace(ctx context.Context, args []string) error {
 	return m.awaitReady(ctx)
 }
 
-// cpuTime returns the total CPU time of all nodes.
-func (g *localCluster) cpuTime() (sum time.Duration) {
+// target returns the running nodes.
+func (g *localCluster) target() target {
+	s := target{name: g.name}
 	for _, m := range g.members {
-		sum += cpuTime(m.cmd.Process.Pid)
+		if m.child != nil {
+			s.addrs, s.pids = append(s.addrs, m.addr), append(s.pids, m.cmd.Process.Pid)
+		}
 	}
-	return sum
+	return s
 }
 
 // killAll kills all nodes.
@@ -176,6 +199,10 @@ func get(ctx context.Context, addr, path string) ([]byte, error) {
 	if err != nil {
 		return nil, err
 	}
+	return fetch(req)
+}
+
+func fetch(req *http.Request) ([]byte, error) {
 	resp, err := http.DefaultClient.Do(req)
 	if err != nil {
 		return nil, err
@@ -183,10 +210,10 @@ func get(ctx context.Context, addr, path string) ([]byte, error) {
 	defer resp.Body.Close()
 	body, err := io.ReadAll(resp.Body)
 	if err != nil {
-		return nil, fmt.Errorf("GET %s: %w", req.URL, err)
+		return nil, fmt.Errorf("%s %s: %w", req.Method, req.URL, err)
 	}
 	if resp.StatusCode != http.StatusOK {
-		return nil, fmt.Errorf("GET %s: status %d: %.300s", req.URL, resp.StatusCode, body)
+		return nil, fmt.Errorf("%s %s: status %d: %.300s", req.Method, req.URL, resp.StatusCode, body)
 	}
 	return body, nil
 }

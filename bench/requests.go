@@ -73,11 +73,17 @@ func (f Fleet) List(i int) []byte {
 	return fmt.Appendf(nil, "GET /nacos/v1/ns/instance/list?namespaceId=public&serviceName=DEFAULT_GROUP@@%s&clusters=&udpPort=0&healthyOnly=false&clientIP=127.0.0.1%s\r\n", f.Name(i%f.Services), commonHeaders)
 }
 
-// prebuilt builds the first n requests in advance, so that the generator spends its time sending.
-func prebuilt(n int, request func(int) []byte) func(int) []byte {
+// build builds the first n requests in advance, so that the generator spends its time sending.
+func build(n int, request func(int) []byte) [][]byte {
 	requests := make([][]byte, n)
 	for i := range requests {
 		requests[i] = request(i)
 	}
+	return requests
+}
+
+// prebuilt is like [build], and cycles through the requests.
+func prebuilt(n int, request func(int) []byte) func(int) []byte {
+	requests := build(n, request)
 	return func(i int) []byte { return requests[i%n] }
 }

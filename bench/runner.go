@@ -1,7 +1,6 @@
 package bench
 
 import (
-	"bytes"
 	"context"
 	"fmt"
 	"io"
@@ -12,20 +11,18 @@ import (
 // runner runs the scenarios of one benchmark and prints the results.
 type runner struct {
 	Options
-	servers       []target // empty if the benchmark starts its own clusters
+	servers       []target
 	fleet         Fleet
 	out, progress io.Writer
+	stamps        int
 	failed        int64
 	firstErr      error
 }
 
-// maxPrebuilt limits how many requests are built before a measurement.
-const maxPrebuilt = 20_000
-
 // registerAll registers the whole fleet on a server.
-func (t *runner) registerAll(ctx context.Context, addr string) error {
+func (t *runner) registerAll(ctx context.Context, s target) error {
 	o, err := Load{
-		Addr: addr, Connections: t.Connections, Count: t.fleet.Size(), Request: t.fleet.Register,
+		Addr: s.addrs[0], Connections: t.Connections, Count: t.fleet.Size(), Request: s.authorized(overHTTP{}, t.fleet.Register),
 		Progress: func(done int64, elapsed time.Duration) {
 			fmt.Fprintf(t.progress, "\rregistered %d of %d, %.0f/s ", done, t.fleet.Size(), float64(done)/elapsed.Seconds())
 		},
@@ -42,11 +39,17 @@ func (t *runner) registerAll(ctx context.Context, addr string) error {
 	return nil
 }
 
-// publishAll publishes the benchmark's configs.
-func (t *runner) publishAll(ctx context.Context, addr string) error {
-	o, err := Load{Addr: addr, Connections: t.Connections, Count: configsPublished, Request: t.publish}.Run(ctx)
+// populate registers the fleet and publishes the configs, and returns the server's memory use.
+func (t *runner) populate(ctx context.Context, s target) (memory int64, err error) {
+	if err := t.registerAll(ctx, s); err != nil {
+		return 0, err
+	}
+	publish := s.authorized(overHTTP{}, func(i int) []byte { return publishRequest(t.config(i), configContent(i)) })
+	o, err := Load{Addr: s.addrs[0], Connections: min(t.Connections, workers), Count: configsPublished, Request: publish}.Run(ctx)
 	t.count(o)
-	return err
+	memory = s.memory()
+	s.awaitIdle(ctx, 5*time.Second) // Nacos makes configs and instances visible asynchronously
+	return memory, err
 }
 
 func (t *runner) count(o Outcome) {
@@ -56,31 +59,118 @@ func (t *runner) count(o Outcome) {
 	}
 }
 
-// roundMarker is the placeholder for the round number in requests that must create something new.
-const roundMarker = "turn000"
-
-// stampRound overwrites the round number in requests in place.
-func stampRound(requests [][]byte, round int) {
-	for _, r := range requests {
-		for rest := r; ; {
-			i := bytes.Index(rest, []byte(roundMarker[:4]))
-			if i < 0 {
-				break
-			}
-			copy(rest[i:], fmt.Sprintf("turn%03d", round+1))
-			rest = rest[i+len(roundMarker):]
+// setPaused pauses or resumes a server, if several are compared. Some servers keep using CPU after
+// their load ends, which would slow down the others.
+func (t *runner) setPaused(s target, paused bool) error {
+	if !t.Pause || len(t.servers) < 2 {
+		return nil
+	}
+	for _, pid := range s.pids {
+		if err := setPaused(pid, paused); err != nil {
+			return fmt.Errorf("pause or resume %s (pid %d): %w; correct --pid, or pass --pause=false", s.name, pid, err)
 		}
 	}
+	return nil
 }
 
-// formatQuartiles formats the median with the lower and upper quartiles.
-func formatQuartiles(v []float64, digits int) string {
-	v = slices.Sorted(slices.Values(v))
-	return fmt.Sprintf("%.*f (%.*f–%.*f)", digits, median(v), digits, v[(len(v)-1)/4], digits, v[len(v)-1-(len(v)-1)/4])
+// whileRunning resumes a server for the duration of f.
+func (t *runner) whileRunning(s target, f func() error) error {
+	if err := t.setPaused(s, false); err != nil {
+		return err
+	}
+	return firstError(f(), t.setPaused(s, true))
 }
 
-// median returns the middle value, or the mean of the two middle values.
-func median(v []float64) float64 {
-	v = slices.Sorted(slices.Values(v))
-	return (v[(len(v)-1)/2] + v[len(v)/2]) / 2
+// compare runs a scenario. It returns the servers' scores followed by the bare server's.
+func (t *runner) compare(ctx context.Context, c scenario) ([]score, error) {
+	bare, err := startBare(ctx, c.protocol, t.responseSize(ctx, c), t.Connections)
+	if err != nil {
+		return nil, err
+	}
+	defer bare.kill()
+	all := append(slices.Clone(t.servers), target{name: bareName, addrs: []string{bare.addr}, pids: []int{bare.cmd.Process.Pid}})
+	scores, loads := make([]score, len(all)), make([]workload, len(all))
+	for i, s := range all {
+		loads[i] = workload{requests: t.requests(c, s), success: c.success, once: c.creates}
+		if c.durable {
+			scores[i].disk.home = s.home
+		}
+	}
+	loads[len(t.servers)].success = ""
+	for round := range t.Rounds {
+		for i := range all {
+			i = (i + round) % len(all) // rotate the order, so that no server always goes first
+			if scores[i].failed != nil {
+				continue
+			}
+			fmt.Fprintf(t.progress, "\r\033[K%s, round %d of %d: %s ", c.name, round+1, t.Rounds, all[i].name)
+			scores[i].failed = t.whileRunning(all[i], func() error { return t.measure(ctx, c, all[i], loads[i], &scores[i]) })
+			if ctx.Err() != nil {
+				return nil, context.Cause(ctx)
+			}
+		}
+	}
+	fmt.Fprintf(t.progress, "\r\033[K")
+	return scores, scores[len(t.servers)].failed
+}
+
+// measure runs one round on one server: a warm-up, the peak rate, and the latency at half of that.
+func (t *runner) measure(ctx context.Context, c scenario, s target, w workload, into *score) error {
+	g, err := newGenerator(ctx, c.protocol, s.addrs, t.Connections)
+	if err != nil {
+		return err
+	}
+	if c.creates {
+		defer s.awaitIdle(ctx, 2*t.Time) // closing the connections may deregister thousands of instances
+	}
+	defer g.close()
+	if c.primed {
+		if err := g.runAll(ctx, workload{requests: w.requests, success: w.success, once: true}); err != nil {
+			return err
+		}
+	}
+	run := func(d time.Duration, rate float64) (Outcome, error) {
+		t.stamps++
+		stamp(w.requests, t.stamps)
+		w.time, w.rate = d, rate
+		o, err := g.run(ctx, w)
+		t.count(o)
+		return o, err
+	}
+	if _, err := run(t.Time/4, 0); err != nil {
+		return err
+	}
+	into.disk.start()
+	before := s.cpuTime()
+	peak, err := run(t.Time, 0)
+	if err != nil {
+		return err
+	}
+	into.add(peak, s.cpuTime()-before)
+	if err := into.disk.end(peak.Requests); err != nil {
+		return err
+	}
+	paced, err := run(t.Time/2, peak.Rate()/2)
+	into.addLatency(paced)
+	return err
+}
+
+// responseSize returns the size of a response from the first server that returns one.
+func (t *runner) responseSize(ctx context.Context, c scenario) (size int) {
+	for _, s := range t.servers {
+		err := t.whileRunning(s, func() error {
+			g, err := newGenerator(ctx, c.protocol, s.addrs, 1)
+			if err != nil {
+				return err
+			}
+			defer g.close()
+			o, err := g.run(ctx, workload{requests: build(1, s.authorized(c.protocol, c.request)), success: c.success, once: true})
+			size = o.ResponseSize
+			return err
+		})
+		if err == nil {
+			break
+		}
+	}
+	return size
 }

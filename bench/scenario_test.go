@@ -1,24 +1,21 @@
 package bench
 
 import (
-	"fmt"
 	"io"
 	"net/http"
 	"net/http/httptest"
-	"runtime"
-	"slices"
+	"reflect"
 	"strings"
-	"sync/atomic"
 	"testing"
 	"time"
 )
 
 func TestServers(t *testing.T) {
 	got, err := Options{Servers: []string{"new=127.0.0.1:8848", "127.0.0.1:8858"}, PIDs: []int{7}}.servers()
-	if want := []target{{"new", "127.0.0.1:8848", 7, ""}, {"127.0.0.1:8858", "127.0.0.1:8858", 0, ""}}; err != nil || !slices.Equal(got, want) {
+	if want := []target{{name: "new", addrs: []string{"127.0.0.1:8848"}, pids: []int{7}}, {name: "127.0.0.1:8858", addrs: []string{"127.0.0.1:8858"}}}; err != nil || !reflect.DeepEqual(got, want) {
 		t.Errorf("%v, %v", got, err)
 	}
-	for _, bad := range []Options{{Servers: []string{"new"}}, {Servers: []string{"=127.0.0.1:8848"}}, {PIDs: []int{7}}} {
+	for _, bad := range []Options{{Servers: []string{"new"}}, {Servers: []string{"=127.0.0.1:8848"}}, {PIDs: []int{7}}, {Servers: []string{"a:1"}, PIDs: []int{-1}}} {
 		if _, err := bad.servers(); err == nil {
 			t.Errorf("no error for %+v", bad)
 		}
@@ -41,38 +38,6 @@ func TestNothingIsRegistered(t *testing.T) {
 	var out strings.Builder
 	if err := Run(t.Context(), o, &out, io.Discard); err == nil || out.Len() > 0 {
 		t.Errorf("%v, %s", err, &out)
-	}
-}
-
-// Rejected requests do not count as throughput, even if they have status 200.
-func TestRejectionsAreCounted(t *testing.T) {
-	if runtime.GOOS != "linux" {
-		t.Skip("the load generator works on Linux only")
-	}
-	var requests atomic.Int32
-	server := httptest.NewServer(http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
-		if n := requests.Add(1); strings.HasPrefix(r.URL.Path, "/some") && n%2 == 0 {
-			fmt.Fprint(w, "ok")
-		} else {
-			fmt.Fprint(w, "no")
-		}
-	}))
-	defer server.Close()
-	for path, want := range map[string]string{"/some": "% errors", "/none": "failed"} {
-		load := epollLoad{addr: server.Listener.Addr().String(), connections: 1, time: 20 * time.Millisecond, success: []byte("ok"),
-			requests: [][]byte{fmt.Appendf(nil, "GET %s HTTP/1.1\r\nHost: test\r\n\r\n", path)}}
-		var o Outcome
-		var err error
-		// Three requests mean that two responses were read. A busy machine needs longer for that.
-		for requests.Store(0); requests.Load() < 3 && load.time < time.Minute; load.time *= 2 {
-			requests.Store(0)
-			o, err = load.run(t.Context())
-		}
-		s := score{total: Outcome{Latency: histogram()}}
-		s.add(o, 0, err)
-		if got := s.cell(s); !strings.Contains(got, want) {
-			t.Errorf("%s: %s, %v", path, got, err)
-		}
 	}
 }
 

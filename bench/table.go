@@ -9,6 +9,7 @@ const row = "%-*s %18s %8s %8s %18s %6s %8s %8s %8s %7s\n"
 
 // printHeader prints the header of the results table, which has a row per scenario and server.
 func (t *runner) printHeader() {
+	fmt.Fprintf(t.out, "%s; rates and CPU time per request at the peak, latency at half of the peak rate\n", machine())
 	fmt.Fprintf(t.out, row, t.width(), "", "ratio to bare", "server/s", "bare/s", "CPU µs", "bare", "p50 µs", "p99 µs", "p999 µs", "errors")
 }
 
@@ -18,11 +19,11 @@ func (t *runner) width() int {
 	for _, s := range t.servers {
 		longest = max(longest, len(s.name))
 	}
-	return 28 + longest
+	return 33 + longest
 }
 
 // printScores prints a scenario's rows, with the medians and quartiles of its rounds. The last
-// score is the bare handler's.
+// score is the bare server's.
 func (t *runner) printScores(c scenario, scores []score) {
 	bare := scores[len(scores)-1]
 	for i, s := range t.servers {
@@ -35,27 +36,27 @@ func (t *runner) printScores(c scenario, scores []score) {
 			continue
 		}
 		cpu := "-"
-		if s.pid != 0 {
+		if len(s.pids) > 0 {
 			cpu = formatQuartiles(score.cpu, 1)
 		}
-		h := score.total.Latency
+		h := score.latency
 		fmt.Fprintf(t.out, row, t.width(), label, formatQuartiles(score.relativeTo(bare), 2), fmt.Sprintf("%.0f", median(score.rates)), fmt.Sprintf("%.0f", median(bare.rates)),
 			cpu, fmt.Sprintf("%.1f", median(bare.cpu)),
-			fmt.Sprint(h.ValueAtQuantile(50)), fmt.Sprint(h.ValueAtQuantile(99)), fmt.Sprint(h.ValueAtQuantile(99.9)), fmt.Sprint(score.total.Errors))
+			fmt.Sprint(h.ValueAtQuantile(50)), fmt.Sprint(h.ValueAtQuantile(99)), fmt.Sprint(h.ValueAtQuantile(99.9)), fmt.Sprint(score.errors))
 		if score.disk.home != "" {
 			fmt.Fprintln(t.out, &score.disk)
 		}
 	}
 }
 
-// printSummary prints a column per server with its median ratios to the bare handler.
-func (t *runner) printSummary(contests []scenario, scores [][]score) error {
+// printSummary prints a column per server with its median ratios to the bare server.
+func (t *runner) printSummary(scenarios []scenario, scores [][]score) error {
 	w := tabwriter.NewWriter(t.out, 0, 0, 3, ' ', tabwriter.AlignRight)
 	fmt.Fprint(w, "\nratio to bare\t")
 	for _, s := range t.servers {
 		fmt.Fprint(w, s.name, "\t")
 	}
-	for n, c := range contests {
+	for n, c := range scenarios {
 		fmt.Fprint(w, "\n", c.name, "\t")
 		for i := range t.servers {
 			fmt.Fprint(w, scores[n][i].cell(scores[n][len(t.servers)]), "\t")
@@ -65,13 +66,13 @@ func (t *runner) printSummary(contests []scenario, scores [][]score) error {
 	return w.Flush()
 }
 
-// cell formats a server's ratio to the bare handler for the summary.
+// cell formats a server's ratio to the bare server for the summary.
 func (s *score) cell(bare score) string {
 	switch {
 	case s.failed != nil:
 		return "failed"
-	case s.total.Errors > 0:
-		return fmt.Sprintf("%.2f, %.1f %% errors", median(s.relativeTo(bare)), 100*float64(s.total.Errors)/float64(s.total.Requests))
+	case s.errors > 0:
+		return fmt.Sprintf("%.2f, %.1f %% errors", median(s.relativeTo(bare)), 100*float64(s.errors)/float64(s.requests))
 	}
 	return fmt.Sprintf("%.2f", median(s.relativeTo(bare)))
 }

@@ -103,7 +103,7 @@ func (t *runner) startAndFill(ctx context.Context, g *localCluster, double bool)
 	if err := g.awaitV2(ctx, double); err != nil {
 		return err
 	}
-	return t.registerAll(ctx, g.members[0].addr)
+	return t.registerAll(ctx, g.target())
 }
 
 func doubleWriteRates(ctx context.Context, home string, t *runner) error {
@@ -141,7 +141,7 @@ func timeSwitches(ctx context.Context, home string, t *runner, flips int) error 
 	if err := g.start(ctx); err != nil {
 		return err
 	}
-	if err := t.registerAll(ctx, g.members[0].addr); err != nil {
+	if err := t.registerAll(ctx, g.target()); err != nil {
 		return err
 	}
 	replaced := g.members

@@ -1,5 +1,5 @@
-// Command nactor-bench benchmarks Nactor: throughput relative to a bare HTTP handler, clusters, and
-// thousands of 2.x clients.
+// Command nactor-bench benchmarks Nactor: throughput relative to bare HTTP and gRPC servers,
+// clusters, and thousands of 2.x clients.
 package main
 
 import (
@@ -12,7 +12,8 @@ import (
 )
 
 func main() {
-	ctx, stop := signal.NotifyContext(context.Background(), syscall.SIGINT, syscall.SIGTERM)
+	// Dying from one of these signals would leave servers paused.
+	ctx, stop := signal.NotifyContext(context.Background(), syscall.SIGINT, syscall.SIGTERM, syscall.SIGHUP, syscall.SIGPIPE)
 	defer stop()
 	if bench.Command().ExecuteContext(ctx) != nil { // cobra has printed the error
 		stop()

@@ -1,0 +1,53 @@
+package bench
+
+import (
+	"fmt"
+	"slices"
+	"time"
+
+	"github.com/HdrHistogram/hdrhistogram-go"
+)
+
+// score holds the results of one server in a scenario.
+type score struct {
+	rates, cpu       []float64 // per round: requests per second, and µs per request
+	requests, errors int64
+	latency          *hdrhistogram.Histogram // of all rounds, at half of the peak rate
+	disk             diskStats
+	failed           error // why it did not complete all rounds
+}
+
+// add records the peak rate of a round.
+func (s *score) add(o Outcome, used time.Duration) {
+	s.rates, s.cpu = append(s.rates, o.Rate()), append(s.cpu, float64(used.Microseconds())/float64(max(o.Requests, 1)))
+	s.requests, s.errors = s.requests+o.Requests, s.errors+o.Errors
+}
+
+func (s *score) addLatency(o Outcome) {
+	if s.latency == nil {
+		s.latency = histogram()
+	}
+	s.latency.Merge(o.Latency)
+	s.requests, s.errors = s.requests+o.Requests, s.errors+o.Errors
+}
+
+// relativeTo returns the per-round rates as ratios to another score's.
+func (s *score) relativeTo(other score) []float64 {
+	out := make([]float64, len(s.rates))
+	for i, rate := range s.rates {
+		out[i] = rate / other.rates[i]
+	}
+	return out
+}
+
+// formatQuartiles formats the median with the lower and upper quartiles.
+func formatQuartiles(v []float64, digits int) string {
+	v = slices.Sorted(slices.Values(v))
+	return fmt.Sprintf("%.*f (%.*f–%.*f)", digits, median(v), digits, v[(len(v)-1)/4], digits, v[len(v)-1-(len(v)-1)/4])
+}
+
+// median returns the middle value, or the mean of the two middle values.
+func median(v []float64) float64 {
+	v = slices.Sorted(slices.Values(v))
+	return (v[(len(v)-1)/2] + v[len(v)/2]) / 2
+}

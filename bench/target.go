@@ -1,0 +1,164 @@
+package bench
+
+import (
+	"context"
+	"crypto/rand"
+	"encoding/base64"
+	"encoding/json"
+	"fmt"
+	"net"
+	"net/http"
+	"net/url"
+	"path/filepath"
+	"strings"
+	"time"
+)
+
+// target is a server or a cluster under test.
+type target struct {
+	name  string
+	addrs []string // of the nodes' HTTP ports
+	pids  []int    // of the nodes; empty if unknown
+	home  string   // empty unless it is a standalone server that the benchmark started
+	token string   // for a server with authentication on
+}
+
+// servers parses the --server and --pid options.
+func (o Options) servers() ([]target, error) {
+	if len(o.PIDs) > len(o.Servers) {
+		return nil, fmt.Errorf("--pid was given %d times for %d servers: give the address of each with --server", len(o.PIDs), len(o.Servers))
+	}
+	list := make([]target, len(o.Servers))
+	for i, s := range o.Servers {
+		name, addr, named := strings.Cut(s, "=")
+		if !named {
+			name, addr = s, s
+			if len(list) == 1 {
+				name = "server"
+			}
+		}
+		if _, _, err := net.SplitHostPort(addr); err != nil || name == "" {
+			return nil, fmt.Errorf("--server %s must be host:port or name=host:port", s)
+		}
+		list[i] = target{name: name, addrs: []string{addr}}
+		if i < len(o.PIDs) && o.PIDs[i] != 0 {
+			if o.PIDs[i] < 0 { // a signal would go to a whole process group
+				return nil, fmt.Errorf("--pid %d is not a process ID", o.PIDs[i])
+			}
+			list[i].pids = o.PIDs[i : i+1]
+		}
+	}
+	return list, nil
+}
+
+// cpuTime returns the CPU time that all nodes have used.
+func (s target) cpuTime() (sum time.Duration) {
+	for _, pid := range s.pids {
+		sum += cpuTime(pid)
+	}
+	return sum
+}
+
+// memory returns the resident memory of the largest node, in bytes.
+func (s target) memory() (most int64) {
+	for _, pid := range s.pids {
+		most = max(most, residentMemory(pid))
+	}
+	return most
+}
+
+// awaitIdle waits until the nodes use almost no CPU, or for the timeout.
+func (s target) awaitIdle(ctx context.Context, timeout time.Duration) {
+	const interval = 100 * time.Millisecond
+	ctx, cancel := context.WithTimeout(ctx, timeout)
+	defer cancel()
+	for busy := true; busy && ctx.Err() == nil; {
+		before := s.cpuTime()
+		select {
+		case <-time.After(interval):
+		case <-ctx.Done():
+		}
+		busy = s.cpuTime()-before > interval/5
+	}
+}
+
+// authorized returns requests with the target's token, if it needs one.
+func (s target) authorized(p protocol, request func(int) []byte) func(int) []byte {
+	if s.token == "" {
+		return request
+	}
+	return func(i int) []byte { return p.withToken(request(i), s.token) }
+}
+
+// startTargets starts the temporary servers that the options ask for. Call stop even after an error.
+func (t *runner) startTargets(ctx context.Context, home string) (stop func(), err error) {
+	var children []*child
+	stop = func() {
+		for _, c := range children {
+			c.kill()
+		}
+	}
+	standalone := func(name string, args ...string) error {
+		begin, home := time.Now(), filepath.Join(home, name)
+		c, err := startServer(ctx, home, args...)
+		if err != nil {
+			return err
+		}
+		s := target{name: name, addrs: []string{c.addr}, pids: []int{c.cmd.Process.Pid}, home: home}
+		children, t.servers = append(children, c), append(t.servers, s)
+		fmt.Fprintf(t.out, "temporary %s: ready after %v, %d MiB resident\n", name, time.Since(begin).Round(time.Millisecond), s.memory()>>20)
+		return nil
+	}
+	if t.Cluster {
+		g, err := startCluster(ctx, home)
+		if err != nil {
+			return stop, err
+		}
+		t.servers = []target{g.target()}
+		return g.killAll, nil
+	}
+	if len(t.servers) == 0 {
+		if err := standalone("server"); err != nil {
+			return stop, err
+		}
+	}
+	if t.Auth {
+		password, key := rand.Text(), base64.StdEncoding.EncodeToString([]byte(rand.Text()+rand.Text()))
+		err = standalone("auth", "--set", "nacos.core.auth.enabled=true", "--set", "nactor.auth.admin-password="+password,
+			"--set", "nacos.core.auth.plugin.nacos.token.secret.key="+key)
+		if err == nil {
+			s := &t.servers[len(t.servers)-1]
+			s.token, err = applicationToken(ctx, s.addrs[0], password)
+		}
+	}
+	return stop, err
+}
+
+// applicationToken creates a user who, unlike an administrator, has its permissions checked, and
+// returns its token.
+func applicationToken(ctx context.Context, addr, password string) (string, error) {
+	var session struct{ AccessToken string }
+	post := func(path string, form url.Values) error {
+		form.Set("accessToken", session.AccessToken)
+		req, err := http.NewRequestWithContext(ctx, http.MethodPost, "http://"+addr+"/nacos/v1/auth/"+path, strings.NewReader(form.Encode()))
+		if err != nil {
+			return err
+		}
+		req.Header.Set("Content-Type", "application/x-www-form-urlencoded")
+		body, err := fetch(req)
+		if err == nil && path == "login" {
+			err = json.Unmarshal(body, &session)
+		}
+		return err
+	}
+	err := firstError(
+		await(ctx, func() error { return post("login", url.Values{"username": {"nacos"}, "password": {password}}) }),
+		post("users", url.Values{"username": {"bench"}, "password": {password}}),
+		post("roles", url.Values{"username": {"bench"}, "role": {"bench"}}),
+		post("permissions", url.Values{"role": {"bench"}, "resource": {":*:*"}, "action": {"rw"}}),
+		post("login", url.Values{"username": {"bench"}, "password": {password}}))
+	if err != nil {
+		return "", fmt.Errorf("create a user: %w", err)
+	}
+	return session.AccessToken, nil
+}
