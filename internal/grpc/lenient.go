@@ -20,7 +20,7 @@ var strictOptions = json.JoinOptions(
 
 var lenientOptions = json.JoinOptions(strictOptions, json.WithUnmarshalers(json.JoinUnmarshalers(
 	json.UnmarshalFromFunc(stringFromScalar),
-	fromScalar(parseInt), fromScalar(parseBool), fromScalar(optional(parseBool)), fromScalar(optional(parseFloat)))))
+	fromScalar(parseInt), fromScalar(parseBool), optionalFromScalar(parseBool), optionalFromScalar(parseFloat))))
 
 // unmarshalLenient is like [json.Unmarshal], but converts between strings, numbers and booleans as
 // Nacos's JSON library does. Clients in PHP and JavaScript rely on that. Well-typed input is
@@ -63,11 +63,20 @@ func fromScalar[T any](parse func(string) (T, error)) *json.Unmarshalers {
 	})
 }
 
-func optional[T any](parse func(string) (T, error)) func(string) (*T, error) {
-	return func(text string) (*T, error) {
-		v, err := parse(text)
-		return &v, err
-	}
+// optionalFromScalar is like fromScalar for a *T. It resets that for a blank string, because the
+// strict pass has allocated it before it failed.
+func optionalFromScalar[T any](parse func(string) (T, error)) *json.Unmarshalers {
+	return json.UnmarshalFromFunc(func(dec *jsontext.Decoder, into **T) error {
+		text, err := readScalar(dec)
+		if err != nil {
+			return err
+		}
+		if *into, text = nil, strings.TrimSpace(text); text != "" {
+			*into = new(T)
+			**into, err = parse(text)
+		}
+		return err
+	})
 }
 
 func parseFloat(text string) (float64, error) {

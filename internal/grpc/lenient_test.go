@@ -14,6 +14,8 @@ func TestUnmarshalLenient(t *testing.T) {
 		`{"listen":"true","configListenContexts":[{"group":7,"md5":null},{"md5":1}]}`:     `{"listen":true,"configListenContexts":[{"group":"7"},{"md5":"1"}]}`,
 		`{"pageNo":"1","instance":{"weight":"","healthy":"","enabled":null,"port":null}}`: `{"pageNo":1,"instance":{}}`,
 		`{"pageNo":"1","headers":{"a":1,"b":true,"c":"x"}}`:                               `{"pageNo":1,"headers":{"a":1,"b":true,"c":"x"}}`,
+		`{"instance":{"enabled":""}}`:                                                     `{"instance":{}}`,
+		`{"instances":[{"weight":" "}]}`:                                                  `{"instances":[{}]}`,
 	} {
 		var got, want request
 		if err := json.Unmarshal([]byte(strict), &want); err != nil {

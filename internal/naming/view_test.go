@@ -153,3 +153,22 @@ func TestRenderingCacheIsBounded(t *testing.T) {
 		t.Error("an unfiltered rendering is not cached")
 	}
 }
+
+func TestEphemeralService(t *testing.T) {
+	ephemeral, persistent := &Instance{Ephemeral: true}, &Instance{}
+	for _, tt := range []struct {
+		name string
+		view *View
+		want bool
+	}{
+		{"created by a registration", &View{Instances: []*Instance{ephemeral}}, true},
+		{"created by a registration, now empty", &View{}, true},
+		{"created by an operator", &View{Meta: &ServiceMeta{}}, false},
+		{"created by an operator, with an ephemeral instance", &View{Meta: &ServiceMeta{}, Instances: []*Instance{ephemeral}}, true},
+		{"one instance is persistent", &View{Instances: []*Instance{ephemeral, persistent}}, false},
+	} {
+		if got := tt.view.Ephemeral(); got != tt.want {
+			t.Errorf("%s: ephemeral %v", tt.name, got)
+		}
+	}
+}
