@@ -46,6 +46,7 @@ func (s *Services) Run(ctx context.Context) {
 	var wg sync.WaitGroup
 	wg.Go(func() { s.Router.Run(ctx) })
 	wg.Go(func() { s.replicator.Run(ctx) })
+	wg.Go(func() { s.watchLosses(ctx) })
 	tick, prune := time.NewTicker(tickEvery), time.NewTicker(pruneEvery)
 	defer tick.Stop()
 	defer prune.Stop()
@@ -70,6 +71,25 @@ func (s *Services) Run(ctx context.Context) {
 			s.Querier.Stop()
 			return
 		}
+	}
+}
+
+// watchLosses starts the grace period of a lost process's connections. It does so at two ticks in
+// a row, because the first may miss a registration that was executed but not yet published.
+func (s *Services) watchLosses(ctx context.Context) {
+	tick := time.NewTicker(pruneEvery)
+	defer tick.Stop()
+	for previous, handled := uint64(0), uint64(0); ; {
+		select {
+		case <-tick.C:
+		case <-ctx.Done():
+			return
+		}
+		losses := s.Table.Losses()
+		if losses != handled {
+			s.Host.RecheckConnections()
+		}
+		previous, handled = losses, previous
 	}
 }
 

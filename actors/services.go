@@ -104,14 +104,14 @@ func NewServices(cfg Config) *Services {
 	s.time = clock.NewCluster(cfg.Self+cfg.Wall.String(), cfg.Wall)
 
 	s.Host = service.NewHost()
-	s.Table = partitions.NewTable(cfg.Self, s.Host)
+	s.Table = partitions.NewTable(cfg.Self, s.Host, cfg.Clock.Now)
 	s.replicator = replication.New(replication.Config{
 		Logger: cfg.Logger, Clock: cfg.Clock, Time: s.time, Views: cfg.Views, MinAcks: cfg.MinAcks, Send: send, Owner: s.Table.Owner, Self: cfg.Self,
 		Changed: s.Host.Changed, OnUnresponsive: cfg.OnUnresponsive,
 	}, s.Table.Notify)
 	s.Host.Configure(service.Config{
 		Logger: cfg.Logger, Clock: cfg.Clock, Time: s.time, Store: cfg.Store, Views: cfg.Views, Rules: cfg.Rules, Replicas: s.replicator, CanCheckHealth: s.canCheckHealth,
-		Health: cfg.Health, Owns: s.owns, ProcessAlive: s.Table.ProcessAlive, Forward: s.forward, Standalone: standalone,
+		Health: cfg.Health, Owns: s.owns, ProcessAlive: s.Table.ProcessAlive, ProcessLost: s.Table.ProcessLost, Forward: s.forward, Standalone: standalone,
 	})
 	s.Host.SetLayout(cfg.InitialLayout)
 	s.Router = forward.NewRouter(forward.Config{

@@ -21,7 +21,8 @@ type client struct {
 	ctx      actor.Context
 	pubs     map[naming.Key]*publication
 	closed   bool
-	detached bool // closed, but its instances stay registered
+	detached bool   // closed, but its instances stay registered
+	verified uint64 // the stamp of the last verify message; 0 if a reconciliation has ended since
 }
 
 // publication is what a client publishes in one service.
@@ -32,6 +33,8 @@ type publication struct {
 	generation uint64             // counts the changes to desired
 	busy       bool               // a reconciliation is in flight
 	waiters    []waiter
+	partition  int
+	verified   uint64 // the stamp at which [client.verify] last found nothing missing, or 0
 }
 
 // waiter waits until a generation has been sent to the registry.
@@ -52,7 +55,9 @@ type (
 		generation uint64
 		err        error
 	}
-	verify        struct{} // compare the registry with the desired state
+	verify struct { // compare the registry with the desired state
+		stamp uint64 // differs from the previous one if any partition has changed or a process was lost
+	}
 	staleInstance struct { // the registry lists this address for the connection; it may be stale
 		key  naming.Key
 		addr naming.Addr
@@ -69,10 +74,9 @@ func (c *client) Receive(ctx actor.Context) {
 	case *reconciled:
 		c.reconciled(m)
 	case *verify:
-		for key, p := range c.pubs {
-			if !p.busy && c.anyMissing(key, p) {
-				c.reconcile(key, p)
-			}
+		if c.verified != m.stamp {
+			c.verified = m.stamp
+			c.verify()
 		}
 	case *staleInstance:
 		c.staleInstance(m)
@@ -82,6 +86,9 @@ func (c *client) Receive(ctx actor.Context) {
 		m.reply <- c.publications()
 	case *actor.Restarting:
 		// The desired state is lost. Waiting callers time out and retry.
+		for key := range c.pubs {
+			c.sweepAgain(key)
+		}
 		c.pubs = map[naming.Key]*publication{}
 	}
 }
@@ -97,7 +104,7 @@ func (c *client) publish(m *publish) {
 			m.reply(nil)
 			return
 		}
-		p = &publication{}
+		p = &publication{partition: m.key.Partition()}
 		c.pubs[m.key] = p
 	}
 	if !p.busy && len(p.applied) > 0 && slices.EqualFunc(p.applied, m.desired, (*naming.Instance).Same) && !c.anyMissing(m.key, p) {
@@ -153,6 +160,8 @@ func (c *client) reconciled(m *reconciled) {
 		return
 	}
 	p.busy, p.applied = false, nil
+	p.verified, c.verified = 0, 0
+	c.sweepAgain(m.key) // the commands may have failed, and a busy publication ignores staleInstance
 	switch kind := naming.KindOf(m.err); {
 	case m.err == nil && m.generation == p.generation:
 		p.published, p.applied = p.published[:0], p.desired
@@ -184,6 +193,21 @@ func (c *client) reconciled(m *reconciled) {
 	c.stopIfDone()
 }
 
+// verify registers missing instances again. An instance can go missing only if its partition
+// changes or a process is lost, so it checks no others.
+func (c *client) verify() {
+	losses := c.cfg.Losses()
+	for key, p := range c.pubs {
+		switch stamp := 1 + losses + c.cfg.Views.Changes(p.partition); {
+		case p.busy, p.verified == stamp:
+		case c.anyMissing(key, p):
+			c.reconcile(key, p)
+		default:
+			p.verified = stamp
+		}
+	}
+}
+
 // anyMissing reports whether the registry lacks a desired instance of this connection. That happens
 // when the node that had it died or was partitioned, an operator removed it, or a bridge or an HTTP
 // client registered the same address. An address that another connection on a live node publishes
@@ -205,7 +229,7 @@ func (c *client) isMissing(view *naming.View, in *naming.Instance) bool {
 func (c *client) staleInstance(m *staleInstance) {
 	p := c.pubs[m.key]
 	if p == nil {
-		p = &publication{}
+		p = &publication{partition: m.key.Partition()}
 		c.pubs[m.key] = p
 	}
 	if p.busy || slices.ContainsFunc(p.desired, func(in *naming.Instance) bool { return in.Addr() == m.addr }) {
@@ -224,6 +248,7 @@ func (c *client) disconnect(detach bool) {
 		p.generation++
 		switch {
 		case detach && !p.busy:
+			c.sweepAgain(key)
 			delete(c.pubs, key)
 		case !p.busy:
 			c.reconcile(key, p)

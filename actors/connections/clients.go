@@ -2,8 +2,8 @@ package connections
 
 import (
 	"context"
-	"maps"
 	"sync"
+	"sync/atomic"
 	"time"
 
 	"github.com/asynkron/protoactor-go/actor"
@@ -26,6 +26,7 @@ type Config struct {
 	// any node is still in the cluster.
 	Process      func() string
 	ProcessAlive func(process string) bool
+	Losses       func() uint64 // counts the processes that have left the cluster
 }
 
 // Clients holds this node's connections, with one actor for each. The actors hold the desired
@@ -39,6 +40,8 @@ type Clients struct {
 	detached  map[string]naming.Instant // when each detached connection closed, by id
 	opened    int                       // connections since startup
 	detaching bool                      // set by DetachAll
+
+	swept [naming.Partitions]atomic.Uint64 // [replica.Views.Changes] at the last sweep
 
 	inFlight chan struct{} // semaphore for the requests in flight, across all clients
 	quit     context.Context
@@ -137,8 +140,12 @@ func (c *Clients) Run(ctx context.Context) {
 	for slot := 0; ; slot = (slot + 1) % (verifySlots * sweepEvery) {
 		select {
 		case <-t.C:
+			stamp := 1 + c.cfg.Losses()
+			for p := range naming.Partitions {
+				stamp += c.cfg.Views.Changes(p)
+			}
 			for _, conn := range c.inSlot(slot % verifySlots) {
-				c.cfg.System.Root.Send(conn.pid, &verify{})
+				c.cfg.System.Root.Send(conn.pid, &verify{stamp})
 			}
 			const sweepSlots = verifySlots * sweepEvery
 			c.sweep(slot*naming.Partitions/sweepSlots, (slot+1)*naming.Partitions/sweepSlots)
@@ -163,44 +170,6 @@ func (c *Clients) inSlot(slot int) []*connection {
 	return out
 }
 
-// sweep finds orphaned instances in the partitions [from, to) and deregisters them. An instance is
-// orphaned if its connection to this process has closed or no longer publishes it, which means that
-// its deregistration was lost.
-func (c *Clients) sweep(from, to int) {
-	process := c.cfg.Process()
-	c.mu.Lock()
-	maps.DeleteFunc(c.detached, func(_ string, closedAt naming.Instant) bool {
-		return closedAt.Add(naming.ConnectionGrace) <= c.cfg.Clock.Now()
-	})
-	c.mu.Unlock()
-	for p := from; p < to; p++ {
-		for _, v := range c.cfg.Views.Connected(p) {
-			for _, in := range v.Instances {
-				if in.Client == nil || in.Client.Node != process || in.Client.IsMirror() { // a bridge removes its own instances
-					continue
-				}
-				c.mu.Lock()
-				conn, detaching := c.open[in.Client.ID], c.detaching
-				if _, ok := c.detached[in.Client.ID]; ok {
-					detaching = true
-				}
-				c.mu.Unlock()
-				switch {
-				case conn != nil:
-					c.cfg.System.Root.Send(conn.pid, &staleInstance{v.Key, in.Addr()})
-				case !detaching:
-					key, cmd := v.Key, naming.Deregister{Addr: in.Addr(), Ephemeral: true, Client: in.Client.ID}
-					c.tryBackground(func(ctx context.Context) {
-						reqCtx, cancel := context.WithTimeout(ctx, naming.MaxRequestTime)
-						defer cancel()
-						_, _ = c.cfg.Registry.Do(reqCtx, key, cmd) // the next sweep retries
-					})
-				}
-			}
-		}
-	}
-}
-
 // background runs a connection's registry request on a new goroutine, once fewer than maxInFlight
 // are in flight. The goroutines are bounded, because a connection has at most one request for each
 // service.
@@ -213,19 +182,6 @@ func (c *Clients) background(request func(context.Context)) {
 		}
 		request(c.quit)
 	})
-}
-
-// tryBackground runs a request unless maxInFlight are in flight, in which case it is left to the
-// next sweep.
-func (c *Clients) tryBackground(request func(context.Context)) {
-	select {
-	case c.inFlight <- struct{}{}:
-		c.wg.Go(func() {
-			defer func() { <-c.inFlight }()
-			request(c.quit)
-		})
-	default:
-	}
 }
 
 // Publish implements [naming.Connection].

@@ -5,6 +5,7 @@ import (
 	"fmt"
 	"net/netip"
 	"slices"
+	"sync/atomic"
 	"testing"
 	"testing/synctest"
 	"time"
@@ -22,20 +23,37 @@ import (
 type node struct {
 	*actorstest.Node
 	*Clients
+	failing    *atomic.Bool // the connections' commands fail
+	lossesRead *atomic.Int64
+}
+
+// flakyRegistry is a registry that is unavailable at times.
+type flakyRegistry struct {
+	naming.Registry
+	failing atomic.Bool
+}
+
+func (r *flakyRegistry) Do(ctx context.Context, key naming.Key, cmd naming.Command) (naming.Result, error) {
+	if r.failing.Load() {
+		return naming.Result{}, naming.Unavailable("failing")
+	}
+	return r.Registry.Do(ctx, key, cmd)
 }
 
 func start(t *testing.T) node {
 	t.Helper()
 	n := actorstest.Start(t, actors.Config{}, func(string, string, proto.Message) {})
 	system := actorstest.System(t)
+	registry, lossesRead := &flakyRegistry{Registry: n}, new(atomic.Int64)
 	c := New(Config{
-		Self: "a", System: system, Registry: n, Views: n.Views, Clock: n.Clock, Querier: n.Querier, Process: n.Table.Process, ProcessAlive: n.Table.ProcessAlive,
+		Self: "a", System: system, Registry: registry, Views: n.Views, Clock: n.Clock, Querier: n.Querier, Process: n.Table.Process, ProcessAlive: n.Table.ProcessAlive,
+		Losses: func() uint64 { lossesRead.Add(1); return n.Table.Losses() },
 	})
 	ctx, cancel := context.WithCancel(context.Background())
 	done := make(chan struct{})
 	go func() { c.Run(ctx); close(done) }()
 	t.Cleanup(func() { cancel(); <-done })
-	all := node{n, c}
+	all := node{n, c, &registry.failing, lossesRead}
 	all.setPeers("b1")
 	return all
 }
@@ -199,7 +217,7 @@ func TestConnection(t *testing.T) {
 			n.register(t, 2, "b1", "d2")
 			time.Sleep(time.Minute)
 			n.setPeers() // b1 is gone
-			time.Sleep(naming.ConnectionGrace - naming.ConnectionCheck - time.Second)
+			time.Sleep(naming.ConnectionGrace - time.Second)
 			if in := n.listed(1); in == nil || !in.Healthy {
 				t.Fatalf("listed %+v within the grace period", in)
 			}
@@ -209,12 +227,73 @@ func TestConnection(t *testing.T) {
 				t.Error("want only the instance whose client reconnected")
 			}
 		},
+		"active and passivated grains notice a lost node": func(t *testing.T, n node) {
+			passivated := instance(1)
+			passivated.Client = &naming.Client{ID: "d1", Node: "b1"}
+			if _, err := n.Do(t.Context(), key(2), naming.Register{Instance: passivated}); err != nil {
+				t.Fatal(err)
+			}
+			n.register(t, 1, "b1", "d1")
+			conn := n.connect("c1")
+			wait := func(d time.Duration) (listed int) {
+				for i := range int(d / time.Second) {
+					publish(t, conn, 2+i%2) // keeps the first service active
+					time.Sleep(time.Second)
+				}
+				return len(slices.DeleteFunc([]*naming.Instance{n.listed(1), n.Listed(key(2), passivated.Addr())}, func(in *naming.Instance) bool { return in == nil }))
+			}
+			wait(time.Minute)
+			n.setPeers()
+			if before, after := wait(naming.ConnectionGrace-2*time.Second), wait(4*time.Second); before != 2 || after != 0 {
+				t.Errorf("%d instances are listed within the grace period, %d after it", before, after)
+			}
+		},
+		"failed commands are retried although nothing has changed": func(t *testing.T, n node) {
+			conn := n.connect("c1")
+			for _, want := range [][]*naming.Instance{{instance(1)}, nil} {
+				time.Sleep(time.Minute)
+				n.failing.Store(true)
+				if err := conn.Publish(t.Context(), key(1), want); err == nil {
+					t.Fatal("no error")
+				}
+				time.Sleep(time.Minute)
+				n.failing.Store(false)
+				if time.Sleep(2 * sweepEvery * verifyEvery); (n.listed(1) != nil) != (want != nil) {
+					t.Errorf("listed %+v, want %v", n.listed(1), want)
+				}
+			}
+		},
+		"an address is reclaimed from a lost node's connection": func(t *testing.T, n node) {
+			publish(t, n.connect("c1"), 1)
+			n.register(t, 1, "b1", "d1")
+			time.Sleep(time.Minute)
+			n.setPeers()
+			time.Sleep(2 * verifyEvery)
+			if in := n.listed(1); in == nil || in.Client.ID != "c1" {
+				t.Errorf("listed %+v", in)
+			}
+		},
+		"idle connections cause no work": func(t *testing.T, n node) {
+			conn := n.connect("c1").(*connection)
+			publish(t, conn, 1)
+			time.Sleep(time.Minute + time.Millisecond)
+			handled := func() uint64 { return conn.meter.Read("", conn.pid).Handled }
+			before, losses := handled(), n.lossesRead.Load()
+			time.Sleep(10 * verifyEvery)
+			if got := handled() - before; got != 10 {
+				t.Errorf("%d messages in 10 intervals, want only those to verify", got)
+			}
+			if got := n.lossesRead.Load() - losses; got != 10*verifySlots { // once per tick of Run
+				t.Errorf("publications were verified %d times", got-10*verifySlots)
+			}
+		},
 		"a redirected client has time to reconnect": func(t *testing.T, n node) {
 			conn, lost := n.connect("c1"), n.connect("c2")
 			publish(t, conn, 1)
 			if err := lost.Publish(t.Context(), key(2), []*naming.Instance{instance(2)}); err != nil {
 				t.Fatal(err)
 			}
+			time.Sleep(time.Minute) // so that both have been swept
 			conn.Detach()
 			lost.Detach()
 			time.Sleep(naming.ConnectionGrace - time.Second)

@@ -29,6 +29,7 @@ type Services interface {
 type Table struct {
 	self     string
 	services Services
+	now      func() naming.Instant
 	current  atomic.Pointer[assignment]
 	changed  wake.Broadcast
 
@@ -45,11 +46,13 @@ type assignment struct {
 	owns      [naming.Partitions]bool
 	owned     int
 	processes map[string]bool
+	lost      map[string]naming.Instant // when the recently lost processes left
+	losses    uint64                    // counts the processes that have left
 }
 
 // NewTable returns the table of a node that owns nothing yet.
-func NewTable(self string, services Services) *Table {
-	t := &Table{self: self, services: services}
+func NewTable(self string, services Services, now func() naming.Instant) *Table {
+	t := &Table{self: self, services: services, now: now}
 	t.current.Store(&assignment{Topology: Topology{Owner: func(int) string { return "" }}})
 	return t
 }
@@ -67,6 +70,7 @@ func (t *Table) SetTopology(topology Topology) (gained bool) {
 	for _, p := range topology.Peers {
 		next.processes[p.Process] = true
 	}
+	next.recordLosses(old, t.now())
 	var moves []func()
 	for p := range next.owns {
 		next.owns[p] = topology.Owner(p) == t.self
@@ -86,6 +90,22 @@ func (t *Table) SetTopology(topology Topology) (gained bool) {
 	t.move(moves)
 	t.Notify()
 	return gained
+}
+
+// recordLosses records the processes that old had and a lacks.
+func (a *assignment) recordLosses(old *assignment, now naming.Instant) {
+	a.lost, a.losses = map[string]naming.Instant{}, old.losses
+	for process, at := range old.lost {
+		if now.Since(at) < naming.ConnectionGrace {
+			a.lost[process] = at
+		}
+	}
+	for process := range old.processes {
+		if !a.processes[process] {
+			a.lost[process] = now
+			a.losses++
+		}
+	}
 }
 
 // move runs moves one at a time in the background, so that a large rebalancing neither starves
@@ -168,6 +188,12 @@ func (t *Table) Process() string { return t.current.Load().Process }
 
 // ProcessAlive reports whether a process is in the current topology.
 func (t *Table) ProcessAlive(process string) bool { return t.current.Load().processes[process] }
+
+// ProcessLost returns when a process last left the topology; see [naming.Env].
+func (t *Table) ProcessLost(process string) naming.Instant { return t.current.Load().lost[process] }
+
+// Losses returns how many times a process has left the topology.
+func (t *Table) Losses() uint64 { return t.current.Load().losses }
 
 // Owned returns how many partitions this node owns.
 func (t *Table) Owned() int { return t.current.Load().owned }

@@ -37,7 +37,7 @@ func ownedBy(owner string) partitions.Topology {
 func TestAdoptAndRelease(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		s := &services{active: map[int]bool{}}
-		table := partitions.NewTable("a", s)
+		table := partitions.NewTable("a", s, func() naming.Instant { return 1 })
 		if table.Owner(7) != "" || table.ProcessAlive("b1") {
 			t.Error("an empty table has an owner or a peer")
 		}
@@ -77,7 +77,7 @@ func TestAdoptAndRelease(t *testing.T) {
 func TestPartitionMovesAwayAndBack(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		s := &services{active: map[int]bool{}, wait: make(chan struct{})}
-		table := partitions.NewTable("a", s)
+		table := partitions.NewTable("a", s, func() naming.Instant { return 1 })
 		table.SetTopology(ownedBy("a"))
 		synctest.Wait() // the first partition is being activated
 		table.SetTopology(ownedBy("b"))
@@ -109,7 +109,7 @@ func TestPartitionMovesAwayAndBack(t *testing.T) {
 func TestAwaitIsCanceled(t *testing.T) {
 	ctx, cancel := context.WithCancel(t.Context())
 	cancel()
-	if err := partitions.NewTable("a", nil).Await(ctx, func() bool { return false }); err == nil {
+	if err := partitions.NewTable("a", nil, nil).Await(ctx, func() bool { return false }); err == nil {
 		t.Error("Await returns nil after cancellation")
 	}
 }

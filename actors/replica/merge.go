@@ -74,7 +74,7 @@ func (s *Views) Merge(key naming.Key, all []naming.Registration, from Source, ti
 		}
 		next.Instances = splice(m.view.Instances, m.put, m.drop)
 		sh.sum += m.sum
-		if slices.ContainsFunc(m.put, func(in *naming.Instance) bool { return in.Client != nil && !in.Client.IsMirror() }) {
+		if slices.ContainsFunc(m.put, func(in *naming.Instance) bool { return in.Client != nil }) {
 			sh.markConnected(m.entry)
 		}
 		notify = s.publish(key, sh, m.entry, next, m.visibleChange)

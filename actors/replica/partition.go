@@ -49,7 +49,7 @@ func (s *Views) Partition(partition int) []*naming.View {
 }
 
 // Connected returns those views of a partition that may have instances registered over a
-// connection. It does not visit the others.
+// connection, or mirrored. It does not visit the others.
 func (s *Views) Connected(partition int) (out []*naming.View) {
 	sh := &s.shards[partition]
 	sh.RLock()
@@ -61,6 +61,10 @@ func (s *Views) Connected(partition int) (out []*naming.View) {
 	}
 	return out
 }
+
+// Changes returns a counter that grows with every change to a partition's services. Periodic checks
+// use it to skip what they have already seen.
+func (s *Views) Changes(partition int) uint64 { return s.shards[partition].changes.Load() }
 
 func (sh *shard) markConnected(e *entry) {
 	if sh.connected == nil {

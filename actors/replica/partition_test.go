@@ -11,7 +11,7 @@ func TestConnected(t *testing.T) {
 	for name, tt := range map[string]struct {
 		client *naming.Client
 		want   int
-	}{"heartbeats": {nil, 0}, "mirrored": {naming.MirrorClient("a1"), 0}, "connection": {&naming.Client{ID: "c1", Node: "a1"}, 1}} {
+	}{"heartbeats": {nil, 0}, "mirrored": {naming.MirrorClient("a1"), 1}, "connection": {&naming.Client{ID: "c1", Node: "a1"}, 1}} {
 		views := New(func() naming.Instant { return startTime }, nil)
 		in := &naming.Instance{IP: "1.1.1.1", Port: 80, Cluster: "a", Ephemeral: true, Healthy: true, Client: tt.client, Version: naming.Version{Time: 1}, HealthTime: 1}
 		views.Merge(key, []naming.Registration{in.Registration()}, FromOwner, nil)

@@ -42,6 +42,7 @@ type shard struct {
 	tracking  bool                  // whether changed is maintained
 	sum       uint64                // checksum of the versions and health states of the listed instances
 	model     atomic.Uint32         // the serving data model; written under the lock
+	changes   atomic.Uint64         // counts the published views
 }
 
 // entry holds one service and its subscribers, who may subscribe before it exists.
@@ -143,6 +144,7 @@ func (s *Views) publish(key naming.Key, sh *shard, e *entry, next *naming.View, 
 		s.names.add(key, after == 0)
 	}
 	e.view = next
+	sh.changes.Add(1)
 	sh.markChanged(key, e)
 	sh.reindex(key, e)
 	if w := s.watcher.Load(); w != nil && (visibleChange || (old == nil) != (next == nil)) {

@@ -66,6 +66,8 @@ type Config struct {
 	// ProcessAlive reports whether a process that holds client connections is still in the cluster.
 	// If it is nil, all are.
 	ProcessAlive func(process string) bool
+	// ProcessLost returns when such a process left; see [naming.Env].
+	ProcessLost func(process string) naming.Instant
 	// Forward sends the heartbeats of a service that leaves this node to its next owner.
 	Forward func(naming.Key, []Heartbeat)
 	// Standalone means that no other node can know a service. In a cluster, a command that finds
@@ -126,7 +128,7 @@ var ErrMoved = errors.New("the service is moving to another node")
 // env returns the environment for a step of the state machine.
 func (h *Host) env(now naming.Instant) naming.Env {
 	return naming.Env{
-		Now: now, Rules: h.rules.Load(), NewVersion: h.newVersion, ProcessAlive: h.cfg.ProcessAlive,
+		Now: now, Rules: h.rules.Load(), NewVersion: h.newVersion, ProcessAlive: h.cfg.ProcessAlive, ProcessLost: h.cfg.ProcessLost,
 		LastUnreachable: naming.Instant(h.lastUnreachable.Load()), DoubleWrite: h.doubleWrite.Load(),
 	}
 }

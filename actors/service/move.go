@@ -1,6 +1,7 @@
 package service
 
 import (
+	"slices"
 	"sync"
 
 	"nactor/internal/naming"
@@ -33,6 +34,27 @@ func (h *Host) Adopt(partition int) {
 	for _, v := range h.cfg.Views.Partition(partition) {
 		if len(v.Instances) > 0 || v.Meta == nil || len(v.Overrides) > 0 {
 			h.Changed(v.Key)
+		}
+	}
+}
+
+// RecheckConnections sets reminders for the owned services that have an instance of a lost process.
+// While a process is alive, the instances of its connections have none.
+func (h *Host) RecheckConnections() {
+	lost := func(in *naming.Instance) bool { return in.Client != nil && !h.cfg.ProcessAlive(in.Client.Node) }
+	for p := range naming.Partitions {
+		if !h.cfg.Owns(p) {
+			continue
+		}
+		for _, v := range h.cfg.Views.Connected(p) {
+			if !slices.ContainsFunc(v.Instances, lost) {
+				continue
+			}
+			// Unlike Changed, this reaches an overloaded grain too.
+			e := h.directory.add(v.Key)
+			if _, ok := e.reserveSlot(); ok {
+				h.notify(e, changed{})
+			}
 		}
 	}
 }

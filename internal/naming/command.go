@@ -104,6 +104,9 @@ type Env struct {
 	// ProcessAlive reports whether a process that holds client connections is in the cluster. If it
 	// is nil, all processes count as alive.
 	ProcessAlive func(process string) bool
+	// ProcessLost returns when a process left the cluster. It may return 0 if that was longer than
+	// [ConnectionGrace] ago, and may be nil.
+	ProcessLost func(process string) Instant
 	// LastUnreachable is when a cluster member was last seen to be unreachable, or 0 if never.
 	// Instances that seem to be gone may still be alive on that member.
 	LastUnreachable Instant

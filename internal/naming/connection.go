@@ -15,30 +15,22 @@ type Client struct {
 	Node string // the process that holds the connection; changes when a node restarts
 }
 
-// Instances registered over a connection are checked every ConnectionCheck. They are removed once
-// the process that holds the connection has been gone for ConnectionGrace, unless another
-// connection has registered them meanwhile. The grace period equals the delete timeout for
-// heartbeats. The slowest official client (Rust) reconnects after 21 s; Nacos waits 180 s.
-const (
-	ConnectionCheck = 5 * time.Second
-	ConnectionGrace = 30 * time.Second
-)
+// Instances registered over a connection are removed once the process that holds the connection has
+// been gone for ConnectionGrace, unless another connection has registered them meanwhile. The grace
+// period equals the delete timeout for heartbeats. The slowest official client (Rust) reconnects
+// after 21 s; Nacos waits 180 s.
+const ConnectionGrace = 30 * time.Second
 
-// CheckAlive records a heartbeat on clock if the connection's process is alive. It reports whether
-// the grace period has run out, and when to check again.
-func (c *Client) CheckAlive(clock *BeatClock, env Env) (gone bool, next Instant) {
+// Deadline returns when an instance of c expires, if its timeout started at start. It returns false
+// while the connection's process is alive: such an instance needs no timer.
+func (c *Client) Deadline(start Instant, env Env) (Instant, bool) {
 	if env.ProcessAlive == nil || env.ProcessAlive(c.Node) {
-		clock.RecordBeat(env.Now)
+		return 0, false
 	}
-	if clock.TimeoutStart().Add(ConnectionGrace) <= env.Now {
-		return true, env.Now.Add(ConnectionCheck)
+	if env.ProcessLost != nil {
+		start = max(start, env.ProcessLost(c.Node))
 	}
-	return false, c.NextCheck(env.Now, clock.TimeoutStart())
-}
-
-// NextCheck returns when to check an instance whose process was last seen alive at last.
-func (c *Client) NextCheck(now, last Instant) Instant {
-	return min(now.Add(ConnectionCheck), last.Add(ConnectionGrace))
+	return start.Add(ConnectionGrace), true
 }
 
 // Matches reports whether a request for connection id applies to an instance of c. An empty id

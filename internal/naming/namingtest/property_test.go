@@ -247,7 +247,7 @@ func TestBeatsInTime(t *testing.T) {
 			for _, in := range v.Instances {
 				elapsed := w.now.Since(lastBeat[id{in.Addr(), in.Client != nil}])
 				if in.Client != nil {
-					if !processAlive(in.Client.Node) && elapsed >= naming.ConnectionGrace+naming.ConnectionCheck {
+					if !processAlive(in.Client.Node) && elapsed >= naming.ConnectionGrace {
 						t.Fatalf("still listed %v after it was registered over a dead connection: %+v", elapsed, in)
 					}
 					continue

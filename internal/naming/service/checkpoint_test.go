@@ -19,6 +19,8 @@ func TestCheckpointIsInvisible(t *testing.T) {
 		active, passivated := Service{State: *New(model, key)}, Checkpoint{}
 		rules, alive := naming.DefaultRules(), true
 		env := naming.Env{Now: naming.Instant(time.Hour), Rules: &rules, ProcessAlive: func(string) bool { return alive }}
+		var lost naming.Instant
+		env.ProcessLost = func(string) naming.Instant { return lost }
 		stepPassivated := func(cmd naming.Command) {
 			s := passivated.Restore(key)
 			s.Sync(env.Now, model, passivated.View())
@@ -54,7 +56,10 @@ func TestCheckpointIsInvisible(t *testing.T) {
 				c := naming.Update{Addr: inst(ip.Draw(t, "ip"), true).Addr(), Ephemeral: true, Override: naming.Override{Weight: 2}}
 				apply(func() naming.Command { return c })
 			},
-			"connection liveness toggles": func(*rapid.T) { alive = !alive },
+			"connection liveness toggles": func(*rapid.T) {
+				alive, lost = !alive, env.Now
+				active.scheduleTick(env.Now) // as the host does
+			},
 			"wait": func(t *rapid.T) {
 				for range rapid.IntRange(1, 70).Draw(t, "seconds") {
 					env.Now = env.Now.Add(time.Second)

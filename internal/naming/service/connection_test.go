@@ -77,6 +77,17 @@ func TestAddressWithSeveralClients(t *testing.T) {
 	}
 }
 
+func TestLiveConnectionNeedsNoTimer(t *testing.T) {
+	s, in := New(naming.V2, key), inst("1.1.1.1", true)
+	in.Client = &naming.Client{ID: "c", Node: "here"}
+	for _, cmd := range []naming.Command{naming.Register{Instance: in}, naming.Tick{}} {
+		s.Step(at(0), cmd)
+		if due, ok := s.Deadline(); ok || s.Len() != 1 {
+			t.Errorf("after %T: %d instances, a tick is due at %v", cmd, s.Len(), due)
+		}
+	}
+}
+
 // The connection's process is gone, but its instance is still listed. A heartbeat client at the
 // same address acts as if it were the only one.
 func TestAddressOfALostConnection(t *testing.T) {

@@ -98,10 +98,11 @@ func (t *step) expire() {
 func (t *step) checkHealth(in *naming.Instance) healthAction {
 	now, rules := t.env.Now, t.env.Rules
 	if in.Client != nil {
-		gone, next := in.Client.CheckAlive(in.Clock, t.env)
-		t.scheduleTick(next)
-		if gone && rules.Expire {
-			return evict
+		if deadline, lost := in.Client.Deadline(in.Clock.TimeoutStart(), t.env); lost && t.reached(deadline) {
+			if rules.Expire {
+				return evict
+			}
+			t.scheduleTick(now.Add(recheckInterval))
 		}
 		return noChange
 	}
@@ -143,7 +144,9 @@ func (t *step) scheduleTimeouts(in *naming.Instance, from naming.Instant, health
 		return
 	}
 	if in.Client != nil {
-		t.scheduleTick(in.Client.NextCheck(t.env.Now, from))
+		if deadline, lost := in.Client.Deadline(from, t.env); lost {
+			t.scheduleTick(deadline)
+		}
 		return
 	}
 	if healthy {
