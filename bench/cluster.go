@@ -150,7 +150,6 @@ func (t *runner) compareLoads(ctx context.Context, name string, sides ...variant
 		}
 	}
 	first, second := scores[0], scores[1]
-	whole := func(v []float64) string { return fmt.Sprintf("%.0f", median(v)) }
 	fmt.Fprintf(t.out, comparisonRow, name, whole(first.rates), whole(second.rates), fmt.Sprintf("%.2f", median(second.relativeTo(first))), whole(first.cpu), whole(second.cpu))
 	return nil
 }

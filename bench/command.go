@@ -8,6 +8,7 @@ import (
 	"net"
 	"os"
 	"path/filepath"
+	"strings"
 	"time"
 
 	"github.com/spf13/cobra"
@@ -43,9 +44,9 @@ func Command() *cobra.Command {
 		Long: "Registers services × instances, then sends client requests in turns to the server and to a bare fasthttp or grpc-go\n" +
 			"server with the same response size. Prints the peak rate, its ratio to the bare server's, the CPU time per request,\n" +
 			"and the latency at half of the peak rate. Without --server it starts a standalone server in a temporary directory.\n" +
-			"Several servers, including Nacos, can be compared in one run. Each one with a --pid is then paused (SIGSTOP) while\n" +
-			"another is measured:\n\n" +
-			"  nactor-bench --server new=127.0.0.1:8848 --pid 4711 --server old=127.0.0.1:8858 --pid 4712\n\n" +
+			"Several servers, including Nacos, can be compared in one run. With --pause, their background work does not\n" +
+			"slow each other down:\n\n" +
+			"  nactor-bench --pause --server new=127.0.0.1:8848 --pid 4711 --server old=127.0.0.1:8858 --pid 4712\n\n" +
 			"Load is sent only to the given servers, and stops when the rounds are done.",
 		SilenceUsage: true,
 		Args:         cobra.NoArgs,
@@ -68,7 +69,7 @@ func Command() *cobra.Command {
 	f.DurationVar(&o.Time, "time", time.Second, "duration of each measurement")
 	f.BoolVar(&o.Persistent, "persistent", false, "register persistent instances (no heartbeats)")
 	f.StringVar(&o.Only, "only", "", "measure only requests whose name contains this `text`, such as heartbeat")
-	f.BoolVar(&o.Pause, "pause", true, "when comparing servers, pause those that are not being measured; turn it off for cluster nodes")
+	f.BoolVar(&o.Pause, "pause", false, "pause (SIGSTOP) each server with a --pid while another is measured; not for cluster nodes")
 	f.BoolVar(&o.Cluster, "cluster", false, "start a three-node cluster instead of a standalone server, and spread the load over its nodes")
 	f.BoolVar(&o.Auth, "auth", false, "also measure a temporary server with authentication on")
 	f.StringVar(&o.JSON, "json", "", "write the results to this `file`, for nactor-bench chart")
@@ -120,8 +121,9 @@ func Run(ctx context.Context, o Options, out, progress io.Writer) (err error) {
 	if err != nil {
 		return err
 	}
+	o.Pause = o.Pause || len(servers) == 0 // nobody else uses the temporary servers
 	t := runner{Options: o, servers: servers, out: out, progress: progress,
-		fleet: Fleet{Services: o.Services, Instances: o.Instances, Prefix: fmt.Sprintf("bench-%d", time.Now().UnixMilli()), Persistent: o.Persistent, LongTTL: true}}
+		fleet: Fleet{Services: o.Services, Instances: o.Instances, Prefix: fmt.Sprintf("bench-%d", time.Now().UnixMilli()), Persistent: o.Persistent, LongTTL: true, OwnAddresses: true}}
 	scenarios := t.scenarios()
 	if len(scenarios) == 0 {
 		return fmt.Errorf("no request name contains %q: run without --only to see the names", o.Only)
@@ -136,6 +138,9 @@ func Run(ctx context.Context, o Options, out, progress io.Writer) (err error) {
 	if err != nil {
 		return err
 	}
+	if t.pausing() && len(t.PIDs) > 0 {
+		fmt.Fprintf(out, "pausing servers in turns; if this process is killed, run: kill -CONT %s\n", strings.Trim(fmt.Sprint(t.PIDs), "[]"))
+	}
 	for _, s := range t.servers {
 		if err := t.setPaused(s, true); err != nil {
 			return err
@@ -149,7 +154,7 @@ func Run(ctx context.Context, o Options, out, progress io.Writer) (err error) {
 func (t *runner) run(ctx context.Context, scenarios []scenario) error {
 	all := results{Machine: machine(), Services: t.Services, Instances: t.Instances, Connections: t.Connections, Rounds: t.Rounds, Memory: map[string]int64{}}
 	for _, s := range t.servers {
-		err := t.whileRunning(s, func() error {
+		err := t.whileRunning(ctx, s, func() error {
 			memory, err := t.populate(ctx, s)
 			if err == nil && memory > 0 {
 				all.Memory[s.name] = memory >> 20

@@ -99,7 +99,7 @@ func (b *fanOutBench) run(ctx context.Context, g *localCluster, out io.Writer) (
 		return err
 	}
 	defer b.readers.close()
-	if err := firstError(b.readers.enableTimestamps(), subscribe(b.readers), subscribe(stalled)); err != nil {
+	if err := firstError(b.readers.enableTimestamps(), subscribe(b.readers), subscribe(stalled), overGRPC{}.stall(stalled)); err != nil {
 		return err
 	}
 	var pushed, pushRead, notified, notificationRead, fetched []time.Duration

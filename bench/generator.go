@@ -198,7 +198,7 @@ func (g *generator) run(ctx context.Context, w workload) (Outcome, error) {
 		if err := p.sendDue(); err != nil {
 			return p.out, err
 		}
-		if p.sent == p.out.Requests && (len(p.idle) == 0 || p.expired(time.Now())) {
+		if _, more := p.due(time.Now()); p.sent == p.out.Requests && (!more || len(p.idle) == 0) {
 			break
 		}
 		if err := g.poller.wait(100*time.Millisecond, p.receive); err != nil {
@@ -239,9 +239,13 @@ type pass struct {
 	progress time.Time // when the last response arrived
 }
 
-// expired reports whether the time is up. A pass sends at least one request.
-func (p *pass) expired(now time.Time) bool {
-	return p.time > 0 && p.sent > 0 && now.Sub(p.begin) >= p.time
+// due returns when the next request is to be sent, and false if that is after the end. A paced pass
+// thus sends its backlog, which has the worst latencies. Any pass sends at least one request.
+func (p *pass) due(now time.Time) (time.Time, bool) {
+	if p.rate > 0 {
+		now = p.begin.Add(time.Duration(float64(p.sent) / p.rate * float64(time.Second)).Round(p.tick))
+	}
+	return now, p.time == 0 || p.sent == 0 || now.Sub(p.begin) < p.time
 }
 
 // release marks a connection as idle, unless it has sent all its requests.
@@ -255,11 +259,8 @@ func (p *pass) release(i int) {
 func (p *pass) sendDue() (err error) {
 	for len(p.idle) > 0 && err == nil {
 		now := time.Now()
-		due := now
-		if p.rate > 0 {
-			due = p.begin.Add(time.Duration(float64(p.sent) / p.rate * float64(time.Second)).Round(p.tick))
-		}
-		if due.After(now) || p.expired(now) {
+		due, more := p.due(now)
+		if !more || due.After(now) {
 			break
 		}
 		i := <-p.idle

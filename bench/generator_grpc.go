@@ -84,6 +84,17 @@ func (overGRPC) setUp(ctx context.Context, g *generator) error {
 	return await(ctx, func() error { return g.each(ctx, grpcSuccess, internal("HealthCheckRequest")) })
 }
 
+// stall closes the flow control window of every stream, as a client does that has stopped reading.
+func (overGRPC) stall(g *generator) error {
+	for _, c := range g.conns {
+		c.session.(*grpcSession).frames.WriteSettings(http2.Setting{ID: http2.SettingInitialWindowSize, Val: 0})
+		if err := c.flush(); err != nil {
+			return err
+		}
+	}
+	return nil
+}
+
 // grpcSession speaks just enough HTTP/2 for one call at a time and the stream of pushes. It decodes
 // no headers. It ignores the server's flow control windows, which one small request never fills.
 type grpcSession struct {

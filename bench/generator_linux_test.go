@@ -53,7 +53,7 @@ func TestPacedLatencyIncludesWaiting(t *testing.T) {
 			time.Sleep(stall)
 		}
 	})
-	o, err := g.run(t.Context(), workload{requests: gets("/", "/", "/", "/", "/"), once: true, rate: 1000})
+	o, err := g.run(t.Context(), workload{requests: gets("/"), time: 5 * time.Millisecond, rate: 1000})
 	if fastest := time.Duration(o.Latency.Min()) * time.Microsecond; err != nil || o.Requests != 5 || fastest < stall/2 {
 		t.Errorf("%d requests, the fastest in %v: %v", o.Requests, fastest, err)
 	}

@@ -57,7 +57,7 @@ func runReconnect(ctx context.Context, g *localCluster, fleet Fleet, out io.Writ
 	clients.close()
 
 	// An instance that was not registered again disappears when its old connection expires.
-	expired := func() bool { return time.Since(killed) > naming.ConnectionGrace+2*naming.ConnectionCheck }
+	expired := func() bool { return time.Since(killed) > naming.ConnectionGrace+10*time.Second }
 	group, ctx := errgroup.WithContext(ctx)
 	checks := 0
 	var checked atomic.Bool

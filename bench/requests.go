@@ -11,6 +11,9 @@ type Fleet struct {
 	Prefix              string
 	Persistent          bool
 	LongTTL             bool // instances stay healthy for an hour without heartbeats
+	// OwnAddresses gives each instance its own IP. Otherwise all services share the same ones, and
+	// Nacos treats them as a few clients with thousands of services each.
+	OwnAddresses bool
 }
 
 // Size returns the total number of instances.
@@ -24,6 +27,9 @@ func (f Fleet) Name(s int) string { return fmt.Sprintf("%s-%d", f.Prefix, s) }
 func (f Fleet) address(i int) (service string, ip string, port int) {
 	i %= f.Size()
 	s, n := i%f.Services, i/f.Services
+	if f.OwnAddresses {
+		n = i
+	}
 	network := 10
 	if f.Persistent {
 		network = 127 // the server connects to them for health checks

@@ -5,7 +5,10 @@ import (
 	"fmt"
 	"io"
 	"slices"
+	"syscall"
 	"time"
+
+	"nactor/internal/errno"
 )
 
 // runner runs the scenarios of one benchmark and prints the results.
@@ -59,24 +62,30 @@ func (t *runner) count(o Outcome) {
 	}
 }
 
-// setPaused pauses or resumes a server, if several are compared. Some servers keep using CPU after
+// pausing reports whether servers are paused while another is measured. Some keep using CPU after
 // their load ends, which would slow down the others.
+func (t *runner) pausing() bool { return t.Pause && len(t.servers) > 1 }
+
 func (t *runner) setPaused(s target, paused bool) error {
-	if !t.Pause || len(t.servers) < 2 {
+	if !t.pausing() {
 		return nil
 	}
 	for _, pid := range s.pids {
 		if err := setPaused(pid, paused); err != nil {
-			return fmt.Errorf("pause or resume %s (pid %d): %w; correct --pid, or pass --pause=false", s.name, pid, err)
+			return fmt.Errorf("pause or resume %s (pid %d): %w; correct --pid, or run as its user", s.name, pid, err)
 		}
 	}
 	return nil
 }
 
-// whileRunning resumes a server for the duration of f.
-func (t *runner) whileRunning(s target, f func() error) error {
+// whileRunning resumes a server for the duration of f. The server first gets time to run its overdue
+// timers, and Nactor to recover from the stall.
+func (t *runner) whileRunning(ctx context.Context, s target, f func() error) error {
 	if err := t.setPaused(s, false); err != nil {
 		return err
+	}
+	if t.pausing() && s.name != bareName {
+		s.awaitIdle(ctx, max(2*t.Time, time.Second/2))
 	}
 	return firstError(f(), t.setPaused(s, true))
 }
@@ -104,14 +113,27 @@ func (t *runner) compare(ctx context.Context, c scenario) ([]score, error) {
 				continue
 			}
 			fmt.Fprintf(t.progress, "\r\033[K%s, round %d of %d: %s ", c.name, round+1, t.Rounds, all[i].name)
-			scores[i].failed = t.whileRunning(all[i], func() error { return t.measure(ctx, c, all[i], loads[i], &scores[i]) })
+			scores[i].failed = t.whileRunning(ctx, all[i], func() error { return t.measure(ctx, c, all[i], loads[i], &scores[i]) })
 			if ctx.Err() != nil {
 				return nil, context.Cause(ctx)
+			}
+			if _, grpc := c.protocol.(overGRPC); grpc && len(scores[i].rates) > 0 && i < len(t.servers) {
+				t.servers[i].hasGRPC = true
+			}
+			if err := scores[i].failed; err != nil && !t.lacksGRPC(c, i, err) {
+				t.count(Outcome{Errors: 1, FirstError: fmt.Errorf("%s, %s: %w", c.name, all[i].name, err)})
 			}
 		}
 	}
 	fmt.Fprintf(t.progress, "\r\033[K")
 	return scores, scores[len(t.servers)].failed
+}
+
+// lacksGRPC reports whether err means that server i has no gRPC port, as Nacos 1.x. Its rows then
+// fail, but not the run.
+func (t *runner) lacksGRPC(c scenario, i int, err error) bool {
+	_, grpc := c.protocol.(overGRPC)
+	return grpc && i < len(t.Servers) && !t.servers[i].hasGRPC && errno.Is(err, syscall.ECONNREFUSED)
 }
 
 // measure runs one round on one server: a warm-up, the peak rate, and the latency at half of that.
@@ -158,7 +180,7 @@ func (t *runner) measure(ctx context.Context, c scenario, s target, w workload, 
 // responseSize returns the size of a response from the first server that returns one.
 func (t *runner) responseSize(ctx context.Context, c scenario) (size int) {
 	for _, s := range t.servers {
-		err := t.whileRunning(s, func() error {
+		err := t.whileRunning(ctx, s, func() error {
 			g, err := newGenerator(ctx, c.protocol, s.addrs, 1)
 			if err != nil {
 				return err

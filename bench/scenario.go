@@ -42,7 +42,7 @@ func (t *runner) scenarios() []scenario {
 	all := []scenario{
 		{name: "gRPC registration, repeated", protocol: grpc, request: own.registerOverGRPC, count: own.Size(), success: grpcSuccess, primed: true},
 		{name: fmt.Sprintf("gRPC query of %d", t.Instances), protocol: grpc, request: t.fleet.queryOverGRPC, success: `"ip":`},
-		{name: "gRPC subscription", protocol: grpc, request: subscription, success: `"ip":`},
+		{name: "gRPC subscription, on and off", protocol: grpc, request: subscription, success: `"ip":`},
 		{name: "gRPC configuration, read", protocol: grpc, request: func(i int) []byte { return readConfigOverGRPC(t.config(i)) }, success: "name: app"},
 		{name: "HTTP registration, repeated", protocol: http, request: t.fleet.Register, success: "ok"},
 	}

@@ -4,15 +4,13 @@ import (
 	"fmt"
 	"slices"
 	"time"
-
-	"github.com/HdrHistogram/hdrhistogram-go"
 )
 
 // score holds the results of one server in a scenario.
 type score struct {
 	rates, cpu       []float64 // per round: requests per second, and µs per request
 	requests, errors int64
-	latency          *hdrhistogram.Histogram // of all rounds, at half of the peak rate
+	p50, p99, p999   []float64 // per round: µs at half of the peak rate
 	disk             diskStats
 	failed           error // why it did not complete all rounds
 }
@@ -24,10 +22,8 @@ func (s *score) add(o Outcome, used time.Duration) {
 }
 
 func (s *score) addLatency(o Outcome) {
-	if s.latency == nil {
-		s.latency = histogram()
-	}
-	s.latency.Merge(o.Latency)
+	at := func(percentile float64) float64 { return float64(o.Latency.ValueAtQuantile(percentile)) }
+	s.p50, s.p99, s.p999 = append(s.p50, at(50)), append(s.p99, at(99)), append(s.p999, at(99.9))
 	s.requests, s.errors = s.requests+o.Requests, s.errors+o.Errors
 }
 
@@ -51,3 +47,6 @@ func median(v []float64) float64 {
 	v = slices.Sorted(slices.Values(v))
 	return (v[(len(v)-1)/2] + v[len(v)/2]) / 2
 }
+
+// whole formats the median without a fraction.
+func whole(v []float64) string { return fmt.Sprintf("%.0f", median(v)) }

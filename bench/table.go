@@ -39,10 +39,9 @@ func (t *runner) printScores(c scenario, scores []score) {
 		if len(s.pids) > 0 {
 			cpu = formatQuartiles(score.cpu, 1)
 		}
-		h := score.latency
-		fmt.Fprintf(t.out, row, t.width(), label, formatQuartiles(score.relativeTo(bare), 2), fmt.Sprintf("%.0f", median(score.rates)), fmt.Sprintf("%.0f", median(bare.rates)),
+		fmt.Fprintf(t.out, row, t.width(), label, formatQuartiles(score.relativeTo(bare), 2), whole(score.rates), whole(bare.rates),
 			cpu, fmt.Sprintf("%.1f", median(bare.cpu)),
-			fmt.Sprint(h.ValueAtQuantile(50)), fmt.Sprint(h.ValueAtQuantile(99)), fmt.Sprint(h.ValueAtQuantile(99.9)), fmt.Sprint(score.errors))
+			whole(score.p50), whole(score.p99), whole(score.p999), fmt.Sprint(score.errors))
 		if score.disk.home != "" {
 			fmt.Fprintln(t.out, &score.disk)
 		}

@@ -21,6 +21,8 @@ type target struct {
 	pids  []int    // of the nodes; empty if unknown
 	home  string   // empty unless it is a standalone server that the benchmark started
 	token string   // for a server with authentication on
+
+	hasGRPC bool // it has responded over gRPC
 }
 
 // servers parses the --server and --pid options.
@@ -69,7 +71,7 @@ func (s target) memory() (most int64) {
 
 // awaitIdle waits until the nodes use almost no CPU, or for the timeout.
 func (s target) awaitIdle(ctx context.Context, timeout time.Duration) {
-	const interval = 100 * time.Millisecond
+	const interval = 150 * time.Millisecond
 	ctx, cancel := context.WithTimeout(ctx, timeout)
 	defer cancel()
 	for busy := true; busy && ctx.Err() == nil; {

@@ -12,11 +12,29 @@ import (
 )
 
 func main() {
-	// Dying from one of these signals would leave servers paused.
-	ctx, stop := signal.NotifyContext(context.Background(), syscall.SIGINT, syscall.SIGTERM, syscall.SIGHUP, syscall.SIGPIPE)
+	// Dying from a signal would leave servers paused.
+	signal.Notify(make(chan os.Signal, 1), syscall.SIGPIPE) // unlike Ignore, this is not inherited by servers
+	signals := []os.Signal{syscall.SIGINT, syscall.SIGTERM}
+	if !signal.Ignored(syscall.SIGHUP) { // as under nohup
+		signals = append(signals, syscall.SIGHUP)
+	}
+	ctx, stop := signal.NotifyContext(context.Background(), signals...)
 	defer stop()
-	if bench.Command().ExecuteContext(ctx) != nil { // cobra has printed the error
+	c := bench.Command()
+	c.SetOut(stdout{stop})
+	if c.ExecuteContext(ctx) != nil { // cobra has printed the error
 		stop()
 		os.Exit(1)
 	}
+}
+
+// stdout stops the run once nobody reads its results.
+type stdout struct{ stop func() }
+
+func (s stdout) Write(b []byte) (int, error) {
+	n, err := os.Stdout.Write(b)
+	if err != nil {
+		s.stop()
+	}
+	return n, err
 }
