@@ -79,15 +79,27 @@ func (t *runner) setPaused(s target, paused bool) error {
 }
 
 // whileRunning resumes a server for the duration of f. The server first gets time to run its overdue
-// timers, and Nactor to recover from the stall.
+// timers.
 func (t *runner) whileRunning(ctx context.Context, s target, f func() error) error {
 	if err := t.setPaused(s, false); err != nil {
 		return err
 	}
 	if t.pausing() && s.name != bareName {
 		s.awaitIdle(ctx, max(2*t.Time, time.Second/2))
+		t.awaitWrites(ctx, s)
 	}
 	return firstError(f(), t.setPaused(s, true))
+}
+
+// awaitWrites waits until a server accepts registrations, which Nactor briefly rejects after a
+// pause. If it never does, the measurement reports why.
+func (t *runner) awaitWrites(ctx context.Context, s target) {
+	ctx, cancel := context.WithTimeout(ctx, responseTimeout)
+	defer cancel()
+	_ = await(ctx, func() error {
+		o, err := Load{Addr: s.addrs[0], Connections: 1, Count: 1, Request: s.authorized(overHTTP{}, t.fleet.Register)}.Run(ctx)
+		return firstError(err, o.FirstError)
+	})
 }
 
 // compare runs a scenario. It returns the servers' scores followed by the bare server's.
