@@ -15,10 +15,9 @@ type Client struct {
 	Node string // the process that holds the connection; changes when a node restarts
 }
 
-// Instances registered over a connection are removed once the process that holds the connection has
-// been gone for ConnectionGrace, unless another connection has registered them meanwhile. The grace
-// period equals the delete timeout for heartbeats. The slowest official client (Rust) reconnects
-// after 21 s; Nacos waits 180 s.
+// ConnectionGrace is how long an instance outlives the process that held its connection, so that
+// its client can register it over another. It equals the delete timeout for heartbeats. The slowest
+// official client (Rust) reconnects after 21 s; Nacos waits 180 s.
 const ConnectionGrace = 30 * time.Second
 
 // Deadline returns when an instance of c expires, if its timeout started at start. It returns false
