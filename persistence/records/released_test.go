@@ -18,7 +18,7 @@ import (
 // Every record that a released version has stored survives decoding and encoding by this release.
 // test/proctest/released/README.md describes the fixtures.
 func TestReleasedRecords(t *testing.T) {
-	// The settings bucket also holds configs, documents and accounts.
+	// The settings bucket also holds configs, documents, accounts and revisions.
 	counts := func(services, instances, overrides, settings int) map[string]int {
 		return map[string]int{"services": services, "instances": instances, "overlays": overrides, "namespaces": 3, "settings": settings}
 	}
@@ -32,6 +32,8 @@ func TestReleasedRecords(t *testing.T) {
 		"new-cluster":           counts(28, 99, 36, 109),
 		"04ea347-standalone":    counts(9, 33, 18, 43),
 		"04ea347-cluster":       counts(9, 33, 18, 47),
+		"2dae55d-standalone":    counts(9, 33, 18, 53),
+		"2dae55d-cluster":       counts(9, 33, 18, 65),
 	} {
 		t.Run(fixture, func(t *testing.T) {
 			dirs, err := filepath.Glob(filepath.Join(proctest.Unpack(t, fixture), "*", "data"))
@@ -85,6 +87,9 @@ func reencode(bucket, key, payload []byte) ([]byte, error) {
 	r, ok, err := RecordOf(file.Change{Bucket: bucket, Key: key, Payload: payload})
 	if err != nil {
 		return nil, err
+	}
+	if r.Revision != nil {
+		return revisionChange(r.Revision).Payload, nil
 	}
 	if ok {
 		return encode(r)

@@ -18,7 +18,10 @@ import (
 // Data stored by earlier releases is served exactly as those releases served it.
 func TestReleasedData(t *testing.T) {
 	t.Parallel()
-	for _, fixture := range []string{"04ea347-backup", "04ea347-cluster", "04ea347-standalone", "new-backup", "new-cluster", "old-cluster-1x", "old-cluster-closed"} {
+	for _, fixture := range []string{
+		"2dae55d-backup", "2dae55d-cluster", "2dae55d-standalone", "04ea347-backup", "04ea347-cluster", "04ea347-standalone",
+		"new-backup", "new-cluster", "old-cluster-1x", "old-cluster-closed",
+	} {
 		t.Run(fixture, func(t *testing.T) {
 			dir := proctest.Unpack(t, fixture)
 			nodes := strings.Split(strings.TrimSpace(readFile(t, dir, "nodes")), "\n")
