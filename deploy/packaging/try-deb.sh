@@ -61,7 +61,7 @@ if command -v systemd-analyze >/dev/null; then
 fi
 step start, register
 start
-request -X POST "$instances?serviceName=orders&ip=10.0.0.5&port=8080&ephemeral=false" >/dev/null
+request -X POST "$instances?serviceName=orders&ip=127.0.0.1&port=8080&ephemeral=false" >/dev/null
 stop
 
 step upgrade
@@ -69,7 +69,7 @@ echo '# mine' >>/etc/nactor/application.properties
 dpkg -i /later.deb >/dev/null
 grep -q '# mine' /etc/nactor/application.properties
 start
-request "$instances/list?serviceName=orders" | grep -q '"ip":"10.0.0.5"'
+request "$instances/list?serviceName=orders" | grep -q '"ip":"127.0.0.1"'
 stop
 
 step remove
