@@ -6,6 +6,7 @@ import (
 	"fmt"
 	"maps"
 	"net/http"
+	"slices"
 	"strings"
 	"testing"
 	"time"
@@ -90,7 +91,8 @@ func TestClusterConnections(t *testing.T) {
 		getJSON(t, w.at[2], "/v2/core/loader/cluster", &load)
 		return load.Total == 2*grpcClients
 	})
-	if !load.Completed || load.MemberCount != 3 || load.Detail[0].Address != w.at[0] || load.Detail[0].Metric["sdkConCount"] == "0" {
+	first := slices.Index(slices.Sorted(slices.Values(w.at)), w.at[0]) // sorted as strings: .10 precedes .8
+	if !load.Completed || load.MemberCount != 3 || load.Detail[first].Address != w.at[0] || load.Detail[first].Metric["sdkConCount"] == "0" {
 		t.Errorf("loads, of %d clients: %+v", 2*grpcClients, load)
 	}
 	var actors struct{ Data struct{ Count int } }
