@@ -28,9 +28,10 @@ type runner interface {
 type process struct {
 	start   func(ctx context.Context) (runner, error)
 	signals <-chan os.Signal
-	ready   func() // called once, when the node is ready
+	ready   func() // called when the node is ready
 	log     func(text string)
 
+	node       runner    // set once the node is ready
 	signaledAt time.Time // when the first signal arrived
 }
 
@@ -83,6 +84,7 @@ func (p *process) run(ctx context.Context) error {
 			return fmt.Errorf("startup did not stop within %v of the signal", stopTimeout)
 		}
 	}
+	p.node = node
 	if !stopping {
 		p.ready()
 		select {

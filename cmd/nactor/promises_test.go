@@ -135,7 +135,7 @@ func scrapeMetrics(t *testing.T, o settings.Options) []byte {
 	}
 	defer logs.Close()
 	addr := ""
-	n, err := startNode(t.Context(), cfg, logs, func(at string) error { addr = at; return nil })
+	n, err := startNode(t.Context(), cfg, logs, nil, func(at string) error { addr = at; return nil })
 	if err != nil {
 		t.Fatal(err)
 	}

@@ -14,6 +14,7 @@ import (
 	"github.com/spf13/cobra"
 	"github.com/spf13/pflag"
 
+	"nactor/cmd/nactor/node"
 	"nactor/internal/logging"
 	"nactor/internal/settings"
 	"nactor/persistence/quorum"
@@ -39,6 +40,9 @@ installed that way, and otherwise the current directory.
 Settings are read from these sources; later ones override earlier ones:
 conf/application.properties, environment variables, --set, other flags.
 See docs/settings.md for all settings.
+
+--replace-node acts only on data that is damaged, is that of a removed member, or
+belongs to another cluster. A healthy member keeps its data, so the flag can stay.
 
 ` + exitCodesHelp,
 		Example: `  # Start a standalone server
@@ -70,7 +74,7 @@ func serverFlags(f *pflag.FlagSet, o *settings.Options, replace *bool) {
 	f.StringVarP(&o.Storage, "storage", "p", "", "storage `type`: embedded or external")
 	f.StringVarP(&o.Members, "members", "c", "", "cluster members as `ip:port,ip:port`; overrides conf/cluster.conf")
 	f.StringSliceVar(&o.Join, "join", nil, "join the cluster of the node at `host:port` (repeatable)")
-	f.BoolVar(replace, "replace-node", false, "archive this node's data and join the cluster as a new node")
+	f.BoolVar(replace, "replace-node", false, "if the cluster cannot use this node's data, archive it and join as a new node")
 	f.StringVar(&o.Home, "home", "", "home `directory` with conf, data and logs (default: see above)")
 	f.StringVar(&o.AsVersion, "as-version", "", "run as this Nacos `version`, such as 1.4.2")
 	f.StringArrayVar(&o.Set, "set", nil, "set a property as `key=value` (repeatable)")
@@ -107,15 +111,8 @@ func runServer(ctx context.Context, o settings.Options, replace bool, stdout, st
 	} else if archiveDir != "" {
 		fmt.Fprintf(stdout, "An interrupted recovery was completed; the old files are in %s\n", archiveDir)
 	}
-	if replace {
-		if cfg.Mode != settings.Cluster {
-			return &exitError{exitUsage, errors.New("--replace-node requires cluster mode: a standalone server has no peers to copy its data from")}
-		}
-		archiveDir, err := quorum.ReplaceNode(cfg.DataDir())
-		if err != nil {
-			return &exitError{exitData, err}
-		}
-		fmt.Fprintf(stdout, "The data of this node was moved to %s; it joins the cluster as a new node\n", archiveDir)
+	if replace && cfg.Mode != settings.Cluster {
+		return &exitError{exitUsage, errors.New("--replace-node requires cluster mode: a standalone server has no peers to copy its data from")}
 	}
 	logs, err := logging.Open(cfg.LogDir(), cfg.Logging)
 	if err != nil {
@@ -144,12 +141,16 @@ func runServer(ctx context.Context, o settings.Options, replace bool, stdout, st
 		logs.Main.Info(text)
 		fmt.Fprintln(stdout, text)
 	}
+	var replacement *node.Replacement
+	if replace {
+		replacement = &node.Replacement{}
+	}
 	p := process{
 		start: func(ctx context.Context) (runner, error) {
 			if err := awaitJavaPorts(ctx, cfg, log); err != nil {
 				return nil, err
 			}
-			return startNode(ctx, cfg, logs, home.writeAddr)
+			return startNode(ctx, cfg, logs, replacement, home.writeAddr)
 		},
 		signals: signals,
 		ready: func() {
@@ -159,7 +160,11 @@ func runServer(ctx context.Context, o settings.Options, replace bool, stdout, st
 		},
 		log: log,
 	}
-	err = p.run(ctx)
+	if replace {
+		err = p.runReplacing(ctx, func() (string, error) { return quorum.ReplaceNode(cfg.DataDir()) })
+	} else {
+		err = p.run(ctx)
+	}
 	if err != nil {
 		logs.Main.Error("Nacos ended", "err", err)
 		fmt.Fprintf(stderr, "Nacos failed, please see %s/nacos.log for more details.\n", cfg.LogDir())

@@ -5,6 +5,8 @@ import (
 	"fmt"
 	"os"
 	"path/filepath"
+	"slices"
+	"strings"
 
 	"nactor/internal/files"
 	"nactor/persistence/file"
@@ -18,6 +20,14 @@ func IsMember(dir string) bool {
 	return err == nil
 }
 
+const archivePrefix = "replaced-"
+
+// HasArchive reports whether dir contains files that [ReplaceNode] has moved aside.
+func HasArchive(dir string) bool {
+	entries, _ := os.ReadDir(dir)
+	return slices.ContainsFunc(entries, func(e os.DirEntry) bool { return strings.HasPrefix(e.Name(), archivePrefix) })
+}
+
 // ReplaceNode moves a cluster member's files in dir to a new subdirectory, and returns its path. A
 // node with damaged files can then rejoin as a new, empty node. It relies on the rest of the
 // cluster having this node's data, which holds because acknowledged writes are on a quorum. It
@@ -28,7 +38,7 @@ func ReplaceNode(dir string) (archiveDir string, err error) {
 		return "", fmt.Errorf("%s: %w", dir, err)
 	}
 	defer func() { err = errors.Join(err, d.Close()) }()
-	if archiveDir, err = os.MkdirTemp(dir, "replaced-"); err != nil {
+	if archiveDir, err = os.MkdirTemp(dir, archivePrefix); err != nil {
 		return "", fmt.Errorf("create a directory for the node's old data: %w", err)
 	}
 	// Move the identity file last. If the move is interrupted, Open then fails with ErrLost instead

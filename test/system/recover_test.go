@@ -4,6 +4,7 @@ import (
 	"fmt"
 	"net/http"
 	"net/url"
+	"os"
 	"path/filepath"
 	"regexp"
 	"strings"
@@ -108,7 +109,28 @@ func TestRecoveredHomesStayApart(t *testing.T) {
 		err := proctest.OK(proctest.Send(second.Addr, "", http.MethodGet, configs+"?dataId=whose&group=G", ""))
 		return err != nil && strings.Contains(err.Error(), "holds the data of another cluster")
 	})
-	for _, s := range []*proctest.Server{first, proctest.StartAll(t, specs[2:])[0]} {
+	third := proctest.StartAll(t, specs[2:])[0]
+
+	// A flag that the node has already served with does not choose between the two. A new one does.
+	second.Kill()
+	specs[1].Args = append(specs[1].Args, "--replace-node")
+	used := filepath.Join(specs[1].Home, "data", "replace-node.used")
+	if err := os.WriteFile(used, nil, 0o600); err != nil {
+		t.Fatal(err)
+	}
+	second = specs[1].Launch(t)
+	proctest.Eventually(t, proctest.Timeout, "the flag is ignored", func() bool {
+		return strings.Contains(second.Log("nacos.log"), "--replace-node is ignored")
+	})
+	wantArchives(t, specs, 0, 0, 0)
+	second.Kill()
+	if err := os.Remove(used); err != nil {
+		t.Fatal(err)
+	}
+	second = proctest.StartAll(t, specs[1:2])[0]
+	wantArchives(t, specs, 0, 1, 0)
+
+	for _, s := range []*proctest.Server{first, second, third} {
 		if got := dump(t, s.Addr, backup.BackupKinds...); !strings.Contains(got, "home-0") {
 			t.Errorf("%s has %s", s.Addr, got)
 		}

@@ -22,6 +22,7 @@ type env struct {
 	logs    *logging.Logs
 	release prometheus.Labels // version and commit of this binary
 	key     guard.Key
+	replace *Replacement // nil without --replace-node
 
 	fetchedPeers atomic.Pointer[[]settings.Peer] // from the address server; nil until it has responded
 

@@ -6,6 +6,10 @@ import "errors"
 // directory.
 var ErrCopied = errors.New("its home was copied")
 
+// ErrForeign means that a node with [Options.Replace] holds data that the serving cluster does not
+// share.
+var ErrForeign = errors.New("this node holds the data of another cluster")
+
 // SettingsError reports an invalid setting and how to fix it.
 type SettingsError struct{ err error }
 

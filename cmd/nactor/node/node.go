@@ -19,6 +19,9 @@ import (
 type Options struct {
 	Config *settings.Config
 	Logs   *logging.Logs
+	// Replace is set for --replace-node: after a [Replaceable] error, the caller archives the data
+	// and calls Start again with the same value.
+	Replace *Replacement
 	// Serving, if set, is called once when the HTTP server is up, which may be before the node is
 	// ready. An error aborts the start.
 	Serving func(addr string) error
@@ -86,7 +89,11 @@ func (n *Node) start(ctx context.Context, serving func(addr string) error) error
 		}
 	}
 	if clustered(n.cfg) {
-		return n.readiness.becomeReady(ctx)
+		err := n.readiness.becomeReady(ctx)
+		if err == nil && n.replace != nil {
+			n.markReplaceUsed()
+		}
+		return err
 	}
 	n.registry.tasks.run(n.registry.services.Resume)
 	return nil
@@ -131,7 +138,7 @@ func (n *Node) Done() <-chan struct{} { return n.failed }
 func newNode(o Options, key guard.Key) *Node {
 	stopping, beginStop := context.WithCancel(context.Background())
 	e := &env{
-		cfg: o.Config, logs: o.Logs, key: key, stopping: stopping, failed: make(chan struct{}),
+		cfg: o.Config, logs: o.Logs, key: key, replace: o.Replace, stopping: stopping, failed: make(chan struct{}),
 		release: prometheus.Labels{"version": o.Version, "commit": o.Commit},
 	}
 	n := &Node{env: e, beginStop: beginStop}

@@ -4,6 +4,7 @@ import (
 	"cmp"
 	"context"
 	"errors"
+	"sync"
 	"sync/atomic"
 	"time"
 
@@ -27,6 +28,7 @@ type raftPeers struct {
 	absence      voters.Tracker // used only by run
 	started      time.Time
 	selfRemovals atomic.Int32 // requests in flight that may remove this node; it responds to them before exiting
+	warnFlagUsed sync.Once
 }
 
 func (rp *raftPeers) start(context.Context) error {
@@ -68,6 +70,10 @@ func (rp *raftPeers) run(ctx context.Context) {
 			rp.fail(errors.Join(err, rp.storage.persistRemoved()))
 			return
 		}
+		if err := rp.checkForeign(); err != nil {
+			rp.fail(err)
+			return
+		}
 		switch {
 		case !rp.storage.raft.HasState():
 			rp.maybeBootstrap(ctx)
@@ -94,7 +100,7 @@ func (rp *raftPeers) bootstrap() {
 		list = append(list, p.String())
 	}
 	first := voters.Initial(list, rp.clusterState().Nodes, rp.storage.id())
-	if first == nil {
+	if first == nil || !rp.mayBootstrap() {
 		return
 	}
 	servers := make([]quorum.Server, len(first))

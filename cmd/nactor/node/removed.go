@@ -58,10 +58,10 @@ func (rp *raftPeers) checkRemoved() error {
 	if rp.selfRemovals.Load() > 0 {
 		return nil
 	}
-	self, source := rp.storage.id(), ""
+	self, source, recovered := rp.storage.id(), "", false
 	for _, m := range rp.membership.gossip().Members().All() {
 		if m.Present() && m.Removed == self {
-			source = m.Addr()
+			source, recovered = m.Addr(), rp.foreign(m)
 		}
 	}
 	switch r := rp.storage.removedNodes().Find(self); {
@@ -71,6 +71,9 @@ func (rp *raftPeers) checkRemoved() error {
 		source = "reported by " + source
 	default:
 		return nil
+	}
+	if recovered && rp.replace != nil && time.Since(rp.started) < recoveryWindow {
+		return fmt.Errorf("%w: %w", rp.abandonCluster(), removedError(source))
 	}
 	return removedError(source)
 }

@@ -6,6 +6,7 @@ import (
 	"errors"
 	"fmt"
 	"net"
+	"os"
 	"strconv"
 	"strings"
 	"time"
@@ -87,6 +88,9 @@ func (s *storage) openStore() error {
 		}
 		return err
 	}
+	if s.replace == nil {
+		_ = os.Remove(s.replacedPath()) // if it stays, the flag discards less, never more
+	}
 	bind := net.JoinHostPort(s.cfg.BindAddress, strconv.Itoa(s.cfg.RaftPort()))
 	listener, err := guard.Listen(bind, s.key, guard.Filter{Logger: s.logs.Raft})
 	if err != nil {
@@ -165,6 +169,9 @@ func (s *storage) raftAddress(id string) (string, bool) {
 // checkPeer returns an error if the given node is incompatible and must not exchange raft messages
 // with this one.
 func (s *storage) checkPeer(id string) error {
+	if s.replace.abandons(id) {
+		return errors.New("it is a member of the cluster that this node has left")
+	}
 	m := s.membership.gossip()
 	if m == nil {
 		return nil
@@ -186,6 +193,9 @@ const raftHeartbeatTimeout = 600 * time.Millisecond
 // notReadyReason returns what the store is waiting for, or "" if it is ready.
 func (s *storage) notReadyReason() string {
 	if !s.raft.HasState() {
+		if !s.mayBootstrap() {
+			return "waiting for a cluster to add this node, whose data was archived; to start a new, empty cluster, remove --replace-node"
+		}
 		if missing := s.membership.missing(); len(missing) > 0 {
 			return fmt.Sprintf("the first start of a cluster requires all configured members: waiting for %s", strings.Join(missing, ", "))
 		}
