@@ -131,18 +131,18 @@ func (h *Host) notifyLost(name string) {
 // dialTimeout is how long a dial to an unreachable host takes.
 const dialTimeout = 500 * time.Millisecond
 
-// Refused reports whether a host refuses connections. A dial to an unreachable host times out
-// instead, so it returns false.
+// Refused reports whether a host's actor port refuses connections. A dial to an unreachable host
+// times out instead, so it returns false.
 func (h *Host) Refused(name string) bool {
 	h.net.mu.Lock()
 	reachable := h.net.reachable(h.name, name) && h.net.reachable(name, h.name)
-	alive := h.net.alive(name)
+	alive, action := h.net.alive(name), h.net.action(h.name, name, ActorPort)
 	h.net.mu.Unlock()
-	if !reachable {
+	if !reachable || action == Discard {
 		h.sleep(dialTimeout)
 		return false
 	}
-	return !alive
+	return !alive || action == Refuse
 }
 
 // sleep waits for d, or until the process is killed.
@@ -212,7 +212,7 @@ func (h *Host) receivePacket(from string, p *memberlist.Packet) {
 	n.mu.Lock()
 	defer n.mu.Unlock()
 	switch {
-	case h.dead || h.gossipStopped || n.cut[route{from, h.name}]:
+	case h.dead || h.gossipStopped || n.cut[route{from, h.name}] || n.action(from, h.name, GossipPort) != accept:
 		return
 	case n.eitherPaused(from, h.name):
 		if len(h.held) < maxHeld {
@@ -235,7 +235,8 @@ func (h *Host) DialTimeout(addr string, timeout time.Duration) (net.Conn, error)
 	n := h.net
 	n.mu.Lock()
 	to := n.hostAt(addr)
-	if to == nil || h.dead || h.gossipStopped || !n.reachable(h.name, to.name) || !n.reachable(to.name, h.name) {
+	if to == nil || h.dead || h.gossipStopped || !n.reachable(h.name, to.name) || !n.reachable(to.name, h.name) ||
+		n.action(h.name, to.name, GossipPort) == Discard {
 		n.mu.Unlock()
 		h.sleep(timeout)
 		return nil, fmt.Errorf("dial %s: %w", addr, errTimeout)
@@ -248,7 +249,7 @@ func (h *Host) DialTimeout(addr string, timeout time.Duration) (net.Conn, error)
 	if h.dead || h.gossipStopped {
 		return nil, net.ErrClosed
 	}
-	if to.dead || to.gossipStopped {
+	if to.dead || to.gossipStopped || n.action(h.name, to.name, GossipPort) == Refuse {
 		return nil, fmt.Errorf("dial %s: %w", addr, syscall.ECONNREFUSED)
 	}
 	near, far := newStream(h, to)

@@ -47,7 +47,8 @@ func (h *Host) Send(to, inbox string, message proto.Message) {
 	if target == nil || h.dead {
 		return
 	}
-	if target.dead {
+	action := n.action(h.name, to, ActorPort)
+	if target.dead && action != Discard || action == Refuse {
 		n.stats.Lost++
 		if n.reachable(h.name, to) && n.reachable(to, h.name) && time.Since(h.notifiedAt[to]) >= lostInterval {
 			h.notifiedAt[to] = time.Now()
@@ -55,7 +56,7 @@ func (h *Host) Send(to, inbox string, message proto.Message) {
 		}
 		return
 	}
-	if n.blackholed[route{h.name, to}] || !n.buffered(h.name, to) && n.shouldDrop(h.name, to) {
+	if target.dead || !n.buffered(h.name, to) && (action == Discard || n.shouldDrop(h.name, to)) {
 		return
 	}
 	n.stats.Messages++
@@ -110,7 +111,7 @@ func (l *link) deliver() {
 		m := l.queue[0]
 		l.queue[0] = envelope{}
 		l.queue = l.queue[1:]
-		if n.cut[route{l.from.name, l.to.name}] || l.to.dead {
+		if n.cut[route{l.from.name, l.to.name}] || n.action(l.from.name, l.to.name, ActorPort) != accept || l.to.dead {
 			n.stats.Lost++
 			continue
 		}

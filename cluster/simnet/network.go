@@ -17,7 +17,7 @@ type Network struct {
 	hosts      map[string]*Host // the latest run of each host
 	names      []string         // in the order of their addresses
 	cut        map[route]bool
-	blackholed map[route]bool // drops actor messages, but not gossip
+	firewall   map[rule]Action
 	paused     map[string]bool
 	bufferCuts bool // a cut delays messages instead of dropping them
 	links      map[linkKey]*link
@@ -37,7 +37,7 @@ type Stats struct{ Packets, Streams, Messages, Bytes, Lost int }
 func New(seed uint64) *Network {
 	return &Network{
 		rand:  rand.New(rand.NewPCG(seed, 0)),
-		hosts: map[string]*Host{}, cut: map[route]bool{}, blackholed: map[route]bool{}, paused: map[string]bool{}, links: map[linkKey]*link{},
+		hosts: map[string]*Host{}, cut: map[route]bool{}, firewall: map[rule]Action{}, paused: map[string]bool{}, links: map[linkKey]*link{},
 		delay: 200 * time.Microsecond,
 	}
 }
@@ -120,13 +120,6 @@ func runAll(all []func()) {
 	}
 }
 
-// Blackhole drops all actor messages from one host to another. Gossip is not affected.
-func (n *Network) Blackhole(from, to string) {
-	n.mu.Lock()
-	defer n.mu.Unlock()
-	n.blackholed[route{from, to}] = true
-}
-
 // Partition cuts the hosts of each group from those of all other groups.
 func (n *Network) Partition(groups ...[]string) {
 	for i, g := range groups {
@@ -140,11 +133,11 @@ func (n *Network) Partition(groups ...[]string) {
 	}
 }
 
-// Heal undoes every Cut, Blackhole and Drop.
+// Heal undoes every Cut, Block and Drop.
 func (n *Network) Heal() {
 	n.mu.Lock()
 	clear(n.cut)
-	clear(n.blackholed)
+	clear(n.firewall)
 	n.drop = 0
 	pending := n.deliveries(func(*link) bool { return true })
 	n.mu.Unlock()
@@ -244,7 +237,9 @@ func (n *Network) eitherPaused(from, to string) bool { return n.paused[from] || 
 
 // buffered reports whether a cut delays the messages from one host to another. The caller holds the
 // lock.
-func (n *Network) buffered(from, to string) bool { return n.bufferCuts && n.cut[route{from, to}] }
+func (n *Network) buffered(from, to string) bool {
+	return n.bufferCuts && (n.cut[route{from, to}] || n.action(from, to, ActorPort) == Discard)
+}
 
 // shouldDrop decides whether one packet or message is lost, and counts it if so. The caller holds
 // the lock.

@@ -65,9 +65,9 @@ func TestMessages(t *testing.T) {
 		n.Resume("b")
 		b.expect(t, "resumed", 0, 1)
 
-		n.Blackhole("a", "b")
+		n.Block("a", "b", ActorPort, Discard)
 		a.sendRange("b", 0, 2)
-		b.expect(t, "blackholed")
+		b.expect(t, "actor port blocked")
 		n.Heal()
 
 		n.Drop(1)

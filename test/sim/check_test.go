@@ -2,99 +2,93 @@ package sim
 
 import (
 	"fmt"
-	"slices"
+	"math/rand/v2"
+	"regexp"
+	"strings"
 	"sync/atomic"
 	"time"
 
 	"nactor/internal/naming"
 )
 
-// networkState records the network faults, which determine what the checker may expect of a node.
-type networkState struct {
-	lossy      bool      // loss, one-way cuts or pauses: checks wait until they end
-	split      bool      // clean partitions: each side is checked separately
-	faultSince time.Time // when it last became lossy or split
-	healed     time.Time // when the last network fault ended
-	lastEvent  time.Time // when a node last joined or left, or the network last changed
-	paused     time.Time // when a node was last paused
-}
+// The checker applies three rules to every push, and to every list of a ready node:
+//
+//	R1  The instances of a client that is connected or beating are listed and healthy.
+//	R2  Those of a dead client, or withdrawn ones, are gone within a bound and never return.
+//	R3  What is listed of a client is a state that it asked for, and subscribers have the current list.
+//
+// checkbeat_test.go has them for 1.x clients, and checkgrpc_test.go for 2.x clients. R1 and R2 are
+// suspended during random message loss, which can look like any partition.
 
-func (w *world) setNetworkState(lossy, split bool) {
-	w.mu.Lock()
-	defer w.mu.Unlock()
-	now := time.Now()
-	if wasFaulty := w.netState.lossy || w.netState.split; wasFaulty && !lossy && !split {
-		w.netState.healed = now
-	} else if lossy || split {
-		w.netState.faultSince = now
-	}
-	w.netState.lossy, w.netState.split, w.netState.lastEvent = lossy, split, now
-}
+const pollInterval = 500 * time.Millisecond
 
-// recordEvent records that a node joined or left.
-func (w *world) recordEvent() {
-	w.mu.Lock()
-	defer w.mu.Unlock()
-	w.netState.lastEvent = time.Now()
-}
-
-// maybePaused reports whether a node may have been paused at that time.
-func (s networkState) maybePaused(at time.Time) bool {
-	return !s.paused.IsZero() && !at.Before(s.paused) && !at.After(s.healed)
-}
-
-func (w *world) networkState() networkState {
-	w.mu.Lock()
-	defer w.mu.Unlock()
-	return w.netState
-}
-
-// Time limits, with some slack for the checker's polling interval.
-const (
-	pollInterval    = 500 * time.Millisecond
-	visibilityLimit = time.Second      // from an acknowledgment until every node lists it
-	mergeLimit      = 10 * time.Second // from a heal until the normal guarantees apply
-	takeoverLimit   = 8 * time.Second  // from the loss of an owner until a takeover
-	beatMargin      = time.Second      // safety margin before the heartbeat timeout
-	lostBeatMargin  = 7 * time.Second  // one heartbeat lost with its node, plus the next interval
-	expirySlack     = 5 * time.Second
-)
-
-// checker compares what nodes list with what clients had acknowledged.
+// checker compares what nodes list with what clients asked for. The world's model lock guards it.
 type checker struct {
-	w        *world
-	clients  []*client
-	seen     map[string]bool // by node/process/client: healthy at the last check
-	reported map[string]bool // clients whose violation was already reported
-	failures atomic.Int64
-	checks   atomic.Int64
+	w           *world
+	keys        []naming.Key
+	clients     map[naming.Key][]*client
+	grpcClients map[naming.Key][]*grpcClient
+	grpcCount   int
+	memories    map[*node]*memory
+	rules       *regexp.Regexp
+	violators   map[string]map[string]bool // by rule, then client
+	checks      atomic.Int64
+}
+
+// memory is what a node has listed since it last became ready.
+type memory struct {
+	beating map[*client]*beatMemory
+	grpc    map[*grpcClient]*grpcMemory
+}
+
+// sighting is one list or push.
+type sighting struct {
+	node   *node
+	key    naming.Key
+	view   *naming.View // nil if the node does not know the service
+	how    string
+	now    time.Time
+	faults disturbances
+	lossy  bool
 }
 
 func newChecker(w *world, clients []*client) *checker {
-	return &checker{w: w, clients: clients, seen: map[string]bool{}, reported: map[string]bool{}}
+	k := &checker{
+		w: w, clients: map[naming.Key][]*client{}, grpcClients: map[naming.Key][]*grpcClient{}, memories: map[*node]*memory{},
+		rules: regexp.MustCompile(*simRules), violators: map[string]map[string]bool{},
+	}
+	for _, c := range clients {
+		k.addClient(c)
+	}
+	w.check = k
+	return k
 }
 
-// maxFailures limits how many failures are reported.
-const maxFailures = 8
+func (k *checker) addClient(c *client) {
+	k.addKey(c.key)
+	k.clients[c.key] = append(k.clients[c.key], c)
+}
 
-// fail reports a violation, at most once per client.
-func (k *checker) fail(c *client, format string, args ...any) {
-	if k.reported[c.name] {
-		return
+func (k *checker) addKey(key naming.Key) {
+	if len(k.clients[key])+len(k.grpcClients[key]) == 0 {
+		k.keys = append(k.keys, key)
 	}
-	k.reported[c.name] = true
-	k.failures.Add(1)
-	text := fmt.Sprintf(format, args...)
-	k.w.trace("VIOLATION %s", text)
-	for _, b := range c.state().beats {
-		k.w.trace("  beat %.3f at %s", b.at.Sub(k.w.began).Seconds(), b.node)
+}
+
+// addGRPCClient starts a 2.x client that runs until stop is closed.
+func (k *checker) addGRPCClient(key naming.Key, stop <-chan struct{}) *grpcClient {
+	k.w.model.Lock()
+	defer k.w.model.Unlock()
+	k.grpcCount++
+	i := k.grpcCount
+	c := &grpcClient{
+		w: k.w, number: i, name: fmt.Sprintf("grpc%d", i), ip: fmt.Sprintf("10.3.0.%d", i), key: key, patience: defaultPatience,
+		rand: rand.New(rand.NewPCG(k.w.seed, uint64(2000+i))),
 	}
-	for _, n := range k.w.serving() {
-		k.w.trace("  %s", n.describe(c.key))
-	}
-	if k.failures.Load() <= maxFailures {
-		k.w.t.Errorf("%.3f s: %s", time.Since(k.w.began).Seconds(), text)
-	}
+	k.addKey(key)
+	k.grpcClients[key] = append(k.grpcClients[key], c)
+	k.w.wg.Go(func() { c.run(stop) })
+	return c
 }
 
 // run checks periodically until stop is closed.
@@ -106,126 +100,135 @@ func (k *checker) run(stop <-chan struct{}) {
 		case <-t.C:
 			k.checkAll()
 		case <-stop:
+			k.summarize()
 			return
 		}
 	}
 }
 
-// checkAll checks every client's instance on every node.
 func (k *checker) checkAll() {
-	netState := k.w.networkState()
-	seen := map[string]bool{}
-	for _, n := range k.w.serving() {
-		for _, c := range k.clients {
-			k.checks.Add(1)
-			state := c.state()
-			v := n.views.View(c.key)
-			var in *naming.Instance
-			if v != nil {
-				in = v.FindClient(c.ip, c.port, true)
-			}
-			id := n.host.IP() + n.members().Find(n.name).Process + c.name
-			if in != nil && in.Healthy && state.phase == up {
-				seen[id] = true
-			}
-			k.checkInstance(n, c, state, in, netState, k.seen[id])
+	k.w.model.Lock()
+	defer k.w.model.Unlock()
+	for _, n := range k.w.all() {
+		if k.memory(n) == nil {
+			continue
 		}
-	}
-	k.seen = seen
-}
-
-// checkInstance checks one node's list against one client's state.
-func (k *checker) checkInstance(n *node, c *client, state instanceState, in *naming.Instance, netState networkState, wasHealthy bool) {
-	now := time.Now()
-	switch state.phase {
-	case up:
-		k.checkPresent(n, c, state, in, netState, wasHealthy, now)
-	case left:
-		after := latest(state.dereg.at.Add(visibilityLimit), netState.healed.Add(mergeLimit))
-		if netState.lastEvent.Add(takeoverLimit).After(state.dereg.at) {
-			after = latest(after, netState.lastEvent.Add(takeoverLimit))
+		for _, key := range k.keys {
+			k.checkList(n, key, n.views.View(key), "lists")
 		}
-		if netState.lossy || in == nil || now.Before(after) || netState.split && !k.sameSide(n, state.dereg, netState) {
-			return
+		for _, c := range n.conns {
+			k.checkSubscriber(c)
 		}
-		if state.inDoubtUntil.After(state.dereg.at) || state.inDoubtUntil.After(state.lastSent) || state.deregMissed || netState.maybePaused(state.dereg.at) {
-			// The instance is treated as crashed if an earlier request may have been applied after
-			// the deregistration, if that side of a partition had nothing to deregister, or if a
-			// paused side mistook its last known heartbeat for a later one.
-			k.checkExpired(n, c, state, in, netState, now)
-			return
-		}
-		k.fail(c, "I6: %s lists %s, %v after its deregistration at %s", n.name, c.name, now.Sub(state.dereg.at), state.dereg.node)
-	case crashed:
-		k.checkExpired(n, c, state, in, netState, now)
 	}
 }
 
-// checkExpired checks that an instance without heartbeats is removed in time.
-func (k *checker) checkExpired(n *node, c *client, state instanceState, in *naming.Instance, netState networkState, now time.Time) {
-	// A new owner grants a full timeout.
-	after := latest(state.lastSent.Add(maxApplyDelay), state.inDoubtUntil, netState.lastEvent.Add(takeoverLimit), netState.healed.Add(mergeLimit)).
-		Add(naming.DefaultDeleteTimeout + expirySlack)
-	if in != nil && now.After(after) && !netState.lossy {
-		k.fail(c, "I6: %s lists %s, which has sent no heartbeat for %v", n.name, c.name, now.Sub(state.lastSent))
+// memory returns nil for a node that is not judged, because it is unready, paused or about to resync.
+func (k *checker) memory(n *node) *memory {
+	if !n.serving.Load() || k.w.net.Paused(n.name) || n.clock.Stalled() > 0 {
+		delete(k.memories, n)
+		return nil
 	}
+	if k.memories[n] == nil {
+		k.memories[n] = &memory{map[*client]*beatMemory{}, map[*grpcClient]*grpcMemory{}}
+	}
+	return k.memories[n]
 }
 
-// checkPresent checks that an instance that sends heartbeats is listed as healthy.
-func (k *checker) checkPresent(n *node, c *client, state instanceState, in *naming.Instance, netState networkState, wasHealthy bool, now time.Time) {
-	if netState.lossy || in != nil && in.Healthy {
+// checkList checks a list or a push. The view must have been read under the model lock, so that a
+// node's lists are checked in order.
+func (k *checker) checkList(n *node, key naming.Key, v *naming.View, how string) {
+	m := k.memory(n)
+	if m == nil {
 		return
 	}
-	beat, ok := k.lastVisibleAck(n, state, netState)
-	if !ok {
-		return
-	}
-	margin := beatMargin
-	if now.Sub(netState.lastEvent) < 2*naming.DefaultBeatTimeout {
-		margin = lostBeatMargin
-	}
-	if now.Sub(beat.at) > naming.DefaultBeatTimeout-margin {
-		return
-	}
-	settled := now.Sub(netState.healed) >= mergeLimit && now.Sub(netState.lastEvent) >= takeoverLimit
-	// An instance that was already visible must stay visible. A new one may have to wait for an
-	// owner.
-	if !wasHealthy && (!settled || now.Sub(state.reg.at) < visibilityLimit || netState.split && !k.sameSide(n, state.reg, netState)) {
-		return
-	}
-	if wasHealthy && !settled && now.Sub(netState.healed) < mergeLimit && !netState.healed.IsZero() {
-		return // a heal may merge in the other side's health state
-	}
-	what := "does not list"
-	if in != nil {
-		what = "lists as unhealthy"
-	}
-	k.fail(c, "I1/I5: %s %s %s: registered %v ago at %s, last beat %v ago at %s (healthy before: %v, owner %s)", n.name, what, c.name,
-		now.Sub(state.reg.at), state.reg.node, now.Sub(beat.at), beat.node, wasHealthy, n.services.Owner(c.key))
-}
-
-// lastVisibleAck returns the last acknowledgment that had time to replicate on the node's side of
-// the network.
-func (k *checker) lastVisibleAck(n *node, state instanceState, netState networkState) (ack, bool) {
-	for _, b := range slices.Backward(state.beats) {
-		if time.Since(b.at) >= visibilityLimit && (!netState.split || k.sameSide(n, b, netState)) {
-			return b, true
+	s := &sighting{node: n, key: key, view: v, how: how, now: time.Now(), faults: k.w.disturbances()}
+	s.lossy = s.faults.merging(s.now, lossy)
+	for _, c := range k.clients[key] {
+		if m.beating[c] == nil {
+			m.beating[c] = &beatMemory{}
 		}
+		k.checkBeating(s, c, m.beating[c])
 	}
-	return ack{}, false
-}
-
-// sameSide reports whether a response came from the node's side, or from before the partition.
-func (k *checker) sameSide(n *node, a ack, netState networkState) bool {
-	return a.at.Before(netState.faultSince) || a.node == n.name || k.w.net.Connected(a.node, n.name)
-}
-
-func latest(times ...time.Time) time.Time {
-	var out time.Time
-	for _, t := range times {
-		if t.After(out) {
-			out = t
+	for _, c := range k.grpcClients[key] {
+		if m.grpc[c] == nil {
+			m.grpc[c] = &grpcMemory{newest: -1, dropped: map[*request]time.Time{}}
 		}
+		k.checkGRPC(s, c, m.grpc[c])
 	}
-	return out
+	k.checks.Add(int64(len(k.clients[key]) + len(k.grpcClients[key])))
+}
+
+// suspect is a client of either kind, for a report.
+type suspect interface {
+	describe() (name string, history []string)
+}
+
+const (
+	reportsPerRule = 2 // further violations are only counted
+	reportedEvents = 16
+	reportedFaults = 5
+)
+
+// fail reports a violation, at most once per rule and client.
+func (k *checker) fail(s *sighting, c suspect, rule, format string, args ...any) {
+	name, history := c.describe()
+	if !k.rules.MatchString(rule) || k.violators[rule][name] {
+		return
+	}
+	if k.violators[rule] == nil {
+		k.violators[rule] = map[string]bool{}
+	}
+	k.violators[rule][name] = true
+	text := fmt.Sprintf("%s: %s in %s, as %s %s: %s", rule, name, s.key.Name, s.node.name, s.how, fmt.Sprintf(format, args...))
+	k.w.trace("VIOLATION %s", text)
+	if len(k.violators[rule]) > reportsPerRule {
+		return
+	}
+	lines := []string{text, "client:"}
+	lines = append(lines, history[max(0, len(history)-reportedEvents):]...)
+	lines = append(lines, "faults:")
+	for _, d := range s.faults[max(0, len(s.faults)-reportedFaults):] {
+		lines = append(lines, fmt.Sprintf("%10.3f %s %s for %v", k.w.seconds(d.from), d.kind, d.node, earliest(d.to, s.now).Sub(d.from)))
+	}
+	lines = append(lines, "nodes:")
+	for _, n := range k.w.all() {
+		lines = append(lines, fmt.Sprintf("  %s (ready: %v, owner: %s) %s", n.name, n.serving.Load(), n.services.Owner(s.key), render(n.views.View(s.key))))
+	}
+	k.w.t.Errorf("%.3f s: %s", k.w.seconds(s.now), strings.Join(lines, "\n"))
+}
+
+func (k *checker) summarize() {
+	k.w.model.Lock()
+	defer k.w.model.Unlock()
+	counts := map[string]int{}
+	for rule, clients := range k.violators {
+		counts[rule] = len(clients)
+	}
+	if len(counts) > 0 {
+		k.w.t.Logf("clients with violations, by rule: %v", counts)
+	}
+}
+
+// listed returns the instances that consumers get.
+func listed(v *naming.View) []*naming.Instance {
+	if v == nil {
+		return nil
+	}
+	return v.Select(nil, false).Instances
+}
+
+// render returns what consumers see of a service.
+func render(v *naming.View) string {
+	var out []string
+	for _, in := range listed(v) {
+		text := in.IP
+		if generation, ok := in.Metadata.Get(generationKey); ok {
+			text += fmt.Sprintf(":%v=g%s", endpointOf(in), generation)
+		}
+		if !in.Healthy {
+			text += "(unhealthy)"
+		}
+		out = append(out, text)
+	}
+	return fmt.Sprint(out)
 }

@@ -5,13 +5,14 @@ import (
 	"errors"
 	"fmt"
 	"math/rand/v2"
+	"slices"
 	"sync"
 	"time"
 
 	"nactor/internal/naming"
 )
 
-// client simulates an SDK with one instance: it registers, sends heartbeats and deregisters,
+// client simulates a 1.x SDK with one instance: it registers, sends heartbeats and deregisters,
 // through random nodes.
 type client struct {
 	w    *world
@@ -20,6 +21,7 @@ type client struct {
 	ip   string
 	port int
 	rand *rand.Rand
+	only string // the one node that it knows; "" for all
 
 	mu sync.Mutex
 	instanceState
@@ -96,7 +98,7 @@ func (c *client) update(edit func(*instanceState)) {
 // sendAny tries one node after another until one responds.
 func (c *client) sendAny(cmd func() naming.Command) (naming.Result, ack, error) {
 	err := errRefused
-	nodes := c.w.serving()
+	nodes := slices.DeleteFunc(c.w.serving(), func(n *node) bool { return c.only != "" && n.name != c.only })
 	for i, at := range c.rand.Perm(len(nodes)) {
 		if i == attempts {
 			break
@@ -128,19 +130,19 @@ func (w *world) request(n *node, key naming.Key, cmd naming.Command) (r naming.R
 func (w *world) call(n *node, request func(context.Context) error) error {
 	ctx, cancel := context.WithTimeout(context.Background(), requestTimeout)
 	defer cancel()
-	if !w.awaitResumed(ctx, n) {
+	if !w.awaitReachable(ctx, n) {
 		return errUnknown
 	}
 	err := n.handle(ctx, request)
-	if !w.awaitResumed(ctx, n) {
+	if !w.awaitReachable(ctx, n) {
 		return errUnknown // the response came too late
 	}
 	return err
 }
 
-// awaitResumed waits until a node is not paused.
-func (w *world) awaitResumed(ctx context.Context, n *node) bool {
-	for w.net.Paused(n.name) {
+// awaitReachable waits until clients can reach a node.
+func (w *world) awaitReachable(ctx context.Context, n *node) bool {
+	for !n.reachable() {
 		select {
 		case <-time.After(100 * time.Millisecond):
 		case <-ctx.Done():
@@ -243,7 +245,7 @@ func (c *client) run(quiet, stop <-chan struct{}) {
 		}
 		if c.rand.IntN(3) == 0 {
 			c.update(func(f *instanceState) { f.phase = crashed })
-			if !c.sleep(naming.DefaultDeleteTimeout+20*time.Second, stop) {
+			if !c.sleep(deadBeatLimit+5*time.Second, stop) {
 				return
 			}
 			continue

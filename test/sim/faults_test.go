@@ -11,6 +11,7 @@ type fault struct {
 	run  func(*world) string // returns a description of what it did
 }
 
+// faults are used by all random runs.
 var faults = []fault{
 	{"kill and restart", (*world).killRestart},
 	{"partition", (*world).isolate},
@@ -73,11 +74,11 @@ func (w *world) isolate() string {
 	buffered := w.chooseBuffering()
 	w.trace("isolate %s for %v, messages buffered: %v", name, d, buffered)
 	w.net.Partition([]string{name}, w.others(name))
-	w.setNetworkState(false, true)
+	w.begin(partitioned, name)
 	time.Sleep(d)
 	w.trace("heal")
 	w.net.Heal()
-	w.setNetworkState(false, false)
+	w.end()
 	return fmt.Sprintf("%s isolated for %v", name, d)
 }
 
@@ -93,15 +94,15 @@ func (w *world) flap() string {
 	b := w.others(a)[w.rand.IntN(len(w.names)-1)]
 	times := 3 + w.rand.IntN(10)
 	w.trace("link %s-%s flaps, messages buffered: %v", a, b, w.chooseBuffering())
-	w.setNetworkState(true, false)
 	for range times {
+		w.begin(linkCut, "")
 		w.net.Cut(a, b)
 		time.Sleep(w.randDuration(200*time.Millisecond, 6*time.Second))
 		w.net.Restore(a, b)
+		w.end()
 		time.Sleep(w.randDuration(200*time.Millisecond, 3*time.Second))
 	}
 	w.trace("link %s-%s is stable", a, b)
-	w.setNetworkState(false, false)
 	return fmt.Sprintf("%s-%s, %d times", a, b, times)
 }
 
@@ -119,32 +120,22 @@ func (w *world) leaveJoin() string {
 func (w *world) pause() string {
 	name, d := w.anyNode(), w.randDuration(500*time.Millisecond, 40*time.Second)
 	w.trace("pause %s for %v", name, d)
-	w.net.Pause(name)
-	w.setPaused()
+	w.pauseNode(w.node(name))
 	time.Sleep(d)
 	w.trace("resume %s", name)
-	w.net.Resume(name)
-	w.setNetworkState(false, false)
+	w.resumeNode(w.node(name))
 	return fmt.Sprintf("%s for %v", name, d)
-}
-
-// setPaused records that a node is being paused.
-func (w *world) setPaused() {
-	w.setNetworkState(true, false)
-	w.mu.Lock()
-	defer w.mu.Unlock()
-	w.netState.paused = time.Now()
 }
 
 func (w *world) loss() string {
 	rate, d := 0.05+0.25*w.rand.Float64(), w.randDuration(5*time.Second, time.Minute)
 	w.trace("drop %.0f %% of messages for %v", 100*rate, d)
 	w.net.Drop(rate)
-	w.setNetworkState(true, false)
+	w.begin(lossy, "")
 	time.Sleep(d)
 	w.trace("stop dropping messages")
 	w.net.Heal()
-	w.setNetworkState(false, false)
+	w.end()
 	return fmt.Sprintf("%.0f %% for %v", 100*rate, d)
 }
 
@@ -154,11 +145,11 @@ func (w *world) oneWay() string {
 	d := w.randDuration(5*time.Second, 40*time.Second)
 	w.trace("block messages from %s to %s for %v, messages buffered: %v", from, to, d, w.chooseBuffering())
 	w.net.CutOneWay(from, to)
-	w.setNetworkState(true, false)
+	w.begin(linkCut, "")
 	time.Sleep(d)
 	w.trace("heal")
 	w.net.Heal()
-	w.setNetworkState(false, false)
+	w.end()
 	return fmt.Sprintf("%s to %s for %v", from, to, d)
 }
 
@@ -179,9 +170,10 @@ func (w *world) slow() string {
 	base, d := w.randDuration(5*time.Millisecond, 100*time.Millisecond), w.randDuration(10*time.Second, time.Minute)
 	w.trace("add %v of latency", base)
 	w.net.Delay(base, base)
-	w.recordEvent()
+	w.begin(slowed, "")
 	time.Sleep(d)
 	w.net.Delay(200*time.Microsecond, 0)
+	w.end()
 	w.trace("restore normal latency")
 	return fmt.Sprintf("%v for %v", base, d)
 }

@@ -16,6 +16,7 @@ import (
 
 	"nactor/actors"
 	"nactor/actors/clock"
+	"nactor/actors/connections"
 	"nactor/actors/partitions"
 	"nactor/actors/replica"
 	"nactor/actors/replication"
@@ -38,6 +39,7 @@ type node struct {
 	clock           *clock.Steady
 	views           *replica.Views
 	services        *actors.Services
+	clients         *connections.Clients
 	version         string           // the Nacos version that it advertises
 	upgrade         *upgrade.Upgrade // nil if the world has no upgrade
 	decisionApplied atomic.Bool      // the node has applied the cluster's decision
@@ -52,7 +54,14 @@ type node struct {
 	running     context.Context
 	stopRunning context.CancelFunc
 	inflight    sync.WaitGroup // client requests
-	serving     atomic.Bool
+	serving     atomic.Bool    // ready; it may end and return while the process runs
+	offline     atomic.Bool    // clients cannot reach it
+	process     pausableClock
+
+	// Guarded by the world's model lock.
+	conns    []*conn // the open 2.x connections
+	draining bool    // shutting down: every connection that ends is detached
+	exitedAt time.Time
 }
 
 const serfPort = 7946
@@ -60,7 +69,9 @@ const serfPort = 7946
 // boot starts a process on a host. It is not ready when boot returns.
 func (w *world) boot(name string) *node {
 	time.Sleep(5 * time.Millisecond) // incarnations are distinguished by start time
-	n := &node{w: w, name: name, host: w.net.Boot(name), startedAt: time.Now(), clock: clock.NewSteady(nil), version: w.version(name)}
+	n := &node{w: w, name: name, host: w.net.Boot(name), startedAt: time.Now(), exitedAt: never, version: w.version(name)}
+	n.process.base = clock.New()
+	n.clock = clock.NewSteady(&n.process)
 	n.ctx, n.cancel = context.WithCancel(context.Background())
 	n.views = replica.New(n.clock.Now, n.onVisible)
 	n.subscribe()
@@ -69,6 +80,7 @@ func (w *world) boot(name string) *node {
 	config := actors.Config{
 		Logger: w.log(name), Clock: n.clock, Store: n.store, Views: n.views, Rules: &rules,
 		Self: name, Wall: w.wallClock(name), Peers: n, MinAcks: w.minAcks, Saved: n.store.saved, Log: n.store, OnUnresponsive: n.suspect,
+		OnStall: n.onStall,
 	}
 	if w.upgrades {
 		n.upgrade, config.InitialLayout = upgrade.New(), n.initialLayout()
@@ -85,6 +97,7 @@ func (w *world) boot(name string) *node {
 	}
 	n.placement = newPlacement(kinds, n.owns, w.discardLogger())
 	n.services.Host.SetSystem(n.placement.System())
+	n.clients = n.newClients()
 	for inbox, receive := range inboxes {
 		n.host.Open(inbox, receive)
 	}
@@ -94,6 +107,8 @@ func (w *world) boot(name string) *node {
 	n.wg.Go(func() { n.services.Run(running) })
 	n.wg.Go(n.store.applyLoop)
 	n.wg.Go(n.observeClock)
+	n.wg.Go(func() { n.clients.Run(running) })
+	n.wg.Go(n.monitor)
 	seeds := w.seeds()
 	m, err := cluster.Join(cluster.Gossip{
 		Self: cluster.Member{
@@ -120,6 +135,25 @@ func (w *world) boot(name string) *node {
 	w.add(n)
 	return n
 }
+
+// newClients wires the connection actors as package node does.
+func (n *node) newClients() *connections.Clients {
+	return connections.New(connections.Config{
+		Self: n.name, System: n.placement.System(), Registry: n.services.Router, Views: n.views, Clock: n.clock,
+		Querier: n.services.Querier, Process: n.services.Table.Process, ProcessAlive: n.services.Table.ProcessAlive, Losses: n.services.Table.Losses,
+	})
+}
+
+// onVisible is called for each change that subscribers can see.
+func (n *node) onVisible(notice replica.Notice) {
+	if notice.New == nil {
+		n.checkUpgrade(notice.Key)
+		n.clients.Notify(notice.Key)
+	}
+}
+
+// reachable reports whether the node's machine responds to clients.
+func (n *node) reachable() bool { return !n.offline.Load() && !n.w.net.Paused(n.name) }
 
 // observeClock ticks the node's steady clock, except while the process is paused.
 func (n *node) observeClock() {
@@ -149,7 +183,7 @@ func (w *world) seeds() []string {
 // Send implements actors.Peers.
 func (n *node) Send(to, inbox string, message proto.Message) {
 	if ms := n.members(); ms != nil {
-		if m := ms.Find(to); m != nil && (m.Up() || m.Status == cluster.Suspect) {
+		if m := ms.Find(to); m != nil && m.Status != cluster.Left && m.Status != cluster.Incompatible {
 			n.host.Send(to, inbox, message)
 		}
 	}
@@ -241,7 +275,16 @@ func (n *node) becomeReady() error {
 			return err
 		}
 	}
-	n.announce(cluster.Ready)
+	return n.startServing()
+}
+
+// startServing makes the node an owner of services and marks it ready.
+func (n *node) startServing() error {
+	n.membership.Load().Announce(func(self *cluster.Member) {
+		if self.State == cluster.Joining { // it may already be leaving
+			self.State = cluster.Ready
+		}
+	})
 	if err := n.services.AwaitOwnership(n.ctx); err != nil {
 		return err
 	}
@@ -273,6 +316,7 @@ func (n *node) upPeers(filter func(*cluster.Member) bool) []string {
 
 // leave hands off the node's services and shuts it down gracefully.
 func (n *node) leave() {
+	n.drainConnections()
 	n.announce(cluster.Leaving)
 	var err error
 	if len(n.upPeers(func(*cluster.Member) bool { return true })) > 0 {
@@ -301,6 +345,9 @@ func (n *node) shutdown(leave func(*cluster.Membership) error) {
 	if n.ctx.Err() != nil {
 		return
 	}
+	n.w.model.Lock()
+	n.exitedAt = time.Now()
+	n.w.model.Unlock()
 	n.cancel()
 	n.stopRunning()
 	n.wg.Wait()

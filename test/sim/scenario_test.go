@@ -7,6 +7,7 @@ import (
 	"testing"
 	"time"
 
+	"nactor/cluster/simnet"
 	"nactor/internal/naming"
 )
 
@@ -342,8 +343,8 @@ func TestSlowPeer(t *testing.T) {
 			w.register(w.node("a"), key, "10.1.0.1")
 		}
 		for _, name := range []string{"a", "b"} {
-			w.net.Blackhole("c", name)
-			w.net.Blackhole(name, "c")
+			w.net.Block("c", name, simnet.ActorPort, simnet.Discard)
+			w.net.Block(name, "c", simnet.ActorPort, simnet.Discard)
 		}
 		w.awaitRing("a", "a", "b")
 		const changes = 2000

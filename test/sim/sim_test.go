@@ -16,12 +16,15 @@ var (
 	seeds     = flag.Int("sim.seeds", 1, "number of random runs")
 	firstSeed = flag.Uint64("sim.seed", 1, "seed of the first random run")
 	simFault  = flag.String("sim.faults", "", "only faults whose name contains this")
+	simRules  = flag.String("sim.rules", "", "only violations whose rule matches this regular expression, such as R1|returned")
+	simPlain  = flag.Bool("sim.plain", false, "2.x clients keep one address and send no batches, to isolate the effects of faults")
 	simTime   = flag.Duration("sim.time", 5*time.Minute, "virtual time of one random run")
 )
 
 const (
-	simServices = 12
-	simClients  = 24
+	simServices    = 12
+	simClients     = 24
+	simGRPCClients = 18 // in half of the services
 
 	maxGoroutines = 300 // three idle nodes have about 100; each client and checker adds one
 )
@@ -51,6 +54,7 @@ func (w *world) sim(d time.Duration) {
 	for i := range simClients {
 		clients = append(clients, w.newClient(i, keys[w.rand.IntN(len(keys))]))
 	}
+	w.stalls = true
 	w.startAll()
 	w.recordEvent()
 	quiet, stop := make(chan struct{}), make(chan struct{})
@@ -64,12 +68,17 @@ func (w *world) sim(d time.Duration) {
 		o.run(quiet)
 	}()
 	check := newChecker(w, clients)
+	for range simGRPCClients {
+		c := check.addGRPCClient(keys[w.rand.IntN(len(keys)/2)], stop)
+		c.subscribe(c.key, keys[w.rand.IntN(len(keys))], keys[w.rand.IntN(len(keys))])
+		w.wg.Go(func() { c.actRandomly(quiet) })
+	}
 	w.wg.Go(func() { check.run(stop) })
 	defer close(stop)
 
-	candidates := slices.DeleteFunc(slices.Clone(faults), func(f fault) bool { return !strings.Contains(f.name, *simFault) })
+	candidates := slices.DeleteFunc(slices.Concat(faults, longFaults), func(f fault) bool { return !strings.Contains(f.name, *simFault) })
 	end := time.Now().Add(d)
-	for n := 0; time.Now().Before(end) && check.failures.Load() < maxFailures; n++ {
+	for n := 0; time.Now().Before(end); n++ {
 		time.Sleep(w.randDuration(5*time.Second, 45*time.Second))
 		f := candidates[w.rand.IntN(len(candidates))]
 		w.trace("fault %d: %s", n, f.name)
@@ -77,8 +86,8 @@ func (w *world) sim(d time.Duration) {
 	}
 	w.trace("no more faults or new writes")
 	close(quiet)
-	// Let the instances of crashed clients expire, and empty services be removed.
-	time.Sleep(naming.DefaultDeleteTimeout + expirySlack + 15*time.Second)
+	// Let the instances of dead clients expire.
+	time.Sleep(deadBeatLimit + time.Second)
 	<-operatorDone
 	took := w.awaitConvergence(10*time.Second, append(keys, o.keys...))
 	o.check()

@@ -62,11 +62,10 @@ func (n *node) onFaultPoint(point string) {
 		w.recordEvent()
 		victim.host.Crash()
 	case "cut":
-		w.setNetworkState(false, true)
+		w.begin(partitioned, victim.name)
 		w.net.Partition([]string{victim.name}, w.others(victim.name))
 	case "pause":
-		w.setPaused()
-		w.net.Pause(victim.name)
+		w.pauseNode(victim)
 	}
 	t.triggered <- victim.name
 }
@@ -84,11 +83,10 @@ func (w *world) release(t *trap, victim string) string {
 	case "cut":
 		w.trace("heal")
 		w.net.Heal()
-		w.setNetworkState(false, false)
+		w.end()
 	case "pause":
 		w.trace("resume %s", victim)
-		w.net.Resume(victim)
-		w.setNetworkState(false, false)
+		w.resumeNode(w.node(victim))
 	}
 	return fmt.Sprintf("%s of %s at %s for %v", t.action, victim, t.point, d)
 }

@@ -70,8 +70,7 @@ func (r *upgradeChecker) fail(format string, args ...any) {
 // stable reports whether no fault is active and the cluster has had time to recover from the last
 // one.
 func (w *world) stable() bool {
-	sky := w.networkState()
-	return !sky.lossy && !sky.split && time.Since(sky.lastEvent) > takeoverLimit && (sky.healed.IsZero() || time.Since(sky.healed) > mergeLimit)
+	return w.disturbances().settled(time.Now())
 }
 
 // latest returns the latest decision.
@@ -355,3 +354,6 @@ func (r *upgradeChecker) awaitSettled(limit time.Duration, keys []naming.Key) ti
 		time.Sleep(100 * time.Millisecond)
 	}
 }
+
+// maxFailures limits how many failures are reported.
+const maxFailures = 8

@@ -5,7 +5,6 @@ import (
 	"net/netip"
 	"time"
 
-	"nactor/actors/replica"
 	"nactor/actors/upgrade"
 	"nactor/cluster"
 	"nactor/internal/naming"
@@ -126,9 +125,9 @@ func (n *node) subscribe() {
 	}
 }
 
-// onVisible is called for each change that readers can see.
-func (n *node) onVisible(notice replica.Notice) {
-	if n.w.upgradeCheck != nil && notice.New == nil {
-		n.w.upgradeCheck.checkVisible(n, notice.Key)
+// checkUpgrade passes a change that readers can see to the upgrade checker.
+func (n *node) checkUpgrade(key naming.Key) {
+	if n.w.upgradeCheck != nil {
+		n.w.upgradeCheck.checkVisible(n, key)
 	}
 }

@@ -32,16 +32,23 @@ type world struct {
 	began   time.Time
 	maxSpan time.Duration // caps random durations, such as those of faults; 0 for no cap
 
+	stalls bool // a pause stops the node's clock, so that it rejoins afterwards
+
+	// model guards the 2.x clients, their connections and the checker. Only views are read while it
+	// is held, because any goroutine of a node may push.
+	model sync.Mutex
+	check *checker // nil unless clients are being checked
+
 	upgrades     bool              // nodes apply the cluster's decision; otherwise they run as 2.0
 	versions     map[string]string // by node; the default is newVersion
 	upgradeCheck *upgradeChecker   // nil without an upgrade
 
-	mu       sync.Mutex
-	nodes    map[string]*node
-	lines    []string
-	netState networkState
-	trap     *trap
-	wg       sync.WaitGroup
+	mu      sync.Mutex
+	nodes   map[string]*node
+	lines   []string
+	history disturbances
+	trap    *trap
+	wg      sync.WaitGroup
 }
 
 // inWorld runs script in a world with the named hosts, none of them booted yet.
@@ -191,11 +198,14 @@ func (w *world) within(limit time.Duration, what string, cond func() bool) time.
 
 // trace records an event for the failure report.
 func (w *world) trace(format string, args ...any) {
-	line := fmt.Sprintf("%10.3f ", time.Since(w.began).Seconds()) + fmt.Sprintf(format, args...)
+	line := fmt.Sprintf("%10.3f ", w.seconds(time.Now())) + fmt.Sprintf(format, args...)
 	w.mu.Lock()
 	defer w.mu.Unlock()
 	w.lines = append(w.lines, line)
 }
+
+// seconds returns a time as the trace shows it.
+func (w *world) seconds(t time.Time) float64 { return t.Sub(w.began).Seconds() }
 
 // linesWith returns the last lines of the trace that contain text.
 func (w *world) linesWith(text string) string {

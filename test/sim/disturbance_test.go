@@ -1,0 +1,173 @@
+package sim
+
+import (
+	"slices"
+	"time"
+)
+
+// This file records the faults of a run. All exemptions from the checker's rules derive from them.
+
+const (
+	visibilityLimit = time.Second      // from an acknowledgment until every node lists it
+	relayLimit      = 4 * time.Second  // from the cut of a link until a third node relays
+	takeoverLimit   = 8 * time.Second  // from the loss of an owner until a takeover
+	mergeLimit      = 10 * time.Second // from a heal until every node has everything
+	unreadyLimit    = 10 * time.Second // from the cut of its actor port until a node is unready
+)
+
+// never is the time of what has not happened yet.
+var never = time.Date(2100, 1, 1, 0, 0, 0, 0, time.UTC)
+
+// disturbance is a fault as the checker sees it.
+type disturbance struct {
+	kind     disturbanceKind
+	node     string // the node that is cut off from all others, if any
+	from, to time.Time
+}
+
+type disturbanceKind string
+
+const (
+	memberChange disturbanceKind = "member change" // a node starts or stops, or loses its connections
+	linkCut      disturbanceKind = "link cut"      // one link, port or direction
+	partitioned  disturbanceKind = "partition"
+	paused       disturbanceKind = "pause"
+	portCut      disturbanceKind = "actor port cut"
+	lossy        disturbanceKind = "message loss"
+	slowed       disturbanceKind = "latency"
+)
+
+// disturbances is sorted by start.
+type disturbances []disturbance
+
+// begin records that a fault lasts until end is called.
+func (w *world) begin(kind disturbanceKind, node string) {
+	w.record(disturbance{kind, node, time.Now(), never})
+}
+
+// recordEvent records that a node joined or left.
+func (w *world) recordEvent() { w.record(disturbance{memberChange, "", time.Now(), time.Now()}) }
+
+func (w *world) record(d disturbance) {
+	w.mu.Lock()
+	defer w.mu.Unlock()
+	w.history = append(w.history, d)
+}
+
+// end records that all faults have ended.
+func (w *world) end() {
+	w.mu.Lock()
+	defer w.mu.Unlock()
+	w.history = slices.Clone(w.history) // readers hold the old one without the lock
+	for i, d := range w.history {
+		w.history[i].to = earliest(d.to, time.Now())
+	}
+}
+
+func (w *world) disturbances() disturbances {
+	w.mu.Lock()
+	defer w.mu.Unlock()
+	return w.history
+}
+
+// separates reports whether node n cannot be expected to know what happens at origin. A node whose
+// actor port is cut has no such excuse: it can tell, and must become unready.
+func (d disturbance) separates(origin, n string) bool {
+	return d.node != "" && origin != n && (d.node == origin || d.node == n && d.kind != portCut)
+}
+
+// during reports whether the fault was in effect at t.
+func (d disturbance) during(t time.Time) bool { return !t.Before(d.from) && t.Before(d.to) }
+
+// merging reports whether t is between the start of the fault and the end of the merge after it.
+func (d disturbance) merging(t time.Time) bool {
+	return !t.Before(d.from) && t.Before(d.to.Add(mergeLimit))
+}
+
+// ackDue returns when node n must list what origin acknowledged at t. An owner had the change by
+// then, so only a failover that begins around t can delay it.
+func (ds disturbances) ackDue(origin, n string, t time.Time) time.Time {
+	return ds.dueAfter(origin, n, t, t.Add(-visibilityLimit))
+}
+
+// due returns when node n must reflect what happened at origin at t, which may have to wait for a
+// new owner.
+func (ds disturbances) due(origin, n string, t time.Time) time.Time {
+	return ds.dueAfter(origin, n, t, time.Time{})
+}
+
+// dueAfter ignores the failovers that began before since.
+func (ds disturbances) dueAfter(origin, n string, t, since time.Time) time.Time {
+	due := t.Add(visibilityLimit)
+	delay := func(from, until time.Time) {
+		if !from.After(due) && until.After(t) {
+			due = latest(due, until)
+		}
+	}
+	for _, d := range ds {
+		switch {
+		case d.kind == lossy, d.separates(origin, n), d.kind == paused && d.node == n:
+			delay(d.from, d.to.Add(mergeLimit))
+		case d.kind == portCut && d.node == n:
+			delay(d.from, d.from.Add(unreadyLimit))
+		case d.kind == linkCut:
+			delay(d.from, d.from.Add(relayLimit))
+		case d.kind == slowed:
+			if !d.from.After(due) && d.to.After(t) {
+				due = due.Add(visibilityLimit)
+			}
+		default:
+			for _, failover := range []time.Time{d.from, d.to} {
+				if !failover.Before(since) {
+					delay(failover, failover.Add(takeoverLimit))
+				}
+			}
+		}
+	}
+	return due
+}
+
+// expiry returns when node n must have dropped what times out limit after t. Changes of owner do not
+// extend that. Random message loss restarts it, and a node that was cut off may need the merge.
+func (ds disturbances) expiry(n string, t time.Time, limit time.Duration) time.Time {
+	due := t.Add(limit)
+	for _, d := range ds {
+		switch {
+		case d.from.After(due) || d.to.Before(t):
+		case d.kind == lossy:
+			due = latest(due, d.to.Add(limit))
+		case d.node == n && d.kind != portCut:
+			due = latest(due, d.to.Add(mergeLimit))
+		}
+	}
+	return due
+}
+
+// separated reports whether a fault separated n from origin at t.
+func (ds disturbances) separated(origin, n string, t time.Time) bool {
+	return slices.ContainsFunc(ds, func(d disturbance) bool { return d.separates(origin, n) && d.during(t) })
+}
+
+// merging reports whether a fault of one of these kinds, or the merge after it, is in progress.
+func (ds disturbances) merging(t time.Time, kinds ...disturbanceKind) bool {
+	return slices.ContainsFunc(ds, func(d disturbance) bool { return slices.Contains(kinds, d.kind) && d.merging(t) })
+}
+
+// lastChange returns when a fault last began or ended.
+func (ds disturbances) lastChange() (last time.Time) {
+	for _, d := range ds {
+		last = latest(last, d.from)
+		if d.to != never {
+			last = latest(last, d.to)
+		}
+	}
+	return last
+}
+
+// settled reports whether the cluster has recovered from all faults.
+func (ds disturbances) settled(now time.Time) bool {
+	return now.Sub(ds.lastChange()) > takeoverLimit && !ds.merging(now, linkCut, partitioned, paused, portCut, lossy)
+}
+
+func latest(times ...time.Time) time.Time   { return slices.MaxFunc(times, time.Time.Compare) }
+func earliest(times ...time.Time) time.Time { return slices.MinFunc(times, time.Time.Compare) }
