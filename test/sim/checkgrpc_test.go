@@ -68,7 +68,11 @@ func (k *checker) checkGRPC(s *sighting, c *grpcClient, m *grpcMemory) {
 	}
 	if r := s.required(c, m.newest); r != nil && newest < r.generation && !s.lossy {
 		rule := "R1 missing"
-		if r.generation <= m.newest {
+		switch {
+		case r.generation > m.newest:
+		case len(shown) > 0:
+			rule = "R1 reverted"
+		default:
 			rule = "R1 vanished"
 		}
 		k.fail(s, c, rule, "want g%d or a later one", r.generation)
