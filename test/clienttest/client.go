@@ -11,6 +11,7 @@ import (
 	"path/filepath"
 	"strings"
 	"sync"
+	"syscall"
 	"testing"
 	"time"
 
@@ -61,8 +62,9 @@ type Args struct {
 	Enabled   bool              `json:"enabled"`
 	Healthy   bool              `json:"healthy"` // for select: healthy instances only
 	Clusters  []string          `json:"clusters,omitempty"`
-	IPs       []string          `json:"ips,omitempty"`  // for batch registration
-	Content   string            `json:"text,omitempty"` // config content; the data ID is in Service
+	IPs       []string          `json:"ips,omitempty"`   // for batch registration
+	Batch     []Host            `json:"batch,omitempty"` // like IPs, with a port and metadata each; Go SDK only
+	Content   string            `json:"text,omitempty"`  // config content; the data ID is in Service
 }
 
 // Result is a runner's response to a successful operation.
@@ -138,7 +140,7 @@ func (s SDK) Run(t testing.TB) *Client {
 		t.Fatal(err)
 	}
 	c.cmd.Stderr = c.err
-	if err := c.cmd.Start(); err != nil {
+	if err := proctest.StartChild(c.cmd); err != nil {
 		t.Fatal(err)
 	}
 	go c.read(out)
@@ -194,6 +196,19 @@ func (c *Client) read(out io.Reader) {
 func (c *Client) Kill() {
 	c.cmd.Process.Kill()
 	<-c.exited
+}
+
+// Pause suspends the client with SIGSTOP until Resume is called.
+func (c *Client) Pause() { c.signal(syscall.SIGSTOP) }
+
+// Resume continues a paused client.
+func (c *Client) Resume() { c.signal(syscall.SIGCONT) }
+
+func (c *Client) signal(sig syscall.Signal) {
+	c.t.Helper()
+	if err := c.cmd.Process.Signal(sig); err != nil {
+		c.t.Fatalf("%v for %s: %v", sig, c.SDK.Name, err)
+	}
 }
 
 // Do executes an operation and returns the client's result or error.

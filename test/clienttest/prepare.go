@@ -74,6 +74,17 @@ func Named(name string) SDK {
 	return all[slices.IndexFunc(all, func(s SDK) bool { return s.Name == name })]
 }
 
+// Under returns the client with a wrapper command, such as ip netns exec. The wrapper must exec the
+// runner, so that signals reach it.
+func (s SDK) Under(prefix []string) SDK {
+	prepare := s.Prepare
+	s.Prepare = func() ([]string, error) {
+		command, err := prepare()
+		return slices.Concat(prefix, command), err
+	}
+	return s
+}
+
 // builder builds the runner of a client.
 type builder struct {
 	version string

@@ -34,7 +34,7 @@ type History struct {
 
 // NewHistory returns an empty history that starts now.
 func NewHistory() *History {
-	measureStalls()
+	MeasureStalls()
 	return &History{began: time.Now(), stalled: Stalled}
 }
 

@@ -34,8 +34,8 @@ var meter struct {
 	samples []stallSample
 }
 
-// measureStalls samples the machine for [Stalled] until the process exits.
-var measureStalls = sync.OnceFunc(func() {
+// MeasureStalls samples the machine for [Stalled] until the process exits.
+var MeasureStalls = sync.OnceFunc(func() {
 	go func() {
 		for range time.Tick(20 * time.Millisecond) {
 			total, err := readPressure()

@@ -38,8 +38,9 @@ type Args struct {
 	Enabled   bool              `json:"enabled"`
 	Healthy   bool              `json:"healthy"`
 	Clusters  []string          `json:"clusters"`
-	IPs       []string          `json:"ips"`  // for batch registration
-	Content   string            `json:"text"` // config content; the data ID is in Service
+	IPs       []string          `json:"ips"`   // for batch registration
+	Batch     []Host            `json:"batch"` // like IPs, with a port and metadata each
+	Content   string            `json:"text"`  // config content; the data ID is in Service
 }
 
 // Result is the response to a successful operation.

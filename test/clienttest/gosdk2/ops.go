@@ -52,6 +52,10 @@ func do(r gorunner.Request) (gorunner.Result, error) {
 		for _, ip := range a.IPs {
 			p.Instances = append(p.Instances, instance(a, ip))
 		}
+		for _, h := range a.Batch {
+			a.Port, a.Metadata = h.Port, h.Metadata
+			p.Instances = append(p.Instances, instance(a, h.IP))
+		}
 		return done(c.BatchRegisterInstance(p))
 	case "update":
 		return done(c.UpdateInstance(vo.UpdateInstanceParam{
