@@ -8,7 +8,7 @@
 // Network partitions need root and nft, disk faults need strace. Most tests spend their time
 // waiting, so they run in parallel.
 //
-//	go test -short -parallel 4 ./test/faults        # a killed owner, an upgrade and a downgrade
+//	go test -short -parallel 4 ./test/faults        # a killed owner, replacements, an upgrade and back
 //	go test -parallel 4 -timeout 60m ./test/faults  # everything
 //
 // A busy machine does not cause a time limit to be exceeded. Durations whose limit the simulator
@@ -16,6 +16,9 @@
 // to three seconds.
 //
 // TestLinearizable checks the histories of durable writes instead, with package historytest.
+//
+// TestClients and TestClientsReplace check the instances of official clients, and every push to
+// their subscribers, with package pushtest. -clients.binary selects another server.
 //
 // An [upgrade] is a run in which 1.X nodes (the same binary, started with --as-version) and 2.X
 // nodes replace each other. It also samples each node's mode continuously, counts the cluster's

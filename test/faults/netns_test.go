@@ -22,9 +22,10 @@ import (
 // them, and clients dial from there. Partitions are rules on what the bridge forwards, so the hub
 // still reaches every node. The host's network is not modified.
 type namespaces struct {
-	prefix string // of the namespace names; includes this process's PID
-	hub    *os.File
-	placed []int
+	prefix   string // of the namespace names; includes this process's PID
+	hub      *os.File
+	placed   []int
+	filtered []int // the nodes that have rules of their own
 }
 
 const (
@@ -58,6 +59,7 @@ func newNamespaces(t testing.TB) *namespaces {
 	must(t, "ip", "-n", hub, "addr", "add", hubAddr+"/24", "dev", "br0")
 	n.nft(t, "add", "table", "bridge", "faults")
 	n.nft(t, "add", "chain", "bridge", "faults", "cut", "{ type filter hook forward priority 0 ; }")
+	n.nft(t, "add", "chain", "bridge", "faults", "clients", "{ type filter hook input priority 0 ; }")
 	file, err := os.Open(filepath.Join("/run/netns", hub))
 	if err != nil {
 		t.Fatal(err)
@@ -168,8 +170,34 @@ func dropRule(from, to int) string {
 	return fmt.Sprintf("add rule bridge faults cut iifname %s oifname %s drop", device(from), device(to))
 }
 
+// filter applies an nft rule to the packets that a node receives, until heal. Unlike the bridge, a
+// node can reject packets, and it sees those of the clients too.
+func (n *namespaces) filter(t testing.TB, node int, rule string) {
+	t.Helper()
+	must(t, "ip", "netns", "exec", n.prefix+strconv.Itoa(node), "nft",
+		"add table ip faults; add chain ip faults in { type filter hook input priority 0 ; }; add rule ip faults in "+rule)
+	if !slices.Contains(n.filtered, node) {
+		n.filtered = append(n.filtered, node)
+	}
+}
+
+// dropClients drops the packets between the clients and a port of a node, until heal.
+func (n *namespaces) dropClients(t testing.TB, node, port int) {
+	t.Helper()
+	n.filter(t, node, fmt.Sprintf("tcp dport %d drop", port))
+	n.nft(t, fmt.Sprintf("add rule bridge faults clients iifname %s tcp sport %d drop", device(node), port))
+}
+
+// clientPrefix implements testNetwork.
+func (n *namespaces) clientPrefix() []string {
+	return []string{"ip", "netns", "exec", n.prefix + hubName}
+}
+
 // heal implements testNetwork.
 func (n *namespaces) heal(t testing.TB) {
 	t.Helper()
-	n.nft(t, "flush", "chain", "bridge", "faults", "cut")
+	n.nft(t, "flush", "table", "bridge", "faults")
+	for _, node := range n.filtered {
+		must(t, "ip", "netns", "exec", n.prefix+strconv.Itoa(node), "nft", "flush chain ip faults in")
+	}
 }

@@ -15,6 +15,8 @@ type testNetwork interface {
 	place(t testing.TB, i int) (host string, prefix []string)
 	// dial connects to a node as a client, even if the node is partitioned from its peers.
 	dial(addr string) (net.Conn, error)
+	// clientPrefix returns the command prefix that runs a process where dial connects from.
+	clientPrefix() []string
 	// partition separates nodes on different sides; heal removes all partitions.
 	partition(t testing.TB, side map[int]int)
 	heal(t testing.TB)
@@ -33,6 +35,8 @@ func (loopback) place(testing.TB, int) (string, []string) { return proctest.Host
 func (loopback) dial(addr string) (net.Conn, error) {
 	return net.DialTimeout("tcp4", addr, proctest.Timeout)
 }
+
+func (loopback) clientPrefix() []string { return nil }
 
 func (loopback) partition(t testing.TB, _ map[int]int) { t.Fatal("loopback cannot be partitioned") }
 
