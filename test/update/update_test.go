@@ -27,14 +27,15 @@ type scenario struct {
 	closeDoubleWrite bool     // double write is closed first
 	auth             bool
 	short            bool     // runs under -short
+	pushes           bool     // providers and subscribers with 2.x clients are checked too
 	clients          []string // official 2.x SDKs to connect
 }
 
 var scenarios = map[string]scenario{
 	"1.x":    {last: []string{"--as-version=1.4.2"}, upgrade: "upgraded = false"},
-	"closed": {upgrade: "upgraded = true", closeDoubleWrite: true},
+	"closed": {upgrade: "upgraded = true", closeDoubleWrite: true, pushes: true},
 	"double write, a cluster key, authentication, and a 2.x client": {
-		short: true, upgrade: "upgraded = true", auth: true, clients: []string{"go-2.3.2"}, args: []string{
+		short: true, upgrade: "upgraded = true", auth: true, pushes: true, clients: []string{"go-2.3.2"}, args: []string{
 			"--set", "nactor.cluster.key=a key for this test: 3f9c1e77a0b2", "--set", "nacos.core.auth.enabled=true",
 			"--set", "nacos.core.auth.plugin.nacos.token.secret.key=" + base64.StdEncoding.EncodeToString([]byte("signs the tokens of this test only")),
 			"--set", "nactor.auth.admin-password=" + password,
@@ -53,6 +54,7 @@ type cluster struct {
 	history   *loadtest.History
 	endpoints []*loadtest.Endpoint
 	load      *loadtest.Load
+	apps      *applications // nil if the scenario has none
 }
 
 func start(t *testing.T, s scenario, binary string) *cluster {
@@ -91,6 +93,14 @@ func (c *cluster) call(addr, method, path string, params url.Values) (status int
 	return a.Code, a.Body
 }
 
+// connect starts an official client that knows all nodes.
+func (c *cluster) connect(sdk string) *clienttest.Client {
+	c.t.Helper()
+	client := clienttest.Named(sdk).Run(c.t)
+	client.Must(clienttest.Args{Op: "create", Servers: strings.Join(c.addrs, ","), Dir: c.t.TempDir(), User: user, Password: password})
+	return client
+}
+
 // startLoad starts the load, including the named official clients.
 func (c *cluster) startLoad(sdks ...string) {
 	c.t.Helper()
@@ -100,9 +110,7 @@ func (c *cluster) startLoad(sdks ...string) {
 		ClientServices: len(sdks), ClientInstances: len(sdks),
 	}
 	for _, sdk := range sdks {
-		client := clienttest.Named(sdk).Run(c.t)
-		client.Must(clienttest.Args{Op: "create", Servers: strings.Join(c.addrs, ","), Dir: c.t.TempDir(), User: user, Password: password})
-		p.Clients = append(p.Clients, client)
+		p.Clients = append(p.Clients, c.connect(sdk))
 	}
 	for i, addr := range c.addrs {
 		e := loadtest.NewEndpoint(i, addr, nil)
@@ -118,6 +126,9 @@ func (c *cluster) startLoad(sdks ...string) {
 func (c *cluster) check() {
 	c.t.Helper()
 	c.load.Sleep(naming.DefaultBeatTimeout + time.Second)
+	if c.apps != nil {
+		c.apps.Finish()
+	}
 	c.load.Halt()
 	v := c.load.Check()
 	c.t.Log("violations:", v)
@@ -159,12 +170,19 @@ func (c *cluster) replace(i int, binary string) {
 func (c *cluster) replaceAll(binary string) {
 	c.t.Helper()
 	for i, addr := range c.addrs {
-		c.replace(i, binary)
-		if err := c.nodes[i].Ready(proctest.Timeout); err != nil {
-			c.t.Fatal(err)
+		restart := func() {
+			c.replace(i, binary)
+			if err := c.nodes[i].Ready(proctest.Timeout); err != nil {
+				c.t.Fatal(err)
+			}
+			c.history.NodeUp(i)
+			c.checkReplication(addr)
 		}
-		c.history.NodeUp(i)
-		c.checkReplication(addr)
+		if c.apps != nil {
+			c.apps.during(i, restart)
+		} else {
+			restart()
+		}
 		time.Sleep(*pause)
 	}
 }
@@ -200,14 +218,24 @@ func TestUpdate(t *testing.T) {
 			if !s.short {
 				proctest.Long(t)
 			}
-			for _, sdk := range s.clients { // build first: it takes longer than the test
+			sdks := s.clients
+			if s.pushes {
+				sdks = append([]string{goSDK}, sdks...)
+			}
+			for _, sdk := range sdks { // build first: it takes longer than the test
 				_, err := clienttest.Named(sdk).Prepare()
 				proctest.Require(t, err)
 			}
 			c := start(t, s, old)
 			c.startLoad(s.clients...)
+			if s.pushes {
+				c.apps = startApplications(c)
+			}
 			for range *rounds {
 				c.replaceAll("")
+				if s.pushes {
+					c.apps.replaceInstances()
+				}
 				c.replaceAll(old)
 			}
 			c.check()
