@@ -73,11 +73,16 @@ function setEnabled(key, instances, enabled, done) {
 
 const settings = i => i && { weight: i.weight, metadata: i.metadata }
 
+// closest returns which of the instances at an address is i.
+const closest = (all, i) => all.find(o => JSON.stringify(o.metadata) === JSON.stringify(i.metadata)) ?? all[0]
+
 const edit = (key, i) => openDialog({
   title: address(i), action: t('Save'),
   fields: [{ name: 'weight', label: t('Weight'), type: 'number', min: 0, max: 10000, step: 'any', value: i.weight, hint: t('Relative share of requests that clients send to this instance. 0 means no traffic.') }, metadataField(i.metadata)],
-  run: unlessChanged(settings(i), async () => settings((await currentOf(key, [i]))[0]), values => {
-    const changes = { weight: values.weight, metadata: readMetadata(values.metadata) }, run = () => change(key, i, changes)
+  run: unlessChanged(settings(i), async () => settings(closest(await currentOf(key, [i]), i)), values => {
+    // An override applies to all instances at the address, so metadata that was not edited is not sent.
+    const edited = values.metadata !== metadataField(i.metadata).value
+    const changes = { weight: values.weight, ...edited && { metadata: readMetadata(values.metadata) } }, run = () => change(key, i, changes)
     return Number(values.weight) > 0 ? run() : confirmOutage(key, [i], t('Save'), run)
   }),
 })

@@ -15,9 +15,13 @@ const kind = column => column.number ? 'number' : column.narrow ? 'narrow' : ''
 // The wrapper takes the focus, so that a table wider than the page scrolls with the keyboard.
 export function Table({ label, columns, rows, name }) {
   columns = columns.filter(Boolean)
+  const seen = new Map(), keyOf = row => { // rows can share a name, as two protocols on one port do
+    const n = name(row)
+    return `${seen.set(n, (seen.get(n) ?? 0) + 1).get(n)} ${n}`
+  }
   return html`<div class="table" tabindex="0"><table aria-label=${label}>
     <thead><tr>${columns.map(c => html`<th scope="col" class=${kind(c)}>${c.head}</th>`)}</tr></thead>
-    <tbody>${rows.map(row => html`<tr key=${name(row)}>${columns.map(c => html`
+    <tbody>${rows.map(row => html`<tr key=${keyOf(row)}>${columns.map(c => html`
       <td class=${kind(c)} data-head=${typeof c.head === 'string' ? c.head : ''}>${c.cell(row)}</td>`)}</tr>`)}</tbody>
   </table></div>`
 }
