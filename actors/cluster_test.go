@@ -35,7 +35,7 @@ func startNodes(t *testing.T, drop func(from, to string, m proto.Message) bool, 
 			time.AfterFunc(time.Millisecond, func() {
 				receiving <- struct{}{}
 				defer func() { <-receiving }()
-				all[to].Inboxes()[inbox](from, proto.Clone(m))
+				all[to].Inboxes(nil)[inbox](from, proto.Clone(m))
 			})
 		})
 	}
@@ -108,7 +108,7 @@ func TestPeerTimeoutStartsWithAWaitingCommand(t *testing.T) {
 			var cut atomic.Bool
 			a = actorstest.Start(t, actors.Config{OnUnresponsive: func(string, bool) { unresponsive <- time.Now() }}, func(_, _ string, m proto.Message) {
 				if m, ok := m.(*actorpb.Changes); ok && !cut.Load() {
-					a.Inboxes()[replication.InboxMerged]("b", &actorpb.Merged{Process: m.Process, From: m.From, To: m.To})
+					a.Inboxes(nil)[replication.InboxMerged]("b", &actorpb.Merged{Process: m.Process, From: m.From, To: m.To})
 				}
 			})
 			a.SetTopology(actorstest.OwnedBy("b", "b"))

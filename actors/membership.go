@@ -2,12 +2,14 @@ package actors
 
 import (
 	"context"
+	"maps"
 	"slices"
 	"sync"
 	"time"
 
 	"google.golang.org/protobuf/proto"
 
+	"nactor/actors/clock"
 	"nactor/actors/forward"
 	"nactor/actors/partitions"
 	"nactor/actors/query"
@@ -15,24 +17,44 @@ import (
 	"nactor/internal/naming"
 )
 
-// Inboxes returns the handlers for messages from other nodes, by inbox name. A handler must not be
-// called concurrently.
-func (s *Services) Inboxes() map[string]func(from string, message proto.Message) {
-	return map[string]func(string, proto.Message){
+// Inboxes returns the handlers for messages from other nodes, by inbox name: those of the services,
+// and more. A handler must not be called concurrently.
+func (s *Services) Inboxes(more map[string]func(from string, message proto.Message)) map[string]func(string, proto.Message) {
+	all := map[string]func(string, proto.Message){
 		replication.InboxReplica: s.replicator.Receive, replication.InboxMerged: s.replicator.Receive,
 		forward.Inbox: s.Router.Receive, query.Inbox: s.Querier.Receive,
 	}
+	maps.Copy(all, more)
+	return s.Mesh.Inboxes(all)
 }
 
 // SetTopology applies a membership change. It must not be called concurrently.
 func (s *Services) SetTopology(t partitions.Topology) {
-	gained := s.Table.SetTopology(t)
-	s.replicator.SetPeers(t.Peers, gained)
-	present := map[string]bool{}
+	present, alive := map[string]bool{}, map[string]bool{t.Process: true}
 	for _, p := range t.Peers {
 		present[p.ID] = true // including a suspect peer, which still waits for responses
+		if !p.Suspect {
+			alive[p.Process] = true
+		}
 	}
+	s.cfg.Views.SetProcesses(alive)
+	s.stale.addAll(s.cfg.Views.SetLegacy(t.Legacy)) // before an older node can sync
+	if t.Legacy {
+		s.Mesh.SetPeers(nil)
+	} else {
+		s.Mesh.SetPeers(slices.Collect(maps.Keys(present)))
+	}
+	gained := s.Table.SetTopology(t)
+	s.replicator.SetPeers(t.Peers, gained)
 	s.Router.SetPeers(present)
+}
+
+// ConnectionLost reports that the direct connection to a node broke, and messages in flight on it
+// were lost.
+func (s *Services) ConnectionLost(id string) {
+	if !s.Mesh.Relayed(id) {
+		s.Router.ConnectionLost(id)
+	}
 }
 
 // How often this node checks whether it has stalled, and how often it prunes tombstones.
@@ -47,6 +69,9 @@ func (s *Services) Run(ctx context.Context) {
 	wg.Go(func() { s.Router.Run(ctx) })
 	wg.Go(func() { s.replicator.Run(ctx) })
 	wg.Go(func() { s.watchLosses(ctx) })
+	if s.cfg.Peers != nil {
+		wg.Go(func() { s.Mesh.Run(ctx) })
+	}
 	tick, prune := time.NewTicker(tickEvery), time.NewTicker(pruneEvery)
 	defer tick.Stop()
 	defer prune.Stop()
@@ -74,22 +99,34 @@ func (s *Services) Run(ctx context.Context) {
 	}
 }
 
-// watchLosses starts the grace period of a lost process's connections. It does so at two ticks in
-// a row, because the first may miss a registration that was executed but not yet published.
+// leaseEvery is how often the leases of lost processes are checked.
+const leaseEvery = 500 * time.Millisecond
+
+// watchLosses ends the instances of lost processes. It reminds the grains at two ticks in a row,
+// because the first may miss a registration that was executed but not yet published.
 func (s *Services) watchLosses(ctx context.Context) {
-	tick := time.NewTicker(pruneEvery)
-	defer tick.Stop()
+	lease, recheck := time.NewTicker(leaseEvery), time.NewTicker(pruneEvery)
+	defer lease.Stop()
+	defer recheck.Stop()
+	standalone := s.cfg.Peers == nil
 	for previous, handled := uint64(0), uint64(0); ; {
 		select {
-		case <-tick.C:
+		case <-lease.C:
+			if s.Host.Rules().Expire {
+				s.stale.addAll(s.cfg.Views.ExpireLeases(standalone))
+			}
+		case <-recheck.C:
+			changes := s.cfg.Views.ClusterChanges()
+			if changes != handled {
+				s.Host.RecheckConnections()
+			}
+			previous, handled = changes, previous
+			if standalone && s.Host.Rules().Expire {
+				s.cfg.Views.MarkOrphansChanged() // or each restart would restart their grace period
+			}
 		case <-ctx.Done():
 			return
 		}
-		losses := s.Table.Losses()
-		if losses != handled {
-			s.Host.RecheckConnections()
-		}
-		previous, handled = losses, previous
 	}
 }
 
@@ -118,26 +155,56 @@ func (s *Services) recoverFromStall() {
 	}
 	d := s.steady.Stalled()
 	if !s.rejoining {
-		s.rejoining = s.cfg.OnStall != nil && s.cfg.OnStall(d)
+		if s.rejoining = s.cfg.OnStall != nil && s.cfg.OnStall(d); s.rejoining {
+			s.cfg.Views.Suspend()
+			s.cfg.Views.AgeLosses(d)
+		}
+	}
+	long, now := s.rejoining && d > naming.DefaultDeleteTimeout, s.cfg.Clock.Now()
+	if long && s.resumedAt == 0 {
+		s.resumedAt = now
+		s.Mesh.AnnounceResumed()
+	}
+	if long && now.Since(s.resumedAt) < clock.LinkTimeout {
+		return // until the other nodes' probes say whether they were running
 	}
 	if s.rejoining && (s.Table.Owned() > 0 || s.Table.Leaving()) {
 		return
 	}
-	if s.rejoining && d > naming.DefaultDeleteTimeout {
+	if long && !s.Mesh.AllResumed() {
 		s.cfg.Views.Clear() // the other nodes may have pruned the tombstones that it missed
 	}
-	s.rejoining = false
+	s.rejoining, s.resumedAt = false, 0
 	s.replicator.Exchange()
 	s.steady.ClearStall()
 	s.Table.Notify()
 }
 
+// SetCutOff reports whether this node is cut off from nodes that go on serving. Its replica is then
+// stale until [Services.AwaitSync] returns. When that ends and othersServe, it starts over with their
+// data. It must not be called concurrently.
+func (s *Services) SetCutOff(cutOff, othersServe bool) {
+	if cutOff == s.cutOff.Load() {
+		return
+	}
+	if cutOff {
+		s.cfg.Views.Suspend()
+	} else {
+		if othersServe { // otherwise they have died, and this is all there is
+			s.cfg.Views.Clear()
+		}
+		s.replicator.Exchange()
+	}
+	s.cutOff.Store(cutOff)
+	s.Table.Notify()
+}
+
 // AwaitSync waits until this node has synced with every node that owners returns. owners is called
 // on each membership change, and returns false while the owners are unknown. A node that has
-// stalled must release its partitions first.
+// stalled must release its partitions first. Subscribers are then notified of what they missed.
 func (s *Services) AwaitSync(ctx context.Context, owners func() ([]string, bool)) error {
-	return s.Table.Await(ctx, func() bool {
-		if s.stalled() {
+	err := s.Table.Await(ctx, func() bool {
+		if s.stalled() || s.cutOff.Load() {
 			return false
 		}
 		ids, known := owners()
@@ -148,6 +215,10 @@ func (s *Services) AwaitSync(ctx context.Context, owners func() ([]string, bool)
 		}
 		return known
 	})
+	if err == nil {
+		s.cfg.Views.Resume()
+	}
+	return err
 }
 
 // AwaitOwnership waits until this node owns partitions.

@@ -4,13 +4,16 @@ import (
 	"context"
 	"iter"
 	"log/slog"
+	"strconv"
 	"sync"
+	"sync/atomic"
 	"time"
 
 	"google.golang.org/protobuf/proto"
 
 	"nactor/actors/clock"
 	"nactor/actors/forward"
+	"nactor/actors/mesh"
 	"nactor/actors/partitions"
 	"nactor/actors/query"
 	"nactor/actors/replica"
@@ -77,6 +80,7 @@ type Services struct {
 	Router  *forward.Router   // routes commands to the owner of a service
 	Querier *query.Querier    // queries other nodes about services and actors
 	Table   *partitions.Table // maps partitions to owners
+	Mesh    *mesh.Mesh        // routes messages to other nodes
 
 	cfg        Config
 	time       *clock.Cluster
@@ -84,8 +88,10 @@ type Services struct {
 
 	storeMu   sync.Mutex // serializes updates of the replica from the store
 	stale     staleKeys
-	steady    *clock.Steady // nil if cfg.Clock is of another type
-	rejoining bool          // after a stall; used only by Run
+	steady    *clock.Steady  // nil if cfg.Clock is of another type
+	resumedAt naming.Instant // when the stall in hand was noticed, or 0; used only by Run
+	rejoining bool           // after a stall; used only by Run
+	cutOff    atomic.Bool
 }
 
 // NewServices wires up the components. Call [service.Host.SetSystem] before using them.
@@ -101,17 +107,19 @@ func NewServices(cfg Config) *Services {
 	if !standalone {
 		send = cfg.Peers.Send
 	}
+	s.Mesh = mesh.New(send, cfg.Clock.Now)
+	send = s.Mesh.Send
 	s.time = clock.NewCluster(cfg.Self+cfg.Wall.String(), cfg.Wall)
 
 	s.Host = service.NewHost()
-	s.Table = partitions.NewTable(cfg.Self, s.Host, cfg.Clock.Now)
+	s.Table = partitions.NewTable(cfg.Self, s.Host)
 	s.replicator = replication.New(replication.Config{
 		Logger: cfg.Logger, Clock: cfg.Clock, Time: s.time, Views: cfg.Views, MinAcks: cfg.MinAcks, Send: send, Owner: s.Table.Owner, Self: cfg.Self,
-		Changed: s.Host.Changed, OnUnresponsive: cfg.OnUnresponsive,
+		Changed: s.Host.Changed, OnUnresponsive: cfg.OnUnresponsive, Stalled: s.stalled,
 	}, s.Table.Notify)
 	s.Host.Configure(service.Config{
 		Logger: cfg.Logger, Clock: cfg.Clock, Time: s.time, Store: cfg.Store, Views: cfg.Views, Rules: cfg.Rules, Replicas: s.replicator, CanCheckHealth: s.canCheckHealth,
-		Health: cfg.Health, Owns: s.owns, ProcessAlive: s.Table.ProcessAlive, ProcessLost: s.Table.ProcessLost, Forward: s.forward, Standalone: standalone,
+		Health: cfg.Health, Owns: s.owns, Forward: s.forward, Standalone: standalone,
 	})
 	s.Host.SetLayout(cfg.InitialLayout)
 	s.Router = forward.NewRouter(forward.Config{
@@ -120,10 +128,21 @@ func NewServices(cfg Config) *Services {
 	})
 	s.Querier = query.New(query.Config{Self: cfg.Self, Services: s.Host, Views: cfg.Views, Registry: s.Router, Nodes: s.nodes, Owner: s.Owner, Send: send})
 	if standalone {
-		s.Table.SetStandalone()
+		process := cfg.Self + "-" + strconv.FormatInt(cfg.Wall.UnixNano(), 36) // a snapshot has connections of earlier runs
+		s.Table.SetStandalone(process)
+		cfg.Views.SetProcesses(map[string]bool{process: true})
 	}
 	return s
 }
+
+// Send implements [Peers], with routes around broken links.
+func (s *Services) Send(to, inbox string, message proto.Message) { s.Mesh.Send(to, inbox, message) }
+
+// Protocol implements [Peers].
+func (s *Services) Protocol() int { return s.cfg.Peers.Protocol() }
+
+// NewVersion returns a version later than any that this node has seen.
+func (s *Services) NewVersion() naming.Version { return s.time.Next() }
 
 func (s *Services) owns(partition int) bool { return s.Table.Owner(partition) == s.cfg.Self }
 
@@ -238,9 +257,9 @@ func (s *Services) loadRevisions() error {
 	return err
 }
 
-// staleKeys is the set of services whose grains must reload after a write to the store. Run
+// staleKeys is the set of services whose grains must reload after a change to the replica. Run
 // notifies them, because a grain runs on the goroutine of the sender, and that must not be the
-// store's.
+// store's or the membership's.
 type staleKeys struct {
 	mu   sync.Mutex
 	keys map[naming.Key]bool
@@ -255,6 +274,12 @@ func (k *staleKeys) add(key naming.Key) {
 	}
 	k.keys[key] = true
 	k.wake.Send()
+}
+
+func (k *staleKeys) addAll(keys []naming.Key) {
+	for _, key := range keys {
+		k.add(key)
+	}
 }
 
 func (k *staleKeys) take() map[naming.Key]bool {

@@ -64,12 +64,6 @@ func (s *Services) ReadSnapshot(src io.Reader) (int, error) {
 		}
 		for _, r := range all {
 			s.time.Observe(r.Version.Time)
-			if r.Instance == nil { // a tombstone
-				continue
-			}
-			if c := r.Instance.Client; c != nil { // its connection ended with the previous process
-				r.Instance.Client = &naming.Client{ID: c.ID}
-			}
 		}
 		s.cfg.Views.Merge(key, all, replica.FromOwner, s.time.Timestamp)
 	}

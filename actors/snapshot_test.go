@@ -2,6 +2,7 @@ package actors_test
 
 import (
 	"bytes"
+	"errors"
 	"fmt"
 	"io"
 	"math/rand/v2"
@@ -148,4 +149,32 @@ func TestChangesAddUp(t *testing.T) {
 			}
 		})
 	}
+}
+
+// The clients of a server that restarts again and again get one grace period, not one for each start.
+func TestSnapshotKeepsTheGracePeriod(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		n := actorstest.Start(t, actors.Config{}, nil)
+		batch := []*naming.Instance{instance(1, true), instance(2, true)}
+		p := naming.NewPublication(&naming.Client{ID: "c1", Node: n.Table.Process()}, n.NewVersion(), batch)
+		if _, err := n.Do(t.Context(), named(0), naming.Publish{Publication: p}); err != nil {
+			t.Fatal(err)
+		}
+		var log bytes.Buffer
+		err := n.WriteSnapshot(&log)
+		for start, want := range []bool{true, true, false, false} {
+			time.Sleep(time.Millisecond)
+			n = actorstest.Start(t, actors.Config{}, nil)
+			_, readErr := n.ReadSnapshot(&log)
+			n.Resume(t.Context())
+			err = errors.Join(err, readErr, n.WriteSnapshot(&log))
+			time.Sleep(11 * time.Second)
+			if err = errors.Join(err, n.WriteChanges(&log)); err != nil {
+				t.Fatal(err)
+			}
+			if listed := n.Listed(named(0), batch[1].Addr()) != nil; listed != want {
+				t.Errorf("after start %d: listed %v", start+1, listed)
+			}
+		}
+	})
 }

@@ -59,7 +59,7 @@ func TestStall(t *testing.T) {
 			t.Errorf("a queued request returned %v", err)
 		}
 		beats := &actorpb.Beats{Id: 1, Services: []*actorpb.ServiceBeats{{Key: actorpb.FromKey(key), Addrs: []*actorpb.Addr{actorpb.FromAddr(in.Addr())}}}}
-		n.Inboxes()["command"]("b", beats)
+		n.Inboxes(nil)["command"]("b", beats)
 		if acked.Load() != 1 {
 			t.Error("heartbeats are not acknowledged, so they would be resent")
 		}

@@ -107,9 +107,9 @@ func (c *Cluster) Start(cfg Config) (err error) {
 	rc := remote.Configure(bind, self.RemotePort, append([]remote.ConfigOption{
 		remote.WithAdvertisedHost(self.RemoteAddr()),
 		// The writer's queue is preallocated for each peer. Keep it small: our senders wait for
-		// acknowledgments long before it fills. A batch of 2 MiB messages must fit the 64 MiB that
-		// nodes accept.
-		remote.WithEndpointWriterQueueSize(1024), remote.WithEndpointWriterBatchSize(24),
+		// acknowledgments long before it fills. A batch must fit the 64 MiB that nodes accept, and
+		// a message with a publication can be as large as a client's request, 10 MiB.
+		remote.WithEndpointWriterQueueSize(1024), remote.WithEndpointWriterBatchSize(6),
 	}, cfg.Remote...)...)
 	rc.MaxRetryCount = 1 // the writer sleeps between attempts, which blocks its mailbox
 	c.self = self.ID

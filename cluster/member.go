@@ -56,9 +56,11 @@ type Member struct {
 	Behind            bool   // its store lacks changes that other nodes have
 	// Leaderless is set if it has no contact with the raft leader. Older releases never set it.
 	Leaderless bool
-	Status     Status
-	LastSeen   time.Time // when it was last alive; zero if this node has never seen it alive
-	startID    uint64    // orders the runs of a node; see nextStartID
+	// Reach is how many nodes it can exchange messages with, if that is not all; see [Cutoff].
+	Reach    int
+	Status   Status
+	LastSeen time.Time // when it was last alive; zero if this node has never seen it alive
+	startID  uint64    // orders the runs of a node; see nextStartID
 }
 
 // Addr returns the member's HTTP address, host:port, by which operators know it.
@@ -119,6 +121,7 @@ const (
 	tagFull              = "full"
 	tagBehind            = "late"
 	tagLeaderless        = "nl"
+	tagReach             = "r"
 )
 
 // maxRelease limits the length of the release tag, so that all tags fit even with the longest host
@@ -159,6 +162,9 @@ func (m *Member) tags() map[string]string {
 	if m.Leaderless {
 		t[tagLeaderless] = "1"
 	}
+	if m.Reach > 0 {
+		t[tagReach] = strconv.Itoa(m.Reach)
+	}
 	if m.ReadyToUpgrade != nil {
 		t[tagReadyToUpgrade] = strconv.FormatBool(*m.ReadyToUpgrade)
 	}
@@ -179,6 +185,7 @@ func parseMember(process string, t map[string]string) (*Member, bool) {
 	m.HTTPPort, m.RemotePort, m.RaftPort, m.SerfPort = port(tagHTTP), port(tagRemote), port(tagRaft), port(tagSerf)
 	startID, err := strconv.ParseUint(t[tagStartID], 36, 64)
 	m.startID = startID
+	m.Reach, _ = strconv.Atoi(t[tagReach]) // 0 if it is not set
 	if ready, err := strconv.ParseBool(t[tagReadyToUpgrade]); err == nil {
 		m.ReadyToUpgrade = &ready
 	}

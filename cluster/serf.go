@@ -35,6 +35,9 @@ type Gossip struct {
 	// Refused reports whether a member's actor port refuses connections, which means that its
 	// process is dead. If nil, failure detection relies on gossip only.
 	Refused func(*Member) bool
+	// Relayed reports whether a member's messages arrive through another node. Then it is a firewall
+	// that refuses connections. It may be nil.
+	Relayed func(id string) bool
 	// Removed reports whether another node was permanently removed. Such a node owns nothing,
 	// whatever state it announces. It may be nil.
 	Removed func(id string) bool
@@ -238,7 +241,7 @@ func (m *Membership) probeSuspect(member *Member) {
 	t := time.NewTicker(redialInterval)
 	defer t.Stop()
 	for successes := 0; ; {
-		refused := m.cfg.Refused(member)
+		refused := m.cfg.Refused(member) && (m.cfg.Relayed == nil || !m.cfg.Relayed(member.ID))
 		if successes++; refused {
 			successes = 0
 		}

@@ -46,6 +46,7 @@ type Config struct {
 
 	In1XMode    func() bool                        // reports whether 1.X mode is in effect; optional
 	Owner       func(naming.Key) string            // owner's address, "" if unknown; defaults to this node
+	BrokenLinks func() []string                    // probes the other nodes' ports, and returns the unreachable ones; may be nil
 	SetLogLevel func(log string, level slog.Level) // for nacos, naming-server, naming-raft, naming-push; optional
 	Inspector   Inspector                          // optional
 	Loader      Loader                             // nil if 2.x clients are not served

@@ -22,13 +22,16 @@ func (r *request) clusterSelf() error {
 }
 
 func (r *request) clusterNodes() error {
-	keyword, state := r.springOr("keyword", ""), r.springOr("state", "")
+	keyword, state, checks := r.springOr("keyword", ""), r.springOr("state", ""), r.springOr("checks", "") == "true"
 	if r.err != nil {
 		return r.err
 	}
 	var list []Member
 	for _, m := range r.s.members() {
 		if strings.HasPrefix(m.Address(), keyword) && (state == "" || strings.EqualFold(m.State, state)) {
+			if checks && r.s.cfg.BrokenLinks != nil && m.Address() == r.s.cfg.Members.Self().Address() {
+				m.BrokenLinks = r.s.cfg.BrokenLinks()
+			}
 			list = append(list, m)
 		}
 	}

@@ -55,6 +55,7 @@ type Member struct {
 	GRPC           bool        // accepts connections of 2.x clients
 	RaftGroups     []RaftGroup // sorted by name; may be empty
 	Problem        string      // "" if there is none
+	BrokenLinks    []string    // see [Config]; only on request
 }
 
 // RaftGroup is a member's view of one raft group.
@@ -75,13 +76,14 @@ func (m Member) response() any {
 			Groups map[string]RaftGroup `json:"metaDataMap"`
 		}
 		extend struct {
-			LastRefresh int64  `json:"lastRefreshTime,omitempty"`
-			Raft        *raft  `json:"raftMetaData,omitempty"`
-			RaftPort    string `json:"raftPort"`
-			Ready       *bool  `json:"readyToUpgrade,omitempty"`
-			Version     string `json:"version,omitempty"`
-			Release     string `json:"nactorVersion,omitempty"`
-			Problem     string `json:"problem,omitempty"`
+			LastRefresh int64    `json:"lastRefreshTime,omitempty"`
+			Raft        *raft    `json:"raftMetaData,omitempty"`
+			RaftPort    string   `json:"raftPort"`
+			Ready       *bool    `json:"readyToUpgrade,omitempty"`
+			Version     string   `json:"version,omitempty"`
+			Release     string   `json:"nactorVersion,omitempty"`
+			Problem     string   `json:"problem,omitempty"`
+			BrokenLinks []string `json:"brokenLinks,omitempty"`
 		}
 	)
 	out := struct {
@@ -92,7 +94,7 @@ func (m Member) response() any {
 		Address   string          `json:"address"`
 		Failed    int             `json:"failAccessCnt"`
 		Abilities json.RawMessage `json:"abilities,omitempty"`
-	}{m.IP, m.Port, m.State, extend{RaftPort: itoa(m.RaftPort), Ready: m.ReadyToUpgrade, Version: m.Version, Release: m.Release, Problem: m.Problem}, m.Address(), m.FailedAccesses, nil}
+	}{m.IP, m.Port, m.State, extend{RaftPort: itoa(m.RaftPort), Ready: m.ReadyToUpgrade, Version: m.Version, Release: m.Release, Problem: m.Problem, BrokenLinks: m.BrokenLinks}, m.Address(), m.FailedAccesses, nil}
 	if !m.LastRefresh.IsZero() {
 		out.Extend.LastRefresh = m.LastRefresh.UnixMilli()
 	}

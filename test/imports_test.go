@@ -21,6 +21,7 @@ var layers = map[string]string{
 	"actors/.":           "actors internal/naming",
 	"actors/actorpb":     "internal/naming",
 	"actors/clock":       "internal/naming",
+	"actors/mesh":        "actors/actorpb actors/clock internal/naming",
 	"actors/replica":     "internal/naming",
 	"actors/push":        "actors/replica internal/naming",
 	"actors/service":     "actors/clock actors/replica internal/naming",

@@ -712,12 +712,19 @@ func (x *Version) GetNode() uint32 {
 
 // Registration is the replicated state of one instance. With all fields unset, the service was removed.
 type Registration struct {
-	state         protoimpl.MessageState `protogen:"open.v1"`
-	Version       *Version               `protobuf:"bytes,1,opt,name=version,proto3" json:"version,omitempty"`   // unset for a persistent instance, of which only the health state is sent
-	Instance      *Instance              `protobuf:"bytes,2,opt,name=instance,proto3" json:"instance,omitempty"` // as registered; only the identifying fields for a tombstone
-	Health        uint32                 `protobuf:"varint,3,opt,name=health,proto3" json:"health,omitempty"`    // the owner's health state: 0 healthy, 1 unhealthy, 2 removed
-	Judged        uint64                 `protobuf:"fixed64,4,opt,name=judged,proto3" json:"judged,omitempty"`   // health timestamp, in cluster time
-	Ended         uint32                 `protobuf:"varint,5,opt,name=ended,proto3" json:"ended,omitempty"`      // ms since the sender learned of the removal
+	state    protoimpl.MessageState `protogen:"open.v1"`
+	Version  *Version               `protobuf:"bytes,1,opt,name=version,proto3" json:"version,omitempty"`   // unset for a persistent instance, of which only the health state is sent
+	Instance *Instance              `protobuf:"bytes,2,opt,name=instance,proto3" json:"instance,omitempty"` // as registered; only the identifying fields for a tombstone
+	Health   uint32                 `protobuf:"varint,3,opt,name=health,proto3" json:"health,omitempty"`    // the owner's health state: 0 healthy, 1 unhealthy, 2 removed
+	Judged   uint64                 `protobuf:"fixed64,4,opt,name=judged,proto3" json:"judged,omitempty"`   // health timestamp, in cluster time
+	Ended    uint32                 `protobuf:"varint,5,opt,name=ended,proto3" json:"ended,omitempty"`      // ms since the sender learned of the removal
+	Late     bool                   `protobuf:"varint,6,opt,name=late,proto3" json:"late,omitempty"`        // with health 0: it has missed heartbeats under a new owner
+	// ms since the timeout began, for an instance that is missing heartbeats or a publication whose node is lost
+	Silent *uint32 `protobuf:"varint,7,opt,name=silent,proto3,oneof" json:"silent,omitempty"`
+	// If set, this is a connection's publication, and instance is only its first instance: that is what 0.2.0
+	// reads from a snapshot. Since protocol version 4.
+	Publisher     *Publisher  `protobuf:"bytes,8,opt,name=publisher,proto3" json:"publisher,omitempty"`
+	More          []*Instance `protobuf:"bytes,9,rep,name=more,proto3" json:"more,omitempty"` // the other instances of a publication, without their client
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -787,6 +794,94 @@ func (x *Registration) GetEnded() uint32 {
 	return 0
 }
 
+func (x *Registration) GetLate() bool {
+	if x != nil {
+		return x.Late
+	}
+	return false
+}
+
+func (x *Registration) GetSilent() uint32 {
+	if x != nil && x.Silent != nil {
+		return *x.Silent
+	}
+	return 0
+}
+
+func (x *Registration) GetPublisher() *Publisher {
+	if x != nil {
+		return x.Publisher
+	}
+	return nil
+}
+
+func (x *Registration) GetMore() []*Instance {
+	if x != nil {
+		return x.More
+	}
+	return nil
+}
+
+type Publisher struct {
+	state         protoimpl.MessageState `protogen:"open.v1"`
+	Client        string                 `protobuf:"bytes,1,opt,name=client,proto3" json:"client,omitempty"`
+	ClientNode    string                 `protobuf:"bytes,2,opt,name=client_node,json=clientNode,proto3" json:"client_node,omitempty"`
+	Detached      bool                   `protobuf:"varint,3,opt,name=detached,proto3" json:"detached,omitempty"`
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
+}
+
+func (x *Publisher) Reset() {
+	*x = Publisher{}
+	mi := &file_actors_actorpb_actorpb_proto_msgTypes[10]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *Publisher) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*Publisher) ProtoMessage() {}
+
+func (x *Publisher) ProtoReflect() protoreflect.Message {
+	mi := &file_actors_actorpb_actorpb_proto_msgTypes[10]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use Publisher.ProtoReflect.Descriptor instead.
+func (*Publisher) Descriptor() ([]byte, []int) {
+	return file_actors_actorpb_actorpb_proto_rawDescGZIP(), []int{10}
+}
+
+func (x *Publisher) GetClient() string {
+	if x != nil {
+		return x.Client
+	}
+	return ""
+}
+
+func (x *Publisher) GetClientNode() string {
+	if x != nil {
+		return x.ClientNode
+	}
+	return ""
+}
+
+func (x *Publisher) GetDetached() bool {
+	if x != nil {
+		return x.Detached
+	}
+	return false
+}
+
 // Service holds some registrations of one service. Other messages carry Service and Registration as
 // bytes, which is the same on the wire. encode.go and decode.go handle both by hand, with Key,
 // Instance and Version: add new fields there too.
@@ -800,7 +895,7 @@ type Service struct {
 
 func (x *Service) Reset() {
 	*x = Service{}
-	mi := &file_actors_actorpb_actorpb_proto_msgTypes[10]
+	mi := &file_actors_actorpb_actorpb_proto_msgTypes[11]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -812,7 +907,7 @@ func (x *Service) String() string {
 func (*Service) ProtoMessage() {}
 
 func (x *Service) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_actorpb_actorpb_proto_msgTypes[10]
+	mi := &file_actors_actorpb_actorpb_proto_msgTypes[11]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -825,7 +920,7 @@ func (x *Service) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Service.ProtoReflect.Descriptor instead.
 func (*Service) Descriptor() ([]byte, []int) {
-	return file_actors_actorpb_actorpb_proto_rawDescGZIP(), []int{10}
+	return file_actors_actorpb_actorpb_proto_rawDescGZIP(), []int{11}
 }
 
 func (x *Service) GetKey() *Key {
@@ -858,7 +953,7 @@ type Changes struct {
 
 func (x *Changes) Reset() {
 	*x = Changes{}
-	mi := &file_actors_actorpb_actorpb_proto_msgTypes[11]
+	mi := &file_actors_actorpb_actorpb_proto_msgTypes[12]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -870,7 +965,7 @@ func (x *Changes) String() string {
 func (*Changes) ProtoMessage() {}
 
 func (x *Changes) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_actorpb_actorpb_proto_msgTypes[11]
+	mi := &file_actors_actorpb_actorpb_proto_msgTypes[12]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -883,7 +978,7 @@ func (x *Changes) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Changes.ProtoReflect.Descriptor instead.
 func (*Changes) Descriptor() ([]byte, []int) {
-	return file_actors_actorpb_actorpb_proto_rawDescGZIP(), []int{11}
+	return file_actors_actorpb_actorpb_proto_rawDescGZIP(), []int{12}
 }
 
 func (x *Changes) GetProcess() uint64 {
@@ -950,7 +1045,7 @@ type Merged struct {
 
 func (x *Merged) Reset() {
 	*x = Merged{}
-	mi := &file_actors_actorpb_actorpb_proto_msgTypes[12]
+	mi := &file_actors_actorpb_actorpb_proto_msgTypes[13]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -962,7 +1057,7 @@ func (x *Merged) String() string {
 func (*Merged) ProtoMessage() {}
 
 func (x *Merged) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_actorpb_actorpb_proto_msgTypes[12]
+	mi := &file_actors_actorpb_actorpb_proto_msgTypes[13]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -975,7 +1070,7 @@ func (x *Merged) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Merged.ProtoReflect.Descriptor instead.
 func (*Merged) Descriptor() ([]byte, []int) {
-	return file_actors_actorpb_actorpb_proto_rawDescGZIP(), []int{12}
+	return file_actors_actorpb_actorpb_proto_rawDescGZIP(), []int{13}
 }
 
 func (x *Merged) GetProcess() uint64 {
@@ -1027,7 +1122,7 @@ type Digest struct {
 
 func (x *Digest) Reset() {
 	*x = Digest{}
-	mi := &file_actors_actorpb_actorpb_proto_msgTypes[13]
+	mi := &file_actors_actorpb_actorpb_proto_msgTypes[14]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1039,7 +1134,7 @@ func (x *Digest) String() string {
 func (*Digest) ProtoMessage() {}
 
 func (x *Digest) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_actorpb_actorpb_proto_msgTypes[13]
+	mi := &file_actors_actorpb_actorpb_proto_msgTypes[14]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1052,7 +1147,7 @@ func (x *Digest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Digest.ProtoReflect.Descriptor instead.
 func (*Digest) Descriptor() ([]byte, []int) {
-	return file_actors_actorpb_actorpb_proto_rawDescGZIP(), []int{13}
+	return file_actors_actorpb_actorpb_proto_rawDescGZIP(), []int{14}
 }
 
 func (x *Digest) GetId() uint64 {
@@ -1107,7 +1202,7 @@ type Known struct {
 
 func (x *Known) Reset() {
 	*x = Known{}
-	mi := &file_actors_actorpb_actorpb_proto_msgTypes[14]
+	mi := &file_actors_actorpb_actorpb_proto_msgTypes[15]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1119,7 +1214,7 @@ func (x *Known) String() string {
 func (*Known) ProtoMessage() {}
 
 func (x *Known) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_actorpb_actorpb_proto_msgTypes[14]
+	mi := &file_actors_actorpb_actorpb_proto_msgTypes[15]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1132,7 +1227,7 @@ func (x *Known) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Known.ProtoReflect.Descriptor instead.
 func (*Known) Descriptor() ([]byte, []int) {
-	return file_actors_actorpb_actorpb_proto_rawDescGZIP(), []int{14}
+	return file_actors_actorpb_actorpb_proto_rawDescGZIP(), []int{15}
 }
 
 func (x *Known) GetId() uint64 {
@@ -1195,7 +1290,7 @@ type Commands struct {
 
 func (x *Commands) Reset() {
 	*x = Commands{}
-	mi := &file_actors_actorpb_actorpb_proto_msgTypes[15]
+	mi := &file_actors_actorpb_actorpb_proto_msgTypes[16]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1207,7 +1302,7 @@ func (x *Commands) String() string {
 func (*Commands) ProtoMessage() {}
 
 func (x *Commands) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_actorpb_actorpb_proto_msgTypes[15]
+	mi := &file_actors_actorpb_actorpb_proto_msgTypes[16]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1220,7 +1315,7 @@ func (x *Commands) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Commands.ProtoReflect.Descriptor instead.
 func (*Commands) Descriptor() ([]byte, []int) {
-	return file_actors_actorpb_actorpb_proto_rawDescGZIP(), []int{15}
+	return file_actors_actorpb_actorpb_proto_rawDescGZIP(), []int{16}
 }
 
 func (x *Commands) GetCommands() []*Command {
@@ -1256,6 +1351,7 @@ type Command struct {
 	//	*Command_SetHealth
 	//	*Command_In
 	//	*Command_Show
+	//	*Command_Publish
 	Command       isCommand_Command `protobuf_oneof:"command"`
 	Version       *Version          `protobuf:"bytes,16,opt,name=version,proto3" json:"version,omitempty"` // assigned by the node that received the request
 	unknownFields protoimpl.UnknownFields
@@ -1264,7 +1360,7 @@ type Command struct {
 
 func (x *Command) Reset() {
 	*x = Command{}
-	mi := &file_actors_actorpb_actorpb_proto_msgTypes[16]
+	mi := &file_actors_actorpb_actorpb_proto_msgTypes[17]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1276,7 +1372,7 @@ func (x *Command) String() string {
 func (*Command) ProtoMessage() {}
 
 func (x *Command) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_actorpb_actorpb_proto_msgTypes[16]
+	mi := &file_actors_actorpb_actorpb_proto_msgTypes[17]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1289,7 +1385,7 @@ func (x *Command) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Command.ProtoReflect.Descriptor instead.
 func (*Command) Descriptor() ([]byte, []int) {
-	return file_actors_actorpb_actorpb_proto_rawDescGZIP(), []int{16}
+	return file_actors_actorpb_actorpb_proto_rawDescGZIP(), []int{17}
 }
 
 func (x *Command) GetId() uint64 {
@@ -1430,6 +1526,15 @@ func (x *Command) GetShow() *Show {
 	return nil
 }
 
+func (x *Command) GetPublish() *Publish {
+	if x != nil {
+		if x, ok := x.Command.(*Command_Publish); ok {
+			return x.Publish
+		}
+	}
+	return nil
+}
+
 func (x *Command) GetVersion() *Version {
 	if x != nil {
 		return x.Version
@@ -1493,6 +1598,10 @@ type Command_Show struct {
 	Show *Show `protobuf:"bytes,15,opt,name=show,proto3,oneof"`
 }
 
+type Command_Publish struct {
+	Publish *Publish `protobuf:"bytes,17,opt,name=publish,proto3,oneof"` // since protocol version 4
+}
+
 func (*Command_Register) isCommand_Command() {}
 
 func (*Command_Deregister) isCommand_Command() {}
@@ -1519,6 +1628,8 @@ func (*Command_In) isCommand_Command() {}
 
 func (*Command_Show) isCommand_Command() {}
 
+func (*Command_Publish) isCommand_Command() {}
+
 type Empty struct {
 	state         protoimpl.MessageState `protogen:"open.v1"`
 	unknownFields protoimpl.UnknownFields
@@ -1527,7 +1638,7 @@ type Empty struct {
 
 func (x *Empty) Reset() {
 	*x = Empty{}
-	mi := &file_actors_actorpb_actorpb_proto_msgTypes[17]
+	mi := &file_actors_actorpb_actorpb_proto_msgTypes[18]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1539,7 +1650,7 @@ func (x *Empty) String() string {
 func (*Empty) ProtoMessage() {}
 
 func (x *Empty) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_actorpb_actorpb_proto_msgTypes[17]
+	mi := &file_actors_actorpb_actorpb_proto_msgTypes[18]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1552,7 +1663,7 @@ func (x *Empty) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Empty.ProtoReflect.Descriptor instead.
 func (*Empty) Descriptor() ([]byte, []int) {
-	return file_actors_actorpb_actorpb_proto_rawDescGZIP(), []int{17}
+	return file_actors_actorpb_actorpb_proto_rawDescGZIP(), []int{18}
 }
 
 // In is a command for one data model, 1 or 2, whether or not it is the serving one.
@@ -1566,7 +1677,7 @@ type In struct {
 
 func (x *In) Reset() {
 	*x = In{}
-	mi := &file_actors_actorpb_actorpb_proto_msgTypes[18]
+	mi := &file_actors_actorpb_actorpb_proto_msgTypes[19]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1578,7 +1689,7 @@ func (x *In) String() string {
 func (*In) ProtoMessage() {}
 
 func (x *In) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_actorpb_actorpb_proto_msgTypes[18]
+	mi := &file_actors_actorpb_actorpb_proto_msgTypes[19]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1591,7 +1702,7 @@ func (x *In) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use In.ProtoReflect.Descriptor instead.
 func (*In) Descriptor() ([]byte, []int) {
-	return file_actors_actorpb_actorpb_proto_rawDescGZIP(), []int{18}
+	return file_actors_actorpb_actorpb_proto_rawDescGZIP(), []int{19}
 }
 
 func (x *In) GetStructure() uint32 {
@@ -1618,7 +1729,7 @@ type Show struct {
 
 func (x *Show) Reset() {
 	*x = Show{}
-	mi := &file_actors_actorpb_actorpb_proto_msgTypes[19]
+	mi := &file_actors_actorpb_actorpb_proto_msgTypes[20]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1630,7 +1741,7 @@ func (x *Show) String() string {
 func (*Show) ProtoMessage() {}
 
 func (x *Show) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_actorpb_actorpb_proto_msgTypes[19]
+	mi := &file_actors_actorpb_actorpb_proto_msgTypes[20]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1643,7 +1754,7 @@ func (x *Show) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Show.ProtoReflect.Descriptor instead.
 func (*Show) Descriptor() ([]byte, []int) {
-	return file_actors_actorpb_actorpb_proto_rawDescGZIP(), []int{19}
+	return file_actors_actorpb_actorpb_proto_rawDescGZIP(), []int{20}
 }
 
 func (x *Show) GetStructure() uint32 {
@@ -1662,7 +1773,7 @@ type Register struct {
 
 func (x *Register) Reset() {
 	*x = Register{}
-	mi := &file_actors_actorpb_actorpb_proto_msgTypes[20]
+	mi := &file_actors_actorpb_actorpb_proto_msgTypes[21]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1674,7 +1785,7 @@ func (x *Register) String() string {
 func (*Register) ProtoMessage() {}
 
 func (x *Register) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_actorpb_actorpb_proto_msgTypes[20]
+	mi := &file_actors_actorpb_actorpb_proto_msgTypes[21]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1687,7 +1798,7 @@ func (x *Register) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Register.ProtoReflect.Descriptor instead.
 func (*Register) Descriptor() ([]byte, []int) {
-	return file_actors_actorpb_actorpb_proto_rawDescGZIP(), []int{20}
+	return file_actors_actorpb_actorpb_proto_rawDescGZIP(), []int{21}
 }
 
 func (x *Register) GetInstance() *Instance {
@@ -1695,6 +1806,66 @@ func (x *Register) GetInstance() *Instance {
 		return x.Instance
 	}
 	return nil
+}
+
+type Publish struct {
+	state         protoimpl.MessageState `protogen:"open.v1"`
+	Publication   []byte                 `protobuf:"bytes,1,opt,name=publication,proto3" json:"publication,omitempty"` // a Registration with a publisher
+	Named         *Addr                  `protobuf:"bytes,2,opt,name=named,proto3" json:"named,omitempty"`
+	Closed        bool                   `protobuf:"varint,3,opt,name=closed,proto3" json:"closed,omitempty"`
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
+}
+
+func (x *Publish) Reset() {
+	*x = Publish{}
+	mi := &file_actors_actorpb_actorpb_proto_msgTypes[22]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *Publish) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*Publish) ProtoMessage() {}
+
+func (x *Publish) ProtoReflect() protoreflect.Message {
+	mi := &file_actors_actorpb_actorpb_proto_msgTypes[22]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use Publish.ProtoReflect.Descriptor instead.
+func (*Publish) Descriptor() ([]byte, []int) {
+	return file_actors_actorpb_actorpb_proto_rawDescGZIP(), []int{22}
+}
+
+func (x *Publish) GetPublication() []byte {
+	if x != nil {
+		return x.Publication
+	}
+	return nil
+}
+
+func (x *Publish) GetNamed() *Addr {
+	if x != nil {
+		return x.Named
+	}
+	return nil
+}
+
+func (x *Publish) GetClosed() bool {
+	if x != nil {
+		return x.Closed
+	}
+	return false
 }
 
 type Deregister struct {
@@ -1708,7 +1879,7 @@ type Deregister struct {
 
 func (x *Deregister) Reset() {
 	*x = Deregister{}
-	mi := &file_actors_actorpb_actorpb_proto_msgTypes[21]
+	mi := &file_actors_actorpb_actorpb_proto_msgTypes[23]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1720,7 +1891,7 @@ func (x *Deregister) String() string {
 func (*Deregister) ProtoMessage() {}
 
 func (x *Deregister) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_actorpb_actorpb_proto_msgTypes[21]
+	mi := &file_actors_actorpb_actorpb_proto_msgTypes[23]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1733,7 +1904,7 @@ func (x *Deregister) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Deregister.ProtoReflect.Descriptor instead.
 func (*Deregister) Descriptor() ([]byte, []int) {
-	return file_actors_actorpb_actorpb_proto_rawDescGZIP(), []int{21}
+	return file_actors_actorpb_actorpb_proto_rawDescGZIP(), []int{23}
 }
 
 func (x *Deregister) GetAddr() *Addr {
@@ -1767,7 +1938,7 @@ type Beat struct {
 
 func (x *Beat) Reset() {
 	*x = Beat{}
-	mi := &file_actors_actorpb_actorpb_proto_msgTypes[22]
+	mi := &file_actors_actorpb_actorpb_proto_msgTypes[24]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1779,7 +1950,7 @@ func (x *Beat) String() string {
 func (*Beat) ProtoMessage() {}
 
 func (x *Beat) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_actorpb_actorpb_proto_msgTypes[22]
+	mi := &file_actors_actorpb_actorpb_proto_msgTypes[24]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1792,7 +1963,7 @@ func (x *Beat) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Beat.ProtoReflect.Descriptor instead.
 func (*Beat) Descriptor() ([]byte, []int) {
-	return file_actors_actorpb_actorpb_proto_rawDescGZIP(), []int{22}
+	return file_actors_actorpb_actorpb_proto_rawDescGZIP(), []int{24}
 }
 
 func (x *Beat) GetAddr() *Addr {
@@ -1820,7 +1991,7 @@ type Update struct {
 
 func (x *Update) Reset() {
 	*x = Update{}
-	mi := &file_actors_actorpb_actorpb_proto_msgTypes[23]
+	mi := &file_actors_actorpb_actorpb_proto_msgTypes[25]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1832,7 +2003,7 @@ func (x *Update) String() string {
 func (*Update) ProtoMessage() {}
 
 func (x *Update) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_actorpb_actorpb_proto_msgTypes[23]
+	mi := &file_actors_actorpb_actorpb_proto_msgTypes[25]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1845,7 +2016,7 @@ func (x *Update) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Update.ProtoReflect.Descriptor instead.
 func (*Update) Descriptor() ([]byte, []int) {
-	return file_actors_actorpb_actorpb_proto_rawDescGZIP(), []int{23}
+	return file_actors_actorpb_actorpb_proto_rawDescGZIP(), []int{25}
 }
 
 func (x *Update) GetAddr() *Addr {
@@ -1883,7 +2054,7 @@ type Patch struct {
 
 func (x *Patch) Reset() {
 	*x = Patch{}
-	mi := &file_actors_actorpb_actorpb_proto_msgTypes[24]
+	mi := &file_actors_actorpb_actorpb_proto_msgTypes[26]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1895,7 +2066,7 @@ func (x *Patch) String() string {
 func (*Patch) ProtoMessage() {}
 
 func (x *Patch) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_actorpb_actorpb_proto_msgTypes[24]
+	mi := &file_actors_actorpb_actorpb_proto_msgTypes[26]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1908,7 +2079,7 @@ func (x *Patch) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Patch.ProtoReflect.Descriptor instead.
 func (*Patch) Descriptor() ([]byte, []int) {
-	return file_actors_actorpb_actorpb_proto_rawDescGZIP(), []int{24}
+	return file_actors_actorpb_actorpb_proto_rawDescGZIP(), []int{26}
 }
 
 func (x *Patch) GetAddr() *Addr {
@@ -1964,7 +2135,7 @@ type EditMetadata struct {
 
 func (x *EditMetadata) Reset() {
 	*x = EditMetadata{}
-	mi := &file_actors_actorpb_actorpb_proto_msgTypes[25]
+	mi := &file_actors_actorpb_actorpb_proto_msgTypes[27]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1976,7 +2147,7 @@ func (x *EditMetadata) String() string {
 func (*EditMetadata) ProtoMessage() {}
 
 func (x *EditMetadata) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_actorpb_actorpb_proto_msgTypes[25]
+	mi := &file_actors_actorpb_actorpb_proto_msgTypes[27]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1989,7 +2160,7 @@ func (x *EditMetadata) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use EditMetadata.ProtoReflect.Descriptor instead.
 func (*EditMetadata) Descriptor() ([]byte, []int) {
-	return file_actors_actorpb_actorpb_proto_rawDescGZIP(), []int{25}
+	return file_actors_actorpb_actorpb_proto_rawDescGZIP(), []int{27}
 }
 
 func (x *EditMetadata) GetRemove() bool {
@@ -2024,7 +2195,7 @@ type SetHealth struct {
 
 func (x *SetHealth) Reset() {
 	*x = SetHealth{}
-	mi := &file_actors_actorpb_actorpb_proto_msgTypes[26]
+	mi := &file_actors_actorpb_actorpb_proto_msgTypes[28]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2036,7 +2207,7 @@ func (x *SetHealth) String() string {
 func (*SetHealth) ProtoMessage() {}
 
 func (x *SetHealth) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_actorpb_actorpb_proto_msgTypes[26]
+	mi := &file_actors_actorpb_actorpb_proto_msgTypes[28]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2049,7 +2220,7 @@ func (x *SetHealth) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use SetHealth.ProtoReflect.Descriptor instead.
 func (*SetHealth) Descriptor() ([]byte, []int) {
-	return file_actors_actorpb_actorpb_proto_rawDescGZIP(), []int{26}
+	return file_actors_actorpb_actorpb_proto_rawDescGZIP(), []int{28}
 }
 
 func (x *SetHealth) GetAddr() *Addr {
@@ -2083,7 +2254,7 @@ type Replies struct {
 
 func (x *Replies) Reset() {
 	*x = Replies{}
-	mi := &file_actors_actorpb_actorpb_proto_msgTypes[27]
+	mi := &file_actors_actorpb_actorpb_proto_msgTypes[29]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2095,7 +2266,7 @@ func (x *Replies) String() string {
 func (*Replies) ProtoMessage() {}
 
 func (x *Replies) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_actorpb_actorpb_proto_msgTypes[27]
+	mi := &file_actors_actorpb_actorpb_proto_msgTypes[29]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2108,7 +2279,7 @@ func (x *Replies) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Replies.ProtoReflect.Descriptor instead.
 func (*Replies) Descriptor() ([]byte, []int) {
-	return file_actors_actorpb_actorpb_proto_rawDescGZIP(), []int{27}
+	return file_actors_actorpb_actorpb_proto_rawDescGZIP(), []int{29}
 }
 
 func (x *Replies) GetReplies() []*Reply {
@@ -2144,7 +2315,7 @@ type Reply struct {
 
 func (x *Reply) Reset() {
 	*x = Reply{}
-	mi := &file_actors_actorpb_actorpb_proto_msgTypes[28]
+	mi := &file_actors_actorpb_actorpb_proto_msgTypes[30]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2156,7 +2327,7 @@ func (x *Reply) String() string {
 func (*Reply) ProtoMessage() {}
 
 func (x *Reply) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_actorpb_actorpb_proto_msgTypes[28]
+	mi := &file_actors_actorpb_actorpb_proto_msgTypes[30]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2169,7 +2340,7 @@ func (x *Reply) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Reply.ProtoReflect.Descriptor instead.
 func (*Reply) Descriptor() ([]byte, []int) {
-	return file_actors_actorpb_actorpb_proto_rawDescGZIP(), []int{28}
+	return file_actors_actorpb_actorpb_proto_rawDescGZIP(), []int{30}
 }
 
 func (x *Reply) GetId() uint64 {
@@ -2260,7 +2431,7 @@ type Beats struct {
 
 func (x *Beats) Reset() {
 	*x = Beats{}
-	mi := &file_actors_actorpb_actorpb_proto_msgTypes[29]
+	mi := &file_actors_actorpb_actorpb_proto_msgTypes[31]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2272,7 +2443,7 @@ func (x *Beats) String() string {
 func (*Beats) ProtoMessage() {}
 
 func (x *Beats) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_actorpb_actorpb_proto_msgTypes[29]
+	mi := &file_actors_actorpb_actorpb_proto_msgTypes[31]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2285,7 +2456,7 @@ func (x *Beats) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Beats.ProtoReflect.Descriptor instead.
 func (*Beats) Descriptor() ([]byte, []int) {
-	return file_actors_actorpb_actorpb_proto_rawDescGZIP(), []int{29}
+	return file_actors_actorpb_actorpb_proto_rawDescGZIP(), []int{31}
 }
 
 func (x *Beats) GetId() uint64 {
@@ -2313,7 +2484,7 @@ type ServiceBeats struct {
 
 func (x *ServiceBeats) Reset() {
 	*x = ServiceBeats{}
-	mi := &file_actors_actorpb_actorpb_proto_msgTypes[30]
+	mi := &file_actors_actorpb_actorpb_proto_msgTypes[32]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2325,7 +2496,7 @@ func (x *ServiceBeats) String() string {
 func (*ServiceBeats) ProtoMessage() {}
 
 func (x *ServiceBeats) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_actorpb_actorpb_proto_msgTypes[30]
+	mi := &file_actors_actorpb_actorpb_proto_msgTypes[32]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2338,7 +2509,7 @@ func (x *ServiceBeats) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ServiceBeats.ProtoReflect.Descriptor instead.
 func (*ServiceBeats) Descriptor() ([]byte, []int) {
-	return file_actors_actorpb_actorpb_proto_rawDescGZIP(), []int{30}
+	return file_actors_actorpb_actorpb_proto_rawDescGZIP(), []int{32}
 }
 
 func (x *ServiceBeats) GetKey() *Key {
@@ -2371,7 +2542,7 @@ type BeatsTaken struct {
 
 func (x *BeatsTaken) Reset() {
 	*x = BeatsTaken{}
-	mi := &file_actors_actorpb_actorpb_proto_msgTypes[31]
+	mi := &file_actors_actorpb_actorpb_proto_msgTypes[33]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2383,7 +2554,7 @@ func (x *BeatsTaken) String() string {
 func (*BeatsTaken) ProtoMessage() {}
 
 func (x *BeatsTaken) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_actorpb_actorpb_proto_msgTypes[31]
+	mi := &file_actors_actorpb_actorpb_proto_msgTypes[33]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2396,7 +2567,7 @@ func (x *BeatsTaken) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use BeatsTaken.ProtoReflect.Descriptor instead.
 func (*BeatsTaken) Descriptor() ([]byte, []int) {
-	return file_actors_actorpb_actorpb_proto_rawDescGZIP(), []int{31}
+	return file_actors_actorpb_actorpb_proto_rawDescGZIP(), []int{33}
 }
 
 func (x *BeatsTaken) GetId() uint64 {
@@ -2404,6 +2575,152 @@ func (x *BeatsTaken) GetId() uint64 {
 		return x.Id
 	}
 	return 0
+}
+
+// Probe tests the direct link to a node. It has no response. Since protocol version 4.
+type Probe struct {
+	state         protoimpl.MessageState `protogen:"open.v1"`
+	Heard         bool                   `protobuf:"varint,1,opt,name=heard,proto3" json:"heard,omitempty"`     // the sender receives the receiver's probes
+	Links         []string               `protobuf:"bytes,2,rep,name=links,proto3" json:"links,omitempty"`      // ids of the nodes to which the sender has a working link
+	Resumed       bool                   `protobuf:"varint,4,opt,name=resumed,proto3" json:"resumed,omitempty"` // the sender has just come out of a long stall
+	Reach         uint32                 `protobuf:"varint,3,opt,name=reach,proto3" json:"reach,omitempty"`     // how many nodes the sender can exchange messages with, including itself
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
+}
+
+func (x *Probe) Reset() {
+	*x = Probe{}
+	mi := &file_actors_actorpb_actorpb_proto_msgTypes[34]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *Probe) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*Probe) ProtoMessage() {}
+
+func (x *Probe) ProtoReflect() protoreflect.Message {
+	mi := &file_actors_actorpb_actorpb_proto_msgTypes[34]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use Probe.ProtoReflect.Descriptor instead.
+func (*Probe) Descriptor() ([]byte, []int) {
+	return file_actors_actorpb_actorpb_proto_rawDescGZIP(), []int{34}
+}
+
+func (x *Probe) GetHeard() bool {
+	if x != nil {
+		return x.Heard
+	}
+	return false
+}
+
+func (x *Probe) GetLinks() []string {
+	if x != nil {
+		return x.Links
+	}
+	return nil
+}
+
+func (x *Probe) GetResumed() bool {
+	if x != nil {
+		return x.Resumed
+	}
+	return false
+}
+
+func (x *Probe) GetReach() uint32 {
+	if x != nil {
+		return x.Reach
+	}
+	return 0
+}
+
+// Relayed carries a message around a broken link. Since protocol version 4.
+type Relayed struct {
+	state         protoimpl.MessageState `protogen:"open.v1"`
+	From          string                 `protobuf:"bytes,1,opt,name=from,proto3" json:"from,omitempty"` // set by the node that relays it
+	To            string                 `protobuf:"bytes,2,opt,name=to,proto3" json:"to,omitempty"`
+	Inbox         string                 `protobuf:"bytes,3,opt,name=inbox,proto3" json:"inbox,omitempty"`
+	Type          string                 `protobuf:"bytes,4,opt,name=type,proto3" json:"type,omitempty"` // full name of the message
+	Message       []byte                 `protobuf:"bytes,5,opt,name=message,proto3" json:"message,omitempty"`
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
+}
+
+func (x *Relayed) Reset() {
+	*x = Relayed{}
+	mi := &file_actors_actorpb_actorpb_proto_msgTypes[35]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *Relayed) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*Relayed) ProtoMessage() {}
+
+func (x *Relayed) ProtoReflect() protoreflect.Message {
+	mi := &file_actors_actorpb_actorpb_proto_msgTypes[35]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use Relayed.ProtoReflect.Descriptor instead.
+func (*Relayed) Descriptor() ([]byte, []int) {
+	return file_actors_actorpb_actorpb_proto_rawDescGZIP(), []int{35}
+}
+
+func (x *Relayed) GetFrom() string {
+	if x != nil {
+		return x.From
+	}
+	return ""
+}
+
+func (x *Relayed) GetTo() string {
+	if x != nil {
+		return x.To
+	}
+	return ""
+}
+
+func (x *Relayed) GetInbox() string {
+	if x != nil {
+		return x.Inbox
+	}
+	return ""
+}
+
+func (x *Relayed) GetType() string {
+	if x != nil {
+		return x.Type
+	}
+	return ""
+}
+
+func (x *Relayed) GetMessage() []byte {
+	if x != nil {
+		return x.Message
+	}
+	return nil
 }
 
 // ActorsQuery lists a node's actors. The response is ActorsAnswer.
@@ -2419,7 +2736,7 @@ type ActorsQuery struct {
 
 func (x *ActorsQuery) Reset() {
 	*x = ActorsQuery{}
-	mi := &file_actors_actorpb_actorpb_proto_msgTypes[32]
+	mi := &file_actors_actorpb_actorpb_proto_msgTypes[36]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2431,7 +2748,7 @@ func (x *ActorsQuery) String() string {
 func (*ActorsQuery) ProtoMessage() {}
 
 func (x *ActorsQuery) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_actorpb_actorpb_proto_msgTypes[32]
+	mi := &file_actors_actorpb_actorpb_proto_msgTypes[36]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2444,7 +2761,7 @@ func (x *ActorsQuery) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ActorsQuery.ProtoReflect.Descriptor instead.
 func (*ActorsQuery) Descriptor() ([]byte, []int) {
-	return file_actors_actorpb_actorpb_proto_rawDescGZIP(), []int{32}
+	return file_actors_actorpb_actorpb_proto_rawDescGZIP(), []int{36}
 }
 
 func (x *ActorsQuery) GetId() uint64 {
@@ -2487,7 +2804,7 @@ type ActorsAnswer struct {
 
 func (x *ActorsAnswer) Reset() {
 	*x = ActorsAnswer{}
-	mi := &file_actors_actorpb_actorpb_proto_msgTypes[33]
+	mi := &file_actors_actorpb_actorpb_proto_msgTypes[37]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2499,7 +2816,7 @@ func (x *ActorsAnswer) String() string {
 func (*ActorsAnswer) ProtoMessage() {}
 
 func (x *ActorsAnswer) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_actorpb_actorpb_proto_msgTypes[33]
+	mi := &file_actors_actorpb_actorpb_proto_msgTypes[37]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2512,7 +2829,7 @@ func (x *ActorsAnswer) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ActorsAnswer.ProtoReflect.Descriptor instead.
 func (*ActorsAnswer) Descriptor() ([]byte, []int) {
-	return file_actors_actorpb_actorpb_proto_rawDescGZIP(), []int{33}
+	return file_actors_actorpb_actorpb_proto_rawDescGZIP(), []int{37}
 }
 
 func (x *ActorsAnswer) GetId() uint64 {
@@ -2554,7 +2871,7 @@ type Activation struct {
 
 func (x *Activation) Reset() {
 	*x = Activation{}
-	mi := &file_actors_actorpb_actorpb_proto_msgTypes[34]
+	mi := &file_actors_actorpb_actorpb_proto_msgTypes[38]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2566,7 +2883,7 @@ func (x *Activation) String() string {
 func (*Activation) ProtoMessage() {}
 
 func (x *Activation) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_actorpb_actorpb_proto_msgTypes[34]
+	mi := &file_actors_actorpb_actorpb_proto_msgTypes[38]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2579,7 +2896,7 @@ func (x *Activation) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Activation.ProtoReflect.Descriptor instead.
 func (*Activation) Descriptor() ([]byte, []int) {
-	return file_actors_actorpb_actorpb_proto_rawDescGZIP(), []int{34}
+	return file_actors_actorpb_actorpb_proto_rawDescGZIP(), []int{38}
 }
 
 func (x *Activation) GetIdentity() string {
@@ -2616,7 +2933,7 @@ type ActorStats struct {
 
 func (x *ActorStats) Reset() {
 	*x = ActorStats{}
-	mi := &file_actors_actorpb_actorpb_proto_msgTypes[35]
+	mi := &file_actors_actorpb_actorpb_proto_msgTypes[39]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2628,7 +2945,7 @@ func (x *ActorStats) String() string {
 func (*ActorStats) ProtoMessage() {}
 
 func (x *ActorStats) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_actorpb_actorpb_proto_msgTypes[35]
+	mi := &file_actors_actorpb_actorpb_proto_msgTypes[39]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2641,7 +2958,7 @@ func (x *ActorStats) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ActorStats.ProtoReflect.Descriptor instead.
 func (*ActorStats) Descriptor() ([]byte, []int) {
-	return file_actors_actorpb_actorpb_proto_rawDescGZIP(), []int{35}
+	return file_actors_actorpb_actorpb_proto_rawDescGZIP(), []int{39}
 }
 
 func (x *ActorStats) GetActive() bool {
@@ -2691,7 +3008,7 @@ type ConfigListenersQuery struct {
 
 func (x *ConfigListenersQuery) Reset() {
 	*x = ConfigListenersQuery{}
-	mi := &file_actors_actorpb_actorpb_proto_msgTypes[36]
+	mi := &file_actors_actorpb_actorpb_proto_msgTypes[40]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2703,7 +3020,7 @@ func (x *ConfigListenersQuery) String() string {
 func (*ConfigListenersQuery) ProtoMessage() {}
 
 func (x *ConfigListenersQuery) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_actorpb_actorpb_proto_msgTypes[36]
+	mi := &file_actors_actorpb_actorpb_proto_msgTypes[40]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2716,7 +3033,7 @@ func (x *ConfigListenersQuery) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ConfigListenersQuery.ProtoReflect.Descriptor instead.
 func (*ConfigListenersQuery) Descriptor() ([]byte, []int) {
-	return file_actors_actorpb_actorpb_proto_rawDescGZIP(), []int{36}
+	return file_actors_actorpb_actorpb_proto_rawDescGZIP(), []int{40}
 }
 
 func (x *ConfigListenersQuery) GetId() uint64 {
@@ -2743,7 +3060,7 @@ type ConfigListenersAnswer struct {
 
 func (x *ConfigListenersAnswer) Reset() {
 	*x = ConfigListenersAnswer{}
-	mi := &file_actors_actorpb_actorpb_proto_msgTypes[37]
+	mi := &file_actors_actorpb_actorpb_proto_msgTypes[41]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2755,7 +3072,7 @@ func (x *ConfigListenersAnswer) String() string {
 func (*ConfigListenersAnswer) ProtoMessage() {}
 
 func (x *ConfigListenersAnswer) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_actorpb_actorpb_proto_msgTypes[37]
+	mi := &file_actors_actorpb_actorpb_proto_msgTypes[41]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2768,7 +3085,7 @@ func (x *ConfigListenersAnswer) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ConfigListenersAnswer.ProtoReflect.Descriptor instead.
 func (*ConfigListenersAnswer) Descriptor() ([]byte, []int) {
-	return file_actors_actorpb_actorpb_proto_rawDescGZIP(), []int{37}
+	return file_actors_actorpb_actorpb_proto_rawDescGZIP(), []int{41}
 }
 
 func (x *ConfigListenersAnswer) GetId() uint64 {
@@ -2798,7 +3115,7 @@ type ConfigListener struct {
 
 func (x *ConfigListener) Reset() {
 	*x = ConfigListener{}
-	mi := &file_actors_actorpb_actorpb_proto_msgTypes[38]
+	mi := &file_actors_actorpb_actorpb_proto_msgTypes[42]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2810,7 +3127,7 @@ func (x *ConfigListener) String() string {
 func (*ConfigListener) ProtoMessage() {}
 
 func (x *ConfigListener) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_actorpb_actorpb_proto_msgTypes[38]
+	mi := &file_actors_actorpb_actorpb_proto_msgTypes[42]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2823,7 +3140,7 @@ func (x *ConfigListener) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ConfigListener.ProtoReflect.Descriptor instead.
 func (*ConfigListener) Descriptor() ([]byte, []int) {
-	return file_actors_actorpb_actorpb_proto_rawDescGZIP(), []int{38}
+	return file_actors_actorpb_actorpb_proto_rawDescGZIP(), []int{42}
 }
 
 func (x *ConfigListener) GetIp() string {
@@ -2874,7 +3191,7 @@ type DiagnosticsQuery struct {
 
 func (x *DiagnosticsQuery) Reset() {
 	*x = DiagnosticsQuery{}
-	mi := &file_actors_actorpb_actorpb_proto_msgTypes[39]
+	mi := &file_actors_actorpb_actorpb_proto_msgTypes[43]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2886,7 +3203,7 @@ func (x *DiagnosticsQuery) String() string {
 func (*DiagnosticsQuery) ProtoMessage() {}
 
 func (x *DiagnosticsQuery) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_actorpb_actorpb_proto_msgTypes[39]
+	mi := &file_actors_actorpb_actorpb_proto_msgTypes[43]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2899,7 +3216,7 @@ func (x *DiagnosticsQuery) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use DiagnosticsQuery.ProtoReflect.Descriptor instead.
 func (*DiagnosticsQuery) Descriptor() ([]byte, []int) {
-	return file_actors_actorpb_actorpb_proto_rawDescGZIP(), []int{39}
+	return file_actors_actorpb_actorpb_proto_rawDescGZIP(), []int{43}
 }
 
 func (x *DiagnosticsQuery) GetId() uint64 {
@@ -2934,7 +3251,7 @@ type DiagnosticsAnswer struct {
 
 func (x *DiagnosticsAnswer) Reset() {
 	*x = DiagnosticsAnswer{}
-	mi := &file_actors_actorpb_actorpb_proto_msgTypes[40]
+	mi := &file_actors_actorpb_actorpb_proto_msgTypes[44]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2946,7 +3263,7 @@ func (x *DiagnosticsAnswer) String() string {
 func (*DiagnosticsAnswer) ProtoMessage() {}
 
 func (x *DiagnosticsAnswer) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_actorpb_actorpb_proto_msgTypes[40]
+	mi := &file_actors_actorpb_actorpb_proto_msgTypes[44]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2959,7 +3276,7 @@ func (x *DiagnosticsAnswer) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use DiagnosticsAnswer.ProtoReflect.Descriptor instead.
 func (*DiagnosticsAnswer) Descriptor() ([]byte, []int) {
-	return file_actors_actorpb_actorpb_proto_rawDescGZIP(), []int{40}
+	return file_actors_actorpb_actorpb_proto_rawDescGZIP(), []int{44}
 }
 
 func (x *DiagnosticsAnswer) GetId() uint64 {
@@ -2994,7 +3311,7 @@ type CheckResult struct {
 
 func (x *CheckResult) Reset() {
 	*x = CheckResult{}
-	mi := &file_actors_actorpb_actorpb_proto_msgTypes[41]
+	mi := &file_actors_actorpb_actorpb_proto_msgTypes[45]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3006,7 +3323,7 @@ func (x *CheckResult) String() string {
 func (*CheckResult) ProtoMessage() {}
 
 func (x *CheckResult) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_actorpb_actorpb_proto_msgTypes[41]
+	mi := &file_actors_actorpb_actorpb_proto_msgTypes[45]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3019,7 +3336,7 @@ func (x *CheckResult) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use CheckResult.ProtoReflect.Descriptor instead.
 func (*CheckResult) Descriptor() ([]byte, []int) {
-	return file_actors_actorpb_actorpb_proto_rawDescGZIP(), []int{41}
+	return file_actors_actorpb_actorpb_proto_rawDescGZIP(), []int{45}
 }
 
 func (x *CheckResult) GetAddr() *Addr {
@@ -3058,7 +3375,7 @@ type AuditEntry struct {
 
 func (x *AuditEntry) Reset() {
 	*x = AuditEntry{}
-	mi := &file_actors_actorpb_actorpb_proto_msgTypes[42]
+	mi := &file_actors_actorpb_actorpb_proto_msgTypes[46]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3070,7 +3387,7 @@ func (x *AuditEntry) String() string {
 func (*AuditEntry) ProtoMessage() {}
 
 func (x *AuditEntry) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_actorpb_actorpb_proto_msgTypes[42]
+	mi := &file_actors_actorpb_actorpb_proto_msgTypes[46]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3083,7 +3400,7 @@ func (x *AuditEntry) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use AuditEntry.ProtoReflect.Descriptor instead.
 func (*AuditEntry) Descriptor() ([]byte, []int) {
-	return file_actors_actorpb_actorpb_proto_rawDescGZIP(), []int{42}
+	return file_actors_actorpb_actorpb_proto_rawDescGZIP(), []int{46}
 }
 
 func (x *AuditEntry) GetTime() int64 {
@@ -3146,7 +3463,7 @@ type DatabaseChanged struct {
 
 func (x *DatabaseChanged) Reset() {
 	*x = DatabaseChanged{}
-	mi := &file_actors_actorpb_actorpb_proto_msgTypes[43]
+	mi := &file_actors_actorpb_actorpb_proto_msgTypes[47]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3158,7 +3475,7 @@ func (x *DatabaseChanged) String() string {
 func (*DatabaseChanged) ProtoMessage() {}
 
 func (x *DatabaseChanged) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_actorpb_actorpb_proto_msgTypes[43]
+	mi := &file_actors_actorpb_actorpb_proto_msgTypes[47]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3171,7 +3488,7 @@ func (x *DatabaseChanged) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use DatabaseChanged.ProtoReflect.Descriptor instead.
 func (*DatabaseChanged) Descriptor() ([]byte, []int) {
-	return file_actors_actorpb_actorpb_proto_rawDescGZIP(), []int{43}
+	return file_actors_actorpb_actorpb_proto_rawDescGZIP(), []int{47}
 }
 
 func (x *DatabaseChanged) GetConfigurations() []*Key {
@@ -3198,7 +3515,7 @@ type ClientsQuery struct {
 
 func (x *ClientsQuery) Reset() {
 	*x = ClientsQuery{}
-	mi := &file_actors_actorpb_actorpb_proto_msgTypes[44]
+	mi := &file_actors_actorpb_actorpb_proto_msgTypes[48]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3210,7 +3527,7 @@ func (x *ClientsQuery) String() string {
 func (*ClientsQuery) ProtoMessage() {}
 
 func (x *ClientsQuery) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_actorpb_actorpb_proto_msgTypes[44]
+	mi := &file_actors_actorpb_actorpb_proto_msgTypes[48]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3223,7 +3540,7 @@ func (x *ClientsQuery) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ClientsQuery.ProtoReflect.Descriptor instead.
 func (*ClientsQuery) Descriptor() ([]byte, []int) {
-	return file_actors_actorpb_actorpb_proto_rawDescGZIP(), []int{44}
+	return file_actors_actorpb_actorpb_proto_rawDescGZIP(), []int{48}
 }
 
 func (x *ClientsQuery) GetId() uint64 {
@@ -3294,7 +3611,7 @@ type ClientsAnswer struct {
 
 func (x *ClientsAnswer) Reset() {
 	*x = ClientsAnswer{}
-	mi := &file_actors_actorpb_actorpb_proto_msgTypes[45]
+	mi := &file_actors_actorpb_actorpb_proto_msgTypes[49]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3306,7 +3623,7 @@ func (x *ClientsAnswer) String() string {
 func (*ClientsAnswer) ProtoMessage() {}
 
 func (x *ClientsAnswer) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_actorpb_actorpb_proto_msgTypes[45]
+	mi := &file_actors_actorpb_actorpb_proto_msgTypes[49]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3319,7 +3636,7 @@ func (x *ClientsAnswer) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ClientsAnswer.ProtoReflect.Descriptor instead.
 func (*ClientsAnswer) Descriptor() ([]byte, []int) {
-	return file_actors_actorpb_actorpb_proto_rawDescGZIP(), []int{45}
+	return file_actors_actorpb_actorpb_proto_rawDescGZIP(), []int{49}
 }
 
 func (x *ClientsAnswer) GetId() uint64 {
@@ -3412,7 +3729,7 @@ type ClientState struct {
 
 func (x *ClientState) Reset() {
 	*x = ClientState{}
-	mi := &file_actors_actorpb_actorpb_proto_msgTypes[46]
+	mi := &file_actors_actorpb_actorpb_proto_msgTypes[50]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3424,7 +3741,7 @@ func (x *ClientState) String() string {
 func (*ClientState) ProtoMessage() {}
 
 func (x *ClientState) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_actorpb_actorpb_proto_msgTypes[46]
+	mi := &file_actors_actorpb_actorpb_proto_msgTypes[50]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3437,7 +3754,7 @@ func (x *ClientState) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ClientState.ProtoReflect.Descriptor instead.
 func (*ClientState) Descriptor() ([]byte, []int) {
-	return file_actors_actorpb_actorpb_proto_rawDescGZIP(), []int{46}
+	return file_actors_actorpb_actorpb_proto_rawDescGZIP(), []int{50}
 }
 
 func (x *ClientState) GetAddr() string {
@@ -3485,7 +3802,7 @@ type Publication struct {
 
 func (x *Publication) Reset() {
 	*x = Publication{}
-	mi := &file_actors_actorpb_actorpb_proto_msgTypes[47]
+	mi := &file_actors_actorpb_actorpb_proto_msgTypes[51]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3497,7 +3814,7 @@ func (x *Publication) String() string {
 func (*Publication) ProtoMessage() {}
 
 func (x *Publication) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_actorpb_actorpb_proto_msgTypes[47]
+	mi := &file_actors_actorpb_actorpb_proto_msgTypes[51]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3510,7 +3827,7 @@ func (x *Publication) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Publication.ProtoReflect.Descriptor instead.
 func (*Publication) Descriptor() ([]byte, []int) {
-	return file_actors_actorpb_actorpb_proto_rawDescGZIP(), []int{47}
+	return file_actors_actorpb_actorpb_proto_rawDescGZIP(), []int{51}
 }
 
 func (x *Publication) GetKey() *Key {
@@ -3539,7 +3856,7 @@ type StructureQuery struct {
 
 func (x *StructureQuery) Reset() {
 	*x = StructureQuery{}
-	mi := &file_actors_actorpb_actorpb_proto_msgTypes[48]
+	mi := &file_actors_actorpb_actorpb_proto_msgTypes[52]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3551,7 +3868,7 @@ func (x *StructureQuery) String() string {
 func (*StructureQuery) ProtoMessage() {}
 
 func (x *StructureQuery) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_actorpb_actorpb_proto_msgTypes[48]
+	mi := &file_actors_actorpb_actorpb_proto_msgTypes[52]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3564,7 +3881,7 @@ func (x *StructureQuery) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use StructureQuery.ProtoReflect.Descriptor instead.
 func (*StructureQuery) Descriptor() ([]byte, []int) {
-	return file_actors_actorpb_actorpb_proto_rawDescGZIP(), []int{48}
+	return file_actors_actorpb_actorpb_proto_rawDescGZIP(), []int{52}
 }
 
 func (x *StructureQuery) GetId() uint64 {
@@ -3593,7 +3910,7 @@ type StructureAnswer struct {
 
 func (x *StructureAnswer) Reset() {
 	*x = StructureAnswer{}
-	mi := &file_actors_actorpb_actorpb_proto_msgTypes[49]
+	mi := &file_actors_actorpb_actorpb_proto_msgTypes[53]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3605,7 +3922,7 @@ func (x *StructureAnswer) String() string {
 func (*StructureAnswer) ProtoMessage() {}
 
 func (x *StructureAnswer) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_actorpb_actorpb_proto_msgTypes[49]
+	mi := &file_actors_actorpb_actorpb_proto_msgTypes[53]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3618,7 +3935,7 @@ func (x *StructureAnswer) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use StructureAnswer.ProtoReflect.Descriptor instead.
 func (*StructureAnswer) Descriptor() ([]byte, []int) {
-	return file_actors_actorpb_actorpb_proto_rawDescGZIP(), []int{49}
+	return file_actors_actorpb_actorpb_proto_rawDescGZIP(), []int{53}
 }
 
 func (x *StructureAnswer) GetId() uint64 {
@@ -3661,7 +3978,7 @@ type SubscribersQuery struct {
 
 func (x *SubscribersQuery) Reset() {
 	*x = SubscribersQuery{}
-	mi := &file_actors_actorpb_actorpb_proto_msgTypes[50]
+	mi := &file_actors_actorpb_actorpb_proto_msgTypes[54]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3673,7 +3990,7 @@ func (x *SubscribersQuery) String() string {
 func (*SubscribersQuery) ProtoMessage() {}
 
 func (x *SubscribersQuery) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_actorpb_actorpb_proto_msgTypes[50]
+	mi := &file_actors_actorpb_actorpb_proto_msgTypes[54]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3686,7 +4003,7 @@ func (x *SubscribersQuery) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use SubscribersQuery.ProtoReflect.Descriptor instead.
 func (*SubscribersQuery) Descriptor() ([]byte, []int) {
-	return file_actors_actorpb_actorpb_proto_rawDescGZIP(), []int{50}
+	return file_actors_actorpb_actorpb_proto_rawDescGZIP(), []int{54}
 }
 
 func (x *SubscribersQuery) GetId() uint64 {
@@ -3713,7 +4030,7 @@ type SubscribersAnswer struct {
 
 func (x *SubscribersAnswer) Reset() {
 	*x = SubscribersAnswer{}
-	mi := &file_actors_actorpb_actorpb_proto_msgTypes[51]
+	mi := &file_actors_actorpb_actorpb_proto_msgTypes[55]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3725,7 +4042,7 @@ func (x *SubscribersAnswer) String() string {
 func (*SubscribersAnswer) ProtoMessage() {}
 
 func (x *SubscribersAnswer) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_actorpb_actorpb_proto_msgTypes[51]
+	mi := &file_actors_actorpb_actorpb_proto_msgTypes[55]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3738,7 +4055,7 @@ func (x *SubscribersAnswer) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use SubscribersAnswer.ProtoReflect.Descriptor instead.
 func (*SubscribersAnswer) Descriptor() ([]byte, []int) {
-	return file_actors_actorpb_actorpb_proto_rawDescGZIP(), []int{51}
+	return file_actors_actorpb_actorpb_proto_rawDescGZIP(), []int{55}
 }
 
 func (x *SubscribersAnswer) GetId() uint64 {
@@ -3769,7 +4086,7 @@ type Subscription struct {
 
 func (x *Subscription) Reset() {
 	*x = Subscription{}
-	mi := &file_actors_actorpb_actorpb_proto_msgTypes[52]
+	mi := &file_actors_actorpb_actorpb_proto_msgTypes[56]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3781,7 +4098,7 @@ func (x *Subscription) String() string {
 func (*Subscription) ProtoMessage() {}
 
 func (x *Subscription) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_actorpb_actorpb_proto_msgTypes[52]
+	mi := &file_actors_actorpb_actorpb_proto_msgTypes[56]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3794,7 +4111,7 @@ func (x *Subscription) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Subscription.ProtoReflect.Descriptor instead.
 func (*Subscription) Descriptor() ([]byte, []int) {
-	return file_actors_actorpb_actorpb_proto_rawDescGZIP(), []int{52}
+	return file_actors_actorpb_actorpb_proto_rawDescGZIP(), []int{56}
 }
 
 func (x *Subscription) GetKey() *Key {
@@ -3850,7 +4167,7 @@ type ActorQuery struct {
 
 func (x *ActorQuery) Reset() {
 	*x = ActorQuery{}
-	mi := &file_actors_actorpb_actorpb_proto_msgTypes[53]
+	mi := &file_actors_actorpb_actorpb_proto_msgTypes[57]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3862,7 +4179,7 @@ func (x *ActorQuery) String() string {
 func (*ActorQuery) ProtoMessage() {}
 
 func (x *ActorQuery) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_actorpb_actorpb_proto_msgTypes[53]
+	mi := &file_actors_actorpb_actorpb_proto_msgTypes[57]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3875,7 +4192,7 @@ func (x *ActorQuery) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ActorQuery.ProtoReflect.Descriptor instead.
 func (*ActorQuery) Descriptor() ([]byte, []int) {
-	return file_actors_actorpb_actorpb_proto_rawDescGZIP(), []int{53}
+	return file_actors_actorpb_actorpb_proto_rawDescGZIP(), []int{57}
 }
 
 func (x *ActorQuery) GetId() uint64 {
@@ -3916,7 +4233,7 @@ type ActorAnswer struct {
 
 func (x *ActorAnswer) Reset() {
 	*x = ActorAnswer{}
-	mi := &file_actors_actorpb_actorpb_proto_msgTypes[54]
+	mi := &file_actors_actorpb_actorpb_proto_msgTypes[58]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3928,7 +4245,7 @@ func (x *ActorAnswer) String() string {
 func (*ActorAnswer) ProtoMessage() {}
 
 func (x *ActorAnswer) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_actorpb_actorpb_proto_msgTypes[54]
+	mi := &file_actors_actorpb_actorpb_proto_msgTypes[58]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3941,7 +4258,7 @@ func (x *ActorAnswer) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ActorAnswer.ProtoReflect.Descriptor instead.
 func (*ActorAnswer) Descriptor() ([]byte, []int) {
-	return file_actors_actorpb_actorpb_proto_rawDescGZIP(), []int{54}
+	return file_actors_actorpb_actorpb_proto_rawDescGZIP(), []int{58}
 }
 
 func (x *ActorAnswer) GetId() uint64 {
@@ -4075,7 +4392,7 @@ type UpgradeReport struct {
 
 func (x *UpgradeReport) Reset() {
 	*x = UpgradeReport{}
-	mi := &file_actors_actorpb_actorpb_proto_msgTypes[55]
+	mi := &file_actors_actorpb_actorpb_proto_msgTypes[59]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -4087,7 +4404,7 @@ func (x *UpgradeReport) String() string {
 func (*UpgradeReport) ProtoMessage() {}
 
 func (x *UpgradeReport) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_actorpb_actorpb_proto_msgTypes[55]
+	mi := &file_actors_actorpb_actorpb_proto_msgTypes[59]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -4100,7 +4417,7 @@ func (x *UpgradeReport) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use UpgradeReport.ProtoReflect.Descriptor instead.
 func (*UpgradeReport) Descriptor() ([]byte, []int) {
-	return file_actors_actorpb_actorpb_proto_rawDescGZIP(), []int{55}
+	return file_actors_actorpb_actorpb_proto_rawDescGZIP(), []int{59}
 }
 
 func (x *UpgradeReport) GetProcess() string {
@@ -4183,7 +4500,7 @@ type UpgradeDiffering struct {
 
 func (x *UpgradeDiffering) Reset() {
 	*x = UpgradeDiffering{}
-	mi := &file_actors_actorpb_actorpb_proto_msgTypes[56]
+	mi := &file_actors_actorpb_actorpb_proto_msgTypes[60]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -4195,7 +4512,7 @@ func (x *UpgradeDiffering) String() string {
 func (*UpgradeDiffering) ProtoMessage() {}
 
 func (x *UpgradeDiffering) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_actorpb_actorpb_proto_msgTypes[56]
+	mi := &file_actors_actorpb_actorpb_proto_msgTypes[60]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -4208,7 +4525,7 @@ func (x *UpgradeDiffering) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use UpgradeDiffering.ProtoReflect.Descriptor instead.
 func (*UpgradeDiffering) Descriptor() ([]byte, []int) {
-	return file_actors_actorpb_actorpb_proto_rawDescGZIP(), []int{56}
+	return file_actors_actorpb_actorpb_proto_rawDescGZIP(), []int{60}
 }
 
 func (x *UpgradeDiffering) GetService() string {
@@ -4237,7 +4554,7 @@ type UpgradeAsk struct {
 
 func (x *UpgradeAsk) Reset() {
 	*x = UpgradeAsk{}
-	mi := &file_actors_actorpb_actorpb_proto_msgTypes[57]
+	mi := &file_actors_actorpb_actorpb_proto_msgTypes[61]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -4249,7 +4566,7 @@ func (x *UpgradeAsk) String() string {
 func (*UpgradeAsk) ProtoMessage() {}
 
 func (x *UpgradeAsk) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_actorpb_actorpb_proto_msgTypes[57]
+	mi := &file_actors_actorpb_actorpb_proto_msgTypes[61]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -4262,7 +4579,7 @@ func (x *UpgradeAsk) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use UpgradeAsk.ProtoReflect.Descriptor instead.
 func (*UpgradeAsk) Descriptor() ([]byte, []int) {
-	return file_actors_actorpb_actorpb_proto_rawDescGZIP(), []int{57}
+	return file_actors_actorpb_actorpb_proto_rawDescGZIP(), []int{61}
 }
 
 func (x *UpgradeAsk) GetRound() uint64 {
@@ -4291,7 +4608,7 @@ type UpgradeDecided struct {
 
 func (x *UpgradeDecided) Reset() {
 	*x = UpgradeDecided{}
-	mi := &file_actors_actorpb_actorpb_proto_msgTypes[58]
+	mi := &file_actors_actorpb_actorpb_proto_msgTypes[62]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -4303,7 +4620,7 @@ func (x *UpgradeDecided) String() string {
 func (*UpgradeDecided) ProtoMessage() {}
 
 func (x *UpgradeDecided) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_actorpb_actorpb_proto_msgTypes[58]
+	mi := &file_actors_actorpb_actorpb_proto_msgTypes[62]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -4316,7 +4633,7 @@ func (x *UpgradeDecided) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use UpgradeDecided.ProtoReflect.Descriptor instead.
 func (*UpgradeDecided) Descriptor() ([]byte, []int) {
-	return file_actors_actorpb_actorpb_proto_rawDescGZIP(), []int{58}
+	return file_actors_actorpb_actorpb_proto_rawDescGZIP(), []int{62}
 }
 
 func (x *UpgradeDecided) GetVersion() uint64 {
@@ -4345,7 +4662,7 @@ type UpgradeExplain struct {
 
 func (x *UpgradeExplain) Reset() {
 	*x = UpgradeExplain{}
-	mi := &file_actors_actorpb_actorpb_proto_msgTypes[59]
+	mi := &file_actors_actorpb_actorpb_proto_msgTypes[63]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -4357,7 +4674,7 @@ func (x *UpgradeExplain) String() string {
 func (*UpgradeExplain) ProtoMessage() {}
 
 func (x *UpgradeExplain) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_actorpb_actorpb_proto_msgTypes[59]
+	mi := &file_actors_actorpb_actorpb_proto_msgTypes[63]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -4370,7 +4687,7 @@ func (x *UpgradeExplain) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use UpgradeExplain.ProtoReflect.Descriptor instead.
 func (*UpgradeExplain) Descriptor() ([]byte, []int) {
-	return file_actors_actorpb_actorpb_proto_rawDescGZIP(), []int{59}
+	return file_actors_actorpb_actorpb_proto_rawDescGZIP(), []int{63}
 }
 
 func (x *UpgradeExplain) GetId() uint64 {
@@ -4396,7 +4713,7 @@ type UpgradeClose struct {
 
 func (x *UpgradeClose) Reset() {
 	*x = UpgradeClose{}
-	mi := &file_actors_actorpb_actorpb_proto_msgTypes[60]
+	mi := &file_actors_actorpb_actorpb_proto_msgTypes[64]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -4408,7 +4725,7 @@ func (x *UpgradeClose) String() string {
 func (*UpgradeClose) ProtoMessage() {}
 
 func (x *UpgradeClose) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_actorpb_actorpb_proto_msgTypes[60]
+	mi := &file_actors_actorpb_actorpb_proto_msgTypes[64]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -4421,7 +4738,7 @@ func (x *UpgradeClose) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use UpgradeClose.ProtoReflect.Descriptor instead.
 func (*UpgradeClose) Descriptor() ([]byte, []int) {
-	return file_actors_actorpb_actorpb_proto_rawDescGZIP(), []int{60}
+	return file_actors_actorpb_actorpb_proto_rawDescGZIP(), []int{64}
 }
 
 func (x *UpgradeClose) GetId() uint64 {
@@ -4444,7 +4761,7 @@ type UpgradeAnswer struct {
 
 func (x *UpgradeAnswer) Reset() {
 	*x = UpgradeAnswer{}
-	mi := &file_actors_actorpb_actorpb_proto_msgTypes[61]
+	mi := &file_actors_actorpb_actorpb_proto_msgTypes[65]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -4456,7 +4773,7 @@ func (x *UpgradeAnswer) String() string {
 func (*UpgradeAnswer) ProtoMessage() {}
 
 func (x *UpgradeAnswer) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_actorpb_actorpb_proto_msgTypes[61]
+	mi := &file_actors_actorpb_actorpb_proto_msgTypes[65]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -4469,7 +4786,7 @@ func (x *UpgradeAnswer) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use UpgradeAnswer.ProtoReflect.Descriptor instead.
 func (*UpgradeAnswer) Descriptor() ([]byte, []int) {
-	return file_actors_actorpb_actorpb_proto_rawDescGZIP(), []int{61}
+	return file_actors_actorpb_actorpb_proto_rawDescGZIP(), []int{65}
 }
 
 func (x *UpgradeAnswer) GetId() uint64 {
@@ -4570,13 +4887,23 @@ const file_actors_actorpb_actorpb_proto_rawDesc = "" +
 	"\tstructure\x18\x05 \x01(\rR\tstructure\"1\n" +
 	"\aVersion\x12\x12\n" +
 	"\x04time\x18\x01 \x01(\x06R\x04time\x12\x12\n" +
-	"\x04node\x18\x02 \x01(\aR\x04node\"\xbb\x01\n" +
+	"\x04node\x18\x02 \x01(\aR\x04node\"\xdc\x02\n" +
 	"\fRegistration\x120\n" +
 	"\aversion\x18\x01 \x01(\v2\x16.nactor.actors.VersionR\aversion\x123\n" +
 	"\binstance\x18\x02 \x01(\v2\x17.nactor.actors.InstanceR\binstance\x12\x16\n" +
 	"\x06health\x18\x03 \x01(\rR\x06health\x12\x16\n" +
 	"\x06judged\x18\x04 \x01(\x06R\x06judged\x12\x14\n" +
-	"\x05ended\x18\x05 \x01(\rR\x05ended\"r\n" +
+	"\x05ended\x18\x05 \x01(\rR\x05ended\x12\x12\n" +
+	"\x04late\x18\x06 \x01(\bR\x04late\x12\x1b\n" +
+	"\x06silent\x18\a \x01(\rH\x00R\x06silent\x88\x01\x01\x126\n" +
+	"\tpublisher\x18\b \x01(\v2\x18.nactor.actors.PublisherR\tpublisher\x12+\n" +
+	"\x04more\x18\t \x03(\v2\x17.nactor.actors.InstanceR\x04moreB\t\n" +
+	"\a_silent\"`\n" +
+	"\tPublisher\x12\x16\n" +
+	"\x06client\x18\x01 \x01(\tR\x06client\x12\x1f\n" +
+	"\vclient_node\x18\x02 \x01(\tR\n" +
+	"clientNode\x12\x1a\n" +
+	"\bdetached\x18\x03 \x01(\bR\bdetached\"r\n" +
 	"\aService\x12$\n" +
 	"\x03key\x18\x01 \x01(\v2\x12.nactor.actors.KeyR\x03key\x12A\n" +
 	"\rregistrations\x18\x02 \x03(\v2\x1b.nactor.actors.RegistrationR\rregistrations\"\xa5\x01\n" +
@@ -4614,7 +4941,7 @@ const file_actors_actorpb_actorpb_proto_rawDesc = "" +
 	"\x04time\x18\a \x01(\x06R\x04time\"R\n" +
 	"\bCommands\x122\n" +
 	"\bcommands\x18\x01 \x03(\v2\x16.nactor.actors.CommandR\bcommands\x12\x12\n" +
-	"\x04time\x18\x02 \x01(\x06R\x04time\"\xc9\x06\n" +
+	"\x04time\x18\x02 \x01(\x06R\x04time\"\xfd\x06\n" +
 	"\aCommand\x12\x0e\n" +
 	"\x02id\x18\x01 \x01(\x04R\x02id\x12$\n" +
 	"\x03key\x18\x02 \x01(\v2\x12.nactor.actors.KeyR\x03key\x125\n" +
@@ -4634,7 +4961,8 @@ const file_actors_actorpb_actorpb_proto_rawDesc = "" +
 	"\n" +
 	"set_health\x18\r \x01(\v2\x18.nactor.actors.SetHealthH\x00R\tsetHealth\x12#\n" +
 	"\x02in\x18\x0e \x01(\v2\x11.nactor.actors.InH\x00R\x02in\x12)\n" +
-	"\x04show\x18\x0f \x01(\v2\x13.nactor.actors.ShowH\x00R\x04show\x120\n" +
+	"\x04show\x18\x0f \x01(\v2\x13.nactor.actors.ShowH\x00R\x04show\x122\n" +
+	"\apublish\x18\x11 \x01(\v2\x16.nactor.actors.PublishH\x00R\apublish\x120\n" +
 	"\aversion\x18\x10 \x01(\v2\x16.nactor.actors.VersionR\aversionB\t\n" +
 	"\acommand\"\a\n" +
 	"\x05Empty\"T\n" +
@@ -4644,7 +4972,11 @@ const file_actors_actorpb_actorpb_proto_rawDesc = "" +
 	"\x04Show\x12\x1c\n" +
 	"\tstructure\x18\x01 \x01(\rR\tstructure\"?\n" +
 	"\bRegister\x123\n" +
-	"\binstance\x18\x01 \x01(\v2\x17.nactor.actors.InstanceR\binstance\"k\n" +
+	"\binstance\x18\x01 \x01(\v2\x17.nactor.actors.InstanceR\binstance\"n\n" +
+	"\aPublish\x12 \n" +
+	"\vpublication\x18\x01 \x01(\fR\vpublication\x12)\n" +
+	"\x05named\x18\x02 \x01(\v2\x13.nactor.actors.AddrR\x05named\x12\x16\n" +
+	"\x06closed\x18\x03 \x01(\bR\x06closed\"k\n" +
 	"\n" +
 	"Deregister\x12'\n" +
 	"\x04addr\x18\x01 \x01(\v2\x13.nactor.actors.AddrR\x04addr\x12\x1c\n" +
@@ -4703,7 +5035,18 @@ const file_actors_actorpb_actorpb_proto_rawDesc = "" +
 	"millis_ago\x18\x03 \x03(\rR\tmillisAgo\"\x1c\n" +
 	"\n" +
 	"BeatsTaken\x12\x0e\n" +
-	"\x02id\x18\x01 \x01(\x04R\x02id\"o\n" +
+	"\x02id\x18\x01 \x01(\x04R\x02id\"c\n" +
+	"\x05Probe\x12\x14\n" +
+	"\x05heard\x18\x01 \x01(\bR\x05heard\x12\x14\n" +
+	"\x05links\x18\x02 \x03(\tR\x05links\x12\x18\n" +
+	"\aresumed\x18\x04 \x01(\bR\aresumed\x12\x14\n" +
+	"\x05reach\x18\x03 \x01(\rR\x05reach\"q\n" +
+	"\aRelayed\x12\x12\n" +
+	"\x04from\x18\x01 \x01(\tR\x04from\x12\x0e\n" +
+	"\x02to\x18\x02 \x01(\tR\x02to\x12\x14\n" +
+	"\x05inbox\x18\x03 \x01(\tR\x05inbox\x12\x12\n" +
+	"\x04type\x18\x04 \x01(\tR\x04type\x12\x18\n" +
+	"\amessage\x18\x05 \x01(\fR\amessage\"o\n" +
 	"\vActorsQuery\x12\x0e\n" +
 	"\x02id\x18\x01 \x01(\x04R\x02id\x12\x12\n" +
 	"\x04name\x18\x02 \x01(\tR\x04name\x12\x14\n" +
@@ -4886,7 +5229,7 @@ func file_actors_actorpb_actorpb_proto_rawDescGZIP() []byte {
 	return file_actors_actorpb_actorpb_proto_rawDescData
 }
 
-var file_actors_actorpb_actorpb_proto_msgTypes = make([]protoimpl.MessageInfo, 62)
+var file_actors_actorpb_actorpb_proto_msgTypes = make([]protoimpl.MessageInfo, 66)
 var file_actors_actorpb_actorpb_proto_goTypes = []any{
 	(*Key)(nil),                   // 0: nactor.actors.Key
 	(*Addr)(nil),                  // 1: nactor.actors.Addr
@@ -4898,58 +5241,62 @@ var file_actors_actorpb_actorpb_proto_goTypes = []any{
 	(*View)(nil),                  // 7: nactor.actors.View
 	(*Version)(nil),               // 8: nactor.actors.Version
 	(*Registration)(nil),          // 9: nactor.actors.Registration
-	(*Service)(nil),               // 10: nactor.actors.Service
-	(*Changes)(nil),               // 11: nactor.actors.Changes
-	(*Merged)(nil),                // 12: nactor.actors.Merged
-	(*Digest)(nil),                // 13: nactor.actors.Digest
-	(*Known)(nil),                 // 14: nactor.actors.Known
-	(*Commands)(nil),              // 15: nactor.actors.Commands
-	(*Command)(nil),               // 16: nactor.actors.Command
-	(*Empty)(nil),                 // 17: nactor.actors.Empty
-	(*In)(nil),                    // 18: nactor.actors.In
-	(*Show)(nil),                  // 19: nactor.actors.Show
-	(*Register)(nil),              // 20: nactor.actors.Register
-	(*Deregister)(nil),            // 21: nactor.actors.Deregister
-	(*Beat)(nil),                  // 22: nactor.actors.Beat
-	(*Update)(nil),                // 23: nactor.actors.Update
-	(*Patch)(nil),                 // 24: nactor.actors.Patch
-	(*EditMetadata)(nil),          // 25: nactor.actors.EditMetadata
-	(*SetHealth)(nil),             // 26: nactor.actors.SetHealth
-	(*Replies)(nil),               // 27: nactor.actors.Replies
-	(*Reply)(nil),                 // 28: nactor.actors.Reply
-	(*Beats)(nil),                 // 29: nactor.actors.Beats
-	(*ServiceBeats)(nil),          // 30: nactor.actors.ServiceBeats
-	(*BeatsTaken)(nil),            // 31: nactor.actors.BeatsTaken
-	(*ActorsQuery)(nil),           // 32: nactor.actors.ActorsQuery
-	(*ActorsAnswer)(nil),          // 33: nactor.actors.ActorsAnswer
-	(*Activation)(nil),            // 34: nactor.actors.Activation
-	(*ActorStats)(nil),            // 35: nactor.actors.ActorStats
-	(*ConfigListenersQuery)(nil),  // 36: nactor.actors.ConfigListenersQuery
-	(*ConfigListenersAnswer)(nil), // 37: nactor.actors.ConfigListenersAnswer
-	(*ConfigListener)(nil),        // 38: nactor.actors.ConfigListener
-	(*DiagnosticsQuery)(nil),      // 39: nactor.actors.DiagnosticsQuery
-	(*DiagnosticsAnswer)(nil),     // 40: nactor.actors.DiagnosticsAnswer
-	(*CheckResult)(nil),           // 41: nactor.actors.CheckResult
-	(*AuditEntry)(nil),            // 42: nactor.actors.AuditEntry
-	(*DatabaseChanged)(nil),       // 43: nactor.actors.DatabaseChanged
-	(*ClientsQuery)(nil),          // 44: nactor.actors.ClientsQuery
-	(*ClientsAnswer)(nil),         // 45: nactor.actors.ClientsAnswer
-	(*ClientState)(nil),           // 46: nactor.actors.ClientState
-	(*Publication)(nil),           // 47: nactor.actors.Publication
-	(*StructureQuery)(nil),        // 48: nactor.actors.StructureQuery
-	(*StructureAnswer)(nil),       // 49: nactor.actors.StructureAnswer
-	(*SubscribersQuery)(nil),      // 50: nactor.actors.SubscribersQuery
-	(*SubscribersAnswer)(nil),     // 51: nactor.actors.SubscribersAnswer
-	(*Subscription)(nil),          // 52: nactor.actors.Subscription
-	(*ActorQuery)(nil),            // 53: nactor.actors.ActorQuery
-	(*ActorAnswer)(nil),           // 54: nactor.actors.ActorAnswer
-	(*UpgradeReport)(nil),         // 55: nactor.actors.UpgradeReport
-	(*UpgradeDiffering)(nil),      // 56: nactor.actors.UpgradeDiffering
-	(*UpgradeAsk)(nil),            // 57: nactor.actors.UpgradeAsk
-	(*UpgradeDecided)(nil),        // 58: nactor.actors.UpgradeDecided
-	(*UpgradeExplain)(nil),        // 59: nactor.actors.UpgradeExplain
-	(*UpgradeClose)(nil),          // 60: nactor.actors.UpgradeClose
-	(*UpgradeAnswer)(nil),         // 61: nactor.actors.UpgradeAnswer
+	(*Publisher)(nil),             // 10: nactor.actors.Publisher
+	(*Service)(nil),               // 11: nactor.actors.Service
+	(*Changes)(nil),               // 12: nactor.actors.Changes
+	(*Merged)(nil),                // 13: nactor.actors.Merged
+	(*Digest)(nil),                // 14: nactor.actors.Digest
+	(*Known)(nil),                 // 15: nactor.actors.Known
+	(*Commands)(nil),              // 16: nactor.actors.Commands
+	(*Command)(nil),               // 17: nactor.actors.Command
+	(*Empty)(nil),                 // 18: nactor.actors.Empty
+	(*In)(nil),                    // 19: nactor.actors.In
+	(*Show)(nil),                  // 20: nactor.actors.Show
+	(*Register)(nil),              // 21: nactor.actors.Register
+	(*Publish)(nil),               // 22: nactor.actors.Publish
+	(*Deregister)(nil),            // 23: nactor.actors.Deregister
+	(*Beat)(nil),                  // 24: nactor.actors.Beat
+	(*Update)(nil),                // 25: nactor.actors.Update
+	(*Patch)(nil),                 // 26: nactor.actors.Patch
+	(*EditMetadata)(nil),          // 27: nactor.actors.EditMetadata
+	(*SetHealth)(nil),             // 28: nactor.actors.SetHealth
+	(*Replies)(nil),               // 29: nactor.actors.Replies
+	(*Reply)(nil),                 // 30: nactor.actors.Reply
+	(*Beats)(nil),                 // 31: nactor.actors.Beats
+	(*ServiceBeats)(nil),          // 32: nactor.actors.ServiceBeats
+	(*BeatsTaken)(nil),            // 33: nactor.actors.BeatsTaken
+	(*Probe)(nil),                 // 34: nactor.actors.Probe
+	(*Relayed)(nil),               // 35: nactor.actors.Relayed
+	(*ActorsQuery)(nil),           // 36: nactor.actors.ActorsQuery
+	(*ActorsAnswer)(nil),          // 37: nactor.actors.ActorsAnswer
+	(*Activation)(nil),            // 38: nactor.actors.Activation
+	(*ActorStats)(nil),            // 39: nactor.actors.ActorStats
+	(*ConfigListenersQuery)(nil),  // 40: nactor.actors.ConfigListenersQuery
+	(*ConfigListenersAnswer)(nil), // 41: nactor.actors.ConfigListenersAnswer
+	(*ConfigListener)(nil),        // 42: nactor.actors.ConfigListener
+	(*DiagnosticsQuery)(nil),      // 43: nactor.actors.DiagnosticsQuery
+	(*DiagnosticsAnswer)(nil),     // 44: nactor.actors.DiagnosticsAnswer
+	(*CheckResult)(nil),           // 45: nactor.actors.CheckResult
+	(*AuditEntry)(nil),            // 46: nactor.actors.AuditEntry
+	(*DatabaseChanged)(nil),       // 47: nactor.actors.DatabaseChanged
+	(*ClientsQuery)(nil),          // 48: nactor.actors.ClientsQuery
+	(*ClientsAnswer)(nil),         // 49: nactor.actors.ClientsAnswer
+	(*ClientState)(nil),           // 50: nactor.actors.ClientState
+	(*Publication)(nil),           // 51: nactor.actors.Publication
+	(*StructureQuery)(nil),        // 52: nactor.actors.StructureQuery
+	(*StructureAnswer)(nil),       // 53: nactor.actors.StructureAnswer
+	(*SubscribersQuery)(nil),      // 54: nactor.actors.SubscribersQuery
+	(*SubscribersAnswer)(nil),     // 55: nactor.actors.SubscribersAnswer
+	(*Subscription)(nil),          // 56: nactor.actors.Subscription
+	(*ActorQuery)(nil),            // 57: nactor.actors.ActorQuery
+	(*ActorAnswer)(nil),           // 58: nactor.actors.ActorAnswer
+	(*UpgradeReport)(nil),         // 59: nactor.actors.UpgradeReport
+	(*UpgradeDiffering)(nil),      // 60: nactor.actors.UpgradeDiffering
+	(*UpgradeAsk)(nil),            // 61: nactor.actors.UpgradeAsk
+	(*UpgradeDecided)(nil),        // 62: nactor.actors.UpgradeDecided
+	(*UpgradeExplain)(nil),        // 63: nactor.actors.UpgradeExplain
+	(*UpgradeClose)(nil),          // 64: nactor.actors.UpgradeClose
+	(*UpgradeAnswer)(nil),         // 65: nactor.actors.UpgradeAnswer
 }
 var file_actors_actorpb_actorpb_proto_depIdxs = []int32{
 	2,  // 0: nactor.actors.Instance.registered:type_name -> nactor.actors.Instance
@@ -4962,71 +5309,75 @@ var file_actors_actorpb_actorpb_proto_depIdxs = []int32{
 	3,  // 7: nactor.actors.View.overlays:type_name -> nactor.actors.Overlay
 	8,  // 8: nactor.actors.Registration.version:type_name -> nactor.actors.Version
 	2,  // 9: nactor.actors.Registration.instance:type_name -> nactor.actors.Instance
-	0,  // 10: nactor.actors.Service.key:type_name -> nactor.actors.Key
-	9,  // 11: nactor.actors.Service.registrations:type_name -> nactor.actors.Registration
-	16, // 12: nactor.actors.Commands.commands:type_name -> nactor.actors.Command
-	0,  // 13: nactor.actors.Command.key:type_name -> nactor.actors.Key
-	20, // 14: nactor.actors.Command.register:type_name -> nactor.actors.Register
-	21, // 15: nactor.actors.Command.deregister:type_name -> nactor.actors.Deregister
-	22, // 16: nactor.actors.Command.beat:type_name -> nactor.actors.Beat
-	23, // 17: nactor.actors.Command.update:type_name -> nactor.actors.Update
-	24, // 18: nactor.actors.Command.patch:type_name -> nactor.actors.Patch
-	25, // 19: nactor.actors.Command.edit_metadata:type_name -> nactor.actors.EditMetadata
-	6,  // 20: nactor.actors.Command.create_service:type_name -> nactor.actors.Meta
-	6,  // 21: nactor.actors.Command.update_service:type_name -> nactor.actors.Meta
-	17, // 22: nactor.actors.Command.remove_service:type_name -> nactor.actors.Empty
-	5,  // 23: nactor.actors.Command.update_cluster:type_name -> nactor.actors.ClusterMeta
-	26, // 24: nactor.actors.Command.set_health:type_name -> nactor.actors.SetHealth
-	18, // 25: nactor.actors.Command.in:type_name -> nactor.actors.In
-	19, // 26: nactor.actors.Command.show:type_name -> nactor.actors.Show
-	8,  // 27: nactor.actors.Command.version:type_name -> nactor.actors.Version
-	16, // 28: nactor.actors.In.command:type_name -> nactor.actors.Command
-	2,  // 29: nactor.actors.Register.instance:type_name -> nactor.actors.Instance
-	1,  // 30: nactor.actors.Deregister.addr:type_name -> nactor.actors.Addr
-	1,  // 31: nactor.actors.Beat.addr:type_name -> nactor.actors.Addr
-	2,  // 32: nactor.actors.Beat.instance:type_name -> nactor.actors.Instance
-	1,  // 33: nactor.actors.Update.addr:type_name -> nactor.actors.Addr
-	3,  // 34: nactor.actors.Update.overlay:type_name -> nactor.actors.Overlay
-	1,  // 35: nactor.actors.Patch.addr:type_name -> nactor.actors.Addr
-	1,  // 36: nactor.actors.EditMetadata.targets:type_name -> nactor.actors.Addr
-	1,  // 37: nactor.actors.SetHealth.addr:type_name -> nactor.actors.Addr
-	28, // 38: nactor.actors.Replies.replies:type_name -> nactor.actors.Reply
-	2,  // 39: nactor.actors.Reply.updated:type_name -> nactor.actors.Instance
-	7,  // 40: nactor.actors.Reply.shown:type_name -> nactor.actors.View
-	30, // 41: nactor.actors.Beats.services:type_name -> nactor.actors.ServiceBeats
-	0,  // 42: nactor.actors.ServiceBeats.key:type_name -> nactor.actors.Key
-	1,  // 43: nactor.actors.ServiceBeats.addrs:type_name -> nactor.actors.Addr
-	34, // 44: nactor.actors.ActorsAnswer.actors:type_name -> nactor.actors.Activation
-	35, // 45: nactor.actors.Activation.stats:type_name -> nactor.actors.ActorStats
-	38, // 46: nactor.actors.ConfigListenersQuery.like:type_name -> nactor.actors.ConfigListener
-	38, // 47: nactor.actors.ConfigListenersAnswer.listeners:type_name -> nactor.actors.ConfigListener
-	0,  // 48: nactor.actors.DiagnosticsQuery.checks:type_name -> nactor.actors.Key
-	41, // 49: nactor.actors.DiagnosticsAnswer.checks:type_name -> nactor.actors.CheckResult
-	42, // 50: nactor.actors.DiagnosticsAnswer.changes:type_name -> nactor.actors.AuditEntry
-	1,  // 51: nactor.actors.CheckResult.addr:type_name -> nactor.actors.Addr
-	0,  // 52: nactor.actors.AuditEntry.target:type_name -> nactor.actors.Key
-	0,  // 53: nactor.actors.DatabaseChanged.configurations:type_name -> nactor.actors.Key
-	34, // 54: nactor.actors.ClientsAnswer.actors:type_name -> nactor.actors.Activation
-	46, // 55: nactor.actors.ClientsAnswer.client:type_name -> nactor.actors.ClientState
-	47, // 56: nactor.actors.ClientState.publications:type_name -> nactor.actors.Publication
-	0,  // 57: nactor.actors.ClientState.subscriptions:type_name -> nactor.actors.Key
-	0,  // 58: nactor.actors.Publication.key:type_name -> nactor.actors.Key
-	1,  // 59: nactor.actors.Publication.addr:type_name -> nactor.actors.Addr
-	0,  // 60: nactor.actors.StructureAnswer.missing:type_name -> nactor.actors.Key
-	0,  // 61: nactor.actors.StructureAnswer.extra:type_name -> nactor.actors.Key
-	0,  // 62: nactor.actors.SubscribersQuery.like:type_name -> nactor.actors.Key
-	52, // 63: nactor.actors.SubscribersAnswer.subscriptions:type_name -> nactor.actors.Subscription
-	0,  // 64: nactor.actors.Subscription.key:type_name -> nactor.actors.Key
-	35, // 65: nactor.actors.ActorAnswer.stats:type_name -> nactor.actors.ActorStats
-	7,  // 66: nactor.actors.ActorAnswer.v1_state:type_name -> nactor.actors.View
-	7,  // 67: nactor.actors.ActorAnswer.v2_state:type_name -> nactor.actors.View
-	56, // 68: nactor.actors.UpgradeReport.differing:type_name -> nactor.actors.UpgradeDiffering
-	34, // 69: nactor.actors.UpgradeAnswer.actor:type_name -> nactor.actors.Activation
-	70, // [70:70] is the sub-list for method output_type
-	70, // [70:70] is the sub-list for method input_type
-	70, // [70:70] is the sub-list for extension type_name
-	70, // [70:70] is the sub-list for extension extendee
-	0,  // [0:70] is the sub-list for field type_name
+	10, // 10: nactor.actors.Registration.publisher:type_name -> nactor.actors.Publisher
+	2,  // 11: nactor.actors.Registration.more:type_name -> nactor.actors.Instance
+	0,  // 12: nactor.actors.Service.key:type_name -> nactor.actors.Key
+	9,  // 13: nactor.actors.Service.registrations:type_name -> nactor.actors.Registration
+	17, // 14: nactor.actors.Commands.commands:type_name -> nactor.actors.Command
+	0,  // 15: nactor.actors.Command.key:type_name -> nactor.actors.Key
+	21, // 16: nactor.actors.Command.register:type_name -> nactor.actors.Register
+	23, // 17: nactor.actors.Command.deregister:type_name -> nactor.actors.Deregister
+	24, // 18: nactor.actors.Command.beat:type_name -> nactor.actors.Beat
+	25, // 19: nactor.actors.Command.update:type_name -> nactor.actors.Update
+	26, // 20: nactor.actors.Command.patch:type_name -> nactor.actors.Patch
+	27, // 21: nactor.actors.Command.edit_metadata:type_name -> nactor.actors.EditMetadata
+	6,  // 22: nactor.actors.Command.create_service:type_name -> nactor.actors.Meta
+	6,  // 23: nactor.actors.Command.update_service:type_name -> nactor.actors.Meta
+	18, // 24: nactor.actors.Command.remove_service:type_name -> nactor.actors.Empty
+	5,  // 25: nactor.actors.Command.update_cluster:type_name -> nactor.actors.ClusterMeta
+	28, // 26: nactor.actors.Command.set_health:type_name -> nactor.actors.SetHealth
+	19, // 27: nactor.actors.Command.in:type_name -> nactor.actors.In
+	20, // 28: nactor.actors.Command.show:type_name -> nactor.actors.Show
+	22, // 29: nactor.actors.Command.publish:type_name -> nactor.actors.Publish
+	8,  // 30: nactor.actors.Command.version:type_name -> nactor.actors.Version
+	17, // 31: nactor.actors.In.command:type_name -> nactor.actors.Command
+	2,  // 32: nactor.actors.Register.instance:type_name -> nactor.actors.Instance
+	1,  // 33: nactor.actors.Publish.named:type_name -> nactor.actors.Addr
+	1,  // 34: nactor.actors.Deregister.addr:type_name -> nactor.actors.Addr
+	1,  // 35: nactor.actors.Beat.addr:type_name -> nactor.actors.Addr
+	2,  // 36: nactor.actors.Beat.instance:type_name -> nactor.actors.Instance
+	1,  // 37: nactor.actors.Update.addr:type_name -> nactor.actors.Addr
+	3,  // 38: nactor.actors.Update.overlay:type_name -> nactor.actors.Overlay
+	1,  // 39: nactor.actors.Patch.addr:type_name -> nactor.actors.Addr
+	1,  // 40: nactor.actors.EditMetadata.targets:type_name -> nactor.actors.Addr
+	1,  // 41: nactor.actors.SetHealth.addr:type_name -> nactor.actors.Addr
+	30, // 42: nactor.actors.Replies.replies:type_name -> nactor.actors.Reply
+	2,  // 43: nactor.actors.Reply.updated:type_name -> nactor.actors.Instance
+	7,  // 44: nactor.actors.Reply.shown:type_name -> nactor.actors.View
+	32, // 45: nactor.actors.Beats.services:type_name -> nactor.actors.ServiceBeats
+	0,  // 46: nactor.actors.ServiceBeats.key:type_name -> nactor.actors.Key
+	1,  // 47: nactor.actors.ServiceBeats.addrs:type_name -> nactor.actors.Addr
+	38, // 48: nactor.actors.ActorsAnswer.actors:type_name -> nactor.actors.Activation
+	39, // 49: nactor.actors.Activation.stats:type_name -> nactor.actors.ActorStats
+	42, // 50: nactor.actors.ConfigListenersQuery.like:type_name -> nactor.actors.ConfigListener
+	42, // 51: nactor.actors.ConfigListenersAnswer.listeners:type_name -> nactor.actors.ConfigListener
+	0,  // 52: nactor.actors.DiagnosticsQuery.checks:type_name -> nactor.actors.Key
+	45, // 53: nactor.actors.DiagnosticsAnswer.checks:type_name -> nactor.actors.CheckResult
+	46, // 54: nactor.actors.DiagnosticsAnswer.changes:type_name -> nactor.actors.AuditEntry
+	1,  // 55: nactor.actors.CheckResult.addr:type_name -> nactor.actors.Addr
+	0,  // 56: nactor.actors.AuditEntry.target:type_name -> nactor.actors.Key
+	0,  // 57: nactor.actors.DatabaseChanged.configurations:type_name -> nactor.actors.Key
+	38, // 58: nactor.actors.ClientsAnswer.actors:type_name -> nactor.actors.Activation
+	50, // 59: nactor.actors.ClientsAnswer.client:type_name -> nactor.actors.ClientState
+	51, // 60: nactor.actors.ClientState.publications:type_name -> nactor.actors.Publication
+	0,  // 61: nactor.actors.ClientState.subscriptions:type_name -> nactor.actors.Key
+	0,  // 62: nactor.actors.Publication.key:type_name -> nactor.actors.Key
+	1,  // 63: nactor.actors.Publication.addr:type_name -> nactor.actors.Addr
+	0,  // 64: nactor.actors.StructureAnswer.missing:type_name -> nactor.actors.Key
+	0,  // 65: nactor.actors.StructureAnswer.extra:type_name -> nactor.actors.Key
+	0,  // 66: nactor.actors.SubscribersQuery.like:type_name -> nactor.actors.Key
+	56, // 67: nactor.actors.SubscribersAnswer.subscriptions:type_name -> nactor.actors.Subscription
+	0,  // 68: nactor.actors.Subscription.key:type_name -> nactor.actors.Key
+	39, // 69: nactor.actors.ActorAnswer.stats:type_name -> nactor.actors.ActorStats
+	7,  // 70: nactor.actors.ActorAnswer.v1_state:type_name -> nactor.actors.View
+	7,  // 71: nactor.actors.ActorAnswer.v2_state:type_name -> nactor.actors.View
+	60, // 72: nactor.actors.UpgradeReport.differing:type_name -> nactor.actors.UpgradeDiffering
+	38, // 73: nactor.actors.UpgradeAnswer.actor:type_name -> nactor.actors.Activation
+	74, // [74:74] is the sub-list for method output_type
+	74, // [74:74] is the sub-list for method input_type
+	74, // [74:74] is the sub-list for extension type_name
+	74, // [74:74] is the sub-list for extension extendee
+	0,  // [0:74] is the sub-list for field type_name
 }
 
 func init() { file_actors_actorpb_actorpb_proto_init() }
@@ -5034,7 +5385,8 @@ func file_actors_actorpb_actorpb_proto_init() {
 	if File_actors_actorpb_actorpb_proto != nil {
 		return
 	}
-	file_actors_actorpb_actorpb_proto_msgTypes[16].OneofWrappers = []any{
+	file_actors_actorpb_actorpb_proto_msgTypes[9].OneofWrappers = []any{}
+	file_actors_actorpb_actorpb_proto_msgTypes[17].OneofWrappers = []any{
 		(*Command_Register)(nil),
 		(*Command_Deregister)(nil),
 		(*Command_Beat)(nil),
@@ -5048,16 +5400,17 @@ func file_actors_actorpb_actorpb_proto_init() {
 		(*Command_SetHealth)(nil),
 		(*Command_In)(nil),
 		(*Command_Show)(nil),
+		(*Command_Publish)(nil),
 	}
-	file_actors_actorpb_actorpb_proto_msgTypes[24].OneofWrappers = []any{}
-	file_actors_actorpb_actorpb_proto_msgTypes[32].OneofWrappers = []any{}
+	file_actors_actorpb_actorpb_proto_msgTypes[26].OneofWrappers = []any{}
+	file_actors_actorpb_actorpb_proto_msgTypes[36].OneofWrappers = []any{}
 	type x struct{}
 	out := protoimpl.TypeBuilder{
 		File: protoimpl.DescBuilder{
 			GoPackagePath: reflect.TypeOf(x{}).PkgPath(),
 			RawDescriptor: unsafe.Slice(unsafe.StringData(file_actors_actorpb_actorpb_proto_rawDesc), len(file_actors_actorpb_actorpb_proto_rawDesc)),
 			NumEnums:      0,
-			NumMessages:   62,
+			NumMessages:   66,
 			NumExtensions: 0,
 			NumServices:   0,
 		},

@@ -221,6 +221,12 @@ func FromCommand(id uint64, key naming.Key, cmd naming.Command, version naming.V
 		out.Command = &Command_Register{&Register{Instance: FromInstance(c.Instance)}}
 	case naming.Deregister:
 		out.Command = &Command_Deregister{&Deregister{Addr: FromAddr(c.Addr), Ephemeral: c.Ephemeral, Client: c.Client}}
+	case naming.Publish:
+		p := &Publish{Publication: EncodeRegistrations([]naming.Registration{c.Publication.Registration()}, 0)[0], Closed: c.Closed}
+		if c.Named != nil {
+			p.Named = FromAddr(*c.Named)
+		}
+		out.Command = &Command_Publish{p}
 	case naming.Beat:
 		out.Command = &Command_Beat{&Beat{Addr: FromAddr(c.Addr), Instance: FromInstance(c.Instance)}}
 	case naming.Update:
@@ -288,6 +294,14 @@ func (c *Command) unwrapped() naming.Command {
 		}
 	case *Command_Deregister:
 		return naming.Deregister{Addr: m.Deregister.GetAddr().Naming(), Ephemeral: m.Deregister.GetEphemeral(), Client: m.Deregister.GetClient()}
+	case *Command_Publish:
+		if r, err := decodeRegistration(m.Publish.GetPublication(), 0); err == nil && r.Publication != nil {
+			p := naming.Publish{Publication: r.Publication, Closed: m.Publish.GetClosed()}
+			if named := m.Publish.GetNamed(); named != nil {
+				p.Named = new(named.Naming())
+			}
+			return p
+		}
 	case *Command_Beat:
 		return naming.Beat{Addr: m.Beat.GetAddr().Naming(), Instance: m.Beat.GetInstance().Naming()}
 	case *Command_Update:

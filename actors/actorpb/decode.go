@@ -54,6 +54,9 @@ func decodeKey(b []byte) (key naming.Key, err error) {
 func decodeRegistration(b []byte, now naming.Instant) (r naming.Registration, err error) {
 	var in naming.Instance
 	var health, removedMillis uint32
+	var late bool
+	var publication *naming.Publication
+	var more []*naming.Instance
 	for f := (fields{rest: b}); f.next(&err); {
 		switch f.FieldNum {
 		case 1:
@@ -66,17 +69,61 @@ func decodeRegistration(b []byte, now naming.Instant) (r naming.Registration, er
 			r.HealthTime, _ = f.Fixed64()
 		case 5:
 			removedMillis, _ = f.Uint32()
+		case 6:
+			late, _ = f.Bool()
+		case 7:
+			millis, _ := f.Uint32()
+			r.SilentSince = now.Add(-time.Duration(millis) * time.Millisecond)
+		case 8:
+			publication, err = decodePublisher(f.message())
+		case 9:
+			var next naming.Instance
+			next, err = decodeInstance(f.message())
+			more = append(more, &next)
 		}
 	}
-	r.Addr, r.Ephemeral, r.Health = in.Addr(), in.Ephemeral, naming.Health(min(health, uint32(naming.Expired)))
 	switch {
-	case r.Health == naming.Expired:
-		r.RemovedAt = now.Add(-time.Duration(removedMillis) * time.Millisecond)
-	case r.Ephemeral:
-		in.Healthy, in.Version, in.HealthTime, in.Clock = r.Health == naming.Healthy, r.Version, r.HealthTime, &naming.BeatClock{}
+	case health >= wireRemoved:
+		r.Health, r.RemovedAt = naming.Expired, now.Add(-time.Duration(removedMillis)*time.Millisecond)
+	case health == wireUnhealthy:
+		r.Health = naming.Unhealthy
+	case late:
+		r.Health = naming.Late
+	}
+	if publication != nil {
+		if len(more) >= naming.MaxPublication {
+			return r, errors.New("a publication has too many instances")
+		}
+		if publication.Version = r.Version; r.Health != naming.Expired {
+			publication.Instances = append([]*naming.Instance{new(in)}, more...)
+		}
+		for i, in := range publication.Instances {
+			in.Client, in.Ordinal, in.Ephemeral, in.Version, in.HealthTime = publication.Client, uint16(i+1), true, r.Version, r.Version.Time
+		}
+		r.Publication, r.Ephemeral = publication, true
+		return r, err
+	}
+	if r.Addr, r.Ephemeral = in.Addr(), in.Ephemeral; r.Ephemeral && r.Health != naming.Expired {
+		in.Healthy, in.Late = r.Health < naming.Unhealthy, r.Health == naming.Late
+		in.Version, in.HealthTime, in.Clock = r.Version, r.HealthTime, &naming.BeatClock{}
 		r.Instance = new(in)
 	}
 	return r, err
+}
+
+func decodePublisher(b []byte) (p *naming.Publication, err error) {
+	p = &naming.Publication{Client: &naming.Client{}}
+	for f := (fields{rest: b}); f.next(&err); {
+		switch f.FieldNum {
+		case 1:
+			p.Client.ID = intern(f.str(&err))
+		case 2:
+			p.Client.Node = intern(f.str(&err))
+		case 3:
+			p.Detached, _ = f.Bool()
+		}
+	}
+	return p, err
 }
 
 func decodeVersion(b []byte) (v naming.Version, err error) {
@@ -91,8 +138,7 @@ func decodeVersion(b []byte) (v naming.Version, err error) {
 	return v, err
 }
 
-// decodeInstance decodes the instance of a registration, except for its health, which the
-// registration carries.
+// decodeInstance decodes the instance of a registration.
 func decodeInstance(b []byte) (in naming.Instance, err error) {
 	metadata := make([]string, 0, 32)
 	var client naming.Client
@@ -109,6 +155,8 @@ func decodeInstance(b []byte) (in naming.Instance, err error) {
 			in.Weight, _ = f.Double()
 		case 5:
 			in.Enabled, _ = f.Bool()
+		case 6:
+			in.Healthy, _ = f.Bool()
 		case 7:
 			in.Ephemeral, _ = f.Bool()
 		case 8:

@@ -18,7 +18,11 @@ import (
 func generated(key naming.Key, list []naming.Registration, now naming.Instant) *Service {
 	out := &Service{Key: FromKey(key)}
 	for _, r := range list {
-		pb := &Registration{Version: fromVersion(r.Version), Instance: FromInstance(r.Instance), Health: uint32(r.Health), Judged: r.HealthTime}
+		pb := &Registration{Version: fromVersion(r.Version), Instance: FromInstance(r.Instance), Judged: r.HealthTime}
+		pb.Health = map[naming.Health]uint32{naming.Unhealthy: 1, naming.Expired: 2}[r.Health]
+		if r.SilentSince != 0 {
+			pb.Silent = new(uint32(now.Since(r.SilentSince).Milliseconds()))
+		}
 		if r.Instance == nil && r.Addr != (naming.Addr{}) {
 			pb.Instance = &Instance{Ip: r.IP, Port: uint32(r.Port), Cluster: r.Cluster, Ephemeral: r.Ephemeral}
 		}
@@ -43,6 +47,9 @@ func TestRegistrationsRoundTrip(t *testing.T) {
 					if r.Health == naming.Expired {
 						r.RemovedAt = removedAt
 					}
+					if r.SilentSince != 0 {
+						r.SilentSince = removedAt
+					}
 					all = append(all, r)
 				}
 			}
@@ -55,6 +62,9 @@ func TestRegistrationsRoundTrip(t *testing.T) {
 				if in, want := got[i].Instance, all[i].Instance; in != nil { // version and health are encoded in the registration
 					in.Healthy, in.Version, in.HealthTime = want.Healthy, want.Version, want.HealthTime
 					in.Clock = want.Clock // local to each node
+				}
+				if got[i].SilentSince != 0 {
+					got[i].SilentSince = got[i].SilentSince.Add(-skew)
 				}
 				if got[i].Health == naming.Expired {
 					got[i].RemovedAt = got[i].RemovedAt.Add(-skew)
@@ -113,4 +123,28 @@ func FuzzRegistrations(f *testing.F) {
 			}
 		}
 	})
+}
+
+// A publication survives a round trip. 0.2.0, which ignores the new fields, reads its first instance.
+func TestPublicationRoundTrip(t *testing.T) {
+	const now = naming.Instant(time.Hour)
+	p := naming.NewPublication(&naming.Client{ID: "7", Node: "a"}, naming.Version{Time: 5, Node: 1}, []*naming.Instance{
+		{IP: "::1", Port: 1, Cluster: "c", Weight: 2, Enabled: true, Healthy: true, Metadata: naming.Metadata{{Key: "protocol", Value: "dubbo"}}},
+		{IP: "::1", Port: 1, Cluster: "c", Weight: 2, Metadata: naming.Metadata{{Key: "protocol", Value: "tri"}}},
+	})
+	orphan, tombstone := p.Detach().Registration(), p.Withdrawal().Registration()
+	orphan.SilentSince, tombstone.RemovedAt = now.Add(-time.Second), now
+	all := []naming.Registration{p.Registration(), orphan, tombstone}
+	encoded := EncodeRegistrations(all, now)
+	if got, err := DecodeRegistrations(encoded, now); err != nil || !reflect.DeepEqual(got, all) {
+		t.Errorf("got %+v, %v, want %+v", got, err, all)
+	}
+	read := &Registration{}
+	if err := proto.Unmarshal(encoded[0], read); err != nil || !proto.Equal(read.Instance, FromInstance(p.Instances[0])) || len(read.More) != 1 || read.Publisher.GetClient() != "7" {
+		t.Errorf("the generated code reads %v, %v", read, err)
+	}
+	want := naming.Publish{Publication: p, Named: &naming.Addr{IP: "::1"}, Closed: true}
+	if pb, _ := FromCommand(1, naming.Key{}, want, naming.Version{}); !reflect.DeepEqual(pb.Naming(), want) {
+		t.Errorf("the command became %+v", pb.Naming())
+	}
 }

@@ -1,6 +1,8 @@
 package actorpb
 
 import (
+	"time"
+
 	"github.com/VictoriaMetrics/easyproto"
 
 	"nactor/internal/naming"
@@ -49,20 +51,54 @@ func encodeRegistration(m *easyproto.MessageMarshaler, r naming.Registration, no
 		v.AppendFixed32(2, r.Version.Node)
 	}
 	switch {
+	case r.Publication != nil:
+		encodePublication(m, r.Publication)
 	case r.Instance != nil:
-		encodeInstance(m.AppendMessage(2), r.Instance)
+		encodeInstance(m.AppendMessage(2), r.Instance, r.Instance.Client)
 	case r.Addr != (naming.Addr{}):
-		encodeInstance(m.AppendMessage(2), &naming.Instance{IP: r.IP, Port: r.Port, Cluster: r.Cluster, Ephemeral: r.Ephemeral})
+		encodeInstance(m.AppendMessage(2), &naming.Instance{IP: r.IP, Port: r.Port, Cluster: r.Cluster, Ephemeral: r.Ephemeral}, nil)
 	}
-	m.AppendUint32(3, uint32(r.Health))
+	m.AppendUint32(3, wireHealth[r.Health])
 	m.AppendFixed64(4, r.HealthTime)
 	if r.Health == naming.Expired {
 		m.AppendUint32(5, uint32(max(0, now.Since(r.RemovedAt)).Milliseconds()))
 	}
+	if r.Health == naming.Late {
+		m.AppendBool(6, true)
+	}
+	if r.SilentSince != 0 {
+		m.AppendUint32(7, uint32(min(max(0, now.Since(r.SilentSince)), maxSilence).Milliseconds()))
+	}
+}
+
+// The values of Registration.health.
+const (
+	wireHealthy = iota
+	wireUnhealthy
+	wireRemoved
+)
+
+var wireHealth = [...]uint32{naming.Healthy: wireHealthy, naming.Late: wireHealthy, naming.Unhealthy: wireUnhealthy, naming.Expired: wireRemoved}
+
+// maxSilence keeps the start of a timeout within the range of the receiver's clock.
+const maxSilence = 23 * time.Hour
+
+func encodePublication(m *easyproto.MessageMarshaler, p *naming.Publication) {
+	for i, in := range p.Instances {
+		if i == 0 {
+			encodeInstance(m.AppendMessage(2), in, p.Client)
+		} else {
+			encodeInstance(m.AppendMessage(9), in, nil)
+		}
+	}
+	publisher := m.AppendMessage(8)
+	publisher.AppendString(1, p.Client.ID)
+	publisher.AppendString(2, p.Client.Node)
+	publisher.AppendBool(3, p.Detached)
 }
 
 // encodeInstance encodes an instance as it was registered, without any override.
-func encodeInstance(m *easyproto.MessageMarshaler, in *naming.Instance) {
+func encodeInstance(m *easyproto.MessageMarshaler, in *naming.Instance, c *naming.Client) {
 	m.AppendString(1, in.IP)
 	m.AppendUint32(2, uint32(in.Port))
 	m.AppendString(3, in.Cluster)
@@ -74,7 +110,7 @@ func encodeInstance(m *easyproto.MessageMarshaler, in *naming.Instance) {
 		m.AppendString(8, p.Key)
 		m.AppendString(8, p.Value)
 	}
-	if c := in.Client; c != nil {
+	if c != nil {
 		m.AppendString(10, c.ID)
 		m.AppendString(11, c.Node)
 	}

@@ -18,6 +18,9 @@ func TestTimeoutsAreInOrder(t *testing.T) {
 	if !slices.IsSorted(all) || len(slices.Compact(slices.Clone(all))) != len(all) {
 		t.Errorf("not in order: %v", all)
 	}
+	if clock.LinkTimeout+2*clock.RetryInterval >= clock.MaxStall {
+		t.Error("a node behind a broken link is declared unresponsive before a retry takes another route")
+	}
 	if rest := naming.DefaultBeatTimeout - naming.DefaultBeatInterval; clock.MaxStall+clock.HandoverGrace+naming.MaxRequestTime > rest {
 		t.Errorf("an owner that dies right after a heartbeat may delay the next by more than a healthy instance's margin of %v", rest)
 	}

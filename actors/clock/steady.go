@@ -31,6 +31,7 @@ type Steady struct {
 	lastObserved atomic.Int64 // reading of base at the last observation
 	skipped      atomic.Int64 // total time excluded
 	stall        atomic.Int64 // length of a stall that has not been handled yet
+	resumed      atomic.Int64 // reading of base at the end of the last stall, or 0
 }
 
 // ObserveEvery is how often a [Steady] must be observed. A gap of more than a second is excluded.
@@ -72,6 +73,7 @@ func (c *Steady) skip() {
 	if gap := now - c.lastObserved.Load(); gap > int64(maxGap) {
 		if gap > int64(MaxStall) {
 			c.stall.Store(gap) // first, so that whoever reads the adjusted clock sees the stall
+			c.resumed.Store(now)
 		}
 		c.skipped.Add(gap - int64(ObserveEvery))
 		c.lastObserved.Store(now)
@@ -83,6 +85,13 @@ func (c *Steady) skip() {
 func (c *Steady) Stalled() time.Duration {
 	c.Now() // the caller may be the first goroutine to run after the stall
 	return time.Duration(c.stall.Load())
+}
+
+// StalledWithin reports whether a stall has ended within the last d.
+func (c *Steady) StalledWithin(d time.Duration) bool {
+	c.Now()
+	at := naming.Instant(c.resumed.Load())
+	return at != 0 && c.base.Now().Since(at) < d
 }
 
 // ClearStall marks the stall as handled: the node has rejoined as a new member.

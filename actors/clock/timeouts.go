@@ -12,6 +12,9 @@ const (
 	AckDelay = 100 * time.Millisecond
 	// RetryInterval is how long a node waits for a response before it resends a message.
 	RetryInterval = 500 * time.Millisecond
+	// LinkTimeout is how long a link may be silent before messages take a route around it. It
+	// leaves time for a retry within MaxStall.
+	LinkTimeout = time.Second
 	// HandoverGrace is how long a new owner suspends heartbeat timeouts after it has synced.
 	// Heartbeats that the previous owner received may still be in flight.
 	HandoverGrace = time.Second

@@ -3,6 +3,7 @@ package connections
 import (
 	"context"
 	"slices"
+	"time"
 
 	"github.com/asynkron/protoactor-go/actor"
 
@@ -22,14 +23,17 @@ type client struct {
 	pubs     map[naming.Key]*publication
 	closed   bool
 	detached bool   // closed, but its instances stay registered
-	verified uint64 // the stamp of the last verify message; 0 if a reconciliation has ended since
+	verified uint64 // the stamp of the last verify message; 0 if there may be work nevertheless
 }
 
 // publication is what a client publishes in one service.
 type publication struct {
 	desired    []*naming.Instance
-	applied    []*naming.Instance // desired, as of the last successful reconciliation
-	published  []naming.Addr      // addresses that this connection may have registered
+	named      *naming.Addr       // by the request for desired
+	accepted   []*naming.Instance // desired, as of the last successful reconciliation
+	settled    bool               // the last reconciliation succeeded
+	version    naming.Version     // of the last [naming.Publication] sent
+	addrs      []naming.Addr      // that this connection may have registered one by one; see legacy.go
 	generation uint64             // counts the changes to desired
 	busy       bool               // a reconciliation is in flight
 	waiters    []waiter
@@ -48,19 +52,21 @@ type (
 	publish struct {
 		key     naming.Key
 		desired []*naming.Instance // empty to withdraw all
+		named   *naming.Addr       // see [naming.Publish]
 		reply   func(error)
 	}
 	reconciled struct { // a reconciliation has finished
 		key        naming.Key
 		generation uint64
+		legacy     bool // it registered by address
 		err        error
 	}
 	verify struct { // compare the registry with the desired state
-		stamp uint64 // differs from the previous one if any partition has changed or a process was lost
+		stamp uint64 // differs from the previous one if any partition or the cluster has changed
 	}
-	staleInstance struct { // the registry lists this address for the connection; it may be stale
-		key  naming.Key
-		addr naming.Addr
+	found struct { // the registry has this instance of the connection; it may be stale
+		key      naming.Key
+		instance *naming.Instance
 	}
 	disconnect struct{ detach bool } // with detach, its instances stay registered
 )
@@ -78,40 +84,51 @@ func (c *client) Receive(ctx actor.Context) {
 			c.verified = m.stamp
 			c.verify()
 		}
-	case *staleInstance:
-		c.staleInstance(m)
+	case *found:
+		c.found(m)
 	case *disconnect:
 		c.disconnect(m.detach)
 	case *describe:
 		m.reply <- c.publications()
 	case *actor.Restarting:
-		// The desired state is lost. Waiting callers time out and retry.
+		// The desired state is lost. Waiting callers time out, and the client registers again.
 		for key := range c.pubs {
 			c.sweepAgain(key)
 		}
 		c.pubs = map[naming.Key]*publication{}
+		c.reset()
 	}
 }
 
+// reset asks the client to reconnect, which is the only way to tell it that a registration is gone.
+func (c *client) reset() {
+	if c.info.Reset != nil && !c.closed {
+		c.info.Reset()
+	}
+}
+
+func (c *client) publication(key naming.Key) *publication {
+	if c.pubs[key] == nil {
+		c.pubs[key] = &publication{partition: key.Partition()}
+	}
+	return c.pubs[key]
+}
+
 func (c *client) publish(m *publish) {
-	if c.closed {
+	switch {
+	case c.closed:
 		m.reply(errClosed)
 		return
+	case len(m.desired) == 0 && c.pubs[m.key] == nil && m.named == nil:
+		m.reply(nil)
+		return
 	}
-	p := c.pubs[m.key]
-	if p == nil {
-		if len(m.desired) == 0 {
-			m.reply(nil)
-			return
-		}
-		p = &publication{partition: m.key.Partition()}
-		c.pubs[m.key] = p
-	}
-	if !p.busy && len(p.applied) > 0 && slices.EqualFunc(p.applied, m.desired, (*naming.Instance).Same) && !c.anyMissing(m.key, p) {
+	p := c.publication(m.key)
+	if !p.busy && slices.EqualFunc(p.desired, m.desired, (*naming.Instance).Same) && c.inSync(m.key, p) {
 		m.reply(nil) // repeated
 		return
 	}
-	p.desired = m.desired
+	p.desired, p.named, p.version = m.desired, m.named, c.cfg.Version()
 	p.generation++
 	p.waiters = append(p.waiters, waiter{p.generation, m.reply})
 	if !p.busy {
@@ -119,38 +136,33 @@ func (c *client) publish(m *publish) {
 	}
 }
 
-// reconcile sends the commands that bring a service to the desired state.
+// reconcile brings a service to the desired state.
 func (c *client) reconcile(key naming.Key, p *publication) {
-	var commands []naming.Command
-	for _, addr := range p.published {
-		if !slices.ContainsFunc(p.desired, func(in *naming.Instance) bool { return in.Addr() == addr }) {
-			commands = append(commands, naming.Deregister{Addr: addr, Ephemeral: true, Client: c.info.ID})
-		}
+	if c.cfg.Views.Legacy() {
+		c.send(key, p, true, c.legacyCommands(key, p))
+		return
 	}
-	view := c.cfg.Views.View(key)
-	for _, in := range p.desired {
-		if slices.ContainsFunc(p.applied, in.Same) && !c.isMissing(view, in) {
-			continue // unchanged; every publish request repeats all instances
-		}
-		if !slices.Contains(p.published, in.Addr()) {
-			p.published = append(p.published, in.Addr())
-		}
-		clone := *in // the registry takes ownership of the instance
-		clone.Client = c.identity
-		commands = append(commands, naming.Register{Instance: &clone})
+	if r, ended := c.cfg.Views.Withdrawal(key, c.info.ID); ended && len(p.desired) > 0 && r.Version.Compare(p.version) > 0 {
+		p.version = r.Version
 	}
+	// Only a request gets a new version. A repair or a close must not outrank what the client has
+	// published over another connection since.
+	if p.version = p.version.Next(); len(p.addrs) > 0 {
+		p.version = c.cfg.Version() // later than its registrations by address
+	}
+	commands := []naming.Command{naming.Publish{Publication: naming.NewPublication(c.identity, p.version, p.desired), Named: p.named, Closed: c.closed}}
+	c.send(key, p, false, append(commands, c.deregistrations(p.addrs, nil)...))
+}
+
+// send executes commands in the background, until one fails.
+func (c *client) send(key naming.Key, p *publication, legacy bool, commands []naming.Command) {
 	p.busy = true
-	root, self, generation := c.ctx.ActorSystem().Root, c.ctx.Self(), p.generation
+	root, self, done := c.ctx.ActorSystem().Root, c.ctx.Self(), &reconciled{key: key, generation: p.generation, legacy: legacy}
 	c.background(func(ctx context.Context) {
-		var err error
-		for _, cmd := range commands {
-			reqCtx, cancel := context.WithTimeout(ctx, naming.MaxRequestTime)
-			if _, e := c.cfg.Registry.Do(reqCtx, key, cmd); e != nil && err == nil {
-				err = e
-			}
-			cancel()
+		for i := 0; i < len(commands) && done.err == nil; i++ {
+			_, done.err = c.cfg.Registry.Do(ctx, key, commands[i])
 		}
-		root.Send(self, &reconciled{key, generation, err})
+		root.Send(self, done)
 	})
 }
 
@@ -159,17 +171,26 @@ func (c *client) reconciled(m *reconciled) {
 	if p == nil {
 		return
 	}
-	p.busy, p.applied = false, nil
+	p.busy, p.settled = false, m.err == nil
 	p.verified, c.verified = 0, 0
-	c.sweepAgain(m.key) // the commands may have failed, and a busy publication ignores staleInstance
+	c.sweepAgain(m.key) // the commands may have failed, and a busy publication ignores found
+	if m.err != nil && m.legacy != c.cfg.Views.Legacy() && !c.detached {
+		c.reconcile(m.key, p) // an older node has joined, or the last one has left
+		return
+	}
 	switch kind := naming.KindOf(m.err); {
-	case m.err == nil && m.generation == p.generation:
-		p.published, p.applied = p.published[:0], p.desired
-		for _, in := range p.desired {
-			p.published = append(p.published, in.Addr())
+	case m.generation != p.generation:
+	case m.err == nil:
+		p.accepted, p.addrs = p.desired, nil
+		if m.legacy {
+			p.addrs = addrsOf(p.desired)
 		}
-	case m.err != nil && m.generation == p.generation && (kind == naming.KindInvalid || kind == naming.KindRejected || kind == naming.KindNotFound):
-		p.desired = nil // retries would be rejected too
+	case kind != naming.KindInvalid && kind != naming.KindRejected && kind != naming.KindNotFound: // verify retries
+	case len(p.waiters) > 0:
+		p.desired = p.accepted
+	default: // a repair, of which the client knows nothing
+		p.desired, p.accepted = nil, nil
+		c.reset()
 	}
 	p.waiters = slices.DeleteFunc(p.waiters, func(w waiter) bool {
 		if w.generation > m.generation {
@@ -179,79 +200,113 @@ func (c *client) reconciled(m *reconciled) {
 		return true
 	})
 	switch {
-	case c.detached:
-		delete(c.pubs, m.key)
-		c.stopIfDone()
-		return
 	case m.generation != p.generation:
-		c.reconcile(m.key, p)
-		return
-	}
-	if len(p.desired) == 0 && (m.err == nil || c.closed) {
+		c.advance(m.key, p)
+	case c.closed, len(p.desired) == 0 && p.settled:
 		delete(c.pubs, m.key) // sweep finds any leftovers
 	}
 	c.stopIfDone()
 }
 
-// verify registers missing instances again. An instance can go missing only if its partition
-// changes or a process is lost, so it checks no others.
+// advance starts what a publication that is not busy has to do after a change of its generation.
+func (c *client) advance(key naming.Key, p *publication) {
+	if !c.detached {
+		c.reconcile(key, p)
+		return
+	}
+	for _, w := range p.waiters {
+		w.reply(errClosed)
+	}
+	p.waiters = nil
+	// Mark it as detached, so that the client's next connection ends it.
+	if listed := c.listed(key); listed != nil {
+		c.send(key, p, false, []naming.Command{naming.Publish{Publication: listed.Detach()}})
+		return
+	}
+	c.sweepAgain(key)
+	delete(c.pubs, key)
+}
+
+// listed returns this connection's publication in the local replica, or nil.
+func (c *client) listed(key naming.Key) *naming.Publication {
+	if v := c.cfg.Views.View(key); v != nil {
+		return v.Publications.Find(c.info.ID)
+	}
+	return nil
+}
+
+// inSync reports whether the registry has the desired state. It may have lost it if the node that
+// had it died, this node was stalled, or an operator removed the service.
+func (c *client) inSync(key naming.Key, p *publication) bool {
+	switch {
+	case !p.settled:
+		return false
+	case c.cfg.Views.Legacy():
+		return !c.anyMissing(key, p)
+	}
+	listed := c.listed(key)
+	return listed != nil && listed.Version == p.version
+}
+
+// verify repairs the publications that are not in sync. That can change only with their partition
+// or with the cluster, so it checks no others.
 func (c *client) verify() {
-	losses := c.cfg.Losses()
+	changes := c.cfg.Views.ClusterChanges()
 	for key, p := range c.pubs {
-		switch stamp := 1 + losses + c.cfg.Views.Changes(p.partition); {
+		switch stamp := 1 + changes + c.cfg.Views.Changes(p.partition); {
 		case p.busy, p.verified == stamp:
-		case c.anyMissing(key, p):
-			c.reconcile(key, p)
-		default:
+		case c.inSync(key, p):
 			p.verified = stamp
+		case len(p.desired) > 0 && c.mayBeGone(key):
+			c.verified = 0 // wait for a sign of life
+		default:
+			c.reconcile(key, p)
 		}
 	}
 }
 
-// anyMissing reports whether the registry lacks a desired instance of this connection. That happens
-// when the node that had it died or was partitioned, an operator removed it, or a bridge or an HTTP
-// client registered the same address. An address that another connection on a live node publishes
-// does not count as missing.
-func (c *client) anyMissing(key naming.Key, p *publication) bool {
-	view := c.cfg.Views.View(key)
-	return slices.ContainsFunc(p.desired, func(in *naming.Instance) bool { return c.isMissing(view, in) })
+// maxIdle is how long a live client can be silent. SDKs send a health check every 5 s.
+const maxIdle = 20 * time.Second
+
+// mayBeGone reports whether a repair could bring back a client that has died or moved: it has been
+// silent for long, or ever since its publication was ended.
+func (c *client) mayBeGone(key naming.Key) bool {
+	limit := maxIdle
+	if r, ended := c.cfg.Views.Withdrawal(key, c.info.ID); ended {
+		limit = min(limit, c.cfg.Clock.Now().Since(r.RemovedAt))
+	}
+	return c.info.Idle != nil && c.info.Idle() >= limit
 }
 
-func (c *client) isMissing(view *naming.View, in *naming.Instance) bool {
-	if view == nil {
-		return true
-	}
-	listed := view.FindClient(in.IP, in.Port, true)
-	return listed == nil || listed.Client == nil || listed.Client.IsMirror() || listed.Client.ID != c.info.ID && !c.cfg.ProcessAlive(listed.Client.Node)
-}
-
-// staleInstance withdraws an instance that is in the registry but not in the desired state.
-func (c *client) staleInstance(m *staleInstance) {
-	p := c.pubs[m.key]
-	if p == nil {
-		p = &publication{partition: m.key.Partition()}
-		c.pubs[m.key] = p
-	}
-	if p.busy || slices.ContainsFunc(p.desired, func(in *naming.Instance) bool { return in.Addr() == m.addr }) {
+// found withdraws an instance that is in the registry but not in the desired state.
+func (c *client) found(m *found) {
+	if p := c.pubs[m.key]; c.detached || p != nil && (p.busy || c.wants(p, m.instance)) {
 		return
 	}
-	if !slices.Contains(p.published, m.addr) {
-		p.published = append(p.published, m.addr)
+	p := c.publication(m.key)
+	if !m.instance.Published() {
+		p.addAddr(m.instance.Addr())
+	} else if m.instance.Version.Compare(p.version) > 0 {
+		p.version = m.instance.Version
 	}
 	c.reconcile(m.key, p)
+}
+
+// wants reports whether an instance of this connection may stay. If it belongs to an outdated
+// publication, verify replaces that.
+func (c *client) wants(p *publication, in *naming.Instance) bool {
+	if in.Published() {
+		return len(p.desired) > 0
+	}
+	return c.cfg.Views.Legacy() && hasHost(p.desired, in.Addr())
 }
 
 func (c *client) disconnect(detach bool) {
 	c.closed, c.detached = true, detach
 	for key, p := range c.pubs {
 		p.desired = nil
-		p.generation++
-		switch {
-		case detach && !p.busy:
-			c.sweepAgain(key)
-			delete(c.pubs, key)
-		case !p.busy:
-			c.reconcile(key, p)
+		if p.generation++; !p.busy {
+			c.advance(key, p)
 		}
 	}
 	c.stopIfDone()

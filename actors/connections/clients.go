@@ -22,11 +22,8 @@ type Config struct {
 	Views    *replica.Views
 	Clock    clock.Clock
 	Querier  *query.Querier
-	// Process identifies the current run of this node. ProcessAlive reports whether a process of
-	// any node is still in the cluster.
-	Process      func() string
-	ProcessAlive func(process string) bool
-	Losses       func() uint64 // counts the processes that have left the cluster
+	Process  func() string         // identifies the current run of this node
+	Version  func() naming.Version // issues a new version
 }
 
 // Clients holds this node's connections, with one actor for each. The actors hold the desired
@@ -37,7 +34,7 @@ type Clients struct {
 	mu        sync.Mutex
 	open      map[string]*connection
 	server    Server
-	detached  map[string]naming.Instant // when each detached connection closed, by id
+	detached  map[string]naming.Instant // until when each detached connection's instances stay, by id
 	opened    int                       // connections since startup
 	detaching bool                      // set by DetachAll
 
@@ -73,6 +70,12 @@ const (
 	// sweepEvery is how often, in multiples of verifyEvery, the registry is swept for instances
 	// that this node's connections have orphaned. The partitions are spread over time slots too.
 	sweepEvery = 2
+
+	// A stall of this node makes its clients reconnect, and an SDK closes its old connection before
+	// it registers again. So the instances of one that closes within reconnectWindow stay for
+	// redoGrace: the Java SDK takes up to 3 s.
+	reconnectWindow = 10 * time.Second
+	redoGrace       = 5 * time.Second
 
 	maxInFlight = 512 // registry requests, across all clients
 )
@@ -137,18 +140,28 @@ func (c *Clients) DetachAll() {
 func (c *Clients) Run(ctx context.Context) {
 	t := time.NewTicker(verifyEvery / verifySlots)
 	defer t.Stop()
+	stale := false
 	for slot := 0; ; slot = (slot + 1) % (verifySlots * sweepEvery) {
 		select {
 		case <-t.C:
-			stamp := 1 + c.cfg.Losses()
+			wasStale := stale
+			if stale = c.cfg.Views.Stale(); stale {
+				continue // it says nothing about the registry
+			}
+			stamp := 1 + c.cfg.Views.ClusterChanges()
 			for p := range naming.Partitions {
 				stamp += c.cfg.Views.Changes(p)
 			}
-			for _, conn := range c.inSlot(slot % verifySlots) {
+			const sweepSlots = verifySlots * sweepEvery
+			from, to := slot*naming.Partitions/sweepSlots, (slot+1)*naming.Partitions/sweepSlots
+			// Catch up at once after the replica was rebuilt, and end redoGrace on time.
+			if wasStale || slot%(sweepSlots/10) == 0 && c.stalledWithin(reconnectWindow+2*redoGrace) {
+				from, to = 0, naming.Partitions
+			}
+			for _, conn := range c.matching(func(conn *connection) bool { return wasStale || conn.slot == slot%verifySlots }) {
 				c.cfg.System.Root.Send(conn.pid, &verify{stamp})
 			}
-			const sweepSlots = verifySlots * sweepEvery
-			c.sweep(slot*naming.Partitions/sweepSlots, (slot+1)*naming.Partitions/sweepSlots)
+			c.sweep(from, to)
 		case <-ctx.Done():
 			c.stop()
 			c.wg.Wait()
@@ -157,13 +170,18 @@ func (c *Clients) Run(ctx context.Context) {
 	}
 }
 
-// inSlot returns the connections of one time slot.
-func (c *Clients) inSlot(slot int) []*connection {
+func (c *Clients) stalledWithin(d time.Duration) bool {
+	steady, ok := c.cfg.Clock.(*clock.Steady)
+	return ok && steady.StalledWithin(d)
+}
+
+// matching returns some of the open connections.
+func (c *Clients) matching(match func(*connection) bool) []*connection {
 	c.mu.Lock()
 	defer c.mu.Unlock()
 	var out []*connection
 	for _, conn := range c.open {
-		if conn.slot == slot {
+		if match(conn) {
 			out = append(out, conn)
 		}
 	}
@@ -186,8 +204,12 @@ func (c *Clients) background(request func(context.Context)) {
 
 // Publish implements [naming.Connection].
 func (c *connection) Publish(ctx context.Context, key naming.Key, instances []*naming.Instance) error {
+	return c.request(ctx, key, instances, nil)
+}
+
+func (c *connection) request(ctx context.Context, key naming.Key, instances []*naming.Instance, named *naming.Addr) error {
 	done := make(chan error, 1)
-	c.clients.cfg.System.Root.Send(c.pid, &publish{key, instances, func(err error) { done <- err }})
+	c.clients.cfg.System.Root.Send(c.pid, &publish{key, instances, named, func(err error) { done <- err }})
 	if len(done) > 0 { // nothing had to change
 		return <-done
 	}
@@ -204,8 +226,8 @@ func (c *connection) Publish(ctx context.Context, key naming.Key, instances []*n
 }
 
 // Withdraw implements [naming.Connection].
-func (c *connection) Withdraw(ctx context.Context, key naming.Key) error {
-	return c.Publish(ctx, key, nil)
+func (c *connection) Withdraw(ctx context.Context, key naming.Key, named *naming.Addr) error {
+	return c.request(ctx, key, nil, named)
 }
 
 // Subscribe implements [naming.Connection].
@@ -249,8 +271,11 @@ func (c *connection) close(detach bool) {
 	}
 	c.clients.mu.Lock()
 	delete(c.clients.open, c.info.ID)
-	if detach {
-		c.clients.detached[c.info.ID] = c.clients.cfg.Clock.Now()
+	switch now := c.clients.cfg.Clock.Now(); {
+	case detach:
+		c.clients.detached[c.info.ID] = now.Add(naming.ConnectionGrace)
+	case c.clients.stalledWithin(reconnectWindow):
+		c.clients.detached[c.info.ID], detach = now.Add(redoGrace), true
 	}
 	detach = detach || c.clients.detaching
 	c.clients.mu.Unlock()

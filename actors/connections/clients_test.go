@@ -23,8 +23,7 @@ import (
 type node struct {
 	*actorstest.Node
 	*Clients
-	failing    *atomic.Bool // the connections' commands fail
-	lossesRead *atomic.Int64
+	failing *atomic.Bool // the connections' commands fail
 }
 
 // flakyRegistry is a registry that is unavailable at times.
@@ -44,16 +43,15 @@ func start(t *testing.T) node {
 	t.Helper()
 	n := actorstest.Start(t, actors.Config{}, func(string, string, proto.Message) {})
 	system := actorstest.System(t)
-	registry, lossesRead := &flakyRegistry{Registry: n}, new(atomic.Int64)
+	registry := &flakyRegistry{Registry: n}
 	c := New(Config{
-		Self: "a", System: system, Registry: registry, Views: n.Views, Clock: n.Clock, Querier: n.Querier, Process: n.Table.Process, ProcessAlive: n.Table.ProcessAlive,
-		Losses: func() uint64 { lossesRead.Add(1); return n.Table.Losses() },
+		Self: "a", System: system, Registry: registry, Views: n.Views, Clock: n.Clock, Querier: n.Querier, Process: n.Table.Process, Version: n.NewVersion,
 	})
 	ctx, cancel := context.WithCancel(context.Background())
 	done := make(chan struct{})
 	go func() { c.Run(ctx); close(done) }()
 	t.Cleanup(func() { cancel(); <-done })
-	all := node{n, c, &registry.failing, lossesRead}
+	all := node{n, c, &registry.failing}
 	all.setPeers("b1")
 	return all
 }
@@ -62,7 +60,7 @@ func start(t *testing.T) node {
 func (n node) setPeers(processes ...string) {
 	t := partitions.Topology{Process: "a1", Owner: func(int) string { return "a" }}
 	for _, p := range processes {
-		t.Peers = append(t.Peers, replication.Peer{ID: p[:1], Process: p, Suspect: true})
+		t.Peers = append(t.Peers, replication.Peer{ID: p[:1], Process: p})
 	}
 	n.SetTopology(t)
 }
@@ -86,6 +84,21 @@ func (n node) register(t *testing.T, i int, process, connection string) {
 		in.Client = &naming.Client{ID: connection, Node: process}
 	}
 	if _, err := n.Do(t.Context(), key(1), naming.Register{Instance: in}); err != nil {
+		t.Fatal(err)
+	}
+}
+
+// limit sets the maximum number of instances in a service.
+func (n node) limit(instances int) {
+	rules := *n.Host.Rules()
+	rules.MaxInstances = instances
+	n.Host.SetRules(rules)
+}
+
+// end withdraws a connection's publication behind its back.
+func (n node) end(t *testing.T, connection string) {
+	t.Helper()
+	if _, err := n.Do(t.Context(), key(1), naming.Publish{Publication: n.Views.View(key(1)).Publications.Find(connection).Withdrawal()}); err != nil {
 		t.Fatal(err)
 	}
 }
@@ -135,7 +148,7 @@ func TestConnection(t *testing.T) {
 			if n.listed(1) == nil || n.listed(2) == nil {
 				t.Error("a batch is not listed")
 			}
-			if err := conn.Withdraw(t.Context(), key(1)); err != nil || n.listed(1) != nil || n.listed(2) != nil {
+			if err := conn.Withdraw(t.Context(), key(1), nil); err != nil || n.listed(1) != nil || n.listed(2) != nil {
 				t.Errorf("withdrawn: %v", err)
 			}
 		},
@@ -149,17 +162,83 @@ func TestConnection(t *testing.T) {
 				t.Errorf("listed %+v", in)
 			}
 		},
-		"republishing does not reclaim an instance from another connection": func(t *testing.T, n node) {
+		"of two connections at an address, the later request is listed": func(t *testing.T, n node) {
 			first, second := n.connect("c1"), n.connect("c2")
 			publish(t, first, 1)
 			publish(t, second, 1)
 			publish(t, first, 1, 2)
-			if in := n.listed(1); in == nil || in.Client.ID != "c2" || n.listed(2) == nil {
+			if in := n.listed(1); in == nil || in.Client.ID != "c1" || n.listed(2) == nil || len(n.Views.View(key(1)).Instances) != 2 {
 				t.Errorf("listed %+v", in)
 			}
 			publish(t, first, 2)
 			if in := n.listed(1); in == nil || in.Client.ID != "c2" {
 				t.Errorf("listed %+v after the first connection withdrew it", in)
+			}
+		},
+		"a rejected publication leaves the previous one": func(t *testing.T, n node) {
+			n.limit(1)
+			conn := n.connect("c1")
+			publish(t, conn, 1)
+			if err := conn.Publish(t.Context(), key(1), []*naming.Instance{instance(2), instance(3)}); naming.KindOf(err) != naming.KindRejected {
+				t.Errorf("a batch beyond the limit: %v", err)
+			}
+			if time.Sleep(time.Minute); n.listed(1) == nil || n.listed(2) != nil {
+				t.Errorf("listed %v", n.Views.View(key(1)).Instances)
+			}
+		},
+		"a client is reset if its lost publication cannot be restored": func(t *testing.T, n node) {
+			var resets atomic.Int32
+			n.limit(1)
+			publish(t, n.Connect(naming.ConnectionInfo{ID: "c1", Reset: func() { resets.Add(1) }}), 1)
+			n.end(t, "c1")
+			publish(t, n.connect("c2"), 2)
+			if time.Sleep(time.Minute); resets.Load() != 1 {
+				t.Errorf("%d resets", resets.Load())
+			}
+		},
+		"an ended publication returns only after a sign of life": func(t *testing.T, n node) {
+			var alive atomic.Bool
+			connected := time.Now()
+			publish(t, n.Connect(naming.ConnectionInfo{ID: "c1", Idle: func() time.Duration {
+				if alive.Load() {
+					return 0
+				}
+				return time.Since(connected)
+			}}), 1)
+			n.end(t, "c1")
+			if time.Sleep(2 * verifyEvery); n.listed(1) != nil {
+				t.Error("a silent client was published again")
+			}
+			alive.Store(true)
+			if time.Sleep(2 * verifyEvery); n.listed(1) == nil {
+				t.Error("a live client was not published again")
+			}
+		},
+		"a client deregisters what its previous connection published": func(t *testing.T, n node) {
+			before := n.connect("c1")
+			publish(t, before, 1)
+			before.Detach()
+			time.Sleep(time.Second)
+			if err := n.connect("c2").Withdraw(t.Context(), key(1), new(instance(1).Addr())); err != nil || n.listed(1) != nil {
+				t.Errorf("listed %+v: %v", n.listed(1), err)
+			}
+		},
+		"instances stay listed while older nodes come and go": func(t *testing.T, n node) {
+			conn := n.connect("c1")
+			publish(t, conn, 1)
+			for i, legacy := range []bool{true, false, true, false} {
+				topology := n.Table.Topology()
+				topology.Legacy = legacy
+				n.SetTopology(topology)
+				for range 30 {
+					if time.Sleep(time.Second); n.listed(1+i) == nil {
+						t.Fatalf("legacy %v: not listed", legacy)
+					}
+				}
+				publish(t, conn, 2+i)
+				if all := n.Views.View(key(1)).All(); len(all) != 1 || all[0].Published() == legacy || n.listed(2+i) == nil {
+					t.Fatalf("legacy %v: the service has %+v", legacy, all)
+				}
 			}
 		},
 		"an HTTP registration is not tied to the connection": func(t *testing.T, n node) {
@@ -178,9 +257,8 @@ func TestConnection(t *testing.T) {
 		},
 		"a lost instance is republished": func(t *testing.T, n node) {
 			publish(t, n.connect("c1"), 1)
-			if _, err := n.Do(t.Context(), key(1), naming.Deregister{Addr: instance(1).Addr(), Ephemeral: true}); err != nil {
-				t.Fatal(err)
-			}
+			n.Views.Clear()
+			n.Views.Resume()
 			time.Sleep(2 * verifyEvery)
 			if n.listed(1) == nil {
 				t.Error("not listed")
@@ -278,13 +356,10 @@ func TestConnection(t *testing.T) {
 			publish(t, conn, 1)
 			time.Sleep(time.Minute + time.Millisecond)
 			handled := func() uint64 { return conn.meter.Read("", conn.pid).Handled }
-			before, losses := handled(), n.lossesRead.Load()
+			before := handled()
 			time.Sleep(10 * verifyEvery)
 			if got := handled() - before; got != 10 {
 				t.Errorf("%d messages in 10 intervals, want only those to verify", got)
-			}
-			if got := n.lossesRead.Load() - losses; got != 10*verifySlots { // once per tick of Run
-				t.Errorf("publications were verified %d times", got-10*verifySlots)
 			}
 		},
 		"a redirected client has time to reconnect": func(t *testing.T, n node) {

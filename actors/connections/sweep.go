@@ -14,42 +14,45 @@ import (
 func (c *Clients) sweep(from, to int) {
 	process := c.cfg.Process()
 	c.mu.Lock()
-	maps.DeleteFunc(c.detached, func(_ string, closedAt naming.Instant) bool {
-		return closedAt.Add(naming.ConnectionGrace) <= c.cfg.Clock.Now()
-	})
+	maps.DeleteFunc(c.detached, func(_ string, until naming.Instant) bool { return until <= c.cfg.Clock.Now() })
 	c.mu.Unlock()
 	for p := from; p < to; p++ {
 		if changes := c.cfg.Views.Changes(p); c.swept[p].Swap(changes) == changes {
 			continue
 		}
 		for _, v := range c.cfg.Views.Connected(p) {
-			for _, in := range v.Instances {
-				if in.Client != nil && in.Client.Node == process && !in.Client.IsMirror() { // a bridge removes its own instances
-					c.sweepInstance(v.Key, in)
+			for _, in := range v.All() {
+				// One instance stands for its publication. A bridge removes its own instances.
+				if in.Client != nil && in.Ordinal <= 1 && in.Client.Node == process && !in.Client.IsMirror() {
+					c.sweepInstance(v, in)
 				}
 			}
 		}
 	}
 }
 
-func (c *Clients) sweepInstance(key naming.Key, in *naming.Instance) {
+func (c *Clients) sweepInstance(v *naming.View, in *naming.Instance) {
 	conn, detached := c.find(in.Client.ID)
 	if conn != nil {
-		c.cfg.System.Root.Send(conn.pid, &staleInstance{key, in.Addr()})
+		c.cfg.System.Root.Send(conn.pid, &found{v.Key, in})
 		if conn, _ = c.find(in.Client.ID); conn == nil { // its actor may have stopped first
-			c.sweepAgain(key)
+			c.sweepAgain(v.Key)
 		}
 		return
 	}
-	c.sweepAgain(key) // until the instance is gone
-	if !detached {
-		cmd := naming.Deregister{Addr: in.Addr(), Ephemeral: true, Client: in.Client.ID}
-		c.tryBackground(func(ctx context.Context) {
-			reqCtx, cancel := context.WithTimeout(ctx, naming.MaxRequestTime)
-			defer cancel()
-			_, _ = c.cfg.Registry.Do(reqCtx, key, cmd)
-		})
+	c.sweepAgain(v.Key) // until the instance is gone
+	var cmd naming.Command
+	switch p := v.Publications.Find(in.Client.ID); {
+	case !detached && in.Published():
+		cmd = naming.Publish{Publication: p.Withdrawal(), Closed: true}
+	case !detached:
+		cmd = naming.Deregister{Addr: in.Addr(), Ephemeral: true, Client: in.Client.ID}
+	case in.Published() && !p.Detached:
+		cmd = naming.Publish{Publication: p.Detach()}
+	default:
+		return
 	}
+	c.tryBackground(func(ctx context.Context) { _, _ = c.cfg.Registry.Do(ctx, v.Key, cmd) })
 }
 
 // find returns an open connection, or nil and whether its instances are to stay for now.

@@ -15,6 +15,7 @@ type Topology struct {
 	Process string // identifies the current run of this node
 	Owner   func(partition int) string
 	Peers   []replication.Peer // the other nodes that are believed to be alive
+	Legacy  bool               // some node does not support publications; see [replica.Views.SetLegacy]
 }
 
 // Services hosts the services that this node owns. Package service implements it.
@@ -29,7 +30,6 @@ type Services interface {
 type Table struct {
 	self     string
 	services Services
-	now      func() naming.Instant
 	current  atomic.Pointer[assignment]
 	changed  wake.Broadcast
 
@@ -43,34 +43,27 @@ type Table struct {
 
 type assignment struct {
 	Topology
-	owns      [naming.Partitions]bool
-	owned     int
-	processes map[string]bool
-	lost      map[string]naming.Instant // when the recently lost processes left
-	losses    uint64                    // counts the processes that have left
+	owns  [naming.Partitions]bool
+	owned int
 }
 
 // NewTable returns the table of a node that owns nothing yet.
-func NewTable(self string, services Services, now func() naming.Instant) *Table {
-	t := &Table{self: self, services: services, now: now}
+func NewTable(self string, services Services) *Table {
+	t := &Table{self: self, services: services}
 	t.current.Store(&assignment{Topology: Topology{Owner: func(int) string { return "" }}})
 	return t
 }
 
 // SetStandalone makes this node the owner of all partitions.
-func (t *Table) SetStandalone() {
-	t.current.Store(&assignment{Topology: Topology{Process: t.self, Owner: func(int) string { return t.self }}, owned: naming.Partitions, processes: map[string]bool{t.self: true}})
+func (t *Table) SetStandalone(process string) {
+	t.current.Store(&assignment{Topology: Topology{Process: process, Owner: func(int) string { return t.self }}, owned: naming.Partitions})
 }
 
 // SetTopology applies a new topology, and reports whether this node gained partitions. It must not
 // be called concurrently.
 func (t *Table) SetTopology(topology Topology) (gained bool) {
 	old := t.current.Load()
-	next := &assignment{Topology: topology, processes: map[string]bool{topology.Process: true}}
-	for _, p := range topology.Peers {
-		next.processes[p.Process] = true
-	}
-	next.recordLosses(old, t.now())
+	next := &assignment{Topology: topology}
 	var moves []func()
 	for p := range next.owns {
 		next.owns[p] = topology.Owner(p) == t.self
@@ -90,22 +83,6 @@ func (t *Table) SetTopology(topology Topology) (gained bool) {
 	t.move(moves)
 	t.Notify()
 	return gained
-}
-
-// recordLosses records the processes that old had and a lacks.
-func (a *assignment) recordLosses(old *assignment, now naming.Instant) {
-	a.lost, a.losses = map[string]naming.Instant{}, old.losses
-	for process, at := range old.lost {
-		if now.Since(at) < naming.ConnectionGrace {
-			a.lost[process] = at
-		}
-	}
-	for process := range old.processes {
-		if !a.processes[process] {
-			a.lost[process] = now
-			a.losses++
-		}
-	}
 }
 
 // move runs moves one at a time in the background, so that a large rebalancing neither starves
@@ -185,15 +162,6 @@ func (t *Table) Topology() Topology { return t.current.Load().Topology }
 
 // Process identifies the current run of this node.
 func (t *Table) Process() string { return t.current.Load().Process }
-
-// ProcessAlive reports whether a process is in the current topology.
-func (t *Table) ProcessAlive(process string) bool { return t.current.Load().processes[process] }
-
-// ProcessLost returns when a process last left the topology; see [naming.Env].
-func (t *Table) ProcessLost(process string) naming.Instant { return t.current.Load().lost[process] }
-
-// Losses returns how many times a process has left the topology.
-func (t *Table) Losses() uint64 { return t.current.Load().losses }
 
 // Owned returns how many partitions this node owns.
 func (t *Table) Owned() int { return t.current.Load().owned }

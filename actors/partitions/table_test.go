@@ -37,9 +37,9 @@ func ownedBy(owner string) partitions.Topology {
 func TestAdoptAndRelease(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		s := &services{active: map[int]bool{}}
-		table := partitions.NewTable("a", s, func() naming.Instant { return 1 })
-		if table.Owner(7) != "" || table.ProcessAlive("b1") {
-			t.Error("an empty table has an owner or a peer")
+		table := partitions.NewTable("a", s)
+		if table.Owner(7) != "" {
+			t.Error("an empty table has an owner")
 		}
 		owning := make(chan error, 1)
 		go func() { owning <- table.Await(t.Context(), func() bool { return table.Owned() > 0 }) }()
@@ -50,8 +50,8 @@ func TestAdoptAndRelease(t *testing.T) {
 		if len(s.active) != naming.Partitions || table.Owned() != naming.Partitions || len(owning) == 0 {
 			t.Errorf("%d partitions are active, %d owned; %d waiters woke up", len(s.active), table.Owned(), len(owning))
 		}
-		if table.Owner(7) != "a" || !table.ProcessAlive("a1") || !table.ProcessAlive("b1") || table.ProcessAlive("b2") {
-			t.Error("wrong owner or live processes")
+		if table.Owner(7) != "a" {
+			t.Error("wrong owner")
 		}
 
 		if table.SetTopology(ownedBy("b")) {
@@ -77,7 +77,7 @@ func TestAdoptAndRelease(t *testing.T) {
 func TestPartitionMovesAwayAndBack(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		s := &services{active: map[int]bool{}, wait: make(chan struct{})}
-		table := partitions.NewTable("a", s, func() naming.Instant { return 1 })
+		table := partitions.NewTable("a", s)
 		table.SetTopology(ownedBy("a"))
 		synctest.Wait() // the first partition is being activated
 		table.SetTopology(ownedBy("b"))
@@ -109,7 +109,7 @@ func TestPartitionMovesAwayAndBack(t *testing.T) {
 func TestAwaitIsCanceled(t *testing.T) {
 	ctx, cancel := context.WithCancel(t.Context())
 	cancel()
-	if err := partitions.NewTable("a", nil, nil).Await(ctx, func() bool { return false }); err == nil {
+	if err := partitions.NewTable("a", nil).Await(ctx, func() bool { return false }); err == nil {
 		t.Error("Await returns nil after cancellation")
 	}
 }

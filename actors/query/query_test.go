@@ -32,7 +32,7 @@ func startWithPeer(t *testing.T, cfg actors.Config, respond func(request proto.M
 	n = actorstest.Start(t, cfg, func(to, inbox string, m proto.Message) {
 		if inbox == query.Inbox && to == "b" {
 			if a := respond(m); a != nil {
-				n.Inboxes()[query.Inbox]("b", a)
+				n.Inboxes(nil)[query.Inbox]("b", a)
 			}
 		}
 	})
@@ -68,7 +68,7 @@ func TestSubscribersOfAllNodes(t *testing.T) {
 		if got := n.Querier.SubscribersLike(t.Context(), service(1), true); !slices.Equal(got, []naming.Subscription{mine, theirs}) {
 			t.Errorf("of all nodes: %v", got)
 		}
-		n.Inboxes()[query.Inbox]("b", &actorpb.SubscribersQuery{Id: 7, Like: actorpb.FromKey(service(1))})
+		n.Inboxes(nil)[query.Inbox]("b", &actorpb.SubscribersQuery{Id: 7, Like: actorpb.FromKey(service(1))})
 		synctest.Wait()
 		if sent.GetId() != 7 || !slices.Equal(sent.Naming(), []naming.Subscription{mine}) {
 			t.Errorf("node b received %v", sent)

@@ -3,6 +3,9 @@
 // another node.
 //
 //   - merge.go merges ephemeral instances from other nodes and from local grains.
+//   - publications.go does that for the publications of connections, and leases.go ends those of
+//     lost nodes.
+//   - reset.go discards what is too stale to merge.
 //   - durable.go applies what the store has committed.
 //   - partition.go exports checksums and contents for anti-entropy.
 package replica

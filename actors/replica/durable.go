@@ -67,7 +67,7 @@ func (s *Views) apply(key naming.Key, records []naming.Record) {
 	}
 	var put, drop []*naming.Instance
 	for addr, in := range persistent {
-		listed := find(old.Instances, next.DataModel, naming.Registration{Addr: addr})
+		listed := find(old.All(), next.DataModel, naming.Registration{Addr: addr})
 		if listed != nil {
 			sh.sum -= checksum(listed)
 		}
@@ -85,30 +85,35 @@ func (s *Views) apply(key naming.Key, records []naming.Record) {
 		e.emptiedAt = 0 // the service was removed
 	}
 	for addr := range overridden { // rebuild the instances whose override changed
-		for _, ephemeral := range []bool{true, false} {
-			listed := find(old.Instances, naming.V1, naming.Registration{Addr: addr, Ephemeral: ephemeral})
-			if _, written := persistent[addr]; listed != nil && (ephemeral || !written) {
-				in := *next.Overrides[addr].Apply(listed.Base())
-				in.Healthy, in.Version, in.HealthTime, in.Clock = listed.Healthy, listed.Version, listed.HealthTime, listed.Clock
-				put = append(put, &in)
+		for _, listed := range naming.AtHost(old.All(), addr.IP, addr.Port) {
+			if _, written := persistent[addr]; listed.Cluster == addr.Cluster && (listed.Ephemeral || !written) {
+				put = append(put, rebuild(listed, listed.Base(), next.Overrides[addr]))
 			}
 		}
 	}
-	next.Instances = splice(old.Instances, put, drop)
-	if slices.ContainsFunc(put, func(in *naming.Instance) bool { return len(naming.AtHost(next.Instances, in.IP, in.Port)) > 1 }) {
-		all := next.Instances
+	all := splice(old.All(), put, drop)
+	kept := all
+	if slices.ContainsFunc(put, func(in *naming.Instance) bool { return len(naming.AtHost(all, in.IP, in.Port)) > 1 }) {
 		var surplus []naming.Addr
-		next.Instances, surplus = next.DataModel.Fit(all)
+		kept, surplus = next.DataModel.Fit(all)
 		next.Surplus = append(next.Surplus, surplus...)
 		for _, addr := range surplus {
 			sh.sum -= checksum(find(all, next.DataModel, naming.Registration{Addr: addr}))
 		}
 	}
+	next.SetInstances(kept)
 	notify := s.publish(key, sh, e, next, true)
 	sh.Unlock()
 	if notify {
 		s.onChange(Notice{Key: key})
 	}
+}
+
+// rebuild returns base with an override applied, and with the version and health state of current.
+func rebuild(current, base *naming.Instance, o *naming.Override) *naming.Instance {
+	in := *o.Apply(base)
+	in.Healthy, in.Late, in.Version, in.HealthTime, in.Clock = current.Healthy, current.Late, current.Version, current.HealthTime, current.Clock
+	return &in
 }
 
 // Load replaces the durable part of a service with what the store holds. The health state of
@@ -120,7 +125,7 @@ func (s *Views) Load(saved naming.Saved) {
 	next := saved.View(sh.servingModel())
 	if e.view != nil {
 		var put []*naming.Instance
-		for _, listed := range e.view.Instances {
+		for _, listed := range e.view.All() {
 			base := listed.Base()
 			if !listed.Ephemeral {
 				sh.sum -= checksum(listed)
@@ -131,11 +136,10 @@ func (s *Views) Load(saved naming.Saved) {
 				sh.sum += checksum(listed)
 				base = saved.Base()
 			}
-			in := *next.Overrides[listed.Addr()].Apply(base)
-			in.Healthy, in.Version, in.HealthTime, in.Clock = listed.Healthy, listed.Version, listed.HealthTime, listed.Clock
-			put = append(put, &in)
+			put = append(put, rebuild(listed, base, next.Overrides[listed.Addr()]))
 		}
-		next.Instances = splice(next.Instances, put, nil)
+		next.Publications = e.view.Publications
+		next.SetInstances(splice(next.Instances, put, nil))
 	}
 	notify := s.publish(saved.Key, sh, e, next, true)
 	sh.Unlock()
@@ -163,16 +167,16 @@ func (s *Views) SetDataModel(model naming.DataModel) (truncated []naming.Key) {
 			// refer to an instance in another cluster, but in 2.0 they would refer to the listed
 			// one.
 			e.tombstones = slices.DeleteFunc(e.tombstones, func(r naming.Registration) bool {
-				return slices.ContainsFunc(naming.AtHost(e.view.Instances, r.Addr.IP, r.Addr.Port), func(in *naming.Instance) bool { return in.Ephemeral })
+				return slices.ContainsFunc(naming.AtHost(e.view.All(), r.Addr.IP, r.Addr.Port), func(in *naming.Instance) bool { return in.Ephemeral && !in.Published() })
 			})
 			next := e.view.As(model)
-			visibleChange := len(next.Instances) < len(e.view.Instances)
+			visibleChange := len(next.All()) < len(e.view.All())
 			if visibleChange {
 				truncated = append(truncated, key)
-				for _, in := range e.view.Instances {
+				for _, in := range e.view.All() {
 					sh.sum -= checksum(in)
 				}
-				for _, in := range next.Instances {
+				for _, in := range next.All() {
 					sh.sum += checksum(in)
 				}
 			}

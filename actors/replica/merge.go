@@ -2,6 +2,7 @@ package replica
 
 import (
 	"cmp"
+	"maps"
 	"slices"
 	"strings"
 	"time"
@@ -25,7 +26,7 @@ const (
 	// AtOwner means that this node is the owner, and the registrations come from another node. This
 	// node reasserts its own health state.
 	AtOwner
-	// AtNewOwner is like AtOwner, while this node is still syncing. The better health state wins,
+	// AtNewOwner is like AtOwner, while this node is still syncing. A healthy state wins,
 	// because some node has seen the instance alive.
 	AtNewOwner
 )
@@ -37,6 +38,8 @@ type MergeResult struct {
 	// Unresolved means that something could not be applied yet: the owner is still syncing, or the
 	// store has not delivered the instance.
 	Unresolved bool
+	// Diverged means that a publication was not applied as it was given.
+	Diverged bool
 }
 
 // tombstoneTTL is how long a tombstone is kept: as long as another node may still list the instance
@@ -51,28 +54,54 @@ const maxTombstones = 16384
 // takes ownership of all. timestamp must return a cluster time later than any that this node has
 // seen.
 func (s *Views) Merge(key naming.Key, all []naming.Registration, from Source, timestamp func() uint64) MergeResult {
-	sh := s.shard(key)
-	sh.Lock()
-	all = latest(all, sh.servingModel())
-	m := merger{entry: sh.entry(key), model: sh.servingModel(), now: s.now()}
-	m.Applied = all[:0] // filter in place
-	if m.view = m.entry.view; m.view == nil {
-		m.view = &naming.View{Key: key, DataModel: m.model}
+	m := s.begin(key)
+	if s.legacy.Load() {
+		all = m.toLegacy(all)
 	}
+	all = latest(all, m.model)
+	m.Applied = all[:0] // filter in place
 	for _, r := range all {
-		m.merge(r, from, timestamp)
+		if r.Publication != nil {
+			m.mergePublication(r)
+		} else {
+			m.merge(r, from, timestamp)
+		}
 	}
 	if m.removed && m.entry.emptiedAt != 0 {
 		m.entry.emptiedAt, m.visibleChange = 0, true
 		m.Applied = append(slices.Clip(m.Applied), naming.Registration{Health: naming.Expired})
 	}
+	m.commit()
+	return m.MergeResult
+}
+
+// begin locks the shard of a service for a change, until [merger.commit].
+func (s *Views) begin(key naming.Key) merger {
+	sh := s.shard(key)
+	sh.Lock()
+	m := merger{views: s, shard: sh, entry: sh.entry(key), model: sh.servingModel(), now: s.now()}
+	if m.view = m.entry.view; m.view == nil {
+		m.view = &naming.View{Key: key, DataModel: m.model}
+	}
+	return m
+}
+
+// commit publishes all changes as one view, and unlocks the shard.
+func (m *merger) commit() {
+	s, sh, key := m.views, m.shard, m.view.Key
 	notify := false
 	if len(m.put)+len(m.drop) > 0 || m.visibleChange {
-		next := m.view
+		next, before := m.view, m.view.Instances
 		if m.entry.view != nil {
 			next = shallowCopy(m.view)
 		}
-		next.Instances = splice(m.view.Instances, m.put, m.drop)
+		if m.publications != nil {
+			next.Publications = m.publications
+		}
+		next.SetInstances(splice(m.view.All(), m.put, m.drop))
+		if m.publications != nil || len(next.Publications) > 0 { // what changed may be hidden
+			m.visibleChange = m.removed || !slices.EqualFunc(before, next.Instances, (*naming.Instance).Same)
+		}
 		sh.sum += m.sum
 		if slices.ContainsFunc(m.put, func(in *naming.Instance) bool { return in.Client != nil }) {
 			sh.markConnected(m.entry)
@@ -85,16 +114,18 @@ func (s *Views) Merge(key naming.Key, all []naming.Registration, from Source, ti
 	if notify {
 		s.onChange(Notice{Key: key})
 	}
-	return m.MergeResult
 }
 
-// latest returns the winning registration of each instance, in view order.
+// latest returns the winning registration of each publication, and of each address in view order.
 func latest(all []naming.Registration, model naming.DataModel) []naming.Registration {
 	if len(all) < 2 {
 		return all
 	}
 	all = slices.Clone(all)
 	slices.SortFunc(all, func(a, b naming.Registration) int {
+		if a.Publication != nil || b.Publication != nil {
+			return cmp.Or(strings.Compare(publisher(a), publisher(b)), b.Version.Compare(a.Version), cmp.Compare(b.Health, a.Health))
+		}
 		c := cmp.Or(compareHosts(a.Addr, b.Addr), compareKinds(a.Ephemeral, b.Ephemeral))
 		if c == 0 && (model == naming.V1 || !a.Ephemeral) {
 			c = strings.Compare(a.Cluster, b.Cluster)
@@ -102,7 +133,7 @@ func latest(all []naming.Registration, model naming.DataModel) []naming.Registra
 		return cmp.Or(c, b.Version.Compare(a.Version), cmp.Compare(b.HealthTime, a.HealthTime))
 	})
 	return slices.CompactFunc(all, func(a, b naming.Registration) bool {
-		return a.Ephemeral == b.Ephemeral && (a.Ephemeral && model.SameInstance(a.Addr, b.Addr) || a.Addr == b.Addr)
+		return publisher(a) == publisher(b) && a.Ephemeral == b.Ephemeral && (a.Ephemeral && model.SameInstance(a.Addr, b.Addr) || a.Addr == b.Addr)
 	})
 }
 
@@ -123,11 +154,14 @@ func compareKinds(a, b bool) int {
 // merger holds the state of one merge.
 type merger struct {
 	MergeResult
+	shard *shard
 	entry *entry
 	view  *naming.View
 	model naming.DataModel
 	now   naming.Instant
+	views *Views
 
+	publications  naming.Publications // nil until they change
 	put, drop     []*naming.Instance
 	sum           uint64 // change to the partition's checksum
 	removed       bool   // the owner has removed the service
@@ -152,8 +186,24 @@ func (m *merger) merge(r naming.Registration, from Source, timestamp func() uint
 	case c > 0 && m.stillBeating(listed, r):
 		// Keep the instance, with a version just above the expired one, so that any later
 		// deregistration still wins.
-		current.Version, current.HealthTime = naming.Version{Time: r.Version.Time + 1, Node: r.Version.Node}, timestamp()
+		current.Version, current.HealthTime = r.Version.Next(), timestamp()
 		r, m.Newer = current, append(m.Newer, current)
+	// A client may register on one side of a partition, and then send its heartbeats to the other. So
+	// until the owner has seen both sides, a timeout yields to a healthy state of any version.
+	case c > 0 && from != FromOwner && listed != nil && current.Health == naming.Healthy && timedOut(r):
+		if r.Instance == nil && from < AtOwner {
+			m.Unresolved = true
+			return
+		}
+		if r.Instance != nil {
+			r.Health, r.HealthTime, r.SilentSince = naming.Healthy, r.Version.Time, 0
+		}
+		if r.Instance != nil && from >= AtOwner {
+			r.HealthTime = timestamp()
+		}
+	case c < 0 && from == AtNewOwner && r.Health == naming.Healthy && r.Instance.Client == nil && timedOut(current):
+		r.Version, r.HealthTime = current.Version.Next(), timestamp()
+		r.Instance = cmp.Or(current.Instance, r.Instance)
 	case !known || c > 0:
 	case c < 0:
 		m.Newer = append(m.Newer, current)
@@ -173,16 +223,23 @@ func (m *merger) merge(r naming.Registration, from Source, timestamp func() uint
 		}
 	// From here on this node is the owner. If the sender's health timestamp is later, the state
 	// that this node chooses gets a new one, so that it wins everywhere.
-	case from == AtNewOwner && r.Health < current.Health:
+	case from == AtNewOwner && r.Health == naming.Healthy && current.Health != naming.Healthy:
 		r.HealthTime = timestamp()
 	case r.HealthTime < current.HealthTime:
 		m.Newer = append(m.Newer, current)
 		return
+	case r.Health == naming.Expired && current.Health != naming.Healthy: // no node has seen it alive
 	default:
 		r = current
 		r.HealthTime = timestamp()
 	}
 	m.accept(listed, r)
+}
+
+// timedOut reports whether an ephemeral instance has lost its health, or expired, since it was
+// registered.
+func timedOut(r naming.Registration) bool {
+	return r.Ephemeral && r.Health >= naming.Unhealthy && r.HealthTime != r.Version.Time
 }
 
 // stillBeating reports whether a listed instance still sends heartbeats although a later
@@ -199,7 +256,7 @@ func (m *merger) stillBeating(listed *naming.Instance, r naming.Registration) bo
 // lookup returns the listed instance that r is about, if any, and its current registration or
 // tombstone.
 func (m *merger) lookup(r naming.Registration) (*naming.Instance, naming.Registration, bool) {
-	if in := find(m.view.Instances, m.model, r); in != nil {
+	if in := find(m.view.All(), m.model, r); in != nil {
 		return in, in.Registration(), true
 	}
 	if i := m.entry.findTombstone(m.model, r); i >= 0 {
@@ -213,7 +270,7 @@ func (m *merger) lookup(r naming.Registration) (*naming.Instance, naming.Registr
 func find(all []*naming.Instance, model naming.DataModel, r naming.Registration) (found *naming.Instance) {
 	for _, in := range naming.AtHost(all, r.IP, r.Port) {
 		switch {
-		case in.Ephemeral != r.Ephemeral:
+		case in.Ephemeral != r.Ephemeral || in.Published():
 		case in.Cluster == r.Cluster:
 			return in
 		case r.Ephemeral && model.SameInstance(in.Addr(), r.Addr):
@@ -284,21 +341,25 @@ func (m *merger) instance(listed *naming.Instance, r naming.Registration) *namin
 		base = listed.Base()
 	}
 	visible := m.view.Overrides[r.Addr].Apply(base)
-	healthy, clock := r.Health == naming.Healthy, visible.Clock
+	healthy, late, clock := r.Health < naming.Unhealthy, r.Health == naming.Late, visible.Clock
 	if listed != nil && (listed.Client == nil) == (visible.Client == nil) {
 		clock = listed.Clock // the grain reads it, and may not have seen this registration yet
 	}
-	if visible.Healthy == healthy && visible.Version == r.Version && visible.HealthTime == r.HealthTime && visible.Clock == clock {
+	if clock != nil && r.Health != naming.Healthy && visible.Client == nil { // for the next owner
+		// Nodes of 0.2.0 do not say since when.
+		clock.ResetTimeout(max(clock.TimeoutStart(), cmp.Or(r.SilentSince, m.now.Add(-naming.DeleteTimeout(visible.Metadata)/2))))
+	}
+	if visible.Healthy == healthy && visible.Late == late && visible.Version == r.Version && visible.HealthTime == r.HealthTime && visible.Clock == clock {
 		return visible
 	}
 	in := *visible
-	in.Healthy, in.Version, in.HealthTime, in.Clock = healthy, r.Version, r.HealthTime, clock
+	in.Healthy, in.Late, in.Version, in.HealthTime, in.Clock = healthy, late, r.Version, r.HealthTime, clock
 	return &in
 }
 
 // shallowCopy returns a copy of a view without its instances and cached renderings.
 func shallowCopy(v *naming.View) *naming.View {
-	return &naming.View{Key: v.Key, DataModel: v.DataModel, Meta: v.Meta, Overrides: v.Overrides, Surplus: v.Surplus}
+	return &naming.View{Key: v.Key, DataModel: v.DataModel, Meta: v.Meta, Overrides: v.Overrides, Surplus: v.Surplus, Publications: v.Publications}
 }
 
 // splice returns old without drop and with put, whose elements replace those at the same address.
@@ -344,6 +405,7 @@ func (s *Views) Prune(emptyTTL time.Duration) {
 		sh.Lock()
 		for key, e := range sh.expiring {
 			e.tombstones = slices.DeleteFunc(e.tombstones, func(r naming.Registration) bool { return now.Since(r.RemovedAt) > tombstoneTTL })
+			maps.DeleteFunc(e.withdrawn, func(_ string, w withdrawal) bool { return now.Since(w.at) > tombstoneTTL })
 			if e.emptiedAt != 0 && now.Since(e.emptiedAt) > emptyTTL+tombstoneTTL {
 				e.emptiedAt = 0
 				if v := e.view; v != nil && len(v.Instances) == 0 {
@@ -351,31 +413,6 @@ func (s *Views) Prune(emptyTTL time.Duration) {
 				}
 			}
 			sh.reindex(key, e)
-		}
-		sh.Unlock()
-	}
-}
-
-// Clear drops all ephemeral instances and tombstones. Durable data stays.
-func (s *Views) Clear() {
-	for i := range s.shards {
-		sh := &s.shards[i]
-		sh.Lock()
-		for key, e := range sh.entries {
-			e.tombstones, e.emptiedAt = nil, 0
-			if v := e.view; v != nil {
-				next := shallowCopy(v)
-				for _, in := range v.Instances {
-					if in.Ephemeral {
-						sh.sum -= checksum(in)
-					} else {
-						next.Instances = append(next.Instances, in)
-					}
-				}
-				s.publish(key, sh, e, next, true)
-			} else {
-				sh.reindex(key, e)
-			}
 		}
 		sh.Unlock()
 	}

@@ -76,14 +76,14 @@ func (r *rig) checkVisible(t rapid.TB, all []naming.Registration) {
 	for _, r := range all {
 		if r.Ephemeral && r.Health != naming.Expired {
 			in := *r.Instance
-			in.Healthy, in.HealthTime = r.Health == naming.Healthy, r.HealthTime
+			in.Healthy, in.HealthTime = r.Health < naming.Unhealthy, r.HealthTime
 			want = append(want, &in)
 		}
 	}
 	for _, s := range stored {
 		in := *s.Instance
 		if i := slices.IndexFunc(all, func(r naming.Registration) bool { return !r.Ephemeral && r.Addr == s.Addr }); i >= 0 {
-			in.Healthy, in.HealthTime = all[i].Health == naming.Healthy, all[i].HealthTime
+			in.Healthy, in.HealthTime = all[i].Health < naming.Unhealthy, all[i].HealthTime
 		}
 		want = append(want, &in)
 	}
@@ -206,6 +206,8 @@ func TestHealthStates(t *testing.T) {
 
 		{"while the owner is new, a healthy state from any node wins", AtNewOwner, "5.9 expired", "5.7 healthy", "5.101 healthy", applied},
 		{"while the owner is new, missed heartbeats elsewhere are ignored", AtNewOwner, "5.5 healthy", "5.9 expired", "5.101 healthy", applied},
+		{"while the owner is new, an unhealthy state does not undo an expiry", AtNewOwner, "5.9 expired", "5.7 unhealthy", "5.9 expired", newer},
+		{"what is unhealthy here and has expired elsewhere stays expired", AtNewOwner, "5.7 unhealthy", "5.9 expired", "5.9 expired", applied},
 		{"while the owner is new, a stale health state is corrected", AtNewOwner, "5.9 healthy", "5.7 unhealthy", "5.9 healthy", newer},
 	} {
 		parse := func(s string) naming.Registration {
@@ -215,7 +217,7 @@ func TestHealthStates(t *testing.T) {
 				t.Fatal(err)
 			}
 			r := in.Registration()
-			if r.Health = naming.Health(slices.Index([]string{"healthy", "unhealthy", "expired"}, health)); r.Health == naming.Expired {
+			if r.Health = naming.Health(slices.Index([]string{"healthy", "late", "unhealthy", "expired"}, health)); r.Health == naming.Expired {
 				r.Instance, r.RemovedAt = nil, startTime
 			}
 			return r

@@ -25,7 +25,7 @@ func checksum(in *naming.Instance) uint64 {
 		return 0
 	}
 	h := naming.Hash(in.IP, in.Cluster)
-	h ^= uint64(in.Port)<<32 ^ uint64(in.Version.Node) ^ bits.RotateLeft64(in.Version.Time, 17) ^ bits.RotateLeft64(in.HealthTime, 43)
+	h ^= uint64(in.Ordinal)<<48 ^ uint64(in.Port)<<32 ^ uint64(in.Version.Node) ^ bits.RotateLeft64(in.Version.Time, 17) ^ bits.RotateLeft64(in.HealthTime, 43)
 	if in.Healthy {
 		h++
 	}
@@ -78,7 +78,7 @@ func (s *Views) Registrations(partition int) map[naming.Key][]naming.Registratio
 	sh := &s.shards[partition]
 	sh.RLock()
 	defer sh.RUnlock()
-	return collectRegistrations(maps.All(sh.entries), len(sh.entries))
+	return s.collect(maps.All(sh.entries), len(sh.entries))
 }
 
 // TakeChanged is like [Views.Registrations] for the services that have changed since the last call.
@@ -102,7 +102,7 @@ func (s *Views) TakeChanged(partition int, all bool) map[naming.Key][]naming.Reg
 	}
 	sh.RLock()
 	defer sh.RUnlock()
-	return collectRegistrations(func(yield func(naming.Key, *entry) bool) {
+	return s.collect(func(yield func(naming.Key, *entry) bool) {
 		for _, key := range changed {
 			if e := sh.entries[key]; e != nil && !yield(key, e) {
 				return
@@ -124,18 +124,25 @@ func (sh *shard) markChanged(key naming.Key, e *entry) {
 	}
 }
 
-// collectRegistrations returns the listed instances and tombstones of up to n services. The shard
-// is locked.
-func collectRegistrations(entries iter.Seq2[naming.Key, *entry], n int) map[naming.Key][]naming.Registration {
+// collect returns the registrations and tombstones of up to n services. The shard is locked.
+func (s *Views) collect(entries iter.Seq2[naming.Key, *entry], n int) map[naming.Key][]naming.Registration {
 	out := make(map[naming.Key][]naming.Registration, n)
 	for key, e := range entries {
 		all := append([]naming.Registration(nil), e.tombstones...)
+		for _, w := range e.withdrawn {
+			all = append(all, w.registration())
+		}
 		if e.view != nil {
-			all = slices.Grow(all, len(e.view.Instances))
-			for _, in := range e.view.Instances {
-				if in.HealthTime != 0 {
+			all = slices.Grow(all, len(e.view.All()))
+			for _, in := range e.view.All() {
+				if in.HealthTime != 0 && !in.Published() {
 					all = append(all, in.Registration())
 				}
+			}
+			for _, p := range e.view.Publications {
+				r := p.Registration()
+				r.SilentSince = s.ProcessLost(p.Client.Node)
+				all = append(all, r)
 			}
 		}
 		if len(all) > 0 {
@@ -156,7 +163,7 @@ func (s *Views) Lookup(key naming.Key, addr naming.Addr) (naming.Registration, b
 	}
 	r := naming.Registration{Addr: addr, Ephemeral: true}
 	if e.view != nil {
-		if in := find(e.view.Instances, e.view.DataModel, r); in != nil {
+		if in := find(e.view.All(), e.view.DataModel, r); in != nil {
 			return in.Registration(), true
 		}
 	}

@@ -75,7 +75,7 @@ func brief(all []naming.Registration) string {
 		if r.Ephemeral {
 			kind = "e"
 		}
-		out = append(out, fmt.Sprintf("%s:%d/%s %s %d.%d %d %s", r.IP, r.Port, r.Cluster, kind, r.Version.Time, r.Version.Node, r.HealthTime, [...]string{"healthy", "unhealthy", "expired"}[r.Health]))
+		out = append(out, fmt.Sprintf("%s:%d/%s %s %d.%d %d %s", r.IP, r.Port, r.Cluster, kind, r.Version.Time, r.Version.Node, r.HealthTime, [...]string{"healthy", "late", "unhealthy", "expired"}[r.Health]))
 	}
 	slices.Sort(out)
 	return strings.Join(out, "\n")
@@ -112,10 +112,10 @@ func (r *rig) checkConsistent(t rapid.TB) {
 		for _, v := range r.Partition(p) {
 			counts.Services++
 			counts.Instances += len(v.Instances)
-			for _, in := range v.Instances {
+			for _, in := range v.All() {
 				want += checksum(in)
 			}
-			if !slices.IsSortedFunc(v.Instances, (*naming.Instance).Compare) {
+			if !slices.IsSortedFunc(v.All(), (*naming.Instance).Compare) {
 				t.Fatalf("not sorted: %s", r.listed())
 			}
 			for _, a := range v.Surplus {
@@ -128,7 +128,7 @@ func (r *rig) checkConsistent(t rapid.TB) {
 			}
 		}
 		for key, e := range r.shards[p].entries {
-			if expires := len(e.tombstones)+e.subs.Len() > 0 || e.emptiedAt != 0; expires != (r.shards[p].expiring[key] == e) {
+			if expires := len(e.tombstones)+len(e.withdrawn)+e.subs.Len() > 0 || e.emptiedAt != 0; expires != (r.shards[p].expiring[key] == e) {
 				t.Fatalf("%v has something that expires: %v, but the expiry index disagrees", key, expires)
 			}
 		}

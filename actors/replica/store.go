@@ -25,6 +25,10 @@ type Views struct {
 	revision                         atomic.Uint64
 	model                            atomic.Uint32
 
+	leases leases
+	legacy atomic.Bool // see [Views.SetLegacy]
+	stale  atomic.Bool // see [Views.Suspend]
+
 	now        func() naming.Instant
 	onChange   func(Notice)
 	watcher    atomic.Pointer[func(naming.Key)]
@@ -49,8 +53,10 @@ type shard struct {
 type entry struct {
 	view         *naming.View          // the published view; nil if the service does not exist
 	tombstones   []naming.Registration // recently removed instances, sorted by ip and port
+	withdrawn    map[string]withdrawal // recently withdrawn publications, by connection
 	emptiedAt    naming.Instant        // last removal of an instance; an empty service stays visible until this is reset to 0
 	changedRound uint64                // the round of its last change
+	unnotified   bool                  // it changed while the replica was stale
 	subs         subscribers
 	connSubs     map[string]naming.Subscriber // by connection
 }
@@ -153,7 +159,11 @@ func (s *Views) publish(key naming.Key, sh *shard, e *entry, next *naming.View, 
 	if f := s.onPresence.Load(); f != nil && (before == 0) != (after == 0) {
 		(*f)(key)
 	}
-	return next != nil && (visibleChange || old == nil) && (e.subs.Len() > 0 || len(e.connSubs) > 0)
+	notify := (next != nil && (visibleChange || old == nil) || next == nil && before > 0) && (e.subs.Len() > 0 || len(e.connSubs) > 0)
+	if notify && s.stale.Load() {
+		e.unnotified, notify = true, false
+	}
+	return notify
 }
 
 // Services implements [naming.Reader].
@@ -296,11 +306,12 @@ func (sh *shard) entry(key naming.Key) *entry {
 // reindex is called after an entry changes. It adds the entry to sh.expiring or removes it from
 // there, and deletes an entry that is no longer needed.
 func (sh *shard) reindex(key naming.Key, e *entry) {
-	if len(e.tombstones) > 0 || e.subs.Len() > 0 || e.emptiedAt != 0 {
+	if len(e.tombstones)+len(e.withdrawn) > 0 || e.subs.Len() > 0 || e.emptiedAt != 0 {
 		sh.expiring[key] = e
 		return
 	}
 	delete(sh.expiring, key)
+	e.withdrawn = nil
 	if e.view == nil && len(e.connSubs) == 0 {
 		delete(sh.entries, key)
 		delete(sh.connected, e)

@@ -1,8 +1,10 @@
 package replication
 
 import (
+	"cmp"
 	"iter"
 	"runtime"
+	"slices"
 	"sync"
 	"time"
 
@@ -59,22 +61,39 @@ const (
 // maxChunkMetadata is the size of metadata at which a chunk ends early.
 const maxChunkMetadata = messageSize
 
-// chunks splits the registrations of a service into chunks that fit into a message.
+// chunks splits the registrations of a service into chunks that fit into a message. It never splits
+// a publication, and puts tombstones last, so that a removal does not arrive before its replacement.
 func chunks(all []naming.Registration) iter.Seq[[]naming.Registration] {
 	return func(yield func([]naming.Registration) bool) {
-		for rest := all; len(rest) > 0; {
-			n := 0
-			for size := 0; n < min(len(rest), maxRegistrations) && size < maxChunkMetadata; n++ {
-				if in := rest[n].Instance; in != nil {
-					size += in.Metadata.Size()
-				}
-			}
+		rest := all
+		if chunkLen(all) < len(all) {
+			rest = slices.Clone(all)
+			slices.SortStableFunc(rest, func(a, b naming.Registration) int { return cmp.Compare(a.Health, b.Health) })
+		}
+		for len(rest) > 0 {
+			n := chunkLen(rest)
 			if !yield(rest[:n:n]) {
 				return
 			}
 			rest = rest[n:]
 		}
 	}
+}
+
+// chunkLen returns how many registrations the next chunk takes.
+func chunkLen(all []naming.Registration) (n int) {
+	for size, count := 0, 0; n < len(all) && count < maxRegistrations && size < maxChunkMetadata; n++ {
+		instances := []*naming.Instance{all[n].Instance}
+		if p := all[n].Publication; p != nil && !p.Withdrawn() {
+			instances = p.Instances
+		}
+		for _, in := range instances {
+			if count++; in != nil {
+				size += in.Metadata.Size()
+			}
+		}
+	}
+	return n
 }
 
 // batchDelay is how long changes that no caller waits for are batched.
@@ -131,12 +150,8 @@ func (l *link) send() bool {
 		return false
 	}
 	changes, missed := l.r.feed.read(from, maxChanges)
-	if missed {
-		next := l.r.feed.skip(l)
-		l.mu.Lock()
-		l.next, l.acked, l.urgent = next, next-1, false
-		l.mu.Unlock()
-		l.exchange(0, false) // the digest shows the peer that it is behind
+	if missed || len(changes) > 0 && l.r.stale() {
+		l.skip()
 		return true
 	}
 	if len(changes) == 0 {
@@ -174,6 +189,15 @@ func (l *link) send() bool {
 	return true
 }
 
+// skip leaves the unacknowledged changes to anti-entropy.
+func (l *link) skip() {
+	next := l.r.feed.skip(l)
+	l.mu.Lock()
+	l.next, l.acked, l.urgent = next, next-1, false
+	l.mu.Unlock()
+	l.exchange(0, false) // the digest shows the peer that it is behind
+}
+
 func (l *link) canSend() bool {
 	l.mu.Lock()
 	defer l.mu.Unlock()
@@ -203,8 +227,11 @@ func (l *link) transmit(m *actorpb.Changes) {
 
 // retry resends what is overdue, and pings an idle peer.
 func (l *link) retry() {
-	l.mu.Lock()
 	now := l.r.cfg.Clock.Now()
+	if l.unresponsive(now) && !l.idle() {
+		l.skip() // replaying a long backlog would show the peer's subscribers states that are over
+	}
+	l.mu.Lock()
 	l.rewind(now, clock.RetryInterval)
 	l.mu.Unlock()
 	l.pingIfIdle(clock.RetryInterval)

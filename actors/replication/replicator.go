@@ -46,6 +46,8 @@ type Config struct {
 	// OnUnresponsive is called when a node stops responding, and when it responds again. It must
 	// not block, and may be nil.
 	OnUnresponsive func(id string, unresponsive bool)
+	// Stalled reports whether this node has stalled and not yet rejoined. It may be nil.
+	Stalled func() bool
 }
 
 // Replicator replicates registrations between this node and its peers.
@@ -262,6 +264,16 @@ func (r *Replicator) Idle() bool {
 	return true
 }
 
+// stale reports whether this node's replica may have instances that the others have long removed. It
+// then passes nothing on.
+func (r *Replicator) stale() bool {
+	return r.cfg.Views.Stale() || r.cfg.Stalled != nil && r.cfg.Stalled()
+}
+
+// maxTransit is the age at which a message is ignored. A connection can deliver it after a
+// partition, when what it says is long over.
+const maxTransit = naming.MaxRequestTime
+
 func (r *Replicator) link(id string) *link {
 	r.mu.Lock()
 	defer r.mu.Unlock()
@@ -270,6 +282,12 @@ func (r *Replicator) link(id string) *link {
 
 // Receive handles the messages to [InboxReplica] and [InboxMerged], one at a time for each inbox.
 func (r *Replicator) Receive(from string, message proto.Message) {
+	if m, ok := message.(interface {
+		GetServices() [][]byte
+		GetTime() uint64
+	}); ok && len(m.GetServices()) > 0 && m.GetTime()+uint64(maxTransit) < r.cfg.Time.Now() && m.GetTime() != 0 {
+		return // what still matters is sent again
+	}
 	l := r.link(from)
 	switch m := message.(type) {
 	case *actorpb.Changes:
@@ -288,7 +306,7 @@ func (r *Replicator) Receive(from string, message proto.Message) {
 		}
 	case *actorpb.Digest:
 		r.cfg.Time.Observe(m.Time)
-		if l != nil { // otherwise the peer retries: without a link it would miss later changes
+		if l != nil && !r.stale() { // otherwise the peer retries: without a link it would miss later changes
 			l.receiveDigest(m)
 		}
 	case *actorpb.Known:
@@ -328,7 +346,7 @@ func (r *Replicator) merge(from string, services [][]byte, senderSynced, isRespo
 			source = replica.AtNewOwner
 		case owner == r.cfg.Self:
 			source = replica.AtOwner
-		case owner == from && senderSynced:
+		case owner == from && (senderSynced || r.cfg.Views.Stale()):
 			source = replica.FromOwner
 		case owner == from:
 			source = replica.FromNewOwner
@@ -341,7 +359,7 @@ func (r *Replicator) merge(from string, services [][]byte, senderSynced, isRespo
 		if merged.Unresolved && owner == from {
 			r.recompareAt.CompareAndSwap(0, int64(now.Add(clock.HandoverGrace)))
 		}
-		if len(merged.Newer) > 0 {
+		if len(merged.Newer) > 0 && !r.stale() {
 			newer = append(newer, actorpb.EncodeService(key, merged.Newer, now))
 		}
 	}

@@ -147,7 +147,7 @@ func TestMovesActivateNothing(t *testing.T) {
 		time.Sleep(time.Hour)
 		spawned := r.activations()
 		r.Adopt(key.Partition())
-		time.Sleep(10 * time.Second)
+		time.Sleep(naming.DefaultBeatInterval)
 		r.do(naming.Beat{Addr: instance(1, true).Addr()})
 		lastBeat := r.clock.Now()
 		released := 0

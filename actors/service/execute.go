@@ -70,7 +70,7 @@ func (g *ServiceGrain) step(c *call, cmd naming.Command) {
 		g.changes = append(g.changes, r)
 	}
 	c.result, c.err = e.Result, e.Err
-	if c.reply != nil {
+	if publish, _ := cmd.(naming.Publish); c.reply != nil && !publish.Closed {
 		c.changes = append(c.changes, g.changes[first:]...)
 	}
 	switch {
@@ -88,12 +88,26 @@ func (g *ServiceGrain) step(c *call, cmd naming.Command) {
 // outdated reports whether a forwarded call is late or a duplicate: its instance has been
 // deregistered or has expired since. It returns the tombstone.
 func (g *ServiceGrain) outdated(c *call) (naming.Registration, bool) {
+	if publish, ok := c.cmd.(naming.Publish); ok {
+		return g.withdrawn(publish.Publication)
+	}
 	addr, ok := ephemeralTarget(c.cmd)
 	if !ok || c.version == (naming.Version{}) {
 		return naming.Registration{}, false
 	}
 	known, ok := g.host.cfg.Views.Lookup(g.key, addr)
 	return known, ok && known.Health == naming.Expired && known.Version.Compare(c.version) >= 0
+}
+
+// withdrawn returns the tombstone that supersedes a publication, if there is one.
+func (g *ServiceGrain) withdrawn(p *naming.Publication) (naming.Registration, bool) {
+	for _, r := range g.changes {
+		if o := r.Publication; o != nil && o.Withdrawn() && o.Client.ID == p.Client.ID && o.Supersedes(p) {
+			return r, true
+		}
+	}
+	r, ok := g.host.cfg.Views.Withdrawal(g.key, p.Client.ID)
+	return r, ok && r.Publication.Supersedes(p)
 }
 
 // maxBeatDelay is how long a heartbeat may be in flight. It is short because during a network

@@ -63,11 +63,6 @@ type Config struct {
 
 	// Owns reports whether this node owns a partition.
 	Owns func(partition int) bool
-	// ProcessAlive reports whether a process that holds client connections is still in the cluster.
-	// If it is nil, all are.
-	ProcessAlive func(process string) bool
-	// ProcessLost returns when such a process left; see [naming.Env].
-	ProcessLost func(process string) naming.Instant
 	// Forward sends the heartbeats of a service that leaves this node to its next owner.
 	Forward func(naming.Key, []Heartbeat)
 	// Standalone means that no other node can know a service. In a cluster, a command that finds
@@ -87,6 +82,8 @@ type Host struct {
 	doubleWrite     atomic.Bool  // the non-serving data model is maintained too
 	lastUnreachable atomic.Int64 // see [naming.Env]
 	newVersion      func() naming.Version
+	processAlive    func(string) bool
+	processLost     func(string) naming.Instant
 	repairs         repairs
 	activations     atomic.Int64
 	restarts        atomic.Uint64
@@ -99,7 +96,8 @@ func NewHost() *Host {
 
 // Configure sets the host's dependencies.
 func (h *Host) Configure(cfg Config) {
-	h.cfg, h.newVersion = cfg, cfg.Time.Next
+	h.cfg = cfg
+	h.newVersion, h.processAlive, h.processLost = cfg.Time.Next, cfg.Views.ProcessAlive, cfg.Views.ProcessLost // bound once: each step needs them
 	h.rules.Store(cfg.Rules)
 	for i := range h.directory.shards {
 		h.directory.shards[i].reminders = newReminders(cfg.Clock.Now, h.remind)
@@ -128,8 +126,8 @@ var ErrMoved = errors.New("the service is moving to another node")
 // env returns the environment for a step of the state machine.
 func (h *Host) env(now naming.Instant) naming.Env {
 	return naming.Env{
-		Now: now, Rules: h.rules.Load(), NewVersion: h.newVersion, ProcessAlive: h.cfg.ProcessAlive, ProcessLost: h.cfg.ProcessLost,
-		LastUnreachable: naming.Instant(h.lastUnreachable.Load()), DoubleWrite: h.doubleWrite.Load(),
+		Now: now, Rules: h.rules.Load(), NewVersion: h.newVersion, ProcessAlive: h.processAlive, ProcessLost: h.processLost,
+		LastUnreachable: naming.Instant(h.lastUnreachable.Load()), DoubleWrite: h.doubleWrite.Load(), MarkLate: !h.cfg.Standalone && !h.cfg.Views.Legacy(),
 	}
 }
 

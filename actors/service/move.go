@@ -41,13 +41,15 @@ func (h *Host) Adopt(partition int) {
 // RecheckConnections sets reminders for the owned services that have an instance of a lost process.
 // While a process is alive, the instances of its connections have none.
 func (h *Host) RecheckConnections() {
-	lost := func(in *naming.Instance) bool { return in.Client != nil && !h.cfg.ProcessAlive(in.Client.Node) }
+	lost := func(in *naming.Instance) bool {
+		return in.Client != nil && !h.processAlive(in.Client.Node)
+	}
 	for p := range naming.Partitions {
 		if !h.cfg.Owns(p) {
 			continue
 		}
 		for _, v := range h.cfg.Views.Connected(p) {
-			if !slices.ContainsFunc(v.Instances, lost) {
+			if !slices.ContainsFunc(v.All(), lost) {
 				continue
 			}
 			// Unlike Changed, this reaches an overloaded grain too.
@@ -80,7 +82,7 @@ func (h *Host) releasePassivated(e *entry) bool {
 	}
 	h.remove(e)
 	if v := h.cfg.Views.View(e.key); v != nil {
-		h.forwardBeats(e.key, v.Instances)
+		h.forwardBeats(e.key, v.All())
 	}
 	return true
 }
@@ -89,7 +91,7 @@ func (h *Host) releasePassivated(e *entry) bool {
 func (h *Host) forwardBeats(key naming.Key, instances []*naming.Instance) {
 	var list []Heartbeat
 	for _, in := range instances {
-		if in.Ephemeral && in.Clock.LastBeat() != 0 {
+		if in.Clock != nil && in.Clock.LastBeat() != 0 {
 			list = append(list, Heartbeat{in.Addr(), in.Clock.LastBeat()})
 		}
 	}

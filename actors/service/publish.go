@@ -79,7 +79,7 @@ func (g *ServiceGrain) publish() {
 			})
 		}
 	}
-	if len(merged.Newer) > 0 {
+	if len(merged.Newer) > 0 || merged.Diverged {
 		g.reload() // another node had a newer version
 	}
 }
@@ -87,7 +87,8 @@ func (g *ServiceGrain) publish() {
 // nodeWithAllChanges returns the node that gets all n changes in the responses to its calls, or "".
 func nodeWithAllChanges(calls []*call, n int) string {
 	for _, c := range calls {
-		if _, ok := ephemeralTarget(c.cmd); !ok || c.from != calls[0].from {
+		_, publish := c.cmd.(naming.Publish)
+		if _, ok := ephemeralTarget(c.cmd); !ok && !publish || c.from != calls[0].from {
 			return "" // only responses to registrations carry all changes
 		}
 		n -= len(c.changes)

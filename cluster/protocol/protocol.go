@@ -7,6 +7,7 @@
 //	1  all messages of the first release, whose nodes do not advertise versions
 //	2  nodes advertise the versions they support
 //	3  bridges to other registries, whose registrations yield to those of applications
+//	4  a connection's instances are replicated as one publication; late instances; relaying
 //
 // # Adding or changing a message
 //
@@ -35,12 +36,16 @@ import (
 )
 
 // spoken is the range of versions that this binary supports. Tests simulate a later release by
-// overriding it: go build -ldflags '-X nactor/cluster/protocol.spoken=4-5'.
-var spoken = "1-3"
+// overriding it: go build -ldflags '-X nactor/cluster/protocol.spoken=5-6'.
+var spoken = "1-4"
 
 // Bridges is the version that introduced bridges. Only nodes that support it run a bridge,
 // regardless of the negotiated version.
 const Bridges = 3
+
+// Publications is the version that introduced publications, the health state "late", and relaying
+// around broken links.
+const Publications = 4
 
 // Supported returns the versions that this binary supports.
 func Supported() Range { return Parse(spoken) }

@@ -3406,6 +3406,10 @@ paths:
         in: query
         description: Only those in this state.
         schema: {type: string}
+      - name: checks
+        in: query
+        description: 'Nactor only: the responding node probes the ports of the others, and lists the unreachable ones in its `extendInfo.brokenLinks`.'
+        schema: {type: boolean}
       responses:
         '200':
           description: Success.

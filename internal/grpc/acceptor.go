@@ -96,8 +96,12 @@ func (s *Server) accept(ctx context.Context, in *grpcpb.Payload) (out *message) 
 		}
 	}()
 	t := transportOf(ctx)
-	if s.cfg.Starting() {
-		return errorReply("", codeStarting, "Server is starting,please try later.")
+	if kind == typeHealthCheck && t.mustReconnect(ctx) {
+		return errorReply("", codeServerError, "Connection is unregistered, or was reset.")
+	}
+	readiness := s.cfg.Readiness()
+	if readiness == Starting {
+		return errorReply("", codeStarting, startingMessage)
 	}
 	if kind == typeServerCheck {
 		return reply(typeServerCheckResponse, response{fields: serverCheckFields{t.id}})
@@ -115,6 +119,9 @@ func (s *Server) accept(ctx context.Context, in *grpcpb.Payload) (out *message) 
 		return errorReply("", codeMalformed, err.Error())
 	}
 	t.touch()
+	if readiness != Ready && h.action != 0 && !s.canForward(readiness, kind, req) {
+		return c.redirect(h, req, time.Now())
+	}
 	if h.action != 0 {
 		if err := c.authorize(ctx, h.action, kind, req); err != nil {
 			code := codeForbidden
@@ -125,7 +132,7 @@ func (s *Server) accept(ctx context.Context, in *grpcpb.Payload) (out *message) 
 		}
 	}
 	if h.action != 0 && !h.isConfig && s.cfg.In1XMode() {
-		c.rejected1X.Store(true)
+		c.rejected.Store(true)
 		return reply(h.responseType, response{ErrorCode: codeServerError, Message: mode1XMessage, RequestID: req.RequestID})
 	}
 	resp, err := h.handle(c, ctx, req)
@@ -210,7 +217,7 @@ func (s *Server) stream(_ any, stream grpc.ServerStream) (err error) {
 				continue
 			}
 			created, err := s.addClient(t, newIdentity(setup, in.GetMetadata()))
-			if err != nil || s.cfg.Starting() {
+			if err != nil || s.cfg.Readiness() == Starting {
 				s.cfg.Logger.Warn("rejected a 2.x client connection", "from", t.remote, "reason", err)
 				_ = stream.SendMsg(s.resetMessage("", ""))
 				if created != nil {

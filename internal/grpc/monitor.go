@@ -23,27 +23,26 @@ const (
 	limitCheckTicks = 6
 )
 
-// monitor periodically ejects dead clients, enforces the connection limits, and reacts when 1.X
-// mode ends or pushes are re-enabled.
+// monitor periodically ejects dead clients, enforces the connection limits, and reacts when rejected
+// requests or pushes become possible again.
 func (s *Server) monitor() {
 	t := time.NewTicker(monitorInterval)
 	defer t.Stop()
-	pushing := s.cfg.Switches().PushEnabled
 	for tick := 1; ; tick++ {
 		select {
 		case <-t.C:
 		case <-s.quit:
 			return
 		}
-		in1XMode, wasPushing := s.cfg.In1XMode(), pushing
-		pushing = s.cfg.Switches().PushEnabled
-		now := time.Now()
+		in1XMode, pushing := s.cfg.In1XMode(), s.pushing()
+		now, ready := time.Now(), s.cfg.Readiness() == Ready
+		s.redirects.prune(now)
 		for _, c := range s.allClients() {
 			switch {
-			case !in1XMode && c.rejected1X.Swap(false):
+			case (ready && !in1XMode || !ready && now.Sub(c.connectedAt) > redirectInterval) && c.rejected.Swap(false):
 				// Some SDKs do not retry a rejected request unless they reconnect.
 				c.reset("", "")
-			case !wasPushing && pushing:
+			case pushing && c.held.Swap(false):
 				c.wake.Send()
 			}
 			c.checkLiveness(now)
@@ -55,6 +54,11 @@ func (s *Server) monitor() {
 			}
 		}
 	}
+}
+
+// pushing reports whether services may be pushed now.
+func (s *Server) pushing() bool {
+	return s.cfg.Switches().PushEnabled && (s.cfg.Stale == nil || !s.cfg.Stale())
 }
 
 // checkLiveness probes an idle client. It ejects a client that does not respond, does not read its

@@ -66,7 +66,11 @@ func (c *client) instance(ctx context.Context, r *request) (response, error) {
 		}
 		return response{Type: r.Type}, c.connection.Publish(ctx, key, []*naming.Instance{in})
 	case opDeregister:
-		return response{Type: r.Type}, c.connection.Withdraw(ctx, key)
+		var named *naming.Addr
+		if in, err := r.Instance.toInstance(true); err == nil { // as in Nacos, the instance is optional
+			named = new(in.Addr())
+		}
+		return response{Type: r.Type}, c.connection.Withdraw(ctx, key, named)
 	}
 	return response{}, naming.Invalid("Unsupported request type %s", r.Type)
 }
@@ -80,8 +84,8 @@ func (c *client) batch(ctx context.Context, r *request) (response, error) {
 	if r.Type != opBatchRegister {
 		return response{}, naming.Invalid("Unsupported request type %s", r.Type)
 	}
-	if len(r.Instances) > maxBatch {
-		return response{}, naming.Invalid("batch of %d instances exceeds the limit of %d", len(r.Instances), maxBatch)
+	if len(r.Instances) > naming.MaxPublication {
+		return response{}, naming.Invalid("batch of %d instances exceeds the limit of %d", len(r.Instances), naming.MaxPublication)
 	}
 	list := make([]*naming.Instance, 0, len(r.Instances))
 	for i := range r.Instances {
@@ -93,9 +97,6 @@ func (c *client) batch(ctx context.Context, r *request) (response, error) {
 	}
 	return response{Type: r.Type}, c.connection.Publish(ctx, key, list)
 }
-
-// maxBatch is the maximum number of instances in a batch.
-const maxBatch = 10_000
 
 // persistent registers or deregisters a persistent instance, which outlives the connection.
 func (c *client) persistent(ctx context.Context, r *request) (response, error) {

@@ -29,7 +29,8 @@ type client struct {
 	identity
 	connectedAt time.Time
 
-	rejected1X     atomic.Bool  // a request was rejected in 1.X mode
+	rejected       atomic.Bool  // a request was rejected in 1.X mode, or by an unready node
+	held           atomic.Bool  // its service pushes wait for [Server.pushing]
 	resetAt        atomic.Int64 // when it was first asked to reconnect, in Unix ns; 0 if never
 	detectingSince atomic.Int64 // when the pending liveness probe was sent, in Unix ns; 0 if none
 	sendingSince   atomic.Int64 // when the send in progress started, in Unix ns; 0 if none
@@ -67,7 +68,10 @@ func newClient(s *Server, t *transport, id identity) *client {
 		controls: make(chan *message, maxControl), wake: wake.New(), quit: make(chan struct{}), done: make(chan struct{}),
 		subs: map[naming.Key]*subscription{}, configs: map[configs.Key]*subscription{}, acks: map[string]*subscription{},
 	}
-	c.connection = s.cfg.Connections.Connect(naming.ConnectionInfo{ID: t.id, Addr: t.remote, Agent: id.version, App: id.app, Changed: c.serviceChanged})
+	c.connection = s.cfg.Connections.Connect(naming.ConnectionInfo{
+		ID: t.id, Addr: t.remote, Agent: id.version, App: id.app, Changed: c.serviceChanged,
+		Reset: func() { c.reset("", "") }, Idle: func() time.Duration { return t.idle(time.Now()) },
+	})
 	return c
 }
 
@@ -106,9 +110,13 @@ func (c *client) sendControl(p *message) {
 
 // addSubscription adds or renews a subscription. As in Nacos, the current state is pushed soon
 // afterwards, because the Java client ignores the response when it resubscribes after a reconnect.
-// A service unknown to this node is not pushed, so the client keeps its cached copy.
+// If this node does not know the service, the client keeps its cached copy until the providers have
+// had time to reconnect as well.
 func (c *client) addSubscription(key naming.Key, clusters, user string) error {
-	known := c.server.cfg.Reader.View(key) != nil
+	delay := c.server.cfg.PushWindow
+	if c.server.cfg.Reader.View(key) == nil {
+		delay = naming.ConnectionGrace
+	}
 	c.mu.Lock()
 	sub := c.subs[key]
 	if sub == nil {
@@ -120,11 +128,9 @@ func (c *client) addSubscription(key naming.Key, clusters, user string) error {
 		c.subs[key] = sub
 	}
 	sub.clusters, sub.user = clusters, user
-	if known {
-		sub.forceAt = time.Now().Add(c.server.cfg.PushWindow)
-		c.serviceQueue.update(sub)
-		c.wake.Send()
-	}
+	sub.forceAt = time.Now().Add(delay)
+	c.serviceQueue.update(sub)
+	c.wake.Send()
 	c.mu.Unlock()
 	c.connection.Subscribe(key, clusters)
 	return nil
@@ -237,7 +243,9 @@ func (c *client) send(stream grpc.ServerStream, p *message) error {
 func (c *client) nextPush(now time.Time) (*message, time.Duration) {
 	c.mu.Lock()
 	sub, delay := c.firstDue(&c.configQueue, now)
-	if sub == nil && c.server.cfg.Switches().PushEnabled { // monitor wakes the client when pushes are re-enabled
+	if sub == nil && !c.server.pushing() {
+		c.held.Store(true) // monitor wakes the client
+	} else if sub == nil {
 		var wait time.Duration
 		sub, wait = c.firstDue(&c.serviceQueue, now)
 		delay = min(delay, wait)

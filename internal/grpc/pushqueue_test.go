@@ -118,7 +118,7 @@ func TestPushQueue(t *testing.T) {
 			}
 		}
 		for i, sub := range c.serviceQueue {
-			if sub.index != i || c.subs[sub.key] != sub || !sub.dirty && sub.pendingID == "" {
+			if sub.index != i || c.subs[sub.key] != sub || !sub.dirty && sub.pendingID == "" && sub.forceAt.IsZero() {
 				t.Fatalf("index %d holds %+v", i, sub)
 			}
 		}
@@ -164,13 +164,18 @@ func BenchmarkPushes(b *testing.B) {
 }
 
 // Subscribing or resubscribing causes one push of the current state, by the end of the push window
-// at the latest; an earlier push of a change counts. An unknown service is not pushed.
+// at the latest; an earlier push of a change counts. An unknown service is pushed only once its
+// providers have had time to reconnect.
 func TestPushAfterSubscription(t *testing.T) {
 	r := newRig(t, nil)
 	key := naming.Key{Namespace: "public", Group: "g", Name: "s0"}
 	c, _ := subscriber(t, r, 1)
-	if push, delay := c.nextPush(time.Now().Add(time.Minute)); push != nil || delay < time.Minute {
-		t.Fatal("an unknown service is pushed")
+	if push, _ := c.nextPush(time.Now().Add(naming.ConnectionGrace / 2)); push != nil {
+		t.Fatal("an unknown service is pushed within the grace period")
+	}
+	late, _ := subscriber(t, r, 1)
+	if push, _ := late.nextPush(time.Now().Add(naming.ConnectionGrace)); push == nil {
+		t.Fatal("the subscriber of an unknown service keeps its cached list")
 	}
 	if _, err := r.Do(t.Context(), key, naming.Register{Instance: &naming.Instance{IP: "10.0.0.1", Port: 80, Cluster: "DEFAULT", Weight: 1, Enabled: true, Healthy: true, Ephemeral: true}}); err != nil {
 		t.Fatal(err)

@@ -29,13 +29,13 @@ import (
 // rig is a server backed by an in-memory registry.
 type rig struct {
 	*namingtest.Oracle
-	t        testing.TB
-	server   *Server
-	addr     string
-	connect  func(context.Context) (net.Conn, error)
-	starting atomic.Bool
-	in1XMode atomic.Bool
-	switches atomic.Pointer[naming.Switches]
+	t         testing.TB
+	server    *Server
+	addr      string
+	connect   func(context.Context) (net.Conn, error)
+	readiness atomic.Uint32
+	in1XMode  atomic.Bool
+	switches  atomic.Pointer[naming.Switches]
 
 	mu    sync.Mutex
 	conns map[string]*fakeConnection
@@ -89,7 +89,7 @@ func rigOn(t testing.TB, l net.Listener, configure func(*Config)) *rig {
 	r := &rig{Oracle: namingtest.NewOracle(namingtest.V2), t: t, conns: map[string]*fakeConnection{}}
 	r.switches.Store(naming.DefaultSwitches())
 	cfg := Config{Logger: slog.New(slog.DiscardHandler), Registry: r.Oracle, Reader: r.Oracle, Connections: r,
-		Switches: r.switches.Load, Starting: r.starting.Load, In1XMode: r.in1XMode.Load,
+		Switches: r.switches.Load, Readiness: func() Readiness { return Readiness(r.readiness.Load()) }, In1XMode: r.in1XMode.Load,
 		Access: access.New(access.Config{Store: authtest.New(t)})}
 	configService, err := service.New(service.Config{Store: &configstest.Memory{}})
 	if err != nil {
@@ -174,7 +174,7 @@ func (c *fakeConnection) Publish(ctx context.Context, key naming.Key, instances 
 	return nil
 }
 
-func (c *fakeConnection) Withdraw(ctx context.Context, key naming.Key) error {
+func (c *fakeConnection) Withdraw(ctx context.Context, key naming.Key, _ *naming.Addr) error {
 	return c.Publish(ctx, key, nil)
 }
 

@@ -32,9 +32,10 @@ type Config struct {
 	Switches    func() *naming.Switches
 	Access      *access.Control
 
-	// Starting reports whether the node is not ready to serve yet. In1XMode reports whether the
-	// cluster is in 1.X mode, in which naming requests are rejected.
-	Starting func() bool
+	Readiness func() Readiness
+	// Stale reports whether Reader is out of date, and must not be pushed. It may be nil.
+	Stale func() bool
+	// In1XMode reports whether the cluster is in 1.X mode, in which naming requests are rejected.
 	In1XMode func() bool
 
 	// OnRequest, if not nil, is called with the type and latency of each request. kind is empty for
@@ -75,9 +76,10 @@ const (
 
 // Server is the gRPC server for 2.x clients. Create it with [New].
 type Server struct {
-	cfg   Config
-	grpc  *grpc.Server
-	conns *trackingListener
+	redirects redirects
+	cfg       Config
+	grpc      *grpc.Server
+	conns     *trackingListener
 
 	mu           sync.Mutex
 	clients      map[string]*client // by connection ID

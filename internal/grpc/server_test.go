@@ -84,10 +84,10 @@ func TestAcceptor(t *testing.T) {
 				t.Errorf("%s %.40s: %s %s (%v), want %d %q", kind, body, respType, got, err, code, message)
 			}
 		}
-		r.starting.Store(true)
+		r.readiness.Store(uint32(Starting))
 		expect(p, typeServerCheck, `{}`, 300, "Server is starting,please try later.")
 		expect(p, typeQuery, `{}`, 300, "Server is starting")
-		r.starting.Store(false)
+		r.readiness.Store(uint32(Ready))
 		if kind, got := unregistered.call(typeServerCheck, `{}`); kind != typeServerCheckResponse || !regexp.MustCompile(`"connectionId":"\d+_127\.0\.0\.1_\d+"`).MatchString(got) {
 			t.Errorf("server check: %s %s", kind, got)
 		}

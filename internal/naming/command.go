@@ -19,6 +19,17 @@ type Deregister struct {
 	Client    string
 }
 
+// Publish replaces or withdraws a connection's publication, unless a later one is known.
+type Publish struct {
+	Publication *Publication
+	// Named is the address that a client has deregistered, or nil. It may have registered that over
+	// its previous connection only.
+	Named *Addr
+	// Closed means that the connection has ended, so no client waits to read the change. Its node
+	// then gets it in order with all others, and not ahead of what the next connection published.
+	Closed bool
+}
+
 // Beat is a heartbeat. A full heartbeat carries the Instance, which is registered if it is unknown;
 // Instance is nil for a light beat. Ago is the age of a forwarded heartbeat, which another node has
 // already responded to.
@@ -82,6 +93,7 @@ type Tick struct{}
 
 func (Register) isCommand()      {}
 func (Deregister) isCommand()    {}
+func (Publish) isCommand()       {}
 func (Beat) isCommand()          {}
 func (Update) isCommand()        {}
 func (Patch) isCommand()         {}
@@ -104,9 +116,10 @@ type Env struct {
 	// ProcessAlive reports whether a process that holds client connections is in the cluster. If it
 	// is nil, all processes count as alive.
 	ProcessAlive func(process string) bool
-	// ProcessLost returns when a process left the cluster. It may return 0 if that was longer than
-	// [ConnectionGrace] ago, and may be nil.
+	// ProcessLost returns when a process that is not alive left the cluster. It may be nil.
 	ProcessLost func(process string) Instant
+	// MarkLate enables the health state [Late].
+	MarkLate bool
 	// LastUnreachable is when a cluster member was last seen to be unreachable, or 0 if never.
 	// Instances that seem to be gone may still be alive on that member.
 	LastUnreachable Instant
@@ -166,9 +179,10 @@ const (
 	InstanceMetadataChanged // by an operator
 	ServiceMetadataChanged
 	ServiceRemoved
+	PublicationChanged // published, withdrawn, or to be replicated again
 )
 
-var eventNames = [...]string{"", "registered", "renewed", "deregistered", "expired", "health changed", "instance metadata changed", "service metadata changed", "service removed"}
+var eventNames = [...]string{"", "registered", "renewed", "deregistered", "expired", "health changed", "instance metadata changed", "service metadata changed", "service removed", "publication changed"}
 
 func (k EventKind) String() string { return eventNames[k] }
 
@@ -179,6 +193,8 @@ type Event struct {
 	Kind     EventKind
 	Instance *Instance
 	Version  Version // of the step; set for removals only
+
+	Publication *Publication // for PublicationChanged, instead of Instance
 }
 
 // Registration returns the update to replicate for the event. It returns false if there is none, or
@@ -188,8 +204,14 @@ func (e Event) Registration() (Registration, bool) {
 	switch {
 	case e.Kind == ServiceRemoved:
 		return Registration{Version: e.Version, Health: Expired}, true
-	case in == nil, !in.Ephemeral && e.Kind != HealthChanged:
+	case e.Kind == PublicationChanged:
+		return e.Publication.Registration(), true
+	case in == nil, in.Published(), !in.Ephemeral && e.Kind != HealthChanged:
 		return Registration{}, false
+	case e.Kind == InstanceDeregistered && in.Client != nil && !in.Client.IsMirror():
+		// End only this registration, not one that its client has made since over another connection.
+		v := in.Version.Next()
+		return Registration{Addr: in.Addr(), Ephemeral: true, Version: v, HealthTime: v.Time, Health: Expired}, true
 	case e.Kind == InstanceDeregistered:
 		return Registration{Addr: in.Addr(), Ephemeral: true, Version: e.Version, HealthTime: e.Version.Time, Health: Expired}, true
 	case e.Kind == InstanceExpired:

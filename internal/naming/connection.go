@@ -20,16 +20,16 @@ type Client struct {
 // official client (Rust) reconnects after 21 s; Nacos waits 180 s.
 const ConnectionGrace = 30 * time.Second
 
-// Deadline returns when an instance of c expires, if its timeout started at start. It returns false
-// while the connection's process is alive: such an instance needs no timer.
-func (c *Client) Deadline(start Instant, env Env) (Instant, bool) {
+// Deadline returns when an instance that c registered by address expires. It returns false while
+// the connection's process is alive: such an instance needs no timer.
+func (c *Client) Deadline(clock *BeatClock, env Env) (Instant, bool) {
 	if env.ProcessAlive == nil || env.ProcessAlive(c.Node) {
 		return 0, false
 	}
 	if env.ProcessLost != nil {
-		start = max(start, env.ProcessLost(c.Node))
+		return max(clock.LastBeat(), env.ProcessLost(c.Node)).Add(ConnectionGrace), true
 	}
-	return start.Add(ConnectionGrace), true
+	return clock.TimeoutStart().Add(ConnectionGrace), true
 }
 
 // Matches reports whether a request for connection id applies to an instance of c. An empty id
@@ -66,6 +66,11 @@ type ConnectionInfo struct {
 	Agent   string         // client version
 	App     string
 	Changed func(Key) // called when a subscribed service changes or is removed; must not block
+	// Reset asks the client to reconnect, which makes it register everything again. It must not
+	// block, and may be nil.
+	Reset func()
+	// Idle returns the time since the client last sent anything. It may be nil.
+	Idle func() time.Duration
 }
 
 // Connection is a connected client. Its methods are safe for concurrent use.
@@ -73,10 +78,11 @@ type Connection interface {
 	// Publish replaces the client's instances in a service. As in Nacos, a client has one
 	// publication per service; a batch is one publication with several instances. The connection
 	// takes ownership of the instances and keeps them registered while it is open. Errors are those
-	// of [Registry.Do].
+	// of [Registry.Do]. A rejected publication leaves the previous one in place.
 	Publish(ctx context.Context, key Key, instances []*Instance) error
-	// Withdraw deregisters the client's instances in a service. It is idempotent.
-	Withdraw(ctx context.Context, key Key) error
+	// Withdraw deregisters the client's instances in a service. It is idempotent. named is the
+	// address in the request, if any; see [Publish].
+	Withdraw(ctx context.Context, key Key, named *Addr) error
 	// Subscribe starts calling Changed for a service. clusters is the client's filter, verbatim.
 	Subscribe(key Key, clusters string)
 	// Unsubscribe ends a subscription.

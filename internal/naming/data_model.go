@@ -26,8 +26,8 @@ func (s DataModel) Other() DataModel { return V1 + V2 - s }
 
 // Fit returns the instances of a sorted list that the data model can represent. V1 keeps them all.
 // V2 keeps one ephemeral and one persistent instance per ip:port: the most recently registered
-// ephemeral one and the first persistent one. surplus has the addresses of the persistent instances
-// left out.
+// ephemeral one and the first persistent one. Both keep all instances of publications. surplus has
+// the addresses of the persistent instances left out.
 func (s DataModel) Fit(all []*Instance) (kept []*Instance, surplus []Addr) {
 	conflict := false
 	for i := 1; i < len(all) && !conflict; i++ {
@@ -38,11 +38,11 @@ func (s DataModel) Fit(all []*Instance) (kept []*Instance, surplus []Addr) {
 	}
 	for _, in := range all {
 		dup := len(kept) - 1
-		for dup >= 0 && kept[dup].CompareHost(in) == 0 && kept[dup].Ephemeral != in.Ephemeral {
+		for dup >= 0 && kept[dup].CompareHost(in) == 0 && (kept[dup].Ephemeral != in.Ephemeral || kept[dup].Published()) {
 			dup--
 		}
 		switch {
-		case dup < 0 || kept[dup].CompareHost(in) != 0:
+		case in.Published() || dup < 0 || kept[dup].CompareHost(in) != 0:
 			kept = append(kept, in)
 		case !in.Ephemeral:
 			surplus = append(surplus, in.Addr())
@@ -59,9 +59,9 @@ func (v *View) As(s DataModel) *View {
 	if v == nil || v.DataModel == s {
 		return v
 	}
-	out := &View{Key: v.Key, Revision: v.Revision, DataModel: s, Meta: v.Meta, Overrides: v.Overrides}
-	var surplus []Addr
-	out.Instances, surplus = s.Fit(v.Instances)
+	out := &View{Key: v.Key, Revision: v.Revision, DataModel: s, Meta: v.Meta, Overrides: v.Overrides, Publications: v.Publications}
+	kept, surplus := s.Fit(v.All())
+	out.SetInstances(kept)
 	out.Surplus = append(slices.Clip(v.Surplus), surplus...)
 	return out
 }

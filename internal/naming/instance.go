@@ -23,6 +23,8 @@ type Instance struct {
 	Enabled   bool
 	Healthy   bool
 	Ephemeral bool
+	Late      bool   // see the health state [Late]
+	Ordinal   uint16 // 1-based position in its [Publication]; 0 if it was registered by address
 	Metadata  Metadata
 
 	// Registered is the client's original registration if an override is applied, and nil
@@ -34,7 +36,7 @@ type Instance struct {
 	Client *Client
 
 	// Clock records the heartbeats of an ephemeral instance. It is mutable and shared by all
-	// copies.
+	// copies. An instance of a publication has none.
 	Clock *BeatClock
 
 	// Version is the version of an ephemeral instance's registration. HealthTime is the cluster
@@ -46,6 +48,9 @@ type Instance struct {
 
 // Addr returns the instance's address.
 func (i *Instance) Addr() Addr { return Addr{i.IP, i.Port, i.Cluster} }
+
+// Published reports whether the instance belongs to a [Publication].
+func (i *Instance) Published() bool { return i.Ordinal != 0 }
 
 // Base returns the instance as its client registered it.
 func (i *Instance) Base() *Instance {

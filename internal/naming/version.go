@@ -14,6 +14,9 @@ func (v Version) Compare(o Version) int {
 	return cmp.Or(cmp.Compare(v.Time, o.Time), cmp.Compare(v.Node, o.Node))
 }
 
+// Next returns the version that follows v immediately, and so precedes any that a clock issues later.
+func (v Version) Next() Version { return Version{v.Time + 1, v.Node} }
+
 // Health is the health state of an instance, as determined by the service's owner. Lower is
 // healthier.
 type Health uint8
@@ -21,12 +24,16 @@ type Health uint8
 // The health states.
 const (
 	Healthy Health = iota
+	// Late is still listed as healthy, but has sent no heartbeat for half its timeout since its
+	// service changed owners. Further owners continue its timeout instead of restarting it.
+	Late
 	Unhealthy
 	Expired // no longer listed: deregistered or timed out
 )
 
-// Registration is the replicated state of one instance. Of two registrations, the one with the
-// greater Version wins; if the versions are equal, the later HealthTime wins.
+// Registration is the replicated state of one address, or of one connection's publication. Of two
+// registrations, the one with the greater Version wins; if the versions are equal, the later
+// HealthTime wins.
 type Registration struct {
 	Addr
 	Ephemeral  bool
@@ -35,6 +42,11 @@ type Registration struct {
 	Health     Health
 	HealthTime uint64  // cluster time at which Health was set
 	RemovedAt  Instant // when the local node learned of the removal
+	// SilentSince is when the timeout began of an instance that is missing heartbeats, or of a
+	// publication whose node is lost. It is 0 for all others.
+	SilentSince Instant
+
+	Publication *Publication // if set, Addr and Instance are not
 }
 
 // Deregistered reports whether the instance was removed explicitly rather than by a timeout.
@@ -46,8 +58,14 @@ func (r Registration) Deregistered() bool {
 // is only its health; the rest is in the store.
 func (i *Instance) Registration() Registration {
 	r := Registration{Addr: i.Addr(), Ephemeral: i.Ephemeral, Version: i.Version, HealthTime: i.HealthTime}
-	if !i.Healthy {
+	switch {
+	case !i.Healthy:
 		r.Health = Unhealthy
+	case i.Late:
+		r.Health = Late
+	}
+	if r.Health != Healthy && i.Client == nil && i.Clock != nil {
+		r.SilentSince = i.Clock.TimeoutStart()
 	}
 	if i.Ephemeral {
 		r.Instance = i.Base()

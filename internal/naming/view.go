@@ -14,8 +14,11 @@ type View struct {
 	Revision  uint64             // increases with each change visible on this node
 	DataModel DataModel          // 0 means V2
 	Meta      *ServiceMeta       // nil unless the service was explicitly created or updated
-	Instances []*Instance        // sorted by address
+	Instances []*Instance        // the listed ones, sorted by address; see [View.All]
 	Overrides map[Addr]*Override // including those of removed instances
+
+	Publications Publications
+	all          []*Instance // nil if it equals Instances
 
 	// Surplus lists stored persistent instances that V2 cannot represent, because V1 has the same
 	// ip:port in a second cluster. They are to be deleted from the store.
@@ -95,12 +98,18 @@ func (v *View) shadowed(i int) bool {
 // returns nil if there is none.
 func (v *View) twin(i int) *Instance {
 	in := v.Instances[i]
-	for _, j := range [...]int{i - 1, i + 1} { // twins are adjacent in sort order
+	for _, j := range [...]int{i - 1, i + 1} { // the instances at an address are adjacent
 		if j < 0 || j == len(v.Instances) {
 			continue
 		}
-		if other := v.Instances[j]; other.Port == in.Port && other.IP == in.IP && other.Cluster == in.Cluster && other.Ephemeral != in.Ephemeral {
+		switch other := v.Instances[j]; {
+		case other.Port != in.Port || other.IP != in.IP || other.Cluster != in.Cluster:
+		case other.Ephemeral != in.Ephemeral:
 			return other
+		case j > i: // a batch has more at this address, and a persistent one would follow them
+			if last, found := slices.BinarySearchFunc(v.Instances, &Instance{IP: in.IP, Port: in.Port, Cluster: in.Cluster}, (*Instance).Compare); found {
+				return v.Instances[last]
+			}
 		}
 	}
 	return nil
@@ -186,9 +195,9 @@ func (v *View) BeatTarget(a Addr) *Instance {
 	if v == nil {
 		return nil
 	}
-	for _, in := range AtHost(v.Instances, a.IP, a.Port) {
-		if in.Ephemeral && v.DataModel.SameInstance(in.Addr(), a) {
-			if in.Healthy && in.Client == nil {
+	for _, in := range AtHost(v.All(), a.IP, a.Port) {
+		if in.Ephemeral && !in.Published() && v.DataModel.SameInstance(in.Addr(), a) {
+			if in.Healthy && !in.Late && in.Client == nil {
 				return in
 			}
 			return nil
@@ -216,7 +225,8 @@ func AtHost(all []*Instance, ip string, port int) []*Instance {
 	return all[first:end]
 }
 
-// Compare orders instances as views do: by ip, port and cluster, ephemeral ones first.
+// Compare orders instances as views do: by ip, port and cluster, ephemeral ones first. Among
+// those, the one that was registered by address precedes the publications.
 func (i *Instance) Compare(o *Instance) int {
 	if c := i.CompareHost(o); c != 0 {
 		return c
@@ -225,8 +235,10 @@ func (i *Instance) Compare(o *Instance) int {
 		return c
 	}
 	switch {
+	case i.Published() && o.Published():
+		return cmp.Or(strings.Compare(i.Client.ID, o.Client.ID), cmp.Compare(i.Ordinal, o.Ordinal))
 	case i.Ephemeral == o.Ephemeral:
-		return 0
+		return cmp.Compare(i.Ordinal, o.Ordinal)
 	case i.Ephemeral:
 		return -1
 	default:

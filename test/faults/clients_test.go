@@ -284,6 +284,7 @@ func TestClients(t *testing.T) {
 		{"link rejects one way", 36, func(r *clientRun) { r.cutLink("reject", "accept") }},
 		{"crash loop", 36, (*clientRun).crashLoop},
 		{"frozen", 24, (*clientRun).freeze},
+		{"only node pauses", 12, (*clientRun).pauseOnlyNode},
 	} {
 		t.Run(tt.name, func(t *testing.T) {
 			t.Parallel()
@@ -453,4 +454,25 @@ func (r *clientRun) freeze() {
 	r.a.server.Resume()
 	subscriber.Resume()
 	r.heal(resumed)
+}
+
+// pauseOnlyNode pauses the only node that a provider knows. The SDK then reconnects to it, and closes
+// its old connection before it registers again. The node is unready for another reason meanwhile, and
+// must still resync, or it would never remove that provider.
+func (r *clientRun) pauseOnlyNode() {
+	r.subscribers(r.leader)
+	provider := r.Provider(providerAt(r.a), r.connect(sdk2x, r.a)).Publish(oneInstance)
+
+	r.beginFault()
+	r.cutPort(r.a, raftPort)
+	r.awaitUnready(r.a, "no contact with the raft leader")
+	r.stayReady(time.Now().Add(detectionLimit), r.leader, r.b) // it has come back after the reset
+	r.a.server.Pause()
+	r.stayReady(time.Now().Add(detectionLimit), r.leader, r.b)
+	r.a.server.Resume()
+	r.stayReady(time.Now().Add(detectionLimit), r.leader, r.b)
+	provider.MayLinger(pushtest.AfterReset)
+	provider.Kill()
+	r.stayReady(time.Now().Add(pushtest.AfterReset+2*loadtest.MaxStall), r.leader, r.b)
+	r.heal()
 }

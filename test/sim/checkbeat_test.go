@@ -70,7 +70,17 @@ func (k *checker) checkBeating(s *sighting, c *client, m *beatMemory) {
 	}
 	m.healthy = healthy && state.phase == up
 	m.dropped = dead && in == nil && !s.lossy && (deregistered && !s.faults.separated(state.dereg.node, s.node.name, state.dereg.at) ||
-		s.now.Sub(state.lastSent) >= naming.DefaultDeleteTimeout)
+		s.now.Sub(state.lastSent) >= naming.DefaultDeleteTimeout && !s.missedLastBeat(state))
+}
+
+// missedLastBeat reports whether the last heartbeat went to the other side of a partition, where the
+// timeout therefore ends later.
+func (s *sighting) missedLastBeat(state instanceState) bool {
+	if len(state.beats) == 0 {
+		return false
+	}
+	last := state.beats[len(state.beats)-1]
+	return s.faults.separated(last.node, s.node.name, last.at)
 }
 
 // deregistrationHolds reports whether a deregistration must remove the instance. It need not if an

@@ -15,6 +15,11 @@ const (
 	keptFor       = naming.ConnectionGrace - time.Second    // at least, after a reset or the loss of a node
 	lostNodeLimit = naming.ConnectionGrace + takeoverLimit  // at most, after the loss of a node
 	detachLimit   = naming.ConnectionGrace + 10*time.Second // at most, after a reset: until the next sweep
+
+	// A connection that closes within reconnectWindow of its node's pause keeps its instances for up to
+	// redoLimit, because its client is probably reconnecting.
+	reconnectWindow = 10 * time.Second
+	redoLimit       = 6 * time.Second
 )
 
 // grpcMemory is what a node has listed of a client.
@@ -55,7 +60,7 @@ func (k *checker) checkGRPC(s *sighting, c *grpcClient, m *grpcMemory) {
 		shown[r], newest = append(shown[r], endpointOf(in)), max(newest, generation)
 	}
 	for r := range m.shown {
-		if shown[r] == nil {
+		if shown[r] == nil && !s.faults.leaseRace(r.conn.node.name, s.now) {
 			m.dropped[r] = s.now
 		}
 	}
@@ -138,6 +143,9 @@ func (s *sighting) removalDue(r *request) (due time.Time, why string) {
 
 	if conn.endedAt != never {
 		t, reason := s.faults.due(origin.name, n, conn.endedAt), "its connection was closed"
+		if s.faults.resumedWithin(origin.name, conn.endedAt, reconnectWindow) {
+			t = s.faults.due(origin.name, n, conn.endedAt.Add(redoLimit))
+		}
 		if conn.detached {
 			t, reason = s.faults.due(origin.name, n, conn.endedAt.Add(detachLimit)), "its connection was reset"
 		}
@@ -146,13 +154,13 @@ func (s *sighting) removalDue(r *request) (due time.Time, why string) {
 		}
 	}
 
-	orphanedAt := lostAt
+	orphanedAt := lostAt.Add(takeoverLimit) // until its node's loss is noticed, it counts as connected
 	if conn.detached {
-		orphanedAt = earliest(lostAt, conn.endedAt)
+		orphanedAt = earliest(orphanedAt, s.faults.due(origin.name, n, conn.endedAt))
 	}
 	for _, later := range conn.client.requests[r.generation+1:] {
 		switch {
-		case later.acked == never:
+		case later.acked == never, s.faults.discarded(later.conn.node.name, later.acked):
 		case later.conn == conn:
 			bound(s.faults.due(origin.name, n, later.acked), "it was replaced or withdrawn")
 		case !later.sent.Before(orphanedAt) && slices.ContainsFunc(r.endpoints, later.names):
@@ -175,7 +183,7 @@ func (s *sighting) required(c *grpcClient, newestListed int) *request {
 		if len(r.endpoints) == 0 || s.lapsed(r.conn, successor) {
 			return nil
 		}
-		if r.generation <= newestListed || r.acked != never && !s.now.Before(s.faults.ackDue(r.conn.node.name, s.node.name, r.acked)) {
+		if r.generation <= newestListed || r.acked != never && !s.faults.discarded(r.conn.node.name, r.acked) && !s.now.Before(s.faults.ackDue(r.conn.node.name, s.node.name, r.acked)) {
 			return r
 		}
 		next = r
@@ -186,7 +194,7 @@ func (s *sighting) required(c *grpcClient, newestListed int) *request {
 // tookOver returns when a connection's first publication was acknowledged on the node's side.
 func (s *sighting) tookOver(c *conn) time.Time {
 	for _, r := range c.client.requests {
-		if r.conn == c && r.acked != never && !s.faults.separated(c.node.name, s.node.name, r.acked) {
+		if r.conn == c && r.acked != never && !s.faults.separated(c.node.name, s.node.name, r.acked) && !s.faults.undetected(r.acked) {
 			return r.acked
 		}
 	}
@@ -201,9 +209,9 @@ func (s *sighting) lapsed(c *conn, t time.Time) bool {
 	}
 	end = earliest(end, c.node.exitedAt.Add(keptFor))
 	for _, d := range s.faults {
-		// A node that was paused adopts what the others have decided about its own connections.
+		// A node that was paused or cut off adopts what the others have decided about its own connections.
 		lost := d.separates(c.node.name, s.node.name)
-		if d.kind == paused {
+		if d.kind == paused || d.kind == portCut {
 			lost = d.node == c.node.name
 		}
 		if lost && d.merging(s.now) && d.merging(d.from.Add(keptFor)) {

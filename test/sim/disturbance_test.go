@@ -3,6 +3,8 @@ package sim
 import (
 	"slices"
 	"time"
+
+	"nactor/internal/naming"
 )
 
 // This file records the faults of a run. All exemptions from the checker's rules derive from them.
@@ -76,6 +78,35 @@ func (d disturbance) separates(origin, n string) bool {
 	return d.node != "" && origin != n && (d.node == origin || d.node == n && d.kind != portCut)
 }
 
+// discarded reports whether origin acknowledged something at t that it may never have passed on: its
+// actor port was cut, and it was about to find that out and start over with the others' data.
+func (ds disturbances) discarded(origin string, t time.Time) bool {
+	return slices.ContainsFunc(ds, func(d disturbance) bool { return d.kind == portCut && d.node == origin && d.during(t) })
+}
+
+// resumedWithin reports whether a node's pause ended less than limit before t.
+func (ds disturbances) resumedWithin(node string, t time.Time, limit time.Duration) bool {
+	return slices.ContainsFunc(ds, func(d disturbance) bool {
+		return d.kind == paused && d.node == node && !t.Before(d.to) && t.Sub(d.to) <= limit+visibilityLimit
+	})
+}
+
+// leaseRace reports whether origin returned just as the lease of its publications ran out at t. Some
+// nodes may then have dropped them and others not, from which they come back.
+func (ds disturbances) leaseRace(origin string, t time.Time) bool {
+	return slices.ContainsFunc(ds, func(d disturbance) bool {
+		return d.node == origin && t.Sub(d.from) >= naming.ConnectionGrace && t.Sub(d.from) < lostNodeLimit && t.Sub(earliest(d.to, t)) < relayLimit
+	})
+}
+
+// undetected reports whether a cut was so recent at t that the nodes were neither relaying nor
+// unready yet. Until then it is a partition between its two ends.
+func (ds disturbances) undetected(t time.Time) bool {
+	return slices.ContainsFunc(ds, func(d disturbance) bool {
+		return (d.kind == linkCut || d.kind == portCut) && !t.Before(d.from) && t.Sub(d.from) < relayLimit
+	})
+}
+
 // during reports whether the fault was in effect at t.
 func (d disturbance) during(t time.Time) bool { return !t.Before(d.from) && t.Before(d.to) }
 
@@ -106,7 +137,7 @@ func (ds disturbances) dueAfter(origin, n string, t, since time.Time) time.Time 
 	}
 	for _, d := range ds {
 		switch {
-		case d.kind == lossy, d.separates(origin, n), d.kind == paused && d.node == n:
+		case d.kind == lossy, d.separates(origin, n), d.kind == paused && d.node == n, d.kind == portCut && d.node == origin:
 			delay(d.from, d.to.Add(mergeLimit))
 		case d.kind == portCut && d.node == n:
 			delay(d.from, d.from.Add(unreadyLimit))

@@ -56,7 +56,7 @@ func (n *node) accept(client *grpcClient, number int) *conn {
 		heardAt: time.Now(), probedAt: never, resetAt: never, endedAt: never,
 	}
 	addr := netip.AddrPortFrom(netip.MustParseAddr(client.ip), uint16(40000+number))
-	c.handle = n.clients.Connect(naming.ConnectionInfo{ID: c.id, Addr: addr, Changed: c.push})
+	c.handle = n.clients.Connect(naming.ConnectionInfo{ID: c.id, Addr: addr, Changed: c.push, Idle: c.idle})
 	n.w.model.Lock()
 	defer n.w.model.Unlock()
 	n.conns = append(n.conns, c)
@@ -64,10 +64,17 @@ func (n *node) accept(client *grpcClient, number int) *conn {
 	return c
 }
 
+// idle returns the time since the client last sent anything.
+func (c *conn) idle() time.Duration {
+	c.node.w.model.Lock()
+	defer c.node.w.model.Unlock()
+	return time.Since(c.heardAt)
+}
+
 // execute passes a request to the connection's actor.
 func (c *conn) execute(ctx context.Context, r *request) error {
 	if len(r.endpoints) == 0 {
-		return c.handle.Withdraw(ctx, c.client.key) // the request names r.withdrawn
+		return c.handle.Withdraw(ctx, c.client.key, &naming.Addr{IP: c.client.ip, Port: r.withdrawn.port, Cluster: r.withdrawn.cluster})
 	}
 	return c.handle.Publish(ctx, c.client.key, r.instances())
 }

@@ -3,7 +3,6 @@ package sim
 import (
 	"context"
 	"errors"
-	"maps"
 	"net"
 	"strconv"
 	"sync"
@@ -22,6 +21,7 @@ import (
 	"nactor/actors/replication"
 	"nactor/actors/upgrade"
 	"nactor/cluster"
+	"nactor/cluster/protocol"
 	"nactor/cluster/simnet"
 	"nactor/internal/naming"
 )
@@ -90,15 +90,14 @@ func (w *world) boot(name string) *node {
 	}
 	n.services = actors.NewServices(config)
 	var kinds []*pacluster.Kind
-	inboxes := n.services.Inboxes()
+	var inboxes map[string]func(string, proto.Message)
 	if w.upgrades {
-		kinds = n.upgrade.Kinds()
-		maps.Copy(inboxes, n.upgrade.Inboxes())
+		kinds, inboxes = n.upgrade.Kinds(), n.upgrade.Inboxes()
 	}
 	n.placement = newPlacement(kinds, n.owns, w.discardLogger())
 	n.services.Host.SetSystem(n.placement.System())
 	n.clients = n.newClients()
-	for inbox, receive := range inboxes {
+	for inbox, receive := range n.services.Inboxes(inboxes) {
 		n.host.Open(inbox, receive)
 	}
 	n.host.OnLost(n.connectionLost)
@@ -115,12 +114,15 @@ func (w *world) boot(name string) *node {
 			ID: name, Host: n.host.IP(), HTTPPort: 8848, RemotePort: 9849, RaftPort: 7848, SerfPort: serfPort, Version: n.version,
 		},
 		Logger: w.discardLogger(), Bind: n.host.IP(), Seeds: func() []string { return seeds }, Transport: n.host, Changed: n.membershipChanged,
-		Refused: func(m *cluster.Member) bool { return n.host.Refused(m.ID) },
+		Refused: func(m *cluster.Member) bool { return n.host.Refused(m.ID) }, Relayed: n.services.Mesh.Relayed,
 	})
 	if err != nil {
 		w.t.Fatalf("%s failed to start: %v", name, err)
 	}
 	n.membership.Store(m)
+	if w.stalls {
+		n.w.wg.Go(n.watchRoutes)
+	}
 	if w.upgrades {
 		n.configureUpgrade()
 	}
@@ -140,7 +142,7 @@ func (w *world) boot(name string) *node {
 func (n *node) newClients() *connections.Clients {
 	return connections.New(connections.Config{
 		Self: n.name, System: n.placement.System(), Registry: n.services.Router, Views: n.views, Clock: n.clock,
-		Querier: n.services.Querier, Process: n.services.Table.Process, ProcessAlive: n.services.Table.ProcessAlive, Losses: n.services.Table.Losses,
+		Querier: n.services.Querier, Process: n.services.Table.Process, Version: n.services.NewVersion,
 	})
 }
 
@@ -222,13 +224,13 @@ func (n *node) connectionLost(id string) {
 	if m := n.membership.Load(); m != nil {
 		m.Suspect(id)
 	}
-	n.services.Router.ConnectionLost(id)
+	n.services.ConnectionLost(id)
 }
 
 // membershipChanged applies a new member list.
 func (n *node) membershipChanged(ms *cluster.Members) {
 	ring := ms.Ring()
-	t := partitions.Topology{Owner: ring.Owner}
+	t := partitions.Topology{Owner: ring.Owner, Legacy: ms.Protocol() < protocol.Publications}
 	for _, m := range ms.All() {
 		if m.ID == n.name {
 			t.Process = m.Process

@@ -48,11 +48,40 @@ func (n *node) onStall(d time.Duration) bool {
 	}
 	n.w.trace("%s stalled for %v and rejoins", n.name, d)
 	n.serving.Store(false)
+	n.rejoin()
+	return true
+}
+
+// watchRoutes makes the node unready while it is cut off, as package node does.
+func (n *node) watchRoutes() {
+	t := time.NewTicker(250 * time.Millisecond)
+	defer t.Stop()
+	var cutoff cluster.Cutoff
+	for {
+		select {
+		case <-t.C:
+		case <-n.ctx.Done():
+			return
+		}
+		if n.w.net.Paused(n.name) {
+			continue
+		}
+		reason := cutoff.Update(n.membership.Load(), n.services.Mesh)
+		n.services.SetCutOff(reason != "", len(n.upPeers(func(m *cluster.Member) bool { return m.State == cluster.Ready })) > 0)
+		if reason == "" || !n.serving.CompareAndSwap(true, false) {
+			continue
+		}
+		n.w.trace("%s is unready: %s", n.name, reason)
+		n.resetConnections()
+		n.rejoin()
+	}
+}
+
+func (n *node) rejoin() {
 	n.w.wg.Go(func() {
 		n.announce(cluster.Joining)
 		if n.becomeReady() == nil {
 			n.w.trace("%s is serving again", n.name)
 		}
 	})
-	return true
 }

@@ -31,7 +31,7 @@ func (n *node) initialLayout() naming.Layout {
 func (n *node) configureUpgrade() {
 	n.upgrade.Configure(upgrade.Config{
 		Logger: n.w.log(n.name), Clock: n.clock, Self: n.name, Process: n.membership.Load().Self().Process, Version: n.version,
-		Rules: switchover.DefaultRules(), Store: n.store, Services: n.services.Host, Peers: n, Placement: n.placement,
+		Rules: switchover.DefaultRules(), Store: n.store, Services: n.services.Host, Peers: n.services, Placement: n.placement,
 		Topology: n.upgradeTopology, Blockers: n.upgradeBlockers, FaultPoint: n.onFaultPoint,
 		Announce: func(ready *bool, closed bool) {
 			n.membership.Load().Announce(func(self *cluster.Member) { self.ReadyToUpgrade, self.DoubleWriteClosed = ready, closed })

@@ -37,7 +37,7 @@ const lowFileLimit = 10_000
 
 // runChecks evaluates the collected state of a cluster. One of the members may be a load balancer.
 func runChecks(all []member) (out []Finding) {
-	for _, check := range []func([]member) []Finding{checkMembers, checkViews, checkPorts, checkClocks, checkReleases, checkSettings, checkLimits, checkAuth} {
+	for _, check := range []func([]member) []Finding{checkMembers, checkViews, checkLinks, checkPorts, checkClocks, checkReleases, checkSettings, checkLimits, checkAuth} {
 		out = append(out, check(all)...)
 	}
 	return out
@@ -92,6 +92,17 @@ func checkViews(all []member) (out []Finding) {
 		}
 		if up != "" && down != "" {
 			out = append(out, finding("members", Wrong, fmt.Sprintf("%s sees %s as up, but %s does not", up, subject.address, down), "check the network between the last two; all ports between nodes must be open"))
+		}
+	}
+	return out
+}
+
+// checkLinks reports the ports that one node cannot reach on another. The cluster may well work
+// around them, but then a single further fault is enough for an outage.
+func checkLinks(all []member) (out []Finding) {
+	for _, m := range all {
+		if len(m.brokenLinks) > 0 {
+			out = append(out, finding("links", Wrong, m.address+" cannot reach "+strings.Join(m.brokenLinks, ", "), "open these ports between the nodes, in both directions"))
 		}
 	}
 	return out

@@ -43,6 +43,7 @@ func TestRunChecks(t *testing.T) {
 		{"a partition between two nodes", 3, func(all []member) {
 			all[1].peerStates = map[string]string{"10.0.0.1:8848": "UP", "10.0.0.2:8848": "UP", "10.0.0.3:8848": "DOWN"}
 		}, "wrong members 10.0.0.1:8848 sees 10.0.0.3:8848 as up, but 10.0.0.2:8848 does not"},
+		{"a broken link", 3, func(all []member) { all[1].brokenLinks = []string{"10.0.0.3:9849"} }, "wrong links 10.0.0.2:8848 cannot reach 10.0.0.3:9849"},
 		{"gRPC is closed", 3, func(all []member) { all[0].grpcErr = refused }, "wrong ports 2.x clients cannot reach 10.0.0.1:9848: connection refused"},
 		{"a 1.x node has no gRPC", 1, func(all []member) { all[0].grpcErr, all[0].version = refused, "1.4.2" }, ""},
 		{"a clock that is behind", 3, func(all []member) { all[1].clockOffset = -5 * time.Second }, "note clocks the clock of 10.0.0.1:8848 is 5s ahead of 10.0.0.2:8848"},

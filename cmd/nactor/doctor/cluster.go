@@ -38,6 +38,7 @@ type member struct {
 	notReady    string
 	grpcErr     error         // why its gRPC port is unreachable
 	clockOffset time.Duration // how far its clock is ahead of the local one
+	brokenLinks []string      // ports of other nodes that it cannot reach directly
 	peerStates  map[string]string
 	release     string // the Nactor version; empty if not reported
 	metrics     map[string]float64
@@ -92,15 +93,16 @@ type nodeResponse struct {
 	Address, State string
 	ExtendInfo     struct {
 		Version, Problem string
+		BrokenLinks      []string
 		LastRefreshTime  int64
 	}
 }
 
-func listNodes(ctx context.Context, server string, o nacosclient.Options) ([]nodeResponse, error) {
+func listNodes(ctx context.Context, server string, o nacosclient.Options, params url.Values) ([]nodeResponse, error) {
 	c := nacosclient.New(server, o)
 	defer c.Close()
 	var resp struct{ Data []nodeResponse }
-	body, err := c.Get(ctx, "/v1/core/cluster/nodes", nil)
+	body, err := c.Get(ctx, "/v1/core/cluster/nodes", params)
 	if err == nil {
 		err = json.Unmarshal(body, &resp)
 	}
@@ -133,7 +135,7 @@ func probe(ctx context.Context, server string, o nacosclient.Options) member {
 		return m
 	}
 	sent := time.Now()
-	list, err := listNodes(ctx, server, o)
+	list, err := listNodes(ctx, server, o, nil)
 	midpoint := sent.Add(time.Since(sent) / 2)
 	statusErr, ok := errors.AsType[*nacosclient.StatusError](err)
 	m.denied = ok && statusErr.Status == http.StatusForbidden
@@ -142,6 +144,14 @@ func probe(ctx context.Context, server string, o nacosclient.Options) member {
 		m.peerStates[n.Address] = n.State
 		if n.Address == m.address || len(list) == 1 { // a node reports its current time for itself
 			m.clockOffset = time.UnixMilli(n.ExtendInfo.LastRefreshTime).Sub(midpoint)
+		}
+	}
+	if len(list) > 1 { // a request of its own, because the probes would distort the clock offset
+		checked, _ := listNodes(ctx, server, o, url.Values{"checks": {"true"}})
+		for _, n := range checked {
+			if n.Address == m.address {
+				m.brokenLinks = n.ExtendInfo.BrokenLinks
+			}
 		}
 	}
 	return m

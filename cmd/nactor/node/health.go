@@ -1,6 +1,7 @@
 package node
 
 import (
+	"context"
 	"time"
 
 	"nactor/cluster"
@@ -120,27 +121,65 @@ func (rd *readiness) logContact(leaderless bool) {
 	}
 }
 
-// unreadyReason returns this node's problem if a healthier node is available, and "" otherwise.
-func (rd *readiness) unreadyReason(self *cluster.Member) string {
+// watchRoutes makes the node unready while it is cut off from the actors of the nodes that serve.
+func (rd *readiness) watchRoutes() {
+	var cutoff cluster.Cutoff
+	services := rd.registry.services
+	rd.every(healthInterval, func() {
+		reason := cutoff.Update(rd.membership.gossip(), services.Mesh)
+		services.SetCutOff(reason != "", len(rd.membership.owners()) > 0)
+		if reason == "" {
+			rd.cutOff.Store(nil)
+			rd.resumeIfSynced()
+			return
+		}
+		rd.cutOff.Store(&reason)
+		rd.becomeUnready(func(*cluster.Member) {})
+	})
+}
+
+// resumeIfSynced ends the staleness of the replica on a node that is not on its way to becoming
+// ready, which would end it too: the node is ready already, or stays unready for another reason.
+func (rd *readiness) resumeIfSynced() {
+	if rd.registry.views.Stale() && rd.Status().State != "STARTING" {
+		ctx, cancel := context.WithTimeout(rd.tasks.ctx, readyPollInterval)
+		defer cancel()
+		_ = rd.registry.services.AwaitSync(ctx, func() ([]string, bool) { return rd.membership.owners(), true }) // the next tick tries again
+	}
+}
+
+func (rd *readiness) cutOffReason() string {
+	if reason := rd.cutOff.Load(); reason != nil {
+		return *reason
+	}
+	return ""
+}
+
+// unreadyReason returns this node's problem if a healthier node is available, and "" otherwise. The
+// state says what it still accepts.
+func (rd *readiness) unreadyReason(self *cluster.Member) (state, reason string) {
+	if reason := rd.cutOffReason(); reason != "" {
+		return "STARTING", reason // it cannot forward anything, so all clients must go elsewhere
+	}
 	ms := rd.membership.gossip().Members()
 	if rd.migration.java.Lead() || !rd.isolated.Load() && ms.Incompatibility(self.ID) == "" && ms.Healthier(self) == nil { // while Java nodes lead, they handle all writes
-		return ""
+		return "", ""
 	}
-	return rd.membership.problem(ms, self)
+	return "WRITE_ONLY", rd.membership.problem(ms, self)
 }
 
 // becomeUnready hands this node's services and all queries to other nodes for as long as a
-// healthier one is available. It keeps accepting heartbeats and registrations: they are forwarded
-// to the owners, and some clients know only this node.
+// healthier one is available. It keeps accepting heartbeats and registrations if it can forward
+// them to the owners, because some clients know only this node.
 func (rd *readiness) becomeUnready(setHealth func(*cluster.Member)) {
 	m := rd.membership.gossip()
 	self := m.Self()
 	setHealth(self)
-	reason := rd.unreadyReason(self)
+	state, reason := rd.unreadyReason(self)
 	if reason == "" || rd.Status().State != "UP" || !rd.degraded.CompareAndSwap(false, true) {
 		return
 	}
-	rd.setStatus("WRITE_ONLY", reason)
+	rd.setStatus(state, reason)
 	rd.logs.Main.Warn("this node is not ready: a healthier node is available", "reason", reason)
 	rd.tasks.Go(func() {
 		defer rd.degraded.Store(false)
@@ -162,8 +201,8 @@ func (rd *readiness) becomeUnready(setHealth func(*cluster.Member)) {
 			case <-rd.stopping.Done():
 				return
 			}
-			if reason = rd.unreadyReason(m.Self()); reason != "" {
-				rd.setStatus("WRITE_ONLY", reason)
+			if state, reason = rd.unreadyReason(m.Self()); reason != "" {
+				rd.setStatus(state, reason)
 			}
 		}
 		err := rd.registry.services.AwaitSync(rd.tasks.ctx, func() ([]string, bool) { return rd.membership.owners(), true }) // resync, in case it stalled meanwhile

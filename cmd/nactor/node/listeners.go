@@ -109,7 +109,7 @@ func (l *listeners) httpConfig() http.Config {
 		Settings: p.data.Settings(mg.upgradeSettings()),
 		Database: l.storage.store.Writable, SyncStore: l.storage.syncStore, Age: l.readiness.age,
 
-		Members: members{l.membership, l.readiness, l.peers}, Owner: l.membership.owner,
+		Members: members{l.membership, l.readiness, l.peers}, Owner: l.membership.owner, BrokenLinks: l.membership.brokenLinks,
 		Upgrade: mg, Bridge: mg, In1XMode: mg.in1XMode,
 		Inspector: &inspector{l.env, l.membership, r, mg.upgrade}, Loader: loader{l},
 		FailedChecks: r.services.Querier.Checks, Changes: l.changes, Home: l.cfg.Home,
@@ -172,7 +172,7 @@ func (l *listeners) serveGRPC() {
 	server := grpc.New(grpc.Config{
 		OnRequest: func(kind string, took time.Duration) { l.grpcRequests.WithLabelValues(kind).Observe(took.Seconds()) },
 		Logger:    l.logs.Main, Registry: l.migration.bridge.Registry(), Reader: l.registry.views, Connections: l.registry.clients, Configs: l.platform.configs, Functions: l.cfg.Functions, Switches: l.storage.settings.Switches, Access: l.platform.access,
-		Starting: func() bool { return l.readiness.Status().State != "UP" }, In1XMode: l.migration.in1XMode, MaxMessage: l.cfg.GRPCMaxMessage,
+		Readiness: l.grpcReadiness, Stale: l.registry.views.Stale, In1XMode: l.migration.in1XMode, MaxMessage: l.cfg.GRPCMaxMessage,
 		PushWindow: l.cfg.PushDelay, Limits: l.limitRule.limits, Memory: l.memory,
 		ConfigWatches:  grpc.WatchLimits{Patterns: l.cfg.ConfigWatchPatterns, Matches: l.cfg.ConfigWatchMatches},
 		ServiceWatches: grpc.WatchLimits{Patterns: l.cfg.ServiceWatchPatterns, Matches: l.cfg.ServiceWatchMatches},
@@ -186,6 +186,18 @@ func (l *listeners) serveGRPC() {
 			l.fail(err)
 		}
 	})
+}
+
+func (l *listeners) grpcReadiness() grpc.Readiness {
+	switch s := l.readiness.Status(); {
+	case s.State == "UP":
+		return grpc.Ready
+	case s.State != "WRITE_ONLY":
+		return grpc.Starting
+	case s.Isolated:
+		return grpc.Isolated
+	}
+	return grpc.Forwarding
 }
 
 // drainGRPC sends 2.x clients to other nodes and stops accepting new ones.

@@ -3,7 +3,6 @@ package node
 import (
 	"context"
 	"fmt"
-	"maps"
 	"net"
 	"net/netip"
 	"path/filepath"
@@ -17,6 +16,7 @@ import (
 	"nactor/actors/replication"
 	"nactor/cluster"
 	"nactor/cluster/guard"
+	"nactor/cluster/protocol"
 	"nactor/internal/settings"
 )
 
@@ -115,8 +115,7 @@ func (mb *membership) join() error {
 	if gossipKey == nil && !mb.key.IsZero() {
 		gossipKey = mb.key.GossipKey()
 	}
-	inboxes := mb.registry.services.Inboxes()
-	maps.Copy(inboxes, mb.migration.upgrade.Inboxes())
+	inboxes := mb.migration.upgrade.Inboxes()
 	inboxes[databaseInbox] = mb.platform.databaseChanged
 	bind := ""
 	if a := mb.bindAddr(); a.IsValid() {
@@ -124,10 +123,11 @@ func (mb *membership) join() error {
 	}
 	err = mb.cluster.Start(cluster.Config{
 		Logger: mb.logs.Main, Kinds: mb.migration.upgrade.Kinds(), Hosts: []cluster.Host{mb.registry.services.Host},
-		Remote: mb.remote.Options(), Inboxes: inboxes,
+		Remote: mb.remote.Options(), Inboxes: mb.registry.services.Inboxes(inboxes),
 		Gossip: cluster.Gossip{
 			Self: self, Logger: mb.logs.Main, Bind: bind, Advertise: mb.ip.String(), Seeds: mb.seeds, Key: gossipKey,
 			Snapshot: filepath.Join(mb.cfg.DataDir(), "members.snapshot"), Changed: mb.membersChanged, Removed: mb.storage.isRemoved,
+			Relayed: mb.registry.services.Mesh.Relayed,
 		},
 	})
 	if err != nil {
@@ -137,7 +137,7 @@ func (mb *membership) join() error {
 		return err
 	}
 	mb.registry.services.Host.SetSystem(mb.cluster.System())
-	mb.cluster.OnLost(mb.registry.services.Router.ConnectionLost)
+	mb.cluster.OnLost(mb.registry.services.ConnectionLost)
 	if mb.cfg.AddressServer != "" {
 		mb.tasks.Go(mb.pollAddressServer)
 	}
@@ -174,7 +174,7 @@ func (mb *membership) membersChanged(ms *cluster.Members) {
 	}
 	id := mb.storage.id()
 	ring := ms.Ring()
-	t := partitions.Topology{Owner: ring.Owner}
+	t := partitions.Topology{Owner: ring.Owner, Legacy: ms.Protocol() < protocol.Publications}
 	for _, m := range ms.All() {
 		if m.ID == id {
 			t.Process = m.Process

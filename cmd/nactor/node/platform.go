@@ -268,7 +268,7 @@ func (p *platform) broadcast(message proto.Message) {
 	}
 	for _, m := range ms.Members().All() {
 		if m.ID != p.storage.id() && m.Up() {
-			p.membership.cluster.Send(m.ID, databaseInbox, message)
+			p.registry.services.Send(m.ID, databaseInbox, message)
 		}
 	}
 }

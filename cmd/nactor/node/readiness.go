@@ -26,8 +26,9 @@ type readiness struct {
 	tasks      *tasks
 
 	status   atomic.Pointer[http.Status]
-	degraded atomic.Bool // unready because a healthier node is available
-	isolated atomic.Bool // cut off from the raft leader while other nodes are not
+	degraded atomic.Bool            // unready because a healthier node is available
+	isolated atomic.Bool            // cut off from the raft leader while other nodes are not
+	cutOff   atomic.Pointer[string] // why it cannot reach the actors of the nodes that serve; nil if it can
 }
 
 // start makes a standalone node ready immediately. In a cluster, becomeReady does that later.
@@ -38,6 +39,9 @@ func (rd *readiness) start(ctx context.Context) error {
 	}
 	rd.tasks.Go(rd.platform.awaitAdmin)
 	rd.tasks.Go(rd.watchStore)
+	if clustered(rd.cfg) {
+		rd.tasks.Go(rd.watchRoutes)
+	}
 	return nil
 }
 
@@ -156,6 +160,8 @@ func (rd *readiness) awaitSync(ctx context.Context) error {
 		return errors.New(reason)
 	case err == nil:
 		return nil
+	case rd.cutOff.Load() != nil:
+		return errors.New(rd.cutOffReason())
 	case rd.membership.noLivePeers():
 		return fmt.Errorf("waiting for other nodes: none of %s responds", strings.Join(rd.membership.missing(), ", "))
 	}

@@ -99,7 +99,7 @@ func (r *registry) startClients(context.Context) (err error) {
 	}
 	r.clients = connections.New(connections.Config{
 		Self: r.storage.id(), System: system, Registry: r.services.Router, Views: r.views, Clock: r.clock,
-		Querier: r.services.Querier, Process: r.services.Table.Process, ProcessAlive: r.services.Table.ProcessAlive, Losses: r.services.Table.Losses,
+		Querier: r.services.Querier, Process: r.services.Table.Process, Version: r.services.NewVersion,
 	})
 	r.tasks.run(r.clients.Run)
 	r.tasks.Go(func() {

@@ -36,7 +36,7 @@ func (mg *migration) configureUpgrade() {
 	rules.Check = mg.cfg.UpgradeCheckInterval
 	mg.upgrade.Configure(upgrade.Config{
 		Logger: mg.logs.Naming, Clock: mg.registry.clock, Self: mg.storage.id(), Process: mg.membership.gossip().Self().Process, Version: mg.cfg.AsVersion,
-		Rules: rules, Without1X: !mg.cfg.UpgradeFrom1X, Store: mg.storage.raft, Services: mg.registry.services.Host, Peers: mg.membership.cluster, Placement: mg.membership.cluster,
+		Rules: rules, Without1X: !mg.cfg.UpgradeFrom1X, Store: mg.storage.raft, Services: mg.registry.services.Host, Peers: mg.registry.services, Placement: mg.membership.cluster,
 		Topology: mg.upgradeTopology, Blockers: mg.upgradeBlockers, FaultPoint: faultPoint,
 		Announce: func(ready *bool, closed bool) {
 			mg.membership.gossip().Announce(func(self *cluster.Member) { self.ReadyToUpgrade, self.DoubleWriteClosed = ready, closed })

@@ -83,6 +83,9 @@ func (t *step) removeService() {
 	case len(t.instances) > 0 && !v1:
 		t.Err = naming.Rejected("Service %s is not empty, can't be delete. Please unregister instance first", t.key.Grouped())
 	case t.exists:
+		for len(t.publications) > 0 {
+			t.replacePublication(t.publications[0], t.publications[0].Withdrawal())
+		}
 		for len(t.instances) > 0 {
 			last := len(t.instances) - 1
 			in := t.instances[last]

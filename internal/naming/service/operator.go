@@ -10,7 +10,8 @@ import (
 // In 2.0 an operator's change to an instance is an override, which survives re-registration. In 1.x
 // it edits the registration itself, and the next registration discards it. A 1.x service can still
 // have overrides left from when 2.0 was serving. They are kept until the instance is written to, so
-// that switching to 2.0 again loses nothing.
+// that switching to 2.0 again loses nothing. Only its connection changes a publication, so its
+// instances get overrides in both data models.
 
 // update replaces weight, enabled and metadata. In 2.0 the instance need not exist.
 func (t *step) update(c naming.Update) {
@@ -95,7 +96,7 @@ func (t *step) editMetadata(c naming.EditMetadata) {
 
 // editBase returns the values that an operator's partial change starts from.
 func (t *step) editBase(in *naming.Instance) naming.Override {
-	if t.model == naming.V1 {
+	if t.model == naming.V1 && !in.Published() {
 		return naming.Override{Weight: in.Weight, Enabled: in.Enabled, Metadata: in.Metadata}
 	}
 	if o, ok := t.overrides[in.Addr()]; ok {
@@ -107,7 +108,7 @@ func (t *step) editBase(in *naming.Instance) naming.Override {
 // edit applies an operator's change to instance i. healthy is used only in 1.x.
 func (t *step) edit(i int, o naming.Override, healthy bool) {
 	old := t.instances[i]
-	if t.model != naming.V1 {
+	if t.model != naming.V1 || old.Published() {
 		t.setOverride(old.Addr(), o)
 		return
 	}
@@ -143,7 +144,9 @@ func (t *step) flattenOverride(addr naming.Addr) {
 	}
 	t.deleteOverride(addr)
 	for i, in := range t.at(addr) {
-		if in.Registered != nil {
+		if in.Published() {
+			t.instances[t.search(addr)+i] = in.Base()
+		} else if in.Registered != nil {
 			flat := *in
 			flat.Registered = nil
 			t.replace(t.search(addr)+i, &flat)
@@ -170,9 +173,9 @@ func (t *step) setOverride(addr naming.Addr, o naming.Override) {
 	}
 	for i, in := range at {
 		visible := o.Apply(in.Base())
-		visible.Healthy, visible.HealthTime, visible.Clock = in.Healthy, in.HealthTime, in.Clock
+		visible.Healthy, visible.Late, visible.HealthTime, visible.Clock = in.Healthy, in.Late, in.HealthTime, in.Clock
 		at[i] = visible
-		if in.Ephemeral {
+		if in.Ephemeral && !in.Published() {
 			t.scheduleCheck(visible, in.Clock.TimeoutStart())
 		}
 		t.emit(naming.InstanceMetadataChanged, visible)

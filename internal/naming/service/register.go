@@ -1,11 +1,19 @@
 package service
 
-import "nactor/internal/naming"
+import (
+	"slices"
+
+	"nactor/internal/naming"
+)
 
 // register adds an instance or replaces its earlier registration, and restarts its timeout.
 func (t *step) register(in *naming.Instance) {
 	if t.Err = t.checkNames(in.Cluster); t.Err != nil {
 		return
+	}
+	hidden := in.Ephemeral && slices.ContainsFunc(naming.AtHost(t.instances, in.IP, in.Port), (*naming.Instance).Published)
+	if hidden && in.Client == nil {
+		t.endOrphans(in.Addr(), t.env.StepVersion())
 	}
 	var old *naming.Instance
 	i := t.find(in.Addr(), in.Ephemeral)
@@ -16,8 +24,10 @@ func (t *step) register(in *naming.Instance) {
 			}
 			t.env.Version = naming.Version{} // order does not matter between a client and a bridge
 		}
-	} else if t.Err = t.env.Rules.Admit(t.key, len(t.instances)); t.Err != nil {
-		return
+	} else if !hidden {
+		if t.Err = t.env.Rules.Admit(t.key, len(t.instances)); t.Err != nil {
+			return
+		}
 	}
 	if t.model == naming.V1 {
 		in.Weight = weight1X(in.Weight)
@@ -65,7 +75,8 @@ func (t *step) register(in *naming.Instance) {
 // libraries and both processes briefly run, or it migrates from another registry that is bridged to
 // this one. Only one registration is listed and replicated: a connection's wins over a heartbeat
 // client's, which wins over a mirrored one. The owner keeps one registration of each other rank as
-// a standby.
+// a standby. Connections register by address only while the cluster has nodes of 0.2.0. Otherwise
+// they publish (publish.go), and their instances hide whatever is registered here.
 
 // Client ranks. The highest-ranking registration of an address is listed.
 const (
@@ -175,7 +186,7 @@ func (t *step) promote(i int, addr naming.Addr, next *naming.Instance) bool {
 		in.Clock.RecordBeat(t.env.Now)
 	}
 	t.setVersion(&in)
-	visible.Version, visible.HealthTime = in.Version, in.HealthTime
+	visible.Version, visible.HealthTime, visible.Late = in.Version, in.HealthTime, false
 	t.instances[i] = visible
 	t.scheduleCheck(visible, in.Clock.TimeoutStart())
 	t.emit(naming.InstanceRegistered, visible)
@@ -184,6 +195,9 @@ func (t *step) promote(i int, addr naming.Addr, next *naming.Instance) bool {
 
 // deregister removes a client's registration. It is idempotent.
 func (t *step) deregister(c naming.Deregister) {
+	if c.Ephemeral && c.Client == "" && len(t.publications) > 0 {
+		t.endOrphans(c.Addr, t.env.StepVersion())
+	}
 	i := t.find(c.Addr, c.Ephemeral)
 	if i < 0 {
 		return
@@ -204,8 +218,14 @@ func (t *step) deregister(c naming.Deregister) {
 	if t.stale(in) || c.Client == "" && t.connected(in) {
 		return
 	}
-	switch {
-	case !in.Client.Matches(c.Client):
+	if in.Client.Matches(c.Client) {
+		t.deregisterListed(i)
+	}
+}
+
+// deregisterListed removes ephemeral instance i, or replaces it with a standby.
+func (t *step) deregisterListed(i int) {
+	switch in := t.instances[i]; {
 	case !t.promoteStandby(i):
 		t.remove(i)
 		t.emit(naming.InstanceDeregistered, in)
@@ -270,6 +290,8 @@ func (t *step) beat(c naming.Beat) {
 	if !in.Healthy && c.Ago < naming.BeatTimeout(in.Metadata) {
 		t.toggleHealth(i)
 		t.scheduleCheck(t.instances[i], in.Clock.TimeoutStart())
+	} else if in.Late && in.Clock.LastBeat() == in.Clock.TimeoutStart() && c.Ago < lateAfter(in) {
+		t.setLate(i, false)
 	}
 }
 

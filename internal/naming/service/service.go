@@ -134,11 +134,13 @@ func withoutClocks(v *naming.View) *naming.View {
 	if v == nil {
 		return nil
 	}
-	out := &naming.View{Key: v.Key, DataModel: v.DataModel, Meta: v.Meta, Overrides: v.Overrides}
-	for _, in := range v.Instances {
+	out := &naming.View{Key: v.Key, DataModel: v.DataModel, Meta: v.Meta, Overrides: v.Overrides, Publications: v.Publications}
+	var all []*naming.Instance
+	for _, in := range v.All() {
 		copied := *in
 		copied.Clock = nil
-		out.Instances = append(out.Instances, &copied)
+		all = append(all, &copied)
 	}
+	out.SetInstances(all)
 	return out
 }

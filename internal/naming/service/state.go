@@ -16,7 +16,8 @@ type State struct {
 	exists        bool                // the service is visible to readers
 	hasDeadline   bool                // deadline is set
 	meta          *naming.ServiceMeta // nil unless set by an operator
-	instances     []*naming.Instance  // as readers see them, sorted by address
+	instances     []*naming.Instance  // with overrides applied, sorted; includes hidden ones
+	publications  naming.Publications
 	overrides     map[naming.Addr]override
 	viewOverrides map[naming.Addr]*naming.Override // cache for View; nil if stale
 
@@ -71,12 +72,15 @@ func (s *State) View() *naming.View {
 			s.viewOverrides[addr] = o.Override
 		}
 	}
-	return &naming.View{Key: s.key, DataModel: s.model, Meta: s.meta, Instances: slices.Clone(s.instances), Overrides: s.viewOverrides}
+	v := &naming.View{Key: s.key, DataModel: s.model, Meta: s.meta, Overrides: s.viewOverrides, Publications: slices.Clone(s.publications)}
+	v.SetInstances(slices.Clone(s.instances))
+	return v
 }
 
 // Sync replaces the state, including its data model, with that of view. A nil view removes the
-// service. An instance whose registration is unchanged keeps its clock; any other gets a full
-// timeout from now, or half of one if it is unhealthy. Nothing needs to be persisted.
+// service. An instance whose registration is unchanged keeps its clock, and so does one that is
+// known to be missing heartbeats; any other gets a full timeout from now. Nothing needs to be
+// persisted.
 func (s *State) Sync(now naming.Instant, view *naming.View) {
 	old := *s
 	*s = State{key: s.key, model: s.model, standbys: s.standbys, deregistered: s.deregistered}
@@ -85,16 +89,16 @@ func (s *State) Sync(now naming.Instant, view *naming.View) {
 		return
 	}
 	s.model, s.exists, s.meta, s.lastChange = view.DataModel, true, view.Meta, now
-	if old.exists && len(old.instances)+len(view.Instances) == 0 {
+	if old.exists && len(old.instances)+len(view.All()) == 0 {
 		s.lastChange = old.lastChange // an empty service keeps its age
 	}
-	s.instances = append(old.instances[:0:0], view.Instances...)
+	s.instances, s.publications = slices.Clone(view.All()), slices.Clone(view.Publications)
 	previous := old.instances
 	for i, in := range s.instances {
 		for len(previous) > 0 && previous[0].Compare(in) < 0 {
 			previous = previous[1:]
 		}
-		if in.Ephemeral {
+		if in.Ephemeral && !in.Published() {
 			var before *naming.Instance
 			if len(previous) > 0 && previous[0].Compare(in) == 0 {
 				before = previous[0]
@@ -127,10 +131,12 @@ func withClock(in, before *naming.Instance, now naming.Instant) *naming.Instance
 	// Reset the timeout if the registration or its health is new. The old copy can have the later
 	// version, because a standalone node does not publish renewals.
 	if before == nil || before.Version.Compare(in.Version) < 0 || before.Version == in.Version && before.HealthTime != in.HealthTime {
-		if !in.Healthy && in.Client == nil { // unhealthy: half the timeout is enough for a live one to beat several times
-			now = now.Add(-naming.DeleteTimeout(in.Metadata) / 2)
+		switch {
+		case in.Client != nil || in.Healthy && !in.Late:
+			in.Clock.ResetTimeout(now)
+		case in.Clock.TimeoutStart() == 0: // unknown: half the timeout is enough for a live one to beat several times
+			in.Clock.ResetTimeout(now.Add(-naming.DeleteTimeout(in.Metadata) / 2))
 		}
-		in.Clock.ResetTimeout(now)
 	} else if before.Clock != in.Clock {
 		in.Clock.Merge(before.Clock)
 	}
@@ -143,7 +149,7 @@ func (s *State) MergeClocks(view *naming.View) {
 	if view == nil {
 		return
 	}
-	listed := view.Instances
+	listed := view.All()
 	for _, in := range s.instances {
 		for len(listed) > 0 && listed[0].Compare(in) < 0 {
 			listed = listed[1:]
@@ -174,7 +180,7 @@ func (s *State) search(a naming.Addr) int {
 }
 
 // find returns the index of the instance that a client's address refers to, or -1. In 2.0 the
-// cluster is ignored.
+// cluster is ignored. Only [naming.Publish] refers to the instances of a publication.
 func (s *State) find(a naming.Addr, ephemeral bool) int {
 	if s.model != naming.V1 {
 		a.Cluster = ""
@@ -184,15 +190,14 @@ func (s *State) find(a naming.Addr, ephemeral bool) int {
 		if in.IP != a.IP || in.Port != a.Port || s.model == naming.V1 && in.Cluster != a.Cluster {
 			break
 		}
-		if in.Ephemeral == ephemeral {
+		if in.Ephemeral == ephemeral && !in.Published() {
 			return i
 		}
 	}
 	return -1
 }
 
-// at returns the instances at exactly this address: at most one ephemeral and one persistent. The
-// caller may replace elements of the result.
+// at returns the instances at exactly this address. The caller may replace elements of the result.
 func (s *State) at(a naming.Addr) []*naming.Instance {
 	first := s.search(a)
 	end := first

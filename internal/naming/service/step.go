@@ -11,7 +11,8 @@ type step struct {
 	naming.Effects
 	*State
 	env         naming.Env
-	metaChanged bool // service metadata can turn heartbeat checks on or off
+	reemitted   map[*naming.Publication]bool // see [step.emitRemaining]
+	metaChanged bool                         // service metadata can turn heartbeat checks on or off
 }
 
 // Step executes one command and returns its effects. A step that sets Effects.Err has changed
@@ -26,6 +27,8 @@ func (s *State) Step(env naming.Env, cmd naming.Command) naming.Effects {
 		t.register(c.Instance)
 	case naming.Deregister:
 		t.deregister(c)
+	case naming.Publish:
+		t.publish(c.Publication, c.Named)
 	case naming.Tick:
 		t.tick()
 	case naming.SetHealth:
@@ -84,7 +87,7 @@ func (t *step) emitRenewed(in *naming.Instance) {
 func (t *step) setVersion(in *naming.Instance) {
 	if in.Ephemeral {
 		in.Version = t.env.StepVersion()
-		in.HealthTime = in.Version.Time
+		in.HealthTime, in.Late = in.Version.Time, false
 	}
 }
 
@@ -117,7 +120,15 @@ func (t *step) persistInstance(in *naming.Instance) {
 // toggleHealth inverts the health of instance i.
 func (t *step) toggleHealth(i int) {
 	in := *t.instances[i]
-	in.Healthy, in.HealthTime = !in.Healthy, t.env.NewHealthTime()
+	in.Healthy, in.Late, in.HealthTime = !in.Healthy, false, t.env.NewHealthTime()
 	t.instances[i] = &in
 	t.emit(naming.HealthChanged, &in)
+}
+
+// setLate changes whether instance i is [naming.Late], which readers do not see.
+func (t *step) setLate(i int, late bool) {
+	in := *t.instances[i]
+	in.Late, in.HealthTime = late, t.env.NewHealthTime()
+	t.instances[i] = &in
+	t.emitRenewed(&in)
 }

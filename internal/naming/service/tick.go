@@ -15,6 +15,7 @@ type healthAction uint8
 
 const (
 	noChange      healthAction = iota
+	markLate                   // see [naming.Late]
 	markUnhealthy              // the heartbeat timeout has passed
 	evict                      // the delete timeout has passed
 )
@@ -24,6 +25,9 @@ const (
 func (t *step) tick() {
 	t.hasDeadline = false
 	t.expire()
+	for _, in := range t.supersededOrphans() {
+		t.endOrphans(in.Addr(), t.latestAt(in))
+	}
 	for addr, o := range t.overrides {
 		if t.overrideExpired(o) {
 			t.deleteOverride(addr)
@@ -47,7 +51,7 @@ func (t *step) tickWouldChange() bool {
 			return true
 		}
 	}
-	return t.serviceExpired()
+	return t.serviceExpired() || len(t.supersededOrphans()) > 0
 }
 
 // overrideExpired reports whether an orphaned override has reached its TTL.
@@ -79,6 +83,8 @@ func (t *step) expire() {
 					expired = append(expired, in)
 					continue
 				}
+			case markLate:
+				t.setLate(i, true)
 			case markUnhealthy:
 				t.toggleHealth(i)
 			}
@@ -97,8 +103,11 @@ func (t *step) expire() {
 // tick for the next timeout.
 func (t *step) checkHealth(in *naming.Instance) healthAction {
 	now, rules := t.env.Now, t.env.Rules
+	if in.Published() {
+		return noChange // it lasts as long as its connection, or the lease of that node
+	}
 	if in.Client != nil {
-		if deadline, lost := in.Client.Deadline(in.Clock.TimeoutStart(), t.env); lost && t.reached(deadline) {
+		if deadline, lost := in.Client.Deadline(in.Clock, t.env); lost && t.reached(deadline) {
 			if rules.Expire {
 				return evict
 			}
@@ -118,10 +127,19 @@ func (t *step) checkHealth(in *naming.Instance) healthAction {
 	action := noChange
 	if in.Healthy && elapsed >= naming.BeatTimeout(in.Metadata) {
 		action = markUnhealthy
+	} else if t.mayTurnLate(in) && t.reached(last.Add(lateAfter(in))) {
+		action = markLate
 	}
-	t.scheduleTimeouts(in, last, in.Healthy && action == noChange)
+	t.scheduleTimeouts(in, last, in.Healthy && action != markUnhealthy)
 	return action
 }
+
+// mayTurnLate reports whether a healthy instance has sent no heartbeat since this owner took over.
+func (t *step) mayTurnLate(in *naming.Instance) bool {
+	return t.env.MarkLate && in.Healthy && !in.Late && in.Clock.LastBeat() < in.Clock.TimeoutStart()
+}
+
+func lateAfter(in *naming.Instance) time.Duration { return naming.BeatTimeout(in.Metadata) / 2 }
 
 // skipsBeatCheck reports whether the instance is exempt from heartbeat checks. In Nacos 2.0.3 the
 // metadata enableClientBeat=true on the instance or service skips the check, despite its name.
@@ -144,7 +162,7 @@ func (t *step) scheduleTimeouts(in *naming.Instance, from naming.Instant, health
 		return
 	}
 	if in.Client != nil {
-		if deadline, lost := in.Client.Deadline(from, t.env); lost {
+		if deadline, lost := in.Client.Deadline(in.Clock, t.env); lost {
 			t.scheduleTick(deadline)
 		}
 		return

@@ -1,0 +1,202 @@
+// Package mesh routes messages around a broken link between two nodes, through a third.
+//
+// Without it each of the two would take the other's services over, while the rest of the cluster,
+// which reaches both, would not. With it all nodes that are connected by at most one hop agree on
+// the owners, and the layers above need not know.
+package mesh
+
+import (
+	"context"
+	"maps"
+	"slices"
+	"sync"
+	"sync/atomic"
+	"time"
+
+	"google.golang.org/protobuf/proto"
+
+	"nactor/actors/actorpb"
+	"nactor/actors/clock"
+	"nactor/internal/naming"
+)
+
+// Inbox receives probes, and the messages that this node is asked to relay.
+const Inbox = "mesh"
+
+// probeInterval is how often each link is probed.
+const probeInterval = clock.LinkTimeout / 4
+
+// Mesh is this node's view of the links between the nodes.
+type Mesh struct {
+	send   func(to, inbox string, message proto.Message)
+	now    func() naming.Instant
+	routes atomic.Pointer[map[string]string] // for each peer without a working link: the relay, or ""
+
+	mu        sync.Mutex
+	peers     []string // sorted
+	links     map[string]*link
+	resumedAt naming.Instant // see [Mesh.AnnounceResumed]
+}
+
+// link is what this node has heard from another.
+type link struct {
+	probe     *actorpb.Probe // the latest, or nil
+	probedAt  naming.Instant
+	relayedAt naming.Instant // when a message last came through a relay
+}
+
+// New returns a mesh without peers. send sends a message over the direct link.
+func New(send func(to, inbox string, message proto.Message), now func() naming.Instant) *Mesh {
+	m := &Mesh{send: send, now: now, links: map[string]*link{}}
+	m.routes.Store(new(map[string]string))
+	return m
+}
+
+// SetPeers sets the nodes to probe. Messages to any other node take the direct link.
+func (m *Mesh) SetPeers(ids []string) {
+	m.mu.Lock()
+	defer m.mu.Unlock()
+	m.peers = slices.Sorted(slices.Values(ids))
+	m.route()
+}
+
+// Send sends a message to an inbox of another node. It does not block. The message may be lost, or
+// be overtaken when the route changes.
+func (m *Mesh) Send(to, inbox string, message proto.Message) {
+	via := (*m.routes.Load())[to]
+	if via == "" {
+		m.send(to, inbox, message)
+		return
+	}
+	if b, err := proto.Marshal(message); err == nil { // the direct link would drop it too
+		m.send(via, Inbox, &actorpb.Relayed{To: to, Inbox: inbox, Type: string(proto.MessageName(message)), Message: b})
+	}
+}
+
+// Broken reports whether the direct link to a peer does not work, in either direction.
+func (m *Mesh) Broken(id string) bool {
+	_, broken := (*m.routes.Load())[id]
+	return broken
+}
+
+// Reachable reports whether a peer has a working link to this node, or to one that can relay.
+func (m *Mesh) Reachable(id string) bool {
+	via, broken := (*m.routes.Load())[id]
+	return !broken || via != ""
+}
+
+// Relayed reports whether a node's messages are arriving through a relay, which proves that it is
+// alive whatever has happened to the direct link.
+func (m *Mesh) Relayed(id string) bool {
+	m.mu.Lock()
+	defer m.mu.Unlock()
+	l := m.links[id]
+	return l != nil && m.now().Since(l.relayedAt) < 2*clock.LinkTimeout
+}
+
+// Reach returns how many nodes another node can exchange messages with, including itself. It returns
+// 0 if its probes do not arrive.
+func (m *Mesh) Reach(id string) int {
+	m.mu.Lock()
+	defer m.mu.Unlock()
+	return int(m.heard(id).GetReach())
+}
+
+// resumedTime is how long the end of a stall is announced.
+const resumedTime = 10 * time.Second
+
+// AnnounceResumed makes the next probes say that this node has come out of a long stall.
+func (m *Mesh) AnnounceResumed() {
+	m.mu.Lock()
+	defer m.mu.Unlock()
+	m.resumedAt = m.now()
+}
+
+// AllResumed reports whether some nodes' probes arrive, and all say that they were stalled too.
+func (m *Mesh) AllResumed() (all bool) {
+	m.mu.Lock()
+	defer m.mu.Unlock()
+	for id := range m.links {
+		if p := m.heard(id); p != nil {
+			if all = p.Resumed; !all {
+				break
+			}
+		}
+	}
+	return all
+}
+
+// heard returns a node's latest probe, or nil if it is too old. m.mu is held.
+func (m *Mesh) heard(id string) *actorpb.Probe {
+	if l := m.links[id]; l != nil && m.now().Since(l.probedAt) < clock.LinkTimeout {
+		return l.probe
+	}
+	return nil
+}
+
+// route updates the routes, and returns the peers with a working link. m.mu is held.
+func (m *Mesh) route() (working []string) {
+	var routes map[string]string
+	for _, id := range m.peers {
+		if m.heard(id).GetHeard() {
+			working = append(working, id)
+		} else if routes == nil {
+			routes = map[string]string{id: ""}
+		} else {
+			routes[id] = ""
+		}
+	}
+	for to := range routes {
+		if i := slices.IndexFunc(working, func(via string) bool { return slices.Contains(m.heard(via).GetLinks(), to) }); i >= 0 {
+			routes[to] = working[i]
+		}
+	}
+	m.routes.Store(&routes)
+	return working
+}
+
+// Run probes the links until ctx is done.
+func (m *Mesh) Run(ctx context.Context) {
+	t := time.NewTicker(probeInterval)
+	defer t.Stop()
+	for {
+		select {
+		case <-t.C:
+			for id, p := range m.probes() {
+				m.send(id, Inbox, p)
+			}
+		case <-ctx.Done():
+			return
+		}
+	}
+}
+
+// probes returns a probe for each peer, and for each other node whose probes arrive. Gossip may have
+// declared that one dead because only the gossip port is blocked.
+func (m *Mesh) probes() map[string]*actorpb.Probe {
+	m.mu.Lock()
+	defer m.mu.Unlock()
+	now := m.now()
+	maps.DeleteFunc(m.links, func(_ string, l *link) bool { return now.Since(max(l.probedAt, l.relayedAt)) > 2*clock.LinkTimeout })
+	working, reach := m.route(), uint32(1)
+	for _, id := range m.peers {
+		if m.Reachable(id) {
+			reach++
+		}
+	}
+	out := map[string]*actorpb.Probe{}
+	for _, id := range slices.AppendSeq(slices.Clone(m.peers), maps.Keys(m.links)) {
+		if _, peer := slices.BinarySearch(m.peers, id); peer || m.heard(id) != nil {
+			out[id] = &actorpb.Probe{Heard: m.heard(id) != nil, Links: working, Reach: reach, Resumed: now.Since(m.resumedAt) < resumedTime}
+		}
+	}
+	return out
+}
+
+// link returns the link to a node. m.mu is held.
+func (m *Mesh) link(id string) *link {
+	if m.links[id] == nil {
+		m.links[id] = &link{}
+	}
+	return m.links[id]
+}

@@ -1,0 +1,174 @@
+package replica
+
+import (
+	"maps"
+	"slices"
+	"sync"
+	"sync/atomic"
+	"time"
+
+	"nactor/internal/naming"
+)
+
+// A publication is leased to the process that holds its connection. Each replica drops it
+// [naming.ConnectionGrace] after losing that process, whoever owns the service. That leaves no
+// tombstone, so a node that was itself cut off cannot remove live instances elsewhere on its return.
+
+// leases tracks the processes that hold connections.
+type leases struct {
+	alive   atomic.Pointer[map[string]bool] // nil before the first membership: then all are alive
+	changes atomic.Uint64
+
+	mu   sync.Mutex
+	lost map[string]*loss
+}
+
+// loss records that a process is not in the cluster.
+type loss struct {
+	since    naming.Instant
+	observed bool // this node saw it leave; otherwise since is the earliest that it has heard of
+	lapsed   bool // its publications were dropped
+}
+
+// lossTTL is how long a loss is remembered. By then no other node has the publications either.
+const lossTTL = 10 * time.Minute
+
+// SetProcesses sets the processes with which this node can exchange messages, including its own. It
+// must not be called concurrently.
+func (s *Views) SetProcesses(alive map[string]bool) {
+	l := &s.leases
+	l.mu.Lock()
+	defer l.mu.Unlock()
+	maps.DeleteFunc(l.lost, func(process string, _ *loss) bool { return alive[process] })
+	if old := l.alive.Swap(&alive); old != nil {
+		for process := range *old {
+			if !alive[process] {
+				l.record(process, s.now()).observed = true
+			}
+		}
+	}
+}
+
+// AgeLosses counts a stall of this node, which its clock excludes, toward the leases that were
+// running out then. The other nodes have counted that time.
+func (s *Views) AgeLosses(stall time.Duration) {
+	s.leases.mu.Lock()
+	defer s.leases.mu.Unlock()
+	for _, x := range s.leases.lost {
+		x.since = x.since.Add(-min(stall, naming.ConnectionGrace))
+	}
+}
+
+// ProcessAlive reports whether a process is in the cluster.
+func (s *Views) ProcessAlive(process string) bool { return s.leases.isAlive(process) }
+
+func (l *leases) isAlive(process string) bool {
+	alive := l.alive.Load()
+	return alive == nil || (*alive)[process]
+}
+
+// ProcessLost returns when a process left the cluster, or 0 if it is alive. An unknown one counts as
+// lost from now on.
+func (s *Views) ProcessLost(process string) naming.Instant {
+	return s.leases.loss(process, s.now(), 0).since
+}
+
+// ClusterChanges returns a counter that grows when a process is lost or [Views.Legacy] changes.
+func (s *Views) ClusterChanges() uint64 { return s.leases.changes.Load() }
+
+// loss returns the loss of a process, or the zero value if it is alive. reported is when another
+// node lost it, or 0. That counts if this node never saw the process, so that a restart of this node
+// does not restart the grace period.
+func (l *leases) loss(process string, now, reported naming.Instant) loss {
+	if l.isAlive(process) {
+		return loss{}
+	}
+	l.mu.Lock()
+	defer l.mu.Unlock()
+	if l.isAlive(process) {
+		return loss{}
+	}
+	x := l.record(process, now)
+	if reported != 0 && !x.observed {
+		x.since = min(x.since, reported)
+	}
+	return *x
+}
+
+// lapsed reports whether the publications of a process have been dropped.
+func (l *leases) lapsed(process string, now, reported naming.Instant) bool {
+	return l.loss(process, now, reported).lapsed
+}
+
+// record returns the loss of a process, which begins now unless it is known. l.mu is held.
+func (l *leases) record(process string, now naming.Instant) *loss {
+	x := l.lost[process]
+	if x == nil {
+		if l.lost == nil {
+			l.lost = map[string]*loss{}
+		}
+		x = &loss{since: now}
+		l.lost[process] = x
+		l.changes.Add(1)
+	}
+	return x
+}
+
+// lapse marks the leases that are over, and reports whether there were any.
+func (l *leases) lapse(now naming.Instant) (lapsed bool) {
+	l.mu.Lock()
+	defer l.mu.Unlock()
+	for process, x := range l.lost {
+		switch age := now.Since(x.since); {
+		case !x.lapsed && age >= naming.ConnectionGrace:
+			x.lapsed, lapsed = true, true
+		case age > lossTTL:
+			delete(l.lost, process)
+		}
+	}
+	return lapsed
+}
+
+// ExpireLeases drops the publications of the processes that have been lost for
+// [naming.ConnectionGrace], and returns their services. A standalone server asks for tombstones,
+// which its change log needs.
+func (s *Views) ExpireLeases(tombstones bool) []naming.Key {
+	now := s.now()
+	if !s.leases.lapse(now) {
+		return nil
+	}
+	lapsed := func(p *naming.Publication) bool { return s.leases.lapsed(p.Client.Node, now, 0) }
+	keys := s.withPublication(lapsed)
+	for _, key := range keys {
+		m := s.begin(key)
+		for _, p := range m.view.Publications {
+			if !lapsed(p) {
+				continue
+			}
+			if m.replace(p, p.Withdrawal()); tombstones {
+				m.addWithdrawal(withdrawal{p.Withdrawal(), now})
+			}
+		}
+		m.commit()
+	}
+	return keys
+}
+
+// MarkOrphansChanged makes [Views.TakeChanged] return the publications of lost processes again, with
+// their current age.
+func (s *Views) MarkOrphansChanged() {
+	s.leases.mu.Lock()
+	running := slices.ContainsFunc(slices.Collect(maps.Values(s.leases.lost)), func(x *loss) bool { return !x.lapsed })
+	s.leases.mu.Unlock()
+	if !running {
+		return
+	}
+	for _, key := range s.withPublication(func(p *naming.Publication) bool { return !s.ProcessAlive(p.Client.Node) }) {
+		sh := s.shard(key)
+		sh.Lock()
+		if e := sh.entries[key]; e != nil {
+			sh.markChanged(key, e)
+		}
+		sh.Unlock()
+	}
+}
