@@ -2,7 +2,6 @@ package replica
 
 import (
 	"cmp"
-	"maps"
 	"slices"
 	"strings"
 	"time"
@@ -91,16 +90,19 @@ func (m *merger) commit() {
 	s, sh, key := m.views, m.shard, m.view.Key
 	notify := false
 	if len(m.put)+len(m.drop) > 0 || m.visibleChange {
-		next, before := m.view, m.view.Instances
+		next, before, all := m.view, m.view.Instances, splice(m.view.All(), m.put, m.drop)
 		if m.entry.view != nil {
 			next = shallowCopy(m.view)
 		}
 		if m.publications != nil {
 			next.Publications = m.publications
 		}
-		next.SetInstances(splice(m.view.All(), m.put, m.drop))
-		if m.publications != nil || len(next.Publications) > 0 { // what changed may be hidden
+		shared := func(in *naming.Instance) bool { return len(naming.AtHost(all, in.IP, in.Port)) > 1 }
+		if len(m.view.All()) > len(before) || len(next.Publications) > 0 && slices.ContainsFunc(m.put, shared) { // something may be hidden
+			next.SetInstances(all)
 			m.visibleChange = m.removed || !slices.EqualFunc(before, next.Instances, (*naming.Instance).Same)
+		} else {
+			next.Instances = all
 		}
 		sh.sum += m.sum
 		if slices.ContainsFunc(m.put, func(in *naming.Instance) bool { return in.Client != nil }) {
@@ -405,7 +407,7 @@ func (s *Views) Prune(emptyTTL time.Duration) {
 		sh.Lock()
 		for key, e := range sh.expiring {
 			e.tombstones = slices.DeleteFunc(e.tombstones, func(r naming.Registration) bool { return now.Since(r.RemovedAt) > tombstoneTTL })
-			maps.DeleteFunc(e.withdrawn, func(_ string, w withdrawal) bool { return now.Since(w.at) > tombstoneTTL })
+			e.withdrawn = slices.DeleteFunc(e.withdrawn, func(w withdrawal) bool { return now.Since(w.at) > tombstoneTTL })
 			if e.emptiedAt != 0 && now.Since(e.emptiedAt) > emptyTTL+tombstoneTTL {
 				e.emptiedAt = 0
 				if v := e.view; v != nil && len(v.Instances) == 0 {

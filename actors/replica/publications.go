@@ -1,7 +1,9 @@
 package replica
 
 import (
+	"cmp"
 	"slices"
+	"strings"
 
 	"nactor/internal/naming"
 )
@@ -32,8 +34,8 @@ func (s *Views) Withdrawal(key naming.Key, connection string) (naming.Registrati
 	sh.RLock()
 	defer sh.RUnlock()
 	if e := sh.entries[key]; e != nil {
-		if w, ok := e.withdrawn[connection]; ok {
-			return w.registration(), true
+		if i, ok := e.findWithdrawal(connection); ok {
+			return e.withdrawn[i].registration(), true
 		}
 	}
 	return naming.Registration{}, false
@@ -46,8 +48,9 @@ func (m *merger) mergePublication(r naming.Registration) {
 	p, e := r.Publication, m.entry
 	listed := m.view.Publications.Find(p.Client.ID)
 	known := listed
-	if known == nil {
-		known = e.withdrawn[p.Client.ID].Publication
+	i, withdrawn := e.findWithdrawal(p.Client.ID)
+	if withdrawn {
+		known = e.withdrawn[i].Publication
 	}
 	lapsed := !p.Withdrawn() && m.views.leases.lapsed(p.Client.Node, m.now, r.SilentSince)
 	switch {
@@ -61,25 +64,29 @@ func (m *merger) mergePublication(r naming.Registration) {
 	case lapsed:
 		m.Diverged = true
 		return
-	default:
-		delete(e.withdrawn, p.Client.ID)
+	case withdrawn:
+		e.withdrawn = slices.Delete(e.withdrawn, i, i+1)
 	}
 	m.Applied = append(m.Applied, r)
 	m.replace(listed, p)
 }
 
+func (e *entry) findWithdrawal(connection string) (int, bool) {
+	return slices.BinarySearchFunc(e.withdrawn, connection, func(w withdrawal, id string) int { return strings.Compare(w.Client.ID, id) })
+}
+
 func (m *merger) addWithdrawal(w withdrawal) {
 	e := m.entry
-	if e.withdrawn == nil {
-		e.withdrawn = map[string]withdrawal{}
+	if len(e.withdrawn) >= maxTombstones {
+		oldest := slices.MinFunc(e.withdrawn, func(a, b withdrawal) int { return cmp.Compare(a.at, b.at) })
+		i, _ := e.findWithdrawal(oldest.Client.ID)
+		e.withdrawn = slices.Delete(e.withdrawn, i, i+1)
 	}
-	for id := range e.withdrawn {
-		if len(e.withdrawn) < maxTombstones {
-			break
-		}
-		delete(e.withdrawn, id)
+	if i, found := e.findWithdrawal(w.Client.ID); found {
+		e.withdrawn[i] = w
+	} else {
+		e.withdrawn = slices.Insert(e.withdrawn, i, w)
 	}
-	e.withdrawn[w.Client.ID] = w
 }
 
 // replace replaces the instances of old, which may be nil, with those of p.
@@ -88,6 +95,9 @@ func (m *merger) replace(old, p *naming.Publication) {
 		m.publications = append(make(naming.Publications, 0, len(m.view.Publications)+1), m.view.Publications...)
 	}
 	m.publications = m.publications.Put(p)
+	if old == nil && !p.Withdrawn() || old != nil && !slices.EqualFunc(old.Instances, p.Instances, (*naming.Instance).Same) {
+		m.visibleChange = true
+	}
 	if old != nil {
 		for _, in := range old.Instances {
 			m.sum -= checksum(in)

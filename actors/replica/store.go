@@ -53,7 +53,7 @@ type shard struct {
 type entry struct {
 	view         *naming.View          // the published view; nil if the service does not exist
 	tombstones   []naming.Registration // recently removed instances, sorted by ip and port
-	withdrawn    map[string]withdrawal // recently withdrawn publications, by connection
+	withdrawn    []withdrawal          // recently withdrawn publications, sorted by connection
 	emptiedAt    naming.Instant        // last removal of an instance; an empty service stays visible until this is reset to 0
 	changedRound uint64                // the round of its last change
 	unnotified   bool                  // it changed while the replica was stale
