@@ -18,6 +18,8 @@ func (m *Mesh) Inboxes(handlers map[string]func(from string, message proto.Messa
 		out[name] = func(from string, message proto.Message) {
 			if r, relayed := message.(*actorpb.Relayed); relayed {
 				from, message = r.From, m.unwrap(r)
+			} else {
+				m.touch(from)
 			}
 			if message != nil {
 				receive(from, message)
@@ -27,6 +29,15 @@ func (m *Mesh) Inboxes(handlers map[string]func(from string, message proto.Messa
 	return out
 }
 
+// touch records that a message has come directly from a node.
+func (m *Mesh) touch(id string) {
+	m.mu.Lock()
+	defer m.mu.Unlock()
+	if l := m.links[id]; l != nil {
+		l.heardAt = m.now()
+	}
+}
+
 func (m *Mesh) receive(from string, message proto.Message) {
 	switch msg := message.(type) {
 	case *actorpb.Probe:
@@ -34,7 +45,7 @@ func (m *Mesh) receive(from string, message proto.Message) {
 		defer m.mu.Unlock()
 		old := m.heard(from)
 		l := m.link(from)
-		l.probe, l.probedAt = msg, m.now()
+		l.probe, l.heardAt = msg, m.now()
 		if old.GetHeard() != msg.Heard || !slices.Equal(old.GetLinks(), msg.Links) {
 			m.route()
 		}

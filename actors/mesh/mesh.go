@@ -23,8 +23,12 @@ import (
 // Inbox receives probes, and the messages that this node is asked to relay.
 const Inbox = "mesh"
 
-// probeInterval is how often each link is probed.
-const probeInterval = clock.LinkTimeout / 4
+// Links are checked every probeInterval. Any message shows that one works, and replication pings an
+// idle peer, so while nothing is broken or changing a probe is sent only at every quietTicks-th check.
+const (
+	probeInterval = clock.LinkTimeout / 4
+	quietTicks    = 8
+)
 
 // Mesh is this node's view of the links between the nodes.
 type Mesh struct {
@@ -35,13 +39,14 @@ type Mesh struct {
 	mu        sync.Mutex
 	peers     []string // sorted
 	links     map[string]*link
+	quiet     int            // checks in a row at which all links worked
 	resumedAt naming.Instant // see [Mesh.AnnounceResumed]
 }
 
 // link is what this node has heard from another.
 type link struct {
 	probe     *actorpb.Probe // the latest, or nil
-	probedAt  naming.Instant
+	heardAt   naming.Instant // when a message last came directly
 	relayedAt naming.Instant // when a message last came through a relay
 }
 
@@ -56,7 +61,7 @@ func New(send func(to, inbox string, message proto.Message), now func() naming.I
 func (m *Mesh) SetPeers(ids []string) {
 	m.mu.Lock()
 	defer m.mu.Unlock()
-	m.peers = slices.Sorted(slices.Values(ids))
+	m.peers, m.quiet = slices.Sorted(slices.Values(ids)), 0
 	m.route()
 }
 
@@ -126,9 +131,9 @@ func (m *Mesh) AllResumed() (all bool) {
 	return all
 }
 
-// heard returns a node's latest probe, or nil if it is too old. m.mu is held.
+// heard returns a node's latest probe, or nil if its link is silent. m.mu is held.
 func (m *Mesh) heard(id string) *actorpb.Probe {
-	if l := m.links[id]; l != nil && m.now().Since(l.probedAt) < clock.LinkTimeout {
+	if l := m.links[id]; l != nil && m.now().Since(l.heardAt) < clock.LinkTimeout {
 		return l.probe
 	}
 	return nil
@@ -177,17 +182,24 @@ func (m *Mesh) probes() map[string]*actorpb.Probe {
 	m.mu.Lock()
 	defer m.mu.Unlock()
 	now := m.now()
-	maps.DeleteFunc(m.links, func(_ string, l *link) bool { return now.Since(max(l.probedAt, l.relayedAt)) > 2*clock.LinkTimeout })
+	maps.DeleteFunc(m.links, func(_ string, l *link) bool { return now.Since(max(l.heardAt, l.relayedAt)) > 2*clock.LinkTimeout })
 	working, reach := m.route(), uint32(1)
 	for _, id := range m.peers {
 		if m.Reachable(id) {
 			reach++
 		}
 	}
+	resumed := now.Since(m.resumedAt) < resumedTime
+	if m.quiet++; resumed || len(working) < max(len(m.peers), len(m.links)) {
+		m.quiet = 0
+	}
+	if m.quiet > quietTicks && m.quiet%quietTicks != 0 {
+		return nil
+	}
 	out := map[string]*actorpb.Probe{}
 	for _, id := range slices.AppendSeq(slices.Clone(m.peers), maps.Keys(m.links)) {
 		if _, peer := slices.BinarySearch(m.peers, id); peer || m.heard(id) != nil {
-			out[id] = &actorpb.Probe{Heard: m.heard(id) != nil, Links: working, Reach: reach, Resumed: now.Since(m.resumedAt) < resumedTime}
+			out[id] = &actorpb.Probe{Heard: m.heard(id) != nil, Links: working, Reach: reach, Resumed: resumed}
 		}
 	}
 	return out
