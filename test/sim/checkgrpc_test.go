@@ -113,7 +113,7 @@ func (k *checker) checkNotOver(s *sighting, r *request, m *grpcMemory) {
 	if next := r.generation + 1; next < len(c.requests) && c.requests[next].conn == r.conn {
 		over = earliest(over, c.requests[next].acked)
 	}
-	if at, ok := m.dropped[r]; ok && (!at.Before(over) || s.now.Sub(over) > visibilityLimit) {
+	if at, ok := m.dropped[r]; ok && (!at.Before(over) || s.now.After(s.faults.due(r.conn.node.name, s.node.name, over))) {
 		k.fail(s, c, "R2 returned", "g%d was dropped %v ago", r.generation, s.now.Sub(at))
 	}
 	if due, why := s.removalDue(r); s.now.After(due) {
@@ -194,7 +194,8 @@ func (s *sighting) required(c *grpcClient, newestListed int) *request {
 // tookOver returns when a connection's first publication was acknowledged on the node's side.
 func (s *sighting) tookOver(c *conn) time.Time {
 	for _, r := range c.client.requests {
-		if r.conn == c && r.acked != never && !s.faults.separated(c.node.name, s.node.name, r.acked) && !s.faults.undetected(r.acked) {
+		unmerged := func(d disturbance) bool { return d.separates(c.node.name, s.node.name) && d.merging(r.acked) }
+		if r.conn == c && r.acked != never && !slices.ContainsFunc(s.faults, unmerged) && !s.faults.undetected(r.acked) {
 			return r.acked
 		}
 	}
