@@ -28,9 +28,12 @@ func (mb *membership) brokenLinks() []string {
 			broken[i][0] = m.RemoteAddr()
 		}
 		wg.Go(func() {
-			if !gossip.Ping(m) && !gossip.Ping(m) && !gossip.Ping(m) { // UDP may lose a packet
-				broken[i][1] = net.JoinHostPort(m.Host, strconv.Itoa(m.SerfPort))
+			for range 3 { // UDP may lose a packet
+				if gossip.Ping(m) {
+					return
+				}
 			}
+			broken[i][1] = net.JoinHostPort(m.Host, strconv.Itoa(m.SerfPort))
 		})
 		wg.Go(func() {
 			if conn, err := net.DialTimeout("tcp", m.RaftAddr(), linkProbeTimeout); err != nil {
