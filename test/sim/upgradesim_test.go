@@ -53,7 +53,7 @@ func (w *world) simUpgrade(withFaults bool) {
 	for i := range upgradeClients {
 		clients = append(clients, w.newClient(i, keys[w.rand.IntN(len(keys))]))
 	}
-	w.upgrades = true
+	w.upgrades, w.stalls = true, true
 	for _, name := range w.names {
 		w.versions[name] = oldVersion
 	}
