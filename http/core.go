@@ -22,7 +22,7 @@ func (r *request) clusterSelf() error {
 }
 
 func (r *request) clusterNodes() error {
-	keyword, state, checks := r.springOr("keyword", ""), r.springOr("state", ""), r.springOr("checks", "") == "true"
+	keyword, state, checks := r.springOr("keyword", ""), r.springOr("state", ""), r.springBool("checks", false)
 	if r.err != nil {
 		return r.err
 	}
