@@ -10,6 +10,7 @@ import (
 	"time"
 	"unicode"
 
+	"nactor/internal/files"
 	"nactor/internal/migrate/distro"
 )
 
@@ -48,7 +49,7 @@ func BeginRollback(home string, java, members []string) error {
 		if err := os.MkdirAll(filepath.Dir(backup), 0o755); err != nil {
 			return err
 		}
-		if err := os.WriteFile(backup, content, 0o644); err != nil {
+		if err := files.WriteAtomic(backup, content, 0o644); err != nil {
 			return err
 		}
 	}

@@ -12,6 +12,8 @@ import (
 	"strconv"
 	"strings"
 	"syscall"
+
+	"nactor/internal/files"
 )
 
 // Process is a running Java node.
@@ -157,7 +159,7 @@ func (c Command) Save(home string) error {
 	if err := os.MkdirAll(filepath.Dir(name), 0o755); err != nil {
 		return err
 	}
-	return os.WriteFile(name, data, 0o600) // the environment may contain passwords
+	return files.WriteAtomic(name, data, 0o600) // the environment may contain passwords
 }
 
 // LoadCommand returns the command stored by [Command.Save]. The error matches [fs.ErrNotExist] if
