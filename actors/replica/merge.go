@@ -184,6 +184,7 @@ func (m *merger) merge(r naming.Registration, from Source, timestamp func() uint
 		m.Unresolved = r.HealthTime != 0 // otherwise the sender does not have it either
 		return
 	}
+	m.mergeSilence(listed, r)
 	switch c := r.Version.Compare(current.Version); {
 	case c > 0 && m.stillBeating(listed, r):
 		// Keep the instance, with a version just above the expired one, so that any later
@@ -236,6 +237,20 @@ func (m *merger) merge(r naming.Registration, from Source, timestamp func() uint
 		r.HealthTime = timestamp()
 	}
 	m.accept(listed, r)
+}
+
+// mergeSilence makes a timeout run from the last heartbeat that either node knows of, whichever
+// registration wins. The two sides of a partition have received different heartbeats.
+func (m *merger) mergeSilence(listed *naming.Instance, r naming.Registration) {
+	if r.SilentSince == 0 || listed == nil || listed.Client != nil || listed.Clock == nil {
+		return
+	}
+	if r.SilentSince > listed.Clock.TimeoutStart() {
+		listed.Clock.ResetTimeout(r.SilentSince)
+	} else if lastBeat := listed.Clock.LastBeat(); lastBeat > r.SilentSince {
+		r.SilentSince = lastBeat
+		m.Newer = append(m.Newer, r)
+	}
 }
 
 // timedOut reports whether an ephemeral instance has lost its health, or expired, since it was

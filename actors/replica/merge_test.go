@@ -444,3 +444,28 @@ func TestInstanceKeepsItsClock(t *testing.T) {
 		t.Errorf("the clock was replaced: %+v, before %+v", second, first)
 	}
 }
+
+// Both sides of a partition have marked an instance unhealthy, after different heartbeats. The owner
+// has the later registration, and the other node the later heartbeat.
+func TestTimeoutRunsFromLastHeartbeatOfEitherSide(t *testing.T) {
+	side := func(version uint64, lastBeat naming.Instant) *rig {
+		r, in := newRig(naming.V2), ephemeral("1", "", version)
+		in.Healthy, in.HealthTime, in.Clock = false, 9, &naming.BeatClock{}
+		in.Clock.RecordBeat(lastBeat)
+		r.merge(FromOwner, in.Registration())
+		return r
+	}
+	instance := func(r *rig) *naming.Instance { return r.View(key).Instances[0] }
+	earlier, later := startTime.Add(-20*time.Second), startTime.Add(-16*time.Second)
+	for _, ownerSendsFirst := range []bool{false, true} {
+		owner, other := side(7, earlier), side(5, later)
+		sent := []naming.Registration{instance(other).Registration()}
+		if ownerSendsFirst {
+			sent = other.merge(FromOwner, instance(owner).Registration()).Newer
+		}
+		owner.merge(AtOwner, sent...)
+		if got := instance(owner).Clock.TimeoutStart(); got != later {
+			t.Errorf("owner sends first %v: its timeout starts at %d, want %d", ownerSendsFirst, got, later)
+		}
+	}
+}
