@@ -68,9 +68,7 @@ func TestDatabaseStandalone(t *testing.T) {
 			c := newClient(t, s.Addr)
 			c.must(http.MethodPost, configs, config("a", "one"))
 			c.must(http.MethodPost, namespaces, url.Values{"customNamespaceId": {"dev"}, "namespaceName": {"Development"}})
-			if !strings.Contains(s.Log("nacos.log"), "Nacos started successfully in stand alone mode. use external storage") {
-				t.Error(s.Log("nacos.log"))
-			}
+			awaitStarted(t, s, "external")
 			if strings.Contains(s.Output()+s.Log("nacos.log"), d.Password) {
 				t.Error("the database password was logged")
 			}

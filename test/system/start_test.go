@@ -75,6 +75,14 @@ func TestStartupErrors(t *testing.T) {
 	}
 }
 
+// awaitStarted waits for the log line of a standalone server's start, which can follow its first
+// response.
+func awaitStarted(t *testing.T, s *proctest.Server, storage string) {
+	t.Helper()
+	line := "Nacos started successfully in stand alone mode. use " + storage + " storage"
+	proctest.Eventually(t, proctest.Timeout, "nacos.log has "+line, func() bool { return strings.Contains(s.Log("nacos.log"), line) })
+}
+
 // A graceful stop completes accepted requests and is quick; durable data survives it.
 func TestGracefulStop(t *testing.T) {
 	t.Parallel()
@@ -84,12 +92,13 @@ func TestGracefulStop(t *testing.T) {
 	c.must(http.MethodPost, "/nacos/v1/ns/instance", instance("s", 1, "ephemeral", "false"))
 	c.must(http.MethodPost, "/nacos/v1/ns/instance", instance("s", 2))
 	c.must(http.MethodPut, "/nacos/v1/ns/operator/switches", url.Values{"entry": {"check"}, "value": {"false"}})
+	awaitStarted(t, s, "embedded")
 	begin := time.Now()
 	if code := s.Stop(proctest.Timeout); code != 0 {
 		t.Errorf("exit code %d", code)
 	}
 	t.Logf("stopped in %v", time.Since(begin).Round(time.Millisecond))
-	if log := s.Log("nacos.log"); strings.Contains(log, "panic") || !strings.Contains(log, "Nacos started successfully in stand alone mode. use embedded storage") {
+	if log := s.Log("nacos.log"); strings.Contains(log, "panic") {
 		t.Errorf("nacos.log:\n%s", log)
 	}
 	s = s.Restart()
