@@ -25,6 +25,8 @@ type JavaNodes interface {
 	StoreAccounts() bool
 	// CanServe reports whether they can serve requests for this node while it starts.
 	CanServe() bool
+	// Frozen reports whether persistent writes must wait, because the Java nodes are about to lead.
+	Frozen() bool
 	// SetLead makes either the Java nodes or this cluster authoritative. It returns a
 	// [naming.KindInvalid] error if that is not possible.
 	SetLead(ctx context.Context, java bool) error
@@ -75,6 +77,9 @@ func (r *request) forwardWrite() bool {
 		// it back.
 		r.registry = java
 		return false
+	case java.Frozen() && r.writesPersistent() && !r.awaitHandover():
+		r.fail(naming.Unavailable("the Java nodes are about to take the lead and would miss this change; try again in a second"))
+		return true
 	case !java.Lead():
 		return false
 	}
@@ -87,6 +92,33 @@ func (r *request) forwardWrite() bool {
 		java.Written(key, r.op.is(removesService))
 	}
 	return true
+}
+
+// writesPersistent reports whether a naming write may change persistent data.
+func (r *request) writesPersistent() bool {
+	if r.op.is(heartbeat) {
+		return false
+	}
+	ephemeral := r.s.cfg.Settings.Switches().DefaultInstanceEphemeral
+	if value := r.optional("ephemeral"); len(value) > 0 {
+		ephemeral = parseLoose(value)
+	}
+	return !r.op.is(registration) || !ephemeral
+}
+
+// handoverWait is how long a write waits for a handover. The rest of its deadline is for forwarding.
+const handoverWait = 3 * time.Second
+
+// awaitHandover waits until the freeze ends, and reports whether it has.
+func (r *request) awaitHandover() bool {
+	t := time.NewTicker(forwardRetryDelay / 5)
+	defer t.Stop()
+	for end := r.Time().Add(handoverWait); time.Now().Before(end); <-t.C {
+		if !r.s.cfg.JavaNodes.Frozen() {
+			return true
+		}
+	}
+	return false
 }
 
 // storedByJava reports whether Java nodes keep the data of an area in embedded storage.

@@ -10,6 +10,7 @@ import (
 	"slices"
 	"strings"
 	"sync"
+	"sync/atomic"
 	"testing"
 
 	"nactor/internal/naming"
@@ -22,10 +23,12 @@ type fakeJavaNodes struct {
 	canServe    bool     // they serve while this node starts, and always serve configs
 	nodes       []string // addresses
 	written     []string
-	sent        []string // commands that they forwarded
+	sent        []string     // commands that they forwarded
+	frozen      atomic.Int64 // how many more times Frozen reports true
 }
 
 func (j *fakeJavaNodes) Lead() bool                            { j.mu.Lock(); defer j.mu.Unlock(); return !j.nactorLeads }
+func (j *fakeJavaNodes) Frozen() bool                          { return j.frozen.Add(-1) >= 0 }
 func (j *fakeJavaNodes) CanServe() bool                        { return j.canServe }
 func (j *fakeJavaNodes) StoreConfigs() bool                    { return j.canServe }
 func (j *fakeJavaNodes) StoreAccounts() bool                   { return j.canServe }
@@ -102,6 +105,26 @@ func TestWritesAreForwardedToJava(t *testing.T) {
 	}
 	if a := r.send("GET", inst+"/list?serviceName=s", ""); a.code != 200 || len(seen()) != 1 {
 		t.Errorf("want the query served locally: %v", a)
+	}
+}
+
+// During a handover, persistent writes wait for its end, and then go to the side that leads.
+func TestWritesDuringHandover(t *testing.T) {
+	good, seen := javaNode(t, 200, "ok")
+	j := &fakeJavaNodes{nodes: []string{good}}
+	r := handlerRig(t, func(c *Config) { c.JavaNodes = j })
+	for target, waits := range map[string]bool{
+		inst + "?serviceName=s&ip=127.0.0.9&port=80":                 false,
+		inst + "?serviceName=s&ip=127.0.0.9&port=80&ephemeral=false": true,
+		"/v1/ns/service?serviceName=s":                               true,
+	} {
+		j.frozen.Store(3)
+		if a := r.send("DELETE", target, ""); a.code != 200 || (j.frozen.Load() < 0) != waits {
+			t.Errorf("%s: %v; want waiting to be %t", target, a, waits)
+		}
+	}
+	if len(seen()) != 3 || len(r.commands) > 0 {
+		t.Errorf("forwarded to Java: %q, executed locally: %q", seen(), r.commands)
 	}
 }
 

@@ -20,14 +20,18 @@ type Filter struct {
 	// on the accept goroutine and must not block. IPv4 addresses are passed unmapped. Without a
 	// key, it is called only for loopback addresses.
 	Allowed func(netip.Addr) bool
-	Logger  *slog.Logger
+	// PlainGRPC returns the handler that takes over the plaintext gRPC connections from an address,
+	// or nil if they are rejected like any other without the key. It is optional.
+	PlainGRPC func(netip.Addr) func(net.Conn)
+	Logger    *slog.Logger
 }
 
 // Listener accepts connections from peers. Accept returns only authenticated connections, and
 // retries after temporary errors such as running out of file descriptors. It must be closed.
 type Listener struct {
-	inner net.Listener
-	key   Key
+	inner     net.Listener
+	key       Key
+	plainGRPC func(netip.Addr) func(net.Conn)
 	*rejections
 	gate  gate
 	ready chan net.Conn
@@ -52,7 +56,7 @@ func Listen(addr string, key Key, filter Filter) (*Listener, error) {
 // NewListener wraps inner and takes ownership of it.
 func NewListener(inner net.Listener, key Key, filter Filter) *Listener {
 	l := &Listener{
-		inner: inner, key: key, rejections: newRejections(filter.Logger, inner.Addr().String()),
+		inner: inner, key: key, plainGRPC: filter.PlainGRPC, rejections: newRejections(filter.Logger, inner.Addr().String()),
 		ready: make(chan net.Conn), quit: make(chan struct{}), done: make(chan struct{}),
 	}
 	l.gate.key, l.gate.allowed, l.gate.rejections = key, filter.Allowed, l.rejections
@@ -95,9 +99,12 @@ func temporary(err error) bool {
 
 // handshake authenticates a connection and passes it to Accept.
 func (l *Listener) handshake(v *pendingConn) {
-	conn := v.conn
+	conn := l.divert(v)
+	if conn == nil {
+		return
+	}
 	if !l.key.IsZero() {
-		t := tls.Server(v.conn, l.key.ServerTLS())
+		t := tls.Server(conn, l.key.ServerTLS())
 		err := v.conn.SetDeadline(time.Now().Add(handshakeTimeout))
 		if err == nil {
 			err = t.Handshake()

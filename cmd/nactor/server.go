@@ -147,7 +147,7 @@ func runServer(ctx context.Context, o settings.Options, replace bool, stdout, st
 	}
 	p := process{
 		start: func(ctx context.Context) (runner, error) {
-			if err := awaitJavaPorts(ctx, cfg, log); err != nil {
+			if err := succeedJava(ctx, cfg, log); err != nil {
 				return nil, err
 			}
 			return startNode(ctx, cfg, logs, replacement, home.writeAddr)

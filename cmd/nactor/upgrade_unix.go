@@ -104,7 +104,8 @@ As soon as one Java node is back, the Java nodes lead the cluster again and 2.x
 clients are rejected.
 
 After an interrupted "nactor upgrade replace", it restores the home directory to its
-previous state. It is safe to interrupt; run it again to resume.`,
+previous state. After a manual downgrade, it repairs what the Java node has missed.
+It is safe to interrupt; run it again to resume.`,
 		Example: `  nactor upgrade return --home /opt/nacos`,
 		Args:    cobra.NoArgs,
 		RunE: func(cmd *cobra.Command, _ []string) error {
@@ -151,7 +152,7 @@ var replaceEnv = &replace.Env{
 	},
 	SettingsChanged: changedSinceStart,
 
-	IsMember:     quorum.IsMember,
+	StoreWritten: quorum.LastWritten,
 	ArchiveData:  quorum.ReplaceNode,
 	RemoveMember: removeMember,
 
@@ -181,7 +182,11 @@ func removeMember(ctx context.Context, via *api.Client, member string) (retry bo
 	return ok && strings.Contains(rejected.Reason, voters.StopFirst), err
 }
 
-// awaitJavaPorts waits until a Java node running in the same home has released its ports.
-func awaitJavaPorts(ctx context.Context, cfg *settings.Config, log func(text string)) error {
-	return replace.AwaitPorts(ctx, cfg, node.CheckKey, log)
+// succeedJava waits until a Java node running in the same home has released its ports, and archives
+// the store that a Nactor node had before it.
+func succeedJava(ctx context.Context, cfg *settings.Config, log func(text string)) error {
+	if err := replace.AwaitPorts(ctx, cfg, node.CheckKey, log); err != nil || cfg.Mode != settings.Cluster {
+		return err
+	}
+	return replace.ArchiveStaleStore(ctx, cfg, replaceEnv, log)
 }

@@ -29,5 +29,5 @@ func unsupportedCommand(use, short string) *cobra.Command {
 	return &cobra.Command{Use: use, Short: short, DisableFlagParsing: true, RunE: func(*cobra.Command, []string) error { return errUnsupported }}
 }
 
-// awaitJavaPorts does nothing, because Java nodes cannot be detected on Windows.
-func awaitJavaPorts(context.Context, *settings.Config, func(string)) error { return nil }
+// succeedJava does nothing, because Java nodes cannot be detected on Windows.
+func succeedJava(context.Context, *settings.Config, func(string)) error { return nil }

@@ -249,12 +249,17 @@ func (c *Client) service(ctx context.Context, summary serviceSummary) (*Service,
 
 // PutCluster updates the health check and metadata of a service's cluster.
 func (c *Client) PutCluster(ctx context.Context, key naming.Key, m naming.ClusterMeta) error {
-	_, err := c.Send(ctx, "PUT", "/v1/ns/cluster", url.Values{
+	_, err := c.Send(ctx, "PUT", "/v1/ns/cluster", ClusterParams(key, m))
+	return err
+}
+
+// ClusterParams returns the v1 parameters that update a cluster.
+func ClusterParams(key naming.Key, m naming.ClusterMeta) url.Values {
+	return url.Values{
 		"namespaceId": {key.Namespace}, "serviceName": {key.Grouped()}, "clusterName": {m.Name},
 		"checkPort": {strconv.Itoa(m.CheckPort)}, "useInstancePort4Check": {strconv.FormatBool(m.UseInstancePort)},
 		"healthChecker": {string(wire.AppendChecker(nil, m.Checker))}, "metadata": {string(wire.AppendMetadata(nil, m.Metadata))},
-	})
-	return err
+	}
 }
 
 // addCluster adds a cluster if it differs from Nacos's defaults.

@@ -7,6 +7,7 @@ import (
 	"path/filepath"
 	"slices"
 	"strings"
+	"time"
 
 	"nactor/internal/files"
 	"nactor/persistence/file"
@@ -16,8 +17,17 @@ import (
 
 // IsMember reports whether dir contains a cluster member's data.
 func IsMember(dir string) bool {
-	_, err := os.Stat(filepath.Join(dir, raftlog.File))
-	return err == nil
+	_, exists := LastWritten(dir)
+	return exists
+}
+
+// LastWritten returns when the raft log in dir last changed, if there is one.
+func LastWritten(dir string) (at time.Time, exists bool) {
+	info, err := os.Stat(filepath.Join(dir, raftlog.File))
+	if err != nil {
+		return time.Time{}, false
+	}
+	return info.ModTime(), true
 }
 
 const archivePrefix = "replaced-"

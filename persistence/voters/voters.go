@@ -38,6 +38,7 @@ type Cluster struct {
 	HasList     bool                         // false for a node that only has --join
 	Removed     func(id string) bool         // whether an operator permanently removed it
 	Address     func(raftAddr string) string // maps a raft address to Node.Address
+	Foreign     []string                     // addresses at which a Java node runs
 	GracePeriod time.Duration                // how long to wait for a dead voter
 	Started     time.Time                    // when this node started
 }
@@ -119,11 +120,13 @@ func (w *Tracker) observe(c *Cluster, v Voter, now time.Time) memberState {
 		out.listed, out.downFor = c.Listed(c.Address(v.Addr)), now.Sub(c.Started)
 		// After a full restart, voters may have swapped addresses among themselves.
 		out.replaced = slices.ContainsFunc(c.Nodes, func(o Node) bool { return o.up() && o.Addr == v.Addr && !c.isVoter(o.ID) })
+		out.replaced = out.replaced || slices.Contains(c.Foreign, c.Address(v.Addr))
 		delete(w.downSince, v.ID)
 		return out
 	}
 	out.listed, out.status = c.Listed(n.Address), n.Status
 	out.replaced = slices.ContainsFunc(c.Nodes, func(o Node) bool { return o.ID != n.ID && o.up() && o.Address == n.Address })
+	out.replaced = out.replaced || slices.Contains(c.Foreign, n.Address)
 	if n.mayBeAlive() {
 		delete(w.downSince, v.ID)
 		return out

@@ -146,6 +146,15 @@ func TestObsoleteAfterGracePeriod(t *testing.T) {
 	}
 }
 
+// A stopped voter is removed at once if a Java node has taken its place.
+func TestObsoleteUnderJava(t *testing.T) {
+	c := newCluster(newNode("a", "alive"), newNode("b", "alive"), newNode("c", "failed"))
+	c.Foreign = []string{c.Nodes[2].Address}
+	if v, reason := new(Tracker).Obsolete(c, time.Unix(0, 0)); reason == "" || v.ID != "c" {
+		t.Errorf("%v %q", v, reason)
+	}
+}
+
 // An operator can remove only dead nodes that the quorum does not need.
 func TestRemovable(t *testing.T) {
 	c := newCluster(newNode("a", "alive"), newNode("b", "suspect"), newNode("c", "failed"), newNode("needed", "failed"))

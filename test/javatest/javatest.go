@@ -36,6 +36,9 @@ const (
 	Nacos2 = "NACOS_20_HOME"
 )
 
+// keepEnv is the environment variable that names a directory for the nodes' logs.
+const keepEnv = "NACOS_KEEP_LOGS"
+
 // Node is a Java node with its own home directory. It may or may not be running.
 type Node struct {
 	Addr string // HTTP host:port, also its name in the cluster
@@ -81,6 +84,11 @@ func newNode(t testing.TB, release, addr string, members []string) *Node {
 	}
 	t.Cleanup(func() {
 		node.Kill()
+		if dir := os.Getenv(keepEnv); dir != "" {
+			if err := os.CopyFS(filepath.Join(dir, addr), os.DirFS(filepath.Join(node.Home, "logs"))); err != nil {
+				t.Log(err)
+			}
+		}
 		if t.Failed() {
 			t.Logf("end of the output of the Java node on %s:\n%s", node.Addr, node.tail())
 		}
@@ -207,7 +215,7 @@ func (n *Node) Launch(options ...string) {
 	if err := os.MkdirAll(filepath.Join(n.Home, "logs"), 0o755); err != nil {
 		n.t.Fatal(err)
 	}
-	out, err := os.Create(n.outputFile())
+	out, err := os.OpenFile(n.outputFile(), os.O_CREATE|os.O_WRONLY|os.O_APPEND, 0o644)
 	if err != nil {
 		n.t.Fatal(err)
 	}

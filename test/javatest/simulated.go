@@ -17,7 +17,9 @@ import (
 
 	"github.com/magiconair/properties"
 
+	"nactor/internal/migrate/distro"
 	"nactor/internal/migrate/distro/distrotest"
+	"nactor/internal/naming"
 	"nactor/test/proctest"
 )
 
@@ -135,25 +137,34 @@ func (s *simulator) serve(process net.Conn) {
 		_, _ = io.Copy(io.Discard, in)
 		close(ended)
 	}()
-	data := filepath.Join(home, "data/protocol/raft")
+	data := filepath.Join(home, "data/protocol/raft", distro.PersistentGroup)
 	_, err = os.Stat(data)
 	empty := err != nil
-	if err := os.MkdirAll(data, 0o755); err != nil {
+	var files map[naming.Key]distrotest.Service
+	if empty {
+		files, err = distrotest.ReadFiles(home)
+	}
+	if err := errors.Join(err, os.MkdirAll(data, 0o755), os.WriteFile(filepath.Join(data, "LOG"), nil, 0o644)); err != nil {
 		s.t.Error(err)
 		return
 	}
+	extra, _ := os.ReadFile(filepath.Join(home, "conf/application-default.properties"))
 	modTime := membersModTime(home) // before reading the file, so that no change is missed
 	list := readMembers(home)
 	raft := s.join(empty, list)
 	defer s.leave()
 
 	timing := distrotest.Fast // except for the timeouts that clients see
-	timing.Unhealthy, timing.Delete = 15*time.Second, 30*time.Second
+	timing.Unhealthy, timing.Delete, timing.Clean = 15*time.Second, 30*time.Second, 10*time.Second
 	var saved struct{ Value json.RawMessage }
 	if text, err := os.ReadFile(filepath.Join(home, switchesFile)); err == nil && json.Unmarshal(text, &saved) != nil {
 		s.t.Errorf("the switches of %s are not valid JSON: %s", home, text)
 	}
-	node := distrotest.Start(s.t, address, list, distrotest.Options{Raft: raft, Timing: timing, WarmUp: warmUp, Empty: empty, Abort: ended, LocalSwitches: saved.Value})
+	node := distrotest.Start(s.t, address, list, distrotest.Options{
+		Raft: raft, Timing: timing, WarmUp: warmUp, Empty: empty, Abort: ended, LocalSwitches: saved.Value, Files: files, Witnesses: true,
+		SelfJoin:  !warmUp, // nactor upgrade return must also cope with a release that does not
+		RaftFirst: strings.Contains(string(extra), "nacos.naming.use-new-raft.first=true"),
+	})
 	defer node.Stop()
 	t := time.NewTicker(20 * time.Millisecond)
 	defer t.Stop()

@@ -248,27 +248,13 @@ func TestTakesOverFromJava(t *testing.T) {
 	// Roll back to Java.
 	a.nactor[2].Stop(proctest.Timeout)
 	a.raft = distrotest.NewRaft()
+	a.raft.Publish(map[string]string{"lasting": "old", "passing": "long gone"})
 	a.startJava(2)
 	proctest.Eventually(t, proctest.Timeout, "the Java node has the ephemeral instances", func() error { return checkHealthy(a.members[2], "s0", instances) })
-	lead := func() error { return a.setLead(0, "java") }
-	proctest.Eventually(t, proctest.Timeout, "the cluster downgrades to 1.X for the Java node", func() error { return a.checkUpgrade(0, `"mode":"v1"`) })
-	for range 10 {
-		if err := lead(); err == nil {
-			t.Fatal("the Java node leads without the persistent instances and configs")
-		}
+	proctest.Eventually(t, proctest.Timeout, "the Java node leads", func() error { return a.checkUpgrade(0, `"by":"java"`) })
+	if got := a.raft.Configs(); len(got) != 1 || got["lasting"] != "newer" {
+		t.Errorf("the Java node has the configs %v", got)
 	}
-	a.raft.Publish(map[string]string{"lasting": "newer"})
-	for _, m := range a.members { // a Java node waits for every member's version
-		if _, err := (&distro.Client{}).Node(a.members[2]).Report(t.Context(), m); err != nil {
-			t.Error(err)
-		}
-	}
-	for ip := range 2 {
-		proctest.Eventually(t, proctest.Timeout, "the Java node accepts persistent instances", func() error {
-			return write(a.members[2], http.MethodPost, fmt.Sprintf("/instance?serviceName=p&ip=10.0.0.%d&port=80&ephemeral=false", ip+1))
-		})
-	}
-	proctest.Eventually(t, proctest.Timeout, "the Java node leads", lead)
 	if err := write(a.members[0], http.MethodPost, "/instance?serviceName=late&ip=10.0.0.1&port=80"); err != nil {
 		t.Error(err)
 	}

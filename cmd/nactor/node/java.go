@@ -16,6 +16,7 @@ import (
 	"nactor/internal/backup/server"
 	"nactor/internal/migrate/distro"
 	"nactor/internal/migrate/distro/observer"
+	"nactor/internal/migrate/reconcile"
 	"nactor/internal/naming"
 	"nactor/internal/naming/switchover"
 	"nactor/internal/settings"
@@ -37,7 +38,12 @@ func (mg *migration) openJavaNodes() error {
 	j := &javaNodes{mg: mg}
 	j.resolve()
 	client := &nethttp.Client{Transport: &nethttp.Transport{MaxIdleConnsPerHost: 8, IdleConnTimeout: time.Minute}}
+	var embedded reconcile.Target
+	if mg.cfg.Storage == settings.Embedded {
+		embedded = reconcile.Local{Server: &server.Server{Settings: mg.storage.settings, Configs: mg.platform.configs, Access: mg.platform.access}}
+	}
 	o, err := observer.New(observer.Config{
+		Embedded: embedded, SharesAccounts: mg.cfg.Access.Required, Switches: mg.storage.settings.Switches, SyncStore: mg.storage.syncStore,
 		Logger: mg.logs.Naming, Self: settings.Peer{Host: mg.cfg.IP, Port: mg.cfg.Port}.String(), Members: j.memberList, Others: j.others,
 		Client: &distro.Client{HTTP: client, ContextPath: mg.cfg.ContextPath, IdentityKey: mg.cfg.Access.Identity.Header, IdentityValue: mg.cfg.Access.Identity.Value}, HTTP: client,
 		Store: mg.storage.raft, HasStore: mg.storage.raft.HasState, IsLeader: mg.storage.raft.IsLeader, IsNew: j.isNew, AnyReady: j.anyReady,
@@ -51,6 +57,7 @@ func (mg *migration) openJavaNodes() error {
 // runJavaNodes starts the tasks that watch the Java nodes and sync from them until ctx is done.
 func (mg *migration) runJavaNodes(ctx context.Context) {
 	mg.tasks.Go(func() { mg.java.Run(ctx) })
+	mg.storage.java.Store(mg.java)
 	mg.tasks.Go(func() { mg.every(resolveInterval, mg.java.resolve) })
 	mg.tasks.Go(func() { mg.every(accountsInterval, func() { mg.java.copyAccounts(ctx) }) })
 	mg.tasks.Go(func() { mg.every(configsInterval, func() { mg.java.copyConfigs(ctx) }) })
@@ -92,7 +99,7 @@ func (j *javaNodes) copyConfigs(ctx context.Context) {
 	}
 	copyCtx, cancel := context.WithTimeout(ctx, configsTimeout)
 	defer cancel()
-	if err := j.CopyConfigs(copyCtx, j.contents()); err != nil && ctx.Err() == nil && j.Lead() {
+	if err := j.CopyConfigs(copyCtx); err != nil && ctx.Err() == nil && j.Lead() {
 		j.mg.logs.Main.Warn("cannot sync the configs from the Java nodes; will retry", "err", err)
 	}
 }
@@ -137,6 +144,15 @@ func (j *javaNodes) Listed(a netip.Addr) bool {
 		}
 	}
 	return false
+}
+
+// witnessFor returns the handler for the connections of a Java node at an address to the raft port,
+// or nil if there can be none.
+func (j *javaNodes) witnessFor(a netip.Addr) func(net.Conn) {
+	if j == nil || !j.Observer.Lead().Decided() || !j.Listed(a) {
+		return nil
+	}
+	return j.Witness.Take
 }
 
 func (j *javaNodes) memberList() []string {
@@ -213,32 +229,16 @@ func (j *javaNodes) onLeadChange() {
 	j.mg.registry.applySwitches(j.mg.storage.settings.Switches())
 }
 
-// checkHandover returns an error if the Java nodes must not take over the lead now: the cluster is
-// in 2.0 mode, or they are missing some of its users or configs.
-func (j *javaNodes) checkHandover(ctx context.Context) error {
-	if state := j.mg.upgrade.Stored(); state.Mode != switchover.V1 {
-		if state.Closed() {
-			return naming.Invalid("double write has been closed: this cluster cannot be downgraded to 1.x")
-		}
-		return naming.Unavailable("the cluster is in 2.0 mode; it downgrades automatically a few seconds after a Java 1.x node starts at an address in the member list; try again then")
-	}
-	if j.mg.cfg.Storage != settings.Embedded {
+// checkHandover returns an error if the Java nodes must not take over the lead, because the cluster
+// is in 2.0 mode.
+func (j *javaNodes) checkHandover() error {
+	switch state := j.mg.upgrade.Stored(); {
+	case state.Mode == switchover.V1:
 		return nil
+	case state.Closed():
+		return naming.Invalid("double write has been closed: this cluster cannot be downgraded to 1.x")
 	}
-	if j.mg.cfg.Access.Required {
-		if err := j.VerifyAccounts(ctx, j.mg.platform.access.Accounts()); err != nil {
-			return err
-		}
-	}
-	if len(j.Observer.Lead().Awaited) > 0 {
-		return nil // configs have been read-only since the Java nodes last led
-	}
-	return j.VerifyConfigs(ctx, j.contents())
-}
-
-// contents gives access to the namespaces and configs of this cluster.
-func (j *javaNodes) contents() *server.Server {
-	return &server.Server{Settings: j.mg.storage.settings, Configs: j.mg.platform.configs}
+	return naming.Unavailable("the cluster is in 2.0 mode; it downgrades a few seconds after a Java 1.x node starts at a listed address")
 }
 
 // Store implements http.JavaNodes.

@@ -45,8 +45,7 @@ func (mg *migration) start(context.Context) error {
 }
 
 // prepareDowngrade lets a Java node start in this home in place of the stopping server, as in the
-// downgrade steps of the Nacos manual. Java nodes cannot store persistent data until most of them are
-// back, so it is written to their files.
+// downgrade steps of the Nacos manual. The files let it serve at once, even if no other node is left.
 func (mg *migration) prepareDowngrade(ctx context.Context) {
 	if mg.java == nil || !mg.java.Observer.Lead().Decided() || mg.upgrade.Stored().Closed() {
 		return // this cluster did not replace Java nodes, or cannot be downgraded
@@ -55,7 +54,11 @@ func (mg *migration) prepareDowngrade(ctx context.Context) {
 	if distro.HasStore(mg.cfg.Home) {
 		mg.logs.Naming.Info("writing the persistent services to the files of the Java node, for a downgrade")
 		skipped, writeErr := distro.WriteStore(mg.cfg.Home, mg.registry.views, mg.storage.settings.Switches())
-		if err = errors.Join(err, writeErr); len(skipped) > 0 {
+		if writeErr == nil && mg.java.Lead() {
+			writeErr = distro.PrepareJoin(mg.cfg.Home)
+		}
+		err = errors.Join(err, writeErr)
+		if len(skipped) > 0 {
 			mg.logs.Naming.Warn("a Java node could not store these services, because of their names", "services", skipped)
 		}
 	}

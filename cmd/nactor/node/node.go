@@ -109,6 +109,7 @@ func (n *Node) Stop(ctx context.Context) (err error) {
 	n.listeners.drainGRPC(ctx)
 	if n.Err() == nil {
 		n.readiness.leaveCluster(ctx)
+		n.peers.stopVoting(ctx)
 	}
 	// The reverse order of start. After a failed start, some components have nothing to stop.
 	for _, stop := range []func(context.Context) error{

@@ -135,6 +135,20 @@ func (rp *raftPeers) adjustVoters(ctx context.Context) {
 	rp.wake.Send() // one change at a time; a new node may be waiting to replace it
 }
 
+// stopVoting removes this stopping node from the raft voters while Java nodes lead. A Java node may
+// take its place, and the remaining Nactor nodes must keep their quorum. If it comes back, the leader
+// adds it again.
+func (rp *raftPeers) stopVoting(ctx context.Context) {
+	if !rp.migration.java.Lead() || len(rp.storage.raft.Peers()) < 2 || rp.storage.isRemoved(rp.storage.id()) {
+		return
+	}
+	ctx, cancel := context.WithTimeout(ctx, 3*time.Second)
+	defer cancel()
+	if err := rp.storage.raft.Remove(ctx, rp.storage.id()); err != nil {
+		rp.logs.Main.Warn("this node still counts toward the quorum of the other Nactor nodes", "err", err)
+	}
+}
+
 // clusterState returns the input for decisions about the raft configuration.
 func (rp *raftPeers) clusterState() *voters.Cluster {
 	c := &voters.Cluster{
@@ -145,6 +159,9 @@ func (rp *raftPeers) clusterState() *voters.Cluster {
 			Voter: voters.Voter{ID: m.ID, Addr: m.RaftAddr()}, Address: m.Addr(), Status: string(m.Status),
 			Leaving: m.State == cluster.Leaving, Established: m.Bootstrapped, Excluded: rp.excludes(m),
 		})
+	}
+	if rp.migration.java.Lead() {
+		c.Foreign = rp.migration.java.JavaNodes()
 	}
 	for _, v := range rp.storage.raft.Peers() {
 		c.Voters = append(c.Voters, voters.Voter(v))

@@ -6,9 +6,11 @@ import (
 	"errors"
 	"fmt"
 	"net"
+	"net/netip"
 	"os"
 	"strconv"
 	"strings"
+	"sync/atomic"
 	"time"
 
 	"nactor/cluster"
@@ -35,7 +37,8 @@ type storage struct {
 	raft     *quorum.Store // same as store; nil if standalone
 	settings *records.Settings
 	removed  document.Latest[*voters.RemovedNodes]
-	missed   wake.Signal // the store lacked the disk space for a write
+	missed   wake.Signal               // the store lacked the disk space for a write
+	java     atomic.Pointer[javaNodes] // nil until the observer runs
 }
 
 func (s *storage) start(context.Context) (err error) {
@@ -92,7 +95,9 @@ func (s *storage) openStore() error {
 		_ = os.Remove(s.replacedPath()) // if it stays, the flag discards less, never more
 	}
 	bind := net.JoinHostPort(s.cfg.BindAddress, strconv.Itoa(s.cfg.RaftPort()))
-	listener, err := guard.Listen(bind, s.key, guard.Filter{Logger: s.logs.Raft})
+	listener, err := guard.Listen(bind, s.key, guard.Filter{
+		Logger: s.logs.Raft, PlainGRPC: func(a netip.Addr) func(net.Conn) { return s.java.Load().witnessFor(a) },
+	})
 	if err != nil {
 		return err
 	}

@@ -125,6 +125,11 @@ func (n *Node) parse(b []byte, path string) (Datums, error) {
 	return d, nil
 }
 
+// Counts returns the number of instances of each of the node's services.
+func (n *Node) Counts(ctx context.Context) (map[naming.Key]int, error) {
+	return n.shared().Counts(ctx)
+}
+
 // maxBatch is the number of services that Java nodes send in one request.
 const maxBatch = 1000
 
@@ -258,16 +263,22 @@ func (n *Node) call(ctx context.Context, method, path string, query url.Values, 
 			return nil, fmt.Errorf("%s %s: %w", method, path, err)
 		}
 	}
-	c := n.client
 	// The timeout covers the whole request, including a slow response body.
-	ctx, cancel := context.WithTimeout(ctx, c.timeout())
+	ctx, cancel := context.WithTimeout(ctx, n.client.timeout())
 	defer cancel()
-	o := nacosclient.Options{Header: c.header(), Timeout: c.timeout(), HTTP: cmp.Or(c.HTTP, directClient), MaxResponse: maxResponseSize, ContextPath: c.ContextPath}
-	response, err := nacosclient.New(n.Address, o).Do(ctx, method, path, query, contentType, body)
+	response, err := n.shared().Do(ctx, method, path, query, contentType, body)
 	if err != nil {
 		return nil, fmt.Errorf("%s %s: %w", method, path, err)
 	}
 	return response, nil
+}
+
+// shared returns a client that uses the shared connections. It must not be closed.
+func (n *Node) shared() *nacosclient.Client {
+	c := n.client
+	return nacosclient.New(n.Address, nacosclient.Options{
+		Header: c.header(), Timeout: c.timeout(), HTTP: cmp.Or(c.HTTP, directClient), MaxResponse: maxResponseSize, ContextPath: c.ContextPath,
+	})
 }
 
 // directClient bypasses any proxy, because requests must reach specific nodes.

@@ -13,6 +13,8 @@
 //     data.
 //   - [Mirror] is the local copy of the Java nodes' data, in the types of package naming.
 //   - [Syncer] keeps it up to date: it applies what the Java nodes push and fetches what it missed.
+//   - [Listings] tell a service that was deleted from one that the Java nodes have lost.
+//   - [Witness] gives a Java node the raft quorum that it lacks among Nactor nodes.
 //   - [DatumsOf] builds the snapshot that a restarted Java node loads from a Nactor node.
 //
 // Nacos 2.0 nodes use the same protocol while they run the 1.x logic. After they switch to the 2.0

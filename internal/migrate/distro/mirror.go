@@ -196,6 +196,17 @@ func (m *Mirror) View(k naming.Key) *naming.View {
 	return v
 }
 
+// Count returns the number of a service's instances, and whether the mirror has the service.
+func (m *Mirror) Count(k naming.Key) (instances int, exists bool) {
+	m.mu.Lock()
+	defer m.mu.Unlock()
+	s := m.services[k]
+	if s == nil || s.empty() {
+		return 0, false
+	}
+	return len(s.ephemeral) + len(s.persistent), true
+}
+
 // Services returns the keys of all mirrored services, in no particular order.
 func (m *Mirror) Services() []naming.Key {
 	m.mu.Lock()

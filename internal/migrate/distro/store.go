@@ -5,11 +5,13 @@ import (
 	"encoding/json"
 	"errors"
 	"fmt"
+	"io/fs"
 	"os"
 	"path/filepath"
 	"strings"
 	"time"
 
+	"nactor/internal/files"
 	"nactor/internal/naming"
 	"nactor/internal/naming/wire"
 )
@@ -22,23 +24,47 @@ const (
 	// writtenMarker exists if Nactor has written the files.
 	writtenMarker = "data/naming/written-by-nactor"
 
+	// joinSettingsFile is read by Spring in addition to application.properties, and survives when a
+	// Nacos release is unpacked over the home.
+	joinSettingsFile = "conf/application-default.properties"
+
 	// SwitchesKey is the datum key of the switches, and the name of their file.
 	SwitchesKey      = metaPrefix + "00-00---000-NACOS_SWITCH_DOMAIN-000---00-00"
 	persistentPrefix = "com.alibaba.nacos.naming.iplist."
 )
 
-// HasStore reports whether a Java node has kept naming data in a home.
-func HasStore(home string) bool {
-	_, err := os.Stat(filepath.Join(home, StoreDir))
+// joinSettings make a node load the persistent services from its raft group. Otherwise it serves
+// those in its files, and misses every change between Nactor's stop and its own start.
+const joinSettings = `# Written by Nactor for a downgrade. It can be deleted once this node has started.
+nacos.naming.use-new-raft.first=true
+`
+
+// LastRan returns when a Java node last wrote to its raft log in a home, or the zero time.
+func LastRan(home string) (last time.Time) {
+	_ = filepath.Walk(filepath.Join(home, groupDir), func(_ string, info fs.FileInfo, err error) error {
+		if err == nil && info.Mode().IsRegular() && info.ModTime().After(last) {
+			last = info.ModTime()
+		}
+		return nil
+	})
+	return last
+}
+
+// WrittenByNactor reports whether [WriteStore] has written the files, and no Java node has run since.
+func WrittenByNactor(home string) bool { return exists(home, writtenMarker) && !exists(home, groupDir) }
+
+func exists(home, name string) bool {
+	_, err := os.Stat(filepath.Join(home, name))
 	return err == nil
 }
 
-// WriteStore replaces the persistent naming data of a stopped Java node, so that it starts with the
-// given services and switches. The node's own data is moved to a new directory in data. It returns
-// the services whose names cannot be file names.
+// HasStore reports whether a Java node has kept naming data in a home.
+func HasStore(home string) bool { return exists(home, StoreDir) }
+
+// WriteStore archives the data of a stopped Java node, so that it starts with the given services and
+// switches. It returns the services whose names cannot be file names.
 func WriteStore(home string, services naming.Reader, switches *naming.Switches) (skipped []naming.Key, err error) {
-	store := filepath.Join(home, StoreDir)
-	next := store + ".next"
+	next := filepath.Join(home, "data/naming.next")
 	if err := errors.Join(os.RemoveAll(next), writeDatum(next, SwitchesKey, switches)); err != nil {
 		return nil, err
 	}
@@ -58,30 +84,57 @@ func WriteStore(home string, services naming.Reader, switches *naming.Switches) 
 			return nil, err
 		}
 	}
-	if err := archiveStore(home); err != nil {
+	if err := ArchiveData(home, time.Now()); err != nil {
 		return nil, fmt.Errorf("archive the Java node's data: %w", err)
 	}
-	if err := os.RemoveAll(store); err != nil {
+	store := filepath.Join(home, StoreDir)
+	if err := os.MkdirAll(filepath.Dir(store), 0o755); err != nil {
 		return nil, err
 	}
 	return skipped, errors.Join(os.Rename(next, store), os.WriteFile(filepath.Join(home, writtenMarker), nil, 0o644))
 }
 
-// archiveStore moves the files and the raft log aside, unless Nactor wrote the files and no Java
-// node has run since.
-func archiveStore(home string) error {
-	exists := func(name string) bool { _, err := os.Stat(filepath.Join(home, name)); return err == nil }
-	if exists(writtenMarker) && !exists(groupDir) {
-		return nil
+// PrepareJoin makes the Java node of a home take its persistent services from the Java nodes that are
+// running. It lasts until [ArchiveData].
+func PrepareJoin(home string) error {
+	name := filepath.Join(home, joinSettingsFile)
+	if exists(home, joinSettingsFile) {
+		return fmt.Errorf("%s exists, so it was not written: add nacos.naming.use-new-raft.first=true to it", name)
 	}
-	archive, err := os.MkdirTemp(filepath.Join(home, "data"), time.Now().Format("java-20060102-150405-*"))
-	if err == nil && exists(groupDir) {
-		err = os.Rename(filepath.Join(home, groupDir), filepath.Join(archive, PersistentGroup))
+	return files.WriteAtomic(name, []byte(joinSettings), 0o644)
+}
+
+// ArchiveData leaves a home as if no Java node had run in it. Otherwise the node would resume from
+// the state that it had when it was replaced. Its own data is moved to a new directory in data, and
+// what Nactor has written for it is deleted.
+func ArchiveData(home string, now time.Time) error {
+	if text, _ := os.ReadFile(filepath.Join(home, joinSettingsFile)); string(text) == joinSettings {
+		if err := os.Remove(filepath.Join(home, joinSettingsFile)); err != nil {
+			return err
+		}
 	}
-	if err == nil {
-		err = os.Rename(filepath.Join(home, StoreDir), filepath.Join(archive, "naming"))
+	data, archive := filepath.Join(home, "data"), ""
+	if WrittenByNactor(home) {
+		if err := os.RemoveAll(filepath.Join(data, "naming")); err != nil {
+			return err
+		}
 	}
-	return err
+	for _, name := range []string{"naming", "protocol", "derby-data"} {
+		if !exists(data, name) {
+			continue
+		}
+		if archive == "" {
+			var err error
+			archive, err = os.MkdirTemp(data, now.Format("java-20060102-150405-*")) // an attempt may have failed in the same second
+			if err != nil {
+				return err
+			}
+		}
+		if err := os.Rename(filepath.Join(data, name), filepath.Join(archive, name)); err != nil {
+			return err
+		}
+	}
+	return nil
 }
 
 func writeDatum(dir, key string, value any) error {

@@ -5,8 +5,10 @@ import (
 	"context"
 	"encoding/json"
 	"fmt"
+	"maps"
 	"net/http"
 	"net/url"
+	"slices"
 	"strconv"
 	"strings"
 
@@ -29,11 +31,6 @@ func (n *Node) Switches(ctx context.Context) (*naming.Switches, error) {
 		return nil, fmt.Errorf("GET %s of %s: %w", switchesPath, n.Address, err)
 	}
 	return s, nil
-}
-
-// SetSwitch sets a switch for the whole cluster.
-func (n *Node) SetSwitch(ctx context.Context, entry, value string) error {
-	return n.setSwitch(ctx, entry, value, false)
 }
 
 // batchEntry is the entry name that sets all switches at once, from JSON.
@@ -68,14 +65,29 @@ func (n *Node) CopySwitchesFrom(ctx context.Context, from *Node) error {
 	return n.setSwitch(ctx, batchEntry, string(value), true)
 }
 
-// Path prefixes that a paused node rejects, so that clients fail over to another node. Java matches
-// by prefix, so the paths are truncated on purpose. That keeps them distinct from the full paths
-// that an operator may have put in limitedUrlMap, which must survive a resume.
-const (
-	RejectNothing   = ""
-	RejectQueries   = "/v1/ns/instance/lis"
-	RejectInstances = "/v1/ns/instanc" // queries, heartbeats and writes
+// Rejection lists the path prefixes that a paused node rejects, so that clients fail over to another
+// node. Java matches by prefix, so the paths are truncated on purpose. That keeps them distinct from
+// the full paths that an operator may have put in limitedUrlMap, which must survive a resume.
+type Rejection []string
+
+// What a paused node rejects.
+var (
+	RejectNothing Rejection
+	RejectQueries = Rejection{"/v1/ns/instance/lis"}
+	// RejectWrites lets heartbeats and queries pass.
+	RejectWrites = Rejection{"/v1/ns/instance?", "/v1/ns/instance/metadat", "/v1/ns/service?", "/v1/ns/cluste"}
+	// RejectInstances covers queries, heartbeats and writes.
+	RejectInstances = Rejection{"/v1/ns/instanc", "/v1/ns/service?", "/v1/ns/cluste"}
+	// RejectUntilLead is RejectInstances for a node that the Nactor nodes resume once it leads.
+	RejectUntilLead = append(Rejection{awaitsLeadMarker}, RejectInstances...)
 )
+
+const awaitsLeadMarker = "/nactor/awaits-lead"
+
+// AwaitsLead reports whether s belongs to a node that was paused with [RejectUntilLead].
+func (c *Client) AwaitsLead(s *naming.Switches) bool {
+	return s.LimitedURLMap[c.pathPrefix()+awaitsLeadMarker] != 0
+}
 
 // antiEntropyPaths are where nodes exchange list checksums and instance health every 5 s. During a
 // membership change two nodes may both believe that they own a service. Anti-entropy would then
@@ -100,7 +112,7 @@ type pauseSwitches struct {
 	Limited     map[string]int `json:"limitedUrlMap"`
 }
 
-func (p *pauseSwitches) pause(contextPath, rejected string) {
+func (p *pauseSwitches) pause(contextPath string, rejected Rejection) {
 	p.resume(contextPath)
 	if p.Limited == nil {
 		p.Limited = map[string]int{}
@@ -113,8 +125,8 @@ func (p *pauseSwitches) pause(contextPath, rejected string) {
 	for _, path := range antiEntropyPaths {
 		p.Limited[contextPath+path] = http.StatusNotFound
 	}
-	if rejected != RejectNothing {
-		p.Limited[contextPath+rejected] = http.StatusServiceUnavailable
+	for _, path := range rejected {
+		p.Limited[contextPath+path] = http.StatusServiceUnavailable
 	}
 }
 
@@ -124,18 +136,31 @@ func (p *pauseSwitches) resume(contextPath string) {
 	}
 	p.HealthCheck = p.Limited[pausedMarker] == healthCheckWasOn
 	delete(p.Limited, pausedMarker)
-	for _, path := range append([]string{RejectQueries, RejectInstances}, antiEntropyPaths...) {
+	for _, path := range slices.Concat(RejectQueries, RejectWrites, RejectUntilLead, antiEntropyPaths) {
 		delete(p.Limited, contextPath+path)
 	}
 }
 
 // Pause disables heartbeat expiry, health checks and incoming anti-entropy on the node, and makes
-// it reject requests with the given path prefix, until [Node.Resume]. It sets node-local switches,
+// it reject requests with the given path prefixes, until [Node.Resume]. It sets node-local switches,
 // which the node loses when it restarts. If an operator sets a cluster-wide switch during the
 // pause, the whole cluster gets the switches of a paused node.
-func (n *Node) Pause(ctx context.Context, rejected string) error {
+func (n *Node) Pause(ctx context.Context, rejected Rejection) error {
 	_, err := n.updateSwitches(ctx, func(p *pauseSwitches) { p.pause(n.client.pathPrefix(), rejected) })
 	return err
+}
+
+// PauseWith is like [Node.Pause], but also replaces the node's other switches.
+func (n *Node) PauseWith(ctx context.Context, s *naming.Switches, rejected Rejection) error {
+	p := pauseSwitches{HealthCheck: s.HealthCheckEnabled, Limited: maps.Clone(s.LimitedURLMap)}
+	p.pause(n.client.pathPrefix(), rejected)
+	paused := *s
+	paused.HealthCheckEnabled, paused.LimitedURLMap = p.HealthCheck, p.Limited
+	value, err := json.Marshal(&paused)
+	if err != nil {
+		return err
+	}
+	return n.setSwitch(ctx, batchEntry, string(value), true)
 }
 
 // Resume undoes [Node.Pause] and reports whether the node was paused.

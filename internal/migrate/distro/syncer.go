@@ -20,8 +20,9 @@ type Syncer struct {
 	Client *Client
 	// Nodes returns the addresses (ip:port) of the Java nodes that are serving. Only these are
 	// queried and trusted. Persistent instances are read from the first one.
-	Nodes  func() []string
-	Logger *slog.Logger
+	Nodes    func() []string
+	Listings *Listings // optional; records the persistent services that are read
+	Logger   *slog.Logger
 
 	mu            sync.Mutex
 	wake          wake.Signal
@@ -204,7 +205,7 @@ func (f *Syncer) loadPersistent(ctx context.Context, nodes []string, ephemeral D
 				}
 				seen[s.Key] = struct{}{}
 				if s.Persistent() {
-					all[s.Key] = toSaved(s)
+					all[s.Key] = f.record(address, s)
 				}
 			}
 			continue
@@ -222,15 +223,16 @@ func (f *Syncer) loadPersistent(ctx context.Context, nodes []string, ephemeral D
 				return err
 			}
 			if s != nil && s.Persistent() {
-				seen[k], all[k] = struct{}{}, toSaved(s)
+				seen[k], all[k] = struct{}{}, f.record(address, s)
 			}
 		}
 	}
 	return f.Mirror.loadPersistent(mark, all)
 }
 
-// toSaved returns the persistent part of a service.
-func toSaved(s *nacosclient.Service) naming.Saved {
+// record notes that a node has a service, and returns its persistent part.
+func (f *Syncer) record(node string, s *nacosclient.Service) naming.Saved {
+	f.Listings.add(node, s.Key, len(s.Instances)+s.Ephemeral)
 	out := naming.Saved{Key: s.Key, Instances: s.Instances}
 	if len(s.Instances) == 0 || !isDefaultMeta(&s.Meta) {
 		out.Meta = &s.Meta
@@ -315,7 +317,7 @@ func (f *Syncer) fetchPersistent(ctx context.Context, node string, k naming.Key)
 	}
 	out := naming.Saved{Key: k}
 	if s != nil && s.Persistent() {
-		out = toSaved(s)
+		out = f.record(node, s)
 	}
 	return f.Mirror.applyPersistent(mark, out)
 }

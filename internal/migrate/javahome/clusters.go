@@ -66,8 +66,11 @@ func ClusterMetadata(home string) (map[naming.Key]map[string]naming.Metadata, er
 	return all, nil
 }
 
-// MetadataImported reports whether [MarkMetadataImported] was called since the Java node last ran.
-func MetadataImported(home string) bool { return exists(filepath.Join(home, importedMarker)) }
+// MetadataImported reports whether [MarkMetadataImported] was called since the Java node last ran, or
+// the files are Nactor's own.
+func MetadataImported(home string) bool {
+	return exists(filepath.Join(home, importedMarker)) || distro.WrittenByNactor(home)
+}
 
 // MarkMetadataImported records that the cluster metadata was imported, so that a second import does
 // not overwrite later changes by operators.

@@ -1,6 +1,7 @@
 package javahome
 
 import (
+	"bytes"
 	"errors"
 	"fmt"
 	"io"
@@ -43,10 +44,13 @@ func install(binary, home string) (string, error) {
 	}
 	summary := "target/nactor"
 	if exists(filepath.Join(scriptsDir, "startup.sh")) {
-		if err := swap(home, nactorScripts, javaScripts); err != nil {
+		if err := swap(home, nactorScripts, javaScripts, !StartsNactor(home)); err != nil {
 			return "", err
 		}
-		summary += " and bin; Java's scripts are in " + javaScripts
+		summary += " and bin"
+		if exists(filepath.Join(home, javaScripts)) {
+			summary += "; Java's scripts are in " + javaScripts
+		}
 	}
 	if !StartsNactor(home) {
 		summary += "; bin/startup.sh still starts Java, because Nactor's scripts were not found next to this binary"
@@ -54,23 +58,28 @@ func install(binary, home string) (string, error) {
 	return summary, nil
 }
 
-// StartsNactor reports whether the home's bin/startup.sh starts Nactor.
-func StartsNactor(home string) bool { return exists(filepath.Join(home, javaScripts)) }
-
-// Uninstall restores Java's scripts.
-func Uninstall(home string) error {
-	if !StartsNactor(home) {
-		return nil
-	}
-	return swap(home, javaScripts, nactorScripts)
+// StartsNactor reports whether the home's bin/startup.sh starts Nactor. It reads the script, because
+// operators also swap the scripts by hand.
+func StartsNactor(home string) bool {
+	script, _ := os.ReadFile(filepath.Join(home, "bin", "startup.sh"))
+	return bytes.Contains(script, []byte("server=nactor"))
 }
 
-// swap activates the scripts in a directory by moving it to bin, after moving bin to backup. If
-// backup already exists, it moves the scripts into bin one by one and keeps the other files there.
-func swap(home, in, backup string) error {
+// Uninstall restores Java's scripts, if they were kept.
+func Uninstall(home string) error {
+	restored := exists(filepath.Join(home, "bin", "startup.sh")) && !StartsNactor(home)
+	if restored || !exists(filepath.Join(home, javaScripts)) {
+		return nil
+	}
+	return swap(home, javaScripts, nactorScripts, true)
+}
+
+// swap activates the scripts in a directory. If keep is set and backup does not exist yet, it moves
+// bin there first. Otherwise it moves the scripts into bin one by one, and keeps the other files.
+func swap(home, in, backup string, keep bool) error {
 	bin := filepath.Join(home, "bin")
 	in, backup = filepath.Join(home, in), filepath.Join(home, backup)
-	if !exists(backup) {
+	if keep && !exists(backup) {
 		if err := os.Rename(bin, backup); err != nil && !errors.Is(err, fs.ErrNotExist) {
 			return err
 		}
@@ -83,11 +92,15 @@ func swap(home, in, backup string) error {
 		return err
 	}
 	for _, s := range scripts {
+		if s.IsDir() && exists(filepath.Join(bin, s.Name())) {
+			continue
+		}
 		if err := os.Rename(filepath.Join(in, s.Name()), filepath.Join(bin, s.Name())); err != nil {
 			return err
 		}
 	}
-	return os.Remove(in)
+	_ = os.Remove(in) // it stays if it has such a directory
+	return nil
 }
 
 func exists(name string) bool {

@@ -7,7 +7,6 @@ import (
 	"slices"
 	"strings"
 	"testing"
-	"time"
 
 	"nactor/test/proctest"
 )
@@ -129,7 +128,7 @@ func TestInstall(t *testing.T) {
 		if err := os.MkdirAll(filepath.Dir(filepath.Join(from, name)), 0o755); err != nil {
 			t.Fatal(err)
 		}
-		if err := os.WriteFile(filepath.Join(from, name), []byte("nactor"), 0o755); err != nil {
+		if err := os.WriteFile(filepath.Join(from, name), []byte("server=nactor"), 0o755); err != nil {
 			t.Fatal(err)
 		}
 	}
@@ -138,7 +137,7 @@ func TestInstall(t *testing.T) {
 		if _, err := install(binary, home); err != nil {
 			t.Fatal(err)
 		}
-		if content, _ := os.ReadFile(script); string(content) != "nactor" || !StartsNactor(home) {
+		if content, _ := os.ReadFile(script); string(content) != "server=nactor" || !StartsNactor(home) {
 			t.Errorf("%s: after install, bin/startup.sh contains %q", binary, content)
 		}
 		if binary == inside {
@@ -152,6 +151,22 @@ func TestInstall(t *testing.T) {
 				t.Errorf("%s: after Uninstall, bin/startup.sh contains %q", binary, content)
 			}
 		}
+	}
+}
+
+// Scripts that were unpacked by hand, without a backup, are never taken for Java's.
+func TestInstallOverManualUpgrade(t *testing.T) {
+	home, from := t.TempDir(), t.TempDir()
+	for _, name := range []string{home + "/bin/startup.sh", from + "/bin/startup.sh", from + "/target/nactor"} {
+		if err := copyFile("../../../bin/startup.sh", name); err != nil {
+			t.Fatal(err)
+		}
+	}
+	if _, err := install(from+"/target/nactor", home); err != nil {
+		t.Fatal(err)
+	}
+	if err := Uninstall(home); err != nil || !StartsNactor(home) || exists(filepath.Join(home, javaScripts)) {
+		t.Errorf("Java's scripts have appeared, or Nactor's are gone: %v", err)
 	}
 }
 
@@ -194,21 +209,5 @@ func TestWriteSwitches(t *testing.T) {
 		if _, e := os.Stat(name); err != nil || (e == nil) != (written == "by Java") {
 			t.Errorf("after %q was written, the file exists: %t, %v", written, e == nil, err)
 		}
-	}
-}
-
-// A Java node that fails immediately can be started again within the same second.
-func TestArchiveData(t *testing.T) {
-	home, now := t.TempDir(), time.Date(2026, 1, 31, 12, 0, 0, 0, time.UTC)
-	for range 2 {
-		if err := os.MkdirAll(filepath.Join(home, "data/naming/data"), 0o755); err != nil {
-			t.Fatal(err)
-		}
-		if err := ArchiveData(home, now); err != nil {
-			t.Error(err)
-		}
-	}
-	if archives, err := filepath.Glob(filepath.Join(home, "data/java-20260131-120000-*/naming/data")); err != nil || len(archives) != 2 {
-		t.Errorf("archives: %q, %v", archives, err)
 	}
 }

@@ -7,7 +7,6 @@ import (
 	"path/filepath"
 	"slices"
 	"strings"
-	"time"
 	"unicode"
 
 	"nactor/internal/files"
@@ -122,26 +121,4 @@ func EndRollback(home string) error {
 		return err
 	}
 	return errors.Join(remove(home, firstNodeMarker), remove(home, membersBackup))
-}
-
-// ArchiveData moves a Java node's cluster data to a new directory. Otherwise the node would resume
-// from the stale state that it had when it was replaced.
-func ArchiveData(home string, now time.Time) error {
-	data, archive := filepath.Join(home, "data"), ""
-	for _, name := range []string{"naming", "protocol", "derby-data"} {
-		from := filepath.Join(data, name)
-		if !exists(from) {
-			continue
-		}
-		if archive == "" {
-			var err error
-			if archive, err = os.MkdirTemp(data, now.Format("java-20060102-150405-*")); err != nil { // an attempt may have failed in the same second
-				return err
-			}
-		}
-		if err := os.Rename(from, filepath.Join(archive, name)); err != nil {
-			return err
-		}
-	}
-	return nil
 }

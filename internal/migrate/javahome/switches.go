@@ -8,6 +8,7 @@ import (
 	"os"
 	"path/filepath"
 
+	"nactor/internal/files"
 	"nactor/internal/migrate/distro"
 )
 
@@ -25,7 +26,7 @@ func WriteSwitches(home string, switches json.RawMessage) error {
 	if err := os.MkdirAll(filepath.Dir(name), 0o755); err != nil {
 		return err
 	}
-	return os.WriteFile(name, datum, 0o644)
+	return files.WriteAtomic(name, datum, 0o644)
 }
 
 func switchesDatum(switches json.RawMessage) ([]byte, error) {

@@ -53,6 +53,26 @@ func (n *localNode) upgradeStatus(ctx context.Context, nactor string) (e switcho
 	return e, nil
 }
 
+// nactorLeads reports whether the other Nactor nodes lead, and so ignore the data of Java nodes.
+func (n *localNode) nactorLeads(ctx context.Context) (bool, error) {
+	nactor := n.otherNactorNodes()
+	if len(nactor) == 0 {
+		return false, nil
+	}
+	e, err := n.upgradeStatus(ctx, nactor[0])
+	return err == nil && e.Lead != nil && e.Lead.By == "nactor", err
+}
+
+// otherNactorNodes returns the addresses of the other Nactor nodes that are ready.
+func (n *localNode) otherNactorNodes() (addresses []string) {
+	for _, m := range n.members {
+		if m.Nactor && m.Problem == "" && m.Address != n.self {
+			addresses = append(addresses, m.Address)
+		}
+	}
+	return addresses
+}
+
 type clientKey struct {
 	address  string
 	operator bool

@@ -11,6 +11,7 @@ import (
 	"os/user"
 	"slices"
 	"strconv"
+	"strings"
 	"syscall"
 	"time"
 
@@ -154,6 +155,39 @@ func (n *localNode) stopServer(ctx context.Context, pid int) error {
 		}
 		return nil
 	})
+}
+
+// commandLine returns a nactor upgrade command for this home, for the operator to paste. The flag
+// is left out if its value is empty.
+func (n *localNode) commandLine(verb, flag, value string) string {
+	binary, err := os.Executable()
+	if err != nil {
+		binary = "nactor"
+	}
+	args := []string{binary, "upgrade", verb, "--home", n.home}
+	if n.storage != "" {
+		args = append(args, "-p", n.storage)
+	}
+	if value != "" {
+		args = append(args, flag, value)
+	}
+	for i, arg := range args {
+		if strings.ContainsAny(arg, " \t'\"\\$&;|()<>*?`") {
+			args[i] = "'" + strings.ReplaceAll(arg, "'", `'\''`) + "'"
+		}
+	}
+	return strings.Join(args, " ")
+}
+
+// javaAwaitsLead reports whether the local Java node was started by hand, and the Nactor nodes have
+// not managed to give it the lead.
+func (n *localNode) javaAwaitsLead(ctx context.Context) bool {
+	s, err := n.java().Switches(ctx)
+	if err != nil || !n.client.AwaitsLead(s) || n.survey(ctx) != nil {
+		return false
+	}
+	leads, _ := n.nactorLeads(ctx)
+	return leads
 }
 
 // runCommand runs a shell command given by the operator.

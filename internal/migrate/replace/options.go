@@ -3,6 +3,7 @@ package replace
 import (
 	"context"
 	"io"
+	"time"
 
 	"nactor/internal/auth"
 	"nactor/internal/migrate/distro"
@@ -41,8 +42,8 @@ type Env struct {
 	// SettingsChanged reports whether the settings are newer than the running server.
 	SettingsChanged func(*settings.Config) bool
 
-	// IsMember reports whether dir has the data of a cluster member.
-	IsMember func(dir string) bool
+	// StoreWritten returns when the data of a cluster member in dir last changed, if there is any.
+	StoreWritten func(dir string) (at time.Time, exists bool)
 	// ArchiveData moves that data aside. It fails while a server has it open.
 	ArchiveData func(dir string) (path string, err error)
 	// RemoveMember permanently removes a node from the cluster; an unknown node is not an error.

@@ -10,6 +10,7 @@ import (
 	"strings"
 	"time"
 
+	"nactor/internal/backup"
 	"nactor/internal/migrate/distro/handover"
 	"nactor/internal/migrate/javahome"
 	"nactor/internal/settings"
@@ -45,6 +46,11 @@ func (r *replacement) run(ctx context.Context) (err error) {
 			return fmt.Errorf("abort the interrupted nactor upgrade return: %w", err)
 		}
 	}
+	if r.javaProc != nil && r.javaProc.Unit == "" && r.javaAwaitsLead(ctx) { // it has nothing that Nactor lacks
+		if err := errors.Join(r.javaProc.Command.Save(r.home), r.killJava(ctx)); err != nil {
+			return fmt.Errorf("abort the manual downgrade: %w", err)
+		}
+	}
 	if r.javaProc == nil {
 		return r.replaceStopped(ctx)
 	}
@@ -60,7 +66,7 @@ func (r *replacement) run(ctx context.Context) (err error) {
 		{"install the binary", r.install},
 		{"repair persistent services", r.repair},
 		{"start the new server", r.start},
-		{"leave the raft groups", r.leaveRaft},
+		{"hand over the raft groups", r.prepareRaft},
 		{"copy configs and users", r.copyEmbedded},
 		{"take over", r.takeOver},
 		{"wait until it is ready", r.awaitReady},
@@ -128,17 +134,36 @@ func (r *replacement) check(ctx context.Context) (string, error) {
 		}
 		return "", errors.New("first fix the problems above, as shown after the arrows")
 	}
-	var nactor []string
-	for _, m := range members {
-		if m.Nactor && m.Address != r.self {
-			nactor = append(nactor, m.Address)
-		}
+	nactor := r.otherNactorNodes()
+	if len(nactor) == 0 && len(r.others().Nodes) == 0 {
+		return "", errOnlyNode
+	}
+	if err := r.checkStore(ctx, nactor); err != nil {
+		return "", err
 	}
 	if err := cmp.Or(r.checkPorts(), r.env.CanJoin(ctx, r.cfg, nactor)); err != nil {
 		return "", fmt.Errorf("the new server could not run on this machine: %w", err)
 	}
 	java := len(handover.JavaNodes(members))
 	return fmt.Sprintf("%d Java nodes, %d Nactor nodes", java, len(members)-java), nil
+}
+
+var errOnlyNode = errors.New("this is the only node, so no other node could serve during the replacement: " +
+	"start Nactor next to it, start a bridge, and move the applications one by one; see docs/migration.md")
+
+// checkStore returns an error unless the store of the other Nactor nodes has a leader, without which
+// the new node cannot join them.
+func (r *replacement) checkStore(ctx context.Context, nactor []string) error {
+	for _, address := range nactor {
+		c := r.adminClient(address)
+		for _, err := range c.Contents(ctx, backup.Switches) { // a read that needs the leader
+			if err != nil {
+				return fmt.Errorf("the new server could not join the Nactor node %s, whose store does not respond. If it has lost its quorum, "+
+					"run nactor upgrade return on its machine first: %w", address, c.explain(err))
+			}
+		}
+	}
+	return nil
 }
 
 // checkPorts returns an error if another process uses a port that the new server needs and that the
@@ -204,11 +229,18 @@ func (r *replacement) install(context.Context) (string, error) {
 	if err := javahome.EndRollback(r.home); err != nil { // after an interrupted nactor upgrade return
 		return "", err
 	}
+	archived := ""
+	if r.javaProc != nil {
+		var err error
+		if archived, err = r.archiveStore(); err != nil {
+			return "", err
+		}
+	}
 	result, err := javahome.Install(r.home)
 	if err == nil && r.restart != "" && !javahome.StartsNactor(r.home) {
 		err = errors.New("bin/startup.sh of the home would start Java again: run the nactor binary from an unpacked release archive, which includes its own scripts")
 	}
-	return result, err
+	return result + archived, err
 }
 
 // others returns the remaining Java nodes.
@@ -330,19 +362,18 @@ func (r *replacement) checkReady(ctx context.Context) error {
 
 const raftTimeout = 30 * time.Second
 
-func (r *replacement) leaveRaft(ctx context.Context) (string, error) {
+// prepareRaft makes other Java nodes lead the raft groups. The local node stays a member until it
+// stops, because it still handles the writes to its services.
+func (r *replacement) prepareRaft(ctx context.Context) (string, error) {
 	ctx, cancel := context.WithTimeout(ctx, raftTimeout)
 	defer cancel()
-	if len(r.javaCluster().Nodes) > 1 {
-		r.leftRaft = true
-		return "other Java nodes lead them", r.javaCluster().LeaveRaft(ctx, r.self)
+	switch {
+	case len(r.others().Nodes) > 0:
+		return "other Java nodes lead them", r.javaCluster().PrepareLeave(ctx, r.self)
+	case len(r.otherNactorNodes()) > 0:
+		return "this is the last Java node", nil
 	}
-	for _, m := range r.members {
-		if m.Nactor {
-			return "this is the last Java node", nil
-		}
-	}
-	return "", errors.New("this is the only node, so no other node could serve during the replacement: start Nactor next to it, start a bridge, and move the applications one by one; see docs/migration.md")
+	return "", errOnlyNode
 }
 
 const (
@@ -392,7 +423,13 @@ func (r *replacement) printRecovery(err error) error {
 	if java, e := javahome.Find(r.home); e == nil && java == nil {
 		state = "The Java node has stopped; the other nodes are serving"
 	}
-	fmt.Fprintf(r.out, "\n%s. To continue, run the same command again. To roll back: nactor upgrade return --home %s\n", state, r.home)
+	fmt.Fprintf(r.out, "\n%s, and no data is lost. Fix the cause below, then run one of these:\n", state)
+	fmt.Fprintf(r.out, "  to continue:  %s\n", r.commandLine("replace", "--restart", r.restart))
+	stop := ""
+	if r.restart != "" {
+		stop = strings.Replace(r.restart, "restart", "stop", 1)
+	}
+	fmt.Fprintf(r.out, "  to roll back: %s\n", r.commandLine("return", "--stop", stop))
 	return err
 }
 

@@ -4,11 +4,9 @@ import (
 	"cmp"
 	"context"
 	"fmt"
-	"slices"
 	"time"
 
 	"nactor/internal/backup"
-	"nactor/internal/migrate/distro/handover"
 	api "nactor/internal/nacosclient"
 	"nactor/internal/settings"
 )
@@ -24,15 +22,18 @@ func (r *replacement) copyEmbedded(ctx context.Context) (string, error) {
 	if len(r.javaCluster().Nodes) > 1 {
 		return "the other Java nodes serve them", nil
 	}
-	i := slices.IndexFunc(r.members, func(m handover.Member) bool { return m.Nactor })
+	if leads, err := r.nactorLeads(ctx); err != nil || leads {
+		return "Nactor leads, and has its own", err
+	}
+	nactor := r.otherNactorNodes()[0]
 	java := r.newClient(r.self, api.Options{RetryTimeout: retryTimeout, Token: r.token}).Client
 	defer java.Close()
-	err := r.awaitConfigs(ctx, java, r.adminClient(r.members[i].Address).Client)
+	err := r.awaitConfigs(ctx, java, r.adminClient(nactor).Client)
 	if err != nil {
 		r.copiedRevision = ""
 	}
 	if err == nil && !r.cfg.Access.Required { // with authentication they are copied continuously
-		err = r.env.CopyUsers(ctx, java, r.members[i].Address, r.operatorToken)
+		err = r.env.CopyUsers(ctx, java, nactor, r.operatorToken)
 	}
 	if err != nil && r.skipCopy {
 		return fmt.Sprintf("using the earlier copy (%v)", err), nil

@@ -12,6 +12,8 @@ import (
 	"syscall"
 	"time"
 
+	"golang.org/x/sync/errgroup"
+
 	"nactor/internal/migrate/distro"
 	"nactor/internal/migrate/distro/handover"
 	api "nactor/internal/nacosclient"
@@ -70,11 +72,6 @@ func (r *replacement) handOver(ctx context.Context, stopping func()) (moved int,
 		}
 	}
 	last := len(cluster.Nodes) == 1
-	if last {
-		if err := r.awaitPersistent(ctx, cluster, nactor[0]); err != nil {
-			fmt.Fprintf(r.out, "(%v) ", err)
-		}
-	}
 	stopping()
 	owned, known, err := r.stopAndList(ctx, cluster, others)
 	if err != nil {
@@ -136,17 +133,21 @@ func (r *replacement) stopAndList(ctx context.Context, cluster *handover.Cluster
 // tryStop stops the Java node, unless configs have changed, and returns the lists that it owned.
 // The others may not have all of them yet.
 func (r *replacement) tryStop(ctx context.Context, cluster *handover.Cluster) (owned distro.Datums, err error) {
-	if r.restart == "" && len(cluster.Nodes) == 1 {
-		// Reject writes, which would be lost once the lists have been read. This works only for the
-		// last Java node: Nactor nodes retry until they lead, but other Java nodes would return
-		// errors to their clients, which is worse than losing a few milliseconds of writes.
+	if len(cluster.Nodes) > 1 {
+		r.leftRaft = true
+		leave, cancel := context.WithTimeout(ctx, raftTimeout)
+		defer cancel()
+		if err := cluster.LeaveRaft(leave, r.self); err != nil {
+			return nil, err
+		}
+	} else {
 		defer func() {
 			if err != nil { // the node keeps running
 				err = errors.Join(err, resume(context.WithoutCancel(ctx), cluster))
 			}
 		}()
-		if err := r.java().Pause(ctx, distro.RejectInstances); err != nil { // may fail if it has lost its quorum
-			fmt.Fprintf(r.out, "(%v) ", err)
+		if err := r.drain(ctx); err != nil {
+			return nil, err
 		}
 	}
 	return cluster.Stop(ctx, r.self, func() error {
@@ -163,17 +164,29 @@ func (r *replacement) tryStop(ctx context.Context, cluster *handover.Cluster) (o
 	})
 }
 
-// awaitPersistent waits until a Nactor node has the persistent services of the last Java node.
-func (r *replacement) awaitPersistent(ctx context.Context, cluster *handover.Cluster, nactor string) error {
-	ctx, cancel := context.WithTimeout(ctx, 15*time.Second) // three sync intervals
-	defer cancel()
-	return poll(ctx, 100*time.Millisecond, func() error {
-		service, err := cluster.FindStale(ctx, r.self, nactor)
-		if err == nil && service != "" {
-			err = fmt.Errorf("%s has not copied the service %s yet", nactor, service)
-		}
+// drain makes the last Java node reject writes, and waits until the Nactor nodes have all that it
+// has accepted. Nactor nodes retry the writes until they lead. With more Java nodes this would not
+// work: those return the errors to their clients.
+func (r *replacement) drain(ctx context.Context) error {
+	nactorLeads, err := r.nactorLeads(ctx)
+	if err != nil || nactorLeads {
 		return err
-	})
+	}
+	if err := r.java().Pause(ctx, distro.RejectWrites); err != nil { // may fail if it has lost its quorum
+		fmt.Fprintf(r.out, "(%v) ", err)
+	}
+	syncs, syncCtx := errgroup.WithContext(ctx)
+	for _, address := range r.otherNactorNodes() {
+		c := r.adminClient(address)
+		syncs.Go(func() error { return c.setLead(syncCtx, "java") })
+	}
+	if err := syncs.Wait(); err != nil {
+		return fmt.Errorf("copy the latest changes of the last Java node: %w", err)
+	}
+	if r.restart == "" { // a heartbeat can register an instance too; systemd takes too long to reject them all
+		_ = r.java().Pause(ctx, distro.RejectInstances) // the next heartbeat repairs such a loss
+	}
+	return nil
 }
 
 // stopJava kills the Java node. In a graceful shutdown it would return errors for a while and then

@@ -41,7 +41,12 @@ func (r *rollback) run(ctx context.Context) error {
 		return err
 	}
 	if r.javaProc != nil && !javahome.InRollback(r.home) {
-		return r.undoReplace(ctx)
+		if r.javaProc.Unit != "" || !r.javaAwaitsLead(ctx) {
+			return r.keepJava(ctx)
+		}
+		if err := errors.Join(r.javaProc.Command.Save(r.home), r.killJava(ctx)); err != nil {
+			return fmt.Errorf("abort the manual downgrade: %w", err)
+		}
 	}
 	if pid, _, err := r.env.RunningServer(r.cfg.DataDir()); err == nil && pid != 0 && r.stopCommand == "" {
 		if unit := javahome.Unit(pid); unit != "" {
@@ -67,8 +72,13 @@ func (r *rollback) run(ctx context.Context) error {
 			fmt.Fprintln(r.out, "\nNothing was changed.")
 			return err
 		}
-		fmt.Fprintf(r.out, "\nThe other nodes are serving. To continue, run the same command again. To run Nactor on this node instead: nactor upgrade replace --home %s\n", r.home)
+		fmt.Fprintln(r.out, "\nThe other nodes are serving. Fix the cause below, then run one of these:")
+		fmt.Fprintf(r.out, "  to continue:        %s\n", r.commandLine("return", "--stop", r.stopCommand))
+		fmt.Fprintf(r.out, "  to run Nactor here: %s\n", r.commandLine("replace", "", ""))
 		return err
+	}
+	if javahome.StartsNactor(r.home) {
+		fmt.Fprintf(r.out, "\nbin/startup.sh still starts Nactor, because Java's scripts were not kept: copy bin of the Nacos release to %s.\n", r.home)
 	}
 	if len(r.nactor) > 0 {
 		fmt.Fprintf(r.out, "\nDone. Remaining Nactor nodes: %s. Run this on their machines too, or upgrade again.\n", strings.Join(r.nactor, ", "))
@@ -103,8 +113,9 @@ func (r *rollback) cleanUp(ctx context.Context) {
 	}
 }
 
-// undoReplace rolls back a replacement that has not stopped the Java node yet.
-func (r *rollback) undoReplace(ctx context.Context) error {
+// keepJava completes a rollback around a running Java node: one that a replacement has not stopped
+// yet, or that was started by hand.
+func (r *rollback) keepJava(ctx context.Context) error {
 	r.stopCommand = "" // it would stop the Java node
 	fmt.Fprintf(r.out, "The Java node %s is still running and keeps its data\n", r.self)
 	return runSteps(ctx, r.out, []step{
@@ -120,8 +131,17 @@ func (r *rollback) undoReplace(ctx context.Context) error {
 		{"resume serving clients", func(ctx context.Context) (string, error) {
 			return "resumed", r.javaCluster().Resume(ctx)
 		}},
+		{"repair what it has missed", func(ctx context.Context) (string, error) {
+			r.others = slices.DeleteFunc(r.javaCluster().Nodes, func(a string) bool { return a == r.self })
+			n, err := r.allNodes().Repair(ctx)
+			if err == nil && len(r.others) > 0 {
+				err = r.writeConfigFiles(ctx)
+			}
+			return fmt.Sprintf("%d persistent services", n), err
+		}},
 		{"restore Java's scripts", func(context.Context) (string, error) {
-			return "bin", javahome.Uninstall(r.home)
+			archived, err := r.archiveStore()
+			return "bin" + archived, errors.Join(err, javahome.Uninstall(r.home))
 		}},
 	})
 }
@@ -133,7 +153,7 @@ func (r *rollback) stop(ctx context.Context) (string, error) {
 	if r.javaProc != nil {
 		return "already stopped", nil
 	}
-	if len(r.nactor) == 1 && r.env.IsMember(r.cfg.DataDir()) {
+	if len(r.nactor) == 1 && r.isMember() {
 		// In a cluster of two, the remaining Nactor node would lose its quorum, and no node could
 		// join it again. So this node is removed while it is still running. It exits either on
 		// learning of its removal or when it is stopped below.

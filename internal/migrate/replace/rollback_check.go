@@ -28,7 +28,7 @@ func (r *rollback) check(ctx context.Context) (string, error) {
 	if err != nil {
 		return "", err
 	}
-	r.inProgress = javahome.InRollback(r.home) || pid == 0 && !r.env.IsMember(r.cfg.DataDir())
+	r.inProgress = javahome.InRollback(r.home) || pid == 0 && !r.isMember()
 	wait, cancel := context.WithTimeout(ctx, settleTimeout)
 	defer cancel()
 	if err := poll(wait, time.Second, func() error { return r.checkMembers(ctx) }); err != nil {
@@ -105,7 +105,15 @@ func (r *rollback) prepareJoin(ctx context.Context) error {
 			}
 		}
 	}
-	return r.checkAuth(ctx, r.others[0])
+	if err := r.checkAuth(ctx, r.others[0]); err != nil || r.javaProc != nil {
+		return err
+	}
+	if r.inProgress && handover.CheckLeader(ctx, r.others[0]) != nil { // their quorum is waiting for this node
+		return nil
+	}
+	wait, cancel := context.WithTimeout(ctx, raftTimeout)
+	defer cancel()
+	return poll(wait, time.Second, func() error { return r.otherNodes().ReplicateInstances(ctx) })
 }
 
 // prepareFirst prepares the local node to be the first Java node.

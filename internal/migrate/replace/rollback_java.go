@@ -40,7 +40,7 @@ func (r *rollback) startJava(ctx context.Context) (string, error) {
 		if err := javahome.Uninstall(r.home); err != nil {
 			return "", err
 		}
-		if err := javahome.ArchiveData(r.home, time.Now()); err != nil {
+		if err := distro.ArchiveData(r.home, time.Now()); err != nil {
 			return "", err
 		}
 		var members []string

@@ -14,6 +14,7 @@ import (
 	"nactor/internal/migrate/distro"
 	"nactor/internal/migrate/distro/handover"
 	"nactor/internal/migrate/javahome"
+	"nactor/internal/migrate/reconcile"
 	"nactor/internal/naming"
 	"nactor/internal/settings"
 )
@@ -36,7 +37,7 @@ func (r *rollback) restoreEmbedded(ctx context.Context) (string, error) {
 	defer cancel()
 	nactor, result := r.adminClient(r.nactor[0]), ""
 	if err := poll(ctx, 50*time.Millisecond, func() error {
-		password, err := r.otherNodes().RestoreAccounts(ctx, nactor.Client, r.self)
+		password, err := r.allNodes().RestoreAccounts(ctx, nactor.Client)
 		if password != "" {
 			result = "; Java's default administrator nacos has the new password " + password
 		}
@@ -45,21 +46,13 @@ func (r *rollback) restoreEmbedded(ctx context.Context) (string, error) {
 		return "", err
 	}
 	r.defaultPassword = false
-	err := poll(ctx, 500*time.Millisecond, func() error { return r.restoreConfigs(ctx) })
+	err := poll(ctx, 500*time.Millisecond, func() error {
+		java := r.client.Catalog(r.self)
+		defer java.Close()
+		_, err := reconcile.Configs(ctx, nactor.Client, reconcile.Java{Client: java}) // setting the lead copies later changes
+		return err
+	})
 	return "all" + result, err
-}
-
-// restoreConfigs makes the first Java node's configs match Nactor's. It returns an error unless
-// they already matched, so that the caller polls until they do.
-func (r *rollback) restoreConfigs(ctx context.Context) error {
-	if r.cfg.Storage != settings.Embedded {
-		return nil
-	}
-	n, err := r.otherNodes().RestoreConfigs(ctx, r.adminClient(r.nactor[0]).Client, r.self)
-	if err == nil && n > 0 {
-		err = fmt.Errorf("%d configs still differed on the Java node", n)
-	}
-	return err
 }
 
 // handOver gives the Java node the services of the other nodes.
@@ -73,48 +66,40 @@ func (r *rollback) handOver(ctx context.Context) (string, error) {
 }
 
 // giveLeadToJava makes the first Java node authoritative for naming data. (That is "the lead" in
-// this package; it is not raft leadership.) Its raft data is restored first, while it does not
-// know the other members: until then it serves no clients, and so expires no instances whose
-// heartbeats go to other nodes.
+// this package; it is not raft leadership.) It is paused first: it would lose the writes that it
+// accepts before it leads, and expire the instances whose heartbeats go to other nodes.
 func (r *rollback) giveLeadToJava(ctx context.Context) (result string, err error) {
-	single := &handover.Cluster{Client: r.client, Nodes: []string{r.self}}
 	if r.javaLeads {
 		if err := javahome.RestoreMembers(r.home); err != nil {
 			return "", err
 		}
 		return "Java already leads", r.serve(ctx)
 	}
-	written := 0
+	single := r.allNodes()
+	switches, err := r.client.Node(r.nactor[0]).Switches(ctx)
+	if err != nil {
+		return "", err
+	}
 	if err := poll(ctx, 500*time.Millisecond, func() error {
-		if _, err := r.java().Resume(ctx); err != nil { // an earlier run may have paused it
+		if err := errors.Join(r.java().PauseWith(ctx, switches, distro.RejectInstances), single.Introduce(ctx, r.self, single.Nodes)); err != nil {
 			return err
 		}
-		if err := single.Introduce(ctx, r.self, single.Nodes); err != nil {
-			return err
+		if uses, err := r.java().UsesRaftGroup(ctx); err != nil || !uses { // with the other members in its list, it never would
+			return cmp.Or(err, errors.New("the Java node does not use its raft group yet"))
 		}
-		return r.restoreServices(ctx, single, &written)
+		return nil
 	}); err != nil {
 		return "", err
 	}
-	if err := single.RestoreSwitches(ctx, r.adminClient(r.nactor[0]).Client, r.self); err != nil {
-		return "", err
-	}
-	// The node will be UP soon. Writes that it accepts before it leads would be lost, so make
-	// clients use other nodes.
-	if err := r.java().Pause(ctx, distro.RejectInstances); err != nil {
+	if err := javahome.RestoreMembers(r.home); err != nil {
 		return "", err
 	}
 	requested := false
 	defer func() {
-		if requested && err != nil { // it may lead already, and then no other node accepts writes
+		if requested && err != nil && r.mayLead(context.WithoutCancel(ctx)) { // then no other node accepts writes
 			err = errors.Join(err, resume(context.WithoutCancel(ctx), single))
 		}
 	}()
-	if err := javahome.RestoreMembers(r.home); err != nil {
-		return "", err
-	}
-	// Setting the lead copies the ephemeral instances. If the cluster was in 2.0 mode, it fell back
-	// to 1.x when it saw the Java node.
 	if err := poll(ctx, 200*time.Millisecond, func() error {
 		if requested { // the response may have been lost; if Java leads, its data is newer
 			if e, err := r.upgradeStatus(ctx, r.nactor[0]); err != nil || e.Lead != nil && e.Lead.By == "java" {
@@ -123,15 +108,10 @@ func (r *rollback) giveLeadToJava(ctx context.Context) (result string, err error
 		}
 		// Reloading the member list erased the node's record of its own version. Report it again,
 		// or no node would recognize it as 1.x.
-		if err := cmp.Or(single.Introduce(ctx, r.self, single.Nodes), r.java().CheckUp(ctx)); err != nil {
+		if err := single.Introduce(ctx, r.self, single.Nodes); err != nil {
 			return err
 		}
-		if err := r.restoreServices(ctx, single, &written); err != nil { // it has lost services, and rejects the repair while paused
-			_, e := r.java().Resume(ctx)
-			return errors.Join(errors.New("the Java node has lost persistent services"), e, r.restoreServices(ctx, single, &written),
-				r.java().Pause(ctx, distro.RejectInstances))
-		}
-		if err := r.restoreConfigs(ctx); err != nil { // in case some changed meanwhile
+		if err := cmp.Or(r.copyAhead(ctx, single), r.java().CheckUp(ctx)); err != nil {
 			return err
 		}
 		requested = true
@@ -139,18 +119,27 @@ func (r *rollback) giveLeadToJava(ctx context.Context) (result string, err error
 	}); err != nil {
 		return "", err
 	}
-	return fmt.Sprintf("%d persistent services, and all instances; Java leads", written), r.serve(ctx)
+	return "all services and instances; Java leads", r.serve(ctx)
 }
 
-// restoreServices writes persistent services to the Java node. It returns an error unless there was
-// nothing to write, because a Java node can lose what it has just accepted.
-func (r *rollback) restoreServices(ctx context.Context, single *handover.Cluster, written *int) error {
-	n, err := single.RestoreServices(ctx, r.nactor[0], r.self)
-	*written = max(*written, n)
-	if err == nil && n > 0 {
-		err = fmt.Errorf("the Java node lacked %d persistent services", n)
+// mayLead reports whether a request to make the Java node lead may have succeeded.
+func (r *rollback) mayLead(ctx context.Context) bool {
+	e, err := r.upgradeStatus(ctx, r.nactor[0])
+	return err != nil || e.Lead != nil && e.Lead.By == "java"
+}
+
+// copyAhead does most of the work of setting the lead, which has a time limit. The Nactor nodes then
+// copy only what has changed since, while they hold persistent writes.
+func (r *rollback) copyAhead(ctx context.Context, java *handover.Cluster) error {
+	want, err := handover.ReadServices(ctx, r.client, r.nactor[0])
+	if err != nil {
+		return err
 	}
-	return err
+	restorer, err := java.NewRestorer(ctx)
+	if err != nil {
+		return err
+	}
+	return restorer.Restore(ctx, want)
 }
 
 // serve makes the Java node serve clients. Its health checks stay disabled.

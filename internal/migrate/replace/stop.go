@@ -37,10 +37,13 @@ func Stop(ctx context.Context, o Options) (err error) {
 		fmt.Fprintf(r.out, "systemd manages it, and may restart it: see systemctl status %s\n", unit)
 	}
 	if !r.javaProc.Command.Standalone() {
-		if err := r.stopPrepared(ctx); err != nil && (ctx.Err() != nil || !r.javaStopped && r.holdsLastCopy()) {
+		err := r.stopPrepared(ctx)
+		interrupted, wouldLoseData := ctx.Err() != nil, !r.javaStopped && r.holdsLastCopy()
+		if err != nil && (interrupted || wouldLoseData) {
 			r.cleanUp(context.WithoutCancel(ctx))
 			return fmt.Errorf("%w\nTo stop the Java node regardless: kill %d", err, pid)
-		} else if err != nil {
+		}
+		if err != nil {
 			fmt.Fprintf(r.out, "Warning: the other nodes may drop instances for some seconds: %v\n", err)
 			defer r.resumeOthers(context.WithoutCancel(ctx))
 		}
@@ -59,7 +62,7 @@ func Stop(ctx context.Context, o Options) (err error) {
 
 // holdsLastCopy reports whether this is the last Java node with embedded storage in a mixed cluster.
 func (r *replacement) holdsLastCopy() bool {
-	return r.javaProc.Command.Embedded() && len(r.others().Nodes) == 0 && slices.ContainsFunc(r.members, func(m handover.Member) bool { return m.Nactor })
+	return r.javaProc.Command.Embedded() && len(r.others().Nodes) == 0 && len(r.otherNactorNodes()) > 0
 }
 
 // stopPrepared runs the steps of a replacement that do not involve the new server.
@@ -83,7 +86,7 @@ func (r *replacement) stopPrepared(ctx context.Context) error {
 			return fmt.Sprintf("%d Java nodes respond", len(java)), nil
 		}},
 		{"repair persistent services", r.repair},
-		{"leave the raft groups", r.leaveRaft},
+		{"hand over the raft groups", r.prepareRaft},
 		{"copy configs and users", r.copyEmbedded},
 		{"stop Java", func(ctx context.Context) (string, error) {
 			moved, err := r.handOver(ctx, func() {})

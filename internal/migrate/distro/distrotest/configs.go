@@ -57,6 +57,28 @@ func (g *Raft) Publish(contents map[string]string) {
 	g.configVersion++
 }
 
+// writeConfig publishes or deletes a config in the public namespace.
+func (g *Raft) writeConfig(w http.ResponseWriter, r *http.Request) {
+	g.mu.Lock()
+	defer g.mu.Unlock()
+	if g.configs == nil {
+		g.configs = map[string]string{}
+	}
+	g.configs[r.FormValue("dataId")] = r.FormValue("content")
+	if r.Method == http.MethodDelete {
+		delete(g.configs, r.FormValue("dataId"))
+	}
+	g.configVersion++
+	writeJSON(w, true)
+}
+
+// Configs returns the contents of all configs by data ID.
+func (g *Raft) Configs() map[string]string {
+	g.mu.Lock()
+	defer g.mu.Unlock()
+	return maps.Clone(g.configs)
+}
+
 // query responds to the SQL queries that are used to read all configs.
 func (g *Raft) query(w http.ResponseWriter, r *http.Request) {
 	g.mu.Lock()

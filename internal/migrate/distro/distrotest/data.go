@@ -179,7 +179,7 @@ func (n *Node) send(method, to, path string, value any) {
 // statusChecksum returns a checksum that changes with a service's instances and settings.
 func (n *Node) statusChecksum(k naming.Key) string {
 	all := n.allInstances(k)
-	b, _ := json.Marshal(n.Raft.meta(k))
+	b, _ := json.Marshal(n.settings(k))
 	return distro.Checksum(all) + strconv.Itoa(len(b))
 }
 

@@ -16,7 +16,12 @@
 //   - Without a quorum, the raft group responds "ok" to writes but stores nothing.
 //   - A POST for a service or an instance must have its parameters in the URL, as since Nacos
 //     1.4.4.
-//   - A node has no persistent services until it knows the version of every member.
+//   - A node ignores its raft group until it knows the version of every member, and lists only the
+//     entries from then on.
+//   - The services that a node loads from its files are in no raft log, so others do not get them.
+//   - A node deletes a service that it owns and lists as empty, whatever the other nodes list.
+//   - A node that lacks a service acknowledges a deregistration without effect, and resets the
+//     service's settings on a registration.
 //
 // Everything happens much faster than on real nodes; see [Timing].
 package distrotest

@@ -83,6 +83,9 @@ func (n *Node) checkVersions() {
 			return
 		}
 	}
+	if !n.persistentReady && n.missesLog {
+		n.missedUpTo = n.Raft.currentSeq()
+	}
 	n.persistentReady = true
 }
 

@@ -29,6 +29,7 @@ type Timing struct {
 	Unhealthy time.Duration // after the last heartbeat
 	Delete    time.Duration
 	Load      time.Duration // from startup until the node loads the others' data
+	Clean     time.Duration // from when a service is empty until it is deleted; zero for never
 }
 
 // Fast is the timing of Nacos 1.4.2, twenty times as fast.
@@ -53,9 +54,13 @@ type Options struct {
 	// Empty starts the node without data. It listens only once it is a member of the raft group,
 	// and does not list the persistent services that the group already has.
 	Empty         bool
-	Abort         <-chan struct{} // if closed, aborts a start that is still waiting to listen
-	LocalSwitches json.RawMessage // node-local switches in its home; defaults to the group's
-	Auth          *Auth           // nil disables authentication
+	SelfJoin      bool                   // an Empty node adds itself to the raft group, as since Nacos 1.4.4
+	RaftFirst     bool                   // nacos.naming.use-new-raft.first: it lists the group's services, and not Files
+	Files         map[naming.Key]Service // the services in its home; see ReadFiles
+	Witnesses     bool                   // it asks the other members of the raft group to count toward the quorum
+	Abort         <-chan struct{}        // if closed, aborts a start that is still waiting to listen
+	LocalSwitches json.RawMessage        // node-local switches in its home; defaults to the group's
+	Auth          *Auth                  // nil disables authentication
 	HTTP          http.RoundTripper
 }
 
@@ -73,16 +78,19 @@ type Node struct {
 	stop   context.CancelFunc
 	wg     sync.WaitGroup
 
-	mu              sync.Mutex
-	members         []distro.Member // sorted by address
-	services        map[naming.Key][]distro.Instance
-	dirty           map[naming.Key]struct{} // to be pushed
-	loaded          bool
-	hadLeader       bool // the raft group has had a leader; a later loss is not detected
-	missedUpTo      int  // services created up to this sequence number are not listed
-	persistentReady bool // all members are known to run 1.4 or later
-	dataChanges     []string
-	local           localSwitches
+	mu                   sync.Mutex
+	members              []distro.Member // sorted by address
+	services             map[naming.Key][]distro.Instance
+	dirty                map[naming.Key]struct{} // to be pushed
+	loaded               bool
+	hadLeader            bool // the raft group has had a leader; a later loss is not detected
+	missedUpTo           int  // services created up to this sequence number are not listed
+	missesLog, raftFirst bool
+	files                map[naming.Key]Service
+	emptySince           map[naming.Key]time.Time
+	persistentReady      bool // all members are known to run 1.4 or later
+	dataChanges          []string
+	local                localSwitches
 
 	clusterMetadata map[string]map[string]string // only what was set through this node
 
@@ -144,10 +152,11 @@ func Start(t testing.TB, address string, members []string, o Options) *Node {
 		}
 	}
 	n.SetMembers(members)
-	if o.Empty {
-		n.missedUpTo = n.Raft.currentSeq()
+	n.missesLog, n.raftFirst, n.emptySince = o.Empty && !o.RaftFirst, o.RaftFirst, map[naming.Key]time.Time{}
+	if !o.RaftFirst {
+		n.files = o.Files
 	}
-	n.Raft.join(address, o.Empty)
+	n.Raft.join(address, o.Empty && !o.SelfJoin)
 	n.server = &http.Server{Handler: n.routes(), ErrorLog: slog.NewLogLogger(slog.DiscardHandler, slog.LevelError)}
 	n.grpc = grpc.NewServer(grpc.UnknownServiceHandler(n.serveRaft))
 	n.wg.Go(func() { n.grpc.Serve(raftLn) })
@@ -170,6 +179,12 @@ func Start(t testing.TB, address string, members []string, o Options) *Node {
 	n.every(n.timing.Push, n.push)
 	n.every(n.timing.Verify, n.verify)
 	n.every(n.timing.Expire, n.expire)
+	if n.timing.Clean > 0 {
+		n.every(n.timing.Expire, n.clean)
+	}
+	if o.Witnesses {
+		n.every(n.timing.Verify, n.sendHeartbeats)
+	}
 	t.Cleanup(func() {
 		n.Stop()
 		transport.CloseIdleConnections()
@@ -266,6 +281,8 @@ func (n *Node) routes() http.Handler {
 
 	handle("GET /cs/communication/dataChange", n.handleDataChange)
 	handle("POST /cs/ops/data/removal", n.handleStatements)
+	handle("POST /cs/configs", n.Raft.writeConfig)
+	handle("DELETE /cs/configs", n.Raft.writeConfig)
 	handle("GET /cs/ops/derby", n.Raft.query)
 	handle("GET /console/namespaces", func(w http.ResponseWriter, _ *http.Request) {
 		writeJSON(w, envelope([]any{map[string]any{"namespace": "", "type": 0}}))
@@ -282,6 +299,11 @@ func (n *Node) routes() http.Handler {
 		handle(method+" /ns/instance", n.routed(n.writeInstance))
 		handle(method+" /ns/service", n.writeService)
 	}
+	handle("GET /ns/raft/state", func(w http.ResponseWriter, _ *http.Request) {
+		if n.PersistentReady() {
+			http.Error(w, "caused: old raft protocol already stop;", http.StatusInternalServerError)
+		}
+	})
 	handle("PUT /ns/cluster", n.writeCluster)
 	handle("PUT /ns/instance/beat", n.routed(n.beat))
 	handle("GET /ns/instance/list", n.list)

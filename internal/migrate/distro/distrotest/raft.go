@@ -25,30 +25,21 @@ type Raft struct {
 	alive         map[string]bool
 	unreported    map[string]bool // nodes that reloaded their member list since the last election
 	lastSeq       int             // sequence number of the last service written
-	services      map[naming.Key]*Service
+	services      map[naming.Key]logged
+	acknowledged  map[string]time.Time // by members that are no simulated nodes
 	switches      map[string]any
 	configs       map[string]string // content by data ID, in the public namespace
 	configVersion int               // incremented by Publish
 	busyUntil     time.Time         // membership changes are rejected until then
 }
 
-// Service is the persistent state of a service.
-type Service struct {
-	ProtectThreshold float64
-	Metadata         map[string]string
-	Clusters         map[string]map[string]string // metadata by cluster name
-	Instances        []distro.Instance
-	Removed          bool
-
-	seq int // when it was created or last rewritten
-}
-
 // NewRaft returns an empty group. peers are its initial members, as in cluster.conf. Others join
 // when they start.
 func NewRaft(peers ...string) *Raft {
-	return &Raft{peers: slices.Clone(peers), alive: map[string]bool{}, unreported: map[string]bool{}, services: map[naming.Key]*Service{}, switches: map[string]any{
-		"distroEnabled": true, "defaultInstanceEphemeral": true, "healthCheckEnabled": true,
-	}}
+	return &Raft{peers: slices.Clone(peers), alive: map[string]bool{}, unreported: map[string]bool{},
+		services: map[naming.Key]logged{}, acknowledged: map[string]time.Time{}, switches: map[string]any{
+			"distroEnabled": true, "defaultInstanceEphemeral": true, "healthCheckEnabled": true,
+		}}
 }
 
 func (g *Raft) allSwitches() map[string]any {
@@ -89,8 +80,8 @@ func (g *Raft) dropMetadata(address string) {
 	g.unreported[address] = true
 }
 
-// currentSeq returns the sequence number of the last service written. A node that joins now does
-// not list the services with this or a lower number.
+// currentSeq returns the sequence number of the last service written. A node that begins to use
+// the group now does not list the services with this or a lower number.
 func (g *Raft) currentSeq() int {
 	g.mu.Lock()
 	defer g.mu.Unlock()
@@ -112,6 +103,8 @@ func (g *Raft) leader() string {
 			if leader == "" {
 				leader = p
 			}
+			running++
+		} else if time.Since(g.acknowledged[p]) < ackLease {
 			running++
 		}
 	}
@@ -140,65 +133,15 @@ func (g *Raft) state() *distro.RaftState {
 	return &distro.RaftState{Groups: map[string]distro.RaftGroup{distro.PersistentGroup: group}}
 }
 
-// write changes a service. It does nothing if there is no quorum.
-func (g *Raft) write(k naming.Key, change func(*Service)) {
-	g.mu.Lock()
-	defer g.mu.Unlock()
-	if g.leader() == "" {
-		return
-	}
-	s := g.services[k]
-	if s == nil {
-		s = &Service{}
-		g.services[k] = s
-	}
-	if change(s); s.Removed {
-		delete(g.services, k)
-	}
-	if s.seq == 0 {
-		g.lastSeq++
-		s.seq = g.lastSeq
-	}
-}
-
-// keys returns the services with a sequence number greater than after.
-func (g *Raft) keys(after int) []naming.Key {
-	g.mu.Lock()
-	defer g.mu.Unlock()
-	var keys []naming.Key
-	for k, s := range g.services {
-		if s.seq > after {
-			keys = append(keys, k)
-		}
-	}
-	return keys
-}
-
-// instances returns a service's instances if its sequence number is greater than after.
-func (g *Raft) instances(k naming.Key, after int) []distro.Instance {
-	g.mu.Lock()
-	defer g.mu.Unlock()
-	if s := g.services[k]; s != nil && s.seq > after {
-		return slices.Clone(s.Instances)
-	}
-	return nil
-}
-
-func (g *Raft) meta(k naming.Key) Service {
-	g.mu.Lock()
-	defer g.mu.Unlock()
-	if s := g.services[k]; s != nil {
-		return Service{ProtectThreshold: s.ProtectThreshold, Metadata: s.Metadata}
-	}
-	return Service{}
-}
-
 // Files returns the service files that each node persists, by path relative to data/naming/data.
 func (g *Raft) Files() map[string]string {
 	g.mu.Lock()
 	defer g.mu.Unlock()
 	files := map[string]string{}
 	for k, s := range g.services {
+		if s.settingsSeq == 0 {
+			continue
+		}
 		clusters := map[string]any{}
 		for name, metadata := range s.Clusters {
 			clusters[name] = map[string]any{"name": name, "metadata": metadata}

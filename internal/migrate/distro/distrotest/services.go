@@ -4,6 +4,7 @@ import (
 	"bytes"
 	"encoding/json"
 	"io"
+	"maps"
 	"net/http"
 	"net/url"
 	"slices"
@@ -37,26 +38,30 @@ func (n *Node) serviceKeys() []naming.Key {
 	return slices.Compact(keys)
 }
 
-// persistentKeys returns the services of the raft group. A node ignores the group until it knows
-// that all members run 1.4 or later.
+// persistentKeys returns the persistent services that the node lists.
 func (n *Node) persistentKeys() []naming.Key {
 	n.mu.Lock()
 	defer n.mu.Unlock()
-	if !n.persistentReady {
-		return nil
-	}
-	return n.Raft.keys(n.missedUpTo)
+	return slices.DeleteFunc(slices.AppendSeq(n.Raft.keys(), maps.Keys(n.files)), func(k naming.Key) bool {
+		_, listed := n.persistent(k)
+		return !listed
+	})
+}
+
+// settings returns the settings that the node lists for a service.
+func (n *Node) settings(k naming.Key) Settings {
+	n.mu.Lock()
+	defer n.mu.Unlock()
+	s, _ := n.persistent(k)
+	return s.Settings
 }
 
 // allInstances returns the ephemeral and the persistent instances of a service.
 func (n *Node) allInstances(k naming.Key) []distro.Instance {
 	n.mu.Lock()
 	defer n.mu.Unlock()
-	list := slices.Clone(n.services[k])
-	if n.persistentReady {
-		list = append(list, n.Raft.instances(k, n.missedUpTo)...)
-	}
-	return list
+	s, _ := n.persistent(k)
+	return slices.Concat(n.services[k], s.Instances)
 }
 
 // routed forwards a write to the service's owner, or handles it locally if this node is the owner.
@@ -137,17 +142,30 @@ func (n *Node) writeInstance(w http.ResponseWriter, r *http.Request) {
 	n.mu.Lock()
 	defer n.mu.Unlock()
 	if !in.Ephemeral {
-		if !n.persistentReady {
-			http.Error(w, "caused: old raft protocol already stop;", http.StatusInternalServerError)
+		if !n.checkPersistent(w) {
 			return
 		}
-		n.Raft.write(k, func(s *Service) { s.Instances = change(s.Instances, in) })
+		known := n.has(k)
+		if !known && r.Method != http.MethodDelete {
+			n.writeSettings(k, func(*Settings) {})
+		}
+		if known || r.Method != http.MethodDelete {
+			n.writeInstances(k, func(list []distro.Instance) []distro.Instance { return change(list, in) })
+		}
 		w.Write([]byte("ok"))
 		return
 	}
 	n.services[k] = change(n.services[k], in)
 	n.dirty[k] = struct{}{}
 	w.Write([]byte("ok"))
+}
+
+// checkPersistent rejects a persistent write unless the node uses its raft group. It needs n.mu.
+func (n *Node) checkPersistent(w http.ResponseWriter) bool {
+	if !n.persistentReady {
+		http.Error(w, "caused: old raft protocol already stop;", http.StatusInternalServerError)
+	}
+	return n.persistentReady
 }
 
 func (n *Node) beat(w http.ResponseWriter, r *http.Request) {
@@ -195,14 +213,23 @@ func (n *Node) writeService(w http.ResponseWriter, r *http.Request) {
 	k := requestKey(r)
 	n.mu.Lock()
 	defer n.mu.Unlock()
-	n.Raft.write(k, func(s *Service) {
-		s.Removed = r.Method == http.MethodDelete
-		s.seq = 0 // nodes that missed the service pick it up now
-		s.ProtectThreshold, _ = strconv.ParseFloat(r.FormValue("protectThreshold"), 64)
-		if md, err := naming.ParseMetadata(r.FormValue("metadata")); err == nil {
-			s.Metadata = md.Map()
-		}
-	})
+	switch {
+	case r.Method != http.MethodPost && !n.has(k):
+		http.Error(w, "caused: specified service not exist, serviceName : "+k.Grouped()+";", http.StatusBadRequest)
+		return
+	case !n.checkPersistent(w):
+		return
+	case r.Method == http.MethodDelete:
+		n.Raft.delete(k)
+		delete(n.services, k)
+	default:
+		n.writeSettings(k, func(s *Settings) {
+			s.ProtectThreshold, _ = strconv.ParseFloat(r.FormValue("protectThreshold"), 64)
+			if md, err := naming.ParseMetadata(r.FormValue("metadata")); err == nil {
+				s.Metadata = md.Map()
+			}
+		})
+	}
 	w.Write([]byte("ok"))
 }
 
@@ -217,7 +244,7 @@ func (n *Node) writeCluster(w http.ResponseWriter, r *http.Request) {
 	}
 	n.mu.Lock()
 	defer n.mu.Unlock()
-	n.Raft.write(k, func(s *Service) {
+	n.writeSettings(k, func(s *Settings) {
 		clusters := map[string]map[string]string{name: md.Map()}
 		for other, metadata := range s.Clusters {
 			if other != name {
@@ -273,7 +300,7 @@ func (n *Node) catalogService(w http.ResponseWriter, r *http.Request) {
 		http.Error(w, "caused: service "+k.Grouped()+" is not found!;", http.StatusInternalServerError)
 		return
 	}
-	meta := n.Raft.meta(k)
+	meta := n.settings(k)
 	clusters := []any{}
 	for _, name := range n.clusters(k) {
 		n.mu.Lock()

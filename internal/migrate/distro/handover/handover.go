@@ -13,15 +13,12 @@ import (
 	"errors"
 	"fmt"
 	"maps"
-	"net/url"
 	"slices"
-	"strconv"
 	"sync"
+	"time"
 
 	"nactor/internal/migrate/distro"
-	"nactor/internal/nacosclient"
 	"nactor/internal/naming"
-	"nactor/internal/naming/wire"
 )
 
 // Cluster is the set of running Java nodes of a cluster.
@@ -46,108 +43,13 @@ func parallel(addresses []string, f func(i int, address string) error) error {
 	return errors.Join(errs...)
 }
 
-// Repair restores the persistent services that some nodes have lost, entirely or just their
-// instances, and returns how many there were.
-func (c *Cluster) Repair(ctx context.Context) (int, error) {
-	lost, err := c.findLost(ctx)
-	if err != nil {
-		return 0, err
-	}
-	for k, best := range lost {
-		// Updating a service makes all other nodes pick it up, with its instances.
-		catalog := c.Client.Catalog(best.node)
-		_, err := catalog.Send(ctx, "PUT", "/v1/ns/service", serviceParams(best.service))
-		catalog.Close()
-		if err != nil {
-			return 0, fmt.Errorf("rewrite service %s: %w", k, err)
-		}
-	}
-	return len(lost), nil
-}
-
-// replica is one node's copy of a service.
-type replica struct {
-	node    string
-	service *nacosclient.Service
-}
-
-// findLost returns the best replica of each persistent service that is incomplete on some node.
-func (c *Cluster) findLost(ctx context.Context) (map[naming.Key]replica, error) {
-	counts := make([]map[naming.Key]int, len(c.Nodes)) // persistent instances per node and service
-	all := map[naming.Key]bool{}
-	for i, address := range c.Nodes {
-		var err error
-		if counts[i], err = c.persistentCounts(ctx, address); err != nil {
-			return nil, err
-		}
-		for k := range counts[i] {
-			all[k] = true
-		}
-	}
-	lost := map[naming.Key]replica{}
-	for k := range all {
-		if !slices.ContainsFunc(counts, func(nodeCounts map[naming.Key]int) bool {
-			n, known := nodeCounts[k]
-			return !known || n != counts[0][k]
-		}) {
-			continue
-		}
-		best, same, err := c.bestReplica(ctx, k)
-		if err != nil {
-			return nil, err
-		}
-		if !same && best.service != nil && best.service.Persistent() {
-			lost[k] = best
-		}
-	}
-	return lost, nil
-}
-
-// persistentCounts returns the number of persistent instances that a node lists for each service.
-func (c *Cluster) persistentCounts(ctx context.Context, address string) (map[naming.Key]int, error) {
-	d, err := c.Client.Node(address).Datums(ctx)
-	if err != nil {
-		return nil, err
-	}
-	catalog := c.Client.Catalog(address)
-	defer catalog.Close()
-	counts, err := catalog.Counts(ctx)
-	for k := range counts {
-		counts[k] -= len(d[k])
-	}
-	return counts, err
-}
-
-// bestReplica returns the replica with the most persistent instances, and whether all nodes have
-// equally many. Its service is nil if no node has the service any more.
-func (c *Cluster) bestReplica(ctx context.Context, k naming.Key) (best replica, same bool, err error) {
-	same = true
-	for _, address := range c.Nodes {
-		catalog := c.Client.Catalog(address)
-		s, err := catalog.Service(ctx, k)
-		catalog.Close()
-		if err != nil {
-			return best, false, err
-		}
-		if s == nil {
-			same = false
-			continue
-		}
-		same = same && (best.service == nil || len(s.Instances) == len(best.service.Instances))
-		if best.service == nil || len(s.Instances) > len(best.service.Instances) {
-			best = replica{address, s}
-		}
-	}
-	return best, same, nil
-}
-
-// serviceParams returns the parameters that create or update a service.
-func serviceParams(s *nacosclient.Service) url.Values {
-	return url.Values{
-		"namespaceId": {s.Key.Namespace}, "serviceName": {s.Key.Grouped()}, "groupName": {s.Key.Group},
-		"protectThreshold": {strconv.FormatFloat(s.Meta.ProtectThreshold, 'f', -1, 32)},
-		"metadata":         {string(wire.AppendMetadata(nil, s.Meta.Metadata))},
-		"selector":         {string(wire.AppendSelector(nil, s.Meta.Selector))},
+// sleep waits for d, or until ctx is done.
+func sleep(ctx context.Context, d time.Duration) error {
+	select {
+	case <-time.After(d):
+		return nil
+	case <-ctx.Done():
+		return ctx.Err()
 	}
 }
 
@@ -195,31 +97,6 @@ func (c *Cluster) SendChanged(ctx context.Context, d distro.Datums, known map[st
 		}
 		return c.Client.Node(other).Send(ctx, stale)
 	})
-}
-
-// FindStale returns the name of a persistent service that is missing or out of date on a Nactor
-// node compared with a Java node, or "" if there is none. Nactor nodes fetch changes every few
-// seconds.
-func (c *Cluster) FindStale(ctx context.Context, java, nactor string) (string, error) {
-	d, err := c.Client.Node(java).Datums(ctx)
-	if err != nil {
-		return "", err
-	}
-	from, to := c.Client.Catalog(java), c.Client.Catalog(nactor)
-	defer from.Close()
-	defer to.Close()
-	for s, err := range from.Services(ctx, d.Counts()) {
-		if err != nil {
-			return "", err
-		}
-		if !s.Persistent() {
-			continue
-		}
-		if known, err := to.Service(ctx, s.Key); err != nil || known == nil || !equal(known, s) {
-			return s.Key.Grouped(), err
-		}
-	}
-	return "", nil
 }
 
 // RefreshMoving prevents the expiry of instances whose service is about to change owners, by

@@ -71,7 +71,8 @@ func TestRepair(t *testing.T) {
 		create(n.Address, "same")
 		create(n.Address, "empty-at-one")
 	}
-	create(nodes[1].Address, "gone-at-one")
+	create(nodes[1].Address, "gone-at-one&protectThreshold=0.5")
+	create(nodes[1].Address, "left-by-its-clients")
 	register(t, nodes[0].Address, "empty-at-one", "&ephemeral=false")
 	register(t, nodes[0].Address, "beating", "")
 	if n, err := c.Repair(t.Context()); n != 2 || err != nil {
@@ -406,7 +407,7 @@ func TestRestoreAccounts(t *testing.T) {
 		java := distrotest.Cluster(t, 1, distrotest.Options{})[0]
 		password := ""
 		proctest.Eventually(t, time.Minute, "the Java node accepts the users", func() (err error) {
-			password, err = (&handover.Cluster{Client: &distro.Client{}}).RestoreAccounts(t.Context(), from, java.Address)
+			password, err = (&handover.Cluster{Client: &distro.Client{}, Nodes: []string{java.Address}}).RestoreAccounts(t.Context(), from)
 			return err
 		})
 		var got []string
@@ -423,20 +424,5 @@ func TestRestoreAccounts(t *testing.T) {
 		if c.randomPassword != (password != "") || c.randomPassword && !access.MatchesHash(hash, password) {
 			t.Errorf("users %s: the new password of nacos is %q, its hash %s", c.users, password, hash)
 		}
-	}
-}
-
-// After a rollback the Java node has the persistent services.
-func TestRestore(t *testing.T) {
-	t.Parallel()
-	nodes, c := cluster(t)
-	register(t, nodes[0].Address, "saved", "&ephemeral=false")
-	target := distrotest.Cluster(t, 1, distrotest.Options{})[0]
-	proctest.Eventually(t, time.Minute, "the Java node accepts persistent services", target.PersistentReady)
-	if n, err := c.RestoreServices(t.Context(), nodes[0].Address, target.Address); n != 1 || err != nil {
-		t.Fatalf("%d services were written: %v", n, err)
-	}
-	if n, err := c.RestoreServices(t.Context(), nodes[0].Address, target.Address); n != 0 || err != nil {
-		t.Errorf("%d services were written again: %v", n, err)
 	}
 }

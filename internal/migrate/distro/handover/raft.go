@@ -70,6 +70,12 @@ func raftGroups(ctx context.Context, nodes []string) (map[string]*raftGroup, err
 	return groups, nil
 }
 
+// CheckLeader returns an error unless a node knows a leader for each of its raft groups.
+func CheckLeader(ctx context.Context, address string) error {
+	_, err := raftGroups(ctx, []string{address})
+	return err
+}
+
 // retry calls try until it succeeds or ctx is done. The error is prefixed with action.
 func retry(ctx context.Context, action string, try func() error) error {
 	var lastErr error
@@ -154,15 +160,35 @@ func (c *Cluster) CheckJoined(ctx context.Context, address string) error {
 // LeaveRaft removes the node at address, and any dead nodes, from all raft groups, so that one of
 // the remaining nodes leads each. It takes a few seconds.
 func (c *Cluster) LeaveRaft(ctx context.Context, address string) error {
+	return c.shrinkRaft(ctx, address, false)
+}
+
+// PrepareLeave does the slow part of [Cluster.LeaveRaft]: everything but the removal of the node
+// itself, after which the node misses all changes.
+func (c *Cluster) PrepareLeave(ctx context.Context, address string) error {
+	return c.shrinkRaft(ctx, address, true)
+}
+
+func (c *Cluster) shrinkRaft(ctx context.Context, address string, keep bool) error {
 	remaining := c.without(address)
 	if len(remaining) == 0 {
 		return nil // the last node remains its own leader
 	}
-	return retry(ctx, "hand the raft groups over to "+strings.Join(remaining, ", "), func() error { return leaveRaft(ctx, remaining, raftAddr(address)) })
+	return retry(ctx, "hand the raft groups over to "+strings.Join(remaining, ", "), func() error {
+		err := errChanged
+		for errors.Is(err, errChanged) && ctx.Err() == nil {
+			err = leaveRaft(ctx, remaining, raftAddr(address), keep)
+		}
+		return err
+	})
 }
 
+// errChanged means that a member was removed, and the next change can follow at once.
+var errChanged = errors.New("a raft group is still changing")
+
 // leaveRaft makes one membership or leader change. It returns an error as long as more are needed.
-func leaveRaft(ctx context.Context, remaining []string, last string) error {
+// The member last is removed after all others, unless keepLast is set.
+func leaveRaft(ctx context.Context, remaining []string, last string, keepLast bool) error {
 	groups, err := raftGroups(ctx, remaining)
 	if err != nil {
 		return err
@@ -195,10 +221,13 @@ func leaveRaft(ctx context.Context, remaining []string, last string) error {
 			}
 			return fmt.Errorf("%s is becoming the leader of group %s", staying[0], name)
 		}
+		if peer == last && keepLast {
+			continue
+		}
 		if err := distro.RemoveRaftPeer(ctx, group.leader, name, peer); err != nil {
 			return err
 		}
-		return fmt.Errorf("%s is leaving group %s", peer, name)
+		return errChanged
 	}
 	return nil
 }

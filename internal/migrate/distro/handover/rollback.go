@@ -1,20 +1,16 @@
 package handover
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"fmt"
 	"maps"
-	"net/url"
 	"slices"
-	"strconv"
 	"time"
 
-	"nactor/internal/backup"
 	"nactor/internal/migrate/distro"
-	"nactor/internal/nacosclient"
 	"nactor/internal/naming"
-	"nactor/internal/naming/wire"
 )
 
 // Introduce sends a newly started Java node a report for each member. The node has no persistent
@@ -28,77 +24,23 @@ func (c *Cluster) Introduce(ctx context.Context, address string, members []strin
 	return nil
 }
 
-// RestoreServices copies persistent services from a Nactor node to a Java node that lacks them, and
-// returns how many it wrote.
-func (c *Cluster) RestoreServices(ctx context.Context, from, to string) (int, error) {
-	nactor, java := c.Client.Catalog(from), c.Client.Catalog(to)
-	defer nactor.Close()
-	defer java.Close()
-	written := 0
-	for s, err := range nactor.Services(ctx, nil) {
-		if err != nil {
-			return written, err
+// CheckWritable returns an error unless the nodes can store persistent data, and forward none of it
+// to Nactor nodes.
+func (c *Cluster) CheckWritable(ctx context.Context) error {
+	return parallel(c.Nodes, func(_ int, address string) error {
+		node := c.Client.Node(address)
+		if uses, err := node.UsesRaftGroup(ctx); err != nil || !uses {
+			return cmp.Or(err, fmt.Errorf("%s does not use its raft group yet", address))
 		}
-		if !s.Persistent() {
-			continue
-		}
-		existing, err := java.Service(ctx, s.Key)
-		if err != nil {
-			return written, err
-		}
-		if existing != nil && equal(existing, s) {
-			continue
-		}
-		if err := writeService(ctx, java, existing != nil, s); err != nil {
-			return written, fmt.Errorf("write service %s: %w", s.Key, err)
-		}
-		written++
-	}
-	return written, nil
-}
-
-// equal reports whether two copies of a service have the same settings and persistent instances.
-func equal(existing, want *nacosclient.Service) bool {
-	return existing.Meta.Same(&want.Meta) && len(existing.Instances) == len(want.Instances) &&
-		slices.EqualFunc(existing.Instances, want.Instances, func(a, b *naming.Instance) bool {
-			return a.Compare(b) == 0 && a.Weight == b.Weight && a.Enabled == b.Enabled && a.Metadata.Equal(b.Metadata)
-		})
-}
-
-// writeService writes a service's settings, then those of its clusters, then its persistent
-// instances.
-func writeService(ctx context.Context, java *nacosclient.Client, exists bool, s *nacosclient.Service) error {
-	method := "POST"
-	if exists {
-		method = "PUT"
-	}
-	_, err := java.Send(ctx, method, "/v1/ns/service", serviceParams(s))
-	errs := []error{err}
-	for _, m := range s.Meta.Clusters {
-		errs = append(errs, java.PutCluster(ctx, s.Key, m))
-	}
-	for _, in := range s.Instances {
-		_, err := java.Send(ctx, "POST", "/v1/ns/instance", url.Values{
-			"namespaceId": {s.Key.Namespace}, "serviceName": {s.Key.Grouped()}, "clusterName": {in.Cluster},
-			"ip": {in.IP}, "port": {strconv.Itoa(in.Port)}, "ephemeral": {"false"}, "weight": {strconv.FormatFloat(in.Weight, 'f', -1, 64)},
-			"enabled": {strconv.FormatBool(in.Enabled)}, "healthy": {strconv.FormatBool(in.Healthy)}, "metadata": {string(wire.AppendMetadata(nil, in.Metadata))},
-		})
-		errs = append(errs, err)
-	}
-	return errors.Join(errs...)
-}
-
-// RestoreSwitches copies the switches that operators have set from a Nactor node to a Java node.
-func (c *Cluster) RestoreSwitches(ctx context.Context, from *nacosclient.Client, java string) error {
-	for o, err := range from.Contents(ctx, backup.Switches) {
-		if err != nil {
+		if err := CheckLeader(ctx, address); err != nil {
 			return err
 		}
-		if err := c.Client.Node(java).SetSwitch(ctx, o.Switch.Entry, o.Switch.Value); err != nil {
-			return err
+		members, err := node.Nodes(ctx)
+		if err == nil && !slices.Equal(distro.RingOf(members), distro.NewRing(c.Nodes...)) {
+			err = fmt.Errorf("%s does not know yet which members are Java nodes", address)
 		}
-	}
-	return nil
+		return cmp.Or(err, node.CheckUp(ctx))
+	})
 }
 
 // Join brings a newly started node into the ring. Such a node considers itself an owner
@@ -118,6 +60,9 @@ func (c *Cluster) Join(ctx context.Context, address string) error {
 		}
 		return c.Client.Node(a).Pause(ctx, rejected)
 	}); err != nil {
+		return err
+	}
+	if err := c.announceServices(ctx, address); err != nil {
 		return err
 	}
 	current, next := distro.NewRing(c.without(address)...), distro.NewRing(c.Nodes...)
@@ -169,10 +114,8 @@ func (c *Cluster) relayChanges(ctx context.Context, address string, services []n
 				known[other] = current
 			}
 		}
-		select {
-		case <-time.After(relayInterval):
-		case <-ctx.Done():
-			return ctx.Err()
+		if err := sleep(ctx, relayInterval); err != nil {
+			return err
 		}
 	}
 	return nil

@@ -9,7 +9,6 @@ import (
 	"strings"
 
 	"nactor/internal/auth"
-	"nactor/internal/naming"
 )
 
 // CopyAccounts replaces the local accounts with those in the Java nodes' embedded storage while the
@@ -25,26 +24,6 @@ func (o *Observer) CopyAccounts(ctx context.Context, local auth.Store) error {
 	}
 	if err != nil {
 		return fmt.Errorf("copy the users of the Java nodes: %w", err)
-	}
-	return nil
-}
-
-// VerifyAccounts returns an error unless the Java nodes have every local user. Missing users would
-// be deleted as soon as the Java nodes lead.
-func (o *Observer) VerifyAccounts(ctx context.Context, local *auth.Accounts) error {
-	java := o.JavaNodes()
-	if len(java) == 0 {
-		return nil // SetLead reports this case
-	}
-	remote, err := o.fetchAccounts(ctx, java[0])
-	if err != nil {
-		return naming.Unavailable("list the users of the Java nodes: %w; try again in a moment", err)
-	}
-	javaAccounts := auth.NewAccounts(remote)
-	for _, u := range local.Tables().Users {
-		if _, found := javaAccounts.User(u.Name); !found {
-			return naming.Unavailable("the Java nodes lack the user %s: create it there, and try again", u.Name)
-		}
 	}
 	return nil
 }

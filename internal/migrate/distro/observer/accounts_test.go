@@ -10,8 +10,7 @@ import (
 	"nactor/internal/migrate/distro/distrotest"
 )
 
-// Users are copied from the Java nodes while those lead, and they cannot lead until they have all
-// local users.
+// Users are copied from the Java nodes while those lead.
 func TestAccounts(t *testing.T) {
 	control, _ := accesstest.Control(t, nil)
 	java := distrotest.Cluster(t, 1, distrotest.Options{Auth: &distrotest.Auth{Control: control, IdentityKey: "k", IdentityValue: "v"}})[0]
@@ -19,9 +18,6 @@ func TestAccounts(t *testing.T) {
 	o := &Observer{Config: Config{Client: &distro.Client{IdentityKey: "k", IdentityValue: "v"}}}
 	o.peers.Store(&[]Peer{{Address: java.Address, Kind: Java}})
 	o.lead.Update(Lead{}, 1)
-	if err := o.VerifyAccounts(t.Context(), local.Accounts()); err == nil {
-		t.Error("VerifyAccounts succeeded although the Java node lacks a user")
-	}
 	if err := o.CopyAccounts(t.Context(), local); err != nil || local.Accounts().HasAdmin() {
 		t.Errorf("users are copied although this cluster leads: %v", err)
 	}
@@ -41,8 +37,5 @@ func TestAccounts(t *testing.T) {
 	case <-before:
 		t.Error("the same users are written again")
 	default:
-	}
-	if err := o.VerifyAccounts(t.Context(), local.Accounts()); err != nil {
-		t.Error(err)
 	}
 }

@@ -8,6 +8,6 @@
 //   - [Lead] records which side leads. It is kept in the store, so that all Nactor nodes agree.
 //   - [Observer.ShouldBootstrap] picks the one Nactor node that bootstraps the store while the
 //     other members are Java nodes.
-//   - [Plan] computes the commands that make a service in the registry match the Java nodes. The
-//     service's owner executes them like client commands.
+//   - [Observer.Reconcile] makes the registry equal to the Java nodes while those lead, and
+//     [Observer.SetLead] makes them equal to the registry before they lead again.
 package observer

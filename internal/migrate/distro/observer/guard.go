@@ -11,6 +11,7 @@ import (
 	"time"
 
 	"nactor/internal/migrate/distro"
+	"nactor/internal/migrate/distro/handover"
 	"nactor/internal/naming"
 )
 
@@ -39,6 +40,7 @@ type guardedNode struct {
 	refreshedAt time.Time
 	checkedAt   time.Time   // for a pause
 	pausedSince time.Time   // zero unless it is paused in a settled cluster
+	usesRaft    bool        // see [distro.Node.UsesRaftGroup]
 	watched     atomic.Bool // watchExit is running
 }
 
@@ -73,6 +75,7 @@ func (o *Observer) guard(ctx context.Context) {
 					watchers.Go(func() { o.watchExit(ctx, peer.Address); n.watched.Store(false) })
 				}
 				wg.Go(func() {
+					o.introduce(ctx, peer, n)
 					o.refresh(ctx, peer, n, live)
 					o.resumeIfAbandoned(ctx, peer, n, settled)
 				})
@@ -94,6 +97,30 @@ func (o *Observer) watchExit(ctx context.Context, address string) {
 	connected := time.Now()
 	if _, _ = conn.Read(make([]byte, 1)); time.Since(connected) > probeInterval { // do not spin if it closes at once
 		o.disconnected.Send()
+	}
+}
+
+// introduce reports the version of each member that a starting Java node does not know yet. Nactor
+// nodes send no reports, and the node stores no persistent data until it knows all versions.
+func (o *Observer) introduce(ctx context.Context, peer Peer, n *guardedNode) {
+	var unknown []string
+	for _, m := range peer.Members {
+		if m.ExtendInfo.Version == "" {
+			unknown = append(unknown, m.Address)
+		}
+	}
+	if n.usesRaft || len(unknown) == 0 {
+		return
+	}
+	ctx, cancel := context.WithTimeout(ctx, probeTimeout)
+	defer cancel()
+	uses, err := o.Client.Node(peer.Address).UsesRaftGroup(ctx)
+	n.usesRaft = uses
+	if err != nil || uses || handover.CheckLeader(ctx, peer.Address) != nil { // without a leader it would reject all clients
+		return
+	}
+	if err := (&handover.Cluster{Client: o.Client}).Introduce(ctx, peer.Address, unknown); err != nil {
+		o.Logger.Warn("cannot report the members to a Java node; retrying", "node", peer.Address, "err", err)
 	}
 }
 
@@ -163,6 +190,7 @@ func leased(lists distro.Datums) distro.Datums {
 // PrepareForJava prepares the Java nodes for one that may start in place of this stopping node. That
 // one loads their lists, and no Nactor node may be left to guard them.
 func (o *Observer) PrepareForJava(ctx context.Context) error {
+	o.awaitHandover(ctx)
 	syncer := o.activeSyncer()
 	if syncer == nil || syncer.Mirror.CheckComplete() != nil {
 		return nil
@@ -178,13 +206,12 @@ func (o *Observer) PrepareForJava(ctx context.Context) error {
 	return errors.Join(errs...)
 }
 
-// resumeIfAbandoned resumes a node that a killed upgrade command has left paused.
+// resumeIfAbandoned resumes a node that a killed upgrade command or Nactor node has left paused.
 func (o *Observer) resumeIfAbandoned(ctx context.Context, peer Peer, n *guardedNode, settled bool) {
 	if !settled || !o.Lead().Java {
 		n.pausedSince = time.Time{}
-		return
 	}
-	if time.Since(n.checkedAt) < pauseCheckInterval {
+	if !o.Lead().Java || time.Since(n.checkedAt) < pauseCheckInterval {
 		return
 	}
 	n.checkedAt = time.Now()
@@ -194,7 +221,9 @@ func (o *Observer) resumeIfAbandoned(ctx context.Context, peer Peer, n *guardedN
 	switches, err := node.Switches(ctx)
 	switch {
 	case err != nil:
-	case !distro.Paused(switches) || node.CheckServing(ctx) != nil: // a node that rejects clients still lacks data
+	case o.Client.AwaitsLead(switches):
+		o.resumeAwaiting(ctx)
+	case !settled || !distro.Paused(switches) || node.CheckServing(ctx) != nil: // a node that rejects clients still lacks data
 		n.pausedSince = time.Time{}
 	case n.pausedSince.IsZero():
 		n.pausedSince = time.Now()

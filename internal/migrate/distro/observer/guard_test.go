@@ -71,16 +71,19 @@ func TestGuardResumesAbandonedNodes(t *testing.T) {
 	o, nodes := startGuarded(t)
 	node := o.Client.Node(nodes[0].Address)
 	for _, tt := range []struct {
-		name, rejected string
-		settled        bool
-		since          time.Duration
-		wantPaused     bool
+		name       string
+		rejected   distro.Rejection
+		settled    bool
+		since      time.Duration
+		wantPaused bool
 	}{
 		{"a recent pause", distro.RejectNothing, true, 0, true},
 		{"a member is missing", distro.RejectNothing, false, time.Hour, true},
 		{"it lacks data", distro.RejectInstances, true, time.Hour, true},
 		{"abandoned", distro.RejectNothing, true, time.Hour, false},
+		{"its handover was cut short", distro.RejectUntilLead, false, 0, false},
 	} {
+		o.peers.Store(&[]Peer{{Address: node.Address, Kind: Java}})
 		if err := node.Pause(t.Context(), tt.rejected); err != nil {
 			t.Fatal(err)
 		}

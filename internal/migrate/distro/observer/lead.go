@@ -15,7 +15,7 @@ const leadDocument = "lead"
 // version of the [Lead] that is still in effect.
 const freezeDocument = "freeze"
 
-// freezeState blocks config writes until the [Lead] changes.
+// freezeState blocks persistent writes until the [Lead] changes.
 type freezeState struct {
 	lead  uint64 // version of the current Lead
 	since time.Time
@@ -52,14 +52,14 @@ func decodeLead(value []byte, version uint64) (Lead, error) {
 	return l, nil
 }
 
-// Frozen reports whether config writes must be rejected because the Java nodes are about to lead
+// Frozen reports whether persistent writes must wait because the Java nodes are about to lead
 // and would miss them.
 func (o *Observer) Frozen() bool {
 	f := o.frozen.Load()
 	return f != nil && f.lead == o.Lead().version && time.Since(f.since) < freezeTimeout
 }
 
-// setFrozen blocks or unblocks config writes on all nodes.
+// setFrozen blocks or unblocks persistent writes on all nodes.
 func (o *Observer) setFrozen(ctx context.Context, on bool) error {
 	ctx, cancel := context.WithTimeout(ctx, decideTimeout)
 	defer cancel()
@@ -72,7 +72,7 @@ func (o *Observer) setFrozen(ctx context.Context, on bool) error {
 		value = strconv.AppendUint(nil, o.Lead().version, 10)
 	}
 	if _, err := o.Store.PutDocument(ctx, freezeDocument, version, value); err != nil {
-		return fmt.Errorf("freeze configs while the Java nodes take over: %w", err)
+		return fmt.Errorf("freeze writes while the Java nodes take over: %w", err)
 	}
 	return nil
 }

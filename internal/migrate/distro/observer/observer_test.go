@@ -6,6 +6,7 @@ import (
 	"errors"
 	"fmt"
 	"log/slog"
+	"maps"
 	"net/http"
 	"slices"
 	"strings"
@@ -77,8 +78,8 @@ func startObserver(t *testing.T, members []string, self string, change func(*Con
 			return slices.DeleteFunc(slices.Clone(members), func(a string) bool { return a == self })
 		},
 		HasStore: func() bool { return true }, IsLeader: func() bool { return true }, IsNew: func() bool { return true }, AnyReady: func() bool { return true },
-		CheckHandover: func(context.Context) error { return nil },
-		OnLeadChange:  func(Lead) {}, Registry: registry, Reader: registry, Owns: func(naming.Key) bool { return true },
+		CheckHandover: func() error { return nil }, SyncStore: func(context.Context) error { return nil }, Switches: naming.DefaultSwitches,
+		OnLeadChange: func(Lead) {}, Registry: registry, Reader: registry, Owns: func(naming.Key) bool { return true },
 	}
 	if change != nil {
 		change(&cfg)
@@ -170,6 +171,30 @@ func TestMirrorsJavaAndTakesOver(t *testing.T) {
 	}
 }
 
+// A service that is deleted directly on a Java node is deleted here. One that is lost with the only
+// node that had it is kept.
+func TestDeletedAndLostServices(t *testing.T) {
+	t.Parallel()
+	members := distrotest.Addresses(t, 3)
+	var java []*distrotest.Node
+	for i, service := range []string{"deleted", "lost"} { // separate raft groups
+		files := map[naming.Key]distrotest.Service{key(service): {Instances: []distro.Instance{{IP: "127.0.0.9", Port: 80, Cluster: "DEFAULT", Enabled: true}}}}
+		java = append(java, distrotest.Start(t, members[i], members[i:i+1], distrotest.Options{Timing: distrotest.NoExpiry, Files: files}))
+	}
+	o, registry := startObserver(t, members, members[2], nil)
+	eventually(t, "both are mirrored", func() bool { return lists(registry, "deleted", "127.0.0.9") && lists(registry, "lost", "127.0.0.9") })
+	java[1].Stop()
+	eventually(t, "the service is deleted on Java", func() bool {
+		_, err := o.Client.Node(members[0]).Do(t.Context(), key("deleted"), naming.RemoveService{})
+		return err == nil
+	})
+	eventually(t, "it is deleted here", func() bool { return registry.View(key("deleted")) == nil })
+	eventually(t, "a full sync succeeds", func() bool { return o.SetLead(t.Context(), true) == nil })
+	if !lists(registry, "lost", "127.0.0.9") {
+		t.Error("the last copy of a lost service was removed")
+	}
+}
+
 // flaky fails the next request for a service's instances once it is armed.
 type flaky struct{ armed atomic.Bool }
 
@@ -232,7 +257,8 @@ func TestLastJavaNodeRestarts(t *testing.T) {
 	if _, err := registry.Do(t.Context(), key("s"), naming.Register{Instance: in}); err != nil {
 		t.Fatal(err)
 	}
-	java = distrotest.Start(t, members[0], members[:1], distrotest.Options{Timing: distrotest.NoExpiry})
+	eventually(t, "its address is probed", func() bool { return o.Peers()[0].Kind == Down })
+	java = distrotest.Start(t, members[0], members, distrotest.Options{Timing: distrotest.NoExpiry})
 	eventually(t, "the Java node leads again", func() bool { return o.Lead().Java })
 	if len(java.Datums()[key("s")]) != 1 {
 		t.Error("the Java node lacks the instance that was registered while it was down")
@@ -243,7 +269,7 @@ func TestLastJavaNodeRestarts(t *testing.T) {
 func TestLastJavaNodeRestartsUnobserved(t *testing.T) {
 	t.Parallel()
 	members := distrotest.Addresses(t, 2)
-	distrotest.Start(t, members[0], members[:1], distrotest.Options{Timing: distrotest.NoExpiry})
+	distrotest.Start(t, members[0], members, distrotest.Options{Timing: distrotest.NoExpiry})
 	decided, err := json.Marshal(Lead{Cause: "no Java node is left", Awaited: members[:1]})
 	if err != nil {
 		t.Fatal(err)
@@ -325,7 +351,7 @@ func TestForwardedWritesBeforeLeadIsKnown(t *testing.T) {
 	}
 }
 
-// A Java node comes back. It can lead again only once it has the persistent instances.
+// A Java node comes back. It is made equal to this cluster before it leads again.
 func TestJavaLeadsAgain(t *testing.T) {
 	t.Parallel()
 	members := distrotest.Addresses(t, 2)
@@ -340,22 +366,9 @@ func TestJavaLeadsAgain(t *testing.T) {
 	if err := o.SetLead(t.Context(), true); naming.KindOf(err) != naming.KindInvalid {
 		t.Errorf("without a Java node: %v", err)
 	}
-	distrotest.Start(t, members[0], members[:1], distrotest.Options{Timing: distrotest.NoExpiry})
-	eventually(t, "the mirror is complete", func() bool {
-		c := o.session.Load()
-		return c != nil && c.Mirror.CheckComplete() == nil
-	})
-	if err := o.SetLead(t.Context(), true); naming.KindOf(err) != naming.KindUnavailable || o.Lead().Java || o.Frozen() {
-		t.Errorf("without the persistent instance: %v", err)
-	}
-	eventually(t, "the Java node accepts persistent instances", func() bool {
-		r, err := http.Post("http://"+members[0]+"/nacos/v1/ns/instance?serviceName=p&ip=1.1.1.1&port=80&ephemeral=false", "", nil)
-		if err != nil {
-			return false
-		}
-		defer r.Body.Close()
-		return r.StatusCode == http.StatusOK
-	})
+	stale := map[naming.Key]distrotest.Service{key("deleted"): {Instances: []distro.Instance{{IP: "127.0.0.9", Port: 80, Cluster: "DEFAULT"}}}}
+	java := distrotest.Start(t, members[0], members[:1], distrotest.Options{Timing: distrotest.NoExpiry, Files: stale})
+	eventually(t, "the Java node is found", func() bool { return java.PersistentReady() && len(o.JavaNodes()) == 1 })
 	for _, ip := range []string{"1.1.1.1", "1.1.1.2"} {
 		in := *in
 		in.Ephemeral, in.IP = true, ip
@@ -376,10 +389,10 @@ func TestJavaLeadsAgain(t *testing.T) {
 		}
 	})
 	if err := o.SetLead(t.Context(), true); err != nil || !o.Lead().Java {
-		t.Errorf("with the persistent instance: %v", err)
+		t.Errorf("with a Java node: %v", err)
 	}
 	if !frozen || o.Frozen() {
-		t.Errorf("configs not frozen before the handover: %v; still frozen after it: %v", !frozen, o.Frozen())
+		t.Errorf("writes not frozen before the handover: %v; still frozen after it: %v", !frozen, o.Frozen())
 	}
 	if d, err := o.Client.Node(members[0]).Datums(t.Context()); err != nil || len(d[key("s")]) != 1 {
 		t.Errorf("the Java node has %v, %v", d[key("s")], err)
@@ -387,6 +400,13 @@ func TestJavaLeadsAgain(t *testing.T) {
 	eventually(t, "this node is in sync", func() bool {
 		return o.NotReadyReason() == "" && o.Reconcile(t.Context()) == nil && lists(registry, "p", "1.1.1.1")
 	})
+	counts, err := o.Client.Node(java.Address).Counts(t.Context())
+	if want := map[naming.Key]int{key("p"): 1, key("s"): 1}; err != nil || !maps.Equal(counts, want) {
+		t.Errorf("the Java node has %v, %v", counts, err)
+	}
+	if err := o.Client.Node(java.Address).CheckServing(t.Context()); err != nil {
+		t.Error(err)
+	}
 }
 
 // Datums come from this node's own mirror, not from what another Nactor node has synced.

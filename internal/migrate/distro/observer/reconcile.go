@@ -2,13 +2,12 @@ package observer
 
 import (
 	"context"
-	"errors"
-	"fmt"
 	"slices"
 	"sync"
 	"time"
 
 	"nactor/internal/migrate/distro"
+	"nactor/internal/migrate/reconcile"
 	"nactor/internal/naming"
 )
 
@@ -18,10 +17,6 @@ const reconcileInterval = 5 * time.Second
 
 // initialSyncPoll is how often the mirror is checked until its first load is complete.
 const initialSyncPoll = 50 * time.Millisecond
-
-// reconcileConcurrency is the number of services updated in parallel. The store batches concurrent
-// writes.
-const reconcileConcurrency = 64
 
 // syncSession mirrors the Java nodes for one version of the [Lead]. Each change starts a new
 // session, because the old mirror may lack what was sent to the Java nodes during the handover.
@@ -40,7 +35,7 @@ func (o *Observer) activeSyncer() *distro.Syncer {
 }
 
 // syncLoop mirrors the Java nodes and reconciles the registry while they lead. It also mirrors Java
-// nodes that do not lead yet, so that SetLead can check whether they have all data.
+// nodes that do not lead yet, so that it notices a deletion right after the handover.
 func (o *Observer) syncLoop(ctx context.Context) {
 	for ctx.Err() == nil {
 		lead := o.Lead()
@@ -52,7 +47,7 @@ func (o *Observer) syncLoop(ctx context.Context) {
 			continue
 		}
 		oldest := func() []string { return o.NodesFor(naming.Key{}) } // the longest-running node is trusted most
-		syncer := &distro.Syncer{Mirror: &distro.Mirror{}, Client: o.Client, Nodes: oldest, Logger: o.Logger}
+		syncer := &distro.Syncer{Mirror: &distro.Mirror{}, Client: o.Client, Nodes: oldest, Listings: &o.listings, Logger: o.Logger}
 		// A full load follows. Clear the pending keys before it starts, or new ones could be lost.
 		for _, s := range []*keySet{&o.written, &o.removed, &o.unpushed} {
 			s.remove(s.all())
@@ -62,8 +57,9 @@ func (o *Observer) syncLoop(ctx context.Context) {
 		var wg sync.WaitGroup
 		wg.Go(func() { syncer.Run(sessionCtx) })
 		wg.Go(func() { o.pushChanges(sessionCtx, syncer.Mirror) })
-		wg.Go(func() { o.fetchWritten(sessionCtx, syncer, &o.written, false) })
-		wg.Go(func() { o.fetchWritten(sessionCtx, syncer, &o.removed, true) })
+		wg.Go(func() { o.watchListings(sessionCtx, syncer.Mirror) })
+		wg.Go(func() { o.fetchQueued(sessionCtx, syncer, &o.written) })
+		wg.Go(func() { o.fetchQueued(sessionCtx, syncer, &o.removed) })
 		o.reconcile(sessionCtx, syncer.Mirror, lead)
 		o.session.Store(nil)
 		cancel()
@@ -141,37 +137,35 @@ func (o *Observer) reconcileKeys(ctx context.Context, m *distro.Mirror, keys []n
 	case <-ctx.Done():
 		return ctx.Err()
 	}
-	var wg sync.WaitGroup
-	var mu sync.Mutex
-	var firstErr error
-	failed := 0
-	sem := make(chan struct{}, reconcileConcurrency)
-	for _, key := range keys {
-		commands := Plan(m.View(key), o.Reader.View(key))
-		if len(commands) == 0 {
-			continue
-		}
-		sem <- struct{}{}
-		wg.Go(func() {
-			defer func() { <-sem }()
-			for _, cmd := range commands {
-				if !o.Lead().Java || ctx.Err() != nil {
-					return
-				}
-				if _, err := o.Registry.Do(ctx, key, cmd); err != nil {
-					mu.Lock()
-					defer mu.Unlock()
-					if failed++; firstErr == nil {
-						firstErr = fmt.Errorf("service %s: %w", key.Grouped(), err)
-					}
-					return
-				}
-			}
-		})
+	_, err := reconcile.Services(ctx, follower{o}, keys, func(key naming.Key) (want, have *naming.View) {
+		have = o.Reader.View(key)
+		return wanted(m.View(key), have), have
+	})
+	return err
+}
+
+// wanted returns what a local service should be, given that of the Java nodes. Persistent instances
+// are kept if the Java nodes do not know the service at all: they can lose such a service when a node
+// stops, and the local copy may be the last one. See [Observer.removeDeleted] for deletions.
+func wanted(java, local *naming.View) *naming.View {
+	if java != nil || local == nil {
+		return java
 	}
-	wg.Wait()
-	if failed > 1 {
-		return errors.Join(firstErr, fmt.Errorf("%d more services", failed-1))
+	persistent := slices.DeleteFunc(slices.Clone(local.Instances), func(in *naming.Instance) bool { return in.Ephemeral })
+	if len(persistent) == 0 && local.Meta != nil {
+		return nil
 	}
-	return firstErr
+	return &naming.View{Meta: local.Meta, Instances: persistent}
+}
+
+// follower is the local registry while the Java nodes lead. It drops later commands, because the
+// local data is newer from then on.
+type follower struct{ o *Observer }
+
+// Do implements [naming.Registry].
+func (f follower) Do(ctx context.Context, key naming.Key, cmd naming.Command) (naming.Result, error) {
+	if !f.o.Lead().Java {
+		return naming.Result{}, nil
+	}
+	return f.o.Registry.Do(ctx, key, cmd)
 }

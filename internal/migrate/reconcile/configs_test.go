@@ -1,15 +1,15 @@
-package server
+package reconcile
 
 import (
 	"context"
 	"errors"
 	"iter"
 	"slices"
-	"strconv"
 	"strings"
 	"testing"
 
 	"nactor/internal/backup"
+	"nactor/internal/backup/server"
 	"nactor/internal/configs"
 	"nactor/internal/configs/configstest"
 	"nactor/internal/configs/service"
@@ -19,12 +19,9 @@ import (
 // fakeSource is a server with one config per entry in contents, each in its own namespace.
 type fakeSource struct {
 	contents []string
-	revision int
-	changes  bool  // the revision changes during the read
+	omits    bool  // it has a config that it does not expose
 	err      error // returned after the first config
 }
-
-func (o *fakeSource) Revision(context.Context) (string, error) { return strconv.Itoa(o.revision), nil }
 
 func (o *fakeSource) Contents(_ context.Context, kind backup.Kind) iter.Seq2[*backup.Object, error] {
 	return func(yield func(*backup.Object, error) bool) {
@@ -36,8 +33,8 @@ func (o *fakeSource) Contents(_ context.Context, kind backup.Kind) iter.Seq2[*ba
 			}
 			return
 		}
-		if o.changes {
-			o.revision++
+		if o.omits && !yield(nil, &backup.OmittedError{What: "hidden"}) {
+			return
 		}
 		for i, content := range o.contents {
 			if i == 1 && o.err != nil {
@@ -51,13 +48,13 @@ func (o *fakeSource) Contents(_ context.Context, kind backup.Kind) iter.Seq2[*ba
 	}
 }
 
-// Mirror leaves exactly the source's objects, and removes nothing unless it has read them all.
-func TestMirror(t *testing.T) {
+// Configs leaves exactly the source's objects, and removes nothing unless it has read them all.
+func TestConfigs(t *testing.T) {
 	store, err := service.New(service.Config{Store: &configstest.Memory{}})
 	if err != nil {
 		t.Fatal(err)
 	}
-	s := &Server{Settings: namingtest.NewOracle(namingtest.V1).Settings(), Configs: store}
+	s := &server.Server{Settings: namingtest.NewOracle(namingtest.V1).Settings(), Configs: store}
 	broken := errors.New("it has stopped")
 	for _, c := range []struct {
 		name    string
@@ -68,11 +65,12 @@ func TestMirror(t *testing.T) {
 	}{
 		{"new configs", fakeSource{contents: []string{"a", "b"}}, "a b", false, 0},
 		{"an invalid config", fakeSource{contents: []string{"a", "b", "?"}}, "a b", false, 2},
-		{"changed while it was read", fakeSource{contents: []string{"c"}, changes: true}, "a b c", true, 0},
+		{"an omitted config", fakeSource{contents: []string{"c"}, omits: true}, "a b c", false, 1},
 		{"stopped while it was read", fakeSource{contents: []string{"c", "d"}, err: broken}, "a b c", true, 0},
 		{"removed configs", fakeSource{contents: []string{"b"}}, "b", false, 0},
 	} {
-		_, skipped, err := s.Mirror(t.Context(), &c.from)
+		outcome, err := Configs(t.Context(), &c.from, Local{s})
+		skipped := outcome.Skipped
 		if (err != nil) != c.fail || len(skipped) != c.skipped {
 			t.Errorf("%s: %v; skipped: %v", c.name, err, skipped)
 		}

@@ -1,4 +1,4 @@
-package observer
+package reconcile
 
 import (
 	"slices"
@@ -43,11 +43,10 @@ func TestPlanConverges(t *testing.T) {
 			t.Fatalf("the second plan is not empty: %#v", again)
 		}
 		var want []*naming.Instance
-		switch {
-		case java != nil:
+		if java != nil {
 			want = java.Instances
-		case local != nil: // Java has lost it
-			want = slices.DeleteFunc(slices.Clone(local.Instances), func(in *naming.Instance) bool { return in.Ephemeral })
+		} else if result != nil {
+			t.Fatalf("the service remains: %+v", result)
 		}
 		var have []*naming.Instance
 		if result != nil {

@@ -1,0 +1,211 @@
+package handover
+
+import (
+	"cmp"
+	"context"
+	"fmt"
+	"maps"
+	"slices"
+	"time"
+
+	"nactor/internal/migrate/distro"
+	"nactor/internal/nacosclient"
+	"nactor/internal/naming"
+)
+
+// applyDelay is how long a node usually takes to show a write that the raft group has committed.
+const applyDelay = 50 * time.Millisecond
+
+// replica is one node's copy of a service.
+type replica struct {
+	node    string
+	service *nacosclient.Service
+}
+
+// isStored reports whether a service has persistent instances or settings. Java deletes any other
+// service once it is empty.
+func isStored(s *nacosclient.Service) bool {
+	return s != nil && (len(s.Instances) > 0 || s.Content().Configured())
+}
+
+// Repair restores the persistent services that some nodes do not list, or list without their
+// instances or settings, and returns how many there were. Clients may write meanwhile.
+func (c *Cluster) Repair(ctx context.Context) (int, error) {
+	lost, err := c.findLost(ctx)
+	if err != nil {
+		return 0, err
+	}
+	repaired := 0
+	for _, k := range lost {
+		best, same, err := c.bestReplica(ctx, k) // read it again, or a service that was just deleted would come back
+		if err == nil && !same {
+			repaired++
+			err = c.rewrite(ctx, best)
+		}
+		if err != nil {
+			return repaired, err
+		}
+	}
+	return repaired, nil
+}
+
+// rewrite writes a service's settings to the raft log. That makes all nodes pick it up, and load
+// its instances.
+func (c *Cluster) rewrite(ctx context.Context, r replica) error {
+	k := r.service.Key
+	_, err := c.Client.Node(r.node).Do(ctx, k, naming.UpdateService{Meta: r.service.Meta})
+	if err == nil {
+		return nil
+	}
+	catalog := c.Client.Catalog(r.node)
+	defer catalog.Close()
+	if s, readErr := catalog.Service(ctx, k); readErr == nil && s == nil {
+		return nil // it was deleted meanwhile
+	}
+	return fmt.Errorf("rewrite service %s: %w", k, err)
+}
+
+// ReplicateInstances writes the persistent instances of every service to the raft log, for a node
+// that is about to join. Nodes that have loaded them from their files have them in no log. The new
+// node would list the services as empty, and delete them in the whole cluster.
+func (c *Cluster) ReplicateInstances(ctx context.Context) error {
+	ring := distro.NewRing(c.Nodes...)
+	return parallel(c.Nodes, func(_ int, address string) error {
+		all, err := c.readPersistent(ctx, address)
+		for k, s := range all {
+			if err == nil && ring.Owner(k) == address {
+				err = c.rewriteInstances(ctx, s)
+			}
+		}
+		return err
+	})
+}
+
+// rewriteInstances makes the owner of a service write its instances to the raft log, by
+// deregistering one that does not exist. Unlike a registration, that cannot undo a client's write.
+func (c *Cluster) rewriteInstances(ctx context.Context, s *nacosclient.Service) error {
+	if len(s.Instances) == 0 {
+		return nil
+	}
+	absent := naming.Addr{IP: "0.0.0.0", Port: 0, Cluster: s.Instances[0].Cluster}
+	if _, err := c.Do(ctx, s.Key, naming.Deregister{Addr: absent}); err != nil {
+		return fmt.Errorf("rewrite the instances of service %s: %w", s.Key, err)
+	}
+	return nil
+}
+
+// readPersistent returns the services of a node that have persistent instances or settings.
+func (c *Cluster) readPersistent(ctx context.Context, address string) (map[naming.Key]*nacosclient.Service, error) {
+	d, err := c.Client.Node(address).Datums(ctx)
+	if err != nil {
+		return nil, err
+	}
+	all, err := readServices(ctx, c.Client, address, d.Counts())
+	maps.DeleteFunc(all, func(_ naming.Key, s *nacosclient.Service) bool { return !isStored(s) })
+	return all, err
+}
+
+// findLost returns the persistent services that differ between the nodes for longer than a write
+// takes to replicate.
+func (c *Cluster) findLost(ctx context.Context) ([]naming.Key, error) {
+	byNode := make([]map[naming.Key]*nacosclient.Service, len(c.Nodes))
+	err := parallel(c.Nodes, func(i int, address string) (err error) {
+		byNode[i], err = c.readPersistent(ctx, address)
+		return err
+	})
+	if err != nil {
+		return nil, err
+	}
+	suspects := map[naming.Key]bool{}
+	for _, one := range byNode {
+		for k, s := range one {
+			if slices.ContainsFunc(byNode, func(other map[naming.Key]*nacosclient.Service) bool { return !alike(s, other[k]) }) {
+				suspects[k] = true
+			}
+		}
+	}
+	if len(suspects) == 0 {
+		return nil, nil
+	}
+	if err := sleep(ctx, 5*applyDelay); err != nil {
+		return nil, err
+	}
+	var lost []naming.Key
+	for k := range suspects {
+		_, same, err := c.bestReplica(ctx, k)
+		if err != nil {
+			return nil, err
+		}
+		if !same {
+			lost = append(lost, k)
+		}
+	}
+	return lost, nil
+}
+
+// alike reports whether two copies of a service have the same instances and settings, apart from
+// those of clusters, which nodes report differently. A nil copy is like an empty one.
+func alike(a, b *nacosclient.Service) bool {
+	if !isStored(a) || !isStored(b) {
+		return weight(a) == 0 && weight(b) == 0
+	}
+	return ownSettings(a).Same(ownSettings(b)) &&
+		slices.EqualFunc(a.Instances, b.Instances, func(x, y *naming.Instance) bool { return x.Compare(y) == 0 })
+}
+
+func ownSettings(s *nacosclient.Service) *naming.ServiceMeta {
+	m := s.Meta
+	m.Clusters, m.Selector.Type = nil, cmp.Or(m.Selector.Type, "none")
+	return &m
+}
+
+// weight ranks the copies of a service by how much they have. A node that has missed a service has
+// it without instances, with the default settings, or not at all.
+func weight(s *nacosclient.Service) int {
+	if s == nil {
+		return 0
+	}
+	w := 0
+	if len(s.Instances) > 0 {
+		w++
+	}
+	if !ownSettings(s).Same(ownSettings(&nacosclient.Service{})) {
+		w += 2
+	}
+	return w
+}
+
+// bestReplica returns the most complete copy of a service, and whether all copies are alike. Among
+// equals, the first node's wins.
+func (c *Cluster) bestReplica(ctx context.Context, k naming.Key) (best replica, same bool, err error) {
+	copies := make([]replica, len(c.Nodes))
+	err = parallel(c.Nodes, func(i int, address string) (err error) {
+		catalog := c.Client.Catalog(address)
+		defer catalog.Close()
+		copies[i].node = address
+		copies[i].service, err = catalog.Service(ctx, k)
+		return err
+	})
+	best = slices.MaxFunc(copies, func(a, b replica) int { return cmp.Compare(weight(a.service), weight(b.service)) })
+	return best, !slices.ContainsFunc(copies, func(r replica) bool { return !alike(best.service, r.service) }), err
+}
+
+// announceServices makes a node that is about to join create the persistent services, by sending it
+// their ephemeral instances, if any. A node that lacks a service acknowledges a deregistration
+// without effect, and resets the settings on a registration.
+func (c *Cluster) announceServices(ctx context.Context, address string) error {
+	from := c.without(address)[0]
+	stored, err := c.readPersistent(ctx, from)
+	if err != nil {
+		return err
+	}
+	lists, err := c.Client.Node(from).Datums(ctx)
+	if err != nil {
+		return err
+	}
+	d := distro.Datums{}
+	for k := range stored {
+		d[k] = lists[k]
+	}
+	return c.Client.Node(address).Send(ctx, d)
+}

@@ -1,0 +1,107 @@
+package handover_test
+
+import (
+	"maps"
+	"net/http"
+	"testing"
+	"time"
+
+	"nactor/internal/migrate/distro"
+	"nactor/internal/migrate/distro/distrotest"
+	"nactor/internal/migrate/distro/handover"
+	"nactor/internal/naming"
+	"nactor/test/proctest"
+)
+
+func key(name string) naming.Key {
+	return naming.Key{Namespace: naming.DefaultNamespace, Group: naming.DefaultGroup, Name: name}
+}
+
+// onPorts returns a service with a persistent instance on each port.
+func onPorts(ports ...int) (s distrotest.Service) {
+	for _, port := range ports {
+		s.Instances = append(s.Instances, distro.Instance{IP: "127.0.0.9", Port: port, Cluster: naming.DefaultCluster, Weight: 1, Enabled: true})
+	}
+	return s
+}
+
+func wanted(ports ...int) *naming.View {
+	v := &naming.View{}
+	for _, in := range onPorts(ports...).Instances {
+		v.Instances = append(v.Instances, in.ToNaming())
+		v.Instances[len(v.Instances)-1].Ephemeral = false
+	}
+	return v
+}
+
+// startFromFiles starts a single node that has loaded its services from files.
+func startFromFiles(t *testing.T, files map[naming.Key]distrotest.Service) (*distrotest.Node, *handover.Cluster) {
+	java := distrotest.Cluster(t, 1, distrotest.Options{Timing: distrotest.NoExpiry, Files: files})[0]
+	proctest.Eventually(t, time.Minute, "the node accepts persistent services", java.PersistentReady)
+	return java, &handover.Cluster{Client: &distro.Client{}, Nodes: []string{java.Address}}
+}
+
+// joinEmpty adds a node without data to the cluster.
+func joinEmpty(t *testing.T, c *handover.Cluster, group *distrotest.Raft) *distro.Node {
+	address := distrotest.Addresses(t, 1)[0]
+	o := distrotest.Options{Timing: distrotest.NoExpiry, Raft: group, Empty: true, SelfJoin: true}
+	proctest.Eventually(t, time.Minute, "the node has joined", distrotest.Start(t, address, []string{address}, o).PersistentReady)
+	c.Nodes = append(c.Nodes, address)
+	return c.Client.Node(address)
+}
+
+func checkCounts(t *testing.T, n *distro.Node, want map[naming.Key]int) {
+	t.Helper()
+	if counts, err := n.Counts(t.Context()); err != nil || !maps.Equal(counts, want) {
+		t.Errorf("the node lists %v, %v; want %v", counts, err, want)
+	}
+}
+
+// A paused node ends with exactly the wanted services, and passes them on to a node that joins.
+func TestRestore(t *testing.T) {
+	t.Parallel()
+	java, c := startFromFiles(t, map[naming.Key]distrotest.Service{
+		key("same"): onPorts(1), key("shrunk"): onPorts(1, 2), key("deleted"): onPorts(1), key("now-ephemeral"): onPorts(1),
+	})
+	node := c.Client.Node(java.Address)
+	if err := node.Pause(t.Context(), distro.RejectInstances); err != nil {
+		t.Fatal(err)
+	}
+	restorer, err := c.NewRestorer(t.Context())
+	if err != nil {
+		t.Fatal(err)
+	}
+	want := handover.Services{key("same"): wanted(1), key("shrunk"): wanted(2), key("new"): wanted(1, 2, 3), key("now-ephemeral"): wanted()}
+	if err := restorer.Restore(t.Context(), want); err != nil {
+		t.Fatal(err)
+	}
+	checkCounts(t, node, map[naming.Key]int{key("same"): 1, key("shrunk"): 1, key("new"): 3, key("now-ephemeral"): 0})
+	if proctest.OK(proctest.Send(java.Address, "", http.MethodDelete, "/nacos/v1/ns/service?serviceName=same", "")) == nil {
+		t.Error("a client has deleted a service on the paused node")
+	}
+
+	if err := restorer.Replicate(t.Context()); err != nil {
+		t.Fatal(err)
+	}
+	address := distrotest.Addresses(t, 1)[0]
+	distrotest.Start(t, address, []string{address}, distrotest.Options{Raft: java.Raft, Empty: true, SelfJoin: true, RaftFirst: true})
+	checkCounts(t, c.Client.Node(address), map[naming.Key]int{key("same"): 1, key("shrunk"): 1, key("new"): 3})
+}
+
+// A node that joins empty gets the instances from the others' files only if they were replicated.
+func TestReplicateInstances(t *testing.T) {
+	t.Parallel()
+	for replicate, want := range map[bool]int{false: 0, true: 2} {
+		java, c := startFromFiles(t, map[naming.Key]distrotest.Service{key("s"): onPorts(1, 2)})
+		if replicate {
+			if err := c.ReplicateInstances(t.Context()); err != nil {
+				t.Fatal(err)
+			}
+		}
+		joined := joinEmpty(t, c, java.Raft)
+		if _, err := c.Repair(t.Context()); err != nil {
+			t.Fatal(err)
+		}
+		checkCounts(t, joined, map[naming.Key]int{key("s"): want})
+	}
+}

@@ -1,0 +1,154 @@
+package observer
+
+import (
+	"context"
+	"errors"
+	"maps"
+	"slices"
+	"sync"
+	"time"
+
+	"nactor/internal/migrate/distro"
+	"nactor/internal/migrate/reconcile"
+	"nactor/internal/naming"
+)
+
+// Java nodes push only ephemeral instances. A change of persistent data is fetched when this node
+// has forwarded the write, or when it shows in a Java node's list of services.
+
+const (
+	// listInterval is how often the services of the Java nodes are listed. It grows if that is slow.
+	listInterval = time.Second
+	// fetchConcurrency is the number of services fetched in parallel.
+	fetchConcurrency = 8
+	// fetchRetryDelay is the delay before a failed fetch is retried.
+	fetchRetryDelay = time.Second
+)
+
+// Written notifies the observer that a Java node has applied a write to a service, or removed it.
+// The service is fetched immediately, so that the client can read its write locally and the write
+// survives the loss of that node.
+func (o *Observer) Written(key naming.Key, removed bool) {
+	if removed {
+		o.removed.add(key)
+	} else {
+		o.written.add(key)
+	}
+}
+
+// watchListings queues the services that change on the Java nodes, until ctx is done.
+func (o *Observer) watchListings(ctx context.Context, m *distro.Mirror) {
+	timer := time.NewTimer(0)
+	defer timer.Stop()
+	for {
+		select {
+		case <-timer.C:
+		case <-ctx.Done():
+			return
+		}
+		start := time.Now()
+		if err := o.compareListings(ctx, m); err != nil && ctx.Err() == nil {
+			o.Logger.Debug("cannot list the services of a Java node", "err", err)
+		}
+		timer.Reset(max(listInterval, min(10*time.Since(start), 30*listInterval)))
+	}
+}
+
+func (o *Observer) compareListings(ctx context.Context, m *distro.Mirror) error {
+	select {
+	case o.listing <- struct{}{}: // an older response must not replace a newer one
+		defer func() { <-o.listing }()
+	case <-ctx.Done():
+		return ctx.Err()
+	}
+	var errs []error
+	for _, address := range o.JavaNodes() {
+		counts, err := o.Client.Node(address).Counts(ctx)
+		if err != nil {
+			errs = append(errs, err)
+			continue
+		}
+		differing := map[naming.Key]bool{}
+		for key, n := range counts {
+			if have, exists := m.Count(key); !exists || have != n {
+				differing[key] = true
+			}
+		}
+		changed, deleted := o.listings.Update(address, counts)
+		for _, key := range changed {
+			if differing[key] {
+				o.written.add(key)
+			}
+		}
+		for _, key := range deleted {
+			o.removed.add(key)
+		}
+	}
+	return errors.Join(errs...)
+}
+
+// fetchQueued fetches the services in a queue whenever it has some, until ctx is done.
+func (o *Observer) fetchQueued(ctx context.Context, syncer *distro.Syncer, queue *keySet) {
+	var retry <-chan time.Time
+	for {
+		select {
+		case <-queue.wake:
+		case <-retry:
+		case <-ctx.Done():
+			return
+		}
+		retry = nil
+		if !o.fetchAll(ctx, syncer, queue) {
+			retry = time.After(fetchRetryDelay)
+		}
+	}
+}
+
+// fetchAll fetches the services in a queue, and reports whether it succeeded for all. The others
+// stay in the queue.
+func (o *Observer) fetchAll(ctx context.Context, syncer *distro.Syncer, queue *keySet) bool {
+	keys := queue.all()
+	var wg sync.WaitGroup
+	slots := make(chan struct{}, fetchConcurrency)
+	failed := make([]bool, len(keys))
+	for i, key := range slices.Collect(maps.Keys(keys)) {
+		slots <- struct{}{}
+		wg.Go(func() {
+			defer func() { <-slots }()
+			failed[i] = !o.syncService(ctx, syncer, key) || queue == &o.removed && !o.removeDeleted(ctx, syncer, key)
+			if !failed[i] {
+				queue.remove(map[naming.Key]uint64{key: keys[key]})
+			}
+		})
+	}
+	wg.Wait()
+	return !slices.Contains(failed, true)
+}
+
+// removeDeleted removes a service that was deleted on the Java nodes, unless they have it again. It
+// reports whether that is done. Reconciliation would keep its persistent instances; see [wanted].
+func (o *Observer) removeDeleted(ctx context.Context, syncer *distro.Syncer, key naming.Key) bool {
+	if o.activeSyncer() != syncer || syncer.Mirror.View(key) != nil {
+		return true
+	}
+	_, err := reconcile.Services(ctx, follower{o}, []naming.Key{key}, func(k naming.Key) (want, have *naming.View) {
+		return nil, o.Reader.View(k)
+	})
+	if err != nil {
+		o.Logger.Warn("failed to remove a service that was deleted on a Java node; retrying", "err", err)
+	}
+	return err == nil
+}
+
+// catchUp makes all services equal to those of the Java nodes, whichever Nactor node owns them.
+func (o *Observer) catchUp(ctx context.Context) error {
+	syncer := o.activeSyncer()
+	if syncer == nil {
+		return nil
+	}
+	loadErr := errors.Join(o.compareListings(ctx, syncer.Mirror), syncer.Load(ctx))
+	if loadErr == nil && !o.fetchAll(ctx, syncer, &o.removed) {
+		loadErr = errors.New("cannot remove the services that were deleted on the Java nodes")
+	}
+	return errors.Join(loadErr, o.reconcileKeys(ctx, syncer.Mirror, o.allKeys(syncer.Mirror)))
+}

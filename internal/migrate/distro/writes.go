@@ -1,0 +1,71 @@
+package distro
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"net/http"
+	"net/url"
+	"strconv"
+
+	"nactor/internal/nacosclient"
+	"nactor/internal/naming"
+	"nactor/internal/naming/wire"
+)
+
+// Do implements [naming.Registry] for the commands that change persistent data. The node must own
+// the service if a command changes its instances. It accepts the commands even while it is paused.
+func (n *Node) Do(ctx context.Context, k naming.Key, cmd naming.Command) (naming.Result, error) {
+	var err error
+	switch c := cmd.(type) {
+	case naming.Register:
+		err = n.write(ctx, http.MethodPost, "instance", nacosclient.InstanceParams(k, c.Instance, true))
+	case naming.Deregister:
+		in := &naming.Instance{IP: c.IP, Port: c.Port, Cluster: c.Cluster, Ephemeral: c.Ephemeral}
+		err = n.write(ctx, http.MethodDelete, "instance", nacosclient.InstanceParams(k, in, false))
+	case naming.CreateService:
+		err = n.write(ctx, http.MethodPost, "service", serviceParams(k, c.Meta))
+		for _, cluster := range c.Meta.Clusters {
+			err = errors.Join(err, n.write(ctx, http.MethodPut, "cluster", nacosclient.ClusterParams(k, cluster)))
+		}
+	case naming.UpdateService:
+		err = n.write(ctx, http.MethodPut, "service", serviceParams(k, c.Meta))
+	case naming.UpdateCluster:
+		err = n.write(ctx, http.MethodPut, "cluster", nacosclient.ClusterParams(k, c.Cluster))
+	case naming.RemoveService:
+		err = n.write(ctx, http.MethodDelete, "service", url.Values{"namespaceId": {k.Namespace}, "serviceName": {k.Grouped()}})
+	default:
+		err = fmt.Errorf("a Java node cannot execute %T", cmd)
+	}
+	return naming.Result{}, err
+}
+
+// write sends a write to /v1/ns/resource. A pause blocks paths by their spelling, so a rejected
+// write is repeated with the first letter percent-encoded, which no client does.
+func (n *Node) write(ctx context.Context, method, resource string, params url.Values) error {
+	_, err := n.call(ctx, method, "/v1/ns/"+resource, params, nil)
+	if status, ok := errors.AsType[*nacosclient.StatusError](err); ok && status.Status == http.StatusServiceUnavailable {
+		_, err = n.call(ctx, method, fmt.Sprintf("/v1/ns/%%%X%s", resource[0], resource[1:]), params, nil)
+	}
+	return err
+}
+
+func serviceParams(k naming.Key, m naming.ServiceMeta) url.Values {
+	return url.Values{
+		"namespaceId": {k.Namespace}, "serviceName": {k.Grouped()}, "groupName": {k.Group},
+		"protectThreshold": {strconv.FormatFloat(m.ProtectThreshold, 'f', -1, 32)},
+		"metadata":         {string(wire.AppendMetadata(nil, m.Metadata))},
+		"selector":         {string(wire.AppendSelector(nil, m.Selector))},
+	}
+}
+
+// UsesRaftGroup reports whether the node keeps persistent data in its raft group. It starts to, for
+// good, within 5 s of knowing that all members run Nacos 1.4 or later. Until then it uses the
+// protocol of Nacos 1.3, in which Nactor nodes take no part.
+func (n *Node) UsesRaftGroup(ctx context.Context) (bool, error) {
+	_, err := n.call(ctx, http.MethodGet, "/v1/ns/raft/state", nil, nil)
+	if status, ok := errors.AsType[*nacosclient.StatusError](err); ok && status.Status != http.StatusServiceUnavailable {
+		return true, nil
+	}
+	return false, err
+}

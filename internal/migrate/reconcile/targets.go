@@ -1,0 +1,68 @@
+package reconcile
+
+import (
+	"context"
+	"iter"
+
+	"nactor/internal/backup"
+	"nactor/internal/backup/server"
+	"nactor/internal/configs"
+	"nactor/internal/nacosclient"
+	"nactor/internal/naming"
+)
+
+// Local is this node as a [Target].
+type Local struct{ Server *server.Server }
+
+// Contents implements [Source].
+func (l Local) Contents(ctx context.Context, kind backup.Kind) iter.Seq2[*backup.Object, error] {
+	return func(yield func(*backup.Object, error) bool) {
+		if err := l.Server.Configs.Sync(ctx); err != nil { // the listing decides what is written, so it must be current
+			yield(nil, err)
+			return
+		}
+		l.Server.Contents(kind)(yield)
+	}
+}
+
+// Put implements [Target].
+func (l Local) Put(ctx context.Context, o *backup.Object, _ bool) error {
+	_, err := l.Server.Put(ctx, o, server.PutOptions{Overwrite: true})
+	return err
+}
+
+// Remove implements [Target].
+func (l Local) Remove(ctx context.Context, o *backup.Object) error {
+	if o.Config != nil {
+		return l.Server.Configs.Remove(ctx, o.Config.Name(), configs.Author{})
+	}
+	return l.Server.Settings.RemoveNamespace(ctx, o.Namespace.ID)
+}
+
+// Java is a node of Nacos 1.4 as a [Target].
+type Java struct{ Client *nacosclient.Client }
+
+func (j Java) api() *nacosclient.SyncAPI { return j.Client.SyncAPI("1.4.0") }
+
+// Contents implements [Source].
+func (j Java) Contents(ctx context.Context, kind backup.Kind) iter.Seq2[*backup.Object, error] {
+	return j.Client.Contents(ctx, kind)
+}
+
+// Put implements [Target].
+func (j Java) Put(ctx context.Context, o *backup.Object, exists bool) error {
+	if o.Config == nil {
+		return j.api().PutNamespace(ctx, naming.Namespace(*o.Namespace), exists)
+	}
+	c := *o.Config
+	c.EncryptedDataKey = "" // Nacos 1.4 has no column for it
+	return j.api().PutConfig(ctx, c.Name().Key, &c, "")
+}
+
+// Remove implements [Target].
+func (j Java) Remove(ctx context.Context, o *backup.Object) error {
+	if o.Config != nil {
+		return j.api().RemoveConfig(ctx, o.Config.Name())
+	}
+	return j.api().RemoveNamespace(ctx, o.Namespace.ID)
+}
