@@ -27,6 +27,7 @@ const (
 	lostPersistent Kind = "I4 lost"        // the same for a persistent instance
 	ownWrite       Kind = "own write lost" // a node does not list a write it has just accepted
 	ghost          Kind = "I6 ghost"       // a deregistered instance is listed
+	revived        Kind = "I4 revived"     // the same for a persistent instance
 	notExpired     Kind = "I6 undead"      // an instance without heartbeats is still listed
 	unknown        Kind = "I6 unknown"     // a listed instance was never registered
 	exposed        Kind = "disabled shown" // a disabled instance is listed
@@ -228,6 +229,8 @@ func (d expectation) violation(r read, in *Instance, s ListedInstance, listed bo
 		return lost
 	case d.what == healthy && listed && !s.healthy:
 		return Unhealthy
+	case d.what == absent && listed && in.Persistent:
+		return revived
 	case d.what == absent && listed:
 		return ghost
 	case d.what == expired && listed:

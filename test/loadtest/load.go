@@ -21,6 +21,9 @@ type Plan struct {
 	PersistentServices, PersistentInstances int        // persistent: services, instances
 	Beat, Life                              [2]Seconds // ranges of heartbeat interval and lifetime
 	PersistentLife                          [2]Seconds // zero means never deregistered
+	ChangingPersistent                      int        // if set, PersistentLife applies to this many more instances, and not to the others
+	PassingServices                         int        // each is created with a persistent instance and deleted, again and again
+	PassingLife                             [2]Seconds // how long they exist, and how long they do not
 	Probed                                  bool       // persistent instances pass health checks, and must stay healthy
 	Crashes                                 float64    // fraction of ephemeral instances that stop without deregistering
 	Edits                                   float64    // chance of an edit between two beats
@@ -41,7 +44,7 @@ type Plan struct {
 type Seconds float64
 
 // AllServices returns the number of services that the load's own clients write.
-func (p Plan) AllServices() int { return p.Services + p.PersistentServices }
+func (p Plan) AllServices() int { return p.Services + p.PersistentServices + p.PassingServices }
 
 func Between(s [2]Seconds) time.Duration {
 	return time.Duration((float64(s[0]) + rand.Float64()*float64(s[1]-s[0])) * float64(time.Second))
@@ -89,8 +92,15 @@ func Start(t testing.TB, h *History, p Plan, nodes []*Endpoint) *Load {
 	for i := range p.Permanent {
 		l.spawn(func(started func()) { l.runClient(i%p.Services, false, [2]Seconds{}, started) })
 	}
-	for i := range p.PersistentInstances {
-		l.spawn(func(started func()) { l.runClient(p.Services+i%p.PersistentServices, true, p.PersistentLife, started) })
+	for i := range p.PersistentInstances + p.ChangingPersistent {
+		life := p.PersistentLife
+		if p.ChangingPersistent > 0 && i < p.PersistentInstances {
+			life = [2]Seconds{}
+		}
+		l.spawn(func(started func()) { l.runClient(p.Services+i%p.PersistentServices, true, life, started) })
+	}
+	for i := range p.PassingServices {
+		l.spawn(func(started func()) { l.runPassingService(p.Services+p.PersistentServices+i, started) })
 	}
 	l.startSDKs()
 	l.startConfigs()

@@ -7,6 +7,7 @@ import (
 	"slices"
 	"syscall"
 	"testing"
+	"time"
 
 	"nactor/internal/migrate/distro"
 	"nactor/internal/migrate/javahome"
@@ -18,8 +19,9 @@ import (
 // cluster is a cluster of Java nodes under a small load, without official clients.
 type cluster struct {
 	*load
-	t     *testing.T
-	saved int // persistent instances that the test has added
+	t      *testing.T
+	saved  int           // persistent instances that the test has added
+	settle time.Duration // how long a change may take to show its effects
 }
 
 // smallPlan has no configs, because simulated nodes do not serve them.

@@ -47,6 +47,7 @@ func script(t *testing.T, n *javatest.Node, name string, args ...string) {
 func (c *cluster) upgradeManually(n *javatest.Node, args ...string) {
 	c.t.Helper()
 	c.markChanging(n)
+	copyScripts(c.t, n, "bin", "bin-java")
 	if n == c.nodes[0] {
 		unpack(c.t, n)
 		script(c.t, n, "shutdown.sh")
@@ -56,6 +57,36 @@ func (c *cluster) upgradeManually(n *javatest.Node, args ...string) {
 		unpack(c.t, n)
 	}
 	script(c.t, n, "startup.sh", args...)
+}
+
+// downgradeManually stops Nactor, restores Java's scripts, and starts Java.
+func (c *cluster) downgradeManually(n *javatest.Node) {
+	c.t.Helper()
+	c.markChanging(n)
+	script(c.t, n, "shutdown.sh")
+	copyScripts(c.t, n, "bin-java", "bin")
+	n.Launch()
+	deprioritizeStartup(c.t.Context(), n)
+	n.WaitReady()
+	i := slices.IndexFunc(c.nodes, func(other *javatest.Node) bool { return other.Successor() != 0 })
+	proctest.Eventually(c.t, n.Timeout, "Java leads", func() bool {
+		if i < 0 {
+			return true
+		}
+		a, err := proctest.Send(c.nodes[i].Addr, "", "GET", "/nacos/v1/ns/upgrade/ops/explain", "")
+		return err == nil && strings.Contains(a.Body, `"by":"java"`)
+	})
+}
+
+// copyScripts copies the files in one directory of a home to another, if the first exists.
+func copyScripts(t *testing.T, n *javatest.Node, from, to string) {
+	t.Helper()
+	if _, err := os.Stat(filepath.Join(n.Home, from)); err != nil {
+		return
+	}
+	if out, err := exec.Command("cp", "-R", filepath.Join(n.Home, from)+"/.", filepath.Join(n.Home, to)).CombinedOutput(); err != nil {
+		t.Fatalf("%v: %s", err, out)
+	}
 }
 
 // startOnDatabase starts three real 1.x nodes that share a database.
@@ -108,10 +139,7 @@ func TestManual(t *testing.T) {
 		}
 	}
 	for _, n := range nodes {
-		c.markChanging(n)
-		script(t, n, "shutdown.sh")
-		n.Launch()
-		n.WaitReady()
+		c.downgradeManually(n)
 		pause(t, settleTime)
 		c.checkNoViolations("downgraded " + n.Addr)
 	}

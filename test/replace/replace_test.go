@@ -109,23 +109,23 @@ func login(n *javatest.Node, password string) error {
 }
 
 // replace runs nactor upgrade replace and returns how long it took.
-func replace(t *testing.T, n *javatest.Node) time.Duration {
+func replace(t *testing.T, n *javatest.Node, args ...string) time.Duration {
 	t.Helper()
 	started := time.Now()
-	if err := upgrade(t, n, "replace"); err != nil {
+	if err := upgrade(t, n, append([]string{"replace"}, args...)...); err != nil {
 		t.Fatal(err)
 	}
 	return time.Since(started)
 }
 
 // rollBack runs nactor upgrade return and returns how long it took.
-func rollBack(t *testing.T, n *javatest.Node) time.Duration {
+func rollBack(t *testing.T, n *javatest.Node, args ...string) time.Duration {
 	t.Helper()
 	started := time.Now()
 	ctx, cancel := context.WithCancel(t.Context())
 	var wg sync.WaitGroup
 	wg.Go(func() { deprioritizeStartup(ctx, n) })
-	err := upgrade(t, n, "return")
+	err := upgrade(t, n, append([]string{"return"}, args...)...)
 	cancel()
 	wg.Wait()
 	if err != nil {
@@ -168,7 +168,7 @@ func deprioritizeStartup(ctx context.Context, n *javatest.Node) {
 const settleTime = 35 * time.Second
 
 // checkSeamless replaces or rolls back a node, and fails the test if clients notice.
-func (l *load) checkSeamless(t *testing.T, do func(*testing.T, *javatest.Node) time.Duration, n *javatest.Node, what string) {
+func (l *load) checkSeamless(t *testing.T, do func(*testing.T, *javatest.Node, ...string) time.Duration, n *javatest.Node, what string) {
 	l.t.Helper()
 	l.markChanging(n)
 	took := do(t, n)

@@ -1,0 +1,150 @@
+package replace
+
+import (
+	"errors"
+	"flag"
+	"fmt"
+	"net/http"
+	"os"
+	"slices"
+	"strings"
+	"testing"
+	"time"
+
+	"nactor/test/clienttest"
+	"nactor/test/javatest"
+	"nactor/test/loadtest"
+	"nactor/test/proctest"
+)
+
+var rounds = flag.String("rounds", "upgrade,downgrade,replace,return,upgrade,return,replace",
+	"what TestThereAndBack does, in turn: upgrade and downgrade are the manual steps, replace and return the commands; "+
+		"a round like return+downgrade+return names a way for each node")
+
+// withChurn adds clients that keep registering and deregistering instances of both kinds, and that
+// create and delete services.
+func withChurn(p loadtest.Plan) loadtest.Plan {
+	p.Instances, p.Life = p.Services, [2]loadtest.Seconds{8, 20}
+	p.ChangingPersistent, p.PersistentLife = 2*p.PersistentServices, [2]loadtest.Seconds{8, 20}
+	p.PassingServices, p.PassingLife = 4, [2]loadtest.Seconds{4, 10}
+	return p
+}
+
+// TestThereAndBack upgrades and downgrades real Java nodes in every way, under a load that changes
+// persistent data too. Nacos 1.4.6 and later cannot run as a cluster with embedded storage.
+func TestThereAndBack(t *testing.T) {
+	proctest.Long(t)
+	proctest.Binary(t)
+	for name, start := range map[string]func(*testing.T) []*javatest.Node{
+		"database": startOnDatabase,
+		"embedded": func(t *testing.T) []*javatest.Node {
+			return javatest.Start(t, slices.Repeat([]string{javatest.Nacos1}, 3)...)
+		},
+	} {
+		t.Run(name, func(t *testing.T) {
+			nodes := start(t)
+			for _, n := range nodes {
+				n.Configure("nactor.check.this-host=true")
+			}
+			c := &cluster{t: t, settle: settleTime, load: startLoad(t, nodes, withChurn(loadtest.Plan{
+				Services: 10, Permanent: 30, Beat: [2]loadtest.Seconds{5, 5}, PersistentServices: 6, PersistentInstances: 12, Probed: true,
+				Clients: []*clienttest.Client{clienttest.Named("java-1.4.2").Start(t, addresses(nodes), "")}, ClientServices: 6, ClientInstances: 18,
+				Configs: 10, ChangingConfigs: 2, Lists: 20,
+			}))}
+			pause(t, 20*time.Second) // let the last changes age, as in a long-running cluster
+			c.report("before")
+			c.cycle(strings.Split(*rounds, ","), true)
+		})
+	}
+}
+
+// TestSimulatedThereAndBack mixes the manual steps with the commands.
+func TestSimulatedThereAndBack(t *testing.T) {
+	t.Parallel()
+	proctest.Binary(t)
+	c := &cluster{t: t, load: startLoad(t, javatest.Simulate(t, 3), withChurn(smallPlan))}
+	c.report("before")
+	all := []string{"upgrade", "downgrade", "replace+replace+upgrade", "return+downgrade+return", "replace"}
+	if testing.Short() {
+		all = []string{"upgrade", "downgrade+downgrade+return", "replace"}
+	}
+	c.cycle(all, false)
+}
+
+// cycle runs the rounds, and then closes double write. If interrupt is set, the first replace and the
+// first return of the second node are interrupted and run again.
+func (c *cluster) cycle(rounds []string, interrupt bool) {
+	interruptAt := map[string]string{"replace": "[7/9]", "return": "[5/7]"}
+	for _, round := range rounds {
+		ways := strings.Split(round, "+")
+		for i, n := range c.nodes {
+			way := ways[i%len(ways)]
+			c.markChanging(n)
+			if step := interruptAt[way]; interrupt && i == 1 && step != "" {
+				delete(interruptAt, way)
+				cmd := launch(c.t, n, nil, way)
+				cmd.waitForOutput(step)
+				if err := errors.Join(cmd.Process.Signal(os.Interrupt), ignoreExit(cmd.wait())); err != nil {
+					c.t.Fatal(err)
+				}
+			}
+			c.change(n, way)
+			pause(c.t, c.settle/4)
+		}
+		if ways[0] == "upgrade" || ways[0] == "replace" {
+			c.step(c.nodes[0], "status", "--wait", "v2")
+		}
+		pause(c.t, c.settle)
+		c.judge(round)
+	}
+	if last := rounds[len(rounds)-1]; strings.HasPrefix(last, "upgrade") || strings.HasPrefix(last, "replace") {
+		const closeDoubleWrite = "/nacos/v1/ns/operator/switches?entry=doubleWriteEnabled&value=false"
+		if err := proctest.OK(proctest.Send(c.nodes[0].Addr, "", http.MethodPut, closeDoubleWrite, "")); err != nil {
+			c.t.Fatal(err)
+		}
+		c.ReadBack()
+		c.judge("double write closed")
+	}
+}
+
+// change upgrades or downgrades one node.
+func (c *cluster) change(n *javatest.Node, way string) {
+	c.t.Helper()
+	c.t.Logf("%s of %s begins at %v", way, n.Addr, loadtest.Short(c.history.Now()))
+	var storage []string
+	if !n.External {
+		storage = []string{"-p", "embedded"}
+	}
+	switch way {
+	case "upgrade":
+		c.upgradeManually(n, storage...)
+	case "downgrade":
+		c.downgradeManually(n)
+	case "return":
+		rollBack(c.t, n, storage...)
+	default:
+		replace(c.t, n)
+	}
+}
+
+// judge fails the test if a persistent instance is lost or revived, once the writes have stopped. It
+// logs what clients have seen meanwhile: while Java nodes disagree about owners, they fail writes
+// and return stale lists.
+func (c *cluster) judge(what string) {
+	c.t.Helper()
+	defer c.Quiet(c.t)()
+	if err := c.report(what).Err(); err != nil {
+		c.t.Log(err)
+	}
+	proctest.Eventually(c.t, proctest.Timeout, what+": all nodes list exactly what is registered", func() error {
+		errs := []error{c.Complete(c.endpoints...)}
+		for i, e := range c.endpoints {
+			revived, err := c.Revived(e)
+			if len(revived) > 0 {
+				err = fmt.Errorf("node %d lists the deregistered persistent instances %v", i, revived)
+			}
+			errs = append(errs, err)
+		}
+		return errors.Join(errs...)
+	})
+}
