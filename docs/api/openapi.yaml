@@ -1377,6 +1377,7 @@ paths:
       operationId: setLead
       tags: [upgrade]
       summary: Makes either the Java nodes or Nactor the authority for naming data.
+      description: It responds once the other side has been made equal to that one, also if the Java nodes lead already.
       parameters:
       - name: by
         in: query
