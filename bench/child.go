@@ -5,78 +5,14 @@ import (
 	"context"
 	"fmt"
 	"net"
-	"net/http"
 	"os"
 	"os/exec"
 	"strconv"
 	"strings"
-	"syscall"
 	"time"
+
+	"nactor/internal/localcluster"
 )
-
-// child is a subprocess managed by the benchmark.
-type child struct {
-	cmd  *exec.Cmd
-	addr string
-	out  bytes.Buffer
-	done chan error
-}
-
-func startChild(addr, program string, args ...string) (*child, error) {
-	c := &child{cmd: exec.Command(program, args...), addr: addr, done: make(chan error, 1)}
-	c.cmd.Stdout, c.cmd.Stderr = &c.out, &c.out
-	c.cmd.SysProcAttr = killWithParent()
-	if err := c.cmd.Start(); err != nil {
-		return nil, fmt.Errorf("start %s: %w", c.cmd, err)
-	}
-	go func() { c.done <- c.cmd.Wait() }()
-	return c, nil
-}
-
-// awaitReady waits until the server passes its readiness check.
-func (c *child) awaitReady(ctx context.Context) error {
-	ctx, cancel := context.WithTimeout(ctx, 20*time.Second)
-	defer cancel()
-	tick := time.NewTicker(5 * time.Millisecond)
-	defer tick.Stop()
-	for {
-		req, err := http.NewRequestWithContext(ctx, http.MethodGet, "http://"+c.addr+"/nacos/v1/console/health/readiness", nil)
-		if err != nil {
-			return err
-		}
-		if resp, err := http.DefaultClient.Do(req); err == nil {
-			resp.Body.Close()
-			if resp.StatusCode == http.StatusOK {
-				return nil
-			}
-		}
-		select {
-		case err := <-c.done:
-			c.done <- err
-			return fmt.Errorf("%s exited before it was ready: %v\n%s", c.cmd.Args[1], err, c.out.String())
-		case <-ctx.Done():
-			return fmt.Errorf("%s was not ready in time:\n%s", c.cmd.Args[1], c.out.String())
-		case <-tick.C:
-		}
-	}
-}
-
-// stop terminates the child, and kills it if it does not exit in time.
-func (c *child) stop() {
-	c.cmd.Process.Signal(syscall.SIGTERM)
-	select {
-	case <-c.done:
-	case <-time.After(10 * time.Second):
-		c.cmd.Process.Kill()
-		<-c.done
-	}
-}
-
-// kill kills the child immediately.
-func (c *child) kill() {
-	c.cmd.Process.Kill()
-	<-c.done
-}
 
 // residentMemory returns the RSS of a process in bytes, or 0 if it cannot be read.
 func residentMemory(pid int) int64 {
@@ -110,7 +46,7 @@ func cpuTime(pid int) time.Duration {
 
 // startBare starts a bare server for the given number of connections. Its address is the HTTP
 // one, as a real server's is.
-func startBare(ctx context.Context, p protocol, size, connections int) (*child, error) {
+func startBare(ctx context.Context, p protocol, size, connections int) (*localcluster.Process, error) {
 	self, err := os.Executable()
 	if err != nil {
 		return nil, fmt.Errorf("find this executable: %w", err)
@@ -124,11 +60,11 @@ func startBare(ctx context.Context, p protocol, size, connections int) (*child, 
 	if _, ok := p.(overGRPC); ok {
 		args = append(args, "--grpc-workers", fmt.Sprint(4*connections)) // each connection's stream occupies one
 	}
-	c, err := startChild(addr, self, args...)
+	c, err := localcluster.StartProcess(addr, exec.Command(self, args...))
 	if err != nil {
 		return nil, err
 	}
-	err = await(ctx, func() error {
+	err = localcluster.Await(ctx, func() error {
 		conn, err := net.Dial("tcp", to.String())
 		if err == nil {
 			conn.Close()
@@ -136,26 +72,25 @@ func startBare(ctx context.Context, p protocol, size, connections int) (*child, 
 		return err
 	})
 	if err != nil {
-		c.kill()
-		return nil, fmt.Errorf("start a bare server: %w\n%s", err, &c.out)
+		return nil, fmt.Errorf("start a bare server: %w\n%s", err, c.Kill())
 	}
 	return c, nil
 }
 
 // startServer starts a standalone server and waits until it is ready.
-func startServer(ctx context.Context, home string, args ...string) (*child, error) {
+func startServer(ctx context.Context, home string, args ...string) (*localcluster.Process, error) {
 	if err := os.MkdirAll(home, 0o755); err != nil {
 		return nil, fmt.Errorf("create a home directory for the server: %w", err)
 	}
 	addr := newAddress()
 	host, port, _ := strings.Cut(addr, ":")
-	c, err := startChild(addr, serverBinary, append([]string{"server", "-m", "standalone", "--home", home,
-		"--set", "server.address=" + host, "--set", "server.port=" + port}, args...)...)
+	args = append([]string{"server", "-m", "standalone", "--home", home,
+		"--set", "server.address=" + host, "--set", "server.port=" + port}, args...)
+	c, err := localcluster.StartProcess(addr, exec.Command(serverBinary, args...))
 	if err != nil {
 		return nil, err
 	}
-	if err := c.awaitReady(ctx); err != nil {
-		c.stop()
+	if err := c.AwaitReady(ctx); err != nil {
 		return nil, err
 	}
 	return c, nil

@@ -50,12 +50,12 @@ func RunCluster(ctx context.Context, o Options, out, progress io.Writer) error {
 	if err != nil {
 		return err
 	}
-	defer double.killAll()
+	defer double.Kill()
 	single, err := newLocalCluster("single", home, without1X...)
 	if err != nil {
 		return err
 	}
-	defer single.killAll()
+	defer single.Kill()
 	fleet := Fleet{Services: o.Services, Instances: o.Instances, Prefix: "bench", LongTTL: true}
 	t := runner{Options: o, fleet: fleet, out: out, progress: progress}
 	for _, g := range []*localCluster{double, single} {
@@ -71,7 +71,7 @@ func RunCluster(ctx context.Context, o Options, out, progress io.Writer) error {
 			return err
 		}
 	}
-	own, err := ownedServices(ctx, single.members[0].addr, fleet)
+	own, err := ownedServices(ctx, single.Nodes[0].Addr, fleet)
 	if err != nil {
 		return err
 	}
@@ -104,7 +104,7 @@ func RunCluster(ctx context.Context, o Options, out, progress io.Writer) error {
 			return err
 		}
 	}
-	lag, err := replicationLag(ctx, single.members[0].addr, single.members[1].addr, 500)
+	lag, err := replicationLag(ctx, single.Nodes[0].Addr, single.Nodes[1].Addr, 500)
 	if err != nil {
 		return err
 	}
@@ -141,7 +141,7 @@ func (t *runner) compareLoads(ctx context.Context, name string, sides ...variant
 	for range t.Rounds {
 		for i, s := range sides {
 			before := s.target().cpuTime()
-			o, err := Load{Addr: s.members[0].addr, Connections: t.Connections, Time: t.Time, Request: s.request}.Run(ctx)
+			o, err := Load{Addr: s.Nodes[0].Addr, Connections: t.Connections, Time: t.Time, Request: s.request}.Run(ctx)
 			if err != nil {
 				return err
 			}

@@ -19,6 +19,7 @@ import (
 	"github.com/valyala/fasthttp"
 
 	"nactor/internal/configs"
+	"nactor/internal/localcluster"
 )
 
 // ConfigsOptions are the settings of the config benchmark.
@@ -71,8 +72,8 @@ func RunConfigs(ctx context.Context, o ConfigsOptions, out, progress io.Writer) 
 	if err != nil {
 		return err
 	}
-	defer g.killAll()
-	b := configsBench{ConfigsOptions: o, publishAddr: g.members[0].addr, listenAddr: g.members[1].addr, out: out, notified: make(chan time.Time, o.Listeners)}
+	defer g.Kill()
+	b := configsBench{ConfigsOptions: o, publishAddr: g.Nodes[0].Addr, listenAddr: g.Nodes[1].Addr, out: out, notified: make(chan time.Time, o.Listeners)}
 	fmt.Fprintln(progress, "starting a cluster")
 	if err := g.start(ctx); err != nil {
 		return err
@@ -228,7 +229,7 @@ func (b *configsBench) awaitContent(ctx context.Context, content string) error {
 			}
 			return nil
 		}}
-	return await(ctx, func() error {
+	return localcluster.Await(ctx, func() error {
 		o, err := read.Run(ctx)
 		return firstError(err, o.FirstError)
 	})
@@ -236,7 +237,7 @@ func (b *configsBench) awaitContent(ctx context.Context, content string) error {
 
 // awaitListeners waits until the node holds a long poll from every listener.
 func (b *configsBench) awaitListeners(ctx context.Context) error {
-	return await(ctx, func() error {
+	return localcluster.Await(ctx, func() error {
 		m, err := readMetrics(ctx, b.listenAddr)
 		if n := m[`nacos_monitor{module="config",name="longPolling"}`]; err == nil && n != int64(b.Listeners) {
 			err = fmt.Errorf("%d of %d clients are listening", n, b.Listeners)

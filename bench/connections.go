@@ -83,7 +83,7 @@ func RunConnections(ctx context.Context, o ConnectionsOptions, out, progress io.
 	if err != nil {
 		return err
 	}
-	defer g.killAll()
+	defer g.Kill()
 	b := &connectionsBench{ConnectionsOptions: o, cluster: g, out: out, progress: progress, pushes: &pushMeter{}}
 	defer b.closeClients()
 	if err := b.run(ctx); err != nil {
@@ -115,7 +115,7 @@ func (b *connectionsBench) status(format string, args ...any) {
 
 // node returns a node's HTTP and gRPC addresses.
 func (b *connectionsBench) node(i int) (http, grpc string) {
-	http = b.cluster.members[i].addr
+	http = b.cluster.Nodes[i].Addr
 	host, port, _ := net.SplitHostPort(http)
 	n, _ := strconv.Atoi(port)
 	return http, net.JoinHostPort(host, strconv.Itoa(n+grpcPortOffset))
@@ -138,8 +138,8 @@ func (b *connectionsBench) run(ctx context.Context) error {
 	if err != nil {
 		return err
 	}
-	defer bare.kill()
-	b.pushes.bare = bare.addr
+	defer bare.Kill()
+	b.pushes.bare = bare.Addr
 	if err := b.subscribe(ctx); err != nil {
 		return err
 	}

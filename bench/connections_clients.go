@@ -7,6 +7,8 @@ import (
 	"sync"
 	"sync/atomic"
 	"time"
+
+	"nactor/internal/localcluster"
 )
 
 // register has each client register an instance of its own service.
@@ -161,7 +163,7 @@ func (b *connectionsBench) closeClients() {
 func (b *connectionsBench) disconnectAll(ctx context.Context, addr string, before Usage) (Usage, error) {
 	b.status("disconnecting")
 	b.closeClients()
-	err := await(ctx, func() error {
+	err := localcluster.Await(ctx, func() error {
 		u, err := ReadUsage(ctx, addr)
 		if err == nil && (u.Connections > 0 || u.Services > before.Services) {
 			err = fmt.Errorf("%d connections and %d services are left", u.Connections, u.Services-before.Services)

@@ -70,7 +70,7 @@ func onCluster(ctx context.Context, connections int, limit time.Duration, run fu
 	if err != nil {
 		return err
 	}
-	defer g.killAll()
+	defer g.Kill()
 	return run(ctx, g)
 }
 
@@ -79,12 +79,12 @@ func onCluster(ctx context.Context, connections int, limit time.Duration, run fu
 const quietTime = time.Second
 
 func (b *fanOutBench) run(ctx context.Context, g *localCluster, out io.Writer) (err error) {
-	b.writer = []string{g.members[0].addr}
+	b.writer = []string{g.Nodes[0].Addr}
 	fleet := Fleet{Services: 1, Instances: b.instances, Prefix: "shared", LongTTL: true}
 	if err := b.write(ctx, "ok", build(b.instances-1, fleet.Register)...); err != nil {
 		return err
 	}
-	reader := []string{g.members[1].addr}
+	reader := []string{g.Nodes[1].Addr}
 	subscribe := func(clients *generator) error {
 		return firstError(
 			clients.each(ctx, grpcSuccess, func(int) []byte { return subscribeOverGRPC(fleet.Name(0), true) }),

@@ -14,6 +14,7 @@ import (
 	"google.golang.org/protobuf/proto"
 
 	"nactor/internal/grpc/grpcpb"
+	"nactor/internal/localcluster"
 )
 
 // overGRPC is the protocol of 2.x clients. Its requests are length-prefixed payloads.
@@ -81,7 +82,7 @@ func (overGRPC) setUp(ctx context.Context, g *generator) error {
 	}
 	ctx, cancel := context.WithTimeout(ctx, responseTimeout)
 	defer cancel()
-	return await(ctx, func() error { return g.each(ctx, grpcSuccess, internal("HealthCheckRequest")) })
+	return localcluster.Await(ctx, func() error { return g.each(ctx, grpcSuccess, internal("HealthCheckRequest")) })
 }
 
 // stall closes the flow control window of every stream, as a client does that has stopped reading.

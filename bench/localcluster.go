@@ -3,35 +3,25 @@ package bench
 import (
 	"context"
 	"encoding/json"
-	"errors"
 	"fmt"
 	"io"
 	"net/http"
 	"os"
 	"path/filepath"
-	"strings"
 	"sync/atomic"
-	"time"
 
+	"nactor/internal/localcluster"
 	"nactor/internal/naming/switchover"
 )
 
 // clusterSize is the number of nodes in each cluster that a benchmark starts.
 const clusterSize = 3
 
-// localCluster is a cluster started by a benchmark. Each node has its own home and address.
+// localCluster is a cluster started by a benchmark.
 type localCluster struct {
-	name    string
-	members []*member
-	args    []string // for all nodes
-}
-
-// member is one node of a localCluster.
-type member struct {
-	*child     // nil if not running
-	addr       string
-	home       string
-	memberList string // addresses of all nodes
+	*localcluster.Cluster
+	name string
+	args []string // for all nodes
 }
 
 // nodePort is the nodes' HTTP port. It is below the ephemeral port range, so that a restarted node
@@ -49,19 +39,15 @@ func newAddress() string {
 
 // newLocalCluster prepares a cluster without starting it.
 func newLocalCluster(name, home string, args ...string) (*localCluster, error) {
-	g := &localCluster{name: name, args: args}
 	addrs := make([]string, clusterSize)
 	for i := range addrs {
 		addrs[i] = newAddress()
 	}
-	for i, addr := range addrs {
-		m := &member{addr: addr, home: filepath.Join(home, strings.ReplaceAll(name, " ", "-"), fmt.Sprint(i+1)), memberList: strings.Join(addrs, ",")}
-		if err := os.MkdirAll(m.home, 0o755); err != nil {
-			return nil, fmt.Errorf("create a home directory for node %d: %w", i+1, err)
-		}
-		g.members = append(g.members, m)
+	c, err := localcluster.New(serverBinary, filepath.Join(home, name), addrs)
+	if err != nil {
+		return nil, err
 	}
-	return g, nil
+	return &localCluster{Cluster: c, name: name, args: args}, nil
 }
 
 // startCluster starts a cluster that never had double write, and waits until it serves 2.x clients.
@@ -74,111 +60,29 @@ func startCluster(ctx context.Context, home string) (*localCluster, error) {
 		err = g.awaitV2(ctx, false)
 	}
 	if err != nil {
-		g.killAll()
+		g.Kill()
 		return nil, err
 	}
 	return g, nil
 }
 
-// start starts all nodes and waits until they are ready. If it fails, killAll stops the nodes that
-// did start.
-func (g *localCluster) start(ctx context.Context) error {
-	for _, m := range g.members {
-		if err := m.launch(g.args); err != nil {
-			return err
-		}
-	}
-	for _, m := range g.members {
-		if err := m.awaitReady(ctx); err != nil {
-			return err
-		}
-	}
-	return nil
-}
-
-// launch starts a node and does not wait for it.
-func (m *member) launch(extraArgs []string) error {
-	host, port, _ := strings.Cut(m.addr, ":")
-	args := []string{"server", "-m", "cluster", "-p", "embedded", "--home", m.home, "-c", m.memberList,
-		"--set", "server.address=" + host, "--set", "nacos.inetutils.ip-address=" + host, "--set", "server.port=" + port}
-	c, err := startChild(m.addr, serverBinary, append(args, extraArgs...)...)
-	if err == nil {
-		m.child = c
-	}
-	return err
-}
-
-// replace stops a node gracefully and restarts it with other arguments.
-func (m *member) replace(ctx context.Context, args []string) error {
-	m.stop()
-	m.child = nil
-	if err := m.launch(args); err != nil {
-		return err
-	}
-	return m.awaitReady(ctx)
-}
+// start starts all nodes and waits until they are ready.
+func (g *localCluster) start(ctx context.Context) error { return g.Start(ctx, g.args...) }
 
 // target returns the running nodes.
 func (g *localCluster) target() target {
 	s := target{name: g.name}
-	for _, m := range g.members {
-		if m.child != nil {
-			s.addrs, s.pids = append(s.addrs, m.addr), append(s.pids, m.cmd.Process.Pid)
+	for _, m := range g.Nodes {
+		if m.Process != nil {
+			s.addrs, s.pids = append(s.addrs, m.Addr), append(s.pids, m.Process.Pid())
 		}
 	}
 	return s
 }
 
-// killAll kills all nodes.
-func (g *localCluster) killAll() {
-	for _, m := range g.members {
-		if m.child != nil {
-			m.kill()
-			m.child = nil
-		}
-	}
-}
-
 // awaitV2 waits until all nodes serve 2.x clients, with double write on or off.
 func (g *localCluster) awaitV2(ctx context.Context, doubleWrite bool) error {
-	return g.awaitMode(ctx, switchover.V2, doubleWrite)
-}
-
-// awaitMode waits until all nodes are in the given mode, with double write on or off.
-func (g *localCluster) awaitMode(ctx context.Context, mode switchover.Mode, doubleWrite bool) error {
-	err := await(ctx, func() error {
-		var e switchover.Explanation
-		if err := getJSON(ctx, g.members[0].addr, "/v1/ns/upgrade/ops/explain", &e); err != nil {
-			return err
-		}
-		if e.Mode != mode || e.DoubleWrite != doubleWrite || e.Phase == switchover.Switching || len(e.Members) != clusterSize {
-			return fmt.Errorf("mode %s, double write %v, phase %s, %d members; waiting for %q", e.Mode, e.DoubleWrite, e.Phase, len(e.Members), e.WaitsFor)
-		}
-		return nil
-	})
-	if err != nil {
-		return fmt.Errorf("wait until the cluster %q is in mode %s: %w", g.name, mode, err)
-	}
-	return nil
-}
-
-// await polls check until it succeeds, for up to a minute. On timeout it includes the last error.
-func await(ctx context.Context, check func() error) error {
-	ctx, cancel := context.WithTimeout(ctx, time.Minute)
-	defer cancel()
-	t := time.NewTicker(100 * time.Millisecond)
-	defer t.Stop()
-	for {
-		err := check()
-		if err == nil {
-			return nil
-		}
-		select {
-		case <-t.C:
-		case <-ctx.Done():
-			return errors.Join(ctx.Err(), err)
-		}
-	}
+	return g.AwaitMode(ctx, switchover.V2, doubleWrite)
 }
 
 // getJSON decodes the JSON response to a GET request into out.

@@ -11,6 +11,7 @@ import (
 	"github.com/spf13/cobra"
 	"golang.org/x/sync/errgroup"
 
+	"nactor/internal/localcluster"
 	"nactor/internal/naming"
 )
 
@@ -41,8 +42,8 @@ func reconnectCommand() *cobra.Command {
 }
 
 func runReconnect(ctx context.Context, g *localCluster, fleet Fleet, out io.Writer) error {
-	victim, survivors := g.members[0], g.target().addrs[1:]
-	clients, _, err := startApplications(ctx, fleet, []string{victim.addr})
+	victim, survivors := g.Nodes[0], g.target().addrs[1:]
+	clients, _, err := startApplications(ctx, fleet, []string{victim.Addr})
 	if err != nil {
 		return err
 	}
@@ -52,8 +53,7 @@ func runReconnect(ctx context.Context, g *localCluster, fleet Fleet, out io.Writ
 		return fmt.Errorf("wait until all nodes list all instances: %w", err)
 	}
 	killed := time.Now()
-	victim.kill()
-	victim.child = nil
+	victim.Kill()
 	clients.close()
 
 	// An instance that was not registered again disappears when its old connection expires.
@@ -97,7 +97,7 @@ func startApplications(ctx context.Context, fleet Fleet, addrs []string) (client
 		return nil, registered, err
 	}
 	// SDKs retry a failed registration.
-	err = await(ctx, func() error { return clients.each(ctx, grpcSuccess, fleet.registerOverGRPC) })
+	err = localcluster.Await(ctx, func() error { return clients.each(ctx, grpcSuccess, fleet.registerOverGRPC) })
 	registered = time.Now()
 	if err == nil {
 		err = clients.each(ctx, grpcSuccess, func(i int) []byte { return subscribeOverGRPC(fleet.Name((i+1)%fleet.Services), true) })

@@ -9,6 +9,7 @@ import (
 	"time"
 
 	"nactor/internal/errno"
+	"nactor/internal/localcluster"
 )
 
 // runner runs the scenarios of one benchmark and prints the results.
@@ -96,7 +97,7 @@ func (t *runner) whileRunning(ctx context.Context, s target, f func() error) err
 func (t *runner) awaitWrites(ctx context.Context, s target) {
 	ctx, cancel := context.WithTimeout(ctx, responseTimeout)
 	defer cancel()
-	_ = await(ctx, func() error {
+	_ = localcluster.Await(ctx, func() error {
 		o, err := Load{Addr: s.addrs[0], Connections: 1, Count: 1, Request: s.authorized(overHTTP{}, t.fleet.Register)}.Run(ctx)
 		return firstError(err, o.FirstError)
 	})
@@ -108,8 +109,8 @@ func (t *runner) compare(ctx context.Context, c scenario) ([]score, error) {
 	if err != nil {
 		return nil, err
 	}
-	defer bare.kill()
-	all := append(slices.Clone(t.servers), target{name: bareName, addrs: []string{bare.addr}, pids: []int{bare.cmd.Process.Pid}})
+	defer bare.Kill()
+	all := append(slices.Clone(t.servers), target{name: bareName, addrs: []string{bare.Addr}, pids: []int{bare.Pid()}})
 	scores, loads := make([]score, len(all)), make([]workload, len(all))
 	for i, s := range all {
 		loads[i] = workload{requests: t.requests(c, s), success: c.success, once: c.creates}

@@ -2,9 +2,4 @@
 
 package bench
 
-import "syscall"
-
-// killWithParent returns nil, because only Linux can kill a child when its parent dies.
-func killWithParent() *syscall.SysProcAttr { return nil }
-
 func setPaused(int, bool) error { return errNoPoller }

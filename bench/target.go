@@ -12,6 +12,8 @@ import (
 	"path/filepath"
 	"strings"
 	"time"
+
+	"nactor/internal/localcluster"
 )
 
 // target is a server or a cluster under test.
@@ -94,10 +96,10 @@ func (s target) authorized(p protocol, request func(int) []byte) func(int) []byt
 
 // startTargets starts the temporary servers that the options ask for. Call stop even after an error.
 func (t *runner) startTargets(ctx context.Context, home string) (stop func(), err error) {
-	var children []*child
+	var children []*localcluster.Process
 	stop = func() {
 		for _, c := range children {
-			c.kill()
+			c.Kill()
 		}
 	}
 	standalone := func(name string, args ...string) error {
@@ -106,7 +108,7 @@ func (t *runner) startTargets(ctx context.Context, home string) (stop func(), er
 		if err != nil {
 			return err
 		}
-		s := target{name: name, addrs: []string{c.addr}, pids: []int{c.cmd.Process.Pid}, home: home}
+		s := target{name: name, addrs: []string{c.Addr}, pids: []int{c.Pid()}, home: home}
 		children, t.servers = append(children, c), append(t.servers, s)
 		fmt.Fprintf(t.out, "temporary %s: ready after %v, %d MiB resident\n", name, time.Since(begin).Round(time.Millisecond), s.memory()>>20)
 		return nil
@@ -117,7 +119,7 @@ func (t *runner) startTargets(ctx context.Context, home string) (stop func(), er
 			return stop, err
 		}
 		t.servers = []target{g.target()}
-		return g.killAll, nil
+		return g.Kill, nil
 	}
 	if len(t.servers) == 0 {
 		if err := standalone("server"); err != nil {
@@ -154,7 +156,7 @@ func applicationToken(ctx context.Context, addr, password string) (string, error
 		return err
 	}
 	err := firstError(
-		await(ctx, func() error { return post("login", url.Values{"username": {"nacos"}, "password": {password}}) }),
+		localcluster.Await(ctx, func() error { return post("login", url.Values{"username": {"nacos"}, "password": {password}}) }),
 		post("users", url.Values{"username": {"bench"}, "password": {password}}),
 		post("roles", url.Values{"username": {"bench"}, "role": {"bench"}}),
 		post("permissions", url.Values{"role": {"bench"}, "resource": {":*:*"}, "action": {"rw"}}),

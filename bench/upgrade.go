@@ -5,7 +5,6 @@ import (
 	"errors"
 	"fmt"
 	"io"
-	"net/http"
 	"os"
 	"time"
 
@@ -111,12 +110,12 @@ func doubleWriteRates(ctx context.Context, home string, t *runner) error {
 	if err != nil {
 		return err
 	}
-	defer double.killAll()
+	defer double.Kill()
 	single, err := newLocalCluster("single", home, without1X...)
 	if err != nil {
 		return err
 	}
-	defer single.killAll()
+	defer single.Kill()
 	if err := errors.Join(t.startAndFill(ctx, double, true), t.startAndFill(ctx, single, false)); err != nil {
 		return err
 	}
@@ -137,26 +136,26 @@ func timeSwitches(ctx context.Context, home string, t *runner, flips int) error 
 	if err != nil {
 		return err
 	}
-	defer g.killAll()
+	defer g.Kill()
 	if err := g.start(ctx); err != nil {
 		return err
 	}
 	if err := t.registerAll(ctx, g.target()); err != nil {
 		return err
 	}
-	replaced := g.members
+	replaced := g.Nodes
 	for n := range flips {
 		if n > 0 {
-			replaced = g.members[n%clusterSize:][:1]
-			if err := replaced[0].replace(ctx, g.args); err != nil {
+			replaced = g.Nodes[n%clusterSize:][:1]
+			if err := replaced[0].Replace(ctx, g.args...); err != nil {
 				return err
 			}
-			if err := g.awaitMode(ctx, switchover.V1, true); err != nil {
+			if err := g.AwaitMode(ctx, switchover.V1, true); err != nil {
 				return err
 			}
 		}
 		for _, m := range replaced {
-			if err := m.replace(ctx, fastUpgradeCheck); err != nil {
+			if err := m.Replace(ctx, fastUpgradeCheck...); err != nil {
 				return err
 			}
 		}
@@ -174,14 +173,14 @@ func doubleWriteMemory(ctx context.Context, home string, t *runner) error {
 	if err != nil {
 		return err
 	}
-	defer g.killAll()
+	defer g.Kill()
 	if err := t.startAndFill(ctx, g, true); err != nil {
 		return err
 	}
 	report := func(when string) error {
 		var sum Usage
-		for _, m := range g.members {
-			u, err := SettledUsage(ctx, m.addr)
+		for _, m := range g.Nodes {
+			u, err := SettledUsage(ctx, m.Addr)
 			if err != nil {
 				return err
 			}
@@ -193,27 +192,8 @@ func doubleWriteMemory(ctx context.Context, home string, t *runner) error {
 	if err := report("on"); err != nil {
 		return err
 	}
-	if err := closeDoubleWrite(ctx, g.members[0].addr); err != nil {
-		return err
-	}
-	if err := g.awaitV2(ctx, false); err != nil {
+	if err := g.CloseDoubleWrite(ctx); err != nil {
 		return err
 	}
 	return report("closed")
-}
-
-func closeDoubleWrite(ctx context.Context, addr string) error {
-	req, err := http.NewRequestWithContext(ctx, http.MethodPut, "http://"+addr+"/nacos/v1/ns/operator/switches?entry=doubleWriteEnabled&value=false", nil)
-	if err != nil {
-		return err
-	}
-	resp, err := http.DefaultClient.Do(req)
-	if err != nil {
-		return err
-	}
-	defer resp.Body.Close()
-	if resp.StatusCode != http.StatusOK {
-		return fmt.Errorf("turn off double write: status %d", resp.StatusCode)
-	}
-	return nil
 }

@@ -58,6 +58,7 @@ var layers = map[string]string{
 	"internal/nacosclient": "internal/auth internal/backup internal/configs internal/grpc/grpcpb internal/naming",
 	"internal/migrate":     "internal",
 
+	"internal/localcluster":            "internal/nacosclient internal/naming",
 	"internal/configs/notify":          "internal/configs/. internal/nacosclient",
 	"internal/migrate/bridge/services": "internal/naming",
 	"internal/migrate/bridge/merge":    "",
