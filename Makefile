@@ -1,4 +1,4 @@
-# Run make to list the targets. To get started: make run, make test.
+# Run make to list the targets. To get started: make demo, make run, make test.
 # CONTRIBUTING.md describes the test suites.
 SHELL := /bin/bash
 .SHELLFLAGS := -o pipefail -ec
@@ -31,6 +31,10 @@ SUITE = $(GOTEST) $(SHORT) -count=1 -timeout $(if $(SHORT),15m,60m)
 .PHONY: help
 help: ## list the targets
 	@awk -F ':.*## ' '/^[a-z-]+:.*## / { printf "  make %-18s %s\n", $$1, $$2 }' Makefile
+
+.PHONY: demo
+demo: build ## watch three local nodes upgrade from 1.x to 2.0 and back, under load (a minute)
+	@exec target/nactor demo
 
 .PHONY: run
 run: build ## build and run a standalone server on port 8848, with this directory as its home
@@ -83,7 +87,7 @@ sim: ## simulate clusters in virtual time with random faults: SEEDS runs, starti
 	$(SUITE) ./test/sim -args -sim.seeds=$(SEEDS) -sim.seed=$(SEED)
 
 .PHONY: system
-system: ## test real servers: health checks, switches, backup, import, bridge, databases, scale
+system: ## test real servers: health checks, switches, backup, import, bridge, databases, scale, the demo
 	$(SUITE) -parallel 8 ./test/system
 
 .PHONY: faults

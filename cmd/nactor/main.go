@@ -60,7 +60,10 @@ Environment variables:
   nactor server -m standalone
 
   # Check it for common misconfigurations
-  nactor doctor`,
+  nactor doctor
+
+  # Watch a local cluster upgrade from 1.x to 2.0
+  nactor demo`,
 		Version:       versionLine(),
 		SilenceUsage:  true,
 		SilenceErrors: true,
@@ -72,7 +75,7 @@ Environment variables:
 	addGroup(root, "Cluster", membersCommand(), actorsCommand())
 	addGroup(root, "Authentication", loginCommand(), userCommand(), secretCommand())
 	addGroup(root, "Backup and Recovery", backupCommand(), restoreCommand(), recoverCommand())
-	addGroup(root, "Migration", importCommand(), bridgeCommand(), upgradeCommand())
+	addGroup(root, "Migration", importCommand(), bridgeCommand(), upgradeCommand(), demoCommand())
 	root.AddCommand(versionCommand(), benchCommand(), manualCommand())
 	return root
 }
