@@ -5,6 +5,7 @@ import (
 	"encoding/json"
 	"errors"
 	"net/http"
+	"strings"
 	"sync"
 	"syscall"
 	"time"
@@ -105,11 +106,15 @@ func (o *Observer) probe(ctx context.Context, address string) Peer {
 			peer.Version = m.ExtendInfo.Version
 		}
 	}
-	if peer.Kind == Java && peer.Version == "" { // a node that has just started has not recorded its own version
+	// A node that has just started has not recorded its own version, and a report in its name
+	// overwrites that with ours. A 2.0 node keeps ours, because it then runs the 1.x logic.
+	if peer.Kind == Java && (peer.Version == "" || peer.Version == distro.Version) {
 		catalog := o.Client.Catalog(address)
 		defer catalog.Close()
 		state, _ := catalog.State(ctx)
-		peer.Version = state.Version
+		if peer.Version == "" || strings.HasPrefix(state.Version, "1.") {
+			peer.Version = state.Version
+		}
 	}
 	return peer
 }

@@ -2,6 +2,7 @@ package observer
 
 import (
 	"context"
+	"fmt"
 	"io"
 	"net/http"
 	"net/http/httptest"
@@ -32,6 +33,27 @@ func TestProbeDistinguishesNactorFromJava(t *testing.T) {
 	for address, want := range map[string]Kind{older.Listener.Addr().String(): Nactor, java[0]: Java} {
 		if got := o.probe(context.Background(), address); got.Kind != want {
 			t.Errorf("got %v, want %v", got.Kind, want)
+		}
+	}
+}
+
+// After a rollback, a Java node's own member entry has the version of Nactor's reports.
+func TestProbeFindsTheRealVersion(t *testing.T) {
+	for runs, want := range map[string]string{"1.4.8": "1.4.8", "2.0.3": distro.Version} {
+		java := httptest.NewServer(http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
+			switch r.URL.Path {
+			case "/nacos/v1/console/server/state":
+				fmt.Fprintf(w, `{"version":%q}`, runs)
+			case "/nacos/v1/core/cluster/nodes":
+				fmt.Fprintf(w, `{"code":200,"data":[{"address":%q,"extendInfo":{"version":%q}}]}`, r.Host, distro.Version)
+			default:
+				http.NotFound(w, r)
+			}
+		}))
+		defer java.Close()
+		o := &Observer{Config: Config{Client: &distro.Client{HTTP: java.Client()}, HTTP: java.Client()}}
+		if got := o.probe(t.Context(), java.Listener.Addr().String()); got.Kind != Java || got.Version != want {
+			t.Errorf("Nacos %s: got %v of version %q, want %s", runs, got.Kind, got.Version, want)
 		}
 	}
 }
