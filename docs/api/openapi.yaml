@@ -8681,6 +8681,7 @@ components:
               id: {type: string}
               address: {type: string}
               version: {type: string}
+              java: {type: boolean, description: True for a Java node. Absent for Nactor.}
               status: {type: string}
               ready: {type: [boolean, 'null']}
               mode: {type: string}

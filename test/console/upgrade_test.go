@@ -47,7 +47,7 @@ func TestUpgrade(t *testing.T) {
 
 	replace(1, old(specs[1]))
 	p.waitForText("Next: replace " + specs[1].Addr)
-	p.waitForText("runs 1.4.2: run nactor upgrade replace there")
+	p.waitForText("acts as 1.4.2: restart it")
 	replace(1, specs[1].Args)
 
 	p.click("Turn off double write…")

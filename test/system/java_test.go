@@ -230,6 +230,9 @@ func TestTakesOverFromJava(t *testing.T) {
 	if resp, err := publish(); err != nil || resp.Code != http.StatusServiceUnavailable || !strings.Contains(resp.Body, "may come back") {
 		t.Errorf("publishing a config that the last Java node would lose: %v, %v", resp, err)
 	}
+	proctest.Eventually(t, proctest.Timeout, "the switch waits for the last node", func() error {
+		return a.checkUpgrade(2, a.members[0]+" is in the member list, but no node runs there")
+	})
 	a.start(0)
 	if err := proctest.OK(publish()); err != nil {
 		t.Error(err)
@@ -241,6 +244,9 @@ func TestTakesOverFromJava(t *testing.T) {
 	}
 	took = proctest.Eventually(t, proctest.Timeout, "the cluster runs as 2.0", func() error { return a.checkUpgrade(0, `"mode":"v2"`) })
 	t.Logf("2.0 serves %v after the last Java node was replaced", took)
+	if err := a.checkUpgrade(0, "all 3 members are ready"); err != nil {
+		t.Error(err)
+	}
 	if n := clients.unknown.Load(); n > 0 {
 		t.Errorf("of %d heartbeats %d were for unknown instances", clients.sent.Load(), n)
 	}
@@ -252,6 +258,9 @@ func TestTakesOverFromJava(t *testing.T) {
 	proctest.Eventually(t, proctest.Timeout, "the Java node has the ephemeral instances", func() error { return checkHealthy(a.members[2], "s0", instances) })
 	lead := func() error { return a.setLead(0, "java") }
 	proctest.Eventually(t, proctest.Timeout, "the cluster downgrades to 1.X for the Java node", func() error { return a.checkUpgrade(0, `"mode":"v1"`) })
+	if err := a.checkUpgrade(0, `"java":true`); err != nil {
+		t.Error(err)
+	}
 	for range 10 {
 		if err := lead(); err == nil {
 			t.Fatal("the Java node leads without the persistent instances and configs")

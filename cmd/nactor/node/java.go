@@ -307,8 +307,26 @@ func (j *javaNodes) upgradeMembers() []upgrade.Member {
 			status = "silent"
 		}
 		out = append(out, upgrade.Member{Member: switchover.Member{
-			ID: address, Address: address, Process: address, Version: s.Version, Status: status, Up: s.Kind == observer.Java,
+			ID: address, Address: address, Process: address, Version: s.Version, Status: status, Up: s.Kind == observer.Java, Java: true,
 		}})
+	}
+	return out
+}
+
+// absentMembers returns a placeholder for each address in the member list that is not among the
+// known members, if this cluster has had Java nodes and has yet to switch. Otherwise the others would
+// switch between the last Java node's stop and the start of its replacement.
+func (j *javaNodes) absentMembers(known []upgrade.Member) []upgrade.Member {
+	listed := j.memberList()
+	complete := len(known) >= len(listed) // a node may be listed under another name than it advertises
+	if complete || !j.Observer.Lead().Decided() || j.mg.upgrade.Stored().Mode != switchover.V1 {
+		return nil
+	}
+	var out []upgrade.Member
+	for _, address := range listed {
+		if !slices.ContainsFunc(known, func(m upgrade.Member) bool { return m.Address == address }) {
+			out = append(out, upgrade.Member{Member: switchover.Member{ID: address, Address: address, Status: switchover.Absent}})
+		}
 	}
 	return out
 }

@@ -44,8 +44,8 @@ func (mg *migration) configureUpgrade() {
 	})
 }
 
-// upgradeTopology returns the participants in the upgrade: the live nodes, and the raft voters,
-// which are expected to come back.
+// upgradeTopology returns the participants in the upgrade: the live nodes, and those that are
+// expected to start.
 func (mg *migration) upgradeTopology() *upgrade.Topology {
 	ms := mg.membership.gossip().Members()
 	t := &upgrade.Topology{Owner: ms.Ring().Owner(naming.PartitionOf(upgrade.Identity))}
@@ -73,6 +73,7 @@ func (mg *migration) upgradeTopology() *upgrade.Topology {
 			}})
 		}
 	}
+	t.Members = append(t.Members, mg.java.absentMembers(t.Members)...)
 	return t
 }
 
@@ -281,6 +282,9 @@ func (mg *migration) ExplainUpgrade(ctx context.Context) (switchover.Explanation
 	if clustered(mg.cfg) {
 		e, err := mg.upgrade.Explain(ctx)
 		e.Lead = mg.java.leadStatus()
+		for i, m := range e.Members { // set here, because the coordinator may run an older release
+			e.Members[i].Java = mg.java.peerAt(m.ID) != nil
+		}
 		return e, err
 	}
 	self, mode := mg.membership.Self(), mg.mode()

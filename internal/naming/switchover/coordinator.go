@@ -341,8 +341,12 @@ func (c *Coordinator) blockers(now naming.Instant) []string {
 // blocker returns why a member blocks the switch, or "" if it does not.
 func (c *Coordinator) blocker(now naming.Instant, s *memberState) string {
 	switch {
+	case s.Java && versionKnown(s.Version):
+		return fmt.Sprintf("runs Java Nacos %s: run nactor upgrade replace there", s.Version)
 	case Is1X(s.Version):
-		return fmt.Sprintf("runs %s: run nactor upgrade replace there, or, if it is Nactor, remove nactor.as-version from its settings and restart it", s.Version)
+		return fmt.Sprintf("acts as %s: restart it without nactor.as-version or --as-version", s.Version)
+	case s.Status == Absent:
+		return "is in the member list, but no node runs there: start one, or remove the address from the member list"
 	case !s.Up:
 		return "is " + s.status() + ": start it, or a new node in its place, or remove it permanently (nactor members remove " + s.Address + ")"
 	case !versionKnown(s.Version):

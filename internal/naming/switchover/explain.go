@@ -27,6 +27,7 @@ type MemberExplanation struct {
 	ID        string      `json:"id"`
 	Address   string      `json:"address"`
 	Version   string      `json:"version"`
+	Java      bool        `json:"java,omitempty"` // a Java node, as opposed to Nactor
 	Status    string      `json:"status"`
 	Ready     *bool       `json:"ready"` // null if it does not vote, or has not voted yet
 	Mode      string      `json:"mode"`  // its applied mode; "" if unknown

@@ -24,6 +24,7 @@ var update = flag.Bool("update", false, "rewrite the expected output in testdata
 // -update to accept new output. The commands are:
 //
 //	members a=2.0.3 b#2=1.4.2:down c=?   the member list; #2 is a second process, ? no version
+//	members d=java-1.4.8                 a Java node
 //	ready a b [epoch=1] [services=0]     periodic reports that say ready
 //	without a b                          from now on exactly these have from.1x=false
 //	confirm a b [round=7]                responses to the last poll, or to another
@@ -176,7 +177,10 @@ func (s *scenario) members(words []string) (out []switchover.Member) {
 		if version == "?" {
 			version = ""
 		}
-		out = append(out, switchover.Member{ID: id, Address: id + ":8848", Process: process, Version: version, Status: status, Up: !down})
+		version, java := strings.CutPrefix(version, "java-")
+		out = append(out, switchover.Member{
+			ID: id, Address: id + ":8848", Process: process, Version: version, Status: status, Up: !down, Java: java,
+		})
 	}
 	return out
 }

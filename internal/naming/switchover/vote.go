@@ -13,7 +13,11 @@ type Member struct {
 	Version     string // the Nacos version that it advertises
 	Status      string // for display
 	Up          bool
+	Java        bool // a Java node, as opposed to Nactor
 }
+
+// Absent is the status of an address in the member list at which no node is known.
+const Absent = "absent"
 
 // Report is a member's status and vote.
 type Report struct {
