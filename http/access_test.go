@@ -162,6 +162,21 @@ func TestOnlyAdminResetsPushStatistics(t *testing.T) {
 	}
 }
 
+// Only an administrator learns where the nodes are installed, with authentication on or off.
+func TestOnlyAdminSeesHomes(t *testing.T) {
+	for _, required := range []bool{true, false} {
+		r, token := authRig(t, func(c *access.Config) { c.Required = required })
+		r.from = remoteAddr
+		for _, user := range []string{"", accesstest.Writer, accesstest.Admin} {
+			who := caller{user: user, headers: []string{pageHeader, "1"}}
+			a := r.send("GET", "/v1/console/access", "", who.withToken(token)...)
+			if strings.Contains(a.body, "/srv/nacos-a") != (user == accesstest.Admin) {
+				t.Errorf("authentication %v, user %q: %v", required, user, a)
+			}
+		}
+	}
+}
+
 // A CORS preflight for the console's header is not granted.
 func TestCORSPreflightIsNotGranted(t *testing.T) {
 	r := start(t)

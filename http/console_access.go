@@ -4,6 +4,7 @@ import (
 	"context"
 
 	"nactor/internal/auth/access"
+	"nactor/internal/naming/switchover"
 )
 
 // fromConsole reports whether the web console sent the request.
@@ -33,11 +34,14 @@ func (r *request) showAccess() error {
 		Permissions []permission `json:"permissions"`
 		Home        string       `json:"home,omitempty"`
 		Database    bool         `json:"database"`
+
+		Installations map[string]switchover.Installation `json:"installations,omitempty"`
 	}{Permissions: []permission{}, Database: r.s.cfg.ReloadConfigs != nil}
 	caller := r.identify()
 	_, trusted := r.s.cfg.Access.Trusted(r.remoteIP())
-	if out.Admin = caller.Admin() || trusted && r.direct(); out.Admin {
-		out.Home = r.s.cfg.Home
+	out.Admin = caller.Admin() || trusted && r.direct()
+	if out.Admin {
+		out.Home, out.Installations = r.s.cfg.Home, r.s.cfg.Upgrade.Installations()
 	}
 	if out.Admin || !r.authRequired() {
 		out.Permissions = append(out.Permissions, permission{"*:*:*", "rw"})

@@ -17,6 +17,8 @@ type Upgrade interface {
 	// ExplainUpgrade returns the state of the upgrade coordinator. The error kind is
 	// naming.KindUnavailable if the coordinator does not respond before ctx ends.
 	ExplainUpgrade(ctx context.Context) (switchover.Explanation, error)
+	// Installations returns how the nodes that have reported it are installed, by node ID.
+	Installations() map[string]switchover.Installation
 }
 
 // UpgradeMetrics is the response of upgrade/ops/metrics, in Nacos's order.

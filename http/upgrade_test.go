@@ -23,6 +23,10 @@ func (fakeUpgrade) UpgradeMetrics() UpgradeMetrics {
 	}
 }
 
+func (fakeUpgrade) Installations() map[string]switchover.Installation {
+	return map[string]switchover.Installation{"a": {Home: "/srv/nacos-a", Scripts: true}}
+}
+
 func (fakeUpgrade) ExplainUpgrade(context.Context) (switchover.Explanation, error) {
 	return switchover.Explanation{State: switchover.Initial(), Phase: switchover.Waiting, WaitsFor: []string{"10.0.0.2:8848 acts as 1.4.2: restart it without nactor.as-version or --as-version"},
 		Members: []switchover.MemberExplanation{{ID: "a", Address: "10.0.0.1:8848", Reasons: []string{"1 services differ"},

@@ -4704,6 +4704,59 @@ func (x *UpgradeExplain) GetActor() bool {
 	return false
 }
 
+// UpgradeInstallation tells every other node how the sender is installed. Since protocol version 4.
+type UpgradeInstallation struct {
+	state         protoimpl.MessageState `protogen:"open.v1"`
+	Home          string                 `protobuf:"bytes,1,opt,name=home,proto3" json:"home,omitempty"`
+	Scripts       bool                   `protobuf:"varint,2,opt,name=scripts,proto3" json:"scripts,omitempty"` // the home has bin/startup.sh
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
+}
+
+func (x *UpgradeInstallation) Reset() {
+	*x = UpgradeInstallation{}
+	mi := &file_actors_actorpb_actorpb_proto_msgTypes[64]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *UpgradeInstallation) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*UpgradeInstallation) ProtoMessage() {}
+
+func (x *UpgradeInstallation) ProtoReflect() protoreflect.Message {
+	mi := &file_actors_actorpb_actorpb_proto_msgTypes[64]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use UpgradeInstallation.ProtoReflect.Descriptor instead.
+func (*UpgradeInstallation) Descriptor() ([]byte, []int) {
+	return file_actors_actorpb_actorpb_proto_rawDescGZIP(), []int{64}
+}
+
+func (x *UpgradeInstallation) GetHome() string {
+	if x != nil {
+		return x.Home
+	}
+	return ""
+}
+
+func (x *UpgradeInstallation) GetScripts() bool {
+	if x != nil {
+		return x.Scripts
+	}
+	return false
+}
+
 type UpgradeClose struct {
 	state         protoimpl.MessageState `protogen:"open.v1"`
 	Id            uint64                 `protobuf:"varint,1,opt,name=id,proto3" json:"id,omitempty"`
@@ -4713,7 +4766,7 @@ type UpgradeClose struct {
 
 func (x *UpgradeClose) Reset() {
 	*x = UpgradeClose{}
-	mi := &file_actors_actorpb_actorpb_proto_msgTypes[64]
+	mi := &file_actors_actorpb_actorpb_proto_msgTypes[65]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -4725,7 +4778,7 @@ func (x *UpgradeClose) String() string {
 func (*UpgradeClose) ProtoMessage() {}
 
 func (x *UpgradeClose) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_actorpb_actorpb_proto_msgTypes[64]
+	mi := &file_actors_actorpb_actorpb_proto_msgTypes[65]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -4738,7 +4791,7 @@ func (x *UpgradeClose) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use UpgradeClose.ProtoReflect.Descriptor instead.
 func (*UpgradeClose) Descriptor() ([]byte, []int) {
-	return file_actors_actorpb_actorpb_proto_rawDescGZIP(), []int{64}
+	return file_actors_actorpb_actorpb_proto_rawDescGZIP(), []int{65}
 }
 
 func (x *UpgradeClose) GetId() uint64 {
@@ -4761,7 +4814,7 @@ type UpgradeAnswer struct {
 
 func (x *UpgradeAnswer) Reset() {
 	*x = UpgradeAnswer{}
-	mi := &file_actors_actorpb_actorpb_proto_msgTypes[65]
+	mi := &file_actors_actorpb_actorpb_proto_msgTypes[66]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -4773,7 +4826,7 @@ func (x *UpgradeAnswer) String() string {
 func (*UpgradeAnswer) ProtoMessage() {}
 
 func (x *UpgradeAnswer) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_actorpb_actorpb_proto_msgTypes[65]
+	mi := &file_actors_actorpb_actorpb_proto_msgTypes[66]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -4786,7 +4839,7 @@ func (x *UpgradeAnswer) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use UpgradeAnswer.ProtoReflect.Descriptor instead.
 func (*UpgradeAnswer) Descriptor() ([]byte, []int) {
-	return file_actors_actorpb_actorpb_proto_rawDescGZIP(), []int{65}
+	return file_actors_actorpb_actorpb_proto_rawDescGZIP(), []int{66}
 }
 
 func (x *UpgradeAnswer) GetId() uint64 {
@@ -5207,7 +5260,10 @@ const file_actors_actorpb_actorpb_proto_rawDesc = "" +
 	"\bdecision\x18\x02 \x01(\fR\bdecision\"6\n" +
 	"\x0eUpgradeExplain\x12\x0e\n" +
 	"\x02id\x18\x01 \x01(\x04R\x02id\x12\x14\n" +
-	"\x05actor\x18\x02 \x01(\bR\x05actor\"\x1e\n" +
+	"\x05actor\x18\x02 \x01(\bR\x05actor\"C\n" +
+	"\x13UpgradeInstallation\x12\x12\n" +
+	"\x04home\x18\x01 \x01(\tR\x04home\x12\x18\n" +
+	"\ascripts\x18\x02 \x01(\bR\ascripts\"\x1e\n" +
 	"\fUpgradeClose\x12\x0e\n" +
 	"\x02id\x18\x01 \x01(\x04R\x02id\"\x9c\x01\n" +
 	"\rUpgradeAnswer\x12\x0e\n" +
@@ -5229,7 +5285,7 @@ func file_actors_actorpb_actorpb_proto_rawDescGZIP() []byte {
 	return file_actors_actorpb_actorpb_proto_rawDescData
 }
 
-var file_actors_actorpb_actorpb_proto_msgTypes = make([]protoimpl.MessageInfo, 66)
+var file_actors_actorpb_actorpb_proto_msgTypes = make([]protoimpl.MessageInfo, 67)
 var file_actors_actorpb_actorpb_proto_goTypes = []any{
 	(*Key)(nil),                   // 0: nactor.actors.Key
 	(*Addr)(nil),                  // 1: nactor.actors.Addr
@@ -5295,8 +5351,9 @@ var file_actors_actorpb_actorpb_proto_goTypes = []any{
 	(*UpgradeAsk)(nil),            // 61: nactor.actors.UpgradeAsk
 	(*UpgradeDecided)(nil),        // 62: nactor.actors.UpgradeDecided
 	(*UpgradeExplain)(nil),        // 63: nactor.actors.UpgradeExplain
-	(*UpgradeClose)(nil),          // 64: nactor.actors.UpgradeClose
-	(*UpgradeAnswer)(nil),         // 65: nactor.actors.UpgradeAnswer
+	(*UpgradeInstallation)(nil),   // 64: nactor.actors.UpgradeInstallation
+	(*UpgradeClose)(nil),          // 65: nactor.actors.UpgradeClose
+	(*UpgradeAnswer)(nil),         // 66: nactor.actors.UpgradeAnswer
 }
 var file_actors_actorpb_actorpb_proto_depIdxs = []int32{
 	2,  // 0: nactor.actors.Instance.registered:type_name -> nactor.actors.Instance
@@ -5410,7 +5467,7 @@ func file_actors_actorpb_actorpb_proto_init() {
 			GoPackagePath: reflect.TypeOf(x{}).PkgPath(),
 			RawDescriptor: unsafe.Slice(unsafe.StringData(file_actors_actorpb_actorpb_proto_rawDesc), len(file_actors_actorpb_actorpb_proto_rawDesc)),
 			NumEnums:      0,
-			NumMessages:   66,
+			NumMessages:   67,
 			NumExtensions: 0,
 			NumServices:   0,
 		},

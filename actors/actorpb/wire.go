@@ -8,7 +8,7 @@ func MessageNames() []string {
 	for _, m := range []proto.Message{&Changes{}, &Merged{}, &Digest{}, &Known{}, &Commands{}, &Replies{}, &Beats{}, &BeatsTaken{}, &Probe{}, &Relayed{},
 		&ActorsQuery{}, &ActorsAnswer{}, &ActorQuery{}, &ActorAnswer{}, &StructureQuery{}, &StructureAnswer{}, &SubscribersQuery{}, &SubscribersAnswer{},
 		&ClientsQuery{}, &ClientsAnswer{}, &ConfigListenersQuery{}, &ConfigListenersAnswer{}, &DiagnosticsQuery{}, &DiagnosticsAnswer{}, &DatabaseChanged{},
-		&UpgradeReport{}, &UpgradeAsk{}, &UpgradeDecided{}, &UpgradeExplain{}, &UpgradeClose{}, &UpgradeAnswer{}} {
+		&UpgradeReport{}, &UpgradeAsk{}, &UpgradeDecided{}, &UpgradeExplain{}, &UpgradeClose{}, &UpgradeAnswer{}, &UpgradeInstallation{}} {
 		out = append(out, string(proto.MessageName(m)))
 	}
 	return out

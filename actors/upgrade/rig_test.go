@@ -43,6 +43,7 @@ type rig struct {
 	fail         int                          // the next n writes are rejected
 	fresh        bool                         // a new cluster, without services
 	blockers     atomic.Pointer[[]string]     // the blockers of all nodes
+	legacy       atomic.Bool                  // some node runs release 0.2.0
 	onFaultPoint func(n *testNode, at string) // if set, called at each fault point
 }
 
@@ -106,7 +107,7 @@ func (r *rig) start(name, version string, prepare ...func(*testNode)) *testNode 
 		Logger: slog.New(n), Clock: clock.New(), Self: name, Process: n.process, Version: version, Rules: switchover.DefaultRules(),
 		Store: n, Services: n, Peers: n, Placement: n, Topology: r.topology, Blockers: func() []string { return slices.Clone(*r.blockers.Load()) },
 		Announce:   func(ready *bool, _ bool) { n.mu.Lock(); defer n.mu.Unlock(); n.ready = ready },
-		FaultPoint: n.faultPoint,
+		FaultPoint: n.faultPoint, Installation: switchover.Installation{Home: "/opt/" + name, Scripts: name == "c"},
 	})
 	if err := n.Start(r.t.Context()); err != nil {
 		r.t.Fatal(err)
@@ -125,6 +126,7 @@ func (r *rig) kill(name string) {
 		return
 	}
 	n.cancel()
+	n.cancel = nil
 	n.running.Wait()
 	n.mu.Lock()
 	pid := n.pid
@@ -159,7 +161,7 @@ func (r *rig) all() []*testNode {
 func (r *rig) topology() *Topology {
 	r.mu.Lock()
 	defer r.mu.Unlock()
-	t := &Topology{}
+	t := &Topology{Legacy: r.legacy.Load()}
 	for _, name := range r.names {
 		n := r.nodes[name]
 		if n == nil {

@@ -52,6 +52,8 @@ type Config struct {
 	Process string // identifies the current run of this node
 	Version string // the Nacos version that it reports; below 2.0 it has no vote
 	Rules   switchover.Rules
+	// Installation is reported to the other nodes, for the commands that their consoles show.
+	Installation switchover.Installation
 	// Without1X says that a new cluster need not support 1.X nodes.
 	Without1X bool
 	Store     document.Store
@@ -74,6 +76,7 @@ type Config struct {
 type Topology struct {
 	Members []Member
 	Owner   string // id of the coordinator's node, or ""
+	Legacy  bool   // some node runs release 0.2.0, and would log an UpgradeInstallation as unknown
 }
 
 // Member is a node with the state that it announces.
@@ -96,6 +99,7 @@ type Upgrade struct {
 	reminded       atomic.Bool                       // the coordinator wants to know which decision is applied
 	rejected       map[string]bool                   // 1.X processes already logged as rejected; used only by Run
 	announcements  chan announcement                 // capacity 1; the latest one not yet sent
+	installations  sync.Map                          // node ID to switchover.Installation
 
 	coordinator atomic.Pointer[actor.PID] // nil unless it is active on this node
 	meter       query.Meter               // of the coordinator
@@ -334,6 +338,8 @@ func (u *Upgrade) receive(from string, message proto.Message) {
 		if _, err := u.record(m.Decision, m.Version); err != nil {
 			u.Logger.Warn("cannot decode an upgrade decision from another node", "from", from, "err", err)
 		}
+	case *actorpb.UpgradeInstallation:
+		u.installations.Store(from, switchover.Installation{Home: m.Home, Scripts: m.Scripts})
 	case *actorpb.UpgradeExplain:
 		if m.Actor {
 			u.send(from, &actorpb.UpgradeAnswer{Id: m.Id, Actor: u.activation()})

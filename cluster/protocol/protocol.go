@@ -7,7 +7,8 @@
 //	1  all messages of the first release, whose nodes do not advertise versions
 //	2  nodes advertise the versions they support
 //	3  bridges to other registries, whose registrations yield to those of applications
-//	4  a connection's instances are replicated as one publication; late instances; relaying
+//	4  a connection's instances are replicated as one publication; late instances; relaying;
+//	   nodes report their homes
 //
 // # Adding or changing a message
 //

@@ -3114,6 +3114,14 @@ paths:
                             action: {type: string}
                       home: {type: string, description: The node's home. For administrators only.}
                       database: {type: boolean, description: Configs are stored in an external database.}
+                      installations:
+                        type: object
+                        description: How the nodes of a cluster are installed, by node ID, if they have reported it. For administrators only.
+                        additionalProperties:
+                          type: object
+                          properties:
+                            home: {type: string}
+                            scripts: {type: boolean, description: The home has bin/startup.sh.}
                     required: [admin, permissions, database]
                     additionalProperties: false
                 required: [code, data]

@@ -3,6 +3,8 @@ package node
 import (
 	"context"
 	"fmt"
+	"os"
+	"path/filepath"
 	"slices"
 	"strings"
 	"sync/atomic"
@@ -10,6 +12,7 @@ import (
 
 	"nactor/actors/upgrade"
 	"nactor/cluster"
+	"nactor/cluster/protocol"
 	"nactor/http"
 	"nactor/internal/naming"
 	"nactor/internal/naming/switchover"
@@ -37,18 +40,31 @@ func (mg *migration) configureUpgrade() {
 	mg.upgrade.Configure(upgrade.Config{
 		Logger: mg.logs.Naming, Clock: mg.registry.clock, Self: mg.storage.id(), Process: mg.membership.gossip().Self().Process, Version: mg.cfg.AsVersion,
 		Rules: rules, Without1X: !mg.cfg.UpgradeFrom1X, Store: mg.storage.raft, Services: mg.registry.services.Host, Peers: mg.registry.services, Placement: mg.membership.cluster,
-		Topology: mg.upgradeTopology, Blockers: mg.upgradeBlockers, FaultPoint: faultPoint,
+		Topology: mg.upgradeTopology, Blockers: mg.upgradeBlockers, FaultPoint: faultPoint, Installation: installationIn(mg.cfg.Home),
 		Announce: func(ready *bool, closed bool) {
 			mg.membership.gossip().Announce(func(self *cluster.Member) { self.ReadyToUpgrade, self.DoubleWriteClosed = ready, closed })
 		},
 	})
 }
 
+func installationIn(home string) switchover.Installation {
+	_, err := os.Stat(filepath.Join(home, "bin", "startup.sh"))
+	return switchover.Installation{Home: home, Scripts: err == nil}
+}
+
+// Installations implements http.Upgrade.
+func (mg *migration) Installations() map[string]switchover.Installation {
+	if !clustered(mg.cfg) {
+		return nil
+	}
+	return mg.upgrade.Installations()
+}
+
 // upgradeTopology returns the participants in the upgrade: the live nodes, and those that are
 // expected to start.
 func (mg *migration) upgradeTopology() *upgrade.Topology {
 	ms := mg.membership.gossip().Members()
-	t := &upgrade.Topology{Owner: ms.Ring().Owner(naming.PartitionOf(upgrade.Identity))}
+	t := &upgrade.Topology{Owner: ms.Ring().Owner(naming.PartitionOf(upgrade.Identity)), Legacy: ms.Protocol() < protocol.Publications}
 	voters := mg.storage.raft.Peers()
 	for _, m := range ms.All() {
 		if mg.storage.isRemoved(m.ID) {

@@ -40,6 +40,13 @@ type MemberExplanation struct {
 	Differing []Differing `json:"differing"`
 }
 
+// Installation is what an operator's commands for a node depend on. It is not part of an
+// [Explanation], which anyone may read.
+type Installation struct {
+	Home    string `json:"home"`
+	Scripts bool   `json:"scripts"` // the home has bin/startup.sh, unlike that of a package
+}
+
 // Explain returns the status of the upgrade.
 func (c *Coordinator) Explain(now naming.Instant) Explanation {
 	e := Explanation{State: c.state, Phase: c.Phase(), WaitsFor: c.WaitsFor(now), Members: []MemberExplanation{}}
