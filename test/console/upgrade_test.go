@@ -1,10 +1,14 @@
 package console
 
 import (
+	"errors"
+	"os"
+	"path/filepath"
 	"slices"
 	"strings"
 	"testing"
 
+	"nactor/internal/migrate/distro/distrotest"
 	"nactor/test/proctest"
 )
 
@@ -35,7 +39,8 @@ func TestUpgrade(t *testing.T) {
 		replace(i, specs[i].Args)
 	}
 	p.waitForText("3 of 3 nodes")
-	p.waitForText("Next: monitor the cluster")
+	p.reload() // the last step stays open for someone who has not seen the others
+	p.waitForText("Next: turn off double write")
 
 	// Only one data model is changed: the page names the service and the difference.
 	disableHealthChecks(t, specs[1].Addr)
@@ -54,7 +59,7 @@ func TestUpgrade(t *testing.T) {
 	p.waitForText("You cannot roll back to 1.X")
 	p.press("Escape")
 	p.waitForNoDialog()
-	p.waitForText("Next: monitor the cluster") // the dialog was canceled
+	p.waitForText("Next: turn off double write") // the dialog was canceled
 	p.click("Turn off double write…")
 	p.click("Turn off permanently")
 	p.waitForText("The cluster has permanently switched to the 2.0 data model.")
@@ -63,4 +68,38 @@ func TestUpgrade(t *testing.T) {
 			return strings.Contains(mustSend(t, n.Addr, "GET", "/v1/ns/upgrade/ops/explain"), `"phase":"closed"`)
 		})
 	}
+}
+
+// Each node gets commands for its own home, and only a Java node is replaced by upgrade replace.
+func TestUpgradeCommands(t *testing.T) {
+	b := startBrowser(t)
+	specs := proctest.Cluster(t, 3)
+	for i := range specs {
+		specs[i].Args = append(specs[i].Args, "--set", "nactor.upgrade.check-interval=500")
+	}
+	slices.SortFunc(specs, func(a, b proctest.Spec) int { return strings.Compare(a.Addr, b.Addr) }) // as the page does
+	// Node 0 has no scripts, node 1 acts as 1.4.2, and node 2 is Java.
+	upgraded := slices.Clone(specs[1].Args)
+	specs[1].Args = append(specs[1].Args, "--as-version", "1.4.2")
+	scripts := filepath.Join(specs[1].Home, "bin")
+	if err := errors.Join(os.Mkdir(scripts, 0o755), os.WriteFile(filepath.Join(scripts, "startup.sh"), nil, 0o755)); err != nil {
+		t.Fatal(err)
+	}
+	distrotest.Start(t, specs[2].Addr, []string{specs[0].Addr, specs[1].Addr, specs[2].Addr}, distrotest.Options{})
+	nodes := proctest.StartAll(t, specs[:2])
+
+	p := b.open(specs[0].Addr, "#/upgrade")
+	p.waitForText("1 of 3 nodes")
+	p.waitForText("sh " + specs[1].Home + "/bin/shutdown.sh")
+	p.eval("document.querySelector('main details').open = true")
+	p.waitForText("nactor upgrade return --home " + specs[0].Home)
+	p.picture("upgrade-simulated")
+
+	nodes[1].Stop(proctest.Timeout)
+	p.waitForText("Next: bring " + specs[1].Addr + " back")
+	p.waitForText("sh " + specs[1].Home + "/bin/startup.sh")
+	nodes[1].RestartAs(upgraded...)
+	p.waitForText("Run this in the home directory of " + specs[2].Addr)
+	p.waitForText("nactor upgrade replace --home .")
+	p.picture("upgrade-java")
 }

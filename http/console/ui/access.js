@@ -9,8 +9,10 @@ export async function loadAccess(signal) {
 
 export const isAdmin = () => access.admin
 
-// installation returns this node's home, which only administrators see, and its kind of storage.
-export const installation = () => ({ home: access.home ?? '/opt/nacos', database: access.database })
+export const usesDatabase = () => access.database
+
+// installationOf returns a node's { home, scripts }, if it has reported them. Only administrators get them.
+export const installationOf = id => access.installations?.[id]
 
 // getAsAdmin fetches an admin-only resource, or returns fallback: the server would log a denial.
 export const getAsAdmin = (path, signal, fallback) => isAdmin() ? get(path, {}, signal) : fallback

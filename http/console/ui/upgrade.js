@@ -1,10 +1,10 @@
 // The upgrade from 1.X to 2.0: progress, blockers and the next step.
-import { html, Table, Badge, Command, AdminOnly } from './ui.js'
+import { html, Table, Badge, AdminOnly } from './ui.js'
 import { link } from './router.js'
 import { openDialog } from './form.js'
 import { t, number } from './i18n.js'
 import { get, send } from './api.js'
-import { installation } from './access.js'
+import { Start, Remove, Replace, Downgrade } from './upgrade-commands.js'
 import { translateMessage } from './server-texts.js'
 
 export const title = () => t('Upgrade')
@@ -13,11 +13,9 @@ export const pollInterval = 1000
 
 let counts // fetched rarely, because the server scans all services for it
 let countedAt = 0
-let sawUpgrade = false // the first upgrade of simulated 1.X nodes leaves the same state as a new cluster
 
 export async function load(_, signal) {
   const upgrade = await get('v1/ns/upgrade/ops/explain', {}, signal)
-  sawUpgrade ||= upgrade.members.some(isV1)
   if (upgrade.phase !== 'closed' && Date.now() - countedAt > 15_000) {
     counts = await get('v1/ns/upgrade/ops/metrics', { json: true }, signal)
     countedAt = Date.now()
@@ -26,6 +24,7 @@ export async function load(_, signal) {
 }
 
 const isV1 = member => /^[01]\./.test(member.version)
+const isOld = member => member.java || isV1(member) // a Java node may run 2.0
 const isDown = member => member.status !== 'alive'
 
 // stage returns 'during' while an upgrade is in progress, 'after' once it has switched but can still
@@ -38,13 +37,9 @@ export function stage({ phase, mode, epoch, lead, members }) {
 
 export function view({ upgrade, counts }) {
   const { members, phase, mode, cause } = upgrade
-  const replaced = members.filter(m => !isV1(m)).length, ready = members.filter(m => m.ready && !isDown(m)).length
+  const replaced = members.filter(m => !isOld(m) && m.status !== 'absent').length, ready = members.filter(m => m.ready && !isDown(m)).length
   if (phase === 'closed') {
     return html`<p><${Badge} kind="ok">${t('complete')}<//> ${t('The cluster has permanently switched to the 2.0 data model.')}</p><p class="muted">${translateMessage(cause)}</p><${Nodes} upgrade=${upgrade} />`
-  }
-  if (!stage(upgrade) && !sawUpgrade && phase === 'done') {
-    return html`<p><${Badge} kind="ok">${t('up to date')}<//> ${t('All nodes use the 2.0 data model. There is nothing to upgrade.')}</p><${Nodes} upgrade=${upgrade} />
-      <details><summary>${t('Double write')}</summary><p>${t('While double write is on, 1.X nodes can join this cluster.')}</p><${TurnOffDoubleWrite} /></details>`
   }
   const switched = mode === 'v2' && phase === 'done'
   const steps = [
@@ -69,44 +64,33 @@ export function view({ upgrade, counts }) {
 }
 
 // NextStep shows what to do next, with the commands to run.
-function NextStep({ upgrade: { members, phase, mode, waitsFor, lead }, switched }) {
-  const missing = members.find(isDown), first = members.find(isV1)
+function NextStep({ upgrade, switched }) {
+  const { members, phase, mode, waitsFor } = upgrade, missing = members.find(isDown), first = members.find(isOld)
   if (missing) {
     return html`<h2>${t('Next: bring {node} back', { node: missing.address })}</h2>
-      <p>${t('The node is not responding, and the other nodes are waiting for it. Start it on its host:')}</p>
-      <${Command}>${commands().start}<//>
-      <p>${t('If it has failed permanently, remove it from the cluster. Run this on another node:')}</p>
-      <${Command}>${`nactor members remove ${missing.address} --yes`}<//>`
+      <p>${t('The node is not responding, and the other nodes are waiting for it.')}</p>
+      <${Start} node=${missing} /><${Remove} node=${missing} />`
   }
   if (first) {
     return html`<h2>${t('Next: replace {node}', { node: first.address })}</h2>
-      <p>${t('Run this on its host, assuming that it is installed in {home}. Clients fail over to the other nodes in the meantime.', installation())}</p>
-      <${Command}>${lead ? commands().replaceJava : commands().stopSimulating}<//>${members.some(m => !isV1(m)) && html`<${Rollback} java=${lead} />`}`
+      <${Replace} node=${first} /><p>${t('Clients fail over to the other nodes in the meantime.')}</p>
+      <${Rollback} upgrade=${upgrade} />`
   }
   if (!switched) {
     return html`<h2>${t('Next: wait for the switch')}</h2>
       <p>${mode === 'v2' ? t('The nodes are applying the switch.') : t('The cluster switches automatically once all nodes pass two consecutive readiness checks, about 15 seconds after the last node is ready.')}</p>
       ${phase !== 'waiting' && waitsFor.map(w => html`<p class="muted">${translateMessage(w)}</p>`)}`
   }
-  return html`<h2>${t('Next: monitor the cluster')}</h2>
+  return html`<h2>${t('Next: turn off double write')}</h2>
     <p>${t('The cluster is serving from the 2.0 data model. While double write is on, you can still roll back to 1.X. Turn it off once you are sure that you will not need to.')}</p>
-    <${TurnOffDoubleWrite} /><${Rollback} java=${lead} />`
+    <${TurnOffDoubleWrite} /><${Rollback} upgrade=${upgrade} />`
 }
 
-const Rollback = ({ java }) => html`<details><summary>${t('Roll back to 1.X')}</summary>
-  <p>${t('Replace the 2.X nodes with 1.X, one at a time. Two seconds after the first 1.X node joins, the cluster switches back to the 1.X data model without data loss. You can upgrade again at any time.')}</p>
-  <${Command}>${java ? commands().returnJava : commands().simulate}<//></details>`
-
-// commands returns the commands for a node that is installed like this one. In a cluster that has never
-// had Java nodes, a 1.X node is Nactor with nactor.as-version.
-function commands() {
-  const { home: path, database } = installation(), home = /^[\w./-]+$/.test(path) ? path : `'${path.replaceAll("'", "'\\''")}'`
-  const start = `sh ${home}/bin/startup.sh${database ? '' : ' -p embedded'}`, settings = `${home}/conf/application.properties`
-  const restart = change => `sh ${home}/bin/shutdown.sh\n${change}\n${start}`
-  return {
-    start, replaceJava: `nactor upgrade replace --home ${home}`, returnJava: `nactor upgrade return --home ${home}`,
-    stopSimulating: restart(`sed -i /nactor.as-version/d ${settings}`), simulate: restart(`echo nactor.as-version=1.4.2 >> ${settings}`),
-  }
+function Rollback({ upgrade: { members, lead } }) {
+  const replaced = members.filter(m => !isOld(m))
+  return replaced.length > 0 && html`<details><summary>${t('Roll back to 1.X')}</summary>
+    <p>${t('Replace the 2.X nodes with 1.X, one at a time. Two seconds after the first 1.X node joins, the cluster switches back to the 1.X data model without data loss. You can upgrade again at any time.')}</p>
+    ${replaced.map(node => html`<${Downgrade} key=${node.id} node=${node} hadJava=${Boolean(lead)} />`)}</details>`
 }
 
 const TurnOffDoubleWrite = () => html`<${AdminOnly}><p><button onClick=${turnOffDoubleWrite}>${t('Turn off double write…')}</button></p><//>`
@@ -124,9 +108,9 @@ function Nodes({ upgrade: { members, waitsFor } }) {
   return html`<h2>${t('Nodes')}</h2>${others.map(w => html`<p>${translateMessage(w)}</p>`)}
     <${Table} label=${t('Nodes')} rows=${members} name=${m => m.id} columns=${[
       { head: t('Address'), cell: m => html`<span class="code">${m.address}</span>` },
-      { head: t('Version'), cell: m => m.version },
+      { head: t('Version'), cell: m => m.java ? `${m.version} (Java)` : m.version || '–' },
       { head: t('Status'), cell: m => isDown(m) ? html`<${Badge} kind="bad">${m.status}<//>` : m.ready ? html`<${Badge} kind="ok">${t('ready')}<//>`
-        : m.ready === false ? html`<${Badge} kind="warn">${t('not ready')}<//>` : html`<${Badge}>${isV1(m) ? t('to be replaced') : t('running')}<//>` },
+        : m.ready === false ? html`<${Badge} kind="warn">${t('not ready')}<//>` : html`<${Badge}>${isOld(m) ? t('to be replaced') : t('running')}<//>` },
       { head: t('Data model'), cell: m => ({ v1: '1.X', v2: '2.0' })[m.mode] ?? '–' },
       { head: t('Waiting for'), cell: m => missing(m).length ? html`<ul>${missing(m).map(r => html`<li>${translateMessage(r)}</li>`)}</ul>` : '–' },
       { head: t('Services'), number: true, cell: m => m.mode ? number(m.services) : '–' },
