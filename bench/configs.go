@@ -73,7 +73,8 @@ func RunConfigs(ctx context.Context, o ConfigsOptions, out, progress io.Writer) 
 		return err
 	}
 	defer g.Kill()
-	b := configsBench{ConfigsOptions: o, publishAddr: g.Nodes[0].Addr, listenAddr: g.Nodes[1].Addr, out: out, notified: make(chan time.Time, o.Listeners)}
+	b := configsBench{ConfigsOptions: o, publishAddr: g.Nodes[0].Addr, listenAddr: g.Nodes[1].Addr,
+		out: out, notified: make(chan time.Time, o.Listeners)}
 	fmt.Fprintln(progress, "starting a cluster")
 	if err := g.start(ctx); err != nil {
 		return err

@@ -28,7 +28,8 @@ func (fakeUpgrade) Installations() map[string]switchover.Installation {
 }
 
 func (fakeUpgrade) ExplainUpgrade(context.Context) (switchover.Explanation, error) {
-	return switchover.Explanation{State: switchover.Initial(), Phase: switchover.Waiting, WaitsFor: []string{"10.0.0.2:8848 acts as 1.4.2: restart it without nactor.as-version or --as-version"},
+	return switchover.Explanation{State: switchover.Initial(), Phase: switchover.Waiting,
+		WaitsFor: []string{"10.0.0.2:8848 acts as 1.4.2: restart it without nactor.as-version or --as-version"},
 		Members: []switchover.MemberExplanation{{ID: "a", Address: "10.0.0.1:8848", Reasons: []string{"1 services differ"},
 			Differing: []switchover.Differing{{Service: "public##g@@s", Differences: []string{"service is missing in v1"}}}}}}, nil
 }
@@ -37,7 +38,8 @@ func (fakeUpgrade) ExplainUpgrade(context.Context) (switchover.Explanation, erro
 func TestUpgradeStatusWhileStarting(t *testing.T) {
 	r := start(t)
 	r.registry.status = Status{State: "STARTING"}
-	if got := r.send("GET", "/v1/ns/upgrade/ops/explain", "").body; !strings.Contains(got, `"waitsFor":["10.0.0.2:8848 acts`) || !strings.Contains(got, `"mode":"v1"`) {
+	got := r.send("GET", "/v1/ns/upgrade/ops/explain", "").body
+	if !strings.Contains(got, `"waitsFor":["10.0.0.2:8848 acts`) || !strings.Contains(got, `"mode":"v1"`) {
 		t.Error(got)
 	}
 }
