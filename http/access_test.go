@@ -168,7 +168,7 @@ func TestOnlyAdminSeesHomes(t *testing.T) {
 		r, token := authRig(t, func(c *access.Config) { c.Required = required })
 		r.from = remoteAddr
 		for _, user := range []string{"", accesstest.Writer, accesstest.Admin} {
-			who := caller{user: user, headers: []string{pageHeader, "1"}}
+			who := caller{user: user, headers: []string{pageHeader + ": 1"}}
 			a := r.send("GET", "/v1/console/access", "", who.withToken(token)...)
 			if strings.Contains(a.body, "/srv/nacos-a") != (user == accesstest.Admin) {
 				t.Errorf("authentication %v, user %q: %v", required, user, a)
