@@ -27,6 +27,7 @@ type MemberExplanation struct {
 	ID        string      `json:"id"`
 	Address   string      `json:"address"`
 	Version   string      `json:"version"`
+	Java      bool        `json:"java,omitempty"` // a Java node, as opposed to Nactor
 	Status    string      `json:"status"`
 	Ready     *bool       `json:"ready"` // null if it does not vote, or has not voted yet
 	Mode      string      `json:"mode"`  // its applied mode; "" if unknown
@@ -37,6 +38,13 @@ type MemberExplanation struct {
 	Pending   int         `json:"pending"`  // how many of them differ between the data models
 	Oldest    string      `json:"oldestPending"`
 	Differing []Differing `json:"differing"`
+}
+
+// Installation is what an operator's commands for a node depend on. It is not part of an
+// [Explanation], which anyone may read.
+type Installation struct {
+	Home    string `json:"home"`
+	Scripts bool   `json:"scripts"` // the home has bin/startup.sh, unlike that of a package
 }
 
 // Explain returns the status of the upgrade.
