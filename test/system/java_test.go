@@ -5,7 +5,9 @@ import (
 	"encoding/json"
 	"errors"
 	"fmt"
+	"net"
 	"net/http"
+	"net/http/httptest"
 	"net/url"
 	"slices"
 	"strings"
@@ -94,6 +96,14 @@ func write(addr, method, target string) error {
 	return proctest.OK(proctest.Send(addr, "Nacos-Go-Client:v1.0.0", method, "/nacos/v1/ns"+target, ""))
 }
 
+// persistentInstance returns the target that registers an instance of service p, which passes its
+// health checks until the test ends.
+func persistentInstance(t *testing.T) string {
+	s := httptest.NewServer(http.NotFoundHandler())
+	t.Cleanup(s.Close)
+	return fmt.Sprintf("/instance?serviceName=p&ip=127.0.0.1&port=%d&ephemeral=false", s.Listener.Addr().(*net.TCPAddr).Port)
+}
+
 // checkHealthy returns an error unless a node lists that many healthy instances of a service.
 func checkHealthy(addr, service string, n int) error {
 	a, err := proctest.Send(addr, "Nacos-Go-Client:v1.0.0", http.MethodGet, "/nacos/v1/ns/instance/list?serviceName="+service, "")
@@ -171,8 +181,9 @@ func TestTakesOverFromJava(t *testing.T) {
 			}
 		}
 	}
+	first, second := persistentInstance(t), persistentInstance(t)
 	proctest.Eventually(t, proctest.Timeout, "a persistent instance is registered", func() error {
-		return write(a.members[0], http.MethodPost, "/instance?serviceName=p&ip=10.0.0.1&port=80&ephemeral=false")
+		return write(a.members[0], http.MethodPost, first)
 	})
 	a.raft.Publish(map[string]string{"lasting": "old", "passing": "soon gone"})
 	clients := a.startHeartbeats(services, instances)
@@ -217,7 +228,7 @@ func TestTakesOverFromJava(t *testing.T) {
 	})
 	a.stopJava(0)
 	took := proctest.Eventually(t, proctest.Timeout, "the Nactor nodes take over", func() error {
-		return write(a.members[2], http.MethodPost, "/instance?serviceName=p&ip=10.0.0.2&port=80&ephemeral=false")
+		return write(a.members[2], http.MethodPost, second)
 	})
 	t.Logf("persistent writes work %v after the last Java node has stopped", took)
 	const config = "/nacos/v1/cs/configs?group=DEFAULT_GROUP&dataId=lasting"
@@ -352,7 +363,7 @@ func TestTakesOverWithoutTheLeader(t *testing.T) {
 	took := proctest.Eventually(t, proctest.Timeout, "the others take over", func() error { return a.checkUpgrade(survivor, `"by":"nactor"`) })
 	t.Logf("took over %v after the last Java node and the leader had gone", took)
 	proctest.Eventually(t, proctest.Timeout, "persistent instances are accepted", func() error {
-		return write(a.members[survivor], http.MethodPost, "/instance?serviceName=p&ip=10.0.0.1&port=80&ephemeral=false")
+		return write(a.members[survivor], http.MethodPost, persistentInstance(t))
 	})
 	if err := a.checkAll(survivor, services, instances); err != nil {
 		t.Error(err)
