@@ -78,7 +78,7 @@ func (r *request) forwardWrite() bool {
 		r.registry = java
 		return false
 	case java.Frozen() && r.writesPersistent() && !r.awaitHandover():
-		r.fail(naming.Unavailable("the Java nodes are about to take the lead and would miss this change; try again in a second"))
+		r.fail(errHandover)
 		return true
 	case !java.Lead():
 		return false
@@ -106,6 +106,14 @@ func (r *request) writesPersistent() bool {
 	return !r.op.is(registration) || !ephemeral
 }
 
+// writesEmbedded reports whether a request may change data that Java nodes keep in embedded storage.
+func (r *request) writesEmbedded() bool {
+	a := r.op.area
+	return !r.IsGet() && r.op.access != clientRead && (a == configArea || a == namespaceArea || a == accountArea)
+}
+
+var errHandover = naming.Unavailable("the Java nodes are about to take the lead and would miss this change; try again in a second")
+
 // handoverWait is how long a write waits for a handover. The rest of its deadline is for forwarding.
 const handoverWait = 3 * time.Second
 
@@ -130,6 +138,10 @@ func storedByJava(java JavaNodes, a area) bool {
 // returns false if the request is to be handled locally.
 func (r *request) forwardIfStoredByJava() bool {
 	java := r.s.cfg.JavaNodes
+	if java != nil && java.Frozen() && r.writesEmbedded() && !r.awaitHandover() {
+		r.fail(errHandover)
+		return true
+	}
 	if java == nil || !storedByJava(java, r.op.area) || r.forwardedByJava() {
 		return false
 	}

@@ -7,6 +7,7 @@ import (
 	"nactor/actors/upgrade"
 	"nactor/internal/migrate/bridge"
 	"nactor/internal/migrate/distro"
+	"nactor/internal/settings"
 )
 
 // migration covers the 1.x to 2.0 upgrade (upgrade.go), the replacement of Java nodes (java.go) and
@@ -56,6 +57,9 @@ func (mg *migration) prepareDowngrade(ctx context.Context) {
 		skipped, writeErr := distro.WriteStore(mg.cfg.Home, mg.registry.views, mg.storage.settings.Switches())
 		if writeErr == nil && mg.java.Lead() {
 			writeErr = distro.PrepareJoin(mg.cfg.Home)
+		}
+		if writeErr == nil && mg.cfg.Storage == settings.Embedded && !mg.java.Lead() && len(mg.platform.configs.Names()) > 0 {
+			writeErr = distro.ExpectConfigs(mg.cfg.Home)
 		}
 		err = errors.Join(err, writeErr)
 		if len(skipped) > 0 {

@@ -9,6 +9,7 @@ import (
 	"time"
 
 	"nactor/cluster"
+	"nactor/internal/migrate/distro"
 	"nactor/internal/naming/switchover"
 	"nactor/internal/wake"
 	"nactor/persistence/quorum"
@@ -139,7 +140,8 @@ func (rp *raftPeers) adjustVoters(ctx context.Context) {
 // take its place, and the remaining Nactor nodes must keep their quorum. If it comes back, the leader
 // adds it again.
 func (rp *raftPeers) stopVoting(ctx context.Context) {
-	if !rp.migration.java.Lead() || len(rp.storage.raft.Peers()) < 2 || rp.storage.isRemoved(rp.storage.id()) {
+	mayBecomeJava := rp.migration.java.Lead() && distro.HasStore(rp.cfg.Home)
+	if !mayBecomeJava || len(rp.storage.raft.Peers()) < 2 || rp.storage.isRemoved(rp.storage.id()) {
 		return
 	}
 	ctx, cancel := context.WithTimeout(ctx, 3*time.Second)

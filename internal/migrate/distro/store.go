@@ -24,6 +24,8 @@ const (
 	// writtenMarker exists if Nactor has written the files.
 	writtenMarker = "data/naming/written-by-nactor"
 
+	// configsMarker exists if Nactor had configs in embedded storage then.
+	configsMarker = "data/naming/nactor-had-configs"
 	// joinSettingsFile is read by Spring in addition to application.properties, and survives when a
 	// Nacos release is unpacked over the home.
 	joinSettingsFile = "conf/application-default.properties"
@@ -93,6 +95,15 @@ func WriteStore(home string, services naming.Reader, switches *naming.Switches) 
 	}
 	return skipped, errors.Join(os.Rename(next, store), os.WriteFile(filepath.Join(home, writtenMarker), nil, 0o644))
 }
+
+// ExpectConfigs records that the Java node of a home must get configs from a Nactor node. It lasts
+// until [ArchiveData].
+func ExpectConfigs(home string) error {
+	return os.WriteFile(filepath.Join(home, configsMarker), nil, 0o644)
+}
+
+// ExpectsConfigs reports whether [ExpectConfigs] was called.
+func ExpectsConfigs(home string) bool { return exists(home, configsMarker) }
 
 // PrepareJoin makes the Java node of a home take its persistent services from the Java nodes that are
 // running. It lasts until [ArchiveData].

@@ -1,7 +1,9 @@
 package distro
 
 import (
+	"cmp"
 	"net"
+	"slices"
 	"strings"
 	"sync"
 	"time"
@@ -18,18 +20,23 @@ import (
 //
 // A Java node that starts with the full cluster.conf counts the Nactor nodes as members of its
 // groups. Without their votes it has no quorum: it cannot store persistent data, and with embedded
-// storage it does not even start. A witness has no log to compare, so it supports one Java node at
-// a time, which keeps two from leading.
+// storage it does not even start. A witness supports one Java node at a time, which keeps two from
+// leading, and remembers how far each group has come, so that it elects no node that lags behind.
 type Witness struct {
-	supports func(raftAddress string) bool
-	server   *grpc.Server
-	conns    chan net.Conn
-	closed   chan struct{}
+	supports  func(raftAddress string) bool
+	javaLeads func() bool
+	server    *grpc.Server
+	conns     chan net.Conn
+	closed    chan struct{}
 
 	mu        sync.Mutex
 	supported string // raft address
 	heardAt   time.Time
+	groups    map[string]progress
 }
+
+// progress is what a witness has acknowledged in a group.
+type progress struct{ term, logTerm, logIndex uint64 }
 
 // witnessLease is how long a witness stays with a silent node. A leader without a quorum has
 // stepped down by then: JRaft's election timeout is 5 s.
@@ -38,9 +45,10 @@ const witnessLease = 10 * time.Second
 // maxRaftMessage is enough for a log entry with the largest config.
 const maxRaftMessage = 32 << 20
 
-// NewWitness returns a witness that serves the Java nodes for which supports returns true.
-func NewWitness(supports func(raftAddress string) bool) *Witness {
-	w := &Witness{supports: supports, conns: make(chan net.Conn), closed: make(chan struct{})}
+// NewWitness returns a witness that serves the Java nodes for which supports returns true. Unless
+// javaLeads, their data will be overwritten, so any log is good enough for a vote.
+func NewWitness(supports func(raftAddress string) bool, javaLeads func() bool) *Witness {
+	w := &Witness{supports: supports, javaLeads: javaLeads, groups: map[string]progress{}, conns: make(chan net.Conn), closed: make(chan struct{})}
 	w.server = grpc.NewServer(grpc.UnknownServiceHandler(w.serve), grpc.MaxRecvMsgSize(maxRaftMessage), grpc.MaxConcurrentStreams(64))
 	return w
 }
@@ -85,13 +93,37 @@ func (w *Witness) admit(raftAddress string) bool {
 	return true
 }
 
+// vote returns the term to respond with, and whether a candidate gets the vote.
+func (w *Witness) vote(group string, candidate progress, preVote bool) (term uint64, granted bool) {
+	strict := w.javaLeads()
+	w.mu.Lock()
+	defer w.mu.Unlock()
+	known := w.groups[group]
+	if candidate.term <= known.term { // another node may have led in that term
+		return known.term, false
+	}
+	if preVote { // it names the next term, and a higher one would make the candidate step down
+		candidate.term--
+	}
+	behind := cmp.Or(cmp.Compare(candidate.logTerm, known.logTerm), cmp.Compare(candidate.logIndex, known.logIndex)) < 0
+	return candidate.term, !strict || !behind
+}
+
+func (w *Witness) acknowledge(group string, p progress) {
+	w.mu.Lock()
+	defer w.mu.Unlock()
+	w.groups[group] = p
+}
+
 // Field numbers in JRaft's requests.
 const (
-	fieldServer       = 2
-	fieldTerm         = 4
-	fieldPrevLogIndex = 6 // AppendEntries
-	fieldEntry        = 7 // AppendEntries
-	fieldPreVote      = 7 // RequestVote
+	fieldGroup    = 1
+	fieldServer   = 2
+	fieldTerm     = 4
+	fieldLogTerm  = 5 // of the last entry, or of the one before those to append
+	fieldLogIndex = 6
+	fieldEntry    = 7 // AppendEntries
+	fieldPreVote  = 7 // RequestVote
 )
 
 func (w *Witness) serve(_ any, stream grpc.ServerStream) error {
@@ -105,28 +137,9 @@ func (w *Witness) serve(_ any, stream grpc.ServerStream) error {
 	if err != nil {
 		return status.Error(codes.InvalidArgument, err.Error())
 	}
-	last, count := map[protowire.Number]field{}, map[protowire.Number]uint64{}
-	for _, f := range fields {
-		last[f.number] = f
-		count[f.number]++
-	}
-	const success = 1
-	term := last[fieldTerm].varint
-	var response []uint64
-	switch name {
-	case "PingRequest":
-		response = []uint64{0} // error code
-	case "RequestVoteRequest":
-		response = []uint64{term - last[fieldPreVote].varint, success} // a pre-vote names the next term
-	case "AppendEntriesRequest":
-		response = []uint64{term, success, last[fieldPrevLogIndex].varint + count[fieldEntry]}
-	case "InstallSnapshotRequest":
-		response = []uint64{term, success}
-	default:
-		return status.Error(codes.Unimplemented, "this is a Nactor node")
-	}
-	if name != "PingRequest" && !w.admit(string(last[fieldServer].bytes)) {
-		return status.Error(codes.Unavailable, "this Nactor node supports another Java node")
+	response, err := w.respond(name, fields)
+	if err != nil {
+		return err
 	}
 	var b []byte
 	for i, value := range response {
@@ -134,6 +147,34 @@ func (w *Witness) serve(_ any, stream grpc.ServerStream) error {
 	}
 	out.ProtoReflect().SetUnknown(b)
 	return stream.SendMsg(out)
+}
+
+// respond returns the fields of the response to a request.
+func (w *Witness) respond(request string, fields []field) ([]uint64, error) {
+	last, count := map[protowire.Number]field{}, map[protowire.Number]uint64{}
+	for _, f := range fields {
+		last[f.number] = f
+		count[f.number]++
+	}
+	group := string(last[fieldGroup].bytes)
+	sender := progress{last[fieldTerm].varint, last[fieldLogTerm].varint, last[fieldLogIndex].varint}
+	const success = 1
+	switch {
+	case request == "PingRequest":
+		return []uint64{0}, nil // the error code
+	case !slices.Contains([]string{"RequestVoteRequest", "AppendEntriesRequest", "InstallSnapshotRequest"}, request):
+		return nil, status.Error(codes.Unimplemented, "this is a Nactor node")
+	case !slices.Contains(RaftGroups, group) || !w.admit(string(last[fieldServer].bytes)):
+		return nil, status.Error(codes.Unavailable, "this Nactor node supports another Java node")
+	case request == "RequestVoteRequest":
+		term, granted := w.vote(group, sender, last[fieldPreVote].varint != 0)
+		return []uint64{term, protowire.EncodeBool(granted)}, nil
+	case request == "AppendEntriesRequest":
+		sender.logIndex += count[fieldEntry]
+		w.acknowledge(group, sender)
+		return []uint64{sender.term, success, sender.logIndex}, nil
+	}
+	return []uint64{sender.term, success}, nil
 }
 
 // witnessListener hands the connections of a witness to its gRPC server.

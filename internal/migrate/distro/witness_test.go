@@ -18,7 +18,7 @@ func dialWitness(t *testing.T) *grpc.ClientConn {
 	if err != nil {
 		t.Fatal(err)
 	}
-	w := NewWitness(func(address string) bool { return address != "unwanted" })
+	w := NewWitness(func(address string) bool { return address != "unwanted" }, func() bool { return true })
 	var wg sync.WaitGroup
 	wg.Go(func() { w.Run(t.Context().Done()) })
 	wg.Go(func() {
@@ -54,8 +54,11 @@ func TestWitness(t *testing.T) {
 		{"RequestVoteRequest", "a", number(fieldPreVote, 1), []uint64{2, 1}}, // a higher term would make it step down
 		{"RequestVoteRequest", "a", number(fieldPreVote, 0), []uint64{3, 1}},
 		{"RequestVoteRequest", "b", nil, nil}, // no second leader
-		{"AppendEntriesRequest", "a", slices.Concat(number(fieldPrevLogIndex, 10), entry, entry), []uint64{3, 1, 12}},
+		{"AppendEntriesRequest", "a", slices.Concat(number(fieldLogIndex, 10), entry, entry), []uint64{3, 1, 12}},
 		{"AppendEntriesRequest", "b", nil, nil},
+		{"RequestVoteRequest", "a", number(fieldLogIndex, 12), []uint64{3, 0}}, // that term is taken
+		{"RequestVoteRequest", "a", slices.Concat(number(fieldTerm, 4), number(fieldLogIndex, 11)), []uint64{4, 0}},
+		{"RequestVoteRequest", "a", slices.Concat(number(fieldTerm, 4), number(fieldLogIndex, 12)), []uint64{4, 1}},
 		{"AppendEntriesRequest", "a", []byte{0xff}, nil},
 		{"ReadIndexRequest", "a", nil, nil},
 	} {

@@ -179,17 +179,6 @@ func (n *localNode) commandLine(verb, flag, value string) string {
 	return strings.Join(args, " ")
 }
 
-// javaAwaitsLead reports whether the local Java node was started by hand, and the Nactor nodes have
-// not managed to give it the lead.
-func (n *localNode) javaAwaitsLead(ctx context.Context) bool {
-	s, err := n.java().Switches(ctx)
-	if err != nil || !n.client.AwaitsLead(s) || n.survey(ctx) != nil {
-		return false
-	}
-	leads, _ := n.nactorLeads(ctx)
-	return leads
-}
-
 // runCommand runs a shell command given by the operator.
 func runCommand(ctx context.Context, line string) error {
 	if output, err := exec.CommandContext(ctx, "sh", "-c", line).CombinedOutput(); err != nil {

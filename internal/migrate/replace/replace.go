@@ -46,10 +46,8 @@ func (r *replacement) run(ctx context.Context) (err error) {
 			return fmt.Errorf("abort the interrupted nactor upgrade return: %w", err)
 		}
 	}
-	if r.javaProc != nil && r.javaProc.Unit == "" && r.javaAwaitsLead(ctx) { // it has nothing that Nactor lacks
-		if err := errors.Join(r.javaProc.Command.Save(r.home), r.killJava(ctx)); err != nil {
-			return fmt.Errorf("abort the manual downgrade: %w", err)
-		}
+	if _, err := r.abortDowngrade(ctx); err != nil {
+		return err
 	}
 	if r.javaProc == nil {
 		return r.replaceStopped(ctx)
@@ -138,7 +136,7 @@ func (r *replacement) check(ctx context.Context) (string, error) {
 	if len(nactor) == 0 && len(r.others().Nodes) == 0 {
 		return "", errOnlyNode
 	}
-	if err := r.checkStore(ctx, nactor); err != nil {
+	if err := cmp.Or(r.checkOldStore(ctx), r.checkStore(ctx, nactor)); err != nil {
 		return "", err
 	}
 	if err := cmp.Or(r.checkPorts(), r.env.CanJoin(ctx, r.cfg, nactor)); err != nil {
@@ -220,7 +218,7 @@ func (r *replacement) abortRollback(ctx context.Context) error {
 }
 
 // install installs this binary in the home. Java's files are kept.
-func (r *replacement) install(context.Context) (string, error) {
+func (r *replacement) install(ctx context.Context) (string, error) {
 	if r.javaProc != nil {
 		if err := errors.Join(r.javaProc.Command.Save(r.home), javahome.ResetMetadataImported(r.home)); err != nil {
 			return "", err
@@ -232,7 +230,7 @@ func (r *replacement) install(context.Context) (string, error) {
 	archived := ""
 	if r.javaProc != nil {
 		var err error
-		if archived, err = r.archiveStore(); err != nil {
+		if archived, err = r.archiveStore(ctx); err != nil {
 			return "", err
 		}
 	}

@@ -41,12 +41,14 @@ func (r *rollback) run(ctx context.Context) error {
 		return err
 	}
 	if r.javaProc != nil && !javahome.InRollback(r.home) {
-		if r.javaProc.Unit != "" || !r.javaAwaitsLead(ctx) {
+		aborted, err := r.abortDowngrade(ctx)
+		if err != nil {
+			return err
+		}
+		if !aborted {
 			return r.keepJava(ctx)
 		}
-		if err := errors.Join(r.javaProc.Command.Save(r.home), r.killJava(ctx)); err != nil {
-			return fmt.Errorf("abort the manual downgrade: %w", err)
-		}
+		r.inProgress = true
 	}
 	if pid, _, err := r.env.RunningServer(r.cfg.DataDir()); err == nil && pid != 0 && r.stopCommand == "" {
 		if unit := javahome.Unit(pid); unit != "" {
@@ -139,8 +141,8 @@ func (r *rollback) keepJava(ctx context.Context) error {
 			}
 			return fmt.Sprintf("%d persistent services", n), err
 		}},
-		{"restore Java's scripts", func(context.Context) (string, error) {
-			archived, err := r.archiveStore()
+		{"restore Java's scripts", func(ctx context.Context) (string, error) {
+			archived, err := r.archiveStore(ctx)
 			return "bin" + archived, errors.Join(err, javahome.Uninstall(r.home))
 		}},
 	})

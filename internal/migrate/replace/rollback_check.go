@@ -28,7 +28,7 @@ func (r *rollback) check(ctx context.Context) (string, error) {
 	if err != nil {
 		return "", err
 	}
-	r.inProgress = javahome.InRollback(r.home) || pid == 0 && !r.isMember()
+	r.inProgress = r.inProgress || javahome.InRollback(r.home) || pid == 0 && !r.isMember()
 	wait, cancel := context.WithTimeout(ctx, settleTimeout)
 	defer cancel()
 	if err := poll(wait, time.Second, func() error { return r.checkMembers(ctx) }); err != nil {
@@ -131,6 +131,9 @@ func (r *rollback) prepareFirst(ctx context.Context) error {
 	if e.Phase == switchover.Closed {
 		return errors.New("double write is closed: services are no longer stored in the 1.x data model, so a rollback is not possible")
 	}
+	if err := r.checkNames(ctx); err != nil {
+		return err
+	}
 	if r.javaProc != nil && !javahome.StartedFirst(r.home) {
 		if err := r.discardJava(ctx); err != nil { // it is waiting for Java nodes that are gone
 			return err
@@ -150,6 +153,15 @@ func (r *rollback) prepareFirst(ctx context.Context) error {
 		}
 	}
 	return nactor.setLead(ctx, "nactor")
+}
+
+// checkNames returns an error if Java would reject a persistent service.
+func (r *rollback) checkNames(ctx context.Context) error {
+	services, err := handover.ReadServices(ctx, r.client, r.nactor[0])
+	if rejected := services.Rejected(); len(rejected) > 0 {
+		return fmt.Errorf("these persistent services have a name, or a cluster with a name, that Nacos 1.x rejects; delete or rename them first: %v", rejected)
+	}
+	return err
 }
 
 // isDown reports whether address refuses connections, which means for certain that no node is

@@ -46,12 +46,7 @@ func (r *rollback) restoreEmbedded(ctx context.Context) (string, error) {
 		return "", err
 	}
 	r.defaultPassword = false
-	err := poll(ctx, 500*time.Millisecond, func() error {
-		java := r.client.Catalog(r.self)
-		defer java.Close()
-		_, err := reconcile.Configs(ctx, nactor.Client, reconcile.Java{Client: java}) // setting the lead copies later changes
-		return err
-	})
+	err := poll(ctx, 500*time.Millisecond, func() error { return r.copyConfigs(ctx) })
 	return "all" + result, err
 }
 
@@ -139,7 +134,22 @@ func (r *rollback) copyAhead(ctx context.Context, java *handover.Cluster) error 
 	if err != nil {
 		return err
 	}
-	return restorer.Restore(ctx, want)
+	if err := restorer.Restore(ctx, want); err != nil {
+		return err
+	}
+	return r.copyConfigs(ctx)
+}
+
+// copyConfigs copies Nactor's configs to the first Java node, if that has embedded storage. They may
+// have changed again when it returns.
+func (r *rollback) copyConfigs(ctx context.Context) error {
+	if r.cfg.Storage != settings.Embedded {
+		return nil
+	}
+	java := r.client.Catalog(r.self)
+	defer java.Close()
+	_, err := reconcile.Configs(ctx, r.adminClient(r.nactor[0]).Client, reconcile.Java{Client: java})
+	return err
 }
 
 // serve makes the Java node serve clients. Its health checks stay disabled.

@@ -1,22 +1,36 @@
 package replace
 
 import (
+	"errors"
+	"fmt"
 	"net"
+	"net/http"
+	"net/http/httptest"
 	"os"
 	"path/filepath"
+	"strings"
 	"testing"
 	"time"
 
 	"nactor/internal/migrate/distro"
 	"nactor/internal/migrate/distro/distrotest"
+	"nactor/internal/migrate/distro/observer"
 	"nactor/internal/settings"
 )
 
-// A store is archived only if Java has run since it was written, and another member serves.
+// A store is archived only if Java has run since it was written, and other members have its data.
 func TestArchiveStaleStore(t *testing.T) {
 	addresses := distrotest.Addresses(t, 3)
 	self, serving, down := addresses[0], addresses[1], addresses[2]
 	distrotest.Start(t, serving, []string{serving}, distrotest.Options{})
+	leaderless := httptest.NewServer(http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
+		data := "[]"
+		if strings.HasSuffix(r.URL.Path, observer.StorePath) {
+			data = `{"store":"made"}`
+		}
+		fmt.Fprintf(w, `{"code":200,"data":%s}`, data)
+	}))
+	defer leaderless.Close()
 	home := t.TempDir()
 	log := filepath.Join(home, "data/protocol/raft", distro.PersistentGroup, "log")
 	if err := os.MkdirAll(log, 0o755); err != nil {
@@ -27,14 +41,22 @@ func TestArchiveStaleStore(t *testing.T) {
 	}
 	host, port, _ := net.SplitHostPort(self)
 	for _, tt := range []struct {
-		other    string
-		written  time.Duration // relative to Java's last run
-		archived bool
+		other      string
+		written    time.Duration // relative to Java's last run
+		hadConfigs bool
+		archived   bool
 	}{
-		{serving, -time.Hour, true},
-		{serving, time.Hour, false},
-		{down, -time.Hour, false},
+		{serving, -time.Hour, false, true},
+		{serving, time.Hour, false, false},
+		{down, -time.Hour, false, false},
+		{serving + "," + leaderless.Listener.Addr().String(), -time.Hour, false, false},
+		{serving, -time.Hour, true, false},
 	} {
+		if tt.hadConfigs {
+			if err := errors.Join(os.Mkdir(filepath.Join(home, "data/naming"), 0o755), distro.ExpectConfigs(home)); err != nil {
+				t.Fatal(err)
+			}
+		}
 		cfg, err := settings.Load(settings.Options{
 			Home: home, Mode: "cluster", Storage: "embedded", Members: self + "," + tt.other, Environ: []string{},
 			Set: []string{"nacos.inetutils.ip-address=" + host, "server.port=" + port},

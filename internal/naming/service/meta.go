@@ -120,17 +120,29 @@ func (t *step) checkNames(cluster string) error {
 		}
 	}
 	known := func(in *naming.Instance) bool { return in.Cluster == cluster }
-	if !allAllowed(cluster, "-") && !slices.ContainsFunc(t.instances, known) {
+	if !allAllowed(cluster, clusterNameChars) && !slices.ContainsFunc(t.instances, known) {
 		return naming.Invalid("cluster name can only have these characters: 0-9a-zA-Z-, current: %s", cluster)
 	}
 	return nil
 }
 
 func (t *step) checkServiceName() error {
-	if name := t.key.Grouped(); !allAllowed(name, "@.:_-") {
+	if name := t.key.Grouped(); !allAllowed(name, serviceNameChars) {
 		return naming.Invalid("dom name can only have these characters: 0-9a-zA-Z-._:, current: %s", name)
 	}
 	return nil
+}
+
+// What 1.x allows in names, besides letters and digits.
+const (
+	serviceNameChars = "@.:_-"
+	clusterNameChars = "-"
+)
+
+// ValidInV1 reports whether 1.x accepts the names of a service and of its instances' clusters.
+func ValidInV1(key naming.Key, instances []*naming.Instance) bool {
+	invalid := func(in *naming.Instance) bool { return !allAllowed(in.Cluster, clusterNameChars) }
+	return allAllowed(key.Grouped(), serviceNameChars) && !slices.ContainsFunc(instances, invalid)
 }
 
 // allAllowed reports whether s is non-empty and has only ASCII letters, digits and characters in

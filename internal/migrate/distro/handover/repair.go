@@ -6,15 +6,22 @@ import (
 	"fmt"
 	"maps"
 	"slices"
+	"sync/atomic"
 	"time"
+
+	"golang.org/x/sync/errgroup"
 
 	"nactor/internal/migrate/distro"
 	"nactor/internal/nacosclient"
 	"nactor/internal/naming"
+	"nactor/internal/naming/service"
 )
 
 // applyDelay is how long a node usually takes to show a write that the raft group has committed.
 const applyDelay = 50 * time.Millisecond
+
+// requestConcurrency is the number of services read or written in parallel.
+const requestConcurrency = 16
 
 // replica is one node's copy of a service.
 type replica struct {
@@ -35,18 +42,21 @@ func (c *Cluster) Repair(ctx context.Context) (int, error) {
 	if err != nil {
 		return 0, err
 	}
-	repaired := 0
+	var repaired atomic.Int64
+	writes, ctx := errgroup.WithContext(ctx)
+	writes.SetLimit(requestConcurrency)
 	for _, k := range lost {
-		best, same, err := c.bestReplica(ctx, k) // read it again, or a service that was just deleted would come back
-		if err == nil && !same {
-			repaired++
-			err = c.rewrite(ctx, best)
-		}
-		if err != nil {
-			return repaired, err
-		}
+		writes.Go(func() error {
+			best, same, err := c.bestReplica(ctx, k) // read it again, or a service that was just deleted would come back
+			if err != nil || same {
+				return err
+			}
+			repaired.Add(1)
+			return c.rewrite(ctx, best)
+		})
 	}
-	return repaired, nil
+	err = writes.Wait()
+	return int(repaired.Load()), err
 }
 
 // rewrite writes a service's settings to the raft log. That makes all nodes pick it up, and load
@@ -72,12 +82,14 @@ func (c *Cluster) ReplicateInstances(ctx context.Context) error {
 	ring := distro.NewRing(c.Nodes...)
 	return parallel(c.Nodes, func(_ int, address string) error {
 		all, err := c.readPersistent(ctx, address)
+		writes, ctx := errgroup.WithContext(ctx)
+		writes.SetLimit(requestConcurrency)
 		for k, s := range all {
-			if err == nil && ring.Owner(k) == address {
-				err = c.rewriteInstances(ctx, s)
+			if ring.Owner(k) == address && service.ValidInV1(k, s.Instances) {
+				writes.Go(func() error { return c.rewriteInstances(ctx, s) })
 			}
 		}
-		return err
+		return cmp.Or(err, writes.Wait())
 	})
 }
 
@@ -132,6 +144,9 @@ func (c *Cluster) findLost(ctx context.Context) ([]naming.Key, error) {
 	}
 	var lost []naming.Key
 	for k := range suspects {
+		if !service.ValidInV1(k, nil) { // it was loaded from a file, and cannot be written
+			continue
+		}
 		_, same, err := c.bestReplica(ctx, k)
 		if err != nil {
 			return nil, err

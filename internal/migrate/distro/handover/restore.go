@@ -1,16 +1,20 @@
 package handover
 
 import (
+	"cmp"
 	"context"
 	"fmt"
 	"maps"
 	"slices"
+
+	"golang.org/x/sync/errgroup"
 
 	"nactor/internal/backup"
 	"nactor/internal/migrate/distro"
 	"nactor/internal/migrate/reconcile"
 	"nactor/internal/nacosclient"
 	"nactor/internal/naming"
+	"nactor/internal/naming/service"
 )
 
 // Services is the persistent part of a server's services. A service that has only ephemeral
@@ -27,6 +31,25 @@ func ServicesOf(r naming.Reader) Services {
 		}
 	}
 	return all
+}
+
+// Rejected returns the persistent services whose names a Java node would reject.
+func (s Services) Rejected() (keys []naming.Key) {
+	for k, v := range s {
+		if (v.Meta != nil || len(v.Instances) > 0) && !service.ValidInV1(k, v.Instances) {
+			keys = append(keys, k)
+		}
+	}
+	slices.SortFunc(keys, naming.Key.Compare)
+	return keys
+}
+
+// Changed reports whether a service differs from that in an earlier state, apart from health.
+func (s Services) Changed(k naming.Key, earlier Services) bool {
+	return slices.ContainsFunc(reconcile.Plan(s[k], earlier[k]), func(cmd naming.Command) bool {
+		_, health := cmd.(naming.SetHealth)
+		return !health
+	})
 }
 
 // ReadServices returns the services of the Nactor node at address.
@@ -63,21 +86,26 @@ func viewOf(s *nacosclient.Service) *naming.View {
 // Restorer makes the persistent services of Java nodes equal to those of Nactor. It remembers what
 // the nodes have, so no client may write to them while it is in use.
 type Restorer struct {
-	java *Cluster
-	have map[naming.Key]*nacosclient.Service
+	java    *Cluster
+	have    map[naming.Key]*nacosclient.Service
+	written map[naming.Key]bool
+
+	// Base is the state that both sides started from, if they have one. A service that Nactor has not
+	// changed since is left as the nodes have it, with the writes that Nactor missed.
+	Base Services
 }
 
 // NewRestorer reads the services of the first node.
 func (c *Cluster) NewRestorer(ctx context.Context) (*Restorer, error) {
 	have, err := readServices(ctx, c.Client, c.Nodes[0], nil)
-	return &Restorer{c, have}, err
+	return &Restorer{java: c, have: have, written: map[naming.Key]bool{}}, err
 }
 
 // restoreRounds limits the attempts of [Restorer.Restore]. A node shows a write a moment after it
 // has acknowledged it, and may lose one.
 const restoreRounds = 10
 
-// Restore returns when the nodes list exactly the wanted services.
+// Restore returns when the nodes list exactly the wanted services, except for those that they reject.
 func (r *Restorer) Restore(ctx context.Context, want Services) error {
 	views := func(k naming.Key) (*naming.View, *naming.View) { return r.views(k, want[k]) }
 	keys := slices.Collect(maps.Keys(want))
@@ -85,6 +113,14 @@ func (r *Restorer) Restore(ctx context.Context, want Services) error {
 		if want[k] == nil {
 			keys = append(keys, k)
 		}
+	}
+	rejected := want.Rejected()
+	keys = slices.DeleteFunc(keys, func(k naming.Key) bool {
+		unchanged := r.Base != nil && r.have[k] != nil && !r.written[k] && !want.Changed(k, r.Base)
+		return unchanged || slices.Contains(rejected, k)
+	})
+	for _, k := range keys {
+		r.written[k] = true
 	}
 	var writeErr error
 	for round := 0; ; round++ {
@@ -132,12 +168,21 @@ func (r *Restorer) reread(ctx context.Context, keys []naming.Key) error {
 	}
 	catalog := r.java.Client.Catalog(r.java.Nodes[0])
 	defer catalog.Close()
-	for _, k := range keys {
-		s, err := catalog.Service(ctx, k)
-		if err != nil {
+	read := make([]*nacosclient.Service, len(keys))
+	reads, ctx := errgroup.WithContext(ctx)
+	reads.SetLimit(requestConcurrency)
+	for i, k := range keys {
+		reads.Go(func() (err error) {
+			read[i], err = catalog.Service(ctx, k)
 			return err
-		}
-		if r.have[k] = s; s == nil {
+		})
+	}
+	if err := reads.Wait(); err != nil {
+		return err
+	}
+	for i, k := range keys {
+		r.have[k] = read[i]
+		if read[i] == nil {
 			delete(r.have, k)
 		}
 	}
@@ -147,18 +192,16 @@ func (r *Restorer) reread(ctx context.Context, keys []naming.Key) error {
 // Replicate writes every persistent service to the raft log. Nodes that have loaded a service from
 // their files have it in no log, so a node that joins them would never get it.
 func (r *Restorer) Replicate(ctx context.Context) error {
-	for _, s := range r.have {
-		if !isStored(s) {
-			continue
-		}
-		if err := r.java.rewrite(ctx, replica{r.java.Nodes[0], s}); err != nil {
-			return err
-		}
-		if err := r.java.rewriteInstances(ctx, s); err != nil {
-			return err
+	writes, ctx := errgroup.WithContext(ctx)
+	writes.SetLimit(requestConcurrency)
+	for k, s := range r.have {
+		if isStored(s) && service.ValidInV1(k, s.Instances) {
+			writes.Go(func() error {
+				return cmp.Or(r.java.rewrite(ctx, replica{r.java.Nodes[0], s}), r.java.rewriteInstances(ctx, s))
+			})
 		}
 	}
-	return nil
+	return writes.Wait()
 }
 
 // Do implements [naming.Registry]: the owner of the service executes the command.

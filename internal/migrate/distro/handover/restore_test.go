@@ -105,3 +105,22 @@ func TestReplicateInstances(t *testing.T) {
 		checkCounts(t, joined, map[naming.Key]int{key("s"): want})
 	}
 }
+
+// A node that restarts with its own data keeps the writes that Nactor has missed, and gets those that
+// Nactor has made since. A name that it would reject is skipped.
+func TestRestoreFromBase(t *testing.T) {
+	t.Parallel()
+	java, c := startFromFiles(t, map[naming.Key]distrotest.Service{
+		key("grown-there"): onPorts(1, 2), key("created-there"): onPorts(1), key("shrunk-here"): onPorts(1, 2), key("deleted-here"): onPorts(1),
+	})
+	restorer, err := c.NewRestorer(t.Context())
+	if err != nil {
+		t.Fatal(err)
+	}
+	restorer.Base = handover.Services{key("grown-there"): wanted(1), key("shrunk-here"): wanted(1, 2), key("deleted-here"): wanted(1)}
+	want := handover.Services{key("grown-there"): wanted(1), key("shrunk-here"): wanted(1), key("名字"): wanted(1)}
+	if err := restorer.Restore(t.Context(), want); err != nil {
+		t.Fatal(err)
+	}
+	checkCounts(t, c.Client.Node(java.Address), map[naming.Key]int{key("grown-there"): 2, key("created-there"): 1, key("shrunk-here"): 1})
+}

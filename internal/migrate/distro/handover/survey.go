@@ -74,14 +74,6 @@ func probe(ctx context.Context, c *distro.Client, address string) Member {
 	return m
 }
 
-// Serves reports whether a Java node is up at address, or a Nactor node is ready.
-func Serves(ctx context.Context, c *distro.Client, address string) bool {
-	ctx, cancel := context.WithTimeout(ctx, requestTimeout)
-	defer cancel()
-	m := probe(ctx, c, address)
-	return m.Problem == "" && (m.Nactor || c.Node(address).CheckUp(ctx) == nil)
-}
-
 func getJSON(ctx context.Context, c *nacosclient.Client, path string, v any) error {
 	body, err := c.Get(ctx, path, nil)
 	if err != nil {

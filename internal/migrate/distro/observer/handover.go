@@ -3,6 +3,7 @@ package observer
 import (
 	"context"
 	"errors"
+	"fmt"
 	"maps"
 	"slices"
 	"time"
@@ -16,7 +17,7 @@ import (
 // the node is paused, made equal to this cluster, and given the lead.
 
 const (
-	// handoverTimeout limits one attempt to fill restarted Java nodes. The next continues its work.
+	// handoverTimeout limits one attempt to fill restarted Java nodes.
 	handoverTimeout = 5 * time.Minute
 	// freezeDelay lets the writes that began before a freeze reach this node.
 	freezeDelay = 200 * time.Millisecond
@@ -33,11 +34,14 @@ func (o *Observer) handOverToRestarted(ctx context.Context) {
 			return
 		}
 		lead := o.Lead()
-		if lead.Java || o.rollbackCommandRuns(ctx) {
+		if lead.Java {
 			continue
 		}
 		attempt, cancel := context.WithTimeout(ctx, handoverTimeout)
-		err := o.giveLeadToJava(attempt, lead, "a Java node has come back")
+		err := o.checkStartedByHand(attempt)
+		if err == nil {
+			err = o.giveLeadToJava(attempt, lead, "a Java node has come back")
+		}
 		cancel()
 		if err == nil {
 			lastErr = ""
@@ -48,24 +52,28 @@ func (o *Observer) handOverToRestarted(ctx context.Context) {
 	}
 }
 
-// rollbackCommandRuns reports whether nactor upgrade return is filling a Java node, or may be. It
-// starts the node without the Nactor members, and pauses it before it adds them.
-func (o *Observer) rollbackCommandRuns(ctx context.Context) bool {
+// checkStartedByHand returns an error if nactor upgrade return may be filling a Java node. It starts
+// the node without the Nactor members, and pauses it before it adds them.
+func (o *Observer) checkStartedByHand(ctx context.Context) error {
 	ctx, cancel := context.WithTimeout(ctx, decideTimeout)
 	defer cancel()
 	for _, peer := range o.Peers() {
 		if peer.Kind != Java {
 			continue
 		}
-		if !slices.ContainsFunc(peer.Members, func(m distro.Member) bool { return m.Address == o.Self }) {
-			return true
-		}
 		s, err := o.Client.Node(peer.Address).Switches(ctx)
-		if err != nil || distro.Paused(s) && !o.Client.AwaitsLead(s) {
-			return true
+		switch {
+		case err != nil:
+			return err
+		case len(peer.Members) == 0:
+			return fmt.Errorf("%s rejects this node: check nacos.core.auth.server.identity.key and .value", peer.Address)
+		case !slices.ContainsFunc(peer.Members, func(m distro.Member) bool { return m.Address == o.Self }):
+			return fmt.Errorf("%s does not list this node, as while nactor upgrade return runs", peer.Address)
+		case distro.Paused(s) && !o.Client.AwaitsLead(s):
+			return fmt.Errorf("nactor upgrade return has paused %s", peer.Address)
 		}
 	}
-	return false
+	return nil
 }
 
 // giveLeadToJava makes the Java nodes equal to this cluster, and then makes them lead. After an
@@ -90,8 +98,8 @@ func (o *Observer) giveLeadToJava(ctx context.Context, old Lead, cause string) e
 	if len(java.Nodes) == 0 {
 		return naming.Invalid("no Java node responds at the listed addresses: start one first")
 	}
-	// Nodes that stopped while they led have their own switches, and configs were read-only since.
-	ownData := !slices.ContainsFunc(java.Nodes, func(address string) bool { return !slices.Contains(old.Awaited, address) })
+	// The nodes that led until they stopped have their own switches, and configs were read-only since.
+	ownData := !slices.ContainsFunc(java.Nodes, func(address string) bool { return !slices.Contains(old.Last, address) })
 	sent, err := o.fill(ctx, java, ownData)
 	if err == nil {
 		err = o.putLead(ctx, old, Lead{Java: true, Cause: cause})
@@ -112,10 +120,9 @@ func (o *Observer) giveLeadToJava(ctx context.Context, old Lead, cause string) e
 // fill pauses the Java nodes and makes them equal to this cluster. It leaves persistent writes
 // frozen, and returns the ephemeral instances that it has sent.
 func (o *Observer) fill(ctx context.Context, java *handover.Cluster, ownData bool) (distro.Datums, error) {
-	for _, address := range java.Nodes {
-		if err := o.pauseUntilLead(ctx, address, ownData); err != nil {
-			return nil, err
-		}
+	byCommand, err := o.pause(ctx, java, ownData)
+	if err != nil {
+		return nil, err
 	}
 	if err := o.restoreEmbedded(ctx, java, ownData); err != nil { // first: a pause does not cover configs and users
 		return nil, err
@@ -130,11 +137,20 @@ func (o *Observer) fill(ctx context.Context, java *handover.Cluster, ownData boo
 	if err != nil {
 		return nil, err
 	}
-	if err := restorer.Restore(ctx, handover.ServicesOf(o.Reader)); err != nil {
+	if base := o.base.Load(); base != nil && ownData {
+		restorer.Base = *base
+	}
+	want := handover.ServicesOf(o.Reader)
+	if rejected := want.Rejected(); len(rejected) > 0 {
+		o.Logger.Warn("the Java nodes cannot store these persistent services, because of their names", "services", rejected)
+	}
+	if err := restorer.Restore(ctx, want); err != nil {
 		return nil, err
 	}
-	if err := restorer.Replicate(ctx); err != nil {
-		return nil, err
+	if !byCommand { // which starts the node without files
+		if err := restorer.Replicate(ctx); err != nil {
+			return nil, err
+		}
 	}
 
 	if err := o.setFrozen(ctx, true); err != nil {
@@ -148,7 +164,8 @@ func (o *Observer) fill(ctx context.Context, java *handover.Cluster, ownData boo
 	if err := o.SyncStore(ctx); err != nil {
 		return nil, err
 	}
-	if err := errors.Join(restorer.Restore(ctx, handover.ServicesOf(o.Reader)), o.restoreEmbedded(ctx, java, ownData)); err != nil {
+	_, err = o.pause(ctx, java, ownData) // again, for the switches
+	if err := errors.Join(err, restorer.Restore(ctx, handover.ServicesOf(o.Reader)), o.restoreEmbedded(ctx, java, ownData)); err != nil {
 		return nil, err
 	}
 	sent, err := o.sendEphemeral(ctx, java)
@@ -158,21 +175,31 @@ func (o *Observer) fill(ctx context.Context, java *handover.Cluster, ownData boo
 	return sent, err
 }
 
-// pauseUntilLead pauses a node, and gives it this cluster's switches unless it keeps its own. A node
-// that nactor upgrade return has paused is left to that command.
-func (o *Observer) pauseUntilLead(ctx context.Context, address string, ownSwitches bool) error {
-	node := o.Client.Node(address)
-	s, err := node.Switches(ctx)
-	switch {
-	case err != nil || distro.Paused(s) && !o.Client.AwaitsLead(s):
-		return err
-	case ownSwitches:
-		return node.Pause(ctx, distro.RejectUntilLead)
+// pause pauses the nodes, and gives them this cluster's switches unless they keep their own. It
+// reports whether nactor upgrade return had paused them, which then also resumes them.
+func (o *Observer) pause(ctx context.Context, java *handover.Cluster, ownSwitches bool) (byCommand bool, err error) {
+	for _, address := range java.Nodes {
+		node, rejected := o.Client.Node(address), distro.RejectUntilLead
+		s, err := node.Switches(ctx)
+		if err != nil {
+			return false, err
+		}
+		if distro.Paused(s) && !o.Client.AwaitsLead(s) {
+			byCommand, rejected = true, distro.RejectInstances
+		}
+		if ownSwitches {
+			err = node.Pause(ctx, rejected)
+		} else {
+			err = node.PauseWith(ctx, o.Switches(), rejected)
+		}
+		if err != nil {
+			return false, err
+		}
 	}
-	return node.PauseWith(ctx, o.Switches(), distro.RejectUntilLead)
+	return byCommand, nil
 }
 
-// resumeAwaiting resumes the Java nodes that [Observer.pauseUntilLead] has paused.
+// resumeAwaiting resumes the Java nodes that [Observer.pause] has paused.
 func (o *Observer) resumeAwaiting(ctx context.Context) {
 	ctx, cancel := context.WithTimeout(context.WithoutCancel(ctx), decideTimeout)
 	defer cancel()

@@ -33,6 +33,8 @@ type Lead struct {
 	// Awaited lists the Java nodes that stopped while the Java side was leading. If one of them
 	// restarts, the Java side leads again.
 	Awaited []string `json:"awaited,omitempty"`
+	// Last lists those of them that ran until the end, and so have the latest data.
+	Last []string `json:"last,omitempty"`
 
 	version uint64 // of the store document; 0 if never decided
 }

@@ -16,6 +16,7 @@ import (
 	"nactor/internal/document"
 	"nactor/internal/errno"
 	"nactor/internal/migrate/distro"
+	"nactor/internal/migrate/distro/handover"
 	"nactor/internal/migrate/reconcile"
 	"nactor/internal/naming"
 	"nactor/internal/wake"
@@ -81,6 +82,7 @@ type Observer struct {
 	handingOver    chan struct{} // semaphore of capacity 1
 	listing        chan struct{} // likewise
 	listings       distro.Listings
+	base           atomic.Pointer[handover.Services] // when the Java nodes in Lead.Last stopped; nil if this node did not see that
 
 	// Witness serves the Java nodes on this node's raft port.
 	Witness *distro.Witness
@@ -93,7 +95,7 @@ func New(cfg Config) (*Observer, error) {
 		reconciling: make(chan struct{}, 1), handingOver: make(chan struct{}, 1), listing: make(chan struct{}, 1),
 		unpushed: newKeySet(), written: newKeySet(), removed: newKeySet(),
 	}
-	o.Witness = distro.NewWitness(o.supports)
+	o.Witness = distro.NewWitness(o.supports, func() bool { return o.Lead().Java })
 	onError := func(err error) {
 		o.Logger.Error("cannot decode the lead in the store; keeping the previous one", "err", err)
 	}
@@ -108,8 +110,17 @@ func New(cfg Config) (*Observer, error) {
 // applyLead applies a new value of the lead document.
 func (o *Observer) applyLead(value []byte, version uint64) error {
 	next, err := decodeLead(value, version)
-	if err != nil || !o.lead.Update(next, version) || !next.Decided() {
+	if err != nil {
 		return err
+	}
+	if old := o.Lead(); old.Java && version > old.version && len(next.Last) > 0 && o.activeSyncer() != nil {
+		o.base.Store(new(handover.ServicesOf(o.Reader)))
+	}
+	if !o.lead.Update(next, version) || !next.Decided() {
+		return nil
+	}
+	if len(next.Last) == 0 {
+		o.base.Store(nil)
 	}
 	o.OnLeadChange(next)
 	o.wake.Send()
@@ -277,10 +288,12 @@ func (o *Observer) decide(ctx context.Context, absentRounds int) {
 	case !o.IsLeader():
 	case !lead.Decided() && len(java) > 0 && o.IsNew():
 		err = o.putLead(ctx, lead, Lead{Java: true, Cause: "this cluster started among the Java nodes " + strings.Join(java, ", ")})
-	case len(lead.Awaited) > 0 && !slices.ContainsFunc(o.Peers(), func(peer Peer) bool { return slices.Contains(lead.Awaited, peer.Address) }):
+	case len(lead.Awaited) > 0 && len(o.notReplaced(lead.Awaited)) == 0:
 		err = o.putLead(ctx, lead, Lead{Cause: "Nactor nodes have replaced the Java nodes"})
+	case len(o.notReplaced(lead.Last)) < len(lead.Last):
+		err = o.putLead(ctx, lead, Lead{Cause: lead.Cause, Awaited: lead.Awaited, Last: o.notReplaced(lead.Last)})
 	case lead.Java && absentRounds > 1 && o.AnyReady():
-		err = o.putLead(ctx, lead, Lead{Cause: "no Java node is left", Awaited: o.formerJavaNodes()})
+		err = o.putLead(ctx, lead, Lead{Cause: "no Java node is left", Awaited: o.javaSeenSince(time.Time{}), Last: o.lastJavaNodes()})
 	}
 	if err != nil {
 		o.Logger.Warn("the lead may not have been saved; will retry if still needed", "err", err)
@@ -300,15 +313,35 @@ func (o *Observer) decide(ctx context.Context, absentRounds int) {
 	}
 }
 
-// formerJavaNodes returns the addresses at which a Java node has been seen.
-func (o *Observer) formerJavaNodes() []string {
-	var out []string
+// javaSeenSince returns the addresses at which a Java node has responded after a time.
+func (o *Observer) javaSeenSince(since time.Time) (addresses []string) {
 	for _, peer := range o.Peers() {
-		if !peer.LastSeen.IsZero() {
-			out = append(out, peer.Address)
+		if peer.LastSeen.After(since) {
+			addresses = append(addresses, peer.Address)
 		}
 	}
-	return out
+	return addresses
+}
+
+// lastJavaNodes returns the Java nodes that responded in the last round in which any did.
+func (o *Observer) lastJavaNodes() []string {
+	var last time.Time
+	for _, peer := range o.Peers() {
+		if peer.LastSeen.After(last) {
+			last = peer.LastSeen
+		}
+	}
+	if last.IsZero() {
+		return nil
+	}
+	return o.javaSeenSince(last.Add(-probeInterval))
+}
+
+// notReplaced returns the addresses at which no Nactor node runs.
+func (o *Observer) notReplaced(addresses []string) []string {
+	return slices.DeleteFunc(slices.Clone(addresses), func(address string) bool {
+		return !slices.ContainsFunc(o.Peers(), func(peer Peer) bool { return peer.Address == address })
+	})
 }
 
 func (o *Observer) putLead(ctx context.Context, old, next Lead) error {

@@ -449,3 +449,25 @@ func TestRestartDetection(t *testing.T) {
 		}
 	}
 }
+
+// Only the Java node that ran last has the latest data, and only until Nactor has run in its home.
+func TestLastJavaNodes(t *testing.T) {
+	o, err := New(Config{
+		Logger: slog.New(slog.DiscardHandler), Store: &fakeStore{value: []byte(`{"java":true}`), version: 1}, OnLeadChange: func(Lead) {},
+		IsLeader: func() bool { return true }, AnyReady: func() bool { return true },
+	})
+	if err != nil {
+		t.Fatal(err)
+	}
+	early, last := Peer{Address: "early", Kind: Down, LastSeen: time.Now().Add(-time.Minute)}, Peer{Address: "last", Kind: Down, LastSeen: time.Now()}
+	for _, step := range []struct {
+		peers []Peer
+		want  []string
+	}{{[]Peer{early, last}, []string{"last"}}, {[]Peer{early}, nil}} {
+		o.peers.Store(&step.peers)
+		o.decide(t.Context(), 2)
+		if lead := o.Lead(); !slices.Equal(lead.Last, step.want) || len(lead.Awaited) != 2 {
+			t.Errorf("with %d peers: %+v", len(step.peers), lead)
+		}
+	}
+}

@@ -73,7 +73,7 @@ func (o *Observer) probeAll(ctx context.Context, addresses []string) []Peer {
 
 func (o *Observer) probe(ctx context.Context, address string) Peer {
 	peer := Peer{Address: address}
-	store, err := o.fetchStoreState(ctx, address)
+	store, err := FetchStoreState(ctx, o.HTTP, address)
 	switch {
 	case errno.Is(err, syscall.ECONNREFUSED):
 		peer.Kind = Down
@@ -119,9 +119,9 @@ func (o *Observer) probe(ctx context.Context, address string) Peer {
 	return peer
 }
 
-// fetchStoreState returns a Nactor node's store state, or "" if the node lacks that endpoint.
-func (o *Observer) fetchStoreState(ctx context.Context, address string) (StoreState, error) {
-	body, err := nacosclient.New(address, nacosclient.Options{HTTP: o.HTTP}).Get(ctx, StorePath, nil)
+// FetchStoreState returns a Nactor node's store state, or "" if the node lacks that endpoint.
+func FetchStoreState(ctx context.Context, client *http.Client, address string) (StoreState, error) {
+	body, err := nacosclient.New(address, nacosclient.Options{HTTP: client}).Get(ctx, StorePath, nil)
 	if _, unreachable := errors.AsType[*nacosclient.TransportError](err); unreachable {
 		return "", err
 	}
