@@ -52,6 +52,10 @@ type Node struct {
 	t    testing.TB
 	cmd  *exec.Cmd
 	done chan struct{} // closed when cmd has exited
+
+	options    []string // of the last Launch
+	outputSize int64    // before it
+	relaunches int
 }
 
 // Cluster creates nodes with embedded storage without starting them. Each of releases is the
@@ -108,9 +112,12 @@ func StartNodes(t testing.TB, nodes []*Node) []*Node {
 	for _, node := range nodes {
 		node.Launch()
 	}
-	for _, node := range nodes {
-		node.WaitReady()
-	}
+	proctest.Eventually(t, nodes[0].Timeout, "all Java nodes serve", func() (err error) {
+		for _, node := range nodes { // together, because they wait for each other
+			err = errors.Join(err, node.checkReady())
+		}
+		return err
+	})
 	proctest.Eventually(t, nodes[0].Timeout, "all Java nodes see each other and have leaders", func() error { return checkFormed(nodes) })
 	return nodes
 }
@@ -215,6 +222,7 @@ func (n *Node) Launch(options ...string) {
 	if err := os.MkdirAll(filepath.Join(n.Home, "logs"), 0o755); err != nil {
 		n.t.Fatal(err)
 	}
+	n.options, n.outputSize = options, javahome.OutputSize(n.Home)
 	out, err := os.OpenFile(n.outputFile(), os.O_CREATE|os.O_WRONLY|os.O_APPEND, 0o644)
 	if err != nil {
 		n.t.Fatal(err)
@@ -258,16 +266,27 @@ func (n *Node) tail() string {
 // WaitReady waits until the node serves clients.
 func (n *Node) WaitReady() {
 	n.t.Helper()
-	proctest.Eventually(n.t, n.Timeout, "the Java node on "+n.Addr+" serves", func() error {
-		if n.done != nil {
-			select {
-			case <-n.done:
-				n.t.Fatalf("the Java node on %s exited before it was ready:\n%s", n.Addr, n.tail())
-			default:
-			}
-		}
-		return proctest.OK(proctest.Send(n.Addr, "", http.MethodGet, "/nacos/v1/ns/instance/list?serviceName=ready", ""))
-	})
+	proctest.Eventually(n.t, n.Timeout, "the Java node on "+n.Addr+" serves", n.checkReady)
+}
+
+// maxRelaunches is how often a node is started again. With embedded storage, Nacos gives up if it
+// reads its configs just after an election.
+const maxRelaunches = 5
+
+func (n *Node) checkReady() error {
+	n.t.Helper()
+	if n.done != nil && javahome.StartFailed(n.Home, n.outputSize) && n.relaunches < maxRelaunches {
+		n.t.Logf("the Java node on %s has failed to start, and is started again", n.Addr)
+		n.relaunches++
+		n.Kill()
+		n.Launch(n.options...)
+	}
+	select {
+	case <-n.done:
+		n.t.Fatalf("the Java node on %s exited before it was ready:\n%s", n.Addr, n.tail())
+	default:
+	}
+	return proctest.OK(proctest.Send(n.Addr, "", http.MethodGet, "/nacos/v1/ns/instance/list?serviceName=ready", ""))
 }
 
 // Terminate sends SIGTERM to the servers running in the home directory, and does not wait. A Java

@@ -95,7 +95,7 @@ func (c *cluster) cycle(rounds []string, interrupt bool) {
 			c.step(c.nodes[0], "status", "--wait", "v2")
 		}
 		pause(c.t, c.settle)
-		c.judge(round)
+		c.judge(round, ways[(len(c.nodes)-1)%len(ways)] == "downgrade")
 	}
 	if last := rounds[len(rounds)-1]; strings.HasPrefix(last, "upgrade") || strings.HasPrefix(last, "replace") {
 		const closeDoubleWrite = "/nacos/v1/ns/operator/switches?entry=doubleWriteEnabled&value=false"
@@ -103,7 +103,7 @@ func (c *cluster) cycle(rounds []string, interrupt bool) {
 			c.t.Fatal(err)
 		}
 		c.ReadBack()
-		c.judge("double write closed")
+		c.judge("double write closed", false)
 	}
 }
 
@@ -129,12 +129,15 @@ func (c *cluster) change(n *javatest.Node, way string) {
 
 // judge fails the test if a persistent instance is lost or revived, once the writes have stopped. It
 // logs what clients have seen meanwhile: while Java nodes disagree about owners, they fail writes
-// and return stale lists.
-func (c *cluster) judge(what string) {
+// and return stale lists. With repair, it first runs the command that ends a manual downgrade.
+func (c *cluster) judge(what string, repair bool) {
 	c.t.Helper()
 	defer c.Quiet(c.t)()
 	if err := c.report(what).Err(); err != nil {
 		c.t.Log(err)
+	}
+	if repair {
+		rollBack(c.t, c.nodes[len(c.nodes)-1])
 	}
 	proctest.Eventually(c.t, proctest.Timeout, what+": all nodes list exactly what is registered", func() error {
 		errs := []error{c.Complete(c.endpoints...)}

@@ -138,6 +138,7 @@ func rollBack(t *testing.T, n *javatest.Node, args ...string) time.Duration {
 // production it would not compete with the other nodes, which have their own machines.
 func deprioritizeStartup(ctx context.Context, n *javatest.Node) {
 	var java *javahome.Process
+	outputSize := javahome.OutputSize(n.Home)
 	setNice := func(nice string) {
 		_ = os.WriteFile(fmt.Sprintf("/proc/%d/autogroup", java.PID), []byte(nice), 0) // the kernel may lack autogroups
 	}
@@ -154,6 +155,9 @@ func deprioritizeStartup(ctx context.Context, n *javatest.Node) {
 				setNice("10")
 			}
 			continue
+		}
+		if javahome.StartFailed(n.Home, outputSize) {
+			return
 		}
 		if conn, err := net.Dial("tcp", n.Addr); err == nil {
 			conn.Close()
