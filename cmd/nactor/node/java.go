@@ -46,7 +46,8 @@ func (mg *migration) openJavaNodes() error {
 		Embedded: embedded, SharesAccounts: mg.cfg.Access.Required, Switches: mg.storage.settings.Switches, SyncStore: mg.storage.syncStore,
 		Logger: mg.logs.Naming, Self: settings.Peer{Host: mg.cfg.IP, Port: mg.cfg.Port}.String(), Members: j.memberList, Others: j.others,
 		Client: &distro.Client{HTTP: client, ContextPath: mg.cfg.ContextPath, IdentityKey: mg.cfg.Access.Identity.Header, IdentityValue: mg.cfg.Access.Identity.Value}, HTTP: client,
-		Store: mg.storage.raft, HasStore: mg.storage.raft.HasState, IsLeader: mg.storage.raft.IsLeader, IsNew: j.isNew, AnyReady: j.anyReady,
+		Store: mg.storage.raft, HasStore: mg.storage.raft.HasState, CaughtUp: mg.storage.raft.CaughtUp,
+		IsLeader: mg.storage.raft.IsLeader, IsNew: j.isNew, AnyReady: j.anyReady,
 		CheckHandover: j.checkHandover, OnLeadChange: func(observer.Lead) { j.onLeadChange() }, Registry: mg.registry.services.Router, Reader: mg.registry.views,
 		Owns: func(key naming.Key) bool { return mg.registry.services.Owner(key) == mg.storage.id() },
 	})

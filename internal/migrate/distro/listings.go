@@ -1,6 +1,7 @@
 package distro
 
 import (
+	"slices"
 	"sync"
 
 	"nactor/internal/naming"
@@ -60,9 +61,30 @@ func (l *Listings) add(node string, k naming.Key, instances int) {
 	l.of(node).counts[k] = instances
 }
 
-// Forget drops the listing of a node that has stopped.
-func (l *Listings) Forget(node string) {
+// Retain drops the listings of all nodes but the running ones. It returns the services that only the
+// others had, which are lost.
+func (l *Listings) Retain(running []string) (lost []naming.Key) {
 	l.mu.Lock()
 	defer l.mu.Unlock()
-	delete(l.byNode, node)
+	for node, gone := range l.byNode {
+		if slices.Contains(running, node) {
+			continue
+		}
+		delete(l.byNode, node)
+		for k := range gone.counts {
+			if !l.listed(k) {
+				lost = append(lost, k)
+			}
+		}
+	}
+	return lost
+}
+
+func (l *Listings) listed(k naming.Key) bool {
+	for _, other := range l.byNode {
+		if _, listed := other.counts[k]; listed {
+			return true
+		}
+	}
+	return false
 }

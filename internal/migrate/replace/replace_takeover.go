@@ -140,6 +140,9 @@ func (r *replacement) tryStop(ctx context.Context, cluster *handover.Cluster) (o
 		if err := cluster.LeaveRaft(leave, r.self); err != nil {
 			return nil, err
 		}
+		if err := poll(leave, 100*time.Millisecond, func() error { return cluster.Rescue(leave, r.self) }); err != nil {
+			return nil, err
+		}
 	} else {
 		defer func() {
 			if err != nil { // the node keeps running

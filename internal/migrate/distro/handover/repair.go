@@ -3,6 +3,7 @@ package handover
 import (
 	"cmp"
 	"context"
+	"errors"
 	"fmt"
 	"maps"
 	"slices"
@@ -12,6 +13,7 @@ import (
 	"golang.org/x/sync/errgroup"
 
 	"nactor/internal/migrate/distro"
+	"nactor/internal/migrate/reconcile"
 	"nactor/internal/nacosclient"
 	"nactor/internal/naming"
 	"nactor/internal/naming/service"
@@ -73,6 +75,67 @@ func (c *Cluster) rewrite(ctx context.Context, r replica) error {
 		return nil // it was deleted meanwhile
 	}
 	return fmt.Errorf("rewrite service %s: %w", k, err)
+}
+
+// Recreate creates a persistent service that the nodes do not know. Its instances normally come back
+// from the raft log; if none does, they are registered again. Until then, the nodes acknowledge a
+// deregistration without effect.
+func (c *Cluster) Recreate(ctx context.Context, v *naming.View) error {
+	var meta naming.ServiceMeta
+	if v.Meta != nil {
+		meta = *v.Meta
+	}
+	_, createErr := c.Do(ctx, v.Key, naming.CreateService{Meta: meta}) // another node may have been faster
+	catalog := c.Client.Catalog(c.Nodes[0])
+	defer catalog.Close()
+	var s *nacosclient.Service
+	for range restoreRounds {
+		err := sleep(ctx, applyDelay)
+		if err == nil {
+			s, err = catalog.Service(ctx, v.Key)
+		}
+		if err != nil || s != nil && len(s.Instances) > 0 {
+			return err
+		}
+	}
+	if s == nil {
+		return fmt.Errorf("create service %s again: %w", v.Key, cmp.Or(createErr, errors.New("it is not listed")))
+	}
+	return retry(ctx, "register the instances of "+v.Key.Grouped()+" again", func() error {
+		_, err := reconcile.Services(ctx, c, []naming.Key{v.Key}, func(naming.Key) (want, have *naming.View) {
+			return &naming.View{Instances: v.Instances}, &naming.View{}
+		})
+		return err
+	})
+}
+
+// Rescue recreates the persistent services that only the node at address knows on the other nodes.
+// A node creates such a service if a registration arrives during an election.
+func (c *Cluster) Rescue(ctx context.Context, address string) error {
+	others := &Cluster{Client: c.Client, Nodes: c.without(address)}
+	own, err := c.Client.Node(address).Counts(ctx)
+	if err != nil {
+		return err
+	}
+	shared, err := c.Client.Node(others.Nodes[0]).Counts(ctx)
+	if err != nil {
+		return err
+	}
+	catalog := c.Client.Catalog(address)
+	defer catalog.Close()
+	for k, instances := range own {
+		if _, known := shared[k]; known || instances == 0 {
+			continue
+		}
+		s, err := catalog.Service(ctx, k)
+		if err == nil && s != nil && len(s.Instances) > 0 && service.ValidInV1(k, s.Instances) {
+			err = others.Recreate(ctx, viewOf(s))
+		}
+		if err != nil {
+			return err
+		}
+	}
+	return nil
 }
 
 // ReplicateInstances writes the persistent instances of every service to the raft log, for a node

@@ -26,11 +26,16 @@ func ServicesOf(r naming.Reader) Services {
 	all := Services{}
 	for k := range r.Services("") {
 		if v := r.View(k); v != nil {
-			persistent := slices.DeleteFunc(slices.Clone(v.Instances), func(in *naming.Instance) bool { return in.Ephemeral })
-			all[k] = &naming.View{Key: k, Meta: v.Meta, Instances: persistent}
+			all[k] = PersistentPart(v)
 		}
 	}
 	return all
+}
+
+// PersistentPart returns a service without its ephemeral instances.
+func PersistentPart(v *naming.View) *naming.View {
+	persistent := slices.DeleteFunc(slices.Clone(v.Instances), func(in *naming.Instance) bool { return in.Ephemeral })
+	return &naming.View{Key: v.Key, Meta: v.Meta, Instances: persistent}
 }
 
 // Rejected returns the persistent services whose names a Java node would reject.

@@ -124,3 +124,16 @@ func TestRestoreFromBase(t *testing.T) {
 	}
 	checkCounts(t, c.Client.Node(java.Address), map[naming.Key]int{key("grown-there"): 2, key("created-there"): 1, key("shrunk-here"): 1})
 }
+
+// A service that only a leaving node knows gets to the others, with the instances in the raft log.
+func TestRescue(t *testing.T) {
+	t.Parallel()
+	java, c := startFromFiles(t, map[naming.Key]distrotest.Service{key("s"): {}})
+	register(t, java.Address, "s", "&ephemeral=false")
+	register(t, java.Address, "beating", "")
+	other := joinEmpty(t, c, java.Raft)
+	if err := c.Rescue(t.Context(), java.Address); err != nil {
+		t.Fatal(err)
+	}
+	checkCounts(t, other, map[naming.Key]int{key("s"): 1})
+}

@@ -9,8 +9,10 @@ import (
 	"time"
 
 	"nactor/internal/migrate/distro"
+	"nactor/internal/migrate/distro/handover"
 	"nactor/internal/migrate/reconcile"
 	"nactor/internal/naming"
+	"nactor/internal/naming/service"
 )
 
 // Java nodes push only ephemeral instances. A change of persistent data is fetched when this node
@@ -87,8 +89,11 @@ func (o *Observer) compareListings(ctx context.Context, m *distro.Mirror) error 
 	return errors.Join(errs...)
 }
 
+// ifMissing handles a service that the Java nodes turn out not to have.
+type ifMissing func(context.Context, naming.Key) error
+
 // fetchQueued fetches the services in a queue whenever it has some, until ctx is done.
-func (o *Observer) fetchQueued(ctx context.Context, syncer *distro.Syncer, queue *keySet) {
+func (o *Observer) fetchQueued(ctx context.Context, syncer *distro.Syncer, queue *keySet, missing ifMissing) {
 	var retry <-chan time.Time
 	for {
 		select {
@@ -98,7 +103,7 @@ func (o *Observer) fetchQueued(ctx context.Context, syncer *distro.Syncer, queue
 			return
 		}
 		retry = nil
-		if !o.fetchAll(ctx, syncer, queue) {
+		if !o.fetchAll(ctx, syncer, queue, missing) {
 			retry = time.After(fetchRetryDelay)
 		}
 	}
@@ -106,7 +111,7 @@ func (o *Observer) fetchQueued(ctx context.Context, syncer *distro.Syncer, queue
 
 // fetchAll fetches the services in a queue, and reports whether it succeeded for all. The others
 // stay in the queue.
-func (o *Observer) fetchAll(ctx context.Context, syncer *distro.Syncer, queue *keySet) bool {
+func (o *Observer) fetchAll(ctx context.Context, syncer *distro.Syncer, queue *keySet, missing ifMissing) bool {
 	keys := queue.all()
 	var wg sync.WaitGroup
 	slots := make(chan struct{}, fetchConcurrency)
@@ -115,7 +120,7 @@ func (o *Observer) fetchAll(ctx context.Context, syncer *distro.Syncer, queue *k
 		slots <- struct{}{}
 		wg.Go(func() {
 			defer func() { <-slots }()
-			failed[i] = !o.syncService(ctx, syncer, key) || queue == &o.removed && !o.removeDeleted(ctx, syncer, key)
+			failed[i] = !o.fetch(ctx, syncer, key, missing)
 			if !failed[i] {
 				queue.remove(map[naming.Key]uint64{key: keys[key]})
 			}
@@ -125,19 +130,46 @@ func (o *Observer) fetchAll(ctx context.Context, syncer *distro.Syncer, queue *k
 	return !slices.Contains(failed, true)
 }
 
-// removeDeleted removes a service that was deleted on the Java nodes, unless they have it again. It
-// reports whether that is done. Reconciliation would keep its persistent instances; see [wanted].
-func (o *Observer) removeDeleted(ctx context.Context, syncer *distro.Syncer, key naming.Key) bool {
-	if o.activeSyncer() != syncer || syncer.Mirror.View(key) != nil {
+func (o *Observer) fetch(ctx context.Context, syncer *distro.Syncer, key naming.Key, missing ifMissing) (done bool) {
+	if !o.syncService(ctx, syncer, key) {
+		return false
+	}
+	if missing == nil || o.activeSyncer() != syncer || syncer.Mirror.View(key) != nil {
 		return true
 	}
+	err := missing(ctx, key)
+	if err != nil && ctx.Err() == nil {
+		o.Logger.Warn("failed to sync a service that the Java nodes do not have; retrying", "err", err)
+	}
+	return err == nil
+}
+
+// removeDeleted removes a service that was deleted on the Java nodes. Reconciliation would keep its
+// persistent instances; see [wanted].
+func (o *Observer) removeDeleted(ctx context.Context, key naming.Key) error {
 	_, err := reconcile.Services(ctx, follower{o}, []naming.Key{key}, func(k naming.Key) (want, have *naming.View) {
 		return nil, o.Reader.View(k)
 	})
-	if err != nil {
-		o.Logger.Warn("failed to remove a service that was deleted on a Java node; retrying", "err", err)
+	return err
+}
+
+// recreateTimeout is long enough for the Java nodes to notice that one of them has stopped.
+const recreateTimeout = 30 * time.Second
+
+// recreateLost gives the Java nodes a service that was lost with one of them.
+func (o *Observer) recreateLost(ctx context.Context, key naming.Key) error {
+	java, local := o.NodesFor(naming.Key{}), o.Reader.View(key)
+	if len(java) == 0 || local == nil {
+		return nil
 	}
-	return err == nil
+	kept := handover.PersistentPart(local)
+	if len(kept.Instances) == 0 || !service.ValidInV1(key, kept.Instances) {
+		return nil
+	}
+	o.Logger.Info("the Java nodes have lost a persistent service; creating it again", "service", key.Grouped())
+	ctx, cancel := context.WithTimeout(ctx, recreateTimeout)
+	defer cancel()
+	return (&handover.Cluster{Client: o.Client, Nodes: java}).Recreate(ctx, kept)
 }
 
 // catchUp makes all services equal to those of the Java nodes, whichever Nactor node owns them.
@@ -147,7 +179,7 @@ func (o *Observer) catchUp(ctx context.Context) error {
 		return nil
 	}
 	loadErr := errors.Join(o.compareListings(ctx, syncer.Mirror), syncer.Load(ctx))
-	if loadErr == nil && !o.fetchAll(ctx, syncer, &o.removed) {
+	if loadErr == nil && !o.fetchAll(ctx, syncer, &o.removed, o.removeDeleted) {
 		loadErr = errors.New("cannot remove the services that were deleted on the Java nodes")
 	}
 	return errors.Join(loadErr, o.reconcileKeys(ctx, syncer.Mirror, o.allKeys(syncer.Mirror)))

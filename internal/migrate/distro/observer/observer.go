@@ -33,6 +33,7 @@ type Config struct {
 
 	Store    document.Store
 	HasStore func() bool // whether the local store has joined a cluster
+	CaughtUp func() bool // whether it has also applied what the cluster had then
 	IsLeader func() bool // whether this node is the raft leader, which decides the Lead
 	// IsNew reports whether this cluster has never been used. If so, and it finds Java nodes, those
 	// lead.
@@ -76,6 +77,7 @@ type Observer struct {
 	unpushed       keySet        // lists to push to the other nodes
 	written        keySet        // services written on a Java node, to be fetched
 	removed        keySet        // services that may have been removed on a Java node
+	lost           keySet        // services that only a Java node had that has stopped
 	seenVersion    uint64        // last Lead version that decide saw; used only by Run
 	restarted      wake.Signal   // restarted Java nodes should get the lead
 	handoverDue    atomic.Bool   // restarted Java nodes do not lead yet
@@ -93,7 +95,7 @@ func New(cfg Config) (*Observer, error) {
 	o := &Observer{
 		Config: cfg, wake: wake.New(), probed: wake.New(), disconnected: wake.New(), restarted: wake.New(),
 		reconciling: make(chan struct{}, 1), handingOver: make(chan struct{}, 1), listing: make(chan struct{}, 1),
-		unpushed: newKeySet(), written: newKeySet(), removed: newKeySet(),
+		unpushed: newKeySet(), written: newKeySet(), removed: newKeySet(), lost: newKeySet(),
 	}
 	o.Witness = distro.NewWitness(o.supports, func() bool { return o.Lead().Java })
 	onError := func(err error) {
@@ -163,6 +165,8 @@ func (o *Observer) NotReadyReason() string {
 		return "looking for Java nodes at the listed addresses"
 	case !lead.Decided() && len(o.JavaNodes()) > 0 && o.IsNew():
 		return "waiting for the decision that the Java nodes lead"
+	case !lead.Decided() && (o.peers.Load() == nil || len(o.JavaNodes()) > 0) && !o.CaughtUp():
+		return "joining the Nactor nodes, which know whether the Java nodes lead"
 	case lead.Java:
 		syncer := o.activeSyncer()
 		if syncer == nil {
@@ -231,9 +235,10 @@ func (o *Observer) Run(ctx context.Context) {
 // updatePeers stores probe results. For a Java node that did not respond, it keeps what was known
 // before.
 func (o *Observer) updatePeers(peers []Peer) {
+	var running []string
 	for i, peer := range peers {
-		if peer.Kind == Down || peer.Kind == Nactor {
-			o.listings.Forget(peer.Address)
+		if peer.Kind == Java || peer.Kind == Unresponsive {
+			running = append(running, peer.Address)
 		}
 		for _, old := range o.Peers() {
 			if old.Address != peer.Address {
@@ -260,6 +265,9 @@ func (o *Observer) updatePeers(peers []Peer) {
 	o.javaRestarted = o.javaRestarted && !o.Lead().Java
 	before := len(o.JavaNodes())
 	o.peers.Store(&peers)
+	for _, key := range o.listings.Retain(running) {
+		o.lost.add(key)
+	}
 	if current := o.JavaNodes(); len(current) != before {
 		o.wake.Send()
 		if lead := o.Lead(); len(current) > 0 && lead.Decided() && !lead.Java {

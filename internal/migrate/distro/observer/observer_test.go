@@ -77,7 +77,8 @@ func startObserver(t *testing.T, members []string, self string, change func(*Con
 		Others: func() []string {
 			return slices.DeleteFunc(slices.Clone(members), func(a string) bool { return a == self })
 		},
-		HasStore: func() bool { return true }, IsLeader: func() bool { return true }, IsNew: func() bool { return true }, AnyReady: func() bool { return true },
+		HasStore: func() bool { return true }, CaughtUp: func() bool { return true },
+		IsLeader: func() bool { return true }, IsNew: func() bool { return true }, AnyReady: func() bool { return true },
 		CheckHandover: func() error { return nil }, SyncStore: func(context.Context) error { return nil }, Switches: naming.DefaultSwitches,
 		OnLeadChange: func(Lead) {}, Registry: registry, Reader: registry, Owns: func(naming.Key) bool { return true },
 	}
@@ -172,7 +173,7 @@ func TestMirrorsJavaAndTakesOver(t *testing.T) {
 }
 
 // A service that is deleted directly on a Java node is deleted here. One that is lost with the only
-// node that had it is kept.
+// node that had it is given to the others.
 func TestDeletedAndLostServices(t *testing.T) {
 	t.Parallel()
 	members := distrotest.Addresses(t, 3)
@@ -189,10 +190,10 @@ func TestDeletedAndLostServices(t *testing.T) {
 		return err == nil
 	})
 	eventually(t, "it is deleted here", func() bool { return registry.View(key("deleted")) == nil })
-	eventually(t, "a full sync succeeds", func() bool { return o.SetLead(t.Context(), true) == nil })
-	if !lists(registry, "lost", "127.0.0.9") {
-		t.Error("the last copy of a lost service was removed")
-	}
+	eventually(t, "both sides have the lost service", func() bool {
+		counts, _ := o.Client.Node(members[0]).Counts(t.Context())
+		return counts[key("lost")] == 1 && lists(registry, "lost", "127.0.0.9")
+	})
 }
 
 // flaky fails the next request for a service's instances once it is armed.
@@ -341,13 +342,18 @@ func TestForwardedWritesBeforeLeadIsKnown(t *testing.T) {
 	t.Parallel()
 	members := distrotest.Addresses(t, 2)
 	distrotest.Start(t, members[0], members[:1], distrotest.Options{Timing: distrotest.NoExpiry})
-	o, _ := startObserver(t, members, members[1], func(c *Config) { c.IsLeader = func() bool { return false } })
-	in := naming.Instance{IP: "1.1.1.1", Port: 80}
-	if r, err := o.Do(t.Context(), key("s"), naming.Beat{Addr: in.Addr()}); err != nil || !r.Known {
-		t.Errorf("a heartbeat: %+v, %v", r, err)
-	}
-	if r, err := o.Do(t.Context(), key("s"), naming.Register{Instance: &in}); naming.KindOf(err) != naming.KindUnavailable {
-		t.Errorf("a registration: %+v, %v", r, err)
+	for _, first := range []bool{true, false} { // a later node must join the store to learn it
+		o, _ := startObserver(t, members, members[1], func(c *Config) {
+			c.IsLeader = func() bool { return false }
+			c.IsNew, c.CaughtUp = func() bool { return first }, func() bool { return first }
+		})
+		in := naming.Instance{IP: "1.1.1.1", Port: 80}
+		if r, err := o.Do(t.Context(), key("s"), naming.Beat{Addr: in.Addr()}); err != nil || !r.Known {
+			t.Errorf("a heartbeat: %+v, %v", r, err)
+		}
+		if r, err := o.Do(t.Context(), key("s"), naming.Register{Instance: &in}); naming.KindOf(err) != naming.KindUnavailable {
+			t.Errorf("a registration: %+v, %v", r, err)
+		}
 	}
 }
 

@@ -7,6 +7,7 @@ import (
 	"time"
 
 	"nactor/internal/migrate/distro"
+	"nactor/internal/migrate/distro/handover"
 	"nactor/internal/migrate/reconcile"
 	"nactor/internal/naming"
 )
@@ -49,7 +50,7 @@ func (o *Observer) syncLoop(ctx context.Context) {
 		oldest := func() []string { return o.NodesFor(naming.Key{}) } // the longest-running node is trusted most
 		syncer := &distro.Syncer{Mirror: &distro.Mirror{}, Client: o.Client, Nodes: oldest, Listings: &o.listings, Logger: o.Logger}
 		// A full load follows. Clear the pending keys before it starts, or new ones could be lost.
-		for _, s := range []*keySet{&o.written, &o.removed, &o.unpushed} {
+		for _, s := range []*keySet{&o.written, &o.removed, &o.lost, &o.unpushed} {
 			s.remove(s.all())
 		}
 		o.session.Store(&syncSession{syncer, lead})
@@ -58,8 +59,9 @@ func (o *Observer) syncLoop(ctx context.Context) {
 		wg.Go(func() { syncer.Run(sessionCtx) })
 		wg.Go(func() { o.pushChanges(sessionCtx, syncer.Mirror) })
 		wg.Go(func() { o.watchListings(sessionCtx, syncer.Mirror) })
-		wg.Go(func() { o.fetchQueued(sessionCtx, syncer, &o.written) })
-		wg.Go(func() { o.fetchQueued(sessionCtx, syncer, &o.removed) })
+		wg.Go(func() { o.fetchQueued(sessionCtx, syncer, &o.written, nil) })
+		wg.Go(func() { o.fetchQueued(sessionCtx, syncer, &o.removed, o.removeDeleted) })
+		wg.Go(func() { o.fetchQueued(sessionCtx, syncer, &o.lost, o.recreateLost) })
 		o.reconcile(sessionCtx, syncer.Mirror, lead)
 		o.session.Store(nil)
 		cancel()
@@ -151,11 +153,11 @@ func wanted(java, local *naming.View) *naming.View {
 	if java != nil || local == nil {
 		return java
 	}
-	persistent := slices.DeleteFunc(slices.Clone(local.Instances), func(in *naming.Instance) bool { return in.Ephemeral })
-	if len(persistent) == 0 && local.Meta != nil {
+	kept := handover.PersistentPart(local)
+	if len(kept.Instances) == 0 && local.Meta != nil {
 		return nil
 	}
-	return &naming.View{Meta: local.Meta, Instances: persistent}
+	return kept
 }
 
 // follower is the local registry while the Java nodes lead. It drops later commands, because the
