@@ -190,26 +190,40 @@ func sleep(ctx context.Context, d time.Duration) bool {
 // trackInstance updates the entry of an instance, and reports whether the merge decides on it. An
 // instance that only one side has, and that was not deleted on the other, is left to the session.
 func (y *syncer) trackInstance(o *object, e *entry) bool {
-	w, _ := o.writer.(*instanceWriter)
+	w, synced := o.writer.(*instanceWriter)
 	switch {
-	case w != nil && w.local == nil && w.marked && o.blocked == "":
-		e.Base = merge.Base{Fields: o.Remote}
-	case w == nil, w.local == nil && w.marked:
+	case !synced, w.local == nil && w.marked && o.blocked != "": // the session mirrors it, or withdraws its copy
 		y.baseline.set(o.subject, o.part, entry{})
 		return false
-	case w.local != nil && w.remote == nil && (e.Fields == nil || o.Absence == merge.Lost || y.claimed(w.claims, *e) || e.Early && len(e.Fields.Differing(o.Local)) > 0):
-		y.baseline.set(o.subject, o.part, entry{})
+	case w.local == nil && w.marked: // a disabled copy: with this base, the merge withdraws it
+		e.Base = merge.Base{Fields: o.Remote}
+	case w.local != nil && w.remote == nil && w.needsCopy(o, *e):
+		y.baseline.set(o.subject, o.part, entry{}) // which permits the session to create it
 		y.session.changed(w.key)
 		return false
 	case w.local != nil && w.remote != nil && o.blocked == "":
-		if w.marked && !e.Copy { // a new copy: whatever differs has changed locally since
-			e.Base = merge.Base{Fields: o.Remote}
-		}
-		if e.Copy, e.Claims = w.marked, 0; w.marked {
-			e.Claims = w.claims
-		}
+		w.recordCopy(o, e)
 	}
 	return true
+}
+
+// needsCopy reports whether an instance that the remote lacks must be registered there.
+func (w *instanceWriter) needsCopy(o *object, e entry) bool {
+	neverCopied := e.Fields == nil
+	changedSinceEarlier := e.Early && len(e.Fields.Differing(o.Local)) > 0
+	return neverCopied || changedSinceEarlier || o.Absence == merge.Lost || w.claimed(w.claims, e)
+}
+
+// recordCopy notes in the entry of an instance that both sides have whether the remote's is a copy.
+func (w *instanceWriter) recordCopy(o *object, e *entry) {
+	if !w.marked {
+		e.Copy, e.Claims = false, 0
+		return
+	}
+	if !e.Copy { // a new copy: whatever differs has changed locally since
+		e.Base = merge.Base{Fields: o.Remote}
+	}
+	e.Copy, e.Claims = true, w.claims
 }
 
 // permits returns what the session may do with the records of a service's persistent instances, or
