@@ -53,7 +53,10 @@ func (r *request) contentsAge() error { return r.result(r.age()) }
 // putContent restores one backup object.
 func (r *request) putContent() error {
 	r.auditSubject = "something" // the body may contain a password hash or a whole config
-	opts := server.PutOptions{Overwrite: r.springBool("overwrite", false), DryRun: r.springBool("dryRun", false), WithHistory: r.springBool("withHistory", false), By: r.author()}
+	opts := server.PutOptions{
+		Overwrite: r.springBool("overwrite", false), DryRun: r.springBool("dryRun", false),
+		WithHistory: r.springBool("withHistory", false), Import: r.springBool("import", false), By: r.author(),
+	}
 	if r.err == nil {
 		r.err = r.checkConfigsReady()
 	}

@@ -17,7 +17,7 @@ import (
 func importCommand() *cobra.Command {
 	var from string
 	var grpcTLS bool
-	m := copier{all: backup.Kinds}
+	m := copier{all: backup.Kinds, putOptions: api.PutOptions{Import: true}}
 	c := &cobra.Command{
 		Use:   "import --from http://old-nacos:8848",
 		Short: "Copy the data of another Nacos server to this one",

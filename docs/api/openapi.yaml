@@ -3826,6 +3826,10 @@ paths:
         in: query
         description: The history will be restored too, so creating a config adds no entry to an empty history.
         schema: {type: boolean, default: false}
+      - name: import
+        in: query
+        description: The object comes from another running server, not from a backup; see docs/migration.md.
+        schema: {type: boolean, default: false}
       requestBody:
         required: true
         content:

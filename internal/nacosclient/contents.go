@@ -102,6 +102,7 @@ type PutOptions struct {
 	// WithHistory means that the history is imported too, so creating a config must not add an
 	// entry.
 	WithHistory bool
+	Import      bool // the objects come from another running server, not from a backup
 }
 
 // PutResult is the outcome of importing one object.
@@ -117,6 +118,9 @@ func (c *Client) Put(ctx context.Context, objects iter.Seq[*backup.Object], opts
 	query := url.Values{"overwrite": {strconv.FormatBool(opts.Overwrite)}, "dryRun": {strconv.FormatBool(opts.DryRun)}}
 	if opts.WithHistory {
 		query.Set("withHistory", "true")
+	}
+	if opts.Import {
+		query.Set("import", "true")
 	}
 	return inOrder(ctx, writeConcurrency, objects, func(ctx context.Context, o *backup.Object) (*PutResult, error) {
 		body, err := json.Marshal(o)

@@ -22,6 +22,7 @@ func (mg *migration) openBridge() {
 		ProcessID: mg.registry.services.Table.Process, Role: mg.bridgeRole, Standalone: !clustered(mg.cfg), AllRecordClaims: mg.allRecordClaims,
 	})
 	mg.registry.views.Watch(mg.bridge.Changed)
+	mg.storage.store.OnDocument(mg.bridge.DocumentChanged)
 }
 
 // bridgeNodes returns the IDs of the nodes that run the bridge, leader first: up to two ready nodes

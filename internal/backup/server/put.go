@@ -21,6 +21,8 @@ type PutOptions struct {
 	// WithHistory means that the history will be restored too, so creating a config must not add a
 	// history entry.
 	WithHistory bool
+	// Import means that the object comes from another running server, not from a backup.
+	Import bool
 	By          configs.Author
 }
 
@@ -28,7 +30,7 @@ type PutOptions struct {
 // removes anything. An error of kind [naming.KindInvalid] or [naming.KindRejected] is permanent;
 // one of kind [naming.KindUnavailable] may be retried.
 func (s *Server) Put(ctx context.Context, o *backup.Object, opts PutOptions) (backup.Result, error) {
-	p := restorer{Server: s, ctx: context.WithValue(ctx, restoringKey{}, true), PutOptions: opts}
+	p := restorer{Server: s, ctx: context.WithValue(ctx, restoringKey{}, opts), PutOptions: opts}
 	var err error
 	switch o.Kind() {
 	case backup.Namespaces:
@@ -57,6 +59,12 @@ type restoringKey struct{}
 
 // Restoring reports whether a write with this context comes from [Server.Put], not from a client.
 func Restoring(ctx context.Context) bool { return ctx.Value(restoringKey{}) != nil }
+
+// Importing reports whether a write with this context comes from [Server.Put] for an import.
+func Importing(ctx context.Context) bool {
+	opts, _ := ctx.Value(restoringKey{}).(PutOptions)
+	return opts.Import
+}
 
 // restorer holds the state of one call to [Server.Put].
 type restorer struct {

@@ -119,16 +119,11 @@ func loadBaseline(documents Documents, settings Settings) (*baseline, error) {
 	b := &baseline{documents: documents, settings: settings}
 	for i := range shards {
 		b.entries[i] = map[subject]map[string]entry{}
-		data, version, err := documents.Document(shardDocument(i))
+		doc, version, err := readShard(documents, i)
 		if err != nil {
 			return nil, err
 		}
-		var doc baselineDocument
-		if b.versions[i] = version; len(data) > 0 {
-			if err := json.Unmarshal(data, &doc); err != nil {
-				return nil, fmt.Errorf("read document %s: %w", shardDocument(i), err)
-			}
-		}
+		b.versions[i] = version
 		if doc.Bridge != settings.ID && !settings.sameRemote(Settings{To: doc.To}) {
 			continue
 		}
@@ -155,6 +150,35 @@ func loadBaseline(documents Documents, settings Settings) (*baseline, error) {
 		}
 	}
 	return b, nil
+}
+
+// baselineInstances returns the persistent instances that the stored baseline knows, whichever
+// bridge or import has written it, by [importedName].
+func baselineInstances(documents Documents) (map[string]bool, error) {
+	known := map[string]bool{}
+	for i := range shards {
+		doc, _, err := readShard(documents, i)
+		if err != nil {
+			return nil, err
+		}
+		for _, o := range doc.Objects {
+			if o.Kind == KindInstance {
+				known[importedName(o.serviceKey(), o.Part)] = true
+			}
+		}
+	}
+	return known, nil
+}
+
+func readShard(documents Documents, i int) (doc baselineDocument, version uint64, err error) {
+	data, version, err := documents.Document(shardDocument(i))
+	if err != nil || len(data) == 0 {
+		return doc, version, err
+	}
+	if err := json.Unmarshal(data, &doc); err != nil {
+		return doc, version, fmt.Errorf("read document %s: %w", shardDocument(i), err)
+	}
+	return doc, version, nil
 }
 
 // of returns the entries of a subject by part.

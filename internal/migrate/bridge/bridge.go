@@ -39,7 +39,8 @@ const (
 
 // Bridge runs this node's part of the bridge.
 type Bridge struct {
-	cfg Config
+	cfg    Config
+	claims claimCache
 
 	mu      sync.Mutex
 	session *session
@@ -89,6 +90,9 @@ const (
 
 // Run starts and stops sessions as the settings and this node's role change, until ctx is done.
 func (b *Bridge) Run(ctx context.Context) {
+	var wg sync.WaitGroup
+	defer wg.Wait()
+	wg.Go(func() { b.maintainClaims(ctx) })
 	t := time.NewTicker(pollInterval)
 	defer t.Stop()
 	stop := func(bool) {}

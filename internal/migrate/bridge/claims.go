@@ -26,12 +26,24 @@ type claimsDocument struct {
 
 func importedName(key naming.Key, part string) string { return key.String() + " " + part }
 
-// claimShards keeps the documents small: each persistent registration reads one, and a restore
-// rewrites one for each instance.
+// claimShards keeps the documents small: during a bridge each persistent registration rewrites one.
 const claimShards = 1 << 14
 
+const claimsPrefix = Document + "/claims/"
+
+func claimsShardName(shard uint32) string { return fmt.Sprintf("%s%04x", claimsPrefix, shard) }
+
 func claimsDocumentName(key naming.Key) string {
-	return fmt.Sprintf("%s/claims/%04x", Document, serviceSubject(key).hash()%claimShards)
+	return claimsShardName(serviceSubject(key).hash() % claimShards)
+}
+
+// encode returns the stored form, which is empty if there is nothing to keep: the store cannot
+// delete a document.
+func (doc claimsDocument) encode() ([]byte, error) {
+	if len(doc.Counts)+len(doc.Imported) == 0 {
+		return nil, nil
+	}
+	return json.Marshal(doc)
 }
 
 func readClaims(documents Documents, settings Settings, key naming.Key) (doc claimsDocument, version uint64, err error) {
@@ -54,27 +66,36 @@ func (b *Bridge) Registry() naming.Registry { return claimingRegistry{b} }
 type claimingRegistry struct{ *Bridge }
 
 func (r claimingRegistry) Do(ctx context.Context, key naming.Key, cmd naming.Command) (naming.Result, error) {
-	if register, ok := cmd.(naming.Register); ok && !register.Instance.Ephemeral {
-		part := instancePart(register.Instance)
-		if !server.Restoring(ctx) {
-			if err := r.claim(ctx, key, part); err != nil {
-				return naming.Result{}, naming.Unavailable("record the registration for the bridge: %w", err)
-			}
-		} else if persistentByPart(services.Applications(r.cfg.Views.View(key)))[part] == nil {
-			// If this fails, a bridge only reports the instance instead of deleting it.
-			_ = r.updateClaims(ctx, key, func(doc *claimsDocument, _ Settings) bool {
-				doc.Imported[importedName(key, part)] = true
-				return true
-			})
+	register, ok := cmd.(naming.Register)
+	switch {
+	case !ok || register.Instance.Ephemeral:
+	case server.Importing(ctx):
+		r.markImported(ctx, key, instancePart(register.Instance))
+	case !server.Restoring(ctx) && r.claims.needed(key, register.Instance):
+		if err := r.claim(ctx, key, instancePart(register.Instance)); err != nil {
+			return naming.Result{}, naming.Unavailable("record the registration for the bridge: %w", err)
 		}
 	}
 	return r.cfg.Registry.Do(ctx, key, cmd)
 }
 
+// markImported marks an instance that an import is about to create. If that fails, a bridge only
+// reports the instance's deregistration instead of copying it.
+func (b *Bridge) markImported(ctx context.Context, key naming.Key, part string) {
+	if persistentByPart(services.Applications(b.cfg.Views.View(key)))[part] != nil {
+		return
+	}
+	_ = b.updateClaims(ctx, key, func(doc *claimsDocument, _ Settings) bool {
+		doc.Imported[importedName(key, part)] = true
+		return true
+	})
+}
+
 func (b *Bridge) claim(ctx context.Context, key naming.Key, part string) error {
 	return b.updateClaims(ctx, key, func(doc *claimsDocument, settings Settings) bool {
 		imported := doc.Imported[importedName(key, part)]
-		if delete(doc.Imported, importedName(key, part)); !settings.selects(key) {
+		delete(doc.Imported, importedName(key, part))
+		if !settings.selects(key) {
 			return imported
 		}
 		if doc.Counts[key.String()] == nil {
@@ -98,7 +119,7 @@ func (b *Bridge) updateClaims(ctx context.Context, key naming.Key, change func(*
 		if err != nil || !change(&doc, settings) {
 			return err
 		}
-		data, err := json.Marshal(doc)
+		data, err := doc.encode()
 		if err != nil {
 			return err
 		}
