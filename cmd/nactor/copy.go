@@ -107,6 +107,7 @@ func (m *copier) run(cmd *cobra.Command, from source) error {
 	return cmp.Or(err, encodeJSON(jsonOut, map[string]any{
 		"complete": err == nil, "dryRun": m.putOptions.DryRun, "written": r.written, "kinds": r.kinds,
 		"different": append([]string{}, r.conflicts...), "rejected": append([]string{}, r.rejections...), "omitted": append([]string{}, r.omitted...),
+		"notes": append([]string{}, r.notes...),
 	}))
 }
 
@@ -159,7 +160,7 @@ type report struct {
 	created, updated, unchanged, different, rejected int
 	written                                          int                            // total over all kinds
 	kinds                                            map[backup.Kind]map[string]int // counts of the finished kinds
-	conflicts, rejections, omitted                   []string
+	conflicts, rejections, omitted, notes            []string
 	moreConflicts, moreRejections                    int
 	ephemeral, withEphemeral, overrides              int
 }
@@ -190,6 +191,9 @@ func (r *report) beginKind(kind backup.Kind) {
 func (r *report) add(d *api.PutResult) {
 	const maxListed = 1000
 	name := fmt.Sprintf("%s %s", r.kind, sanitize(d.ID()))
+	if d.Note != "" {
+		r.notes = append(r.notes, name+": "+sanitize(d.Note))
+	}
 	switch {
 	case d.Err != nil:
 		r.rejected++
@@ -245,6 +249,7 @@ func (r *report) summarize(ctx context.Context, err error) error {
 	list("Skipped because the destination differs (use --overwrite to replace):", r.conflicts, r.moreConflicts)
 	list("Rejected by the server:", r.rejections, r.moreRejections)
 	list("Not provided by the source:", r.omitted, 0)
+	list("Note:", r.notes, 0)
 	if r.ephemeral > 0 {
 		fmt.Fprintf(r.out, "\n%d ephemeral instances of %d services were not copied: their clients register them when they connect.\n", r.ephemeral, r.withEphemeral)
 	}

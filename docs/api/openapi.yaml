@@ -3854,6 +3854,7 @@ paths:
                         type: array
                         description: What differs on this server and was left unchanged.
                         items: {type: string}
+                      note: {type: string, description: Something to know that is not a conflict.}
                     additionalProperties: false
                 required: [code, message, data]
                 additionalProperties: false

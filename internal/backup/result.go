@@ -13,4 +13,5 @@ const (
 type Result struct {
 	Outcome Outcome  `json:"outcome,omitempty"`
 	Differs []string `json:"differs,omitempty"` // conflicts with existing data, which was left unchanged
+	Note    string   `json:"note,omitempty"`    // something to know that is not a conflict
 }

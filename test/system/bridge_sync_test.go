@@ -518,3 +518,33 @@ func TestBridgeToAwkwardServer(t *testing.T) {
 	s.remote.Stop()
 	s.awaitStatus("502 Bad Gateway")
 }
+
+// The steps of docs/migration.md succeed although each server has administrators of its own.
+func TestMigrationWithAuthentication(t *testing.T) {
+	t.Setenv("XDG_CONFIG_HOME", t.TempDir())
+	start := func(password string) (c *client, token string) {
+		key := tokenKey + "=" + strings.TrimSpace(runCLI(t, 0, "", "secret"))
+		server := proctest.Start(t, t.TempDir(), "--set", "nacos.core.auth.enabled=true", "--set", key,
+			"--set", "nactor.auth.admin-password="+password)
+		runCLI(t, 0, password+"\n", "login", "--server", server.Addr, "--user", "nacos")
+		c = newClient(t, server.Addr)
+		return c, c.login("nacos", password)
+	}
+	old, oldToken := start("the old password")
+	local, _ := start("the new password")
+	fill(old, oldToken)
+	s := &bridgeTest{T: t, local: local}
+	runCLI(t, 0, "another password\n", "user", "create", "ops", "--admin", "--server", local.addr)
+
+	s.run("import --only namespaces,users,permissions,switches,services --from "+old.addr, 0, "users nacos: this administrator keeps")
+	runCLI(t, 0, "the old password\n", "bridge", "start", "--to", old.addr, "--user", "nacos", "--server", local.addr)
+	s.awaitDifferences()
+	s.run("bridge verify", 0, "whether administrator nacos has the same password")
+	local.login("nacos", "the new password")
+
+	old.must("PUT", "/nacos/v1/auth/users", url.Values{"username": {"ann"}, "newPassword": {"battery staple"}, "accessToken": {oldToken}})
+	s.run("bridge verify", 6, "user ann", "nactor import --only users --overwrite")
+	s.run("import --only users --overwrite --from "+old.addr, 0)
+	s.run("bridge verify", 0)
+	s.run("bridge stop", 0)
+}

@@ -23,7 +23,7 @@ type PutOptions struct {
 	WithHistory bool
 	// Import means that the object comes from another running server, not from a backup.
 	Import bool
-	By          configs.Author
+	By     configs.Author
 }
 
 // Put restores an object. It is idempotent, so a retry completes an interrupted call, and it never
@@ -125,6 +125,10 @@ func (p *restorer) user(u *backup.User) error {
 	have, found := accounts.User(u.Name)
 	switch {
 	case found && have.Hash == u.Hash: // the same user, but roles may be missing
+	case p.Import && !p.Overwrite && isAdmin && accounts.Admin(u.Name):
+		// An import needs an administrator on each server. Their salted hashes differ even if the
+		// password is the same.
+		p.result.Note = "this administrator keeps its password here; clients that log in as it need that one"
 	case found && !p.conflict("the password differs, and the roles may too"):
 		return nil
 	case isAdmin && access.MatchesHash(u.Hash, u.Name):

@@ -34,6 +34,11 @@ func TestPutUser(t *testing.T) {
 		{"another password", backup.User{Name: accesstest.Reader, Hash: hash("p"), Roles: []string{"X"}}, PutOptions{}, 0, "", true, []string{"R", "W"}},
 		{"overwritten", backup.User{Name: accesstest.Reader, Hash: hash("p"), Roles: []string{"X"}}, PutOptions{Overwrite: true}, 0, backup.Updated, false, []string{"R", "W", "X"}},
 		{"the caller", backup.User{Name: accesstest.Admin, Hash: hash("p")}, PutOptions{Overwrite: true, By: configs.Author{User: accesstest.Admin}}, 0, "", true, []string{auth.AdminRole}},
+		{"an import adds the roles of an administrator of both servers",
+			backup.User{Name: accesstest.Admin, Hash: hash(accesstest.Admin), Roles: []string{auth.AdminRole, "X"}},
+			PutOptions{Import: true}, 0, backup.Updated, false, []string{auth.AdminRole, "X"}},
+		{"an import promotes nobody", backup.User{Name: "new", Hash: hash("q"), Roles: []string{auth.AdminRole}},
+			PutOptions{Import: true}, 0, "", true, []string{"W"}},
 		{"an administrator whose password is its name", backup.User{Name: "root", Hash: hash("root"), Roles: []string{auth.AdminRole}}, PutOptions{}, naming.KindRejected, "", false, nil},
 	} {
 		t.Run(c.name, func(t *testing.T) {

@@ -3,17 +3,13 @@ package bridge
 import (
 	"context"
 	"encoding/json"
-	"errors"
 	"fmt"
-	"iter"
 	"maps"
 	"slices"
-	"strings"
 	"sync"
 
 	"nactor/internal/backup"
 	"nactor/internal/configs"
-	"nactor/internal/migrate/bridge/merge"
 	"nactor/internal/nacosclient"
 	"nactor/internal/naming"
 )
@@ -114,6 +110,8 @@ func (s *session) verify(ctx context.Context, also []string, selectedOnly bool) 
 			}
 			report.Differences = append(report.Differences, d)
 		}
+		objects, hidden := exemptAdministrators(objects)
+		report.Hidden = append(report.Hidden, hidden...)
 		for _, o := range objects {
 			also = append(also, o.Namespace) // a permission reveals its namespace
 		}
@@ -149,35 +147,4 @@ func (s *session) verify(ctx context.Context, also []string, selectedOnly bool) 
 	report.Differences = append(report.Differences, c.listingDifferences()...)
 	sortDifferences(report.Differences)
 	return report, ctx.Err()
-}
-
-// inspectAccounts returns the users or the permissions of both sides. The bridge never writes them.
-func (c *comparer) inspectAccounts(kind backup.Kind, remote iter.Seq2[*backup.Object, error]) ([]*object, error) {
-	objects := map[string]*object{}
-	for side, contents := range []iter.Seq2[*backup.Object, error]{remote, c.cfg.Contents.Contents(kind)} {
-		for account, err := range contents {
-			if errors.As(err, new(*backup.OmittedError)) {
-				continue
-			} else if err != nil {
-				return nil, err
-			}
-			o := objects[account.ID()]
-			if o == nil {
-				o = &object{kind: KindPermission, name: account.ID(), blocked: "the bridge does not sync it; nactor import copies it from the remote server"}
-				objects[o.name] = o
-			}
-			fields := merge.Fields{}
-			if u := account.User; u != nil { // not the hash itself, which would allow guessing the password
-				o.kind, fields["roles"], fields["password hash"] = KindUser, strings.Join(u.Roles, ","), configs.MD5(u.Hash)[:8]
-			} else {
-				o.Namespace, _, _ = strings.Cut(account.Permission.Resource, ":")
-			}
-			if side == 0 {
-				o.Remote = fields
-			} else {
-				o.Local = fields
-			}
-		}
-	}
-	return slices.Collect(maps.Values(objects)), nil
 }
