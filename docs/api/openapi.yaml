@@ -7885,7 +7885,7 @@ components:
     BridgeDifference:
       type: object
       properties:
-        kind: {type: string, enum: [namespace, config, gray release, persistent instance, user, permission]}
+        kind: {type: string, enum: [namespace, config, gray release, persistent instance, ephemeral instance, user, permission]}
         name: {type: string}
         state: {type: string, enum: [local-only, remote-only, different, unreadable]}
         fields:

@@ -634,3 +634,59 @@ func TestBridgeUsesAnotherServer(t *testing.T) {
 		})
 	}
 }
+
+// An operator takes instances offline and online in either console, wherever their applications are.
+func TestBridgeOfflineInstances(t *testing.T) {
+	t.Parallel()
+	for _, version := range []string{"1.4.2", "2.5.1", "3.2.0"} {
+		t.Run(version, func(t *testing.T) {
+			if version != "2.5.1" {
+				proctest.Long(t)
+			}
+			t.Parallel()
+			s, _ := newBridgeTest(t, version)
+			remote := func(i int, weight float64, enabled bool) {
+				in := app(i)
+				in.Weight, in.Enabled = weight, enabled
+				s.remote.UpdateInstance(bridged, in)
+			}
+			local := func(i int, enabled string) {
+				s.local.must("PUT", "/nacos/v1/ns/instance", url.Values{"serviceName": {"s"}, "ip": {app(i).IP}, "port": {"80"}, "enabled": {enabled}})
+			}
+			// The status names a weight that differs only after the bridge has compared everything.
+			weight := 1.0
+			awaitCompared := func(listed ...int) {
+				t.Helper()
+				s.awaitListed(listed...)
+				weight++
+				remote(3, weight, true)
+				s.awaitStatus(fmt.Sprintf(`%s:80: weight is "1" here and "%g" on the remote server`, app(3).IP, weight))
+			}
+			s.registerRemote(1)
+			s.registerLocal(2)
+			s.registerLocal(3)
+			s.start()
+			s.awaitListed(1, 2, 3)
+
+			local(1, "false")
+			remote(2, 1, false)
+			awaitCompared(3)
+			s.awaitStatus("1 only on the remote server") // offline, but not migrated
+			local(1, "true")
+			remote(2, 1, true)
+			awaitCompared(1, 2, 3)
+			remote(1, 1, false) // each side has overrides by now, which hide the other's state
+			local(2, "false")
+			awaitCompared(3)
+			remote(1, 1, true)
+			local(2, "true")
+			awaitCompared(1, 2, 3)
+
+			local(1, "false")
+			s.run("bridge stop", 0)
+			proctest.Eventually(t, proctest.Timeout, "the last sync to take it offline", func() bool {
+				return !strings.Contains(s.remote.Listed(bridged), app(1).IP)
+			})
+		})
+	}
+}

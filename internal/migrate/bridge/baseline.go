@@ -23,6 +23,7 @@ const (
 	KindConfig     = "config"
 	KindGray       = "gray release"
 	KindInstance   = "persistent instance"
+	KindEphemeral  = "ephemeral instance"
 	KindUser       = "user"
 	KindPermission = "permission"
 )

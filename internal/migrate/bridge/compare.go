@@ -248,10 +248,8 @@ func (c *comparer) differences(objects []*object) (out []Difference) {
 		case o.Remote == nil:
 			d.State = LocalOnly
 		default:
-			for _, name := range o.Local.Differing(o.Remote) {
-				d.State, d.Fields = Different, append(d.Fields, FieldDifference{name, o.Local[name], o.Remote[name]})
-			}
-			if d.State == "" {
+			d.State, d.Fields = Different, fieldDifferences(o.Local, o.Remote)
+			if len(d.Fields) == 0 {
 				continue
 			}
 		}
@@ -261,6 +259,13 @@ func (c *comparer) differences(objects []*object) (out []Difference) {
 			}
 		}
 		out = append(out, d)
+	}
+	return out
+}
+
+func fieldDifferences(local, remote merge.Fields) (out []FieldDifference) {
+	for _, name := range local.Differing(remote) {
+		out = append(out, FieldDifference{name, local[name], remote[name]})
 	}
 	return out
 }

@@ -10,7 +10,8 @@
 // registers locally is a mirrored instance. Two nodes at a time register the copies, so that none
 // disappears when one node dies. One of the two, the leader, also mirrors the remote's instances
 // and syncs the durable objects: namespaces, configs and persistent instances. For those,
-// compare.go reads both sides, syncer.go schedules, and reconcile.go writes.
+// compare.go reads both sides, syncer.go schedules, and reconcile.go writes. offline.go syncs the
+// offline state of ephemeral instances.
 //
 // Imports: its subpackages, configs, backup/server, naming.
 package bridge

@@ -383,6 +383,7 @@ func (s *session) startLeading(ctx context.Context, leader bool) (stop func()) {
 	var wg sync.WaitGroup
 	wg.Go(func() { s.discoverServices(ctx, watcher) })
 	wg.Go(func() { syncer.run(ctx) })
+	wg.Go(func() { syncer.offline.run(ctx) })
 	wg.Go(func() { s.withdrawUnselected(ctx) })
 	return func() {
 		cancel()
@@ -463,6 +464,7 @@ func (s *session) syncService(ctx context.Context, key naming.Key, update *servi
 	if svc.busy {
 		return // it is synced again when the commands finish
 	}
+	svc.rules.Offline = s.syncer.offline.remoteOffline(key)
 	plan := svc.rules.Step(s.cfg.Clock.Now(), view, s.mirrorClient)
 	svc.nextSync = plan.Next
 	if len(plan.Local) > 0 {

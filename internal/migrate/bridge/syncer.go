@@ -38,6 +38,7 @@ const (
 // few in a sweep over all of them.
 type syncer struct {
 	session *session
+	offline *offlineSync // takes part in a full sync, and in the status
 
 	// These change only between rounds.
 	*comparer
@@ -70,7 +71,7 @@ type result struct {
 }
 
 func newSyncer(s *session) *syncer {
-	return &syncer{session: s, results: map[subject]*result{}, touches: map[subject]int{}}
+	return &syncer{session: s, offline: &offlineSync{session: s}, results: map[subject]*result{}, touches: map[subject]int{}}
 }
 
 // run syncs periodically until ctx is done.
@@ -87,6 +88,7 @@ func (y *syncer) run(ctx context.Context) {
 		y.also = append(y.also, also...)
 		listTime, err := y.round(ctx, done != nil, int(pause.Seconds()*sweepRate))
 		if done != nil {
+			y.offline.flush(ctx)
 			done(err)
 		}
 		y.mu.Lock()
@@ -358,7 +360,7 @@ func (y *syncer) fillStatus(out *Status) {
 	y.mu.Lock()
 	defer y.mu.Unlock()
 	out.Configs, out.Missing = y.count, y.missing
-	differences := slices.Clone(y.unlisted)
+	differences := slices.Concat(y.unlisted, y.offline.unresolved())
 	for _, r := range y.results {
 		differences = append(differences, r.differences...)
 	}

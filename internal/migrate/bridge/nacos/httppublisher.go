@@ -246,6 +246,7 @@ func (s *Server) syncCopy(ctx context.Context, task copyTask) (owned bool, err e
 		case err != nil:
 			return false, err
 		case maybeOrphaned:
+			task.in = keepOfflineState(task.in, found)
 			task.owned, task.dirty = owned, found == nil || !sameRecord(found, task.in)
 		case found != nil && !owned: // the application has registered on the remote itself
 			return false, nil
@@ -276,6 +277,17 @@ func (s *Server) syncCopy(ctx context.Context, task copyTask) (owned bool, err e
 	query.Set("app", appMark)
 	_, err = s.Send(ctx, http.MethodPost, "/v1/ns/instance", query)
 	return err == nil, err
+}
+
+// keepOfflineState returns what may overwrite a record, which may be nil. A record that an operator
+// has edited looks like an orphan, and the bridge merges operators' offline states separately.
+func keepOfflineState(in, record *naming.Instance) *naming.Instance {
+	if record == nil || record.Enabled && in.Registered == nil { // at most the application has changed it
+		return in
+	}
+	out := *in
+	out.Enabled = record.Enabled
+	return &out
 }
 
 // lookupRecord returns the record of an address, or nil, and whether a bridge created it.

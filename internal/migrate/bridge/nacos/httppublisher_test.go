@@ -44,12 +44,14 @@ func TestApplicationOwnedRecord(t *testing.T) {
 		weight   float64 // locally; 1 on the remote
 		age      time.Duration
 		replaced bool
+		offline  bool // on the remote
 	}{
-		{"killed locally, alive on the remote", false, 1, 0, false},
-		{"killed locally after a long time", false, 2, time.Hour, false},
-		{"migrating", true, 2, 0, false},
-		{"registered on both sides", true, 1, time.Hour, false},
-		{"killed on the remote, changed locally", true, 2, time.Hour, true},
+		{"killed locally, alive on the remote", false, 1, 0, false, false},
+		{"killed locally after a long time", false, 2, time.Hour, false, false},
+		{"migrating", true, 2, 0, false, false},
+		{"registered on both sides", true, 1, time.Hour, false, false},
+		{"killed on the remote, changed locally", true, 2, time.Hour, true, false},
+		{"taken offline in the remote's console", true, 1, time.Hour, false, true},
 	} {
 		t.Run(c.name, func(t *testing.T) {
 			t.Parallel()
@@ -60,8 +62,13 @@ func TestApplicationOwnedRecord(t *testing.T) {
 			}
 			defer s.Close()
 			service := nacostest.Service{Namespace: "public", Group: "g", Name: "s"}
-			remote.Register("app", service, nacostest.Instance{IP: "127.0.1.1", Port: 80, Cluster: "DEFAULT", Weight: 1, Healthy: true, Enabled: true, Ephemeral: true})
-			proctest.Eventually(t, time.Minute, "the application to be listed", func() bool { return remote.Listed(service) != "" })
+			record := nacostest.Instance{IP: "127.0.1.1", Port: 80, Cluster: "DEFAULT", Weight: 1, Healthy: true, Ephemeral: true}
+			record.Enabled = !c.offline
+			remote.Register("app", service, record)
+			proctest.Eventually(t, time.Minute, "the application to be in the catalog", func() bool {
+				found, _, _ := s.lookupRecord(t.Context(), naming.Key(service), &naming.Instance{IP: record.IP, Port: 80, Cluster: "DEFAULT"})
+				return found != nil
+			})
 
 			in := &naming.Instance{IP: "127.0.1.1", Port: 80, Cluster: "DEFAULT", Weight: c.weight, Healthy: c.healthy, Enabled: true, Ephemeral: true}
 			replaced, err := s.syncCopy(t.Context(), copyTask{instanceCopy: instanceCopy{in: in, since: time.Now().Add(-c.age)}, key: naming.Key{Namespace: "public", Group: "g", Name: "s"}})

@@ -46,6 +46,10 @@ func hostOf(in *naming.Instance) host { return host{in.IP, in.Port} }
 
 // Service is the bridge's state for one service. The zero value is ready to use.
 type Service struct {
+	// Offline holds the instances that are offline on the remote. Its lists may omit them. They are
+	// mirrored too, so that an operator can bring them online locally.
+	Offline []*naming.Instance
+
 	remote map[host]*remoteInstance
 	// standby holds the mirrored instances that are hidden behind an application's local
 	// registration, and take over when it ends.
@@ -173,6 +177,11 @@ func (s *Service) Step(now naming.Instant, view *naming.View, mirror *naming.Cli
 			}
 		}
 	}
+	ensureMirrored := func(want *naming.Instance) {
+		if in := view.FindClient(want.IP, want.Port, true); in == nil || !in.Client.Same(mirror) || !sameInstance(want, in.Base()) {
+			p.Local = append(p.Local, register(want, mirror))
+		}
+	}
 	for h, r := range s.remote {
 		if s.copies[h] != nil {
 			if s.aliveOnRemote(now, h, r, &p.Next) || !sameInstance(r.Instance, s.standby[h]) {
@@ -183,8 +192,14 @@ func (s *Service) Step(now naming.Instant, view *naming.View, mirror *naming.Cli
 		}
 		delete(s.standby, h)
 		delete(s.unhealthySince, h)
-		if in := view.FindClient(h.ip, h.port, true); in == nil || !in.Client.Same(mirror) || !sameInstance(r.Instance, in.Base()) {
-			p.Local = append(p.Local, register(r.Instance, mirror))
+		ensureMirrored(r.Instance)
+	}
+	offline := map[host]bool{}
+	for _, in := range s.Offline {
+		h := hostOf(in)
+		if s.remote[h] == nil && s.copies[h] == nil && !offline[h] && view.FindClient(h.ip, h.port, false) == nil {
+			offline[h] = true
+			ensureMirrored(in)
 		}
 	}
 	for h, in := range s.standby {
@@ -194,7 +209,7 @@ func (s *Service) Step(now naming.Instant, view *naming.View, mirror *naming.Cli
 		}
 	}
 	for _, in := range view.Instances {
-		if in.Client.IsMirror() && s.remote[hostOf(in)] == nil {
+		if in.Client.IsMirror() && s.remote[hostOf(in)] == nil && !offline[hostOf(in)] {
 			p.Local = append(p.Local, naming.Deregister{Addr: in.Addr(), Ephemeral: true, Client: in.Client.ID})
 		}
 	}
@@ -288,5 +303,5 @@ func register(in *naming.Instance, mirror *naming.Client) naming.Command {
 
 // sameInstance reports whether two instances look the same to clients.
 func sameInstance(a, b *naming.Instance) bool {
-	return b != nil && a.Cluster == b.Cluster && a.Weight == b.Weight && a.Enabled == b.Enabled && a.Healthy == b.Healthy && a.Metadata.Equal(b.Metadata)
+	return b != nil && a.Cluster == b.Cluster && a.Healthy == b.Healthy && sameSettings(a, b)
 }

@@ -1,0 +1,149 @@
+package bridge
+
+import (
+	"context"
+	"fmt"
+	"maps"
+	"net/http"
+	"slices"
+	"sync"
+	"time"
+
+	"nactor/internal/migrate/bridge/services"
+	"nactor/internal/naming"
+)
+
+// offlineSync keeps the offline state of ephemeral instances the same on both sides, by the rules
+// of [services.Offline], and reports their other differences. It polls the remote's catalog,
+// because pushes omit offline instances. It runs on the leader only.
+type offlineSync struct {
+	session *session
+
+	passMu sync.Mutex // serializes passes
+	rules  map[naming.Key]*services.Offline
+
+	mu          sync.Mutex
+	offline     map[naming.Key][]*naming.Instance // on the remote
+	differences []Difference
+}
+
+// run makes passes until ctx is done.
+func (f *offlineSync) run(ctx context.Context) {
+	for pause := roundInterval; sleep(ctx, pause); {
+		listTime, _ := f.pass(ctx)
+		pause = max(roundInterval, listBackoffFactor*listTime)
+	}
+}
+
+// flush copies the changes that the remote lists by now.
+func (f *offlineSync) flush(ctx context.Context) {
+	if _, settling := f.pass(ctx); settling && sleep(ctx, services.SettleTime) {
+		f.pass(ctx)
+	}
+}
+
+// pass compares all services once, and returns how long it took to list them. It forgets the past
+// of those that it cannot list, because a restart of the remote must not bring an instance online.
+func (f *offlineSync) pass(ctx context.Context) (listTime time.Duration, settling bool) {
+	f.passMu.Lock()
+	defer f.passMu.Unlock()
+	s := f.session
+	rules, offline := map[naming.Key]*services.Offline{}, map[naming.Key][]*naming.Instance{}
+	var differences []Difference
+	for _, namespace := range s.remoteNamespaces() {
+		start := time.Now()
+		catalog, err := s.server.Instances(ctx, namespace)
+		if err != nil {
+			name := naming.Key{Namespace: namespace, Group: "*", Name: "*"}.String()
+			differences = append(differences, Difference{Kind: KindEphemeral, Name: name, State: Unreadable, Note: err.Error(), Synced: true})
+			continue
+		}
+		listTime += time.Since(start)
+		for key, all := range catalog {
+			if !s.settings.selects(key) {
+				continue
+			}
+			all = slices.DeleteFunc(all, func(in *naming.Instance) bool { return services.HasMark(in.Metadata, s.mark) })
+			if rules[key] = f.rules[key]; rules[key] == nil {
+				rules[key] = &services.Offline{}
+			}
+			mismatches, recent := rules[key].Compare(s.cfg.Clock.Now(), s.cfg.Views.View(key), all)
+			settling = settling || recent
+			for _, m := range mismatches {
+				if note := f.resolve(ctx, key, m); note != "" {
+					differences = append(differences, ephemeralDifference(key, m, note))
+				}
+			}
+			if disabled := slices.DeleteFunc(all, func(in *naming.Instance) bool { return in.Enabled }); len(disabled) > 0 {
+				offline[key] = disabled
+			}
+		}
+	}
+	f.rules = rules
+	f.publish(offline, differences)
+	return listTime, settling
+}
+
+// resolve applies the fix of a mismatch. It returns a note for the status if the mismatch may last.
+func (f *offlineSync) resolve(ctx context.Context, key naming.Key, m services.Mismatch) (note string) {
+	ctx, cancel := context.WithTimeout(ctx, naming.MaxRequestTime)
+	defer cancel()
+	var err error
+	switch m.Fix {
+	case services.NoFix:
+		return "the bridge does not copy this change: make it on both servers"
+	case services.Pull:
+		_, err = f.session.cfg.Registry.Do(ctx, key, naming.Patch{Addr: m.Local.Addr(), Enabled: &m.Remote.Enabled})
+	case services.Push:
+		err, note = f.push(ctx, key, m), "it is being copied" // until the next pass has read it back
+	}
+	if err != nil {
+		return err.Error()
+	}
+	f.session.cfg.Logger.Info("the bridge copied an instance's offline state",
+		"service", key.String(), "instance", instancePart(m.Local), "toRemote", m.Fix == services.Push)
+	return note
+}
+
+// push changes an instance on the remote as its console does, which also sends the other fields.
+func (f *offlineSync) push(ctx context.Context, key naming.Key, m services.Mismatch) error {
+	api := f.session.server.API
+	service, err := api.Service(ctx, key) // the catalog does not say which instances are persistent
+	if err != nil {
+		return fmt.Errorf("read the service: %w", err)
+	}
+	in := *m.Remote
+	in.Enabled, in.Ephemeral = m.Local.Enabled, service == nil || persistentByPart(service.Instances)[instancePart(&in)] == nil
+	return api.WriteInstance(ctx, http.MethodPut, key, &in)
+}
+
+func ephemeralDifference(key naming.Key, m services.Mismatch, note string) Difference {
+	return Difference{Kind: KindEphemeral, Name: key.String() + " " + instancePart(m.Local), State: Different, Note: note, Synced: true,
+		Fields: fieldDifferences(instanceFields(m.Local), instanceFields(m.Remote))}
+}
+
+// publish stores the outcome of a pass, and schedules the services that have or had offline
+// instances on the remote.
+func (f *offlineSync) publish(offline map[naming.Key][]*naming.Instance, differences []Difference) {
+	f.mu.Lock()
+	before := f.offline
+	f.offline, f.differences = offline, differences
+	f.mu.Unlock()
+	for _, key := range slices.Concat(slices.Collect(maps.Keys(before)), slices.Collect(maps.Keys(offline))) {
+		f.session.changed(key)
+	}
+}
+
+// remoteOffline returns the instances of a service that are offline on the remote.
+func (f *offlineSync) remoteOffline(key naming.Key) []*naming.Instance {
+	f.mu.Lock()
+	defer f.mu.Unlock()
+	return f.offline[key]
+}
+
+// unresolved returns the differences that the last pass has left.
+func (f *offlineSync) unresolved() []Difference {
+	f.mu.Lock()
+	defer f.mu.Unlock()
+	return f.differences
+}

@@ -1,0 +1,72 @@
+package services
+
+import (
+	"strings"
+	"testing"
+
+	"nactor/internal/naming"
+)
+
+// lines returns the registrations of one address, a letter each: "+" is online, "-" offline and "w"
+// has another weight. A prefix applies to all: "m" for mirrored, "o" for an operator's override.
+func lines(spec string) (out []*naming.Instance) {
+	for _, c := range strings.TrimLeft(spec, "mo") {
+		in := &naming.Instance{IP: "127.0.0.1", Port: 80, Cluster: "DEFAULT", Weight: 1, Enabled: c != '-', Ephemeral: true}
+		if c == 'w' {
+			in.Weight = 0
+		}
+		if strings.Contains(spec, "m") {
+			in.Client = naming.MirrorClient("here")
+		}
+		if strings.Contains(spec, "o") {
+			in.Registered = &naming.Instance{}
+		}
+		out = append(out, in)
+	}
+	return out
+}
+
+func TestOffline(t *testing.T) {
+	const same = Fix(-1)
+	for _, c := range []struct {
+		name    string
+		history string // of "local/remote"
+		want    Fix
+	}{
+		{"a copy is taken offline", "+/+ +/-", Pull},
+		{"and back online", "+/+ +/- o-/- o-/+", Pull},
+		{"and offline again", "o-/- o-/+ o+/+ o+/-", Pull},
+		{"or back online locally", "o-/- o+/-", Push},
+		{"a mirrored instance is taken offline", "m+/+ mo-/+", Push},
+		{"and back online after it was briefly not mirrored", "mo-/- /- mo+/-", Push},
+		{"offline remotely wins without a past", "o+/-", Pull},
+		{"offline locally wins without a past", "o-/+", Push},
+		{"an offline application migrates", "m-/- +/-", Pull},
+		{"an offline application moves back", "o-/- mo-/+", Push},
+		{"and is still registered locally", "o-/- o-/-+", Push},
+		{"a new process registers as offline beside the old one", "m+/+ -/+-", NoFix},
+		{"the old process goes offline beside the new one", "+/+ +/-+", same},
+		{"the copy of a registration that went online is late", "-/- +/-", NoFix},
+		{"a weight is changed", "+/+ +/w", NoFix},
+		{"the old process has another weight", "+/w+", same},
+	} {
+		var o Offline
+		var now naming.Instant
+		var view *naming.View
+		var remote []*naming.Instance
+		for state := range strings.FieldsSeq(c.history) {
+			l, r, _ := strings.Cut(state, "/")
+			now, view, remote = now.Add(SettleTime), &naming.View{Instances: lines(l)}, lines(r)
+			if early, _ := o.Compare(now, view, remote); len(early) > 0 {
+				t.Errorf("%s: %s does not wait for lagging lists", c.name, state)
+			}
+		}
+		got := same
+		if mismatches, _ := o.Compare(now.Add(SettleTime), view, remote); len(mismatches) > 0 {
+			got = mismatches[0].Fix
+		}
+		if got != c.want {
+			t.Errorf("%s: got fix %d, want %d", c.name, got, c.want)
+		}
+	}
+}
