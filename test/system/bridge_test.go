@@ -651,7 +651,7 @@ func TestBridgeOfflineInstances(t *testing.T) {
 				s.remote.UpdateInstance(bridged, in)
 			}
 			local := func(i int, enabled string) {
-				s.local.must("PUT", "/nacos/v1/ns/instance", url.Values{"serviceName": {"s"}, "ip": {app(i).IP}, "port": {"80"}, "enabled": {enabled}})
+				s.local.must("PUT", "/nacos/v1/ns/instance", params("", "serviceName", "s", "ip", app(i).IP, "port", "80", "enabled", enabled))
 			}
 			// The status names a weight that differs only after the bridge has compared everything.
 			weight := 1.0

@@ -55,7 +55,8 @@ func (f *offlineSync) pass(ctx context.Context) (listTime time.Duration, settlin
 		catalog, err := s.server.Instances(ctx, namespace)
 		if err != nil {
 			name := naming.Key{Namespace: namespace, Group: "*", Name: "*"}.String()
-			differences = append(differences, Difference{Kind: KindEphemeral, Name: name, State: Unreadable, Note: err.Error(), Synced: true})
+			d := Difference{Kind: KindEphemeral, Name: name, State: Unreadable, Note: err.Error(), Synced: true}
+			differences = append(differences, d)
 			continue
 		}
 		listTime += time.Since(start)

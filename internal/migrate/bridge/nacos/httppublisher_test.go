@@ -66,7 +66,8 @@ func TestApplicationOwnedRecord(t *testing.T) {
 			record.Enabled = !c.offline
 			remote.Register("app", service, record)
 			proctest.Eventually(t, time.Minute, "the application to be in the catalog", func() bool {
-				found, _, _ := s.lookupRecord(t.Context(), naming.Key(service), &naming.Instance{IP: record.IP, Port: 80, Cluster: "DEFAULT"})
+				at := &naming.Instance{IP: record.IP, Port: 80, Cluster: "DEFAULT"}
+				found, _, _ := s.lookupRecord(t.Context(), naming.Key(service), at)
 				return found != nil
 			})
 

@@ -83,14 +83,16 @@ func (o *Offline) Compare(now naming.Instant, view *naming.View, all []*naming.I
 	return out, settling
 }
 
-// fix makes the side win that has changed.
+// fix makes the side win that has changed. It writes no override for what a copy or a mirrored
+// instance is about to carry, because that would outlast the application's next registration.
 func (seen observation) fix(local, remote *naming.Instance) Fix {
-	switch enabled := seen.offline; {
+	remoteWins, overridden := remote.Enabled == seen.offline, local.Registered != nil
+	switch {
 	case local.Enabled == remote.Enabled:
 		return NoFix
-	case remote.Enabled == enabled:
+	case remoteWins && (overridden || !local.Client.IsMirror()):
 		return Pull
-	case local.Registered != nil: // only an operator's change may override the remote's applications
+	case !remoteWins && overridden:
 		return Push
 	}
 	return NoFix

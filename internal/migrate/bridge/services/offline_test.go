@@ -47,6 +47,8 @@ func TestOffline(t *testing.T) {
 		{"a new process registers as offline beside the old one", "m+/+ -/+-", NoFix},
 		{"the old process goes offline beside the new one", "+/+ +/-+", same},
 		{"the copy of a registration that went online is late", "-/- +/-", NoFix},
+		{"a mirrored instance is late", "m+/+ m+/-", NoFix},
+		{"an override hides that its original is offline", "mo+/+ mo+/-", Pull},
 		{"a weight is changed", "+/+ +/w", NoFix},
 		{"the old process has another weight", "+/w+", same},
 	} {
