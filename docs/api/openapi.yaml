@@ -3835,6 +3835,10 @@ paths:
         in: query
         description: The history will be restored too, so creating a config adds no entry to an empty history.
         schema: {type: boolean, default: false}
+      - name: import
+        in: query
+        description: The object comes from another running server, not from a backup; see docs/migration.md.
+        schema: {type: boolean, default: false}
       requestBody:
         required: true
         content:
@@ -3859,6 +3863,7 @@ paths:
                         type: array
                         description: What differs on this server and was left unchanged.
                         items: {type: string}
+                      note: {type: string, description: Something to know that is not a conflict.}
                     additionalProperties: false
                 required: [code, message, data]
                 additionalProperties: false
@@ -7889,7 +7894,7 @@ components:
     BridgeDifference:
       type: object
       properties:
-        kind: {type: string, enum: [namespace, config, gray release, persistent instance, user, permission]}
+        kind: {type: string, enum: [namespace, config, gray release, persistent instance, ephemeral instance, user, permission]}
         name: {type: string}
         state: {type: string, enum: [local-only, remote-only, different, unreadable]}
         fields:

@@ -21,14 +21,16 @@ type PutOptions struct {
 	// WithHistory means that the history will be restored too, so creating a config must not add a
 	// history entry.
 	WithHistory bool
-	By          configs.Author
+	// Import means that the object comes from another running server, not from a backup.
+	Import bool
+	By     configs.Author
 }
 
 // Put restores an object. It is idempotent, so a retry completes an interrupted call, and it never
 // removes anything. An error of kind [naming.KindInvalid] or [naming.KindRejected] is permanent;
 // one of kind [naming.KindUnavailable] may be retried.
 func (s *Server) Put(ctx context.Context, o *backup.Object, opts PutOptions) (backup.Result, error) {
-	p := restorer{Server: s, ctx: context.WithValue(ctx, restoringKey{}, true), PutOptions: opts}
+	p := restorer{Server: s, ctx: context.WithValue(ctx, restoringKey{}, opts), PutOptions: opts}
 	var err error
 	switch o.Kind() {
 	case backup.Namespaces:
@@ -57,6 +59,12 @@ type restoringKey struct{}
 
 // Restoring reports whether a write with this context comes from [Server.Put], not from a client.
 func Restoring(ctx context.Context) bool { return ctx.Value(restoringKey{}) != nil }
+
+// Importing reports whether a write with this context comes from [Server.Put] for an import.
+func Importing(ctx context.Context) bool {
+	opts, _ := ctx.Value(restoringKey{}).(PutOptions)
+	return opts.Import
+}
 
 // restorer holds the state of one call to [Server.Put].
 type restorer struct {
@@ -117,6 +125,10 @@ func (p *restorer) user(u *backup.User) error {
 	have, found := accounts.User(u.Name)
 	switch {
 	case found && have.Hash == u.Hash: // the same user, but roles may be missing
+	case p.Import && !p.Overwrite && isAdmin && accounts.Admin(u.Name):
+		// An import needs an administrator on each server. Their salted hashes differ even if the
+		// password is the same.
+		p.result.Note = "this administrator keeps its password here; clients that log in as it need that one"
 	case found && !p.conflict("the password differs, and the roles may too"):
 		return nil
 	case isAdmin && access.MatchesHash(u.Hash, u.Name):
