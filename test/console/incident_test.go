@@ -104,7 +104,7 @@ func TestIncident(t *testing.T) {
 	p.waitForNoDialog()
 
 	p.click("Upgrade")
-	p.waitForText("There is nothing to upgrade.")
+	p.waitForText("Next: turn off double write")
 }
 
 // Two users edit one config. Edits survive a reload, and line endings survive the editor.

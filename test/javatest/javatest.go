@@ -11,11 +11,10 @@
 package javatest
 
 import (
-	"encoding/json"
+	"context"
 	"errors"
 	"fmt"
 	"net"
-	"net/http"
 	"os"
 	"os/exec"
 	"path/filepath"
@@ -26,6 +25,7 @@ import (
 	"testing"
 	"time"
 
+	"nactor/internal/migrate/distro"
 	"nactor/internal/migrate/javahome"
 	"nactor/test/proctest"
 )
@@ -35,6 +35,17 @@ const (
 	Nacos1 = "NACOS_1X_HOME"
 	Nacos2 = "NACOS_20_HOME"
 )
+
+// The server identity for nodes with authentication.
+const (
+	IdentityKey   = "test-identity"
+	IdentityValue = "only-for-tests"
+)
+
+// Client returns a client that the nodes accept as one of them.
+func Client() *distro.Client {
+	return &distro.Client{IdentityKey: IdentityKey, IdentityValue: IdentityValue}
+}
 
 // keepEnv is the environment variable that names a directory for the nodes' logs.
 const keepEnv = "NACOS_KEEP_LOGS"
@@ -118,7 +129,7 @@ func StartNodes(t testing.TB, nodes []*Node) []*Node {
 		}
 		return err
 	})
-	proctest.Eventually(t, nodes[0].Timeout, "all Java nodes see each other and have leaders", func() error { return checkFormed(nodes) })
+	proctest.Eventually(t, nodes[0].Timeout, "all Java nodes see each other and have leaders", func() error { return checkFormed(t.Context(), nodes) })
 	return nodes
 }
 
@@ -286,7 +297,7 @@ func (n *Node) checkReady() error {
 		n.t.Fatalf("the Java node on %s exited before it was ready:\n%s", n.Addr, n.tail())
 	default:
 	}
-	return proctest.OK(proctest.Send(n.Addr, "", http.MethodGet, "/nacos/v1/ns/instance/list?serviceName=ready", ""))
+	return Client().Node(n.Addr).CheckServing(n.t.Context())
 }
 
 // Terminate sends SIGTERM to the servers running in the home directory, and does not wait. A Java
@@ -338,33 +349,20 @@ func (n *Node) Successor() int {
 
 // checkFormed returns an error unless every node sees all members as up, each with a raft leader
 // for the persistent services.
-func checkFormed(nodes []*Node) error {
+func checkFormed(ctx context.Context, nodes []*Node) error {
 	for _, n := range nodes {
-		a, err := proctest.Send(n.Addr, "Nacos-Server", http.MethodGet, "/nacos/v1/core/cluster/nodes", "")
-		if err := proctest.OK(a, err); err != nil {
+		members, err := Client().Node(n.Addr).Nodes(ctx)
+		if err != nil {
 			return err
 		}
-		var response struct {
-			Data []struct {
-				Address, State string
-				ExtendInfo     struct {
-					RaftMetaData struct {
-						MetaDataMap map[string]struct{ Leader string }
-					}
-				}
-			}
+		if len(members) != len(nodes) {
+			return fmt.Errorf("%s sees %d members", n.Addr, len(members))
 		}
-		if err := json.Unmarshal([]byte(a.Body), &response); err != nil {
-			return err
-		}
-		if len(response.Data) != len(nodes) {
-			return fmt.Errorf("%s sees %d members", n.Addr, len(response.Data))
-		}
-		for _, m := range response.Data {
+		for _, m := range members {
 			if m.State != "UP" {
 				return fmt.Errorf("%s sees %s %s", n.Addr, m.Address, m.State)
 			}
-			if m.ExtendInfo.RaftMetaData.MetaDataMap["naming_persistent_service"].Leader == "" {
+			if raft := m.ExtendInfo.Raft; raft == nil || raft.Groups[distro.PersistentGroup].Leader == "" {
 				return fmt.Errorf("%s knows no leader of the persistent services at %s", n.Addr, m.Address)
 			}
 		}

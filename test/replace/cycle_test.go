@@ -1,6 +1,7 @@
 package replace
 
 import (
+	"encoding/json"
 	"errors"
 	"flag"
 	"fmt"
@@ -11,6 +12,7 @@ import (
 	"testing"
 	"time"
 
+	"nactor/internal/naming/switchover"
 	"nactor/test/clienttest"
 	"nactor/test/javatest"
 	"nactor/test/loadtest"
@@ -30,26 +32,43 @@ func withChurn(p loadtest.Plan) loadtest.Plan {
 	return p
 }
 
-// TestThereAndBack upgrades and downgrades real Java nodes in every way, under a load that changes
-// persistent data too. Nacos 1.4.6 and later cannot run as a cluster with embedded storage.
+// authentication has the settings for both kinds of node, as the upgrade guide gives them.
+const authentication = `nacos.core.auth.enabled=true
+nacos.core.auth.server.identity.key=` + javatest.IdentityKey + `
+nacos.core.auth.server.identity.value=` + javatest.IdentityValue + `
+nacos.core.auth.default.token.secret.key=SecretKey012345678901234567890123456789012345678901234567890123456789
+nacos.core.auth.plugin.nacos.token.secret.key=VGhpcyBrZXkgaXMgZm9yIHRoZSB0ZXN0cyB3aXRoIEphdmEgbm9kZXMgb25seQ==
+nactor.cluster.key=a key for the tests with Java nodes`
+
+func adminToken(t *testing.T, n *javatest.Node) string {
+	var session struct{ AccessToken string }
+	a, err := proctest.Send(n.Addr, "", http.MethodPost, "/nacos/v1/auth/login?username=nacos&password=nacos", "")
+	if err := errors.Join(proctest.OK(a, err), json.Unmarshal([]byte(a.Body), &session)); err != nil {
+		t.Fatal(err)
+	}
+	return session.AccessToken
+}
+
+// TestThereAndBack upgrades and downgrades real Java nodes in every way, with authentication, under a load
+// that changes persistent data too. Nacos 1.4.6 and later cannot run as a cluster with embedded storage.
 func TestThereAndBack(t *testing.T) {
 	proctest.Long(t)
 	proctest.Binary(t)
-	for name, start := range map[string]func(*testing.T) []*javatest.Node{
-		"database": startOnDatabase,
-		"embedded": func(t *testing.T) []*javatest.Node {
-			return javatest.Start(t, slices.Repeat([]string{javatest.Nacos1}, 3)...)
-		},
-	} {
-		t.Run(name, func(t *testing.T) {
-			nodes := start(t)
-			for _, n := range nodes {
-				n.Configure("nactor.check.this-host=true")
+	for _, storage := range []string{"database", "embedded"} {
+		t.Run(storage, func(t *testing.T) {
+			nodes := javatest.Cluster(t, slices.Repeat([]string{javatest.Nacos1}, 3)...)
+			if storage == "database" {
+				useDatabase(t, nodes)
 			}
-			c := &cluster{t: t, settle: settleTime, load: startLoad(t, nodes, withChurn(loadtest.Plan{
+			for _, n := range nodes {
+				n.Configure("nactor.check.this-host=true\n" + authentication)
+			}
+			javatest.StartNodes(t, nodes)
+			client := clienttest.Named("java-1.4.2").Run(t)
+			client.Must(clienttest.Args{Op: "create", Servers: strings.Join(addresses(nodes), ","), Dir: t.TempDir(), User: "nacos", Password: "nacos"})
+			c := &cluster{t: t, settle: settleTime, load: startLoadAs(t, nodes, adminToken(t, nodes[0]), withChurn(loadtest.Plan{
 				Services: 10, Permanent: 30, Beat: [2]loadtest.Seconds{5, 5}, PersistentServices: 6, PersistentInstances: 12, Probed: true,
-				Clients: []*clienttest.Client{clienttest.Named("java-1.4.2").Start(t, addresses(nodes), "")}, ClientServices: 6, ClientInstances: 18,
-				Configs: 10, ChangingConfigs: 2, Lists: 20,
+				Clients: []*clienttest.Client{client}, ClientServices: 6, ClientInstances: 18, Configs: 10, ChangingConfigs: 2, Lists: 20,
 			}))}
 			pause(t, 20*time.Second) // let the last changes age, as in a long-running cluster
 			c.report("before")
@@ -92,19 +111,25 @@ func (c *cluster) cycle(rounds []string, interrupt bool) {
 			pause(c.t, c.settle/4)
 		}
 		if ways[0] == "upgrade" || ways[0] == "replace" {
-			c.step(c.nodes[0], "status", "--wait", "v2")
+			proctest.Eventually(c.t, proctest.Timeout, "the cluster switches", func() bool { return c.explain(0).Mode == switchover.V2 })
 		}
 		pause(c.t, c.settle)
 		c.judge(round, ways[(len(c.nodes)-1)%len(ways)] == "downgrade")
 	}
 	if last := rounds[len(rounds)-1]; strings.HasPrefix(last, "upgrade") || strings.HasPrefix(last, "replace") {
-		const closeDoubleWrite = "/nacos/v1/ns/operator/switches?entry=doubleWriteEnabled&value=false"
-		if err := proctest.OK(proctest.Send(c.nodes[0].Addr, "", http.MethodPut, closeDoubleWrite, "")); err != nil {
+		const closeDoubleWrite = "/v1/ns/operator/switches?entry=doubleWriteEnabled&value=false"
+		if err := c.endpoints[0].Do(http.MethodPut, closeDoubleWrite, nil, proctest.Timeout, nil); err != nil {
 			c.t.Fatal(err)
 		}
 		c.ReadBack()
 		c.judge("double write closed", false)
 	}
+}
+
+// explain returns the state of the upgrade at a Nactor node, or nothing if it does not respond.
+func (c *cluster) explain(node int) (e switchover.Explanation) {
+	_ = c.endpoints[node].Get("/v1/ns/upgrade/ops/explain", &e)
+	return e
 }
 
 // change upgrades or downgrades one node.

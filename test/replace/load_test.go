@@ -5,7 +5,6 @@ import (
 	"slices"
 	"testing"
 
-	"nactor/internal/migrate/distro"
 	"nactor/internal/migrate/distro/handover"
 	"nactor/test/javatest"
 	"nactor/test/loadtest"
@@ -24,10 +23,17 @@ type load struct {
 // startLoad starts a load and returns when all nodes list all of it.
 func startLoad(t testing.TB, nodes []*javatest.Node, p loadtest.Plan) *load {
 	t.Helper()
+	return startLoadAs(t, nodes, "", p)
+}
+
+// startLoadAs is like startLoad, with an access token.
+func startLoadAs(t testing.TB, nodes []*javatest.Node, token string, p loadtest.Plan) *load {
+	t.Helper()
 	l := &load{t: t, history: loadtest.NewHistory(), nodes: nodes}
 	l.history.Java = true
 	for i, n := range nodes {
 		l.endpoints = append(l.endpoints, loadtest.NewEndpoint(i, n.Addr, nil))
+		l.endpoints[i].Token = token
 	}
 	l.Load = loadtest.Start(t, l.history, p, l.endpoints)
 	l.Steady()
@@ -51,7 +57,7 @@ func (l *load) repair() error {
 		return nil
 	}
 	ctx := l.t.Context()
-	java := handover.Cluster{Client: &distro.Client{}, Nodes: addresses(l.nodes)}
+	java := handover.Cluster{Client: javatest.Client(), Nodes: addresses(l.nodes)}
 	_, err := java.Repair(ctx)
 	errs := []error{incomplete, err}
 	for i, a := range java.Nodes {

@@ -73,8 +73,8 @@ func (c *cluster) downgradeManually(n *javatest.Node) {
 		if i < 0 {
 			return true
 		}
-		a, err := proctest.Send(c.nodes[i].Addr, "", "GET", "/nacos/v1/ns/upgrade/ops/explain", "")
-		return err == nil && strings.Contains(a.Body, `"by":"java"`)
+		lead := c.explain(i).Lead
+		return lead != nil && lead.By == "java"
 	})
 }
 
@@ -89,9 +89,8 @@ func copyScripts(t *testing.T, n *javatest.Node, from, to string) {
 	}
 }
 
-// startOnDatabase starts three real 1.x nodes that share a database.
-func startOnDatabase(t *testing.T) []*javatest.Node {
-	nodes := javatest.Cluster(t, slices.Repeat([]string{javatest.Nacos1}, 3)...)
+// useDatabase makes real nodes share a new database.
+func useDatabase(t *testing.T, nodes []*javatest.Node) {
 	db := databasetest.Start(t, databasetest.MySQL).Create(t, "nacos")
 	schema, err := os.ReadFile(filepath.Join(nodes[0].Home, "conf/nacos-mysql.sql"))
 	if err != nil {
@@ -104,14 +103,15 @@ func startOnDatabase(t *testing.T) []*javatest.Node {
 		n.Configure(fmt.Sprintf("spring.datasource.platform=mysql\ndb.num=1\ndb.url.0=jdbc:mysql://%s/nacos?useSSL=false&serverTimezone=UTC\ndb.user.0=%s\ndb.password.0=%s\nnactor.check.this-host=true",
 			db.Addr, db.User, db.Password))
 	}
-	return javatest.StartNodes(t, nodes)
 }
 
 // TestManual follows the upgrade and downgrade steps of the Nacos manual.
 func TestManual(t *testing.T) {
 	proctest.Long(t)
 	proctest.Binary(t)
-	nodes := startOnDatabase(t)
+	nodes := javatest.Cluster(t, slices.Repeat([]string{javatest.Nacos1}, 3)...)
+	useDatabase(t, nodes)
+	javatest.StartNodes(t, nodes)
 	c := &cluster{t: t, load: startLoad(t, nodes, loadtest.Plan{
 		Services: *services, Permanent: *services * *perService, Beat: [2]loadtest.Seconds{5, 5},
 		PersistentServices: *persistent, PersistentInstances: 2 * *persistent, Probed: true, Lists: 20,
