@@ -142,7 +142,7 @@ func (c *cluster) change(n *javatest.Node, way string) {
 	}
 	switch way {
 	case "upgrade":
-		c.upgradeManually(n, storage...)
+		c.upgradeManually(n, true, storage...)
 	case "downgrade":
 		c.downgradeManually(n)
 	case "return":

@@ -42,13 +42,13 @@ func script(t *testing.T, n *javatest.Node, name string, args ...string) {
 	}
 }
 
-// upgradeManually stops a Java node, unpacks Nactor and starts it. For the first node it unpacks
-// first, because no Nactor node protects the others yet.
-func (c *cluster) upgradeManually(n *javatest.Node, args ...string) {
+// upgradeManually stops a Java node, unpacks Nactor and starts it. With unpackFirst, Nactor's script
+// stops Java, as the guide advises; otherwise the node's last writes may be lost.
+func (c *cluster) upgradeManually(n *javatest.Node, unpackFirst bool, args ...string) {
 	c.t.Helper()
 	c.markChanging(n)
 	copyScripts(c.t, n, "bin", "bin-java")
-	if n == c.nodes[0] {
+	if unpackFirst {
 		unpack(c.t, n)
 		script(c.t, n, "shutdown.sh")
 	} else {
@@ -121,7 +121,7 @@ func TestManual(t *testing.T) {
 	pause(t, 10*time.Second)
 	c.report("before")
 	for _, n := range nodes {
-		c.upgradeManually(n)
+		c.upgradeManually(n, n == nodes[0]) // no Nactor node protects the others yet
 		pause(t, settleTime)
 		c.checkNoViolations("upgraded " + n.Addr)
 	}
@@ -161,7 +161,7 @@ func TestShutdownScript(t *testing.T) {
 	c := startSimulated(t)
 	pause(t, 16*time.Second) // until the heartbeats that non-owners know have timed out
 	c.report("before")
-	c.upgradeManually(c.nodes[0], "-p", "embedded")
+	c.upgradeManually(c.nodes[0], true, "-p", "embedded")
 	c.awaitComplete()
 	c.checkNoViolations("upgraded")
 	for _, n := range c.nodes[1:] {

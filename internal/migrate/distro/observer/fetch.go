@@ -52,7 +52,11 @@ func (o *Observer) watchListings(ctx context.Context, m *distro.Mirror) {
 		if err := o.compareListings(ctx, m); err != nil && ctx.Err() == nil {
 			o.Logger.Debug("cannot list the services of a Java node", "err", err)
 		}
-		timer.Reset(max(listInterval, min(10*time.Since(start), 30*listInterval)))
+		interval := listInterval
+		if len(o.JavaNodes()) == 1 { // what has not been fetched when it stops is lost
+			interval /= 4
+		}
+		timer.Reset(max(interval, min(10*time.Since(start), 30*listInterval)))
 	}
 }
 
