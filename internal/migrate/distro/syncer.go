@@ -300,7 +300,7 @@ func (f *Syncer) fetchStatus(ctx context.Context, node string, k naming.Key, sum
 	}
 	switch same, unchanged := f.Mirror.applyHealth(mark, k, health); {
 	case !same:
-		return f.SyncService(ctx, node, k)
+		return f.SyncService(ctx, node, node, k)
 	case unchanged && sumChanged:
 		return f.fetchPersistent(ctx, node, k)
 	}
@@ -322,11 +322,11 @@ func (f *Syncer) fetchPersistent(ctx context.Context, node string, k naming.Key)
 	return f.Mirror.applyPersistent(mark, out)
 }
 
-// SyncService copies one service from a Java node immediately, so that a client that wrote to that
-// node can read its write locally.
-func (f *Syncer) SyncService(ctx context.Context, node string, k naming.Key) error {
+// SyncService copies one service immediately, so that a client that wrote to a Java node can read its
+// write locally. It reads the ephemeral instances from node, and the rest from persistentNode.
+func (f *Syncer) SyncService(ctx context.Context, node, persistentNode string, k naming.Key) error {
 	if err := f.fetch(ctx, node, []naming.Key{k}); err != nil {
 		return err
 	}
-	return f.fetchPersistent(ctx, node, k)
+	return f.fetchPersistent(ctx, persistentNode, k)
 }

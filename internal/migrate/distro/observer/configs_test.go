@@ -23,3 +23,18 @@ func TestRestartedNodeIsLast(t *testing.T) {
 		t.Errorf("the order is %v", got)
 	}
 }
+
+// Persistent services are not read from a node that has just joined, which may list them as empty.
+func TestSettledNode(t *testing.T) {
+	o := &Observer{}
+	var peers []Peer
+	for address, age := range map[string]time.Duration{"oldest": time.Hour, "settled": 2 * joinTime, "new": time.Second} {
+		peers = append(peers, Peer{Address: address, Kind: Java, upSince: time.Now().Add(-age)})
+	}
+	o.peers.Store(&peers)
+	for address, want := range map[string]string{"oldest": "oldest", "settled": "settled", "new": "oldest"} {
+		if got := o.settledNode(address); got != want {
+			t.Errorf("%s: got %s, want %s", address, got, want)
+		}
+	}
+}

@@ -94,13 +94,33 @@ func (o *Observer) syncService(ctx context.Context, syncer *distro.Syncer, key n
 	ctx, cancel := context.WithTimeout(ctx, fetchTimeout)
 	defer cancel()
 	for _, address := range o.NodesFor(key) {
-		err := syncer.SyncService(ctx, address, key)
+		err := syncer.SyncService(ctx, address, o.settledNode(address), key)
 		if err == nil {
 			return true
 		}
 		o.Logger.Debug("failed to fetch a service from a Java node", "node", address, "service", key.Grouped(), "err", err)
 	}
 	return false
+}
+
+// joinTime is how long a Java node that has joined others may list persistent services as empty.
+const joinTime = time.Minute
+
+// settledNode returns address, or the longest-running Java node if the one at address has just joined.
+func (o *Observer) settledNode(address string) string {
+	var node, oldest Peer
+	for _, peer := range o.Peers() {
+		if peer.Address == address {
+			node = peer
+		}
+		if peer.Kind == Java && (oldest.Address == "" || peer.upSince.Before(oldest.upSince)) {
+			oldest = peer
+		}
+	}
+	if oldest.Address != "" && time.Since(node.upSince) < joinTime && node.upSince.Sub(oldest.upSince) > probeTimeout {
+		return oldest.Address
+	}
+	return address
 }
 
 // pushChanges pushes locally changed lists to all other nodes, Java and Nactor, until ctx is done.
