@@ -59,6 +59,11 @@ func (r *RemovedNodes) Find(id string) *Removed {
 	return &r.list[i]
 }
 
+// HasAddress reports whether a node at an address was removed.
+func (r *RemovedNodes) HasAddress(address string) bool {
+	return slices.ContainsFunc(r.list, func(m Removed) bool { return m.Address == address })
+}
+
 // NoMember begins the error message for removing a node that is not a member. The CLI matches on
 // it.
 const NoMember = "no member is called"

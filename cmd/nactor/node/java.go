@@ -318,18 +318,40 @@ func (j *javaNodes) upgradeMembers() []upgrade.Member {
 // known members, if this cluster has had Java nodes and has yet to switch. Otherwise the others would
 // switch between the last Java node's stop and the start of its replacement.
 func (j *javaNodes) absentMembers(known []upgrade.Member) []upgrade.Member {
-	listed := j.memberList()
-	complete := len(known) >= len(listed) // a node may be listed under another name than it advertises
-	if complete || !j.Observer.Lead().Decided() || j.mg.upgrade.Stored().Mode != switchover.V1 {
+	lead := j.Observer.Lead()
+	if !lead.Decided() || j.mg.upgrade.Stored().Mode != switchover.V1 {
 		return nil
 	}
+	return absentAmong(j.memberList(), known, func(address string) bool {
+		return j.mg.storage.removedNodes().HasAddress(address) && !inUse(address, j.Peers(), lead)
+	})
+}
+
+// absentAmong returns a placeholder for each listed address that is neither known nor retired.
+func absentAmong(listed []string, known []upgrade.Member, retired func(address string) bool) []upgrade.Member {
 	var out []upgrade.Member
+	expected := len(listed)
 	for _, address := range listed {
-		if !slices.ContainsFunc(known, func(m upgrade.Member) bool { return m.Address == address }) {
+		switch {
+		case slices.ContainsFunc(known, func(m upgrade.Member) bool { return m.Address == address }):
+		case retired(address):
+			expected--
+		default:
 			out = append(out, upgrade.Member{Member: switchover.Member{ID: address, Address: address, Status: switchover.Absent}})
 		}
 	}
+	if len(known) >= expected { // a node may be listed under another name than it advertises
+		return nil
+	}
 	return out
+}
+
+// inUse reports whether the address of a removed node has had another node since, as it does after
+// "upgrade return". A peer's LastSeen is cleared while Nactor runs there, so any value is more recent.
+func inUse(address string, peers []observer.Peer, lead observer.Lead) bool {
+	return slices.Contains(lead.Awaited, address) || slices.ContainsFunc(peers, func(p observer.Peer) bool {
+		return p.Address == address && (p.Kind == observer.Nactor || !p.LastSeen.IsZero())
+	})
 }
 
 // leadStatus reports whether Java or Nactor leads. It returns nil if that is undecided.

@@ -111,7 +111,7 @@ const chinese = {
   'double write was closed by an operator': '双写已由管理员关闭',
   'runs Java Nacos %s: run nactor upgrade replace there': '运行的是 Java 版 Nacos $1：请在该节点执行 nactor upgrade replace',
   'acts as %s: restart it without nactor.as-version or --as-version': '正在模拟 $1：请去掉 nactor.as-version 或 --as-version 后重启',
-  'is in the member list, but no node runs there: start one, or remove the address from the member list': '在成员列表中，但没有节点运行：请启动节点，或从成员列表中删除该地址',
+  'is in the member list, but no node runs there: start one, or remove it from conf/cluster.conf and restart each node': '在成员列表中，但没有节点运行：请启动节点，或从 conf/cluster.conf 中删除该地址并逐个重启节点',
   '%s has not reported its version: it is %s': '$1 尚未告知版本：状态为 $2',
   '%s runs %s': '$1 运行的是 $2',
   '%d services differ between 1.x and 2.0, such as %s': '$1 个服务在 1.x 与 2.0 之间不一致，例如 $2',

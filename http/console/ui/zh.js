@@ -169,7 +169,7 @@ export default {
   'If a configuration already exists': '已存在的配置',
   'If authentication is enabled, clients also need a username and password.': '如果开启了鉴权，客户端还需要用户名和密码。',
   'If it has failed permanently, remove it from the cluster. Run this on another node:': '如果它已永久失效，请在另一个节点的机器上移除它：',
-  'If it has failed permanently, remove its address from conf/cluster.conf on all nodes.': '如果它已永久故障，请从所有节点的 conf/cluster.conf 中删除它的地址。',
+  'If it has failed permanently, remove its address from conf/cluster.conf on all nodes, and restart them in turn.': '如果它已永久故障，请从所有节点的 conf/cluster.conf 中删除它的地址，再逐个重启这些节点。',
   'Import': '导入',
   'Import a ZIP file exported from Nactor or Nacos.': '从 Nactor 或 Nacos 导出的压缩包导入。',
   'Import configurations': '导入配置',

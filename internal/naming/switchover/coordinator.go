@@ -346,7 +346,7 @@ func (c *Coordinator) blocker(now naming.Instant, s *memberState) string {
 	case Is1X(s.Version):
 		return fmt.Sprintf("acts as %s: restart it without nactor.as-version or --as-version", s.Version)
 	case s.Status == Absent:
-		return "is in the member list, but no node runs there: start one, or remove the address from the member list"
+		return "is in the member list, but no node runs there: start one, or remove it from conf/cluster.conf and restart each node"
 	case !s.Up:
 		return "is " + s.status() + ": start it, or a new node in its place, or remove it permanently (nactor members remove " + s.Address + ")"
 	case !versionKnown(s.Version):
