@@ -68,15 +68,20 @@ func (f *offlineSync) pass(ctx context.Context) (listTime time.Duration, settlin
 			if rules[key] = f.rules[key]; rules[key] == nil {
 				rules[key] = &services.Offline{}
 			}
-			mismatches, recent := rules[key].Compare(s.cfg.Clock.Now(), s.cfg.Views.View(key), all)
+			view := s.cfg.Views.View(key)
+			mismatches, recent := rules[key].Compare(s.cfg.Clock.Now(), view, all)
 			settling = settling || recent
+			disabled, updates := rules[key].Mirrorable(view, all)
+			if len(disabled) > 0 {
+				offline[key] = disabled
+			}
+			for _, update := range updates {
+				f.takeOffline(ctx, key, rules[key], update)
+			}
 			for _, m := range mismatches {
-				if note := f.resolve(ctx, key, m); note != "" {
+				if note := f.resolve(ctx, key, rules[key], m); note != "" {
 					differences = append(differences, ephemeralDifference(key, m, note))
 				}
-			}
-			if disabled := slices.DeleteFunc(all, func(in *naming.Instance) bool { return in.Enabled }); len(disabled) > 0 {
-				offline[key] = disabled
 			}
 		}
 	}
@@ -85,8 +90,19 @@ func (f *offlineSync) pass(ctx context.Context) (listTime time.Duration, settlin
 	return listTime, settling
 }
 
+// takeOffline updates an outdated override, so that the next pass can mirror its instance.
+func (f *offlineSync) takeOffline(ctx context.Context, key naming.Key, rules *services.Offline, update naming.Update) {
+	ctx, cancel := context.WithTimeout(ctx, naming.MaxRequestTime)
+	defer cancel()
+	if _, err := f.session.cfg.Registry.Do(ctx, key, update); err != nil {
+		f.session.cfg.Logger.Debug("the bridge cannot mirror an offline instance yet", "service", key.String(), "err", err)
+		return
+	}
+	rules.Agreed(update.Addr, true)
+}
+
 // resolve applies the fix of a mismatch. It returns a note for the status if the mismatch may last.
-func (f *offlineSync) resolve(ctx context.Context, key naming.Key, m services.Mismatch) (note string) {
+func (f *offlineSync) resolve(ctx context.Context, key naming.Key, rules *services.Offline, m services.Mismatch) (note string) {
 	ctx, cancel := context.WithTimeout(ctx, naming.MaxRequestTime)
 	defer cancel()
 	var err error
@@ -101,6 +117,7 @@ func (f *offlineSync) resolve(ctx context.Context, key naming.Key, m services.Mi
 	if err != nil {
 		return err.Error()
 	}
+	rules.Resolved(m)
 	f.session.cfg.Logger.Info("the bridge copied an instance's offline state",
 		"service", key.String(), "instance", instancePart(m.Local), "toRemote", m.Fix == services.Push)
 	return note

@@ -83,6 +83,45 @@ func (o *Offline) Compare(now naming.Instant, view *naming.View, all []*naming.I
 	return out, settling
 }
 
+// Resolved records that the fix of m was written, so that a change before the next comparison counts
+// as a new one. A Push that takes an instance offline must be read back first: if it had no effect,
+// the remote would seem to have brought the instance online.
+func (o *Offline) Resolved(m Mismatch) {
+	switch {
+	case m.Fix == Pull:
+		o.Agreed(m.Local.Addr(), !m.Remote.Enabled)
+	case m.Fix == Push && m.Local.Enabled:
+		o.Agreed(m.Local.Addr(), false)
+	}
+}
+
+// Agreed records the state that both sides have now. Their lists get [SettleTime] to show it.
+func (o *Offline) Agreed(addr naming.Addr, offline bool) {
+	o.seen[addr] = observation{offline: offline, mirrored: o.seen[addr].mirrored}
+}
+
+// Mirrorable selects the remote's offline instances for [Service.Offline], after a Compare. It leaves
+// out those that a local override from before they went offline would list as online. updates take
+// such overrides offline, once their instances are no longer mirrored.
+func (o *Offline) Mirrorable(view *naming.View, all []*naming.Instance) (offline []*naming.Instance, updates []naming.Update) {
+	if view == nil {
+		view = &naming.View{}
+	}
+	for _, in := range all {
+		override := view.Overrides[in.Addr()]
+		switch {
+		case in.Enabled:
+		case override == nil || !override.Enabled || o.seen[in.Addr()].offline:
+			offline = append(offline, in)
+		case view.FindClient(in.IP, in.Port, true) == nil && view.FindClient(in.IP, in.Port, false) == nil:
+			update := naming.Update{Addr: in.Addr(), Ephemeral: true, Override: *override}
+			update.Override.Enabled = false
+			updates = append(updates, update)
+		}
+	}
+	return offline, updates
+}
+
 // fix makes the side win that has changed. It writes no override for what a copy or a mirrored
 // instance is about to carry, because that would outlast the application's next registration.
 func (seen observation) fix(local, remote *naming.Instance) Fix {

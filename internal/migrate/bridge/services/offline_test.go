@@ -30,7 +30,7 @@ func TestOffline(t *testing.T) {
 	const same = Fix(-1)
 	for _, c := range []struct {
 		name    string
-		history string // of "local/remote"
+		history string // of "local/remote"; "!" writes the fix
 		want    Fix
 	}{
 		{"a copy is taken offline", "+/+ +/-", Pull},
@@ -49,6 +49,11 @@ func TestOffline(t *testing.T) {
 		{"the copy of a registration that went online is late", "-/- +/-", NoFix},
 		{"a mirrored instance is late", "m+/+ m+/-", NoFix},
 		{"an override hides that its original is offline", "mo+/+ mo+/-", Pull},
+		{"offline again right after a pull", "o-/- o-/+ ! o+/-", Pull},
+		{"online again right after a pull", "+/+ +/- ! o-/+", Pull},
+		{"offline again right after a push", "mo-/- mo+/- ! mo-/+", Push},
+		{"offline remotely right after a push", "mo-/- mo+/- ! mo+/-", Pull},
+		{"a push of offline has no effect", "m+/+ mo-/+ !", Push},
 		{"a weight is changed", "+/+ +/w", NoFix},
 		{"the old process has another weight", "+/w+", same},
 	} {
@@ -57,6 +62,12 @@ func TestOffline(t *testing.T) {
 		var view *naming.View
 		var remote []*naming.Instance
 		for state := range strings.FieldsSeq(c.history) {
+			if state == "!" {
+				now = now.Add(SettleTime)
+				mismatches, _ := o.Compare(now, view, remote)
+				o.Resolved(mismatches[0])
+				continue
+			}
 			l, r, _ := strings.Cut(state, "/")
 			now, view, remote = now.Add(SettleTime), &naming.View{Instances: lines(l)}, lines(r)
 			if early, _ := o.Compare(now, view, remote); len(early) > 0 {
@@ -69,6 +80,37 @@ func TestOffline(t *testing.T) {
 		}
 		if got != c.want {
 			t.Errorf("%s: got fix %d, want %d", c.name, got, c.want)
+		}
+	}
+}
+
+func TestMirrorable(t *testing.T) {
+	remote := lines("-")
+	for _, c := range []struct {
+		name, before, local string
+		override            *naming.Override
+		mirrored, updates   int
+	}{
+		{"no override", "m+/+", "", nil, 1, 0},
+		{"an offline override", "mo-/+", "", &naming.Override{}, 1, 0},
+		{"an old override", "mo+/+", "", &naming.Override{Weight: 3, Enabled: true}, 0, 1},
+		{"an old override of an instance that is still mirrored", "mo+/+", "mo+", &naming.Override{Enabled: true}, 0, 0},
+		{"brought online locally", "m-/-", "mo+", &naming.Override{Enabled: true}, 1, 0},
+		{"brought online while it was not mirrored", "mo-/-", "", &naming.Override{Enabled: true}, 1, 0},
+	} {
+		var o Offline
+		l, r, _ := strings.Cut(c.before, "/")
+		o.Compare(0, &naming.View{Instances: lines(l)}, lines(r))
+		view := &naming.View{Instances: lines(c.local), Overrides: map[naming.Addr]*naming.Override{remote[0].Addr(): c.override}}
+		o.Compare(1, view, remote)
+		mirrored, updates := o.Mirrorable(view, remote)
+		if len(mirrored) != c.mirrored || len(updates) != c.updates {
+			t.Errorf("%s: %d mirrored, %d updates; want %d, %d", c.name, len(mirrored), len(updates), c.mirrored, c.updates)
+		}
+		for _, u := range updates {
+			if u.Override.Enabled || u.Override.Weight != c.override.Weight {
+				t.Errorf("%s: the override becomes %+v", c.name, u.Override)
+			}
 		}
 	}
 }
