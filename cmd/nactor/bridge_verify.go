@@ -83,6 +83,9 @@ func printReport(w io.Writer, report bridge.Report) {
 	if len(report.Differences) == 0 {
 		fmt.Fprintln(w, "No differences.")
 	}
+	for _, name := range report.LocalAdministrators {
+		fmt.Fprintf(w, "Administrator %s exists only on this server: delete it if it was deleted on the remote server.\n", sanitize(name))
+	}
 	printHidden(w, report.Hidden)
 }
 

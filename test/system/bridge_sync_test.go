@@ -536,10 +536,11 @@ func TestMigrationWithAuthentication(t *testing.T) {
 	s := &bridgeTest{T: t, local: local}
 	runCLI(t, 0, "another password\n", "user", "create", "ops", "--admin", "--server", local.addr)
 
-	s.run("import --only namespaces,users,permissions,switches,services --from "+old.addr, 0, "users nacos: this administrator keeps")
+	s.run("import --only namespaces,users,permissions,switches,limits,services --from "+old.addr, 0,
+		"users nacos: this administrator keeps")
 	runCLI(t, 0, "the old password\n", "bridge", "start", "--to", old.addr, "--user", "nacos", "--server", local.addr)
 	s.awaitDifferences()
-	s.run("bridge verify", 0, "whether administrator nacos has the same password")
+	s.run("bridge verify", 0, "whether administrator nacos has the same password", "Administrator ops exists only on this server")
 	local.login("nacos", "the new password")
 
 	old.must("PUT", "/nacos/v1/auth/users", url.Values{"username": {"ann"}, "newPassword": {"battery staple"}, "accessToken": {oldToken}})

@@ -67,12 +67,14 @@ func importAdvice(s merge.State) string {
 }
 
 // exemptAdministrators leaves this server's own administrators out of a comparison of users: it
-// needs one before anything can be imported. If the remote has an administrator of that name, only
-// the roles are compared, because salted hashes differ even for one password. hidden says so.
-func exemptAdministrators(objects []*object) (rest []*object, hidden []string) {
+// needs one before anything can be imported. own names them, because one that was imported and then
+// deleted on the remote looks the same. If the remote has an administrator of that name, only the
+// roles are compared, because salted hashes differ even for one password. hidden says so.
+func exemptAdministrators(objects []*object) (rest []*object, own, hidden []string) {
 	admin := func(f merge.Fields) bool { return slices.Contains(strings.Split(f[fieldRoles], ","), auth.AdminRole) }
 	for _, o := range objects {
 		if admin(o.Local) && o.Remote == nil {
+			own = append(own, o.name)
 			continue
 		}
 		if admin(o.Local) && admin(o.Remote) && o.Local[fieldPassword] != o.Remote[fieldPassword] {
@@ -81,6 +83,7 @@ func exemptAdministrators(objects []*object) (rest []*object, hidden []string) {
 		}
 		rest = append(rest, o)
 	}
+	slices.Sort(own)
 	slices.Sort(hidden)
-	return rest, hidden
+	return rest, own, hidden
 }

@@ -29,6 +29,8 @@ type Report struct {
 	Compared    map[string]int `json:"compared"` // the number of objects, by kind
 	Differences []Difference   `json:"differences"`
 	Hidden      []string       `json:"hidden,omitempty"` // what the remote may have but does not reveal
+	// LocalAdministrators exist only on this server. They are not differences.
+	LocalAdministrators []string `json:"localAdministrators,omitempty"`
 }
 
 // Verify compares both sides in full, and changes nothing. body is a JSON [VerifyRequest].
@@ -110,7 +112,8 @@ func (s *session) verify(ctx context.Context, also []string, selectedOnly bool) 
 			}
 			report.Differences = append(report.Differences, d)
 		}
-		objects, hidden := exemptAdministrators(objects)
+		objects, own, hidden := exemptAdministrators(objects)
+		report.LocalAdministrators = append(report.LocalAdministrators, own...)
 		report.Hidden = append(report.Hidden, hidden...)
 		for _, o := range objects {
 			also = append(also, o.Namespace) // a permission reveals its namespace
