@@ -10,6 +10,7 @@ import (
 	"slices"
 	"strconv"
 	"sync"
+	"sync/atomic"
 	"time"
 
 	"nactor/internal/localcluster"
@@ -22,12 +23,14 @@ const (
 	instancesPerService = 3
 	instanceCount       = len(services) * instancesPerService
 	requestInterval     = 50 * time.Millisecond // per service
-	requestTimeout      = 5 * time.Second
+	requestTimeout      = 15 * time.Second      // a timeout is wrong, so allow for a busy machine
 )
 
 // load acts as the 1.x clients of all services, and checks the responses.
 type load struct {
 	nodes []*nacosclient.Client
+	// restarts counts, for each node, the starts and ends of its replacements. It is odd during one.
+	restarts []atomic.Int64
 
 	mu     sync.Mutex
 	counts counts
@@ -36,7 +39,7 @@ type load struct {
 // counts is the result of a load.
 type counts struct {
 	heartbeats, queries int
-	failedOver          int // sent to a second node, because the first was down
+	failedOver          int // sent to a second node, because the first was being replaced
 	wrong               int
 	firstWrong          error
 }
@@ -54,7 +57,7 @@ func (c counts) err() error {
 }
 
 func newLoad(addrs []string) *load {
-	l := &load{}
+	l := &load{restarts: make([]atomic.Int64, len(addrs))}
 	shared := &http.Client{Transport: &http.Transport{MaxIdleConnsPerHost: len(services)}}
 	for _, addr := range addrs {
 		l.nodes = append(l.nodes, nacosclient.New(addr, nacosclient.Options{HTTP: shared, Timeout: requestTimeout}))
@@ -120,13 +123,26 @@ func (l *load) round(ctx context.Context, service, round int) {
 	}
 }
 
+// replacing lets a node be down until done is called.
+func (l *load) replacing(node int) (done func()) {
+	l.restarts[node].Add(1)
+	return func() { l.restarts[node].Add(1) }
+}
+
+// try sends a request to a node. excused reports that it failed because the node was being replaced.
+func (l *load) try(node int, request func(*nacosclient.Client) error) (excused bool, err error) {
+	before := l.restarts[node].Load()
+	err = request(l.nodes[node])
+	return isDown(err) && (before%2 == 1 || l.restarts[node].Load() != before), err
+}
+
 // send sends a request and counts its result. Like a Nacos client, it tries the next node if one is
-// down. Any other failure is wrong, whatever the next node would respond.
+// being replaced. Any other failure is wrong, whatever the next node would respond.
 func (l *load) send(ctx context.Context, sent *int, firstNode int, request func(*nacosclient.Client) error) {
-	err := request(l.nodes[firstNode%len(l.nodes)])
-	failedOver := isDown(err)
-	for i := 1; i < len(l.nodes) && isDown(err); i++ {
-		err = request(l.nodes[(firstNode+i)%len(l.nodes)])
+	excused, err := l.try(firstNode%len(l.nodes), request)
+	failedOver := excused
+	for i := 1; i < len(l.nodes) && excused; i++ {
+		excused, err = l.try((firstNode+i)%len(l.nodes), request)
 	}
 	if ctx.Err() != nil {
 		return // canceled, not failed

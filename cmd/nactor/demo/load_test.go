@@ -27,7 +27,7 @@ func TestLoadCountsWrongResponses(t *testing.T) {
 		return s.Listener.Addr().String()
 	}
 	good, starting := node(200, 10200, c, a, b), node(503, 0)
-	// A round is a query to the first node, and heartbeats to the first, second and first.
+	// A round is a query to the first node, and heartbeats to the first, second and first. The first is being replaced.
 	for _, tc := range []struct {
 		name              string
 		nodes             []string
@@ -40,13 +40,21 @@ func TestLoadCountsWrongResponses(t *testing.T) {
 		{"heartbeats find no instance", []string{node(200, 20404, a, b, c), good}, 2, 0},
 		{"an error is not retried", []string{node(500, 0), good}, 3, 0},
 		{"one node is down", []string{starting, good}, 0, 3},
-		{"all nodes are down", []string{starting, starting}, 4, 4},
+		{"another node is down", []string{good, starting}, 1, 0},
+		{"all nodes are down", []string{starting, starting}, 4, 3},
 	} {
 		l := newLoad(tc.nodes)
+		l.replacing(0)
 		l.round(t.Context(), 0, 0)
 		got := l.snapshot()
 		if got.queries != 1 || got.heartbeats != 3 || got.wrong != tc.wrong || got.failedOver != tc.failedOver {
 			t.Errorf("%s: %v; want %d wrong, %d failed over", tc.name, got, tc.wrong, tc.failedOver)
 		}
+	}
+	l := newLoad([]string{starting, good})
+	l.replacing(0)()
+	l.round(t.Context(), 0, 0)
+	if got := l.snapshot(); got.wrong != 3 {
+		t.Errorf("a node is down after its replacement: %v; want 3 wrong", got)
 	}
 }

@@ -52,7 +52,7 @@ func (d *demo) start(ctx context.Context) error {
 
 func (d *demo) replaceFirst(ctx context.Context) error {
 	d.say("Clients fail over while it restarts. It votes no as long as a 1.x node is left.\n")
-	if err := d.cluster.Nodes[0].Replace(ctx); err != nil {
+	if err := d.replace(ctx, 0); err != nil {
 		return err
 	}
 	return d.showResult(ctx, []int{0}, logNotReady)
@@ -60,7 +60,7 @@ func (d *demo) replaceFirst(ctx context.Context) error {
 
 func (d *demo) replaceSecond(ctx context.Context) error {
 	d.say("An operator can ask any node what the upgrade is waiting for.\n")
-	if err := d.cluster.Nodes[1].Replace(ctx); err != nil {
+	if err := d.replace(ctx, 1); err != nil {
 		return err
 	}
 	if _, err := d.awaitVotes(ctx); err != nil {
@@ -106,9 +106,16 @@ func (d *demo) closeDoubleWrite(ctx context.Context) error {
 	return d.showResult(ctx, []int{0, 1, 2}, logClosed)
 }
 
+// replace restarts a node with args. Only meanwhile may it fail the load's requests.
+func (d *demo) replace(ctx context.Context, node int, args ...string) error {
+	done := d.load.replacing(node)
+	defer done()
+	return d.cluster.Nodes[node].Replace(ctx, args...)
+}
+
 // replaceAndAwait restarts a node with args, and waits until the cluster has switched to mode.
 func (d *demo) replaceAndAwait(ctx context.Context, node int, mode switchover.Mode, args ...string) error {
-	if err := d.cluster.Nodes[node].Replace(ctx, args...); err != nil {
+	if err := d.replace(ctx, node, args...); err != nil {
 		return err
 	}
 	return d.cluster.AwaitMode(ctx, mode, true)
