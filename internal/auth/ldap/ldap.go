@@ -13,8 +13,10 @@ import (
 	"strings"
 	"sync"
 	"time"
+	"unicode"
 
 	"github.com/go-ldap/ldap/v3"
+	"golang.org/x/text/unicode/norm"
 
 	"nactor/internal/auth"
 	"nactor/internal/naming"
@@ -66,9 +68,8 @@ func New(cfg Config, logger *slog.Logger) *Directory { return &Directory{cfg: cf
 // Authenticate checks a password and returns the user's name, in lower case if case is ignored. It
 // fails with [auth.ErrUnknownUser], or an error of kind [naming.KindUnavailable].
 func (d *Directory) Authenticate(user, password string) (string, error) {
-	// Directories treat a bind without a password as anonymous, and accept it. They also ignore
-	// surrounding spaces, which would give one person several accounts.
-	if password == "" || len(password) > maxPassword || user == "" || user != strings.TrimSpace(user) {
+	// Directories treat a bind without a password as anonymous, and accept it.
+	if password == "" || len(password) > maxPassword || user == "" || !canonical(user) {
 		return "", auth.ErrUnknownUser
 	}
 	if d.cfg.IgnoreCase {
@@ -96,6 +97,16 @@ func (d *Directory) Authenticate(user, password string) (string, error) {
 		d.logger.Error("LDAP login failed; check the directory and nacos.core.auth.ldap.*", "server", d.cfg.URL.Host, "err", err)
 	}
 	return "", errUnavailable
+}
+
+// canonical reports whether a name is in the form in which directories compare names (RFC 4518),
+// apart from case. Its other spellings, such as full-width letters, extra spaces or invisible
+// characters, would give one person several accounts.
+func canonical(name string) bool {
+	ignored := func(c rune) bool {
+		return unicode.In(c, unicode.Cc, unicode.Cf, unicode.Variation_Selector, unicode.Other_Default_Ignorable_Code_Point)
+	}
+	return norm.NFKC.IsNormalString(name) && name == strings.Join(strings.Fields(name), " ") && !strings.ContainsFunc(name, ignored)
 }
 
 func (d *Directory) login(ctx context.Context, user, password string) error {
@@ -171,8 +182,9 @@ func (d *Directory) findUser(conn *ldap.Conn, user string) (string, error) {
 	}
 	found, err := conn.Search(&ldap.SearchRequest{
 		BaseDN: d.cfg.BaseDN, Scope: ldap.ScopeWholeSubtree, SizeLimit: 2,
-		Filter:     "(" + d.cfg.Attribute + "=" + ldap.EscapeFilter(user) + ")",
-		Attributes: []string{"1.1"}, // none
+		DerefAliases: ldap.DerefAlways, // as JNDI does for Nacos
+		Filter:       "(" + d.cfg.Attribute + "=" + ldap.EscapeFilter(user) + ")",
+		Attributes:   []string{"1.1"}, // none
 	})
 	switch {
 	case err != nil && !ldap.IsErrorWithCode(err, ldap.LDAPResultSizeLimitExceeded):

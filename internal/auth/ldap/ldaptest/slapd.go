@@ -13,11 +13,12 @@ import (
 	"nactor/test/proctest"
 )
 
-// The directory's layout. Every entry below BaseDN has Password.
+// The directory's layout. Every user below BaseDN has Password.
 const (
-	BaseDN   = "dc=example,dc=org"
-	ReaderDN = "cn=reader," + BaseDN
-	Password = "pässword (1)"
+	BaseDN    = "dc=example,dc=org"
+	ReaderDN  = "cn=reader," + BaseDN
+	AliasesDN = "ou=aliases," + BaseDN // has only an alias of alice
+	Password  = "pässword (1)"
 )
 
 // users maps each entry's RDN to its uid.
@@ -31,7 +32,10 @@ include /etc/ldap/schema/inetorgperson.schema
 allow bind_anon_dn
 TLSCertificateFile %s
 TLSCertificateKeyFile %s
-database ldif
+modulepath /usr/lib/ldap
+moduleload back_mdb
+database mdb
+dbnosync
 directory %s
 suffix "` + BaseDN + `"
 access to * by users read by anonymous auth
@@ -56,6 +60,8 @@ func Start(t testing.TB) *Server {
 	for cn, uid := range users {
 		entries += fmt.Sprintf("\ndn: cn=%s,%s\nobjectClass: inetOrgPerson\nsn: x\nuid: %s\nuserPassword: %s\n", cn, BaseDN, uid, Password)
 	}
+	entries += "\ndn: " + AliasesDN + "\nobjectClass: organizationalUnit\n" +
+		"\ndn: cn=a," + AliasesDN + "\nobjectClass: alias\nobjectClass: extensibleObject\naliasedObjectName: cn=alice," + BaseDN + "\n"
 	conf, ldif := filepath.Join(dir, "slapd.conf"), filepath.Join(dir, "entries.ldif")
 	for path, content := range map[string]string{conf: fmt.Sprintf(config, cert, key, t.TempDir()), ldif: entries} {
 		if err := os.WriteFile(path, []byte(content), 0o600); err != nil {
