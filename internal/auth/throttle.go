@@ -8,7 +8,13 @@ import (
 // Throttle slows down password guessing with exponential backoff, per user and address, and per
 // address across users. It counts only distinct guesses, so an application that keeps sending the
 // same outdated password locks nobody out. It is not safe for concurrent use.
-type Throttle struct{ failures map[ThrottleKey]*failureState }
+type Throttle struct {
+	// Recheck, if not 0, is how long a password stays known as wrong. A directory also rejects the
+	// right one while an account is locked.
+	Recheck time.Duration
+
+	failures map[ThrottleKey]*failureState
+}
 
 // ThrottleKey identifies who is throttled. An empty User stands for all users at the address.
 type ThrottleKey struct{ User, Address string }
@@ -16,9 +22,14 @@ type ThrottleKey struct{ User, Address string }
 // failureState holds the failed logins of one key.
 type failureState struct {
 	guesses int
-	last    [2]Digest // the latest wrong passwords
-	until   time.Time // attempts are blocked until then
+	last    [2]wrongPassword // the latest wrong passwords
+	until   time.Time        // attempts are blocked until then
 	expires time.Time
+}
+
+type wrongPassword struct {
+	digest  Digest
+	checked time.Time
 }
 
 // Digest is the hash of an attempted password.
@@ -45,12 +56,28 @@ func (t *Throttle) Wait(key ThrottleKey, now time.Time) time.Duration {
 
 // KnownWrong reports whether a password has just failed, and so need not be checked again.
 func (t *Throttle) KnownWrong(key ThrottleKey, guess Digest, now time.Time) bool {
-	f := t.failures[key]
-	return f != nil && now.Before(f.expires) && slices.Contains(f.last[:min(f.guesses, len(f.last))], guess)
+	w := t.find(key, guess, now)
+	return w != nil && (t.Recheck == 0 || now.Sub(w.checked) < t.Recheck)
 }
 
-// Failed records a wrong password.
+// find returns the record of a recent wrong password, or nil.
+func (t *Throttle) find(key ThrottleKey, guess Digest, now time.Time) *wrongPassword {
+	f := t.failures[key]
+	if f == nil || !now.Before(f.expires) {
+		return nil
+	}
+	if i := slices.IndexFunc(f.last[:min(f.guesses, len(f.last))], func(w wrongPassword) bool { return w.digest == guess }); i >= 0 {
+		return &f.last[i]
+	}
+	return nil
+}
+
+// Failed records a wrong password. One that has only been rechecked is not a new guess.
 func (t *Throttle) Failed(key ThrottleKey, guess Digest, now time.Time) {
+	if w := t.find(key, guess, now); w != nil {
+		w.checked = now
+		return
+	}
 	if t.failures == nil {
 		t.failures = map[ThrottleKey]*failureState{}
 	}
@@ -68,7 +95,7 @@ func (t *Throttle) failed(key ThrottleKey, guess Digest, now time.Time, free int
 		t.failures[key] = f
 	}
 	f.guesses++
-	f.last[1], f.last[0] = f.last[0], guess
+	f.last[1], f.last[0] = f.last[0], wrongPassword{guess, now}
 	f.expires = now.Add(failureTTL)
 	if over := f.guesses - free; over >= 0 {
 		f.until = now.Add(min(time.Second<<min(over, 10), maxBackoff))

@@ -85,6 +85,20 @@ func TestDirectoryLogin(t *testing.T) {
 	directory.err = nil
 	expect("nacos", "three", "LDAP_nacos admin=false")
 
+	// A password that stays rejected is rechecked without counting as a guess, and works after an unlock.
+	directory.calls = 0
+	for range 10 {
+		expect("dave", "four", rejected)
+		expect("dave", "four", rejected)
+		now = now.Add(directoryRecheck)
+	}
+	if directory.calls != 10 {
+		t.Errorf("the directory was asked %d times", directory.calls)
+	}
+	expect("dave", "typo", rejected)
+	directory.passwords["dave"] = "four"
+	expect("dave", "four", "LDAP_dave admin=false")
+
 	// All spellings of a name share one limit.
 	for _, name := range []string{"alice", "Alice", "ALICE", "aLice", "alicE"} {
 		expect(name, "guess", rejected)

@@ -88,6 +88,9 @@ const (
 func newPasswordChecker(cost int, directory Directory) *passwordChecker {
 	p := &passwordChecker{busy: map[auth.ThrottleKey]bool{}, sem: make(chan struct{}, max(1, runtime.GOMAXPROCS(0)/2)), verified: map[string]verification{}, directory: directory}
 	p.idle.L = &p.mu
+	if directory != nil {
+		p.throttle.Recheck = directoryRecheck
+	}
 	rand.Read(p.salt[:]) // never fails
 	p.decoy = sync.OnceValue(func() string {
 		h, err := hash(rand.Text(), cost)
