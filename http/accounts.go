@@ -71,6 +71,11 @@ func (r *request) login() error {
 	if err != nil {
 		return err
 	}
+	r.respondSession(s)
+	return nil
+}
+
+func (r *request) respondSession(s access.Session) {
 	r.Response.Header.Set(fasthttp.HeaderAuthorization, "Bearer "+s.Token)
 	r.Response.Header.Set(fasthttp.HeaderCacheControl, "no-store")
 	b := wire.AppendString(append(r.begin(), `{"accessToken":`...), s.Token)
@@ -81,7 +86,6 @@ func (r *request) login() error {
 		b = append(b, "false"...)
 	}
 	r.json(append(wire.AppendString(append(b, `,"username":`...), s.User), '}'))
-	return nil
 }
 
 // createFirstAdmin creates the first administrator. The caller must know the code in this node's
@@ -212,6 +216,9 @@ func (r *request) updateUser() error {
 		r.deny(auth.ErrNotAllowed)
 		return nil
 	}
+	if err := r.s.cfg.Access.CheckOwnPassword(name); err != nil {
+		return err
+	}
 	user, err := r.s.cfg.Access.NewUser(name, password, r.s.cfg.Access.Accounts().Admin(name))
 	if err != nil {
 		return err
@@ -248,7 +255,11 @@ func (r *request) searchRoles() error {
 	}))
 }
 
+// addRole binds a role. As in Nacos it refuses the administrator's, unless admin=true confirms it.
 func (r *request) addRole() error {
+	if r.springBool("admin", false) && r.springString("role") == auth.AdminRole {
+		return r.changeAccounts(auth.Promote{User: r.springString("username")}, "add role ok!")
+	}
 	return r.changeAccounts(auth.AddRole{Role: auth.Role{Name: r.springString("role"), User: r.springString("username")}}, "add role ok!")
 }
 

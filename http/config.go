@@ -9,6 +9,7 @@ import (
 	"github.com/prometheus/client_golang/prometheus"
 
 	"nactor/internal/auth/access"
+	"nactor/internal/auth/oidc"
 	"nactor/internal/backup"
 	"nactor/internal/budget"
 	"nactor/internal/configs"
@@ -30,6 +31,7 @@ type Config struct {
 	Upgrade       Upgrade
 	Bridge        Bridge
 	Access        *access.Control
+	OIDC          *oidc.Provider // nil if none is configured
 
 	// ReloadConfigs is called with configs that another server has changed in the shared database. It must
 	// not block. It is nil if this server has its own store.

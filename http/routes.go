@@ -111,7 +111,7 @@ func v1Rows() []row {
 		row{get, "/v1/ns/upgrade/ops/explain", opExplainUpgrade},
 		row{put, "/v1/ns/upgrade/ops/lead", opSetLead},
 	)
-	list = slices.Concat(list, upgradeOpsRows(), unsupportedRows(), accountRows(), configRows(), targetRows())
+	list = slices.Concat(list, upgradeOpsRows(), unsupportedRows(), accountRows(), oidcRows(), configRows(), targetRows())
 	return append(list,
 		row{get, "/v1/console/namespaces", opListNamespaces},
 		row{post, "/v1/console/namespaces", opCreateNamespace},

@@ -1865,6 +1865,115 @@ paths:
         '400': {$ref: '#/components/responses/Invalid'}
         '500': {$ref: '#/components/responses/Refused'}
         '503': {$ref: '#/components/responses/Unavailable'}
+  /v1/auth/oidc/login:
+    post:
+      operationId: beginOIDCLogin
+      tags: [accounts]
+      summary: Begins an OpenID Connect login.
+      parameters:
+      - name: baseUrl
+        in: query
+        description: URL of the console in the browser. Required unless nactor.auth.oidc.external-url is set, which overrides it.
+        schema: {type: string}
+        example: http://127.0.0.1:8848/nacos/
+      - {name: port, in: query, description: The callback leads to this port of 127.0.0.1 instead of the console., schema: {type: integer}}
+      responses:
+        '200':
+          description: Success.
+          content:
+            application/json:
+              schema:
+                type: object
+                properties:
+                  url: {type: string, description: The provider's page to open in a browser.}
+                  state: {type: string, description: Accept only a callback with this state.}
+                  verifier: {type: string, description: The secret that redeems the code.}
+                  baseUrl: {type: string, description: The console to which the browser returns.}
+        '400': {$ref: '#/components/responses/Invalid'}
+        '501':
+          description: OpenID Connect is not configured.
+          content:
+            application/json:
+              schema: {type: object, additionalProperties: true}
+        '503': {$ref: '#/components/responses/Unavailable'}
+  /v1/auth/oidc/callback:
+    get:
+      operationId: relayOIDCCallback
+      tags: [accounts]
+      summary: Passes the provider's response on to the client that began the login.
+      parameters:
+      - {name: state, in: query, description: The state of the login., required: true, schema: {type: string}, example: x7Kq}
+      - {name: code, in: query, description: The authorization code., schema: {type: string}}
+      - {name: error, in: query, description: Why the provider rejected the login., schema: {type: string}}
+      - {name: error_description, in: query, description: The same in words., schema: {type: string}}
+      responses:
+        '302':
+          description: A redirect to the console or to nactor login, with state, code and error.
+        '400': {$ref: '#/components/responses/Invalid'}
+        '501':
+          description: OpenID Connect is not configured.
+          content:
+            application/json:
+              schema: {type: object, additionalProperties: true}
+        '503': {$ref: '#/components/responses/Unavailable'}
+  /v1/auth/oidc/token:
+    post:
+      operationId: finishOIDCLogin
+      tags: [accounts]
+      summary: Redeems the code of an OpenID Connect login, updates the user's roles and returns an access token.
+      parameters:
+      - name: baseUrl
+        in: query
+        description: URL of the console in the browser. Required unless nactor.auth.oidc.external-url is set, which overrides it.
+        schema: {type: string}
+        example: http://127.0.0.1:8848/nacos/
+      - {name: code, in: query, description: The authorization code., required: true, schema: {type: string}, example: Splx}
+      - {name: verifier, in: query, description: The secret of the login., required: true, schema: {type: string}, example: dBjf}
+      responses:
+        '200':
+          description: Success.
+          content:
+            application/json:
+              schema: {$ref: '#/components/schemas/Session'}
+        '403':
+          description: The code has expired or was already used, or the ID token is invalid.
+          content:
+            application/json:
+              schema: {type: object, additionalProperties: true}
+        '400': {$ref: '#/components/responses/Invalid'}
+        '501':
+          description: OpenID Connect is not configured.
+          content:
+            application/json:
+              schema: {type: object, additionalProperties: true}
+        '503': {$ref: '#/components/responses/Unavailable'}
+  /v1/auth/oidc/logout:
+    post:
+      operationId: oidcLogout
+      tags: [accounts]
+      summary: Returns the provider's page that ends its session.
+      parameters:
+      - name: baseUrl
+        in: query
+        description: URL of the console in the browser. Required unless nactor.auth.oidc.external-url is set, which overrides it.
+        schema: {type: string}
+        example: http://127.0.0.1:8848/nacos/
+      responses:
+        '200':
+          description: Success.
+          content:
+            application/json:
+              schema:
+                type: object
+                properties:
+                  url: {type: string, description: Empty if the provider has no such page.}
+        '400': {$ref: '#/components/responses/Invalid'}
+        '501':
+          description: OpenID Connect is not configured.
+          content:
+            application/json:
+              schema: {type: object, additionalProperties: true}
+        '503': {$ref: '#/components/responses/Unavailable'}
   /v1/auth/users/admin:
     post:
       operationId: makeFirstAdministrator
@@ -2068,6 +2177,7 @@ paths:
         required: true
         schema: {type: string}
         example: reader
+      - {name: admin, in: query, description: 'Nactor only: must be true to assign ROLE_ADMIN.', schema: {type: boolean}}
       responses:
         '200':
           description: Success.
@@ -3024,7 +3134,7 @@ paths:
                   auth_admin_request: {type: string, enum: ['true', 'false'], description: Whether the first administrator has yet to be created.}
                   startup_mode: {type: string, enum: [standalone, cluster]}
                   server_port: {type: string}
-                  auth_system_type: {type: string, enum: [nacos, ldap]}
+                  auth_system_type: {type: string, enum: [nacos, ldap, oidc]}
                   login_page_enabled: {type: string, enum: ['true', 'false']}
                   console_ui_enabled: {type: string, enum: ['true', 'false']}
                   maxContent: {type: string, description: Maximum size of a config's content in bytes.}
@@ -5761,6 +5871,7 @@ paths:
       parameters:
       - {name: role, in: query, description: The role., required: true, schema: {type: string}, example: R_READ}
       - {name: username, in: query, description: User name., required: true, schema: {type: string}, example: reader}
+      - {name: admin, in: query, description: 'Nactor only: must be true to assign ROLE_ADMIN.', schema: {type: boolean}}
       responses:
         '200': {$ref: '#/components/responses/DoneV2'}
         default: {$ref: '#/components/responses/FaultV3'}

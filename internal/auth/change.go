@@ -19,7 +19,8 @@ func (a *Accounts) Apply(c Change) (*Accounts, error) {
 		return nil, err
 	}
 	next := NewAccounts(t)
-	if a.HasAdmin() && !next.HasAdmin() {
+	_, byProvider := c.(SyncIdentity) // what the provider has revoked must end, even for the last administrator
+	if a.HasAdmin() && !next.HasAdmin() && !byProvider {
 		return nil, naming.Invalid("this is the last administrator: create another one first")
 	}
 	return next, nil
@@ -126,6 +127,19 @@ func (c AddRole) apply(t *Tables) error {
 	}
 	if !slices.Contains(t.Roles, c.Role) {
 		t.Roles = append(t.Roles, c.Role)
+	}
+	return nil
+}
+
+// Promote makes an existing user an administrator. [AddRole] refuses that, as Nacos does.
+type Promote struct{ User string }
+
+func (c Promote) apply(t *Tables) error {
+	if t.user(c.User) < 0 {
+		return naming.Invalid("user '%s' not found!", c.User)
+	}
+	if admin := (Role{AdminRole, c.User}); !slices.Contains(t.Roles, admin) {
+		t.Roles = append(t.Roles, admin)
 	}
 	return nil
 }

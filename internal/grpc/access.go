@@ -33,7 +33,7 @@ func (c *client) authorize(ctx context.Context, action auth.Action, kind string,
 		control.AuditDenial(caller.Name, cred.From, kind, err)
 		return err
 	}
-	r.user = caller.Name
+	r.user, r.principal = caller.Name, caller.Principal()
 	return nil
 }
 
@@ -79,8 +79,8 @@ func resource(k naming.Key) auth.Resource {
 }
 
 // canRead reports whether a user is still allowed to read what it subscribed to.
-func (s *Server) canRead(user string, r auth.Resource) bool {
-	return !s.cfg.Access.Required() || s.cfg.Access.Accounts().Allows(user, auth.Read, r)
+func (s *Server) canRead(user access.Principal, r auth.Resource) bool {
+	return !s.cfg.Access.Required() || s.cfg.Access.Allows(user, auth.Read, r)
 }
 
 // audit logs a change to a config, and returns its error. content is nil for a deletion.

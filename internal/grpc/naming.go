@@ -161,7 +161,7 @@ func (c *client) subscribe(_ context.Context, r *request) (response, error) {
 		err = naming.CheckName("clusters", r.Clusters)
 	}
 	if err == nil && r.Subscribe {
-		err = c.addSubscription(key, r.Clusters, r.user)
+		err = c.addSubscription(key, r.Clusters, r.principal)
 	}
 	if err != nil {
 		return response{}, err

@@ -4,6 +4,7 @@ import (
 	"container/heap"
 	"time"
 
+	"nactor/internal/auth/access"
 	"nactor/internal/naming"
 )
 
@@ -32,16 +33,16 @@ type subscription struct {
 	config      *listenedConfig // nil for a service
 	key         naming.Key
 	clusters    string
-	user        string        // the subscriber; empty if authentication is off
-	dirty       bool          // changed since the last push
-	pendingID   string        // request ID of the unacknowledged push, if any
-	sentAt      time.Time     // when that push was sent
-	ackDeadline time.Time     // when that push times out
-	notBefore   time.Time     // earliest time of the next push
-	forceAt     time.Time     // when to push even without a change; zero if not scheduled
-	backoff     time.Duration // delay before a config change is notified again
-	lastRefTime int64         // last lastRefTime sent to the client, in ms
-	index       int           // in the pushQueue; -1 if not queued
+	user        access.Principal // the subscriber; empty if authentication is off
+	dirty       bool             // changed since the last push
+	pendingID   string           // request ID of the unacknowledged push, if any
+	sentAt      time.Time        // when that push was sent
+	ackDeadline time.Time        // when that push times out
+	notBefore   time.Time        // earliest time of the next push
+	forceAt     time.Time        // when to push even without a change; zero if not scheduled
+	backoff     time.Duration    // delay before a config change is notified again
+	lastRefTime int64            // last lastRefTime sent to the client, in ms
+	index       int              // in the pushQueue; -1 if not queued
 }
 
 // dueAt returns when the subscription next needs attention.

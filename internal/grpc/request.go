@@ -4,6 +4,7 @@ import (
 	"fmt"
 	"strings"
 
+	"nactor/internal/auth/access"
 	"nactor/internal/grpc/grpcpb"
 	"nactor/internal/naming"
 )
@@ -99,6 +100,7 @@ type request struct {
 
 	payloadHeaders map[string]string
 	user           string // the authenticated user; empty if authentication is off
+	principal      access.Principal
 }
 
 // header returns a header of the payload or, failing that, of the body. As in Nacos, the case of

@@ -8,6 +8,7 @@ import (
 
 	"nactor/internal/auth"
 	"nactor/internal/auth/ldap"
+	"nactor/internal/auth/oidc"
 )
 
 // Access holds the authentication settings.
@@ -20,6 +21,7 @@ type Access struct {
 	Trusted       []netip.Prefix // callers from these networks are administrators, unless Required
 	Identity      Identity
 	LDAP          *ldap.Config // nil if there is no directory
+	OIDC          *oidc.Config // nil if there is no OpenID Connect provider
 
 	AdminAPI, ConsoleAPI bool // authentication is required on /v3/admin, and on /v3/console
 }
@@ -62,8 +64,10 @@ func (r *reader) access() Access {
 	case "nacos":
 	case "ldap":
 		a.LDAP = r.ldap(report)
+	case "oidc":
+		a.OIDC = r.oidc(report)
 	default:
-		report(keyAuthType, "is not supported: set it to nacos or ldap")
+		report(keyAuthType, "is not supported: set it to nacos, ldap or oidc")
 	}
 	a.AdminAPI, a.ConsoleAPI = r.v3Auth(keyAdminAuth, "/v3/admin", a.Required), r.v3Auth(keyConsoleAuth, "/v3/console", a.Required)
 	return a

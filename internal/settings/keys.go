@@ -71,6 +71,15 @@ const (
 	keyLDAPTimeout      = "nacos.core.auth.ldap.timeout"
 	keyLDAPStartTLS     = "nactor.auth.ldap.start-tls"
 	keyLDAPCA           = "nactor.auth.ldap.ca-file"
+	keyOIDCIssuer       = "nacos.core.auth.plugin.oidc.issuer-uri"
+	keyOIDCClientID     = "nacos.core.auth.plugin.oidc.client-id"
+	keyOIDCSecret       = "nacos.core.auth.plugin.oidc.client-secret"
+	keyOIDCScope        = "nacos.core.auth.plugin.oidc.scope"
+	keyOIDCUsername     = "nacos.core.auth.plugin.oidc.username-claim"
+	keyOIDCRoles        = "nacos.core.auth.plugin.oidc.roles-claim"
+	keyOIDCAdminRole    = "nacos.core.auth.plugin.oidc.admin-role"
+	keyOIDCKeysTTL      = "nacos.core.auth.plugin.oidc.jwks-cache-ttl-seconds"
+	keyOIDCExternalURL  = "nactor.auth.oidc.external-url"
 	keySSL              = "server.ssl.enabled"
 	keySSLCert          = "server.ssl.certificate"
 	keySSLKey           = "server.ssl.certificate-private-key"
@@ -178,7 +187,7 @@ var keys = []Key{
 	{keyAuth, "false", "true: require authentication. See the [security guide](authentication.md)."},
 	{keyAdminAuth, "false", "true: require authentication on `/v3/admin` in any case. The v1 and v2 APIs are not affected."},
 	{keyConsoleAuth, "false", "The same for `/v3/console`."},
-	{keyAuthType, "nacos", "`ldap`: also log in [LDAP users](authentication.md#ldap)."},
+	{keyAuthType, "nacos", "`ldap`: also log in [LDAP users](authentication.md#ldap). `oidc`: also log in with [OpenID Connect](authentication.md#openid-connect-sso)."},
 	{keyTokenSecret, "", "Key that signs tokens: base64 of at least 32 bytes, the same on all nodes. `nactor secret` generates one."},
 	{keyTokenSecret20, "", "Name of the token key before Nacos 2.1. If both are set, this one is the key of the cluster's Java nodes."},
 	{keyTokenTTL, "18000", "Token lifetime, in seconds."},
@@ -196,6 +205,15 @@ var keys = []Key{
 	{keyLDAPTimeout, "3000", "Timeout of an LDAP login, in ms."},
 	{keyLDAPStartTLS, "false", "true: require StartTLS on `ldap://` connections."},
 	{keyLDAPCA, "", "PEM file with the CAs that the LDAP server's certificate is verified against. Empty: the system's."},
+	{keyOIDCIssuer, "", "Issuer of the OpenID Connect provider, exactly as in its tokens."},
+	{keyOIDCClientID, "", "ID under which this server is registered with the provider."},
+	{keyOIDCSecret, "", "Secret of that client. Empty for a public client."},
+	{keyOIDCScope, "openid profile email", "Scopes that a login requests."},
+	{keyOIDCUsername, "preferred_username", "Claim with the display name. Without it: `preferred_username`, `email` or `sub`."},
+	{keyOIDCRoles, "roles", "Claim with the roles, or a dotted path to it. The default falls back to `realm_access.roles`, the client's roles in `resource_access`, and `groups`."},
+	{keyOIDCAdminRole, "nacos-admin", "Claimed role that makes an administrator."},
+	{keyOIDCKeysTTL, "3600", "How long the provider's keys are cached. A new key is fetched at once."},
+	{keyOIDCExternalURL, "", "URL of the console in users' browsers, such as `https://nacos.example.org/nacos/`. Empty: the URL at which the login begins."},
 	{keySSL, "", "true: enable HTTPS; plain HTTP then works only from this machine. Empty: a certificate enables HTTPS, and plain HTTP stays open."},
 	{keySSLCert, "", "PEM file with the HTTPS certificate chain. Relative paths start at the home directory, and `classpath:` at `conf/`."},
 	{keySSLKey, "", "PEM file with the unencrypted HTTPS private key."},

@@ -38,7 +38,7 @@ func TestUnsupportedSettingsAreNamed(t *testing.T) {
 		management.server.address=127.0.0.1 management.server.port=-1 management.endpoints.web.base-path=/a tls.enable=true
 		nacos.remote.peer.rpc.tls.enableTls=true nacos.remote.server.rpc.tls.sslProvider=JDK nacos.remote.server.rpc.tls.mutualAuthEnable=true
 		nacos.remote.server.rpc.tls.certPrivateKeyPassword=hunter2 nacos.remote.server.rpc.tls.compatibility=false nacos.security.ignore.urls=/
-		nacos.core.auth.enable.userAgentAuthWhite=true nacos.core.auth.ldap.password=hunter2 nacos.core.auth.system.type=oidc
+		nacos.core.auth.enable.userAgentAuthWhite=true nacos.core.auth.ldap.password=hunter2 nacos.core.auth.system.type=custom
 		nacos.core.auth.admin.enabled=true nacos.core.auth.console.enabled=true $NACOS_AUTH_ADMIN_ENABLE=true nacos.console.port=8080
 		nacos.deployment.type=console nacos.core.api.compatibility.admin.enabled=false nacos.server.grpc.port.offset=1 nacos.core.member.meta.site=a`) {
 		name, _, _ := strings.Cut(strings.TrimPrefix(line, "$"), "=")

@@ -15,6 +15,7 @@ import (
 	"nactor/internal/auth"
 	"nactor/internal/auth/access"
 	"nactor/internal/auth/ldap"
+	"nactor/internal/auth/oidc"
 	"nactor/internal/document"
 	"nactor/internal/naming"
 	"nactor/internal/settings"
@@ -36,6 +37,10 @@ func (p *platform) openAccess() {
 	}
 	if p.cfg.Access.LDAP != nil {
 		cfg.Directory = ldap.New(*p.cfg.Access.LDAP, p.logs.Main)
+	}
+	if p.cfg.Access.OIDC != nil {
+		p.oidc = oidc.New(*p.cfg.Access.OIDC, p.logs.Main)
+		cfg.Provider = p.oidc
 	}
 	if clustered(p.cfg) {
 		cfg.ReplicationWait = replicationWait

@@ -100,7 +100,7 @@ func (l *listeners) httpConfig() http.Config {
 		Version: l.cfg.AsVersion, Functions: l.cfg.Functions, Standalone: l.cfg.Mode == settings.Standalone,
 		ContextPath: l.cfg.ContextPath, NoConsole: !l.cfg.Console, NoMetrics: !l.cfg.Metrics,
 		Limits: http.Limits{Header: l.cfg.HTTPMaxHeader, Body: l.cfg.HTTPMaxBody, Content: l.cfg.MaxContent, Connections: l.cfg.HTTPMaxConns, ConnectionsByIP: l.cfg.HTTPMaxPerIP}, Memory: l.memory,
-		TrustedCIDRs: l.cfg.PushTrusted, Identity: http.Identity(l.cfg.Access.Identity), Access: p.access,
+		TrustedCIDRs: l.cfg.PushTrusted, Identity: http.Identity(l.cfg.Access.Identity), Access: p.access, OIDC: p.oidc,
 		AdminAPIAuth: l.cfg.Access.AdminAPI, ConsoleAPIAuth: l.cfg.Access.ConsoleAPI,
 
 		Registry: mg.bridge.Registry(), Reader: r.views, Subscriptions: r.views,

@@ -13,6 +13,7 @@ import (
 	"nactor/actors/actorpb"
 	"nactor/internal/auth"
 	"nactor/internal/auth/access"
+	"nactor/internal/auth/oidc"
 	"nactor/internal/configs"
 	"nactor/internal/configs/notify"
 	"nactor/internal/configs/service"
@@ -37,6 +38,7 @@ type platform struct {
 	database     *database.Store  // nil with embedded storage
 	javaNotifier *notify.Notifier // notifies Java nodes of database changes; nil with embedded storage
 	access       *access.Control
+	oidc         *oidc.Provider // nil if none is configured
 	configs      *service.Service
 }
 

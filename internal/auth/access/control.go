@@ -27,6 +27,8 @@ type Config struct {
 
 	// Directory, if not nil, is asked when a password is not that of a stored user.
 	Directory Directory
+	// Provider, if not nil, verifies the tokens that applications get from an OpenID Connect provider.
+	Provider Provider
 
 	Store  auth.Store
 	Secret func() (auth.Secret, error) // returns the key that signs users' tokens
@@ -48,6 +50,7 @@ type Control struct {
 	cfg       Config
 	passwords *passwordChecker
 	tokens    tokenCache
+	bearers   bearerCache
 	denials   denialLog
 	changes   changeLog
 	setupCode atomic.Pointer[string] // one-time code for creating the first administrator
@@ -89,7 +92,8 @@ type Credentials struct {
 type Caller struct {
 	Name     string // "" if not logged in
 	accounts *auth.Accounts
-	trusted  string // why it is an administrator without an account, or ""
+	trusted  string  // why it is an administrator without an account, or ""
+	bearer   *bearer // set if it presents the provider's token
 }
 
 // Admin reports whether the caller is an administrator.
@@ -128,6 +132,9 @@ func (c *Control) Trusted(from netip.Addr) (Caller, bool) {
 // auth, or [ThrottledError].
 func (c *Control) Authenticate(ctx context.Context, cred Credentials) (Caller, error) {
 	if len(cred.Token) > 0 {
+		if c.mayBeProviders(cred.Token) {
+			return c.byProviderToken(ctx, cred.Token)
+		}
 		return c.byToken(ctx, cred.Token)
 	}
 	if cred.User == "" || cred.Password == "" {
@@ -219,6 +226,11 @@ func (c *Control) Login(ctx context.Context, cred Credentials) (Session, error) 
 	if err != nil {
 		return Session{}, err
 	}
+	return c.issue(caller, cred.From)
+}
+
+// issue issues a token for a caller who has logged in.
+func (c *Control) issue(caller Caller, from netip.Addr) (Session, error) {
 	secret, err := c.cfg.Secret()
 	if err != nil {
 		return Session{}, err
@@ -231,7 +243,7 @@ func (c *Control) Login(ctx context.Context, cred Credentials) (Session, error) 
 	user, _ := caller.accounts.User(caller.Name)
 	// The token must not predate the password, which a node with a faster clock may have set.
 	issued := time.Unix(max(c.cfg.Now().Unix(), user.Since), 0)
-	c.cfg.Audit.Info("signed in", "user", caller.Name, "from", cred.From)
+	c.cfg.Audit.Info("signed in", "user", caller.Name, "from", from)
 	return Session{caller.Name, secret.Sign(auth.Claims{User: caller.Name, Expires: issued.Add(c.cfg.TTL)}), c.cfg.TTL, caller.Admin()}, nil
 }
 
@@ -264,6 +276,9 @@ func (c *Control) Change(ctx context.Context, change auth.Change) error {
 
 // NewUser validates a password and returns a user with its hash.
 func (c *Control) NewUser(name, password string, admin bool) (auth.User, error) {
+	if auth.IsOIDCName(name) {
+		return auth.User{}, c.CheckOwnPassword(name)
+	}
 	if err := auth.CheckPassword(name, password, admin); err != nil {
 		return auth.User{}, err
 	}

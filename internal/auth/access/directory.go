@@ -31,18 +31,26 @@ const directoryCacheTTL = time.Minute
 // only have been locked.
 const directoryRecheck = 30 * time.Second
 
-// SystemType returns Nacos's name for the kind of login: nacos or ldap.
+// SystemType returns Nacos's name for the kind of login: nacos, ldap or oidc.
 func (c *Control) SystemType() string {
 	if c.cfg.Directory != nil {
 		return "ldap"
 	}
+	if c.cfg.Provider != nil {
+		return "oidc"
+	}
 	return "nacos"
 }
 
+// external reports whether a directory or a provider authenticates the user of an account.
+func (c *Control) external(name string) bool {
+	return c.cfg.Directory != nil && strings.HasPrefix(name, directoryPrefix) || auth.IsOIDCName(name)
+}
+
 // localUser returns the user whose stored password applies to a name, or the zero User. It never
-// applies to directory users, for whom Nacos stores a well-known one.
+// applies to external users: for those of a directory, Nacos stores a well-known one.
 func (c *Control) localUser(accounts *auth.Accounts, name string) auth.User {
-	if c.cfg.Directory != nil && strings.HasPrefix(name, directoryPrefix) {
+	if c.external(name) {
 		return auth.User{}
 	}
 	user, _ := accounts.User(name)

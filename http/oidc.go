@@ -1,0 +1,102 @@
+package http
+
+import (
+	"context"
+	"errors"
+	"math"
+
+	"github.com/valyala/fasthttp"
+
+	"nactor/internal/auth"
+	"nactor/internal/auth/oidc"
+	"nactor/internal/naming"
+)
+
+// oidcRows returns the routes of the OpenID Connect login. Package oidc describes the flow.
+func oidcRows() []row {
+	return []row{
+		{post, "/v1/auth/oidc/login", oidcOp((*request).beginOIDCLogin)},
+		{get, "/" + oidc.CallbackPath, oidcOp((*request).relayOIDCCallback)},
+		{post, "/v1/auth/oidc/token", oidcOp((*request).finishOIDCLogin)},
+		{post, "/v1/auth/oidc/logout", oidcOp((*request).oidcLogout)},
+	}
+}
+
+// oidcOp declares an operation that needs a provider.
+func oidcOp(handle func(*request, context.Context) error) operation {
+	return op(accountArea, public, func(r *request) error {
+		if r.s.cfg.OIDC == nil {
+			r.springError(fasthttp.StatusNotImplemented, "OpenID Connect is not configured: see docs/authentication.md")
+			return nil
+		}
+		r.Response.Header.Set(fasthttp.HeaderCacheControl, "no-store")
+		// A login waits for the provider, and then for the store.
+		ctx, cancel := context.WithTimeout(context.Background(), 2*naming.MaxRequestTime)
+		defer cancel()
+		return handle(r, ctx)
+	})
+}
+
+func (r *request) beginOIDCLogin(ctx context.Context) error {
+	baseURL, port := r.springOr("baseUrl", ""), r.intOr("port", 0)
+	if r.err != nil {
+		return r.err
+	}
+	if port < 0 || port > math.MaxUint16 {
+		return naming.Invalid("port must be between 0 and 65535")
+	}
+	login, err := r.s.cfg.OIDC.Begin(ctx, baseURL, uint16(port))
+	if err != nil {
+		return err
+	}
+	return r.marshal(login)
+}
+
+// relayOIDCCallback changes nothing: only the client that began the login can redeem the code.
+func (r *request) relayOIDCCallback(context.Context) error {
+	state, code := r.springString("state"), r.springOr("code", "")
+	failure := r.springOr("error_description", r.springOr("error", ""))
+	if r.err != nil {
+		return r.err
+	}
+	r.Response.Header.Set(fasthttp.HeaderLocation, oidc.Relay(state, code, truncate(failure)))
+	r.Response.Header.Set(fasthttp.HeaderReferrerPolicy, "no-referrer")
+	r.SetStatusCode(fasthttp.StatusFound)
+	return nil
+}
+
+func (r *request) finishOIDCLogin(ctx context.Context) error {
+	baseURL, code, verifier := r.springOr("baseUrl", ""), r.springString("code"), r.springString("verifier")
+	if r.err != nil {
+		return r.err
+	}
+	if err := r.staleAccounts(); err != nil {
+		return err
+	}
+	id, err := r.s.cfg.OIDC.Finish(ctx, baseURL, code, verifier)
+	if _, denied := errors.AsType[auth.DeniedError](err); denied {
+		r.deny(err)
+		return nil
+	}
+	if err != nil {
+		return err
+	}
+	session, err := r.s.cfg.Access.LoginAs(ctx, id, r.remoteIP())
+	if err != nil {
+		return err
+	}
+	r.respondSession(session)
+	return nil
+}
+
+func (r *request) oidcLogout(ctx context.Context) error {
+	baseURL := r.springOr("baseUrl", "")
+	if r.err != nil {
+		return r.err
+	}
+	url, err := r.s.cfg.OIDC.LogoutURL(ctx, baseURL)
+	if err != nil {
+		return err
+	}
+	return r.marshal(map[string]string{"url": url})
+}
