@@ -25,6 +25,7 @@ import (
 func loginCommand() *cobra.Command {
 	var server target
 	var user string
+	var sso bool
 	c := &cobra.Command{
 		Use:   "login",
 		Short: "Log in and save a token for the other commands",
@@ -32,29 +33,45 @@ func loginCommand() *cobra.Command {
 send it until it expires.
 
 The password is read from NACTOR_PASSWORD, a prompt or stdin. Scripts that already
-have a token can set NACTOR_TOKEN instead of logging in.`,
+have a token can set NACTOR_TOKEN instead of logging in.
+
+With --oidc you log in at the server's OpenID Connect provider, in a browser on
+this or another machine.`,
 		Example: `  nactor login
-  nactor login --server 10.0.0.1:8848 --user alice`,
+  nactor login --server 10.0.0.1:8848 --user alice
+  nactor login --server https://nacos.example.org --oidc`,
 		Args: cobra.NoArgs,
 		RunE: func(cmd *cobra.Command, _ []string) error {
+			if sso {
+				return login(cmd.Context(), server.address(), cmd.OutOrStdout(), func(c *api.Client) (api.Session, error) {
+					return loginInBrowser(cmd.Context(), c, cmd.InOrStdin(), cmd.ErrOrStderr())
+				})
+			}
 			password, err := readPassword(cmd, passwordEnv, "Password for "+sanitize(user)+": ")
 			if err != nil {
 				return err
 			}
-			return login(cmd.Context(), server.address(), user, password, cmd.OutOrStdout())
+			return login(cmd.Context(), server.address(), cmd.OutOrStdout(), func(c *api.Client) (api.Session, error) {
+				session, err := c.Login(cmd.Context(), user, password)
+				session.Username = user
+				return session, err
+			})
 		},
 	}
 	server.addFlag(c)
 	c.Flags().StringVar(&user, "user", "nacos", "user `name`")
+	c.Flags().BoolVar(&sso, "oidc", false, "log in with OpenID Connect (SSO), in a browser")
+	c.MarkFlagsMutuallyExclusive("user", "oidc")
 	return c
 }
 
-func login(ctx context.Context, server, user, password string, out io.Writer) error {
+// login saves the token that authenticate gets.
+func login(ctx context.Context, server string, out io.Writer, authenticate func(*api.Client) (api.Session, error)) error {
 	// No saved token is sent: a server or proxy could reject a stale one, or log in its user. The
 	// default timeout is longer than newClient's, because a newly started Nacos is slow.
 	var session api.Session
 	c := newClientWith(server, api.Options{Token: func() string { return session.AccessToken }})
-	session, err := c.Login(ctx, user, password)
+	session, err := authenticate(c.Client)
 	if err != nil {
 		return err
 	}
@@ -75,7 +92,8 @@ func login(ctx context.Context, server, user, password string, out io.Writer) er
 	if session.GlobalAdmin {
 		role = "administrator"
 	}
-	_, err = fmt.Fprintf(out, "Logged in as %s (%s). The token expires in %d minutes.\n", sanitize(user), role, session.TokenTTL/60)
+	_, err = fmt.Fprintf(out, "Logged in as %s (%s). The token expires in %d minutes.\n",
+		sanitize(session.Username), role, session.TokenTTL/60)
 	return err
 }
 

@@ -15,6 +15,7 @@ type Session struct {
 	AccessToken string
 	TokenTTL    int // seconds
 	GlobalAdmin bool
+	Username    string // of the account; Nacos 1.x omits it
 }
 
 var errNoToken = errors.New("sent no token: is it a Nacos server?")
