@@ -25,10 +25,13 @@ export function session() {
   return s && s.until > Date.now() ? s : null
 }
 
-export async function logIn(username, password) {
-  const s = await send('POST', 'v1/auth/users/login', { username, password })
-  localStorage.setItem(sessionKey, JSON.stringify({ token: s.accessToken, user: s.username, admin: s.globalAdmin, until: Date.now() + s.tokenTtl * 1000 }))
+// startSession keeps the response to a login. sso marks one at an OpenID Connect provider.
+export function startSession(s, sso) {
+  const until = Date.now() + s.tokenTtl * 1000
+  localStorage.setItem(sessionKey, JSON.stringify({ token: s.accessToken, user: s.username, admin: s.globalAdmin, until, sso }))
 }
+
+export const logIn = async (username, password) => startSession(await send('POST', 'v1/auth/users/login', { username, password }))
 
 export const logOut = () => localStorage.removeItem(sessionKey)
 

@@ -5,6 +5,7 @@ import { t, language, setLanguage } from './i18n.js'
 import { get, session, logOut, reported } from './api.js'
 import { loadAccess, isAdmin, mayUse } from './access.js'
 import { loginPage, firstAdminPage } from './login.js'
+import { resumeSSO, endSSO } from './sso.js'
 import { pages } from './pages.js'
 import { changePassword } from './users.js'
 
@@ -48,7 +49,7 @@ async function load() {
 
 // pageAt returns the page module for a route, or the login or setup page if that must come first.
 function pageAt(page) {
-  if (server?.auth_admin_request === 'true') return firstAdminPage
+  if (server?.auth_admin_request === 'true' && !session()?.sso) return firstAdminPage
   if (server?.auth_enabled === 'true' && !session()) return loginPage
   if (page === 'sign-in') return loginPage
   return pages[page] ?? { title: () => t('Page not found'), view: () => html`<p><a href=${link('')}>${t('Overview')}</a></p>` }
@@ -57,6 +58,14 @@ function pageAt(page) {
 // namespaceOptions returns the namespaces, plus the one in the URL if it was never created: clients
 // may use any namespace ID.
 const namespaceOptions = ns => namespaces.some(n => n.namespace === ns) ? namespaces : [...namespaces, { namespace: ns, namespaceShowName: ns || 'public' }]
+
+async function leave() {
+  const sso = session()?.sso
+  logOut()
+  sessionStorage.clear()
+  if (sso) await endSSO()
+  load()
+}
 
 function renderPage() {
   const { page, query, data, failure } = rendered
@@ -71,8 +80,9 @@ function renderPage() {
         html`<a href=${link(to)} aria-current=${(to === page || to === current.parentPage) && 'page'}>${title({})}</a>`)}</nav>`}
       <div class="about">
         ${server?.auth_enabled === 'false' && html`<p>${t('Authentication is off: anyone who can reach this port can read and change services and configurations.')}</p>`}
-        ${session() ? html`<p>${session().user}</p><button class="plain" onClick=${() => changePassword(session().user)}>${t('Change password')}</button>
-          <button class="plain" onClick=${() => { logOut(); sessionStorage.clear(); load() }}>${t('Log out')}</button>`
+        ${session() ? html`<p>${session().user}</p>
+          ${!session().sso && html`<button class="plain" onClick=${() => changePassword(session().user)}>${t('Change password')}</button>`}
+          <button class="plain" onClick=${leave}>${t('Log out')}</button>`
           : server?.auth_enabled === 'false' && !authPage && html`<a href=${loginLink()}>${t('Log in')}</a>`}
         <button class="plain" lang=${language === 'zh' ? 'en' : 'zh'} onClick=${() => setLanguage(language === 'zh' ? 'en' : 'zh')}>${language === 'zh' ? 'English' : '中文'}</button>
       </div>
@@ -82,7 +92,7 @@ function renderPage() {
         <select onChange=${e => updateQuery({ ns: e.target.value })}>${namespaceOptions(query.ns ?? '').map(n =>
           html`<option value=${n.namespace} selected=${n.namespace === (query.ns ?? '')}>${n.namespaceShowName}</option>`)}</select></label>`}</div>
       ${failure && html`<${ErrorMessage} error=${failure} />`}
-      ${data || !current.load ? current.view(data, query) : !failure && html`<p class="muted">${t('Loading…')}</p>`}
+      ${data || !current.load ? current.view(data, query, server) : !failure && html`<p class="muted">${t('Loading…')}</p>`}
     </main>`, document.body)
 }
 
@@ -99,4 +109,4 @@ addEventListener('hashchange', event => {
 })
 addEventListener('refresh', load)
 document.addEventListener('visibilitychange', () => !document.hidden && load())
-load().then(scrollMenuToCurrent)
+resumeSSO().then(load).then(scrollMenuToCurrent)
