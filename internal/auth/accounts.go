@@ -2,6 +2,7 @@ package auth
 
 import (
 	"context"
+	"slices"
 
 	"nactor/internal/naming"
 )
@@ -30,12 +31,13 @@ type Permission struct {
 	Action   string `json:"action"`   // r, w or rw
 }
 
-// Tables hold all accounts as they are stored, in creation order. They correspond to Nacos's tables
-// users, roles and permissions.
+// Tables hold all accounts as they are stored, in creation order. The first three correspond to
+// Nacos's tables users, roles and permissions.
 type Tables struct {
 	Users       []User       `json:"users"`
 	Roles       []Role       `json:"roles"`
 	Permissions []Permission `json:"permissions"`
+	Bindings    []Binding    `json:"bindings,omitempty"`
 }
 
 // Store persists the accounts of a cluster.
@@ -60,15 +62,20 @@ type Accounts struct {
 // member is a user with the permissions of all the user's roles.
 type member struct {
 	User
-	admin  bool
-	grants []grant
+	binding Binding
+	admin   bool
+	grants  []grant
 }
 
 // NewAccounts indexes tables. The caller must not modify them afterwards.
 func NewAccounts(t Tables) *Accounts {
 	a := &Accounts{tables: t, members: make(map[string]*member, len(t.Users))}
+	bindings := make(map[string]Binding, len(t.Bindings))
+	for _, b := range t.Bindings {
+		bindings[b.User] = b
+	}
 	for _, u := range t.Users {
-		a.members[u.Name] = &member{User: u}
+		a.members[u.Name] = &member{User: u, binding: bindings[u.Name].of(u)}
 	}
 	grants := map[string][]grant{}
 	for _, p := range t.Permissions {
@@ -88,8 +95,15 @@ func NewAccounts(t Tables) *Accounts {
 	return a
 }
 
-// Tables returns all accounts. The caller must not modify them.
-func (a *Accounts) Tables() Tables { return a.tables }
+// Tables returns all accounts as Nacos has them, without bindings. The caller must not modify them.
+func (a *Accounts) Tables() Tables {
+	t := a.tables
+	t.Bindings = nil
+	return t
+}
+
+// Stored returns all that a [Store] must persist. The caller must not modify it.
+func (a *Accounts) Stored() Tables { return a.tables }
 
 // User looks up a user by name.
 func (a *Accounts) User(name string) (User, bool) {
@@ -123,6 +137,12 @@ func (a *Accounts) Allows(user string, action Action, r Resource) bool {
 		}
 	}
 	return false
+}
+
+// CanList reports whether a user may read anything that a listing covers.
+func (a *Accounts) CanList(user string, r Resource) bool {
+	m := a.members[user]
+	return m != nil && (m.admin || slices.ContainsFunc(m.grants, func(g grant) bool { return g.read && g.overlaps(r) }))
 }
 
 // Permissions returns the permissions of a user's roles.

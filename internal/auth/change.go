@@ -14,7 +14,7 @@ type Change interface{ apply(*Tables) error }
 
 // Apply returns the accounts after a change.
 func (a *Accounts) Apply(c Change) (*Accounts, error) {
-	t := Tables{slices.Clone(a.tables.Users), slices.Clone(a.tables.Roles), slices.Clone(a.tables.Permissions)}
+	t := Tables{slices.Clone(a.tables.Users), slices.Clone(a.tables.Roles), slices.Clone(a.tables.Permissions), slices.Clone(a.tables.Bindings)}
 	if err := c.apply(&t); err != nil {
 		return nil, err
 	}
@@ -28,7 +28,8 @@ func (a *Accounts) Apply(c Change) (*Accounts, error) {
 // CreateUser creates a user.
 type CreateUser struct {
 	User
-	Admin bool
+	Admin       bool
+	Permissions []Permission // for a new role of the user's own; their Role is ignored
 }
 
 func (c CreateUser) apply(t *Tables) error {
@@ -44,7 +45,7 @@ func (c CreateUser) apply(t *Tables) error {
 	if c.Admin {
 		t.Roles = append(t.Roles, Role{AdminRole, c.Name})
 	}
-	return nil
+	return t.grantOwn(c.Name, c.Permissions)
 }
 
 // FirstAdmin is like [MakeAdmin], but fails if an administrator exists.
@@ -83,7 +84,7 @@ var ErrHasAdmin = naming.Invalid("an administrator already exists and can create
 type ReplaceAll struct{ Tables }
 
 func (c ReplaceAll) apply(t *Tables) error {
-	*t = c.Tables
+	t.Users, t.Roles, t.Permissions = c.Users, c.Roles, c.Permissions // revoked tokens stay revoked
 	return nil
 }
 
@@ -99,7 +100,8 @@ func (c SetPassword) apply(t *Tables) error {
 	return nil
 }
 
-// RemoveUser removes a user and the user's roles. It is not an error if the user does not exist.
+// RemoveUser removes a user, the user's roles, and the permissions of the user's own roles. It is not
+// an error if the user does not exist.
 type RemoveUser struct{ Name string }
 
 func (c RemoveUser) apply(t *Tables) error {
@@ -107,6 +109,7 @@ func (c RemoveUser) apply(t *Tables) error {
 		return naming.Invalid("cannot delete admin: %s", c.Name)
 	}
 	t.Users = slices.DeleteFunc(t.Users, func(u User) bool { return u.Name == c.Name })
+	t.removeOwnPermissions(c.Name)
 	t.removeRoles(c.Name)
 	return nil
 }

@@ -78,3 +78,22 @@ func (g *grant) covers(action Action, r Resource) bool {
 	}
 	return naming.Match(g.namespace, r.Namespace) && naming.Match(g.group, r.Group) && (g.name == "*" || naming.Match(g.name, r.path()))
 }
+
+// overlaps reports whether the grant may cover something in a listing, whose group and name may
+// have wildcards. It compares those only up to the first wildcard, so the listing must be filtered.
+func (g *grant) overlaps(r Resource) bool {
+	if g.whole != "" {
+		return overlap(g.whole, r.Namespace+":"+r.Group+":"+r.path())
+	}
+	return naming.Match(g.namespace, r.Namespace) && overlap(g.group, r.Group) && overlap(g.name, r.path())
+}
+
+// overlap returns false if no text matches both patterns.
+func overlap(a, b string) bool {
+	headA, _, wildA := strings.Cut(a, "*")
+	headB, _, wildB := strings.Cut(b, "*")
+	if !wildA || !wildB {
+		return naming.Match(a, b) || naming.Match(b, a)
+	}
+	return strings.HasPrefix(headA, headB) || strings.HasPrefix(headB, headA)
+}

@@ -79,11 +79,24 @@ func ParseSecret(encoded string) (Secret, error) {
 type Claims struct {
 	User    string
 	Expires time.Time
+
+	// The rest is empty in tokens of Java nodes and of release 0.2.0, which ignore it in ours.
+	AccountID, PasswordID string // see [Binding]
+	Admin                 bool   // the user was an administrator at the login
+}
+
+// payload is the JSON form of [Claims].
+type payload struct {
+	jwt.RegisteredClaims
+	AccountID  string `json:"aid,omitempty"`
+	PasswordID string `json:"pid,omitempty"`
+	Admin      bool   `json:"adm,omitempty"`
 }
 
 // Sign returns a JWT that every node with the same key accepts, including Java nodes.
 func (s Secret) Sign(c Claims) string {
-	t := jwt.NewWithClaims(jwt.SigningMethodHS256, jwt.RegisteredClaims{Subject: c.User, ExpiresAt: jwt.NewNumericDate(c.Expires)})
+	registered := jwt.RegisteredClaims{Subject: c.User, ExpiresAt: jwt.NewNumericDate(c.Expires)}
+	t := jwt.NewWithClaims(jwt.SigningMethodHS256, payload{registered, c.AccountID, c.PasswordID, c.Admin})
 	delete(t.Header, "typ") // Java Nacos issues tokens without it
 	token, err := t.SignedString([]byte(s))
 	if err != nil {
@@ -105,7 +118,7 @@ func (s Secret) Verify(token string, now time.Time) (Claims, error) {
 	if len(token) > maxToken {
 		return Claims{}, ErrTokenInvalid
 	}
-	var c jwt.RegisteredClaims
+	var c payload
 	_, err := parser.ParseWithClaims(token, &c, s.keyFor)
 	switch {
 	case err != nil, c.Subject == "", c.ExpiresAt == nil, c.ExpiresAt.Unix() > 1e12:
@@ -113,7 +126,7 @@ func (s Secret) Verify(token string, now time.Time) (Claims, error) {
 	case !now.Before(c.ExpiresAt.Time):
 		return Claims{}, ErrTokenExpired
 	}
-	return Claims{User: c.Subject, Expires: c.ExpiresAt.Time}, nil
+	return Claims{User: c.Subject, Expires: c.ExpiresAt.Time, AccountID: c.AccountID, PasswordID: c.PasswordID, Admin: c.Admin}, nil
 }
 
 // keyFor returns the key if it is long enough for the token's algorithm. Newer versions of Nacos

@@ -63,7 +63,7 @@ func TestTokens(t *testing.T) {
 		return body + "." + encoding.EncodeToString(mac.Sum(nil))
 	}
 	const claims = `{"sub":"nacos","exp":1800000001}`
-	good := s.Sign(Claims{"nacos", now.Add(time.Second)})
+	good := s.Sign(Claims{User: "nacos", Expires: now.Add(time.Second)})
 	if good != javaHS256 {
 		t.Errorf("%s\nis not what a Java node issues:\n%s", good, javaHS256)
 	}
@@ -79,8 +79,8 @@ func TestTokens(t *testing.T) {
 		{"with a type", sign(sha256.New, `{"typ":"JWT","alg":"HS256"}`, claims), nil},
 		{"algorithm differs from the header", sign(sha512.New384, `{"alg":"HS256"}`, claims), ErrTokenInvalid},
 		{"none", encoding.EncodeToString([]byte(`{"alg":"none"}`)) + "." + encoding.EncodeToString([]byte(claims)) + ".", ErrTokenInvalid},
-		{"another key", other.Sign(Claims{"nacos", now.Add(time.Hour)}), ErrTokenInvalid},
-		{"expired", s.Sign(Claims{"nacos", now}), ErrTokenExpired},
+		{"another key", other.Sign(Claims{User: "nacos", Expires: now.Add(time.Hour)}), ErrTokenInvalid},
+		{"expired", s.Sign(Claims{User: "nacos", Expires: now}), ErrTokenExpired},
 		{"no expiry", sign(sha256.New, `{"alg":"HS256"}`, `{"sub":"nacos"}`), ErrTokenInvalid},
 		{"no subject", sign(sha256.New, `{"alg":"HS256"}`, `{"exp":1800000001}`), ErrTokenInvalid},
 		{"none, but signed", sign(sha256.New, `{"alg":"none"}`, claims), ErrTokenInvalid},
@@ -88,8 +88,8 @@ func TestTokens(t *testing.T) {
 		{"no algorithm", sign(sha256.New, `{}`, claims), ErrTokenInvalid},
 		{"null claims", sign(sha256.New, `{"alg":"HS256"}`, `null`), ErrTokenInvalid},
 		{"expiry in milliseconds", sign(sha256.New, `{"alg":"HS256"}`, `{"sub":"nacos","exp":1800000001000}`), ErrTokenInvalid},
-		{"expired, with another key", other.Sign(Claims{"nacos", now}), ErrTokenInvalid},
-		{"too long", s.Sign(Claims{strings.Repeat("n", maxToken), now.Add(time.Hour)}), ErrTokenInvalid},
+		{"expired, with another key", other.Sign(Claims{User: "nacos", Expires: now}), ErrTokenInvalid},
+		{"too long", s.Sign(Claims{User: strings.Repeat("n", maxToken), Expires: now.Add(time.Hour)}), ErrTokenInvalid},
 		{"truncated", good[:len(good)-1], ErrTokenInvalid},
 		{"garbage", "abc", ErrTokenInvalid}, {"dots", "..", ErrTokenInvalid}, {"nothing", "", ErrTokenInvalid},
 	} {
@@ -101,11 +101,11 @@ func TestTokens(t *testing.T) {
 
 func FuzzVerify(f *testing.F) {
 	s := secret(f)
-	f.Add(s.Sign(Claims{"nacos", time.Unix(2e9, 0)}))
+	f.Add(s.Sign(Claims{User: "nacos", Expires: time.Unix(2e9, 0)}))
 	f.Add("eyJhbGciOiJub25lIn0.e30.")
 	f.Fuzz(func(t *testing.T, token string) {
 		c, err := s.Verify(token, time.Unix(1e9, 0))
-		if err == nil && c != (Claims{"nacos", time.Unix(2e9, 0)}) {
+		if err == nil && c != (Claims{User: "nacos", Expires: time.Unix(2e9, 0)}) {
 			t.Errorf("an unsigned token was accepted: %q", token)
 		}
 		_, _ = ParseSecret(token)

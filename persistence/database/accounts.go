@@ -37,7 +37,10 @@ func (a accounts) Change(ctx context.Context, c auth.Change) error {
 		if err != nil {
 			return abortError{err}
 		}
-		return q.replaceAccounts(current, next.Tables())
+		if err := q.replaceAccounts(current, next.Tables()); err != nil {
+			return err
+		}
+		return q.replaceBindings(c, current.Bindings, next.Stored().Bindings)
 	}); err != nil {
 		return err
 	}
@@ -65,6 +68,9 @@ func (q session) accounts() (t auth.Tables, err error) {
 		t.Roles = append(t.Roles, r)
 		return err
 	}, "SELECT username, role FROM roles WHERE username <> '' AND role <> '' ORDER BY username, role"); err != nil {
+		return t, err
+	}
+	if t.Bindings, err = q.bindings(); err != nil {
 		return t, err
 	}
 	err = q.each(func(rows cursor) error {

@@ -159,6 +159,15 @@ CREATE TABLE IF NOT EXISTS permissions (
   UNIQUE KEY uk_role_permission (role, resource, action)
 ) ENGINE=InnoDB DEFAULT CHARSET=utf8mb4 COLLATE=utf8mb4_bin
 
+CREATE TABLE IF NOT EXISTS nactor_token_bindings (
+  account_id varchar(64) NOT NULL PRIMARY KEY,
+  username varchar(255) NOT NULL,
+  hash_digest varchar(64) NOT NULL,
+  password_id varchar(64) NOT NULL,
+  account_cutoff bigint NOT NULL,
+  password_cutoff bigint NOT NULL
+) ENGINE=InnoDB DEFAULT CHARSET=utf8mb4 COLLATE=utf8mb4_bin
+
 CREATE TABLE IF NOT EXISTS config_info (
   id bigint NOT NULL AUTO_INCREMENT PRIMARY KEY,
   data_id varchar(255) NOT NULL,

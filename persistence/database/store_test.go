@@ -35,7 +35,7 @@ func testPlatform(t *testing.T, platform string) {
 	t.Run("running", func(t *testing.T) {
 		for name, test := range map[string]func(*testing.T, *databasetest.Server){
 			"configurations": testConfigurations, "open errors": testOpenErrors, "nacos": testNacos, "gray": testGray, "recorded": testRecorded, "clock": testClock, "many rows": testManyRows,
-			"polling": testPolling, "late entry": testLateEntry, "administrators": testAdministrators,
+			"polling": testPolling, "late entry": testLateEntry, "administrators": testAdministrators, "bindings": testBindings,
 			"irregular rows": testIrregularRows, "optional tables": testOptionalTables, "PostgreSQL settings": testPostgreSQLSettings,
 		} {
 			t.Run(name, func(t *testing.T) {

@@ -11,8 +11,8 @@ import (
 )
 
 // The schema of a new database: one statement per table, separated by empty lines. It is that of
-// Nacos 2.5.0, which all versions from 1.4 to 3.x can use, but in utf8mb4. config_info comes last:
-// if it exists, all tables do.
+// Nacos 2.5.0, which all versions from 1.4 to 3.x can use, but in utf8mb4 and with
+// [bindingsTable]. config_info comes last: if it exists, all tables do.
 var (
 	//go:embed mysql.sql
 	mysqlTables string
@@ -47,7 +47,7 @@ func (all columns) has(table string, names ...string) bool {
 
 // optionalTables are the tables without which Nacos still serves configs. If one is missing and
 // cannot be created, only changes to it fail.
-var optionalTables = []string{"users", "roles", "permissions", "tenant_info", "group_capacity", "tenant_capacity"}
+var optionalTables = []string{"users", "roles", "permissions", "tenant_info", "group_capacity", "tenant_capacity", bindingsTable}
 
 // ensureTables creates any missing tables and returns the columns of all tables.
 func (q session) ensureTables(log *slog.Logger) (columns, error) {
@@ -85,7 +85,11 @@ func (q session) ensureTables(log *slog.Logger) (columns, error) {
 	if classify(failed).kind == unavailable {
 		return nil, failed
 	}
-	log.Warn("users, namespaces or quotas cannot be changed", "err", err)
+	limit := "users, namespaces or quotas cannot be changed"
+	if slices.Equal(missing, []string{bindingsTable}) {
+		limit = "tokens cannot be revoked, and a password change ends the user's tokens"
+	}
+	log.Warn(limit, "err", err)
 	return all, nil
 }
 

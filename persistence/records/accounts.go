@@ -81,7 +81,7 @@ func (a *Accounts) Change(ctx context.Context, c auth.Change) error {
 		if err != nil {
 			return nil, err
 		}
-		value, err := json.Marshal(next.Tables())
+		value, err := json.Marshal(next.Stored())
 		if err != nil {
 			return nil, err
 		}

@@ -2,6 +2,7 @@ package access
 
 import (
 	"context"
+	"crypto/rand"
 	"errors"
 	"log/slog"
 	"net/netip"
@@ -90,6 +91,16 @@ type Caller struct {
 	Name     string // "" if not logged in
 	accounts *auth.Accounts
 	trusted  string // why it is an administrator without an account, or ""
+
+	oldPassword bool // its token predates the user's current password
+}
+
+// Identity returns the caller's account, for checks that outlast the request.
+func (c Caller) Identity() auth.Identity {
+	if c.accounts == nil {
+		return auth.Identity{}
+	}
+	return auth.Identity{User: c.Name, AccountID: c.accounts.Binding(c.Name).AccountID}
 }
 
 // Admin reports whether the caller is an administrator.
@@ -98,6 +109,11 @@ func (c Caller) Admin() bool { return c.trusted != "" || c.accounts != nil && c.
 // Allows reports whether the caller may perform an action on a resource.
 func (c Caller) Allows(action auth.Action, r auth.Resource) bool {
 	return c.trusted != "" || c.accounts != nil && c.accounts.Allows(c.Name, action, r)
+}
+
+// CanList reports whether the caller may read anything that a listing covers.
+func (c Caller) CanList(r auth.Resource) bool {
+	return c.trusted != "" || c.accounts != nil && c.accounts.CanList(c.Name, r)
 }
 
 // CanAccessNamespace reports whether the caller has any permission in a namespace.
@@ -151,33 +167,26 @@ func (c *Control) byToken(ctx context.Context, token []byte) (Caller, error) {
 	if err != nil {
 		return Caller{}, err
 	}
-	accounts, user, err := c.findUser(ctx, claims.User)
+	caller, err := c.byClaims(claims)
+	if err == nil {
+		return caller, nil
+	}
+	// The token has ended, or another node has just issued it for a new account or password.
+	err = c.retryOnChange(ctx, func() (err error) {
+		caller, err = c.byClaims(claims)
+		return err
+	})
+	return caller, err
+}
+
+// byClaims returns the caller that a token with a valid signature identifies.
+func (c *Control) byClaims(claims auth.Claims) (Caller, error) {
+	accounts := c.Accounts()
+	currentPassword, err := accounts.CheckToken(claims, c.cfg.TTL)
 	if err != nil {
 		return Caller{}, err
 	}
-	// An application's token survives a password change, or its heartbeats would fail at once. An
-	// administrator must log in again.
-	if accounts.Admin(user.Name) && claims.Expires.Add(-c.cfg.TTL).Unix() < user.Since {
-		return Caller{}, auth.ErrTokenExpired
-	}
-	return Caller{Name: user.Name, accounts: accounts}, nil
-}
-
-// findUser returns the user that a valid token names. An unknown user has either been deleted, or
-// just been created on another node.
-func (c *Control) findUser(ctx context.Context, name string) (*auth.Accounts, auth.User, error) {
-	accounts := c.Accounts()
-	user, found := accounts.User(name)
-	if found {
-		return accounts, user, nil
-	}
-	err := c.retryOnChange(ctx, func() error {
-		if user, found = c.Accounts().User(name); !found {
-			return auth.ErrNotAllowed
-		}
-		return nil
-	})
-	return c.Accounts(), user, err
+	return Caller{Name: claims.User, accounts: accounts, oldPassword: !currentPassword}, nil
 }
 
 // retryOnChange calls try, and retries it on every change of the accounts until it succeeds or
@@ -229,10 +238,10 @@ func (c *Control) Login(ctx context.Context, cred Credentials) (Session, error) 
 		}
 	}
 	user, _ := caller.accounts.User(caller.Name)
-	// The token must not predate the password, which a node with a faster clock may have set.
+	// Release 0.2.0 rejects a token that predates the password, which a node with a faster clock may have set.
 	issued := time.Unix(max(c.cfg.Now().Unix(), user.Since), 0)
 	c.cfg.Audit.Info("signed in", "user", caller.Name, "from", cred.From)
-	return Session{caller.Name, secret.Sign(auth.Claims{User: caller.Name, Expires: issued.Add(c.cfg.TTL)}), c.cfg.TTL, caller.Admin()}, nil
+	return Session{caller.Name, secret.Sign(caller.accounts.Claims(caller.Name, issued.Add(c.cfg.TTL))), c.cfg.TTL, caller.Admin()}, nil
 }
 
 func (c *Control) byPassword(ctx context.Context, cred Credentials) (caller Caller, err error) {
@@ -259,7 +268,7 @@ func (c *Control) byPassword(ctx context.Context, cred Credentials) (caller Call
 
 // Change applies a change to the accounts. The caller must have authorized it.
 func (c *Control) Change(ctx context.Context, change auth.Change) error {
-	return c.cfg.Store.Change(ctx, change)
+	return c.cfg.Store.Change(ctx, auth.Rebind{Change: change, Now: c.cfg.Now(), TTL: c.cfg.TTL, Nonce: rand.Text()})
 }
 
 // NewUser validates a password and returns a user with its hash.

@@ -1,0 +1,162 @@
+package auth
+
+import (
+	"crypto/sha256"
+	"encoding/hex"
+	"slices"
+	"time"
+
+	"nactor/internal/naming"
+)
+
+// Binding ties a user's tokens to one account, so that they end with it and never apply to a later
+// user of the same name. A token carries the two IDs that were current when it was issued.
+type Binding struct {
+	User string `json:"username"`
+	// Hash is a digest of the password hash that the IDs were stored for. Java nodes, release 0.2.0
+	// and SQL change users without updating bindings. Their password change looks just like a new
+	// user of the same name, so it counts as one.
+	Hash       string `json:"hash"`
+	AccountID  string `json:"accountId"`  // changes when the user is created, deleted, or its tokens are revoked
+	PasswordID string `json:"passwordId"` // changes with the password
+
+	// Tokens of Java nodes and of release 0.2.0 have no IDs, only an expiry. Those that expire up to
+	// these times, in Unix seconds, predate the respective ID.
+	AccountCutoff  int64 `json:"accountCutoff,omitempty"`
+	PasswordCutoff int64 `json:"passwordCutoff,omitempty"`
+}
+
+// of returns the binding that is in effect for a user, given the stored one, which may be zero.
+func (b Binding) of(u User) Binding {
+	if hash := digest(u.Name, u.Hash); b.Hash != hash {
+		id := digest(hash, b.AccountID)
+		b.User, b.Hash, b.AccountID, b.PasswordID = u.Name, hash, id, id
+	}
+	return b
+}
+
+// digest returns an ID. It is in hex, because databases may compare it without regard to case.
+func digest(a, b string) string {
+	sum := sha256.Sum256([]byte(a + "\x00" + b))
+	return hex.EncodeToString(sum[:12])
+}
+
+// Identity names one account.
+type Identity struct{ User, AccountID string }
+
+// Binding returns the binding in effect for a user, or the zero Binding if there is no such user.
+func (a *Accounts) Binding(user string) Binding {
+	if m := a.members[user]; m != nil {
+		return m.binding
+	}
+	return Binding{}
+}
+
+// Current reports whether an account has neither been deleted nor had its tokens revoked.
+func (a *Accounts) Current(id Identity) bool {
+	m := a.members[id.User]
+	return m != nil && m.binding.AccountID == id.AccountID
+}
+
+// Claims returns the claims of a new token for a user.
+func (a *Accounts) Claims(user string, expires time.Time) Claims {
+	b := a.Binding(user)
+	return Claims{User: user, Expires: expires, AccountID: b.AccountID, PasswordID: b.PasswordID, Admin: a.Admin(user)}
+}
+
+// CheckToken returns an error unless a token's claims still hold. It also reports whether the token
+// was issued for the current password. ttl is the lifetime of tokens.
+func (a *Accounts) CheckToken(c Claims, ttl time.Duration) (currentPassword bool, err error) {
+	m := a.members[c.User]
+	if m == nil {
+		return false, ErrNotAllowed
+	}
+	b := &m.binding
+	sameAccount, currentPassword := c.AccountID == b.AccountID, c.PasswordID == b.PasswordID
+	if c.AccountID == "" {
+		expires := c.Expires.Unix()
+		sameAccount = expires > b.AccountCutoff
+		currentPassword = expires > b.PasswordCutoff && c.Expires.Add(-ttl).Unix() >= m.Since
+	}
+	// An application's token survives a password change, or its heartbeats would fail at once. An
+	// administrator must log in again.
+	if !sameAccount || !currentPassword && (m.admin || c.Admin) {
+		return false, ErrTokenExpired
+	}
+	return currentPassword, nil
+}
+
+// RevokeTokens ends all tokens of a user. It takes effect only inside [Rebind].
+type RevokeTokens struct{ Name string }
+
+func (c RevokeTokens) apply(t *Tables) error {
+	if t.user(c.Name) < 0 {
+		return naming.Invalid("user %s not exist!", c.Name)
+	}
+	return nil
+}
+
+// SetOwnPassword is a [SetPassword] by the user. It fails with [ErrTokenExpired] unless the
+// credentials are for the current account and password, so a leaked token cannot undo a change.
+type SetOwnPassword struct {
+	User
+	AccountID, PasswordID string
+}
+
+func (c SetOwnPassword) apply(t *Tables) error {
+	if b := NewAccounts(*t).Binding(c.Name); b.User == "" || b.AccountID != c.AccountID || b.PasswordID != c.PasswordID {
+		return ErrTokenExpired
+	}
+	return SetPassword{c.User}.apply(t)
+}
+
+// Rebind applies a change and updates the bindings of the users that it affects.
+type Rebind struct {
+	Change
+	Now   time.Time
+	TTL   time.Duration // of tokens
+	Nonce string        // random; new IDs are derived from it
+}
+
+func (c Rebind) apply(t *Tables) error {
+	before := NewAccounts(*t) // its members are copies
+	if err := c.Change.apply(t); err != nil {
+		return err
+	}
+	after := NewAccounts(*t)
+	revoke, _ := c.Change.(RevokeTokens)
+	cutoff := c.Now.Add(c.TTL).Unix()
+	for name, old := range before.members {
+		b, current := old.binding, after.members[name]
+		switch {
+		case current == nil, name == revoke.Name:
+			b.AccountID, b.AccountCutoff = digest(name, c.Nonce), max(b.AccountCutoff, cutoff)
+		case current.Hash != old.Hash:
+			b.Hash, b.PasswordID, b.PasswordCutoff = current.binding.Hash, digest(name, c.Nonce), max(b.PasswordCutoff, cutoff)
+		default:
+			continue
+		}
+		c.store(t, b)
+	}
+	for name, created := range after.members {
+		if before.members[name] == nil { // the hash is no identity: a restore brings an old one back
+			b := created.binding
+			b.AccountID = digest(name, c.Nonce)
+			c.store(t, b)
+		}
+	}
+	// A deleted user's binding stays until the user's last token has expired.
+	t.Bindings = slices.DeleteFunc(t.Bindings, func(b Binding) bool {
+		return after.members[b.User] == nil && b.AccountCutoff < c.Now.Unix()
+	})
+	return nil
+}
+
+// store replaces a user's binding.
+func (c Rebind) store(t *Tables, b Binding) {
+	t.Bindings = append(slices.DeleteFunc(t.Bindings, func(old Binding) bool { return old.User == b.User }), b)
+	// Release 0.2.0 dates no token before Since, so its next one is past the cutoff even within this second.
+	if i := t.user(b.User); i >= 0 && max(b.AccountCutoff, b.PasswordCutoff) >= c.Now.Add(c.TTL).Unix() {
+		t.Users[i].Since = max(t.Users[i].Since, c.Now.Unix()+1)
+	}
+}

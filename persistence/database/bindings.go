@@ -1,0 +1,38 @@
+package database
+
+import (
+	"nactor/internal/auth"
+	"nactor/internal/naming"
+)
+
+// bindingsTable holds each [auth.Binding]. It is Nactor's only table of its own. Without it, tokens
+// are bound to the password hash.
+const bindingsTable = "nactor_token_bindings"
+
+func (q session) bindings() (all []auth.Binding, err error) {
+	if !q.columns.has(bindingsTable) {
+		return nil, nil
+	}
+	err = q.each(func(rows cursor) error {
+		var b auth.Binding
+		err := rows.Scan(&b.User, &b.Hash, &b.AccountID, &b.PasswordID, &b.AccountCutoff, &b.PasswordCutoff)
+		all = append(all, b)
+		return err
+	}, "SELECT username, hash_digest, account_id, password_id, account_cutoff, password_cutoff FROM "+bindingsTable+" ORDER BY account_id")
+	return all, err
+}
+
+// replaceBindings writes what a change did to the bindings.
+func (q session) replaceBindings(c auth.Change, old, next []auth.Binding) error {
+	if q.columns.has(bindingsTable) {
+		return replaceRows(q, bindingsTable, old, next, func(b auth.Binding) []field {
+			return []field{{"username", b.User}, {"hash_digest", b.Hash}, {"account_id", b.AccountID}, {"password_id", b.PasswordID},
+				{"account_cutoff", b.AccountCutoff}, {"password_cutoff", b.PasswordCutoff}}
+		})
+	}
+	rebind, _ := c.(auth.Rebind)
+	if _, revokes := rebind.Change.(auth.RevokeTokens); revokes {
+		return abortError{naming.Rejected("the database has no table %s: change the password instead, which ends the tokens", bindingsTable)}
+	}
+	return nil
+}
