@@ -33,9 +33,12 @@ func (c *client) authorize(ctx context.Context, action auth.Action, kind string,
 		control.AuditDenial(caller.Name, cred.From, kind, err)
 		return err
 	}
-	r.user = caller.Name
+	r.user, r.accountID = caller.Name, caller.Identity().AccountID
 	return nil
 }
+
+// account returns the authenticated account. It is zero if authentication is off.
+func (r *request) account() auth.Identity { return auth.Identity{User: r.user, AccountID: r.accountID} }
 
 // permitted returns an error unless the caller may make the request. A fuzzy watch needs any
 // permission in its namespace; each name is checked when it is pushed.
@@ -47,6 +50,12 @@ func (r *request) permitted(caller access.Caller, action auth.Action, kind strin
 		}
 		return err
 	}
+	if kind == typeList { // the list is filtered
+		if !caller.CanList(r.listed()) {
+			return auth.ErrNotAllowed
+		}
+		return nil
+	}
 	objects, err := r.resources(kind)
 	if err == nil && slices.ContainsFunc(objects, func(o auth.Resource) bool { return !caller.Allows(action, o) }) {
 		return auth.ErrNotAllowed
@@ -54,13 +63,15 @@ func (r *request) permitted(caller access.Caller, action auth.Action, kind strin
 	return err
 }
 
-// resources returns the resources that a request touches: a service, "*" in the group for a list
-// request, or configs.
+// listed returns what a request for a list of services covers.
+func (r *request) listed() auth.Resource {
+	ns, group := r.group()
+	return auth.Resource{Namespace: ns, Group: group, Name: "*"}
+}
+
+// resources returns the resources that a request touches: a service, or configs.
 func (r *request) resources(kind string) ([]auth.Resource, error) {
 	switch kind {
-	case typeList:
-		ns, group := r.group()
-		return []auth.Resource{{Namespace: ns, Group: group, Name: "*"}}, nil
 	case typeConfigListen:
 		var all []auth.Resource
 		for _, l := range r.Listens {
@@ -78,9 +89,14 @@ func resource(k naming.Key) auth.Resource {
 	return auth.Resource{Namespace: k.Namespace, Group: k.Group, Name: k.Name}
 }
 
-// canRead reports whether a user is still allowed to read what it subscribed to.
-func (s *Server) canRead(user string, r auth.Resource) bool {
-	return !s.cfg.Access.Required() || s.cfg.Access.Accounts().Allows(user, auth.Read, r)
+// canRead reports whether an account may read a resource now. A subscription outlasts its request,
+// but not the account.
+func (s *Server) canRead(id auth.Identity, r auth.Resource) bool {
+	if !s.cfg.Access.Required() {
+		return true
+	}
+	accounts := s.cfg.Access.Accounts()
+	return accounts.Current(id) && accounts.Allows(id.User, auth.Read, r)
 }
 
 // audit logs a change to a config, and returns its error. content is nil for a deletion.

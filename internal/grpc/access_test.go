@@ -2,6 +2,7 @@ package grpc
 
 import (
 	"encoding/json"
+	"slices"
 	"strings"
 	"testing"
 
@@ -9,11 +10,13 @@ import (
 	"nactor/internal/auth/access/accesstest"
 	"nactor/internal/configs"
 	"nactor/internal/grpc/grpcpb"
+	"nactor/internal/naming"
 )
 
 // decodedResponse has the fields of a response that the tests check.
 type decodedResponse struct {
 	ResultCode, ErrorCode int
+	ServiceNames          []string
 	Message, RequestID    string
 	Success               bool
 	ServiceInfo           json.RawMessage
@@ -179,5 +182,27 @@ func TestRevokedRoleStopsPushes(t *testing.T) {
 	}
 	if sent := r.server.Pushes().Sent; sent != 1 {
 		t.Errorf("%d pushes", sent)
+	}
+}
+
+func TestListIsFiltered(t *testing.T) {
+	control, token := accesstest.Control(t, nil)
+	shop := auth.CreateUser{User: auth.User{Name: "shop"}, Permissions: []auth.Permission{{Resource: ":*:naming/mine*", Action: "r"}}}
+	if err := control.Change(t.Context(), shop); err != nil {
+		t.Fatal(err)
+	}
+	r := newRig(t, func(c *Config) { c.Access = control })
+	for _, k := range [][2]string{{"G", "mine"}, {"G", "hidden"}, {"OTHER", "mine2"}} {
+		key := naming.Key{Namespace: naming.DefaultNamespace, Group: k[0], Name: k[1]}
+		in := &naming.Instance{IP: "127.0.0.1", Port: 80, Cluster: "c", Ephemeral: true}
+		if _, err := r.Do(t.Context(), key, naming.Register{Instance: in}); err != nil {
+			t.Fatal(err)
+		}
+	}
+	p := r.dial()
+	p.setup()
+	_, a := p.callWithHeaders(map[string]string{"accessToken": token("shop")}, typeList, `{"groupName":"G","pageNo":1,"pageSize":9}`)
+	if !slices.Equal(a.ServiceNames, []string{"mine"}) {
+		t.Errorf("%+v", a)
 	}
 }

@@ -10,6 +10,7 @@ import (
 
 	"google.golang.org/grpc"
 
+	"nactor/internal/auth"
 	"nactor/internal/grpc/grpcpb"
 	"nactor/internal/naming"
 )
@@ -120,7 +121,7 @@ func (r *rig) blockedSubscriber(key naming.Key) (*peer, *client) {
 			c = x
 		}
 	}
-	c.addSubscription(key, "", "")
+	c.addSubscription(key, "", auth.Identity{})
 	eventually(r.t, "the server is stuck", func() bool {
 		r.notify(key)
 		p.send("NotifySubscriberResponse", fmt.Sprintf(`{"requestId":"%d"}`, r.server.lastRequestID.Load())) // ack the latest push without reading it

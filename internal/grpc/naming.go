@@ -145,13 +145,28 @@ func (r *request) group() (ns, group string) {
 
 // list returns a page of the service names in a group.
 func (c *client) list(_ context.Context, r *request) (response, error) {
-	ns, group := r.group()
-	keys, total := c.server.cfg.Reader.ServicePage(ns, group, false, r.PageNo, r.PageSize)
+	keys, total := c.server.readableServices(r)
 	page := make([]string, len(keys))
 	for i, k := range keys {
 		page[i] = k.Name
 	}
 	return response{fields: serviceListFields{total, page}}, nil
+}
+
+// readableServices returns the requested page of the services that the sender may read, and their
+// total count.
+func (s *Server) readableServices(r *request) ([]naming.Key, int) {
+	all := r.listed()
+	if s.canRead(r.account(), all) {
+		return s.cfg.Reader.ServicePage(all.Namespace, all.Group, false, r.PageNo, r.PageSize)
+	}
+	return naming.PageOf(func(yield func(naming.Key) bool) {
+		for k := range s.cfg.Reader.Services(all.Namespace) {
+			if k.Group == all.Group && s.canRead(r.account(), resource(k)) && !yield(k) {
+				return
+			}
+		}
+	}, r.PageNo, r.PageSize)
 }
 
 // subscribe adds or removes a subscription and returns the service.
@@ -161,7 +176,7 @@ func (c *client) subscribe(_ context.Context, r *request) (response, error) {
 		err = naming.CheckName("clusters", r.Clusters)
 	}
 	if err == nil && r.Subscribe {
-		err = c.addSubscription(key, r.Clusters, r.user)
+		err = c.addSubscription(key, r.Clusters, r.account())
 	}
 	if err != nil {
 		return response{}, err

@@ -4,6 +4,7 @@ import (
 	"container/heap"
 	"time"
 
+	"nactor/internal/auth"
 	"nactor/internal/naming"
 )
 
@@ -32,7 +33,7 @@ type subscription struct {
 	config      *listenedConfig // nil for a service
 	key         naming.Key
 	clusters    string
-	user        string        // the subscriber; empty if authentication is off
+	user        auth.Identity // the subscriber; empty if authentication is off
 	dirty       bool          // changed since the last push
 	pendingID   string        // request ID of the unacknowledged push, if any
 	sentAt      time.Time     // when that push was sent

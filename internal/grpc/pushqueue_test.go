@@ -7,6 +7,7 @@ import (
 	"testing"
 	"time"
 
+	"nactor/internal/auth"
 	"nactor/internal/naming"
 	"nactor/test/randtest"
 )
@@ -19,7 +20,7 @@ func subscriber(t testing.TB, r *rig, count int) (*client, []naming.Key) {
 	keys := make([]naming.Key, count)
 	for i := range keys {
 		keys[i] = naming.Key{Namespace: "public", Group: "g", Name: fmt.Sprint("s", i)}
-		if err := c.addSubscription(keys[i], "", ""); err != nil {
+		if err := c.addSubscription(keys[i], "", auth.Identity{}); err != nil {
 			t.Fatal(err)
 		}
 	}
@@ -96,7 +97,7 @@ func TestPushQueue(t *testing.T) {
 		case 3:
 			if random.IntN(20) == 0 {
 				c.removeSubscription(key)
-				c.addSubscription(key, "", "")
+				c.addSubscription(key, "", auth.Identity{})
 				delete(changed, key)
 			}
 		case 4:
@@ -192,16 +193,16 @@ func TestPushAfterSubscription(t *testing.T) {
 		c.acknowledge(key)
 	}
 	for range 2 {
-		c.addSubscription(key, "", "")
+		c.addSubscription(key, "", auth.Identity{})
 		expect(0, false)
 		expect(defaultPushWindow, true)
 		expect(time.Hour, false)
 	}
-	c.addSubscription(key, "", "")
+	c.addSubscription(key, "", auth.Identity{})
 	c.serviceChanged(key)
 	expect(time.Second, true)
 	expect(time.Hour, false)
-	c.addSubscription(key, "", "")
+	c.addSubscription(key, "", auth.Identity{})
 	c.removeSubscription(key)
 	if push, _ := c.nextPush(time.Now().Add(time.Hour)); push != nil {
 		t.Fatal("pushed after unsubscribing")
@@ -210,10 +211,10 @@ func TestPushAfterSubscription(t *testing.T) {
 
 func TestSubscriptionsAreBounded(t *testing.T) {
 	c, keys := subscriber(t, newRig(t, nil), maxSubscriptions)
-	if err := c.addSubscription(naming.Key{Namespace: "public", Group: "g", Name: "more"}, "", ""); naming.KindOf(err) != naming.KindRejected {
+	if err := c.addSubscription(naming.Key{Namespace: "public", Group: "g", Name: "more"}, "", auth.Identity{}); naming.KindOf(err) != naming.KindRejected {
 		t.Errorf("one more: %v", err)
 	}
-	if err := c.addSubscription(keys[0], "other", ""); err != nil {
+	if err := c.addSubscription(keys[0], "other", auth.Identity{}); err != nil {
 		t.Errorf("existing subscription: %v", err)
 	}
 }

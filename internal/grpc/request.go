@@ -99,6 +99,7 @@ type request struct {
 
 	payloadHeaders map[string]string
 	user           string // the authenticated user; empty if authentication is off
+	accountID      string // of user
 }
 
 // header returns a header of the payload or, failing that, of the body. As in Nacos, the case of

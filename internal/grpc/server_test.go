@@ -10,6 +10,7 @@ import (
 	"testing/synctest"
 	"time"
 
+	"nactor/internal/auth"
 	"nactor/internal/naming"
 )
 
@@ -233,7 +234,7 @@ func TestPushRetry(t *testing.T) {
 	c := newClient(r.server, &transport{id: "x"}, identity{})
 	defer c.close()
 	key := naming.Key{Namespace: "public", Group: "g", Name: "orders"}
-	c.addSubscription(key, "", "")
+	c.addSubscription(key, "", auth.Identity{})
 	now := time.Now()
 	c.serviceChanged(key)
 	if push, _ := c.nextPush(now); push == nil {

@@ -42,8 +42,8 @@ type watch struct {
 	client  *client
 	of      *watchable
 	pattern pattern
-	user    string // empty if authentication is off
-	limit   int    // of len(known)
+	user    auth.Identity // empty if authentication is off
+	limit   int           // of len(known)
 
 	// Guarded by the watchIndex's mu.
 	changed  []auth.Resource
@@ -84,7 +84,7 @@ func (c *client) watch(r *request, of *watchable, limits WatchLimits) (response,
 	if limit := cmp.Or(limits.Patterns, 20); len(c.watches) >= limit {
 		return response{ErrorCode: codeTooManyPatterns, Message: fmt.Sprintf("this client has reached the limit of %d fuzzy watch patterns", limit)}, nil
 	}
-	w := &watch{client: c, of: of, pattern: p, user: r.user, limit: cmp.Or(limits.Matches, 500), known: map[string]bool{}}
+	w := &watch{client: c, of: of, pattern: p, user: r.account(), limit: cmp.Or(limits.Matches, 500), known: map[string]bool{}}
 	w.claim(r.Received)
 	c.watches = append(c.watches, w)
 	c.server.watches.add(w) // before the names are read, so that no change is missed

@@ -259,5 +259,8 @@ func TestWatchFiltersByPermission(t *testing.T) {
 		change(auth.RemoveUser{Name: accesstest.Plain})
 		r.setConfig("dev", "mine3", "x")
 		p.expectPushes()
+		change(auth.CreateUser{User: auth.User{Name: accesstest.Plain}, Permissions: []auth.Permission{{Resource: "dev:*:*", Action: "r"}}})
+		r.setConfig("dev", "mine4", "x")
+		p.expectPushes() // the watch is not that of a later user with the same name
 	})
 }
