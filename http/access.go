@@ -130,7 +130,8 @@ func (r *request) checkPermission() error {
 	if r.op.access == clientWrite {
 		action = auth.Write
 	}
-	if !r.caller.Allows(action, resource(key)) {
+	listable := r.op.access == clientList && r.caller.CanList(resource(key))
+	if !listable && !r.caller.Allows(action, resource(key)) {
 		return auth.ErrNotAllowed
 	}
 	return nil

@@ -2,6 +2,7 @@ package http
 
 import (
 	"context"
+	"encoding/json"
 	"errors"
 	"slices"
 	"strings"
@@ -26,6 +27,8 @@ func accountRows() []row {
 		{post, users, opCreateUser},
 		{put, users, opUpdateUser},
 		{deleteAny, users, opRemoveUser},
+		{post, "/v1/auth/accounts", opCreateAccount},
+		{deleteAny, "/v1/auth/tokens", opRevokeTokens},
 		{get, roles, opListRoles},
 		{get, roles + "/search", opSearchRoles},
 		{post, roles, opAddRole},
@@ -117,7 +120,12 @@ func (r *request) changeAccounts(c auth.Change, message string) error {
 	}
 	ctx, cancel := context.WithTimeout(context.Background(), naming.MaxRequestTime)
 	defer cancel()
-	if err := r.s.cfg.Access.Change(ctx, c); err != nil {
+	err := r.s.cfg.Access.Change(ctx, c)
+	if errors.Is(err, auth.ErrTokenExpired) {
+		r.deny(auth.ErrTokenExpired)
+		return nil
+	}
+	if err != nil {
 		return err
 	}
 	return r.resultMessage(message)
@@ -202,21 +210,45 @@ func (r *request) createUser() error {
 	return r.changeAccounts(auth.CreateUser{User: user, Admin: isAdmin}, "create user ok!")
 }
 
-// updateUser changes a password. Users may change their own, administrators anyone's.
+// createAccount creates a user with permissions, in one change. It has its own route because
+// Java nodes and release 0.2.0 would ignore a new parameter, and create the user without them.
+func (r *request) createAccount() error {
+	name, password, list := r.springString("username"), r.springString("password"), r.springString("permissions")
+	if r.err != nil {
+		return r.err
+	}
+	var permissions []auth.Permission
+	if json.Unmarshal([]byte(list), &permissions) != nil || len(permissions) > maxNewPermissions {
+		return naming.Invalid("permissions must be a JSON array of up to %d objects with resource and action", maxNewPermissions)
+	}
+	user, err := r.s.cfg.Access.NewUser(name, password, false)
+	if err != nil {
+		return err
+	}
+	return r.changeAccounts(auth.CreateUser{User: user, Permissions: permissions}, "create user ok!")
+}
+
+const maxNewPermissions = 100
+
+func (r *request) revokeTokens() error {
+	return r.changeAccounts(auth.RevokeTokens{Name: r.springString("username")}, "revoke tokens ok!")
+}
+
+// updateUser changes a password.
 func (r *request) updateUser() error {
 	name, password := r.springString("username"), r.springString("newPassword")
 	if r.err != nil {
 		return r.err
 	}
-	if r.caller.Name != name && !r.caller.Admin() {
-		r.deny(auth.ErrNotAllowed)
+	if err := r.caller.MaySetPassword(name); err != nil {
+		r.deny(err)
 		return nil
 	}
 	user, err := r.s.cfg.Access.NewUser(name, password, r.s.cfg.Access.Accounts().Admin(name))
 	if err != nil {
 		return err
 	}
-	return r.changeAccounts(auth.SetPassword{User: user}, "update user ok!")
+	return r.changeAccounts(r.caller.PasswordChange(user), "update user ok!")
 }
 
 func (r *request) removeUser() error {

@@ -151,7 +151,8 @@ func (r *request) checkConfigPermission(action auth.Action) error {
 		return r.err
 	}
 	for _, k := range keys {
-		if !r.allowsConfig(action, k) {
+		listable := r.op.is(filtered) && r.caller.CanList(configResource(k))
+		if !listable && !r.allowsConfig(action, k) {
 			return auth.ErrNotAllowed
 		}
 	}

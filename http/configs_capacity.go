@@ -5,6 +5,7 @@ import (
 
 	"github.com/valyala/fasthttp"
 
+	"nactor/internal/auth"
 	"nactor/internal/configs"
 	"nactor/internal/naming"
 )
@@ -39,6 +40,30 @@ func (r *request) capacityScope() (s configs.Scope, problem string) {
 		return s, "tenant cannot be an empty string"
 	}
 	return configs.Scope{Namespace: *tenant}, ""
+}
+
+// countedConfigs returns the configs that the figures of a capacity request count.
+func (r *request) countedConfigs() []configs.Key {
+	scope, problem := r.capacityScope()
+	switch {
+	case problem != "":
+		return nil // the handler reports it
+	case scope == configs.Scope{}:
+		return keyPattern("*", "", "")
+	}
+	return keyPattern(scope.Namespace, scope.Group, "")
+}
+
+// configCount returns the number of configs in a namespace that the caller may read.
+func (r *request) configCount(namespace string) int {
+	all := keyPattern(namespace, "", "")[0]
+	switch {
+	case r.allowsConfig(auth.Read, all):
+		return r.s.cfg.Configs.Count(namespace)
+	case !r.caller.CanList(configResource(all)):
+		return 0
+	}
+	return len(r.findReadable(configs.Search{Namespace: namespace}))
 }
 
 func (r *request) showCapacity() error {

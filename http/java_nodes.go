@@ -133,6 +133,10 @@ func (r *request) forwardIfStoredByJava() bool {
 	if java == nil || !storedByJava(java, r.op.area) || r.forwardedByJava() {
 		return false
 	}
+	if r.op.is(unknownToJava) {
+		r.fail(naming.Rejected("Java nodes store the users and cannot do this: use the separate operations for users, roles and permissions"))
+		return true
+	}
 	return r.proxyToJava(naming.Key{}, forwardLongPollTimeout)
 }
 

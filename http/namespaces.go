@@ -28,14 +28,14 @@ func (r *request) listNamespaces() error {
 		}
 		return r.showNamespace(list, strings.TrimSpace(id))
 	}
-	b := append(r.begin(), `{"code":200,"message":null,"data":[{"namespace":"","namespaceShowName":"public","quota":200,"configCount":`+itoa(r.s.cfg.Configs.Count(""))+`,"type":0`...)
+	b := append(r.begin(), `{"code":200,"message":null,"data":[{"namespace":"","namespaceShowName":"public","quota":200,"configCount":`+itoa(r.configCount(""))+`,"type":0`...)
 	if !r.is142() {
 		b = append(b, `,"namespaceDesc":null`...)
 	}
 	for _, ns := range list {
 		b = wire.AppendString(append(b, `},{"namespace":`...), ns.ID)
 		b = wire.AppendString(append(b, `,"namespaceShowName":`...), ns.Name)
-		b = append(b, `,"quota":200,"configCount":`+itoa(r.s.cfg.Configs.Count(ns.ID))+`,"type":2`...)
+		b = append(b, `,"quota":200,"configCount":`+itoa(r.configCount(ns.ID))+`,"type":2`...)
 		if !r.is142() {
 			b = wire.AppendString(append(b, `,"namespaceDesc":`...), ns.Description)
 		}
@@ -69,7 +69,7 @@ func (r *request) showNamespace(list []naming.Namespace, id string) error {
 	}
 	b := wire.AppendString(append(r.begin(), `{"namespace":`...), ns.ID)
 	b = wire.AppendString(append(b, `,"namespaceShowName":`...), ns.Name)
-	b = append(b, `,"quota":200,"configCount":`+itoa(r.s.cfg.Configs.Count(ns.ID))+`,"type":`+itoa(kind)...)
+	b = append(b, `,"quota":200,"configCount":`+itoa(r.configCount(ns.ID))+`,"type":`+itoa(kind)...)
 	b = wire.AppendString(append(b, `,"namespaceDesc":`...), ns.Description)
 	r.json(append(b, '}'))
 	return nil

@@ -56,7 +56,7 @@ func (l accessLevel) String() string {
 }
 
 // traits are an operation's exceptions to the rules of its area and access level.
-type traits uint16
+type traits uint32
 
 const (
 	contentBody traits = 1 << iota // the body has config content, and a higher limit
@@ -68,6 +68,7 @@ const (
 	servedIsolated // the last known accounts are good enough on an isolated node
 	calledByNodes  // Java nodes call it without logging in
 	basicAuth      // accepts Basic credentials
+	filtered       // lists only the configs that the caller may read, so permission on some of them is enough
 
 	ungated      // skips the gate: it is needed most while a node does not serve yet
 	neverBlocked // an operator's blocked URLs and status override do not apply
@@ -79,6 +80,7 @@ const (
 	removesService // a write after which the service is gone
 	probe          // a liveness or readiness probe
 	absentIn142    // not served by a node that runs as Nacos 1.4.2
+	unknownToJava  // rejected while Java nodes store its data
 	exportsMetrics // see [Config].NoMetrics
 )
 

@@ -33,9 +33,9 @@ type namespaceResponse struct {
 
 // namespaces returns the namespaces that the caller may see, the public one first.
 func (r *request) namespaces() []namespaceResponse {
-	list := []namespaceResponse{{Name: "public", Desc: "Default Namespace", Quota: 200, Configs: r.s.cfg.Configs.Count("")}}
+	list := []namespaceResponse{{Name: "public", Desc: "Default Namespace", Quota: 200, Configs: r.configCount("")}}
 	for _, ns := range r.visibleNamespaces(r.s.cfg.Settings.Namespaces()) {
-		list = append(list, namespaceResponse{ns.ID, ns.Name, ns.Description, 200, r.s.cfg.Configs.Count(ns.ID), 2})
+		list = append(list, namespaceResponse{ns.ID, ns.Name, ns.Description, 200, r.configCount(ns.ID), 2})
 	}
 	return list
 }

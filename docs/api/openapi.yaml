@@ -1956,7 +1956,7 @@ paths:
     put:
       operationId: setPassword
       tags: [accounts]
-      summary: Changes a password. Users can change their own, administrators anyone's.
+      summary: Changes a password. Administrators can change anyone's, and users their own with a token issued since the last change.
       parameters:
       - name: username
         in: query
@@ -1982,7 +1982,7 @@ paths:
     delete:
       operationId: removeUser
       tags: [accounts]
-      summary: Removes a user and its roles; succeeds if it does not exist.
+      summary: Removes a user with its tokens and roles; succeeds if it does not exist.
       parameters:
       - name: username
         in: query
@@ -2017,6 +2017,60 @@ paths:
           content:
             application/json:
               schema: {type: array, items: {type: string}}
+        '400': {$ref: '#/components/responses/Invalid'}
+        '500': {$ref: '#/components/responses/Refused'}
+        '503': {$ref: '#/components/responses/Unavailable'}
+  /v1/auth/accounts:
+    post:
+      operationId: createAccount
+      tags: [accounts]
+      summary: Creates a user, and a role of its own with the given permissions. On an error it creates nothing.
+      parameters:
+      - name: username
+        in: query
+        description: User name.
+        required: true
+        schema: {type: string}
+        example: orders
+      - name: password
+        in: query
+        description: The password.
+        required: true
+        schema: {type: string}
+        example: orders1
+      - name: permissions
+        in: query
+        description: A JSON array of up to 100 permissions.
+        required: true
+        schema: {type: string}
+        example: '[{"resource":"dev:*:naming/*","action":"rw"}]'
+      responses:
+        '200':
+          description: Success.
+          content:
+            application/json:
+              schema: {$ref: '#/components/schemas/Said'}
+        '400': {$ref: '#/components/responses/Invalid'}
+        '500': {$ref: '#/components/responses/Refused'}
+        '503': {$ref: '#/components/responses/Unavailable'}
+  /v1/auth/tokens:
+    delete:
+      operationId: revokeTokens
+      tags: [accounts]
+      summary: Ends all tokens of a user. The password stays valid.
+      parameters:
+      - name: username
+        in: query
+        description: User name.
+        required: true
+        schema: {type: string}
+        example: reader
+      responses:
+        '200':
+          description: Success.
+          content:
+            application/json:
+              schema: {$ref: '#/components/schemas/Said'}
         '400': {$ref: '#/components/responses/Invalid'}
         '500': {$ref: '#/components/responses/Refused'}
         '503': {$ref: '#/components/responses/Unavailable'}
