@@ -22,8 +22,8 @@ import (
 )
 
 func userCommand() *cobra.Command {
-	c := &cobra.Command{Use: "user", Short: "Create users and change passwords"}
-	c.AddCommand(createUserCommand(), passwordCommand())
+	c := &cobra.Command{Use: "user", Short: "Create and delete users, change passwords and revoke tokens"}
+	c.AddCommand(createUserCommand(), passwordCommand(), revokeTokensCommand(), deleteUserCommand())
 	return c
 }
 
@@ -31,6 +31,7 @@ func createUserCommand() *cobra.Command {
 	var server target
 	var password, home string
 	var admin bool
+	var grants []string
 	c := &cobra.Command{
 		Use:   "create NAME",
 		Short: "Create a user or an administrator",
@@ -42,16 +43,20 @@ the same command in its home directory, and start the node again.`,
 		Example: `  # Create the first administrator
   nactor user create nacos --admin
 
-  # Create a user for an application
-  nactor user create orders --server 10.0.0.1:8848`,
+  # Create a user for an application, which registers services and reads configs in the namespace dev
+  nactor user create orders --grant 'dev:*:naming/*=rw' --grant 'dev:*:config/*=r'`,
 		Args: cobra.ExactArgs(1),
-		RunE: func(cmd *cobra.Command, args []string) (err error) {
+		RunE: func(cmd *cobra.Command, args []string) error {
+			permissions, err := parseGrants(grants, admin)
+			if err != nil {
+				return &exitError{exitUsage, err}
+			}
 			if password == "" {
 				if password, err = readNewPassword(cmd, "Password for "+sanitize(args[0])+": "); err != nil {
 					return err
 				}
 			}
-			text, err := createUser(cmd.Context(), server, home, args[0], password, admin)
+			text, err := createUser(cmd.Context(), server, home, args[0], password, admin, permissions)
 			if err == nil {
 				_, err = fmt.Fprintln(cmd.OutOrStdout(), text)
 			}
@@ -63,13 +68,28 @@ the same command in its home directory, and start the node again.`,
 	f.StringVar(&password, "password", "", "`password`, visible to other users of this machine (default: prompt)")
 	f.StringVar(&home, "home", "", homeFlagHelp)
 	f.BoolVar(&admin, "admin", false, "create an administrator")
+	f.StringArrayVar(&grants, "grant", nil, "grant a permission, as `RESOURCE=ACTION` with the action r, w or rw; repeatable")
 	return c
+}
+
+func parseGrants(grants []string, admin bool) (permissions []auth.Permission, err error) {
+	if admin && len(grants) > 0 {
+		return nil, errors.New("--grant cannot be used with --admin: an administrator has all permissions")
+	}
+	for _, g := range grants {
+		i := strings.LastIndex(g, "=")
+		if i < 0 {
+			return nil, fmt.Errorf("--grant %q has no action: write it like dev:*:*=rw", g)
+		}
+		permissions = append(permissions, auth.Permission{Resource: g[:i], Action: g[i+1:]})
+	}
+	return permissions, nil
 }
 
 // createUser creates a user and returns the message to print. An administrator is written to the
 // home if its server is stopped, or created with the setup code if there is one. Otherwise it uses
 // the regular API.
-func createUser(ctx context.Context, server target, home, name, password string, admin bool) (string, error) {
+func createUser(ctx context.Context, server target, home, name, password string, admin bool, permissions []auth.Permission) (string, error) {
 	message := sanitize(name) + " can now log in"
 	if server.server == "" {
 		dir, err := findDataDir(home)
@@ -78,7 +98,7 @@ func createUser(ctx context.Context, server target, home, name, password string,
 		}
 		pid, addr, err := runningServer(dir)
 		if home == "" && deniedPackageHome(filepath.Dir(dir), err) {
-			return createUser(ctx, target{defaultServer}, "", name, password, admin)
+			return createUser(ctx, target{defaultServer}, "", name, password, admin, permissions)
 		}
 		if err != nil {
 			return "", err
@@ -101,8 +121,15 @@ func createUser(ctx context.Context, server target, home, name, password string,
 			}
 		}
 	}
-	_, err := newClient(server.address()).form(ctx, http.MethodPost, "/v1/auth/users",
-		url.Values{"username": {name}, "password": {password}, "admin": {strconv.FormatBool(admin)}})
+	path, values := "/v1/auth/users", url.Values{"username": {name}, "password": {password}, "admin": {strconv.FormatBool(admin)}}
+	if len(permissions) > 0 {
+		list, err := json.Marshal(permissions)
+		if err != nil {
+			return "", err
+		}
+		path, values = "/v1/auth/accounts", url.Values{"username": {name}, "password": {password}, "permissions": {string(list)}}
+	}
+	_, err := newClient(server.address()).form(ctx, http.MethodPost, path, values)
 	return message, err
 }
 
@@ -170,5 +197,40 @@ The new password is read from NACTOR_PASSWORD, a prompt or stdin.`,
 		},
 	}
 	server.addFlag(c)
+	return c
+}
+
+func revokeTokensCommand() *cobra.Command {
+	return userRemoval("/v1/auth/tokens", "Tokens revoked for %s\n", &cobra.Command{
+		Use:   "revoke-tokens NAME",
+		Short: "End all tokens of a user",
+		Long: `Ends all tokens of a user, on every node. Restart its applications, so that they log
+in again. The password stays valid: if it has leaked, change it first.`,
+		Example: `  nactor user revoke-tokens orders`,
+	})
+}
+
+func deleteUserCommand() *cobra.Command {
+	return userRemoval("/v1/auth/users", "User %s no longer exists\n", &cobra.Command{
+		Use:   "delete NAME",
+		Short: "Delete a user",
+		Long: `Deletes a user with its tokens and the permissions that it was created with. It
+succeeds if the user does not exist. Administrators cannot be deleted.`,
+		Example: `  nactor user delete orders`,
+	})
+}
+
+// userRemoval makes c send a DELETE request for the user in its argument, and print done.
+func userRemoval(path, done string, c *cobra.Command) *cobra.Command {
+	var server target
+	server.addFlag(c)
+	c.Args = cobra.ExactArgs(1)
+	c.RunE = func(cmd *cobra.Command, args []string) error {
+		_, err := newClient(server.address()).form(cmd.Context(), http.MethodDelete, path, url.Values{"username": {args[0]}})
+		if err == nil {
+			_, err = fmt.Fprintf(cmd.OutOrStdout(), done, sanitize(args[0]))
+		}
+		return err
+	}
 	return c
 }
