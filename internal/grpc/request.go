@@ -4,7 +4,7 @@ import (
 	"fmt"
 	"strings"
 
-	"nactor/internal/auth/access"
+	"nactor/internal/auth"
 	"nactor/internal/grpc/grpcpb"
 	"nactor/internal/naming"
 )
@@ -99,8 +99,9 @@ type request struct {
 	Received     []string `json:"receivedGroupKeys"`
 
 	payloadHeaders map[string]string
-	user           string // the authenticated user; empty if authentication is off
-	principal      access.Principal
+	user           string       // the authenticated user; empty if authentication is off
+	accountID      string       // of user
+	bearer         *auth.Bearer // set if user presents a provider's token
 }
 
 // header returns a header of the payload or, failing that, of the body. As in Nacos, the case of

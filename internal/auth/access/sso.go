@@ -11,12 +11,12 @@ import (
 
 // LoginAs issues a token for an identity that the provider has just confirmed. It first gives the
 // account exactly the claimed roles, in the store: this node's copy may be behind.
-func (c *Control) LoginAs(ctx context.Context, id auth.Identity, from netip.Addr) (Session, error) {
+func (c *Control) LoginAs(ctx context.Context, id auth.ExternalUser, from netip.Addr) (Session, error) {
 	unusable, err := hash(rand.Text(), c.cfg.BcryptCost)
 	if err != nil {
 		return Session{}, err
 	}
-	if err := c.Change(ctx, auth.SyncIdentity{Identity: id, Hash: unusable}); err != nil {
+	if err := c.Change(ctx, auth.SyncExternalUser{ExternalUser: id, Hash: unusable}); err != nil {
 		return Session{}, err
 	}
 	accounts := c.Accounts()

@@ -15,21 +15,21 @@ import (
 
 // fakeProvider accepts the token "valid".
 type fakeProvider struct {
-	identity auth.Identity
+	identity auth.ExternalUser
 	expires  time.Time
 	calls    int
 }
 
-func (p *fakeProvider) Verify(_ context.Context, token string) (auth.Identity, time.Time, error) {
+func (p *fakeProvider) Verify(_ context.Context, token string) (auth.ExternalUser, time.Time, error) {
 	p.calls++
 	if token != "valid" {
-		return auth.Identity{}, time.Time{}, auth.ErrTokenInvalid
+		return auth.ExternalUser{}, time.Time{}, auth.ErrTokenInvalid
 	}
 	return p.identity, p.expires, nil
 }
 
 var (
-	developer = auth.Identity{Issuer: "i", Subject: "s", Name: "nacos", Roles: []string{"dev"}}
+	developer = auth.ExternalUser{Issuer: "i", Subject: "s", Name: "nacos", Roles: []string{"dev"}}
 	devReads  = auth.Permission{Role: "dev", Resource: ":*:*", Action: "r"}
 	orders    = auth.Resource{Namespace: "public", Group: "g", Name: "orders"}
 )
@@ -65,6 +65,20 @@ func TestLoginAs(t *testing.T) {
 	if _, err := c.Login(t.Context(), Credentials{User: s.User, Password: "a password"}); err != auth.ErrUnknownUser {
 		t.Errorf("login with a password: %v", err)
 	}
+
+	// The next login after a deletion has the same name, and does not revive the token.
+	if err := c.Change(t.Context(), auth.RemoveUser{Name: s.User}); err != nil {
+		t.Fatal(err)
+	}
+	again, err := c.LoginAs(t.Context(), developer, netip.IPv6Loopback())
+	if err != nil || again.User != s.User {
+		t.Fatal(again, err)
+	}
+	for token, want := range map[string]error{s.Token: auth.ErrTokenExpired, again.Token: nil} {
+		if _, err := c.Authenticate(t.Context(), Credentials{Token: []byte(token)}); err != want {
+			t.Errorf("after the deletion: got %v, want %v", err, want)
+		}
+	}
 }
 
 func TestProviderToken(t *testing.T) {
@@ -87,11 +101,16 @@ func TestProviderToken(t *testing.T) {
 	if c.Accounts() != before {
 		t.Error("a token changed the accounts")
 	}
-	subscribed := c.Allows(caller.Principal(), auth.Read, orders)
+	id := caller.Identity()
+	mayRead := func() bool {
+		accounts := c.Accounts().For(id.Bearer)
+		return accounts.Current(id) && accounts.Allows(id.User, auth.Read, orders)
+	}
+	subscribed := mayRead()
 	if err := c.Change(t.Context(), auth.RemovePermission{Permission: devReads}); err != nil {
 		t.Fatal(err)
 	}
-	if !subscribed || c.Allows(caller.Principal(), auth.Read, orders) {
+	if !subscribed || mayRead() {
 		t.Error("a subscriber does not follow the permissions of its role")
 	}
 }

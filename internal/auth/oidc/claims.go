@@ -14,9 +14,9 @@ const DefaultRolesClaim = "roles"
 // claims are those of a token, or of the UserInfo endpoint.
 type claims map[string]any
 
-func (p *Provider) identity(subject string, c claims) auth.Identity {
+func (p *Provider) identity(subject string, c claims) auth.ExternalUser {
 	roles := p.roles(c)
-	return auth.Identity{
+	return auth.ExternalUser{
 		Issuer: p.cfg.Issuer, Subject: subject, Name: cmp.Or(p.name(c), subject),
 		Roles: roles, Admin: slices.Contains(roles, p.cfg.AdminRole),
 	}

@@ -67,21 +67,21 @@ func Relay(state, code, failure string) string {
 
 // Finish redeems the code of a login, and returns who has logged in. The provider accepts a code
 // only once, from whichever node.
-func (p *Provider) Finish(ctx context.Context, baseURL, code, verifier string) (auth.Identity, error) {
+func (p *Provider) Finish(ctx context.Context, baseURL, code, verifier string) (auth.ExternalUser, error) {
 	select {
 	case p.exchanges <- struct{}{}:
 		defer func() { <-p.exchanges }()
 	default:
-		return auth.Identity{}, naming.Unavailable("too many logins are in progress: try again later")
+		return auth.ExternalUser{}, naming.Unavailable("too many logins are in progress: try again later")
 	}
 	m, baseURL, err := p.prepare(ctx, baseURL)
 	if err != nil {
-		return auth.Identity{}, err
+		return auth.ExternalUser{}, err
 	}
 	ctx = oidc.ClientContext(ctx, p.client)
 	tokens, err := p.oauth(m, baseURL).Exchange(ctx, code, oauth2.VerifierOption(verifier))
 	if err != nil {
-		return auth.Identity{}, p.exchangeError(err)
+		return auth.ExternalUser{}, p.exchangeError(err)
 	}
 	raw, _ := tokens.Extra("id_token").(string)
 	id, c, err := p.verify(ctx, raw, true)
@@ -90,13 +90,13 @@ func (p *Provider) Finish(ctx context.Context, baseURL, code, verifier string) (
 	}
 	if err != nil {
 		p.log(fmt.Errorf("the ID token is rejected: %w", err))
-		return auth.Identity{}, errBadIDToken
+		return auth.ExternalUser{}, errBadIDToken
 	}
 	if id.Nonce != derive("nonce", verifier) {
-		return auth.Identity{}, ErrRejected
+		return auth.ExternalUser{}, ErrRejected
 	}
 	if err := p.complete(ctx, m, id.Subject, c, tokens); err != nil {
-		return auth.Identity{}, p.unavailable(err)
+		return auth.ExternalUser{}, p.unavailable(err)
 	}
 	return p.identity(id.Subject, c), nil
 }

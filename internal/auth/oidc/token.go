@@ -19,16 +19,16 @@ const maxToken = 32 << 10
 // Verify checks an access token that an application got from the provider, and returns whom it
 // describes and when it expires. It fails with [auth.ErrTokenExpired], [auth.ErrTokenInvalid], or
 // an error of kind [naming.KindUnavailable].
-func (p *Provider) Verify(ctx context.Context, raw string) (auth.Identity, time.Time, error) {
+func (p *Provider) Verify(ctx context.Context, raw string) (auth.ExternalUser, time.Time, error) {
 	token, c, err := p.verify(ctx, raw, false)
 	switch {
 	case err != nil:
-		return auth.Identity{}, time.Time{}, err
+		return auth.ExternalUser{}, time.Time{}, err
 	// Like Nacos, accept azp too: by default, Keycloak names the client only there.
 	case !slices.Contains(token.Audience, p.cfg.ClientID) && c.text("azp") != p.cfg.ClientID:
-		return auth.Identity{}, time.Time{}, auth.ErrTokenInvalid
+		return auth.ExternalUser{}, time.Time{}, auth.ErrTokenInvalid
 	case token.Nonce != "": // an ID token, which proves a login only to whoever began it
-		return auth.Identity{}, time.Time{}, auth.ErrTokenInvalid
+		return auth.ExternalUser{}, time.Time{}, auth.ErrTokenInvalid
 	}
 	return p.identity(token.Subject, c), token.Expiry, nil
 }

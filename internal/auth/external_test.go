@@ -6,11 +6,11 @@ import (
 	"testing"
 )
 
-func TestSyncIdentity(t *testing.T) {
+func TestSyncExternalUser(t *testing.T) {
 	a := NewAccounts(Tables{Users: []User{{Name: "alice"}}, Roles: []Role{{"ops", "alice"}}, Permissions: []Permission{{"dev", ":*:*", "r"}}})
-	login := func(id Identity, want string) string {
+	login := func(id ExternalUser, want string) string {
 		t.Helper()
-		next, err := a.Apply(SyncIdentity{Identity: id})
+		next, err := a.Apply(Rebind{Change: SyncExternalUser{ExternalUser: id}})
 		if err != nil {
 			t.Fatal(err)
 		}
@@ -22,16 +22,16 @@ func TestSyncIdentity(t *testing.T) {
 				roles = append(roles, r.Name)
 			}
 		}
-		if fmt.Sprint(roles) != want || !IsOIDCName(user.Name) || !ValidUserName(user.Name) || user.Name == id.BearerName() {
+		if fmt.Sprint(roles) != want || !IsOIDCName(user.Name) || !ValidUserName(user.Name) || user.Name == NewBearer(id).Name {
 			t.Errorf("%+v is %q with the roles %v, want %s", id, user.Name, roles, want)
 		}
 		return user.Name
 	}
-	alice := login(Identity{Issuer: "a", Subject: "1", Name: "alice", Roles: []string{"ops", "dev", "dev", "unknown", AdminRole}}, "[dev ops]")
-	if renamed := login(Identity{Issuer: "a", Subject: "1", Name: "bob", Admin: true}, "[ROLE_ADMIN]"); renamed != alice {
+	alice := login(ExternalUser{Issuer: "a", Subject: "1", Name: "alice", Roles: []string{"ops", "dev", "dev", "unknown", AdminRole}}, "[dev ops]")
+	if renamed := login(ExternalUser{Issuer: "a", Subject: "1", Name: "bob", Admin: true}, "[ROLE_ADMIN]"); renamed != alice {
 		t.Errorf("a new display name made %s into %s", alice, renamed)
 	}
-	for _, other := range []Identity{
+	for _, other := range []ExternalUser{
 		{Issuer: "a", Subject: "2", Name: "alice"}, {Issuer: "b", Subject: "1", Name: "alice"}, {Issuer: "a", Subject: "3", Name: alice},
 		{Issuer: "a", Subject: "4", Name: "\n\xff🚀" + strings.Repeat("张", 99)},
 	} {
@@ -39,5 +39,5 @@ func TestSyncIdentity(t *testing.T) {
 			t.Errorf("%+v got another's account", other)
 		}
 	}
-	login(Identity{Issuer: "a", Subject: "1"}, "[]") // although it is the last administrator
+	login(ExternalUser{Issuer: "a", Subject: "1"}, "[]") // although it is the last administrator
 }
