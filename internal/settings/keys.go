@@ -242,7 +242,7 @@ var keys = []Key{
 	{keyEmptyService, "60000", "Services without instances and metadata are removed after this time, in ms."},
 	{keyMaxInstances, "0", "Maximum instances per service. Further registrations are rejected. 0: no limit."},
 	{keyPushDelay, "500", "Minimum interval between pushes of a service, in ms. Changes within it are batched."},
-	{keyAsVersion, NacosVersion, "`1.4.2`: run as a Nacos 1.4.2 node. See the [upgrade guide](upgrade-1x-to-2.md)."},
+	{keyAsVersion, NacosVersion, "`1.4.2`: act as a Nacos 1.4.2 node, which keeps its cluster in 1.x mode. For trying the upgrade without Java, as [`nactor demo`](../README.md#install-run-test) does."},
 	{keyMinAcks, "1", "Other nodes that must acknowledge a registration before the client gets a response. The response is sent anyway after 3 s, or if there are fewer nodes."},
 	{keyClusterKey, "", "Shared secret that authenticates nodes to each other, at least 16 characters. Required unless all nodes are on loopback addresses."},
 	{keyEncryptKey, "", "Separate gossip encryption key, base64 of 16, 24 or 32 bytes. Empty: derived from `nactor.cluster.key`."},
