@@ -19,7 +19,8 @@ func TestDirectoryAccount(t *testing.T) {
 	r, token := authRig(t, func(c *access.Config) { c.Directory = anyPassword{} })
 	admin := "Authorization: Bearer " + token(accesstest.Admin)
 	r.send("POST", "/v1/auth/users/login", "username=alice&password=x")
-	if a := r.send("PUT", "/v1/auth/users", "username=LDAP_alice&newPassword=another", admin); !strings.Contains(a.body, "has no password") {
+	a := r.send("PUT", "/v1/auth/users", "username=LDAP_alice&newPassword=another", admin)
+	if !strings.Contains(a.body, "has no password") {
 		t.Errorf("password change: %v", a)
 	}
 	for _, confirmed := range []string{"false", "true"} {

@@ -18,7 +18,7 @@ func oidcRows() []row {
 		{post, "/v1/auth/oidc/login", oidcOp((*request).beginOIDCLogin)},
 		{get, "/" + oidc.CallbackPath, oidcOp((*request).relayOIDCCallback)},
 		{post, "/v1/auth/oidc/token", oidcOp((*request).finishOIDCLogin)},
-		{post, "/v1/auth/oidc/logout", oidcOp((*request).oidcLogout)},
+		{get, "/v1/auth/oidc/logout", oidcOp((*request).oidcLogout)},
 	}
 }
 
@@ -34,7 +34,7 @@ func oidcOp(handle func(*request, context.Context) error) operation {
 		ctx, cancel := context.WithTimeout(context.Background(), 2*naming.MaxRequestTime)
 		defer cancel()
 		return handle(r, ctx)
-	})
+	}).with(unknownToJava)
 }
 
 func (r *request) beginOIDCLogin(ctx context.Context) error {

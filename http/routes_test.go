@@ -28,4 +28,6 @@ func TestRoutes(t *testing.T) {
 	}
 }
 
-func isLogin(rt route) bool { return strings.HasSuffix(rt.path, "/login") }
+func isLogin(rt route) bool {
+	return strings.HasSuffix(rt.path, "/login") || rt.path == "/v1/auth/oidc/token"
+}

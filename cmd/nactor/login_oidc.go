@@ -34,7 +34,8 @@ func loginInBrowser(ctx context.Context, c *api.Client, in io.Reader, prompt io.
 		return api.Session{}, err
 	}
 	fmt.Fprintf(prompt, "Open this address in a browser and log in:\n\n  %s\n\n"+
-		"If the browser runs on another machine, it ends at a page that does not load. Paste that page's address here.\n", sanitize(login.URL))
+		"If the browser runs on another machine, it ends at a page that does not load.\n"+
+		"Paste that page's address here.\n", sanitize(login.URL))
 
 	callbacks := make(chan url.Values)
 	deliver := func(query url.Values) {

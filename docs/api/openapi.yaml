@@ -1869,7 +1869,7 @@ paths:
     post:
       operationId: beginOIDCLogin
       tags: [accounts]
-      summary: Begins an OpenID Connect login.
+      summary: Begins an OpenID Connect login. The OIDC routes return 501 unless a provider is configured.
       parameters:
       - name: baseUrl
         in: query
@@ -1890,11 +1890,7 @@ paths:
                   verifier: {type: string, description: The secret that redeems the code.}
                   baseUrl: {type: string, description: The console to which the browser returns.}
         '400': {$ref: '#/components/responses/Invalid'}
-        '501':
-          description: OpenID Connect is not configured.
-          content:
-            application/json:
-              schema: {type: object, additionalProperties: true}
+        '501': {$ref: '#/components/responses/NotImplemented'}
         '503': {$ref: '#/components/responses/Unavailable'}
   /v1/auth/oidc/callback:
     get:
@@ -1910,11 +1906,7 @@ paths:
         '302':
           description: A redirect to the console or to nactor login, with state, code and error.
         '400': {$ref: '#/components/responses/Invalid'}
-        '501':
-          description: OpenID Connect is not configured.
-          content:
-            application/json:
-              schema: {type: object, additionalProperties: true}
+        '501': {$ref: '#/components/responses/NotImplemented'}
         '503': {$ref: '#/components/responses/Unavailable'}
   /v1/auth/oidc/token:
     post:
@@ -1939,16 +1931,12 @@ paths:
           description: The code has expired or was already used, or the ID token is invalid.
           content:
             application/json:
-              schema: {type: object, additionalProperties: true}
+              schema: {$ref: '#/components/schemas/Refusal'}
         '400': {$ref: '#/components/responses/Invalid'}
-        '501':
-          description: OpenID Connect is not configured.
-          content:
-            application/json:
-              schema: {type: object, additionalProperties: true}
+        '501': {$ref: '#/components/responses/NotImplemented'}
         '503': {$ref: '#/components/responses/Unavailable'}
   /v1/auth/oidc/logout:
-    post:
+    get:
       operationId: oidcLogout
       tags: [accounts]
       summary: Returns the provider's page that ends its session.
@@ -1968,11 +1956,7 @@ paths:
                 properties:
                   url: {type: string, description: Empty if the provider has no such page.}
         '400': {$ref: '#/components/responses/Invalid'}
-        '501':
-          description: OpenID Connect is not configured.
-          content:
-            application/json:
-              schema: {type: object, additionalProperties: true}
+        '501': {$ref: '#/components/responses/NotImplemented'}
         '503': {$ref: '#/components/responses/Unavailable'}
   /v1/auth/users/admin:
     post:

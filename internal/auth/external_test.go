@@ -7,7 +7,9 @@ import (
 )
 
 func TestSyncExternalUser(t *testing.T) {
-	a := NewAccounts(Tables{Users: []User{{Name: "alice"}}, Roles: []Role{{"ops", "alice"}}, Permissions: []Permission{{"dev", ":*:*", "r"}}})
+	a := NewAccounts(Tables{
+		Users: []User{{Name: "alice"}}, Roles: []Role{{"ops", "alice"}}, Permissions: []Permission{{"dev", ":*:*", "r"}},
+	})
 	login := func(id ExternalUser, want string) string {
 		t.Helper()
 		next, err := a.Apply(Rebind{Change: SyncExternalUser{ExternalUser: id}})
@@ -27,7 +29,8 @@ func TestSyncExternalUser(t *testing.T) {
 		}
 		return user.Name
 	}
-	alice := login(ExternalUser{Issuer: "a", Subject: "1", Name: "alice", Roles: []string{"ops", "dev", "dev", "unknown", AdminRole}}, "[dev ops]")
+	claimed := []string{"ops", "dev", "dev", "unknown", AdminRole}
+	alice := login(ExternalUser{Issuer: "a", Subject: "1", Name: "alice", Roles: claimed}, "[dev ops]")
 	if renamed := login(ExternalUser{Issuer: "a", Subject: "1", Name: "bob", Admin: true}, "[ROLE_ADMIN]"); renamed != alice {
 		t.Errorf("a new display name made %s into %s", alice, renamed)
 	}

@@ -17,7 +17,7 @@ func TestLogin(t *testing.T) {
 		err             string
 		defaultPassword bool
 	}{
-		{"accepted", 200, `{"accessToken":"t","tokenTtl":18000,"globalAdmin":true}`, Session{"t", 18000, true}, "", true},
+		{"accepted", 200, `{"accessToken":"t","tokenTtl":18000,"globalAdmin":true}`, Session{"t", 18000, true, ""}, "", true},
 		{"rejected", 403, "unknown user!", Session{}, "403 Forbidden: unknown user!", false},
 		{"other format", 200, `{"code":200,"data":"Bearer t"}`, Session{}, "sent no token", true},
 	} {

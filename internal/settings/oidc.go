@@ -42,7 +42,8 @@ func (r *reader) oidc(report func(key, text string)) *oidc.Config {
 	_, issuerOK := oidc.ParseBaseURL(c.Issuer)
 	_, externalOK := oidc.ParseBaseURL(c.ExternalURL)
 	require(issuerOK, keyOIDCIssuer, "must be the provider's issuer, such as https://sso.example.org/realms/main")
-	require(externalOK || c.ExternalURL == "", keyOIDCExternalURL, "is not the URL of the console, such as https://nacos.example.org/nacos/")
+	require(externalOK || c.ExternalURL == "", keyOIDCExternalURL,
+		"is not the URL of the console, such as https://nacos.example.org/nacos/")
 	require(c.ClientID != "", keyOIDCClientID, "is missing: set the ID under which this server is registered with the provider")
 	require(slices.Contains(c.Scopes, "openid"), keyOIDCScope, "must include openid")
 	for _, f := range oidcFixed {

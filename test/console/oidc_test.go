@@ -48,7 +48,9 @@ func startProvider(t *testing.T, addr, console string) {
 		cmd.Process.Kill()
 		cmd.Wait()
 	})
-	proctest.Eventually(t, proctest.Timeout, "the provider listens", func() error { return proctest.OK(proctest.Send(addr, "", "GET", "/jwks", "")) })
+	proctest.Eventually(t, proctest.Timeout, "the provider listens", func() error {
+		return proctest.OK(proctest.Send(addr, "", "GET", "/jwks", ""))
+	})
 }
 
 // sso is a cluster behind a proxy that alternates between the nodes, and its provider.
@@ -82,7 +84,8 @@ func startSSO(t *testing.T) *sso {
 	s.proxy = proxy.Listener.Addr().String()
 	var args []string
 	for _, setting := range []string{
-		"nacos.core.auth.enabled=true", "nacos.core.auth.plugin.nacos.token.secret.key=" + tokenKey, "nactor.auth.admin-password=correct horse",
+		"nacos.core.auth.enabled=true", "nacos.core.auth.plugin.nacos.token.secret.key=" + tokenKey,
+		"nactor.auth.admin-password=correct horse",
 		"nacos.core.auth.system.type=oidc", "nacos.core.auth.plugin.oidc.issuer-uri=http://" + s.provider,
 		"nacos.core.auth.plugin.oidc.client-id=nactor", "nacos.core.auth.plugin.oidc.client-secret=se:cr+et",
 		"nactor.auth.oidc.external-url=http://" + s.proxy + "/nacos",
@@ -106,7 +109,8 @@ func (s *sso) control(target string) {
 // clientToken gets a token by the client credentials grant, as Nacos's Java client does.
 func (s *sso) clientToken(audience string, seconds int) string {
 	s.t.Helper()
-	r, _ := http.NewRequest("POST", "http://"+s.provider+"/token", strings.NewReader("grant_type=client_credentials&resource=urn:"+audience))
+	r, _ := http.NewRequest("POST", "http://"+s.provider+"/token",
+		strings.NewReader("grant_type=client_credentials&resource=urn:"+audience))
 	r.Header = http.Header{"Content-Type": {"application/x-www-form-urlencoded"}, "Test-Ttl": {fmt.Sprint(seconds)}}
 	r.SetBasicAuth("orders", "secret")
 	response, err := http.DefaultClient.Do(r)

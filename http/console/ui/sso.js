@@ -45,7 +45,7 @@ export async function resumeSSO() {
 // endSSO ends the provider's session too. Otherwise the next login would need no password.
 export async function endSSO() {
   try {
-    const { url } = await send('POST', 'v1/auth/oidc/logout', { baseUrl })
+    const { url } = await send('GET', 'v1/auth/oidc/logout', { baseUrl })
     if (url) location.assign(url)
   } catch (error) {
     failure = new UserError(t('You are logged out here, but not at the provider: {reason}', { reason: reported(error).message }))

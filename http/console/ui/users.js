@@ -86,7 +86,8 @@ const removeUser = ({ username }) => openDialog({
 const bindRole = ({ username }, bindings) => openDialog({
   title: t('Bind a role to {user}', { user: username }), action: t('Save'),
   fields: [{ name: 'role', label: t('Role'), hint: t('Existing roles: {roles}', { roles: [...new Set([admin, ...bindings.map(r => r.role)])].join(', ') }) }],
-  text: /^OIDC_.*_[a-z2-7]{16}$/.test(username) && t('The next login replaces the roles of this user with those that the provider claims.'),
+  text: /^OIDC_.*_[a-z2-7]{16}$/.test(username) &&
+    t('The next login replaces the roles of this user with those that the provider claims.'),
   run: ({ role }) => send('POST', roles, { username, role, admin: role === admin }),
 })
 

@@ -3,6 +3,7 @@ package access
 import (
 	"context"
 	"crypto/rand"
+	"fmt"
 	"net/netip"
 
 	"nactor/internal/auth"
@@ -30,7 +31,7 @@ func (c *Control) LoginAs(ctx context.Context, id auth.ExternalUser, from netip.
 			roles = append(roles, r.Name)
 		}
 	}
-	c.cfg.Audit.Info("set the roles of an OIDC user", "user", user.Name, "subject", id.Subject, "roles", roles)
+	c.cfg.Audit.Info("set the roles of an OIDC user", "user", user.Name, "subject", fmt.Sprintf("%.255s", id.Subject), "roles", roles)
 	return c.issue(Caller{Name: user.Name, accounts: accounts}, from)
 }
 

@@ -7,7 +7,6 @@ import (
 	"encoding/base64"
 	"errors"
 	"fmt"
-	"net/http"
 	"net/url"
 	"slices"
 	"strconv"
@@ -110,7 +109,7 @@ func (p *Provider) exchangeError(err error) error {
 	switch {
 	case !ok:
 		return p.unavailable(fmt.Errorf("token endpoint: %w", err))
-	case response.Response.StatusCode == http.StatusBadRequest && slices.Contains([]string{"invalid_grant", "invalid_request"}, response.ErrorCode):
+	case response.ErrorCode == "invalid_grant", response.ErrorCode == "invalid_request":
 		return ErrRejected
 	}
 	return p.unavailable(fmt.Errorf("token endpoint: %s %s", response.Response.Status, response.ErrorCode))
@@ -179,7 +178,8 @@ func (p *Provider) oauth(m *metadata, baseURL string) *oauth2.Config {
 		endpoint.AuthStyle = oauth2.AuthStyleInParams
 	}
 	return &oauth2.Config{
-		ClientID: p.cfg.ClientID, ClientSecret: p.cfg.ClientSecret, Endpoint: endpoint, Scopes: p.cfg.Scopes, RedirectURL: baseURL + CallbackPath,
+		ClientID: p.cfg.ClientID, ClientSecret: p.cfg.ClientSecret, Endpoint: endpoint,
+		Scopes: p.cfg.Scopes, RedirectURL: baseURL + CallbackPath,
 	}
 }
 

@@ -159,7 +159,7 @@ func TestFinish(t *testing.T) {
 		want             any // name, roles and admin, or an error
 	}{
 		"ID token":         {id: claims{"email": "a@b", "roles": "boss"}, want: "a@b [boss] true"},
-		"access token":     {id: claims{"email": "a@b"}, access: claims{"realm_access": claims{"roles": []any{"dev", 1}}}, want: "a@b [dev] false"},
+		"access token":     {access: claims{"email": "a@b", "realm_access": claims{"roles": []any{"dev", 1}}}, want: "a@b [dev] false"},
 		"UserInfo":         {info: claims{"sub": "7", "groups": []any{"dev"}}, want: "7 [dev] false"},
 		"other's roles":    {access: claims{"sub": "8", "roles": "boss"}, info: claims{"sub": "7"}, want: "7 [] false"},
 		"other's UserInfo": {info: claims{"sub": "8", "roles": "boss"}, want: errUnavailable},
@@ -194,7 +194,8 @@ func TestFinish(t *testing.T) {
 
 func TestRolesClaim(t *testing.T) {
 	var c claims
-	json.Unmarshal([]byte(`{"groups":["g"],"https://a.b/roles":["u"],"resource_access":{"nactor":{"roles":["c"]},"x":{"roles":["x"]}}}`), &c)
+	json.Unmarshal([]byte(`{"groups":["g"],"https://a.b/roles":["u"],
+		"resource_access":{"nactor":{"roles":["c"]},"x":{"roles":["x"]}}}`), &c)
 	for claim, want := range map[string]string{
 		"roles": "c", "groups": "g", "https://a.b/roles": "u", "resource_access.x.roles": "x", "absent": "", "groups.x": "",
 	} {
@@ -208,7 +209,9 @@ func TestRolesClaim(t *testing.T) {
 // Whatever the state says, the code goes only to the console or to the browser's own machine.
 func TestRelay(t *testing.T) {
 	const console = "../../../#/sso"
-	for state, want := range map[string]string{"s": console, "s.4711": "http://127.0.0.1:4711/", "s.1@example.org": console, "s.70000": console} {
+	for state, want := range map[string]string{
+		"s": console, "s.4711": "http://127.0.0.1:4711/", "s.1@example.org": console, "s.70000": console,
+	} {
 		if got, _, _ := strings.Cut(Relay(state, "c", ""), "?"); got != want {
 			t.Errorf("%s: got %s, want %s", state, got, want)
 		}

@@ -14,7 +14,8 @@ const newProvider = () => new Provider(`http://127.0.0.1:${port}`, {
   jwks: { keys: [{ ...generateKeyPairSync('rsa', { modulusLength: 2048 }).privateKey.export({ format: 'jwk' }), kid: randomUUID() }] },
   cookies: { keys: ['only for tests'] },
   clients: [
-    { client_id: 'nactor', client_secret: 'se:cr+et', redirect_uris: consoles.map(c => `${c}v1/auth/oidc/callback`), post_logout_redirect_uris: consoles },
+    { client_id: 'nactor', client_secret: 'se:cr+et',
+      redirect_uris: consoles.map(c => `${c}v1/auth/oidc/callback`), post_logout_redirect_uris: consoles },
     { client_id: 'orders', client_secret: 'secret', grant_types: ['client_credentials'], response_types: [], redirect_uris: [] },
   ],
   pkce: { required: () => true },
@@ -26,9 +27,13 @@ const newProvider = () => new Provider(`http://127.0.0.1:${port}`, {
   features: {
     devInteractions: { enabled: false }, // their pages load fonts from the internet
     clientCredentials: { enabled: true },
-    resourceIndicators: { getResourceServerInfo: (_, resource) => ({ scope: '', audience: resource.replace('urn:', ''), accessTokenFormat: 'jwt' }) },
+    resourceIndicators: {
+      getResourceServerInfo: (_, resource) => ({ scope: '', audience: resource.replace('urn:', ''), accessTokenFormat: 'jwt' }),
+    },
     rpInitiatedLogout: {
-      logoutSource: (ctx, form) => { ctx.body = page(`${form}<button form="op.logoutForm" name="logout" value="yes">End session</button>`) },
+      logoutSource: (ctx, form) => {
+        ctx.body = page(`${form}<button form="op.logoutForm" name="logout" value="yes">End session</button>`)
+      },
     },
   },
 })
