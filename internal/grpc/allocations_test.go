@@ -11,6 +11,7 @@ import (
 
 	"google.golang.org/protobuf/proto"
 
+	"nactor/internal/auth/access"
 	"nactor/internal/auth/access/accesstest"
 	"nactor/internal/configs"
 	"nactor/internal/naming"
@@ -87,3 +88,29 @@ type (
 func (f fixedView) View(naming.Key) *naming.View { return f.view }
 
 func (noPublishing) Publish(context.Context, naming.Key, []*naming.Instance) error { return nil }
+
+// BenchmarkAuthentication measures a config read with a token from a login.
+func BenchmarkAuthentication(b *testing.B) {
+	control, _ := accesstest.Control(b, nil)
+	session, err := control.Login(b.Context(), access.Credentials{User: accesstest.Writer, Password: accesstest.Password})
+	if err != nil {
+		b.Fatal(err)
+	}
+	r := newRig(b, func(c *Config) { c.Access = control })
+	tr, ctx := detachedTransport(b)
+	if _, err := r.server.addClient(tr, identity{}); err != nil {
+		b.Fatal(err)
+	}
+	in := newPayload(typeConfigQuery, []byte(`{"headers":{},"dataId":"d","group":"g"}`))
+	in.Metadata.Headers = map[string]string{"accessToken": session.Token}
+	raw, err := proto.Marshal(in)
+	if err != nil {
+		b.Fatal(err)
+	}
+	b.ReportAllocs()
+	for b.Loop() {
+		if _, err := r.server.unary(nil, ctx, func(into any) error { return proto.Unmarshal(raw, into.(proto.Message)) }, nil); err != nil {
+			b.Fatal(err)
+		}
+	}
+}
