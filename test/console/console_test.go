@@ -119,6 +119,18 @@ func TestAdministration(t *testing.T) {
 	if strings.Contains(p.eval("document.documentElement.outerHTML").(string), "battery staple") {
 		t.Error("the page shows a password")
 	}
+	p.click("Create user")
+	p.fill("Username", strings.Repeat("dubbo", 10))
+	p.fill("Password", "battery staple")
+	p.choose("Configurations", "dubbo")
+	p.picture("create-dubbo-user")
+	p.click("Create")
+	p.waitForText(":mapping:config/*")
+	p.picture("users")
+	p.click("Revoke tokens") // the first row is the administrator's
+	p.picture("revoke-tokens")
+	p.click("Revoke")
+	login("nacos", "correct horse")
 	p.click("Switches")
 	p.waitForText("Push changes to subscribers")
 	p.click("Actors")

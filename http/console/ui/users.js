@@ -25,8 +25,9 @@ export function view({ userList, bindings, grants, namespaces }) {
       { head: t('Username'), cell: u => u.username },
       { head: t('Roles'), cell: u => html`<div class="actions">${bindings.filter(r => r.username === u.username).map(r => html`<${Badge}>${r.role}
         <button class="plain" aria-label=${t('Remove role {role} from {user}', { role: r.role, user: u.username })} onClick=${() => unbindRole(r)}>×</button><//>`)}</div>` },
-      { head: t('Actions'), cell: u => html`<div class="actions"><button onClick=${() => bindRole(u, bindings)}>${t('Bind role')}</button>
-        <button onClick=${() => changePassword(u.username)}>${t('Change password')}</button><button onClick=${() => removeUser(u)}>${t('Delete')}</button></div>` },
+      { head: t('Actions'), cell: u => html`<div class="actions wrap"><button onClick=${() => bindRole(u, bindings)}>${t('Bind role')}</button>
+        <button onClick=${() => changePassword(u.username)}>${t('Change password')}</button><button onClick=${() => revokeTokens(u)}>${t('Revoke tokens')}</button>
+        <button onClick=${() => removeUser(u)}>${t('Delete')}</button></div>` },
     ]} />
     <h2>${t('Permissions')}</h2>
     <p><button onClick=${() => addPermission(namespaces)}>${t('Add permission')}</button></p>
@@ -45,14 +46,19 @@ const kinds = () => ({
   config: { label: t('Configurations'), actions: { r: t('read'), rw: t('read, publish and delete'), w: t('publish and delete') } },
 })
 
-// actionFields has one field for each kind. The defaults are what an application needs.
-const actionFields = when => Object.entries(kinds()).map(([name, { label, actions }]) => (
-  { name, label, when, options: [...Object.entries(actions).map(([value, label]) => ({ value, label })), { value: '', label: t('no access') }] }))
+// actionFields has one field for each kind. The defaults are what an application needs. extra has
+// further options, by kind.
+const actionFields = (when, extra = {}) => Object.entries(kinds()).map(([name, { label, actions }]) => ({ name, label, when,
+  options: [...Object.entries({ ...actions, ...extra[name] }).map(([value, label]) => ({ value, label })), { value: '', label: t('no access') }] }))
 
-async function grant(role, { namespace, group = '*', name = '*', ...actions }) {
-  for (const kind of Object.keys(kinds())) {
-    if (actions[kind]) await send('POST', permissions, { role, resource: `${namespace}:${group}:${kind}/${name}`, action: actions[kind] })
-  }
+// Dubbo publishes its interface mappings and its metadata as configs in these groups.
+const dubboGroups = ['mapping', 'dubbo']
+
+// permissionsOf returns the permissions that a form's values stand for.
+function permissionsOf({ namespace, group = '*', name = '*', ...actions }) {
+  const on = (kind, group, action) => ({ resource: `${namespace}:${group}:${kind}/${name}`, action })
+  return Object.keys(kinds()).filter(kind => actions[kind]).flatMap(kind => actions[kind] === 'dubbo'
+    ? [on(kind, group, 'r'), ...dubboGroups.map(g => on(kind, g, 'w'))] : [on(kind, group, actions[kind])])
 }
 
 const isRegular = values => values.admin !== 'true'
@@ -63,19 +69,24 @@ const createUser = namespaces => openDialog({
   title: t('Create user'), action: t('Create'),
   fields: [{ name: 'username', label: t('Username'), autocomplete: 'off' }, password,
     { name: 'admin', label: t('Type'), options: [{ value: 'false', label: t('user or application') }, { value: 'true', label: t('administrator (full access)') }] },
-    { ...namespaceField(namespaces), when: isRegular }, ...actionFields(isRegular)],
-  run: async ({ username, password, admin, ...values }) => {
-    await send('POST', users, { username, password, admin })
-    if (!values.naming && !values.config) return
-    const role = `${username}-${values.namespace || 'public'}`
-    await send('POST', roles, { username, role })
-    await grant(role, values)
+    { ...namespaceField(namespaces), when: isRegular },
+    ...actionFields(isRegular, { config: { dubbo: t('Dubbo: read all, write the groups mapping and dubbo') } })],
+  run: ({ username, password, admin, ...values }) => {
+    const granted = permissionsOf(values)
+    if (!granted.length) return send('POST', users, { username, password, admin })
+    return send('POST', 'v1/auth/accounts', { username, password, permissions: JSON.stringify(granted) })
   },
 })
 
 export const changePassword = username => openDialog({
   title: t('New password for {user}', { user: username }), action: t('Save'), fields: [password],
   run: ({ password }) => send('PUT', users, { username, newPassword: password }),
+})
+
+const revokeTokens = ({ username }) => openDialog({
+  title: t('Revoke all tokens of {user}?', { user: username }), danger: true, action: t('Revoke'),
+  text: t('Applications that use these tokens lose access until you restart them. The password stays valid: if it has leaked, change it first.'),
+  run: () => send('DELETE', 'v1/auth/tokens', { username }),
 })
 
 const removeUser = ({ username }) => openDialog({
@@ -98,7 +109,9 @@ const addPermission = namespaces => openDialog({
   title: t('Add permission'), action: t('Save'),
   fields: [{ name: 'role', label: t('Role') }, namespaceField(namespaces),
     { name: 'group', label: t('Group'), value: '*' }, { name: 'name', label: t('Service name or Data ID'), value: '*', hint: t('* is a wildcard.') }, ...actionFields()],
-  run: ({ role, ...values }) => grant(role, values),
+  run: async ({ role, ...values }) => {
+    for (const p of permissionsOf(values)) await send('POST', permissions, { role, ...p })
+  },
 })
 
 const removePermission = p => openDialog({
