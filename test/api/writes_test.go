@@ -61,6 +61,8 @@ var writes = []write{
 	{do: "POST /console/namespaces?customNamespaceId=KIND&namespaceName=First", read: "/console/namespaces", has: `"namespace":"KIND","namespaceShowName":"First"`},
 	{do: "PUT /console/namespaces?namespace=KIND&namespaceShowName=Second", read: "/console/namespaces", has: `"namespace":"KIND","namespaceShowName":"Second"`},
 	{do: "DELETE /console/namespaces?namespaceId=KIND", read: "/console/namespaces", has: `!"KIND"`},
+	{do: "POST /auth/accounts?username=KIND&password=first&permissions=[]", read: "/auth/users?pageNo=1&pageSize=9", has: `"username":"KIND"`},
+	{do: "DELETE /auth/users?username=KIND", read: "/auth/users?pageNo=1&pageSize=9", has: `!"username":"KIND"`},
 	{do: "POST /auth/users?username=KIND&password=first", read: "/auth/users?pageNo=1&pageSize=9", has: `"username":"KIND"`},
 	{do: "POST /auth/roles?role=R-KIND&username=KIND", read: "/auth/roles?pageNo=1&pageSize=9", has: `"role":"R-KIND"`},
 	{do: "POST /auth/permissions?role=R-KIND&resource=*&action=r", read: "/auth/permissions?pageNo=1&pageSize=9", has: `"role":"R-KIND"`},
@@ -82,6 +84,7 @@ var nodeLocalWrites = []string{"POST /v1/cs/configs/listener", "POST /v1/cs/conf
 // testedElsewhere are the writes that need a fault or affect permissions. The system tests cover
 // them.
 var testedElsewhere = []string{"POST /v1/core/ops/contents", "PUT /v1/ns/upgrade/ops/lead", "POST /v1/core/cluster/server/leave", "POST /v1/auth/users/login", "POST /v1/auth/users/admin", "PUT /v1/auth/users",
+	"DELETE /v1/auth/tokens",
 	"PUT /v1/core/ops/bridge", "DELETE /v1/core/ops/bridge", "POST /v1/core/ops/bridge/verify"}
 
 // testWrites sends each write that the edition supports to one node, and reads it from the others.
