@@ -123,6 +123,8 @@ func (r *scenarioRunner) applyEvent(what string) {
 		r.layout = layout
 	case what == "a node of 1.X":
 		r.layout = naming.Layout{Serves: naming.V1}
+	case what == "an OIDC provider":
+		r.server.cfg.OIDC = fakeOIDC(r.t)
 	case kind == "status":
 		r.registry.status.State, r.registry.status.Reason, _ = strings.Cut(rest, " ")
 	case kind == "most":
@@ -160,6 +162,9 @@ func (r *scenarioRunner) request(request string) {
 			}
 		}
 		return
+	}
+	if strings.Contains(path, "/oidc/") {
+		a.body = volatileOIDC.ReplaceAllString(a.body, "$1$2$3…")
 	}
 	if body := strings.TrimSuffix(normalize(a.body), "\n"); body != "" {
 		r.out.WriteString(body + "\n")
