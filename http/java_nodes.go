@@ -134,7 +134,7 @@ func (r *request) forwardIfStoredByJava() bool {
 		return false
 	}
 	if r.op.is(unknownToJava) {
-		r.fail(naming.Rejected("Java nodes store the users and cannot do this: use the separate operations for users, roles and permissions"))
+		r.fail(naming.Rejected("not possible while Java nodes store the users: change users, roles and permissions one by one"))
 		return true
 	}
 	return r.proxyToJava(naming.Key{}, forwardLongPollTimeout)

@@ -89,7 +89,7 @@ func parseGrants(grants []string, admin bool) (permissions []auth.Permission, er
 // createUser creates a user and returns the message to print. An administrator is written to the
 // home if its server is stopped, or created with the setup code if there is one. Otherwise it uses
 // the regular API.
-func createUser(ctx context.Context, server target, home, name, password string, admin bool, permissions []auth.Permission) (string, error) {
+func createUser(ctx context.Context, server target, home, name, password string, admin bool, grants []auth.Permission) (string, error) {
 	message := sanitize(name) + " can now log in"
 	if server.server == "" {
 		dir, err := findDataDir(home)
@@ -98,7 +98,7 @@ func createUser(ctx context.Context, server target, home, name, password string,
 		}
 		pid, addr, err := runningServer(dir)
 		if home == "" && deniedPackageHome(filepath.Dir(dir), err) {
-			return createUser(ctx, target{defaultServer}, "", name, password, admin, permissions)
+			return createUser(ctx, target{defaultServer}, "", name, password, admin, grants)
 		}
 		if err != nil {
 			return "", err
@@ -122,8 +122,8 @@ func createUser(ctx context.Context, server target, home, name, password string,
 		}
 	}
 	path, values := "/v1/auth/users", url.Values{"username": {name}, "password": {password}, "admin": {strconv.FormatBool(admin)}}
-	if len(permissions) > 0 {
-		list, err := json.Marshal(permissions)
+	if len(grants) > 0 {
+		list, err := json.Marshal(grants)
 		if err != nil {
 			return "", err
 		}

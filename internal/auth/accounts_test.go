@@ -122,7 +122,8 @@ func TestChangeEffects(t *testing.T) {
 	if newTestAccounts(t, RemoveRole{Role{"R", "reader"}}).Allows("reader", Read, public) {
 		t.Error("a revoked role still applies")
 	}
-	if b := newTestAccounts(t, CreateUser{User: User{Name: "second"}, Admin: true}, RemoveRole{Role{AdminRole, "nacos"}}); b.Admin("nacos") || !b.Admin("second") {
+	second := CreateUser{User: User{Name: "second"}, Admin: true}
+	if b := newTestAccounts(t, second, RemoveRole{Role{AdminRole, "nacos"}}); b.Admin("nacos") || !b.Admin("second") {
 		t.Error("cannot demote one of two administrators")
 	}
 	orphaned := NewAccounts(Tables{Roles: []Role{{AdminRole, "ghost"}, {"R", "late"}}, Permissions: []Permission{{"R", "*", "r"}}})

@@ -14,7 +14,8 @@ type Change interface{ apply(*Tables) error }
 
 // Apply returns the accounts after a change.
 func (a *Accounts) Apply(c Change) (*Accounts, error) {
-	t := Tables{slices.Clone(a.tables.Users), slices.Clone(a.tables.Roles), slices.Clone(a.tables.Permissions), slices.Clone(a.tables.Bindings)}
+	old := a.tables
+	t := Tables{slices.Clone(old.Users), slices.Clone(old.Roles), slices.Clone(old.Permissions), slices.Clone(old.Bindings)}
 	if err := c.apply(&t); err != nil {
 		return nil, err
 	}

@@ -20,7 +20,8 @@ func TestCreateUserWithPermissions(t *testing.T) {
 			t.Errorf("%s has %+v", name, got)
 		}
 	}
-	if _, err := a.Apply(CreateUser{User: User{Name: "bad"}, Permissions: append(readOnly, Permission{Resource: "*", Action: "x"})}); err == nil {
+	invalid := append(readOnly, Permission{Resource: "*", Action: "x"})
+	if _, err := a.Apply(CreateUser{User: User{Name: "bad"}, Permissions: invalid}); err == nil {
 		t.Error("a user was created without one of its permissions")
 	}
 }

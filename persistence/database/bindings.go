@@ -32,7 +32,7 @@ func (q session) replaceBindings(c auth.Change, old, next []auth.Binding) error 
 	}
 	rebind, _ := c.(auth.Rebind)
 	if _, revokes := rebind.Change.(auth.RevokeTokens); revokes {
-		return abortError{naming.Rejected("the database has no table %s: change the password instead, which ends the tokens", bindingsTable)}
+		return abortError{naming.Rejected("the database has no table %s: change the password to end the tokens", bindingsTable)}
 	}
 	return nil
 }

@@ -18,7 +18,8 @@ func testBindings(t *testing.T, server *databasetest.Server) {
 	if d.Platform == databasetest.MySQL {
 		d.Exec(t, "GRANT SELECT, INSERT, UPDATE, DELETE ON bindings.* TO bindings_limited")
 	} else {
-		d.Exec(t, "GRANT ALL ON ALL TABLES IN SCHEMA public TO bindings_limited", "GRANT ALL ON ALL SEQUENCES IN SCHEMA public TO bindings_limited")
+		d.Exec(t, "GRANT ALL ON ALL TABLES IN SCHEMA public TO bindings_limited",
+			"GRANT ALL ON ALL SEQUENCES IN SCHEMA public TO bindings_limited")
 	}
 	// change applies c on a new server, and returns the accounts that the next new server reads.
 	nonce := ""

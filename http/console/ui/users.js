@@ -25,8 +25,10 @@ export function view({ userList, bindings, grants, namespaces }) {
       { head: t('Username'), cell: u => u.username },
       { head: t('Roles'), cell: u => html`<div class="actions">${bindings.filter(r => r.username === u.username).map(r => html`<${Badge}>${r.role}
         <button class="plain" aria-label=${t('Remove role {role} from {user}', { role: r.role, user: u.username })} onClick=${() => unbindRole(r)}>×</button><//>`)}</div>` },
-      { head: t('Actions'), cell: u => html`<div class="actions wrap"><button onClick=${() => bindRole(u, bindings)}>${t('Bind role')}</button>
-        <button onClick=${() => changePassword(u.username)}>${t('Change password')}</button><button onClick=${() => revokeTokens(u)}>${t('Revoke tokens')}</button>
+      { head: t('Actions'), cell: u => html`<div class="actions wrap">
+        <button onClick=${() => bindRole(u, bindings)}>${t('Bind role')}</button>
+        <button onClick=${() => changePassword(u.username)}>${t('Change password')}</button>
+        <button onClick=${() => revokeTokens(u)}>${t('Revoke tokens')}</button>
         <button onClick=${() => removeUser(u)}>${t('Delete')}</button></div>` },
     ]} />
     <h2>${t('Permissions')}</h2>
@@ -49,7 +51,7 @@ const kinds = () => ({
 // actionFields has one field for each kind. The defaults are what an application needs. extra has
 // further options, by kind.
 const actionFields = (when, extra = {}) => Object.entries(kinds()).map(([name, { label, actions }]) => ({ name, label, when,
-  options: [...Object.entries({ ...actions, ...extra[name] }).map(([value, label]) => ({ value, label })), { value: '', label: t('no access') }] }))
+  options: Object.entries({ ...actions, ...extra[name], '': t('no access') }).map(([value, label]) => ({ value, label })) }))
 
 // Dubbo publishes its interface mappings and its metadata as configs in these groups.
 const dubboGroups = ['mapping', 'dubbo']
@@ -85,7 +87,7 @@ export const changePassword = username => openDialog({
 
 const revokeTokens = ({ username }) => openDialog({
   title: t('Revoke all tokens of {user}?', { user: username }), danger: true, action: t('Revoke'),
-  text: t('Applications that use these tokens lose access until you restart them. The password stays valid: if it has leaked, change it first.'),
+  text: t('Its applications lose access until you restart them. The password stays valid: if it has leaked, change it first.'),
   run: () => send('DELETE', 'v1/auth/tokens', { username }),
 })
 

@@ -39,8 +39,7 @@ export default {
   'Revoke tokens': '吊销令牌',
   'Revoke': '吊销',
   'Revoke all tokens of {user}?': '吊销 {user} 的所有令牌？',
-  'Applications that use these tokens lose access until you restart them. The password stays valid: if it has leaked, change it first.':
-    '使用这些令牌的应用将无法访问，直到重启。密码仍然有效：如果密码已泄露，请先修改密码。',
+  'Its applications lose access until you restart them. The password stays valid: if it has leaked, change it first.': '该用户的应用将无法访问，直到重启。密码仍然有效：如果密码已泄露，请先修改密码。',
   'Dubbo: read all, write the groups mapping and dubbo': 'Dubbo：读取全部，写入 mapping 和 dubbo 分组',
   'Bind role': '授予角色',
   'Both data models are consistent on all nodes': '所有节点的两种数据结构一致',
