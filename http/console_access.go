@@ -47,7 +47,7 @@ func (r *request) showAccess() error {
 		out.Permissions = append(out.Permissions, permission{"*:*:*", "rw"})
 		return r.result(out)
 	}
-	for _, p := range r.s.cfg.Access.Accounts().Permissions(caller.Name) {
+	for _, p := range r.s.cfg.Access.Accounts().For(caller.Identity().Bearer).Permissions(caller.Name) {
 		out.Permissions = append(out.Permissions, permission{p.Resource, p.Action})
 	}
 	return r.result(out)

@@ -145,6 +145,10 @@ func (r *request) forwardIfStoredByJava() bool {
 	if java == nil || !storedByJava(java, r.op.area) || r.forwardedByJava() {
 		return false
 	}
+	if r.op.is(unknownToJava) {
+		r.fail(naming.Rejected("not possible while Java nodes store the users: change users, roles and permissions one by one"))
+		return true
+	}
 	return r.proxyToJava(naming.Key{}, forwardLongPollTimeout)
 }
 
