@@ -53,7 +53,6 @@ require (
 	github.com/chromedp/chromedp v0.24.0
 	github.com/go-json-experiment/json v0.0.0-20260213210345-44df1a37e875
 	github.com/go-ldap/ldap/v3 v3.4.15
-	github.com/pavlo-v-chernykh/keystore-go/v4 v4.6.0
 )
 
 require (

@@ -202,7 +202,7 @@ var keys = []Key{
 	{keySSLStore, "", "PKCS12 or JKS key store with the certificate and key, instead of the two PEM files."},
 	{keySSLStorePassword, "", "Password of the key store."},
 	{keySSLAlias, "", "Alias of the key, if the key store has several."},
-	{keySSLKeyPassword, "", "Password of the key in a JKS key store. Empty: that of the key store."},
+	{keySSLKeyPassword, "", "Password of the key in the key store. Empty: that of the key store."},
 	{keySSLBundle, "", "Name of an SSL bundle under `spring.ssl.bundle.pem` or `spring.ssl.bundle.jks`, instead of the files set here."},
 	{keySSLClientAuth, "none", "`need`: mutual TLS; HTTP clients on other machines need a certificate. `want`: verify a certificate if the client has one."},
 	{keySSLTrustCert, "", "PEM file with the CA certificates that client certificates are verified against."},

@@ -3,113 +3,114 @@ package tlsport
 import (
 	"bytes"
 	"cmp"
+	"crypto"
 	"crypto/tls"
 	"crypto/x509"
-	"encoding/pem"
 	"errors"
 	"fmt"
 	"os"
 	"slices"
 	"strings"
-
-	"github.com/pavlo-v-chernykh/keystore-go/v4"
-	"software.sslmate.com/src/go-pkcs12"
 )
 
-// Java's key stores and trust stores are PKCS#12 or JKS files. The content tells which.
+// keyStore is a PKCS#12 or JKS file as Java's KeyStore presents it.
+type keyStore struct {
+	keys    []keyEntry
+	trusted []*x509.Certificate
+	// ignored counts the certificates that are neither trusted entries nor in the chain of a key.
+	ignored int
+}
 
-func isJKS(data []byte) bool { return bytes.HasPrefix(data, []byte{0xfe, 0xed, 0xfe, 0xed}) }
+// keyEntry is a private key with its certificates. Each key may have its own password.
+type keyEntry struct {
+	alias   string
+	chain   []*x509.Certificate                   // the key's own certificate first
+	decrypt func(password string) ([]byte, error) // returns the key in PKCS#8
+}
 
-func openJKS(data []byte, password string) (keystore.KeyStore, error) {
-	store := keystore.New(keystore.WithOrderedAliases())
-	if err := store.Load(bytes.NewReader(data), []byte(password)); err != nil {
-		return store, fmt.Errorf("the password is wrong, or the file is damaged: %w", err)
+var errPassword = errors.New("the password is wrong")
+
+// parseKeyStore reads a file, whose content tells its type. As in Java, its integrity is not
+// checked without a password.
+func parseKeyStore(data []byte, password string) (*keyStore, error) {
+	switch {
+	case bytes.HasPrefix(data, []byte(jksMagic)):
+		return parseJKS(data, password)
+	case bytes.HasPrefix(data, []byte("\xce\xce\xce\xce")):
+		return nil, unsupported("the type JCEKS")
 	}
-	return store, nil
+	return parsePKCS12(data, password)
+}
+
+// unsupported is the error for a file that Java may be able to read.
+func unsupported(what string) error {
+	return fmt.Errorf("%s is not supported: convert the file with keytool -importkeystore -deststoretype PKCS12", what)
 }
 
 // fromKeyStore reads the server's key and certificate chain.
-func (f Files) fromKeyStore() (cert tls.Certificate, err error) {
+func (f Files) fromKeyStore() (tls.Certificate, error) {
 	data, err := os.ReadFile(f.KeyStore)
 	if err != nil {
-		return cert, fmt.Errorf("key store: %w", err)
+		return tls.Certificate{}, fmt.Errorf("key store: %w", err)
 	}
-	if isJKS(data) {
-		cert, err = f.fromJKS(data)
-	} else {
-		cert, err = f.fromPKCS12(data)
-	}
+	cert, err := f.serverKey(data)
 	if err != nil {
 		return cert, fmt.Errorf("key store %s: %w", f.KeyStore, err)
 	}
 	return cert, nil
 }
 
-func (f Files) fromJKS(data []byte) (cert tls.Certificate, err error) {
-	store, err := openJKS(data, cmp.Or(f.KeyStorePassword, f.KeyPassword))
+func (f Files) serverKey(data []byte) (cert tls.Certificate, err error) {
+	store, err := parseKeyStore(data, f.KeyStorePassword)
+	if err != nil && f.KeyStorePassword == "" && f.KeyPassword != "" {
+		store, err = parseKeyStore(data, f.KeyPassword)
+	}
 	if err != nil {
 		return cert, err
 	}
-	aliases := slices.DeleteFunc(store.Aliases(), func(alias string) bool { return !store.IsPrivateKeyEntry(alias) })
-	i := slices.IndexFunc(aliases, f.selects)
-	if i < 0 {
-		return cert, fmt.Errorf("no key has the alias %q; there are %q", f.KeyAlias, aliases)
-	}
-	entry, err := store.GetPrivateKeyEntry(aliases[i], []byte(cmp.Or(f.KeyPassword, f.KeyStorePassword)))
+	entry, err := store.selectKey(f.KeyAlias)
 	if err != nil {
-		return cert, fmt.Errorf("the password of the key %q is wrong: %w", aliases[i], err)
+		return cert, err
 	}
-	for _, c := range entry.CertificateChain {
-		cert.Certificate = append(cert.Certificate, c.Content)
-	}
-	cert.PrivateKey, err = x509.ParsePKCS8PrivateKey(entry.PrivateKey)
-	return cert, err
-}
-
-func (f Files) selects(alias string) bool {
-	return f.KeyAlias == "" || strings.EqualFold(alias, f.KeyAlias)
-}
-
-// fromPKCS12 reads the only key, whatever its alias, or else the one that KeyAlias selects.
-func (f Files) fromPKCS12(data []byte) (tls.Certificate, error) {
-	password := cmp.Or(f.KeyStorePassword, f.KeyPassword)
-	key, leaf, chain, err := pkcs12.DecodeChain(data, password)
-	if errors.Is(err, pkcs12.ErrIncorrectPassword) {
-		return tls.Certificate{}, errors.New("the password is wrong")
+	der, err := entry.decrypt(cmp.Or(f.KeyPassword, f.KeyStorePassword))
+	if errors.Is(err, errPassword) && f.KeyPassword != "" { // keytool ignores -keypass for PKCS#12
+		der, err = entry.decrypt(f.KeyStorePassword)
 	}
 	if err == nil {
-		cert := tls.Certificate{PrivateKey: key, Leaf: leaf, Certificate: [][]byte{leaf.Raw}}
-		for _, c := range chain {
-			cert.Certificate = append(cert.Certificate, c.Raw)
-		}
-		return cert, nil
+		cert.PrivateKey, err = x509.ParsePKCS8PrivateKey(der)
 	}
-	//lint:ignore SA1019 no other function returns several keys, or their aliases
-	blocks, pemErr := pkcs12.ToPEM(data, password)
-	if pemErr != nil {
-		return tls.Certificate{}, fmt.Errorf("%w; copy the server's key into a PKCS12 file of its own with keytool -importkeystore -deststoretype PKCS12", err)
+	if err != nil {
+		return cert, fmt.Errorf("the key %q: %w", entry.alias, err)
 	}
-	return f.selectKey(blocks)
+	if len(entry.chain) == 0 || !certifies(entry.chain[0], cert.PrivateKey) {
+		return cert, fmt.Errorf("the key %q has no certificate that matches it", entry.alias)
+	}
+	cert.Leaf = entry.chain[0]
+	for _, c := range entry.chain {
+		cert.Certificate = append(cert.Certificate, c.Raw)
+	}
+	return cert, nil
 }
 
-// selectKey returns the selected key among the entries of a PKCS#12 file. Each key's certificate
-// has its alias, and is followed by its chain, which has none or another.
-func (f Files) selectKey(blocks []*pem.Block) (tls.Certificate, error) {
-	i := slices.IndexFunc(blocks, func(b *pem.Block) bool { return b.Type == "PRIVATE KEY" && f.selects(b.Headers["friendlyName"]) })
-	if i < 0 {
-		return tls.Certificate{}, fmt.Errorf("no key has the alias %q", f.KeyAlias)
-	}
-	var chain []byte
-	inChain := false
-	for _, b := range blocks {
-		if id := b.Headers["localKeyId"]; id != "" {
-			inChain = id == blocks[i].Headers["localKeyId"]
+// selectKey returns the only key, whatever its alias, or else the first that alias selects.
+func (s *keyStore) selectKey(alias string) (keyEntry, error) {
+	var aliases []string
+	for _, k := range s.keys {
+		if len(s.keys) == 1 || alias == "" || strings.EqualFold(k.alias, alias) {
+			return k, nil
 		}
-		if inChain && b.Type == "CERTIFICATE" {
-			chain = append(chain, pem.EncodeToMemory(&pem.Block{Type: b.Type, Bytes: b.Bytes})...)
-		}
+		aliases = append(aliases, k.alias)
 	}
-	return tls.X509KeyPair(chain, pem.EncodeToMemory(&pem.Block{Type: blocks[i].Type, Bytes: blocks[i].Bytes}))
+	if len(aliases) == 0 {
+		return keyEntry{}, errors.New("it has no private key")
+	}
+	return keyEntry{}, fmt.Errorf("no key has the alias %q; there are %q", alias, aliases)
+}
+
+func certifies(c *x509.Certificate, key crypto.PrivateKey) bool {
+	signer, isSigner := key.(crypto.Signer)
+	public, isKey := c.PublicKey.(interface{ Equal(crypto.PublicKey) bool })
+	return isSigner && isKey && public.Equal(signer.Public())
 }
 
 // clientCAs reads the trusted certificates from a PEM file or a trust store.
@@ -122,14 +123,7 @@ func (f Files) clientCAs() (*x509.CertPool, error) {
 	if text, err := readPEM(f.ClientCA); err == nil && pool.AppendCertsFromPEM(text) {
 		return pool, nil
 	}
-	trusted := trustedInPKCS12
-	if isJKS(data) {
-		trusted = trustedInJKS
-	}
-	certs, err := trusted(data, f.ClientCAPassword)
-	if err == nil && len(certs) == 0 {
-		err = errors.New("it is empty")
-	}
+	certs, err := trustedIn(data, f.ClientCAPassword)
 	if err != nil {
 		return nil, fmt.Errorf("%s has no PEM certificates, and cannot be read as a trust store: %w", f.ClientCA, err)
 	}
@@ -139,37 +133,22 @@ func (f Files) clientCAs() (*x509.CertPool, error) {
 	return pool, nil
 }
 
-// trustedInJKS returns what Java trusts: the trusted entries, and the certificate of each key.
-func trustedInJKS(data []byte, password string) ([]*x509.Certificate, error) {
-	store, err := openJKS(data, password)
+// trustedIn returns what Java trusts: the trusted entries, and the certificate of each key. The
+// issuers of a key are not among them, so a public CA does not vouch for clients by accident.
+func trustedIn(data []byte, password string) ([]*x509.Certificate, error) {
+	store, err := parseKeyStore(data, password)
 	if err != nil {
 		return nil, err
 	}
-	var der []byte
-	for _, alias := range store.Aliases() {
-		if entry, err := store.GetTrustedCertificateEntry(alias); err == nil {
-			der = append(der, entry.Certificate.Content...)
-		} else if chain, err := store.GetPrivateKeyEntryCertificateChain(alias); err == nil && len(chain) > 0 {
-			der = append(der, chain[0].Content...)
-		}
+	if len(store.trusted) == 0 && store.ignored > 0 { // as openssl writes them
+		return nil, errors.New("its certificates are not marked as trusted, so Java ignores them too: add them with keytool -importcert")
 	}
-	return x509.ParseCertificates(der)
-}
-
-// trustedInPKCS12 is like trustedInJKS. In a file that also has a key, the library does not tell
-// trusted entries from the key's chain. The issuers of the key are left out then: a public CA must
-// not vouch for clients unless the operator asked for it.
-func trustedInPKCS12(data []byte, password string) ([]*x509.Certificate, error) {
-	certs, err := pkcs12.DecodeTrustStore(data, password)
-	if err == nil {
-		return certs, nil
+	certs := slices.Clone(store.trusted)
+	for _, k := range store.keys {
+		certs = append(certs, k.chain[:min(1, len(k.chain))]...)
 	}
-	_, leaf, others, keyErr := pkcs12.DecodeChain(data, password)
-	if keyErr != nil {
-		return nil, err
+	if len(certs) == 0 {
+		return nil, errors.New("it is empty")
 	}
-	for last := leaf; len(others) > 0 && last.CheckSignatureFrom(others[0]) == nil && !bytes.Equal(last.RawIssuer, last.RawSubject); {
-		last, others = others[0], others[1:]
-	}
-	return append(others, leaf), nil
+	return certs, nil
 }

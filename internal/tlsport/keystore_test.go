@@ -1,68 +1,146 @@
 package tlsport
 
 import (
-	"bytes"
 	"crypto/tls"
 	"crypto/x509"
+	"errors"
 	"os"
 	"path/filepath"
 	"slices"
 	"strings"
 	"testing"
 
-	"github.com/pavlo-v-chernykh/keystore-go/v4"
 	"software.sslmate.com/src/go-pkcs12"
 
 	"nactor/internal/tlsport/tlsporttest"
 )
 
-func TestJavaStores(t *testing.T) {
-	dir := t.TempDir()
-	ca := tlsporttest.NewAuthority(t, dir)
-	client, clientKey := ca.Issue(t, "client")
-	jks := keystore.New()
-	must := func(err error) {
-		t.Helper()
-		if err != nil {
-			t.Fatal(err)
+// testdata/generate.sh makes the files with keytool and openssl, and records how Java reads them.
+func TestStoresAreReadAsInJava(t *testing.T) {
+	names := func(certs []*x509.Certificate) (out []string) {
+		for _, c := range certs {
+			out = append(out, c.Subject.CommonName)
+		}
+		return out
+	}
+	for line := range strings.Lines(string(fixture(t, "java.txt"))) {
+		v := strings.Split(strings.TrimSpace(line), "|")
+		data, wantChain, wantTrusted := fixture(t, v[0]), strings.Fields(v[4]), strings.Fields(v[5])
+		if len(wantChain) > 0 {
+			cert, err := Files{KeyStorePassword: v[1], KeyAlias: v[2], KeyPassword: v[3]}.serverKey(data)
+			chain, _ := x509.ParseCertificates(slices.Concat(cert.Certificate...))
+			if got := names(chain); err != nil || !slices.Equal(got, wantChain) {
+				t.Errorf("%s serves %q, %v", v, got, err)
+			}
+		}
+		if v[0] == "unordered.p12" {
+			continue // as a trust store it is an error, where Java silently ignores a CA
+		}
+		trusted, err := trustedIn(data, v[1])
+		if got := slices.Compact(slices.Sorted(slices.Values(names(trusted)))); err != nil || !slices.Equal(got, wantTrusted) {
+			t.Errorf("%s trusts %q, %v", v, got, err)
 		}
 	}
-	for _, alias := range []string{"a", "b"} {
-		cert, key := ca.Issue(t, alias)
-		der, err := x509.MarshalPKCS8PrivateKey(key)
-		must(err)
-		must(jks.SetPrivateKeyEntry(alias, keystore.PrivateKeyEntry{PrivateKey: der, CertificateChain: []keystore.Certificate{{Type: "X509", Content: cert.Raw}}}, []byte("of the key")))
-	}
-	must(jks.SetTrustedCertificateEntry("client", keystore.TrustedCertificateEntry{Certificate: keystore.Certificate{Type: "X509", Content: client.Raw}}))
-	var b bytes.Buffer
-	must(jks.Store(&b, []byte("secret")))
-	p12, err := pkcs12.Modern.EncodeTrustStore([]*x509.Certificate{client}, "secret")
-	must(err)
-	f := Files{KeyStore: filepath.Join(dir, "store.jks"), KeyStorePassword: "secret", KeyAlias: "B", KeyPassword: "of the key", ClientCAPassword: "secret"}
-	must(os.WriteFile(f.KeyStore, b.Bytes(), 0o600))
-	must(os.WriteFile(filepath.Join(dir, "trust.p12"), p12, 0o600))
+}
 
-	stranger, strangerKey := ca.Issue(t, "stranger")
-	for _, trust := range []string{"store.jks", "trust.p12"} {
-		for _, f.OptionalClient = range []bool{false, true} {
-			f.ClientCA = filepath.Join(dir, trust)
-			addr := echo(t, f, false)
-			for i, cert := range []tls.Certificate{{Certificate: [][]byte{client.Raw}, PrivateKey: clientKey}, {}, {Certificate: [][]byte{stranger.Raw}, PrivateKey: strangerKey}} {
-				name := ""
-				got, err := roundTrip(tls.Dial("tcp", addr, &tls.Config{
-					RootCAs:              ca.Pool(),
-					GetClientCertificate: func(*tls.CertificateRequestInfo) (*tls.Certificate, error) { return &cert, nil },
-					VerifyConnection:     func(s tls.ConnectionState) error { name = s.PeerCertificates[0].Subject.CommonName; return nil },
-				}))
-				if name != "b" || (got == "hello\n") != (i == 0 || i == 1 && f.OptionalClient) {
-					t.Errorf("%s, optional %t, client %d: server %q, %q, %v", trust, f.OptionalClient, i, name, got, err)
-				}
+func fixture(t testing.TB, name string) []byte {
+	t.Helper()
+	data, err := os.ReadFile(filepath.Join("testdata", name))
+	if err != nil {
+		t.Fatal(err)
+	}
+	return data
+}
+
+// Neither keytool nor openssl puts another certificate before that of the key, but other programs do.
+func TestCertificateOfTheKeyComesLast(t *testing.T) {
+	bags, err := readBags(fixture(t, "chain.p12"), "changeit")
+	if err != nil {
+		t.Fatal(err)
+	}
+	slices.Reverse(bags)
+	certs, err := certBags(bags)
+	if err != nil || certs[0].cert.Subject.CommonName != "root" {
+		t.Fatal(certs, err)
+	}
+	if chain := chainOf(bags[0].leaf(certs), certs); len(chain) != 3 || chain[0].Subject.CommonName != "server" {
+		t.Errorf("%d certificates, starting with %s", len(chain), chain[0].Subject)
+	}
+}
+
+func TestStoreErrorsNameTheCause(t *testing.T) {
+	store := func(name, password string) Files {
+		return Files{KeyStore: filepath.Join("testdata", name), KeyStorePassword: password}
+	}
+	trust := func(name, password string) Files {
+		f := store("chain.p12", "changeit")
+		f.ClientCA, f.ClientCAPassword = filepath.Join("testdata", name), password
+		return f
+	}
+	for want, f := range map[string]Files{
+		"chain.p12: the password is wrong":        store("chain.p12", "x"),
+		"two-keys.jks: the password is wrong":     store("two-keys.jks", "x"),
+		`the key "server": the password is wrong`: store("key-password.p12", "changeit"),
+		"it has no private key":                   store("trust.p12", "changeit"),
+		"JCEKS is not supported":                  store("store.jceks", "changeit"),
+		`there are ["other" "server"]`:            {KeyStore: "testdata/two-keys.jks", KeyStorePassword: "changeit", KeyAlias: "c"},
+		"not marked as trusted":                   trust("unmarked.p12", "changeit"),
+		"Java ignores them too":                   trust("unordered.p12", "changeit"),
+		"no password is set":                      trust("trust.p12", ""),
+		"trust store: the password is wrong":      trust("plain-trust.p12", "x"),
+	} {
+		if err := f.Check(); err == nil || !strings.Contains(err.Error(), want) {
+			t.Errorf("%v, want %q", err, want)
+		}
+	}
+	for _, name := range []string{"two-keys.jks", "plain-trust.p12"} {
+		data := fixture(t, name)
+		for n := range data {
+			if _, err := parseKeyStore(data[:n], ""); err == nil {
+				t.Fatalf("%s is accepted with %d of %d bytes", name, n, len(data))
 			}
 		}
 	}
-	f.KeyAlias = "c"
-	if err := f.Check(); err == nil || !strings.Contains(err.Error(), `["a" "b"]`) {
-		t.Errorf("an unknown alias: %v", err)
+}
+
+// These settings do not work in Java, but have worked here.
+func TestLenientKeySettings(t *testing.T) {
+	for _, f := range []Files{
+		{KeyPassword: "changeit"},
+		{KeyStorePassword: "changeit", KeyPassword: "ignored"},
+		{KeyStorePassword: "changeit", KeyAlias: "ignored"},
+	} {
+		if _, err := f.serverKey(fixture(t, "chain.p12")); err != nil {
+			t.Errorf("%+v: %v", f, err)
+		}
+	}
+}
+
+func TestTrustStoreAdmitsClients(t *testing.T) {
+	dir := t.TempDir()
+	ca := tlsporttest.NewAuthority(t, dir)
+	server, serverKey := ca.Issue(t, "server")
+	client, clientKey := ca.Issue(t, "client")
+	stranger, strangerKey := ca.Issue(t, "stranger")
+	f := Files{KeyStore: filepath.Join(dir, "key.p12"), ClientCA: filepath.Join(dir, "trust.p12"), ClientCAPassword: "secret"}
+	keys, err1 := pkcs12.LegacyDES.Encode(serverKey, server, nil, "")
+	trusted, err2 := pkcs12.Modern.EncodeTrustStore([]*x509.Certificate{client}, "secret")
+	if err := errors.Join(err1, err2, os.WriteFile(f.KeyStore, keys, 0o600), os.WriteFile(f.ClientCA, trusted, 0o600)); err != nil {
+		t.Fatal(err)
+	}
+	for _, f.OptionalClient = range []bool{false, true} {
+		addr := echo(t, f, false)
+		for i, cert := range []tls.Certificate{
+			{Certificate: [][]byte{client.Raw}, PrivateKey: clientKey}, {}, {Certificate: [][]byte{stranger.Raw}, PrivateKey: strangerKey},
+		} {
+			got, err := roundTrip(tls.Dial("tcp", addr, &tls.Config{
+				RootCAs:              ca.Pool(),
+				GetClientCertificate: func(*tls.CertificateRequestInfo) (*tls.Certificate, error) { return &cert, nil },
+			}))
+			if (got == "hello\n") != (i == 0 || i == 1 && f.OptionalClient) {
+				t.Errorf("optional %t, client %d: %q, %v", f.OptionalClient, i, got, err)
+			}
+		}
 	}
 }
 
