@@ -7,6 +7,7 @@ import (
 	"log/slog"
 	"os"
 	"path/filepath"
+	"slices"
 	"sync"
 	"time"
 )
@@ -26,6 +27,10 @@ type Logs struct {
 	Push   *slog.Logger // naming-push.log: pushes to subscribers
 	Audit  *slog.Logger // audit.log: logins, denied requests and administrative changes
 
+	// AuditFailures is for lines that anyone can cause. Each day they may fill a tenth of one
+	// audit.log, so that they do not rotate the changes away. The rest goes to nacos.log.
+	AuditFailures *slog.Logger
+
 	files  []*file
 	levels map[string]*slog.LevelVar // by file name
 
@@ -33,8 +38,10 @@ type Logs struct {
 	refresher sync.WaitGroup
 }
 
-// auditLog has a fixed level, so that auditing cannot be turned off.
-const auditLog = "audit.log"
+const (
+	mainLog  = "nacos.log"
+	auditLog = "audit.log" // has a fixed level, so that auditing cannot be turned off
+)
 
 // SetLevel changes the level of a log. name is its file name without ".log"; unknown names are
 // ignored.
@@ -62,7 +69,7 @@ func Open(dir string, o Options) (*Logs, error) {
 		level  slog.Level
 		logger **slog.Logger
 	}{
-		{"nacos.log", o.Level, &l.Main},
+		{mainLog, o.Level, &l.Main},
 		{"naming-server.log", o.Naming, &l.Naming},
 		{"naming-raft.log", o.Raft, &l.Raft},
 		{"naming-push.log", o.Push, &l.Push},
@@ -80,8 +87,14 @@ func Open(dir string, o Options) (*Logs, error) {
 		h.out.yield = f.name == auditLog
 		*f.logger = slog.New(h)
 	}
+	failures := &quota{log: l.file(auditLog), overflow: l.file(mainLog), perDay: int64(o.MaxSizeMB) << 20 / 10}
+	l.AuditFailures = slog.New(NewHandler(failures, slog.LevelInfo))
 	l.refresher.Go(func() { l.refresh(ctx) })
 	return l, nil
+}
+
+func (l *Logs) file(name string) *file {
+	return l.files[slices.IndexFunc(l.files, func(f *file) bool { return filepath.Base(f.path) == name })]
 }
 
 const refreshInterval = 5 * time.Second
@@ -103,7 +116,7 @@ func (l *Logs) refresh(ctx context.Context) {
 // Discard returns logs that discard everything.
 func Discard() *Logs {
 	l := slog.New(slog.DiscardHandler)
-	return &Logs{Main: l, Naming: l, Raft: l, Push: l, Audit: l, stop: func() {}}
+	return &Logs{Main: l, Naming: l, Raft: l, Push: l, Audit: l, AuditFailures: l, stop: func() {}}
 }
 
 // Close closes the files. Logging afterwards reopens the file.
