@@ -13,6 +13,7 @@ import (
 	"golang.org/x/crypto/bcrypt"
 
 	"nactor/internal/auth"
+	"nactor/internal/naming"
 )
 
 // ThrottledError means that a user or an address has had too many failed logins.
@@ -103,6 +104,9 @@ func newPasswordChecker(cost int, directory Directory) *passwordChecker {
 // directory user. A user with an empty name does not exist.
 func (p *passwordChecker) check(user auth.User, cred Credentials, now time.Time) (account string, err error) {
 	key := auth.ThrottleKey{User: cred.User, Address: throttleAddress(cred.From)}
+	if len(key.User) > naming.MaxName { // no account has such a name, and the throttle would keep it
+		key.User = "(too long)"
+	}
 	if p.directory != nil { // directories ignore case
 		key.User = strings.ToLower(key.User)
 	}
