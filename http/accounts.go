@@ -8,6 +8,7 @@ import (
 
 	"github.com/valyala/fasthttp"
 
+	"nactor/internal/audit"
 	"nactor/internal/auth"
 	"nactor/internal/auth/access"
 	"nactor/internal/naming"
@@ -117,6 +118,7 @@ func (r *request) changeAccounts(c auth.Change, message string) error {
 	}
 	ctx, cancel := context.WithTimeout(context.Background(), naming.MaxRequestTime)
 	defer cancel()
+	r.note(audit.Accounts(c))
 	if err := r.s.cfg.Access.Change(ctx, c); err != nil {
 		return err
 	}
@@ -308,7 +310,7 @@ func (r *request) listDenials() error {
 		Last    int64  `json:"last"`
 	}
 	out := []denial{}
-	for _, x := range r.s.cfg.Access.Denials() {
+	for _, x := range r.s.cfg.Access.Audit().Denials() {
 		out = append(out, denial{x.User, x.From.String(), x.What, x.Reason, x.Count, x.Last.UnixMilli()})
 	}
 	return r.result(out)

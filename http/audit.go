@@ -1,154 +1,77 @@
 package http
 
 import (
-	"bytes"
-	"cmp"
-	"context"
-	"slices"
-	"strings"
+	"errors"
 
 	"github.com/valyala/fasthttp"
 
-	"nactor/internal/auth"
-	"nactor/internal/auth/access"
-	"nactor/internal/configs"
+	"nactor/internal/audit"
+	"nactor/internal/naming"
 )
 
-const maxAudit = 1000 // bytes logged per request
+// note adds an action to the audit log. A handler calls it just before it executes the action: if
+// the request fails, its last action has failed, and the earlier ones have not.
+func (r *request) note(a audit.Action) { r.actions = append(r.actions, a) }
 
-// audit logs a request that changes something, except for applications' registrations.
+// noteCommand notes a command, unless it is an application's routine.
+func (r *request) noteCommand(key naming.Key, cmd naming.Command) {
+	if r.op.is(heartbeat) || r.op.is(registration) && audit.Routine(r.s.cfg.Reader, key, cmd) && !r.fromConsole() {
+		return
+	}
+	r.note(audit.Command(key, cmd))
+}
+
+var errForwarded = errors.New("a Java node has executed the command")
+
+// noteForwarded notes the command of a request that was forwarded to a Java node. Only the handler
+// can parse it, so the handler runs up to [request.do], and its response is discarded.
+func (r *request) noteForwarded() {
+	if r.op.is(heartbeat) {
+		return
+	}
+	response := fasthttp.AcquireResponse()
+	defer fasthttp.ReleaseResponse(response)
+	r.Response.CopyTo(response)
+	r.forwarded, r.err = true, nil
+	_ = r.op.handle(r)
+	response.CopyTo(&r.Response)
+	if len(r.actions) == 0 && !r.op.is(registration) { // Java may accept what this server rejects
+		r.note(audit.New("request.forward"))
+	}
+}
+
+// audit logs the noted actions. A write that failed before it had one is logged without details.
 func (r *request) audit(rt *route) {
-	switch level := r.op.access; {
-	case r.op.is(heartbeat), r.op.is(registration) && !r.fromConsole() && !r.removesPersistent():
-	case level == clientWrite:
-		r.auditChange(rt, resource(r.key()), r.describeParams(serviceParams, "metadata", "healthChecker"))
-	case level == configWrite && r.op.configs == nil:
-		r.auditChange(rt, configResource(r.configKey()), r.describeParams(configParams, "content"))
-	case level == configWrite:
-		for _, c := range r.auditBatch {
-			r.auditChange(rt, configResource(c.key), " tenant="+c.key.Namespace+" group="+c.key.Group+" dataId="+c.key.DataID+c.checksum)
-		}
-	case (level == admin || level == account) && (rt.method != fasthttp.MethodGet || r.op.is(audited)):
-		r.auditChange(rt, auth.Resource{}, r.describeAdminRequest())
+	status := r.Response.StatusCode()
+	if len(r.actions) == 0 && status != fasthttp.StatusOK && r.op.audits(rt.method) {
+		r.note(audit.Action{})
 	}
-}
-
-func (r *request) removesPersistent() bool {
-	return r.IsDelete() && strings.EqualFold(string(r.raw("ephemeral")), "false")
-}
-
-// batchChange is a config that a batch has written, or deleted if there is no checksum.
-type batchChange struct {
-	key      configs.Key
-	checksum string // " contentMd5=…"
-}
-
-func (r *request) auditChange(rt *route, target auth.Resource, details string) {
-	if r.err != nil {
-		target = auth.Resource{}
+	if len(r.actions) == 0 {
+		return
 	}
-	what := rt.method + " " + rt.path
-	if ip := r.clientIP(); ip != r.remoteIP().String() {
-		what += " forwardedFor=" + ip
+	e := audit.Entry{User: r.identify().String(), From: r.remoteIP(), Via: rt.method + " " + rt.path, Status: audit.StatusOK}
+	if ip := r.clientIP(); ip != e.From.String() {
+		e.ForwardedFor = ip
 	}
-	what += details[:min(len(details), maxAudit)]
-	r.s.cfg.Access.AuditChange(access.Change{User: r.identify().String(), From: r.remoteIP(), What: printable(what), Target: target, Status: r.Response.StatusCode()})
-}
-
-// The parameters that are logged for writes. Others never are: a script that does not escape its
-// content sends parts of it as parameters.
-var (
-	serviceParams = []string{"namespaceId", "groupName", "serviceName", "clusterName", "ip", "port", "enabled", "weight", "healthy", "protectThreshold", "checkPort"}
-	configParams  = []string{"tenant", "group", "dataId", "beta", "tag", "grayName"}
-)
-
-// describeParams returns the first word of each named parameter, and checksums of the hashed ones.
-func (r *request) describeParams(named []string, hashed ...string) string {
-	var b strings.Builder
-	for _, param := range named {
-		v := r.raw(param)
-		if words := bytes.Fields(v[:min(len(v), maxAudit)]); len(words) > 0 {
-			b.WriteString(" " + r.paramName(param) + "=" + string(words[0]))
-		}
-	}
-	if ips := r.Request.Header.Peek(betaIPsHeader); len(ips) > 0 {
-		b.WriteString(" betaIps=" + string(ips))
-	}
-	for _, param := range hashed {
-		if v := r.raw(param); len(v) > 0 {
-			b.WriteString(" " + param + "Md5=" + configs.MD5(string(v)))
-		}
-	}
-	return b.String()
-}
-
-// secretParams are kept out of the audit log.
-var secretParams = []string{"password", "newPassword", "accessToken", "code"}
-
-// describeAdminRequest returns the parameters or the body of a request, without secrets.
-func (r *request) describeAdminRequest() string {
-	var entry []byte
-	addParam := func(k, v []byte) {
-		if !slices.Contains(secretParams, string(k)) {
-			entry = append(append(append(append(entry, ' '), k...), '='), v...)
-		}
-	}
-	for k, v := range r.QueryArgs().All() {
-		addParam(k, v)
-	}
-	if r.auditSubject != "" {
-		entry = append(append(entry, ' '), r.auditSubject...)
-	} else if r.form != nil {
-		for k, v := range r.form.All() {
-			addParam(k, v)
-		}
-	} else if body := r.Request.Body(); len(body) > 0 {
-		entry = append(append(entry, ' '), body...)
-	}
-	return string(entry)
-}
-
-// listChanges lists the recent changes on all nodes, newest first.
-func (r *request) listChanges() error {
-	text := strings.ToLower(r.springOr("search", ""))
-	no, size := r.page(1, 50)
-	if r.err != nil {
-		return r.err
-	}
-	type (
-		target struct {
-			Kind      string `json:"kind"`
-			Namespace string `json:"namespaceId"`
-			Group     string `json:"group"`
-			Name      string `json:"name"`
-		}
-		change struct {
-			Time    int64   `json:"time"`
-			Node    string  `json:"node"`
-			User    string  `json:"username"`
-			Address string  `json:"address"`
-			What    string  `json:"request"`
-			Target  *target `json:"target,omitempty"`
-			Status  int     `json:"status"`
-		}
-	)
-	byNode, missing := r.s.cfg.Changes(context.Background())
-	var list []change
-	for node, changes := range byNode {
-		for _, x := range slices.Backward(changes) {
-			c := change{x.Time.UnixMilli(), node, x.User, x.From.String(), x.What, nil, x.Status}
-			if t := x.Target; t.Name != "" {
-				c.Target = &target{[...]string{auth.Service: "service", auth.Config: "config"}[t.Kind], t.Namespace, t.Group, t.Name}
-			}
-			if strings.Contains(strings.ToLower(c.User+" "+c.Address+" "+c.What), text) {
-				list = append(list, c)
+	for i, a := range r.actions {
+		if r.op.configs == nil { // a batch has no parameters for its configs
+			for j, f := range a.Fields {
+				a.Fields[j].Name = r.paramName(f.Name)
 			}
 		}
+		if i == len(r.actions)-1 {
+			e.Status = status
+		}
+		e.Action = a
+		r.s.cfg.Access.Audit().Record(e)
 	}
-	slices.SortStableFunc(list, func(a, b change) int { return cmp.Or(cmp.Compare(b.Time, a.Time), cmp.Compare(a.Node, b.Node)) })
-	return r.result(struct {
-		Count   int      `json:"count"`
-		Changes []change `json:"changes"`
-		Missing []string `json:"missingNodes"`
-	}{len(list), append([]change{}, pageOf(list, no, size)...), append([]string{}, missing...)})
+}
+
+// audits reports whether a failed request for the operation is logged.
+func (o *operation) audits(method string) bool {
+	switch o.access {
+	case clientWrite, configWrite, admin, account:
+		return o.is(audited) || method != fasthttp.MethodGet && !o.is(heartbeat|registration)
+	}
+	return false
 }

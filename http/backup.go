@@ -4,6 +4,7 @@ import (
 	"context"
 	"encoding/json"
 
+	"nactor/internal/audit"
 	"nactor/internal/backup"
 	"nactor/internal/backup/server"
 	"nactor/internal/naming"
@@ -26,6 +27,7 @@ func (r *request) listContents() error {
 	if r.err != nil {
 		return r.err
 	}
+	r.note(audit.New("backup.read").With("kind", string(kind)).WithOptional("after", after).WithFlag("stale", stale))
 	from := r.backupServer()
 	if err := r.checkConfigsReady(); err != nil {
 		if age := r.age(); !stale || !age.LastResort || age.LastChange.IsZero() { // an empty backup could replace a good one
@@ -52,7 +54,6 @@ func (r *request) contentsAge() error { return r.result(r.age()) }
 
 // putContent restores one backup object.
 func (r *request) putContent() error {
-	r.auditSubject = "something" // the body may contain a password hash or a whole config
 	opts := server.PutOptions{Overwrite: r.springBool("overwrite", false), DryRun: r.springBool("dryRun", false), WithHistory: r.springBool("withHistory", false), By: r.author()}
 	if r.err == nil {
 		r.err = r.checkConfigsReady()
@@ -64,7 +65,8 @@ func (r *request) putContent() error {
 	if err := json.Unmarshal(r.Request.Body(), &o); err != nil {
 		return naming.Invalid("the body is not a backup object: %v", err)
 	}
-	r.auditSubject = string(o.Kind()) + " " + o.ID()
+	restore := audit.New("backup.restore").WithFlag("overwrite", opts.Overwrite).WithFlag("dryRun", opts.DryRun)
+	r.note(restore.WithFlag("withHistory", opts.WithHistory).With("", string(o.Kind())).With("", o.ID()))
 	sync := r.s.cfg.SyncConfigs
 	if k := o.Kind(); k == backup.Services || k == backup.Switches {
 		sync = r.s.cfg.SyncStore

@@ -4,6 +4,7 @@ import (
 	"context"
 	"time"
 
+	"nactor/internal/audit"
 	"nactor/internal/configs"
 )
 
@@ -42,11 +43,11 @@ func (r *request) showBridge() error {
 }
 
 func (r *request) setBridge() error {
-	r.auditSubject = "a bridge" // the body contains a password
 	preview := r.springBool("preview", false)
 	if r.err != nil {
 		return r.err
 	}
+	r.note(audit.New("bridge.set").WithFlag("preview", preview))
 	timeout := bridgeTimeout
 	if preview {
 		timeout = previewTimeout
@@ -70,7 +71,7 @@ func (r *request) setBridge() error {
 }
 
 func (r *request) verifyBridge() error {
-	r.auditSubject = "a bridge" // the body may contain a password
+	r.note(audit.New("bridge.verify"))
 	ctx, cancel := context.WithTimeout(context.Background(), compareTimeout)
 	defer cancel()
 	if err := awaitSync(r.s.cfg.SyncStore); err != nil {
@@ -89,6 +90,7 @@ func (r *request) stopBridge() error {
 	if r.err != nil {
 		return r.err
 	}
+	r.note(audit.New("bridge.stop").WithFlag("force", force).WithFlag("report", report).WithList("namespaces", namespaces))
 	ctx, cancel := context.WithTimeout(context.Background(), compareTimeout)
 	defer cancel()
 	if err := awaitSync(r.s.cfg.SyncStore); err != nil {
@@ -99,6 +101,9 @@ func (r *request) stopBridge() error {
 	case err != nil:
 		return err
 	case report:
+		if refusal != nil {
+			r.actions = nil // the bridge still runs
+		}
 		return r.result(result)
 	case refusal != nil:
 		return refusal

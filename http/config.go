@@ -8,6 +8,7 @@ import (
 
 	"github.com/prometheus/client_golang/prometheus"
 
+	"nactor/internal/audit"
 	"nactor/internal/auth/access"
 	"nactor/internal/backup"
 	"nactor/internal/budget"
@@ -58,7 +59,7 @@ type Config struct {
 	FailedChecks func(context.Context, naming.Key) []naming.CheckResult
 	// Changes returns the recent changes by node address, and the nodes that did not respond. It
 	// defaults to this node's changes.
-	Changes func(context.Context) (byNode map[string][]access.Change, missing []string)
+	Changes func(context.Context) (byNode map[string][]audit.Change, missing []string)
 
 	Home       string // for the commands that the console shows
 	OpenAPI    []byte // served at /v1/openapi.yaml; optional
@@ -129,8 +130,8 @@ func (c Config) withDefaults() Config {
 		c.FailedChecks = func(context.Context, naming.Key) []naming.CheckResult { return nil }
 	}
 	if c.Changes == nil {
-		c.Changes = func(context.Context) (map[string][]access.Change, []string) {
-			return map[string][]access.Change{c.Members.Self().Address(): c.Access.Changes()}, nil
+		c.Changes = func(context.Context) (map[string][]audit.Change, []string) {
+			return map[string][]audit.Change{c.Members.Self().Address(): c.Access.Audit().Changes()}, nil
 		}
 	}
 	if c.Loader == nil {

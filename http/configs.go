@@ -9,6 +9,7 @@ import (
 
 	"github.com/valyala/fasthttp"
 
+	"nactor/internal/audit"
 	"nactor/internal/auth"
 	"nactor/internal/configs"
 	"nactor/internal/naming"
@@ -273,7 +274,7 @@ func (r *request) publishConfig() error {
 	if r.err != nil {
 		return r.err
 	}
-	if err := r.s.cfg.Configs.Publish(context.Background(), &p); err != nil {
+	if err := r.publish(&p); err != nil {
 		return err
 	}
 	return r.respondBool(true)
@@ -289,8 +290,21 @@ func (r *request) removeConfig() error {
 	if r.err != nil {
 		return r.err
 	}
-	if err := r.s.cfg.Configs.RemoveIf(context.Background(), n, string(r.Request.Header.Peek(casHeader)), by); err != nil {
+	if err := r.remove(n, string(r.Request.Header.Peek(casHeader)), by); err != nil {
 		return err
 	}
 	return r.respondBool(true)
+}
+
+// publish publishes a config, and notes that for the audit log.
+func (r *request) publish(p *configs.Publish) error {
+	r.note(audit.PublishConfig(p))
+	return r.s.cfg.Configs.Publish(context.Background(), p)
+}
+
+// remove deletes a config, and notes that for the audit log. Unless cas is empty, it must be the
+// config's MD5.
+func (r *request) remove(n configs.Name, cas string, by configs.Author) error {
+	r.note(audit.RemoveConfig(n))
+	return r.s.cfg.Configs.RemoveIf(context.Background(), n, cas, by)
 }

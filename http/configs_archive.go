@@ -12,6 +12,7 @@ import (
 
 	"github.com/valyala/fasthttp"
 
+	"nactor/internal/audit"
 	"nactor/internal/auth"
 	"nactor/internal/configs"
 	"nactor/internal/configs/archive"
@@ -160,7 +161,7 @@ func (r *request) importAll(list []*configs.Publish, ignored []archive.Skipped, 
 	}
 	for _, p := range list {
 		if !unwritten[p.Key] {
-			r.auditBatch = append(r.auditBatch, batchChange{p.Key, " contentMd5=" + configs.MD5(p.Content)})
+			r.note(audit.PublishConfig(p))
 		}
 	}
 	out := struct {

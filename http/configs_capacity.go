@@ -5,6 +5,7 @@ import (
 
 	"github.com/valyala/fasthttp"
 
+	"nactor/internal/audit"
 	"nactor/internal/configs"
 	"nactor/internal/naming"
 )
@@ -93,6 +94,13 @@ func (r *request) setCapacity() error {
 		r.SetStatusCode(fasthttp.StatusBadRequest)
 		return r.restResult(fasthttp.StatusBadRequest, problem, false)
 	}
+	action := audit.New("capacity.set").WithOptional("group", scope.Group).WithOptional("tenant", scope.Namespace)
+	for i, param := range params {
+		if value, ok := given[i]; ok {
+			action = action.WithInt(param, value)
+		}
+	}
+	r.note(action)
 	if err := r.s.cfg.Configs.UpdateCapacity(context.Background(), scope, func(c *configs.Capacity) {
 		fields := [len(params)]*int{&c.Quota, &c.MaxSize, &c.MaxAggrCount, &c.MaxAggrSize}
 		for i, value := range given {

@@ -3,7 +3,6 @@ package http
 import (
 	"bytes"
 	"cmp"
-	"context"
 	"errors"
 	"slices"
 	"strconv"
@@ -11,6 +10,7 @@ import (
 
 	"github.com/valyala/fasthttp"
 
+	"nactor/internal/audit"
 	"nactor/internal/auth"
 	"nactor/internal/configs"
 	"nactor/internal/configs/service"
@@ -285,7 +285,7 @@ func (r *request) stopBeta() error {
 	if r.err != nil {
 		return r.err
 	}
-	if err := r.s.cfg.Configs.RemoveIf(context.Background(), configs.Name{Key: key, Variant: configs.Beta}, string(r.Request.Header.Peek(casHeader)), by); err != nil {
+	if err := r.remove(configs.Name{Key: key, Variant: configs.Beta}, string(r.Request.Header.Peek(casHeader)), by); err != nil {
 		return err
 	}
 	return r.restResult(fasthttp.StatusOK, betaMessage, true)
@@ -305,16 +305,16 @@ func (r *request) removeConfigs() error {
 		return nil
 	}
 	for _, k := range keys {
-		if err := r.s.cfg.Configs.Remove(context.Background(), configs.Name{Key: k}, by); err != nil {
+		if err := r.remove(configs.Name{Key: k}, "", by); err != nil {
 			return err
 		}
-		r.auditBatch = append(r.auditBatch, batchChange{key: k})
 	}
 	return r.result(true)
 }
 
 // syncConfigsV1 is like [request.syncConfigs], with the response of the v1 API.
 func (r *request) syncConfigsV1() error {
+	r.note(audit.New("config.sync"))
 	if err := awaitSync(r.s.cfg.SyncConfigs); err != nil {
 		return err
 	}

@@ -7,6 +7,7 @@ import (
 	"strings"
 	"time"
 
+	"nactor/internal/audit"
 	"nactor/internal/naming"
 )
 
@@ -60,6 +61,7 @@ func (r *request) removeMembers() error {
 	}
 	ctx, cancel := context.WithTimeout(context.Background(), removeTimeout)
 	defer cancel()
+	r.note(audit.New("member.remove").WithList("members", names))
 	if err := r.s.cfg.Members.RemoveMembers(ctx, names); err != nil {
 		return err
 	}

@@ -13,6 +13,10 @@ func (r *request) do(key naming.Key, cmd naming.Command) (naming.Result, error) 
 	if r.dataModel != 0 {
 		cmd = naming.InDataModel{DataModel: r.dataModel, Command: cmd}
 	}
+	r.noteCommand(key, cmd)
+	if r.forwarded {
+		return naming.Result{}, errForwarded
+	}
 	registry := r.s.cfg.Registry
 	if r.registry != nil {
 		registry = r.registry

@@ -8,6 +8,7 @@ import (
 
 	"github.com/valyala/fasthttp"
 
+	"nactor/internal/audit"
 	"nactor/internal/naming"
 	"nactor/internal/naming/wire"
 )
@@ -328,6 +329,7 @@ func (r *request) setLead() error {
 	if by != "java" && by != "nactor" {
 		return naming.Invalid("by is %q, want java or nactor", echo([]byte(by)))
 	}
+	r.note(audit.New("lead.set").With("by", by))
 	java := r.s.cfg.JavaNodes
 	switch {
 	case java == nil && by == "java":

@@ -9,6 +9,7 @@ import (
 	"strings"
 	"time"
 
+	"nactor/internal/audit"
 	"nactor/internal/naming"
 )
 
@@ -173,6 +174,7 @@ func (r *request) reloadClients() error {
 	if r.err != nil {
 		return r.err
 	}
+	r.note(audit.New("clients.reload").WithInt("count", count).WithOptional("redirectAddress", to).WithOptional("address", at))
 	if count >= 0 { // Nacos ignores a negative count
 		ctx, cancel := context.WithTimeout(context.Background(), loadTimeout)
 		defer cancel()
@@ -190,6 +192,7 @@ func (r *request) reloadClient() error {
 	if r.err != nil {
 		return r.err
 	}
+	r.note(audit.New("client.reload").With("connectionId", id).WithOptional("redirectAddress", to))
 	r.s.cfg.Loader.Reset(id, to)
 	r.text("success")
 	return nil
@@ -214,6 +217,7 @@ func (r *request) rebalanceClients() error {
 	if r.err != nil {
 		return r.err
 	}
+	r.note(audit.New("clients.rebalance").WithFloat("loaderFactor", factor))
 	list, avg := r.loads()
 	over, low := int(float64(avg)*(1+factor)), int(float64(avg)*(1-factor))
 	var overloaded, underloaded []ClientLoad

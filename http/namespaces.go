@@ -5,6 +5,7 @@ import (
 	"fmt"
 	"strings"
 
+	"nactor/internal/audit"
 	"nactor/internal/naming"
 	"nactor/internal/naming/wire"
 )
@@ -95,13 +96,23 @@ func (r *request) createNamespace() error {
 	if r.err != nil {
 		return r.err
 	}
-	ctx, cancel := context.WithTimeout(context.Background(), naming.MaxRequestTime)
-	defer cancel()
-	ok, err := r.s.cfg.Settings.CreateNamespace(ctx, ns)
+	ok, err := r.addNamespace("customNamespaceId", ns)
 	if err != nil {
 		return err
 	}
 	return r.respondBool(ok)
+}
+
+// addNamespace creates a namespace, and notes that for the audit log. param is the name of its ID.
+func (r *request) addNamespace(param string, ns naming.Namespace) (created bool, err error) {
+	ctx, cancel := context.WithTimeout(context.Background(), naming.MaxRequestTime)
+	defer cancel()
+	created, err = r.s.cfg.Settings.CreateNamespace(ctx, ns)
+	if created || err != nil { // the v1 API reports a taken ID with status 200
+		action := audit.New("namespace.create").With(param, ns.ID).With("namespaceName", ns.Name)
+		r.note(action.WithOptional("namespaceDesc", ns.Description))
+	}
+	return created, err
 }
 
 func (r *request) updateNamespace() error {
@@ -111,6 +122,7 @@ func (r *request) updateNamespace() error {
 	}
 	ctx, cancel := context.WithTimeout(context.Background(), naming.MaxRequestTime)
 	defer cancel()
+	r.note(audit.New("namespace.update").With("namespace", ns.ID).With("namespaceShowName", ns.Name).With("namespaceDesc", ns.Description))
 	if err := r.s.cfg.Settings.UpdateNamespace(ctx, ns); err != nil {
 		return err
 	}
@@ -124,6 +136,7 @@ func (r *request) removeNamespace() error {
 	}
 	ctx, cancel := context.WithTimeout(context.Background(), naming.MaxRequestTime)
 	defer cancel()
+	r.note(audit.New("namespace.remove").With("namespaceId", id))
 	if err := r.s.cfg.Settings.RemoveNamespace(ctx, id); err != nil {
 		return err
 	}

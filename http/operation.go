@@ -64,7 +64,7 @@ const (
 	peerBody                       // the body is a Distro message
 
 	audited        // in the audit log although it is a GET
-	registration   // an application's own: in the audit log only if the console sends it
+	registration   // an application's own: see [audit.Routine]
 	servedIsolated // the last known accounts are good enough on an isolated node
 	calledByNodes  // Java nodes call it without logging in
 	basicAuth      // accepts Basic credentials

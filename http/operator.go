@@ -8,6 +8,7 @@ import (
 	"sync/atomic"
 	"time"
 
+	"nactor/internal/audit"
 	"nactor/internal/auth"
 	"nactor/internal/backup"
 	"nactor/internal/naming"
@@ -27,6 +28,7 @@ func (r *request) setSwitch() error {
 	if err := naming.CheckName("entry", entry); err != nil {
 		return err
 	}
+	r.note(audit.New("switch.set").With("entry", entry).With("value", value).WithFlag("debug", debug))
 	if _, shared := backup.SwitchValue(r.s.cfg.Settings.Switches(), entry); shared && !debug && r.forwardWrite() {
 		return nil // this cluster syncs the switch from the Java nodes
 	}
@@ -164,6 +166,9 @@ func (r *request) pushState() error {
 	if reset && r.authRequired() && !r.caller.Admin() { // a reset affects all users
 		r.deny(auth.ErrNotAllowed)
 		return nil
+	}
+	if reset {
+		r.note(audit.New("push-state.reset"))
 	}
 	st := r.s.cfg.Pushes()
 	base := &r.s.pushes

@@ -7,6 +7,7 @@ import (
 
 	"github.com/valyala/fasthttp"
 
+	"nactor/internal/audit"
 	"nactor/internal/auth/access"
 	"nactor/internal/naming"
 	"nactor/internal/naming/wire"
@@ -32,9 +33,9 @@ type request struct {
 	plainHeaders bool      // no header needs further checks
 	file         []byte    // the uploaded config archive, or nil
 
-	caller       access.Caller // set if the request was authenticated
-	auditSubject string        // if set, replaces the body in the audit log
-	auditBatch   []batchChange
+	caller    access.Caller  // set if the request was authenticated
+	actions   []audit.Action // see [request.note]
+	forwarded bool           // see [request.noteForwarded]
 
 	registry naming.Registry // if set, replaces Config.Registry
 

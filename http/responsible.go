@@ -4,6 +4,7 @@ import (
 	"log/slog"
 	"strings"
 
+	"nactor/internal/audit"
 	"nactor/internal/naming"
 	"nactor/internal/naming/wire"
 )
@@ -78,6 +79,7 @@ func (r *request) logLevel(name, level string) error {
 	if !ok {
 		return naming.Invalid("logLevel is %q, want one of ALL, TRACE, DEBUG, INFO, WARN, ERROR, OFF", echo([]byte(level)))
 	}
+	r.note(audit.New("log-level.set").With("logName", name).With("logLevel", level))
 	r.s.cfg.SetLogLevel(name, l)
 	return nil
 }

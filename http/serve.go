@@ -70,7 +70,9 @@ func (r *request) serve(rt *endpoint) {
 	if !r.admit(&rt.route) {
 		return
 	}
-	if r.op.access != clientWrite || !r.forwardWrite() {
+	if r.op.access == clientWrite && r.forwardWrite() {
+		r.noteForwarded()
+	} else {
 		r.enveloped = rt.api.enveloped
 		if err := r.op.handle(r); err != nil {
 			r.fail(err)

@@ -1,7 +1,6 @@
 package http
 
 import (
-	"context"
 	"encoding/json"
 	"strings"
 
@@ -68,9 +67,7 @@ func (r *request) createNamespaceV2() error {
 			return err
 		}
 	}
-	ctx, cancel := context.WithTimeout(context.Background(), naming.MaxRequestTime)
-	defer cancel()
-	created, err := r.s.cfg.Settings.CreateNamespace(ctx, ns)
+	created, err := r.addNamespace("namespaceId", ns)
 	if err != nil {
 		return err
 	}

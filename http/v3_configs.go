@@ -9,6 +9,7 @@ import (
 	"strconv"
 	"strings"
 
+	"nactor/internal/audit"
 	"nactor/internal/configs"
 	"nactor/internal/configs/service"
 	"nactor/internal/naming"
@@ -96,7 +97,7 @@ func (r *request) updateConfigMetadata() error {
 		return cmp.Or(err, withCode(codeServerError, errNoConfig))
 	}
 	p.Key, p.Content, p.CAS, p.MustExist = c.Key, c.Content, c.MD5, true // never undo a concurrent change
-	if err := r.s.cfg.Configs.Publish(context.Background(), &p); err != nil {
+	if err := r.publish(&p); err != nil {
 		return err
 	}
 	return r.respondBool(true)
@@ -196,7 +197,7 @@ func (r *request) removeGrayV3(variant configs.Variant) error {
 	if c == nil {
 		return r.respondCode(codeServerError, errNoGrayRelease.Error(), false)
 	}
-	if err := r.s.cfg.Configs.Remove(context.Background(), c.Name, by); err != nil {
+	if err := r.remove(c.Name, "", by); err != nil {
 		return err
 	}
 	return r.respondBool(true)
@@ -265,6 +266,7 @@ func (r *request) listenedConfigsV3() error {
 
 // syncConfigs responds once this node's cache has every acknowledged change.
 func (r *request) syncConfigs() error {
+	r.note(audit.New("config.sync"))
 	if err := awaitSync(r.s.cfg.SyncConfigs); err != nil {
 		return err
 	}

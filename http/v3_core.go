@@ -2,7 +2,6 @@ package http
 
 import (
 	"cmp"
-	"context"
 	"strconv"
 	"strings"
 
@@ -84,9 +83,8 @@ func createNamespaceV3(param string) func(*request) error {
 				return withCode(codeBadNamespace, err)
 			}
 		}
-		ctx, cancel := context.WithTimeout(context.Background(), naming.MaxRequestTime)
-		defer cancel()
-		if created, err := r.s.cfg.Settings.CreateNamespace(ctx, ns); err != nil || !created {
+		created, err := r.addNamespace(param, ns)
+		if err != nil || !created {
 			return cmp.Or(err, taken)
 		}
 		return r.respondBool(true)

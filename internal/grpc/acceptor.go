@@ -136,6 +136,7 @@ func (s *Server) accept(ctx context.Context, in *grpcpb.Payload) (out *message) 
 		return reply(h.responseType, response{ErrorCode: codeServerError, Message: mode1XMessage, RequestID: req.RequestID})
 	}
 	resp, err := h.handle(c, ctx, req)
+	c.audit(kind, req, err)
 	if err != nil && h.isConfig { // SDKs read the error from the response type they expect
 		resp, err = response{ErrorCode: codeOf(err), Message: err.Error()}, nil
 	}

@@ -7,7 +7,6 @@ import (
 
 	"nactor/internal/auth"
 	"nactor/internal/auth/access"
-	"nactor/internal/configs"
 	"nactor/internal/naming"
 )
 
@@ -81,28 +80,4 @@ func resource(k naming.Key) auth.Resource {
 // canRead reports whether a user is still allowed to read what it subscribed to.
 func (s *Server) canRead(user string, r auth.Resource) bool {
 	return !s.cfg.Access.Required() || s.cfg.Access.Accounts().Allows(user, auth.Read, r)
-}
-
-// audit logs a change to a config, and returns its error. content is nil for a deletion.
-func (c *client) audit(r *request, kind string, n configs.Name, content *string, err error) error {
-	if n.Key.Check() != nil {
-		return err
-	}
-	what := "gRPC " + kind + " tenant=" + n.Namespace + " group=" + n.Group + " dataId=" + n.DataID
-	if n.Variant == configs.Beta {
-		what += " beta=true"
-	} else if tag := n.Variant.Tag(); tag != "" {
-		what += " tag=" + truncate(tag)
-	}
-	if content != nil {
-		what += " contentMd5=" + configs.MD5(*content)
-	}
-	status := 200
-	if err != nil {
-		status = 500
-	}
-	c.server.cfg.Access.AuditChange(access.Change{
-		User: access.Caller{Name: r.user}.String(), From: c.transport.remote.Addr(), What: what, Target: r.configName.resource(), Status: status,
-	})
-	return err
 }

@@ -8,6 +8,7 @@ import (
 	"strings"
 	"time"
 
+	"nactor/internal/audit"
 	"nactor/internal/auth"
 	"nactor/internal/configs"
 	"nactor/internal/naming"
@@ -137,7 +138,8 @@ func (c *client) publishConfig(ctx context.Context, r *request) (response, error
 	} else if tag := r.Additions["tag"]; tag != "" {
 		p.Variant = configs.TagVariant(tag)
 	}
-	return response{}, c.audit(r, typeConfigPublish, p.Name, &p.Content, c.server.cfg.Configs.Publish(ctx, &p))
+	r.note(audit.PublishConfig(&p))
+	return response{}, c.server.cfg.Configs.Publish(ctx, &p)
 }
 
 func (c *client) removeConfig(ctx context.Context, r *request) (response, error) {
@@ -145,7 +147,8 @@ func (c *client) removeConfig(ctx context.Context, r *request) (response, error)
 	if r.Tag != "" {
 		n.Variant = configs.TagVariant(r.Tag)
 	}
-	return response{}, c.audit(r, typeConfigRemove, n, nil, c.server.cfg.Configs.Remove(ctx, n, c.author(r)))
+	r.note(audit.RemoveConfig(n))
+	return response{}, c.server.cfg.Configs.Remove(ctx, n, c.author(r))
 }
 
 // listenedConfig is a config that a client listens to, under the name the client used.

@@ -6,6 +6,7 @@ import (
 	"strings"
 	"time"
 
+	"nactor/internal/audit"
 	"nactor/internal/naming"
 	"nactor/internal/naming/wire"
 )
@@ -64,7 +65,9 @@ func (c *client) instance(ctx context.Context, r *request) (response, error) {
 		if err != nil {
 			return response{}, err
 		}
-		return response{Type: r.Type}, c.connection.Publish(ctx, key, []*naming.Instance{in})
+		list := []*naming.Instance{in}
+		c.noteRegistrations(r, key, list)
+		return response{Type: r.Type}, c.connection.Publish(ctx, key, list)
 	case opDeregister:
 		var named *naming.Addr
 		if in, err := r.Instance.toInstance(true); err == nil { // as in Nacos, the instance is optional
@@ -95,6 +98,7 @@ func (c *client) batch(ctx context.Context, r *request) (response, error) {
 		}
 		list = append(list, in)
 	}
+	c.noteRegistrations(r, key, list)
 	return response{Type: r.Type}, c.connection.Publish(ctx, key, list)
 }
 
@@ -116,6 +120,9 @@ func (c *client) persistent(ctx context.Context, r *request) (response, error) {
 		cmd = naming.Deregister{Addr: in.Addr()}
 	default:
 		return response{}, naming.Invalid("Unsupported request type %s", r.Type)
+	}
+	if !audit.Routine(c.server.cfg.Reader, key, cmd) {
+		r.note(audit.Command(key, cmd))
 	}
 	_, err = c.server.cfg.Registry.Do(ctx, key, cmd)
 	return response{Type: r.Type}, err

@@ -4,6 +4,7 @@ import (
 	"fmt"
 	"strings"
 
+	"nactor/internal/audit"
 	"nactor/internal/grpc/grpcpb"
 	"nactor/internal/naming"
 )
@@ -98,7 +99,8 @@ type request struct {
 	Received     []string `json:"receivedGroupKeys"`
 
 	payloadHeaders map[string]string
-	user           string // the authenticated user; empty if authentication is off
+	user           string         // the authenticated user; empty if authentication is off
+	actions        []audit.Action // see [request.note]
 }
 
 // header returns a header of the payload or, failing that, of the body. As in Nacos, the case of

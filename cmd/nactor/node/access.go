@@ -26,7 +26,7 @@ func (p *platform) openAccess() {
 	secret := &sharedSecret{documents: p.storage.store}
 	cfg := access.Config{
 		Required: p.cfg.Access.Required, Trusted: p.cfg.Access.Trusted, Store: p.data.Accounts(), Secret: secret.get, ClusterKey: p.key.TokenKey(),
-		TTL: p.cfg.Access.TokenTTL, Audit: p.logs.Audit,
+		TTL: p.cfg.Access.TokenTTL, Audit: p.logs.Audit, AuditFailures: p.logs.AuditFailures,
 	}
 	if p.cfg.Access.Secret != nil {
 		cfg.Secret = func() (auth.Secret, error) { return p.cfg.Access.Secret, nil }

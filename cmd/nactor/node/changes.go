@@ -6,13 +6,13 @@ import (
 	"time"
 
 	"nactor/actors/actorpb"
+	"nactor/internal/audit"
 	"nactor/internal/auth"
-	"nactor/internal/auth/access"
 )
 
 // localChanges returns this node's recent changes, for other nodes.
 func (l *listeners) localChanges() (out []*actorpb.AuditEntry) {
-	for _, c := range l.platform.access.Changes() {
+	for _, c := range l.platform.access.Audit().Changes() {
 		out = append(out, &actorpb.AuditEntry{
 			Time: c.Time.UnixNano(), User: c.User, From: c.From.String(), What: c.What, Status: int32(c.Status),
 			Target: &actorpb.Key{Namespace: c.Target.Namespace, Group: c.Target.Group, Name: c.Target.Name}, Config: c.Target.Kind == auth.Config,
@@ -22,8 +22,8 @@ func (l *listeners) localChanges() (out []*actorpb.AuditEntry) {
 }
 
 // changes implements http.Config.Changes.
-func (l *listeners) changes(ctx context.Context) (byNode map[string][]access.Change, missing []string) {
-	byNode = map[string][]access.Change{l.membership.Self().Address(): l.platform.access.Changes()}
+func (l *listeners) changes(ctx context.Context) (byNode map[string][]audit.Change, missing []string) {
+	byNode = map[string][]audit.Change{l.membership.Self().Address(): l.platform.access.Audit().Changes()}
 	others, failed := l.registry.services.Querier.Changes(ctx)
 	for id, entries := range others {
 		node := l.membership.addrOf(id)
@@ -33,7 +33,9 @@ func (l *listeners) changes(ctx context.Context) (byNode map[string][]access.Cha
 			if e.Config {
 				target.Kind = auth.Config
 			}
-			byNode[node] = append(byNode[node], access.Change{Time: time.Unix(0, e.Time), User: e.User, From: from, What: e.What, Target: target, Status: int(e.Status)})
+			byNode[node] = append(byNode[node], audit.Change{
+				Time: time.Unix(0, e.Time), User: e.User, From: from, What: e.What, Target: target, Status: int(e.Status),
+			})
 		}
 	}
 	for _, id := range failed {

@@ -53,6 +53,9 @@ func (p *platform) start(ctx context.Context) error {
 
 func (p *platform) stop(context.Context) error {
 	p.tasks.stop()
+	if p.access != nil {
+		p.access.Audit().Flush()
+	}
 	if p.database == nil {
 		return nil
 	}

@@ -9,6 +9,7 @@ import (
 	"sync/atomic"
 	"time"
 
+	"nactor/internal/audit"
 	"nactor/internal/auth"
 	"nactor/internal/naming"
 )
@@ -40,6 +41,7 @@ type Config struct {
 	ReplicationWait time.Duration
 	BcryptCost      int              // default 10, as in Nacos
 	Audit           *slog.Logger     // nil disables the audit log
+	AuditFailures   *slog.Logger     // for denials and failed changes; default Audit
 	Now             func() time.Time // default time.Now
 }
 
@@ -48,8 +50,7 @@ type Control struct {
 	cfg       Config
 	passwords *passwordChecker
 	tokens    tokenCache
-	denials   denialLog
-	changes   changeLog
+	audit     *audit.Log
 	setupCode atomic.Pointer[string] // one-time code for creating the first administrator
 
 	defaultPassword defaultPasswordCheck
@@ -63,13 +64,17 @@ func New(cfg Config) *Control {
 	if cfg.Audit == nil {
 		cfg.Audit = slog.New(slog.DiscardHandler)
 	}
+	if cfg.AuditFailures == nil {
+		cfg.AuditFailures = cfg.Audit
+	}
 	if cfg.Now == nil {
 		cfg.Now = time.Now
 	}
 	if cfg.BcryptCost == 0 {
 		cfg.BcryptCost = defaultCost
 	}
-	return &Control{cfg: cfg, passwords: newPasswordChecker(cfg.BcryptCost, cfg.Directory)}
+	log := audit.NewLog(cfg.Audit, cfg.AuditFailures, cfg.Now)
+	return &Control{cfg: cfg, audit: log, passwords: newPasswordChecker(cfg.BcryptCost, cfg.Directory)}
 }
 
 // Required reports whether clients must authenticate.
@@ -279,9 +284,10 @@ func (c *Control) NewUserWithHash(name, hash string) auth.User {
 // AuditDenial writes a rejected request to the audit log, at most once a minute per user, address
 // and reason.
 func (c *Control) AuditDenial(user string, from netip.Addr, what string, reason error) {
-	if c.denials.record(denialKey{user, from, reason.Error()}, what, c.cfg.Now()) {
-		c.cfg.Audit.Warn("refused", "user", user, "from", from, "what", what, "reason", reason)
-	}
+	c.audit.Deny(user, from, what, reason)
 }
+
+// Audit returns the audit log.
+func (c *Control) Audit() *audit.Log { return c.audit }
 
 var errWrongCode = naming.Invalid("the code is wrong: find it in this node's nacos.log or in data/first-admin.code")

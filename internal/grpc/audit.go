@@ -1,0 +1,32 @@
+package grpc
+
+import (
+	"nactor/internal/audit"
+	"nactor/internal/auth/access"
+	"nactor/internal/naming"
+)
+
+// note adds an action to the audit log. A handler calls it just before it executes the action.
+func (r *request) note(a audit.Action) { r.actions = append(r.actions, a) }
+
+// noteRegistrations notes the registrations that are not an application's routine.
+func (c *client) noteRegistrations(r *request, key naming.Key, list []*naming.Instance) {
+	for _, in := range list {
+		if !audit.RoutineRegistration(c.server.cfg.Reader, key, in) {
+			r.note(audit.Command(key, naming.Register{Instance: in}))
+		}
+	}
+}
+
+// audit logs the noted actions of a request, whose handler has returned err.
+func (c *client) audit(kind string, r *request, err error) {
+	status := audit.StatusOK
+	if err != nil {
+		status = codeServerError
+	}
+	for _, a := range r.actions {
+		user := access.Caller{Name: r.user}.String()
+		e := audit.Entry{Action: a, User: user, From: c.transport.remote.Addr(), Via: "gRPC " + kind, Status: status}
+		c.server.cfg.Access.Audit().Record(e)
+	}
+}
