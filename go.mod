@@ -55,7 +55,6 @@ require (
 	github.com/go-jose/go-jose/v4 v4.1.8
 	github.com/go-json-experiment/json v0.0.0-20260213210345-44df1a37e875
 	github.com/go-ldap/ldap/v3 v3.4.15
-	github.com/pavlo-v-chernykh/keystore-go/v4 v4.6.0
 	golang.org/x/oauth2 v0.38.0
 )
 

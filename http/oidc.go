@@ -8,6 +8,7 @@ import (
 	"github.com/valyala/fasthttp"
 
 	"nactor/internal/auth"
+	"nactor/internal/auth/access"
 	"nactor/internal/auth/oidc"
 	"nactor/internal/naming"
 )
@@ -59,6 +60,9 @@ func (r *request) relayOIDCCallback(context.Context) error {
 	if r.err != nil {
 		return r.err
 	}
+	if failure != "" { // anyone can send its text, so that stays out of the log
+		r.s.cfg.Access.AuditDenial("", r.remoteIP(), oidcSignIn, errProviderRefused)
+	}
 	r.Response.Header.Set(fasthttp.HeaderLocation, oidc.Relay(state, code, truncate(failure)))
 	r.Response.Header.Set(fasthttp.HeaderReferrerPolicy, "no-referrer")
 	r.SetStatusCode(fasthttp.StatusFound)
@@ -74,20 +78,26 @@ func (r *request) finishOIDCLogin(ctx context.Context) error {
 		return err
 	}
 	id, err := r.s.cfg.OIDC.Finish(ctx, baseURL, code, verifier)
-	if _, denied := errors.AsType[auth.DeniedError](err); denied {
-		r.deny(err)
+	var session access.Session
+	if err == nil {
+		session, err = r.s.cfg.Access.LoginAs(ctx, id, r.remoteIP())
+	}
+	if err == nil {
+		r.respondSession(session)
 		return nil
 	}
-	if err != nil {
-		return err
+	r.s.cfg.Access.AuditDenial(id.Name, r.remoteIP(), oidcSignIn, err)
+	if _, denied := errors.AsType[auth.DeniedError](err); denied {
+		r.springError(fasthttp.StatusForbidden, err.Error())
+		return nil
 	}
-	session, err := r.s.cfg.Access.LoginAs(ctx, id, r.remoteIP())
-	if err != nil {
-		return err
-	}
-	r.respondSession(session)
-	return nil
+	return err
 }
+
+// oidcSignIn names a failed login in the audit log.
+const oidcSignIn = "sign in with OIDC"
+
+var errProviderRefused = errors.New("the provider refused the login")
 
 func (r *request) oidcLogout(ctx context.Context) error {
 	baseURL := r.springOr("baseUrl", "")

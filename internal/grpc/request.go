@@ -4,6 +4,7 @@ import (
 	"fmt"
 	"strings"
 
+	"nactor/internal/audit"
 	"nactor/internal/auth"
 	"nactor/internal/grpc/grpcpb"
 	"nactor/internal/naming"
@@ -99,9 +100,10 @@ type request struct {
 	Received     []string `json:"receivedGroupKeys"`
 
 	payloadHeaders map[string]string
-	user           string       // the authenticated user; empty if authentication is off
-	accountID      string       // of user
-	bearer         *auth.Bearer // set if user presents a provider's token
+	user           string         // the authenticated user; empty if authentication is off
+	accountID      string         // of user
+	bearer         *auth.Bearer   // set if user presents a provider's token
+	actions        []audit.Action // see [request.note]
 }
 
 // header returns a header of the payload or, failing that, of the body. As in Nacos, the case of

@@ -5,7 +5,10 @@ import (
 	"crypto/rand"
 	"fmt"
 	"net/netip"
+	"slices"
+	"strings"
 
+	"nactor/internal/audit"
 	"nactor/internal/auth"
 	"nactor/internal/naming"
 )
@@ -17,7 +20,8 @@ func (c *Control) LoginAs(ctx context.Context, id auth.ExternalUser, from netip.
 	if err != nil {
 		return Session{}, err
 	}
-	if err := c.Change(ctx, auth.SyncExternalUser{ExternalUser: id, Hash: unusable}); err != nil {
+	before, change := c.Accounts().Tables(), auth.SyncExternalUser{ExternalUser: id, Hash: unusable}
+	if err := c.Change(ctx, change); err != nil {
 		return Session{}, err
 	}
 	accounts := c.Accounts()
@@ -25,14 +29,24 @@ func (c *Control) LoginAs(ctx context.Context, id auth.ExternalUser, from netip.
 	if !found {
 		return Session{}, auth.ErrNotAllowed // it has just been deleted
 	}
-	var roles []string
-	for _, r := range accounts.Tables().Roles {
-		if r.User == user.Name {
-			roles = append(roles, r.Name)
-		}
+	roles := roleNames(accounts.Tables(), user.Name)
+	if _, existed := before.AccountOf(id); !existed || !slices.Equal(roles, roleNames(before, user.Name)) {
+		action := audit.Accounts(change).With("username", user.Name).WithFlag("created", !existed).With("roles", strings.Join(roles, ","))
+		c.audit.Record(audit.Entry{Action: action, User: user.Name, From: from, Via: "OIDC login", Status: audit.StatusOK})
 	}
+	// Logged at every login, because a copy that is behind can hide a change.
 	c.cfg.Audit.Info("set the roles of an OIDC user", "user", user.Name, "subject", fmt.Sprintf("%.255s", id.Subject), "roles", roles)
 	return c.issue(Caller{Name: user.Name, accounts: accounts}, from)
+}
+
+func roleNames(t auth.Tables, user string) (names []string) {
+	for _, r := range t.Roles {
+		if r.User == user {
+			names = append(names, r.Name)
+		}
+	}
+	slices.Sort(names)
+	return names
 }
 
 // CheckOwnPassword returns an error if an account cannot have a password, because a directory or a
