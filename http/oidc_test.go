@@ -3,16 +3,20 @@ package http
 import (
 	"crypto/ed25519"
 	"encoding/json"
+	"fmt"
 	"log/slog"
 	nethttp "net/http"
 	"net/http/httptest"
 	"regexp"
+	"strings"
 	"testing"
 	"time"
 
 	"github.com/go-jose/go-jose/v4"
 	gojwt "github.com/golang-jwt/jwt/v5"
 
+	"nactor/internal/auth"
+	"nactor/internal/auth/access"
 	"nactor/internal/auth/oidc"
 )
 
@@ -38,3 +42,38 @@ func fakeOIDC(t testing.TB) *oidc.Provider {
 
 // volatileOIDC matches what follows from the provider's port or from a login's random secret.
 var volatileOIDC = regexp.MustCompile(`(127\.0\.0\.1:)\d+|(OIDC_alice_)\w+|((?:state|nonce|challenge|verifier)(?:=|":"))[\w-]{43}`)
+
+// Logins, failed ones and changes of roles are recorded, without codes and tokens.
+func TestOIDCLoginsAreAudited(t *testing.T) {
+	var file strings.Builder
+	r, _ := authRig(t, func(c *access.Config) { c.Audit = slog.New(slog.NewTextHandler(&file, nil)) })
+	r.server.cfg.OIDC = fakeOIDC(t)
+	control := r.server.cfg.Access
+	const code = "ZhcJSC7uZZ6jpbLKaXyNP0QotQD1NmK5WSDcSqrRTec" // the nonce of the verifier v
+	var session struct{ AccessToken, Username string }
+	login := func(verifier string, status, changes int) {
+		t.Helper()
+		a := r.send(post, "/v1/auth/oidc/token", "baseUrl=http://localhost/nacos/&code="+code+"&verifier="+verifier)
+		if list := control.Audit().Changes(); a.code != status || json.Unmarshal([]byte(a.body), &session) != nil || len(list) != changes {
+			t.Fatal(a, list)
+		}
+	}
+	login("v", 200, 1)
+	login("v", 200, 1)
+	if err := control.Change(t.Context(), auth.Promote{User: session.Username}); err != nil {
+		t.Fatal(err)
+	}
+	login("v", 200, 2) // the role is not claimed
+	login(secret, 403, 2)
+	r.send(get, "/v1/auth/oidc/callback?state=s&error="+secret, "")
+
+	if d := control.Audit().Denials(); len(d) != 2 || d[0].What != oidcSignIn || d[1].What != oidcSignIn {
+		t.Errorf("denials: %+v", d)
+	}
+	text := fmt.Sprint(file.String(), r.logs, control.Audit().Denials())
+	for part, want := range map[string]int{"signed in": 3, "op=user.sync-roles": 2, "created=true": 1, code: 0, secret: 0, "eyJ": 0} {
+		if got := strings.Count(text, part); got != want {
+			t.Errorf("%q occurs %d times, want %d:\n%s", part, got, want, text)
+		}
+	}
+}
