@@ -43,6 +43,7 @@ func (r *request) checkAccess() bool {
 
 var (
 	errCrossSite = errors.New("cross-site request rejected")
+	errFiltered  = errors.New("this user may not read all services and configs, so its lists would be incomplete: use an administrator")
 	errAdminOnly = errors.New("administrator required: log in as one, or send the request from the server's host")
 )
 
@@ -91,6 +92,9 @@ func (r *request) authorize() error {
 		return err
 	}
 	r.caller = caller
+	if !open && r.IsGet() && len(r.Request.Header.Peek(auth.UnfilteredHeader)) > 0 && !caller.ReadsAll() {
+		return errFiltered
+	}
 	if caller.Admin() || r.op.access == authenticated || r.op.access == account {
 		return nil
 	}

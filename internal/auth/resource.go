@@ -97,3 +97,7 @@ func overlap(a, b string) bool {
 	}
 	return strings.HasPrefix(headA, headB) || strings.HasPrefix(headB, headA)
 }
+
+// UnfilteredHeader asks for a denial instead of a list that is filtered by permissions. A reader that
+// takes a missing entry for a deletion sends it with every request: permissions can change meanwhile.
+const UnfilteredHeader = "Nactor-Unfiltered"

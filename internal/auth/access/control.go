@@ -125,6 +125,14 @@ func (c Caller) CanList(r auth.Resource) bool {
 	return c.trusted != "" || c.accounts != nil && c.accounts.CanList(c.Name, r)
 }
 
+// ReadsAll reports whether the caller may read every service and config, so that no list is filtered.
+func (c Caller) ReadsAll() bool {
+	services := auth.Resource{Namespace: "*", Group: "*", Name: "*"}
+	configs := services
+	configs.Kind = auth.Config
+	return c.Allows(auth.Read, services) && c.Allows(auth.Read, configs)
+}
+
 // CanAccessNamespace reports whether the caller has any permission in a namespace.
 func (c Caller) CanAccessNamespace(namespace string) bool {
 	return c.trusted != "" || c.accounts != nil && c.accounts.CanAccessNamespace(c.Name, namespace)

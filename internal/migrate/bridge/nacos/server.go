@@ -10,6 +10,7 @@ import (
 	"sync/atomic"
 	"time"
 
+	"nactor/internal/auth"
 	api "nactor/internal/nacosclient"
 	"nactor/internal/naming"
 	"nactor/internal/wake"
@@ -73,7 +74,8 @@ func New(o Options) (*Server, error) {
 		o.Token = &Token{}
 	}
 	s := &Server{options: o, Denied: wake.New()}
-	s.Client = api.New(o.URL, api.Options{Timeout: requestTimeout, Header: http.Header{"User-Agent": {"Nactor-Bridge"}}, GRPC: true, GRPCTLS: o.TLS,
+	header := http.Header{"User-Agent": {"Nactor-Bridge"}, auth.UnfilteredHeader: {"true"}}
+	s.Client = api.New(o.URL, api.Options{Timeout: requestTimeout, Header: header, GRPC: true, GRPCTLS: o.TLS,
 		Token: func() string { return o.Token.get().value },
 		OnDenied: func() {
 			o.Token.current.Store(&token{value: o.Token.get().value}) // due for a refresh
