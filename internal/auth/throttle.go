@@ -10,7 +10,8 @@ import (
 // same outdated password locks nobody out. It is not safe for concurrent use.
 type Throttle struct {
 	// Recheck, if not 0, is how long a password stays known as wrong. A directory also rejects the
-	// right one while an account is locked.
+	// right one while an account is locked. Each failed recheck doubles the time, because it counts
+	// toward that lock.
 	Recheck time.Duration
 
 	failures map[ThrottleKey]*failureState
@@ -30,6 +31,7 @@ type failureState struct {
 type wrongPassword struct {
 	digest  Digest
 	checked time.Time
+	recheck time.Duration // after checked
 }
 
 // Digest is the hash of an attempted password.
@@ -40,6 +42,7 @@ const (
 	freeGuessesAddress = 50 // per address
 	maxBackoff         = 5 * time.Minute
 	failureTTL         = 15 * time.Minute
+	maxRecheck         = 15 * time.Minute
 	maxThrottleKeys    = 20_000
 )
 
@@ -57,7 +60,7 @@ func (t *Throttle) Wait(key ThrottleKey, now time.Time) time.Duration {
 // KnownWrong reports whether a password has just failed, and so need not be checked again.
 func (t *Throttle) KnownWrong(key ThrottleKey, guess Digest, now time.Time) bool {
 	w := t.find(key, guess, now)
-	return w != nil && (t.Recheck == 0 || now.Sub(w.checked) < t.Recheck)
+	return w != nil && (t.Recheck == 0 || now.Sub(w.checked) < w.recheck)
 }
 
 // find returns the record of a recent wrong password, or nil.
@@ -75,7 +78,10 @@ func (t *Throttle) find(key ThrottleKey, guess Digest, now time.Time) *wrongPass
 // Failed records a wrong password. One that has only been rechecked is not a new guess.
 func (t *Throttle) Failed(key ThrottleKey, guess Digest, now time.Time) {
 	if w := t.find(key, guess, now); w != nil {
-		w.checked = now
+		w.checked, w.recheck = now, min(2*w.recheck, maxRecheck)
+		if t.Recheck != 0 { // or the next recheck would start over
+			t.failures[key].expires = now.Add(maxRecheck + failureTTL)
+		}
 		return
 	}
 	if t.failures == nil {
@@ -95,7 +101,7 @@ func (t *Throttle) failed(key ThrottleKey, guess Digest, now time.Time, free int
 		t.failures[key] = f
 	}
 	f.guesses++
-	f.last[1], f.last[0] = f.last[0], wrongPassword{guess, now}
+	f.last[1], f.last[0] = f.last[0], wrongPassword{guess, now, t.Recheck}
 	f.expires = now.Add(failureTTL)
 	if over := f.guesses - free; over >= 0 {
 		f.until = now.Add(min(time.Second<<min(over, 10), maxBackoff))

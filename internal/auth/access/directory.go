@@ -27,8 +27,8 @@ const placeholderPassword = "nacos"
 // clients send the password with every request.
 const directoryCacheTTL = time.Minute
 
-// directoryRecheck is how long its verdict that a password is wrong stays valid: the account may
-// only have been locked.
+// directoryRecheck is how long its verdict that a password is wrong stays valid at first: the account
+// may only have been locked.
 const directoryRecheck = 30 * time.Second
 
 // SystemType returns Nacos's name for the kind of login: nacos, ldap or oidc.

@@ -85,16 +85,18 @@ func TestDirectoryLogin(t *testing.T) {
 	directory.err = nil
 	expect("nacos", "three", "LDAP_nacos admin=false")
 
-	// A password that stays rejected is rechecked without counting as a guess, and works after an unlock.
+	// A password that stays rejected is rechecked ever less often, without counting as a guess, and works
+	// after an unlock.
 	directory.calls = 0
-	for range 10 {
+	for range 2 * time.Hour / directoryRecheck {
 		expect("dave", "four", rejected)
 		expect("dave", "four", rejected)
 		now = now.Add(directoryRecheck)
 	}
-	if directory.calls != 10 {
+	if directory.calls != 12 { // after 0, 0.5, 1.5, 3.5, 7.5 and 15.5 minutes, and then every 15
 		t.Errorf("the directory was asked %d times", directory.calls)
 	}
+	now = now.Add(time.Minute)
 	expect("dave", "typo", rejected)
 	directory.passwords["dave"] = "four"
 	expect("dave", "four", "LDAP_dave admin=false")
