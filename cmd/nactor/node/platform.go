@@ -55,6 +55,9 @@ func (p *platform) start(ctx context.Context) error {
 
 func (p *platform) stop(context.Context) error {
 	p.tasks.stop()
+	if p.oidc != nil {
+		p.oidc.Close()
+	}
 	if p.access != nil {
 		p.access.Audit().Flush()
 	}

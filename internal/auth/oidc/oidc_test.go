@@ -121,6 +121,7 @@ func TestKeys(t *testing.T) {
 	expect := func(what, token string, want error, fetches int) {
 		t.Helper()
 		_, _, err := f.Verify(t.Context(), token)
+		f.renewal.Wait()
 		f.locked(func() {
 			if err != want || f.fetches != fetches {
 				t.Fatalf("%s: %v after %d fetches, want %v after %d", what, err, f.fetches, want, fetches)
@@ -149,7 +150,23 @@ func TestKeys(t *testing.T) {
 	expect("outdated keys during an outage", second, nil, 4)
 	f.locked(func() { f.down = false })
 	f.clock = f.clock.Add(retryDelay)
+	expect("outdated keys during their renewal", second, nil, 5)
 	expect("withdrawn key", second, auth.ErrTokenInvalid, 5)
+}
+
+func TestHangingProviderDelaysNoRequest(t *testing.T) {
+	f := newFake(t)
+	defer f.Close()
+	token := f.sign(nil)
+	if _, _, err := f.Verify(t.Context(), token); err != nil {
+		t.Fatal(err)
+	}
+	f.clock = f.clock.Add(f.cfg.KeysTTL)
+	f.locked(func() { // the provider cannot respond
+		if _, _, err := f.Verify(t.Context(), token); err != nil || !f.renewing.Load() {
+			t.Errorf("the request did not overtake the renewal: %v", err)
+		}
+	})
 }
 
 func TestFinish(t *testing.T) {

@@ -12,6 +12,7 @@ import (
 	"log/slog"
 	"net/http"
 	"slices"
+	"sync"
 	"sync/atomic"
 	"time"
 
@@ -57,6 +58,9 @@ type Provider struct {
 	exchanges chan struct{} // one for each code that is being redeemed
 	loggedAt  atomic.Int64  // Unix seconds
 
+	renewing atomic.Bool // a background refresh is running
+	renewal  sync.WaitGroup
+
 	current    atomic.Pointer[metadata]
 	refreshing chan struct{} // a lock; it guards the fields below
 	notBefore  time.Time     // of the next refresh
@@ -81,20 +85,24 @@ func New(cfg Config, logger *slog.Logger) *Provider {
 	}
 }
 
-// metadata returns the provider's metadata. An outdated copy serves while another request renews
-// it, and while the provider is down.
+// metadata returns the provider's metadata. An outdated copy serves while it is renewed in the
+// background, and while the provider is down.
 func (p *Provider) metadata(ctx context.Context) (*metadata, error) {
 	m := p.current.Load()
 	if m == nil {
 		return p.refresh(ctx, nil, false)
 	}
-	if p.now().Sub(m.fetched) >= p.cfg.KeysTTL && len(p.refreshing) == 0 {
-		if fresh, err := p.refresh(ctx, m, false); err == nil {
-			return fresh, nil
-		}
+	if p.now().Sub(m.fetched) >= p.cfg.KeysTTL && p.renewing.CompareAndSwap(false, true) {
+		p.renewal.Go(func() {
+			defer p.renewing.Store(false)
+			_, _ = p.refresh(context.Background(), m, false) // it logs a failure
+		})
 	}
 	return m, nil
 }
+
+// Close waits for a renewal of the keys, which takes a few seconds at most. Call it after the last request.
+func (p *Provider) Close() { p.renewal.Wait() }
 
 // refresh replaces old, unless another request has done so. Without force, it returns old if the
 // last refresh was too recent.
