@@ -86,8 +86,8 @@ func TestChanges(t *testing.T) {
 		{FirstAdmin{user("other")}, "an administrator already exists and can create more users"},
 		{SetPassword{user("ghost")}, "user ghost not exist!"},
 		{SetPassword{user("plain")}, ""},
-		{RemoveUser{"nacos"}, "cannot delete admin: nacos"},
-		{RemoveUser{"ghost"}, ""},
+		{RemoveUser{Name: "nacos"}, "cannot delete admin: nacos"},
+		{RemoveUser{Name: "ghost"}, ""},
 		{AddRole{Role{"R", "ghost"}}, "user 'ghost' not found!"},
 		{AddRole{Role{AdminRole, "plain"}}, "role 'ROLE_ADMIN' is not permitted to create!"},
 		{AddRole{Role{"", "plain"}}, "role must have 1 to 50 characters"},
@@ -116,7 +116,7 @@ func TestChangeEffects(t *testing.T) {
 		t.Error("a repeated change added a duplicate")
 	}
 	public := Resource{Namespace: "public", Group: "G", Name: "s"}
-	if newTestAccounts(t, RemoveUser{"reader"}, CreateUser{User: User{Name: "reader"}}).Allows("reader", Read, public) {
+	if newTestAccounts(t, RemoveUser{Name: "reader"}, CreateUser{User: User{Name: "reader"}}).Allows("reader", Read, public) {
 		t.Error("a new user has the roles of an earlier one")
 	}
 	if newTestAccounts(t, RemoveRole{Role{"R", "reader"}}).Allows("reader", Read, public) {

@@ -17,7 +17,7 @@ type Binding struct {
 	// and SQL change users without updating bindings. Their password change looks just like a new
 	// user of the same name, so it counts as one.
 	Hash       string `json:"hash"`
-	AccountID  string `json:"accountId"`  // changes when the user is created, deleted, or its tokens are revoked
+	AccountID  string `json:"accountId"`  // changes when the user is created or deleted, or all its tokens end
 	PasswordID string `json:"passwordId"` // changes with the password
 
 	// Tokens of Java nodes and of release 0.2.0 have no IDs, only an expiry. Those that expire up to
@@ -121,6 +121,9 @@ type Rebind struct {
 	Nonce string        // random; new IDs are derived from it
 }
 
+// clockSkew, in seconds, lets a new user log in at once at a node that issues tokens without IDs.
+const clockSkew = 5
+
 func (c Rebind) apply(t *Tables) error {
 	before := NewAccounts(*t) // its members are copies
 	if err := c.Change.apply(t); err != nil {
@@ -128,29 +131,36 @@ func (c Rebind) apply(t *Tables) error {
 	}
 	after := NewAccounts(*t)
 	revoke, _ := c.Change.(RevokeTokens)
+	_, copied := c.Change.(ReplaceAll)
 	cutoff := c.Now.Add(c.TTL).Unix()
 	for name, old := range before.members {
 		b, current := old.binding, after.members[name]
-		switch {
-		case current == nil, name == revoke.Name:
-			b.AccountID, b.AccountCutoff = digest(name, c.Nonce), max(b.AccountCutoff, cutoff)
-		case current.Hash != old.Hash:
+		// In a copy, another hash may be another user, and its tokens may be older than the copy: see [Binding.Hash].
+		newPassword := current != nil && current.Hash != old.Hash && !copied
+		if newPassword {
 			b.Hash, b.PasswordID, b.PasswordCutoff = current.binding.Hash, digest(name, c.Nonce), max(b.PasswordCutoff, cutoff)
-		default:
-			continue
 		}
-		c.store(t, b)
-	}
-	for name, created := range after.members {
-		if before.members[name] == nil { // the hash is no identity: a restore brings an old one back
-			b := created.binding
-			b.AccountID = digest(name, c.Nonce)
+		if current == nil || name == revoke.Name || newPassword && (old.admin || current.admin) {
+			b.AccountID, b.AccountCutoff = digest(name, c.Nonce), max(b.AccountCutoff, cutoff)
+		}
+		if b != old.binding {
 			c.store(t, b)
 		}
 	}
-	// A deleted user's binding stays until the user's last token has expired.
+	for name, created := range after.members {
+		if before.members[name] == nil && !copied { // the hash is no identity: a restore brings an old one back
+			b := created.binding
+			b.AccountID = digest(name, c.Nonce)
+			if create, _ := c.Change.(CreateUser); !create.Restored { // a namesake may have been deleted without a binding
+				b.AccountCutoff = max(b.AccountCutoff, cutoff-clockSkew)
+			}
+			c.store(t, b)
+		}
+	}
+	// A deleted user's binding stays until the user's last token has expired. Those of OpenID Connect
+	// users all have IDs, and need no cutoff.
 	t.Bindings = slices.DeleteFunc(t.Bindings, func(b Binding) bool {
-		return after.members[b.User] == nil && b.AccountCutoff < c.Now.Unix()
+		return after.members[b.User] == nil && (b.AccountCutoff < c.Now.Unix() || IsOIDCName(b.User))
 	})
 	return nil
 }

@@ -31,6 +31,7 @@ type CreateUser struct {
 	User
 	Admin       bool
 	Permissions []Permission // for a new role of the user's own; their Role is ignored
+	Restored    bool         // it comes from a backup or another server, whose tokens stay valid
 }
 
 func (c CreateUser) apply(t *Tables) error {
@@ -103,14 +104,18 @@ func (c SetPassword) apply(t *Tables) error {
 
 // RemoveUser removes a user, the user's roles, and the permissions of the user's own roles. It is not
 // an error if the user does not exist.
-type RemoveUser struct{ Name string }
+type RemoveUser struct {
+	Name string
+	// OnlyGenerated keeps the permissions of roles that an operator has named: a [Bearer] may use them.
+	OnlyGenerated bool
+}
 
 func (c RemoveUser) apply(t *Tables) error {
 	if slices.Contains(t.Roles, Role{AdminRole, c.Name}) {
 		return naming.Invalid("cannot delete admin: %s", c.Name)
 	}
 	t.Users = slices.DeleteFunc(t.Users, func(u User) bool { return u.Name == c.Name })
-	t.removeOwnPermissions(c.Name)
+	t.removeOwnPermissions(c.Name, c.OnlyGenerated)
 	t.removeRoles(c.Name)
 	return nil
 }

@@ -8,6 +8,8 @@ import (
 	"slices"
 	"strings"
 	"unicode"
+
+	"nactor/internal/naming"
 )
 
 // ExternalUser is a person or an application as an OpenID Connect provider describes it.
@@ -87,12 +89,47 @@ type SyncExternalUser struct {
 func (c SyncExternalUser) apply(t *Tables) error {
 	user, found := t.AccountOf(c.ExternalUser)
 	if !found {
+		if err := t.makeRoomForExternal(); err != nil {
+			return err
+		}
 		user = User{Name: c.username("account"), Hash: c.Hash}
 		t.Users = append(t.Users, user)
 	}
 	roles := t.rolesOf(c.ExternalUser, user.Name)
 	t.removeRoles(user.Name)
 	t.Roles = append(t.Roles, roles...)
+	return nil
+}
+
+// Anyone who can log in at the provider gets an account, and all accounts must fit in one document
+// of 1 MiB. An external one takes about 350 bytes, and 80 for each role.
+const (
+	maxExternal        = 1000
+	maxExternalNoRoles = 100
+)
+
+// makeRoomForExternal removes the oldest external account without roles if a limit has been reached.
+func (t *Tables) makeRoomForExternal() error {
+	hasRole := map[string]bool{}
+	for _, r := range t.Roles {
+		hasRole[r.User] = true
+	}
+	count, noRoles := 0, []int(nil)
+	for i, u := range t.Users {
+		if !IsOIDCName(u.Name) {
+			continue
+		}
+		if count++; !hasRole[u.Name] {
+			noRoles = append(noRoles, i)
+		}
+	}
+	if count < maxExternal && len(noRoles) < maxExternalNoRoles {
+		return nil
+	}
+	if len(noRoles) == 0 {
+		return naming.Invalid("the limit of %d OpenID Connect accounts is reached: ask an administrator to delete unused ones", maxExternal)
+	}
+	t.Users = slices.Delete(t.Users, noRoles[0], noRoles[0]+1)
 	return nil
 }
 

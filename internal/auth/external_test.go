@@ -1,9 +1,11 @@
 package auth
 
 import (
+	"errors"
 	"fmt"
 	"strings"
 	"testing"
+	"time"
 )
 
 func TestSyncExternalUser(t *testing.T) {
@@ -43,4 +45,37 @@ func TestSyncExternalUser(t *testing.T) {
 		}
 	}
 	login(ExternalUser{Issuer: "a", Subject: "1"}, "[]") // although it is the last administrator
+}
+
+func TestExternalAccountsAreLimited(t *testing.T) {
+	person := func(n int) ExternalUser { return ExternalUser{Subject: fmt.Sprint(n)} }
+	a := NewAccounts(Tables{Users: []User{{Name: "local"}}})
+	login := func(id ExternalUser) error {
+		next, err := a.Apply(Rebind{Change: SyncExternalUser{ExternalUser: id}, TTL: time.Hour})
+		if err == nil {
+			a = next
+		}
+		return err
+	}
+	for n := range maxExternalNoRoles + 5 {
+		if err := login(person(n)); err != nil {
+			t.Fatal(err)
+		}
+	}
+	if s := a.Stored(); len(s.Users) != maxExternalNoRoles+1 || len(s.Bindings) != maxExternalNoRoles || s.Users[0].Name != "local" {
+		t.Errorf("%d users and %d bindings", len(s.Users), len(s.Bindings))
+	}
+
+	var full Tables
+	for n := range maxExternal {
+		name := person(n).username("account")
+		full.Users, full.Roles = append(full.Users, User{Name: name}), append(full.Roles, Role{"dev", name})
+	}
+	a = NewAccounts(full)
+	if err := login(person(-1)); err == nil || !strings.Contains(err.Error(), "limit") {
+		t.Errorf("beyond the limit: %v", err)
+	}
+	if err := errors.Join(login(person(7)), login(person(-1))); err != nil { // the first loses its role, and makes room
+		t.Error(err)
+	}
 }

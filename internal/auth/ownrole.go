@@ -43,10 +43,13 @@ func (t *Tables) roleInUse(name string) bool {
 }
 
 // removeOwnPermissions removes the permissions of a user's own roles.
-func (t *Tables) removeOwnPermissions(user string) {
+func (t *Tables) removeOwnPermissions(user string, onlyGenerated bool) {
 	prefix := ownRolePrefix(user)
 	t.Permissions = slices.DeleteFunc(t.Permissions, func(p Permission) bool {
 		named := strings.HasPrefix(p.Role, prefix) || strings.HasPrefix(p.Role, user+"-")
+		if onlyGenerated {
+			named = strings.TrimRight(p.Role, "0123456789") == prefix+"role"
+		}
 		return named && slices.Contains(t.Roles, Role{p.Role, user}) &&
 			!slices.ContainsFunc(t.Roles, func(r Role) bool { return r.Name == p.Role && r.User != user })
 	})

@@ -32,7 +32,7 @@ func TestOwnRoleEndsWithItsUser(t *testing.T) {
 		Users:       []User{{Name: "carl"}, {Name: "ann"}},
 		Roles:       []Role{{"carl-prod", "carl"}, {"carl-team", "carl"}, {"carl-team", "ann"}, {"readers", "carl"}},
 		Permissions: append([]Permission{{"carl-prod", "*", "rw"}}, shared...),
-	}).Apply(RemoveUser{"carl"})
+	}).Apply(RemoveUser{Name: "carl"})
 	if err != nil {
 		t.Fatal(err)
 	}

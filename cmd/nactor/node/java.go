@@ -82,7 +82,7 @@ func (j *javaNodes) copyAccounts(ctx context.Context) {
 	}
 	copyCtx, cancel := context.WithTimeout(ctx, accountsInterval)
 	defer cancel()
-	if err := j.CopyAccounts(copyCtx, j.mg.platform.data.Accounts()); err != nil && ctx.Err() == nil {
+	if err := j.CopyAccounts(copyCtx, j.mg.platform.access); err != nil && ctx.Err() == nil {
 		j.mg.logs.Main.Warn("cannot sync the users from the Java nodes; will retry", "err", err)
 	}
 }
@@ -250,7 +250,7 @@ func (mg *migration) reconcile(ctx context.Context) error {
 	for {
 		err := mg.java.Reconcile(ctx)
 		if err == nil && mg.java.StoreAccounts() && !mg.platform.access.Accounts().HasAdmin() {
-			err = mg.java.CopyAccounts(ctx, mg.platform.data.Accounts())
+			err = mg.java.CopyAccounts(ctx, mg.platform.access)
 		}
 		if err == nil || ctx.Err() != nil {
 			return context.Cause(ctx)

@@ -293,6 +293,10 @@ func (c *Control) byPassword(ctx context.Context, cred Credentials) (caller Call
 
 // Change applies a change to the accounts. The caller must have authorized it.
 func (c *Control) Change(ctx context.Context, change auth.Change) error {
+	if remove, ok := change.(auth.RemoveUser); ok && c.cfg.Provider != nil {
+		remove.OnlyGenerated = true
+		change = remove
+	}
 	return c.cfg.Store.Change(ctx, auth.Rebind{Change: change, Now: c.cfg.Now(), TTL: c.cfg.TTL, Nonce: rand.Text()})
 }
 

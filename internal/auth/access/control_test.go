@@ -177,7 +177,7 @@ func TestJavaKey(t *testing.T) {
 			return nil, false
 		}
 	})
-	javaToken := []byte(java.Sign(auth.Claims{User: "ann", Expires: r.now.Add(time.Hour)}))
+	javaToken := []byte(java.Sign(auth.Claims{User: "ann", Expires: r.now.Add(r.cfg.TTL)}))
 	sharedToken := r.token(t, "ann", "battery")
 	if _, err := java.Verify(string(sharedToken), r.now); err != nil {
 		t.Errorf("the Java nodes reject our token: %v", err)
@@ -296,5 +296,16 @@ func TestDefaultCredentials(t *testing.T) {
 	r.change(t, auth.SetPassword{User: r.user(t, "nacos", "nacos")})
 	if !r.HasDefaultPassword() || !r.AcceptsDefaultKey() {
 		t.Error("default credentials are not reported")
+	}
+}
+
+// A provider's tokens may claim a role that has no other member.
+func TestProviderKeepsNamedRoles(t *testing.T) {
+	r := start(t, func(c *Config) { c.Provider = struct{ Provider }{} })
+	named := auth.Permission{Role: "orders-rw", Resource: "*", Action: "rw"}
+	r.change(t, auth.CreateUser{User: auth.User{Name: "orders"}, Permissions: []auth.Permission{named}},
+		auth.AddRole{Role: auth.Role{Name: named.Role, User: "orders"}}, auth.AddPermission{Permission: named}, auth.RemoveUser{Name: "orders"})
+	if got := r.Accounts().Tables().Permissions; len(got) != 1 || got[0] != named {
+		t.Errorf("%+v", got)
 	}
 }

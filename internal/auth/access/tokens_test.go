@@ -6,6 +6,7 @@ import (
 	"time"
 
 	"nactor/internal/auth"
+	"nactor/internal/auth/authtest"
 )
 
 // unboundToken returns a token as Java nodes and release 0.2.0 issue it.
@@ -71,10 +72,16 @@ func TestEndedTokens(t *testing.T) {
 func TestDemotionRevivesNoToken(t *testing.T) {
 	r := start(t)
 	r.change(t, auth.CreateUser{User: r.user(t, "boss", "leaked"), Admin: true})
-	token := r.token(t, "boss", "leaked")
+	tokens := [][]byte{r.token(t, "boss", "leaked"), r.unboundToken(t, "boss")}
+	subscriber := auth.Identity{User: "boss", AccountID: r.Accounts().Binding("boss").AccountID}
 	r.change(t, auth.SetPassword{User: r.user(t, "boss", "rotated")}, auth.RemoveRole{Role: auth.Role{Name: auth.AdminRole, User: "boss"}})
-	if _, err := r.authenticate(token); !errors.Is(err, auth.ErrTokenExpired) {
-		t.Error(err)
+	for _, token := range tokens {
+		if _, err := r.authenticate(token); !errors.Is(err, auth.ErrTokenExpired) {
+			t.Error(err)
+		}
+	}
+	if r.Accounts().Current(subscriber) {
+		t.Error("the old token's subscriptions go on")
 	}
 }
 
@@ -142,4 +149,46 @@ func TestOldTokenCannotSetThePassword(t *testing.T) {
 		t.Error(err)
 	}
 	r.change(t, owner.PasswordChange(r.user(t, "ann", "chosen")))
+}
+
+// A namesake that release 0.2.0 has deleted leaves no binding.
+func TestUnboundTokensOfANewUser(t *testing.T) {
+	for _, restored := range []bool{false, true} {
+		r := start(t)
+		old := r.unboundToken(t, "app")
+		r.now = r.now.Add(time.Minute)
+		r.change(t, auth.CreateUser{User: r.user(t, "app", "secret"), Restored: restored})
+		if _, err := r.authenticate(old); (err == nil) != restored {
+			t.Errorf("restored %t: an earlier token: %v", restored, err)
+		}
+		r.now = r.now.Add(-2 * time.Second)
+		if _, err := r.authenticate(r.unboundToken(t, "app")); err != nil {
+			t.Errorf("restored %t: a login at a node with a slow clock: %v", restored, err)
+		}
+	}
+}
+
+func TestCopiesOfJavaUsers(t *testing.T) {
+	r := start(t)
+	admins := r.Accounts().Tables()
+	copyWith := func(users ...auth.User) {
+		r.now = r.now.Add(time.Minute)
+		r.change(t, auth.ReplaceAll{Tables: auth.Tables{Users: append(users, admins.Users...), Roles: admins.Roles}})
+	}
+	expect := func(what string, token []byte, want error) {
+		t.Helper()
+		if _, err := r.authenticate(token); err != want {
+			t.Errorf("%s: %v, want %v", what, err, want)
+		}
+	}
+	unbound := r.unboundToken(t, "app")
+	copyWith(authtest.User(t, "app", "one"))
+	expect("a login before the copy", unbound, nil)
+	ours := r.token(t, "app", "one")
+	copyWith(authtest.User(t, "app", "two"))
+	expect("perhaps created again between two copies", ours, auth.ErrTokenExpired)
+	copyWith()
+	copyWith(authtest.User(t, "app", "three"))
+	expect("a deleted namesake", unbound, auth.ErrTokenExpired)
+	expect("the new user", r.unboundToken(t, "app"), nil)
 }

@@ -142,7 +142,7 @@ func (p *restorer) user(u *backup.User) error {
 		}
 	default:
 		err := p.write(backup.Created, func() error {
-			return p.Access.Change(p.ctx, auth.CreateUser{User: p.Access.NewUserWithHash(u.Name, u.Hash), Admin: isAdmin})
+			return p.Access.Change(p.ctx, auth.CreateUser{User: p.Access.NewUserWithHash(u.Name, u.Hash), Admin: isAdmin, Restored: true})
 		})
 		if err != nil {
 			return err

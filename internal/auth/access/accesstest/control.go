@@ -3,6 +3,7 @@
 package accesstest
 
 import (
+	"cmp"
 	"crypto/rand"
 	"testing"
 	"time"
@@ -37,6 +38,6 @@ func Control(t testing.TB, change func(*access.Config)) (c *access.Control, toke
 		change(&cfg)
 	}
 	return access.New(cfg), func(user string) string {
-		return secret.Sign(auth.Claims{User: user, Expires: time.Now().Add(time.Hour)})
+		return secret.Sign(auth.Claims{User: user, Expires: time.Now().Add(cmp.Or(cfg.TTL, 5*time.Hour))})
 	}
 }

@@ -11,9 +11,16 @@ import (
 	"nactor/internal/auth"
 )
 
+// LocalAccounts are this cluster's accounts. Change must apply an [auth.Rebind], so that the tokens of
+// a deleted user end for good.
+type LocalAccounts interface {
+	Accounts() *auth.Accounts
+	Change(context.Context, auth.Change) error
+}
+
 // CopyAccounts replaces the local accounts with those in the Java nodes' embedded storage while the
 // Java nodes lead, so that clients can log in at any node.
-func (o *Observer) CopyAccounts(ctx context.Context, local auth.Store) error {
+func (o *Observer) CopyAccounts(ctx context.Context, local LocalAccounts) error {
 	java := o.JavaNodes()
 	if !o.Lead().Java || len(java) == 0 {
 		return nil
