@@ -13,7 +13,7 @@ import (
 
 // authorize authenticates the sender of a request and checks its permission on exactly the
 // resources that the request touches. As in Nacos, each request carries its own credentials;
-// nothing is cached per connection.
+// no decision is cached per connection.
 func (c *client) authorize(ctx context.Context, action auth.Action, kind string, r *request) error {
 	control := c.server.cfg.Access
 	if !control.Required() {
@@ -35,7 +35,19 @@ func (c *client) authorize(ctx context.Context, action auth.Action, kind string,
 	}
 	id := caller.Identity()
 	r.user, r.accountID, r.bearer = id.User, id.AccountID, id.Bearer
+	if last := c.account.Load(); last == nil || last.AccountID != id.AccountID {
+		c.switchAccount(id)
+	}
 	return nil
+}
+
+// switchAccount records the account of an authorized request. If the user's earlier tokens have
+// ended, so have their subscriptions: the client must reconnect to renew them. A reset before it has
+// valid credentials would cost it its instances.
+func (c *client) switchAccount(id auth.Identity) {
+	if last := c.account.Swap(&id); last != nil && last.User == id.User && last.AccountID != id.AccountID {
+		c.reset("", "")
+	}
 }
 
 // tokenBytes returns a token without copying it, since every request has one. It must not be modified.

@@ -7,6 +7,7 @@ import (
 	"testing"
 
 	"nactor/internal/auth"
+	"nactor/internal/auth/access"
 	"nactor/internal/auth/access/accesstest"
 	"nactor/internal/configs"
 	"nactor/internal/grpc/grpcpb"
@@ -205,4 +206,31 @@ func TestListIsFiltered(t *testing.T) {
 	if !slices.Equal(a.ServiceNames, []string{"mine"}) {
 		t.Errorf("%+v", a)
 	}
+}
+
+// The subscriptions of ended tokens get no pushes, so a client that has logged in again must renew them.
+func TestNewLoginAfterRevocationResets(t *testing.T) {
+	control, token := accesstest.Control(t, nil)
+	r := newRig(t, func(c *Config) { c.Access = control })
+	p := r.dial()
+	p.setup()
+	query := func(token string, wantSuccess, wantReset bool) {
+		t.Helper()
+		_, a := p.callWithHeaders(map[string]string{"accessToken": token}, typeQuery, `{"serviceName":"s"}`)
+		if reset := r.server.allClients()[0].resetAt.Load() != 0; a.Success != wantSuccess || reset != wantReset {
+			t.Fatalf("reset %t: %+v", reset, a)
+		}
+	}
+	old := token(accesstest.Reader)
+	query(token(accesstest.Writer), true, false)
+	query(old, true, false)
+	if err := control.Change(t.Context(), auth.RevokeTokens{Name: accesstest.Reader}); err != nil {
+		t.Fatal(err)
+	}
+	query(old, false, false)
+	login, err := control.Login(t.Context(), access.Credentials{User: accesstest.Reader, Password: accesstest.Password})
+	if err != nil {
+		t.Fatal(err)
+	}
+	query(login.Token, true, true)
 }

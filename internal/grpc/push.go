@@ -36,6 +36,8 @@ type client struct {
 	detectingSince atomic.Int64 // when the pending liveness probe was sent, in Unix ns; 0 if none
 	sendingSince   atomic.Int64 // when the send in progress started, in Unix ns; 0 if none
 
+	account atomic.Pointer[auth.Identity] // of the last authorized request
+
 	controls chan *message
 	wake     wake.Signal
 	quit     chan struct{} // closed by close
