@@ -50,10 +50,7 @@ func RoutineRegistration(services naming.Reader, key naming.Key, in *naming.Inst
 
 // Command describes a command to a service.
 func Command(key naming.Key, cmd naming.Command) Action {
-	service := func(op Op) Action {
-		a := Action{Op: op, Target: auth.Resource{Namespace: key.Namespace, Group: key.Group, Name: key.Name}}
-		return a.With("namespaceId", key.Namespace).With("groupName", key.Group).With("serviceName", key.Name)
-	}
+	service := func(op Op) Action { return onService(op, key) }
 	switch c := cmd.(type) {
 	case naming.InDataModel:
 		return Command(key, c.Command).With("ver", "v"+strconv.Itoa(int(c.DataModel)))
@@ -89,6 +86,23 @@ func Command(key naming.Key, cmd naming.Command) Action {
 			withMetadata(c.Cluster.Metadata).With("healthCheckerMd5", checksum(checker))
 	}
 	return service("")
+}
+
+// Registrations describes the registration of one instance, or of a batch.
+func Registrations(key naming.Key, list []*naming.Instance) Action {
+	if len(list) == 1 {
+		return Command(key, naming.Register{Instance: list[0]})
+	}
+	var addrs []naming.Addr
+	for _, in := range list[:min(len(list), maxField)] {
+		addrs = append(addrs, in.Addr())
+	}
+	return onService("instance.register", key).WithInt("count", len(list)).WithList("instances", addresses(addrs))
+}
+
+func onService(op Op, key naming.Key) Action {
+	a := Action{Op: op, Target: auth.Resource{Namespace: key.Namespace, Group: key.Group, Name: key.Name}}
+	return a.With("namespaceId", key.Namespace).With("groupName", key.Group).With("serviceName", key.Name)
 }
 
 // withInstance adds an address, and the properties that are set.

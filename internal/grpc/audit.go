@@ -9,12 +9,16 @@ import (
 // note adds an action to the audit log. A handler calls it just before it executes the action.
 func (r *request) note(a audit.Action) { r.actions = append(r.actions, a) }
 
-// noteRegistrations notes the registrations that are not an application's routine.
+// noteRegistrations notes the registrations that are not an application's routine, as one action.
 func (c *client) noteRegistrations(r *request, key naming.Key, list []*naming.Instance) {
+	var changed []*naming.Instance
 	for _, in := range list {
 		if !audit.RoutineRegistration(c.server.cfg.Reader, key, in) {
-			r.note(audit.Command(key, naming.Register{Instance: in}))
+			changed = append(changed, in)
 		}
+	}
+	if len(changed) > 0 {
+		r.note(audit.Registrations(key, changed))
 	}
 }
 

@@ -15,6 +15,8 @@ func TestEveryWriteIsAudited(t *testing.T) {
 	p := newRig(t, func(c *Config) { c.Access = control }).dial()
 	p.setup()
 	const online, offline = `{"ip":"127.0.0.1","port":80}`, `{"ip":"127.0.0.1","port":80,"enabled":false}`
+	const two = online + `,{"ip":"127.0.0.1","port":81}`
+	const batch = `"serviceName":"d","type":"batchRegisterInstance","instances":[`
 	covered := map[string]bool{}
 	for _, step := range []struct{ kind, body, want string }{
 		{typeInstance, `"serviceName":"a","type":"registerInstance","instance":` + online, ""},
@@ -22,6 +24,8 @@ func TestEveryWriteIsAudited(t *testing.T) {
 		{typeInstance, `"serviceName":"a","type":"deregisterInstance"`, ""},
 		{typeBatch, `"serviceName":"b","type":"batchRegisterInstance","instances":[` + online + `]`, ""},
 		{typeBatch, `"serviceName":"b","type":"batchRegisterInstance","instances":[` + offline + `]`, "enabled=false"},
+		{typeBatch, batch + two + `]`, ""},
+		{typeBatch, batch + strings.ReplaceAll(two, "}", `,"enabled":false}`) + `]`, "count=2 instances=127.0.0.1:80,127.0.0.1:81"},
 		{typePersistent, `"serviceName":"c","type":"registerInstance","instance":` + online, ""},
 		{typePersistent, `"serviceName":"c","type":"registerInstance","instance":` + offline, "enabled=false"},
 		{typePersistent, `"serviceName":"c","type":"deregisterInstance","instance":` + online, "ephemeral=false op=instance.remove"},
