@@ -85,6 +85,10 @@ func (c *reloader) reload() error {
 	if err == nil {
 		c.config, c.fingerprint, c.lastCheck = config, fingerprint, time.Now()
 	}
+	if err == nil && c.files.trustsUnmarked() {
+		c.logger.Warn("trusting certificates that are not marked as trusted, unlike Java: add them with keytool -importcert",
+			"file", c.files.ClientCA)
+	}
 	return err
 }
 

@@ -4,7 +4,6 @@ import (
 	"bytes"
 	"crypto/sha1"
 	"crypto/subtle"
-	"crypto/x509"
 	"encoding/asn1"
 	"encoding/binary"
 	"errors"
@@ -38,11 +37,11 @@ func parseJKS(data []byte, password string) (*keyStore, error) {
 			encrypted := r.bytes(int(r.uint32()))
 			key := keyEntry{alias: alias, decrypt: func(password string) ([]byte, error) { return decryptJKSKey(encrypted, password) }}
 			for n := r.uint32(); n > 0 && r.err == nil; n-- {
-				key.chain = append(key.chain, r.certificate(alias))
+				key.chain = append(key.chain, r.certificate())
 			}
 			store.keys = append(store.keys, key)
 		case jksTrustedTag:
-			store.trusted = append(store.trusted, r.certificate(alias))
+			store.trusted = append(store.trusted, r.certificate())
 		default:
 			return nil, errDamaged
 		}
@@ -88,15 +87,11 @@ func (r *jksReader) text() string {
 	return string(s)
 }
 
-func (r *jksReader) certificate(alias string) *x509.Certificate {
+func (r *jksReader) certificate() []byte {
 	if r.version > 1 {
 		r.text() // the type, X.509
 	}
-	c, err := x509.ParseCertificate(r.bytes(int(r.uint32())))
-	if err != nil && r.err == nil {
-		r.err = fmt.Errorf("the certificate %q: %w", alias, err)
-	}
-	return c
+	return r.bytes(int(r.uint32()))
 }
 
 // decryptJKSKey decrypts a salt, followed by the key XORed with a chain of digests, and a checksum.

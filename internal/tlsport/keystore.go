@@ -13,18 +13,18 @@ import (
 	"strings"
 )
 
-// keyStore is a PKCS#12 or JKS file as Java's KeyStore presents it.
+// keyStore is a PKCS#12 or JKS file as Java's KeyStore presents it. Its certificates are in DER,
+// because Go rejects some that Java accepts, which matters only if they are used.
 type keyStore struct {
-	keys    []keyEntry
-	trusted []*x509.Certificate
-	// ignored counts the certificates that are neither trusted entries nor in the chain of a key.
-	ignored int
+	keys     []keyEntry
+	trusted  [][]byte
+	unmarked [][]byte // neither trusted entries nor known issuers of a key; Java ignores them
 }
 
 // keyEntry is a private key with its certificates. Each key may have its own password.
 type keyEntry struct {
 	alias   string
-	chain   []*x509.Certificate                   // the key's own certificate first
+	chain   [][]byte                              // the key's own certificate first
 	decrypt func(password string) ([]byte, error) // returns the key in PKCS#8
 }
 
@@ -79,16 +79,16 @@ func (f Files) serverKey(data []byte) (cert tls.Certificate, err error) {
 	if err == nil {
 		cert.PrivateKey, err = x509.ParsePKCS8PrivateKey(der)
 	}
+	if err == nil && len(entry.chain) > 0 {
+		cert.Leaf, err = x509.ParseCertificate(entry.chain[0])
+	}
 	if err != nil {
 		return cert, fmt.Errorf("the key %q: %w", entry.alias, err)
 	}
-	if len(entry.chain) == 0 || !certifies(entry.chain[0], cert.PrivateKey) {
+	if cert.Leaf == nil || !certifies(cert.Leaf, cert.PrivateKey) {
 		return cert, fmt.Errorf("the key %q has no certificate that matches it", entry.alias)
 	}
-	cert.Leaf = entry.chain[0]
-	for _, c := range entry.chain {
-		cert.Certificate = append(cert.Certificate, c.Raw)
-	}
+	cert.Certificate = entry.chain
 	return cert, nil
 }
 
@@ -140,15 +140,34 @@ func trustedIn(data []byte, password string) ([]*x509.Certificate, error) {
 	if err != nil {
 		return nil, err
 	}
-	if len(store.trusted) == 0 && store.ignored > 0 { // as openssl writes them
+	if len(store.trusted)+len(store.keys) == 0 && len(store.unmarked) > 0 {
 		return nil, errors.New("its certificates are not marked as trusted, so Java ignores them too: add them with keytool -importcert")
 	}
-	certs := slices.Clone(store.trusted)
+	certs := slices.Concat(store.trusted, store.trustedUnmarked())
 	for _, k := range store.keys {
 		certs = append(certs, k.chain[:min(1, len(k.chain))]...)
 	}
 	if len(certs) == 0 {
 		return nil, errors.New("it is empty")
 	}
-	return certs, nil
+	return x509.ParseCertificates(slices.Concat(certs...))
+}
+
+// trustedUnmarked returns the certificates that are trusted only for compatibility with release
+// 0.2.0: those in a file with a key and no trusted entries, as openssl writes it.
+func (s *keyStore) trustedUnmarked() [][]byte {
+	if len(s.trusted) > 0 {
+		return nil
+	}
+	return s.unmarked
+}
+
+// trustsUnmarked reports whether the trust store has certificates that Java would not trust.
+func (f Files) trustsUnmarked() bool {
+	data, err := os.ReadFile(f.ClientCA)
+	if err != nil || f.AnyClient {
+		return false
+	}
+	store, err := parseKeyStore(data, f.ClientCAPassword)
+	return err == nil && len(store.trustedUnmarked()) > 0
 }

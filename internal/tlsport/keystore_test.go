@@ -1,9 +1,11 @@
 package tlsport
 
 import (
+	"bytes"
 	"crypto/tls"
 	"crypto/x509"
 	"errors"
+	"log/slog"
 	"os"
 	"path/filepath"
 	"slices"
@@ -34,7 +36,7 @@ func TestStoresAreReadAsInJava(t *testing.T) {
 			}
 		}
 		if v[0] == "unordered.p12" {
-			continue // as a trust store it is an error, where Java silently ignores a CA
+			continue // see TestUnmarkedCertificatesAreTrusted
 		}
 		trusted, err := trustedIn(data, v[1])
 		if got := slices.Compact(slices.Sorted(slices.Values(names(trusted)))); err != nil || !slices.Equal(got, wantTrusted) {
@@ -85,7 +87,6 @@ func TestStoreErrorsNameTheCause(t *testing.T) {
 		"JCEKS is not supported":                  store("store.jceks", "changeit"),
 		`there are ["other" "server"]`:            {KeyStore: "testdata/two-keys.jks", KeyStorePassword: "changeit", KeyAlias: "c"},
 		"not marked as trusted":                   trust("unmarked.p12", "changeit"),
-		"Java ignores them too":                   trust("unordered.p12", "changeit"),
 		"no password is set":                      trust("trust.p12", ""),
 		"trust store: the password is wrong":      trust("plain-trust.p12", "x"),
 	} {
@@ -100,6 +101,47 @@ func TestStoreErrorsNameTheCause(t *testing.T) {
 				t.Fatalf("%s is accepted with %d of %d bytes", name, n, len(data))
 			}
 		}
+	}
+}
+
+func TestUnmarkedCertificatesAreTrusted(t *testing.T) {
+	for name, warns := range map[string]bool{"unordered.p12": true, "trust.p12": false} {
+		var log strings.Builder
+		f := Files{KeyStore: "testdata/chain.p12", KeyStorePassword: "changeit", ClientCA: "testdata/" + name, ClientCAPassword: "changeit"}
+		if _, err := Load(f, slog.New(slog.NewTextHandler(&log, nil))); err != nil || strings.Contains(log.String(), "not marked") != warns {
+			t.Errorf("%s: %v; log: %s", name, err, &log)
+		}
+		certs, err := trustedIn(fixture(t, name), "changeit")
+		if err != nil || certs[0].Subject.CommonName != "clients" || len(certs) > 2 { // not the issuers of the key
+			t.Errorf("%s: %d certificates, %v", name, len(certs), err)
+		}
+	}
+}
+
+func TestUnusedJKSCertificateIsNotParsed(t *testing.T) {
+	data := fixture(t, "two-keys.jks")
+	store, err := parseKeyStore(data, "")
+	if err != nil {
+		t.Fatal(err)
+	}
+	data[bytes.Index(data, store.keys[0].chain[0])] = 0 // of the key "other"
+	if _, err := (Files{KeyAlias: "server", KeyPassword: "changeit"}).serverKey(data); err != nil {
+		t.Error(err)
+	}
+	if _, err := (Files{KeyAlias: "other", KeyPassword: "changeit"}).serverKey(data); err == nil {
+		t.Error("a damaged certificate is served")
+	}
+}
+
+func TestIssuerInAnotherEncodingIsServed(t *testing.T) {
+	bags, err := readBags(fixture(t, "chain.p12"), "changeit")
+	certs, err2 := certBags(bags)
+	if err != nil || err2 != nil {
+		t.Fatal(err, err2)
+	}
+	certs[0].cert.RawIssuer = []byte("another encoding")
+	if chain := storeOf(bags, certs).keys[0].chain; len(chain) != 3 {
+		t.Errorf("%d certificates", len(chain))
 	}
 }
 

@@ -68,20 +68,33 @@ func parsePKCS12(data []byte, password string) (*keyStore, error) {
 	if err != nil {
 		return nil, err
 	}
+	return storeOf(bags, certs), nil
+}
+
+func storeOf(bags []safeBag, certs []certBag) *keyStore {
 	store := &keyStore{}
+	inChain, complete := map[string]bool{}, false
 	for _, b := range bags {
-		if t := b.Type.String(); t == oidKeyBag || t == oidEncryptedKey {
-			store.keys = append(store.keys, keyEntry{b.alias(), chainOf(b.leaf(certs), certs), b.decryptKey})
+		if t := b.Type.String(); t != oidKeyBag && t != oidEncryptedKey {
+			continue
 		}
+		key := keyEntry{alias: b.alias(), decrypt: b.decryptKey}
+		for _, c := range chainOf(b.leaf(certs), certs) {
+			key.chain, inChain[string(c.Raw)], complete = append(key.chain, c.Raw), true, isRoot(c)
+		}
+		store.keys = append(store.keys, key)
 	}
 	for _, c := range certs {
 		if c.attribute(oidJavaTrusted) != nil {
-			store.trusted = append(store.trusted, c.cert)
-		} else if !slices.ContainsFunc(store.keys, func(k keyEntry) bool { return slices.ContainsFunc(k.chain, c.cert.Equal) }) {
-			store.ignored++
+			store.trusted = append(store.trusted, c.cert.Raw)
+		} else if !inChain[string(c.cert.Raw)] {
+			store.unmarked = append(store.unmarked, c.cert.Raw)
 		}
 	}
-	return store, nil
+	if len(store.keys) == 1 && !complete { // an issuer's name may be encoded differently, which clients accept
+		store.keys[0].chain = append(store.keys[0].chain, store.unmarked...)
+	}
+	return store
 }
 
 // readBags checks the password, and returns all bags. Their keys are still encrypted.
@@ -206,16 +219,20 @@ func chainOf(cert *x509.Certificate, certs []certBag) (chain []*x509.Certificate
 
 // issuerOf returns the issuer of a certificate, or nil. The key ID tells CAs of the same name apart.
 func issuerOf(cert *x509.Certificate, certs []certBag) *x509.Certificate {
-	want := cert.AuthorityKeyId
-	if bytes.Equal(cert.RawIssuer, cert.RawSubject) && (want == nil || bytes.Equal(want, cert.SubjectKeyId)) {
+	if isRoot(cert) {
 		return nil
 	}
+	want := cert.AuthorityKeyId
 	for _, c := range certs {
 		if id := c.cert.SubjectKeyId; bytes.Equal(cert.RawIssuer, c.cert.RawSubject) && (want == nil || id == nil || bytes.Equal(want, id)) {
 			return c.cert
 		}
 	}
 	return nil
+}
+
+func isRoot(c *x509.Certificate) bool {
+	return bytes.Equal(c.RawIssuer, c.RawSubject) && (c.AuthorityKeyId == nil || bytes.Equal(c.AuthorityKeyId, c.SubjectKeyId))
 }
 
 func unmarshal(der []byte, into any) error {
