@@ -21,21 +21,23 @@ func (r *request) noteCommand(key naming.Key, cmd naming.Command) {
 	r.note(audit.Command(key, cmd))
 }
 
-var errForwarded = errors.New("a Java node has executed the command")
+var errForwarded = errors.New("a Java node executes the command")
 
-// noteForwarded notes the command of a request that was forwarded to a Java node. Only the handler
-// can parse it, so the handler runs up to [request.do], and its response is discarded.
+// noteForwarded notes the command of a request that is about to be forwarded to a Java node. Only the
+// handler can parse it, so the handler runs up to [request.do], and its response is discarded.
 func (r *request) noteForwarded() {
-	if r.op.is(heartbeat) {
+	if r.op.is(heartbeat) || r.op.access != clientWrite { // other handlers forward by themselves
 		return
 	}
 	response := fasthttp.AcquireResponse()
 	defer fasthttp.ReleaseResponse(response)
 	r.Response.CopyTo(response)
 	r.forwarded, r.err = true, nil
-	_ = r.op.handle(r)
+	parsed := errors.Is(r.op.handle(r), errForwarded)
+	r.forwarded, r.err = false, nil
 	response.CopyTo(&r.Response)
-	if len(r.actions) == 0 && !r.op.is(registration) { // Java may accept what this server rejects
+	// Java may accept what this server rejects.
+	if len(r.actions) == 0 && !parsed && (r.writesPersistent() || r.fromConsole()) {
 		r.note(audit.New("request.forward"))
 	}
 }

@@ -14,6 +14,7 @@ import (
 	"nactor/internal/auth/access/accesstest"
 	"nactor/internal/auth/authtest"
 	"nactor/internal/configs"
+	"nactor/internal/naming"
 )
 
 // Changes are recorded with names and checksums. Content, registrations and reads are not.
@@ -191,6 +192,41 @@ func TestForwardedWritesAreAudited(t *testing.T) {
 	}
 	list := r.server.cfg.Access.Audit().Changes()
 	if len(list) != 1 || !strings.HasSuffix(list[0].What, "port=80 ephemeral=false op=instance.remove") || len(r.seen()) > 0 {
+		t.Errorf("%+v", list)
+	}
+}
+
+func TestForwardedWriteThatOnlyJavaAccepts(t *testing.T) {
+	address, _ := javaNode(t, 200, "ok")
+	r := handlerRig(t, func(c *Config) { c.JavaNodes = &fakeJavaNodes{nodes: []string{address}} })
+	for _, ephemeral := range []string{"true", "false"} {
+		r.send(deleteAny, inst+"?serviceName=s&ip=127.0.0.5&port=80&metadata=x&ephemeral="+ephemeral, "")
+	}
+	if list := r.server.cfg.Access.Audit().Changes(); len(list) != 1 || !strings.HasSuffix(list[0].What, "op=request.forward") {
+		t.Errorf("%+v", list)
+	}
+}
+
+// instantMirror calls a function as soon as a Java node has applied a write.
+type instantMirror struct {
+	*fakeJavaNodes
+	mirror func(naming.Key)
+}
+
+func (m instantMirror) Written(key naming.Key, _ bool) { m.mirror(key) }
+
+func TestMirrorHidesNoForwardedChange(t *testing.T) {
+	address, _ := javaNode(t, 200, "ok")
+	java := &instantMirror{fakeJavaNodes: &fakeJavaNodes{nodes: []string{address}}}
+	r := handlerRig(t, func(c *Config) { c.JavaNodes = java })
+	for _, enabled := range []bool{true, false} {
+		java.mirror = func(key naming.Key) {
+			in := &naming.Instance{IP: "127.0.0.5", Port: 80, Cluster: "DEFAULT", Weight: 1, Healthy: true, Enabled: enabled}
+			r.registry.views[key] = &naming.View{Instances: []*naming.Instance{in}}
+		}
+		r.send(post, fmt.Sprint(inst, "?serviceName=s&ip=127.0.0.5&port=80&ephemeral=false&enabled=", enabled), "")
+	}
+	if list := r.server.cfg.Access.Audit().Changes(); len(list) != 1 || !strings.Contains(list[0].What, "enabled=false") {
 		t.Errorf("%+v", list)
 	}
 }

@@ -79,14 +79,18 @@ func (r *request) forwardWrite() bool {
 		r.registry = java
 		return false
 	case java.Frozen() && r.writesPersistent() && !r.awaitHandover():
+		r.noteForwarded()
 		r.fail(errHandover)
 		return true
 	case !java.Lead():
 		return false
 	}
+	noted := len(r.actions)
+	r.noteForwarded() // first, because it compares with the instances before the write
 	key := r.key()
 	r.err = nil // let the Java node report invalid parameters
 	if !r.proxyToJava(key, forwardTimeout) {
+		r.actions = r.actions[:noted]
 		return false // the last Java node has left, and this cluster has taken over
 	}
 	if r.Response.StatusCode() == fasthttp.StatusOK && key != (naming.Key{}) && !r.op.is(heartbeat) {

@@ -70,9 +70,7 @@ func (r *request) serve(rt *endpoint) {
 	if !r.admit(&rt.route) {
 		return
 	}
-	if r.op.access == clientWrite && r.forwardWrite() {
-		r.noteForwarded()
-	} else {
+	if r.op.access != clientWrite || !r.forwardWrite() {
 		r.enveloped = rt.api.enveloped
 		if err := r.op.handle(r); err != nil {
 			r.fail(err)
