@@ -209,12 +209,12 @@ func TestChecker(t *testing.T) {
 		"Java, lost":                             {fresh().java().heartbeats(5).list(0, 4.1), []Kind{lost, emptyList}},
 		"config lost":                            {config().list(1, 300), []Kind{lostPersistent, emptyList}},
 		"config stale":                           {config().edit(0, 5, Acked).list(1, 7, healthyHost), []Kind{lostEdit}},
-		"config back after its removal":          {config().write(Deregister, 0, 5, Acked).list(1, 7, healthyHost), []Kind{ghost}},
+		"config back after its removal":          {config().write(Deregister, 0, 5, Acked).list(1, 7, healthyHost), []Kind{revived}},
 		"config published late":                  {config().edit(0, 4, maybe).write(Deregister, 0, 5, Acked).list(1, 7, first), nil},
 		"config lost while its Java node starts": {config().java().down(1, 5, 9, false).list(1, 7), nil},
 		"persistent stays":                       {newBuilder(true).write(Register, 0, 0, Acked).list(1, 300, unhealthyHost), nil},
 		"persistent lost":                        {newBuilder(true).write(Register, 0, 0, Acked).list(1, 300), []Kind{lostPersistent, emptyList}},
-		"persistent ghost":                       {newBuilder(true).write(Register, 0, 0, Acked).write(Deregister, 1, 9, Acked).list(1, 300, unhealthyHost), []Kind{ghost}},
+		"persistent ghost":                       {newBuilder(true).write(Register, 0, 0, Acked).write(Deregister, 1, 9, Acked).list(1, 300, unhealthyHost), []Kind{revived}},
 	} {
 		t.Run(name, func(t *testing.T) {
 			v := c.history.check()
