@@ -211,7 +211,8 @@ func issuerOf(cert *x509.Certificate, certs []certBag) *x509.Certificate {
 		return nil
 	}
 	for _, c := range certs {
-		if id := c.cert.SubjectKeyId; bytes.Equal(cert.RawIssuer, c.cert.RawSubject) && (want == nil || id == nil || bytes.Equal(want, id)) {
+		id := c.cert.SubjectKeyId
+		if bytes.Equal(cert.RawIssuer, c.cert.RawSubject) && (want == nil || id == nil || bytes.Equal(want, id)) {
 			return c.cert
 		}
 	}
