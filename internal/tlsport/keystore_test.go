@@ -108,7 +108,8 @@ func TestUnmarkedCertificatesAreTrusted(t *testing.T) {
 	for name, warns := range map[string]bool{"unordered.p12": true, "trust.p12": false} {
 		var log strings.Builder
 		f := Files{KeyStore: "testdata/chain.p12", KeyStorePassword: "changeit", ClientCA: "testdata/" + name, ClientCAPassword: "changeit"}
-		if _, err := Load(f, slog.New(slog.NewTextHandler(&log, nil))); err != nil || strings.Contains(log.String(), "not marked") != warns {
+		_, err := Load(f, slog.New(slog.NewTextHandler(&log, nil)))
+		if err != nil || strings.Contains(log.String(), "not marked") != warns {
 			t.Errorf("%s: %v; log: %s", name, err, &log)
 		}
 		certs, err := trustedIn(fixture(t, name), "changeit")

@@ -304,7 +304,8 @@ func TestProviderKeepsNamedRoles(t *testing.T) {
 	r := start(t, func(c *Config) { c.Provider = struct{ Provider }{} })
 	named := auth.Permission{Role: "orders-rw", Resource: "*", Action: "rw"}
 	r.change(t, auth.CreateUser{User: auth.User{Name: "orders"}, Permissions: []auth.Permission{named}},
-		auth.AddRole{Role: auth.Role{Name: named.Role, User: "orders"}}, auth.AddPermission{Permission: named}, auth.RemoveUser{Name: "orders"})
+		auth.AddRole{Role: auth.Role{Name: named.Role, User: "orders"}}, auth.AddPermission{Permission: named})
+	r.change(t, auth.RemoveUser{Name: "orders"})
 	if got := r.Accounts().Tables().Permissions; len(got) != 1 || got[0] != named {
 		t.Errorf("%+v", got)
 	}
