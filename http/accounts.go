@@ -2,12 +2,14 @@ package http
 
 import (
 	"context"
+	"encoding/json"
 	"errors"
 	"slices"
 	"strings"
 
 	"github.com/valyala/fasthttp"
 
+	"nactor/internal/audit"
 	"nactor/internal/auth"
 	"nactor/internal/auth/access"
 	"nactor/internal/naming"
@@ -26,6 +28,8 @@ func accountRows() []row {
 		{post, users, opCreateUser},
 		{put, users, opUpdateUser},
 		{deleteAny, users, opRemoveUser},
+		{post, "/v1/auth/accounts", opCreateAccount},
+		{deleteAny, "/v1/auth/tokens", opRevokeTokens},
 		{get, roles, opListRoles},
 		{get, roles + "/search", opSearchRoles},
 		{post, roles, opAddRole},
@@ -71,6 +75,11 @@ func (r *request) login() error {
 	if err != nil {
 		return err
 	}
+	r.respondSession(s)
+	return nil
+}
+
+func (r *request) respondSession(s access.Session) {
 	r.Response.Header.Set(fasthttp.HeaderAuthorization, "Bearer "+s.Token)
 	r.Response.Header.Set(fasthttp.HeaderCacheControl, "no-store")
 	b := wire.AppendString(append(r.begin(), `{"accessToken":`...), s.Token)
@@ -81,7 +90,6 @@ func (r *request) login() error {
 		b = append(b, "false"...)
 	}
 	r.json(append(wire.AppendString(append(b, `,"username":`...), s.User), '}'))
-	return nil
 }
 
 // createFirstAdmin creates the first administrator. The caller must know the code in this node's
@@ -117,7 +125,13 @@ func (r *request) changeAccounts(c auth.Change, message string) error {
 	}
 	ctx, cancel := context.WithTimeout(context.Background(), naming.MaxRequestTime)
 	defer cancel()
-	if err := r.s.cfg.Access.Change(ctx, c); err != nil {
+	r.note(audit.Accounts(c))
+	err := r.s.cfg.Access.Change(ctx, c)
+	if errors.Is(err, auth.ErrTokenExpired) {
+		r.deny(auth.ErrTokenExpired)
+		return nil
+	}
+	if err != nil {
 		return err
 	}
 	return r.resultMessage(message)
@@ -202,21 +216,48 @@ func (r *request) createUser() error {
 	return r.changeAccounts(auth.CreateUser{User: user, Admin: isAdmin}, "create user ok!")
 }
 
-// updateUser changes a password. Users may change their own, administrators anyone's.
+// createAccount creates a user with permissions, in one change. It has its own route because
+// Java nodes and release 0.2.0 would ignore a new parameter, and create the user without them.
+func (r *request) createAccount() error {
+	name, password, list := r.springString("username"), r.springString("password"), r.springString("permissions")
+	if r.err != nil {
+		return r.err
+	}
+	var permissions []auth.Permission
+	if json.Unmarshal([]byte(list), &permissions) != nil || len(permissions) > maxNewPermissions {
+		return naming.Invalid("permissions must be a JSON array of up to %d objects with resource and action", maxNewPermissions)
+	}
+	user, err := r.s.cfg.Access.NewUser(name, password, false)
+	if err != nil {
+		return err
+	}
+	return r.changeAccounts(auth.CreateUser{User: user, Permissions: permissions}, "create user ok!")
+}
+
+const maxNewPermissions = 100
+
+func (r *request) revokeTokens() error {
+	return r.changeAccounts(auth.RevokeTokens{Name: r.springString("username")}, "revoke tokens ok!")
+}
+
+// updateUser changes a password.
 func (r *request) updateUser() error {
 	name, password := r.springString("username"), r.springString("newPassword")
 	if r.err != nil {
 		return r.err
 	}
-	if r.caller.Name != name && !r.caller.Admin() {
-		r.deny(auth.ErrNotAllowed)
+	if err := r.caller.MaySetPassword(name); err != nil {
+		r.deny(err)
 		return nil
+	}
+	if err := r.s.cfg.Access.CheckOwnPassword(name); err != nil {
+		return err
 	}
 	user, err := r.s.cfg.Access.NewUser(name, password, r.s.cfg.Access.Accounts().Admin(name))
 	if err != nil {
 		return err
 	}
-	return r.changeAccounts(auth.SetPassword{User: user}, "update user ok!")
+	return r.changeAccounts(r.caller.PasswordChange(user), "update user ok!")
 }
 
 func (r *request) removeUser() error {
@@ -248,7 +289,11 @@ func (r *request) searchRoles() error {
 	}))
 }
 
+// addRole binds a role. As in Nacos it refuses the administrator's, unless admin=true confirms it.
 func (r *request) addRole() error {
+	if r.springBool("admin", false) && r.springString("role") == auth.AdminRole {
+		return r.changeAccounts(auth.Promote{User: r.springString("username")}, "add role ok!")
+	}
 	return r.changeAccounts(auth.AddRole{Role: auth.Role{Name: r.springString("role"), User: r.springString("username")}}, "add role ok!")
 }
 
@@ -308,7 +353,7 @@ func (r *request) listDenials() error {
 		Last    int64  `json:"last"`
 	}
 	out := []denial{}
-	for _, x := range r.s.cfg.Access.Denials() {
+	for _, x := range r.s.cfg.Access.Audit().Denials() {
 		out = append(out, denial{x.User, x.From.String(), x.What, x.Reason, x.Count, x.Last.UnixMilli()})
 	}
 	return r.result(out)

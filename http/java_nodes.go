@@ -8,6 +8,7 @@ import (
 
 	"github.com/valyala/fasthttp"
 
+	"nactor/internal/audit"
 	"nactor/internal/naming"
 	"nactor/internal/naming/wire"
 )
@@ -78,14 +79,18 @@ func (r *request) forwardWrite() bool {
 		r.registry = java
 		return false
 	case java.Frozen() && r.writesPersistent() && !r.awaitHandover():
+		r.noteForwarded()
 		r.fail(errHandover)
 		return true
 	case !java.Lead():
 		return false
 	}
+	noted := len(r.actions)
+	r.noteForwarded() // first, because it compares with the instances before the write
 	key := r.key()
 	r.err = nil // let the Java node report invalid parameters
 	if !r.proxyToJava(key, forwardTimeout) {
+		r.actions = r.actions[:noted]
 		return false // the last Java node has left, and this cluster has taken over
 	}
 	if r.Response.StatusCode() == fasthttp.StatusOK && key != (naming.Key{}) && !r.op.is(heartbeat) {
@@ -144,6 +149,10 @@ func (r *request) forwardIfStoredByJava() bool {
 	}
 	if java == nil || !storedByJava(java, r.op.area) || r.forwardedByJava() {
 		return false
+	}
+	if r.op.is(unknownToJava) {
+		r.fail(naming.Rejected("not possible while Java nodes store the users: change users, roles and permissions one by one"))
+		return true
 	}
 	return r.proxyToJava(naming.Key{}, forwardLongPollTimeout)
 }
@@ -340,6 +349,7 @@ func (r *request) setLead() error {
 	if by != "java" && by != "nactor" {
 		return naming.Invalid("by is %q, want java or nactor", echo([]byte(by)))
 	}
+	r.note(audit.New("lead.set").With("by", by))
 	java := r.s.cfg.JavaNodes
 	switch {
 	case java == nil && by == "java":

@@ -1,7 +1,6 @@
 package http
 
 import (
-	"context"
 	"encoding/json"
 	"strings"
 
@@ -33,9 +32,9 @@ type namespaceResponse struct {
 
 // namespaces returns the namespaces that the caller may see, the public one first.
 func (r *request) namespaces() []namespaceResponse {
-	list := []namespaceResponse{{Name: "public", Desc: "Default Namespace", Quota: 200, Configs: r.s.cfg.Configs.Count("")}}
+	list := []namespaceResponse{{Name: "public", Desc: "Default Namespace", Quota: 200, Configs: r.configCount("")}}
 	for _, ns := range r.visibleNamespaces(r.s.cfg.Settings.Namespaces()) {
-		list = append(list, namespaceResponse{ns.ID, ns.Name, ns.Description, 200, r.s.cfg.Configs.Count(ns.ID), 2})
+		list = append(list, namespaceResponse{ns.ID, ns.Name, ns.Description, 200, r.configCount(ns.ID), 2})
 	}
 	return list
 }
@@ -68,9 +67,7 @@ func (r *request) createNamespaceV2() error {
 			return err
 		}
 	}
-	ctx, cancel := context.WithTimeout(context.Background(), naming.MaxRequestTime)
-	defer cancel()
-	created, err := r.s.cfg.Settings.CreateNamespace(ctx, ns)
+	created, err := r.addNamespace("namespaceId", ns)
 	if err != nil {
 		return err
 	}

@@ -4,16 +4,16 @@ import (
 	"context"
 	"slices"
 	"strings"
+	"unsafe"
 
 	"nactor/internal/auth"
 	"nactor/internal/auth/access"
-	"nactor/internal/configs"
 	"nactor/internal/naming"
 )
 
 // authorize authenticates the sender of a request and checks its permission on exactly the
 // resources that the request touches. As in Nacos, each request carries its own credentials;
-// nothing is cached per connection.
+// no decision is cached per connection.
 func (c *client) authorize(ctx context.Context, action auth.Action, kind string, r *request) error {
 	control := c.server.cfg.Access
 	if !control.Required() {
@@ -21,8 +21,8 @@ func (c *client) authorize(ctx context.Context, action auth.Action, kind string,
 	}
 	cred := access.Credentials{From: c.transport.remote.Addr()}
 	if token, ok := strings.CutPrefix(r.header("Authorization"), "Bearer "); ok {
-		cred.Token = []byte(strings.TrimSpace(token))
-	} else if cred.Token = []byte(strings.TrimSpace(r.header("accessToken"))); len(cred.Token) == 0 {
+		cred.Token = tokenBytes(token)
+	} else if cred.Token = tokenBytes(r.header("accessToken")); len(cred.Token) == 0 {
 		cred.User, cred.Password = r.header("username"), r.header("password")
 	}
 	caller, err := control.Authenticate(ctx, cred)
@@ -33,8 +33,32 @@ func (c *client) authorize(ctx context.Context, action auth.Action, kind string,
 		control.AuditDenial(caller.Name, cred.From, kind, err)
 		return err
 	}
-	r.user = caller.Name
+	id := caller.Identity()
+	r.user, r.accountID, r.bearer = id.User, id.AccountID, id.Bearer
+	if last := c.account.Load(); last == nil || last.AccountID != id.AccountID {
+		c.switchAccount(id)
+	}
 	return nil
+}
+
+// switchAccount records the account of an authorized request. If the user's earlier tokens have
+// ended, so have their subscriptions: the client must reconnect to renew them. A reset before it has
+// valid credentials would cost it its instances.
+func (c *client) switchAccount(id auth.Identity) {
+	if last := c.account.Swap(&id); last != nil && last.User == id.User && last.AccountID != id.AccountID {
+		c.reset("", "")
+	}
+}
+
+// tokenBytes returns a token without copying it, since every request has one. It must not be modified.
+func tokenBytes(header string) []byte {
+	token := strings.TrimSpace(header)
+	return unsafe.Slice(unsafe.StringData(token), len(token))
+}
+
+// account returns the authenticated account. It is zero if authentication is off.
+func (r *request) account() auth.Identity {
+	return auth.Identity{User: r.user, AccountID: r.accountID, Bearer: r.bearer}
 }
 
 // permitted returns an error unless the caller may make the request. A fuzzy watch needs any
@@ -47,6 +71,12 @@ func (r *request) permitted(caller access.Caller, action auth.Action, kind strin
 		}
 		return err
 	}
+	if kind == typeList { // the list is filtered
+		if !caller.CanList(r.listed()) {
+			return auth.ErrNotAllowed
+		}
+		return nil
+	}
 	objects, err := r.resources(kind)
 	if err == nil && slices.ContainsFunc(objects, func(o auth.Resource) bool { return !caller.Allows(action, o) }) {
 		return auth.ErrNotAllowed
@@ -54,13 +84,15 @@ func (r *request) permitted(caller access.Caller, action auth.Action, kind strin
 	return err
 }
 
-// resources returns the resources that a request touches: a service, "*" in the group for a list
-// request, or configs.
+// listed returns what a request for a list of services covers.
+func (r *request) listed() auth.Resource {
+	ns, group := r.group()
+	return auth.Resource{Namespace: ns, Group: group, Name: "*"}
+}
+
+// resources returns the resources that a request touches: a service, or configs.
 func (r *request) resources(kind string) ([]auth.Resource, error) {
 	switch kind {
-	case typeList:
-		ns, group := r.group()
-		return []auth.Resource{{Namespace: ns, Group: group, Name: "*"}}, nil
 	case typeConfigListen:
 		var all []auth.Resource
 		for _, l := range r.Listens {
@@ -78,31 +110,12 @@ func resource(k naming.Key) auth.Resource {
 	return auth.Resource{Namespace: k.Namespace, Group: k.Group, Name: k.Name}
 }
 
-// canRead reports whether a user is still allowed to read what it subscribed to.
-func (s *Server) canRead(user string, r auth.Resource) bool {
-	return !s.cfg.Access.Required() || s.cfg.Access.Accounts().Allows(user, auth.Read, r)
-}
-
-// audit logs a change to a config, and returns its error. content is nil for a deletion.
-func (c *client) audit(r *request, kind string, n configs.Name, content *string, err error) error {
-	if n.Key.Check() != nil {
-		return err
+// canRead reports whether an account may read a resource now. A subscription outlasts its request,
+// but not the account.
+func (s *Server) canRead(id auth.Identity, r auth.Resource) bool {
+	if !s.cfg.Access.Required() {
+		return true
 	}
-	what := "gRPC " + kind + " tenant=" + n.Namespace + " group=" + n.Group + " dataId=" + n.DataID
-	if n.Variant == configs.Beta {
-		what += " beta=true"
-	} else if tag := n.Variant.Tag(); tag != "" {
-		what += " tag=" + truncate(tag)
-	}
-	if content != nil {
-		what += " contentMd5=" + configs.MD5(*content)
-	}
-	status := 200
-	if err != nil {
-		status = 500
-	}
-	c.server.cfg.Access.AuditChange(access.Change{
-		User: access.Caller{Name: r.user}.String(), From: c.transport.remote.Addr(), What: what, Target: r.configName.resource(), Status: status,
-	})
-	return err
+	accounts := s.cfg.Access.Accounts().For(id.Bearer)
+	return accounts.Current(id) && accounts.Allows(id.User, auth.Read, r)
 }

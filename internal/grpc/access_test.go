@@ -2,18 +2,22 @@ package grpc
 
 import (
 	"encoding/json"
+	"slices"
 	"strings"
 	"testing"
 
 	"nactor/internal/auth"
+	"nactor/internal/auth/access"
 	"nactor/internal/auth/access/accesstest"
 	"nactor/internal/configs"
 	"nactor/internal/grpc/grpcpb"
+	"nactor/internal/naming"
 )
 
 // decodedResponse has the fields of a response that the tests check.
 type decodedResponse struct {
 	ResultCode, ErrorCode int
+	ServiceNames          []string
 	Message, RequestID    string
 	Success               bool
 	ServiceInfo           json.RawMessage
@@ -180,4 +184,53 @@ func TestRevokedRoleStopsPushes(t *testing.T) {
 	if sent := r.server.Pushes().Sent; sent != 1 {
 		t.Errorf("%d pushes", sent)
 	}
+}
+
+func TestListIsFiltered(t *testing.T) {
+	control, token := accesstest.Control(t, nil)
+	shop := auth.CreateUser{User: auth.User{Name: "shop"}, Permissions: []auth.Permission{{Resource: ":*:naming/mine*", Action: "r"}}}
+	if err := control.Change(t.Context(), shop); err != nil {
+		t.Fatal(err)
+	}
+	r := newRig(t, func(c *Config) { c.Access = control })
+	for _, k := range [][2]string{{"G", "mine"}, {"G", "hidden"}, {"OTHER", "mine2"}} {
+		key := naming.Key{Namespace: naming.DefaultNamespace, Group: k[0], Name: k[1]}
+		in := &naming.Instance{IP: "127.0.0.1", Port: 80, Cluster: "c", Ephemeral: true}
+		if _, err := r.Do(t.Context(), key, naming.Register{Instance: in}); err != nil {
+			t.Fatal(err)
+		}
+	}
+	p := r.dial()
+	p.setup()
+	_, a := p.callWithHeaders(map[string]string{"accessToken": token("shop")}, typeList, `{"groupName":"G","pageNo":1,"pageSize":9}`)
+	if !slices.Equal(a.ServiceNames, []string{"mine"}) {
+		t.Errorf("%+v", a)
+	}
+}
+
+// The subscriptions of ended tokens get no pushes, so a client that has logged in again must renew them.
+func TestNewLoginAfterRevocationResets(t *testing.T) {
+	control, token := accesstest.Control(t, nil)
+	r := newRig(t, func(c *Config) { c.Access = control })
+	p := r.dial()
+	p.setup()
+	query := func(token string, wantSuccess, wantReset bool) {
+		t.Helper()
+		_, a := p.callWithHeaders(map[string]string{"accessToken": token}, typeQuery, `{"serviceName":"s"}`)
+		if reset := r.server.allClients()[0].resetAt.Load() != 0; a.Success != wantSuccess || reset != wantReset {
+			t.Fatalf("reset %t: %+v", reset, a)
+		}
+	}
+	old := token(accesstest.Reader)
+	query(token(accesstest.Writer), true, false)
+	query(old, true, false)
+	if err := control.Change(t.Context(), auth.RevokeTokens{Name: accesstest.Reader}); err != nil {
+		t.Fatal(err)
+	}
+	query(old, false, false)
+	login, err := control.Login(t.Context(), access.Credentials{User: accesstest.Reader, Password: accesstest.Password})
+	if err != nil {
+		t.Fatal(err)
+	}
+	query(login.Token, true, true)
 }

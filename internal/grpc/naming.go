@@ -6,6 +6,7 @@ import (
 	"strings"
 	"time"
 
+	"nactor/internal/audit"
 	"nactor/internal/naming"
 	"nactor/internal/naming/wire"
 )
@@ -64,7 +65,9 @@ func (c *client) instance(ctx context.Context, r *request) (response, error) {
 		if err != nil {
 			return response{}, err
 		}
-		return response{Type: r.Type}, c.connection.Publish(ctx, key, []*naming.Instance{in})
+		list := []*naming.Instance{in}
+		c.noteRegistrations(r, key, list)
+		return response{Type: r.Type}, c.connection.Publish(ctx, key, list)
 	case opDeregister:
 		var named *naming.Addr
 		if in, err := r.Instance.toInstance(true); err == nil { // as in Nacos, the instance is optional
@@ -95,6 +98,7 @@ func (c *client) batch(ctx context.Context, r *request) (response, error) {
 		}
 		list = append(list, in)
 	}
+	c.noteRegistrations(r, key, list)
 	return response{Type: r.Type}, c.connection.Publish(ctx, key, list)
 }
 
@@ -116,6 +120,9 @@ func (c *client) persistent(ctx context.Context, r *request) (response, error) {
 		cmd = naming.Deregister{Addr: in.Addr()}
 	default:
 		return response{}, naming.Invalid("Unsupported request type %s", r.Type)
+	}
+	if !audit.Routine(c.server.cfg.Reader, key, cmd) {
+		r.note(audit.Command(key, cmd))
 	}
 	_, err = c.server.cfg.Registry.Do(ctx, key, cmd)
 	return response{Type: r.Type}, err
@@ -145,13 +152,28 @@ func (r *request) group() (ns, group string) {
 
 // list returns a page of the service names in a group.
 func (c *client) list(_ context.Context, r *request) (response, error) {
-	ns, group := r.group()
-	keys, total := c.server.cfg.Reader.ServicePage(ns, group, false, r.PageNo, r.PageSize)
+	keys, total := c.server.readableServices(r)
 	page := make([]string, len(keys))
 	for i, k := range keys {
 		page[i] = k.Name
 	}
 	return response{fields: serviceListFields{total, page}}, nil
+}
+
+// readableServices returns the requested page of the services that the sender may read, and their
+// total count.
+func (s *Server) readableServices(r *request) ([]naming.Key, int) {
+	all := r.listed()
+	if s.canRead(r.account(), all) {
+		return s.cfg.Reader.ServicePage(all.Namespace, all.Group, false, r.PageNo, r.PageSize)
+	}
+	return naming.PageOf(func(yield func(naming.Key) bool) {
+		for k := range s.cfg.Reader.Services(all.Namespace) {
+			if k.Group == all.Group && s.canRead(r.account(), resource(k)) && !yield(k) {
+				return
+			}
+		}
+	}, r.PageNo, r.PageSize)
 }
 
 // subscribe adds or removes a subscription and returns the service.
@@ -161,7 +183,7 @@ func (c *client) subscribe(_ context.Context, r *request) (response, error) {
 		err = naming.CheckName("clusters", r.Clusters)
 	}
 	if err == nil && r.Subscribe {
-		err = c.addSubscription(key, r.Clusters, r.user)
+		err = c.addSubscription(key, r.Clusters, r.account())
 	}
 	if err != nil {
 		return response{}, err

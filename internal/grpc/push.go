@@ -8,6 +8,7 @@ import (
 
 	"google.golang.org/grpc"
 
+	"nactor/internal/auth"
 	"nactor/internal/configs"
 	"nactor/internal/configs/service"
 	"nactor/internal/naming"
@@ -34,6 +35,8 @@ type client struct {
 	resetAt        atomic.Int64 // when it was first asked to reconnect, in Unix ns; 0 if never
 	detectingSince atomic.Int64 // when the pending liveness probe was sent, in Unix ns; 0 if none
 	sendingSince   atomic.Int64 // when the send in progress started, in Unix ns; 0 if none
+
+	account atomic.Pointer[auth.Identity] // of the last authorized request
 
 	controls chan *message
 	wake     wake.Signal
@@ -112,7 +115,7 @@ func (c *client) sendControl(p *message) {
 // afterwards, because the Java client ignores the response when it resubscribes after a reconnect.
 // If this node does not know the service, the client keeps its cached copy until the providers have
 // had time to reconnect as well.
-func (c *client) addSubscription(key naming.Key, clusters, user string) error {
+func (c *client) addSubscription(key naming.Key, clusters string, user auth.Identity) error {
 	delay := c.server.cfg.PushWindow
 	if c.server.cfg.Reader.View(key) == nil {
 		delay = naming.ConnectionGrace

@@ -15,6 +15,7 @@ import (
 	"nactor/internal/auth"
 	"nactor/internal/auth/access"
 	"nactor/internal/auth/ldap"
+	"nactor/internal/auth/oidc"
 	"nactor/internal/document"
 	"nactor/internal/naming"
 	"nactor/internal/settings"
@@ -26,7 +27,7 @@ func (p *platform) openAccess() {
 	secret := &sharedSecret{documents: p.storage.store}
 	cfg := access.Config{
 		Required: p.cfg.Access.Required, Trusted: p.cfg.Access.Trusted, Store: p.data.Accounts(), Secret: secret.get, ClusterKey: p.key.TokenKey(),
-		TTL: p.cfg.Access.TokenTTL, Audit: p.logs.Audit,
+		TTL: p.cfg.Access.TokenTTL, Audit: p.logs.Audit, AuditFailures: p.logs.AuditFailures,
 	}
 	if p.cfg.Access.Secret != nil {
 		cfg.Secret = func() (auth.Secret, error) { return p.cfg.Access.Secret, nil }
@@ -36,6 +37,10 @@ func (p *platform) openAccess() {
 	}
 	if p.cfg.Access.LDAP != nil {
 		cfg.Directory = ldap.New(*p.cfg.Access.LDAP, p.logs.Main)
+	}
+	if p.cfg.Access.OIDC != nil {
+		p.oidc = oidc.New(*p.cfg.Access.OIDC, p.logs.Main)
+		cfg.Provider = p.oidc
 	}
 	if clustered(p.cfg) {
 		cfg.ReplicationWait = replicationWait

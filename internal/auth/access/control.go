@@ -2,6 +2,7 @@ package access
 
 import (
 	"context"
+	"crypto/rand"
 	"errors"
 	"log/slog"
 	"net/netip"
@@ -9,6 +10,7 @@ import (
 	"sync/atomic"
 	"time"
 
+	"nactor/internal/audit"
 	"nactor/internal/auth"
 	"nactor/internal/naming"
 )
@@ -27,6 +29,8 @@ type Config struct {
 
 	// Directory, if not nil, is asked when a password is not that of a stored user.
 	Directory Directory
+	// Provider, if not nil, verifies the tokens that applications get from an OpenID Connect provider.
+	Provider Provider
 
 	Store  auth.Store
 	Secret func() (auth.Secret, error) // returns the key that signs users' tokens
@@ -40,6 +44,7 @@ type Config struct {
 	ReplicationWait time.Duration
 	BcryptCost      int              // default 10, as in Nacos
 	Audit           *slog.Logger     // nil disables the audit log
+	AuditFailures   *slog.Logger     // for denials and failed changes; default Audit
 	Now             func() time.Time // default time.Now
 }
 
@@ -48,8 +53,8 @@ type Control struct {
 	cfg       Config
 	passwords *passwordChecker
 	tokens    tokenCache
-	denials   denialLog
-	changes   changeLog
+	bearers   bearerCache
+	audit     *audit.Log
 	setupCode atomic.Pointer[string] // one-time code for creating the first administrator
 
 	defaultPassword defaultPasswordCheck
@@ -63,13 +68,17 @@ func New(cfg Config) *Control {
 	if cfg.Audit == nil {
 		cfg.Audit = slog.New(slog.DiscardHandler)
 	}
+	if cfg.AuditFailures == nil {
+		cfg.AuditFailures = cfg.Audit
+	}
 	if cfg.Now == nil {
 		cfg.Now = time.Now
 	}
 	if cfg.BcryptCost == 0 {
 		cfg.BcryptCost = defaultCost
 	}
-	return &Control{cfg: cfg, passwords: newPasswordChecker(cfg.BcryptCost, cfg.Directory)}
+	log := audit.NewLog(cfg.Audit, cfg.AuditFailures, cfg.Now)
+	return &Control{cfg: cfg, audit: log, passwords: newPasswordChecker(cfg.BcryptCost, cfg.Directory)}
 }
 
 // Required reports whether clients must authenticate.
@@ -90,6 +99,17 @@ type Caller struct {
 	Name     string // "" if not logged in
 	accounts *auth.Accounts
 	trusted  string // why it is an administrator without an account, or ""
+
+	oldPassword bool         // its token predates the user's current password
+	bearer      *auth.Bearer // set if it presents a provider's token
+}
+
+// Identity returns the caller's account, for checks that outlast the request.
+func (c Caller) Identity() auth.Identity {
+	if c.accounts == nil {
+		return auth.Identity{}
+	}
+	return auth.Identity{User: c.Name, AccountID: c.accounts.Binding(c.Name).AccountID, Bearer: c.bearer}
 }
 
 // Admin reports whether the caller is an administrator.
@@ -98,6 +118,19 @@ func (c Caller) Admin() bool { return c.trusted != "" || c.accounts != nil && c.
 // Allows reports whether the caller may perform an action on a resource.
 func (c Caller) Allows(action auth.Action, r auth.Resource) bool {
 	return c.trusted != "" || c.accounts != nil && c.accounts.Allows(c.Name, action, r)
+}
+
+// CanList reports whether the caller may read anything that a listing covers.
+func (c Caller) CanList(r auth.Resource) bool {
+	return c.trusted != "" || c.accounts != nil && c.accounts.CanList(c.Name, r)
+}
+
+// ReadsAll reports whether the caller may read every service and config, so that no list is filtered.
+func (c Caller) ReadsAll() bool {
+	services := auth.Resource{Namespace: "*", Group: "*", Name: "*"}
+	configs := services
+	configs.Kind = auth.Config
+	return c.Allows(auth.Read, services) && c.Allows(auth.Read, configs)
 }
 
 // CanAccessNamespace reports whether the caller has any permission in a namespace.
@@ -128,6 +161,9 @@ func (c *Control) Trusted(from netip.Addr) (Caller, bool) {
 // auth, or [ThrottledError].
 func (c *Control) Authenticate(ctx context.Context, cred Credentials) (Caller, error) {
 	if len(cred.Token) > 0 {
+		if c.mayBeProviders(cred.Token) {
+			return c.byProviderToken(ctx, cred.Token)
+		}
 		return c.byToken(ctx, cred.Token)
 	}
 	if cred.User == "" || cred.Password == "" {
@@ -151,33 +187,26 @@ func (c *Control) byToken(ctx context.Context, token []byte) (Caller, error) {
 	if err != nil {
 		return Caller{}, err
 	}
-	accounts, user, err := c.findUser(ctx, claims.User)
+	caller, err := c.byClaims(claims)
+	if err == nil {
+		return caller, nil
+	}
+	// The token has ended, or another node has just issued it for a new account or password.
+	err = c.retryOnChange(ctx, func() (err error) {
+		caller, err = c.byClaims(claims)
+		return err
+	})
+	return caller, err
+}
+
+// byClaims returns the caller that a token with a valid signature identifies.
+func (c *Control) byClaims(claims auth.Claims) (Caller, error) {
+	accounts := c.Accounts()
+	currentPassword, err := accounts.CheckToken(claims, c.cfg.TTL)
 	if err != nil {
 		return Caller{}, err
 	}
-	// An application's token survives a password change, or its heartbeats would fail at once. An
-	// administrator must log in again.
-	if accounts.Admin(user.Name) && claims.Expires.Add(-c.cfg.TTL).Unix() < user.Since {
-		return Caller{}, auth.ErrTokenExpired
-	}
-	return Caller{Name: user.Name, accounts: accounts}, nil
-}
-
-// findUser returns the user that a valid token names. An unknown user has either been deleted, or
-// just been created on another node.
-func (c *Control) findUser(ctx context.Context, name string) (*auth.Accounts, auth.User, error) {
-	accounts := c.Accounts()
-	user, found := accounts.User(name)
-	if found {
-		return accounts, user, nil
-	}
-	err := c.retryOnChange(ctx, func() error {
-		if user, found = c.Accounts().User(name); !found {
-			return auth.ErrNotAllowed
-		}
-		return nil
-	})
-	return c.Accounts(), user, err
+	return Caller{Name: claims.User, accounts: accounts, oldPassword: !currentPassword}, nil
 }
 
 // retryOnChange calls try, and retries it on every change of the accounts until it succeeds or
@@ -219,6 +248,11 @@ func (c *Control) Login(ctx context.Context, cred Credentials) (Session, error) 
 	if err != nil {
 		return Session{}, err
 	}
+	return c.issue(caller, cred.From)
+}
+
+// issue issues a token for a caller who has logged in.
+func (c *Control) issue(caller Caller, from netip.Addr) (Session, error) {
 	secret, err := c.cfg.Secret()
 	if err != nil {
 		return Session{}, err
@@ -229,10 +263,10 @@ func (c *Control) Login(ctx context.Context, cred Credentials) (Session, error) 
 		}
 	}
 	user, _ := caller.accounts.User(caller.Name)
-	// The token must not predate the password, which a node with a faster clock may have set.
+	// Release 0.2.0 rejects a token that predates the password, which a node with a faster clock may have set.
 	issued := time.Unix(max(c.cfg.Now().Unix(), user.Since), 0)
-	c.cfg.Audit.Info("signed in", "user", caller.Name, "from", cred.From)
-	return Session{caller.Name, secret.Sign(auth.Claims{User: caller.Name, Expires: issued.Add(c.cfg.TTL)}), c.cfg.TTL, caller.Admin()}, nil
+	c.cfg.Audit.Info("signed in", "user", caller.Name, "from", from)
+	return Session{caller.Name, secret.Sign(caller.accounts.Claims(caller.Name, issued.Add(c.cfg.TTL))), c.cfg.TTL, caller.Admin()}, nil
 }
 
 func (c *Control) byPassword(ctx context.Context, cred Credentials) (caller Caller, err error) {
@@ -259,11 +293,18 @@ func (c *Control) byPassword(ctx context.Context, cred Credentials) (caller Call
 
 // Change applies a change to the accounts. The caller must have authorized it.
 func (c *Control) Change(ctx context.Context, change auth.Change) error {
-	return c.cfg.Store.Change(ctx, change)
+	if remove, ok := change.(auth.RemoveUser); ok && c.cfg.Provider != nil {
+		remove.OnlyGenerated = true
+		change = remove
+	}
+	return c.cfg.Store.Change(ctx, auth.Rebind{Change: change, Now: c.cfg.Now(), TTL: c.cfg.TTL, Nonce: rand.Text()})
 }
 
 // NewUser validates a password and returns a user with its hash.
 func (c *Control) NewUser(name, password string, admin bool) (auth.User, error) {
+	if auth.IsOIDCName(name) {
+		return auth.User{}, c.CheckOwnPassword(name)
+	}
 	if err := auth.CheckPassword(name, password, admin); err != nil {
 		return auth.User{}, err
 	}
@@ -279,9 +320,10 @@ func (c *Control) NewUserWithHash(name, hash string) auth.User {
 // AuditDenial writes a rejected request to the audit log, at most once a minute per user, address
 // and reason.
 func (c *Control) AuditDenial(user string, from netip.Addr, what string, reason error) {
-	if c.denials.record(denialKey{user, from, reason.Error()}, what, c.cfg.Now()) {
-		c.cfg.Audit.Warn("refused", "user", user, "from", from, "what", what, "reason", reason)
-	}
+	c.audit.Deny(user, from, what, reason)
 }
+
+// Audit returns the audit log.
+func (c *Control) Audit() *audit.Log { return c.audit }
 
 var errWrongCode = naming.Invalid("the code is wrong: find it in this node's nacos.log or in data/first-admin.code")

@@ -85,6 +85,22 @@ func TestDirectoryLogin(t *testing.T) {
 	directory.err = nil
 	expect("nacos", "three", "LDAP_nacos admin=false")
 
+	// A password that stays rejected is rechecked ever less often, without counting as a guess, and works
+	// after an unlock.
+	directory.calls = 0
+	for range 2 * time.Hour / directoryRecheck {
+		expect("dave", "four", rejected)
+		expect("dave", "four", rejected)
+		now = now.Add(directoryRecheck)
+	}
+	if directory.calls != 12 { // after 0, 0.5, 1.5, 3.5, 7.5 and 15.5 minutes, and then every 15
+		t.Errorf("the directory was asked %d times", directory.calls)
+	}
+	now = now.Add(time.Minute)
+	expect("dave", "typo", rejected)
+	directory.passwords["dave"] = "four"
+	expect("dave", "four", "LDAP_dave admin=false")
+
 	// All spellings of a name share one limit.
 	for _, name := range []string{"alice", "Alice", "ALICE", "aLice", "alicE"} {
 		expect(name, "guess", rejected)
