@@ -142,8 +142,10 @@ func runProcedure(cmd *cobra.Command, identity *identityFlag, o replace.Options,
 
 var replaceEnv = &replace.Env{
 	CheckSettings: func(cfg *settings.Config) error { return cmp.Or(checkRequired(cfg), node.CheckKey(cfg)) },
-	CanJoin:       node.Check,
-	OperatorKey:   operatorKey,
+	CanJoin: func(ctx context.Context, cfg *settings.Config, nodes []string) error {
+		return cmp.Or(node.CheckDataDir(cfg), node.Check(ctx, cfg, nodes))
+	},
+	OperatorKey: operatorKey,
 
 	RunningServer: runningServer,
 	ServerAddress: serverAddress,

@@ -4,12 +4,17 @@ import (
 	"context"
 	"fmt"
 	"net"
+	"os"
+	"path/filepath"
 	"strconv"
 	"time"
 
 	"nactor/cluster/guard"
+	"nactor/internal/files"
 	"nactor/internal/settings"
 	"nactor/persistence/database"
+	"nactor/persistence/file"
+	"nactor/persistence/quorum"
 )
 
 // checkTimeout limits the port checks of one node.
@@ -61,6 +66,18 @@ func checkPorts(ctx context.Context, cfg *settings.Config, key guard.Key, addres
 			return fmt.Errorf("this port has to be open between Nactor nodes: %w", err)
 		}
 		conn.Close()
+	}
+	return nil
+}
+
+// CheckDataDir verifies that a new cluster member could create its store.
+func CheckDataDir(cfg *settings.Config) error {
+	dir := cfg.DataDir()
+	if _, err := os.Stat(filepath.Join(dir, file.DatabaseFile)); err == nil && !quorum.IsMember(dir) {
+		return fmt.Errorf("%s has the data of a standalone Nactor server: move %s and %s out of it", dir, file.DatabaseFile, file.IdentityFile)
+	}
+	if free, err := files.Free(cfg.Home); err == nil && free < cfg.StoreMinFree {
+		return fmt.Errorf("the disk of %s has %d bytes free, and the store needs %d: free some space", cfg.Home, free, cfg.StoreMinFree)
 	}
 	return nil
 }

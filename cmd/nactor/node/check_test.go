@@ -9,6 +9,7 @@ import (
 
 	"nactor/cluster/guard"
 	"nactor/internal/settings"
+	"nactor/persistence/standalone"
 )
 
 // fakePeer listens on the cluster ports of a Nactor node, except for the one named by closed.
@@ -65,5 +66,24 @@ func TestCheck(t *testing.T) {
 	cfg.Database = settings.Database{Platform: settings.MySQL, Servers: []string{"nacos:secret@tcp(127.0.0.1:1)/nacos"}}
 	if err := Check(t.Context(), cfg, nil); err == nil || !strings.Contains(err.Error(), "the database cannot be used") || strings.Contains(err.Error(), "secret") {
 		t.Errorf("no database: %v", err)
+	}
+}
+
+// A full disk, or the store of a standalone trial in the same home, would stop a replacement node.
+func TestCheckDataDir(t *testing.T) {
+	cfg := &settings.Config{Home: t.TempDir(), StoreMinFree: 1 << 62}
+	if err := CheckDataDir(cfg); err == nil {
+		t.Error("no error without enough space")
+	}
+	cfg.StoreMinFree = 1
+	if err := CheckDataDir(cfg); err != nil {
+		t.Error(err)
+	}
+	store, err := standalone.Open(standalone.Options{Dir: cfg.DataDir()})
+	if err != nil {
+		t.Fatal(err)
+	}
+	if err := errors.Join(store.Close(), CheckDataDir(cfg)); err == nil || !strings.Contains(err.Error(), "standalone") {
+		t.Errorf("with a standalone store: %v", err)
 	}
 }
