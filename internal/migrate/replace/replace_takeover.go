@@ -137,10 +137,10 @@ func (r *replacement) tryStop(ctx context.Context, cluster *handover.Cluster) (o
 		r.leftRaft = true
 		leave, cancel := context.WithTimeout(ctx, raftTimeout)
 		defer cancel()
-		if err := cluster.LeaveRaft(leave, r.self); err != nil {
+		if err := poll(leave, 100*time.Millisecond, func() error { return cluster.Rescue(leave, r.self) }); err != nil {
 			return nil, err
 		}
-		if err := poll(leave, 100*time.Millisecond, func() error { return cluster.Rescue(leave, r.self) }); err != nil {
+		if err := cluster.LeaveRaft(leave, r.self); err != nil {
 			return nil, err
 		}
 	} else {
@@ -178,10 +178,14 @@ func (r *replacement) drain(ctx context.Context) error {
 	if err := r.java().Pause(ctx, distro.RejectWrites); err != nil { // may fail if it has lost its quorum
 		fmt.Fprintf(r.out, "(%v) ", err)
 	}
-	syncs, syncCtx := errgroup.WithContext(ctx)
+	syncCtx, cancel := context.WithTimeout(ctx, requestTimeout)
+	defer cancel()
+	var syncs errgroup.Group
 	for _, address := range r.otherNactorNodes() {
 		c := r.adminClient(address)
-		syncs.Go(func() error { return c.setLead(syncCtx, "java") })
+		syncs.Go(func() error {
+			return poll(syncCtx, 100*time.Millisecond, func() error { return c.setLead(syncCtx, "java") })
+		})
 	}
 	if err := syncs.Wait(); err != nil {
 		return fmt.Errorf("copy the latest changes of the last Java node: %w", err)

@@ -110,7 +110,8 @@ func (c *Cluster) Recreate(ctx context.Context, v *naming.View) error {
 }
 
 // Rescue recreates the persistent services that only the node at address knows on the other nodes.
-// A node creates such a service if a registration arrives during an election.
+// A node creates such a service if a registration arrives during an election. It must still be in the
+// raft group, or it may list services that have been deleted since.
 func (c *Cluster) Rescue(ctx context.Context, address string) error {
 	others := &Cluster{Client: c.Client, Nodes: c.without(address)}
 	own, err := c.Client.Node(address).Counts(ctx)
@@ -129,7 +130,7 @@ func (c *Cluster) Rescue(ctx context.Context, address string) error {
 		}
 		s, err := catalog.Service(ctx, k)
 		if err == nil && s != nil && len(s.Instances) > 0 && service.ValidInV1(k, s.Instances) {
-			err = others.Recreate(ctx, viewOf(s))
+			err = others.Recreate(ctx, &naming.View{Key: k, Meta: &s.Meta}) // the log has its instances, and may be newer
 		}
 		if err != nil {
 			return err

@@ -154,6 +154,9 @@ func (o *Observer) removeDeleted(ctx context.Context, key naming.Key) error {
 	_, err := reconcile.Services(ctx, follower{o}, []naming.Key{key}, func(k naming.Key) (want, have *naming.View) {
 		return nil, o.Reader.View(k)
 	})
+	if o.Reader.View(key) == nil { // another node may have been faster
+		return nil
+	}
 	return err
 }
 
