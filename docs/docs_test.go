@@ -37,8 +37,9 @@ func pages(t *testing.T) map[string]string {
 
 var link = regexp.MustCompile(`\]\(([^)\s]+)\)`)
 
+// Links work in the shipped manual, and so in the sources.
 func TestLinks(t *testing.T) {
-	all := pages(t)
+	all, shipped := pages(t), ship(t)
 	for page, text := range all {
 		for _, m := range link.FindAllStringSubmatch(text, -1) {
 			if strings.Contains(m[1], "://") {
@@ -49,8 +50,8 @@ func TestLinks(t *testing.T) {
 			if file != "" {
 				target = filepath.Join(filepath.Dir(page), file)
 			}
-			if _, err := os.Stat(filepath.Join("..", target)); err != nil {
-				t.Errorf("%s: %s does not exist", page, m[1])
+			if _, err := os.Stat(filepath.Join(shipped, target)); err != nil {
+				t.Errorf("%s: %s does not exist, or deploy/packaging/docs.sh does not ship it", page, m[1])
 			} else if anchor != "" && !hasHeading(all[target], anchor) {
 				t.Errorf("%s: %s has no such heading", page, m[1])
 			}

@@ -15,13 +15,19 @@ var (
 	pageName    = regexp.MustCompile(`\bdocs/[\w/-]+\.(md|yaml)\b`)
 )
 
-// Every page that a message, a help text or a shipped file names is among those that are shipped.
-func TestNamedPagesAreShipped(t *testing.T) {
+// ship returns a directory with the manual as archives and packages have it.
+func ship(t *testing.T) string {
+	t.Helper()
 	shipped := t.TempDir()
 	if out, err := exec.Command("../deploy/packaging/docs.sh", shipped).CombinedOutput(); err != nil {
 		t.Fatalf("deploy/packaging/docs.sh: %v\n%s", err, out)
 	}
-	source, named := os.DirFS(".."), 0
+	return shipped
+}
+
+// Every page that a message, a help text or a shipped file names is among those that are shipped.
+func TestNamedPagesAreShipped(t *testing.T) {
+	shipped, source, named := ship(t), os.DirFS(".."), 0
 	err := fs.WalkDir(source, ".", func(path string, d fs.DirEntry, err error) error {
 		switch {
 		case err != nil:
