@@ -19,6 +19,7 @@ LDFLAGS := -s -w -X main.version=$(VERSION) $(if $(COMMIT),-X main.revision=$(CO
 FUZZTIME ?= 20000x
 SEEDS ?= 10
 SEED ?= 1
+DURATION ?= 1h
 # SHORT=-short selects the part of a suite that make ci runs.
 SHORT ?=
 # All packages except the suites that have their own targets.
@@ -92,7 +93,11 @@ system: ## test real servers: health checks, switches, backup, import, bridge, d
 
 .PHONY: faults
 faults: ## test faults and the 1.x to 2.0 upgrade on real clusters under load (partitions need root)
-	$(SUITE) -parallel 4 ./test/faults
+	$(SUITE) -parallel 4 -skip '^TestSoak$$' ./test/faults
+
+.PHONY: soak
+soak: ## run a cluster under load and faults for DURATION (1h), and check for leaks (partitions need root)
+	go test -count=1 -v -timeout 0 -run '^TestSoak$$' ./test/faults -args -soak.duration=$(DURATION)
 
 .PHONY: update
 update: ## test a rolling upgrade from the last release and its rollback, under load (needs the git history)

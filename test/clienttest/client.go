@@ -118,7 +118,7 @@ const clientName = "c"
 func (s SDK) Start(t testing.TB, addrs []string, namespace string) *Client {
 	t.Helper()
 	c := s.Run(t)
-	c.Must(Args{Op: "create", Servers: strings.Join(addrs, ","), Namespace: namespace, Dir: t.TempDir()})
+	c.Must(Args{Op: "create", Servers: strings.Join(addrs, ","), Namespace: namespace, Dir: t.TempDir(), User: s.User, Password: s.Password})
 	return c
 }
 

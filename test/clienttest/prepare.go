@@ -23,6 +23,8 @@ type SDK struct {
 	// Prepare builds the runner and returns the command that starts it. An error means that this
 	// machine cannot run it.
 	Prepare func() ([]string, error)
+	// User and Password are the credentials with which Start logs in, if any.
+	User, Password string
 
 	long bool
 }

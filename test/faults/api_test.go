@@ -2,6 +2,7 @@ package faults
 
 import (
 	"context"
+	"encoding/json"
 	"fmt"
 	"net"
 	"net/http"
@@ -59,4 +60,9 @@ func (e api) actors(limit int) ([]actor, error) {
 		out = append(out, v.Data.Actors...)
 	}
 	return out, nil
+}
+
+// post sends a form, and decodes the JSON response into v.
+func (e api) post(path string, form url.Values, v any) error {
+	return e.Do(http.MethodPost, path, []byte(form.Encode()), loadtest.WriteTimeout, func(body []byte) error { return json.Unmarshal(body, v) })
 }

@@ -77,6 +77,7 @@ func (r *clientRun) connect(sdk clienttest.SDK, nodes ...*node) *clienttest.Clie
 	for _, n := range nodes {
 		addrs = append(addrs, n.addr)
 	}
+	sdk.User, sdk.Password = r.user, r.password
 	return sdk.Under(r.network.clientPrefix()).Start(r.t, addrs, "")
 }
 

@@ -26,6 +26,8 @@ type cluster struct {
 	nodes     []*node
 	history   *loadtest.History
 	variety   loadtest.Variety
+
+	user, password string // of the official clients; empty if authentication is off
 }
 
 // clusterKey is the cluster secret. Nodes on loopback do not need it.

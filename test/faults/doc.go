@@ -20,6 +20,8 @@
 // TestClients and TestClientsReplace check the instances of official clients, and every push to
 // their subscribers, with package pushtest. -clients.binary selects another server.
 //
+// TestSoak repeats faults under both kinds of load, and checks for leaks. Only make soak runs it.
+//
 // An [upgrade] is a run in which 1.X nodes (the same binary, started with --as-version) and 2.X
 // nodes replace each other. It also samples each node's mode continuously, counts the cluster's
 // upgrade and downgrade decisions, and compares the two data models while writes are suspended. A

@@ -78,16 +78,22 @@ func (r *run) end() {
 func (r *run) check() {
 	r.t.Helper()
 	r.load.Halt()
+	v, err := r.violations()
+	if err != nil {
+		r.t.Error(err)
+	}
+	r.expect(err == nil, "violations", v.String(), "")
+}
+
+// violations returns what the load has observed since the last call, and an error for what is not
+// allowed.
+func (r *run) violations() (*loadtest.Result, error) {
 	v := r.load.Check()
 	allowed := []loadtest.Kind{loadtest.BeatNotFound}
 	if !r.alwaysAvailable {
 		allowed = append(allowed, loadtest.WriteFailed)
 	}
-	err := v.Err(allowed...)
-	if err != nil {
-		r.t.Error(err)
-	}
-	r.expect(err == nil, "violations", v.String(), "")
+	return v, v.Err(allowed...)
 }
 
 // awaitAgreement waits until all nodes list the same instances for each service.

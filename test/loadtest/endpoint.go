@@ -36,6 +36,8 @@ func NewEndpoint(id int, addr string, dial func(string) (net.Conn, error)) *Endp
 	return &Endpoint{id: id, addr: addr, host: &fasthttp.HostClient{
 		Addr: addr, Dial: dial, MaxConns: 2000, MaxIdleConnDuration: 10 * time.Second, NoDefaultUserAgentHeader: true,
 		MaxIdemponentCallAttempts: 2, // retry if the server closed an idle connection
+		// The connections opened during a fault become idle and close, instead of taking turns.
+		ConnPoolStrategy: fasthttp.LIFO,
 	}}
 }
 

@@ -229,6 +229,16 @@ func (p *Provider) Kill() {
 	})
 }
 
+// Close shuts down the provider's 2.x client, which closes its connection without deregistering.
+func (p *Provider) Close() {
+	p.r.t.Helper()
+	p.r.Logf("%q closes", p.timeline.name)
+	p.record(nil, closedWithin, func() bool {
+		p.client.Must(clienttest.Args{Op: "close"})
+		return true
+	})
+}
+
 func (p *Provider) record(s state, within time.Duration, do func() (acknowledged bool)) {
 	req := request{s, p.r.now(), never, within}
 	if do() {
