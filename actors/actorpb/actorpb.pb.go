@@ -3280,7 +3280,6 @@ type DiagnosticsQuery struct {
 	Changes       bool                   `protobuf:"varint,3,opt,name=changes,proto3" json:"changes,omitempty"` // list the recent audit entries
 	Samples       bool                   `protobuf:"varint,4,opt,name=samples,proto3" json:"samples,omitempty"` // send the metrics of the last hour
 	Events        []byte                 `protobuf:"bytes,5,opt,name=events,proto3" json:"events,omitempty"`    // a search of the timeline, in the JSON of package events; 0.2.0 ignores it
-	Notices       []byte                 `protobuf:"bytes,6,opt,name=notices,proto3" json:"notices,omitempty"`  // for the webhooks, in the JSON of package webhook; 0.2.0 ignores them
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -3350,23 +3349,15 @@ func (x *DiagnosticsQuery) GetEvents() []byte {
 	return nil
 }
 
-func (x *DiagnosticsQuery) GetNotices() []byte {
-	if x != nil {
-		return x.Notices
-	}
-	return nil
-}
-
 type DiagnosticsAnswer struct {
-	state           protoimpl.MessageState `protogen:"open.v1"`
-	Id              uint64                 `protobuf:"varint,1,opt,name=id,proto3" json:"id,omitempty"`
-	Checks          []*CheckResult         `protobuf:"bytes,2,rep,name=checks,proto3" json:"checks,omitempty"`
-	Changes         []*AuditEntry          `protobuf:"bytes,3,rep,name=changes,proto3" json:"changes,omitempty"`
-	Samples         []byte                 `protobuf:"bytes,4,opt,name=samples,proto3" json:"samples,omitempty"` // JSON
-	Events          []byte                 `protobuf:"bytes,5,opt,name=events,proto3" json:"events,omitempty"`   // empty if the search failed
-	NoticesAccepted bool                   `protobuf:"varint,6,opt,name=notices_accepted,json=noticesAccepted,proto3" json:"notices_accepted,omitempty"`
-	unknownFields   protoimpl.UnknownFields
-	sizeCache       protoimpl.SizeCache
+	state         protoimpl.MessageState `protogen:"open.v1"`
+	Id            uint64                 `protobuf:"varint,1,opt,name=id,proto3" json:"id,omitempty"`
+	Checks        []*CheckResult         `protobuf:"bytes,2,rep,name=checks,proto3" json:"checks,omitempty"`
+	Changes       []*AuditEntry          `protobuf:"bytes,3,rep,name=changes,proto3" json:"changes,omitempty"`
+	Samples       []byte                 `protobuf:"bytes,4,opt,name=samples,proto3" json:"samples,omitempty"` // JSON
+	Events        []byte                 `protobuf:"bytes,5,opt,name=events,proto3" json:"events,omitempty"`   // empty if the search failed
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
 }
 
 func (x *DiagnosticsAnswer) Reset() {
@@ -3432,13 +3423,6 @@ func (x *DiagnosticsAnswer) GetEvents() []byte {
 		return x.Events
 	}
 	return nil
-}
-
-func (x *DiagnosticsAnswer) GetNoticesAccepted() bool {
-	if x != nil {
-		return x.NoticesAccepted
-	}
-	return false
 }
 
 type CheckResult struct {
@@ -3593,6 +3577,112 @@ func (x *AuditEntry) GetConfig() bool {
 	return false
 }
 
+// WebhookEvents passes a node's events to another node's webhooks. The response is
+// WebhookEventsAnswer. Since protocol version 4.
+type WebhookEvents struct {
+	state         protoimpl.MessageState `protogen:"open.v1"`
+	Id            uint64                 `protobuf:"varint,1,opt,name=id,proto3" json:"id,omitempty"`
+	Batch         []byte                 `protobuf:"bytes,2,opt,name=batch,proto3" json:"batch,omitempty"` // in the JSON of package webhook
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
+}
+
+func (x *WebhookEvents) Reset() {
+	*x = WebhookEvents{}
+	mi := &file_actors_actorpb_actorpb_proto_msgTypes[48]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *WebhookEvents) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*WebhookEvents) ProtoMessage() {}
+
+func (x *WebhookEvents) ProtoReflect() protoreflect.Message {
+	mi := &file_actors_actorpb_actorpb_proto_msgTypes[48]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use WebhookEvents.ProtoReflect.Descriptor instead.
+func (*WebhookEvents) Descriptor() ([]byte, []int) {
+	return file_actors_actorpb_actorpb_proto_rawDescGZIP(), []int{48}
+}
+
+func (x *WebhookEvents) GetId() uint64 {
+	if x != nil {
+		return x.Id
+	}
+	return 0
+}
+
+func (x *WebhookEvents) GetBatch() []byte {
+	if x != nil {
+		return x.Batch
+	}
+	return nil
+}
+
+type WebhookEventsAnswer struct {
+	state         protoimpl.MessageState `protogen:"open.v1"`
+	Id            uint64                 `protobuf:"varint,1,opt,name=id,proto3" json:"id,omitempty"`
+	Accepted      bool                   `protobuf:"varint,2,opt,name=accepted,proto3" json:"accepted,omitempty"` // false if the node has no targets, or is stopping
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
+}
+
+func (x *WebhookEventsAnswer) Reset() {
+	*x = WebhookEventsAnswer{}
+	mi := &file_actors_actorpb_actorpb_proto_msgTypes[49]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *WebhookEventsAnswer) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*WebhookEventsAnswer) ProtoMessage() {}
+
+func (x *WebhookEventsAnswer) ProtoReflect() protoreflect.Message {
+	mi := &file_actors_actorpb_actorpb_proto_msgTypes[49]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use WebhookEventsAnswer.ProtoReflect.Descriptor instead.
+func (*WebhookEventsAnswer) Descriptor() ([]byte, []int) {
+	return file_actors_actorpb_actorpb_proto_rawDescGZIP(), []int{49}
+}
+
+func (x *WebhookEventsAnswer) GetId() uint64 {
+	if x != nil {
+		return x.Id
+	}
+	return 0
+}
+
+func (x *WebhookEventsAnswer) GetAccepted() bool {
+	if x != nil {
+		return x.Accepted
+	}
+	return false
+}
+
 // DatabaseChanged tells a node which configs have changed in the shared database. An empty list means
 // that something else has changed.
 type DatabaseChanged struct {
@@ -3604,7 +3694,7 @@ type DatabaseChanged struct {
 
 func (x *DatabaseChanged) Reset() {
 	*x = DatabaseChanged{}
-	mi := &file_actors_actorpb_actorpb_proto_msgTypes[48]
+	mi := &file_actors_actorpb_actorpb_proto_msgTypes[50]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3616,7 +3706,7 @@ func (x *DatabaseChanged) String() string {
 func (*DatabaseChanged) ProtoMessage() {}
 
 func (x *DatabaseChanged) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_actorpb_actorpb_proto_msgTypes[48]
+	mi := &file_actors_actorpb_actorpb_proto_msgTypes[50]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3629,7 +3719,7 @@ func (x *DatabaseChanged) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use DatabaseChanged.ProtoReflect.Descriptor instead.
 func (*DatabaseChanged) Descriptor() ([]byte, []int) {
-	return file_actors_actorpb_actorpb_proto_rawDescGZIP(), []int{48}
+	return file_actors_actorpb_actorpb_proto_rawDescGZIP(), []int{50}
 }
 
 func (x *DatabaseChanged) GetConfigurations() []*Key {
@@ -3656,7 +3746,7 @@ type ClientsQuery struct {
 
 func (x *ClientsQuery) Reset() {
 	*x = ClientsQuery{}
-	mi := &file_actors_actorpb_actorpb_proto_msgTypes[49]
+	mi := &file_actors_actorpb_actorpb_proto_msgTypes[51]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3668,7 +3758,7 @@ func (x *ClientsQuery) String() string {
 func (*ClientsQuery) ProtoMessage() {}
 
 func (x *ClientsQuery) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_actorpb_actorpb_proto_msgTypes[49]
+	mi := &file_actors_actorpb_actorpb_proto_msgTypes[51]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3681,7 +3771,7 @@ func (x *ClientsQuery) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ClientsQuery.ProtoReflect.Descriptor instead.
 func (*ClientsQuery) Descriptor() ([]byte, []int) {
-	return file_actors_actorpb_actorpb_proto_rawDescGZIP(), []int{49}
+	return file_actors_actorpb_actorpb_proto_rawDescGZIP(), []int{51}
 }
 
 func (x *ClientsQuery) GetId() uint64 {
@@ -3752,7 +3842,7 @@ type ClientsAnswer struct {
 
 func (x *ClientsAnswer) Reset() {
 	*x = ClientsAnswer{}
-	mi := &file_actors_actorpb_actorpb_proto_msgTypes[50]
+	mi := &file_actors_actorpb_actorpb_proto_msgTypes[52]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3764,7 +3854,7 @@ func (x *ClientsAnswer) String() string {
 func (*ClientsAnswer) ProtoMessage() {}
 
 func (x *ClientsAnswer) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_actorpb_actorpb_proto_msgTypes[50]
+	mi := &file_actors_actorpb_actorpb_proto_msgTypes[52]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3777,7 +3867,7 @@ func (x *ClientsAnswer) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ClientsAnswer.ProtoReflect.Descriptor instead.
 func (*ClientsAnswer) Descriptor() ([]byte, []int) {
-	return file_actors_actorpb_actorpb_proto_rawDescGZIP(), []int{50}
+	return file_actors_actorpb_actorpb_proto_rawDescGZIP(), []int{52}
 }
 
 func (x *ClientsAnswer) GetId() uint64 {
@@ -3870,7 +3960,7 @@ type ClientState struct {
 
 func (x *ClientState) Reset() {
 	*x = ClientState{}
-	mi := &file_actors_actorpb_actorpb_proto_msgTypes[51]
+	mi := &file_actors_actorpb_actorpb_proto_msgTypes[53]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3882,7 +3972,7 @@ func (x *ClientState) String() string {
 func (*ClientState) ProtoMessage() {}
 
 func (x *ClientState) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_actorpb_actorpb_proto_msgTypes[51]
+	mi := &file_actors_actorpb_actorpb_proto_msgTypes[53]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3895,7 +3985,7 @@ func (x *ClientState) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ClientState.ProtoReflect.Descriptor instead.
 func (*ClientState) Descriptor() ([]byte, []int) {
-	return file_actors_actorpb_actorpb_proto_rawDescGZIP(), []int{51}
+	return file_actors_actorpb_actorpb_proto_rawDescGZIP(), []int{53}
 }
 
 func (x *ClientState) GetAddr() string {
@@ -3943,7 +4033,7 @@ type Publication struct {
 
 func (x *Publication) Reset() {
 	*x = Publication{}
-	mi := &file_actors_actorpb_actorpb_proto_msgTypes[52]
+	mi := &file_actors_actorpb_actorpb_proto_msgTypes[54]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3955,7 +4045,7 @@ func (x *Publication) String() string {
 func (*Publication) ProtoMessage() {}
 
 func (x *Publication) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_actorpb_actorpb_proto_msgTypes[52]
+	mi := &file_actors_actorpb_actorpb_proto_msgTypes[54]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3968,7 +4058,7 @@ func (x *Publication) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Publication.ProtoReflect.Descriptor instead.
 func (*Publication) Descriptor() ([]byte, []int) {
-	return file_actors_actorpb_actorpb_proto_rawDescGZIP(), []int{52}
+	return file_actors_actorpb_actorpb_proto_rawDescGZIP(), []int{54}
 }
 
 func (x *Publication) GetKey() *Key {
@@ -3997,7 +4087,7 @@ type StructureQuery struct {
 
 func (x *StructureQuery) Reset() {
 	*x = StructureQuery{}
-	mi := &file_actors_actorpb_actorpb_proto_msgTypes[53]
+	mi := &file_actors_actorpb_actorpb_proto_msgTypes[55]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -4009,7 +4099,7 @@ func (x *StructureQuery) String() string {
 func (*StructureQuery) ProtoMessage() {}
 
 func (x *StructureQuery) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_actorpb_actorpb_proto_msgTypes[53]
+	mi := &file_actors_actorpb_actorpb_proto_msgTypes[55]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -4022,7 +4112,7 @@ func (x *StructureQuery) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use StructureQuery.ProtoReflect.Descriptor instead.
 func (*StructureQuery) Descriptor() ([]byte, []int) {
-	return file_actors_actorpb_actorpb_proto_rawDescGZIP(), []int{53}
+	return file_actors_actorpb_actorpb_proto_rawDescGZIP(), []int{55}
 }
 
 func (x *StructureQuery) GetId() uint64 {
@@ -4051,7 +4141,7 @@ type StructureAnswer struct {
 
 func (x *StructureAnswer) Reset() {
 	*x = StructureAnswer{}
-	mi := &file_actors_actorpb_actorpb_proto_msgTypes[54]
+	mi := &file_actors_actorpb_actorpb_proto_msgTypes[56]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -4063,7 +4153,7 @@ func (x *StructureAnswer) String() string {
 func (*StructureAnswer) ProtoMessage() {}
 
 func (x *StructureAnswer) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_actorpb_actorpb_proto_msgTypes[54]
+	mi := &file_actors_actorpb_actorpb_proto_msgTypes[56]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -4076,7 +4166,7 @@ func (x *StructureAnswer) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use StructureAnswer.ProtoReflect.Descriptor instead.
 func (*StructureAnswer) Descriptor() ([]byte, []int) {
-	return file_actors_actorpb_actorpb_proto_rawDescGZIP(), []int{54}
+	return file_actors_actorpb_actorpb_proto_rawDescGZIP(), []int{56}
 }
 
 func (x *StructureAnswer) GetId() uint64 {
@@ -4119,7 +4209,7 @@ type SubscribersQuery struct {
 
 func (x *SubscribersQuery) Reset() {
 	*x = SubscribersQuery{}
-	mi := &file_actors_actorpb_actorpb_proto_msgTypes[55]
+	mi := &file_actors_actorpb_actorpb_proto_msgTypes[57]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -4131,7 +4221,7 @@ func (x *SubscribersQuery) String() string {
 func (*SubscribersQuery) ProtoMessage() {}
 
 func (x *SubscribersQuery) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_actorpb_actorpb_proto_msgTypes[55]
+	mi := &file_actors_actorpb_actorpb_proto_msgTypes[57]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -4144,7 +4234,7 @@ func (x *SubscribersQuery) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use SubscribersQuery.ProtoReflect.Descriptor instead.
 func (*SubscribersQuery) Descriptor() ([]byte, []int) {
-	return file_actors_actorpb_actorpb_proto_rawDescGZIP(), []int{55}
+	return file_actors_actorpb_actorpb_proto_rawDescGZIP(), []int{57}
 }
 
 func (x *SubscribersQuery) GetId() uint64 {
@@ -4171,7 +4261,7 @@ type SubscribersAnswer struct {
 
 func (x *SubscribersAnswer) Reset() {
 	*x = SubscribersAnswer{}
-	mi := &file_actors_actorpb_actorpb_proto_msgTypes[56]
+	mi := &file_actors_actorpb_actorpb_proto_msgTypes[58]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -4183,7 +4273,7 @@ func (x *SubscribersAnswer) String() string {
 func (*SubscribersAnswer) ProtoMessage() {}
 
 func (x *SubscribersAnswer) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_actorpb_actorpb_proto_msgTypes[56]
+	mi := &file_actors_actorpb_actorpb_proto_msgTypes[58]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -4196,7 +4286,7 @@ func (x *SubscribersAnswer) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use SubscribersAnswer.ProtoReflect.Descriptor instead.
 func (*SubscribersAnswer) Descriptor() ([]byte, []int) {
-	return file_actors_actorpb_actorpb_proto_rawDescGZIP(), []int{56}
+	return file_actors_actorpb_actorpb_proto_rawDescGZIP(), []int{58}
 }
 
 func (x *SubscribersAnswer) GetId() uint64 {
@@ -4227,7 +4317,7 @@ type Subscription struct {
 
 func (x *Subscription) Reset() {
 	*x = Subscription{}
-	mi := &file_actors_actorpb_actorpb_proto_msgTypes[57]
+	mi := &file_actors_actorpb_actorpb_proto_msgTypes[59]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -4239,7 +4329,7 @@ func (x *Subscription) String() string {
 func (*Subscription) ProtoMessage() {}
 
 func (x *Subscription) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_actorpb_actorpb_proto_msgTypes[57]
+	mi := &file_actors_actorpb_actorpb_proto_msgTypes[59]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -4252,7 +4342,7 @@ func (x *Subscription) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Subscription.ProtoReflect.Descriptor instead.
 func (*Subscription) Descriptor() ([]byte, []int) {
-	return file_actors_actorpb_actorpb_proto_rawDescGZIP(), []int{57}
+	return file_actors_actorpb_actorpb_proto_rawDescGZIP(), []int{59}
 }
 
 func (x *Subscription) GetKey() *Key {
@@ -4308,7 +4398,7 @@ type ActorQuery struct {
 
 func (x *ActorQuery) Reset() {
 	*x = ActorQuery{}
-	mi := &file_actors_actorpb_actorpb_proto_msgTypes[58]
+	mi := &file_actors_actorpb_actorpb_proto_msgTypes[60]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -4320,7 +4410,7 @@ func (x *ActorQuery) String() string {
 func (*ActorQuery) ProtoMessage() {}
 
 func (x *ActorQuery) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_actorpb_actorpb_proto_msgTypes[58]
+	mi := &file_actors_actorpb_actorpb_proto_msgTypes[60]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -4333,7 +4423,7 @@ func (x *ActorQuery) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ActorQuery.ProtoReflect.Descriptor instead.
 func (*ActorQuery) Descriptor() ([]byte, []int) {
-	return file_actors_actorpb_actorpb_proto_rawDescGZIP(), []int{58}
+	return file_actors_actorpb_actorpb_proto_rawDescGZIP(), []int{60}
 }
 
 func (x *ActorQuery) GetId() uint64 {
@@ -4374,7 +4464,7 @@ type ActorAnswer struct {
 
 func (x *ActorAnswer) Reset() {
 	*x = ActorAnswer{}
-	mi := &file_actors_actorpb_actorpb_proto_msgTypes[59]
+	mi := &file_actors_actorpb_actorpb_proto_msgTypes[61]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -4386,7 +4476,7 @@ func (x *ActorAnswer) String() string {
 func (*ActorAnswer) ProtoMessage() {}
 
 func (x *ActorAnswer) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_actorpb_actorpb_proto_msgTypes[59]
+	mi := &file_actors_actorpb_actorpb_proto_msgTypes[61]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -4399,7 +4489,7 @@ func (x *ActorAnswer) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ActorAnswer.ProtoReflect.Descriptor instead.
 func (*ActorAnswer) Descriptor() ([]byte, []int) {
-	return file_actors_actorpb_actorpb_proto_rawDescGZIP(), []int{59}
+	return file_actors_actorpb_actorpb_proto_rawDescGZIP(), []int{61}
 }
 
 func (x *ActorAnswer) GetId() uint64 {
@@ -4533,7 +4623,7 @@ type UpgradeReport struct {
 
 func (x *UpgradeReport) Reset() {
 	*x = UpgradeReport{}
-	mi := &file_actors_actorpb_actorpb_proto_msgTypes[60]
+	mi := &file_actors_actorpb_actorpb_proto_msgTypes[62]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -4545,7 +4635,7 @@ func (x *UpgradeReport) String() string {
 func (*UpgradeReport) ProtoMessage() {}
 
 func (x *UpgradeReport) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_actorpb_actorpb_proto_msgTypes[60]
+	mi := &file_actors_actorpb_actorpb_proto_msgTypes[62]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -4558,7 +4648,7 @@ func (x *UpgradeReport) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use UpgradeReport.ProtoReflect.Descriptor instead.
 func (*UpgradeReport) Descriptor() ([]byte, []int) {
-	return file_actors_actorpb_actorpb_proto_rawDescGZIP(), []int{60}
+	return file_actors_actorpb_actorpb_proto_rawDescGZIP(), []int{62}
 }
 
 func (x *UpgradeReport) GetProcess() string {
@@ -4641,7 +4731,7 @@ type UpgradeDiffering struct {
 
 func (x *UpgradeDiffering) Reset() {
 	*x = UpgradeDiffering{}
-	mi := &file_actors_actorpb_actorpb_proto_msgTypes[61]
+	mi := &file_actors_actorpb_actorpb_proto_msgTypes[63]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -4653,7 +4743,7 @@ func (x *UpgradeDiffering) String() string {
 func (*UpgradeDiffering) ProtoMessage() {}
 
 func (x *UpgradeDiffering) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_actorpb_actorpb_proto_msgTypes[61]
+	mi := &file_actors_actorpb_actorpb_proto_msgTypes[63]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -4666,7 +4756,7 @@ func (x *UpgradeDiffering) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use UpgradeDiffering.ProtoReflect.Descriptor instead.
 func (*UpgradeDiffering) Descriptor() ([]byte, []int) {
-	return file_actors_actorpb_actorpb_proto_rawDescGZIP(), []int{61}
+	return file_actors_actorpb_actorpb_proto_rawDescGZIP(), []int{63}
 }
 
 func (x *UpgradeDiffering) GetService() string {
@@ -4695,7 +4785,7 @@ type UpgradeAsk struct {
 
 func (x *UpgradeAsk) Reset() {
 	*x = UpgradeAsk{}
-	mi := &file_actors_actorpb_actorpb_proto_msgTypes[62]
+	mi := &file_actors_actorpb_actorpb_proto_msgTypes[64]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -4707,7 +4797,7 @@ func (x *UpgradeAsk) String() string {
 func (*UpgradeAsk) ProtoMessage() {}
 
 func (x *UpgradeAsk) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_actorpb_actorpb_proto_msgTypes[62]
+	mi := &file_actors_actorpb_actorpb_proto_msgTypes[64]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -4720,7 +4810,7 @@ func (x *UpgradeAsk) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use UpgradeAsk.ProtoReflect.Descriptor instead.
 func (*UpgradeAsk) Descriptor() ([]byte, []int) {
-	return file_actors_actorpb_actorpb_proto_rawDescGZIP(), []int{62}
+	return file_actors_actorpb_actorpb_proto_rawDescGZIP(), []int{64}
 }
 
 func (x *UpgradeAsk) GetRound() uint64 {
@@ -4749,7 +4839,7 @@ type UpgradeDecided struct {
 
 func (x *UpgradeDecided) Reset() {
 	*x = UpgradeDecided{}
-	mi := &file_actors_actorpb_actorpb_proto_msgTypes[63]
+	mi := &file_actors_actorpb_actorpb_proto_msgTypes[65]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -4761,7 +4851,7 @@ func (x *UpgradeDecided) String() string {
 func (*UpgradeDecided) ProtoMessage() {}
 
 func (x *UpgradeDecided) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_actorpb_actorpb_proto_msgTypes[63]
+	mi := &file_actors_actorpb_actorpb_proto_msgTypes[65]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -4774,7 +4864,7 @@ func (x *UpgradeDecided) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use UpgradeDecided.ProtoReflect.Descriptor instead.
 func (*UpgradeDecided) Descriptor() ([]byte, []int) {
-	return file_actors_actorpb_actorpb_proto_rawDescGZIP(), []int{63}
+	return file_actors_actorpb_actorpb_proto_rawDescGZIP(), []int{65}
 }
 
 func (x *UpgradeDecided) GetVersion() uint64 {
@@ -4803,7 +4893,7 @@ type UpgradeExplain struct {
 
 func (x *UpgradeExplain) Reset() {
 	*x = UpgradeExplain{}
-	mi := &file_actors_actorpb_actorpb_proto_msgTypes[64]
+	mi := &file_actors_actorpb_actorpb_proto_msgTypes[66]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -4815,7 +4905,7 @@ func (x *UpgradeExplain) String() string {
 func (*UpgradeExplain) ProtoMessage() {}
 
 func (x *UpgradeExplain) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_actorpb_actorpb_proto_msgTypes[64]
+	mi := &file_actors_actorpb_actorpb_proto_msgTypes[66]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -4828,7 +4918,7 @@ func (x *UpgradeExplain) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use UpgradeExplain.ProtoReflect.Descriptor instead.
 func (*UpgradeExplain) Descriptor() ([]byte, []int) {
-	return file_actors_actorpb_actorpb_proto_rawDescGZIP(), []int{64}
+	return file_actors_actorpb_actorpb_proto_rawDescGZIP(), []int{66}
 }
 
 func (x *UpgradeExplain) GetId() uint64 {
@@ -4856,7 +4946,7 @@ type UpgradeInstallation struct {
 
 func (x *UpgradeInstallation) Reset() {
 	*x = UpgradeInstallation{}
-	mi := &file_actors_actorpb_actorpb_proto_msgTypes[65]
+	mi := &file_actors_actorpb_actorpb_proto_msgTypes[67]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -4868,7 +4958,7 @@ func (x *UpgradeInstallation) String() string {
 func (*UpgradeInstallation) ProtoMessage() {}
 
 func (x *UpgradeInstallation) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_actorpb_actorpb_proto_msgTypes[65]
+	mi := &file_actors_actorpb_actorpb_proto_msgTypes[67]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -4881,7 +4971,7 @@ func (x *UpgradeInstallation) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use UpgradeInstallation.ProtoReflect.Descriptor instead.
 func (*UpgradeInstallation) Descriptor() ([]byte, []int) {
-	return file_actors_actorpb_actorpb_proto_rawDescGZIP(), []int{65}
+	return file_actors_actorpb_actorpb_proto_rawDescGZIP(), []int{67}
 }
 
 func (x *UpgradeInstallation) GetHome() string {
@@ -4907,7 +4997,7 @@ type UpgradeClose struct {
 
 func (x *UpgradeClose) Reset() {
 	*x = UpgradeClose{}
-	mi := &file_actors_actorpb_actorpb_proto_msgTypes[66]
+	mi := &file_actors_actorpb_actorpb_proto_msgTypes[68]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -4919,7 +5009,7 @@ func (x *UpgradeClose) String() string {
 func (*UpgradeClose) ProtoMessage() {}
 
 func (x *UpgradeClose) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_actorpb_actorpb_proto_msgTypes[66]
+	mi := &file_actors_actorpb_actorpb_proto_msgTypes[68]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -4932,7 +5022,7 @@ func (x *UpgradeClose) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use UpgradeClose.ProtoReflect.Descriptor instead.
 func (*UpgradeClose) Descriptor() ([]byte, []int) {
-	return file_actors_actorpb_actorpb_proto_rawDescGZIP(), []int{66}
+	return file_actors_actorpb_actorpb_proto_rawDescGZIP(), []int{68}
 }
 
 func (x *UpgradeClose) GetId() uint64 {
@@ -4955,7 +5045,7 @@ type UpgradeAnswer struct {
 
 func (x *UpgradeAnswer) Reset() {
 	*x = UpgradeAnswer{}
-	mi := &file_actors_actorpb_actorpb_proto_msgTypes[67]
+	mi := &file_actors_actorpb_actorpb_proto_msgTypes[69]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -4967,7 +5057,7 @@ func (x *UpgradeAnswer) String() string {
 func (*UpgradeAnswer) ProtoMessage() {}
 
 func (x *UpgradeAnswer) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_actorpb_actorpb_proto_msgTypes[67]
+	mi := &file_actors_actorpb_actorpb_proto_msgTypes[69]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -4980,7 +5070,7 @@ func (x *UpgradeAnswer) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use UpgradeAnswer.ProtoReflect.Descriptor instead.
 func (*UpgradeAnswer) Descriptor() ([]byte, []int) {
-	return file_actors_actorpb_actorpb_proto_rawDescGZIP(), []int{67}
+	return file_actors_actorpb_actorpb_proto_rawDescGZIP(), []int{69}
 }
 
 func (x *UpgradeAnswer) GetId() uint64 {
@@ -5283,21 +5373,19 @@ const file_actors_actorpb_actorpb_proto_rawDesc = "" +
 	"\tnamespace\x18\x02 \x01(\tR\tnamespace\x12\x14\n" +
 	"\x05group\x18\x03 \x01(\tR\x05group\x12\x17\n" +
 	"\adata_id\x18\x04 \x01(\tR\x06dataId\x12\x10\n" +
-	"\x03md5\x18\x05 \x01(\tR\x03md5\"\xb4\x01\n" +
+	"\x03md5\x18\x05 \x01(\tR\x03md5\"\x9a\x01\n" +
 	"\x10DiagnosticsQuery\x12\x0e\n" +
 	"\x02id\x18\x01 \x01(\x04R\x02id\x12*\n" +
 	"\x06checks\x18\x02 \x01(\v2\x12.nactor.actors.KeyR\x06checks\x12\x18\n" +
 	"\achanges\x18\x03 \x01(\bR\achanges\x12\x18\n" +
 	"\asamples\x18\x04 \x01(\bR\asamples\x12\x16\n" +
-	"\x06events\x18\x05 \x01(\fR\x06events\x12\x18\n" +
-	"\anotices\x18\x06 \x01(\fR\anotices\"\xe9\x01\n" +
+	"\x06events\x18\x05 \x01(\fR\x06events\"\xbe\x01\n" +
 	"\x11DiagnosticsAnswer\x12\x0e\n" +
 	"\x02id\x18\x01 \x01(\x04R\x02id\x122\n" +
 	"\x06checks\x18\x02 \x03(\v2\x1a.nactor.actors.CheckResultR\x06checks\x123\n" +
 	"\achanges\x18\x03 \x03(\v2\x19.nactor.actors.AuditEntryR\achanges\x12\x18\n" +
 	"\asamples\x18\x04 \x01(\fR\asamples\x12\x16\n" +
-	"\x06events\x18\x05 \x01(\fR\x06events\x12)\n" +
-	"\x10notices_accepted\x18\x06 \x01(\bR\x0fnoticesAccepted\"b\n" +
+	"\x06events\x18\x05 \x01(\fR\x06events\"b\n" +
 	"\vCheckResult\x12'\n" +
 	"\x04addr\x18\x01 \x01(\v2\x13.nactor.actors.AddrR\x04addr\x12\x12\n" +
 	"\x04time\x18\x02 \x01(\x03R\x04time\x12\x16\n" +
@@ -5310,7 +5398,13 @@ const file_actors_actorpb_actorpb_proto_rawDesc = "" +
 	"\x04what\x18\x04 \x01(\tR\x04what\x12\x16\n" +
 	"\x06status\x18\x05 \x01(\x05R\x06status\x12*\n" +
 	"\x06target\x18\x06 \x01(\v2\x12.nactor.actors.KeyR\x06target\x12\x16\n" +
-	"\x06config\x18\a \x01(\bR\x06config\"M\n" +
+	"\x06config\x18\a \x01(\bR\x06config\"5\n" +
+	"\rWebhookEvents\x12\x0e\n" +
+	"\x02id\x18\x01 \x01(\x04R\x02id\x12\x14\n" +
+	"\x05batch\x18\x02 \x01(\fR\x05batch\"A\n" +
+	"\x13WebhookEventsAnswer\x12\x0e\n" +
+	"\x02id\x18\x01 \x01(\x04R\x02id\x12\x1a\n" +
+	"\baccepted\x18\x02 \x01(\bR\baccepted\"M\n" +
 	"\x0fDatabaseChanged\x12:\n" +
 	"\x0econfigurations\x18\x01 \x03(\v2\x12.nactor.actors.KeyR\x0econfigurations\"\xaa\x01\n" +
 	"\fClientsQuery\x12\x0e\n" +
@@ -5440,7 +5534,7 @@ func file_actors_actorpb_actorpb_proto_rawDescGZIP() []byte {
 	return file_actors_actorpb_actorpb_proto_rawDescData
 }
 
-var file_actors_actorpb_actorpb_proto_msgTypes = make([]protoimpl.MessageInfo, 68)
+var file_actors_actorpb_actorpb_proto_msgTypes = make([]protoimpl.MessageInfo, 70)
 var file_actors_actorpb_actorpb_proto_goTypes = []any{
 	(*Key)(nil),                   // 0: nactor.actors.Key
 	(*Addr)(nil),                  // 1: nactor.actors.Addr
@@ -5490,26 +5584,28 @@ var file_actors_actorpb_actorpb_proto_goTypes = []any{
 	(*DiagnosticsAnswer)(nil),     // 45: nactor.actors.DiagnosticsAnswer
 	(*CheckResult)(nil),           // 46: nactor.actors.CheckResult
 	(*AuditEntry)(nil),            // 47: nactor.actors.AuditEntry
-	(*DatabaseChanged)(nil),       // 48: nactor.actors.DatabaseChanged
-	(*ClientsQuery)(nil),          // 49: nactor.actors.ClientsQuery
-	(*ClientsAnswer)(nil),         // 50: nactor.actors.ClientsAnswer
-	(*ClientState)(nil),           // 51: nactor.actors.ClientState
-	(*Publication)(nil),           // 52: nactor.actors.Publication
-	(*StructureQuery)(nil),        // 53: nactor.actors.StructureQuery
-	(*StructureAnswer)(nil),       // 54: nactor.actors.StructureAnswer
-	(*SubscribersQuery)(nil),      // 55: nactor.actors.SubscribersQuery
-	(*SubscribersAnswer)(nil),     // 56: nactor.actors.SubscribersAnswer
-	(*Subscription)(nil),          // 57: nactor.actors.Subscription
-	(*ActorQuery)(nil),            // 58: nactor.actors.ActorQuery
-	(*ActorAnswer)(nil),           // 59: nactor.actors.ActorAnswer
-	(*UpgradeReport)(nil),         // 60: nactor.actors.UpgradeReport
-	(*UpgradeDiffering)(nil),      // 61: nactor.actors.UpgradeDiffering
-	(*UpgradeAsk)(nil),            // 62: nactor.actors.UpgradeAsk
-	(*UpgradeDecided)(nil),        // 63: nactor.actors.UpgradeDecided
-	(*UpgradeExplain)(nil),        // 64: nactor.actors.UpgradeExplain
-	(*UpgradeInstallation)(nil),   // 65: nactor.actors.UpgradeInstallation
-	(*UpgradeClose)(nil),          // 66: nactor.actors.UpgradeClose
-	(*UpgradeAnswer)(nil),         // 67: nactor.actors.UpgradeAnswer
+	(*WebhookEvents)(nil),         // 48: nactor.actors.WebhookEvents
+	(*WebhookEventsAnswer)(nil),   // 49: nactor.actors.WebhookEventsAnswer
+	(*DatabaseChanged)(nil),       // 50: nactor.actors.DatabaseChanged
+	(*ClientsQuery)(nil),          // 51: nactor.actors.ClientsQuery
+	(*ClientsAnswer)(nil),         // 52: nactor.actors.ClientsAnswer
+	(*ClientState)(nil),           // 53: nactor.actors.ClientState
+	(*Publication)(nil),           // 54: nactor.actors.Publication
+	(*StructureQuery)(nil),        // 55: nactor.actors.StructureQuery
+	(*StructureAnswer)(nil),       // 56: nactor.actors.StructureAnswer
+	(*SubscribersQuery)(nil),      // 57: nactor.actors.SubscribersQuery
+	(*SubscribersAnswer)(nil),     // 58: nactor.actors.SubscribersAnswer
+	(*Subscription)(nil),          // 59: nactor.actors.Subscription
+	(*ActorQuery)(nil),            // 60: nactor.actors.ActorQuery
+	(*ActorAnswer)(nil),           // 61: nactor.actors.ActorAnswer
+	(*UpgradeReport)(nil),         // 62: nactor.actors.UpgradeReport
+	(*UpgradeDiffering)(nil),      // 63: nactor.actors.UpgradeDiffering
+	(*UpgradeAsk)(nil),            // 64: nactor.actors.UpgradeAsk
+	(*UpgradeDecided)(nil),        // 65: nactor.actors.UpgradeDecided
+	(*UpgradeExplain)(nil),        // 66: nactor.actors.UpgradeExplain
+	(*UpgradeInstallation)(nil),   // 67: nactor.actors.UpgradeInstallation
+	(*UpgradeClose)(nil),          // 68: nactor.actors.UpgradeClose
+	(*UpgradeAnswer)(nil),         // 69: nactor.actors.UpgradeAnswer
 }
 var file_actors_actorpb_actorpb_proto_depIdxs = []int32{
 	2,  // 0: nactor.actors.Instance.registered:type_name -> nactor.actors.Instance
@@ -5572,20 +5668,20 @@ var file_actors_actorpb_actorpb_proto_depIdxs = []int32{
 	0,  // 57: nactor.actors.AuditEntry.target:type_name -> nactor.actors.Key
 	0,  // 58: nactor.actors.DatabaseChanged.configurations:type_name -> nactor.actors.Key
 	39, // 59: nactor.actors.ClientsAnswer.actors:type_name -> nactor.actors.Activation
-	51, // 60: nactor.actors.ClientsAnswer.client:type_name -> nactor.actors.ClientState
-	52, // 61: nactor.actors.ClientState.publications:type_name -> nactor.actors.Publication
+	53, // 60: nactor.actors.ClientsAnswer.client:type_name -> nactor.actors.ClientState
+	54, // 61: nactor.actors.ClientState.publications:type_name -> nactor.actors.Publication
 	0,  // 62: nactor.actors.ClientState.subscriptions:type_name -> nactor.actors.Key
 	0,  // 63: nactor.actors.Publication.key:type_name -> nactor.actors.Key
 	1,  // 64: nactor.actors.Publication.addr:type_name -> nactor.actors.Addr
 	0,  // 65: nactor.actors.StructureAnswer.missing:type_name -> nactor.actors.Key
 	0,  // 66: nactor.actors.StructureAnswer.extra:type_name -> nactor.actors.Key
 	0,  // 67: nactor.actors.SubscribersQuery.like:type_name -> nactor.actors.Key
-	57, // 68: nactor.actors.SubscribersAnswer.subscriptions:type_name -> nactor.actors.Subscription
+	59, // 68: nactor.actors.SubscribersAnswer.subscriptions:type_name -> nactor.actors.Subscription
 	0,  // 69: nactor.actors.Subscription.key:type_name -> nactor.actors.Key
 	40, // 70: nactor.actors.ActorAnswer.stats:type_name -> nactor.actors.ActorStats
 	7,  // 71: nactor.actors.ActorAnswer.v1_state:type_name -> nactor.actors.View
 	7,  // 72: nactor.actors.ActorAnswer.v2_state:type_name -> nactor.actors.View
-	61, // 73: nactor.actors.UpgradeReport.differing:type_name -> nactor.actors.UpgradeDiffering
+	63, // 73: nactor.actors.UpgradeReport.differing:type_name -> nactor.actors.UpgradeDiffering
 	39, // 74: nactor.actors.UpgradeAnswer.actor:type_name -> nactor.actors.Activation
 	75, // [75:75] is the sub-list for method output_type
 	75, // [75:75] is the sub-list for method input_type
@@ -5624,7 +5720,7 @@ func file_actors_actorpb_actorpb_proto_init() {
 			GoPackagePath: reflect.TypeOf(x{}).PkgPath(),
 			RawDescriptor: unsafe.Slice(unsafe.StringData(file_actors_actorpb_actorpb_proto_rawDesc), len(file_actors_actorpb_actorpb_proto_rawDesc)),
 			NumEnums:      0,
-			NumMessages:   68,
+			NumMessages:   70,
 			NumExtensions: 0,
 			NumServices:   0,
 		},

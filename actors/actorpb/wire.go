@@ -9,7 +9,7 @@ func MessageNames() []string {
 		&Changes{}, &Merged{}, &Digest{}, &Known{}, &Commands{}, &Replies{}, &Beats{}, &BeatsTaken{}, &Probe{}, &Relayed{},
 		&ActorsQuery{}, &ActorsAnswer{}, &ActorQuery{}, &ActorAnswer{}, &StructureQuery{}, &StructureAnswer{},
 		&SubscribersQuery{}, &SubscribersAnswer{}, &ClientsQuery{}, &ClientsAnswer{}, &ConfigListenersQuery{},
-		&ConfigListenersAnswer{}, &DiagnosticsQuery{}, &DiagnosticsAnswer{}, &DatabaseChanged{},
+		&ConfigListenersAnswer{}, &DiagnosticsQuery{}, &DiagnosticsAnswer{}, &DatabaseChanged{}, &WebhookEvents{}, &WebhookEventsAnswer{},
 		&UpgradeReport{}, &UpgradeAsk{}, &UpgradeDecided{}, &UpgradeExplain{}, &UpgradeClose{}, &UpgradeAnswer{}, &UpgradeInstallation{}} {
 		out = append(out, string(proto.MessageName(m)))
 	}

@@ -18,7 +18,6 @@ type Diagnostics struct {
 	Changes func() []*actorpb.AuditEntry
 	Events  func(ctx context.Context, query []byte) ([]byte, error)
 	Samples func() []byte // the metrics of the last hour
-	Notices func(batch []byte) (accepted bool)
 }
 
 // HandleDiagnostics sets what responds to the queries in this file.
@@ -34,9 +33,6 @@ func (a *Querier) diagnose(ctx context.Context, q *actorpb.DiagnosticsQuery) *ac
 	}
 	if d != nil && d.Events != nil && len(q.Events) > 0 {
 		out.Events, _ = d.Events(ctx, q.Events) // the sender names this node as missing
-	}
-	if d != nil && len(q.Notices) > 0 {
-		out.NoticesAccepted = d.Notices(q.Notices)
 	}
 	if d != nil && q.Checks != nil {
 		checks := d.Checks(q.Checks.Naming())
@@ -94,12 +90,4 @@ func (a *Querier) Events(ctx context.Context, node string, query []byte) ([]byte
 		err = errdefs.Unavailable("node %s has no timeline, or could not search it", node)
 	}
 	return m.GetEvents(), err
-}
-
-// PassNotices gives notices for the webhooks to another node, and reports whether it has accepted them.
-func (a *Querier) PassNotices(ctx context.Context, node string, batch []byte) bool {
-	m, err := One[*actorpb.DiagnosticsAnswer](ctx, a, node, func(id uint64) proto.Message {
-		return &actorpb.DiagnosticsQuery{Id: id, Notices: batch}
-	})
-	return err == nil && m.NoticesAccepted
 }

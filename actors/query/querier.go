@@ -41,6 +41,7 @@ type Querier struct {
 	wg       sync.WaitGroup
 
 	diagnostics atomic.Pointer[Diagnostics]
+	webhooks    atomic.Pointer[func(batch []byte) bool]
 	singletons  sync.Map // identity to func() service.Activation
 
 	mu      sync.Mutex
@@ -110,7 +111,7 @@ func (a *Querier) Receive(from string, message proto.Message) {
 	if m, ok := message.(interface{ GetId() uint64 }); ok {
 		switch message.(type) {
 		case *actorpb.ActorsAnswer, *actorpb.ActorAnswer, *actorpb.ClientsAnswer, *actorpb.StructureAnswer, *actorpb.SubscribersAnswer,
-			*actorpb.ConfigListenersAnswer, *actorpb.DiagnosticsAnswer:
+			*actorpb.ConfigListenersAnswer, *actorpb.DiagnosticsAnswer, *actorpb.WebhookEventsAnswer:
 			a.requests.Deliver(m.GetId(), message)
 			return
 		}
@@ -158,6 +159,8 @@ func (a *Querier) handle(
 		return out
 	case *actorpb.DiagnosticsQuery:
 		return a.diagnose(ctx, m)
+	case *actorpb.WebhookEvents:
+		return a.receiveWebhookEvents(m)
 	case *actorpb.StructureQuery:
 		x := a.mismatches(naming.DataModel(m.Structure))
 		out := &actorpb.StructureAnswer{Id: m.Id, Kept: x.maintained}

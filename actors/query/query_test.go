@@ -242,3 +242,22 @@ func TestActorsOfOtherNodes(t *testing.T) {
 		}
 	})
 }
+
+// A node accepts events only if its webhooks do.
+func TestPassWebhookEvents(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		var a, b *query.Querier
+		a = query.New(query.Config{Send: func(_, _ string, m proto.Message) { b.Receive("a", m) }})
+		b = query.New(query.Config{Send: func(_, _ string, m proto.Message) { a.Receive("b", m) }})
+		began := time.Now()
+		if a.PassWebhookEvents(t.Context(), "b", []byte("wanted")) || time.Since(began) > 0 {
+			t.Error("a node without webhooks must decline at once")
+		}
+		b.HandleWebhookEvents(func(batch []byte) bool { return string(batch) == "wanted" })
+		for batch, want := range map[string]bool{"wanted": true, "other": false} {
+			if got := a.PassWebhookEvents(t.Context(), "b", []byte(batch)); got != want {
+				t.Errorf("%s: accepted is %v", batch, got)
+			}
+		}
+	})
+}

@@ -53,6 +53,11 @@ func (d *Directory) others(match func(*cluster.Member) bool) (ids []string) {
 // LivePeers returns the IDs of the other nodes that are up. A standalone server has none.
 func (d *Directory) LivePeers() []string { return d.others((*cluster.Member).Up) }
 
+// LivePeersWith returns those of [Directory.LivePeers] that support a protocol version.
+func (d *Directory) LivePeersWith(version int) []string {
+	return d.others(func(m *cluster.Member) bool { return m.Up() && m.Protocols.Has(version) })
+}
+
 // OtherOwners returns the IDs of the other nodes that own services.
 func (d *Directory) OtherOwners() []string {
 	return d.others(func(m *cluster.Member) bool { return m.Up() && m.State == cluster.Ready })

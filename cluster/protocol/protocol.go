@@ -8,7 +8,7 @@
 //	2  nodes advertise the versions they support
 //	3  bridges to other registries, whose registrations yield to those of applications
 //	4  a connection's instances are replicated as one publication; late instances; relaying;
-//	   nodes report their homes
+//	   nodes report their homes, and pass events to each other's webhooks
 //
 // # Adding or changing a message
 //
@@ -50,6 +50,10 @@ const Publications = 4
 
 // Rollouts is the version from which nodes can drive rollouts, regardless of the negotiated version.
 const Rollouts = 4
+
+// Webhooks is the version from which nodes receive events for webhooks, regardless of the negotiated
+// version.
+const Webhooks = 4
 
 // Supported returns the versions that this binary supports.
 func Supported() Range { return Parse(spoken) }

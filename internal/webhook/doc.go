@@ -1,10 +1,10 @@
 // Package webhook sends the events that need attention to HTTP endpoints and chat services.
 //
-// Once a second, each node passes its notices to all live nodes, in the order of their IDs. The first
-// that accepts them is the sender: it drops the copies of a notice, and merges the rest into one
+// Once a second, each node passes its events to all live nodes, in the order of their IDs. The first
+// that accepts them is the sender: it drops the copies of an event, and merges the rest into one
 // message per target and interval. So a provider's rate limit holds for the cluster as a whole, without
 // an election, and a node that is lost, has no targets or runs 0.2.0 is skipped.
 //
-// The other nodes use the notices too. They remember what was sent, and watch the services that have
+// The other nodes use the events too. They remember what was sent, and watch the services that have
 // lost their last instance in their own replica, so that any of them can take over.
 package webhook

@@ -45,9 +45,9 @@ func FormatOf(host string) Format {
 }
 
 var formats = map[Format]struct {
-	maxNotices int // in a message; a chat message only counts most of them
-	encode     func(m *message, secret string, now time.Time) request
-	check      func(body []byte) *failure // for errors that come with status 200; may be nil
+	maxEvents int // in a message; a chat message only counts most of them
+	encode    func(m *message, secret string, now time.Time) request
+	check     func(body []byte) *failure // for errors that come with status 200; may be nil
 }{
 	JSON:     {1000, encodeJSON, nil},
 	Slack:    {math.MaxInt, encodeSlack, nil},
@@ -59,12 +59,12 @@ var formats = map[Format]struct {
 type message struct {
 	ID      events.ID `json:"id"` // the same in each retry
 	Node    string    `json:"node"`
-	Events  []notice  `json:"events"`
+	Events  []event   `json:"events"`
 	Dropped int       `json:"dropped"` // since the previous message
 }
 
-func newMessage(node string, notices []notice, dropped int) *message {
-	return &message{ID: notices[0].ID.And(uint64(len(notices))), Node: node, Events: notices, Dropped: dropped}
+func newMessage(node string, list []event, dropped int) *message {
+	return &message{ID: list[0].ID.And(uint64(len(list))), Node: node, Events: list, Dropped: dropped}
 }
 
 type request struct {

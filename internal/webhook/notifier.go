@@ -25,9 +25,9 @@ type Target struct {
 	Namespaces  []string // empty for all
 }
 
-func (t *Target) wants(n notice) bool {
-	kindMatches := len(t.Kinds) == 0 || slices.Contains(t.Kinds, n.Kind)
-	namespaceMatches := len(t.Namespaces) == 0 || n.Namespace == "" || slices.Contains(t.Namespaces, n.Namespace)
+func (t *Target) wants(e event) bool {
+	kindMatches := len(t.Kinds) == 0 || slices.Contains(t.Kinds, e.Kind)
+	namespaceMatches := len(t.Namespaces) == 0 || e.Namespace == "" || slices.Contains(t.Namespaces, e.Namespace)
 	return kindMatches && namespaceMatches
 }
 
@@ -40,7 +40,7 @@ type Config struct {
 	ID, Addr string // of this node
 	Ready    func() bool
 	View     func(naming.Key) *naming.View // is current while Ready
-	Peers    func() []string               // the IDs of the other live nodes
+	Peers    func() []string               // the IDs of the other live nodes that can receive events
 	// Pass returns what [Notifier.Receive] returns on another node, or false after a few seconds.
 	Pass func(ctx context.Context, node string, batch []byte) bool
 }
@@ -69,10 +69,10 @@ type Notifier struct {
 
 // batch is what a node passes to the others.
 type batch struct {
-	Losses  []notice // not yet to be reported
-	Notices []notice
+	Losses  []event // not yet to be reported
+	Events  []event
 	Dropped int
-	Taken   bool // an earlier node sends the notices
+	Taken   bool // an earlier node sends the events
 }
 
 // New returns a notifier. Subscribe [Notifier.Observe] to the events, and call [Notifier.Run].
@@ -98,13 +98,13 @@ func (n *Notifier) Observe(e events.Event) {
 	if kind == NodeLost {
 		e.ID = n.lostNodes.identify(&e)
 	}
-	if !q.add(noticeOf(kind, &e)) {
+	if !q.add(eventOf(kind, &e)) {
 		n.dropped++
 	}
 }
 
-// report queues a notice. n.mu is held.
-func (n *Notifier) report(x notice) {
+// report queues an event. n.mu is held.
+func (n *Notifier) report(x event) {
 	if !n.outbox.add(x) {
 		n.dropped++
 	}
@@ -130,10 +130,10 @@ func (n *Notifier) Run(ctx context.Context) {
 	n.client.CloseIdleConnections()
 }
 
-// pass gives this node's notices to all nodes. The first that accepts them sends them.
+// pass gives this node's events to all nodes. The first that accepts them sends them.
 func (n *Notifier) pass(ctx context.Context) {
 	b := n.nextBatch()
-	if len(b.Losses)+len(b.Notices)+b.Dropped == 0 {
+	if len(b.Losses)+len(b.Events)+b.Dropped == 0 {
 		return
 	}
 	nodes := append(n.cfg.Peers(), n.cfg.ID)
@@ -157,7 +157,7 @@ func (n *Notifier) nextBatch() batch {
 	if ready {
 		n.outages.check(time.Now(), n.available, n.report)
 	}
-	b := batch{Losses: n.losses.take(math.MaxInt), Notices: n.outbox.take(math.MaxInt), Dropped: n.dropped}
+	b := batch{Losses: n.losses.take(math.MaxInt), Events: n.outbox.take(math.MaxInt), Dropped: n.dropped}
 	n.dropped = 0
 	return b
 }
@@ -167,11 +167,10 @@ func (n *Notifier) available(r events.Resource) bool {
 	return v != nil && slices.ContainsFunc(v.Instances, func(in *naming.Instance) bool { return in.Healthy && in.Enabled })
 }
 
-// Receive takes the notices of another node, and reports whether it has accepted them. A nil
-// Notifier accepts none.
+// Receive takes the events of another node, and reports whether it has accepted them.
 func (n *Notifier) Receive(encoded []byte) bool {
 	var b batch
-	if n == nil || json.Unmarshal(encoded, &b) != nil {
+	if json.Unmarshal(encoded, &b) != nil {
 		return false
 	}
 	n.mu.Lock()
@@ -196,8 +195,8 @@ func (n *Notifier) acceptLocked(b batch) {
 			b.Dropped++
 		}
 	}
-	var fresh []notice
-	for _, x := range b.Notices {
+	var fresh []event
+	for _, x := range b.Events {
 		if n.seen.add(x.ID, now) {
 			fresh = append(fresh, x)
 		}
@@ -226,13 +225,13 @@ func (n *Notifier) Test(ctx context.Context) ([]TestResult, error) {
 		return nil, errdefs.Unavailable("a test message was just sent: wait %v, because providers block frequent senders", testEvery)
 	}
 	now := time.Now().UTC()
-	notices := []notice{{ID: events.Identify(n.cfg.Addr, now.String()), Time: now, Kind: test}}
+	list := []event{{ID: events.Identify(n.cfg.Addr, now.String()), Time: now, Kind: test}}
 	results := make([]TestResult, len(n.senders))
 	var wg sync.WaitGroup
 	for i, s := range n.senders {
 		wg.Go(func() {
 			results[i] = TestResult{Target: s.Name, Format: s.Format}
-			if f := post(ctx, n.client, &s.Target, newMessage(s.node, notices, 0)); f != nil {
+			if f := post(ctx, n.client, &s.Target, newMessage(s.node, list, 0)); f != nil {
 				results[i].Error = f.reason
 			}
 		})
@@ -254,8 +253,8 @@ func (n *Notifier) admitTest() bool {
 // Stats holds the counters of a target on this node, since startup.
 type Stats struct {
 	Sent, Failed uint64 // requests
-	Dropped      uint64 // notices
-	Queued       int    // notices that wait now
+	Dropped      uint64 // events
+	Queued       int    // events that wait now
 }
 
 // Stats returns the counters of the target with an index in [Config].Targets.
@@ -264,6 +263,6 @@ func (n *Notifier) Stats(target int) Stats {
 	s.mu.Lock()
 	defer s.mu.Unlock()
 	stats := s.stats
-	stats.Queued = len(s.queue.notices) + s.inFlight
+	stats.Queued = len(s.queue.events) + s.inFlight
 	return stats
 }

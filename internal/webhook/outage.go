@@ -13,17 +13,17 @@ const (
 )
 
 // outages holds the services that have lost their last available instance. All nodes derive the same
-// notices from the same losses, whichever of them owns the service by then.
+// events from the same losses, whichever of them owns the service by then.
 type outages map[events.Resource]*outage
 
 type outage struct {
-	loss     notice
+	loss     event
 	due      time.Time // by this node's clock
 	reported bool
 }
 
 // begin starts to watch a service. It reports false if there is no room.
-func (all outages) begin(loss notice, due time.Time, report func(notice)) bool {
+func (all outages) begin(loss event, due time.Time, report func(event)) bool {
 	old := all[loss.Resource]
 	switch {
 	case old == nil && len(all) >= maxOutages:
@@ -39,7 +39,7 @@ func (all outages) begin(loss notice, due time.Time, report func(notice)) bool {
 }
 
 // check reports the outages that have lasted until they were due, and their ends.
-func (all outages) check(now time.Time, available func(events.Resource) bool, report func(notice)) {
+func (all outages) check(now time.Time, available func(events.Resource) bool, report func(event)) {
 	for service, o := range all {
 		switch {
 		case now.Before(o.due):
@@ -57,6 +57,6 @@ func (all outages) check(now time.Time, available func(events.Resource) bool, re
 	}
 }
 
-func (o *outage) recovery(at time.Time) notice {
-	return notice{ID: o.loss.ID.And(1), Time: at.UTC(), Kind: ServiceRecovered, Resource: o.loss.Resource}
+func (o *outage) recovery(at time.Time) event {
+	return event{ID: o.loss.ID.And(1), Time: at.UTC(), Kind: ServiceRecovered, Resource: o.loss.Resource}
 }

@@ -11,7 +11,7 @@ import (
 )
 
 const (
-	// gatherTime lets the notices of all nodes about one incident arrive.
+	// gatherTime lets the events of all nodes about one incident arrive.
 	gatherTime = 2 * time.Second
 	// minInterval allows 6 messages a minute. The strictest provider, DingTalk, allows 20, which
 	// leaves room for tests and for a change of the sender.
@@ -31,22 +31,22 @@ type sender struct {
 	mu         sync.Mutex
 	queue      queue
 	inFlight   int
-	unreported int // dropped notices that no message has mentioned yet
+	unreported int // dropped events that no message has mentioned yet
 	stats      Stats
 }
 
-// enqueue adds the notices that the target wants. dropped were lost on the way here.
-func (s *sender) enqueue(notices []notice, dropped int) {
+// enqueue adds the events that the target wants. dropped were lost on the way here.
+func (s *sender) enqueue(list []event, dropped int) {
 	s.mu.Lock()
 	defer s.mu.Unlock()
-	for _, n := range notices {
-		if s.wants(n) && !s.queue.add(n) {
+	for _, e := range list {
+		if s.wants(e) && !s.queue.add(e) {
 			dropped++
 		}
 	}
 	s.unreported += dropped
 	s.stats.Dropped += uint64(dropped)
-	if len(s.queue.notices) > 0 {
+	if len(s.queue.events) > 0 {
 		s.queued.Send()
 	}
 }
@@ -74,15 +74,15 @@ func (s *sender) run(ctx, flush context.Context) {
 func (s *sender) next() *message {
 	s.mu.Lock()
 	defer s.mu.Unlock()
-	notices := s.queue.take(formats[s.Format].maxNotices)
-	if len(notices) == 0 {
+	list := s.queue.take(formats[s.Format].maxEvents)
+	if len(list) == 0 {
 		return nil
 	}
-	if len(s.queue.notices) > 0 {
+	if len(s.queue.events) > 0 {
 		s.queued.Send()
 	}
-	m := newMessage(s.node, notices, s.unreported)
-	s.inFlight, s.unreported = len(notices), 0
+	m := newMessage(s.node, list, s.unreported)
+	s.inFlight, s.unreported = len(list), 0
 	return m
 }
 

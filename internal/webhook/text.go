@@ -33,9 +33,9 @@ func (m *message) text() string { return strings.Join(m.paragraphs(), "\n\n") }
 // can be a robot's keyword.
 func (m *message) paragraphs() (list []string) {
 	for _, kind := range append(Kinds(), test) {
-		notices := slices.DeleteFunc(slices.Clone(m.Events), func(n notice) bool { return n.Kind != kind })
-		if len(notices) > 0 {
-			list = append(list, paragraph(headings[kind], notices))
+		ofKind := slices.DeleteFunc(slices.Clone(m.Events), func(e event) bool { return e.Kind != kind })
+		if len(ofKind) > 0 {
+			list = append(list, paragraph(headings[kind], ofKind))
 		}
 	}
 	footer := "Sent by " + m.Node + "."
@@ -45,36 +45,36 @@ func (m *message) paragraphs() (list []string) {
 	return append(list, footer)
 }
 
-func paragraph(heading string, notices []notice) string {
+func paragraph(heading string, list []event) string {
 	text := "Nactor: " + heading
-	if len(notices) > 1 {
-		text += fmt.Sprintf(" (%d)", len(notices))
+	if len(list) > 1 {
+		text += fmt.Sprintf(" (%d)", len(list))
 	}
-	for i, n := range notices {
-		line := n.line()
+	for i, e := range list {
+		line := e.line()
 		if i == maxLines || len(text)+len(line) > maxParagraph {
-			return text + fmt.Sprintf("\nand %d more; see nactor events", len(notices)-i)
+			return text + fmt.Sprintf("\nand %d more; see nactor events", len(list)-i)
 		}
 		text += "\n" + line
 	}
 	return text
 }
 
-func (n *notice) line() string {
-	line := n.Time.Local().Format("01-02 15:04:05 -07:00")
+func (e *event) line() string {
+	line := e.Time.Local().Format("01-02 15:04:05 -07:00")
 	add := func(prefix, value string) {
 		if value != "" {
 			line += prefix + value
 		}
 	}
-	add(" ", n.Member)
-	add(" ", inert(n.Service+n.DataID))
-	add(", group ", inert(n.Group))
-	add(", namespace ", inert(n.Namespace))
-	add(", gray release ", inert(n.Gray))
-	add(", user ", inert(n.User))
-	add(", cause ", inert(string(n.Cause)))
-	add(": ", inert(n.Reason))
+	add(" ", e.Member)
+	add(" ", inert(e.Service+e.DataID))
+	add(", group ", inert(e.Group))
+	add(", namespace ", inert(e.Namespace))
+	add(", gray release ", inert(e.Gray))
+	add(", user ", inert(e.User))
+	add(", cause ", inert(string(e.Cause)))
+	add(": ", inert(e.Reason))
 	return line
 }
 

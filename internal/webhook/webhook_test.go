@@ -129,24 +129,24 @@ func (r *rig) expect(d time.Duration, want ...string) {
 	}
 }
 
-func event(kind events.Kind, r events.Resource, member string) events.Event {
+func recorded(kind events.Kind, r events.Resource, member string) events.Event {
 	id := events.Identify(string(kind), r.Namespace, r.Service, r.DataID, member, time.Now().String())
 	return events.Event{Kind: kind, ID: id, Time: time.Now(), Resource: r, Details: &events.Details{Member: member}}
 }
 
 func published(dataID string) events.Event {
-	return event(events.ConfigPublished, events.Config("", "G", dataID), "")
+	return recorded(events.ConfigPublished, events.Config("", "G", dataID), "")
 }
 
 func lost(service string) events.Event {
-	e := event(events.InstanceUnhealthy, events.Resource{Namespace: "public", Group: "G", Service: service}, "")
+	e := recorded(events.InstanceUnhealthy, events.Resource{Namespace: "public", Group: "G", Service: service}, "")
 	e.Availability = events.Lost
 	return e
 }
 
 func TestProcessThatIsLostTwice(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
-		r, e := newRig(t, Target{Format: JSON}), event(events.NodeLost, events.Resource{}, "x")
+		r, e := newRig(t, Target{Format: JSON}), recorded(events.NodeLost, events.Resource{}, "x")
 		for range 2 {
 			for _, n := range r.nodes {
 				n.Observe(e)
@@ -159,7 +159,7 @@ func TestProcessThatIsLostTwice(t *testing.T) {
 func TestOneMessageForOneEvent(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		r := newRig(t, Target{Format: JSON})
-		e := event(events.NodeLost, events.Resource{}, "x")
+		e := recorded(events.NodeLost, events.Resource{}, "x")
 		r.nodes[1].Observe(e)
 		r.nodes[0].Observe(e)
 		r.expect(time.Minute, "0: node.lost x")
@@ -190,8 +190,8 @@ func TestFilters(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		r := newRig(t, Target{Format: JSON, Kinds: []Kind{ConfigPublished, NodeLost}, Namespaces: []string{"public"}})
 		for _, e := range []events.Event{
-			lost("s"), published("a"), event(events.ConfigPublished, events.Config("dev", "G", "b"), ""),
-			event(events.NodeLost, events.Resource{}, "x"), event(events.NodeLeft, events.Resource{}, "y"),
+			lost("s"), published("a"), recorded(events.ConfigPublished, events.Config("dev", "G", "b"), ""),
+			recorded(events.NodeLost, events.Resource{}, "x"), recorded(events.NodeLeft, events.Resource{}, "y"),
 		} {
 			r.nodes[0].Observe(e)
 		}
@@ -249,7 +249,7 @@ func TestFullQueueKeepsOtherKinds(t *testing.T) {
 		for i := range maxQueued + 7 {
 			r.nodes[1].Observe(published(fmt.Sprint(i)))
 		}
-		r.nodes[1].Observe(event(events.NodeLost, events.Resource{}, "x"))
+		r.nodes[1].Observe(recorded(events.NodeLost, events.Resource{}, "x"))
 		bodies := r.after(settle)
 		for _, want := range []string{"node lost", "config published (10000)", "and 9990 more", "could not be sent: 7;"} {
 			if len(bodies) != 1 || !strings.Contains(bodies[0], want) {
@@ -271,7 +271,7 @@ func TestStopFlushes(t *testing.T) {
 // The signatures were computed with Python's hmac module.
 func TestSignatures(t *testing.T) {
 	now := time.Unix(1700000000, 0)
-	m := &message{Node: "n", Events: []notice{}}
+	m := &message{Node: "n", Events: []event{}}
 	header := encodeJSON(m, "key", now).header["Nactor-Signature"]
 	if header != "sha256=ff48940d8d2f455ef4f7588d2b0701f7a71ae688281a4542ef4b08d1756d9cbb" {
 		t.Error("JSON:", header)
@@ -293,7 +293,7 @@ func TestChatMessagesAreInertAndSmall(t *testing.T) {
 		m := &message{Node: "n"}
 		for _, kind := range slices.Repeat(Kinds(), 100) {
 			r := events.Resource{Namespace: name, Group: name, Service: name}
-			m.Events = append(m.Events, notice{Kind: kind, Resource: r, User: name, Reason: name, Gray: name})
+			m.Events = append(m.Events, event{Kind: kind, Resource: r, User: name, Reason: name, Gray: name})
 		}
 		if text := m.text(); strings.ContainsAny(text, "<>@[]*/\u202e") || strings.Contains(text, "a.example") {
 			t.Errorf("%.300s", text)
@@ -342,7 +342,7 @@ func TestResponses(t *testing.T) {
 		}
 		target := &Target{URL: server.URL + "/s3cret?access_token=s3cret", Secret: "s3cret", Format: tt.format}
 		var got failure
-		if f := post(t.Context(), newClient(), target, newMessage("n", []notice{{Kind: test}}, 0)); f != nil {
+		if f := post(t.Context(), newClient(), target, newMessage("n", []event{{Kind: test}}, 0)); f != nil {
 			got = *f
 		}
 		server.Close()

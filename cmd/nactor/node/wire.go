@@ -804,9 +804,10 @@ func (n *Node) startWebhooks(context.Context) error {
 		Addr:    n.directory.Addr,
 		Ready:   func() bool { return n.state.Up() && !n.views.Stale() },
 		View:    n.views.View,
-		Peers:   n.directory.LivePeers,
-		Pass:    n.services.Querier.PassNotices,
+		Peers:   func() []string { return n.directory.LivePeersWith(protocol.Webhooks) },
+		Pass:    n.services.Querier.PassWebhookEvents,
 	})
+	n.services.Querier.HandleWebhookEvents(n.webhooks.Receive)
 	n.cleanup(n.events.Subscribe(n.webhooks.Observe))
 	n.run(n.webhooks.Run)
 	n.cleanup(n.events.Flush)
@@ -856,7 +857,6 @@ func (n *Node) serveHTTP(context.Context) error {
 	n.http = http.New(n.httpConfig(changes))
 	querier.HandleDiagnostics(query.Diagnostics{
 		Checks: n.prober.Failures, Changes: changes.Local, Events: n.events.Answer, Samples: n.http.Samples,
-		Notices: n.webhooks.Receive,
 	})
 	n.http.RecordSample()
 	n.background(every(http.SampleInterval, n.http.RecordSample))

@@ -6,7 +6,7 @@ import (
 	"nactor/internal/events"
 )
 
-// Kind names what a notice reports.
+// Kind names what an event reports.
 type Kind string
 
 // The kinds.
@@ -25,8 +25,9 @@ func Kinds() []Kind {
 	return []Kind{NodeLost, ServiceUnavailable, RolloutRolledBack, ServiceRecovered, ConfigPublished}
 }
 
-// notice is what a target learns of an event. Receivers and other nodes read its JSON, so only add to it.
-type notice struct {
+// event is what a target learns of an [events.Event]. Receivers and other nodes read its JSON, so only
+// add to it.
+type event struct {
 	ID   events.ID `json:"id"` // equal for copies from several nodes
 	Time time.Time `json:"time"`
 	Kind Kind      `json:"kind"`
@@ -42,45 +43,45 @@ type notice struct {
 	Gray   string       `json:"gray,omitempty"`
 }
 
-func noticeOf(kind Kind, e *events.Event) notice {
-	return notice{
+func eventOf(kind Kind, e *events.Event) event {
+	return event{
 		ID: e.ID, Time: e.Time, Kind: kind, Resource: e.Resource, IP: e.IP, Port: e.Port,
 		Member: e.Member, Cause: e.Cause, Reason: e.Reason, User: e.User, MD5: e.MD5, Gray: e.Gray,
 	}
 }
 
-// maxQueued limits the notices of each kind in a queue, so that a large import cannot displace an outage.
+// maxQueued limits the events of each kind in a queue, so that a large import cannot displace an outage.
 const maxQueued = 10_000
 
-// queue holds notices in order. The zero value is empty.
+// queue holds events in order. The zero value is empty.
 type queue struct {
-	notices []notice
-	byKind  map[Kind]int
+	events []event
+	byKind map[Kind]int
 }
 
 // add reports false if the queue is full.
-func (q *queue) add(n notice) bool {
-	if q.byKind[n.Kind] >= maxQueued {
+func (q *queue) add(e event) bool {
+	if q.byKind[e.Kind] >= maxQueued {
 		return false
 	}
 	if q.byKind == nil {
 		q.byKind = map[Kind]int{}
 	}
-	q.byKind[n.Kind]++
-	q.notices = append(q.notices, n)
+	q.byKind[e.Kind]++
+	q.events = append(q.events, e)
 	return true
 }
 
-// take removes and returns up to limit notices.
-func (q *queue) take(limit int) []notice {
-	taken := q.notices
+// take removes and returns up to limit events.
+func (q *queue) take(limit int) []event {
+	taken := q.events
 	if len(taken) <= limit {
 		*q = queue{}
 		return taken
 	}
-	taken, q.notices = taken[:limit], taken[limit:]
-	for _, n := range taken {
-		q.byKind[n.Kind]--
+	taken, q.events = taken[:limit], taken[limit:]
+	for _, e := range taken {
+		q.byKind[e.Kind]--
 	}
 	return taken
 }
@@ -91,7 +92,7 @@ const (
 	maxSeen = 100_000
 )
 
-// seenSet holds the IDs of recent notices. The zero value is empty.
+// seenSet holds the IDs of recent events. The zero value is empty.
 type seenSet struct {
 	current, previous map[events.ID]bool
 	since             time.Time
@@ -108,7 +109,7 @@ func (s *seenSet) add(id events.ID, now time.Time) bool {
 }
 
 // lostNodes counts how often the latest process of each member was lost. A process that stalls, returns
-// and is lost again has the same event ID, and its notice must not pass for a copy.
+// and is lost again has the same event ID, and its event must not pass for a copy.
 type lostNodes map[string]lostProcess
 
 type lostProcess struct {
@@ -116,7 +117,7 @@ type lostProcess struct {
 	times uint64
 }
 
-// identify counts a loss and returns the ID of its notice, which is equal on nodes that saw the same losses.
+// identify counts a loss and returns the ID of its event, which is equal on nodes that saw the same losses.
 func (all lostNodes) identify(e *events.Event) events.ID {
 	p := all[e.Member]
 	if p.id != e.ID {
