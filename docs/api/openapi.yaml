@@ -3490,7 +3490,7 @@ paths:
     get:
       operationId: listChanges
       tags: [console]
-      summary: Lists the latest 1,000 changes and 100 failed ones of each node, newest first.
+      summary: Lists the latest 1,000 changes and 100 failed ones of each node since its start, newest first.
       parameters:
       - {name: search, in: query, description: 'Part of the user, address or request.', schema: {type: string}}
       - {name: pageNo, in: query, description: 'Page number, starting at 1.', schema: {type: integer, default: 1}}

@@ -1,7 +1,6 @@
 package audit
 
 import (
-	"cmp"
 	"context"
 	"log/slog"
 	"net/netip"
@@ -52,6 +51,10 @@ type Change struct {
 	Status int
 }
 
+// A node keeps this many changes in memory, because the timeline may be off or out of space. Failures
+// have their own list, so that they cannot displace changes.
+const maxChanges, maxFailedChanges = 1000, 100
+
 // Log is a node's audit log. It is safe for concurrent use.
 type Log struct {
 	logger   *slog.Logger
@@ -59,8 +62,9 @@ type Log struct {
 	now      func() time.Time
 	failures failureLog
 
-	mu      sync.Mutex
-	denials []Denial // oldest first
+	mu           sync.Mutex
+	done, failed []Change // oldest first
+	denials      []Denial // oldest first
 }
 
 // NewLog returns a log that writes changes to one logger, denials and failed changes to another, and
@@ -71,29 +75,37 @@ func NewLog(changes, failures *slog.Logger, recorder *events.Recorder, now func(
 
 // Record logs an entry. Failures are subject to the limits of [failureLog].
 func (l *Log) Record(e Entry) {
-	user, what, logger := clip(e.User, maxField), e.what(), l.logger
-	if e.Status != StatusOK {
-		if !l.failures.admit(failure{user, e.From, what}, l.now()) {
+	c := Change{Time: l.now(), User: clip(e.User, maxField), From: e.From, What: e.what(), Target: e.Target, Status: e.Status}
+	for _, name := range []*string{&c.Target.Namespace, &c.Target.Group, &c.Target.Name} {
+		*name = clip(*name, naming.MaxName)
+	}
+	logger, list, limit := l.logger, &l.done, maxChanges
+	if c.Status != StatusOK {
+		if !l.failures.admit(failure{c.User, c.From, c.What}, c.Time) {
 			return
 		}
-		logger = l.failures.logger
+		logger, list, limit = l.failures.logger, &l.failed, maxFailedChanges
 	}
 	logger.LogAttrs(context.Background(), slog.LevelInfo, "change",
-		slog.String("user", user), slog.String("from", e.From.String()), slog.String("what", what), slog.Int("status", e.Status))
-	l.events.Record(e.event(user, what))
+		slog.String("user", c.User), slog.String("from", c.From.String()), slog.String("what", c.What), slog.Int("status", c.Status))
+	l.events.Record(e.event(&c))
+	l.mu.Lock()
+	defer l.mu.Unlock()
+	*list = append((*list)[max(0, len(*list)-limit+1):], c)
 }
 
-func (e *Entry) event(user, what string) events.Event {
+// event returns the event for an entry that is rendered as c.
+func (e *Entry) event(c *Change) events.Event {
 	event := events.Event{
-		Kind: events.AdminChange, Origin: events.Origin{Cause: events.Request, User: user, Source: e.From},
-		Details: &events.Details{Op: string(e.Op), Request: what, Status: e.Status},
+		Kind: events.AdminChange, Origin: events.Origin{Cause: events.Request, User: c.User, Source: c.From},
+		Details: &events.Details{Op: string(e.Op), Request: c.What, Status: c.Status},
 	}
-	if t := e.Target; t.Name != "" {
-		event.Namespace, event.Group = clip(t.Namespace, naming.MaxName), clip(t.Group, naming.MaxName)
+	if t := c.Target; t.Name != "" {
+		event.Namespace, event.Group = t.Namespace, t.Group
 		if t.Kind == auth.Config {
-			event.DataID = clip(t.Name, naming.MaxName)
+			event.DataID = t.Name
 		} else {
-			event.Service = clip(t.Name, naming.MaxName)
+			event.Service = t.Name
 		}
 	}
 	switch {
@@ -112,21 +124,13 @@ func (e *Entry) event(user, what string) events.Event {
 	return event
 }
 
-// Changes lists this many entries. Failures have their own limit, so that they cannot displace changes.
-const maxChanges, maxFailedChanges = 1000, 100
-
-// Changes returns this node's latest changes from the timeline, failed ones included, oldest first.
-func (l *Log) Changes() (list []Change) {
-	done, doneErr := l.events.Latest(context.Background(), maxChanges, events.AdminChange, events.AdminRequest)
-	failed, failedErr := l.events.Latest(context.Background(), maxFailedChanges, events.RequestFailed)
-	if err := cmp.Or(doneErr, failedErr); err != nil {
-		l.failures.logger.Warn("the list of changes is incomplete", "err", err)
-	}
-	for _, e := range slices.Backward(slices.Concat(done, failed)) {
-		list = append(list, Change{Time: e.Time, User: e.User, From: e.Source, What: e.Request, Target: e.Target(), Status: e.Status})
-	}
-	slices.SortStableFunc(list, func(a, b Change) int { return a.Time.Compare(b.Time) })
-	return list
+// Changes returns the latest changes since the node started, failed ones included, oldest first.
+func (l *Log) Changes() []Change {
+	l.mu.Lock()
+	all := slices.Concat(l.done, l.failed)
+	l.mu.Unlock()
+	slices.SortStableFunc(all, func(a, b Change) int { return a.Time.Compare(b.Time) })
+	return all
 }
 
 // Flush writes the summaries of failures that are not due yet. A node calls it when it stops.

@@ -12,6 +12,7 @@ import (
 	"time"
 
 	"nactor/internal/configs"
+	"nactor/internal/events"
 	"nactor/internal/events/eventstest"
 	"nactor/internal/logging"
 	"nactor/internal/naming"
@@ -38,6 +39,18 @@ func TestLines(t *testing.T) {
 		if !strings.Contains(out.String(), want+"\n") {
 			t.Errorf("%s lacks %s", out, want)
 		}
+	}
+}
+
+func TestChangesAreListedWithoutTimeline(t *testing.T) {
+	l, _ := newLog(t)
+	l.events = events.Open(events.Options{Dir: t.TempDir(), MaxBytes: 0})
+	defer l.events.Close()
+	for i := range maxChanges + 1 {
+		l.Record(Entry{Action: New("change"), User: strconv.Itoa(i), Status: StatusOK})
+	}
+	if list := l.Changes(); len(list) != maxChanges || list[0].User != "1" {
+		t.Errorf("%d changes, want the latest %d", len(list), maxChanges)
 	}
 }
 
