@@ -6,8 +6,8 @@ import (
 	"time"
 )
 
-// mergeWindow is how far apart the copies of a fact can be. Clocks may differ by a minute.
-const mergeWindow = 90 * time.Second
+// MergeWindow is how far apart the copies of a fact can be. Clocks may differ by a minute.
+const MergeWindow = 90 * time.Second
 
 // group returns the copies of each fact, newest first. An ID that recurs on the same node for the same
 // cause is another fact, as when a node is lost twice.
@@ -28,7 +28,7 @@ func group(all []Event) (facts [][]Event) {
 
 func isCopy(e Event, fact []Event) bool {
 	recurs := slices.ContainsFunc(fact, func(o Event) bool { return o.Node == e.Node && o.Cause == e.Cause })
-	return e.ID == fact[0].ID && fact[0].Time.Sub(e.Time) <= mergeWindow && !recurs
+	return e.ID == fact[0].ID && fact[0].Time.Sub(e.Time) <= MergeWindow && !recurs
 }
 
 // merge returns one event for the copies of a fact: the sum of a delivery's parts, or else the first

@@ -32,7 +32,7 @@ type request struct {
 
 type wanted struct {
 	ID   ID
-	Time int64 // Unix µs; copies are within mergeWindow of it
+	Time int64 // Unix µs; copies are within MergeWindow of it
 }
 
 // result is the response to a [request].
@@ -214,7 +214,7 @@ func (s *scan) copies(extents []extent, list []wanted) (found []Event) {
 	for _, w := range list {
 		ids[w.ID] = true
 	}
-	window := mergeWindow.Microseconds()
+	window := MergeWindow.Microseconds()
 	for _, x := range extents {
 		near := func(w wanted) bool { return x.oldest-window <= w.Time && w.Time <= x.newest+window }
 		if !slices.ContainsFunc(list, near) {

@@ -92,41 +92,26 @@ const (
 	maxSeen = 100_000
 )
 
-// seenSet holds the IDs of recent events. The zero value is empty.
+// seenSet holds the IDs and times of recent events. The zero value is empty.
 type seenSet struct {
-	current, previous map[events.ID]bool
+	current, previous map[events.ID]time.Time
 	since             time.Time
 }
 
-// add reports whether the ID is new.
-func (s *seenSet) add(id events.ID, now time.Time) bool {
+// add reports whether an event is new, and not a copy. A process that stalls, returns and is lost again
+// has the same ID, so only the time tells its losses apart.
+func (s *seenSet) add(e event, now time.Time) bool {
 	if now.Sub(s.since) > seenFor || len(s.current) >= maxSeen {
-		*s = seenSet{current: map[events.ID]bool{}, previous: s.current, since: now}
+		*s = seenSet{current: map[events.ID]time.Time{}, previous: s.current, since: now}
 	}
-	known := s.current[id] || s.previous[id]
-	s.current[id] = true
-	return !known
-}
-
-// lostNodes counts how often the latest process of each member was lost. A process that stalls, returns
-// and is lost again has the same event ID, and its event must not pass for a copy.
-type lostNodes map[string]lostProcess
-
-type lostProcess struct {
-	id    events.ID
-	times uint64
-}
-
-// identify counts a loss and returns the ID of its event, which is equal on nodes that saw the same losses.
-func (all lostNodes) identify(e *events.Event) events.ID {
-	p := all[e.Member]
-	if p.id != e.ID {
-		p = lostProcess{id: e.ID}
+	at, known := s.current[e.ID]
+	if !known {
+		at, known = s.previous[e.ID]
 	}
-	p.times++
-	all[e.Member] = p
-	if p.times == 1 {
-		return e.ID
+	fresh := !known || e.Kind == NodeLost && e.Time.Sub(at) > events.MergeWindow
+	if fresh {
+		at = e.Time
 	}
-	return e.ID.And(p.times)
+	s.current[e.ID] = at
+	return fresh
 }

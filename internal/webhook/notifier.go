@@ -62,7 +62,6 @@ type Notifier struct {
 	dropped        int // since the last batch
 	outages        outages
 	seen           seenSet
-	lostNodes      lostNodes
 	stopping       bool
 	testedAt       time.Time
 }
@@ -77,7 +76,7 @@ type batch struct {
 
 // New returns a notifier. Subscribe [Notifier.Observe] to the events, and call [Notifier.Run].
 func New(cfg Config) *Notifier {
-	n := &Notifier{cfg: cfg, client: newClient(), outages: outages{}, lostNodes: lostNodes{}}
+	n := &Notifier{cfg: cfg, client: newClient(), outages: outages{}}
 	for _, t := range cfg.Targets {
 		n.senders = append(n.senders, &sender{Target: t, node: cfg.Addr, client: n.client, log: cfg.Logger, queued: wake.New()})
 	}
@@ -95,9 +94,6 @@ func (n *Notifier) Observe(e events.Event) {
 	}
 	n.mu.Lock()
 	defer n.mu.Unlock()
-	if kind == NodeLost {
-		e.ID = n.lostNodes.identify(&e)
-	}
 	if !q.add(eventOf(kind, &e)) {
 		n.dropped++
 	}
@@ -197,9 +193,13 @@ func (n *Notifier) acceptLocked(b batch) {
 	}
 	var fresh []event
 	for _, x := range b.Events {
-		if n.seen.add(x.ID, now) {
-			fresh = append(fresh, x)
+		if !n.seen.add(x, now) {
+			continue
 		}
+		if x.Kind == NodeLost { // so that a target does not take the next loss for a duplicate
+			x.ID = x.ID.And(uint64(x.Time.UnixMicro()))
+		}
+		fresh = append(fresh, x)
 	}
 	if b.Taken {
 		return

@@ -147,12 +147,28 @@ func lost(service string) events.Event {
 func TestProcessThatIsLostTwice(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		r, e := newRig(t, Target{Format: JSON}), recorded(events.NodeLost, events.Resource{}, "x")
-		for range 2 {
-			for _, n := range r.nodes {
+		ids := map[events.ID]bool{}
+		lose := func(witnesses ...*Notifier) {
+			t.Helper()
+			for _, n := range witnesses {
+				e.Time = time.Now()
 				n.Observe(e)
+				time.Sleep(events.MergeWindow / 3)
 			}
-			r.expect(settle, "0: node.lost x")
+			var m message
+			bodies := r.after(settle)
+			if len(bodies) != 1 || json.Unmarshal([]byte(bodies[0]), &m) != nil || len(m.Events) != 1 || ids[m.Events[0].ID] {
+				t.Fatalf("want one event with a new ID, got %q", bodies)
+			}
+			ids[m.Events[0].ID] = true
 		}
+		lose(r.nodes[:2]...) // the last node misses it
+		for range 2 {        // until the loss is forgotten
+			r.nodes[0].Observe(published("a"))
+			r.after(2 * seenFor)
+		}
+		lose(r.nodes...)
+		lose(r.nodes...)
 	})
 }
 
