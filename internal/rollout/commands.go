@@ -56,6 +56,7 @@ func (r *Record) apply(c Command, by Account, comment string) error {
 		r.Owner, r.User = by, by.Name
 		r.enter(Finishing, nil)
 	case c == Abort && r.State.watched():
+		r.Owner = by
 		r.withdraw(Aborted, reason)
 	case c == Reject && r.State == Proposed:
 		r.end(Rejected, reason)

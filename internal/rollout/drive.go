@@ -16,6 +16,9 @@ import (
 // maxTurns limits the decisions in one call of [Service.Drive].
 const maxTurns = 4
 
+// rolloutAuthor is the author of the withdrawals that no person has asked for.
+var rolloutAuthor = configs.Author{User: "rollout"}
+
 // Drive observes a rollout, and moves it on as far as it can without waiting. Call it about once a
 // second, with the Watch that it returned last. It blocks for a bounded time.
 func (s *Service) Drive(ctx context.Context, id string, w Watch) (Watch, error) {
@@ -79,10 +82,14 @@ func (s *Service) syncConfigs(ctx context.Context) error {
 
 // execute applies an effect. It fails with [configs.ErrStale] if that is no longer called for.
 func (s *Service) execute(ctx context.Context, r Record, effect Effect) error {
-	ctx = events.WithOrigin(ctx, events.Origin{Cause: events.Rollout, User: r.User})
+	by := r.Owner.author()
+	if effect == Withdraw && r.Outcome != Aborted {
+		by = rolloutAuthor
+	}
+	ctx = events.WithOrigin(ctx, events.Origin{Cause: events.Rollout, User: by.User})
 	name := configs.Name{Key: r.Key(), Variant: configs.Beta}
 	if effect == Withdraw {
-		return s.cfg.Configs.RemoveWhile(ctx, name, r.Owner.author(), func(_, beta *configs.Summary) bool { return r.owns(beta) })
+		return s.cfg.Configs.RemoveWhile(ctx, name, by, func(_, beta *configs.Summary) bool { return r.owns(beta) })
 	}
 	beta, err := s.cfg.Configs.Read(name)
 	if err != nil {
@@ -91,7 +98,7 @@ func (s *Service) execute(ctx context.Context, r Record, effect Effect) error {
 	if beta == nil || beta.MD5 != r.MD5 {
 		return configs.ErrStale
 	}
-	p := &configs.Publish{Name: name, Content: beta.Content, IPs: r.IPs, By: r.Owner.author()}
+	p := &configs.Publish{Name: name, Content: beta.Content, IPs: r.IPs, By: by}
 	if effect == Promote {
 		p.Variant, p.IPs = configs.Main, nil
 	}

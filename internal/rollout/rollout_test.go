@@ -13,6 +13,9 @@ import (
 
 	"nactor/internal/auth"
 	"nactor/internal/configs"
+	"nactor/internal/configs/center"
+	"nactor/internal/events"
+	"nactor/internal/events/eventstest"
 )
 
 func codeOf(err error) Code {
@@ -145,6 +148,33 @@ func TestManualStepAndFullList(t *testing.T) {
 		w.pass(10)
 		w.expect(Finished, "")
 	})
+}
+
+func TestAuthorOfWithdrawal(t *testing.T) {
+	for want, cause := range map[string]func(*world){
+		"rollout": func(w *world) { w.unhealthy[w.status().IPs[0]] = true },
+		"bob": func(w *world) {
+			_, err := w.nodes[1].Do(w.t.Context(), w.id, Abort, Account{Name: "bob"}, "")
+			w.must(err)
+		},
+	} {
+		synctest.Test(t, func(t *testing.T) {
+			w := newWorld(t, 3)
+			recorder := eventstest.Recorder(t)
+			service, err := center.New(center.Config{Store: &w.store, Events: recorder})
+			w.must(err)
+			w.nodes[0].cfg.Configs = service
+			w.start()
+			cause(w)
+			w.pass(15)
+			history, _, err := w.store.History(key, configs.FullHistory, 0, 1)
+			w.must(err)
+			removed := eventstest.Recorded(t, recorder, events.ConfigRemoved)
+			if history[0].By.User != want || len(removed) != 1 || removed[0].User != want {
+				t.Errorf("want %s, got %q in the history, and the events %+v", want, history[0].By.User, removed)
+			}
+		})
+	}
 }
 
 func TestRefusals(t *testing.T) {
