@@ -54,6 +54,9 @@ const (
 	// overlap is how long the beta release outlives its promotion. With a database, a node could
 	// otherwise learn of the deletion first, and send its canaries back to the old content.
 	overlap = 2 * time.Second
+	// minGap is the least time between two observations that confirm each other. A driver also observes
+	// right after each of its writes.
+	minGap = 500 * time.Millisecond
 	// maxGap limits the time that two observations can vouch for.
 	maxGap    = 5 * time.Second
 	saveEvery = 2 * time.Second
@@ -221,6 +224,9 @@ func (d *decision) count(v verdict) (steady bool) {
 	w := &d.w
 	elapsed := min(d.now.Sub(w.observed), maxGap)
 	steady = v == w.verdict
+	if steady && elapsed < minGap {
+		return false
+	}
 	w.verdict, w.observed = v, d.now
 	switch {
 	case !steady:

@@ -122,6 +122,32 @@ func TestSignals(t *testing.T) {
 	}
 }
 
+// A 1.x client ends its poll when it gets new content, so new canaries are no listeners for a moment.
+func TestNewCanariesRaiseNoConcern(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		w := newWorld(t, 10)
+		all := w.Clients
+		notified := w.start("steps", "1,50%", "bake", "3s").IPs
+		w.aroundWrite = func(write func() error) error {
+			err := write()
+			if beta := w.entry().Beta; beta != nil && len(beta.IPs) > len(notified) {
+				added := beta.IPs[len(notified):]
+				w.Clients = slices.DeleteFunc(slices.Clone(all), func(ip string) bool { return slices.Contains(added, ip) })
+				notified = beta.IPs
+			}
+			return err
+		}
+		for range 20 {
+			w.Clients = all
+			w.pass(1)
+			if concern := w.status().Progress.Concern; concern != nil {
+				t.Fatal(concern)
+			}
+		}
+		w.expect(Finished, "")
+	})
+}
+
 func TestManualStepAndFullList(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		w := newWorld(t, 200)
