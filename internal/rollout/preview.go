@@ -61,7 +61,7 @@ func (s *Service) prepare(ctx context.Context, req *Request) (Record, []PreviewS
 	if r.Plan == nil {
 		return r, nil, nil
 	}
-	if refusal := s.roomForRollout(&r); refusal != nil {
+	if refusal := s.checkRolloutLimits(&r); refusal != nil {
 		return r, nil, refusal
 	}
 	if refusal := s.mayQuery(req.Admin); refusal != nil && r.Plan.Query != "" {

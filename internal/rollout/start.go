@@ -65,7 +65,7 @@ func (s *Service) Propose(ctx context.Context, req Request) (Status, error) {
 			return old.Status, nil
 		}
 	}
-	if err := s.create(ctx, r, s.roomForProposal); err != nil {
+	if err := s.create(ctx, r, s.checkProposalLimits); err != nil {
 		return Status{}, err
 	}
 	return s.Get(ctx, r.ID)
@@ -75,8 +75,8 @@ func (s *Service) proposalsOf(user string) []Record {
 	return s.table.list(func(r *Record) bool { return r.State == Proposed && r.Proposer == user })
 }
 
-// roomForProposal returns why no other proposal may be opened, or nil.
-func (s *Service) roomForProposal(r *Record) *Reason {
+// checkProposalLimits returns why no other proposal may be opened, or nil.
+func (s *Service) checkProposalLimits(r *Record) *Reason {
 	switch {
 	case r.Proposer != "" && len(s.proposalsOf(r.Proposer)) >= maxProposalsOfUser:
 		return tooMany("proposals by you", maxProposalsOfUser)
@@ -86,8 +86,8 @@ func (s *Service) roomForProposal(r *Record) *Reason {
 	return nil
 }
 
-// roomForRollout returns why no other rollout may start, or nil.
-func (s *Service) roomForRollout(r *Record) *Reason {
+// checkRolloutLimits returns why no other rollout may start, or nil.
+func (s *Service) checkRolloutLimits(r *Record) *Reason {
 	_, beta := s.summaries(r.Key())
 	rivals := s.table.list(func(o *Record) bool { return o.State.Active() && o.Key() == r.Key() })
 	switch {
@@ -191,7 +191,7 @@ func (s *Service) Start(ctx context.Context, req Request) (Status, error) {
 	ctx, cancel := context.WithTimeout(ctx, launchTimeout)
 	defer cancel()
 	if req.Proposal == "" {
-		err = s.create(ctx, r, s.roomForRollout)
+		err = s.create(ctx, r, s.checkRolloutLimits)
 	} else {
 		err = s.save(ctx, r, r)
 	}
