@@ -127,9 +127,9 @@ bench: build ## benchmark a server over HTTP and gRPC against bare servers
 bench-cluster: build ## benchmark the overhead of forwarding and double write in three-node clusters
 	target/nactor-bench cluster
 
-.PHONY: bench-connections
-bench-connections: build ## benchmark resource use and push latency with 5,000 2.x clients
-	target/nactor-bench connections
+.PHONY: bench-fleet
+bench-fleet: build ## benchmark push latency, CPU time and memory of three nodes with 5,000 2.x clients; takes FLAGS
+	target/nactor-bench fleet $(FLAGS)
 
 .PHONY: bench-fanout
 bench-fanout: build ## benchmark one change to 5,000 2.x clients, and 10,000 that reconnect at once

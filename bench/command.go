@@ -20,8 +20,8 @@ var serverBinary string
 
 // Options are the settings of a benchmark.
 type Options struct {
-	Servers     []string // host:port or name=host:port; if empty, a temporary server is started
-	PIDs        []int    // process IDs of Servers, if known
+	Servers     []string // [name=]host:port[,host:port...]; if empty, a temporary server is started
+	PIDs        []int    // one per address in Servers, if known
 	Services    int
 	Instances   int // per service
 	Connections int
@@ -43,7 +43,7 @@ func Command() *cobra.Command {
 		Short: "Benchmark naming and config requests over HTTP and gRPC",
 		Long: "Registers services × instances, then sends client requests in turns to the server and to a bare fasthttp or grpc-go\n" +
 			"server with the same response size. Prints the peak rate, its ratio to the bare server's, the CPU time per request,\n" +
-			"and the latency at half of the peak rate. Without --server it starts a standalone server in a temporary directory.\n" +
+			"and the latency at half of the slowest server's peak rate. Without --server it starts a temporary standalone server.\n" +
 			"Several servers, including Nacos, can be compared in one run. With --pause, their background work does not\n" +
 			"slow each other down:\n\n" +
 			"  nactor-bench --pause --server new=127.0.0.1:8848 --pid 4711 --server old=127.0.0.1:8858 --pid 4712\n\n" +
@@ -60,11 +60,11 @@ func Command() *cobra.Command {
 	}
 	c.PersistentFlags().StringVar(&serverBinary, "nactor", defaultBinary, "nactor `binary` for the servers that the benchmark starts")
 	f := c.Flags()
-	f.StringArrayVar(&o.Servers, "server", nil, "`host:port` of a running server, or name=host:port; repeat to compare servers")
+	f.StringArrayVar(&o.Servers, "server", nil, "`host:port` of a running server, or name=host:port; repeat to compare servers; commas separate the nodes of a cluster")
 	f.IntVar(&o.Services, "services", 1000, "number of services")
 	f.IntVar(&o.Instances, "instances", 10, "instances per service")
 	f.IntVar(&o.Connections, "connections", 64, "keep-alive connections")
-	f.IntSliceVar(&o.PIDs, "pid", nil, "process `id` of a local server, to report its CPU time and memory; give one per --server")
+	f.IntSliceVar(&o.PIDs, "pid", nil, "process `id` of a local server, to report its CPU time and memory; give one per address")
 	f.IntVar(&o.Rounds, "rounds", 10, "number of rounds; the median and quartiles are printed")
 	f.DurationVar(&o.Time, "time", time.Second, "duration of each measurement")
 	f.BoolVar(&o.Persistent, "persistent", false, "register persistent instances (no heartbeats)")
@@ -74,7 +74,7 @@ func Command() *cobra.Command {
 	f.BoolVar(&o.Auth, "auth", false, "also measure a temporary server with authentication on")
 	f.StringVar(&o.JSON, "json", "", "write the results to this `file`, for nactor-bench chart")
 	c.AddCommand(bareCommand(), chartCommand(), fanOutCommand(), reconnectCommand(), clusterCommand(),
-		connectionsCommand(), configsCommand(), upgradeCommand())
+		fleetCommand(), fleetWorkerCommand(), connectionsCommand(), configsCommand(), upgradeCommand())
 	return c
 }
 

@@ -59,7 +59,7 @@ func onCluster(ctx context.Context, connections int, limit time.Duration, run fu
 	if err := checkFileLimit(connections); err != nil {
 		return err
 	}
-	ctx, cancel := context.WithTimeoutCause(ctx, limit, fmt.Errorf("timed out after %v (--limit)", limit))
+	ctx, cancel := withLimit(ctx, limit)
 	defer cancel()
 	home, err := os.MkdirTemp("", "nactor-bench-")
 	if err != nil {
@@ -72,6 +72,10 @@ func onCluster(ctx context.Context, connections int, limit time.Duration, run fu
 	}
 	defer g.Kill()
 	return run(ctx, g)
+}
+
+func withLimit(ctx context.Context, limit time.Duration) (context.Context, context.CancelFunc) {
+	return context.WithTimeoutCause(ctx, limit, fmt.Errorf("timed out after %v (--limit)", limit))
 }
 
 // quietTime is the pause before each change. It outlasts the window in which a server coalesces

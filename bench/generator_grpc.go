@@ -69,17 +69,14 @@ func (overGRPC) address(addr string) (*net.TCPAddr, error) {
 // check shows when the server has handled it.
 func (overGRPC) setUp(ctx context.Context, g *generator) error {
 	internal := func(kind string) func(int) []byte {
-		request := grpcRequest(kind, `"module":"internal"`)
+		request := internalRequest(kind)
 		return func(int) []byte { return request }
 	}
 	if err := g.each(ctx, grpcSuccess, internal("ServerCheckRequest")); err != nil {
 		return err
 	}
-	setup := grpcRequest("ConnectionSetupRequest",
-		`"clientVersion":"Nacos-Java-Client:v2.0.3","tenant":"","labels":{"source":"sdk","module":"naming"},"module":"internal"`)
 	for _, c := range g.conns {
-		s := c.session.(*grpcSession)
-		s.pushStream = s.open("/BiRequestStream/requestBiStream", setup, false)
+		c.session.(*grpcSession).openPushStream()
 	}
 	ctx, cancel := context.WithTimeout(ctx, responseTimeout)
 	defer cancel()
@@ -125,6 +122,13 @@ func (p overGRPC) newSession(out *bytes.Buffer) session {
 func (s *grpcSession) send(request []byte) {
 	s.last = response{body: s.last.body[:0]}
 	s.callStream = s.open("/Request/request", request, true)
+}
+
+var setupRequest = grpcRequest("ConnectionSetupRequest",
+	`"clientVersion":"Nacos-Java-Client:v2.0.3","tenant":"","labels":{"source":"sdk","module":"naming"},"module":"internal"`)
+
+func (s *grpcSession) openPushStream() {
+	s.pushStream = s.open("/BiRequestStream/requestBiStream", setupRequest, false)
 }
 
 // open starts a stream with one message.

@@ -4,13 +4,18 @@ import "fmt"
 
 // The requests of 2.x clients, as the Java SDK sends them.
 
+func internalRequest(kind string) []byte { return grpcRequest(kind, `"module":"internal"`) }
+
 func namingRequest(kind, service, fields string) []byte {
 	return grpcRequest(kind, fmt.Sprintf(`"requestId":null,"namespace":"public","serviceName":%q,`+
 		`"groupName":"DEFAULT_GROUP",%s,"module":"naming"`, service, fields))
 }
 
 // registerOverGRPC returns the registration request for instance i.
-func (f Fleet) registerOverGRPC(i int) []byte {
+func (f Fleet) registerOverGRPC(i int) []byte { return f.registerWithMetadata(i, "") }
+
+// registerWithMetadata adds JSON members to the metadata, each preceded by a comma.
+func (f Fleet) registerWithMetadata(i int, members string) []byte {
 	service, ip, port := f.address(i)
 	kind := "InstanceRequest"
 	if f.Persistent {
@@ -18,8 +23,8 @@ func (f Fleet) registerOverGRPC(i int) []byte {
 	}
 	return namingRequest(kind, service, fmt.Sprintf(
 		`"type":"registerInstance","instance":{"ip":%q,"port":%d,"weight":1.0,"healthy":true,"enabled":true,`+
-			`"ephemeral":%t,"clusterName":"DEFAULT","metadata":{"preserved.register.source":"SPRING_CLOUD"}}`,
-		ip, port, !f.Persistent))
+			`"ephemeral":%t,"clusterName":"DEFAULT","metadata":{"preserved.register.source":"SPRING_CLOUD"%s}}`,
+		ip, port, !f.Persistent, members))
 }
 
 // queryOverGRPC returns a query for service i%Services.

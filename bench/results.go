@@ -22,14 +22,15 @@ type results struct {
 
 // resultRow has the medians of one server in one scenario.
 type resultRow struct {
-	Request string  `json:"request"`
-	Server  string  `json:"server"`
-	Rate    float64 `json:"perSecond"`
-	Ratio   float64 `json:"ratioToBare"`
-	CPU     float64 `json:"cpuMicros"` // per request; 0 if unknown
-	P50     int64   `json:"p50Micros"` // at half of the peak rate
-	P99     int64   `json:"p99Micros"`
-	Errors  int64   `json:"errors"`
+	Request     string  `json:"request"`
+	Server      string  `json:"server"`
+	Rate        float64 `json:"perSecond"`
+	Ratio       float64 `json:"ratioToBare"`
+	CPU         float64 `json:"cpuMicros"` // per request; 0 if unknown
+	LatencyRate float64 `json:"latencyAtPerSecond"`
+	P50         int64   `json:"p50Micros"` // at LatencyRate
+	P99         int64   `json:"p99Micros"`
+	Errors      int64   `json:"errors"`
 }
 
 // bareName is the bare server's name in results.
@@ -49,7 +50,8 @@ func (r *results) add(c scenario, servers []target, scores []score) {
 		r.Rows = append(r.Rows, resultRow{
 			Request: c.name, Server: name, Rate: math.Round(median(s.rates)),
 			Ratio: math.Round(100*median(s.relativeTo(scores[len(servers)]))) / 100,
-			CPU:   math.Round(median(s.cpu)), P50: int64(median(s.p50)), P99: int64(median(s.p99)), Errors: s.errors,
+			CPU:   math.Round(median(s.cpu)), LatencyRate: math.Round(s.latencyRate),
+			P50: int64(median(s.p50)), P99: int64(median(s.p99)), Errors: s.errors,
 		})
 	}
 }

@@ -12,6 +12,9 @@ import (
 	"nactor/internal/localcluster"
 )
 
+// workers is how many clients connect, register or publish concurrently during a setup.
+const workers = 64
+
 // runner runs the scenarios of one benchmark and prints the results.
 type runner struct {
 	Options
@@ -119,13 +122,19 @@ func (t *runner) compare(ctx context.Context, c scenario) ([]score, error) {
 		}
 	}
 	loads[len(t.servers)].success = ""
-	for round := range t.Rounds {
+	for round := range 2 * t.Rounds {
+		if round == t.Rounds { // the peaks are known; the remaining rounds measure latency
+			rate := latencyRate(scores)
+			for i := range loads {
+				loads[i].rate, scores[i].latencyRate = rate, rate
+			}
+		}
 		for i := range all {
 			i = (i + round) % len(all) // rotate the order, so that no server always goes first
 			if scores[i].failed != nil {
 				continue
 			}
-			fmt.Fprintf(t.progress, "\r\033[K%s, round %d of %d: %s ", c.name, round+1, t.Rounds, all[i].name)
+			fmt.Fprintf(t.progress, "\r\033[K%s, round %d of %d: %s ", c.name, round+1, 2*t.Rounds, all[i].name)
 			scores[i].failed = t.whileRunning(ctx, all[i], func() error { return t.measure(ctx, c, all[i], loads[i], &scores[i]) })
 			if ctx.Err() != nil {
 				return nil, context.Cause(ctx)
@@ -149,7 +158,8 @@ func (t *runner) lacksGRPC(c scenario, i int, err error) bool {
 	return grpc && i < len(t.Servers) && !t.servers[i].hasGRPC && errno.Is(err, syscall.ECONNREFUSED)
 }
 
-// measure runs one round on one server: a warm-up, the peak rate, and the latency at half of that.
+// measure runs one round on one server: a warm-up, then the peak rate or, if w has a rate, the
+// latency at that.
 func (t *runner) measure(ctx context.Context, c scenario, s target, w workload, into *score) error {
 	g, err := newGenerator(ctx, c.protocol, s.addrs, t.Connections)
 	if err != nil {
@@ -164,30 +174,30 @@ func (t *runner) measure(ctx context.Context, c scenario, s target, w workload, 
 			return err
 		}
 	}
-	run := func(d time.Duration, rate float64) (Outcome, error) {
+	run := func(d time.Duration) (Outcome, error) {
 		t.stamps++
 		stamp(w.requests, t.stamps)
-		w.time, w.rate = d, rate
+		w.time = d
 		o, err := g.run(ctx, w)
 		t.count(o)
 		return o, err
 	}
-	if _, err := run(t.Time/4, 0); err != nil {
+	if _, err := run(t.Time / 4); err != nil {
+		return err
+	}
+	if w.rate > 0 {
+		paced, err := run(t.Time / 2)
+		into.addLatency(paced)
 		return err
 	}
 	into.disk.start()
 	before := s.cpuTime()
-	peak, err := run(t.Time, 0)
+	peak, err := run(t.Time)
 	if err != nil {
 		return err
 	}
 	into.add(peak, s.cpuTime()-before)
-	if err := into.disk.end(peak.Requests); err != nil {
-		return err
-	}
-	paced, err := run(t.Time/2, peak.Rate()/2)
-	into.addLatency(paced)
-	return err
+	return into.disk.end(peak.Requests)
 }
 
 // responseSize returns the size of a response from the first server that returns one.

@@ -2,6 +2,7 @@ package bench
 
 import (
 	"fmt"
+	"math"
 	"slices"
 	"time"
 )
@@ -10,7 +11,8 @@ import (
 type score struct {
 	rates, cpu       []float64 // per round: requests per second, and µs per request
 	requests, errors int64
-	p50, p99, p999   []float64 // per round: µs at half of the peak rate
+	p50, p99, p999   []float64 // per round: µs at latencyRate
+	latencyRate      float64   // requests per second; the same for all servers
 	disk             diskStats
 	failed           error // why it did not complete all rounds
 }
@@ -25,6 +27,17 @@ func (s *score) addLatency(o Outcome) {
 	at := func(percentile float64) float64 { return float64(o.Latency.ValueAtQuantile(percentile)) }
 	s.p50, s.p99, s.p999 = append(s.p50, at(50)), append(s.p99, at(99)), append(s.p999, at(99.9))
 	s.requests, s.errors = s.requests+o.Requests, s.errors+o.Errors
+}
+
+// latencyRate returns the rate at which latency is compared: half of the slowest server's peak.
+func latencyRate(scores []score) float64 {
+	slowest := math.Inf(1)
+	for _, s := range scores {
+		if s.failed == nil {
+			slowest = min(slowest, median(s.rates))
+		}
+	}
+	return slowest / 2
 }
 
 // relativeTo returns the per-round rates as ratios to another score's.

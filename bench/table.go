@@ -5,12 +5,13 @@ import (
 	"text/tabwriter"
 )
 
-const row = "%-*s %18s %8s %8s %18s %6s %8s %8s %8s %7s\n"
+const row = "%-*s %18s %8s %8s %18s %6s %8s %8s %8s %8s %7s\n"
 
 // printHeader prints the header of the results table, which has a row per scenario and server.
 func (t *runner) printHeader() {
-	fmt.Fprintf(t.out, "%s; rates and CPU time per request at the peak, latency at half of the peak rate\n", machine())
-	fmt.Fprintf(t.out, row, t.width(), "", "ratio to bare", "server/s", "bare/s", "CPU µs", "bare", "p50 µs", "p99 µs", "p999 µs", "errors")
+	fmt.Fprintf(t.out, "%s; rates and CPU time per request at the peak, latency at half of the slowest server's peak\n", machine())
+	fmt.Fprintf(t.out, row, t.width(), "", "ratio to bare", "server/s", "bare/s", "CPU µs", "bare",
+		"at/s", "p50 µs", "p99 µs", "p999 µs", "errors")
 }
 
 // width returns the width of the first column.
@@ -41,7 +42,7 @@ func (t *runner) printScores(c scenario, scores []score) {
 		}
 		fmt.Fprintf(t.out, row, t.width(), label, formatQuartiles(score.relativeTo(bare), 2), whole(score.rates), whole(bare.rates),
 			cpu, fmt.Sprintf("%.1f", median(bare.cpu)),
-			whole(score.p50), whole(score.p99), whole(score.p999), fmt.Sprint(score.errors))
+			fmt.Sprintf("%.0f", score.latencyRate), whole(score.p50), whole(score.p99), whole(score.p999), fmt.Sprint(score.errors))
 		if score.disk.home != "" {
 			fmt.Fprintln(t.out, &score.disk)
 		}

@@ -29,29 +29,35 @@ type target struct {
 
 // servers parses the --server and --pid options.
 func (o Options) servers() ([]target, error) {
-	if len(o.PIDs) > len(o.Servers) {
-		return nil, fmt.Errorf("--pid was given %d times for %d servers: give the address of each with --server",
-			len(o.PIDs), len(o.Servers))
-	}
-	list := make([]target, len(o.Servers))
+	list, pids := make([]target, len(o.Servers)), o.PIDs
 	for i, s := range o.Servers {
-		name, addr, named := strings.Cut(s, "=")
+		name, addrs, named := strings.Cut(s, "=")
 		if !named {
-			name, addr = s, s
+			name, addrs = s, s
 			if len(list) == 1 {
 				name = "server"
 			}
 		}
-		if _, _, err := net.SplitHostPort(addr); err != nil || name == "" {
-			return nil, fmt.Errorf("--server %s must be host:port or name=host:port", s)
-		}
-		list[i] = target{name: name, addrs: []string{addr}}
-		if i < len(o.PIDs) && o.PIDs[i] != 0 {
-			if o.PIDs[i] < 0 { // a signal would go to a whole process group
-				return nil, fmt.Errorf("--pid %d is not a process ID", o.PIDs[i])
+		list[i] = target{name: name, addrs: strings.Split(addrs, ",")}
+		for _, addr := range list[i].addrs {
+			if _, _, err := net.SplitHostPort(addr); err != nil || name == "" {
+				return nil, fmt.Errorf("--server %s must be host:port or name=host:port, with commas between the nodes of a cluster", s)
 			}
-			list[i].pids = o.PIDs[i : i+1]
+			if len(pids) == 0 {
+				continue
+			}
+			if pids[0] < 0 { // a signal would go to a whole process group
+				return nil, fmt.Errorf("--pid %d is not a process ID", pids[0])
+			}
+			if pids[0] > 0 {
+				list[i].pids = append(list[i].pids, pids[0])
+			}
+			pids = pids[1:]
 		}
+	}
+	if len(pids) > 0 {
+		return nil, fmt.Errorf("--pid was given %d times for %d servers: give the address of each with --server",
+			len(o.PIDs), len(o.PIDs)-len(pids))
 	}
 	return list, nil
 }

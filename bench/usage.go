@@ -5,10 +5,8 @@ import (
 	"bytes"
 	"context"
 	"fmt"
-	"io"
 	"strconv"
 	"strings"
-	"text/tabwriter"
 )
 
 // Usage is a node's resource usage.
@@ -94,40 +92,6 @@ func parseMetrics(body []byte) (map[string]int64, error) {
 		}
 	}
 	return out, nil
-}
-
-// usageTable records a node's usage at several points in a run.
-type usageTable struct {
-	names []string
-	rows  []Usage
-}
-
-func (t *usageTable) add(name string, u Usage) {
-	t.names, t.rows = append(t.names, name), append(t.rows, u)
-}
-
-// print prints the table, and the usage per connection for count connections.
-func (t *usageTable) print(out io.Writer, base, connected, registered Usage, count int) error {
-	w := tabwriter.NewWriter(out, 0, 0, 2, ' ', tabwriter.AlignRight)
-	fmt.Fprintln(w, "the node with the clients\theap MiB\tstacks MiB\tresident MiB\tgoroutines\tfiles\t")
-	for i, u := range t.rows {
-		fmt.Fprintf(w, "%s\t%.1f\t%.1f\t%.1f\t%d\t%d\t\n", t.names[i], mib(u.Heap), mib(u.Stacks), mib(u.Resident), u.Goroutines, u.Files)
-	}
-	fmt.Fprintln(w, "per client\theap KiB\tstacks KiB\tresident KiB\tgoroutines\tfiles\t")
-	share := func(name string, from, to Usage) {
-		n := float64(count)
-		kib := func(from, to int64) float64 { return float64(to-from) / 1024 / n }
-		fmt.Fprintf(w, "%s\t%.1f\t%.1f\t%.1f\t%.1f\t%.1f\t\n", name, kib(from.Heap, to.Heap),
-			kib(from.Stacks, to.Stacks), kib(from.Resident, to.Resident),
-			float64(to.Goroutines-from.Goroutines)/n, float64(to.Files-from.Files)/n)
-	}
-	share("connected", base, connected)
-	share("connected and registered", base, registered)
-	if err := w.Flush(); err != nil {
-		return err
-	}
-	fmt.Fprintln(out, "heap and stacks: in use after GC; resident: includes memory not yet returned to the OS")
-	return nil
 }
 
 func mib(bytes int64) float64 { return float64(bytes) / (1 << 20) }

@@ -6,6 +6,7 @@ import (
 	"os"
 	"os/exec"
 	"path/filepath"
+	"regexp"
 	"strings"
 	"testing"
 
@@ -45,6 +46,13 @@ func TestBenchmarks(t *testing.T) {
 		const others = 1 + servers // the background and the legend
 		if err := xml.Unmarshal(run(t, "chart", file), &svg); err != nil || len(svg.Rects) != len(results.Rows)+others {
 			t.Errorf("%d bars for %d rows: %v", len(svg.Rects)-others, len(results.Rows), err)
+		}
+	})
+	t.Run("fleet", func(t *testing.T) {
+		// Each of 20 changes goes to the 60 / 20 × 2 subscribers of its service, or the command fails.
+		out := run(t, "fleet --clients 60 --services 20 --subscriptions 2 --rate 20 --time 1s")
+		if !regexp.MustCompile(`\npushes +[1-9]\d*\nmissed changes +0\n`).Match(out) {
+			t.Errorf("no pushes, or missed changes:\n%s", out)
 		}
 	})
 	t.Run("fanout", func(t *testing.T) { run(t, "fanout --clients 50 --stalled 2 --rounds 1") })
