@@ -60,7 +60,7 @@ func (s *Server) unary(_ any, ctx context.Context, dec func(any) error, _ grpc.U
 		return nil, err
 	}
 	if in.GetMetadata().GetType() == typeServerCheck && s.stopping() {
-		// Otherwise the Go SDK reconnects to this node, fails to register again, and never retries.
+		// Otherwise the Go SDK reconnects to this node, fails to register again, and does not retry.
 		return nil, status.Error(codes.Unavailable, "the server is stopping")
 	}
 	if n := len(in.GetBody().GetValue()); n > freeInboundBytes {
@@ -211,7 +211,7 @@ func (s *Server) stream(_ any, stream grpc.ServerStream) (err error) {
 		// gRPC forbids sending on the stream after this handler returns, so wait for the sender.
 		// Closing the connection unblocks it if it is stuck in a send.
 		closeTimer := time.AfterFunc(shutdownGrace, func() { t.Close() })
-		<-c.done
+		c.stopSending()
 		closeTimer.Stop()
 	}()
 	for {
@@ -235,7 +235,6 @@ func (s *Server) stream(_ any, stream grpc.ServerStream) (err error) {
 				_ = stream.SendMsg(s.resetMessage("", ""))
 				if created != nil {
 					s.removeClient(created)
-					close(created.done)
 				}
 				return nil
 			}
@@ -243,7 +242,7 @@ func (s *Server) stream(_ any, stream grpc.ServerStream) (err error) {
 			if setup.Abilities != nil {
 				c.sendControl(s.setupAck())
 			}
-			go c.run(stream) // exits with the client; the deferred function waits for it
+			c.startSending(stream)
 		case c != nil && kind != typeSetup:
 			a := ack{}
 			if decode(in, &a) == nil {

@@ -225,11 +225,10 @@ func (c *client) listen(caller configs.Caller, name configName, md5 string) (dif
 	c.mu.Lock()
 	if sub := c.configs[key]; differs && sub != nil {
 		sub.scheduleRenotify(time.Now())
-		c.configQueue.update(sub)
-		c.wake.Send()
+		c.schedule(sub)
 	}
 	c.mu.Unlock()
-	if c.closed() { // concurrently, so nothing else would close the listener
+	if c.closed.Load() { // concurrently, so nothing else would close the listener
 		l.Close()
 	}
 	return differs, err
@@ -241,7 +240,7 @@ func (c *client) fetched(key configs.Key, tag string, found *configs.Config) {
 	c.mu.Lock()
 	defer c.mu.Unlock()
 	sub := c.configs[key]
-	if sub == nil || sub.config.tag != tag || c.closed() {
+	if sub == nil || sub.config.tag != tag || c.closed.Load() {
 		return
 	}
 	md5 := ""
@@ -251,8 +250,7 @@ func (c *client) fetched(key configs.Key, tag string, found *configs.Config) {
 	differs, err := c.listener.AddTagged(key, md5, tag)
 	if err == nil && differs { // it has just changed again
 		sub.scheduleRenotify(time.Now())
-		c.configQueue.update(sub)
-		c.wake.Send()
+		c.schedule(sub)
 	}
 }
 
@@ -292,7 +290,6 @@ func (c *client) configChanged(key configs.Key) {
 	}
 	sub.dirty, sub.backoff = true, 0
 	if sub.pendingID == "" {
-		c.configQueue.update(sub)
-		c.wake.Send()
+		c.schedule(sub)
 	}
 }

@@ -167,7 +167,7 @@ func TestBlockedSubscriber(t *testing.T) {
 		if r.ejected.Load() != 1 {
 			t.Error("the registry was not told that the client is unresponsive")
 		}
-		<-c.done
+		c.sender.wg.Wait()
 		w.assertServed()
 	})
 }
@@ -182,9 +182,9 @@ func TestHalfClosed(t *testing.T) {
 		if err := p.stream.CloseSend(); err != nil {
 			t.Fatal(err)
 		}
-		select {
-		case <-c.done:
-		case <-time.After(10 * time.Second):
+		time.Sleep(2 * shutdownGrace)
+		synctest.Wait()
+		if c.sendingSince.Load() != 0 {
 			t.Fatal("the server is still stuck")
 		}
 		if r.server.Len() != 0 || r.open() != 0 {

@@ -43,7 +43,7 @@ func (s *Server) monitor() {
 				// Some SDKs do not retry a rejected request unless they reconnect.
 				c.reset("", "")
 			case pushing && c.held.Swap(false):
-				c.wake.Send()
+				c.wake()
 			}
 			c.checkLiveness(now)
 		}

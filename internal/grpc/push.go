@@ -1,12 +1,11 @@
 package grpc
 
 import (
+	"math"
 	"strconv"
 	"sync"
 	"sync/atomic"
 	"time"
-
-	"google.golang.org/grpc"
 
 	"nactor/internal/auth"
 	"nactor/internal/configs"
@@ -15,16 +14,12 @@ import (
 	"nactor/internal/events"
 	"nactor/internal/naming"
 	"nactor/internal/naming/wire"
-	"nactor/internal/wake"
 )
 
-const (
-	maxControl = 8 // queued control messages per client
-	// maxSubscriptions is the limit per client. The largest applications have a few thousand.
-	maxSubscriptions = 20_000
-)
+// maxSubscriptions is the limit per client. The largest applications have a few thousand.
+const maxSubscriptions = 20_000
 
-// client is a connected 2.x client. A single goroutine, run, sends all messages to it.
+// client is a connected 2.x client.
 type client struct {
 	server     *Server
 	transport  *transport
@@ -42,11 +37,8 @@ type client struct {
 
 	account atomic.Pointer[auth.Identity] // of the last authorized request
 
-	controls chan *message
-	wake     wake.Signal
-	quit     chan struct{} // closed by close
-	done     chan struct{} // closed when run has exited
-	once     sync.Once
+	sender sender
+	closed atomic.Bool
 
 	mu           sync.Mutex
 	subs         map[naming.Key]*subscription
@@ -55,6 +47,7 @@ type client struct {
 	acks         map[string]*subscription // subscriptions with an unacknowledged push, by request ID
 	serviceQueue pushQueue
 	configQueue  pushQueue
+	timer        *time.Timer // wakes the sender when the first of either queue is due
 
 	// watchMu guards watches and their state. Unlike mu, it is held while reading the registry.
 	watchMu sync.Mutex
@@ -72,9 +65,10 @@ func (c *client) queueOf(s *subscription) *pushQueue {
 func newClient(s *Server, t *transport, id identity) *client {
 	c := &client{
 		server: s, transport: t, identity: id, connectedAt: time.Now(), subscriber: t.remote,
-		controls: make(chan *message, maxControl), wake: wake.New(), quit: make(chan struct{}), done: make(chan struct{}),
 		subs: map[naming.Key]*subscription{}, configs: map[configs.Key]*subscription{}, acks: map[string]*subscription{},
 	}
+	c.timer = time.AfterFunc(time.Hour, c.wake)
+	c.timer.Stop()
 	c.connection = s.cfg.Connections.Connect(naming.ConnectionInfo{
 		ID: t.id, Addr: t.remote, Agent: id.version, App: id.app, Changed: c.serviceChanged,
 		Reset: func() { c.reset("", "") }, Idle: func() time.Duration { return t.idle(time.Now()) },
@@ -85,36 +79,19 @@ func newClient(s *Server, t *transport, id identity) *client {
 // close shuts the client down and removes its instances and subscriptions, unless it was asked to
 // reconnect: then it may resume them on another server a moment later.
 func (c *client) close() {
-	c.once.Do(func() {
-		close(c.quit)
-		c.closeListener()
-		c.closeWatches()
-		switch {
-		case c.resetAt.Load() != 0:
-			c.connection.Detach()
-		case c.ejected.Load():
-			c.connection.Eject()
-		default:
-			c.connection.Close()
-		}
-	})
-}
-
-func (c *client) closed() bool {
-	select {
-	case <-c.quit:
-		return true
+	c.closed.Store(true)
+	c.mu.Lock()
+	c.timer.Stop()
+	c.mu.Unlock()
+	c.closeListener()
+	c.closeWatches()
+	switch {
+	case c.resetAt.Load() != 0:
+		c.connection.Detach()
+	case c.ejected.Load():
+		c.connection.Eject()
 	default:
-		return false
-	}
-}
-
-// sendControl queues a connection-level message. If the queue is full the message is dropped: the
-// client is not reading and will be ejected.
-func (c *client) sendControl(p *message) {
-	select {
-	case c.controls <- p:
-	default:
+		c.connection.Close()
 	}
 }
 
@@ -139,8 +116,7 @@ func (c *client) addSubscription(key naming.Key, clusters string, user auth.Iden
 	}
 	sub.clusters, sub.user = clusters, user
 	sub.forceAt = time.Now().Add(delay)
-	c.serviceQueue.update(sub)
-	c.wake.Send()
+	c.schedule(sub)
 	c.mu.Unlock()
 	c.connection.Subscribe(key, clusters)
 	return nil
@@ -181,8 +157,7 @@ func (c *client) serviceChanged(key naming.Key) {
 	}
 	sub.dirty = true
 	if sub.pendingID == "" {
-		c.serviceQueue.update(sub)
-		c.wake.Send()
+		c.schedule(sub)
 	}
 }
 
@@ -202,55 +177,31 @@ func (c *client) handleAck(id string, now time.Time) {
 		sub.scheduleRenotify(now)
 	}
 	sub.pendingID = ""
+	c.schedule(sub)
+}
+
+// never is the delay of an empty queue.
+const never = time.Duration(math.MaxInt64)
+
+// schedule requeues a subscription whose state has changed. c.mu must be held.
+func (c *client) schedule(sub *subscription) {
 	c.queueOf(sub).update(sub)
-	if sub.dirty || sub.config != nil {
-		c.wake.Send()
+	c.wakeAfter(min(c.serviceQueue.delay(), c.configQueue.delay()))
+}
+
+// wakeAfter replaces the sender's next wake-up. c.mu must be held.
+func (c *client) wakeAfter(delay time.Duration) {
+	switch {
+	case delay <= 0:
+		c.wake()
+	case delay == never || c.closed.Load():
+		c.timer.Stop()
+	default:
+		c.timer.Reset(delay)
 	}
 }
 
-// run sends control messages and pushes until the client is closed or a send fails.
-func (c *client) run(stream grpc.ServerStream) {
-	defer close(c.done)
-	timer := time.NewTimer(time.Hour)
-	defer timer.Stop()
-	for {
-		select {
-		case p := <-c.controls:
-			if c.send(stream, p) != nil {
-				c.server.removeClient(c)
-				return
-			}
-			continue
-		case <-c.wake:
-		case <-timer.C:
-		case <-c.quit:
-			return
-		}
-		for {
-			push, delay := c.nextPush(time.Now())
-			if push == nil {
-				push, delay = c.nextWatchPush(time.Now(), delay)
-			}
-			if push == nil {
-				timer.Reset(delay)
-				break
-			}
-			if c.send(stream, push) != nil {
-				c.server.removeClient(c)
-				return
-			}
-		}
-	}
-}
-
-// send sends a message. It blocks if the client is not reading.
-func (c *client) send(stream grpc.ServerStream, p *message) error {
-	c.sendingSince.Store(time.Now().UnixNano())
-	defer c.sendingSince.Store(0)
-	return stream.SendMsg(p)
-}
-
-// nextPush returns the next push that is due, or nil and how long to wait.
+// nextPush returns the next push that is due, or nil and the delay that it has set the timer to.
 func (c *client) nextPush(now time.Time) (*message, time.Duration) {
 	c.mu.Lock()
 	sub, delay := c.firstDue(&c.configQueue, now)
@@ -262,6 +213,7 @@ func (c *client) nextPush(now time.Time) (*message, time.Duration) {
 		delay = min(delay, wait)
 	}
 	if sub == nil {
+		c.wakeAfter(delay)
 		c.mu.Unlock()
 		return nil, delay
 	}
@@ -315,7 +267,7 @@ func (c *client) firstDue(q *pushQueue, now time.Time) (*subscription, time.Dura
 		next.pendingID, next.dirty, next.notBefore = "", true, now.Add(retryDelay)
 		q.update(next)
 	}
-	return nil, time.Hour
+	return nil, never
 }
 
 // pushStats counts the service pushes to all clients.

@@ -93,3 +93,11 @@ func (q *pushQueue) update(s *subscription) {
 		heap.Remove(q, s.index)
 	}
 }
+
+// delay returns how long it is until the first subscription is due.
+func (q pushQueue) delay() time.Duration {
+	if len(q) == 0 {
+		return never
+	}
+	return time.Until(q[0].dueAt())
+}

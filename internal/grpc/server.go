@@ -56,10 +56,6 @@ const (
 	// shutdownGrace is how long clients have to reconnect elsewhere when the server stops.
 	shutdownGrace = time.Second
 
-	// readBuffer is the size of each connection's read buffer. Requests are a few hundred bytes,
-	// and gRPC's default of 32 KiB would be two thirds of an idle connection's heap. Larger reads
-	// bypass the buffer.
-	readBuffer = 4 << 10
 	// flowWindow is the HTTP/2 flow control window. Setting it disables gRPC's dynamic window
 	// sizing, which costs a ping round trip for nearly every request.
 	flowWindow = 256 << 10
@@ -114,7 +110,6 @@ func New(cfg Config) *Server {
 	s.grpc = grpc.NewServer(
 		grpc.ForceServerCodecV2(codec{encoding.GetCodecV2(proto.Name)}),
 		grpc.MaxRecvMsgSize(cfg.MaxMessage),
-		grpc.ReadBufferSize(readBuffer),
 		grpc.InitialWindowSize(flowWindow),
 		grpc.InitialConnWindowSize(flowWindow),
 		grpc.MaxConcurrentStreams(maxStreams),

@@ -10,6 +10,7 @@ import (
 	"sync/atomic"
 	"time"
 
+	"google.golang.org/grpc/mem"
 	grpcpeer "google.golang.org/grpc/peer"
 
 	"nactor/internal/budget"
@@ -47,6 +48,16 @@ func (t *transport) Read(b []byte) (int, error) {
 		return 0, errNoMemory
 	}
 	return n, err
+}
+
+// ReadOnReady is an optional method that gRPC prefers to Read. With it, an idle connection holds no
+// read buffer.
+func (t *transport) ReadOnReady(size int, pool mem.BufferPool) (*[]byte, int, error) {
+	b, n, err := socket.ReadPooled(t.Conn, size, pool)
+	if n > 0 && !t.inbound.scan((*b)[:n]) {
+		return b, 0, errNoMemory
+	}
+	return b, n, err
 }
 
 // Close implements [net.Conn].

@@ -79,7 +79,7 @@ func (c *client) watch(r *request, of *watchable, limits WatchLimits) (response,
 	c.watchMu.Lock()
 	defer c.watchMu.Unlock()
 	c.removeWatches(func(w *watch) bool { return w.of == of && w.pattern == p })
-	if r.WatchType == opCancelWatch || c.closed() {
+	if r.WatchType == opCancelWatch || c.closed.Load() {
 		return response{}, nil
 	}
 	if limit := cmp.Or(limits.Patterns, 20); len(c.watches) >= limit {
@@ -92,7 +92,7 @@ func (c *client) watch(r *request, of *watchable, limits WatchLimits) (response,
 	c.watches = append(c.watches, w)
 	c.server.watches.add(w) // before the names are read, so that no change is missed
 	complete := w.resync(r.Initializing)
-	c.wake.Send()
+	c.wake()
 	if !complete { // as in Nacos, the watch stays
 		return response{
 			ErrorCode: codeTooManyMatches, Message: fmt.Sprintf("the pattern matches more than %d names: use a narrower one", w.limit),
@@ -193,33 +193,31 @@ func (w *watch) applyChanges() {
 	}
 }
 
-// nextWatchPush returns the next push of a fuzzy watch, or nil and how long to wait, at most delay.
-func (c *client) nextWatchPush(now time.Time, delay time.Duration) (*message, time.Duration) {
+// nextWatchPush returns the next push of a fuzzy watch, or nil if none is due.
+func (c *client) nextWatchPush(now time.Time) *message {
 	c.watchMu.Lock()
 	defer c.watchMu.Unlock()
 	for _, w := range c.watches {
 		if len(w.outbox) == 0 {
 			w.applyChanges()
 		}
-		switch {
-		case len(w.outbox) == 0:
-		case now.Before(w.retryAt):
-			delay = min(delay, w.retryAt.Sub(now))
-		default:
-			if w.pendingID == "" { // a retry keeps its ID, so that a late ack counts
-				w.pendingID = strconv.FormatUint(c.server.lastRequestID.Add(1), 10)
-			}
-			w.retryAt = now.Add(ackTimeout + retryDelay)
-			push := w.outbox[0]
-			push.fields["requestId"], push.fields["headers"] = w.pendingID, struct{}{}
-			body, err := json.Marshal(push.fields)
-			if err != nil {
-				panic(err) // marshaling numbers and strings cannot fail
-			}
-			return &message{kind: push.kind, body: body}, 0
+		if len(w.outbox) == 0 || now.Before(w.retryAt) {
+			continue
 		}
+		if w.pendingID == "" { // a retry keeps its ID, so that a late ack counts
+			w.pendingID = strconv.FormatUint(c.server.lastRequestID.Add(1), 10)
+		}
+		w.retryAt = now.Add(ackTimeout + retryDelay)
+		time.AfterFunc(ackTimeout+retryDelay, c.wake)
+		push := w.outbox[0]
+		push.fields["requestId"], push.fields["headers"] = w.pendingID, struct{}{}
+		body, err := json.Marshal(push.fields)
+		if err != nil {
+			panic(err) // marshaling numbers and strings cannot fail
+		}
+		return &message{kind: push.kind, body: body}
 	}
-	return nil, delay
+	return nil
 }
 
 // handleWatchAck processes an acknowledgment, if it is for a push of a fuzzy watch.
@@ -230,7 +228,7 @@ func (c *client) handleWatchAck(id string) {
 		if id != "" && id == w.pendingID {
 			w.outbox[0] = watchPush{}
 			w.outbox, w.pendingID, w.retryAt = w.outbox[1:], "", time.Time{}
-			c.wake.Send()
+			c.wake()
 		}
 	}
 }
@@ -289,7 +287,7 @@ func (x *watchIndex) notify(r auth.Resource) {
 		} else {
 			w.overflow = true
 		}
-		w.client.wake.Send()
+		w.client.wake()
 	}
 }
 

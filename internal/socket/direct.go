@@ -46,14 +46,25 @@ type direction struct {
 
 	sync.Mutex // guards the state of the current call, below
 	buf        []byte
+	pool       Pool    // if set, buf is borrowed from it for each attempt
+	size       int     // to borrow
+	borrowed   *[]byte // kept if the attempt did not block
 	n          uintptr
 	errno      syscall.Errno
 }
 
 // syscallOnce makes the system call. It returns false if the call would block.
 func (w *direction) syscallOnce(fd uintptr) bool {
+	if w.pool != nil {
+		w.borrowed = w.pool.Get(w.size)
+		w.buf = (*w.borrowed)[:min(maxTransfer, w.size)]
+	}
 	for w.errno = syscall.EINTR; w.errno == syscall.EINTR; {
 		w.n, _, w.errno = syscall.RawSyscall6(w.sysno, fd, uintptr(unsafe.Pointer(&w.buf[0])), uintptr(len(w.buf)), w.flags, 0, 0)
+	}
+	if w.pool != nil && w.errno == syscall.EAGAIN {
+		w.pool.Put(w.borrowed)
+		w.borrowed, w.buf = nil, nil
 	}
 	return w.errno != syscall.EAGAIN
 }
@@ -62,7 +73,7 @@ func (w *direction) syscallOnce(fd uintptr) bool {
 // call to return.
 const maxTransfer = 256 << 10
 
-// transfer reads or writes part of b, which must not be empty. The caller holds w's lock.
+// transfer reads or writes part of b, which must not be empty unless w has a pool. The caller holds w's lock.
 func (d *direct) transfer(w *direction, b []byte) (int, error) {
 	w.buf = b[:min(maxTransfer, len(b))]
 	err := w.poll(w.try)
@@ -90,6 +101,18 @@ func (d *direct) Read(b []byte) (int, error) {
 		return 0, io.EOF
 	}
 	return n, err
+}
+
+func (d *direct) readPooled(size int, pool Pool) (b *[]byte, n int, err error) {
+	d.in.Lock()
+	defer d.in.Unlock()
+	d.in.pool, d.in.size = pool, size
+	n, err = d.transfer(&d.in, nil)
+	b, d.in.pool, d.in.borrowed = d.in.borrowed, nil, nil
+	if n == 0 && err == nil {
+		err = io.EOF
+	}
+	return b, n, err
 }
 
 // Write implements [net.Conn].

@@ -1,0 +1,105 @@
+package grpc
+
+import (
+	"sync"
+	"time"
+
+	"google.golang.org/grpc"
+)
+
+const maxControl = 8 // queued control messages per client
+
+// sender is the state of the goroutine that sends a client's messages. It runs only while there is
+// something to send, because its stack would be a sixth of an idle client's memory.
+type sender struct {
+	mu       sync.Mutex        // no other lock is taken while it is held
+	stream   grpc.ServerStream // nil before start and after stop
+	controls []*message
+	running  bool
+	woken    bool // since the goroutine last looked for work
+	wg       sync.WaitGroup
+}
+
+// startSending sends the client's messages on stream, beginning with those already queued.
+func (c *client) startSending(stream grpc.ServerStream) {
+	c.sender.mu.Lock()
+	c.sender.stream = stream
+	c.sender.mu.Unlock()
+	c.wake()
+}
+
+// stopSending prevents further sends, and waits for the one in progress.
+func (c *client) stopSending() {
+	c.sender.mu.Lock()
+	c.sender.stream = nil
+	c.sender.mu.Unlock()
+	c.sender.wg.Wait()
+}
+
+// sendControl queues a connection-level message. If the queue is full the message is dropped: the
+// client is not reading and will be ejected.
+func (c *client) sendControl(p *message) {
+	c.sender.mu.Lock()
+	if len(c.sender.controls) < maxControl {
+		c.sender.controls = append(c.sender.controls, p)
+	}
+	c.sender.mu.Unlock()
+	c.wake()
+}
+
+// wake has everything sent that is due. It does not block.
+func (c *client) wake() {
+	s := &c.sender
+	s.mu.Lock()
+	defer s.mu.Unlock()
+	s.woken = true
+	if !s.running && s.stream != nil {
+		s.running = true
+		s.wg.Add(1)
+		go c.sendDue()
+	}
+}
+
+// sendDue sends control messages and pushes until none is due, the client is closed or a send
+// fails.
+func (c *client) sendDue() {
+	defer c.sender.wg.Done()
+	for sent := false; ; {
+		stream, m := c.sender.next(sent)
+		if stream == nil || c.closed.Load() {
+			return
+		}
+		if m == nil {
+			m, _ = c.nextPush(time.Now())
+		}
+		if m == nil {
+			m = c.nextWatchPush(time.Now())
+		}
+		if sent = m != nil; sent && c.send(stream, m) != nil {
+			c.server.removeClient(c)
+			return
+		}
+	}
+}
+
+// next returns the stream and the next control message, if any. A nil stream ends the goroutine:
+// it has not just sent something and was not woken, or the sender has stopped.
+func (s *sender) next(sent bool) (stream grpc.ServerStream, control *message) {
+	s.mu.Lock()
+	defer s.mu.Unlock()
+	if s.running = sent || s.woken; !s.running {
+		return nil, nil
+	}
+	s.woken = false
+	if len(s.controls) > 0 {
+		control, s.controls = s.controls[0], s.controls[1:]
+	}
+	return s.stream, control
+}
+
+// send sends a message. It blocks if the client is not reading.
+func (c *client) send(stream grpc.ServerStream, p *message) error {
+	c.sendingSince.Store(time.Now().UnixNano())
+	defer c.sendingSince.Store(0)
+	return stream.SendMsg(p)
+}
