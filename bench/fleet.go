@@ -27,7 +27,8 @@ func fleetCommand() *cobra.Command {
 		Use:   "fleet",
 		Short: "Benchmark push latency, CPU time and memory with thousands of 2.x clients",
 		Long: "Connects 2.x clients to all nodes. Each registers one instance, subscribes to other services, listens to a config,\n" +
-			"acknowledges pushes and sends a health check every 5 s. Then instances change at a steady rate, each at most once.\n" +
+			"acknowledges pushes and sends a health check after 5 s of silence. Then instances change at a steady rate,\n" +
+			"each at most once.\n" +
 			"Without --server it starts three nodes in temporary directories. Given servers, including Nacos, take turns:\n\n" +
 			"  nactor-bench fleet --server other=127.0.0.1:8848,127.0.0.1:8858,127.0.0.1:8868 --pid 4711,4712,4713\n\n" +
 			"Memory is measured as growth, so start them afresh. One config per service stays on them, in the group bench.\n" +
@@ -116,7 +117,7 @@ type fleetResult struct {
 	target
 	empty, registered, idle, changing phase
 	latency                           *hdrhistogram.Histogram // in µs
-	pushes, missed                    int
+	pushes, checks, missed            int
 }
 
 // phase is what all nodes together used during a part of the run.
@@ -143,7 +144,7 @@ func (b *fleetBench) measure(ctx context.Context, s target, progress io.Writer) 
 	change := func() error {
 		reports, err := workers.do(stepChange)
 		for _, report := range reports {
-			r.pushes, r.missed = r.pushes+report.Pushes, r.missed+report.Missed
+			r.pushes, r.checks, r.missed = r.pushes+report.Pushes, r.checks+report.Checks, r.missed+report.Missed
 			r.latency.Merge(hdrhistogram.Import(report.Latency))
 		}
 		return err
@@ -213,19 +214,22 @@ func (b *fleetBench) print(out io.Writer, results []fleetResult) error {
 			return fmt.Sprintf(format, value(r))
 		})
 	}
+	cpuPer := func(r fleetResult, n int64) float64 {
+		return float64(r.changing.cpu.Microseconds()) / float64(max(n, 1))
+	}
 	perClient := func(from, to phase) float64 { return float64(to.memory-from.memory) / 1024 / float64(b.Clients) }
 	row("", func(r fleetResult) string { return r.name })
 	latency("from a change to its push, p50", 50)
 	latency("  p99", 99)
 	latency("  worst", 100)
 	row("pushes", func(r fleetResult) string { return fmt.Sprint(r.pushes) })
+	row("health checks meanwhile", func(r fleetResult) string { return fmt.Sprint(r.checks) })
 	row("missed changes", func(r fleetResult) string { return fmt.Sprint(r.missed) })
 	usage("share of a core: no clients", "%.1f %%", func(r fleetResult) float64 { return 100 * r.empty.cores() })
 	usage("  idle fleet", "%.1f %%", func(r fleetResult) float64 { return 100 * r.idle.cores() })
 	usage("  during changes", "%.1f %%", func(r fleetResult) float64 { return 100 * r.changing.cores() })
-	usage("CPU time per push, above idle", "%.0f µs", func(r fleetResult) float64 {
-		return (r.changing.cores() - r.idle.cores()) * float64(r.changing.elapsed.Microseconds()) / float64(max(r.pushes, 1))
-	})
+	usage("CPU time per push", "%.0f µs", func(r fleetResult) float64 { return cpuPer(r, int64(r.pushes)) })
+	usage("  per change and subscriber", "%.0f µs", func(r fleetResult) float64 { return cpuPer(r, r.latency.TotalCount()) })
 	usage("memory: no clients", "%.0f MiB", func(r fleetResult) float64 { return mib(r.empty.memory) })
 	usage("  after the changes", "%.0f MiB", func(r fleetResult) float64 { return mib(r.changing.memory) })
 	usage("memory per client: registered", "%.0f KiB", func(r fleetResult) float64 { return perClient(r.empty, r.registered) })
@@ -233,6 +237,6 @@ func (b *fleetBench) print(out io.Writer, results []fleetResult) error {
 	if err := w.Flush(); err != nil {
 		return err
 	}
-	fmt.Fprintln(out, "CPU time and resident memory are the sum of all nodes; latency ends at the subscriber's socket")
+	fmt.Fprintln(out, "latency ends at the subscriber's socket; CPU time and resident memory are the sum of all nodes, whatever they do")
 	return nil
 }

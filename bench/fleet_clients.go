@@ -35,12 +35,13 @@ type fleetClients struct {
 	backlogs [][][]byte // by client: the request in flight, and those that follow
 	busy     int        // clients with a backlog
 
-	nextCheck int // the client whose health check is due at checkAt
+	pushed    []bool // by client: since its last health check was due
+	nextCheck int    // the client whose health check is due at checkAt
 	checkAt   time.Time
 
-	pushes  int
-	heard   map[heardChange]bool
-	latency *hdrhistogram.Histogram
+	pushes, checks int
+	heard          map[heardChange]bool
+	latency        *hdrhistogram.Histogram
 }
 
 type heardChange struct {
@@ -57,7 +58,7 @@ func runFleetClients(ctx context.Context, share fleetShare, orders <-chan fleetO
 	}
 	defer g.close()
 	f := &fleetClients{
-		fleetShare: share, generator: g, backlogs: make([][][]byte, share.Count), checkAt: time.Now(),
+		fleetShare: share, generator: g, backlogs: make([][][]byte, share.Count), pushed: make([]bool, share.Count), checkAt: time.Now(),
 		heard: map[heardChange]bool{}, latency: histogram(),
 	}
 	f.stamped = true
@@ -135,7 +136,7 @@ func (f *fleetClients) change(ctx context.Context, begin time.Time) (fleetReport
 			expected += perService[f.subscribed(i, n)]
 		}
 	}
-	f.pushes = 0
+	f.pushes, f.checks = 0, 0
 	for n, client := range changing {
 		if client < f.First || client >= f.First+f.Count {
 			continue
@@ -149,7 +150,7 @@ func (f *fleetClients) change(ctx context.Context, begin time.Time) (fleetReport
 		}
 	}
 	err := f.runUntil(ctx, func() bool { return len(f.heard) >= expected || time.Since(due(f.Changes)) > pushTimeout })
-	return fleetReport{Pushes: f.pushes, Missed: expected - len(f.heard), Latency: f.latency.Export()}, err
+	return fleetReport{Pushes: f.pushes, Checks: f.checks, Missed: expected - len(f.heard), Latency: f.latency.Export()}, err
 }
 
 // record counts a push, and records the latency of the changes in it that are new to the client.
@@ -158,6 +159,7 @@ func (f *fleetClients) record(client int, push []byte) {
 		return
 	}
 	f.pushes++
+	f.pushed[client] = true
 	for {
 		_, rest, found := bytes.Cut(push, changedField)
 		if !found {
@@ -183,15 +185,18 @@ func (f *fleetClients) runUntil(ctx context.Context, done func() bool) error {
 	return context.Cause(ctx)
 }
 
-// checkHealth sends the health checks that are due, evenly spread. An SDK omits one after a push,
-// but then the cost of an idle fleet could not be subtracted from that of a busy one.
+// checkHealth sends the health checks that are due, evenly spread. Like an SDK, a client omits
+// one if it has had a push since the last.
 func (f *fleetClients) checkHealth() error {
 	for now := time.Now(); f.checkAt.Before(now); f.checkAt = f.checkAt.Add(healthCheckInterval / time.Duration(f.Count)) {
 		i := f.nextCheck
 		f.nextCheck = (i + 1) % f.Count
 		switch {
 		case i >= len(f.conns):
+		case f.pushed[i]:
+			f.pushed[i] = false
 		case len(f.backlogs[i]) == 0:
+			f.checks++
 			if err := f.enqueue(i, healthCheck); err != nil {
 				return err
 			}

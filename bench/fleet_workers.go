@@ -54,8 +54,8 @@ type fleetOrder struct {
 
 // fleetReport has figures only after stepChange.
 type fleetReport struct {
-	Pushes, Missed int
-	Latency        *hdrhistogram.Snapshot
+	Pushes, Checks, Missed int
+	Latency                *hdrhistogram.Snapshot
 }
 
 type fleetWorker struct {

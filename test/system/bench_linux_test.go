@@ -49,9 +49,8 @@ func TestBenchmarks(t *testing.T) {
 		}
 	})
 	t.Run("fleet", func(t *testing.T) {
-		// Each of 20 changes goes to the 60 / 20 × 2 subscribers of its service, or the command fails.
 		out := run(t, "fleet --clients 60 --services 20 --subscriptions 2 --rate 20 --time 1s")
-		if !regexp.MustCompile(`\npushes +[1-9]\d*\nmissed changes +0\n`).Match(out) {
+		if !regexp.MustCompile(`\npushes +[1-9]\d*\n.*\nmissed changes +0\n`).Match(out) {
 			t.Errorf("no pushes, or missed changes:\n%s", out)
 		}
 	})
