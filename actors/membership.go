@@ -16,6 +16,7 @@ import (
 	"nactor/actors/replication"
 	"nactor/internal/errdefs"
 	"nactor/internal/naming"
+	"nactor/internal/wake"
 )
 
 // Inboxes returns the handlers for messages from other nodes, by inbox name: those of the services,
@@ -73,7 +74,7 @@ func (s *Services) Run(ctx context.Context) {
 	if s.cfg.Peers != nil {
 		wg.Go(func() { s.Mesh.Run(ctx) })
 	}
-	tick, prune := time.NewTicker(tickEvery), time.NewTicker(pruneEvery)
+	tick, prune := wake.NewTicker(tickEvery), time.NewTicker(pruneEvery)
 	defer tick.Stop()
 	defer prune.Stop()
 	for {
@@ -106,7 +107,7 @@ const leaseEvery = 500 * time.Millisecond
 // watchLosses ends the instances of lost processes. It reminds the grains at two ticks in a row,
 // because the first may miss a registration that was executed but not yet published.
 func (s *Services) watchLosses(ctx context.Context) {
-	lease, recheck := time.NewTicker(leaseEvery), time.NewTicker(pruneEvery)
+	lease, recheck := wake.NewTicker(leaseEvery), time.NewTicker(pruneEvery)
 	defer lease.Stop()
 	defer recheck.Stop()
 	standalone := s.cfg.Peers == nil

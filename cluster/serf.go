@@ -113,6 +113,7 @@ func Join(cfg Gossip) (*Membership, error) {
 	ml.ProbeInterval, ml.ProbeTimeout, ml.SuspicionMult = probeInterval, probeTimeout, suspicionMult
 	ml.GossipInterval = 100 * time.Millisecond
 	ml.PushPullInterval = pushPullInterval
+	ml.EnableCompression = false // it allocates 64 KiB for each packet
 	// Seeds are dialed in sequence. A short timeout keeps unreachable ones from delaying the rest,
 	// and a hanging dial from missing the end of a partition.
 	ml.TCPTimeout = streamTimeout

@@ -15,6 +15,7 @@ import (
 	"nactor/internal/events"
 	"nactor/internal/naming"
 	"nactor/internal/timeouts"
+	"nactor/internal/wake"
 )
 
 // Config holds the dependencies of [Clients].
@@ -144,7 +145,7 @@ func (c *Clients) DetachAll() {
 
 // Run verifies and sweeps the published instances until ctx is done.
 func (c *Clients) Run(ctx context.Context) {
-	t := time.NewTicker(verifyEvery / verifySlots)
+	t := wake.NewTicker(verifyEvery / verifySlots)
 	defer t.Stop()
 	stale := false
 	for slot := 0; ; slot = (slot + 1) % (verifySlots * sweepEvery) {

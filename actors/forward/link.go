@@ -171,7 +171,7 @@ func (l *link) failPending() {
 
 // run sends batches until quit is closed.
 func (l *link) run() {
-	t, batchTimer := time.NewTicker(clock.RetryInterval), time.NewTimer(batchDelay)
+	t, batchTimer := wake.NewTicker(clock.RetryInterval), time.NewTimer(batchDelay)
 	defer t.Stop()
 	defer batchTimer.Stop()
 	for {

@@ -318,7 +318,7 @@ func (r *Router) nextJob() (f func()) {
 
 // Run forwards heartbeats until ctx is done, and then closes the links to other nodes.
 func (r *Router) Run(ctx context.Context) {
-	t := time.NewTicker(clock.RetryInterval)
+	t := wake.NewTicker(clock.RetryInterval)
 	defer t.Stop()
 	for {
 		select {

@@ -18,6 +18,7 @@ import (
 	"nactor/actors/actorpb"
 	"nactor/actors/clock"
 	"nactor/internal/naming"
+	"nactor/internal/wake"
 )
 
 // Inbox receives probes, and the messages that this node is asked to relay.
@@ -162,7 +163,7 @@ func (m *Mesh) route() (working []string) {
 
 // Run probes the links until ctx is done.
 func (m *Mesh) Run(ctx context.Context) {
-	t := time.NewTicker(probeInterval)
+	t := wake.NewTicker(probeInterval)
 	defer t.Stop()
 	for {
 		select {

@@ -111,7 +111,7 @@ func newLink(r *Replicator, p Peer) *link {
 
 // run sends until quit is closed.
 func (l *link) run() {
-	t, batchTimer := time.NewTicker(clock.RetryInterval/2), time.NewTimer(batchDelay)
+	t, batchTimer := wake.NewTicker(clock.RetryInterval/2), time.NewTimer(batchDelay)
 	defer t.Stop()
 	defer batchTimer.Stop()
 	for {

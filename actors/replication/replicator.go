@@ -19,6 +19,7 @@ import (
 	"nactor/actors/replica"
 	"nactor/internal/naming"
 	"nactor/internal/timeouts"
+	"nactor/internal/wake"
 )
 
 // The inboxes for replication. Acknowledgements have their own, so that they do not queue behind
@@ -373,7 +374,7 @@ func (r *Replicator) merge(from string, services [][]byte, senderSynced, isRespo
 
 // Run maintains the links until ctx is done, and then closes them.
 func (r *Replicator) Run(ctx context.Context) {
-	t := time.NewTicker(clock.AckDelay)
+	t := wake.NewTicker(clock.AckDelay)
 	defer t.Stop()
 	lastCompared := time.Now()
 	for {

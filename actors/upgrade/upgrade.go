@@ -249,7 +249,7 @@ func (u *Upgrade) Run(ctx context.Context) {
 	case <-ctx.Done():
 		return
 	}
-	t := time.NewTicker(tickEvery)
+	t := wake.NewTicker(tickEvery)
 	defer t.Stop()
 	var announcer sync.WaitGroup
 	defer announcer.Wait()

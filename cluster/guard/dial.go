@@ -11,6 +11,7 @@ import (
 	"time"
 
 	"nactor/internal/errno"
+	"nactor/internal/socket"
 )
 
 // Dial connects to the peer at addr, "host:port", and verifies that it holds the key. It takes at
@@ -44,7 +45,7 @@ func dialTCP(ctx context.Context, addr string, key Key) (net.Conn, error) {
 		c.Close()
 		return nil, fmt.Errorf("connect to node %s: %w", addr, ErrNoKey)
 	}
-	return c, nil
+	return socket.Direct(c), nil
 }
 
 // hedgeDelay is how long a connection attempt may hang before a second one is started.

@@ -11,6 +11,7 @@ import (
 	"time"
 
 	"nactor/internal/errno"
+	"nactor/internal/socket"
 )
 
 // Filter restricts which addresses may connect, in addition to the key check, and sets the logger
@@ -73,7 +74,7 @@ func (l *Listener) run() {
 		switch {
 		case err == nil:
 			backoff = 0
-			if v := l.gate.enter(c); v != nil {
+			if v := l.gate.enter(socket.Direct(c)); v != nil {
 				l.wg.Go(func() { l.handshake(v) })
 			}
 		case !temporary(err):

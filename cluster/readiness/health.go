@@ -74,7 +74,7 @@ func (l *lagTracker) update(now time.Time, lag time.Duration, leaderless, full b
 // WatchStore gossips the health of this node's store until ctx is done, and makes the node unready
 // while a healthier node is available.
 func (rd *Controller) WatchStore(ctx context.Context) {
-	t := time.NewTicker(healthInterval)
+	t := wake.NewTicker(healthInterval)
 	defer t.Stop()
 	var health storeHealth
 	for {

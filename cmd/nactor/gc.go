@@ -6,6 +6,8 @@ import (
 	"runtime/debug"
 	runtimemetrics "runtime/metrics"
 	"time"
+
+	"nactor/internal/wake"
 )
 
 // By default the GC runs whenever the heap has doubled. With a registry of a few MiB under load,
@@ -22,7 +24,7 @@ func tuneGC(ctx context.Context) {
 		return
 	}
 	heap := []runtimemetrics.Sample{{Name: "/gc/heap/allocs:bytes"}, {Name: "/gc/heap/live:bytes"}, {Name: "/gc/scan/stack:bytes"}, {Name: "/gc/scan/globals:bytes"}}
-	tick := time.NewTicker(gcTuneInterval)
+	tick := wake.NewTicker(gcTuneInterval)
 	defer tick.Stop()
 	for percent, before := 100, uint64(0); ; {
 		runtimemetrics.Read(heap)

@@ -9,6 +9,7 @@ import (
 	"time"
 
 	"nactor/internal/ipaddr"
+	"nactor/internal/wake"
 )
 
 // Options configure a [Recorder].
@@ -107,7 +108,7 @@ func (r *Recorder) Subscribe(f func(Event)) (cancel func()) {
 // Run stores the queued events until ctx ends. It polls, because waking it would cost a caller more
 // than the rest of Record.
 func (r *Recorder) Run(ctx context.Context) {
-	tick := time.NewTicker(flushEvery)
+	tick := wake.NewTicker(flushEvery)
 	defer tick.Stop()
 	for {
 		select {

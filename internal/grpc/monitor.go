@@ -6,6 +6,7 @@ import (
 	"time"
 
 	"nactor/internal/naming/wire"
+	"nactor/internal/wake"
 )
 
 const (
@@ -26,7 +27,7 @@ const (
 // monitor periodically ejects dead clients, enforces the connection limits, and reacts when rejected
 // requests or pushes become possible again.
 func (s *Server) monitor() {
-	t := time.NewTicker(monitorInterval)
+	t := wake.NewTicker(monitorInterval)
 	defer t.Stop()
 	for tick := 1; ; tick++ {
 		select {
