@@ -29,6 +29,7 @@ const (
 // activation is the state of a grain from its spawn to its stop. It survives restarts.
 type activation struct {
 	pid      *actor.PID
+	props    actor.Props
 	idleTime time.Duration  // 0 to passivate as soon as its work is done
 	idleAt   naming.Instant // when it passivates, unless another command comes
 
@@ -120,15 +121,14 @@ func (h *Host) activate(e *entry, keep bool) *actor.PID {
 		return nil
 	}
 	if e.active == nil {
-		a := &activation{}
+		a := &activation{props: *h.props}
 		v := e.checkpoint.View()
 		if n := h.activations.Add(1); keep && n <= MaxIdle || v != nil && len(v.Instances) >= largeService {
 			a.idleTime = IdleTime
 		}
 		// As Proto.Actor's own activator does, bind a copy of the kind's props to the identity.
-		props := *h.props
-		props.Configure(actor.WithProducer(func() actor.Actor { return &ServiceGrain{host: h, entry: e, activation: a} }))
-		a.pid = h.supervised.SpawnPrefix(&props, Kind+":"+e.key.String())
+		a.props.Configure(actor.WithProducer(func() actor.Actor { return &ServiceGrain{host: h, entry: e, activation: a} }))
+		a.pid = h.supervised.SpawnPrefix(&a.props, Kind+":"+e.key.String())
 		e.active = a
 	}
 	return e.active.pid
