@@ -56,6 +56,9 @@ const (
 	// shutdownGrace is how long clients have to reconnect elsewhere when the server stops.
 	shutdownGrace = time.Second
 
+	// readBuffer is the size of a connection's read buffer. Where [socket.Direct] is not available,
+	// an idle connection holds one, and gRPC's default is 32 KiB. Larger reads bypass the buffer.
+	readBuffer = 4 << 10
 	// flowWindow is the HTTP/2 flow control window. Setting it disables gRPC's dynamic window
 	// sizing, which costs a ping round trip for nearly every request.
 	flowWindow = 256 << 10
@@ -110,6 +113,7 @@ func New(cfg Config) *Server {
 	s.grpc = grpc.NewServer(
 		grpc.ForceServerCodecV2(codec{encoding.GetCodecV2(proto.Name)}),
 		grpc.MaxRecvMsgSize(cfg.MaxMessage),
+		grpc.ReadBufferSize(readBuffer),
 		grpc.InitialWindowSize(flowWindow),
 		grpc.InitialConnWindowSize(flowWindow),
 		grpc.MaxConcurrentStreams(maxStreams),

@@ -50,8 +50,8 @@ func (t *transport) Read(b []byte) (int, error) {
 	return n, err
 }
 
-// ReadOnReady is an optional method that gRPC prefers to Read. With it, an idle connection holds no
-// read buffer.
+// ReadOnReady is an optional method that gRPC prefers to Read. With it, an idle connection from
+// [socket.Direct] holds no read buffer.
 func (t *transport) ReadOnReady(size int, pool mem.BufferPool) (*[]byte, int, error) {
 	b, n, err := socket.ReadPooled(t.Conn, size, pool)
 	if n > 0 && !t.inbound.scan((*b)[:n]) {
