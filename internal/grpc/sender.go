@@ -10,7 +10,7 @@ import (
 const maxControl = 8 // queued control messages per client
 
 // sender is the state of the goroutine that sends a client's messages. It runs only while there is
-// something to send, because its stack would be a sixth of an idle client's memory.
+// something to send, so that an idle client does not hold its stack.
 type sender struct {
 	mu       sync.Mutex        // no other lock is taken while it is held
 	stream   grpc.ServerStream // nil before start and after stop
@@ -47,7 +47,7 @@ func (c *client) sendControl(p *message) {
 	c.wake()
 }
 
-// wake has everything sent that is due. It does not block.
+// wake starts the sender, or makes a running one look for work again. It does not block.
 func (c *client) wake() {
 	s := &c.sender
 	s.mu.Lock()
