@@ -183,13 +183,9 @@ func (r *Store) enqueue(j raftJob) error {
 // preserves the order across leader changes.
 func (r *Store) runWriter() {
 	defer close(r.writerDone)
-	var writers int // concurrent ones during the last group
-	var lingerUntil time.Time
 	for first := range r.jobs {
-		group, cost := r.collectGroup(first, writers, lingerUntil)
-		begin := time.Now()
+		group, cost := r.collectGroup(first)
 		results, err := r.replicate(group, cost)
-		writers, lingerUntil = len(group)+len(r.jobs), time.Now().Add(min(time.Since(begin)/4, maxLinger))
 		for i, j := range group {
 			if err == nil {
 				j.done(results[i])
@@ -200,31 +196,16 @@ func (r *Store) runWriter() {
 	}
 }
 
-// maxLinger limits how long after a commit the next group waits for more writes.
-const maxLinger = 5 * time.Millisecond
-
-// collectGroup takes the queued jobs, and waits until the deadline for there to be want of them.
-// Writers that were just acknowledged usually write again, and would otherwise miss this group by
-// microseconds. A lone writer never waits.
-func (r *Store) collectGroup(first raftJob, want int, deadline time.Time) (group []raftJob, cost int64) {
+func (r *Store) collectGroup(first raftJob) (group []raftJob, cost int64) {
 	group, cost = []raftJob{first}, first.cost
-	linger := time.NewTimer(time.Until(deadline))
-	defer linger.Stop()
 	for size := len(first.encoded); size < entries.GroupSize && cost < maxCost && len(group) < entries.MaxBatches; {
-		var timeout <-chan time.Time
-		if len(r.jobs) == 0 {
-			if len(group) >= want {
-				break
-			}
-			timeout = linger.C
-		}
 		select {
 		case j, ok := <-r.jobs:
 			if !ok {
 				return group, cost
 			}
 			group, cost, size = append(group, j), cost+j.cost, size+len(j.encoded)
-		case <-timeout:
+		default:
 			return group, cost
 		}
 	}
