@@ -140,10 +140,17 @@ func TestStartAndShutdown(t *testing.T) {
 				t.Errorf("nactor.pid says %q, the process is %d", got, pid)
 			}
 			const started = "Nacos started successfully in stand alone mode. use embedded storage\n"
+			awaitStarts := func(log string, want int) { // a server logs the line just after it is ready
+				t.Helper()
+				proctest.Eventually(t, proctest.Timeout, fmt.Sprintf("%s shows %d starts", log, want), func() error {
+					if text := h.read(log); strings.Count(text, started) != want {
+						return fmt.Errorf("it has:\n%s", text)
+					}
+					return nil
+				})
+			}
 			for _, log := range []string{"logs/start.out", "logs/nacos.log"} {
-				if !strings.Contains(h.read(log), started) {
-					t.Errorf("%s lacks the line %q:\n%s", log, started, h.read(log))
-				}
+				awaitStarts(log, 1)
 			}
 
 			instances := fmt.Sprintf("http://127.0.0.1:%d/nacos/v1/ns/instance", h.port)
@@ -184,9 +191,7 @@ func TestStartAndShutdown(t *testing.T) {
 			// The next run appends to the logs. Without -m it is standalone too, because no cluster
 			// is configured.
 			h.run(shell, bin, "startup.sh", "-p", "embedded").want(t, 0)
-			if n := strings.Count(h.read("logs/start.out"), started); n != 2 {
-				t.Errorf("start.out shows %d starts, want 2", n)
-			}
+			awaitStarts("logs/start.out", 2)
 			h.run(shell, bin, "shutdown.sh").want(t, 0)
 		})
 	}
