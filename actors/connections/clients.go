@@ -2,6 +2,8 @@ package connections
 
 import (
 	"context"
+	"maps"
+	"slices"
 	"sync"
 	"sync/atomic"
 	"time"
@@ -37,6 +39,7 @@ type Clients struct {
 
 	mu        sync.Mutex
 	open      map[string]*connection
+	bySlot    [verifySlots]map[*connection]struct{} // the open connections
 	server    *Server
 	detached  map[string]naming.Instant // until when each detached connection's instances stay, by id
 	opened    int                       // connections since startup
@@ -97,6 +100,9 @@ func New(cfg Config) *Clients {
 		cfg: cfg, open: map[string]*connection{}, detached: map[string]naming.Instant{},
 		inFlight: make(chan struct{}, maxInFlight), quit: quit, stop: stop,
 	}
+	for i := range c.bySlot {
+		c.bySlot[i] = map[*connection]struct{}{}
+	}
 	cfg.Querier.HandleClients(c.handleQuery)
 	return c
 }
@@ -113,6 +119,7 @@ func (c *Clients) Connect(info naming.ConnectionInfo) naming.Connection {
 	c.opened++
 	conn.slot = c.opened % verifySlots
 	c.open[info.ID] = conn
+	c.bySlot[conn.slot][conn] = struct{}{}
 	return conn
 }
 
@@ -165,7 +172,7 @@ func (c *Clients) Run(ctx context.Context) {
 			if wasStale || slot%(sweepSlots/10) == 0 && c.stalledWithin(reconnectWindow+2*redoGrace) {
 				from, to = 0, naming.Partitions
 			}
-			for _, conn := range c.matching(func(conn *connection) bool { return wasStale || conn.slot == slot%verifySlots }) {
+			for _, conn := range c.toVerify(slot%verifySlots, wasStale) {
 				c.cfg.System.Root.Send(conn.pid, &verify{stamp})
 			}
 			c.sweep(from, to)
@@ -182,17 +189,14 @@ func (c *Clients) stalledWithin(d time.Duration) bool {
 	return ok && steady.StalledWithin(d)
 }
 
-// matching returns some of the open connections.
-func (c *Clients) matching(match func(*connection) bool) []*connection {
+// toVerify returns the open connections of a time slot, or all of them.
+func (c *Clients) toVerify(slot int, all bool) []*connection {
 	c.mu.Lock()
 	defer c.mu.Unlock()
-	var out []*connection
-	for _, conn := range c.open {
-		if match(conn) {
-			out = append(out, conn)
-		}
+	if all {
+		return slices.Collect(maps.Values(c.open))
 	}
-	return out
+	return slices.Collect(maps.Keys(c.bySlot[slot]))
 }
 
 // background runs a connection's registry request on a new goroutine, once fewer than maxInFlight
@@ -283,6 +287,7 @@ func (c *connection) close(m disconnect) {
 	}
 	c.clients.mu.Lock()
 	delete(c.clients.open, c.info.ID)
+	delete(c.clients.bySlot[c.slot], c)
 	switch now := c.clients.cfg.Clock.Now(); {
 	case m.detach:
 		c.clients.detached[c.info.ID] = now.Add(naming.ConnectionGrace)

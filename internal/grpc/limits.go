@@ -72,6 +72,9 @@ func (s *Server) excess() []*client {
 	l := s.cfg.Limits()
 	s.mu.Lock()
 	defer s.mu.Unlock()
+	if l.PerAddress <= 0 && len(l.Addresses)+len(l.Apps) == 0 && (l.Total <= 0 || len(s.clients) <= l.Total) {
+		return nil // the usual case needs no scan of the clients
+	}
 	var kept, out []*client
 	perIP := map[string]int{} // remaining clients by IP
 	for _, c := range s.clients {
