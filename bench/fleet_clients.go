@@ -86,8 +86,9 @@ func runFleetClients(ctx context.Context, share fleetShare, orders <-chan fleetO
 
 // forEach calls start for each client, a few at a time, and waits for the responses.
 func (f *fleetClients) forEach(ctx context.Context, start func(client int) error) error {
+	atOnce := max(1, workers*f.Count/f.Clients) // the same total for any number of processes
 	for i := range f.Count {
-		if err := firstError(f.runUntil(ctx, func() bool { return f.busy < workers }), start(i)); err != nil {
+		if err := firstError(f.runUntil(ctx, func() bool { return f.busy < atOnce }), start(i)); err != nil {
 			return err
 		}
 	}
