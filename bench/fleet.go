@@ -27,8 +27,7 @@ func fleetCommand() *cobra.Command {
 		Use:   "fleet",
 		Short: "Benchmark push latency, CPU time and memory with thousands of 2.x clients",
 		Long: "Connects 2.x clients to all nodes. Each registers one instance, subscribes to other services, listens to a config,\n" +
-			"acknowledges pushes and sends a health check after 5 s of silence. Then instances change at a steady rate,\n" +
-			"each at most once.\n" +
+			"acknowledges pushes and sends health checks. Then instances change at a steady rate, each at most once.\n" +
 			"Without --server it starts three nodes in temporary directories. Given servers, including Nacos, take turns:\n\n" +
 			"  nactor-bench fleet --server other=127.0.0.1:8848,127.0.0.1:8858,127.0.0.1:8868 --pid 4711,4712,4713\n\n" +
 			"Memory is measured as growth, so start them afresh. One config per service stays on them, in the group bench.\n" +
@@ -43,6 +42,7 @@ func fleetCommand() *cobra.Command {
 	f.IntVar(&b.Services, "services", 250, "number of services")
 	f.IntVar(&b.Subscriptions, "subscriptions", 5, "services that each client subscribes to")
 	f.IntVar(&b.Rate, "rate", 50, "changes per second")
+	f.DurationVar(&b.HealthCheckInterval, "health-check-interval", healthCheckInterval, "silence after which a client sends a health check")
 	f.DurationVar(&b.time, "time", 20*time.Second, "duration of the changes; the idle phases take half as long")
 	f.DurationVar(&b.limit, "limit", 10*time.Minute, "timeout for each server")
 	return c
@@ -50,7 +50,7 @@ func fleetCommand() *cobra.Command {
 
 // connectionsCommand keeps the command line of an earlier benchmark working.
 func connectionsCommand() *cobra.Command {
-	b := fleetBench{fleetPlan: fleetPlan{Subscriptions: 1}}
+	b := fleetBench{fleetPlan: fleetPlan{Subscriptions: 1, HealthCheckInterval: healthCheckInterval}}
 	var connections, subscribers, changes int
 	c := &cobra.Command{
 		Use: "connections", Deprecated: "use fleet", SilenceUsage: true, Args: cobra.NoArgs,
@@ -72,6 +72,9 @@ func connectionsCommand() *cobra.Command {
 func (b *fleetBench) run(cmd *cobra.Command) error {
 	if min(b.Clients, b.Services, b.Subscriptions, b.Rate) < 1 || min(b.time, b.limit) <= 0 {
 		return errors.New("clients, services, subscriptions, rate, time and limit must be positive")
+	}
+	if b.HealthCheckInterval < time.Second {
+		return errors.New("--health-check-interval must be at least 1s")
 	}
 	if b.Subscriptions > b.Services {
 		return fmt.Errorf("a client cannot subscribe to %d of %d services: lower --subscriptions", b.Subscriptions, b.Services)

@@ -189,7 +189,7 @@ func (f *fleetClients) runUntil(ctx context.Context, done func() bool) error {
 // checkHealth sends the health checks that are due, evenly spread. Like an SDK, a client omits
 // one if it has had a push since the last.
 func (f *fleetClients) checkHealth() error {
-	for now := time.Now(); f.checkAt.Before(now); f.checkAt = f.checkAt.Add(healthCheckInterval / time.Duration(f.Count)) {
+	for now := time.Now(); f.checkAt.Before(now); f.checkAt = f.checkAt.Add(f.HealthCheckInterval / time.Duration(f.Count)) {
 		i := f.nextCheck
 		f.nextCheck = (i + 1) % f.Count
 		switch {

@@ -24,6 +24,7 @@ const clientsPerWorker = 15_000
 type fleetPlan struct {
 	Clients, Services, Subscriptions int
 	Changes, Rate                    int // in total, and per second
+	HealthCheckInterval              time.Duration
 	Prefix                           string
 }
 
