@@ -1,42 +1,23 @@
 package http
 
 import (
-	"crypto/ed25519"
 	"encoding/json"
 	"fmt"
 	"log/slog"
-	nethttp "net/http"
-	"net/http/httptest"
 	"regexp"
 	"strings"
 	"testing"
 	"time"
 
-	"github.com/go-jose/go-jose/v4"
-	gojwt "github.com/golang-jwt/jwt/v5"
-
 	"nactor/internal/auth"
 	"nactor/internal/auth/access"
 	"nactor/internal/auth/oidc"
+	"nactor/internal/auth/oidc/oidctest"
 )
 
-// fakeOIDC returns the client of a provider that redeems any code, for an ID token whose nonce is
-// that code.
+// fakeOIDC returns the client of a test provider.
 func fakeOIDC(t testing.TB) *oidc.Provider {
-	public, private, _ := ed25519.GenerateKey(nil)
-	server := httptest.NewServer(nethttp.HandlerFunc(func(w nethttp.ResponseWriter, r *nethttp.Request) {
-		issuer := "http://" + r.Host
-		id, _ := gojwt.NewWithClaims(gojwt.SigningMethodEdDSA, gojwt.MapClaims{
-			"iss": issuer, "sub": "alice", "aud": "nactor", "exp": time.Now().Add(time.Hour).Unix(), "nonce": r.FormValue("code"),
-		}).SignedString(private)
-		w.Header().Set("Content-Type", "application/json")
-		json.NewEncoder(w).Encode(map[string]any{ // one response serves for discovery, keys and tokens
-			"issuer": issuer, "authorization_endpoint": issuer + "/auth", "end_session_endpoint": issuer + "/logout",
-			"jwks_uri": issuer, "keys": []jose.JSONWebKey{{Key: public}}, "token_endpoint": issuer, "access_token": "a", "id_token": id,
-		})
-	}))
-	t.Cleanup(server.Close)
-	cfg := oidc.Config{Issuer: server.URL, ClientID: "nactor", Scopes: []string{"openid"}, KeysTTL: time.Hour}
+	cfg := oidc.Config{Issuer: oidctest.Start(t), ClientID: oidctest.ClientID, Scopes: []string{"openid"}, KeysTTL: time.Hour}
 	return oidc.New(cfg, slog.New(slog.DiscardHandler))
 }
 
@@ -49,7 +30,7 @@ func TestOIDCLoginsAreAudited(t *testing.T) {
 	r, _ := authRig(t, func(c *access.Config) { c.Audit = slog.New(slog.NewTextHandler(&file, nil)) })
 	r.server.cfg.OIDC = fakeOIDC(t)
 	control := r.server.cfg.Access
-	const code = "ZhcJSC7uZZ6jpbLKaXyNP0QotQD1NmK5WSDcSqrRTec" // the nonce of the verifier v
+	const code = oidctest.Code
 	var session struct{ AccessToken, Username string }
 	login := func(verifier string, status, changes int) {
 		t.Helper()

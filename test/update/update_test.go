@@ -35,12 +35,14 @@ var scenarios = map[string]scenario{
 	"1.x":    {last: []string{"--as-version=1.4.2"}, upgrade: "upgraded = false"},
 	"closed": {upgrade: "upgraded = true", closeDoubleWrite: true, pushes: true},
 	"double write, a cluster key, authentication, and a 2.x client": {
-		short: true, upgrade: "upgraded = true", auth: true, pushes: true, clients: []string{"go-2.3.2"}, args: []string{
-			"--set", "nactor.cluster.key=a key for this test: 3f9c1e77a0b2", "--set", "nacos.core.auth.enabled=true",
-			"--set", "nacos.core.auth.plugin.nacos.token.secret.key=" + base64.StdEncoding.EncodeToString([]byte("signs the tokens of this test only")),
-			"--set", "nactor.auth.admin-password=" + password,
-		},
+		short: true, upgrade: "upgraded = true", auth: true, pushes: true, clients: []string{"go-2.3.2"}, args: securedArgs,
 	},
+}
+
+var securedArgs = []string{
+	"--set", "nactor.cluster.key=a key for this test: 3f9c1e77a0b2", "--set", "nacos.core.auth.enabled=true",
+	"--set", "nacos.core.auth.plugin.nacos.token.secret.key=" + base64.StdEncoding.EncodeToString([]byte("signs the tokens of this test only")),
+	"--set", "nactor.auth.admin-password=" + password,
 }
 
 // cluster is the three-node cluster under test.
@@ -166,18 +168,22 @@ func (c *cluster) replace(i int, binary string) {
 	c.nodes[i] = c.specs[i].Launch(c.t)
 }
 
+// replaceAndAwait replaces node i, and waits until it has rejoined the cluster.
+func (c *cluster) replaceAndAwait(i int, binary string) {
+	c.t.Helper()
+	c.replace(i, binary)
+	if err := c.nodes[i].Ready(proctest.Timeout); err != nil {
+		c.t.Fatal(err)
+	}
+	c.history.NodeUp(i)
+	c.checkReplication(c.addrs[i])
+}
+
 // replaceAll replaces all nodes with binary, one at a time.
 func (c *cluster) replaceAll(binary string) {
 	c.t.Helper()
-	for i, addr := range c.addrs {
-		restart := func() {
-			c.replace(i, binary)
-			if err := c.nodes[i].Ready(proctest.Timeout); err != nil {
-				c.t.Fatal(err)
-			}
-			c.history.NodeUp(i)
-			c.checkReplication(addr)
-		}
+	for i := range c.addrs {
+		restart := func() { c.replaceAndAwait(i, binary) }
 		if c.apps != nil {
 			c.apps.during(i, restart)
 		} else {

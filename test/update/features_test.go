@@ -1,0 +1,139 @@
+package update
+
+import (
+	"encoding/json"
+	"fmt"
+	"net/http"
+	"net/url"
+	"slices"
+	"strings"
+	"testing"
+
+	"nactor/internal/auth/oidc/oidctest"
+	"nactor/internal/rollout"
+	"nactor/test/clienttest"
+	"nactor/test/proctest"
+)
+
+const rolledOut = "rolled-out" // the data ID
+
+// Rollouts and events work in a mixed cluster. They and the OIDC accounts survive a rollback to
+// the last release, which knows none of them.
+func TestNewFeaturesSurviveRollback(t *testing.T) {
+	proctest.Long(t)
+	t.Parallel()
+	old := lastReleaseBinary(t)
+	proctest.Binary(t)
+	_, err := clienttest.Named(goSDK).Prepare()
+	proctest.Require(t, err)
+	c := start(t, scenario{upgrade: "upgraded = true", auth: true, args: securedArgs}, old)
+	c.startLoad()
+	canary := c.connect(goSDK)
+	canary.ListenConfig(rolledOut, canary)
+
+	c.replaceAndAwait(0, "")
+	first := c.startRollout(canary, "first")
+	c.endRollout(first, "finish", rollout.Finished)
+	c.awaitContent("first")
+	c.awaitEvent("rollout.finished")
+
+	c.replaceAll("")
+	withOIDC := []string{
+		"--set", "nacos.core.auth.system.type=oidc",
+		"--set", "nacos.core.auth.plugin.oidc.issuer-uri=" + oidctest.Start(t),
+		"--set", "nacos.core.auth.plugin.oidc.client-id=" + oidctest.ClientID,
+	}
+	before := slices.Clone(c.specs)
+	restartAll := func(binary string, args ...string) {
+		for i := range c.specs {
+			c.specs[i].Args = slices.Concat(before[i].Args, args)
+		}
+		c.replaceAll(binary)
+	}
+	restartAll("", withOIDC...)
+	account := c.loginWithOIDC()
+	second := c.startRollout(canary, "second")
+
+	restartAll(old)
+	c.awaitContent("first")
+	proctest.Eventually(t, proctest.Timeout, "the last release accepts the password", c.login)
+
+	c.replaceAll("")
+	c.awaitResponse(c.addrs[1], "/auth/users", url.Values{"pageNo": {"1"}, "pageSize": {"10"}}, account)
+	c.awaitEvent("rollout.finished")
+	c.endRollout(second, "abort", rollout.Aborted)
+	canary.MustReceive("first", proctest.Timeout)
+	c.check()
+}
+
+func rolledOutConfig() url.Values {
+	return url.Values{"dataId": {rolledOut}, "group": {clienttest.Group}}
+}
+
+// startRollout starts a rollout at node 0, and returns its ID once the canary has the content.
+func (c *cluster) startRollout(canary *clienttest.Client, content string) string {
+	c.t.Helper()
+	var started struct{ Data rollout.Status }
+	// It is rejected while the canary reconnects. The tolerance outlasts the restarts.
+	proctest.Eventually(c.t, proctest.Timeout, "the rollout of "+content+" starts", func() error {
+		p := rolledOutConfig()
+		p.Set("content", content)
+		p.Set("steps", "1:manual")
+		p.Set("tolerance", "10m")
+		status, body := c.call(c.addrs[0], http.MethodPost, "/cs/rollouts", p)
+		if status != http.StatusOK {
+			return fmt.Errorf("%d %s", status, body)
+		}
+		return json.Unmarshal([]byte(body), &started)
+	})
+	canary.MustReceive(content, proctest.Timeout)
+	return started.Data.ID
+}
+
+func (c *cluster) endRollout(id, command string, want rollout.State) {
+	c.t.Helper()
+	p := rolledOutConfig()
+	p.Set("id", id)
+	if status, body := c.call(c.addrs[0], http.MethodPost, "/cs/rollouts/"+command, p); status != http.StatusOK {
+		c.t.Fatalf("%s the rollout: %d %s", command, status, body)
+	}
+	c.awaitResponse(c.addrs[0], "/cs/rollouts/detail", p, fmt.Sprintf(`"state":%q`, want))
+}
+
+// awaitContent waits until all nodes have published the content for the clients that are no canaries.
+func (c *cluster) awaitContent(content string) {
+	c.t.Helper()
+	p := rolledOutConfig()
+	p.Set("show", "all")
+	for _, addr := range c.addrs {
+		c.awaitResponse(addr, "/cs/configs", p, fmt.Sprintf(`"content":%q`, content))
+	}
+}
+
+func (c *cluster) awaitEvent(kind string) {
+	c.t.Helper()
+	c.awaitResponse(c.addrs[0], "/console/events", url.Values{"kind": {kind}}, fmt.Sprintf(`"kind":%q`, kind))
+}
+
+// awaitResponse waits until the response to a GET request contains a text.
+func (c *cluster) awaitResponse(addr, path string, params url.Values, text string) {
+	c.t.Helper()
+	proctest.Eventually(c.t, proctest.Timeout, addr+path+" has "+text, func() error {
+		if status, body := c.call(addr, http.MethodGet, path, params); status != http.StatusOK || !strings.Contains(body, text) {
+			return fmt.Errorf("%d %s", status, body)
+		}
+		return nil
+	})
+}
+
+// loginWithOIDC returns the name of the account that the login creates.
+func (c *cluster) loginWithOIDC() string {
+	c.t.Helper()
+	form := url.Values{"baseUrl": {"http://" + c.addrs[0] + "/nacos/"}, "code": {oidctest.Code}, "verifier": {"v"}}
+	a, err := proctest.Send(c.addrs[0], "", http.MethodPost, "/nacos/v1/auth/oidc/token", form.Encode())
+	var session struct{ Username string }
+	if err != nil || json.Unmarshal([]byte(a.Body), &session) != nil || session.Username == "" {
+		c.t.Fatalf("log in with OIDC: %v, %v", a, err)
+	}
+	return session.Username
+}
