@@ -232,7 +232,7 @@ func (s *Server) addClient(t *transport, id identity) (*client, error) {
 func (s *Server) removeClient(c *client) {
 	ip := c.transport.remoteIP
 	s.mu.Lock()
-	_, found := s.clients[c.transport.id]
+	found := s.clients[c.transport.id] == c // a new stream may have replaced it
 	if found {
 		delete(s.clients, c.transport.id)
 		s.wg.Add(1) // Shutdown waits until the client's instances are removed

@@ -337,6 +337,26 @@ func TestClientEnds(t *testing.T) {
 	eventually(t, "the first client is gone", func() bool { return r.server.Len() == 0 && r.open() == 0 })
 }
 
+// A send that fails after its stream has ended does not remove the connection's next client.
+func TestLateRemovalKeepsTheNextClient(t *testing.T) {
+	r := newRig(t, nil)
+	p := r.dial()
+	p.setup()
+	p.call(typeHealthCheck, `{}`)
+	first := r.server.allClients()[0]
+	if err := p.stream.CloseSend(); err != nil {
+		t.Fatal(err)
+	}
+	p.awaitStreamEnd()
+	p.pushes = make(chan *grpcpb.Payload, 1)
+	p.setup()
+	eventually(t, "the second client is set up", func() bool { return r.server.Len() == 1 })
+	r.server.removeClient(first)
+	if n := r.server.Len(); n != 1 {
+		t.Errorf("%d clients remain, want 1", n)
+	}
+}
+
 // On shutdown the server first asks its clients to reconnect.
 func TestShutdown(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
