@@ -53,9 +53,10 @@ type watch struct {
 	// Guarded by the client's watchMu.
 	known      map[string]bool // the keys that the client has once the outbox is delivered
 	outbox     []watchPush
-	pendingID  string    // request ID of outbox[0], once it has been sent
-	retryAt    time.Time // when to send it again
-	staleBytes int       // its share of maxStaleBytes
+	pendingID  string      // request ID of outbox[0], once it has been sent
+	retryAt    time.Time   // when to send it again
+	retry      *time.Timer // wakes the sender at retryAt
+	staleBytes int         // its share of maxStaleBytes
 }
 
 func (c *client) watchConfigs(_ context.Context, r *request) (response, error) {
@@ -208,7 +209,7 @@ func (c *client) nextWatchPush(now time.Time) *message {
 			w.pendingID = strconv.FormatUint(c.server.lastRequestID.Add(1), 10)
 		}
 		w.retryAt = now.Add(ackTimeout + retryDelay)
-		time.AfterFunc(ackTimeout+retryDelay, c.wake)
+		w.retry = time.AfterFunc(ackTimeout+retryDelay, c.wake)
 		push := w.outbox[0]
 		push.fields["requestId"], push.fields["headers"] = w.pendingID, struct{}{}
 		body, err := json.Marshal(push.fields)
@@ -226,6 +227,7 @@ func (c *client) handleWatchAck(id string) {
 	defer c.watchMu.Unlock()
 	for _, w := range c.watches {
 		if id != "" && id == w.pendingID {
+			w.retry.Stop()
 			w.outbox[0] = watchPush{}
 			w.outbox, w.pendingID, w.retryAt = w.outbox[1:], "", time.Time{}
 			c.wake()
