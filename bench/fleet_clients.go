@@ -40,11 +40,11 @@ type fleetClients struct {
 	checkAt   time.Time
 
 	pushes, checks int
-	heard          map[heardChange]bool
+	received       map[receivedChange]bool
 	latency        *hdrhistogram.Histogram
 }
 
-type heardChange struct {
+type receivedChange struct {
 	client  int
 	changed int64
 }
@@ -59,7 +59,7 @@ func runFleetClients(ctx context.Context, share fleetShare, orders <-chan fleetO
 	defer g.close()
 	f := &fleetClients{
 		fleetShare: share, generator: g, backlogs: make([][][]byte, share.Count), pushed: make([]bool, share.Count), checkAt: time.Now(),
-		heard: map[heardChange]bool{}, latency: histogram(),
+		received: map[receivedChange]bool{}, latency: histogram(),
 	}
 	f.stamped = true
 	for {
@@ -150,8 +150,8 @@ func (f *fleetClients) change(ctx context.Context, begin time.Time) (fleetReport
 			return fleetReport{}, err
 		}
 	}
-	err := f.runUntil(ctx, func() bool { return len(f.heard) >= expected || time.Since(due(f.Changes)) > pushTimeout })
-	return fleetReport{Pushes: f.pushes, Checks: f.checks, Missed: expected - len(f.heard), Latency: f.latency.Export()}, err
+	err := f.runUntil(ctx, func() bool { return len(f.received) >= expected || time.Since(due(f.Changes)) > pushTimeout })
+	return fleetReport{Pushes: f.pushes, Checks: f.checks, Missed: expected - len(f.received), Latency: f.latency.Export()}, err
 }
 
 // record counts a push, and records the latency of the changes in it that are new to the client.
@@ -169,8 +169,8 @@ func (f *fleetClients) record(client int, push []byte) {
 		var digits []byte
 		digits, push, _ = bytes.Cut(rest, []byte(`"`))
 		changed, _ := strconv.ParseInt(string(digits), 10, 64)
-		if change := (heardChange{client, changed}); !f.heard[change] {
-			f.heard[change] = true
+		if change := (receivedChange{client, changed}); !f.received[change] {
+			f.received[change] = true
 			f.latency.RecordValue(max(1, (f.arrived.UnixNano()-changed)/1000))
 		}
 	}

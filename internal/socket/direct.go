@@ -73,7 +73,8 @@ func (w *direction) syscallOnce(fd uintptr) bool {
 // call to return.
 const maxTransfer = 256 << 10
 
-// transfer reads or writes part of b, which must not be empty unless w has a pool. The caller holds w's lock.
+// transfer reads or writes part of b, which must not be empty unless w has a pool. The caller holds
+// w's lock.
 func (d *direct) transfer(w *direction, b []byte) (int, error) {
 	w.buf = b[:min(maxTransfer, len(b))]
 	err := w.poll(w.try)

@@ -100,7 +100,7 @@ func (c *cluster) endRollout(id, command string, want rollout.State) {
 	c.awaitResponse(c.addrs[0], "/cs/rollouts/detail", p, fmt.Sprintf(`"state":%q`, want))
 }
 
-// awaitContent waits until all nodes have published the content for the clients that are no canaries.
+// awaitContent waits until all nodes have published the content for the clients that are not canaries.
 func (c *cluster) awaitContent(content string) {
 	c.t.Helper()
 	p := rolledOutConfig()
@@ -115,7 +115,7 @@ func (c *cluster) awaitEvent(kind string) {
 	c.awaitResponse(c.addrs[0], "/console/events", url.Values{"kind": {kind}}, fmt.Sprintf(`"kind":%q`, kind))
 }
 
-// awaitResponse waits until the response to a GET request contains a text.
+// awaitResponse waits until the response to a GET request contains a substring.
 func (c *cluster) awaitResponse(addr, path string, params url.Values, text string) {
 	c.t.Helper()
 	proctest.Eventually(c.t, proctest.Timeout, addr+path+" has "+text, func() error {
