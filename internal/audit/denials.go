@@ -23,11 +23,11 @@ const (
 	denialTTL  = 10 * time.Minute
 )
 
-// Deny logs a rejected request, at most once a minute per user, address and reason.
+// Deny logs a rejected request. Repetitions are logged at most once a minute.
 func (l *Log) Deny(user string, from netip.Addr, what string, reason error) {
 	d := Denial{clip(user, maxField), from, clip(what, maxField), clip(reason.Error(), maxField), 1, l.now()}
 	l.keepDenial(d)
-	if l.failures.admit(failure{d.User, from, d.Reason}, d.Last) {
+	if l.failures.admit(failure{d.User, from, d.What, d.Reason}, d.Last) {
 		l.failures.logger.Warn("refused", "user", d.User, "from", from, "what", d.What, "reason", d.Reason)
 		l.events.Record(events.Event{
 			Kind: events.RequestDenied, Origin: events.Origin{Cause: events.Request, User: d.User, Source: from},

@@ -16,9 +16,10 @@ const (
 
 // failure identifies repetitions of a denial or a failed change.
 type failure struct {
-	user string
-	from netip.Addr
-	what string
+	user   string
+	from   netip.Addr
+	what   string
+	reason string // of a denial
 }
 
 // failureLog limits the lines that failures cause, since anyone can cause them. It counts

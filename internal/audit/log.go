@@ -81,7 +81,7 @@ func (l *Log) Record(e Entry) {
 	}
 	logger, list, limit := l.logger, &l.done, maxChanges
 	if c.Status != StatusOK {
-		if !l.failures.admit(failure{c.User, c.From, c.What}, c.Time) {
+		if !l.failures.admit(failure{user: c.User, from: c.From, what: c.What}, c.Time) {
 			return
 		}
 		logger, list, limit = l.failures.logger, &l.failed, maxFailedChanges

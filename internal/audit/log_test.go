@@ -68,6 +68,17 @@ func TestEveryFieldIsBounded(t *testing.T) {
 	}
 }
 
+func TestOnlyRepeatedDenialsAreMerged(t *testing.T) {
+	l, out := newLog(t)
+	for _, what := range []string{"GET /configs", "GET /configs", "DELETE /configs"} {
+		l.Deny("bob", client, what, errors.New("no"))
+	}
+	l.Flush()
+	if text := out.String(); strings.Count(text, "GET") != 1 || strings.Count(text, "DELETE") != 1 {
+		t.Errorf("want one line for each distinct request, got\n%s", text)
+	}
+}
+
 func TestFailuresOfOneClientAreSummarized(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		l, out := newLog(t)

@@ -321,8 +321,7 @@ func (c *Control) NewUserWithHash(name, hash string) auth.User {
 	return auth.User{Name: name, Hash: hash, Since: c.cfg.Now().Unix()}
 }
 
-// AuditDenial writes a rejected request to the audit log, at most once a minute per user, address
-// and reason.
+// AuditDenial writes a rejected request to the audit log; see [audit.Log.Deny].
 func (c *Control) AuditDenial(user string, from netip.Addr, what string, reason error) {
 	c.audit.Deny(user, from, what, reason)
 }
