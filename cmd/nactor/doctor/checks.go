@@ -57,7 +57,8 @@ func checkMembers(all []member) (out []Finding) {
 		switch {
 		case m.unreachable != nil && m.state != "" && m.state != nodestate.Up:
 			out = append(out, finding("members", Wrong, m.address+" is "+string(m.state),
-				"start it or, if it is permanently lost, run nactor members remove "+m.address))
+				"start it. If it is permanently lost, run nactor members remove "+m.address+
+					" (or nactor recover, without a quorum), delete it from the member lists, and restart the other nodes one by one"))
 		case m.unreachable != nil:
 			out = append(out, finding("members", Wrong,
 				fmt.Sprintf("%s is up for the other nodes but unreachable from this machine: %v", m.address, m.unreachable),
@@ -212,7 +213,7 @@ func checkLimits(all []member) (out []Finding) {
 		out = append(out, finding(check, level, m.address+" "+found, advice))
 	}
 	for _, m := range all {
-		if m.metrics == nil && m.DefaultPassword != "" && m.unreachable == nil {
+		if m.metrics == nil && m.hasState && m.DefaultPassword != "" {
 			add(m, "metrics", Note, "does not serve /actuator/prometheus, so its database, memory and open files were not checked",
 				"see the management.* settings")
 		}

@@ -55,6 +55,10 @@ func TestRunChecks(t *testing.T) {
 		{"a different token key", 3, func(all []member) { all[0].denied = true }, "wrong settings token accepted on 10.0.0.2:8848, 10.0.0.3:8848; token rejected on 10.0.0.1:8848"},
 		{"not logged in", 1, func(all []member) { all[0].denied, all[0].listed = true, false }, "note members only administrators can list the members"},
 		{"not a Nacos server", 1, func(all []member) { all[0].listed = false }, "wrong members 10.0.0.1:8848 responds but does not list its members"},
+		{"metrics are off", 1, func(all []member) { all[0].metrics, all[0].hasState, all[0].DefaultPassword = nil, true, "false" }, "note metrics 10.0.0.1:8848 does not serve"},
+		{"a load balancer", 4, func(all []member) {
+			all[3] = member{address: "nacos:8848", serverState: serverState{AuthEnabled: "true", DefaultPassword: "false"}}
+		}, ""},
 		{"a low open file limit", 3, func(all []member) {
 			all[1].metrics = map[string]float64{"process_max_fds": 1024, "process_open_fds": 10}
 		}, "note open files 10.0.0.2:8848 is limited to 1024"},

@@ -26,7 +26,7 @@ const requestTimeout = 3 * time.Second
 
 // member is what a node reports about itself, and what the other nodes report about it.
 type member struct {
-	hasState bool // it has returned its serverState
+	hasState bool // it has returned its serverState; false for a load balancer
 	address  string
 	listed   bool            // in the member list; false for a load balancer
 	version  string          // the Nacos version that it reports
