@@ -9,8 +9,8 @@ import (
 	"nactor/internal/events"
 )
 
-// context returns the context for a change, which attributes its events to the caller. It is valid
-// until the handler returns.
+// context returns the context for a change, which attributes its events to the caller. It must not
+// be part of the pooled request: the timer of a derived context uses it after the handler returns.
 func (r *request) context(cause events.Cause) context.Context {
 	origin := events.Origin{Cause: cause, User: r.caller.Name, Source: r.remoteIP(), Operator: len(r.actions) > 0}
 	if origin.Operator || r.op.area == configArea {
@@ -18,8 +18,7 @@ func (r *request) context(cause events.Cause) context.Context {
 			origin.User = caller.String()
 		}
 	}
-	r.origin = events.OriginContext{Context: context.Background(), Origin: origin}
-	return &r.origin
+	return events.WithOrigin(context.Background(), origin)
 }
 
 // publishCause returns why a request publishes a config. Only the client knows a rollback.

@@ -9,7 +9,6 @@ import (
 
 	"nactor/internal/audit"
 	"nactor/internal/auth/access"
-	"nactor/internal/events"
 	"nactor/internal/naming"
 	"nactor/internal/naming/wire"
 	"nactor/internal/timeouts"
@@ -35,10 +34,9 @@ type request struct {
 	plainHeaders bool      // no header needs further checks
 	file         []byte    // the uploaded config archive, or nil
 
-	caller    access.Caller        // set if the request was authenticated
-	actions   []audit.Action       // see [request.note]
-	forwarded bool                 // see [request.noteForwarded]
-	origin    events.OriginContext // see [request.context]
+	caller    access.Caller  // set if the request was authenticated
+	actions   []audit.Action // see [request.note]
+	forwarded bool           // see [request.noteForwarded]
 
 	registry naming.Registry // if set, replaces Config.Registry
 
