@@ -171,6 +171,7 @@ func (s *Server) prepared(t testing.TB, raw string) func() {
 		t.Fatal(err)
 	}
 	ctx.Init(req, peer, nil)
+	ctx.Init2(s.newConn(ctx.Conn()), nil, false) // a keep-alive connection
 	serve := func() {
 		ctx.Response.Reset()
 		s.fast.Handler(ctx)

@@ -7,6 +7,7 @@ import (
 	"slices"
 	"sync"
 
+	"nactor/internal/events"
 	"nactor/internal/socket"
 
 	"github.com/valyala/fasthttp"
@@ -17,6 +18,9 @@ type clientConn struct {
 	pacedConn
 	set *connSet
 	ip  netip.Addr
+
+	// origin is the context of the last write. Heartbeats share it, which saves them an allocation.
+	origin *events.OriginContext
 
 	// buffered mirrors fasthttp's read buffer, and replay is what the next reads return first. See
 	// [Server.serveLargeHeader].

@@ -9,8 +9,8 @@ import (
 	"nactor/internal/events"
 )
 
-// context returns the context for a change, which attributes its events to the caller. It must not
-// be part of the pooled request: the timer of a derived context uses it after the handler returns.
+// context returns the context for a change, which attributes its events to the caller. It is never
+// modified, because the timer of a derived context may use it after the handler has returned.
 func (r *request) context(cause events.Cause) context.Context {
 	origin := events.Origin{Cause: cause, User: r.caller.Name, Source: r.remoteIP(), Operator: len(r.actions) > 0}
 	if origin.Operator || r.op.area == configArea {
@@ -18,7 +18,14 @@ func (r *request) context(cause events.Cause) context.Context {
 			origin.User = caller.String()
 		}
 	}
-	return events.WithOrigin(context.Background(), origin)
+	conn, ok := r.Conn().(*clientConn)
+	if !ok {
+		return events.WithOrigin(context.Background(), origin)
+	}
+	if conn.origin == nil || conn.origin.Origin != origin {
+		conn.origin = &events.OriginContext{Context: context.Background(), Origin: origin}
+	}
+	return conn.origin
 }
 
 // publishCause returns why a request publishes a config. Only the client knows a rollback.

@@ -2,8 +2,8 @@ package events
 
 import "context"
 
-// OriginContext is a context that carries an [Origin]. A hot path may keep one in its request,
-// to save an allocation, unless that is reused: derived contexts outlive the request.
+// OriginContext is a context that carries an [Origin]. Do not embed it in a pooled value:
+// derived contexts may outlive the request.
 type OriginContext struct {
 	context.Context
 	Origin Origin
