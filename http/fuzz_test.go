@@ -12,6 +12,9 @@ import (
 
 	"github.com/valyala/fasthttp"
 
+	"nactor/internal/configs"
+	"nactor/internal/configs/center"
+	"nactor/internal/configs/configstest"
 	"nactor/internal/naming"
 )
 
@@ -25,7 +28,12 @@ func handler(t testing.TB) (*registry, *logs, fasthttp.RequestHandler) {
 func unstartedServer(t testing.TB) (*registry, *logs, *Server) {
 	t.Helper()
 	f, l := newRegistry(), &logs{}
+	configService, err := center.New(center.Config{Store: &configstest.Memory{}})
+	if err != nil {
+		t.Fatal(err)
+	}
 	s := New(complete(Config{
+		Configs: configService, ReloadConfigs: func(...configs.Key) {},
 		Registry: f, Reader: f, DataModels: f, Subscriptions: f, Audience: f, Settings: settings{f}, Members: node{f}, Inspector: node{f}, Upgrade: fakeUpgrade{}, Bridge: fakeBridge{f}, Access: openControl(t),
 		Logger:      slog.New(slog.NewTextHandler(l, nil)),
 		PushAllowed: func(_, _ netip.Addr) bool { return true },
@@ -102,6 +110,9 @@ func FuzzParams(f *testing.F) {
 	}
 	for _, s := range seeds {
 		f.Add(uint8(find(s.method, s.path)), s.query, s.body)
+	}
+	for i := range list { // so that a plain go test reaches every route
+		f.Add(uint8(i), "dataId=a&group=g", "")
 	}
 	fake, logged, h := handler(f)
 	f.Fuzz(func(t *testing.T, n uint8, query, body string) {
