@@ -58,7 +58,7 @@ func checkMembers(all []member) (out []Finding) {
 		case m.unreachable != nil && m.state != "" && m.state != nodestate.Up:
 			out = append(out, finding("members", Wrong, m.address+" is "+string(m.state),
 				"start it. If it is permanently lost, run nactor members remove "+m.address+
-					" (or nactor recover, without a quorum), delete it from the member lists, and restart the other nodes one by one"))
+					", delete it from the member lists, and restart the other nodes one by one. Without a quorum, see nactor recover --help instead"))
 		case m.unreachable != nil:
 			out = append(out, finding("members", Wrong,
 				fmt.Sprintf("%s is up for the other nodes but unreachable from this machine: %v", m.address, m.unreachable),
