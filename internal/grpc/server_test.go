@@ -110,7 +110,7 @@ func TestAcceptor(t *testing.T) {
 		r := newMemRig(t, nil)
 		unregistered, p := r.dial(), r.dial()
 		p.setup()
-		p.call(typeHealthCheck, `{}`)
+		synctest.Wait() // a starting server would reject the setup
 		expect := func(p *peer, kind, body string, code int, message string) {
 			t.Helper()
 			respType, got := p.call(kind, body)
