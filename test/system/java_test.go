@@ -357,6 +357,14 @@ func TestTakesOverWithoutTheLeader(t *testing.T) {
 		}
 		return nil
 	})
+	// Separate raft groups can merge and look like one, with logs that differ.
+	bootstraps := 0
+	for _, s := range a.nactor {
+		bootstraps += strings.Count(s.Log("naming-raft.log"), "bootstrapped the raft cluster")
+	}
+	if bootstraps != 1 {
+		t.Fatalf("%d nodes bootstrapped a raft cluster, want 1", bootstraps)
+	}
 
 	a.nactor[leader].Kill()
 	a.stopJava(0)

@@ -1,6 +1,9 @@
 package observer
 
-import "context"
+import (
+	"context"
+	"slices"
+)
 
 // Normally all listed nodes bootstrap the store together on a cluster's first start. If the other
 // members are Java nodes, the first Nactor node bootstraps it by itself and later nodes join. Two
@@ -22,7 +25,8 @@ func (o *Observer) StoreState() StoreState {
 // do so immediately or call ShouldBootstrap again. This node must already be listening, because
 // other nodes wait until it responds.
 func (o *Observer) ShouldBootstrap(ctx context.Context) bool {
-	others := o.Others()
+	// Not o.Others, which omits the Nactor nodes that gossip has found: those may have a store or a claim.
+	others := slices.DeleteFunc(slices.Clone(o.Members()), func(address string) bool { return address == o.Self })
 	if !o.claimed.Load() && !canClaim(o.Self, o.probeAll(ctx, others)) {
 		return false
 	}

@@ -6,7 +6,6 @@ import (
 	"fmt"
 	"net"
 	"net/http"
-	"slices"
 	"sync"
 	"sync/atomic"
 	"testing"
@@ -23,15 +22,15 @@ type newNode struct {
 	bootstrapped atomic.Bool
 }
 
-func startAt(t testing.TB, self string, members []string) *newNode {
+// startAt starts a node that knows from gossip that java is the only member that is not Nactor.
+func startAt(t testing.TB, self, java string, members []string) *newNode {
 	t.Helper()
 	s := &newNode{}
 	client := &http.Client{Transport: &http.Transport{DisableKeepAlives: true}}
 	s.Observer = &Observer{Config: Config{
 		State: &State{}, Self: self, Client: &distro.Client{HTTP: client}, HTTP: client, HasStore: s.bootstrapped.Load,
-		Others: func() []string {
-			return slices.DeleteFunc(slices.Clone(members), func(a string) bool { return a == self })
-		},
+		Members: func() []string { return members },
+		Others:  func() []string { return []string{java} },
 	}}
 	ln, err := net.Listen("tcp", self)
 	if err != nil {
@@ -62,12 +61,13 @@ func TestConcurrentBootstrap(t *testing.T) {
 			}
 			var bootstrapped atomic.Int32
 			var wg sync.WaitGroup
-			for _, i := range rng.Perm(3)[:2] {
+			order := rng.Perm(3)
+			for _, i := range order[:2] {
 				offset := time.Duration(rng.Int64N(int64(4 * time.Millisecond)))
 				wg.Go(func() {
 					time.Sleep(offset) // vary the interleaving
 					java[i].Stop()
-					s := startAt(t, members[i], members)
+					s := startAt(t, members[i], members[order[2]], members)
 					for begin := time.Now(); bootstrapped.Load() == 0; {
 						if s.ShouldBootstrap(context.Background()) {
 							s.bootstrapped.Store(true)
