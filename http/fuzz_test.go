@@ -109,13 +109,13 @@ func FuzzParams(f *testing.F) {
 		return 0
 	}
 	for _, s := range seeds {
-		f.Add(uint8(find(s.method, s.path)), s.query, s.body)
+		f.Add(uint16(find(s.method, s.path)), s.query, s.body)
 	}
 	for i := range list { // so that a plain go test reaches every route
-		f.Add(uint8(i), "dataId=a&group=g", "")
+		f.Add(uint16(i), "dataId=a&group=g", "")
 	}
 	fake, logged, h := handler(f)
-	f.Fuzz(func(t *testing.T, n uint8, query, body string) {
+	f.Fuzz(func(t *testing.T, n uint16, query, body string) {
 		fake.reset()
 		rt := list[int(n)%len(list)]
 		if rt.path == "/actuator/prometheus" {
