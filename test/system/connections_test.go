@@ -50,7 +50,17 @@ func TestClientsDoNotLeak(t *testing.T) {
 		}
 		return u
 	}
-	round := func() bench.Usage {
+	// The live heap includes what is allocated while the GC marks, so readings of an idle server
+	// are up to 2 MB too high. The lowest of several is compared.
+	settled := func() bench.Usage {
+		t.Helper()
+		u := usage(bench.SettledUsage)
+		for range 7 {
+			u.Heap = min(u.Heap, usage(bench.SettledUsage).Heap)
+		}
+		return u
+	}
+	round := func() {
 		t.Helper()
 		var mu sync.Mutex
 		pushed := map[string]bool{}
@@ -110,13 +120,13 @@ func TestClientsDoNotLeak(t *testing.T) {
 			u := usage(bench.ReadUsage)
 			return u.Connections == 0 && u.Services == 0
 		})
-		return usage(bench.SettledUsage)
 	}
-	first := round() // warm up one-time allocations
-	var last bench.Usage
+	round() // warm up one-time allocations
+	first := settled()
 	for range rounds {
-		last = round()
+		round()
 	}
+	last := settled()
 	t.Logf("after %d clients: %+v; after %d: %+v", clients, first, (1+rounds)*clients, last)
 	if growth := (last.Heap - first.Heap) / (rounds * clients); growth > allowed {
 		t.Errorf("%d bytes leaked per client", growth)
