@@ -287,9 +287,26 @@ func (h *History) expectExpiry(in *Instance) (expectation, bool) {
 	return expectation{from: h.expiry(at), to: forever, what: expired, since: call}, true
 }
 
+// timeoutStart returns when the timeout of an instance last began, given its last heartbeat. A new
+// owner restarts it unless the instance is already unhealthy or late (docs/consistency.md).
+func (h *History) timeoutStart(lastBeat Instant) Instant {
+	var moves []Instant
+	for _, a := range h.Downtimes {
+		moves = append(moves, a.From, a.To)
+	}
+	slices.Sort(moves)
+	start, marked := lastBeat, lastBeat+naming.DefaultBeatTimeout
+	for _, moved := range moves {
+		if moved >= start && moved <= marked+Margin {
+			start, marked = moved, moved+naming.DefaultBeatTimeout/2
+		}
+	}
+	return start
+}
+
 // expiry returns when an instance whose last heartbeat was at the given time must be gone.
 func (h *History) expiry(at Instant) Instant {
-	end := at + naming.DefaultDeleteTimeout + expirySlack
+	end := h.timeoutStart(at) + naming.DefaultDeleteTimeout + expirySlack
 	for _, a := range h.Downtimes {
 		if a.sudden && a.From >= at && a.From <= end {
 			end += takeoverGrace
