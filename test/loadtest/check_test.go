@@ -155,6 +155,8 @@ func TestChecker(t *testing.T) {
 		"a handoff restarts the timeout":         {fresh().heartbeats(0).down(2, 12, 90, false).list(1, 43, unhealthyHost), nil},
 		"not expired after the restart":          {fresh().heartbeats(0).down(2, 12, 90, false).list(1, 48, unhealthyHost), []Kind{notExpired}},
 		"a late instance gets no restart":        {fresh().heartbeats(0).down(2, 12, 22, false).list(1, 48, unhealthyHost), []Kind{notExpired}},
+		"a restart after another node's":         {fresh().heartbeats(0).down(0, 1, 3, false).down(2, 13, 90, false).list(1, 43, unhealthyHost), nil},
+		"a crash and a rejoin do not add up":     {fresh().heartbeats(0).down(2, 1, 9, true).list(1, 47, unhealthyHost), []Kind{notExpired}},
 		"deregistered":                           {fresh().heartbeats(5).write(Deregister, 0, 8, Acked).list(1, 8.5, healthyHost).list(1, 9.5), nil},
 		"ghost":                                  {fresh().heartbeats(5).write(Deregister, 0, 8, Acked).list(1, 9.5, healthyHost), []Kind{ghost}},
 		"ghost much later":                       {fresh().heartbeats(5).write(Deregister, 0, 8, Acked).list(1, 9.5).list(1, 60, healthyHost), []Kind{ghost}},

@@ -1,6 +1,7 @@
 package loadtest
 
 import (
+	"cmp"
 	"slices"
 	"time"
 
@@ -287,18 +288,29 @@ func (h *History) expectExpiry(in *Instance) (expectation, bool) {
 	return expectation{from: h.expiry(at), to: forever, what: expired, since: call}, true
 }
 
-// timeoutStart returns when the timeout of an instance last began, given its last heartbeat. A new
-// owner restarts it unless the instance is already unhealthy or late (docs/consistency.md).
+// timeoutStart returns when the timeout of an instance may last have begun, given its last
+// heartbeat. A new owner restarts it unless the instance is already unhealthy or late
+// (docs/consistency.md). The checker does not know the owner, so any node may have been it.
 func (h *History) timeoutStart(lastBeat Instant) Instant {
-	var moves []Instant
+	type move struct{ at, done Instant }
+	var moves []move
 	for _, a := range h.Downtimes {
-		moves = append(moves, a.From, a.To)
+		paused := func(f NetworkFault) bool { return f.Paused && f.Side[a.Node] != 0 && f.From <= a.To && f.To >= a.From }
+		if slices.ContainsFunc(h.NetworkFaults, paused) {
+			continue // expiry allows for it
+		}
+		away := move{a.From, a.From}
+		if a.sudden {
+			away.done += takeoverGrace
+		}
+		moves = append(moves, away, move{a.To, a.To})
 	}
-	slices.Sort(moves)
+	slices.SortFunc(moves, func(a, b move) int { return cmp.Compare(a.at, b.at) })
 	start, marked := lastBeat, lastBeat+naming.DefaultBeatTimeout
-	for _, moved := range moves {
-		if moved >= start && moved <= marked+Margin {
-			start, marked = moved, moved+naming.DefaultBeatTimeout/2
+	for _, m := range moves {
+		if m.at >= lastBeat && m.at <= marked+Margin {
+			start = max(start, m.done)
+			marked = max(marked, start+naming.DefaultBeatTimeout/2)
 		}
 	}
 	return start
@@ -306,7 +318,7 @@ func (h *History) timeoutStart(lastBeat Instant) Instant {
 
 // expiry returns when an instance whose last heartbeat was at the given time must be gone.
 func (h *History) expiry(at Instant) Instant {
-	end := h.timeoutStart(at) + naming.DefaultDeleteTimeout + expirySlack
+	end := at + naming.DefaultDeleteTimeout + expirySlack
 	for _, a := range h.Downtimes {
 		if a.sudden && a.From >= at && a.From <= end {
 			end += takeoverGrace
@@ -328,5 +340,6 @@ func (h *History) expiry(at Instant) Instant {
 		}
 		end = max(end, fault.To+fault.Settle)
 	}
+	end = max(end, h.timeoutStart(at)+naming.DefaultDeleteTimeout+expirySlack)
 	return end + h.stalls(at, end) // a node does not count the time in which it cannot run
 }

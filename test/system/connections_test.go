@@ -51,7 +51,7 @@ func TestClientsDoNotLeak(t *testing.T) {
 		return u
 	}
 	// The live heap includes what is allocated while the GC marks, so readings of an idle server
-	// are up to 2 MB too high. The lowest of several is compared.
+	// vary by over 2 MB. The lowest of several is compared.
 	settled := func() bench.Usage {
 		t.Helper()
 		u := usage(bench.SettledUsage)
