@@ -147,12 +147,12 @@ func (s *Services) memberUnreachable() bool {
 // without knowing it. Requests that queued up in its sockets must not be executed: their senders
 // have timed out, and may have sent newer ones through another node.
 
-// stalled reports whether this node has stalled and not yet rejoined.
-func (s *Services) stalled() bool { return s.steady != nil && s.steady.Stalled() > 0 }
+// Stalled reports whether this node has stalled and not yet rejoined.
+func (s *Services) Stalled() bool { return s.steady != nil && s.steady.Stalled() > 0 }
 
 // recoverFromStall makes a node that has stalled rejoin the cluster.
 func (s *Services) recoverFromStall() {
-	if !s.stalled() {
+	if !s.Stalled() {
 		return
 	}
 	d := s.steady.Stalled()
@@ -206,7 +206,7 @@ func (s *Services) SetCutOff(cutOff, othersServe bool) {
 // stalled must release its partitions first. Subscribers are then notified of what they missed.
 func (s *Services) AwaitSync(ctx context.Context, owners func() ([]string, bool)) error {
 	err := s.Table.Await(ctx, func() bool {
-		if s.stalled() || s.cutOff.Load() {
+		if s.Stalled() || s.cutOff.Load() {
 			return false
 		}
 		ids, known := owners()

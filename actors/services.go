@@ -118,7 +118,7 @@ func NewServices(cfg Config) *Services {
 	s.replicator = replication.New(replication.Config{
 		Logger: cfg.Logger, Clock: cfg.Clock, Time: s.time, Views: cfg.Views, MinAcks: cfg.MinAcks, Send: send,
 		Owner: s.Table.Owner, Self: cfg.Self,
-		Changed: s.Host.Changed, OnUnresponsive: cfg.OnUnresponsive, Stalled: s.stalled,
+		Changed: s.Host.Changed, OnUnresponsive: cfg.OnUnresponsive, Stalled: s.Stalled,
 	}, s.Table.Notify)
 	s.Host.Configure(service.Config{
 		Logger: cfg.Logger, Clock: cfg.Clock, Time: s.time, Store: cfg.Store, Views: cfg.Views, Rules: cfg.Rules,
@@ -128,7 +128,7 @@ func NewServices(cfg Config) *Services {
 	s.Host.SetLayout(cfg.InitialLayout)
 	s.Router = forward.NewRouter(forward.Config{
 		Self: cfg.Self, Clock: cfg.Clock, Time: s.time, Views: cfg.Views, Services: s.Host, Owners: s.Table, Send: send,
-		Log: cfg.Log, Awaiting: s.replicator.Awaiting, Stalled: s.stalled,
+		Log: cfg.Log, Awaiting: s.replicator.Awaiting, Stalled: s.Stalled,
 	})
 	s.Querier = query.New(query.Config{
 		Self: cfg.Self, Services: s.Host, Views: cfg.Views, Registry: s.Router, Nodes: s.nodes, Owner: s.Owner, Send: send,
@@ -155,13 +155,13 @@ func (s *Services) owns(partition int) bool { return s.Table.Owner(partition) ==
 // canCheckHealth reports whether this node may time out a service's instances. Services are handed
 // over one by one, so some are still hosted here when their heartbeats already go to another node.
 func (s *Services) canCheckHealth(key naming.Key) bool {
-	return s.Owner(key) == s.cfg.Self && s.replicator.Synced() && !s.stalled()
+	return s.Owner(key) == s.cfg.Self && s.replicator.Synced() && !s.Stalled()
 }
 
 // forward sends heartbeats to the next owner of a service that leaves this node. Heartbeats
 // received before a stall are stale, and are dropped.
 func (s *Services) forward(key naming.Key, beats []service.Heartbeat) {
-	if !s.stalled() {
+	if !s.Stalled() {
 		s.Router.Forward(key, beats)
 	}
 }

@@ -301,3 +301,15 @@ func eventually(t *testing.T, what string, ok func() bool) {
 		}
 	}
 }
+
+func TestStalledNodeIsNotReady(t *testing.T) {
+	r := start(t, func(c *Config) { c.Stalled = func() bool { return true } })
+	for path, want := range map[string]int{
+		"/v1/console/health/readiness": 503, "/v2/console/health/readiness": 503, "/v3/console/health/readiness": 503,
+		"/actuator/health": 503, "/v1/console/health/liveness": 200,
+	} {
+		if a := r.send("GET", path, ""); a.code != want {
+			t.Errorf("%s: %v, want %d", path, a, want)
+		}
+	}
+}

@@ -15,7 +15,7 @@ func (r *request) livenessV2() error {
 }
 
 func (r *request) readinessV2() error {
-	if st := r.s.cfg.Members.Status(); st.State != nodestate.Up {
+	if st := r.s.probeStatus(); st.State != nodestate.Up {
 		return errdefs.Unavailable("this server is %s: %s", st.State, st.Reason)
 	}
 	r.text("ok")
