@@ -303,9 +303,9 @@ func TestMoveRestartsHeartbeatTimeout(t *testing.T) {
 			time.Sleep(withoutBeats)
 			w.start("c")
 			w.within(3*time.Second, "the third node is serving", func() bool { return len(w.serving()) == 3 })
-			if !slices.ContainsFunc(all, func(key naming.Key) bool { return w.owner(key).name == "c" }) {
-				w.t.Fatal("no service has moved")
-			}
+			w.within(time.Second, "a service has moved", func() bool { // the others learn of it by gossip
+				return slices.ContainsFunc(all, func(key naming.Key) bool { return w.owner(key) == w.node("c") })
+			})
 			expectUnhealthyOnTime(w, all, since)
 		})
 	})
