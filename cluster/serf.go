@@ -53,6 +53,7 @@ type Membership struct {
 	wake        wake.Signal   // something may have changed
 	announcing  chan struct{} // semaphore that serializes announcements
 	unconfirmed atomic.Bool   // the last broadcast of the tags was not confirmed
+	alone       atomic.Bool   // the last attempt to join found no other node
 	quit        chan struct{}
 	wg          sync.WaitGroup
 
@@ -149,6 +150,13 @@ func (m *Membership) Self() *Member {
 
 // Conflict returns another live process that has this node's id, or nil.
 func (m *Membership) Conflict() *Member { return m.conflict.Load() }
+
+// MayBeCopy reports whether an earlier process with this node's id is running, or this node has
+// not yet been able to ask the others.
+func (m *Membership) MayBeCopy() bool {
+	ms := m.Members()
+	return ms.Duplicate() != nil || len(ms.All()) == 1 && !m.alone.Load()
+}
 
 // Announce applies edit to this node's Member and gossips the change.
 func (m *Membership) Announce(edit func(*Member)) {
@@ -460,6 +468,7 @@ func (m *Membership) joinLoop() {
 				m.cfg.Logger.Warn("cannot reach these nodes yet, will try again", "serf", strings.Join(missing, ","), "err", err)
 			}
 		}
+		m.alone.Store(m.serf.NumNodes() == 1)
 		select {
 		case <-t.C:
 		case <-m.quit:

@@ -30,6 +30,13 @@ func (g Gate) AddressOf(id string) (string, bool) {
 	return "", false
 }
 
+// MayCampaign reports whether this node may ask for votes. Raft knows nodes by their ids, so a node
+// that runs on a copy of the leader's home would be elected in its place.
+func (g Gate) MayCampaign() bool {
+	gossip := g.Cluster.Membership()
+	return gossip != nil && !gossip.MayBeCopy()
+}
+
 // CheckPeer returns an error if a node is incompatible and must not exchange raft messages with
 // this one.
 func (g Gate) CheckPeer(id string) error {

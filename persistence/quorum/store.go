@@ -49,6 +49,8 @@ type Options struct {
 	// CheckPeer, if set, returns an error if this node must not communicate with another one. It
 	// must not block.
 	CheckPeer func(id string) error
+	// MayCampaign, if set, reports whether this node may ask others for votes. It must not block.
+	MayCampaign func() bool
 
 	// OnApply is called with the service records of each command, in log order, after this node has
 	// applied the command and before its callbacks run. unsolicited is true if no caller on this
@@ -296,19 +298,20 @@ const snapshotInterval = 20 * time.Second
 // transportNode returns the callbacks that the transport needs.
 func (r *Store) transportNode(logger *raftLogger) transport.Node {
 	return transport.Node{
-		Member:     r.acceptsMessagesFrom,
-		Term:       r.term,
-		Leads:      r.leads,
-		CheckSpace: r.checkSpace,
-		OnCommit:   r.recordLeaderCommit,
-		OnMissed:   r.recordMissed,
-		OnContact:  r.recordContact,
-		Warn:       logger.warn,
-		IsVoter:    func() bool { return r.isMember(raft.ServerID(r.id.Store)) },
-		Abstains:   r.Abstains,
-		AddressOf:  func(id raft.ServerID) (string, bool) { return r.opt.AddressOf(string(id)) },
-		CheckPeer:  func(id raft.ServerID) error { return r.opt.CheckPeer(string(id)) },
-		Serve:      func(request []byte) []byte { return r.Serve(r.ctx, request) },
+		Member:      r.acceptsMessagesFrom,
+		Term:        r.term,
+		Leads:       r.leads,
+		CheckSpace:  r.checkSpace,
+		OnCommit:    r.recordLeaderCommit,
+		OnMissed:    r.recordMissed,
+		OnContact:   r.recordContact,
+		Warn:        logger.warn,
+		IsVoter:     func() bool { return r.isMember(raft.ServerID(r.id.Store)) },
+		Abstains:    r.Abstains,
+		MayCampaign: r.opt.MayCampaign,
+		AddressOf:   func(id raft.ServerID) (string, bool) { return r.opt.AddressOf(string(id)) },
+		CheckPeer:   func(id raft.ServerID) error { return r.opt.CheckPeer(string(id)) },
+		Serve:       func(request []byte) []byte { return r.Serve(r.ctx, request) },
 	}
 }
 

@@ -57,19 +57,20 @@ type Transport struct {
 // Node has the callbacks through which a [Transport] queries and notifies its node. They must not
 // block.
 type Node struct {
-	Member     func(raft.ServerID) bool // whether to accept its messages
-	IsVoter    func() bool              // whether this node is a member itself
-	Abstains   func() bool              // optional: this node must neither vote nor campaign
-	Term       func() uint64
-	Leads      func(follower raft.ServerID, term uint64) bool // whether this node is its leader in that term
-	CheckSpace func(need int64) error                         // fails if the disk has no room for need bytes
-	OnCommit   func(commit uint64)                            // a leader reported its commit index
-	OnMissed   func(index uint64)                             // there was no space for the entries up to index
-	OnContact  func(raft.ServerID)
-	AddressOf  func(raft.ServerID) (string, bool)
-	CheckPeer  func(raft.ServerID) error // fails if this node must not communicate with it
-	Serve      func(request []byte) []byte
-	Warn       func(message string, args ...any) // for events that any peer can trigger
+	Member      func(raft.ServerID) bool // whether to accept its messages
+	IsVoter     func() bool              // whether this node is a member itself
+	Abstains    func() bool              // optional: this node must neither vote nor campaign
+	MayCampaign func() bool              // optional: if false, this node votes but asks for no votes
+	Term        func() uint64
+	Leads       func(follower raft.ServerID, term uint64) bool // whether this node is its leader in that term
+	CheckSpace  func(need int64) error                         // fails if the disk has no room for need bytes
+	OnCommit    func(commit uint64)                            // a leader reported its commit index
+	OnMissed    func(index uint64)                             // there was no space for the entries up to index
+	OnContact   func(raft.ServerID)
+	AddressOf   func(raft.ServerID) (string, bool)
+	CheckPeer   func(raft.ServerID) error // fails if this node must not communicate with it
+	Serve       func(request []byte) []byte
+	Warn        func(message string, args ...any) // for events that any peer can trigger
 }
 
 var (
@@ -226,6 +227,17 @@ var errAbstains = errors.New("this node stays out of elections until its log is 
 
 func (t *Transport) abstains() bool { return t.node.Abstains != nil && t.node.Abstains() }
 
+// checkCampaign returns an error if this node must not ask for votes.
+func (t *Transport) checkCampaign() error {
+	switch {
+	case t.abstains():
+		return errAbstains
+	case t.node.MayCampaign != nil && !t.node.MayCampaign():
+		return errors.New("this node asks for no votes until it knows that no other node has its id")
+	}
+	return nil
+}
+
 // checkTerm rejects a term that is too high to result from elections.
 func (t *Transport) checkTerm(term uint64) error {
 	if current := t.node.Term(); term > current && term-current > maxTermJump {
@@ -374,8 +386,8 @@ func (t *Transport) AppendEntries(
 
 // RequestVote implements [raft.Transport].
 func (t *Transport) RequestVote(id raft.ServerID, at raft.ServerAddress, m *raft.RequestVoteRequest, resp *raft.RequestVoteResponse) error {
-	if t.abstains() {
-		return errAbstains
+	if err := t.checkCampaign(); err != nil {
+		return err
 	}
 	return t.send(id, at, &resp.Term, func(at raft.ServerAddress) error { return t.inner.RequestVote(id, at, m, resp) })
 }
@@ -384,8 +396,8 @@ func (t *Transport) RequestVote(id raft.ServerID, at raft.ServerAddress, m *raft
 func (t *Transport) RequestPreVote(
 	id raft.ServerID, at raft.ServerAddress, m *raft.RequestPreVoteRequest, resp *raft.RequestPreVoteResponse,
 ) error {
-	if t.abstains() {
-		return errAbstains
+	if err := t.checkCampaign(); err != nil {
+		return err
 	}
 	return t.send(id, at, &resp.Term, func(at raft.ServerAddress) error { return t.preVote.RequestPreVote(id, at, m, resp) })
 }

@@ -1,9 +1,12 @@
 package system
 
 import (
+	"errors"
 	"fmt"
 	"net/http"
 	"os"
+	"path/filepath"
+	"slices"
 	"strings"
 	"testing"
 	"time"
@@ -12,6 +15,7 @@ import (
 )
 
 // A node started from a copy of another node's home directory exits, and the cluster is unaffected.
+// The leader's is the worst case, because followers grant their votes to its id.
 func TestCopiedHome(t *testing.T) {
 	t.Parallel()
 	specs := proctest.Cluster(t, 4)
@@ -19,6 +23,8 @@ func TestCopiedHome(t *testing.T) {
 	var clients []*client
 	for i := range specs {
 		specs[i].Args[3] = strings.Join(strings.Split(specs[i].Args[3], ",")[:3], ",") // the fourth is not a member
+		// Without the upgrade's writes, the copy's raft log is recent enough to win an election.
+		specs[i].Args = append(specs[i].Args, "--set", "nacos.core.support.upgrade.from.1x=false")
 	}
 	for _, spec := range specs[:3] {
 		s := spec.Launch(t)
@@ -31,7 +37,11 @@ func TestCopiedHome(t *testing.T) {
 		}
 	}
 	copied := specs[3]
-	if err := os.CopyFS(copied.Home, os.DirFS(specs[1].Home)); err != nil {
+	leader := slices.IndexFunc(servers, wonElection)
+	if leader < 0 {
+		t.Fatal("no node has logged that it won an election")
+	}
+	if err := errors.Join(os.CopyFS(copied.Home, os.DirFS(specs[leader].Home)), os.RemoveAll(filepath.Join(copied.Home, "logs"))); err != nil {
 		t.Fatal(err)
 	}
 	s := copied.Launch(t)
@@ -55,9 +65,16 @@ func TestCopiedHome(t *testing.T) {
 		}
 		time.Sleep(50 * time.Millisecond) // only paces the loop
 	}
+	if wonElection(s) {
+		t.Error("the copy became the raft leader")
+	}
 	for n, c := range clients {
 		if body := c.must(http.MethodGet, "/nacos/v1/core/cluster/nodes", nil); strings.Count(body, `"state":"UP"`) != 3 {
 			t.Errorf("node %d sees %s", n, body)
 		}
 	}
+}
+
+func wonElection(s *proctest.Server) bool {
+	return strings.Contains(s.Log("naming-raft.log"), "election won")
 }

@@ -259,6 +259,7 @@ func (n *Node) openRaft() error {
 		Stream:          stream,
 		AddressOf:       gate.AddressOf,
 		CheckPeer:       gate.CheckPeer,
+		MayCampaign:     gate.MayCampaign,
 		Heartbeat:       raftHeartbeatTimeout,
 		Lease:           raftHeartbeatTimeout,
 		SnapshotEntries: n.cfg.SnapshotThreshold,
