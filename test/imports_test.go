@@ -81,7 +81,7 @@ var layers = map[string]string{
 
 var leaves = []string{
 	"internal/errdefs", "internal/errno", "internal/nodestate", "internal/ipaddr", "internal/timeouts", "internal/wake",
-	"internal/events",
+	"internal/events", "internal/egress",
 }
 
 // TestImports checks every import rule. Tests and test helpers may import anything.

@@ -10,6 +10,8 @@ import (
 	"sync/atomic"
 
 	"github.com/valyala/fastjson"
+
+	"nactor/internal/egress"
 )
 
 // Sizes of the queues between the socket's goroutines and the push actor. Overflow is dropped and
@@ -93,8 +95,10 @@ func (s *socket) write() {
 	for {
 		select {
 		case d := <-s.out:
-			// An unreachable client shows as a missing acknowledgement.
-			s.conn.WriteToUDPAddrPort(d.data, d.to)
+			if egress.Check(d.to) == nil {
+				// An unreachable client shows as a missing acknowledgement.
+				s.conn.WriteToUDPAddrPort(d.data, d.to)
+			}
 		case <-s.done:
 			return
 		}

@@ -15,6 +15,7 @@ import (
 	"syscall"
 	"time"
 
+	"nactor/internal/egress"
 	"nactor/internal/errno"
 	"nactor/internal/ipaddr"
 	"nactor/internal/naming"
@@ -196,7 +197,10 @@ func isLocalError(err error) bool {
 // reach (SSRF). The rule is applied in Control, after DNS resolution, so it covers host names too.
 func dialer(allowThisHost bool) func(context.Context, string, string) (net.Conn, error) {
 	d := &net.Dialer{KeepAlive: -1, Control: func(_, address string, _ syscall.RawConn) error {
-		return checkAddress(address, allowThisHost)
+		if err := checkAddress(address, allowThisHost); err != nil {
+			return err
+		}
+		return egress.Check(netip.MustParseAddrPort(address)) // checkAddress has parsed it
 	}}
 	return d.DialContext
 }

@@ -104,6 +104,10 @@ func TestRecordedResponses(t *testing.T) {
 		t.Run(version, func(t *testing.T) {
 			t.Parallel()
 			s := proctest.Start(t, t.TempDir(), "--as-version", version)
+			// The recordings have persistent instances on other machines.
+			if a := send(t, s.Addr, "PUT", "/nacos/v1/ns/operator/switches?entry=check&value=false", ""); a.Code != http.StatusOK {
+				t.Fatalf("turn health checks off: %v", a)
+			}
 			known := knownDifferences(version)
 			for _, r := range readRecorded(t, version) {
 				got := replay(t, s.Addr, r)

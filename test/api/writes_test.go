@@ -27,35 +27,35 @@ type write struct {
 var writes = []write{
 	{do: "POST /ns/service?serviceName=KIND&protectThreshold=0.25&metadata=a=b", read: "/ns/service?serviceName=KIND", has: `"protectThreshold":0.25,"metadata":{"a":"b"}`},
 	{do: "PUT /ns/service?serviceName=KIND&protectThreshold=0.5&metadata=c=d", read: "/ns/service?serviceName=KIND", has: `"protectThreshold":0.5,"metadata":{"c":"d"}`},
-	{do: "POST /ns/instance?serviceName=KIND&ip=1.1.1.1&port=80&metadata=a=b&ephemeral=EPHEMERAL", read: "/ns/instance/list?serviceName=KIND", has: `"ip":"1.1.1.1"`},
-	{do: "POST /ns/instance?serviceName=KIND&ip=1.1.1.1&port=80&metadata=a=c&weight=2&ephemeral=EPHEMERAL", read: "/ns/instance/list?serviceName=KIND", has: `"metadata":{"a":"c"}`},
-	{do: "PUT /ns/instance?serviceName=KIND&ip=1.1.1.1&port=80&weight=7&metadata=k=v&ephemeral=EPHEMERAL", read: "/ns/instance?serviceName=KIND&ip=1.1.1.1&port=80", has: `"weight":7.0`},
-	{do: "PATCH /ns/instance?serviceName=KIND&ip=1.1.1.1&port=80&enabled=false", read: "/ns/instance/list?serviceName=KIND", has: `"hosts":[]`},
-	{do: "PATCH /ns/instance?serviceName=KIND&ip=1.1.1.1&port=80&enabled=true", read: "/ns/instance/list?serviceName=KIND", has: `"ip":"1.1.1.1"`},
-	{do: "PUT /ns/instance/metadata/batch?serviceName=KIND&metadata=x=y&consistencyType=TYPE&instances=[{%22ip%22:%221.1.1.1%22,%22port%22:80,%22ephemeral%22:EPHEMERAL}]", read: "/ns/instance?serviceName=KIND&ip=1.1.1.1&port=80", has: `"x":"y"`},
-	{do: "DELETE /ns/instance/metadata/batch?serviceName=KIND&metadata=x=y&consistencyType=TYPE&instances=[{%22ip%22:%221.1.1.1%22,%22port%22:80,%22ephemeral%22:EPHEMERAL}]", read: "/ns/instance?serviceName=KIND&ip=1.1.1.1&port=80", has: `!"x":"y"`},
+	{do: "POST /ns/instance?serviceName=KIND&ip=127.1.1.1&port=80&metadata=a=b&ephemeral=EPHEMERAL", read: "/ns/instance/list?serviceName=KIND", has: `"ip":"127.1.1.1"`},
+	{do: "POST /ns/instance?serviceName=KIND&ip=127.1.1.1&port=80&metadata=a=c&weight=2&ephemeral=EPHEMERAL", read: "/ns/instance/list?serviceName=KIND", has: `"metadata":{"a":"c"}`},
+	{do: "PUT /ns/instance?serviceName=KIND&ip=127.1.1.1&port=80&weight=7&metadata=k=v&ephemeral=EPHEMERAL", read: "/ns/instance?serviceName=KIND&ip=127.1.1.1&port=80", has: `"weight":7.0`},
+	{do: "PATCH /ns/instance?serviceName=KIND&ip=127.1.1.1&port=80&enabled=false", read: "/ns/instance/list?serviceName=KIND", has: `"hosts":[]`},
+	{do: "PATCH /ns/instance?serviceName=KIND&ip=127.1.1.1&port=80&enabled=true", read: "/ns/instance/list?serviceName=KIND", has: `"ip":"127.1.1.1"`},
+	{do: "PUT /ns/instance/metadata/batch?serviceName=KIND&metadata=x=y&consistencyType=TYPE&instances=[{%22ip%22:%22127.1.1.1%22,%22port%22:80,%22ephemeral%22:EPHEMERAL}]", read: "/ns/instance?serviceName=KIND&ip=127.1.1.1&port=80", has: `"x":"y"`},
+	{do: "DELETE /ns/instance/metadata/batch?serviceName=KIND&metadata=x=y&consistencyType=TYPE&instances=[{%22ip%22:%22127.1.1.1%22,%22port%22:80,%22ephemeral%22:EPHEMERAL}]", read: "/ns/instance?serviceName=KIND&ip=127.1.1.1&port=80", has: `!"x":"y"`},
 	{do: "PUT /ns/cluster?serviceName=KIND&clusterName=DEFAULT&checkPort=81&useInstancePort4Check=false&metadata=m=n&healthChecker={%22type%22:%22NONE%22}", read: "/ns/catalog/service?serviceName=KIND", has: `"healthChecker":{"type":"NONE"},"defaultPort":80,"defaultCheckPort":81,"useIPPort4Check":false,"metadata":{"m":"n"}`},
-	{do: "PUT /ns/health?serviceName=KIND&ip=1.1.1.1&port=80&healthy=false", read: "/ns/instance?serviceName=KIND&ip=1.1.1.1&port=80", has: `"healthy":false`, only: "persistent"},
-	{do: "PUT /ns/health/instance?serviceName=KIND&ip=1.1.1.1&port=80&valid=true", read: "/ns/instance?serviceName=KIND&ip=1.1.1.1&port=80", has: `"healthy":true`, only: "persistent"},
+	{do: "PUT /ns/health?serviceName=KIND&ip=127.1.1.1&port=80&healthy=false", read: "/ns/instance?serviceName=KIND&ip=127.1.1.1&port=80", has: `"healthy":false`, only: "persistent"},
+	{do: "PUT /ns/health/instance?serviceName=KIND&ip=127.1.1.1&port=80&valid=true", read: "/ns/instance?serviceName=KIND&ip=127.1.1.1&port=80", has: `"healthy":true`, only: "persistent"},
 	{do: `PUT /ns/instance/beat?serviceName=KIND&beat={"ip":"2.2.2.2","port":80,"serviceName":"DEFAULT_GROUP@@KIND","cluster":"DEFAULT","weight":1}`, read: "/ns/instance/list?serviceName=KIND", has: `"ip":"2.2.2.2"`, only: "ephemeral"},
 	{do: "POST /ns/instance?serviceName=KIND&ip=3.3.3.3&port=80&healthy=false", read: "/ns/instance?serviceName=KIND&ip=3.3.3.3&port=80", has: `"healthy":false`, only: "ephemeral"},
 	{do: "PUT /ns/instance/beat?serviceName=KIND&ip=3.3.3.3&port=80", read: "/ns/instance?serviceName=KIND&ip=3.3.3.3&port=80", has: `"healthy":true`, only: "ephemeral"},
 	{do: "DELETE /ns/instance?serviceName=KIND&ip=2.2.2.2&port=80", read: "/ns/instance/list?serviceName=KIND", has: `!2.2.2.2`, only: "ephemeral"},
 	{do: "DELETE /ns/instance?serviceName=KIND&ip=3.3.3.3&port=80", read: "/ns/instance/list?serviceName=KIND", has: `!3.3.3.3`, only: "ephemeral"},
-	{do: "DELETE /ns/instance?serviceName=KIND&ip=1.1.1.1&port=80&ephemeral=EPHEMERAL", read: "/ns/instance/list?serviceName=KIND", has: `"hosts":[]`},
+	{do: "DELETE /ns/instance?serviceName=KIND&ip=127.1.1.1&port=80&ephemeral=EPHEMERAL", read: "/ns/instance/list?serviceName=KIND", has: `"hosts":[]`},
 	{do: "DELETE /ns/service?serviceName=KIND", read: "/ns/service/list?pageNo=1&pageSize=100", has: `!"KIND"`},
 
 	{do: "POST /ns/upgrade/ops/service?ver=v1&serviceName=one-KIND&protectThreshold=0.25", read: "/ns/upgrade/ops/service?ver=v1&serviceName=one-KIND", has: `"protectThreshold":0.25`},
 	{do: "PUT /ns/upgrade/ops/service?ver=v1&serviceName=one-KIND&protectThreshold=0.5", read: "/ns/upgrade/ops/service?ver=v1&serviceName=one-KIND", has: `"protectThreshold":0.5`},
-	{do: "POST /ns/upgrade/ops/instance?ver=v1&serviceName=one-KIND&ip=1.1.1.1&port=80&ephemeral=EPHEMERAL", read: "/ns/upgrade/ops/instance/list?ver=v1&serviceName=one-KIND", has: `"ip":"1.1.1.1"`},
-	{do: "PUT /ns/upgrade/ops/instance?ver=v1&serviceName=one-KIND&ip=1.1.1.1&port=80&weight=3&ephemeral=EPHEMERAL", read: "/ns/upgrade/ops/instance?ver=v1&serviceName=one-KIND&ip=1.1.1.1&port=80", has: `"weight":3.0`},
-	{do: "DELETE /ns/upgrade/ops/instance?ver=v1&serviceName=one-KIND&ip=1.1.1.1&port=80&ephemeral=EPHEMERAL", read: "/ns/upgrade/ops/instance/list?ver=v1&serviceName=one-KIND", has: `"hosts":[]`},
+	{do: "POST /ns/upgrade/ops/instance?ver=v1&serviceName=one-KIND&ip=127.1.1.1&port=80&ephemeral=EPHEMERAL", read: "/ns/upgrade/ops/instance/list?ver=v1&serviceName=one-KIND", has: `"ip":"127.1.1.1"`},
+	{do: "PUT /ns/upgrade/ops/instance?ver=v1&serviceName=one-KIND&ip=127.1.1.1&port=80&weight=3&ephemeral=EPHEMERAL", read: "/ns/upgrade/ops/instance?ver=v1&serviceName=one-KIND&ip=127.1.1.1&port=80", has: `"weight":3.0`},
+	{do: "DELETE /ns/upgrade/ops/instance?ver=v1&serviceName=one-KIND&ip=127.1.1.1&port=80&ephemeral=EPHEMERAL", read: "/ns/upgrade/ops/instance/list?ver=v1&serviceName=one-KIND", has: `"hosts":[]`},
 	{do: "DELETE /ns/upgrade/ops/service?ver=v1&serviceName=one-KIND", read: "/ns/upgrade/ops/service/list?ver=v1&pageNo=1&pageSize=100", has: `!"one-KIND"`},
 	{do: "POST /ns/upgrade/ops/service?ver=v2&serviceName=two-KIND&protectThreshold=0.25", read: "/ns/upgrade/ops/service?ver=v2&serviceName=two-KIND", has: `"protectThreshold":0.25`, edition: "2.X"},
 	{do: "PUT /ns/upgrade/ops/service?ver=v2&serviceName=two-KIND&protectThreshold=0.5", read: "/ns/upgrade/ops/service?ver=v2&serviceName=two-KIND", has: `"protectThreshold":0.5`, edition: "2.X"},
-	{do: "POST /ns/upgrade/ops/instance?ver=v2&serviceName=two-KIND&ip=1.1.1.1&port=80&ephemeral=EPHEMERAL", read: "/ns/upgrade/ops/instance/list?ver=v2&serviceName=two-KIND", has: `"ip":"1.1.1.1"`, edition: "2.X"},
-	{do: "PUT /ns/upgrade/ops/instance?ver=v2&serviceName=two-KIND&ip=1.1.1.1&port=80&weight=3&ephemeral=EPHEMERAL", read: "/ns/upgrade/ops/instance?ver=v2&serviceName=two-KIND&ip=1.1.1.1&port=80", has: `"weight":3.0`, edition: "2.X"},
-	{do: "DELETE /ns/upgrade/ops/instance?ver=v2&serviceName=two-KIND&ip=1.1.1.1&port=80&ephemeral=EPHEMERAL", read: "/ns/upgrade/ops/instance/list?ver=v2&serviceName=two-KIND", has: `"hosts":[]`, edition: "2.X"},
+	{do: "POST /ns/upgrade/ops/instance?ver=v2&serviceName=two-KIND&ip=127.1.1.1&port=80&ephemeral=EPHEMERAL", read: "/ns/upgrade/ops/instance/list?ver=v2&serviceName=two-KIND", has: `"ip":"127.1.1.1"`, edition: "2.X"},
+	{do: "PUT /ns/upgrade/ops/instance?ver=v2&serviceName=two-KIND&ip=127.1.1.1&port=80&weight=3&ephemeral=EPHEMERAL", read: "/ns/upgrade/ops/instance?ver=v2&serviceName=two-KIND&ip=127.1.1.1&port=80", has: `"weight":3.0`, edition: "2.X"},
+	{do: "DELETE /ns/upgrade/ops/instance?ver=v2&serviceName=two-KIND&ip=127.1.1.1&port=80&ephemeral=EPHEMERAL", read: "/ns/upgrade/ops/instance/list?ver=v2&serviceName=two-KIND", has: `"hosts":[]`, edition: "2.X"},
 	{do: "DELETE /ns/upgrade/ops/service?ver=v2&serviceName=two-KIND", read: "/ns/upgrade/ops/service/list?ver=v2&pageNo=1&pageSize=100", has: `!"two-KIND"`, edition: "2.X"},
 
 	{do: "POST /console/namespaces?customNamespaceId=KIND&namespaceName=First", read: "/console/namespaces", has: `"namespace":"KIND","namespaceShowName":"First"`},
@@ -162,7 +162,7 @@ func testLocalLogLevel(t *testing.T, nodes []*proctest.Server) {
 			t.Fatal(a, err)
 		}
 	}
-	writeAndAwait(t, nodes, 2, "POST /ns/instance?serviceName=pushed&ip=1.1.1.1&port=80", "/ns/instance/list?serviceName=pushed", `"ip":"1.1.1.1"`)
+	writeAndAwait(t, nodes, 2, "POST /ns/instance?serviceName=pushed&ip=127.1.1.1&port=80", "/ns/instance/list?serviceName=pushed", `"ip":"127.1.1.1"`)
 	for i, c := range clients {
 		if err := c.SetReadDeadline(time.Now().Add(proctest.Timeout)); err != nil {
 			t.Fatal(err)

@@ -34,7 +34,7 @@ func startBrowser(t *testing.T) *browser {
 	t.Helper()
 	ctx, stop := chromedp.NewContext(context.Background(), chromedp.WithAllocatorOptions(
 		chromedp.NoSandbox, chromedp.DisableGPU, chromedp.Flag("lang", "en"),
-		chromedp.Flag("host-resolver-rules", "MAP nactor.test 127.0.0.1")))
+		chromedp.Flag("host-resolver-rules", "MAP nactor.test 127.0.0.1, MAP * ~NOTFOUND, EXCLUDE 127.*, EXCLUDE localhost")))
 	t.Cleanup(stop)
 	err := start(ctx, stop)
 	if errors.Is(err, exec.ErrNotFound) {

@@ -13,6 +13,7 @@ import (
 	"sync/atomic"
 	"testing"
 
+	"nactor/internal/egress"
 	"nactor/test/proctest"
 
 	"golang.org/x/sys/unix"
@@ -107,7 +108,8 @@ func (n *namespaces) nft(t testing.TB, args ...string) {
 func (n *namespaces) place(t testing.TB, i int) (string, []string) {
 	t.Helper()
 	hub, name, host := n.prefix+hubName, n.prefix+strconv.Itoa(i), fmt.Sprintf("10.77.0.%d", i+1)
-	prefix := []string{"ip", "netns", "exec", name}
+	// The namespace has no route out, and the node may push to the clients in the hub.
+	prefix := []string{"env", "-u", egress.LogEnv, "ip", "netns", "exec", name}
 	if slices.Contains(n.placed, i) {
 		return host, prefix
 	}

@@ -18,6 +18,8 @@ import (
 	"syscall"
 	"testing"
 	"time"
+
+	"nactor/internal/egress"
 )
 
 var (
@@ -71,8 +73,19 @@ func binary(t testing.TB, tags string) string {
 }
 
 // Run runs a package's tests and removes the binaries that they built. Call it from TestMain.
+// The run fails if a server that a script or a command started tried to contact another machine.
 func Run(m *testing.M) int {
+	rejected, err := newEgressLog()
+	if err != nil {
+		fmt.Println("FAIL:", err)
+		return 1
+	}
+	os.Setenv(egress.LogEnv, string(rejected))
 	code := m.Run()
+	if err := rejected.close(); err != nil {
+		fmt.Println("FAIL: a server of this package's tests", err)
+		code = 1
+	}
 	if dir := buildDir.Load(); dir != nil {
 		os.RemoveAll(*dir)
 	}
@@ -142,7 +155,7 @@ func (s *Server) RestartAs(args ...string) *Server {
 }
 
 // Launch starts a server without waiting for it. The server is killed when the test ends or the
-// test process dies.
+// test process dies. The test fails if the server tries to contact another machine.
 func (spec Spec) Launch(t testing.TB) *Server {
 	t.Helper()
 	host, port, err := net.SplitHostPort(spec.Addr)
@@ -159,9 +172,11 @@ func (spec Spec) Launch(t testing.TB) *Server {
 	argv = append(argv, spec.Args...)
 	s.cmd = exec.Command(argv[0], argv[1:]...)
 	s.cmd.Stdout, s.cmd.Stderr = s.out, s.out
-	if len(spec.Env) > 0 {
-		s.cmd.Env = append(os.Environ(), spec.Env...)
+	rejected, err := newEgressLog()
+	if err != nil {
+		t.Fatal(err)
 	}
+	s.cmd.Env = slices.Concat(os.Environ(), []string{egress.LogEnv + "=" + string(rejected)}, spec.Env)
 	if err := StartChild(s.cmd); err != nil {
 		t.Fatal(err)
 	}
@@ -171,6 +186,9 @@ func (spec Spec) Launch(t testing.TB) *Server {
 	}()
 	t.Cleanup(func() {
 		s.Kill()
+		if err := rejected.close(); err != nil {
+			t.Errorf("the server on %s %v", s.Addr, err)
+		}
 		if t.Failed() {
 			t.Logf("output of the server on %s:\n%s", s.Addr, s.out.String())
 		}

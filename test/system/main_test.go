@@ -60,7 +60,7 @@ func (c *client) list(service string) []host {
 }
 
 func instance(service string, i int, more ...string) url.Values {
-	v := url.Values{"serviceName": {service}, "ip": {fmt.Sprintf("10.%d.%d.%d", i>>16&255, i>>8&255, i&255)}, "port": {"80"}}
+	v := url.Values{"serviceName": {service}, "ip": {fmt.Sprintf("127.%d.%d.%d", 10+i>>16, i>>8&255, i&255)}, "port": {"80"}}
 	for j := 0; j+1 < len(more); j += 2 {
 		v.Set(more[j], more[j+1])
 	}

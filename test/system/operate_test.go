@@ -74,7 +74,7 @@ func TestServiceOf1XIsDeletedWithItsInstances(t *testing.T) {
 	}
 	for i, v := range []string{"", "v1"} {
 		for _, ephemeral := range []string{"true", "false"} {
-			c.clients[i].must(http.MethodPost, "/nacos/v1/ns/instance", url.Values{"serviceName": {"doomed"}, "ip": {"10.0.0.1"}, "port": {"80"}, "ephemeral": {ephemeral}})
+			c.clients[i].must(http.MethodPost, "/nacos/v1/ns/instance", url.Values{"serviceName": {"doomed"}, "ip": {"127.10.0.1"}, "port": {"80"}, "ephemeral": {ephemeral}})
 		}
 		c.awaitAll("the service", listed)
 		path := "/nacos/v1/ns/service"
