@@ -24,7 +24,10 @@ import (
 // Home directories of released members can be opened. test/proctest/released/README.md describes
 // them.
 func TestReleasedMembers(t *testing.T) {
-	for fixture, want := range map[string]int{"old-cluster": 34, "old-cluster-1x": 34, "old-cluster-closed": 34, "new-cluster": 34, "04ea347-cluster": 11, "2dae55d-cluster": 11} {
+	for fixture, want := range map[string]int{
+		"old-cluster": 34, "old-cluster-1x": 34, "old-cluster-closed": 34, "new-cluster": 34,
+		"04ea347-cluster": 11, "2dae55d-cluster": 11, "aeae40a-cluster": 11,
+	} {
 		t.Run(fixture, func(t *testing.T) {
 			dirs, err := filepath.Glob(filepath.Join(proctest.Unpack(t, fixture), "*", "data"))
 			if err != nil || len(dirs) != 3 {

@@ -34,6 +34,8 @@ func TestReleasedRecords(t *testing.T) {
 		"04ea347-cluster":       counts(9, 33, 18, 47),
 		"2dae55d-standalone":    counts(9, 33, 18, 53),
 		"2dae55d-cluster":       counts(9, 33, 18, 65),
+		"aeae40a-standalone":    counts(9, 33, 18, 63),
+		"aeae40a-cluster":       counts(9, 33, 18, 75),
 	} {
 		t.Run(fixture, func(t *testing.T) {
 			dirs, err := filepath.Glob(filepath.Join(proctest.Unpack(t, fixture), "*", "data"))
