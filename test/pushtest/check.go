@@ -46,21 +46,6 @@ func newState(instances ...Instance) state {
 	})
 }
 
-// shows reports whether s is want. If collapsed, one instance for each address is enough.
-func (s state) shows(want state, collapsed bool) bool {
-	if !collapsed {
-		return slices.Equal(s, want)
-	}
-	for i, in := range s {
-		if !slices.Contains(want, in) || i > 0 && in == s[i-1] {
-			return false
-		}
-	}
-	return !slices.ContainsFunc(want, func(w Instance) bool {
-		return !slices.ContainsFunc(s, func(in Instance) bool { return in.Port == w.Port })
-	})
-}
-
 // request is a state that a provider requested in all its services. Its death is an empty one.
 type request struct {
 	state
@@ -81,11 +66,10 @@ type timeline struct {
 	services  int       // it registers in the services below this number
 	requests  []request // the first is empty
 	leftovers []leftover
-	collapsed instant // since when one instance for each address is enough
 }
 
 func newTimeline(name, ip string, services int) *timeline {
-	return &timeline{name: name, ip: ip, services: services, requests: []request{{}}, collapsed: never}
+	return &timeline{name: name, ip: ip, services: services, requests: []request{{}}}
 }
 
 func (p *timeline) current() state { return p.requests[len(p.requests)-1].state }
@@ -223,14 +207,13 @@ func (h *history) judge(p *timeline, o observation, seen *progress) (rule, probl
 	if got.unhealthy && !ended {
 		return "R1", "unhealthy"
 	}
-	collapsed := o.to >= p.collapsed
 	for _, r := range p.requests[first : last+1] {
-		if got.shows(r.state, collapsed) {
+		if slices.Equal(got.state, r.state) {
 			return "", ""
 		}
 		for _, l := range p.leftovers {
 			if l.from <= o.to && from <= h.deadline(l.from, l.within) &&
-				got.shows(slices.Compact(newState(slices.Concat(r.state, l.state)...)), collapsed) {
+				slices.Equal(got.state, slices.Compact(newState(slices.Concat(r.state, l.state)...))) {
 				return "", ""
 			}
 		}
@@ -242,7 +225,7 @@ func (h *history) judge(p *timeline, o observation, seen *progress) (rule, probl
 		return "R3", "missing between two states"
 	case ended && first == last:
 		return "R2", "not gone in time"
-	case slices.ContainsFunc(p.requests[:first], func(r request) bool { return got.shows(r.state, collapsed) }):
+	case slices.ContainsFunc(p.requests[:first], func(r request) bool { return slices.Equal(got.state, r.state) }):
 		return "R3", "in an outdated state"
 	}
 	return "R3", "in a state that it never requested"
@@ -250,7 +233,7 @@ func (h *history) judge(p *timeline, o observation, seen *progress) (rule, probl
 
 // checkCurrent returns an error unless an observation shows exactly the provider's last request.
 func (p *timeline) checkCurrent(o observation) error {
-	if got := o.view[p.ip]; o.service < p.services && (got.unhealthy || !got.shows(p.current(), o.to >= p.collapsed)) {
+	if got := o.view[p.ip]; o.service < p.services && (got.unhealthy || !slices.Equal(got.state, p.current())) {
 		return fmt.Errorf("%s %s %v of %q in %s (unhealthy: %v), want %v",
 			o.observer, o.source, got.state, p.name, serviceName(o.service), got.unhealthy, p.current())
 	}

@@ -24,7 +24,6 @@ func TestCheck(t *testing.T) {
 		requests   []request
 		leftovers  []leftover
 		exceptions []*exception
-		collapsed  bool
 		stall      time.Duration
 		valid      seen // break no rule
 		invalid    seen // follow them
@@ -40,8 +39,6 @@ func TestCheck(t *testing.T) {
 			invalid: seen{at(9, two), at(11, nil), at(11, both), at(13, one)}, want: "R3"},
 		"unacknowledged": {requests: []request{{two, 10 * s, never, visibleWithin}}, valid: seen{at(90, one), at(90, two)}},
 		"batch":          {requests: next(twice), valid: seen{at(11, twice)}, invalid: seen{at(11, dubbo), at(20, dubbo)}, want: "R3"},
-		"collapsed batch": {requests: next(twice), collapsed: true, valid: seen{at(20, twice), at(20, dubbo)},
-			invalid: seen{at(20, nil)}, want: "R1"},
 		"reconnect": {requests: next(two), leftovers: lingers, valid: seen{at(49, both), at(49, two)},
 			invalid: seen{at(49, one), at(51, both)}, want: "R3"},
 		"ghost":        {requests: dies, valid: seen{at(15, one)}, invalid: seen{at(16, one)}, want: "R2"},
@@ -59,9 +56,6 @@ func TestCheck(t *testing.T) {
 			p := newTimeline("provider", "ip", 1)
 			p.requests = slices.Concat(p.requests, []request{{one, s, s, visibleWithin}}, tt.requests)
 			p.leftovers = tt.leftovers
-			if tt.collapsed {
-				p.collapsed = 0
-			}
 			h := history{[]*timeline{p}, tt.valid, tt.exceptions, func(_, _ instant) time.Duration { return tt.stall }}
 			if got := h.check(); len(got) > 0 {
 				t.Fatalf("false alarm: %v", summarize(got))

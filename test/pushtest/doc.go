@@ -10,7 +10,6 @@
 //   - R3: a push or list shows exactly one state that the client requested, and no outdated one.
 //     Every subscriber ends with the current list.
 //
-// Every rule applies until the test declares an exception: [Provider.MayLinger],
-// [Provider.MayCollapse], [Run.Delay] or [Run.Partition]. Bounds are extended by machine stalls, as
-// in package loadtest.
+// Every rule applies until the test declares an exception: [Provider.MayLinger], [Run.Delay] or
+// [Run.Partition]. Bounds are extended by machine stalls, as in package loadtest.
 package pushtest

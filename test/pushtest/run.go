@@ -255,11 +255,6 @@ func (p *Provider) MayLinger(d time.Duration) {
 	})
 }
 
-// MayCollapse allows only one of the provider's instances to be shown for each address, from now on.
-func (p *Provider) MayCollapse() {
-	p.r.locked(func() { p.timeline.collapsed = p.r.now() })
-}
-
 // Delay allows nodes or subscribers to show what they may show now, until settle after end is
 // called. Instances that are live throughout must still be there.
 func (r *Run) Delay(settle time.Duration, observers ...string) (end func()) {

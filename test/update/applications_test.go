@@ -14,8 +14,7 @@ const (
 )
 
 // applications are providers and subscribers with 2.x clients that know all nodes. Some providers
-// never leave, so an empty list always violates a rule. While a node of the last release remains,
-// no provider replaces its instances, because that release does not do so in one step.
+// never leave, so an empty list always violates a rule.
 type applications struct {
 	*pushtest.Run
 	c           *cluster
@@ -62,6 +61,7 @@ func (a *applications) during(i int, restart func()) {
 		dies, deregisters := a.provider("briefly alive"), a.provider("briefly registered")
 		dies.Kill()
 		deregisters.Deregister()
+		a.replaceInstances()
 	case 1:
 		// These were probably asked to reconnect, and their last node may still be replaced.
 		a.dies.MayLinger(pushtest.AfterReset)
@@ -71,14 +71,12 @@ func (a *applications) during(i int, restart func()) {
 	}
 }
 
-// replaceInstances checks that an upgraded cluster replaces instances in one step. The provider
-// stays for the rollback, from which on only one instance for each address is listed.
+// replaceInstances checks that a mixed cluster replaces instances in one step. The provider stays,
+// so its batch must remain whole while the other nodes are replaced.
 func (a *applications) replaceInstances() {
 	a.c.t.Helper()
-	a.Logf("all nodes are upgraded")
 	p := a.provider("replacing") // a new one: no earlier connection has left anything behind
 	p.AwaitCurrent()
 	p.Publish(pushtest.Instance{Port: 8001}).AwaitCurrent()
 	p.Publish(pushtest.Instance{Port: 8002, Protocol: "dubbo"}, pushtest.Instance{Port: 8002, Protocol: "tri"}, pushtest.Instance{Port: 8003}).AwaitCurrent()
-	p.MayCollapse()
 }

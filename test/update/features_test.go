@@ -17,49 +17,44 @@ import (
 
 const rolledOut = "rolled-out" // the data ID
 
-// Rollouts and events work in a mixed cluster. They and the OIDC accounts survive a rollback to
-// the last release, which knows none of them.
-func TestNewFeaturesSurviveRollback(t *testing.T) {
+// Each release takes over the open rollouts, the events and the OIDC accounts that the other has stored.
+func TestFeaturesSurviveUpgradeAndRollback(t *testing.T) {
 	proctest.Long(t)
 	t.Parallel()
 	old := lastReleaseBinary(t)
 	proctest.Binary(t)
 	_, err := clienttest.Named(goSDK).Prepare()
 	proctest.Require(t, err)
-	c := start(t, scenario{upgrade: "upgraded = true", auth: true, args: securedArgs}, old)
+	c := start(t, scenario{upgrade: "upgraded = true", auth: true, args: slices.Concat(securedArgs, []string{
+		"--set", "nacos.core.auth.system.type=oidc",
+		"--set", "nacos.core.auth.plugin.oidc.issuer-uri=" + oidctest.Start(t),
+		"--set", "nacos.core.auth.plugin.oidc.client-id=" + oidctest.ClientID,
+	})}, old)
 	c.startLoad()
 	canary := c.connect(goSDK)
 	canary.ListenConfig(rolledOut, canary)
+	account := c.loginWithOIDC()
+	awaitAccount := func() {
+		c.awaitResponse(c.addrs[1], "/auth/users", url.Values{"pageNo": {"1"}, "pageSize": {"10"}}, account)
+		if again := c.loginWithOIDC(); again != account {
+			t.Errorf("the OIDC user logs in as %s, want %s", again, account)
+		}
+	}
 
-	c.replaceAndAwait(0, "")
 	first := c.startRollout(canary, "first")
-	c.endRollout(first, "finish", rollout.Finished)
+	c.replaceAndAwait(0, "")
+	c.endRollout(first, "finish", rollout.Finished) // in a mixed cluster
 	c.awaitContent("first")
 	c.awaitEvent("rollout.finished")
 
 	c.replaceAll("")
-	withOIDC := []string{
-		"--set", "nacos.core.auth.system.type=oidc",
-		"--set", "nacos.core.auth.plugin.oidc.issuer-uri=" + oidctest.Start(t),
-		"--set", "nacos.core.auth.plugin.oidc.client-id=" + oidctest.ClientID,
-	}
-	before := slices.Clone(c.specs)
-	restartAll := func(binary string, args ...string) {
-		for i := range c.specs {
-			c.specs[i].Args = slices.Concat(before[i].Args, args)
-		}
-		c.replaceAll(binary)
-	}
-	restartAll("", withOIDC...)
-	account := c.loginWithOIDC()
+	awaitAccount()
+	c.awaitEvent("rollout.started") // recorded by the last release
 	second := c.startRollout(canary, "second")
 
-	restartAll(old)
+	c.replaceAll(old)
+	awaitAccount()
 	c.awaitContent("first")
-	proctest.Eventually(t, proctest.Timeout, "the last release accepts the password", c.login)
-
-	c.replaceAll("")
-	c.awaitResponse(c.addrs[1], "/auth/users", url.Values{"pageNo": {"1"}, "pageSize": {"10"}}, account)
 	c.awaitEvent("rollout.finished")
 	c.endRollout(second, "abort", rollout.Aborted)
 	canary.MustReceive("first", proctest.Timeout)

@@ -239,9 +239,6 @@ func TestUpdate(t *testing.T) {
 			}
 			for range *rounds {
 				c.replaceAll("")
-				if s.pushes {
-					c.apps.replaceInstances()
-				}
 				c.replaceAll(old)
 			}
 			c.check()
