@@ -23,7 +23,12 @@ func stateID(v *naming.View) (id events.ID) {
 		return 0
 	}
 	for _, in := range v.Instances {
-		n := in.HealthTime + uint64(in.Port) + math.Float64bits(in.Weight)
+		n := uint64(in.Port) + math.Float64bits(in.Weight)
+		if in.Ephemeral {
+			n += in.HealthTime
+		} else if in.Healthy { // its time depends on whether the record or the result came first
+			n += 2
+		}
 		if in.Enabled {
 			n++
 		}

@@ -134,13 +134,27 @@ func (s *Services) watchLosses(ctx context.Context) {
 
 // memberUnreachable reports whether any cluster member is unreachable.
 func (s *Services) memberUnreachable() bool {
+	unreachable, _ := s.countMembers()
+	return unreachable > 0
+}
+
+// hasMajority reports whether more than half of the cluster's members are reachable.
+func (s *Services) hasMajority() bool {
+	unreachable, all := s.countMembers()
+	return unreachable == 0 || 2*unreachable < all
+}
+
+func (s *Services) countMembers() (unreachable, all int) {
 	if s.cfg.Members == nil {
-		return false
+		return 0, 0
 	}
-	peers := s.Table.Topology().Peers
-	return slices.ContainsFunc(s.cfg.Members(), func(id string) bool {
-		return id != s.cfg.Self && !slices.ContainsFunc(peers, func(p replication.Peer) bool { return p.ID == id && !p.Suspect })
-	})
+	members, peers := s.cfg.Members(), s.Table.Topology().Peers
+	for _, id := range members {
+		if id != s.cfg.Self && !slices.ContainsFunc(peers, func(p replication.Peer) bool { return p.ID == id && !p.Suspect }) {
+			unreachable++
+		}
+	}
+	return unreachable, len(members)
 }
 
 // A stalled node (one that was paused by an operator or by its host) may have lost ownership

@@ -122,7 +122,7 @@ func NewServices(cfg Config) *Services {
 	}, s.Table.Notify)
 	s.Host.Configure(service.Config{
 		Logger: cfg.Logger, Clock: cfg.Clock, Time: s.time, Store: cfg.Store, Views: cfg.Views, Rules: cfg.Rules,
-		Replicas: s.replicator, CanCheckHealth: s.canCheckHealth,
+		Replicas: s.replicator, CanCheckHealth: s.canCheckHealth, HasMajority: s.hasMajority,
 		Health: cfg.Health, Events: cfg.Events, Owns: s.owns, Forward: s.forward, Standalone: standalone,
 	})
 	s.Host.SetLayout(cfg.InitialLayout)
@@ -225,6 +225,9 @@ func (s *Services) Resume(ctx context.Context) {
 // acknowledges the write. external means that no caller on this node waits for the write. Applied
 // does not block.
 func (s *Services) Applied(records []naming.Record, external bool) {
+	for _, r := range records {
+		s.time.Observe(r.Revision.Version().Time) // a record can set a health time
+	}
 	s.storeMu.Lock()
 	s.cfg.Views.Apply(records)
 	s.storeMu.Unlock()

@@ -7,5 +7,6 @@
 //     lost nodes.
 //   - reset.go discards what is too stale to merge.
 //   - durable.go applies what the store has committed.
+//   - health.go combines the stored and the replicated health of persistent instances.
 //   - partition.go exports checksums and contents for anti-entropy.
 package replica

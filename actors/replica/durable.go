@@ -19,7 +19,7 @@ func (s *Views) Apply(records []naming.Record) {
 		for n < len(records) && records[n].Key == records[0].Key && records[n].Revision == nil {
 			n++
 		}
-		s.apply(records[0].Key, records[:n])
+		s.apply(records[0].Key, records[:n], writeTime(records, n))
 		records = records[n:]
 	}
 }
@@ -29,7 +29,7 @@ func (s *Views) Apply(records []naming.Record) {
 func (s *Views) StoredRevision(key naming.Key) *naming.Revision { return s.stored[key.Slot()].Load() }
 
 // apply applies the records of one service.
-func (s *Views) apply(key naming.Key, records []naming.Record) {
+func (s *Views) apply(key naming.Key, records []naming.Record, written uint64) {
 	sh := s.shard(key)
 	sh.Lock()
 	e := sh.entry(key)
@@ -73,7 +73,7 @@ func (s *Views) apply(key naming.Key, records []naming.Record) {
 		}
 		switch {
 		case in != nil:
-			visible := next.Overrides[addr].Apply(in)
+			visible := applyHealth(next.Meta, listed, next.Overrides[addr].Apply(in), written)
 			sh.sum += checksum(visible)
 			put = append(put, visible)
 		case listed != nil:
@@ -102,7 +102,7 @@ func (s *Views) apply(key naming.Key, records []naming.Record) {
 		}
 	}
 	next.SetInstances(kept)
-	notify := s.publish(key, sh, e, next, true)
+	notify := s.publish(key, sh, e, next, !changesNothingVisible(records, old, put))
 	sh.Unlock()
 	if notify {
 		s.onChange(Notice{Key: key})
@@ -113,12 +113,12 @@ func (s *Views) apply(key naming.Key, records []naming.Record) {
 func rebuild(current, base *naming.Instance, o *naming.Override) *naming.Instance {
 	in := *o.Apply(base)
 	in.Healthy, in.Late, in.HealthTime = current.Healthy, current.Late, current.HealthTime
-	in.Version, in.Clock = current.Version, current.Clock
+	in.Version, in.Clock, in.Unsaved = current.Version, current.Clock, current.Unsaved
 	return &in
 }
 
-// Load replaces the durable part of a service with what the store holds. The health state of
-// persistent instances is kept, because the store does not have it.
+// Load replaces the durable part of a service with what the store holds. The results of health
+// checks that were not stored yet are kept.
 func (s *Views) Load(saved naming.Saved) {
 	sh := s.shard(saved.Key)
 	sh.Lock()
@@ -134,6 +134,7 @@ func (s *Views) Load(saved naming.Saved) {
 				if saved == nil || listed.HealthTime == 0 {
 					continue
 				}
+				listed = loadHealth(listed, saved)
 				sh.sum += checksum(listed)
 				base = saved.Base()
 			}

@@ -185,6 +185,9 @@ func (m *merger) merge(r naming.Registration, from Source, timestamp func() uint
 		m.Unresolved = r.HealthTime != 0 // otherwise the sender does not have it either
 		return
 	}
+	if !r.Ephemeral && m.mergeHealth(listed, r, from, timestamp) {
+		return
+	}
 	m.mergeSilence(listed, r)
 	switch c := r.Version.Compare(current.Version); {
 	case c > 0 && m.stillBeating(listed, r):
@@ -367,12 +370,14 @@ func (m *merger) instance(listed *naming.Instance, r naming.Registration) *namin
 		// Nodes of 0.2.0 do not say since when.
 		clock.ResetTimeout(max(clock.TimeoutStart(), cmp.Or(r.SilentSince, m.now.Add(-naming.DeleteTimeout(visible.Metadata)/2))))
 	}
-	if visible.Healthy == healthy && visible.Late == late && visible.Version == r.Version &&
+	unsaved := !r.Ephemeral && listed.Unsaved == (listed.Healthy == healthy)
+	if visible.Healthy == healthy && visible.Unsaved == unsaved && visible.Late == late && visible.Version == r.Version &&
 		visible.HealthTime == r.HealthTime && visible.Clock == clock {
 		return visible
 	}
 	in := *visible
 	in.Healthy, in.Late, in.Version, in.HealthTime, in.Clock = healthy, late, r.Version, r.HealthTime, clock
+	in.Unsaved = unsaved
 	return &in
 }
 

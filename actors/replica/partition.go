@@ -136,7 +136,7 @@ func (s *Views) collect(entries iter.Seq2[naming.Key, *entry], n int) map[naming
 		if e.view != nil {
 			all = slices.Grow(all, len(e.view.All()))
 			for _, in := range e.view.All() {
-				if in.HealthTime != 0 && !in.Published() {
+				if in.HealthTime != 0 && !in.Published() || s.vouchesFor(e.view, in) {
 					all = append(all, in.Registration())
 				}
 			}

@@ -10,8 +10,10 @@ func (s *Views) Suspend() { s.stale.Store(true) }
 // or other nodes.
 func (s *Views) Stale() bool { return s.stale.Load() }
 
-// Resume ends a suspension, and notifies the subscribers of what has changed meanwhile.
+// Resume ends a suspension, and notifies the subscribers of what has changed meanwhile. A
+// starting node calls it too, once it has synced with the others.
 func (s *Views) Resume() {
+	s.synced.Store(true)
 	if !s.stale.Swap(false) {
 		return
 	}

@@ -29,6 +29,7 @@ type Views struct {
 	leases leases
 	legacy atomic.Bool // see [Views.SetLegacy]
 	stale  atomic.Bool // see [Views.Suspend]
+	synced atomic.Bool // [Views.Resume] has been called
 
 	now        func() naming.Instant
 	onChange   func(Notice)

@@ -332,7 +332,8 @@ func (r *Replicator) Receive(from string, message proto.Message) {
 // membership change would reassert theirs forever.
 func (r *Replicator) merge(from string, services [][]byte, senderSynced, isResponse bool) (newer [][]byte) {
 	now := r.cfg.Clock.Now()
-	exchanging := r.exchanging(now)
+	exchanging, l := r.exchanging(now), r.link(from)
+	catchingUp := l != nil && l.syncing(now)
 	var decodeErr error // the last one
 	for _, s := range services {
 		key, all, err := actorpb.DecodeService(s, now)
@@ -352,6 +353,9 @@ func (r *Replicator) merge(from string, services [][]byte, senderSynced, isRespo
 			source = replica.FromOwner
 		case owner == from:
 			source = replica.FromNewOwner
+		}
+		if !catchingUp { // a node that was in touch all along has no news of what never changed there
+			all = slices.DeleteFunc(all, naming.Registration.Unchanged)
 		}
 		merged := r.cfg.Views.Merge(key, all, source, r.cfg.Time.Timestamp)
 		if len(merged.Applied) > 0 && owner == r.cfg.Self {

@@ -150,6 +150,7 @@ func TestHealthStateOfANewOwner(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		n := connect(t, 0, "a", "b")
 		a, b := n.nodes["a"], n.nodes["b"]
+		b.views.Resume() // a starting node accepts every later result
 		peers := []string{"a", "b"}
 		for i := range 100 { // so that b does not pick a by chance
 			peers = append(peers, fmt.Sprint("silent", i))

@@ -207,6 +207,8 @@ func (h *Host) checkPassivated(e *entry) (ok bool) {
 		h.updateHealthChecks(e.key, view)
 	}
 	switch due, hasDeadline := e.checkpoint.Deadline(h.env(now)); {
+	case hasUnsavedHealth(view):
+		return false
 	case hasDeadline && due <= now && h.cfg.CanCheckHealth(e.key):
 		return false
 	case hasDeadline:

@@ -25,14 +25,16 @@ type batch struct {
 	deferred          []naming.Registration   // changes that are published only if the store accepts it
 
 	removesOverride bool // a record removes an override that a published change replaces
+	savesHealth     bool // the records are results of health checks
 }
 
 func (b *batch) empty() bool { return len(b.records)+len(b.writers) == 0 }
 
 // commit is a batch in flight to the store. It outlives a restart of the grain.
 type commit struct {
-	calls    []*call
-	deferred []naming.Registration
+	calls       []*call
+	deferred    []naming.Registration
+	savesHealth bool
 }
 
 // committed delivers the outcome of a commit to the grain.
@@ -211,9 +213,14 @@ func (g *ServiceGrain) deferChanges(first int) {
 // nodes apply them once the store has committed them.
 func (g *ServiceGrain) write() {
 	b := g.batch
-	g.batch, g.commit = batch{}, &commit{b.writers, b.deferred}
+	g.batch, g.commit = batch{}, &commit{b.writers, b.deferred, b.savesHealth}
 	g.committing += len(b.writers)
-	if !g.host.cfg.Standalone {
+	if g.host.cfg.Standalone {
+		now := g.host.newVersion().Time
+		for i := range b.records {
+			b.records[i].Time = now
+		}
+	} else {
 		r := b.revisionRecord(g.key, g.host.newVersion())
 		b.records = append(b.records, r)
 		if !g.reloaded {
@@ -266,7 +273,11 @@ func target(cmd naming.Command) (naming.Addr, bool) {
 func (g *ServiceGrain) store(records []naming.Record) {
 	host, self, c := g.host, g.entry, g.commit
 	// Post from a new goroutine, or the mailbox would run the grain on the store's goroutine.
-	g.host.cfg.Store.Commit(records, func(err error) { go host.post(self, &committed{c, err}) })
+	done := func(err error) { go host.post(self, &committed{c, err}) }
+	if c.savesHealth {
+		done = host.trackHealthWrite(done)
+	}
+	host.cfg.Store.Commit(records, done)
 }
 
 // Records and registrations reach other nodes by different paths. When a registration replaces an
@@ -325,6 +336,7 @@ func (g *ServiceGrain) committed(m *committed) {
 		return
 	}
 	g.commit = nil
+	g.postponeHealth(m.err)
 	if m.err != nil || g.reloaded {
 		g.reload()
 	}

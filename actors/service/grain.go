@@ -26,6 +26,7 @@ type ServiceGrain struct {
 	repairs      int // Writes of the last [Repair] reported to the host
 
 	work // in progress
+	healthWriter
 
 	host        *Host
 	*entry      // the identity, and state that survives passivation
@@ -94,6 +95,7 @@ func (g *ServiceGrain) Receive(ctx actor.Context) {
 	}
 	g.reportRepairs()
 	g.flush()
+	g.saveHealth()
 	if g.done() {
 		g.sinceFlush, g.reloaded = 0, false
 	}
@@ -142,6 +144,7 @@ func (g *ServiceGrain) reload() {
 func (g *ServiceGrain) updateHealthChecks(v *naming.View) {
 	if !g.moved {
 		g.host.updateHealthChecks(g.key, v)
+		g.unsaved = hasUnsavedHealth(v)
 	}
 }
 
@@ -192,7 +195,7 @@ func (reminder) fail(*ServiceGrain, error) {}
 // passivate saves a checkpoint and deactivates the grain if it is idle. If it returns true, the
 // grain must stop.
 func (g *ServiceGrain) passivate() bool {
-	if !g.idle() || g.moved || !g.done() || g.state.Repairs() > 0 {
+	if !g.idle() || g.moved || !g.done() || g.unsaved || g.state.Repairs() > 0 {
 		return false
 	}
 	now := g.host.cfg.Clock.Now()

@@ -62,6 +62,9 @@ type Config struct {
 	// heartbeats: it owns the service and is in sync with the other nodes.
 	CanCheckHealth func(naming.Key) bool
 	Health         Health // nil disables active health checks
+	// HasMajority reports whether this node reaches most members. If not, a write would only block the
+	// grain's other writes, and its checks may have failed because it is cut off. It may be nil.
+	HasMajority func() bool
 
 	// Owns reports whether this node owns a partition.
 	Owns func(partition int) bool
@@ -87,6 +90,7 @@ type Host struct {
 	processAlive    func(string) bool
 	processLost     func(string) naming.Instant
 	repairs         repairs
+	healthWrites    atomic.Int64 // in flight; see maxHealthWrites
 	activations     atomic.Int64
 	restarts        atomic.Uint64
 }

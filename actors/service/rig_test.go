@@ -41,6 +41,7 @@ type rig struct {
 	published [][]naming.Registration
 	holdAcks  bool // the other nodes acknowledge nothing
 	syncing   bool
+	minority  bool     // most members are unreachable
 	foreign   bool     // other nodes own all services
 	waiting   []func() // callbacks waiting for their acks
 	forwarded map[naming.Addr]naming.Instant
@@ -89,6 +90,7 @@ func start(t *testing.T, standalone bool) *rig {
 	r.Configure(service.Config{
 		Logger: slog.New(slog.DiscardHandler), Clock: r.clock, Time: r.time, Store: r, Views: r.views, Rules: &rules,
 		Replicas: r, CanCheckHealth: r.checksHealth, Health: health{r}, Owns: func(int) bool { return !r.foreign }, Standalone: standalone,
+		HasMajority: r.hasMajority,
 		Forward: func(_ naming.Key, beats []service.Heartbeat) {
 			for _, h := range beats {
 				r.forwarded[h.Addr] = h.At
@@ -184,6 +186,12 @@ func (r *rig) checksHealth(naming.Key) bool {
 	r.mu.Lock()
 	defer r.mu.Unlock()
 	return !r.syncing
+}
+
+func (r *rig) hasMajority() bool {
+	r.mu.Lock()
+	defer r.mu.Unlock()
+	return !r.minority
 }
 
 // release completes the pending waits.

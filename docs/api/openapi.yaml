@@ -8560,7 +8560,7 @@ components:
         since: {type: integer, description: Unix ms. Absent if unknown.}
         checkedAt: {type: integer, description: Unix ms of the latest failed health check.}
         checkOutput: {type: string}
-        reason: {type: string, description: Why a persistent instance is not checked., enum: [type-none, switched-off, offline, server-host, forbidden-address]}
+        reason: {type: string, description: Why a persistent instance is not checked., enum: [type-none, switched-off, server-host, forbidden-address]}
       required: [ip, port, clusterName, ephemeral]
       additionalProperties: false
     ServiceHealth:

@@ -27,7 +27,7 @@
 //
 //   - The expected status is honored. Nacos stores it but always requires 200.
 //   - Each instance has its own interval. In Nacos all instances at one ip:port share one.
-//   - Disabled instances are not checked, and keep their health.
+//   - The white list applies to every kind of check. Nacos 1.x ignores it for HTTP, and 2.x for all.
 //   - Each MYSQL check opens a new connection. Nacos keeps one per instance forever, which hides a
 //     changed password and mistakes a server restart for a failure. A single timeout is not an
 //     immediate failure; in Nacos it is, although its code counts to three.

@@ -132,12 +132,13 @@ func (p *Prober) Stop() {
 }
 
 // Watch replaces the watched state of a service with v: new instances are scheduled and removed
-// ones are dropped. It never waits for a check and does not retain v. Only enabled persistent
-// instances in clusters with a health check are watched; if there are none, Watch returns quickly.
+// ones are dropped. It never waits for a check and does not retain v. It watches the persistent
+// instances in clusters with a health check, also those that are offline or hidden: their health must
+// be right when they are listed again. If there are none, Watch returns quickly.
 func (p *Prober) Watch(v *naming.View) {
 	n := 0
-	for _, in := range v.Instances {
-		if checkable(in) {
+	for _, in := range v.All() {
+		if !in.Ephemeral {
 			n++
 		}
 	}
@@ -153,9 +154,7 @@ func (p *Prober) Watch(v *naming.View) {
 	}
 }
 
-func checkable(in *naming.Instance) bool { return !in.Ephemeral && in.Enabled }
-
-// watch merges the n checkable instances of v into the existing targets. Both lists are sorted by
+// watch merges the n persistent instances of v into the existing targets. Both lists are sorted by
 // address. p.mu must be held.
 func (p *Prober) watch(v *naming.View, n int, jitter time.Duration) {
 	s := p.services[v.Key]
@@ -166,8 +165,8 @@ func (p *Prober) watch(v *naming.View, n int, jitter time.Duration) {
 	now := time.Since(p.started)
 	old, targets, plans := s.targets, make([]*target, 0, n), map[string]*plan(nil)
 	cluster, pl, known := "", (*plan)(nil), false
-	for _, in := range v.Instances {
-		if !checkable(in) {
+	for _, in := range v.All() {
+		if in.Ephemeral {
 			continue
 		}
 		if !known || in.Cluster != cluster {

@@ -14,8 +14,6 @@ func SkipReason(switches *naming.Switches, v *naming.View, in *naming.Instance, 
 		return "type-none"
 	case !enabled(switches, v.Key):
 		return "switched-off"
-	case !in.Enabled:
-		return "offline"
 	case strings.Contains(output, errThisHost.Error()):
 		return "server-host"
 	case strings.Contains(output, errForbidden.Error()):

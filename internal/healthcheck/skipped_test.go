@@ -21,7 +21,7 @@ func TestSkipReason(t *testing.T) {
 		{on, online, "http:503", ""},
 		{on, online, output(errThisHost), "server-host"},
 		{on, online, output(errForbidden), "forbidden-address"},
-		{on, naming.Instance{}, "", "offline"},
+		{on, naming.Instance{}, "", ""},
 		{on, naming.Instance{Enabled: true, Cluster: "manual"}, "", "type-none"},
 		{naming.Switches{}, online, "http:503", "switched-off"},
 		{naming.Switches{HealthCheckWhiteList: []string{"G@@s"}}, online, "", ""},

@@ -79,8 +79,8 @@ type RemoveService struct{}
 type UpdateCluster struct{ Cluster ClusterMeta }
 
 // SetHealth sets the health of a persistent instance. Operators (PUT /health) may do so only in a
-// cluster whose checker is NONE. Probe marks the result of a server-side health check, which is not
-// persisted: a late write would bring back an instance that was deregistered meanwhile.
+// cluster whose checker is NONE. Probe marks the result of a server-side health check. It must be
+// served even if the store cannot be written, so it is stored afterwards; see [Instance.Unsaved].
 type SetHealth struct {
 	Addr
 	Healthy bool

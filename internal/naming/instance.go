@@ -23,6 +23,7 @@ type Instance struct {
 	Weight    float64
 	Enabled   bool
 	Healthy   bool
+	Unsaved   bool // of a persistent instance in a replica: the store has the opposite of Healthy
 	Ephemeral bool
 	Late      bool   // see the health state [Late]
 	Ordinal   uint16 // 1-based position in its [Publication]; 0 if it was registered by address

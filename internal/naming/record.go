@@ -9,12 +9,24 @@ type Record struct {
 	Key    Key
 	Addr   Addr // of an instance or override
 	Delete bool
+	Time   uint64 // cluster time at which a standalone server wrote it; not stored
 
 	Service      *ServiceMeta  // RecordService
 	Instance     *Instance     // RecordInstance: a persistent instance as registered, with its health
 	Override     *Override     // RecordOverride
 	Revision     *Revision     // RecordRevision, which is the last record of its batch
 	Precondition *Precondition // RecordRevision, when writing: the batch applies only if this holds
+}
+
+// Record returns the record of a persistent instance: its registration, with its current health.
+func (i *Instance) Record(key Key) Record {
+	base := i.Base()
+	if base.Healthy != i.Healthy {
+		b := *base
+		b.Healthy = i.Healthy
+		base = &b
+	}
+	return Record{Kind: RecordInstance, Key: key, Addr: i.Addr(), Instance: base}
 }
 
 // Precondition is the stored state that a batch of records was computed from.

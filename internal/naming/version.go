@@ -54,6 +54,10 @@ func (r Registration) Deregistered() bool {
 	return r.Health == Expired && r.HealthTime == r.Version.Time
 }
 
+// Unchanged reports whether r is about a persistent instance that has had the health of its record
+// ever since the sender loaded that.
+func (r Registration) Unchanged() bool { return !r.Ephemeral && r.HealthTime == 0 && r.Addr != Addr{} }
+
 // Registration returns the state to replicate for a listed instance. For a persistent instance that
 // is only its health; the rest is in the store.
 func (i *Instance) Registration() Registration {

@@ -129,7 +129,7 @@ func TestHealthFlips(t *testing.T) {
 }
 
 // In a cluster, one node checks an instance and all nodes show the result. When that node dies,
-// another takes over. Disabled instances are never checked.
+// another takes over. Offline instances are checked too.
 func TestHealthChecksInCluster(t *testing.T) {
 	t.Parallel()
 	trio := startTrio(t, "--set", "nactor.upgrade.check-interval=500")
@@ -170,7 +170,7 @@ func TestHealthChecksInCluster(t *testing.T) {
 	for _, c := range survivors {
 		proctest.Eventually(t, proctest.Timeout, "the new owner marks the instance healthy", func() bool { return c.healthOf("checked", s.port) })
 	}
-	if n := len(disabled.checkTimes()); n > 0 {
-		t.Errorf("a disabled instance was checked %d times", n)
+	if len(disabled.checkTimes()) == 0 {
+		t.Error("an offline instance was never checked")
 	}
 }

@@ -42,7 +42,6 @@ export function Instances({ of: key, list, count, health, clusters }) {
 const skipReasons = () => ({
   'type-none': t('The health check of its cluster is NONE.'),
   'switched-off': t('Health checks are switched off.'),
-  offline: t('Offline instances are not checked.'),
   'server-host': t('It is on the server host. To check it, set nactor.check.this-host=true.'),
   'forbidden-address': t('Link-local, multicast and cloud metadata addresses are never checked.'),
 })

@@ -158,7 +158,6 @@ export default {
   'not logged in': '未登录用户',
   'Nothing found so far. There are older events to search.': '暂未找到，还有更早的事件可以搜索。',
   'Numbers of clients or percentages. The rest follow after the last step.': '客户端数量或百分比。最后一批之后发布到其余客户端。',
-  'Offline instances are not checked.': '已下线的实例不做检查。',
   'Older': '更早',
   'Only the clients of this gray release receive the new content.': '只有此灰度发布的客户端会收到新内容。',
   'Open in the timeline': '在时间线中打开',

@@ -108,19 +108,11 @@ func (t *step) persist(r naming.Record) {
 	t.Records = append(t.Records, r)
 }
 
-// persistInstance adds the record of a persistent instance: its registration, with its current
-// health.
+// persistInstance adds the record of an instance, if it is persistent.
 func (t *step) persistInstance(in *naming.Instance) {
-	if in.Ephemeral {
-		return
+	if !in.Ephemeral {
+		t.persist(in.Record(t.key))
 	}
-	base := in.Base()
-	if base.Healthy != in.Healthy {
-		b := *base
-		b.Healthy = in.Healthy
-		base = &b
-	}
-	t.persist(naming.Record{Kind: naming.RecordInstance, Addr: in.Addr(), Instance: base})
 }
 
 // toggleHealth inverts the health of instance i.
