@@ -82,7 +82,8 @@ func (s *Services) Run(ctx context.Context) {
 		case <-tick.C:
 			s.recoverFromStall()
 		case <-prune.C:
-			s.cfg.Views.Prune(s.Host.Rules().EmptyServiceTTL)
+			rules := s.Host.Rules()
+			s.cfg.Views.Prune(rules.EmptyServiceTTL + rules.EmptyServiceSweep)
 			if s.memberUnreachable() {
 				s.Host.MarkMemberUnreachable()
 			}

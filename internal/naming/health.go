@@ -120,6 +120,10 @@ type Rules struct {
 	EmptyServiceTTL time.Duration // how long an empty service without metadata is kept
 	OverrideTTL     time.Duration // how long the override of a removed instance is kept
 	MaxInstances    int           // per service, or 0 for no limit; existing instances are never evicted
+
+	// If these are not 0, what has outlived its TTL is removed only at their multiples, as by Nacos's
+	// periodic cleaners.
+	EmptyServiceSweep, OverrideSweep time.Duration
 }
 
 // Admit returns a [errdefs.KindRejected] error if a service with n instances has no room for another.

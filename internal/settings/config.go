@@ -70,6 +70,9 @@ type Config struct {
 	MinAcks           int    // other replicas that must acknowledge a registration
 	ExpireInstance    bool
 	EmptyServiceTTL   time.Duration
+	EmptyServiceSweep time.Duration
+	OverrideTTL       time.Duration
+	OverrideSweep     time.Duration
 	MaxInstances      int // per service; 0 for no limit
 	PushDelay         time.Duration
 	StoreMinFree      int64 // bytes

@@ -510,8 +510,23 @@ func namingKeys(c *Config) []Key {
 		},
 		{
 			Name: "nacos.naming.clean.empty-service.expired-time", Default: "60000",
-			field:       into(&c.EmptyServiceTTL, millis),
-			Description: "Services without instances and metadata are removed after this time, in ms.",
+			field:       into(&c.EmptyServiceTTL, lifetime),
+			Description: "Services without instances, overrides and metadata are removed after this time, in ms.",
+		},
+		{
+			Name: "nacos.naming.clean.empty-service.interval", Default: "0",
+			field:       into(&c.EmptyServiceSweep, lifetime),
+			Description: "Expired services are removed at this interval, in ms. 0: as soon as they expire.",
+		},
+		{
+			Name: "nacos.naming.clean.expired-metadata.expired-time", Default: "60000",
+			field:       into(&c.OverrideTTL, lifetime),
+			Description: "An operator's override, such as offline or a weight, expires this long after its instance has gone, in ms.",
+		},
+		{
+			Name: "nacos.naming.clean.expired-metadata.interval", Default: "0",
+			field:       into(&c.OverrideSweep, lifetime),
+			Description: "Expired overrides are removed at this interval, in ms. 0: as soon as they expire.",
 		},
 		{
 			Name: "nactor.limit.instances-per-service", Default: "0",

@@ -187,6 +187,7 @@ func TestErrorsNameKeyValueSourceAndFix(t *testing.T) {
 		{"", Options{AsVersion: "new"}, `--as-version: "new" is not a Nacos version such as 1.4.2 or 2.0.3`},
 		{"nacos.naming.expireInstance=maybe", Options{}, `nacos.naming.expireInstance: "maybe" is neither true nor false`},
 		{"nacos.naming.push.pushTaskDelay=0.5s", Options{}, `"0.5s" is not a duration in milliseconds`},
+		{"nacos.naming.clean.expired-metadata.expired-time=-1", Options{}, `expired-time: "-1" is not a duration in milliseconds`},
 		{"nactor.store.min-free=lots", Options{}, `nactor.store.min-free: "lots" is not a size such as 67108864 or 64MB`},
 		{"nactor.log.level=loud", Options{}, `nactor.log.level: "loud" is not a log level: debug, info, warn or error`},
 		{"nactor.log.max-files=0", Options{}, `nactor.log.max-files: "0" is not an integer from 1 to 1000`},
@@ -405,4 +406,12 @@ func FuzzProperties(f *testing.F) {
 			}
 		}
 	})
+}
+
+func TestLifetimeForever(t *testing.T) {
+	c := mustLoad(t, Options{Mode: "standalone", Environ: []string{}, Home: homeWithProperties(t,
+		"nacos.naming.clean.expired-metadata.expired-time=9223372036854775807\nnacos.naming.clean.expired-metadata.interval=9223372036854\n")})
+	if sum := c.OverrideTTL + c.OverrideSweep; c.OverrideTTL < 50*365*24*time.Hour || sum < c.OverrideTTL {
+		t.Errorf("TTL %v, interval %v", c.OverrideTTL, c.OverrideSweep)
+	}
 }

@@ -57,6 +57,16 @@ func millis(text string) (time.Duration, error) {
 	return time.Duration(n) * time.Millisecond, nil
 }
 
+// lifetime is like millis, but caps the duration at a century, so that deadlines cannot overflow.
+// Operators write Java's largest long for "never".
+func lifetime(text string) (time.Duration, error) {
+	const century = 100 * 365 * 24 * time.Hour
+	if n, err := strconv.ParseInt(text, 10, 64); err == nil && n > century.Milliseconds() {
+		return century, nil
+	}
+	return millis(text)
+}
+
 func millisAtLeast(lo int64) parser[time.Duration] {
 	return func(text string) (time.Duration, error) {
 		d, err := millis(text)

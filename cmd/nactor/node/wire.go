@@ -491,7 +491,8 @@ func (n *Node) rules(sw *naming.Switches) naming.Rules {
 	rules.HealthCheck = n.java.CheckSwitches(sw).HealthCheckEnabled
 	rules.CheckSince = naming.Instant(n.hooks.leadChangedAt.Load())
 	rules.Expire = n.cfg.ExpireInstance
-	rules.EmptyServiceTTL = n.cfg.EmptyServiceTTL
+	rules.EmptyServiceTTL, rules.EmptyServiceSweep = n.cfg.EmptyServiceTTL, n.cfg.EmptyServiceSweep
+	rules.OverrideTTL, rules.OverrideSweep = n.cfg.OverrideTTL, n.cfg.OverrideSweep
 	rules.MaxInstances = n.cfg.MaxInstances
 	return rules
 }

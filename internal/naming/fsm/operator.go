@@ -195,7 +195,7 @@ func (t *step) deleteOverride(addr naming.Addr) {
 // persistent twin still uses it.
 func (t *step) orphanOverride(addr naming.Addr) {
 	if o, ok := t.overrides[addr]; ok && len(t.at(addr)) == 0 {
-		o.orphaned, o.since = true, t.env.Now
+		o.orphaned, o.loaded, o.since = true, false, t.env.Now
 		t.overrides[addr] = o
 		t.scheduleTick(t.env.Now.Add(t.env.Rules.OverrideTTL))
 	}

@@ -37,6 +37,7 @@ type State struct {
 type override struct {
 	*naming.Override
 	orphaned bool
+	loaded   bool           // it was orphaned already when this node loaded it
 	since    naming.Instant // when it was orphaned
 }
 
@@ -107,14 +108,14 @@ func (s *State) Sync(now naming.Instant, view *naming.View) {
 		}
 	}
 	for addr, o := range view.Overrides {
-		since := now
-		if prev, ok := old.overrides[addr]; ok && prev.orphaned {
-			since = prev.since
+		prev, known := old.overrides[addr]
+		if !prev.orphaned {
+			prev.since, prev.loaded = now, !known
 		}
 		if s.overrides == nil {
 			s.overrides = make(map[naming.Addr]override, len(view.Overrides))
 		}
-		s.overrides[addr] = override{Override: o, orphaned: len(s.at(addr)) == 0, since: since}
+		s.overrides[addr] = override{Override: o, orphaned: len(s.at(addr)) == 0, loaded: prev.loaded, since: prev.since}
 	}
 	maps.DeleteFunc(s.standbys, func(a naming.Addr, _ standbys) bool { return !s.Has(a) })
 	maps.DeleteFunc(s.deregistered, func(a naming.Addr, _ naming.Version) bool { return !s.Has(a) })

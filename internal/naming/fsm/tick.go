@@ -54,14 +54,43 @@ func (t *step) tickWouldChange() bool {
 	return t.serviceExpired() || len(t.supersededOrphans()) > 0
 }
 
+// An instance that seems to be gone may be alive, so its override is kept at least this long, however
+// short the TTL.
+const (
+	// After the service was loaded without the instance: clients register again after a restart.
+	loadedOverrideGrace = naming.DefaultDeleteTimeout
+	// After a member was seen to be unreachable, which is sampled every 5 s.
+	unreachableOverrideGrace = 6 * time.Second
+)
+
 // overrideExpired reports whether an orphaned override has reached its TTL.
 func (t *step) overrideExpired(o override) bool {
-	return o.orphaned && t.reached(max(o.since, t.env.LastUnreachable).Add(t.env.Rules.OverrideTTL))
+	if !o.orphaned {
+		return false
+	}
+	ttl := t.env.Rules.OverrideTTL
+	deadline := o.since.Add(ttl)
+	if o.loaded {
+		deadline = max(deadline, o.since.Add(loadedOverrideGrace))
+	}
+	if t.env.LastUnreachable != 0 {
+		deadline = max(deadline, t.env.LastUnreachable.Add(max(ttl, unreachableOverrideGrace)))
+	}
+	return t.reached(nextSweep(deadline, t.env.Rules.OverrideSweep))
 }
 
 // serviceExpired reports whether a service without metadata has been empty for long enough.
 func (t *step) serviceExpired() bool {
-	return t.exists && t.meta == nil && len(t.instances)+len(t.overrides) == 0 && t.reached(t.lastChange.Add(t.env.Rules.EmptyServiceTTL))
+	return t.exists && t.meta == nil && len(t.instances)+len(t.overrides) == 0 &&
+		t.reached(nextSweep(t.lastChange.Add(t.env.Rules.EmptyServiceTTL), t.env.Rules.EmptyServiceSweep))
+}
+
+// nextSweep rounds a deadline up to a multiple of interval, unless that is 0.
+func nextSweep(deadline naming.Instant, interval time.Duration) naming.Instant {
+	if interval == 0 {
+		return deadline
+	}
+	return deadline.Add((interval - time.Duration(deadline)%interval) % interval)
 }
 
 // reached reports whether a deadline has passed. If not, it schedules a tick for it.

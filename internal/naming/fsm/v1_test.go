@@ -206,7 +206,7 @@ func TestOverridesLeftFromV2(t *testing.T) {
 	if e := s.Step(env, naming.Tick{}); e.Changed {
 		t.Fatalf("dropped at once, although the registration may still be in flight: %+v", e)
 	}
-	env.Rules.OverrideTTL = 0
+	env.Now, env.Rules.OverrideTTL = env.Now.Add(loadedOverrideGrace), 0
 	e := s.Step(env, naming.Tick{})
 	if len(e.Records) != 1 || e.Records[0].Addr != lost || !e.Records[0].Delete || len(s.View().Overrides) != 2 {
 		t.Fatalf("the override of an absent instance: %+v", e)
