@@ -178,9 +178,9 @@ func (s *Services) nodes() []string {
 // Owner returns the id of the node that owns a service, or "" if there is none.
 func (s *Services) Owner(key naming.Key) string { return s.Table.Owner(key.Partition()) }
 
-// Census counts the contents of both data models.
-func (s *Services) Census() service.Census {
-	return s.Host.Census(func(key naming.Key) bool { return s.Owner(key) == s.cfg.Self })
+// Census counts the contents of both data models; see [service.Host.Census].
+func (s *Services) Census(repaired map[naming.Key]*naming.View) service.Census {
+	return s.Host.Census(repaired, func(key naming.Key) bool { return s.Owner(key) == s.cfg.Self })
 }
 
 // Stats holds counters since startup, for metrics.

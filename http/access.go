@@ -102,6 +102,19 @@ func (r *request) authorize() error {
 	return r.checkPermission()
 }
 
+// authenticateOptionally identifies the caller of a public operation that shows more to some users.
+// Only a token counts, because a failed login here would not be audited.
+func (r *request) authenticateOptionally() {
+	control := r.s.cfg.Access
+	if caller, ok := control.Trusted(r.remoteIP()); ok && r.direct() {
+		r.caller = caller
+	} else if cred := r.credentials(); len(cred.Token) > 0 && r.staleAccounts() == nil {
+		if caller, err := control.Authenticate(context.Background(), cred); err == nil {
+			r.caller = caller
+		}
+	}
+}
+
 // staleAccounts rejects authentication on an isolated node: the user may have been deleted, and
 // other nodes would know.
 func (r *request) staleAccounts() error {

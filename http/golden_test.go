@@ -170,7 +170,8 @@ func TestEveryRouteIsBounded(t *testing.T) {
 	r.registry.status = nodestate.Status{State: "DOWN"}
 	for _, rt := range routes() {
 		a := r.send(rt.method, rt.path, "")
-		upgradeStatus := rt.access == public && strings.HasPrefix(rt.path, "/v1/ns/upgrade/") // still served, since it explains why the node is down
+		upgradeStatus := rt.access == public && strings.HasPrefix(rt.path, "/v1/ns/upgrade/") || // it explains why the node is down
+			rt.path == "/v1/ns/upgrade/ops/accept-loss" // a node may be down until the switch
 		isNaming := strings.Contains(rt.path, "/ns/") || strings.HasPrefix(rt.path, targetsPath)
 		if gated := isNaming && !upgradeStatus; gated != (a.body == "server is DOWNnow, please try again later!") {
 			t.Errorf("%s %s: %v", rt.method, rt.path, a)

@@ -1,6 +1,7 @@
 package http
 
 import (
+	"cmp"
 	"slices"
 
 	"nactor/internal/errdefs"
@@ -12,6 +13,9 @@ import (
 // do executes a command. The registry enforces the timeout.
 func (r *request) do(key naming.Key, cmd naming.Command) (naming.Result, error) {
 	cmd = naming.Respell(r.s.cfg.Reader, key, cmd)
+	if r.s.emulates142 && r.dataModel == naming.V2 {
+		return naming.Result{}, errdefs.Invalid("there is no v2 data model on a 1.X node; write with ver=v1, or use a 2.X node")
+	}
 	if r.selectsDataModel() {
 		cmd = naming.InDataModel{DataModel: r.dataModel, Command: cmd}
 	}
@@ -162,6 +166,9 @@ func (r *request) findInstance() (naming.Key, *naming.Instance, error) {
 		return key, nil, errdefs.NotFound("no ips found for cluster %s in service %s", addr.Cluster, key.Grouped())
 	}
 	in := v.Find(v.Respell(addr))
+	if in != nil && r.selectsDataModel() { // the address may have an instance of each kind
+		in = cmp.Or(naming.V1.Lookup(v.Registered(), in.Addr(), r.looseBool("ephemeral", in.Ephemeral)), in)
+	}
 	if in == nil {
 		return key, nil, errdefs.NotFound("no matched ip found!")
 	}

@@ -44,6 +44,7 @@ var (
 	opSetLogLevel           = op(namingArea, admin, (*request).setLogLevel)
 	opUpgradeMetrics        = op(namingArea, public, (*request).upgradeMetrics).with(ungated)
 	opExplain               = op(namingArea, public, (*request).explainUpgrade).with(ungated)
+	opAcceptLoss            = op(namingArea, admin, (*request).acceptLoss).with(ungated | nactorOnly)
 	opSetLead               = op(namingArea, admin, (*request).setLead)
 	opListTargets           = op(namingArea, authenticated, (*request).listTargets).with(basicAuth)
 	opListClientIDs         = op(namingArea, authenticated, (*request).listClientIDs)

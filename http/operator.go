@@ -31,6 +31,10 @@ func (r *request) setSwitch() error {
 		return err
 	}
 	r.note(audit.New("switch.set").With("entry", entry).With("value", value).WithFlag("debug", debug))
+	if !naming.KnownSwitch(entry) {
+		r.s.cfg.Logger.Warn("ignored a request to set an unknown switch, and responded ok as Nacos does; "+
+			"GET /nacos/v1/ns/operator/switches lists them", "entry", entry)
+	}
 	if _, shared := backup.SwitchValue(r.s.cfg.Settings.Switches(), entry); shared && !debug && r.forwardWrite() {
 		return nil // this cluster syncs the switch from the Java nodes
 	}

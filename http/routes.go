@@ -109,6 +109,7 @@ func v1Rows() []row {
 	list = append(list,
 		row{get, "/v1/ns/upgrade/ops/metrics", opUpgradeMetrics},
 		row{get, "/v1/ns/upgrade/ops/explain", opExplain},
+		row{put, "/v1/ns/upgrade/ops/accept-loss", opAcceptLoss},
 		row{put, "/v1/ns/upgrade/ops/lead", opSetLead},
 	)
 	list = slices.Concat(list, upgradeOpsRows(), unsupportedRows(), accountRows(), oidcRows(), configRows(), rolloutRows(), targetRows())

@@ -3,11 +3,16 @@ package http
 import (
 	"context"
 	"fmt"
+	"slices"
 	"strconv"
 	"strings"
 
+	"nactor/internal/audit"
+	"nactor/internal/errdefs"
+	"nactor/internal/events"
 	"nactor/internal/naming/switchover"
 	"nactor/internal/naming/wire"
+	"nactor/internal/timeouts"
 )
 
 // Upgrade reports the progress of the cluster's upgrade from 1.X to 2.0.
@@ -17,6 +22,8 @@ type Upgrade interface {
 	// Explain returns the state of the upgrade coordinator. The error kind is
 	// errdefs.KindUnavailable if the coordinator does not respond before ctx ends.
 	Explain(ctx context.Context) (switchover.Explanation, error)
+	// AcceptLoss lets the next switch to 2.0 hide the twins that exist now, and returns them.
+	AcceptLoss(ctx context.Context, by events.Origin) (switchover.Loss, error)
 	// Installations returns how the nodes that have reported it are installed, by node ID.
 	Installations() map[string]switchover.Installation
 }
@@ -79,11 +86,46 @@ func (r *request) upgradeMetrics() error {
 
 // explainUpgrade reports why a cluster has not switched over. Nacos has no equivalent.
 func (r *request) explainUpgrade() error {
+	limit := r.twinsLimit()
+	if r.err != nil {
+		return r.err
+	}
 	ctx, cancel := context.WithTimeout(context.Background(), inspectTimeout)
 	defer cancel()
 	e, err := r.s.cfg.Upgrade.Explain(ctx)
 	if err != nil {
 		return err
 	}
+	if len(e.Loss.Twins) > 0 {
+		r.authenticateOptionally()
+		e.Loss.Twins = slices.DeleteFunc(e.Loss.Twins, func(t switchover.LostTwins) bool { return !r.canRead(t.Key) })
+		e.Loss.Twins = e.Loss.Twins[:min(limit, len(e.Loss.Twins))]
+	}
 	return r.marshal(e)
+}
+
+// twinsLimit reads how many twins a response may list.
+func (r *request) twinsLimit() int {
+	limit := r.intOr("limit", 100)
+	if limit < 0 {
+		r.setErr(errdefs.Invalid("limit is %d, want 0 or more", limit))
+	}
+	return limit
+}
+
+// acceptLoss lets the next switch hide the instances that block it. Nacos has no equivalent.
+func (r *request) acceptLoss() error {
+	limit := r.twinsLimit()
+	if r.err != nil {
+		return r.err
+	}
+	r.note(audit.New("upgrade.accept-loss"))
+	ctx, cancel := context.WithTimeout(context.Background(), timeouts.Request)
+	defer cancel()
+	loss, err := r.s.cfg.Upgrade.AcceptLoss(ctx, events.OriginOf(r.context(events.Request)))
+	if err != nil {
+		return err
+	}
+	loss.Twins = loss.Twins[:min(limit, len(loss.Twins))]
+	return r.marshal(loss)
 }

@@ -2,6 +2,7 @@ package http
 
 import (
 	"context"
+	"net/url"
 	"strings"
 	"sync"
 	"sync/atomic"
@@ -9,6 +10,9 @@ import (
 	"testing/synctest"
 	"time"
 
+	"nactor/internal/auth/access/accesstest"
+	"nactor/internal/events"
+	"nactor/internal/naming"
 	"nactor/internal/naming/switchover"
 	"nactor/internal/nodestate"
 )
@@ -24,12 +28,26 @@ func (fakeUpgrade) Metrics() switchover.Metrics {
 	}
 }
 
+// fakeLoss has twins in two namespaces.
+func fakeLoss(blocking bool) switchover.Loss {
+	var all []naming.Twins
+	for _, namespace := range []string{"dev", "public"} {
+		a, b := naming.Instance{IP: "127.0.0.9", Port: 80, Cluster: "A", Enabled: true}, naming.Instance{IP: "127.0.0.9", Port: 80, Cluster: "B"}
+		all = append(all, naming.Twins{Key: naming.Key{Namespace: namespace, Group: "g", Name: "ledger"}, Listed: &a, Hidden: []*naming.Instance{&b}})
+	}
+	return switchover.LossOf(all, func(naming.Twins) bool { return blocking })
+}
+
+func (fakeUpgrade) AcceptLoss(context.Context, events.Origin) (switchover.Loss, error) {
+	return fakeLoss(false), nil
+}
+
 func (fakeUpgrade) Installations() map[string]switchover.Installation {
 	return map[string]switchover.Installation{"a": {Home: "/srv/nacos-a", Scripts: true}}
 }
 
 func (fakeUpgrade) Explain(context.Context) (switchover.Explanation, error) {
-	return switchover.Explanation{State: switchover.Initial(), Phase: switchover.Waiting,
+	return switchover.Explanation{State: switchover.Initial(), Phase: switchover.Waiting, Loss: fakeLoss(true),
 		WaitsFor: []string{"10.0.0.2:8848 acts as 1.4.2: restart it without nactor.as-version or --as-version"},
 		Members: []switchover.MemberExplanation{{ID: "a", Address: "10.0.0.1:8848", Reasons: []string{"1 services differ"},
 			Differing: []switchover.Differing{{Service: "public##g@@s", Differences: []string{"service is missing in v1"}}}}}}, nil
@@ -42,6 +60,39 @@ func TestUpgradeStatusWhileStarting(t *testing.T) {
 	got := r.send("GET", "/v1/ns/upgrade/ops/explain", "").body
 	if !strings.Contains(got, `"waitsFor":["10.0.0.2:8848 acts`) || !strings.Contains(got, `"mode":"v1"`) {
 		t.Error(got)
+	}
+}
+
+// Anyone may read the status, but it names only the instances that the caller may read.
+func TestLossIsFiltered(t *testing.T) {
+	r, token := authRig(t, nil)
+	admin := "Authorization: Bearer " + token(accesstest.Admin)
+	create := "/v1/auth/accounts?username=dev&password=secret&permissions=" + url.QueryEscape(`[{"resource":"dev:*:*","action":"rw"}]`)
+	if a := r.send("POST", create, "", admin); a.code != 200 {
+		t.Fatal(a)
+	}
+	dev := "Authorization: Bearer " + token("dev")
+	for header, want := range map[string]int{admin: 2, dev: 1, "Authorization: Bearer forged": 0, "Accept: */*": 0} {
+		a := r.send("GET", "/v1/ns/upgrade/ops/explain", "", header)
+		if a.code != 200 || strings.Count(a.body, "ledger") != want || !strings.Contains(a.body, `"blocking":2`) {
+			t.Errorf("%.30s: %v, want %d services", header, a, want)
+		}
+	}
+	if a := r.send("PUT", "/v1/ns/upgrade/ops/accept-loss", "", dev); a.code != 403 {
+		t.Errorf("a user who is no administrator accepts the loss: %v", a)
+	}
+}
+
+// A typo in the switch that closes double write gets Nacos's response, and a warning.
+func TestUnknownSwitchIsLogged(t *testing.T) {
+	r := start(t)
+	for _, entry := range []string{"doubleWriteEnable", "pushEnabled"} {
+		if a := r.send("PUT", "/v1/ns/operator/switches?value=false&entry="+entry, ""); a.body != "ok" {
+			t.Errorf("%s: %v", entry, a)
+		}
+	}
+	if log := r.logs.String(); strings.Count(log, "unknown switch") != 1 || !strings.Contains(log, "entry=doubleWriteEnable") {
+		t.Errorf("the log has: %s", log)
 	}
 }
 

@@ -155,11 +155,12 @@ type Instance struct {
 	Enabled       bool                   `protobuf:"varint,5,opt,name=enabled,proto3" json:"enabled,omitempty"`
 	Healthy       bool                   `protobuf:"varint,6,opt,name=healthy,proto3" json:"healthy,omitempty"`
 	Ephemeral     bool                   `protobuf:"varint,7,opt,name=ephemeral,proto3" json:"ephemeral,omitempty"`
-	Metadata      []string               `protobuf:"bytes,8,rep,name=metadata,proto3" json:"metadata,omitempty"`                        // key, value, key, value; sorted by key
-	Registered    *Instance              `protobuf:"bytes,9,opt,name=registered,proto3" json:"registered,omitempty"`                    // as registered, if an override applies
-	Client        string                 `protobuf:"bytes,10,opt,name=client,proto3" json:"client,omitempty"`                           // id of the connection that published it
-	ClientNode    string                 `protobuf:"bytes,11,opt,name=client_node,json=clientNode,proto3" json:"client_node,omitempty"` // the process that holds the connection
-	Id            string                 `protobuf:"bytes,12,opt,name=id,proto3" json:"id,omitempty"`                                   // chosen by the client; 0.2.0 drops it
+	Metadata      []string               `protobuf:"bytes,8,rep,name=metadata,proto3" json:"metadata,omitempty"`                            // key, value, key, value; sorted by key
+	Registered    *Instance              `protobuf:"bytes,9,opt,name=registered,proto3" json:"registered,omitempty"`                        // as registered, if an override applies
+	Client        string                 `protobuf:"bytes,10,opt,name=client,proto3" json:"client,omitempty"`                               // id of the connection that published it
+	ClientNode    string                 `protobuf:"bytes,11,opt,name=client_node,json=clientNode,proto3" json:"client_node,omitempty"`     // the process that holds the connection
+	Id            string                 `protobuf:"bytes,12,opt,name=id,proto3" json:"id,omitempty"`                                       // chosen by the client; 0.2.0 drops it
+	ByHeartbeat   bool                   `protobuf:"varint,13,opt,name=by_heartbeat,json=byHeartbeat,proto3" json:"by_heartbeat,omitempty"` // a full heartbeat registered it; 0.3.0 drops it
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -276,6 +277,13 @@ func (x *Instance) GetId() string {
 		return x.Id
 	}
 	return ""
+}
+
+func (x *Instance) GetByHeartbeat() bool {
+	if x != nil {
+		return x.ByHeartbeat
+	}
+	return false
 }
 
 type Overlay struct {
@@ -732,7 +740,8 @@ type Registration struct {
 	// If set, this is a connection's publication, and instance is only its first instance: that is what 0.2.0
 	// reads from a snapshot. Since protocol version 4.
 	Publisher     *Publisher  `protobuf:"bytes,8,opt,name=publisher,proto3" json:"publisher,omitempty"`
-	More          []*Instance `protobuf:"bytes,9,rep,name=more,proto3" json:"more,omitempty"` // the other instances of a publication, without their client
+	More          []*Instance `protobuf:"bytes,9,rep,name=more,proto3" json:"more,omitempty"`   // the other instances of a publication, without their client
+	Twin          bool        `protobuf:"varint,10,opt,name=twin,proto3" json:"twin,omitempty"` // its ip:port is in several clusters, which 2.0 must keep apart; 0.3.0 ignores it
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -828,6 +837,13 @@ func (x *Registration) GetMore() []*Instance {
 		return x.More
 	}
 	return nil
+}
+
+func (x *Registration) GetTwin() bool {
+	if x != nil {
+		return x.Twin
+	}
+	return false
 }
 
 type Publisher struct {
@@ -4132,9 +4148,10 @@ func (x *StructureQuery) GetStructure() uint32 {
 type StructureAnswer struct {
 	state         protoimpl.MessageState `protogen:"open.v1"`
 	Id            uint64                 `protobuf:"varint,1,opt,name=id,proto3" json:"id,omitempty"`
-	Kept          bool                   `protobuf:"varint,2,opt,name=kept,proto3" json:"kept,omitempty"`      // false if the node does not maintain the data model
-	Missing       []*Key                 `protobuf:"bytes,3,rep,name=missing,proto3" json:"missing,omitempty"` // visible to readers, but missing from the data model
-	Extra         []*Key                 `protobuf:"bytes,4,rep,name=extra,proto3" json:"extra,omitempty"`     // the reverse
+	Kept          bool                   `protobuf:"varint,2,opt,name=kept,proto3" json:"kept,omitempty"`        // false if the node does not maintain the data model
+	Missing       []*Key                 `protobuf:"bytes,3,rep,name=missing,proto3" json:"missing,omitempty"`   // visible to readers, but missing from the data model
+	Extra         []*Key                 `protobuf:"bytes,4,rep,name=extra,proto3" json:"extra,omitempty"`       // the reverse
+	Repaired      []*View                `protobuf:"bytes,5,rep,name=repaired,proto3" json:"repaired,omitempty"` // the services that an operator wrote to in it, unless they are missing
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -4193,6 +4210,13 @@ func (x *StructureAnswer) GetMissing() []*Key {
 func (x *StructureAnswer) GetExtra() []*Key {
 	if x != nil {
 		return x.Extra
+	}
+	return nil
+}
+
+func (x *StructureAnswer) GetRepaired() []*View {
+	if x != nil {
+		return x.Repaired
 	}
 	return nil
 }
@@ -5120,7 +5144,7 @@ const file_actors_actorpb_actorpb_proto_rawDesc = "" +
 	"\x04Addr\x12\x0e\n" +
 	"\x02ip\x18\x01 \x01(\tR\x02ip\x12\x12\n" +
 	"\x04port\x18\x02 \x01(\rR\x04port\x12\x18\n" +
-	"\acluster\x18\x03 \x01(\tR\acluster\"\xd0\x02\n" +
+	"\acluster\x18\x03 \x01(\tR\acluster\"\xf3\x02\n" +
 	"\bInstance\x12\x0e\n" +
 	"\x02ip\x18\x01 \x01(\tR\x02ip\x12\x12\n" +
 	"\x04port\x18\x02 \x01(\rR\x04port\x12\x18\n" +
@@ -5137,7 +5161,8 @@ const file_actors_actorpb_actorpb_proto_rawDesc = "" +
 	" \x01(\tR\x06client\x12\x1f\n" +
 	"\vclient_node\x18\v \x01(\tR\n" +
 	"clientNode\x12\x0e\n" +
-	"\x02id\x18\f \x01(\tR\x02id\"\x80\x01\n" +
+	"\x02id\x18\f \x01(\tR\x02id\x12!\n" +
+	"\fby_heartbeat\x18\r \x01(\bR\vbyHeartbeat\"\x80\x01\n" +
 	"\aOverlay\x12'\n" +
 	"\x04addr\x18\x01 \x01(\v2\x13.nactor.actors.AddrR\x04addr\x12\x16\n" +
 	"\x06weight\x18\x02 \x01(\x01R\x06weight\x12\x18\n" +
@@ -5172,7 +5197,7 @@ const file_actors_actorpb_actorpb_proto_rawDesc = "" +
 	"\tstructure\x18\x05 \x01(\rR\tstructure\"1\n" +
 	"\aVersion\x12\x12\n" +
 	"\x04time\x18\x01 \x01(\x06R\x04time\x12\x12\n" +
-	"\x04node\x18\x02 \x01(\aR\x04node\"\xdc\x02\n" +
+	"\x04node\x18\x02 \x01(\aR\x04node\"\xf0\x02\n" +
 	"\fRegistration\x120\n" +
 	"\aversion\x18\x01 \x01(\v2\x16.nactor.actors.VersionR\aversion\x123\n" +
 	"\binstance\x18\x02 \x01(\v2\x17.nactor.actors.InstanceR\binstance\x12\x16\n" +
@@ -5182,7 +5207,9 @@ const file_actors_actorpb_actorpb_proto_rawDesc = "" +
 	"\x04late\x18\x06 \x01(\bR\x04late\x12\x1b\n" +
 	"\x06silent\x18\a \x01(\rH\x00R\x06silent\x88\x01\x01\x126\n" +
 	"\tpublisher\x18\b \x01(\v2\x18.nactor.actors.PublisherR\tpublisher\x12+\n" +
-	"\x04more\x18\t \x03(\v2\x17.nactor.actors.InstanceR\x04moreB\t\n" +
+	"\x04more\x18\t \x03(\v2\x17.nactor.actors.InstanceR\x04more\x12\x12\n" +
+	"\x04twin\x18\n" +
+	" \x01(\bR\x04twinB\t\n" +
 	"\a_silent\"`\n" +
 	"\tPublisher\x12\x16\n" +
 	"\x06client\x18\x01 \x01(\tR\x06client\x12\x1f\n" +
@@ -5439,12 +5466,13 @@ const file_actors_actorpb_actorpb_proto_rawDesc = "" +
 	"\x04addr\x18\x02 \x01(\v2\x13.nactor.actors.AddrR\x04addr\">\n" +
 	"\x0eStructureQuery\x12\x0e\n" +
 	"\x02id\x18\x01 \x01(\x04R\x02id\x12\x1c\n" +
-	"\tstructure\x18\x02 \x01(\rR\tstructure\"\x8d\x01\n" +
+	"\tstructure\x18\x02 \x01(\rR\tstructure\"\xbe\x01\n" +
 	"\x0fStructureAnswer\x12\x0e\n" +
 	"\x02id\x18\x01 \x01(\x04R\x02id\x12\x12\n" +
 	"\x04kept\x18\x02 \x01(\bR\x04kept\x12,\n" +
 	"\amissing\x18\x03 \x03(\v2\x12.nactor.actors.KeyR\amissing\x12(\n" +
-	"\x05extra\x18\x04 \x03(\v2\x12.nactor.actors.KeyR\x05extra\"J\n" +
+	"\x05extra\x18\x04 \x03(\v2\x12.nactor.actors.KeyR\x05extra\x12/\n" +
+	"\brepaired\x18\x05 \x03(\v2\x13.nactor.actors.ViewR\brepaired\"J\n" +
 	"\x10SubscribersQuery\x12\x0e\n" +
 	"\x02id\x18\x01 \x01(\x04R\x02id\x12&\n" +
 	"\x04like\x18\x02 \x01(\v2\x12.nactor.actors.KeyR\x04like\"f\n" +
@@ -5675,19 +5703,20 @@ var file_actors_actorpb_actorpb_proto_depIdxs = []int32{
 	1,  // 64: nactor.actors.Publication.addr:type_name -> nactor.actors.Addr
 	0,  // 65: nactor.actors.StructureAnswer.missing:type_name -> nactor.actors.Key
 	0,  // 66: nactor.actors.StructureAnswer.extra:type_name -> nactor.actors.Key
-	0,  // 67: nactor.actors.SubscribersQuery.like:type_name -> nactor.actors.Key
-	59, // 68: nactor.actors.SubscribersAnswer.subscriptions:type_name -> nactor.actors.Subscription
-	0,  // 69: nactor.actors.Subscription.key:type_name -> nactor.actors.Key
-	40, // 70: nactor.actors.ActorAnswer.stats:type_name -> nactor.actors.ActorStats
-	7,  // 71: nactor.actors.ActorAnswer.v1_state:type_name -> nactor.actors.View
-	7,  // 72: nactor.actors.ActorAnswer.v2_state:type_name -> nactor.actors.View
-	63, // 73: nactor.actors.UpgradeReport.differing:type_name -> nactor.actors.UpgradeDiffering
-	39, // 74: nactor.actors.UpgradeAnswer.actor:type_name -> nactor.actors.Activation
-	75, // [75:75] is the sub-list for method output_type
-	75, // [75:75] is the sub-list for method input_type
-	75, // [75:75] is the sub-list for extension type_name
-	75, // [75:75] is the sub-list for extension extendee
-	0,  // [0:75] is the sub-list for field type_name
+	7,  // 67: nactor.actors.StructureAnswer.repaired:type_name -> nactor.actors.View
+	0,  // 68: nactor.actors.SubscribersQuery.like:type_name -> nactor.actors.Key
+	59, // 69: nactor.actors.SubscribersAnswer.subscriptions:type_name -> nactor.actors.Subscription
+	0,  // 70: nactor.actors.Subscription.key:type_name -> nactor.actors.Key
+	40, // 71: nactor.actors.ActorAnswer.stats:type_name -> nactor.actors.ActorStats
+	7,  // 72: nactor.actors.ActorAnswer.v1_state:type_name -> nactor.actors.View
+	7,  // 73: nactor.actors.ActorAnswer.v2_state:type_name -> nactor.actors.View
+	63, // 74: nactor.actors.UpgradeReport.differing:type_name -> nactor.actors.UpgradeDiffering
+	39, // 75: nactor.actors.UpgradeAnswer.actor:type_name -> nactor.actors.Activation
+	76, // [76:76] is the sub-list for method output_type
+	76, // [76:76] is the sub-list for method input_type
+	76, // [76:76] is the sub-list for extension type_name
+	76, // [76:76] is the sub-list for extension extendee
+	0,  // [0:76] is the sub-list for field type_name
 }
 
 func init() { file_actors_actorpb_actorpb_proto_init() }

@@ -80,6 +80,8 @@ func decodeRegistration(b []byte, now naming.Instant) (r naming.Registration, er
 			var next naming.Instance
 			next, err = decodeInstance(f.message())
 			more = append(more, &next)
+		case 10:
+			r.Twin, _ = f.Bool()
 		}
 	}
 	switch {
@@ -167,6 +169,8 @@ func decodeInstance(b []byte) (in naming.Instance, err error) {
 			client.Node = intern(f.str(&err))
 		case 12:
 			in.ID = strings.Clone(f.str(&err))
+		case 13:
+			in.ByHeartbeat, _ = f.Bool()
 		}
 	}
 	if in.Metadata = toMetadata(metadata); client.ID != "" {

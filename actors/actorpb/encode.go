@@ -69,6 +69,9 @@ func encodeRegistration(m *easyproto.MessageMarshaler, r naming.Registration, no
 	if r.SilentSince != 0 {
 		m.AppendUint32(7, uint32(min(max(0, now.Since(r.SilentSince)), maxSilence).Milliseconds()))
 	}
+	if r.Twin {
+		m.AppendBool(10, true)
+	}
 }
 
 // The values of Registration.health.
@@ -118,5 +121,8 @@ func encodeInstance(m *easyproto.MessageMarshaler, in *naming.Instance, c *namin
 	}
 	if in.ID != "" {
 		m.AppendString(12, in.ID)
+	}
+	if in.ByHeartbeat {
+		m.AppendBool(13, true)
 	}
 }

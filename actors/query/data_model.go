@@ -12,36 +12,18 @@ import (
 	"nactor/internal/naming"
 )
 
+// A node has the data models of its own layout, for all services, whichever node owns them. The
+// serving one is its replica. The other is derived from that, except for the services that an
+// operator has repaired, which only their owners know.
+
 var _ naming.DataModelReader = (*Querier)(nil)
-
-// mismatches lists the services of a node that exist in only one data model.
-type mismatches struct {
-	maintained     bool
-	missing, extra []naming.Key
-}
-
-// locate reports where to read a data model. replica is true if it is the serving model, which the
-// local replica has. nowhere is true if it does not exist, because double write is closed. If both
-// are false, it must be requested from the owner of each service.
-func (a *Querier) locate(x naming.DataModel) (replica, nowhere bool) {
-	return x == a.cfg.Views.DataModel(), x == naming.V1 && !a.cfg.Services.Layout().Has(x)
-}
-
-func (a *Querier) mismatches(x naming.DataModel) mismatches {
-	out := mismatches{maintained: a.cfg.Services.Layout().Has(x)}
-	if out.maintained {
-		out.missing, out.extra = a.cfg.Services.Mismatches(x)
-	}
-	return out
-}
 
 // ViewIn implements [naming.DataModelReader].
 func (a *Querier) ViewIn(ctx context.Context, key naming.Key, x naming.DataModel) (*naming.View, error) {
-	replica, nowhere := a.locate(x)
-	switch {
-	case replica:
+	switch layout := a.cfg.Services.Layout(); {
+	case x == layout.Serving():
 		return a.cfg.Views.View(key), nil
-	case nowhere:
+	case !layout.Has(x):
 		return nil, nil
 	}
 	r, err := a.cfg.Registry.Do(ctx, key, naming.Inspect{DataModel: x})
@@ -50,47 +32,72 @@ func (a *Querier) ViewIn(ctx context.Context, key naming.Key, x naming.DataModel
 
 // ServicesIn implements [naming.DataModelReader].
 func (a *Querier) ServicesIn(ctx context.Context, namespace string, x naming.DataModel) ([]naming.Key, error) {
-	replica, nowhere := a.locate(x)
-	if nowhere {
+	layout := a.cfg.Services.Layout()
+	if !layout.Has(x) {
 		return nil, nil
 	}
 	all := slices.Collect(a.cfg.Views.Services(namespace))
-	if replica {
+	if x == layout.Serving() {
 		return all, nil
 	}
-	found := map[string]mismatches{a.cfg.Self: a.mismatches(x)}
-	failed := All(ctx, a, "", func(id uint64) proto.Message {
-		return &actorpb.StructureQuery{Id: id, Structure: uint32(x)}
-	}, func(node string, m *actorpb.StructureAnswer) {
-		e := mismatches{maintained: m.Kept}
-		for _, k := range m.Missing {
-			e.missing = append(e.missing, k.Naming())
-		}
-		for _, k := range m.Extra {
-			e.extra = append(e.extra, k.Naming())
-		}
-		found[node] = e
-	})
+	repaired, failed := a.Repaired(ctx)
 	if len(failed) > 0 {
 		return nil, errdefs.Unavailable("node %s did not report its services in %v; try again", strings.Join(failed, ", "), x)
 	}
-	missing := map[naming.Key]bool{}
-	for _, e := range found {
-		for _, k := range e.missing {
-			missing[k] = true
-		}
-	}
 	all = slices.DeleteFunc(all, func(k naming.Key) bool {
-		e, known := found[a.cfg.Owner(k)]
-		return missing[k] || known && !e.maintained
+		_, ok := repaired[k]
+		return ok
 	})
-	for _, e := range found {
-		for _, k := range e.extra {
-			if namespace == "" || namespace == k.Namespace {
-				all = append(all, k)
-			}
+	for k, v := range repaired {
+		if v != nil && (namespace == "" || namespace == k.Namespace) {
+			all = append(all, k)
 		}
 	}
 	slices.SortFunc(all, naming.Key.Compare)
-	return slices.Compact(all), nil
+	return all, nil
+}
+
+// Repaired returns the repaired services of all nodes (see [service.Host.Repaired]), and the nodes
+// that did not respond in time.
+func (a *Querier) Repaired(ctx context.Context) (repaired map[naming.Key]*naming.View, failed []string) {
+	layout := a.cfg.Services.Layout()
+	if !layout.DoubleWrite {
+		return nil, nil
+	}
+	x := layout.Serving().Other()
+	repaired = a.cfg.Services.Repaired()
+	failed = All(ctx, a, "", func(id uint64) proto.Message {
+		return &actorpb.StructureQuery{Id: id, Structure: uint32(x)}
+	}, func(_ string, m *actorpb.StructureAnswer) {
+		for _, k := range m.Missing {
+			repaired[k.Naming()] = nil
+		}
+		for _, k := range m.Extra { // 0.3.0 sends no views
+			repaired[k.Naming()] = &naming.View{Key: k.Naming(), DataModel: x}
+		}
+		for _, v := range m.Repaired {
+			repaired[v.Key.Naming()] = v.Naming()
+		}
+	})
+	return repaired, failed
+}
+
+// structure returns this node's repairs of a data model.
+func (a *Querier) structure(m *actorpb.StructureQuery) *actorpb.StructureAnswer {
+	x, layout := naming.DataModel(m.Structure), a.cfg.Services.Layout()
+	out := &actorpb.StructureAnswer{Id: m.Id, Kept: layout.Has(x) || x == naming.V2}
+	if x == layout.Serving() { // the sender is still in the other mode
+		return out
+	}
+	for key, v := range a.cfg.Services.Repaired() {
+		if v == nil {
+			out.Missing = append(out.Missing, actorpb.FromKey(key))
+			continue
+		}
+		out.Repaired = append(out.Repaired, actorpb.FromView(v))
+		if a.cfg.Views.View(key) == nil {
+			out.Extra = append(out.Extra, actorpb.FromKey(key))
+		}
+	}
+	return out
 }

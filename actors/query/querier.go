@@ -162,15 +162,7 @@ func (a *Querier) handle(
 	case *actorpb.WebhookEvents:
 		return a.receiveWebhookEvents(m)
 	case *actorpb.StructureQuery:
-		x := a.mismatches(naming.DataModel(m.Structure))
-		out := &actorpb.StructureAnswer{Id: m.Id, Kept: x.maintained}
-		for _, k := range x.missing {
-			out.Missing = append(out.Missing, actorpb.FromKey(k))
-		}
-		for _, k := range x.extra {
-			out.Extra = append(out.Extra, actorpb.FromKey(k))
-		}
-		return out
+		return a.structure(m)
 	case *actorpb.SubscribersQuery:
 		list := a.cfg.Views.SubscribersLike(m.Like.Naming())
 		return actorpb.FromSubscriptions(m.Id, list[:min(maxResults, len(list))])

@@ -117,7 +117,7 @@ func TestDataModels(t *testing.T) {
 		time.Sleep(time.Second)
 		has(naming.V1, 1)
 		has(naming.V2, 1, 2)
-		if c := n.Census(); !slices.Equal(c.OnlyV2, []string{"n##g@@s2"}) {
+		if c := n.Census(n.Host.Repaired()); !slices.Equal(c.OnlyV2, []string{"n##g@@s2"}) {
 			t.Errorf("Census().OnlyV2: %v", c.OnlyV2)
 		}
 		if count, d := n.Host.Differing(); count != 1 || len(d) != 1 || len(d[0].Differences) != 2 {
@@ -186,8 +186,8 @@ func TestDataModelsOfOtherNodes(t *testing.T) {
 			t.Errorf("without a response: %v", err)
 		}
 		response = &actorpb.StructureAnswer{}
-		if all, err := n.Querier.ServicesIn(t.Context(), "n", naming.V2); err != nil || len(all) != 0 {
-			t.Errorf("of a node that has only 1.x: %v, %v", all, err)
+		if all, err := n.Querier.ServicesIn(t.Context(), "n", naming.V2); err != nil || len(all) != 3 {
+			t.Errorf("of an owner that runs as 1.x: %v, %v", all, err)
 		}
 		response = &actorpb.StructureAnswer{
 			Kept: true, Missing: []*actorpb.Key{actorpb.FromKey(service(1))}, Extra: []*actorpb.Key{actorpb.FromKey(service(7))},

@@ -2,7 +2,6 @@ package replica
 
 import (
 	"maps"
-	"slices"
 
 	"nactor/internal/naming"
 )
@@ -60,14 +59,11 @@ func (s *Views) apply(key naming.Key, records []naming.Record, written uint64) {
 			if persistent[r.Addr] = r.Instance; r.Delete {
 				persistent[r.Addr] = nil
 			}
-			if len(next.Surplus) > 0 {
-				next.Surplus = slices.DeleteFunc(slices.Clone(next.Surplus), func(a naming.Addr) bool { return a == r.Addr })
-			}
 		}
 	}
 	var put, drop []*naming.Instance
 	for addr, in := range persistent {
-		listed := find(old.All(), next.DataModel, naming.Registration{Addr: addr})
+		listed := naming.V1.Lookup(old.All(), addr, false)
 		if listed != nil {
 			sh.sum -= checksum(listed)
 		}
@@ -91,17 +87,7 @@ func (s *Views) apply(key naming.Key, records []naming.Record, written uint64) {
 			}
 		}
 	}
-	all := splice(old.All(), put, drop)
-	kept := all
-	if slices.ContainsFunc(put, func(in *naming.Instance) bool { return len(naming.AtHost(all, in.IP, in.Port)) > 1 }) {
-		var surplus []naming.Addr
-		kept, surplus = next.DataModel.Fit(all)
-		next.Surplus = append(next.Surplus, surplus...)
-		for _, addr := range surplus {
-			sh.sum -= checksum(find(all, next.DataModel, naming.Registration{Addr: addr}))
-		}
-	}
-	next.SetInstances(kept)
+	setInstances(next, old, put, drop)
 	notify := s.publish(key, sh, e, next, !changesNothingVisible(records, old, put))
 	sh.Unlock()
 	if notify {
@@ -130,7 +116,7 @@ func (s *Views) Load(saved naming.Saved) {
 			base := listed.Base()
 			if !listed.Ephemeral {
 				sh.sum -= checksum(listed)
-				saved := find(next.Instances, next.DataModel, listed.Registration())
+				saved := naming.V1.Lookup(next.All(), listed.Addr(), false)
 				if saved == nil || listed.HealthTime == 0 {
 					continue
 				}
@@ -141,7 +127,7 @@ func (s *Views) Load(saved naming.Saved) {
 			put = append(put, rebuild(listed, base, next.Overrides[listed.Addr()]))
 		}
 		next.Publications = e.view.Publications
-		next.SetInstances(splice(next.Instances, put, nil))
+		next.SetInstances(splice(next.All(), put, nil))
 	}
 	notify := s.publish(saved.Key, sh, e, next, true)
 	sh.Unlock()
@@ -151,10 +137,10 @@ func (s *Views) Load(saved naming.Saved) {
 }
 
 // SetDataModel converts all services to a data model, and notifies subscribers where that makes a
-// difference. It returns the services that lost instances in the conversion.
-func (s *Views) SetDataModel(model naming.DataModel) (truncated []naming.Key) {
+// difference. It removes nothing.
+func (s *Views) SetDataModel(model naming.DataModel) {
 	if s.model.Swap(uint32(model)) == uint32(model) {
-		return nil
+		return
 	}
 	var changed []naming.Key
 	for i := range s.shards {
@@ -162,28 +148,14 @@ func (s *Views) SetDataModel(model naming.DataModel) (truncated []naming.Key) {
 		sh.Lock()
 		sh.model.Store(uint32(model))
 		for key, e := range sh.entries {
+			for i, r := range e.tombstones { // one of 1.x must not come to mean the whole ip:port
+				e.tombstones[i].Twin = r.Twin || e.view != nil && naming.HasTwin(e.view.All(), r.Addr, true)
+			}
 			if e.view == nil {
 				continue
 			}
-			// Drop the tombstones at the ip and port of a listed ephemeral instance. In 1.x they
-			// refer to an instance in another cluster, but in 2.0 they would refer to the listed
-			// one.
-			e.tombstones = slices.DeleteFunc(e.tombstones, func(r naming.Registration) bool {
-				return slices.ContainsFunc(naming.AtHost(e.view.All(), r.Addr.IP, r.Addr.Port), func(in *naming.Instance) bool {
-					return in.Ephemeral && !in.Published()
-				})
-			})
 			next := e.view.As(model)
-			visibleChange := len(next.All()) < len(e.view.All())
-			if visibleChange {
-				truncated = append(truncated, key)
-				for _, in := range e.view.All() {
-					sh.sum -= checksum(in)
-				}
-				for _, in := range next.All() {
-					sh.sum += checksum(in)
-				}
-			}
+			visibleChange := len(next.Instances) != len(e.view.Instances)
 			// 1.x applies the protection threshold to every service, 2.0 only to those with
 			// metadata.
 			if healthy, all := next.Count(); next.Meta == nil && healthy < all {
@@ -198,5 +170,4 @@ func (s *Views) SetDataModel(model naming.DataModel) (truncated []naming.Key) {
 	for _, key := range changed {
 		s.onChange(Notice{Key: key})
 	}
-	return truncated
 }

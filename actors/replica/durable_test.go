@@ -13,7 +13,7 @@ import (
 )
 
 // drawRecords generates store records for one service. No two persistent instances share an ip and
-// port, because the 2.0 data model cannot represent that.
+// port, because 2.0 would hide one.
 func drawRecords(t *rapid.T) []naming.Record {
 	return rapid.SliceOfN(rapid.Custom(func(t *rapid.T) naming.Record {
 		r := naming.Record{
@@ -51,7 +51,7 @@ func sameView(a, b *naming.View) bool {
 	if b == nil {
 		b = &naming.View{}
 	}
-	return a.Meta.Same(b.Meta) && maps.EqualFunc(a.Overrides, b.Overrides, (*naming.Override).Same) && len(a.Surplus)+len(b.Surplus) == 0 &&
+	return a.Meta.Same(b.Meta) && maps.EqualFunc(a.Overrides, b.Overrides, (*naming.Override).Same) &&
 		slices.EqualFunc(a.Instances, b.Instances, func(a, b *naming.Instance) bool {
 			return a.Same(b) && a.Version == b.Version && a.HealthTime == b.HealthTime
 		})
@@ -185,7 +185,7 @@ func TestApplyManyServices(t *testing.T) {
 	}
 }
 
-// Switch from 1.x to 2.0 and back. Instances that 2.0 cannot hold are dropped, and subscribers are
+// Switch from 1.x to 2.0 and back. Twins are hidden and listed again, and subscribers are
 // notified of visible changes.
 func TestSetDataModel(t *testing.T) {
 	unhealthy := ephemeral("1.1.1.1", "a", 5)
@@ -195,27 +195,26 @@ func TestSetDataModel(t *testing.T) {
 		records    []naming.Record
 		instances  []*naming.Instance
 		inV2, inV1 string // listed in 2.0, and in 1.x again
-		surplus    string // clusters of the persistent instances that 2.0 drops
 		notices    int    // notices during the switch to 2.0 and back
 	}{
 		{"both data models hold all instances", []naming.Record{persistent("1.1.1.1", "a")},
 			[]*naming.Instance{ephemeral("1.1.1.1", "a", 5), ephemeral("1.1.1.2", "b", 5)},
-			"1.1.1.1a 1.1.1.1a! 1.1.1.2b", "1.1.1.1a 1.1.1.1a! 1.1.1.2b", "", 0},
-		{"the latest registration at an ip and port is kept", nil, []*naming.Instance{
+			"1.1.1.1a 1.1.1.1a! 1.1.1.2b", "1.1.1.1a 1.1.1.1a! 1.1.1.2b", 0},
+		{"the latest registration at an ip and port is listed", nil, []*naming.Instance{
 			ephemeral("1.1.1.1", "a", 5), ephemeral("1.1.1.1", "b", 7), ephemeral("1.1.1.1", "c", 6),
 		},
-			"1.1.1.1b", "1.1.1.1b", "", 1},
-		{"the first persistent instance is kept", []naming.Record{
+			"1.1.1.1b", "1.1.1.1a 1.1.1.1b 1.1.1.1c", 2},
+		{"the first persistent instance is listed", []naming.Record{
 			persistent("1.1.1.1", "b"), persistent("1.1.1.1", "a"), persistent("1.1.1.1", "c"),
 		}, nil,
-			"1.1.1.1a!", "1.1.1.1a!", "bc", 1},
+			"1.1.1.1a!", "1.1.1.1a! 1.1.1.1b! 1.1.1.1c!", 2},
 		{
 			"only 1.x applies the protection threshold without service metadata", nil, []*naming.Instance{unhealthy},
-			"1.1.1.1a?", "1.1.1.1a?", "", 2,
+			"1.1.1.1a?", "1.1.1.1a?", 2,
 		},
 		{
 			"both apply the protection threshold with service metadata", []naming.Record{service(key)},
-			[]*naming.Instance{unhealthy}, "1.1.1.1a?", "1.1.1.1a?", "", 0,
+			[]*naming.Instance{unhealthy}, "1.1.1.1a?", "1.1.1.1a?", 0,
 		},
 	} {
 		r := newRig(naming.V1)
@@ -233,19 +232,10 @@ func TestSetDataModel(t *testing.T) {
 		if got := r.listed(); got != tt.inV2 || kept != (notices == 0) || r.View(key).DataModel != naming.V2 {
 			t.Errorf("%s: 2.0 lists %s, want %s; %d notices, the rendering is kept: %v", tt.name, got, tt.inV2, notices, kept)
 		}
-		surplus := ""
-		for _, a := range r.View(key).Surplus {
-			surplus += a.Cluster
-			r.Apply([]naming.Record{deleted(persistent(a.IP, a.Cluster))})
-		}
-		if surplus != tt.surplus || len(r.View(key).Surplus) > 0 {
-			t.Errorf("%s: the surplus is %q, and %v after deleting those records; want %q", tt.name, surplus, r.View(key).Surplus, tt.surplus)
-		}
-		notices = r.takeNotices() - len(tt.surplus)
 		r.SetDataModel(naming.V1)
 		r.SetDataModel(naming.V1) // a no-op
 		r.checkConsistent(t)
-		if notices += r.takeNotices(); r.listed() != tt.inV1 || notices != tt.notices {
+		if notices = r.takeNotices(); r.listed() != tt.inV1 || notices != tt.notices {
 			t.Errorf("%s: 1.x lists %s, want %s; %d notices, want %d", tt.name, r.listed(), tt.inV1, notices, tt.notices)
 		}
 	}
@@ -266,6 +256,29 @@ func TestTombstonesOfAnotherDataModel(t *testing.T) {
 	}
 }
 
+// A node that has switched keeps a twin that the owner registered before its own switch, in any order.
+// A plain registration moves the instance.
+func TestTwinRegisteredAfterTheSwitch(t *testing.T) {
+	first, second := ephemeral("1.1.1.1", "a", 5).Registration(), ephemeral("1.1.1.1", "b", 6).Registration()
+	twin := second
+	twin.Twin = true
+	for want, batches := range map[string][][]naming.Registration{
+		"1.1.1.1a 1.1.1.1b": {{first}, {twin}},
+		"1.1.1.1b":          {{first}, {second}},
+	} {
+		for _, order := range [][][]naming.Registration{batches, {slices.Concat(batches[1], batches[0])}} {
+			r := newRig(naming.V2)
+			for _, batch := range order {
+				r.merge(FromOwner, slices.Clone(batch)...)
+			}
+			if r.SetDataModel(naming.V1); r.listed() != want {
+				t.Errorf("in %d batches: a downgrade lists %s, want %s", len(order), r.listed(), want)
+			}
+			r.checkConsistent(t)
+		}
+	}
+}
+
 // While services are converted from 1.x to 2.0 one by one, a deregistration removes the instance
 // that it names, not the one at the same address in another cluster.
 func TestDeregisteredBeforeItsServiceIsConverted(t *testing.T) {
@@ -283,6 +296,9 @@ func TestBookkeeping(t *testing.T) {
 	randtest.Check(t, func(t *rapid.T) {
 		r := newRig(naming.V2)
 		all := drawRegistrations(t)
+		for i := range all {
+			all[i].Twin = all[i].Ephemeral && rapid.IntRange(0, 3).Draw(t, "twin") == 0
+		}
 		ledger := namingtest.Ledger{}
 		t.Repeat(map[string]func(*rapid.T){
 			"": func(t *rapid.T) { r.checkConsistent(t) },
@@ -294,7 +310,7 @@ func TestBookkeeping(t *testing.T) {
 			"apply": func(t *rapid.T) {
 				records := drawRecords(t)
 				for i, in := range records {
-					if in.Kind == naming.RecordInstance { // including instances that 2.0 cannot hold
+					if in.Kind == naming.RecordInstance { // including twins
 						cluster := namingtest.Addrs().Draw(t, "addr").Cluster
 						if records[i].Addr.Cluster = cluster; in.Instance != nil {
 							in.Instance.Cluster = cluster

@@ -56,7 +56,7 @@ func (m *merger) convert() {
 	for _, p := range m.view.Publications {
 		m.replace(p, p.Withdrawal())
 	}
-	for _, r := range latest(all, m.model) {
+	for _, r := range m.latest(all) {
 		listed, _, _ := m.lookup(r)
 		m.accept(listed, r)
 	}

@@ -57,7 +57,7 @@ func (s *Views) Merge(key naming.Key, all []naming.Registration, from Source, ti
 	if s.legacy.Load() {
 		all = m.toLegacy(all)
 	}
-	all = latest(all, m.model)
+	all = m.latest(all)
 	m.Applied = all[:0] // filter in place
 	for _, r := range all {
 		if r.Publication != nil {
@@ -90,19 +90,16 @@ func (m *merger) commit() {
 	s, sh, key := m.views, m.shard, m.view.Key
 	notify := false
 	if len(m.put)+len(m.drop) > 0 || m.visibleChange {
-		next, before, all := m.view, m.view.Instances, splice(m.view.All(), m.put, m.drop)
+		next, before, shared := m.view, m.view.Instances, m.view.SharesHost()
 		if m.entry.view != nil {
 			next = shallowCopy(m.view)
 		}
 		if m.publications != nil {
 			next.Publications = m.publications
 		}
-		shared := func(in *naming.Instance) bool { return len(naming.AtHost(all, in.IP, in.Port)) > 1 }
-		if len(m.view.All()) > len(before) || len(next.Publications) > 0 && slices.ContainsFunc(m.put, shared) { // something may be hidden
-			next.SetInstances(all)
+		setInstances(next, m.view, m.put, m.drop)
+		if shared || next.SharesHost() { // the change may be to a hidden instance, or reveal one
 			m.visibleChange = m.removed || !slices.EqualFunc(before, next.Instances, (*naming.Instance).Same)
-		} else {
-			next.Instances = all
 		}
 		sh.sum += m.sum
 		if slices.ContainsFunc(m.put, func(in *naming.Instance) bool { return in.Client != nil }) {
@@ -118,8 +115,32 @@ func (m *merger) commit() {
 	}
 }
 
-// latest returns the winning registration of each publication, and of each address in view order.
-func latest(all []naming.Registration, model naming.DataModel) []naming.Registration {
+// setInstances gives next the instances of old, without drop and with put.
+func setInstances(next, old *naming.View, put, drop []*naming.Instance) {
+	all := splice(old.All(), put, drop)
+	shared := func(in *naming.Instance) bool { return len(naming.AtHost(all, in.IP, in.Port)) > 1 }
+	if old.SharesHost() || slices.ContainsFunc(put, shared) {
+		next.SetInstances(all)
+	} else {
+		next.Instances = all // spares a large service the scan
+	}
+}
+
+// In 2.0 a registration replaces the older one at its ip:port, whatever their clusters. That would
+// delete twins, so an ip:port that has any, at the sender or here, is merged cluster by cluster, as
+// in 1.x. The owner then ends each twin with a tombstone of its own.
+
+// identity returns the data model that decides which instance a registration is about.
+func identity(serving naming.DataModel, r naming.Registration) naming.DataModel {
+	if r.Twin || !r.Ephemeral {
+		return naming.V1
+	}
+	return serving
+}
+
+// latest returns the winning registration of each publication, and of each instance in view order.
+func (m *merger) latest(all []naming.Registration) []naming.Registration {
+	m.markTwins(all)
 	if len(all) < 2 {
 		return all
 	}
@@ -128,16 +149,42 @@ func latest(all []naming.Registration, model naming.DataModel) []naming.Registra
 		if a.Publication != nil || b.Publication != nil {
 			return cmp.Or(strings.Compare(publisher(a), publisher(b)), b.Version.Compare(a.Version), cmp.Compare(b.Health, a.Health))
 		}
-		c := cmp.Or(compareHosts(a.Addr, b.Addr), compareKinds(a.Ephemeral, b.Ephemeral))
-		if c == 0 && (model == naming.V1 || !a.Ephemeral) {
-			c = strings.Compare(a.Cluster, b.Cluster)
-		}
-		return cmp.Or(c, b.Version.Compare(a.Version), cmp.Compare(b.HealthTime, a.HealthTime))
+		return cmp.Or(m.compareInstances(a, b), b.Version.Compare(a.Version), cmp.Compare(b.HealthTime, a.HealthTime))
 	})
 	return slices.CompactFunc(all, func(a, b naming.Registration) bool {
-		return publisher(a) == publisher(b) && a.Ephemeral == b.Ephemeral &&
-			(a.Ephemeral && model.SameInstance(a.Addr, b.Addr) || a.Addr == b.Addr)
+		return publisher(a) == publisher(b) && m.compareInstances(a, b) == 0
 	})
+}
+
+// markTwins sets Twin in all registrations of an ip:port if one has it, or if the view has twins there.
+func (m *merger) markTwins(all []naming.Registration) {
+	var marked map[naming.Addr]bool // without the cluster
+	for _, r := range all {
+		if r.Twin || r.Ephemeral && m.view.SharesHost() && hasTwins(m.view, r.Addr) {
+			if marked == nil {
+				marked = map[naming.Addr]bool{}
+			}
+			marked[naming.Addr{IP: r.IP, Port: r.Port}] = true
+		}
+	}
+	for i := 0; marked != nil && i < len(all); i++ {
+		all[i].Twin = all[i].Ephemeral && marked[naming.Addr{IP: all[i].IP, Port: all[i].Port}]
+	}
+}
+
+// hasTwins reports whether a view has ephemeral twins at an ip:port.
+func hasTwins(v *naming.View, a naming.Addr) bool {
+	one := naming.V2.Lookup(v.All(), a, true)
+	return one != nil && naming.HasTwin(v.All(), one.Addr(), true)
+}
+
+// compareInstances orders registrations by the instance that they are about.
+func (m *merger) compareInstances(a, b naming.Registration) int {
+	c := cmp.Or(compareHosts(a.Addr, b.Addr), compareKinds(a.Ephemeral, b.Ephemeral))
+	if c == 0 && identity(m.model, a) == naming.V1 {
+		return strings.Compare(a.Cluster, b.Cluster)
+	}
+	return c
 }
 
 func compareHosts(a, b naming.Addr) int {
@@ -277,8 +324,10 @@ func (m *merger) stillBeating(listed *naming.Instance, r naming.Registration) bo
 // lookup returns the listed instance that r is about, if any, and its current registration or
 // tombstone.
 func (m *merger) lookup(r naming.Registration) (*naming.Instance, naming.Registration, bool) {
-	if in := find(m.view.All(), m.model, r); in != nil {
-		return in, in.Registration(), true
+	if in := identity(m.model, r).Lookup(m.view.All(), r.Addr, r.Ephemeral); in != nil {
+		current := in.Registration()
+		current.Twin = r.Twin
+		return in, current, true
 	}
 	if i := m.entry.findTombstone(m.model, r); i >= 0 {
 		return nil, m.entry.tombstones[i], true
@@ -286,26 +335,11 @@ func (m *merger) lookup(r naming.Registration) (*naming.Instance, naming.Registr
 	return nil, naming.Registration{}, false
 }
 
-// find returns the listed instance that r is about, or nil. It prefers one in the same cluster,
-// because the view may still be in the 1.x data model.
-func find(all []*naming.Instance, model naming.DataModel, r naming.Registration) (found *naming.Instance) {
-	for _, in := range naming.AtHost(all, r.IP, r.Port) {
-		switch {
-		case in.Ephemeral != r.Ephemeral || in.Published():
-		case in.Cluster == r.Cluster:
-			return in
-		case r.Ephemeral && model.SameInstance(in.Addr(), r.Addr):
-			found = in
-		}
-	}
-	return found
-}
-
 // findTombstone returns the index of an instance's tombstone, or -1.
 func (e *entry) findTombstone(model naming.DataModel, r naming.Registration) int {
 	i, _ := slices.BinarySearchFunc(e.tombstones, r.Addr, func(o naming.Registration, a naming.Addr) int { return compareHosts(o.Addr, a) })
 	for ; i < len(e.tombstones) && compareHosts(e.tombstones[i].Addr, r.Addr) == 0; i++ {
-		if model.SameInstance(e.tombstones[i].Addr, r.Addr) {
+		if t := e.tombstones[i]; t.Cluster == r.Cluster || model != naming.V1 && !t.Twin && !r.Twin {
 			return i
 		}
 	}
@@ -383,9 +417,7 @@ func (m *merger) instance(listed *naming.Instance, r naming.Registration) *namin
 
 // shallowCopy returns a copy of a view without its instances and cached renderings.
 func shallowCopy(v *naming.View) *naming.View {
-	return &naming.View{
-		Key: v.Key, DataModel: v.DataModel, Meta: v.Meta, Overrides: v.Overrides, Surplus: v.Surplus, Publications: v.Publications,
-	}
+	return &naming.View{Key: v.Key, DataModel: v.DataModel, Meta: v.Meta, Overrides: v.Overrides, Publications: v.Publications}
 }
 
 // splice returns old without drop and with put, whose elements replace those at the same address.

@@ -53,7 +53,7 @@ func drawRegistrations(t *rapid.T) []naming.Registration {
 
 // same reports whether two registrations refer to the same instance.
 func same(s naming.DataModel, a, b naming.Registration) bool {
-	return a.Ephemeral == b.Ephemeral && (a.Addr == b.Addr || a.Ephemeral && s.SameInstance(a.Addr, b.Addr))
+	return a.Ephemeral == b.Ephemeral && (a.Addr == b.Addr || a.Ephemeral && s != naming.V1 && compareHosts(a.Addr, b.Addr) == 0)
 }
 
 // winners returns the winning registration of each instance.

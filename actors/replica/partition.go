@@ -63,6 +63,33 @@ func (s *Views) Connected(partition int) (out []*naming.View) {
 	return out
 }
 
+// Twins returns the twins of all services, sorted. It visits only services that may have any.
+func (s *Views) Twins() (out []naming.Twins) {
+	for i := range s.shards {
+		sh := &s.shards[i]
+		sh.RLock()
+		views := slices.Collect(maps.Values(sh.sharingHost))
+		sh.RUnlock()
+		for _, v := range views {
+			out = append(out, v.Twins()...)
+		}
+	}
+	slices.SortFunc(out, naming.Twins.Compare)
+	return out
+}
+
+// indexSharedHosts keeps sh.sharingHost in step with a service's view, which may be nil.
+func (sh *shard) indexSharedHosts(key naming.Key, v *naming.View) {
+	switch {
+	case !v.SharesHost():
+		delete(sh.sharingHost, key)
+	case sh.sharingHost == nil:
+		sh.sharingHost = map[naming.Key]*naming.View{key: v}
+	default:
+		sh.sharingHost[key] = v
+	}
+}
+
 // Changes returns a counter that grows with every change to a partition's services. Periodic checks
 // use it to skip what they have already seen.
 func (s *Views) Changes(partition int) uint64 { return s.shards[partition].changes.Load() }
@@ -137,7 +164,9 @@ func (s *Views) collect(entries iter.Seq2[naming.Key, *entry], n int) map[naming
 			all = slices.Grow(all, len(e.view.All()))
 			for _, in := range e.view.All() {
 				if in.HealthTime != 0 && !in.Published() || s.vouchesFor(e.view, in) {
-					all = append(all, in.Registration())
+					r := in.Registration()
+					r.Twin = in.Ephemeral && e.view.SharesHost() && naming.HasTwin(e.view.All(), r.Addr, true)
+					all = append(all, r)
 				}
 			}
 			for _, p := range e.view.Publications {
@@ -164,7 +193,7 @@ func (s *Views) Lookup(key naming.Key, addr naming.Addr) (naming.Registration, b
 	}
 	r := naming.Registration{Addr: addr, Ephemeral: true}
 	if e.view != nil {
-		if in := find(e.view.All(), e.view.DataModel, r); in != nil {
+		if in := e.view.DataModel.Lookup(e.view.All(), addr, true); in != nil {
 			return in.Registration(), true
 		}
 	}

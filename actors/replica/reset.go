@@ -51,6 +51,7 @@ func (s *Views) Clear() {
 						next.Instances = append(next.Instances, in)
 					}
 				}
+				next.SetInstances(next.Instances)
 				s.publish(key, sh, e, next, true)
 			} else {
 				sh.reindex(key, e)

@@ -125,10 +125,10 @@ func (r *rig) checkConsistent(t rapid.TB) {
 			if !slices.IsSortedFunc(v.All(), (*naming.Instance).Compare) {
 				t.Fatalf("not sorted: %s", r.listed())
 			}
-			for _, a := range v.Surplus {
-				if find(v.Instances, v.DataModel, naming.Registration{Addr: a}) != nil {
-					t.Fatalf("%v is both listed and surplus", a)
-				}
+			scanned := shallowCopy(v)
+			scanned.SetInstances(v.All())
+			if !slices.Equal(scanned.Instances, v.Instances) || scanned.SharesHost() != (r.shards[p].sharingHost[v.Key] == v) {
+				t.Fatalf("what is hidden, or its index, is out of date: %s", r.listed())
 			}
 			if !slices.Contains(slices.Collect(r.Services(v.Key.Namespace)), v.Key) {
 				t.Fatalf("%v is not in the name index", v.Key)

@@ -49,6 +49,8 @@ type shard struct {
 	sum       uint64                // checksum of the versions and health states of the listed instances
 	model     atomic.Uint32         // the serving data model; written under the lock
 	changes   atomic.Uint64         // counts the published views
+
+	sharingHost map[naming.Key]*naming.View // the views in which instances share an ip:port; usually few
 }
 
 // entry holds one service and its subscribers, who may subscribe before it exists.
@@ -154,6 +156,7 @@ func (s *Views) publish(key naming.Key, sh *shard, e *entry, next *naming.View, 
 	e.view = next
 	sh.changes.Add(1)
 	sh.markChanged(key, e)
+	sh.indexSharedHosts(key, next)
 	sh.reindex(key, e)
 	if w := s.watcher.Load(); w != nil && (visibleChange || (old == nil) != (next == nil)) {
 		(*w)(key)

@@ -160,7 +160,7 @@ func (h *Host) admit(e *entry) bool {
 func (h *Host) remove(e *entry) {
 	defer h.directory.drop(e) // even after a panic, because reserve spins until then
 	h.reminders(e).cancel(e)
-	h.repairs.set(e.key, Repair{})
+	h.endRepair(e.key)
 	h.updateHealthChecks(e.key, nil)
 }
 
@@ -199,9 +199,6 @@ func (h *Host) checkPassivated(e *entry) (ok bool) {
 		}
 	}()
 	now, view := h.cfg.Clock.Now(), h.cfg.Views.View(e.key)
-	if view != nil && len(view.Surplus) > 0 {
-		return false
-	}
 	if view != e.checkpoint.View() {
 		e.checkpoint = e.checkpoint.Sync(now, view)
 		h.updateHealthChecks(e.key, view)

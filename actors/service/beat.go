@@ -22,7 +22,10 @@ func (h *Host) tryWithoutGrain(key naming.Key, cmd naming.Command) (naming.Resul
 		}
 	case naming.Inspect:
 		if h.cfg.Owns(key.Partition()) && !h.repairs.has(key) {
-			return naming.Result{View: h.derive(h.cfg.Views.View(key), c.DataModel)}, true
+			if !h.acceptsRepairs() && c.DataModel != h.cfg.Views.DataModel() {
+				return naming.Result{}, true
+			}
+			return naming.Result{View: h.cfg.Views.View(key).As(c.DataModel)}, true
 		}
 	}
 	return naming.Result{}, false

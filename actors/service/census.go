@@ -4,6 +4,7 @@ import (
 	"slices"
 
 	"nactor/internal/naming"
+	"nactor/internal/naming/switchover"
 )
 
 // Count is the number of services and instances in one data model.
@@ -15,7 +16,7 @@ func countOf(v *naming.View) (c Count) {
 		return c
 	}
 	c.Services = 1
-	for _, in := range v.Instances {
+	for _, in := range v.Registered() {
 		if in.Ephemeral {
 			c.Ephemeral++
 		} else {
@@ -43,15 +44,16 @@ type Census struct {
 // maxOnly limits the lists of services that only one data model has.
 const maxOnly = 100
 
-// Census counts services and instances. own reports whether this node owns a service.
-func (h *Host) Census(own func(naming.Key) bool) Census {
+// Census counts services and instances. repaired has the repairs of all nodes, as [Host.Repaired]
+// returns them. own reports whether this node owns a service.
+func (h *Host) Census(repaired map[naming.Key]*naming.View, own func(naming.Key) bool) Census {
 	var c Census
-	layout, repairs := h.Layout(), h.repairs.all()
+	layout := h.Layout()
 	add := func(key naming.Key, v *naming.View) {
 		var counts [3]Count // by data model
 		for _, s := range []naming.DataModel{naming.V1, naming.V2} {
-			if r, repaired := repairs[key]; repaired && s != layout.Serves {
-				counts[s] = r.Count
+			if r, ok := repaired[key]; ok && s != layout.Serves {
+				counts[s] = countOf(r)
 			} else if layout.Has(s) {
 				counts[s] = countOf(v.As(s))
 			}
@@ -69,10 +71,10 @@ func (h *Host) Census(own func(naming.Key) bool) Census {
 			c.PersistentV2 += v2.Services
 		}
 		if layout.DoubleWrite && v1.Services > v2.Services {
-			c.OnlyV1 = append(c.OnlyV1, upgradeName(key))
+			c.OnlyV1 = append(c.OnlyV1, switchover.ServiceName(key))
 		}
 		if layout.DoubleWrite && v2.Services > v1.Services {
-			c.OnlyV2 = append(c.OnlyV2, upgradeName(key))
+			c.OnlyV2 = append(c.OnlyV2, switchover.ServiceName(key))
 		}
 	}
 	for p := range naming.Partitions {
@@ -80,7 +82,7 @@ func (h *Host) Census(own func(naming.Key) bool) Census {
 			add(v.Key, v)
 		}
 	}
-	for key := range repairs {
+	for key := range repaired {
 		if h.cfg.Views.View(key) == nil {
 			add(key, nil)
 		}
@@ -90,22 +92,4 @@ func (h *Host) Census(own func(naming.Key) bool) Census {
 		*names = (*names)[:min(maxOnly, len(*names))]
 	}
 	return c
-}
-
-// Mismatches returns this node's services that exist in only one data model: those that x lacks,
-// and those that only x has.
-func (h *Host) Mismatches(x naming.DataModel) (missing, extra []naming.Key) {
-	for key, r := range h.repairs.all() {
-		has, other := r.Count.Services > 0, h.cfg.Views.View(key) != nil
-		if x == h.cfg.Views.DataModel() {
-			has, other = other, has
-		}
-		switch {
-		case other && !has:
-			missing = append(missing, key)
-		case has && !other:
-			extra = append(extra, key)
-		}
-	}
-	return missing, extra
 }

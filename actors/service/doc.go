@@ -13,4 +13,5 @@
 //	beat.go        heartbeats and queries, which need no activation
 //	move.go        a partition comes to this node, or leaves it
 //	layout.go      the switch between the data models
+//	repair.go      an operator's writes to the data model that does not serve
 package service

@@ -53,7 +53,7 @@ func (g *ServiceGrain) step(c *call, cmd naming.Command) {
 			continue // only its version is new, which matters only between nodes
 		}
 		if r, ok := event.Registration(); ok {
-			r.RemovedAt = now
+			r.RemovedAt, r.Twin = now, r.Ephemeral && naming.HasTwin(g.state.Instances(), r.Addr, true)
 			if r.Health == naming.Expired || mirrored(r) {
 				g.lastRemoval = now
 			}
@@ -156,5 +156,8 @@ func (g *ServiceGrain) tombstone(cmd naming.Command, env naming.Env, now naming.
 		return naming.Registration{}, false
 	}
 	v := env.StepVersion()
-	return naming.Registration{Addr: c.Addr, Ephemeral: true, Version: v, HealthTime: v.Time, Health: naming.Expired, RemovedAt: now}, true
+	return naming.Registration{
+		Addr: c.Addr, Ephemeral: true, Twin: naming.HasTwin(g.state.Instances(), c.Addr, true),
+		Version: v, HealthTime: v.Time, Health: naming.Expired, RemovedAt: now,
+	}, true
 }

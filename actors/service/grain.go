@@ -132,11 +132,6 @@ func (g *ServiceGrain) reload() {
 	now := g.host.cfg.Clock.Now()
 	g.lastRemoval = now // another node may have removed an instance
 	g.state.Sync(now, g.host.servingModel(g.entry), view)
-	if view != nil && !g.reloaded {
-		for _, addr := range view.Surplus {
-			g.collect([]naming.Record{{Kind: naming.RecordInstance, Key: view.Key, Addr: addr, Delete: true}}, nil)
-		}
-	}
 	g.updateHealthChecks(view)
 }
 

@@ -134,7 +134,7 @@ var ErrMoved = errors.New("the service is moving to another node")
 func (h *Host) env(now naming.Instant) naming.Env {
 	return naming.Env{
 		Now: now, Rules: h.rules.Load(), NewVersion: h.newVersion, ProcessAlive: h.processAlive, ProcessLost: h.processLost,
-		LastUnreachable: naming.Instant(h.lastUnreachable.Load()), DoubleWrite: h.doubleWrite.Load(),
+		LastUnreachable: naming.Instant(h.lastUnreachable.Load()), DoubleWrite: h.acceptsRepairs(),
 		MarkLate: !h.cfg.Standalone && !h.cfg.Views.Legacy(),
 	}
 }

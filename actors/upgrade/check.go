@@ -8,10 +8,17 @@ import (
 
 // reasons returns why this node is not ready, one sentence for each reason. It is empty if the node
 // is ready.
-func (u *Upgrade) reasons(state switchover.State) []string {
-	out := u.blockers(state)
-	if n, first := u.Services.Differing(); n > 0 {
+func (v *voter) reasons(state switchover.State) []string {
+	out := v.blockers(state)
+	if n, first := v.Services.Differing(); n > 0 {
 		out = append(out, fmt.Sprintf("%d services differ between 1.x and 2.0, such as %s", n, first[0].Service))
+	}
+	if state.Mode == switchover.V1 {
+		loss := v.Loss()
+		v.twins.logBlocking(loss)
+		if reason := v.lossReason(loss); reason != "" {
+			out = append(out, reason)
+		}
 	}
 	return out
 }

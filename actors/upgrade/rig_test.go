@@ -1,6 +1,7 @@
 package upgrade
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"fmt"
@@ -19,6 +20,7 @@ import (
 	"nactor/actors/clock"
 	"nactor/actors/service"
 	"nactor/cluster/protocol"
+	"nactor/internal/document"
 	"nactor/internal/errdefs"
 	"nactor/internal/naming"
 	"nactor/internal/naming/switchover"
@@ -40,12 +42,15 @@ type rig struct {
 	version      uint64 // of the document
 	value        []byte
 	history      []switchover.State
-	unconfirmed  int                          // the next n writes are applied but not confirmed
-	fail         int                          // the next n writes are rejected
-	fresh        bool                         // a new cluster, without services
-	blockers     atomic.Pointer[[]string]     // the blockers of all nodes
-	legacy       atomic.Bool                  // some node runs release 0.2.0
-	onFaultPoint func(n *testNode, at string) // if set, called at each fault point
+	consent      document.Latest[[]byte]
+	twins        atomic.Pointer[[]naming.Twins] // of the registry
+	protocol     atomic.Int32                   // the negotiated version, if not 0
+	unconfirmed  int                            // the next n writes are applied but not confirmed
+	fail         int                            // the next n writes are rejected
+	fresh        bool                           // a new cluster, without services
+	blockers     atomic.Pointer[[]string]       // the blockers of all nodes
+	legacy       atomic.Bool                    // some node runs release 0.2.0
+	onFaultPoint func(n *testNode, at string)   // if set, called at each fault point
 }
 
 // inRig runs a script with a cluster in virtual time.
@@ -53,6 +58,7 @@ func inRig(t *testing.T, script func(*testing.T, *rig)) {
 	synctest.Test(t, func(t *testing.T) {
 		r := &rig{t: t, names: []string{"a", "b", "c"}, nodes: map[string]*testNode{}}
 		r.blockers.Store(new([]string))
+		r.twins.Store(new([]naming.Twins))
 		defer func() {
 			for _, name := range r.names {
 				if r.node(name) != nil {
@@ -80,6 +86,7 @@ type testNode struct {
 
 	mu      sync.Mutex
 	lines   []string
+	attrs   []string // the values in all lines
 	pid     *actor.PID
 	ready   *bool
 	watch   func(string, []byte, uint64)
@@ -237,6 +244,10 @@ func (n *testNode) Handle(_ context.Context, r slog.Record) error {
 	n.mu.Lock()
 	defer n.mu.Unlock()
 	n.lines = append(n.lines, r.Message)
+	r.Attrs(func(a slog.Attr) bool {
+		n.attrs = append(n.attrs, a.Value.String())
+		return true
+	})
 	return nil
 }
 
@@ -265,7 +276,7 @@ func (n *testNode) Send(to, inbox string, message proto.Message) {
 }
 
 // Protocol implements actors.Peers.
-func (n *testNode) Protocol() int { return protocol.Supported().Last }
+func (n *testNode) Protocol() int { return cmp.Or(int(n.r.protocol.Load()), protocol.Supported().Last) }
 
 // System implements upgrade.Placement.
 func (n *testNode) System() *actor.ActorSystem { return n.system }
@@ -298,7 +309,11 @@ func (n *testNode) coordinates() bool {
 }
 
 // Document implements Store.
-func (n *testNode) Document(string) ([]byte, uint64, error) {
+func (n *testNode) Document(name string) ([]byte, uint64, error) {
+	if name == ConsentDocument {
+		value, version := n.r.consent.Load()
+		return value, version, nil
+	}
 	n.r.mu.Lock()
 	defer n.r.mu.Unlock()
 	return n.r.value, n.r.version, nil
@@ -314,6 +329,12 @@ func (n *testNode) PutDocument(ctx context.Context, name string, version uint64,
 	if n.dead.Load() {
 		<-ctx.Done()
 		return 0, ctx.Err()
+	}
+	if name == ConsentDocument {
+		if !n.r.consent.Update(value, version+1) {
+			return 0, document.ErrConflict
+		}
+		return version + 1, nil
 	}
 	n.r.mu.Lock()
 	if n.r.fail > 0 {
@@ -360,6 +381,12 @@ func (n *testNode) Differing() (int, []switchover.Differing) {
 	defer n.mu.Unlock()
 	return len(n.differs), n.differs
 }
+
+// Twins implements Services.
+func (n *testNode) Twins() []naming.Twins { return *n.r.twins.Load() }
+
+// Empty implements Services.
+func (n *testNode) Empty() bool { return len(n.Twins()) == 0 }
 
 // Stats implements Services.
 func (n *testNode) Stats() service.Stats {

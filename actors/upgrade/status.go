@@ -2,7 +2,11 @@ package upgrade
 
 import (
 	"context"
+	"log/slog"
+	"time"
 
+	"nactor/internal/errdefs"
+	"nactor/internal/events"
 	"nactor/internal/naming/switchover"
 )
 
@@ -27,7 +31,7 @@ func (n *Node) Explain(ctx context.Context) (switchover.Explanation, error) {
 		return n.explainStandalone(), nil
 	}
 	e, err := n.Upgrade.Explain(ctx)
-	e.Lead = n.Directory.Java.LeadStatus()
+	e.Lead, e.Loss = n.Directory.Java.LeadStatus(), n.Upgrade.Loss()
 	for i, m := range e.Members { // set here, because the coordinator may run an older release
 		e.Members[i].Java = n.Directory.Java.PeerAt(m.ID) != nil
 	}
@@ -48,6 +52,29 @@ func (n *Node) explainStandalone() switchover.Explanation {
 	}
 	return switchover.Explanation{
 		State: state, Phase: switchover.Closed, WaitsFor: []string{}, Members: []switchover.MemberExplanation{self},
+		Loss: switchover.LossOf(nil, nil),
+	}
+}
+
+// AcceptLoss lets the next switch hide instances; see [Upgrade.AcceptLoss].
+func (n *Node) AcceptLoss(ctx context.Context, by events.Origin) (switchover.Loss, error) {
+	if !n.Directory.Clustered() {
+		return switchover.Loss{}, errdefs.Invalid("there is no loss to accept: a standalone server does not switch")
+	}
+	if !n.Services.Synced() {
+		return switchover.Loss{}, errdefs.Unavailable("this node is still syncing the registry; try again")
+	}
+	return n.Upgrade.AcceptLoss(ctx, by)
+}
+
+// ReportHidden logs and records the twins in the data of a standalone server that runs as 2.0. It has
+// no switch to hold back, and gets them from a cluster's store or from a run as 1.x.
+func (n *Node) ReportHidden(log *slog.Logger) {
+	c, state := Config{Logger: log, Events: n.Events}, n.decision()
+	for _, t := range n.Views.Twins() {
+		for i := 0; i < len(t.Hidden) && state.Mode == switchover.V2; i++ {
+			c.hide(state, t, t.Hidden[i], "this standalone server has data of 1.x")
+		}
 	}
 }
 
@@ -59,16 +86,22 @@ func (n *Node) Installations() map[string]switchover.Installation {
 	return n.Upgrade.Installations()
 }
 
+// repairsTimeout keeps the metrics available while a node does not respond. They then lack its
+// repairs, which it is about to discard.
+const repairsTimeout = 500 * time.Millisecond
+
 // Metrics returns this node's counts. It scans all services.
 func (n *Node) Metrics() switchover.Metrics {
-	state, c := n.decision(), n.Services.Census()
-	differing, _ := n.Services.Host.Differing()
+	ctx, cancel := context.WithTimeout(context.Background(), repairsTimeout)
+	defer cancel()
+	repaired, _ := n.Services.Querier.Repaired(ctx)
+	state, c := n.decision(), n.Services.Census(repaired)
 	has1X := n.runsAs1X() || n.Directory.Clustered() && n.has1XMember()
 	return switchover.Metrics{
 		Upgraded:        state.Mode == switchover.V2,
 		All20X:          !has1X,
 		DoubleWrite:     state.DoubleWrite,
-		DelayTasks:      differing,
+		DelayTasks:      len(repaired),
 		Services1:       c.V1.Services,
 		Instances1:      c.V1.Ephemeral + c.V1.Persistent,
 		Services2:       c.V2.Services,

@@ -16,7 +16,7 @@ func (n *Node) topology() *Topology {
 	ms, voterIDs := dir.Members(), dir.VoterIDs()
 	t := &Topology{
 		Owner:  ms.Ring().Owner(naming.PartitionOf(Identity)),
-		Legacy: ms.Protocol() < protocol.Publications,
+		Legacy: ms.Protocol() < protocol.Publications, HadJava: dir.Java.Existed(),
 	}
 	for _, m := range ms.All() {
 		expected := m.Up() || slices.Contains(voterIDs, m.ID)
@@ -40,7 +40,7 @@ func (n *Node) topology() *Topology {
 	}
 	// Without this, the others would switch between the last Java node's stop and the start of its
 	// replacement.
-	if dir.Java.Existed() && n.Upgrade.Stored().Mode == switchover.V1 {
+	if t.HadJava && n.Upgrade.Stored().Mode == switchover.V1 {
 		retired := func(address string) bool { return dir.Removals.All().HasAddress(address) && !dir.Java.Reused(address) }
 		t.Members = append(t.Members, absentAmong(dir.List.Addresses(), t.Members, retired)...)
 	}

@@ -36,6 +36,10 @@ type Services interface {
 	SetLayout(to naming.Layout)
 	// Differing returns how many services differ between the data models, and the first few.
 	Differing() (int, []switchover.Differing)
+	// Twins returns the twins in the whole registry.
+	Twins() []naming.Twins
+	// Empty reports whether the registry has no service.
+	Empty() bool
 	Stats() service.Stats
 }
 
@@ -80,6 +84,7 @@ type Topology struct {
 	Members []Member
 	Owner   string // id of the coordinator's node, or ""
 	Legacy  bool   // some node runs release 0.2.0, and would log an UpgradeInstallation as unknown
+	HadJava bool   // the cluster has had Java nodes
 }
 
 // Member is a node with the state that it announces.
@@ -103,6 +108,8 @@ type Upgrade struct {
 	rejected       map[string]bool                  // 1.X processes already logged as rejected; used only by Run
 	announcements  chan announcement                // capacity 1; the latest one not yet sent
 	installations  sync.Map                         // node ID to switchover.Installation
+	saw1X          atomic.Bool                      // this process has known of a 1.x node
+	startedEmpty   bool                             // the registry had no service at Start
 
 	coordinator atomic.Pointer[actor.PID] // nil unless it is active on this node
 	meter       query.Meter               // of the coordinator
@@ -153,6 +160,8 @@ func (u *Upgrade) Start(ctx context.Context) error {
 	}
 	state := u.Stored()
 	u.Services.SetLayout(u.layout(state))
+	u.startedEmpty = u.Services.Empty()
+	u.observe1X(u.Topology())
 	u.applied.Store(&state)
 	u.Logger.Info("starting with the cluster's upgrade decision", "mode", state.Mode, "epoch", state.Epoch,
 		"doubleWrite", state.DoubleWrite, "cause", state.Cause)
@@ -251,12 +260,14 @@ func (u *Upgrade) Run(ctx context.Context) {
 	}
 	t := wake.NewTicker(tickEvery)
 	defer t.Stop()
-	var announcer sync.WaitGroup
-	defer announcer.Wait()
-	announcer.Go(func() { u.runAnnouncer(ctx) })
+	var background sync.WaitGroup
+	defer background.Wait()
+	background.Go(func() { u.runAnnouncer(ctx) })
+	background.Go(func() { u.recordNever1X(ctx) })
 	v := newVoter(u)
 	for {
 		u.topology.Store(u.Topology())
+		u.observe1X(u.topology.Load())
 		u.applyDecision()
 		v.check(time.Now())
 		u.coordinate()

@@ -18,10 +18,11 @@ type voter struct {
 	unblocked     bool   // there were no blockers at the last check
 	watcherLogged bool   // the line of Nacos's double-write watcher has been logged
 	announced     announcement
+	twins         twinLog
 }
 
 func newVoter(u *Upgrade) *voter {
-	return &voter{Upgrade: u, seen: switchover.State{Epoch: ^uint64(0)}}
+	return &voter{Upgrade: u, seen: switchover.State{Epoch: ^uint64(0)}, twins: twinLog{Upgrade: u}}
 }
 
 // check reports to the coordinator if a regular check is due, the coordinator has asked, or this
@@ -31,9 +32,13 @@ func (v *voter) check(now time.Time) {
 	newDecision := !state.Same(v.seen)
 	if newDecision {
 		v.logDecision(v.seen, state)
+		if v.seen.Mode != 0 && v.seen.Mode != state.Mode {
+			v.twins.switched(now, v.seen, state)
+		}
 		v.seen = state
 		v.checkedAt = time.Time{} // check now: the coordinator is waiting
 	}
+	defer v.twins.recordHidden(now, state) // after the report, which the coordinator waits for
 	if round := v.Upgrade.round.Load(); round != v.round && !newDecision {
 		v.round = round
 		v.report(state, round)

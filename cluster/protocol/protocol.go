@@ -9,6 +9,7 @@
 //	3  bridges to other registries, whose registrations yield to those of applications
 //	4  a connection's instances are replicated as one publication; late instances; relaying;
 //	   nodes report their homes, and pass events to each other's webhooks
+//	5  the switch to 2.0 hides twins instead of deleting them
 //
 // # Adding or changing a message
 //
@@ -37,8 +38,8 @@ import (
 )
 
 // spoken is the range of versions that this binary supports. Tests simulate a later release by
-// overriding it: go build -ldflags '-X nactor/cluster/protocol.spoken=5-6'.
-var spoken = "1-4"
+// overriding it: go build -ldflags '-X nactor/cluster/protocol.spoken=6-7'.
+var spoken = "1-5"
 
 // Bridges is the version that introduced bridges. Only nodes that support it run a bridge,
 // regardless of the negotiated version.
@@ -54,6 +55,9 @@ const Rollouts = 4
 // Webhooks is the version from which nodes receive events for webhooks, regardless of the negotiated
 // version.
 const Webhooks = 4
+
+// Twins is the version from which nodes keep an ip:port in several clusters through 2.0 mode.
+const Twins = 5
 
 // Supported returns the versions that this binary supports.
 func Supported() Range { return Parse(spoken) }

@@ -8,6 +8,7 @@ import (
 	"fmt"
 	"io"
 	"net/http"
+	"net/url"
 	"strings"
 	"text/tabwriter"
 	"time"
@@ -30,7 +31,8 @@ Java. See docs/upgrade-1x-to-2.md for the procedure.`,
 		Args: cobra.NoArgs,
 		RunE: func(cmd *cobra.Command, _ []string) error { return cmd.Help() },
 	}
-	c.AddCommand(upgradeStatusCommand(), upgradePreflightCommand(), upgradeReplaceCommand(), upgradeStopCommand(), upgradeReturnCommand())
+	c.AddCommand(upgradeStatusCommand(), upgradePreflightCommand(), upgradeReplaceCommand(), upgradeStopCommand(), upgradeReturnCommand(),
+		upgradeAcceptLossCommand())
 	return c
 }
 
@@ -39,6 +41,7 @@ func upgradeStatusCommand() *cobra.Command {
 	var asJSON, watch bool
 	var wait string
 	var timeout time.Duration
+	var limit twinsLimit
 	c := &cobra.Command{
 		Use:   "status",
 		Short: "Show the progress of the upgrade",
@@ -48,9 +51,11 @@ func upgradeStatusCommand() *cobra.Command {
   MODE      the data model that it serves: v1 (1.x) or v2 (2.0)
   EPOCH     the cluster decision that it has applied; each switch increments it
   SERVICES  the number of services that it owns
-  PENDING   services whose two data models differ, during an operator's repair
+  PENDING   services with a write to the inactive data model, which will be discarded
   OLDEST    how long they have differed; reported only by the previous release
   HEARD     the age of its last report
+
+It also names the instances that 2.0 hides, or would hide; see "accept-loss".
 
 With --wait, exits with 1 if the cluster is not in that mode by the timeout.`,
 		Example: `  # Show the status once, or continuously
@@ -69,7 +74,7 @@ With --wait, exits with 1 if the cluster is not in that mode by the timeout.`,
 			case watch:
 				return watchUpgrade(cmd.Context(), cmd.OutOrStdout(), &server)
 			}
-			body, err := waitUpgrade(cmd.Context(), &server, wait, timeout)
+			body, err := waitUpgrade(cmd.Context(), &server, limit.query(), wait, timeout)
 			if body == nil {
 				return err
 			}
@@ -81,6 +86,7 @@ With --wait, exits with 1 if the cluster is not in that mode by the timeout.`,
 		},
 	}
 	server.addFlag(c)
+	limit.addFlag(c)
 	f := c.Flags()
 	f.BoolVar(&watch, "watch", false, "refresh every second until Ctrl+C, failing over to other members")
 	f.BoolVar(&asJSON, "json", false, "print the response as JSON")
@@ -93,7 +99,7 @@ const explainPath = "/v1/ns/upgrade/ops/explain"
 
 // waitUpgrade returns the upgrade status. If mode is set, it first waits until the cluster has
 // switched to that mode. On timeout it returns the last status, if any, along with the error.
-func waitUpgrade(ctx context.Context, server *target, mode string, timeout time.Duration) (body []byte, err error) {
+func waitUpgrade(ctx context.Context, server *target, query url.Values, mode string, timeout time.Duration) (body []byte, err error) {
 	ctx, cancel := context.WithTimeout(ctx, timeout)
 	defer cancel()
 	if mode == "" {
@@ -102,7 +108,7 @@ func waitUpgrade(ctx context.Context, server *target, mode string, timeout time.
 	t := time.NewTicker(waitInterval)
 	defer t.Stop()
 	for {
-		resp, err := server.get(ctx, explainPath, nil)
+		resp, err := server.get(ctx, explainPath, query)
 		statusErr, ok := errors.AsType[*api.StatusError](err)
 		if ok && (statusErr.Status == http.StatusNotImplemented || statusErr.Status == http.StatusNotFound) {
 			err = fmt.Errorf("%s is a Java node: specify a Nactor node with --server or, if there is none yet, "+
@@ -207,6 +213,10 @@ func printUpgrade(w io.Writer, body []byte) error {
 				fmt.Fprintf(w, "  %s\n", sanitize(s))
 			}
 		}
+	}
+	if e.Loss.Instances > 0 {
+		fmt.Fprintln(w)
+		printLoss(w, e.Mode, e.Loss)
 	}
 	return nil
 }

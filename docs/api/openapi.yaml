@@ -1365,12 +1365,32 @@ paths:
       operationId: explainUpgrade
       tags: [upgrade]
       summary: Explains the state of the upgrade.
+      description: With authentication on, `loss.twins` has only the services that the caller's token may read.
+      parameters:
+      - {$ref: '#/components/parameters/twinsLimit'}
       responses:
         '200':
           description: Success.
           content:
             application/json:
               schema: {$ref: '#/components/schemas/Explanation'}
+        '400': {$ref: '#/components/responses/Invalid'}
+        '500': {$ref: '#/components/responses/Refused'}
+        '503': {$ref: '#/components/responses/Unavailable'}
+  /v1/ns/upgrade/ops/accept-loss:
+    put:
+      operationId: acceptLoss
+      tags: [upgrade]
+      summary: Lets the next switch to 2.0 hide the instances that block it now.
+      description: Returns what was accepted. Instances that appear later block the switch again.
+      parameters:
+      - {$ref: '#/components/parameters/twinsLimit'}
+      responses:
+        '200':
+          description: Success.
+          content:
+            application/json:
+              schema: {$ref: '#/components/schemas/Loss'}
         '400': {$ref: '#/components/responses/Invalid'}
         '500': {$ref: '#/components/responses/Refused'}
         '503': {$ref: '#/components/responses/Unavailable'}
@@ -8144,6 +8164,11 @@ paths:
         default: {$ref: '#/components/responses/FaultV3'}
 components:
   parameters:
+    twinsLimit:
+      name: limit
+      in: query
+      description: How many addresses that are in several clusters to list.
+      schema: {type: integer, default: 100}
     rolloutId: {name: id, in: query, description: The ID of a rollout or proposal of the config., required: true, schema: {type: string}, example: 3f9a1c07}
     rolloutComment: {name: comment, in: query, description: The reason., schema: {type: string, maxLength: 500}}
     baseMd5: {name: baseMd5, in: query, description: The MD5 that the config must have now., schema: {type: string}}
@@ -9433,9 +9458,36 @@ components:
         ephemeralServiceCountV2, persistentServiceCountV2, ephemeralInstanceCountV2, persistentInstanceCountV2,
         service.V1.not.in.V2, service.V2.not.in.V1]
       additionalProperties: false
+    Loss:
+      type: object
+      description: The instances that 2.0 hides, or will hide, because their ip:port is in several clusters of a service.
+      properties:
+        instances: {type: integer}
+        blocking: {type: integer, description: How many of them the switch waits for.}
+        remedy: {type: string}
+        twins:
+          type: array
+          items:
+            type: object
+            properties:
+              service: {type: string}
+              ip: {type: string}
+              port: {type: integer}
+              ephemeral: {type: boolean}
+              listed: {type: string, description: The cluster in which 2.0 lists the address.}
+              hidden:
+                type: array
+                items: {type: string}
+              blocking: {type: boolean}
+              text: {type: string}
+            required: [service, ip, port, ephemeral, listed, hidden, blocking, text]
+            additionalProperties: false
+      required: [instances, blocking, twins]
+      additionalProperties: false
     Explanation:
       type: object
       properties:
+        loss: {$ref: '#/components/schemas/Loss'}
         epoch: {type: integer}
         mode: {type: string, enum: [v1, v2]}
         doubleWrite: {type: boolean}

@@ -18,6 +18,8 @@ var (
 	InstanceUnhealthy  = dampedKind("instance.unhealthy", instances)
 	InstanceHealthy    = dampedKind("instance.healthy", instances)
 	InstanceRemoved    = dampedKind("instance.removed", instances)
+	InstanceHidden     = kind("instance.hidden", changes) // by the switch to 2.0
+	InstanceShown      = kind("instance.shown", changes)  // by a downgrade
 
 	ConfigPublished = dampedKind("config.published", changes)
 	ConfigRemoved   = dampedKind("config.removed", changes)
@@ -47,6 +49,7 @@ var (
 
 	UpgradeSwitched   = kind("upgrade.switched", nodes)
 	DoubleWriteClosed = kind("upgrade.double-write-closed", nodes)
+	LossAccepted      = kind("upgrade.loss-accepted", nodes)
 
 	// AdminChange is an entry of the audit log. AdminRequest is one whose effect has its own event, so
 	// a search returns it only if it names this kind.

@@ -10,9 +10,9 @@ type Command interface{ isCommand() }
 // Registered field must be nil.
 type Register struct{ Instance *Instance }
 
-// Deregister removes the instance at ip:port. It is idempotent. Cluster matters in v1 only. If
-// Client is set, the instance is removed only if it still belongs to that connection, so that
-// closing an old connection does not undo a registration made over a new one.
+// Deregister removes the instance at ip:port. It is idempotent. Cluster matters in v1 only; v2
+// removes all [Twins]. If Client is set, the instance is removed only if it still belongs to that
+// connection, so that closing an old connection does not undo a registration made over a new one.
 type Deregister struct {
 	Addr
 	Ephemeral bool

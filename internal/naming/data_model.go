@@ -1,9 +1,6 @@
 package naming
 
-import (
-	"context"
-	"slices"
-)
+import "context"
 
 // DataModel is one of the two ways in which Nacos represents a service.
 type DataModel uint8
@@ -24,47 +21,29 @@ func (s DataModel) String() string {
 // Other returns V2 for V1 and V1 for V2.
 func (s DataModel) Other() DataModel { return V1 + V2 - s }
 
-// Fit returns the instances of a sorted list that the data model can represent. V1 keeps them all.
-// V2 keeps one ephemeral and one persistent instance per ip:port: the most recently registered
-// ephemeral one and the first persistent one. Both keep all instances of publications. surplus has
-// the addresses of the persistent instances left out.
-func (s DataModel) Fit(all []*Instance) (kept []*Instance, surplus []Addr) {
-	conflict := false
-	for i := 1; i < len(all) && !conflict; i++ {
-		conflict = all[i].Cluster != all[i-1].Cluster && all[i].CompareHost(all[i-1]) == 0
-	}
-	if s == V1 || !conflict {
-		return all, nil
-	}
-	for _, in := range all {
-		dup := len(kept) - 1
-		for dup >= 0 && kept[dup].CompareHost(in) == 0 && (kept[dup].Ephemeral != in.Ephemeral || kept[dup].Published()) {
-			dup--
-		}
-		switch {
-		case in.Published() || dup < 0 || kept[dup].CompareHost(in) != 0:
-			kept = append(kept, in)
-		case !in.Ephemeral:
-			surplus = append(surplus, in.Addr())
-		case in.Version.Compare(kept[dup].Version) > 0:
-			kept = append(slices.Delete(kept, dup, dup+1), in)
-		}
-	}
-	return kept, surplus
-}
-
-// As converts a view to another data model; nothing else is needed for a conversion. Instances that
-// V2 cannot represent are left out, see [DataModel.Fit]. The result shares its instances with v.
+// As converts a view to another data model. Both have the same instances, which the result shares
+// with v, but V2 does not list all [Twins].
 func (v *View) As(s DataModel) *View {
 	if v == nil || v.DataModel == s {
 		return v
 	}
-	out := &View{Key: v.Key, Revision: v.Revision, DataModel: s, Meta: v.Meta, Overrides: v.Overrides, Publications: v.Publications}
-	kept, surplus := s.Fit(v.All())
-	out.SetInstances(kept)
-	out.Surplus = append(slices.Clip(v.Surplus), surplus...)
+	out := &View{
+		Key: v.Key, Revision: v.Revision, DataModel: s, Meta: v.Meta, Overrides: v.Overrides, Publications: v.Publications,
+		Instances: v.Instances,
+	}
+	if v.SharesHost() {
+		out.SetInstances(v.all)
+	}
 	return out
 }
+
+// InV1 returns a reader of the v1 data model, whichever is serving. What goes to Java 1.x nodes must
+// include the twins that 2.0 hides.
+func InV1(r Reader) Reader { return v1Reader{r} }
+
+type v1Reader struct{ Reader }
+
+func (r v1Reader) View(key Key) *View { return r.Reader.View(key).As(V1) }
 
 // Layout says which data models a node maintains.
 type Layout struct {

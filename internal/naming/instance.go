@@ -25,9 +25,14 @@ type Instance struct {
 	Healthy   bool
 	Unsaved   bool // of a persistent instance in a replica: the store has the opposite of Healthy
 	Ephemeral bool
-	Late      bool   // see the health state [Late]
-	Ordinal   uint16 // 1-based position in its [Publication]; 0 if it was registered by address
-	Metadata  Metadata
+	Late      bool // see the health state [Late]
+
+	// ByHeartbeat means that a full heartbeat registered this ephemeral instance. A persistent one at
+	// the same address is listed instead, since the heartbeat was probably its own.
+	ByHeartbeat bool
+
+	Ordinal  uint16 // 1-based position in its [Publication]; 0 if it was registered by address
+	Metadata Metadata
 
 	// Registered is the client's original registration if an override is applied, and nil
 	// otherwise. Its Healthy field is meaningless.

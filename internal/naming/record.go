@@ -65,6 +65,6 @@ func (s Saved) View(model DataModel) *View {
 		v.Instances = append(v.Instances, s.Overrides[in.Addr()].Apply(in))
 	}
 	slices.SortFunc(v.Instances, (*Instance).Compare)
-	v.Instances, v.Surplus = model.Fit(v.Instances)
+	v.SetInstances(v.Instances)
 	return v
 }

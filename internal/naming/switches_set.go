@@ -37,6 +37,9 @@ func (s *Switches) Set(entry, value string) (*Switches, error) {
 	return c, nil
 }
 
+// KnownSwitch reports whether [Switches.Set] knows an entry.
+func KnownSwitch(entry string) bool { return switchEntries[entry] != nil }
+
 // Masks reports whether setting entry would overwrite a field that differs between the old switches
 // s and the current switches now.
 func (s *Switches) Masks(now *Switches, entry, value string) (bool, error) {

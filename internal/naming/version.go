@@ -37,6 +37,7 @@ const (
 type Registration struct {
 	Addr
 	Ephemeral  bool
+	Twin       bool      // its ip:port has [Twins], so it says nothing about the other clusters
 	Version    Version   // of the registration or deregistration; zero if persistent
 	Instance   *Instance // as registered; nil if removed or persistent
 	Health     Health
@@ -75,10 +76,4 @@ func (i *Instance) Registration() Registration {
 		r.Instance = i.Base()
 	}
 	return r
-}
-
-// SameInstance reports whether two addresses identify the same ephemeral instance. In 1.x each
-// cluster of a service can have its own instance at an ip:port; in 2.0 there is one per service.
-func (s DataModel) SameInstance(a, b Addr) bool {
-	return a.IP == b.IP && a.Port == b.Port && (s != V1 || a.Cluster == b.Cluster)
 }

@@ -18,11 +18,7 @@ type View struct {
 	Overrides map[Addr]*Override // including those of removed instances
 
 	Publications Publications
-	all          []*Instance // nil if it equals Instances
-
-	// Surplus lists stored persistent instances that V2 cannot represent, because V1 has the same
-	// ip:port in a second cluster. They are to be deleted from the store.
-	Surplus []Addr
+	all          []*Instance // nil unless instances share an ip:port
 
 	renderings atomic.Pointer[cachedRendering] // nil until the view is first rendered
 }
@@ -51,10 +47,20 @@ type Selection struct {
 // included and must be reported as healthy. An address that is registered as both ephemeral and
 // persistent appears once, or consumers would send it twice its share of traffic.
 func (v *View) Select(clusters []string, healthyOnly bool) Selection {
+	return v.selectExcept(clusters, healthyOnly, v.shadowed)
+}
+
+// SelectRegistered is like [View.Select], but returns both kinds of instance at an address, as far
+// as [View.Registered] has them.
+func (v *View) SelectRegistered(clusters []string, healthyOnly bool) Selection {
+	return v.selectExcept(clusters, healthyOnly, v.superseded)
+}
+
+func (v *View) selectExcept(clusters []string, healthyOnly bool, hidden func(i int) bool) Selection {
 	candidates, healthy := v.Instances, 0
 	unfiltered := true
 	for i, in := range v.Instances {
-		ok := in.Enabled && inClusters(in.Cluster, clusters) && !v.shadowed(i)
+		ok := in.Enabled && inClusters(in.Cluster, clusters) && !hidden(i)
 		if ok && in.Healthy {
 			healthy++
 		}
@@ -81,22 +87,29 @@ func (v *View) Select(clusters []string, healthyOnly bool) Selection {
 	return Selection{Instances: out}
 }
 
-// shadowed reports whether instance i is hidden by its twin. A local registration is preferred over
-// a mirrored one, then a healthy one, then an ephemeral one.
+// shadowed reports whether instance i is hidden by its counterpart. A persistent instance is
+// preferred over an implicit one, then a healthy one, then an ephemeral one.
 func (v *View) shadowed(i int) bool {
-	in, other := v.Instances[i], v.twin(i)
+	in, other := v.Instances[i], v.counterpart(i)
 	switch {
 	case other == nil:
 		return false
-	case in.Client.IsMirror() || other.Client.IsMirror():
-		return in.Client.IsMirror()
+	case in.implicit() || other.implicit():
+		return in.implicit()
 	}
 	return other.Enabled && (other.Healthy && !in.Healthy || other.Healthy == in.Healthy && other.Ephemeral)
 }
 
-// twin returns the persistent instance at the address of ephemeral instance i, or vice versa. It
-// returns nil if there is none.
-func (v *View) twin(i int) *Instance {
+// implicit reports whether an ephemeral instance was not registered by a client of this cluster, but
+// mirrored by a bridge or created by a heartbeat.
+func (i *Instance) implicit() bool { return i.ByHeartbeat || i.Client.IsMirror() }
+
+// superseded reports whether instance i is implicit, and has a persistent counterpart.
+func (v *View) superseded(i int) bool { return v.Instances[i].implicit() && v.counterpart(i) != nil }
+
+// counterpart returns the persistent instance at the address of ephemeral instance i, or vice versa.
+// It returns nil if there is none.
+func (v *View) counterpart(i int) *Instance {
 	in := v.Instances[i]
 	for _, j := range [...]int{i - 1, i + 1} { // the instances at an address are adjacent
 		if j < 0 || j == len(v.Instances) {
@@ -116,17 +129,16 @@ func (v *View) twin(i int) *Instance {
 	return nil
 }
 
-// Registered returns the instances that operators see: all except mirrored ones that have a
-// persistent twin. See [Client.IsMirror].
+// Registered returns the instances that operators see: all except implicit ones that have a
+// persistent counterpart.
 func (v *View) Registered() []*Instance {
-	hidden := func(i int) bool { return v.Instances[i].Client.IsMirror() && v.twin(i) != nil }
 	for i := range v.Instances {
-		if !hidden(i) {
+		if !v.superseded(i) {
 			continue
 		}
 		out := slices.Clone(v.Instances[:i])
 		for j := i + 1; j < len(v.Instances); j++ {
-			if !hidden(j) {
+			if !v.superseded(j) {
 				out = append(out, v.Instances[j])
 			}
 		}
@@ -170,9 +182,9 @@ func (v *View) Clusters() []string {
 	return names
 }
 
-// Find returns the first instance at addr, or nil. An empty cluster matches any.
+// Find returns the first registered instance at addr, or nil. An empty cluster matches any.
 func (v *View) Find(addr Addr) *Instance {
-	for _, in := range v.Instances {
+	for _, in := range v.Registered() {
 		if in.IP == addr.IP && in.Port == addr.Port && (addr.Cluster == "" || in.Cluster == addr.Cluster) {
 			return in
 		}
@@ -196,13 +208,8 @@ func (v *View) BeatTarget(a Addr) *Instance {
 	if v == nil {
 		return nil
 	}
-	for _, in := range AtHost(v.All(), a.IP, a.Port) {
-		if in.Ephemeral && !in.Published() && v.DataModel.SameInstance(in.Addr(), a) {
-			if in.Healthy && !in.Late && in.Client == nil {
-				return in
-			}
-			return nil
-		}
+	if in := v.DataModel.Lookup(v.All(), a, true); in != nil && in.Healthy && !in.Late && in.Client == nil {
+		return in
 	}
 	return nil
 }

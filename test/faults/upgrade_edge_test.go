@@ -5,6 +5,7 @@ import (
 	"fmt"
 	"net/http"
 	"net/url"
+	"os/exec"
 	"slices"
 	"strings"
 	"sync"
@@ -37,16 +38,18 @@ var edgeServices = []struct {
 	name        string
 	key         naming.Key
 	instances   []edgeInstance
-	conflicting bool // 2.0 can hold only one of them
+	conflicting bool // 2.0 lists only one of them
 	churning    bool // an instance is added or removed ten times a second
 }{
 	{"two ports of one ip", naming.Key{Namespace: "public", Group: "DEFAULT_GROUP", Name: "ports"},
 		[]edgeInstance{{ip: "10.240.0.1", port: 1}, {ip: "10.240.0.1", port: 2}}, false, false},
 	{"one ip:port in two clusters", naming.Key{Namespace: "public", Group: "DEFAULT_GROUP", Name: "clusters"},
 		[]edgeInstance{{ip: "10.240.0.2", port: 1, cluster: "east"}, {ip: "10.240.0.2", port: 1, cluster: "west"}}, true, false},
+	{"one persistent ip:port in two clusters", naming.Key{Namespace: "public", Group: "DEFAULT_GROUP", Name: "ledger"},
+		[]edgeInstance{{"127.240.0.2", 1, "east", true}, {"127.240.0.2", 1, "west", true}}, true, false},
 	{"persistent and ephemeral", naming.Key{Namespace: "public", Group: "DEFAULT_GROUP", Name: "both"},
 		[]edgeInstance{{ip: "10.240.0.3", port: 1}, {ip: "127.240.0.3", port: 1, persistent: true}}, false, false},
-	{"one ip:port, persistent and ephemeral", naming.Key{Namespace: "public", Group: "DEFAULT_GROUP", Name: "twins"},
+	{"one ip:port, persistent and ephemeral", naming.Key{Namespace: "public", Group: "DEFAULT_GROUP", Name: "kinds"},
 		[]edgeInstance{{ip: "127.240.0.4", port: 1}, {ip: "127.240.0.4", port: 1, persistent: true}}, false, false},
 	{"another group and namespace", naming.Key{Namespace: "odd", Group: "a:b", Name: "group"},
 		[]edgeInstance{{ip: "10.240.0.5", port: 1}}, false, false},
@@ -55,8 +58,8 @@ var edgeServices = []struct {
 		[]edgeInstance{{ip: "10.240.0.7", port: 1}}, false, true},
 }
 
-// Services whose two data models are hard to compare, or that change constantly, neither block the
-// switch nor are damaged by it.
+// Services whose two data models are hard to compare, or that change constantly, are not damaged by
+// the switch. It waits only for those that would lose an instance, until an operator accepts that.
 func TestUpgradeEdgeServices(t *testing.T) {
 	long(t)
 	u := beginUpgrade(t, "edge services", loopback{}, 3, true, mixedPlan)
@@ -89,34 +92,87 @@ func TestUpgradeEdgeServices(t *testing.T) {
 		for _, n := range u.nodes {
 			u.replace(n, false)
 		}
-		u.awaitUpgrade()
+		u.acceptLoss()
+		u.expectEdgeServices(true)
+		u.expectEvent("instance.hidden", "an operator accepted that")
+	})
+	u.stage("restart", func() {
+		for _, n := range u.nodes {
+			u.replace(n, false)
+			u.awaitMode("v2", true)
+		}
 		u.expectEdgeServices(true)
 	})
 	u.stage("downgrade, upgrade again", func() {
 		u.replace(u.nodes[1], true)
 		u.awaitDowngrade()
-		u.expectEdgeServices(true)
+		u.expectEdgeServices(false)
+		u.expectEvent("instance.shown", "downgraded")
 		u.replace(u.nodes[1], false)
-		u.awaitUpgrade()
-		u.expectEdgeServices(true)
-	})
-	u.stage("restart", func() {
-		u.replace(u.nodes[0], false)
-		u.awaitMode("v2", true)
+		u.acceptLoss()
 		u.expectEdgeServices(true)
 	})
 	u.finish()
 }
 
+// acceptLoss checks that the switch waits for the conflicting services and names them, and lets it
+// proceed.
+func (u *upgrade) acceptLoss() {
+	u.t.Helper()
+	for _, n := range u.nodes {
+		n.awaitLine("the switch to 2.0 waits", time.Time{})
+	}
+	u.expectNoDecision("v1", 12*time.Second) // more than two rounds of votes
+	u.expectEdgeServices(false)
+	run := func(command string, n *node) string {
+		out, err := exec.Command(proctest.Binary(u.t), "upgrade", command, "--server", n.addr).CombinedOutput()
+		if err != nil {
+			u.t.Fatalf("upgrade %s: %v\n%s", command, err, out)
+		}
+		return string(out)
+	}
+	for _, out := range []string{run("status", u.nodes[0]), run("accept-loss", u.nodes[1])} {
+		for _, a := range edgeServices {
+			if strings.Contains(out, a.key.Grouped()+" ") != a.conflicting {
+				u.t.Fatalf("%s: named, or not, in:\n%s", a.name, out)
+			}
+		}
+	}
+	u.awaitUpgrade()
+	u.expectEvent("upgrade.loss-accepted", "")
+}
+
+// expectEvent waits for an event of a kind. One about instances must be there once for each
+// conflicting service, with a reason.
+func (u *upgrade) expectEvent(kind, reason string) {
+	u.t.Helper()
+	proctest.Eventually(u.t, proctest.Timeout, "the timeline has "+kind, func() error {
+		var page struct {
+			Events []struct{ Service, Reason string }
+		}
+		err := u.nodes[0].api.Get("/v1/console/events?kind="+kind, &page)
+		var services []string
+		for _, e := range page.Events {
+			if strings.Contains(e.Reason, reason) {
+				services = append(services, e.Service)
+			}
+		}
+		if slices.Sort(services); len(services) == 0 || reason != "" && !slices.Equal(services, []string{"clusters", "ledger"}) {
+			return fmt.Errorf("%+v, %v", page.Events, err)
+		}
+		return nil
+	})
+}
+
 // expectEdgeServices checks that all nodes list the edge services correctly. After an upgrade,
-// where 2.0 can hold only one of several instances, all nodes must keep the same one.
+// where 2.0 lists only one of several instances, all nodes must list the same one.
 func (u *upgrade) expectEdgeServices(afterUpgrade bool) {
 	u.t.Helper()
 	for _, a := range edgeServices {
 		var want []string
 		for _, o := range a.instances {
-			twin := o
-			if twin.persistent = false; o.persistent && slices.Contains(a.instances, twin) {
+			other := o
+			if other.persistent = false; o.persistent && slices.Contains(a.instances, other) {
 				continue // listed once
 			}
 			o.cluster = cmp.Or(o.cluster, naming.DefaultCluster)

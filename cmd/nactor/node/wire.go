@@ -532,7 +532,7 @@ func (n *Node) buildMigration(context.Context) (err error) {
 		IsLeader:     n.raft.IsLeader,
 		SyncStore:    n.syncStore,
 		Registry:     n.services.Router,
-		Reader:       n.views,
+		Reader:       naming.InV1(n.views),
 		Switches:     n.switches.Switches,
 		OnLeadChange: n.leadChanged,
 		Owns:         func(key naming.Key) bool { return n.services.Owner(key) == n.directory.ID },
@@ -959,6 +959,7 @@ func (n *Node) becomeReady(ctx context.Context) error {
 		}
 	}
 	if !n.clustered {
+		n.upgrading.ReportHidden(n.logs.Naming)
 		n.background(n.services.Resume)
 		return nil
 	}

@@ -22,6 +22,8 @@ var verbs = map[events.Kind]string{
 	events.InstanceUnhealthy:  "turned unhealthy",
 	events.InstanceHealthy:    "recovered",
 	events.InstanceRemoved:    "was removed",
+	events.InstanceHidden:     "was hidden",
+	events.InstanceShown:      "is listed again",
 	events.ConfigPublished:    "was published",
 	events.ConfigRemoved:      "was deleted",
 	events.RolloutProposed:    "was proposed",
@@ -82,6 +84,8 @@ func Of(e events.Event) string {
 func happening(e events.Event) string {
 	verb := cmp.Or(verbs[e.Kind], string(e.Kind))
 	switch family := e.Kind.Family(); {
+	case e.Kind == events.InstanceHidden, e.Kind == events.InstanceShown:
+		return fmt.Sprint("instance ", ipaddr.JoinHostPort(e.IP, e.Port), " in cluster ", e.Cluster, " ", verb, why(e))
 	case family == "instance":
 		return fmt.Sprint("instance ", ipaddr.JoinHostPort(e.IP, e.Port), " ", verb, instanceChanges(e), caller(e), why(e))
 	case family == "config":
@@ -100,6 +104,8 @@ func happening(e events.Event) string {
 		return fmt.Sprintf("request%s was denied (%s): %s", caller(e), e.Reason, e.Request)
 	case e.Kind == events.UpgradeSwitched:
 		return "the cluster switched to the data model " + e.DataModel + why(e)
+	case e.Kind == events.LossAccepted:
+		return fmt.Sprintf("the switch to 2.0 may hide %d instances: accepted%s", e.Count, caller(e))
 	case e.Kind == events.Omitted:
 		return fmt.Sprintf("node %s did not keep %d more%s events%s", e.Node, e.Count, optional(" %s", string(e.Of)), why(e))
 	}

@@ -8,15 +8,14 @@
 // The data models differ as follows:
 //
 //	                            1.x                               2.0
-//	instance identity           ip:port:cluster                   ip:port
+//	instance identity           ip:port:cluster                   ip:port (see [naming.Twins])
 //	operator's change           edits the registration; lost      is a separate override;
 //	                            on re-registration                survives re-registration
 //	names                       are validated                     may have any characters
 //	removing a service that     allowed; instances return with    rejected
 //	has instances               their next heartbeat
 //	weight below 0.01           raised to 0.01                    unchanged
-//	heartbeats                  name a cluster; also match a      name an ip:port
-//	                            persistent instance
+//	heartbeats                  name a cluster                    name an ip:port
 //	re-registering a            keeps its health                  takes the health in the request
 //	persistent instance
 //	protect threshold           applies to every service          needs metadata (see [naming.View])

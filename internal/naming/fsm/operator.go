@@ -138,7 +138,7 @@ func (t *step) replace(i int, in *naming.Instance) {
 }
 
 // flattenOverride deletes the override of an address after a 1.x write. If the ephemeral or
-// persistent twin at that address still uses the override, its values become part of that
+// persistent counterpart at that address still uses the override, its values become part of that
 // registration.
 func (t *step) flattenOverride(addr naming.Addr) {
 	if _, ok := t.overrides[addr]; !ok {
@@ -192,7 +192,7 @@ func (t *step) deleteOverride(addr naming.Addr) {
 }
 
 // orphanOverride starts the TTL of a removed instance's override, unless the ephemeral or
-// persistent twin still uses it.
+// persistent counterpart still uses it.
 func (t *step) orphanOverride(addr naming.Addr) {
 	if o, ok := t.overrides[addr]; ok && len(t.at(addr)) == 0 {
 		o.orphaned, o.loaded, o.since = true, false, t.env.Now

@@ -17,7 +17,7 @@ func (t *step) register(in *naming.Instance) {
 		t.endOrphans(in.Addr(), t.env.StepVersion())
 	}
 	var old *naming.Instance
-	i := t.find(in.Addr(), in.Ephemeral)
+	i := t.findListed(in.Addr(), in.Ephemeral)
 	if i >= 0 {
 		old = t.instances[i]
 		if t.stale(old) {
@@ -42,6 +42,12 @@ func (t *step) register(in *naming.Instance) {
 	t.setVersion(in)
 	if in.Ephemeral && t.arbitrate(old, in) {
 		return
+	}
+	if old != nil && old.Cluster != in.Cluster && naming.HasTwin(t.instances, old.Addr(), old.Ephemeral) {
+		t.removeTwins(in)
+		if i, old = t.findExact(in.Addr(), in.Ephemeral), nil; i >= 0 {
+			old = t.instances[i]
+		}
 	}
 	delete(t.deregistered, in.Addr())
 	visible := in
@@ -72,6 +78,17 @@ func (t *step) register(in *naming.Instance) {
 		t.flattenOverride(in.Addr())
 	} else {
 		t.adoptOverride(in.Addr())
+	}
+}
+
+// removeTwins removes the twins of an instance that 2.0 moves to another cluster. Otherwise one of
+// them could be listed in its place.
+func (t *step) removeTwins(in *naming.Instance) {
+	for _, twin := range slices.Clone(naming.AtHost(t.instances, in.IP, in.Port)) {
+		if twin.Ephemeral == in.Ephemeral && !twin.Published() && twin.Cluster != in.Cluster {
+			t.remove(t.index(twin))
+			t.emit(naming.InstanceDeregistered, twin)
+		}
 	}
 }
 
@@ -202,17 +219,22 @@ func (t *step) promote(i int, addr naming.Addr, next *naming.Instance) bool {
 	return true
 }
 
-// deregister removes a client's registration. It is idempotent.
+// deregister removes a client's registration, in 2.0 together with its twins. It is idempotent.
 func (t *step) deregister(c naming.Deregister) {
 	if c.Ephemeral && c.Client == "" && len(t.publications) > 0 {
 		t.endOrphans(c.Addr, t.env.StepVersion())
 	}
-	i := t.find(c.Addr, c.Ephemeral)
-	if i < 0 {
-		return
+	for _, in := range slices.Clone(naming.AtHost(t.instances, c.IP, c.Port)) {
+		if in.Ephemeral == c.Ephemeral && !in.Published() && (t.model != naming.V1 || in.Cluster == c.Cluster) {
+			t.deregisterInstance(t.index(in), c)
+		}
 	}
+}
+
+// deregisterInstance removes instance i, unless c is older or comes from another client.
+func (t *step) deregisterInstance(i int, c naming.Deregister) {
 	in := t.instances[i]
-	if !in.Ephemeral { // standbys at this address belong to the ephemeral twin
+	if !in.Ephemeral { // standbys at this address belong to the ephemeral counterpart
 		if in.Client.Matches(c.Client) && !t.stale(in) {
 			t.remove(i)
 			t.emit(naming.InstanceDeregistered, in)
@@ -264,13 +286,17 @@ func (t *step) beat(c naming.Beat) {
 	if i >= 0 && t.instances[i].Client.IsMirror() {
 		i = -1 // the client must register locally
 	}
-	if i < 0 && (t.model == naming.V1 || c.Instance != nil && !c.Instance.Ephemeral) {
-		i = t.find(c.Addr, false) // a persistent instance is known, but needs no heartbeats
+	if i < 0 {
+		i = t.findExact(c.Addr, false) // a persistent instance is known, but needs no heartbeats
+	}
+	if i < 0 && c.Instance != nil && !c.Instance.Ephemeral {
+		i = t.find(c.Addr, false) // a heartbeat does not move it to another cluster
 	}
 	if i < 0 {
 		if c.Instance == nil {
 			return
 		}
+		c.Instance.ByHeartbeat = c.Instance.Ephemeral
 		t.register(c.Instance)
 		i = t.find(c.Instance.Addr(), c.Instance.Ephemeral)
 		if t.Err != nil || i < 0 {

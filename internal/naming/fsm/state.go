@@ -184,22 +184,32 @@ func (s *State) search(a naming.Addr) int {
 	return i
 }
 
-// find returns the index of the instance that a client's address refers to, or -1. In 2.0 the
-// cluster is ignored. Only [naming.Publish] refers to the instances of a publication.
+// find returns the index of the instance that a client's address refers to, or -1. See
+// [naming.DataModel.Lookup].
 func (s *State) find(a naming.Addr, ephemeral bool) int {
-	if s.model != naming.V1 {
-		a.Cluster = ""
+	return s.index(s.model.Lookup(s.instances, a, ephemeral))
+}
+
+// findExact is like find, but the cluster must match in both data models.
+func (s *State) findExact(a naming.Addr, ephemeral bool) int {
+	return s.index(naming.V1.Lookup(s.instances, a, ephemeral))
+}
+
+// findListed is like find, but in 2.0 it never returns a hidden twin.
+func (s *State) findListed(a naming.Addr, ephemeral bool) int {
+	if s.model == naming.V1 {
+		return s.findExact(a, ephemeral)
 	}
-	for i := s.search(a); i < len(s.instances); i++ {
-		in := s.instances[i]
-		if in.IP != a.IP || in.Port != a.Port || s.model == naming.V1 && in.Cluster != a.Cluster {
-			break
-		}
-		if in.Ephemeral == ephemeral && !in.Published() {
-			return i
-		}
+	return s.index(naming.ListedTwin(naming.AtHost(s.instances, a.IP, a.Port), ephemeral))
+}
+
+// index returns the index of an instance of the service, or -1 for nil.
+func (s *State) index(in *naming.Instance) int {
+	if in == nil {
+		return -1
 	}
-	return -1
+	i, _ := slices.BinarySearchFunc(s.instances, in, (*naming.Instance).Compare)
+	return i
 }
 
 // at returns the instances at exactly this address. The caller may replace elements of the result.

@@ -19,7 +19,6 @@ import (
 //     override);
 //   - edits that remove registered metadata keys (2.0 cannot), so a PUT or PATCH includes them all;
 //   - registering an unhealthy instance as healthy (1.x keeps the flag until the next beat);
-//   - heartbeats of a persistent instance (known in 1.x, unknown in 2.0);
 //   - edits to an instance of a connection (a standby may be registered when that ends);
 //   - services without metadata (only 1.x protects those), so each service starts with some;
 //   - removing a service that has instances, and weights between 0 and 0.01.
@@ -126,13 +125,7 @@ func (c *commonSubset) adapt(cmd naming.Command) []naming.Command {
 			}
 		}
 	case naming.Beat:
-		known := false
-		for _, in := range c.at(x.Addr) {
-			if known = in.Ephemeral; known {
-				break
-			}
-		}
-		if !known && (len(c.at(x.Addr)) > 0 || x.Instance != nil && c.edited[x.Addr]) {
+		if len(c.at(x.Addr)) == 0 && x.Instance != nil && c.edited[x.Addr] {
 			return nil
 		}
 	case naming.Update:

@@ -330,12 +330,13 @@ func withoutClocks(v *naming.View) *naming.View {
 	if v == nil {
 		return nil
 	}
-	v.Instances = slices.Clone(v.Instances)
-	for i, in := range v.Instances {
+	all := slices.Clone(v.All())
+	for i, in := range all {
 		copied := *in
 		copied.Clock = nil
-		v.Instances[i] = &copied
+		all[i] = &copied
 	}
+	v.SetInstances(all)
 	return v
 }
 

@@ -34,7 +34,7 @@ func (r *replica) apply(s naming.DataModel, e naming.Effects) {
 
 func (r *replica) merge(s naming.DataModel, update naming.Registration) {
 	i := slices.IndexFunc(r.registrations, func(old naming.Registration) bool {
-		return old.Ephemeral == update.Ephemeral && (old.Addr == update.Addr || update.Ephemeral && s.SameInstance(old.Addr, update.Addr))
+		return old.Ephemeral == update.Ephemeral && (old.Addr == update.Addr || update.Ephemeral && s != V1 && old.IP == update.IP && old.Port == update.Port)
 	})
 	if i < 0 {
 		r.registrations = append(r.registrations, update)

@@ -13,6 +13,7 @@ type Explanation struct {
 	Phase    Phase               `json:"phase"`
 	WaitsFor []string            `json:"waitsFor"`
 	Members  []MemberExplanation `json:"members"`
+	Loss     Loss                `json:"loss,omitzero"` // set by the node that responds, from its replica
 }
 
 // Lead says which side is authoritative for naming data in a cluster that has, or had, Java nodes.

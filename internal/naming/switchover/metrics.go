@@ -17,5 +17,5 @@ type Metrics struct {
 	Persistent2     int
 	EphemeralInst2  int
 	PersistentInst2 int
-	Only1, Only2    []string // namespace##group@@service; only this node's services
+	Only1, Only2    []string // namespace##group@@service
 }

@@ -13,7 +13,7 @@ func AppendOpsList(dst []byte, key naming.Key, v *naming.View, q Query) []byte {
 	dst = append(dst, '[')
 	var sel naming.Selection
 	if v != nil {
-		sel = v.Select(SplitClusters(q.Clusters), q.HealthyOnly)
+		sel = v.SelectRegistered(SplitClusters(q.Clusters), q.HealthyOnly)
 	}
 	for i, in := range sel.Instances {
 		if i > 0 {

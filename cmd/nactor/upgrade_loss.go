@@ -1,0 +1,90 @@
+package main
+
+import (
+	"encoding/json"
+	"fmt"
+	"io"
+	"net/http"
+	"net/url"
+	"strconv"
+
+	"github.com/spf13/cobra"
+
+	"nactor/internal/naming/switchover"
+)
+
+func upgradeAcceptLossCommand() *cobra.Command {
+	var server target
+	var limit twinsLimit
+	c := &cobra.Command{
+		Use:   "accept-loss",
+		Short: "Let the switch to 2.0 hide instances whose ip:port is in several clusters",
+		Long: `Nacos 1.x allows one ip:port in several clusters of a service; 2.0 lists it in only
+one. The switch waits while it would hide an instance, and "status" names them all.
+
+This command lets the next switch hide those that exist now. Others that appear
+before the switch block it again. Hidden instances are not deleted: a downgrade
+lists them again.`,
+		Example: `  nactor upgrade status         # see what would be hidden
+  nactor upgrade accept-loss`,
+		Args: cobra.NoArgs,
+		RunE: func(cmd *cobra.Command, _ []string) error {
+			body, err := newClient(server.address()).form(cmd.Context(), http.MethodPut, "/v1/ns/upgrade/ops/accept-loss", limit.query())
+			if err != nil {
+				return err
+			}
+			var loss switchover.Loss
+			if err := json.Unmarshal(body, &loss); err != nil {
+				return invalidStatusError(err)
+			}
+			if loss.Instances == 0 {
+				fmt.Fprintln(cmd.OutOrStdout(), "nothing to accept: the switch would hide no instance")
+			}
+			printLoss(cmd.OutOrStdout(), switchover.V1, loss)
+			return nil
+		},
+	}
+	server.addFlag(c)
+	limit.addFlag(c)
+	return c
+}
+
+// twinsLimit is the flag for how many of the addresses that 2.0 hides are listed.
+type twinsLimit struct{ n uint }
+
+func (l *twinsLimit) addFlag(c *cobra.Command) {
+	c.Flags().UintVar(&l.n, "limit", 100, "list at most this `number` of addresses that are in several clusters")
+}
+
+func (l *twinsLimit) query() url.Values {
+	return url.Values{"limit": {strconv.FormatUint(uint64(l.n), 10)}}
+}
+
+// printLoss prints the instances that 2.0 hides, or will hide.
+func printLoss(w io.Writer, mode switchover.Mode, loss switchover.Loss) {
+	switch {
+	case loss.Instances == 0:
+		return
+	case mode == switchover.V2:
+		fmt.Fprintf(w, "instances that 2.0 hides until a downgrade: %d\n", loss.Instances)
+	case loss.Blocking == 0:
+		fmt.Fprintf(w, "instances that the switch may hide: %d\n", loss.Instances)
+	default:
+		fmt.Fprintf(w, "instances that the switch would hide: %d; it waits for %d of them\n", loss.Instances, loss.Blocking)
+	}
+	unlisted := loss.Instances
+	for _, t := range loss.Twins {
+		note := ""
+		if loss.Blocking > 0 && !t.Blocking {
+			note = " (accepted)"
+		}
+		fmt.Fprintf(w, "  %s  %s%s\n", sanitize(t.Service), sanitize(t.Text), note)
+		unlisted -= len(t.Hidden)
+	}
+	if unlisted > 0 {
+		fmt.Fprintf(w, "  %d not listed: raise --limit, or log in as a user who may read their services\n", unlisted)
+	}
+	if loss.Remedy != "" {
+		fmt.Fprintf(w, "  → %s\n", sanitize(loss.Remedy))
+	}
+}
