@@ -356,6 +356,43 @@ func TestPreflight(t *testing.T) {
 	}
 }
 
+// Preflight names the instances that will hold back the switch, and only those.
+func TestPreflightNamesTwins(t *testing.T) {
+	t.Parallel()
+	nodes, c := cluster(t)
+	for service, registrations := range map[string][]string{
+		"ledger": {"&ephemeral=false&clusterName=A", "&ephemeral=false&clusterName=B"},
+		"orders": {"&clusterName=A", "&clusterName=B", "&clusterName=C"},
+		"kinds":  {"&ephemeral=false&clusterName=A", "&clusterName=B"},
+	} {
+		for _, more := range registrations {
+			register(t, nodes[0].Address, service, more)
+		}
+	}
+	want := []string{
+		"public##DEFAULT_GROUP@@ledger has 10.0.0.1:80 (persistent) in the clusters A, B",
+		"public##DEFAULT_GROUP@@orders has 10.0.0.1:80 (ephemeral) in the clusters A, B, C",
+		"2.0 lists an ip:port in only one cluster, so the switch will wait; addresses affected: 2",
+	}
+	proctest.Eventually(t, time.Minute, "the findings name the twins", func() error {
+		members, err := handover.Survey(t.Context(), c.Client, nodes[0].Address)
+		if err != nil {
+			return err
+		}
+		var found []string
+		var advice string
+		for _, f := range handover.Preflight(t.Context(), c.Client, members) {
+			if f.Check == "switch to 2.0" && f.Level == handover.Warning {
+				found, advice = append(found, f.Found), f.Advice
+			}
+		}
+		if !slices.Equal(found, want) || !strings.Contains(advice, "accept-loss") {
+			return fmt.Errorf("found %q, advice %q", found, advice)
+		}
+		return nil
+	})
+}
+
 // Preflight detects a Nacos that cannot be replaced node by node, and reports what an import would
 // migrate.
 func TestPreflightOfLaterNacos(t *testing.T) {

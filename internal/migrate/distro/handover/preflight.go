@@ -255,7 +255,13 @@ func (p *preflight) checkServices() {
 		instances += n
 	}
 	found := fmt.Sprintf("%d, with %d instances", len(counts), instances)
-	lost, err := (&Cluster{p.client, p.java}).findLost(p.ctx)
+	java := &Cluster{p.client, p.java}
+	byNode, err := java.readAll(p.ctx)
+	if err != nil {
+		p.add("services", Blocker, err.Error(), "")
+		return
+	}
+	lost, err := java.findLost(p.ctx, byNode)
 	switch {
 	case err != nil:
 		p.add("services", Blocker, err.Error(), "")
@@ -265,6 +271,7 @@ func (p *preflight) checkServices() {
 	default:
 		p.add("services", OK, found, "")
 	}
+	p.checkTwins(byNode)
 }
 
 // checkConfigs checks where configs and users are stored, and how authentication is set up.

@@ -41,7 +41,11 @@ func isStored(s *nacosclient.Service) bool {
 // Repair restores the persistent services that some nodes do not list, or list without their
 // instances or settings, and returns how many there were. Clients may write meanwhile.
 func (c *Cluster) Repair(ctx context.Context) (int, error) {
-	lost, err := c.findLost(ctx)
+	byNode, err := c.readAll(ctx)
+	if err != nil {
+		return 0, err
+	}
+	lost, err := c.findLost(ctx, byNode)
 	if err != nil {
 		return 0, err
 	}
@@ -146,10 +150,10 @@ func (c *Cluster) Rescue(ctx context.Context, address string) error {
 func (c *Cluster) ReplicateInstances(ctx context.Context) error {
 	ring := distro.NewRing(c.Nodes...)
 	return parallel(c.Nodes, func(_ int, address string) error {
-		all, err := c.readPersistent(ctx, address)
+		node, err := c.read(ctx, address)
 		writes, ctx := errgroup.WithContext(ctx)
 		writes.SetLimit(requestConcurrency)
-		for k, s := range all {
+		for k, s := range node.persistent {
 			if ring.Owner(k) == address && fsm.ValidInV1(k, s.Instances) {
 				writes.Go(func() error { return c.rewriteInstances(ctx, s) })
 			}
@@ -171,32 +175,38 @@ func (c *Cluster) rewriteInstances(ctx context.Context, s *nacosclient.Service) 
 	return nil
 }
 
-// readPersistent returns the services of a node that have persistent instances or settings.
-func (c *Cluster) readPersistent(ctx context.Context, address string) (map[naming.Key]*nacosclient.Service, error) {
+// contents are the services of one node.
+type contents struct {
+	ephemeral  distro.Datums
+	persistent map[naming.Key]*nacosclient.Service // those with persistent instances or settings
+}
+
+func (c *Cluster) read(ctx context.Context, address string) (contents, error) {
 	d, err := c.Client.Node(address).Datums(ctx)
 	if err != nil {
-		return nil, err
+		return contents{}, err
 	}
 	all, err := readServices(ctx, c.Client, address, d.Counts())
 	maps.DeleteFunc(all, func(_ naming.Key, s *nacosclient.Service) bool { return !isStored(s) })
-	return all, err
+	return contents{d, all}, err
+}
+
+// readAll returns the contents of each node.
+func (c *Cluster) readAll(ctx context.Context) ([]contents, error) {
+	byNode := make([]contents, len(c.Nodes))
+	return byNode, parallel(c.Nodes, func(i int, address string) (err error) {
+		byNode[i], err = c.read(ctx, address)
+		return err
+	})
 }
 
 // findLost returns the persistent services that differ between the nodes for longer than a write
 // takes to replicate.
-func (c *Cluster) findLost(ctx context.Context) ([]naming.Key, error) {
-	byNode := make([]map[naming.Key]*nacosclient.Service, len(c.Nodes))
-	err := parallel(c.Nodes, func(i int, address string) (err error) {
-		byNode[i], err = c.readPersistent(ctx, address)
-		return err
-	})
-	if err != nil {
-		return nil, err
-	}
+func (c *Cluster) findLost(ctx context.Context, byNode []contents) ([]naming.Key, error) {
 	suspects := map[naming.Key]bool{}
 	for _, one := range byNode {
-		for k, s := range one {
-			if slices.ContainsFunc(byNode, func(other map[naming.Key]*nacosclient.Service) bool { return !alike(s, other[k]) }) {
+		for k, s := range one.persistent {
+			if slices.ContainsFunc(byNode, func(other contents) bool { return !alike(s, other.persistent[k]) }) {
 				suspects[k] = true
 			}
 		}
@@ -275,16 +285,16 @@ func (c *Cluster) bestReplica(ctx context.Context, k naming.Key) (best replica, 
 // without effect, and resets the settings on a registration.
 func (c *Cluster) announceServices(ctx context.Context, address string) error {
 	from := c.without(address)[0]
-	stored, err := c.readPersistent(ctx, from)
+	node, err := c.read(ctx, from)
 	if err != nil {
 		return err
 	}
-	lists, err := c.Client.Node(from).Datums(ctx)
+	lists, err := c.Client.Node(from).Datums(ctx) // again: reading the services takes long
 	if err != nil {
 		return err
 	}
 	d := distro.Datums{}
-	for k := range stored {
+	for k := range node.persistent {
 		d[k] = lists[k]
 	}
 	return c.Client.Node(address).Send(ctx, d)
