@@ -48,12 +48,24 @@ func TestUpgrade(t *testing.T) {
 	mustSend(t, specs[1].Addr, "POST", "/v1/ns/upgrade/ops/instance?ver=v1&serviceName=orders&ip=127.0.0.6&port=8080&ephemeral=false")
 	p.waitForText("Services with inconsistent data models")
 	p.waitForText("instance 127.0.0.6:8080:DEFAULT (persistent) is missing in v2")
-	p.waitUntil("double write repairs the difference", "!document.body.innerText.includes('127.0.0.6')")
+	p.waitForText("will be discarded")
+	p.waitUntil("the write is discarded", "!document.body.innerText.includes('127.0.0.6')")
 
 	replace(1, old(specs[1]))
 	p.waitForText("Next: replace " + specs[1].Addr)
 	p.waitForText("acts as 1.4.2: restart it")
+
+	// The switch waits while it would hide an instance.
+	mustSend(t, specs[0].Addr, "POST", "/v1/ns/instance?serviceName=orders&ip=127.0.0.5&port=8080&ephemeral=false&clusterName=WEST")
+	p.waitForText("Instances that 2.0 would hide")
 	replace(1, specs[1].Args)
+	p.waitForText("Next: decide on the instances")
+	p.waitForText("127.0.0.5:8080")
+	p.checkFits("upgrade-loss")
+	p.click("Accept the loss…")
+	p.waitForText("will no longer get in 2.0: 1")
+	p.click("Accept the loss")
+	p.waitForText("Instances that 2.0 hides")
 
 	p.click("Turn off double write…")
 	p.waitForText("You cannot roll back to 1.X")

@@ -29,6 +29,8 @@ const happenings = {
   'instance.unhealthy': (e, v) => [t('Instance {instance} of {what} turned unhealthy.', v)],
   'instance.healthy': (e, v) => [t('Instance {instance} of {what} recovered.', v)],
   'instance.removed': (e, v) => [t('Instance {instance} of {what} was removed.', v)],
+  'instance.hidden': (e, v) => [t('Instance {instance} of {what} in cluster {cluster} was hidden.', { ...v, cluster: e.cluster })],
+  'instance.shown': (e, v) => [t('Instance {instance} of {what} in cluster {cluster} is listed again.', { ...v, cluster: e.cluster })],
   'config.published': (e, v) => [publication(e, v), e.md5 === e.previousMd5 && t('The content is the same.')],
   'config.removed': (e, v) => [e.gray ? t('Gray release {gray} of {what} ended.', v) : t('Configuration {what} was deleted.', v)],
   'delivery.service': (e, v) => delivery(e, t('A change of {what} reached {delivered} of {all} subscribers.', v)),
@@ -52,6 +54,7 @@ const happenings = {
   'node.lost': (e, v) => [t('Node {member} was lost: it stopped responding.', v)],
   'upgrade.switched': e => [t('The cluster switched to the data model {model}.', { model: e.dataModel })],
   'upgrade.double-write-closed': () => [t('Double write was turned off.')],
+  'upgrade.loss-accepted': e => [t('The loss of instances in the switch to 2.0 was accepted: {n}.', { n: number(e.count) })],
   'admin.change': administration,
   'admin.request': e => [t('Request: {request}', { request: code(e.request) })],
   'request.failed': e => [t('A request failed with status {status}: {request}', { status: e.status, request: code(e.request) })],
@@ -156,7 +159,7 @@ export function describe(e) {
   ].filter(Boolean)
 }
 
-const troubles = ['instance.unhealthy', 'instance.removed', 'instance.offline', 'node.unready', 'events.omitted', 'request.failed', 'request.denied']
+const troubles = ['instance.unhealthy', 'instance.removed', 'instance.offline', 'instance.hidden', 'node.unready', 'events.omitted', 'request.failed', 'request.denied']
 
 // severity returns the class that marks an event in the list: bad, warn, change, or none.
 export function severity(e) {

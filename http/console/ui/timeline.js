@@ -15,7 +15,7 @@ const kinds = () => [
   ['', t('All events')],
   ['config,rollout,admin,upgrade,instance.changed,instance.offline,instance.online', t('Changes')],
   ['instance', t('Instances')],
-  ['instance.removed,instance.unhealthy,instance.offline', t('Instances that went out of service')],
+  ['instance.removed,instance.unhealthy,instance.offline,instance.hidden', t('Instances that went out of service')],
   ['config', t('Configurations')],
   ['rollout', t('Rollouts')],
   ['delivery', t('Deliveries')],

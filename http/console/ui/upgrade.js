@@ -31,8 +31,8 @@ const isDown = member => member.status !== 'alive'
 // stage returns 'during' while an upgrade is in progress, 'after' once it has switched but can still
 // be rolled back, and null otherwise. A cluster that started on 2.X has made at most one decision and
 // has nothing to roll back to.
-export function stage({ phase, mode, epoch, lead, members }) {
-  if (phase === 'closed' || !lead && epoch < 2 && !members.some(isV1)) return null
+export function stage({ phase, mode, epoch, lead, members, loss }) {
+  if (phase === 'closed' || !lead && epoch < 2 && !members.some(isV1) && !loss?.blocking) return null
   return mode === 'v2' && !members.some(isV1) ? 'after' : 'during'
 }
 
@@ -54,6 +54,7 @@ export function view({ upgrade, counts }) {
     ${upgrade.lead?.by === 'java' && html`<p>${t('Java nodes own the service data until the last one is replaced. The other nodes replicate it and forward writes to them.')}</p>`}
     <ol class="steps">${steps.map((s, i) => html`<li class=${s.done ? 'done' : i === next ? 'next' : ''} aria-current=${i === next && 'step'}><b>${s.text}</b><span>${s.detail}</span></li>`)}</ol>
     <section class="empty"><${NextStep} upgrade=${upgrade} switched=${switched} /></section>
+    <${Loss} upgrade=${upgrade} />
     <${Nodes} upgrade=${upgrade} />
     <${Differences} members=${members} />
     ${counts && html`<h2>${t('Data models on this node')}</h2>
@@ -76,6 +77,9 @@ function NextStep({ upgrade, switched }) {
     return html`<h2>${t('Next: replace {node}', { node: first.address })}</h2>
       <${Replace} node=${first} /><p>${t('Clients fail over to the other nodes in the meantime.')}</p>
       <${Rollback} upgrade=${upgrade} />`
+  }
+  if (upgrade.loss?.blocking > 0) {
+    return html`<h2>${t('Next: decide on the instances that 2.0 would hide')}</h2><p>${t('The switch waits until they are gone, or until you accept the loss.')}</p>`
   }
   if (!switched) {
     return html`<h2>${t('Next: wait for the switch')}</h2>
@@ -118,16 +122,47 @@ function Nodes({ upgrade: { members, waitsFor } }) {
     ]} />`
 }
 
+function parseService(service) {
+  const [ns, group, name] = service.match(/^(.*?)##(.*?)@@(.*)$/)?.slice(1) ?? ['', '', service]
+  return { ns, group, name }
+}
+
+const serviceColumns = () => [
+  { head: t('Service'), cell: ({ ns, group, name }) => html`<a href=${link('service', { ns: namespaceId(ns), group, name })}>${name}</a>` },
+  { head: t('Namespace'), cell: d => html`<${Namespace} id=${d.ns} />` },
+]
+
+// Loss lists the instances that 2.0 hides, because their ip:port is in several clusters.
+function Loss({ upgrade: { loss, mode } }) {
+  if (!loss?.instances) return null
+  const rows = loss.twins.map(x => ({ ...x, ...parseService(x.service) })), unlisted = rows.reduce((n, x) => n - x.hidden.length, loss.instances)
+  const heading = mode === 'v2' ? t('Instances that 2.0 hides') : t('Instances that 2.0 would hide')
+  return html`<h2>${heading}</h2>
+    <p>${t('2.0 lists an ip:port in only one cluster of a service. Hidden instances are not deleted: a rollback to 1.X lists them again.')}</p>
+    ${rows.length > 0 && html`<${Table} label=${heading} rows=${rows} name=${x => `${x.service} ${x.ip} ${x.port} ${x.ephemeral}`} columns=${[
+      ...serviceColumns(),
+      { head: t('Address'), cell: x => html`<span class="code">${x.ip.includes(':') && !x.ip.startsWith('[') ? `[${x.ip}]` : x.ip}:${x.port}</span>` },
+      { head: t('Listed in cluster'), cell: x => x.listed },
+      { head: t('Hidden in cluster'), cell: x => x.hidden.join(', ') },
+      { head: t('Status'), cell: x => x.blocking ? html`<${Badge} kind="warn">${t('blocks the switch')}<//>` : html`<${Badge}>${mode === 'v2' ? t('hidden') : t('accepted')}<//>` },
+    ]} />`}
+    ${unlisted > 0 && html`<p class="muted">${t('Instances that are not listed here: {n}', { n: number(unlisted) })}</p>`}
+    ${loss.blocking > 0 && html`<p>${t('Keep each ip:port in one cluster of its service: deregister the others, or move them to another port or service.')}</p>
+      <${AdminOnly}><p><button onClick=${() => acceptLoss(loss)}>${t('Accept the loss…')}</button></p><//>`}`
+}
+
+const acceptLoss = loss => openDialog({
+  title: t('Let the switch hide instances?'), danger: true, action: t('Accept the loss'),
+  text: t('Instances that clients will no longer get in 2.0: {n}. The cluster switches as soon as all nodes are ready.', { n: number(loss.instances) }),
+  run: () => send('PUT', 'v1/ns/upgrade/ops/accept-loss', {}),
+})
+
 // Differences lists the services whose two data models differ, field by field.
 function Differences({ members }) {
-  const all = members.flatMap(m => m.differing.map(d => {
-    const [ns, group, name] = d.service.match(/^(.*?)##(.*?)@@(.*)$/)?.slice(1) ?? ['', '', d.service]
-    return { ...d, ns, group, name, node: m.address }
-  }))
+  const all = members.flatMap(m => m.differing.map(d => ({ ...d, ...parseService(d.service), node: m.address })))
   return all.length > 0 && html`<h2>${t('Services with inconsistent data models')}</h2>
     <${Table} label=${t('Services with inconsistent data models')} rows=${all} name=${d => d.service} columns=${[
-      { head: t('Service'), cell: ({ ns, group, name }) => html`<a href=${link('service', { ns: namespaceId(ns), group, name })}>${name}</a>` },
-      { head: t('Namespace'), cell: d => html`<${Namespace} id=${d.ns} />` },
+      ...serviceColumns(),
       { head: t('Difference'), cell: d => html`<ul>${d.differences.map(x => html`<li>${translateMessage(x)}</li>`)}</ul>` },
       { head: t('Node'), cell: d => d.node },
     ]} />`
