@@ -271,11 +271,11 @@ func (p *restorer) service(s *backup.Service) error {
 	}
 	for _, in := range s.Instances {
 		want := in.Instance()
-		have, otherCluster := find(v, want)
+		have, otherCluster := find(p.Reader.View(key), want) // the object may have the ip:port twice
 		switch {
 		case otherCluster:
-			p.conflict("instance %s:%d is already in cluster %s: Nacos 2.0 allows an address in only one cluster",
-				want.IP, want.Port, have.Cluster)
+			p.result.Differs = append(p.result.Differs, fmt.Sprintf(
+				"instance %s:%d is already in cluster %s: Nacos 2.0 allows an address in only one cluster", want.IP, want.Port, have.Cluster))
 			continue
 		case have == nil:
 		case have.Weight == want.Weight && have.Enabled == want.Enabled && slices.Equal(have.Metadata, want.Metadata):
@@ -351,16 +351,8 @@ func find(v *naming.View, want *naming.Instance) (have *naming.Instance, otherCl
 	if v == nil {
 		return nil, false
 	}
-	for _, in := range v.Instances {
-		switch {
-		case in.Ephemeral || in.IP != want.IP || in.Port != want.Port:
-		case in.Cluster == want.Cluster:
-			return in, false
-		case v.DataModel != naming.V1:
-			have, otherCluster = in, true
-		}
-	}
-	return have, otherCluster
+	have = v.DataModel.Lookup(v.All(), want.Addr(), false)
+	return have, have != nil && have.Cluster != want.Cluster
 }
 
 // validateService applies the same validation as client requests get.
