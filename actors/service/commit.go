@@ -344,6 +344,9 @@ func (g *ServiceGrain) committed(m *committed) {
 	if g.leaving != nil {
 		g.handOver()
 	}
+	if !m.savesHealth { // take turns with the queue, which a busy service never empties
+		g.saveHealth()
+	}
 	for range len(g.queue) { // some may have to wait again
 		c := g.queue[0]
 		g.queue = g.queue[1:]

@@ -37,7 +37,7 @@ func hasUnsavedHealth(v *naming.View) bool {
 // other write, because only then the replica has what is stored: a record computed from anything older
 // could undo an update or a deregistration.
 func (g *ServiceGrain) saveHealth() {
-	if !g.unsaved || g.moved || g.leaving != nil || g.hasPendingWrite() || g.committing+len(g.changes) > 0 {
+	if !g.unsaved || g.moved || g.leaving != nil || g.hasPendingWrite() || g.committing > 0 {
 		return
 	}
 	h := g.host
@@ -55,6 +55,9 @@ func (g *ServiceGrain) saveHealth() {
 }
 
 func (g *ServiceGrain) writeHealth() {
+	if len(g.changes) > 0 { // or the records would overwrite results that are older than the write
+		g.publish()
+	}
 	if g.host.cfg.Views.StoredRevision(g.key).Version() != g.revision.Version() {
 		g.reload()
 	}

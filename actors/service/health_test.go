@@ -115,6 +115,24 @@ func TestResultDoesNotUndoDeregistration(t *testing.T) {
 	})
 }
 
+func TestResultTakesTurnsWithClients(t *testing.T) {
+	inBothModes(t, func(t *testing.T, r *rig) {
+		r.change(func() { r.slow = true })
+		r.doAsync(naming.Register{Instance: instance(2, false)})
+		synctest.Wait()
+		r.do(probe(1, false))
+		for i := range 2 { // a client's write is always waiting
+			r.doAsync(naming.Register{Instance: instance(3+i, false)})
+			var write func()
+			r.change(func() { write, r.writes = r.writes[0], r.writes[1:] })
+			write()
+			synctest.Wait()
+		}
+		r.wantHealth(false, false)
+		r.release(&r.writes)
+	})
+}
+
 func TestNewOwnerStoresResultOfTheLast(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		r := start(t, false)
