@@ -178,6 +178,34 @@ func TestHealthStateOfANewOwner(t *testing.T) {
 	})
 }
 
+// A node that was cut off has failed its checks. The others, whose checks passed, never had a change
+// to replicate.
+func TestReturningOwnerLearnsThatChecksPassed(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		n := connect(t, 0, "a", "b")
+		a, b := n.nodes["a"], n.nodes["b"]
+		key, in := a.owned(), instance(0)
+		in.Ephemeral = false
+		for _, d := range n.nodes {
+			d.views.Apply([]naming.Record{in.Record(key)})
+			d.views.Resume()
+			d.setPeers(d.id)
+		}
+		unhealthy := in.Registration()
+		unhealthy.Health, unhealthy.HealthTime = naming.Unhealthy, a.time.Timestamp()
+		time.Sleep(time.Minute)
+		a.views.Merge(key, []naming.Registration{unhealthy}, replica.FromOwner, a.time.Timestamp)
+		b.setPeers("a", "b")
+		a.setPeers("a", "b")
+		time.Sleep(2 * compareEvery)
+		for id, d := range n.nodes {
+			if !d.views.View(key).Instances[0].Healthy {
+				t.Errorf("unhealthy at %s", id)
+			}
+		}
+	})
+}
+
 // An unresponsive node is reported, and a sync with it times out.
 func TestUnresponsiveNode(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {

@@ -19,15 +19,15 @@
 //
 // The health changes after checkTimes (a switch, default 3) consecutive successes or failures, or
 // after one immediate failure. While the healthCheckEnabled switch is off, only the services in
-// healthCheckWhiteList are checked. The first check runs 2 s after an instance appears, plus a
-// jitter of up to tcpHealthParams.max. After that the interval adapts to the response time, within
-// the bounds of tcpHealthParams, httpHealthParams or mysqlHealthParams. These are the rules of
-// Nacos 2.0.3 (HealthCheckTaskV2, HealthCheckCommonV2 and the TCP, HTTP and MYSQL processors). The
-// differences from Nacos are:
+// healthCheckWhiteList are checked (no API sets that list, here or in Nacos).
+//
+// The first check runs 2 s after an instance appears, plus a jitter of up to tcpHealthParams.max.
+// After that the interval adapts to the response time, within the bounds of tcpHealthParams,
+// httpHealthParams or mysqlHealthParams. These are the rules of Nacos 2.0.3 (HealthCheckTaskV2,
+// HealthCheckCommonV2 and the TCP, HTTP and MYSQL processors). The differences from Nacos are:
 //
 //   - The expected status is honored. Nacos stores it but always requires 200.
 //   - Each instance has its own interval. In Nacos all instances at one ip:port share one.
-//   - The white list applies to every kind of check. Nacos 1.x ignores it for HTTP, and 2.x for all.
 //   - Each MYSQL check opens a new connection. Nacos keeps one per instance forever, which hides a
 //     changed password and mistakes a server restart for a failure. A single timeout is not an
 //     immediate failure; in Nacos it is, although its code counts to three.

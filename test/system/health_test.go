@@ -189,9 +189,19 @@ func TestHealthCheckers(t *testing.T) {
 			}
 		}
 		if round == 0 {
+			for i := range 2 * len(cases) { // these take turns with the writes of results, which are then stored
+				c.must(http.MethodPut, "/nacos/v1/ns/service", url.Values{"serviceName": {cases[i/2].name}, "protectThreshold": {"0"}})
+			}
 			server.Kill()
 			<-server.Ended()
 			server.Restart()
+			for _, k := range cases {
+				for port, healthy := range k.ports {
+					if c.healthOf(k.name, port) != healthy {
+						t.Errorf("%s: the restart has changed the health of port %d", k.name, port)
+					}
+				}
+			}
 		}
 	}
 
