@@ -22,6 +22,8 @@ var serverBinary string
 type Options struct {
 	Servers     []string // [name=]host:port[,host:port...]; if empty, a temporary server is started
 	PIDs        []int    // one per address in Servers, if known
+	User        string   // on the given servers
+	Namespace   string   // on the given servers, instead of a temporary one
 	Services    int
 	Instances   int // per service
 	Connections int
@@ -41,13 +43,13 @@ func Command() *cobra.Command {
 	c := &cobra.Command{
 		Use:   "nactor-bench",
 		Short: "Benchmark naming and config requests over HTTP and gRPC",
-		Long: "Registers services × instances, then sends client requests in turns to the server and to a bare fasthttp or grpc-go\n" +
-			"server with the same response size. Prints the peak rate, its ratio to the bare server's, the CPU time per request,\n" +
+		Long: "Sends client requests for services × instances and 1,000 configs in turns to the server and to a bare fasthttp or\n" +
+			"grpc-go server with the same response size. Prints the peak rate, its ratio to the bare server's, the CPU time per request,\n" +
 			"and the latency at half of the slowest server's peak rate. Without --server it starts a temporary standalone server.\n" +
 			"Several servers, including Nacos, can be compared in one run. With --pause, their background work does not\n" +
 			"slow each other down:\n\n" +
 			"  nactor-bench --pause --server new=127.0.0.1:8848 --pid 4711 --server old=127.0.0.1:8858 --pid 4712\n\n" +
-			"Load is sent only to the given servers, and stops when the rounds are done.",
+			"Load is sent only to the given servers, and stops when the rounds are done.\n\n" + workspaceHelp,
 		SilenceUsage: true,
 		Args:         cobra.NoArgs,
 		RunE: func(cmd *cobra.Command, _ []string) error {
@@ -61,6 +63,7 @@ func Command() *cobra.Command {
 	c.PersistentFlags().StringVar(&serverBinary, "nactor", defaultBinary, "nactor `binary` for the servers that the benchmark starts")
 	f := c.Flags()
 	f.StringArrayVar(&o.Servers, "server", nil, "`host:port` of a running server, or name=host:port; repeat to compare servers; commas separate the nodes of a cluster")
+	o.workspaceFlags(c)
 	f.IntVar(&o.Services, "services", 1000, "number of services")
 	f.IntVar(&o.Instances, "instances", 10, "instances per service")
 	f.IntVar(&o.Connections, "connections", 64, "keep-alive connections")
@@ -76,6 +79,15 @@ func Command() *cobra.Command {
 	c.AddCommand(bareCommand(), chartCommand(), fanOutCommand(), reconnectCommand(), clusterCommand(),
 		fleetCommand(), fleetWorkerCommand(), connectionsCommand(), configsCommand(), upgradeCommand())
 	return c
+}
+
+const workspaceHelp = "On a given server it works in a temporary namespace or, if it may not create one, in public. It deletes what it\n" +
+	"has created when it ends, also after an error or Ctrl+C."
+
+// workspaceFlags adds the flags that every command with --server has.
+func (o *Options) workspaceFlags(c *cobra.Command) {
+	c.Flags().StringVar(&o.User, "user", "", "`name` to log in with on the given servers; the password is read from "+passwordEnv)
+	c.Flags().StringVar(&o.Namespace, "namespace", "", "`id` of an existing namespace to work in, instead of a temporary one")
 }
 
 func bareCommand() *cobra.Command {
@@ -126,7 +138,7 @@ func Run(ctx context.Context, o Options, out, progress io.Writer) (err error) {
 	o.Pause = o.Pause || len(servers) == 0 // nobody else uses the temporary servers
 	t := runner{Options: o, servers: servers, out: out, progress: progress,
 		fleet: Fleet{
-			Services: o.Services, Instances: o.Instances, Prefix: fmt.Sprintf("bench-%d", time.Now().UnixMilli()),
+			Services: o.Services, Instances: o.Instances, Prefix: newRunID(),
 			Persistent: o.Persistent, LongTTL: true, OwnAddresses: true,
 		}}
 	scenarios := t.scenarios()
@@ -142,6 +154,13 @@ func Run(ctx context.Context, o Options, out, progress io.Writer) (err error) {
 	defer stop()
 	if err != nil {
 		return err
+	}
+	for i := range servers {
+		s := &t.servers[i]
+		if err := s.enter(ctx, o, out, progress); err != nil {
+			return err
+		}
+		defer func() { err = errors.Join(err, s.workspace.close(ctx)) }() // once all are resumed
 	}
 	if t.pausing() && len(t.PIDs) > 0 {
 		fmt.Fprintf(out, "pausing servers in turns; if this process is killed, run: kill -CONT %s\n",
@@ -164,7 +183,7 @@ func (t *runner) run(ctx context.Context, scenarios []scenario) error {
 	}
 	for _, s := range t.servers {
 		err := t.whileRunning(ctx, s, func() error {
-			memory, err := t.populate(ctx, s)
+			memory, err := t.populate(ctx, s, scenarios)
 			if err == nil && memory > 0 {
 				all.Memory[s.name] = memory >> 20
 				fmt.Fprintf(t.out, "%s holds %d instances in %d MiB resident\n", s.name, t.fleet.Size(), memory>>20)

@@ -99,18 +99,6 @@ type configsBench struct {
 
 const listenedID = "listened"
 
-func publishRequest(id, content string) []byte {
-	form := "group=bench&dataId=" + id + "&content=" + url.QueryEscape(content)
-	return fmt.Appendf(nil,
-		"POST /nacos/v1/cs/configs HTTP/1.1\r\nHost: bench\r\nContent-Type: application/x-www-form-urlencoded\r\n"+
-			"Content-Length: %d\r\n\r\n%s",
-		len(form), form)
-}
-
-func readConfigRequest(id string) []byte {
-	return fmt.Appendf(nil, "GET /nacos/v1/cs/configs?group=bench&dataId=%s%s\r\n", id, commonHeaders)
-}
-
 // publish sends count publish requests over the given number of connections.
 func (b *configsBench) publish(ctx context.Context, count, connections int, request func(int) []byte) (time.Duration, error) {
 	begin := time.Now()
@@ -133,7 +121,7 @@ func (b *configsBench) run(ctx context.Context, progress io.Writer) error {
 	}
 	content := strings.Repeat("a: 1\n", b.Size/5+1)[:b.Size]
 	fmt.Fprintln(progress, "publishing")
-	took, err := b.publish(ctx, b.Configs, workers, func(i int) []byte { return publishRequest(fmt.Sprint("config-", i), content) })
+	took, err := b.publish(ctx, b.Configs, workers, func(i int) []byte { return Fleet{}.publishRequest(fmt.Sprint("config-", i), content) })
 	if err != nil {
 		return err
 	}
@@ -152,7 +140,7 @@ func (b *configsBench) run(ctx context.Context, progress io.Writer) error {
 
 	fmt.Fprintln(progress, "connecting listeners")
 	content = "round 0"
-	if _, err := b.publish(ctx, 1, 1, func(int) []byte { return publishRequest(listenedID, content) }); err != nil {
+	if _, err := b.publish(ctx, 1, 1, func(int) []byte { return Fleet{}.publishRequest(listenedID, content) }); err != nil {
 		return err
 	}
 	if err := b.awaitContent(ctx, content); err != nil {
@@ -197,7 +185,7 @@ func (b *configsBench) run(ctx context.Context, progress io.Writer) error {
 		md5 := configs.MD5(content)
 		b.md5.Store(&md5)
 		begin := time.Now()
-		if _, err := b.publish(ctx, 1, 1, func(int) []byte { return publishRequest(listenedID, content) }); err != nil {
+		if _, err := b.publish(ctx, 1, 1, func(int) []byte { return Fleet{}.publishRequest(listenedID, content) }); err != nil {
 			return err
 		}
 		var all []time.Duration
@@ -228,7 +216,7 @@ func medianDuration(list []time.Duration) time.Duration {
 // earlier would be notified of it, and that would be counted in the next round.
 func (b *configsBench) awaitContent(ctx context.Context, content string) error {
 	read := Load{Addr: b.listenAddr, Connections: 1, Count: 1,
-		Request: func(int) []byte { return readConfigRequest(listenedID) },
+		Request: func(int) []byte { return Fleet{}.readConfigRequest(listenedID) },
 		Check: func(r *fasthttp.Response) error {
 			if string(r.Body()) != content {
 				return fmt.Errorf("%s does not have the content yet: status %d", b.listenAddr, r.StatusCode())

@@ -91,8 +91,8 @@ func (b *fanOutBench) run(ctx context.Context, g *localCluster, out io.Writer) (
 	reader := []string{g.Nodes[1].Addr}
 	subscribe := func(clients *generator) error {
 		return firstError(
-			clients.each(ctx, grpcSuccess, func(int) []byte { return subscribeOverGRPC(fleet.Name(0), true) }),
-			clients.each(ctx, grpcSuccess, func(int) []byte { return listenOverGRPC(listenedID, "") }))
+			clients.each(ctx, grpcSuccess, func(int) []byte { return fleet.subscribeOverGRPC(fleet.Name(0), true) }),
+			clients.each(ctx, grpcSuccess, func(int) []byte { return fleet.listenOverGRPC(listenedID, "") }))
 	}
 	stalled, err := newGenerator(ctx, overGRPC{}, reader, b.stalled)
 	if err != nil {
@@ -119,12 +119,12 @@ func (b *fanOutBench) run(ctx context.Context, g *localCluster, out io.Writer) (
 		pushed, pushRead = append(pushed, b.last.Sub(begin)), append(pushRead, time.Since(begin))
 
 		content := fmt.Sprint("round ", round)
-		begin, err = b.change(ctx, listenedID, "true", publishRequest(listenedID, content))
+		begin, err = b.change(ctx, listenedID, "true", fleet.publishRequest(listenedID, content))
 		if err != nil {
 			return fmt.Errorf("change the config: %w", err)
 		}
 		notified, notificationRead = append(notified, b.last.Sub(begin)), append(notificationRead, time.Since(begin))
-		read := readConfigOverGRPC(listenedID)
+		read := fleet.readConfigOverGRPC(listenedID)
 		if err := b.readers.each(ctx, configs.MD5(content), func(int) []byte { return read }); err != nil {
 			return fmt.Errorf("fetch the config: %w", err)
 		}

@@ -17,7 +17,7 @@ import (
 // fleetBench measures what a fleet of 2.x clients costs a cluster, and how soon they get a change.
 type fleetBench struct {
 	fleetPlan
-	given       Options // only its Servers and PIDs
+	given       Options // only what selects servers
 	time, limit time.Duration
 }
 
@@ -30,14 +30,14 @@ func fleetCommand() *cobra.Command {
 			"acknowledges pushes and sends health checks. Then instances change at a steady rate, each at most once.\n" +
 			"Without --server it starts three nodes in temporary directories. Given servers, including Nacos, take turns:\n\n" +
 			"  nactor-bench fleet --server other=127.0.0.1:8848,127.0.0.1:8858,127.0.0.1:8868 --pid 4711,4712,4713\n\n" +
-			"Memory is measured as growth, so start them afresh. One config per service stays on them, in the group bench.\n" +
-			"Fails if a subscriber misses a change.",
+			"Memory is measured as growth, so start them afresh. Fails if a subscriber misses a change.\n\n" + workspaceHelp,
 		SilenceUsage: true, Args: cobra.NoArgs,
 		RunE: func(cmd *cobra.Command, _ []string) error { return b.run(cmd) },
 	}
 	f := c.Flags()
 	f.StringArrayVar(&b.given.Servers, "server", nil, "`host:port,...` of the nodes of a running cluster, or name=host:port,...; repeatable")
 	f.IntSliceVar(&b.given.PIDs, "pid", nil, "process `id` of a local node, to report CPU time and memory; give one per address")
+	b.given.workspaceFlags(c)
 	f.IntVar(&b.Clients, "clients", 5000, "number of clients")
 	f.IntVar(&b.Services, "services", 250, "number of services")
 	f.IntVar(&b.Subscriptions, "subscriptions", 5, "services that each client subscribes to")
@@ -80,7 +80,7 @@ func (b *fleetBench) run(cmd *cobra.Command) error {
 		return fmt.Errorf("a client cannot subscribe to %d of %d services: lower --subscriptions", b.Subscriptions, b.Services)
 	}
 	b.Changes = min(max(1, int(b.time.Seconds()*float64(b.Rate))), b.Clients)
-	b.Prefix = fmt.Sprint("fleet-", time.Now().UnixMilli())
+	b.Prefix = newRunID()
 	servers, err := b.given.servers()
 	if err != nil {
 		return err
@@ -100,8 +100,12 @@ func (b *fleetBench) run(cmd *cobra.Command) error {
 		})
 	}
 	for _, s := range servers {
+		if cmd.Context().Err() != nil {
+			err = firstError(err, context.Cause(cmd.Context()))
+			break
+		}
 		ctx, cancel := withLimit(cmd.Context(), b.limit)
-		err = errors.Join(err, measure(ctx, s))
+		err = errors.Join(err, b.given.inWorkspace(ctx, s, cmd.OutOrStdout(), progressOf(cmd), measure))
 		cancel()
 	}
 	for _, r := range results {
@@ -134,6 +138,8 @@ func (p phase) cores() float64 { return p.cpu.Seconds() / p.elapsed.Seconds() }
 func (b *fleetBench) measure(ctx context.Context, s target, progress io.Writer) (r fleetResult, err error) {
 	defer fmt.Fprint(progress, "\r\033[K")
 	r = fleetResult{target: s, latency: histogram()}
+	b.Namespace, b.Token = s.namespace, s.accessToken()
+	s.workspace.claimInstances(b.instances(), b.Clients)
 	workers, err := startFleetWorkers(ctx, b.fleetPlan, s.addrs)
 	defer workers.stop()
 	if err != nil {
@@ -189,7 +195,9 @@ func (b *fleetBench) publish(ctx context.Context, s target) error {
 		return err
 	}
 	defer g.close()
-	requests := build(b.Services, func(i int) []byte { return publishOverGRPC(b.instances().Name(i), configContent(i)) })
+	f := b.instances()
+	s.workspace.claimConfigs(b.Services, f.Name)
+	requests := build(b.Services, s.authorized(overGRPC{}, func(i int) []byte { return f.publishOverGRPC(f.Name(i), configContent(i)) }))
 	return g.runAll(ctx, workload{requests: requests, success: grpcSuccess, once: true})
 }
 

@@ -115,9 +115,9 @@ func (f *fleetClients) subscribed(i, n int) int { return (f.First + i + 1 + n) %
 
 func (f *fleetClients) subscribe(i int) error {
 	own := (f.First + i) % f.Services
-	requests := [][]byte{listenOverGRPC(f.instances().Name(own), configs.MD5(configContent(own)))}
+	requests := [][]byte{f.instances().listenOverGRPC(f.instances().Name(own), configs.MD5(configContent(own)))}
 	for n := range f.Subscriptions {
-		requests = append(requests, subscribeOverGRPC(f.instances().Name(f.subscribed(i, n)), true))
+		requests = append(requests, f.instances().subscribeOverGRPC(f.instances().Name(f.subscribed(i, n)), true))
 	}
 	return f.enqueue(i, requests...)
 }
@@ -221,7 +221,11 @@ func (f *fleetClients) enqueue(i int, requests ...[]byte) error {
 }
 
 func (f *fleetClients) send(i int) error {
-	f.conns[i].send(f.backlogs[i][0])
+	request := f.backlogs[i][0]
+	if f.Token != "" {
+		request = f.protocol.withToken(request, f.Token)
+	}
+	f.conns[i].send(request)
 	return f.conns[i].flush()
 }
 

@@ -25,12 +25,12 @@ type fleetPlan struct {
 	Clients, Services, Subscriptions int
 	Changes, Rate                    int // in total, and per second
 	HealthCheckInterval              time.Duration
-	Prefix                           string
+	Prefix, Namespace, Token         string
 }
 
 // instances returns the instances: client i registers instance i.
 func (p fleetPlan) instances() Fleet {
-	return Fleet{Services: p.Services, Instances: p.Clients/p.Services + 1, Prefix: p.Prefix, OwnAddresses: true}
+	return Fleet{Services: p.Services, Instances: p.Clients/p.Services + 1, Prefix: p.Prefix, Namespace: p.Namespace, OwnAddresses: true}
 }
 
 // fleetShare is the clients of one worker.

@@ -199,7 +199,8 @@ func (g *generator) run(ctx context.Context, w workload) (Outcome, error) {
 		defer g.poller.tick(0)
 	}
 	p.progress = p.begin
-	for ctx.Err() == nil {
+	for {
+		p.stopped = ctx.Err() != nil
 		if err := p.sendDue(); err != nil {
 			return p.out, err
 		}
@@ -223,6 +224,14 @@ func (g *generator) run(ctx context.Context, w workload) (Outcome, error) {
 	return p.out, context.Cause(ctx)
 }
 
+// reached returns a number above the index of every request that the last run has sent.
+func (g *generator) reached() (n int) {
+	for _, c := range g.conns {
+		n = max(n, c.next-len(g.conns)+1)
+	}
+	return n
+}
+
 // runAll is like run, but fails if any request is rejected.
 func (g *generator) runAll(ctx context.Context, w workload) error {
 	o, err := g.run(ctx, w)
@@ -242,6 +251,7 @@ type pass struct {
 	out      Outcome
 	idle     chan int // a FIFO of the connections that can send
 	sent     int64
+	stopped  bool // it only awaits the requests in flight, so that none can follow a cleanup
 	tick     time.Duration
 	begin    time.Time
 	progress time.Time // when the last response arrived
@@ -253,7 +263,7 @@ func (p *pass) due(now time.Time) (time.Time, bool) {
 	if p.rate > 0 {
 		now = p.begin.Add(time.Duration(float64(p.sent) / p.rate * float64(time.Second)).Round(p.tick))
 	}
-	return now, p.time == 0 || p.sent == 0 || now.Sub(p.begin) < p.time
+	return now, !p.stopped && (p.time == 0 || p.sent == 0 || now.Sub(p.begin) < p.time)
 }
 
 // release marks a connection as idle, unless it has sent all its requests.

@@ -101,7 +101,7 @@ func startApplications(ctx context.Context, fleet Fleet, addrs []string) (client
 	err = localcluster.Await(ctx, func() error { return clients.each(ctx, grpcSuccess, fleet.registerOverGRPC) })
 	registered = time.Now()
 	if err == nil {
-		err = clients.each(ctx, grpcSuccess, func(i int) []byte { return subscribeOverGRPC(fleet.Name((i+1)%fleet.Services), true) })
+		err = clients.each(ctx, grpcSuccess, func(i int) []byte { return fleet.subscribeOverGRPC(fleet.Name((i+1)%fleet.Services), true) })
 	}
 	if err != nil {
 		clients.close()

@@ -1,19 +1,32 @@
 package bench
 
 import (
+	"cmp"
 	"fmt"
 	"net/url"
+
+	"nactor/internal/configs"
+	"nactor/internal/naming"
+)
+
+const (
+	groupPrefix = "DEFAULT_GROUP@@"
+	configGroup = "bench"
 )
 
 // Fleet describes the services and instances that a load operates on.
 type Fleet struct {
 	Services, Instances int // Instances is per service
 	Prefix              string
+	Namespace           string // "" for public
 	Persistent          bool
 	LongTTL             bool // instances stay healthy for an hour without heartbeats
 	// OwnAddresses gives each instance its own IP. Otherwise all services share the same ones, and
 	// Nacos treats them as a few clients with thousands of services each.
 	OwnAddresses bool
+	// Consecutive fills one service after the other. Otherwise consecutive instances belong to
+	// different services, so that consecutive requests hit different grains.
+	Consecutive bool
 }
 
 // Size returns the total number of instances.
@@ -22,11 +35,25 @@ func (f Fleet) Size() int { return f.Services * f.Instances }
 // Name returns the name of service s.
 func (f Fleet) Name(s int) string { return fmt.Sprintf("%s-%d", f.Prefix, s) }
 
-// address returns the service and address of instance i. Consecutive instances belong to different
-// services, so that consecutive requests hit different grains.
+// namespaceID and tenant are the namespace in naming and config requests.
+func (f Fleet) namespaceID() string { return cmp.Or(f.Namespace, naming.DefaultNamespace) }
+func (f Fleet) tenant() string      { return configs.Namespace(f.Namespace) }
+
+// servicesOf returns how many services the first count instances belong to.
+func (f Fleet) servicesOf(count int) int {
+	if f.Consecutive {
+		return (count + f.Instances - 1) / f.Instances
+	}
+	return min(count, f.Services)
+}
+
+// address returns the service and address of instance i.
 func (f Fleet) address(i int) (service string, ip string, port int) {
 	i %= f.Size()
 	s, n := i%f.Services, i/f.Services
+	if f.Consecutive {
+		s, n = i/f.Instances, i%f.Instances
+	}
 	if f.OwnAddresses {
 		n = i
 	}
@@ -36,6 +63,8 @@ func (f Fleet) address(i int) (service string, ip string, port int) {
 	}
 	return f.Name(s), fmt.Sprintf("%d.%d.%d.%d", network, n>>16&255, n>>8&255, n&255), 8080
 }
+
+const javaAgent = "Nacos-Java-Client:v1.4.2"
 
 const commonHeaders = " HTTP/1.1\r\nHost: bench\r\nUser-Agent: Nacos-Go-Client:v1.1.6\r\nClient-Version: Nacos-Go-Client:v1.1.6\r\n" +
 	"Connection: Keep-Alive\r\nRequest-Module: Naming\r\nContent-Type: application/x-www-form-urlencoded;charset=utf-8\r\n"
@@ -52,7 +81,7 @@ func (f Fleet) Register(i int) []byte {
 		metadata = `{"preserved.heart.beat.timeout":"3600000","preserved.ip.delete.timeout":"3600000"}`
 	}
 	body := url.Values{
-		"namespaceId": {"public"}, "serviceName": {"DEFAULT_GROUP@@" + service}, "groupName": {"DEFAULT_GROUP"}, "app": {"bench"},
+		"namespaceId": {f.namespaceID()}, "serviceName": {groupPrefix + service}, "groupName": {"DEFAULT_GROUP"}, "app": {"bench"},
 		"clusterName": {"DEFAULT"}, "ip": {ip}, "port": {fmt.Sprint(port)}, "weight": {"1"}, "enable": {"true"}, "healthy": {"true"},
 		"metadata": {metadata}, "ephemeral": {fmt.Sprint(!f.Persistent)},
 	}
@@ -63,9 +92,9 @@ func (f Fleet) Register(i int) []byte {
 func (f Fleet) Beat(i int) []byte {
 	service, ip, port := f.address(i)
 	return formRequest("PUT", "/nacos/v1/ns/instance/beat", fmt.Sprintf(
-		`namespaceId=public&serviceName=DEFAULT_GROUP@@%[1]s&beat={"ip":"%[2]s","port":%[3]d,"weight":1,`+
+		`namespaceId=%[4]s&serviceName=DEFAULT_GROUP@@%[1]s&beat={"ip":"%[2]s","port":%[3]d,"weight":1,`+
 			`"serviceName":"DEFAULT_GROUP@@%[1]s","cluster":"DEFAULT","metadata":{},"scheduled":false}`,
-		service, ip, port))
+		service, ip, port, f.namespaceID()))
 }
 
 // LightBeat returns a light heartbeat for instance i, as the Java SDK sends it once the server has
@@ -73,17 +102,29 @@ func (f Fleet) Beat(i int) []byte {
 func (f Fleet) LightBeat(i int) []byte {
 	service, ip, port := f.address(i)
 	return formRequest("PUT",
-		fmt.Sprintf("/nacos/v1/ns/instance/beat?namespaceId=public&serviceName=DEFAULT_GROUP%%40%%40%s&clusterName=DEFAULT&ip=%s&port=%d",
-			service, ip, port),
+		fmt.Sprintf("/nacos/v1/ns/instance/beat?namespaceId=%s&serviceName=DEFAULT_GROUP%%40%%40%s&clusterName=DEFAULT&ip=%s&port=%d",
+			f.namespaceID(), service, ip, port),
 		"")
 }
 
 // List returns an instance list request for service i%Services.
 func (f Fleet) List(i int) []byte {
 	return fmt.Appendf(nil,
-		"GET /nacos/v1/ns/instance/list?namespaceId=public&serviceName=DEFAULT_GROUP@@%s&clusters=&udpPort=0&"+
+		"GET /nacos/v1/ns/instance/list?namespaceId=%s&serviceName=DEFAULT_GROUP@@%s&clusters=&udpPort=0&"+
 			"healthyOnly=false&clientIP=127.0.0.1%s\r\n",
-		f.Name(i%f.Services), commonHeaders)
+		f.namespaceID(), f.Name(i%f.Services), commonHeaders)
+}
+
+func (f Fleet) publishRequest(id, content string) []byte {
+	form := "tenant=" + f.tenant() + "&group=" + configGroup + "&dataId=" + id + "&content=" + url.QueryEscape(content)
+	return fmt.Appendf(nil,
+		"POST /nacos/v1/cs/configs HTTP/1.1\r\nHost: bench\r\nContent-Type: application/x-www-form-urlencoded\r\n"+
+			"Content-Length: %d\r\n\r\n%s",
+		len(form), form)
+}
+
+func (f Fleet) readConfigRequest(id string) []byte {
+	return fmt.Appendf(nil, "GET /nacos/v1/cs/configs?tenant=%s&group=%s&dataId=%s%s\r\n", f.tenant(), configGroup, id, commonHeaders)
 }
 
 // build builds the first n requests in advance, so that the generator spends its time sending.

@@ -6,9 +6,9 @@ import "fmt"
 
 func internalRequest(kind string) []byte { return grpcRequest(kind, `"module":"internal"`) }
 
-func namingRequest(kind, service, fields string) []byte {
-	return grpcRequest(kind, fmt.Sprintf(`"requestId":null,"namespace":"public","serviceName":%q,`+
-		`"groupName":"DEFAULT_GROUP",%s,"module":"naming"`, service, fields))
+func (f Fleet) namingRequest(kind, service, fields string) []byte {
+	return grpcRequest(kind, fmt.Sprintf(`"requestId":null,"namespace":%q,"serviceName":%q,`+
+		`"groupName":"DEFAULT_GROUP",%s,"module":"naming"`, f.namespaceID(), service, fields))
 }
 
 // registerOverGRPC returns the registration request for instance i.
@@ -21,7 +21,7 @@ func (f Fleet) registerWithMetadata(i int, members string) []byte {
 	if f.Persistent {
 		kind = "PersistentInstanceRequest"
 	}
-	return namingRequest(kind, service, fmt.Sprintf(
+	return f.namingRequest(kind, service, fmt.Sprintf(
 		`"type":"registerInstance","instance":{"ip":%q,"port":%d,"weight":1.0,"healthy":true,"enabled":true,`+
 			`"ephemeral":%t,"clusterName":"DEFAULT","metadata":{"preserved.register.source":"SPRING_CLOUD"%s}}`,
 		ip, port, !f.Persistent, members))
@@ -29,26 +29,28 @@ func (f Fleet) registerWithMetadata(i int, members string) []byte {
 
 // queryOverGRPC returns a query for service i%Services.
 func (f Fleet) queryOverGRPC(i int) []byte {
-	return namingRequest("ServiceQueryRequest", f.Name(i%f.Services), `"cluster":"","healthyOnly":false,"udpPort":0`)
+	return f.namingRequest("ServiceQueryRequest", f.Name(i%f.Services), `"cluster":"","healthyOnly":false,"udpPort":0`)
 }
 
-func subscribeOverGRPC(service string, subscribe bool) []byte {
-	return namingRequest("SubscribeServiceRequest", service, fmt.Sprintf(`"subscribe":%t,"clusters":""`, subscribe))
+func (f Fleet) subscribeOverGRPC(service string, subscribe bool) []byte {
+	return f.namingRequest("SubscribeServiceRequest", service, fmt.Sprintf(`"subscribe":%t,"clusters":""`, subscribe))
 }
 
-func configRequest(kind, id, fields string) []byte {
-	return grpcRequest(kind, fmt.Sprintf(`"requestId":null,"dataId":%q,"group":"bench","tenant":"",%s,"module":"config"`, id, fields))
+func (f Fleet) configRequest(kind, id, fields string) []byte {
+	return grpcRequest(kind, fmt.Sprintf(`"requestId":null,"dataId":%q,"group":%q,"tenant":%q,%s,"module":"config"`,
+		id, configGroup, f.tenant(), fields))
 }
 
-func readConfigOverGRPC(id string) []byte {
-	return configRequest("ConfigQueryRequest", id, `"tag":null`)
+func (f Fleet) readConfigOverGRPC(id string) []byte {
+	return f.configRequest("ConfigQueryRequest", id, `"tag":null`)
 }
 
-func publishOverGRPC(id, content string) []byte {
-	return configRequest("ConfigPublishRequest", id, fmt.Sprintf(`"content":%q,"additionMap":{"type":"yaml"}`, content))
+func (f Fleet) publishOverGRPC(id, content string) []byte {
+	return f.configRequest("ConfigPublishRequest", id, fmt.Sprintf(`"content":%q,"additionMap":{"type":"yaml"}`, content))
 }
 
-func listenOverGRPC(id, md5 string) []byte {
+func (f Fleet) listenOverGRPC(id, md5 string) []byte {
 	return grpcRequest("ConfigBatchListenRequest", fmt.Sprintf(
-		`"listen":true,"configListenContexts":[{"group":"bench","md5":%q,"dataId":%q,"tenant":""}],"module":"config"`, md5, id))
+		`"listen":true,"configListenContexts":[{"group":%q,"md5":%q,"dataId":%q,"tenant":%q}],"module":"config"`,
+		configGroup, md5, id, f.tenant()))
 }

@@ -29,13 +29,14 @@ type runner struct {
 // registerAll registers the whole fleet on a server.
 func (t *runner) registerAll(ctx context.Context, s target) error {
 	o, err := Load{
-		Addr: s.addrs[0], Connections: t.Connections, Count: t.fleet.Size(), Request: s.authorized(overHTTP{}, t.fleet.Register),
+		Addr: s.addrs[0], Connections: t.Connections, Count: t.fleet.Size(), Request: s.authorized(overHTTP{}, s.place(t.fleet).Register),
 		Progress: func(done int64, elapsed time.Duration) {
 			fmt.Fprintf(t.progress, "\rregistered %d of %d, %.0f/s ", done, t.fleet.Size(), float64(done)/elapsed.Seconds())
 		},
 	}.Run(ctx)
 	fmt.Fprintf(t.progress, "\r\033[K")
-	if err == nil && o.Errors == o.Requests {
+	s.workspace.claimInstances(t.fleet, int(o.Requests))
+	if err = firstError(err, context.Cause(ctx)); err == nil && o.Errors == o.Requests {
 		err = o.FirstError // not a Nacos-compatible server, or it denies access
 	}
 	if err != nil {
@@ -46,17 +47,30 @@ func (t *runner) registerAll(ctx context.Context, s target) error {
 	return nil
 }
 
-// populate registers the fleet and publishes the configs, and returns the server's memory use.
-func (t *runner) populate(ctx context.Context, s target) (memory int64, err error) {
-	if err := t.registerAll(ctx, s); err != nil {
-		return 0, err
+// populate creates what the scenarios need. If that includes the fleet, it returns the server's
+// memory use.
+func (t *runner) populate(ctx context.Context, s target, scenarios []scenario) (memory int64, err error) {
+	needs := func(d data) bool {
+		return slices.ContainsFunc(scenarios, func(c scenario) bool { return c.needs == d })
 	}
-	publish := s.authorized(overHTTP{}, func(i int) []byte { return publishRequest(t.config(i), configContent(i)) })
-	o, err := Load{Addr: s.addrs[0], Connections: min(t.Connections, workers), Count: configsPublished, Request: publish}.Run(ctx)
-	t.count(o)
-	memory = s.memory()
+	if needs(instanceData) {
+		if err := t.registerAll(ctx, s); err != nil {
+			return 0, err
+		}
+	}
+	if needs(configData) {
+		publish := s.authorized(overHTTP{}, s.place(t.fleet).publishConfig)
+		o, err := Load{Addr: s.addrs[0], Connections: min(t.Connections, workers), Count: configsPublished, Request: publish}.Run(ctx)
+		s.workspace.claimConfigs(int(o.Requests), t.fleet.config)
+		if t.count(o); err != nil {
+			return 0, err
+		}
+	}
+	if needs(instanceData) {
+		memory = s.memory()
+	}
 	s.awaitIdle(ctx, 5*time.Second) // Nacos makes configs and instances visible asynchronously
-	return memory, err
+	return memory, context.Cause(ctx)
 }
 
 func (t *runner) count(o Outcome) {
@@ -100,8 +114,9 @@ func (t *runner) whileRunning(ctx context.Context, s target, f func() error) err
 func (t *runner) awaitWrites(ctx context.Context, s target) {
 	ctx, cancel := context.WithTimeout(ctx, responseTimeout)
 	defer cancel()
+	s.workspace.claimInstances(t.fleet, 1)
 	_ = localcluster.Await(ctx, func() error {
-		o, err := Load{Addr: s.addrs[0], Connections: 1, Count: 1, Request: s.authorized(overHTTP{}, t.fleet.Register)}.Run(ctx)
+		o, err := Load{Addr: s.addrs[0], Connections: 1, Count: 1, Request: s.authorized(overHTTP{}, s.place(t.fleet).Register)}.Run(ctx)
 		return firstError(err, o.FirstError)
 	})
 }
@@ -117,7 +132,7 @@ func (t *runner) compare(ctx context.Context, c scenario) ([]score, error) {
 	scores, loads := make([]score, len(all)), make([]workload, len(all))
 	for i, s := range all {
 		loads[i] = workload{requests: t.requests(c, s), success: c.success, once: c.creates}
-		if c.durable {
+		if c.writes == configData { // the response waits for an fsync
 			scores[i].disk.home = s.home
 		}
 	}
@@ -170,6 +185,7 @@ func (t *runner) measure(ctx context.Context, c scenario, s target, w workload, 
 	}
 	defer g.close()
 	if c.primed {
+		c.claim(s, 0, len(w.requests))
 		if err := g.runAll(ctx, workload{requests: w.requests, success: w.success, once: true}); err != nil {
 			return err
 		}
@@ -179,6 +195,7 @@ func (t *runner) measure(ctx context.Context, c scenario, s target, w workload, 
 		stamp(w.requests, t.stamps)
 		w.time = d
 		o, err := g.run(ctx, w)
+		c.claim(s, t.stamps, g.reached())
 		t.count(o)
 		return o, err
 	}
@@ -209,7 +226,8 @@ func (t *runner) responseSize(ctx context.Context, c scenario) (size int) {
 				return err
 			}
 			defer g.close()
-			o, err := g.run(ctx, workload{requests: build(1, s.authorized(c.protocol, c.request)), success: c.success, once: true})
+			c.claim(s, 0, 1)
+			o, err := g.run(ctx, workload{requests: build(1, c.requestsTo(s)), success: c.success, once: true})
 			size = o.ResponseSize
 			return err
 		})

@@ -5,15 +5,19 @@ import (
 	"crypto/rand"
 	"encoding/base64"
 	"encoding/json"
+	"errors"
 	"fmt"
+	"io"
 	"net"
 	"net/http"
 	"net/url"
 	"path/filepath"
+	"regexp"
 	"strings"
 	"time"
 
 	"nactor/internal/localcluster"
+	"nactor/internal/nacosclient"
 )
 
 // target is a server or a cluster under test.
@@ -22,13 +26,25 @@ type target struct {
 	addrs []string // of the nodes' HTTP ports
 	pids  []int    // of the nodes; empty if unknown
 	home  string   // empty unless it is a standalone server that the benchmark started
-	token string   // for a server with authentication on
+
+	token     func() string // nil without authentication
+	namespace string        // "" for public
+	workspace *workspace    // nil if the benchmark started the server
 
 	hasGRPC bool // it has responded over gRPC
 }
 
+// namespacePattern matches the namespace IDs that requests can carry without escaping.
+var namespacePattern = regexp.MustCompile(`^[\w.:-]*$`)
+
 // servers parses the --server and --pid options.
 func (o Options) servers() ([]target, error) {
+	if len(o.Servers) == 0 && o.User+o.Namespace != "" {
+		return nil, errors.New("--user and --namespace need --server")
+	}
+	if !namespacePattern.MatchString(o.Namespace) {
+		return nil, fmt.Errorf("--namespace %q is not a namespace ID: use letters, digits and any of _-.: only", o.Namespace)
+	}
 	list, pids := make([]target, len(o.Servers)), o.PIDs
 	for i, s := range o.Servers {
 		name, addrs, named := strings.Cut(s, "=")
@@ -95,10 +111,40 @@ func (s target) awaitIdle(ctx context.Context, timeout time.Duration) {
 
 // authorized returns requests with the target's token, if it needs one.
 func (s target) authorized(p protocol, request func(int) []byte) func(int) []byte {
-	if s.token == "" {
+	token := s.accessToken()
+	if token == "" {
 		return request
 	}
-	return func(i int) []byte { return p.withToken(request(i), s.token) }
+	return func(i int) []byte { return p.withToken(request(i), token) }
+}
+
+func (s target) accessToken() string {
+	if s.token == nil {
+		return ""
+	}
+	return s.token()
+}
+
+// client returns a client of one node, for requests that are not measured.
+func (s target) client(addr string) *nacosclient.Client {
+	// Nacos pushes only to clients that it recognizes.
+	header := http.Header{"User-Agent": {javaAgent}}
+	return nacosclient.New(addr, nacosclient.Options{Token: s.token, Timeout: responseTimeout, Header: header})
+}
+
+// place returns a fleet in the target's namespace.
+func (s target) place(f Fleet) Fleet {
+	f.Namespace = s.namespace
+	return f
+}
+
+// inWorkspace runs a benchmark on a given server, and deletes what it has created there.
+func (o Options) inWorkspace(ctx context.Context, s target, out, progress io.Writer, run func(context.Context, target) error) error {
+	if err := s.enter(ctx, o, out, progress); err != nil {
+		return err
+	}
+	err := run(ctx, s)
+	return errors.Join(err, s.workspace.close(ctx))
 }
 
 // startTargets starts the temporary servers that the options ask for. Call stop even after an error.
@@ -140,7 +186,9 @@ func (t *runner) startTargets(ctx context.Context, home string) (stop func(), er
 			"--set", "nacos.core.auth.plugin.nacos.token.secret.key="+key)
 		if err == nil {
 			s := &t.servers[len(t.servers)-1]
-			s.token, err = applicationToken(ctx, s.addrs[0], password)
+			var token string
+			token, err = applicationToken(ctx, s.addrs[0], password)
+			s.token = func() string { return token }
 		}
 	}
 	return stop, err

@@ -129,12 +129,12 @@ func doubleWriteRates(ctx context.Context, home string, t *runner) error {
 	}
 	fmt.Fprintf(t.out, comparisonRow, "double write", "without/s", "with/s", "ratio", "CPU µs", "with")
 	scenarios := []scenario{
-		{name: "light beat", request: t.fleet.LightBeat},
-		{name: "beat with instance", request: t.fleet.Beat},
-		{name: "register", request: t.fleet.Register},
+		{name: "light beat", request: Fleet.LightBeat},
+		{name: "beat with instance", request: Fleet.Beat},
+		{name: "register", request: Fleet.Register},
 	}
 	for _, c := range scenarios {
-		request := prebuilt(min(t.fleet.Size(), maxPrebuilt), c.request)
+		request := prebuilt(min(t.fleet.Size(), maxPrebuilt), func(i int) []byte { return c.request(t.fleet, i) })
 		if err := t.compareLoads(ctx, c.name, variant{single, request}, variant{double, request}); err != nil {
 			return err
 		}
