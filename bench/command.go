@@ -77,7 +77,7 @@ func Command() *cobra.Command {
 	f.BoolVar(&o.Auth, "auth", false, "also measure a temporary server with authentication on")
 	f.StringVar(&o.JSON, "json", "", "write the results to this `file`, for nactor-bench chart")
 	c.AddCommand(bareCommand(), chartCommand(), fanOutCommand(), reconnectCommand(), clusterCommand(),
-		fleetCommand(), fleetWorkerCommand(), connectionsCommand(), configsCommand(), upgradeCommand())
+		heartbeatCommand(), registerCommand(), fleetCommand(), fleetWorkerCommand(), connectionsCommand(), configsCommand(), upgradeCommand())
 	return c
 }
 
@@ -88,6 +88,13 @@ const workspaceHelp = "On a given server it works in a temporary namespace or, i
 func (o *Options) workspaceFlags(c *cobra.Command) {
 	c.Flags().StringVar(&o.User, "user", "", "`name` to log in with on the given servers; the password is read from "+passwordEnv)
 	c.Flags().StringVar(&o.Namespace, "namespace", "", "`id` of an existing namespace to work in, instead of a temporary one")
+}
+
+// targetFlags adds the flags of [Options.onTarget].
+func (o *Options) targetFlags(c *cobra.Command) {
+	c.Flags().StringArrayVar(&o.Servers, "server", nil, "`host:port` of a running server; commas separate the nodes of a cluster")
+	c.Flags().BoolVar(&o.Cluster, "cluster", false, "start a three-node cluster instead of a standalone server")
+	o.workspaceFlags(c)
 }
 
 func bareCommand() *cobra.Command {

@@ -213,9 +213,7 @@ func (b *fleetBench) print(out io.Writer, results []fleetResult) error {
 		fmt.Fprintln(w)
 	}
 	latency := func(name string, percentile float64) {
-		row(name, func(r fleetResult) string {
-			return fmt.Sprintf("%.1f ms", float64(r.latency.ValueAtQuantile(percentile))/1000)
-		})
+		row(name, func(r fleetResult) string { return millis(r.latency, percentile) })
 	}
 	usage := func(name, format string, value func(fleetResult) float64) {
 		row(name, func(r fleetResult) string {

@@ -46,6 +46,11 @@ func (o Outcome) Rate() float64 { return float64(o.Requests-o.Errors) / o.Elapse
 // histogram returns a histogram from 1 µs to one minute, with three significant digits.
 func histogram() *hdrhistogram.Histogram { return hdrhistogram.New(1, 60_000_000, 3) }
 
+// millis formats a percentile of a [histogram].
+func millis(h *hdrhistogram.Histogram, percentile float64) string {
+	return fmt.Sprintf("%.1f ms", float64(h.ValueAtQuantile(percentile))/1000)
+}
+
 // Run sends the load until it is done or ctx ends. It returns an error only if it cannot connect;
 // failed requests are counted in the outcome.
 func (l Load) Run(ctx context.Context) (Outcome, error) {

@@ -72,7 +72,7 @@ func (g *localCluster) start(ctx context.Context) error { return g.Start(ctx, g.
 
 // target returns the running nodes.
 func (g *localCluster) target() target {
-	s := target{name: g.name}
+	s := target{name: g.name, cluster: g}
 	for _, m := range g.Nodes {
 		if m.Process != nil {
 			s.addrs, s.pids = append(s.addrs, m.Addr), append(s.pids, m.Process.Pid())

@@ -75,15 +75,22 @@ func (p *poller) wait(timeout time.Duration, readable func(id int) error) error 
 type socket int
 
 // dial connects to an IPv4 address, and polls the socket under an ID.
-func (p *poller) dial(to *net.TCPAddr, id int) (socket, error) {
-	fd, err := unix.Socket(unix.AF_INET, unix.SOCK_STREAM|unix.SOCK_CLOEXEC, 0)
+func (p *poller) dial(to *net.TCPAddr, id int) (socket, error) { return p.open(to, id, 0) }
+
+// startDial is like dial, but does not wait. Writes fail with EAGAIN until the socket is connected.
+func (p *poller) startDial(to *net.TCPAddr, id int) (socket, error) {
+	return p.open(to, id, unix.SOCK_NONBLOCK)
+}
+
+func (p *poller) open(to *net.TCPAddr, id, flags int) (socket, error) {
+	fd, err := unix.Socket(unix.AF_INET, unix.SOCK_STREAM|unix.SOCK_CLOEXEC|flags, 0)
 	if err != nil {
 		return -1, err
 	}
 	for err = unix.EINTR; errors.Is(err, unix.EINTR); {
 		err = unix.Connect(fd, &unix.SockaddrInet4{Port: to.Port, Addr: [4]byte(to.IP.To4())})
 	}
-	if err == nil {
+	if err == nil || errors.Is(err, unix.EINPROGRESS) {
 		err = errors.Join(unix.SetsockoptInt(fd, unix.IPPROTO_TCP, unix.TCP_NODELAY, 1), unix.SetNonblock(fd, true), p.add(socket(fd), id))
 	}
 	if err != nil {

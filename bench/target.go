@@ -11,6 +11,7 @@ import (
 	"net"
 	"net/http"
 	"net/url"
+	"os"
 	"path/filepath"
 	"regexp"
 	"strings"
@@ -29,6 +30,7 @@ type target struct {
 
 	token     func() string // nil without authentication
 	namespace string        // "" for public
+	cluster   *localCluster // nil unless it is a cluster that the benchmark started
 	workspace *workspace    // nil if the benchmark started the server
 
 	hasGRPC bool // it has responded over gRPC
@@ -136,6 +138,41 @@ func (s target) client(addr string) *nacosclient.Client {
 func (s target) place(f Fleet) Fleet {
 	f.Namespace = s.namespace
 	return f
+}
+
+// describe says what kind of target it is.
+func (s target) describe() string {
+	if len(s.addrs) == 1 {
+		return "1 node"
+	}
+	return fmt.Sprintf("%d nodes", len(s.addrs))
+}
+
+// onTarget runs a benchmark on the one given server or cluster, or on a temporary one.
+func (o Options) onTarget(ctx context.Context, out, progress io.Writer, run func(context.Context, target) error) error {
+	servers, err := o.servers()
+	switch {
+	case err != nil:
+		return err
+	case len(servers) > 1:
+		return errors.New("give --server once, with commas between the nodes of a cluster")
+	case len(servers) == 1 && o.Cluster:
+		return errors.New("--cluster starts a cluster, and cannot be combined with --server")
+	case len(servers) == 1:
+		return o.inWorkspace(ctx, servers[0], out, progress, run)
+	}
+	home, err := os.MkdirTemp("", "nactor-bench-")
+	if err != nil {
+		return fmt.Errorf("create home directories for the servers: %w", err)
+	}
+	defer os.RemoveAll(home)
+	t := runner{Options: o, out: io.Discard}
+	stop, err := t.startTargets(ctx, home)
+	defer stop()
+	if err != nil {
+		return err
+	}
+	return run(ctx, t.servers[0])
 }
 
 // inWorkspace runs a benchmark on a given server, and deletes what it has created there.

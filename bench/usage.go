@@ -23,6 +23,8 @@ const (
 	metricHeap        = "go_gc_heap_live_bytes" // live heap as of the last GC
 	metricStacks      = "go_memstats_stack_inuse_bytes"
 	metricResident    = "process_resident_memory_bytes"
+	metricCPU         = "process_cpu_seconds_total"
+	metricLeader      = `nacos_monitor{module="naming",name="leaderStatus"}`
 	metricGoroutines  = "go_goroutines"
 	metricFiles       = "process_open_fds"
 	metricCollections = "go_gc_duration_seconds_count"

@@ -1,9 +1,10 @@
 // Command nactor-bench benchmarks Nactor: throughput relative to bare HTTP and gRPC servers,
-// clusters, and thousands of 2.x clients.
+// heartbeat load, clusters, and thousands of 2.x clients.
 package main
 
 import (
 	"context"
+	"errors"
 	"os"
 	"os/signal"
 	"syscall"
@@ -22,8 +23,11 @@ func main() {
 	defer stop()
 	c := bench.Command()
 	c.SetOut(stdout{stop})
-	if c.ExecuteContext(ctx) != nil { // cobra has printed the error
+	if err := c.ExecuteContext(ctx); err != nil { // cobra has printed it
 		stop()
+		if errors.Is(err, bench.ErrInconclusive) {
+			os.Exit(3)
+		}
 		os.Exit(1)
 	}
 }
