@@ -64,7 +64,7 @@ func heartbeatCommand() *cobra.Command {
 	f.IntSliceVar(&b.PIDs, "pid", nil, "process `id` of a local node, to report CPU and memory without its metrics; give one per address")
 	f.IntVar(&b.Instances, "instances", 10_000, "number of instances")
 	f.IntVar(&b.perService, "per-service", 100, "instances per service")
-	f.IntVar(&b.Connections, "connections", 256, "most keep-alive connections to each node, which the instances share")
+	f.IntVar(&b.Connections, "connections", 64, "most keep-alive connections to each node, which the instances share")
 	f.DurationVar(&b.Time, "time", minIntervals*beatInterval, "how long all instances send heartbeats; at least 1m")
 	f.BoolVar(&b.ramp, "ramp", false, "add instances after each --time, until one is wrongly unhealthy or removed")
 	f.IntVar(&b.step, "step", 0, "instances that --ramp adds each time (default: half of those running)")

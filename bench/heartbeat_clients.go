@@ -27,6 +27,8 @@ const (
 	beatTick = time.Millisecond
 	// slotStride spreads consecutive instances over the interval. It is prime.
 	slotStride = 3089
+	// maxRegistering limits the registrations in flight, which would crowd out the heartbeats.
+	maxRegistering = 32
 	// redialDelay is how long a node that could not be connected to is skipped.
 	redialDelay = time.Second
 	// maxIdleWait is the longest wait that counts as idle time. The timer ends each wait after a
@@ -66,6 +68,8 @@ type beatClients struct {
 	interval time.Duration
 	nodes    []*beatNode
 	links    []beatLink // one for each of the generator's connections
+
+	request []byte // see encode
 
 	clients     []beatClient
 	registering int // first registrations that are pending
@@ -157,7 +161,7 @@ func (b *beatClients) run(ctx context.Context) error {
 			}
 			b.checkLinks(now)
 		}
-		for planned := int(b.ledger.planned.Load()); len(b.clients) < planned && b.registering < workers; {
+		for planned := int(b.ledger.planned.Load()); len(b.clients) < planned && b.registering < maxRegistering; {
 			b.clients = append(b.clients, beatClient{})
 			b.start(len(b.clients)-1, time.Now())
 		}
@@ -285,14 +289,20 @@ func (b *beatClients) send(i int) {
 	}
 }
 
+// encode returns a request, which is valid until the next call.
 func (b *beatClients) encode(r beatRequest) []byte {
-	request := b.ledger.fleet.Beat
-	if r.register {
-		request = b.ledger.fleet.Register
-	} else if b.clients[r.client].light {
-		request = b.ledger.fleet.LightBeat
+	switch f := &b.ledger.fleet; {
+	case r.register:
+		b.request = f.Register(r.client)
+	case b.clients[r.client].light:
+		b.request = f.appendLightBeat(b.request[:0], r.client)
+	default:
+		b.request = f.Beat(r.client)
 	}
-	return b.server.authorized(overHTTP{}, request)(r.client)
+	if token := b.server.accessToken(); token != "" {
+		return b.protocol.withToken(b.request, token)
+	}
+	return b.request
 }
 
 // checkLinks continues the connection attempts, and applies the timeouts.

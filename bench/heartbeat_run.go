@@ -128,7 +128,7 @@ func (r *heartbeatRun) grow(ctx context.Context, count int, stats *beatStats) (s
 		}
 	}
 	fmt.Fprintf(r.progress, "registered %d instances in %v\n", count-before, time.Since(begin).Round(100*time.Millisecond))
-	return silent, nil
+	return silent, wake.Sleep(ctx, r.interval) // until each has sent its first, full heartbeat
 }
 
 // probe registers an instance, and waits until every node has pushed it. That shows that the

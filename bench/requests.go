@@ -3,15 +3,18 @@ package bench
 import (
 	"cmp"
 	"fmt"
+	"net/netip"
 	"net/url"
+	"strconv"
 
 	"nactor/internal/configs"
 	"nactor/internal/naming"
 )
 
 const (
-	groupPrefix = "DEFAULT_GROUP@@"
-	configGroup = "bench"
+	groupPrefix  = "DEFAULT_GROUP@@"
+	configGroup  = "bench"
+	instancePort = 8080
 )
 
 // Fleet describes the services and instances that a load operates on.
@@ -49,6 +52,12 @@ func (f Fleet) servicesOf(count int) int {
 
 // address returns the service and address of instance i.
 func (f Fleet) address(i int) (service string, ip string, port int) {
+	s, addr := f.locate(i)
+	return f.Name(s), addr.String(), instancePort
+}
+
+// locate returns the number of the service of instance i, and its IP.
+func (f Fleet) locate(i int) (service int, ip netip.Addr) {
 	i %= f.Size()
 	s, n := i%f.Services, i/f.Services
 	if f.Consecutive {
@@ -57,11 +66,11 @@ func (f Fleet) address(i int) (service string, ip string, port int) {
 	if f.OwnAddresses {
 		n = i
 	}
-	network := 10
+	network := byte(10)
 	if f.Persistent {
 		network = 127 // the server connects to them for health checks
 	}
-	return f.Name(s), fmt.Sprintf("%d.%d.%d.%d", network, n>>16&255, n>>8&255, n&255), 8080
+	return s, netip.AddrFrom4([4]byte{network, byte(n >> 16), byte(n >> 8), byte(n)})
 }
 
 const javaAgent = "Nacos-Java-Client:v1.4.2"
@@ -99,12 +108,17 @@ func (f Fleet) Beat(i int) []byte {
 
 // LightBeat returns a light heartbeat for instance i, as the Java SDK sends it once the server has
 // enabled light beats.
-func (f Fleet) LightBeat(i int) []byte {
-	service, ip, port := f.address(i)
-	return formRequest("PUT",
-		fmt.Sprintf("/nacos/v1/ns/instance/beat?namespaceId=%s&serviceName=DEFAULT_GROUP%%40%%40%s&clusterName=DEFAULT&ip=%s&port=%d",
-			f.namespaceID(), service, ip, port),
-		"")
+func (f Fleet) LightBeat(i int) []byte { return f.appendLightBeat(nil, i) }
+
+// appendLightBeat does not allocate, because the heartbeat benchmark builds each as it is sent.
+func (f Fleet) appendLightBeat(b []byte, i int) []byte {
+	service, ip := f.locate(i)
+	b = append(append(b, "PUT /nacos/v1/ns/instance/beat?namespaceId="...), f.namespaceID()...)
+	b = append(append(b, "&serviceName=DEFAULT_GROUP%40%40"...), f.Prefix...)
+	b = strconv.AppendInt(append(b, '-'), int64(service), 10)
+	b = ip.AppendTo(append(b, "&clusterName=DEFAULT&ip="...))
+	b = strconv.AppendInt(append(b, "&port="...), instancePort, 10)
+	return append(b, commonHeaders+"Content-Length: 0\r\n\r\n"...)
 }
 
 // List returns an instance list request for service i%Services.
