@@ -162,7 +162,8 @@ func (w *workspace) removeAll(ctx context.Context, b batch) (failed, first int, 
 					}
 					_, remove := b.item(i)
 					result := remove(ctx, w.nodes[node%len(w.nodes)])
-					if record(i, result); result != nil {
+					record(i, result)
+					if result != nil {
 						node++
 					}
 				}

@@ -18,6 +18,20 @@ import (
 // serverBinary is the path of the nactor binary that the benchmarks start.
 var serverBinary string
 
+// errInconclusive marks a run that says nothing about the server, good or bad.
+var errInconclusive = errors.New("inconclusive")
+
+// ExitCode returns the exit code for the result of a [Command].
+func ExitCode(err error) int {
+	switch {
+	case err == nil:
+		return 0
+	case errors.Is(err, errInconclusive):
+		return 3
+	}
+	return 1
+}
+
 // Options are the settings of a benchmark.
 type Options struct {
 	Servers     []string // [name=]host:port[,host:port...]; if empty, a temporary server is started

@@ -11,9 +11,6 @@ import (
 	"github.com/spf13/cobra"
 )
 
-// ErrInconclusive marks a run that says nothing about the server, good or bad.
-var ErrInconclusive = errors.New("inconclusive")
-
 // errTooSlow marks a step in which heartbeats were late or failed, but no instance was wrong.
 var errTooSlow = errors.New("the server did not keep up")
 
@@ -114,38 +111,38 @@ func (b *heartbeatBench) run(ctx context.Context, s target, out, progress io.Wri
 // the last count before the server's first failure, which may be late heartbeats.
 func (b *heartbeatBench) rampUp(out io.Writer, hold func(count int) error) error {
 	held, exceeded := 0, 0
-	var err error
-	for count := b.Instances; err == nil || errors.Is(err, errTooSlow); count += cmp.Or(b.step, (count+1)/2) {
+	for count := b.Instances; ; count += cmp.Or(b.step, (count+1)/2) {
 		count = (count + b.perService - 1) / b.perService * b.perService // a step changes no earlier service
-		if count > maxAddresses {
-			err = fmt.Errorf("%w: there are no addresses for %d instances", ErrInconclusive, count)
-			break
+		err := fmt.Errorf("%w: there are no addresses for %d instances", errInconclusive, count)
+		if count <= maxAddresses {
+			err = hold(count)
 		}
-		err = hold(count)
 		_, wrong := errors.AsType[*wrongInstancesError](err)
-		switch {
-		case exceeded > 0:
-		case err == nil:
-			held = count
-		case wrong, errors.Is(err, errTooSlow):
+		slow := errors.Is(err, errTooSlow)
+		if exceeded == 0 && (wrong || slow) {
 			exceeded = count
 		}
-		if held == 0 && exceeded > 0 {
+		switch {
+		case err == nil && exceeded == 0:
+			held = count
+		case err == nil:
+		case held == 0 && exceeded > 0:
 			return fmt.Errorf("%w; start with fewer --instances", err)
-		}
-		if errors.Is(err, errTooSlow) {
+		case held == 0:
+			return err
+		case slow:
 			fmt.Fprintln(out, err)
-		}
-	}
-	if exceeded > 0 {
-		fmt.Fprintf(out, "%v\ncapacity: %d instances; %d were too many\n", err, held, exceeded)
-		if _, wrong := errors.AsType[*wrongInstancesError](err); wrong {
+		case wrong:
+			fmt.Fprintf(out, "%v\ncapacity: %d instances; %d were too many\n", err, held, exceeded)
 			return nil
+		case exceeded > 0:
+			fmt.Fprintf(out, "%d instances were held, and %d were too many; the ramp ended before one was wrong\n", held, exceeded)
+			return err
+		default:
+			fmt.Fprintf(out, "%d instances were held; the ramp ended before the server's limit\n", held)
+			return err
 		}
-	} else if held > 0 {
-		fmt.Fprintf(out, "capacity: at least %d instances; the server's limit was not found\n", held)
 	}
-	return err
 }
 
 // wrongInstancesError reports live instances that a server showed as unhealthy, or removed.
@@ -164,14 +161,14 @@ func (b *heartbeatBench) verdict(t tally, whole, steady beatStats, gaps error) e
 		return &wrongInstancesError{t}
 	case wrong, steady.behind > 0:
 		return fmt.Errorf("%w: the load generator fell behind and skipped %d heartbeats, which is not the server's fault; "+
-			"give it a core or a machine of its own", ErrInconclusive, whole.behind)
-	case gaps != nil:
-		return fmt.Errorf("%w: %w", ErrInconclusive, errors.Join(gaps, steady.firstErr))
+			"give it a core or a machine of its own", errInconclusive, whole.behind)
 	case steady.failed > 0:
-		return fmt.Errorf("%w: %d heartbeats failed; first error: %w", errTooSlow, steady.failed, steady.firstErr)
+		return errors.Join(fmt.Errorf("%w: %d heartbeats failed; first error: %w", errTooSlow, steady.failed, steady.firstErr), gaps)
 	case steady.late > 0:
-		return fmt.Errorf("%w: %d heartbeats had no response when the next was due; on a slow network, raise --connections",
-			errTooSlow, steady.late)
+		const format = "%w: %d heartbeats had no response when the next was due; on a slow network, raise --connections"
+		return errors.Join(fmt.Errorf(format, errTooSlow, steady.late), gaps)
+	case gaps != nil:
+		return fmt.Errorf("%w: %w", errInconclusive, gaps)
 	}
 	return nil
 }

@@ -394,7 +394,8 @@ func (b *beatClients) receive(i int) {
 func (b *beatClients) acknowledged(n int, r beatRequest, body []byte) {
 	c := &b.clients[r.client]
 	if r.register {
-		if b.finish(r); !c.registered {
+		b.finish(r)
+		if !c.registered {
 			c.registered = true
 			b.ledger.registered(r.client)
 		}

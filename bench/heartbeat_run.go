@@ -85,16 +85,20 @@ func (r *heartbeatRun) hold(ctx context.Context, count int) error {
 	if ctx.Err() != nil || err != nil && t.first == "" {
 		return firstError(context.Cause(ctx), err)
 	}
-	fmt.Fprintf(r.out, "  %-20s %d wrongly unhealthy, %d wrongly removed\n", "instances", t.unhealthy, t.removed)
 	gaps := slices.Clone(r.gaps)
 	for _, w := range r.watchers {
 		gaps = append(gaps, w.incomplete())
 	}
-	if err := r.verdict(t, whole, steady, errors.Join(gaps...)); err != nil {
-		return err
+	err = r.verdict(t, whole, steady, errors.Join(gaps...))
+	if errors.Is(err, errInconclusive) {
+		r.row("instances", "inconclusive; %d seen unhealthy, %d seen removed", t.unhealthy, t.removed)
+	} else {
+		r.row("instances", "%d wrongly unhealthy, %d wrongly removed", t.unhealthy, t.removed)
 	}
-	fmt.Fprintf(r.out, "held %d instances\n", count)
-	return nil
+	if err == nil {
+		fmt.Fprintf(r.out, "held %d instances\n", count)
+	}
+	return err
 }
 
 // grow subscribes to the new services, and then registers their instances. It returns a probe that
@@ -225,15 +229,16 @@ func (r *heartbeatRun) killLeader(ctx context.Context, begin time.Time) error {
 	return errors.New("cannot kill the raft leader: there is none")
 }
 
+func (r *heartbeatRun) row(name, format string, args ...any) {
+	fmt.Fprintf(r.out, "  %-20s %s\n", name, fmt.Sprintf(format, args...))
+}
+
 func (r *heartbeatRun) printFigures(count int, elapsed time.Duration, s beatStats, meters []*meter) {
-	row := func(name, format string, args ...any) {
-		fmt.Fprintf(r.out, "  %-20s %s\n", name, fmt.Sprintf(format, args...))
-	}
 	fmt.Fprintf(r.out, "%d instances for %.0f s\n", count, elapsed.Seconds())
-	row("heartbeats", "%.0f/s; %d failed, %d skipped, %d retried", float64(s.latency.TotalCount())/elapsed.Seconds(),
+	r.row("heartbeats", "%.0f/s; %d failed, %d skipped, %d retried", float64(s.latency.TotalCount())/elapsed.Seconds(),
 		s.failed, s.late+s.behind, s.failovers)
-	row("latency", "p50 %s, p99 %s, worst %s", millis(s.latency, 50), millis(s.latency, 99), millis(s.latency, 100))
+	r.row("latency", "p50 %s, p99 %s, worst %s", millis(s.latency, 50), millis(s.latency, 99), millis(s.latency, 100))
 	for _, m := range meters {
-		row(m.name, "%s", m)
+		r.row(m.name, "%s", m)
 	}
 }

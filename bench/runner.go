@@ -62,7 +62,8 @@ func (t *runner) populate(ctx context.Context, s target, scenarios []scenario) (
 		publish := s.authorized(overHTTP{}, s.place(t.fleet).publishConfig)
 		o, err := Load{Addr: s.addrs[0], Connections: min(t.Connections, workers), Count: configsPublished, Request: publish}.Run(ctx)
 		s.workspace.claimConfigs(int(o.Requests), t.fleet.config)
-		if t.count(o); err != nil {
+		t.count(o)
+		if err != nil {
 			return 0, err
 		}
 	}

@@ -4,7 +4,6 @@ package main
 
 import (
 	"context"
-	"errors"
 	"os"
 	"os/signal"
 	"syscall"
@@ -25,10 +24,7 @@ func main() {
 	c.SetOut(stdout{stop})
 	if err := c.ExecuteContext(ctx); err != nil { // cobra has printed it
 		stop()
-		if errors.Is(err, bench.ErrInconclusive) {
-			os.Exit(3)
-		}
-		os.Exit(1)
+		os.Exit(bench.ExitCode(err))
 	}
 }
 
