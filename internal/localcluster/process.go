@@ -40,8 +40,13 @@ func (p *Process) Pid() int { return p.cmd.Process.Pid }
 
 // AwaitReady waits until the server passes its readiness check. If it does not, it is killed, and
 // the error includes its output.
-func (p *Process) AwaitReady(ctx context.Context) error {
-	ctx, cancel := context.WithTimeout(ctx, 20*time.Second)
+func (p *Process) AwaitReady(parent context.Context) (err error) {
+	defer func() {
+		if err != nil && parent.Err() != nil { // such as Ctrl+C, which reaches the server too
+			err = context.Cause(parent)
+		}
+	}()
+	ctx, cancel := context.WithTimeout(parent, 20*time.Second)
 	defer cancel()
 	tick := time.NewTicker(5 * time.Millisecond)
 	defer tick.Stop()
