@@ -164,7 +164,7 @@ func checkReleases(all []member) []Finding {
 	return reportMismatch(all, "release", Note, "finish the rolling upgrade: "+
 		"a mixed cluster works, but only with the features of the older release",
 		func(m member) string {
-			if m.release == "" {
+			if m.release == "" && m.notReady == "" {
 				return "an older release or Java Nacos"
 			}
 			return m.release
@@ -174,25 +174,41 @@ func checkReleases(all []member) []Finding {
 func checkSettings(all []member) []Finding {
 	const same = "make conf/application.properties the same on all nodes, and restart them one by one"
 	return slices.Concat(
-		reportMismatch(all, "settings", Wrong, same, func(m member) string { return "nacos.core.auth.enabled=" + m.AuthEnabled }),
-		reportMismatch(all, "settings", Wrong, same, func(m member) string { return "nacos.functionMode=" + cmp.Or(m.Functions, "all") }),
+		reportMismatch(all, "settings", Wrong, same, func(m member) string { return labeled("nacos.core.auth.enabled=", m.AuthEnabled) }),
+		reportMismatch(all, "settings", Wrong, same, func(m member) string {
+			if !m.hasState {
+				return ""
+			}
+			return "nacos.functionMode=" + cmp.Or(m.Functions, "all")
+		}),
 		reportMismatch(all, "settings", Note, "finish the upgrade: nactor upgrade status shows what is left",
-			func(m member) string { return "Nacos " + m.version }),
+			func(m member) string { return labeled("Nacos ", m.version) }),
 		reportMismatch(all, "settings", Wrong, "a token issued by one node is rejected by another: "+
 			"give all nodes the same nacos.core.auth.plugin.nacos.token.secret.key",
 			func(m member) string {
-				if m.denied {
+				switch {
+				case m.notReady != "":
+					return ""
+				case m.denied:
 					return "token rejected"
 				}
 				return "token accepted"
 			}))
 }
 
-// reportMismatch returns a finding if value differs between the reachable nodes.
+func labeled(label, value string) string {
+	if value == "" {
+		return ""
+	}
+	return label + value
+}
+
+// reportMismatch returns a finding if value differs between the reachable nodes. It is "" for a node
+// that has not said, such as one that is starting.
 func reportMismatch(all []member, check string, level handover.Level, advice string, value func(member) string) []Finding {
 	by := map[string][]string{}
 	for _, m := range all {
-		if m.listed && m.unreachable == nil {
+		if m.listed && m.unreachable == nil && value(m) != "" {
 			by[value(m)] = append(by[value(m)], m.address)
 		}
 	}

@@ -41,6 +41,10 @@ func TestRunChecks(t *testing.T) {
 		{"a dead node", 3, func(all []member) { all[2].unreachable, all[2].state = refused, "DOWN" }, "wrong members 10.0.0.3:8848 is DOWN"},
 		{"a node behind a firewall", 3, func(all []member) { all[2].unreachable = refused }, "wrong members 10.0.0.3:8848 is up for the other nodes but unreachable"},
 		{"a node that is not ready", 3, func(all []member) { all[1].notReady = "it waits for 10.0.0.3" }, "wrong members 10.0.0.2:8848 is not ready: it waits"},
+		{"a starting node that reports nothing", 3, func(all []member) {
+			all[0].hasState, all[0].Functions = true, "naming"
+			all[1] = member{address: all[1].address, listed: true, state: "DOWN", notReady: "it is starting"}
+		}, "wrong members 10.0.0.2:8848 is not ready: it is starting"},
 		{"a full disk", 3, func(all []member) { all[1].problem = "10.0.0.2:8848 rejects persistent writes" }, "wrong members 10.0.0.2:8848 rejects"},
 		{"a partition between two nodes", 3, func(all []member) {
 			all[1].peerStates = map[string]nodestate.State{"10.0.0.1:8848": "UP", "10.0.0.2:8848": "UP", "10.0.0.3:8848": "DOWN"}
