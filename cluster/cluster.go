@@ -6,8 +6,6 @@ import (
 	"errors"
 	"fmt"
 	"log/slog"
-	"net"
-	"strconv"
 	"strings"
 	"sync/atomic"
 	"time"
@@ -89,18 +87,10 @@ func (c *Cluster) StartStandalone(cfg Config) error {
 var errStandalone = status.Error(codes.PermissionDenied, "this node is standalone: it has no peers")
 
 // Start starts this node's actor system and joins the cluster. The node starts as [Joining] and
-// owns nothing until [Membership.Announce] makes it [Ready].
+// owns nothing until [Membership.Announce] makes it [Ready]. The actor port must be free.
 func (c *Cluster) Start(cfg Config) (err error) {
 	self := cfg.Gossip.Self
 	bind := cmp.Or(cfg.Gossip.Bind, "0.0.0.0")
-	// Proto.Actor panics if it cannot listen, so try the port first to get a useful error.
-	probe, err := net.Listen("tcp", net.JoinHostPort(bind, strconv.Itoa(self.RemotePort)))
-	if err != nil {
-		return fmt.Errorf("listen on the actor port: %w", err)
-	}
-	if err := probe.Close(); err != nil {
-		return fmt.Errorf("listen on the actor port: %w", err)
-	}
 	if strings.Contains(bind, ":") {
 		bind = "[" + bind + "]" // Proto.Actor appends ":port" without adding brackets
 	}

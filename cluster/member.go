@@ -4,6 +4,7 @@ import (
 	"cmp"
 	"fmt"
 	"net"
+	"net/netip"
 	"slices"
 	"strconv"
 	"strings"
@@ -38,9 +39,10 @@ const (
 
 // Member describes a node of the cluster. It is immutable.
 type Member struct {
-	ID       string // stable across restarts
-	Process  string // unique to one run of the node
-	Host     string // advertised host
+	ID       string     // stable across restarts
+	Process  string     // unique to one run of the node
+	Host     string     // advertised host
+	IP       netip.Addr // at which gossip reaches it
 	HTTPPort int
 
 	RemotePort, RaftPort, SerfPort int
@@ -51,6 +53,8 @@ type Member struct {
 	State             State
 	ReadyToUpgrade    *bool  // Nacos's readyToUpgrade; nil if not reported
 	Bootstrapped      bool   // its store has been in a cluster that had a leader
+	Intent            string // until then, how it means to bootstrap; see package persistence/voters
+	Tunneled          bool   // it accepts gossip streams on its raft port instead of its gossip port
 	DoubleWriteClosed bool   // it knows that double write is closed, so 1.X nodes are rejected
 	Removed           string // id of a node that is still running although it was permanently removed
 	Cluster           string // id of the cluster whose data it holds; "" if it has none yet or runs an older release
@@ -121,6 +125,8 @@ const (
 	tagState             = "st"
 	tagReadyToUpgrade    = "rtu"
 	tagBootstrapped      = "rs"
+	tagIntent            = "b"
+	tagTunneled          = "u" // without a value
 	tagDoubleWriteClosed = "dwc"
 	tagRemoved           = "rm"
 	tagCluster           = "cl"
@@ -149,6 +155,12 @@ func (m *Member) tags() map[string]string {
 	}
 	if m.Bootstrapped {
 		t[tagBootstrapped] = "1"
+	}
+	if m.Intent != "" {
+		t[tagIntent] = m.Intent
+	}
+	if m.Tunneled {
+		t[tagTunneled] = ""
 	}
 	if m.DoubleWriteClosed {
 		t[tagDoubleWriteClosed] = "1"
@@ -188,6 +200,7 @@ func parseMember(process string, t map[string]string) (*Member, bool) {
 		Protocols:         protocol.Parse(t[tagProtocols]),
 		State:             State(t[tagState]),
 		Bootstrapped:      t[tagBootstrapped] == "1",
+		Intent:            t[tagIntent],
 		DoubleWriteClosed: t[tagDoubleWriteClosed] == "1",
 		Removed:           t[tagRemoved],
 		Release:           t[tagRelease],
@@ -205,6 +218,7 @@ func parseMember(process string, t map[string]string) (*Member, bool) {
 	m.HTTPPort, m.RemotePort, m.RaftPort, m.SerfPort = port(tagHTTP), port(tagRemote), port(tagRaft), port(tagSerf)
 	startID, err := strconv.ParseUint(t[tagStartID], 36, 64)
 	m.startID = startID
+	_, m.Tunneled = t[tagTunneled]
 	m.Reach, _ = strconv.Atoi(t[tagReach]) // 0 if it is not set
 	if ready, err := strconv.ParseBool(t[tagReadyToUpgrade]); err == nil {
 		m.ReadyToUpgrade = &ready
@@ -220,6 +234,7 @@ type Members struct {
 	ring *Ring
 
 	duplicate *Member
+	responded map[string]bool // seeds, by their first address; see [Members.Reached]
 
 	protocol     int
 	incompatible map[string]string // node id to the id of a node that it is incompatible with

@@ -126,7 +126,7 @@ func TestLargestTagsFit(t *testing.T) {
 	m := &Member{
 		ID: id, Host: strings.Repeat("h", 253), HTTPPort: 65535, RemotePort: 65535, RaftPort: 65535, SerfPort: 65535,
 		Version: "2.0.3", Release: strings.Repeat("1", 100), Protocols: protocol.Supported(), State: Joining, ReadyToUpgrade: &no,
-		Bootstrapped: true, DoubleWriteClosed: true, Removed: id, Cluster: id[:12], Full: true, Behind: true, Leaderless: true,
+		Bootstrapped: true, Tunneled: true, DoubleWriteClosed: true, Removed: id, Cluster: id[:12], Full: true, Behind: true, Leaderless: true,
 		startID: uint64(time.Now().UnixMilli()),
 	}
 	size := 4 // serf's magic byte, and MessagePack's header of a map
@@ -145,7 +145,7 @@ func TestTagsRoundTrip(t *testing.T) {
 	yes := true
 	m := &Member{
 		ID: "8f0c9f3e-1d7a-4d38-9a3c-1a2b3c4d5e6f", Process: "p", Host: "fe80::1", HTTPPort: 65535, RemotePort: 1, RaftPort: 2, SerfPort: 3,
-		Version: "2.0.3", Release: "0.2.0", State: Ready, ReadyToUpgrade: &yes, Bootstrapped: true, Full: true, Behind: true, startID: uint64(time.Now().UnixMilli()),
+		Version: "2.0.3", Release: "0.2.0", State: Ready, ReadyToUpgrade: &yes, Bootstrapped: true, Intent: "3,,false", Tunneled: true, Full: true, Behind: true, startID: uint64(time.Now().UnixMilli()),
 	}
 	got, ok := parseMember("p", m.tags())
 	if !ok || *got.ReadyToUpgrade != yes {

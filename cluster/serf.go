@@ -6,7 +6,9 @@ import (
 	"fmt"
 	"log"
 	"log/slog"
+	"maps"
 	"net"
+	"net/netip"
 	"slices"
 	"strconv"
 	"strings"
@@ -25,12 +27,13 @@ import (
 type Gossip struct {
 	Self      Member // the membership sets State, Status and LastSeen, and Protocols if it is zero
 	Logger    *slog.Logger
-	Bind      string          // IP address to listen on
-	Advertise string          // IP address that other nodes gossip to; needed if Self.Host is a name
-	Seeds     func() []string // serf addresses (host:port) of other nodes; may include this node's
-	Key       []byte          // 16, 24 or 32 bytes; nil disables encryption
-	Snapshot  string          // file that persists the known members; "" for none
+	Bind      string        // IP address to listen on
+	Advertise string        // IP address that other nodes gossip to; needed if Self.Host is a name
+	Seeds     func() []Seed // may include this node
+	Key       []byte        // 16, 24 or 32 bytes; nil disables encryption
+	Snapshot  string        // file that persists the known members; "" for none
 	Transport memberlist.Transport
+	Tunnel    Tunnel // of Transport; may be nil
 
 	// Refused reports whether a member's actor port refuses connections, which means that its
 	// process is dead. If nil, failure detection relies on gossip only.
@@ -57,10 +60,11 @@ type Membership struct {
 	quit        chan struct{}
 	wg          sync.WaitGroup
 
-	mu           sync.Mutex // guards self and suspects
+	mu           sync.Mutex // guards the fields of this block
 	self         Member
 	suspects     map[string]bool // processes being probed; true if the port refuses connections
 	unresponsive map[string]bool // processes that do not acknowledge messages
+	responded    map[string]bool // seeds that responded to the latest attempt to join them
 
 	current  atomic.Pointer[Members]
 	conflict atomic.Pointer[Member] // another live process with this node's id
@@ -89,7 +93,7 @@ const (
 func Join(cfg Gossip) (*Membership, error) {
 	m := &Membership{
 		cfg: cfg, events: make(chan serf.Event, 256), wake: wake.New(), announcing: make(chan struct{}, 1), quit: make(chan struct{}),
-		self: cfg.Self, suspects: map[string]bool{}, unresponsive: map[string]bool{},
+		self: cfg.Self, suspects: map[string]bool{}, unresponsive: map[string]bool{}, responded: map[string]bool{},
 	}
 	startID, err := nextStartID(cfg.Snapshot, time.Now())
 	if err != nil {
@@ -391,11 +395,15 @@ func (m *Membership) rebuild() {
 		} else if member.ID == m.self.ID {
 			continue // an earlier run of this node
 		}
+		ip, _ := netip.AddrFromSlice(s.Addr)
+		member.IP = ip.Unmap()
 		all = append(all, member)
 	}
+	responded := maps.Clone(m.responded)
 	m.mu.Unlock()
 	m.conflict.Store(conflict)
 	next := newMembers(all, m.self.ID)
+	next.responded = responded
 	if self := next.Find(m.self.ID); self != nil && self.Process != m.self.Process {
 		next.duplicate = self
 	}
@@ -451,42 +459,6 @@ func (ms *Members) equal(o *Members) bool {
 	return slices.EqualFunc(ms.list, o.list, func(a, b *Member) bool {
 		return a.Process == b.Process && a.Status == b.Status && equalTags(a.tags(), b.tags())
 	})
-}
-
-// joinLoop keeps retrying the missing seeds, also after a partition: serf reconnects only to
-// members that it has seen before.
-func (m *Membership) joinLoop() {
-	t := time.NewTicker(joinInterval)
-	defer t.Stop()
-	var logged time.Time
-	for {
-		m.rebroadcast()
-		if missing := m.missingSeeds(); len(missing) > 0 && m.Self().State != Leaving {
-			_, err := m.serf.Join(missing, true)
-			if err != nil && time.Since(logged) > joinLogInterval {
-				logged = time.Now()
-				m.cfg.Logger.Warn("cannot reach these nodes yet, will try again", "serf", strings.Join(missing, ","), "err", err)
-			}
-		}
-		m.alone.Store(m.serf.NumNodes() == 1)
-		select {
-		case <-t.C:
-		case <-m.quit:
-			return
-		}
-	}
-}
-
-// missingSeeds returns the seeds that are not the address of a live member.
-func (m *Membership) missingSeeds() []string {
-	alive := map[string]bool{}
-	for _, s := range m.serf.Members() {
-		if s.Status == serf.StatusAlive {
-			alive[net.JoinHostPort(s.Addr.String(), strconv.Itoa(int(s.Port)))] = true
-			alive[net.JoinHostPort(s.Tags[tagHost], s.Tags[tagSerf])] = true
-		}
-	}
-	return slices.DeleteFunc(slices.Clone(m.cfg.Seeds()), func(seed string) bool { return alive[seed] })
 }
 
 // logWriter forwards serf's and memberlist's log lines to the node's log. Each line starts with a

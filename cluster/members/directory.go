@@ -106,6 +106,30 @@ func (d *Directory) AllReportRelease() bool {
 	return len(d.others(func(m *cluster.Member) bool { return m.Process != "" && m.Release == "" })) == 0
 }
 
+// Seeds returns the nodes to join. They include the raft voters: nodes that have no member list
+// find each other that way after a restart without the node that they once joined.
+func (d *Directory) Seeds() (out []cluster.Seed) {
+	peers := d.List.toJoin()
+	for _, v := range d.Raft.Peers() {
+		if p, ok := peerAt(v.Addr); ok && v.ID != d.ID && !d.Removals.Has(v.ID) {
+			peers = append(peers, p)
+		}
+	}
+	for _, p := range unique(peers) {
+		if d.Java.PeerAt(p.String()) == nil {
+			out = append(out, d.List.seed(p))
+		}
+	}
+	return out
+}
+
+// Tunneled reports whether gossip streams to a process take its raft port.
+func (d *Directory) Tunneled(process string) bool {
+	return d.Gossip() != nil && slices.ContainsFunc(d.Members().All(), func(m *cluster.Member) bool {
+		return m.Process == process && m.Tunneled
+	})
+}
+
 // Missing returns the configured members at whose address neither a Nactor nor a Java node is up.
 func (d *Directory) Missing() []string {
 	ms := d.Members()

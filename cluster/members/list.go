@@ -4,6 +4,7 @@
 package members
 
 import (
+	"cmp"
 	"context"
 	"log/slog"
 	"net"
@@ -13,6 +14,7 @@ import (
 	"sync/atomic"
 	"time"
 
+	"nactor/cluster"
 	"nactor/cluster/guard"
 	"nactor/internal/files"
 	"nactor/internal/settings"
@@ -27,17 +29,40 @@ type List struct {
 	cfg     *settings.Config
 	log     *slog.Logger
 	fetched atomic.Pointer[[]settings.Peer] // nil until the address server has responded
+	aliases atomic.Pointer[aliases]
 }
 
 // NewList returns the list in the settings. With an address server, call [List.Fetch] next.
 func NewList(cfg *settings.Config, log *slog.Logger) *List { return &List{cfg: cfg, log: log} }
 
-// Peers returns the current members. Do not modify the result.
-func (l *List) Peers() []settings.Peer {
+// configured returns the entries of the list.
+func (l *List) configured() []settings.Peer {
 	if peers := l.fetched.Load(); peers != nil {
 		return *peers
 	}
 	return l.cfg.Peers
+}
+
+// Peers returns the current members, each once. As in Nacos, a list includes this node even if it
+// has no entry for it.
+func (l *List) Peers() []settings.Peer {
+	if len(l.configured()) == 0 {
+		return nil
+	}
+	peers := slices.Concat(l.configured(), []settings.Peer{l.cfg.Self()})
+	if known := l.aliases.Load(); known != nil {
+		for i, p := range peers {
+			peers[i] = cmp.Or((*known)[p], p)
+		}
+	}
+	return unique(peers)
+}
+
+// DefinesCluster reports whether the listed nodes may bootstrap a cluster. A node that lists only
+// itself and joins another may not.
+func (l *List) DefinesCluster() bool {
+	n := len(l.Peers())
+	return n > 1 || n == 1 && (len(l.cfg.Join) == 0 || slices.Contains(l.cfg.Join, l.cfg.Self()))
 }
 
 // Addresses returns the HTTP addresses of the current members.
@@ -56,10 +81,32 @@ func (l *List) Has(addr string) bool { return slices.Contains(l.Addresses(), add
 // toJoin returns the members and the further nodes that this one was told to join.
 func (l *List) toJoin() []settings.Peer { return slices.Concat(l.Peers(), l.cfg.Join) }
 
-// Seeds returns the gossip addresses of the nodes to join.
-func (l *List) Seeds() (out []string) {
-	for _, p := range l.toJoin() {
-		out = append(out, portOf(l.cfg, p, l.cfg.SerfPort()))
+// seed returns where the node with an HTTP address gossips. For --join, the address may also be the
+// gossip address itself, as in serf.
+func (l *List) seed(p settings.Peer) cluster.Seed {
+	seed := cluster.Seed{portOf(l.cfg, p, l.cfg.SerfPort())}
+	if slices.Contains(l.cfg.Join, p) {
+		seed = append(seed, p.String())
+	}
+	return seed
+}
+
+// Unreached returns how many nodes this one was given to join, and those that it has not reached.
+func (l *List) Unreached(ms *cluster.Members) (seeds int, unreached []string) {
+	given := unique(slices.Concat(l.configured(), l.cfg.Join))
+	for _, p := range given {
+		if !ms.Reached(l.seed(p)) {
+			unreached = append(unreached, p.String())
+		}
+	}
+	return len(given), unreached
+}
+
+func unique(peers []settings.Peer) (out []settings.Peer) {
+	for _, p := range peers {
+		if !slices.Contains(out, p) {
+			out = append(out, p)
+		}
 	}
 	return out
 }
@@ -72,12 +119,16 @@ func portOf(cfg *settings.Config, p settings.Peer, localPort int) string {
 
 // HTTPAddr converts a node's raft address to its HTTP address, by which operators know it.
 func (l *List) HTTPAddr(raftAddr string) string {
-	host, port, err := net.SplitHostPort(raftAddr)
-	p, portErr := strconv.Atoi(port)
-	if err != nil || portErr != nil {
-		return raftAddr
+	if p, ok := peerAt(raftAddr); ok {
+		return p.String()
 	}
-	return net.JoinHostPort(host, strconv.Itoa(p+l.cfg.Port-l.cfg.RaftPort()))
+	return raftAddr
+}
+
+func peerAt(raftAddr string) (settings.Peer, bool) {
+	host, text, _ := net.SplitHostPort(raftAddr)
+	port, err := strconv.Atoi(text)
+	return settings.Peer{Host: host, Port: settings.PortOfRaftPort(port)}, err == nil
 }
 
 // Fetch gets the first list from the address server, and copies it into the settings. It waits only
@@ -97,7 +148,7 @@ func (l *List) Fetch(ctx context.Context) error {
 	if err != nil {
 		return err
 	}
-	for _, warning := range l.cfg.SetPeers(l.Peers()) {
+	for _, warning := range l.cfg.SetPeers(l.configured()) {
 		l.log.Warn(warning)
 	}
 	return nil

@@ -10,6 +10,7 @@ import (
 	"time"
 
 	"nactor/cluster"
+	"nactor/cluster/gossipport"
 	"nactor/cluster/guard"
 	"nactor/internal/settings"
 )
@@ -49,7 +50,13 @@ func CheckPorts(ctx context.Context, cfg *settings.Config, key guard.Key, addres
 	}
 	conn.Close()
 	for _, localPort := range []int{cfg.RemotePort(), cfg.SerfPort()} {
-		conn, err := new(net.Dialer).DialContext(ctx, "tcp", portOf(cfg, peer, localPort))
+		addr := portOf(cfg, peer, localPort)
+		conn, err := new(net.Dialer).DialContext(ctx, "tcp", addr)
+		if err != nil && localPort == cfg.SerfPort() {
+			if tunnel, tunnelErr := gossipport.DialTunnel(ctx, addr, key); tunnelErr == nil {
+				conn, err = tunnel, nil
+			}
+		}
 		if err != nil {
 			return fmt.Errorf("this port has to be open between Nactor nodes: %w", err)
 		}

@@ -7,7 +7,6 @@ import (
 	"cmp"
 	"context"
 	"errors"
-	"strings"
 	"sync"
 	"sync/atomic"
 	"time"
@@ -26,6 +25,7 @@ type Config struct {
 	Logs              *logging.Logs
 	DataDir           string
 	DeadServerTimeout time.Duration
+	Expect            int          // --bootstrap-expect, or 0
 	Replace           *Replacement // nil without --replace-node
 	Directory         *members.Directory
 	// Wake is signaled when the raft leader, the membership or the removed nodes change.
@@ -41,28 +41,22 @@ type Manager struct {
 	cfg          Config
 	dir          *members.Directory
 	raft         *quorum.Store
-	absence      voters.Tracker // used only by Run
+	absence      voters.Tracker         // used only by Run
+	promised     [][]voters.Voter       // likewise; see [voters.Start]
+	waiting      atomic.Pointer[string] // why this node has no store yet
 	started      time.Time
 	selfRemovals atomic.Int32 // requests in flight that may remove this node; it responds to them before exiting
 	warnFlagUsed sync.Once
 }
 
 // New returns a manager that does nothing until Run.
-func New(cfg Config) *Manager {
-	return &Manager{cfg: cfg, dir: cfg.Directory, raft: cfg.Directory.Raft, started: time.Now()}
-}
-
-// maybeBootstrap bootstraps the raft cluster if the conditions for that are met. The first Nactor
-// node in a cluster of Java nodes bootstraps a single-node cluster.
-func (rp *Manager) maybeBootstrap(ctx context.Context) {
-	if !rp.cfg.FirstAmongJava(ctx) {
-		rp.bootstrap()
-		return
+func New(cfg Config) (*Manager, error) {
+	rp := &Manager{cfg: cfg, dir: cfg.Directory, raft: cfg.Directory.Raft, started: time.Now()}
+	rp.waiting.Store(new(voters.WaitingToBeAdded))
+	if rp.raft.HasState() {
+		return rp, nil
 	}
-	self := rp.dir.Gossip().Self()
-	if err := rp.raft.Bootstrap([]quorum.Server{{ID: self.ID, Addr: self.RaftAddr()}}); err != nil {
-		rp.cfg.Logs.Main.Warn("cannot bootstrap the raft cluster", "err", err)
-	}
+	return rp, rp.loadPromises()
 }
 
 // reconcileInterval is how often the raft configuration is compared with the membership, in case an
@@ -74,6 +68,7 @@ const reconcileInterval = time.Second
 func (rp *Manager) Run(ctx context.Context) error {
 	t := time.NewTicker(reconcileInterval)
 	defer t.Stop()
+	forget := sync.OnceFunc(rp.forgetPromises)
 	for {
 		// Check this first: the leader of a pre-recovery cluster must not add any nodes.
 		if err := rp.checkRemoved(); err != nil {
@@ -88,8 +83,12 @@ func (rp *Manager) Run(ctx context.Context) error {
 		case rp.raft.IsLeader():
 			rp.adjustVoters(ctx)
 		}
+		intent := rp.Intent()
+		if intent == "" {
+			forget()
+		}
 		rp.dir.Gossip().Announce(func(self *cluster.Member) {
-			self.Bootstrapped = self.Bootstrapped || rp.raft.EverHadLeader()
+			self.Intent, self.Bootstrapped = intent, self.Bootstrapped || intent == ""
 			self.Removed = rp.nextRemoved(self.Removed)
 			self.Cluster = cmp.Or(rp.dir.ClusterID(), self.Cluster)
 		})
@@ -99,21 +98,6 @@ func (rp *Manager) Run(ctx context.Context) error {
 		case <-ctx.Done():
 			return nil
 		}
-	}
-}
-
-// bootstrap creates the raft cluster from the member list, once all of its nodes are up.
-func (rp *Manager) bootstrap() {
-	first := voters.Initial(rp.dir.List.Addresses(), rp.clusterState().Nodes, rp.dir.ID)
-	if first == nil || !rp.mayBootstrap() {
-		return
-	}
-	servers := make([]quorum.Server, len(first))
-	for i, v := range first {
-		servers[i] = quorum.Server(v)
-	}
-	if err := rp.raft.Bootstrap(servers); err != nil {
-		rp.cfg.Logs.Main.Warn("cannot bootstrap the raft cluster", "err", err)
 	}
 }
 
@@ -155,29 +139,40 @@ func (rp *Manager) StopVoting(ctx context.Context) {
 }
 
 // clusterState returns the input for decisions about the raft configuration.
-func (rp *Manager) clusterState() *voters.Cluster {
+func (rp *Manager) clusterState() *voters.Cluster { return rp.clusterStateOf(rp.dir.Members()) }
+
+func (rp *Manager) clusterStateOf(ms *cluster.Members) *voters.Cluster {
 	c := &voters.Cluster{
 		Listed:      rp.dir.List.Has,
-		HasList:     len(rp.dir.List.Peers()) > 0,
+		Voters:      rp.voters(),
+		Expect:      rp.cfg.Expect,
 		Removed:     rp.dir.Removals.Has,
 		Address:     rp.dir.List.HTTPAddr,
 		GracePeriod: rp.cfg.DeadServerTimeout,
 		Started:     rp.started,
 	}
-	for _, m := range rp.dir.Members().All() {
+	for _, m := range ms.All() {
 		c.Nodes = append(c.Nodes, voters.Node{
 			Voter: voters.Voter{ID: m.ID, Addr: m.RaftAddr()}, Address: m.Addr(), Status: string(m.Status),
 			Leaving: m.State == cluster.Leaving, Established: m.Bootstrapped, Excluded: rp.excludes(m),
+			Intent: voters.ParseIntent(m.Intent),
 		})
 	}
 	if rp.dir.Java.Lead() {
 		c.Foreign = rp.dir.Java.JavaNodes()
 	}
-	for _, v := range rp.raft.Peers() {
-		c.Voters = append(c.Voters, voters.Voter(v))
-	}
 	return c
 }
+
+func (rp *Manager) voters() (out []voters.Voter) {
+	for _, v := range rp.raft.Peers() {
+		out = append(out, voters.Voter(v))
+	}
+	return out
+}
+
+// Stays returns [voters.Cluster.Stays] for a member.
+func (rp *Manager) Stays(m *cluster.Member) string { return rp.clusterState().Stays(m.ID, m.Addr()) }
 
 // excludes reports whether a node must not become a voter: it runs as 1.x after double write was
 // closed, or it was removed permanently.
@@ -189,14 +184,7 @@ func (rp *Manager) excludes(m *cluster.Member) bool {
 // NotReadyReason returns what the store is waiting for, or "" if it is ready.
 func (rp *Manager) NotReadyReason() string {
 	if !rp.raft.HasState() {
-		if !rp.mayBootstrap() {
-			return "waiting for a cluster to add this node, whose data was archived; " +
-				"to start a new, empty cluster, remove --replace-node"
-		}
-		if missing := rp.dir.Missing(); len(missing) > 0 {
-			return "the first start of a cluster requires all configured members: waiting for " + strings.Join(missing, ", ")
-		}
-		return "waiting to be added to the raft cluster"
+		return *rp.waiting.Load()
 	}
 	if leader, ok := rp.raft.Leader(); !ok || leader.ID == "" {
 		reason := "the store has no leader: waiting for a majority of its members"

@@ -2,6 +2,7 @@ package readiness
 
 import (
 	"context"
+	"slices"
 	"time"
 
 	"nactor/cluster"
@@ -22,6 +23,9 @@ const (
 	// again. Otherwise free space that hovers around the limit would move services and clients back
 	// and forth.
 	recoveryTime = 5 * time.Second
+	// firstContactTime is how long the first leader of a new cluster has to reach this node. Until
+	// then the node is waiting for a bootstrap, and has not lost contact.
+	firstContactTime = 3 * time.Second
 )
 
 // writeHealth tracks whether the store accepts writes, with hysteresis.
@@ -102,6 +106,7 @@ type storeHealth struct {
 	writes  writeHealth
 	lag     lagTracker
 	contact isolation
+	noStore time.Time // when no member had a store yet
 }
 
 // compareWithPeers is one round of WatchStore in a cluster.
@@ -109,7 +114,10 @@ func (rd *Controller) compareWithPeers(ctx context.Context, h *storeHealth) {
 	gossip, raft := rd.dir.Gossip(), rd.dir.Raft
 	full := h.writes.reason != nil
 
-	leaderless := raft.Leaderless() > 0
+	if !slices.ContainsFunc(gossip.Members().All(), func(m *cluster.Member) bool { return m.Bootstrapped }) {
+		h.noStore = time.Now()
+	}
+	leaderless := raft.Leaderless() > 0 && time.Since(h.noStore) > firstContactTime
 	if !leaderless && h.contact.isolated && !full {
 		// An isolated node has missed writes, such as a user's deletion, so regaining contact is
 		// not enough: it must also catch up.

@@ -60,6 +60,8 @@ type Config struct {
 	Missed   wake.Signal // the store lacked the disk space for a write
 	// OnUnready sends the node's clients to other nodes.
 	OnUnready func()
+	// OnWaiting shows the operator why the node is still not ready, each time that changes.
+	OnWaiting func(reason string)
 }
 
 // Controller sets the state of one node.
@@ -90,7 +92,7 @@ func (rd *Controller) ServeStandalone(ctx context.Context) {
 // Join waits until this node of a cluster has synced with the others, then puts it into service.
 func (rd *Controller) Join(ctx context.Context) error {
 	m := rd.dir.Gossip()
-	logged, lastNoConflict := time.Now(), time.Now()
+	logged, lastNoConflict, shown := time.Now(), time.Now(), ""
 	for {
 		wait, cancel := context.WithTimeout(ctx, nodestate.PollInterval)
 		err := rd.awaitSync(wait)
@@ -125,6 +127,10 @@ func (rd *Controller) Join(ctx context.Context) error {
 		if time.Since(logged) > 10*time.Second {
 			logged = time.Now()
 			rd.cfg.Logger.Info("not ready yet", "reason", err)
+			if shown != err.Error() {
+				shown = err.Error()
+				rd.cfg.OnWaiting(shown)
+			}
 		}
 	}
 }

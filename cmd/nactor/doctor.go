@@ -105,7 +105,7 @@ func checkHome(ctx context.Context, home string) ([]doctor.Finding, error) {
 		if len(cfg.Database.Servers) == 0 {
 			cfg.Storage = settings.Embedded
 		}
-		if len(cfg.Peers)+len(cfg.Join) == 0 && cfg.AddressServer == "" {
+		if !cfg.HasMembers() {
 			cfg.Mode = settings.Standalone
 		}
 	}

@@ -29,7 +29,8 @@ func run(args []string, stdout, stderr io.Writer) int {
 		fmt.Fprintf(stderr, "nactor: %v\n", err)
 	}
 	if !running {
-		fmt.Fprintln(stderr, "nactor: see nactor --help")
+		failed, _, _ := root.Find(args) // the root, if no command matches
+		fmt.Fprintf(stderr, "nactor: see %s --help\n", failed.CommandPath())
 		return exitUsage
 	}
 	return exitCode(err)

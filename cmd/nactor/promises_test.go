@@ -16,6 +16,7 @@ import (
 	"go.yaml.in/yaml/v3"
 
 	"nactor/bench"
+	"nactor/cmd/nactor/node"
 	"nactor/docs/api"
 	"nactor/internal/logging"
 	"nactor/internal/settings"
@@ -135,7 +136,7 @@ func scrapeMetrics(t *testing.T, o settings.Options) []byte {
 	}
 	defer logs.Close()
 	addr := ""
-	n, err := startNode(t.Context(), cfg, logs, nil, func(at string) error { addr = at; return nil })
+	n, err := startNode(t.Context(), node.Options{Config: cfg, Logs: logs, Serving: func(at string) error { addr = at; return nil }})
 	if err != nil {
 		t.Fatal(err)
 	}

@@ -15,6 +15,7 @@ import (
 	"github.com/spf13/pflag"
 
 	"nactor/cluster/raftpeers"
+	"nactor/cmd/nactor/node"
 	"nactor/internal/logging"
 	"nactor/internal/settings"
 	"nactor/persistence/quorum"
@@ -39,7 +40,10 @@ installed that way, and otherwise the current directory.
 
 Settings are read from these sources; later ones override earlier ones:
 conf/application.properties, environment variables, --set, other flags.
-See docs/settings.md for all settings.
+See docs/settings.md for all settings. The port is the setting server.port (8848).
+
+A new cluster needs the same member list on every node, or the same --join and
+--bootstrap-expect. The flags can stay: a node joins the cluster once it exists.
 
 --replace-node acts only on data that is damaged, is that of a removed member, or
 belongs to another cluster. A healthy member keeps its data, so the flag can stay.
@@ -51,7 +55,11 @@ belongs to another cluster. A healthy member keeps its data, so the flag can sta
   # Use another home directory and port
   nactor server -m standalone --home /srv/nacos --set server.port=8858
 
-  # Start a node of a three-node cluster; all nodes share a key from nactor secret
+  # Run this on three machines to start a cluster; they share a key from nactor secret
+  nactor server -m cluster -p embedded --set nactor.cluster.key="$KEY" \
+    --join 10.0.0.1:8848 --bootstrap-expect 3
+
+  # Or give each of them the member list, as in Nacos
   nactor server -m cluster -p embedded --set nactor.cluster.key="$KEY" \
     -c 10.0.0.1:8848,10.0.0.2:8848,10.0.0.3:8848
 
@@ -66,7 +74,24 @@ belongs to another cluster. A healthy member keeps its data, so the flag can sta
 	}
 	f := c.Flags()
 	serverFlags(f, &o, &replace)
+	c.SetFlagErrorFunc(suggestSetting)
 	return c
+}
+
+// suggestSetting explains an unknown flag that stands for a setting, such as --port or Spring's
+// --server.port.
+func suggestSetting(_ *cobra.Command, err error) error {
+	unknown, ok := errors.AsType[*pflag.NotExistError](err)
+	if !ok {
+		return err
+	}
+	name := unknown.GetSpecifiedName()
+	for _, k := range settings.Keys() {
+		if k.Name == name || k.Name == "server."+name {
+			return fmt.Errorf("%w; use --set %s=VALUE", err, k.Name)
+		}
+	}
+	return err
 }
 
 func serverFlags(f *pflag.FlagSet, o *settings.Options, replace *bool) {
@@ -74,6 +99,7 @@ func serverFlags(f *pflag.FlagSet, o *settings.Options, replace *bool) {
 	f.StringVarP(&o.Storage, "storage", "p", "", "storage `type`: embedded or external")
 	f.StringVarP(&o.Members, "members", "c", "", "cluster members as `ip:port,ip:port`; overrides conf/cluster.conf")
 	f.StringSliceVar(&o.Join, "join", nil, "join the cluster of the node at `host:port` (repeatable)")
+	f.StringVar(&o.Expect, "bootstrap-expect", "", "form a new cluster once this `number` of nodes have joined each other")
 	f.BoolVar(replace, "replace-node", false, "if the cluster cannot use this node's data, archive it and join as a new node")
 	f.StringVar(&o.Home, "home", "", "home `directory` with conf, data and logs (default: see above)")
 	f.StringVar(&o.AsVersion, "as-version", "", "run as this Nacos `version`, such as 1.4.2")
@@ -83,7 +109,7 @@ func serverFlags(f *pflag.FlagSet, o *settings.Options, replace *bool) {
 // hasClusterFlags reports whether a cluster flag was passed, even with an empty value: that usually
 // means a forgotten member list.
 func hasClusterFlags(f *pflag.FlagSet, o settings.Options) bool {
-	return f.Changed("members") || f.Changed("join") || f.Changed("mode") && o.Mode == ""
+	return f.Changed("members") || f.Changed("join") || f.Changed("bootstrap-expect") || f.Changed("mode") && o.Mode == ""
 }
 
 // runServer loads the settings, locks the home, opens the logs and runs the node until it stops.
@@ -153,7 +179,10 @@ func runServer(ctx context.Context, o settings.Options, replace bool, stdout, st
 			if err := succeedJava(ctx, cfg, log); err != nil {
 				return nil, err
 			}
-			return startNode(ctx, cfg, logs, replacement, home.writeAddr)
+			return startNode(ctx, node.Options{
+				Config: cfg, Logs: logs, Replace: replacement, Serving: home.writeAddr, Version: version, Commit: commit,
+				Print: func(text string) { fmt.Fprintln(stdout, text) },
+			})
 		},
 		signals: signals,
 		ready: func() {
@@ -186,13 +215,13 @@ func checkRequired(cfg *settings.Config) error {
 		return errors.New("external storage is selected but no database is configured: " +
 			"set db.url, db.user and db.password in conf/application.properties, or " + instead +
 			" to store configs, users and namespaces on the nodes")
-	case cfg.Mode == settings.Cluster && len(cfg.Peers)+len(cfg.Join) == 0 && cfg.AddressServer == "":
+	case cfg.Mode == settings.Cluster && !cfg.HasMembers():
 		why := ""
 		if cfg.ClusterHint != "" {
 			why = " (" + cfg.ClusterHint + ")"
 		}
 		return errors.New("cluster mode requires a member list" + why + ": set it in conf/cluster.conf or with -c, " +
-			"set address.server.domain, or join a running node with --join; for a single server, use -m standalone")
+			"set address.server.domain, or use --join, with --bootstrap-expect for a new cluster; for a single server, use -m standalone")
 	}
 	return nil
 }

@@ -4,6 +4,7 @@ import (
 	"cmp"
 	"context"
 	"net"
+	"slices"
 	"strconv"
 	"strings"
 	"time"
@@ -47,7 +48,7 @@ func (b *Members) Self() http.Member {
 }
 
 // Members implements [http.Members]. It returns the nodes seen in gossip that have not left, the
-// configured members and the raft peers, except those that were removed permanently.
+// configured members and the raft voters, except those that were removed permanently.
 func (b *Members) Members() []http.Member {
 	dir := b.Directory
 	if dir.Gossip() == nil {
@@ -61,10 +62,11 @@ func (b *Members) Members() []http.Member {
 			added[m.Address()] = true
 		}
 	}
-	ms := dir.Members()
+	ms, voters := dir.Members(), dir.VoterIDs()
 	for _, up := range []bool{true, false} { // live nodes first: they hide a dead node with the same address
 		for _, m := range ms.All() {
-			gone := dir.Removals.Has(m.ID) || m.Status == cluster.Left && !dir.List.Has(m.Addr())
+			expected := dir.List.Has(m.Addr()) || slices.Contains(voters, m.ID)
+			gone := dir.Removals.Has(m.ID) || m.Status == cluster.Left && !expected
 			if m.Up() == up && !gone {
 				add(b.describe(ms, m))
 			}
@@ -122,6 +124,12 @@ var raftGroups = []string{
 func (b *Members) describe(ms *cluster.Members, of *cluster.Member) http.Member {
 	m, raft := nactorMember(of), b.Directory.Raft
 	m.Problem = b.Directory.Problem(ms, of)
+	switch {
+	case of.Status == cluster.Left:
+		m.Problem = b.Peers.Stays(of)
+	case of.ID == b.Directory.ID && !raft.EverHadLeader() && m.Problem == "":
+		m.Problem = of.Addr() + ": " + b.Peers.NotReadyReason()
+	}
 	leader, ok := raft.Leader()
 	if !ok || m.State == nodestate.Down || of.Leaderless {
 		return m

@@ -116,12 +116,27 @@ func firstAddress(addrs []netip.Addr) string {
 func (c *Config) SetPeers(peers []Peer) []string {
 	r := &reader{p: c.Raw} // Load reports the errors of these settings
 	c.Peers, c.IP = peers, r.advertisedAddress()
-	if len(c.Peers) == 0 && allLoopback(c.Join) && r.configuredAddress() == "" {
-		c.IP = c.Join[0].Host // only this machine can reach them
-	} else if !slices.Contains(c.Peers, Peer{c.IP, c.Port}) {
-		c.IP = cmp.Or(r.selfFinder().findSelf(c.Peers, c.Port), c.IP)
+	f, seeds := r.selfFinder(), slices.Concat(peers, c.Join)
+	if own := f.ownEntries(peers, c.Port); len(own) > 1 { // Nacos adds the address that it has detected
+		others := slices.DeleteFunc(slices.Clone(peers), func(p Peer) bool { return slices.Contains(own, p) })
+		c.IP = f.likeOthers(own, others).Host
+		c.Peers = append(others, c.Self())
+	} else if !slices.Contains(peers, c.Self()) {
+		if allLoopback(seeds) && r.configuredAddress() == "" { // only this machine can reach them
+			c.IP = ownLoopback(c.BindAddress, seeds[0].Host)
+		}
+		c.IP = cmp.Or(f.findSelf(peers, c.Port), c.IP)
 	}
 	return append(warnIfUnlisted(c), warnIfLoopback(c)...)
+}
+
+// ownLoopback returns the address of a node whose peers are all on loopback: the one that it is
+// bound to, or else that of a peer.
+func ownLoopback(bind, peer string) string {
+	if a, _ := netip.ParseAddr(bind); a.IsLoopback() {
+		return bind
+	}
+	return peer
 }
 
 // lookupTimeout limits the DNS lookups for a member list.
@@ -233,6 +248,41 @@ func (f selfFinder) findSelf(peers []Peer, port int) string {
 		return ""
 	}
 	return local[0]
+}
+
+// ownEntries returns the entries that list this node by an IP address, after the one that lists it
+// by name. It returns nil unless there is one of the former.
+func (f selfFinder) ownEntries(peers []Peer, port int) (own []Peer) {
+	var names []Peer
+	for _, p := range peers {
+		if a, err := netip.ParseAddr(p.Host); err != nil {
+			names = append(names, p)
+		} else if p.Port == port && f.isLocal(a) {
+			own = append(own, p)
+		}
+	}
+	if len(own) == 0 {
+		return nil
+	}
+	if name := f.findSelf(names, port); name != "" {
+		own = slices.Insert(own, 0, Peer{name, port})
+	}
+	return own
+}
+
+// likeOthers returns the one of this node's entries that the others are likeliest to have for it:
+// the address of the route to them if they are listed by address, and otherwise the first.
+func (f selfFinder) likeOthers(own, others []Peer) Peer {
+	for _, other := range others {
+		to, err := netip.ParseAddr(other.Host)
+		if err != nil {
+			break
+		}
+		if i := slices.IndexFunc(own, func(p Peer) bool { return p.Host == f.source(to).String() }); i >= 0 {
+			return own[i]
+		}
+	}
+	return own[0]
 }
 
 // mayBeStale reports whether a name with this machine's first label may be its own, although it

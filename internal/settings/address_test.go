@@ -3,6 +3,7 @@ package settings
 import (
 	"context"
 	"errors"
+	"fmt"
 	"net/netip"
 	"strings"
 	"testing"
@@ -91,6 +92,33 @@ func TestResolveSelf(t *testing.T) {
 		got, err := f.resolveSelf(t.Context(), Peer{tt.self, 8848}, others, bind, func(a netip.Addr) bool { return a.String() != "10.0.0.9" })
 		if got.String() != tt.want || (err == nil) != got.IsValid() {
 			t.Errorf("%s: %v, %v; want %s", tt.name, got, err, tt.want)
+		}
+	}
+}
+
+// A node finds its address in lists as Nacos leaves them: without it, or with it twice.
+func TestOwnEntry(t *testing.T) {
+	for _, tt := range []struct{ set, list, want string }{
+		{"server.address=0.0.0.0", "127.0.0.1:8858,127.0.0.1:8868", "127.0.0.1 [127.0.0.1:8858 127.0.0.1:8868]"},
+		{"server.address=127.0.0.3", "127.0.0.1,127.0.0.2", "127.0.0.3 [127.0.0.1:8848 127.0.0.2:8848]"},
+		{"server.address=127.0.0.1", "localhost,localhost:8858,127.0.0.1", "localhost [localhost:8858 localhost:8848]"},
+		{"server.address=127.0.0.1", "localhost,127.0.0.1:8858,127.0.0.1", "127.0.0.1 [127.0.0.1:8858 127.0.0.1:8848]"},
+		{"server.address=0.0.0.0", "127.0.0.9,127.0.0.1,127.0.0.1:8858", "127.0.0.1 [127.0.0.1:8858 127.0.0.1:8848]"},
+		{"server.address=127.0.0.2", "localhost,127.0.0.2", "127.0.0.2 [localhost:8848 127.0.0.2:8848]"},
+	} {
+		c := mustLoad(t, Options{Home: t.TempDir(), Mode: "cluster", Storage: "embedded", Members: tt.list, Set: []string{tt.set}})
+		if got := fmt.Sprint(c.IP, " ", c.Peers); got != tt.want {
+			t.Errorf("%s with %s: %s, want %s", tt.list, tt.set, got, tt.want)
+		}
+	}
+}
+
+func TestSerfPortReserved(t *testing.T) {
+	for other, want := range map[Peer]bool{
+		{"a", 8850}: true, {"a", 9850}: true, {"a", 10850}: true, {"a", 8846}: false, {"a", 8851}: false, {"b", 8850}: false,
+	} {
+		if c := (Config{IP: "a", Port: 8848, Peers: []Peer{{"a", 8848}, other}}); c.SerfPortReserved() != want {
+			t.Errorf("beside %s: want %t", other, want)
 		}
 	}
 }

@@ -4,6 +4,7 @@ import (
 	"net/netip"
 	"net/url"
 	"path/filepath"
+	"slices"
 	"time"
 
 	"nactor/internal/logging"
@@ -50,14 +51,15 @@ type Config struct {
 	HistoryRetention time.Duration // of config history
 	LimitConfigs     bool          // enforce the capacity limits on configs
 
-	IP            string // advertised address: an IP address or a host name
-	BindAddress   string // listen address; empty for all addresses
-	Port          int    // HTTP port; 0 for any free port
-	ConsolePort   int    // port of the v3 console API; 0 for none
-	ContextPath   string // "/" for the root, otherwise without a trailing slash
-	Peers         []Peer // cluster mode only; as listed, may lack this node
-	AddressServer string // URL of the member list; "" for none
-	Join          []Peer // members to join through; need not be all of them
+	IP              string // advertised address: an IP address or a host name
+	BindAddress     string // listen address; empty for all addresses
+	Port            int    // HTTP port; 0 for any free port
+	ConsolePort     int    // port of the v3 console API; 0 for none
+	ContextPath     string // "/" for the root, otherwise without a trailing slash
+	Peers           []Peer // cluster mode only; as listed, may lack this node
+	AddressServer   string // URL of the member list; "" for none
+	Join            []Peer // members to join through; need not be all of them
+	BootstrapExpect int    // how many nodes bootstrap a new cluster; 0 if the member list decides
 
 	Console, Metrics bool // whether the HTTP port serves them
 
@@ -112,6 +114,14 @@ type Config struct {
 	Warnings []string
 }
 
+// Self returns this node as a member list would name it.
+func (c *Config) Self() Peer { return Peer{c.IP, c.Port} }
+
+// HasMembers reports whether the settings say how this node finds the others, or they find it.
+func (c *Config) HasMembers() bool {
+	return len(c.Peers)+len(c.Join)+c.BootstrapExpect > 0 || c.AddressServer != ""
+}
+
 // ConfDir returns the directory of the configuration files.
 func (c *Config) ConfDir() string { return filepath.Join(c.Home, "conf") }
 
@@ -144,6 +154,17 @@ func PortOfRaftPort(port int) int { return port - raftOffset }
 
 // SerfPort returns the gossip port, for both TCP and UDP.
 func (c *Config) SerfPort() int { return c.derived(serfOffset) }
+
+// PortOfSerfPort returns the HTTP port that corresponds to a gossip port.
+func PortOfSerfPort(port int) int { return port - serfOffset }
+
+// SerfPortReserved reports whether another listed node on this host needs this node's gossip port
+// for TCP, as one of the ports that Nacos has too.
+func (c *Config) SerfPortReserved() bool {
+	return slices.ContainsFunc(c.Peers, func(p Peer) bool {
+		return p.Host == c.IP && slices.Contains([]int{0, grpcOffset, raftOffset}, c.SerfPort()-p.Port)
+	})
+}
 
 func (c *Config) derived(offset int) int {
 	if c.Port == 0 {

@@ -20,6 +20,7 @@ func (e *Error) Error() string {
 		value = "******"
 	}
 	value = passwordInParens.ReplaceAllString(passwordInURL.ReplaceAllString(value, "$1******$2"), "$1******")
+	value = passwordParameter.ReplaceAllString(value, "$1******")
 	text := fmt.Sprintf("%s: %q %s", e.Key, value, e.Problem)
 	if e.Source != "" {
 		text += " (" + e.Source + ")"
@@ -30,8 +31,9 @@ func (e *Error) Error() string {
 // secretKey matches keys whose values are never printed.
 var secretKey = regexp.MustCompile(`(?i)password|secret|token$|credential|identity\.value|cluster\.(encrypt-)?key|webhook\.url`)
 
-// passwordInURL and passwordInParens match a password in a JDBC URL.
+// These match a password in a URL, such as a JDBC URL.
 var (
-	passwordInURL    = regexp.MustCompile(`(?i)(password=|(?://|,)[^/@,]*:)[^&/@]+(@|&|$)`)
-	passwordInParens = regexp.MustCompile(`(?i)([(,] *password *=)[^),]*`)
+	passwordInURL     = regexp.MustCompile(`((?://|,)[^/@,:]*:)[^/]+(@)`)
+	passwordParameter = regexp.MustCompile(`(?i)((?:^|[?&;])[\w.]*password=)[^&]+`)
+	passwordInParens  = regexp.MustCompile(`(?i)([(,] *password *=)[^),]*`)
 )

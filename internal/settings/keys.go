@@ -562,6 +562,7 @@ const (
 	keyClusterKey    = "nactor.cluster.key"
 	keyEncryptKey    = "nactor.cluster.encrypt-key"
 	keyJoin          = "nactor.cluster.join"
+	keyExpect        = "nactor.cluster.bootstrap-expect"
 )
 
 func clusterKeys(c *Config) []Key {
@@ -592,6 +593,11 @@ func clusterKeys(c *Config) []Key {
 				"`nactor.cluster.key`.",
 		},
 		{Name: keyJoin, Description: "Same as `--join`."},
+		{
+			Name: keyExpect,
+			Description: "Same as `--bootstrap-expect`: a [new cluster](clustering.md#start-a-cluster) forms once this many " +
+				"nodes have joined each other. Empty or 0: the member list decides.",
+		},
 		{
 			Name: "nactor.replication.min-acks", Default: "1",
 			field: into(&c.MinAcks, integer(0, 100)),

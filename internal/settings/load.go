@@ -22,6 +22,7 @@ type Options struct {
 	Storage   string   // -p
 	Members   string   // -c
 	Join      []string // --join
+	Expect    string   // --bootstrap-expect
 	AsVersion string   // --as-version
 	Set       []string // --set key=value
 	Environ   []string // if nil, os.Environ() is used
@@ -102,6 +103,7 @@ func (r *reader) cluster(c *Config, o Options) {
 	r.addError(err)
 	c.Join, err = parseMembers(strings.Join(append(o.Join, r.string(keyJoin)), ","), "--join", noPort)
 	r.addError(err)
+	c.BootstrapExpect = r.bootstrapExpect(o.Expect)
 	c.ClusterKey = r.string(keyClusterKey)
 	c.GossipKey = r.gossipKey(keyEncryptKey)
 	c.AddressServer = r.addressServer(c.ContextPath, len(c.Peers)+len(c.Join) > 0)
@@ -113,9 +115,30 @@ func (r *reader) cluster(c *Config, o Options) {
 	c.Warnings = append(c.Warnings, c.SetPeers(c.Peers)...)
 }
 
+// maxExpect is far above the size of any useful raft cluster.
+const maxExpect = 99
+
+func (r *reader) bootstrapExpect(flag string) int {
+	parse := integer(0, maxExpect)
+	if flag == "" {
+		return read(r, keyExpect, parse)
+	}
+	n, err := parse(flag)
+	if err != nil {
+		r.addError(&Error{Key: "--bootstrap-expect", Value: flag, Problem: err.Error()})
+	}
+	return n
+}
+
 // checkStandaloneFlags checks the cluster flags of a standalone server. A member list is ignored
-// with a warning, as in Nacos, whose scripts may always be given one. --join is rejected.
+// with a warning, as in Nacos, whose scripts may always be given one. The others are rejected.
 func (r *reader) checkStandaloneFlags(o Options) (warnings []string) {
+	if o.Expect != "" {
+		r.addError(&Error{
+			Key: "--bootstrap-expect", Value: o.Expect,
+			Problem: "starts a cluster, but this server is standalone: start it with -m cluster, or remove the flag",
+		})
+	}
 	if len(o.Join) > 0 {
 		r.addError(&Error{
 			Key: "--join", Value: strings.Join(o.Join, ","),

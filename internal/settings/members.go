@@ -63,6 +63,10 @@ func parsePeer(s string, defaultPort int) (Peer, string) {
 	if before, _, found := strings.Cut(s, "?"); found {
 		return Peer{}, "has query parameters: write " + before + ", the other ports are derived from this one"
 	}
+	if _, rest, found := strings.Cut(s, "://"); found {
+		rest, _, _ = strings.Cut(rest[strings.LastIndexByte(rest, '@')+1:], "/")
+		return Peer{}, "is a URL: write only " + rest
+	}
 	host, port := s, ""
 	bracketed := strings.HasPrefix(s, "[")
 	switch {
@@ -119,15 +123,15 @@ func validHost(s string) bool {
 	return true
 }
 
-// warnIfUnlisted warns if this node is missing from the member list, because the others then do not
-// expect it.
+// warnIfUnlisted warns if this node is missing from the member list, because it may be listed under
+// an address that it does not recognize.
 func warnIfUnlisted(c *Config) []string {
 	self := Peer{c.IP, c.Port}
-	if len(c.Peers) == 0 || len(c.Join) > 0 || c.Port == 0 || slices.Contains(c.Peers, self) {
+	if len(c.Peers) == 0 || len(c.Join) > 0 || c.BootstrapExpect > 0 || c.Port == 0 || slices.Contains(c.Peers, self) {
 		return nil
 	}
-	return []string{fmt.Sprintf("this node, %s, is not in the member list: on the first start of a cluster the others do not wait for it. "+
-		"Add it to conf/cluster.conf on all nodes, or set %s to its address in the list", self, keyIP)}
+	return []string{fmt.Sprintf("this node, %s, is not in the member list, and adds itself as in Nacos. "+
+		"If it is listed under another address, set %s to that", self, keyIP)}
 }
 
 // warnIfLoopback warns if this node advertises a loopback address to nodes on other machines.

@@ -38,7 +38,7 @@ func TestClusterConfErrors(t *testing.T) {
 		"10.0.0":                     `is not an address of the form ip:port`,
 		"10.0.0.256:8848":            `is not an address of the form ip:port`,
 		"ip1:8848?raft_port=8807":    `has query parameters: write ip1:8848, the other ports are derived from this one`,
-		"http://10.0.0.1:8848/nacos": `is not an address`,
+		"http://10.0.0.1:8848/nacos": `is a URL`,
 		"a b":                        `is not an address`,
 		"[10.0.0.1]:8848":            `is not an address`,
 		"[::1":                       `is not an address`,

@@ -48,7 +48,7 @@ func clusterSetting(name string) bool {
 // forgotten would otherwise be a second registry behind the same load balancer. So empty values
 // count as evidence too.
 func (r *reader) clusterHint(o Options) string {
-	if o.Clustered || o.Members != "" || len(o.Join) > 0 {
+	if o.Clustered || o.Members != "" || len(o.Join) > 0 || o.Expect != "" {
 		return "a cluster flag is given"
 	}
 	for _, layer := range []map[string]string{r.p.file, r.p.set} {

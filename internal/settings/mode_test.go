@@ -13,6 +13,7 @@ func TestForgottenMemberList(t *testing.T) {
 	for name, change := range map[string]func(o *Options){
 		"-m cluster":                   func(o *Options) { o.Mode = "cluster" },
 		"-c with an empty variable":    func(o *Options) { o.Clustered = true },
+		"--bootstrap-expect":           func(o *Options) { o.Expect = "3" },
 		"--join":                       func(o *Options) { o.Join = []string{"10.0.0.1:8848"} },
 		"an empty cluster.conf":        func(o *Options) { put(t, o.Home, "conf/cluster.conf", "") },
 		"a cluster.conf.txt":           func(o *Options) { put(t, o.Home, "conf/cluster.conf.txt", "10.0.0.1") },

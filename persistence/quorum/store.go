@@ -7,6 +7,7 @@ import (
 	"fmt"
 	"iter"
 	"log/slog"
+	"net"
 	"os"
 	"path/filepath"
 	"sync"
@@ -42,6 +43,8 @@ type Options struct {
 	// Stream carries messages between members, and is closed by Close. Other members connect to its
 	// address.
 	Stream raft.StreamLayer
+	// Gossip, if set, takes over the gossip connections that arrive on Stream.
+	Gossip func(net.Conn)
 	// AddressOf, if set, returns a node's current raft address ("host:port"). If it returns false,
 	// the address in the raft configuration is used. Messages from a node that it knows are
 	// accepted even before this node's log lists it as a member. It must not block.
@@ -309,6 +312,7 @@ func (r *Store) transportNode(logger *raftLogger) transport.Node {
 		IsVoter:     func() bool { return r.isMember(raft.ServerID(r.id.Store)) },
 		Abstains:    r.Abstains,
 		MayCampaign: r.opt.MayCampaign,
+		Gossip:      r.opt.Gossip,
 		AddressOf:   func(id raft.ServerID) (string, bool) { return r.opt.AddressOf(string(id)) },
 		CheckPeer:   func(id raft.ServerID) error { return r.opt.CheckPeer(string(id)) },
 		Serve:       func(request []byte) []byte { return r.Serve(r.ctx, request) },

@@ -17,6 +17,7 @@ import (
 const (
 	kindRaft    = 'R'
 	kindForward = 'F'
+	KindGossip  = 'G' // see [Node.Gossip]
 )
 
 // Limits on what unauthenticated peers can hold open.
@@ -31,8 +32,9 @@ const (
 // it can close them. It implements [raft.StreamLayer] for raft.
 type mux struct {
 	raft.StreamLayer
-	serve func(request []byte) []byte
-	log   func(string, ...any)
+	serve  func(request []byte) []byte
+	gossip func(net.Conn) // may be nil
+	log    func(string, ...any)
 
 	accepted chan net.Conn
 	closed   chan struct{}
@@ -60,7 +62,7 @@ type muxConn struct {
 func newMux(stream raft.StreamLayer, serve func([]byte) []byte, log func(string, ...any)) *mux {
 	return &mux{
 		StreamLayer: stream, serve: serve, log: log, accepted: make(chan net.Conn), closed: make(chan struct{}),
-		open: map[byte]map[*muxConn]bool{0: {}, kindRaft: {}, kindForward: {}},
+		open: map[byte]map[*muxConn]bool{0: {}, kindRaft: {}, kindForward: {}, KindGossip: {}},
 	}
 }
 
@@ -148,9 +150,15 @@ func (m *mux) route(s *muxConn) error {
 	if err := m.admit(s); err != nil {
 		return err
 	}
-	if s.kind == kindForward {
+	switch {
+	case s.kind == kindForward:
 		m.serveForward(s)
 		s.Close()
+		return nil
+	case s.kind == KindGossip && m.gossip == nil:
+		return errors.New("this node does not gossip")
+	case s.kind == KindGossip:
+		m.gossip(s)
 		return nil
 	}
 	select {

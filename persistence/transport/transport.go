@@ -6,6 +6,7 @@ import (
 	"errors"
 	"fmt"
 	"io"
+	"net"
 	"strings"
 	"sync"
 	"sync/atomic"
@@ -70,6 +71,7 @@ type Node struct {
 	AddressOf   func(raft.ServerID) (string, bool)
 	CheckPeer   func(raft.ServerID) error // fails if this node must not communicate with it
 	Serve       func(request []byte) []byte
+	Gossip      func(net.Conn)                    // optional: takes over a connection of [KindGossip], and may block
 	Warn        func(message string, args ...any) // for events that any peer can trigger
 }
 
@@ -85,6 +87,7 @@ const rpcTimeout = 5 * time.Second
 // Open returns a transport over stream. It accepts connections after [Transport.Start].
 func Open(stream raft.StreamLayer, n Node, logger hclog.Logger) (*Transport, error) {
 	m := newMux(stream, n.Serve, n.Warn)
+	m.gossip = n.Gossip
 	t, err := Wrap(raft.NewNetworkTransportWithConfig(&raft.NetworkTransportConfig{
 		Stream: m, MaxPool: 3, MaxRPCsInFlight: 1, Timeout: rpcTimeout, Logger: logger,
 	}), &streamForwarder{m: m}, n)

@@ -18,11 +18,12 @@ type Voter struct {
 // Node is a node as the gossip membership sees it.
 type Node struct {
 	Voter
-	Address     string // the address that operators know it by
-	Status      string // gossip status: alive, suspect, left, …
-	Leaving     bool   // it is shutting down gracefully
-	Established bool   // it has been in a raft cluster that had a leader
-	Excluded    bool   // it must not become a voter
+	Address     string  // the address that operators know it by
+	Status      string  // gossip status: alive, suspect, left, …
+	Leaving     bool    // it is shutting down gracefully
+	Established bool    // it has been in a raft cluster that had a leader
+	Intent      *Intent // nil if it is established, or announces none
+	Excluded    bool    // it must not become a voter
 }
 
 func (n *Node) up() bool { return n.Status == "alive" }
@@ -35,7 +36,7 @@ type Cluster struct {
 	Nodes       []Node
 	Voters      []Voter
 	Listed      func(address string) bool    // whether it is in this node's member list
-	HasList     bool                         // false for a node that only has --join
+	Expect      int                          // this node's --bootstrap-expect, or 0
 	Removed     func(id string) bool         // whether an operator permanently removed it
 	Address     func(raftAddr string) string // maps a raft address to Node.Address
 	Foreign     []string                     // addresses at which a Java node runs
@@ -51,28 +52,7 @@ func (c *Cluster) node(id string) *Node {
 }
 
 func (c *Cluster) isVoter(id string) bool {
-	return slices.ContainsFunc(c.Voters, func(v Voter) bool { return v.ID == id })
-}
-
-// Initial returns the voters to bootstrap a new raft cluster with: the listed nodes, once all of
-// them are alive and none was in a cluster before. Every listed node computes the same result. A
-// node that has just bootstrapped still counts as new until a quorum has done the same and elected
-// a leader. Initial returns nil if it is too early or this node is not listed.
-func Initial(list []string, nodes []Node, self string) []Voter {
-	var out []Voter
-	hasSelf := false
-	for _, address := range list {
-		i := slices.IndexFunc(nodes, func(n Node) bool { return n.Address == address && n.up() })
-		if i < 0 || nodes[i].Established {
-			return nil
-		}
-		hasSelf = hasSelf || nodes[i].ID == self
-		out = append(out, nodes[i].Voter)
-	}
-	if !hasSelf { // the leader will add this node
-		return nil
-	}
-	return out
+	return contains(c.Voters, id)
 }
 
 // Missing returns the nodes that should become voters, or whose raft address has changed.
@@ -92,16 +72,26 @@ type Tracker struct{ downSince map[string]time.Time }
 // It returns one at a time, because each removal changes how many are left.
 func (w *Tracker) Obsolete(c *Cluster, now time.Time) (v Voter, reason string) {
 	for _, v := range c.Voters {
-		if reason := w.observe(c, v, now).obsolete(len(c.Voters), c.GracePeriod); reason != "" {
+		if reason := w.observe(c, v, now).obsolete(len(c.Voters), c.Expect, c.GracePeriod); reason != "" {
 			return v, reason
 		}
 	}
 	return v, ""
 }
 
-// minVoters is the cluster size at or below which dead voters are kept, unless the operator took
-// them off the member list. A removed voter would not count toward the quorum when it comes back.
+// minVoters is the cluster size at or below which stopped and dead voters are kept, like Consul's
+// min_quorum. A removed voter would not count toward the quorum when it comes back.
 const minVoters = 3
+
+// Stays returns what an operator should know about a voter that stops, if it is kept however long
+// it is down. Otherwise it returns "".
+func (c *Cluster) Stays(id, address string) string {
+	if !c.isVoter(id) || c.Removed(id) || len(c.Voters) == 1 || len(c.Voters) > minVoters {
+		return ""
+	}
+	return fmt.Sprintf("%s stays a voter, one of %d, until a replacement has joined, or until nactor members remove %[1]s",
+		address, len(c.Voters))
+}
 
 // memberState is what is known about a voter.
 type memberState struct {
@@ -110,12 +100,11 @@ type memberState struct {
 	downFor  time.Duration // how long it has been down
 	replaced bool          // another node has its address
 	listed   bool          // it is in this node's member list
-	hasList  bool          // this node has a member list
 }
 
 func (w *Tracker) observe(c *Cluster, v Voter, now time.Time) memberState {
 	n := c.node(v.ID)
-	out := memberState{removed: c.Removed(v.ID), hasList: c.HasList}
+	out := memberState{removed: c.Removed(v.ID)}
 	if n == nil {
 		out.listed, out.downFor = c.Listed(c.Address(v.Addr)), now.Sub(c.Started)
 		// After a full restart, voters may have swapped addresses among themselves.
@@ -142,9 +131,9 @@ func (w *Tracker) observe(c *Cluster, v Voter, now time.Time) memberState {
 }
 
 // obsolete returns why this voter should be removed from a cluster of the given size, or "" if it
-// should stay. A node that left but is still in the member list is expected to return, but is
-// removed after gracePeriod if enough other voters remain.
-func (m memberState) obsolete(voters int, gracePeriod time.Duration) string {
+// should stay. A node that left is expected to return if it is listed, or one of expect nodes. It
+// is removed after gracePeriod if enough other voters remain.
+func (m memberState) obsolete(voters, expect int, gracePeriod time.Duration) string {
 	switch {
 	case m.removed:
 		return "an operator removed it permanently"
@@ -152,9 +141,11 @@ func (m memberState) obsolete(voters int, gracePeriod time.Duration) string {
 		return ""
 	case m.replaced:
 		return "another node has taken over its address"
-	case m.status == "left" && !m.listed:
+	case voters <= minVoters:
+		return ""
+	case m.status == "left" && !m.listed && voters > expect:
 		return "it left and is not listed"
-	case m.downFor <= gracePeriod || voters <= minVoters && (m.listed || !m.hasList):
+	case m.downFor <= gracePeriod:
 		return ""
 	case m.status == "":
 		return "it has not been seen since this node started"

@@ -16,28 +16,31 @@ func TestObsolete(t *testing.T) {
 		voters  int
 		removed bool
 	}{
-		{"alive", memberState{status: "alive", listed: true, hasList: true}, 5, false},
+		{"alive", memberState{status: "alive", listed: true}, 5, false},
 		{"suspect, and another node has its address", memberState{status: "suspect", replaced: true}, 5, false},
-		{"an operator has removed it", memberState{removed: true, status: "failed", listed: true, hasList: true}, 3, true},
-		{"it was removed and is back", memberState{removed: true, status: "alive", listed: true, hasList: true}, 3, true},
-		{"another node has its address", memberState{status: "failed", replaced: true, listed: true, hasList: true}, 3, true},
-		{"the same, after the leader was restarted", memberState{replaced: true, listed: true, hasList: true}, 3, true},
-		{"just failed", memberState{status: "failed", hasList: true}, 5, false},
-		{"just failed, without a list", memberState{status: "failed"}, 5, false},
-		{"left and listed", memberState{status: "left", listed: true, hasList: true}, 5, false},
-		{"left and not listed", memberState{status: "left", hasList: true}, 3, true},
-		{"failed long ago, enough are left", memberState{status: "failed", downFor: long, listed: true, hasList: true}, 4, true},
-		{"failed long ago, one of three", memberState{status: "failed", downFor: long, listed: true, hasList: true}, 3, false},
-		{"failed long ago, one of three, taken off the list", memberState{status: "failed", downFor: long, hasList: true}, 3, true},
-		{"failed long ago, one of three, without a list", memberState{status: "failed", downFor: long}, 3, false},
-		{"never seen, within the grace period", memberState{downFor: gracePeriod, hasList: true}, 5, false},
-		{"never seen, enough are left", memberState{downFor: long, listed: true, hasList: true}, 4, true},
-		{"never seen, one of three", memberState{downFor: long, listed: true, hasList: true}, 3, false},
-		{"never seen, one of three, taken off the list", memberState{downFor: long, hasList: true}, 3, true},
+		{"an operator has removed it", memberState{removed: true, status: "failed", listed: true}, 3, true},
+		{"it was removed and is back", memberState{removed: true, status: "alive", listed: true}, 3, true},
+		{"another node has its address", memberState{status: "failed", replaced: true, listed: true}, 3, true},
+		{"the same, after the leader was restarted", memberState{replaced: true, listed: true}, 3, true},
+		{"just failed", memberState{status: "failed"}, 5, false},
+		{"left and listed", memberState{status: "left", listed: true}, 5, false},
+		{"left and not listed", memberState{status: "left"}, 4, true},
+		{"left and not listed, one of three", memberState{status: "left"}, 3, false},
+		{"left long ago, one of two", memberState{status: "left", downFor: long}, 2, false},
+		{"failed long ago, enough are left", memberState{status: "failed", downFor: long, listed: true}, 4, true},
+		{"failed long ago, one of three", memberState{status: "failed", downFor: long, listed: true}, 3, false},
+		{"failed long ago, one of three, not listed", memberState{status: "failed", downFor: long}, 3, false},
+		{"never seen, within the grace period", memberState{downFor: gracePeriod}, 5, false},
+		{"never seen, enough are left", memberState{downFor: long, listed: true}, 4, true},
+		{"never seen, one of three", memberState{downFor: long, listed: true}, 3, false},
+		{"never seen, one of three, not listed", memberState{downFor: long}, 3, false},
 	} {
-		if reason := c.v.obsolete(c.voters, gracePeriod); (reason != "") != c.removed {
+		if reason := c.v.obsolete(c.voters, 0, gracePeriod); (reason != "") != c.removed {
 			t.Errorf("%s: %q", c.what, reason)
 		}
+	}
+	if reason := (memberState{status: "left"}).obsolete(5, 5, gracePeriod); reason != "" {
+		t.Errorf("one of five nodes with --bootstrap-expect 5 has just left: %q", reason)
 	}
 }
 
@@ -81,37 +84,13 @@ func newNode(id, status string) Node {
 
 func newCluster(nodes ...Node) *Cluster {
 	c := &Cluster{
-		Nodes: nodes, Listed: func(string) bool { return true }, HasList: true, Removed: func(string) bool { return false },
+		Nodes: nodes, Listed: func(string) bool { return true }, Removed: func(string) bool { return false },
 		Address: func(raftAddr string) string { return strings.TrimPrefix(raftAddr, "store-") + ":1" }, GracePeriod: time.Minute,
 	}
 	for _, n := range nodes {
 		c.Voters = append(c.Voters, n.Voter)
 	}
 	return c
-}
-
-// A cluster is bootstrapped with all listed nodes or not at all.
-func TestInitial(t *testing.T) {
-	list := []string{"a:1", "b:1"}
-	a, b := newNode("a", "alive"), newNode("b", "alive")
-	established := b
-	established.Established = true
-	for _, c := range []struct {
-		what  string
-		nodes []Node
-		self  string
-		want  int
-	}{
-		{"all are alive", []Node{a, b, newNode("c", "alive")}, "a", 2},
-		{"one is missing", []Node{a}, "a", 0},
-		{"one is dead", []Node{a, newNode("b", "failed")}, "a", 0},
-		{"one was in a cluster before", []Node{a, established}, "a", 0},
-		{"this node is not listed", []Node{a, b, newNode("c", "alive")}, "c", 0},
-	} {
-		if got := Initial(list, c.nodes, c.self); len(got) != c.want {
-			t.Errorf("%s: %v", c.what, got)
-		}
-	}
 }
 
 func TestMissing(t *testing.T) {

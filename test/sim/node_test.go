@@ -110,7 +110,7 @@ func (w *world) boot(name string) *node {
 		Self: cluster.Member{
 			ID: name, Host: n.host.IP(), HTTPPort: 8848, RemotePort: 9849, RaftPort: 7848, SerfPort: serfPort, Version: n.version,
 		},
-		Logger: w.discardLogger(), Bind: n.host.IP(), Seeds: func() []string { return seeds }, Transport: n.host, Changed: n.membershipChanged,
+		Logger: w.discardLogger(), Bind: n.host.IP(), Seeds: func() []cluster.Seed { return seeds }, Transport: n.host, Changed: n.membershipChanged,
 		Refused: func(m *cluster.Member) bool { return n.host.Refused(m.ID) }, Relayed: n.services.Mesh.Relayed,
 	})
 	if err != nil {
@@ -171,10 +171,10 @@ func (n *node) observeClock() {
 }
 
 // seeds returns the gossip addresses of all hosts.
-func (w *world) seeds() []string {
-	var out []string
+func (w *world) seeds() []cluster.Seed {
+	var out []cluster.Seed
 	for _, name := range w.names {
-		out = append(out, net.JoinHostPort(w.net.IP(name).String(), strconv.Itoa(serfPort)))
+		out = append(out, cluster.Seed{net.JoinHostPort(w.net.IP(name).String(), strconv.Itoa(serfPort))})
 	}
 	return out
 }

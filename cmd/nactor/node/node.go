@@ -27,6 +27,8 @@ type Options struct {
 	// Serving, if set, is called once when the HTTP server is up, which may be before the node is
 	// ready. An error aborts the start.
 	Serving func(addr string) error
+	// Print, if set, shows the operator a line that is also logged.
+	Print func(text string)
 	// Version and Commit identify this binary.
 	Version, Commit string
 }
@@ -57,6 +59,9 @@ func Start(ctx context.Context, o Options) (*Node, error) {
 	key, err := clusterKey(o.Config)
 	if err != nil {
 		return nil, err
+	}
+	if o.Print == nil {
+		o.Print = func(string) {}
 	}
 	n := &Node{opts: o, cfg: o.Config, logs: o.Logs, key: key, clustered: o.Config.Mode == settings.Cluster}
 	n.state = nodestate.NewTracker()
@@ -93,6 +98,10 @@ func (n *Node) Stop(ctx context.Context) (err error) {
 	if n.Err() == nil && n.readiness != nil && n.directory.Gossip() != nil {
 		n.readiness.Leave(ctx)
 		n.peers.StopVoting(ctx)
+		if text := n.peers.Stays(n.directory.Gossip().Self()); text != "" {
+			n.logs.Main.Info(text)
+			n.opts.Print(text)
+		}
 	}
 	for _, stop := range slices.Backward(n.stops) {
 		err = errors.Join(err, stop(ctx))

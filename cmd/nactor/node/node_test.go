@@ -2,8 +2,10 @@ package node
 
 import (
 	"errors"
+	"io"
 	"net"
 	"strconv"
+	"strings"
 	"testing"
 
 	"nactor/internal/logging"
@@ -17,7 +19,7 @@ func TestFailedStartStopsAllComponents(t *testing.T) {
 	address := func(offset int) string { return net.JoinHostPort("127.0.0.1", strconv.Itoa(port+offset)) }
 	for mode, offsets := range map[string][]int{
 		"standalone": {0, 1000},                    // HTTP, gRPC
-		"cluster":    {0, 1000, -1000, 1001, 1002}, // and raft, actors, gossip
+		"cluster":    {0, 1000, -1000, 1001, 1002}, // and raft, actors, gossip (UDP)
 	} {
 		cfg, err := settings.Load(settings.Options{Home: t.TempDir(), Mode: mode, Storage: "embedded", Environ: []string{}, Set: []string{
 			"server.address=127.0.0.1", "nacos.inetutils.ip-address=127.0.0.1", "server.port=" + strconv.Itoa(port), "nacos.member.list=" + address(0),
@@ -28,11 +30,16 @@ func TestFailedStartStopsAllComponents(t *testing.T) {
 		errLastStep := errors.New("the last step fails")
 		o := Options{Config: cfg, Logs: logging.Discard(), Serving: func(string) error { return errLastStep }}
 		for _, offset := range offsets {
-			taken, err := net.Listen("tcp", address(offset))
+			var taken io.Closer
+			if offset == 1002 {
+				taken, err = net.ListenPacket("udp", address(offset))
+			} else {
+				taken, err = net.Listen("tcp", address(offset))
+			}
 			if err != nil {
 				t.Fatalf("%s: an earlier start leaked a port: %v", mode, err)
 			}
-			if _, err := Start(t.Context(), o); err == nil || errors.Is(err, errLastStep) {
+			if _, err := Start(t.Context(), o); err == nil || !strings.Contains(err.Error(), "set another server.port") {
 				t.Errorf("%s, %s taken: %v", mode, address(offset), err)
 			}
 			taken.Close()

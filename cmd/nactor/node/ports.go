@@ -1,13 +1,17 @@
 package node
 
 import (
+	"cmp"
+	"context"
 	"crypto/tls"
 	"fmt"
 	"net"
 	"net/netip"
 	"strconv"
 	"syscall"
+	"time"
 
+	"nactor/cluster/gossipport"
 	"nactor/internal/errno"
 	"nactor/internal/settings"
 	"nactor/internal/tlsport"
@@ -49,20 +53,86 @@ func (n *Node) listen(purpose, setting string, port int, t settings.TLS) (net.Li
 			return nil, &SettingsError{fmt.Errorf("TLS for %s: %w", purpose, err)}
 		}
 	}
-	ln, err := net.Listen("tcp", hostPort(n.cfg.BindAddress, port))
-	switch {
-	case err == nil && tlsConfig != nil:
-		allowPlain := func(from net.Addr) bool { return t.AllowPlain || t.AllowLocalPlain && n.isLocal(from) }
-		return &tlsport.Listener{Listener: ln, Config: tlsConfig, AllowPlain: allowPlain}, nil
-	case err == nil:
-		return ln, nil
-	case errno.Is(err, syscall.EADDRINUSE):
-		return nil, fmt.Errorf("listen for %s on port %d: %w; stop the process that uses it, or set another %s",
-			purpose, port, err, setting)
-	case errno.Is(err, syscall.EACCES):
-		return nil, fmt.Errorf("listen for %s on port %d: %w; set another %s", purpose, port, err, setting)
+	ln, err := n.bind(purpose, setting, port)
+	if err != nil || tlsConfig == nil {
+		return ln, err
 	}
-	return nil, fmt.Errorf("listen for %s: %w; set server.address to an address of this machine, "+
+	allowPlain := func(from net.Addr) bool { return t.AllowPlain || t.AllowLocalPlain && n.isLocal(from) }
+	return &tlsport.Listener{Listener: ln, Config: tlsConfig, AllowPlain: allowPlain}, nil
+}
+
+// bind binds a TCP port, which it takes over from a node that has it as its gossip port.
+func (n *Node) bind(purpose, setting string, port int) (net.Listener, error) {
+	addr := hostPort(n.cfg.BindAddress, port)
+	ln, err := net.Listen("tcp", addr)
+	if errno.Is(err, syscall.EADDRINUSE) && inUseForUDP(addr) {
+		n.requestRelease(port)
+		if ln, err = net.Listen("tcp", addr); errno.Is(err, syscall.EADDRINUSE) {
+			return nil, fmt.Errorf("listen for %s on port %d: %w; it seems to be the gossip port of the node on port %d, "+
+				"which releases it only if it runs 0.4.0 or later with the same nactor.cluster.key: "+
+				"upgrade that node, start this one before it, or set another %s", purpose, port, err, settings.PortOfSerfPort(port), setting)
+		}
+	}
+	if err != nil {
+		return nil, n.listenError(purpose, setting, port, err)
+	}
+	return ln, nil
+}
+
+func inUseForUDP(addr string) bool {
+	conn, err := net.ListenPacket("udp", addr)
+	if err == nil {
+		conn.Close()
+	}
+	return errno.Is(err, syscall.EADDRINUSE)
+}
+
+const releaseTimeout = 3 * time.Second
+
+// requestRelease asks the node on this machine that has a port as its gossip port to release it.
+func (n *Node) requestRelease(port int) {
+	for _, host := range []string{cmp.Or(n.cfg.BindAddress, "127.0.0.1"), n.cfg.IP} {
+		ctx, cancel := context.WithTimeout(n.stopping, releaseTimeout)
+		err := gossipport.Release(ctx, hostPort(host, port), n.key)
+		cancel()
+		if err == nil {
+			return
+		}
+		n.logs.Main.Info("no node has released the port", "address", hostPort(host, port), "err", err)
+	}
+}
+
+// openGossipPort opens the gossip port. It also checks the actor port, because Proto.Actor panics
+// if it cannot open that.
+func (n *Node) openGossipPort() error {
+	probe, err := n.bind("other nodes (actors)", "server.port", n.cfg.RemotePort())
+	if err != nil {
+		return err
+	}
+	probe.Close()
+	host := ""
+	if bind := n.ports.bindAddr(); bind.IsValid() {
+		host = bind.String()
+	}
+	if err := n.gossip.Listen(host, n.cfg.SerfPort(), n.cfg.SerfPortReserved()); err != nil {
+		return n.listenError("other nodes (gossip, UDP)", "server.port", n.cfg.SerfPort(), err)
+	}
+	return nil
+}
+
+func (n *Node) listenError(purpose, setting string, port int, err error) error {
+	switch {
+	case errno.Is(err, syscall.EADDRINUSE):
+		derived := ""
+		if offset := port - n.cfg.Port; setting == "server.port" && offset != 0 {
+			derived = fmt.Sprintf(" (this port is server.port%+d, and nodes on one machine must be at least 2 apart)", offset)
+		}
+		return fmt.Errorf("listen for %s on port %d: %w; stop the process that uses it, or set another %s%s",
+			purpose, port, err, setting, derived)
+	case errno.Is(err, syscall.EACCES):
+		return fmt.Errorf("listen for %s on port %d: %w; set another %s", purpose, port, err, setting)
+	}
+	return fmt.Errorf("listen for %s: %w; set server.address to an address of this machine, "+
 		"or unset it to listen on all addresses", purpose, err)
 }
 

@@ -19,6 +19,7 @@ import (
 	driver "nactor/actors/rollout"
 	"nactor/actors/upgrade"
 	"nactor/cluster"
+	"nactor/cluster/gossipport"
 	"nactor/cluster/guard"
 	"nactor/cluster/members"
 	"nactor/cluster/protocol"
@@ -67,6 +68,7 @@ type parts struct {
 	state    *nodestate.Tracker
 	list     *members.List
 	cluster  *cluster.Cluster // gossip and the actor system
+	gossip   *gossipport.Port // nil if standalone
 	removals *members.Removals
 	decision *upgrade.Decision
 	java     *javanodes.View
@@ -242,11 +244,14 @@ func (n *Node) openRaft() error {
 		raftpeers.ForgetReplacement(n.cfg.DataDir())
 	}
 	filter := guard.Filter{Logger: n.logs.Raft, PlainGRPC: n.java.WitnessFor}
-	listener, err := guard.Listen(hostPort(n.cfg.BindAddress, n.cfg.RaftPort()), n.key, filter)
+	listener, err := n.bind("other nodes (raft)", "server.port", n.cfg.RaftPort())
 	if err != nil {
 		return err
 	}
-	stream, err := guard.NewStream(listener, hostPort(n.cfg.IP, n.cfg.RaftPort()))
+	n.gossip = gossipport.New(gossipport.Config{
+		Logger: n.logs.Main, Key: n.key, Tunneled: func(process string) bool { return n.directory.Tunneled(process) },
+	})
+	stream, err := guard.NewStream(guard.NewListener(listener, n.key, filter), hostPort(n.cfg.IP, n.cfg.RaftPort()))
 	if err != nil {
 		return fmt.Errorf("listen for raft connections: %w", err)
 	}
@@ -257,6 +262,7 @@ func (n *Node) openRaft() error {
 		MinFree:         n.cfg.StoreMinFree,
 		Fatal:           n.diskFailed,
 		Stream:          stream,
+		Gossip:          n.gossip.Serve,
 		AddressOf:       gate.AddressOf,
 		CheckPeer:       gate.CheckPeer,
 		MayCampaign:     gate.MayCampaign,
@@ -274,6 +280,7 @@ func (n *Node) openRaft() error {
 	}
 	n.store = n.raft
 	n.onStop(func(context.Context) error { return n.raft.Close() })
+	n.onStop(func(context.Context) error { return n.gossip.Shutdown() }) // serf does that too, if it gets to start
 	if err := raftpeers.CheckNotRemoved(n.cfg.DataDir(), n.raft.NodeID()); err != nil {
 		return err
 	}
@@ -545,7 +552,7 @@ func (n *Node) buildMigration(context.Context) (err error) {
 }
 
 // buildReadiness builds the parts that decide whether this node is a member, and whether it serves.
-func (n *Node) buildReadiness(context.Context) error {
+func (n *Node) buildReadiness(context.Context) (err error) {
 	n.upgrade = upgrade.New(n.decision)
 	n.upgrading = &upgrade.Node{
 		Upgrade:   n.upgrade,
@@ -557,16 +564,20 @@ func (n *Node) buildReadiness(context.Context) error {
 		Views:     n.views,
 	}
 	if n.clustered {
-		n.peers = raftpeers.New(raftpeers.Config{
+		n.peers, err = raftpeers.New(raftpeers.Config{
 			Logs:              n.logs,
 			DataDir:           n.cfg.DataDir(),
 			DeadServerTimeout: n.cfg.DeadServerTimeout,
+			Expect:            n.cfg.BootstrapExpect,
 			Replace:           n.opts.Replace,
 			Directory:         n.directory,
 			Wake:              n.hooks.votersOutdated,
 			Decision:          n.decision.Stored,
 			FirstAmongJava:    n.mirror.ShouldBootstrap,
 		})
+		if err != nil {
+			return err
+		}
 		n.upgrading.StoreNotReady = n.peers.NotReadyReason
 	}
 	n.readiness = readiness.New(readiness.Config{
@@ -583,6 +594,7 @@ func (n *Node) buildReadiness(context.Context) error {
 		Stale:         n.views.Stale,
 		Missed:        n.hooks.writeMissed,
 		OnUnready:     n.becameUnready,
+		OnWaiting:     func(reason string) { n.opts.Print("Nacos is not ready yet: " + reason) },
 	})
 	return nil
 }
@@ -629,6 +641,7 @@ func (n *Node) joinCluster(context.Context) (err error) {
 		return nil
 	}
 	n.cluster.OnLost(n.services.ConnectionLost)
+	n.background(func(ctx context.Context) { n.list.ResolveAliases(ctx, n.directory.Members) })
 	if n.cfg.AddressServer != "" {
 		n.background(func(ctx context.Context) { n.list.Poll(ctx, n.key) })
 	}
@@ -640,6 +653,10 @@ func (n *Node) joinCluster(context.Context) (err error) {
 }
 
 func (n *Node) startGossip(c cluster.Config) (err error) {
+	if err := n.openGossipPort(); err != nil {
+		return err
+	}
+	intent := n.peers.Intent()
 	self := cluster.Member{
 		ID:         n.directory.ID,
 		Host:       n.cfg.IP,
@@ -653,7 +670,9 @@ func (n *Node) startGossip(c cluster.Config) (err error) {
 		Cluster:    n.directory.ClusterID(),
 		// This must be in the first gossip message, or a new node could bootstrap a second cluster
 		// with restarting nodes.
-		Bootstrapped: n.raft.EverHadLeader(),
+		Bootstrapped: intent == "",
+		Intent:       intent,
+		Tunneled:     n.gossip.Tunneled(),
 	}
 	n.remote, err = guard.NewRemote(n.key, guard.Policy{
 		Self:     self.RemoteAddr(),
@@ -675,7 +694,9 @@ func (n *Node) startGossip(c cluster.Config) (err error) {
 		Self:      self,
 		Logger:    n.logs.Main,
 		Advertise: n.ip.String(),
-		Seeds:     n.list.Seeds,
+		Seeds:     n.directory.Seeds,
+		Transport: n.gossip,
+		Tunnel:    n.gossip,
 		Key:       n.cfg.GossipKey,
 		Snapshot:  filepath.Join(n.cfg.DataDir(), "members.snapshot"),
 		Removed:   n.removals.Has,

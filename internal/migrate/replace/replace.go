@@ -5,8 +5,10 @@ import (
 	"context"
 	"errors"
 	"fmt"
+	"net"
 	"path/filepath"
 	"slices"
+	"strconv"
 	"strings"
 	"time"
 
@@ -174,7 +176,12 @@ func (r *replacement) checkStore(ctx context.Context, nactor []string) error {
 // checkPorts returns an error if another process uses a port that the new server needs and that the
 // Java node does not hold.
 func (r *replacement) checkPorts() error {
-	ports := []int{r.cfg.SerfPort()}
+	gossip, err := net.ListenPacket("udp", net.JoinHostPort(r.cfg.BindAddress, strconv.Itoa(r.cfg.SerfPort())))
+	if err != nil { // the server can do without this port for TCP, which a Java node two ports up has
+		return fmt.Errorf("the new server needs UDP port %d; stop the process that uses it: %w", r.cfg.SerfPort(), err)
+	}
+	gossip.Close()
+	var ports []int
 	for _, m := range r.members {
 		if m.Address == r.self && strings.HasPrefix(m.Version, "1.") {
 			ports = append(ports, r.cfg.GRPCPort(), r.cfg.RemotePort())

@@ -1,0 +1,120 @@
+package cluster
+
+import (
+	"cmp"
+	"errors"
+	"net"
+	"slices"
+	"strconv"
+	"strings"
+	"time"
+
+	"github.com/hashicorp/serf/serf"
+)
+
+// Seed is a node to join: the gossip addresses (host:port) that it may have, the likeliest first.
+type Seed []string
+
+// Tunnel is a second way for gossip streams, to nodes whose gossip port is open for UDP only.
+// Package gossipport implements it.
+type Tunnel interface {
+	// Tunneled reports whether this node is such a node.
+	Tunneled() bool
+	// ViaTunnel returns the form of a gossip address that makes serf take that way.
+	ViaTunnel(addr string) string
+}
+
+// joinLoop keeps retrying the missing seeds, also after a partition: serf reconnects only to
+// members that it has seen before.
+func (m *Membership) joinLoop() {
+	t := time.NewTicker(joinInterval)
+	defer t.Stop()
+	var logged time.Time
+	for {
+		m.rebroadcast()
+		if m.cfg.Tunnel != nil && m.cfg.Tunnel.Tunneled() != m.Self().Tunneled {
+			m.Announce(func(self *Member) { self.Tunneled = true }) // it never changes back
+		}
+		if missing, err := m.joinMissing(); err != nil && time.Since(logged) > joinLogInterval {
+			logged = time.Now()
+			m.cfg.Logger.Warn("cannot reach these nodes yet, will try again", "serf", strings.Join(missing, ","), "err", err)
+		}
+		m.alone.Store(m.serf.NumNodes() == 1)
+		select {
+		case <-t.C:
+		case <-m.quit:
+			return
+		}
+	}
+}
+
+// joinMissing joins the seeds that are not live members. If none responds, it returns them and why.
+func (m *Membership) joinMissing() (missing []string, err error) {
+	joined := false
+	for _, seed := range m.cfg.Seeds() {
+		if m.Self().State == Leaving || m.isLive(seed) {
+			continue
+		}
+		failure := m.join(seed)
+		missing, err, joined = append(missing, seed[0]), errors.Join(err, failure), joined || failure == nil
+	}
+	if joined {
+		return nil, nil
+	}
+	return missing, err
+}
+
+// join tries each way to a seed until one works, and returns the error of the first.
+func (m *Membership) join(seed Seed) (first error) {
+	var ways []string
+	for _, addr := range seed {
+		if ways = append(ways, addr); m.cfg.Tunnel != nil {
+			ways = append(ways, m.cfg.Tunnel.ViaTunnel(addr))
+		}
+	}
+	responded := slices.ContainsFunc(ways, func(way string) bool {
+		n, err := m.serf.Join([]string{way}, true)
+		first = cmp.Or(first, err)
+		return n > 0
+	})
+	m.mu.Lock()
+	defer m.mu.Unlock()
+	if responded != m.responded[seed[0]] {
+		m.responded[seed[0]] = responded
+		m.wake.Send()
+	}
+	if responded {
+		return nil
+	}
+	return first
+}
+
+// isLive reports whether a seed is the address of a live member. A suspect does not count: a new
+// process at its address may have lost its data, and has to learn of the cluster before it
+// bootstraps another.
+func (m *Membership) isLive(seed Seed) bool {
+	all := m.serf.Members()
+	m.mu.Lock()
+	defer m.mu.Unlock()
+	for _, s := range all {
+		_, suspect := m.suspects[s.Name]
+		if s.Status == serf.StatusAlive && !suspect && seed.has(s.Addr.String(), s.Tags[tagHost], int(s.Port)) {
+			delete(m.responded, seed[0])
+			return true
+		}
+	}
+	return false
+}
+
+// has reports whether the seed has the gossip address of a member, by IP address or by name.
+func (s Seed) has(ip, host string, port int) bool {
+	return slices.Contains(s, net.JoinHostPort(ip, strconv.Itoa(port))) || slices.Contains(s, net.JoinHostPort(host, strconv.Itoa(port)))
+}
+
+// Reached reports whether a seed is one of the members that are up. One that is known by another
+// name counts if it responded to the latest attempt to join it.
+func (ms *Members) Reached(seed Seed) bool {
+	return ms.responded[seed[0]] || slices.ContainsFunc(ms.list, func(m *Member) bool {
+		return m.Up() && seed.has(m.IP.String(), m.Host, m.SerfPort)
+	})
+}
