@@ -7,8 +7,8 @@ import (
 	"nactor/internal/naming/fsm"
 )
 
-// ServiceGrain is the actor of one service. It owns the service's v1 and v2 state and is its only
-// writer in the cluster.
+// ServiceGrain is the actor of one service. It owns the service's v1 and v2 state, and executes all
+// commands for it. docs/architecture.md lists what bypasses it.
 //
 // A message activates it (activation.go). It executes commands one at a time (execute.go), commits
 // what must be durable (commit.go), and publishes the changes: to readers on this node, then to the
