@@ -9,6 +9,7 @@ import (
 	"sync"
 	"time"
 
+	"nactor/actors/upgrade"
 	"nactor/internal/errdefs"
 	"nactor/internal/naming"
 	"nactor/internal/naming/namingtest"
@@ -23,7 +24,8 @@ type ledger struct {
 	batches []entry
 	stored  map[int]*naming.Revision // by slot
 	disks   map[string]*disk
-	latest  document   // latest version of the shared document
+	latest  document // latest version of the shared document
+	consent document
 	rand    *rand.Rand // decides which responses are lost
 }
 
@@ -170,10 +172,13 @@ func (s store) behind() bool {
 }
 
 // Document implements upgrade.Store.
-func (s store) Document(string) ([]byte, uint64, error) {
+func (s store) Document(name string) ([]byte, uint64, error) {
 	s.mu.Lock()
 	defer s.mu.Unlock()
 	d := s.disk().document
+	if name == upgrade.ConsentDocument {
+		d = s.consent
+	}
 	return d.value, d.version, nil
 }
 
@@ -192,6 +197,9 @@ func (s store) PutDocument(ctx context.Context, name string, version uint64, val
 		<-ctx.Done()
 		return 0, ctx.Err()
 	}
+	if name == upgrade.ConsentDocument {
+		return s.putConsent(version, value)
+	}
 	s.mu.Lock()
 	if s.latest.version != version {
 		s.mu.Unlock()
@@ -208,6 +216,17 @@ func (s store) PutDocument(ctx context.Context, name string, version uint64, val
 		<-ctx.Done()
 		return 0, ctx.Err()
 	}
+	return version + 1, nil
+}
+
+// putConsent writes the document that nodes only poll, and so need not be sent.
+func (s store) putConsent(version uint64, value []byte) (uint64, error) {
+	s.mu.Lock()
+	defer s.mu.Unlock()
+	if s.consent.version != version {
+		return 0, errConflict
+	}
+	s.consent = document{upgrade.ConsentDocument, slices.Clone(value), version + 1}
 	return version + 1, nil
 }
 

@@ -275,7 +275,7 @@ func (r *upgradeChecker) unsettled(keys []naming.Key) string {
 		if got, want := n.services.Host.Layout(), r.layout(n, last.State); got != want {
 			return fmt.Sprintf("the services of %s have layout %v, want %v", n.name, got, want)
 		}
-		if c := n.services.Census(); last.Closed() && c.V1.Services != 0 {
+		if c := n.services.Census(nil); last.Closed() && c.V1.Services != 0 {
 			return fmt.Sprintf("%s: double write is closed, but the 1.x data model holds %+v", n.name, c.V1)
 		}
 		m := r.w.all()[0].members().Find(n.name)
