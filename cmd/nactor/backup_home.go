@@ -78,7 +78,6 @@ func contentsServer(store *standalone.Store) (*server.Server, error) {
 		return nil, err
 	}
 	views := replica.New(func() naming.Instant { return 0 }, func(replica.Notice) {})
-	views.SetDataModel(naming.V1) // v1 can hold every instance; v2 allows an address in only one cluster
 	for saved, err := range store.Services() {
 		if err != nil {
 			return nil, err

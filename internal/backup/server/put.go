@@ -271,15 +271,15 @@ func (p *restorer) service(s *backup.Service) error {
 	}
 	for _, in := range s.Instances {
 		want := in.Instance()
-		have, otherCluster := find(p.Reader.View(key), want) // the object may have the ip:port twice
+		have, listed := find(p.Reader.View(key), want) // read again: the object may have the ip:port twice
 		switch {
-		case otherCluster:
+		case have != nil && have.Weight == want.Weight && have.Enabled == want.Enabled && slices.Equal(have.Metadata, want.Metadata):
+			continue
+		case listed != have: // registering it would delete the listed one
 			p.result.Differs = append(p.result.Differs, fmt.Sprintf(
-				"instance %s:%d is already in cluster %s: Nacos 2.0 allows an address in only one cluster", want.IP, want.Port, have.Cluster))
+				"instance %s:%d is already in cluster %s: Nacos 2.0 allows an address in only one cluster", want.IP, want.Port, listed.Cluster))
 			continue
 		case have == nil:
-		case have.Weight == want.Weight && have.Enabled == want.Enabled && slices.Equal(have.Metadata, want.Metadata):
-			continue
 		case !p.conflict("instance %s:%d has a different weight, state or metadata", want.IP, want.Port):
 			continue
 		}
@@ -345,14 +345,13 @@ func (p *restorer) settings(v *naming.View, want naming.ServiceMeta, do func(bac
 	return nil
 }
 
-// find returns the persistent instance at an address. The 2.0 data model allows an address in only
-// one cluster; otherCluster reports that it is registered in a different one.
-func find(v *naming.View, want *naming.Instance) (have *naming.Instance, otherCluster bool) {
+// find returns the persistent instance at an address, and the one that is listed there. In 2.0 that
+// may be one in another cluster. Either may be nil.
+func find(v *naming.View, want *naming.Instance) (have, listed *naming.Instance) {
 	if v == nil {
-		return nil, false
+		return nil, nil
 	}
-	have = v.DataModel.Lookup(v.All(), want.Addr(), false)
-	return have, have != nil && have.Cluster != want.Cluster
+	return naming.V1.Lookup(v.All(), want.Addr(), false), v.DataModel.Lookup(v.Instances, want.Addr(), false)
 }
 
 // validateService applies the same validation as client requests get.

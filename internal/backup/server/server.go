@@ -168,7 +168,7 @@ func (s *Server) listConfigs(after string) (out []*backup.Object, err error) {
 func (s *Server) listServices(after string) (out []*backup.Object) {
 	instances := 0
 	for key := range sortedAfter(s.Reader.Services(""), naming.Key.String, after) {
-		v := s.Reader.View(key)
+		v := s.Reader.View(key).As(naming.V1) // with the twins that 2.0 hides
 		if v == nil {
 			continue
 		}
