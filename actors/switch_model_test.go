@@ -324,6 +324,11 @@ func (m *switchModel) edited(addr naming.Addr) {
 // ever named it. An ephemeral one that a client has registered there is another matter.
 func (m *switchModel) checkHeartbeat(addr naming.Addr, catalog, list shown) {
 	persistent := instanceID{addr, false}
+	for id := range catalog {
+		if m.mode == naming.V2 && id.sameIn2(persistent) && len(m.catalog) > len(catalog) {
+			m.fail("a heartbeat has registered the ip:port of %v again", id)
+		}
+	}
 	if catalog[persistent] == "" || m.explicit[addr] {
 		return
 	}

@@ -279,6 +279,21 @@ func TestTwinRegisteredAfterTheSwitch(t *testing.T) {
 	}
 }
 
+// An owner of 0.3.0 knows no twins, and ends an ip:port with one tombstone.
+func TestPlainTombstoneEndsAllTwins(t *testing.T) {
+	for twin, want := range map[bool]string{false: "", true: "1.1.1.1a"} {
+		r := newRig(naming.V1)
+		r.merge(FromOwner, ephemeral("1.1.1.1", "a", 5).Registration(), ephemeral("1.1.1.1", "b", 6).Registration())
+		r.SetDataModel(naming.V2)
+		tombstone := r.tombstone("1.1.1.1", "b", 7)
+		tombstone.Twin = twin
+		if r.merge(FromOwner, tombstone); r.listed() != want {
+			t.Errorf("with the flag %v: listed %q, want %q", twin, r.listed(), want)
+		}
+		r.checkConsistent(t)
+	}
+}
+
 // While services are converted from 1.x to 2.0 one by one, a deregistration removes the instance
 // that it names, not the one at the same address in another cluster.
 func TestDeregisteredBeforeItsServiceIsConverted(t *testing.T) {

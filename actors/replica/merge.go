@@ -140,7 +140,7 @@ func identity(serving naming.DataModel, r naming.Registration) naming.DataModel 
 
 // latest returns the winning registration of each publication, and of each instance in view order.
 func (m *merger) latest(all []naming.Registration) []naming.Registration {
-	m.markTwins(all)
+	all = m.markTwins(all)
 	if len(all) < 2 {
 		return all
 	}
@@ -157,19 +157,31 @@ func (m *merger) latest(all []naming.Registration) []naming.Registration {
 }
 
 // markTwins sets Twin in all registrations of an ip:port if one has it, or if the view has twins there.
-func (m *merger) markTwins(all []naming.Registration) {
+// A tombstone without the flag ends the whole ip:port, so it is repeated for each twin.
+func (m *merger) markTwins(all []naming.Registration) []naming.Registration {
 	var marked map[naming.Addr]bool // without the cluster
 	for _, r := range all {
-		if r.Twin || r.Ephemeral && m.view.SharesHost() && hasTwins(m.view, r.Addr) {
-			if marked == nil {
-				marked = map[naming.Addr]bool{}
+		if !r.Twin && !(r.Ephemeral && m.view.SharesHost() && hasTwins(m.view, r.Addr)) {
+			continue
+		}
+		if marked == nil {
+			marked = map[naming.Addr]bool{}
+		}
+		marked[naming.Addr{IP: r.IP, Port: r.Port}] = true
+		if r.Health != naming.Expired || identity(m.model, r) == naming.V1 {
+			continue
+		}
+		for _, in := range naming.AtHost(m.view.All(), r.IP, r.Port) {
+			if in.Ephemeral && !in.Published() {
+				r.Cluster = in.Cluster
+				all = append(slices.Clip(all), r)
 			}
-			marked[naming.Addr{IP: r.IP, Port: r.Port}] = true
 		}
 	}
 	for i := 0; marked != nil && i < len(all); i++ {
 		all[i].Twin = all[i].Ephemeral && marked[naming.Addr{IP: all[i].IP, Port: all[i].Port}]
 	}
+	return all
 }
 
 // hasTwins reports whether a view has ephemeral twins at an ip:port.

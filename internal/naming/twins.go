@@ -44,15 +44,16 @@ func (v *View) Twins() (out []Twins) {
 }
 
 // ListedTwin returns the instance of a kind that 2.0 lists among those at one ip:port, or nil. Of
-// ephemeral ones, that is the latest registration that is healthy, if any is. Persistent ones have
-// no version, so it is the first by cluster name.
+// ephemeral ones, that is the latest registration, unless it has timed out and another has not.
+// Persistent ones have no version, so it is the first by cluster name.
 func ListedTwin(host []*Instance, ephemeral bool) (listed *Instance) {
+	yields := func(in *Instance) bool { return !in.Healthy && in.Enabled } // an offline address must get no traffic
 	for _, in := range host {
 		switch {
 		case !in.byAddress(ephemeral):
 		case listed == nil,
-			ephemeral && in.Healthy && !listed.Healthy,
-			ephemeral && in.Healthy == listed.Healthy && in.Version.Compare(listed.Version) > 0:
+			ephemeral && yields(listed) && !yields(in),
+			ephemeral && yields(listed) == yields(in) && in.Version.Compare(listed.Version) > 0:
 			listed = in
 		}
 	}

@@ -289,8 +289,8 @@ func (t *step) beat(c naming.Beat) {
 	if i < 0 {
 		i = t.findExact(c.Addr, false) // a persistent instance is known, but needs no heartbeats
 	}
-	if i < 0 && c.Instance != nil && !c.Instance.Ephemeral {
-		i = t.find(c.Addr, false) // a heartbeat does not move it to another cluster
+	if i < 0 && c.Instance != nil {
+		i = t.find(c.Addr, false) // nor does one register its ip:port in another cluster
 	}
 	if i < 0 {
 		if c.Instance == nil {
