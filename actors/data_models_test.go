@@ -54,7 +54,8 @@ func TestUpgradeAPIsAgree(t *testing.T) {
 						}
 					}
 					c := n.Census(repaired)
-					if got := fmt.Sprint(details, c.OnlyV1, c.OnlyV2); got != want || c.V2.Services != len(keys) || c.V2.Persistent != instances {
+					got := fmt.Sprint(details, c.OnlyV1, c.OnlyV2, " ephemeral services: ", c.EphemeralV2)
+					if got != want || c.V2.Services != len(keys) || c.V2.Ephemeral+c.V2.Persistent != instances {
 						t.Errorf("owner %s, node %s: %s, counted %+v; want %s", owner, id, got, c.V2, want)
 					}
 				}
@@ -62,14 +63,14 @@ func TestUpgradeAPIsAgree(t *testing.T) {
 			for _, name := range []string{"grown", "plain", "removed"} {
 				do(name, naming.Register{Instance: instance(1, false)})
 			}
-			expect("[grown1 plain1 removed1] [] []")
-			do("extra", inV2(naming.Register{Instance: instance(1, false)}))
+			expect("[grown1 plain1 removed1] [] [] ephemeral services: 0")
+			do("extra", inV2(naming.Register{Instance: instance(1, true)}))
 			do("grown", inV2(naming.Register{Instance: instance(2, false)}))
 			do("removed", inV2(naming.Deregister{Addr: instance(1, false).Addr()}))
 			do("removed", inV2(naming.RemoveService{}))
-			expect("[extra1 grown2 plain1] [n##g@@removed] [n##g@@extra]")
+			expect("[extra1 grown2 plain1] [n##g@@removed] [n##g@@extra] ephemeral services: 1")
 			time.Sleep(fsm.RepairTime + time.Second)
-			expect("[grown1 plain1 removed1] [] []")
+			expect("[grown1 plain1 removed1] [] [] ephemeral services: 0")
 		})
 	}
 }

@@ -50,22 +50,22 @@ func (h *Host) Census(repaired map[naming.Key]*naming.View, own func(naming.Key)
 	var c Census
 	layout := h.Layout()
 	add := func(key naming.Key, v *naming.View) {
-		var counts [3]Count // by data model
+		var views [3]*naming.View // by data model
 		for _, s := range []naming.DataModel{naming.V1, naming.V2} {
 			if r, ok := repaired[key]; ok && s != layout.Serves {
-				counts[s] = countOf(r)
+				views[s] = r
 			} else if layout.Has(s) {
-				counts[s] = countOf(v.As(s))
+				views[s] = v.As(s)
 			}
 		}
-		v1, v2 := counts[naming.V1], counts[naming.V2]
+		v1, v2 := countOf(views[naming.V1]), countOf(views[naming.V2])
 		c.V1.add(v1)
 		c.V2.add(v2)
 		if own(key) {
 			c.OwnedV1.add(v1)
 			c.OwnedV2.add(v2)
 		}
-		if v != nil && v.Ephemeral() {
+		if v2.Services > 0 && views[naming.V2].Ephemeral() {
 			c.EphemeralV2 += v2.Services
 		} else {
 			c.PersistentV2 += v2.Services
