@@ -22,8 +22,9 @@ type Upgrade interface {
 	// Explain returns the state of the upgrade coordinator. The error kind is
 	// errdefs.KindUnavailable if the coordinator does not respond before ctx ends.
 	Explain(ctx context.Context) (switchover.Explanation, error)
-	// AcceptLoss lets the next switch to 2.0 hide the twins that exist now, and returns them.
-	AcceptLoss(ctx context.Context, by events.Origin) (switchover.Loss, error)
+	// AcceptLoss lets the next switch to 2.0 hide the twins that exist now, and returns them. all
+	// includes later ones.
+	AcceptLoss(ctx context.Context, all bool, by events.Origin) (switchover.Loss, error)
 	// Installations returns how the nodes that have reported it are installed, by node ID.
 	Installations() map[string]switchover.Installation
 }
@@ -115,14 +116,14 @@ func (r *request) twinsLimit() int {
 
 // acceptLoss lets the next switch hide the instances that block it. Nacos has no equivalent.
 func (r *request) acceptLoss() error {
-	limit := r.twinsLimit()
+	limit, all := r.twinsLimit(), r.springBool("all", false)
 	if r.err != nil {
 		return r.err
 	}
-	r.note(audit.New("upgrade.accept-loss"))
+	r.note(audit.New("upgrade.accept-loss").WithFlag("all", all))
 	ctx, cancel := context.WithTimeout(context.Background(), timeouts.Request)
 	defer cancel()
-	loss, err := r.s.cfg.Upgrade.AcceptLoss(ctx, events.OriginOf(r.context(events.Request)))
+	loss, err := r.s.cfg.Upgrade.AcceptLoss(ctx, all, events.OriginOf(r.context(events.Request)))
 	if err != nil {
 		return err
 	}

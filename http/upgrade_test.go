@@ -38,7 +38,7 @@ func fakeLoss(blocking bool) switchover.Loss {
 	return switchover.LossOf(all, func(naming.Twins) bool { return blocking })
 }
 
-func (fakeUpgrade) AcceptLoss(context.Context, events.Origin) (switchover.Loss, error) {
+func (fakeUpgrade) AcceptLoss(context.Context, bool, events.Origin) (switchover.Loss, error) {
 	return fakeLoss(false), nil
 }
 

@@ -8,6 +8,8 @@ import (
 	"nactor/internal/errdefs"
 	"nactor/internal/events"
 	"nactor/internal/naming/switchover"
+	"nactor/internal/nodestate"
+	"nactor/internal/wake"
 )
 
 // In1XMode reports whether this node currently runs in 1.x mode.
@@ -57,14 +59,16 @@ func (n *Node) explainStandalone() switchover.Explanation {
 }
 
 // AcceptLoss lets the next switch hide instances; see [Upgrade.AcceptLoss].
-func (n *Node) AcceptLoss(ctx context.Context, by events.Origin) (switchover.Loss, error) {
+func (n *Node) AcceptLoss(ctx context.Context, all bool, by events.Origin) (switchover.Loss, error) {
 	if !n.Directory.Clustered() {
 		return switchover.Loss{}, errdefs.Invalid("there is no loss to accept: a standalone server does not switch")
 	}
-	if !n.Services.Synced() {
-		return switchover.Loss{}, errdefs.Unavailable("this node is still syncing the registry; try again")
+	for !n.Services.Synced() { // it may lack twins
+		if wake.Sleep(ctx, nodestate.PollInterval) != nil {
+			return switchover.Loss{}, errdefs.Unavailable("this node is still syncing the registry; try again")
+		}
 	}
-	return n.Upgrade.AcceptLoss(ctx, by)
+	return n.Upgrade.AcceptLoss(ctx, all, by)
 }
 
 // ReportHidden logs and records the twins in the data of a standalone server that runs as 2.0. It has

@@ -54,7 +54,7 @@ func (u *Upgrade) Loss() switchover.Loss {
 func (u *Upgrade) lossReason(loss switchover.Loss) string {
 	switch {
 	case loss.Blocking > 0:
-		return fmt.Sprintf("2.0 would hide %d instances whose ip:port is in several clusters; see nactor upgrade status", loss.Blocking)
+		return fmt.Sprintf("2.0 would hide %d of the instances whose ip:port is in several clusters; see nactor upgrade status", loss.Blocking)
 	case loss.Instances > 0 && u.Peers.Protocol() < protocol.Twins:
 		return fmt.Sprintf("nodes of Nactor 0.3.0 would delete the %d instances that 2.0 hides; upgrade those nodes first", loss.Instances)
 	}
@@ -62,8 +62,8 @@ func (u *Upgrade) lossReason(loss switchover.Loss) string {
 }
 
 // AcceptLoss lets the next switch hide the twins that exist now, and returns them. Twins that appear
-// later block it again.
-func (u *Upgrade) AcceptLoss(ctx context.Context, by events.Origin) (switchover.Loss, error) {
+// later block it again, unless all is set.
+func (u *Upgrade) AcceptLoss(ctx context.Context, all bool, by events.Origin) (switchover.Loss, error) {
 	if u.applied.Load() == nil {
 		return switchover.Loss{}, errdefs.Unavailable("this node has not loaded the registry yet; try again, or use another node")
 	}
@@ -73,13 +73,16 @@ func (u *Upgrade) AcceptLoss(ctx context.Context, by events.Origin) (switchover.
 	}
 	twins := u.Services.Twins()
 	loss := switchover.LossOf(twins, func(naming.Twins) bool { return false })
-	if len(twins) == 0 {
+	if len(twins) == 0 && !all {
 		return loss, nil
 	}
 	for {
 		c, version, err := u.consent()
+		if c = c.Accept(state.Epoch, twins, all); len(c.Accepted) > switchover.MaxAccepted {
+			return switchover.Loss{}, errdefs.Invalid("%d instances are too many to accept one by one; use --all", loss.Instances)
+		}
 		if err == nil {
-			_, err = u.Store.PutDocument(ctx, ConsentDocument, version, c.Accept(state.Epoch, twins).Encode())
+			_, err = u.Store.PutDocument(ctx, ConsentDocument, version, c.Encode())
 		}
 		if err == nil {
 			break
@@ -88,8 +91,12 @@ func (u *Upgrade) AcceptLoss(ctx context.Context, by events.Origin) (switchover.
 			return switchover.Loss{}, fmt.Errorf("accept the loss of %d instances: %w", loss.Instances, err)
 		}
 	}
-	u.Logger.Warn("an operator accepted that the switch to 2.0 hides instances", "instances", loss.Instances, "user", by.User)
-	u.Events.Record(events.Event{Kind: events.LossAccepted, Origin: by, Details: &events.Details{Count: loss.Instances}})
+	u.Logger.Warn("an operator accepted that the switch to 2.0 hides instances", "instances", loss.Instances, "all", all, "user", by.User)
+	details := &events.Details{Count: loss.Instances}
+	if all {
+		details.Reason = "also those that are registered later"
+	}
+	u.Events.Record(events.Event{Kind: events.LossAccepted, Origin: by, Details: details})
 	return loss, nil
 }
 

@@ -61,7 +61,7 @@ func (r *rig) expectBlocked(epoch uint64, reason string) {
 
 func (r *rig) acceptLoss(want int) {
 	r.t.Helper()
-	if loss, err := r.node("b").AcceptLoss(r.t.Context(), events.Origin{}); err != nil || loss.Instances != want {
+	if loss, err := r.node("b").AcceptLoss(r.t.Context(), false, events.Origin{}); err != nil || loss.Instances != want {
 		r.t.Fatalf("accepted %+v, %v; want %d instances", loss, err, want)
 	}
 }
@@ -82,7 +82,7 @@ func (r *rig) expectLogged(text string, n int) {
 func TestTwinsBlockTheSwitchUntilTheyAreGone(t *testing.T) {
 	inRig(t, func(t *testing.T, r *rig) {
 		r.upgradeLastNode("127.0.0.1")
-		r.expectBlocked(0, "would hide 1 instances")
+		r.expectBlocked(0, "would hide 1 of")
 		r.expectLogged("127.0.0.1:80 (persistent)", 1)
 		r.expectLogged(switchover.Remedy, 1)
 
@@ -94,7 +94,7 @@ func TestTwinsBlockTheSwitchUntilTheyAreGone(t *testing.T) {
 		}
 		r.setTwins("127.0.0.1")
 		r.blockers.Store(new([]string))
-		r.expectBlocked(0, "would hide 1 instances")
+		r.expectBlocked(0, "would hide 1 of")
 
 		r.setTwins()
 		r.awaitDecision(switchTime, 1, switchover.V2)
@@ -107,7 +107,7 @@ func TestAcceptLoss(t *testing.T) {
 		r.upgradeLastNode("127.0.0.1")
 		r.acceptLoss(1)
 		r.setTwins("127.0.0.1", "127.0.0.2")
-		r.expectBlocked(0, "would hide 1 instances")
+		r.expectBlocked(0, "would hide 1 of")
 		if loss := r.node("a").Loss(); loss.Instances != 2 || loss.Blocking != 1 || loss.Twins[0].IP != "127.0.0.2" {
 			t.Errorf("the loss is %+v", loss)
 		}
@@ -121,7 +121,7 @@ func TestAcceptLoss(t *testing.T) {
 
 		r.setTwins("127.0.0.1", "127.0.0.2", "127.0.0.3")
 		r.expectLogged("it was registered after the vote", 1)
-		if _, err := r.node("b").AcceptLoss(t.Context(), events.Origin{}); errdefs.KindOf(err) != errdefs.KindInvalid {
+		if _, err := r.node("b").AcceptLoss(t.Context(), false, events.Origin{}); errdefs.KindOf(err) != errdefs.KindInvalid {
 			t.Errorf("in 2.0 mode: %v", err)
 		}
 
@@ -129,7 +129,13 @@ func TestAcceptLoss(t *testing.T) {
 		r.replace("c", v1x)
 		r.awaitDecision(downgradeTime, 2, switchover.V1)
 		r.replace("c", v2x)
-		r.expectBlocked(2, "would hide 1 instances")
+		r.expectBlocked(2, "would hide 1 of")
+
+		if _, err := r.node("b").AcceptLoss(t.Context(), true, events.Origin{}); err != nil {
+			t.Fatal(err)
+		}
+		r.setTwins("127.0.0.1", "127.0.0.4")
+		r.awaitDecision(switchTime, 3, switchover.V2)
 	})
 }
 
@@ -157,6 +163,6 @@ func TestTwinsBlockAClusterWithAnUnknownPast(t *testing.T) {
 		for _, name := range r.names {
 			r.start(name, v2x)
 		}
-		r.expectBlocked(0, "would hide 1 instances")
+		r.expectBlocked(0, "would hide 1 of")
 	})
 }

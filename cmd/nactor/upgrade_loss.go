@@ -16,6 +16,7 @@ import (
 func upgradeAcceptLossCommand() *cobra.Command {
 	var server target
 	var limit twinsLimit
+	var all bool
 	c := &cobra.Command{
 		Use:   "accept-loss",
 		Short: "Let the switch to 2.0 hide instances whose ip:port is in several clusters",
@@ -23,13 +24,15 @@ func upgradeAcceptLossCommand() *cobra.Command {
 one. The switch waits while it would hide an instance, and "status" names them all.
 
 This command lets the next switch hide those that exist now. Others that appear
-before the switch block it again. Hidden instances are not deleted: a downgrade
-lists them again.`,
+before the switch block it again, unless you add --all. Hidden instances are not
+deleted: a downgrade lists them again.`,
 		Example: `  nactor upgrade status         # see what would be hidden
   nactor upgrade accept-loss`,
 		Args: cobra.NoArgs,
 		RunE: func(cmd *cobra.Command, _ []string) error {
-			body, err := newClient(server.address()).form(cmd.Context(), http.MethodPut, "/v1/ns/upgrade/ops/accept-loss", limit.query())
+			query := limit.query()
+			query.Set("all", strconv.FormatBool(all))
+			body, err := newClient(server.address()).form(cmd.Context(), http.MethodPut, "/v1/ns/upgrade/ops/accept-loss", query)
 			if err != nil {
 				return err
 			}
@@ -37,7 +40,9 @@ lists them again.`,
 			if err := json.Unmarshal(body, &loss); err != nil {
 				return invalidStatusError(err)
 			}
-			if loss.Instances == 0 {
+			if all {
+				fmt.Fprintln(cmd.OutOrStdout(), "the next switch waits for no instance that it would hide")
+			} else if loss.Instances == 0 {
 				fmt.Fprintln(cmd.OutOrStdout(), "nothing to accept: the switch would hide no instance")
 			}
 			printLoss(cmd.OutOrStdout(), switchover.V1, loss)
@@ -46,6 +51,7 @@ lists them again.`,
 	}
 	server.addFlag(c)
 	limit.addFlag(c)
+	c.Flags().BoolVar(&all, "all", false, "also accept instances that are registered between now and the switch")
 	return c
 }
 

@@ -1384,6 +1384,10 @@ paths:
       summary: Lets the next switch to 2.0 hide the instances that block it now.
       description: Returns what was accepted. Instances that appear later block the switch again.
       parameters:
+      - name: all
+        in: query
+        description: Also accept those that appear later.
+        schema: {type: boolean, default: false}
       - {$ref: '#/components/parameters/twinsLimit'}
       responses:
         '200':

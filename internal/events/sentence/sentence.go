@@ -105,7 +105,7 @@ func happening(e events.Event) string {
 	case e.Kind == events.UpgradeSwitched:
 		return "the cluster switched to the data model " + e.DataModel + why(e)
 	case e.Kind == events.LossAccepted:
-		return fmt.Sprintf("the switch to 2.0 may hide %d instances: accepted%s", e.Count, caller(e))
+		return fmt.Sprintf("the switch to 2.0 may hide %d instances: accepted%s%s", e.Count, caller(e), optional(", %s", e.Reason))
 	case e.Kind == events.Omitted:
 		return fmt.Sprintf("node %s did not keep %d more%s events%s", e.Node, e.Count, optional(" %s", string(e.Of)), why(e))
 	}

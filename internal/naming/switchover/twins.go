@@ -23,6 +23,7 @@ type Consent struct {
 	// Accepted has the instances that an operator has given up for the switch that ends Epoch. Listed
 	// twins are included, because health can change which one is listed.
 	Accepted []uint64 // sorted
+	All      bool     // the operator has given up any that the switch finds
 	Epoch    uint64
 }
 
@@ -42,24 +43,28 @@ func (c Consent) Covers(epoch uint64, t naming.Twins) Basis {
 		return Never1X
 	}
 	for _, id := range instanceIDs(t) {
-		if _, found := slices.BinarySearch(c.Accepted, id); !found || c.Epoch != epoch {
+		if _, found := slices.BinarySearch(c.Accepted, id); !found && !c.All || c.Epoch != epoch {
 			return NoBasis
 		}
 	}
 	return Accepted
 }
 
-// Accept returns a consent to hide exactly these twins in the switch that ends an epoch.
-func (c Consent) Accept(epoch uint64, all []naming.Twins) Consent {
-	c.Epoch, c.Accepted = epoch, nil
-	for _, t := range all {
-		c.Accepted = append(c.Accepted, instanceIDs(t)...)
+// Accept returns a consent for the switch that ends an epoch: to hide exactly these twins or, with
+// all, any.
+func (c Consent) Accept(epoch uint64, twins []naming.Twins, all bool) Consent {
+	c.Epoch, c.Accepted, c.All = epoch, nil, all
+	for i := 0; i < len(twins) && !all; i++ {
+		c.Accepted = append(c.Accepted, instanceIDs(twins[i])...)
 	}
 	slices.Sort(c.Accepted)
 	return c
 }
 
-// instanceIDs returns a hash of each twin. Hashes let a document hold about 90,000.
+// MaxAccepted is how many instances of a [Consent] fit into a document of the store.
+const MaxAccepted = 90_000
+
+// instanceIDs returns a hash of each twin.
 func instanceIDs(t naming.Twins) (ids []uint64) {
 	for _, in := range append([]*naming.Instance{t.Listed}, t.Hidden...) {
 		ids = append(ids, InstanceID(t.Key, in))
@@ -76,12 +81,13 @@ func InstanceID(key naming.Key, in *naming.Instance) uint64 {
 type storedConsent struct {
 	Never1X  bool   `json:"never1x"`
 	Epoch    uint64 `json:"epoch"`
+	All      bool   `json:"all,omitempty"`
 	Accepted []byte `json:"accepted,omitempty"` // 8 bytes for each, big-endian
 }
 
 // Encode serializes the consent for the store.
 func (c Consent) Encode() []byte {
-	s := storedConsent{Never1X: c.Never1X, Epoch: c.Epoch}
+	s := storedConsent{Never1X: c.Never1X, Epoch: c.Epoch, All: c.All}
 	for _, id := range c.Accepted {
 		s.Accepted = binary.BigEndian.AppendUint64(s.Accepted, id)
 	}
@@ -97,7 +103,7 @@ func DecodeConsent(b []byte) (Consent, error) {
 			return Consent{}, fmt.Errorf("read which instances the switch may hide: %w", err)
 		}
 	}
-	c := Consent{Never1X: s.Never1X, Epoch: s.Epoch}
+	c := Consent{Never1X: s.Never1X, Epoch: s.Epoch, All: s.All}
 	for rest := s.Accepted; len(rest) >= 8; rest = rest[8:] {
 		c.Accepted = append(c.Accepted, binary.BigEndian.Uint64(rest))
 	}
