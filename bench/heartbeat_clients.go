@@ -27,8 +27,6 @@ const (
 	beatTick = time.Millisecond
 	// slotStride spreads consecutive instances over the interval. It is prime.
 	slotStride = 3089
-	// maxRegistering limits the registrations in flight, which would crowd out the heartbeats.
-	maxRegistering = 32
 	// redialDelay is how long a node that could not be connected to is skipped.
 	redialDelay = time.Second
 	// maxIdleWait is the longest wait that counts as idle time. The timer ends each wait after a
@@ -161,7 +159,7 @@ func (b *beatClients) run(ctx context.Context) error {
 			}
 			b.checkLinks(now)
 		}
-		for planned := int(b.ledger.planned.Load()); len(b.clients) < planned && b.registering < maxRegistering; {
+		for planned := int(b.ledger.planned.Load()); len(b.clients) < planned && b.registering < b.registrationLimit(); {
 			b.clients = append(b.clients, beatClient{})
 			b.start(len(b.clients)-1, time.Now())
 		}
@@ -173,6 +171,17 @@ func (b *beatClients) run(ctx context.Context) error {
 		}
 	}
 	return b.drain()
+}
+
+// registrationLimit returns how many registrations may be in flight. They yield to waiting
+// heartbeats, whose backlog would otherwise last into the measurement.
+func (b *beatClients) registrationLimit() int {
+	for _, node := range b.nodes {
+		if len(node.beats) > 0 && time.Since(node.beats[0].due) > b.interval/20 {
+			return max(1, len(b.links)/32)
+		}
+	}
+	return workers / 2
 }
 
 // drain waits for the requests in flight, so that none can follow a cleanup.
