@@ -123,6 +123,10 @@ screenshots: ## save screenshots of all console pages and the main dialogs to ta
 bench: build ## benchmark a server over HTTP and gRPC against bare servers
 	target/nactor-bench
 
+.PHONY: bench-heartbeat
+bench-heartbeat: build ## check that three nodes hold 100,000 1.x instances while one is killed; FLAGS replaces that case
+	target/nactor-bench heartbeat $(or $(FLAGS),--instances 100000 --kill)
+
 .PHONY: bench-cluster
 bench-cluster: build ## benchmark the overhead of forwarding and double write in three-node clusters
 	target/nactor-bench cluster
