@@ -24,6 +24,8 @@ import (
 // and the removal of a closed connection's instances.
 const cleanupPatience = 15 * time.Second
 
+const cleanupRetryDelay = 250 * time.Millisecond
+
 // deletion deletes one thing through a node. Deleting what does not exist succeeds.
 type deletion func(context.Context, *nacosclient.Client) error
 
@@ -166,6 +168,9 @@ func (w *workspace) removeAll(ctx context.Context, b batch) (failed, first int, 
 					if result != nil {
 						node++
 					}
+					if _, down := errors.AsType[*nacosclient.TransportError](result); down {
+						_ = wake.Sleep(ctx, cleanupRetryDelay)
+					}
 				}
 			})
 		}
@@ -173,7 +178,7 @@ func (w *workspace) removeAll(ctx context.Context, b batch) (failed, first int, 
 		if failed == 0 {
 			return 0, 0, nil
 		}
-		if nacosclient.Denied(err) || nacosclient.NoSuchAPI(err) || wake.Sleep(ctx, 250*time.Millisecond) != nil {
+		if nacosclient.Denied(err) || nacosclient.NoSuchAPI(err) || wake.Sleep(ctx, cleanupRetryDelay) != nil {
 			return failed, slices.Index(deleted, false), firstError(err, context.Cause(ctx))
 		}
 	}

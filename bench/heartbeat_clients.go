@@ -174,10 +174,14 @@ func (b *beatClients) run(ctx context.Context) error {
 }
 
 // registrationLimit returns how many registrations may be in flight. They yield to waiting
-// heartbeats, whose backlog would otherwise last into the measurement.
+// heartbeats, whose backlog would otherwise last into the measurement. Once heartbeats are skipped,
+// the server is overloaded anyway, and yielding would only keep a ramp from ending.
 func (b *beatClients) registrationLimit() int {
 	for _, node := range b.nodes {
-		if len(node.beats) > 0 && time.Since(node.beats[0].due) > b.interval/20 {
+		if len(node.beats) == 0 {
+			continue
+		}
+		if backlog := time.Since(node.beats[0].due); backlog > b.interval/20 && backlog < b.interval {
 			return max(1, len(b.links)/32)
 		}
 	}

@@ -120,8 +120,12 @@ func (r *heartbeatRun) grow(ctx context.Context, count int, stats *beatStats) (s
 		if err := wake.Sleep(ctx, r.interval/100); err != nil {
 			return 0, err
 		}
-		if now := r.ledger.tally().registered; now > done {
-			done, advanced = now, time.Now()
+		t := r.ledger.tally()
+		if r.ramp && t.first != "" {
+			return 0, &wrongInstancesError{t}
+		}
+		if t.registered > done {
+			done, advanced = t.registered, time.Now()
 		} else if time.Since(advanced) > 6*r.interval {
 			stats.add(r.clients.takeStats())
 			return 0, fmt.Errorf("registered only %d of %d instances: %w", done, count, firstError(stats.firstErr, errors.New("no response")))
