@@ -117,7 +117,9 @@ func waitUpgrade(ctx context.Context, server *target, query url.Values, mode str
 		if mode == "" {
 			return resp, err
 		}
-		if err == nil {
+		if err != nil && body != nil && ctx.Err() != nil { // the timeout has cut off the last poll
+			err = errStillWaiting
+		} else if err == nil {
 			body = resp
 			var e switchover.Explanation
 			if err := json.Unmarshal(body, &e); err != nil {
@@ -126,7 +128,7 @@ func waitUpgrade(ctx context.Context, server *target, query url.Values, mode str
 			if hasSwitchedTo(&e, mode) {
 				return body, nil
 			}
-			err = errors.New("the status shows what it is waiting for")
+			err = errStillWaiting
 		}
 		select {
 		case <-t.C:
@@ -135,6 +137,8 @@ func waitUpgrade(ctx context.Context, server *target, query url.Values, mode str
 		}
 	}
 }
+
+var errStillWaiting = errors.New("the status shows what it is waiting for")
 
 const waitInterval = 200 * time.Millisecond
 

@@ -72,7 +72,7 @@ func printLoss(w io.Writer, mode switchover.Mode, loss switchover.Loss) {
 	case loss.Instances == 0:
 		return
 	case mode == switchover.V2:
-		fmt.Fprintf(w, "instances that 2.0 hides until a downgrade: %d\n", loss.Instances)
+		fmt.Fprintf(w, "instances that 2.0 hides until a downgrade: %d; deregistering an ip:port removes it in all clusters\n", loss.Instances)
 	case loss.Blocking == 0:
 		fmt.Fprintf(w, "instances that the switch may hide: %d\n", loss.Instances)
 	default:

@@ -459,5 +459,5 @@ func (r *replacement) printNextSteps(ctx context.Context) {
 		fmt.Fprintf(r.out, "\nDone. Remaining Java nodes: %s. Run this on their machines too.\n", strings.Join(remaining, ", "))
 		return
 	}
-	fmt.Fprintf(r.out, "\nDone. No Java node is left. The switch to 2.0 follows: nactor upgrade status --wait v2 --server %s\n", r.self)
+	fmt.Fprintf(r.out, "\nDone. No Java node is left. Follow the switch to 2.0, and what it waits for: nactor upgrade status --wait v2 --server %s\n", r.self)
 }
