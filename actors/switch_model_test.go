@@ -44,12 +44,14 @@ func TestSwitchModel(t *testing.T) {
 			for range 2 {
 				m.requests(5 + random.IntN(25))
 				m.upgrade()
-				m.requests(random.IntN(12))
+				m.requests(random.IntN(20))
 				m.downgrade()
 			}
 		})
 	}
-	for _, kind := range []string{"lossless switch", "ephemeral shown again", "persistent shown again", "hidden ended", "persistent heartbeat"} {
+	for _, kind := range []string{
+		"lossless switch", "ephemeral shown again", "persistent shown again", "hidden ended", "hidden registered", "persistent heartbeat",
+	} {
 		if coverage[kind] == 0 && !t.Failed() {
 			t.Errorf("no run had this case: %s", kind)
 		}
@@ -102,7 +104,7 @@ func pick[T any](m *switchModel, from ...T) T { return from[m.rand.IntN(len(from
 
 // observe reads the catalog and the instance list from all nodes, which must agree.
 func (m *switchModel) observe() {
-	time.Sleep(200 * time.Millisecond) // replication
+	time.Sleep(50 * time.Millisecond) // enough for replication; no run of requests reaches the heartbeat timeout
 	for i, id := range modelNodes {
 		catalog, list := m.read(m.all[id])
 		if i > 0 && (!maps.Equal(catalog, m.catalog) || !maps.Equal(list, m.list)) {
@@ -189,7 +191,7 @@ func (m *switchModel) downgrade() {
 	m.setMode(naming.V1)
 	for id, fields := range m.hidden {
 		if want[id] = fields; fields == "" {
-			want[id] = m.catalog[id]
+			want[id] = cmp.Or(m.catalog[id], "anything")
 		}
 		m.coverage[map[bool]string{true: "ephemeral", false: "persistent"}[id.ephemeral]+" shown again"]++
 	}
@@ -256,17 +258,13 @@ func (m *switchModel) command() naming.Command {
 }
 
 // noise matches the fields of an instance that a request does not set.
-var noise = regexp.MustCompile(`"(ID|Unsaved|Late|ByHeartbeat|Ordinal)":[^,]*,|,"Registered":.*`)
+var noise = regexp.MustCompile(`"(ID|Unsaved|Late|Precedence|Ordinal)":[^,]*,|,"Registered":.*`)
 
 // request sends a command through any node, and checks what it may change.
 func (m *switchModel) request(cmd naming.Command) {
 	text, _ := json.Marshal(cmd)
 	m.trace = append(m.trace, fmt.Sprintf("%T %s", cmd, noise.ReplaceAll(text, nil)))
 	catalog, list := m.catalog, m.list
-	var registered instanceID
-	if c, ok := cmd.(naming.Register); ok {
-		registered = instanceID{c.Instance.Addr(), c.Instance.Ephemeral}
-	}
 	_, err := m.all[pick(m, modelNodes...)].Do(m.t.Context(), key, cmd)
 	if m.observe(); err != nil {
 		if !maps.Equal(catalog, m.catalog) {
@@ -276,12 +274,9 @@ func (m *switchModel) request(cmd naming.Command) {
 	}
 	switch c := cmd.(type) {
 	case naming.Register:
-		if m.catalog[registered] == "" {
-			m.fail("%v is not listed", registered)
-		}
-		if m.explicit[registered.Addr] = m.explicit[registered.Addr] || registered.ephemeral; catalog[registered] == "" {
-			m.endHidden(registered) // 2.0 moves the instance to that cluster
-		}
+		registered := instanceID{c.Instance.Addr(), c.Instance.Ephemeral}
+		m.explicit[registered.Addr] = m.explicit[registered.Addr] || registered.ephemeral
+		m.checkRegistration(registered, c.Instance.Enabled, catalog)
 	case naming.Deregister:
 		gone := instanceID{c.Addr, c.Ephemeral}
 		m.endHidden(gone)
@@ -300,6 +295,25 @@ func (m *switchModel) request(cmd naming.Command) {
 		m.edited(c.Addr)
 	case naming.EditMetadata:
 		m.edited(c.Targets[0])
+	}
+}
+
+// checkRegistration checks that a registration is listed. In 2.0, a new cluster replaces all at its
+// ip:port, and a known one replaces none.
+func (m *switchModel) checkRegistration(registered instanceID, enabled bool, catalog shown) {
+	_, wasHidden := m.hidden[registered]
+	if !wasHidden && catalog[registered] == "" {
+		m.endHidden(registered)
+	} else {
+		if wasHidden {
+			m.coverage["hidden registered"]++
+		}
+		maps.Copy(m.hidden, catalog)
+		m.hidden[registered] = ""
+		maps.DeleteFunc(m.hidden, func(id instanceID, _ string) bool { return m.catalog[id] != "" })
+	}
+	if _, hidden := m.hidden[registered]; m.catalog[registered] == "" && (enabled || !hidden || m.mode == naming.V1) {
+		m.fail("%v is not listed", registered)
 	}
 }
 

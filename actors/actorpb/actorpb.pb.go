@@ -155,12 +155,12 @@ type Instance struct {
 	Enabled       bool                   `protobuf:"varint,5,opt,name=enabled,proto3" json:"enabled,omitempty"`
 	Healthy       bool                   `protobuf:"varint,6,opt,name=healthy,proto3" json:"healthy,omitempty"`
 	Ephemeral     bool                   `protobuf:"varint,7,opt,name=ephemeral,proto3" json:"ephemeral,omitempty"`
-	Metadata      []string               `protobuf:"bytes,8,rep,name=metadata,proto3" json:"metadata,omitempty"`                            // key, value, key, value; sorted by key
-	Registered    *Instance              `protobuf:"bytes,9,opt,name=registered,proto3" json:"registered,omitempty"`                        // as registered, if an override applies
-	Client        string                 `protobuf:"bytes,10,opt,name=client,proto3" json:"client,omitempty"`                               // id of the connection that published it
-	ClientNode    string                 `protobuf:"bytes,11,opt,name=client_node,json=clientNode,proto3" json:"client_node,omitempty"`     // the process that holds the connection
-	Id            string                 `protobuf:"bytes,12,opt,name=id,proto3" json:"id,omitempty"`                                       // chosen by the client; 0.2.0 drops it
-	ByHeartbeat   bool                   `protobuf:"varint,13,opt,name=by_heartbeat,json=byHeartbeat,proto3" json:"by_heartbeat,omitempty"` // a full heartbeat registered it; 0.3.0 drops it
+	Metadata      []string               `protobuf:"bytes,8,rep,name=metadata,proto3" json:"metadata,omitempty"`                        // key, value, key, value; sorted by key
+	Registered    *Instance              `protobuf:"bytes,9,opt,name=registered,proto3" json:"registered,omitempty"`                    // as registered, if an override applies
+	Client        string                 `protobuf:"bytes,10,opt,name=client,proto3" json:"client,omitempty"`                           // id of the connection that published it
+	ClientNode    string                 `protobuf:"bytes,11,opt,name=client_node,json=clientNode,proto3" json:"client_node,omitempty"` // the process that holds the connection
+	Id            string                 `protobuf:"bytes,12,opt,name=id,proto3" json:"id,omitempty"`                                   // chosen by the client; 0.2.0 drops it
+	Precedence    int32                  `protobuf:"zigzag32,13,opt,name=precedence,proto3" json:"precedence,omitempty"`                // see naming.Precedence; 0.3.0 drops it
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -279,11 +279,11 @@ func (x *Instance) GetId() string {
 	return ""
 }
 
-func (x *Instance) GetByHeartbeat() bool {
+func (x *Instance) GetPrecedence() int32 {
 	if x != nil {
-		return x.ByHeartbeat
+		return x.Precedence
 	}
-	return false
+	return 0
 }
 
 type Overlay struct {
@@ -5144,7 +5144,7 @@ const file_actors_actorpb_actorpb_proto_rawDesc = "" +
 	"\x04Addr\x12\x0e\n" +
 	"\x02ip\x18\x01 \x01(\tR\x02ip\x12\x12\n" +
 	"\x04port\x18\x02 \x01(\rR\x04port\x12\x18\n" +
-	"\acluster\x18\x03 \x01(\tR\acluster\"\xf3\x02\n" +
+	"\acluster\x18\x03 \x01(\tR\acluster\"\xf0\x02\n" +
 	"\bInstance\x12\x0e\n" +
 	"\x02ip\x18\x01 \x01(\tR\x02ip\x12\x12\n" +
 	"\x04port\x18\x02 \x01(\rR\x04port\x12\x18\n" +
@@ -5161,8 +5161,10 @@ const file_actors_actorpb_actorpb_proto_rawDesc = "" +
 	" \x01(\tR\x06client\x12\x1f\n" +
 	"\vclient_node\x18\v \x01(\tR\n" +
 	"clientNode\x12\x0e\n" +
-	"\x02id\x18\f \x01(\tR\x02id\x12!\n" +
-	"\fby_heartbeat\x18\r \x01(\bR\vbyHeartbeat\"\x80\x01\n" +
+	"\x02id\x18\f \x01(\tR\x02id\x12\x1e\n" +
+	"\n" +
+	"precedence\x18\r \x01(\x11R\n" +
+	"precedence\"\x80\x01\n" +
 	"\aOverlay\x12'\n" +
 	"\x04addr\x18\x01 \x01(\v2\x13.nactor.actors.AddrR\x04addr\x12\x16\n" +
 	"\x06weight\x18\x02 \x01(\x01R\x06weight\x12\x18\n" +

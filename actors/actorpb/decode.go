@@ -170,7 +170,8 @@ func decodeInstance(b []byte) (in naming.Instance, err error) {
 		case 12:
 			in.ID = strings.Clone(f.str(&err))
 		case 13:
-			in.ByHeartbeat, _ = f.Bool()
+			precedence, _ := f.Sint32()
+			in.Precedence = naming.Precedence(precedence)
 		}
 	}
 	if in.Metadata = toMetadata(metadata); client.ID != "" {

@@ -122,7 +122,7 @@ func encodeInstance(m *easyproto.MessageMarshaler, in *naming.Instance, c *namin
 	if in.ID != "" {
 		m.AppendString(12, in.ID)
 	}
-	if in.ByHeartbeat {
-		m.AppendBool(13, true)
+	if in.Precedence != 0 {
+		m.AppendSint32(13, int32(in.Precedence))
 	}
 }

@@ -16,23 +16,19 @@ type Addr struct {
 // Instance is an instance as readers see it: the client's registration with the operator's
 // [Override] applied. Immutable.
 type Instance struct {
-	ID        string // chosen by the client, usually empty; readers see [Instance.AppendID]
-	IP        string
-	Port      int
-	Cluster   string
-	Weight    float64
-	Enabled   bool
-	Healthy   bool
-	Unsaved   bool // of a persistent instance in a replica: the store has the opposite of Healthy
-	Ephemeral bool
-	Late      bool // see the health state [Late]
-
-	// ByHeartbeat means that a full heartbeat registered this ephemeral instance. A persistent one at
-	// the same address is listed instead, since the heartbeat was probably its own.
-	ByHeartbeat bool
-
-	Ordinal  uint16 // 1-based position in its [Publication]; 0 if it was registered by address
-	Metadata Metadata
+	ID         string // chosen by the client, usually empty; readers see [Instance.AppendID]
+	IP         string
+	Port       int
+	Cluster    string
+	Weight     float64
+	Enabled    bool
+	Healthy    bool
+	Unsaved    bool // of a persistent instance in a replica: the store has the opposite of Healthy
+	Ephemeral  bool
+	Late       bool // see the health state [Late]
+	Precedence Precedence
+	Ordinal    uint16 // 1-based position in its [Publication]; 0 if it was registered by address
+	Metadata   Metadata
 
 	// Registered is the client's original registration if an override is applied, and nil
 	// otherwise. Its Healthy field is meaningless.
@@ -52,6 +48,17 @@ type Instance struct {
 	Version    Version
 	HealthTime uint64
 }
+
+// Precedence decides which instance is listed where several share an ip:port. It is 0 for most.
+type Precedence int8
+
+const (
+	// ByHeartbeat marks an ephemeral instance that a full heartbeat registered. A persistent one at the
+	// same address is listed instead, since the heartbeat was probably its own.
+	ByHeartbeat Precedence = -1
+	// LatestTwin marks the one of persistent [Twins] that was last registered in 2.0.
+	LatestTwin Precedence = 1
+)
 
 // Addr returns the instance's address.
 func (i *Instance) Addr() Addr { return Addr{i.IP, i.Port, i.Cluster} }

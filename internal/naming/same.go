@@ -14,7 +14,7 @@ func (i *Instance) sameFields(o *Instance) bool {
 		return true
 	}
 	sameIdentity := i.Addr() == o.Addr() && i.ID == o.ID && i.Ephemeral == o.Ephemeral && i.Client.Same(o.Client)
-	return sameIdentity && i.ByHeartbeat == o.ByHeartbeat && i.Weight == o.Weight && i.Enabled == o.Enabled && i.Metadata.Equal(o.Metadata)
+	return sameIdentity && i.Precedence == o.Precedence && i.Weight == o.Weight && i.Enabled == o.Enabled && i.Metadata.Equal(o.Metadata)
 }
 
 // Same reports whether two overrides are equal. Either may be nil.

@@ -44,20 +44,29 @@ func (v *View) Twins() (out []Twins) {
 }
 
 // ListedTwin returns the instance of a kind that 2.0 lists among those at one ip:port, or nil. Of
-// ephemeral ones, that is the latest registration, unless it has timed out and another has not.
-// Persistent ones have no version, so it is the first by cluster name.
+// equal ranks, that is the latest registration. Persistent ones have no version, so it is the first
+// by cluster name.
 func ListedTwin(host []*Instance, ephemeral bool) (listed *Instance) {
-	yields := func(in *Instance) bool { return !in.Healthy && in.Enabled } // an offline address must get no traffic
 	for _, in := range host {
-		switch {
-		case !in.byAddress(ephemeral):
-		case listed == nil,
-			ephemeral && yields(listed) && !yields(in),
-			ephemeral && yields(listed) == yields(in) && in.Version.Compare(listed.Version) > 0:
+		if in.byAddress(ephemeral) && (listed == nil || cmp.Or(in.twinRank()-listed.twinRank(), in.Version.Compare(listed.Version)) > 0) {
 			listed = in
 		}
 	}
 	return listed
+}
+
+// twinRank is higher for the twin that clients should get. An override does not lower it, nor does a
+// timeout while it is offline: the address that an operator takes offline in 2.0 must get no traffic.
+func (i *Instance) twinRank() int {
+	switch {
+	case i.Precedence == LatestTwin:
+		return 3
+	case i.Ephemeral && !i.Healthy && i.Enabled:
+		return 0
+	case !i.Base().Enabled:
+		return 1
+	}
+	return 2
 }
 
 // HasTwin reports whether a sorted list has an instance of a kind at the ip:port of a, in another

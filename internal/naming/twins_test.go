@@ -8,7 +8,7 @@ import (
 )
 
 // An instance is written as its IP and cluster, one character each. An ephemeral one is followed by
-// its version, "@time.node", by "-" if it is offline, and by "?" if it is unhealthy.
+// its version, "@time.node", by "-" if it is offline, by "=" if that is an override, and by "?" if it is unhealthy.
 func TestTwins(t *testing.T) {
 	for _, tt := range []struct{ name, all, listed, hidden string }{
 		{"empty", "", "", ""},
@@ -18,7 +18,8 @@ func TestTwins(t *testing.T) {
 		{"ephemeral: the latest wins, listed in the middle", "1a@1.0 1b@3.0 1c@2.0", "1b@3.0", "1a@1.0 1c@2.0"},
 		{"ephemeral: the node breaks a tie", "1a@1.1 1b@1.2", "1b@1.2", "1a@1.1"},
 		{"ephemeral: a healthy one wins", "1a@1.0 1b@2.0?", "1a@1.0", "1b@2.0"},
-		{"ephemeral: an offline one does not yield", "1a@1.0 1b@2.0-?", "1b@2.0", "1a@1.0"},
+		{"one that is offline by its registration yields", "1a- 1b 2a@1.0 2b@2.0-", "1b 2a@1.0", "1a 2b@2.0"},
+		{"one that is offline by an override does not", "1a= 1b 2a@1.0 2b@2.0=?", "1a 2b@2.0", "1b 2a@1.0"},
 		{"persistent: the first wins", "1a 1b 1c 2a", "1a 2a", "1b 1c"},
 		{"both kinds, mixed", "1a 1b@1.0 1b 1c@2.0 2a", "1a 1c@2.0 2a", "1b@1.0 1b"},
 	} {
@@ -28,6 +29,9 @@ func TestTwins(t *testing.T) {
 			if _, version, found := strings.Cut(f, "@"); found {
 				in.Ephemeral = true
 				fmt.Sscanf(version, "%d.%d", &in.Version.Time, &in.Version.Node)
+			}
+			if strings.Contains(f, "=") {
+				in = (&Override{}).Apply(in)
 			}
 			all = append(all, in)
 		}

@@ -102,7 +102,7 @@ func (v *View) shadowed(i int) bool {
 
 // implicit reports whether an ephemeral instance was not registered by a client of this cluster, but
 // mirrored by a bridge or created by a heartbeat.
-func (i *Instance) implicit() bool { return i.ByHeartbeat || i.Client.IsMirror() }
+func (i *Instance) implicit() bool { return i.Precedence == ByHeartbeat || i.Client.IsMirror() }
 
 // superseded reports whether instance i is implicit, and has a persistent counterpart.
 func (v *View) superseded(i int) bool { return v.Instances[i].implicit() && v.counterpart(i) != nil }

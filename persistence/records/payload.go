@@ -45,6 +45,8 @@ type (
 		Healthy  bool              `json:"healthy"`
 		Metadata map[string]string `json:"metadata,omitempty"`
 		ID       string            `json:"instanceId,omitempty"`
+
+		Precedence naming.Precedence `json:"precedence,omitempty"`
 	}
 	overrideRecord struct {
 		Weight   float64           `json:"weight"`
@@ -65,7 +67,8 @@ func encode(r naming.Record) ([]byte, error) {
 	case r.Kind == naming.RecordService && r.Service != nil:
 		v = fromMeta(r.Service)
 	case r.Kind == naming.RecordInstance && r.Instance != nil:
-		v = instanceRecord{r.Instance.Weight, r.Instance.Enabled, r.Instance.Healthy, fromMetadata(r.Instance.Metadata), r.Instance.ID}
+		in := r.Instance
+		v = instanceRecord{in.Weight, in.Enabled, in.Healthy, fromMetadata(in.Metadata), in.ID, in.Precedence}
 	case r.Kind == naming.RecordOverride && r.Override != nil:
 		v = overrideRecord{r.Override.Weight, r.Override.Enabled, fromMetadata(r.Override.Metadata)}
 	default:
@@ -167,7 +170,7 @@ func (r serviceRecord) meta() *naming.ServiceMeta {
 func (r instanceRecord) instance(a naming.Addr) *naming.Instance {
 	return &naming.Instance{
 		ID: r.ID, IP: a.IP, Port: a.Port, Cluster: a.Cluster,
-		Weight: r.Weight, Enabled: r.Enabled, Healthy: r.Healthy, Metadata: naming.MetadataOf(r.Metadata),
+		Weight: r.Weight, Enabled: r.Enabled, Healthy: r.Healthy, Metadata: naming.MetadataOf(r.Metadata), Precedence: r.Precedence,
 	}
 }
 

@@ -275,7 +275,7 @@ func (p *restorer) service(s *backup.Service) error {
 		switch {
 		case have != nil && have.Weight == want.Weight && have.Enabled == want.Enabled && slices.Equal(have.Metadata, want.Metadata):
 			continue
-		case listed != have: // registering it would delete the listed one
+		case listed != have: // registering it would displace the listed one
 			p.result.Differs = append(p.result.Differs, fmt.Sprintf(
 				"instance %s:%d is already in cluster %s: Nacos 2.0 allows an address in only one cluster", want.IP, want.Port, listed.Cluster))
 			continue

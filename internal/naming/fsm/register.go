@@ -17,7 +17,7 @@ func (t *step) register(in *naming.Instance) {
 		t.endOrphans(in.Addr(), t.env.StepVersion())
 	}
 	var old *naming.Instance
-	i := t.findListed(in.Addr(), in.Ephemeral)
+	i := t.find(in.Addr(), in.Ephemeral)
 	if i >= 0 {
 		old = t.instances[i]
 		if t.stale(old) {
@@ -43,11 +43,12 @@ func (t *step) register(in *naming.Instance) {
 	if in.Ephemeral && t.arbitrate(old, in) {
 		return
 	}
-	if old != nil && old.Cluster != in.Cluster && naming.HasTwin(t.instances, old.Addr(), old.Ephemeral) {
+	twins := t.model != naming.V1 && old != nil && naming.HasTwin(t.instances, old.Addr(), old.Ephemeral)
+	if twins && old.Cluster != in.Cluster {
 		t.removeTwins(in)
-		if i, old = t.findExact(in.Addr(), in.Ephemeral), nil; i >= 0 {
-			old = t.instances[i]
-		}
+		old = nil
+	} else if twins && !in.Ephemeral {
+		t.preferTwin(in)
 	}
 	delete(t.deregistered, in.Addr())
 	visible := in
@@ -55,7 +56,7 @@ func (t *step) register(in *naming.Instance) {
 		visible = t.overrides[in.Addr()].Apply(in)
 	}
 	t.scheduleCheck(visible, t.env.Now)
-	if old != nil && old.Same(visible) {
+	if old != nil && old.Same(visible) && !(twins && in.Ephemeral) { // a twin's new version gets it listed
 		if in.Ephemeral {
 			t.instances[i] = visible
 			t.emitRenewed(visible)
@@ -78,17 +79,6 @@ func (t *step) register(in *naming.Instance) {
 		t.flattenOverride(in.Addr())
 	} else {
 		t.adoptOverride(in.Addr())
-	}
-}
-
-// removeTwins removes the twins of an instance that 2.0 moves to another cluster. Otherwise one of
-// them could be listed in its place.
-func (t *step) removeTwins(in *naming.Instance) {
-	for _, twin := range slices.Clone(naming.AtHost(t.instances, in.IP, in.Port)) {
-		if twin.Ephemeral == in.Ephemeral && !twin.Published() && twin.Cluster != in.Cluster {
-			t.remove(t.index(twin))
-			t.emit(naming.InstanceDeregistered, twin)
-		}
 	}
 }
 
@@ -296,7 +286,9 @@ func (t *step) beat(c naming.Beat) {
 		if c.Instance == nil {
 			return
 		}
-		c.Instance.ByHeartbeat = c.Instance.Ephemeral
+		if c.Instance.Ephemeral {
+			c.Instance.Precedence = naming.ByHeartbeat
+		}
 		t.register(c.Instance)
 		i = t.find(c.Instance.Addr(), c.Instance.Ephemeral)
 		if t.Err != nil || i < 0 {

@@ -195,14 +195,6 @@ func (s *State) findExact(a naming.Addr, ephemeral bool) int {
 	return s.index(naming.V1.Lookup(s.instances, a, ephemeral))
 }
 
-// findListed is like find, but in 2.0 it never returns a hidden twin.
-func (s *State) findListed(a naming.Addr, ephemeral bool) int {
-	if s.model == naming.V1 {
-		return s.findExact(a, ephemeral)
-	}
-	return s.index(naming.ListedTwin(naming.AtHost(s.instances, a.IP, a.Port), ephemeral))
-}
-
 // index returns the index of an instance of the service, or -1 for nil.
 func (s *State) index(in *naming.Instance) int {
 	if in == nil {
