@@ -182,7 +182,7 @@ func (b *beatClients) registrationLimit() int {
 			continue
 		}
 		if backlog := time.Since(node.beats[0].due); backlog > b.interval/20 && backlog < b.interval {
-			return max(1, len(b.links)/32)
+			return max(1, min(len(b.links)/32, workers/4))
 		}
 	}
 	return workers / 2
