@@ -279,6 +279,21 @@ func TestTwinRegisteredAfterTheSwitch(t *testing.T) {
 	}
 }
 
+// A node that is behind does not turn a moved instance into a twin by sending an old twin's tombstone
+// with it.
+func TestMoveBesideTheTombstoneOfATwin(t *testing.T) {
+	for _, cluster := range []string{"b", "c"} {
+		r := newRig(naming.V2)
+		r.merge(FromOwner, ephemeral("1.1.1.1", cluster, 9).Registration())
+		tombstone := r.tombstone("1.1.1.1", "b", 6)
+		tombstone.Twin = true
+		r.merge(AtOwner, tombstone, ephemeral("1.1.1.1", "a", 5).Registration())
+		if r.SetDataModel(naming.V1); r.listed() != "1.1.1.1"+cluster {
+			t.Errorf("after a move to %s, a downgrade lists %s", cluster, r.listed())
+		}
+	}
+}
+
 // An owner of 0.3.0 knows no twins, and ends an ip:port with one tombstone.
 func TestPlainTombstoneEndsAllTwins(t *testing.T) {
 	for twin, want := range map[bool]string{false: "", true: "1.1.1.1a"} {

@@ -156,12 +156,12 @@ func (m *merger) latest(all []naming.Registration) []naming.Registration {
 	})
 }
 
-// markTwins sets Twin in all registrations of an ip:port if one has it, or if the view has twins there.
-// A tombstone without the flag ends the whole ip:port, so it is repeated for each twin.
+// markTwins sets Twin in all registrations of an ip:port that has twins. A tombstone without the flag
+// ends the whole ip:port, so it is repeated for each twin.
 func (m *merger) markTwins(all []naming.Registration) []naming.Registration {
 	var marked map[naming.Addr]bool // without the cluster
 	for _, r := range all {
-		if !r.Twin && !(r.Ephemeral && m.view.SharesHost() && hasTwins(m.view, r.Addr)) {
+		if !m.showsTwins(r) {
 			continue
 		}
 		if marked == nil {
@@ -179,20 +179,25 @@ func (m *merger) markTwins(all []naming.Registration) []naming.Registration {
 		}
 	}
 	for i := 0; marked != nil && i < len(all); i++ {
-		all[i].Twin = all[i].Ephemeral && marked[naming.Addr{IP: all[i].IP, Port: all[i].Port}]
+		all[i].Twin = all[i].Twin || all[i].Ephemeral && marked[naming.Addr{IP: all[i].IP, Port: all[i].Port}]
 	}
 	return all
 }
 
-// hasTwins reports whether a view has ephemeral twins at an ip:port.
-func hasTwins(v *naming.View, a naming.Addr) bool {
-	one := naming.V2.Lookup(v.All(), a, true)
-	return one != nil && naming.HasTwin(v.All(), one.Addr(), true)
+// showsTwins reports whether the ip:port of a registration has twins, here or at its sender. The old
+// tombstone of a twin is no sign of that: the instance that outlived it may move like any other.
+func (m *merger) showsTwins(r naming.Registration) bool {
+	if !r.Twin && (!r.Ephemeral || !m.view.SharesHost()) {
+		return false
+	}
+	local := naming.V2.Lookup(m.view.All(), r.Addr, true)
+	endsLocal := local != nil && local.Cluster == r.Cluster && r.Version.Compare(local.Version) >= 0
+	return r.Twin && (r.Health != naming.Expired || endsLocal) || local != nil && naming.HasTwin(m.view.All(), local.Addr(), true)
 }
 
 // compareInstances orders registrations by the instance that they are about.
 func (m *merger) compareInstances(a, b naming.Registration) int {
-	c := cmp.Or(compareHosts(a.Addr, b.Addr), compareKinds(a.Ephemeral, b.Ephemeral))
+	c := cmp.Or(compareHosts(a.Addr, b.Addr), compareKinds(a.Ephemeral, b.Ephemeral), cmp.Compare(identity(m.model, a), identity(m.model, b)))
 	if c == 0 && identity(m.model, a) == naming.V1 {
 		return strings.Compare(a.Cluster, b.Cluster)
 	}
