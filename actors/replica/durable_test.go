@@ -63,6 +63,17 @@ func TestApplyAndMergeCommute(t *testing.T) {
 	randtest.Check(t, func(t *rapid.T) {
 		model := rapid.SampledFrom([]naming.DataModel{naming.V1, naming.V2}).Draw(t, "data model")
 		records, all := drawRecords(t), drawRegistrations(t)
+		// Health does not commute with a later record, or with one that changes it: see health_test.go.
+		for i, r := range records {
+			if records[i].Time = 1; r.Instance != nil {
+				r.Instance.Healthy = r.Addr.IP != "1.1.1.2"
+			}
+		}
+		for i, r := range all {
+			if !r.Ephemeral {
+				all[i].HealthTime++
+			}
+		}
 		ledger := namingtest.Ledger{}
 		ledger.Write(records)
 		reference := newRig(model)
