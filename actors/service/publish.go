@@ -54,11 +54,16 @@ func (g *ServiceGrain) publish() {
 	}
 	g.removesOverride = slices.ContainsFunc(g.records, isOverrideRemoval)
 	// A node that forwarded a command merges the changes in the response, so it counts as a copy.
-	var local, forwarded []*call
+	// A light heartbeat needs no copy: the next one repairs a loss. If it waited while replication is
+	// behind, the heartbeats queued after it would time out too, and the cluster would never recover.
+	var local, forwarded, beats []*call
 	for _, c := range g.awaitingPublish {
-		if c.reply == nil {
+		switch beat, ok := c.cmd.(naming.Beat); {
+		case ok && beat.Instance == nil:
+			beats = append(beats, c)
+		case c.reply == nil:
 			local = append(local, c)
-		} else {
+		default:
 			forwarded = append(forwarded, c)
 		}
 	}
@@ -68,6 +73,9 @@ func (g *ServiceGrain) publish() {
 	// From here on the calls wait for the replicas, not for the grain. Until here a panic fails them.
 	g.pending.Add(-int64(len(g.awaitingPublish)))
 	g.awaitingPublish = nil
+	for _, c := range beats {
+		c.complete()
+	}
 	// The index is the number of copies that need no replication: 0 for local calls, and 1 for
 	// forwarded ones.
 	for copies, calls := range [][]*call{local, forwarded} {

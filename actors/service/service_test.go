@@ -34,6 +34,22 @@ func TestPublishedBeforeResponse(t *testing.T) {
 	})
 }
 
+// A heartbeat that restores health does not wait for the other nodes.
+func TestHeartbeatDoesNotWaitForReplication(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		r, in := start(t, false), instance(1, true)
+		in.Healthy = false
+		r.do(naming.Register{Instance: in})
+		r.holdAcks = true
+		response := r.doAsync(naming.Beat{Addr: in.Addr()})
+		synctest.Wait()
+		if len(response) == 0 || len(r.published) != 2 {
+			t.Errorf("%d responses, and %d changes published; want 1 and 2", len(response), len(r.published))
+		}
+		r.release(&r.waiting)
+	})
+}
+
 func TestConcurrentRegistrations(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		r := start(t, true)
