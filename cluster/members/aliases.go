@@ -30,7 +30,7 @@ func (l *List) ResolveAliases(ctx context.Context, members func() *cluster.Membe
 	}
 	var known aliases
 	wake.Every(ctx, aliasInterval, func() {
-		known = findAliases(l.configured(), members().All(), known, lookup)
+		known = findAliases(slices.Concat(l.configured(), l.cfg.Join), members().All(), known, lookup)
 		l.aliases.Store(new(known))
 	})
 }

@@ -62,7 +62,16 @@ func (l *List) Peers() []settings.Peer {
 // itself and joins another may not.
 func (l *List) DefinesCluster() bool {
 	n := len(l.Peers())
-	return n > 1 || n == 1 && (len(l.cfg.Join) == 0 || slices.Contains(l.cfg.Join, l.cfg.Self()))
+	return n > 1 || n == 1 && (len(l.cfg.Join) == 0 || slices.ContainsFunc(l.cfg.Join, l.isSelf))
+}
+
+// isSelf reports whether an address given to --join is this node's, in any spelling.
+func (l *List) isSelf(p settings.Peer) bool {
+	if p.Port == l.cfg.SerfPort() {
+		p.Port = l.cfg.Port
+	}
+	known := l.aliases.Load()
+	return p == l.cfg.Self() || known != nil && (*known)[p] == l.cfg.Self()
 }
 
 // Addresses returns the HTTP addresses of the current members.

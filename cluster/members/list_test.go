@@ -59,10 +59,14 @@ func TestDefinesCluster(t *testing.T) {
 		{nil, peers("n1"), false},
 		{peers("n1"), nil, true},
 		{peers("n1"), peers("n1"), true},
+		{peers("n1"), peers("alias"), true},
+		{peers("n1"), []settings.Peer{{Host: "n1", Port: 9850}}, true},
 		{peers("n1"), peers("n2"), false},
 		{peers("n1", "n2"), peers("n3"), true},
 	} {
-		if got := NewList(&settings.Config{IP: "n1", Port: 8848, Peers: tt.list, Join: tt.join}, nil).DefinesCluster(); got != tt.want {
+		list := NewList(&settings.Config{IP: "n1", Port: 8848, Peers: tt.list, Join: tt.join}, nil)
+		list.aliases.Store(&aliases{peers("alias")[0]: peers("n1")[0]})
+		if got := list.DefinesCluster(); got != tt.want {
 			t.Errorf("list %v, joining %v: %t", tt.list, tt.join, got)
 		}
 	}

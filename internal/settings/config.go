@@ -5,6 +5,7 @@ import (
 	"net/url"
 	"path/filepath"
 	"slices"
+	"strings"
 	"time"
 
 	"nactor/internal/logging"
@@ -159,10 +160,15 @@ func (c *Config) SerfPort() int { return c.derived(serfOffset) }
 func PortOfSerfPort(port int) int { return port - serfOffset }
 
 // SerfPortReserved reports whether another listed node on this host needs this node's gossip port
-// for TCP, as one of the ports that Nacos has too.
+// for TCP, as one of the ports that Nacos has too. Among 1.x nodes none does for gRPC, and 0.3.0 could
+// start them two ports apart.
 func (c *Config) SerfPortReserved() bool {
+	offsets := []int{0, raftOffset}
+	if !strings.HasPrefix(c.AsVersion, "1.") {
+		offsets = append(offsets, grpcOffset)
+	}
 	return slices.ContainsFunc(c.Peers, func(p Peer) bool {
-		return p.Host == c.IP && slices.Contains([]int{0, grpcOffset, raftOffset}, c.SerfPort()-p.Port)
+		return p.Host == c.IP && slices.Contains(offsets, c.SerfPort()-p.Port)
 	})
 }
 

@@ -79,15 +79,19 @@ func (w *Tracker) Obsolete(c *Cluster, now time.Time) (v Voter, reason string) {
 	return v, ""
 }
 
-// minVoters is the cluster size at or below which stopped and dead voters are kept, like Consul's
-// min_quorum. A removed voter would not count toward the quorum when it comes back.
+// minVoters is the cluster size at or below which dead voters are kept, and which no stop shrinks, like
+// Consul's min_quorum. A removed voter would not count toward the quorum when it comes back.
 const minVoters = 3
 
 // Stays returns what an operator should know about a voter that stops, if it is kept however long
 // it is down. Otherwise it returns "".
 func (c *Cluster) Stays(id, address string) string {
-	if !c.isVoter(id) || c.Removed(id) || len(c.Voters) == 1 || len(c.Voters) > minVoters {
+	left := memberState{removed: c.Removed(id), status: "left", listed: c.Listed(address)}
+	switch n := len(c.Voters); {
+	case !c.isVoter(id) || n == 1 || n > minVoters || left.obsolete(n, c.Expect, c.GracePeriod) != "":
 		return ""
+	case n == 2:
+		return address + " stays a voter, one of 2: persistent writes fail until it runs again"
 	}
 	return fmt.Sprintf("%s stays a voter, one of %d, until a replacement has joined, or until nactor members remove %[1]s",
 		address, len(c.Voters))
@@ -141,11 +145,9 @@ func (m memberState) obsolete(voters, expect int, gracePeriod time.Duration) str
 		return ""
 	case m.replaced:
 		return "another node has taken over its address"
-	case voters <= minVoters:
-		return ""
-	case m.status == "left" && !m.listed && voters > expect:
+	case m.status == "left" && !m.listed && voters > expect && voters != minVoters: // two voters have no redundancy to lose
 		return "it left and is not listed"
-	case m.downFor <= gracePeriod:
+	case m.downFor <= gracePeriod || voters <= minVoters:
 		return ""
 	case m.status == "":
 		return "it has not been seen since this node started"
