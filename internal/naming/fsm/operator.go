@@ -116,6 +116,9 @@ func (t *step) edit(i int, o naming.Override, healthy bool) {
 	}
 	in := *old
 	in.Weight, in.Enabled, in.Metadata, in.Healthy, in.Registered = weight1X(o.Weight), o.Enabled, o.Metadata, healthy, nil
+	if in.Precedence == naming.LatestTwin && !in.Enabled {
+		in.Precedence = 0 // the next switch must list an online twin
+	}
 	if healthy && in.Clock != nil && !old.Healthy {
 		in.Clock.RecordBeat(t.env.Now) // or the next tick would mark it unhealthy again
 	}
