@@ -27,7 +27,8 @@ func TestDemo(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	_, shown, _ := strings.Cut(string(readme), "```text\n")
+	_, shown, _ := strings.Cut(string(readme), "## The upgrade demo\n")
+	_, shown, _ = strings.Cut(shown, "```text\n")
 	shown, _, found := strings.Cut(shown, "```")
 	if !found {
 		t.Fatal("the README shows no output")
