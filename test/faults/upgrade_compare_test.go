@@ -95,8 +95,6 @@ func (u *upgrade) checkMetrics(c upgradeMetrics, want tally) error {
 		return fmt.Errorf("too few services in 1.x")
 	case !c.DoubleWrite && c.Services1+c.Instances1+c.OwnInstances1+c.OwnServices1 != 0:
 		return fmt.Errorf("1.x data remains")
-	case u.anyOld():
-		return nil // a service owned by a 1.X node has only one data model
 	case c.DoubleWrite && c.Instances1 != c.Instances2 || c.EphemeralInsts2+c.PersistInsts2 != c.Instances2:
 		return fmt.Errorf("numbers of instances differ")
 	case c.EphemeralInsts2 != want.ephemeral || !want.matches(c.PersistInsts2, want.instances-want.ephemeral):

@@ -193,18 +193,10 @@ func TestUpgradeComparesContents(t *testing.T) {
 	u.upgradeNodes(u.nodes[0], u.nodes[1])
 	const addr = "&ip=127.9.9.9&port=1&ephemeral=false"
 	n := u.nodes[0].api
-	var name string
-	// A service owned by the 1.X node has one data model only.
-	for i := 0; name == ""; i++ {
-		candidate := fmt.Sprint("contents", i)
-		if err := n.Do(http.MethodPost, "/v1/ns/instance?weight=1&serviceName="+candidate+addr, nil, loadtest.WriteTimeout, nil); err != nil {
+	const name = "contents"
+	for _, path := range []string{"/v1/ns/instance?weight=1", "/v1/ns/upgrade/ops/instance?ver=v2&weight=2"} {
+		if err := n.Do(http.MethodPost, path+"&serviceName="+name+addr, nil, loadtest.WriteTimeout, nil); err != nil {
 			t.Fatal(err)
-		}
-		err := n.Do(http.MethodPost, "/v1/ns/upgrade/ops/instance?ver=v2&weight=2&serviceName="+candidate+addr, nil, loadtest.WriteTimeout, nil)
-		if err == nil {
-			name = candidate
-		} else if i == 20 {
-			t.Fatalf("no service can be written to in v2 only: %v", err)
 		}
 	}
 	// All 2.X nodes report both weights, and the upgrade check names the service.
