@@ -82,7 +82,7 @@ var layers = map[string]string{
 
 var leaves = []string{
 	"internal/errdefs", "internal/errno", "internal/nodestate", "internal/ipaddr", "internal/timeouts", "internal/wake",
-	"internal/events", "internal/egress",
+	"internal/events", "internal/egress", "internal/progress",
 }
 
 // TestImports checks every import rule. Tests and test helpers may import anything.

@@ -84,7 +84,7 @@ func fromNacos(ctx context.Context, api dialect, kind backup.Kind) iter.Seq2[*ba
 				yield(nil, err)
 				return
 			}
-			for s, err := range readServices(ctx, list, api.service) {
+			for s, err := range readServices(ctx, "reading the services", list, api.service) {
 				if err != nil {
 					yield(nil, err)
 					return

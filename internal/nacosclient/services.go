@@ -14,6 +14,7 @@ import (
 	"nactor/internal/backup"
 	"nactor/internal/naming"
 	"nactor/internal/naming/wire"
+	"nactor/internal/progress"
 )
 
 // Service is the persistent definition of a service on a server.
@@ -39,7 +40,7 @@ func (s *Service) Persistent() bool { return s.Content().Persistent() }
 // error, and skips services that are deleted meanwhile.
 //
 // It sends one request per thousand services, one per service, and one per cluster with instances,
-// 16 at a time. If the caller passes the number of ephemeral instances per service, the cluster
+// a few at a time. If the caller passes the number of ephemeral instances per service, the cluster
 // requests are skipped for services that have only ephemeral instances. Nacos 2.0 does not return
 // the settings of clusters without instances.
 func (c *Client) Services(ctx context.Context, ephemeral map[naming.Key]int) iter.Seq2[*Service, error] {
@@ -52,16 +53,24 @@ func (c *Client) Services(ctx context.Context, ephemeral map[naming.Key]int) ite
 		for i, summary := range list {
 			list[i].ephemeral = ephemeral[summary.key]
 		}
-		readServices(ctx, list, c.service)(yield)
+		readServices(ctx, "reading the services of "+c.name, list, c.service)(yield)
 	}
 }
 
-// readServices yields the definitions of the listed services.
+// scanConcurrency is the number of services read in parallel. More would slow a busy server's clients.
+const scanConcurrency = 4
+
+// readServices yields the definitions of the listed services, and reports its [progress].
 func readServices(
-	ctx context.Context, list []serviceSummary, read func(context.Context, serviceSummary) (*Service, error),
+	ctx context.Context, task string, list []serviceSummary, read func(context.Context, serviceSummary) (*Service, error),
 ) iter.Seq2[*Service, error] {
 	return func(yield func(*Service, error) bool) {
-		for s, err := range inOrder(ctx, readConcurrency, slices.Values(list), read) {
+		done := 0
+		for s, err := range inOrder(ctx, scanConcurrency, slices.Values(list), read) {
+			if err == nil {
+				done++
+				progress.Report(ctx, task, done, len(list))
+			}
 			if err == nil && s == nil {
 				continue // deleted meanwhile
 			}

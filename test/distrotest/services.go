@@ -266,6 +266,10 @@ func (n *Node) names(w http.ResponseWriter, _ *http.Request) {
 }
 
 func (n *Node) catalogServices(w http.ResponseWriter, r *http.Request) {
+	if r.FormValue("withInstances") == "true" {
+		n.catalogDetails(w, r)
+		return
+	}
 	list := []any{}
 	namespace := keyOf(r.FormValue("namespaceId"), "", "any").Namespace
 	for _, k := range n.serviceKeys() {
@@ -275,6 +279,24 @@ func (n *Node) catalogServices(w http.ResponseWriter, r *http.Request) {
 	}
 	from, to := page(r, len(list))
 	writeJSON(w, map[string]any{"serviceList": list[from:to], "count": len(list)})
+}
+
+// catalogDetails responds to withInstances=true. It always returns one page.
+func (n *Node) catalogDetails(w http.ResponseWriter, r *http.Request) {
+	list := []any{}
+	namespace := keyOf(r.FormValue("namespaceId"), "", "any").Namespace
+	for _, k := range n.serviceKeys() {
+		if k.Namespace != namespace {
+			continue
+		}
+		clusters := map[string]map[string][]any{}
+		for _, in := range n.allInstances(k) {
+			host := map[string]any{"valid": in.Healthy, "metadata": in.Metadata, "port": in.Port, "ip": in.IP, "weight": in.Weight, "enabled": in.Enabled}
+			clusters[in.Cluster] = map[string][]any{"hosts": append(clusters[in.Cluster]["hosts"], host)}
+		}
+		list = append(list, map[string]any{"serviceName": k.Name, "groupName": k.Group, "clusterMap": clusters, "metadata": n.settings(k).Metadata})
+	}
+	writeJSON(w, list)
 }
 
 func page(r *http.Request, total int) (from, to int) {

@@ -131,6 +131,9 @@ func (n *Node) Counts(ctx context.Context) (map[naming.Key]int, error) {
 	return n.shared().Counts(ctx)
 }
 
+// Lists returns the instances of all of the node's services.
+func (n *Node) Lists(ctx context.Context) (nacosclient.Lists, error) { return n.shared().Lists(ctx) }
+
 // maxBatch is the number of services that Java nodes send in one request.
 const maxBatch = 1000
 

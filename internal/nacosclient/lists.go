@@ -1,0 +1,125 @@
+package nacosclient
+
+import (
+	"bytes"
+	"cmp"
+	"context"
+	"fmt"
+	"maps"
+	"math"
+	"net/url"
+	"slices"
+	"strconv"
+	"strings"
+
+	"nactor/internal/naming"
+	"nactor/internal/naming/wire"
+)
+
+// List is a service as the catalog's listing shows it. That lacks the protect threshold, the selector,
+// the settings of clusters, and whether an instance is ephemeral.
+type List struct {
+	Metadata  naming.Metadata
+	Instances []*naming.Instance // of both kinds, including offline ones; sorted
+	Count     int                // of instances; the only field that is set if the server ignores withInstances
+}
+
+// Same reports whether two lists are equal apart from health. A missing service is like an empty one.
+func (l List) Same(o List) bool {
+	if l.Count != len(l.Instances) || o.Count != len(o.Instances) {
+		return l.Count == o.Count
+	}
+	return l.Metadata.Equal(o.Metadata) && slices.EqualFunc(l.Instances, o.Instances, func(a, b *naming.Instance) bool {
+		return a.Addr() == b.Addr() && a.Weight == b.Weight && a.Enabled == b.Enabled && a.Metadata.Equal(b.Metadata)
+	})
+}
+
+// Lists are all services of a server.
+type Lists map[naming.Key]List
+
+// Differing returns the services whose lists are not the [List.Same].
+func (l Lists) Differing(o Lists) (keys []naming.Key) {
+	for k, list := range l {
+		if !list.Same(o[k]) {
+			keys = append(keys, k)
+		}
+	}
+	for k, list := range o {
+		if _, compared := l[k]; !compared && !list.Same(List{}) {
+			keys = append(keys, k)
+		}
+	}
+	return keys
+}
+
+// listConcurrency is the number of namespaces that are listed in parallel.
+const listConcurrency = 4
+
+// Lists returns all services of a Nacos 1.x or 2.x server. It takes one request per namespace.
+func (c *Client) Lists(ctx context.Context) (Lists, error) {
+	names, err := c.serviceNames(ctx)
+	if err != nil {
+		return nil, fmt.Errorf("list the namespaces that have services: %w", err)
+	}
+	all := Lists{}
+	for lists, err := range inOrder(ctx, listConcurrency, maps.Keys(names), c.namespaceLists) {
+		if err != nil {
+			return nil, err
+		}
+		maps.Copy(all, lists)
+	}
+	return all, nil
+}
+
+func (c *Client) namespaceLists(ctx context.Context, namespace string) (Lists, error) {
+	const path = "/v1/ns/catalog/services"
+	// One page: versions number these pages differently, and several could skip services.
+	query := url.Values{"namespaceId": {namespace}, "withInstances": {"true"}, "pageNo": {"1"}, "pageSize": {strconv.Itoa(math.MaxInt32)}}
+	body, err := c.Get(ctx, path, query)
+	if err != nil {
+		return nil, fmt.Errorf("list the services of namespace %q: %w", namespace, err)
+	}
+	var page struct {
+		ServiceList []struct {
+			Name, ServiceName, GroupName string
+			IPCount                      int
+			Metadata                     map[string]string
+			ClusterMap                   map[string]struct {
+				Hosts []struct {
+					wire.Instance
+					Valid bool
+				}
+			}
+		}
+	}
+	target := any(&page.ServiceList)
+	if bytes.HasPrefix(body, []byte("{")) {
+		target = &page
+	}
+	if err := c.decode(path, body, target); err != nil {
+		return nil, err
+	}
+	lists := make(Lists, len(page.ServiceList))
+	for _, s := range page.ServiceList {
+		list := List{Metadata: naming.MetadataOf(s.Metadata)}
+		for name, cluster := range s.ClusterMap {
+			for _, host := range cluster.Hosts {
+				host.Cluster, host.Healthy = name, host.Valid
+				list.Instances = append(list.Instances, host.ToNaming())
+			}
+		}
+		slices.SortFunc(list.Instances, compareListed)
+		list.Count = len(list.Instances) + s.IPCount
+		lists[naming.Key{Namespace: namespace, Group: s.GroupName, Name: cmp.Or(s.ServiceName, s.Name)}] = list
+	}
+	return lists, nil
+}
+
+// compareListed also orders a persistent and an ephemeral instance at one address, which a listing
+// does not tell apart.
+func compareListed(a, b *naming.Instance) int {
+	if c := cmp.Or(a.Compare(b), cmp.Compare(a.Weight, b.Weight)); c != 0 {
+		return c
+	}
+	return strings.Compare(fmt.Sprint(a.Enabled, a.Metadata), fmt.Sprint(b.Enabled, b.Metadata))
+}
