@@ -3,6 +3,7 @@ package http
 import (
 	"bytes"
 	"context"
+	"encoding/json"
 	"net/netip"
 	"time"
 
@@ -13,6 +14,7 @@ import (
 	"nactor/internal/naming"
 	"nactor/internal/naming/wire"
 	"nactor/internal/nodestate"
+	"nactor/internal/progress"
 	"nactor/internal/timeouts"
 )
 
@@ -34,6 +36,8 @@ type JavaNodes interface {
 	// SetLead makes either the Java nodes or this cluster authoritative. It returns a
 	// [errdefs.KindInvalid] error if that is not possible.
 	SetLead(ctx context.Context, java bool) error
+	// SyncServices copies the given services from the Java nodes now. It fails unless those lead.
+	SyncServices(context.Context, []naming.Key) error
 	// NodesFor returns the addresses of the live Java nodes, starting with the one responsible for a
 	// service.
 	NodesFor(naming.Key) []string
@@ -344,17 +348,20 @@ func (r *request) storeState() error {
 	return nil
 }
 
-// leadTimeout limits the wait for the side that becomes authoritative to sync all data.
+// leadTimeout is how long the sync of the two sides may make no progress.
 const leadTimeout = 30 * time.Second
 
 // setLead makes either the Java nodes or this cluster authoritative for naming data.
 func (r *request) setLead() error {
-	by := r.springString("by")
+	by, services := r.springString("by"), r.servicesToSync()
 	if r.err != nil {
 		return r.err
 	}
 	if by != "java" && by != "nactor" {
 		return errdefs.Invalid("by is %q, want java or nactor", echo([]byte(by)))
+	}
+	if services != nil && by != "java" {
+		return errdefs.Invalid("services can be given only with by=java")
 	}
 	r.note(audit.New("lead.set").With("by", by))
 	java := r.s.cfg.JavaNodes
@@ -365,11 +372,37 @@ func (r *request) setLead() error {
 		r.text("ok")
 		return nil
 	}
-	ctx, cancel := context.WithTimeout(context.Background(), leadTimeout)
+	ctx, cancel := progress.WithTimeout(context.Background(), leadTimeout)
 	defer cancel()
-	if err := java.SetLead(ctx, by == "java"); err != nil {
-		return err
+	var err error
+	if services != nil {
+		err = java.SyncServices(ctx, services)
+	} else {
+		err = java.SetLead(ctx, by == "java")
 	}
-	r.text("ok")
-	return nil
+	if err == nil {
+		r.text("ok")
+	}
+	return err
+}
+
+// servicesToSync parses the services parameter. It returns nil only if that is absent or invalid.
+func (r *request) servicesToSync() []naming.Key {
+	if !r.has("services") {
+		return nil
+	}
+	var identities []string
+	if err := json.Unmarshal(r.raw("services"), &identities); err != nil {
+		r.setErr(errdefs.Invalid("services is %q, want a JSON array of namespace@@group@@name", echo(r.raw("services"))))
+		return nil
+	}
+	keys := make([]naming.Key, len(identities))
+	for i, identity := range identities {
+		var ok bool
+		if keys[i], ok = naming.ParseIdentity(identity); !ok {
+			r.setErr(errdefs.Invalid("services has %q, want namespace@@group@@name", echo([]byte(identity))))
+			return nil
+		}
+	}
+	return keys
 }

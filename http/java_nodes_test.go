@@ -24,6 +24,7 @@ type fakeJavaNodes struct {
 	canServe    bool     // they serve while this node starts, and always serve configs
 	nodes       []string // addresses
 	written     []string
+	synced      [][]naming.Key
 	sent        []string     // commands that they forwarded
 	frozen      atomic.Int64 // how many more times Frozen reports true
 }
@@ -45,6 +46,10 @@ func (j *fakeJavaNodes) Datum([]byte) ([]byte, error)          { return []byte("
 func (j *fakeJavaNodes) Datums() ([]byte, error)               { return []byte("{}"), nil }
 func (j *fakeJavaNodes) ReportRejection() (int, string, string, string) {
 	return 503, "Accept-Charset", "Connection refused", "no"
+}
+func (j *fakeJavaNodes) SyncServices(_ context.Context, keys []naming.Key) error {
+	j.synced = append(j.synced, keys)
+	return nil
 }
 func (j *fakeJavaNodes) Do(_ context.Context, k naming.Key, cmd naming.Command) (naming.Result, error) {
 	j.sent = append(j.sent, describe(k, cmd))
@@ -285,5 +290,21 @@ func TestJavaNodesSetSwitches(t *testing.T) {
 	}
 	if got := seen(); len(got) != 1 || !strings.Contains(got[0], "entry=pushEnabled&value=false ") || len(j.written) > 0 {
 		t.Errorf("forwarded to Java: %q, marked for sync: %q", got, j.written)
+	}
+}
+
+func TestSyncServices(t *testing.T) {
+	j := &fakeJavaNodes{}
+	r := handlerRig(t, func(c *Config) { c.JavaNodes = j })
+	for form, want := range map[string]int{
+		`by=java&services=["n@@g@@s"]`: 200, `by=java&services=[]`: 200, `by=java`: 200,
+		`by=java&services=`: 400, `by=java&services=["s"]`: 400, `by=nactor&services=[]`: 400,
+	} {
+		if a := r.send("PUT", "/v1/ns/upgrade/ops/lead", form); a.code != want {
+			t.Errorf("%s: %v, want %d", form, a, want)
+		}
+	}
+	if len(j.synced) != 2 || !slices.Equal(slices.Concat(j.synced...), []naming.Key{{Namespace: "n", Group: "g", Name: "s"}}) {
+		t.Errorf("synced %v", j.synced)
 	}
 }

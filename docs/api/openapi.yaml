@@ -1411,6 +1411,12 @@ paths:
         description: java or nactor
         schema: {type: string}
         example: nactor
+      - name: services
+        in: query
+        description: >-
+          With `by=java`, a JSON array of `namespace@@group@@name`: this node copies only these services from the Java nodes.
+          It fails unless those lead already.
+        schema: {type: string}
       responses:
         '200':
           description: Success.

@@ -1,18 +1,22 @@
 package observer
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"maps"
 	"slices"
 	"sync"
+	"sync/atomic"
 	"time"
 
+	"nactor/internal/errdefs"
 	"nactor/internal/migrate/distro"
 	"nactor/internal/migrate/distro/handover"
 	"nactor/internal/migrate/reconcile"
 	"nactor/internal/naming"
 	"nactor/internal/naming/fsm"
+	"nactor/internal/progress"
 )
 
 // Java nodes push only ephemeral instances. A change of persistent data is fetched when this node
@@ -190,4 +194,43 @@ func (o *Observer) catchUp(ctx context.Context) error {
 		loadErr = errors.New("cannot remove the services that were deleted on the Java nodes")
 	}
 	return errors.Join(loadErr, o.reconcileKeys(ctx, syncer.Mirror, o.allKeys(syncer.Mirror)))
+}
+
+// SyncServices makes the given services equal to those of the Java nodes, whichever Nactor node owns
+// them. It waits for no other work, because the Java nodes may reject writes until it returns.
+func (o *Observer) SyncServices(ctx context.Context, keys []naming.Key) error {
+	if !o.Lead().Java {
+		return errdefs.Invalid("cannot sync services from the Java nodes: they do not lead")
+	}
+	syncer := o.activeSyncer()
+	if syncer == nil {
+		return errdefs.Unavailable("the Java nodes have just taken the lead; try again")
+	}
+	var wg sync.WaitGroup
+	var done atomic.Int64
+	slots, errs := make(chan struct{}, fetchConcurrency), make([]error, len(keys))
+	for i, key := range keys {
+		slots <- struct{}{}
+		wg.Go(func() {
+			defer func() { <-slots }()
+			errs[i] = errors.New("no Java node responds")
+			for _, address := range o.NodesFor(key) {
+				if errs[i] = syncer.SyncService(ctx, address, o.settledNode(address), key); errs[i] == nil {
+					progress.Report(ctx, "syncing services", int(done.Add(1)), len(keys))
+					return
+				}
+			}
+		})
+	}
+	wg.Wait()
+	err := cmp.Or(errs...)
+	if err == nil {
+		_, err = reconcile.Services(ctx, follower{o}, keys, func(key naming.Key) (want, have *naming.View) {
+			return syncer.Mirror.View(key), o.Reader.View(key)
+		})
+	}
+	if err != nil {
+		return errdefs.Unavailable("sync from the Java nodes: %w", err)
+	}
+	return nil
 }
