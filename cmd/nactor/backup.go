@@ -191,7 +191,7 @@ func runBackup(
 	if err != nil {
 		return false, err
 	}
-	progress := newProgress(cmd.ErrOrStderr())
+	progress := newStatusLine(cmd.ErrOrStderr())
 	for _, kind := range kinds {
 		n := 0
 		for o, err := range from(ctx, kind) {

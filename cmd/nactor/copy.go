@@ -156,7 +156,7 @@ func (m *copier) copyKind(ctx context.Context, to *client, kind backup.Kind, fro
 // report collects and prints the outcome of a copy.
 type report struct {
 	out        io.Writer
-	progress   progress
+	progress   statusLine
 	putOptions api.PutOptions
 
 	kind                                             backup.Kind
@@ -169,7 +169,7 @@ type report struct {
 }
 
 func newReport(cmd *cobra.Command, rules api.PutOptions) *report {
-	r := &report{out: cmd.OutOrStdout(), progress: newProgress(cmd.ErrOrStderr()), putOptions: rules}
+	r := &report{out: cmd.OutOrStdout(), progress: newStatusLine(cmd.ErrOrStderr()), putOptions: rules}
 	fmt.Fprintf(r.out, reportLine, "", "created", "updated", "unchanged", "different", "refused")
 	return r
 }
@@ -284,27 +284,27 @@ func (r *report) summarize(ctx context.Context, err error) error {
 	return nil
 }
 
-// progress is a status line that is updated in place on a terminal.
-type progress struct {
+// statusLine is a line of progress that is updated in place on a terminal.
+type statusLine struct {
 	out  io.Writer // nil if the output is not a terminal
 	last time.Time
 }
 
-func newProgress(w io.Writer) progress {
+func newStatusLine(w io.Writer) statusLine {
 	if f, ok := w.(*os.File); ok && term.IsTerminal(int(f.Fd())) {
-		return progress{out: w}
+		return statusLine{out: w}
 	}
-	return progress{}
+	return statusLine{}
 }
 
-func (p *progress) show(format string, args ...any) {
+func (p *statusLine) show(format string, args ...any) {
 	if p.out != nil && time.Since(p.last) > 100*time.Millisecond {
 		p.last = time.Now()
 		fmt.Fprintf(p.out, "\r\x1b[K"+format, args...)
 	}
 }
 
-func (p *progress) clear() {
+func (p *statusLine) clear() {
 	if p.out != nil {
 		fmt.Fprint(p.out, "\r\x1b[K")
 	}

@@ -9,11 +9,13 @@ import (
 	"net/url"
 	"strings"
 	"text/tabwriter"
+	"time"
 
 	"github.com/spf13/cobra"
 
 	"nactor/internal/migrate/distro"
 	"nactor/internal/migrate/distro/handover"
+	"nactor/internal/progress"
 )
 
 func upgradePreflightCommand() *cobra.Command {
@@ -43,7 +45,8 @@ Exits with 1 if any finding has the level "stop", and with 0 otherwise.`,
 			if err != nil {
 				return fmt.Errorf("cannot get the member list from a Java node: %w", err)
 			}
-			findings := handover.Preflight(cmd.Context(), client, members)
+			ctx := progress.Sample(cmd.Context(), 3*time.Second, func(s progress.Status) { fmt.Fprintln(cmd.ErrOrStderr(), s) })
+			findings := handover.Preflight(ctx, client, members)
 			if asJSON {
 				body, err := json.Marshal(findings)
 				if err == nil {

@@ -54,6 +54,7 @@ roll back.`,
 	f.StringVarP(&o.Storage, "storage", "p", "", "storage `type`: embedded or external (default: same as the Java node)")
 	f.StringVar(&restart, "restart", "", "`command` that restarts the node, if systemd manages it")
 	f.BoolVar(&skipCopy, "skip-copy", false, "continue even if configs and users cannot be read from the last Java node")
+	addForceFlag(c, &o)
 	identity.addFlag(c)
 	return c
 }
@@ -85,6 +86,7 @@ Exits with 255 if no Java node is running there.`,
 		},
 	}
 	c.Flags().StringVar(&o.Home, "home", "", "home `directory` of the Java node (default: the one that contains target/nactor)")
+	addForceFlag(c, &o)
 	identity.addFlag(c)
 	return c
 }
@@ -118,8 +120,13 @@ It is safe to interrupt; run it again to resume.`,
 	f.StringVar(&o.Home, "home", "", "home `directory` of the node (default: the one that contains target/nactor)")
 	f.StringVarP(&o.Storage, "storage", "p", "", "storage `type` of the Java node: embedded or external (default: as before)")
 	f.StringVar(&stop, "stop", "", "`command` that stops Nactor, if systemd manages it")
+	addForceFlag(c, &o)
 	identity.addFlag(c)
 	return c
+}
+
+func addForceFlag(c *cobra.Command, o *replace.Options) {
+	c.Flags().BoolVar(&o.Force, "force", false, "stop the node even if the other nodes may lack some of its data")
 }
 
 // runProcedure fills in the remaining options and runs a replacement or rollback.

@@ -35,6 +35,21 @@ func Watch(parent context.Context, watch func(Status)) context.Context {
 	})
 }
 
+// Sample is like [Watch], but passes on at most one report per interval, the first after an interval,
+// so that quick work stays silent. Calls to watch do not overlap.
+func Sample(parent context.Context, interval time.Duration, watch func(Status)) context.Context {
+	var mu sync.Mutex
+	last := time.Now()
+	return Watch(parent, func(s Status) {
+		mu.Lock()
+		defer mu.Unlock()
+		if time.Since(last) >= interval {
+			last = time.Now()
+			watch(s)
+		}
+	})
+}
+
 // WithTimeout returns a context that is canceled once no task has advanced for the timeout. A task
 // advances when less of it remains than ever before, so repeating it does not extend the timeout.
 // The cause of the cancellation wraps [context.DeadlineExceeded].

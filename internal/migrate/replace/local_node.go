@@ -28,6 +28,7 @@ type localNode struct {
 	client  *distro.Client
 	out     io.Writer
 	env     *Env
+	force   bool
 
 	// Administrator tokens. operatorToken is sent only to Nactor nodes, because it is as powerful
 	// as the cluster key. If nil, the token saved by nactor login is used.
@@ -41,7 +42,7 @@ type localNode struct {
 }
 
 func newLocalNode(o Options) localNode {
-	return localNode{home: o.Home, storage: o.Storage, client: o.Java, out: o.Out, env: o.Env}
+	return localNode{home: o.Home, storage: o.Storage, client: o.Java, out: o.Out, env: o.Env, force: o.Force}
 }
 
 // prepare loads the home's settings and finds its Java process.

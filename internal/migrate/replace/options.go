@@ -19,6 +19,7 @@ type Options struct {
 	Java    *distro.Client // its identity and token are set from the home
 	Out     io.Writer      // progress output for the operator
 	Env     *Env
+	Force   bool // stop a node even if the other nodes cannot be verified to have its data
 }
 
 // Env provides what the procedures need from the server and the other commands. All fields are
