@@ -39,6 +39,9 @@ func (r *rollback) check(ctx context.Context) (string, error) {
 	} else {
 		err = r.prepareFirst(ctx)
 	}
+	if err == nil && pid != 0 && len(r.others) > 0 {
+		err = r.checkJavaHasAll(ctx)
+	}
 	return fmt.Sprintf("%d Java nodes, %d Nactor nodes", len(r.others), len(r.nactor)), err
 }
 
