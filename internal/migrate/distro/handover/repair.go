@@ -144,37 +144,6 @@ func (c *Cluster) Rescue(ctx context.Context, address string) error {
 	return nil
 }
 
-// ReplicateInstances writes the persistent instances of every service to the raft log, for a node
-// that is about to join. Nodes that have loaded them from their files have them in no log. The new
-// node would list the services as empty, and delete them in the whole cluster.
-func (c *Cluster) ReplicateInstances(ctx context.Context) error {
-	ring := distro.NewRing(c.Nodes...)
-	return parallel(c.Nodes, func(_ int, address string) error {
-		node, err := c.read(ctx, address)
-		writes, ctx := errgroup.WithContext(ctx)
-		writes.SetLimit(requestConcurrency)
-		for k, s := range node.persistent {
-			if ring.Owner(k) == address && fsm.ValidInV1(k, s.Instances) {
-				writes.Go(func() error { return c.rewriteInstances(ctx, s) })
-			}
-		}
-		return cmp.Or(err, writes.Wait())
-	})
-}
-
-// rewriteInstances makes the owner of a service write its instances to the raft log, by
-// deregistering one that does not exist. Unlike a registration, that cannot undo a client's write.
-func (c *Cluster) rewriteInstances(ctx context.Context, s *nacosclient.Service) error {
-	if len(s.Instances) == 0 {
-		return nil
-	}
-	absent := naming.Addr{IP: "0.0.0.0", Port: 0, Cluster: s.Instances[0].Cluster}
-	if _, err := c.Do(ctx, s.Key, naming.Deregister{Addr: absent}); err != nil {
-		return fmt.Errorf("rewrite the instances of service %s: %w", s.Key, err)
-	}
-	return nil
-}
-
 // contents are the services of one node.
 type contents struct {
 	ephemeral  distro.Datums
@@ -278,24 +247,4 @@ func (c *Cluster) bestReplica(ctx context.Context, k naming.Key) (best replica, 
 	})
 	best = slices.MaxFunc(copies, func(a, b replica) int { return cmp.Compare(weight(a.service), weight(b.service)) })
 	return best, !slices.ContainsFunc(copies, func(r replica) bool { return !alike(best.service, r.service) }), err
-}
-
-// announceServices makes a node that is about to join create the persistent services, by sending it
-// their ephemeral instances, if any. A node that lacks a service acknowledges a deregistration
-// without effect, and resets the settings on a registration.
-func (c *Cluster) announceServices(ctx context.Context, address string) error {
-	from := c.without(address)[0]
-	node, err := c.read(ctx, from)
-	if err != nil {
-		return err
-	}
-	lists, err := c.Client.Node(from).Datums(ctx) // again: reading the services takes long
-	if err != nil {
-		return err
-	}
-	d := distro.Datums{}
-	for k := range node.persistent {
-		d[k] = lists[k]
-	}
-	return c.Client.Node(address).Send(ctx, d)
 }

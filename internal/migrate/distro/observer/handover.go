@@ -54,6 +54,15 @@ func (o *Observer) handOverToRestarted(ctx context.Context) {
 	}
 }
 
+// requestHandover gives the lead to the Java nodes at an operator's request.
+func (o *Observer) requestHandover(ctx context.Context, lead Lead) error {
+	err := o.giveLeadToJava(ctx, lead, causeOperator)
+	if err != nil && !o.handoverDue.Load() { // nothing will try again
+		o.resumeAwaiting(ctx)
+	}
+	return err
+}
+
 // checkStartedByHand returns an error if nactor upgrade return may be filling a Java node. It starts
 // the node without the Nactor members, and pauses it before it adds them.
 func (o *Observer) checkStartedByHand(ctx context.Context) error {

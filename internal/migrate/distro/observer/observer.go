@@ -355,11 +355,7 @@ func (o *Observer) SetLead(ctx context.Context, java bool) error {
 		}
 		return nil
 	case java:
-		err := o.giveLeadToJava(ctx, lead, causeOperator)
-		if err != nil && !o.handoverDue.Load() { // nothing will try again
-			o.resumeAwaiting(ctx)
-		}
-		return err
+		return o.requestHandover(ctx, lead)
 	case !lead.Java && len(lead.Awaited) == 0:
 		return nil
 	}
