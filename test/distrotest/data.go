@@ -142,8 +142,9 @@ func (n *Node) verify() {
 		}
 	}
 	statuses := map[string]map[string]string{} // by namespace
-	for _, k := range n.serviceKeys() {
-		if n.responsible(ring, k) && len(n.allInstances(k)) > 0 {
+	silent := time.Since(n.started) < n.currentQuirks().NoStatusFor
+	for _, k := range n.serviceKeys("") {
+		if !silent && n.responsible(ring, k) && len(n.allInstances(k)) > 0 {
 			if statuses[k.Namespace] == nil {
 				statuses[k.Namespace] = map[string]string{}
 			}
@@ -277,10 +278,10 @@ func (n *Node) expire() {
 			continue
 		}
 		remaining := slices.DeleteFunc(slices.Clone(list), func(in distro.Instance) bool {
-			return !in.IsMarked() && now-in.LastBeat > n.timing.Delete.Milliseconds()
+			return !in.IsMarked() && now-in.LastBeat > timeout(in, "preserved.ip.delete.timeout", n.timing.Delete)
 		})
 		for i := range remaining {
-			if !remaining[i].IsMarked() && now-remaining[i].LastBeat > n.timing.Unhealthy.Milliseconds() {
+			if !remaining[i].IsMarked() && now-remaining[i].LastBeat > timeout(remaining[i], "preserved.heart.beat.timeout", n.timing.Unhealthy) {
 				remaining[i].Healthy = false
 			}
 		}
@@ -289,4 +290,12 @@ func (n *Node) expire() {
 		}
 		n.services[k] = remaining
 	}
+}
+
+// timeout returns a timeout in milliseconds from an instance's metadata, or else the default.
+func timeout(in distro.Instance, key string, otherwise time.Duration) int64 {
+	if ms, err := strconv.ParseInt(in.Metadata[key], 10, 64); err == nil {
+		return ms
+	}
+	return otherwise.Milliseconds()
 }

@@ -3,6 +3,8 @@ package distrotest
 import (
 	"io"
 	"net/http"
+	"os"
+	"path/filepath"
 	"syscall"
 	"testing"
 	"time"
@@ -88,5 +90,64 @@ func TestWithoutQuorum(t *testing.T) {
 	code := send(t, "client", "POST", nodes[0].Address, "/instance?serviceName=demo&ip=1.1.1.1&port=80&ephemeral=false")
 	if code != http.StatusOK || len(nodes[0].Raft.keys()) != 0 {
 		t.Errorf("a persistent write returned %d and was stored in %v", code, nodes[0].Raft.keys())
+	}
+}
+
+// startAlone starts a node that is ready for persistent writes, and returns a function that sends it
+// a request.
+func startAlone(t *testing.T, o Options) (*Node, func(method, target string)) {
+	n := Cluster(t, 1, o)[0]
+	wait(t, "persistent services work", n.PersistentReady)
+	return n, func(method, target string) {
+		t.Helper()
+		if code := send(t, "client", method, n.Address, target); code != http.StatusOK {
+			t.Fatalf("%s %s returned %d", method, target, code)
+		}
+	}
+}
+
+const persistentDemo = "/instance?serviceName=demo&ip=127.0.0.9&ephemeral=false&port="
+
+var demo = keyOf("", "", "demo")
+
+func TestStoresBeforeItLists(t *testing.T) {
+	home := t.TempDir()
+	n, write := startAlone(t, Options{Home: home, Quirks: Quirks{ListLag: time.Hour}})
+	write("POST", persistentDemo+"1")
+	write("POST", persistentDemo+"2")
+	write("PUT", "/service?serviceName=demo&protectThreshold=0.5")
+	files, err := ReadFiles(home)
+	if s := files[demo]; err != nil || len(s.Instances) != 2 || s.ProtectThreshold != 0.5 {
+		t.Errorf("the files have %+v, %v", files, err)
+	}
+	if listed := n.allInstances(demo); len(listed) != 0 {
+		t.Errorf("%v is listed before the lag has passed", listed)
+	}
+	n.SetQuirks(Quirks{})
+	n.SetQuirks(Quirks{ListLag: time.Hour})
+	write("DELETE", "/service?serviceName=demo")
+	if listed := n.allInstances(demo); len(listed) != 2 {
+		t.Errorf("%v is listed, want the two released writes", listed)
+	}
+	if left, err := os.ReadDir(filepath.Join(home, distro.StoreDir, "public")); err != nil || len(left) != 0 {
+		t.Errorf("a deleted service has left %v, %v", left, err)
+	}
+}
+
+func TestReplayedDeletions(t *testing.T) {
+	for snapshots, want := range []int{0, 0, 1} {
+		n, write := startAlone(t, Options{})
+		write("POST", persistentDemo+"1")
+		write("DELETE", "/service?serviceName=demo")
+		for range snapshots {
+			n.Raft.Snapshot()
+			write("POST", persistentDemo+"2")
+		}
+		write("POST", persistentDemo+"2")
+		joining := Addresses(t, 1)
+		Start(t, joining[0], joining, Options{Raft: n.Raft, Empty: true, SelfJoin: true, RaftFirst: true, Quirks: Quirks{ReplayDeletions: true}})
+		if listed := n.allInstances(demo); len(listed) != want {
+			t.Errorf("after %d snapshots, %v is listed, want %d instances", snapshots, listed, want)
+		}
 	}
 }

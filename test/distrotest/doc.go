@@ -23,5 +23,6 @@
 //   - A node that lacks a service acknowledges a deregistration without effect, and resets the
 //     service's settings on a registration.
 //
-// Everything happens much faster than on real nodes; see [Timing].
+// Everything happens much faster than on real nodes; see [Timing]. A test can turn on more
+// [Quirks].
 package distrotest

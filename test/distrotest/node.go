@@ -58,6 +58,8 @@ type Options struct {
 	SelfJoin      bool                   // an Empty node adds itself to the raft group, as since Nacos 1.4.4
 	RaftFirst     bool                   // nacos.naming.use-new-raft.first: it lists the group's services, and not Files
 	Files         map[naming.Key]Service // the services in its home; see ReadFiles
+	Home          string                 // if set, it writes each persistent write to the files there before it acknowledges it
+	Quirks        Quirks                 // see also SetQuirks
 	Witnesses     bool                   // it asks the other members of the raft group to count toward the quorum
 	Abort         <-chan struct{}        // if closed, aborts a start that is still waiting to listen
 	LocalSwitches json.RawMessage        // node-local switches in its home; defaults to the group's
@@ -70,16 +72,21 @@ type Node struct {
 	Address string
 	Raft    *Raft
 
-	timing Timing
-	auth   *Auth
-	client *distro.Client
-	server *http.Server
-	grpc   *grpc.Server
-	ctx    context.Context
-	stop   context.CancelFunc
-	wg     sync.WaitGroup
+	t       testing.TB
+	home    string
+	started time.Time
+	timing  Timing
+	auth    *Auth
+	client  *distro.Client
+	server  *http.Server
+	grpc    *grpc.Server
+	ctx     context.Context
+	stop    context.CancelFunc
+	wg      sync.WaitGroup
 
 	mu                   sync.Mutex
+	quirks               Quirks
+	notified             int             // see listedUpTo
 	members              []distro.Member // sorted by address
 	services             map[naming.Key][]distro.Instance
 	dirty                map[naming.Key]struct{} // to be pushed
@@ -137,6 +144,7 @@ func Start(t testing.TB, address string, members []string, o Options) *Node {
 	transport := &http.Transport{MaxIdleConnsPerHost: 8}
 	n := &Node{
 		Address: address, Raft: o.Raft, timing: o.Timing, auth: o.Auth, ctx: ctx, stop: cancel,
+		t: t, home: o.Home, started: time.Now(), quirks: o.Quirks,
 		client:   &distro.Client{HTTP: &http.Client{Transport: transport, Timeout: 2 * time.Second}},
 		services: map[naming.Key][]distro.Instance{}, dirty: map[naming.Key]struct{}{}, clusterMetadata: map[string]map[string]string{}, loaded: !o.WarmUp,
 	}
@@ -169,6 +177,10 @@ func Start(t testing.TB, address string, members []string, o Options) *Node {
 			return n
 		}
 	}
+	n.Raft.follow(n)
+	if o.Empty && o.RaftFirst && o.Quirks.ReplayDeletions {
+		n.Raft.replayDeletions()
+	}
 	ln, err := net.Listen("tcp", address)
 	if err != nil {
 		n.Stop()
@@ -199,7 +211,7 @@ func (n *Node) Stop() {
 	n.server.Close()
 	n.grpc.Stop()
 	n.wg.Wait()
-	n.Raft.leave(n.Address)
+	n.Raft.leave(n)
 }
 
 // SetMembers simulates a reload of cluster.conf, which discards what the members have reported
@@ -333,7 +345,7 @@ func (n *Node) routes() http.Handler {
 		if r.Method == http.MethodPost && (r.URL.Path == "/nacos/v1/ns/instance" || r.URL.Path == "/nacos/v1/ns/service") {
 			r.Body = http.NoBody
 		}
-		mux.ServeHTTP(w, r)
+		n.serveSlowly(mux, w, r)
 	})
 }
 

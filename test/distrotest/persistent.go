@@ -1,13 +1,9 @@
 package distrotest
 
 import (
-	"encoding/json"
-	"io/fs"
 	"maps"
-	"os"
-	"path/filepath"
+	"math"
 	"slices"
-	"strings"
 	"time"
 
 	"nactor/internal/migrate/distro"
@@ -21,6 +17,14 @@ type Settings struct {
 	Clusters         map[string]map[string]string // metadata by cluster name
 }
 
+// setCluster sets a cluster's metadata, and leaves copies of s unchanged.
+func (s *Settings) setCluster(name string, metadata map[string]string) {
+	clusters := map[string]map[string]string{}
+	maps.Copy(clusters, s.Clusters)
+	clusters[name] = metadata
+	s.Clusters = clusters
+}
+
 // Service is the persistent state of a service, as in a node's files.
 type Service struct {
 	Settings
@@ -32,57 +36,109 @@ type Service struct {
 type logged struct {
 	Service
 	settingsSeq, instancesSeq, deletedSeq int
+	before                                *logged // without the last entry
 }
 
-// ReadFiles returns the services that a node loads from the files in a home.
-func ReadFiles(home string) (map[naming.Key]Service, error) {
-	all := map[naming.Key]Service{}
-	err := filepath.WalkDir(filepath.Join(home, distro.StoreDir), func(name string, e fs.DirEntry, err error) error {
-		if err != nil || e.IsDir() || e.Name() == distro.SwitchesKey {
-			return nil
-		}
-		var datum struct {
-			Value struct {
-				Settings
-				InstanceList []distro.Instance
-			}
-		}
-		text, err := os.ReadFile(name)
-		if err == nil {
-			err = json.Unmarshal(text, &datum)
-		}
-		_, grouped, _ := strings.Cut(e.Name(), "##")
-		k := keyOf(filepath.Base(filepath.Dir(name)), "", grouped)
-		s := all[k]
-		if distro.IsServiceFile(e.Name()) {
-			s.Settings = datum.Value.Settings
-		} else {
-			s.Instances = datum.Value.InstanceList
-		}
-		all[k] = s
-		return err
-	})
-	return all, err
-}
-
-// entry returns what the log says about a service.
-func (g *Raft) entry(k naming.Key) logged {
+// entry returns what the log says about a service, up to a sequence number.
+func (g *Raft) entry(k naming.Key, upTo int) logged {
 	g.mu.Lock()
 	defer g.mu.Unlock()
-	return g.services[k]
+	e := g.services[k]
+	for max(e.settingsSeq, e.instancesSeq, e.deletedSeq) > upTo {
+		e = *e.before
+	}
+	return e
 }
 
-// write appends a change to the log. It does nothing if there is no quorum.
+// writtenBy returns the sequence number of the last entry written by a time, and at least seq.
+func (g *Raft) writtenBy(t time.Time, seq int) int {
+	g.mu.Lock()
+	defer g.mu.Unlock()
+	for seq < len(g.written) && !g.written[seq].After(t) {
+		seq++
+	}
+	return seq
+}
+
+// write appends a change to the log, and to the files of the running nodes. It does nothing if there
+// is no quorum.
 func (g *Raft) write(k naming.Key, change func(e *logged, seq int)) {
 	g.mu.Lock()
 	defer g.mu.Unlock()
 	if g.leader() == "" {
 		return
 	}
-	e := g.services[k]
-	g.lastSeq++
-	change(&e, g.lastSeq)
+	before := g.services[k]
+	g.written = append(g.written, time.Now())
+	e, seq := before, len(g.written)
+	change(&e, seq)
+	e.before = &before
 	g.services[k] = e
+	for n := range g.following {
+		n.store(k, e, seq-1)
+	}
+}
+
+// follow brings a node's files up to date, and keeps them so until it stops.
+func (g *Raft) follow(n *Node) {
+	g.mu.Lock()
+	defer g.mu.Unlock()
+	g.following[n] = true
+	for k, e := range g.services {
+		n.store(k, e, 0)
+	}
+}
+
+// Snapshot simulates a snapshot of the leader. Like JRaft, it drops only the entries that the previous
+// snapshot has too.
+func (g *Raft) Snapshot() {
+	g.mu.Lock()
+	defer g.mu.Unlock()
+	if len(g.written) > g.snapshotSeq {
+		g.droppedSeq, g.snapshotSeq = g.snapshotSeq, len(g.written)
+	}
+}
+
+// replayDeletions deletes the instances of each service that has a deletion in the log.
+func (g *Raft) replayDeletions() {
+	var deleted []naming.Key
+	g.mu.Lock()
+	for k, e := range g.services {
+		if e.deletedSeq > g.droppedSeq && e.Instances != nil {
+			deleted = append(deleted, k)
+		}
+	}
+	g.mu.Unlock()
+	for _, k := range deleted {
+		g.write(k, func(e *logged, seq int) { e.Instances, e.instancesSeq = nil, seq })
+	}
+}
+
+// Seed adds services to a running cluster, much faster than requests do. Their instances may be of
+// both kinds. A service gets settings only if it has some, or persistent instances.
+func Seed(nodes []*Node, services map[naming.Key]Service) {
+	for k, s := range services {
+		var ephemeral, persistent []distro.Instance
+		for _, in := range s.Instances {
+			if in.Ephemeral {
+				ephemeral = append(ephemeral, in)
+			} else {
+				persistent = append(persistent, in)
+			}
+		}
+		if persistent != nil || s.ProtectThreshold != 0 || s.Metadata != nil || s.Clusters != nil {
+			nodes[0].Raft.write(k, func(e *logged, seq int) {
+				e.Service, e.settingsSeq, e.instancesSeq = Service{s.Settings, persistent}, seq, seq
+			})
+		}
+		for _, n := range nodes {
+			if ephemeral != nil {
+				n.mu.Lock()
+				n.put(k, ephemeral)
+				n.mu.Unlock()
+			}
+		}
+	}
 }
 
 func (g *Raft) delete(k naming.Key) {
@@ -97,14 +153,19 @@ func (g *Raft) keys() []naming.Key {
 
 // The methods below need n.mu.
 
-// persistent returns a service as the node lists it: from its files, and from the log entries since
-// it began to use the raft group. An entry with the settings also makes it load the instances.
+// persistent returns a service as the node lists it.
 func (n *Node) persistent(k naming.Key) (s Service, listed bool) {
+	return n.persistentAt(k, n.listedUpTo())
+}
+
+// persistentAt returns a service from the node's files, and from the log entries since it began to
+// use the raft group. An entry with the settings also makes it load the instances.
+func (n *Node) persistentAt(k naming.Key, upTo int) (s Service, listed bool) {
 	s, listed = n.files[k]
 	if !n.persistentReady && !n.raftFirst {
 		return s, listed
 	}
-	e := n.Raft.entry(k)
+	e := n.Raft.entry(k, upTo)
 	if e.deletedSeq > n.missedUpTo {
 		s, listed = Service{}, false
 	}
@@ -119,16 +180,16 @@ func (n *Node) persistent(k naming.Key) (s Service, listed bool) {
 	return s, listed
 }
 
-// has reports whether the node has a service, persistent or not.
+// has reports whether the node has a service, persistent or not, even if it does not list it yet.
 func (n *Node) has(k naming.Key) bool {
-	_, listed := n.persistent(k)
+	_, listed := n.persistentAt(k, math.MaxInt)
 	_, ephemeral := n.services[k]
 	return listed || ephemeral
 }
 
-// writeSettings changes the settings that the node lists, and writes them to the log.
+// writeSettings changes the settings that the node has, and writes them to the log.
 func (n *Node) writeSettings(k naming.Key, change func(*Settings)) {
-	s, _ := n.persistent(k)
+	s, _ := n.persistentAt(k, math.MaxInt)
 	change(&s.Settings)
 	n.Raft.write(k, func(e *logged, seq int) { e.Settings, e.settingsSeq = s.Settings, seq })
 }
@@ -147,7 +208,7 @@ func (n *Node) writeInstances(k naming.Key, change func([]distro.Instance) []dis
 // cluster.
 func (n *Node) clean() {
 	ring := n.ring()
-	for _, k := range n.serviceKeys() {
+	for _, k := range n.serviceKeys("") {
 		empty := n.responsible(ring, k) && len(n.allInstances(k)) == 0
 		n.mu.Lock()
 		switch since, known := n.emptySince[k]; {

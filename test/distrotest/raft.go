@@ -1,7 +1,6 @@
 package distrotest
 
 import (
-	"encoding/json"
 	"maps"
 	"slices"
 	"strings"
@@ -24,7 +23,10 @@ type Raft struct {
 	peers         []string // HTTP addresses; the first one that is alive leads
 	alive         map[string]bool
 	unreported    map[string]bool // nodes that reloaded their member list since the last election
-	lastSeq       int             // sequence number of the last service written
+	written       []time.Time     // when each entry was written; sequence numbers start at 1
+	snapshotSeq   int             // the last entry in the snapshot
+	droppedSeq    int             // the last entry that is no longer in the log
+	following     map[*Node]bool  // the running members
 	services      map[naming.Key]logged
 	acknowledged  map[string]time.Time // by members that are no simulated nodes
 	switches      map[string]any
@@ -36,7 +38,7 @@ type Raft struct {
 // NewRaft returns an empty group. peers are its initial members, as in cluster.conf. Others join
 // when they start.
 func NewRaft(peers ...string) *Raft {
-	return &Raft{peers: slices.Clone(peers), alive: map[string]bool{}, unreported: map[string]bool{},
+	return &Raft{peers: slices.Clone(peers), alive: map[string]bool{}, unreported: map[string]bool{}, following: map[*Node]bool{},
 		services: map[naming.Key]logged{}, acknowledged: map[string]time.Time{}, switches: map[string]any{
 			"distroEnabled": true, "defaultInstanceEphemeral": true, "healthCheckEnabled": true,
 		}}
@@ -60,10 +62,11 @@ func (g *Raft) join(peer string, empty bool) {
 	}
 }
 
-func (g *Raft) leave(peer string) {
+func (g *Raft) leave(n *Node) {
 	g.mu.Lock()
 	defer g.mu.Unlock()
-	delete(g.alive, peer)
+	delete(g.alive, n.Address)
+	delete(g.following, n)
 }
 
 // reportsGroup reports whether a node's entry in the member list includes the raft metadata.
@@ -85,7 +88,7 @@ func (g *Raft) dropMetadata(address string) {
 func (g *Raft) currentSeq() int {
 	g.mu.Lock()
 	defer g.mu.Unlock()
-	return g.lastSeq
+	return len(g.written)
 }
 
 // Peers returns the HTTP addresses of the group's members.
@@ -133,26 +136,6 @@ func (g *Raft) state() *distro.RaftState {
 	return &distro.RaftState{Groups: map[string]distro.RaftGroup{distro.PersistentGroup: group}}
 }
 
-// Files returns the service files that each node persists, by path relative to data/naming/data.
-func (g *Raft) Files() map[string]string {
-	g.mu.Lock()
-	defer g.mu.Unlock()
-	files := map[string]string{}
-	for k, s := range g.services {
-		if s.settingsSeq == 0 {
-			continue
-		}
-		clusters := map[string]any{}
-		for name, metadata := range s.Clusters {
-			clusters[name] = map[string]any{"name": name, "metadata": metadata}
-		}
-		key := "com.alibaba.nacos.naming.domains.meta." + k.Namespace + "##" + k.Grouped()
-		data, _ := json.Marshal(map[string]any{"key": key, "value": map[string]any{"name": k.Grouped(), "clusterMap": clusters}, "timestamp": 1})
-		files[k.Namespace+"/"+key] = string(data)
-	}
-	return files
-}
-
 // busyTime is how long a group rejects changes after a leader transfer.
 const busyTime = 100 * time.Millisecond
 
@@ -177,6 +160,11 @@ func (n *Node) serveRaft(_ any, stream grpc.ServerStream) error {
 	reason := ""
 	if request == "GetLeader" {
 		return stream.SendMsg(n.leaderResponse(args))
+	}
+	if request == "Snapshot" {
+		n.Raft.Snapshot()
+		out.ProtoReflect().SetUnknown(result(""))
+		return stream.SendMsg(out)
 	}
 	if request != "GetPeers" {
 		if len(args) != 3 {

@@ -28,24 +28,23 @@ func requestKey(r *http.Request) naming.Key {
 	return keyOf(r.FormValue("namespaceId"), r.FormValue("groupName"), r.FormValue("serviceName"))
 }
 
-// serviceKeys returns all services that the node has, sorted.
-func (n *Node) serviceKeys() []naming.Key {
-	keys := n.persistentKeys()
-	for k := range n.Datums() {
-		keys = append(keys, k)
-	}
+// serviceKeys returns the services that the node lists in a namespace, or in all for "", sorted.
+func (n *Node) serviceKeys(namespace string) []naming.Key {
+	n.mu.Lock()
+	keys := slices.AppendSeq(slices.AppendSeq(n.Raft.keys(), maps.Keys(n.files)), maps.Keys(n.services))
+	keys = slices.DeleteFunc(keys, func(k naming.Key) bool { return namespace != "" && k.Namespace != namespace || !n.lists(k) })
+	n.mu.Unlock()
 	slices.SortFunc(keys, naming.Key.Compare)
 	return slices.Compact(keys)
 }
 
-// persistentKeys returns the persistent services that the node lists.
-func (n *Node) persistentKeys() []naming.Key {
-	n.mu.Lock()
-	defer n.mu.Unlock()
-	return slices.DeleteFunc(slices.AppendSeq(n.Raft.keys(), maps.Keys(n.files)), func(k naming.Key) bool {
-		_, listed := n.persistent(k)
-		return !listed
-	})
+// lists reports whether the node lists a service, persistent or not. It needs n.mu.
+func (n *Node) lists(k naming.Key) bool {
+	if _, ephemeral := n.services[k]; ephemeral {
+		return true
+	}
+	_, listed := n.persistent(k)
+	return listed
 }
 
 // settings returns the settings that the node lists for a service.
@@ -244,22 +243,14 @@ func (n *Node) writeCluster(w http.ResponseWriter, r *http.Request) {
 	}
 	n.mu.Lock()
 	defer n.mu.Unlock()
-	n.writeSettings(k, func(s *Settings) {
-		clusters := map[string]map[string]string{name: md.Map()}
-		for other, metadata := range s.Clusters {
-			if other != name {
-				clusters[other] = metadata
-			}
-		}
-		s.Clusters = clusters
-	})
+	n.writeSettings(k, func(s *Settings) { s.setCluster(name, md.Map()) })
 	n.clusterMetadata[k.String()+"/"+name] = md.Map()
 	w.Write([]byte("ok"))
 }
 
 func (n *Node) names(w http.ResponseWriter, _ *http.Request) {
 	services := map[string][]string{}
-	for _, k := range n.serviceKeys() {
+	for _, k := range n.serviceKeys("") {
 		services[k.Namespace] = append(services[k.Namespace], k.Name)
 	}
 	writeJSON(w, map[string]any{"services": services, "count": len(services)})
@@ -271,24 +262,18 @@ func (n *Node) catalogServices(w http.ResponseWriter, r *http.Request) {
 		return
 	}
 	list := []any{}
-	namespace := keyOf(r.FormValue("namespaceId"), "", "any").Namespace
-	for _, k := range n.serviceKeys() {
-		if k.Namespace == namespace {
-			list = append(list, map[string]any{"name": k.Name, "groupName": k.Group, "ipCount": len(n.allInstances(k)), "clusterCount": len(n.clusters(k))})
-		}
+	keys := n.serviceKeys(keyOf(r.FormValue("namespaceId"), "", "any").Namespace)
+	from, to := page(r, len(keys))
+	for _, k := range keys[from:to] {
+		list = append(list, map[string]any{"name": k.Name, "groupName": k.Group, "ipCount": len(n.allInstances(k)), "clusterCount": len(n.clusters(k))})
 	}
-	from, to := page(r, len(list))
-	writeJSON(w, map[string]any{"serviceList": list[from:to], "count": len(list)})
+	writeJSON(w, map[string]any{"serviceList": list, "count": len(keys)})
 }
 
 // catalogDetails responds to withInstances=true. It always returns one page.
 func (n *Node) catalogDetails(w http.ResponseWriter, r *http.Request) {
 	list := []any{}
-	namespace := keyOf(r.FormValue("namespaceId"), "", "any").Namespace
-	for _, k := range n.serviceKeys() {
-		if k.Namespace != namespace {
-			continue
-		}
+	for _, k := range n.serviceKeys(keyOf(r.FormValue("namespaceId"), "", "any").Namespace) {
 		clusters := map[string]map[string][]any{}
 		for _, in := range n.allInstances(k) {
 			host := map[string]any{"valid": in.Healthy, "metadata": in.Metadata, "port": in.Port, "ip": in.IP, "weight": in.Weight, "enabled": in.Enabled}
@@ -318,7 +303,10 @@ func (n *Node) clusters(k naming.Key) []string {
 
 func (n *Node) catalogService(w http.ResponseWriter, r *http.Request) {
 	k := requestKey(r)
-	if !slices.Contains(n.serviceKeys(), k) {
+	n.mu.Lock()
+	listed := n.lists(k)
+	n.mu.Unlock()
+	if !listed {
 		http.Error(w, "caused: service "+k.Grouped()+" is not found!;", http.StatusInternalServerError)
 		return
 	}
@@ -328,11 +316,7 @@ func (n *Node) catalogService(w http.ResponseWriter, r *http.Request) {
 		n.mu.Lock()
 		metadata := n.clusterMetadata[k.String()+"/"+name]
 		n.mu.Unlock()
-		if metadata == nil {
-			metadata = map[string]string{}
-		}
-		clusters = append(clusters, map[string]any{"name": name, "healthChecker": map[string]any{"type": "TCP"},
-			"defaultPort": 80, "defaultCheckPort": 80, "useIPPort4Check": true, "serviceName": k.Grouped(), "metadata": metadata})
+		clusters = append(clusters, clusterJSON(k, name, metadata))
 	}
 	writeJSON(w, map[string]any{"clusters": clusters, "service": map[string]any{"name": k.Name, "groupName": k.Group,
 		"protectThreshold": meta.ProtectThreshold, "metadata": meta.Metadata, "selector": map[string]string{"type": "none"}}})

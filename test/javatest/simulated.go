@@ -25,12 +25,21 @@ import (
 
 // simulator runs the nodes of [Simulate].
 type simulator struct {
-	t     testing.TB
-	ports sync.Map // address → *sync.Mutex, held while a node listens there
+	t      testing.TB
+	ports  sync.Map // address → *sync.Mutex, held while a node listens there
+	timing distrotest.Timing
 
-	mu    sync.Mutex
-	raft  *distrotest.Raft
-	alive int
+	mu      sync.Mutex
+	raft    *distrotest.Raft
+	alive   int
+	quirks  map[string]distrotest.Quirks // by address
+	running map[string]*distrotest.Node
+}
+
+// Simulation configures the nodes of [SimulateWith].
+type Simulation struct {
+	Timing distrotest.Timing // defaults to distrotest.Fast, with the real timeouts for instances
+	Quirks distrotest.Quirks
 }
 
 // socketEnv is the environment variable with the socket that a simulated node's process connects
@@ -42,6 +51,16 @@ const socketEnv = "SIMULATED_JAVA"
 // call [BeJava] first.
 func Simulate(t testing.TB, n int) []*Node {
 	t.Helper()
+	return SimulateWith(t, n, Simulation{})
+}
+
+// SimulateWith is like [Simulate], with options.
+func SimulateWith(t testing.TB, n int, o Simulation) []*Node {
+	t.Helper()
+	if o.Timing == (distrotest.Timing{}) {
+		o.Timing = distrotest.Fast
+		o.Timing.Unhealthy, o.Timing.Delete, o.Timing.Clean = 15*time.Second, 30*time.Second, 10*time.Second
+	}
 	dir := t.TempDir()
 	for name, text := range map[string]string{"bin/startup.sh": "#!/bin/sh\n", "conf/application.properties": "", "target/nacos-server.jar": ""} {
 		if err := os.MkdirAll(filepath.Dir(filepath.Join(dir, name)), 0o755); err != nil {
@@ -62,7 +81,7 @@ func Simulate(t testing.TB, n int) []*Node {
 	if err != nil {
 		t.Fatal(err)
 	}
-	s := &simulator{t: t}
+	s := &simulator{t: t, timing: o.Timing, quirks: map[string]distrotest.Quirks{}, running: map[string]*distrotest.Node{}}
 	var work sync.WaitGroup
 	work.Go(func() {
 		for {
@@ -73,10 +92,6 @@ func Simulate(t testing.TB, n int) []*Node {
 			work.Go(func() { s.serve(process) })
 		}
 	})
-	t.Cleanup(func() {
-		l.Close()
-		work.Wait() // the nodes' cleanups have already killed the processes
-	})
 	var addrs []string
 	for range n {
 		addrs = append(addrs, net.JoinHostPort(proctest.Host(), proctest.Port))
@@ -84,11 +99,40 @@ func Simulate(t testing.TB, n int) []*Node {
 	var nodes []*Node
 	for _, addr := range addrs {
 		node := newNode(t, dir, addr, addrs)
-		node.Timeout = 3 * proctest.Timeout
+		node.Timeout, node.simulator = 3*proctest.Timeout, s
+		node.SetQuirks(o.Quirks)
 		node.Env = append(node.Env, socketEnv+"="+l.Addr().String(), "PATH="+dir+string(os.PathListSeparator)+os.Getenv("PATH"))
 		nodes = append(nodes, node)
 	}
+	t.Cleanup(func() { // before the homes are removed, which the nodes write to
+		for _, node := range nodes {
+			node.Kill()
+		}
+		l.Close()
+		work.Wait()
+	})
 	return StartNodes(t, nodes)
+}
+
+// SetQuirks sets the quirks of a simulated node, now and for its later starts.
+func (n *Node) SetQuirks(q distrotest.Quirks) {
+	s := n.simulator
+	s.mu.Lock()
+	defer s.mu.Unlock()
+	s.quirks[n.Addr] = q
+	if node := s.running[n.Addr]; node != nil {
+		node.SetQuirks(q)
+	}
+}
+
+// Simulated returns the simulated node that runs in the home or ran there last, or nil for a real one.
+func (n *Node) Simulated() *distrotest.Node {
+	if n.simulator == nil {
+		return nil
+	}
+	n.simulator.mu.Lock()
+	defer n.simulator.mu.Unlock()
+	return n.simulator.running[n.Addr]
 }
 
 // BeJava runs the process of a simulated node and never returns in one. In any other process it
@@ -154,36 +198,31 @@ func (s *simulator) serve(process net.Conn) {
 	raft := s.join(empty, list)
 	defer s.leave()
 
-	timing := distrotest.Fast // except for the timeouts that clients see
-	timing.Unhealthy, timing.Delete, timing.Clean = 15*time.Second, 30*time.Second, 10*time.Second
+	s.mu.Lock()
+	quirks := s.quirks[address]
+	s.mu.Unlock()
 	var saved struct{ Value json.RawMessage }
 	if text, err := os.ReadFile(filepath.Join(home, switchesFile)); err == nil && json.Unmarshal(text, &saved) != nil {
 		s.t.Errorf("the switches of %s are not valid JSON: %s", home, text)
 	}
 	node := distrotest.Start(s.t, address, list, distrotest.Options{
-		Raft: raft, Timing: timing, WarmUp: warmUp, Empty: empty, Abort: ended, LocalSwitches: saved.Value, Files: files, Witnesses: true,
+		Raft: raft, Timing: s.timing, WarmUp: warmUp, Empty: empty, Abort: ended, LocalSwitches: saved.Value, Files: files, Witnesses: true,
+		Home: home, Quirks: quirks,
 		SelfJoin:  !warmUp, // nactor upgrade return must also cope with a release that does not
 		RaftFirst: strings.Contains(string(extra), "nacos.naming.use-new-raft.first=true"),
 	})
 	defer node.Stop()
+	s.mu.Lock()
+	s.running[address] = node
+	node.SetQuirks(s.quirks[address]) // they may have changed during the start
+	s.mu.Unlock()
 	t := time.NewTicker(20 * time.Millisecond)
 	defer t.Stop()
-	written := map[string]string{}
 	for {
 		select {
 		case <-ended:
 			return
 		case <-t.C:
-		}
-		for name, text := range raft.Files() {
-			if written[name] == text {
-				continue
-			}
-			written[name] = text
-			name = filepath.Join(home, "data/naming/data", name)
-			if err := errors.Join(os.MkdirAll(filepath.Dir(name), 0o755), os.WriteFile(name, []byte(text), 0o644)); err != nil {
-				s.t.Error(err)
-			}
 		}
 		if now := membersModTime(home); now != modTime {
 			modTime = now

@@ -1,0 +1,66 @@
+package distrotest
+
+import (
+	"maps"
+	"net/http"
+	"net/http/httptest"
+	"strings"
+	"time"
+
+	"nactor/internal/wake"
+)
+
+// Quirks are what a real node shows when it is busy, has just started, or has a past. The zero value
+// has none of them.
+type Quirks struct {
+	// SlowReads is how long a GET of services or instances takes. The response is half that old.
+	SlowReads time.Duration
+	// ListLag is the time from the acknowledgment of a persistent write until the node lists it. Writes
+	// are listed in their order. Lowering it releases those that wait.
+	ListLag time.Duration
+	// NoStatusFor is how long after its start the node sends no status checksums: a minute in Nacos.
+	NoStatusFor time.Duration
+	// ReplayDeletions makes an Empty node with RaftFirst repeat each service deletion in the group's
+	// log, which deletes the persistent instances that the service has now.
+	ReplayDeletions bool
+}
+
+// Realistic has all quirks, at the scale of [Fast].
+var Realistic = Quirks{SlowReads: 20 * time.Millisecond, ListLag: 200 * time.Millisecond, NoStatusFor: 3 * time.Second, ReplayDeletions: true}
+
+// SetQuirks changes the quirks of a running node.
+func (n *Node) SetQuirks(q Quirks) {
+	n.mu.Lock()
+	defer n.mu.Unlock()
+	n.listedUpTo() // what is due by the old lag stays listed
+	n.quirks = q
+}
+
+func (n *Node) currentQuirks() Quirks {
+	n.mu.Lock()
+	defer n.mu.Unlock()
+	return n.quirks
+}
+
+// listedUpTo returns the sequence number of the last log entry that the node lists. It needs n.mu.
+func (n *Node) listedUpTo() int {
+	n.notified = n.Raft.writtenBy(time.Now().Add(-n.quirks.ListLag), n.notified)
+	return n.notified
+}
+
+// serveSlowly applies [Quirks.SlowReads].
+func (n *Node) serveSlowly(h http.Handler, w http.ResponseWriter, r *http.Request) {
+	delay := n.currentQuirks().SlowReads
+	path, _ := strings.CutPrefix(r.URL.Path, "/nacos/v1/ns/")
+	if kind, _, _ := strings.Cut(path, "/"); delay == 0 || r.Method != http.MethodGet || kind != "catalog" && kind != "instance" && kind != "service" {
+		h.ServeHTTP(w, r)
+		return
+	}
+	_ = wake.Sleep(r.Context(), delay/2) // if the client has gone, nobody reads the response
+	response := httptest.NewRecorder()
+	h.ServeHTTP(response, r)
+	_ = wake.Sleep(r.Context(), delay/2)
+	maps.Copy(w.Header(), response.Header())
+	w.WriteHeader(response.Code)
+	response.Body.WriteTo(w)
+}
