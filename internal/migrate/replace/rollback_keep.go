@@ -1,0 +1,43 @@
+package replace
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"slices"
+
+	"nactor/internal/migrate/javahome"
+)
+
+// keepJava completes a rollback around a running Java node: one that a replacement has not stopped
+// yet, or that was started by hand.
+func (r *rollback) keepJava(ctx context.Context) error {
+	r.stopCommand = "" // it would stop the Java node
+	fmt.Fprintf(r.out, "The Java node %s is still running and keeps its data\n", r.self)
+	return runSteps(ctx, r.out, []step{
+		{"stop the waiting server", r.stopNactor},
+		{"rejoin the raft groups", func(ctx context.Context) (string, error) {
+			if err := r.survey(ctx); err != nil {
+				return "", err
+			}
+			ctx, cancel := context.WithTimeout(ctx, raftTimeout)
+			defer cancel()
+			return "joined", r.javaCluster().JoinRaft(ctx, r.self)
+		}},
+		{"resume serving clients", func(ctx context.Context) (string, error) {
+			return "resumed", r.javaCluster().Resume(ctx)
+		}},
+		{"repair what it has missed", func(ctx context.Context) (string, error) {
+			r.others = slices.DeleteFunc(r.javaCluster().Nodes, func(a string) bool { return a == r.self })
+			n, err := r.allNodes().Repair(ctx)
+			if err == nil && len(r.others) > 0 {
+				err = r.writeConfigFiles(ctx)
+			}
+			return fmt.Sprintf("%d persistent services", n), err
+		}},
+		{"restore Java's scripts", func(ctx context.Context) (string, error) {
+			archived, err := r.archiveStore(ctx)
+			return "bin" + archived, errors.Join(err, javahome.Uninstall(r.home))
+		}},
+	})
+}
