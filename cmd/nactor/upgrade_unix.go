@@ -69,8 +69,8 @@ func upgradeStopCommand() *cobra.Command {
 		Use:   "stop",
 		Short: "Stop a Java Nacos node without losing instances",
 		Long: `Prepares the other Java nodes of the cluster, and stops the Java node running in a
-home directory on this machine. If they cannot be prepared, it warns and stops the
-node anyway, unless that would lose configs or users.
+home directory on this machine. Unless it can verify that the other nodes have all of
+its data, it leaves the node serving and fails.
 Nactor's bin/shutdown.sh runs this command if the home runs Java.
 
 Exits with 255 if no Java node is running there.`,

@@ -212,19 +212,8 @@ func (c *Client) listNamespace(ctx context.Context, namespace string) ([]service
 // service returns the definition of one service, or nil if it does not exist.
 func (c *Client) service(ctx context.Context, summary serviceSummary) (*Service, error) {
 	var detail struct {
-		Service struct {
-			ProtectThreshold float64
-			Selector         json.RawMessage
-			Metadata         map[string]string
-		}
-		Clusters []struct {
-			Name             string
-			HealthChecker    json.RawMessage
-			DefaultCheckPort int
-			DefCkport        int // the port in 1.x, where DefaultCheckPort is always 80
-			UseIPPort4Check  bool
-			Metadata         map[string]string
-		}
+		Service  serviceSettings
+		Clusters []clusterSettings
 	}
 	query := url.Values{"namespaceId": {summary.key.Namespace}, "serviceName": {summary.key.Grouped()}}
 	if err := c.getJSON(ctx, "/v1/ns/catalog/service", query, &detail); err != nil {
@@ -233,34 +222,17 @@ func (c *Client) service(ctx context.Context, summary serviceSummary) (*Service,
 		}
 		return nil, fmt.Errorf("read service %s: %w", summary.key, err)
 	}
-	read := summary.instances != summary.ephemeral // otherwise all instances are known to be ephemeral
-	s := &Service{
-		Key:  summary.key,
-		Meta: naming.ServiceMeta{ProtectThreshold: detail.Service.ProtectThreshold, Metadata: naming.MetadataOf(detail.Service.Metadata)},
+	s, err := newService(summary.key, detail.Service, detail.Clusters)
+	if err != nil {
+		return nil, err
 	}
-	var err error
-	if s.Meta.Selector, err = wire.ParseSelector(nullToEmpty(detail.Service.Selector)); err != nil {
-		return nil, fmt.Errorf("read the selector of service %s: %w", summary.key, err)
+	if summary.instances == summary.ephemeral { // all instances are known to be ephemeral
+		s.Ephemeral, detail.Clusters = summary.ephemeral, nil
 	}
 	for _, d := range detail.Clusters {
-		cluster := naming.ClusterMeta{
-			Name:            d.Name,
-			CheckPort:       cmp.Or(d.DefCkport, d.DefaultCheckPort),
-			UseInstancePort: d.UseIPPort4Check,
-			Metadata:        naming.MetadataOf(d.Metadata),
+		if err := c.instances(ctx, s, d.Name); err != nil {
+			return nil, fmt.Errorf("read the instances of cluster %s of service %s: %w", d.Name, summary.key, err)
 		}
-		if cluster.Checker, err = wire.ParseChecker(string(d.HealthChecker)); err != nil {
-			return nil, fmt.Errorf("read the health checker of cluster %s of service %s: %w", d.Name, summary.key, err)
-		}
-		s.addCluster(cluster)
-		if read {
-			if err := c.instances(ctx, s, d.Name); err != nil {
-				return nil, fmt.Errorf("read the instances of cluster %s of service %s: %w", d.Name, summary.key, err)
-			}
-		}
-	}
-	if !read {
-		s.Ephemeral = summary.ephemeral
 	}
 	s.sort()
 	return s, nil

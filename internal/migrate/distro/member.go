@@ -41,6 +41,8 @@ type ExtendInfo struct {
 	RaftPort string     `json:"raftPort,omitempty"`
 	Version  string     `json:"version,omitempty"`        // empty until the member has reported
 	Ready    *bool      `json:"readyToUpgrade,omitempty"` // Nacos 2.0 only
+	// LastReport is when the node that lists the member got its last report, in Unix milliseconds.
+	LastReport int64 `json:"lastRefreshTime,omitempty"`
 }
 
 // RaftState is a member's view of its raft groups.

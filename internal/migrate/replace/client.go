@@ -8,6 +8,7 @@ import (
 	"time"
 
 	api "nactor/internal/nacosclient"
+	"nactor/internal/naming"
 	"nactor/internal/naming/switchover"
 )
 
@@ -31,6 +32,17 @@ func (c *client) explain(err error) error { return c.env.Explain(c.Client, err) 
 // setLead requests that a Nactor node make the given side lead: "java" or "nactor".
 func (c *client) setLead(ctx context.Context, side string) error {
 	_, err := c.Form(ctx, "PUT", leadPath, url.Values{"by": {side}})
+	return c.explain(err)
+}
+
+// syncServices makes a Nactor node copy services from the Java nodes, which must lead.
+func (c *client) syncServices(ctx context.Context, keys []naming.Key) error {
+	names := make([]string, len(keys))
+	for i, k := range keys {
+		names[i] = k.String()
+	}
+	services, _ := json.Marshal(names) // cannot fail
+	_, err := c.Form(ctx, "PUT", leadPath, url.Values{"by": {"java"}, "services": {string(services)}})
 	return c.explain(err)
 }
 

@@ -7,6 +7,7 @@ import (
 	"fmt"
 	"net"
 	"path/filepath"
+	"regexp"
 	"slices"
 	"strconv"
 	"strings"
@@ -15,6 +16,7 @@ import (
 	"nactor/internal/backup"
 	"nactor/internal/migrate/distro/handover"
 	"nactor/internal/migrate/javahome"
+	"nactor/internal/progress"
 	"nactor/internal/settings"
 )
 
@@ -31,6 +33,9 @@ type replacement struct {
 	localNode
 	restart        string
 	skipCopy       bool
+	sync           *finalSync // nil unless this is the last Java node, and leads
+	pausedAt       time.Time  // when it last began to reject writes
+	longestPause   time.Duration
 	copiedRevision string // revision of the configs that Nactor has copied
 	leftRaft       bool   // the Java node may have left the raft groups
 	javaStopped    bool   // the Java node has exited or is about to
@@ -69,10 +74,10 @@ func (r *replacement) run(ctx context.Context) (err error) {
 	err = runSteps(ctx, r.out, []step{
 		{"check the cluster", r.check},
 		{"install the binary", r.install},
-		{"repair persistent services", r.repair},
+		{"compare the Java nodes", r.repair},
 		{"start the new server", r.start},
 		{"hand over the raft groups", r.prepareRaft},
-		{"copy configs and users", r.copyEmbedded},
+		{"copy services, configs and users", r.copyAhead},
 		{"take over", r.takeOver},
 		{"wait until it is ready", r.awaitReady},
 		{"wait for heartbeats", r.awaitHeartbeats},
@@ -89,6 +94,9 @@ func (r *replacement) run(ctx context.Context) (err error) {
 // waits until they have received heartbeats from its instances. Otherwise it stops the new server,
 // which is still waiting for the ports, and makes the old node rejoin the raft groups.
 func (r *replacement) cleanUp(ctx context.Context) {
+	if r.members == nil {
+		return // it has not contacted any node
+	}
 	java, err := javahome.Find(r.home)
 	gone := r.javaStopped || err == nil && java == nil // if it crashed, the new server has taken over
 	if pid, _, err := r.env.RunningServer(r.cfg.DataDir()); err == nil && pid != 0 && r.exited != nil && !gone {
@@ -111,6 +119,9 @@ func (r *replacement) cleanUp(ctx context.Context) {
 		defer cancel()
 		if err := r.javaCluster().JoinRaft(join, r.self); err != nil {
 			fmt.Fprintf(r.out, "The Java node will miss some changes until you continue or roll back: %v\n", err)
+		}
+		if _, err := r.java().Resume(ctx); err != nil {
+			fmt.Fprintf(r.out, "The Java node rejects writes until you continue or roll back: %v\n", err)
 		}
 	}
 	r.resumeOthers(ctx)
@@ -283,19 +294,55 @@ func (r *replacement) awaitHeartbeats(ctx context.Context) (string, error) {
 	return result, err
 }
 
+// repair makes the Java nodes list the same services, so that none is lost with this node.
 func (r *replacement) repair(ctx context.Context) (string, error) {
 	r.resumeOthers(ctx)
+	_, _ = r.java().Resume(ctx) // it may have no quorum, and is about to stop
 	if len(r.others().Nodes) == 0 {
-		_, _ = r.java().Resume(ctx) // it may have no quorum, and is about to stop
+		return "this is the last one", nil
 	}
-	n, err := r.javaCluster().Repair(ctx)
+	java := r.javaCluster()
+	wait, cancel := progress.WithTimeout(ctx, stallTimeout)
+	defer cancel()
+	repaired, err := java.Repair(wait)
+	services := 0
+	if err == nil {
+		services, err = handover.AwaitEqual(wait, r.client, r.self, java.Nodes, java.Mend)
+	}
 	if err != nil {
-		return "", err
+		return "not verified", r.unlessForced(ctx, cannotVerify(err))
 	}
-	if n == 0 {
-		return "nothing to repair", nil
+	return fmt.Sprintf("all list the same %d services; %d were repaired", services, repaired), nil
+}
+
+// unverifiedError means that the Java node may have data that the other nodes lack.
+type unverifiedError struct{ err error }
+
+func (e *unverifiedError) Error() string {
+	return e.err.Error() + "\nThe other nodes may lack data of this Java node, so it was not stopped. " +
+		"Try again when the cluster is healthy and less busy, or add --force to accept that."
+}
+
+func (e *unverifiedError) Unwrap() error { return e.err }
+
+// cannotVerify returns an [unverifiedError], or nil if err is nil.
+func cannotVerify(err error) error {
+	if _, wrapped := errors.AsType[*unverifiedError](err); err == nil || wrapped {
+		return err
 	}
-	return fmt.Sprintf("%d were missing on some Java nodes", n), nil
+	return &unverifiedError{err}
+}
+
+// unlessForced returns err, or with --force prints it as a warning.
+func (r *replacement) unlessForced(ctx context.Context, err error) error {
+	if err == nil || !r.force || ctx.Err() != nil {
+		return err
+	}
+	if unverified, ok := errors.AsType[*unverifiedError](err); ok {
+		err = unverified.err
+	}
+	fmt.Fprintf(r.out, "(continuing because of --force; data may be lost: %v) ", err)
+	return nil
 }
 
 // start starts the new server. It restarts one that is not ready and has outdated settings.
@@ -393,17 +440,44 @@ func (r *replacement) prepareRaft(ctx context.Context) (string, error) {
 }
 
 const (
-	readyTimeout  = 2 * time.Minute
+	readyTimeout  = 2 * time.Minute // without progress
 	readyInterval = 100 * time.Millisecond
 )
 
-func (r *replacement) awaitReady(ctx context.Context) (string, error) {
-	ctx, cancel := context.WithTimeout(ctx, readyTimeout)
+// startupProgress finds the count in the reason why a server is not ready.
+var startupProgress = regexp.MustCompile(`(\d+) of (\d+)`)
+
+// awaitServer polls until cond succeeds, or the new server exits or makes no progress in starting.
+func (r *replacement) awaitServer(ctx context.Context, interval time.Duration, cond func(context.Context) error) error {
+	ctx, cancel := progress.WithTimeout(ctx, readyTimeout)
 	defer cancel()
-	if err := r.pollServer(ctx, readyInterval, func() error { return r.checkReady(ctx) }); err != nil {
+	return r.pollServer(ctx, interval, func() error {
+		err := cond(ctx)
+		if count := startupProgress.FindStringSubmatch(fmt.Sprint(err)); count != nil {
+			done, _ := strconv.Atoi(count[1])
+			total, _ := strconv.Atoi(count[2])
+			progress.Report(ctx, "the new server is loading services", done, total)
+		}
+		return err
+	})
+}
+
+// awaitReady waits until the new server is ready, and lists what the other nodes list.
+func (r *replacement) awaitReady(ctx context.Context) (string, error) {
+	if err := r.awaitServer(ctx, readyInterval, r.checkReady); err != nil {
 		return "", err
 	}
+	ctx, cancel := progress.WithTimeout(ctx, readyTimeout)
+	defer cancel()
 	result := "the new server is ready"
+	// Nactor nodes come first: they also have the persistent services that the Java nodes have lost.
+	if others := append(r.otherNactorNodes(), r.others().Nodes...); len(others) > 0 {
+		services, err := handover.AwaitEqual(ctx, r.client, others[0], []string{r.self}, nil)
+		if err != nil {
+			return "", err
+		}
+		result = fmt.Sprintf("it lists the same %d services as %s", services, others[0])
+	}
 	n, err := r.importMetadata(ctx)
 	if n > 0 {
 		result += fmt.Sprintf("; copied the metadata of %d service clusters", n)
@@ -439,7 +513,7 @@ func (r *replacement) printRecovery(err error) error {
 	if java, e := javahome.Find(r.home); e == nil && java == nil {
 		state = "The Java node has stopped; the other nodes are serving"
 	}
-	fmt.Fprintf(r.out, "\n%s, and no data is lost. Fix the cause below, then run one of these:\n", state)
+	fmt.Fprintf(r.out, "\n%s. Fix the cause below, then run one of these:\n", state)
 	fmt.Fprintf(r.out, "  to continue:  %s\n", r.commandLine("replace", "--restart", r.restart))
 	stop := ""
 	if r.restart != "" {

@@ -8,22 +8,40 @@ import (
 
 	"nactor/internal/backup"
 	api "nactor/internal/nacosclient"
+	"nactor/internal/progress"
 	"nactor/internal/settings"
 )
 
-// The steps of [replacement] that copy the Java nodes' embedded storage.
+// The steps of [replacement] that copy the last Java node's data before it is paused.
+
+// copyAhead ensures that the Nactor nodes have what the last Java node has now.
+func (r *replacement) copyAhead(ctx context.Context) (string, error) {
+	if len(r.others().Nodes) > 0 {
+		return "the other Java nodes have them", nil
+	}
+	if leads, err := r.nactorLeads(ctx); err != nil || leads {
+		return "Nactor leads, and has its own", r.unlessForced(ctx, err)
+	}
+	var nactor []*client
+	for _, address := range r.otherNactorNodes() {
+		nactor = append(nactor, r.adminClient(address))
+	}
+	err := retryWhileProgressing(ctx, func(ctx context.Context) (err error) {
+		r.sync, err = newFinalSync(ctx, r.home, r.java(), nactor)
+		return err
+	})
+	if err := r.unlessForced(ctx, cannotVerify(err)); err != nil {
+		return "", err
+	}
+	result, err := r.copyEmbedded(ctx)
+	return result, r.unlessForced(ctx, err)
+}
 
 // copyEmbedded ensures that Nactor has the configs and users in the last Java node's embedded
 // storage.
 func (r *replacement) copyEmbedded(ctx context.Context) (string, error) {
 	if r.cfg.Storage != settings.Embedded {
-		return "they are in the shared database", nil
-	}
-	if len(r.javaCluster().Nodes) > 1 {
-		return "the other Java nodes serve them", nil
-	}
-	if leads, err := r.nactorLeads(ctx); err != nil || leads {
-		return "Nactor leads, and has its own", err
+		return "the configs and users are in the shared database", nil
 	}
 	nactor := r.otherNactorNodes()[0]
 	java := r.newClient(r.self, api.Options{RetryTimeout: retryTimeout, Token: r.token}).Client
@@ -48,22 +66,49 @@ func (r *replacement) copyEmbedded(ctx context.Context) (string, error) {
 // election.
 const retryTimeout = 20 * time.Second
 
-// copyTimeout limits the copy of all configs.
-const copyTimeout = 10 * time.Minute
+// configChurnTimeout is how long configs are copied again because they keep changing.
+const configChurnTimeout = 10 * time.Minute
+
+// checkConfigsCopied returns [errConfigsChanged] if clients have published configs since the copy.
+func (r *replacement) checkConfigsCopied(ctx context.Context) error {
+	if r.copiedRevision == "" || r.skipCopy {
+		return nil
+	}
+	revision, err := r.clientFor(r.self).Revision(ctx)
+	if err == nil && revision != r.copiedRevision {
+		return errConfigsChanged
+	}
+	return err
+}
+
+// configsStallTimeout is longer than [stallTimeout], because a Nactor node reads all configs before it
+// stores any.
+const configsStallTimeout = 5 * time.Minute
 
 // awaitConfigs waits until Nactor's configs match those of the Java node.
 func (r *replacement) awaitConfigs(ctx context.Context, java, nactor *api.Client) error {
-	timeout := copyTimeout
-	if r.skipCopy {
-		timeout = 3 * time.Second
-	}
-	ctx, cancel := context.WithTimeout(ctx, timeout)
+	ctx, cancel := progress.WithTimeout(ctx, configsStallTimeout)
 	defer cancel()
+	if r.skipCopy {
+		ctx, cancel = context.WithTimeout(ctx, 3*time.Second)
+		defer cancel()
+	}
+	totals, _ := java.Totals(ctx) // only for the progress
+	counted := func(yield func(*backup.Object, error) bool) {
+		done := 0
+		for o, err := range java.Contents(ctx, backup.Configs) {
+			if !yield(o, err) {
+				return
+			}
+			done++
+			progress.Report(ctx, "comparing configs", done, totals.Configurations)
+		}
+	}
 	var readErr error
 	err := poll(ctx, 500*time.Millisecond, func() error {
 		var stale string
 		if r.copiedRevision, readErr = java.Revision(ctx); readErr == nil {
-			stale, readErr = backup.FindDifference(nactor.Contents(ctx, backup.Configs), java.Contents(ctx, backup.Configs))
+			stale, readErr = backup.FindDifference(nactor.Contents(ctx, backup.Configs), counted)
 		}
 		if stale == "" {
 			return nil

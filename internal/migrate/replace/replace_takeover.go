@@ -12,10 +12,7 @@ import (
 	"syscall"
 	"time"
 
-	"golang.org/x/sync/errgroup"
-
 	"nactor/internal/migrate/distro"
-	"nactor/internal/migrate/distro/handover"
 	api "nactor/internal/nacosclient"
 )
 
@@ -27,21 +24,12 @@ func (r *replacement) takeOver(ctx context.Context) (result string, err error) {
 	if err := r.serverExited(); err != nil {
 		return "", err
 	}
-	var downtime func() time.Duration
-	moved, err := r.handOver(ctx, func() {
-		downtime = watchDowntime(r.newClient(r.address(), api.Options{Timeout: time.Second, Token: r.token}))
-	})
-	if downtime != nil {
-		defer func() {
-			result = fmt.Sprintf("this node was unavailable for %.1f s; %d services changed owners", downtime().Seconds(), moved)
-		}()
-	}
-	if err != nil {
+	downtime := watchDowntime(r.newClient(r.address(), api.Options{Timeout: time.Second, Token: r.token}))
+	defer func() { result += fmt.Sprintf("; this node was unavailable for %.1f s", downtime().Seconds()) }()
+	if result, err = r.handOver(ctx); err != nil {
 		return "", err
 	}
-	ctx, cancel := context.WithTimeout(context.WithoutCancel(ctx), time.Minute)
-	defer cancel()
-	return "", r.pollServer(ctx, 10*time.Millisecond, func() error {
+	return result, r.awaitServer(context.WithoutCancel(ctx), 10*time.Millisecond, func(ctx context.Context) error {
 		address, err := r.env.ServerAddress(r.cfg.DataDir())
 		if err == nil {
 			_, err = r.clientFor(address).Get(ctx, "/v1/ns/instance/list", url.Values{"serviceName": {"any"}})
@@ -50,33 +38,24 @@ func (r *replacement) takeOver(ctx context.Context) (result string, err error) {
 	})
 }
 
-// handOver pauses the other Java nodes, stops this one, and gives its services to the others. It
-// calls stopping just before the stop, and returns the number of services that changed owners.
-func (r *replacement) handOver(ctx context.Context, stopping func()) (moved int, err error) {
+// handOver pauses the other Java nodes, stops this one, and gives its services to the others.
+func (r *replacement) handOver(ctx context.Context) (result string, err error) {
 	cluster := r.javaCluster()
 	if err := cluster.PauseOthers(ctx, r.self); err != nil { // may fail if a Java node has lost its quorum
 		fmt.Fprintf(r.out, "(%v) ", err)
 	}
 	ring := distro.NewRing(cluster.Nodes...)
-	moved, err = cluster.RefreshMoving(ctx, ring, ring.Without(r.self))
-	if err != nil {
-		return 0, err
+	moved, err := cluster.RefreshMoving(ctx, ring, ring.Without(r.self))
+	if err := r.unlessForced(ctx, err); err != nil {
+		return "", err
 	}
-	var others, nactor []string
-	for _, m := range r.members {
-		if m.Address == r.self || m.Problem != "" {
-			continue
-		}
-		others = append(others, m.Address)
-		if m.Nactor {
-			nactor = append(nactor, m.Address)
-		}
+	stop, last := r.stopOneOfSeveral, len(cluster.Nodes) == 1
+	if last {
+		stop = r.stopLast
 	}
-	last := len(cluster.Nodes) == 1
-	stopping()
-	owned, known, err := r.stopAndList(ctx, cluster, others)
+	owned, known, err := stop(ctx, cluster)
 	if err != nil {
-		return 0, err
+		return "", err
 	}
 	ctx, cancel := context.WithTimeout(context.WithoutCancel(ctx), time.Minute) // an interrupt now would lose the owned lists
 	defer cancel()
@@ -87,11 +66,15 @@ func (r *replacement) handOver(ctx context.Context, stopping func()) (moved int,
 		fmt.Fprintf(r.out, "(%v) ", err)
 	}
 	if last { // faster than waiting for the Nactor nodes to notice
-		if err := r.adminClient(nactor[0]).setLead(ctx, "nactor"); err != nil {
-			fmt.Fprintf(r.out, "(%v) ", err)
-		}
+		err = r.adminClient(r.otherNactorNodes()[0]).setLead(ctx, "nactor")
+	} else {
+		err = poll(ctx, 50*time.Millisecond, func() error { return r.others().CheckRing(ctx) })
 	}
-	return moved, nil
+	if err != nil {
+		fmt.Fprintf(r.out, "(%v) ", err)
+	}
+	r.endPause()
+	return fmt.Sprintf("writes waited up to %.1f s; %d services changed owners", r.longestPause.Seconds(), moved), nil
 }
 
 // announceDowngrade reports to the remaining Nacos 2.0 nodes that this address is now a 1.4 node.
@@ -112,100 +95,14 @@ func (r *replacement) announceDowngrade(ctx context.Context) error {
 
 const announceTimeout = 5 * time.Second
 
-// errConfigsChanged means that configs have changed since they were copied.
-var errConfigsChanged = errors.New("clients keep publishing configs: " +
-	"pause them for a few seconds, or add --skip-copy and lose the latest changes")
-
-// stopAndList stops the Java node. It returns the instance lists that the node owned, and those
-// that each of the other nodes had just before the stop. If clients have published configs in the
-// meantime, it copies them first.
-func (r *replacement) stopAndList(
-	ctx context.Context, cluster *handover.Cluster, others []string,
-) (owned distro.Datums, known map[string]distro.Datums, err error) {
-	for start := time.Now(); ; {
-		known = cluster.Snapshots(ctx, others)
-		owned, err = r.tryStop(ctx, cluster)
-		if !errors.Is(err, errConfigsChanged) || time.Since(start) > copyTimeout {
-			return owned, known, err
-		}
-		if _, err := r.copyEmbedded(ctx); err != nil {
-			return nil, nil, err
-		}
-	}
-}
-
-// tryStop stops the Java node, unless configs have changed, and returns the lists that it owned.
-// The others may not have all of them yet.
-func (r *replacement) tryStop(ctx context.Context, cluster *handover.Cluster) (owned distro.Datums, err error) {
-	if len(cluster.Nodes) > 1 {
-		r.leftRaft = true
-		leave, cancel := context.WithTimeout(ctx, raftTimeout)
-		defer cancel()
-		if err := poll(leave, 100*time.Millisecond, func() error { return cluster.Rescue(leave, r.self) }); err != nil {
-			return nil, err
-		}
-		if err := cluster.LeaveRaft(leave, r.self); err != nil {
-			return nil, err
-		}
-	} else {
-		defer func() {
-			if err != nil { // the node keeps running
-				err = errors.Join(err, resume(context.WithoutCancel(ctx), cluster))
-			}
-		}()
-		if err := r.drain(ctx); err != nil {
-			return nil, err
-		}
-	}
-	return cluster.Stop(ctx, r.self, func() error {
-		if r.copiedRevision != "" && !r.skipCopy {
-			revision, err := r.clientFor(r.self).Revision(ctx)
-			if err != nil {
-				return err
-			}
-			if revision != r.copiedRevision {
-				return errConfigsChanged
-			}
-		}
-		return r.stopJava(ctx)
-	})
-}
-
-// drain makes the last Java node reject writes, and waits until the Nactor nodes have all that it
-// has accepted. Nactor nodes retry the writes until they lead. With more Java nodes this would not
-// work: those return the errors to their clients.
-func (r *replacement) drain(ctx context.Context) error {
-	nactorLeads, err := r.nactorLeads(ctx)
-	if err != nil || nactorLeads {
-		return err
-	}
-	if err := r.java().Pause(ctx, distro.RejectWrites); err != nil { // may fail if it has lost its quorum
-		fmt.Fprintf(r.out, "(%v) ", err)
-	}
-	syncCtx, cancel := context.WithTimeout(ctx, requestTimeout)
-	defer cancel()
-	var syncs errgroup.Group
-	for _, address := range r.otherNactorNodes() {
-		c := r.adminClient(address)
-		syncs.Go(func() error {
-			return poll(syncCtx, 100*time.Millisecond, func() error { return c.setLead(syncCtx, "java") })
-		})
-	}
-	if err := syncs.Wait(); err != nil {
-		return fmt.Errorf("copy the latest changes of the last Java node: %w", err)
-	}
-	if r.restart == "" { // a heartbeat can register an instance too; systemd takes too long to reject them all
-		_ = r.java().Pause(ctx, distro.RejectInstances) // the next heartbeat repairs such a loss
-	}
-	return nil
-}
+var errRestartFailed = errors.New("the restart failed")
 
 // stopJava kills the Java node. In a graceful shutdown it would return errors for a while and then
 // hold its raft port for another 20 s. Everything that it needs to keep is already on disk.
 func (r *replacement) stopJava(ctx context.Context) error {
 	if r.restart != "" {
 		if err := r.restartUnit(ctx); err != nil {
-			return err
+			return fmt.Errorf("%w: %w", errRestartFailed, err)
 		}
 	}
 	r.javaStopped = true

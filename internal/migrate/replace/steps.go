@@ -44,6 +44,17 @@ func runSteps(ctx context.Context, w io.Writer, steps []step) error {
 	return nil
 }
 
+// stallTimeout is how long work whose length depends on the data may make no progress. It is longer
+// than the timeout of a request.
+const stallTimeout = 45 * time.Second
+
+// retryWhileProgressing calls try until it succeeds, or stalls.
+func retryWhileProgressing(ctx context.Context, try func(context.Context) error) error {
+	ctx, cancel := progress.WithTimeout(ctx, stallTimeout)
+	defer cancel()
+	return poll(ctx, time.Second, func() error { return try(ctx) })
+}
+
 // poll calls cond until it returns nil. If ctx is done first, it returns cond's last error.
 func poll(ctx context.Context, interval time.Duration, cond func() error) error {
 	t := time.NewTicker(interval)

@@ -17,8 +17,7 @@ import (
 var ErrNotRunning = errors.New("no Java node is running in this home")
 
 // Stop prepares the other Java nodes, and stops the Java node of a home. It is for operators who
-// start Nactor themselves. If the others cannot be prepared, it warns and stops the node anyway,
-// unless that would lose configs or users.
+// start Nactor themselves. It refuses unless the other nodes are verified to have the node's data.
 func Stop(ctx context.Context, o Options) error {
 	r := replacement{localNode: newLocalNode(o)}
 	if err := r.findJavaToStop(); err != nil {
@@ -32,13 +31,17 @@ func Stop(ctx context.Context, o Options) error {
 
 	if !r.javaProc.Command.Standalone() {
 		if err := r.stopPrepared(ctx); err != nil {
-			interrupted := ctx.Err() != nil
-			wouldLoseData := !r.javaStopped && r.holdsLastCopy()
-			if interrupted || wouldLoseData {
+			switch {
+			case ctx.Err() != nil || r.javaStopped:
 				r.cleanUp(context.WithoutCancel(ctx))
-				return fmt.Errorf("%w\nTo stop the Java node regardless: kill %d", err, pid)
+				return err
+			case errors.Is(err, errSoleMember):
+			case !r.force:
+				r.cleanUp(context.WithoutCancel(ctx))
+				return cannotVerify(err)
+			default:
+				fmt.Fprintf(r.out, "Warning: stopping because of --force; data may be lost: %v\n", err)
 			}
-			fmt.Fprintf(r.out, "Warning: the other nodes may drop instances for some seconds: %v\n", err)
 			defer r.resumeOthers(context.WithoutCancel(ctx))
 		}
 	}
@@ -76,10 +79,8 @@ func (r *replacement) ensureJavaExits(ctx context.Context) error {
 	return r.signalJava(ctx, syscall.SIGTERM)
 }
 
-// holdsLastCopy reports whether this is the last Java node with embedded storage in a mixed cluster.
-func (r *replacement) holdsLastCopy() bool {
-	return r.javaProc.Command.Embedded() && len(r.others().Nodes) == 0 && len(r.otherNactorNodes()) > 0
-}
+// errSoleMember means that the cluster has no other member to hand over to.
+var errSoleMember = errors.New("the cluster has no other member")
 
 // stopPrepared runs the steps of a replacement that do not involve the new server.
 func (r *replacement) stopPrepared(ctx context.Context) error {
@@ -88,13 +89,10 @@ func (r *replacement) stopPrepared(ctx context.Context) error {
 	}
 	return runSteps(ctx, r.out, []step{
 		{"check the cluster", r.checkBeforeStop},
-		{"repair persistent services", r.repair},
+		{"compare the Java nodes", r.repair},
 		{"hand over the raft groups", r.prepareRaft},
-		{"copy configs and users", r.copyEmbedded},
-		{"stop Java", func(ctx context.Context) (string, error) {
-			moved, err := r.handOver(ctx, func() {})
-			return fmt.Sprintf("%d services changed owners", moved), err
-		}},
+		{"copy services, configs and users", r.copyAhead},
+		{"stop Java", r.handOver},
 		{"wait for heartbeats", r.awaitHeartbeats},
 	})
 }
@@ -115,6 +113,12 @@ func (r *replacement) checkBeforeStop(ctx context.Context) (string, error) {
 	java := handover.JavaNodes(r.members)
 	if !slices.Contains(java, r.self) {
 		return "", fmt.Errorf("no Java node responds as %s: check nacos.inetutils.ip-address", r.self)
+	}
+	switch {
+	case len(r.members) == 1:
+		return "", errSoleMember
+	case len(java) == 1 && len(r.otherNactorNodes()) == 0:
+		return "", errors.New("no other member responds and is ready")
 	}
 	return fmt.Sprintf("%d Java nodes respond", len(java)), nil
 }

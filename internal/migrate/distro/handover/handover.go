@@ -62,6 +62,17 @@ func (c *Cluster) Stop(ctx context.Context, address string, stop func() error) (
 	return d, err
 }
 
+// CheckRing returns an error unless each node divides the services among exactly these nodes.
+func (c *Cluster) CheckRing(ctx context.Context) error {
+	return parallel(c.Nodes, func(_ int, address string) error {
+		members, err := c.Client.Node(address).Nodes(ctx)
+		if ring := distro.RingOf(members); err == nil && !slices.Equal(ring, distro.NewRing(c.Nodes...)) {
+			err = fmt.Errorf("%s still divides the services among %v", address, ring)
+		}
+		return err
+	})
+}
+
 // Snapshots returns the instance lists of the given nodes, Java or Nactor, by address. The entry of
 // a node that does not respond is nil.
 func (c *Cluster) Snapshots(ctx context.Context, others []string) map[string]distro.Datums {

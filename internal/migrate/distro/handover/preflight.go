@@ -244,34 +244,41 @@ func (p *preflight) checkSwitches() {
 	p.add("switches", OK, "distroEnabled is on", "")
 }
 
+// checkServices compares the nodes by their listings, which costs them few requests.
 func (p *preflight) checkServices() {
-	counts, err := p.catalog.Counts(p.ctx)
+	byNode := make([]nacosclient.Lists, len(p.java))
+	err := parallel(p.java, func(i int, address string) (err error) {
+		byNode[i], err = p.client.Node(address).Lists(p.ctx)
+		return err
+	})
+	var ephemeral distro.Datums
+	if err == nil {
+		ephemeral, err = p.client.Node(p.java[0]).Datums(p.ctx)
+	}
 	if err != nil {
 		p.add("services", Blocker, err.Error(), p.authAdvice(err))
 		return
 	}
 	instances := 0
-	for _, n := range counts {
-		instances += n
+	for _, list := range byNode[0] {
+		instances += list.Count
 	}
-	found := fmt.Sprintf("%d, with %d instances", len(counts), instances)
-	java := &Cluster{p.client, p.java}
-	byNode, err := java.readAll(p.ctx)
-	if err != nil {
-		p.add("services", Blocker, err.Error(), "")
-		return
+	found := fmt.Sprintf("%d, with %d instances", len(byNode[0]), instances)
+	var suspects []naming.Key
+	for _, other := range byNode[1:] {
+		suspects = append(suspects, byNode[0].Differing(other)...)
 	}
-	lost, err := java.findLost(p.ctx, byNode)
+	lost, err := (&Cluster{p.client, p.java}).forLost(p.ctx, suspects, func(context.Context, replica) error { return nil })
 	switch {
 	case err != nil:
 		p.add("services", Blocker, err.Error(), "")
-	case len(lost) > 0:
-		p.add("services", Warning, fmt.Sprintf("%s; some Java nodes have lost %d persistent ones", found, len(lost)),
+	case lost > 0:
+		p.add("services", Warning, fmt.Sprintf("%s; some Java nodes have lost %d persistent ones", found, lost),
 			"nactor upgrade replace repairs this")
 	default:
 		p.add("services", OK, found, "")
 	}
-	p.checkTwins(byNode)
+	p.checkTwins(twinsIn(byNode, ephemeral))
 }
 
 // checkConfigs checks where configs and users are stored, and how authentication is set up.

@@ -17,6 +17,7 @@ import (
 	"nactor/internal/nacosclient"
 	"nactor/internal/naming"
 	"nactor/internal/naming/fsm"
+	"nactor/internal/progress"
 	"nactor/internal/wake"
 )
 
@@ -39,31 +40,48 @@ func isStored(s *nacosclient.Service) bool {
 }
 
 // Repair restores the persistent services that some nodes do not list, or list without their
-// instances or settings, and returns how many there were. Clients may write meanwhile.
+// instances or settings, and returns how many there were. It reads every service of each node once.
+// Clients may write meanwhile.
 func (c *Cluster) Repair(ctx context.Context) (int, error) {
-	byNode, err := c.readAll(ctx)
-	if err != nil {
+	if len(c.Nodes) < 2 {
+		return 0, nil
+	}
+	byNode := make([]contents, len(c.Nodes))
+	if err := parallel(c.Nodes, func(i int, address string) (err error) {
+		byNode[i], err = c.read(ctx, address)
+		return err
+	}); err != nil {
 		return 0, err
 	}
-	lost, err := c.findLost(ctx, byNode)
-	if err != nil {
-		return 0, err
-	}
-	var repaired atomic.Int64
-	writes, ctx := errgroup.WithContext(ctx)
-	writes.SetLimit(requestConcurrency)
-	for _, k := range lost {
-		writes.Go(func() error {
-			best, same, err := c.bestReplica(ctx, k) // read it again, or a service that was just deleted would come back
-			if err != nil || same {
-				return err
+	var suspects []naming.Key
+	for _, one := range byNode {
+		for k, s := range one.persistent {
+			if slices.ContainsFunc(byNode, func(other contents) bool { return !alike(s, other.persistent[k]) }) {
+				suspects = append(suspects, k)
 			}
-			repaired.Add(1)
-			return c.rewrite(ctx, best)
-		})
+		}
 	}
-	err = writes.Wait()
-	return int(repaired.Load()), err
+	return c.forLost(ctx, suspects, c.rewrite)
+}
+
+// Mend is a [Fix] for Java nodes. It restores the persistent part of the services, and sends each node
+// the owner's ephemeral instances again: a node that got them before it knew the service does not list them.
+func (c *Cluster) Mend(ctx context.Context, _ string, keys []naming.Key) error {
+	if _, err := c.forLost(ctx, keys, c.rewrite); err != nil {
+		return err
+	}
+	ring := distro.NewRing(c.Nodes...)
+	return parallel(c.Nodes, func(_ int, owner string) error {
+		owned := slices.DeleteFunc(slices.Clone(keys), func(k naming.Key) bool { return ring.Owner(k) != owner })
+		if len(owned) == 0 {
+			return nil
+		}
+		lists, err := c.Client.Node(owner).Datum(ctx, owned...)
+		if err != nil {
+			return err
+		}
+		return parallel(c.Nodes, func(_ int, address string) error { return c.Client.Node(address).Send(ctx, lists) })
+	})
 }
 
 // rewrite writes a service's settings to the raft log. That makes all nodes pick it up, and load
@@ -160,46 +178,39 @@ func (c *Cluster) read(ctx context.Context, address string) (contents, error) {
 	return contents{d, all}, err
 }
 
-// readAll returns the contents of each node.
-func (c *Cluster) readAll(ctx context.Context) ([]contents, error) {
-	byNode := make([]contents, len(c.Nodes))
-	return byNode, parallel(c.Nodes, func(i int, address string) (err error) {
-		byNode[i], err = c.read(ctx, address)
-		return err
-	})
-}
+// repairConcurrency is the number of services compared or repaired in parallel.
+const repairConcurrency = 4
 
-// findLost returns the persistent services that differ between the nodes for longer than a write
-// takes to replicate.
-func (c *Cluster) findLost(ctx context.Context, byNode []contents) ([]naming.Key, error) {
-	suspects := map[naming.Key]bool{}
-	for _, one := range byNode {
-		for k, s := range one.persistent {
-			if slices.ContainsFunc(byNode, func(other contents) bool { return !alike(s, other.persistent[k]) }) {
-				suspects[k] = true
-			}
-		}
-	}
+// forLost calls do with the best copy of each suspect whose persistent part differs between the nodes for
+// longer than a write takes to replicate, and returns how many there were.
+func (c *Cluster) forLost(ctx context.Context, suspects []naming.Key, do func(context.Context, replica) error) (int, error) {
+	suspects = slices.Compact(slices.SortedFunc(slices.Values(suspects), naming.Key.Compare))
+	suspects = slices.DeleteFunc(suspects, func(k naming.Key) bool { return !fsm.ValidInV1(k, nil) }) // loaded from a file; cannot be written
 	if len(suspects) == 0 {
-		return nil, nil
+		return 0, nil
 	}
 	if err := wake.Sleep(ctx, 5*applyDelay); err != nil {
-		return nil, err
+		return 0, err
 	}
-	var lost []naming.Key
-	for k := range suspects {
-		if !fsm.ValidInV1(k, nil) { // it was loaded from a file, and cannot be written
-			continue
-		}
-		_, same, err := c.bestReplica(ctx, k)
-		if err != nil {
-			return nil, err
-		}
-		if !same {
-			lost = append(lost, k)
-		}
+	var lost, done atomic.Int64
+	group, ctx := errgroup.WithContext(ctx)
+	group.SetLimit(repairConcurrency)
+	for _, k := range suspects {
+		group.Go(func() error {
+			best, same, err := c.bestReplica(ctx, k)
+			if err == nil && !same { // a write may have been in flight, and a service that was just deleted must not come back
+				best, same, err = c.bestReplica(ctx, k)
+			}
+			if err == nil && !same {
+				lost.Add(1)
+				err = do(ctx, best)
+			}
+			progress.Report(ctx, "checking the services that differ", int(done.Add(1)), len(suspects))
+			return err
+		})
 	}
-	return lost, nil
+	err := group.Wait()
+	return int(lost.Load()), err
 }
 
 // alike reports whether two copies of a service have the same instances and settings, apart from

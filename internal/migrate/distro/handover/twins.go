@@ -6,6 +6,8 @@ import (
 	"strings"
 
 	"nactor/internal/ipaddr"
+	"nactor/internal/migrate/distro"
+	"nactor/internal/nacosclient"
 	"nactor/internal/naming"
 	"nactor/internal/naming/switchover"
 )
@@ -15,9 +17,8 @@ const maxTwinFindings = 200
 
 // checkTwins reports the instances that will hold back the switch to 2.0. They do not hinder the
 // replacement of nodes.
-func (p *preflight) checkTwins(byNode []contents) {
+func (p *preflight) checkTwins(all []naming.Twins) {
 	const check = "switch to 2.0"
-	all := twinsIn(byNode)
 	if len(all) == 0 {
 		p.add(check, OK, "no ip:port is in several clusters of a service", "")
 		return
@@ -38,17 +39,20 @@ func (p *preflight) checkTwins(byNode []contents) {
 		switchover.Remedy+" once a node runs Nactor")
 }
 
-// twinsIn returns the twins among the instances that any of the nodes has, sorted.
-func twinsIn(byNode []contents) (all []naming.Twins) {
+// twinsIn returns the twins among the instances that any of the nodes lists, sorted.
+func twinsIn(byNode []nacosclient.Lists, ephemeral distro.Datums) (all []naming.Twins) {
 	instances := map[naming.Key][]*naming.Instance{}
 	for _, node := range byNode {
-		for k, list := range node.ephemeral {
-			for i := range list {
-				instances[k] = append(instances[k], list[i].ToNaming())
+		for k, list := range node {
+			unmatched := map[naming.Addr]bool{} // a listing does not say which instances are ephemeral
+			for i := range ephemeral[k] {
+				unmatched[ephemeral[k][i].ToNaming().Addr()] = true
 			}
-		}
-		for k, s := range node.persistent {
-			instances[k] = append(instances[k], s.Instances...)
+			for _, in := range list.Instances {
+				in.Ephemeral = unmatched[in.Addr()]
+				delete(unmatched, in.Addr())
+			}
+			instances[k] = append(instances[k], list.Instances...)
 		}
 	}
 	for k, list := range instances {
