@@ -37,6 +37,9 @@ func (n *Node) Explain(ctx context.Context) (switchover.Explanation, error) {
 	for i, m := range e.Members { // set here, because the coordinator may run an older release
 		e.Members[i].Java = n.Directory.Java.PeerAt(m.ID) != nil
 	}
+	if err == nil && n.Directory.Java.Existed() && !e.Closed() {
+		e.Members = withAbsent(e.Members, n.Directory.List.Addresses())
+	}
 	return e, err
 }
 

@@ -2,6 +2,7 @@ package upgrade
 
 import (
 	"slices"
+	"strings"
 
 	"nactor/cluster/protocol"
 	"nactor/internal/migrate/distro/observer"
@@ -26,16 +27,16 @@ func (n *Node) topology() *Topology {
 			}})
 		}
 	}
-	for _, address := range dir.List.Addresses() {
-		if peer := dir.Java.PeerAt(address); peer != nil {
-			t.Members = append(t.Members, javaMember(peer))
-		}
-	}
 	for _, v := range dir.Raft.Peers() {
 		if ms.Find(v.ID) == nil && !dir.Removals.Has(v.ID) {
 			t.Members = append(t.Members, Member{Member: switchover.Member{
 				ID: v.ID, Address: dir.List.HTTPAddr(v.Addr), Status: "not seen since this node started",
 			}})
+		}
+	}
+	for _, address := range dir.List.Addresses() {
+		if peer := dir.Java.PeerAt(address); peer != nil {
+			t.Members = withJava(t.Members, peer)
 		}
 	}
 	// Without this, the others would switch between the last Java node's stop and the start of its
@@ -47,6 +48,15 @@ func (n *Node) topology() *Topology {
 	return t
 }
 
+// withJava adds a Java node to the members, unless a Nactor node has replaced it since the last probe.
+// It takes the place of a stopped Nactor node at its address, which stays a voter after a manual downgrade.
+func withJava(members []Member, peer *observer.Peer) []Member {
+	if slices.ContainsFunc(members, func(m Member) bool { return m.Address == peer.Address && m.Up }) {
+		return members
+	}
+	return append(slices.DeleteFunc(members, func(m Member) bool { return m.Address == peer.Address }), javaMember(peer))
+}
+
 // javaMember returns a Java node as a 1.x member.
 func javaMember(peer *observer.Peer) Member {
 	up, status := peer.Kind == observer.Java, "alive"
@@ -56,6 +66,22 @@ func javaMember(peer *observer.Peer) Member {
 	return Member{Member: switchover.Member{
 		ID: peer.Address, Address: peer.Address, Process: peer.Address, Version: peer.Version, Status: status, Up: up, Java: true,
 	}}
+}
+
+// withAbsent adds the listed addresses at which no member is known, such as that of a node that
+// "upgrade return" has removed while Java is still starting there. They hold nothing back.
+func withAbsent(members []switchover.MemberExplanation, listed []string) []switchover.MemberExplanation {
+	known := make([]Member, len(members))
+	for i, m := range members {
+		known[i].Address = m.Address
+	}
+	for _, m := range absentAmong(listed, known, func(string) bool { return false }) {
+		members = append(members, switchover.MemberExplanation{
+			ID: m.ID, Address: m.Address, Status: m.Status, Reasons: []string{}, Differing: []switchover.Differing{},
+		})
+	}
+	slices.SortStableFunc(members, func(a, b switchover.MemberExplanation) int { return strings.Compare(a.Address, b.Address) })
+	return members
 }
 
 // absentAmong returns a placeholder for each listed address that is neither known nor retired.
