@@ -17,6 +17,7 @@ import (
 
 	api "nactor/internal/nacosclient"
 	"nactor/internal/naming/switchover"
+	"nactor/internal/progress"
 )
 
 func upgradeCommand() *cobra.Command {
@@ -182,6 +183,9 @@ func printUpgrade(w io.Writer, body []byte) error {
 		who := map[string]string{"java": "the Java nodes own the services", "nactor": "the Nactor nodes own the services"}[e.Lead.By]
 		fmt.Fprintf(tw, "lead\t%s\t%s, since %s: %s\n", sanitize(e.Lead.By), who,
 			e.Lead.Since.Local().Format(time.DateTime), sanitize(e.Lead.Cause))
+		if h := e.Lead.Handover; h != nil && h.Task != "" {
+			fmt.Fprintf(tw, "handover\tto java\t%v\n", progress.Status{Task: sanitize(h.Task), Done: h.Done, Total: h.Total})
+		}
 	}
 	fmt.Fprintf(tw, "mode\t%s\tepoch %d\n", e.Mode, e.Epoch)
 	fmt.Fprintf(tw, "phase\t%s\t%s\n", sanitize(string(e.Phase)), phaseDescriptions[e.Phase])

@@ -1403,7 +1403,9 @@ paths:
       operationId: setLead
       tags: [upgrade]
       summary: Makes either the Java nodes or Nactor the authority for naming data.
-      description: It responds once the other side has been made equal to that one, also if the Java nodes lead already.
+      description: >-
+        It responds once the other side has been made equal to that one, also if the Java nodes lead already.
+        If filling the Java nodes takes over 30 s, it responds with 503 and goes on copying: repeat the request at the same node.
       parameters:
       - name: by
         in: query
@@ -9510,6 +9512,14 @@ components:
             by: {type: string, enum: [java, nactor]}
             since: {type: string}
             cause: {type: string}
+            handover:
+              type: object
+              description: The last handover to the Java nodes that the responding node has run.
+              properties:
+                task: {type: string, description: Omitted once it has ended.}
+                done: {type: integer}
+                total: {type: integer, description: Omitted if unknown.}
+                pauseMillis: {type: integer, description: 'Once it has ended, the longest time for which writes waited.'}
         phase: {type: string}
         waitsFor:
           type: array

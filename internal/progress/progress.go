@@ -12,10 +12,15 @@ import (
 // Status is the progress of one task.
 type Status struct {
 	Task        string // such as "reading the services of 10.0.0.1:8848"
-	Done, Total int
+	Done, Total int    // Total is 0 if it is unknown
 }
 
-func (s Status) String() string { return fmt.Sprintf("%s: %d of %d", s.Task, s.Done, s.Total) }
+func (s Status) String() string {
+	if s.Total == 0 {
+		return fmt.Sprintf("%s: %d", s.Task, s.Done)
+	}
+	return fmt.Sprintf("%s: %d of %d", s.Task, s.Done, s.Total)
+}
 
 type contextKey struct{}
 

@@ -148,19 +148,23 @@ func BeJava() {
 	}
 	for _, arg := range os.Args {
 		if home, ok := strings.CutPrefix(arg, "-Dnacos.home="); ok {
-			fmt.Fprintln(test, home, slices.Contains(os.Args, "-Dnacos.naming.data.warmup=true"))
+			fmt.Fprintln(test, home, slices.Contains(os.Args, "-Dnacos.naming.data.warmup=true"), slices.ContainsFunc(os.Args, delaysCleaning))
 		}
 	}
 	_, _ = io.Copy(io.Discard, test)
 	os.Exit(0)
 }
 
+func delaysCleaning(arg string) bool {
+	return strings.HasPrefix(arg, "-Dnacos.naming.empty-service.clean.initial-delay-ms=")
+}
+
 // serve runs a simulated node until its process exits.
 func (s *simulator) serve(process net.Conn) {
 	defer process.Close()
 	in := bufio.NewReader(process)
-	home, warmUp := "", false
-	if _, err := fmt.Fscanln(in, &home, &warmUp); err != nil {
+	home, warmUp, cleansLate := "", false, false
+	if _, err := fmt.Fscanln(in, &home, &warmUp, &cleansLate); err != nil {
 		if !errors.Is(err, io.EOF) { // EOF: the process was killed during startup
 			s.t.Error(err)
 		}
@@ -205,8 +209,12 @@ func (s *simulator) serve(process net.Conn) {
 	if text, err := os.ReadFile(filepath.Join(home, switchesFile)); err == nil && json.Unmarshal(text, &saved) != nil {
 		s.t.Errorf("the switches of %s are not valid JSON: %s", home, text)
 	}
+	timing := s.timing
+	if cleansLate {
+		timing.Clean = 0
+	}
 	node := distrotest.Start(s.t, address, list, distrotest.Options{
-		Raft: raft, Timing: s.timing, WarmUp: warmUp, Empty: empty, Abort: ended, LocalSwitches: saved.Value, Files: files, Witnesses: true,
+		Raft: raft, Timing: timing, WarmUp: warmUp, Empty: empty, Abort: ended, LocalSwitches: saved.Value, Files: files, Witnesses: true,
 		Home: home, Quirks: quirks,
 		SelfJoin:  !warmUp, // nactor upgrade return must also cope with a release that does not
 		RaftFirst: strings.Contains(string(extra), "nacos.naming.use-new-raft.first=true"),

@@ -1,6 +1,7 @@
 package replace
 
 import (
+	"context"
 	"errors"
 	"slices"
 	"testing"
@@ -60,12 +61,11 @@ func (l *load) repair() error {
 	java := handover.Cluster{Client: javatest.Client(), Nodes: addresses(l.nodes)}
 	_, err := java.Repair(ctx)
 	errs := []error{incomplete, err}
-	for i, a := range java.Nodes {
-		services, err := java.Missing(ctx, java.Nodes[(i+1)%len(java.Nodes)], a)
-		if err == nil {
-			err = java.Client.Node(a).Send(ctx, services)
-		}
-		errs = append(errs, err)
+	wait, cancel := context.WithTimeout(ctx, 2*handover.ReplicationLag)
+	defer cancel()
+	_, err = handover.AwaitEqual(wait, java.Client, java.Nodes[0], java.Nodes, java.Mend)
+	errs = append(errs, err)
+	for i := range java.Nodes {
 		instances, err := l.Missing(l.endpoints[i])
 		errs = append(errs, err)
 		for _, in := range instances {

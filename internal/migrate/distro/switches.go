@@ -82,9 +82,17 @@ var (
 	RejectWrites = Rejection{"/v1/ns/instance?", "/v1/ns/instance/metadat", "/v1/ns/service?", "/v1/ns/cluste"}
 	// RejectInstances covers queries, heartbeats and writes.
 	RejectInstances = Rejection{"/v1/ns/instanc", "/v1/ns/service?", "/v1/ns/cluste"}
+	// RejectServices covers queries, and writes to the settings of services and clusters.
+	RejectServices = Rejection{"/v1/ns/instance/lis", "/v1/ns/service?", "/v1/ns/cluste"}
 	// RejectUntilLead is RejectInstances for a node that the Nactor nodes resume once it leads.
 	RejectUntilLead = append(Rejection{awaitsLeadMarker}, RejectInstances...)
 )
+
+// ExceptHeartbeats narrows [RejectInstances] or [RejectUntilLead], so that heartbeats pass.
+func (r Rejection) ExceptHeartbeats() Rejection {
+	rest := slices.DeleteFunc(slices.Clone(r), func(path string) bool { return slices.Contains(RejectInstances, path) })
+	return slices.Concat(rest, RejectWrites, RejectQueries)
+}
 
 const awaitsLeadMarker = "/nactor/awaits-lead"
 

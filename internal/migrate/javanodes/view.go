@@ -111,9 +111,9 @@ func (v *View) LeadStatus() *switchover.Lead {
 	case !lead.Decided():
 		return nil
 	case lead.Java:
-		return &switchover.Lead{By: "java", Since: lead.DecidedAt, Cause: lead.Cause}
+		return &switchover.Lead{By: "java", Since: lead.DecidedAt, Cause: lead.Cause, Handover: v.observed.Handover()}
 	}
-	return &switchover.Lead{By: "nactor", Since: lead.DecidedAt, Cause: lead.Cause}
+	return &switchover.Lead{By: "nactor", Since: lead.DecidedAt, Cause: lead.Cause, Handover: v.observed.Handover()}
 }
 
 // TokenKey returns the Java nodes' token key for as long as their tokens can be valid. While a

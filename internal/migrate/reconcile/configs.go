@@ -7,6 +7,7 @@ import (
 	"errors"
 	"fmt"
 	"iter"
+	"maps"
 	"slices"
 	"sync"
 
@@ -15,6 +16,7 @@ import (
 	"nactor/internal/backup"
 	"nactor/internal/configs"
 	"nactor/internal/errdefs"
+	"nactor/internal/progress"
 )
 
 // Source reads the objects of a server.
@@ -46,28 +48,49 @@ const writeConcurrency = 16
 // nothing unless it has read the whole source, so a source must end its listing with an error if it
 // may have skipped objects.
 func Configs(ctx context.Context, from Source, to Target) (Outcome, error) {
-	p := pass{to: to}
-	extra := map[backup.Kind]map[string]existing{}
+	return (&ConfigCopier{To: to}).Copy(ctx, from)
+}
+
+// ConfigCopier runs [Configs] repeatedly. It lists the target only once, so nobody else may write to it.
+type ConfigCopier struct {
+	To   Target
+	have map[backup.Kind]map[string]existing // nil unless the last copy was complete
+}
+
+// Copy writes what has changed since the last call.
+func (c *ConfigCopier) Copy(ctx context.Context, from Source) (Outcome, error) {
+	p := pass{to: c.To}
+	extra, copied := map[backup.Kind]map[string]existing{}, map[backup.Kind]map[string]existing{}
+	maps.Copy(extra, c.have)
+	c.have = nil
 	for _, kind := range []backup.Kind{backup.Namespaces, backup.Configs} {
-		have, err := list(ctx, to, kind)
+		var err error
+		if extra[kind] == nil {
+			extra[kind], err = list(ctx, c.To, kind)
+		}
 		if err == nil {
-			err = p.copy(ctx, from.Contents(ctx, kind), have)
+			copied[kind], err = p.copy(ctx, kind, from, extra[kind])
 		}
 		if err != nil {
 			return p.Outcome, err
 		}
-		extra[kind] = have
 	}
 	if p.incomplete {
 		return p.Outcome, nil
 	}
 	for _, kind := range []backup.Kind{backup.Configs, backup.Namespaces} {
+		done := 0
 		for id, e := range extra[kind] {
-			if err := to.Remove(ctx, e.name); err != nil {
+			if err := c.To.Remove(ctx, e.name); err != nil {
 				return p.Outcome, fmt.Errorf("remove %s: %w", id, err)
 			}
 			p.Changed++
+			done++
+			progress.Report(ctx, "removing "+string(kind), done, len(extra[kind]))
 		}
+	}
+	if len(p.Skipped) == 0 {
+		c.have = copied
 	}
 	return p.Outcome, nil
 }
@@ -87,15 +110,20 @@ func list(ctx context.Context, s Source, kind backup.Kind) (map[string]existing,
 		if err != nil {
 			return nil, err
 		}
-		name := o
-		if c := o.Config; c != nil {
-			name = &backup.Object{
-				Config: &backup.Config{Namespace: c.Namespace, Group: c.Group, DataID: c.DataID, GrayRelease: c.GrayRelease},
-			}
-		}
-		all[o.ID()] = existing{name, checksum(o)}
+		all[o.ID()] = existingOf(o)
+		progress.Report(ctx, "listing "+string(kind), len(all), 0)
 	}
 	return all, nil
+}
+
+func existingOf(o *backup.Object) existing {
+	name := o
+	if c := o.Config; c != nil {
+		name = &backup.Object{
+			Config: &backup.Config{Namespace: c.Namespace, Group: c.Group, DataID: c.DataID, GrayRelease: c.GrayRelease},
+		}
+	}
+	return existing{name, checksum(o)}
 }
 
 // checksum identifies what both Nactor and Nacos 1.4 keep of an object.
@@ -123,26 +151,31 @@ type pass struct {
 	Outcome
 }
 
-// copy writes the objects that differ from have, and deletes all of them from have.
-func (p *pass) copy(ctx context.Context, objects iter.Seq2[*backup.Object, error], have map[string]existing) error {
+// copy writes the objects that differ from have, and deletes all of them from have. It returns what
+// the source has.
+func (p *pass) copy(ctx context.Context, kind backup.Kind, from Source, have map[string]existing) (map[string]existing, error) {
 	var writes errgroup.Group
 	writes.SetLimit(writeConcurrency)
-	for o, err := range objects {
+	all := make(map[string]existing, len(have))
+	for o, err := range from.Contents(ctx, kind) {
 		if errors.As(err, new(*backup.OmittedError)) {
 			p.incomplete = true
 			p.record(err)
 			continue
 		}
 		if err != nil {
-			return errors.Join(err, writes.Wait())
+			return nil, errors.Join(err, writes.Wait())
 		}
-		old, exists := have[o.ID()]
-		delete(have, o.ID())
-		if !exists || old.sum != checksum(o) {
+		id := o.ID()
+		old, exists := have[id]
+		delete(have, id)
+		all[id] = existingOf(o)
+		if !exists || old.sum != all[id].sum {
 			writes.Go(func() error { return p.put(ctx, o, exists) })
 		}
+		progress.Report(ctx, "copying "+string(kind), len(all), 0)
 	}
-	return writes.Wait()
+	return all, writes.Wait()
 }
 
 func (p *pass) put(ctx context.Context, o *backup.Object, exists bool) error {

@@ -93,3 +93,39 @@ func TestConfigs(t *testing.T) {
 		}
 	}
 }
+
+// countingTarget counts the listings of a target.
+type countingTarget struct {
+	Target
+	listings int
+}
+
+func (c *countingTarget) Contents(ctx context.Context, kind backup.Kind) iter.Seq2[*backup.Object, error] {
+	c.listings++
+	return c.Target.Contents(ctx, kind)
+}
+
+// A ConfigCopier writes only what has changed, and lists the target again only after a failure.
+func TestConfigCopier(t *testing.T) {
+	store, err := center.New(center.Config{Store: &configstest.Memory{}})
+	if err != nil {
+		t.Fatal(err)
+	}
+	to := &countingTarget{Target: Local{&server.Server{Settings: namingtest.NewOracle(namingtest.V1).Settings(), Configs: store}}}
+	copier := &ConfigCopier{To: to}
+	for i, step := range []struct {
+		from              fakeSource
+		changed, listings int // of a namespace and a config each
+	}{
+		{fakeSource{contents: []string{"a", "b"}}, 4, 2},
+		{fakeSource{contents: []string{"a", "b"}}, 0, 2},
+		{fakeSource{contents: []string{"a", "c"}}, 4, 2},
+		{fakeSource{contents: []string{"a", "c"}, err: errors.New("it has stopped")}, 0, 2},
+		{fakeSource{contents: []string{"a", "c"}}, 0, 4},
+	} {
+		outcome, err := copier.Copy(t.Context(), &step.from)
+		if !errors.Is(err, step.from.err) || outcome.Changed != step.changed || to.listings != step.listings {
+			t.Errorf("step %d: %d changes after %d listings: %v", i, outcome.Changed, to.listings, err)
+		}
+	}
+}

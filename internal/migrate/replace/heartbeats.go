@@ -8,11 +8,13 @@ import (
 	"nactor/internal/migrate/distro"
 	"nactor/internal/migrate/distro/handover"
 	"nactor/internal/naming"
+	"nactor/internal/progress"
+	"nactor/internal/wake"
 )
 
 // An overloaded Java node processes some heartbeats late, so awaitHeartbeats keeps waiting while
 // the number of missing heartbeats falls. If it has not fallen for heartbeatGrace, the remaining
-// instances are considered dead.
+// instances are considered dead. heartbeatTimeout applies if the nodes do not report it.
 const (
 	heartbeatTimeout = time.Minute
 	heartbeatGrace   = 2 * naming.DefaultBeatInterval
@@ -36,12 +38,17 @@ func resume(ctx context.Context, java *handover.Cluster) error {
 // awaitHeartbeats waits until every live instance has sent a heartbeat to the Java node that owns
 // it.
 func awaitHeartbeats(ctx context.Context, java *handover.Cluster) (result string, err error) {
-	wait, cancel := context.WithTimeout(ctx, heartbeatTimeout)
+	wait, cancel := progress.WithTimeout(ctx, heartbeatTimeout)
 	defer cancel()
 	var first distro.Datums
-	missing, lastProgress := 0, time.Time{}
+	total, missing, lastProgress, took := 0, 0, time.Time{}, time.Duration(0)
 	err = poll(wait, time.Second, func() error {
+		if err := wake.Sleep(wait, min(2*took, naming.DefaultBeatInterval)); err != nil { // leave the nodes time for heartbeats
+			return err
+		}
+		start := time.Now()
 		current, err := java.Lists(wait)
+		took = time.Since(start)
 		if err != nil {
 			return err
 		}
@@ -49,7 +56,8 @@ func awaitHeartbeats(ctx context.Context, java *handover.Cluster) (result string
 			first = current
 		}
 		if n := handover.CountMissedHeartbeats(first, current); lastProgress.IsZero() || n < missing {
-			missing, lastProgress = n, time.Now()
+			total, missing, lastProgress = max(total, n), n, time.Now()
+			progress.Report(wait, "instances that have sent a heartbeat", total-missing, total)
 		}
 		if missing > 0 && time.Since(lastProgress) < heartbeatGrace {
 			return fmt.Errorf("no heartbeat from %d instances", missing)

@@ -74,7 +74,7 @@ func (r *rollback) run(ctx context.Context) error {
 			fmt.Fprintln(r.out, "\nNothing was changed.")
 			return err
 		}
-		fmt.Fprintln(r.out, "\nThe other nodes are serving. Fix the cause below, then run one of these:")
+		fmt.Fprintln(r.out, "\nThe rollback of this node is incomplete. Fix the cause below, then run one of these:")
 		fmt.Fprintf(r.out, "  to continue:        %s\n", r.commandLine("return", "--stop", r.stopCommand))
 		fmt.Fprintf(r.out, "  to run Nactor here: %s\n", r.commandLine("replace", "", ""))
 		return err
@@ -83,10 +83,14 @@ func (r *rollback) run(ctx context.Context) error {
 		fmt.Fprintf(r.out, "\nbin/startup.sh still starts Nactor, because Java's scripts were not kept: "+
 			"copy bin of the Nacos release to %s.\n", r.home)
 	}
-	if len(r.nactor) > 0 {
+	switch {
+	case len(r.unreachable) > 0:
+		fmt.Fprintf(r.out, "\nThis node runs Java. %s did not respond when the command began: restart it, or run this on its machine too.\n",
+			strings.Join(r.unreachable, ", "))
+	case len(r.nactor) > 0:
 		fmt.Fprintf(r.out, "\nDone. Remaining Nactor nodes: %s. Run this on their machines too, or upgrade again.\n",
 			strings.Join(r.nactor, ", "))
-	} else {
+	default:
 		fmt.Fprintln(r.out, "\nDone. All nodes run Java.")
 	}
 	return nil

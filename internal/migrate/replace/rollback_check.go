@@ -16,7 +16,9 @@ import (
 	"nactor/internal/migrate/distro"
 	"nactor/internal/migrate/distro/handover"
 	"nactor/internal/migrate/javahome"
+	"nactor/internal/naming"
 	"nactor/internal/naming/switchover"
+	"nactor/internal/progress"
 )
 
 // settleTimeout is how long to wait for nodes that are still busy with a previous operation.
@@ -120,9 +122,9 @@ func (r *rollback) prepareJoin(ctx context.Context) error {
 	if r.inProgress && handover.CheckLeader(ctx, r.others[0]) != nil { // their quorum is waiting for this node
 		return nil
 	}
-	wait, cancel := context.WithTimeout(ctx, raftTimeout)
+	wait, cancel := progress.WithTimeout(ctx, raftTimeout)
 	defer cancel()
-	return poll(wait, time.Second, func() error { return r.otherNodes().ReplicateInstances(ctx) })
+	return r.otherNodes().ReplicateInstances(wait)
 }
 
 // prepareFirst prepares the local node to be the first Java node.
@@ -167,12 +169,25 @@ func (r *rollback) prepareFirst(ctx context.Context) error {
 
 // checkNames returns an error if Java would reject a persistent service.
 func (r *rollback) checkNames(ctx context.Context) error {
-	services, err := handover.ReadServices(ctx, r.client, r.nactor[0])
+	nactor, services := r.adminClient(r.nactor[0]), handover.Services{}
+	for o, err := range nactor.Contents(ctx, backup.Services) { // unlike the catalog, this has hidden twins
+		if err != nil {
+			return nactor.explain(err)
+		}
+		s, v := o.Service, &naming.View{}
+		if s.Persistent() {
+			v.Meta = &naming.ServiceMeta{}
+		}
+		for _, in := range s.Instances {
+			v.Instances = append(v.Instances, in.Instance())
+		}
+		services[naming.Key{Namespace: s.Namespace, Group: s.Group, Name: s.Name}] = v
+	}
 	if rejected := services.Rejected(); len(rejected) > 0 {
 		return fmt.Errorf("these persistent services have a name, or a cluster with a name, that Nacos 1.x rejects; "+
 			"delete or rename them first: %v", rejected)
 	}
-	return err
+	return nil
 }
 
 // isDown reports whether address refuses connections, which means for certain that no node is

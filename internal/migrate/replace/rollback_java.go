@@ -24,6 +24,10 @@ import (
 // javaStartTimeout is how long a Java node may take to start listening.
 const javaStartTimeout = 10 * time.Minute
 
+// delayCleaning keeps a Java node from deleting empty services in its first hour. It lists some as
+// empty until the copy reaches them, and would delete them in the whole cluster after two minutes.
+const delayCleaning = "-Dnacos.naming.empty-service.clean.initial-delay-ms=3600000"
+
 // startJava starts the Java node and returns when it listens.
 func (r *rollback) startJava(ctx context.Context) (string, error) {
 	pid, logOffset := 0, javahome.OutputSize(r.home)
@@ -60,7 +64,7 @@ func (r *rollback) startJava(ctx context.Context) (string, error) {
 		}
 		// Without file.encoding, Java would decode the restored user names with the system's
 		// charset.
-		if pid, _, err = javahome.Start(r.home, c.With("-Dnacos.naming.data.warmup=true", "-Dfile.encoding=UTF-8")); err != nil {
+		if pid, _, err = javahome.Start(r.home, c.With("-Dnacos.naming.data.warmup=true", "-Dfile.encoding=UTF-8", delayCleaning)); err != nil {
 			return "", errors.Join(err, javahome.RemoveSwitches(r.home, r.client.PausedSwitches()))
 		}
 	}

@@ -5,21 +5,29 @@ import (
 	"context"
 	"errors"
 	"fmt"
-	"maps"
 	"net/url"
-	"slices"
+	"strings"
+	"sync"
 	"time"
+
+	"golang.org/x/sync/errgroup"
 
 	"nactor/internal/backup"
 	"nactor/internal/migrate/distro"
 	"nactor/internal/migrate/distro/handover"
 	"nactor/internal/migrate/javahome"
 	"nactor/internal/migrate/reconcile"
-	"nactor/internal/naming"
+	"nactor/internal/naming/switchover"
+	"nactor/internal/progress"
 	"nactor/internal/settings"
+	"nactor/internal/wake"
 )
 
 // The steps of [rollback] that copy the cluster's data to the Java node.
+
+// restoreTimeout is how long a copy may make no progress. An overloaded Java node lists a write more
+// than a minute after it has acknowledged it.
+const restoreTimeout = 150 * time.Second
 
 // restoreEmbedded fills the embedded storage of the first Java node. Later nodes replicate it from
 // there. Users come first, because until then the administrator has the default password.
@@ -33,7 +41,7 @@ func (r *rollback) restoreEmbedded(ctx context.Context) (string, error) {
 	if r.javaLeads {
 		return "already copied", nil
 	}
-	ctx, cancel := context.WithTimeout(ctx, 5*time.Minute)
+	ctx, cancel := progress.WithTimeout(ctx, restoreTimeout)
 	defer cancel()
 	nactor, result := r.adminClient(r.nactor[0]), ""
 	if err := poll(ctx, 50*time.Millisecond, func() error {
@@ -46,13 +54,18 @@ func (r *rollback) restoreEmbedded(ctx context.Context) (string, error) {
 		return "", err
 	}
 	r.defaultPassword = false
-	err := poll(ctx, 500*time.Millisecond, func() error { return r.copyConfigs(ctx) })
+	java := r.client.Catalog(r.self)
+	defer java.Close()
+	err := poll(ctx, 500*time.Millisecond, func() error { // the handover copies later changes
+		_, err := reconcile.Configs(ctx, nactor.Client, reconcile.Java{Client: java})
+		return err
+	})
 	return "all" + result, err
 }
 
 // handOver gives the Java node the services of the other nodes.
 func (r *rollback) handOver(ctx context.Context) (string, error) {
-	ctx, cancel := context.WithTimeout(ctx, 5*time.Minute)
+	ctx, cancel := progress.WithTimeout(ctx, restoreTimeout)
 	defer cancel()
 	if len(r.others) > 0 {
 		return r.joinJava(ctx)
@@ -81,10 +94,7 @@ func (r *rollback) giveLeadToJava(ctx context.Context) (result string, err error
 		if err := errors.Join(pauseErr, introduceErr); err != nil {
 			return err
 		}
-		if uses, err := r.java().UsesRaftGroup(ctx); err != nil || !uses { // with the other members in its list, it never would
-			return cmp.Or(err, errors.New("the Java node does not use its raft group yet"))
-		}
-		return nil
+		return r.checkUsesRaft(ctx) // with the other members in its list, it never would
 	}); err != nil {
 		return "", err
 	}
@@ -108,50 +118,51 @@ func (r *rollback) giveLeadToJava(ctx context.Context) (result string, err error
 		if err := single.Introduce(ctx, r.self, single.Nodes); err != nil {
 			return err
 		}
-		if err := cmp.Or(r.copyAhead(ctx, single), r.java().CheckUp(ctx)); err != nil {
+		if err := r.java().CheckUp(ctx); err != nil {
 			return err
 		}
 		requested = true
-		return r.adminClient(r.nactor[0]).setLead(ctx, "java")
+		return r.requestHandover(ctx)
 	}); err != nil {
 		return "", err
 	}
-	return "all services and instances; Java leads", r.serve(ctx)
+	result = "all services and instances; Java leads"
+	if h := r.handoverState(ctx); h.PauseMillis > 0 {
+		result += fmt.Sprintf("; writes waited for at most %.1f s", float64(h.PauseMillis)/1000)
+	}
+	return result, r.serve(ctx)
+}
+
+// requestHandover requests that a Nactor node fill the Java node and give it the lead, and reports
+// the progress meanwhile. The node goes on if the request times out, and the next one waits for it.
+func (r *rollback) requestHandover(ctx context.Context) error {
+	nactor := r.adminClient(r.nactor[0])
+	ctx, cancel := context.WithCancel(ctx)
+	var watch sync.WaitGroup
+	defer watch.Wait()
+	defer cancel()
+	watch.Go(func() {
+		wake.Every(ctx, time.Second, func() {
+			if h := r.handoverState(ctx); h.Task != "" {
+				progress.Report(ctx, h.Task, h.Done, h.Total)
+			}
+		})
+	})
+	return nactor.setLead(ctx, "java")
+}
+
+// handoverState returns the zero value if the Nactor node does not report one, like release 0.3.0.
+func (r *rollback) handoverState(ctx context.Context) switchover.Handover {
+	if e, err := r.upgradeStatus(ctx, r.nactor[0]); err == nil && e.Lead != nil && e.Lead.Handover != nil {
+		return *e.Lead.Handover
+	}
+	return switchover.Handover{}
 }
 
 // mayLead reports whether a request to make the Java node lead may have succeeded.
 func (r *rollback) mayLead(ctx context.Context) bool {
 	e, err := r.upgradeStatus(ctx, r.nactor[0])
 	return err != nil || e.Lead != nil && e.Lead.By == "java"
-}
-
-// copyAhead does most of the work of setting the lead, which has a time limit. The Nactor nodes then
-// copy only what has changed since, while they hold persistent writes.
-func (r *rollback) copyAhead(ctx context.Context, java *handover.Cluster) error {
-	want, err := handover.ReadServices(ctx, r.client, r.nactor[0])
-	if err != nil {
-		return err
-	}
-	restorer, err := java.NewRestorer(ctx)
-	if err != nil {
-		return err
-	}
-	if err := restorer.Restore(ctx, want); err != nil {
-		return err
-	}
-	return r.copyConfigs(ctx)
-}
-
-// copyConfigs copies Nactor's configs to the first Java node, if that has embedded storage. They may
-// have changed again when it returns.
-func (r *rollback) copyConfigs(ctx context.Context) error {
-	if r.cfg.Storage != settings.Embedded {
-		return nil
-	}
-	java := r.client.Catalog(r.self)
-	defer java.Close()
-	_, err := reconcile.Configs(ctx, r.adminClient(r.nactor[0]).Client, reconcile.Java{Client: java})
-	return err
 }
 
 // serve makes the Java node serve clients. Its health checks stay disabled.
@@ -177,6 +188,7 @@ func (r *rollback) writeConfigFiles(ctx context.Context) error {
 	if r.cfg.Storage != settings.Embedded {
 		return nil // it reads them from the database
 	}
+	done := 0
 	for o, err := range r.clientFor(r.others[0]).Contents(ctx, backup.Configs) {
 		if _, skip := errors.AsType[*backup.OmittedError](err); skip {
 			continue
@@ -187,6 +199,8 @@ func (r *rollback) writeConfigFiles(ctx context.Context) error {
 		if err := javahome.EnsureConfigFile(r.home, o.Config); err != nil {
 			return err
 		}
+		done++
+		progress.Report(ctx, "writing the files of configs", done, 0)
 	}
 	return nil
 }
@@ -198,13 +212,8 @@ func (r *rollback) joinJava(ctx context.Context) (string, error) {
 		_, err := all.Repair(ctx)
 		return "already copied", err
 	}
-	if err := all.Introduce(ctx, r.self, r.others); err != nil {
-		return "", err
-	}
-	if err := all.JoinRaft(ctx, r.self); err != nil {
-		return "", err
-	}
-	if err := all.Join(ctx, r.self); err != nil {
+	rejected, err := r.enterRing(ctx)
+	if err != nil {
 		return "", err
 	}
 	if err := r.writeConfigFiles(ctx); err != nil {
@@ -213,75 +222,72 @@ func (r *rollback) joinJava(ctx context.Context) (string, error) {
 	if err := javahome.RestoreMembers(r.home); err != nil {
 		return "", err
 	}
-	if err := poll(ctx, time.Second, func() error {
-		n, err := all.Repair(ctx)
-		if err == nil && n > 0 {
-			err = fmt.Errorf("%d persistent services are missing on some Java nodes", n)
+	// Reloading the member list erases the node's record of its own version. Report it again, or no
+	// node would recognize it as 1.x.
+	settle := func() error { return cmp.Or(all.Introduce(ctx, r.self, []string{r.self}), all.CheckSettled(ctx)) }
+	repair := func() error { _, err := all.Repair(ctx); return err }
+	compare := func() error {
+		_, err := handover.AwaitEqual(ctx, r.client, r.others[0], []string{r.self}, all.Mend)
+		return err
+	}
+	for _, step := range []func() error{settle, repair, compare, settle} {
+		if err := poll(ctx, time.Second, step); err != nil {
+			return "", err
 		}
-		// Reloading the member list erased the node's record of its own version. Report it again,
-		// or no node would recognize it as 1.x.
-		return cmp.Or(err, all.Introduce(ctx, r.self, []string{r.self}), all.CheckSettled(ctx))
-	}); err != nil {
+	}
+	return "from the other Java nodes; " + rejected, r.serve(ctx)
+}
+
+// enterRing makes the Java node an owner of services. It has just begun to listen, so the others are
+// about to forward to it. The result says for how long it has rejected that.
+func (r *rollback) enterRing(ctx context.Context) (string, error) {
+	all, listening := r.allNodes(), time.Now()
+	if err := all.Introduce(ctx, r.self, r.others); err != nil {
 		return "", err
 	}
-	return "from the other Java nodes", r.serve(ctx)
-}
-
-// awaitSync waits until the Java node lists as many services and instances as another node.
-func (r *rollback) awaitSync(ctx context.Context) (string, error) {
-	ctx, cancel := context.WithTimeout(ctx, time.Minute)
-	defer cancel()
-	count := 0
-	var incompleteSince map[naming.Key]time.Time // services that have been incomplete since the first check
-	err := poll(ctx, 500*time.Millisecond, func() error {
-		have, err := r.countServices(ctx, r.self)
-		if err != nil {
-			return err
-		}
-		other := slices.Concat(r.nactor, r.others)[0]
-		want, err := r.countServices(ctx, other)
-		if err == nil && have < want {
-			err = fmt.Errorf("it lists %d of %d services", have, want)
-		}
-		if err != nil {
-			return err
-		}
-		count = have
-		missing, err := r.javaCluster().Missing(ctx, other, r.self)
-		if err != nil {
-			return err
-		}
-		if incompleteSince == nil {
-			incompleteSince = map[naming.Key]time.Time{}
-			for k := range missing {
-				incompleteSince[k] = time.Now()
-			}
-		}
-		maps.DeleteFunc(incompleteSince, func(k naming.Key, _ time.Time) bool { return missing[k] == nil })
-		if len(incompleteSince) == 0 {
-			return nil
-		}
-		err = fmt.Errorf("it does not list all instances of %d services", len(incompleteSince))
-		maps.DeleteFunc(missing, func(k naming.Key, _ []distro.Instance) bool {
-			return incompleteSince[k].IsZero() || time.Since(incompleteSince[k]) < replicationLag
-		})
-		return errors.Join(err, r.java().Send(ctx, missing))
+	if err := all.JoinRaft(ctx, r.self); err != nil {
+		return "", err
+	}
+	var accepting, storing time.Time
+	group, ctx := errgroup.WithContext(ctx)
+	group.Go(func() (err error) {
+		accepting, err = all.Join(ctx, r.self)
+		return err
 	})
-	return fmt.Sprintf("%d services", count), err
+	group.Go(func() error {
+		return poll(ctx, 100*time.Millisecond, func() error {
+			storing = time.Now()
+			return r.checkUsesRaft(ctx)
+		})
+	})
+	err := group.Wait()
+	pause := accepting.Sub(listening)
+	return fmt.Sprintf("writes waited or failed for at most %.1f s, heartbeats and ephemeral ones for %.1f s",
+		max(pause, storing.Sub(listening)).Seconds(), pause.Seconds()), err
 }
 
-// replicationLag is how long nodes may differ on a service that has just changed. Resending a list
-// any sooner could bring back deregistered instances.
-const replicationLag = 3 * time.Second
+func (r *rollback) checkUsesRaft(ctx context.Context) error {
+	uses, err := r.java().UsesRaftGroup(ctx)
+	if err == nil && !uses {
+		err = errors.New("the Java node does not use its raft group yet")
+	}
+	return err
+}
+
+// awaitSync waits until the Java node lists the same instances as the other Java nodes or, if it is
+// the first, as the Nactor nodes.
+func (r *rollback) awaitSync(ctx context.Context) (string, error) {
+	ctx, cancel := progress.WithTimeout(ctx, restoreTimeout)
+	defer cancel()
+	others := r.others
+	if len(others) == 0 {
+		others = r.nactor
+	}
+	count, err := handover.AwaitEqual(ctx, r.client, r.self, others, r.allNodes().Mend)
+	return fmt.Sprintf("%d services, the same as on %s", count, strings.Join(others, ", ")), err
+}
 
 func (r *rollback) awaitHeartbeats(ctx context.Context) (string, error) {
 	result, err := awaitHeartbeats(ctx, r.allNodes())
 	return result, cmp.Or(err, resume(ctx, r.serving()))
-}
-
-func (r *rollback) countServices(ctx context.Context, address string) (int, error) {
-	c := r.client.Catalog(address)
-	defer c.Close()
-	counts, err := c.Counts(ctx)
-	return len(counts), err
 }

@@ -115,7 +115,7 @@ func (t *step) edit(i int, o naming.Override, healthy bool) {
 		return
 	}
 	in := *old
-	in.Weight, in.Enabled, in.Metadata, in.Healthy, in.Registered = weight1X(o.Weight), o.Enabled, o.Metadata, healthy, nil
+	in.Weight, in.Enabled, in.Metadata, in.Healthy, in.Registered = Weight1X(o.Weight), o.Enabled, o.Metadata, healthy, nil
 	if in.Precedence == naming.LatestTwin && !in.Enabled {
 		in.Precedence = 0 // the next switch must list an online twin
 	}

@@ -34,7 +34,7 @@ func (t *step) register(in *naming.Instance) {
 		}
 	}
 	if t.model == naming.V1 {
-		in.Weight = weight1X(in.Weight)
+		in.Weight = Weight1X(in.Weight)
 		if old != nil && !in.Ephemeral {
 			in.Healthy = old.Healthy // keep the result of the health check
 		}
@@ -323,8 +323,8 @@ func (t *step) beat(c naming.Beat) {
 	}
 }
 
-// weight1X raises a tiny positive weight as 1.x does, so that the instance can still be selected.
-func weight1X(w float64) float64 {
+// Weight1X raises a tiny positive weight as 1.x does, so that the instance can still be selected.
+func Weight1X(w float64) float64 {
 	const minWeight = 0.01
 	if w > 0 && w < minWeight {
 		return minWeight

@@ -21,6 +21,17 @@ type Lead struct {
 	By    string    `json:"by"` // java or nactor
 	Since time.Time `json:"since"`
 	Cause string    `json:"cause"`
+
+	Handover *Handover `json:"handover,omitempty"` // nil unless the node that responds has run one
+}
+
+// Handover is the state of a handover of the lead to the Java nodes.
+type Handover struct {
+	Task  string `json:"task,omitempty"` // empty once it has ended
+	Done  int    `json:"done,omitempty"`
+	Total int    `json:"total,omitempty"` // 0 if unknown
+
+	PauseMillis int64 `json:"pauseMillis,omitempty"` // once it has ended, the longest time for which writes waited
 }
 
 // MemberExplanation is one member's part of an [Explanation].

@@ -149,17 +149,6 @@ func TestSendChanged(t *testing.T) {
 			t.Errorf("%s does not know the instance", n.Address)
 		}
 	}
-	late := serviceOf(c, owner, "late")
-	register(t, owner, late.Name, "")
-	for _, want := range []int{1, 0} {
-		missing, err := c.Missing(t.Context(), owner, others[0])
-		if err != nil || len(missing) != want {
-			t.Errorf("a node lacks instances in %d services, want %d: %v", len(missing), want, err)
-		}
-		if err := c.Client.Node(others[0]).Send(t.Context(), missing); err != nil {
-			t.Error(err)
-		}
-	}
 }
 
 // serviceOf returns a service that owner owns.
@@ -212,7 +201,7 @@ func TestJoin(t *testing.T) {
 		}
 		return res, err
 	})}
-	if err := c.Join(t.Context(), nodes[2].Address); err != nil {
+	if _, err := c.Join(t.Context(), nodes[2].Address); err != nil {
 		t.Fatal(err)
 	}
 	for _, n := range nodes {

@@ -24,9 +24,6 @@ import (
 // applyDelay is how long a node usually takes to show a write that the raft group has committed.
 const applyDelay = 50 * time.Millisecond
 
-// requestConcurrency is the number of services read or written in parallel.
-const requestConcurrency = 16
-
 // replica is one node's copy of a service.
 type replica struct {
 	node    string

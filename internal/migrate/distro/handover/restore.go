@@ -6,15 +6,21 @@ import (
 	"fmt"
 	"maps"
 	"slices"
+	"sync"
+	"sync/atomic"
+	"syscall"
+	"time"
 
 	"golang.org/x/sync/errgroup"
+	"golang.org/x/sync/semaphore"
 
-	"nactor/internal/backup"
+	"nactor/internal/errno"
 	"nactor/internal/migrate/distro"
 	"nactor/internal/migrate/reconcile"
 	"nactor/internal/nacosclient"
 	"nactor/internal/naming"
 	"nactor/internal/naming/fsm"
+	"nactor/internal/progress"
 	"nactor/internal/wake"
 )
 
@@ -42,12 +48,16 @@ func PersistentPart(v *naming.View) *naming.View {
 // Rejected returns the persistent services whose names a Java node would reject.
 func (s Services) Rejected() (keys []naming.Key) {
 	for k, v := range s {
-		if (v.Meta != nil || len(v.Instances) > 0) && !fsm.ValidInV1(k, v.Instances) {
+		if isRejected(k, v) {
 			keys = append(keys, k)
 		}
 	}
 	slices.SortFunc(keys, naming.Key.Compare)
 	return keys
+}
+
+func isRejected(k naming.Key, v *naming.View) bool {
+	return v != nil && (v.Meta != nil || len(v.Instances) > 0) && !fsm.ValidInV1(k, v.Instances)
 }
 
 // Changed reports whether a service differs from that in an earlier state, apart from health.
@@ -56,19 +66,6 @@ func (s Services) Changed(k naming.Key, earlier Services) bool {
 		_, health := cmd.(naming.SetHealth)
 		return !health
 	})
-}
-
-// ReadServices returns the services of the Nactor node at address.
-func ReadServices(ctx context.Context, c *distro.Client, address string) (Services, error) {
-	read, err := readServices(ctx, c, address, nil)
-	all := Services{}
-	for k, s := range read {
-		all[k] = &naming.View{Key: k}
-		if s.Persistent() {
-			all[k] = viewOf(s)
-		}
-	}
-	return all, err
 }
 
 // readServices reads all services of a node. See [nacosclient.Client.Services] for ephemeral.
@@ -92,65 +89,152 @@ func viewOf(s *nacosclient.Service) *naming.View {
 }
 
 // Restorer makes the persistent services of Java nodes equal to those of Nactor. It remembers what
-// the nodes have, so no client may write to them while it is in use.
+// the nodes have, so no client may write to them while it is in use. After an error it is unusable.
 type Restorer struct {
 	java    *Cluster
-	have    map[naming.Key]*nacosclient.Service
 	written map[naming.Key]bool
+
+	mu   sync.Mutex // for have, while services are restored
+	have map[naming.Key]*nacosclient.Service
 
 	// Base is the state that both sides started from, if they have one. A service that Nactor has not
 	// changed since is left as the nodes have it, with the writes that Nactor missed.
 	Base Services
+	// ResendAfter is how long the nodes may list no further write before the missing ones count as lost.
+	ResendAfter time.Duration
 }
 
 // NewRestorer reads the services of the first node.
 func (c *Cluster) NewRestorer(ctx context.Context) (*Restorer, error) {
 	have, err := readServices(ctx, c.Client, c.Nodes[0], nil)
-	return &Restorer{java: c, have: have, written: map[naming.Key]bool{}}, err
+	return &Restorer{java: c, have: have, written: map[naming.Key]bool{}, ResendAfter: 10 * time.Second}, err
 }
 
-// restoreRounds limits the attempts of [Restorer.Restore]. A node shows a write a moment after it
-// has acknowledged it, and may lose one.
-const restoreRounds = 10
+const (
+	// restoreRounds limits the writes of one service.
+	restoreRounds = 10
+	// restoreWindow is the number of services that may be written but not listed yet. A node lists
+	// writes from a queue, so this keeps the queue short.
+	restoreWindow = 128
+	// writeConcurrency is the number of requests that a node gets at a time while it is written to.
+	writeConcurrency = 8
+)
 
 // Restore returns when the nodes list exactly the wanted services, except for those that they reject.
+// Limit the wait with [progress.WithTimeout].
 func (r *Restorer) Restore(ctx context.Context, want Services) error {
-	views := func(k naming.Key) (*naming.View, *naming.View) { return r.views(k, want[k]) }
-	keys := slices.Collect(maps.Keys(want))
+	all := Services{}
 	for k := range r.have {
-		if want[k] == nil {
+		all[k] = nil
+	}
+	maps.Copy(all, want)
+	return r.restore(ctx, "copying services to "+r.java.Nodes[0], all)
+}
+
+// Update is like [Restorer.Restore], for the given services only. A nil view deletes a service.
+func (r *Restorer) Update(ctx context.Context, changed Services) error {
+	return r.restore(ctx, "copying changed services to "+r.java.Nodes[0], changed)
+}
+
+func (r *Restorer) restore(ctx context.Context, task string, want Services) error {
+	var keys []naming.Key
+	for k, v := range want {
+		unchanged := r.Base != nil && r.have[k] != nil && !r.written[k] && !want.Changed(k, r.Base)
+		if unchanged || isRejected(k, v) {
+			continue
+		}
+		r.written[k] = true
+		if r.differs(k, v) {
 			keys = append(keys, k)
 		}
 	}
-	rejected := want.Rejected()
-	keys = slices.DeleteFunc(keys, func(k naming.Key) bool {
-		unchanged := r.Base != nil && r.have[k] != nil && !r.written[k] && !want.Changed(k, r.Base)
-		return unchanged || slices.Contains(rejected, k)
-	})
+	p := &restorePass{Restorer: r, catalog: r.java.Client.Catalog(r.java.Nodes[0]), requests: semaphore.NewWeighted(writeConcurrency)}
+	defer p.catalog.Close()
+	return forEach(ctx, task, keys, restoreWindow, func(ctx context.Context, k naming.Key) error { return p.service(ctx, k, want[k]) })
+}
+
+// forEach calls do for the services, at most limit at a time, until one fails. It reports its progress.
+func forEach(ctx context.Context, task string, keys []naming.Key, limit int, do func(context.Context, naming.Key) error) error {
+	group, groupCtx := errgroup.WithContext(ctx)
+	group.SetLimit(limit)
+	var done atomic.Int64
 	for _, k := range keys {
-		r.written[k] = true
-	}
-	var writeErr error
-	for round := 0; ; round++ {
-		keys = slices.DeleteFunc(keys, func(k naming.Key) bool { return len(reconcile.Plan(views(k))) == 0 })
-		switch {
-		case len(keys) == 0:
-			return nil
-		case round == restoreRounds && writeErr != nil:
-			return fmt.Errorf("write persistent services to the Java node: %w", writeErr)
-		case round == restoreRounds:
-			return fmt.Errorf("%d persistent services still differ on the Java node, such as %s", len(keys), keys[0])
+		if groupCtx.Err() != nil {
+			break
 		}
-		_, writeErr = reconcile.Services(ctx, r.java, keys, views)
-		if err := r.reread(ctx, keys); err != nil {
+		group.Go(func() error {
+			err := do(groupCtx, k)
+			if err == nil {
+				progress.Report(ctx, task, int(done.Add(1)), len(keys))
+			}
 			return err
+		})
+	}
+	return cmp.Or(group.Wait(), context.Cause(ctx))
+}
+
+// restorePass writes a set of services.
+type restorePass struct {
+	*Restorer
+	catalog  *nacosclient.Client
+	requests *semaphore.Weighted
+	listedAt atomic.Pointer[time.Time] // when a write was last found listed
+}
+
+// service writes a service, and waits until it is listed. An acknowledged write is repeated only as a
+// last resort, because every node turns each deletion of a service into a deletion of its instances.
+func (p *restorePass) service(ctx context.Context, k naming.Key, want *naming.View) error {
+	var writeErr error
+	delay := applyDelay
+	for range restoreRounds {
+		writeErr = p.paced(ctx, func() error {
+			_, err := reconcile.Services(ctx, p.java, []naming.Key{k}, func(k naming.Key) (_, _ *naming.View) { return p.views(k, want) })
+			return err
+		})
+		for written, resend := time.Now(), false; !resend; delay = min(2*delay, time.Second) {
+			if wake.Sleep(ctx, delay) != nil {
+				return fmt.Errorf("the Java node does not list service %s as written: %w", k, cmp.Or(writeErr, context.Cause(ctx)))
+			}
+			switch err := p.paced(ctx, func() error { return p.reread(ctx, p.catalog, k) }); {
+			case errno.Is(err, syscall.ECONNREFUSED):
+				return err
+			case err != nil: // it is busy
+			case !p.differs(k, want):
+				p.listedAt.Store(new(time.Now()))
+				return nil
+			default:
+				resend = writeErr != nil || time.Since(written) > p.ResendAfter && p.stalled()
+			}
 		}
 	}
+	if writeErr != nil {
+		return fmt.Errorf("write persistent services to the Java node: %w", writeErr)
+	}
+	return fmt.Errorf("the Java node acknowledges writes to service %s, but does not list them", k)
+}
+
+func (p *restorePass) stalled() bool {
+	last := p.listedAt.Load()
+	return last == nil || time.Since(*last) > p.ResendAfter
+}
+
+func (p *restorePass) paced(ctx context.Context, request func() error) error {
+	if err := p.requests.Acquire(ctx, 1); err != nil {
+		return err
+	}
+	defer p.requests.Release(1)
+	return request()
+}
+
+func (r *Restorer) differs(k naming.Key, want *naming.View) bool {
+	return len(reconcile.Plan(r.views(k, want))) > 0
 }
 
 // views returns the two states of a service for [reconcile.Plan].
 func (r *Restorer) views(k naming.Key, wanted *naming.View) (want, have *naming.View) {
+	r.mu.Lock()
 	s := r.have[k]
+	r.mu.Unlock()
 	if s == nil {
 		return wanted, nil
 	}
@@ -158,58 +242,96 @@ func (r *Restorer) views(k naming.Key, wanted *naming.View) (want, have *naming.
 	if wanted == nil && s.Ephemeral > 0 { // keep the service for them
 		wanted = &naming.View{}
 	}
-	for i, in := range have.Instances { // health is no difference: Java checks it by itself
+	for i, in := range have.Instances {
 		if wanted == nil {
 			break
 		}
 		if at, found := slices.BinarySearchFunc(wanted.Instances, in, (*naming.Instance).Compare); found {
 			have.Instances[i] = new(*in)
-			have.Instances[i].Healthy = wanted.Instances[at].Healthy
+			have.Instances[i].Healthy = wanted.Instances[at].Healthy // Java checks it by itself
+			if weight := wanted.Instances[at].Weight; in.Weight == fsm.Weight1X(weight) {
+				have.Instances[i].Weight = weight
+			}
 		}
 	}
 	return wanted, have
 }
 
-func (r *Restorer) reread(ctx context.Context, keys []naming.Key) error {
-	if err := wake.Sleep(ctx, applyDelay); err != nil {
-		return err
+func (r *Restorer) reread(ctx context.Context, catalog *nacosclient.Client, k naming.Key) error {
+	s, err := catalog.Service(ctx, k)
+	r.mu.Lock()
+	defer r.mu.Unlock()
+	if s != nil {
+		r.have[k] = s
+	} else if err == nil {
+		delete(r.have, k)
 	}
+	return err
+}
+
+// Has reports whether the first node had a service when it was last read.
+func (r *Restorer) Has(k naming.Key) bool { return r.have[k] != nil }
+
+// Verify returns the services in which the first node does not list exactly the addresses of the
+// restored instances and of the given ephemeral ones. It takes one request per namespace, and reads
+// the returned services again, so that [Restorer.Update] can repair them.
+func (r *Restorer) Verify(ctx context.Context, ephemeral distro.Datums) ([]naming.Key, error) {
 	catalog := r.java.Client.Catalog(r.java.Nodes[0])
 	defer catalog.Close()
-	read := make([]*nacosclient.Service, len(keys))
-	reads, ctx := errgroup.WithContext(ctx)
-	reads.SetLimit(requestConcurrency)
-	for i, k := range keys {
-		reads.Go(func() (err error) {
-			read[i], err = catalog.Service(ctx, k)
-			return err
-		})
+	listed, err := r.java.Client.Node(r.java.Nodes[0]).Lists(ctx)
+	if err != nil {
+		return nil, err
 	}
-	if err := reads.Wait(); err != nil {
-		return err
-	}
-	for i, k := range keys {
-		r.have[k] = read[i]
-		if read[i] == nil {
-			delete(r.have, k)
+	want := map[naming.Key]map[naming.Addr]bool{}
+	for _, k := range slices.Concat(slices.Collect(maps.Keys(listed)), slices.Collect(maps.Keys(r.have)), slices.Collect(maps.Keys(ephemeral))) {
+		if want[k] == nil {
+			want[k] = ephemeralAddrs(ephemeral[k])
 		}
 	}
-	return nil
+	for k, s := range r.have {
+		maps.Copy(want[k], addrs(s.Instances))
+	}
+	maps.DeleteFunc(want, func(k naming.Key, all map[naming.Addr]bool) bool {
+		if list := listed[k]; list.Count != len(list.Instances) {
+			return list.Count >= len(all) // the node lists only counts
+		}
+		return maps.Equal(all, addrs(listed[k].Instances))
+	})
+	keys := slices.SortedFunc(maps.Keys(want), naming.Key.Compare)
+	return keys, forEach(ctx, "reading the services that differ", keys, writeConcurrency, func(ctx context.Context, k naming.Key) error {
+		return r.reread(ctx, catalog, k)
+	})
+}
+
+func addrs(list []*naming.Instance) map[naming.Addr]bool {
+	set := make(map[naming.Addr]bool, len(list))
+	for _, in := range list {
+		set[in.Addr()] = true
+	}
+	return set
+}
+
+func ephemeralAddrs(list []distro.Instance) map[naming.Addr]bool {
+	set := make(map[naming.Addr]bool, len(list))
+	for _, in := range list {
+		set[naming.Addr{IP: in.IP, Port: in.Port, Cluster: in.Cluster}] = true
+	}
+	return set
 }
 
 // Replicate writes every persistent service to the raft log. Nodes that have loaded a service from
 // their files have it in no log, so a node that joins them would never get it.
 func (r *Restorer) Replicate(ctx context.Context) error {
-	writes, ctx := errgroup.WithContext(ctx)
-	writes.SetLimit(requestConcurrency)
-	for k, s := range r.have {
-		if isStored(s) && fsm.ValidInV1(k, s.Instances) {
-			writes.Go(func() error {
-				return cmp.Or(r.java.rewrite(ctx, replica{r.java.Nodes[0], s}), r.java.rewriteInstances(ctx, s))
-			})
+	keys := slices.DeleteFunc(slices.Collect(maps.Keys(r.have)), func(k naming.Key) bool {
+		return !isStored(r.have[k]) || !fsm.ValidInV1(k, r.have[k].Instances)
+	})
+	return forEach(ctx, "writing services to the raft log", keys, writeConcurrency, func(ctx context.Context, k naming.Key) error {
+		s := r.have[k]
+		if err := r.java.rewrite(ctx, replica{r.java.Nodes[0], s}); err != nil || len(s.Instances) == 0 {
+			return err
 		}
-	}
-	return writes.Wait()
+		return r.java.rewriteInstances(ctx, k, s.Instances)
+	})
 }
 
 // Do implements [naming.Registry]: the owner of the service executes the command.
@@ -220,20 +342,4 @@ func (c *Cluster) Do(ctx context.Context, k naming.Key, cmd naming.Command) (nam
 		node = distro.NewRing(c.Nodes...).Owner(k)
 	}
 	return c.Client.Node(node).Do(ctx, k, cmd)
-}
-
-// RestoreConfigs makes the namespaces and configs in the embedded storage of the nodes equal to
-// those of Nactor. It fails if Nactor's change meanwhile.
-func (c *Cluster) RestoreConfigs(ctx context.Context, from reconcile.Source) error {
-	java := c.Client.Catalog(c.Nodes[0])
-	defer java.Close()
-	outcome, err := reconcile.Configs(ctx, from, reconcile.Java{Client: java})
-	if err != nil || outcome.Changed+len(outcome.Skipped) == 0 {
-		return err
-	}
-	differs, err := backup.FindDifference(from.Contents(ctx, backup.Configs), java.Contents(ctx, backup.Configs))
-	if err == nil && differs != "" {
-		err = fmt.Errorf("config %s still differs on the Java node", differs)
-	}
-	return err
 }

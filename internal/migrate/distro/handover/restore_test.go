@@ -1,8 +1,12 @@
 package handover_test
 
 import (
+	"fmt"
 	"maps"
 	"net/http"
+	"net/http/httptrace"
+	"strings"
+	"sync/atomic"
 	"testing"
 	"time"
 
@@ -136,4 +140,74 @@ func TestRescue(t *testing.T) {
 		t.Fatal(err)
 	}
 	checkCounts(t, other, map[naming.Key]int{key("s"): 1})
+}
+
+// A write that is acknowledged but not listed yet is sent once. One that is never listed is sent again.
+func TestRestoreWaitsForTheListing(t *testing.T) {
+	t.Parallel()
+	const services = 40
+	java, c := startFromFiles(t, nil)
+	distrotest.Seed([]*distrotest.Node{java}, manyServices(services))
+	restorer, err := c.NewRestorer(t.Context())
+	if err != nil {
+		t.Fatal(err)
+	}
+	var deletions, creations, running, most atomic.Int64
+	c.Client.HTTP = &http.Client{Transport: roundTrip(func(r *http.Request) (*http.Response, error) {
+		if n := running.Add(1); n > most.Load() {
+			most.Store(n)
+		}
+		defer running.Add(-1)
+		if r.Method == http.MethodDelete && strings.HasSuffix(r.URL.Path, "/service") {
+			deletions.Add(1)
+		}
+		if r.Method == http.MethodPost && creations.Add(1) == 1 {
+			return &http.Response{StatusCode: http.StatusOK, Body: http.NoBody}, nil
+		}
+		return http.DefaultTransport.RoundTrip(r)
+	})}
+	java.SetQuirks(distrotest.Quirks{ListLag: 500 * time.Millisecond})
+	if err := restorer.Restore(t.Context(), nil); err != nil {
+		t.Fatal(err)
+	}
+	if deletions.Load() != services || most.Load() > 8 {
+		t.Errorf("%d deletions for %d services, up to %d requests at a time", deletions.Load(), services, most.Load())
+	}
+
+	java.SetQuirks(distrotest.Quirks{})
+	restorer.ResendAfter = 0
+	if err := restorer.Update(t.Context(), handover.Services{key("lost"): wanted(1)}); err != nil {
+		t.Fatal(err)
+	}
+	checkCounts(t, c.Client.Node(java.Address), map[naming.Key]int{key("lost"): 1})
+}
+
+func manyServices(n int) map[naming.Key]distrotest.Service {
+	all := map[naming.Key]distrotest.Service{}
+	for i := range n {
+		all[key(fmt.Sprint("s", i))] = onPorts(1)
+	}
+	return all
+}
+
+// A joining node knows its persistent services before it accepts writes, and the number of requests
+// does not depend on how many there are.
+func TestJoinTakesNoRequestPerService(t *testing.T) {
+	t.Parallel()
+	const services = 200
+	java, c := startFromFiles(t, nil)
+	distrotest.Seed([]*distrotest.Node{java}, manyServices(services))
+	joined := joinEmpty(t, c, java.Raft)
+	var requests atomic.Int64
+	ctx := httptrace.WithClientTrace(t.Context(), &httptrace.ClientTrace{GetConn: func(string) { requests.Add(1) }})
+	if _, err := c.Join(ctx, joined.Address); err != nil || requests.Load() > 20 {
+		t.Errorf("%d requests for %d services: %v", requests.Load(), services, err)
+	}
+	want := map[naming.Key]int{}
+	for k := range manyServices(services) {
+		if distro.NewRing(c.Nodes...).Owner(k) == joined.Address {
+			want[k] = 0
+		}
+	}
+	checkCounts(t, joined, want)
 }

@@ -49,57 +49,65 @@ func (c *Cluster) CheckWritable(ctx context.Context) error {
 	})
 }
 
-// Join brings a newly started node into the ring. Such a node considers itself an owner
-// immediately, but has seen no heartbeats during its startup, so it would delete live instances. It
-// therefore rejects clients until it has been sent the instance lists of its services. Then it is
-// announced to all nodes at once, because otherwise they would disagree about owners for several
-// seconds.
+// Join brings a newly started node into the ring, and returns when it began to accept heartbeats and
+// instances. Such a node considers itself an owner immediately, but has seen no heartbeats during its
+// startup, so it would delete live instances. It therefore rejects clients until it has been sent the
+// instance lists of its services. Then it is announced to all nodes at once, because otherwise they
+// would disagree about owners for several seconds.
+//
+// Nothing keeps the others from forwarding to the node once it listens, so no request before it
+// accepts them may be for a single service.
 //
 // All nodes stay paused until [Cluster.Resume], because heartbeats are delayed while the new node
-// warms up. The new node also keeps rejecting queries, because it lists no persistent instances
-// yet.
-func (c *Cluster) Join(ctx context.Context, address string) error {
-	if err := parallel(c.Nodes, func(_ int, a string) error { // some nodes already forward writes to the new one, which rejects them
-		rejected := distro.RejectNothing
-		if a == address {
-			rejected = distro.RejectInstances
-		}
-		return c.Client.Node(a).Pause(ctx, rejected)
-	}); err != nil {
-		return err
-	}
-	if err := c.announceServices(ctx, address); err != nil {
-		return err
-	}
+// warms up. The new node also keeps rejecting queries and writes of settings, because it lists no
+// persistent data yet.
+func (c *Cluster) Join(ctx context.Context, address string) (accepting time.Time, err error) {
 	current, next := distro.NewRing(c.without(address)...), distro.NewRing(c.Nodes...)
-	known, err := c.lists(ctx, current)
-	if err != nil {
-		return err
+	var services nacosclient.Lists
+	var known distro.Datums
+	var prepare errgroup.Group
+	prepare.Go(func() error { return c.Client.Node(address).Pause(ctx, distro.RejectInstances) })
+	prepare.Go(func() error { return c.PauseOthers(ctx, address) })
+	prepare.Go(func() (err error) { services, err = c.Client.Node(c.without(address)[0]).Lists(ctx); return err })
+	prepare.Go(func() (err error) { known, err = c.lists(ctx, current); return err })
+	if err := prepare.Wait(); err != nil {
+		return accepting, err
 	}
-	moving := movedLists(known, current, next)
+	// A node that lacks a service acknowledges a deregistration without effect, and resets the settings
+	// on a registration. It creates the service when it receives a list, even an empty one.
+	moving, own := movedLists(known, current, next), distro.Datums{}
+	for k := range services {
+		if next.Owner(k) == address && fsm.ValidInV1(k, nil) {
+			own[k] = nil
+		}
+	}
+	relayed := slices.Collect(maps.Keys(moving[address]))
+	maps.Copy(own, moving[address])
+	moving[address] = own
 	if err := c.send(ctx, moving); err != nil {
-		return err
+		return accepting, err
 	}
 	// From here until the others learn of the new node, two nodes accept writes to the same service
 	// and can overwrite each other's changes.
-	if err := c.Client.Node(address).Pause(ctx, distro.RejectQueries); err != nil {
-		return err
+	if err := c.Client.Node(address).Pause(ctx, distro.RejectServices); err != nil {
+		return accepting, err
 	}
+	accepting = time.Now()
 	if err := parallel(current, func(_ int, other string) error { return c.Introduce(ctx, other, []string{address}) }); err != nil {
-		return err
+		return accepting, err
 	}
 	if err := c.sendLateChanges(ctx, known, current, next); err != nil {
-		return err
+		return accepting, err
 	}
-	if err := c.relayChanges(ctx, address, slices.Collect(maps.Keys(moving[address]))); err != nil {
-		return err
+	if err := c.relayChanges(ctx, address, relayed); err != nil {
+		return accepting, err
 	}
 	rest, err := c.lists(ctx, next)
 	if err != nil {
-		return err
+		return accepting, err
 	}
 	maps.DeleteFunc(rest, func(k naming.Key, _ []distro.Instance) bool { return next.Owner(k) == address })
-	return c.SendChanged(ctx, rest, c.Snapshots(ctx, []string{address}))
+	return accepting, c.SendChanged(ctx, rest, c.Snapshots(ctx, []string{address}))
 }
 
 // If a push fails because the receiver is not listening, a Java node retries it after 5 s with its
@@ -157,31 +165,6 @@ func (c *Cluster) sendLateChanges(ctx context.Context, known distro.Datums, curr
 		}
 	}
 	return nil
-}
-
-// Missing returns the ephemeral instances of each service that is incomplete on the Java node at
-// address, compared with the node at from. If a Java node receives a list before it knows the
-// service, it may not serve that list until it receives it again.
-func (c *Cluster) Missing(ctx context.Context, from, address string) (distro.Datums, error) {
-	missing, err := c.Client.Node(from).Datums(ctx)
-	if err != nil {
-		return nil, err
-	}
-	remote, target := c.Client.Catalog(from), c.Client.Catalog(address)
-	defer remote.Close()
-	defer target.Close()
-	want, err := remote.Counts(ctx)
-	if err != nil {
-		return nil, err
-	}
-	have, err := target.Counts(ctx)
-	if err != nil {
-		return nil, err
-	}
-	maps.DeleteFunc(missing, func(k naming.Key, list []distro.Instance) bool {
-		return len(list) == 0 || have[k] >= max(want[k], len(list))
-	})
-	return missing, nil
 }
 
 // Lists returns the ephemeral instances of all services, each read from its owner.
@@ -249,51 +232,55 @@ func (c *Cluster) CheckSettled(ctx context.Context) error {
 
 // ReplicateInstances writes the persistent instances of every service to the raft log, for a node
 // that is about to join. Nodes that have loaded them from their files have them in no log. The new
-// node would list the services as empty, and delete them in the whole cluster.
+// node would list the services as empty, and delete them in the whole cluster. Limit the wait with
+// [progress.WithTimeout].
 func (c *Cluster) ReplicateInstances(ctx context.Context) error {
 	ring := distro.NewRing(c.Nodes...)
 	return parallel(c.Nodes, func(_ int, address string) error {
-		node, err := c.read(ctx, address)
-		writes, ctx := errgroup.WithContext(ctx)
-		writes.SetLimit(requestConcurrency)
-		for k, s := range node.persistent {
-			if ring.Owner(k) == address && fsm.ValidInV1(k, s.Instances) {
-				writes.Go(func() error { return c.rewriteInstances(ctx, s) })
+		var lists nacosclient.Lists
+		var ephemeral distro.Datums
+		if err := retry(ctx, "list the services of "+address, func() (err error) {
+			if lists, err = c.Client.Node(address).Lists(ctx); err == nil {
+				ephemeral, err = c.Client.Node(address).Datums(ctx)
+			}
+			return err
+		}); err != nil {
+			return err
+		}
+		var keys []naming.Key
+		for k, list := range lists {
+			if ring.Owner(k) == address && fsm.ValidInV1(k, list.Instances) && hasPersistent(list, ephemeral[k]) {
+				keys = append(keys, k)
 			}
 		}
-		return cmp.Or(err, writes.Wait())
+		return forEach(ctx, "writing the instances of "+address+" to the raft log", keys, writeConcurrency,
+			func(ctx context.Context, k naming.Key) error {
+				return retry(ctx, "prepare "+address+" for a new node", func() error { return c.rewriteInstances(ctx, k, lists[k].Instances) })
+			})
 	})
+}
+
+// hasPersistent reports whether a service lists more than its ephemeral instances.
+func hasPersistent(list nacosclient.List, ephemeral []distro.Instance) bool {
+	known := ephemeralAddrs(ephemeral)
+	for _, in := range list.Instances {
+		if !known[in.Addr()] {
+			return true
+		}
+		delete(known, in.Addr()) // an address may have an instance of each kind
+	}
+	return list.Count > len(ephemeral)
 }
 
 // rewriteInstances makes the owner of a service write its instances to the raft log, by
 // deregistering one that does not exist. Unlike a registration, that cannot undo a client's write.
-func (c *Cluster) rewriteInstances(ctx context.Context, s *nacosclient.Service) error {
-	if len(s.Instances) == 0 {
-		return nil
+func (c *Cluster) rewriteInstances(ctx context.Context, k naming.Key, instances []*naming.Instance) error {
+	absent := naming.Addr{IP: "0.0.0.0", Port: 0, Cluster: naming.DefaultCluster}
+	if len(instances) > 0 {
+		absent.Cluster = instances[0].Cluster // Java would create another
 	}
-	absent := naming.Addr{IP: "0.0.0.0", Port: 0, Cluster: s.Instances[0].Cluster}
-	if _, err := c.Do(ctx, s.Key, naming.Deregister{Addr: absent}); err != nil {
-		return fmt.Errorf("rewrite the instances of service %s: %w", s.Key, err)
+	if _, err := c.Do(ctx, k, naming.Deregister{Addr: absent}); err != nil {
+		return fmt.Errorf("rewrite the instances of service %s: %w", k, err)
 	}
 	return nil
-}
-
-// announceServices makes a node that is about to join create the persistent services, by sending it
-// their ephemeral instances, if any. A node that lacks a service acknowledges a deregistration
-// without effect, and resets the settings on a registration.
-func (c *Cluster) announceServices(ctx context.Context, address string) error {
-	from := c.without(address)[0]
-	node, err := c.read(ctx, from)
-	if err != nil {
-		return err
-	}
-	lists, err := c.Client.Node(from).Datums(ctx) // again: reading the services takes long
-	if err != nil {
-		return err
-	}
-	d := distro.Datums{}
-	for k := range node.persistent {
-		d[k] = lists[k]
-	}
-	return c.Client.Node(address).Send(ctx, d)
 }

@@ -1,66 +1,82 @@
 package observer
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"fmt"
-	"maps"
 	"slices"
+	"sync"
 	"time"
 
 	"nactor/internal/errdefs"
 	"nactor/internal/migrate/distro"
 	"nactor/internal/migrate/distro/handover"
 	"nactor/internal/naming"
+	"nactor/internal/naming/switchover"
+	"nactor/internal/progress"
+	"nactor/internal/wake"
 )
 
 // Every rollback ends here, whether nactor upgrade return has started the Java node or an operator:
 // the node is paused, made equal to this cluster, and given the lead.
 
 const (
-	// handoverTimeout limits one attempt to fill restarted Java nodes.
-	handoverTimeout = 5 * time.Minute
-	// freezeDelay lets the writes that began before a freeze reach this node.
-	freezeDelay = 200 * time.Millisecond
+	// handoverTimeout is how long a handover may make no progress.
+	handoverTimeout = 2 * time.Minute
+	// requestWait is how long a handover that an operator has requested waits for the next request.
+	requestWait = 30 * time.Second
 )
 
-// handOverToRestarted gives the lead to Java nodes that have started while Nactor leads, because
-// clients use them whichever side leads. It runs until ctx is done.
-func (o *Observer) handOverToRestarted(ctx context.Context) {
-	lastErr := ""
-	for {
+// handoverRequest is an operator's request to give the lead to the Java nodes.
+type handoverRequest struct {
+	ctx    context.Context
+	result chan error // of capacity 1
+}
+
+// requestHandover gives the lead to the Java nodes at an operator's request. If ctx ends first, the
+// copying goes on, and the next request completes the handover.
+func (o *Observer) requestHandover(ctx context.Context) error {
+	r := &handoverRequest{ctx, make(chan error, 1)}
+	for requests := o.handoverRequests; ; requests = nil {
 		select {
-		case <-o.restarted:
+		case requests <- r:
+		case err := <-r.result:
+			return err
 		case <-ctx.Done():
-			return
-		}
-		lead := o.Lead()
-		if lead.Java {
-			continue
-		}
-		attempt, cancel := context.WithTimeout(ctx, handoverTimeout)
-		err := o.checkStartedByHand(attempt)
-		if err == nil {
-			err = o.giveLeadToJava(attempt, lead, "a Java node has come back")
-		}
-		cancel()
-		if err == nil {
-			lastErr = ""
-		} else if err.Error() != lastErr && ctx.Err() == nil {
-			lastErr = err.Error()
-			o.Logger.Warn("cannot hand the lead to the Java nodes yet; retrying. "+
-				"If this persists, run nactor upgrade return on their machines", "err", err)
+			return errdefs.Unavailable("the Java nodes are still being filled; try again in a moment")
 		}
 	}
 }
 
-// requestHandover gives the lead to the Java nodes at an operator's request.
-func (o *Observer) requestHandover(ctx context.Context, lead Lead) error {
-	err := o.giveLeadToJava(ctx, lead, causeOperator)
-	if err != nil && !o.handoverDue.Load() { // nothing will try again
-		o.resumeAwaiting(ctx)
+// runHandovers runs one handover at a time, until ctx is done: at an operator's request, and to Java
+// nodes that have started while Nactor leads, because clients use them whichever side leads.
+func (o *Observer) runHandovers(ctx context.Context) {
+	lastErr := ""
+	for {
+		var request *handoverRequest
+		var err error
+		select {
+		case request = <-o.handoverRequests:
+		case <-o.restarted:
+			if o.Lead().Java {
+				continue
+			}
+			err = o.checkStartedByHand(ctx)
+		case <-ctx.Done():
+			return
+		}
+		if err == nil {
+			err = o.giveLeadToJava(ctx, request)
+		}
+		if err == nil {
+			lastErr = ""
+		} else if err.Error() != lastErr && ctx.Err() == nil {
+			lastErr = err.Error()
+			o.Logger.Warn("cannot hand the lead to the Java nodes yet. "+
+				"If this persists, run nactor upgrade return on their machines", "err", err)
+		}
 	}
-	return err
 }
 
 // checkStartedByHand returns an error if nactor upgrade return may be filling a Java node. It starts
@@ -88,129 +104,176 @@ func (o *Observer) checkStartedByHand(ctx context.Context) error {
 }
 
 // giveLeadToJava makes the Java nodes equal to this cluster, and then makes them lead. After an
-// error they stay paused, so that their clients use Nactor nodes.
-func (o *Observer) giveLeadToJava(ctx context.Context, old Lead, cause string) error {
-	select {
-	case o.handingOver <- struct{}{}:
-		defer func() { <-o.handingOver }()
-	case <-ctx.Done():
-		return errdefs.Unavailable("the Java nodes are still being filled; try again in a moment")
-	}
-	if lead := o.Lead(); lead.version != old.version {
-		if lead.Java {
-			return nil
+// error they stay paused, so that their clients use Nactor nodes. request is nil unless an operator
+// has started the handover.
+func (o *Observer) giveLeadToJava(ctx context.Context, request *handoverRequest) error {
+	t := &transfer{o: o, old: o.Lead(), request: request, java: &handover.Cluster{Client: o.Client, Nodes: o.NodesFor(naming.Key{})}}
+	err := o.CheckHandover()
+	switch {
+	case t.old.Java:
+		err = nil
+	case errdefs.KindOf(err) == errdefs.KindInvalid:
+	case len(t.java.Nodes) == 0:
+		err = errdefs.Invalid("no Java node responds at the listed addresses: start one first")
+	default:
+		if err = t.run(ctx); err != nil {
+			err = errdefs.Unavailable("hand the lead to the Java nodes: %w", err)
 		}
-		return errdefs.Unavailable("the lead has just changed; try again")
 	}
-	if err := o.CheckHandover(); errdefs.KindOf(err) == errdefs.KindInvalid {
-		return err
+	if err != nil && request != nil && !o.handoverDue.Load() { // nothing will try again
+		o.resumeAwaiting(ctx)
 	}
-	java := &handover.Cluster{Client: o.Client, Nodes: o.NodesFor(naming.Key{})}
-	if len(java.Nodes) == 0 {
-		return errdefs.Invalid("no Java node responds at the listed addresses: start one first")
+	if t.request != nil {
+		t.request.result <- err
 	}
+	for {
+		select {
+		case waiting := <-o.handoverRequests:
+			waiting.result <- err
+		default:
+			return err
+		}
+	}
+}
+
+// transfer is one attempt to give the lead to the Java nodes.
+type transfer struct {
+	o       *Observer
+	java    *handover.Cluster
+	old     Lead
+	request *handoverRequest // the latest; nil if no operator has started the transfer
+	pause   time.Duration    // the longest for which writes have waited
+}
+
+const (
+	// freezeDelay lets the writes that began before a freeze reach this node.
+	freezeDelay = 200 * time.Millisecond
+	// freezeLimit is how long writes may wait for the last changes to be copied. Nodes reject a write
+	// after 3 s, and saving the lead takes time too.
+	freezeLimit = 2 * time.Second
+	// freezeBackoff is the time between two freezes.
+	freezeBackoff = 3 * time.Second
+)
+
+// run copies everything, then what has changed meanwhile, and holds writes only for the last changes.
+func (t *transfer) run(parent context.Context) error {
+	o := t.o
+	defer func() { o.handover.Store(&switchover.Handover{PauseMillis: t.pause.Milliseconds()}) }()
+	o.handover.Store(nil)
+	ctx, stop := t.watch(progress.Watch(parent, func(s progress.Status) {
+		o.handover.Store(&switchover.Handover{Task: s.Task, Done: s.Done, Total: s.Total})
+	}))
+	defer stop()
 	// The nodes that led until they stopped have their own switches, and configs were read-only since.
-	ownData := !slices.ContainsFunc(java.Nodes, func(address string) bool { return !slices.Contains(old.Last, address) })
-	sent, err := o.fill(ctx, java, ownData)
+	ownData := !slices.ContainsFunc(t.java.Nodes, func(address string) bool { return !slices.Contains(t.old.Last, address) })
+	f := &filler{o: o, java: t.java, ownData: ownData}
+	err := f.copyAll(ctx)
+	for err == nil {
+		if err = t.awaitRequest(ctx); err == nil {
+			err = f.catchUp(ctx)
+		}
+		if err != nil || t.request != nil && t.request.ctx.Err() != nil {
+			continue
+		}
+		if err = t.finish(parent, ctx, f); !errors.Is(err, errTooSlow) {
+			break
+		}
+		o.Logger.Info("the handover to the Java nodes is delayed; retrying", "err", err)
+		if wake.Sleep(ctx, freezeBackoff) == nil {
+			err = nil
+		}
+	}
+	if cause := context.Cause(ctx); err != nil && cause != nil && !errors.Is(err, cause) {
+		err = fmt.Errorf("%w: %w", cause, err)
+	}
+	return err
+}
+
+// watch returns a context that ends when the copy stalls, or is no longer valid.
+func (t *transfer) watch(parent context.Context) (_ context.Context, stop func()) {
+	ctx, cancelTimeout := progress.WithTimeout(parent, handoverTimeout)
+	ctx, cancel := context.WithCancelCause(ctx)
+	started := time.Now()
+	restarted := func(p Peer) bool {
+		return slices.Contains(t.java.Nodes, p.Address) && (p.Kind == Down || p.upSince.After(started))
+	}
+	var wg sync.WaitGroup
+	wg.Go(func() {
+		wake.Every(ctx, initialSyncPoll, func() {
+			if t.o.Lead().version != t.old.version {
+				cancel(errors.New("the lead has just changed; try again"))
+			} else if slices.ContainsFunc(t.o.Peers(), restarted) {
+				cancel(errors.New("a Java node has stopped"))
+			}
+		})
+	})
+	return ctx, func() {
+		cancel(nil)
+		cancelTimeout()
+		wg.Wait()
+	}
+}
+
+// awaitRequest waits for another request if the last one has ended. A client that was told to try
+// again expects that Nactor still leads, and may write to the Java nodes before it does.
+func (t *transfer) awaitRequest(ctx context.Context) error {
+	if t.request == nil || t.request.ctx.Err() == nil {
+		return nil
+	}
+	select {
+	case t.request = <-t.o.handoverRequests:
+		return nil
+	case <-time.After(requestWait):
+		return errors.New("the request has timed out, and was not repeated")
+	case <-ctx.Done():
+		return ctx.Err()
+	}
+}
+
+var errTooSlow = fmt.Errorf("the Java nodes take longer than %v to store the latest changes, which is as long as writes may wait", freezeLimit)
+
+// finish holds persistent writes, copies the last changes, and gives the lead to the Java nodes. ctx
+// ends when the lead changes, unlike parent.
+func (t *transfer) finish(parent, ctx context.Context, f *filler) error {
+	o, start := t.o, time.Now()
+	copied, limit := make(chan error, 1), time.NewTimer(freezeLimit)
+	defer limit.Stop()
+	if err := o.setFrozen(ctx, true); err != nil {
+		return errors.Join(err, o.setFrozen(context.WithoutCancel(ctx), false))
+	}
+	go func() { copied <- f.copyLast(ctx) }()
+	var err error
+	select {
+	case err = <-copied:
+		copied <- nil
+	case <-limit.C:
+		err = errTooSlow
+	}
+	if err == nil && !o.Frozen() { // this process was stalled
+		err = errTooSlow
+	}
 	if err == nil {
-		err = o.putLead(ctx, old, Lead{Java: true, Cause: cause})
+		cause := "a Java node has come back"
+		if t.request != nil {
+			cause = causeOperator
+		}
+		err = o.putLead(parent, t.old, Lead{Java: true, Cause: cause})
 	}
 	if err != nil {
-		if o.Frozen() {
-			err = errors.Join(err, o.setFrozen(context.WithoutCancel(ctx), false))
+		unfreezeErr := o.setFrozen(context.WithoutCancel(ctx), false)
+		t.pause = max(t.pause, time.Since(start))
+		copyErr := <-copied // canceling it would leave unknown what the nodes have
+		// Otherwise the lead was saved after all. Until then, the nodes must not take heartbeats from Nactor.
+		if !o.Lead().Java {
+			return cmp.Or(copyErr, unfreezeErr, f.pause(parent, f.rejection()), err)
 		}
-		return errdefs.Unavailable("hand the lead to the Java nodes: %w", err)
 	}
-	if err := o.sendLateChanges(ctx, sent); err != nil {
-		o.Logger.Warn("client writes of the last second may be lost for half a minute", "err", err)
-	}
-	o.resumeAwaiting(ctx)
+	f.open(parent)
+	t.pause = max(t.pause, time.Since(start))
 	return nil
 }
 
-// fill pauses the Java nodes and makes them equal to this cluster. It leaves persistent writes
-// frozen, and returns the ephemeral instances that it has sent.
-func (o *Observer) fill(ctx context.Context, java *handover.Cluster, ownData bool) (distro.Datums, error) {
-	byCommand, err := o.pause(ctx, java, ownData)
-	if err != nil {
-		return nil, err
-	}
-	if err := o.restoreEmbedded(ctx, java, ownData); err != nil { // first: a pause does not cover configs and users
-		return nil, err
-	}
-	if err := o.CheckHandover(); err != nil {
-		return nil, err
-	}
-	if err := java.CheckWritable(ctx); err != nil {
-		return nil, err
-	}
-	restorer, err := java.NewRestorer(ctx)
-	if err != nil {
-		return nil, err
-	}
-	if base := o.base.Load(); base != nil && ownData {
-		restorer.Base = *base
-	}
-	want := handover.ServicesOf(o.Reader)
-	if rejected := want.Rejected(); len(rejected) > 0 {
-		o.Logger.Warn("the Java nodes cannot store these persistent services, because of their names", "services", rejected)
-	}
-	if err := restorer.Restore(ctx, want); err != nil {
-		return nil, err
-	}
-	if !byCommand { // which starts the node without files
-		if err := restorer.Replicate(ctx); err != nil {
-			return nil, err
-		}
-	}
-
-	if err := o.setFrozen(ctx, true); err != nil {
-		return nil, err
-	}
-	select {
-	case <-time.After(freezeDelay):
-	case <-ctx.Done():
-		return nil, ctx.Err()
-	}
-	if err := o.SyncStore(ctx); err != nil {
-		return nil, err
-	}
-	_, err = o.pause(ctx, java, ownData) // again, for the switches
-	if err := errors.Join(err, restorer.Restore(ctx, handover.ServicesOf(o.Reader)), o.restoreEmbedded(ctx, java, ownData)); err != nil {
-		return nil, err
-	}
-	sent, err := o.sendEphemeral(ctx, java)
-	if err == nil && !o.Frozen() {
-		err = errors.New("the last changes took longer to copy than writes may be held")
-	}
-	return sent, err
-}
-
-// pause pauses the nodes, and gives them this cluster's switches unless they keep their own. It
-// reports whether nactor upgrade return had paused them, which then also resumes them.
-func (o *Observer) pause(ctx context.Context, java *handover.Cluster, ownSwitches bool) (byCommand bool, err error) {
-	for _, address := range java.Nodes {
-		node, rejected := o.Client.Node(address), distro.RejectUntilLead
-		s, err := node.Switches(ctx)
-		if err != nil {
-			return false, err
-		}
-		if distro.Paused(s) && !o.Client.AwaitsLead(s) {
-			byCommand, rejected = true, distro.RejectInstances
-		}
-		if ownSwitches {
-			err = node.Pause(ctx, rejected)
-		} else {
-			err = node.PauseWith(ctx, o.Switches(), rejected)
-		}
-		if err != nil {
-			return false, err
-		}
-	}
-	return byCommand, nil
-}
-
-// resumeAwaiting resumes the Java nodes that [Observer.pause] has paused.
+// resumeAwaiting resumes the Java nodes that [filler.pause] has paused.
 func (o *Observer) resumeAwaiting(ctx context.Context) {
 	ctx, cancel := context.WithTimeout(context.WithoutCancel(ctx), decideTimeout)
 	defer cancel()
@@ -223,79 +286,6 @@ func (o *Observer) resumeAwaiting(ctx context.Context) {
 	if err := awaiting.Resume(ctx); err != nil {
 		o.Logger.Warn("cannot resume the Java nodes", "nodes", awaiting.Nodes, "err", err)
 	}
-}
-
-// restoreEmbedded fills the embedded storage of the Java nodes. Users come first, because until
-// then the administrator has the default password.
-func (o *Observer) restoreEmbedded(ctx context.Context, java *handover.Cluster, ownData bool) error {
-	if o.Embedded == nil {
-		return nil
-	}
-	if !ownData || o.SharesAccounts {
-		password, err := java.RestoreAccounts(ctx, o.Embedded)
-		if err != nil {
-			return err
-		}
-		if password != "" {
-			o.Logger.Warn("the default administrator of the Java nodes has a random password, because this cluster has no such user",
-				"user", "nacos")
-		}
-	}
-	if ownData {
-		return nil
-	}
-	return java.RestoreConfigs(ctx, o.Embedded)
-}
-
-// sendEphemeral overwrites the ephemeral instances of the Java nodes, and returns what it has sent.
-func (o *Observer) sendEphemeral(ctx context.Context, java *handover.Cluster) (distro.Datums, error) {
-	theirs, err := java.Lists(ctx)
-	if err != nil {
-		return nil, err
-	}
-	all := distro.DatumsOf(o.Reader)
-	for key, list := range theirs {
-		if all[key] == nil && len(list) > 0 {
-			all[key] = nil // its last instance has left since the node loaded it
-		}
-	}
-	return all, o.sendToJava(ctx, all)
-}
-
-// sendLateChanges sends the Java nodes the local changes made since the snapshot in sent was taken.
-// It preserves changes made on the Java nodes in the meantime.
-func (o *Observer) sendLateChanges(ctx context.Context, sent distro.Datums) error {
-	current := distro.DatumsOf(o.Reader)
-	for key := range sent {
-		if _, exists := current[key]; !exists {
-			current[key] = nil // its last instance was removed
-		}
-	}
-	maps.DeleteFunc(current, func(key naming.Key, list []distro.Instance) bool {
-		return distro.Checksum(list) == distro.Checksum(sent[key])
-	})
-	nodes := o.JavaNodes()
-	if len(current) == 0 || len(nodes) == 0 {
-		return nil
-	}
-	remote, err := o.Client.Node(nodes[0]).Datum(ctx, slices.Collect(maps.Keys(current))...)
-	if err != nil {
-		return err
-	}
-	for key, list := range current {
-		current[key] = distro.Merge(sent[key], list, remote[key])
-	}
-	return o.sendToJava(ctx, current)
-}
-
-// sendToJava overwrites the given lists on all Java nodes.
-func (o *Observer) sendToJava(ctx context.Context, lists distro.Datums) error {
-	for _, address := range o.JavaNodes() {
-		if err := o.Client.Node(address).Send(ctx, lists); err != nil {
-			return err
-		}
-	}
-	return nil
 }
 
 // handoverWait is how long a stopping node waits for a handover, which may need its vote.

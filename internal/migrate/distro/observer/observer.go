@@ -81,10 +81,11 @@ type Observer struct {
 	seenVersion    uint64        // last Lead version that decide saw; used only by Run
 	restarted      wake.Signal   // restarted Java nodes should get the lead
 	handoverDue    atomic.Bool   // restarted Java nodes do not lead yet
-	handingOver    chan struct{} // semaphore of capacity 1
-	listing        chan struct{} // likewise
+	listing        chan struct{} // semaphore of capacity 1
 	listings       distro.Listings
 	base           atomic.Pointer[handover.Services] // when the Java nodes in Lead.Last stopped; nil if this node did not see that
+
+	handoverRequests chan *handoverRequest
 
 	// Witness serves the Java nodes on this node's raft port.
 	Witness *distro.Witness
@@ -94,7 +95,7 @@ type Observer struct {
 func New(cfg Config) (*Observer, error) {
 	o := &Observer{
 		Config: cfg, wake: wake.New(), probed: wake.New(), disconnected: wake.New(), restarted: wake.New(),
-		reconciling: make(chan struct{}, 1), handingOver: make(chan struct{}, 1), listing: make(chan struct{}, 1),
+		reconciling: make(chan struct{}, 1), handoverRequests: make(chan *handoverRequest), listing: make(chan struct{}, 1),
 		unpushed: newKeySet(), written: newKeySet(), removed: newKeySet(), lost: newKeySet(),
 	}
 	o.Witness = distro.NewWitness(o.supports, func() bool { return o.Lead().Java })
@@ -170,7 +171,7 @@ func (o *Observer) Run(ctx context.Context) {
 	defer wg.Wait()
 	wg.Go(func() { o.syncLoop(ctx) })
 	wg.Go(func() { o.guard(ctx) })
-	wg.Go(func() { o.handOverToRestarted(ctx) })
+	wg.Go(func() { o.runHandovers(ctx) })
 	wg.Go(func() { o.Witness.Run(ctx.Done()) })
 	absentRounds := 0 // consecutive rounds without a Java node
 	timer := time.NewTimer(0)
@@ -355,7 +356,7 @@ func (o *Observer) SetLead(ctx context.Context, java bool) error {
 		}
 		return nil
 	case java:
-		return o.requestHandover(ctx, lead)
+		return o.requestHandover(ctx)
 	case !lead.Java && len(lead.Awaited) == 0:
 		return nil
 	}

@@ -5,6 +5,7 @@ import (
 	"time"
 
 	"nactor/internal/document"
+	"nactor/internal/naming/switchover"
 )
 
 // State is what an [Observer] knows of the Java nodes. It is separate so that the parts of a node
@@ -13,6 +14,8 @@ type State struct {
 	lead   document.Latest[Lead]
 	peers  atomic.Pointer[[]Peer] // nil before the first probe
 	frozen atomic.Pointer[freezeState]
+
+	handover atomic.Pointer[switchover.Handover]
 }
 
 // Lead returns the latest [Lead] known to this node.
@@ -40,6 +43,9 @@ func (s *State) JavaNodes() []string {
 	}
 	return out
 }
+
+// Handover returns the state of the last handover to the Java nodes that this node has run, or nil.
+func (s *State) Handover() *switchover.Handover { return s.handover.Load() }
 
 // Frozen reports whether persistent writes must wait because the Java nodes are about to lead
 // and would miss them.

@@ -1,0 +1,329 @@
+package observer
+
+import (
+	"cmp"
+	"context"
+	"errors"
+	"fmt"
+	"maps"
+	"reflect"
+	"slices"
+	"time"
+
+	"nactor/internal/backup"
+	"nactor/internal/migrate/distro"
+	"nactor/internal/migrate/distro/handover"
+	"nactor/internal/migrate/reconcile"
+	"nactor/internal/naming"
+	"nactor/internal/naming/fsm"
+	"nactor/internal/progress"
+	"nactor/internal/wake"
+)
+
+// filler makes paused Java nodes equal to this cluster. It remembers what it has copied, so that
+// later passes send requests only for what has changed.
+type filler struct {
+	o       *Observer
+	java    *handover.Cluster
+	ownData bool // the nodes keep their switches and configs
+
+	byCommand bool // nactor upgrade return has paused the nodes, and resumes them
+	switches  *naming.Switches
+	accounts  []*backup.Object
+	configs   *reconcile.ConfigCopier
+	restorer  *handover.Restorer
+	views     map[naming.Key]*naming.View // as they were copied
+	sent      distro.Datums
+	leaseEnd  time.Time // of the oldest list in sent
+}
+
+// fillLease is how far ahead the heartbeats of the copied instances are dated. The nodes check them as
+// soon as they lead, so all lists are sent again if that takes longer.
+const fillLease = 15 * time.Second
+
+// copyAll pauses the nodes, and copies the persistent data.
+func (f *filler) copyAll(ctx context.Context) (err error) {
+	o := f.o
+	for _, address := range f.java.Nodes {
+		s, err := o.Client.Node(address).Switches(ctx)
+		if err != nil {
+			return err
+		}
+		f.byCommand = f.byCommand || distro.Paused(s) && !o.Client.AwaitsLead(s)
+	}
+	if err := f.pause(ctx, f.rejection()); err != nil {
+		return err
+	}
+	if err := f.copyEmbedded(ctx); err != nil { // first: a pause does not cover configs and users
+		return err
+	}
+	if err := cmp.Or(o.CheckHandover(), f.java.CheckWritable(ctx)); err != nil {
+		return err
+	}
+	if f.restorer, err = f.java.NewRestorer(ctx); err != nil {
+		return err
+	}
+	if base := o.base.Load(); base != nil && f.ownData {
+		f.restorer.Base = *base
+	}
+	f.views, f.sent = map[naming.Key]*naming.View{}, distro.Datums{}
+	want := f.persistent(f.takeChanges())
+	if rejected := want.Rejected(); len(rejected) > 0 {
+		o.Logger.Warn("the Java nodes cannot store these persistent services, because of their names", "services", rejected)
+	}
+	if err := f.restorer.Restore(ctx, want); err != nil || f.byCommand { // which starts the node without files
+		return err
+	}
+	return f.restorer.Replicate(ctx)
+}
+
+// catchUp returns when the nodes have listed everything, and few changes are left to copy.
+func (f *filler) catchUp(ctx context.Context) error {
+	for _, step := range []func(context.Context) error{f.copyChanges, f.renewLease, f.verify, f.renewLease} {
+		if err := step(ctx); err != nil {
+			return err
+		}
+	}
+	for last := handoverTimeout; ; {
+		start := time.Now()
+		err := f.copyChanges(ctx)
+		if took := time.Since(start); err == nil && took > freezeLimit/2 && took < last {
+			last = took
+			continue
+		}
+		return err
+	}
+}
+
+// copyLast copies the last changes once persistent writes are held, and lets heartbeats pass, which
+// the Nactor nodes forward as soon as the lead changes.
+func (f *filler) copyLast(ctx context.Context) error {
+	if err := cmp.Or(wake.Sleep(ctx, freezeDelay), f.o.SyncStore(ctx)); err != nil {
+		return err
+	}
+	if err := f.copyChanges(ctx); err != nil {
+		return err
+	}
+	return f.pause(ctx, f.rejection().ExceptHeartbeats())
+}
+
+// open makes the nodes serve clients, once they lead.
+func (f *filler) open(ctx context.Context) {
+	ctx, cancel := context.WithTimeout(context.WithoutCancel(ctx), decideTimeout)
+	defer cancel()
+	if err := f.sendLateChanges(ctx); err != nil {
+		f.o.Logger.Warn("client writes of the last second may be lost for half a minute", "err", err)
+	}
+	if !f.byCommand {
+		f.o.resumeAwaiting(ctx)
+	} else if err := f.pause(ctx, distro.RejectNothing); err != nil {
+		f.o.Logger.Warn("the Java nodes lead, but reject clients until nactor upgrade return completes", "err", err)
+	}
+}
+
+func (f *filler) rejection() distro.Rejection {
+	if f.byCommand {
+		return distro.RejectInstances
+	}
+	return distro.RejectUntilLead
+}
+
+// pause pauses the nodes, and gives them this cluster's switches unless they keep their own.
+func (f *filler) pause(ctx context.Context, rejected distro.Rejection) error {
+	f.switches = f.o.Switches()
+	var errs []error
+	for _, address := range f.java.Nodes {
+		if node := f.o.Client.Node(address); f.ownData {
+			errs = append(errs, node.Pause(ctx, rejected))
+		} else {
+			errs = append(errs, node.PauseWith(ctx, f.switches, rejected))
+		}
+	}
+	return errors.Join(errs...)
+}
+
+// copyChanges copies what has changed since the last pass.
+func (f *filler) copyChanges(ctx context.Context) error {
+	changed := f.takeChanges()
+	if err := f.restorer.Update(ctx, f.persistent(changed)); err != nil {
+		return err
+	}
+	return cmp.Or(f.send(ctx, f.unsent(changed)), f.copyEmbedded(ctx))
+}
+
+// takeChanges updates f.views, and returns the services that have changed. Views are immutable.
+func (f *filler) takeChanges() (changed []naming.Key) {
+	current := make(map[naming.Key]*naming.View, len(f.views))
+	for k := range f.o.Reader.Services("") {
+		if v := f.o.Reader.View(k); v != nil {
+			current[k] = v
+			if v != f.views[k] {
+				changed = append(changed, k)
+			}
+		}
+	}
+	for k := range f.views {
+		if current[k] == nil {
+			changed = append(changed, k)
+		}
+	}
+	f.views = current
+	return changed
+}
+
+func (f *filler) persistent(keys []naming.Key) handover.Services {
+	all := make(handover.Services, len(keys))
+	for _, k := range keys {
+		all[k] = nil
+		if v := f.views[k]; v != nil {
+			all[k] = handover.PersistentPart(v)
+		}
+	}
+	return all
+}
+
+// ephemeral returns the lists of services, without what a Java node rejects because of its name.
+func (f *filler) ephemeral(keys []naming.Key) distro.Datums {
+	lists := make(distro.Datums, len(keys))
+	for _, k := range keys {
+		if fsm.ValidInV1(k, nil) {
+			lists[k] = slices.DeleteFunc(distro.InstancesOf(f.views[k]), func(in distro.Instance) bool {
+				return !fsm.ValidInV1(k, []*naming.Instance{{Cluster: in.Cluster}})
+			})
+		}
+	}
+	return lists
+}
+
+// unsent returns those lists of the services that differ from what was sent.
+func (f *filler) unsent(keys []naming.Key) distro.Datums {
+	lists := f.ephemeral(keys)
+	maps.DeleteFunc(lists, func(k naming.Key, list []distro.Instance) bool {
+		return distro.Checksum(list) == distro.Checksum(f.sent[k])
+	})
+	return lists
+}
+
+// send overwrites lists on all nodes.
+func (f *filler) send(ctx context.Context, lists distro.Datums) error {
+	maps.Copy(f.sent, lists)
+	leased := lists.WithLastBeat(time.Now().Add(fillLease).UnixMilli())
+	for _, address := range f.java.Nodes {
+		if err := f.o.Client.Node(address).Put(ctx, leased); err != nil {
+			return err
+		}
+	}
+	return nil
+}
+
+// renewLease overwrites all ephemeral instances of the nodes, unless it has done so recently.
+func (f *filler) renewLease(ctx context.Context) error {
+	if time.Now().Before(f.leaseEnd) {
+		return nil
+	}
+	theirs, err := f.java.Lists(ctx)
+	if err != nil {
+		return err
+	}
+	// An empty list would create its service, so it is sent only to remove instances.
+	lists := f.ephemeral(slices.AppendSeq(slices.Collect(maps.Keys(f.views)), maps.Keys(theirs)))
+	maps.DeleteFunc(lists, func(k naming.Key, list []distro.Instance) bool { return len(list)+len(theirs[k]) == 0 })
+	f.leaseEnd = time.Now().Add(fillLease)
+	return f.send(ctx, lists)
+}
+
+// verify waits until the nodes list the instances that were copied, and copies again what they lack.
+func (f *filler) verify(ctx context.Context) error {
+	for delay := 100 * time.Millisecond; ; delay = min(2*delay, handover.ReplicationLag) {
+		expected := f.sent
+		if !f.switches.DefaultInstanceEphemeral { // then a list creates no service, but the next heartbeat does
+			expected = nil
+		}
+		differing, err := f.restorer.Verify(ctx, expected)
+		if expected == nil {
+			differing = slices.DeleteFunc(differing, func(k naming.Key) bool { return len(f.sent[k]) > 0 })
+		}
+		if err != nil || len(differing) == 0 {
+			return err
+		}
+		progress.Report(ctx, "comparing "+f.java.Nodes[0]+" with Nactor", max(len(f.views)-len(differing), 0), len(f.views))
+		if err := f.restorer.Update(ctx, f.persistent(differing)); err != nil {
+			return err
+		}
+		lists := f.ephemeral(differing)
+		maps.DeleteFunc(lists, func(k naming.Key, _ []distro.Instance) bool { return !f.restorer.Has(k) && len(f.sent[k]) == 0 })
+		if err := cmp.Or(f.send(ctx, lists), wake.Sleep(ctx, delay)); err != nil {
+			return fmt.Errorf("the Java node lists other instances in %d services, such as %s: %w", len(differing), differing[0], err)
+		}
+	}
+}
+
+// sendLateChanges sends the ephemeral writes since the last pass. It preserves the changes that were
+// made on the nodes in the meantime.
+func (f *filler) sendLateChanges(ctx context.Context) error {
+	late := f.unsent(f.takeChanges())
+	if len(late) == 0 {
+		return nil
+	}
+	remote, err := f.o.Client.Node(f.java.Nodes[0]).Datum(ctx, slices.Collect(maps.Keys(late))...)
+	if err != nil {
+		return err
+	}
+	for k, list := range late {
+		late[k] = distro.Merge(f.sent[k], list, remote[k])
+	}
+	return f.send(ctx, late)
+}
+
+// copyEmbedded fills the embedded storage of the nodes. Users come first, because until then the
+// administrator has the default password.
+func (f *filler) copyEmbedded(ctx context.Context) error {
+	if f.o.Embedded == nil {
+		return nil
+	}
+	if !f.ownData || f.o.SharesAccounts {
+		if err := f.copyAccounts(ctx); err != nil {
+			return err
+		}
+	}
+	if f.ownData {
+		return nil
+	}
+	java := f.o.Client.Catalog(f.java.Nodes[0])
+	defer java.Close()
+	first := f.configs == nil
+	if first {
+		f.configs = &reconcile.ConfigCopier{}
+	}
+	f.configs.To = reconcile.Java{Client: java}
+	outcome, err := f.configs.Copy(ctx, f.o.Embedded)
+	if err == nil && len(outcome.Skipped) > 0 {
+		err = fmt.Errorf("the Java node cannot store %d configs or namespaces: %w", len(outcome.Skipped), outcome.Skipped[0])
+	}
+	if first && outcome.Changed > 0 {
+		f.configs = &reconcile.ConfigCopier{} // the next pass reads them back
+	}
+	return err
+}
+
+func (f *filler) copyAccounts(ctx context.Context) error {
+	current := []*backup.Object{}
+	for _, kind := range []backup.Kind{backup.Users, backup.Permissions} {
+		for o, err := range f.o.Embedded.Contents(ctx, kind) {
+			if err != nil {
+				return err
+			}
+			current = append(current, o)
+		}
+	}
+	if reflect.DeepEqual(current, f.accounts) {
+		return nil
+	}
+	f.accounts = current
+	password, err := f.java.RestoreAccounts(ctx, f.o.Embedded)
+	if password != "" {
+		f.o.Logger.Warn("the default administrator of the Java nodes has a random password, because this cluster has no such user",
+			"user", "nacos")
+	}
+	return err
+}

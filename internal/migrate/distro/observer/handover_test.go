@@ -1,0 +1,161 @@
+package observer
+
+import (
+	"context"
+	"fmt"
+	"net/http"
+	"net/http/httptrace"
+	"strings"
+	"sync"
+	"sync/atomic"
+	"testing"
+	"time"
+
+	"nactor/internal/errdefs"
+	"nactor/internal/migrate/distro"
+	"nactor/internal/migrate/distro/handover"
+	"nactor/internal/naming"
+	"nactor/test/distrotest"
+	"nactor/test/proctest"
+)
+
+// startBeforeHandover starts an observer that leads, and a Java node as nactor upgrade return does.
+func startBeforeHandover(t *testing.T, change func(*Config)) (*Observer, *distrotest.Node) {
+	members := distrotest.Addresses(t, 2)
+	java := distrotest.Start(t, members[0], members[:1], distrotest.Options{Timing: distrotest.NoExpiry})
+	o, _ := startObserver(t, members, members[1], func(c *Config) {
+		c.Store = &fakeStore{value: []byte(`{"java":false}`), version: 2}
+		if change != nil {
+			change(c)
+		}
+	})
+	eventually(t, "the Java node is ready", func() bool {
+		return java.PersistentReady() && len(o.JavaNodes()) == 1 && o.Client.Node(java.Address).Pause(t.Context(), distro.RejectInstances) == nil
+	})
+	return o, java
+}
+
+func registerLocally(t *testing.T, o *Observer, service string, port int, ephemeral bool) {
+	t.Helper()
+	in := &naming.Instance{IP: "127.0.0.9", Port: port, Cluster: naming.DefaultCluster, Weight: 1, Enabled: true, Healthy: true, Ephemeral: ephemeral}
+	if _, err := o.Registry.Do(t.Context(), key(service), naming.Register{Instance: in}); err != nil {
+		t.Error(err)
+	}
+}
+
+func countOnJava(t *testing.T, java *distrotest.Node, service string) int {
+	t.Helper()
+	counts, err := (&distro.Client{}).Node(java.Address).Counts(t.Context())
+	if err != nil {
+		t.Error(err)
+	}
+	return counts[key(service)]
+}
+
+// putWatcher is called with each request that sends instance lists, and drops it if it
+// returns false.
+type putWatcher func(*http.Request) bool
+
+func (watch putWatcher) RoundTrip(r *http.Request) (*http.Response, error) {
+	if r.Method == http.MethodPut && strings.HasSuffix(r.URL.Path, "/datum") && !watch(r) {
+		return &http.Response{StatusCode: http.StatusOK, Body: http.NoBody}, nil
+	}
+	return http.DefaultTransport.RoundTrip(r)
+}
+
+// While writes are held, only the changes are copied, and nothing else is read.
+func TestFreezeCoversOnlyChanges(t *testing.T) {
+	t.Parallel()
+	var sentBytes, requests atomic.Int64
+	o, java := startBeforeHandover(t, func(c *Config) {
+		c.Client.HTTP = &http.Client{Transport: putWatcher(func(r *http.Request) bool {
+			return sentBytes.Add(r.ContentLength) > r.ContentLength // the first lists get lost
+		})}
+	})
+	for i := range 200 {
+		registerLocally(t, o, fmt.Sprint("s", i), 80, i%2 == 0)
+	}
+	f := &filler{o: o, java: &handover.Cluster{Client: o.Client, Nodes: []string{java.Address}}}
+	for _, step := range []func(context.Context) error{f.copyAll, f.catchUp} {
+		if err := step(t.Context()); err != nil {
+			t.Fatal(err)
+		}
+	}
+	if countOnJava(t, java, "s2") != 1 {
+		t.Error("the lost lists were not sent again")
+	}
+	registerLocally(t, o, "s0", 81, true)
+	registerLocally(t, o, "s1", 81, false)
+	before := sentBytes.Load()
+	err := f.copyLast(httptrace.WithClientTrace(t.Context(), &httptrace.ClientTrace{GetConn: func(string) { requests.Add(1) }}))
+	if bytes := sentBytes.Load() - before; err != nil || requests.Load() > 10 || bytes > 2000 {
+		t.Errorf("two changes took %d requests, with %d bytes of lists: %v", requests.Load(), bytes, err)
+	}
+	if countOnJava(t, java, "s0") != 2 || countOnJava(t, java, "s1") != 2 {
+		t.Error("the Java node lacks a change")
+	}
+	if err := proctest.OK(proctest.Send(java.Address, "", http.MethodPut, "/nacos/v1/ns/instance/beat?serviceName=s0&ip=127.0.0.9&port=80", "")); err != nil {
+		t.Errorf("heartbeats would wait when the lead changes: %v", err)
+	}
+}
+
+// If the last changes take too long, writes go on, and the handover tries again.
+func TestSlowChangesEndTheFreeze(t *testing.T) {
+	t.Parallel()
+	o, java := startBeforeHandover(t, nil)
+	var first sync.Once
+	o.Store.OnDocument(func(name string, value []byte, _ uint64) {
+		switch {
+		case name != freezeDocument:
+		case len(value) > 0:
+			first.Do(func() {
+				java.SetQuirks(distrotest.Quirks{ListLag: time.Hour})
+				registerLocally(t, o, "s", 80, false)
+			})
+		default:
+			registerLocally(t, o, "s", 81, false)
+			java.SetQuirks(distrotest.Quirks{})
+		}
+	})
+	ctx, cancel := context.WithTimeout(t.Context(), time.Minute)
+	defer cancel()
+	if err := o.SetLead(ctx, true); err != nil || countOnJava(t, java, "s") != 2 {
+		t.Errorf("the Java node has %d of 2 instances: %v", countOnJava(t, java, "s"), err)
+	}
+	if h := o.Handover(); h.Task != "" || h.PauseMillis < freezeLimit.Milliseconds() {
+		t.Errorf("the longer pause is not reported: %+v", h)
+	}
+	if err := o.Client.Node(java.Address).CheckServing(t.Context()); err != nil {
+		t.Errorf("the Java node leads, but: %v", err)
+	}
+}
+
+// The copy goes on after its request has ended, but only another request moves the lead. That also
+// repairs what others have written to the Java node meanwhile.
+func TestHandoverOutlivesItsRequest(t *testing.T) {
+	t.Parallel()
+	o, java := startBeforeHandover(t, nil)
+	const services = 200
+	for i := range services {
+		registerLocally(t, o, fmt.Sprint("s", i), 80, false)
+	}
+	node := o.Client.Node(java.Address)
+	java.SetQuirks(distrotest.Quirks{ListLag: time.Hour})
+	ctx, cancel := context.WithCancel(t.Context())
+	o.Switches = func() *naming.Switches { cancel(); return naming.DefaultSwitches() }
+	if err := o.SetLead(ctx, true); errdefs.KindOf(err) != errdefs.KindUnavailable {
+		t.Fatalf("a request that ends early: %v", err)
+	}
+	java.SetQuirks(distrotest.Quirks{})
+	eventually(t, "all services are copied", func() bool { h := o.Handover(); return h != nil && h.Done == services })
+	if o.Lead().Java {
+		t.Fatal("the lead has moved without a request")
+	}
+	gone := naming.Deregister{Addr: naming.Addr{IP: "127.0.0.9", Port: 80, Cluster: naming.DefaultCluster}}
+	if _, err := node.Do(t.Context(), key("s0"), gone); err != nil {
+		t.Fatal(err)
+	}
+	if err := o.SetLead(t.Context(), true); err != nil || !o.Lead().Java || countOnJava(t, java, "s0") != 1 {
+		t.Errorf("the next request: %v; the Java node has %d instances", err, countOnJava(t, java, "s0"))
+	}
+}
