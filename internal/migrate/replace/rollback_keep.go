@@ -6,7 +6,9 @@ import (
 	"fmt"
 	"slices"
 
+	"nactor/internal/migrate/distro/handover"
 	"nactor/internal/migrate/javahome"
+	"nactor/internal/progress"
 )
 
 // keepJava completes a rollback around a running Java node: one that a replacement has not stopped
@@ -35,9 +37,30 @@ func (r *rollback) keepJava(ctx context.Context) error {
 			}
 			return fmt.Sprintf("%d persistent services", n), err
 		}},
+		{"compare the lists of all nodes", r.compareNodes},
 		{"restore Java's scripts", func(ctx context.Context) (string, error) {
 			archived, err := r.archiveStore(ctx)
 			return "bin" + archived, errors.Join(err, javahome.Uninstall(r.home))
 		}},
 	})
+}
+
+// compareNodes waits until all nodes that respond list the same instances, and repairs the Java nodes.
+func (r *rollback) compareNodes(ctx context.Context) (string, error) {
+	java := r.allNodes()
+	nodes := slices.Concat(java.Nodes, r.otherNactorNodes())
+	if len(nodes) == 1 {
+		return "no other node responds", nil
+	}
+	wait, cancel := progress.WithTimeout(ctx, verifyTimeout)
+	defer cancel()
+	services, err := handover.AwaitEqual(wait, r.client, r.self, nodes, java.Mend)
+	switch {
+	case err == nil:
+		return fmt.Sprintf("%d services on %d nodes", services, len(nodes)), nil
+	case r.force && ctx.Err() == nil:
+		return "warning: " + err.Error(), nil
+	}
+	return "", fmt.Errorf("%w\nRestart the Java node that lists too much, which reloads its data, "+
+		"or register the missing instances again. Then run: %s", err, r.commandLine("return", "", ""))
 }
