@@ -165,6 +165,9 @@ func Start(t testing.TB, address string, members []string, o Options) *Node {
 	if !o.RaftFirst {
 		n.files = o.Files
 	}
+	if o.RaftFirst && o.Quirks.ReadBeforeJoining && !slices.Contains(n.Raft.Peers(), address) {
+		n.missedUpTo = n.Raft.currentSeq()
+	}
 	n.Raft.join(address, o.Empty && !o.SelfJoin)
 	n.server = &http.Server{Handler: n.routes(), ErrorLog: slog.NewLogLogger(slog.DiscardHandler, slog.LevelError)}
 	n.grpc = grpc.NewServer(grpc.UnknownServiceHandler(n.serveRaft))
@@ -179,7 +182,7 @@ func Start(t testing.TB, address string, members []string, o Options) *Node {
 	}
 	n.Raft.follow(n)
 	if o.Empty && o.RaftFirst && o.Quirks.ReplayDeletions {
-		n.Raft.replayDeletions()
+		n.Raft.replayDeletions(snapshotSeq(o.Home))
 	}
 	ln, err := net.Listen("tcp", address)
 	if err != nil {

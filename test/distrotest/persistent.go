@@ -99,12 +99,12 @@ func (g *Raft) Snapshot() {
 	}
 }
 
-// replayDeletions deletes the instances of each service that has a deletion in the log.
-func (g *Raft) replayDeletions() {
+// replayDeletions deletes the instances of each service that has a deletion in the log after seq.
+func (g *Raft) replayDeletions(seq int) {
 	var deleted []naming.Key
 	g.mu.Lock()
 	for k, e := range g.services {
-		if e.deletedSeq > g.droppedSeq && e.Instances != nil {
+		if e.deletedSeq > max(g.droppedSeq, seq) && e.Instances != nil {
 			deleted = append(deleted, k)
 		}
 	}

@@ -23,6 +23,8 @@ type Quirks struct {
 	// ReplayDeletions makes an Empty node with RaftFirst repeat each service deletion in the group's
 	// log, which deletes the persistent instances that the service has now.
 	ReplayDeletions bool
+	// ReadBeforeJoining makes a node with RaftFirst miss the group's services unless it is a peer already.
+	ReadBeforeJoining bool
 }
 
 // Realistic has all quirks, at the scale of [Fast].

@@ -166,7 +166,11 @@ func (n *Node) serveRaft(_ any, stream grpc.ServerStream) error {
 		out.ProtoReflect().SetUnknown(result(""))
 		return stream.SendMsg(out)
 	}
-	if request != "GetPeers" {
+	if request == "AddLearners" {
+		n.wg.Go(func() { n.replicateTo(args[2]) })
+	} else if request == "ChangePeers" {
+		reason = n.changePeers(args[2:])
+	} else if request != "GetPeers" {
 		if len(args) != 3 {
 			return status.Errorf(codes.Unimplemented, "Method not found: %s", method)
 		}

@@ -2,6 +2,7 @@ package distrotest
 
 import (
 	"context"
+	"strings"
 	"time"
 
 	"google.golang.org/grpc"
@@ -19,15 +20,15 @@ const ackLease = 5 * time.Second
 // nodes. Those that acknowledge it count toward the quorum.
 func (n *Node) sendHeartbeats() {
 	for _, peer := range n.Raft.absent() {
-		if n.appendEntries(peer) == nil {
+		if n.appendEntries(distro.MemberAt(peer).RaftAddress(), nil) == nil {
 			n.Raft.acknowledge(peer)
 		}
 	}
 }
 
-func (n *Node) appendEntries(peer string) error {
-	to := distro.MemberAt(peer).RaftAddress()
-	conn, err := grpc.NewClient("passthrough:///"+to, grpc.WithTransportCredentials(insecure.NewCredentials()), grpc.WithNoProxy())
+// appendEntries sends an AppendEntries with more fields to a peer: a raft address, or one with an index.
+func (n *Node) appendEntries(to string, more []byte) error {
+	conn, err := grpc.NewClient("passthrough:///"+strings.TrimSuffix(to, ":1"), grpc.WithTransportCredentials(insecure.NewCredentials()), grpc.WithNoProxy())
 	if err != nil {
 		return err
 	}
@@ -37,7 +38,7 @@ func (n *Node) appendEntries(peer string) error {
 		request = protowire.AppendString(protowire.AppendTag(request, protowire.Number(i+1), protowire.BytesType), s)
 	}
 	in := &emptypb.Empty{}
-	in.ProtoReflect().SetUnknown(request)
+	in.ProtoReflect().SetUnknown(append(request, more...))
 	ctx, cancel := context.WithTimeout(n.ctx, time.Second)
 	defer cancel()
 	return conn.Invoke(ctx, "/com.alipay.sofa.jraft.rpc.RpcRequests$AppendEntriesRequest/_call", in, &emptypb.Empty{})

@@ -186,7 +186,7 @@ func (s *simulator) serve(process net.Conn) {
 		close(ended)
 	}()
 	data := filepath.Join(home, "data/protocol/raft", distro.PersistentGroup)
-	_, err = os.Stat(data)
+	_, err = os.Stat(filepath.Join(data, "LOG"))
 	empty := err != nil
 	var files map[naming.Key]distrotest.Service
 	if empty {

@@ -15,6 +15,7 @@
 //   - [Syncer] keeps it up to date: it applies what the Java nodes push and fetches what it missed.
 //   - [Listings] tell a service that was deleted from one that the Java nodes have lost.
 //   - [Witness] gives a Java node the raft quorum that it lacks among Nactor nodes.
+//   - [PrepareHome] writes the data with which a Java node starts again: its files, and a [Snapshot].
 //   - [DatumsOf] builds the snapshot that a restarted Java node loads from a Nactor node.
 //
 // Nacos 2.0 nodes use the same protocol while they run the 1.x logic. After they switch to the 2.0

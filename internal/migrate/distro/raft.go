@@ -77,6 +77,12 @@ func RemoveRaftPeer(ctx context.Context, leader, group, peer string) error {
 	return err
 }
 
+// changeRaftPeers replaces the members of a raft group. New ones must be reachable.
+func changeRaftPeers(ctx context.Context, leader, group string, peers []string) error {
+	_, err := callRaftWith(ctx, leader, "ChangePeersRequest", group, appendBytes(encodeStrings([]string{group, leader}), 3, peers...))
+	return err
+}
+
 // TransferRaftLeader makes another member the leader of a raft group.
 func TransferRaftLeader(ctx context.Context, leader, group, to string) error {
 	_, err := callRaft(ctx, leader, "TransferLeaderRequest", group, leader, to)
@@ -86,12 +92,23 @@ func TransferRaftLeader(ctx context.Context, leader, group, to string) error {
 // callRaft sends one request of JRaft's CLI service, whose request fields are all strings. Never
 // send a request that reads data: Nacos appends it to the group's log, where it halts the group on
 // all followers.
-func callRaft(ctx context.Context, address, request string, args ...string) (resp []field, err error) {
-	defer func() {
-		if err != nil {
-			err = fmt.Errorf("%s of raft group %s at %s: %w", request, args[0], address, err)
-		}
-	}()
+func callRaft(ctx context.Context, address, request string, args ...string) ([]field, error) {
+	return callRaftWith(ctx, address, request, args[0], encodeStrings(args))
+}
+
+func callRaftWith(ctx context.Context, address, request, group string, message []byte) (resp []field, err error) {
+	b, err := invokeRaft(ctx, address, "CliRequests$"+request, message)
+	if err == nil {
+		resp, err = parseResponse(b)
+	}
+	if err != nil {
+		err = fmt.Errorf("%s of raft group %s at %s: %w", request, group, address, err)
+	}
+	return resp, err
+}
+
+// invokeRaft sends a protobuf message of the given Java class, and returns the response.
+func invokeRaft(ctx context.Context, address, class string, message []byte) ([]byte, error) {
 	conn, err := grpc.NewClient("passthrough:///"+address, grpc.WithTransportCredentials(insecure.NewCredentials()), grpc.WithNoProxy())
 	if err != nil {
 		return nil, err
@@ -99,22 +116,30 @@ func callRaft(ctx context.Context, address, request string, args ...string) (res
 	defer conn.Close()
 	// An Empty message preserves unknown fields, so no generated types are needed.
 	in, out := &emptypb.Empty{}, &emptypb.Empty{}
-	in.ProtoReflect().SetUnknown(encodeStrings(args))
-	method := "/com.alipay.sofa.jraft.rpc.CliRequests$" + request + "/_call"
-	if err := conn.Invoke(ctx, method, in, out); err != nil {
-		return nil, err
-	}
-	return parseResponse(out.ProtoReflect().GetUnknown())
+	in.ProtoReflect().SetUnknown(message)
+	err = conn.Invoke(ctx, "/com.alipay.sofa.jraft.rpc."+class+"/_call", in, out)
+	return out.ProtoReflect().GetUnknown(), err
 }
 
 // encodeStrings encodes args as consecutive string fields of a protobuf message.
 func encodeStrings(args []string) []byte {
 	var b []byte
 	for i, s := range args {
-		b = protowire.AppendTag(b, protowire.Number(i+1), protowire.BytesType)
-		b = protowire.AppendString(b, s)
+		b = appendBytes(b, protowire.Number(i+1), s)
 	}
 	return b
+}
+
+// appendBytes appends a field of a protobuf message, once for each value.
+func appendBytes[T string | []byte](b []byte, number protowire.Number, values ...T) []byte {
+	for _, value := range values {
+		b = protowire.AppendBytes(protowire.AppendTag(b, number, protowire.BytesType), []byte(value))
+	}
+	return b
+}
+
+func appendVarint(b []byte, number protowire.Number, value uint64) []byte {
+	return protowire.AppendVarint(protowire.AppendTag(b, number, protowire.VarintType), value)
 }
 
 // parseResponse returns the fields of a response, and the error that it carries, if any.
@@ -126,11 +151,13 @@ func parseResponse(b []byte) ([]field, error) {
 	return resp, responseError(resp)
 }
 
+// fieldError is the number of the field that embeds an ErrorResponse.
+const fieldError = 99
+
 // responseError extracts the error from a JRaft response. Some responses embed an ErrorResponse in
 // a field; others are an ErrorResponse themselves, with code 0 for success.
 func responseError(resp []field) error {
-	const errorResponse = 99
-	if i := slices.IndexFunc(resp, func(f field) bool { return f.number == errorResponse }); i >= 0 {
+	if i := slices.IndexFunc(resp, func(f field) bool { return f.number == fieldError }); i >= 0 {
 		var err error
 		if resp, err = parseFields(resp[i].bytes); err != nil {
 			return err
@@ -164,6 +191,16 @@ type field struct {
 	number protowire.Number
 	varint uint64
 	bytes  []byte
+}
+
+// fieldOf returns the last field with a number, or the zero field.
+func fieldOf(fields []field, number protowire.Number) field {
+	for _, f := range slices.Backward(fields) {
+		if f.number == number {
+			return f
+		}
+	}
+	return field{}
 }
 
 func parseFields(b []byte) ([]field, error) {

@@ -2,11 +2,14 @@ package distro
 
 import (
 	"bytes"
+	"cmp"
+	"context"
 	"encoding/json"
 	"errors"
 	"fmt"
 	"io/fs"
 	"os"
+	"path"
 	"path/filepath"
 	"strings"
 	"time"
@@ -21,6 +24,8 @@ import (
 const (
 	StoreDir = "data/naming/data"
 	groupDir = "data/protocol/raft/" + PersistentGroup
+	// stagingDir is where the next files are written, and the previous ones are deleted.
+	stagingDir = "data/naming.next"
 	// writtenMarker exists if Nactor has written the files.
 	writtenMarker = "data/naming/written-by-nactor"
 
@@ -44,7 +49,7 @@ nacos.naming.use-new-raft.first=true
 // LastRan returns when a Java node last wrote to its raft log in a home, or the zero time.
 func LastRan(home string) (last time.Time) {
 	_ = filepath.Walk(filepath.Join(home, groupDir), func(_ string, info fs.FileInfo, err error) error {
-		if err == nil && info.Mode().IsRegular() && info.ModTime().After(last) {
+		if err == nil && info.Mode().IsRegular() && info.ModTime().After(last) && !info.ModTime().Equal(snapshotTime) {
 			last = info.ModTime()
 		}
 		return nil
@@ -52,8 +57,8 @@ func LastRan(home string) (last time.Time) {
 	return last
 }
 
-// WrittenByNactor reports whether [WriteStore] has written the files, and no Java node has run since.
-func WrittenByNactor(home string) bool { return exists(home, writtenMarker) && !exists(home, groupDir) }
+// WrittenByNactor reports whether [PrepareHome] has written the files, and no Java node has run since.
+func WrittenByNactor(home string) bool { return exists(home, writtenMarker) && LastRan(home).IsZero() }
 
 func exists(home, name string) bool {
 	_, err := os.Stat(filepath.Join(home, name))
@@ -61,45 +66,132 @@ func exists(home, name string) bool {
 }
 
 // HasStore reports whether a Java node has kept naming data in a home.
-func HasStore(home string) bool { return exists(home, StoreDir) }
+func HasStore(home string) bool { return exists(home, StoreDir) || exists(home, stagingDir) }
 
-// WriteStore archives the data of a stopped Java node, so that it starts with the given services and
-// switches. It returns the services whose names cannot be file names.
-func WriteStore(home string, services naming.Reader, switches *naming.Switches) (skipped []naming.Key, err error) {
-	next := filepath.Join(home, "data/naming.next")
-	if err := errors.Join(os.RemoveAll(next), writeDatum(next, SwitchesKey, switches)); err != nil {
-		return nil, err
+const maxFileName = 255
+
+// Store holds the files of [StoreDir], by their slash-separated paths in it.
+type Store map[string][]byte
+
+// storePath returns the path of a datum in a [Store].
+func storePath(key string) string {
+	for _, prefix := range []string{metaPrefix, persistentPrefix} {
+		id, hasPrefix := strings.CutPrefix(key, prefix)
+		if namespace, _, found := strings.Cut(id, namespaceSeparator); hasPrefix && found {
+			return path.Join(namespace, key)
+		}
 	}
+	return key
+}
+
+func (s Store) put(key string, value any) error {
+	var b bytes.Buffer
+	e := json.NewEncoder(&b)
+	e.SetEscapeHTML(false) // Java strips backslashes from these files
+	err := e.Encode(map[string]any{"key": key, "value": value, "timestamp": 1})
+	s[storePath(key)] = b.Bytes()
+	return err
+}
+
+// StoreOf returns the files for the given services and switches, and the services whose names cannot
+// be file names.
+func StoreOf(services naming.Reader, switches *naming.Switches) (s Store, skipped []naming.Key, err error) {
+	s = Store{}
+	err = s.put(SwitchesKey, switches)
 	for k := range services.Services("") {
 		v := services.View(k)
 		list := instancesOf(v, false)
 		if v == nil || v.Meta == nil && len(list) == 0 {
 			continue
 		}
-		const maxFileName = 255
 		if name := metaPrefix + serviceID(k); strings.ContainsAny(name, `/\`) || len(name) > maxFileName || !filepath.IsLocal(k.Namespace) {
 			skipped = append(skipped, k)
 			continue
 		}
-		dir := filepath.Join(next, k.Namespace)
-		metaErr := writeDatum(dir, metaPrefix+serviceID(k), storedService(v))
-		instancesErr := writeDatum(dir, persistentPrefix+serviceID(k), instances{list})
-		if err := errors.Join(metaErr, instancesErr); err != nil {
-			return nil, err
+		err = cmp.Or(err, s.put(metaPrefix+serviceID(k), storedService(v)), s.put(persistentPrefix+serviceID(k), instances{list}))
+	}
+	return s, skipped, err
+}
+
+// write creates the files in dir. Names that would leave it are an error.
+func (s Store) write(ctx context.Context, dir string) error {
+	made := map[string]bool{}
+	for name, content := range s {
+		if !filepath.IsLocal(name) {
+			return fmt.Errorf("invalid file name %q", name)
+		}
+		name = filepath.Join(dir, name)
+		if parent := filepath.Dir(name); !made[parent] {
+			made[parent] = true
+			if err := os.MkdirAll(parent, 0o755); err != nil {
+				return err
+			}
+		}
+		if err := cmp.Or(ctx.Err(), os.WriteFile(name, content, 0o600)); err != nil { // a health check may have a password
+			return err
 		}
 	}
-	if err := ArchiveData(home, time.Now()); err != nil {
-		return nil, fmt.Errorf("archive the Java node's data: %w", err)
+	return nil
+}
+
+// PrepareHome archives the data of a stopped Java node, so that it starts with the given files. If it
+// joins other Java nodes, it needs a snapshot of their raft group too. The home changes only after
+// everything has been written.
+func PrepareHome(ctx context.Context, home string, store Store, snapshot *Snapshot) error {
+	if err := os.MkdirAll(filepath.Join(home, stagingDir), 0o755); err != nil {
+		return err
 	}
-	store := filepath.Join(home, StoreDir)
-	if err := os.MkdirAll(filepath.Dir(store), 0o755); err != nil {
-		return nil, err
+	defer func() {
+		ctx, cancel := context.WithTimeout(context.WithoutCancel(ctx), 2*time.Second)
+		defer cancel()
+		CleanStaging(ctx, home)
+	}()
+	next, err := os.MkdirTemp(filepath.Join(home, stagingDir), "")
+	if err != nil {
+		return err
 	}
-	return skipped, errors.Join(os.Rename(next, store), os.WriteFile(filepath.Join(home, writtenMarker), nil, 0o644))
+	err = cmp.Or(os.MkdirAll(filepath.Join(next, StoreDir), 0o755), store.write(ctx, filepath.Join(next, StoreDir)))
+	if err == nil && snapshot != nil {
+		err = snapshot.write(filepath.Join(next, groupDir))
+	}
+	if err == nil {
+		err = os.WriteFile(filepath.Join(next, writtenMarker), nil, 0o644)
+	}
+	if err != nil {
+		return fmt.Errorf("write the Java node's data: %w", err)
+	}
+	if err := archiveData(home, next); err != nil {
+		return fmt.Errorf("archive the Java node's data: %w", err)
+	}
+	for _, dir := range []string{"data/naming", "data/protocol"} {
+		if err := os.Rename(filepath.Join(next, dir), filepath.Join(home, dir)); err != nil && !errors.Is(err, fs.ErrNotExist) {
+			return err
+		}
+	}
+	return nil
+}
+
+// CleanStaging deletes what [PrepareHome] has replaced or left unfinished, until ctx is done. With many
+// services, that takes longer than a stop may.
+func CleanStaging(ctx context.Context, home string) {
+	var remove func(name string)
+	remove = func(name string) {
+		if ctx.Err() != nil || os.Remove(name) == nil {
+			return
+		}
+		entries, _ := os.ReadDir(name)
+		for _, e := range entries {
+			remove(filepath.Join(name, e.Name()))
+		}
+		_ = os.Remove(name) // the next call tries again
+	}
+	if exists(home, StoreDir) { // otherwise [HasStore] needs it
+		remove(filepath.Join(home, stagingDir))
+	}
 }
 
 // ExpectConfigs records that the Java node of a home must get configs from a Nactor node. It lasts
-// until [ArchiveData].
+// until the next [PrepareHome].
 func ExpectConfigs(home string) error {
 	return os.WriteFile(filepath.Join(home, configsMarker), nil, 0o644)
 }
@@ -107,57 +199,61 @@ func ExpectConfigs(home string) error {
 // ExpectsConfigs reports whether [ExpectConfigs] was called.
 func ExpectsConfigs(home string) bool { return exists(home, configsMarker) }
 
-// PrepareJoin makes the Java node of a home take its persistent services from the Java nodes that are
-// running. It lasts until [ArchiveData].
+// PrepareJoin makes the Java node of a home take its persistent services from its raft group, in
+// which it must have a seat ([Witness.ReserveSeat]). It lasts until the next [PrepareHome].
 func PrepareJoin(home string) error {
-	name := filepath.Join(home, joinSettingsFile)
-	if exists(home, joinSettingsFile) {
-		return fmt.Errorf("%s exists, so it was not written: add nacos.naming.use-new-raft.first=true to it", name)
-	}
-	return files.WriteAtomic(name, []byte(joinSettings), 0o644)
+	return editJoinSettings(home, func(own string) string { return joinSettings + own })
 }
 
-// ArchiveData leaves a home as if no Java node had run in it. Otherwise the node would resume from
-// the state that it had when it was replaced. Its own data is moved to a new directory in data, and
-// what Nactor has written for it is deleted.
-func ArchiveData(home string, now time.Time) error {
-	if text, _ := os.ReadFile(filepath.Join(home, joinSettingsFile)); string(text) == joinSettings {
-		if err := os.Remove(filepath.Join(home, joinSettingsFile)); err != nil {
-			return err
-		}
+// editJoinSettings rewrites the file with the settings for a join. own is what the operator has put there.
+func editJoinSettings(home string, edit func(own string) string) error {
+	name, mode := filepath.Join(home, joinSettingsFile), fs.FileMode(0o644)
+	old, err := os.ReadFile(name)
+	if err != nil && !errors.Is(err, fs.ErrNotExist) {
+		return err
+	}
+	if info, err := os.Stat(name); err == nil {
+		mode = info.Mode().Perm()
+	}
+	switch text := edit(strings.ReplaceAll(string(old), joinSettings, "")); text {
+	case string(old):
+		return nil
+	case "":
+		return os.Remove(name)
+	default:
+		return files.WriteAtomic(name, []byte(text), mode)
+	}
+}
+
+// archiveData leaves a home as if no Java node had run in it. Otherwise the node would resume from
+// the state that it had when it was replaced. Its own data is moved to a new directory in data. What
+// Nactor has written for it is moved to trash.
+func archiveData(home, trash string) error {
+	if err := editJoinSettings(home, func(own string) string { return own }); err != nil {
+		return err
 	}
 	data, archive := filepath.Join(home, "data"), ""
-	if WrittenByNactor(home) {
-		if err := os.RemoveAll(filepath.Join(data, "naming")); err != nil {
-			return err
-		}
-	}
-	for _, name := range []string{"naming", "protocol", "derby-data"} {
+	byNactor := WrittenByNactor(home)
+	for _, name := range []string{"protocol", "derby-data", "naming"} {
 		if !exists(data, name) {
 			continue
 		}
-		if archive == "" {
-			var err error
-			archive, err = os.MkdirTemp(data, now.Format("java-20060102-150405-*")) // an attempt may have failed in the same second
-			if err != nil {
-				return err
+		to := filepath.Join(trash, name)
+		if !byNactor || name == "derby-data" {
+			if archive == "" {
+				var err error
+				archive, err = os.MkdirTemp(data, time.Now().Format("java-20060102-150405-*")) // an attempt may have failed in the same second
+				if err != nil {
+					return err
+				}
 			}
+			to = filepath.Join(archive, name)
 		}
-		if err := os.Rename(filepath.Join(data, name), filepath.Join(archive, name)); err != nil {
+		if err := os.Rename(filepath.Join(data, name), to); err != nil {
 			return err
 		}
 	}
 	return nil
-}
-
-func writeDatum(dir, key string, value any) error {
-	var b bytes.Buffer
-	e := json.NewEncoder(&b)
-	e.SetEscapeHTML(false) // Java strips backslashes from these files
-	if err := errors.Join(e.Encode(map[string]any{"key": key, "value": value, "timestamp": 1}), os.MkdirAll(dir, 0o755)); err != nil {
-		return err
-	}
-	return os.WriteFile(filepath.Join(dir, key), b.Bytes(), 0o600) // a health check may have a password
 }
 
 // storedService returns a service's settings as Java stores them.

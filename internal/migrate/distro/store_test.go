@@ -1,26 +1,39 @@
 package distro
 
 import (
+	"context"
 	"errors"
 	"os"
 	"path/filepath"
 	"slices"
 	"strings"
 	"testing"
-	"time"
 
 	"nactor/internal/naming"
 	"nactor/internal/naming/namingtest"
 )
 
-// Java's own data is archived once, and later writes replace only what Nactor wrote.
-func TestWriteStore(t *testing.T) {
+// javaHome returns a home in which a Java node has run.
+func javaHome(t *testing.T) string {
 	home := t.TempDir()
-	for _, dir := range []string{StoreDir + "/stale", groupDir} {
-		if err := os.MkdirAll(filepath.Join(home, dir), 0o755); err != nil {
-			t.Fatal(err)
+	if err := (Store{StoreDir + "/stale": nil, groupDir + "/log/LOG": nil, "conf/cluster.conf": nil}).write(t.Context(), home); err != nil {
+		t.Fatal(err)
+	}
+	return home
+}
+
+func checkFiles(t *testing.T, home string, counts map[string]int) {
+	t.Helper()
+	for pattern, want := range counts {
+		if found, _ := filepath.Glob(filepath.Join(home, pattern)); len(found) != want {
+			t.Errorf("%s: %q, want %d", pattern, found, want)
 		}
 	}
+}
+
+// Java's own data is archived once, and later writes replace only what Nactor wrote.
+func TestPrepareHome(t *testing.T) {
+	home := javaHome(t)
 	registry := namingtest.NewOracle(namingtest.V1)
 	escaping := naming.Key{Namespace: "..", Group: "G", Name: "s"}
 	for k, ephemeral := range map[naming.Key]bool{{Namespace: "dev", Group: "G", Name: "p"}: false, {Namespace: "dev", Group: "G", Name: "e"}: true, escaping: false} {
@@ -29,56 +42,58 @@ func TestWriteStore(t *testing.T) {
 			t.Fatal(err)
 		}
 	}
-	for range 2 {
-		if skipped, err := WriteStore(home, registry, naming.DefaultSwitches()); err != nil || !slices.Equal(skipped, []naming.Key{escaping}) {
-			t.Fatal(skipped, err)
+	store, skipped, err := StoreOf(registry, naming.DefaultSwitches())
+	if err != nil || !slices.Equal(skipped, []naming.Key{escaping}) {
+		t.Fatal(skipped, err)
+	}
+	for _, snapshot := range []*Snapshot{{Store: store, Index: 5}, nil, {Store: store, Index: 6}, {Store: store, Index: 7}} {
+		if err := PrepareHome(t.Context(), home, store, snapshot); err != nil || !WrittenByNactor(home) {
+			t.Fatalf("%v; Java last ran at %v", err, LastRan(home))
 		}
 	}
-	for pattern, want := range map[string]int{
-		"data/java-*": 1, "data/java-*/naming/data/stale": 1, "data/java-*/protocol/raft/" + PersistentGroup: 1, groupDir: 0,
-		StoreDir + "/*": 2, StoreDir + "/" + SwitchesKey: 1, StoreDir + "/dev/*": 2,
-	} {
-		if found, _ := filepath.Glob(filepath.Join(home, pattern)); len(found) != want {
-			t.Errorf("%s: %q, want %d", pattern, found, want)
-		}
-	}
+	checkFiles(t, home, map[string]int{
+		"data/*": 3, "data/java-*/naming/data/stale": 1, "data/java-*/protocol/raft/*/log": 1,
+		groupDir + "/*/*": 1, groupDir + "/snapshot/snapshot_7/*": 2, StoreDir + "/*": 2, StoreDir + "/" + SwitchesKey: 1, StoreDir + "/dev/*": 2,
+	})
 	list, err := os.ReadFile(filepath.Join(home, StoreDir, "dev/com.alibaba.nacos.naming.iplist.dev##G@@p"))
 	if err != nil || !strings.Contains(string(list), `"ip":"127.0.0.9"`) || !strings.Contains(string(list), `"ephemeral":false`) {
 		t.Errorf("%s, %v", list, err)
 	}
+
+	// Java may fail at once, and be started again within the same second.
+	if err := errors.Join(Store{groupDir + "/log/LOG": nil}.write(t.Context(), home), PrepareHome(t.Context(), home, nil, nil)); err != nil {
+		t.Fatal(err)
+	}
+	checkFiles(t, home, map[string]int{"data/java-*/protocol": 2, groupDir: 0, StoreDir + "/*": 0})
 }
 
-// A Java node that fails immediately can be started again within the same second.
-func TestArchiveData(t *testing.T) {
-	home, now := t.TempDir(), time.Date(2026, 1, 31, 12, 0, 0, 0, time.UTC)
-	for range 2 {
-		if err := os.MkdirAll(filepath.Join(home, "data/naming/data"), 0o755); err != nil {
-			t.Fatal(err)
-		}
-		if err := ArchiveData(home, now); err != nil {
-			t.Error(err)
-		}
+func TestInterruptedPrepareHome(t *testing.T) {
+	home := javaHome(t)
+	ctx, cancel := context.WithCancel(t.Context())
+	cancel()
+	if err := PrepareHome(ctx, home, Store{"new": nil}, nil); !errors.Is(err, context.Canceled) {
+		t.Errorf("got %v", err)
 	}
-	if archives, err := filepath.Glob(filepath.Join(home, "data/java-20260131-120000-*/naming/data")); err != nil || len(archives) != 2 {
-		t.Errorf("archives: %q, %v", archives, err)
-	}
+	checkFiles(t, home, map[string]int{StoreDir + "/*": 1, StoreDir + "/stale": 1, groupDir: 1, stagingDir: 0})
 }
 
-// The settings for a join last until the next archive, and never replace the operator's own file.
+// The settings for a join last until the home is prepared again, and keep those of the operator.
 func TestPrepareJoin(t *testing.T) {
-	home := t.TempDir()
-	if err := errors.Join(os.Mkdir(filepath.Join(home, "conf"), 0o755), PrepareJoin(home)); err != nil || !exists(home, joinSettingsFile) {
-		t.Fatal(err)
-	}
-	if err := ArchiveData(home, time.Now()); err != nil || exists(home, joinSettingsFile) {
-		t.Fatalf("the settings remain: %v", err)
-	}
-	name := filepath.Join(home, joinSettingsFile)
-	if err := os.WriteFile(name, []byte("own"), 0o644); err != nil {
-		t.Fatal(err)
-	}
-	joinErr, archiveErr := PrepareJoin(home), ArchiveData(home, time.Now())
-	if text, _ := os.ReadFile(name); string(text) != "own" || joinErr == nil || archiveErr != nil {
-		t.Errorf("the operator's file has %q; %v, %v", text, joinErr, archiveErr)
+	for _, own := range []string{"", "own=1"} {
+		home := javaHome(t)
+		name := filepath.Join(home, joinSettingsFile)
+		if own != "" {
+			if err := os.WriteFile(name, []byte(own), 0o644); err != nil {
+				t.Fatal(err)
+			}
+		}
+		err := PrepareJoin(home)
+		if text, _ := os.ReadFile(name); err != nil || string(text) != joinSettings+own {
+			t.Errorf("prepared: %q, %v", text, err)
+		}
+		err = PrepareHome(t.Context(), home, nil, nil)
+		if text, readErr := os.ReadFile(name); err != nil || string(text) != own || (readErr == nil) != (own != "") {
+			t.Errorf("afterwards: %q, %v, %v", text, readErr, err)
+		}
 	}
 }

@@ -2,10 +2,12 @@ package distro
 
 import (
 	"cmp"
+	"context"
 	"net"
 	"slices"
 	"strings"
 	"sync"
+	"sync/atomic"
 	"time"
 
 	"google.golang.org/grpc"
@@ -28,15 +30,24 @@ type Witness struct {
 	server    *grpc.Server
 	conns     chan net.Conn
 	closed    chan struct{}
+	leaving   atomic.Bool             // see [Witness.ReserveSeat]
+	learner   atomic.Pointer[learner] // set during [Witness.CopyLog]
 
 	mu        sync.Mutex
 	supported string // raft address
 	heardAt   time.Time
 	groups    map[string]progress
+	contacts  map[string]contact // by group
 }
 
 // progress is what a witness has acknowledged in a group.
 type progress struct{ term, logTerm, logIndex uint64 }
+
+// contact is what a witness has received in a group.
+type contact struct {
+	at    time.Time
+	fresh bool // there was no entry and no heartbeat since the last silence
+}
 
 // witnessLease is how long a witness stays with a silent node. A leader without a quorum has
 // stepped down by then: JRaft's election timeout is 5 s.
@@ -52,6 +63,7 @@ func NewWitness(supports func(raftAddress string) bool, javaLeads func() bool) *
 		supports:  supports,
 		javaLeads: javaLeads,
 		groups:    map[string]progress{},
+		contacts:  map[string]contact{},
 		conns:     make(chan net.Conn),
 		closed:    make(chan struct{}),
 	}
@@ -87,7 +99,7 @@ func (w *Witness) Active() bool {
 
 // admit reports whether to serve a node, and if so, renews its lease.
 func (w *Witness) admit(raftAddress string) bool {
-	if !w.supports(raftAddress) {
+	if !w.leaving.Load() && !w.supports(raftAddress) { // whichever node leads must be able to add it
 		return false
 	}
 	w.mu.Lock()
@@ -121,10 +133,22 @@ func (w *Witness) acknowledge(group string, p progress) {
 	w.groups[group] = p
 }
 
+// wantsProbe reports whether to reject a heartbeat, which makes the leader probe again. A leader that
+// is adding a peer misses a prompt response to its first probe, and would wait until the next write.
+func (w *Witness) wantsProbe(group string, heartbeat, hasEntries bool) bool {
+	w.mu.Lock()
+	defer w.mu.Unlock()
+	c := w.contacts[group]
+	fresh := c.fresh || time.Since(c.at) >= witnessLease
+	w.contacts[group] = contact{time.Now(), fresh && !heartbeat && !hasEntries}
+	return c.fresh && heartbeat
+}
+
 // Field numbers in JRaft's requests.
 const (
 	fieldGroup    = 1
 	fieldServer   = 2
+	fieldPeer     = 3
 	fieldTerm     = 4
 	fieldLogTerm  = 5 // of the last entry, or of the one before those to append
 	fieldLogIndex = 6
@@ -134,7 +158,7 @@ const (
 
 func (w *Witness) serve(_ any, stream grpc.ServerStream) error {
 	method, _ := grpc.MethodFromServerStream(stream)
-	_, name, _ := strings.Cut(strings.TrimSuffix(method, "/_call"), "RpcRequests$")
+	_, name, _ := strings.Cut(strings.TrimSuffix(method, "/_call"), "Requests$")
 	in, out := &emptypb.Empty{}, &emptypb.Empty{}
 	if err := stream.RecvMsg(in); err != nil {
 		return err
@@ -143,20 +167,20 @@ func (w *Witness) serve(_ any, stream grpc.ServerStream) error {
 	if err != nil {
 		return status.Error(codes.InvalidArgument, err.Error())
 	}
-	response, err := w.respond(name, fields)
+	response, err := w.respond(stream.Context(), name, fields)
 	if err != nil {
 		return err
 	}
 	var b []byte
 	for i, value := range response {
-		b = protowire.AppendVarint(protowire.AppendTag(b, protowire.Number(i+1), protowire.VarintType), value)
+		b = appendVarint(b, protowire.Number(i+1), value)
 	}
 	out.ProtoReflect().SetUnknown(b)
 	return stream.SendMsg(out)
 }
 
 // respond returns the fields of the response to a request.
-func (w *Witness) respond(request string, fields []field) ([]uint64, error) {
+func (w *Witness) respond(ctx context.Context, request string, fields []field) ([]uint64, error) {
 	last, count := map[protowire.Number]field{}, map[protowire.Number]uint64{}
 	for _, f := range fields {
 		last[f.number] = f
@@ -168,14 +192,21 @@ func (w *Witness) respond(request string, fields []field) ([]uint64, error) {
 	switch {
 	case request == "PingRequest":
 		return []uint64{0}, nil // the error code
+	case request == "GetLeaderRequest" && w.leaving.Load(): // see probePeers
+		return nil, status.Error(codes.Unavailable, "this Nactor node is stopping")
 	case !slices.Contains([]string{"RequestVoteRequest", "AppendEntriesRequest", "InstallSnapshotRequest"}, request):
 		return nil, status.Error(codes.Unimplemented, "this is a Nactor node")
+	case strings.HasSuffix(string(last[fieldPeer].bytes), learnerSuffix):
+		return w.learner.Load().receive(ctx, request, fields)
 	case !slices.Contains(RaftGroups, group) || !w.admit(string(last[fieldServer].bytes)):
 		return nil, status.Error(codes.Unavailable, "this Nactor node supports another Java node")
 	case request == "RequestVoteRequest":
 		term, granted := w.vote(group, sender, last[fieldPreVote].varint != 0)
 		return []uint64{term, protowire.EncodeBool(granted)}, nil
 	case request == "AppendEntriesRequest":
+		if hasEntries := count[fieldEntry] > 0; w.wantsProbe(group, !hasEntries && count[fieldData] == 0, hasEntries) {
+			return []uint64{sender.term, 0, sender.logIndex}, nil
+		}
 		sender.logIndex += count[fieldEntry]
 		w.acknowledge(group, sender)
 		return []uint64{sender.term, success, sender.logIndex}, nil

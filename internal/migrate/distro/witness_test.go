@@ -44,6 +44,7 @@ func TestWitness(t *testing.T) {
 		return protowire.AppendVarint(protowire.AppendTag(nil, field, protowire.VarintType), value)
 	}
 	entry := protowire.AppendBytes(protowire.AppendTag(nil, fieldEntry, protowire.BytesType), nil)
+	probe := appendBytes(nil, fieldData, "")
 	for _, tt := range []struct {
 		request, from string
 		more          []byte
@@ -54,6 +55,10 @@ func TestWitness(t *testing.T) {
 		{"RequestVoteRequest", "a", number(fieldPreVote, 1), []uint64{2, 1}}, // a higher term would make it step down
 		{"RequestVoteRequest", "a", number(fieldPreVote, 0), []uint64{3, 1}},
 		{"RequestVoteRequest", "b", nil, nil}, // no second leader
+		{"AppendEntriesRequest", "a", slices.Concat(number(fieldLogIndex, 10), probe), []uint64{3, 1, 10}},
+		{"AppendEntriesRequest", "a", number(fieldLogIndex, 10), []uint64{3, 0, 10}}, // the first heartbeat
+		{"AppendEntriesRequest", "a", slices.Concat(number(fieldLogIndex, 10), probe), []uint64{3, 1, 10}},
+		{"AppendEntriesRequest", "a", number(fieldLogIndex, 10), []uint64{3, 1, 10}},
 		{"AppendEntriesRequest", "a", slices.Concat(number(fieldLogIndex, 10), entry, entry), []uint64{3, 1, 12}},
 		{"AppendEntriesRequest", "b", nil, nil},
 		{"RequestVoteRequest", "a", number(fieldLogIndex, 12), []uint64{3, 0}}, // that term is taken

@@ -2,7 +2,6 @@ package javanodes
 
 import (
 	"context"
-	"errors"
 	"net/http"
 	"sync"
 	"time"
@@ -80,6 +79,7 @@ func (m *Mirror) Run(ctx context.Context) {
 func (m *Mirror) Sync(ctx context.Context) {
 	var wg sync.WaitGroup
 	defer wg.Wait()
+	wg.Go(func() { distro.CleanStaging(ctx, m.Settings.Home) })
 	wg.Go(func() { wake.Every(ctx, resolveInterval, m.resolve) })
 	wg.Go(func() { wake.Every(ctx, accountsInterval, func() { m.copyAccounts(ctx) }) })
 	wg.Go(func() { wake.Every(ctx, configsInterval, func() { m.copyConfigs(ctx) }) })
@@ -134,38 +134,4 @@ func (m *Mirror) AwaitReconciled(ctx context.Context) error {
 			return context.Cause(ctx)
 		}
 	}
-}
-
-// PrepareDowngrade lets a Java node start in this home in place of the stopping server, as in the
-// downgrade steps of the Nacos manual.
-func (m *Mirror) PrepareDowngrade(ctx context.Context) {
-	if !m.Existed() || m.Decision().Closed() {
-		return
-	}
-	err := m.PrepareForJava(ctx)
-	if distro.HasStore(m.Settings.Home) {
-		err = errors.Join(err, m.writeJavaFiles())
-	}
-	if err != nil {
-		m.Observer.Logger.Warn("cannot prepare for a manual downgrade; to downgrade, use nactor upgrade return", "err", err)
-	}
-}
-
-// writeJavaFiles writes the files with which a Java node serves at once, even if no other is left.
-func (m *Mirror) writeJavaFiles() error {
-	log, home := m.Observer.Logger, m.Settings.Home
-	log.Info("writing the persistent services to the files of the Java node, for a downgrade")
-	skipped, err := distro.WriteStore(home, m.Reader, m.Switches())
-	if len(skipped) > 0 {
-		log.Warn("a Java node could not store these services, because of their names", "services", skipped)
-	}
-	switch {
-	case err != nil:
-		return err
-	case m.Lead():
-		return distro.PrepareJoin(home)
-	case m.embedded() && len(m.local.Configs.Names()) > 0:
-		return distro.ExpectConfigs(home)
-	}
-	return nil
 }

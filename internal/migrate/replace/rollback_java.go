@@ -44,7 +44,7 @@ func (r *rollback) startJava(ctx context.Context) (string, error) {
 		if err := javahome.Uninstall(r.home); err != nil {
 			return "", err
 		}
-		if err := distro.ArchiveData(r.home, time.Now()); err != nil {
+		if err := r.prepareHome(ctx); err != nil {
 			return "", err
 		}
 		var members []string
@@ -86,7 +86,7 @@ func (r *rollback) startJava(ctx context.Context) (string, error) {
 		})
 	}
 	lastCheck, failed := time.Now(), false
-	var raftSince time.Time // when its raft port opened
+	var raftSince time.Time // when it started a raft group
 	err := poll(wait, 50*time.Millisecond, func() error {
 		failed = errors.Is(syscall.Kill(pid, 0), syscall.ESRCH)
 		if !failed && time.Since(lastCheck) > time.Second {
@@ -94,7 +94,7 @@ func (r *rollback) startJava(ctx context.Context) (string, error) {
 			select {
 			case <-joinedAll:
 			default:
-				if len(r.others) > 0 && raftSince.IsZero() && !isDown(distro.MemberAt(r.self).RaftAddress()) {
+				if len(r.others) > 0 && raftSince.IsZero() && r.hasRaftGroup(wait) {
 					raftSince = time.Now()
 				}
 				failed = failed || !raftSince.IsZero() && time.Since(raftSince) > 2*raftTimeout
@@ -120,6 +120,36 @@ func (r *rollback) startJava(ctx context.Context) (string, error) {
 		err = errors.Join(err, joinErr, r.abandon(ctx, pid))
 	}
 	return "listening", err
+}
+
+// hasRaftGroup reports whether the Java node has started a raft group. Its raft port opens earlier, and
+// loading a large snapshot in between takes minutes.
+func (r *rollback) hasRaftGroup(ctx context.Context) bool {
+	ctx, cancel := context.WithTimeout(ctx, time.Second)
+	defer cancel()
+	return slices.ContainsFunc([]string{distro.PersistentGroup, distro.ConfigGroup}, func(group string) bool {
+		_, started, _ := distro.RaftLeader(ctx, distro.MemberAt(r.self).RaftAddress(), group)
+		return started
+	})
+}
+
+// prepareHome archives Java's old data. A node that joins others gets a snapshot of their raft group.
+func (r *rollback) prepareHome(ctx context.Context) error {
+	var snapshot *distro.Snapshot
+	wait, cancel := context.WithTimeout(ctx, 4*raftTimeout)
+	defer cancel()
+	// Without a leader, their quorum is waiting for this node.
+	if len(r.others) > 0 && !errors.Is(handover.CheckLeader(ctx, r.others[0]), handover.ErrNoLeader) {
+		if err := r.otherNodes().WithLeader(wait, "copy the raft log of the Java nodes", func(leader string) (err error) {
+			attempt, cancel := context.WithTimeout(wait, raftTimeout) // the leader may change
+			defer cancel()
+			snapshot, err = distro.CopyLog(attempt, leader, distro.MemberAt(r.self).RaftAddress())
+			return err
+		}); err != nil {
+			return err
+		}
+	}
+	return distro.PrepareHome(ctx, r.home, nil, snapshot)
 }
 
 // abandon kills a Java node that has failed to start. The node first leaves the raft groups, or the

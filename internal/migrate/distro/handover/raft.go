@@ -76,6 +76,24 @@ func CheckLeader(ctx context.Context, address string) error {
 	return err
 }
 
+// WithLeader calls try with the raft address of the leader of the persistent services, until it
+// succeeds or ctx is done. Any of the nodes may be down.
+func (c *Cluster) WithLeader(ctx context.Context, action string, try func(leader string) error) error {
+	return retry(ctx, action, func() error {
+		err := fmt.Errorf("%w %s", ErrNoLeader, distro.PersistentGroup)
+		for _, node := range c.Nodes {
+			ask, cancel := context.WithTimeout(ctx, 2*time.Second)
+			leader, _, askErr := distro.RaftLeader(ask, raftAddr(node), distro.PersistentGroup)
+			cancel()
+			if leader != "" {
+				return try(leader)
+			}
+			err = errors.Join(err, askErr)
+		}
+		return err
+	})
+}
+
 // retry calls try until it succeeds or ctx is done. The error is prefixed with action.
 func retry(ctx context.Context, action string, try func() error) error {
 	var lastErr error
@@ -152,6 +170,33 @@ func (c *Cluster) CheckJoined(ctx context.Context, address string) error {
 		}
 		if !slices.Contains(peers, raftAddr(address)) {
 			return fmt.Errorf("it is not a member of raft group %s", name)
+		}
+	}
+	return nil
+}
+
+// CheckQuorumWithout returns an error if a raft group has no leader, or needs the vote of the Nactor
+// node at address because too few of its other peers are among the running nodes.
+func (c *Cluster) CheckQuorumWithout(ctx context.Context, address string, running []string) error {
+	var groups map[string]*raftGroup
+	if err := retry(ctx, "the Java nodes cannot store data: start the members that are down", func() (err error) {
+		groups, err = raftGroups(ctx, c.Nodes)
+		return err
+	}); err != nil {
+		return err
+	}
+	for name, group := range groups {
+		peers, err := distro.RaftPeers(ctx, group.leader, name)
+		if err != nil {
+			return err
+		}
+		down := slices.DeleteFunc(slices.Clone(peers), func(p string) bool {
+			return p == raftAddr(address) || slices.ContainsFunc(running, func(node string) bool { return raftAddr(node) == p })
+		})
+		// With no other peer down, waiting would not help.
+		if len(down) > 0 && slices.Contains(peers, raftAddr(address)) && 2*(len(down)+1) >= len(peers) {
+			return fmt.Errorf("raft group %s of the Java nodes needs its vote, because the node at %s (raft port) does not serve: "+
+				"start that one, and wait until nactor upgrade status shows it as alive", name, strings.Join(down, ", "))
 		}
 	}
 	return nil
