@@ -1,5 +1,6 @@
 #!/bin/sh
 # Stops the server of this home directory and waits until it has exited.
+# While a Java node is a member, it refuses if that could lose data. --force stops the server anyway.
 
 script=$0
 while [ -L "$script" ]; do
@@ -20,10 +21,24 @@ fi
 pid=$("$PROGRAM" pid --home "$BASE_DIR")
 if [ -z "$pid" ]; then
     # Nactor may have been unpacked over a running Java node.
-    exec "$PROGRAM" upgrade stop --home "$BASE_DIR"
+    exec "$PROGRAM" upgrade stop --home "$BASE_DIR" "$@"
 fi
 
 echo "The nacosServer($pid) is running..."
+# As systemd's ExecStop, which has SERVICE_RESULT, a refusal would not keep the server running.
+if [ -z "${SERVICE_RESULT:-}" ]; then
+    refusal=$("$PROGRAM" upgrade check-stop --home "$BASE_DIR" "$@" 2>&1 >&3)
+    status=$?
+    case $status:$refusal in
+        0:* | 2:*"unknown flag: --home"*) ;; # Nactor 0.3.0 has no such check
+        *)
+            echo "$refusal" >&2
+            exit "$status"
+            ;;
+    esac
+fi 3>&1
+warning=$BASE_DIR/data/downgrade-warning
+rm -f "$warning" 2>/dev/null
 if ! kill "$pid"; then
     echo "ERROR: cannot signal nacosServer($pid): run this as the user who started it !!" >&2
     exit 1
@@ -38,4 +53,5 @@ while [ "$("$PROGRAM" pid --home "$BASE_DIR")" = "$pid" ]; do
     fi
     sleep 0.1 2>/dev/null || sleep 1
 done
+if [ -r "$warning" ]; then cat "$warning" >&2; fi
 echo "nacosServer($pid) has stopped"

@@ -33,7 +33,7 @@ Java. See docs/upgrade-1x-to-2.md for the procedure.`,
 		RunE: func(cmd *cobra.Command, _ []string) error { return cmd.Help() },
 	}
 	c.AddCommand(upgradeStatusCommand(), upgradePreflightCommand(), upgradeReplaceCommand(), upgradeStopCommand(), upgradeReturnCommand(),
-		upgradeAcceptLossCommand())
+		upgradeAcceptLossCommand(), upgradeCheckStopCommand())
 	return c
 }
 

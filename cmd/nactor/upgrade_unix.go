@@ -91,6 +91,22 @@ Exits with 255 if no Java node is running there.`,
 	return c
 }
 
+// upgradeCheckStopCommand is run by bin/shutdown.sh before it stops a Nactor node.
+func upgradeCheckStopCommand() *cobra.Command {
+	var o replace.Options
+	var identity identityFlag
+	c := &cobra.Command{
+		Use:    "check-stop",
+		Short:  "Check that the Java nodes do not need this Nactor node",
+		Hidden: true,
+		RunE:   func(cmd *cobra.Command, _ []string) error { return runProcedure(cmd, &identity, o, replace.CheckStop) },
+	}
+	c.Flags().StringVar(&o.Home, "home", "", "home `directory` of the node (default: the one that contains target/nactor)")
+	addForceFlag(c, &o)
+	identity.addFlag(c)
+	return c
+}
+
 func upgradeReturnCommand() *cobra.Command {
 	var o replace.Options
 	var identity identityFlag

@@ -22,6 +22,12 @@ func upgradeStopCommand() *cobra.Command {
 	return unsupportedCommand("stop", "Stop a Java Nacos node without losing instances (Linux only)")
 }
 
+func upgradeCheckStopCommand() *cobra.Command {
+	c := unsupportedCommand("check-stop", "Check that the Java nodes do not need this Nactor node (Linux only)")
+	c.Hidden = true
+	return c
+}
+
 func upgradeReturnCommand() *cobra.Command {
 	return unsupportedCommand("return", "Roll a node back to Java Nacos (Linux only)")
 }
