@@ -97,6 +97,11 @@ func (c *Client) Service(ctx context.Context, key naming.Key) (*Service, error) 
 	return c.service(ctx, serviceSummary{key: key, instances: unknownCount})
 }
 
+// Settings is like [Client.Service], but takes one request and omits the instances.
+func (c *Client) Settings(ctx context.Context, key naming.Key) (*Service, error) {
+	return c.service(ctx, serviceSummary{key: key})
+}
+
 // serviceSummary is a service in a listing.
 type serviceSummary struct {
 	key       naming.Key
