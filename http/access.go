@@ -17,6 +17,7 @@ import (
 	"nactor/internal/auth/access"
 	"nactor/internal/errdefs"
 	"nactor/internal/naming"
+	"nactor/internal/nodestate"
 )
 
 // admit reports whether a request may proceed to its handler, and writes the error response if not.
@@ -35,12 +36,26 @@ func (r *request) checkAccess() bool {
 	if err == nil {
 		return true
 	}
+	if cred := r.credentials(); len(cred.Token) > 0 || cred.Password != "" || r.forwardedByJava() {
+		err = r.provisional(err)
+	}
 	if errdefs.KindOf(err) != errdefs.KindInternal {
 		r.fail(err) // the request is invalid, or the server cannot decide yet
 		return false
 	}
 	return r.deny(err)
 }
+
+// provisional turns a denial into a request to retry while this node starts in a cluster. It may not
+// have all users yet, nor know that it must accept the tokens of Java nodes.
+func (r *request) provisional(err error) error {
+	if err == nil || errdefs.KindOf(err) != errdefs.KindInternal || r.s.cfg.JavaNodes == nil || !r.starting() {
+		return err
+	}
+	return errdefs.Unavailable("this server is starting and may not know the caller yet (%v); use another one or retry", err)
+}
+
+func (r *request) starting() bool { return r.s.cfg.Members.Status().State == nodestate.Starting }
 
 var (
 	errCrossSite = errors.New("cross-site request rejected")

@@ -66,9 +66,13 @@ func (r *request) login() error {
 	if err := r.staleAccounts(); err != nil {
 		return err
 	}
+	if java := r.s.cfg.JavaNodes; java != nil && r.starting() && java.TokenKeyUnknown() {
+		return errdefs.Unavailable("this server is still looking for Java nodes, which would reject its tokens; use another one or retry")
+	}
 	ctx, cancel := context.WithTimeout(context.Background(), timeouts.Request)
 	defer cancel()
 	s, err := r.s.cfg.Access.Login(ctx, cred)
+	err = r.provisional(err)
 	if errors.Is(err, auth.ErrUnknownUser) || errors.As(err, new(access.ThrottledError)) {
 		r.SetStatusCode(fasthttp.StatusForbidden)
 		r.text(err.Error())

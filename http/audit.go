@@ -29,9 +29,6 @@ func (r *request) noteForwarded() {
 	if r.op.is(heartbeat) || r.op.access != clientWrite { // other handlers forward by themselves
 		return
 	}
-	if r.op.is(registration) && r.routineByParameters() {
-		return
-	}
 	response := fasthttp.AcquireResponse()
 	defer fasthttp.ReleaseResponse(response)
 	r.Response.CopyTo(response)
@@ -43,17 +40,6 @@ func (r *request) noteForwarded() {
 	if len(r.actions) == 0 && !parsed && (r.writesPersistent() || r.fromConsole()) {
 		r.note(audit.New("request.forward"))
 	}
-}
-
-// routineByParameters reports whether a registration or deregistration is plainly an application's
-// routine, as nearly all are. That saves running its handler.
-func (r *request) routineByParameters() bool {
-	for _, name := range [...]string{"enabled", "enable"} {
-		if value := r.optional(name); len(value) > 0 && string(value) != "true" {
-			return false
-		}
-	}
-	return !r.sinceV2() && string(r.optional("ephemeral")) == "true" && !r.fromConsole()
 }
 
 // audit logs the noted actions. A write that failed before it had one is logged without details.

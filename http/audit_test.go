@@ -214,7 +214,7 @@ type instantMirror struct {
 	mirror func(naming.Key)
 }
 
-func (m instantMirror) Written(key naming.Key, _ bool) { m.mirror(key) }
+func (m instantMirror) Written(key naming.Key, _ naming.Command) { m.mirror(key) }
 
 func TestMirrorHidesNoForwardedChange(t *testing.T) {
 	address, _ := javaNode(t, 200, "ok")

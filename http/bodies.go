@@ -124,7 +124,7 @@ func (r *request) checkTokenEarly() bool {
 		return true
 	}
 	_, err := r.s.cfg.Access.Authenticate(context.Background(), cred) // blocks only briefly
-	return err == nil || errdefs.KindOf(err) != errdefs.KindInternal || r.deny(err)
+	return err == nil || errdefs.KindOf(r.provisional(err)) != errdefs.KindInternal || r.deny(err)
 }
 
 // reservation is the memory that a request has reserved. fasthttp closes it when the response is

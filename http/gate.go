@@ -1,7 +1,6 @@
 package http
 
 import (
-	"bytes"
 	"strings"
 
 	"github.com/valyala/fasthttp"
@@ -37,7 +36,7 @@ func (r *request) gate() bool {
 		return true
 	}
 	switch {
-	case bytes.HasPrefix(r.agent(), []byte("Nacos-Server")) && !(st.State == nodestate.Starting && r.op.is(listsAll)):
+	case r.fromServerAgent() && !(st.State == nodestate.Starting && r.op.is(listsAll)):
 		return true // as in Nacos
 	case st.State == nodestate.WriteOnly && !r.IsGet(), st.State == nodestate.ReadOnly && r.IsGet():
 		return true

@@ -21,6 +21,7 @@ func (r *request) do(key naming.Key, cmd naming.Command) (naming.Result, error) 
 	}
 	r.noteCommand(key, cmd)
 	if r.forwarded {
+		r.command = cmd
 		return naming.Result{}, errForwarded
 	}
 	registry := r.s.cfg.Registry

@@ -10,6 +10,7 @@ import (
 	"github.com/valyala/fasthttp"
 
 	"nactor/internal/audit"
+	"nactor/internal/auth"
 	"nactor/internal/errdefs"
 	"nactor/internal/naming"
 	"nactor/internal/naming/wire"
@@ -41,8 +42,14 @@ type JavaNodes interface {
 	// NodesFor returns the addresses of the live Java nodes, starting with the one responsible for a
 	// service.
 	NodesFor(naming.Key) []string
-	// Written records that a Java node has applied a write to a service, or removed it.
-	Written(key naming.Key, removed bool)
+	// Written records that a Java node has acknowledged a write to a service. The command is nil if
+	// this node cannot parse it.
+	Written(naming.Key, naming.Command)
+	// FresherNodes is like NodesFor, but returns none unless this node knows that its copy of the
+	// service, or of any for the zero key, is stale. It may wait a moment for a write to show.
+	FresherNodes(naming.Key) []string
+	// TokenKeyUnknown reports whether Java nodes that use another token key may still be found.
+	TokenKeyUnknown() bool
 	// Listed reports whether an address belongs to a listed node that may be a Java node.
 	Listed(netip.Addr) bool
 	// Registry executes the writes that Java nodes forward because they consider this node
@@ -70,6 +77,7 @@ const (
 	forwardDeadline   = timeouts.Request
 	forwardTimeout    = 2 * time.Second // as between Java nodes
 	forwardRetryDelay = 100 * time.Millisecond
+	readAttempts      = 2
 	invalidRedirect   = "receive invalid redirect request"
 )
 
@@ -100,10 +108,41 @@ func (r *request) forwardWrite() bool {
 		r.actions = r.actions[:noted]
 		return false // the last Java node has left, and this cluster has taken over
 	}
-	if r.Response.StatusCode() == fasthttp.StatusOK && key != (naming.Key{}) && !r.op.is(heartbeat) {
-		java.Written(key, r.op.is(removesService))
+	if r.acknowledgedWrite() && key != (naming.Key{}) {
+		java.Written(key, r.command)
 	}
 	return true
+}
+
+func (r *request) acknowledgedWrite() bool {
+	return r.op.access == clientWrite && !r.op.is(heartbeat) && r.Response.StatusCode() == fasthttp.StatusOK
+}
+
+// fresherNodes returns the Java nodes that should serve a read instead of this node, if any.
+func (r *request) fresherNodes() []string {
+	java := r.s.cfg.JavaNodes
+	if !r.op.is(mirrored) || java == nil || !java.Lead() || r.fromServerAgent() { // the upgrade commands want this node's copy
+		return nil
+	}
+	var key naming.Key
+	if r.op.access != clientList {
+		key = r.key()
+		r.err = nil // the handler reports it
+	}
+	nodes := java.FresherNodes(key)
+	// Java nodes lack the v2 API and what the console needs, and do not filter lists by permission.
+	if r.sinceV2() || r.fromConsole() || r.op.access == clientList && !r.canReadAll() {
+		return nil
+	}
+	return nodes
+}
+
+// forwardRead replaces the response with that of a Java node. If none serves the read, the client is
+// better off with a stale response than with an error: it would keep an even older one.
+func (r *request) forwardRead(nodes []string) {
+	r.tryJava(nodes[:min(len(nodes), readAttempts)], forwardTimeout, func(res *fasthttp.Response) bool {
+		return isFinalResponse(res) && res.StatusCode() != fasthttp.StatusForbidden // this node has authorized it
+	})
 }
 
 // writesPersistent reports whether a naming write may change persistent data.
@@ -175,10 +214,29 @@ func (r *request) hiddenByJava() bool {
 }
 
 // forwardWhileStarting forwards a request to a Java node while this node starts and has not
-// finished syncing.
+// finished syncing. It returns false if the request is to be handled locally.
 func (r *request) forwardWhileStarting() bool {
 	java := r.s.cfg.JavaNodes
-	return java != nil && java.CanServe() && r.proxyToJava(naming.Key{}, forwardTimeout)
+	if java == nil || !java.CanServe() {
+		return false
+	}
+	if r.op.area != namingArea && (r.sinceV2() || r.op.is(unknownToJava|nactorOnly) || r.forwardedByJava()) {
+		return false
+	}
+	timeout := forwardTimeout
+	if r.op.area == configArea && !r.IsGet() {
+		timeout = forwardLongPollTimeout
+	}
+	if !r.proxyToJava(naming.Key{}, timeout) {
+		return false
+	}
+	if r.acknowledgedWrite() && r.parse() == nil { // this node may be ready for the next read
+		r.noteForwarded()
+		if key := r.key(); r.err == nil {
+			java.Written(key, r.command)
+		}
+	}
+	return true
 }
 
 // forwardLongPollTimeout is longer than a Java node holds a long poll.
@@ -192,30 +250,18 @@ func (r *request) proxyToJava(key naming.Key, timeout time.Duration) bool {
 		return true
 	}
 	java := r.s.cfg.JavaNodes
-	req, res := fasthttp.AcquireRequest(), fasthttp.AcquireResponse()
-	defer fasthttp.ReleaseRequest(req)
-	defer fasthttp.ReleaseResponse(res)
-	target := r.s.underCustomPath(string(r.Request.Header.RequestURI()))
-	r.Request.CopyTo(req)
-	for _, h := range []string{fasthttp.HeaderConnection, fasthttp.HeaderAcceptEncoding, fasthttp.HeaderExpect} {
-		req.Header.Del(h)
-	}
 	retry := time.NewTicker(forwardRetryDelay)
 	defer retry.Stop()
 	for end := r.Time().Add(forwardDeadline); time.Now().Before(end); <-retry.C {
-		for _, address := range java.NodesFor(key) {
-			req.SetRequestURI("http://" + address + target)
-			if err := r.s.upstream.DoTimeout(req, res, timeout); err != nil || !isFinalResponse(res) {
-				continue
+		nodes, denials := java.NodesFor(key), 0
+		if r.tryJava(nodes, timeout, func(res *fasthttp.Response) bool {
+			// A Java node knows no roles in its first seconds, so it takes two to deny a permission.
+			if res.StatusCode() == fasthttp.StatusForbidden && bytes.Contains(res.Body(), []byte(auth.ErrNotAllowed.Error())) {
+				denials++
+				return denials >= min(len(nodes), 2) || time.Until(end) < forwardTimeout
 			}
-			r.SetStatusCode(res.StatusCode())
-			for _, h := range []string{"Content-MD5", "Last-Modified", "Config-Type"} { // config headers
-				if v := res.Header.Peek(h); len(v) > 0 {
-					r.Response.Header.SetBytesV(h, v)
-				}
-			}
-			r.Response.Header.SetContentTypeBytes(res.Header.ContentType())
-			r.Response.SetBody(res.Body())
+			return isFinalResponse(res)
+		}) {
 			return true
 		}
 		if !java.Lead() && !java.CanServe() {
@@ -224,6 +270,38 @@ func (r *request) proxyToJava(key naming.Key, timeout time.Duration) bool {
 	}
 	r.fail(errdefs.Unavailable("Java nodes lead this cluster, and none responded in time; try again"))
 	return true
+}
+
+// tryJava sends the request to one Java node after another, and relays the first response that it
+// accepts. It reports whether there was one.
+func (r *request) tryJava(nodes []string, timeout time.Duration, accept func(*fasthttp.Response) bool) bool {
+	req, res := fasthttp.AcquireRequest(), fasthttp.AcquireResponse()
+	defer fasthttp.ReleaseRequest(req)
+	defer fasthttp.ReleaseResponse(res)
+	target := r.s.underCustomPath(string(r.Request.Header.RequestURI()))
+	r.Request.CopyTo(req)
+	for _, h := range []string{fasthttp.HeaderConnection, fasthttp.HeaderAcceptEncoding, fasthttp.HeaderExpect} {
+		req.Header.Del(h)
+	}
+	if r.op.area == configArea { // the client's address selects a beta release
+		req.Header.Set(forwardedHeader, r.clientIP())
+	}
+	for _, address := range nodes {
+		req.SetRequestURI("http://" + address + target)
+		if err := r.s.upstream.DoTimeout(req, res, timeout); err != nil || !accept(res) {
+			continue
+		}
+		r.SetStatusCode(res.StatusCode())
+		for _, h := range []string{configMD5Header, fasthttp.HeaderLastModified, configTypeHeader, isBetaHeader} {
+			if v := res.Header.Peek(h); len(v) > 0 {
+				r.Response.Header.SetBytesV(h, v)
+			}
+		}
+		r.Response.Header.SetContentTypeBytes(res.Header.ContentType())
+		r.Response.SetBody(res.Body())
+		return true
+	}
+	return false
 }
 
 // isFinalResponse reports whether a Java node's response should be relayed to the client. If that
@@ -250,8 +328,10 @@ func (r *request) fromListed() bool {
 // forwardedByJava reports whether a Java node has forwarded a client's request. Such a request
 // keeps the client's headers, which may include proxy headers.
 func (r *request) forwardedByJava() bool {
-	return r.s.cfg.JavaNodes != nil && bytes.HasPrefix(r.agent(), []byte("Nacos-Server")) && r.fromListed()
+	return r.s.cfg.JavaNodes != nil && r.fromServerAgent() && r.fromListed()
 }
+
+func (r *request) fromServerAgent() bool { return bytes.HasPrefix(r.agent(), []byte("Nacos-Server")) }
 
 // authorizedByJava reports whether a Java node has forwarded a client's request that it has
 // authorized itself. If a server identity is configured, the request must carry it.

@@ -3,6 +3,7 @@ package http
 import (
 	"context"
 	"errors"
+	"fmt"
 	"net"
 	"net/http"
 	"net/http/httptest"
@@ -23,6 +24,8 @@ type fakeJavaNodes struct {
 	nactorLeads bool     // Java nodes no longer lead
 	canServe    bool     // they serve while this node starts, and always serve configs
 	nodes       []string // addresses
+	fresher     []string // set if the local copy is stale
+	keyUnknown  bool
 	written     []string
 	synced      [][]naming.Key
 	sent        []string     // commands that they forwarded
@@ -36,7 +39,7 @@ func (j *fakeJavaNodes) StoreConfigs() bool                    { return j.canSer
 func (j *fakeJavaNodes) StoreAccounts() bool                   { return j.canServe }
 func (j *fakeJavaNodes) SetLead(context.Context, bool) error   { return nil }
 func (j *fakeJavaNodes) NodesFor(naming.Key) []string          { return j.nodes }
-func (j *fakeJavaNodes) Written(k naming.Key, _ bool)          { j.written = append(j.written, k.Name) }
+func (j *fakeJavaNodes) TokenKeyUnknown() bool                 { return j.keyUnknown }
 func (j *fakeJavaNodes) Listed(a netip.Addr) bool              { return a == netip.MustParseAddr("10.0.0.9") }
 func (j *fakeJavaNodes) Store() string                         { return "made" }
 func (j *fakeJavaNodes) ReceiveDatums([]byte) error            { return nil }
@@ -51,6 +54,10 @@ func (j *fakeJavaNodes) SyncServices(_ context.Context, keys []naming.Key) error
 	j.synced = append(j.synced, keys)
 	return nil
 }
+func (j *fakeJavaNodes) Written(k naming.Key, cmd naming.Command) {
+	j.written = append(j.written, fmt.Sprintf("%s %T", k.Name, cmd))
+}
+func (j *fakeJavaNodes) FresherNodes(naming.Key) []string { return j.fresher }
 func (j *fakeJavaNodes) Do(_ context.Context, k naming.Key, cmd naming.Command) (naming.Result, error) {
 	j.sent = append(j.sent, describe(k, cmd))
 	return naming.Result{Known: true}, nil
@@ -106,7 +113,7 @@ func TestWritesAreForwardedToJava(t *testing.T) {
 	if !slices.Equal(seen(), want) || len(r.commands) > 0 {
 		t.Errorf("forwarded to Java: %q, executed locally: %q", seen(), r.commands)
 	}
-	if !slices.Equal(j.written, []string{"s"}) {
+	if !slices.Equal(j.written, []string{"s naming.Register"}) {
 		t.Errorf("services marked for sync: %q", j.written)
 	}
 	if a := r.send("GET", inst+"/list?serviceName=s", ""); a.code != 200 || len(seen()) != 1 {

@@ -77,7 +77,7 @@ const (
 	listsAll
 
 	heartbeat      // a write that usually changes nothing
-	removesService // a write after which the service is gone
+	mirrored       // a read that Java nodes serve while this node's copy is stale
 	probe          // a liveness or readiness probe
 	absentIn142    // not served by a node that runs as Nacos 1.4.2
 	unknownToJava  // rejected while Java nodes store its data

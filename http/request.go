@@ -37,6 +37,7 @@ type request struct {
 	caller    access.Caller  // set if the request was authenticated
 	actions   []audit.Action // see [request.note]
 	forwarded bool           // see [request.noteForwarded]
+	command   naming.Command // the one that is forwarded
 
 	registry naming.Registry // if set, replaces Config.Registry
 

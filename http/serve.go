@@ -60,7 +60,9 @@ func (r *request) serve(rt *endpoint) {
 		return
 	}
 	if err == nil && rt.area == configArea {
-		err = r.checkConfigsReady()
+		if err = r.checkConfigsReady(); err != nil && r.starting() && r.forwardWhileStarting() {
+			return
+		}
 	}
 	if err != nil {
 		r.fail(err)
@@ -71,9 +73,13 @@ func (r *request) serve(rt *endpoint) {
 		return
 	}
 	if r.op.access != clientWrite || !r.forwardWrite() {
+		fresher := r.fresherNodes()
 		r.enveloped = rt.api.enveloped
-		if err := r.op.handle(r); err != nil {
+		if err := r.op.handle(r); err != nil { // also if it is forwarded: it subscribes the client
 			r.fail(err)
+		}
+		if len(fresher) > 0 {
+			r.forwardRead(fresher)
 		}
 	}
 	r.audit(&rt.route)

@@ -31,7 +31,7 @@ func upgradeOpsRows() []row {
 	}
 	for i := range list {
 		list[i].handle = withDataModel(list[i].handle)
-		list[i].traits &^= removesService // it may stay in the other data model
+		list[i].traits &^= mirrored // Java nodes lack these routes
 	}
 	return list
 }

@@ -1,6 +1,7 @@
 package distro
 
 import (
+	"iter"
 	"slices"
 	"sync"
 
@@ -13,52 +14,47 @@ import (
 // ready.
 type Listings struct {
 	mu     sync.Mutex
-	byNode map[string]*listing
+	byNode map[string]map[naming.Key]bool
 }
 
-type listing struct {
-	counts   map[naming.Key]int // instances by service
-	complete bool               // Update has been called
-}
-
-func (l *Listings) of(node string) *listing {
-	if l.byNode[node] == nil {
-		if l.byNode == nil {
-			l.byNode = map[string]*listing{}
+// Update records a node's services, and returns those that it has stopped listing.
+func (l *Listings) Update(node string, services iter.Seq[naming.Key]) (deleted []naming.Key) {
+	next := map[naming.Key]bool{}
+	for k := range services {
+		next[k] = true
+	}
+	l.mu.Lock()
+	defer l.mu.Unlock()
+	for k := range l.of(node) {
+		if !next[k] {
+			deleted = append(deleted, k)
 		}
-		l.byNode[node] = &listing{counts: map[naming.Key]int{}}
+	}
+	l.byNode[node] = next
+	return deleted
+}
+
+func (l *Listings) of(node string) map[naming.Key]bool {
+	if l.byNode == nil {
+		l.byNode = map[string]map[naming.Key]bool{}
+	}
+	if l.byNode[node] == nil {
+		l.byNode[node] = map[naming.Key]bool{}
 	}
 	return l.byNode[node]
 }
 
-// Update records a node's services with their numbers of instances, and returns the differences
-// from its last listing.
-func (l *Listings) Update(node string, counts map[naming.Key]int) (changed, deleted []naming.Key) {
+// add records that a node has returned a service, which may be gone before the next Update.
+func (l *Listings) add(node string, k naming.Key) {
 	l.mu.Lock()
 	defer l.mu.Unlock()
-	last := l.of(node)
-	for k := range last.counts {
-		if _, listed := counts[k]; !listed {
-			deleted = append(deleted, k)
-		}
-	}
-	for k, n := range counts {
-		if old, known := last.counts[k]; last.complete && (!known || old != n) {
-			changed = append(changed, k)
-		}
-	}
-	last.counts, last.complete = counts, true
-	return changed, deleted
+	l.of(node)[k] = true
 }
 
-// add records that a node has returned a service, which may be gone before the next Update.
-func (l *Listings) add(node string, k naming.Key, instances int) {
-	if l == nil {
-		return
-	}
+func (l *Listings) has(node string, k naming.Key) bool {
 	l.mu.Lock()
 	defer l.mu.Unlock()
-	l.of(node).counts[k] = instances
+	return l.byNode[node][k]
 }
 
 // Retain drops the listings of all nodes but the running ones. It returns the services that only the
@@ -71,7 +67,7 @@ func (l *Listings) Retain(running []string) (lost []naming.Key) {
 			continue
 		}
 		delete(l.byNode, node)
-		for k := range gone.counts {
+		for k := range gone {
 			if !l.listed(k) {
 				lost = append(lost, k)
 			}
@@ -82,7 +78,7 @@ func (l *Listings) Retain(running []string) (lost []naming.Key) {
 
 func (l *Listings) listed(k naming.Key) bool {
 	for _, other := range l.byNode {
-		if _, listed := other.counts[k]; listed {
+		if other[k] {
 			return true
 		}
 	}

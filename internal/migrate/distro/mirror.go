@@ -1,6 +1,7 @@
 package distro
 
 import (
+	"cmp"
 	"errors"
 	"fmt"
 	"maps"
@@ -35,7 +36,9 @@ type service struct {
 
 	persistent    []*naming.Instance
 	meta          *naming.ServiceMeta
-	persistentSeq uint64 // when persistent and meta were read
+	persistentSeq uint64 // when persistent and meta were read; 0 if never
+	listed        bool   // the Java nodes had the service then
+	deletedSeq    uint64 // when it was seen to be deleted; 0 if it has been listed since
 }
 
 // list holds the ephemeral instances of a service.
@@ -108,103 +111,73 @@ func (m *Mirror) keys() []naming.Key {
 	return slices.Collect(maps.Keys(m.services))
 }
 
-// loadPersistent replaces all service settings and persistent instances with the result of a full
-// load that started at mark. They are cleared for services that the load did not return, unless
-// those were read after mark.
-func (m *Mirror) loadPersistent(mark uint64, all map[naming.Key]naming.Saved) error {
+// finishLoad records that all services have been read.
+func (m *Mirror) finishLoad() {
 	m.mu.Lock()
 	defer m.mu.Unlock()
-	for k, s := range m.services {
-		if _, ok := all[k]; ok {
-			continue
-		}
-		if err := m.putPersistent(mark, naming.Saved{Key: k}); err != nil {
-			return err
-		}
-		if s.empty() && s.checksum == "" {
-			delete(m.services, k)
-		}
-	}
-	for _, saved := range all {
-		if err := m.putPersistent(mark, saved); err != nil {
-			return err
-		}
-	}
 	m.persistentLoaded = true
-	return nil
 }
 
-// applyPersistent stores the settings and persistent instances of one service, from a request that
-// started at mark.
-func (m *Mirror) applyPersistent(mark uint64, saved naming.Saved) error {
+// MarkDeleted records that a service was deleted, and not lost, if the Java nodes turn out not to
+// have it.
+func (m *Mirror) MarkDeleted(k naming.Key) {
 	m.mu.Lock()
 	defer m.mu.Unlock()
-	return m.putPersistent(mark, saved)
+	m.seq++
+	m.entry(k).deletedSeq = m.seq
 }
 
-// applyHealth updates the health of a service's persistent instances from a request that started at
-// mark. health is keyed by ip:port. The health of ephemeral instances comes with their lists
-// instead.
-//
-// same reports whether health covers exactly the instances that the mirror has. unchanged reports
-// whether the service has persistent instances or settings, and all health states were already up
-// to date.
-func (m *Mirror) applyHealth(mark uint64, k naming.Key, health map[string]bool) (same, unchanged bool) {
+// prune forgets the services that were already gone at mark.
+func (m *Mirror) prune(mark uint64) {
 	m.mu.Lock()
 	defer m.mu.Unlock()
-	s := m.services[k]
-	if s == nil {
-		return len(health) == 0, false
+	maps.DeleteFunc(m.services, func(_ naming.Key, s *service) bool {
+		return s.empty() && !s.listed && max(s.listSeq, s.persistentSeq, s.deletedSeq) < mark
+	})
+}
+
+// Presence says whether the Java nodes have a service.
+type Presence uint8
+
+// Values of [Presence].
+const (
+	Unread  Presence = iota // the initial load has not reached it
+	Absent                  // they never had it, or have lost it
+	Deleted                 // they have deleted it
+	Present
+)
+
+// Lookup is like [Mirror.View], and also says whether the Java nodes had the service when it was
+// last read. They may have one that the mirror omits because all its clients have left.
+func (m *Mirror) Lookup(k naming.Key) (*naming.View, Presence) {
+	m.mu.Lock()
+	defer m.mu.Unlock()
+	s := cmp.Or(m.services[k], &service{})
+	switch v := s.view(k); {
+	case s.listed:
+		return v, Present
+	case s.persistentSeq == 0 && !m.persistentLoaded:
+		return v, Unread
+	case s.deletedSeq > 0:
+		return v, Deleted
+	default:
+		return v, Absent
 	}
-	known := map[string]struct{}{}
-	for _, in := range s.ephemeral {
-		known[address(in.IP, in.Port)] = struct{}{}
-	}
-	updated := slices.Clone(s.persistent)
-	for i, in := range updated {
-		at := address(in.IP, in.Port)
-		known[at] = struct{}{}
-		if healthy, ok := health[at]; ok && healthy != in.Healthy {
-			changed := *in
-			changed.Healthy = healthy
-			updated[i] = &changed
-		}
-	}
-	unchanged = slices.Equal(updated, s.persistent) && (len(s.persistent) > 0 || s.meta != nil)
-	if s.persistentSeq <= mark && !slices.Equal(updated, s.persistent) {
-		s.persistent = updated
-		m.markChanged(k)
-	}
-	for at := range health {
-		if _, ok := known[at]; !ok {
-			return false, unchanged
-		}
-	}
-	return len(known) == len(health), unchanged
 }
 
 // View returns the mirrored service, or nil if there is none.
 func (m *Mirror) View(k naming.Key) *naming.View {
-	m.mu.Lock()
-	defer m.mu.Unlock()
-	s := m.services[k]
-	if s == nil || s.empty() {
+	v, _ := m.Lookup(k)
+	return v
+}
+
+func (s *service) view(k naming.Key) *naming.View {
+	if s.empty() {
 		return nil
 	}
 	v := &naming.View{Key: k, DataModel: naming.V1, Meta: s.meta, Instances: slices.Concat(s.ephemeral, s.persistent)}
 	slices.SortFunc(v.Instances, (*naming.Instance).Compare)
 	return v
-}
-
-// Count returns the number of a service's instances, and whether the mirror has the service.
-func (m *Mirror) Count(k naming.Key) (instances int, exists bool) {
-	m.mu.Lock()
-	defer m.mu.Unlock()
-	s := m.services[k]
-	if s == nil || s.empty() {
-		return 0, false
-	}
-	return len(s.ephemeral) + len(s.persistent), true
 }
 
 // Services returns the keys of all mirrored services, in no particular order.
@@ -285,10 +258,7 @@ func (m *Mirror) differing(sums map[naming.Key]string) []naming.Key {
 // put stores lists that were read at the given logical time. It keeps lists that are newer.
 func (m *Mirror) put(all map[naming.Key]list, at uint64) error {
 	for k, l := range all {
-		s := m.services[k]
-		if s == nil {
-			s = m.add(k)
-		}
+		s := m.entry(k)
 		if s.listSeq > at {
 			continue
 		}
@@ -309,11 +279,15 @@ func (m *Mirror) replace(k naming.Key, s *service, l list) {
 	}
 }
 
-func (m *Mirror) putPersistent(at uint64, saved naming.Saved) error {
-	s := m.services[saved.Key]
-	if s == nil {
-		s = m.add(saved.Key)
-	}
+// adoptedSeq is the logical time of data that was not read from the Java nodes. No response is older.
+const adoptedSeq = 1
+
+// applyPersistent stores the settings and persistent instances of one service, from a request that
+// started at a mark. listed is false if the Java nodes do not have it.
+func (m *Mirror) applyPersistent(at uint64, saved naming.Saved, listed bool) error {
+	m.mu.Lock()
+	defer m.mu.Unlock()
+	s := m.entry(saved.Key)
 	if s.persistentSeq > at {
 		return nil
 	}
@@ -327,7 +301,10 @@ func (m *Mirror) putPersistent(at uint64, saved naming.Saved) error {
 	}
 	sorted := slices.SortedFunc(slices.Values(saved.Instances), (*naming.Instance).Compare)
 	same := slices.EqualFunc(s.persistent, sorted, (*naming.Instance).Same) && s.meta.Same(saved.Meta)
-	s.persistent, s.meta, s.persistentSeq = sorted, saved.Meta, at
+	s.persistent, s.meta, s.persistentSeq, s.listed = sorted, saved.Meta, at, listed
+	if listed && s.deletedSeq < at {
+		s.deletedSeq = 0
+	}
 	if !same {
 		m.markChanged(saved.Key)
 	}
@@ -343,13 +320,15 @@ func (m *Mirror) reserve(k naming.Key, n int) error {
 	return nil
 }
 
-func (m *Mirror) add(k naming.Key) *service {
-	s := &service{}
+// entry returns the state of a service, and creates it if necessary.
+func (m *Mirror) entry(k naming.Key) *service {
 	if m.services == nil {
 		m.services = map[naming.Key]*service{}
 	}
-	m.services[k] = s
-	return s
+	if m.services[k] == nil {
+		m.services[k] = &service{}
+	}
+	return m.services[k]
 }
 
 func (s *service) empty() bool {

@@ -43,23 +43,17 @@ func TestStaleResponses(t *testing.T) {
 	if err := m.Put(lists("eph", "1.1.1.1", "1.1.1.2")); err != nil {
 		t.Fatal(err)
 	}
-	if err := m.applyPersistent(m.mark(), persistent("per", "2.2.2.1")); err != nil {
+	if err := m.applyPersistent(m.mark(), persistent("per", "2.2.2.1"), true); err != nil {
 		t.Fatal(err)
 	}
 	m.loadEphemeral(early, nil)
-	m.loadPersistent(early, nil)
+	m.applyPersistent(early, persistent("per"), false)
 	check("stale full load", 2, 1)
-	if err := m.CheckComplete(); err != nil {
-		t.Errorf("everything was loaded, but %v", err)
-	}
 	m.applyFetched(early, []naming.Key{keyOf("eph")}, lists("eph", "1.1.1.3"))
 	check("stale fetch of one list", 2, 1)
-	m.applyHealth(early, keyOf("per"), map[string]bool{"2.2.2.1:80": false})
-	if !m.View(keyOf("per")).Instances[0].Healthy {
-		t.Error("a stale health state was applied")
-	}
 	m.loadEphemeral(m.mark(), nil)
-	m.loadPersistent(m.mark(), nil)
+	m.applyPersistent(m.mark(), persistent("per"), false)
+	m.prune(m.mark())
 	check("fresh full load", 0, 0)
 	if len(m.services) != 0 || m.instances != 0 {
 		t.Errorf("%d services and %d instances are left", len(m.services), m.instances)
@@ -72,11 +66,9 @@ func TestEmptyServices(t *testing.T) {
 	m := &Mirror{}
 	m.Put(lists("gone", "1.1.1.1"))
 	m.Put(lists("gone"))
-	all := map[naming.Key]naming.Saved{}
 	for _, name := range []string{"gone", "created"} {
-		all[keyOf(name)] = naming.Saved{Key: keyOf(name), Meta: &naming.ServiceMeta{Selector: naming.Selector{Type: "none"}}}
+		m.applyPersistent(m.mark(), naming.Saved{Key: keyOf(name), Meta: &naming.ServiceMeta{Selector: naming.Selector{Type: "none"}}}, true)
 	}
-	m.loadPersistent(m.mark(), all)
 	if m.View(keyOf("gone")) != nil {
 		t.Error("a service whose clients have left is treated as explicitly created")
 	}

@@ -4,6 +4,7 @@ import (
 	"context"
 	"errors"
 	"log/slog"
+	"maps"
 	"slices"
 	"sync"
 	"time"
@@ -13,28 +14,68 @@ import (
 	"nactor/internal/wake"
 )
 
-// Syncer keeps a [Mirror] up to date. The Java nodes push their changes to it, and [Syncer.Run]
-// fetches whatever was missed. Its fields must not change while it runs.
-type Syncer struct {
-	Mirror *Mirror
-	Client *Client
-	// Nodes returns the addresses (ip:port) of the Java nodes that are serving. Only these are
-	// queried and trusted. Persistent instances are read from the first one.
-	Nodes    func() []string
-	Listings *Listings // optional; records the persistent services that are read
+// SyncerConfig holds the dependencies of a [Syncer].
+type SyncerConfig struct {
+	Client   *Client
+	Listings *Listings
 	Logger   *slog.Logger
 
-	mu            sync.Mutex
-	wake          wake.Signal
-	staleLists    map[naming.Key]string       // lists to fetch, and from which node
-	staleStatuses map[naming.Key]statusSource // services whose health to fetch, and from which node
-	fetchedSums   map[naming.Key]string       // status checksums last fetched, from any node
+	// Nodes returns the addresses (ip:port) of the Java nodes to read a service from, the most trusted
+	// one first. For the zero key it returns them all. No other node is queried or trusted.
+	Nodes func(naming.Key) []string
+	// Settled returns the node whose catalog stands in for that of a node, which may have just joined.
+	Settled func(address string) string
+	// Local returns this cluster's copy of a service, or nil. If it matches the listing, the initial
+	// load takes it instead of reading the service.
+	Local func(naming.Key) *naming.View
+	// Owns reports whether this node is the one that checks a service's settings.
+	Owns func(naming.Key) bool
+	// Unpushed reports whether the mirror's list of a service is newer than that of the Java nodes.
+	Unpushed func(naming.Key) bool
+	// Fetched is called when a suspect service has been fetched. If it returns false, the service is
+	// fetched again later.
+	Fetched func(context.Context, naming.Key) bool
 }
 
-type statusSource struct{ node, sum string }
+// Syncer keeps a [Mirror] up to date. Java nodes push only ephemeral instances. Every other sign of a
+// change makes a service suspect, and it stays so until it has been fetched.
+type Syncer struct {
+	SyncerConfig
+	Mirror *Mirror
+
+	polling     chan struct{} // semaphore of capacity 1: an older listing must not replace a newer one
+	fetching    chan struct{} // semaphore for suspect services
+	suspected   wake.Signal
+	listsQueued wake.Signal
+	changed     wake.Broadcast // there is a new listing, or the initial load has advanced
+
+	mu         sync.Mutex
+	suspects   map[naming.Key]wake.Signal // signaled if the service is suspected again
+	unstarted  []naming.Key               // suspects that have no goroutine yet
+	staleLists map[naming.Key]bool        // services whose Distro checksum differs
+	listed     map[naming.Key]*listed     // the latest listing
+	listedAll  bool                       // some listing has included all nodes
+	freshUntil time.Time                  // when the next listing is overdue
+	loaded     int                        // listed services that the initial load has read
+	warnedAt   time.Time
+}
+
+// fetchConcurrency is the number of services fetched in parallel.
+const fetchConcurrency = 8
+
+// NewSyncer returns a syncer with an empty mirror.
+func NewSyncer(cfg SyncerConfig) *Syncer {
+	return &Syncer{
+		SyncerConfig: cfg, Mirror: &Mirror{},
+		polling: make(chan struct{}, 1), fetching: make(chan struct{}, fetchConcurrency), suspected: wake.New(), listsQueued: wake.New(),
+		suspects: map[naming.Key]wake.Signal{}, staleLists: map[naming.Key]bool{},
+	}
+}
 
 // ErrUnknownNode means that a request did not come from one of the mirrored Java nodes.
 var ErrUnknownNode = errors.New("the sender is not a node of this cluster")
+
+var errNoJavaNodes = errors.New("no Java node to sync from")
 
 // HandleDatums handles PUT /v1/ns/distro/datum, which carries changed instance lists. Java responds
 // with "ok".
@@ -58,17 +99,18 @@ func (f *Syncer) HandleChecksums(source string, body []byte) error {
 		return err
 	}
 	stale := f.Mirror.differing(sums)
-	f.enqueue(func() {
-		for _, k := range stale {
-			f.staleLists[k] = source
-		}
-	})
+	f.mu.Lock()
+	defer f.mu.Unlock()
+	for _, k := range stale {
+		f.staleLists[k] = true
+		f.listsQueued.Send()
+	}
 	return nil
 }
 
 // HandleStatus handles POST /v1/ns/service/status, which carries a checksum for each service that
-// the sender owns. A new checksum means that health or persistent instances have changed. Java
-// responds with "ok".
+// the sender owns and that has instances. Unlike a listing, it covers the protect threshold and the
+// health checkers. Java responds with "ok".
 func (f *Syncer) HandleStatus(body []byte) error {
 	source, sums, err := ParseStatus(body)
 	if err != nil {
@@ -77,210 +119,195 @@ func (f *Syncer) HandleStatus(body []byte) error {
 	if !f.isSource(source) {
 		return ErrUnknownNode
 	}
-	f.enqueue(func() {
-		for k, sum := range sums {
-			if f.fetchedSums[k] != sum {
-				f.staleStatuses[k] = statusSource{source, sum}
-			}
+	f.mu.Lock()
+	defer f.mu.Unlock()
+	for k, sum := range sums {
+		l := f.listed[k]
+		switch {
+		case l == nil, l.statusSum == sum:
+			continue
+		case l.statusSum == "": // nothing to compare it with
+			l.checkedAt = time.Time{}
+		default:
+			f.suspect(k)
 		}
-	})
+		l.statusSum = sum
+	}
 	return nil
 }
 
-func (f *Syncer) isSource(address string) bool { return slices.Contains(f.Nodes(), address) }
+func (f *Syncer) isSource(address string) bool {
+	return slices.Contains(f.Nodes(naming.Key{}), address)
+}
 
-// enqueue calls add under the lock to queue fetches, and wakes Run if there are any.
-func (f *Syncer) enqueue(add func()) {
+// Suspect has services fetched, because they may have changed.
+func (f *Syncer) Suspect(keys ...naming.Key) {
 	f.mu.Lock()
 	defer f.mu.Unlock()
-	f.init()
-	add()
-	if len(f.staleLists)+len(f.staleStatuses) > 0 {
-		f.wake.Send()
+	for _, k := range keys {
+		f.suspect(k)
 	}
 }
 
-func (f *Syncer) init() {
-	if f.wake == nil {
-		f.wake = wake.New()
-		f.staleLists, f.staleStatuses, f.fetchedSums = map[naming.Key]string{}, map[naming.Key]statusSource{}, map[naming.Key]string{}
+func (f *Syncer) suspect(k naming.Key) {
+	if f.suspects[k] == nil {
+		f.suspects[k] = wake.New()
+		f.unstarted = append(f.unstarted, k)
+		f.suspected.Send()
 	}
+	f.suspects[k].Send()
 }
 
-// reloadInterval is the time between full reloads, which are the only way to notice data that no
-// Java node has any more. The interval grows if reloads are slow.
-const reloadInterval = time.Minute
-
-// Run reloads the mirror periodically and fetches missed changes until ctx is done.
-func (f *Syncer) Run(ctx context.Context) {
+// Suspects returns the services that wait to be fetched.
+func (f *Syncer) Suspects() []naming.Key {
 	f.mu.Lock()
-	f.init()
-	f.mu.Unlock()
-	reload := time.NewTimer(0)
-	defer reload.Stop()
+	defer f.mu.Unlock()
+	return slices.Collect(maps.Keys(f.suspects))
+}
+
+// Stale reports whether the mirror is known to be stale for a service, or for any if k is zero.
+func (f *Syncer) Stale(k naming.Key) bool {
+	if k == (naming.Key{}) && f.Mirror.CheckComplete() != nil || !f.Listing() {
+		return true
+	}
+	f.mu.Lock()
+	defer f.mu.Unlock()
+	return f.suspects[k] != nil || f.staleLists[k] || k == naming.Key{} && len(f.suspects) > 0
+}
+
+// Run loads the mirror and keeps it up to date until ctx is done.
+func (f *Syncer) Run(ctx context.Context) {
+	var wg sync.WaitGroup
+	defer wg.Wait()
+	wg.Go(func() { f.pollLoop(ctx) })
+	wg.Go(func() { f.fetchStaleLists(ctx) })
+	wg.Go(func() {
+		f.load(ctx)
+		f.sweep(ctx)
+	})
 	for {
 		select {
+		case <-f.suspected:
 		case <-ctx.Done():
 			return
-		case <-f.wake:
-			f.fetchStale(ctx)
-		case <-reload.C:
-			start := time.Now()
-			err := f.Load(ctx)
-			if err != nil && ctx.Err() == nil && !errors.Is(err, errNoJavaNodes) {
-				f.Logger.Warn("failed to load all data from the Java nodes; retrying", "err", err)
-			}
-			next := max(reloadInterval, 20*time.Since(start))
-			if err != nil {
-				next = time.Second
-			}
-			reload.Reset(next)
 		}
-	}
-}
-
-var errNoJavaNodes = errors.New("no Java node to sync from")
-
-// Load copies all data from the Java nodes. It fails if any of them does not respond, because the
-// data of the others may be incomplete.
-func (f *Syncer) Load(ctx context.Context) error {
-	nodes := f.Nodes()
-	if len(nodes) == 0 {
-		return errNoJavaNodes
-	}
-	ephemeral, err := f.loadDatums(ctx, nodes)
-	if err != nil {
-		return err
-	}
-	return f.loadPersistent(ctx, nodes, ephemeral)
-}
-
-// loadDatums copies the ephemeral instances. Every Java node has a possibly stale replica of all
-// services, so the owner's replica wins. It returns the datums of the first node.
-func (f *Syncer) loadDatums(ctx context.Context, nodes []string) (Datums, error) {
-	mark := f.Mirror.mark()
-	members, err := f.Client.Node(nodes[0]).Nodes(ctx)
-	if err != nil {
-		return nil, err
-	}
-	byNode := make(map[string]Datums, len(nodes))
-	all := Datums{}
-	for _, address := range nodes {
-		d, err := f.Client.Node(address).Datums(ctx)
-		if err != nil {
-			return nil, err
-		}
-		byNode[address] = d
-		for k, list := range d {
-			if len(all[k]) == 0 {
-				all[k] = list
-			}
-		}
-	}
-	ring := RingOf(members)
-	for k := range all {
-		if list, ok := byNode[ring.Owner(k)][k]; ok {
-			all[k] = list
-		}
-	}
-	return byNode[nodes[0]], f.Mirror.loadEphemeral(mark, all)
-}
-
-// loadPersistent copies service settings and persistent instances. It queries every node, because a
-// Java node can lose services that others still have.
-//
-// It may miss a persistent instance that is registered while an ephemeral one is deregistered. The
-// next status checksum of the service reveals that.
-func (f *Syncer) loadPersistent(ctx context.Context, nodes []string, ephemeral Datums) error {
-	mark := f.Mirror.mark()
-	all := map[naming.Key]naming.Saved{}
-	seen := map[naming.Key]struct{}{}
-	for i, address := range nodes {
-		c := f.Client.Catalog(address)
-		defer c.Close()
-		if i == 0 {
-			for s, err := range c.Services(ctx, ephemeral.Counts()) {
-				if err != nil {
-					return err
-				}
-				seen[s.Key] = struct{}{}
-				if s.Persistent() {
-					all[s.Key] = f.record(address, s)
-				}
-			}
-			continue
-		}
-		known, err := c.Counts(ctx)
-		if err != nil {
-			return err
-		}
-		for k := range known {
-			if _, ok := seen[k]; ok {
-				continue
-			}
-			s, err := c.Service(ctx, k)
-			if err != nil {
-				return err
-			}
-			if s != nil && s.Persistent() {
-				seen[k], all[k] = struct{}{}, f.record(address, s)
-			}
-		}
-	}
-	return f.Mirror.loadPersistent(mark, all)
-}
-
-// record notes that a node has a service, and returns its persistent part.
-func (f *Syncer) record(node string, s *nacosclient.Service) naming.Saved {
-	f.Listings.add(node, s.Key, len(s.Instances)+s.Ephemeral)
-	out := naming.Saved{Key: s.Key, Instances: s.Instances}
-	if len(s.Instances) == 0 || !isDefaultMeta(&s.Meta) {
-		out.Meta = &s.Meta
-	}
-	return out
-}
-
-// isDefaultMeta reports whether m has only the default settings of a service.
-func isDefaultMeta(m *naming.ServiceMeta) bool {
-	return m.Same(&naming.ServiceMeta{Selector: naming.Selector{Type: "none"}}) || m.Same(&naming.ServiceMeta{})
-}
-
-// fetchStale fetches what [Syncer.HandleChecksums] and [Syncer.HandleStatus] have queued. Failed
-// fetches are queued again by the next round of checksums.
-func (f *Syncer) fetchStale(ctx context.Context) {
-	f.mu.Lock()
-	lists, statuses := f.staleLists, f.staleStatuses
-	f.staleLists, f.staleStatuses = map[naming.Key]string{}, map[naming.Key]statusSource{}
-	f.mu.Unlock()
-
-	byNode := map[string][]naming.Key{}
-	for k, node := range lists {
-		byNode[node] = append(byNode[node], k)
-	}
-	for node, keys := range byNode {
-		for batch := range slices.Chunk(keys, maxBatch) {
-			if err := f.fetch(ctx, node, batch); err != nil {
-				f.Logger.Warn("failed to fetch changed services from a Java node", "err", err)
-				break
-			}
-		}
-	}
-	for k, s := range statuses {
 		f.mu.Lock()
-		known := f.fetchedSums[k] != ""
+		for _, k := range f.unstarted {
+			again := f.suspects[k]
+			wg.Go(func() { f.settle(ctx, k, again) })
+		}
+		f.unstarted = nil
 		f.mu.Unlock()
-		if err := f.fetchStatus(ctx, s.node, k, known); err != nil {
-			f.Logger.Warn("failed to fetch instance health from a Java node", "err", err)
+	}
+}
+
+// The delay between two fetches of a service doubles within these bounds.
+const (
+	minFetchDelay = 50 * time.Millisecond
+	maxFetchDelay = 3 * time.Second
+)
+
+// settle fetches a service until it is no longer suspect.
+func (f *Syncer) settle(ctx context.Context, k naming.Key, again wake.Signal) {
+	for delay := minFetchDelay; ; delay = min(2*delay, maxFetchDelay) {
+		select {
+		case f.fetching <- struct{}{}:
+		case <-ctx.Done():
+			return
+		}
+		select {
+		case <-again:
+			delay = minFetchDelay
+		default:
+		}
+		err := f.Fetch(ctx, k)
+		<-f.fetching
+		f.warn(ctx, "cannot fetch a service from the Java nodes; retrying", err)
+		done := err == nil && f.Fetched(ctx, k)
+		f.mu.Lock()
+		if done = done && len(again) == 0; done {
+			delete(f.suspects, k)
+		}
+		f.mu.Unlock()
+		if done {
+			return
+		}
+		select {
+		case <-time.After(delay):
+		case <-again:
+			delay = minFetchDelay
+		case <-ctx.Done():
+			return
+		}
+	}
+}
+
+// warnInterval limits the rate of warnings: when a Java node fails, it fails for many services.
+const warnInterval = 10 * time.Second
+
+// warn logs err, unless it is nil or expected.
+func (f *Syncer) warn(ctx context.Context, message string, err error) {
+	if err == nil || ctx.Err() != nil || errors.Is(err, errNoJavaNodes) {
+		return
+	}
+	f.mu.Lock()
+	due, pending := time.Since(f.warnedAt) > warnInterval, len(f.suspects)
+	if due {
+		f.warnedAt = time.Now()
+	}
+	f.mu.Unlock()
+	if due {
+		f.Logger.Warn(message, "pending", pending, "err", err)
+	}
+}
+
+// fetchStaleLists fetches what [Syncer.HandleChecksums] has queued, until ctx is done.
+func (f *Syncer) fetchStaleLists(ctx context.Context) {
+	for {
+		select {
+		case <-f.listsQueued:
+		case <-ctx.Done():
 			return
 		}
 		f.mu.Lock()
-		f.fetchedSums[k] = s.sum
+		keys := slices.Collect(maps.Keys(f.staleLists))
+		f.mu.Unlock()
+		if f.fetchLists(ctx, keys) != nil {
+			f.Suspect(keys...)
+		}
+		f.mu.Lock()
+		for _, k := range keys {
+			delete(f.staleLists, k)
+		}
 		f.mu.Unlock()
 	}
 }
 
-func (f *Syncer) fetch(ctx context.Context, node string, keys []naming.Key) error {
+// fetchLists copies the ephemeral instances of services from their owners, in batches.
+func (f *Syncer) fetchLists(ctx context.Context, keys []naming.Key) error {
+	byOwner := map[string][]naming.Key{}
+	for _, k := range keys {
+		nodes := f.Nodes(k)
+		if len(nodes) == 0 {
+			return errNoJavaNodes
+		}
+		byOwner[nodes[0]] = append(byOwner[nodes[0]], k)
+	}
+	for owner, keys := range byOwner {
+		for batch := range slices.Chunk(keys, maxBatch) {
+			if err := f.fetchListsFrom(ctx, owner, batch); err != nil {
+				return err
+			}
+		}
+	}
+	return nil
+}
+
+func (f *Syncer) fetchListsFrom(ctx context.Context, node string, keys []naming.Key) error {
 	mark := f.Mirror.mark()
+	if keys = slices.DeleteFunc(keys, f.Unpushed); len(keys) == 0 {
+		return nil
+	}
 	d, err := f.Client.Node(node).Datum(ctx, keys...)
 	if err != nil {
 		return err
@@ -288,45 +315,49 @@ func (f *Syncer) fetch(ctx context.Context, node string, keys []naming.Key) erro
 	return f.Mirror.applyFetched(mark, keys, d)
 }
 
-// fetchStatus copies the health of a service's persistent instances. If the node's set of instances
-// differs from the mirror's, it copies the whole service, because a Java node may push a changed
-// list late. If the checksum changed but health did not, it copies the persistent instances and
-// settings, because something else, such as a weight, may have changed.
-func (f *Syncer) fetchStatus(ctx context.Context, node string, k naming.Key, sumChanged bool) error {
-	mark := f.Mirror.mark()
-	health, err := f.Client.Node(node).Statuses(ctx, k)
-	if err != nil {
-		return err
+// Fetch copies one service now, from the first node that responds.
+func (f *Syncer) Fetch(ctx context.Context, k naming.Key) error {
+	err := errNoJavaNodes
+	for _, node := range f.Nodes(k) {
+		if err = f.fetchListsFrom(ctx, node, []naming.Key{k}); err != nil {
+			continue
+		}
+		if err = f.fetchPersistent(ctx, node, k); err == nil {
+			break
+		}
 	}
-	switch same, unchanged := f.Mirror.applyHealth(mark, k, health); {
-	case !same:
-		return f.SyncService(ctx, node, node, k)
-	case unchanged && sumChanged:
-		return f.fetchPersistent(ctx, node, k)
-	}
-	return nil
+	return err
 }
 
+// fetchPersistent copies the settings and persistent instances of a service. If node lacks it, the
+// others that have listed it are asked, because a Java node can lose services that others still have.
 func (f *Syncer) fetchPersistent(ctx context.Context, node string, k naming.Key) error {
-	mark := f.Mirror.mark()
-	c := f.Client.Catalog(node)
-	defer c.Close()
-	s, err := c.Service(ctx, k)
-	if err != nil {
-		return err
+	mark, first := f.Mirror.mark(), f.Settled(node)
+	others := slices.DeleteFunc(f.Nodes(k), func(other string) bool { return other == first || !f.Listings.has(other, k) })
+	for _, address := range append([]string{first}, others...) {
+		s, err := f.Client.Node(address).shared().Service(ctx, k)
+		if err != nil {
+			return err
+		}
+		if s != nil {
+			f.Listings.add(address, k)
+			f.checked(k)
+			return f.Mirror.applyPersistent(mark, savedOf(s), true)
+		}
 	}
-	out := naming.Saved{Key: k}
-	if s != nil && s.Persistent() {
-		out = f.record(node, s)
-	}
-	return f.Mirror.applyPersistent(mark, out)
+	return f.Mirror.applyPersistent(mark, naming.Saved{Key: k}, false)
 }
 
-// SyncService copies one service immediately, so that a client that wrote to a Java node can read its
-// write locally. It reads the ephemeral instances from node, and the rest from persistentNode.
-func (f *Syncer) SyncService(ctx context.Context, node, persistentNode string, k naming.Key) error {
-	if err := f.fetch(ctx, node, []naming.Key{k}); err != nil {
-		return err
+// savedOf returns the persistent part of a service.
+func savedOf(s *nacosclient.Service) naming.Saved {
+	out := naming.Saved{Key: s.Key, Instances: s.Instances}
+	if len(s.Instances)+s.Ephemeral == 0 || !isDefaultMeta(&s.Meta) {
+		out.Meta = &s.Meta
 	}
-	return f.fetchPersistent(ctx, persistentNode, k)
+	return out
+}
+
+// isDefaultMeta reports whether m is nil or has only the default settings of a service.
+func isDefaultMeta(m *naming.ServiceMeta) bool {
+	return m == nil || m.Same(&naming.ServiceMeta{Selector: naming.Selector{Type: "none"}}) || m.Same(&naming.ServiceMeta{})
 }

@@ -50,10 +50,20 @@ func eventually(t *testing.T, what string, ok func() bool) {
 	proctest.Eventually(t, time.Minute, what, ok)
 }
 
+// syncerConfig is that of a node that owns all services and has none.
+func syncerConfig(java ...string) distro.SyncerConfig {
+	return distro.SyncerConfig{
+		Client: &distro.Client{}, Listings: &distro.Listings{}, Logger: slog.New(slog.DiscardHandler),
+		Nodes: func(naming.Key) []string { return slices.Clone(java) }, Settled: func(address string) string { return address },
+		Local: func(naming.Key) *naming.View { return nil }, Owns: func(naming.Key) bool { return true },
+		Unpushed: func(naming.Key) bool { return false }, Fetched: func(context.Context, naming.Key) bool { return true },
+	}
+}
+
 // startSyncer simulates a Nactor node at address: a syncer and the routes that it needs.
 func startSyncer(t *testing.T, address string, java ...string) *distro.Syncer {
 	t.Helper()
-	f := &distro.Syncer{Mirror: &distro.Mirror{}, Client: &distro.Client{}, Logger: slog.New(slog.DiscardHandler), Nodes: func() []string { return java }}
+	f := distro.NewSyncer(syncerConfig(java...))
 	mux := http.NewServeMux()
 	handle := func(pattern string, f func(r *http.Request, body []byte) error) {
 		mux.HandleFunc(pattern, func(w http.ResponseWriter, r *http.Request) {
@@ -162,7 +172,7 @@ func TestSyncer(t *testing.T) {
 	eventually(t, "its new weight arrives", func() bool { v := f.Mirror.View(key("per")); return v != nil && v.Instances[0].Weight == 5 })
 }
 
-// If a Java node is late to push a list, its status checksums reveal the change.
+// If a Java node is late to push a list, its listing reveals the change.
 func TestLateList(t *testing.T) {
 	late := distrotest.NoExpiry
 	late.Push, late.Verify = time.Hour, time.Hour
@@ -172,9 +182,6 @@ func TestLateList(t *testing.T) {
 	f := startSyncer(t, b, a)
 	eventually(t, "the mirror is complete", func() bool { return f.Mirror.CheckComplete() == nil })
 	do(t, "POST", a, "/instance", "serviceName", "eph", "ip", "1.1.1.1", "port", "80")
-	if err := f.HandleStatus(fmt.Appendf(nil, `{"clientIP":%q,"statuses":"{\"namespaceId\":\"public\",\"serviceName2Checksum\":{\"DEFAULT_GROUP@@eph\":\"1\"}}"}`, a)); err != nil {
-		t.Fatal(err)
-	}
 	eventually(t, "the registration arrives", func() bool { return hasInstances(f.Mirror, key("eph"), "1.1.1.1:80") })
 }
 

@@ -13,6 +13,7 @@ import (
 	"nactor/internal/migrate/reconcile"
 	"nactor/internal/naming/switchover"
 	"nactor/internal/nodestate"
+	"nactor/internal/progress"
 	"nactor/internal/wake"
 )
 
@@ -122,7 +123,7 @@ func (m *Mirror) Store() string { return string(m.StoreState()) }
 // AwaitReconciled waits until this node's services match those of the Java nodes, if they lead.
 func (m *Mirror) AwaitReconciled(ctx context.Context) error {
 	for {
-		err := m.Reconcile(ctx)
+		err := m.Reconcile(progress.Watch(ctx, func(s progress.Status) { m.state.Set(nodestate.Starting, s.String()) }))
 		if err == nil && m.StoreAccounts() && !m.local.Access.Accounts().HasAdmin() {
 			err = m.CopyAccounts(ctx, m.local.Access)
 		}

@@ -130,6 +130,16 @@ func (v *View) TokenKey() (key auth.Secret, sign bool) {
 	return v.Settings.Access.JavaSecret, !decision.Closed()
 }
 
+// TokenKeyUnknown reports whether Java nodes with a token key of their own may be members although
+// none has been found yet.
+func (v *View) TokenKeyUnknown() bool {
+	if v.Settings.Access.JavaSecret == nil || len(v.JavaNodes()) > 0 || v.Existed() {
+		return false
+	}
+	peers := v.observed.Peers()
+	return peers == nil || slices.ContainsFunc(peers, func(p observer.Peer) bool { return p.Kind == observer.Unresponsive })
+}
+
 // ServerHeader returns the headers that identify a request to a Java node as coming from a server.
 func (v *View) ServerHeader() http.Header {
 	h := http.Header{"User-Agent": {"Nacos-Server:v" + v.Settings.AsVersion}, "Ophandleip": {v.Settings.IP}}

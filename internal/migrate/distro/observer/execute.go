@@ -43,7 +43,11 @@ func (o *Observer) Do(ctx context.Context, key naming.Key, cmd naming.Command) (
 	if _, beat := cmd.(naming.Beat); (!beat || syncer.Mirror.View(key) == nil) && !o.unpushed.has(key) {
 		// Lists are replaced as a whole, so the change must be based on the newest one. That is the
 		// Java owner's list, unless the local one has changes that have not been pushed yet.
-		o.syncService(ctx, syncer, key)
+		fetch, cancel := context.WithTimeout(ctx, fetchTimeout)
+		if syncer.Fetch(fetch, key) != nil {
+			syncer.Suspect(key)
+		}
+		cancel()
 	}
 	o.editMu.Lock()
 	defer o.editMu.Unlock()
@@ -90,19 +94,11 @@ func (o *Observer) awaitReady(ctx context.Context) string {
 	}
 }
 
-// syncService copies a service from the Java node that owns it, falling back to the others. It
-// reports whether it succeeded.
-func (o *Observer) syncService(ctx context.Context, syncer *distro.Syncer, key naming.Key) bool {
-	ctx, cancel := context.WithTimeout(ctx, fetchTimeout)
-	defer cancel()
-	for _, address := range o.NodesFor(key) {
-		err := syncer.SyncService(ctx, address, o.settledNode(address), key)
-		if err == nil {
-			return true
-		}
-		o.Logger.Debug("failed to fetch a service from a Java node", "node", address, "service", key.Grouped(), "err", err)
-	}
-	return false
+// hasUnpushed reports whether the other nodes may not have the mirror's list of a service yet.
+func (o *Observer) hasUnpushed(key naming.Key) bool {
+	o.editMu.Lock()
+	defer o.editMu.Unlock()
+	return o.unpushed.has(key)
 }
 
 // joinTime is how long a Java node that has joined others may list persistent services as empty.

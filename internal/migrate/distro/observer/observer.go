@@ -68,20 +68,19 @@ type Observer struct {
 	rounds         atomic.Uint64               // completed rounds of probing and deciding
 	javaRestarted  bool                        // a Java node started while Nactor leads; used only by Run
 	claimed        atomic.Bool
-	lastConfigSync configSync    // used only by CopyConfigs
-	wake           wake.Signal   // the lead or the number of Java nodes changed
-	probed         wake.Signal   // a round of probes has finished
-	disconnected   wake.Signal   // a Java node has closed the connection of watchExit
-	reconciling    chan struct{} // semaphore of capacity 1
-	editMu         sync.Mutex    // serializes list updates; see Do
-	unpushed       keySet        // lists to push to the other nodes
-	written        keySet        // services written on a Java node, to be fetched
-	removed        keySet        // services that may have been removed on a Java node
-	lost           keySet        // services that only a Java node had that has stopped
-	seenVersion    uint64        // last Lead version that decide saw; used only by Run
-	restarted      wake.Signal   // restarted Java nodes should get the lead
-	handoverDue    atomic.Bool   // restarted Java nodes do not lead yet
-	listing        chan struct{} // semaphore of capacity 1
+	lastConfigSync configSync  // used only by CopyConfigs
+	wake           wake.Signal // the lead or the number of Java nodes changed
+	probed         wake.Signal // a round of probes has finished
+	disconnected   wake.Signal // a Java node has closed the connection of watchExit
+	reconciling    keyLocks
+	editMu         sync.Mutex // serializes list updates; see Do
+	unpushed       keySet     // lists to push to the other nodes
+	writes         pendingWrites
+	warnedAt       atomic.Int64 // Unix time of the last warnUnreconciled
+	lost           keySet       // services that only a Java node had that has stopped
+	seenVersion    uint64       // last Lead version that decide saw; used only by Run
+	restarted      wake.Signal  // restarted Java nodes should get the lead
+	handoverDue    atomic.Bool  // restarted Java nodes do not lead yet
 	listings       distro.Listings
 	base           atomic.Pointer[handover.Services] // when the Java nodes in Lead.Last stopped; nil if this node did not see that
 
@@ -95,8 +94,7 @@ type Observer struct {
 func New(cfg Config) (*Observer, error) {
 	o := &Observer{
 		Config: cfg, wake: wake.New(), probed: wake.New(), disconnected: wake.New(), restarted: wake.New(),
-		reconciling: make(chan struct{}, 1), handoverRequests: make(chan *handoverRequest), listing: make(chan struct{}, 1),
-		unpushed: newKeySet(), written: newKeySet(), removed: newKeySet(), lost: newKeySet(),
+		handoverRequests: make(chan *handoverRequest), unpushed: newKeySet(), lost: newKeySet(),
 	}
 	o.Witness = distro.NewWitness(o.supports, func() bool { return o.Lead().Java })
 	onError := func(err error) {
@@ -148,6 +146,9 @@ func (o *Observer) NotReadyReason() string {
 			return "about to sync from the Java nodes"
 		}
 		if err := syncer.Mirror.CheckComplete(); err != nil {
+			if status := syncer.LoadProgress(); status.Total > 0 {
+				return status.String()
+			}
 			return err.Error()
 		}
 	}
@@ -351,7 +352,7 @@ func (o *Observer) SetLead(ctx context.Context, java bool) error {
 	lead := o.Lead()
 	switch {
 	case java && lead.Java:
-		if err := o.catchUp(ctx); err != nil {
+		if err := o.catchUp(ctx, true); err != nil {
 			return errdefs.Unavailable("sync from the Java nodes: %w", err)
 		}
 		return nil
@@ -362,7 +363,7 @@ func (o *Observer) SetLead(ctx context.Context, java bool) error {
 	}
 	sync, cancel := context.WithTimeout(ctx, takeOverTimeout)
 	defer cancel()
-	if err := o.catchUp(sync); err != nil && !errno.Is(err, syscall.ECONNREFUSED) { // continue anyway: the Java nodes may be broken
+	if err := o.catchUp(sync, false); err != nil && !errno.Is(err, syscall.ECONNREFUSED) { // continue anyway: the Java nodes may be broken
 		o.Logger.Warn("Nactor takes the lead but may lack the latest writes to the Java nodes", "err", err)
 	}
 	err := o.putLead(ctx, lead, Lead{Cause: causeOperator})

@@ -143,7 +143,7 @@ func TestMirrorsJavaAndTakesOver(t *testing.T) {
 		t.Errorf("%v, and %+v is listed", err, registry.View(key("s")))
 	}
 	register(t, members[0], "s", "2.2.2.2")
-	o.Written(key("s"), false)
+	o.Written(key("s"), nil)
 	eventually(t, "the write is mirrored", func() bool { return lists(registry, "s", "1.1.1.1", "2.2.2.2") })
 
 	// A persistent service that the Java nodes have lost is kept. One that was removed explicitly
@@ -156,14 +156,14 @@ func TestMirrorsJavaAndTakesOver(t *testing.T) {
 	if err := o.Reconcile(t.Context()); err != nil || !lists(registry, "p", "9.9.9.9") {
 		t.Errorf("%v, and %+v is listed", err, registry.View(key("p")))
 	}
-	o.Written(key("p"), false)
+	o.Written(key("p"), nil)
 	register(t, members[0], "s", "3.3.3.3") // a later write, to wait on
-	o.Written(key("s"), false)
+	o.Written(key("s"), nil)
 	eventually(t, "the write is mirrored", func() bool { return lists(registry, "s", "1.1.1.1", "2.2.2.2", "3.3.3.3") })
 	if !lists(registry, "p", "9.9.9.9") {
 		t.Error("a persistent instance was removed by a write that did not remove the service")
 	}
-	o.Written(key("p"), true)
+	o.Written(key("p"), naming.RemoveService{})
 	eventually(t, "the removal is applied locally", func() bool { return registry.View(key("p")) == nil })
 
 	java.Stop()
@@ -219,7 +219,7 @@ func TestRemovalSurvivesASlowJavaNode(t *testing.T) {
 		t.Fatal(err)
 	}
 	java.armed.Store(true)
-	o.Written(key("p"), true)
+	o.Written(key("p"), naming.RemoveService{})
 	eventually(t, "the service is removed", func() bool { return !java.armed.Load() && registry.View(key("p")) == nil })
 }
 

@@ -1,6 +1,7 @@
 package observer
 
 import (
+	"cmp"
 	"context"
 	"slices"
 	"sync"
@@ -10,14 +11,24 @@ import (
 	"nactor/internal/migrate/distro/handover"
 	"nactor/internal/migrate/reconcile"
 	"nactor/internal/naming"
+	"nactor/internal/progress"
+	"nactor/internal/wake"
 )
 
-// reconcileInterval is how often all services are compared, in case a change was missed or a
-// command failed.
-const reconcileInterval = 5 * time.Second
+// A service is reconciled only with what has just arrived from the Java nodes. If the registry differs
+// from the mirror at any other time, another Nactor node may know better, so the service is fetched
+// first. Once the Java nodes have stopped, nothing can revert.
 
-// initialSyncPoll is how often the mirror is checked until its first load is complete.
-const initialSyncPoll = 50 * time.Millisecond
+const (
+	// compareInterval is how often the registry is compared with the mirror.
+	compareInterval = 5 * time.Second
+	// maxRefetches limits the services that are fetched after one comparison.
+	maxRefetches = 100
+	// reconcileBatch is the number of services that are locked and reconciled together.
+	reconcileBatch = 64
+	// initialSyncPoll is how often the mirror is checked until its first load is complete.
+	initialSyncPoll = 50 * time.Millisecond
+)
 
 // syncSession mirrors the Java nodes for one version of the [Lead]. Each change starts a new
 // session, because the old mirror may lack what was sent to the Java nodes during the handover.
@@ -35,71 +46,125 @@ func (o *Observer) activeSyncer() *distro.Syncer {
 	return session.Syncer
 }
 
-// syncLoop mirrors the Java nodes and reconciles the registry while they lead. It also mirrors Java
-// nodes that do not lead yet, so that it notices a deletion right after the handover.
+// syncLoop mirrors the Java nodes and reconciles the registry while they lead.
 func (o *Observer) syncLoop(ctx context.Context) {
 	for ctx.Err() == nil {
-		lead := o.Lead()
-		if !lead.Java && len(o.JavaNodes()) == 0 {
+		lead, found := o.Lead(), len(o.JavaNodes()) > 0
+		sessionCtx, cancel := context.WithCancel(ctx)
+		var wg sync.WaitGroup
+		switch {
+		case lead.Java:
+			syncer := o.newSyncer()
+			// A full load follows. Clear the pending keys before it starts, or new ones could be lost.
+			o.lost.remove(o.lost.all())
+			o.unpushed.remove(o.unpushed.all())
+			o.writes.clear()
+			o.session.Store(&syncSession{syncer, lead})
+			wg.Go(func() { syncer.Run(sessionCtx) })
+			wg.Go(func() { o.pushChanges(sessionCtx, syncer.Mirror) })
+			wg.Go(func() { o.recreateAllLost(sessionCtx, syncer) })
+			wg.Go(func() { o.reconcileChanges(sessionCtx, syncer) })
+			wg.Go(func() { o.compareLoop(sessionCtx, syncer) })
+		case found && lead.Decided():
+			wg.Go(func() { o.watchListings(sessionCtx) })
+		}
+		for ctx.Err() == nil && o.Lead().version == lead.version && (lead.Java || found == (len(o.JavaNodes()) > 0)) {
 			select {
 			case <-o.wake:
 			case <-ctx.Done():
 			}
-			continue
 		}
-		oldest := func() []string { return o.NodesFor(naming.Key{}) } // the longest-running node is trusted most
-		syncer := &distro.Syncer{Mirror: &distro.Mirror{}, Client: o.Client, Nodes: oldest, Listings: &o.listings, Logger: o.Logger}
-		// A full load follows. Clear the pending keys before it starts, or new ones could be lost.
-		for _, s := range []*keySet{&o.written, &o.removed, &o.lost, &o.unpushed} {
-			s.remove(s.all())
-		}
-		o.session.Store(&syncSession{syncer, lead})
-		sessionCtx, cancel := context.WithCancel(ctx)
-		var wg sync.WaitGroup
-		wg.Go(func() { syncer.Run(sessionCtx) })
-		wg.Go(func() { o.pushChanges(sessionCtx, syncer.Mirror) })
-		wg.Go(func() { o.watchListings(sessionCtx, syncer.Mirror) })
-		wg.Go(func() { o.fetchQueued(sessionCtx, syncer, &o.written, nil) })
-		wg.Go(func() { o.fetchQueued(sessionCtx, syncer, &o.removed, o.removeDeleted) })
-		wg.Go(func() { o.fetchQueued(sessionCtx, syncer, &o.lost, o.recreateLost) })
-		o.reconcile(sessionCtx, syncer.Mirror, lead)
 		o.session.Store(nil)
 		cancel()
 		wg.Wait()
 	}
 }
 
-// reconcile keeps the registry in line with the mirror. It returns when the lead changes, when
-// Nactor leads and no Java node is left, or when ctx is done.
-func (o *Observer) reconcile(ctx context.Context, m *distro.Mirror, lead Lead) {
-	t := time.NewTicker(initialSyncPoll)
-	defer t.Stop()
-	complete := false // the first full comparison has run
-	for o.Lead().version == lead.version && (lead.Java || len(o.JavaNodes()) > 0) {
-		var err error
+func (o *Observer) newSyncer() (syncer *distro.Syncer) {
+	return distro.NewSyncer(distro.SyncerConfig{
+		Client: o.Client, Listings: &o.listings, Logger: o.Logger,
+		Nodes: o.sources, Settled: o.settledNode, Owns: o.Owns, Unpushed: o.hasUnpushed,
+		Local: func(key naming.Key) *naming.View {
+			if !o.CaughtUp() {
+				return nil // its settings may be old
+			}
+			return o.Reader.View(key)
+		},
+		Fetched: func(ctx context.Context, key naming.Key) bool { return o.fetched(ctx, syncer.Mirror, key) },
+	})
+}
+
+// fetched reconciles a service that has just been fetched, if this node owns it or has forwarded a
+// write to it. It reports whether the registry now has the service with all such writes.
+func (o *Observer) fetched(ctx context.Context, m *distro.Mirror, key naming.Key) bool {
+	writes := o.writes.of(key)
+	if len(writes) == 0 && !o.Owns(key) {
+		return true
+	}
+	if removes(writes) {
+		m.MarkDeleted(key)
+	}
+	shown := shows(m, key, writes)
+	if err := o.reconcileKeys(ctx, m, []naming.Key{key}); err != nil {
+		o.warnUnreconciled(ctx, err)
+		return false
+	}
+	if shown {
+		o.writes.remove(key, writes)
+	}
+	return shown
+}
+
+// reconcileChanges applies the mirror's changes to this node's services, until ctx is done.
+func (o *Observer) reconcileChanges(ctx context.Context, syncer *distro.Syncer) {
+	for {
 		select {
-		case <-m.Changed():
-			keys := m.TakeChanges()
-			if lead.Java {
-				err = o.reconcileKeys(ctx, m, o.ownedKeys(keys))
-			}
-		case <-t.C:
-			if !complete {
-				if m.CheckComplete() != nil {
-					continue
-				}
-				complete = true
-				t.Reset(reconcileInterval)
-			}
-			err = o.Reconcile(ctx)
-		case <-o.wake:
+		case <-syncer.Mirror.Changed():
 		case <-ctx.Done():
 			return
 		}
-		if err != nil && ctx.Err() == nil {
-			o.Logger.Warn("failed to reconcile the registry with the Java nodes; retrying", "err", err)
-		}
+		o.warnUnreconciled(ctx, o.reconcileKeys(ctx, syncer.Mirror, o.ownedKeys(syncer.Mirror.TakeChanges())))
 	}
+}
+
+// warnSeconds limits the rate of warnings: when the store fails, it fails for many services.
+const warnSeconds = 10
+
+func (o *Observer) warnUnreconciled(ctx context.Context, err error) {
+	now, last := time.Now().Unix(), o.warnedAt.Load()
+	if err != nil && ctx.Err() == nil && now-last >= warnSeconds && o.warnedAt.CompareAndSwap(last, now) {
+		o.Logger.Warn("failed to reconcile the registry with the Java nodes; retrying", "err", err)
+	}
+}
+
+// compareLoop reconciles this node's services once the mirror is complete. From then on, it has those
+// fetched that differ, because a command has failed or a change was missed. It runs until ctx is done.
+func (o *Observer) compareLoop(ctx context.Context, syncer *distro.Syncer) {
+	if syncer.AwaitLoad(ctx) != nil {
+		return
+	}
+	o.warnUnreconciled(ctx, o.Reconcile(ctx))
+	for pause := compareInterval; wake.Sleep(ctx, pause) == nil; {
+		start := time.Now()
+		keys := o.differing(syncer.Mirror)
+		syncer.Suspect(keys[:min(len(keys), maxRefetches)]...)
+		pause = max(compareInterval, 50*time.Since(start))
+	}
+}
+
+// differing returns the services in which the registry differs from the mirror.
+func (o *Observer) differing(m *distro.Mirror) []naming.Key {
+	return slices.DeleteFunc(o.allKeys(m), func(key naming.Key) bool { return !differs(o.views(m, key)) })
+}
+
+// differs reports whether two views of a service look different to clients. The mirrors of two nodes
+// may disagree on whether an empty service exists.
+func differs(want, have *naming.View) bool {
+	explicit := func(v *naming.View) *naming.View {
+		v = cmp.Or(v, &naming.View{})
+		return &naming.View{Instances: v.Instances, Meta: cmp.Or(v.Meta, &naming.ServiceMeta{})}
+	}
+	return len(reconcile.Plan(explicit(want), explicit(have))) > 0
 }
 
 // Reconcile makes all services that this node owns match the Java nodes, and returns when they do.
@@ -128,37 +193,77 @@ func (o *Observer) ownedKeys(keys []naming.Key) []naming.Key {
 	return slices.DeleteFunc(keys, func(key naming.Key) bool { return !o.Owns(key) })
 }
 
-// reconcileKeys reconciles the given services. It does nothing while the mirror is incomplete,
-// because whatever is missing would be deregistered.
-func (o *Observer) reconcileKeys(ctx context.Context, m *distro.Mirror, keys []naming.Key) error {
-	if m.CheckComplete() != nil {
-		return nil
+// reconcileKeys reconciles the given services, and reports its [progress]. A service that fails does
+// not stop the others.
+func (o *Observer) reconcileKeys(ctx context.Context, m *distro.Mirror, keys []naming.Key) (firstErr error) {
+	done := 0
+	for batch := range slices.Chunk(keys, reconcileBatch) {
+		if err := o.reconciling.lock(ctx, batch); err != nil {
+			return err
+		}
+		_, err := reconcile.Services(ctx, follower{o}, batch, func(key naming.Key) (want, have *naming.View) { return o.views(m, key) })
+		o.reconciling.unlock(batch)
+		if firstErr = cmp.Or(firstErr, err); err == nil {
+			done += len(batch)
+			progress.Report(ctx, "storing the services of the Java nodes", done, len(keys))
+		}
 	}
-	select {
-	case o.reconciling <- struct{}{}:
-		defer func() { <-o.reconciling }()
-	case <-ctx.Done():
-		return ctx.Err()
-	}
-	_, err := reconcile.Services(ctx, follower{o}, keys, func(key naming.Key) (want, have *naming.View) {
-		have = o.Reader.View(key)
-		return wanted(m.View(key), have), have
-	})
-	return err
+	return firstErr
 }
 
-// wanted returns what a local service should be, given that of the Java nodes. Persistent instances
-// are kept if the Java nodes do not know the service at all: they can lose such a service when a node
-// stops, and the local copy may be the last one. See [Observer.removeDeleted] for deletions.
-func wanted(java, local *naming.View) *naming.View {
-	if java != nil || local == nil {
-		return java
+// views returns what a local service should be, and what it is. Persistent instances are kept if the
+// Java nodes lack the service without having deleted it: they can lose it when a node stops, and the
+// local copy may be the last one.
+func (o *Observer) views(m *distro.Mirror, key naming.Key) (want, have *naming.View) {
+	have = o.Reader.View(key)
+	java, presence := m.Lookup(key)
+	switch {
+	case presence == distro.Unread:
+		return have, have
+	case java != nil, have == nil, presence == distro.Deleted:
+		return java, have
 	}
-	kept := handover.PersistentPart(local)
-	if len(kept.Instances) == 0 && local.Meta != nil {
-		return nil
+	want = handover.PersistentPart(have)
+	if presence == distro.Present {
+		want.Instances = nil
 	}
-	return kept
+	if len(want.Instances) == 0 && have.Meta != nil {
+		return nil, have
+	}
+	return want, have
+}
+
+// keyLocks keeps the commands of an older plan for a service from following those of a newer one.
+type keyLocks struct {
+	mu       sync.Mutex
+	locked   map[naming.Key]bool
+	unlocked wake.Broadcast
+}
+
+func (l *keyLocks) lock(ctx context.Context, keys []naming.Key) error {
+	return l.unlocked.WaitUntil(ctx, func() bool {
+		l.mu.Lock()
+		defer l.mu.Unlock()
+		if slices.ContainsFunc(keys, func(key naming.Key) bool { return l.locked[key] }) {
+			return false
+		}
+		if l.locked == nil {
+			l.locked = map[naming.Key]bool{}
+		}
+		for _, key := range keys {
+			l.locked[key] = true
+		}
+		return true
+	})
+}
+
+func (l *keyLocks) unlock(keys []naming.Key) {
+	l.mu.Lock()
+	defer l.mu.Unlock()
+	for _, key := range keys {
+		delete(l.locked, key)
+	}
+	l.unlocked.Notify()
 }
 
 // follower is the local registry while the Java nodes lead. It drops later commands, because the

@@ -1,0 +1,160 @@
+package observer
+
+import (
+	"context"
+	"slices"
+	"sync"
+	"time"
+
+	"nactor/internal/migrate/distro"
+	"nactor/internal/naming"
+	"nactor/internal/naming/fsm"
+	"nactor/internal/wake"
+)
+
+// A Java node acknowledges a write before it lists it. So a service stays suspect until it shows the
+// writes that this node has forwarded.
+
+const (
+	// writeTimeout is how long a write may take to show. It never does if another has overwritten it.
+	writeTimeout = time.Minute
+	// writeWait is how long after a write a read of the service waits for it to show.
+	writeWait = time.Second
+	// maxWrites is the number of writes that are remembered per service.
+	maxWrites = 64
+)
+
+// Written notifies the observer that a Java node has acknowledged a write to a service. cmd is nil if
+// this node could not parse it.
+func (o *Observer) Written(key naming.Key, cmd naming.Command) {
+	if syncer := o.activeSyncer(); syncer != nil {
+		o.writes.add(key, cmd)
+		syncer.Suspect(key)
+	}
+}
+
+// FresherNodes returns the Java nodes that should serve a read of a service, or of all services if
+// key is zero. There are none unless this node knows its own copy to be stale. It may wait a moment for
+// a write that this node has forwarded.
+func (o *Observer) FresherNodes(key naming.Key) []string {
+	syncer := o.activeSyncer()
+	if !o.Lead().Java || syncer != nil && !o.stale(syncer, key) {
+		return nil
+	}
+	nodes := o.NodesFor(key)
+	if syncer != nil && syncer.Listing() { // otherwise a node that fails the probe may hang
+		nodes = o.sources(key)
+	}
+	for i, address := range nodes {
+		nodes[i] = o.settledNode(address)
+	}
+	return slices.Compact(nodes)
+}
+
+func (o *Observer) stale(syncer *distro.Syncer, key naming.Key) bool {
+	o.writes.await(key)
+	if stale := syncer.Stale(key); stale || key == (naming.Key{}) {
+		return stale
+	}
+	_, presence := syncer.Mirror.Lookup(key)
+	return presence == distro.Unread || differs(o.views(syncer.Mirror, key)) // its owner may be another node
+}
+
+// write is a write that a Java node has acknowledged.
+type write struct {
+	cmd naming.Command
+	at  time.Time
+}
+
+// removes reports whether the last of the writes removes the service.
+func removes(writes []*write) bool {
+	if len(writes) == 0 {
+		return false
+	}
+	_, ok := writes[len(writes)-1].cmd.(naming.RemoveService)
+	return ok
+}
+
+// shows reports whether the mirror has the writes, that is, whether repeating them would change nothing.
+func shows(m *distro.Mirror, key naming.Key, writes []*write) bool {
+	v, presence := m.Lookup(key)
+	if removes(writes) {
+		return presence != distro.Present
+	}
+	rules := naming.DefaultRules()
+	env := naming.Env{Now: naming.Instant(time.Now().UnixNano()), Rules: &rules}
+	s := fsm.New(naming.V1, key)
+	s.Sync(env.Now, v)
+	for _, w := range writes {
+		switch cmd := w.cmd.(type) {
+		case nil:
+			return false
+		case naming.Register:
+			s.Step(env, naming.Register{Instance: new(*cmd.Instance)}) // it takes ownership
+		case naming.CreateService:
+			if presence != distro.Present {
+				return false
+			}
+		default:
+			s.Step(env, cmd)
+		}
+	}
+	return !differs(s.View(), v)
+}
+
+// pendingWrites are the forwarded writes that the registry does not show yet. The zero value is ready.
+type pendingWrites struct {
+	mu      sync.Mutex
+	byKey   map[naming.Key][]*write // oldest first; the slices are immutable
+	removed wake.Broadcast
+}
+
+func (p *pendingWrites) add(key naming.Key, cmd naming.Command) {
+	p.mu.Lock()
+	defer p.mu.Unlock()
+	if p.byKey == nil {
+		p.byKey = map[naming.Key][]*write{}
+	}
+	old := p.byKey[key]
+	p.byKey[key] = append(slices.Clone(old[max(0, len(old)+1-maxWrites):]), &write{cmd, time.Now()})
+}
+
+// of returns the pending writes of a service, and forgets those that have timed out.
+func (p *pendingWrites) of(key naming.Key) []*write {
+	return p.filter(key, func(w *write) bool { return time.Since(w.at) > writeTimeout })
+}
+
+func (p *pendingWrites) remove(key naming.Key, shown []*write) {
+	p.filter(key, func(w *write) bool { return slices.Contains(shown, w) })
+	p.removed.Notify()
+}
+
+func (p *pendingWrites) filter(key naming.Key, drop func(*write) bool) []*write {
+	p.mu.Lock()
+	defer p.mu.Unlock()
+	writes := slices.DeleteFunc(slices.Clone(p.byKey[key]), drop)
+	if len(writes) == 0 {
+		delete(p.byKey, key)
+	} else {
+		p.byKey[key] = writes
+	}
+	return writes
+}
+
+func (p *pendingWrites) clear() {
+	p.mu.Lock()
+	defer p.mu.Unlock()
+	p.byKey = nil
+}
+
+// await waits until the latest write to a service shows, or is [writeWait] old.
+func (p *pendingWrites) await(key naming.Key) {
+	writes := p.of(key)
+	if len(writes) == 0 {
+		return
+	}
+	last := writes[len(writes)-1]
+	ctx, cancel := context.WithDeadline(context.Background(), last.at.Add(writeWait))
+	defer cancel()
+	_ = p.removed.WaitUntil(ctx, func() bool { return !slices.Contains(p.of(key), last) }) // if not, the service is still suspect
+}
