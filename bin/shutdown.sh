@@ -37,8 +37,8 @@ if [ -z "${SERVICE_RESULT:-}" ]; then
             ;;
     esac
 fi 3>&1
-warning=$BASE_DIR/data/downgrade-warning
-rm -f "$warning" 2>/dev/null
+notice=$BASE_DIR/data/downgrade-notice
+rm -f "$notice" 2>/dev/null
 if ! kill "$pid"; then
     echo "ERROR: cannot signal nacosServer($pid): run this as the user who started it !!" >&2
     exit 1
@@ -53,5 +53,5 @@ while [ "$("$PROGRAM" pid --home "$BASE_DIR")" = "$pid" ]; do
     fi
     sleep 0.1 2>/dev/null || sleep 1
 done
-if [ -r "$warning" ]; then cat "$warning" >&2; fi
+if [ -r "$notice" ]; then cat "$notice" >&2; fi
 echo "nacosServer($pid) has stopped"

@@ -49,7 +49,7 @@ func TestDowngradeWithPast(t *testing.T) {
 
 	services := []string{"again"}
 	for i, n := range nodes[1:] {
-		if out, err := shutDown(n); err != nil || strings.Contains(out, "Warning") {
+		if out, err := shutDown(n); err != nil || !strings.Contains(out, "start Java within") {
 			t.Fatalf("%v: %s", err, out)
 		}
 		services = append(services, fmt.Sprint("meanwhile", i))

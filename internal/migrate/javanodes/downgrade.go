@@ -17,8 +17,12 @@ const (
 	prepareTimeout = 24 * time.Second
 	// joinTimeout limits the requests to the Java nodes' raft group.
 	joinTimeout = 10 * time.Second
-	// warningFile says why the last stop has not prepared the home. bin/shutdown.sh prints it.
-	warningFile = "data/downgrade-warning"
+	// noticeFile is what bin/shutdown.sh prints after the stop.
+	noticeFile = "data/downgrade-notice"
+	// joinNotice names JRaft's snapshot interval. After two snapshots, the leader can no longer send the
+	// entries that the node has missed, and a node does not list what it gets by a snapshot.
+	joinNotice = "To downgrade this node, start Java within 30 minutes. " +
+		"If it starts later, restart it once it serves, and run nactor upgrade return.\n"
 )
 
 // PrepareDowngrade lets a Java node start in this home in place of the stopping server, as in the
@@ -36,8 +40,12 @@ func (m *Mirror) PrepareDowngrade(ctx context.Context) {
 	if err != nil {
 		const warning = "cannot prepare for a manual downgrade; to downgrade, use nactor upgrade return"
 		m.Observer.Logger.Warn(warning, "err", err)
-		_ = os.WriteFile(filepath.Join(m.Settings.Home, warningFile), fmt.Appendf(nil, "Warning: %s: %v\n", warning, err), 0o644) // it is logged
+		m.notify(fmt.Sprintf("Warning: %s: %v\n", warning, err))
 	}
+}
+
+func (m *Mirror) notify(text string) {
+	_ = os.WriteFile(filepath.Join(m.Settings.Home, noticeFile), []byte(text), 0o644) // the stop goes on regardless
 }
 
 // prepareHome writes the data with which a Java node serves at once, even if no other is left.
@@ -67,6 +75,7 @@ func (m *Mirror) prepareHome(ctx context.Context) error {
 	if !seated {
 		return errors.New("too few members run to keep this one in the raft group, so Java would miss the persistent writes until its start")
 	}
+	m.notify(joinNotice)
 	return distro.PrepareJoin(home)
 }
 
