@@ -143,21 +143,30 @@ func nextBatch[T any](list iter.Seq[T], id func(T) string, after string) []withI
 	return out
 }
 
+// Config returns a config, or nil if it has been removed or is the beta release of a rollout.
+func (s *Server) Config(name configs.Name) (*backup.Object, error) {
+	if name.Variant == configs.Beta && s.InRollout != nil && s.InRollout(name.Key) {
+		return nil, nil
+	}
+	c, err := s.Configs.Read(name)
+	if c == nil || err != nil {
+		return nil, err
+	}
+	return &backup.Object{Config: backup.ConfigOf(c)}, nil
+}
+
 func (s *Server) listConfigs(after string) (out []*backup.Object, err error) {
 	bytes := 0
 	for name := range sortedAfter(slices.Values(s.Configs.Names()), backup.ConfigID, after) {
-		if name.Variant == configs.Beta && s.InRollout != nil && s.InRollout(name.Key) {
-			continue
-		}
-		c, err := s.Configs.Read(name)
+		o, err := s.Config(name)
 		if err != nil {
 			return nil, err
 		}
-		if c == nil { // removed meanwhile
+		if o == nil {
 			continue
 		}
-		out = append(out, &backup.Object{Config: backup.ConfigOf(c)})
-		bytes += len(c.Content)
+		out = append(out, o)
+		bytes += len(o.Config.Content)
 		if bytes > maxBytes || len(out) == maxObjects {
 			break
 		}

@@ -51,27 +51,43 @@ func Configs(ctx context.Context, from Source, to Target) (Outcome, error) {
 	return (&ConfigCopier{To: to}).Copy(ctx, from)
 }
 
-// ConfigCopier runs [Configs] repeatedly. It lists the target only once, so nobody else may write to it.
+// ConfigCopier runs [Configs] repeatedly. It lists the target only once, so nobody else may write to
+// it. From a [Local] source it reads only the configs that have changed.
 type ConfigCopier struct {
-	To   Target
-	have map[backup.Kind]map[string]existing // nil unless the last copy was complete
+	To Target
+
+	// Both are nil unless the last copy was complete.
+	have    map[backup.Kind]map[string]existing
+	entries map[configs.Key]*configs.Entry // of a Local source
 }
 
 // Copy writes what has changed since the last call.
-func (c *ConfigCopier) Copy(ctx context.Context, from Source) (Outcome, error) {
+func (c *ConfigCopier) Copy(ctx context.Context, from Source) (_ Outcome, err error) {
 	p := pass{to: c.To}
 	extra, copied := map[backup.Kind]map[string]existing{}, map[backup.Kind]map[string]existing{}
 	maps.Copy(extra, c.have)
-	c.have = nil
+	known, entries := c.entries, c.entries
+	c.have, c.entries = nil, nil
 	for _, kind := range []backup.Kind{backup.Namespaces, backup.Configs} {
-		var err error
 		if extra[kind] == nil {
-			extra[kind], err = list(ctx, c.To, kind)
+			if extra[kind], err = list(ctx, c.To, kind); err != nil {
+				return p.Outcome, err
+			}
 		}
-		if err == nil {
-			copied[kind], err = p.copy(ctx, kind, from, extra[kind])
+		copied[kind] = map[string]existing{}
+		objects := from.Contents(ctx, kind)
+		if local, ok := from.(Local); ok && kind == backup.Configs {
+			if entries, objects, err = local.changedConfigs(ctx, known); err != nil {
+				return p.Outcome, err
+			}
+			for id, e := range extra[kind] {
+				if k := e.name.Config.Name().Key; known[k] != nil && known[k] == entries[k] {
+					copied[kind][id] = e
+					delete(extra[kind], id)
+				}
+			}
 		}
-		if err != nil {
+		if err := p.copy(ctx, kind, objects, extra[kind], copied[kind]); err != nil {
 			return p.Outcome, err
 		}
 	}
@@ -90,7 +106,7 @@ func (c *ConfigCopier) Copy(ctx context.Context, from Source) (Outcome, error) {
 		}
 	}
 	if len(p.Skipped) == 0 {
-		c.have = copied
+		c.have, c.entries = copied, entries
 	}
 	return p.Outcome, nil
 }
@@ -151,20 +167,18 @@ type pass struct {
 	Outcome
 }
 
-// copy writes the objects that differ from have, and deletes all of them from have. It returns what
-// the source has.
-func (p *pass) copy(ctx context.Context, kind backup.Kind, from Source, have map[string]existing) (map[string]existing, error) {
+// copy writes the objects that differ from have, and moves all of them from have to all.
+func (p *pass) copy(ctx context.Context, kind backup.Kind, objects iter.Seq2[*backup.Object, error], have, all map[string]existing) error {
 	var writes errgroup.Group
 	writes.SetLimit(writeConcurrency)
-	all := make(map[string]existing, len(have))
-	for o, err := range from.Contents(ctx, kind) {
+	for o, err := range objects {
 		if errors.As(err, new(*backup.OmittedError)) {
 			p.incomplete = true
 			p.record(err)
 			continue
 		}
 		if err != nil {
-			return nil, errors.Join(err, writes.Wait())
+			return errors.Join(err, writes.Wait())
 		}
 		id := o.ID()
 		old, exists := have[id]
@@ -175,7 +189,7 @@ func (p *pass) copy(ctx context.Context, kind backup.Kind, from Source, have map
 		}
 		progress.Report(ctx, "copying "+string(kind), len(all), 0)
 	}
-	return all, writes.Wait()
+	return writes.Wait()
 }
 
 func (p *pass) put(ctx context.Context, o *backup.Object, exists bool) error {

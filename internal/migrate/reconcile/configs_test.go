@@ -6,6 +6,7 @@ import (
 	"iter"
 	"slices"
 	"strings"
+	"sync/atomic"
 	"testing"
 
 	"nactor/internal/backup"
@@ -105,27 +106,45 @@ func (c *countingTarget) Contents(ctx context.Context, kind backup.Kind) iter.Se
 	return c.Target.Contents(ctx, kind)
 }
 
-// A ConfigCopier writes only what has changed, and lists the target again only after a failure.
+// countingStore counts the reads of configs.
+type countingStore struct {
+	configstest.Memory
+	reads atomic.Int64
+}
+
+func (s *countingStore) Get(name configs.Name) (*configs.Config, error) {
+	s.reads.Add(1)
+	return s.Memory.Get(name)
+}
+
+// A ConfigCopier reads and writes only what has changed, and lists the target again only after a failure.
 func TestConfigCopier(t *testing.T) {
-	store, err := center.New(center.Config{Store: &configstest.Memory{}})
-	if err != nil {
-		t.Fatal(err)
+	local := func(store configs.Store) Local {
+		service, err := center.New(center.Config{Store: store})
+		if err != nil {
+			t.Fatal(err)
+		}
+		return Local{&server.Server{Settings: namingtest.NewOracle(namingtest.V1).Settings(), Configs: service}}
 	}
-	to := &countingTarget{Target: Local{&server.Server{Settings: namingtest.NewOracle(namingtest.V1).Settings(), Configs: store}}}
+	store := &countingStore{}
+	from, to := local(store), &countingTarget{Target: local(&configstest.Memory{})}
 	copier := &ConfigCopier{To: to}
-	for i, step := range []struct {
-		from              fakeSource
-		changed, listings int // of a namespace and a config each
-	}{
-		{fakeSource{contents: []string{"a", "b"}}, 4, 2},
-		{fakeSource{contents: []string{"a", "b"}}, 0, 2},
-		{fakeSource{contents: []string{"a", "c"}}, 4, 2},
-		{fakeSource{contents: []string{"a", "c"}, err: errors.New("it has stopped")}, 0, 2},
-		{fakeSource{contents: []string{"a", "c"}}, 0, 4},
-	} {
-		outcome, err := copier.Copy(t.Context(), &step.from)
-		if !errors.Is(err, step.from.err) || outcome.Changed != step.changed || to.listings != step.listings {
-			t.Errorf("step %d: %d changes after %d listings: %v", i, outcome.Changed, to.listings, err)
+	check := func(changed, listings int, reads int64, contents ...string) {
+		t.Helper()
+		if _, err := Configs(t.Context(), &fakeSource{contents: contents}, from); err != nil {
+			t.Fatal(err)
+		}
+		store.reads.Store(0)
+		outcome, err := copier.Copy(t.Context(), from)
+		if err != nil || outcome.Changed != changed || to.listings != listings || store.reads.Load() != reads {
+			t.Errorf("%v: %d changes, %d listings, %d reads: %v", contents, outcome.Changed, to.listings, store.reads.Load(), err)
 		}
 	}
+	check(4, 2, 2, "a", "b") // a namespace and a config each
+	check(0, 2, 0, "a", "b")
+	check(4, 2, 1, "a", "c")
+	if _, err := copier.Copy(t.Context(), &fakeSource{contents: []string{"a", "c"}, err: errors.New("it has stopped")}); err == nil {
+		t.Error("a source that fails was copied")
+	}
+	check(0, 4, 2, "a", "c")
 }

@@ -25,6 +25,31 @@ func (l Local) Contents(ctx context.Context, kind backup.Kind) iter.Seq2[*backup
 	}
 }
 
+// changedConfigs returns the entries of all configs, and the configs whose entries are not the known ones.
+func (l Local) changedConfigs(
+	ctx context.Context, known map[configs.Key]*configs.Entry,
+) (map[configs.Key]*configs.Entry, iter.Seq2[*backup.Object, error], error) {
+	if err := l.Server.Configs.Sync(ctx); err != nil {
+		return nil, nil, err
+	}
+	entries := map[configs.Key]*configs.Entry{}
+	for _, name := range l.Server.Configs.Names() {
+		entries[name.Key] = l.Server.Configs.Entry(name.Key)
+	}
+	return entries, func(yield func(*backup.Object, error) bool) {
+		for k, e := range entries {
+			if e == known[k] { // entries are immutable
+				continue
+			}
+			for name := range e.Published(k) {
+				if o, err := l.Server.Config(name); (o != nil || err != nil) && !yield(o, err) {
+					return
+				}
+			}
+		}
+	}, nil
+}
+
 // Put implements [Target].
 func (l Local) Put(ctx context.Context, o *backup.Object, _ bool) error {
 	_, err := l.Server.Put(ctx, o, server.PutOptions{Overwrite: true})
