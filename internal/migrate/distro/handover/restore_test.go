@@ -198,16 +198,23 @@ func TestJoinTakesNoRequestPerService(t *testing.T) {
 	java, c := startFromFiles(t, nil)
 	distrotest.Seed([]*distrotest.Node{java}, manyServices(services))
 	joined := joinEmpty(t, c, java.Raft)
-	var requests atomic.Int64
-	ctx := httptrace.WithClientTrace(t.Context(), &httptrace.ClientTrace{GetConn: func(string) { requests.Add(1) }})
-	if _, err := c.Join(ctx, joined.Address); err != nil || requests.Load() > 20 {
-		t.Errorf("%d requests for %d services: %v", requests.Load(), services, err)
-	}
-	want := map[naming.Key]int{}
+	all, own := map[naming.Key]int{}, map[naming.Key]int{}
 	for k := range manyServices(services) {
+		all[k] = 0
 		if distro.NewRing(c.Nodes...).Owner(k) == joined.Address {
-			want[k] = 0
+			own[k] = 0
 		}
 	}
-	checkCounts(t, joined, want)
+	c.Client.HTTP = &http.Client{Transport: roundTrip(func(r *http.Request) (*http.Response, error) {
+		if strings.HasSuffix(r.URL.Path, "/report") { // it enters the ring
+			checkCounts(t, joined, own)
+		}
+		return http.DefaultTransport.RoundTrip(r)
+	})}
+	var requests atomic.Int64
+	ctx := httptrace.WithClientTrace(t.Context(), &httptrace.ClientTrace{GetConn: func(string) { requests.Add(1) }})
+	if _, err := c.Join(ctx, joined.Address); err != nil || requests.Load() > 25 {
+		t.Errorf("%d requests for %d services: %v", requests.Load(), services, err)
+	}
+	checkCounts(t, joined, all)
 }

@@ -102,12 +102,35 @@ func (c *Cluster) Join(ctx context.Context, address string) (accepting time.Time
 	if err := c.relayChanges(ctx, address, relayed); err != nil {
 		return accepting, err
 	}
-	rest, err := c.lists(ctx, next)
+	return accepting, c.sendRest(ctx, address)
+}
+
+// sendRest sends a node that has joined the services that it lacks, and the lists of the other owners.
+func (c *Cluster) sendRest(ctx context.Context, address string) error {
+	services, err := c.Client.Node(c.without(address)[0]).Lists(ctx)
 	if err != nil {
-		return accepting, err
+		return err
 	}
-	maps.DeleteFunc(rest, func(k naming.Key, _ []distro.Instance) bool { return next.Owner(k) == address })
-	return accepting, c.SendChanged(ctx, rest, c.Snapshots(ctx, []string{address}))
+	have, err := c.Client.Node(address).Lists(ctx)
+	if err != nil {
+		return err
+	}
+	ring := distro.NewRing(c.Nodes...)
+	rest, err := c.lists(ctx, ring)
+	if err != nil {
+		return err
+	}
+	missing := distro.Datums{}
+	for k := range services {
+		if _, known := have[k]; !known && ring.Owner(k) != address && fsm.ValidInV1(k, nil) {
+			missing[k] = rest[k]
+		}
+	}
+	if err := c.Client.Node(address).Send(ctx, missing); err != nil {
+		return err
+	}
+	maps.DeleteFunc(rest, func(k naming.Key, _ []distro.Instance) bool { return ring.Owner(k) == address })
+	return c.SendChanged(ctx, rest, c.Snapshots(ctx, []string{address}))
 }
 
 // If a push fails because the receiver is not listening, a Java node retries it after 5 s with its
