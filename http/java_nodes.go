@@ -32,6 +32,8 @@ type JavaNodes interface {
 	StoreAccounts() bool
 	// CanServe reports whether they can serve requests for this node while it starts.
 	CanServe() bool
+	// Gone reports whether it is certain that none is running.
+	Gone() bool
 	// Frozen reports whether persistent writes must wait, because the Java nodes are about to lead.
 	Frozen() bool
 	// SetLead makes either the Java nodes or this cluster authoritative. It returns a
@@ -264,7 +266,7 @@ func (r *request) proxyToJava(key naming.Key, timeout time.Duration) bool {
 		}) {
 			return true
 		}
-		if !java.Lead() && !java.CanServe() {
+		if !java.Lead() && !java.CanServe() || r.op.is(heartbeat) && java.Gone() { // a heartbeat need not wait for the takeover
 			return false
 		}
 	}

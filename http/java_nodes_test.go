@@ -27,6 +27,7 @@ type fakeJavaNodes struct {
 	fresher     []string // set if the local copy is stale
 	keyUnknown  bool
 	written     []string
+	gone        bool
 	synced      [][]naming.Key
 	sent        []string     // commands that they forwarded
 	frozen      atomic.Int64 // how many more times Frozen reports true
@@ -50,6 +51,8 @@ func (j *fakeJavaNodes) Datums() ([]byte, error)               { return []byte("
 func (j *fakeJavaNodes) ReportRejection() (int, string, string, string) {
 	return 503, "Accept-Charset", "Connection refused", "no"
 }
+func (j *fakeJavaNodes) Gone() bool { return j.gone }
+
 func (j *fakeJavaNodes) SyncServices(_ context.Context, keys []naming.Key) error {
 	j.synced = append(j.synced, keys)
 	return nil

@@ -1417,7 +1417,7 @@ paths:
         in: query
         description: >-
           With `by=java`, a JSON array of `namespace@@group@@name`: this node copies only these services from the Java nodes.
-          It fails unless those lead already.
+          An empty array stands for those whose instances differ. It fails unless the Java nodes lead already.
         schema: {type: string}
       responses:
         '200':

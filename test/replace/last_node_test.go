@@ -48,7 +48,7 @@ func TestLastJavaNodeKeepsUnlistedWrites(t *testing.T) {
 	const db = "serviceName=DEFAULT_GROUP@@db"
 	mustWrite(t, java, "POST instance?ephemeral=false&ip=127.0.0.1&port=1&"+db)
 	java.SetQuirks(distrotest.Quirks{ListLag: time.Hour})
-	mustWrite(t, java, "POST instance?ephemeral=false&ip=127.0.0.1&port=1&weight=7&"+db)
+	mustWrite(t, nactor, "POST instance?ephemeral=false&ip=127.0.0.1&port=1&weight=7&"+db)
 	mustWrite(t, java, "PUT service?protectThreshold=0.5&"+db)
 	checkRefused(t, java, "stop")
 

@@ -134,6 +134,11 @@ func (n *Node) Counts(ctx context.Context) (map[naming.Key]int, error) {
 // Lists returns the instances of all of the node's services.
 func (n *Node) Lists(ctx context.Context) (nacosclient.Lists, error) { return n.shared().Lists(ctx) }
 
+// Service returns the persistent part of a service, or nil if the node does not have it.
+func (n *Node) Service(ctx context.Context, k naming.Key) (*nacosclient.Service, error) {
+	return n.shared().Service(ctx, k)
+}
+
 // maxBatch is the number of services that Java nodes send in one request.
 const maxBatch = 1000
 

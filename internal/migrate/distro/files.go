@@ -68,6 +68,15 @@ func (f Files) Changed(earlier Files) (keys []naming.Key) {
 	return keys
 }
 
+// Has reports whether a service has a file.
+func (f Files) Has(k naming.Key) bool { return f[k] != [2]fileStamp{} }
+
+// Deleted reports whether the deletion of a service is its last change since an earlier scan.
+func (f Files) Deleted(k naming.Key, earlier Files) bool {
+	const settings, instances = 0, 1
+	return f[k][settings] == fileStamp{} && earlier[k][settings] != fileStamp{} && f[k][instances] == earlier[k][instances]
+}
+
 // Before returns the services whose files were last written before a time, or by Nactor.
 func (f Files) Before(t time.Time, home string) Files {
 	if marker, err := os.Stat(filepath.Join(home, writtenMarker)); err == nil && marker.ModTime().After(t) {

@@ -52,6 +52,9 @@ func TestFiles(t *testing.T) {
 			t.Errorf("%s shows as %v", what, changed)
 		}
 	}
+	if !scan().Deleted(k, written) || scan().Deleted(k, empty) || written.Deleted(k, written) {
+		t.Error("only a service that has lost its settings counts as deleted")
+	}
 	if changed := written.Changed(written.Before(time.Now().Add(time.Hour), home)); changed != nil {
 		t.Errorf("old files show as %v", changed)
 	}

@@ -35,7 +35,8 @@ func (c *client) setLead(ctx context.Context, side string) error {
 	return c.explain(err)
 }
 
-// syncServices makes a Nactor node copy services from the Java nodes, which must lead.
+// syncServices makes a Nactor node copy services from the Java nodes, which must lead. Without
+// keys, it copies those that their listing shows to differ.
 func (c *client) syncServices(ctx context.Context, keys []naming.Key) error {
 	names := make([]string, len(keys))
 	for i, k := range keys {

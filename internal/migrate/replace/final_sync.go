@@ -20,17 +20,22 @@ import (
 )
 
 // finalSync verifies that the Nactor nodes have all data of the last Java node, and makes them fetch
-// what they lack. Only [newFinalSync] needs requests for unchanged services, so [finalSync.verify] can
-// run while the Java node rejects writes.
+// what they lack. [finalSync.finish] needs no request for an unchanged service, so it can run while the
+// Java node rejects writes.
 type finalSync struct {
-	home   string
-	java   *distro.Node
-	nactor []*client
+	home    string
+	java    *distro.Node
+	nactor  []*distro.Node // they respond with their own copy, even if it is stale
+	clients []*client      // the same nodes, with an administrator's permissions
 
-	files   distro.Files        // at the last scan
-	written map[naming.Key]bool // services whose files have changed, and are not known to match Nactor
+	files distro.Files // at the last scan
+	// written are the services whose files have changed and are not known to match Nactor. The value
+	// says whether the change was a deletion.
+	written map[naming.Key]bool
 	// kept are the services that Java had lost before this run. Nactor has their only copy.
 	kept map[naming.Key]bool
+	// checksums are those of each Nactor node's ephemeral instances, at the last catchUp.
+	checksums []map[naming.Key]string
 }
 
 // listingLag is how long an overloaded Java node may take to list a write. Files that are older have
@@ -40,17 +45,18 @@ const listingLag = 3 * time.Minute
 // usualListingLag stands in for the files if they are not in the home.
 const usualListingLag = time.Second
 
-// newFinalSync copies all that differs now, while clients keep writing.
-func newFinalSync(ctx context.Context, home string, java *distro.Node, nactor []*client) (*finalSync, error) {
-	s := &finalSync{home: home, java: java, nactor: nactor, written: map[naming.Key]bool{}, kept: map[naming.Key]bool{}}
-	files, err := distro.ScanFiles(home)
-	if err != nil {
-		return nil, err
+// begin compares all services with their files, while clients keep writing.
+func (s *finalSync) begin(ctx context.Context) (err error) {
+	s.written, s.kept = map[naming.Key]bool{}, map[naming.Key]bool{}
+	if s.files, err = distro.ScanFiles(s.home); err != nil {
+		return err
 	}
-	s.files = files.Before(time.Now().Add(-listingLag), home)
+	for _, k := range s.files.Changed(s.files.Before(time.Now().Add(-listingLag), s.home)) {
+		s.written[k] = false
+	}
 	lists, copies, err := s.lists(ctx)
 	if err != nil {
-		return nil, err
+		return err
 	}
 	for k := range copies[0] {
 		if _, listed := lists[k]; !listed {
@@ -58,76 +64,61 @@ func newFinalSync(ctx context.Context, home string, java *distro.Node, nactor []
 		}
 	}
 	// This removes those of them that were deleted rather than lost.
-	if err := s.onEachNode(func(_ int, c *client) error { return c.setLead(ctx, "java") }); err != nil {
-		return nil, err
+	if err := s.onEachNode(func(i int) error { return s.clients[i].syncServices(ctx, nil) }); err != nil {
+		return err
 	}
-	stale, err := s.unlikeFiles(ctx, "comparing settings", slices.Collect(maps.Keys(s.files)), lists)
+	stale, err := s.unlikeFiles(ctx, "comparing settings", slices.Collect(maps.Keys(s.files)))
 	if err != nil {
-		return nil, err
+		return err
 	}
-	for k := range s.files {
-		if _, exists := copies[0][k]; !exists { // an empty service is like a missing one to a comparison
+	for k := range lists {
+		if _, exists := copies[0][k]; !exists && s.files.Has(k) || !distro.HasStore(s.home) { // no comparison sees an empty service
 			stale = append(stale, k)
 		}
 	}
-	if !distro.HasStore(home) {
-		stale = slices.Collect(maps.Keys(lists))
-	}
-	return s, s.fetch(ctx, "copying settings", stale)
+	return s.fetch(ctx, "copying settings", stale)
 }
 
-// verify returns once the Nactor nodes list the same instances as the Java node, and have the writes
-// that are in its files.
-func (s *finalSync) verify(ctx context.Context) error {
-	if !distro.HasStore(s.home) {
-		if err := wake.Sleep(ctx, usualListingLag); err != nil {
-			return err
-		}
+// catchUp copies what has changed, so that little is left for [finalSync.finish].
+func (s *finalSync) catchUp(ctx context.Context) error {
+	if _, err := s.syncFiles(ctx); err != nil {
+		return err
 	}
-	return poll(ctx, 20*time.Millisecond, func() error {
-		differing, err := s.catchUp(ctx)
-		if len(differing) > 0 {
-			err = cmp.Or(err, fmt.Errorf("%d services differ between Java and Nactor, such as %s", len(differing), differing[0]))
-		}
+	if err := s.syncLists(ctx); err != nil {
+		return err
+	}
+	s.checksums = make([]map[naming.Key]string, len(s.nactor))
+	return s.onEachNode(func(i int) error {
+		lists, err := s.nactor[i].Datums(ctx)
+		s.checksums[i] = checksumsOf(lists)
 		return err
 	})
 }
 
-// catchUp makes the Nactor nodes fetch the services that differ, and returns them.
-func (s *finalSync) catchUp(ctx context.Context) ([]naming.Key, error) {
-	files, err := distro.ScanFiles(s.home)
-	if err != nil {
-		return nil, err
+// finish returns once the Nactor nodes have all writes that the paused Java node has acknowledged.
+func (s *finalSync) finish(ctx context.Context) error {
+	var both errgroup.Group
+	var changed []naming.Key
+	both.Go(func() (err error) { changed, err = s.changedLists(ctx); return err })
+	both.Go(func() error {
+		if !distro.HasStore(s.home) {
+			return cmp.Or(wake.Sleep(ctx, usualListingLag), s.syncLists(ctx))
+		}
+		return poll(ctx, 20*time.Millisecond, func() error {
+			unlike, err := s.syncFiles(ctx)
+			if len(unlike) > 0 {
+				err = cmp.Or(err, fmt.Errorf("the Java node does not list its latest writes to %d services, such as %s", len(unlike), unlike[0]))
+			}
+			return err
+		})
+	})
+	if err := both.Wait(); err != nil {
+		return err
 	}
-	changed := files.Changed(s.files)
-	for _, k := range changed {
-		s.written[k] = true
-	}
-	s.files = files
-	if err := s.fetch(ctx, "copying the latest writes", changed); err != nil {
-		return nil, err
-	}
-	lists, copies, err := s.lists(ctx)
-	if err != nil {
-		return nil, err
-	}
-	maps.DeleteFunc(s.kept, func(k naming.Key, _ bool) bool { _, listed := lists[k]; return listed })
-	differing, err := s.unlikeFiles(ctx, "comparing the latest writes", slices.Collect(maps.Keys(s.written)), lists)
-	if err != nil {
-		return nil, err
-	}
-	clear(s.written)
-	for _, k := range differing {
-		s.written[k] = true
-	}
-	for _, other := range copies {
-		differing = append(differing, lists.Differing(other)...)
-	}
-	differing = s.fetchable(differing)
-	return differing, s.fetch(ctx, "copying services", differing)
+	return s.fetch(ctx, "copying the latest writes", changed)
 }
 
-// checkUnchanged returns an error if the Java node has stored a write since [finalSync.verify].
+// checkUnchanged returns an error if the Java node has stored a write since [finalSync.finish].
 func (s *finalSync) checkUnchanged() error {
 	files, err := distro.ScanFiles(s.home)
 	if changed := files.Changed(s.files); err == nil && len(changed) > 0 {
@@ -136,12 +127,80 @@ func (s *finalSync) checkUnchanged() error {
 	return err
 }
 
+// syncFiles has the services fetched whose files have changed, and returns those that still differ.
+func (s *finalSync) syncFiles(ctx context.Context) ([]naming.Key, error) {
+	files, err := distro.ScanFiles(s.home)
+	if err != nil {
+		return nil, err
+	}
+	for _, k := range files.Changed(s.files) {
+		s.written[k] = files.Deleted(k, s.files)
+		delete(s.kept, k)
+	}
+	s.files = files
+	keys := s.fetchable(slices.Collect(maps.Keys(s.written)))
+	if err := s.fetch(ctx, "copying recent writes", keys); err != nil {
+		return nil, err
+	}
+	unlike, err := s.unlikeFiles(ctx, "comparing recent writes", keys)
+	if err == nil {
+		maps.DeleteFunc(s.written, func(k naming.Key, _ bool) bool { return !slices.Contains(unlike, k) })
+	}
+	return unlike, err
+}
+
+// syncLists has the services fetched that a Nactor node lists differently.
+func (s *finalSync) syncLists(ctx context.Context) error {
+	lists, copies, err := s.lists(ctx)
+	if err != nil {
+		return err
+	}
+	maps.DeleteFunc(s.kept, func(k naming.Key, _ bool) bool { _, listed := lists[k]; return listed })
+	var differing []naming.Key
+	for _, other := range copies {
+		differing = append(differing, lists.Differing(other)...)
+	}
+	return s.fetch(ctx, "copying services", differing)
+}
+
+// changedLists returns the services whose ephemeral instances differ from those of a Nactor node at the
+// last catchUp.
+func (s *finalSync) changedLists(ctx context.Context) (keys []naming.Key, err error) {
+	lists, err := s.java.Datums(ctx)
+	sums := checksumsOf(lists)
+	for _, known := range s.checksums {
+		for _, side := range []map[naming.Key]string{sums, known} {
+			for k := range side {
+				if sums[k] != known[k] {
+					keys = append(keys, k)
+				}
+			}
+		}
+	}
+	return keys, err
+}
+
+// checksumsOf returns the checksums of the lists that are not empty. They ignore health, which Nactor
+// checks anew.
+func checksumsOf(lists distro.Datums) map[naming.Key]string {
+	sums := make(map[naming.Key]string, len(lists))
+	for k, list := range lists {
+		for i := range list {
+			list[i].Healthy = true
+		}
+		if len(list) > 0 {
+			sums[k] = distro.Checksum(list)
+		}
+	}
+	return sums
+}
+
 // lists returns the lists of the Java node and those of each Nactor node.
 func (s *finalSync) lists(ctx context.Context) (java api.Lists, nactor []api.Lists, err error) {
 	nactor = make([]api.Lists, len(s.nactor))
 	var reads errgroup.Group
 	reads.Go(func() (err error) { java, err = s.java.Lists(ctx); return err })
-	err = s.onEachNode(func(i int, c *client) (err error) { nactor[i], err = c.Lists(ctx); return c.explain(err) })
+	err = s.onEachNode(func(i int) (err error) { nactor[i], err = s.nactor[i].Lists(ctx); return err })
 	err = cmp.Or(reads.Wait(), err)
 	return java, nactor, err
 }
@@ -150,24 +209,20 @@ func (s *finalSync) lists(ctx context.Context) (java api.Lists, nactor []api.Lis
 const compareConcurrency = 8
 
 // unlikeFiles returns the services that Nactor does not have as the Java node has stored them.
-func (s *finalSync) unlikeFiles(ctx context.Context, task string, keys []naming.Key, java api.Lists) (unlike []naming.Key, err error) {
+func (s *finalSync) unlikeFiles(ctx context.Context, task string, keys []naming.Key) (unlike []naming.Key, err error) {
 	var mu sync.Mutex
 	var reads errgroup.Group
 	reads.SetLimit(compareConcurrency)
 	done := 0
 	for _, k := range keys {
 		reads.Go(func() error {
-			stored, hasSettings, fileErr := distro.ReadFiles(s.home, k) // it fails while Java is writing the file
-			if _, listed := java[k]; !listed && !hasSettings {
-				stored = nil // deleted; its instances are deleted afterwards
-			}
-			have, err := s.nactor[0].Service(ctx, k)
+			same, err := s.matchesFiles(ctx, k)
 			if err != nil {
-				return s.nactor[0].explain(err)
+				return err
 			}
 			mu.Lock()
 			defer mu.Unlock()
-			if fileErr != nil || len(reconcile.Plan(withoutVolatile(stored), withoutVolatile(have))) > 0 {
+			if !same {
 				unlike = append(unlike, k)
 			}
 			done++
@@ -177,6 +232,26 @@ func (s *finalSync) unlikeFiles(ctx context.Context, task string, keys []naming.
 	}
 	err = reads.Wait()
 	return unlike, err
+}
+
+func (s *finalSync) matchesFiles(ctx context.Context, k naming.Key) (bool, error) {
+	have, err := s.nactor[0].Service(ctx, k)
+	if err != nil {
+		return false, err
+	}
+	stored, hasSettings, err := distro.ReadFiles(s.home, k)
+	switch {
+	case err != nil: // Java may be writing the file
+		return false, nil
+	case s.written[k]: // its instances are deleted only afterwards
+		stored = nil
+	case have == nil && !hasSettings: // those of a deleted service may be left over
+		listed, err := s.java.Service(ctx, k)
+		if listed == nil {
+			return true, err
+		}
+	}
+	return len(reconcile.Plan(withoutVolatile(stored), withoutVolatile(have))) == 0, nil
 }
 
 // withoutVolatile returns a service without what Java's files and its API disagree on: health, and the
@@ -209,7 +284,7 @@ const fetchBatch = 32
 func (s *finalSync) fetch(ctx context.Context, task string, keys []naming.Key) error {
 	keys, done := s.fetchable(keys), 0
 	for batch := range slices.Chunk(keys, fetchBatch) {
-		if err := s.onEachNode(func(_ int, c *client) error { return c.syncServices(ctx, batch) }); err != nil {
+		if err := s.onEachNode(func(i int) error { return s.clients[i].syncServices(ctx, batch) }); err != nil {
 			return err
 		}
 		done += len(batch)
@@ -218,10 +293,10 @@ func (s *finalSync) fetch(ctx context.Context, task string, keys []naming.Key) e
 	return nil
 }
 
-func (s *finalSync) onEachNode(do func(int, *client) error) error {
+func (s *finalSync) onEachNode(do func(i int) error) error {
 	var group errgroup.Group
-	for i, c := range s.nactor {
-		group.Go(func() error { return do(i, c) })
+	for i := range s.nactor {
+		group.Go(func() error { return do(i) })
 	}
 	return group.Wait()
 }

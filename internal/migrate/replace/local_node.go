@@ -63,10 +63,18 @@ func (n *localNode) prepare() (err error) {
 				"run this command as that user, because the new node must write to them", userName(owner)),
 		}
 	}
+	n.thawJava()
 	if err := n.loadSettings(); err != nil {
 		return err
 	}
 	return invalidSettings(n.env.CheckSettings(n.cfg))
+}
+
+// thawJava undoes [replacement.freezeIfUnchanged], which a killed command cannot.
+func (n *localNode) thawJava() {
+	if n.javaProc != nil {
+		_ = syscall.Kill(n.javaProc.PID, syscall.SIGCONT) // it may have exited
+	}
 }
 
 // loadSettings loads the home's settings, and the credentials in them.

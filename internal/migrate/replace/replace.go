@@ -297,11 +297,16 @@ func (r *replacement) awaitHeartbeats(ctx context.Context) (string, error) {
 // repair makes the Java nodes list the same services, so that none is lost with this node.
 func (r *replacement) repair(ctx context.Context) (string, error) {
 	r.resumeOthers(ctx)
+	java := r.javaCluster()
+	join, cancel := context.WithTimeout(ctx, raftTimeout)
+	defer cancel()
+	if err := r.unlessForced(ctx, java.JoinRaft(join, r.self)); err != nil { // an interrupted run may have removed it
+		return "", err
+	}
 	_, _ = r.java().Resume(ctx) // it may have no quorum, and is about to stop
 	if len(r.others().Nodes) == 0 {
 		return "this is the last one", nil
 	}
-	java := r.javaCluster()
 	wait, cancel := progress.WithTimeout(ctx, stallTimeout)
 	defer cancel()
 	repaired, err := java.Repair(wait)
@@ -320,7 +325,8 @@ type unverifiedError struct{ err error }
 
 func (e *unverifiedError) Error() string {
 	return e.err.Error() + "\nThe other nodes may lack data of this Java node, so it was not stopped. " +
-		"Try again when the cluster is healthy and less busy, or add --force to accept that."
+		"Try again when all nodes are ready, less busy, and those with Nactor run this release. " +
+		"With --force, writes may wait for 30 s, and the node then stops regardless."
 }
 
 func (e *unverifiedError) Unwrap() error { return e.err }
@@ -472,7 +478,11 @@ func (r *replacement) awaitReady(ctx context.Context) (string, error) {
 	result := "the new server is ready"
 	// Nactor nodes come first: they also have the persistent services that the Java nodes have lost.
 	if others := append(r.otherNactorNodes(), r.others().Nodes...); len(others) > 0 {
-		services, err := handover.AwaitEqual(ctx, r.client, others[0], []string{r.self}, nil)
+		var fix handover.Fix
+		if len(r.otherNactorNodes()) == 0 {
+			fix = r.others().Mend
+		}
+		services, err := handover.AwaitEqual(ctx, r.client, others[0], []string{r.self}, fix)
 		if err != nil {
 			return "", err
 		}

@@ -22,17 +22,14 @@ func (r *replacement) copyAhead(ctx context.Context) (string, error) {
 	if leads, err := r.nactorLeads(ctx); err != nil || leads {
 		return "Nactor leads, and has its own", r.unlessForced(ctx, err)
 	}
-	var nactor []*client
+	s := &finalSync{home: r.home, java: r.java()}
 	for _, address := range r.otherNactorNodes() {
-		nactor = append(nactor, r.adminClient(address))
+		s.nactor, s.clients = append(s.nactor, r.client.Node(address)), append(s.clients, r.adminClient(address))
 	}
-	err := retryWhileProgressing(ctx, func(ctx context.Context) (err error) {
-		r.sync, err = newFinalSync(ctx, r.home, r.java(), nactor)
-		return err
-	})
-	if err := r.unlessForced(ctx, cannotVerify(err)); err != nil {
+	if err := r.unlessForced(ctx, cannotVerify(retryWhileProgressing(ctx, s.begin))); err != nil {
 		return "", err
 	}
+	r.sync = s
 	result, err := r.copyEmbedded(ctx)
 	return result, r.unlessForced(ctx, err)
 }

@@ -14,11 +14,6 @@ import (
 
 // The part of [replacement] in which the Java node rejects writes.
 
-// snapshots returns the ephemeral instances that each of the other nodes has.
-func (r *replacement) snapshots(ctx context.Context, cluster *handover.Cluster) map[string]distro.Datums {
-	return cluster.Snapshots(ctx, append(r.others().Nodes, r.otherNactorNodes()...))
-}
-
 // beginPause makes the Java node reject writes, so that none is lost with it. Clients retry them on
 // other nodes.
 func (r *replacement) beginPause(ctx context.Context) {
@@ -31,31 +26,40 @@ func (r *replacement) beginPause(ctx context.Context) {
 
 func (r *replacement) endPause() { r.longestPause = max(r.longestPause, time.Since(r.pausedAt)) }
 
-// leaveTime is how long a node usually takes to leave the raft groups and stop.
-const leaveTime = 600 * time.Millisecond
+const (
+	leaveTime    = 600 * time.Millisecond // usually, for a node to leave the raft groups and stop
+	leaveTimeout = 10 * time.Second       // it rejects writes meanwhile
+)
 
-// stopOneOfSeveral stops a Java node while others remain. It returns the instance lists that the node
-// owned, and those that each of the other nodes had just before.
-func (r *replacement) stopOneOfSeveral(
-	ctx context.Context, cluster *handover.Cluster,
-) (owned distro.Datums, known map[string]distro.Datums, err error) {
-	if err := r.unlessForced(ctx, retryWhileProgressing(ctx, func(ctx context.Context) error { return cluster.Rescue(ctx, r.self) })); err != nil {
-		return nil, nil, err
+// stopOneOfSeveral stops a Java node while others remain, and sends them the lists that it owned. They
+// may not have all of them yet.
+func (r *replacement) stopOneOfSeveral(ctx context.Context, cluster *handover.Cluster) error {
+	rescue := func(ctx context.Context) error { return cluster.Rescue(ctx, r.self) }
+	if err := r.unlessForced(ctx, retryWhileProgressing(ctx, rescue)); err != nil {
+		return err
 	}
 	start := time.Now()
-	known = r.snapshots(ctx, cluster)
+	known := cluster.Snapshots(ctx, append(r.others().Nodes, r.otherNactorNodes()...))
 	if err := r.unlessForced(ctx, cluster.AwaitReports(ctx, r.self, leaveTime+time.Since(start))); err != nil {
-		return nil, nil, err
+		return err
 	}
 	r.beginPause(ctx)
 	r.leftRaft = true
-	leave, cancel := context.WithTimeout(ctx, raftTimeout)
+	leave, cancel := context.WithTimeout(ctx, leaveTimeout)
 	defer cancel()
 	if err := r.unlessForced(ctx, cluster.LeaveRaft(leave, r.self)); err != nil {
-		return nil, nil, err
+		return err
 	}
-	owned, err = cluster.Stop(ctx, r.self, func() error { return r.stopJava(ctx) })
-	return owned, known, r.stopIfForced(ctx, err)
+	owned, err := cluster.Stop(ctx, r.self, func() error { return r.stopJava(ctx) })
+	if err != nil {
+		return r.stopIfForced(ctx, err)
+	}
+	ctx, cancel = context.WithTimeout(context.WithoutCancel(ctx), time.Minute) // an interrupt now would lose the owned lists
+	defer cancel()
+	if err := cluster.SendChanged(ctx, owned, known); err != nil {
+		fmt.Fprintf(r.out, "(client writes of the last two seconds may be lost for half a minute: %v) ", err)
+	}
+	return nil
 }
 
 const (
@@ -73,34 +77,32 @@ const (
 var errConfigsChanged = errors.New("clients keep publishing configs: " +
 	"pause them for a few seconds, or add --skip-copy and lose the latest changes")
 
-// stopLast is like [replacement.stopOneOfSeveral], for the last Java node. It stops the node only in a
-// pause in which the Nactor nodes were verified to have all of its data.
-func (r *replacement) stopLast(
-	ctx context.Context, cluster *handover.Cluster,
-) (owned distro.Datums, known map[string]distro.Datums, err error) {
+// stopLast stops the last Java node, in a pause in which the Nactor nodes were verified to have all of
+// its data.
+func (r *replacement) stopLast(ctx context.Context, cluster *handover.Cluster) error {
 	for start, failures := time.Now(), 0; ; {
-		known = r.snapshots(ctx, cluster)
 		if err := r.unlessForced(ctx, r.catchUp(ctx)); err != nil {
-			return nil, nil, err
+			return err
 		}
 		r.beginPause(ctx)
-		if owned, err = r.stopIfVerified(ctx, cluster); err == nil || r.javaStopped {
-			return owned, known, err
+		err := r.stopIfForced(ctx, r.stopIfVerified(ctx))
+		if err == nil || r.javaStopped {
+			return err
 		}
 		resumeErr := resume(context.WithoutCancel(ctx), cluster)
 		r.endPause()
 		switch {
 		case resumeErr != nil, ctx.Err() != nil, errors.Is(err, errRestartFailed):
-			return nil, nil, errors.Join(err, resumeErr)
+			return errors.Join(err, resumeErr)
 		case errors.Is(err, errConfigsChanged) && time.Since(start) < configChurnTimeout:
 		default:
 			if failures++; failures == pauseAttempts {
-				return nil, nil, fmt.Errorf("the Nactor nodes did not get the last writes within %v, in %d attempts: %w",
+				return fmt.Errorf("the Nactor nodes did not get the last writes within %v, in %d attempts: %w",
 					pauseBudget, failures, cannotVerify(err))
 			}
 		}
 		if err := wake.Sleep(ctx, pauseGap); err != nil {
-			return nil, nil, err
+			return err
 		}
 	}
 }
@@ -108,7 +110,7 @@ func (r *replacement) stopLast(
 // catchUp copies what has changed on the last Java node, so that little is left for the pause.
 func (r *replacement) catchUp(ctx context.Context) error {
 	if r.sync != nil {
-		if err := retryWhileProgressing(ctx, func(ctx context.Context) error { _, err := r.sync.catchUp(ctx); return err }); err != nil {
+		if err := retryWhileProgressing(ctx, r.sync.catchUp); err != nil {
 			return fmt.Errorf("copy the latest changes of the last Java node: %w", cannotVerify(err))
 		}
 	}
@@ -120,7 +122,7 @@ func (r *replacement) catchUp(ctx context.Context) error {
 }
 
 // stopIfVerified runs the final sync and stops the last Java node, which is paused.
-func (r *replacement) stopIfVerified(ctx context.Context, cluster *handover.Cluster) (distro.Datums, error) {
+func (r *replacement) stopIfVerified(ctx context.Context) error {
 	budget := pauseBudget
 	if r.force {
 		budget = forcedPauseBudget
@@ -128,20 +130,17 @@ func (r *replacement) stopIfVerified(ctx context.Context, cluster *handover.Clus
 	paused, cancel := context.WithTimeout(ctx, budget)
 	defer cancel()
 	if r.sync != nil {
-		if err := r.sync.verify(paused); err != nil {
-			return nil, r.stopIfForced(ctx, err)
+		if err := r.sync.finish(paused); err != nil {
+			return err
 		}
 	}
-	owned, err := cluster.Stop(paused, r.self, func() error {
-		if err := r.checkConfigsCopied(paused); err != nil {
-			return err
-		}
-		if err := r.freezeIfUnchanged(); err != nil {
-			return err
-		}
-		return r.stopJava(ctx)
-	})
-	return owned, r.stopIfForced(ctx, err)
+	if err := r.checkConfigsCopied(paused); err != nil {
+		return err
+	}
+	if err := r.freezeIfUnchanged(); err != nil {
+		return err
+	}
+	return r.stopJava(ctx)
 }
 
 // freezeIfUnchanged returns an error if a write that began before the pause has completed since the
@@ -153,7 +152,7 @@ func (r *replacement) freezeIfUnchanged() error {
 	_ = syscall.Kill(r.javaProc.PID, syscall.SIGSTOP) // it may have exited
 	err := r.sync.checkUnchanged()
 	if err != nil || r.restart != "" { // the restart command expects it to handle signals
-		_ = syscall.Kill(r.javaProc.PID, syscall.SIGCONT)
+		r.thawJava()
 	}
 	return err
 }

@@ -49,26 +49,20 @@ func (r *replacement) handOver(ctx context.Context) (result string, err error) {
 	if err := r.unlessForced(ctx, err); err != nil {
 		return "", err
 	}
-	stop, last := r.stopOneOfSeveral, len(cluster.Nodes) == 1
-	if last {
-		stop = r.stopLast
+	if len(cluster.Nodes) == 1 {
+		err = r.stopLast(ctx, cluster)
+	} else {
+		err = r.stopOneOfSeveral(ctx, cluster)
 	}
-	owned, known, err := stop(ctx, cluster)
 	if err != nil {
 		return "", err
 	}
-	ctx, cancel := context.WithTimeout(context.WithoutCancel(ctx), time.Minute) // an interrupt now would lose the owned lists
+	ctx, cancel := context.WithTimeout(context.WithoutCancel(ctx), time.Minute)
 	defer cancel()
-	if err := cluster.SendChanged(ctx, owned, known); err != nil {
-		fmt.Fprintf(r.out, "(client writes of the last two seconds may be lost for half a minute: %v) ", err)
-	}
-	if err := r.announceDowngrade(ctx); err != nil {
-		fmt.Fprintf(r.out, "(%v) ", err)
-	}
-	if last { // faster than waiting for the Nactor nodes to notice
+	if len(cluster.Nodes) == 1 { // faster than waiting for the Nactor nodes to notice
 		err = r.adminClient(r.otherNactorNodes()[0]).setLead(ctx, "nactor")
 	} else {
-		err = poll(ctx, 50*time.Millisecond, func() error { return r.others().CheckRing(ctx) })
+		err = errors.Join(r.announceDowngrade(ctx), poll(ctx, 50*time.Millisecond, func() error { return r.others().CheckRing(ctx) }))
 	}
 	if err != nil {
 		fmt.Fprintf(r.out, "(%v) ", err)

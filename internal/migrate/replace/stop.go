@@ -23,6 +23,7 @@ func Stop(ctx context.Context, o Options) error {
 	if err := r.findJavaToStop(); err != nil {
 		return err
 	}
+	r.thawJava()
 	pid := r.javaProc.PID
 	fmt.Fprintf(r.out, "The nacosServer(%d) is running...\n", pid)
 	if unit := r.javaProc.Unit; unit != "" {

@@ -73,12 +73,44 @@ func (c *Cluster) Mend(ctx context.Context, _ string, keys []naming.Key) error {
 		if len(owned) == 0 {
 			return nil
 		}
+		if err := c.relist(ctx, owner, owned); err != nil {
+			return err
+		}
 		lists, err := c.Client.Node(owner).Datum(ctx, owned...)
 		if err != nil {
 			return err
 		}
-		return parallel(c.Nodes, func(_ int, address string) error { return c.Client.Node(address).Send(ctx, lists) })
+		return parallel(c.without(owner), func(_ int, address string) error { return c.Client.Node(address).Send(ctx, lists) })
 	})
+}
+
+// relist makes the owner of services list the ephemeral instances that it holds. Sending it a list can
+// undo a client's write, so that happens only where they differ, and right after reading the list.
+func (c *Cluster) relist(ctx context.Context, owner string, keys []naming.Key) error {
+	node := c.Client.Node(owner)
+	listed, err := node.Lists(ctx)
+	if err != nil {
+		return err
+	}
+	held, err := node.Datum(ctx, keys...)
+	if err != nil {
+		return err
+	}
+	for k, list := range held {
+		if !slices.ContainsFunc(list, func(in distro.Instance) bool {
+			return !slices.ContainsFunc(listed[k].Instances, func(l *naming.Instance) bool { return l.Addr() == in.ToNaming().Addr() })
+		}) {
+			continue
+		}
+		latest, err := node.Datum(ctx, k)
+		if err == nil {
+			err = node.Send(ctx, latest)
+		}
+		if err != nil {
+			return err
+		}
+	}
+	return nil
 }
 
 // rewrite writes a service's settings to the raft log. That makes all nodes pick it up, and load

@@ -138,20 +138,24 @@ func (o *Observer) awaitSyncer(ctx context.Context) (*distro.Syncer, error) {
 }
 
 // SyncServices makes the given services equal to those of the Java nodes, whichever Nactor node owns
-// them. It waits for no other work, because the Java nodes may reject writes until it returns.
+// them. It waits for no other work, because the Java nodes may reject writes until it returns. Without
+// keys, it syncs the services that differ from their listing.
 func (o *Observer) SyncServices(ctx context.Context, keys []naming.Key) error {
 	syncer, err := o.awaitSyncer(ctx)
 	if syncer == nil && err == nil {
 		return errdefs.Invalid("cannot sync services from the Java nodes: they do not lead")
 	}
-	if err == nil {
+	switch {
+	case err != nil:
+	case len(keys) == 0:
+		err = o.catchUp(ctx, false)
+	default:
 		for _, key := range keys {
 			syncer.Mirror.MarkDeleted(key)
 		}
-		err = syncer.FetchAll(ctx, keys)
-	}
-	if err == nil {
-		err = o.reconcileKeys(ctx, syncer.Mirror, keys)
+		if err = syncer.FetchAll(ctx, keys); err == nil {
+			err = o.reconcileKeys(ctx, syncer.Mirror, keys)
+		}
 	}
 	if err != nil {
 		return errdefs.Unavailable("sync from the Java nodes: %w", err)

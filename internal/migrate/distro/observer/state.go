@@ -47,6 +47,9 @@ func (s *State) JavaNodes() []string {
 // Handover returns the state of the last handover to the Java nodes that this node has run, or nil.
 func (s *State) Handover() *switchover.Handover { return s.handover.Load() }
 
+// Gone reports whether the last probe showed for certain that no Java node is running.
+func (s *State) Gone() bool { return s.Peers() != nil && allGone(s.Peers()) }
+
 // Frozen reports whether persistent writes must wait because the Java nodes are about to lead
 // and would miss them.
 func (s *State) Frozen() bool {
