@@ -203,6 +203,13 @@ func TestTakeOverWhileAClientWaits(t *testing.T) {
 	}
 }
 
+func TestHeartbeatsDoNotWaitForTheTakeOver(t *testing.T) {
+	r := handlerRig(t, func(c *Config) { c.JavaNodes = &fakeJavaNodes{gone: true} })
+	if a := r.send("PUT", inst+"/beat?serviceName=DEFAULT_GROUP@@s&ip=127.0.0.1&port=80", ""); a.code != 200 {
+		t.Errorf("%v", a)
+	}
+}
+
 // A write that a Java node forwards is not sent back. The User-Agent alone does not make a caller a
 // Java node.
 func TestWritesForwardedByJava(t *testing.T) {

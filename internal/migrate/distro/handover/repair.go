@@ -7,6 +7,7 @@ import (
 	"fmt"
 	"maps"
 	"slices"
+	"sync"
 	"sync/atomic"
 	"time"
 
@@ -210,36 +211,60 @@ func (c *Cluster) read(ctx context.Context, address string) (contents, error) {
 // repairConcurrency is the number of services compared or repaired in parallel.
 const repairConcurrency = 4
 
-// forLost calls do with the best copy of each suspect whose persistent part differs between the nodes for
-// longer than a write takes to replicate, and returns how many there were.
+// forLost calls do with the best copy of each suspect that some node has lost, and returns how many there
+// were. Copies that differ because a write is in flight change within [ReplicationLag]; rewriting such a
+// service could undo that write.
 func (c *Cluster) forLost(ctx context.Context, suspects []naming.Key, do func(context.Context, replica) error) (int, error) {
 	suspects = slices.Compact(slices.SortedFunc(slices.Values(suspects), naming.Key.Compare))
 	suspects = slices.DeleteFunc(suspects, func(k naming.Key) bool { return !fsm.ValidInV1(k, nil) }) // loaded from a file; cannot be written
-	if len(suspects) == 0 {
-		return 0, nil
-	}
-	if err := wake.Sleep(ctx, 5*applyDelay); err != nil {
+	var mu sync.Mutex
+	differing := map[naming.Key][]replica{}
+	err := c.forCopies(ctx, "checking the services that differ", suspects, func(_ context.Context, k naming.Key, copies []replica) error {
+		if slices.ContainsFunc(copies, func(r replica) bool { return !alike(copies[0].service, r.service) }) {
+			mu.Lock()
+			defer mu.Unlock()
+			differing[k] = copies
+		}
+		return nil
+	})
+	if err != nil || len(differing) == 0 {
 		return 0, err
 	}
-	var lost, done atomic.Int64
+	if err := wake.Sleep(ctx, ReplicationLag); err != nil {
+		return 0, err
+	}
+	var lost atomic.Int64
+	keys := slices.Collect(maps.Keys(differing))
+	err = c.forCopies(ctx, "checking them again", keys, func(ctx context.Context, k naming.Key, copies []replica) error {
+		if !slices.EqualFunc(copies, differing[k], func(a, b replica) bool { return alike(a.service, b.service) }) {
+			return nil
+		}
+		lost.Add(1)
+		return do(ctx, slices.MaxFunc(copies, func(a, b replica) int { return cmp.Compare(weight(a.service), weight(b.service)) }))
+	})
+	return int(lost.Load()), err
+}
+
+// forCopies reads each service from all nodes, and calls do with the copies.
+func (c *Cluster) forCopies(ctx context.Context, task string, keys []naming.Key, do func(context.Context, naming.Key, []replica) error) error {
+	var done atomic.Int64
 	group, ctx := errgroup.WithContext(ctx)
 	group.SetLimit(repairConcurrency)
-	for _, k := range suspects {
+	for _, k := range keys {
 		group.Go(func() error {
-			best, same, err := c.bestReplica(ctx, k)
-			if err == nil && !same { // a write may have been in flight, and a service that was just deleted must not come back
-				best, same, err = c.bestReplica(ctx, k)
+			copies := make([]replica, len(c.Nodes))
+			if err := parallel(c.Nodes, func(i int, address string) (err error) {
+				copies[i].node = address
+				copies[i].service, err = c.Client.Node(address).Service(ctx, k)
+				return err
+			}); err != nil {
+				return err
 			}
-			if err == nil && !same {
-				lost.Add(1)
-				err = do(ctx, best)
-			}
-			progress.Report(ctx, "checking the services that differ", int(done.Add(1)), len(suspects))
-			return err
+			progress.Report(ctx, task, int(done.Add(1)), len(keys))
+			return do(ctx, k, copies)
 		})
 	}
-	err := group.Wait()
-	return int(lost.Load()), err
+	return group.Wait()
 }
 
 // alike reports whether two copies of a service have the same instances and settings, apart from
@@ -272,19 +297,4 @@ func weight(s *nacosclient.Service) int {
 		w += 2
 	}
 	return w
-}
-
-// bestReplica returns the most complete copy of a service, and whether all copies are alike. Among
-// equals, the first node's wins.
-func (c *Cluster) bestReplica(ctx context.Context, k naming.Key) (best replica, same bool, err error) {
-	copies := make([]replica, len(c.Nodes))
-	err = parallel(c.Nodes, func(i int, address string) (err error) {
-		catalog := c.Client.Catalog(address)
-		defer catalog.Close()
-		copies[i].node = address
-		copies[i].service, err = catalog.Service(ctx, k)
-		return err
-	})
-	best = slices.MaxFunc(copies, func(a, b replica) int { return cmp.Compare(weight(a.service), weight(b.service)) })
-	return best, !slices.ContainsFunc(copies, func(r replica) bool { return !alike(best.service, r.service) }), err
 }
