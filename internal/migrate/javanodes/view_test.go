@@ -5,6 +5,7 @@ import (
 	"time"
 
 	"nactor/internal/migrate/distro/observer"
+	"nactor/internal/settings"
 )
 
 func TestReusedAddress(t *testing.T) {
@@ -24,5 +25,17 @@ func TestReusedAddress(t *testing.T) {
 		if got := reused("c", []observer.Peer{c.peer}, observer.Lead{Awaited: c.awaited}); got != c.reused {
 			t.Errorf("%s: reused %v", c.name, got)
 		}
+	}
+}
+
+// Before the first probe, a node cannot know whether its tokens must suit Java nodes.
+func TestTokenKeyUnknown(t *testing.T) {
+	v := &View{Settings: &settings.Config{}}
+	if v.TokenKeyUnknown() {
+		t.Error("unknown although there is only one key")
+	}
+	v.Settings.Access.JavaSecret = make([]byte, 32)
+	if !v.TokenKeyUnknown() {
+		t.Error("known before the first probe")
 	}
 }

@@ -8,6 +8,7 @@
 //   - [Lead] records which side leads. It is kept in the store, so that all Nactor nodes agree.
 //   - [Observer.ShouldBootstrap] picks the one Nactor node that bootstraps the store while the
 //     other members are Java nodes.
+//   - [Observer.FresherNodes] says when this node's copy is too stale to serve.
 //   - [Observer.Reconcile] makes the registry equal to the Java nodes while those lead, and
 //     [Observer.SetLead] makes them equal to the registry before they lead again.
 package observer
