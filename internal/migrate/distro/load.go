@@ -9,7 +9,7 @@ import (
 	"time"
 
 	"nactor/internal/naming"
-	reports "nactor/internal/progress"
+	"nactor/internal/progress"
 	"nactor/internal/wake"
 )
 
@@ -44,10 +44,10 @@ func (f *Syncer) load(ctx context.Context) {
 }
 
 // LoadProgress returns how far the initial load has come. Its total is 0 before the first listing.
-func (f *Syncer) LoadProgress() reports.Status {
+func (f *Syncer) LoadProgress() progress.Status {
 	f.mu.Lock()
 	defer f.mu.Unlock()
-	return reports.Status{Task: "loading the services of the Java nodes", Done: min(f.loaded, len(f.listed)), Total: len(f.listed)}
+	return progress.Status{Task: "loading the services of the Java nodes", Done: min(f.loaded, len(f.listed)), Total: len(f.listed)}
 }
 
 // AwaitLoad waits until the mirror is complete, and reports its progress.
@@ -57,7 +57,7 @@ func (f *Syncer) AwaitLoad(ctx context.Context) error {
 			return true
 		}
 		if s := f.LoadProgress(); s.Total > 0 {
-			reports.Report(ctx, s.Task, s.Done, s.Total)
+			progress.Report(ctx, s.Task, s.Done, s.Total)
 		}
 		return false
 	})
@@ -120,7 +120,7 @@ func (f *Syncer) loadUnread(ctx context.Context) error {
 		f.changed.Notify()
 	}
 	advance(0)
-	err = forEach(reports.Watch(ctx, func(s reports.Status) { advance(s.Done) }), "loading", keys, scanConcurrency, f.loadService)
+	err = forEach(progress.Watch(ctx, func(s progress.Status) { advance(s.Done) }), "loading", keys, scanConcurrency, f.loadService)
 	if err == nil && len(keys) > 0 {
 		return f.loadUnread(ctx) // more may have been listed meanwhile
 	}
@@ -249,7 +249,7 @@ func forEach(ctx context.Context, task string, keys []naming.Key, concurrency in
 				mu.Lock()
 				if firstErr = cmp.Or(firstErr, err); err == nil {
 					done++
-					reports.Report(ctx, task, done, len(keys))
+					progress.Report(ctx, task, done, len(keys))
 				}
 			}
 		})

@@ -36,12 +36,12 @@ type Witness struct {
 	mu        sync.Mutex
 	supported string // raft address
 	heardAt   time.Time
-	groups    map[string]progress
+	groups    map[string]logPosition
 	contacts  map[string]contact // by group
 }
 
-// progress is what a witness has acknowledged in a group.
-type progress struct{ term, logTerm, logIndex uint64 }
+// logPosition is what a witness has acknowledged in a group.
+type logPosition struct{ term, logTerm, logIndex uint64 }
 
 // contact is what a witness has received in a group.
 type contact struct {
@@ -62,7 +62,7 @@ func NewWitness(supports func(raftAddress string) bool, javaLeads func() bool) *
 	w := &Witness{
 		supports:  supports,
 		javaLeads: javaLeads,
-		groups:    map[string]progress{},
+		groups:    map[string]logPosition{},
 		contacts:  map[string]contact{},
 		conns:     make(chan net.Conn),
 		closed:    make(chan struct{}),
@@ -112,7 +112,7 @@ func (w *Witness) admit(raftAddress string) bool {
 }
 
 // vote returns the term to respond with, and whether a candidate gets the vote.
-func (w *Witness) vote(group string, candidate progress, preVote bool) (term uint64, granted bool) {
+func (w *Witness) vote(group string, candidate logPosition, preVote bool) (term uint64, granted bool) {
 	strict := w.javaLeads()
 	w.mu.Lock()
 	defer w.mu.Unlock()
@@ -127,7 +127,7 @@ func (w *Witness) vote(group string, candidate progress, preVote bool) (term uin
 	return candidate.term, !strict || !behind
 }
 
-func (w *Witness) acknowledge(group string, p progress) {
+func (w *Witness) acknowledge(group string, p logPosition) {
 	w.mu.Lock()
 	defer w.mu.Unlock()
 	w.groups[group] = p
@@ -187,7 +187,7 @@ func (w *Witness) respond(ctx context.Context, request string, fields []field) (
 		count[f.number]++
 	}
 	group := string(last[fieldGroup].bytes)
-	sender := progress{last[fieldTerm].varint, last[fieldLogTerm].varint, last[fieldLogIndex].varint}
+	sender := logPosition{last[fieldTerm].varint, last[fieldLogTerm].varint, last[fieldLogIndex].varint}
 	const success = 1
 	switch {
 	case request == "PingRequest":
