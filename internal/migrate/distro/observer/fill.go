@@ -79,19 +79,29 @@ func (f *filler) copyAll(ctx context.Context) (err error) {
 
 // catchUp returns when the nodes have listed everything, and few changes are left to copy.
 func (f *filler) catchUp(ctx context.Context) error {
-	for _, step := range []func(context.Context) error{f.copyChanges, f.renewLease, f.verify, f.renewLease} {
+	for _, step := range []func(context.Context) error{f.copyChanges, f.renewLease, f.verify, f.keepUp} {
 		if err := step(ctx); err != nil {
 			return err
 		}
 	}
+	return nil
+}
+
+// keepUp returns when few changes are left to copy, and the lease has not ended.
+func (f *filler) keepUp(ctx context.Context) error {
+	if err := f.renewLease(ctx); err != nil {
+		return err
+	}
 	for last := handoverTimeout; ; {
 		start := time.Now()
-		err := f.copyChanges(ctx)
-		if took := time.Since(start); err == nil && took > freezeLimit/2 && took < last {
-			last = took
-			continue
+		if err := f.copyChanges(ctx); err != nil {
+			return err
 		}
-		return err
+		took := time.Since(start)
+		if took <= freezeLimit/2 || took >= last {
+			return f.renewLease(ctx)
+		}
+		last = took
 	}
 }
 

@@ -172,8 +172,13 @@ func (t *transfer) run(parent context.Context) error {
 		if err = t.awaitRequest(ctx); err == nil {
 			err = f.catchUp(ctx)
 		}
-		if err != nil || t.request != nil && t.request.ctx.Err() != nil {
-			continue
+		if err == nil && t.requestEnded() { // another catchUp would outlast the next request too
+			if err = t.awaitRequest(ctx); err == nil {
+				err = f.keepUp(ctx)
+			}
+		}
+		if err != nil {
+			break
 		}
 		if err = t.finish(parent, ctx, f); !errors.Is(err, errTooSlow) {
 			break
@@ -214,10 +219,12 @@ func (t *transfer) watch(parent context.Context) (_ context.Context, stop func()
 	}
 }
 
+func (t *transfer) requestEnded() bool { return t.request != nil && t.request.ctx.Err() != nil }
+
 // awaitRequest waits for another request if the last one has ended. A client that was told to try
 // again expects that Nactor still leads, and may write to the Java nodes before it does.
 func (t *transfer) awaitRequest(ctx context.Context) error {
-	if t.request == nil || t.request.ctx.Err() == nil {
+	if !t.requestEnded() {
 		return nil
 	}
 	select {
