@@ -79,8 +79,8 @@ func Start(ctx context.Context, o Options) (*Node, error) {
 // Stop shuts the node down gracefully: it finishes accepted requests and flushes pending writes. It
 // returns when that is complete or ctx is done.
 func (n *Node) Stop(ctx context.Context) (err error) {
-	if n.clustered && n.state.Up() { // only complete data
-		n.mirror.PrepareDowngrade(ctx)
+	if n.clustered && n.mirror != nil {
+		n.mirror.PrepareDowngrade(ctx, n.state.Up())
 	}
 	if n.witness != nil {
 		n.witness.Stopping(n.Err())

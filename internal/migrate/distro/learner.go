@@ -10,6 +10,7 @@ import (
 	"net"
 	"path"
 	"path/filepath"
+	"slices"
 	"strconv"
 	"strings"
 	"sync"
@@ -17,6 +18,8 @@ import (
 
 	"google.golang.org/grpc/codes"
 	"google.golang.org/grpc/status"
+
+	"nactor/internal/progress"
 )
 
 // learnerSuffix turns a raft address into the ID of a second peer at that address. A learner under
@@ -25,13 +28,15 @@ const learnerSuffix = ":1"
 
 // CopyLog returns a snapshot of [PersistentGroup]. It adds a learner at the witness's raft address
 // self, and applies what the leader replicates to it. Unlike a snapshot on the leader, that holds up
-// no writes. base may be nil; it supplies the datums that the Java nodes have in no log.
+// no writes. base may be nil; it supplies the datums that the Java nodes have in no log. Limit the
+// wait with [progress.WithTimeout].
 func (w *Witness) CopyLog(ctx context.Context, leader, self string, base Store) (*Snapshot, error) {
 	peers, err := RaftPeers(ctx, leader, PersistentGroup)
 	if err != nil {
 		return nil, err
 	}
 	l := &learner{leader: leader, state: Snapshot{Store: Store{}, Peers: peers}, done: make(chan struct{})}
+	l.report = func(task string, done, total int) { progress.Report(ctx, task, done, total) }
 	maps.Copy(l.state.Store, base)
 	w.learner.Store(l)
 	defer w.learner.Store(nil)
@@ -63,24 +68,50 @@ func (w *Witness) CopyLog(ctx context.Context, leader, self string, base Store) 
 	return &l.state, nil
 }
 
-// CopyLog is like [Witness.CopyLog], while no server runs at the raft address self.
-func CopyLog(ctx context.Context, leader, self string) (*Snapshot, error) {
-	listener, err := net.Listen("tcp", self)
+// CopyLog is like [Witness.CopyLog], while no server runs at the raft address self. It listens on the
+// host bind, or on all addresses if that is empty, and accepts only the leader's machine.
+func CopyLog(ctx context.Context, leader, self, bind string) (*Snapshot, error) {
+	sources, err := net.DefaultResolver.LookupIP(ctx, "ip", strings.Trim(MemberAt(leader).IP, "[]"))
+	if err != nil {
+		return nil, err
+	}
+	listener, err := net.Listen("tcp", net.JoinHostPort(bind, strconv.Itoa(MemberAt(self).Port)))
 	if err != nil {
 		return nil, err
 	}
 	w := NewWitness(func(string) bool { return false }, func() bool { return true })
 	var serving sync.WaitGroup
-	serving.Go(func() { _ = w.server.Serve(listener) }) // it ends only by Stop
+	serving.Go(func() { _ = w.server.Serve(sourceListener{listener, sources}) }) // it ends only by Stop
 	defer serving.Wait()
 	defer w.server.Stop()
 	return w.CopyLog(ctx, leader, self, nil)
+}
+
+// sourceListener accepts only connections from sources. All loopback addresses count as one.
+type sourceListener struct {
+	net.Listener
+	sources []net.IP
+}
+
+func (l sourceListener) Accept() (net.Conn, error) {
+	for {
+		conn, err := l.Listener.Accept()
+		if err != nil {
+			return nil, err
+		}
+		from := conn.RemoteAddr().(*net.TCPAddr).IP
+		if slices.ContainsFunc(l.sources, func(ip net.IP) bool { return ip.Equal(from) || ip.IsLoopback() && from.IsLoopback() }) {
+			return conn, nil
+		}
+		conn.Close()
+	}
 }
 
 // learner applies the entries that a leader had committed when it first made contact.
 type learner struct {
 	leader string        // raft address
 	done   chan struct{} // closed when state is complete or err is set; neither changes after that
+	report func(task string, done, total int)
 
 	mu     sync.Mutex
 	target uint64 // the last entry to apply
@@ -99,13 +130,13 @@ const (
 
 // receive returns the fields of the response to a request of the leader. l may be nil.
 func (l *learner) receive(ctx context.Context, request string, fields []field) ([]uint64, error) {
-	if l == nil || string(fieldOf(fields, fieldServer).bytes) != l.leader {
+	if l == nil || string(fieldOf(fields, fieldServer).bytes) != l.leader || string(fieldOf(fields, fieldGroup).bytes) != PersistentGroup {
 		return nil, status.Error(codes.Unavailable, "this Nactor node is not copying that log")
 	}
 	var installed *Snapshot
 	var err error
 	if request == "InstallSnapshotRequest" {
-		installed, err = download(ctx, l.leader, fields)
+		installed, err = l.download(ctx, fields)
 	}
 	term := fieldOf(fields, fieldTerm).varint
 	l.mu.Lock()
@@ -149,6 +180,9 @@ func (l *learner) appendEntries(request []field) error {
 		}
 		data = data[size:]
 	}
+	if l.target > 0 {
+		l.report("copying the raft log", int(l.state.Index), int(l.target))
+	}
 	return nil
 }
 
@@ -177,7 +211,7 @@ func (s Store) apply(entry []byte) error {
 }
 
 // download fetches the snapshot that the leader offers in an InstallSnapshotRequest.
-func download(ctx context.Context, leader string, request []field) (*Snapshot, error) {
+func (l *learner) download(ctx context.Context, request []field) (*Snapshot, error) {
 	const chunk = 1 << 20
 	meta, metaErr := parseFields(fieldOf(request, fieldSnapshot).bytes)
 	reader, uriErr := strconv.ParseUint(path.Base(string(fieldOf(request, fieldSnapshotURI).bytes)), 10, 64)
@@ -187,7 +221,7 @@ func download(ctx context.Context, leader string, request []field) (*Snapshot, e
 	var archive []byte
 	for eof := false; !eof; {
 		get := appendVarint(appendVarint(appendBytes(appendVarint(nil, 1, reader), 2, snapshotArchive), 3, chunk), 4, uint64(len(archive)))
-		b, err := invokeRaft(ctx, leader, "RpcRequests$GetFileRequest", get)
+		b, err := invokeRaft(ctx, l.leader, "RpcRequests$GetFileRequest", get)
 		resp, parseErr := parseFields(b)
 		// Field 1 is the end of the file here, and not an error code.
 		if err := cmp.Or(err, parseErr, responseError([]field{fieldOf(resp, fieldError)})); err != nil {
@@ -195,6 +229,7 @@ func download(ctx context.Context, leader string, request []field) (*Snapshot, e
 		}
 		data := fieldOf(resp, 2).bytes
 		archive, eof = append(archive, data...), fieldOf(resp, 1).varint != 0 || len(data) == 0
+		l.report("copying the raft snapshot (bytes)", len(archive), 0)
 	}
 	store, err := unzipStore(archive)
 	if err != nil {

@@ -1,6 +1,7 @@
 package distro
 
 import (
+	"context"
 	"encoding/json"
 	"fmt"
 	"maps"
@@ -9,6 +10,7 @@ import (
 	"slices"
 	"strings"
 	"testing"
+	"time"
 
 	"google.golang.org/grpc"
 	"google.golang.org/protobuf/types/known/emptypb"
@@ -70,11 +72,13 @@ func TestLearner(t *testing.T) {
 		return appendBytes(appendBytes(nil, fieldSnapshot, position), fieldSnapshotURI, fmt.Sprintf("remote://%s/%d", leader, reader))
 	}
 	var l *learner
+	group, reports := PersistentGroup, map[string]int{}
 	restart := func() {
 		l = &learner{leader: leader, state: Snapshot{Store: Store{"base": nil}}, done: make(chan struct{})}
+		l.report = func(task string, done, _ int) { reports[task] = done }
 	}
 	send := func(from, request string, message []byte) string {
-		fields, _ := parseFields(appendVarint(appendBytes(message, fieldServer, from), fieldTerm, 3))
+		fields, _ := parseFields(appendVarint(appendBytes(appendBytes(message, fieldGroup, group), fieldServer, from), fieldTerm, 3))
 		resp, err := l.receive(t.Context(), request+"Request", fields)
 		return fmt.Sprint(resp, " ", err)
 	}
@@ -105,11 +109,30 @@ func TestLearner(t *testing.T) {
 	if s := l.state; s.Index != 16 || s.Term != 3 || !maps.EqualFunc(s.Store, want, slices.Equal) {
 		t.Errorf("after entry %d of term %d: %q", s.Index, s.Term, slices.Sorted(maps.Keys(s.Store)))
 	}
+	if reports["copying the raft log"] != 16 || reports["copying the raft snapshot (bytes)"] != len(archive) {
+		t.Errorf("progress: %v", reports)
+	}
 
 	for request, message := range map[string][]byte{"InstallSnapshot": install(7), "AppendEntries": appendRequest(0, 1, createX[:20])} {
 		restart()
 		if got := send(leader, request, message); l.err == nil {
 			t.Errorf("a bad %s: %s", request, got)
 		}
+	}
+
+	restart()
+	group = ConfigGroup
+	if got := send(leader, "AppendEntries", appendRequest(0, 1, createX)); !strings.Contains(got, "not copying") {
+		t.Errorf("another group: %s", got)
+	}
+}
+
+// Behind NAT, the member address is no address of this machine.
+func TestCopyLogBindsListenAddress(t *testing.T) {
+	ctx, cancel := context.WithTimeout(t.Context(), time.Minute)
+	defer cancel()
+	_, err := CopyLog(ctx, serveFile(t, nil), "192.0.2.1:0", "127.0.0.1")
+	if err == nil || !strings.Contains(err.Error(), "GetPeersRequest") { // this leader has no group
+		t.Errorf("it has not asked the leader: %v", err)
 	}
 }

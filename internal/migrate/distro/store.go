@@ -200,9 +200,18 @@ func ExpectConfigs(home string) error {
 func ExpectsConfigs(home string) bool { return exists(home, configsMarker) }
 
 // PrepareJoin makes the Java node of a home take its persistent services from its raft group, in
-// which it must have a seat ([Witness.ReserveSeat]). It lasts until the next [PrepareHome].
+// which it must have a seat ([Witness.Leave]). It lasts until the next [PrepareHome] or [CancelJoin].
 func PrepareJoin(home string) error {
 	return editJoinSettings(home, func(own string) string { return joinSettings + own })
+}
+
+// CancelJoin undoes [PrepareJoin], and deletes the snapshot of [PrepareHome] unless Java has used it. Both
+// are outdated once Nactor runs again: Java would replay the deletions since then as new ones.
+func CancelJoin(home string) error {
+	if err := editJoinSettings(home, func(own string) string { return own }); err != nil || !WrittenByNactor(home) {
+		return err
+	}
+	return os.RemoveAll(filepath.Join(home, groupDir))
 }
 
 // editJoinSettings rewrites the file with the settings for a join. own is what the operator has put there.

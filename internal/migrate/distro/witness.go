@@ -30,7 +30,7 @@ type Witness struct {
 	server    *grpc.Server
 	conns     chan net.Conn
 	closed    chan struct{}
-	leaving   atomic.Bool             // see [Witness.ReserveSeat]
+	leaving   atomic.Bool             // see [Witness.Leave]
 	learner   atomic.Pointer[learner] // set during [Witness.CopyLog]
 
 	mu        sync.Mutex
@@ -195,7 +195,7 @@ func (w *Witness) respond(ctx context.Context, request string, fields []field) (
 	case request == "GetLeaderRequest" && w.leaving.Load(): // see probePeers
 		return nil, status.Error(codes.Unavailable, "this Nactor node is stopping")
 	case !slices.Contains([]string{"RequestVoteRequest", "AppendEntriesRequest", "InstallSnapshotRequest"}, request):
-		return nil, status.Error(codes.Unimplemented, "this is a Nactor node")
+		return nil, status.Error(codes.Unimplemented, recruitMessage)
 	case strings.HasSuffix(string(last[fieldPeer].bytes), learnerSuffix):
 		return w.learner.Load().receive(ctx, request, fields)
 	case !slices.Contains(RaftGroups, group) || !w.admit(string(last[fieldServer].bytes)):

@@ -80,6 +80,7 @@ func (m *Mirror) Run(ctx context.Context) {
 func (m *Mirror) Sync(ctx context.Context) {
 	var wg sync.WaitGroup
 	defer wg.Wait()
+	wg.Go(func() { m.cancelDowngrade(ctx) })
 	wg.Go(func() { distro.CleanStaging(ctx, m.Settings.Home) })
 	wg.Go(func() { wake.Every(ctx, resolveInterval, m.resolve) })
 	wg.Go(func() { wake.Every(ctx, accountsInterval, func() { m.copyAccounts(ctx) }) })

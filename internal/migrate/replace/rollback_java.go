@@ -16,6 +16,7 @@ import (
 	"nactor/internal/migrate/distro"
 	"nactor/internal/migrate/distro/handover"
 	"nactor/internal/migrate/javahome"
+	"nactor/internal/progress"
 	"nactor/internal/settings"
 )
 
@@ -136,14 +137,14 @@ func (r *rollback) hasRaftGroup(ctx context.Context) bool {
 // prepareHome archives Java's old data. A node that joins others gets a snapshot of their raft group.
 func (r *rollback) prepareHome(ctx context.Context) error {
 	var snapshot *distro.Snapshot
-	wait, cancel := context.WithTimeout(ctx, 4*raftTimeout)
+	wait, cancel := progress.WithTimeout(ctx, 4*raftTimeout)
 	defer cancel()
 	// Without a leader, their quorum is waiting for this node.
 	if len(r.others) > 0 && !errors.Is(handover.CheckLeader(ctx, r.others[0]), handover.ErrNoLeader) {
 		if err := r.otherNodes().WithLeader(wait, "copy the raft log of the Java nodes", func(leader string) (err error) {
-			attempt, cancel := context.WithTimeout(wait, raftTimeout) // the leader may change
+			attempt, cancel := progress.WithTimeout(wait, raftTimeout) // the leader may change
 			defer cancel()
-			snapshot, err = distro.CopyLog(attempt, leader, distro.MemberAt(r.self).RaftAddress())
+			snapshot, err = distro.CopyLog(attempt, leader, distro.MemberAt(r.self).RaftAddress(), r.cfg.BindAddress)
 			return err
 		}); err != nil {
 			return err
