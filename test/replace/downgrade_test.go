@@ -2,9 +2,9 @@ package replace
 
 import (
 	"fmt"
+	"os"
 	"os/exec"
 	"path/filepath"
-	"slices"
 	"strings"
 	"testing"
 
@@ -72,7 +72,7 @@ func TestDowngradeWithPast(t *testing.T) {
 	}
 }
 
-// The Java node keeps its quorum if both Nactor nodes are stopped at once.
+// The Java node keeps its quorum, however the Nactor nodes are restarted and stopped.
 func TestStopAllWitnesses(t *testing.T) {
 	proctest.Long(t)
 	t.Parallel()
@@ -86,12 +86,49 @@ func TestStopAllWitnesses(t *testing.T) {
 		script(t, n, "shutdown.sh")
 		script(t, n, "startup.sh", "-p", "embedded")
 	}
-	nodes[1].Terminate()
-	if out, err := shutDown(nodes[2], "--force"); err != nil {
+	awaitPeers := func(want int) {
+		t.Helper()
+		proctest.Eventually(t, proctest.Timeout, fmt.Sprint("the raft group has ", want, " peers"), func() bool {
+			return len(nodes[0].Simulated().Raft.Peers()) == want
+		})
+	}
+	stop := func(n *javatest.Node, want string, peers int) {
+		t.Helper()
+		if out, err := shutDown(n, "--force"); err != nil || !strings.Contains(out, want) {
+			t.Fatalf("%v: %s", err, out)
+		}
+		awaitPeers(peers)
+	}
+	start := func(n *javatest.Node) { script(t, n, "startup.sh", "-p", "embedded") }
+
+	// A restart leaves nothing behind.
+	stop(nodes[1], "", 3)
+	start(nodes[1])
+	awaitPeers(1)
+	for _, name := range []string{"conf/application-default.properties", "data/protocol/raft/naming_persistent_service"} {
+		if _, err := os.Stat(filepath.Join(nodes[1].Home, name)); err == nil {
+			t.Errorf("%s is left", name)
+		}
+	}
+
+	// Settings that do not load do not turn the check off.
+	conf := filepath.Join(nodes[1].Home, "conf/application.properties")
+	valid, err := os.ReadFile(conf)
+	if err != nil {
+		t.Fatal(err)
+	}
+	nodes[1].Configure("server.port=none\n")
+	if out, err := shutDown(nodes[1]); err == nil || !strings.Contains(out, "keeps running") {
 		t.Fatalf("%v: %s", err, out)
 	}
-	proctest.Eventually(t, 2*proctest.Timeout, "the other node exits", func() bool { return nodes[1].Successor() == 0 })
-	if peers := nodes[0].Simulated().Raft.Peers(); !slices.Equal(peers, []string{nodes[0].Addr}) {
-		t.Errorf("the raft group has %v", peers)
+	if err := os.WriteFile(conf, valid, 0o644); err != nil {
+		t.Fatal(err)
 	}
+
+	// The last witness shrinks the group, also in a home without Java's data.
+	stop(nodes[1], "", 3)
+	if err := os.RemoveAll(filepath.Join(nodes[2].Home, "data/naming")); err != nil {
+		t.Fatal(err)
+	}
+	stop(nodes[2], "lost their seats", 1)
 }

@@ -77,6 +77,12 @@ func remove(home, name string) error {
 // InRollback reports whether a rollback of the home has begun and not ended.
 func InRollback(home string) bool { return exists(filepath.Join(home, membersBackup)) }
 
+// Members returns the addresses in the home's cluster.conf, if it has one.
+func Members(home string) []string {
+	content, _ := os.ReadFile(filepath.Join(home, membersFile))
+	return parseMembers(content)
+}
+
 // SavedMembers returns the full member list during a rollback, and "" otherwise.
 func SavedMembers(home string) string {
 	content, _ := os.ReadFile(filepath.Join(home, membersBackup))

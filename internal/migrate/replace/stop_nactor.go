@@ -2,11 +2,15 @@ package replace
 
 import (
 	"context"
+	"errors"
 	"fmt"
 	"slices"
+	"syscall"
 	"time"
 
+	"nactor/internal/migrate/distro"
 	"nactor/internal/migrate/distro/handover"
+	"nactor/internal/migrate/javahome"
 	"nactor/internal/naming/switchover"
 	"nactor/internal/progress"
 	"nactor/internal/settings"
@@ -17,7 +21,12 @@ import (
 func CheckStop(ctx context.Context, o Options) error {
 	o.Storage = string(settings.Embedded) // it does not matter here, and needs no settings
 	n := newLocalNode(o)
-	if n.force || !n.seesJava(ctx) {
+	if n.force {
+		return nil
+	}
+	if found, err := n.seesJava(ctx); err != nil {
+		return fmt.Errorf("this node keeps running, because the Java nodes may need it: %v\nTo stop it regardless, add --force", err)
+	} else if !found {
 		return nil
 	}
 	ctx = progress.Sample(ctx, 5*time.Second, func(s progress.Status) { fmt.Fprintln(n.out, s) })
@@ -30,24 +39,46 @@ func CheckStop(ctx context.Context, o Options) error {
 	return nil
 }
 
-// seesJava loads the home's settings, and reports whether its server counts a Java node as a member.
-// A server that cannot be queried serves nobody, and may be stopped.
-func (n *localNode) seesJava(ctx context.Context) bool {
-	var err error
-	if n.home, err = settings.FindHome(n.home); err != nil || n.loadSettings() != nil {
-		return false
+// seesJava loads the home's settings, and reports whether its server counts a Java node as a member. If
+// the server does not tell, it returns an error only if a Java node runs. A server that does not listen
+// serves nobody, and may be stopped.
+func (n *localNode) seesJava(ctx context.Context) (_ bool, err error) {
+	if n.home, err = settings.FindHome(n.home); err != nil {
+		return false, nil
 	}
-	address, err := n.env.ServerAddress(n.cfg.DataDir())
+	address, err := n.env.ServerAddress((&settings.Config{Home: n.home}).DataDir())
 	if err != nil {
-		return false
+		return false, nil
 	}
-	ctx, cancel := context.WithTimeout(ctx, settleTimeout)
+	if err := n.loadSettings(); err != nil {
+		if n.findsJava(ctx) {
+			return true, err
+		}
+		return false, nil
+	}
+	wait, cancel := context.WithTimeout(ctx, settleTimeout)
 	defer cancel()
-	e, err := n.upgradeStatus(ctx, address)
-	if err != nil || e.Closed() {
+	e, err := n.upgradeStatus(wait, address)
+	if err != nil { // the checks ask again, and report the error
+		return !errors.Is(err, syscall.ECONNREFUSED) && n.findsJava(ctx), ctx.Err()
+	}
+	isJava := func(m switchover.MemberExplanation) bool { return m.Java }
+	return !e.Closed() && (e.Lead != nil && e.Lead.By == "java" || slices.ContainsFunc(e.Members, isJava)), nil
+}
+
+// findsJava reports whether Java has run in the home, and runs at a listed address. It asks the raft
+// ports, which needs neither settings nor a login.
+func (n *localNode) findsJava(ctx context.Context) bool {
+	if !distro.HasStore(n.home) {
 		return false
 	}
-	return e.Lead != nil && e.Lead.By == "java" || slices.ContainsFunc(e.Members, func(m switchover.MemberExplanation) bool { return m.Java })
+	members := javahome.Members(n.home)
+	if n.cfg != nil {
+		for _, peer := range n.cfg.Peers {
+			members = append(members, peer.String())
+		}
+	}
+	return distro.AnyJava(ctx, members)
 }
 
 // checkJavaQuorum returns an error if the raft groups of the Java nodes need this node's vote.

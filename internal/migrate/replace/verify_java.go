@@ -50,10 +50,10 @@ func (n *localNode) compareWithJava(ctx context.Context) error {
 	})
 	javaLeads := e.Lead != nil && e.Lead.By == "java"
 	switch {
-	case len(java) == 0 && !javaLeads:
-		return nil
 	case err != nil:
 		return err
+	case len(java) == 0 && !javaLeads:
+		return nil
 	case len(java) == 0:
 		return fmt.Errorf("they lead, but none of them responds: restart them. "+
 			"If they are permanently gone, confirm that with PUT /nacos%s?by=nactor at %s", leadPath, reference)
