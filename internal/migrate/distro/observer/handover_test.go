@@ -159,3 +159,36 @@ func TestHandoverOutlivesItsRequest(t *testing.T) {
 		t.Errorf("the next request: %v; the Java node has %d instances", err, countOnJava(t, java, "s0"))
 	}
 }
+
+// listWatcher is called before each request that lists the services.
+type listWatcher func()
+
+func (watch listWatcher) RoundTrip(r *http.Request) (*http.Response, error) {
+	if strings.HasSuffix(r.URL.Path, "/catalog/services") {
+		watch()
+	}
+	return http.DefaultTransport.RoundTrip(r)
+}
+
+// A handover finishes even if no request lasts as long as the comparison with the Java node.
+func TestHandoverWithShortRequests(t *testing.T) {
+	t.Parallel()
+	var endRequest atomic.Pointer[context.CancelFunc]
+	o, _ := startBeforeHandover(t, func(c *Config) {
+		c.Client.HTTP = &http.Client{Transport: listWatcher(func() {
+			if end := endRequest.Load(); end != nil {
+				(*end)()
+			}
+		})}
+	})
+	registerLocally(t, o, "s", 80, false)
+	for range 20 {
+		ctx, cancel := context.WithTimeout(t.Context(), time.Minute)
+		defer cancel()
+		endRequest.Store(&cancel)
+		if o.SetLead(ctx, true) == nil || o.Lead().Java {
+			return
+		}
+	}
+	t.Error("each request has started the comparison anew")
+}
