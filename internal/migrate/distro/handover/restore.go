@@ -157,7 +157,8 @@ func (r *Restorer) restore(ctx context.Context, task string, want Services) erro
 func forEach(ctx context.Context, task string, keys []naming.Key, limit int, do func(context.Context, naming.Key) error) error {
 	group, groupCtx := errgroup.WithContext(ctx)
 	group.SetLimit(limit)
-	var done atomic.Int64
+	var mu sync.Mutex // keeps the reports in order, so that the last one is complete
+	done := 0
 	for _, k := range keys {
 		if groupCtx.Err() != nil {
 			break
@@ -165,7 +166,10 @@ func forEach(ctx context.Context, task string, keys []naming.Key, limit int, do 
 		group.Go(func() error {
 			err := do(groupCtx, k)
 			if err == nil {
-				progress.Report(ctx, task, int(done.Add(1)), len(keys))
+				mu.Lock()
+				defer mu.Unlock()
+				done++
+				progress.Report(ctx, task, done, len(keys))
 			}
 			return err
 		})
