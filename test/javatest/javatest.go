@@ -47,6 +47,10 @@ func Client() *distro.Client {
 	return &distro.Client{IdentityKey: IdentityKey, IdentityValue: IdentityValue}
 }
 
+// jdkEnv is the environment variable that names a JDK for the nodes only, such as JDK 8. The official
+// clients need a later one.
+const jdkEnv = "NACOS_JAVA_HOME"
+
 // keepEnv is the environment variable that names a directory for the nodes' logs.
 const keepEnv = "NACOS_KEEP_LOGS"
 
@@ -86,7 +90,11 @@ func Cluster(t testing.TB, releases ...string) []*Node {
 	}
 	var nodes []*Node
 	for i, addr := range addrs {
-		nodes = append(nodes, newNode(t, os.Getenv(releases[i]), addr, addrs))
+		node := newNode(t, os.Getenv(releases[i]), addr, addrs)
+		if jdk := os.Getenv(jdkEnv); jdk != "" {
+			node.Env = append(node.Env, "JAVA_HOME="+jdk, "PATH="+filepath.Join(jdk, "bin")+string(os.PathListSeparator)+os.Getenv("PATH"))
+		}
+		nodes = append(nodes, node)
 	}
 	return nodes
 }

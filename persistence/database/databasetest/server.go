@@ -1,5 +1,6 @@
 // Package databasetest runs real database servers for tests: MariaDB and PostgreSQL, as Debian's packages
-// mariadb-server and postgresql install them.
+// mariadb-server and postgresql install them. If MYSQL_8_HOME names an installation of MySQL 8, that runs
+// in place of MariaDB.
 package databasetest
 
 import (
@@ -9,6 +10,7 @@ import (
 	"os"
 	"os/exec"
 	"path/filepath"
+	"slices"
 	"strconv"
 	"strings"
 	"syscall"
@@ -20,9 +22,12 @@ import (
 
 // The platforms, as spring.datasource.platform names them.
 const (
-	MySQL      = "mysql" // MariaDB
+	MySQL      = "mysql" // MariaDB, or MySQL 8
 	PostgreSQL = "postgresql"
 )
+
+// mysqlEnv is the environment variable that names an installation of MySQL 8.
+const mysqlEnv = "MYSQL_8_HOME"
 
 // Server is a database server that stops when its test ends.
 type Server struct {
@@ -65,6 +70,10 @@ func Start(t testing.TB, platform string, args ...string) *Server {
 
 // find returns the binaries that initialize and run the server.
 func (s *Server) find() (binaries [2]string, err error) {
+	if home := os.Getenv(mysqlEnv); s.Platform == MySQL && home != "" {
+		server := filepath.Join(home, "bin/mysqld")
+		return [2]string{server, server}, nil // if it is missing, the test fails
+	}
 	if s.Platform == MySQL {
 		for i, name := range []string{"/usr/bin/mariadb-install-db", "/usr/sbin/mariadbd"} {
 			if binaries[i], err = exec.LookPath(name); err != nil {
@@ -92,6 +101,12 @@ func (s *Server) install(binaries [2]string, port int) error {
 		binaries[1], "--no-defaults", "--datadir=" + data, "--bind-address=127.0.0.1", fmt.Sprintf("--port=%d", port), "--socket=" + filepath.Join(s.dir, "socket"),
 		"--innodb-flush-log-at-trx-commit=2", "--skip-name-resolve",
 	}, fast...)
+	if s.Platform == MySQL && os.Getenv(mysqlEnv) != "" {
+		common := []string{binaries[1], "--no-defaults", "--datadir=" + data, "--tmpdir=" + s.dir, "--innodb-flush-method=nosync", "--skip-log-bin"}
+		setup = slices.Concat(common, []string{"--initialize-insecure"})
+		s.args = slices.Concat(common, []string{"--bind-address=127.0.0.1", fmt.Sprintf("--port=%d", port), "--socket=" + filepath.Join(s.dir, "socket"),
+			"--innodb-flush-log-at-trx-commit=2", "--mysqlx=off", "--performance-schema=off"})
+	}
 	if s.Platform == PostgreSQL {
 		password := filepath.Join(s.dir, "password")
 		if err := os.WriteFile(password, []byte(adminPassword), 0o644); err != nil {
