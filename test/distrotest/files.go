@@ -6,6 +6,7 @@ import (
 	"io/fs"
 	"os"
 	"path/filepath"
+	"slices"
 	"strings"
 
 	"nactor/internal/migrate/distro"
@@ -22,7 +23,10 @@ func ReadFiles(home string) (map[naming.Key]Service, error) {
 		var datum struct {
 			Value struct {
 				Settings
-				ClusterMap   map[string]struct{ Metadata map[string]string }
+				ClusterMap map[string]struct {
+					Metadata      map[string]string
+					HealthChecker struct{ Type string }
+				}
 				InstanceList []distro.Instance
 			}
 		}
@@ -36,7 +40,7 @@ func ReadFiles(home string) (map[naming.Key]Service, error) {
 		if distro.IsServiceFile(e.Name()) {
 			s.Settings = datum.Value.Settings
 			for name, c := range datum.Value.ClusterMap {
-				s.setCluster(name, c.Metadata)
+				s.setCluster(name, c.Metadata, c.HealthChecker.Type == "NONE")
 			}
 		} else {
 			s.Instances = datum.Value.InstanceList
@@ -77,14 +81,18 @@ func (n *Node) store(k naming.Key, e logged, seq int) {
 func storedService(k naming.Key, s Settings) any {
 	clusters := map[string]any{}
 	for name, metadata := range s.Clusters {
-		clusters[name] = clusterJSON(k, name, metadata)
+		clusters[name] = clusterJSON(k, s, name, metadata)
 	}
 	return map[string]any{"name": k.Grouped(), "groupName": k.Group, "namespaceId": k.Namespace, "protectThreshold": s.ProtectThreshold,
 		"metadata": orEmpty(s.Metadata), "selector": map[string]string{"type": "none"}, "clusterMap": clusters, "enabled": true}
 }
 
-func clusterJSON(k naming.Key, name string, metadata map[string]string) any {
-	return map[string]any{"name": name, "healthChecker": map[string]any{"type": "TCP"}, "defaultPort": 80, "defIPPort": 80,
+func clusterJSON(k naming.Key, s Settings, name string, metadata map[string]string) any {
+	checker := "TCP"
+	if slices.Contains(s.Unchecked, name) {
+		checker = "NONE"
+	}
+	return map[string]any{"name": name, "healthChecker": map[string]any{"type": checker}, "defaultPort": 80, "defIPPort": 80,
 		"defaultCheckPort": 80, "defCkport": 80, "useIPPort4Check": true, "serviceName": k.Grouped(), "metadata": orEmpty(metadata)}
 }
 

@@ -98,6 +98,7 @@ type Node struct {
 	emptySince           map[naming.Key]time.Time
 	persistentReady      bool // all members are known to run 1.4 or later
 	dataChanges          []string
+	requests             []Request
 	local                localSwitches
 
 	clusterMetadata map[string]map[string]string // only what was set through this node
@@ -334,6 +335,7 @@ func (n *Node) routes() http.Handler {
 		http.Error(w, "no such api:"+r.Method+":"+r.URL.Path, http.StatusNotImplemented)
 	})
 	return http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
+		n.record(r)
 		if status := n.limitedStatus(r.RequestURI); status != 0 {
 			w.WriteHeader(status)
 			return
@@ -350,6 +352,29 @@ func (n *Node) routes() http.Handler {
 		}
 		n.serveSlowly(mux, w, r)
 	})
+}
+
+// Request is a request that a node has received from a server or a command.
+type Request struct {
+	At     time.Time
+	Paused bool // the node rejected registrations then
+}
+
+// Requests returns the requests that the node has received, except those of clients.
+func (n *Node) Requests() []Request {
+	n.mu.Lock()
+	defer n.mu.Unlock()
+	return slices.Clone(n.requests)
+}
+
+func (n *Node) record(r *http.Request) {
+	if strings.Contains(r.UserAgent(), "-Client") {
+		return
+	}
+	paused := n.limitedStatus("/nacos/v1/ns/instance?") != 0
+	n.mu.Lock()
+	defer n.mu.Unlock()
+	n.requests = append(n.requests, Request{time.Now(), paused})
 }
 
 // localSwitches are the switches that can be set on a single node.

@@ -15,14 +15,19 @@ type Settings struct {
 	ProtectThreshold float64
 	Metadata         map[string]string
 	Clusters         map[string]map[string]string // metadata by cluster name
+	Unchecked        []string                     // the clusters with the health checker NONE; the others have TCP
 }
 
-// setCluster sets a cluster's metadata, and leaves copies of s unchanged.
-func (s *Settings) setCluster(name string, metadata map[string]string) {
+// setCluster sets a cluster's settings, and leaves copies of s unchanged.
+func (s *Settings) setCluster(name string, metadata map[string]string, unchecked bool) {
 	clusters := map[string]map[string]string{}
 	maps.Copy(clusters, s.Clusters)
 	clusters[name] = metadata
 	s.Clusters = clusters
+	s.Unchecked = slices.DeleteFunc(slices.Clone(s.Unchecked), func(other string) bool { return other == name })
+	if unchecked {
+		s.Unchecked = append(s.Unchecked, name)
+	}
 }
 
 // Service is the persistent state of a service, as in a node's files.

@@ -243,7 +243,9 @@ func (n *Node) writeCluster(w http.ResponseWriter, r *http.Request) {
 	}
 	n.mu.Lock()
 	defer n.mu.Unlock()
-	n.writeSettings(k, func(s *Settings) { s.setCluster(name, md.Map()) })
+	n.writeSettings(k, func(s *Settings) {
+		s.setCluster(name, md.Map(), strings.Contains(r.FormValue("healthChecker"), "NONE"))
+	})
 	n.clusterMetadata[k.String()+"/"+name] = md.Map()
 	w.Write([]byte("ok"))
 }
@@ -316,7 +318,7 @@ func (n *Node) catalogService(w http.ResponseWriter, r *http.Request) {
 		n.mu.Lock()
 		metadata := n.clusterMetadata[k.String()+"/"+name]
 		n.mu.Unlock()
-		clusters = append(clusters, clusterJSON(k, name, metadata))
+		clusters = append(clusters, clusterJSON(k, meta, name, metadata))
 	}
 	writeJSON(w, map[string]any{"clusters": clusters, "service": map[string]any{"name": k.Name, "groupName": k.Group,
 		"protectThreshold": meta.ProtectThreshold, "metadata": meta.Metadata, "selector": map[string]string{"type": "none"}}})
