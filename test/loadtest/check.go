@@ -43,6 +43,9 @@ const settlingSuffix = ", settling"
 
 // Result is the result of a check.
 type Result struct {
+	Wrong       [Push + 1]WrongLists // by source
+	LongestWait Wait                 // of the writes that were acknowledged
+
 	reads    map[int]int // number of lists checked, by node or official client
 	checked  int         // number of instances to which an expectation applied
 	found    map[Kind]*finding
@@ -88,7 +91,7 @@ func (v *Result) Count(kind Kind) int {
 func (v *Result) Err(allowed ...Kind) error {
 	var errs []error
 	for _, kind := range slices.Sorted(maps.Keys(v.found)) {
-		if slices.Contains(allowed, kind) || strings.HasSuffix(string(kind), settlingSuffix) {
+		if slices.Contains(allowed, kind) || strings.HasSuffix(string(kind), settlingSuffix) || strings.HasPrefix(string(kind), allowedPrefix) {
 			continue
 		}
 		for _, s := range v.found[kind].samples {
@@ -105,11 +108,15 @@ func (v *Result) String() string {
 		parts = append(parts, fmt.Sprintf("%s %d (of %d, %v–%v)", kind, f.count, len(f.keys), Short(f.first), Short(f.last)))
 	}
 	slices.Sort(parts)
-	lists := 0
+	return fmt.Sprintf("%s in %d lists", cmp.Or(strings.Join(parts, ", "), "none"), v.Lists())
+}
+
+// Lists returns the number of lists that were checked.
+func (v *Result) Lists() (lists int) {
 	for _, n := range v.reads {
 		lists += n
 	}
-	return fmt.Sprintf("%s in %d lists", cmp.Or(strings.Join(parts, ", "), "none"), lists)
+	return lists
 }
 
 // Check returns the violations that clients have seen since the last check. The load may keep
@@ -136,7 +143,7 @@ func (l *Load) Check() *Result {
 func (h *History) check() *Result {
 	h.mu.Lock()
 	defer h.mu.Unlock()
-	v := &Result{reads: map[int]int{}, found: map[Kind]*finding{}}
+	v := &Result{reads: map[int]int{}, found: map[Kind]*finding{}, LongestWait: h.longestWait}
 	for _, n := range h.notices {
 		v.fail(n.kind, n.instance, n.at, "instance %d at %v: %s", n.instance, n.at, n.text)
 	}
@@ -163,7 +170,7 @@ func (h *History) check() *Result {
 			v.settling = false
 		}
 	}
-	h.reads, h.notices = nil, nil
+	h.reads, h.notices, h.longestWait = nil, nil, Wait{}
 	return v
 }
 
@@ -176,14 +183,19 @@ func (h *History) excused(r read) bool {
 
 // checkRead checks one list against the expectations.
 func (h *History) checkRead(v *Result, r read, instances []*Instance, cache map[[2]int][]expectation) {
+	wrong, tally := false, &v.Wrong[r.source]
+	fail := func(kind Kind, key int, format string, args ...any) {
+		v.fail(kind, key, r.call, "node %d (%v) at %v: %s", r.node, r.source, r.call, fmt.Sprintf(format, args...))
+		wrong = true
+	}
 	seen := make(map[int]ListedInstance, len(r.listed))
 	for _, s := range r.listed {
 		seen[s.ID] = s
 		if s.ID < 0 || s.ID >= len(h.instances) || h.instances[s.ID].Service != r.service {
-			v.fail(unknown, r.service, r.call, "node %d at %v lists instance %d in service %d", r.node, r.call, s.ID, r.service)
+			fail(unknown, r.service, "it lists instance %d in service %d", s.ID, r.service)
 		}
 	}
-	alive := 0
+	missed := false
 	for _, in := range instances {
 		key := [2]int{r.node, in.ID}
 		ds, ok := cache[key]
@@ -192,29 +204,35 @@ func (h *History) checkRead(v *Result, r read, instances []*Instance, cache map[
 			cache[key] = ds
 		}
 		s, listed := seen[in.ID]
-		checked := false
+		checked, violated := false, false
 		if listed && (s.torn || s.edit > in.edits) {
-			v.fail(torn, in.ID, r.call, "node %d at %v: instance %d of service %d with edit %d of %d", r.node, r.call, in.ID, in.Service, s.edit, in.edits)
+			fail(torn, in.ID, "instance %d of service %d with edit %d of %d", in.ID, in.Service, s.edit, in.edits)
 		}
 		for _, d := range ds {
-			if r.call < d.from || r.ret > d.to {
+			if r.call < d.from || r.ret > d.to || d.nactorOnly && r.source != Nactor {
 				continue
 			}
 			checked = true
-			if d.what == present {
-				alive++
-			}
 			if kind := d.violation(r, in, s, listed); kind != "" {
-				v.fail(kind, in.ID, r.call, "node %d at %v (responded after %v): %s", r.node, r.call, Short(r.ret-r.call), in.describe(d, r))
+				fault := h.allowed(kind, r, in)
+				if fault != "" {
+					kind = Kind(allowedPrefix + fault)
+				}
+				fail(kind, in.ID, "responded after %v: %s", Short(r.ret-r.call), in.describe(d, r))
+				violated, missed = true, missed || d.what == present && fault == ""
 				break
 			}
 		}
 		if checked {
 			v.checked++
+			tally.Age = max(tally.Age, h.age(r, in, violated))
 		}
 	}
-	if alive > 0 && len(r.listed) == 0 {
-		v.fail(emptyList, r.service, r.call, "node %d at %v: service %d has instances", r.node, r.call, r.service)
+	if missed && len(r.listed) == 0 {
+		fail(emptyList, r.service, "%s has instances", ServiceName(r.service))
+	}
+	if wrong {
+		tally.Count++
 	}
 }
 

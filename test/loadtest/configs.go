@@ -91,8 +91,8 @@ func (e *Endpoint) writeConfig(in *Instance, op Operation) error {
 }
 
 // getConfig reads a config as a list of at most one instance.
-func (e *Endpoint) getConfig(service int) (out []ListedInstance, err error) {
-	err = e.Do(http.MethodGet, configURL(service), nil, ReadTimeout, func(body []byte) error {
+func (e *Endpoint) getConfig(service int) (out []ListedInstance, source Source, err error) {
+	source, err = e.do(http.MethodGet, configURL(service), nil, ReadTimeout, func(body []byte) error {
 		s := ListedInstance{healthy: true}
 		if _, err := fmt.Sscanf(string(body), configFormat, &s.ID, &s.edit); err != nil {
 			s.ID = -1
@@ -101,7 +101,7 @@ func (e *Endpoint) getConfig(service int) (out []ListedInstance, err error) {
 		return nil
 	})
 	if status, ok := errors.AsType[statusError](err); ok && status.code == http.StatusNotFound {
-		return nil, nil
+		return nil, source, nil
 	}
-	return out, err
+	return out, source, err
 }

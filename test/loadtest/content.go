@@ -24,7 +24,9 @@ const (
 // Key returns the key of the service with the given number.
 func (v Variety) Key(service int) naming.Key {
 	k := naming.Key{Namespace: naming.DefaultNamespace, Group: naming.DefaultGroup, Name: ServiceName(service)}
-	if v == Mixed {
+	if isBulk(service) {
+		k.Namespace = BulkNamespace((service - firstBulk) / 4) // each has services of both kinds
+	} else if v == Mixed {
 		k.Namespace = [...]string{naming.DefaultNamespace, "blue", "green"}[service%3]
 		k.Group = [...]string{naming.DefaultGroup, "orders"}[service/3%2]
 	}
@@ -105,6 +107,9 @@ func (c content) containedIn(other content) bool {
 func ServiceName(s int) string {
 	if isConfig(s) {
 		return fmt.Sprintf("config-%d", s-firstConfig)
+	}
+	if isBulk(s) {
+		return fmt.Sprintf("bulk-%d", s-firstBulk)
 	}
 	return fmt.Sprintf("load-%d", s)
 }

@@ -7,10 +7,13 @@ import (
 	"net"
 	"net/http"
 	"net/url"
+	"strings"
 	"time"
 
 	"github.com/valyala/fasthttp"
 	"github.com/valyala/fastjson"
+
+	"nactor/internal/naming"
 )
 
 // Endpoint is an HTTP client for one node. It is safe for concurrent use.
@@ -43,6 +46,12 @@ func NewEndpoint(id int, addr string, dial func(string) (net.Conn, error)) *Endp
 
 // Do sends a request and passes the body of a 200 response to use, which must not retain it.
 func (e *Endpoint) Do(method, path string, body []byte, timeout time.Duration, use func(body []byte) error) error {
+	_, err := e.do(method, path, body, timeout, use)
+	return err
+}
+
+// do is Do, and also returns what has responded.
+func (e *Endpoint) do(method, path string, body []byte, timeout time.Duration, use func(body []byte) error) (source Source, err error) {
 	req, resp := fasthttp.AcquireRequest(), fasthttp.AcquireResponse()
 	defer fasthttp.ReleaseRequest(req)
 	defer fasthttp.ReleaseResponse(resp)
@@ -57,15 +66,18 @@ func (e *Endpoint) Do(method, path string, body []byte, timeout time.Duration, u
 		req.SetBody(body)
 	}
 	if err := e.host.DoTimeout(req, resp, timeout); err != nil {
-		return err
+		return source, err
+	}
+	if resp.Header.Peek(fasthttp.HeaderXContentTypeOptions) == nil { // Nactor sends it with every response
+		source = Java
 	}
 	if code := resp.StatusCode(); code != fasthttp.StatusOK {
-		return statusError{code, string(resp.Body())}
+		return source, statusError{code, string(resp.Body())}
 	}
 	if use == nil {
-		return nil
+		return source, nil
 	}
-	return use(resp.Body())
+	return source, use(resp.Body())
 }
 
 // statusError is a response other than 200.
@@ -88,6 +100,9 @@ func (e *Endpoint) Params(in *Instance) string {
 
 // describe is Params plus the instance's attributes.
 func (e *Endpoint) describe(in *Instance) string {
+	if isBulk(in.Service) && !in.Persistent {
+		return e.Params(in) + "&metadata=" + url.QueryEscape(longTimeouts)
+	}
 	if e.Variety == plain {
 		return e.Params(in)
 	}
@@ -114,7 +129,12 @@ func idOf(ip string) int {
 }
 
 func (e *Endpoint) Register(in *Instance) error {
-	return e.Do(http.MethodPost, "/v1/ns/instance?"+e.describe(in), nil, WriteTimeout, nil)
+	target := "/v1/ns/instance?" + e.describe(in)
+	err := e.Do(http.MethodPost, target, nil, WriteTimeout, nil)
+	if err != nil || !in.twin {
+		return err
+	}
+	return e.Do(http.MethodPost, strings.Replace(target, "clusterName="+naming.DefaultCluster, "clusterName="+twinCluster, 1), nil, WriteTimeout, nil)
 }
 
 // send makes one attempt at a write.
@@ -153,11 +173,16 @@ func (e *Endpoint) beat(in *Instance) (known bool, err error) {
 }
 
 // List returns the instances that the node lists for a service.
-func (e *Endpoint) List(service int) (out []ListedInstance, err error) {
+func (e *Endpoint) List(service int) ([]ListedInstance, error) {
+	out, _, err := e.list(service)
+	return out, err
+}
+
+func (e *Endpoint) list(service int) (out []ListedInstance, source Source, err error) {
 	if isConfig(service) {
 		return e.getConfig(service)
 	}
-	err = e.Do(http.MethodGet, "/v1/ns/instance/list?"+e.Variety.Params(service), nil, ReadTimeout, func(body []byte) error {
+	source, err = e.do(http.MethodGet, "/v1/ns/instance/list?"+e.Variety.Params(service), nil, ReadTimeout, func(body []byte) error {
 		p := parsers.Get()
 		defer parsers.Put(p)
 		v, err := p.ParseBytes(body)
@@ -169,7 +194,7 @@ func (e *Endpoint) List(service int) (out []ListedInstance, err error) {
 		}
 		return nil
 	})
-	return out, err
+	return out, source, err
 }
 
 var parsers fastjson.ParserPool

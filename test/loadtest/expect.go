@@ -36,11 +36,12 @@ const (
 // expectation is what one node must return for one instance in any read that falls entirely between
 // from and to.
 type expectation struct {
-	from, to Instant
-	what     expectedState
-	since    Instant // time of the write that it follows from
-	own      Instant // until then, it applies only because this node accepted the write
-	edit     int     // for edited: the minimum edit number
+	from, to   Instant
+	what       expectedState
+	since      Instant // time of the write that it follows from
+	own        Instant // until then, it applies only because this node accepted the write
+	edit       int     // for edited: the minimum edit number
+	nactorOnly bool
 }
 
 type expectedState int
@@ -131,6 +132,11 @@ func (h *History) expectations(in *Instance, node int) []expectation {
 			}
 			continue
 		}
+		// Among Java nodes, a Nactor node still lists what it has acknowledged. Known gap: if Java has
+		// not listed the deregistration before it yet, the node cannot tell the new state from the old.
+		if h.Java && w.op == Register && w.node == node && !h.followsDeregistration(in, i) && !isConfig(in.Service) && !h.excused(read{node: node, call: w.call, ret: from}) {
+			out = append(out, expectation{from: w.ret, to: min(next, from), what: present, since: w.call, own: forever, nactorOnly: true})
+		}
 		if in.managed {
 			out = append(out, expectation{from: from, to: next, what: healthy, since: w.call})
 		}
@@ -151,6 +157,11 @@ func (h *History) expectations(in *Instance, node int) []expectation {
 		out = append(out, d)
 	}
 	return out
+}
+
+// followsDeregistration reports whether a deregistration may not have been visible at the i-th write.
+func (h *History) followsDeregistration(in *Instance, i int) bool {
+	return slices.ContainsFunc(in.writes[:i], func(w write) bool { return w.op == Deregister && h.After(w.ret, javaListedAfter) > in.writes[i].call })
 }
 
 // edits returns which edit must be visible from when. A write with an unknown outcome may be

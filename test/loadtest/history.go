@@ -3,6 +3,7 @@ package loadtest
 import (
 	"slices"
 	"sync"
+	"sync/atomic"
 	"time"
 )
 
@@ -20,8 +21,9 @@ type History struct {
 	stalled func(from, to time.Time) time.Duration // nil to ignore machine stalls
 	// Java says that the cluster has Java nodes. They take longer to replicate a write and do not
 	// read their own writes. While one comes or goes, expiry is paused and a heartbeat may fail.
-	Java      bool
-	probePort int // port of persistent instances; if 0, their health checks fail
+	Java       bool
+	probePort  int // port of persistent instances; if 0, their health checks fail
+	overwrites atomic.Pointer[overwrites]
 
 	mu            sync.Mutex
 	instances     []*Instance
@@ -30,6 +32,9 @@ type History struct {
 	NetworkFaults []NetworkFault
 	Downtimes     []Downtime
 	wipes         []Instant // times when all nodes died, losing ephemeral data
+	allowances    []allowance
+	sightings     map[[2]int]sighting // by node and instance
+	longestWait   Wait                // since the last check
 }
 
 // NewHistory returns an empty history that starts now.
@@ -39,6 +44,23 @@ func NewHistory() *History {
 }
 
 func (h *History) Now() Instant { return time.Since(h.began) }
+
+// Time returns the time of an instant.
+func (h *History) Time(at Instant) time.Time { return h.began.Add(at) }
+
+// Wait is the time from a client's first attempt at a write until a node has acknowledged it.
+type Wait struct{ From, To Instant }
+
+// Duration returns the length of the wait.
+func (w Wait) Duration() time.Duration { return w.To - w.From }
+
+func (h *History) addWait(w Wait) {
+	h.mu.Lock()
+	defer h.mu.Unlock()
+	if w.Duration() > h.longestWait.Duration() {
+		h.longestWait = w
+	}
+}
 
 // Instance is an address in a service. It may be registered and deregistered repeatedly, but only
 // by one client, one request at a time. A config is modeled as the only persistent instance of a
@@ -52,6 +74,7 @@ type Instance struct {
 	// managed is true if an official client or a health check keeps the instance healthy, without
 	// heartbeats from the load.
 	managed bool
+	twin    bool // its address is registered in a second cluster too
 
 	mu     sync.Mutex
 	writes []write
@@ -96,6 +119,7 @@ type write struct {
 // read is one list request to one node.
 type read struct {
 	node, service int
+	source        Source
 	call, ret     Instant
 	err           string // empty on status 200
 	listed        []ListedInstance
@@ -168,6 +192,13 @@ func (in *Instance) addWrite(w write) {
 	in.writes = append(in.writes, w)
 }
 
+// lastOutcome returns the recorded outcome of the instance's last write.
+func (in *Instance) lastOutcome() Outcome {
+	in.mu.Lock()
+	defer in.mu.Unlock()
+	return in.writes[len(in.writes)-1].outcome
+}
+
 // record sends a write. It is in the history while in flight, so that a check may run at any time.
 func (h *History) record(in *Instance, op Operation, node int, send func() (Outcome, error)) (Outcome, error) {
 	in.addWrite(write{op: op, node: node, call: h.Now(), ret: forever, edit: in.edits})
@@ -175,10 +206,14 @@ func (h *History) record(in *Instance, op Operation, node int, send func() (Outc
 	if err != nil {
 		out = maybe
 	}
+	recorded := out
+	if out == Acked && h.mayBeOverwritten(in, op) {
+		recorded = maybe
+	}
 	in.mu.Lock()
 	defer in.mu.Unlock()
 	last := len(in.writes) - 1
-	in.writes[last].ret, in.writes[last].outcome = h.Now(), out
+	in.writes[last].ret, in.writes[last].outcome = h.Now(), recorded
 	if op != beat && Unsent(err) {
 		in.writes = in.writes[:last]
 	}

@@ -58,6 +58,7 @@ type Load struct {
 	history *History
 	sdks    []*sdk
 	listed  []int // the services and configs that readers read
+	bulk    bulk
 	targets atomic.Pointer[[]*Endpoint]
 
 	first  sync.WaitGroup // done when each client has made its first write
@@ -309,11 +310,30 @@ func (l *Load) endInstance(in *Instance, crash bool) bool {
 }
 
 func (l *Load) writeUntilAcked(in *Instance, op Operation) bool {
-	for !l.write(in, op) {
-		if !Pause(time.Second, l.stop) {
+	for l.untilAcked(func() bool { return l.write(in, op) }) {
+		if in.lastOutcome() == Acked { // see AllowOverwrites
+			return true
+		}
+		l.Sleep(javaRetry)
+	}
+	return false
+}
+
+// javaRetry is the pause before a retry among Java nodes. It is short, to measure how long writes wait.
+const javaRetry = 100 * time.Millisecond
+
+// untilAcked repeats a write, and records its wait. It returns false if the load stops first.
+func (l *Load) untilAcked(write func() bool) bool {
+	retry, from := time.Second, l.history.Now()
+	if l.history.Java {
+		retry = javaRetry
+	}
+	for !write() {
+		if !l.Sleep(retry) {
 			return false
 		}
 	}
+	l.history.addWait(Wait{from, l.history.Now()})
 	return true
 }
 

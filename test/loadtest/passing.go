@@ -5,7 +5,6 @@ import (
 	"fmt"
 	"math/rand/v2"
 	"net/http"
-	"slices"
 	"strings"
 )
 
@@ -35,8 +34,7 @@ func (l *Load) deleteService(service int) error {
 	var errs []error
 	for _, at := range rand.Perm(len(nodes)) {
 		err := nodes[at].Do(http.MethodDelete, "/v1/ns/service?"+nodes[at].Variety.Params(service), nil, WriteTimeout, nil)
-		// An attempt that timed out may have deleted it. The data models word that differently.
-		if err == nil || strings.Contains(err.Error(), "not exist") || strings.Contains(err.Error(), "not found!") {
+		if err == nil || isNoService(err) { // an attempt that timed out may have deleted it
 			return nil
 		}
 		errs = append(errs, err)
@@ -44,20 +42,8 @@ func (l *Load) deleteService(service int) error {
 	return fmt.Errorf("delete the service: %w", errors.Join(errs...))
 }
 
-// Revived returns the persistent instances that a node lists although they were deregistered. The
-// load must be [Load.Quiet].
-func (l *Load) Revived(n *Endpoint) (ids []int, err error) {
-	registered := l.Registered()
-	for service := l.Services; service < l.AllServices(); service++ {
-		list, err := n.List(service)
-		if err != nil {
-			return nil, fmt.Errorf("list %s at node %d: %w", ServiceName(service), n.id, err)
-		}
-		for _, s := range list {
-			if !slices.ContainsFunc(registered, func(in *Instance) bool { return in.ID == s.ID }) {
-				ids = append(ids, s.ID)
-			}
-		}
-	}
-	return ids, nil
+// isNoService reports whether a node has responded that a service does not exist. The data models word
+// that differently.
+func isNoService(err error) bool {
+	return err != nil && (strings.Contains(err.Error(), "not exist") || strings.Contains(err.Error(), "not found"))
 }

@@ -17,31 +17,41 @@ const readers = 2
 func (l *Load) startReaders(n *Endpoint) {
 	done := new(atomic.Int64)
 	l.rounds.Store(n.id, done)
+	l.runReaders(n, l.Lists, done, func(turn int) int { return l.listed[turn%len(l.listed)] })
+}
+
+// runReaders starts readers that list the service of each turn, at a rate per second, and count that.
+func (l *Load) runReaders(n *Endpoint, rate int, done *atomic.Int64, service func(turn int) int) {
 	for i := range readers {
 		l.wg.Go(func() {
-			tick := time.NewTicker(time.Second * readers / time.Duration(l.Lists))
+			tick := time.NewTicker(time.Second * readers / time.Duration(rate))
 			defer tick.Stop()
-			for s := i; ; s += readers {
+			for turn := i; ; turn += readers {
 				select {
 				case <-tick.C:
 				case <-l.stop:
 					return
 				}
-				r := read{node: n.id, service: l.listed[s%len(l.listed)], call: l.history.Now()}
-				var err error
-				r.listed, err = n.List(r.service)
-				if err != nil {
-					r.err = err.Error()
-				}
-				r.ret = l.history.Now()
-				l.history.addRead(r)
+				r := l.read(n, service(turn))
 				done.Add(1)
-				if err != nil && !Pause(50*time.Millisecond, l.stop) {
+				if r.err != "" && !Pause(50*time.Millisecond, l.stop) {
 					return
 				}
 			}
 		})
 	}
+}
+
+// read lists a service, and records that in the history.
+func (l *Load) read(n *Endpoint, service int) read {
+	r := read{node: n.id, service: service, call: l.history.Now()}
+	var err error
+	if r.listed, r.source, err = n.list(service); err != nil {
+		r.err = err.Error()
+	}
+	r.ret = l.history.Now()
+	l.history.addRead(r)
+	return r
 }
 
 // Steady waits until all instances are registered and send heartbeats, and each reader has seen
@@ -64,13 +74,18 @@ func (l *Load) ReadBack() {
 }
 
 // readAll waits until the readers of each node in use have listed all services once more.
-func (l *Load) readAll() {
+func (l *Load) readAll() { l.awaitReads(len(l.listed)) }
+
+// ReadSome waits until a read that has begun after the call has ended at each node in use.
+func (l *Load) ReadSome() { l.awaitReads(readers + 1) }
+
+func (l *Load) awaitReads(n int) {
 	before := map[int]int64{}
 	l.forEachNode(func(id int, lists int64) { before[id] = lists })
-	proctest.Eventually(l.t, time.Minute, "all services listed by all nodes", func() error {
+	proctest.Eventually(l.t, time.Minute, "all nodes are read", func() error {
 		var err error
 		l.forEachNode(func(id int, lists int64) {
-			if lists-before[id] < int64(len(l.listed)) {
+			if lists-before[id] < int64(n) {
 				err = errors.New("not yet")
 			}
 		})

@@ -129,7 +129,7 @@ func (l *Load) subscribe(c *sdk) {
 					continue
 				}
 				at := p.At.Sub(l.history.began) + time.Millisecond // clients round down
-				r := read{node: c.id, service: service, call: at - pushLag, ret: at}
+				r := read{node: c.id, source: Push, service: service, call: at - pushLag, ret: at}
 				for _, h := range p.Hosts {
 					r.listed = append(r.listed, ListedInstance{ID: idOf(h.IP), healthy: h.Healthy})
 				}

@@ -5,6 +5,7 @@ import (
 	"errors"
 	"flag"
 	"fmt"
+	"net"
 	"net/http"
 	"os"
 	"slices"
@@ -12,16 +13,24 @@ import (
 	"testing"
 	"time"
 
+	"nactor/internal/migrate/javahome"
 	"nactor/internal/naming/switchover"
 	"nactor/test/clienttest"
+	"nactor/test/distrotest"
 	"nactor/test/javatest"
 	"nactor/test/loadtest"
 	"nactor/test/proctest"
 )
 
-var rounds = flag.String("rounds", "upgrade,downgrade,replace,return,upgrade,return,replace",
-	"what TestThereAndBack does, in turn: upgrade and downgrade are the manual steps, replace and return the commands; "+
-		"a round like return+downgrade+return names a way for each node")
+// The flags of TestThereAndBack.
+var (
+	rounds = flag.String("rounds", "replace,return,upgrade,downgrade,replace",
+		"what TestThereAndBack does, in turn: upgrade and downgrade are the manual steps, replace and return the commands; "+
+			"a round like return+downgrade+return names a way for each node")
+	bulkServices = flag.Int("bulk", 200, "services in TestThereAndBack that rarely change")
+	bulkConfigs  = flag.Int("configs", 200, "configs in TestThereAndBack that never change")
+	interrupt    = flag.Bool("interrupt", true, "TestThereAndBack interrupts one replace and one return, and runs them again")
+)
 
 // withChurn adds clients that keep registering and deregistering instances of both kinds, and that
 // create and delete services.
@@ -63,67 +72,131 @@ func TestThereAndBack(t *testing.T) {
 			for _, n := range nodes {
 				n.Configure("nactor.check.this-host=true\n" + authentication)
 			}
+			client := clienttest.Named("java-1.4.8").Run(t)
 			javatest.StartNodes(t, nodes)
-			client := clienttest.Named("java-1.4.2").Run(t)
 			client.Must(clienttest.Args{Op: "create", Servers: strings.Join(addresses(nodes), ","), Dir: t.TempDir(), User: "nacos", Password: "nacos"})
-			c := &cluster{t: t, settle: settleTime, load: startLoadAs(t, nodes, adminToken(t, nodes[0]), withChurn(loadtest.Plan{
-				Services: 10, Permanent: 30, Beat: [2]loadtest.Seconds{5, 5}, PersistentServices: 6, PersistentInstances: 12, Probed: true,
-				Clients: []*clienttest.Client{client}, ClientServices: 6, ClientInstances: 18, Configs: 10, ChangingConfigs: 2, Lists: 20,
-			}))}
-			pause(t, 20*time.Second) // let the last changes age, as in a long-running cluster
-			c.report("before")
-			c.cycle(strings.Split(*rounds, ","), true)
+			c := newCycle(t, startLoadAs(t, nodes, adminToken(t, nodes[0]), withChurn(loadtest.Plan{
+				Services: 10, Permanent: 50, Beat: [2]loadtest.Seconds{5, 5}, PersistentServices: 4, PersistentInstances: 8, Probed: true,
+				Clients: []*clienttest.Client{client}, ClientServices: 6, ClientInstances: 18, ClientChurn: true, Configs: 4, ChangingConfigs: 2, Lists: 10,
+			})))
+			c.settle = settleTime
+			if *interrupt {
+				c.interruptAt = map[string]string{"replace": "[7/", "return": "[5/"}
+			}
+			for i := range loadtest.BulkNamespaces {
+				c.must(http.MethodPost, fmt.Sprintf("/v1/console/namespaces?customNamespaceId=%s&namespaceName=%[1]s", loadtest.BulkNamespace(i)))
+			}
+			c.fill(loadtest.Bulk{Services: *bulkServices, Twins: 8, Configs: *bulkConfigs, WriteEvery: 500 * time.Millisecond, Lists: 10})
+			c.run(strings.Split(*rounds, ",")...)
 		})
 	}
 }
 
-// TestSimulatedThereAndBack mixes the manual steps with the commands.
+// TestSimulatedThereAndBack mixes the manual steps with the commands, among Java nodes that are as slow
+// as real ones on a busy machine.
 func TestSimulatedThereAndBack(t *testing.T) {
 	t.Parallel()
 	proctest.Binary(t)
-	c := &cluster{t: t, load: startLoad(t, javatest.Simulate(t, 3), withChurn(smallPlan))}
-	c.report("before")
-	all := []string{"upgrade", "downgrade", "replace+replace+upgrade", "return+downgrade+return", "replace"}
-	if testing.Short() {
-		all = []string{"upgrade", "downgrade+downgrade+return", "replace"}
+	nodes := javatest.Simulate(t, 3)
+	c := newCycle(t, startLoad(t, nodes, withChurn(smallPlan)))
+	c.fill(loadtest.Bulk{Services: 24, Twins: 2, WriteEvery: 250 * time.Millisecond, Lists: 10})
+	for _, n := range nodes {
+		n.SetQuirks(distrotest.Quirks{SlowReads: 50 * time.Millisecond, ListLag: 300 * time.Millisecond, NoStatusFor: 15 * time.Second, ReplayDeletions: true})
 	}
-	c.cycle(all, false)
+	if testing.Short() {
+		c.run("upgrade+upgrade+replace", "downgrade+downgrade+return")
+	} else {
+		c.run("upgrade", "downgrade", "replace+replace+upgrade", "return+downgrade+return", "replace")
+	}
 }
 
-// cycle runs the rounds, and then closes double write. If interrupt is set, the first replace and the
-// first return of the second node are interrupted and run again.
-func (c *cluster) cycle(rounds []string, interrupt bool) {
-	interruptAt := map[string]string{"replace": "[7/9]", "return": "[5/7]"}
+// cycle upgrades and downgrades a cluster under load. It fails the test on any wrong list or lost write,
+// but goes on, and prints a table of all steps at the end.
+type cycle struct {
+	cluster
+	table
+	interruptAt map[string]string // by command: the output at which it is interrupted once, on the second node
+	twins       bool              // some addresses are in two clusters
+	switched    bool              // to 2.0
+}
+
+func newCycle(t *testing.T, l *load) *cycle {
+	c := &cycle{cluster: cluster{t: t, load: l}}
+	t.Cleanup(func() { t.Logf("\n%v", &c.table) })
+	return c
+}
+
+// fill adds the bulk of the registry.
+func (c *cycle) fill(b loadtest.Bulk) {
+	c.t.Helper()
+	c.AddBulk(b)
+	c.twins = b.Twins > 0
+	resume := c.Quiet(c.t)
+	for try := 0; ; try++ { // slow Java nodes lose writes on their own
+		losses, err := c.Audit(false)
+		if err == nil && len(losses) == 0 {
+			break
+		}
+		c.t.Logf("before the upgrade, %d writes are lost: %v", len(losses), errors.Join(err, describe(losses)))
+		if try == 3 {
+			c.t.FailNow()
+		}
+		c.Redo(losses)
+	}
+	resume()
+	c.RunBulk()
+	c.report("before")
+}
+
+// run runs the rounds, and then closes double write if Nactor runs everywhere.
+func (c *cycle) run(rounds ...string) {
 	for _, round := range rounds {
 		ways := strings.Split(round, "+")
 		for i, n := range c.nodes {
-			way := ways[i%len(ways)]
-			c.markChanging(n)
-			if step := interruptAt[way]; interrupt && i == 1 && step != "" {
-				delete(interruptAt, way)
-				cmd := launch(c.t, n, nil, way)
-				cmd.waitForOutput(step)
-				if err := errors.Join(cmd.Process.Signal(os.Interrupt), ignoreExit(cmd.wait())); err != nil {
-					c.t.Fatal(err)
-				}
+			c.step(n, ways[i%len(ways)])
+		}
+		c.endRound("after "+round, func() {
+			if c.switched = ways[0] == "upgrade" || ways[0] == "replace"; c.switched {
+				c.awaitSwitch()
 			}
-			c.change(n, way)
-			pause(c.t, c.settle/4)
-		}
-		if ways[0] == "upgrade" || ways[0] == "replace" {
-			proctest.Eventually(c.t, proctest.Timeout, "the cluster switches", func() bool { return c.explain(0).Mode == switchover.V2 })
-		}
-		pause(c.t, c.settle)
-		c.judge(round, ways[(len(c.nodes)-1)%len(ways)] == "downgrade")
+		})
 	}
-	if last := rounds[len(rounds)-1]; strings.HasPrefix(last, "upgrade") || strings.HasPrefix(last, "replace") {
-		const closeDoubleWrite = "/v1/ns/operator/switches?entry=doubleWriteEnabled&value=false"
-		if err := c.endpoints[0].Do(http.MethodPut, closeDoubleWrite, nil, proctest.Timeout, nil); err != nil {
-			c.t.Fatal(err)
-		}
-		c.ReadBack()
-		c.judge("double write closed", false)
+	if c.switched {
+		c.endRound("double write closed", func() {
+			c.must(http.MethodPut, "/v1/ns/operator/switches?entry=doubleWriteEnabled&value=false")
+			c.ReadBack()
+		})
 	}
+}
+
+// must sends a request to the first node.
+func (c *cycle) must(method, target string) {
+	c.t.Helper()
+	if err := c.endpoints[0].Do(method, target, nil, proctest.Timeout, nil); err != nil {
+		c.t.Fatalf("%s %s: %v", method, target, err)
+	}
+}
+
+// awaitSwitch waits for the switch to 2.0, which must wait for the operator if it hides instances.
+func (c *cycle) awaitSwitch() {
+	c.t.Helper()
+	if c.twins {
+		var e switchover.Explanation
+		proctest.Eventually(c.t, proctest.Timeout, "the switch waits for accept-loss", func() error {
+			e = c.explain(0)
+			undecided := slices.ContainsFunc(e.Members, func(m switchover.MemberExplanation) bool { return m.Java || m.Ready == nil })
+			if e.Mode != switchover.V2 && (undecided || e.Loss.Blocking == 0) {
+				return fmt.Errorf("the status is %+v", e)
+			}
+			return nil
+		})
+		if e.Mode == switchover.V2 {
+			c.t.Error("the cluster has switched and hides instances, although nobody has accepted that")
+			return
+		}
+		c.must(http.MethodPut, "/v1/ns/upgrade/ops/accept-loss")
+	}
+	proctest.Eventually(c.t, proctest.Timeout, "the cluster switches", func() bool { return c.explain(0).Mode == switchover.V2 })
 }
 
 // explain returns the state of the upgrade at a Nactor node, or nothing if it does not respond.
@@ -132,10 +205,20 @@ func (c *cluster) explain(node int) (e switchover.Explanation) {
 	return e
 }
 
-// change upgrades or downgrades one node.
-func (c *cluster) change(n *javatest.Node, way string) {
+// step upgrades or downgrades one node, and judges what clients have seen meanwhile. It returns the row
+// of the step, and the output of its command.
+func (c *cycle) step(n *javatest.Node, way string) (r *row, output string) {
 	c.t.Helper()
-	c.t.Logf("%s of %s begins at %v", way, n.Addr, loadtest.Short(c.history.Now()))
+	node := slices.Index(c.nodes, n)
+	if way == "downgrade" || way == "return" {
+		c.RenewServices()
+		if way == "downgrade" || node > 0 { // return pauses the first node before it listens
+			c.history.AllowOverwrites(node, way == "downgrade", func() bool { return javaListens(n) })
+		}
+	}
+	r = c.begin(fmt.Sprintf("%s %d", way, node))
+	c.markChanging(n)
+	end := c.history.Allow(loadtest.StaleHealth, loadtest.MissedPush)
 	var storage []string
 	if !n.External {
 		storage = []string{"-p", "embedded"}
@@ -146,33 +229,93 @@ func (c *cluster) change(n *javatest.Node, way string) {
 	case "downgrade":
 		c.downgradeManually(n)
 	case "return":
-		rollBack(c.t, n, storage...)
+		output = c.command(n, append([]string{way}, storage...)...)
 	default:
-		replace(c.t, n)
+		output = c.command(n, way)
 	}
+	r.took = c.history.Now() - r.from
+	c.history.NodeUp(node)
+	end()
+	pause(c.t, c.settle/4)
+	c.judge(r)
+	return r, output
 }
 
-// judge fails the test if a persistent instance is lost or revived, once the writes have stopped. It
-// logs what clients have seen meanwhile: while Java nodes disagree about owners, they fail writes
-// and return stale lists. With repair, it first runs the command that ends a manual downgrade.
-func (c *cluster) judge(what string, repair bool) {
+func javaListens(n *javatest.Node) bool {
+	if java, _ := javahome.Find(n.Home); java == nil {
+		return false
+	}
+	conn, err := net.Dial("tcp", n.Addr)
+	if err == nil {
+		conn.Close()
+	}
+	return err == nil
+}
+
+// command runs replace or return, and returns its output. If it fails, so does the test, and it runs again.
+func (c *cycle) command(n *javatest.Node, args ...string) string {
 	c.t.Helper()
-	defer c.Quiet(c.t)()
-	if err := c.report(what).Err(); err != nil {
-		c.t.Log(err)
-	}
-	if repair {
-		rollBack(c.t, c.nodes[len(c.nodes)-1])
-	}
-	proctest.Eventually(c.t, proctest.Timeout, what+": all nodes list exactly what is registered", func() error {
-		errs := []error{c.Complete(c.endpoints...)}
-		for i, e := range c.endpoints {
-			revived, err := c.Revived(e)
-			if len(revived) > 0 {
-				err = fmt.Errorf("node %d lists the deregistered persistent instances %v", i, revived)
-			}
-			errs = append(errs, err)
+	if at := c.interruptAt[args[0]]; at != "" && n == c.nodes[1] {
+		delete(c.interruptAt, args[0])
+		cmd := launch(c.t, n, nil, args...)
+		cmd.waitForOutput(at)
+		if err := errors.Join(cmd.Process.Signal(os.Interrupt), ignoreExit(cmd.wait())); err != nil {
+			c.t.Fatal(err)
 		}
-		return errors.Join(errs...)
-	})
+	}
+	if args[0] == "return" {
+		defer deprioritizeInBackground(c.t, n)()
+	}
+	for try, flags := range [][]string{nil, nil, {"--force"}} {
+		cmd := launch(c.t, n, nil, slices.Concat(args, flags)...)
+		err := cmd.wait()
+		if err == nil {
+			return cmd.printed()
+		}
+		if try > 0 || !tooBusy(cmd.printed()) {
+			c.t.Errorf("%s of %s: %v", args[0], n.Addr, err)
+		}
+	}
+	c.t.FailNow()
+	return ""
+}
+
+func (c *cycle) begin(name string) *row {
+	r := &row{name: name, from: c.history.Now()}
+	c.t.Logf("%s begins at %v", name, loadtest.Short(r.from))
+	c.rows = append(c.rows, r)
+	return r
+}
+
+// judge fails the test if clients have seen something wrong since the last row. A write may be
+// rejected, since its client retries: the table shows for how long.
+func (c *cycle) judge(r *row) {
+	c.t.Helper()
+	c.ReadSome()
+	r.seen = c.checkNoViolations(r.name, loadtest.WriteFailed)
+}
+
+// endRound runs finish, lets the round show its effects, and audits the whole registry on every node.
+func (c *cycle) endRound(name string, finish func()) {
+	c.t.Helper()
+	r := c.begin(name)
+	finish()
+	r.took = c.history.Now() - r.from
+	pause(c.t, c.settle-c.settle/4-r.took)
+	defer c.Quiet(c.t)()
+	losses, err := c.Audit(c.switched)
+	if err != nil || len(losses) > 0 {
+		c.t.Errorf("%s: %d writes are lost:\n%v", name, len(losses), errors.Join(err, describe(losses)))
+	}
+	c.count(losses)
+	c.Redo(losses)
+	c.judge(r)
+}
+
+// describe returns some of the losses, spread over all.
+func describe(losses []loadtest.Loss) (err error) {
+	for i := 0; i < len(losses); i += len(losses)/8 + 1 {
+		err = errors.Join(err, fmt.Errorf("on the nodes %v: %s", losses[i].Nodes, losses[i].Text))
+	}
+	return err
 }

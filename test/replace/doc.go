@@ -5,4 +5,10 @@
 // an unpacked Nacos release, without which they are skipped:
 //
 //	NACOS_1X_HOME=/opt/nacos go test -parallel 4 -timeout 150m ./test/replace
+//
+// TestThereAndBack, with real nodes, and TestPause, with simulated ones, print a table of what clients
+// have seen in each step. Their sizes are flags:
+//
+//	go test -v -timeout 1h -run ThereAndBack/database ./test/replace -args -bulk 2000 -configs 3000
+//	go test -v -timeout 1h -run TestPause ./test/replace -args -sizes 500,5000,20000
 package replace

@@ -30,16 +30,28 @@ func unpack(t *testing.T, n *javatest.Node) {
 	}
 }
 
-// script runs a script in the home's bin.
+// script runs a script in the home's bin. If it fails, so does the test, which goes on if a retry works.
 func script(t *testing.T, n *javatest.Node, name string, args ...string) {
 	t.Helper()
-	cmd := exec.Command(filepath.Join(n.Home, "bin", name), args...)
-	cmd.Env = append(n.Env, "STARTUP_TIMEOUT=300")
-	out, err := cmd.CombinedOutput()
-	t.Logf("%s of %s:\n%s", name, n.Addr, out)
-	if err != nil {
-		t.Fatal(err)
+	for range 3 {
+		cmd := exec.Command(filepath.Join(n.Home, "bin", name), args...)
+		cmd.Env = append(n.Env, "STARTUP_TIMEOUT=300")
+		out, err := cmd.CombinedOutput()
+		t.Logf("%s of %s:\n%s", name, n.Addr, out)
+		if err == nil {
+			return
+		}
+		if !tooBusy(string(out)) {
+			t.Errorf("%s of %s: %v", name, n.Addr, err)
+		}
 	}
+	t.Fatalf("%s of %s keeps failing", name, n.Addr)
+}
+
+// tooBusy reports whether a command has left the last Java node running because its pause would have been
+// too long. That is right on a starved machine.
+func tooBusy(output string) bool {
+	return strings.Contains(output, "did not get the last writes within")
 }
 
 // upgradeManually stops a Java node, unpacks Nactor and starts it. With unpackFirst, Nactor's script
@@ -65,6 +77,7 @@ func (c *cluster) downgradeManually(n *javatest.Node) {
 	c.markChanging(n)
 	script(c.t, n, "shutdown.sh")
 	copyScripts(c.t, n, "bin-java", "bin")
+	node := slices.Index(c.nodes, n)
 	n.Launch()
 	deprioritizeStartup(c.t.Context(), n)
 	n.WaitReady()
@@ -76,6 +89,7 @@ func (c *cluster) downgradeManually(n *javatest.Node) {
 		lead := c.explain(i).Lead
 		return lead != nil && lead.By == "java"
 	})
+	proctest.Eventually(c.t, proctest.Timeout, "Java is resumed", func() error { _, err := c.endpoints[node].List(0); return err })
 }
 
 // copyScripts copies the files in one directory of a home to another, if the first exists.
@@ -100,7 +114,7 @@ func useDatabase(t *testing.T, nodes []*javatest.Node) {
 	db.Exec(t, strings.Split(strings.TrimSuffix(strings.TrimSpace(statements), ";"), ";\n")...)
 	for _, n := range nodes {
 		n.External = true
-		n.Configure(fmt.Sprintf("spring.datasource.platform=mysql\ndb.num=1\ndb.url.0=jdbc:mysql://%s/nacos?useSSL=false&serverTimezone=UTC\ndb.user.0=%s\ndb.password.0=%s\nnactor.check.this-host=true",
+		n.Configure(fmt.Sprintf("spring.datasource.platform=mysql\ndb.num=1\ndb.url.0=jdbc:mysql://%s/nacos?useSSL=false&allowPublicKeyRetrieval=true&serverTimezone=UTC\ndb.user.0=%s\ndb.password.0=%s\nnactor.check.this-host=true",
 			db.Addr, db.User, db.Password))
 	}
 }

@@ -122,16 +122,22 @@ func replace(t *testing.T, n *javatest.Node, args ...string) time.Duration {
 func rollBack(t *testing.T, n *javatest.Node, args ...string) time.Duration {
 	t.Helper()
 	started := time.Now()
-	ctx, cancel := context.WithCancel(t.Context())
-	var wg sync.WaitGroup
-	wg.Go(func() { deprioritizeStartup(ctx, n) })
-	err := upgrade(t, n, append([]string{"return"}, args...)...)
-	cancel()
-	wg.Wait()
-	if err != nil {
+	defer deprioritizeInBackground(t, n)()
+	if err := upgrade(t, n, append([]string{"return"}, args...)...); err != nil {
 		t.Fatal(err)
 	}
 	return time.Since(started)
+}
+
+// deprioritizeInBackground runs deprioritizeStartup until stop is called.
+func deprioritizeInBackground(t *testing.T, n *javatest.Node) (stop func()) {
+	ctx, cancel := context.WithCancel(t.Context())
+	var wg sync.WaitGroup
+	wg.Go(func() { deprioritizeStartup(ctx, n) })
+	return func() {
+		cancel()
+		wg.Wait()
+	}
 }
 
 // deprioritizeStartup lowers the CPU priority of a starting Java node until it listens. In

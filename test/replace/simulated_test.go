@@ -26,10 +26,10 @@ func TestSimulated(t *testing.T) {
 	step(nodes[0], "replace")
 	c.churn(nodes[0])
 	c.checkNoViolations("replaced")
+	end := c.history.Allow(loadtest.StaleHealth)
 	step(nodes[0], "return")
-	// Known gap: during a rollback on a busy machine, a simulated Java node may list an instance as
-	// unhealthy until its next heartbeat. The tests with real Java nodes allow no violations.
-	c.checkNoViolations("returned", loadtest.Unhealthy)
+	end()
+	c.checkNoViolations("returned")
 
 	// The command survives a closed stdout.
 	reader, output, err := os.Pipe()
@@ -81,6 +81,7 @@ func TestSimulated(t *testing.T) {
 	for _, n := range nodes {
 		c.markChanging(n)
 	}
+	end = c.history.Allow(loadtest.StaleHealth)
 	c.rollBackWithFault(nodes[2], 5, killed, nil)
 	if upgrade(t, nodes[1], "return") == nil {
 		t.Error("a node was rolled back while another still lacked data")
@@ -91,9 +92,10 @@ func TestSimulated(t *testing.T) {
 	c.resume(nodes[1], nodes[2])
 	c.rollBackWithFault(nodes[0], 4, javaKilled, nil)
 	c.resume(nodes[0])
+	end()
 	c.checkRejoined()
 	c.ReadBack()
-	c.checkNoViolations("faults during the rollback", loadtest.Unhealthy) // heartbeats fail meanwhile
+	c.checkNoViolations("faults during the rollback")
 }
 
 // churn registers an instance in each service through n, then deregisters it. The readers see both
