@@ -141,7 +141,11 @@ func (r *rollback) stop(ctx context.Context) (string, error) {
 			address = r.nactor[0]
 		}
 		err = r.removeMember(ctx, address)
-		if _, noResponse := errors.AsType[*api.TransportError](err); err != nil && (pid == 0 || !noResponse) {
+		_, noResponse := errors.AsType[*api.TransportError](err)
+		if err != nil && pid != 0 && !noResponse && r.removeMember(ctx, r.nactor[0]) == nil {
+			err = nil // a removed node may never hear that its removal took effect
+		}
+		if err != nil && (pid == 0 || !noResponse) {
 			return "", fmt.Errorf("this node cannot be removed from the cluster; "+
 				"if it is not running, start Nactor here again and repeat the command: %w", err)
 		}
