@@ -111,7 +111,10 @@ func (c *Cluster) RefreshMoving(ctx context.Context, current, next distro.Ring) 
 	for _, d := range moving {
 		count += len(d)
 	}
-	return count, c.send(ctx, moving)
+	if err := c.send(ctx, moving); err != nil || count == 0 {
+		return count, err
+	}
+	return count, c.sendLateChanges(ctx, all, current, next) // the lists may have overwritten newer ones
 }
 
 // lists returns the ephemeral instances of all services, each read from its owner in the current
