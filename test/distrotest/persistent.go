@@ -94,6 +94,13 @@ func (g *Raft) follow(n *Node) {
 	}
 }
 
+// running returns the nodes that apply the log.
+func (g *Raft) running() []*Node {
+	g.mu.Lock()
+	defer g.mu.Unlock()
+	return slices.Collect(maps.Keys(g.following))
+}
+
 // Snapshot simulates a snapshot of the leader. Like JRaft, it drops only the entries that the previous
 // snapshot has too.
 func (g *Raft) Snapshot() {

@@ -210,6 +210,14 @@ func (n *Node) list(w http.ResponseWriter, r *http.Request) {
 
 func (n *Node) writeService(w http.ResponseWriter, r *http.Request) {
 	k := requestKey(r)
+	var deleting []*Node
+	defer func() { // without n.mu
+		for _, other := range deleting {
+			other.mu.Lock()
+			delete(other.services, k)
+			other.mu.Unlock()
+		}
+	}()
 	n.mu.Lock()
 	defer n.mu.Unlock()
 	switch {
@@ -220,7 +228,7 @@ func (n *Node) writeService(w http.ResponseWriter, r *http.Request) {
 		return
 	case r.Method == http.MethodDelete:
 		n.Raft.delete(k)
-		delete(n.services, k)
+		deleting = n.Raft.running()
 	default:
 		n.writeSettings(k, func(s *Settings) {
 			s.ProtectThreshold, _ = strconv.ParseFloat(r.FormValue("protectThreshold"), 64)
