@@ -27,9 +27,6 @@ type Quirks struct {
 	ReadBeforeJoining bool
 }
 
-// Realistic has all quirks, at the scale of [Fast].
-var Realistic = Quirks{SlowReads: 20 * time.Millisecond, ListLag: 200 * time.Millisecond, NoStatusFor: 3 * time.Second, ReplayDeletions: true}
-
 // SetQuirks changes the quirks of a running node.
 func (n *Node) SetQuirks(q Quirks) {
 	n.mu.Lock()
