@@ -3,10 +3,13 @@
 package progress
 
 import (
+	"cmp"
 	"context"
 	"fmt"
 	"sync"
 	"time"
+
+	"golang.org/x/sync/errgroup"
 )
 
 // Status is the progress of one task.
@@ -29,6 +32,30 @@ func Report(ctx context.Context, task string, done, total int) {
 	if watch, ok := ctx.Value(contextKey{}).(func(Status)); ok {
 		watch(Status{task, done, total})
 	}
+}
+
+// ForEach calls do for the items, at most limit at a time, until one fails. It reports its progress.
+func ForEach[T any](ctx context.Context, task string, items []T, limit int, do func(context.Context, T) error) error {
+	group, groupCtx := errgroup.WithContext(ctx)
+	group.SetLimit(limit)
+	var mu sync.Mutex // keeps the reports in order, so that the last one is complete
+	done := 0
+	for _, item := range items {
+		if groupCtx.Err() != nil {
+			break
+		}
+		group.Go(func() error {
+			err := do(groupCtx, item)
+			if err == nil {
+				mu.Lock()
+				defer mu.Unlock()
+				done++
+				Report(ctx, task, done, len(items))
+			}
+			return err
+		})
+	}
+	return cmp.Or(group.Wait(), context.Cause(ctx))
 }
 
 // Watch returns a context whose reports go to watch, and to the watchers of parent. watch may be

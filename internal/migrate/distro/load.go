@@ -5,7 +5,6 @@ import (
 	"context"
 	"maps"
 	"slices"
-	"sync"
 	"time"
 
 	"nactor/internal/naming"
@@ -120,7 +119,7 @@ func (f *Syncer) loadUnread(ctx context.Context) error {
 		f.changed.Notify()
 	}
 	advance(0)
-	err = forEach(progress.Watch(ctx, func(s progress.Status) { advance(s.Done) }), "loading", keys, scanConcurrency, f.loadService)
+	err = progress.ForEach(progress.Watch(ctx, func(s progress.Status) { advance(s.Done) }), "loading", keys, scanConcurrency, f.loadService)
 	if err == nil && len(keys) > 0 {
 		return f.loadUnread(ctx) // more may have been listed meanwhile
 	}
@@ -204,7 +203,7 @@ func (f *Syncer) dueForCheck(all bool) []naming.Key {
 
 // CheckSettings suspects those of this node's services whose settings have changed unnoticed.
 func (f *Syncer) CheckSettings(ctx context.Context) error {
-	return forEach(ctx, "checking the settings of services", f.dueForCheck(false), scanConcurrency, f.check)
+	return progress.ForEach(ctx, "checking the settings of services", f.dueForCheck(false), scanConcurrency, f.check)
 }
 
 // check suspects a service if its settings differ from the mirror's.
@@ -227,33 +226,5 @@ func (f *Syncer) check(ctx context.Context, k naming.Key) error {
 
 // FetchAll fetches services now, ahead of the suspect ones, and reports its progress.
 func (f *Syncer) FetchAll(ctx context.Context, keys []naming.Key) error {
-	return forEach(ctx, "fetching changed services", keys, fetchConcurrency, f.Fetch)
-}
-
-// forEach calls do for several keys at a time, and reports its progress. It starts no more calls
-// after an error.
-func forEach(ctx context.Context, task string, keys []naming.Key, concurrency int, do func(context.Context, naming.Key) error) error {
-	var wg sync.WaitGroup
-	var mu sync.Mutex
-	var firstErr error
-	started, done := 0, 0
-	for range concurrency {
-		wg.Go(func() {
-			mu.Lock()
-			defer mu.Unlock()
-			for firstErr == nil && started < len(keys) {
-				k := keys[started]
-				started++
-				mu.Unlock()
-				err := do(ctx, k)
-				mu.Lock()
-				if firstErr = cmp.Or(firstErr, err); err == nil {
-					done++
-					progress.Report(ctx, task, done, len(keys))
-				}
-			}
-		})
-	}
-	wg.Wait()
-	return firstErr
+	return progress.ForEach(ctx, "fetching changed services", keys, fetchConcurrency, f.Fetch)
 }

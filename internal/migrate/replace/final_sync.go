@@ -211,26 +211,15 @@ const compareConcurrency = 8
 // unlikeFiles returns the services that Nactor does not have as the Java node has stored them.
 func (s *finalSync) unlikeFiles(ctx context.Context, task string, keys []naming.Key) (unlike []naming.Key, err error) {
 	var mu sync.Mutex
-	var reads errgroup.Group
-	reads.SetLimit(compareConcurrency)
-	done := 0
-	for _, k := range keys {
-		reads.Go(func() error {
-			same, err := s.matchesFiles(ctx, k)
-			if err != nil {
-				return err
-			}
+	err = progress.ForEach(ctx, task, keys, compareConcurrency, func(ctx context.Context, k naming.Key) error {
+		same, err := s.matchesFiles(ctx, k)
+		if !same {
 			mu.Lock()
 			defer mu.Unlock()
-			if !same {
-				unlike = append(unlike, k)
-			}
-			done++
-			progress.Report(ctx, task, done, len(keys))
-			return nil
-		})
-	}
-	err = reads.Wait()
+			unlike = append(unlike, k)
+		}
+		return err
+	})
 	return unlike, err
 }
 

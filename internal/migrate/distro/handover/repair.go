@@ -11,8 +11,6 @@ import (
 	"sync/atomic"
 	"time"
 
-	"golang.org/x/sync/errgroup"
-
 	"nactor/internal/migrate/distro"
 	"nactor/internal/migrate/reconcile"
 	"nactor/internal/nacosclient"
@@ -247,24 +245,17 @@ func (c *Cluster) forLost(ctx context.Context, suspects []naming.Key, do func(co
 
 // forCopies reads each service from all nodes, and calls do with the copies.
 func (c *Cluster) forCopies(ctx context.Context, task string, keys []naming.Key, do func(context.Context, naming.Key, []replica) error) error {
-	var done atomic.Int64
-	group, ctx := errgroup.WithContext(ctx)
-	group.SetLimit(repairConcurrency)
-	for _, k := range keys {
-		group.Go(func() error {
-			copies := make([]replica, len(c.Nodes))
-			if err := parallel(c.Nodes, func(i int, address string) (err error) {
-				copies[i].node = address
-				copies[i].service, err = c.Client.Node(address).Service(ctx, k)
-				return err
-			}); err != nil {
-				return err
-			}
-			progress.Report(ctx, task, int(done.Add(1)), len(keys))
-			return do(ctx, k, copies)
-		})
-	}
-	return group.Wait()
+	return progress.ForEach(ctx, task, keys, repairConcurrency, func(ctx context.Context, k naming.Key) error {
+		copies := make([]replica, len(c.Nodes))
+		if err := parallel(c.Nodes, func(i int, address string) (err error) {
+			copies[i].node = address
+			copies[i].service, err = c.Client.Node(address).Service(ctx, k)
+			return err
+		}); err != nil {
+			return err
+		}
+		return do(ctx, k, copies)
+	})
 }
 
 // alike reports whether two copies of a service have the same instances and settings, apart from

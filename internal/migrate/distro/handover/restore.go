@@ -11,7 +11,6 @@ import (
 	"syscall"
 	"time"
 
-	"golang.org/x/sync/errgroup"
 	"golang.org/x/sync/semaphore"
 
 	"nactor/internal/errno"
@@ -150,31 +149,7 @@ func (r *Restorer) restore(ctx context.Context, task string, want Services) erro
 	}
 	p := &restorePass{Restorer: r, catalog: r.java.Client.Catalog(r.java.Nodes[0]), requests: semaphore.NewWeighted(writeConcurrency)}
 	defer p.catalog.Close()
-	return forEach(ctx, task, keys, restoreWindow, func(ctx context.Context, k naming.Key) error { return p.service(ctx, k, want[k]) })
-}
-
-// forEach calls do for the services, at most limit at a time, until one fails. It reports its progress.
-func forEach(ctx context.Context, task string, keys []naming.Key, limit int, do func(context.Context, naming.Key) error) error {
-	group, groupCtx := errgroup.WithContext(ctx)
-	group.SetLimit(limit)
-	var mu sync.Mutex // keeps the reports in order, so that the last one is complete
-	done := 0
-	for _, k := range keys {
-		if groupCtx.Err() != nil {
-			break
-		}
-		group.Go(func() error {
-			err := do(groupCtx, k)
-			if err == nil {
-				mu.Lock()
-				defer mu.Unlock()
-				done++
-				progress.Report(ctx, task, done, len(keys))
-			}
-			return err
-		})
-	}
-	return cmp.Or(group.Wait(), context.Cause(ctx))
+	return progress.ForEach(ctx, task, keys, restoreWindow, func(ctx context.Context, k naming.Key) error { return p.service(ctx, k, want[k]) })
 }
 
 // restorePass writes a set of services.
@@ -302,7 +277,7 @@ func (r *Restorer) Verify(ctx context.Context, ephemeral distro.Datums) ([]namin
 		return maps.Equal(all, addrs(listed[k].Instances))
 	})
 	keys := slices.SortedFunc(maps.Keys(want), naming.Key.Compare)
-	return keys, forEach(ctx, "reading the services that differ", keys, writeConcurrency, func(ctx context.Context, k naming.Key) error {
+	return keys, progress.ForEach(ctx, "reading the services that differ", keys, writeConcurrency, func(ctx context.Context, k naming.Key) error {
 		return r.reread(ctx, catalog, k)
 	})
 }
@@ -329,7 +304,7 @@ func (r *Restorer) Replicate(ctx context.Context) error {
 	keys := slices.DeleteFunc(slices.Collect(maps.Keys(r.have)), func(k naming.Key) bool {
 		return !isStored(r.have[k]) || !fsm.ValidInV1(k, r.have[k].Instances)
 	})
-	return forEach(ctx, "writing services to the raft log", keys, writeConcurrency, func(ctx context.Context, k naming.Key) error {
+	return progress.ForEach(ctx, "writing services to the raft log", keys, writeConcurrency, func(ctx context.Context, k naming.Key) error {
 		s := r.have[k]
 		if err := r.java.rewrite(ctx, replica{r.java.Nodes[0], s}); err != nil || len(s.Instances) == 0 {
 			return err

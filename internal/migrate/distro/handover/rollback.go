@@ -16,6 +16,7 @@ import (
 	"nactor/internal/naming"
 	"nactor/internal/naming/fsm"
 	"nactor/internal/nodestate"
+	"nactor/internal/progress"
 	"nactor/internal/wake"
 )
 
@@ -276,7 +277,7 @@ func (c *Cluster) ReplicateInstances(ctx context.Context) error {
 				keys = append(keys, k)
 			}
 		}
-		return forEach(ctx, "writing the instances of "+address+" to the raft log", keys, writeConcurrency,
+		return progress.ForEach(ctx, "writing the instances of "+address+" to the raft log", keys, writeConcurrency,
 			func(ctx context.Context, k naming.Key) error {
 				return retry(ctx, "prepare "+address+" for a new node", func() error { return c.rewriteInstances(ctx, k, lists[k].Instances) })
 			})
