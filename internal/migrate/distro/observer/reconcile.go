@@ -154,7 +154,15 @@ func (o *Observer) compareLoop(ctx context.Context, syncer *distro.Syncer) {
 
 // differing returns the services in which the registry differs from the mirror.
 func (o *Observer) differing(m *distro.Mirror) []naming.Key {
-	return slices.DeleteFunc(o.allKeys(m), func(key naming.Key) bool { return !differs(o.views(m, key)) })
+	return slices.DeleteFunc(o.allKeys(m), func(key naming.Key) bool { return !o.outdated(m, key) })
+}
+
+// outdated reports whether the registry differs from the mirror in a service. That includes an empty one
+// that the Java nodes do not have: a late command of another node can bring it back after its deletion.
+func (o *Observer) outdated(m *distro.Mirror, key naming.Key) bool {
+	want, have := o.views(m, key)
+	_, presence := m.Lookup(key)
+	return differs(want, have) || want == nil && have != nil && presence != distro.Present
 }
 
 // differs reports whether two views of a service look different to clients. The mirrors of two nodes

@@ -57,7 +57,7 @@ func (o *Observer) stale(syncer *distro.Syncer, key naming.Key) bool {
 		return stale
 	}
 	_, presence := syncer.Mirror.Lookup(key)
-	return presence == distro.Unread || differs(o.views(syncer.Mirror, key)) // its owner may be another node
+	return presence == distro.Unread || o.outdated(syncer.Mirror, key) // its owner may be another node
 }
 
 // write is a write that a Java node has acknowledged.
