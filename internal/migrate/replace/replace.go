@@ -76,7 +76,7 @@ func (r *replacement) run(ctx context.Context) (err error) {
 		{"install the binary", r.install},
 		{"compare the Java nodes", r.repair},
 		{"start the new server", r.start},
-		{"hand over the raft groups", r.prepareRaft},
+		{"check the raft groups", r.prepareRaft},
 		{"copy services, configs and users", r.copyAhead},
 		{"take over", r.takeOver},
 		{"wait until it is ready", r.awaitReady},
@@ -431,14 +431,14 @@ func (r *replacement) checkReady(ctx context.Context) error {
 
 const raftTimeout = 30 * time.Second
 
-// prepareRaft makes other Java nodes lead the raft groups. The local node stays a member until it
+// prepareRaft ensures that the raft groups keep their quorum. The local node stays a member until it
 // stops, because it still handles the writes to its services.
 func (r *replacement) prepareRaft(ctx context.Context) (string, error) {
 	ctx, cancel := context.WithTimeout(ctx, raftTimeout)
 	defer cancel()
 	switch {
 	case len(r.others().Nodes) > 0:
-		return "other Java nodes lead them", r.javaCluster().PrepareLeave(ctx, r.self)
+		return "they keep their quorum without this node", r.javaCluster().PrepareLeave(ctx, r.self)
 	case len(r.otherNactorNodes()) > 0:
 		return "this is the last Java node", nil
 	}

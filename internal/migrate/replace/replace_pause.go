@@ -27,7 +27,7 @@ func (r *replacement) beginPause(ctx context.Context) {
 func (r *replacement) endPause() { r.longestPause = max(r.longestPause, time.Since(r.pausedAt)) }
 
 const (
-	leaveTime    = 600 * time.Millisecond // usually, for a node to leave the raft groups and stop
+	leaveTime    = 800 * time.Millisecond // usually, for a node to leave the raft groups and stop
 	leaveTimeout = 10 * time.Second       // it rejects writes meanwhile
 )
 

@@ -91,7 +91,7 @@ func (r *replacement) stopPrepared(ctx context.Context) error {
 	return runSteps(ctx, r.out, []step{
 		{"check the cluster", r.checkBeforeStop},
 		{"compare the Java nodes", r.repair},
-		{"hand over the raft groups", r.prepareRaft},
+		{"check the raft groups", r.prepareRaft},
 		{"copy services, configs and users", r.copyAhead},
 		{"stop Java", r.handOver},
 		{"wait for heartbeats", r.awaitHeartbeats},

@@ -1,6 +1,7 @@
 package handover
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"fmt"
@@ -10,6 +11,7 @@ import (
 	"time"
 
 	"nactor/internal/migrate/distro"
+	"nactor/internal/wake"
 )
 
 // raftRetryInterval is the delay between changes to a raft group, which rejects a change while
@@ -208,8 +210,8 @@ func (c *Cluster) LeaveRaft(ctx context.Context, address string) error {
 	return c.shrinkRaft(ctx, address, false)
 }
 
-// PrepareLeave does the slow part of [Cluster.LeaveRaft]: everything but the removal of the node
-// itself, after which the node misses all changes.
+// PrepareLeave does the slow part of [Cluster.LeaveRaft]: it removes dead nodes. The node itself stays
+// a member, and the leader if it is: a former leader fails persistent writes for several seconds.
 func (c *Cluster) PrepareLeave(ctx context.Context, address string) error {
 	return c.shrinkRaft(ctx, address, true)
 }
@@ -228,7 +230,10 @@ func (c *Cluster) shrinkRaft(ctx context.Context, address string, keep bool) err
 	})
 }
 
-// errChanged means that a member was removed, and the next change can follow at once.
+// transferTime is how long a new leader usually takes to be elected.
+const transferTime = 150 * time.Millisecond
+
+// errChanged means that a member was removed or the leader changed, and the next change can follow at once.
 var errChanged = errors.New("a raft group is still changing")
 
 // leaveRaft makes one membership or leader change. It returns an error as long as more are needed.
@@ -260,14 +265,14 @@ func leaveRaft(ctx context.Context, remaining []string, last string, keepLast bo
 		} else if i := slices.IndexFunc(leaving, func(p string) bool { return p != last }); i >= 0 {
 			peer = leaving[i] // likewise a dead node
 		}
+		if peer == last && keepLast {
+			continue
+		}
 		if peer == group.leader {
 			if err := distro.TransferRaftLeader(ctx, group.leader, name, staying[0]); err != nil {
 				return err
 			}
-			return fmt.Errorf("%s is becoming the leader of group %s", staying[0], name)
-		}
-		if peer == last && keepLast {
-			continue
+			return cmp.Or(wake.Sleep(ctx, transferTime), errChanged)
 		}
 		if err := distro.RemoveRaftPeer(ctx, group.leader, name, peer); err != nil {
 			return err
