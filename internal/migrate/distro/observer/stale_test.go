@@ -118,3 +118,13 @@ func TestStaleRegistryIsNotServed(t *testing.T) {
 	}
 	eventually(t, "it serves other services", func() bool { return len(o.FresherNodes(key("other"))) == 0 })
 }
+
+// Another node's late command creates a service again after its deletion.
+func TestEmptyServiceThatJavaLacksIsRemoved(t *testing.T) {
+	t.Parallel()
+	o, _ := startWithJava(t, nil)
+	if _, err := o.Registry.Do(t.Context(), key("gone"), naming.CreateService{}); err != nil {
+		t.Fatal(err)
+	}
+	eventually(t, "the service is removed", func() bool { return o.Reader.View(key("gone")) == nil })
+}
