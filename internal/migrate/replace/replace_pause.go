@@ -64,7 +64,7 @@ func (r *replacement) stopOneOfSeveral(ctx context.Context, cluster *handover.Cl
 
 const (
 	// pauseBudget limits the final sync. With the stop and the change of lead, writes wait less than 3 s.
-	pauseBudget = 2 * time.Second
+	pauseBudget = 2500 * time.Millisecond
 	// forcedPauseBudget replaces it with --force, whose alternative is to lose writes.
 	forcedPauseBudget = 30 * time.Second
 	// pauseAttempts is the number of pauses in which the final sync may fail.

@@ -314,6 +314,9 @@ func TestCountMissedHeartbeats(t *testing.T) {
 	if n := handover.CountMissedHeartbeats(lists(1, 1, 1, 1), lists(1, 1, 2, 1, 1)); n != 2 {
 		t.Errorf("%d instances missed heartbeats, want 2: one is not healthy, one has sent a heartbeat, and one is new", n)
 	}
+	if fresh := lists(time.Now().Add(time.Hour).UnixMilli()); handover.CountMissedHeartbeats(fresh, fresh) != 0 {
+		t.Error("an instance that expires in an hour is waited for")
+	}
 }
 
 // Preflight reports what blocks a replacement.

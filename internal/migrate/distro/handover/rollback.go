@@ -196,8 +196,11 @@ func (c *Cluster) Lists(ctx context.Context) (distro.Datums, error) {
 	return c.lists(ctx, distro.NewRing(c.Nodes...))
 }
 
+// distantExpiry is so far ahead that an instance needs no heartbeat yet. It exceeds a lease.
+const distantExpiry = 10 * time.Minute
+
 // CountMissedHeartbeats returns the number of healthy instances that sent no heartbeat between two
-// results of [Cluster.Lists].
+// results of [Cluster.Lists], and will need one soon.
 func CountMissedHeartbeats(before, current distro.Datums) int {
 	count := 0
 	for k, list := range current {
@@ -206,7 +209,8 @@ func CountMissedHeartbeats(before, current distro.Datums) int {
 			last[in.Cluster+"/"+distro.Address(&in)] = in.LastBeat
 		}
 		for _, in := range list {
-			if in.Healthy && last[in.Cluster+"/"+distro.Address(&in)] == in.LastBeat {
+			expiry := time.UnixMilli(in.LastBeat).Add(naming.BeatTimeout(naming.MetadataOf(in.Metadata)))
+			if in.Healthy && last[in.Cluster+"/"+distro.Address(&in)] == in.LastBeat && time.Until(expiry) < distantExpiry {
 				count++
 			}
 		}
