@@ -16,6 +16,7 @@ import (
 
 	"nactor/internal/files"
 	"nactor/internal/naming"
+	"nactor/internal/naming/fsm"
 	"nactor/internal/naming/wire"
 )
 
@@ -45,6 +46,10 @@ const (
 const joinSettings = `# Written by Nactor for a downgrade. It can be deleted once this node has started.
 nacos.naming.use-new-raft.first=true
 `
+
+// warmUpSetting makes it reject clients until it has loaded the ephemeral instances. Nactor 0.3.0 wrote
+// joinSettings without it.
+const warmUpSetting = "# Likewise.\nnacos.naming.data.warmup=true\n"
 
 // LastRan returns when a Java node last wrote to its raft log in a home, or the zero time.
 func LastRan(home string) (last time.Time) {
@@ -104,13 +109,31 @@ func StoreOf(services naming.Reader, switches *naming.Switches) (s Store, skippe
 		if v == nil || v.Meta == nil && len(list) == 0 {
 			continue
 		}
-		if name := metaPrefix + serviceID(k); strings.ContainsAny(name, `/\`) || len(name) > maxFileName || !filepath.IsLocal(k.Namespace) {
+		if !hasFileName(k) {
 			skipped = append(skipped, k)
 			continue
 		}
 		err = cmp.Or(err, s.put(metaPrefix+serviceID(k), storedService(v)), s.put(persistentPrefix+serviceID(k), instances{list}))
 	}
 	return s, skipped, err
+}
+
+// AddEphemeral adds default settings for the services that have none because all their instances are
+// ephemeral. A joining node then creates them before it listens. Otherwise it does so one by one while
+// it serves, and its incomplete checksums make the other nodes drop the rest.
+func (s Store) AddEphemeral(services naming.Reader) (err error) {
+	for k := range services.Services("") {
+		name, v := metaPrefix+serviceID(k), services.View(k)
+		if s[storePath(name)] == nil && v != nil && len(instancesOf(v, true)) > 0 && hasFileName(k) && fsm.ValidInV1(k, nil) {
+			err = cmp.Or(err, s.put(name, storedService(v)))
+		}
+	}
+	return err
+}
+
+func hasFileName(k naming.Key) bool {
+	name := metaPrefix + serviceID(k)
+	return !strings.ContainsAny(name, `/\`) && len(name) <= maxFileName && filepath.IsLocal(k.Namespace)
 }
 
 // write creates the files in dir. Names that would leave it are an error.
@@ -202,7 +225,7 @@ func ExpectsConfigs(home string) bool { return exists(home, configsMarker) }
 // PrepareJoin makes the Java node of a home take its persistent services from its raft group, in
 // which it must have a seat ([Witness.Leave]). It lasts until the next [PrepareHome] or [CancelJoin].
 func PrepareJoin(home string) error {
-	return editJoinSettings(home, func(own string) string { return joinSettings + own })
+	return editJoinSettings(home, func(own string) string { return joinSettings + warmUpSetting + own })
 }
 
 // CancelJoin undoes [PrepareJoin], and deletes the snapshot of [PrepareHome] unless Java has used it. Both
@@ -224,7 +247,7 @@ func editJoinSettings(home string, edit func(own string) string) error {
 	if info, err := os.Stat(name); err == nil {
 		mode = info.Mode().Perm()
 	}
-	switch text := edit(strings.ReplaceAll(string(old), joinSettings, "")); text {
+	switch text := edit(strings.NewReplacer(joinSettings, "", warmUpSetting, "").Replace(string(old))); text {
 	case string(old):
 		return nil
 	case "":

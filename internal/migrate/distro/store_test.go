@@ -59,6 +59,10 @@ func TestPrepareHome(t *testing.T) {
 	if err != nil || !strings.Contains(string(list), `"ip":"127.0.0.9"`) || !strings.Contains(string(list), `"ephemeral":false`) {
 		t.Errorf("%s, %v", list, err)
 	}
+	before := len(store)
+	if err := store.AddEphemeral(registry); err != nil || len(store) != before+1 || store["dev/"+metaPrefix+"dev##G@@e"] == nil {
+		t.Errorf("a joining node gets %d more files, want the settings of the ephemeral service: %v", len(store)-before, err)
+	}
 
 	// Java may fail at once, and be started again within the same second.
 	if err := errors.Join(Store{groupDir + "/log/LOG": nil}.write(t.Context(), home), PrepareHome(t.Context(), home, nil, nil)); err != nil {
@@ -100,7 +104,7 @@ func TestPrepareJoin(t *testing.T) {
 			}
 		}
 		err := PrepareJoin(home)
-		if text, _ := os.ReadFile(name); err != nil || string(text) != joinSettings+own {
+		if text, _ := os.ReadFile(name); err != nil || string(text) != joinSettings+warmUpSetting+own {
 			t.Errorf("prepared: %q, %v", text, err)
 		}
 		err = PrepareHome(t.Context(), home, nil, nil)

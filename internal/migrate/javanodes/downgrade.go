@@ -128,6 +128,7 @@ func (m *Mirror) prepareHome(ctx context.Context, d *distro.Departure) error {
 	})
 	if joinErr == nil && d.Seated {
 		store = nil // Java will unpack the snapshot, and list that
+		joinErr = snapshot.Store.AddEphemeral(m.Reader)
 	}
 	switch err := errors.Join(joinErr, distro.PrepareHome(ctx, home, store, snapshot)); {
 	case err != nil:
