@@ -47,9 +47,13 @@ const joinSettings = `# Written by Nactor for a downgrade. It can be deleted onc
 nacos.naming.use-new-raft.first=true
 `
 
-// warmUpSetting makes it reject clients until it has loaded the ephemeral instances. Nactor 0.3.0 wrote
-// joinSettings without it.
-const warmUpSetting = "# Likewise.\nnacos.naming.data.warmup=true\n"
+// warmUpSettings make it reject clients until it has loaded the ephemeral instances. Nactor 0.3.0 wrote
+// joinSettings without them.
+const warmUpSettings = "# Likewise.\nnacos.naming.data.warmup=true\n" + LoadRetrySetting + "\n"
+
+// LoadRetrySetting shortens the delay before a node tries again to load the ephemeral instances. The first
+// attempt can fail by a race at startup. After the default of 30 s, the load overwrites newer writes.
+const LoadRetrySetting = "nacos.naming.distro.loadDataRetryDelayMillis=500"
 
 // LastRan returns when a Java node last wrote to its raft log in a home, or the zero time.
 func LastRan(home string) (last time.Time) {
@@ -225,7 +229,7 @@ func ExpectsConfigs(home string) bool { return exists(home, configsMarker) }
 // PrepareJoin makes the Java node of a home take its persistent services from its raft group, in
 // which it must have a seat ([Witness.Leave]). It lasts until the next [PrepareHome] or [CancelJoin].
 func PrepareJoin(home string) error {
-	return editJoinSettings(home, func(own string) string { return joinSettings + warmUpSetting + own })
+	return editJoinSettings(home, func(own string) string { return joinSettings + warmUpSettings + own })
 }
 
 // CancelJoin undoes [PrepareJoin], and deletes the snapshot of [PrepareHome] unless Java has used it. Both
@@ -247,7 +251,7 @@ func editJoinSettings(home string, edit func(own string) string) error {
 	if info, err := os.Stat(name); err == nil {
 		mode = info.Mode().Perm()
 	}
-	switch text := edit(strings.NewReplacer(joinSettings, "", warmUpSetting, "").Replace(string(old))); text {
+	switch text := edit(strings.NewReplacer(joinSettings, "", warmUpSettings, "").Replace(string(old))); text {
 	case string(old):
 		return nil
 	case "":

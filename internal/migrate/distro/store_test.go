@@ -104,7 +104,7 @@ func TestPrepareJoin(t *testing.T) {
 			}
 		}
 		err := PrepareJoin(home)
-		if text, _ := os.ReadFile(name); err != nil || string(text) != joinSettings+warmUpSetting+own {
+		if text, _ := os.ReadFile(name); err != nil || string(text) != joinSettings+warmUpSettings+own {
 			t.Errorf("prepared: %q, %v", text, err)
 		}
 		err = PrepareHome(t.Context(), home, nil, nil)
