@@ -119,7 +119,8 @@ func (f *Syncer) loadUnread(ctx context.Context) error {
 		f.changed.Notify()
 	}
 	advance(0)
-	err = progress.ForEach(progress.Watch(ctx, func(s progress.Status) { advance(s.Done) }), "loading", keys, scanConcurrency, f.loadService)
+	load := func(_ context.Context, k naming.Key) error { return f.loadService(ctx, k) } // one failure wastes no other read
+	err = progress.ForEach(progress.Watch(ctx, func(s progress.Status) { advance(s.Done) }), "loading", keys, scanConcurrency, load)
 	if err == nil && len(keys) > 0 {
 		return f.loadUnread(ctx) // more may have been listed meanwhile
 	}
