@@ -144,7 +144,16 @@ func (r *rollback) prepareHome(ctx context.Context) error {
 		if err := r.otherNodes().WithLeader(wait, "copy the raft log of the Java nodes", func(leader string) (err error) {
 			attempt, cancel := progress.WithTimeout(wait, raftTimeout) // the leader may change
 			defer cancel()
-			snapshot, err = distro.CopyLog(attempt, leader, distro.MemberAt(r.self).RaftAddress(), r.cfg.BindAddress)
+			// The leader remembers a peer's position in the log, and never gets past a later snapshot there.
+			// So the node leaves the group, and joins it again when it starts.
+			self := distro.MemberAt(r.self).RaftAddress()
+			peers, err := distro.RaftPeers(attempt, leader, distro.PersistentGroup)
+			if err == nil && slices.Contains(peers, self) {
+				err = distro.RemoveRaftPeer(attempt, leader, distro.PersistentGroup, self)
+			}
+			if err == nil {
+				snapshot, err = distro.CopyLog(attempt, leader, self, r.cfg.BindAddress)
+			}
 			return err
 		}); err != nil {
 			return err
