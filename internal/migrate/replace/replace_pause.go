@@ -27,8 +27,8 @@ func (r *replacement) beginPause(ctx context.Context) {
 func (r *replacement) endPause() { r.longestPause = max(r.longestPause, time.Since(r.pausedAt)) }
 
 const (
-	leaveTime    = 800 * time.Millisecond // usually, for a node to leave the raft groups and stop
-	leaveTimeout = 10 * time.Second       // it rejects writes meanwhile
+	leaveTime    = 1500 * time.Millisecond // for a raft leader to leave the groups and stop; missing the moment costs more than being early
+	leaveTimeout = 10 * time.Second        // it rejects writes meanwhile
 )
 
 // stopOneOfSeveral stops a Java node while others remain, and sends them the lists that it owned. They
