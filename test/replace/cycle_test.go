@@ -51,10 +51,10 @@ nactor.cluster.key=a key for the tests with Java nodes`
 
 func adminToken(t *testing.T, n *javatest.Node) string {
 	var session struct{ AccessToken string }
-	a, err := proctest.Send(n.Addr, "", http.MethodPost, "/nacos/v1/auth/login?username=nacos&password=nacos", "")
-	if err := errors.Join(proctest.OK(a, err), json.Unmarshal([]byte(a.Body), &session)); err != nil {
-		t.Fatal(err)
-	}
+	proctest.Eventually(t, proctest.Timeout, "the administrator logs in", func() error { // a new node knows no user at first
+		a, err := proctest.Send(n.Addr, "", http.MethodPost, "/nacos/v1/auth/login?username=nacos&password=nacos", "")
+		return errors.Join(proctest.OK(a, err), json.Unmarshal([]byte(a.Body), &session))
+	})
 	return session.AccessToken
 }
 
