@@ -63,7 +63,7 @@ func (l *load) repair() error {
 	errs := []error{incomplete, err}
 	wait, cancel := context.WithTimeout(ctx, 2*handover.ReplicationLag)
 	defer cancel()
-	_, err = handover.AwaitEqual(wait, java.Client, java.Nodes[0], java.Nodes, java.Mend)
+	_, err = handover.AwaitEqual(wait, java.Client, java.Nodes[0], java.Nodes, java.RepairServices)
 	errs = append(errs, err)
 	for i := range java.Nodes {
 		instances, err := l.Missing(l.endpoints[i])

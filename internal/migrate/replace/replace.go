@@ -312,7 +312,7 @@ func (r *replacement) repair(ctx context.Context) (string, error) {
 	repaired, err := java.Repair(wait)
 	services := 0
 	if err == nil {
-		services, err = handover.AwaitEqual(wait, r.client, r.self, java.Nodes, java.Mend)
+		services, err = handover.AwaitEqual(wait, r.client, r.self, java.Nodes, java.RepairServices)
 	}
 	if err != nil {
 		return "not verified", r.unlessForced(ctx, cannotVerify(err))
@@ -480,7 +480,7 @@ func (r *replacement) awaitReady(ctx context.Context) (string, error) {
 	if others := append(r.otherNactorNodes(), r.others().Nodes...); len(others) > 0 {
 		var fix handover.Fix
 		if len(r.otherNactorNodes()) == 0 {
-			fix = r.others().Mend
+			fix = r.others().RepairServices
 		}
 		services, err := handover.AwaitEqual(ctx, r.client, others[0], []string{r.self}, fix)
 		if err != nil {

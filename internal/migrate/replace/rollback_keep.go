@@ -54,7 +54,7 @@ func (r *rollback) compareNodes(ctx context.Context) (string, error) {
 	}
 	wait, cancel := progress.WithTimeout(ctx, verifyTimeout)
 	defer cancel()
-	services, err := handover.AwaitEqual(wait, r.client, r.self, nodes, java.Mend)
+	services, err := handover.AwaitEqual(wait, r.client, r.self, nodes, java.RepairServices)
 	switch {
 	case err == nil:
 		return fmt.Sprintf("%d services on %d nodes", services, len(nodes)), nil

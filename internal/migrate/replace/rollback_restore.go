@@ -227,7 +227,7 @@ func (r *rollback) joinJava(ctx context.Context) (string, error) {
 	settle := func() error { return cmp.Or(all.Introduce(ctx, r.self, []string{r.self}), all.CheckSettled(ctx)) }
 	repair := func() error { _, err := all.Repair(ctx); return err }
 	compare := func() error {
-		_, err := handover.AwaitEqual(ctx, r.client, r.others[0], []string{r.self}, all.Mend)
+		_, err := handover.AwaitEqual(ctx, r.client, r.others[0], []string{r.self}, all.RepairServices)
 		return err
 	}
 	for _, step := range []func() error{settle, repair, compare, settle} {
@@ -283,7 +283,7 @@ func (r *rollback) awaitSync(ctx context.Context) (string, error) {
 	if len(others) == 0 {
 		others = r.nactor
 	}
-	count, err := handover.AwaitEqual(ctx, r.client, r.self, others, r.allNodes().Mend)
+	count, err := handover.AwaitEqual(ctx, r.client, r.self, others, r.allNodes().RepairServices)
 	return fmt.Sprintf("%d services, the same as on %s", count, strings.Join(others, ", ")), err
 }
 

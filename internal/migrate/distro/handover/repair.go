@@ -60,9 +60,9 @@ func (c *Cluster) Repair(ctx context.Context) (int, error) {
 	return c.forLost(ctx, suspects, c.rewrite)
 }
 
-// Mend is a [Fix] for Java nodes. It restores the persistent part of the services, and sends each node
+// RepairServices is a [Fix] for Java nodes. It restores the persistent part of the services, and sends each node
 // the owner's ephemeral instances again: a node that got them before it knew the service does not list them.
-func (c *Cluster) Mend(ctx context.Context, _ string, keys []naming.Key) error {
+func (c *Cluster) RepairServices(ctx context.Context, _ string, keys []naming.Key) error {
 	if _, err := c.forLost(ctx, keys, c.rewrite); err != nil {
 		return err
 	}
