@@ -40,12 +40,7 @@ func (s *Services) SetTopology(t partitions.Topology) {
 		}
 	}
 	s.cfg.Views.SetProcesses(alive)
-	s.stale.addAll(s.cfg.Views.SetLegacy(t.Legacy)) // before an older node can sync
-	if t.Legacy {
-		s.Mesh.SetPeers(nil)
-	} else {
-		s.Mesh.SetPeers(slices.Collect(maps.Keys(present)))
-	}
+	s.Mesh.SetPeers(slices.Collect(maps.Keys(present)))
 	gained := s.Table.SetTopology(t)
 	s.replicator.SetPeers(t.Peers, gained)
 	s.Router.SetPeers(present)

@@ -4,12 +4,11 @@ import (
 	"nactor/actors/partitions"
 	"nactor/actors/replication"
 	"nactor/cluster"
-	"nactor/cluster/protocol"
 )
 
 // TopologyOf converts a gossip view to the topology of the node with the ID self.
 func TopologyOf(ms *cluster.Members, self string) partitions.Topology {
-	t := partitions.Topology{Owner: ms.Ring().Owner, Legacy: ms.Protocol() < protocol.Publications}
+	t := partitions.Topology{Owner: ms.Ring().Owner}
 	for _, m := range ms.All() {
 		switch {
 		case m.ID == self:

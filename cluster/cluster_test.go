@@ -16,6 +16,10 @@ import (
 	"google.golang.org/grpc/codes"
 	"google.golang.org/grpc/credentials/insecure"
 	"google.golang.org/grpc/status"
+	"google.golang.org/protobuf/proto"
+	"google.golang.org/protobuf/types/known/emptypb"
+
+	"nactor/cluster/protocol"
 )
 
 // echo responds with its actor id.
@@ -94,6 +98,26 @@ func TestStandalone(t *testing.T) {
 	t.Run("unknown kind", func(t *testing.T) {
 		if pid := c.Activate("none", "x"); pid != nil {
 			t.Errorf("activated %v", pid)
+		}
+	})
+	t.Run("messages of an incompatible node are dropped", func(t *testing.T) {
+		var ms Membership
+		ms.current.Store(newMembers([]*Member{
+			{ID: "self", Protocols: protocol.Supported(), Status: Alive, State: Ready},
+			{ID: "old", Protocols: protocol.Range{First: 1, Last: 3}, Status: Alive, State: Joining},
+		}, "self"))
+		c.membership.Store(&ms)
+		defer c.membership.Store(nil)
+		senders := make(chan string, 2)
+		if err := c.openInbox("test", func(from string, _ proto.Message) { senders <- from }); err != nil {
+			t.Fatal(err)
+		}
+		local := c.System().NewLocalPID
+		for _, from := range []string{"old", "unknown"} {
+			c.System().Root.RequestWithCustomSender(local(InboxPrefix+"test"), &emptypb.Empty{}, local(senderPrefix+from))
+		}
+		if got := <-senders; got != "unknown" {
+			t.Errorf("the first message is from %q, want that of the node that gossip has yet to report", got)
 		}
 	})
 	t.Run("remote calls are rejected", func(t *testing.T) {

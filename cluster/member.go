@@ -145,13 +145,10 @@ func (m *Member) tags() map[string]string {
 	t := map[string]string{
 		tagID: m.ID, tagStartID: strconv.FormatUint(m.startID, 36), tagVersion: m.Version, tagHost: m.Host,
 		tagHTTP: strconv.Itoa(m.HTTPPort), tagRemote: strconv.Itoa(m.RemotePort), tagRaft: strconv.Itoa(m.RaftPort),
-		tagSerf: strconv.Itoa(m.SerfPort), tagState: string(m.State),
+		tagSerf: strconv.Itoa(m.SerfPort), tagState: string(m.State), tagProtocols: m.Protocols.String(),
 	}
 	if m.Release != "" {
 		t[tagRelease] = m.Release[:min(len(m.Release), maxRelease)]
-	}
-	if m.Protocols != protocol.Legacy {
-		t[tagProtocols] = m.Protocols.String()
 	}
 	if m.Bootstrapped {
 		t[tagBootstrapped] = "1"
@@ -369,9 +366,16 @@ func (ms *Members) Incompatibility(id string) string {
 			"Stop the nodes whose data you do not want, save it with nactor backup --home if needed, and start them with --replace-node",
 			m.Addr(), m.Cluster, other.Addr(), other.Cluster)
 	}
-	return fmt.Sprintf("%s speaks protocol versions %s and %s speaks %s: they need a common version to form a cluster. "+
+	reason := fmt.Sprintf("%s speaks protocol versions %s and %s speaks %s: they need a common version to form a cluster. "+
 		"Run a release on %s that supports one of the other nodes' versions",
 		m.Addr(), m.Protocols, other.Addr(), other.Protocols, m.Addr())
+	for _, old := range []*Member{m, other} {
+		if old.Protocols.Obsolete() {
+			return fmt.Sprintf("%s. %s runs a release before %s: upgrade through %[3]s, or restart all nodes at once with the new release",
+				reason, old.Addr(), protocol.OldestRelease)
+		}
+	}
+	return reason
 }
 
 // Ring returns the assignment of partitions to nodes.

@@ -52,39 +52,49 @@ func TestLastSeen(t *testing.T) {
 	}
 }
 
-// A node of the first release advertises no versions. The cluster uses version 1 for as long as it
-// may be alive.
+// The cluster uses an older node's version for as long as that node may be alive.
 func TestProtocol(t *testing.T) {
-	member := func(id string, versions protocol.Range, status Status) *Member {
-		m := &Member{ID: id, Host: "10.0.0.1", HTTPPort: 1, RemotePort: 2, RaftPort: 3, SerfPort: 4, Protocols: versions, State: Ready}
-		got, ok := parseMember(id, m.tags())
-		if !ok {
-			t.Fatalf("cannot parse %v", m.tags())
-		}
-		got.Status = status
-		return got
-	}
-	current, first, later := protocol.Range{First: 1, Last: 2}, protocol.Range{First: 1, Last: 1}, protocol.Range{First: 3, Last: 3}
-	for status, want := range map[Status]int{Alive: 1, Suspect: 1, Failed: 2, Left: 2} {
-		ms := newMembers([]*Member{member("a", current, Alive), member("b", first, status)}, "")
+	for status, want := range map[Status]int{Alive: 4, Suspect: 4, Failed: 5, Left: 5} {
+		ms := newMembers([]*Member{
+			{ID: "a", Protocols: protocol.Parse("4-5"), Status: Alive}, {ID: "b", Protocols: protocol.Parse("1-4"), Status: status},
+		}, "a")
 		if got := ms.Protocol(); got != want {
-			t.Errorf("with a node of the first release that is %s: version %d, want %d", status, got, want)
+			t.Errorf("with an older node that is %s: version %d, want %d", status, got, want)
 		}
 	}
-	// A node of a much later release starts. Each side marks the other as incompatible.
-	for self, want := range map[string][]Status{"a": {Alive, Alive, Incompatible}, "c": {Incompatible, Incompatible, Alive}} {
-		joins := member("c", later, Alive)
-		joins.State = Joining
-		ms := newMembers([]*Member{member("a", current, Alive), member("b", current, Alive), joins}, self)
-		var got []Status
-		for _, id := range []string{"a", "b", "c"} {
-			got = append(got, ms.Find(id).Status)
+}
+
+// Node c starts beside a and b, and has no version in common with b. All agree that it is excluded.
+func TestIncompatibleProtocols(t *testing.T) {
+	const first, v020, v030, later = "", "1-3", "1-4", "1001-1002"
+	current := protocol.Supported().String()
+	advice := ":1 runs a release before 0.3.0: upgrade through 0.3.0, or restart all nodes at once with the new release"
+	for _, tt := range []struct{ a, b, c, ending string }{
+		{current, current, v020, ". c" + advice},
+		{current, current, first, ". c" + advice},
+		{v030, current, v020, ". c" + advice},
+		{v030, v020, current, ". b" + advice},
+		{current, current, later, "Run a release on c:1 that supports one of the other nodes' versions"},
+	} {
+		all := []*Member{
+			{ID: "a", Host: "a", HTTPPort: 1, Protocols: protocol.Parse(tt.a), Status: Alive, State: Ready},
+			{ID: "b", Host: "b", HTTPPort: 1, Protocols: protocol.Parse(tt.b), Status: Alive, State: Ready},
+			{ID: "c", Host: "c", HTTPPort: 1, Protocols: protocol.Parse(tt.c), Status: Alive, State: Joining},
 		}
-		if !slices.Equal(got, want) || ms.Incompatibility("a") != "" || !strings.HasPrefix(ms.Incompatibility("c"), "10.0.0.1:1 speaks protocol versions 3-3 and 10.0.0.1:1 speaks 1-2") {
-			t.Errorf("node %s sees %v, want %v; %q", self, got, want, ms.Incompatibility("c"))
-		}
-		if owners := ms.Ring().Owners(); slices.Contains(owners, "c") || self == "c" && len(owners) > 0 {
-			t.Errorf("node %s believes that %v own services", self, owners)
+		for self, want := range map[string][]Status{"b": {Alive, Alive, Incompatible}, "c": {Incompatible, Incompatible, Alive}} {
+			ms := newMembers(all, self)
+			if got := []Status{ms.Find("a").Status, ms.Find("b").Status, ms.Find("c").Status}; !slices.Equal(got, want) {
+				t.Errorf("%+v: node %s sees %v, want %v", tt, self, got, want)
+			}
+			if why := ms.Incompatibility("c"); !strings.HasPrefix(why, "c:1 speaks protocol versions") || !strings.HasSuffix(why, tt.ending) {
+				t.Errorf("%+v: node %s says %q", tt, self, why)
+			}
+			if why := ms.Incompatibility("b"); why != "" {
+				t.Errorf("%+v: node %s excludes b: %s", tt, self, why)
+			}
+			if owners := ms.Ring().Owners(); slices.Contains(owners, "c") || self == "c" && len(owners) > 0 {
+				t.Errorf("%+v: node %s believes that %v own services", tt, self, owners)
+			}
 		}
 	}
 }

@@ -10,6 +10,7 @@ import (
 	"github.com/asynkron/protoactor-go/actor"
 	"google.golang.org/protobuf/proto"
 
+	"nactor/cluster/protocol"
 	"nactor/internal/errno"
 )
 
@@ -18,6 +19,7 @@ const InboxPrefix = "inbox-"
 
 // inbox is the actor that receives messages from other nodes.
 type inbox struct {
+	cluster *Cluster
 	receive func(from string, message proto.Message)
 }
 
@@ -28,15 +30,25 @@ func (i *inbox) Receive(ctx actor.Context) {
 		return
 	}
 	// The sender's PID carries its node id.
-	if from, ok := strings.CutPrefix(ctx.Sender().Id, senderPrefix); ok {
+	if from, ok := strings.CutPrefix(ctx.Sender().Id, senderPrefix); ok && !i.cluster.excludes(from) {
 		i.receive(from, message)
 	}
 }
 
 const senderPrefix = "node-"
 
+// excludes reports whether a node is incompatible. It may not know that yet, and still send.
+func (c *Cluster) excludes(id string) bool {
+	ms := c.Membership()
+	if ms == nil {
+		return false
+	}
+	m := ms.Members().Find(id)
+	return m != nil && m.Status == Incompatible
+}
+
 func (c *Cluster) openInbox(name string, receive func(string, proto.Message)) error {
-	props := actor.PropsFromProducer(func() actor.Actor { return &inbox{receive} })
+	props := actor.PropsFromProducer(func() actor.Actor { return &inbox{c, receive} })
 	if _, err := c.System().Root.SpawnNamed(props, InboxPrefix+name); err != nil {
 		return fmt.Errorf("open the inbox %q: %w", name, err)
 	}
@@ -65,7 +77,7 @@ func (c *Cluster) Protocol() int {
 	if ms := c.Membership(); ms != nil {
 		return ms.Members().Protocol()
 	}
-	return 1
+	return protocol.Supported().First
 }
 
 // SetUnresponsive reports to the membership whether a node acknowledges messages; see

@@ -36,7 +36,6 @@ type publication struct {
 	accepted   []*naming.Instance // desired, as of the last successful reconciliation
 	settled    bool               // the last reconciliation succeeded
 	version    naming.Version     // of the last [naming.Publication] sent
-	addrs      []naming.Addr      // that this connection may have registered one by one; see legacy.go
 	generation uint64             // counts the changes to desired
 	busy       bool               // a reconciliation is in flight
 	waiters    []waiter
@@ -62,7 +61,6 @@ type (
 	reconciled struct { // a reconciliation has finished
 		key        naming.Key
 		generation uint64
-		legacy     bool // it registered by address
 		err        error
 	}
 	verify struct { // compare the registry with the desired state
@@ -143,31 +141,25 @@ func (c *client) publish(m *publish) {
 	}
 }
 
-// reconcile brings a service to the desired state.
-func (c *client) reconcile(key naming.Key, p *publication) {
-	if c.cfg.Views.Legacy() {
-		c.send(key, p, true, c.legacyCommands(key, p))
-		return
-	}
+// reconcile brings a service to the desired state, and then executes the commands in cleanup.
+func (c *client) reconcile(key naming.Key, p *publication, cleanup ...naming.Command) {
 	if r, ended := c.cfg.Views.Withdrawal(key, c.info.ID); ended && len(p.desired) > 0 && r.Version.Compare(p.version) > 0 {
 		p.version = r.Version
 	}
 	// Only a request gets a new version. A repair or a close must not outrank what the client has
 	// published over another connection since.
-	if p.version = p.version.Next(); len(p.addrs) > 0 {
-		p.version = c.cfg.Version() // later than its registrations by address
-	}
+	p.version = p.version.Next()
 	commands := []naming.Command{
 		naming.Publish{Publication: naming.NewPublication(c.identity, p.version, p.desired), Named: p.named, Closed: c.closed},
 	}
-	c.send(key, p, false, append(commands, c.deregistrations(p.addrs, nil)...))
+	c.send(key, p, append(commands, cleanup...))
 }
 
 // send executes commands in the background, until one fails.
-func (c *client) send(key naming.Key, p *publication, legacy bool, commands []naming.Command) {
+func (c *client) send(key naming.Key, p *publication, commands []naming.Command) {
 	p.busy = true
 	root, self, origin := c.ctx.ActorSystem().Root, c.ctx.Self(), p.origin
-	done := &reconciled{key: key, generation: p.generation, legacy: legacy}
+	done := &reconciled{key: key, generation: p.generation}
 	c.background(func(ctx context.Context) {
 		ctx = events.WithOrigin(ctx, origin)
 		for i := 0; i < len(commands) && done.err == nil; i++ {
@@ -185,17 +177,10 @@ func (c *client) reconciled(m *reconciled) {
 	p.busy, p.settled = false, m.err == nil
 	p.verified, c.verified = 0, 0
 	c.sweepAgain(m.key) // the commands may have failed, and a busy publication ignores found
-	if m.err != nil && m.legacy != c.cfg.Views.Legacy() && !c.detached {
-		c.reconcile(m.key, p) // an older node has joined, or the last one has left
-		return
-	}
 	switch kind := errdefs.KindOf(m.err); {
 	case m.generation != p.generation:
 	case m.err == nil:
-		p.accepted, p.addrs = p.desired, nil
-		if m.legacy {
-			p.addrs = addrsOf(p.desired)
-		}
+		p.accepted = p.desired
 	case kind != errdefs.KindInvalid && kind != errdefs.KindRejected && kind != errdefs.KindNotFound: // verify retries
 	case len(p.waiters) > 0:
 		p.desired = p.accepted
@@ -231,7 +216,7 @@ func (c *client) advance(key naming.Key, p *publication) {
 	p.waiters = nil
 	// Mark it as detached, so that the client's next connection ends it.
 	if listed := c.listed(key); listed != nil {
-		c.send(key, p, false, []naming.Command{naming.Publish{Publication: listed.Detach()}})
+		c.send(key, p, []naming.Command{naming.Publish{Publication: listed.Detach()}})
 		return
 	}
 	c.sweepAgain(key)
@@ -249,11 +234,8 @@ func (c *client) listed(key naming.Key) *naming.Publication {
 // inSync reports whether the registry has the desired state. It may have lost it if the node that
 // had it died, this node was stalled, or an operator removed the service.
 func (c *client) inSync(key naming.Key, p *publication) bool {
-	switch {
-	case !p.settled:
+	if !p.settled {
 		return false
-	case c.cfg.Views.Legacy():
-		return !c.anyMissing(key, p)
 	}
 	listed := c.listed(key)
 	return listed != nil && listed.Version == p.version
@@ -289,27 +271,33 @@ func (c *client) mayBeGone(key naming.Key) bool {
 	return c.info.Idle != nil && c.info.Idle() >= limit
 }
 
-// found withdraws an instance that is in the registry but not in the desired state.
+// found withdraws an instance that is in the registry but not in the desired state. If it belongs to
+// an outdated publication, verify replaces that.
 func (c *client) found(m *found) {
-	if p := c.pubs[m.key]; c.detached || p != nil && (p.busy || c.wants(p, m.instance)) {
+	if p := c.pubs[m.key]; c.detached || p != nil && (p.busy || m.instance.Published() && len(p.desired) > 0) {
 		return
 	}
 	p := c.publication(m.key)
-	if !m.instance.Published() {
-		p.addAddr(m.instance.Addr())
-	} else if m.instance.Version.Compare(p.version) > 0 {
+	if m.instance.Version.Compare(p.version) > 0 {
 		p.version = m.instance.Version
 	}
-	c.reconcile(m.key, p)
+	c.reconcile(m.key, p, c.deregisterCopies(m.key)...)
 }
 
-// wants reports whether an instance of this connection may stay. If it belongs to an outdated
-// publication, verify replaces that.
-func (c *client) wants(p *publication, in *naming.Instance) bool {
-	if in.Published() {
-		return len(p.desired) > 0
+// deregisterCopies returns the commands that remove this connection's registrations by address. A
+// node of 0.3.0 converts publications to those if it meets an older node while this one is away. They
+// would outlive the publication, because this process is alive.
+func (c *client) deregisterCopies(key naming.Key) (commands []naming.Command) {
+	view := c.cfg.Views.View(key)
+	if view == nil {
+		return nil
 	}
-	return c.cfg.Views.Legacy() && hasHost(p.desired, in.Addr())
+	for _, in := range view.All() {
+		if !in.Published() && in.Client.Same(c.identity) {
+			commands = append(commands, naming.Deregister{Addr: in.Addr(), Ephemeral: true, Client: c.info.ID})
+		}
+	}
+	return commands
 }
 
 func (c *client) disconnect(m *disconnect) {

@@ -237,22 +237,20 @@ func TestConnection(t *testing.T) {
 				t.Errorf("listed %+v: %v", n.listed(1), err)
 			}
 		},
-		"instances stay listed while older nodes come and go": func(t *testing.T, n node) {
-			conn := n.connect("c1")
-			publish(t, conn, 1)
-			for i, legacy := range []bool{true, false, true, false} {
-				topology := n.Table.Topology()
-				topology.Legacy = legacy
-				n.SetTopology(topology)
-				for range 30 {
-					if time.Sleep(time.Second); n.listed(1+i) == nil {
-						t.Fatalf("legacy %v: not listed", legacy)
-					}
+		"a publication replaces the registrations by address that a peer has made of it": func(t *testing.T, n node) {
+			publish(t, n.connect("c1"), 1, 2)
+			n.Views.Clear() // this node was cut off, and starts over with the peer's data
+			for i := 1; i <= 3; i++ {
+				n.register(t, i, "a1", "c1")
+			}
+			n.Views.Resume()
+			for range 10 * sweepEvery {
+				if time.Sleep(verifyEvery / 5); n.listed(1) == nil || n.listed(2) == nil {
+					t.Fatalf("the service lists %+v, want instances 1 and 2", n.Views.View(key(1)).Instances)
 				}
-				publish(t, conn, 2+i)
-				if all := n.Views.View(key(1)).All(); len(all) != 1 || all[0].Published() == legacy || n.listed(2+i) == nil {
-					t.Fatalf("legacy %v: the service has %+v", legacy, all)
-				}
+			}
+			if all := n.Views.View(key(1)).All(); len(all) != 2 || !all[0].Published() || !all[1].Published() {
+				t.Errorf("the service has %+v, want only the publication", all)
 			}
 		},
 		"an HTTP registration is not tied to the connection": func(t *testing.T, n node) {

@@ -15,7 +15,6 @@ type Topology struct {
 	Process string // identifies the current run of this node
 	Owner   func(partition int) string
 	Peers   []replication.Peer // the other nodes that are believed to be alive
-	Legacy  bool               // some node does not support publications; see [replica.Views.SetLegacy]
 }
 
 // Services hosts the services that this node owns. Package service implements it.

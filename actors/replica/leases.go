@@ -73,7 +73,7 @@ func (s *Views) ProcessLost(process string) naming.Instant {
 	return s.leases.loss(process, s.now(), 0).since
 }
 
-// ClusterChanges returns a counter that grows when a process is lost or [Views.Legacy] changes.
+// ClusterChanges returns a counter that grows when a process is lost.
 func (s *Views) ClusterChanges() uint64 { return s.leases.changes.Load() }
 
 // loss returns the loss of a process, or the zero value if it is alive. reported is when another

@@ -54,9 +54,6 @@ const maxTombstones = 16384
 // seen.
 func (s *Views) Merge(key naming.Key, all []naming.Registration, from Source, timestamp func() uint64) MergeResult {
 	m := s.begin(key)
-	if s.legacy.Load() {
-		all = m.toLegacy(all)
-	}
 	all = m.latest(all)
 	m.Applied = all[:0] // filter in place
 	for _, r := range all {
@@ -418,7 +415,7 @@ func (m *merger) instance(listed *naming.Instance, r naming.Registration) *namin
 		clock = listed.Clock // the grain reads it, and may not have seen this registration yet
 	}
 	if clock != nil && r.Health != naming.Healthy && visible.Client == nil { // for the next owner
-		// Nodes of 0.2.0 do not say since when.
+		// A snapshot of 0.2.0 does not say since when.
 		clock.ResetTimeout(max(clock.TimeoutStart(), cmp.Or(r.SilentSince, m.now.Add(-naming.DeleteTimeout(visible.Metadata)/2))))
 	}
 	unsaved := !r.Ephemeral && listed.Unsaved == (listed.Healthy == healthy)

@@ -92,24 +92,6 @@ func TestLeases(t *testing.T) {
 	}
 }
 
-// When an older node joins, it finds every listed instance as a registration by address.
-func TestLegacy(t *testing.T) {
-	r, late := newRig(naming.V2), ephemeral("4", "", 3)
-	late.Late = true
-	r.merge(FromOwner, published("a", 5, "1", "2"), published("b", 6, "2"), r.tombstone("1", "", 9), late.Registration())
-	if changed := r.SetLegacy(true); len(changed) != 1 || r.listed() != "1 2 4" {
-		t.Errorf("changed %v, listed %q", changed, r.listed())
-	}
-	r.merge(FromOwner, published("a", 20, "3")) // from a node that has not noticed yet
-	all := r.Registrations(key.Partition())[key]
-	if slices.ContainsFunc(all, func(r naming.Registration) bool {
-		return r.Publication != nil || r.Health == naming.Late
-	}) || r.listed() != "2 3 4" {
-		t.Errorf("listed %q, with the registrations %+v", r.listed(), all)
-	}
-	r.checkConsistent(t)
-}
-
 // While the replica is rebuilt, subscribers hear nothing. Then they are notified, also of a service
 // that has not come back.
 func TestClearNotifiesAfterResume(t *testing.T) {

@@ -27,7 +27,6 @@ type Views struct {
 	model                            atomic.Uint32
 
 	leases leases
-	legacy atomic.Bool // see [Views.SetLegacy]
 	stale  atomic.Bool // see [Views.Suspend]
 	synced atomic.Bool // [Views.Resume] has been called
 

@@ -45,7 +45,7 @@ func (g *ServiceGrain) saveHealth() {
 	case now < g.saveAt:
 	case !h.cfg.CanCheckHealth(g.key) || h.healthWrites.Load() >= maxHealthWrites:
 		g.saveAt = now.Add(reminderGap)
-	case h.cfg.Views.Legacy() || h.cfg.HasMajority != nil && !h.cfg.HasMajority(): // 0.2.0 writes without revisions
+	case h.cfg.HasMajority != nil && !h.cfg.HasMajority():
 		g.saveAt = now.Add(healthRetry)
 	default:
 		g.writeHealth()

@@ -135,7 +135,7 @@ func (h *Host) env(now naming.Instant) naming.Env {
 	return naming.Env{
 		Now: now, Rules: h.rules.Load(), NewVersion: h.newVersion, ProcessAlive: h.processAlive, ProcessLost: h.processLost,
 		LastUnreachable: naming.Instant(h.lastUnreachable.Load()), DoubleWrite: h.acceptsRepairs(),
-		MarkLate: !h.cfg.Standalone && !h.cfg.Views.Legacy(),
+		MarkLate: !h.cfg.Standalone,
 	}
 }
 

@@ -11,11 +11,10 @@ import (
 // shareInstallation tells the other nodes how this one is installed. Gossip has no room for a path,
 // and votes reach only the coordinator. It is repeated for nodes that have started since.
 func (u *Upgrade) shareInstallation() {
-	t := u.topology.Load()
-	if t.Legacy || u.Installation.Home == "" {
+	if u.Installation.Home == "" {
 		return
 	}
-	for _, m := range t.Members {
+	for _, m := range u.topology.Load().Members {
 		if m.Up && !m.Java && m.ID != u.Self {
 			u.Peers.Send(m.ID, Inbox, &actorpb.UpgradeInstallation{Home: u.Installation.Home, Scripts: u.Installation.Scripts})
 		}
@@ -23,7 +22,7 @@ func (u *Upgrade) shareInstallation() {
 }
 
 // Installations returns, by node ID, how this node is installed, and what the others have last
-// reported. Java nodes and those of release 0.2.0 report nothing.
+// reported. Java nodes report nothing.
 func (u *Upgrade) Installations() map[string]switchover.Installation {
 	all := map[string]switchover.Installation{u.Self: u.Installation}
 	for id, in := range u.installations.Range {

@@ -49,7 +49,6 @@ type rig struct {
 	fail         int                            // the next n writes are rejected
 	fresh        bool                           // a new cluster, without services
 	blockers     atomic.Pointer[[]string]       // the blockers of all nodes
-	legacy       atomic.Bool                    // some node runs release 0.2.0
 	onFaultPoint func(n *testNode, at string)   // if set, called at each fault point
 }
 
@@ -169,7 +168,7 @@ func (r *rig) all() []*testNode {
 func (r *rig) topology() *Topology {
 	r.mu.Lock()
 	defer r.mu.Unlock()
-	t := &Topology{Legacy: r.legacy.Load()}
+	t := &Topology{}
 	for _, name := range r.names {
 		n := r.nodes[name]
 		if n == nil {

@@ -4,7 +4,6 @@ import (
 	"slices"
 	"strings"
 
-	"nactor/cluster/protocol"
 	"nactor/internal/migrate/distro/observer"
 	"nactor/internal/naming"
 	"nactor/internal/naming/switchover"
@@ -15,10 +14,7 @@ import (
 func (n *Node) topology() *Topology {
 	dir := n.Directory
 	ms, voterIDs := dir.Members(), dir.VoterIDs()
-	t := &Topology{
-		Owner:  ms.Ring().Owner(naming.PartitionOf(Identity)),
-		Legacy: ms.Protocol() < protocol.Publications, HadJava: dir.Java.Existed(),
-	}
+	t := &Topology{Owner: ms.Ring().Owner(naming.PartitionOf(Identity)), HadJava: dir.Java.Existed()}
 	for _, m := range ms.All() {
 		expected := m.Up() || slices.Contains(voterIDs, m.ID)
 		if expected && !dir.Removals.Has(m.ID) {

@@ -83,7 +83,6 @@ type Config struct {
 type Topology struct {
 	Members []Member
 	Owner   string // id of the coordinator's node, or ""
-	Legacy  bool   // some node runs release 0.2.0, and would log an UpgradeInstallation as unknown
 	HadJava bool   // the cluster has had Java nodes
 }
 

@@ -410,18 +410,12 @@ func TestNoCoordinator(t *testing.T) {
 }
 
 // Every node learns the homes of the others, also of one that does not vote, and keeps that of a
-// node that is down. Nothing is sent while a node would not understand it.
+// node that is down.
 func TestInstallations(t *testing.T) {
 	inRig(t, func(t *testing.T, r *rig) {
-		r.legacy.Store(true)
 		r.start("a", v2x)
 		b := r.start("b", v2x)
 		r.start("c", v1x)
-		time.Sleep(switchTime)
-		if got := b.Installations(); len(got) != 1 {
-			t.Errorf("next to release 0.2.0, b knows %v", got)
-		}
-		r.legacy.Store(false)
 		want := map[string]switchover.Installation{"a": {Home: "/opt/a"}, "b": {Home: "/opt/b"}, "c": {Home: "/opt/c", Scripts: true}}
 		r.until(2*b.Rules.Check, "b knows all homes", func() bool { return maps.Equal(b.Installations(), want) })
 		r.kill("c")

@@ -53,11 +53,6 @@ func (d *Directory) others(match func(*cluster.Member) bool) (ids []string) {
 // LivePeers returns the IDs of the other nodes that are up. A standalone server has none.
 func (d *Directory) LivePeers() []string { return d.others((*cluster.Member).Up) }
 
-// LivePeersWith returns those of [Directory.LivePeers] that support a protocol version.
-func (d *Directory) LivePeersWith(version int) []string {
-	return d.others(func(m *cluster.Member) bool { return m.Up() && m.Protocols.Has(version) })
-}
-
 // OtherOwners returns the IDs of the other nodes that own services.
 func (d *Directory) OtherOwners() []string {
 	return d.others(func(m *cluster.Member) bool { return m.Up() && m.State == cluster.Ready })
@@ -86,24 +81,13 @@ func (d *Directory) AnyOtherInRing() bool {
 	return slices.ContainsFunc(d.Members().Ring().Owners(), func(id string) bool { return id != d.ID })
 }
 
-// OwnersWith returns the sorted IDs of the ready nodes that support a protocol version. For a
-// standalone server, that is its own.
-func (d *Directory) OwnersWith(version int) (ids []string) {
+// Owners returns the sorted IDs of the ready nodes. For a standalone server, that is its own. Do not
+// modify.
+func (d *Directory) Owners() []string {
 	if !d.Clustered() {
 		return []string{d.ID}
 	}
-	ms := d.Members()
-	for _, id := range ms.Ring().Owners() {
-		if m := ms.Find(id); m != nil && m.Protocols.Has(version) {
-			ids = append(ids, id)
-		}
-	}
-	return ids
-}
-
-// AllReportRelease reports whether all nodes run 0.2.0 or later. So does a standalone server.
-func (d *Directory) AllReportRelease() bool {
-	return len(d.others(func(m *cluster.Member) bool { return m.Process != "" && m.Release == "" })) == 0
+	return d.Members().Ring().Owners()
 }
 
 // Seeds returns the nodes to join. They include the raft voters: nodes that have no member list

@@ -4,12 +4,9 @@
 //
 // # Version history
 //
-//	1  all messages of the first release, whose nodes do not advertise versions
-//	2  nodes advertise the versions they support
-//	3  bridges to other registries, whose registrations yield to those of applications
-//	4  a connection's instances are replicated as one publication; late instances; relaying;
-//	   nodes report their homes, and pass events to each other's webhooks
-//	5  the switch to 2.0 hides twins instead of deleting them
+//	1-3  releases before 0.3.0; no longer supported
+//	4    0.3.0: a connection's instances are replicated as one publication
+//	5    the switch to 2.0 hides twins instead of deleting them
 //
 // # Adding or changing a message
 //
@@ -26,7 +23,8 @@
 //     downgraded is lost. Build the message again for each retry.
 //
 // Once no supported release needs the old message, remove it and raise the first number of
-// [spoken].
+// [spoken] and [OldestRelease]. [Negotiate] must not change: nodes of all releases have to agree on
+// which of them are excluded.
 //
 // The package imports nothing from this module.
 package protocol
@@ -39,22 +37,10 @@ import (
 
 // spoken is the range of versions that this binary supports. Tests simulate a later release by
 // overriding it: go build -ldflags '-X nactor/cluster/protocol.spoken=6-7'.
-var spoken = "1-5"
+var spoken = "4-5"
 
-// Bridges is the version that introduced bridges. Only nodes that support it run a bridge,
-// regardless of the negotiated version.
-const Bridges = 3
-
-// Publications is the version that introduced publications, the health state "late", and relaying
-// around broken links.
-const Publications = 4
-
-// Rollouts is the version from which nodes can drive rollouts, regardless of the negotiated version.
-const Rollouts = 4
-
-// Webhooks is the version from which nodes receive events for webhooks, regardless of the negotiated
-// version.
-const Webhooks = 4
+// OldestRelease is the oldest release that has a version in common with this binary.
+const OldestRelease = "0.3.0"
 
 // Twins is the version from which nodes keep an ip:port in several clusters through 2.0 mode.
 const Twins = 5
@@ -65,13 +51,10 @@ func Supported() Range { return Parse(spoken) }
 // Range is an inclusive range of protocol versions. The zero Range is empty.
 type Range struct{ First, Last int }
 
-// Legacy is the range of a node that advertises no versions.
-var Legacy = Range{1, 1}
-
 // Parse parses the range that a node advertises. Invalid input yields the empty Range.
 func Parse(text string) Range {
 	if text == "" {
-		return Legacy
+		return Range{1, 1} // the first release advertises nothing
 	}
 	var r Range
 	if n, err := fmt.Sscanf(text, "%d-%d", &r.First, &r.Last); n != 2 || err != nil || r.First < 1 || r.Last < r.First {
@@ -85,6 +68,9 @@ func (r Range) String() string { return fmt.Sprintf("%d-%d", r.First, r.Last) }
 
 // Has reports whether the range includes version.
 func (r Range) Has(version int) bool { return r.First <= version && version <= r.Last && version > 0 }
+
+// Obsolete reports whether the range is that of a release before [OldestRelease].
+func (r Range) Obsolete() bool { return r.Last > 0 && r.Last < Supported().First }
 
 // Overlaps reports whether two ranges have a version in common.
 func (r Range) Overlaps(o Range) bool {

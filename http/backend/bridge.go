@@ -4,7 +4,6 @@ import (
 	"context"
 
 	"nactor/cluster/members"
-	"nactor/cluster/protocol"
 	"nactor/internal/errdefs"
 	"nactor/internal/migrate/bridge"
 )
@@ -24,7 +23,7 @@ func (b Bridge) BridgeID() string {
 // BridgeStatus implements [http.Bridge].
 func (b Bridge) BridgeStatus() (any, error) {
 	leader := ""
-	if ids := b.Directory.OwnersWith(protocol.Bridges); len(ids) > 0 && ids[0] != b.Directory.ID {
+	if ids := b.Directory.Owners(); len(ids) > 0 && ids[0] != b.Directory.ID {
 		leader = b.Directory.AddrOf(ids[0])
 	}
 	return b.Bridge.Status(leader)

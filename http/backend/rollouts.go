@@ -12,7 +12,6 @@ import (
 	driver "nactor/actors/rollout"
 	"nactor/cluster"
 	"nactor/cluster/members"
-	"nactor/cluster/protocol"
 	"nactor/internal/configs"
 	"nactor/internal/configs/center"
 	"nactor/internal/naming"
@@ -83,9 +82,9 @@ func (c RolloutCluster) SyncDocuments(ctx context.Context) error {
 	return c.Barrier(ctx)
 }
 
-// Driver returns the ID of the node that drives the rollouts, or "". Nodes of 0.2.0 cannot.
+// Driver returns the ID of the node that drives the rollouts, or "".
 func (c RolloutCluster) Driver() string {
-	if owners := c.Directory.OwnersWith(protocol.Rollouts); len(owners) > 0 {
+	if owners := c.Directory.Owners(); len(owners) > 0 {
 		return owners[0]
 	}
 	return ""

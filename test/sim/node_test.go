@@ -19,6 +19,7 @@ import (
 	"nactor/actors/replica"
 	"nactor/actors/upgrade"
 	"nactor/cluster"
+	"nactor/cluster/protocol"
 	"nactor/cluster/simnet"
 	"nactor/internal/naming"
 )
@@ -193,7 +194,7 @@ func (n *node) Protocol() int {
 	if ms := n.members(); ms != nil {
 		return ms.Protocol()
 	}
-	return 1
+	return protocol.Supported().First
 }
 
 func (n *node) members() *cluster.Members {

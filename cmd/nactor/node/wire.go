@@ -22,7 +22,6 @@ import (
 	"nactor/cluster/gossipport"
 	"nactor/cluster/guard"
 	"nactor/cluster/members"
-	"nactor/cluster/protocol"
 	"nactor/cluster/raftpeers"
 	"nactor/cluster/readiness"
 	"nactor/docs/api"
@@ -508,20 +507,19 @@ func (n *Node) rules(sw *naming.Switches) naming.Rules {
 func (n *Node) buildMigration(context.Context) (err error) {
 	n.contents = &server.Server{Settings: n.data.withNamespaces(n.switches), Configs: n.configs, Access: n.access}
 	n.bridge = bridge.New(bridge.Config{
-		Logger:          n.logs.Main,
-		Clock:           n.clock,
-		Registry:        n.services.Router,
-		Views:           n.views,
-		Contents:        n.contents,
-		Documents:       n.store,
-		ProcessID:       n.services.Table.Process,
-		Standalone:      !n.clustered,
-		AllRecordClaims: n.directory.AllReportRelease,
+		Logger:     n.logs.Main,
+		Clock:      n.clock,
+		Registry:   n.services.Router,
+		Views:      n.views,
+		Contents:   n.contents,
+		Documents:  n.store,
+		ProcessID:  n.services.Table.Process,
+		Standalone: !n.clustered,
 		Role: func() bridge.Role {
 			if !n.state.Up() || n.java.Lead() {
 				return bridge.RoleIdle
 			}
-			return bridge.RoleAmong(n.directory.OwnersWith(protocol.Bridges), n.directory.ID)
+			return bridge.RoleAmong(n.directory.Owners(), n.directory.ID)
 		},
 	})
 	n.views.Watch(n.bridge.Changed)
@@ -827,7 +825,7 @@ func (n *Node) startWebhooks(context.Context) error {
 		Addr:    n.directory.Addr,
 		Ready:   func() bool { return n.state.Up() && !n.views.Stale() },
 		View:    n.views.View,
-		Peers:   func() []string { return n.directory.LivePeersWith(protocol.Webhooks) },
+		Peers:   n.directory.LivePeers,
 		Pass:    n.services.Querier.PassWebhookEvents,
 	})
 	n.services.Querier.HandleWebhookEvents(n.webhooks.Receive)

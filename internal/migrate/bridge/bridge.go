@@ -23,8 +23,6 @@ type Config struct {
 	ProcessID  func() string // identifies this run of this node
 	Role       func() Role   // this node's current role
 	Standalone bool          // there are no other nodes
-	// AllRecordClaims reports whether all nodes use [Bridge.Registry]. Older releases do not.
-	AllRecordClaims func() bool
 }
 
 // Bridge runs this node's part of the bridge.

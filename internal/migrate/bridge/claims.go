@@ -141,5 +141,5 @@ func (c *comparer) claims(key naming.Key) (map[string]int, error) {
 // claimed reports whether an application may have registered an instance locally since the bridge
 // last copied it.
 func (c *comparer) claimed(claims int, base entry) bool {
-	return claims != base.Claims || !c.cfg.AllRecordClaims()
+	return claims != base.Claims
 }

@@ -162,7 +162,8 @@ func (t *step) supersededOrphans() (out []*naming.Instance) {
 	return out
 }
 
-// endLostRegistration is endOrphans for an instance that a lost node of 0.2.0 registered by address.
+// endLostRegistration is endOrphans for an instance that a connection to a lost node registered by
+// address.
 func (t *step) endLostRegistration(a naming.Addr) {
 	if i := t.find(a, true); i >= 0 && rank(t.instances[i].Client) == rankConnection && !t.connected(t.instances[i]) {
 		t.deregisterListed(i)
