@@ -35,18 +35,17 @@ type ActorQuery struct {
 	Size              int    // 0 to 1000
 }
 
-// Actor is a row in the list of actors. Fields that a node of an older release does not report are
-// omitted.
+// Actor is a row in the list of actors.
 type Actor struct {
-	Identity   string  `json:"identity"`
-	Kind       string  `json:"kind"`
-	Node       string  `json:"node"`
-	PID        *string `json:"pid,omitempty"` // empty while passivated
-	State      string  `json:"state,omitempty"`
-	Mailbox    *int64  `json:"mailbox,omitempty"`
-	Handled    *uint64 `json:"handled,omitempty"`
-	Restarts   *uint64 `json:"restarts,omitempty"`
-	IdleMillis *int64  `json:"idleMillis,omitempty"` // since the last message; nil if there was none
+	Identity   string `json:"identity"`
+	Kind       string `json:"kind"`
+	Node       string `json:"node"`
+	PID        string `json:"pid"` // empty while passivated
+	State      string `json:"state"`
+	Mailbox    int64  `json:"mailbox"`
+	Handled    uint64 `json:"handled"`
+	Restarts   uint64 `json:"restarts"`
+	IdleMillis *int64 `json:"idleMillis,omitempty"` // since the last message; nil if there was none
 }
 
 // ActorDetail is an [Actor] with the details of its kind. At most one of the pointers is set.
@@ -65,11 +64,7 @@ type ServiceDetail struct {
 	V2Instances        int    `json:"v2Instances"`
 	PendingDoubleWrite int    `json:"pendingDoubleWrite"`
 	LastBeatMillisAgo  *int64 `json:"lastBeatMillisAgo"`
-	*ServiceStates            // nil if not reported
-}
-
-// ServiceStates is a service in both data models. A field is nil if that model lacks the service.
-type ServiceStates struct {
+	// The service in both data models; nil if that model lacks it.
 	V1 *ServiceState `json:"v1"`
 	V2 *ServiceState `json:"v2"`
 }

@@ -122,17 +122,17 @@ func (n node) Status() nodestate.Status {
 	return n.f.status
 }
 
-// someActors returns a passivated service, and a service as a node of an older release reports it.
+// someActors returns a passivated service, and an active one.
 func someActors() []ActorDetail {
 	state := &ServiceState{Serves: true, Instances: []ActorInstance{{IP: "10.0.0.5", Port: 80, Cluster: "DEFAULT", Weight: 1, Healthy: true, Client: "c"}}}
 	return []ActorDetail{{
 		Actor: Actor{
-			Identity: "public@@g@@s", Kind: "service", Node: "10.0.0.1:8848", PID: new(""), State: ActorPassivated,
-			Mailbox: new(int64(0)), Handled: new(uint64(7)), Restarts: new(uint64(1)), IdleMillis: new(int64(9000)),
+			Identity: "public@@g@@s", Kind: "service", Node: "10.0.0.1:8848", State: ActorPassivated,
+			Handled: 7, Restarts: 1, IdleMillis: new(int64(9000)),
 		},
-		ServiceDetail: &ServiceDetail{Mode: "v2", Revision: 4, V2Instances: 1, PendingDoubleWrite: 1, ServiceStates: &ServiceStates{V2: state}},
+		ServiceDetail: &ServiceDetail{Mode: "v2", Revision: 4, V2Instances: 1, PendingDoubleWrite: 1, V2: state},
 	}, {
-		Actor:         Actor{Identity: "public@@g@@t", Kind: "service", Node: "10.0.0.2:8848", PID: new("pid2")},
+		Actor:         Actor{Identity: "public@@g@@t", Kind: "service", Node: "10.0.0.2:8848", PID: "pid2", State: ActorActive},
 		ServiceDetail: &ServiceDetail{Mode: "v2", V2Instances: 2, LastBeatMillisAgo: new(int64(1))},
 	}}
 }

@@ -159,7 +159,7 @@ type Instance struct {
 	Registered    *Instance              `protobuf:"bytes,9,opt,name=registered,proto3" json:"registered,omitempty"`                    // as registered, if an override applies
 	Client        string                 `protobuf:"bytes,10,opt,name=client,proto3" json:"client,omitempty"`                           // id of the connection that published it
 	ClientNode    string                 `protobuf:"bytes,11,opt,name=client_node,json=clientNode,proto3" json:"client_node,omitempty"` // the process that holds the connection
-	Id            string                 `protobuf:"bytes,12,opt,name=id,proto3" json:"id,omitempty"`                                   // chosen by the client; 0.2.0 drops it
+	Id            string                 `protobuf:"bytes,12,opt,name=id,proto3" json:"id,omitempty"`                                   // chosen by the client
 	Precedence    int32                  `protobuf:"zigzag32,13,opt,name=precedence,proto3" json:"precedence,omitempty"`                // see naming.Precedence; 0.3.0 drops it
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
@@ -737,8 +737,7 @@ type Registration struct {
 	Late     bool                   `protobuf:"varint,6,opt,name=late,proto3" json:"late,omitempty"`        // with health 0: it has missed heartbeats under a new owner
 	// ms since the timeout began, for an instance that is missing heartbeats or a publication whose node is lost
 	Silent *uint32 `protobuf:"varint,7,opt,name=silent,proto3,oneof" json:"silent,omitempty"`
-	// If set, this is a connection's publication, and instance is only its first instance: that is what 0.2.0
-	// reads from a snapshot. Since protocol version 4.
+	// If set, this is a connection's publication, and instance is only its first instance.
 	Publisher     *Publisher  `protobuf:"bytes,8,opt,name=publisher,proto3" json:"publisher,omitempty"`
 	More          []*Instance `protobuf:"bytes,9,rep,name=more,proto3" json:"more,omitempty"`   // the other instances of a publication, without their client
 	Twin          bool        `protobuf:"varint,10,opt,name=twin,proto3" json:"twin,omitempty"` // its ip:port is in several clusters, which 2.0 must keep apart; 0.3.0 ignores it
@@ -1631,7 +1630,7 @@ type Command_Show struct {
 }
 
 type Command_Publish struct {
-	Publish *Publish `protobuf:"bytes,17,opt,name=publish,proto3,oneof"` // since protocol version 4
+	Publish *Publish `protobuf:"bytes,17,opt,name=publish,proto3,oneof"`
 }
 
 func (*Command_Register) isCommand_Command() {}
@@ -2686,7 +2685,7 @@ func (x *BeatsTaken) GetId() uint64 {
 	return 0
 }
 
-// Probe tests the direct link to a node. It has no response. Since protocol version 4.
+// Probe tests the direct link to a node. It has no response.
 type Probe struct {
 	state         protoimpl.MessageState `protogen:"open.v1"`
 	Heard         bool                   `protobuf:"varint,1,opt,name=heard,proto3" json:"heard,omitempty"`     // the sender receives the receiver's probes
@@ -2755,7 +2754,7 @@ func (x *Probe) GetReach() uint32 {
 	return 0
 }
 
-// Relayed carries a message around a broken link. Since protocol version 4.
+// Relayed carries a message around a broken link.
 type Relayed struct {
 	state         protoimpl.MessageState `protogen:"open.v1"`
 	From          string                 `protobuf:"bytes,1,opt,name=from,proto3" json:"from,omitempty"` // set by the node that relays it
@@ -2906,7 +2905,7 @@ type ActorsAnswer struct {
 	Id            uint64                 `protobuf:"varint,1,opt,name=id,proto3" json:"id,omitempty"`
 	Total         uint64                 `protobuf:"varint,2,opt,name=total,proto3" json:"total,omitempty"`
 	Actors        []*Activation          `protobuf:"bytes,3,rep,name=actors,proto3" json:"actors,omitempty"`
-	Filtered      bool                   `protobuf:"varint,4,opt,name=filtered,proto3" json:"filtered,omitempty"` // ActorsQuery.active was honored; older nodes ignore it
+	Filtered      bool                   `protobuf:"varint,4,opt,name=filtered,proto3" json:"filtered,omitempty"` // ActorsQuery.active was honored; 0.3.0 ignores a filtered response without it
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -2973,7 +2972,7 @@ type Activation struct {
 	state         protoimpl.MessageState `protogen:"open.v1"`
 	Identity      string                 `protobuf:"bytes,1,opt,name=identity,proto3" json:"identity,omitempty"`
 	Pid           string                 `protobuf:"bytes,2,opt,name=pid,proto3" json:"pid,omitempty"`
-	Stats         *ActorStats            `protobuf:"bytes,3,opt,name=stats,proto3" json:"stats,omitempty"` // unset: an older node
+	Stats         *ActorStats            `protobuf:"bytes,3,opt,name=stats,proto3" json:"stats,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -3287,15 +3286,14 @@ func (x *ConfigListener) GetMd5() string {
 	return ""
 }
 
-// DiagnosticsQuery requests what only one node knows. The response is DiagnosticsAnswer; nodes of
-// the first release drop the query.
+// DiagnosticsQuery requests what only one node knows. The response is DiagnosticsAnswer.
 type DiagnosticsQuery struct {
 	state         protoimpl.MessageState `protogen:"open.v1"`
 	Id            uint64                 `protobuf:"varint,1,opt,name=id,proto3" json:"id,omitempty"`
 	Checks        *Key                   `protobuf:"bytes,2,opt,name=checks,proto3" json:"checks,omitempty"`    // the service whose failed health checks to list
 	Changes       bool                   `protobuf:"varint,3,opt,name=changes,proto3" json:"changes,omitempty"` // list the recent audit entries
 	Samples       bool                   `protobuf:"varint,4,opt,name=samples,proto3" json:"samples,omitempty"` // send the metrics of the last hour
-	Events        []byte                 `protobuf:"bytes,5,opt,name=events,proto3" json:"events,omitempty"`    // a search of the timeline, in the JSON of package events; 0.2.0 ignores it
+	Events        []byte                 `protobuf:"bytes,5,opt,name=events,proto3" json:"events,omitempty"`    // a search of the timeline, in the JSON of package events
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -3594,7 +3592,7 @@ func (x *AuditEntry) GetConfig() bool {
 }
 
 // WebhookEvents passes a node's events to another node's webhooks. The response is
-// WebhookEventsAnswer. Since protocol version 4.
+// WebhookEventsAnswer.
 type WebhookEvents struct {
 	state         protoimpl.MessageState `protogen:"open.v1"`
 	Id            uint64                 `protobuf:"varint,1,opt,name=id,proto3" json:"id,omitempty"`
@@ -3755,7 +3753,7 @@ type ClientsQuery struct {
 	Redirect      string                 `protobuf:"bytes,4,opt,name=redirect,proto3" json:"redirect,omitempty"` // ip:port of the server to go to; empty: any
 	Name          string                 `protobuf:"bytes,5,opt,name=name,proto3" json:"name,omitempty"`         // substring of the identity of the actors to list
 	Limit         uint32                 `protobuf:"varint,6,opt,name=limit,proto3" json:"limit,omitempty"`      // maximum length of the list
-	Inspect       bool                   `protobuf:"varint,7,opt,name=inspect,proto3" json:"inspect,omitempty"`  // name is a whole identity: describe that client. Older nodes only list it
+	Inspect       bool                   `protobuf:"varint,7,opt,name=inspect,proto3" json:"inspect,omitempty"`  // name is a whole identity: describe that client
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -4477,9 +4475,9 @@ type ActorAnswer struct {
 	LastBeat      int64                  `protobuf:"varint,9,opt,name=last_beat,json=lastBeat,proto3" json:"last_beat,omitempty"` // ns ago; negative: none
 	Handled       uint64                 `protobuf:"varint,10,opt,name=handled,proto3" json:"handled,omitempty"`
 	InstancesV1   uint64                 `protobuf:"varint,11,opt,name=instances_v1,json=instancesV1,proto3" json:"instances_v1,omitempty"`
-	Serves        uint32                 `protobuf:"varint,12,opt,name=serves,proto3" json:"serves,omitempty"`                 // the serving data model: 1 or 2
-	Pending       bool                   `protobuf:"varint,13,opt,name=pending,proto3" json:"pending,omitempty"`               // an operator has repaired the non-serving data model
-	Stats         *ActorStats            `protobuf:"bytes,14,opt,name=stats,proto3" json:"stats,omitempty"`                    // unset: an older node, which sends no states either
+	Serves        uint32                 `protobuf:"varint,12,opt,name=serves,proto3" json:"serves,omitempty"`   // the serving data model: 1 or 2
+	Pending       bool                   `protobuf:"varint,13,opt,name=pending,proto3" json:"pending,omitempty"` // an operator has repaired the non-serving data model
+	Stats         *ActorStats            `protobuf:"bytes,14,opt,name=stats,proto3" json:"stats,omitempty"`
 	V1State       *View                  `protobuf:"bytes,15,opt,name=v1_state,json=v1State,proto3" json:"v1_state,omitempty"` // unset: that data model does not have the service
 	V2State       *View                  `protobuf:"bytes,16,opt,name=v2_state,json=v2State,proto3" json:"v2_state,omitempty"`
 	unknownFields protoimpl.UnknownFields
@@ -4910,7 +4908,7 @@ func (x *UpgradeDecided) GetDecision() []byte {
 type UpgradeExplain struct {
 	state         protoimpl.MessageState `protogen:"open.v1"`
 	Id            uint64                 `protobuf:"varint,1,opt,name=id,proto3" json:"id,omitempty"`
-	Actor         bool                   `protobuf:"varint,2,opt,name=actor,proto3" json:"actor,omitempty"` // only describe the coordinator's actor. Older nodes send the explanation instead
+	Actor         bool                   `protobuf:"varint,2,opt,name=actor,proto3" json:"actor,omitempty"` // only describe the coordinator's actor
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -4959,7 +4957,7 @@ func (x *UpgradeExplain) GetActor() bool {
 	return false
 }
 
-// UpgradeInstallation tells every other node how the sender is installed. Since protocol version 4.
+// UpgradeInstallation tells every other node how the sender is installed.
 type UpgradeInstallation struct {
 	state         protoimpl.MessageState `protogen:"open.v1"`
 	Home          string                 `protobuf:"bytes,1,opt,name=home,proto3" json:"home,omitempty"`

@@ -128,7 +128,7 @@ func FuzzRegistrations(f *testing.F) {
 	})
 }
 
-// A publication survives a round trip. 0.2.0, which ignores the new fields, reads its first instance.
+// A publication survives a round trip. Its first instance is in the field of a single registration.
 func TestPublicationRoundTrip(t *testing.T) {
 	const now = naming.Instant(time.Hour)
 	p := naming.NewPublication(&naming.Client{ID: "7", Node: "a"}, naming.Version{Time: 5, Node: 1}, []*naming.Instance{

@@ -24,9 +24,6 @@ func (c *Clients) Actors(ctx context.Context, f query.Filter) (total int, list [
 	}
 	limit := min(max(f.Limit, 1), maxResults) // a limit of 0 would also skip the total
 	c.queryAll(ctx, f.Node, &actorpb.ClientsQuery{Name: f.Name, Limit: uint32(limit)}, func(node string, a *actorpb.ClientsAnswer) {
-		if f.Active != nil && len(a.Actors) > 0 && a.Actors[0].Stats == nil {
-			return
-		}
 		total += int(a.Total)
 		for _, x := range a.Actors {
 			list = append(list, query.FromActivation(ClientKind, node, x))
@@ -35,8 +32,7 @@ func (c *Clients) Actors(ctx context.Context, f query.Filter) (total int, list [
 	return total, query.First(list, f.Limit)
 }
 
-// Inspect finds the actor of a connection on any node. state is nil if that node runs an older
-// release, or the actor does not respond.
+// Inspect finds the actor of a connection on any node. state is nil if the actor does not respond.
 func (c *Clients) Inspect(ctx context.Context, id string) (row query.Actor, state *actorpb.ClientState, found bool) {
 	ctx, cancel := context.WithCancel(ctx)
 	defer cancel()

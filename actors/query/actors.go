@@ -19,18 +19,14 @@ import (
 type Actor struct {
 	service.Activation
 	Kind string
-	// Partial is set for the actors of a node on an older release, which reports only identity and
-	// PID, and in the detail view of a service also Mailbox and Handled. The other fields are
-	// unset.
-	Partial bool
 }
 
 // Filter selects actors. The zero value of a field other than Limit matches all.
 type Filter struct {
 	Name   string // substring of the identity
 	Node   string // id
-	Active *bool  // never matches on an older node, which does not report it
-	Limit  int    // maximum length of the list
+	Active *bool
+	Limit  int // maximum length of the list
 }
 
 // ToActivation returns the message for a local actor.
@@ -43,7 +39,7 @@ func ToActivation(a service.Activation) *actorpb.Activation {
 // FromActivation returns the actor that a node reported.
 func FromActivation(kind, node string, m *actorpb.Activation) Actor {
 	s := m.GetStats()
-	return Actor{Kind: kind, Partial: s == nil, Activation: service.Activation{
+	return Actor{Kind: kind, Activation: service.Activation{
 		Identity: m.GetIdentity(), Node: node, PID: m.GetPid(), Active: s.GetActive(),
 		Mailbox: s.GetMailbox(), Handled: s.GetHandled(), Restarts: s.GetRestarts(), Idle: time.Duration(s.GetIdle()),
 	}}
@@ -60,9 +56,6 @@ func First(list []Actor, limit int) []Actor {
 func (a *Querier) Actors(ctx context.Context, f Filter) (total int, list []Actor) {
 	limit := min(f.Limit, maxResults)
 	add := func(node string, m *actorpb.ActorsAnswer) {
-		if f.Active != nil && !m.Filtered {
-			return
-		}
 		total += int(m.Total)
 		for _, x := range m.Actors {
 			list = append(list, FromActivation(service.Kind, node, x))
@@ -96,21 +89,15 @@ func (a *Querier) actors(q *actorpb.ActorsQuery) *actorpb.ActorsAnswer {
 	return out
 }
 
-// Service is the detail view of a service.
-type Service struct {
-	service.Info
-	Partial bool // see [Actor]; V1State and V2State are not known either
-}
-
 // maxInstances limits the instances of each data model in a detail view.
 const maxInstances = 1000
 
 // Inspect describes a service on any node without activating it. The error is of kind
 // [errdefs.KindNotFound] if there is no such service, and [errdefs.KindUnavailable] on a timeout.
-func (a *Querier) Inspect(ctx context.Context, identity string) (Service, error) {
+func (a *Querier) Inspect(ctx context.Context, identity string) (service.Info, error) {
 	key, err := parseIdentity(identity)
 	if err != nil {
-		return Service{}, err
+		return service.Info{}, err
 	}
 	var m *actorpb.ActorAnswer
 	owner := cmp.Or(a.cfg.Owner(key), a.cfg.Self)
@@ -122,18 +109,17 @@ func (a *Querier) Inspect(ctx context.Context, identity string) (Service, error)
 		})
 	}
 	if err != nil {
-		return Service{}, err
+		return service.Info{}, err
 	}
 	if m.Error != "" {
-		return Service{}, &errdefs.Error{Kind: errdefs.Kind(m.Kind), Message: m.Error}
+		return service.Info{}, &errdefs.Error{Kind: errdefs.Kind(m.Kind), Message: m.Error}
 	}
 	row := FromActivation(service.Kind, owner, &actorpb.Activation{Identity: identity, Pid: m.Pid, Stats: m.Stats})
-	row.Mailbox, row.Handled = m.Mailbox, m.Handled
-	return Service{Partial: row.Partial, Info: service.Info{
+	return service.Info{
 		Activation: row.Activation, Revision: m.Revision, Serves: naming.DataModel(m.Serves),
 		V1: int(m.InstancesV1), V2: int(m.Instances), V1State: fromState(m.V1State), V2State: fromState(m.V2State),
 		Pending: m.Pending, Committing: m.Committing, LastBeat: time.Duration(m.LastBeat),
-	}}, nil
+	}, nil
 }
 
 // inspect describes a service or a singleton of this node.

@@ -205,9 +205,12 @@ func TestActorsOfOtherNodes(t *testing.T) {
 		n := startWithPeer(t, actors.Config{}, func(m proto.Message) proto.Message {
 			switch q := m.(type) {
 			case *actorpb.ActorsQuery:
+				if q.Active != nil {
+					return &actorpb.ActorsAnswer{Id: q.Id}
+				}
 				return &actorpb.ActorsAnswer{Id: q.Id, Total: 5, Actors: []*actorpb.Activation{{Identity: "n@@g@@s0", Pid: "p"}}}
 			case *actorpb.ActorQuery:
-				return &actorpb.ActorAnswer{Id: q.Id, Pid: "p", Instances: 3, LastBeat: int64(time.Second)}
+				return &actorpb.ActorAnswer{Id: q.Id, Pid: "p", Stats: &actorpb.ActorStats{Handled: 7}, Instances: 3, LastBeat: int64(time.Second)}
 			}
 			return nil
 		})
@@ -219,8 +222,7 @@ func TestActorsOfOtherNodes(t *testing.T) {
 		if total != 6 || len(list) != 2 || list[0].Node != "b" || list[1].Node != "a" || list[1].Identity != service(1).String() {
 			t.Errorf("%d: %+v", total, list)
 		}
-		// Node b responds like an older release: it has no stats, and ignores the filter.
-		if !list[0].Partial || list[1].Partial || !list[1].Active {
+		if list[0].Active || !list[1].Active {
 			t.Errorf("states: %+v", list)
 		}
 		for active, want := range map[bool]int{true: 1, false: 0} {
@@ -234,7 +236,7 @@ func TestActorsOfOtherNodes(t *testing.T) {
 		}
 		n.SetTopology(actorstest.OwnedBy("b", "b"))
 		if info, err := n.Querier.Inspect(t.Context(), service(1).String()); err != nil || info.Node != "b" || info.V2 != 3 ||
-			!info.Partial || info.LastBeat != time.Second {
+			info.Handled != 7 || info.LastBeat != time.Second {
 			t.Errorf("remote: %+v, %v", info, err)
 		}
 		if _, err := n.Querier.Inspect(t.Context(), "nonsense"); errdefs.KindOf(err) != errdefs.KindInvalid {

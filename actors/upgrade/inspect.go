@@ -19,9 +19,7 @@ func (u *Upgrade) Actor(ctx context.Context) (query.Actor, error) {
 	if err != nil {
 		return query.Actor{}, err
 	}
-	row := query.FromActivation(Kind, owner, a.Actor)
-	row.Identity = Identity // an older node sends no row
-	return row, nil
+	return query.FromActivation(Kind, owner, a.Actor), nil
 }
 
 // Actors lists the coordinator if it matches and its node responds; see [query.Querier.Actors].
@@ -30,7 +28,7 @@ func (u *Upgrade) Actors(ctx context.Context, f query.Filter) (int, []query.Acto
 		return 0, nil
 	}
 	row, err := u.Actor(ctx)
-	if err != nil || f.Active != nil && (row.Partial || row.Active != *f.Active) {
+	if err != nil || f.Active != nil && row.Active != *f.Active {
 		return 0, nil
 	}
 	return 1, []query.Actor{row}

@@ -8,8 +8,7 @@ import (
 	"nactor/internal/naming/switchover"
 )
 
-// A report survives a round trip. An older node does not send Without1X, so it counts as supporting
-// 1.X nodes, and double write stays enabled.
+// A report survives a round trip.
 func TestReportOnTheWire(t *testing.T) {
 	want := switchover.Report{
 		Node: "n", Process: "p", Applied: switchover.Initial(), Round: 7, Ready: true, Reasons: []string{"one", "two"}, Without1X: true,
@@ -20,13 +19,8 @@ func TestReportOnTheWire(t *testing.T) {
 			t.Errorf("the test does not set %s", field.Name)
 		}
 	}
-	m := toReport(want)
-	got, err := fromReport("n", m)
+	got, err := fromReport("n", toReport(want))
 	if err != nil || !reflect.DeepEqual(got, want) {
 		t.Errorf("got %+v, %v\nwant %+v", got, err, want)
-	}
-	m.Without_1X = false
-	if got, err := fromReport("n", m); err != nil || got.Without1X {
-		t.Errorf("got %+v, %v", got, err)
 	}
 }

@@ -4081,7 +4081,7 @@ paths:
         schema: {type: string}
       - name: state
         in: query
-        description: In this state. Actors on nodes of an older release have none, and do not match.
+        description: In this state.
         schema: {type: string, enum: [active, passivated]}
       - name: node
         in: query
@@ -9629,7 +9629,6 @@ components:
       additionalProperties: false
     Actor:
       type: object
-      description: What a node of an older release does not report is omitted.
       properties:
         identity: {type: string}
         kind: {type: string, enum: [service, client, upgrade, rollout]}

@@ -76,19 +76,14 @@ func (in *Inspector) Actors(ctx context.Context, q http.ActorQuery) (page []http
 }
 
 func (in *Inspector) row(a query.Actor) http.Actor {
-	row := http.Actor{Identity: a.Identity, Kind: a.Kind, Node: in.Directory.AddrOf(a.Node)}
-	if !a.Partial || a.PID != "" {
-		row.PID = &a.PID
-	}
-	if a.Partial {
-		return row
-	}
-	row.State = http.ActorPassivated
+	state := http.ActorPassivated
 	if a.Active {
-		row.State = http.ActorActive
+		state = http.ActorActive
 	}
-	row.Mailbox, row.Handled, row.Restarts, row.IdleMillis = &a.Mailbox, &a.Handled, &a.Restarts, millis(a.Idle)
-	return row
+	return http.Actor{
+		Identity: a.Identity, Kind: a.Kind, Node: in.Directory.AddrOf(a.Node), PID: a.PID, State: state,
+		Mailbox: a.Mailbox, Handled: a.Handled, Restarts: a.Restarts, IdleMillis: millis(a.Idle),
+	}
 }
 
 // millis returns nil for a negative duration, which means never.
@@ -122,19 +117,13 @@ func (in *Inspector) service(ctx context.Context, identity string) (http.ActorDe
 	if err != nil {
 		return http.ActorDetail{}, err
 	}
-	row := in.row(query.Actor{Activation: s.Activation, Kind: service.Kind, Partial: s.Partial})
-	row.Mailbox, row.Handled = &s.Mailbox, &s.Handled // older nodes report these too
+	row := in.row(query.Actor{Activation: s.Activation, Kind: service.Kind})
 	d := &http.ServiceDetail{
 		Mode: s.Serves.String(), Revision: s.Revision, V1Instances: s.V1, V2Instances: s.V2, LastBeatMillisAgo: millis(s.LastBeat),
+		V1: serviceState(s.V1State, s.Serves == naming.V1), V2: serviceState(s.V2State, s.Serves == naming.V2),
 	}
 	if s.Pending {
 		d.PendingDoubleWrite = 1
-	}
-	if !s.Partial {
-		d.ServiceStates = &http.ServiceStates{
-			V1: serviceState(s.V1State, d.Mode == naming.V1.String()),
-			V2: serviceState(s.V2State, d.Mode == naming.V2.String()),
-		}
 	}
 	return http.ActorDetail{Actor: row, ServiceDetail: d}, nil
 }
@@ -163,7 +152,7 @@ func (in *Inspector) coordinator(ctx context.Context) (http.ActorDetail, error) 
 	if err != nil {
 		return http.ActorDetail{}, err
 	}
-	if !a.Partial && !a.Active { // querying the votes would activate it
+	if !a.Active { // querying the votes would activate it
 		return http.ActorDetail{Actor: in.row(a)}, nil
 	}
 	e, err := in.Upgrade.Explain(ctx)

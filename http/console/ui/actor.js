@@ -14,7 +14,6 @@ export const load = async ({ name }, signal) => (await get('v1/core/ops/actors/d
 
 export const view = a => html`
   <${Properties} list=${[['PID', code(a.pid)], ...commonColumns().map(f => [f.head, f.cell(a)])]} />
-  ${!a.state && html`<p class="muted">${t('The node of this actor runs an older release, which reports fewer details.')}</p>`}
   ${a.mode && html`<${Service} ...${a} />`}${a.publications && html`<${Client} ...${a} />`}${a.votes && html`<${Coordinator} ...${a} />`}`
 
 const Properties = ({ list }) => html`<dl class="properties">${list.map(([name, value]) => html`<div><dt>${name}</dt><dd>${value}</dd></div>`)}</dl>`
@@ -33,11 +32,11 @@ const Service = a => html`
   ${Object.entries(models).map(([model, name]) => html`
     <${Model} name=${t('Data model {name}', { name })} serving=${a.mode === model} state=${a[model]} count=${a[`${model}Instances`]} />`)}`
 
-// Model shows one of a service's two data models. An older node reports only the instance count.
+// Model shows one of a service's two data models.
 const Model = ({ name, serving, state, count }) => html`
   <h2>${name} ${serving && html`<${Badge} kind="ok">${t('serving')}<//>`}</h2>
   ${state === null ? html`<p class="muted">${t('The service does not exist in this data model.')}</p>` : html`
-    ${state?.instances.length > 0 && html`<${Table} label=${name} rows=${state.instances} name=${instanceKey} columns=${[
+    ${state.instances.length > 0 && html`<${Table} label=${name} rows=${state.instances} name=${instanceKey} columns=${[
       address, cluster,
       { head: t('Health'), cell: i => html`<span><${Badge} kind=${i.healthy ? 'ok' : 'bad'}>${i.healthy ? t('healthy') : t('unhealthy')}<//>${
         !i.enabled && html`<${Badge}>${t('offline')}<//>`}</span>` },

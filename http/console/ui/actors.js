@@ -15,7 +15,6 @@ export const load = async ({ q, kind, state, page = 1 }, signal) =>
 
 const kinds = () => ({ service: t('Service'), client: t('Client'), upgrade: t('Upgrade coordinator') })
 const states = () => ({ active: t('active'), passivated: t('passivated') })
-const count = n => n == null ? '–' : number(n)
 
 export const code = text => text ? html`<span class="code">${text}</span>` : '–'
 export const actorLink = identity => html`<a href=${link('actor', { name: identity })}>${identity}</a>`
@@ -28,16 +27,15 @@ export function ago(millis) {
   return seconds < 7200 ? t('{n} minutes ago', { n: Math.floor(seconds / 60) }) : t('{n} hours ago', { n: Math.floor(seconds / 3600) })
 }
 
-// commonColumns returns the fields that all actors have. A node on an older release reports only some
-// of them.
+// commonColumns returns the fields that all actors have.
 export const commonColumns = () => [
   { head: t('Type'), cell: a => kinds()[a.kind] ?? a.kind },
   { head: t('Namespace'), cell: a => a.kind === 'service' ? namespaceLabel(a.identity.split('@@')[0]) : '–' },
-  { head: t('Status'), cell: a => a.state ? html`<${Badge} kind=${a.state === 'active' ? 'ok' : ''}>${states()[a.state]}<//>` : '–' },
+  { head: t('Status'), cell: a => html`<${Badge} kind=${a.state === 'active' ? 'ok' : ''}>${states()[a.state]}<//>` },
   { head: t('Node'), cell: a => code(a.node) },
-  { head: t('Mailbox'), number: true, cell: a => count(a.mailbox) },
-  { head: t('Messages processed'), number: true, cell: a => count(a.handled) },
-  { head: t('Restarts'), number: true, cell: a => a.restarts ? html`<${Badge} kind="warn">${number(a.restarts)}<//>` : count(a.restarts) },
+  { head: t('Mailbox'), number: true, cell: a => number(a.mailbox) },
+  { head: t('Messages processed'), number: true, cell: a => number(a.handled) },
+  { head: t('Restarts'), number: true, cell: a => a.restarts ? html`<${Badge} kind="warn">${number(a.restarts)}<//>` : number(a.restarts) },
   { head: t('Last activity'), cell: a => ago(a.idleMillis) },
 ]
 

@@ -643,7 +643,6 @@ export default {
   'the instance port': '实例端口',
   'The next step previews conflicts with existing configurations. Nothing is changed yet.': '现在还不会修改任何内容：下一步会显示目标中已有的配置。',
   'The node is not responding, and the other nodes are waiting for it.': '该节点没有响应，其他节点正在等待它。',
-  'The node of this actor runs an older release, which reports fewer details.': '所在节点运行的是旧版本，上报的信息较少。',
   'The nodes are applying the switch.': '各节点正在执行切换。',
   'The server checks the health of persistent instances. Ephemeral instances send heartbeats.': '持久实例由服务器检查，临时实例自己发送心跳。',
   'The server returned status {status}.': '服务器返回状态码 {status}。',
