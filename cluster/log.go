@@ -4,6 +4,8 @@ import (
 	"context"
 	"log/slog"
 	"strings"
+	"sync"
+	"time"
 )
 
 // warnHandler passes only Proto.Actor's warnings and errors to the node's log, because it logs
@@ -32,4 +34,32 @@ func (w warnHandler) WithAttrs(attrs []slog.Attr) slog.Handler {
 // WithGroup implements slog.Handler.
 func (w warnHandler) WithGroup(name string) slog.Handler {
 	return warnHandler{w.Handler.WithGroup(name)}
+}
+
+// logWriter forwards serf's and memberlist's log lines to the node's log. Each line starts with a
+// level in brackets.
+type logWriter struct {
+	log *slog.Logger
+
+	mu     sync.Mutex
+	warned time.Time
+}
+
+// serfWarnInterval limits the warnings: an error such as a full disk repeats with every event.
+const serfWarnInterval = 30 * time.Second
+
+// Write logs serf's errors as warnings, and the rest at debug level. That includes memberlist's
+// errors: it logs one for every attempt to reach a dead node, and the membership reports the outcome.
+func (w *logWriter) Write(line []byte) (int, error) {
+	text, level := strings.TrimSpace(string(line)), slog.LevelDebug
+	w.mu.Lock()
+	if strings.HasPrefix(text, "[ERR] serf:") && time.Since(w.warned) >= serfWarnInterval {
+		level, w.warned = slog.LevelWarn, time.Now()
+	}
+	w.mu.Unlock()
+	if _, rest, ok := strings.Cut(text, "] "); ok {
+		text = rest
+	}
+	w.log.Log(context.Background(), level, text)
+	return len(line), nil
 }

@@ -11,7 +11,6 @@ import (
 	"net/netip"
 	"slices"
 	"strconv"
-	"strings"
 	"sync"
 	"sync/atomic"
 	"time"
@@ -103,7 +102,7 @@ func Join(cfg Gossip) (*Membership, error) {
 	m.self.Process = fmt.Sprintf("%s-%s", m.self.ID, strconv.FormatUint(m.self.startID, 36))
 	c := serf.DefaultConfig()
 	c.NodeName, c.Tags, c.EventCh = m.self.Process, m.self.tags(), m.events
-	c.Logger = log.New(logWriter{cfg.Logger}, "", 0)
+	c.Logger = log.New(&logWriter{log: cfg.Logger}, "", 0)
 	c.LogOutput = nil
 	c.SnapshotPath, c.RejoinAfterLeave = cfg.Snapshot, true
 	c.EnableNameConflictResolution = false // names are unique to a process
@@ -302,13 +301,22 @@ func (m *Membership) Ping(member *Member) bool {
 // Leave leaves the cluster gracefully and stops the membership.
 func (m *Membership) Leave(ctx context.Context) error {
 	left := make(chan error, 1)
-	go func() { left <- m.serf.Leave() }()
+	go func() {
+		// Serf panics if Stop overtakes it. Waiting for it instead would not honor ctx.
+		defer func() {
+			if p := recover(); p != nil {
+				left <- fmt.Errorf("%v", p)
+			}
+		}()
+		left <- m.serf.Leave()
+	}()
 	var err error
 	select {
 	case err = <-left:
 	case <-ctx.Done():
 		err = ctx.Err()
 	case <-time.After(leaveTimeout):
+		m.cfg.Logger.Warn("leaving the cluster timed out: the other nodes may show this one as failed")
 	}
 	return leaveError(err, m.Stop())
 }
@@ -459,19 +467,4 @@ func (ms *Members) equal(o *Members) bool {
 	return slices.EqualFunc(ms.list, o.list, func(a, b *Member) bool {
 		return a.Process == b.Process && a.Status == b.Status && equalTags(a.tags(), b.tags())
 	})
-}
-
-// logWriter forwards serf's and memberlist's log lines to the node's log. Each line starts with a
-// level in brackets.
-type logWriter struct{ *slog.Logger }
-
-func (w logWriter) Write(line []byte) (int, error) {
-	text := strings.TrimSpace(string(line))
-	// Log everything at debug level: they log an error for every failed attempt to reach a dead
-	// node, and the membership reports the outcome.
-	if _, rest, ok := strings.Cut(text, "] "); ok {
-		text = rest
-	}
-	w.Debug(text)
-	return len(line), nil
 }

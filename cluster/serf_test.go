@@ -1,0 +1,72 @@
+package cluster
+
+import (
+	"context"
+	"log/slog"
+	"strings"
+	"testing"
+	"testing/synctest"
+	"time"
+
+	"nactor/cluster/simnet"
+)
+
+// gossipTest runs a test in virtual time.
+func gossipTest(t *testing.T, test func(*testing.T, *simnet.Network)) {
+	synctest.Test(t, func(t *testing.T) {
+		t.Cleanup(func() { time.Sleep(time.Minute) }) // serf leaves goroutines that end on a timer
+		test(t, simnet.New(1))
+	})
+}
+
+// joinAs starts a node whose id and host name are name. edit may be nil.
+func joinAs(t *testing.T, network *simnet.Network, name string, edit func(*Gossip)) (*Membership, *simnet.Host) {
+	t.Helper()
+	host := network.Boot(name)
+	cfg := Gossip{
+		Self:   Member{ID: name, Host: name, HTTPPort: 8848, RemotePort: 9849, RaftPort: 7848, SerfPort: 9850},
+		Logger: slog.New(slog.DiscardHandler), Bind: host.IP(), Advertise: host.IP(), Transport: host,
+		Seeds: func() []Seed { return []Seed{{network.IP("a").String() + ":9850"}} },
+	}
+	if edit != nil {
+		edit(&cfg)
+	}
+	m, err := Join(cfg)
+	if err != nil {
+		t.Fatal(err)
+	}
+	t.Cleanup(func() {
+		host.Kill()
+		select {
+		case <-m.quit:
+		default:
+			m.Stop()
+		}
+	})
+	time.Sleep(5 * time.Second)
+	return m, host
+}
+
+func TestLeaveIsInterrupted(t *testing.T) {
+	gossipTest(t, func(t *testing.T, network *simnet.Network) {
+		joinAs(t, network, "a", nil)
+		b, _ := joinAs(t, network, "b", nil)
+		ctx, cancel := context.WithTimeout(t.Context(), time.Millisecond)
+		defer cancel()
+		if err := b.Leave(ctx); err == nil {
+			t.Error("an interrupted Leave reports success")
+		}
+	})
+}
+
+func TestSerfErrorsAreWarnings(t *testing.T) {
+	var log strings.Builder
+	w := &logWriter{log: slog.New(slog.NewTextHandler(&log, nil))}
+	w.Write([]byte("[ERR] memberlist: Push/Pull with b failed: connection refused\n"))
+	for range 2 {
+		w.Write([]byte("[ERR] serf: Failed to update snapshot: no space left on device\n"))
+	}
+	if got := log.String(); strings.Count(got, "\n") != 1 || !strings.Contains(got, "WARN") || !strings.Contains(got, "no space left") {
+		t.Errorf("want one warning about the snapshot, got:\n%s", got)
+	}
+}
