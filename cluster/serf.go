@@ -112,6 +112,7 @@ func Join(cfg Gossip) (*Membership, error) {
 	c.ReconnectInterval = 2 * time.Second
 	c.ReconnectTimeout = 24 * time.Hour
 	c.TombstoneTimeout = 10 * time.Minute
+	c.ReconnectTimeoutOverride = reaper{m}
 	c.ValidateNodeNames = false
 	ml := memberlist.DefaultLANConfig()
 	ml.ProbeInterval, ml.ProbeTimeout, ml.SuspicionMult = probeInterval, probeTimeout, suspicionMult
@@ -137,6 +138,23 @@ func Join(cfg Gossip) (*Membership, error) {
 	m.wg.Go(m.rebuildLoop)
 	m.wg.Go(m.joinLoop)
 	return m, nil
+}
+
+// reaper makes serf forget a failed process once its node has started again. Serf keeps failed
+// processes longer than those that left, so it would outlast its successor and be listed again.
+type reaper struct{ m *Membership }
+
+// ReconnectTimeout implements [serf.ReconnectTimeoutOverrider]. Serf holds its lock during the call.
+func (r reaper) ReconnectTimeout(s *serf.Member, timeout time.Duration) time.Duration {
+	process, ok := parseMember(s.Name, s.Tags)
+	ms := r.m.Members()
+	if !ok || ms == nil || s.Status != serf.StatusFailed {
+		return timeout
+	}
+	if current := ms.Find(process.ID); current != nil && current.startID > process.startID {
+		return 0
+	}
+	return timeout
 }
 
 // Members returns the current membership snapshot.

@@ -70,3 +70,25 @@ func TestSerfErrorsAreWarnings(t *testing.T) {
 		t.Errorf("want one warning about the snapshot, got:\n%s", got)
 	}
 }
+
+func TestNodeThatLeftStaysGoneDespiteAnEarlierCrash(t *testing.T) {
+	gossipTest(t, func(t *testing.T, network *simnet.Network) {
+		a, _ := joinAs(t, network, "a", nil)
+		for _, name := range []string{"b", "dead"} {
+			m, host := joinAs(t, network, name, nil)
+			host.Kill()
+			m.Stop()
+		}
+		b, _ := joinAs(t, network, "b", nil)
+		if err := b.Leave(t.Context()); err != nil {
+			t.Fatal(err)
+		}
+		time.Sleep(11 * time.Minute)
+		if m := a.Members().Find("b"); m != nil {
+			t.Errorf("the node that left is listed as %s", m.Status)
+		}
+		if m := a.Members().Find("dead"); m == nil || m.Status != Failed {
+			t.Errorf("the node that never came back is listed as %+v", m)
+		}
+	})
+}
