@@ -2,8 +2,10 @@ package cluster
 
 import (
 	"cmp"
+	"context"
 	"errors"
 	"net"
+	"net/netip"
 	"slices"
 	"strconv"
 	"strings"
@@ -42,7 +44,7 @@ func (m *Membership) joinLoop() {
 		m.alone.Store(m.serf.NumNodes() == 1)
 		select {
 		case <-t.C:
-		case <-m.quit:
+		case <-m.ctx.Done():
 			return
 		}
 	}
@@ -66,14 +68,24 @@ func (m *Membership) joinMissing() (missing []string, err error) {
 
 // join tries each way to a seed until one works, and returns the error of the first.
 func (m *Membership) join(seed Seed) (first error) {
-	var ways []string
+	var ways [][]string
 	for _, addr := range seed {
-		if ways = append(ways, addr); m.cfg.Tunnel != nil {
-			ways = append(ways, m.cfg.Tunnel.ViaTunnel(addr))
+		addrs, err := m.resolve(addr)
+		if err != nil {
+			first = cmp.Or(first, err)
+			break // the other addresses have the same host
+		}
+		ways = append(ways, addrs)
+		if m.cfg.Tunnel != nil {
+			tunneled := make([]string, len(addrs))
+			for i, a := range addrs {
+				tunneled[i] = m.cfg.Tunnel.ViaTunnel(a)
+			}
+			ways = append(ways, tunneled)
 		}
 	}
-	responded := slices.ContainsFunc(ways, func(way string) bool {
-		n, err := m.serf.Join([]string{way}, true)
+	responded := slices.ContainsFunc(ways, func(way []string) bool {
+		n, err := m.serf.Join(way, true)
 		first = cmp.Or(first, err)
 		return n > 0
 	})
@@ -87,6 +99,32 @@ func (m *Membership) join(seed Seed) (first error) {
 		return nil
 	}
 	return first
+}
+
+// lookupTimeout allows for a second name server, which resolvers ask after 5 s.
+const lookupTimeout = 6 * time.Second
+
+// resolve returns the IP addresses, with the port, of a gossip address. Serf must not get a name:
+// memberlist would query DNS itself, before the hosts file.
+func (m *Membership) resolve(addr string) (addrs []string, err error) {
+	host, port, err := net.SplitHostPort(addr)
+	if err != nil {
+		return nil, err
+	}
+	if _, err := netip.ParseAddr(host); err == nil {
+		return []string{addr}, nil
+	}
+	ctx, cancel := context.WithTimeout(m.ctx, lookupTimeout)
+	defer cancel()
+	ips, err := m.cfg.Lookup(ctx, host)
+	for _, ip := range ips {
+		addrs = append(addrs, net.JoinHostPort(ip.Unmap().String(), port))
+	}
+	return addrs, err
+}
+
+func systemLookup(ctx context.Context, host string) ([]netip.Addr, error) {
+	return net.DefaultResolver.LookupNetIP(ctx, "ip", host)
 }
 
 // isLive reports whether a seed is the address of a live member. A suspect does not count: a new

@@ -34,6 +34,8 @@ type Gossip struct {
 	Transport memberlist.Transport
 	Tunnel    Tunnel // of Transport; may be nil
 
+	// Lookup resolves the host name of a seed. If nil, the system's resolver does.
+	Lookup func(ctx context.Context, host string) ([]netip.Addr, error)
 	// Refused reports whether a member's actor port refuses connections, which means that its
 	// process is dead. If nil, failure detection relies on gossip only.
 	Refused func(*Member) bool
@@ -52,11 +54,12 @@ type Membership struct {
 	cfg         Gossip
 	serf        *serf.Serf
 	events      chan serf.Event
-	wake        wake.Signal   // something may have changed
-	announcing  chan struct{} // semaphore that serializes announcements
-	unconfirmed atomic.Bool   // the last broadcast of the tags was not confirmed
-	alone       atomic.Bool   // the last attempt to join found no other node
-	quit        chan struct{}
+	wake        wake.Signal     // something may have changed
+	announcing  chan struct{}   // semaphore that serializes announcements
+	unconfirmed atomic.Bool     // the last broadcast of the tags was not confirmed
+	alone       atomic.Bool     // the last attempt to join found no other node
+	ctx         context.Context // canceled by Stop
+	cancel      context.CancelFunc
 	wg          sync.WaitGroup
 
 	mu           sync.Mutex // guards the fields of this block
@@ -90,8 +93,11 @@ const (
 // Join starts the membership. It returns as soon as it is listening; unreachable seeds are retried
 // until Leave.
 func Join(cfg Gossip) (*Membership, error) {
+	if cfg.Lookup == nil {
+		cfg.Lookup = systemLookup
+	}
 	m := &Membership{
-		cfg: cfg, events: make(chan serf.Event, 256), wake: wake.New(), announcing: make(chan struct{}, 1), quit: make(chan struct{}),
+		cfg: cfg, events: make(chan serf.Event, 256), wake: wake.New(), announcing: make(chan struct{}, 1),
 		self: cfg.Self, suspects: map[string]bool{}, unresponsive: map[string]bool{}, responded: map[string]bool{},
 	}
 	startID, err := nextStartID(cfg.Snapshot, time.Now())
@@ -133,6 +139,7 @@ func Join(cfg Gossip) (*Membership, error) {
 		return nil, fmt.Errorf("start gossip on %s: %w", net.JoinHostPort(ml.BindAddr, strconv.Itoa(ml.BindPort)), err)
 	}
 	m.serf = s
+	m.ctx, m.cancel = context.WithCancel(context.Background())
 	m.rebuild()
 	m.wg.Go(m.drainEvents)
 	m.wg.Go(m.rebuildLoop)
@@ -292,7 +299,7 @@ func (m *Membership) probeSuspect(member *Member) {
 		}
 		select {
 		case <-t.C:
-		case <-m.quit:
+		case <-m.ctx.Done():
 			return
 		}
 	}
@@ -348,7 +355,7 @@ func leaveError(a, b error) error {
 
 // Stop stops the membership without notifying other nodes, as a crash would.
 func (m *Membership) Stop() error {
-	close(m.quit)
+	m.cancel()
 	err := m.serf.Shutdown()
 	m.wg.Wait()
 	if err != nil {
@@ -377,11 +384,11 @@ func (m *Membership) rebuildLoop() {
 			// Coalesce changes that arrive together, because every new ring moves services.
 			select {
 			case <-time.After(debounce):
-			case <-m.quit:
+			case <-m.ctx.Done():
 				return
 			}
 			m.rebuild()
-		case <-m.quit:
+		case <-m.ctx.Done():
 			return
 		}
 	}

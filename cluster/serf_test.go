@@ -3,6 +3,7 @@ package cluster
 import (
 	"context"
 	"log/slog"
+	"net/netip"
 	"strings"
 	"testing"
 	"testing/synctest"
@@ -37,11 +38,7 @@ func joinAs(t *testing.T, network *simnet.Network, name string, edit func(*Gossi
 	}
 	t.Cleanup(func() {
 		host.Kill()
-		select {
-		case <-m.quit:
-		default:
-			m.Stop()
-		}
+		m.Stop()
 	})
 	time.Sleep(5 * time.Second)
 	return m, host
@@ -89,6 +86,23 @@ func TestNodeThatLeftStaysGoneDespiteAnEarlierCrash(t *testing.T) {
 		}
 		if m := a.Members().Find("dead"); m == nil || m.Status != Failed {
 			t.Errorf("the node that never came back is listed as %+v", m)
+		}
+	})
+}
+
+// A name may stand for several nodes, as that of a headless service does.
+func TestSeedsAreResolvedByLookup(t *testing.T) {
+	gossipTest(t, func(t *testing.T, network *simnet.Network) {
+		joinAs(t, network, "a", nil)
+		joinAs(t, network, "b", func(g *Gossip) { g.Seeds = func() []Seed { return nil } })
+		c, _ := joinAs(t, network, "c", func(g *Gossip) {
+			g.Seeds = func() []Seed { return []Seed{{"nodes:9850"}} }
+			g.Lookup = func(context.Context, string) ([]netip.Addr, error) {
+				return []netip.Addr{network.IP("c"), network.IP("a"), network.IP("b")}, nil
+			}
+		})
+		if n := len(c.Members().All()); n != 3 {
+			t.Errorf("%d members, want 3", n)
 		}
 	})
 }
