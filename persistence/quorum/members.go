@@ -114,19 +114,6 @@ func (r *Store) VerifyLeader() error {
 	return nil
 }
 
-// await returns a future's error, or the store's fatal error: after a failure raft's main loop may
-// have stopped, and the future would never complete.
-func (r *Store) await(f raft.Future) error {
-	done := make(chan error, 1)
-	go func() { done <- f.Error() }() // ends when raft shuts down
-	select {
-	case err := <-done:
-		return err
-	case <-r.failed:
-		return *r.failure.Load()
-	}
-}
-
 // configuration returns the latest raft configuration, which may not be committed yet.
 func (r *Store) configuration() raft.Configuration {
 	node := r.ready.Load()
@@ -290,8 +277,7 @@ func (r *Store) addVoterAsLeader(ctx context.Context, id, addr string) error {
 			return err
 		}
 	}
-	return r.awaitMembers(ctx, func() { r.raft.AddVoter(raft.ServerID(id), raft.ServerAddress(addr), 0, r.opt.Timeout) },
-		func() bool { return r.hasVoter(id, addr) })
+	return r.awaitMembers(ctx, r.raft.AddVoter(raft.ServerID(id), raft.ServerAddress(addr), 0, r.opt.Timeout))
 }
 
 // correctOwnAddress updates this node's address in the raft configuration if it is the only member,
@@ -299,44 +285,30 @@ func (r *Store) addVoterAsLeader(ctx context.Context, id, addr string) error {
 // know it.
 func (r *Store) correctOwnAddress(ctx context.Context) error {
 	current, known := r.opt.AddressOf(r.id.Store)
-	upToDate := func() bool {
-		servers := r.configuration().Servers
-		return len(servers) != 1 || string(servers[0].Address) == current
-	}
-	if !known || upToDate() {
+	if servers := r.configuration().Servers; !known || len(servers) != 1 || string(servers[0].Address) == current {
 		return nil
 	}
-	return r.awaitMembers(ctx, func() {
-		r.raft.AddVoter(raft.ServerID(r.id.Store), raft.ServerAddress(current), 0, r.opt.Timeout)
-	}, upToDate)
+	return r.awaitMembers(ctx, r.raft.AddVoter(raft.ServerID(r.id.Store), raft.ServerAddress(current), 0, r.opt.Timeout))
 }
 
-// awaitMembers starts a membership change and waits until it is applied locally. It does not use
-// raft's future, which may never complete if raft shuts down while it is pending.
-func (r *Store) awaitMembers(ctx context.Context, change func(), done func() bool) error {
-	members, changed := r.members.Next(), r.leader.Next()
+// awaitMembers waits until a membership change is applied locally.
+func (r *Store) awaitMembers(ctx context.Context, change raft.Future) error {
+	result, stop := watch(change)
+	defer stop()
 	timeout := time.NewTimer(r.opt.Timeout)
 	defer timeout.Stop()
-	change()
-	for {
-		select {
-		case <-members:
-			members = r.members.Next()
-			if done() {
-				return nil
-			}
-		case <-changed:
-			changed = r.leader.Next()
-			if r.raft.State() != raft.Leader && !done() {
-				return errNotLeader
-			}
-		case <-timeout.C:
-			return errdefs.Unavailable("no quorum committed the membership change within %v", r.opt.Timeout)
-		case <-r.failed:
-			return *r.failure.Load()
-		case <-ctx.Done():
-			return errdefs.Unavailable("the membership change was canceled: %w", ctx.Err())
+	select {
+	case err := <-result:
+		if err = asNotLeader(err); err == nil || errors.Is(err, errNotLeader) {
+			return err
 		}
+		return errdefs.Unavailable("raft rejected the membership change: %w", err)
+	case <-timeout.C:
+		return errdefs.Unavailable("no quorum committed the membership change within %v", r.opt.Timeout)
+	case <-r.failed:
+		return *r.failure.Load()
+	case <-ctx.Done():
+		return errdefs.Unavailable("the membership change was canceled: %w", ctx.Err())
 	}
 }
 

@@ -323,7 +323,7 @@ func (r *Store) applyAsLeader(ctx context.Context, data []byte) error {
 		r.diskFull.Send() // another member may have space
 		return err
 	}
-	// Do not use raft's future, which may never complete if raft shuts down while it is pending.
+	// A retry has no future of its own, so success is taken from the state machine.
 	out := r.commits.expect(c.Origin)
 	defer r.commits.cancel(c.Origin, out)
 	if done, err := r.isApplied(c.Origin); done || err != nil {
@@ -331,12 +331,11 @@ func (r *Store) applyAsLeader(ctx context.Context, data []byte) error {
 	}
 	changed, timeout := r.leader.Next(), time.NewTimer(r.opt.Timeout)
 	defer timeout.Stop()
+	var result <-chan error
 	if term := r.raft.CurrentTerm(); r.commits.shouldAppend(c.Origin, term) {
-		start := time.Now()
-		r.raft.Apply(data, r.opt.Timeout)
-		if time.Since(start) >= r.opt.Timeout { // raft did not accept it, so let a retry append it
-			r.commits.shouldAppend(c.Origin, 0)
-		}
+		var stop func()
+		result, stop = watch(r.raft.Apply(data, r.opt.Timeout))
+		defer stop()
 	}
 	for {
 		if r.raft.State() != raft.Leader {
@@ -345,6 +344,11 @@ func (r *Store) applyAsLeader(ctx context.Context, data []byte) error {
 		select {
 		case <-out:
 			return nil
+		case err := <-result:
+			if err != nil {
+				r.commits.shouldAppend(c.Origin, 0) // let a retry append it
+				return asNotLeader(err)
+			}
 		case <-changed:
 			changed = r.leader.Next()
 		case <-timeout.C:
