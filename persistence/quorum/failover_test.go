@@ -2,6 +2,7 @@ package quorum
 
 import (
 	"log/slog"
+	"slices"
 	"strings"
 	"sync/atomic"
 	"testing"
@@ -37,6 +38,25 @@ func TestFastFailoverAfterLeaderCrash(t *testing.T) {
 		storetest.MustCommit(t, c.follower(), storetest.Service(storetest.Key, 1))
 		if started.Load() == 0 {
 			t.Error("the followers waited for raft's timeout")
+		}
+	})
+}
+
+func TestLeadershipGoesToALiveNode(t *testing.T) {
+	t.Parallel()
+	inVirtualTime(t, func(t *testing.T) {
+		c := newTestCluster(t, 3, nil)
+		leader := c.leader()
+		storetest.MustCommit(t, leader, storetest.Service(storetest.Key, 1))
+		c.awaitState(storetest.ServicesOf(t, leader))
+		followers := slices.DeleteFunc(slices.Clone(c.nodes), func(n *testNode) bool { return n == leader })
+		// Among equal logs, raft picks the first in the configuration.
+		slices.SortFunc(followers, func(a, b *testNode) int { return strings.Compare(a.NodeID(), b.NodeID()) })
+		followers[0].crash(t)
+		time.Sleep(200 * time.Millisecond)
+		leader.transferLeadership()
+		if c.leader() != followers[1] {
+			t.Error("the live follower is not the leader")
 		}
 	})
 }

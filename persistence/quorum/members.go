@@ -313,13 +313,22 @@ func (r *Store) awaitMembers(ctx context.Context, change raft.Future) error {
 }
 
 // transferLeadership makes another member the leader, if this node is the leader and there are
-// others.
+// others. Raft would choose by the length of their logs alone, so in an idle cluster a dead one too.
 func (r *Store) transferLeadership() {
-	if r.raft.State() != raft.Leader || len(r.Peers()) < 2 || r.transport.Disconnected() {
-		return
-	}
-	if err := r.await(r.raft.LeadershipTransfer()); err != nil {
-		r.opt.Logger.Warn("leadership transfer failed", "err", err)
+	for _, id := range r.transport.Followers() {
+		if r.raft.State() != raft.Leader || r.transport.Disconnected() {
+			return
+		}
+		servers := r.configuration().Servers
+		i := slices.IndexFunc(servers, func(s raft.Server) bool { return s.ID == id })
+		if i < 0 || !r.recentlySeen(string(id)) {
+			continue
+		}
+		err := r.await(r.raft.LeadershipTransferToServer(id, servers[i].Address))
+		if err == nil {
+			return
+		}
+		r.opt.Logger.Warn("leadership transfer failed", "to", id, "err", err)
 	}
 }
 

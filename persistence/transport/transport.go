@@ -42,6 +42,7 @@ type Transport struct {
 	mux     *mux // nil in a simulation
 
 	responses  responses
+	progress   progress
 	heartbeats chan raft.RPC // acknowledged, and queued for raft
 
 	out          chan raft.RPC
@@ -381,8 +382,12 @@ func (t *Transport) AppendEntries(
 ) error {
 	limitEntries(m)
 	err := t.send(id, at, &resp.Term, func(at raft.ServerAddress) error { return t.inner.AppendEntries(id, at, m, resp) })
-	if err != nil && !isHeartbeat(m) {
+	switch {
+	case isHeartbeat(m):
+	case err != nil:
 		t.awaitPeer(id, m.Term)
+	case resp.Success:
+		t.progress.record(id, m.PrevLogEntry+uint64(len(m.Entries)))
 	}
 	return err
 }
