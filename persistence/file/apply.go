@@ -54,12 +54,18 @@ func (e Expect) holds(tx *bbolt.Tx) bool { return Expectation(tx, e.Bucket, e.Ke
 // Apply applies changes within a transaction. It is deterministic, so that a replicated log can
 // apply the same changes on each node.
 func Apply(tx *bbolt.Tx, changes []Change) error {
-	_, err := ApplyBatches(tx, []Batch{{Changes: changes}})
-	return err
+	l, err := OpenLedger(tx)
+	if err != nil {
+		return err
+	}
+	if _, err := l.Apply(Batch{Changes: changes}); err != nil {
+		return err
+	}
+	return l.Close()
 }
 
-// ApplyBatches is like [Apply] for several batches. It returns one result per batch: nil if the
-// batch was applied, or [ErrConflict].
+// ApplyBatches is like [Apply] for several batches, and also adds the spacers. It returns one result
+// per batch: nil if the batch was applied, or [ErrConflict].
 func ApplyBatches(tx *bbolt.Tx, batches []Batch) (results []error, err error) {
 	l, err := OpenLedger(tx)
 	if err != nil {
@@ -70,6 +76,9 @@ func ApplyBatches(tx *bbolt.Tx, batches []Batch) (results []error, err error) {
 		if results[i], err = l.Apply(b); err != nil {
 			return nil, err
 		}
+	}
+	if err := l.putSpacersIfNeeded(); err != nil {
+		return nil, err
 	}
 	return results, l.Close()
 }

@@ -240,6 +240,9 @@ func (m *Machine) applyAll(entries []*raft.Log) error {
 		if err := ledger.Put(file.BucketSettings, file.KeyApplied, binary.BigEndian.AppendUint64(b, last.Term)); err != nil {
 			return err
 		}
+		if err := ledger.PutSpacers(); err != nil {
+			return err
+		}
 		return ledger.Close()
 	})
 	if err != nil {
