@@ -42,7 +42,15 @@ func TestFreshNodeAtADeadMembersAddress(t *testing.T) {
 			}
 		}
 		vote()
-		proctest.Eventually(t, waitTimeout, "the leader sends it the log", fresh.HasState)
+		// A leader that runs 0.3.0 sends it the log.
+		m := &raft.AppendEntriesRequest{RPCHeader: sender.header(), Term: leader.term(), Entries: []*raft.Log{{}}}
+		if err := leader.entry(1, m.Entries[0]); err != nil {
+			t.Fatal(err)
+		}
+		if err := sender.AppendEntries("", at, m, &raft.AppendEntriesResponse{}); err != nil {
+			t.Fatal(err)
+		}
+		proctest.Eventually(t, waitTimeout, "it has the log", fresh.HasState)
 		vote()
 		if err := leader.ping(t.Context(), Server{dead.NodeID(), fresh.addr}); err == nil || !strings.Contains(err.Error(), fresh.NodeID()) {
 			t.Errorf("it responds for another node: %v", err)

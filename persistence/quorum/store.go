@@ -301,6 +301,7 @@ const snapshotInterval = 20 * time.Second
 // transportNode returns the callbacks that the transport needs.
 func (r *Store) transportNode(logger *raftLogger) transport.Node {
 	return transport.Node{
+		ID:          raft.ServerID(r.id.Store),
 		Member:      r.acceptsMessagesFrom,
 		Term:        r.term,
 		Leads:       r.leads,

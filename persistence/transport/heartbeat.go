@@ -18,7 +18,7 @@ func (t *Transport) heartbeat(rpc raft.RPC) {
 		t.deliver(rpc)
 		return
 	}
-	header := raft.RPCHeader{ProtocolVersion: raft.ProtocolVersionMax}
+	header := raft.RPCHeader{ProtocolVersion: raft.ProtocolVersionMax, ID: []byte(t.node.ID)}
 	rpc.Respond(&raft.AppendEntriesResponse{RPCHeader: header, Term: m.Term, Success: true}, nil)
 	select {
 	case t.heartbeats <- raft.RPC{Command: m, RespChan: make(chan raft.RPCResponse, 1)}:

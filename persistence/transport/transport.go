@@ -59,6 +59,7 @@ type Transport struct {
 // Node has the callbacks through which a [Transport] queries and notifies its node. They must not
 // block.
 type Node struct {
+	ID          raft.ServerID
 	Member      func(raft.ServerID) bool // whether to accept its messages
 	IsVoter     func() bool              // whether this node is a member itself
 	Abstains    func() bool              // optional: this node must neither vote nor campaign
@@ -201,6 +202,8 @@ func (t *Transport) inspect(c any) (from raft.ServerID, kind string, err error) 
 		return from, kind, errors.New("this node has failed")
 	case len(from) == 0 || len(from) > entries.MaxNodeID || !t.node.Member(from):
 		return from, kind, errors.New("the sender is not a member of the cluster")
+	case from == t.node.ID:
+		return from, kind, errors.New("the sender has this node's id: it may have reached itself at another member's old address")
 	case err != nil:
 		return from, kind, err
 	case t.node.CheckPeer(from) != nil:
@@ -315,8 +318,11 @@ func (t *Transport) AppendEntriesPipeline(raft.ServerID, raft.ServerAddress) (ra
 }
 
 // send calls a node at its current address. It rejects a response with an implausible term, which
-// raft would adopt.
-func (t *Transport) send(id raft.ServerID, at raft.ServerAddress, term *uint64, call func(raft.ServerAddress) error) error {
+// raft would adopt, and one from another node, which raft would count toward the quorum. header and
+// term are those of the response.
+func (t *Transport) send(
+	id raft.ServerID, at raft.ServerAddress, header *raft.RPCHeader, term *uint64, call func(raft.ServerAddress) error,
+) error {
 	if t.disconnected.Load() {
 		return errors.New("this node has failed")
 	}
@@ -332,6 +338,9 @@ func (t *Transport) send(id raft.ServerID, at raft.ServerAddress, term *uint64, 
 	}
 	if err := call(at); err != nil {
 		return err
+	}
+	if len(header.ID) > 0 && raft.ServerID(header.ID) != id { // 0.3.0 acknowledges heartbeats without an id
+		return fmt.Errorf("another node, %.64q, is at %s", header.ID, at)
 	}
 	t.node.OnContact(id)
 	t.responses.of(id).Notify()
@@ -381,7 +390,9 @@ func (t *Transport) AppendEntries(
 	id raft.ServerID, at raft.ServerAddress, m *raft.AppendEntriesRequest, resp *raft.AppendEntriesResponse,
 ) error {
 	limitEntries(m)
-	err := t.send(id, at, &resp.Term, func(at raft.ServerAddress) error { return t.inner.AppendEntries(id, at, m, resp) })
+	err := t.send(id, at, &resp.RPCHeader, &resp.Term, func(at raft.ServerAddress) error {
+		return t.inner.AppendEntries(id, at, m, resp)
+	})
 	switch {
 	case isHeartbeat(m):
 	case err != nil:
@@ -397,7 +408,9 @@ func (t *Transport) RequestVote(id raft.ServerID, at raft.ServerAddress, m *raft
 	if err := t.checkCampaign(); err != nil {
 		return err
 	}
-	return t.send(id, at, &resp.Term, func(at raft.ServerAddress) error { return t.inner.RequestVote(id, at, m, resp) })
+	return t.send(id, at, &resp.RPCHeader, &resp.Term, func(at raft.ServerAddress) error {
+		return t.inner.RequestVote(id, at, m, resp)
+	})
 }
 
 // RequestPreVote implements [raft.WithPreVote].
@@ -407,7 +420,9 @@ func (t *Transport) RequestPreVote(
 	if err := t.checkCampaign(); err != nil {
 		return err
 	}
-	return t.send(id, at, &resp.Term, func(at raft.ServerAddress) error { return t.preVote.RequestPreVote(id, at, m, resp) })
+	return t.send(id, at, &resp.RPCHeader, &resp.Term, func(at raft.ServerAddress) error {
+		return t.preVote.RequestPreVote(id, at, m, resp)
+	})
 }
 
 // InstallSnapshot implements [raft.Transport].
@@ -418,7 +433,9 @@ func (t *Transport) InstallSnapshot(
 	resp *raft.InstallSnapshotResponse,
 	data io.Reader,
 ) error {
-	err := t.send(id, at, &resp.Term, func(at raft.ServerAddress) error { return t.inner.InstallSnapshot(id, at, m, resp, data) })
+	err := t.send(id, at, &resp.RPCHeader, &resp.Term, func(at raft.ServerAddress) error {
+		return t.inner.InstallSnapshot(id, at, m, resp, data)
+	})
 	if err != nil {
 		t.awaitPeer(id, m.Term)
 	}
@@ -427,7 +444,7 @@ func (t *Transport) InstallSnapshot(
 
 // TimeoutNow implements [raft.Transport].
 func (t *Transport) TimeoutNow(id raft.ServerID, at raft.ServerAddress, m *raft.TimeoutNowRequest, resp *raft.TimeoutNowResponse) error {
-	return t.send(id, at, nil, func(at raft.ServerAddress) error { return t.inner.TimeoutNow(id, at, m, resp) })
+	return t.send(id, at, &resp.RPCHeader, nil, func(at raft.ServerAddress) error { return t.inner.TimeoutNow(id, at, m, resp) })
 }
 
 // Close implements [raft.WithClose]. It stops all traffic and closes the listener.

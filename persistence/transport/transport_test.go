@@ -22,7 +22,7 @@ func TestImplausibleResponseTerm(t *testing.T) {
 		OnContact: func(raft.ServerID) {}, Warn: func(string, ...any) {},
 	}}
 	for term, ok := range map[uint64]bool{3: true, 8: true, 7 + maxTermJump: true, 8 + maxTermJump: false, math.MaxUint64: false} {
-		if err := g.send("a", "b", &term, func(raft.ServerAddress) error { return nil }); (err == nil) != ok {
+		if err := g.send("a", "b", new(raft.RPCHeader), &term, func(raft.ServerAddress) error { return nil }); (err == nil) != ok {
 			t.Errorf("%d: %v", term, err)
 		}
 	}
