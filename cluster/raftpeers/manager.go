@@ -106,6 +106,9 @@ func (rp *Manager) Run(ctx context.Context) error {
 func (rp *Manager) adjustVoters(ctx context.Context) {
 	ctx, cancel := context.WithTimeout(ctx, 5*time.Second)
 	defer cancel()
+	if err := rp.raft.UpdateAddresses(ctx); err != nil {
+		rp.cfg.Logs.Raft.Info("cannot record the new address of a raft voter yet", "err", err)
+	}
 	state := rp.clusterState()
 	for _, m := range state.Missing() {
 		if err := rp.raft.AddVoter(ctx, m.ID, m.Addr); err != nil {

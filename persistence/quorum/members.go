@@ -19,8 +19,7 @@ import (
 	"nactor/persistence/file"
 )
 
-// Server is a cluster member: its permanent id, and the raft address ("host:port") that it had when
-// it joined.
+// Server is a cluster member: its permanent id and its raft address ("host:port").
 type Server struct{ ID, Addr string }
 
 // leadership tracks the leader and the members.
@@ -30,6 +29,8 @@ type leadership struct {
 
 	leader  wake.Broadcast // fires when the leader or raft's state changes
 	members wake.Broadcast // fires when a membership change is applied locally
+
+	changingMembers chan struct{} // semaphore; see lockMembers
 }
 
 // recordContact records a request or response from a member.
@@ -248,8 +249,7 @@ func (r *Store) changeMember(ctx context.Context, body []byte, local func(contex
 }
 
 // hasVoter reports whether a node is a member with the given address. An address that AddressOf
-// returns counts too, so that the raft configuration need not be updated: raft has a data race when
-// a member's address changes.
+// returns counts too; [Store.UpdateAddresses] records it.
 func (r *Store) hasVoter(id, addr string) bool {
 	return slices.Contains(r.Peers(), Server{id, addr})
 }
@@ -273,22 +273,14 @@ func (r *Store) addVoterAsLeader(ctx context.Context, id, addr string) error {
 		if err := r.ping(ctx, Server{id, addr}); err != nil {
 			return errdefs.Unavailable("cannot add node %s: it does not respond at %s: %w", id, addr, err)
 		}
-		if err := r.correctOwnAddress(ctx); err != nil {
-			return err
+		// An offline recovery cannot know the address of its only member, which the new node needs.
+		if len(r.Peers()) == 1 {
+			if err := r.UpdateAddresses(ctx); err != nil {
+				return err
+			}
 		}
 	}
-	return r.awaitMembers(ctx, r.raft.AddVoter(raft.ServerID(id), raft.ServerAddress(addr), 0, r.opt.Timeout))
-}
-
-// correctOwnAddress updates this node's address in the raft configuration if it is the only member,
-// before other nodes rely on that address. It may be wrong after an offline recovery, which cannot
-// know it.
-func (r *Store) correctOwnAddress(ctx context.Context) error {
-	current, known := r.opt.AddressOf(r.id.Store)
-	if servers := r.configuration().Servers; !known || len(servers) != 1 || string(servers[0].Address) == current {
-		return nil
-	}
-	return r.awaitMembers(ctx, r.raft.AddVoter(raft.ServerID(r.id.Store), raft.ServerAddress(current), 0, r.opt.Timeout))
+	return r.lockMembers(ctx, func() error { return r.setAddress(ctx, Server{id, addr}) })
 }
 
 // awaitMembers waits until a membership change is applied locally.

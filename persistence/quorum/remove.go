@@ -36,7 +36,9 @@ func (r *Store) removeAsLeader(ctx context.Context, id string) error {
 		r.transferLeadership()
 		return errNotLeader
 	}
-	return r.awaitMembers(ctx, r.raft.RemoveServer(raft.ServerID(id), 0, r.opt.Timeout))
+	return r.lockMembers(ctx, func() error {
+		return r.awaitMembers(ctx, r.raft.RemoveServer(raft.ServerID(id), 0, r.opt.Timeout))
+	})
 }
 
 // checkQuorumWithout returns an error if the cluster would have no quorum without the given member.

@@ -216,6 +216,7 @@ func Open(o Options) (*Store, error) {
 		failed: make(chan struct{}), compact: wake.New(), commitAdvanced: wake.New(), diskFull: wake.New(),
 	}
 	r.DocumentLog = records.NewDocuments(r)
+	r.changingMembers = make(chan struct{}, 1)
 	r.watchers.signal = wake.New()
 	r.ctx, r.cancel = context.WithCancel(context.Background())
 	if err := r.open(); err != nil {
