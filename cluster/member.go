@@ -78,6 +78,15 @@ func (m *Member) RemoteAddr() string { return net.JoinHostPort(m.Host, strconv.I
 // RaftAddr returns the address of the member's raft port.
 func (m *Member) RaftAddr() string { return net.JoinHostPort(m.Host, strconv.Itoa(m.RaftPort)) }
 
+// Endpoint returns the address to dial for one of the member's ports. It has the gossiped IP address,
+// so that connections between nodes do not depend on DNS.
+func (m *Member) Endpoint(port int) string {
+	if !m.IP.IsValid() {
+		return net.JoinHostPort(m.Host, strconv.Itoa(port))
+	}
+	return net.JoinHostPort(m.IP.String(), strconv.Itoa(port))
+}
+
 // Up reports whether the member is alive and reachable.
 func (m *Member) Up() bool { return m.Status == Alive }
 
@@ -310,6 +319,24 @@ func (ms *Members) At(addr string) *Member {
 		}
 	}
 	return found
+}
+
+// RemoteEndpoint returns the [Member.Endpoint] for an actor address. Of several nodes that have had
+// the address it prefers a present one, and then the one that started last.
+func (ms *Members) RemoteEndpoint(addr string) string {
+	var found *Member
+	for _, m := range ms.list {
+		if m.RemoteAddr() != addr {
+			continue
+		}
+		if found == nil || m.Present() && !found.Present() || m.Present() == found.Present() && m.startID > found.startID {
+			found = m
+		}
+	}
+	if found == nil {
+		return addr
+	}
+	return found.Endpoint(found.RemotePort)
 }
 
 // Healthier returns a serving node whose store is in better shape than that of the given member, or

@@ -72,6 +72,14 @@ func (c *Cluster) Send(to, name string, message proto.Message) {
 	c.System().Root.RequestWithCustomSender(actor.NewPID(m.RemoteAddr(), InboxPrefix+name), message, sender)
 }
 
+// RemoteEndpoint returns the address to dial for an actor address; see [Members.RemoteEndpoint].
+func (c *Cluster) RemoteEndpoint(addr string) string {
+	if ms := c.Membership(); ms != nil {
+		return ms.Members().RemoteEndpoint(addr)
+	}
+	return addr
+}
+
 // Protocol returns the protocol version that the cluster currently uses; see [Members.Protocol].
 func (c *Cluster) Protocol() int {
 	if ms := c.Membership(); ms != nil {
@@ -113,7 +121,7 @@ const dialTimeout = 500 * time.Millisecond
 // refusesConnections reports whether nothing listens on a member's actor port. Only ECONNREFUSED
 // counts: a timeout may be a slow network or a paused process.
 func refusesConnections(m *Member) bool {
-	conn, err := net.DialTimeout("tcp", m.RemoteAddr(), dialTimeout)
+	conn, err := net.DialTimeout("tcp", m.Endpoint(m.RemotePort), dialTimeout)
 	if err != nil {
 		return errno.Is(err, syscall.ECONNREFUSED)
 	}

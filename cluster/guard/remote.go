@@ -65,6 +65,8 @@ type Policy struct {
 	// Peer reports whether a node's advertised address, "host:port", is a member's; nil allows all.
 	// A peer may use only that address as its sender, so responses go nowhere else.
 	Peer func(address string) bool
+	// Endpoint, if set, returns the address to dial for a node's advertised one. It must not block.
+	Endpoint func(address string) string
 	// MaxBytes limits the encoded size of a batch of up to 64 messages; 0 means [DefaultMaxBytes].
 	// It must be the same on every node.
 	MaxBytes int
@@ -150,6 +152,9 @@ func (r *Remote) dialOptions() []grpc.DialOption {
 		grpc.WithTransportCredentials(&gatedCredentials{r.credentials(), r}),
 		// A custom dialer also keeps proxy settings in the environment from applying between nodes.
 		grpc.WithContextDialer(func(ctx context.Context, addr string) (net.Conn, error) {
+			if r.policy.Endpoint != nil {
+				addr = r.policy.Endpoint(addr)
+			}
 			return dialTCP(ctx, addr, r.key)
 		}),
 		grpc.WithConnectParams(grpc.ConnectParams{Backoff: backoff.DefaultConfig, MinConnectTimeout: handshakeTimeout}),

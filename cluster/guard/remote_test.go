@@ -256,3 +256,21 @@ func (n *node) checkHealthy(t testing.TB, key Key) {
 		t.Errorf("%d panics", p)
 	}
 }
+
+func TestDialsTheEndpointOfAName(t *testing.T) {
+	to, _ := resetNodes(t, keyA())
+	r, err := NewRemote(keyA(), Policy{
+		Self: "127.0.0.1:1", Target: func(string) bool { return false }, Endpoint: func(string) string { return to.addr },
+	})
+	if err != nil {
+		t.Fatal(err)
+	}
+	conn, err := grpc.NewClient("passthrough:///localhost:0", r.dialOptions()...) // no server has port 0
+	if err != nil {
+		t.Fatal(err)
+	}
+	defer conn.Close()
+	if _, err := remote.NewRemotingClient(conn).Receive(t.Context()); err != nil {
+		t.Error(err)
+	}
+}

@@ -97,7 +97,7 @@ func (d *Directory) BrokenLinks(links Links) []string {
 			broken[i].gossip = net.JoinHostPort(m.Host, strconv.Itoa(m.SerfPort))
 		})
 		wg.Go(func() {
-			conn, err := net.DialTimeout("tcp", m.RaftAddr(), linkProbeTimeout)
+			conn, err := net.DialTimeout("tcp", m.Endpoint(m.RaftPort), linkProbeTimeout)
 			if err != nil {
 				broken[i].raft = m.RaftAddr()
 				return

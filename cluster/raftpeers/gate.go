@@ -20,14 +20,29 @@ type Gate struct {
 // node is reported as unknown so that the store rejects its messages: it may be the leader of a
 // pre-recovery cluster.
 func (g Gate) AddressOf(id string) (string, bool) {
-	gossip := g.Cluster.Membership()
-	if gossip == nil || g.Removals.Has(id) {
-		return "", false
-	}
-	if m := gossip.Members().Find(id); m != nil && m.Status != cluster.Left {
+	if m := g.find(id); m != nil {
 		return m.RaftAddr(), true
 	}
 	return "", false
+}
+
+// EndpointOf is like AddressOf, but returns the address to dial; see [cluster.Member.Endpoint].
+func (g Gate) EndpointOf(id string) (string, bool) {
+	if m := g.find(id); m != nil {
+		return m.Endpoint(m.RaftPort), true
+	}
+	return "", false
+}
+
+func (g Gate) find(id string) *cluster.Member {
+	gossip := g.Cluster.Membership()
+	if gossip == nil || g.Removals.Has(id) {
+		return nil
+	}
+	if m := gossip.Members().Find(id); m != nil && m.Status != cluster.Left {
+		return m
+	}
+	return nil
 }
 
 // MayCampaign reports whether this node may ask for votes. Raft knows nodes by their ids, so a node

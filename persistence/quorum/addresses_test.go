@@ -4,6 +4,8 @@ import (
 	"slices"
 	"testing"
 	"time"
+
+	"nactor/persistence/storetest"
 )
 
 // A node at a dead member's address gets that member's messages, and must not count in its place.
@@ -84,5 +86,17 @@ func TestSwappedAddressesAreRecorded(t *testing.T) {
 		if got := leader.Peers(); !slices.Equal(got, want) {
 			t.Errorf("the configuration has %v, want %v", got, want)
 		}
+	})
+}
+
+func TestFailoverWithNamesThatDoNotResolve(t *testing.T) {
+	t.Parallel()
+	inVirtualTime(t, func(t *testing.T) {
+		c := newTestCluster(t, 3, func(o *Options) {
+			o.EndpointOf = o.AddressOf
+			o.AddressOf = func(id string) (string, bool) { return id + ".invalid:7848", true }
+		})
+		c.leader().crash(t)
+		storetest.MustCommit(t, c.follower(), storetest.Service(storetest.Key, 1))
 	})
 }

@@ -71,9 +71,6 @@ func (r *Store) ping(ctx context.Context, s Server) error {
 	if s.ID == r.id.Store {
 		return nil
 	}
-	if current, ok := r.opt.AddressOf(s.ID); ok {
-		s.Addr = current
-	}
 	ctx, cancel := context.WithTimeout(ctx, r.opt.Timeout/3)
 	defer cancel()
 	b, err := r.transport.Call(ctx, s.ID, s.Addr, encodeRequest(opPing, s.ID))

@@ -49,6 +49,8 @@ type Options struct {
 	// the address in the raft configuration is used. Messages from a node that it knows are
 	// accepted even before this node's log lists it as a member. It must not block.
 	AddressOf func(id string) (string, bool)
+	// EndpointOf, if set, replaces AddressOf for dialing, as with an IP address in place of a name.
+	EndpointOf func(id string) (string, bool)
 	// CheckPeer, if set, returns an error if this node must not communicate with another one. It
 	// must not block.
 	CheckPeer func(id string) error
@@ -117,6 +119,9 @@ func (o *Options) setDefaults() {
 	}
 	if o.AddressOf == nil {
 		o.AddressOf = func(string) (string, bool) { return "", false }
+	}
+	if o.EndpointOf == nil {
+		o.EndpointOf = o.AddressOf
 	}
 	if o.CheckPeer == nil {
 		o.CheckPeer = func(string) error { return nil }
@@ -315,7 +320,7 @@ func (r *Store) transportNode(logger *raftLogger) transport.Node {
 		Abstains:    r.Abstains,
 		MayCampaign: r.opt.MayCampaign,
 		Gossip:      r.opt.Gossip,
-		AddressOf:   func(id raft.ServerID) (string, bool) { return r.opt.AddressOf(string(id)) },
+		AddressOf:   func(id raft.ServerID) (string, bool) { return r.opt.EndpointOf(string(id)) },
 		CheckPeer:   func(id raft.ServerID) error { return r.opt.CheckPeer(string(id)) },
 		Serve:       func(request []byte) []byte { return r.Serve(r.ctx, request) },
 	}

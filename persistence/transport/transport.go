@@ -3,6 +3,7 @@
 package transport
 
 import (
+	"context"
 	"errors"
 	"fmt"
 	"io"
@@ -70,8 +71,8 @@ type Node struct {
 	OnCommit    func(commit uint64)                            // a leader reported its commit index
 	OnMissed    func(index uint64)                             // there was no space for the entries up to index
 	OnContact   func(raft.ServerID)
-	AddressOf   func(raft.ServerID) (string, bool)
-	CheckPeer   func(raft.ServerID) error // fails if this node must not communicate with it
+	AddressOf   func(raft.ServerID) (string, bool) // where to dial it
+	CheckPeer   func(raft.ServerID) error          // fails if this node must not communicate with it
 	Serve       func(request []byte) []byte
 	Gossip      func(net.Conn)                    // optional: takes over a connection of [KindGossip], and may block
 	Warn        func(message string, args ...any) // for events that any peer can trigger
@@ -353,6 +354,14 @@ func (t *Transport) send(
 		return err
 	}
 	return nil
+}
+
+// Call implements [Forwarder]. It calls a node at its current address.
+func (t *Transport) Call(ctx context.Context, id, address string, request []byte) ([]byte, error) {
+	if current, ok := t.node.AddressOf(raft.ServerID(id)); ok {
+		address = current
+	}
+	return t.Forwarder.Call(ctx, id, address, request)
 }
 
 // begin registers an outgoing RPC, or returns false after Close. Raft does not wait for all its

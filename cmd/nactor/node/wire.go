@@ -263,6 +263,7 @@ func (n *Node) openRaft() error {
 		Stream:          stream,
 		Gossip:          n.gossip.Serve,
 		AddressOf:       gate.AddressOf,
+		EndpointOf:      gate.EndpointOf,
 		CheckPeer:       gate.CheckPeer,
 		MayCampaign:     gate.MayCampaign,
 		Heartbeat:       raftHeartbeatTimeout,
@@ -677,6 +678,7 @@ func (n *Node) startGossip(c cluster.Config) (err error) {
 		Types:    actorpb.MessageNames(),
 		MaxBytes: 64 << 20,
 		Target:   func(id string) bool { return strings.HasPrefix(id, cluster.InboxPrefix) },
+		Endpoint: n.cluster.RemoteEndpoint,
 		Filter:   guard.Filter{Logger: n.logs.Main},
 	})
 	if err != nil {
