@@ -116,7 +116,7 @@ func firstAddress(addrs []netip.Addr) string {
 func (c *Config) SetPeers(peers []Peer) []string {
 	r := &reader{p: c.Raw} // Load reports the errors of these settings
 	c.Peers, c.IP = peers, r.advertisedAddress()
-	f, seeds := r.selfFinder(), slices.Concat(peers, c.Join)
+	f, seeds := r.selfFinder().remembering(c.KnownHosts()), slices.Concat(peers, c.Join)
 	if own := f.ownEntries(peers, c.Port); len(own) > 1 { // Nacos adds the address that it has detected
 		others := slices.DeleteFunc(slices.Clone(peers), func(p Peer) bool { return slices.Contains(own, p) })
 		c.IP = f.likeOthers(own, others).Host
@@ -144,19 +144,19 @@ const lookupTimeout = 3 * time.Second
 
 // selfFinder finds this node in a member list.
 type selfFinder struct {
-	hostname string
-	isLocal  func(netip.Addr) bool // whether an address is this node's
-	pinned   bool                  // the operator has set this node's IP address
-	lookup   func(ctx context.Context, name string) ([]netip.Addr, error)
-	source   func(to netip.Addr) netip.Addr // the address to reach another machine from; to may be invalid
+	hostname   string
+	byHostname bool                  // the operator wants this node named by its host name
+	previous   string                // the host that it advertised in its last run
+	isLocal    func(netip.Addr) bool // whether an address is this node's
+	pinned     bool                  // the operator has set this node's IP address
+	lookup     lookupFunc
+	source     func(to netip.Addr) netip.Addr // the address to reach another machine from; to may be invalid
 }
 
 // selfFinder returns a selfFinder for this machine. If the node has a configured address, or
 // listens on a single one, only that address counts as local.
 func (r *reader) selfFinder() selfFinder {
-	f := selfFinder{lookup: func(ctx context.Context, name string) ([]netip.Addr, error) {
-		return net.DefaultResolver.LookupNetIP(ctx, "ip", name)
-	}}
+	f := selfFinder{lookup: systemLookup, byHostname: r.bool(keyPreferHostname)}
 	f.hostname, _ = os.Hostname()
 	f.source = r.sourceAddress
 	for _, host := range []string{r.configuredAddress(), r.host(keyAddress)} {
@@ -235,8 +235,8 @@ func (f selfFinder) findSelf(peers []Peer, port int) string {
 			named = append(named, host)
 		}
 	}
-	if len(named) == 1 { // this pod may have been given the old address of another
-		local = slices.DeleteFunc(local, f.isSiblingPod)
+	if len(named) == 1 { // this machine may have been given the old address of another
+		local = slices.DeleteFunc(local, func(host string) bool { return f.outranks(named[0], host) })
 	}
 	switch {
 	case len(local) == 0:
@@ -305,6 +305,15 @@ func (f selfFinder) isHostname(host string) bool {
 	return f.hostname != "" && firstLabel(host) == firstLabel(f.hostname)
 }
 
+// outranks reports whether own, the entry with this machine's host name, is this node although the
+// entry other resolves to this machine. The host name alone is no proof: cloned machines share it.
+func (f selfFinder) outranks(own, other string) bool {
+	if _, err := netip.ParseAddr(other); err == nil || other == own {
+		return false
+	}
+	return own == f.previous || f.byHostname || f.isSiblingPod(other)
+}
+
 // isSiblingPod reports whether host names another pod of this pod's StatefulSet.
 func (f selfFinder) isSiblingPod(host string) bool {
 	own, other := podName.FindStringSubmatch(firstLabel(f.hostname)), podName.FindStringSubmatch(firstLabel(host))
@@ -316,7 +325,9 @@ func (f selfFinder) isSiblingPod(host string) bool {
 func (c *Config) ResolveSelf(ctx context.Context, bind netip.Addr, leadsHere func(netip.Addr) bool) (netip.Addr, error) {
 	self := Peer{c.IP, c.Port}
 	others := slices.DeleteFunc(slices.Concat(c.Peers, c.Join), func(p Peer) bool { return p == self })
-	return (&reader{p: c.Raw}).selfFinder().resolveSelf(ctx, self, others, bind, leadsHere)
+	f := (&reader{p: c.Raw}).selfFinder()
+	f.lookup = c.Lookup
+	return f.resolveSelf(ctx, self, others, bind, leadsHere)
 }
 
 func (f selfFinder) resolveSelf(

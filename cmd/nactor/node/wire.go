@@ -640,7 +640,7 @@ func (n *Node) joinCluster(context.Context) (err error) {
 		return nil
 	}
 	n.cluster.OnLost(n.services.ConnectionLost)
-	n.background(func(ctx context.Context) { n.list.ResolveAliases(ctx, n.directory.Members) })
+	n.background(func(ctx context.Context) { n.list.ResolveAliases(ctx, n.directory.Members) }, n.directory.SaveHosts)
 	if n.cfg.AddressServer != "" {
 		n.background(func(ctx context.Context) { n.list.Poll(ctx, n.key) })
 	}
@@ -695,6 +695,7 @@ func (n *Node) startGossip(c cluster.Config) (err error) {
 		Logger:    n.logs.Main,
 		Advertise: n.ip.String(),
 		Seeds:     n.directory.Seeds,
+		Lookup:    n.cfg.Lookup,
 		Transport: n.gossip,
 		Tunnel:    n.gossip,
 		Key:       n.cfg.GossipKey,

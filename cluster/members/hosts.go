@@ -1,0 +1,55 @@
+package members
+
+import (
+	"context"
+	"encoding/json"
+	"maps"
+	"net"
+	"net/netip"
+	"time"
+
+	"nactor/cluster"
+	"nactor/internal/files"
+	"nactor/internal/settings"
+	"nactor/internal/wake"
+)
+
+const saveHostsInterval = time.Second
+
+// SaveHosts keeps the file of [settings.KnownHosts] current until ctx is done.
+func (d *Directory) SaveHosts(ctx context.Context) {
+	cfg := d.List.cfg
+	saved, failing := cfg.KnownHosts(), false
+	wake.Every(ctx, saveHostsInterval, func() {
+		next := settings.KnownHosts{Self: cfg.IP, IPs: hostIPs(d.Members().All(), d.Seeds(), saved.IPs)}
+		if maps.Equal(next.IPs, saved.IPs) && (next.Self == saved.Self || len(next.IPs) == 0) {
+			return
+		}
+		text, err := json.Marshal(next)
+		if err == nil {
+			err = files.WriteAtomic(cfg.KnownHostsFile(), text, 0o600)
+		}
+		if err == nil {
+			saved = next
+		} else if !failing {
+			d.Logger.Warn("cannot save the members' IP addresses; the next start needs DNS", "err", err)
+		}
+		failing = err != nil
+	})
+}
+
+// hostIPs returns the addresses of the named members that are up, and the last ones of other seeds.
+func hostIPs(all []*cluster.Member, seeds []cluster.Seed, last map[string]netip.Addr) map[string]netip.Addr {
+	ips := map[string]netip.Addr{}
+	for _, seed := range seeds {
+		if host, _, _ := net.SplitHostPort(seed[0]); last[host].IsValid() {
+			ips[host] = last[host]
+		}
+	}
+	for _, m := range all {
+		if m.Up() && !isIP(m.Host) {
+			ips[m.Host] = m.IP
+		}
+	}
+	return ips
+}
