@@ -14,6 +14,7 @@ import (
 	"nactor/cluster/gossipport"
 	"nactor/internal/errno"
 	"nactor/internal/settings"
+	"nactor/internal/socket"
 	"nactor/internal/tlsport"
 )
 
@@ -59,6 +60,15 @@ func (n *Node) listen(purpose, setting string, port int, t settings.TLS) (net.Li
 	}
 	allowPlain := func(from net.Addr) bool { return t.AllowPlain || t.AllowLocalPlain && n.isLocal(from) }
 	return &tlsport.Listener{Listener: ln, Config: tlsConfig, AllowPlain: allowPlain}, nil
+}
+
+// httpClients makes an HTTP port leave a reserve of file descriptors.
+func (n *Node) httpClients(ln net.Listener) net.Listener {
+	return &socket.ClientListener{
+		Listener: ln, Logger: n.logs.Main, Exempt: func() bool { return n.cfg.HTTPMaxSet },
+		Rejection: "HTTP/1.1 503 Service Unavailable\r\nConnection: close\r\nContent-Type: text/plain\r\n\r\n" +
+			"too many connections: the limit is the server's ulimit -n",
+	}
 }
 
 // bind binds a TCP port, which it takes over from a node that has it as its gossip port.

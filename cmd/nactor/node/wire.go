@@ -50,6 +50,7 @@ import (
 	"nactor/internal/nodestate"
 	"nactor/internal/rollout"
 	"nactor/internal/settings"
+	"nactor/internal/socket"
 	"nactor/internal/wake"
 	"nactor/internal/webhook"
 	"nactor/persistence"
@@ -871,7 +872,9 @@ func (n *Node) serveGRPC(context.Context) error {
 	n.configs.OnPresence(n.grpc.ConfigPresenceChanged)
 	local := backend.LocalClients{Server: n.grpc, Limits: limits, Release: n.opts.Version, DataDir: n.cfg.DataDir()}
 	n.clients.SetServer(connections.Server{Load: local.Load, Shrink: local.Shrink})
-	n.background(limits.Watch, func(context.Context) { n.failOn(n.grpc.Serve(n.ports.grpc)) }) // Stop shuts it down first
+	explicit := func() bool { return n.cfg.GRPCMaxSet || limits.Limits().Total != base.Total }
+	port := &socket.ClientListener{Listener: n.ports.grpc, Logger: n.logs.Main, Exempt: explicit}
+	n.background(limits.Watch, func(context.Context) { n.failOn(n.grpc.Serve(port)) }) // Stop shuts it down first
 	return nil
 }
 
@@ -884,9 +887,9 @@ func (n *Node) serveHTTP(context.Context) error {
 	})
 	n.http.RecordSample()
 	n.background(every(http.SampleInterval, n.http.RecordSample))
-	n.run(func(context.Context) { n.failOn(n.http.Serve(n.ports.http)) })
+	n.run(func(context.Context) { n.failOn(n.http.Serve(n.httpClients(n.ports.http))) })
 	if n.ports.console != nil {
-		n.run(func(context.Context) { n.failOn(n.http.ServeConsolePort(n.ports.console)) })
+		n.run(func(context.Context) { n.failOn(n.http.ServeConsolePort(n.httpClients(n.ports.console))) })
 	}
 	n.cleanup(n.ports.close) // Shutdown closes a listener only if Serve has started
 	n.onStop(n.http.Shutdown)

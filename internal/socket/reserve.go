@@ -1,0 +1,53 @@
+package socket
+
+import (
+	"io"
+	"log/slog"
+	"net"
+	"time"
+)
+
+// maxReserve is enough for the files of a node and its connections in a cluster of 25.
+const maxReserve = 512
+
+// reserve returns how many of limit file descriptors clients may not use.
+func reserve(limit uint64) uint64 { return min(limit/8, maxReserve) }
+
+// ClientListener keeps clients from using the last file descriptors, which the node needs for its
+// files and for connections to other nodes. A new socket gets the lowest free descriptor, so its
+// number shows how full the table is, and listeners need no shared count.
+type ClientListener struct {
+	net.Listener
+	Logger *slog.Logger
+	// Exempt reports whether the operator has set a limit for this port, which replaces the reserve.
+	Exempt func() bool
+	// Rejection is sent in plaintext before a rejected connection is closed.
+	Rejection string
+
+	lastLogged time.Time
+}
+
+// Accept implements [net.Listener]. It must not be called concurrently.
+func (l *ClientListener) Accept() (net.Conn, error) {
+	for {
+		c, err := l.Listener.Accept()
+		if err != nil {
+			return nil, err
+		}
+		raw := c
+		if wrapper, ok := c.(interface{ NetConn() net.Conn }); ok {
+			raw = wrapper.NetConn() // TLS would wait for a handshake
+		}
+		fd, limit, ok := descriptor(raw)
+		if !ok || fd < limit-reserve(limit) || l.Exempt() {
+			return c, nil
+		}
+		if time.Since(l.lastLogged) > time.Minute {
+			l.lastLogged = time.Now()
+			l.Logger.Warn("rejecting new clients for lack of file descriptors: raise ulimit -n or LimitNOFILE=",
+				"address", l.Addr(), "limit", limit, "reserved", reserve(limit))
+		}
+		_, _ = io.WriteString(raw, l.Rejection) // it fits the empty send buffer
+		raw.Close()
+	}
+}
