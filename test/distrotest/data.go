@@ -25,34 +25,27 @@ func (n *Node) Datums() distro.Datums {
 	return d
 }
 
-// load fetches the initial data from the first other member that responds. It retries until one
-// does.
+// load fetches the initial data from the first other member that responds, and reports whether one did.
 //
 // Lists that the node already has are kept. A real node would overwrite them even with older data,
 // but only tests write to a node in its first milliseconds.
-func (n *Node) load() {
-	for {
-		select {
-		case <-n.ctx.Done():
-			return
-		case <-time.After(n.timing.Load):
+func (n *Node) load() bool {
+	for _, a := range n.others() {
+		d, err := n.client.Node(a).Datums(n.ctx)
+		if err != nil {
+			continue
 		}
-		for _, a := range n.others() {
-			d, err := n.client.Node(a).Datums(n.ctx)
-			if err != nil {
-				continue
+		n.mu.Lock()
+		defer n.mu.Unlock()
+		for k, list := range d {
+			if _, exists := n.services[k]; !exists {
+				n.put(k, list)
 			}
-			n.mu.Lock()
-			for k, list := range d {
-				if _, exists := n.services[k]; !exists {
-					n.put(k, list)
-				}
-			}
-			n.loaded = true
-			n.mu.Unlock()
-			return
 		}
+		n.loaded = true
+		return true
 	}
+	return false
 }
 
 // put replaces the list of a service. Existing instances keep their health.

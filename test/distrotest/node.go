@@ -18,6 +18,7 @@ import (
 	"nactor/internal/migrate/distro"
 	"nactor/internal/naming"
 	"nactor/internal/nodestate"
+	"nactor/internal/wake"
 	"nactor/test/proctest"
 )
 
@@ -185,13 +186,18 @@ func Start(t testing.TB, address string, members []string, o Options) *Node {
 	if o.Empty && o.RaftFirst && o.Quirks.ReplayDeletions {
 		n.Raft.replayDeletions(snapshotSeq(o.Home))
 	}
+	loaded := o.Empty && wake.Sleep(ctx, n.timing.Load) == nil && n.load() // before it listens, like a real node
 	ln, err := net.Listen("tcp", address)
 	if err != nil {
 		n.Stop()
 		t.Fatalf("start a simulated Java node: %v", err)
 	}
 	n.wg.Go(func() { n.server.Serve(ln) })
-	n.wg.Go(n.load)
+	n.wg.Go(func() {
+		for !loaded && wake.Sleep(ctx, n.timing.Load) == nil {
+			loaded = n.load()
+		}
+	})
 	n.every(n.timing.Report, n.report())
 	n.every(n.timing.Push, n.push)
 	n.every(n.timing.Verify, n.verify)

@@ -60,6 +60,7 @@ func SimulateWith(t testing.TB, n int, o Simulation) []*Node {
 	if o.Timing == (distrotest.Timing{}) {
 		o.Timing = distrotest.Fast
 		o.Timing.Unhealthy, o.Timing.Delete, o.Timing.Clean = 15*time.Second, 30*time.Second, 10*time.Second
+		o.Timing.Load = 3 * o.Timing.Push // a real node loads long after the writes before its start were pushed
 	}
 	dir := t.TempDir()
 	for name, text := range map[string]string{"bin/startup.sh": "#!/bin/sh\n", "conf/application.properties": "", "target/nacos-server.jar": ""} {
@@ -214,8 +215,9 @@ func (s *simulator) serve(process net.Conn) {
 		timing.Clean = 0
 	}
 	node := distrotest.Start(s.t, address, list, distrotest.Options{
-		Raft: raft, Timing: timing, WarmUp: warmUp, Empty: empty, Abort: ended, LocalSwitches: saved.Value, Files: files, Witnesses: true,
+		Raft: raft, Timing: timing, Empty: empty, Abort: ended, LocalSwitches: saved.Value, Files: files, Witnesses: true,
 		Home: home, Quirks: quirks,
+		WarmUp:    warmUp || strings.Contains(string(extra), "nacos.naming.data.warmup=true"),
 		SelfJoin:  !warmUp, // nactor upgrade return must also cope with a release that does not
 		RaftFirst: strings.Contains(string(extra), "nacos.naming.use-new-raft.first=true"),
 	})

@@ -21,9 +21,9 @@ type History struct {
 	stalled func(from, to time.Time) time.Duration // nil to ignore machine stalls
 	// Java says that the cluster has Java nodes. They take longer to replicate a write and do not
 	// read their own writes. While one comes or goes, expiry is paused and a heartbeat may fail.
-	Java       bool
-	probePort  int // port of persistent instances; if 0, their health checks fail
-	overwrites atomic.Pointer[overwrites]
+	Java      bool
+	probePort int // port of persistent instances; if 0, their health checks fail
+	starts    atomic.Pointer[[]*javaStart]
 
 	mu            sync.Mutex
 	instances     []*Instance

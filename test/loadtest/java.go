@@ -74,8 +74,8 @@ func (h *History) Allow(faults ...JavaFault) (end func()) {
 
 // allowed returns the name of the fault that excuses a violation, or "".
 func (h *History) allowed(kind Kind, r read, in *Instance) string {
-	if o := h.overwrites.Load(); o != nil && o.byHand && r.source == Java && r.node == o.node {
-		if from := Instant(o.from.Load()); from == 0 || r.call <= h.After(from, overwriteTime) {
+	for _, s := range h.javaStarts() {
+		if s.ByHand && r.source == Java && r.node == s.Node && r.ret >= s.began && s.covers(h, r.call) {
 			return "old lists of a Java node that has just started by hand"
 		}
 	}
@@ -101,31 +101,54 @@ func (in *Instance) changedAt(r read) Instant {
 // overwriteTime is how long after a Java node has begun to listen it may cost ephemeral writes.
 const overwriteTime = 2 * time.Second
 
-// overwrites is the period of [History.AllowOverwrites].
-type overwrites struct {
-	node    int
-	byHand  bool
-	listens func() bool
-	from    atomic.Int64 // an Instant; zero until the node listens
+// JavaStart describes the start of a Java node.
+type JavaStart struct {
+	Node   int
+	ByHand bool
+	// Loading, if set, reports whether the node may have loaded its lists. Nothing refreshes those of a node
+	// that joins others by hand, so they overwrite the writes from then on.
+	Loading func() bool
+	Listens func() bool
+}
+
+// javaStart is a period of [History.AllowOverwrites].
+type javaStart struct {
+	JavaStart
+	began     Instant
+	listening atomic.Int64 // an Instant; zero until the node listens
+}
+
+// covers reports whether an instant is before the end of the period.
+func (s *javaStart) covers(h *History, at Instant) bool {
+	listening := Instant(s.listening.Load())
+	return listening == 0 || at <= h.After(listening, overwriteTime)
 }
 
 // AllowOverwrites records that a Java node is about to start. As soon as it listens, it acts as an owner
 // and the others change theirs, before anyone can pause them. Each owner replicates whole lists, so one
 // can overwrite an ephemeral write that another has acknowledged. Heartbeats and expiry would repair that,
 // but a [Bulk] has neither. So such a write has an unknown outcome, and its client repeats it.
-// A node that is started by hand also lists what it has in that time, before it has loaded anything.
-func (h *History) AllowOverwrites(node int, byHand bool, listens func() bool) {
-	h.overwrites.Store(&overwrites{node: node, byHand: byHand, listens: listens})
+// A node that is started by hand also lists what it has in that time.
+func (h *History) AllowOverwrites(s JavaStart) {
+	h.starts.Store(new(append(slices.Clip(h.javaStarts()), &javaStart{JavaStart: s, began: h.Now()})))
+}
+
+func (h *History) javaStarts() []*javaStart {
+	if starts := h.starts.Load(); starts != nil {
+		return *starts
+	}
+	return nil
 }
 
 // mayBeOverwritten reports whether [History.AllowOverwrites] covers a write that was just acknowledged.
 func (h *History) mayBeOverwritten(in *Instance, op Operation) bool {
-	o := h.overwrites.Load()
-	if o == nil || in.Persistent || op == beat || o.from.Load() == 0 && !o.listens() {
-		return false
-	}
-	o.from.CompareAndSwap(0, int64(h.Now()))
-	return h.Now() <= h.After(Instant(o.from.Load()), overwriteTime)
+	return !in.Persistent && op != beat && slices.ContainsFunc(h.javaStarts(), func(s *javaStart) bool {
+		if s.listening.Load() == 0 && !s.Listens() {
+			return s.Loading != nil && s.Loading()
+		}
+		s.listening.CompareAndSwap(0, int64(h.Now()))
+		return s.covers(h, h.Now())
+	})
 }
 
 // sighting is what a node has last shown of an instance.

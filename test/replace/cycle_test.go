@@ -212,8 +212,12 @@ func (c *cycle) step(n *javatest.Node, way string) (r *row, output string) {
 	node := slices.Index(c.nodes, n)
 	if way == "downgrade" || way == "return" {
 		c.RenewServices()
-		if way == "downgrade" || node > 0 { // return pauses the first node before it listens
-			c.history.AllowOverwrites(node, way == "downgrade", func() bool { return javaListens(n) })
+		start := loadtest.JavaStart{Node: node, ByHand: way == "downgrade", Listens: func() bool { return javaListens(n) }}
+		if start.ByHand && node > 0 {
+			start.Loading = func() bool { return n.Successor() == 0 }
+		}
+		if start.ByHand || node > 0 { // return pauses the first node before it listens
+			c.history.AllowOverwrites(start)
 		}
 	}
 	r = c.begin(fmt.Sprintf("%s %d", way, node))
