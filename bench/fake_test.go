@@ -11,6 +11,7 @@ import (
 	"strings"
 	"sync"
 	"testing"
+	"time"
 
 	"nactor/test/proctest"
 )
@@ -29,8 +30,9 @@ type fakeCluster struct {
 	namespaces  map[string]bool
 	requests    map[string]int // by method and path, and "full" for heartbeats with an instance
 	ref         int
-	mute        bool // it does not push
-	immortal    bool // probes do not time out
+	mute        bool          // it does not push
+	immortal    bool          // probes do not time out
+	interval    time.Duration // between heartbeats
 }
 
 func newFakeCluster(t *testing.T) *fakeCluster {

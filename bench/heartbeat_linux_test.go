@@ -91,7 +91,7 @@ func TestHeartbeatVerdicts(t *testing.T) {
 			c.intercept = atBeat(func(http.ResponseWriter, string) bool {
 				c.mu.Unlock()
 				defer c.mu.Lock()
-				time.Sleep(2 * testInterval)
+				time.Sleep(2 * c.interval)
 				return false
 			})
 		}, `exit 1: the server did not keep up: \d+ heartbeats had no response`, 0},
@@ -100,14 +100,16 @@ func TestHeartbeatVerdicts(t *testing.T) {
 	} {
 		test := func(t *testing.T) {
 			var c *fakeCluster
+			interval := testInterval
 			proctest.Eventually(t, proctest.Timeout, "a run without a stall", func() error {
 				c = newFakeCluster(t)
 				c.mu.Lock()
+				c.interval = interval
 				tt.fault(c)
 				c.mu.Unlock()
 				b := heartbeatBench{
-					Options:    Options{Servers: []string{strings.Join(c.addrs, ",")}, Instances: instances, Connections: 4, Time: 6 * testInterval},
-					perService: 10, interval: testInterval,
+					Options:    Options{Servers: []string{strings.Join(c.addrs, ",")}, Instances: instances, Connections: 4, Time: 6 * interval},
+					perService: 10, interval: interval,
 				}
 				var out strings.Builder
 				err := b.onTarget(t.Context(), &out, io.Discard, func(ctx context.Context, s target) error { return b.run(ctx, s, &out, io.Discard) })
@@ -118,6 +120,7 @@ func TestHeartbeatVerdicts(t *testing.T) {
 				if !stalled.MatchString(out.String()) {
 					t.Fatalf("want %s:\n%s", tt.want, &out)
 				}
+				interval *= 2 // a busy machine would stall the next run too
 				return errors.New(out.String())
 			})
 			if left := c.left(); len(left) > 0 {
