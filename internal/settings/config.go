@@ -92,8 +92,6 @@ type Config struct {
 	CheckThisHost     bool
 	PushTrusted       []netip.Prefix
 	HTTPMaxConns      int
-	HTTPMaxSet        bool // HTTPMaxConns is not the default
-	GRPCMaxSet        bool // likewise GRPCMaxClients
 	HTTPMaxPerIP      int
 	HTTPMaxHeader     int    // bytes
 	HTTPMaxBody       int    // bytes

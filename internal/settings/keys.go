@@ -51,7 +51,6 @@ const (
 	keyPreferred      = "nacos.inetutils.preferred-networks"
 	keyIgnored        = "nacos.inetutils.ignored-interfaces"
 	keySiteLocal      = "nacos.inetutils.use-only-site-local-interfaces"
-	keyGRPCMaxClients = "nactor.grpc.max-clients"
 	keyHTTPMaxConns   = "nactor.http.max-connections"
 	keyHTTPMaxPerIP   = "nactor.http.max-connections-per-ip"
 	keyTomcatMaxConns = "server.tomcat.max-connections"
@@ -140,7 +139,7 @@ func networkKeys(c *Config) []Key {
 			Description: "Maximum size of a config's content, in bytes. Can only be raised.",
 		},
 		{
-			Name: keyGRPCMaxClients, Default: "50000",
+			Name: "nactor.grpc.max-clients", Default: "50000",
 			field: into(&c.GRPCMaxClients, integer(0, maxCount)),
 			Description: "Maximum 2.x client connections per node. Further clients are redirected to another node. 0: no " +
 				"limit. Nacos's file `data/loader/limitRule` overrides this.",

@@ -7,11 +7,8 @@ import (
 	"time"
 )
 
-// maxReserve is enough for the files of a node and its connections in a cluster of 25.
+// Half of maxReserve is enough for the files of a node and its connections in a cluster of 25.
 const maxReserve = 512
-
-// reserve returns how many of limit file descriptors clients may not use.
-func reserve(limit uint64) uint64 { return min(limit/8, maxReserve) }
 
 // ClientListener keeps clients from using the last file descriptors, which the node needs for its
 // files and for connections to other nodes. A new socket gets the lowest free descriptor, so its
@@ -19,12 +16,20 @@ func reserve(limit uint64) uint64 { return min(limit/8, maxReserve) }
 type ClientListener struct {
 	net.Listener
 	Logger *slog.Logger
-	// Exempt reports whether the operator has set a limit for this port, which replaces the reserve.
-	Exempt func() bool
+	// HalfReserve lets the clients of this port use half of the reserve.
+	HalfReserve bool
 	// Rejection is sent in plaintext before a rejected connection is closed.
 	Rejection string
 
 	lastLogged time.Time
+}
+
+// reserve returns how many of limit file descriptors clients may not use.
+func (l *ClientListener) reserve(limit uint64) uint64 {
+	if l.HalfReserve {
+		return min(limit/8, maxReserve) / 2
+	}
+	return min(limit/8, maxReserve)
 }
 
 // Accept implements [net.Listener]. It must not be called concurrently.
@@ -39,13 +44,13 @@ func (l *ClientListener) Accept() (net.Conn, error) {
 			raw = wrapper.NetConn() // TLS would wait for a handshake
 		}
 		fd, limit, ok := descriptor(raw)
-		if !ok || fd < limit-reserve(limit) || l.Exempt() {
+		if !ok || fd < limit-l.reserve(limit) {
 			return c, nil
 		}
 		if time.Since(l.lastLogged) > time.Minute {
 			l.lastLogged = time.Now()
 			l.Logger.Warn("rejecting new clients for lack of file descriptors: raise ulimit -n or LimitNOFILE=",
-				"address", l.Addr(), "limit", limit, "reserved", reserve(limit))
+				"address", l.Addr(), "limit", limit, "reserved", l.reserve(limit))
 		}
 		_, _ = io.WriteString(raw, l.Rejection) // it fits the empty send buffer
 		raw.Close()

@@ -7,7 +7,6 @@ import (
 	"log/slog"
 	"net"
 	"os"
-	"sync/atomic"
 	"syscall"
 	"testing"
 )
@@ -26,42 +25,48 @@ func TestClientsLeaveAReserve(t *testing.T) {
 	check(syscall.Setrlimit(syscall.RLIMIT_NOFILE, &syscall.Rlimit{Cur: limit, Max: before.Max}))
 	defer syscall.Setrlimit(syscall.RLIMIT_NOFILE, &before)
 
-	inner, err := net.Listen("tcp", "127.0.0.1:0")
-	check(err)
-	var exempt atomic.Bool
-	l := &ClientListener{Listener: inner, Logger: slog.New(slog.DiscardHandler), Exempt: exempt.Load, Rejection: "full"}
-	done := make(chan struct{})
-	defer func() { l.Close(); <-done }()
-	go func() {
-		defer close(done)
-		for c, err := l.Accept(); err == nil; c, err = l.Accept() {
-			io.WriteString(c, "served")
-			c.Close()
-		}
-	}()
-	expect := func(when, want string) {
+	listen := func(half bool) *ClientListener {
+		inner, err := net.Listen("tcp", "127.0.0.1:0")
+		check(err)
+		l := &ClientListener{Listener: inner, Logger: slog.New(slog.DiscardHandler), HalfReserve: half, Rejection: "full"}
+		done := make(chan struct{})
+		t.Cleanup(func() { l.Close(); <-done })
+		go func() {
+			defer close(done)
+			for c, err := l.Accept(); err == nil; c, err = l.Accept() {
+				io.WriteString(c, "served")
+				c.Close()
+			}
+		}()
+		return l
+	}
+	expect := func(l net.Listener, when, want string) {
 		t.Helper()
-		c, err := net.Dial("tcp", inner.Addr().String())
+		c, err := net.Dial("tcp", l.Addr().String())
 		check(err)
 		defer c.Close()
 		if got, err := io.ReadAll(c); string(got) != want {
 			t.Errorf("%s: got %q, %v; want %q", when, got, err, want)
 		}
 	}
-
 	var held []*os.File
-	for len(held) == 0 || uint64(held[len(held)-1].Fd()) < limit-reserve(limit) {
-		f, err := os.Open(os.DevNull)
-		check(err)
-		defer f.Close()
-		held = append(held, f)
+	fill := func(l *ClientListener) {
+		for len(held) == 0 || uint64(held[len(held)-1].Fd()) < limit-l.reserve(limit) {
+			f, err := os.Open(os.DevNull)
+			check(err)
+			t.Cleanup(func() { f.Close() })
+			held = append(held, f)
+		}
 	}
-	expect("only the reserve is left", "full")
-	exempt.Store(true)
-	expect("with an explicit limit", "served")
-	exempt.Store(false)
+
+	whole, half := listen(false), listen(true)
+	fill(whole)
+	expect(whole, "only the reserve is left", "full")
+	expect(half, "the port may use half of it", "served")
+	fill(half)
+	expect(half, "only the other half is left", "full")
 	for _, f := range held[:8] {
 		f.Close()
 	}
-	expect("descriptors are free again", "served")
+	expect(whole, "descriptors are free again", "served")
 }

@@ -62,10 +62,11 @@ func (n *Node) listen(purpose, setting string, port int, t settings.TLS) (net.Li
 	return &tlsport.Listener{Listener: ln, Config: tlsConfig, AllowPlain: allowPlain}, nil
 }
 
-// httpClients makes an HTTP port leave a reserve of file descriptors.
+// httpClients makes an HTTP port leave a reserve of file descriptors. It may use some that 2.x clients
+// may not, so that probes and operators still get through.
 func (n *Node) httpClients(ln net.Listener) net.Listener {
 	return &socket.ClientListener{
-		Listener: ln, Logger: n.logs.Main, Exempt: func() bool { return n.cfg.HTTPMaxSet },
+		Listener: ln, Logger: n.logs.Main, HalfReserve: true,
 		Rejection: "HTTP/1.1 503 Service Unavailable\r\nConnection: close\r\nContent-Type: text/plain\r\n\r\n" +
 			"too many connections: the limit is the server's ulimit -n",
 	}

@@ -872,8 +872,7 @@ func (n *Node) serveGRPC(context.Context) error {
 	n.configs.OnPresence(n.grpc.ConfigPresenceChanged)
 	local := backend.LocalClients{Server: n.grpc, Limits: limits, Release: n.opts.Version, DataDir: n.cfg.DataDir()}
 	n.clients.SetServer(connections.Server{Load: local.Load, Shrink: local.Shrink})
-	explicit := func() bool { return n.cfg.GRPCMaxSet || limits.Limits().Total != base.Total }
-	port := &socket.ClientListener{Listener: n.ports.grpc, Logger: n.logs.Main, Exempt: explicit}
+	port := &socket.ClientListener{Listener: n.ports.grpc, Logger: n.logs.Main}
 	n.background(limits.Watch, func(context.Context) { n.failOn(n.grpc.Serve(port)) }) // Stop shuts it down first
 	return nil
 }
