@@ -442,9 +442,17 @@ func (t *Transport) InstallSnapshot(
 	resp *raft.InstallSnapshotResponse,
 	data io.Reader,
 ) error {
-	err := t.send(id, at, &resp.RPCHeader, &resp.Term, func(at raft.ServerAddress) error {
-		return t.inner.InstallSnapshot(id, at, m, resp, data)
+	// The response to a snapshot names no sender, and another node at that address would discard its log.
+	probe := &raft.AppendEntriesRequest{RPCHeader: m.RPCHeader, Term: m.Term, PrevLogEntry: m.LastLogIndex, PrevLogTerm: m.LastLogTerm}
+	var probed raft.AppendEntriesResponse
+	err := t.send(id, at, &probed.RPCHeader, &probed.Term, func(at raft.ServerAddress) error {
+		return t.inner.AppendEntries(id, at, probe, &probed)
 	})
+	if err == nil {
+		err = t.send(id, at, &resp.RPCHeader, &resp.Term, func(at raft.ServerAddress) error {
+			return t.inner.InstallSnapshot(id, at, m, resp, data)
+		})
+	}
 	if err != nil {
 		t.awaitPeer(id, m.Term)
 	}

@@ -3,6 +3,7 @@ package transport
 import (
 	"bytes"
 	"errors"
+	"io"
 	"math"
 	"net"
 	"slices"
@@ -26,6 +27,37 @@ func TestImplausibleResponseTerm(t *testing.T) {
 			t.Errorf("%d: %v", term, err)
 		}
 	}
+}
+
+// A snapshot makes its receiver discard its log, so it must not go to another node at a member's address.
+func TestSnapshotOnlyToItsMember(t *testing.T) {
+	for responder, want := range map[string]int{"member": 1, "other": 0} {
+		peer := &snapshotPeer{id: responder}
+		g := &Transport{inner: peer, node: Node{
+			Term: func() uint64 { return 7 }, AddressOf: func(raft.ServerID) (string, bool) { return "", false }, CheckPeer: func(raft.ServerID) error { return nil },
+			OnContact: func(raft.ServerID) {}, Leads: func(raft.ServerID, uint64) bool { return false },
+		}}
+		err := g.InstallSnapshot("member", "address", &raft.InstallSnapshotRequest{Term: 7}, &raft.InstallSnapshotResponse{}, nil)
+		if peer.snapshots != want || (err == nil) != (want == 1) {
+			t.Errorf("%s responds: it got %d snapshots, want %d: %v", responder, peer.snapshots, want, err)
+		}
+	}
+}
+
+type snapshotPeer struct {
+	raft.Transport
+	id        string
+	snapshots int
+}
+
+func (p *snapshotPeer) AppendEntries(_ raft.ServerID, _ raft.ServerAddress, _ *raft.AppendEntriesRequest, r *raft.AppendEntriesResponse) error {
+	r.ID = []byte(p.id)
+	return nil
+}
+
+func (p *snapshotPeer) InstallSnapshot(raft.ServerID, raft.ServerAddress, *raft.InstallSnapshotRequest, *raft.InstallSnapshotResponse, io.Reader) error {
+	p.snapshots++
+	return nil
 }
 
 // A lagging member is sent no more at a time than a slow network can deliver before the timeout.
