@@ -26,7 +26,7 @@
 //	settings    "config/" config variant                   → config or gray release
 //	settings    "history/" config id                       → history entry
 //	settings    "capacity/" group \x00 namespace           → config capacity limits
-//	settings    "pad/0" to "pad/2"                         → nothing, file/spacers.go
+//	settings    "d/", "e/", "pad/" 0 to 2                  → nothing, file/spacers.go
 //	settings    "revision/service/" slot                   → revision of services, records/revisions.go
 //	settings    "revision/config/" slot, "revision/settings" → a random token, records/update.go
 //	settings    "raft/applied", "raft/configuration",

@@ -10,7 +10,10 @@ import (
 
 func TestCommitDoesNotRewriteLargeRecords(t *testing.T) {
 	const large = 256 << 10
-	for _, hot := range []string{"raft/applied", "revision/service/1"} { // of a member, and of a standalone server
+	for _, keys := range [][2]string{
+		{"raft/applied", "history/"}, {"revision/service/1", "history/"}, {"document/a", "config/"}, {"document/a", "history/"},
+	} {
+		hot, prefix := keys[0], keys[1]
 		dir := t.TempDir()
 		if err := create(dir); err != nil {
 			t.Fatal(err)
@@ -38,9 +41,9 @@ func TestCommitDoesNotRewriteLargeRecords(t *testing.T) {
 		}
 		write(hot, []byte("0"))
 		for i := range 24 {
-			key, payload := fmt.Sprintf("history/%02d", i), make([]byte, large)
+			key, payload := fmt.Sprintf("%s%02d", prefix, i), make([]byte, large)
 			if i >= 12 { // deletions merge leaves
-				key, payload = fmt.Sprintf("history/%02d", 23-i), nil
+				key, payload = fmt.Sprintf("%s%02d", prefix, 23-i), nil
 			}
 			write(key, payload)
 			if n := write(hot, []byte("1")); n == 0 || n >= large {
