@@ -50,10 +50,10 @@ func TestLeadershipGoesToALiveNode(t *testing.T) {
 		storetest.MustCommit(t, leader, storetest.Service(storetest.Key, 1))
 		c.awaitState(storetest.ServicesOf(t, leader))
 		followers := slices.DeleteFunc(slices.Clone(c.nodes), func(n *testNode) bool { return n == leader })
-		// Among equal logs, raft picks the first in the configuration.
-		slices.SortFunc(followers, func(a, b *testNode) int { return strings.Compare(a.NodeID(), b.NodeID()) })
-		followers[0].crash(t)
-		time.Sleep(200 * time.Millisecond)
+		if followers[1].NodeID() == string(leader.transport.Followers()[0]) {
+			slices.Reverse(followers)
+		}
+		followers[0].crash(t) // the first choice
 		leader.transferLeadership()
 		if c.leader() != followers[1] {
 			t.Error("the live follower is not the leader")

@@ -316,7 +316,13 @@ func (r *Store) transferLeadership() {
 		if i < 0 || !r.recentlySeen(string(id)) {
 			continue
 		}
-		err := r.await(r.raft.LeadershipTransferToServer(id, servers[i].Address))
+		// After a transfer to a dead node, raft would reject the next one for seconds.
+		ctx, cancel := context.WithTimeout(context.Background(), 2*r.opt.Heartbeat)
+		err := r.ping(ctx, Server{string(id), string(servers[i].Address)})
+		cancel()
+		if err == nil {
+			err = r.await(r.raft.LeadershipTransferToServer(id, servers[i].Address))
+		}
 		if err == nil {
 			return
 		}
