@@ -3,6 +3,7 @@ package cluster
 import (
 	"context"
 	"log/slog"
+	"maps"
 	"strings"
 	"sync"
 	"time"
@@ -42,24 +43,40 @@ type logWriter struct {
 	log *slog.Logger
 
 	mu     sync.Mutex
-	warned time.Time
+	warned map[string]time.Time // by the first words of a message
 }
 
 // serfWarnInterval limits the warnings: an error such as a full disk repeats with every event.
 const serfWarnInterval = 30 * time.Second
 
-// Write logs serf's errors as warnings, and the rest at debug level. That includes memberlist's
-// errors: it logs one for every attempt to reach a dead node, and the membership reports the outcome.
+// Write logs as warnings serf's errors, its lost messages, and memberlist's errors on its own sockets. The rest
+// is at debug level: memberlist logs every attempt to reach a dead node, and the membership reports the outcome.
 func (w *logWriter) Write(line []byte) (int, error) {
 	text, level := strings.TrimSpace(string(line)), slog.LevelDebug
-	w.mu.Lock()
-	if strings.HasPrefix(text, "[ERR] serf:") && time.Since(w.warned) >= serfWarnInterval {
-		level, w.warned = slog.LevelWarn, time.Now()
+	isError := strings.HasPrefix(text, "[ERR] serf:") || strings.HasPrefix(text, "[ERR] memberlist: Error ")
+	if (isError || strings.HasSuffix(text, "dropping messages!")) && w.due(text) {
+		level = slog.LevelWarn
 	}
-	w.mu.Unlock()
 	if _, rest, ok := strings.Cut(text, "] "); ok {
 		text = rest
 	}
 	w.log.Log(context.Background(), level, text)
 	return len(line), nil
+}
+
+// due reports whether no message of this kind was logged recently.
+func (w *logWriter) due(text string) bool {
+	words := strings.SplitN(text, " ", 7)
+	kind := strings.Join(words[:min(len(words), 6)], " ")
+	w.mu.Lock()
+	defer w.mu.Unlock()
+	maps.DeleteFunc(w.warned, func(_ string, at time.Time) bool { return time.Since(at) >= serfWarnInterval })
+	if _, recent := w.warned[kind]; recent {
+		return false
+	}
+	if w.warned == nil {
+		w.warned = map[string]time.Time{}
+	}
+	w.warned[kind] = time.Now()
+	return true
 }

@@ -62,9 +62,10 @@ func TestSerfErrorsAreWarnings(t *testing.T) {
 	w.Write([]byte("[ERR] memberlist: Push/Pull with b failed: connection refused\n"))
 	for range 2 {
 		w.Write([]byte("[ERR] serf: Failed to update snapshot: no space left on device\n"))
+		w.Write([]byte("[ERR] memberlist: Error accepting TCP connection: too many open files\n"))
 	}
-	if got := log.String(); strings.Count(got, "\n") != 1 || !strings.Contains(got, "WARN") || !strings.Contains(got, "no space left") {
-		t.Errorf("want one warning about the snapshot, got:\n%s", got)
+	if got := log.String(); strings.Count(got, "\n") != 2 || !strings.Contains(got, "open files") || !strings.Contains(got, "no space left") {
+		t.Errorf("want one warning of each kind, got:\n%s", got)
 	}
 }
 

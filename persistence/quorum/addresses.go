@@ -2,6 +2,7 @@ package quorum
 
 import (
 	"context"
+	"errors"
 
 	"github.com/hashicorp/raft"
 
@@ -21,16 +22,15 @@ func (r *Store) lockMembers(ctx context.Context, change func() error) error {
 }
 
 // UpdateAddresses records the members' current addresses in the raft configuration, which is all
-// that a restarted node knows of a member that is down. Call it on the leader. It skips a member at
-// the address of another that is not known to have moved.
+// that a restarted node knows of a member that is down. Call it on the leader. A member at the
+// address of another that is not known to have moved is an error, which does not stop the rest.
 func (r *Store) UpdateAddresses(ctx context.Context) error {
 	return r.lockMembers(ctx, func() error {
+		var errs []error
 		for _, m := range r.Peers() {
-			if err := r.setAddress(ctx, m); err != nil && errdefs.KindOf(err) != errdefs.KindInvalid {
-				return err
-			}
+			errs = append(errs, r.setAddress(ctx, m))
 		}
-		return nil
+		return errors.Join(errs...)
 	})
 }
 
