@@ -34,8 +34,7 @@ type Config struct {
 	// are accepted.
 	Remote []remote.ConfigOption
 	// Inboxes are the handlers for messages from other nodes, by inbox name. Each runs on its own
-	// goroutine, one message at a time, and must not block. from is the sender's node id, which may
-	// not be in this node's membership yet.
+	// goroutine, one message at a time, and must not block. from is the sender's node id.
 	Inboxes map[string]func(from string, message proto.Message)
 }
 

@@ -100,24 +100,25 @@ func TestStandalone(t *testing.T) {
 			t.Errorf("activated %v", pid)
 		}
 	})
-	t.Run("messages of an incompatible node are dropped", func(t *testing.T) {
+	t.Run("messages of incompatible and unknown nodes are dropped", func(t *testing.T) {
 		var ms Membership
 		ms.current.Store(newMembers([]*Member{
 			{ID: "self", Protocols: protocol.Supported(), Status: Alive, State: Ready},
+			{ID: "peer", Protocols: protocol.Supported(), Status: Alive, State: Joining},
 			{ID: "old", Protocols: protocol.Range{First: 1, Last: 3}, Status: Alive, State: Joining},
-		}, "self"))
+		}, "self", nil))
 		c.membership.Store(&ms)
 		defer c.membership.Store(nil)
-		senders := make(chan string, 2)
+		senders := make(chan string, 3)
 		if err := c.openInbox("test", func(from string, _ proto.Message) { senders <- from }); err != nil {
 			t.Fatal(err)
 		}
 		local := c.System().NewLocalPID
-		for _, from := range []string{"old", "unknown"} {
+		for _, from := range []string{"old", "unknown", "peer"} {
 			c.System().Root.RequestWithCustomSender(local(InboxPrefix+"test"), &emptypb.Empty{}, local(senderPrefix+from))
 		}
-		if got := <-senders; got != "unknown" {
-			t.Errorf("the first message is from %q, want that of the node that gossip has yet to report", got)
+		if got := <-senders; got != "peer" {
+			t.Errorf("the first message is from %q, want that of the compatible member", got)
 		}
 	})
 	t.Run("remote calls are rejected", func(t *testing.T) {

@@ -57,7 +57,8 @@ type Member struct {
 	Tunneled          bool   // it accepts gossip streams on its raft port instead of its gossip port
 	DoubleWriteClosed bool   // it knows that double write is closed, so 1.X nodes are rejected
 	Removed           string // id of a node that is still running although it was permanently removed
-	Cluster           string // id of the cluster whose data it holds; "" if it has none yet or runs an older release
+	Cluster           string // what 0.3.0 takes for the id of its store; "" if it has no data yet
+	Store             string // id of its store; "" if it knows none
 	Full              bool   // its store rejects writes: its disk is full, or its data was deleted
 	Behind            bool   // its store lacks changes that other nodes have
 	// Leaderless is set if it has no contact with the raft leader. Older releases never set it.
@@ -67,7 +68,11 @@ type Member struct {
 	Status   Status
 	LastSeen time.Time // when it was last alive; zero if this node has never seen it alive
 	startID  uint64    // orders the runs of a node; see nextStartID
+	removed  bool      // permanently, from this node's store
 }
+
+// Unidentified reports whether the member runs a release that gives its store no id.
+func (m *Member) Unidentified() bool { return m.Protocols.Last < protocol.StoreIDs }
 
 // Addr returns the member's HTTP address, host:port, by which operators know it.
 func (m *Member) Addr() string { return net.JoinHostPort(m.Host, strconv.Itoa(m.HTTPPort)) }
@@ -139,15 +144,18 @@ const (
 	tagDoubleWriteClosed = "dwc"
 	tagRemoved           = "rm"
 	tagCluster           = "cl"
+	tagStore             = "s" // omitted if tagCluster has the id
 	tagFull              = "full"
 	tagBehind            = "late"
 	tagLeaderless        = "nl"
 	tagReach             = "r"
 )
 
-// maxRelease limits the length of the release tag, so that all tags fit even with the longest host
-// name.
-const maxRelease = 24
+// The release tag is cut to these lengths, so that all tags fit even with the longest host name.
+const (
+	maxRelease        = 24
+	maxHostAndRelease = 262
+)
 
 // tags is the inverse of parseMember.
 func (m *Member) tags() map[string]string {
@@ -157,7 +165,7 @@ func (m *Member) tags() map[string]string {
 		tagSerf: strconv.Itoa(m.SerfPort), tagState: string(m.State), tagProtocols: m.Protocols.String(),
 	}
 	if m.Release != "" {
-		t[tagRelease] = m.Release[:min(len(m.Release), maxRelease)]
+		t[tagRelease] = m.Release[:max(0, min(len(m.Release), maxRelease, maxHostAndRelease-len(m.Host)))]
 	}
 	if m.Bootstrapped {
 		t[tagBootstrapped] = "1"
@@ -176,6 +184,9 @@ func (m *Member) tags() map[string]string {
 	}
 	if m.Cluster != "" {
 		t[tagCluster] = m.Cluster
+	}
+	if m.Store != "" && m.Store != m.Cluster {
+		t[tagStore] = m.Store
 	}
 	if m.Full {
 		t[tagFull] = "1"
@@ -211,9 +222,13 @@ func parseMember(process string, t map[string]string) (*Member, bool) {
 		Removed:           t[tagRemoved],
 		Release:           t[tagRelease],
 		Cluster:           t[tagCluster],
+		Store:             t[tagStore],
 		Full:              t[tagFull] == "1",
 		Behind:            t[tagBehind] == "1",
 		Leaderless:        t[tagLeaderless] == "1",
+	}
+	if m.Cluster != OriginalCluster {
+		m.Store = cmp.Or(m.Cluster, m.Store)
 	}
 	ok := m.ID != "" && m.Host != ""
 	port := func(tag string) int {
@@ -243,30 +258,37 @@ type Members struct {
 	responded map[string]bool // seeds, by their first address; see [Members.Reached]
 
 	protocol     int
-	incompatible map[string]string // node id to the id of a node that it is incompatible with
+	incompatible map[string]string // node id to the id of a node that it shares no protocol version with
+
+	foreign   map[string]bool // ids of the nodes of other stores
+	kin       *Member         // a node of the store that this one belongs to, or would join
+	preferred *Member         // see [Members.Preferred]
 }
 
 // newMembers builds a snapshot from the current process of each node; see supersedes. self is the
-// id of this node.
-func newMembers(all []*Member, self string) *Members {
+// id of this node. Without a lineage, all nodes count as members of its store.
+func newMembers(all []*Member, self string, lineage *Lineage) *Members {
 	ms := &Members{byID: make(map[string]*Member, len(all))}
 	for _, m := range all {
 		if old := ms.byID[m.ID]; old == nil || m.supersedes(old) {
 			ms.byID[m.ID] = m
 		}
 	}
+	if local := ms.byID[self]; local != nil && lineage != nil {
+		ms.separateStores(local, lineage)
+	}
 	present := map[string]protocol.Node{}
 	for _, m := range ms.byID {
-		if m.Present() {
+		if m.Present() && !ms.foreign[m.ID] {
 			present[m.ID] = protocol.Node{Protocols: m.Protocols, Serving: m.State != Joining}
 		}
 	}
 	ms.protocol, ms.incompatible = protocol.Negotiate(present)
-	ms.separateClusters()
-	local := ms.byID[self]
 	var ready []string
 	for id, m := range ms.byID {
-		if m.Present() && ((ms.incompatible[id] == "") != (ms.incompatible[self] == "") || local != nil && local.foreign(m)) {
+		// A node that yields leaves the empty ones to the other store.
+		otherStore := ms.foreign[id] || ms.preferred != nil && id != self && !m.hasData()
+		if m.Present() && (otherStore || (ms.incompatible[id] == "") != (ms.incompatible[self] == "")) {
 			marked := *m
 			marked.Status = Incompatible
 			m = &marked
@@ -385,13 +407,11 @@ func (ms *Members) Protocol() int { return ms.protocol }
 // it. It returns "" if the node is compatible.
 func (ms *Members) Incompatibility(id string) string {
 	m, other := ms.byID[id], ms.byID[ms.incompatible[id]]
-	if other == nil {
+	switch {
+	case m == nil:
 		return ""
-	}
-	if m.foreign(other) {
-		return fmt.Sprintf("%s holds the data of another cluster (id %s) than %s (id %s), and they cannot be merged. "+
-			"Stop the nodes whose data you do not want, save it with nactor backup --home if needed, and start them with --replace-node",
-			m.Addr(), m.Cluster, other.Addr(), other.Cluster)
+	case other == nil:
+		return ms.foreignReason(m)
 	}
 	reason := fmt.Sprintf("%s speaks protocol versions %s and %s speaks %s: they need a common version to form a cluster. "+
 		"Run a release on %s that supports one of the other nodes' versions",

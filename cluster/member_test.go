@@ -15,13 +15,13 @@ func TestAtPrefersLiveMember(t *testing.T) {
 	dead := &Member{ID: "a", Process: "a-1", Host: "10.0.0.1", HTTPPort: 8848, Status: Failed}
 	up := &Member{ID: "b", Process: "b-1", Host: "10.0.0.1", HTTPPort: 8848, Status: Alive}
 	left := &Member{ID: "c", Process: "c-1", Host: "10.0.0.1", HTTPPort: 8848, Status: Left}
-	if got := newMembers([]*Member{dead, up, left}, "").At("10.0.0.1:8848"); got != up {
+	if got := newMembers([]*Member{dead, up, left}, "", nil).At("10.0.0.1:8848"); got != up {
 		t.Errorf("%+v", got)
 	}
-	if got := newMembers([]*Member{dead}, "").At("10.0.0.1:8848"); got != dead {
+	if got := newMembers([]*Member{dead}, "", nil).At("10.0.0.1:8848"); got != dead {
 		t.Errorf("%+v", got)
 	}
-	if got := newMembers([]*Member{dead}, "").At("10.0.0.2:8848"); got != nil {
+	if got := newMembers([]*Member{dead}, "", nil).At("10.0.0.2:8848"); got != nil {
 		t.Errorf("%+v", got)
 	}
 }
@@ -49,7 +49,7 @@ func TestLastSeen(t *testing.T) {
 		if !m.LastSeen.Equal(step.want) {
 			t.Errorf("step %d: %v, want %v", i, m.LastSeen, step.want)
 		}
-		known = newMembers([]*Member{m}, "")
+		known = newMembers([]*Member{m}, "", nil)
 	}
 }
 
@@ -58,7 +58,7 @@ func TestProtocol(t *testing.T) {
 	for status, want := range map[Status]int{Alive: 4, Suspect: 4, Failed: 5, Left: 5} {
 		ms := newMembers([]*Member{
 			{ID: "a", Protocols: protocol.Parse("4-5"), Status: Alive}, {ID: "b", Protocols: protocol.Parse("1-4"), Status: status},
-		}, "a")
+		}, "a", nil)
 		if got := ms.Protocol(); got != want {
 			t.Errorf("with an older node that is %s: version %d, want %d", status, got, want)
 		}
@@ -83,7 +83,7 @@ func TestIncompatibleProtocols(t *testing.T) {
 			{ID: "c", Host: "c", HTTPPort: 1, Protocols: protocol.Parse(tt.c), Status: Alive, State: Joining},
 		}
 		for self, want := range map[string][]Status{"b": {Alive, Alive, Incompatible}, "c": {Incompatible, Incompatible, Alive}} {
-			ms := newMembers(all, self)
+			ms := newMembers(all, self, nil)
 			if got := []Status{ms.Find("a").Status, ms.Find("b").Status, ms.Find("c").Status}; !slices.Equal(got, want) {
 				t.Errorf("%+v: node %s sees %v, want %v", tt, self, got, want)
 			}
@@ -120,7 +120,7 @@ func TestWithLeader(t *testing.T) {
 			got.Status = m.Status
 			all = append(all, got)
 		}
-		if got := newMembers(all, "a").WithLeader("a", []string{"a", "b", "c"}); len(got) != tt.want {
+		if got := newMembers(all, "a", nil).WithLeader("a", []string{"a", "b", "c"}); len(got) != tt.want {
 			t.Errorf("%s: %d nodes, want %d", name, len(got), tt.want)
 		}
 	}
@@ -136,7 +136,7 @@ func TestRemoteEndpoint(t *testing.T) {
 		"[fd00::2]:9849": {pod("a", "fd00::1", Alive, 1), pod("b", "fd00::2", Alive, 3), pod("c", "fd00::3", Alive, 2)},
 		"pod:9849":       nil,
 	} {
-		if got := newMembers(all, "").RemoteEndpoint("pod:9849"); got != want {
+		if got := newMembers(all, "", nil).RemoteEndpoint("pod:9849"); got != want {
 			t.Errorf("got %s, want %s", got, want)
 		}
 	}

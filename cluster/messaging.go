@@ -37,14 +37,15 @@ func (i *inbox) Receive(ctx actor.Context) {
 
 const senderPrefix = "node-"
 
-// excludes reports whether a node is incompatible. It may not know that yet, and still send.
+// excludes reports whether a node's messages must be dropped: it is incompatible, which it may not
+// know yet, or gossip has not said which store it belongs to.
 func (c *Cluster) excludes(id string) bool {
 	ms := c.Membership()
 	if ms == nil {
-		return false
+		return true
 	}
 	m := ms.Members().Find(id)
-	return m != nil && m.Status == Incompatible
+	return m == nil || m.Status == Incompatible
 }
 
 func (c *Cluster) openInbox(name string, receive func(string, proto.Message)) error {

@@ -75,14 +75,14 @@ func TestMembersKeepCurrentProcess(t *testing.T) {
 		m("c", "c-1", 1, Suspect, Ready),
 		m("d", "d-1", 1, Alive, Leaving),
 		m("e", "e-1", 1, Alive, Ready),
-	}, "")
+	}, "", nil)
 	// A second process was started from a copy of the node's home directory, at another address.
 	first, copied := m("x", "x-1", 1, Alive, Ready), m("x", "x-2", 2, Alive, Joining)
 	copied.HTTPPort = 2
 	for _, status := range []Status{Alive, Left, Failed} {
 		copied.Status = status
 		for _, list := range [][]*Member{{first, copied}, {copied, first}} {
-			if got := newMembers(list, "").Find("x").Process; got != "x-1" {
+			if got := newMembers(list, "", nil).Find("x").Process; got != "x-1" {
 				t.Errorf("with a copy that is %s, x is %s", status, got)
 			}
 		}
@@ -91,7 +91,7 @@ func TestMembersKeepCurrentProcess(t *testing.T) {
 	moved := m("x", "x-2", 2, Alive, Joining)
 	moved.HTTPPort = 2
 	dead := m("x", "x-1", 1, Failed, Ready)
-	if got := newMembers([]*Member{dead, moved}, "").Find("x").Process; got != "x-2" {
+	if got := newMembers([]*Member{dead, moved}, "", nil).Find("x").Process; got != "x-2" {
 		t.Errorf("x is %s after it moved", got)
 	}
 	if got := ms.Find("a").Process; got != "a-2" {
@@ -109,13 +109,13 @@ func TestHealthier(t *testing.T) {
 	for i, a := range order {
 		a.Status, a.State = Alive, Ready
 		for j, b := range order {
-			if got := newMembers([]*Member{a}, "").Healthier(b) != nil; got != (i < j) {
+			if got := newMembers([]*Member{a}, "", nil).Healthier(b) != nil; got != (i < j) {
 				t.Errorf("%s is healthier than %s: %v", a.ID, b.ID, got)
 			}
 		}
 	}
 	healthy.State = Joining
-	if newMembers([]*Member{healthy}, "").Healthier(both) != nil {
+	if newMembers([]*Member{healthy}, "", nil).Healthier(both) != nil {
 		t.Error("a joining node is returned as healthier")
 	}
 }
@@ -126,7 +126,8 @@ func TestLargestTagsFit(t *testing.T) {
 	m := &Member{
 		ID: id, Host: strings.Repeat("h", 253), HTTPPort: 65535, RemotePort: 65535, RaftPort: 65535, SerfPort: 65535,
 		Version: "2.0.3", Release: strings.Repeat("1", 100), Protocols: protocol.Supported(), State: Joining, ReadyToUpgrade: &no,
-		Bootstrapped: true, Tunneled: true, DoubleWriteClosed: true, Removed: id, Cluster: id[:12], Full: true, Behind: true, Leaderless: true,
+		Bootstrapped: true, Tunneled: true, DoubleWriteClosed: true, Removed: id, Cluster: OriginalCluster, Store: id[:16],
+		Full: true, Behind: true, Leaderless: true,
 		startID: uint64(time.Now().UnixMilli()),
 	}
 	size := 4 // serf's magic byte, and MessagePack's header of a map
@@ -145,7 +146,7 @@ func TestTagsRoundTrip(t *testing.T) {
 	yes := true
 	m := &Member{
 		ID: "8f0c9f3e-1d7a-4d38-9a3c-1a2b3c4d5e6f", Process: "p", Host: "fe80::1", HTTPPort: 65535, RemotePort: 1, RaftPort: 2, SerfPort: 3,
-		Version: "2.0.3", Release: "0.2.0", State: Ready, ReadyToUpgrade: &yes, Bootstrapped: true, Intent: "3,,false", Tunneled: true, Full: true, Behind: true, startID: uint64(time.Now().UnixMilli()),
+		Version: "2.0.3", Release: "0.2.0", State: Ready, ReadyToUpgrade: &yes, Bootstrapped: true, Intent: "3,,false", Cluster: OriginalCluster, Store: "s", Tunneled: true, Full: true, Behind: true, startID: uint64(time.Now().UnixMilli()),
 	}
 	got, ok := parseMember("p", m.tags())
 	if !ok || *got.ReadyToUpgrade != yes {

@@ -45,6 +45,9 @@ type Gossip struct {
 	// Removed reports whether another node was permanently removed. Such a node owns nothing,
 	// whatever state it announces. It may be nil.
 	Removed func(id string) bool
+	// Lineage tells the nodes of this node's store from others; see also [Membership.Refresh]. If nil,
+	// all nodes belong to it.
+	Lineage func() *Lineage
 	// Changed is called with each new membership snapshot. Calls do not overlap.
 	Changed func(*Members)
 }
@@ -166,6 +169,9 @@ func (r reaper) ReconnectTimeout(s *serf.Member, timeout time.Duration) time.Dur
 
 // Members returns the current membership snapshot.
 func (m *Membership) Members() *Members { return m.current.Load() }
+
+// Refresh rebuilds the snapshot soon, because the lineage may have changed.
+func (m *Membership) Refresh() { m.wake.Send() }
 
 // Self returns this node as others see it.
 func (m *Membership) Self() *Member {
@@ -416,7 +422,7 @@ func (m *Membership) rebuild() {
 			member.Status = Alive // includes a leaving member, which still responds
 		}
 		if m.cfg.Removed != nil && m.cfg.Removed(member.ID) {
-			member.State = Joining
+			member.State, member.removed = Joining, true
 		}
 		member.LastSeen = lastSeen(known, member, now)
 		if s.Name == m.self.Process {
@@ -435,7 +441,11 @@ func (m *Membership) rebuild() {
 	responded := maps.Clone(m.responded)
 	m.mu.Unlock()
 	m.conflict.Store(conflict)
-	next := newMembers(all, m.self.ID)
+	var lineage *Lineage
+	if m.cfg.Lineage != nil {
+		lineage = m.cfg.Lineage()
+	}
+	next := newMembers(all, m.self.ID, lineage)
 	next.responded = responded
 	if self := next.Find(m.self.ID); self != nil && self.Process != m.self.Process {
 		next.duplicate = self

@@ -140,7 +140,19 @@ func (d *Directory) VoterIDs() (ids []string) {
 	return ids
 }
 
-// ClusterID returns the ID of the cluster whose data this node holds, or "" if it has none yet.
+// Lineage returns what tells the nodes of this node's store from others.
+func (d *Directory) Lineage() *cluster.Lineage {
+	return &cluster.Lineage{Store: d.Raft.StoreID(), Knows: d.Raft.Knows, Lagging: !d.Raft.CaughtUp(), Names: d.names}
+}
+
+// names reports whether this node was told to join an address that none of its voters has. Another
+// store's node at a voter's address has merely inherited it, as pods do.
+func (d *Directory) names(addr string) bool {
+	return d.List.leadsTo(addr) &&
+		!slices.ContainsFunc(d.Raft.Peers(), func(v quorum.Server) bool { return d.List.HTTPAddr(v.Addr) == addr })
+}
+
+// ClusterID returns the ID that 0.3.0 expects of this node's store, or "" if it has no data yet.
 func (d *Directory) ClusterID() string {
 	if !d.Raft.EverHadLeader() {
 		return ""
@@ -150,7 +162,7 @@ func (d *Directory) ClusterID() string {
 		d.Logger.Error("cannot read the cluster id", "err", err)
 		return ""
 	}
-	return cmp.Or(string(id), voters.OriginalCluster)
+	return cmp.Or(string(id), cluster.OriginalCluster)
 }
 
 // Problem describes what is wrong with a member: why it is incompatible, or why its store is

@@ -6,7 +6,7 @@
 //
 //	1-3  releases before 0.3.0; no longer supported
 //	4    0.3.0: a connection's instances are replicated as one publication
-//	5    the switch to 2.0 hides twins instead of deleting them
+//	5    the switch to 2.0 hides twins instead of deleting them; every store has an id
 //
 // # Adding or changing a message
 //
@@ -44,6 +44,9 @@ const OldestRelease = "0.3.0"
 
 // Twins is the version from which nodes keep an ip:port in several clusters through 2.0 mode.
 const Twins = 5
+
+// StoreIDs is the version from which nodes give their store an id, and announce it.
+const StoreIDs = 5
 
 // Supported returns the versions that this binary supports.
 func Supported() Range { return Parse(spoken) }

@@ -52,8 +52,18 @@ func (g Gate) MayCampaign() bool {
 	return gossip != nil && !gossip.MayBeCopy()
 }
 
+// StoreOf returns the id of a node's store, if gossip says that it has this node's data. The id is ""
+// for a node of 0.3.0; a later release announces one as soon as it has a leader.
+func (g Gate) StoreOf(id string) (store string, ok bool) {
+	m := g.find(id)
+	if m == nil || m.Status == cluster.Incompatible {
+		return "", false
+	}
+	return m.Store, m.Store != "" || m.Cluster != "" && m.Unidentified()
+}
+
 // CheckPeer returns an error if a node is incompatible and must not exchange raft messages with
-// this one.
+// this one. Of the nodes that gossip has not reported, the store accepts only its members.
 func (g Gate) CheckPeer(id string) error {
 	if g.Replace.abandons(id) {
 		return errors.New("it is a member of the cluster that this node has left")

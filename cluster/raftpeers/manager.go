@@ -7,6 +7,8 @@ import (
 	"cmp"
 	"context"
 	"errors"
+	"fmt"
+	"slices"
 	"sync"
 	"sync/atomic"
 	"time"
@@ -43,6 +45,7 @@ type Manager struct {
 	raft         *quorum.Store
 	absence      voters.Tracker         // used only by Run
 	promised     [][]voters.Voter       // likewise; see [voters.Start]
+	lineage      string                 // likewise; see refreshMembership
 	waiting      atomic.Pointer[string] // why this node has no store yet
 	started      time.Time
 	selfRemovals atomic.Int32 // requests in flight that may remove this node; it responds to them before exiting
@@ -77,6 +80,7 @@ func (rp *Manager) Run(ctx context.Context) error {
 		if err := rp.checkForeign(); err != nil {
 			return err
 		}
+		rp.identify(ctx)
 		switch {
 		case !rp.raft.HasState():
 			rp.maybeBootstrap(ctx)
@@ -91,13 +95,34 @@ func (rp *Manager) Run(ctx context.Context) error {
 			self.Intent, self.Bootstrapped = intent, self.Bootstrapped || intent == ""
 			self.Removed = rp.nextRemoved(self.Removed)
 			self.Cluster = cmp.Or(rp.dir.ClusterID(), self.Cluster)
+			self.Store = rp.raft.StoreID()
 		})
+		rp.refreshMembership()
 		select {
 		case <-t.C:
 		case <-rp.cfg.Wake:
 		case <-ctx.Done():
 			return nil
 		}
+	}
+}
+
+// identify gives the store its id, once this node can write to it.
+func (rp *Manager) identify(ctx context.Context) {
+	if _, ok := rp.raft.Leader(); !ok || !slices.Contains(rp.dir.VoterIDs(), rp.dir.ID) {
+		return
+	}
+	if err := rp.raft.Identify(ctx); err != nil {
+		rp.cfg.Logs.Raft.Debug("cannot store the id of the cluster yet", "err", err)
+	}
+}
+
+// refreshMembership has gossip classify the members again if what it goes by has changed.
+func (rp *Manager) refreshMembership() {
+	lineage := fmt.Sprint(rp.raft.StoreID(), rp.raft.CaughtUp(), rp.raft.Peers(), rp.dir.List.Addresses())
+	if lineage != rp.lineage {
+		rp.lineage = lineage
+		rp.dir.Gossip().Refresh()
 	}
 }
 

@@ -41,7 +41,7 @@ func (rp *Manager) checkRemoved() error {
 	self, source, recovered := rp.dir.ID, "", false
 	for _, m := range rp.dir.Members().All() {
 		if m.Present() && m.Removed == self {
-			source, recovered = m.Addr(), rp.foreign(m)
+			source, recovered = m.Addr(), rp.dir.Members().Foreign(m.ID)
 		}
 	}
 	switch r := rp.dir.Removals.All().Find(self); {

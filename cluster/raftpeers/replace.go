@@ -79,27 +79,16 @@ func (rp *Manager) mayBootstrap() bool {
 // that of a serving cluster. Only the operator knows which of two clusters is wanted, so a flag left
 // over from an earlier start does not count.
 func (rp *Manager) checkForeign() error {
-	ms := rp.dir.Members()
-	if rp.cfg.Replace == nil || ms.Incompatibility(rp.dir.ID) == "" {
+	other := rp.dir.Members().Preferred()
+	if rp.cfg.Replace == nil || other == nil || other.State != cluster.Ready {
 		return nil
 	}
-	for _, m := range ms.All() {
-		if !m.Present() || m.State != cluster.Ready || !rp.foreign(m) {
-			continue
-		}
-		if _, err := os.Stat(replacedPath(rp.cfg.DataDir)); errors.Is(err, fs.ErrNotExist) {
-			return fmt.Errorf("%w than %s", rp.abandonCluster(), m.Addr())
-		}
-		rp.warnFlagUsed.Do(func() {
-			rp.cfg.Logs.Main.Warn("--replace-node is ignored, because this node has already served with it; "+
-				"to discard its data, delete this file", "file", replacedPath(rp.cfg.DataDir))
-		})
+	if _, err := os.Stat(replacedPath(rp.cfg.DataDir)); errors.Is(err, fs.ErrNotExist) {
+		return fmt.Errorf("%w than %s", rp.abandonCluster(), other.Addr())
 	}
+	rp.warnFlagUsed.Do(func() {
+		rp.cfg.Logs.Main.Warn("--replace-node is ignored, because this node has already served with it; "+
+			"to discard its data, delete this file", "file", replacedPath(rp.cfg.DataDir))
+	})
 	return nil
-}
-
-// foreign reports whether m is known to hold the data of another cluster than this node.
-func (rp *Manager) foreign(m *cluster.Member) bool {
-	own := rp.dir.Gossip().Self().Cluster
-	return own != "" && m.Cluster != "" && m.Cluster != own
 }

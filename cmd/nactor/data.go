@@ -6,6 +6,7 @@ import (
 	"nactor/cluster/raftpeers"
 	"nactor/cluster/readiness"
 	"nactor/persistence"
+	"nactor/persistence/quorum"
 	"nactor/persistence/recovery"
 )
 
@@ -20,6 +21,7 @@ func isDataError(err error) bool {
 		readiness.ErrCopied,
 		raftpeers.ErrForeign,
 		persistence.ErrRemoved,
+		quorum.ErrDiverged,
 		recovery.ErrNoData,
 	} {
 		if errors.Is(err, target) {

@@ -3,7 +3,6 @@ package main
 import (
 	"bufio"
 	"context"
-	"crypto/rand"
 	"errors"
 	"fmt"
 	"io"
@@ -177,7 +176,7 @@ func printNextSteps(out io.Writer, archiveDir string, standalone bool) {
 func renewClusterID(ctx context.Context, store document.Store) error {
 	_, version, err := store.Document(voters.ClusterDocument)
 	if err == nil {
-		_, err = store.PutDocument(ctx, voters.ClusterDocument, version, []byte(strings.ToLower(rand.Text()[:12])))
+		_, err = store.PutDocument(ctx, voters.ClusterDocument, version, []byte(voters.NewID(time.Now())))
 	}
 	return err
 }

@@ -63,11 +63,12 @@ func (b *Members) Members() []http.Member {
 		}
 	}
 	ms, voters := dir.Members(), dir.VoterIDs()
-	for _, up := range []bool{true, false} { // live nodes first: they hide a dead node with the same address
+	// Live nodes first: they hide a dead node with the same address.
+	for _, status := range []cluster.Status{cluster.Alive, cluster.Incompatible, cluster.Suspect, cluster.Failed, cluster.Left} {
 		for _, m := range ms.All() {
 			expected := dir.List.Has(m.Addr()) || slices.Contains(voters, m.ID)
 			gone := dir.Removals.Has(m.ID) || m.Status == cluster.Left && !expected
-			if m.Up() == up && !gone {
+			if m.Status == status && !gone {
 				add(b.describe(ms, m))
 			}
 		}

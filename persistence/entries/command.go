@@ -18,7 +18,7 @@ import (
 //
 //	1                                   version, one byte
 //	length, node                        id of the sender
-//	start, number                       its start count, and the sequence number since that start
+//	start, number                       its start number, and the sequence number since that start
 //	number of batches; for each
 //	    number of preconditions; for each
 //	        bucket, one byte; length, key; hash, 8 bytes big endian, 0 for a missing record

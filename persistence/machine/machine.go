@@ -41,8 +41,8 @@ type Machine struct {
 	path string
 
 	db            atomic.Pointer[bbolt.DB]
-	replacing     sync.Mutex    // held while db is replaced
-	index         atomic.Uint64 // of the last applied entry
+	replacing     sync.Mutex               // held while db is replaced
+	applied       atomic.Pointer[position] // the last applied entry
 	failed        atomic.Pointer[error]
 	closing       sync.WaitGroup
 	allowShortLog bool // the log or snapshots were damaged and may be behind the database
@@ -106,7 +106,7 @@ func Open(o Options) (*Machine, error) {
 	m.db.Store(db)
 	if err := m.View(func(tx *bbolt.Tx) error {
 		at, err := readApplied(tx)
-		m.index.Store(at.index)
+		m.applied.Store(&at)
 		return err
 	}); err != nil {
 		return nil, errors.Join(err, db.Close())
@@ -129,7 +129,13 @@ func (m *Machine) LastOutcome(node string) (o Outcome, err error) {
 }
 
 // AppliedIndex returns the index of the last log entry that changed the database.
-func (m *Machine) AppliedIndex() uint64 { return m.index.Load() }
+func (m *Machine) AppliedIndex() uint64 { return m.applied.Load().index }
+
+// AppliedEntry returns the index and the term of that entry.
+func (m *Machine) AppliedEntry() (index, term uint64) {
+	at := m.applied.Load()
+	return at.index, at.term
+}
 
 func readApplied(tx *bbolt.Tx) (e position, err error) {
 	v := tx.Bucket(file.BucketSettings).Get(file.KeyApplied)
@@ -217,7 +223,7 @@ func (m *Machine) applyAll(entries []*raft.Log) error {
 	if err := m.failed.Load(); err != nil {
 		return *err
 	}
-	if last := entries[len(entries)-1].Index; last <= m.index.Load() {
+	if last := entries[len(entries)-1].Index; last <= m.AppliedIndex() {
 		return nil // already applied before the restart
 	}
 	var applied Applied
@@ -228,7 +234,7 @@ func (m *Machine) applyAll(entries []*raft.Log) error {
 			return err
 		}
 		for _, e := range entries {
-			if e.Index <= m.index.Load() {
+			if e.Index <= m.AppliedIndex() {
 				continue
 			}
 			if err := m.applyEntry(ledger, e, &applied); err != nil {
@@ -248,7 +254,8 @@ func (m *Machine) applyAll(entries []*raft.Log) error {
 	if err != nil {
 		return m.fail(fmt.Errorf("write to the database %s: %w", m.path, err))
 	}
-	m.index.Store(entries[len(entries)-1].Index)
+	last := entries[len(entries)-1]
+	m.applied.Store(&position{last.Index, last.Term})
 	m.Changed(applied)
 	return nil
 }
@@ -402,7 +409,7 @@ func (m *Machine) restore(from io.Reader) error {
 	}); err != nil {
 		return m.fail(err)
 	}
-	m.index.Store(at.index)
+	m.applied.Store(&at)
 	applied := Applied{Restored: true, Settings: true}
 	for k := range keys {
 		applied.Services = append(applied.Services, k)

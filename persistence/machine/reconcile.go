@@ -101,7 +101,7 @@ func (m *Machine) Reconcile(logs raft.LogStore, snapshots raft.SnapshotStore, pe
 	if err != nil {
 		return false, err
 	}
-	at := m.index.Load()
+	at := m.AppliedIndex()
 	if at > max(last, newest) && !m.allowShortLog {
 		return false, fmt.Errorf("%w in part: the database is at entry %d, but the log and the snapshots end at %d",
 			file.ErrLost, at, max(last, newest))

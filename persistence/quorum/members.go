@@ -192,7 +192,9 @@ func (r *Store) Bootstrap(servers []Server) error {
 	if !slices.ContainsFunc(servers, func(s Server) bool { return s.ID == r.id.Store }) {
 		return errdefs.Invalid("cannot bootstrap a cluster of %v on node %s, which is not one of them", servers, r.id.Store)
 	}
-	if r.HasState() {
+	r.binding.Lock()
+	defer r.binding.Unlock()
+	if r.HasState() || r.StoreID() != "" {
 		return fmt.Errorf("bootstrap a cluster in %s: %w", r.opt.Dir, raft.ErrCantBootstrap)
 	}
 	if err := r.raft.BootstrapCluster(c).Error(); err != nil {

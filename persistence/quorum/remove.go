@@ -73,7 +73,7 @@ func (r *Store) ping(ctx context.Context, s Server) error {
 	}
 	ctx, cancel := context.WithTimeout(ctx, r.opt.Timeout/3)
 	defer cancel()
-	b, err := r.transport.Call(ctx, s.ID, s.Addr, encodeRequest(opPing, s.ID))
+	b, err := r.transport.Call(ctx, s.ID, s.Addr, encodeRequest(opPing, s.ID, r.id.Store))
 	if err != nil {
 		return err
 	}

@@ -19,7 +19,7 @@ const (
 	opApply    = 1 // a command
 	opAddVoter = 2 // id, address
 	opRemove   = 3 // id
-	opPing     = 4 // id
+	opPing     = 4 // id; id of the sender, which 0.3.0 neither sends nor reads
 
 	statusOK          = 0
 	statusNotLeader   = 1
@@ -98,6 +98,10 @@ func (r *Store) Serve(ctx context.Context, body []byte) []byte {
 	case opPing:
 		if id := string(rest.Bytes(entries.MaxNodeID)); rest.Err != nil || id != r.id.Store {
 			return encodeResponse(errdefs.Unavailable("another node, %s, is at that address", r.id.Store))
+		}
+		// A leader pings a node before it adds it, so only one store can add an empty node.
+		if from := string(rest.Bytes(entries.MaxNodeID)); from != "" {
+			return encodeResponse(r.admit(from))
 		}
 		return encodeResponse(nil)
 	}

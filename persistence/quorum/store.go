@@ -36,8 +36,8 @@ type Options struct {
 	Dir     string       // created if missing
 	Logger  *slog.Logger // naming-raft.log
 	MinFree int64        // free bytes below which writes are rejected; default 16 MiB
-	// Fatal is called once, on one of raft's goroutines, when a write or fsync has failed. The
-	// process must then exit. Fatal must not block or call Close.
+	// Fatal is called once, on one of raft's goroutines, when a write or fsync has failed, or with
+	// [ErrDiverged]. The process must then exit. Fatal must not block or call Close.
 	Fatal func(error)
 
 	// Stream carries messages between members, and is closed by Close. Other members connect to its
@@ -54,6 +54,9 @@ type Options struct {
 	// CheckPeer, if set, returns an error if this node must not communicate with another one. It
 	// must not block.
 	CheckPeer func(id string) error
+	// StoreOf, if set, restricts this node to the members that it knows, and the nodes for which it
+	// returns true and this store's id, or "" for a node without one. It must not block.
+	StoreOf func(id string) (store string, ok bool)
 	// MayCampaign, if set, reports whether this node may ask others for votes. It must not block.
 	MayCampaign func() bool
 
@@ -68,6 +71,8 @@ type Options struct {
 	// OnMissed is called when this node had no disk space for entries or a snapshot from the
 	// leader. It must not block.
 	OnMissed func()
+	// OnIdentity is called when [Store.StoreID] or [Store.Knows] may have changed. It must not block.
+	OnIdentity func()
 	// OnLeader is called after the leader has changed, with its id, or "" if it is unknown. Calls
 	// are serialized and may skip intermediate leaders. If it blocks, it delays only later calls.
 	OnLeader func(id string)
@@ -135,6 +140,9 @@ func (o *Options) setDefaults() {
 	if o.OnMissed == nil {
 		o.OnMissed = func() {}
 	}
+	if o.OnIdentity == nil {
+		o.OnIdentity = func() {}
+	}
 	if o.OnLeader == nil {
 		o.OnLeader = func(string) {}
 	}
@@ -178,10 +186,11 @@ type Store struct {
 	calls    sync.WaitGroup // requests to other members in flight
 	closeErr error
 
-	start, seq uint64 // origin of the latest command; only the writer uses seq
-	waiter     waiter
-	commits    commitWaiters
-	visible    visible
+	start   atomic.Uint64 // with seq, the origin of the latest command
+	seq     uint64        // only the writer uses it
+	waiter  waiter
+	commits commitWaiters
+	visible visible
 
 	*records.DocumentLog
 	watchers watchers
@@ -196,6 +205,7 @@ type Store struct {
 	commitAdvanced wake.Signal
 	diskFull       wake.Signal
 	leadership
+	identity
 }
 
 var (
@@ -294,10 +304,15 @@ func (r *Store) open() (err error) {
 	if err != nil {
 		return wrap(filepath.Join(dir, raftlog.File), err)
 	}
-	if r.start, err = nextStart(stable); err != nil {
+	start, err := nextStart(stable, 0)
+	if err != nil {
 		return wrap(filepath.Join(dir, raftlog.File), err)
 	}
-	return r.startRaft(logger, stable, snapshots, restore)
+	r.start.Store(start)
+	if err := r.startRaft(logger, stable, snapshots, restore); err != nil {
+		return err
+	}
+	return wrap(dir, r.loadIdentity(stable))
 }
 
 // snapshotInterval is how often raft checks the number of log entries. The size in bytes is checked
@@ -321,7 +336,8 @@ func (r *Store) transportNode(logger *raftLogger) transport.Node {
 		MayCampaign: r.opt.MayCampaign,
 		Gossip:      r.opt.Gossip,
 		AddressOf:   func(id raft.ServerID) (string, bool) { return r.opt.EndpointOf(string(id)) },
-		CheckPeer:   func(id raft.ServerID) error { return r.opt.CheckPeer(string(id)) },
+		CheckPeer:   func(id raft.ServerID) error { return r.admit(string(id)) },
+		CheckLog:    r.checkHistory,
 		Serve:       func(request []byte) []byte { return r.Serve(r.ctx, request) },
 	}
 }
@@ -374,17 +390,6 @@ func (r *Store) rejectStandalone(tx *bbolt.Tx) error {
 			persistence.ErrMode, ledger.Count)
 	}
 	return nil
-}
-
-var keyStart = []byte("nactor-start")
-
-// nextStart increments and returns this node's start count.
-func nextStart(stable raft.StableStore) (uint64, error) {
-	n, err := stable.GetUint64(keyStart)
-	if err != nil && err.Error() != "not found" { // returned by raft's in-memory store
-		return 0, err
-	}
-	return n + 1, stable.SetUint64(keyStart, n+1)
 }
 
 // fail takes this node out of service after a fatal error: it must neither write nor lead.

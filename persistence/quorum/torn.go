@@ -16,7 +16,7 @@ func (r *Store) abstainIfTorn() error {
 		"this node does not vote until it has caught up with a leader", "dir", r.opt.Dir)
 	r.abstains.Store(true)
 	r.machine.ExpectShortLog()
-	_, err = nextStart(r.log) // the lost write may have been to this counter
+	_, err = nextStart(r.log, 0) // the lost write may have been to this counter
 	return err
 }
 

@@ -17,6 +17,7 @@ import (
 	"nactor/persistence/file"
 	"nactor/persistence/machine"
 	"nactor/persistence/records"
+	"nactor/persistence/voters"
 )
 
 // maxCost limits the estimated disk space of a group of batches, in bytes.
@@ -221,12 +222,15 @@ func (r *Store) replicate(group []raftJob, cost int64) ([]error, error) {
 	if err := r.checkSpace(2 * max(cost-maxCost, 0)); err != nil {
 		return nil, err
 	}
+	if err := r.overtakeStart(); err != nil {
+		return nil, err
+	}
 	r.seq++
 	encoded := make([][]byte, len(group))
 	for i, j := range group {
 		encoded[i] = j.encoded
 	}
-	body := entries.Append([]byte{forwardVersion, opApply}, entries.Origin{Node: r.id.Store, Start: r.start, Number: r.seq}, encoded)
+	body := entries.Append([]byte{forwardVersion, opApply}, entries.Origin{Node: r.id.Store, Start: r.start.Load(), Number: r.seq}, encoded)
 	results := r.waiter.expect(r.seq)
 	ctx, cancel := context.WithTimeout(r.ctx, r.opt.Timeout)
 	defer cancel()
@@ -401,9 +405,15 @@ func (r *Store) onApplied(applied machine.Applied) {
 	if applied.Restored || len(applied.Configs) > 0 {
 		r.NotifyConfigs(applied.Configs) // no keys means that any config may have changed
 	}
+	if applied.Restored || applied.Members || slices.Contains(applied.Documents, voters.StoreDocument) {
+		if err := r.refreshIdentity(); err != nil {
+			r.fail(err)
+		}
+		r.opt.OnIdentity()
+	}
 	var own *machine.Outcome
 	for i, c := range applied.Commands {
-		waited := c.Origin.Node == r.id.Store && c.Origin.Start == r.start && r.waiter.claim(c.Origin.Number)
+		waited := c.Origin.Node == r.id.Store && c.Origin.Start == r.start.Load() && r.waiter.claim(c.Origin.Number)
 		r.opt.OnApply(c.Records, !waited)
 		r.commits.deliver(c.Origin)
 		if waited {
@@ -439,7 +449,7 @@ func (r *Store) deliverRestored() {
 		r.fail(err)
 		return
 	}
-	if o.Origin.Start == r.start && r.waiter.claim(o.Origin.Number) {
+	if o.Origin.Start == r.start.Load() && r.waiter.claim(o.Origin.Number) {
 		r.waiter.out <- o.Results
 	}
 }

@@ -71,8 +71,9 @@ type Node struct {
 	OnCommit    func(commit uint64)                            // a leader reported its commit index
 	OnMissed    func(index uint64)                             // there was no space for the entries up to index
 	OnContact   func(raft.ServerID)
-	AddressOf   func(raft.ServerID) (string, bool) // where to dial it
-	CheckPeer   func(raft.ServerID) error          // fails if this node must not communicate with it
+	AddressOf   func(raft.ServerID) (string, bool)     // where to dial it
+	CheckPeer   func(raft.ServerID) error              // fails if this node must not communicate with it
+	CheckLog    func(*raft.AppendEntriesRequest) error // optional: fails if the entries must not be stored
 	Serve       func(request []byte) []byte
 	Gossip      func(net.Conn)                    // optional: takes over a connection of [KindGossip], and may block
 	Warn        func(message string, args ...any) // for events that any peer can trigger
@@ -207,8 +208,6 @@ func (t *Transport) inspect(c any) (from raft.ServerID, kind string, err error) 
 		return from, kind, errors.New("the sender has this node's id: it may have reached itself at another member's old address")
 	case err != nil:
 		return from, kind, err
-	case t.node.CheckPeer(from) != nil:
-		return from, kind, t.node.CheckPeer(from)
 	case strings.HasSuffix(kind, "Vote") && !t.node.IsVoter():
 		// An empty node at a dead member's address would vote on that member's behalf, and could
 		// elect a leader that lacks acknowledged writes.
@@ -218,6 +217,14 @@ func (t *Transport) inspect(c any) (from raft.ServerID, kind string, err error) 
 	}
 	if err := t.checkTerm(term); err != nil {
 		return from, kind, err
+	}
+	if err := t.node.CheckPeer(from); err != nil {
+		return from, kind, err
+	}
+	if m, ok := c.(*raft.AppendEntriesRequest); ok && t.node.CheckLog != nil {
+		if err := t.node.CheckLog(m); err != nil {
+			return from, kind, err
+		}
 	}
 	t.node.OnContact(from)
 	if commit > 0 {

@@ -5,6 +5,7 @@ import (
 
 	"nactor/cluster/raftpeers"
 	"nactor/persistence"
+	"nactor/persistence/quorum"
 )
 
 // SettingsError reports an invalid setting and how to fix it.
@@ -30,5 +31,6 @@ func Replaceable(err error, wasReady bool) bool {
 	case wasReady: // an operator who removes a running node does not want it back
 		return false
 	}
-	return errors.Is(err, persistence.ErrRemoved) || errors.Is(err, persistence.ErrCorrupt) || errors.Is(err, persistence.ErrLost)
+	return errors.Is(err, persistence.ErrRemoved) || errors.Is(err, persistence.ErrCorrupt) || errors.Is(err, persistence.ErrLost) ||
+		errors.Is(err, quorum.ErrDiverged)
 }

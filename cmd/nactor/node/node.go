@@ -15,6 +15,7 @@ import (
 	"nactor/internal/nodestate"
 	"nactor/internal/settings"
 	"nactor/internal/wake"
+	"nactor/persistence/quorum"
 )
 
 // Options configure a node.
@@ -156,3 +157,12 @@ func (n *Node) failOn(err error) {
 }
 
 func (n *Node) diskFailed(err error) { n.state.Fail(&DiskError{err}) }
+
+// raftFailed stops the node after a fatal error of the raft store.
+func (n *Node) raftFailed(err error) {
+	if errors.Is(err, quorum.ErrDiverged) {
+		n.state.Fail(err)
+		return
+	}
+	n.diskFailed(err)
+}

@@ -260,12 +260,13 @@ func (n *Node) openRaft() error {
 		Dir:             n.cfg.DataDir(),
 		Logger:          n.logs.Raft,
 		MinFree:         n.cfg.StoreMinFree,
-		Fatal:           n.diskFailed,
+		Fatal:           n.raftFailed,
 		Stream:          stream,
 		Gossip:          n.gossip.Serve,
 		AddressOf:       gate.AddressOf,
 		EndpointOf:      gate.EndpointOf,
 		CheckPeer:       gate.CheckPeer,
+		StoreOf:         gate.StoreOf,
 		MayCampaign:     gate.MayCampaign,
 		Heartbeat:       raftHeartbeatTimeout,
 		Lease:           raftHeartbeatTimeout,
@@ -274,6 +275,7 @@ func (n *Node) openRaft() error {
 		OnApply:         n.recordsApplied,
 		OnRestore:       n.servicesRestored,
 		OnMissed:        n.hooks.writeMissed.Send,
+		OnIdentity:      n.hooks.votersOutdated.Send,
 		OnLeader:        func(string) { n.hooks.votersOutdated.Send() },
 	})
 	if err != nil {
@@ -668,6 +670,7 @@ func (n *Node) startGossip(c cluster.Config) (err error) {
 		Release:    n.opts.Version,
 		Full:       n.store.Writable() != nil,
 		Cluster:    n.directory.ClusterID(),
+		Store:      n.raft.StoreID(),
 		// This must be in the first gossip message, or a new node could bootstrap a second cluster
 		// with restarting nodes.
 		Bootstrapped: intent == "",
@@ -702,6 +705,7 @@ func (n *Node) startGossip(c cluster.Config) (err error) {
 		Key:       n.cfg.GossipKey,
 		Snapshot:  filepath.Join(n.cfg.DataDir(), "members.snapshot"),
 		Removed:   n.removals.Has,
+		Lineage:   n.directory.Lineage,
 		Relayed:   n.services.Mesh.Relayed,
 		Changed:   n.membersChanged,
 	}

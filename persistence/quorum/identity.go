@@ -1,0 +1,150 @@
+package quorum
+
+import (
+	"cmp"
+	"context"
+	"errors"
+	"fmt"
+	"sync"
+	"sync/atomic"
+
+	"github.com/hashicorp/raft"
+
+	"nactor/persistence"
+	"nactor/persistence/entries"
+	"nactor/persistence/records"
+	"nactor/persistence/voters"
+)
+
+// A node exchanges messages only with nodes of its own store: those that have the store's id, and
+// those that it knows as members. Node ids are unique and a node never changes its store, so the
+// second test also serves for nodes that have no store id, because they run 0.3.0 or were down when
+// the store got it.
+
+// identity says which store a replica belongs to.
+type identity struct {
+	binding sync.Mutex             // held while an empty node adopts an id, or bootstraps
+	storeID atomic.Pointer[string] // nil while it is unknown
+	known   sync.Map               // ids of the nodes in the raft configurations that this process has seen
+	stable  raft.StableStore
+}
+
+// keyAdopted holds the id of the store that added this node. It is needed until the log has
+// delivered the document with that id.
+var keyAdopted = []byte("nactor-store")
+
+// loadIdentity reads the store's id, and the members in the log. Raft must have been started.
+func (r *Store) loadIdentity(stable raft.StableStore) error {
+	r.stable = stable
+	adopted, err := stable.Get(keyAdopted)
+	if err != nil && !notFound(err) {
+		return err
+	}
+	if len(adopted) > 0 && r.HasState() { // a node that never got an entry is free again
+		r.storeID.CompareAndSwap(nil, new(string(adopted)))
+	} else if len(adopted) > 0 {
+		if err := stable.Set(keyAdopted, nil); err != nil {
+			return err
+		}
+	}
+	first, err := r.logs.FirstIndex()
+	if err != nil {
+		return err
+	}
+	var e raft.Log
+	for i := first; r.entry(i, &e) == nil; i++ {
+		if e.Type != raft.LogConfiguration {
+			continue
+		}
+		c, err := entries.DecodeConfiguration(e.Data)
+		if err != nil {
+			return err
+		}
+		r.remember(c)
+	}
+	return r.refreshIdentity()
+}
+
+func (r *Store) remember(c raft.Configuration) {
+	for _, s := range c.Servers {
+		r.known.Store(string(s.ID), true)
+	}
+}
+
+// refreshIdentity takes the id from the database, and the members from raft.
+func (r *Store) refreshIdentity() error {
+	r.remember(r.configuration())
+	for _, name := range []string{voters.ClusterDocument, voters.StoreDocument} {
+		id, _, err := r.Document(name)
+		if err != nil {
+			return err
+		}
+		if len(id) > 0 {
+			r.storeID.Store(new(string(id)))
+			break
+		}
+	}
+	return nil
+}
+
+// StoreID returns the id of the store that this node belongs to, or "" if it knows none yet.
+func (r *Store) StoreID() string { return *cmp.Or(r.storeID.Load(), new("")) }
+
+// Knows reports whether a node is, or was, a member of this node's store. A former member is
+// known by its entries in the log, or by the record of its last write.
+func (r *Store) Knows(id string) bool {
+	if _, seen := r.known.Load(id); seen || r.isMember(raft.ServerID(id)) {
+		return true
+	}
+	return r.hasWritten(id)
+}
+
+func (r *Store) hasWritten(id string) bool {
+	last, err := r.machine.LastOutcome(id)
+	return err == nil && last.Origin.Start > 0
+}
+
+// Identify gives the store an id if it has none, and makes this node one that [Store.Knows] for
+// good. It does nothing if both are done.
+func (r *Store) Identify(ctx context.Context) error {
+	if r.StoreID() == "" {
+		_, err := r.PutDocument(ctx, voters.StoreDocument, 0, []byte(voters.NewID(r.id.Created)))
+		if !errors.Is(err, persistence.ErrConflict) { // otherwise another member was faster
+			return err
+		}
+	}
+	if r.hasWritten(r.id.Store) {
+		return nil
+	}
+	return records.Barrier(ctx, r)
+}
+
+// admit returns an error unless this node may exchange messages with another. An empty node joins
+// the store of the first node that it admits, and from then on rejects all other stores.
+func (r *Store) admit(id string) error {
+	if err := r.opt.CheckPeer(id); err != nil || r.opt.StoreOf == nil || r.Knows(id) {
+		return err
+	}
+	theirs, ok := r.opt.StoreOf(id)
+	if !ok {
+		return errors.New("it is not known to belong to this node's cluster")
+	}
+	if theirs == "" {
+		return nil
+	}
+	r.binding.Lock()
+	defer r.binding.Unlock()
+	switch own := r.StoreID(); {
+	case own != "" && own != theirs:
+		return fmt.Errorf("it belongs to cluster %s, and this node to %s", theirs, own)
+	case own != "" || r.Knows(r.id.Store):
+		return nil
+	}
+	if err := r.stable.Set(keyAdopted, []byte(theirs)); err != nil {
+		return err
+	}
+	r.storeID.Store(&theirs)
+	r.opt.Logger.Info("joining a cluster", "cluster", theirs, "through", id)
+	r.opt.OnIdentity()
+	return nil
+}
