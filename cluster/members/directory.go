@@ -148,8 +148,9 @@ func (d *Directory) Lineage() *cluster.Lineage {
 // names reports whether this node was told to join an address that none of its voters has. Another
 // store's node at a voter's address has merely inherited it, as pods do.
 func (d *Directory) names(addr string) bool {
-	return d.List.leadsTo(addr) &&
-		!slices.ContainsFunc(d.Raft.Peers(), func(v quorum.Server) bool { return d.List.HTTPAddr(v.Addr) == addr })
+	return d.List.leadsTo(addr) && !slices.ContainsFunc(d.Raft.Peers(), func(v quorum.Server) bool {
+		return d.List.HTTPAddr(v.Addr) == addr && d.Raft.Knows(v.ID)
+	})
 }
 
 // ClusterID returns the ID that 0.3.0 expects of this node's store, or "" if it has no data yet.

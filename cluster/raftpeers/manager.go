@@ -7,8 +7,6 @@ import (
 	"cmp"
 	"context"
 	"errors"
-	"fmt"
-	"slices"
 	"sync"
 	"sync/atomic"
 	"time"
@@ -104,25 +102,6 @@ func (rp *Manager) Run(ctx context.Context) error {
 		case <-ctx.Done():
 			return nil
 		}
-	}
-}
-
-// identify gives the store its id, once this node can write to it.
-func (rp *Manager) identify(ctx context.Context) {
-	if _, ok := rp.raft.Leader(); !ok || !slices.Contains(rp.dir.VoterIDs(), rp.dir.ID) {
-		return
-	}
-	if err := rp.raft.Identify(ctx); err != nil {
-		rp.cfg.Logs.Raft.Debug("cannot store the id of the cluster yet", "err", err)
-	}
-}
-
-// refreshMembership has gossip classify the members again if what it goes by has changed.
-func (rp *Manager) refreshMembership() {
-	lineage := fmt.Sprint(rp.raft.StoreID(), rp.raft.CaughtUp(), rp.raft.Peers(), rp.dir.List.Addresses())
-	if lineage != rp.lineage {
-		rp.lineage = lineage
-		rp.dir.Gossip().Refresh()
 	}
 }
 

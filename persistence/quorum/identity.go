@@ -10,6 +10,7 @@ import (
 
 	"github.com/hashicorp/raft"
 
+	"nactor/internal/errdefs"
 	"nactor/persistence"
 	"nactor/persistence/entries"
 	"nactor/persistence/records"
@@ -26,6 +27,7 @@ type identity struct {
 	binding sync.Mutex             // held while an empty node adopts an id, or bootstraps
 	storeID atomic.Pointer[string] // nil while it is unknown
 	known   sync.Map               // ids of the nodes in the raft configurations that this process has seen
+	denials sync.Map               // ids of the nodes that did not know this one when it last pinged them
 	stable  raft.StableStore
 }
 
@@ -93,6 +95,9 @@ func (r *Store) StoreID() string { return *cmp.Or(r.storeID.Load(), new("")) }
 // Knows reports whether a node is, or was, a member of this node's store. A former member is
 // known by its entries in the log, or by the record of its last write.
 func (r *Store) Knows(id string) bool {
+	if _, denied := r.denials.Load(id); denied && r.StoreID() == "" {
+		return false
+	}
 	if _, seen := r.known.Load(id); seen || r.isMember(raft.ServerID(id)) {
 		return true
 	}
@@ -102,6 +107,32 @@ func (r *Store) Knows(id string) bool {
 func (r *Store) hasWritten(id string) bool {
 	last, err := r.machine.LastOutcome(id)
 	return err == nil && last.Origin.Start > 0
+}
+
+// AskIfKnown asks nodes whether they know this one. Until this node has a store id, it forgets those
+// that deny it: a leader of 0.3.0 adds any node that it finds, also one of another store.
+func (r *Store) AskIfKnown(ctx context.Context, nodes []Server) {
+	var all sync.WaitGroup
+	for _, s := range nodes {
+		all.Go(func() {
+			if err := r.ping(ctx, s); err == nil {
+				r.denials.Delete(s.ID)
+			} else if errdefs.KindOf(err) == errdefs.KindInvalid {
+				r.denials.Store(s.ID, true)
+			}
+		})
+	}
+	all.Wait()
+}
+
+// servePing responds to a node's ping. A leader pings a node before it adds it, so only one store
+// can add an empty node.
+func (r *Store) servePing(from string) error {
+	err := r.admit(from)
+	if err != nil && !r.Knows(from) && r.CaughtUp() {
+		return errdefs.Invalid("%w", err)
+	}
+	return err
 }
 
 // Identify gives the store an id if it has none, and makes this node one that [Store.Knows] for

@@ -149,6 +149,24 @@ func TestFormerMembersAreKnown(t *testing.T) {
 	})
 }
 
+// A leader of 0.3.0 adds whatever node it finds.
+func TestForgetsMemberThatDeniesIt(t *testing.T) {
+	t.Parallel()
+	inVirtualTime(t, func(t *testing.T) {
+		var ids storeIDs
+		c := newTestCluster(t, 1, ids.options)
+		ids.identify(t, c)
+		other, n := c.nodes[0], c.add(t.TempDir(), ids.options)
+		added := []Server{{other.NodeID(), other.addr}}
+		if err := n.Bootstrap(append(added, Server{n.NodeID(), n.addr})); err != nil || !n.Knows(other.NodeID()) {
+			t.Fatalf("it does not know its voter: %v", err)
+		}
+		if n.AskIfKnown(t.Context(), added); n.Knows(other.NodeID()) {
+			t.Error("it takes the node of another store for a member")
+		}
+	})
+}
+
 // snapshotDisk copies a stopped node's files, and returns a function that puts the copy back.
 func snapshotDisk(t *testing.T, n *testNode) (restore func()) {
 	saved := filepath.Join(t.TempDir(), "saved")

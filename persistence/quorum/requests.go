@@ -99,9 +99,8 @@ func (r *Store) Serve(ctx context.Context, body []byte) []byte {
 		if id := string(rest.Bytes(entries.MaxNodeID)); rest.Err != nil || id != r.id.Store {
 			return encodeResponse(errdefs.Unavailable("another node, %s, is at that address", r.id.Store))
 		}
-		// A leader pings a node before it adds it, so only one store can add an empty node.
 		if from := string(rest.Bytes(entries.MaxNodeID)); from != "" {
-			return encodeResponse(r.admit(from))
+			return encodeResponse(r.servePing(from))
 		}
 		return encodeResponse(nil)
 	}
