@@ -64,9 +64,10 @@ type connection struct {
 	meter    query.Meter
 	slot     int // time slot for verification, in [0, verifySlots)
 
-	mu     sync.Mutex
-	subs   map[naming.Key]bool
-	closed bool
+	mu       sync.Mutex
+	subs     map[naming.Key]bool
+	takeover takeover // the latest
+	closed   bool
 }
 
 const (
@@ -77,12 +78,6 @@ const (
 	// sweepEvery is how often, in multiples of verifyEvery, the registry is swept for instances
 	// that this node's connections have orphaned. The partitions are spread over time slots too.
 	sweepEvery = 2
-
-	// A stall of this node makes its clients reconnect, and an SDK closes its old connection before
-	// it registers again. So the instances of one that closes within reconnectWindow stay for
-	// redoGrace: the Java SDK takes up to 3 s.
-	reconnectWindow = 10 * time.Second
-	redoGrace       = 5 * time.Second
 
 	maxInFlight = 512 // registry requests, across all clients
 )
@@ -168,8 +163,8 @@ func (c *Clients) Run(ctx context.Context) {
 			}
 			const sweepSlots = verifySlots * sweepEvery
 			from, to := slot*naming.Partitions/sweepSlots, (slot+1)*naming.Partitions/sweepSlots
-			// Catch up at once after the replica was rebuilt, and end redoGrace on time.
-			if wasStale || slot%(sweepSlots/10) == 0 && c.stalledWithin(reconnectWindow+2*redoGrace) {
+			// Catch up at once after the replica was rebuilt, and end grace periods within half a second.
+			if slot%(sweepSlots/20) == 0 && c.endGrace() || wasStale {
 				from, to = 0, naming.Partitions
 			}
 			for _, conn := range c.toVerify(slot%verifySlots, wasStale) {
@@ -182,11 +177,6 @@ func (c *Clients) Run(ctx context.Context) {
 			return
 		}
 	}
-}
-
-func (c *Clients) stalledWithin(d time.Duration) bool {
-	steady, ok := c.cfg.Clock.(*clock.Steady)
-	return ok && steady.StalledWithin(d)
 }
 
 // toVerify returns the open connections of a time slot, or all of them.
@@ -215,6 +205,7 @@ func (c *Clients) background(request func(context.Context)) {
 
 // Publish implements [naming.Connection].
 func (c *connection) Publish(ctx context.Context, key naming.Key, instances []*naming.Instance) error {
+	c.noteTakeover(key, instances)
 	return c.request(ctx, key, instances, nil)
 }
 
@@ -275,7 +266,7 @@ func (c *connection) Detach() { c.close(disconnect{detach: true}) }
 
 func (c *connection) close(m disconnect) {
 	c.mu.Lock()
-	wasClosed := c.closed
+	wasClosed, takeover := c.closed, c.takeover
 	c.closed = true
 	for key := range c.subs {
 		c.clients.cfg.Views.UnsubscribeConn(key, c.info.ID)
@@ -285,14 +276,15 @@ func (c *connection) close(m disconnect) {
 	if wasClosed {
 		return
 	}
+	reconnecting := c.clients.reconnecting(takeover)
 	c.clients.mu.Lock()
 	delete(c.clients.open, c.info.ID)
 	delete(c.clients.bySlot[c.slot], c)
 	switch now := c.clients.cfg.Clock.Now(); {
 	case m.detach:
 		c.clients.detached[c.info.ID] = now.Add(naming.ConnectionGrace)
-	case c.clients.stalledWithin(reconnectWindow):
-		c.clients.detached[c.info.ID], m.detach = now.Add(redoGrace), true
+	case reconnecting:
+		c.clients.detached[c.info.ID], m.detach = now.Add(reconnectWindow), true
 	}
 	m.detach = m.detach || c.clients.detaching
 	c.clients.mu.Unlock()

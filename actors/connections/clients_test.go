@@ -398,6 +398,40 @@ func TestConnection(t *testing.T) {
 				t.Error("the instance of a client that did not reconnect is listed")
 			}
 		},
+		"a client that reconnects twice stays listed": func(t *testing.T, n node) {
+			first, second := n.connect("c1"), n.connect("c2")
+			publish(t, first, 1)
+			first.Detach()
+			publish(t, second, 1)
+			time.Sleep(reconnectWindow - time.Second)
+			second.Close()
+			if time.Sleep(reconnectWindow - time.Second); n.listed(1) == nil {
+				t.Fatal("the instance was deregistered before the client could register again")
+			}
+			if time.Sleep(2 * time.Second); n.listed(1) != nil {
+				t.Error("the instance of a client that has exited is listed")
+			}
+		},
+		"a later exit is no reconnect": func(t *testing.T, n node) {
+			first, second := n.connect("c1"), n.connect("c2")
+			publish(t, first, 1)
+			first.Detach()
+			publish(t, second, 1)
+			time.Sleep(reconnectWindow)
+			second.Close()
+			if synctest.Wait(); n.listed(1) != nil {
+				t.Error("the instance is listed")
+			}
+		},
+		"nor is the exit of a second process at an address": func(t *testing.T, n node) {
+			first, second := n.connect("c1"), n.connect("c2")
+			publish(t, first, 1)
+			publish(t, second, 1)
+			second.Close()
+			if synctest.Wait(); n.listed(1) == nil || n.listed(1).Client.ID != "c1" {
+				t.Errorf("listed %+v", n.listed(1))
+			}
+		},
 		"a stopping node does not withdraw instances": func(t *testing.T, n node) {
 			conn := n.connect("c1")
 			publish(t, conn, 1)

@@ -2,7 +2,6 @@ package connections
 
 import (
 	"context"
-	"maps"
 
 	"nactor/internal/events"
 	"nactor/internal/naming"
@@ -14,9 +13,6 @@ import (
 // sweep.
 func (c *Clients) sweep(from, to int) {
 	process := c.cfg.Process()
-	c.mu.Lock()
-	maps.DeleteFunc(c.detached, func(_ string, until naming.Instant) bool { return until <= c.cfg.Clock.Now() })
-	c.mu.Unlock()
 	for p := from; p < to; p++ {
 		if changes := c.cfg.Views.Changes(p); c.swept[p].Swap(changes) == changes {
 			continue

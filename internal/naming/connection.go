@@ -88,7 +88,7 @@ type Connection interface {
 	// Unsubscribe ends a subscription.
 	Unsubscribe(key Key)
 	// Close removes the client. It does not block; the instances are deregistered shortly
-	// afterwards.
+	// afterwards, unless the client seems to be reconnecting.
 	Close()
 	// Eject is Close for a client that has stopped responding. Its instances' events say so.
 	Eject()

@@ -1,0 +1,70 @@
+package connections
+
+import (
+	"maps"
+	"time"
+
+	"nactor/actors/clock"
+	"nactor/internal/naming"
+)
+
+// A close normally means that the client has exited. But an SDK that reconnects closes its old
+// connection before it registers again, and it may do so twice in a row: the Java SDK switches
+// servers once for a reset request, and once more if the stream ends before it has connected. So a
+// connection that closes within reconnectWindow of a reconnect, or of a stall that causes one, keeps
+// its instances for as long again.
+const reconnectWindow = 10 * time.Second
+
+// takeover records that a connection has published an address of another connection, which is how a
+// reconnect shows.
+type takeover struct {
+	at   naming.Instant // 0 if there was none
+	key  naming.Key
+	from string // the other connection
+}
+
+// noteTakeover is called before the connection publishes instances.
+func (c *connection) noteTakeover(key naming.Key, instances []*naming.Instance) {
+	v := c.clients.cfg.Views.View(key)
+	if v == nil || v.Publications.Find(c.info.ID) != nil {
+		return
+	}
+	for _, in := range instances {
+		for _, other := range naming.AtHost(v.Instances, in.IP, in.Port) {
+			if other.Published() {
+				c.mu.Lock()
+				c.takeover = takeover{c.clients.cfg.Clock.Now(), key, other.Client.ID}
+				c.mu.Unlock()
+				return
+			}
+		}
+	}
+}
+
+// reconnecting reports whether a connection that closes now is probably being replaced.
+func (c *Clients) reconnecting(t takeover) bool {
+	if steady, ok := c.cfg.Clock.(*clock.Steady); ok && steady.StalledWithin(reconnectWindow) {
+		return true
+	}
+	return t.at != 0 && c.cfg.Clock.Now().Since(t.at) < reconnectWindow && !c.connected(t.key, t.from)
+}
+
+// connected reports whether a connection is still open and publishes in a service. Whoever took
+// over its address is then another process.
+func (c *Clients) connected(key naming.Key, connection string) bool {
+	v := c.cfg.Views.View(key)
+	if v == nil {
+		return false
+	}
+	p := v.Publications.Find(connection)
+	return p != nil && !p.Detached && c.cfg.Views.ProcessAlive(p.Client.Node)
+}
+
+// endGrace forgets the detached connections whose time is over, and reports whether there were any.
+func (c *Clients) endGrace() bool {
+	c.mu.Lock()
+	defer c.mu.Unlock()
+	now, before := c.cfg.Clock.Now(), len(c.detached)
+	maps.DeleteFunc(c.detached, func(_ string, until naming.Instant) bool { return until <= now })
+	return len(c.detached) < before
+}
