@@ -3,6 +3,7 @@ package http
 import (
 	"cmp"
 	"context"
+	"math"
 	"net/netip"
 	"slices"
 	"strconv"
@@ -11,6 +12,7 @@ import (
 
 	"nactor/internal/audit"
 	"nactor/internal/errdefs"
+	"nactor/internal/nodestate"
 )
 
 // Loader lists the connections of 2.x clients and rebalances them. A redirect is the "ip:port" of
@@ -191,12 +193,11 @@ func (r *request) reloadClient() error {
 }
 
 // loaderFactor is the deviation from the average client count at which a node is overloaded or
-// underloaded. It is also the largest fraction of its clients that a node sheds at a time
-// (RemoteUtils.LOADER_FACTOR).
+// underloaded (RemoteUtils.LOADER_FACTOR).
 const loaderFactor = 0.1
 
-// rebalanceClients evens out the client counts: the most loaded node redirects clients to the least
-// loaded, the second most loaded to the second least, and so on.
+// rebalanceClients evens out the client counts of the ready nodes. Unlike Nacos, which moves a tenth
+// of a node's clients per call, it does so at once.
 func (r *request) rebalanceClients() error {
 	factor := loaderFactor
 	if s := strings.TrimSpace(r.stringOr("loaderFactor", "")); s != "" && r.err == nil {
@@ -210,29 +211,58 @@ func (r *request) rebalanceClients() error {
 		return r.err
 	}
 	r.note(audit.New("clients.rebalance").WithFloat("loaderFactor", factor))
-	list, avg := r.loads()
-	over, low := int(float64(avg)*(1+factor)), int(float64(avg)*(1-factor))
-	var overloaded, underloaded []ClientLoad
-	for _, l := range list {
-		if l.SDK > over {
-			overloaded = append(overloaded, l)
+	list, _ := r.loads()
+	members := r.s.cfg.Members.Members()
+	list = slices.DeleteFunc(list, func(l ClientLoad) bool {
+		return slices.ContainsFunc(members, func(m Member) bool { return m.Address() == l.Address && m.State != nodestate.Up })
+	})
+	outcome, failed := "Ok", ""
+	for _, m := range planMoves(list, factor) {
+		if m.from == failed {
+			continue
 		}
-		if l.SDK < low {
-			underloaded = append(underloaded, l)
+		ctx, cancel := context.WithTimeout(context.Background(), loadTimeout)
+		if err := r.s.cfg.Loader.Shrink(ctx, m.from, m.keep, m.to); err != nil {
+			r.s.cfg.Logger.Warn("failed to rebalance clients", "node", m.from, "error", err)
+			outcome, failed = "Fail", m.from
 		}
-	}
-	slices.SortStableFunc(overloaded, func(a, b ClientLoad) int { return b.SDK - a.SDK })
-	slices.SortStableFunc(underloaded, func(a, b ClientLoad) int { return a.SDK - b.SDK })
-	ctx, cancel := context.WithTimeout(context.Background(), loadTimeout)
-	defer cancel()
-	outcome := "Ok"
-	for i := range min(len(overloaded), len(underloaded)) {
-		keep := max(over, int(float64(overloaded[i].SDK)*(1-loaderFactor)))
-		if err := r.s.cfg.Loader.Shrink(ctx, overloaded[i].Address, keep, underloaded[i].Address); err != nil {
-			r.s.cfg.Logger.Warn("failed to rebalance clients", "node", overloaded[i].Address, "error", err)
-			outcome = "Fail"
-		}
+		cancel()
 	}
 	r.text(outcome)
 	return nil
+}
+
+// move redirects the clients of one node to another, until keep are left.
+type move struct {
+	from, to string
+	keep     int
+}
+
+// planMoves returns the fewest moves after which the nodes' SDK counts differ by at most one, or none
+// if all are within factor of the average.
+func planMoves(loads []ClientLoad, factor float64) (moves []move) {
+	total := 0
+	for _, l := range loads {
+		total += l.SDK
+	}
+	avg := float64(total) / float64(len(loads))
+	if !slices.ContainsFunc(loads, func(l ClientLoad) bool { return math.Abs(float64(l.SDK)-avg) > factor*avg }) {
+		return nil
+	}
+	loads = slices.SortedStableFunc(slices.Values(loads), func(a, b ClientLoad) int { return b.SDK - a.SDK })
+	surplus := make([]int, len(loads))
+	for i, l := range loads {
+		if surplus[i] = l.SDK - total/len(loads); i < total%len(loads) {
+			surplus[i]--
+		}
+	}
+	for from := range loads {
+		for to := len(loads) - 1; to > from; to-- {
+			if n := min(surplus[from], -surplus[to]); n > 0 {
+				surplus[from], surplus[to], loads[from].All = surplus[from]-n, surplus[to]+n, loads[from].All-n
+				moves = append(moves, move{loads[from].Address, loads[to].Address, loads[from].All})
+			}
+		}
+	}
+	return moves
 }

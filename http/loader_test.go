@@ -76,8 +76,7 @@ func TestLoader(t *testing.T) {
 		{"reloadCurrent?count=x", 500, "…NumberFormatException", ""},
 		{"reloadClient?connectionId=c1&redirectAddress=10.0.0.2:8848", 200, "success", `reset c1 to "10.0.0.2:8848"`},
 		{"reloadClient", 500, "…'connectionId' is not present", ""},
-		{"smartReloadCluster", 200, "Ok", `shrink 10.0.0.2:8848 to 27, to "10.0.0.1:8848"`}, // sheds at most 10%
-		{"smartReloadCluster?loaderFactor=1", 200, "Ok", ""},                                // no node has twice the average
+		{"smartReloadCluster", 200, "Ok", ""}, // the other node is not ready
 		{"smartReloadCluster?loaderFactor=x", 400, "…loaderFactor", ""},
 		{"smartReloadCluster?loaderFactor=NaN", 400, "…loaderFactor", ""},
 	} {
@@ -91,6 +90,13 @@ func TestLoader(t *testing.T) {
 			t.Errorf("%s: loader calls %q, want %q", tt.target, calls, tt.calls)
 		}
 	}
+	c.loads[0].Address = "10.0.0.4:8848"
+	for query, want := range map[string]string{"": `shrink 10.0.0.4:8848 to 16, to "10.0.0.1:8848"`, "?loaderFactor=1": ""} {
+		c.calls = nil
+		if a := r.send("GET", "/v2/core/loader/smartReloadCluster"+query, ""); a.body != "Ok" || strings.Join(c.calls, "; ") != want {
+			t.Errorf("smartReloadCluster%s: %s, loader calls %q, want %q", query, a.body, c.calls, want)
+		}
+	}
 	c.loads[0].Address = "10.0.0.3:8848"
 	if a := r.send("GET", "/v2/core/loader/smartReloadCluster", ""); a.code != 200 || a.body != "Fail" {
 		t.Errorf("unresponsive node: %d %s", a.code, a.body)
@@ -101,5 +107,28 @@ func TestLoader(t *testing.T) {
 	}
 	if a := withoutLoader.send("GET", "/v2/core/loader/current", ""); a.code != 200 || a.body != "{}" {
 		t.Errorf("without 2.x clients: %d %s", a.code, a.body)
+	}
+}
+
+func TestPlanMoves(t *testing.T) {
+	for _, tt := range []struct {
+		counts []int
+		want   string // from, to, and how many stay
+	}{
+		{[]int{24, 1, 0}, "[{0 2 16} {0 1 9}]"},
+		{[]int{5, 12, 0}, "[{1 2 7} {1 0 6}]"},
+		{[]int{15, 15, 0}, "[{0 2 10} {1 2 10}]"},
+		{[]int{105, 100, 95}, "[]"},
+		{[]int{1, 1, 0}, "[]"},
+		{[]int{0, 0}, "[]"},
+		{nil, "[]"},
+	} {
+		var loads []ClientLoad
+		for i, n := range tt.counts {
+			loads = append(loads, ClientLoad{Address: fmt.Sprint(i), All: n, SDK: n})
+		}
+		if got := fmt.Sprint(planMoves(loads, loaderFactor)); got != tt.want {
+			t.Errorf("%v: got %s, want %s", tt.counts, got, tt.want)
+		}
 	}
 }

@@ -4661,11 +4661,11 @@ paths:
     get:
       operationId: spreadClients
       tags: [connections]
-      summary: Rebalances 2.x clients across the nodes, one step per call.
+      summary: Rebalances 2.x clients across the ready nodes.
       parameters:
       - name: loaderFactor
         in: query
-        description: Fraction by which a node must deviate from the average to be rebalanced.
+        description: Fraction by which some node must deviate from the average for any client to be moved.
         schema: {type: number, default: 0.1}
       responses:
         '200':
@@ -7543,9 +7543,9 @@ paths:
     post:
       operationId: v3PostAdminCoreLoaderSmartReloadCluster
       tags: [v3]
-      summary: Rebalances 2.x clients across the nodes, one step per call.
+      summary: Rebalances 2.x clients across the ready nodes.
       parameters:
-      - {name: loaderFactor, in: query, description: Fraction by which a node must deviate from the average to be rebalanced., schema: {type: number, default: 0.1}}
+      - {name: loaderFactor, in: query, description: Fraction by which some node must deviate from the average for any client to be moved., schema: {type: number, default: 0.1}}
       responses:
         '200': {$ref: '#/components/responses/DoneV2'}
         default: {$ref: '#/components/responses/FaultV3'}

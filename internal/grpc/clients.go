@@ -61,9 +61,10 @@ func (s *Server) Reset(id string, to Redirect) {
 }
 
 // Shrink asks all but keep clients to reconnect to another server, and returns how many it asked.
-// The oldest connections are kept.
+// The oldest connections are kept. Unless all are to go, those that were asked before count as gone,
+// so that successive calls can name different servers.
 func (s *Server) Shrink(keep int, to Redirect) int {
-	all := s.allClients()
+	all := slices.DeleteFunc(s.allClients(), func(c *client) bool { return keep > 0 && c.resetAt.Load() != 0 })
 	slices.SortFunc(all, func(a, b *client) int { return a.connectedAt.Compare(b.connectedAt) })
 	ip, port := to.split()
 	moved := all[min(max(keep, 0), len(all)):]

@@ -347,6 +347,9 @@ func TestListAndResetClients(t *testing.T) {
 		if kind != typeReset || body["serverIp"] != "10.0.0.7" || body["serverPort"] != "8848" {
 			t.Errorf("pushed %s %v", kind, body)
 		}
+		if n := r.server.Shrink(1, "10.0.0.8:8848"); n != 0 {
+			t.Errorf("%d clients were redirected again", n)
+		}
 		for _, to := range []Redirect{"", "nowhere"} {
 			r.server.Reset(list[0].ID, to)
 			r.server.Reset(list[1].ID, to)

@@ -40,7 +40,8 @@ const lowFileLimit = 10_000
 // runChecks evaluates the collected state of a cluster. One of the members may be a load balancer.
 func runChecks(all []member) (out []Finding) {
 	checks := []func([]member) []Finding{
-		checkMembers, checkViews, checkLinks, checkPorts, checkClocks, checkReleases, checkSettings, checkLimits, checkAuth,
+		checkMembers, checkViews, checkLinks, checkPorts, checkClocks, checkReleases, checkSettings, checkLimits, checkBalance,
+		checkAuth,
 	}
 	for _, check := range checks {
 		out = append(out, check(all)...)
@@ -257,6 +258,34 @@ func checkLimits(all []member) (out []Finding) {
 		}
 	}
 	return out
+}
+
+// connectionsMetric counts a node's 2.x clients.
+const connectionsMetric = `nacos_monitor{module="core",name="longConnection"}`
+
+// minImbalance is the difference in connections below which rebalancing is not worth it.
+const minImbalance = 10
+
+// checkBalance reports a ready node that has half as many 2.x clients more, or fewer, than the average.
+// That is common after a rolling restart, because clients stay where they have moved.
+func checkBalance(all []member) []Finding {
+	var counts []float64
+	var found []string
+	total := 0.0
+	for _, m := range all {
+		if n, ok := m.metrics[connectionsMetric]; ok && m.notReady == "" && m.grpcErr == nil {
+			counts, found, total = append(counts, n), append(found, fmt.Sprintf("%s has %.0f", m.address, n)), total+n
+		}
+	}
+	if len(counts) == 0 {
+		return nil
+	}
+	most, fewest, avg := slices.Max(counts), slices.Min(counts), total/float64(len(counts))
+	if most-fewest < minImbalance || max(most-avg, avg-fewest) <= avg/2 {
+		return nil
+	}
+	return []Finding{finding("connections", Note, "2.x clients are spread unevenly: "+strings.Join(found, ", "),
+		"rebalance them in the console, or on a node's machine: curl localhost:8848/nacos/v2/core/loader/smartReloadCluster")}
 }
 
 // checkAuth checks authentication. It takes the settings from the first member that reports them.

@@ -29,6 +29,13 @@ func healthy(count int) []member {
 
 func TestRunChecks(t *testing.T) {
 	refused := errors.New("connection refused")
+	connections := func(counts ...float64) func([]member) {
+		return func(all []member) {
+			for i, n := range counts {
+				all[i].metrics[connectionsMetric] = n
+			}
+		}
+	}
 	for _, tt := range []struct {
 		name   string
 		count  int
@@ -68,6 +75,10 @@ func TestRunChecks(t *testing.T) {
 		{"a load balancer", 4, func(all []member) {
 			all[3] = member{address: "nacos:8848", serverState: serverState{AuthEnabled: "true", DefaultPassword: "false"}}
 		}, ""},
+		{"uneven connections", 3, connections(24, 1, 0), "note connections 2.x clients are spread unevenly: 10.0.0.1:8848 has 24, 10.0.0.2:8848 has 1"},
+		{"a node without connections", 3, connections(12, 12, 0), "note connections"},
+		{"few connections", 3, connections(6, 0, 0), ""},
+		{"roughly even connections", 3, connections(1200, 1000, 800), ""},
 		{"a low open file limit", 3, func(all []member) {
 			all[1].metrics = map[string]float64{"process_max_fds": 1024, "process_open_fds": 10}
 		}, "note open files 10.0.0.2:8848 is limited to 1024"},
