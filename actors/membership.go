@@ -39,6 +39,7 @@ func (s *Services) SetTopology(t partitions.Topology) {
 			alive[p.Process] = true
 		}
 	}
+	s.settleRestart(t) // before any peer can get this node's instances
 	s.cfg.Views.SetProcesses(alive)
 	s.Mesh.SetPeers(slices.Collect(maps.Keys(present)))
 	gained := s.Table.SetTopology(t)
@@ -106,20 +107,24 @@ func (s *Services) watchLosses(ctx context.Context) {
 	lease, recheck := wake.NewTicker(leaseEvery), time.NewTicker(pruneEvery)
 	defer lease.Stop()
 	defer recheck.Stop()
-	standalone := s.cfg.Peers == nil
+	checked := s.cfg.Clock.Now()
 	for previous, handled := uint64(0), uint64(0); ; {
 		select {
 		case <-lease.C:
-			if s.Host.Rules().Expire {
-				s.stale.addAll(s.cfg.Views.ExpireLeases(standalone, s.Host.RecordLapse))
+			now := s.cfg.Clock.Now()
+			if s.restart.pending.Load() {
+				s.cfg.Views.ExtendLeases(now.Since(checked)) // there is no node to reconnect to yet
+			} else if s.Host.Rules().Expire {
+				s.stale.addAll(s.cfg.Views.ExpireLeases(s.Host.RecordLapse))
 			}
+			checked = now
 		case <-recheck.C:
 			changes := s.cfg.Views.ClusterChanges()
 			if changes != handled {
 				s.Host.RecheckConnections()
 			}
 			previous, handled = changes, previous
-			if standalone && s.Host.Rules().Expire {
+			if s.Host.Rules().Expire {
 				s.cfg.Views.MarkOrphansChanged() // or each restart would restart their grace period
 			}
 		case <-ctx.Done():
@@ -220,6 +225,9 @@ func (s *Services) AwaitSync(ctx context.Context, owners func() ([]string, bool)
 			return false
 		}
 		ids, known := owners()
+		if len(ids) == 0 && !s.cfg.Views.Stale() && s.replicator.Exchanging() {
+			return false // all nodes are starting, and another may have the better snapshot
+		}
 		for _, id := range ids {
 			if !s.replicator.SyncedWith(id) {
 				return false

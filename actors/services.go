@@ -94,6 +94,7 @@ type Services struct {
 	resumedAt naming.Instant // when the stall in hand was noticed, or 0; used only by Run
 	rejoining bool           // after a stall; used only by Run
 	cutOff    atomic.Bool
+	restart   restart
 }
 
 // NewServices wires up the components. Call [service.Host.SetSystem] before using them.

@@ -8,25 +8,59 @@ import (
 	"fmt"
 	"io"
 	"slices"
+	"sync/atomic"
 
 	"google.golang.org/protobuf/encoding/protowire"
 
 	"nactor/actors/actorpb"
+	"nactor/actors/partitions"
 	"nactor/actors/replica"
+	"nactor/actors/replication"
 	"nactor/internal/naming"
 )
 
-// A standalone server has no peer to recover its registrations from after a restart. Clients
-// register again within seconds, but until then queries would find nothing. So it snapshots its
-// ephemeral instances and restores them at startup. They time out as usual if their clients do not
-// come back.
+// After a restart of all nodes, or of a standalone server, there is no peer to recover the
+// registrations from. Clients register again within seconds, but until then subscribers would get
+// partial lists. So every node snapshots its ephemeral instances and restores them at startup. They
+// time out as usual if their clients do not come back.
 
-// WriteSnapshot writes all ephemeral instances.
+// restart is the state of a node of a cluster between [Services.ReadSnapshot] and the first owner.
+type restart struct {
+	pending  atomic.Bool
+	starting map[string]bool // the processes of the peers that were seen before that
+}
+
+// settleRestart decides what becomes of the restored instances once a node serves. The snapshots of
+// nodes that start together are merged. But a node that was serving before this one saw it start
+// knows better, and may no longer have the tombstones of what it has removed.
+func (s *Services) settleRestart(t partitions.Topology) {
+	if !s.restart.pending.Load() {
+		return
+	}
+	owners := map[string]bool{}
+	for p := range naming.Partitions {
+		owners[t.Owner(p)] = true
+	}
+	delete(owners, "")
+	if slices.ContainsFunc(t.Peers, func(p replication.Peer) bool { return owners[p.ID] && !s.restart.starting[p.Process] }) {
+		s.cfg.Logger.Info("discarding the restored ephemeral instances, because other nodes are serving")
+		s.cfg.Views.Discard()
+	}
+	for _, p := range t.Peers {
+		if !p.Suspect {
+			s.restart.starting[p.Process] = true
+		}
+	}
+	s.restart.pending.Store(len(owners) == 0)
+}
+
+// WriteSnapshot writes all ephemeral instances, and the tombstones that outdate the snapshots of
+// other nodes.
 func (s *Services) WriteSnapshot(w io.Writer) error { return s.writeSnapshot(w, true) }
 
-// WriteChanges writes a delta to append to the previous output: the ephemeral instances, and the
-// tombstones, of the services that have changed since. After an error, only
-// [Services.WriteSnapshot] recovers what was lost.
+// WriteChanges writes a delta to append to the previous output: the same for the services that have
+// changed since. After an error or one of [replica.Views.Drops], only [Services.WriteSnapshot]
+// recovers what was lost.
 func (s *Services) WriteChanges(w io.Writer) error { return s.writeSnapshot(w, false) }
 
 func (s *Services) writeSnapshot(w io.Writer, full bool) error {
@@ -34,7 +68,7 @@ func (s *Services) writeSnapshot(w io.Writer, full bool) error {
 	var entry []byte // a length-prefixed service
 	for p := range naming.Partitions {
 		for key, all := range s.cfg.Views.TakeChanged(p, full) {
-			all = slices.DeleteFunc(all, func(r naming.Registration) bool { return !r.Ephemeral || full && r.Health == naming.Expired })
+			all = slices.DeleteFunc(all, func(r naming.Registration) bool { return !r.Ephemeral })
 			if len(all) == 0 {
 				continue
 			}
@@ -48,8 +82,14 @@ func (s *Services) writeSnapshot(w io.Writer, full bool) error {
 }
 
 // ReadSnapshot restores what [Services.WriteSnapshot] wrote, and returns the number of services.
-// Their instances do not time out before [Services.Resume].
+// Their instances do not time out before [Services.Resume] or, in a cluster, before a node serves.
+// Call it before the first [Services.SetTopology].
 func (s *Services) ReadSnapshot(src io.Reader) (int, error) {
+	if s.cfg.Peers != nil {
+		s.restart.starting = map[string]bool{}
+		s.restart.pending.Store(true)
+		s.cfg.Views.SetProcesses(map[string]bool{}) // so that leases continue where they were
+	}
 	in := bufio.NewReader(src)
 	var entry bytes.Buffer
 	for n := 0; ; n++ {
@@ -63,7 +103,7 @@ func (s *Services) ReadSnapshot(src io.Reader) (int, error) {
 			return n, fmt.Errorf("read the instances of service %d: %w", n+1, err)
 		}
 		for _, r := range all {
-			s.time.Observe(r.Version.Time)
+			s.time.Observe(max(r.Version.Time, r.HealthTime))
 		}
 		s.cfg.Views.Merge(key, all, replica.FromOwner, s.time.Timestamp)
 	}

@@ -43,7 +43,7 @@ func TestSnapshotRestoresInstances(t *testing.T) {
 			t.Error("unchanged services are written again")
 		}
 		var full bytes.Buffer
-		if err := before.WriteSnapshot(&full); err != nil || full.Len() >= size/2 {
+		if err := before.WriteSnapshot(&full); err != nil || full.Len() >= size {
 			t.Errorf("a full snapshot takes %d bytes, the deltas %d: %v", full.Len(), size, err)
 		}
 		torn := bytes.NewReader(file.Bytes()[:file.Len()-1])

@@ -8,7 +8,7 @@ import (
 	"nactor/internal/naming"
 )
 
-// Registrations are most of the traffic between nodes and of a standalone server's snapshot. They
+// Registrations are most of the traffic between nodes and of a node's snapshot. They
 // are encoded and decoded by hand, because the generated types would allocate a dozen objects for
 // each. The field numbers are those of actorpb.proto. Strings were validated when they entered the
 // server; other nodes reject invalid UTF-8.

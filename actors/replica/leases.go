@@ -59,6 +59,9 @@ func (s *Views) AgeLosses(stall time.Duration) {
 	}
 }
 
+// ExtendLeases gives the clients of lost processes more time to reconnect.
+func (s *Views) ExtendLeases(d time.Duration) { s.AgeLosses(-d) }
+
 // ProcessAlive reports whether a process is in the cluster.
 func (s *Views) ProcessAlive(process string) bool { return s.leases.isAlive(process) }
 
@@ -130,9 +133,9 @@ func (l *leases) lapse(now naming.Instant) (lapsed bool) {
 }
 
 // ExpireLeases drops the publications of the processes that have been lost for
-// [naming.ConnectionGrace], and returns their services. A standalone server asks for tombstones,
-// which its change log needs. dropped, if not nil, gets the views before and after each change.
-func (s *Views) ExpireLeases(tombstones bool, dropped func(before, after *naming.View)) []naming.Key {
+// [naming.ConnectionGrace], and returns their services. dropped, if not nil, gets the views before
+// and after each change.
+func (s *Views) ExpireLeases(dropped func(before, after *naming.View)) []naming.Key {
 	now := s.now()
 	if !s.leases.lapse(now) {
 		return nil
@@ -143,18 +146,17 @@ func (s *Views) ExpireLeases(tombstones bool, dropped func(before, after *naming
 		before := s.View(key)
 		m := s.begin(key)
 		for _, p := range m.view.Publications {
-			if !lapsed(p) {
-				continue
-			}
-			m.replace(p, p.Withdrawal())
-			if tombstones {
-				m.addWithdrawal(withdrawal{p.Withdrawal(), now})
+			if lapsed(p) {
+				m.replace(p, p.Withdrawal())
 			}
 		}
 		m.commit()
 		if dropped != nil && before != nil {
 			dropped(before, s.View(key))
 		}
+	}
+	if len(keys) > 0 {
+		s.noteDrop()
 	}
 	return keys
 }
@@ -176,4 +178,5 @@ func (s *Views) MarkOrphansChanged() {
 		}
 		sh.Unlock()
 	}
+	s.changed.Send()
 }

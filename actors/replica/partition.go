@@ -139,6 +139,18 @@ func (s *Views) TakeChanged(partition int, all bool) map[naming.Key][]naming.Reg
 	}, len(changed))
 }
 
+// Changed signals that [Views.TakeChanged] or [Views.Drops] may have news.
+func (s *Views) Changed() <-chan struct{} { return s.changed }
+
+// Drops returns a counter that grows when instances were removed without tombstones, which
+// [Views.TakeChanged] cannot report.
+func (s *Views) Drops() uint64 { return s.drops.Load() }
+
+func (s *Views) noteDrop() {
+	s.drops.Add(1)
+	s.changed.Send()
+}
+
 // markChanged records a change for [Views.TakeChanged]. If that is never called while services come
 // and go, the list would grow without bound. So it is dropped once it is longer than the number of
 // services, and the next call returns them all.

@@ -76,11 +76,11 @@ func TestLeases(t *testing.T) {
 	started.SetProcesses(nil)
 	started.merge(FromOwner, old.Registrations(key.Partition())[key]...)
 	for _, r := range []*rig{old, started} {
-		if r.ExpireLeases(false, nil); r.listed() != "1" {
+		if r.ExpireLeases(nil); r.listed() != "1" {
 			t.Errorf("listed %q within the grace period", r.listed())
 		}
 		r.clock = r.clock.Add(time.Second)
-		r.ExpireLeases(false, nil)
+		r.ExpireLeases(nil)
 		if r.merge(FromOwner, published("a", 5, "1")); r.listed() != "" || len(r.Registrations(key.Partition())) > 0 {
 			t.Errorf("listed %q after the grace period, or left a tombstone", r.listed())
 		}

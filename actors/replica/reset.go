@@ -1,6 +1,10 @@
 package replica
 
-import "nactor/internal/naming"
+import (
+	"maps"
+
+	"nactor/internal/naming"
+)
 
 // Suspend marks the replica as stale, because this node is out of touch with the cluster. Until
 // [Views.Resume], subscribers are not notified: they keep what they have.
@@ -36,6 +40,19 @@ func (s *Views) Resume() {
 // Clear suspends the replica, and drops all ephemeral instances and tombstones. Durable data stays.
 func (s *Views) Clear() {
 	s.Suspend()
+	s.dropEphemeral()
+}
+
+// Discard undoes the restore of a snapshot, including what that said about lost processes.
+func (s *Views) Discard() {
+	s.dropEphemeral()
+	s.leases.mu.Lock()
+	defer s.leases.mu.Unlock()
+	maps.DeleteFunc(s.leases.lost, func(_ string, x *loss) bool { return !x.observed })
+}
+
+func (s *Views) dropEphemeral() {
+	defer s.noteDrop()
 	for i := range s.shards {
 		sh := &s.shards[i]
 		sh.Lock()

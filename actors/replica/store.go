@@ -10,6 +10,7 @@ import (
 	"time"
 
 	"nactor/internal/naming"
+	"nactor/internal/wake"
 )
 
 // Views is this node's copy of the registry, which comments and docs call "the replica". (The
@@ -25,6 +26,9 @@ type Views struct {
 	services, instances, subscribers atomic.Int64
 	revision                         atomic.Uint64
 	model                            atomic.Uint32
+
+	changed wake.Signal   // see [Views.Changed]
+	drops   atomic.Uint64 // see [Views.Drops]
 
 	leases leases
 	stale  atomic.Bool // see [Views.Suspend]
@@ -76,7 +80,7 @@ func New(now func() naming.Instant, onChange func(Notice)) *Views {
 	if onChange == nil {
 		onChange = func(Notice) {}
 	}
-	s := &Views{now: now, onChange: onChange}
+	s := &Views{now: now, onChange: onChange, changed: wake.New()}
 	s.model.Store(uint32(naming.V2))
 	for i := range s.shards {
 		s.shards[i].model.Store(uint32(naming.V2))
@@ -155,6 +159,7 @@ func (s *Views) publish(key naming.Key, sh *shard, e *entry, next *naming.View, 
 	e.view = next
 	sh.changes.Add(1)
 	sh.markChanged(key, e)
+	s.changed.Send()
 	sh.indexSharedHosts(key, next)
 	sh.reindex(key, e)
 	if w := s.watcher.Load(); w != nil && (visibleChange || (old == nil) != (next == nil)) {

@@ -236,6 +236,10 @@ func (r *Replicator) Synced() bool {
 	return int64(now) >= r.graceUntil.Load() && !r.exchanging(now)
 }
 
+// Exchanging reports whether this node is still syncing with a peer. It gives up on one that does
+// not respond.
+func (r *Replicator) Exchanging() bool { return r.exchanging(r.cfg.Clock.Now()) }
+
 // exchanging reports whether this node is still syncing with a peer.
 func (r *Replicator) exchanging(now naming.Instant) bool {
 	r.mu.Lock()

@@ -61,6 +61,7 @@ func lockHome(dir string) (*homeLock, error) {
 		f.Close()
 		return nil, &exitError{exitData, fmt.Errorf("data directory: %w", err)}
 	}
+	ephemeral.Touch(dir) // or the new pid file would make them look stale after a kill
 	return &homeLock{dir, f}, nil
 }
 

@@ -1,6 +1,7 @@
 package main
 
 import (
+	"errors"
 	"os"
 	"path/filepath"
 	"testing"
@@ -58,7 +59,7 @@ func TestStaleInstances(t *testing.T) {
 	}
 }
 
-// The change log of a killed server is valid for the next start only.
+// The change log of a killed server is valid until a release runs that does not know it.
 func TestInstancesAfterKill(t *testing.T) {
 	dir := t.TempDir()
 	file := filepath.Join(dir, ephemeral.ChangesFile)
@@ -75,6 +76,14 @@ func TestInstancesAfterKill(t *testing.T) {
 	}
 	if start(); !exists(file) {
 		t.Error("the change log was removed on the next start")
+	}
+	earlier := time.Now().Add(-time.Minute)
+	if err := errors.Join(os.Chtimes(file, earlier, earlier), os.Chtimes(filepath.Join(dir, pidFile), earlier, earlier)); err != nil {
+		t.Fatal(err)
+	}
+	start() // and killed before it has written a log
+	if start(); !exists(file) {
+		t.Error("the change log was removed after a second kill")
 	}
 	later := time.Now().Add(time.Second) // written by an older release that does not know the file
 	if err := os.Chtimes(filepath.Join(dir, pidFile), later, later); err != nil {

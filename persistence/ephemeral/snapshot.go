@@ -1,4 +1,4 @@
-// Package ephemeral preserves the ephemeral instances of a standalone server across a restart.
+// Package ephemeral preserves a node's ephemeral instances across a restart.
 package ephemeral
 
 import (
@@ -26,72 +26,103 @@ type Registry interface {
 	ReadSnapshot(io.Reader) (int, error)
 }
 
-// Files are the instance files in a data directory.
-type Files struct {
-	Logger   *slog.Logger
-	Dir      string
-	Registry Registry
-	Count    func() int   // the number of instances in the registry
-	Writable func() error // whether the store has disk space to spare
+// Replica reports on the instances. Package actors/replica implements it.
+type Replica interface {
+	Counts() naming.Counts
+	// Changed signals that there may be changes to write.
+	Changed() <-chan struct{}
+	// Drops grows with each change that WriteChanges cannot write.
+	Drops() uint64
 }
 
-// A full snapshot is written to InstancesFile on shutdown. While the server runs, changes are logged
-// to ChangesFile in case it is killed. The files are separate because the first builds of 0.1.0-dev
-// read InstancesFile and would fail on tombstones.
+// Files are the instance files in a data directory.
+type Files struct {
+	Logger    *slog.Logger
+	Dir       string
+	Clustered bool
+	Registry  Registry
+	Replica   Replica
+	Writable  func() error // whether the store has disk space to spare
+}
+
+// A standalone server writes a full snapshot to InstancesFile on shutdown. While it runs, changes are
+// logged to ChangesFile in case it is killed. The files are separate because the first builds of
+// 0.1.0-dev read InstancesFile and would fail on tombstones.
+//
+// A node of a cluster has only a log. Its name differs, because 0.3.0 does not read it in a cluster,
+// but would update the modification time of InstancesFile.
 const (
 	InstancesFile = "instances"
 	ChangesFile   = "instances.log"
+	replicaFile   = "replica.log"
 )
 
 const (
-	// minFlushInterval is how often changes are normally flushed, and so how much a kill can lose.
-	minFlushInterval = 200 * time.Millisecond
-	// flushPauseFactor is the pause after a flush, as a multiple of the flush's duration, so that a
-	// server with heavy churn flushes less often. maxFlushInterval caps the pause, so that a
-	// removal is flushed before its tombstone expires.
-	flushPauseFactor = 50
-	maxFlushInterval = naming.DefaultDeleteTimeout / 3
+	// maxAge is the age at which a file is no longer restored. It covers a reboot.
+	maxAge = 10 * time.Minute
+	// touchInterval is how often the modification time of an unchanged file is updated to show that
+	// it is still current.
+	touchInterval = 5 * time.Second
 	// maxAppended is how far the file may grow beyond twice its initial size before it is
 	// rewritten.
 	maxAppended = 1 << 20
-	// touchInterval is how often the modification time of an unchanged file is updated to show that
-	// it is still current.
-	touchInterval = naming.DefaultDeleteTimeout / 6
 )
 
-// instanceFile is InstancesFile or ChangesFile. Changes are appended to it, and it is rewritten
-// when it has grown too large.
+// A change is flushed at once, because a kill loses what was not. Under sustained churn, flushes
+// pause for flushPauseFactor times their duration, within minFlushPause and maxFlushPause. That
+// begins when the pauses that were skipped add up to maxFlushPause.
+const (
+	flushPauseFactor = 50
+	minFlushPause    = 20 * time.Millisecond
+	maxFlushPause    = naming.DefaultDeleteTimeout / 3 // a removal must be flushed before its tombstone expires
+)
+
+// instanceFile is one of the files. Changes are appended to it, and it is rewritten when it has
+// grown too large.
 type instanceFile struct {
 	path     string
 	registry Registry
+	replica  Replica
 
 	file     *os.File // nil if the file must be rewritten
 	size     int64
-	baseSize int64 // the size after the last rewrite
+	baseSize int64  // the size after the last rewrite
+	drops    uint64 // [Replica.Drops] before the last rewrite
 	touched  time.Time
+	next     time.Time // when the next flush may start
 }
 
-// flush appends the changes since the last flush.
+// flush writes the changes since the last flush.
 func (i *instanceFile) flush() error {
-	if i.file == nil || i.size > 2*i.baseSize+maxAppended {
+	if i.file == nil || i.size > 2*i.baseSize+maxAppended || i.drops != i.replica.Drops() {
 		return i.rewrite()
 	}
+	defer i.throttle(time.Now())
 	size, err := appendTo(i.file, i.registry.WriteChanges)
 	if err != nil {
 		return err
 	}
 	if now := time.Now(); size != i.size {
 		i.size, i.touched = size, now
-	} else if now.Sub(i.touched) > touchInterval {
+	} else if now.Sub(i.touched) >= touchInterval {
 		i.touched = now
 		return os.Chtimes(i.path, now, now)
 	}
 	return nil
 }
 
+// throttle accounts for a flush that began at start.
+func (i *instanceFile) throttle(start time.Time) {
+	if earliest := start.Add(-maxFlushPause); i.next.Before(earliest) {
+		i.next = earliest
+	}
+	i.next = i.next.Add(min(max(minFlushPause, flushPauseFactor*time.Since(start)), maxFlushPause))
+}
+
 // rewrite atomically replaces the file with a snapshot of all instances.
 func (i *instanceFile) rewrite() error {
 	i.close()
+	i.drops = i.replica.Drops()
 	p, err := files.CreatePending(i.path, 0o600)
 	if err != nil {
 		return err
@@ -124,78 +155,120 @@ func (i *instanceFile) close() {
 }
 
 func (s *Files) newInstanceFile(name string) *instanceFile {
-	return &instanceFile{path: filepath.Join(s.Dir, name), registry: s.Registry}
+	return &instanceFile{path: filepath.Join(s.Dir, name), registry: s.Registry, replica: s.Replica}
 }
 
-// LogChanges writes changes to ChangesFile until ctx is done.
+// names returns the files to restore, in order. The last is the log.
+func (s *Files) names() []string {
+	if s.Clustered {
+		return []string{replicaFile}
+	}
+	return []string{InstancesFile, ChangesFile}
+}
+
+// LogChanges writes changes to the log until ctx is done, and then once more. While that fails, the
+// log keeps its old content: instances that are gone expire after a restore, whereas missing ones
+// would be pushed as such.
 func (s *Files) LogChanges(ctx context.Context) {
-	file, failed := s.newInstanceFile(ChangesFile), false
+	names := s.names()
+	file, superseded, failed := s.newInstanceFile(names[len(names)-1]), names[:len(names)-1], false
 	defer file.close()
 	for {
-		start := time.Now()
+		last := ctx.Err() != nil
 		err := s.Writable() // reserve the last disk space for the store
 		if err == nil {
 			err = file.flush()
 		}
-		if err != nil {
+		if err == nil {
+			s.remove(superseded...)
+			superseded = nil
+		} else {
 			file.close()
-			_ = os.Remove(file.path) // its content would soon be stale
+			file.next = time.Now().Add(touchInterval)
 			if !failed {
-				s.Logger.Warn("cannot persist ephemeral instances; "+
-					"clients will have to register again if this server is killed", "err", err)
+				s.Logger.Warn("cannot persist ephemeral instances; a restart may restore outdated ones", "err", err)
 			}
 		}
-		failed = err != nil
-		pause := min(max(minFlushInterval, flushPauseFactor*time.Since(start)), maxFlushInterval)
-		if wake.Sleep(ctx, pause) != nil {
+		if failed = err != nil; last {
 			return
+		}
+		if wake.Sleep(ctx, time.Until(file.next)) == nil && !failed {
+			select {
+			case <-s.Replica.Changed():
+			case <-time.After(touchInterval):
+			case <-ctx.Done():
+			}
 		}
 	}
 }
 
-// Save writes the snapshot on shutdown, after LogChanges has returned.
+// Save writes the snapshot of a standalone server on shutdown, after LogChanges has returned.
 func (s *Files) Save() error {
 	file := s.newInstanceFile(InstancesFile)
 	defer file.close()
 	if err := file.rewrite(); err != nil {
 		return fmt.Errorf("persist the ephemeral instances: %w", err)
 	}
-	_ = os.Remove(filepath.Join(s.Dir, ChangesFile)) // superseded by the snapshot
+	s.remove(ChangesFile)
 	return nil
 }
 
-// Restore loads the ephemeral instances of the previous run, unless they would have expired by now.
-// Errors are only logged, because the server can start without them.
-func (s *Files) Restore() {
-	tempFiles, _ := filepath.Glob(filepath.Join(s.Dir, "."+InstancesFile+"*")) // the pattern is valid
-	for _, path := range tempFiles {
-		_ = os.Remove(path) // best effort: it only wastes space
+// remove removes files that are no longer needed. One that stays only wastes space.
+func (s *Files) remove(names ...string) {
+	for _, name := range names {
+		_ = os.Remove(filepath.Join(s.Dir, name))
 	}
-	s.restoreFrom(filepath.Join(s.Dir, InstancesFile))
-	s.restoreFrom(filepath.Join(s.Dir, ChangesFile))
 }
 
-func (s *Files) restoreFrom(path string) {
-	before := s.Count()
-	f, err := os.Open(path)
-	if errors.Is(err, fs.ErrNotExist) {
-		return
-	}
-	if err == nil {
-		var info fs.FileInfo
-		if info, err = f.Stat(); err == nil && time.Since(info.ModTime()) < naming.DefaultDeleteTimeout {
-			_, err = s.Registry.ReadSnapshot(f)
+// Restore loads the ephemeral instances of the previous run, unless that ended over maxAge ago. The
+// files stay until LogChanges replaces them, in case this run is killed first. Errors are only logged,
+// because the server can start without them.
+func (s *Files) Restore() {
+	before := s.Replica.Counts().Instances
+	for _, name := range s.names() {
+		tempFiles, _ := filepath.Glob(filepath.Join(s.Dir, "."+name+"*")) // the pattern is valid
+		for _, path := range tempFiles {
+			s.remove(filepath.Base(path))
 		}
-		f.Close() // Windows cannot remove an open file
+		if err := s.restoreFrom(filepath.Join(s.Dir, name)); err != nil {
+			s.Logger.Warn("cannot restore all ephemeral instances of the previous run", "err", err)
+		}
 	}
-	if errors.Is(err, io.ErrUnexpectedEOF) {
-		err = nil // the server was killed mid-write, so the last record is lost
-	}
-	if err = errors.Join(err, os.Remove(path)); err != nil {
-		s.Logger.Warn("cannot restore all ephemeral instances of the previous run", "err", err)
-	}
-	if restored := s.Count() - before; restored > 0 {
+	if restored := s.Replica.Counts().Instances - before; restored > 0 {
 		s.Logger.Info("restored the ephemeral instances of the previous run; they expire unless heartbeats resume",
 			"instances", restored)
+	}
+}
+
+func (s *Files) restoreFrom(path string) error {
+	if recent, err := isRecent(path); !recent {
+		return err
+	}
+	f, err := os.Open(path)
+	if err != nil {
+		return err
+	}
+	defer f.Close()
+	if _, err := s.Registry.ReadSnapshot(f); !errors.Is(err, io.ErrUnexpectedEOF) {
+		return err
+	}
+	return nil // the server was killed mid-write, so the last record is lost
+}
+
+func isRecent(path string) (bool, error) {
+	info, err := os.Stat(path)
+	if errors.Is(err, fs.ErrNotExist) {
+		return false, nil
+	}
+	return err == nil && time.Since(info.ModTime()) < maxAge, err
+}
+
+// Touch marks the files of a standalone server as current, unless they are too old to restore.
+func Touch(dir string) {
+	for _, name := range []string{InstancesFile, ChangesFile} {
+		path, now := filepath.Join(dir, name), time.Now()
+		if recent, _ := isRecent(path); recent {
+			_ = os.Chtimes(path, now, now) // it matters only if the server is killed while it starts
+		}
 	}
 }

@@ -55,7 +55,6 @@ import (
 	"nactor/internal/webhook"
 	"nactor/persistence"
 	"nactor/persistence/database"
-	"nactor/persistence/ephemeral"
 	"nactor/persistence/quorum"
 	"nactor/persistence/records"
 	"nactor/persistence/standalone"
@@ -613,6 +612,7 @@ func (n *Node) startRegistry(ctx context.Context) error {
 		if err := n.loadServices(ctx); err != nil {
 			return err
 		}
+		n.keepInstances()
 	}
 	n.run(n.services.Run)
 	return nil
@@ -764,21 +764,7 @@ func (n *Node) restoreStandalone(ctx context.Context) error {
 	if err := n.loadServices(ctx); err != nil {
 		return err
 	}
-	instances := &ephemeral.Files{
-		Logger:   n.logs.Naming,
-		Dir:      n.cfg.DataDir(),
-		Registry: n.services,
-		Count:    func() int { return n.views.Counts().Instances },
-		Writable: n.store.Writable,
-	}
-	instances.Restore()
-	n.onStop(func(context.Context) error {
-		if n.Err() != nil {
-			return nil
-		}
-		return instances.Save()
-	})
-	n.background(instances.LogChanges)
+	n.keepInstances()
 	return nil
 }
 

@@ -1,0 +1,142 @@
+package ephemeral
+
+import (
+	"context"
+	"errors"
+	"io"
+	"log/slog"
+	"os"
+	"path/filepath"
+	"sync"
+	"testing"
+	"testing/synctest"
+	"time"
+
+	"nactor/internal/naming"
+	"nactor/internal/wake"
+)
+
+// registry has one letter for each instance.
+type registry struct {
+	changed wake.Signal
+
+	mu              sync.Mutex
+	all, unwritten  string
+	drops, appended uint64
+	full            error
+}
+
+func (r *registry) change(f func()) {
+	r.mu.Lock()
+	f()
+	r.mu.Unlock()
+	r.changed.Send()
+	synctest.Wait()
+}
+
+func (r *registry) add(s string) { r.change(func() { r.all, r.unwritten = r.all+s, r.unwritten+s }) }
+
+func (r *registry) WriteSnapshot(w io.Writer) error {
+	r.mu.Lock()
+	defer r.mu.Unlock()
+	r.unwritten = ""
+	_, err := io.WriteString(w, r.all)
+	return err
+}
+
+func (r *registry) WriteChanges(w io.Writer) error {
+	r.mu.Lock()
+	defer r.mu.Unlock()
+	_, err := io.WriteString(w, r.unwritten)
+	r.unwritten = ""
+	r.appended++
+	return err
+}
+
+func (r *registry) ReadSnapshot(src io.Reader) (int, error) {
+	b, err := io.ReadAll(src)
+	r.all += string(b)
+	return len(b), err
+}
+
+func (r *registry) Counts() naming.Counts    { return naming.Counts{Instances: len(r.all)} }
+func (r *registry) Changed() <-chan struct{} { return r.changed }
+
+func (r *registry) Drops() uint64 {
+	r.mu.Lock()
+	defer r.mu.Unlock()
+	return r.drops
+}
+
+func (r *registry) writable() error {
+	r.mu.Lock()
+	defer r.mu.Unlock()
+	return r.full
+}
+
+func newFiles(dir string) (*Files, *registry) {
+	r := &registry{changed: wake.New()}
+	return &Files{Logger: slog.New(slog.DiscardHandler), Dir: dir, Clustered: true, Registry: r, Replica: r, Writable: r.writable}, r
+}
+
+// restored returns what a start would restore.
+func restored(dir string) string {
+	files, r := newFiles(dir)
+	files.Restore()
+	return r.all
+}
+
+func TestLogChanges(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		files, r := newFiles(t.TempDir())
+		expect := func(when, want string) {
+			t.Helper()
+			if got := restored(files.Dir); got != want {
+				t.Errorf("%s: a kill leaves %q, want %q", when, got, want)
+			}
+		}
+		ctx, stop := context.WithCancel(t.Context())
+		go files.LogChanges(ctx)
+		r.add("a")
+		r.add("b")
+		r.add("c")
+		expect("right after a burst", "abc")
+		expect("after a start that was killed", "abc")
+
+		r.change(func() { r.all, r.drops = "c", 1 })
+		expect("after a removal without a tombstone", "c")
+
+		r.change(func() { r.full = errors.New("full") })
+		r.add("d")
+		expect("with a full disk", "c")
+		r.change(func() { r.full = nil })
+		time.Sleep(touchInterval)
+		synctest.Wait()
+		expect("once there is space", "cd")
+
+		const churn = 20 * time.Second
+		for range churn / time.Millisecond / 2 {
+			r.add("")
+			time.Sleep(2 * time.Millisecond)
+		}
+		r.add("e")
+		stop()
+		synctest.Wait()
+		expect("after a stop", "cde")
+		if limit := uint64((churn+maxFlushPause)/minFlushPause) + 10; r.appended > limit {
+			t.Errorf("%d flushes under churn, want at most %d", r.appended, limit)
+		}
+	})
+}
+
+func TestRestoreSkipsOldFiles(t *testing.T) {
+	for age, want := range map[time.Duration]string{maxAge / 2: "a", maxAge: ""} {
+		path, written := filepath.Join(t.TempDir(), replicaFile), time.Now().Add(-age)
+		if err := errors.Join(os.WriteFile(path, []byte("a"), 0o600), os.Chtimes(path, written, written)); err != nil {
+			t.Fatal(err)
+		}
+		if got := restored(filepath.Dir(path)); got != want {
+			t.Errorf("after %v: restored %q, want %q", age, got, want)
+		}
+	}
+}
