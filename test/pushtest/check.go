@@ -9,17 +9,17 @@ import (
 	"time"
 )
 
-// The bounds of the rules.
+// The bounds of docs/consistency.md.
 const (
-	// visibleWithin is how soon an acknowledged request is listed and pushed everywhere.
-	visibleWithin = 2 * time.Second
-	// closedWithin is how soon a client is gone after its connection has closed.
-	closedWithin = 5 * time.Second
+	// visibleWithin is how soon an acknowledged request, or a close, is listed and pushed everywhere.
+	visibleWithin = time.Second
 	// AfterNodeLoss is how long the instances of a connection may outlive its node, or remain beside
 	// those of the client's next connection.
-	AfterNodeLoss = 40 * time.Second
+	AfterNodeLoss = 38 * time.Second
 	// AfterReset is how long they may outlive a connection that was asked to reconnect.
-	AfterReset = 50 * time.Second
+	AfterReset = 40 * time.Second
+	// AfterOutage is how long they may be listed once a node is ready after a restart of all.
+	AfterOutage = 31 * time.Second
 )
 
 // instant is the time since the start of a run.

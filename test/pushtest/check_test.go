@@ -15,7 +15,7 @@ func TestCheck(t *testing.T) {
 	}
 	// The provider has registered one at 1 s. What it does next, it does at 10 s.
 	next := func(want state) []request { return []request{{want, 10 * s, 10 * s, visibleWithin}} }
-	dies := []request{{nil, 10 * s, 10 * s, closedWithin}}
+	dies := []request{{nil, 10 * s, 10 * s, visibleWithin}}
 	lingers := []leftover{{one, 10 * s, AfterNodeLoss}}
 	partition := func(side ...string) []*exception { return []*exception{{side, 5 * s, 40 * s, 50 * s, true}} }
 	delay := []*exception{{[]string{"node"}, 5 * s, 40 * s, 50 * s, false}}
@@ -30,7 +30,7 @@ func TestCheck(t *testing.T) {
 		want       string
 	}{
 		"missing":           {valid: seen{at(0, nil), at(2, nil), at(2, one)}, invalid: seen{at(2, nil)}, want: "R1"},
-		"never listed":      {valid: seen{at(3, nil)}, invalid: seen{at(4, nil)}, want: "R1"},
+		"never listed":      {valid: seen{at(2, nil)}, invalid: seen{at(3, nil)}, want: "R1"},
 		"unhealthy":         {invalid: seen{{"node", pushed, 0, 5 * s, 5 * s, view{"ip": {one, true}}}}, want: "R1"},
 		"stranger":          {invalid: seen{{"node", pushed, 0, 0, 0, view{"other": {state: one}}}}, want: "R3"},
 		"duplicate":         {leftovers: lingers, invalid: seen{at(11, state{{1, ""}, {1, ""}})}, want: "R3"},
@@ -39,11 +39,11 @@ func TestCheck(t *testing.T) {
 			invalid: seen{at(9, two), at(11, nil), at(11, both), at(13, one)}, want: "R3"},
 		"unacknowledged": {requests: []request{{two, 10 * s, never, visibleWithin}}, valid: seen{at(90, one), at(90, two)}},
 		"batch":          {requests: next(twice), valid: seen{at(11, twice)}, invalid: seen{at(11, dubbo), at(20, dubbo)}, want: "R3"},
-		"reconnect": {requests: next(two), leftovers: lingers, valid: seen{at(49, both), at(49, two)},
-			invalid: seen{at(49, one), at(51, both)}, want: "R3"},
-		"ghost":        {requests: dies, valid: seen{at(15, one)}, invalid: seen{at(16, one)}, want: "R2"},
-		"busy machine": {requests: dies, stall: 3 * s, valid: seen{at(18, one)}, invalid: seen{at(19, one)}, want: "R2"},
-		"lost node":    {requests: dies, leftovers: lingers, valid: seen{at(50, one)}, invalid: seen{at(51, one)}, want: "R2"},
+		"reconnect": {requests: next(two), leftovers: lingers, valid: seen{at(48, both), at(48, two)},
+			invalid: seen{at(48, one), at(49, both)}, want: "R3"},
+		"ghost":        {requests: dies, valid: seen{at(11, one)}, invalid: seen{at(12, one)}, want: "R2"},
+		"busy machine": {requests: dies, stall: 3 * s, valid: seen{at(14, one)}, invalid: seen{at(15, one)}, want: "R2"},
+		"lost node":    {requests: dies, leftovers: lingers, valid: seen{at(48, one)}, invalid: seen{at(49, one)}, want: "R2"},
 		"resurrection": {requests: dies, leftovers: lingers, valid: seen{at(20, nil)}, invalid: seen{at(30, one)}, want: "R2"},
 		"delayed":      {requests: dies, exceptions: delay, valid: seen{at(49, one)}, invalid: seen{at(51, one)}, want: "R2"},
 		"delayed loss": {exceptions: delay, invalid: seen{at(20, nil)}, want: "R1"},

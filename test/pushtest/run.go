@@ -223,7 +223,7 @@ func (p *Provider) send(s state, args clienttest.Args) {
 func (p *Provider) Kill() {
 	p.r.t.Helper()
 	p.r.Logf("%q dies", p.timeline.name)
-	p.record(nil, closedWithin, func() bool {
+	p.record(nil, visibleWithin, func() bool {
 		p.client.Kill()
 		return true
 	})
@@ -233,7 +233,7 @@ func (p *Provider) Kill() {
 func (p *Provider) Close() {
 	p.r.t.Helper()
 	p.r.Logf("%q closes", p.timeline.name)
-	p.record(nil, closedWithin, func() bool {
+	p.record(nil, visibleWithin, func() bool {
 		p.client.Must(clienttest.Args{Op: "close"})
 		return true
 	})
@@ -253,6 +253,17 @@ func (p *Provider) MayLinger(d time.Duration) {
 	p.r.locked(func() {
 		p.timeline.leftovers = append(p.timeline.leftovers, leftover{p.timeline.current(), p.r.now(), d})
 	})
+}
+
+// KillDuringOutage kills the provider while no node is running. Call resumed once one is ready.
+func (p *Provider) KillDuringOutage() (resumed func()) {
+	p.r.t.Helper()
+	i := len(p.timeline.leftovers)
+	p.MayLinger(never)
+	p.Kill()
+	return func() {
+		p.r.locked(func() { p.timeline.leftovers[i].within = p.r.now() - p.timeline.leftovers[i].from + AfterOutage })
+	}
 }
 
 // Delay allows nodes or subscribers to show what they may show now, until settle after end is
@@ -320,6 +331,28 @@ func (r *Run) checkCurrent(providers []*timeline, since instant) error {
 		}
 	}
 	return nil
+}
+
+// SmallestList returns how many providers still have instances, and the fewest of them that any
+// subscriber has had in a list since a time.
+func (r *Run) SmallestList(since time.Time) (smallest, live int) {
+	r.mu.Lock()
+	defer r.mu.Unlock()
+	providers := slices.DeleteFunc(slices.Clone(r.history.providers), func(p *timeline) bool { return len(p.current()) == 0 })
+	smallest = len(providers)
+	for _, o := range r.history.observations {
+		if o.source == listed || o.from < since.Sub(r.began) {
+			continue
+		}
+		n := 0
+		for _, p := range providers {
+			if got := o.view[p.ip]; len(got.state) > 0 && !got.unhealthy {
+				n++
+			}
+		}
+		smallest = min(smallest, n)
+	}
+	return smallest, len(providers)
 }
 
 // Finish waits for the current list, stops recording, and fails the test for each violated rule.

@@ -85,10 +85,11 @@ func (s *sighting) missedLastBeat(state instanceState) bool {
 
 // deregistrationHolds reports whether a deregistration must remove the instance. It need not if an
 // earlier request may have been applied after it, if that side of a partition had nothing to
-// deregister, or if a paused node may mistake its last known heartbeat for a later one.
+// deregister, if a paused node may mistake its last known heartbeat for a later one, or if only the last
+// node to stop knew of it.
 func (s *sighting) deregistrationHolds(state instanceState) bool {
-	duringPause := slices.ContainsFunc(s.faults, func(d disturbance) bool { return d.kind == paused && d.during(state.dereg.at) })
-	return !state.inDoubtUntil.After(earliest(state.dereg.at, state.lastSent)) && !state.deregMissed && !duringPause
+	undone := s.faults.during(state.dereg.at, paused, stoppingAll)
+	return !undone && !state.inDoubtUntil.After(earliest(state.dereg.at, state.lastSent)) && !state.deregMissed
 }
 
 // expiryDue returns when an instance without heartbeats must be gone. A new owner may grant a full
@@ -116,8 +117,11 @@ func (s *sighting) bindingBeat(state instanceState, wasHealthy bool) (ack, bool)
 		if !wasHealthy {
 			arrived = s.faults.due(b.node, n, b.at)
 		}
+		if !wasHealthy && s.faults.during(state.reg.at, stoppingAll) && s.faults.during(b.at, stoppingAll) {
+			break // only the last node to stop may have known the instance
+		}
 		if !s.now.Before(arrived) && !s.faults.separated(b.node, n, b.at) {
-			return b, s.now.Sub(b.at) <= naming.DefaultBeatTimeout-margin
+			return b, !s.now.After(s.faults.served(b.at, naming.DefaultBeatTimeout-margin))
 		}
 	}
 	return ack{}, false

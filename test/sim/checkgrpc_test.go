@@ -16,10 +16,9 @@ const (
 	lostNodeLimit = naming.ConnectionGrace + takeoverLimit  // at most, after the loss of a node
 	detachLimit   = naming.ConnectionGrace + 10*time.Second // at most, after a reset: until the next sweep
 
-	// A connection that closes within reconnectWindow of its node's pause keeps its instances for up to
-	// redoLimit, because its client is probably reconnecting.
+	// A connection that closes within reconnectWindow of its node's pause, or of taking over an address,
+	// keeps its instances for as long again, because its client is probably reconnecting.
 	reconnectWindow = 10 * time.Second
-	redoLimit       = 6 * time.Second
 )
 
 // grpcMemory is what a node has listed of a client.
@@ -143,8 +142,8 @@ func (s *sighting) removalDue(r *request) (due time.Time, why string) {
 
 	if conn.endedAt != never {
 		t, reason := s.faults.due(origin.name, n, conn.endedAt), "its connection was closed"
-		if s.faults.resumedWithin(origin.name, conn.endedAt, reconnectWindow) {
-			t = s.faults.due(origin.name, n, conn.endedAt.Add(redoLimit))
+		if conn.endedAt.Sub(conn.tookOverAt) <= reconnectWindow || s.faults.resumedWithin(origin.name, conn.endedAt, reconnectWindow) {
+			t = s.faults.due(origin.name, n, conn.endedAt.Add(reconnectWindow))
 		}
 		if conn.detached {
 			t, reason = s.faults.due(origin.name, n, conn.endedAt.Add(detachLimit)), "its connection was reset"
@@ -205,10 +204,13 @@ func (s *sighting) tookOver(c *conn) time.Time {
 // lapsed reports whether the node was free to drop a connection's instances before t.
 func (s *sighting) lapsed(c *conn, t time.Time) bool {
 	end := c.endedAt
-	if c.detached {
-		end = end.Add(keptFor)
+	switch {
+	case c.detached:
+		end = s.faults.served(end, keptFor)
+	case c.reconnecting:
+		end = end.Add(reconnectWindow)
 	}
-	end = earliest(end, c.node.exitedAt.Add(keptFor))
+	end = earliest(end, s.faults.served(c.node.exitedAt, keptFor))
 	for _, d := range s.faults {
 		// A node that was paused or cut off adopts what the others have decided about its own connections.
 		lost := d.separates(c.node.name, s.node.name)

@@ -37,6 +37,8 @@ const (
 	portCut      disturbanceKind = "actor port cut"
 	lossy        disturbanceKind = "message loss"
 	slowed       disturbanceKind = "latency"
+	stoppingAll  disturbanceKind = "full stop"
+	outage       disturbanceKind = "full restart" // from the last node that served to the first
 )
 
 // disturbances is sorted by start.
@@ -79,9 +81,12 @@ func (d disturbance) separates(origin, n string) bool {
 }
 
 // discarded reports whether origin acknowledged something at t that it may never have passed on: its
-// actor port was cut, and it was about to find that out and start over with the others' data.
+// actor port was cut, and it was about to find that out and start over with the others' data. Or all
+// nodes were stopping, and those that return first may have been gone already.
 func (ds disturbances) discarded(origin string, t time.Time) bool {
-	return slices.ContainsFunc(ds, func(d disturbance) bool { return d.kind == portCut && d.node == origin && d.during(t) })
+	return slices.ContainsFunc(ds, func(d disturbance) bool {
+		return (d.kind == portCut && d.node == origin || d.kind == stoppingAll) && d.during(t)
+	})
 }
 
 // resumedWithin reports whether a node's pause ended less than limit before t.
@@ -159,13 +164,14 @@ func (ds disturbances) dueAfter(origin, n string, t, since time.Time) time.Time 
 }
 
 // expiry returns when node n must have dropped what times out limit after t. Changes of owner do not
-// extend that. Random message loss restarts it, and a node that was cut off may need the merge.
+// extend that. Random message loss and an outage restart it, and a node that was cut off may need the
+// merge.
 func (ds disturbances) expiry(n string, t time.Time, limit time.Duration) time.Time {
 	due := t.Add(limit)
 	for _, d := range ds {
 		switch {
 		case d.from.After(due) || d.to.Before(t):
-		case d.kind == lossy:
+		case d.kind == lossy, d.kind == outage:
 			due = latest(due, d.to.Add(limit))
 		case d.node == n && d.kind != portCut:
 			due = latest(due, d.to.Add(mergeLimit))
@@ -174,9 +180,25 @@ func (ds disturbances) expiry(n string, t time.Time, limit time.Duration) time.T
 	return due
 }
 
+// served returns when the cluster has served for d since t.
+func (ds disturbances) served(t time.Time, d time.Duration) time.Time {
+	end := t.Add(d)
+	for _, o := range ds {
+		if o.kind == outage && o.from.Before(end) && o.to.After(t) && t != never {
+			end = end.Add(o.to.Sub(latest(o.from, t)))
+		}
+	}
+	return end
+}
+
 // separated reports whether a fault separated n from origin at t.
 func (ds disturbances) separated(origin, n string, t time.Time) bool {
 	return slices.ContainsFunc(ds, func(d disturbance) bool { return d.separates(origin, n) && d.during(t) })
+}
+
+// during reports whether a fault of one of these kinds was in effect at t.
+func (ds disturbances) during(t time.Time, kinds ...disturbanceKind) bool {
+	return slices.ContainsFunc(ds, func(d disturbance) bool { return slices.Contains(kinds, d.kind) && d.during(t) })
 }
 
 // merging reports whether a fault of one of these kinds, or the merge after it, is in progress.

@@ -88,6 +88,8 @@ type grpcClient struct {
 	subscribed   []naming.Key
 	prefer       string        // the node to connect to next; any if it is empty or unavailable
 	patience     time.Duration // how long it waits for a node that does not respond
+	connectTime  time.Duration // how long it takes to replace a connection
+	twice        bool          // like the Java SDK, it leaves the first connection after a reset or a loss too
 	move         departure     // a pending reconnect
 	frozen, dead bool
 	diesWithNode bool
@@ -97,10 +99,12 @@ type grpcClient struct {
 	events       []string
 
 	// Used only by run.
-	opened  int // connections so far
-	synced  int // changes, as of the last acknowledgment on conn
-	heardAt time.Time
-	retryAt time.Time
+	opened   int // connections so far
+	synced   int // changes, as of the last acknowledgment on conn
+	heardAt  time.Time
+	retryAt  time.Time
+	again    bool // it will leave the current connection once it has had the time to open another
+	openedAt time.Time
 }
 
 // log adds to the client's history. The caller holds the model lock.
@@ -193,12 +197,14 @@ func (c *grpcClient) keep(current *conn) bool {
 	c.locked(func() {
 		switch exited := current.node.exitedAt != never; {
 		case exited:
-			how, dies = silently, c.diesWithNode
+			how, dies, c.again = silently, c.diesWithNode, c.twice
 			c.retryAt = time.Now().Add(time.Duration(c.rand.Int64N(int64(3 * time.Second))))
 		case time.Since(c.heardAt) > c.patience:
 			how = silently
 		case reachable && (current.endedAt != never || current.resetAt != never):
-			how = closing
+			how, c.again = closing, c.twice
+		case c.again && time.Since(c.openedAt) > c.connectTime:
+			how, c.again = closing, false
 		case c.previous == nil:
 			how, c.move = c.move, ""
 		}
@@ -206,7 +212,7 @@ func (c *grpcClient) keep(current *conn) bool {
 			c.previous = current
 		}
 		if how != "" {
-			c.conn = nil
+			c.conn, c.retryAt = nil, latest(c.retryAt, time.Now().Add(c.connectTime))
 			c.log("leaves %s, %s", current.id, how)
 		}
 	})
@@ -228,7 +234,7 @@ func (c *grpcClient) connect() {
 	})
 	c.opened++
 	if next := n.accept(c, c.opened); next != nil {
-		c.synced, c.heardAt = 0, time.Now()
+		c.synced, c.heardAt, c.openedAt = 0, time.Now(), time.Now()
 		c.locked(func() {
 			if next.abandoned = c.dead; !c.dead {
 				c.conn = next

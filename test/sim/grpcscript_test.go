@@ -23,6 +23,7 @@ func (c *grpcClient) actRandomly(quiet <-chan struct{}) {
 				c.log("starts")
 				c.dead, c.diesWithNode = false, r.IntN(4) == 0
 				c.patience = []time.Duration{3, 8, 15, 60}[r.IntN(4)] * time.Second
+				c.connectTime, c.twice = []time.Duration{0, 0, 1, 4}[r.IntN(4)]*time.Second, r.IntN(2) == 0
 			})
 			c.publish(randEndpoints(r)...)
 			alive = true

@@ -32,7 +32,10 @@ type conn struct {
 	abandoned bool // the client no longer uses it, and the node may not know
 	detached  bool // it has ended, but its instances stay for the grace period
 
-	heardAt, probedAt, resetAt, endedAt time.Time
+	predecessor  string // the connection whose address it has taken over
+	reconnecting bool   // it has closed just after that, and nothing else keeps its client listed
+
+	heardAt, probedAt, resetAt, tookOverAt, endedAt time.Time
 }
 
 // subscription is what a connection was last pushed of a service.
@@ -76,7 +79,33 @@ func (c *conn) execute(ctx context.Context, r *request) error {
 	if len(r.endpoints) == 0 {
 		return c.handle.Withdraw(ctx, c.client.key, &naming.Addr{IP: c.client.ip, Port: r.withdrawn.port, Cluster: r.withdrawn.cluster})
 	}
+	c.noteTakeover(r)
 	return c.handle.Publish(ctx, c.client.key, r.instances())
+}
+
+// noteTakeover records that a connection's first publication has an address that its node lists for
+// another.
+func (c *conn) noteTakeover(r *request) {
+	c.node.w.model.Lock()
+	defer c.node.w.model.Unlock()
+	v := c.node.views.View(c.client.key)
+	if v == nil || v.Publications.Find(c.id) != nil {
+		return
+	}
+	for _, e := range r.endpoints {
+		if others := naming.AtHost(v.Instances, c.client.ip, e.port); len(others) > 0 {
+			c.predecessor, c.tookOverAt = others[0].Client.ID, time.Now()
+			return
+		}
+	}
+}
+
+// succeeds reports whether the connection's predecessor is known to be over.
+func (c *conn) succeeds() bool {
+	v := c.node.views.View(c.client.key)
+	return v == nil || !slices.ContainsFunc(v.Publications, func(p *naming.Publication) bool {
+		return p.Client.ID == c.predecessor && !p.Detached && c.node.views.ProcessAlive(p.Client.Node)
+	})
 }
 
 // subscribe pushes a known service immediately. For an unknown one the client keeps its cached list.
@@ -108,6 +137,7 @@ func (c *conn) close(why string) {
 	open, reset := c.endedAt == never && n.exitedAt == never, c.resetAt != never
 	if open {
 		c.endedAt, c.detached = time.Now(), reset || n.draining
+		c.reconnecting = time.Since(c.tookOverAt) < reconnectWindow && c.succeeds()
 		n.conns = slices.DeleteFunc(n.conns, func(o *conn) bool { return o == c })
 		c.client.log("%s is %s, detached: %v", c.id, why, c.detached)
 	}

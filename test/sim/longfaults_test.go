@@ -22,6 +22,9 @@ var longFaults = []fault{
 		return w.takeOffline(w.anyNode(), w.randLongDuration())
 	}},
 	{"crash loop", func(w *world) string { return w.crashLoop(w.anyNode(), 3+w.rand.IntN(4)) }},
+	{"full restart", func(w *world) string {
+		return w.restartAll(w.rand.IntN(2) == 0, w.randDuration(time.Second, time.Minute), w.randDuration(0, 20*time.Second))
+	}},
 }
 
 // firewall describes how traffic between two nodes is blocked.

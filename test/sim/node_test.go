@@ -95,6 +95,7 @@ func (w *world) boot(name string) *node {
 	n.placement = newPlacement(kinds, n.owns, w.discardLogger())
 	n.services.Host.SetSystem(n.placement.System())
 	n.clients = n.newClients()
+	n.restoreSnapshot()
 	for inbox, receive := range n.services.Inboxes(inboxes) {
 		n.host.Open(inbox, receive)
 	}
@@ -279,6 +280,7 @@ func (n *node) startServing() error {
 	if err := n.services.AwaitOwnership(n.ctx); err != nil {
 		return err
 	}
+	n.w.endOutage()
 	n.serving.Store(true)
 	return nil
 }
@@ -339,6 +341,7 @@ func (n *node) shutdown(leave func(*cluster.Membership) error) {
 	n.w.model.Lock()
 	n.exitedAt = time.Now()
 	n.w.model.Unlock()
+	n.saveSnapshot()
 	n.cancel()
 	n.stopRunning()
 	n.wg.Wait()

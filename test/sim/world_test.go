@@ -43,12 +43,13 @@ type world struct {
 	versions     map[string]string // by node; the default is newVersion
 	upgradeCheck *upgradeChecker   // nil without an upgrade
 
-	mu      sync.Mutex
-	nodes   map[string]*node
-	lines   []string
-	history disturbances
-	trap    *trap
-	wg      sync.WaitGroup
+	mu        sync.Mutex
+	nodes     map[string]*node
+	snapshots map[string][]byte // of the ephemeral instances, by node
+	lines     []string
+	history   disturbances
+	trap      *trap
+	wg        sync.WaitGroup
 }
 
 // inWorld runs script in a world with the named hosts, none of them booted yet.
@@ -60,7 +61,7 @@ func inWorld(t *testing.T, seed uint64, names []string, script func(*world)) {
 	synctest.Test(t, func(t *testing.T) {
 		w := &world{
 			t: t, seed: seed, rand: rand.New(rand.NewPCG(seed, 1)), clocks: rand.New(rand.NewPCG(seed, 2)), net: simnet.New(seed), names: names, minAcks: 1,
-			began: time.Now(), nodes: map[string]*node{}, versions: map[string]string{},
+			began: time.Now(), nodes: map[string]*node{}, versions: map[string]string{}, snapshots: map[string][]byte{},
 		}
 		w.ledger = newLedger(w)
 		for _, name := range names {

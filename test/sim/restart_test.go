@@ -1,0 +1,147 @@
+package sim
+
+import (
+	"bytes"
+	"fmt"
+	"slices"
+	"sync"
+	"testing"
+	"time"
+
+	"nactor/internal/naming"
+)
+
+// saveSnapshot leaves what a log of every change would have left.
+func (n *node) saveSnapshot() {
+	var file bytes.Buffer
+	if err := n.services.WriteSnapshot(&file); err != nil {
+		n.w.t.Errorf("%s failed to write its snapshot: %v", n.name, err)
+	}
+	n.w.setSnapshot(n.name, file.Bytes())
+}
+
+func (w *world) setSnapshot(name string, file []byte) {
+	w.mu.Lock()
+	defer w.mu.Unlock()
+	w.snapshots[name] = file
+}
+
+func (n *node) restoreSnapshot() {
+	n.w.mu.Lock()
+	file := n.w.snapshots[n.name]
+	n.w.mu.Unlock()
+	if file == nil {
+		return
+	}
+	if _, err := n.services.ReadSnapshot(bytes.NewReader(file)); err != nil {
+		n.w.t.Errorf("%s failed to read its snapshot: %v", n.name, err)
+	}
+}
+
+// stopAll stops nodes at once, and begins an outage.
+func (w *world) stopAll(gracefully bool, names ...string) {
+	w.trace("stop %v, gracefully: %v", names, gracefully)
+	w.begin(stoppingAll, "")
+	var wg sync.WaitGroup
+	for _, name := range names {
+		if gracefully {
+			wg.Go(w.node(name).leave)
+		} else {
+			wg.Go(w.node(name).kill)
+		}
+	}
+	wg.Wait()
+	w.end()
+	w.begin(outage, "")
+}
+
+// endOutage is called when a node is about to serve.
+func (w *world) endOutage() {
+	if slices.ContainsFunc(w.disturbances(), func(d disturbance) bool { return d.kind == outage && d.to == never }) {
+		w.end()
+	}
+}
+
+// startApart starts nodes one after another. The outage ends with the second.
+func (w *world) startApart(apart time.Duration, names ...string) {
+	w.start(names[0])
+	time.Sleep(apart)
+	w.start(names[1])
+	w.within(15*time.Second, "a node is serving", func() bool { return len(w.serving()) > 0 })
+	for _, name := range names[2:] {
+		time.Sleep(apart)
+		w.restart(name)
+	}
+	w.within(15*time.Second, "all are serving", func() bool { return len(w.serving()) == len(names) })
+}
+
+// restartAll restarts all nodes, in a random order.
+func (w *world) restartAll(gracefully bool, down, apart time.Duration) string {
+	w.stopAll(gracefully, w.names...)
+	time.Sleep(down)
+	order := slices.Clone(w.names)
+	w.rand.Shuffle(len(order), func(i, j int) { order[i], order[j] = order[j], order[i] })
+	w.startApart(apart, order...)
+	return fmt.Sprintf("gracefully: %v, down for %v, %v started %v apart", gracefully, down, order, apart)
+}
+
+// Clients that take seconds to connect, and do so twice, stay listed through restarts. Those that die
+// meanwhile expire.
+func TestRestartIsInvisible(t *testing.T) {
+	for name, restart := range map[string]func(*stage){
+		"rolling": func(s *stage) {
+			for _, name := range s.names {
+				s.recordEvent()
+				s.node(name).leave()
+				s.restart(name)
+				time.Sleep(6 * time.Second)
+			}
+		},
+		"twice": func(s *stage) {
+			s.restartAll(true, time.Second, 0)
+			s.restartAll(false, time.Second, 0)
+		},
+		"a long wait for the second node": func(s *stage) { s.restartAll(false, time.Second, 2*naming.ConnectionGrace) },
+		"a lost snapshot": func(s *stage) {
+			s.stopAll(false, s.names...)
+			s.setSnapshot("a", nil)
+			s.net.Delay(50*time.Millisecond, 0)
+			s.startApart(0, "a", "b", "c")
+		},
+		"one stops after another": func(s *stage) {
+			for _, name := range []string{"a", "b"} {
+				s.recordEvent()
+				s.node(name).leave()
+				time.Sleep(12 * time.Second)
+			}
+			s.stopAll(true, "c")
+			s.startApart(0, "a", "c", "b")
+		},
+	} {
+		t.Run(name, func(t *testing.T) {
+			onStage(t, func(s *stage) {
+				s.beaters("b", time.Hour)
+				clients := s.providers("a")
+				for i, c := range clients {
+					c.locked(func() { c.connectTime, c.twice = time.Duration(i%5)*time.Second, true })
+				}
+				s.after(time.Second, clients[:2], dieClosing)
+				restart(s)
+				time.Sleep(lostNodeLimit + time.Second)
+			})
+		})
+	}
+}
+
+// A node that returns to a running cluster does not bring back what its snapshot has.
+func TestOldSnapshotIsDiscarded(t *testing.T) {
+	onStage(t, func(s *stage) {
+		s.beaters("a", 0)
+		s.after(5*time.Second, s.providers("a"), dieClosing)
+		s.recordEvent()
+		s.kill("c")
+		time.Sleep(2 * tombstoneOutlived)
+		s.restart("c")
+		time.Sleep(mergeLimit)
+	})
+}
