@@ -119,23 +119,35 @@ func (rp *Manager) adjustVoters(ctx context.Context) {
 			rp.cfg.Logs.Raft.Info("cannot add a node as a raft voter yet", "node", m.Address, "err", err)
 		}
 	}
-	v, reason := rp.absence.Obsolete(state, time.Now())
-	if reason == "" {
-		return
+	if rp.missesUnlisted(state) {
+		rp.askForLists(ctx, state)
 	}
-	rp.cfg.Logs.Main.Info("removing a raft voter", "id", v.ID, "address", v.Addr, "reason", reason)
-	if err := rp.raft.Remove(ctx, v.ID); err != nil {
-		rp.cfg.Logs.Main.Warn("cannot remove a raft voter", "id", v.ID, "err", err)
-		return
+	if v, reason := rp.absence.Obsolete(state, time.Now()); reason != "" && rp.removeVoter(ctx, v, reason) {
+		rp.cfg.Wake.Send() // one change at a time; a new node may be waiting to replace it
 	}
-	rp.cfg.Wake.Send() // one change at a time; a new node may be waiting to replace it
 }
 
-// StopVoting removes this stopping node from the raft voters if a Java node may take its place,
-// because the remaining Nactor nodes must keep their quorum. If it comes back, the leader adds it
-// again.
+// removeVoter reports whether it has removed a voter.
+func (rp *Manager) removeVoter(ctx context.Context, v voters.Voter, reason string) bool {
+	rp.cfg.Logs.Main.Info("removing a raft voter", "id", v.ID, "address", v.Addr, "reason", reason)
+	err := rp.raft.Remove(ctx, v.ID)
+	if err != nil {
+		rp.cfg.Logs.Main.Warn("cannot remove a raft voter", "id", v.ID, "err", err)
+	}
+	return err == nil
+}
+
+// StopVoting removes this stopping node from the raft voters if a Java node may take its place, or
+// if no member lists it, because the remaining Nactor nodes must keep their quorum. If it comes back,
+// the leader adds it again.
 func (rp *Manager) StopVoting(ctx context.Context) {
-	if !rp.dir.Java.MayTakeOverHome() || len(rp.raft.Peers()) < 2 || rp.dir.Removals.Has(rp.dir.ID) {
+	if len(rp.raft.Peers()) < 2 || rp.dir.Removals.Has(rp.dir.ID) {
+		return
+	}
+	if !rp.dir.Java.MayTakeOverHome() {
+		ctx, cancel := context.WithTimeout(ctx, 6*time.Second)
+		defer cancel()
+		rp.leaveIfUnlisted(ctx)
 		return
 	}
 	ctx, cancel := context.WithTimeout(ctx, 3*time.Second)

@@ -20,6 +20,7 @@ const (
 	opAddVoter = 2 // id, address
 	opRemove   = 3 // id
 	opPing     = 4 // id; id of the sender, which 0.3.0 neither sends nor reads
+	opList     = 5 // id; a response continues with addresses, separated by commas
 
 	statusOK          = 0
 	statusNotLeader   = 1
@@ -95,6 +96,8 @@ func (r *Store) Serve(ctx context.Context, body []byte) []byte {
 			return encodeResponse(errdefs.Invalid("malformed request: %w", rest.Err))
 		}
 		return encodeResponse(r.removeAsLeader(ctx, id))
+	case opList:
+		return r.serveList(string(rest.Bytes(entries.MaxNodeID)))
 	case opPing:
 		if id := string(rest.Bytes(entries.MaxNodeID)); rest.Err != nil || id != r.id.Store {
 			return encodeResponse(errdefs.Unavailable("another node, %s, is at that address", r.id.Store))

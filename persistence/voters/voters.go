@@ -36,6 +36,7 @@ type Cluster struct {
 	Nodes       []Node
 	Voters      []Voter
 	Listed      func(address string) bool    // whether it is in this node's member list
+	Lists       map[string][]string          // the member lists of live nodes, by id, as far as they are known
 	Expect      int                          // this node's --bootstrap-expect, or 0
 	Removed     func(id string) bool         // whether an operator permanently removed it
 	Address     func(raftAddr string) string // maps a raft address to Node.Address
@@ -71,16 +72,19 @@ type Tracker struct{ downSince map[string]time.Time }
 // Obsolete returns a voter that should be removed, and why. The reason is empty if there is none.
 // It returns one at a time, because each removal changes how many are left.
 func (w *Tracker) Obsolete(c *Cluster, now time.Time) (v Voter, reason string) {
+	unlisted := c.Unlisted()
 	for _, v := range c.Voters {
-		if reason := w.observe(c, v, now).obsolete(len(c.Voters), c.Expect, c.GracePeriod); reason != "" {
+		m := w.observe(c, v, now)
+		m.dropped = contains(unlisted, v.ID)
+		if reason := m.obsolete(len(c.Voters), c.Expect, c.GracePeriod); reason != "" {
 			return v, reason
 		}
 	}
 	return v, ""
 }
 
-// minVoters is the cluster size at or below which dead voters are kept, and which no stop shrinks, like
-// Consul's min_quorum. A removed voter would not count toward the quorum when it comes back.
+// minVoters is the cluster size at or below which dead voters are kept, and which no stop alone shrinks,
+// like Consul's min_quorum. A removed voter would not count toward the quorum when it comes back.
 const minVoters = 3
 
 // Stays returns what an operator should know about a voter that stops, if it is kept however long
@@ -93,7 +97,8 @@ func (c *Cluster) Stays(id, address string) string {
 	case n == 2:
 		return address + " stays a voter, one of 2: persistent writes fail until it runs again"
 	}
-	return fmt.Sprintf("%s stays a voter, one of %d, until a replacement has joined, or until nactor members remove %[1]s",
+	return fmt.Sprintf("%s stays a voter, one of %d, until a replacement has joined, until the member lists drop it, "+
+		"or until nactor members remove %[1]s",
 		address, len(c.Voters))
 }
 
@@ -103,21 +108,22 @@ type memberState struct {
 	status   string        // empty if not seen since this node started
 	downFor  time.Duration // how long it has been down
 	replaced bool          // another node has its address
-	listed   bool          // it is in this node's member list
+	listed   bool          // it is in the member list of a live node
+	dropped  bool          // see [Cluster.Unlisted]
 }
 
 func (w *Tracker) observe(c *Cluster, v Voter, now time.Time) memberState {
 	n := c.node(v.ID)
 	out := memberState{removed: c.Removed(v.ID)}
 	if n == nil {
-		out.listed, out.downFor = c.Listed(c.Address(v.Addr)), now.Sub(c.Started)
+		out.listed, out.downFor = c.listedByAny(c.Address(v.Addr)), now.Sub(c.Started)
 		// After a full restart, voters may have swapped addresses among themselves.
 		out.replaced = slices.ContainsFunc(c.Nodes, func(o Node) bool { return o.up() && o.Addr == v.Addr && !c.isVoter(o.ID) })
 		out.replaced = out.replaced || slices.Contains(c.Foreign, c.Address(v.Addr))
 		delete(w.downSince, v.ID)
 		return out
 	}
-	out.listed, out.status = c.Listed(n.Address), n.Status
+	out.listed, out.status = c.listedByAny(n.Address), n.Status
 	out.replaced = slices.ContainsFunc(c.Nodes, func(o Node) bool { return o.ID != n.ID && o.up() && o.Address == n.Address })
 	out.replaced = out.replaced || slices.Contains(c.Foreign, n.Address)
 	if n.mayBeAlive() {
@@ -134,6 +140,9 @@ func (w *Tracker) observe(c *Cluster, v Voter, now time.Time) memberState {
 	return out
 }
 
+// NotListed is the reason for removing one of [Cluster.Unlisted].
+const NotListed = "it is down, and no member lists it"
+
 // obsolete returns why this voter should be removed from a cluster of the given size, or "" if it
 // should stay. A node that left is expected to return if it is listed, or one of expect nodes. It
 // is removed after gracePeriod if enough other voters remain.
@@ -145,6 +154,8 @@ func (m memberState) obsolete(voters, expect int, gracePeriod time.Duration) str
 		return ""
 	case m.replaced:
 		return "another node has taken over its address"
+	case m.dropped && (m.status == "left" || m.downFor > unlistedDelay):
+		return NotListed
 	case m.status == "left" && !m.listed && voters > expect && voters != minVoters: // two voters have no redundancy to lose
 		return "it left and is not listed"
 	case m.downFor <= gracePeriod || voters <= minVoters:

@@ -266,6 +266,7 @@ func (n *Node) openRaft() error {
 		EndpointOf:      gate.EndpointOf,
 		CheckPeer:       gate.CheckPeer,
 		StoreOf:         gate.StoreOf,
+		MemberList:      n.list.Addresses,
 		MayCampaign:     gate.MayCampaign,
 		Heartbeat:       raftHeartbeatTimeout,
 		Lease:           raftHeartbeatTimeout,

@@ -1,0 +1,60 @@
+package raftpeers
+
+import (
+	"context"
+	"maps"
+	"slices"
+
+	"nactor/cluster"
+	"nactor/persistence/quorum"
+	"nactor/persistence/voters"
+)
+
+// askForLists adds the member lists of the live nodes to state.
+func (rp *Manager) askForLists(ctx context.Context, state *voters.Cluster) {
+	var live, down []quorum.Server
+	for _, m := range rp.dir.Members().All() {
+		if m.Up() || m.Status == cluster.Suspect {
+			live = append(live, quorum.Server{ID: m.ID, Addr: m.RaftAddr()})
+		}
+	}
+	state.Lists = rp.raft.MemberLists(ctx, live)
+	// Gossip may be wrong about a voter. One that responds lists itself, and so stays.
+	for _, v := range state.Unlisted() {
+		if state.Lists[v.ID] == nil {
+			down = append(down, quorum.Server(v))
+		}
+	}
+	maps.Copy(state.Lists, rp.raft.MemberLists(ctx, down))
+}
+
+// missesUnlisted reports whether a voter is down, and missing from this node's list. Only then do
+// the lists of the others matter to the leader.
+func (rp *Manager) missesUnlisted(state *voters.Cluster) bool {
+	ms := rp.dir.Members()
+	return slices.ContainsFunc(state.Voters, func(v voters.Voter) bool {
+		m := ms.Find(v.ID)
+		return (m == nil || !m.Present()) && !state.Listed(state.AddressOf(v))
+	})
+}
+
+// leaveIfUnlisted removes this stopping node from the voters if the member lists have dropped it,
+// and first the others that they have dropped. The nodes that stay may have no quorum to do so.
+func (rp *Manager) leaveIfUnlisted(ctx context.Context) {
+	if len(rp.dir.List.Peers()) == 0 {
+		return
+	}
+	state := rp.clusterState()
+	for i, n := range state.Nodes {
+		state.Nodes[i].Leaving = n.Leaving || n.ID == rp.dir.ID // the snapshot may be older than that
+	}
+	rp.askForLists(ctx, state)
+	unlisted := state.Unlisted()
+	self := slices.IndexFunc(unlisted, func(v voters.Voter) bool { return v.ID == rp.dir.ID })
+	if self < 0 {
+		return
+	}
+	for _, v := range slices.Concat(unlisted[:self], unlisted[self+1:], unlisted[self:self+1]) {
+		rp.removeVoter(ctx, v, voters.NotListed)
+	}
+}
