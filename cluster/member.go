@@ -12,6 +12,7 @@ import (
 
 	"nactor/cluster/protocol"
 	"nactor/internal/ipaddr"
+	"nactor/internal/nodestate"
 )
 
 // Status is the liveness of a member, as seen by this node.
@@ -51,18 +52,16 @@ type Member struct {
 	Release           string // the Nactor release; "" before 0.2.0, which began to report it
 	Protocols         protocol.Range
 	State             State
-	ReadyToUpgrade    *bool  // Nacos's readyToUpgrade; nil if not reported
-	Bootstrapped      bool   // its store has been in a cluster that had a leader
-	Intent            string // until then, how it means to bootstrap; see package persistence/voters
-	Tunneled          bool   // it accepts gossip streams on its raft port instead of its gossip port
-	DoubleWriteClosed bool   // it knows that double write is closed, so 1.X nodes are rejected
-	Removed           string // id of a node that is still running although it was permanently removed
-	Cluster           string // what 0.3.0 takes for the id of its store; "" if it has no data yet
-	Store             string // id of its store; "" if it knows none
-	Full              bool   // its store rejects writes: its disk is full, or its data was deleted
-	Behind            bool   // its store lacks changes that other nodes have
-	// Leaderless is set if it has no contact with the raft leader. Older releases never set it.
-	Leaderless bool
+	ReadyToUpgrade    *bool           // Nacos's readyToUpgrade; nil if not reported
+	Bootstrapped      bool            // its store has been in a cluster that had a leader
+	Intent            string          // until then, how it means to bootstrap; see package persistence/voters
+	Tunneled          bool            // it accepts gossip streams on its raft port instead of its gossip port
+	DoubleWriteClosed bool            // it knows that double write is closed, so 1.X nodes are rejected
+	Removed           string          // id of a node that is still running although it was permanently removed
+	Cluster           string          // what 0.3.0 takes for the id of its store; "" if it has no data yet
+	Store             string          // id of its store; "" if it knows none
+	Stall             nodestate.Stall // of its replica of the raft store
+	Database          Database
 	// Reach is how many nodes it can exchange messages with, if that is not all; see [Cutoff].
 	Reach    int
 	Status   Status
@@ -95,35 +94,6 @@ func (m *Member) Endpoint(port int) string {
 // Up reports whether the member is alive and reachable.
 func (m *Member) Up() bool { return m.Status == Alive }
 
-// Problem describes the problem that the member reports with its store. It returns "" if there is
-// none.
-func (m *Member) Problem() string {
-	switch {
-	case m.Full && m.Behind:
-		return m.Addr() + " rejects persistent writes and is behind the other nodes: its disk is full, or its data was deleted"
-	case m.Full:
-		return m.Addr() + " rejects persistent writes: its disk is full, or its data was deleted"
-	case m.Leaderless:
-		return fmt.Sprintf("%s has no contact with the raft leader: "+
-			"check that a quorum of nodes is up and that port %d is open between them", m.Addr(), m.RaftPort)
-	case m.Behind:
-		return m.Addr() + " lacks persistent changes that other nodes have"
-	}
-	return ""
-}
-
-// healthier reports whether m's store is in better shape than o's. Missing changes is worse than
-// rejecting writes.
-func (m *Member) healthier(o *Member) bool {
-	if m.Leaderless && !o.Leaderless {
-		return false
-	}
-	if m.Behind != o.Behind {
-		return o.Behind
-	}
-	return !m.Full && o.Full
-}
-
 // The serf tags of a member. They are short because serf allows 512 bytes in total.
 const (
 	tagID                = "id"
@@ -148,6 +118,8 @@ const (
 	tagFull              = "full"
 	tagBehind            = "late"
 	tagLeaderless        = "nl"
+	tagSlowDisk          = "sd"
+	tagDatabase          = "db"
 	tagReach             = "r"
 )
 
@@ -188,14 +160,11 @@ func (m *Member) tags() map[string]string {
 	if m.Store != "" && m.Store != m.Cluster {
 		t[tagStore] = m.Store
 	}
-	if m.Full {
-		t[tagFull] = "1"
+	for _, tag := range stalls[m.Stall].tags {
+		t[tag] = "1"
 	}
-	if m.Behind {
-		t[tagBehind] = "1"
-	}
-	if m.Leaderless {
-		t[tagLeaderless] = "1"
+	if m.Database != DatabaseUnknown {
+		t[tagDatabase] = string(m.Database)
 	}
 	if m.Reach > 0 {
 		t[tagReach] = strconv.Itoa(m.Reach)
@@ -223,9 +192,8 @@ func parseMember(process string, t map[string]string) (*Member, bool) {
 		Release:           t[tagRelease],
 		Cluster:           t[tagCluster],
 		Store:             t[tagStore],
-		Full:              t[tagFull] == "1",
-		Behind:            t[tagBehind] == "1",
-		Leaderless:        t[tagLeaderless] == "1",
+		Stall:             parseStall(t),
+		Database:          Database(t[tagDatabase]),
 	}
 	if m.Cluster != OriginalCluster {
 		m.Store = cmp.Or(m.Cluster, m.Store)
@@ -359,39 +327,6 @@ func (ms *Members) RemoteEndpoint(addr string) string {
 		return addr
 	}
 	return found.Endpoint(found.RemotePort)
-}
-
-// Healthier returns a serving node whose store is in better shape than that of the given member, or
-// nil.
-func (ms *Members) Healthier(than *Member) *Member {
-	for _, m := range ms.list {
-		if m.Up() && m.State == Ready && m.healthier(than) {
-			return m
-		}
-	}
-	return nil
-}
-
-// WithLeader returns the voters other than self that are serving, are up to date and have a raft
-// leader. Older releases do not report a lost leader, so it returns nil unless a quorum of voters
-// is present and has not reported one.
-func (ms *Members) WithLeader(self string, voters []string) []*Member {
-	var serving []*Member
-	withLeader := 0
-	for _, id := range voters {
-		m := ms.byID[id]
-		if id == self || m == nil || !m.Present() || m.Leaderless {
-			continue
-		}
-		withLeader++
-		if m.Up() && m.State == Ready && !m.Behind {
-			serving = append(serving, m)
-		}
-	}
-	if withLeader <= len(voters)/2 {
-		return nil
-	}
-	return serving
 }
 
 // Duplicate returns the live process that has this node's id and takes precedence because it

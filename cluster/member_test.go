@@ -100,32 +100,6 @@ func TestIncompatibleProtocols(t *testing.T) {
 	}
 }
 
-func TestWithLeader(t *testing.T) {
-	withLeader, leaderless := Member{Status: Alive, State: Ready}, Member{Status: Alive, State: Ready, Leaderless: true}
-	for name, tt := range map[string]struct {
-		b, c Member
-		want int
-	}{
-		"both have a leader":             {withLeader, withLeader, 2},
-		"the leader is unreachable":      {withLeader, Member{Status: Suspect, State: Ready}, 1},
-		"one lacks changes":              {withLeader, Member{Status: Alive, State: Ready, Behind: true}, 1},
-		"nobody has a leader":            {leaderless, leaderless, 0},
-		"an older node and no other":     {withLeader, Member{Status: Failed, State: Ready}, 0},
-		"an older node cannot report it": {withLeader, leaderless, 0},
-	} {
-		var all []*Member
-		for id, m := range map[string]Member{"a": withLeader, "b": tt.b, "c": tt.c} {
-			m.ID = id
-			got, _ := parseMember(id, m.tags())
-			got.Status = m.Status
-			all = append(all, got)
-		}
-		if got := newMembers(all, "a", nil).WithLeader("a", []string{"a", "b", "c"}); len(got) != tt.want {
-			t.Errorf("%s: %d nodes, want %d", name, len(got), tt.want)
-		}
-	}
-}
-
 // A pod that lost its volume has a new id and IP address, and its old name.
 func TestRemoteEndpoint(t *testing.T) {
 	pod := func(id, ip string, status Status, start uint64) *Member {

@@ -11,6 +11,7 @@ import (
 
 	"nactor/cluster/protocol"
 	"nactor/internal/naming"
+	"nactor/internal/nodestate"
 	"nactor/test/randtest"
 )
 
@@ -102,24 +103,6 @@ func TestMembersKeepCurrentProcess(t *testing.T) {
 	}
 }
 
-func TestHealthier(t *testing.T) {
-	full, behind := &Member{ID: "full", Full: true}, &Member{ID: "late", Behind: true}
-	both, healthy := &Member{ID: "both", Full: true, Behind: true}, &Member{ID: "well"}
-	order := []*Member{healthy, full, behind, both}
-	for i, a := range order {
-		a.Status, a.State = Alive, Ready
-		for j, b := range order {
-			if got := newMembers([]*Member{a}, "", nil).Healthier(b) != nil; got != (i < j) {
-				t.Errorf("%s is healthier than %s: %v", a.ID, b.ID, got)
-			}
-		}
-	}
-	healthy.State = Joining
-	if newMembers([]*Member{healthy}, "", nil).Healthier(both) != nil {
-		t.Error("a joining node is returned as healthier")
-	}
-}
-
 // Serf fails to start, or to update the tags, if they exceed 512 bytes.
 func TestLargestTagsFit(t *testing.T) {
 	no, id := false, "8f0c9f3e-1d7a-4d38-9a3c-1a2b3c4d5e6f"
@@ -127,7 +110,7 @@ func TestLargestTagsFit(t *testing.T) {
 		ID: id, Host: strings.Repeat("h", 253), HTTPPort: 65535, RemotePort: 65535, RaftPort: 65535, SerfPort: 65535,
 		Version: "2.0.3", Release: strings.Repeat("1", 100), Protocols: protocol.Supported(), State: Joining, ReadyToUpgrade: &no,
 		Bootstrapped: true, Tunneled: true, DoubleWriteClosed: true, Removed: id, Cluster: OriginalCluster, Store: id[:16],
-		Full: true, Behind: true, Leaderless: true,
+		Stall: nodestate.FullAndBehind, Database: DatabaseUp,
 		startID: uint64(time.Now().UnixMilli()),
 	}
 	size := 4 // serf's magic byte, and MessagePack's header of a map
@@ -146,7 +129,7 @@ func TestTagsRoundTrip(t *testing.T) {
 	yes := true
 	m := &Member{
 		ID: "8f0c9f3e-1d7a-4d38-9a3c-1a2b3c4d5e6f", Process: "p", Host: "fe80::1", HTTPPort: 65535, RemotePort: 1, RaftPort: 2, SerfPort: 3,
-		Version: "2.0.3", Release: "0.2.0", State: Ready, ReadyToUpgrade: &yes, Bootstrapped: true, Intent: "3,,false", Cluster: OriginalCluster, Store: "s", Tunneled: true, Full: true, Behind: true, startID: uint64(time.Now().UnixMilli()),
+		Version: "2.0.3", Release: "0.2.0", State: Ready, ReadyToUpgrade: &yes, Bootstrapped: true, Intent: "3,,false", Cluster: OriginalCluster, Store: "s", Tunneled: true, Stall: nodestate.SlowDisk, Database: DatabaseDown, startID: uint64(time.Now().UnixMilli()),
 	}
 	got, ok := parseMember("p", m.tags())
 	if !ok || *got.ReadyToUpgrade != yes {

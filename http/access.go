@@ -46,13 +46,18 @@ func (r *request) checkAccess() bool {
 	return r.deny(err)
 }
 
-// provisional turns a denial into a request to retry while this node starts in a cluster. It may not
-// have all users yet, nor know that it must accept the tokens of Java nodes.
+// provisional turns a denial into a request to retry while this node starts in a cluster, or is
+// isolated. It may not have all users, nor know yet that it must accept the tokens of Java nodes.
 func (r *request) provisional(err error) error {
-	if err == nil || errdefs.KindOf(err) != errdefs.KindInternal || r.s.cfg.JavaNodes == nil || !r.starting() {
+	switch {
+	case err == nil || errdefs.KindOf(err) != errdefs.KindInternal:
 		return err
+	case r.s.cfg.JavaNodes != nil && r.starting():
+		return errdefs.Unavailable("this server is starting and may not know the caller yet (%v); use another one or retry", err)
+	case r.s.cfg.Members.Status().Isolated:
+		return errdefs.Unavailable("this server has stale data and may not know the caller (%v); use another one", err)
 	}
-	return errdefs.Unavailable("this server is starting and may not know the caller yet (%v); use another one or retry", err)
+	return err
 }
 
 func (r *request) starting() bool { return r.s.cfg.Members.Status().State == nodestate.Starting }
@@ -131,9 +136,9 @@ func (r *request) authenticateOptionally() {
 }
 
 // staleAccounts rejects authentication on an isolated node: the user may have been deleted, and
-// other nodes would know.
+// other nodes would know. A node that has to stay ready still serves discovery to the users that it knows.
 func (r *request) staleAccounts() error {
-	if st := r.s.cfg.Members.Status(); st.Isolated {
+	if st := r.s.cfg.Members.Status(); st.Isolated && (st.State != nodestate.Up || r.op.area != namingArea) {
 		return errdefs.Unavailable("this server cannot verify users now, use another one: %s", st.Reason)
 	}
 	return nil

@@ -256,3 +256,32 @@ func TestIsolatedNodeTrustsNoAccount(t *testing.T) {
 		t.Errorf("want the heartbeat accepted but no instance registered: %v, %+v", a, r.commands)
 	}
 }
+
+// Only a minority may become unready, so an isolated node can be up. It then serves only discovery.
+func TestIsolatedNodeThatIsUp(t *testing.T) {
+	d := readDocument(t)
+	r, token := authRig(t, func(c *access.Config) { c.Required = true })
+	r.status = nodestate.Status{State: "UP", Reason: "no database", Isolated: true}
+	bearer := "Authorization: Bearer " + token(accesstest.Admin)
+	for _, rt := range routes() {
+		if rt.area != configArea && rt.area != accountArea || rt.access == unsupported {
+			continue
+		}
+		if a := r.example(d, rt, bearer); a.code != 503 && (rt.area == configArea || rt.access != public) {
+			t.Errorf("%s %s: %v", rt.method, rt.path, a)
+		}
+	}
+	for _, tt := range []struct {
+		method, target, header string
+		want                   int
+	}{
+		{"POST", "/v1/auth/login?username=a&password=b", bearer, 503},
+		{"POST", "/v1/ns/instance?serviceName=s&ip=127.0.0.1&port=80", bearer, 200},
+		{"GET", "/v1/ns/instance/list?serviceName=s", bearer, 200},
+		{"GET", "/v1/ns/instance/list?serviceName=s", "Authorization: Bearer of-a-new-user", 503},
+	} {
+		if a := r.send(tt.method, tt.target, "", tt.header); a.code != tt.want {
+			t.Errorf("%s: %v, want %d", tt.target, a, tt.want)
+		}
+	}
+}

@@ -60,10 +60,11 @@ func configRows() []row {
 // checkConfigsReady rejects config requests while this node may be missing configs. A client that
 // gets "not found" would discard its cached copy.
 func (r *request) checkConfigsReady() error {
-	switch st := r.s.cfg.Members.Status(); st.State {
-	case nodestate.Starting:
+	switch st := r.s.cfg.Members.Status(); {
+	case st.State == nodestate.Starting:
 		return errdefs.Unavailable("this server is starting, use another one or retry: %s", st.Reason)
-	case nodestate.WriteOnly, nodestate.Down: // DOWN: about to exit, for example after its removal from the cluster
+	// DOWN: about to exit, for example after its removal from the cluster.
+	case st.Isolated, st.State == nodestate.WriteOnly, st.State == nodestate.Down:
 		return errdefs.Unavailable("this server may have stale data, use another one: %s", st.Reason)
 	}
 	return nil

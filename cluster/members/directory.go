@@ -8,6 +8,7 @@ import (
 
 	"nactor/cluster"
 	"nactor/internal/migrate/javanodes"
+	"nactor/internal/nodestate"
 	"nactor/persistence"
 	"nactor/persistence/quorum"
 	"nactor/persistence/voters"
@@ -69,7 +70,7 @@ func (d *Directory) HasSuccessors() bool {
 // AnyOtherHasLeader reports whether another ready node is in contact with the raft leader.
 func (d *Directory) AnyOtherHasLeader() bool {
 	return len(d.others(func(m *cluster.Member) bool {
-		return m.Present() && m.State == cluster.Ready && !m.Leaderless
+		return m.Present() && m.State == cluster.Ready && m.Stall != nodestate.NoLeader
 	})) > 0
 }
 
@@ -170,7 +171,7 @@ func (d *Directory) ClusterID() string {
 // degraded. It returns "" if nothing is.
 func (d *Directory) Problem(ms *cluster.Members, m *cluster.Member) string {
 	store := m.Problem()
-	if m.ID == d.ID {
+	if m.ID == d.ID && m.Stall != nodestate.SlowDisk { // even a look at such a disk may hang
 		if err := d.Store.Writable(); err != nil {
 			store = m.Addr() + ": " + err.Error() // gossip has no room for the reason
 		}

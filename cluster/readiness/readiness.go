@@ -4,7 +4,6 @@
 package readiness
 
 import (
-	"cmp"
 	"context"
 	"errors"
 	"fmt"
@@ -57,7 +56,9 @@ type Config struct {
 	Services Services
 	Routes   cluster.Routes
 	Stale    func() bool // whether the replica has yet to sync after a stall
-	Missed   wake.Signal // the store lacked the disk space for a write
+	Database func() cluster.Database
+	// StallChanged is signaled when the raft store's progress changes.
+	StallChanged wake.Signal
 	// OnUnready sends the node's clients to other nodes.
 	OnUnready func()
 	// OnWaiting shows the operator why the node is still not ready, each time that changes.
@@ -71,8 +72,8 @@ type Controller struct {
 	state *nodestate.Tracker
 	tasks *tasks
 
-	degraded atomic.Bool            // unready because a healthier node is available
-	cutOff   atomic.Pointer[string] // why it cannot reach the actors of the nodes that serve; nil if it can
+	noStore atomic.Pointer[time.Time] // when no member had a store yet
+	cutOff  atomic.Pointer[string]    // why it cannot reach the actors of the nodes that serve; nil if it can
 }
 
 // New returns a controller. Call Stop even if the node never serves.
@@ -91,12 +92,47 @@ func (rd *Controller) ServeStandalone(ctx context.Context) {
 
 // Join waits until this node of a cluster has synced with the others, then puts it into service.
 func (rd *Controller) Join(ctx context.Context) error {
+	rd.announceProgress()
+	return rd.join(ctx, started)
+}
+
+// absence is why a node is out of service.
+type absence int
+
+const (
+	started absence = iota
+	paused          // other nodes may have taken it for dead
+	yielded
+)
+
+// rejoin takes this node out of the ring, and puts it back into service when it may serve.
+func (rd *Controller) rejoin(after absence) {
+	rd.dir.Gossip().Announce(func(self *cluster.Member) {
+		if self.State == cluster.Ready { // it may already be leaving
+			self.State = cluster.Joining
+		}
+	})
+	switch err := rd.join(rd.tasks.ctx, after); {
+	case err == nil:
+		rd.cfg.Logger.Info("this node is ready again")
+	case rd.tasks.ctx.Err() == nil:
+		rd.state.Fail(fmt.Errorf("rejoin the cluster: %w", err))
+	}
+}
+
+func (rd *Controller) join(ctx context.Context, after absence) error {
 	m := rd.dir.Gossip()
 	logged, lastNoConflict, shown := time.Now(), time.Now(), ""
+	quorumDue := time.Now()
+	if after == started {
+		quorumDue = quorumDue.Add(quorumTimeout)
+	}
 	for {
-		wait, cancel := context.WithTimeout(ctx, nodestate.PollInterval)
-		err := rd.awaitSync(wait)
-		cancel()
+		next := time.After(nodestate.PollInterval)
+		if after == started && rd.alone() {
+			quorumDue = time.Now().Add(quorumTimeout)
+		}
+		state, err := rd.awaitTurn(ctx, after, quorumDue)
 		if err := rd.cfg.Upgrade.CheckCanJoin(); err != nil {
 			return err
 		}
@@ -104,6 +140,9 @@ func (rd *Controller) Join(ctx context.Context) error {
 			return err
 		}
 		other := m.Conflict()
+		if after == yielded {
+			other = nil // it has been a member all along, so the other one is the copy
+		}
 		switch {
 		case other == nil && err == nil:
 			if err := rd.cfg.Upgrade.AdoptMode(ctx); err != nil {
@@ -123,8 +162,8 @@ func (rd *Controller) Join(ctx context.Context) error {
 		if ctx.Err() != nil {
 			return context.Cause(ctx)
 		}
-		rd.state.Set(nodestate.Starting, err.Error())
-		if time.Since(logged) > 10*time.Second {
+		rd.state.Set(state, err.Error())
+		if after != yielded && time.Since(logged) > 10*time.Second {
 			logged = time.Now()
 			rd.cfg.Logger.Info("not ready yet", "reason", err)
 			if shown != err.Error() {
@@ -132,8 +171,13 @@ func (rd *Controller) Join(ctx context.Context) error {
 				rd.cfg.OnWaiting(shown)
 			}
 		}
+		<-next
 	}
 }
+
+// quorumTimeout is how long a node that has started and found other nodes waits for its store to
+// catch up, before it settles for the data of its last run.
+const quorumTimeout = 10 * time.Second
 
 // idConflictTimeout is how long to wait when another node has this node's ID. It may be a killed
 // previous incarnation that gossip has not yet declared dead.
@@ -174,12 +218,7 @@ func (rd *Controller) OnStall(d time.Duration) bool {
 	rd.cfg.Logger.Warn("this node stalled; rejoining, because other nodes may have taken over its services",
 		"for", d.Round(time.Millisecond))
 	rd.state.Set(nodestate.Starting, "this node stalled and is resyncing with the cluster")
-	rd.tasks.Go(func() {
-		m.Announce(func(self *cluster.Member) { self.State = cluster.Joining })
-		if err := rd.Join(rd.tasks.ctx); err != nil && rd.tasks.ctx.Err() == nil {
-			rd.state.Fail(fmt.Errorf("rejoin after a stall: %w", err))
-		}
-	})
+	rd.tasks.Go(func() { rd.rejoin(paused) })
 	return true
 }
 
@@ -190,31 +229,48 @@ func mustRejoin(s cluster.State, noPeers bool) (rejoin, serving bool) {
 	return rejoin, rejoin && s == cluster.Ready
 }
 
-// awaitSync waits until this node has synced with the others. The error says what it is still
-// waiting for.
-func (rd *Controller) awaitSync(ctx context.Context) error {
-	if reason := rd.dir.Members().Incompatibility(rd.dir.ID); reason != "" {
-		<-ctx.Done()
-		return errors.New(reason)
+// awaitTurn waits briefly until this node may serve. The error says what it is still waiting for, and
+// the state what it accepts meanwhile.
+func (rd *Controller) awaitTurn(ctx context.Context, after absence, quorumDue time.Time) (nodestate.State, error) {
+	err := rd.awaitServices(ctx, after == yielded)
+	ms, self := rd.dir.Members(), rd.dir.Gossip().Self()
+	state, reason := rd.apply(ms.Judge(self, rd.dir.VoterIDs()))
+	// A store that cannot catch up is good enough if none does better, unless it has never had the data.
+	settles := self.Stall != nodestate.NoStall && !time.Now().Before(quorumDue) && !ms.Outdone(self) && rd.dir.Raft.EverSynced()
+	if after != yielded && !settles && ms.Incompatibility(self.ID) == "" {
+		if store := rd.cfg.Peers.NotReadyReason(); store != "" {
+			return nodestate.Starting, errors.New(store)
+		}
 	}
-	err := rd.cfg.Services.AwaitSync(ctx, func() ([]string, bool) {
-		onlyNactorNode := rd.dir.Java.Lead() || len(rd.dir.Raft.Peers()) == 1
-		ownersKnown := !rd.alone() || len(rd.dir.Missing()) == 0 || onlyNactorNode
-		return rd.dir.OtherOwners(), ownersKnown
-	})
-	reason := cmp.Or(rd.cfg.Peers.NotReadyReason(), rd.cfg.Java.NotReadyReason())
+	if state == "" && after == yielded {
+		state = nodestate.WriteOnly
+	} else if state == "" || after == started {
+		state = nodestate.Starting
+	}
+	if reason == "" && after != yielded {
+		reason = rd.cfg.Java.NotReadyReason()
+	}
 	switch {
 	case reason != "":
-		<-ctx.Done()
-		return errors.New(reason)
+		return state, errors.New(reason)
 	case err == nil:
-		return nil
-	case rd.cutOff.Load() != nil:
-		return errors.New(rd.cutOffReason())
+		return state, nil
 	case rd.alone():
-		return fmt.Errorf("waiting for other nodes: none of %s responds", strings.Join(rd.dir.Missing(), ", "))
+		return state, fmt.Errorf("waiting for other nodes: none of %s responds", strings.Join(rd.dir.Missing(), ", "))
 	}
-	return errors.New("waiting for the initial sync from the other nodes")
+	return state, errors.New("waiting for the initial sync from the other nodes")
+}
+
+// awaitServices waits briefly until this node has synced with the current owners. Unless it has been
+// in contact with them, finding none is no evidence that there are none.
+func (rd *Controller) awaitServices(ctx context.Context, inContact bool) error {
+	ctx, cancel := context.WithTimeout(ctx, nodestate.PollInterval)
+	defer cancel()
+	return rd.cfg.Services.AwaitSync(ctx, func() ([]string, bool) {
+		onlyNactorNode := rd.dir.Java.Lead() || len(rd.dir.Raft.Peers()) == 1
+		known := inContact || !rd.alone() || len(rd.dir.Missing()) == 0 || onlyNactorNode
+		return rd.dir.OtherOwners(), known && rd.dir.Members().Incompatibility(rd.dir.ID) == ""
+	})
 }
 
 // alone reports whether no other node is up.

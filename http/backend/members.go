@@ -132,7 +132,7 @@ func (b *Members) describe(ms *cluster.Members, of *cluster.Member) http.Member 
 		m.Problem = of.Addr() + ": " + b.Peers.NotReadyReason()
 	}
 	leader, ok := raft.Leader()
-	if !ok || m.State == nodestate.Down || of.Leaderless {
+	if !ok || m.State == nodestate.Down || of.Stall == nodestate.NoLeader {
 		return m
 	}
 	g := http.RaftGroup{Leader: leader.Addr, Term: int64(raft.Status().Term)}

@@ -17,10 +17,12 @@ type Readiness uint8
 // The values of Readiness.
 const (
 	Ready Readiness = iota
+	// NamingOnly is a ready node that may lack configs that other nodes have.
+	NamingOnly
 	// Forwarding is an unready node that still reaches the others. It accepts only registrations of
 	// ephemeral instances, for the sake of clients that know no other node.
 	Forwarding
-	// Isolated is Forwarding without contact to the raft leader. The node's users may have been
+	// Isolated is Forwarding on a node that may lack changes. The node's users may have been
 	// deleted, so with authentication they can keep instances registered, but add none.
 	Isolated
 	Starting // it serves nothing
@@ -33,6 +35,9 @@ const redirectInterval = 15 * time.Second
 
 // canForward reports whether an unready node accepts a request.
 func (s *Server) canForward(readiness Readiness, kind string, r *request) bool {
+	if readiness == NamingOnly {
+		return !handlers[kind].isConfig
+	}
 	if kind != typeInstance && kind != typeBatch {
 		return false
 	}
@@ -106,6 +111,8 @@ func (r *redirects) prune(now time.Time) {
 // ReadinessOf returns the readiness of a node with a status.
 func ReadinessOf(s nodestate.Status) Readiness {
 	switch {
+	case s.State == nodestate.Up && s.Isolated:
+		return NamingOnly
 	case s.State == nodestate.Up:
 		return Ready
 	case s.State != nodestate.WriteOnly:

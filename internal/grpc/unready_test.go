@@ -8,6 +8,7 @@ import (
 
 	"nactor/internal/auth/access"
 	"nactor/internal/auth/authtest"
+	"nactor/internal/nodestate"
 )
 
 // expectCode checks the type and error code of the response to a request.
@@ -67,4 +68,19 @@ func TestIsolated(t *testing.T) {
 			t.Errorf("%s: want it accepted by an isolated node: %v, and by a forwarding one", ip, want)
 		}
 	}
+}
+
+// A ready node with stale configs serves discovery, and never says that a config does not exist.
+func TestNamingOnly(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		const query = `{"dataId":"d","group":"g"}`
+		r := newMemRig(t, nil)
+		r.readiness.Store(uint32(ReadinessOf(nodestate.Status{State: nodestate.Up, Isolated: true})))
+		first, second := r.dial(), r.dial()
+		first.setup()
+		first.expectCode(typeSubscribe, `{"serviceName":"s","subscribe":true}`, typeSubscribeResponse, 0)
+		first.expectCode(typeConfigQuery, query, typeError, codeUnregistered)
+		second.setup()
+		second.expectCode(typeConfigQuery, query, typeConfigQueryResponse, codeServerError)
+	})
 }

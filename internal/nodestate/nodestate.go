@@ -2,6 +2,7 @@
 package nodestate
 
 import (
+	"cmp"
 	"sync"
 	"sync/atomic"
 	"time"
@@ -28,9 +29,9 @@ const PollInterval = 100 * time.Millisecond
 // Status is this node's state with its reason.
 type Status struct {
 	State  State
-	Reason string // why it is not Up; may be empty
-	// Isolated is set if the node is unready because it cannot reach the raft leader while other
-	// nodes can.
+	Reason string // why it is not Up, or else why it is Isolated; may be empty
+	// Isolated is set if the node may lack configs and accounts that other nodes have. It can still be
+	// Up, since only a minority of the nodes may become unready.
 	Isolated bool
 }
 
@@ -41,11 +42,11 @@ type Tracker struct {
 	// the tracker is in use.
 	OnSet func(Status)
 
-	status   atomic.Pointer[Status]
-	isolated atomic.Bool
-	failed   chan struct{}
-	failOnce sync.Once
-	err      error // valid once failed is closed
+	status    atomic.Pointer[Status]
+	isolation atomic.Value // a string: why the node is isolated
+	failed    chan struct{}
+	failOnce  sync.Once
+	err       error // valid once failed is closed
 }
 
 // NewTracker returns the tracker of a node that is starting.
@@ -61,7 +62,9 @@ func (t *Tracker) Status() Status {
 		return Status{State: Down, Reason: err.Error()}
 	}
 	status := *t.status.Load()
-	status.Isolated = status.State != Up && t.Isolated()
+	if reason, _ := t.isolation.Load().(string); reason != "" {
+		status.Isolated, status.Reason = true, cmp.Or(status.Reason, reason)
+	}
 	return status
 }
 
@@ -77,11 +80,24 @@ func (t *Tracker) Set(state State, reason string) {
 	}
 }
 
-// Isolated reports whether the node is cut off from the raft leader while other nodes are not.
-func (t *Tracker) Isolated() bool { return t.isolated.Load() }
+// SetIfUp is like Set for a node that is up, and reports whether it was.
+func (t *Tracker) SetIfUp(state State, reason string) bool {
+	old, status := t.status.Load(), Status{State: state, Reason: reason}
+	if old.State != Up || t.Err() != nil || !t.status.CompareAndSwap(old, &status) {
+		return false
+	}
+	if t.OnSet != nil {
+		t.OnSet(status)
+	}
+	return true
+}
 
-// SetIsolated sets what Isolated reports.
-func (t *Tracker) SetIsolated(isolated bool) { t.isolated.Store(isolated) }
+// SetIsolation records why the node is isolated, or with "" that it is not. It reports whether an
+// isolation has begun.
+func (t *Tracker) SetIsolation(reason string) (began bool) {
+	old, _ := t.isolation.Swap(reason).(string)
+	return old == "" && reason != ""
+}
 
 // Fail records a fatal error. Only the first call has an effect.
 func (t *Tracker) Fail(err error) {

@@ -11,7 +11,7 @@ import (
 
 	"nactor/internal/errdefs"
 	"nactor/internal/naming"
-	"nactor/internal/wake"
+	"nactor/internal/nodestate"
 	"nactor/persistence/entries"
 	"nactor/persistence/file"
 	"nactor/persistence/records"
@@ -137,10 +137,8 @@ func TestFollowerDiskFull(t *testing.T) {
 	t.Parallel()
 	inVirtualTime(t, func(t *testing.T) {
 		var full sync.Map
-		missed := wake.New()
 		c := newTestCluster(t, 3, func(o *Options) {
 			dir := o.Dir
-			o.OnMissed = missed.Send
 			o.Fatal = func(err error) { t.Errorf("fatal: %v", err) }
 			o.FreeSpace = func(string) (int64, error) {
 				if _, ok := full.Load(dir); ok {
@@ -162,11 +160,11 @@ func TestFollowerDiskFull(t *testing.T) {
 		if err := storetest.Commit(n, storetest.Instance(storetest.Key, 2)); !strings.Contains(fmt.Sprint(err), "disk is full") {
 			t.Error(err)
 		}
-		<-missed
+		proctest.Eventually(t, waitTimeout, "it reports its stall", func() bool { return n.Stall() == nodestate.FullAndBehind })
 		proctest.Eventually(t, waitTimeout, "it reports its lag", func() bool { return n.Behind() > 50*time.Millisecond })
 		full.Delete(n.dir)
 		c.awaitState(storetest.ServicesOf(t, leader))
-		proctest.Eventually(t, waitTimeout, "no lag", func() bool { return n.Behind() == 0 })
+		proctest.Eventually(t, waitTimeout, "no lag", func() bool { return n.Behind() == 0 && n.Stall() == nodestate.NoStall })
 	})
 }
 

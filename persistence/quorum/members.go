@@ -84,6 +84,9 @@ func (r *Store) observe() {
 // The address is empty if it is unknown.
 func (r *Store) Leader() (Server, bool) {
 	_, id := r.raft.LeaderWithID()
+	if newer, ok := r.transport.NewerLeader(); ok {
+		id = newer
+	}
 	if id == "" {
 		return Server{}, false
 	}
@@ -101,7 +104,17 @@ func (r *Store) Leader() (Server, bool) {
 }
 
 // IsLeader reports whether this node believes that it is the leader. See also [Store.VerifyLeader].
-func (r *Store) IsLeader() bool { return r.raft.State() == raft.Leader }
+func (r *Store) IsLeader() bool { return r.state() == raft.Leader }
+
+// state returns raft's state, or the one that it will have once a stalled disk lets it take note of
+// a newer leader.
+func (r *Store) state() raft.RaftState {
+	state := r.raft.State()
+	if _, deposed := r.transport.NewerLeader(); deposed && state == raft.Leader {
+		return raft.Follower
+	}
+	return state
+}
 
 // VerifyLeader returns nil if this node was the leader at some moment during the call. Errors have
 // kind [errdefs.KindUnavailable].

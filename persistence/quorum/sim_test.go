@@ -29,6 +29,7 @@ type simNode struct {
 	sim   Simulation
 	trans *raft.InmemTransport
 	dir   string
+	disk  *storetest.SlowDisk
 
 	mu       sync.Mutex
 	reported map[naming.Addr]string // how each instance was reported: "asked" (a caller waited), "unasked" (unsolicited) or "restored"
@@ -101,8 +102,8 @@ func startSim(t *testing.T, root string) *simNet {
 	var servers []Server
 	for _, name := range []string{"a", "b", "c"} {
 		_, trans := raft.NewInmemTransport(raft.ServerAddress(name))
-		stable := raft.NewInmemStore()
-		n := &simNode{trans: trans, dir: filepath.Join(root, name), reported: map[naming.Addr]string{}}
+		stable := storetest.NewSlowDisk()
+		n := &simNode{trans: trans, disk: stable, dir: filepath.Join(root, name), reported: map[naming.Addr]string{}}
 		n.sim = Simulation{trans, simForwarder{net, name}, stable, stable, raft.NewInmemSnapshotStore()}
 		var err error
 		if n.Store, err = Open(Options{

@@ -26,7 +26,7 @@ type Status struct {
 // Status returns the current state.
 func (r *Store) Status() Status {
 	s := Status{
-		State: r.raft.State().String(), Term: r.raft.CurrentTerm(), LastIndex: r.raft.LastIndex(),
+		State: r.state().String(), Term: r.raft.CurrentTerm(), LastIndex: r.raft.LastIndex(),
 		CommitIndex: r.raft.CommitIndex(), AppliedIndex: r.machine.AppliedIndex(), LastContact: -1,
 		Peers: r.Peers(), CaughtUp: r.CaughtUp(),
 	}
@@ -49,17 +49,16 @@ func (r *Store) Status() Status {
 func (r *Store) recordLeaderCommit(index uint64) {
 	r.catchUp.committed.Store(index)
 	r.lag.latest.Store(index)
+	r.lag.reports.Add(1)
 }
 
 // recordMissed records that this node had no disk space for the entries up to index.
-func (r *Store) recordMissed(index uint64) {
-	r.lag.latest.Store(index)
-	r.opt.OnMissed()
-}
+func (r *Store) recordMissed(index uint64) { r.lag.latest.Store(index) }
 
 // lagTracker measures how long this node has been lagging.
 type lagTracker struct {
-	latest atomic.Uint64 // the highest index that other nodes are known to have
+	latest  atomic.Uint64 // the highest index that other nodes are known to have
+	reports atomic.Uint64 // how often a leader has reported its commit index
 
 	mu    sync.Mutex
 	index uint64 // the index that this node is waiting for
@@ -72,12 +71,7 @@ func (r *Store) Behind() time.Duration {
 	b := &r.lag
 	b.mu.Lock()
 	defer b.mu.Unlock()
-	// The latest index can decrease: entries that this node rejected for lack of disk space may
-	// have been lost with the old leader.
-	latest := b.latest.Load()
-	if r.IsLeader() {
-		latest = r.raft.CommitIndex()
-	}
+	latest := r.latestIndex()
 	if r.hasApplied(min(b.index, latest)) {
 		b.index, b.since = latest, time.Now()
 		if r.hasApplied(b.index) {
@@ -85,6 +79,15 @@ func (r *Store) Behind() time.Duration {
 		}
 	}
 	return time.Since(b.since)
+}
+
+// latestIndex returns the last entry that this node knows of. It can decrease: entries that this node
+// rejected for lack of disk space may have been lost with the old leader.
+func (r *Store) latestIndex() uint64 {
+	if r.IsLeader() {
+		return r.raft.CommitIndex()
+	}
+	return r.lag.latest.Load()
 }
 
 // hasApplied reports whether this node has applied all entries up to index.

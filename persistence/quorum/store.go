@@ -70,11 +70,10 @@ type Options struct {
 	// OnRestore is called instead of OnApply after a snapshot is restored, with all services of the
 	// old and the new state.
 	OnRestore func(keys []naming.Key)
-	// OnMissed is called when this node had no disk space for entries or a snapshot from the
-	// leader. It must not block.
-	OnMissed func()
 	// OnIdentity is called when [Store.StoreID] or [Store.Knows] may have changed. It must not block.
 	OnIdentity func()
+	// OnStall is called when [Store.Stall] changes. It must not block.
+	OnStall func()
 	// OnLeader is called after the leader has changed, with its id, or "" if it is unknown. Calls
 	// are serialized and may skip intermediate leaders. If it blocks, it delays only later calls.
 	OnLeader func(id string)
@@ -139,8 +138,8 @@ func (o *Options) setDefaults() {
 	if o.OnRestore == nil {
 		o.OnRestore = func([]naming.Key) {}
 	}
-	if o.OnMissed == nil {
-		o.OnMissed = func() {}
+	if o.OnStall == nil {
+		o.OnStall = func() {}
 	}
 	if o.OnIdentity == nil {
 		o.OnIdentity = func() {}
@@ -199,6 +198,7 @@ type Store struct {
 	records.ConfigWatchers
 	catchUp        catchUp
 	lag            lagTracker
+	progress       progress
 	lastContact    atomic.Pointer[time.Time] // when the leader last responded
 	abstains       atomic.Bool               // stays out of elections until a torn log is repaired
 	failure        atomic.Pointer[error]
@@ -355,7 +355,7 @@ func (r *Store) startRaft(logger *raftLogger, stable raft.StableStore, snapshots
 	c.NoLegacyTelemetry = true
 	c.NoSnapshotRestoreOnStart = !restore
 	c.Logger = logger
-	node, err := raft.NewRaft(c, r.machine, r.logs, stable, snapshots, r.transport)
+	node, err := raft.NewRaft(c, r.machine, meteredLog{r.logs, &r.progress.disk}, stable, snapshots, r.transport)
 	if err != nil {
 		return fmt.Errorf("start raft in %s: %w", r.opt.Dir, err)
 	}
@@ -370,6 +370,7 @@ func (r *Store) startRoutines() {
 	r.routines.Go(r.observe)
 	r.lastContact.Store(new(time.Now()))
 	r.routines.Go(r.pingLeader)
+	r.routines.Go(r.watchProgress)
 	r.routines.Go(r.replaceCrashedLeader)
 	r.routines.Go(r.notifyWatchers)
 	r.routines.Go(r.compactLog)

@@ -14,6 +14,9 @@ func (t *Transport) heartbeat(rpc raft.RPC) {
 		return
 	}
 	m, ok := rpc.Command.(*raft.AppendEntriesRequest)
+	if ok && m.Term > t.node.Term() {
+		t.newerLeader.Store(m)
+	}
 	if !ok || m.Term != t.node.Term() {
 		t.deliver(rpc)
 		return
@@ -24,4 +27,13 @@ func (t *Transport) heartbeat(rpc raft.RPC) {
 	case t.heartbeats <- raft.RPC{Command: m, RespChan: make(chan raft.RPCResponse, 1)}:
 	default: // one is already queued, and will reset the election timer
 	}
+}
+
+// NewerLeader returns the leader of a term that raft has not reached yet, because its main loop is
+// waiting for the disk.
+func (t *Transport) NewerLeader() (raft.ServerID, bool) {
+	if m := t.newerLeader.Load(); m != nil && m.Term > t.node.Term() {
+		return raft.ServerID(m.ID), true
+	}
+	return "", false
 }

@@ -25,7 +25,7 @@ type hooks struct {
 	subscribers    atomic.Pointer[subscribers]
 	leadChangedAt  atomic.Int64 // a naming.Instant, since which one side has received all heartbeats
 	votersOutdated wake.Signal  // the raft configuration may have to change
-	writeMissed    wake.Signal  // the store lacked the disk space for a write
+	stallChanged   wake.Signal  // the store has stalled, or makes progress again
 }
 
 type subscribers struct {
@@ -97,6 +97,16 @@ func (n *Node) membersChanged(ms *cluster.Members) {
 func (n *Node) leadChanged(observer.Lead) {
 	n.hooks.leadChangedAt.Store(int64(n.clock.Now()))
 	n.switchesChanged(n.switches.Switches())
+}
+
+func (n *Node) databaseProgress() cluster.Database {
+	switch {
+	case n.database == nil:
+		return cluster.DatabaseUnknown
+	case n.database.Health() != nil:
+		return cluster.DatabaseDown
+	}
+	return cluster.DatabaseUp
 }
 
 func (n *Node) becameUnready() {

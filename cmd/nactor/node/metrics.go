@@ -8,6 +8,7 @@ import (
 
 	"nactor/cluster/guard"
 	"nactor/internal/grpc"
+	"nactor/internal/nodestate"
 	"nactor/internal/rollout"
 )
 
@@ -37,9 +38,10 @@ func (n *Node) metrics() *prometheus.Registry {
 
 func (n *Node) storeMetrics(r registry) {
 	hasLeader := func() bool { return !n.clustered || n.raft.Leaderless() <= 0 }
+	stalledDisk := func() bool { return n.clustered && n.raft.Stall() == nodestate.SlowDisk }
 	r.flag("nactor_store_writable", "1 if this node accepts persistent writes; "+
-		"0 if its disk is full, its data was deleted, or it has no contact with the raft leader.",
-		func() bool { return n.store.Writable() == nil && hasLeader() })
+		"0 if its disk is full, its data was deleted, its disk has stalled, or it has no contact with the raft leader.",
+		func() bool { return !stalledDisk() && n.store.Writable() == nil && hasLeader() })
 	if n.clustered {
 		r.gauge("nactor_store_behind_seconds",
 			"How long this node has been missing a committed write, or has had no contact with the raft leader.",

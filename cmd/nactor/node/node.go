@@ -66,7 +66,7 @@ func Start(ctx context.Context, o Options) (*Node, error) {
 	}
 	n := &Node{opts: o, cfg: o.Config, logs: o.Logs, key: key, clustered: o.Config.Mode == settings.Cluster}
 	n.state = nodestate.NewTracker()
-	n.hooks.votersOutdated, n.hooks.writeMissed = wake.New(), wake.New()
+	n.hooks.votersOutdated, n.hooks.stallChanged = wake.New(), wake.New()
 	n.stopping, n.beginStop = context.WithCancel(context.Background())
 	if err := n.start(ctx); err != nil {
 		if disk, failed := errors.AsType[*DiskError](n.Err()); failed {

@@ -274,8 +274,8 @@ func (n *Node) openRaft() error {
 		TrailingEntries: min(n.cfg.SnapshotThreshold, trailingEntries),
 		OnApply:         n.recordsApplied,
 		OnRestore:       n.servicesRestored,
-		OnMissed:        n.hooks.writeMissed.Send,
 		OnIdentity:      n.hooks.votersOutdated.Send,
+		OnStall:         n.hooks.stallChanged.Send,
 		OnLeader:        func(string) { n.hooks.votersOutdated.Send() },
 	})
 	if err != nil {
@@ -594,7 +594,8 @@ func (n *Node) buildReadiness(context.Context) (err error) {
 		Services:      n.services,
 		Routes:        n.services.Mesh,
 		Stale:         n.views.Stale,
-		Missed:        n.hooks.writeMissed,
+		Database:      n.databaseProgress,
+		StallChanged:  n.hooks.stallChanged,
 		OnUnready:     n.becameUnready,
 		OnWaiting:     func(reason string) { n.opts.Print("Nacos is not ready yet: " + reason) },
 	})
@@ -669,7 +670,6 @@ func (n *Node) startGossip(c cluster.Config) (err error) {
 		SerfPort:   n.cfg.SerfPort(),
 		Version:    n.cfg.AsVersion,
 		Release:    n.opts.Version,
-		Full:       n.store.Writable() != nil,
 		Cluster:    n.directory.ClusterID(),
 		Store:      n.raft.StoreID(),
 		// This must be in the first gossip message, or a new node could bootstrap a second cluster
@@ -771,11 +771,11 @@ func (n *Node) restoreStandalone(ctx context.Context) error {
 
 func (n *Node) watchHealth(ctx context.Context) error {
 	if n.clustered {
-		n.background(n.readiness.WatchRoutes)
+		n.background(n.readiness.WatchRoutes, n.readiness.WatchProgress)
 	} else {
 		n.readiness.ServeStandalone(ctx)
 	}
-	n.background(n.readiness.WatchStore, func(ctx context.Context) { n.firstAdmin().Run(ctx, n.state) })
+	n.background(n.readiness.LogWritable, func(ctx context.Context) { n.firstAdmin().Run(ctx, n.state) })
 	n.cleanup(n.readiness.Stop)
 	return nil
 }

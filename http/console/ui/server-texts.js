@@ -131,6 +131,8 @@ const chinese = {
   'rejects persistent writes: its disk is full, or its data was deleted': '无法保存变更：磁盘已满，或数据已被删除',
   'has no contact with the raft leader: check that a quorum of nodes is up and that port %d is open between them': '与 Raft 领导者失去联系：请确认多数节点在运行，且节点之间的 $1 端口畅通',
   'this server cannot verify users now, use another one': '此服务器目前无法验证用户，请访问其他节点',
+  'has a disk that hangs, or takes a second for each write: check the volume of its data directory': '的磁盘无响应，或每次写入耗时一秒以上：请检查数据目录所在的存储卷',
+  'cannot sync with the database: see its nacos.log for the reason': '无法与数据库同步：原因见该节点的 nacos.log',
   'lacks persistent changes that other nodes have': '缺少其他节点已有的变更',
   'disk is full: %d bytes free in %s, at least %d needed; free space and retry': '磁盘已满：$2 剩余 $1 字节，至少需要 $3 字节；请释放空间后重试',
   'this server is starting, use another one or retry': '此服务器正在启动，请稍后重试或访问其他节点',
