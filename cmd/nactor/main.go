@@ -8,6 +8,8 @@ import (
 	"os"
 
 	"github.com/spf13/cobra"
+
+	"nactor/internal/logging"
 )
 
 func main() { os.Exit(run(os.Args[1:], os.Stdout, os.Stderr)) }
@@ -22,6 +24,10 @@ func run(args []string, stdout, stderr io.Writer) int {
 	running := false
 	root.PersistentPreRun = func(*cobra.Command, []string) { running = true }
 	err := execute(root)
+	if w, ok := root.ErrOrStderr().(*logging.Writer); ok { // a server's
+		stderr = w
+		defer w.Flush()
+	}
 	if err == nil {
 		return exitOK
 	}

@@ -69,7 +69,10 @@ belongs to another cluster. A healthy member keeps its data, so the flag can sta
 		Args: cobra.NoArgs,
 		RunE: func(cmd *cobra.Command, _ []string) error {
 			o.Clustered = hasClusterFlags(cmd.Flags(), o)
-			return runServer(cmd.Context(), o, replace, cmd.OutOrStdout(), cmd.ErrOrStderr())
+			stdout := logging.NewWriter(cmd.OutOrStdout()) // whatever reads it may stop doing so
+			defer stdout.Flush()
+			cmd.Root().SetErr(logging.NewWriter(cmd.ErrOrStderr()))
+			return runServer(cmd.Context(), o, replace, stdout, cmd.ErrOrStderr())
 		},
 	}
 	f := c.Flags()

@@ -15,18 +15,20 @@ import (
 // Handler is a [slog.Handler] that writes lines for operators. Each Write has whole lines.
 type Handler struct {
 	level  slog.Leveler
-	out    *output
+	out    *Writer
 	attrs  []byte // already rendered
 	prefix string // of attribute keys, from groups
 }
 
 // NewHandler returns a handler that writes records of level and above to w.
 func NewHandler(w io.Writer, level slog.Leveler) *Handler {
-	return &Handler{level: level, out: &output{w: w}}
+	return &Handler{level: level, out: NewWriter(w)}
 }
 
 // Enabled implements [slog.Handler].
 func (h *Handler) Enabled(_ context.Context, l slog.Level) bool { return l >= h.level.Level() }
+
+const timeLayout = "2006-01-02 15:04:05,000 "
 
 var buffers = sync.Pool{New: func() any { return new([]byte) }}
 
@@ -36,7 +38,7 @@ func (h *Handler) Handle(_ context.Context, r slog.Record) error {
 	defer buffers.Put(buf)
 	b := (*buf)[:0]
 	if !r.Time.IsZero() {
-		b = r.Time.AppendFormat(b, "2006-01-02 15:04:05,000 ")
+		b = r.Time.AppendFormat(b, timeLayout)
 	}
 	b = append(b, r.Level.String()...)
 	b = append(b, ' ')
@@ -48,7 +50,8 @@ func (h *Handler) Handle(_ context.Context, r slog.Record) error {
 	})
 	b = append(b, '\n')
 	*buf = b
-	return h.out.write(b)
+	_, err := h.out.Write(b)
+	return err
 }
 
 // WithAttrs implements [slog.Handler].

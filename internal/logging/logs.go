@@ -31,8 +31,9 @@ type Logs struct {
 	// audit.log, so that they do not rotate the changes away. The rest goes to nacos.log.
 	AuditFailures *slog.Logger
 
-	files  []*file
-	levels map[string]*slog.LevelVar // by file name
+	files   []*file
+	writers []*Writer
+	levels  map[string]*slog.LevelVar // by file name
 
 	stop      context.CancelFunc // stops refresher
 	refresher sync.WaitGroup
@@ -85,10 +86,12 @@ func Open(dir string, o Options) (*Logs, error) {
 		l.levels[f.name] = level
 		h := NewHandler(w, level)
 		h.out.yield = f.name == auditLog
+		l.writers = append(l.writers, h.out)
 		*f.logger = slog.New(h)
 	}
 	failures := &quota{log: l.file(auditLog), overflow: l.file(mainLog), perDay: int64(o.MaxSizeMB) << 20 / 10}
-	l.AuditFailures = slog.New(NewHandler(failures, slog.LevelInfo))
+	h := NewHandler(failures, slog.LevelInfo)
+	l.writers, l.AuditFailures = append(l.writers, h.out), slog.New(h)
 	l.refresher.Go(func() { l.refresh(ctx) })
 	return l, nil
 }
@@ -119,13 +122,32 @@ func Discard() *Logs {
 	return &Logs{Main: l, Naming: l, Raft: l, Push: l, Audit: l, AuditFailures: l, stop: func() {}}
 }
 
-// Close closes the files. Logging afterwards reopens the file.
+// Dropped returns the number of lines that were lost because a file was too slow.
+func (l *Logs) Dropped() (n uint64) {
+	for _, w := range l.writers {
+		n += w.dropped.Load()
+	}
+	return n
+}
+
+// Close writes the queued lines and closes the files, unless one hangs. Logging afterwards reopens
+// the file.
 func (l *Logs) Close() error {
 	l.stop()
-	l.refresher.Wait()
 	var errs []error
-	for _, f := range l.files {
-		errs = append(errs, f.Close())
+	closed := make(chan struct{})
+	go func() { // abandoned if a file hangs
+		defer close(closed)
+		l.refresher.Wait()
+		for _, w := range l.writers {
+			<-w.idle()
+		}
+		for _, f := range l.files {
+			errs = append(errs, f.Close())
+		}
+	}()
+	if !closesWithin(closed, flushTimeout) {
+		return errors.New("close the logs: a file does not respond")
 	}
 	return errors.Join(errs...)
 }

@@ -27,6 +27,8 @@ func (n *Node) metrics() *prometheus.Registry {
 			ConstLabels: prometheus.Labels{"version": n.opts.Version, "commit": n.opts.Commit},
 		}, func() float64 { return 1 }),
 	)
+	r.counter("nactor_log_lines_dropped_total", "Log lines, including those of the audit log, lost because a file was too slow.",
+		func() float64 { return float64(n.logs.Dropped()) })
 	n.storeMetrics(r)
 	n.registryMetrics(r)
 	n.clientMetrics(r)
