@@ -391,3 +391,25 @@ func BenchmarkMillion(b *testing.B) {
 		})
 	}
 }
+
+func TestHangingFilesBlockNobody(t *testing.T) {
+	opt := options(t, "127.0.0.1:8848")
+	synctest.Test(t, func(t *testing.T) {
+		release := make(chan struct{})
+		defer close(release)
+		opt.FreeSpace = func(string) (int64, error) { <-release; return 1 << 40, nil }
+		r, seen, began := Open(opt), 0, time.Now()
+		r.Subscribe(func(Event) { seen++ })
+		for i := range 3 {
+			r.Record(Event{Kind: NodeStarted, Details: &Details{Member: fmt.Sprint(i)}})
+			r.Flush()
+		}
+		if _, err := r.Latest(t.Context(), 1); errdefs.KindOf(err) != errdefs.KindUnavailable {
+			t.Errorf("a search returns %v, want an error of kind unavailable", err)
+		}
+		r.Close()
+		if dropped := r.Stats().Dropped; seen != 3 || dropped != 2 || time.Since(began) != diskTimeout {
+			t.Errorf("%d events passed on and %d dropped after %v, want 3 and 2 after %v", seen, dropped, time.Since(began), diskTimeout)
+		}
+	})
+}

@@ -41,6 +41,7 @@ type Recorder struct {
 	searches   chan struct{} // semaphore
 
 	stored, throttled, dropped atomic.Uint64
+	bytes                      atomic.Int64 // of the store, which is locked while a file hangs
 
 	mu          sync.Mutex // held by a flush
 	throttle    throttle
@@ -48,6 +49,7 @@ type Recorder struct {
 	spare       [numClasses][]Event // the queues' other buffers
 	uniqueID    ID
 	loggedAt    time.Time
+	overdue     <-chan struct{} // closed when a write that has timed out returns
 }
 
 type queue struct {
@@ -68,10 +70,12 @@ func Open(opt Options) *Recorder {
 	if opt.Logger == nil {
 		opt.Logger = slog.New(slog.DiscardHandler)
 	}
-	return &Recorder{
+	r := &Recorder{
 		opt: opt, store: openStore(opt), searches: make(chan struct{}, maxSearches),
 		uniqueID: Identify(opt.Node).And(uint64(time.Now().UnixNano())),
 	}
+	r.bytes.Store(r.store.size())
+	return r
 }
 
 // Record queues an event, or counts it as dropped if the queue is full. It does not block.
@@ -125,12 +129,14 @@ func (r *Recorder) Flush() { r.flush(false) }
 
 // Close stores what is queued or held back. Later events are not stored.
 func (r *Recorder) Close() {
-	r.flush(true)
-	r.store.close()
+	if responds := r.flush(true); responds {
+		detach(diskTimeout, r.store.close)
+	}
 }
 
-// flush stores the queued events. If final is set, it also stores what is not due yet.
-func (r *Recorder) flush(final bool) {
+// flush stores the queued events. If final is set, it also stores what is not due yet. It
+// returns false if the files hang.
+func (r *Recorder) flush(final bool) (responds bool) {
 	r.mu.Lock()
 	defer r.mu.Unlock()
 	now := time.Now()
@@ -145,10 +151,7 @@ func (r *Recorder) flush(final bool) {
 	for i := range summaries {
 		r.complete(&summaries[i])
 	}
-	unwritten, err := r.store.append(append(batch, summaries...), now)
-	if r.opt.MaxBytes > 0 {
-		r.stored.Add(uint64(len(batch) + len(summaries) - len(unwritten)))
-	}
+	unwritten, err := r.write(append(batch, summaries...), now)
 	for _, e := range unwritten {
 		if e.Kind == Omitted { // try again later
 			r.throttle.omit(gap{e.Cause, e.Of, e.Resource}, e.Count, e.Time)
@@ -156,6 +159,7 @@ func (r *Recorder) flush(final bool) {
 		}
 		r.drop(Disk, 1, now, err)
 	}
+	return !r.hung()
 }
 
 // drain empties the queue of a class, and appends the events that are to be stored to batch.
@@ -221,5 +225,5 @@ type Stats struct {
 
 // Stats returns the current counters.
 func (r *Recorder) Stats() Stats {
-	return Stats{Stored: r.stored.Load(), Throttled: r.throttled.Load(), Dropped: r.dropped.Load(), Bytes: r.store.size()}
+	return Stats{Stored: r.stored.Load(), Throttled: r.throttled.Load(), Dropped: r.dropped.Load(), Bytes: r.bytes.Load()}
 }

@@ -76,11 +76,24 @@ func (r *Recorder) search(ctx context.Context, q request) (result, error) {
 	defer cancel()
 	select {
 	case r.searches <- struct{}{}:
-		defer func() { <-r.searches }()
 	case <-ctx.Done():
 		return result{}, errdefs.Unavailable("too many searches of events are running; try again")
 	}
-	r.flush(false)
+	var res result
+	err := errHung
+	overdue := detach(searchTime+diskTimeout, func() {
+		defer func() { <-r.searches }()
+		if responds := r.flush(false); responds {
+			res, err = r.scanStore(ctx, q, began)
+		}
+	})
+	if overdue != nil {
+		return result{}, errHung
+	}
+	return res, err
+}
+
+func (r *Recorder) scanStore(ctx context.Context, q request, began time.Time) (result, error) {
 	if oldest := began.Add(-r.opt.MaxAge); q.Filter.Since.Before(oldest) {
 		q.Filter.Since = oldest
 	}
