@@ -127,11 +127,15 @@ func (s *connSet) count() int {
 	return len(s.open)
 }
 
+func (s *connSet) all() []*clientConn {
+	s.mu.Lock()
+	defer s.mu.Unlock()
+	return slices.Collect(maps.Keys(s.open))
+}
+
 // closeAll closes all connections and returns their number.
 func (s *connSet) closeAll() int {
-	s.mu.Lock()
-	all := slices.Collect(maps.Keys(s.open))
-	s.mu.Unlock()
+	all := s.all()
 	for _, c := range all {
 		c.Close()
 	}

@@ -40,6 +40,8 @@ func (s *Server) malformed(ctx *fasthttp.RequestCtx, err error) {
 	case errors.Is(err, fasthttp.ErrBodyTooLarge):
 		status, text = fasthttp.StatusRequestEntityTooLarge, "request body is larger than "+itoa(s.maxBody(&ctx.Request.Header))+" bytes"
 		drainAfterResponse(ctx)
+	case errors.As(err, &timed) && timed.Timeout() && s.stopping.Err() != nil:
+		status, text = fasthttp.StatusServiceUnavailable, "this server is stopping, use another one"
 	case errors.As(err, &timed) && timed.Timeout():
 		status, text = fasthttp.StatusRequestTimeout, "the request did not arrive in time"
 	}

@@ -2,6 +2,7 @@ package http
 
 import (
 	"net"
+	"sync/atomic"
 	"time"
 )
 
@@ -13,6 +14,7 @@ type pacedConn struct {
 	reads, writes slidingDeadline
 	read          int  // bytes since the last full chunk
 	smallBuffer   bool // the kernel's send buffer has been reduced
+	writing       atomic.Bool
 }
 
 const (
@@ -95,6 +97,8 @@ func (c *pacedConn) Write(b []byte) (written int, err error) {
 	if string(b) == continueResponse {
 		return len(b), nil
 	}
+	c.writing.Store(true)
+	defer c.writing.Store(false)
 	if len(b) > chunkSize && !c.smallBuffer {
 		c.smallBuffer = true
 		shrinkSendBuffer(c.Conn)
@@ -109,6 +113,16 @@ func (c *pacedConn) Write(b []byte) (written int, err error) {
 			return written, err
 		}
 		c.writes.extend()
+	}
+}
+
+// interrupt fails a read or write that is waiting for the client. Unlike the other methods, it may be
+// called from any goroutine. A handler that is still running can send its response.
+func (c *pacedConn) interrupt() {
+	past := time.Unix(1, 0)
+	_ = c.Conn.SetReadDeadline(past) // it fails only if the connection is closed
+	if c.writing.Load() {
+		_ = c.Conn.SetWriteDeadline(past)
 	}
 }
 

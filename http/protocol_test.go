@@ -239,6 +239,41 @@ func TestShutdownTimeout(t *testing.T) {
 	}
 }
 
+func TestShutdownEndsSlowTransfers(t *testing.T) {
+	t.Parallel()
+	r := start(t, func(c *Config) { c.ReadTimeout, c.WriteTimeout = time.Hour, time.Hour })
+	r.publish(t, "dataId=a&group=G&content="+strings.Repeat("x", 2<<20))
+	ln, err := net.Listen("tcp", "127.0.0.1:0") // an in-memory connection cannot be interrupted
+	if err != nil {
+		t.Fatal(err)
+	}
+	go r.server.Serve(ln)
+	begin := func(request string) *bufio.Reader {
+		c, err := net.Dial("tcp", ln.Addr().String())
+		if err != nil {
+			t.Fatal(err)
+		}
+		t.Cleanup(func() { c.Close() })
+		c.Write([]byte(request))
+		from := bufio.NewReader(c)
+		if _, err := from.Peek(1); err != nil {
+			t.Fatal(err)
+		}
+		return from
+	}
+	upload := begin("POST /nacos/v1/cs/configs HTTP/1.1\r\nHost: x\r\nExpect: 100-continue\r\nContent-Length: 100000\r\n\r\n")
+	begin("GET /nacos/v1/cs/configs?dataId=a&group=G HTTP/1.1\r\nHost: x\r\n\r\n")
+	ctx, cancel := context.WithTimeout(t.Context(), 30*time.Second)
+	defer cancel()
+	if err := r.server.Shutdown(ctx); err != nil {
+		t.Fatal(err)
+	}
+	var resp fasthttp.Response
+	if err := resp.Read(upload); err != nil || resp.StatusCode() != 503 {
+		t.Errorf("the upload got %d, %v; want 503", resp.StatusCode(), err)
+	}
+}
+
 func TestShutdownClosesIdle(t *testing.T) {
 	r := start(t, func(c *Config) { c.IdleTimeout = time.Hour }) // Shutdown would hang if it waited for this
 	c, err := r.ln.Dial()

@@ -7,10 +7,14 @@ import (
 	"math"
 	"net"
 	"strings"
+	"sync"
 	"sync/atomic"
+	"time"
 
 	"github.com/fasthttp/router"
 	"github.com/valyala/fasthttp"
+
+	"nactor/internal/wake"
 )
 
 // Server is the HTTP server of a node.
@@ -156,10 +160,15 @@ func (s *Server) ReleaseLongPolls() {
 }
 
 // Shutdown stops accepting, completes the requests in flight, and closes connections as they become
-// idle. If ctx ends first, it closes the remaining connections.
+// idle. Slow clients get transferGrace. If ctx ends first, it closes the remaining connections.
 func (s *Server) Shutdown(ctx context.Context) error {
 	defer s.upstream.CloseIdleConnections()
 	s.stop()
+	var interrupter sync.WaitGroup
+	defer interrupter.Wait()
+	waiting, cancel := context.WithCancel(ctx)
+	defer cancel()
+	interrupter.Go(func() { s.interruptTransfers(waiting) })
 	err := errors.Join(s.consolePort.ShutdownWithContext(ctx), s.fast.ShutdownWithContext(ctx))
 	if err == nil {
 		return nil
@@ -168,4 +177,16 @@ func (s *Server) Shutdown(ctx context.Context) error {
 		return fmt.Errorf("shut down HTTP: %d connections closed forcibly: %w", n, err)
 	}
 	return fmt.Errorf("shut down HTTP: %w", err)
+}
+
+// transferGrace is how long a client may still send a request or receive a response during a shutdown.
+const transferGrace = 2 * time.Second
+
+// interruptTransfers ends the uploads and downloads that outlast transferGrace, until ctx is done.
+func (s *Server) interruptTransfers(ctx context.Context) {
+	for pause := transferGrace; wake.Sleep(ctx, pause) == nil; pause = transferGrace / 4 {
+		for _, c := range s.conns.all() {
+			c.interrupt()
+		}
+	}
 }

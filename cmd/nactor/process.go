@@ -115,8 +115,11 @@ func (p *process) stop(node runner) error {
 	defer cancel()
 	stopped := make(chan error, 1)
 	go func() { stopped <- node.Stop(ctx) }()
+	overdue := time.After(stopTimeout + time.Second) // a write to a hanging disk ignores ctx
 	for {
 		select {
+		case <-overdue:
+			return fmt.Errorf("the shutdown did not finish within %v: check the disk of the data directory", stopTimeout)
 		case err := <-stopped:
 			if err == nil {
 				p.log("Nacos stopped")
