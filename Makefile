@@ -50,15 +50,15 @@ build: ## build target/nactor and target/nactor-bench
 test: vet ## run the quick tests (before each commit)
 	$(GOTEST) -short -p 4 $(UNITS) ./test/sim
 
-STAGES := test lint race sim system faults update replace conformance console
+STAGES := test lint race sim system faults update console
 
 .PHONY: ci
 ci: ## run the checks that every change must pass (called by .ci/run)
-	@SHORT=-short SEEDS=20 SEED=2 .ci/stages $(STAGES)
+	@SHORT=-short SEEDS=20 SEED=2 .ci/stages $(STAGES) conformance+replace # these two mostly wait
 
 .PHONY: ci-full
 ci-full: ## run the checks that every release must pass, including the long tests (needs root)
-	@SHORT= SEEDS=100 SEED=2 .ci/stages $(STAGES) fuzz systems packages-try deploy
+	@SHORT= SEEDS=100 SEED=2 .ci/stages $(STAGES) conformance replace fuzz systems packages-try deploy
 
 .PHONY: vet
 vet: ## run gofmt and go vet
