@@ -38,7 +38,9 @@ func (r *Store) UpdateAddresses(ctx context.Context) error {
 // so one that has moved away gets a placeholder until its own turn: two nodes may have swapped.
 func (r *Store) setAddress(ctx context.Context, s Server) error {
 	set := func(id, addr string) error {
-		return r.awaitMembers(ctx, r.raft.AddVoter(raft.ServerID(id), raft.ServerAddress(addr), 0, r.opt.Timeout))
+		return r.awaitMembers(ctx, func() raft.Future {
+			return r.raft.AddVoter(raft.ServerID(id), raft.ServerAddress(addr), 0, r.opt.Timeout)
+		})
 	}
 	for _, holder := range r.configuration().Servers {
 		id := string(holder.ID)

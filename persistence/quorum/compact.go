@@ -4,6 +4,8 @@ import (
 	"fmt"
 	"os"
 	"time"
+
+	"github.com/hashicorp/raft"
 )
 
 // compactBackoff is the pause after a failed compaction, which every write would otherwise retry.
@@ -59,7 +61,7 @@ func (r *Store) truncateLog() error {
 	if err := r.setTrailing(max(trailing, 1)); err != nil {
 		return err
 	}
-	snapshotErr := r.await(r.raft.Snapshot())
+	snapshotErr := r.await(func() raft.Future { return r.raft.Snapshot() })
 	if err := r.setTrailing(r.opt.TrailingEntries); err != nil {
 		return err
 	}

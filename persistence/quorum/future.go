@@ -1,35 +1,66 @@
 package quorum
 
 import (
+	"context"
 	"errors"
 	"fmt"
-	"reflect"
+	"sync"
+	"time"
 
 	"github.com/hashicorp/raft"
 )
 
-// watch returns a channel that gets the result of a future. The caller must call stop.
-//
-// A future may never complete if raft shuts down while it is pending. Its field ShutdownCh ends the
-// wait, but raft sets that for few futures, and does not export their types.
-func watch(f raft.Future) (result <-chan error, stop func()) {
-	done, stopped := make(chan error, 1), make(chan struct{})
-	if v := reflect.ValueOf(f); v.Kind() == reflect.Pointer { // otherwise it has failed already
-		if field := v.Elem().FieldByName("ShutdownCh"); field.CanSet() && field.IsNil() {
-			field.Set(reflect.ValueOf(stopped))
-		}
-	}
-	go func() { done <- f.Error() }()
-	return done, func() { close(stopped) }
+// futures tracks the calls to raft that await their result. Raft completes every future while it
+// runs, but drops those that are queued when it shuts down, and their waiters would never return.
+type futures struct {
+	mu      sync.Mutex
+	closed  bool
+	pending sync.WaitGroup
 }
 
-// await returns a future's error, or the store's fatal error: after a failure raft's main loop may
-// have stopped, and the future would never complete.
-func (r *Store) await(f raft.Future) error {
-	result, stop := watch(f)
-	defer stop()
+// watch makes a call to raft, and returns a channel that gets its result.
+func (f *futures) watch(call func() raft.Future) <-chan error {
+	result := make(chan error, 1)
+	if !f.begin() {
+		result <- raft.ErrRaftShutdown
+		return result
+	}
+	future := call()
+	go func() {
+		defer f.pending.Done()
+		result <- future.Error()
+	}()
+	return result
+}
+
+func (f *futures) begin() bool {
+	f.mu.Lock()
+	defer f.mu.Unlock()
+	if !f.closed {
+		f.pending.Add(1)
+	}
+	return !f.closed
+}
+
+// drain rejects further calls, and waits for the pending ones. Only a raft that is stuck on a failed
+// disk uses up the timeout.
+func (f *futures) drain(timeout time.Duration) {
+	f.mu.Lock()
+	f.closed = true
+	f.mu.Unlock()
+	ctx, drained := context.WithTimeout(context.Background(), timeout)
+	go func() {
+		defer drained()
+		f.pending.Wait()
+	}()
+	<-ctx.Done()
+}
+
+// await returns the result of a call to raft, or the store's fatal error: after a failure raft's main
+// loop may have stopped, and the future would never complete.
+func (r *Store) await(call func() raft.Future) error {
 	select {
-	case err := <-result:
+	case err := <-r.futures.watch(call):
 		return err
 	case <-r.failed:
 		return *r.failure.Load()

@@ -5,30 +5,40 @@ import (
 	"strings"
 	"testing"
 	"testing/synctest"
+	"time"
 
 	"github.com/hashicorp/raft"
 
 	"nactor/persistence/storetest"
 )
 
-// This fails if a release of raft renames the field that watch sets.
-func TestWatchEndsWithoutAResult(t *testing.T) {
+func TestCloseLeavesNoFuturePending(t *testing.T) {
 	t.Parallel()
 	inVirtualTime(t, func(t *testing.T) {
-		leader := newTestCluster(t, 3, nil).leader()
-		result, stop := watch(leader.raft.Barrier(0)) // pending until virtual time advances
-		stop()
-		if err := <-result; !errors.Is(err, raft.ErrRaftShutdown) {
-			t.Errorf("the wait ended with %v", err)
+		n := newTestCluster(t, 1, nil).leader()
+		slow := n.futures.watch(func() raft.Future { return slowFuture{} })
+		n.crash(t)
+		if len(slow) == 0 {
+			t.Error("raft was shut down before a future completed")
+		}
+		if err := n.await(func() raft.Future { return slowFuture{} }); !errors.Is(err, raft.ErrRaftShutdown) {
+			t.Errorf("a call after Close: %v", err)
 		}
 	})
+}
+
+type slowFuture struct{}
+
+func (slowFuture) Error() error {
+	time.Sleep(time.Second)
+	return nil
 }
 
 func TestRejectedMembershipChangeSaysWhy(t *testing.T) {
 	t.Parallel()
 	inVirtualTime(t, func(t *testing.T) {
 		n := newTestCluster(t, 1, nil).leader()
-		err := n.awaitMembers(t.Context(), n.raft.AddVoter("other", raft.ServerAddress(n.addr), 0, 0))
+		err := n.awaitMembers(t.Context(), func() raft.Future { return n.raft.AddVoter("other", raft.ServerAddress(n.addr), 0, 0) })
 		if err == nil || !strings.Contains(err.Error(), "duplicate address") {
 			t.Errorf("got %v, want raft's reason", err)
 		}

@@ -122,7 +122,7 @@ func (r *Store) VerifyLeader() error {
 	if r.ctx.Err() != nil {
 		return file.ErrClosed()
 	}
-	if err := r.await(r.raft.VerifyLeader()); err != nil {
+	if err := r.await(r.raft.VerifyLeader); err != nil {
 		return errdefs.Unavailable("this node is not the leader of the cluster: %w", err)
 	}
 	return nil
@@ -299,9 +299,8 @@ func (r *Store) addVoterAsLeader(ctx context.Context, id, addr string) error {
 }
 
 // awaitMembers waits until a membership change is applied locally.
-func (r *Store) awaitMembers(ctx context.Context, change raft.Future) error {
-	result, stop := watch(change)
-	defer stop()
+func (r *Store) awaitMembers(ctx context.Context, change func() raft.Future) error {
+	result := r.futures.watch(change)
 	timeout := time.NewTimer(r.opt.Timeout)
 	defer timeout.Stop()
 	select {
@@ -336,7 +335,7 @@ func (r *Store) transferLeadership() {
 		err := r.ping(ctx, Server{string(id), string(servers[i].Address)})
 		cancel()
 		if err == nil {
-			err = r.await(r.raft.LeadershipTransferToServer(id, servers[i].Address))
+			err = r.await(func() raft.Future { return r.raft.LeadershipTransferToServer(id, servers[i].Address) })
 		}
 		if err == nil {
 			return

@@ -37,7 +37,7 @@ func (r *Store) removeAsLeader(ctx context.Context, id string) error {
 		return errNotLeader
 	}
 	return r.lockMembers(ctx, func() error {
-		return r.awaitMembers(ctx, r.raft.RemoveServer(raft.ServerID(id), 0, r.opt.Timeout))
+		return r.awaitMembers(ctx, func() raft.Future { return r.raft.RemoveServer(raft.ServerID(id), 0, r.opt.Timeout) })
 	})
 }
 

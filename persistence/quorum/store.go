@@ -185,6 +185,7 @@ type Store struct {
 	cancel   context.CancelFunc
 	routines sync.WaitGroup
 	calls    sync.WaitGroup // requests to other members in flight
+	futures  futures
 	closeErr error
 
 	start   atomic.Uint64 // with seq, the origin of the latest command
@@ -480,6 +481,7 @@ func (r *Store) closeFiles() error {
 		r.log.Release()
 	}
 	if r.raft != nil {
+		r.futures.drain(r.opt.Timeout)
 		errs = append(errs, r.raft.Shutdown().Error())
 	}
 	if r.transport != nil {

@@ -337,9 +337,7 @@ func (r *Store) applyAsLeader(ctx context.Context, data []byte) error {
 	defer timeout.Stop()
 	var result <-chan error
 	if term := r.raft.CurrentTerm(); r.commits.shouldAppend(c.Origin, term) {
-		var stop func()
-		result, stop = watch(r.raft.Apply(data, r.opt.Timeout))
-		defer stop()
+		result = r.futures.watch(func() raft.Future { return r.raft.Apply(data, r.opt.Timeout) })
 	}
 	for {
 		if r.raft.State() != raft.Leader {
