@@ -14,8 +14,9 @@ const OriginalCluster = "original"
 type Lineage struct {
 	Store   string                 // the store's id; "" if it knows none yet
 	Knows   func(id string) bool   // whether a node is, or was, a member of the store
+	Single  bool                   // the store has one voter
 	Lagging bool                   // Knows may lack members that joined while this node was down
-	Names   func(addr string) bool // whether this node was told to join an address that is no voter's
+	IsSeed  func(addr string) bool // whether this node was told to join an address that is no voter's
 }
 
 // hasData reports whether a member has announced that it belongs to a store.
@@ -49,16 +50,17 @@ func (l *Lineage) foreignTest(local *Member, all map[string]*Member) func(*Membe
 	}
 }
 
-// side is the present nodes of one store.
-type side struct {
+// storeGroup is the present nodes of one store.
+type storeGroup struct {
 	store   string
 	first   *Member // a serving node, if there is one
 	nodes   int
-	named   int // see [Lineage.Names]
+	named   int // see [Lineage.IsSeed]
 	serving bool
+	single  bool // see [Lineage.Single]; known only of this node's store
 }
 
-func (s *side) add(m *Member, named bool) {
+func (s *storeGroup) add(m *Member, named bool) {
 	if s.first == nil || !s.serving && m.State == Ready {
 		s.first = m
 	}
@@ -69,15 +71,15 @@ func (s *side) add(m *Member, named bool) {
 	}
 }
 
-// compareAge orders the older store first. Names and ids from 0.3.0 are the shorter ones.
-func (s *side) compareAge(o *side) int {
+// compareAge orders the older store first. IsSeed and ids from 0.3.0 are the shorter ones.
+func (s *storeGroup) compareAge(o *storeGroup) int {
 	return cmp.Or(cmp.Compare(len(s.store), len(o.store)), cmp.Compare(s.store, o.store))
 }
 
 // yieldsTo reports whether the nodes of s stop serving, because they were meant to be part of o.
 // Data is safe either way, so in doubt both stores keep serving. A store that came about by mistake
 // is the younger one, and usually has a single node.
-func (s *side) yieldsTo(o *side) bool {
+func (s *storeGroup) yieldsTo(o *storeGroup) bool {
 	younger := s.compareAge(o) > 0
 	switch {
 	case s.serving && !o.serving:
@@ -85,43 +87,44 @@ func (s *side) yieldsTo(o *side) bool {
 	case s.nodes > 1:
 		return younger && o.named > 1 && (o.named > s.nodes || !s.serving)
 	case o.named == 0:
-		return younger && o.nodes > 1
+		// Such as a wiped seed: it joins only itself, but the clients of its cluster still call it.
+		return younger && s.single && o.nodes > 1 && o.serving
 	}
 	return younger || o.nodes > 1 || o.serving && !s.serving
 }
 
-// compareAppeal orders first the store that an empty node should join.
-func (s *side) compareAppeal(o *side) int {
+// comparePreference orders first the store that an empty node should join.
+func (s *storeGroup) comparePreference(o *storeGroup) int {
 	rank := map[bool]int{true: 1}
 	return cmp.Or(o.named-s.named, rank[o.serving]-rank[s.serving], o.nodes-s.nodes, s.compareAge(o))
 }
 
-// sides groups the present members by the name that storeOf returns, unless that is "". The most
-// appealing store comes first.
-func (ms *Members) sides(l *Lineage, storeOf func(*Member) string) []*side {
-	byStore := map[string]*side{}
+// storeGroups groups the present members by the name that storeOf returns, unless that is "". The
+// preferred store comes first.
+func (ms *Members) storeGroups(l *Lineage, storeOf func(*Member) string) []*storeGroup {
+	byStore := map[string]*storeGroup{}
 	for _, id := range slices.Sorted(maps.Keys(ms.byID)) {
 		m := ms.byID[id]
 		if store := storeOf(m); store != "" && m.Present() {
-			byStore[store] = cmp.Or(byStore[store], &side{store: store})
-			byStore[store].add(m, l.Names(m.Addr()))
+			byStore[store] = cmp.Or(byStore[store], &storeGroup{store: store})
+			byStore[store].add(m, l.IsSeed(m.Addr()))
 		}
 	}
-	return slices.SortedFunc(maps.Values(byStore), (*side).compareAppeal)
+	return slices.SortedFunc(maps.Values(byStore), (*storeGroup).comparePreference)
 }
 
 // separateStores finds the members of other stores, forgets those that are down, and decides whether
 // this node yields to one of these stores.
 func (ms *Members) separateStores(local *Member, l *Lineage) {
-	ms.foreign, ms.kin = map[string]bool{}, local
+	ms.foreign, ms.storePeer = map[string]bool{}, local
 	isForeign := l.foreignTest(local, ms.byID)
 	if l.Store == "" && !l.Knows(local.ID) { // an empty node picks one
-		if stores := ms.sides(l, func(m *Member) string { return m.Store }); len(stores) > 0 {
-			ms.kin = stores[0].first
+		if stores := ms.storeGroups(l, func(m *Member) string { return m.Store }); len(stores) > 0 {
+			ms.storePeer = stores[0].first
 			isForeign = func(m *Member) bool { return m.Present() && m.Store != "" && m.Store != stores[0].store }
 		}
 	}
-	own := &side{store: l.Store}
+	own := &storeGroup{store: l.Store, single: l.Single}
 	for id, m := range ms.byID {
 		switch foreign := isForeign(m); {
 		case foreign && m.Present():
@@ -132,30 +135,31 @@ func (ms *Members) separateStores(local *Member, l *Lineage) {
 			own.add(m, false)
 		}
 	}
-	others := ms.sides(l, func(m *Member) string {
+	others := ms.storeGroups(l, func(m *Member) string {
 		if ms.foreign[m.ID] && !m.removed {
 			return m.storeName()
 		}
 		return ""
 	})
 	if i := slices.IndexFunc(others, own.yieldsTo); i >= 0 && l.Knows(local.ID) {
-		ms.preferred = others[i].first
+		ms.preferred, ms.listsPreferred = others[i].first, others[i].named > 0
 	}
 }
 
 // Foreign reports whether a node holds the data of another store than this node.
 func (ms *Members) Foreign(id string) bool { return ms.foreign[id] }
 
-// Preferred returns a node of the other store that this node yields to, or nil.
-func (ms *Members) Preferred() *Member { return ms.preferred }
+// Preferred returns a node of the other store that this node yields to, or nil. listed reports
+// whether this node was told to join that store.
+func (ms *Members) Preferred() (m *Member, listed bool) { return ms.preferred, ms.listsPreferred }
 
 // foreignReason explains why a member is kept apart because of its store, or returns "".
 func (ms *Members) foreignReason(m *Member) string {
 	var other *Member
 	switch {
 	case ms.preferred == nil && ms.foreign[m.ID]:
-		other = ms.kin
-	case ms.preferred != nil && !ms.foreign[m.ID] && (m.hasData() || m.ID == ms.kin.ID):
+		other = ms.storePeer
+	case ms.preferred != nil && !ms.foreign[m.ID] && (m.hasData() || m.ID == ms.storePeer.ID):
 		other = ms.preferred
 	default:
 		return ""

@@ -44,8 +44,9 @@ func storeView(nodes string) (*Members, []*Member) {
 		all = append(all, m)
 	}
 	l.Store, l.Lagging = all[0].Store, strings.Contains(flags["0"], "z")
+	l.Single = !strings.Contains(nodes, "k")
 	l.Knows = func(id string) bool { return strings.Contains(flags[id], "k") || id == "0" && all[0].hasData() }
-	l.Names = func(addr string) bool { return strings.Contains(flags[addr], "l") }
+	l.IsSeed = func(addr string) bool { return strings.Contains(flags[addr], "l") }
 	return newMembers(all, "0", l), all
 }
 
@@ -63,6 +64,7 @@ func TestStoresDoNotMerge(t *testing.T) {
 		{"the same, when all have restarted", "a bl bl", ".xx", true},
 		{"a cluster that lists a single node", "b b Al", "..x", false},
 		{"a single node that an older cluster has found", "B A A", ".xx", true},
+		{"the last node of a larger cluster", "B Bkd A A", "..xx", false},
 		{"a single node that a younger cluster has found", "A B B", ".xx", false},
 		{"a starting single node that lists a serving one", "a Bl", ".x", true},
 		{"the serving one", "B al", ".x", false},
@@ -105,7 +107,11 @@ func TestStoresDoNotMerge(t *testing.T) {
 			}
 		}
 		why := ms.Incompatibility("0")
-		if sees != tt.sees || strings.Contains(why, "--replace-node") != tt.yields || (ms.Preferred() != nil) != tt.yields {
+		preferred, listed := ms.Preferred()
+		if listed != (tt.yields && strings.Contains(tt.nodes, "l")) {
+			t.Errorf("%s: listed is %v", tt.what, listed)
+		}
+		if sees != tt.sees || strings.Contains(why, "--replace-node") != tt.yields || (preferred != nil) != tt.yields {
 			t.Errorf("%s: sees %s, want %s; %q", tt.what, sees, tt.sees, why)
 		}
 	}
@@ -124,7 +130,7 @@ func TestRecoveredStoreRejectsKnownMember(t *testing.T) {
 	all[2], _ = parseMember("2", all[2].tags())
 	all[2].Status = Alive
 	ms := newMembers(all, "0", &Lineage{
-		Store: all[0].Store, Knows: func(id string) bool { return id != "2" }, Names: func(string) bool { return false },
+		Store: all[0].Store, Knows: func(id string) bool { return id != "2" }, IsSeed: func(string) bool { return false },
 	})
 	if !ms.Foreign("1") || ms.Foreign("2") {
 		t.Errorf("foreign: %v", ms.foreign)

@@ -228,9 +228,10 @@ type Members struct {
 	protocol     int
 	incompatible map[string]string // node id to the id of a node that it shares no protocol version with
 
-	foreign   map[string]bool // ids of the nodes of other stores
-	kin       *Member         // a node of the store that this one belongs to, or would join
-	preferred *Member         // see [Members.Preferred]
+	foreign        map[string]bool // ids of the nodes of other stores
+	storePeer      *Member         // a node of the store that this one belongs to, or would join
+	preferred      *Member         // see [Members.Preferred]
+	listsPreferred bool
 }
 
 // newMembers builds a snapshot from the current process of each node; see supersedes. self is the

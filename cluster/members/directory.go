@@ -70,7 +70,7 @@ func (d *Directory) HasSuccessors() bool {
 // AnyOtherHasLeader reports whether another ready node is in contact with the raft leader.
 func (d *Directory) AnyOtherHasLeader() bool {
 	return len(d.others(func(m *cluster.Member) bool {
-		return m.Present() && m.State == cluster.Ready && m.Stall != nodestate.NoLeader
+		return m.Present() && m.Status != cluster.Incompatible && m.State == cluster.Ready && m.Stall != nodestate.NoLeader
 	})) > 0
 }
 
@@ -143,13 +143,15 @@ func (d *Directory) VoterIDs() (ids []string) {
 
 // Lineage returns what tells the nodes of this node's store from others.
 func (d *Directory) Lineage() *cluster.Lineage {
-	return &cluster.Lineage{Store: d.Raft.StoreID(), Knows: d.Raft.Knows, Lagging: !d.Raft.CaughtUp(), Names: d.names}
+	return &cluster.Lineage{
+		Store: d.Raft.StoreID(), Knows: d.Raft.Knows, Single: len(d.Raft.Peers()) == 1, Lagging: !d.Raft.CaughtUp(), IsSeed: d.isSeed,
+	}
 }
 
-// names reports whether this node was told to join an address that none of its voters has. Another
+// isSeed reports whether this node was told to join an address that none of its voters has. Another
 // store's node at a voter's address has merely inherited it, as pods do.
-func (d *Directory) names(addr string) bool {
-	return d.List.leadsTo(addr) && !slices.ContainsFunc(d.Raft.Peers(), func(v quorum.Server) bool {
+func (d *Directory) isSeed(addr string) bool {
+	return d.List.isSeed(addr) && !slices.ContainsFunc(d.Raft.Peers(), func(v quorum.Server) bool {
 		return d.List.HTTPAddr(v.Addr) == addr && d.Raft.Knows(v.ID)
 	})
 }

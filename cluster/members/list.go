@@ -90,8 +90,8 @@ func (l *List) Has(addr string) bool { return slices.Contains(l.Addresses(), add
 // toJoin returns the members and the further nodes that this one was told to join.
 func (l *List) toJoin() []settings.Peer { return slices.Concat(l.Peers(), l.cfg.Join) }
 
-// leadsTo reports whether an HTTP address is listed or was given to --join, in any spelling.
-func (l *List) leadsTo(addr string) bool {
+// isSeed reports whether an HTTP address is listed or was given to --join, in any spelling.
+func (l *List) isSeed(addr string) bool {
 	known := cmp.Or(l.aliases.Load(), &aliases{})
 	return slices.ContainsFunc(l.toJoin(), func(p settings.Peer) bool {
 		asGossip := settings.Peer{Host: p.Host, Port: p.Port + l.cfg.Port - l.cfg.SerfPort()}

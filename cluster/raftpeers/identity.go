@@ -24,12 +24,12 @@ func (rp *Manager) identify(ctx context.Context) {
 				identified = append(identified, quorum.Server{ID: m.ID, Addr: m.RaftAddr()})
 			}
 		}
-		rp.raft.AskIfKnown(ctx, identified)
+		rp.raft.CheckMembership(ctx, identified)
 		rp.dir.Gossip().Refresh()
 	}
 }
 
-// refreshMembership has gossip classify the members again if what it goes by has changed.
+// refreshMembership has gossip classify the members again if the lineage has changed.
 func (rp *Manager) refreshMembership() {
 	lineage := fmt.Sprint(rp.raft.StoreID(), rp.raft.CaughtUp(), rp.raft.Peers(), rp.dir.List.Addresses())
 	if lineage != rp.lineage {

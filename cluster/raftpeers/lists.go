@@ -10,18 +10,18 @@ import (
 	"nactor/persistence/voters"
 )
 
-// askForLists adds the member lists of the live nodes to state.
-func (rp *Manager) askForLists(ctx context.Context, state *voters.Cluster) {
+// queryLists adds the member lists of the live nodes to state.
+func (rp *Manager) queryLists(ctx context.Context, state *voters.Cluster) {
 	var live, down []quorum.Server
 	for _, m := range rp.dir.Members().All() {
-		if m.Up() || m.Status == cluster.Suspect {
+		if m.Up() {
 			live = append(live, quorum.Server{ID: m.ID, Addr: m.RaftAddr()})
 		}
 	}
 	state.Lists = rp.raft.MemberLists(ctx, live)
-	// Gossip may be wrong about a voter. One that responds lists itself, and so stays.
+	// Gossip may be wrong about a voter. One that responds stays.
 	for _, v := range state.Unlisted() {
-		if state.Lists[v.ID] == nil {
+		if _, asked := state.Lists[v.ID]; !asked {
 			down = append(down, quorum.Server(v))
 		}
 	}
@@ -31,10 +31,12 @@ func (rp *Manager) askForLists(ctx context.Context, state *voters.Cluster) {
 // missesUnlisted reports whether a voter is down, and missing from this node's list. Only then do
 // the lists of the others matter to the leader.
 func (rp *Manager) missesUnlisted(state *voters.Cluster) bool {
-	ms := rp.dir.Members()
+	ms, hasList := rp.dir.Members(), len(rp.dir.List.Peers()) > 0
 	return slices.ContainsFunc(state.Voters, func(v voters.Voter) bool {
 		m := ms.Find(v.ID)
-		return (m == nil || !m.Present()) && !state.Listed(state.AddressOf(v))
+		left := m != nil && m.Status == cluster.Left
+		down := m == nil || !m.Present()
+		return (left || down && hasList) && !state.Listed(state.AddressOf(v))
 	})
 }
 
@@ -48,7 +50,7 @@ func (rp *Manager) leaveIfUnlisted(ctx context.Context) {
 	for i, n := range state.Nodes {
 		state.Nodes[i].Leaving = n.Leaving || n.ID == rp.dir.ID // the snapshot may be older than that
 	}
-	rp.askForLists(ctx, state)
+	rp.queryLists(ctx, state)
 	unlisted := state.Unlisted()
 	self := slices.IndexFunc(unlisted, func(v voters.Voter) bool { return v.ID == rp.dir.ID })
 	if self < 0 {

@@ -120,7 +120,7 @@ func (rp *Manager) adjustVoters(ctx context.Context) {
 		}
 	}
 	if rp.missesUnlisted(state) {
-		rp.askForLists(ctx, state)
+		rp.queryLists(ctx, state)
 	}
 	if v, reason := rp.absence.Obsolete(state, time.Now()); reason != "" && rp.removeVoter(ctx, v, reason) {
 		rp.cfg.Wake.Send() // one change at a time; a new node may be waiting to replace it

@@ -79,8 +79,8 @@ func (rp *Manager) mayBootstrap() bool {
 // that of a serving cluster. Only the operator knows which of two clusters is wanted, so a flag left
 // over from an earlier start does not count.
 func (rp *Manager) checkForeign() error {
-	other := rp.dir.Members().Preferred()
-	if rp.cfg.Replace == nil || other == nil || other.State != cluster.Ready {
+	other, listed := rp.dir.Members().Preferred()
+	if rp.cfg.Replace == nil || !listed || other.State != cluster.Ready {
 		return nil
 	}
 	if _, err := os.Stat(replacedPath(rp.cfg.DataDir)); errors.Is(err, fs.ErrNotExist) {

@@ -35,8 +35,9 @@ type identity struct {
 // delivered the document with that id.
 var keyAdopted = []byte("nactor-store")
 
-// loadIdentity reads the store's id, and the members in the log. Raft must have been started.
-func (r *Store) loadIdentity(stable raft.StableStore) error {
+// loadIdentity reads the store's id, and the members in the log and the snapshots. Raft must have
+// been started.
+func (r *Store) loadIdentity(stable raft.StableStore, snapshots raft.SnapshotStore) error {
 	r.stable = stable
 	adopted, err := stable.Get(keyAdopted)
 	if err != nil && !notFound(err) {
@@ -48,6 +49,13 @@ func (r *Store) loadIdentity(stable raft.StableStore) error {
 		if err := stable.Set(keyAdopted, nil); err != nil {
 			return err
 		}
+	}
+	retained, err := snapshots.List()
+	if err != nil {
+		return err
+	}
+	for _, s := range retained {
+		r.remember(s.Configuration)
 	}
 	first, err := r.logs.FirstIndex()
 	if err != nil {
@@ -93,7 +101,7 @@ func (r *Store) refreshIdentity() error {
 func (r *Store) StoreID() string { return *cmp.Or(r.storeID.Load(), new("")) }
 
 // Knows reports whether a node is, or was, a member of this node's store. A former member is
-// known by its entries in the log, or by the record of its last write.
+// known from the log and the snapshots, or by the record of its last write.
 func (r *Store) Knows(id string) bool {
 	if _, denied := r.denials.Load(id); denied && r.StoreID() == "" {
 		return false
@@ -109,9 +117,9 @@ func (r *Store) hasWritten(id string) bool {
 	return err == nil && last.Origin.Start > 0
 }
 
-// AskIfKnown asks nodes whether they know this one. Until this node has a store id, it forgets those
+// CheckMembership asks nodes whether they know this one. Until this node has a store id, it forgets those
 // that deny it: a leader of 0.3.0 adds any node that it finds, also one of another store.
-func (r *Store) AskIfKnown(ctx context.Context, nodes []Server) {
+func (r *Store) CheckMembership(ctx context.Context, nodes []Server) {
 	var all sync.WaitGroup
 	for _, s := range nodes {
 		all.Go(func() {

@@ -125,11 +125,14 @@ func TestEmptyNodeJoinsOneStore(t *testing.T) {
 func TestFormerMembersAreKnown(t *testing.T) {
 	t.Parallel()
 	inVirtualTime(t, func(t *testing.T) {
-		c := newTestCluster(t, 3, nil)
+		c := newTestCluster(t, 3, func(o *Options) { o.TrailingEntries = 1 })
 		leader, silent := c.leader(), c.follower()
 		silent.crash(t)
 		writer := c.follower()
 		if err := errors.Join(leader.Identify(t.Context()), writer.Identify(t.Context())); err != nil {
+			t.Fatal(err)
+		}
+		if err := leader.raft.Snapshot().Error(); err != nil {
 			t.Fatal(err)
 		}
 		for _, n := range []*testNode{silent, writer} {
@@ -140,11 +143,11 @@ func TestFormerMembersAreKnown(t *testing.T) {
 		leader.crash(t)
 		c.start(leader)
 		if !leader.Knows(silent.NodeID()) || leader.Knows("stranger") {
-			t.Error("it does not go by the log")
+			t.Error("it ignores the members in the snapshot")
 		}
 		leader.known.Clear() // as after a compaction
 		if !leader.Knows(writer.NodeID()) {
-			t.Error("it does not go by the database")
+			t.Error("it ignores the records of writes")
 		}
 	})
 }
@@ -161,7 +164,7 @@ func TestForgetsMemberThatDeniesIt(t *testing.T) {
 		if err := n.Bootstrap(append(added, Server{n.NodeID(), n.addr})); err != nil || !n.Knows(other.NodeID()) {
 			t.Fatalf("it does not know its voter: %v", err)
 		}
-		if n.AskIfKnown(t.Context(), added); n.Knows(other.NodeID()) {
+		if n.CheckMembership(t.Context(), added); n.Knows(other.NodeID()) {
 			t.Error("it takes the node of another store for a member")
 		}
 	})

@@ -9,8 +9,8 @@ import (
 	"nactor/persistence/transport"
 )
 
-// MemberLists asks nodes for their [Options.MemberList], and returns the lists by node id. It has no
-// entry for a node that has no list, does not respond, or runs 0.3.0.
+// MemberLists asks nodes for their [Options.MemberList], and returns the lists by node id. Only nodes
+// that respond have an entry. It is empty if the node has no list, and nil if it cannot report it, as in 0.3.0.
 func (r *Store) MemberLists(ctx context.Context, nodes []Server) map[string][]string {
 	ctx, cancel := context.WithTimeout(ctx, r.opt.Timeout/3)
 	defer cancel()
@@ -23,10 +23,15 @@ func (r *Store) MemberLists(ctx context.Context, nodes []Server) map[string][]st
 			if s.ID != r.id.Store {
 				b, err = r.transport.Call(ctx, s.ID, s.Addr, encodeRequest(opList, s.ID))
 			}
-			if err == nil && decodeResponse(b) == nil && len(b) > 2 {
-				mu.Lock()
-				defer mu.Unlock()
-				lists[s.ID] = strings.Split(string(b[2:]), ",")
+			if err != nil {
+				return
+			}
+			mu.Lock()
+			defer mu.Unlock()
+			if err := decodeResponse(b); err == nil {
+				lists[s.ID] = strings.Fields(string(b[2:]))
+			} else if errdefs.KindOf(err) == errdefs.KindInvalid {
+				lists[s.ID] = nil
 			}
 		})
 	}
@@ -39,9 +44,9 @@ func (r *Store) serveList(id string) []byte {
 	if id != r.id.Store || r.opt.MemberList == nil {
 		return encodeResponse(errdefs.Unavailable("node %s has no member list of node %.64q", r.id.Store, id))
 	}
-	b := append(encodeResponse(nil), strings.Join(r.opt.MemberList(), ",")...)
+	b := append(encodeResponse(nil), strings.Join(r.opt.MemberList(), " ")...)
 	if len(b) > transport.MaxResponse {
-		return encodeResponse(errdefs.Unavailable("the member list is too long"))
+		return encodeResponse(errdefs.Invalid("the member list is too long"))
 	}
 	return b
 }

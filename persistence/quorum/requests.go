@@ -20,7 +20,7 @@ const (
 	opAddVoter = 2 // id, address
 	opRemove   = 3 // id
 	opPing     = 4 // id; id of the sender, which 0.3.0 neither sends nor reads
-	opList     = 5 // id; a response continues with addresses, separated by commas
+	opList     = 5 // id; a response continues with addresses, separated by spaces
 
 	statusOK          = 0
 	statusNotLeader   = 1

@@ -315,7 +315,7 @@ func (r *Store) open() (err error) {
 	if err := r.startRaft(logger, stable, snapshots, restore); err != nil {
 		return err
 	}
-	return wrap(dir, r.loadIdentity(stable))
+	return wrap(dir, r.loadIdentity(stable, snapshots))
 }
 
 // snapshotInterval is how often raft checks the number of log entries. The size in bytes is checked

@@ -23,14 +23,12 @@ func (c *Cluster) AddressOf(v Voter) string {
 	return c.Address(v.Addr)
 }
 
-// listedByAny reports whether this node or another live member lists an address.
+// listedByAny reports whether a live member lists an address, or might: its list is unknown.
 func (c *Cluster) listedByAny(address string) bool {
-	for id, list := range c.Lists {
-		if !c.leaving(id) && slices.Contains(list, address) {
-			return true
-		}
-	}
-	return c.Listed(address)
+	return c.Listed(address) || slices.ContainsFunc(c.Nodes, func(n Node) bool {
+		list := c.Lists[n.ID]
+		return n.mayBeAlive() && !n.Leaving && (list == nil || slices.Contains(list, address))
+	})
 }
 
 // Unlisted returns the voters that the member lists have dropped. The lists count only if all live
@@ -45,6 +43,9 @@ func (c *Cluster) Unlisted() (out []Voter) {
 	}
 	var agreed []string
 	for id, list := range c.Lists {
+		if len(list) == 0 {
+			return nil
+		}
 		if c.leaving(id) {
 			continue
 		}

@@ -10,7 +10,7 @@ import (
 func TestScalingInByLists(t *testing.T) {
 	for _, tt := range []struct {
 		what    string
-		voters  string // id:status, or id:status:list for a node that reports its list; the first is the leader
+		voters  string // id:status, or id:status:list for a node that reports its list or "-"; the first is the leader
 		expect  int
 		after   time.Duration
 		removed string
@@ -23,6 +23,9 @@ func TestScalingInByLists(t *testing.T) {
 		{"only a leaving member lists it", "a:alive:ab b:alive:ab c:leaving:abcd d:failed", 0, 6 * time.Second, "d"},
 		{"it is alive", "a:alive:ab b:alive:ab c:alive:abc", 0, time.Minute, ""},
 		{"it responds, whatever gossip says", "a:alive:ab b:alive:ab c:failed:abc", 0, time.Minute, ""},
+		{"it responds without a list", "a:alive:ab b:alive:ab c:failed:-", 0, time.Minute, ""},
+		{"one of four has left, and nobody has a list", "a:alive:- b:alive:- c:alive:- d:left", 0, 0, "d"},
+		{"one of four has left, and a list is unknown", "a:alive:abc b:alive:abc c:alive d:left", 0, time.Minute, ""},
 		{"it is suspect", "a:alive:ab b:alive:ab c:suspect", 0, time.Minute, ""},
 		{"it speaks another protocol version", "a:alive:ab b:alive:ab c:apart", 0, time.Minute, ""},
 		{"a member has no list, or runs 0.3.0", "a:alive:ab b:alive c:left", 0, time.Minute, ""},
@@ -41,7 +44,10 @@ func TestScalingInByLists(t *testing.T) {
 			if c.Voters = append(c.Voters, n.Voter); f[1] != "unseen" {
 				c.Nodes = append(c.Nodes, n)
 			}
-			for _, id := range f[2] {
+			if f[2] != "" {
+				c.Lists[n.ID] = []string{}
+			}
+			for _, id := range strings.Trim(f[2], "-") {
 				c.Lists[n.ID] = append(c.Lists[n.ID], string(id)+":1")
 			}
 		}

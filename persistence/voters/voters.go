@@ -36,7 +36,7 @@ type Cluster struct {
 	Nodes       []Node
 	Voters      []Voter
 	Listed      func(address string) bool    // whether it is in this node's member list
-	Lists       map[string][]string          // the member lists of live nodes, by id, as far as they are known
+	Lists       map[string][]string          // member lists of the nodes that respond, by id; nil if unknown
 	Expect      int                          // this node's --bootstrap-expect, or 0
 	Removed     func(id string) bool         // whether an operator permanently removed it
 	Address     func(raftAddr string) string // maps a raft address to Node.Address
@@ -141,7 +141,7 @@ func (w *Tracker) observe(c *Cluster, v Voter, now time.Time) memberState {
 }
 
 // NotListed is the reason for removing one of [Cluster.Unlisted].
-const NotListed = "it is down, and no member lists it"
+const NotListed = "no member lists it"
 
 // obsolete returns why this voter should be removed from a cluster of the given size, or "" if it
 // should stay. A node that left is expected to return if it is listed, or one of expect nodes. It

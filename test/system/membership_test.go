@@ -4,6 +4,7 @@ import (
 	"net/http"
 	"slices"
 	"strings"
+	"sync"
 	"testing"
 
 	"nactor/test/proctest"
@@ -44,27 +45,33 @@ func TestSecondStoreStaysApart(t *testing.T) {
 	}
 }
 
-// Three nodes become two by a kill, and then one by a stop.
+// Five nodes become three by a kill and a stop, and then one by two stops at once.
 func TestScaleInByLists(t *testing.T) {
 	proctest.Long(t)
 	t.Parallel()
-	specs := proctest.Cluster(t, 3)
+	specs := proctest.Cluster(t, 5)
 	nodes := proctest.StartAll(t, specs)
 	restart := func(i, size int) {
 		nodes[i].Stop(proctest.Timeout)
 		nodes[i] = proctest.StartAll(t, []proctest.Spec{listing(specs[i], specs[:size]...)})[0]
 	}
-	restart(0, 2)
-	restart(1, 2)
-	nodes[2].Kill()
-	proctest.Eventually(t, proctest.Timeout, "the third node is no voter", func() bool {
+	nodes[4].Kill()
+	for i := range 3 {
+		restart(i, 3)
+	}
+	nodes[3].Stop(proctest.Timeout)
+	proctest.Eventually(t, proctest.Timeout, "three voters are left", func() bool {
 		body := newClient(t, nodes[0].Addr).must(http.MethodGet, "/nacos/v1/core/cluster/nodes", nil)
 		_, voters, found := strings.Cut(body, `"raftGroupMember":[`)
 		voters, _, _ = strings.Cut(voters, "]")
-		return found && strings.Count(voters, ",") == 1
+		return found && strings.Count(voters, ",") == 2
 	})
 	restart(0, 1)
-	nodes[1].Stop(proctest.Timeout)
+	var stops sync.WaitGroup
+	for _, n := range nodes[1:3] {
+		stops.Go(func() { n.Stop(proctest.Timeout) })
+	}
+	stops.Wait()
 	restart(0, 1)
 	newClient(t, nodes[0].Addr).must(http.MethodPost, configs, config("alone", "x"))
 }
