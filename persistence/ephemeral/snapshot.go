@@ -70,9 +70,11 @@ const (
 
 // A change is flushed at once, because a kill loses what was not. Under sustained churn, flushes
 // pause for flushPauseFactor times their duration, within minFlushPause and maxFlushPause. That
-// begins when the pauses that were skipped add up to maxFlushPause.
+// begins when the pauses that were skipped add up to maxFlushPause. A pause ends after quietPeriod
+// without a change.
 const (
 	flushPauseFactor = 50
+	quietPeriod      = 200 * time.Millisecond
 	minFlushPause    = 20 * time.Millisecond
 	maxFlushPause    = naming.DefaultDeleteTimeout / 3 // a removal must be flushed before its tombstone expires
 )
@@ -113,10 +115,8 @@ func (i *instanceFile) flush() error {
 
 // throttle accounts for a flush that began at start.
 func (i *instanceFile) throttle(start time.Time) {
-	if earliest := start.Add(-maxFlushPause); i.next.Before(earliest) {
-		i.next = earliest
-	}
-	i.next = i.next.Add(min(max(minFlushPause, flushPauseFactor*time.Since(start)), maxFlushPause))
+	debt := max(i.next.Sub(start), -maxFlushPause) + max(minFlushPause, flushPauseFactor*time.Since(start))
+	i.next = start.Add(min(debt, maxFlushPause))
 }
 
 // rewrite atomically replaces the file with a snapshot of all instances.
@@ -184,7 +184,6 @@ func (s *Files) LogChanges(ctx context.Context) {
 			superseded = nil
 		} else {
 			file.close()
-			file.next = time.Now().Add(touchInterval)
 			if !failed {
 				s.Logger.Warn("cannot persist ephemeral instances; a restart may restore outdated ones", "err", err)
 			}
@@ -192,12 +191,26 @@ func (s *Files) LogChanges(ctx context.Context) {
 		if failed = err != nil; last {
 			return
 		}
-		if wake.Sleep(ctx, time.Until(file.next)) == nil && !failed {
-			select {
-			case <-s.Replica.Changed():
-			case <-time.After(touchInterval):
-			case <-ctx.Done():
-			}
+		if failed {
+			_ = wake.Sleep(ctx, touchInterval)
+		} else {
+			s.awaitFlush(ctx, file.next)
+		}
+	}
+}
+
+// awaitFlush waits for a change, and then until next, unless the changes stop before.
+func (s *Files) awaitFlush(ctx context.Context, next time.Time) {
+	select {
+	case <-s.Replica.Changed():
+	case <-time.After(touchInterval):
+	case <-ctx.Done():
+	}
+	for time.Now().Before(next) && wake.Sleep(ctx, min(time.Until(next), quietPeriod)) == nil {
+		select {
+		case <-s.Replica.Changed():
+		default:
+			return
 		}
 	}
 }

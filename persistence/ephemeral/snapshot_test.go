@@ -24,6 +24,7 @@ type registry struct {
 	all, unwritten  string
 	drops, appended uint64
 	full            error
+	slow            time.Duration // how long WriteChanges takes
 }
 
 func (r *registry) change(f func()) {
@@ -46,10 +47,12 @@ func (r *registry) WriteSnapshot(w io.Writer) error {
 
 func (r *registry) WriteChanges(w io.Writer) error {
 	r.mu.Lock()
-	defer r.mu.Unlock()
 	_, err := io.WriteString(w, r.unwritten)
 	r.unwritten = ""
 	r.appended++
+	slow := r.slow
+	r.mu.Unlock()
+	time.Sleep(slow)
 	return err
 }
 
@@ -119,13 +122,21 @@ func TestLogChanges(t *testing.T) {
 			r.add("")
 			time.Sleep(2 * time.Millisecond)
 		}
-		r.add("e")
-		stop()
-		synctest.Wait()
-		expect("after a stop", "cde")
 		if limit := uint64((churn+maxFlushPause)/minFlushPause) + 10; r.appended > limit {
 			t.Errorf("%d flushes under churn, want at most %d", r.appended, limit)
 		}
+
+		r.change(func() { r.slow = time.Second })
+		time.Sleep(2 * time.Second)
+		r.change(func() { r.slow = 0 })
+		r.add("e")
+		time.Sleep(2*quietPeriod + time.Millisecond)
+		expect("once the churn has ended", "cde")
+
+		r.add("f")
+		stop()
+		synctest.Wait()
+		expect("after a stop", "cdef")
 	})
 }
 
