@@ -225,7 +225,7 @@ func (s *Services) AwaitSync(ctx context.Context, owners func() ([]string, bool)
 			return false
 		}
 		ids, known := owners()
-		if len(ids) == 0 && !s.cfg.Views.Stale() && s.replicator.Exchanging() {
+		if len(ids) == 0 && !s.cfg.Views.Stale() && s.replicator.Pulling() {
 			return false // all nodes are starting, and another may have the better snapshot
 		}
 		for _, id := range ids {

@@ -32,7 +32,7 @@ type restart struct {
 
 // settleRestart decides what becomes of the restored instances once a node serves. The snapshots of
 // nodes that start together are merged. But a node that was serving before this one saw it start
-// knows better, and may no longer have the tombstones of what it has removed.
+// is more current, and may no longer have the tombstones of what it has removed.
 func (s *Services) settleRestart(t partitions.Topology) {
 	if !s.restart.pending.Load() {
 		return

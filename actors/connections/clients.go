@@ -170,7 +170,7 @@ func (c *Clients) Run(ctx context.Context) {
 			for _, conn := range c.toVerify(slot%verifySlots, wasStale) {
 				c.cfg.System.Root.Send(conn.pid, &verify{stamp})
 			}
-			c.sweep(from, to)
+			c.sweep(ctx, from, to)
 		case <-ctx.Done():
 			c.stop()
 			c.wg.Wait()

@@ -412,6 +412,18 @@ func TestConnection(t *testing.T) {
 				t.Error("the instance of a client that has exited is listed")
 			}
 		},
+		"many grace periods end on time": func(t *testing.T, n node) {
+			conn := n.connect("c1")
+			for i := range 4 * maxInFlight {
+				if err := conn.Publish(t.Context(), key(i), []*naming.Instance{instance(1)}); err != nil {
+					t.Fatal(err)
+				}
+			}
+			conn.Detach()
+			if time.Sleep(naming.ConnectionGrace + time.Second); n.Views.Counts().Instances > 0 {
+				t.Errorf("%d instances are listed", n.Views.Counts().Instances)
+			}
+		},
 		"a later exit is no reconnect": func(t *testing.T, n node) {
 			first, second := n.connect("c1"), n.connect("c2")
 			publish(t, first, 1)

@@ -11,7 +11,7 @@ import (
 // orphaned if its connection to this process has closed or no longer publishes it, which means that
 // its deregistration was lost. It skips a partition in which nothing has happened since its last
 // sweep.
-func (c *Clients) sweep(from, to int) {
+func (c *Clients) sweep(ctx context.Context, from, to int) {
 	process := c.cfg.Process()
 	for p := from; p < to; p++ {
 		if changes := c.cfg.Views.Changes(p); c.swept[p].Swap(changes) == changes {
@@ -21,14 +21,14 @@ func (c *Clients) sweep(from, to int) {
 			for _, in := range v.All() {
 				// One instance stands for its publication. A bridge removes its own instances.
 				if in.Client != nil && in.Ordinal <= 1 && in.Client.Node == process && !in.Client.IsMirror() {
-					c.sweepInstance(v, in)
+					c.sweepInstance(ctx, v, in)
 				}
 			}
 		}
 	}
 }
 
-func (c *Clients) sweepInstance(v *naming.View, in *naming.Instance) {
+func (c *Clients) sweepInstance(ctx context.Context, v *naming.View, in *naming.Instance) {
 	conn, detached := c.find(in.Client.ID)
 	if conn != nil {
 		c.cfg.System.Root.Send(conn.pid, &found{v.Key, in})
@@ -49,7 +49,7 @@ func (c *Clients) sweepInstance(v *naming.View, in *naming.Instance) {
 	default:
 		return
 	}
-	c.tryBackground(func(ctx context.Context) {
+	c.whenFree(ctx, func(ctx context.Context) {
 		_, _ = c.cfg.Registry.Do(events.WithCause(ctx, events.ConnectionClosed), v.Key, cmd)
 	})
 }
@@ -65,15 +65,14 @@ func (c *Clients) find(id string) (conn *connection, detached bool) {
 // sweepAgain makes the next sweep visit a service's partition, even if that has not changed.
 func (c *Clients) sweepAgain(key naming.Key) { c.swept[key.Partition()].Store(0) }
 
-// tryBackground runs a request unless maxInFlight are in flight, in which case it is left to the
-// next sweep.
-func (c *Clients) tryBackground(request func(context.Context)) {
+// whenFree waits until fewer than maxInFlight requests are in flight, and then starts one.
+func (c *Clients) whenFree(ctx context.Context, request func(context.Context)) {
 	select {
 	case c.inFlight <- struct{}{}:
 		c.wg.Go(func() {
 			defer func() { <-c.inFlight }()
 			request(c.quit)
 		})
-	default:
+	case <-ctx.Done():
 	}
 }

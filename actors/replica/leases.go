@@ -33,13 +33,24 @@ type loss struct {
 // lossTTL is how long a loss is remembered. By then no other node has the publications either.
 const lossTTL = 10 * time.Minute
 
+// briefLoss is a loss that shortens a lease too little to matter.
+const briefLoss = 2 * time.Second
+
 // SetProcesses sets the processes with which this node can exchange messages, including its own. It
 // must not be called concurrently.
 func (s *Views) SetProcesses(alive map[string]bool) {
 	l := &s.leases
 	l.mu.Lock()
 	defer l.mu.Unlock()
-	maps.DeleteFunc(l.lost, func(process string, _ *loss) bool { return alive[process] })
+	for process, x := range l.lost {
+		if !alive[process] {
+			continue
+		}
+		delete(l.lost, process)
+		if s.now().Since(x.since) > briefLoss {
+			s.noteDrop() // or a restart would continue the lease from the age in the log
+		}
+	}
 	if old := l.alive.Swap(&alive); old != nil {
 		for process := range *old {
 			if !alive[process] {

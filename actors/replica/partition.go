@@ -139,11 +139,11 @@ func (s *Views) TakeChanged(partition int, all bool) map[naming.Key][]naming.Reg
 	}, len(changed))
 }
 
-// Changed signals that [Views.TakeChanged] or [Views.Drops] may have news.
+// Changed signals that [Views.TakeChanged] or [Views.Drops] may have a change to report.
 func (s *Views) Changed() <-chan struct{} { return s.changed }
 
-// Drops returns a counter that grows when instances were removed without tombstones, which
-// [Views.TakeChanged] cannot report.
+// Drops returns a counter that grows with each change that [Views.TakeChanged] cannot report: a
+// removal without a tombstone, or the return of a lost process.
 func (s *Views) Drops() uint64 { return s.drops.Load() }
 
 func (s *Views) noteDrop() {

@@ -132,3 +132,17 @@ func TestTimeoutYieldsToAnyHealthyVersion(t *testing.T) {
 		}
 	}
 }
+
+// A log of changes has the age of a lease, and cannot record that its process has returned.
+func TestReturnOutdatesTheLog(t *testing.T) {
+	for away, want := range map[time.Duration]uint64{briefLoss: 0, naming.ConnectionGrace / 2: 1} {
+		now := startTime
+		views := New(func() naming.Instant { return now }, nil)
+		views.SetProcesses(map[string]bool{"p": true})
+		views.SetProcesses(nil)
+		now = now.Add(away)
+		if views.SetProcesses(map[string]bool{"p": true}); views.Drops() != want {
+			t.Errorf("after %v: %d drops, want %d", away, views.Drops(), want)
+		}
+	}
+}

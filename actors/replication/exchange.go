@@ -15,6 +15,7 @@ type pull struct {
 	remaining []uint32       // partitions not yet compared; empty if no exchange is running
 	part      uint32         // the next expected part of the response
 	sent      naming.Instant // when the digest was sent, or the last part arrived
+	received  naming.Instant // when the last part arrived
 	until     naming.Instant // health checks are suspended until the response or this deadline
 	done      bool           // the peer has sent everything that it had when asked
 	reverse   bool           // this exchange was triggered by the peer's
@@ -147,6 +148,7 @@ func (l *link) receiveKnown(m *actorpb.Known) {
 	}
 	l.pull.part++
 	l.pull.sent = l.r.cfg.Clock.Now()
+	l.pull.received = l.pull.sent
 	if !m.Last {
 		l.mu.Unlock()
 		return
@@ -179,6 +181,13 @@ func (l *link) syncing(now naming.Instant) bool {
 	l.mu.Lock()
 	defer l.mu.Unlock()
 	return l.pull.until > now
+}
+
+// pulling is like syncing, but lasts beyond the deadline for as long as parts keep arriving.
+func (l *link) pulling(now naming.Instant) bool {
+	l.mu.Lock()
+	defer l.mu.Unlock()
+	return l.pull.until > now || l.pull.until > 0 && now.Since(l.pull.received) < clock.AckTimeout
 }
 
 // synced reports whether an exchange has completed since the link was created.

@@ -236,9 +236,13 @@ func (r *Replicator) Synced() bool {
 	return int64(now) >= r.graceUntil.Load() && !r.exchanging(now)
 }
 
-// Exchanging reports whether this node is still syncing with a peer. It gives up on one that does
-// not respond.
-func (r *Replicator) Exchanging() bool { return r.exchanging(r.cfg.Clock.Now()) }
+// Pulling reports whether this node is still syncing with a peer that makes progress.
+func (r *Replicator) Pulling() bool {
+	now := r.cfg.Clock.Now()
+	r.mu.Lock()
+	defer r.mu.Unlock()
+	return slices.ContainsFunc(r.order, func(l *link) bool { return l.pulling(now) })
+}
 
 // exchanging reports whether this node is still syncing with a peer.
 func (r *Replicator) exchanging(now naming.Instant) bool {

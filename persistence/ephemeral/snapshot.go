@@ -46,8 +46,7 @@ type Files struct {
 }
 
 // A standalone server writes a full snapshot to InstancesFile on shutdown. While it runs, changes are
-// logged to ChangesFile in case it is killed. The files are separate because the first builds of
-// 0.1.0-dev read InstancesFile and would fail on tombstones.
+// logged to ChangesFile in case it is killed. Earlier releases read both.
 //
 // A node of a cluster has only a log. Its name differs, because 0.3.0 does not read it in a cluster,
 // but would update the modification time of InstancesFile.
@@ -58,8 +57,8 @@ const (
 )
 
 const (
-	// maxAge is the age at which a file is no longer restored. It covers a reboot.
-	maxAge = 10 * time.Minute
+	// maxAge is the age at which a file is no longer restored. Few of its clients would be left.
+	maxAge = time.Hour
 	// touchInterval is how often the modification time of an unchanged file is updated to show that
 	// it is still current.
 	touchInterval = 5 * time.Second

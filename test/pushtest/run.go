@@ -334,12 +334,12 @@ func (r *Run) checkCurrent(providers []*timeline, since instant) error {
 }
 
 // SmallestList returns how many providers still have instances, and the fewest of them that any
-// subscriber has had in a list since a time.
+// subscriber has had in a list since a time, or -1 if there was no list.
 func (r *Run) SmallestList(since time.Time) (smallest, live int) {
 	r.mu.Lock()
 	defer r.mu.Unlock()
 	providers := slices.DeleteFunc(slices.Clone(r.history.providers), func(p *timeline) bool { return len(p.current()) == 0 })
-	smallest = len(providers)
+	smallest = -1
 	for _, o := range r.history.observations {
 		if o.source == listed || o.from < since.Sub(r.began) {
 			continue
@@ -350,7 +350,9 @@ func (r *Run) SmallestList(since time.Time) (smallest, live int) {
 				n++
 			}
 		}
-		smallest = min(smallest, n)
+		if smallest < 0 || n < smallest {
+			smallest = n
+		}
 	}
 	return smallest, len(providers)
 }

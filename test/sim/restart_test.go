@@ -68,6 +68,7 @@ func (w *world) startApart(apart time.Duration, names ...string) {
 	time.Sleep(apart)
 	w.start(names[1])
 	w.within(15*time.Second, "a node is serving", func() bool { return len(w.serving()) > 0 })
+	w.check.checkAll() // its first lists, which the periodic check may miss
 	for _, name := range names[2:] {
 		time.Sleep(apart)
 		w.restart(name)
@@ -106,7 +107,7 @@ func TestRestartIsInvisible(t *testing.T) {
 			s.stopAll(false, s.names...)
 			s.setSnapshot("a", nil)
 			s.net.Delay(50*time.Millisecond, 0)
-			s.startApart(0, "a", "b", "c")
+			s.startApart(time.Second, "a", "b", "c")
 		},
 		"one stops after another": func(s *stage) {
 			for _, name := range []string{"a", "b"} {
