@@ -8,6 +8,7 @@ import (
 	"testing"
 	"time"
 
+	"nactor/cluster/simnet"
 	"nactor/internal/naming"
 )
 
@@ -106,8 +107,9 @@ func TestRestartIsInvisible(t *testing.T) {
 		"a lost snapshot": func(s *stage) {
 			s.stopAll(false, s.names...)
 			s.setSnapshot("a", nil)
-			s.net.Delay(50*time.Millisecond, 0)
-			s.startApart(time.Second, "a", "b", "c")
+			s.net.Block("b", "a", simnet.ActorPort, simnet.Discard) // gossip is faster than the first sync
+			time.AfterFunc(2500*time.Millisecond, s.net.Heal)
+			s.startApart(time.Second, "b", "a", "c")
 		},
 		"one stops after another": func(s *stage) {
 			for _, name := range []string{"a", "b"} {
