@@ -16,7 +16,8 @@ func (n *Node) keepInstances() {
 		Replica:   n.views,
 		Writable:  n.store.Writable,
 	}
-	if !n.java.Lead() { // otherwise the Java nodes have the instances
+	// Java nodes that lead have the instances. A log beside an empty store belongs to an archived one.
+	if !n.clustered || n.raft.HasState() && !n.java.Lead() {
 		files.Restore()
 	}
 	if !n.clustered {
