@@ -3,7 +3,6 @@ package faults
 import (
 	"fmt"
 	"os"
-	"os/exec"
 	"path/filepath"
 	"regexp"
 	"strconv"
@@ -12,7 +11,6 @@ import (
 	"time"
 
 	"nactor/test/loadtest"
-	"nactor/test/proctest"
 )
 
 // F7: an fsync fails on one node. It exits at once, acknowledges nothing after the fault, and
@@ -20,9 +18,7 @@ import (
 func TestFailedSync(t *testing.T) {
 	const fault = "F7 EIO on fdatasync"
 	long(t)
-	if out, err := exec.Command("strace", "-qq", "-o", "/dev/null", "true").CombinedOutput(); err != nil {
-		proctest.Require(t, fmt.Errorf("trace a process with strace: %w: %s", err, out))
-	}
+	requireStrace(t)
 	p := defaultPlan
 	p.PersistentInstances, p.PersistentLife = 100, [2]loadtest.Seconds{0.5, 3}
 	r := beginRun(t, fault, loopback{}, 3, p)

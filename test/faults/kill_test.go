@@ -9,8 +9,11 @@ import (
 )
 
 const (
-	probedServices     = 8               // number of services whose writes are probed
-	writeRecoveryLimit = 3 * time.Second // limit for writes to recover after a kill
+	probedServices = 8 // number of services whose writes are probed
+
+	// How soon writes succeed again; see "Failover" in docs/clustering.md.
+	writeRecoveryLimit = 3 * time.Second // after a kill
+	takeoverLimit      = 8 * time.Second // after a node has stopped responding
 )
 
 // F2: a node that owns services is killed. The other nodes take them over, and nothing is lost.
@@ -33,7 +36,7 @@ func TestKillOwner(t *testing.T) {
 		victim.awaitReady()
 		r.runLoad(3 * time.Second)
 	}
-	r.measure("writes to its services recover", durations(times, interval.wall)...)
+	r.within("writes to its services recover", writeRecoveryLimit, times...)
 	r.end()
 }
 

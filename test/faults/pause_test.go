@@ -61,7 +61,7 @@ func TestPause(t *testing.T) {
 				r.expect(changed == 0, "services that changed their owner", fmt.Sprint(changed), "0")
 				r.within("writes to its services recover", c.stall+time.Second, times...)
 			} else {
-				r.measure("writes to its services recover", durations(times, interval.wall)...)
+				r.within("writes to its services recover", takeoverLimit, times...)
 			}
 			r.end()
 		})

@@ -65,7 +65,7 @@ func (w *world) runUnderFaults(load *historytest.Load) {
 	load.Start(scriptInterval)
 	defer load.Stop()
 	for i := range historyFaults {
-		candidates := slices.DeleteFunc(slices.Clone(faults), func(f fault) bool {
+		candidates := slices.DeleteFunc(slices.Concat(faults, diskFaults), func(f fault) bool {
 			if *simFault != "" {
 				return !strings.Contains(f.name, *simFault)
 			}

@@ -133,6 +133,9 @@ func (w *world) boot(name string) *node {
 	if err := n.services.Load(n.ctx, saved); err != nil {
 		w.t.Fatalf("%s failed to load its services: %v", name, err)
 	}
+	if n.raft != nil {
+		n.wg.Go(n.watchProgress)
+	}
 	w.add(n)
 	return n
 }
@@ -245,7 +248,7 @@ func (n *node) becomeReady() error {
 		if n.ctx.Err() != nil {
 			return n.ctx.Err()
 		}
-		if n.raft != nil && !n.raft.ready() {
+		if n.raft != nil && (!n.raft.ready() || n.mustYield()) {
 			time.Sleep(100 * time.Millisecond)
 			continue
 		}

@@ -12,6 +12,7 @@ import (
 	"nactor/internal/naming"
 	"nactor/persistence/quorum"
 	"nactor/persistence/records"
+	"nactor/persistence/storetest"
 )
 
 // raftWorld gives the nodes of a world the real store instead of the ledger, which also enables
@@ -24,7 +25,7 @@ type raftWorld struct {
 // raftDisk outlives the processes of a host.
 type raftDisk struct {
 	dir       string
-	log       *raft.InmemStore
+	log       *storetest.SlowDisk
 	snapshots *raft.InmemSnapshotStore
 }
 
@@ -34,7 +35,7 @@ func (w *world) startOnRaft() {
 	root := w.t.TempDir()
 	var servers []quorum.Server
 	for _, name := range w.names {
-		w.raft.disks[name] = raftDisk{filepath.Join(root, name), raft.NewInmemStore(), raft.NewInmemSnapshotStore()}
+		w.raft.disks[name] = raftDisk{filepath.Join(root, name), storetest.NewSlowDisk(), raft.NewInmemSnapshotStore()}
 		servers = append(servers, quorum.Server{ID: w.start(name).raft.NodeID(), Addr: name})
 	}
 	for _, n := range w.all() {
