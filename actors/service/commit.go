@@ -240,33 +240,11 @@ func (b *batch) revisionRecord(key naming.Key, id naming.Version) naming.Record 
 	precondition := &naming.Precondition{Revision: b.base.Version()}
 	var receipts []naming.Receipt
 	for _, c := range b.writers {
-		if addr, ok := target(c.cmd); ok {
-			precondition.ReadSet = append(precondition.ReadSet, addr)
-		}
 		if b.forwardedVersions[c.version] {
 			receipts = append(receipts, naming.Receipt{Command: c.version, OK: c.err == nil && c.result.Updated == nil && !c.result.Known})
 		}
 	}
 	return naming.Record{Kind: naming.RecordRevision, Key: key, Revision: b.base.Next(key, id, receipts), Precondition: precondition}
-}
-
-// target returns the address of the single instance that a command targets, if any.
-func target(cmd naming.Command) (naming.Addr, bool) {
-	switch c := cmd.(type) {
-	case naming.Register:
-		return c.Instance.Addr(), true
-	case naming.Beat:
-		return c.Addr, true
-	case naming.Deregister:
-		return c.Addr, true
-	case naming.Update:
-		return c.Addr, true
-	case naming.Patch:
-		return c.Addr, true
-	case naming.SetHealth:
-		return c.Addr, true
-	}
-	return naming.Addr{}, false
 }
 
 // store submits the records of the current commit.

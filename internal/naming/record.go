@@ -32,9 +32,6 @@ func (i *Instance) Record(key Key) Record {
 // Precondition is the stored state that a batch of records was computed from.
 type Precondition struct {
 	Revision Version
-	// ReadSet has the addresses that the commands touched. Nodes of the previous release write
-	// without changing the revision, so the records at these addresses are compared too.
-	ReadSet []Addr
 }
 
 // RecordKind is the type of a [Record].

@@ -121,18 +121,6 @@ func Expectations(tx *bbolt.Tx, batch []naming.Record) ([]file.Expect, error) {
 		// fails: by the time the log rejects it this node is up to date, so the retry does not
 		// become a busy loop.
 		expects[0].Sum = ^expects[0].Sum
-		return expects, nil
-	}
-	expect := func(kind naming.RecordKind, addr naming.Addr) {
-		// A record with an invalid key cannot have been stored.
-		if bucket, key, err := locate(naming.Record{Kind: kind, Key: last.Key, Addr: addr}); err == nil {
-			expects = append(expects, file.Expectation(tx, bucket, key))
-		}
-	}
-	expect(naming.RecordService, naming.Addr{})
-	for _, addr := range last.Precondition.ReadSet {
-		expect(naming.RecordInstance, addr)
-		expect(naming.RecordOverride, addr)
 	}
 	return expects, nil
 }
