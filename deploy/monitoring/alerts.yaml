@@ -22,7 +22,7 @@ groups:
         labels: {severity: critical}
         annotations:
           summary: "{{ $labels.instance }} rejects persistent writes"
-          description: Its disk is full, its data was deleted, or it has no contact with the raft leader. Run nactor members for the reason.
+          description: Its disk is full or has stalled, its data was deleted, or it has no contact with the raft leader. Run nactor members for the reason.
       - alert: NactorStoreBehind
         expr: nactor_store_behind_seconds{job="nactor"} > 30
         for: 1m
