@@ -109,3 +109,26 @@ func TestHandOverWhileTheDiskHangs(t *testing.T) {
 		storetest.MustCommit(t, successor, storetest.Instance(storetest.Key, 3))
 	})
 }
+
+// The leader repeats entries whose acknowledgement a slow disk has delayed. If they are the first after
+// a snapshot, their predecessor is not in the follower's log.
+func TestRepeatedEntriesAfterASnapshot(t *testing.T) {
+	inSim(t, func(t *testing.T, net *simNet) {
+		leader := net.leader()
+		name, n := net.follower()
+		net.isolate(name, true)
+		for i := range 40 {
+			storetest.MustCommit(t, leader, storetest.Instance(storetest.Key, i))
+		}
+		if err := leader.raft.Snapshot().Error(); err != nil {
+			t.Fatal(err)
+		}
+		storetest.MustCommit(t, leader, storetest.Instance(storetest.Key, 40))
+		n.disk.SetLatency(700 * time.Millisecond) // longer than the timeout of an RPC
+		net.isolate(name, false)
+		time.Sleep(10 * time.Second)
+		n.disk.SetLatency(0)
+		last := storetest.Instance(storetest.Key, 41)
+		storetest.MustCommit(t, n, last)
+	})
+}

@@ -328,6 +328,7 @@ func (r *Store) transportNode(logger *raftLogger) transport.Node {
 		ID:          raft.ServerID(r.id.Store),
 		Member:      r.acceptsMessagesFrom,
 		Term:        r.term,
+		FirstIndex:  r.logs.FirstIndex,
 		Leads:       r.leads,
 		CheckSpace:  r.checkSpace,
 		OnCommit:    r.recordLeaderCommit,

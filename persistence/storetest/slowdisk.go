@@ -46,3 +46,6 @@ func (d *SlowDisk) SetUint64(key []byte, value uint64) error {
 	d.wait()
 	return d.InmemStore.SetUint64(key, value)
 }
+
+// IsMonotonic implements [raft.MonotonicLogStore], as the real log does.
+func (d *SlowDisk) IsMonotonic() bool { return true }

@@ -68,6 +68,7 @@ type Node struct {
 	Abstains    func() bool              // optional: this node must neither vote nor campaign
 	MayCampaign func() bool              // optional: if false, this node votes but asks for no votes
 	Term        func() uint64
+	FirstIndex  func() (uint64, error)                         // optional: of the log
 	Leads       func(follower raft.ServerID, term uint64) bool // whether this node is its leader in that term
 	CheckSpace  func(need int64) error                         // fails if the disk has no room for need bytes
 	OnCommit    func(commit uint64)                            // a leader reported its commit index
@@ -131,7 +132,7 @@ func (t *Transport) Start() {
 			select {
 			case rpc := <-t.inner.Consumer():
 				if t.check(rpc) {
-					t.deliver(rpc)
+					t.deliver(t.skipCompactedCheck(rpc))
 				}
 			case rpc := <-t.heartbeats:
 				t.deliver(rpc)
