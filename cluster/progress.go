@@ -13,7 +13,7 @@ type Database string
 
 // The values of Database.
 const (
-	DatabaseUnknown Database = "" // it has none, or runs 0.3.0, which does not report it
+	DatabaseUnknown Database = "" // it has none, has just got it back, or runs 0.3.0, which does not report it
 	DatabaseUp      Database = "1"
 	DatabaseDown    Database = "0"
 )
@@ -65,8 +65,8 @@ func (m *Member) Problem() string {
 	return ""
 }
 
-// Verdict is what follows for a node from comparing its progress with that of the others.
-type Verdict struct {
+// Health is what follows for a node from comparing its progress with that of the others.
+type Health struct {
 	// Yield is set if it must be unready: another node does better, and it is among the minority that
 	// may yield.
 	Yield bool
@@ -100,12 +100,16 @@ func (ms *Members) Outdone(m *Member) bool {
 	return len(store)+len(database) > 0
 }
 
-// Judge compares self with the other members.
-func (ms *Members) Judge(self *Member, voters []string) (v Verdict) {
+// Compare returns the health of self, relative to the other members.
+func (ms *Members) Compare(self *Member, voters []string) (v Health) {
 	// All nodes choose the same minority: those that are unready already, and then by id.
-	ahead := 0
+	ahead, following := 0, 0
 	var progressing []string
 	for _, m := range ms.list {
+		voter := m.ID != self.ID && slices.Contains(voters, m.ID)
+		if voter && m.Present() && m.Stall.BetterThan(nodestate.Behind) {
+			following++
+		}
 		if m.ID == self.ID || !m.Up() {
 			continue
 		}
@@ -116,7 +120,7 @@ func (ms *Members) Judge(self *Member, voters []string) (v Verdict) {
 		if first && ms.Outdone(m) {
 			ahead++
 		}
-		if m.Stall == nodestate.NoStall && m.State != Leaving && slices.Contains(voters, m.ID) {
+		if m.Stall == nodestate.NoStall && m.State != Leaving && voter {
 			progressing = append(progressing, m.ID)
 		}
 	}
@@ -125,18 +129,21 @@ func (ms *Members) Judge(self *Member, voters []string) (v Verdict) {
 		v.Successors = progressing
 	}
 	v.Yield = len(store)+len(database) > 0 && ahead < (len(voters)-1)/2
-	// Without a quorum of other nodes, nothing is committed that a slow disk lacks.
-	missesChanges := self.Stall.MayLackChanges() && (self.Stall != nodestate.SlowDisk || v.Successors != nil)
+	// Without a quorum of other nodes, nothing is committed that this one lacks.
+	missesChanges := self.Stall.MayLackChanges() && following > len(voters)/2
+	if self.Stall == nodestate.SlowDisk { // it keeps up with others that are slow too
+		missesChanges = v.Successors != nil
+	}
 	v.Isolated = len(store) > 0 && missesChanges || len(database) > 0
 	return v
 }
 
-// Standing judges this node over time: while it is ready, a stall counts only after its grace period.
+// Standing compares this node with the others over time: while it is ready, a stall counts only after its grace period.
 // The zero value is ready to use.
 type Standing struct{ store, database lead }
 
-// Update returns the verdict on self. responds probes another node. Call it a few times a second.
-func (s *Standing) Update(ms *Members, self Member, voters []string, responds func(*Member) bool) Verdict {
+// Update returns the health of self. responds probes another node. Call it a few times a second.
+func (s *Standing) Update(ms *Members, self Member, voters []string, responds func(*Member) bool) Health {
 	store, database := ms.better(&self)
 	if !s.store.lasts(store, self.State != Ready, stalls[self.Stall].grace, responds) {
 		self.Stall = nodestate.NoStall
@@ -144,7 +151,7 @@ func (s *Standing) Update(ms *Members, self Member, voters []string, responds fu
 	if !s.database.lasts(database, self.State != Ready, databaseGrace, responds) {
 		self.Database = DatabaseUnknown
 	}
-	return ms.Judge(&self, voters)
+	return ms.Compare(&self, voters)
 }
 
 // lead tracks for how long other nodes have done better than this one.

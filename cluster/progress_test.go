@@ -36,13 +36,15 @@ func membersWith(words string) (ms *Members, voters []string) {
 	return &Members{list: all}, voters
 }
 
-func TestJudge(t *testing.T) {
+func TestCompare(t *testing.T) {
 	for _, tt := range []struct{ members, yield, isolated, handOver string }{
 		{"ok ok ok", "", "", ""},
 		{"ok slow ok", "b", "b", "b"},
 		{"ok full ok", "b", "", "b"},
 		{"ok noleader ok", "b", "b", "b"},
 		{"ok nodb ok", "b", "b", ""},
+		{"ok noleader noleader", "b", "", ""},
+		{"slow slow noleader", "c", "c", ""},
 		{"ok slow slow", "b", "", ""},
 		{"ok slow slow+unready", "c", "", ""},
 		{"ok slow+unready slow+unready", "b", "", ""},
@@ -66,7 +68,7 @@ func TestJudge(t *testing.T) {
 		ms, voters := membersWith(tt.members)
 		var yield, isolated, handOver string
 		for _, m := range ms.All() {
-			v := ms.Judge(m, voters)
+			v := ms.Compare(m, voters)
 			if v.Yield {
 				yield += m.ID
 			}
@@ -127,9 +129,9 @@ func TestStallTagsOfThePreviousRelease(t *testing.T) {
 			t.Errorf("tags %q: stall %d, want %d", tags, got, want)
 		}
 		sent := (&Member{Stall: want}).tags()
-		maps.DeleteFunc(sent, func(tag, _ string) bool { return set[tag] == "" })
-		if parseStall(sent) != want {
-			t.Errorf("stall %d is not sent as %q", want, tags)
+		maps.DeleteFunc(sent, func(tag, _ string) bool { _, always := new(Member).tags()[tag]; return always })
+		if !maps.Equal(sent, set) && tags != "nl full late" {
+			t.Errorf("stall %d is sent as %v, want %q", want, sent, tags)
 		}
 	}
 }

@@ -173,7 +173,7 @@ func (d *Directory) ClusterID() string {
 // degraded. It returns "" if nothing is.
 func (d *Directory) Problem(ms *cluster.Members, m *cluster.Member) string {
 	store := m.Problem()
-	if m.ID == d.ID && m.Stall != nodestate.SlowDisk { // even a look at such a disk may hang
+	if m.ID == d.ID && (m.Stall == nodestate.Full || m.Stall == nodestate.FullAndBehind) { // otherwise the disk may hang
 		if err := d.Store.Writable(); err != nil {
 			store = m.Addr() + ": " + err.Error() // gossip has no room for the reason
 		}

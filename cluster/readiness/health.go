@@ -42,12 +42,12 @@ func (rd *Controller) WatchProgress(ctx context.Context) {
 	for {
 		rd.announceProgress()
 		v := standing.Update(gossip.Members(), *gossip.Self(), rd.dir.VoterIDs(), gossip.Ping)
+		rd.yield(rd.apply(v))
 		if v.Successors != nil {
 			if err := rd.dir.Raft.HandOver(v.Successors); err != nil {
 				rd.cfg.Logger.Warn("this node's store makes no progress, but it is still the raft leader", "err", err)
 			}
 		}
-		rd.yield(rd.apply(v))
 		select {
 		case <-t.C:
 		case <-rd.cfg.StallChanged:
@@ -83,10 +83,10 @@ func (rd *Controller) announceProgress() {
 
 // apply records whether this node is isolated, and returns why it must be unready, or "". The state
 // says what it still accepts.
-func (rd *Controller) apply(v cluster.Verdict) (state nodestate.State, reason string) {
+func (rd *Controller) apply(v cluster.Health) (state nodestate.State, reason string) {
 	ms, self := rd.dir.Members(), rd.dir.Gossip().Self()
 	if rd.dir.Java.Lead() { // the Java nodes handle all writes, so only the database matters
-		v = cluster.Verdict{Isolated: v.Isolated && self.Database == cluster.DatabaseDown}
+		v = cluster.Health{Isolated: v.Isolated && self.Database == cluster.DatabaseDown}
 	}
 	isolation := ""
 	if v.Isolated {

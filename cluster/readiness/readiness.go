@@ -162,6 +162,11 @@ func (rd *Controller) join(ctx context.Context, after absence) error {
 		if ctx.Err() != nil {
 			return context.Cause(ctx)
 		}
+		if after == started && state == nodestate.WriteOnly { // it forwards writes from now on
+			if err := rd.cfg.Upgrade.AdoptMode(ctx); err != nil {
+				return err
+			}
+		}
 		rd.state.Set(state, err.Error())
 		if after != yielded && time.Since(logged) > 10*time.Second {
 			logged = time.Now()
@@ -234,17 +239,18 @@ func mustRejoin(s cluster.State, noPeers bool) (rejoin, serving bool) {
 func (rd *Controller) awaitTurn(ctx context.Context, after absence, quorumDue time.Time) (nodestate.State, error) {
 	err := rd.awaitServices(ctx, after == yielded)
 	ms, self := rd.dir.Members(), rd.dir.Gossip().Self()
-	state, reason := rd.apply(ms.Judge(self, rd.dir.VoterIDs()))
+	state, reason := rd.apply(ms.Compare(self, rd.dir.VoterIDs()))
 	// A store that cannot catch up is good enough if none does better, unless it has never had the data.
-	settles := self.Stall != nodestate.NoStall && !time.Now().Before(quorumDue) && !ms.Outdone(self) && rd.dir.Raft.EverSynced()
-	if after != yielded && !settles && ms.Incompatibility(self.ID) == "" {
+	stuck := self.Stall == nodestate.NoLeader || self.Stall == nodestate.Full || self.Stall == nodestate.FullAndBehind
+	goodEnough := stuck && !time.Now().Before(quorumDue) && !ms.Outdone(self) && rd.dir.Raft.EverSynced()
+	if after != yielded && !goodEnough && ms.Incompatibility(self.ID) == "" {
 		if store := rd.cfg.Peers.NotReadyReason(); store != "" {
 			return nodestate.Starting, errors.New(store)
 		}
 	}
 	if state == "" && after == yielded {
 		state = nodestate.WriteOnly
-	} else if state == "" || after == started {
+	} else if state == "" || after == started && err != nil {
 		state = nodestate.Starting
 	}
 	if reason == "" && after != yielded {

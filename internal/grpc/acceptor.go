@@ -133,6 +133,9 @@ func (s *Server) accept(ctx context.Context, in *grpcpb.Payload) (out *message) 
 	}
 	if h.action != 0 {
 		if err := c.authorize(ctx, h.action, kind, req); err != nil {
+			if errdefs.KindOf(err) == errdefs.KindInternal && (readiness == NamingOnly || readiness == Isolated) {
+				return c.redirect(h, req, time.Now()) // another node may know the user
+			}
 			code := codeForbidden
 			if errdefs.KindOf(err) != errdefs.KindInternal {
 				code = codeOf(err) // the request is invalid, or the server is not ready to authorize it

@@ -17,6 +17,9 @@ import (
 // of CPU time sees fewer ticks, so its disk is not blamed for that.
 const progressTick = 250 * time.Millisecond
 
+// maxLag is how far a replica may fall behind while it does apply changes.
+const maxLag = 30 * time.Second
+
 // In ticks.
 const (
 	maxStuck = 20 // how long a replica may apply none of the changes that it knows of
@@ -53,7 +56,7 @@ func (r *Store) watchProgress() {
 		if due {
 			probe.Send()
 		}
-		full, slow := fullDisk.update(r.progress.full.Load()), slowDisk.update(stalled)
+		full, slow := fullDisk.update(r.progress.full.Load(), recoveryTime), slowDisk.update(stalled, 2)
 		stall := replica.update(r, full)
 		switch {
 		case r.Leaderless() > 0:
@@ -70,13 +73,16 @@ func (r *Store) watchProgress() {
 	})
 }
 
-// cooldown extends a condition by recoveryTime.
+// cooldown extends a condition by up to recoveryTime. A short extension for a short condition keeps
+// one hiccup of a shared disk from outlasting the grace period on the node that notices it first.
 type cooldown int
 
-func (c *cooldown) update(holds bool) bool {
-	*c = max(*c-1, 0)
+// update is called at each tick. Each one at which the condition holds extends it by step ticks.
+func (c *cooldown) update(holds bool, step cooldown) bool {
 	if holds {
-		*c = recoveryTime
+		*c = min(*c+step, recoveryTime)
+	} else {
+		*c = max(*c-1, 0)
 	}
 	return *c > 0
 }
@@ -104,6 +110,9 @@ func (w *replicaWatch) update(r *Store, full bool) nodestate.Stall {
 	if applied != w.applied || r.hasApplied(latest) {
 		w.applied, w.stuck = applied, 0
 	} else if w.stuck++; full || w.stuck >= maxStuck {
+		w.stall = nodestate.Behind
+	}
+	if w.stall == nodestate.NoStall && r.Behind() > maxLag {
 		w.stall = nodestate.Behind
 	}
 	if w.stall == nodestate.NoStall || reports == w.reports && !r.IsLeader() {

@@ -40,6 +40,7 @@ func TestSlowDiskIsAStall(t *testing.T) {
 		for _, latency := range []time.Duration{1100 * time.Millisecond, storetest.Hang} {
 			n.disk.SetLatency(latency)
 			expectStall(t, n, 5*time.Second, nodestate.SlowDisk)
+			expectStall(t, n, 5*time.Second, nodestate.SlowDisk)
 			n.disk.SetLatency(0)
 			expectStall(t, n, 4*time.Second, nodestate.SlowDisk) // it may fail again
 			expectStall(t, n, 3*time.Second, nodestate.NoStall)

@@ -52,7 +52,7 @@ func (n *node) watchProgress() {
 
 // mustYield reports whether another node does better, so that this one may not become ready.
 func (n *node) mustYield() bool {
-	return n.members().Judge(n.membership.Load().Self(), n.w.names).Yield
+	return n.members().Compare(n.membership.Load().Self(), n.w.names).Yield
 }
 
 // awaitProgress waits until all nodes serve and accept writes, and returns the raft leader.

@@ -24,8 +24,9 @@ type hooks struct {
 	services       atomic.Pointer[actors.Services]
 	subscribers    atomic.Pointer[subscribers]
 	leadChangedAt  atomic.Int64 // a naming.Instant, since which one side has received all heartbeats
-	votersOutdated wake.Signal  // the raft configuration may have to change
-	stallChanged   wake.Signal  // the store has stalled, or makes progress again
+	databaseDownAt atomic.Pointer[time.Time]
+	votersOutdated wake.Signal // the raft configuration may have to change
+	stallChanged   wake.Signal // the store has stalled, or makes progress again
 }
 
 type subscribers struct {
@@ -99,12 +100,20 @@ func (n *Node) leadChanged(observer.Lead) {
 	n.switchesChanged(n.switches.Switches())
 }
 
+// databaseRecovery is how long a node that has the database again does not count as better than the
+// others, which may still be comparing their copies after the same outage.
+const databaseRecovery = 5 * time.Second
+
 func (n *Node) databaseProgress() cluster.Database {
 	switch {
 	case n.database == nil:
 		return cluster.DatabaseUnknown
 	case n.database.Health() != nil:
+		n.hooks.databaseDownAt.Store(new(time.Now()))
 		return cluster.DatabaseDown
+	}
+	if at := n.hooks.databaseDownAt.Load(); at != nil && time.Since(*at) < databaseRecovery {
+		return cluster.DatabaseUnknown
 	}
 	return cluster.DatabaseUp
 }
