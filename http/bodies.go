@@ -9,7 +9,7 @@ import (
 
 	"github.com/valyala/fasthttp"
 
-	"nactor/internal/budget"
+	"nactor/internal/admission"
 	"nactor/internal/errdefs"
 )
 
@@ -130,7 +130,7 @@ func (r *request) checkTokenEarly() bool {
 // reservation is the memory that a request has reserved. fasthttp closes it when the response is
 // written or the connection ends.
 type reservation struct {
-	budget *budget.Budget
+	budget *admission.Controller
 	n      int64
 	conn   *clientConn // set if the connection grows the reservation
 }
@@ -159,7 +159,7 @@ type reservationKey struct{}
 func (r *request) reservation() *reservation {
 	h, _ := r.UserValue(reservationKey{}).(*reservation)
 	if h == nil {
-		h = &reservation{budget: r.s.cfg.Memory}
+		h = &reservation{budget: r.s.cfg.Admission}
 		r.SetUserValue(reservationKey{}, h)
 	}
 	return h

@@ -13,9 +13,9 @@ import (
 
 	"github.com/valyala/fasthttp"
 
+	"nactor/internal/admission"
 	"nactor/internal/auth/access"
 	"nactor/internal/auth/access/accesstest"
-	"nactor/internal/budget"
 )
 
 // startPublish sends the headers of a 1 MB publish request, followed by the bytes in more. The
@@ -44,11 +44,11 @@ func startPublish(t *testing.T, r *rig, query, more string) (c net.Conn, status 
 }
 
 // awaitReserved waits until some memory is reserved or, if want is false, until none is.
-func awaitReserved(t *testing.T, memory *budget.Budget, want bool) {
+func awaitReserved(t *testing.T, memory *admission.Controller, want bool) {
 	t.Helper()
-	for end := time.Now().Add(time.Minute); (memory.Used() > 0) != want; time.Sleep(time.Millisecond) {
+	for end := time.Now().Add(time.Minute); (memory.Status().LargeRequests > 0) != want; time.Sleep(time.Millisecond) {
 		if time.Now().After(end) {
-			t.Fatalf("%d bytes are reserved", memory.Used())
+			t.Fatalf("%d bytes are reserved", memory.Status().LargeRequests)
 		}
 	}
 }
@@ -56,8 +56,8 @@ func awaitReserved(t *testing.T, memory *budget.Budget, want bool) {
 // Large bodies that exceed the memory budget are rejected before they are sent. Small requests
 // still pass.
 func TestMemoryForBodies(t *testing.T) {
-	memory := budget.New(10_000_000)
-	r := start(t, func(c *Config) { c.Memory = memory })
+	memory := admission.New(admission.Options{Memory: 2 * 10_000_000})
+	r := start(t, func(c *Config) { c.Admission = memory })
 	const prefix = "content="
 	first, firstStatus := startPublish(t, r, "", "\r\n"+prefix)
 	awaitReserved(t, memory, true)
@@ -96,7 +96,7 @@ func TestTokenBeforeBody(t *testing.T) {
 
 // An import needs memory beyond its body. A single import succeeds however small the budget is.
 func TestImportWithSmallBudget(t *testing.T) {
-	r := start(t, func(c *Config) { c.Memory = budget.New(1 << 20) })
+	r := start(t, func(c *Config) { c.Admission = admission.New(admission.Options{Memory: 2 * 1 << 20}) })
 	body := "--B\r\nContent-Disposition: form-data; name=\"file\"; filename=\"a.zip\"\r\n\r\n" + strings.Repeat("x", 2*largeBody) + "\r\n--B--\r\n"
 	if a := r.send("POST", "/v1/cs/configs?import=true&namespace=", body, "Content-Type: multipart/form-data; boundary=B"); a.code != fasthttp.StatusOK {
 		t.Errorf("%+v", a)

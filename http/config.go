@@ -9,11 +9,11 @@ import (
 
 	"github.com/prometheus/client_golang/prometheus"
 
+	"nactor/internal/admission"
 	"nactor/internal/audit"
 	"nactor/internal/auth/access"
 	"nactor/internal/auth/oidc"
 	"nactor/internal/backup"
-	"nactor/internal/budget"
 	"nactor/internal/configs"
 	"nactor/internal/configs/center"
 	"nactor/internal/debuginfo"
@@ -92,11 +92,12 @@ type Config struct {
 	// These require authentication on /v3/admin and /v3/console, even if Access does not.
 	AdminAPIAuth, ConsoleAPIAuth bool
 
-	Limits       Limits
-	Memory       *budget.Budget // for large requests, long polls and imports; nil for no limit
-	ReadTimeout  time.Duration  // per request, or per 64 KiB of it; default 5 s
-	WriteTimeout time.Duration  // per response, or per 64 KiB of it; default 10 s
-	IdleTimeout  time.Duration  // between requests; default 60 s
+	Limits         Limits
+	Admission      *admission.Controller // nil admits everything
+	TrustedProxies []netip.Prefix        // whose X-Forwarded-For names the client for admission
+	ReadTimeout    time.Duration         // per request, or per 64 KiB of it; default 5 s
+	WriteTimeout   time.Duration         // per response, or per 64 KiB of it; default 10 s
+	IdleTimeout    time.Duration         // between requests; default 60 s
 
 	// PushAllowed decides whether a client that connects from peer may have pushes sent to
 	// clientIP. It defaults to [DefaultPushAllowed] with TrustedCIDRs.

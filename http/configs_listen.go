@@ -121,6 +121,9 @@ func (r *request) awaitChange(caller configs.Caller, probes []configs.Probe, tim
 			return nil, err
 		}
 	}
+	if err := r.admitListeners(len(probes)); err != nil {
+		return nil, err
+	}
 	first := make(chan configs.Key, 1)
 	var l *center.Listener
 	l = r.s.cfg.Configs.Listen(caller, func(k configs.Key) {

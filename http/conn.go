@@ -7,6 +7,7 @@ import (
 	"slices"
 	"sync"
 
+	"nactor/internal/admission"
 	"nactor/internal/events"
 	"nactor/internal/socket"
 
@@ -18,6 +19,9 @@ type clientConn struct {
 	pacedConn
 	set *connSet
 	ip  netip.Addr
+
+	holding  *admission.Holding
+	listened int // the most configs in one of its long polls
 
 	// origin is the context of the last write. Heartbeats share it, which saves them an allocation.
 	origin *events.OriginContext
@@ -81,6 +85,7 @@ const maxIdleMirror = 2 << 10
 // Close implements [net.Conn].
 func (c *clientConn) Close() error {
 	c.set.remove(c)
+	c.holding.Close()
 	return c.pacedConn.Close()
 }
 

@@ -14,7 +14,7 @@ import (
 
 	"github.com/valyala/fasthttp"
 
-	"nactor/internal/budget"
+	"nactor/internal/admission"
 	"nactor/internal/tlsport"
 )
 
@@ -86,8 +86,8 @@ func TestConnectionLimits(t *testing.T) {
 
 // Content in the URL is published, also behind a pipelined request.
 func TestLargeHeader(t *testing.T) {
-	memory := budget.New(10 << 20)
-	r := start(t, func(c *Config) { c.Memory = memory })
+	memory := admission.New(admission.Options{Memory: 2 * 10 << 20})
+	r := start(t, func(c *Config) { c.Admission = memory })
 	publish := func(content string) string {
 		return "POST /nacos/v1/cs/configs?dataId=d&group=g&content=" + content + " HTTP/1.1\r\nHost: node\r\nContent-Length: 0\r\n\r\n"
 	}
@@ -108,8 +108,8 @@ func TestLargeHeader(t *testing.T) {
 
 // A small body needs no memory from the budget, however it is sent.
 func TestChunkedBodies(t *testing.T) {
-	memory := budget.New(10 << 20)
-	r := start(t, func(c *Config) { c.Memory = memory })
+	memory := admission.New(admission.Options{Memory: 2 * 10 << 20})
+	r := start(t, func(c *Config) { c.Admission = memory })
 	const head = "POST /nacos/v1/ns/instance?serviceName=s&ip=127.0.0.9&port=80 HTTP/1.1\r\nHost: node\r\nContent-Type: application/x-www-form-urlencoded\r\n"
 	chunked := func(chunks, size int) string {
 		return head + "Transfer-Encoding: chunked\r\n\r\n8\r\ncontent=\r\n" + strings.Repeat(fmt.Sprintf("%x\r\n%s\r\n", size, strings.Repeat("x", size)), chunks) + "0\r\n\r\n"

@@ -24,6 +24,9 @@ func (r *request) do(key naming.Key, cmd naming.Command) (naming.Result, error) 
 		r.command = cmd
 		return naming.Result{}, errForwarded
 	}
+	if err := r.admitGrowth(key, cmd); err != nil {
+		return naming.Result{}, err
+	}
 	registry := r.s.cfg.Registry
 	if r.registry != nil {
 		registry = r.registry

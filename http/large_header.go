@@ -9,7 +9,7 @@ const readBufferSize = 16 << 10
 // second fasthttp server with such a buffer reads the request again, within the memory budget. It
 // returns false if that is exhausted.
 func (s *Server) serveLargeHeader(c *clientConn) bool {
-	memory := reservation{budget: s.cfg.Memory}
+	memory := reservation{budget: s.cfg.Admission}
 	if !memory.growTo(int64(s.cfg.Limits.Header) * bodyCost) {
 		return false
 	}

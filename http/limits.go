@@ -17,6 +17,7 @@ type Limits struct {
 	Content         int // bytes of a config's content
 	Connections     int
 	ConnectionsByIP int
+	Explicit        bool // an operator has set Connections, which then applies whatever memory is left
 }
 
 // maxConfigBody returns the body limit for publishing configs. Content of [Limits.Body] bytes fits

@@ -28,10 +28,15 @@ func (l *listener) Accept() (net.Conn, error) {
 			return nil, err
 		}
 		c := l.s.newConn(raw)
+		if c.holding, err = l.s.cfg.Admission.ConnectHTTP(c.ip, l.s.cfg.Limits.Explicit); err != nil {
+			l.reject(raw, fasthttp.StatusServiceUnavailable, err.Error())
+			continue
+		}
 		status, reason := c.set.add(c, l.s.cfg.Limits)
 		if status == 0 {
 			return c, nil
 		}
+		c.holding.Close()
 		l.reject(raw, status, reason)
 	}
 }

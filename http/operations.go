@@ -5,12 +5,12 @@ package http
 // Naming.
 var (
 	opRegisterInstance      = op(namingArea, clientWrite, (*request).registerInstance).with(registration)
-	opDeregisterInstance    = op(namingArea, clientWrite, (*request).deregisterInstance).with(registration)
+	opDeregisterInstance    = op(namingArea, clientWrite, (*request).deregisterInstance).with(registration | vital)
 	opUpdateInstance        = op(namingArea, clientWrite, (*request).updateInstance)
 	opPatchInstance         = op(namingArea, clientWrite, (*request).patchInstance)
 	opShowInstance          = op(namingArea, clientRead, (*request).showInstance).with(mirrored)
 	opListInstances         = op(namingArea, clientRead, (*request).listInstances).with(mirrored)
-	opBeat                  = op(namingArea, clientWrite, (*request).beat).with(heartbeat | servedIsolated)
+	opBeat                  = op(namingArea, clientWrite, (*request).beat).with(heartbeat | vital | servedIsolated)
 	opPutMetadata           = op(namingArea, clientWrite, (*request).putMetadata)
 	opRemoveMetadata        = op(namingArea, clientWrite, (*request).removeMetadata)
 	opInstanceStatuses      = op(namingArea, clientRead, (*request).instanceStatuses).with(calledByNodes).onService((*request).statusesKey)
@@ -67,7 +67,7 @@ var (
 	opSetCapacity      = op(configArea, admin, (*request).setCapacity)
 	opConfigHealth     = op(configArea, public, (*request).configHealth)
 	opConfigChanged    = op(configArea, clusterOnly, (*request).configChanged)
-	opGetConfig        = op(configArea, configRead, (*request).getConfig)
+	opGetConfig        = op(configArea, configRead, (*request).getConfig).with(vital)
 	opShowConfig       = op(configArea, configRead, (*request).showConfig)
 	opSearchConfigs    = op(configArea, configRead, (*request).searchConfigs).with(filtered).onConfigs((*request).searchedConfigs)
 	opShowBeta         = op(configArea, configRead, (*request).showBeta)
@@ -109,7 +109,7 @@ var (
 
 // Accounts.
 var (
-	opLogin            = op(accountArea, public, (*request).login)
+	opLogin            = op(accountArea, public, (*request).login).with(vital)
 	opListUsers        = op(accountArea, admin, (*request).listUsers)
 	opSearchUsers      = op(accountArea, admin, (*request).searchUsers)
 	opCreateUser       = op(accountArea, admin, (*request).createUser)

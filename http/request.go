@@ -7,6 +7,7 @@ import (
 
 	"github.com/valyala/fasthttp"
 
+	"nactor/internal/admission"
 	"nactor/internal/audit"
 	"nactor/internal/auth/access"
 	"nactor/internal/naming"
@@ -38,6 +39,9 @@ type request struct {
 	actions   []audit.Action // see [request.note]
 	forwarded bool           // see [request.noteForwarded]
 	command   naming.Command // the one that is forwarded
+
+	hadTurn bool // see [request.awaitTurn]
+	ticket  admission.Ticket
 
 	registry naming.Registry // if set, replaces Config.Registry
 

@@ -72,6 +72,10 @@ func (r *request) serve(rt *endpoint) {
 	if !r.admit(&rt.route) {
 		return
 	}
+	if err := r.awaitTurn(); err != nil {
+		r.overloaded(err)
+		return
+	}
 	if r.op.access != clientWrite || !r.forwardWrite() {
 		fresher := r.fresherNodes()
 		r.enveloped = rt.api.enveloped
@@ -96,6 +100,7 @@ func (r *request) finish(rt *endpoint) {
 		r.SetContentType(plainText)
 		r.SetStatusCode(fasthttp.StatusInternalServerError)
 	}
+	r.endTurn()
 	took := time.Since(r.Time()).Seconds()
 	if code := r.Response.StatusCode(); code == fasthttp.StatusOK {
 		rt.ok.Observe(took)

@@ -127,12 +127,13 @@ func (c *Clients) Len() int {
 
 // Notify tells the subscribed connections that a service has changed. It does not block.
 func (c *Clients) Notify(key naming.Key) {
-	for _, id := range c.cfg.Views.SubscribedConns(key) {
+	ids := c.cfg.Views.SubscribedConns(key)
+	for _, id := range ids {
 		c.mu.Lock()
 		conn := c.open[id]
 		c.mu.Unlock()
 		if conn != nil {
-			conn.info.Changed(key)
+			conn.info.Changed(key, len(ids))
 		}
 	}
 }

@@ -76,7 +76,7 @@ func (n node) setPeers(processes ...string) {
 
 func (n node) connect(id string) naming.Connection {
 	return n.Connect(naming.ConnectionInfo{
-		ID: id, Addr: netip.MustParseAddrPort("10.0.0.9:4000"), Agent: "test", Changed: func(naming.Key) {},
+		ID: id, Addr: netip.MustParseAddrPort("10.0.0.9:4000"), Agent: "test", Changed: func(naming.Key, int) {},
 	})
 }
 
@@ -491,7 +491,7 @@ func TestConnectionSubscribes(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		n := start(t)
 		var notified []naming.Key
-		conn := n.Connect(naming.ConnectionInfo{ID: "c1", Changed: func(key naming.Key) { notified = append(notified, key) }})
+		conn := n.Connect(naming.ConnectionInfo{ID: "c1", Changed: func(key naming.Key, _ int) { notified = append(notified, key) }})
 		conn.Subscribe(key(1), "x")
 		if subs := n.Views.Subscribers(key(1)); len(subs) != 1 || subs[0].Connection != "c1" || subs[0].Clusters != "x" {
 			t.Errorf("subscribers are %+v", subs)

@@ -2,6 +2,7 @@ package grpc
 
 import (
 	"context"
+	"errors"
 	"fmt"
 	"time"
 
@@ -9,9 +10,11 @@ import (
 	"google.golang.org/grpc/codes"
 	"google.golang.org/grpc/status"
 
+	"nactor/internal/admission"
 	"nactor/internal/auth"
 	"nactor/internal/errdefs"
 	"nactor/internal/grpc/grpcpb"
+	"nactor/internal/wake"
 )
 
 // setupTimeout is how long a request waits for the client's ConnectionSetupRequest, which is sent
@@ -65,17 +68,17 @@ func (s *Server) unary(_ any, ctx context.Context, dec func(any) error, _ grpc.U
 	}
 	if n := len(in.GetBody().GetValue()); n > freeInboundBytes {
 		cost := int64(n) * messageCost
-		if !s.cfg.Memory.TryAcquire(cost) {
+		if !s.cfg.Admission.TryAcquire(cost) {
 			return nil, status.Error(codes.ResourceExhausted,
 				"not enough memory for large requests on this server: retry later, or use another node")
 		}
-		defer s.cfg.Memory.Release(cost)
+		defer s.cfg.Admission.Release(cost)
 	}
 	if s.cfg.OnRequest == nil {
-		return s.accept(ctx, in), nil
+		return s.acceptInTurn(ctx, in), nil
 	}
 	start := time.Now()
-	out := s.accept(ctx, in)
+	out := s.acceptInTurn(ctx, in)
 	kind := in.GetMetadata().GetType()
 	if _, known := handlers[kind]; !known && kind != typeServerCheck {
 		kind = ""
@@ -96,7 +99,7 @@ func growStack(i int) byte {
 
 // accept handles a request, running its checks in the same order as Nacos's GrpcRequestAcceptor. A
 // panic fails only this request.
-func (s *Server) accept(ctx context.Context, in *grpcpb.Payload) (out *message) {
+func (s *Server) accept(ctx context.Context, in *grpcpb.Payload, turn *admission.Ticket) (out *message) {
 	kind := in.GetMetadata().GetType()
 	defer func() {
 		if p := recover(); p != nil {
@@ -152,6 +155,12 @@ func (s *Server) accept(ctx context.Context, in *grpcpb.Payload) (out *message) 
 	}
 	resp, err := h.handle(c, ctx, req)
 	c.audit(kind, req, err)
+	if errors.Is(err, admission.ErrNoMemory) {
+		turn.Leave()
+		*turn = admission.Ticket{}
+		_ = wake.Sleep(ctx, admission.RejectionDelay) // the client has given up
+		return c.overloaded(h, req.RequestID, err)
+	}
 	if err != nil && h.isConfig { // SDKs read the error from the response type they expect
 		resp, err = response{ErrorCode: codeOf(err), Message: err.Error()}, nil
 	}

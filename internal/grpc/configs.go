@@ -8,6 +8,7 @@ import (
 	"strings"
 	"time"
 
+	"nactor/internal/admission"
 	"nactor/internal/auth"
 	"nactor/internal/configs"
 	"nactor/internal/configs/center"
@@ -212,10 +213,10 @@ func (c *client) listen(caller configs.Caller, name configName, md5 string) (dif
 	l := c.listener
 	if sub := c.configs[key]; sub != nil {
 		sub.config = config
-	} else if len(c.configs) < maxSubscriptions {
-		c.configs[key] = &subscription{config: config, index: -1}
-	} else {
+	} else if len(c.configs) >= maxSubscriptions {
 		err = errdefs.Rejected("this client has reached the limit of %d config listeners", maxSubscriptions)
+	} else if err = c.transport.holding.Subscribe(admission.SubscriptionCost); err == nil {
+		c.configs[key] = &subscription{config: config, index: -1}
 	}
 	c.mu.Unlock()
 	if err != nil {
@@ -261,6 +262,7 @@ func (c *client) unlisten(key configs.Key) {
 	if sub != nil {
 		delete(c.acks, sub.pendingID)
 		delete(c.configs, key)
+		c.transport.holding.Release(admission.SubscriptionCost)
 		sub.pendingID, sub.dirty, sub.forceAt = "", false, time.Time{}
 		c.configQueue.update(sub)
 	}

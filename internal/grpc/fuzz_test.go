@@ -69,7 +69,7 @@ func FuzzAccept(f *testing.F) {
 			t.Fatal(err)
 		}
 		defer r.server.removeClient(c)
-		checkResponse(t, r.server.accept(ctx, newPayload(fuzzKinds[int(kind)%len(fuzzKinds)], body)))
+		checkResponse(t, r.server.acceptInTurn(ctx, newPayload(fuzzKinds[int(kind)%len(fuzzKinds)], body)))
 	})
 }
 
@@ -159,7 +159,7 @@ func FuzzFrames(f *testing.F) {
 		for _, b := range frames {
 			in := &grpcpb.Payload{}
 			if proto.Unmarshal(b, in) == nil {
-				checkResponse(t, r.server.accept(ctx, in))
+				checkResponse(t, r.server.acceptInTurn(ctx, in))
 			}
 		}
 	})

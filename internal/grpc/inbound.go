@@ -8,7 +8,7 @@ import (
 
 	"golang.org/x/net/http2"
 
-	"nactor/internal/budget"
+	"nactor/internal/admission"
 )
 
 // gRPC buffers a whole message, up to the maximum size, and offers no hook before it is complete.
@@ -51,7 +51,7 @@ type inboundTracker struct {
 	pending      atomic.Int64 // number of incomplete messages, excluding rejected ones
 	lastProgress atomic.Int64 // when one of them last received data, in Unix ns
 
-	memory   *budget.Budget
+	memory   *admission.Controller
 	mu       sync.Mutex // guards the fields below; never locked for a small message
 	reserved int64      // bytes taken from the budget
 	closed   bool

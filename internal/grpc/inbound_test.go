@@ -12,7 +12,7 @@ import (
 	"google.golang.org/grpc/codes"
 	"google.golang.org/grpc/status"
 
-	"nactor/internal/budget"
+	"nactor/internal/admission"
 	"nactor/internal/grpc/grpcpb"
 	"nactor/internal/grpc/grpctest"
 )
@@ -59,7 +59,7 @@ func TestInboundTrackerFollowsEveryStream(t *testing.T) {
 			}
 			_ = f.WritePing(false, [8]byte{})
 		}
-		memory := budget.New(1 << 40)
+		memory := admission.New(admission.Options{Memory: 2 * 1 << 40})
 		in := inboundTracker{memory: memory, maxMessage: defaultMaxMessage}
 		want := bytes.Clone(wire.Bytes())
 		for b := wire.Bytes(); len(b) > 0; {
@@ -75,11 +75,11 @@ func TestInboundTrackerFollowsEveryStream(t *testing.T) {
 		if open := len(in.partial); (open == 1) != unfinished || open > 1 || int(in.pending.Load()) != open {
 			t.Fatalf("seed %d: %d messages are incomplete, %d pending", seed, open, in.pending.Load())
 		}
-		if !unfinished && (memory.Used() != 0 || in.freeBytes != 0) {
-			t.Errorf("seed %d: %d bytes stay reserved, %d uncharged", seed, memory.Used(), in.freeBytes)
+		if !unfinished && (memory.Status().LargeRequests != 0 || in.freeBytes != 0) {
+			t.Errorf("seed %d: %d bytes stay reserved, %d uncharged", seed, memory.Status().LargeRequests, in.freeBytes)
 		}
-		if in.close(); memory.Used() != 0 {
-			t.Errorf("seed %d: %d bytes stay reserved after close", seed, memory.Used())
+		if in.close(); memory.Status().LargeRequests != 0 {
+			t.Errorf("seed %d: %d bytes stay reserved after close", seed, memory.Status().LargeRequests)
 		}
 	}
 }
@@ -87,8 +87,8 @@ func TestInboundTrackerFollowsEveryStream(t *testing.T) {
 // Incomplete messages stay within the memory budget and eventually time out. Well-behaved clients
 // are still served.
 func TestIncompleteMessages(t *testing.T) {
-	memory := budget.New(200 << 20)
-	r := newRig(t, func(cfg *Config) { cfg.Memory = memory })
+	memory := admission.New(admission.Options{Memory: 2 * 200 << 20})
+	r := newRig(t, func(cfg *Config) { cfg.Admission = memory })
 	w := r.newCanary()
 	conn, err := grpctest.SendPartial(r.addr, 100, 10<<20)
 	if err != nil {
@@ -107,11 +107,11 @@ func TestIncompleteMessages(t *testing.T) {
 	}
 	w.assertServed()
 	r.server.conns.closeStalled(time.Now())
-	if memory.Used() == 0 {
+	if memory.Status().LargeRequests == 0 {
 		t.Error("an active connection was closed")
 	}
 	r.server.conns.closeStalled(time.Now().Add(stallTimeout + time.Second))
-	eventually(t, "the memory is released", func() bool { return memory.Used() == 0 })
+	eventually(t, "the memory is released", func() bool { return memory.Status().LargeRequests == 0 })
 	if err := p.conn.Invoke(t.Context(), "/Request/request", in, &grpcpb.Payload{}); err != nil {
 		t.Errorf("the same message when there is room: %v", err)
 	}

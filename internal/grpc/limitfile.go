@@ -80,6 +80,7 @@ func (r *LimitFile) reload() {
 	}
 	r.lastErr = ""
 	next.Addresses = canonicalKeys(next.Addresses)
+	next.ByMemory = next.ByMemory && (next.Total == r.base.Total || next.Total <= 0)
 	r.current.Store(&next)
 	r.log.Info("loaded the connection limits for 2.x clients", "file", r.path,
 		"all", next.Total, "at one address", next.PerAddress,

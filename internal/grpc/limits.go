@@ -16,6 +16,9 @@ type Limits struct {
 	PerAddress int            `json:"countLimitPerClientIpDefault"` // per IP; 0 or less means no limit
 	Addresses  map[string]int `json:"countLimitPerClientIp"`        // by canonical IP, with top priority; negative means unset
 	Apps       map[string]int `json:"countLimitPerClientApp"`       // per-IP limit for clients of an application
+
+	// ByMemory says that Total is only a default, so that the free memory limits the clients too.
+	ByMemory bool `json:"-"`
 }
 
 // String returns the limits in Nacos's JSON format.
@@ -38,7 +41,7 @@ func (l *Limits) String() string {
 }
 
 // DefaultLimits keeps a server from running out of memory. Nacos has no default limit.
-var DefaultLimits = &Limits{Total: 50_000}
+var DefaultLimits = &Limits{Total: 50_000, ByMemory: true}
 
 // limitFor returns the limit on connections from ip that applies to a client of app. A negative
 // result means no limit.

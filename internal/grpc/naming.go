@@ -71,7 +71,7 @@ func (c *client) instance(ctx context.Context, r *request) (response, error) {
 		}
 		list := []*naming.Instance{in}
 		c.noteRegistrations(r, key, list)
-		return response{Type: r.Type}, c.connection.Publish(ctx, key, list)
+		return response{Type: r.Type}, c.publish(ctx, key, list)
 	case opDeregister:
 		var named *naming.Addr
 		if in, err := r.Instance.toInstance(true); err == nil { // as in Nacos, the instance is optional
@@ -103,7 +103,7 @@ func (c *client) batch(ctx context.Context, r *request) (response, error) {
 		list = append(list, in)
 	}
 	c.noteRegistrations(r, key, list)
-	return response{Type: r.Type}, c.connection.Publish(ctx, key, list)
+	return response{Type: r.Type}, c.publish(ctx, key, list)
 }
 
 // persistent registers or deregisters a persistent instance, which outlives the connection.

@@ -7,6 +7,7 @@ import (
 	"sync/atomic"
 	"time"
 
+	"nactor/internal/admission"
 	"nactor/internal/auth"
 	"nactor/internal/configs"
 	"nactor/internal/configs/center"
@@ -111,6 +112,10 @@ func (c *client) addSubscription(key naming.Key, clusters string, user auth.Iden
 			c.mu.Unlock()
 			return errdefs.Rejected("this client has reached the limit of %d service subscriptions", maxSubscriptions)
 		}
+		if err := c.transport.holding.Subscribe(admission.SubscriptionCost); err != nil {
+			c.mu.Unlock()
+			return err
+		}
 		sub = &subscription{key: key, index: -1}
 		c.subs[key] = sub
 	}
@@ -129,6 +134,7 @@ func (c *client) removeSubscription(key naming.Key) {
 	if sub := c.subs[key]; sub != nil {
 		delete(c.acks, sub.pendingID)
 		delete(c.subs, key)
+		c.transport.holding.Release(admission.SubscriptionCost)
 		sub.pendingID, sub.dirty, sub.forceAt = "", false, time.Time{}
 		c.serviceQueue.update(sub)
 	}
@@ -147,15 +153,15 @@ func (c *client) nextRefTime(key naming.Key, now time.Time) time.Time {
 	return time.UnixMilli(sub.lastRefTime)
 }
 
-// serviceChanged is the callback for a change to a subscribed service.
-func (c *client) serviceChanged(key naming.Key) {
+// serviceChanged is the callback for a change to a service that fanOut clients of this node subscribe to.
+func (c *client) serviceChanged(key naming.Key, fanOut int) {
 	c.mu.Lock()
 	defer c.mu.Unlock()
 	sub := c.subs[key]
 	if sub == nil || sub.dirty || !c.server.canRead(sub.user, resource(key)) {
 		return
 	}
-	sub.dirty = true
+	sub.dirty, sub.fanOut = true, fanOut
 	if sub.pendingID == "" {
 		c.schedule(sub)
 	}
@@ -227,12 +233,18 @@ func (c *client) nextPush(now time.Time) (*message, time.Duration) {
 	if config != nil {
 		return config.notification(id), 0
 	}
+	if c.awaitPushTurn(sub.key) {
+		c.mu.Lock()
+		now = time.Now()
+		sub.dirty, sub.sentAt, sub.ackDeadline = false, now, now.Add(ackTimeout) // this push has the changes since
+		c.mu.Unlock()
+	}
 	c.server.stats.sent.Add(1)
 	push := newPush(typeNotify, id, "naming")
 	c.serviceInfo(sub.key, wire.Query{Clusters: clusters}).appendTo(push)
 	push.body = append(push.body, '}')
 	c.mu.Lock()
-	sub.notBefore = now.Add(coalesceDelay(push.size(), c.server.cfg.PushWindow))
+	sub.notBefore = now.Add(coalesceDelay(push.size(), sub.fanOut, c.server.cfg.PushWindow))
 	c.serviceQueue.update(sub) // it may have been requeued meanwhile with the old notBefore
 	c.mu.Unlock()
 	return push, 0

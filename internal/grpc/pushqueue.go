@@ -13,18 +13,21 @@ const (
 	retryDelay = time.Second     // after an ack timeout (Nacos: pushTaskRetryDelay)
 
 	// The first change after a quiet period is pushed immediately. Changes that follow a push are
-	// coalesced for as long as that push would take to transmit at pushRate, but at least
-	// minCoalesceDelay and at most the push window. (Nacos always waits for the whole window.)
-	// Small services are thus pushed quickly, and a large service that changes constantly does not
-	// saturate the network.
+	// coalesced for as long as that push would take at pushRate, or all those of its service at
+	// fanOutRate, but at least minCoalesceDelay and at most the push window. (Nacos always waits for the
+	// whole window.) Small services are thus pushed quickly, and a large or popular one that changes
+	// constantly saturates neither the network nor the CPU.
 	minCoalesceDelay  = 10 * time.Millisecond
-	pushRate          = 1 << 20 // bytes per second, per subscription
+	pushRate          = 1 << 20  // bytes per second, per subscription
+	fanOutRate        = 64 << 20 // bytes per second, per service
+	pushCost          = 8 << 10  // the bytes that cost as much as an empty push and its ack
 	defaultPushWindow = 500 * time.Millisecond
 )
 
-// coalesceDelay returns how long to coalesce changes to a service after a push of size bytes.
-func coalesceDelay(size int, window time.Duration) time.Duration {
-	return min(max(minCoalesceDelay, time.Duration(size)*time.Second/pushRate), window)
+// coalesceDelay returns how long to coalesce changes to a service after fanOut pushes of size bytes.
+func coalesceDelay(size, fanOut int, window time.Duration) time.Duration {
+	one, all := time.Duration(size)*time.Second/pushRate, time.Duration(size+pushCost)*time.Second/fanOutRate*time.Duration(fanOut)
+	return min(max(minCoalesceDelay, one, all), window)
 }
 
 // subscription is a client's push state for one service or config. Only the latest state is pushed,
@@ -35,6 +38,7 @@ type subscription struct {
 	clusters    string
 	user        auth.Identity // the subscriber; empty if authentication is off
 	dirty       bool          // changed since the last push
+	fanOut      int           // subscribers of the service on this node, at its last change
 	pendingID   string        // request ID of the unacknowledged push, if any
 	sentAt      time.Time     // when that push was sent
 	ackDeadline time.Time     // when that push times out

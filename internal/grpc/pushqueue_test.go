@@ -41,13 +41,13 @@ func (c *client) acknowledge(key naming.Key) {
 func TestPushWindow(t *testing.T) {
 	c, keys := subscriber(t, newRig(t, nil), 1)
 	now := time.Now()
-	c.serviceChanged(keys[0])
+	c.serviceChanged(keys[0], 1)
 	if push, _ := c.nextPush(now); push == nil {
 		t.Fatal("the first change is not pushed at once")
 	}
 	c.acknowledge(keys[0])
 	for range 3 {
-		c.serviceChanged(keys[0])
+		c.serviceChanged(keys[0], 1)
 		if push, delay := c.nextPush(now.Add(minCoalesceDelay / 2)); push != nil || delay != minCoalesceDelay/2 {
 			t.Fatalf("pushed again too soon, or next check in %v", delay)
 		}
@@ -59,7 +59,7 @@ func TestPushWindow(t *testing.T) {
 	if push, delay := c.nextPush(now.Add(time.Hour)); push != nil || delay < time.Minute {
 		t.Fatalf("pushed without a change, or next check in %v", delay)
 	}
-	c.serviceChanged(keys[0])
+	c.serviceChanged(keys[0], 1)
 	if push, _ := c.nextPush(now.Add(time.Hour)); push == nil {
 		t.Fatal("not pushed at once after a quiet period")
 	}
@@ -69,11 +69,11 @@ func TestCoalesceDelay(t *testing.T) {
 	for size, want := range map[int]time.Duration{
 		0: minCoalesceDelay, 300: minCoalesceDelay, pushRate / 4: time.Second / 4, pushRate: defaultPushWindow, 100 * pushRate: defaultPushWindow,
 	} {
-		if got := coalesceDelay(size, defaultPushWindow); got != want {
+		if got := coalesceDelay(size, 1, defaultPushWindow); got != want {
 			t.Errorf("%d bytes: %v, want %v", size, got, want)
 		}
 	}
-	if got := coalesceDelay(300, time.Millisecond); got != time.Millisecond {
+	if got := coalesceDelay(300, 1, time.Millisecond); got != time.Millisecond {
 		t.Errorf("%v, the window is 1 ms", got)
 	}
 }
@@ -89,7 +89,7 @@ func TestPushQueue(t *testing.T) {
 		key := keys[random.IntN(len(keys))]
 		switch random.IntN(5) {
 		case 0:
-			c.serviceChanged(key)
+			c.serviceChanged(key, 1)
 			changed[key] = true
 		case 1:
 			c.acknowledge(key)
@@ -152,7 +152,7 @@ func BenchmarkPushes(b *testing.B) {
 				now = now.Add(time.Second)
 				b.StartTimer()
 				for _, k := range keys {
-					c.serviceChanged(k)
+					c.serviceChanged(k, 1)
 				}
 				for push, _ := c.nextPush(now); push != nil; push, _ = c.nextPush(now) {
 				}
@@ -201,7 +201,7 @@ func TestPushAfterSubscription(t *testing.T) {
 		expect(time.Hour, false)
 	}
 	c.addSubscription(key, "", auth.Identity{})
-	c.serviceChanged(key)
+	c.serviceChanged(key, 1)
 	expect(time.Second, true)
 	expect(time.Hour, false)
 	c.addSubscription(key, "", auth.Identity{})

@@ -18,6 +18,7 @@ const (
 	codeNotFound     = 404
 	codeServerError  = 500
 	codeMalformed    = 502
+	codeOverloaded   = 503
 	codeStarting     = 300
 	codeUnregistered = 301
 	codeNoHandler    = 302

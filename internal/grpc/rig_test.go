@@ -149,7 +149,7 @@ func (r *rig) notify(key naming.Key) {
 	for _, c := range r.conns {
 		c.mu.Lock()
 		if c.subs[key] {
-			c.info.Changed(key)
+			c.info.Changed(key, 1)
 		}
 		c.mu.Unlock()
 	}

@@ -15,8 +15,8 @@ import (
 	"google.golang.org/grpc/encoding/proto"
 	"google.golang.org/grpc/keepalive"
 
+	"nactor/internal/admission"
 	"nactor/internal/auth/access"
-	"nactor/internal/budget"
 	"nactor/internal/configs/center"
 	"nactor/internal/events"
 	"nactor/internal/naming"
@@ -44,10 +44,10 @@ type Config struct {
 	// an unknown type.
 	OnRequest func(kind string, took time.Duration)
 
-	Memory     *budget.Budget // for large messages; nil means no limit
-	MaxMessage int            // in bytes; default 10 MiB, as in Nacos
-	PushWindow time.Duration  // longest time to coalesce changes after a push; default 500 ms, as in Nacos
-	Limits     func() *Limits // returns a new pointer after a change; default [DefaultLimits]
+	Admission  *admission.Controller // nil admits everything
+	MaxMessage int                   // in bytes; default 10 MiB, as in Nacos
+	PushWindow time.Duration         // longest time to coalesce changes after a push; default 500 ms, as in Nacos
+	Limits     func() *Limits        // returns a new pointer after a change; default [DefaultLimits]
 
 	ConfigWatches, ServiceWatches WatchLimits
 }
@@ -108,7 +108,7 @@ func New(cfg Config) *Server {
 	}
 	s := &Server{
 		cfg: cfg, clients: map[string]*client{}, clientsPerIP: map[string]int{}, quit: make(chan struct{}),
-		conns: &trackingListener{memory: cfg.Memory, maxMessage: cfg.MaxMessage},
+		conns: &trackingListener{memory: cfg.Admission, limits: cfg.Limits, maxMessage: cfg.MaxMessage},
 	}
 	s.grpc = grpc.NewServer(
 		grpc.ForceServerCodecV2(codec{encoding.GetCodecV2(proto.Name)}),

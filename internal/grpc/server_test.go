@@ -289,11 +289,11 @@ func TestPushRetry(t *testing.T) {
 	key := naming.Key{Namespace: "public", Group: "g", Name: "orders"}
 	c.addSubscription(key, "", auth.Identity{})
 	now := time.Now()
-	c.serviceChanged(key)
+	c.serviceChanged(key, 1)
 	if push, _ := c.nextPush(now); push == nil {
 		t.Fatal("nothing is due")
 	}
-	c.serviceChanged(key)
+	c.serviceChanged(key, 1)
 	if push, delay := c.nextPush(now.Add(time.Second)); push != nil || delay > ackTimeout {
 		t.Fatalf("pushed twice, or next check in %v", delay)
 	}

@@ -13,7 +13,7 @@ import (
 	"google.golang.org/grpc/mem"
 	grpcpeer "google.golang.org/grpc/peer"
 
-	"nactor/internal/budget"
+	"nactor/internal/admission"
 	"nactor/internal/socket"
 )
 
@@ -26,6 +26,7 @@ type transport struct {
 	id       string
 	remote   netip.AddrPort
 	remoteIP string
+	holding  *admission.Holding
 
 	once       sync.Once
 	registered chan struct{} // closed when a client has registered
@@ -64,6 +65,7 @@ func (t *transport) ReadOnReady(size int, pool mem.BufferPool) (*[]byte, int, er
 func (t *transport) Close() error {
 	t.listener.open.Delete(t)
 	t.inbound.close()
+	t.holding.Close()
 	return t.Conn.Close()
 }
 
@@ -86,27 +88,37 @@ func transportOf(ctx context.Context) *transport {
 // trackingListener accepts transports, and keeps the set of open ones.
 type trackingListener struct {
 	net.Listener
-	memory     *budget.Budget
+	memory     *admission.Controller
+	limits     func() *Limits
 	maxMessage int      // in bytes
 	open       sync.Map // keyed by *transport
 }
 
 // Accept implements [net.Listener].
 func (l *trackingListener) Accept() (net.Conn, error) {
-	conn, err := l.Listener.Accept()
-	if err != nil {
-		return nil, err
+	for {
+		conn, err := l.Listener.Accept()
+		if err != nil {
+			return nil, err
+		}
+		remote, _ := netip.ParseAddrPort(conn.RemoteAddr().String())
+		remote = netip.AddrPortFrom(remote.Addr().Unmap(), remote.Port())
+		if holding, err := l.memory.ConnectClient(remote.Addr(), !l.limits().ByMemory); err == nil {
+			return l.track(conn, remote, holding), nil
+		}
+		conn.Close() // a handshake would cost the memory that is lacking; SDKs try another node, with backoff
 	}
-	remote, _ := netip.ParseAddrPort(conn.RemoteAddr().String())
-	remote = netip.AddrPortFrom(remote.Addr().Unmap(), remote.Port())
+}
+
+func (l *trackingListener) track(conn net.Conn, remote netip.AddrPort, holding *admission.Holding) *transport {
 	t := &transport{
 		Conn: socket.Direct(conn), listener: l, inbound: inboundTracker{memory: l.memory, maxMessage: l.maxMessage},
 		id:     fmt.Sprintf("%d_%s_%d", time.Now().UnixMilli(), remote.Addr(), remote.Port()),
-		remote: remote, remoteIP: remote.Addr().String(), registered: make(chan struct{}),
+		remote: remote, remoteIP: remote.Addr().String(), registered: make(chan struct{}), holding: holding,
 	}
 	t.touch()
 	l.open.Store(t, nil)
-	return t, nil
+	return t
 }
 
 // closeStalled closes connections whose incomplete messages are making no progress.

@@ -15,6 +15,14 @@ type Client struct {
 	Node string // the process that holds the connection; changes when a node restarts
 }
 
+// Addr returns the address in the connection ID, or the zero value.
+func (c *Client) Addr() netip.Addr {
+	_, rest, _ := strings.Cut(c.ID, "_")
+	ip, _, _ := strings.Cut(rest, "_")
+	addr, _ := netip.ParseAddr(ip)
+	return addr
+}
+
 // ConnectionGrace is how long an instance outlives the process that held its connection, so that
 // its client can register it over another. It equals the delete timeout for heartbeats. The slowest
 // official client (Rust) reconnects after 21 s; Nacos waits 180 s.
@@ -61,11 +69,13 @@ type Connections interface {
 
 // ConnectionInfo describes a new connection.
 type ConnectionInfo struct {
-	ID      string         // see [Client]
-	Addr    netip.AddrPort // the client's address
-	Agent   string         // client version
-	App     string
-	Changed func(Key) // called when a subscribed service changes or is removed; must not block
+	ID    string         // see [Client]
+	Addr  netip.AddrPort // the client's address
+	Agent string         // client version
+	App   string
+	// Changed is called when a subscribed service changes or is removed, with the number of this node's
+	// connections that subscribe to it. It must not block.
+	Changed func(key Key, fanOut int)
 	// Reset asks the client to reconnect, which makes it register everything again. It must not
 	// block, and may be nil.
 	Reset func()

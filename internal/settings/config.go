@@ -91,7 +91,11 @@ type Config struct {
 
 	CheckThisHost     bool
 	PushTrusted       []netip.Prefix
+	Admission         bool
+	TrustedProxies    []netip.Prefix
 	HTTPMaxConns      int
+	HTTPMaxSet        bool // HTTPMaxConns is not the default
+	GRPCMaxSet        bool // likewise GRPCMaxClients
 	HTTPMaxPerIP      int
 	HTTPMaxHeader     int    // bytes
 	HTTPMaxBody       int    // bytes

@@ -51,6 +51,7 @@ const (
 	keyPreferred      = "nacos.inetutils.preferred-networks"
 	keyIgnored        = "nacos.inetutils.ignored-interfaces"
 	keySiteLocal      = "nacos.inetutils.use-only-site-local-interfaces"
+	keyGRPCMaxClients = "nactor.grpc.max-clients"
 	keyHTTPMaxConns   = "nactor.http.max-connections"
 	keyHTTPMaxPerIP   = "nactor.http.max-connections-per-ip"
 	keyTomcatMaxConns = "server.tomcat.max-connections"
@@ -139,7 +140,18 @@ func networkKeys(c *Config) []Key {
 			Description: "Maximum size of a config's content, in bytes. Can only be raised.",
 		},
 		{
-			Name: "nactor.grpc.max-clients", Default: "50000",
+			Name: "nactor.admission.enabled", Default: "true",
+			field:       into(&c.Admission, boolean),
+			Description: "Delay and reject requests [under overload](limits.md#overload). If `false`, only the fixed limits apply.",
+		},
+		{
+			Name:  "nactor.http.trusted-proxies",
+			field: into(&c.TrustedProxies, networks),
+			Description: "Networks of proxies, such as `10.0.0.0/24`, whose `X-Forwarded-For` names the client for its " +
+				"[fair share](limits.md#overload). Otherwise all clients of a proxy count as one address.",
+		},
+		{
+			Name: keyGRPCMaxClients, Default: "50000",
 			field: into(&c.GRPCMaxClients, integer(0, maxCount)),
 			Description: "Maximum 2.x client connections per node. Further clients are redirected to another node. 0: no " +
 				"limit. Nacos's file `data/loader/limitRule` overrides this.",

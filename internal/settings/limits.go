@@ -20,6 +20,8 @@ func (r *reader) limits(c *Config) {
 	c.GRPCMaxMessage = r.raised(maxMessage, "nacos.remote.server.grpc.sdk.max-inbound-message-size")
 	c.HTTPMaxConns = r.connections(keyHTTPMaxConns)
 	c.HTTPMaxPerIP = r.connections(keyHTTPMaxPerIP)
+	c.HTTPMaxSet = c.HTTPMaxConns != defaultOf(keyHTTPMaxConns, integer(1, maxCount))
+	c.GRPCMaxSet = read(r, keyGRPCMaxClients, integer(0, maxCount)) != defaultOf(keyGRPCMaxClients, integer(0, maxCount))
 	const keyMaxMetadata = "nacos.naming.service.metadata.length"
 	if r.raised(naming.MaxMetadataBytes, keyMaxMetadata) > naming.MaxMetadataBytes {
 		c.warn("%s is too high: metadata is limited to %d bytes", keyMaxMetadata, naming.MaxMetadataBytes)

@@ -17,3 +17,17 @@ func TestLimits(t *testing.T) {
 		}
 	}
 }
+
+func TestExplicitConnectionLimits(t *testing.T) {
+	for set, want := range map[string][2]bool{
+		"server.tomcat.max-connections=8192":  {false, false}, // it can only raise the limit
+		"server.tomcat.max-connections=30000": {true, false},
+		"nactor.http.max-connections=900":     {true, false},
+		"nactor.grpc.max-clients=0":           {false, true},
+	} {
+		c := mustLoad(t, Options{Home: t.TempDir(), Mode: "standalone", Set: []string{set}})
+		if got := [2]bool{c.HTTPMaxSet, c.GRPCMaxSet}; got != want {
+			t.Errorf("%s: explicit for HTTP and gRPC: %v, want %v", set, got, want)
+		}
+	}
+}

@@ -120,7 +120,7 @@ func (c *conn) subscribe(key naming.Key) {
 }
 
 // push sends the current list. The real server coalesces pushes, so it may send any of these.
-func (c *conn) push(key naming.Key) {
+func (c *conn) push(key naming.Key, _ int) {
 	w := c.node.w
 	w.model.Lock()
 	defer w.model.Unlock()

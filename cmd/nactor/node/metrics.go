@@ -124,12 +124,7 @@ func (n *Node) clientMetrics(r registry) {
 		func() float64 { return float64(n.push.Stats().Dropped) })
 	r.counter("nactor_push_oversized_total", "UDP pushes that were too large for a datagram.",
 		func() float64 { return float64(n.push.Stats().Oversized) })
-	if n.memory != nil {
-		r.gauge("nactor_request_memory_bytes", "Memory reserved by large requests.",
-			func() float64 { return float64(n.memory.Used()) })
-		r.counter("nactor_request_memory_refused_total", "Large requests rejected because the memory budget was exhausted.",
-			func() float64 { return float64(n.memory.Rejected()) })
-	}
+	n.admissionMetrics(r)
 }
 
 func (n *Node) rolloutMetrics(r registry) {

@@ -27,13 +27,13 @@ import (
 	"nactor/docs/api"
 	"nactor/http"
 	"nactor/http/backend"
+	"nactor/internal/admission"
 	"nactor/internal/auth"
 	"nactor/internal/auth/access"
 	"nactor/internal/auth/firstadmin"
 	"nactor/internal/auth/ldap"
 	"nactor/internal/auth/oidc"
 	"nactor/internal/backup/server"
-	"nactor/internal/budget"
 	"nactor/internal/configs"
 	"nactor/internal/configs/center"
 	"nactor/internal/configs/notify"
@@ -97,14 +97,14 @@ type parts struct {
 	upgrading *upgrade.Node
 	readiness *readiness.Controller
 
-	remote   *guard.Remote // nil if standalone
-	push     *push.Push
-	clients  *connections.Clients
-	driver   *driver.Host      // of the rollouts
-	webhooks *webhook.Notifier // nil if none are configured
-	memory   *budget.Budget    // for large requests
-	grpc     *grpc.Server      // nil when running as 1.x
-	http     *http.Server
+	remote    *guard.Remote // nil if standalone
+	push      *push.Push
+	clients   *connections.Clients
+	driver    *driver.Host      // of the rollouts
+	webhooks  *webhook.Notifier // nil if none are configured
+	admission *admission.Controller
+	grpc      *grpc.Server // nil when running as 1.x
+	http      *http.Server
 }
 
 // store is what the standalone store and the raft store have in common.
@@ -134,6 +134,7 @@ func (n *Node) start(ctx context.Context) error {
 		n.watchHealth,
 		n.startWebhooks,
 		n.startRollouts,
+		n.startAdmission,
 		n.serveGRPC,
 		n.serveHTTP,
 		n.becomeReady,
@@ -832,11 +833,11 @@ func (n *Node) startWebhooks(context.Context) error {
 
 // serveGRPC starts the server for 2.x clients. It tells them to retry until the node is ready.
 func (n *Node) serveGRPC(context.Context) error {
-	n.memory, n.grpcRequests = budget.ForProcess(), newGRPCRequests()
+	n.grpcRequests = newGRPCRequests()
 	if n.ports.grpc == nil {
 		return nil
 	}
-	base := grpc.Limits{Total: n.cfg.GRPCMaxClients, PerAddress: n.cfg.GRPCMaxPerIP}
+	base := grpc.Limits{Total: n.cfg.GRPCMaxClients, PerAddress: n.cfg.GRPCMaxPerIP, ByMemory: !n.cfg.GRPCMaxSet}
 	limits := grpc.LoadLimitFile(n.cfg.DataDir(), base, n.logs.Main)
 	n.grpc = grpc.New(grpc.Config{
 		Logger:         n.logs.Main,
@@ -854,7 +855,7 @@ func (n *Node) serveGRPC(context.Context) error {
 		MaxMessage:     n.cfg.GRPCMaxMessage,
 		PushWindow:     n.cfg.PushDelay,
 		Limits:         limits.Limits,
-		Memory:         n.memory,
+		Admission:      n.admission,
 		ConfigWatches:  grpc.WatchLimits{Patterns: n.cfg.ConfigWatchPatterns, Matches: n.cfg.ConfigWatchMatches},
 		ServiceWatches: grpc.WatchLimits{Patterns: n.cfg.ServiceWatchPatterns, Matches: n.cfg.ServiceWatchMatches},
 		OnRequest:      func(kind string, took time.Duration) { n.grpcRequests.WithLabelValues(kind).Observe(took.Seconds()) },
@@ -911,11 +912,12 @@ func (n *Node) httpConfig(changes backend.Changes) http.Config {
 		Identity:       http.Identity(n.cfg.Access.Identity),
 		AdminAPIAuth:   n.cfg.Access.AdminAPI,
 		ConsoleAPIAuth: n.cfg.Access.ConsoleAPI,
-		Memory:         n.memory,
+		Admission:      n.admission,
 		Limits: http.Limits{
 			Header: n.cfg.HTTPMaxHeader, Body: n.cfg.HTTPMaxBody, Content: n.cfg.MaxContent,
-			Connections: n.cfg.HTTPMaxConns, ConnectionsByIP: n.cfg.HTTPMaxPerIP,
+			Connections: n.cfg.HTTPMaxConns, ConnectionsByIP: n.cfg.HTTPMaxPerIP, Explicit: n.cfg.HTTPMaxSet,
 		},
+		TrustedProxies: n.cfg.TrustedProxies,
 
 		Registry:      n.bridge.Registry(),
 		Reader:        n.views,

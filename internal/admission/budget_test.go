@@ -1,4 +1,4 @@
-package budget
+package admission
 
 import (
 	"sync"
@@ -6,7 +6,7 @@ import (
 )
 
 func TestBudget(t *testing.T) {
-	b := New(100)
+	b := New(Options{Memory: 200})
 	if !b.TryAcquire(1000) || b.TryAcquire(1) {
 		t.Error("an oversized request must get the budget exclusively")
 	}
@@ -17,17 +17,17 @@ func TestBudget(t *testing.T) {
 	if !b.TryAcquire(60) || b.TryAcquire(60) || !b.TryAcquire(40) {
 		t.Error("a request must succeed exactly if it fits")
 	}
-	if b.Used() != 100 || b.Rejected() != 3 {
-		t.Errorf("%d used, %d rejected", b.Used(), b.Rejected())
+	if b.Status().LargeRequests != 100 || b.Status().LargeRejected != 3 {
+		t.Errorf("%d used, %d rejected", b.Status().LargeRequests, b.Status().LargeRejected)
 	}
-	if none := (*Budget)(nil); !none.TryAcquire(1 << 60) {
+	if none := (*Controller)(nil); !none.TryAcquire(1 << 60) {
 		t.Error("without a budget there is no limit")
 	}
 }
 
 // Concurrent requests never exceed the budget.
 func TestBudgetConcurrent(t *testing.T) {
-	b := New(10)
+	b := New(Options{Memory: 20})
 	var all sync.WaitGroup
 	for range 128 {
 		all.Go(func() {
@@ -35,7 +35,7 @@ func TestBudgetConcurrent(t *testing.T) {
 				if !b.TryAcquire(3) {
 					continue
 				}
-				if n := b.Used(); n > 10 {
+				if n := b.Status().LargeRequests; n > 10 {
 					t.Errorf("%d of 10 used", n)
 				}
 				b.Release(3)
@@ -43,7 +43,7 @@ func TestBudgetConcurrent(t *testing.T) {
 		})
 	}
 	all.Wait()
-	if b.Used() != 0 {
-		t.Errorf("%d stay used", b.Used())
+	if b.Status().LargeRequests != 0 {
+		t.Errorf("%d stay used", b.Status().LargeRequests)
 	}
 }

@@ -1,0 +1,41 @@
+package node
+
+import (
+	"context"
+
+	"github.com/prometheus/client_golang/prometheus"
+
+	"nactor/internal/admission"
+)
+
+// startAdmission starts the admission control that HTTP and gRPC share.
+func (n *Node) startAdmission(context.Context) error {
+	n.admission = admission.New(admission.Options{
+		Memory: admission.MemoryLimit(), Disabled: !n.cfg.Admission, Reconnecting: n.views.Reconnecting,
+		OnEpisode: func(e admission.Episode) { n.logs.Main.Warn("overload", "episode", e) },
+	})
+	n.run(func(ctx context.Context) { n.failOn(n.admission.Run(ctx)) })
+	return nil
+}
+
+func (n *Node) admissionMetrics(r registry) {
+	status := n.admission.Status
+	r.gauge("nactor_request_memory_bytes", "Memory reserved by large requests.",
+		func() float64 { return float64(status().LargeRequests) })
+	r.counter("nactor_request_memory_refused_total", "Large requests rejected because the memory budget was exhausted.",
+		func() float64 { return float64(status().LargeRejected) })
+	r.gauge("nactor_memory_held_bytes", "Memory that a garbage collection would not free.",
+		func() float64 { return float64(status().MemoryHeld) })
+	r.gauge("nactor_memory_admission_limit_bytes", "The value of nactor_memory_held_bytes from which new clients are rejected; 0 for none.",
+		func() float64 { return float64(status().MemoryLimit) * admission.RejectFrom })
+	r.gauge("nactor_overload_waiting_requests", "Requests and pushes that are waiting for their turn.",
+		func() float64 { return float64(status().Waiting) })
+	r.counter("nactor_overload_wait_seconds_total", "Time that requests and pushes have waited for their turn.",
+		func() float64 { return status().Waited.Seconds() })
+	for _, resource := range []admission.Resource{admission.CPU, admission.Memory} {
+		r.MustRegister(prometheus.NewCounterFunc(prometheus.CounterOpts{
+			Name: "nactor_overload_rejected_total", Help: "Requests and connections rejected for overload, by resource.",
+			ConstLabels: prometheus.Labels{"resource": resource.String()},
+		}, func() float64 { return float64(status().Rejected[resource]) }))
+	}
+}

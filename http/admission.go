@@ -1,0 +1,106 @@
+package http
+
+import (
+	"bytes"
+	"net/netip"
+	"slices"
+
+	"github.com/valyala/fasthttp"
+
+	"nactor/internal/admission"
+	"nactor/internal/naming"
+	"nactor/internal/wake"
+)
+
+// awaitTurn delays the request while the node is overloaded, and returns an error if it must be rejected.
+func (r *request) awaitTurn() (err error) {
+	r.hadTurn = true
+	lane := admission.Read
+	switch {
+	case r.op.is(probe | exportsMetrics):
+		return nil
+	case r.op.is(heartbeat):
+		lane = admission.KeepAlive
+	case r.op.access == clientWrite:
+		lane = admission.Registration
+	case r.op.access == configWrite:
+		lane = admission.Publication
+	}
+	control, ok := r.s.cfg.Admission, false
+	if r.ticket, ok = control.TryEnter(lane); ok || r.op.is(calledByNodes|peerBody) && r.fromNode() {
+		return nil
+	}
+	who := admission.Client{User: r.caller.Name, Addr: r.clientAddr(), Conn: r.Conn()}
+	r.ticket, err = control.Wait(r.s.stopping, lane, who, r.op.is(vital))
+	return err
+}
+
+// endTurn ends the request's turn. One that has failed before waits now, so that a loop of those is paced too.
+func (r *request) endTurn() {
+	if !r.hadTurn {
+		_ = r.awaitTurn() // it has its response
+	}
+	r.ticket.Leave()
+	if c, ok := r.Conn().(*clientConn); ok && c.holding != nil && c.holding.Transient {
+		r.SetConnectionClose()
+	}
+}
+
+// overloaded rejects a request with 503. On 429, the Java client would repeat a long poll without a pause.
+func (r *request) overloaded(err error) {
+	r.fail(err)
+	r.Response.Header.Set(fasthttp.HeaderRetryAfter, "1")
+}
+
+// clientAddr returns the address that a request counts against: the last one in X-Forwarded-For that trusted
+// proxies vouch for, or else the peer's.
+func (r *request) clientAddr() netip.Addr {
+	addr := r.remoteIP()
+	trusted := func(p netip.Prefix) bool { return p.Contains(addr) }
+	if !slices.ContainsFunc(r.s.cfg.TrustedProxies, trusted) {
+		return addr
+	}
+	hops := bytes.Split(bytes.Join(r.Request.Header.PeekAll(forwardedHeader), []byte(",")), []byte(","))
+	for _, hop := range slices.Backward(hops) {
+		next, err := netip.ParseAddr(string(bytes.TrimSpace(hop)))
+		if err != nil {
+			break
+		}
+		if addr = next.Unmap(); !slices.ContainsFunc(r.s.cfg.TrustedProxies, trusted) {
+			break
+		}
+	}
+	return addr
+}
+
+// admitGrowth returns an error if a command would add to the registry what some node has no memory for.
+func (r *request) admitGrowth(key naming.Key, cmd naming.Command) error {
+	if !r.s.cfg.Admission.Tracking() {
+		return nil
+	}
+	items, metadata := naming.Growth(r.s.cfg.Reader.View(key), cmd)
+	return r.delayRejection(r.s.cfg.Admission.Register(r.clientAddr(), admission.RegistryCost(items, metadata)))
+}
+
+// admitListeners returns an error if a long poll is larger than the connection's earlier ones, and memory is
+// short.
+func (r *request) admitListeners(n int) error {
+	c, ok := r.Conn().(*clientConn)
+	if !ok || n <= c.listened {
+		return nil
+	}
+	err := c.holding.Subscribe(int64(n-c.listened) * admission.SubscriptionCost)
+	if err == nil {
+		c.listened = n
+	}
+	return r.delayRejection(err)
+}
+
+func (r *request) delayRejection(err error) error {
+	if err != nil {
+		r.ticket.Leave()
+		r.ticket = admission.Ticket{}
+		_ = wake.Sleep(r.s.stopping, admission.RejectionDelay) // a stop only ends it sooner
+	}
+	return err
+}

@@ -1,0 +1,162 @@
+package admission
+
+import (
+	"context"
+	"net/netip"
+	"sync"
+	"sync/atomic"
+	"time"
+
+	"nactor/internal/wake"
+)
+
+const (
+	// tick is how often the load is measured.
+	tick = 250 * time.Millisecond
+	// slowLap is the delay in the scheduler, or in the queue, from which requests are paced.
+	slowLap = 10 * time.Millisecond
+	// A lane releases between minBatch and maxBatch requests in a lap, so that a lap takes about slowLap.
+	minBatch, maxBatch = 8, 128
+)
+
+// Options configure a [Controller].
+type Options struct {
+	Memory int64 // the limit in bytes; 0 if it is unknown
+	// Disabled admits everything but large requests beyond their budget.
+	Disabled bool
+	// Reconnecting returns the addresses of the clients that have lost their connection, and whose instances
+	// are still listed. It is called only while memory is short. Optional.
+	Reconnecting func() map[netip.Addr]bool
+	// PeerUsage returns the highest [Controller.Usage] among the other nodes. Optional.
+	PeerUsage func() float64
+	// OnEpisode is called when an overload begins, and when it has ended. It must not block. Optional.
+	OnEpisode func(Episode)
+}
+
+// Controller admits requests and connections. It is safe for concurrent use. A nil Controller admits
+// everything.
+type Controller struct {
+	opt    Options
+	pacing atomic.Bool // requests must wait for their turn
+	wake   wake.Signal // a request may be released
+	memory memory
+	budget budget
+
+	mu       sync.Mutex
+	lanes    [laneCount]lane
+	waited   time.Duration // the longest wait that has ended since the last tick
+	episodes episodes
+}
+
+// New returns a controller. It releases waiting requests only while [Controller.Run] runs.
+func New(o Options) *Controller {
+	c := &Controller{opt: o, wake: wake.New()}
+	c.memory.accounts, c.memory.measure = map[netip.Addr]*account{}, measureHeap
+	return c
+}
+
+// Run measures the load and releases waiting requests, until ctx is done.
+func (c *Controller) Run(ctx context.Context) error {
+	if c.opt.Disabled {
+		return nil
+	}
+	poller, err := newPoller()
+	if err != nil {
+		return err
+	}
+	defer poller.close()
+	c.run(ctx, poller.lap)
+	return nil
+}
+
+// run is [Controller.Run] with a function that returns once all other work that is ready has run.
+func (c *Controller) run(ctx context.Context, lap func()) {
+	defer c.openAll()
+	timedLap := func() time.Duration {
+		start := time.Now()
+		lap()
+		return time.Since(start)
+	}
+	var background sync.WaitGroup
+	defer background.Wait()
+	background.Go(func() { wake.Every(ctx, tick, func() { c.measureMemory(time.Now()) }) }) // it may wait for a GC cycle
+	ticker := wake.NewTicker(tick)
+	defer ticker.Stop()
+	for batch := minBatch; ; {
+		select {
+		case <-ctx.Done():
+			return
+		case <-ticker.C:
+			c.adjust(timedLap())
+		case <-c.wake:
+			if !c.release(batch) {
+				continue
+			}
+			if timedLap() < slowLap {
+				batch = min(batch+minBatch, maxBatch)
+			} else {
+				batch = max(batch/2, minBatch)
+			}
+			c.wake.Send()
+		}
+	}
+}
+
+// adjust sets the limits from the measurements of the last tick.
+func (c *Controller) adjust(lap time.Duration) {
+	c.mu.Lock()
+	waited := c.waited
+	c.waited = 0
+	for i := range c.lanes {
+		c.lanes[i].adjustLimit()
+	}
+	changed := c.episodes.observe(time.Now(), waited, c.memory.heaviest)
+	c.mu.Unlock()
+	c.pacing.Store(lap > slowLap || waited > slowLap)
+	c.wake.Send()
+	for _, e := range changed {
+		if c.opt.OnEpisode != nil {
+			c.opt.OnEpisode(e)
+		}
+	}
+}
+
+// openAll lifts the limits, and releases all that wait.
+func (c *Controller) openAll() {
+	c.pacing.Store(false)
+	for i := range c.lanes {
+		c.lanes[i].limit.Store(0)
+	}
+	for c.release(maxBatch) {
+	}
+}
+
+// Status is the load of a node.
+type Status struct {
+	MemoryLimit, MemoryHeld int64 // in bytes; the limit is 0 if none applies
+	LargeRequests           int64 // bytes reserved
+	LargeRejected           int64
+	Waiting                 int                 // requests and pushes
+	Waited                  time.Duration       // the sum of all waits
+	Rejected                map[Resource]uint64 // without LargeRejected
+	Episodes                []Episode           // those that have not ended
+}
+
+// Status returns the current load.
+func (c *Controller) Status() (s Status) {
+	if c == nil {
+		return s
+	}
+	if !c.opt.Disabled {
+		s.MemoryLimit, s.MemoryHeld = c.opt.Memory, c.memory.held()
+	}
+	s.LargeRequests, s.LargeRejected = c.budget.used.Load(), c.budget.rejected.Load()
+	c.mu.Lock()
+	defer c.mu.Unlock()
+	for i := range c.lanes {
+		s.Waiting += int(c.lanes[i].waiting.Load())
+		s.Waited += c.lanes[i].waited
+	}
+	s.Rejected, s.Episodes = c.episodes.status()
+	return s
+}

@@ -1,0 +1,16 @@
+// Package admission decides which work a node takes on, for HTTP and gRPC alike. Its limits follow from the
+// node's resources, and none applies while those suffice.
+//
+// # CPU
+//
+// Go's scheduler has no priorities: with thousands of busy clients, raft and gossip would wait behind all of
+// them at every step. So when the scheduler falls behind, requests wait in a fair queue instead, and are
+// released a few at a time, each batch after everything else that was ready has run (lap_unix.go). Traffic
+// between nodes never enters the queue. Writes also wait for other nodes and for disks, so their number in
+// flight is limited while their latency grows with it (lane.go).
+//
+// # Memory
+//
+// As the memory in use approaches the limit, the node rejects what is new, first from the addresses that hold
+// most (memory.go). Large requests share what is left (budget.go).
+package admission

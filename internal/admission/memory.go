@@ -1,0 +1,195 @@
+package admission
+
+import (
+	"maps"
+	"math"
+	"net/netip"
+	"sync"
+	"sync/atomic"
+	"time"
+
+	"nactor/internal/errdefs"
+)
+
+// band is a range of memory usage, as a share of the limit. At its start, only an address that holds a large
+// part of the memory is rejected; at its end, everyone is.
+type band struct{ from, to float64 }
+
+// New clients are rejected first, so that those admitted can still register and subscribe. The rest of the
+// limit is for garbage and for requests.
+var (
+	newClients     = band{RejectFrom, 0.62}
+	newItems       = band{0.57, 0.69}
+	newConnections = band{0.82, 0.85} // of HTTP, which may carry a heartbeat
+)
+
+// Levels of memory usage, as shares of the limit.
+const (
+	// RejectFrom is the usage below which nothing is rejected for memory.
+	RejectFrom = 0.5
+	// returningUntil is the usage up to which clients may come back for their listed instances.
+	returningUntil = 0.78
+	// trackFrom is the usage from which registrations are attributed to addresses.
+	trackFrom = 0.25
+)
+
+// What a node needs for each of these, in bytes.
+const (
+	clientCost       = 56 << 10
+	connectionCost   = 30 << 10
+	itemCost         = 2 << 10 // an instance or a service, without its metadata
+	SubscriptionCost = 512     // also for a config listener
+
+	// smallHolding is what an ordinary application holds.
+	smallHolding = 256 << 10
+)
+
+const (
+	// halfLife is how long a registration over HTTP counts against its address. Its end names no client.
+	halfLife = 30 * time.Minute
+	// maxMeasurementAge is how long rejections may rest on one garbage collection, for each 100 MiB in use.
+	maxMeasurementAge = 5 * time.Second
+	// ageInterval is how often the accounts are aged.
+	ageInterval = time.Minute
+)
+
+// ErrNoMemory rejects something that the node would have to keep.
+var ErrNoMemory = errdefs.Unavailable("this server or another node of its cluster is short of memory, and accepts nothing new " +
+	"from this client: retry later, and run nactor doctor")
+
+// RejectionDelay is how long a server should wait before it responds with [ErrNoMemory]. SDKs retry at once.
+const RejectionDelay = 500 * time.Millisecond
+
+// memory tracks the memory in use, and who holds it.
+type memory struct {
+	measure  func(collect bool) (held int64, cycles uint64)
+	measured atomic.Int64  // at the last garbage collection
+	admitted atomic.Int64  // since then, less what was released
+	peers    atomic.Uint64 // the highest usage of another node, as float bits
+
+	cycles             uint64 // these are used only by measureMemory
+	measuredAt, agedAt time.Time
+
+	mu           sync.Mutex
+	accounts     map[netip.Addr]*account
+	reconnecting map[netip.Addr]bool
+}
+
+// account is what an address holds, in bytes.
+type account struct {
+	connected  int64 // by its open connections
+	registered int64 // see halfLife
+}
+
+func (m *memory) held() int64 { return m.measured.Load() + max(m.admitted.Load(), 0) }
+
+// Usage returns the share of the memory limit that is in use, or 0 if no limit applies.
+func (c *Controller) Usage() float64 {
+	if c == nil || c.opt.Disabled || c.opt.Memory == 0 {
+		return 0
+	}
+	return float64(c.memory.held()) / float64(c.opt.Memory)
+}
+
+// clusterUsage returns the usage of the fullest node. Each of them holds all instances.
+func (c *Controller) clusterUsage() float64 {
+	return max(c.Usage(), math.Float64frombits(c.memory.peers.Load()))
+}
+
+// Tracking reports whether callers must report new instances. Otherwise they need not find out which are new.
+func (c *Controller) Tracking() bool { return c != nil && c.clusterUsage() >= trackFrom }
+
+// measureMemory updates the measurements.
+func (c *Controller) measureMemory(now time.Time) {
+	m := &c.memory
+	short := c.Usage() >= RejectFrom
+	stale := now.Sub(m.measuredAt) > maxMeasurementAge*time.Duration(1+m.held()/(100<<20))
+	before := m.admitted.Load()
+	if held, cycles := m.measure(short && stale); cycles != m.cycles { // an idle node would not collect for minutes
+		m.cycles, m.measuredAt = cycles, now
+		m.measured.Store(held)
+		m.admitted.Add(-before)
+	}
+	if c.opt.PeerUsage != nil {
+		m.peers.Store(math.Float64bits(c.opt.PeerUsage()))
+	}
+	var reconnecting map[netip.Addr]bool
+	if short && c.opt.Reconnecting != nil {
+		reconnecting = c.opt.Reconnecting()
+	}
+	m.mu.Lock()
+	defer m.mu.Unlock()
+	m.reconnecting = reconnecting
+	if now.Sub(m.agedAt) >= ageInterval {
+		m.agedAt = now
+		maps.DeleteFunc(m.accounts, func(_ netip.Addr, a *account) bool {
+			a.registered = int64(float64(a.registered) * math.Exp2(-float64(ageInterval)/float64(halfLife)))
+			return a.connected == 0 && a.registered < itemCost
+		})
+	}
+}
+
+// allows reports whether an address may hold more at a usage. m.mu must be held.
+func (c *Controller) allows(b band, usage float64, addr netip.Addr) bool {
+	if usage < b.from || usage >= b.to {
+		return usage < b.from
+	}
+	a := c.memory.accounts[addr]
+	if a == nil {
+		return true
+	}
+	// The allowance falls by the same factor with each step through the band.
+	top, x := max(float64(c.opt.Memory)/16, smallHolding), (usage-b.from)/(b.to-b.from)
+	return float64(a.connected+a.registered) < top*math.Pow(smallHolding/top, x)
+}
+
+// charge adds to an address's account if check, which runs with m.mu held, allows that.
+func (c *Controller) charge(addr netip.Addr, add account, check func() bool) error {
+	m := &c.memory
+	m.mu.Lock()
+	ok := check()
+	if ok {
+		a := m.accounts[addr]
+		if a == nil {
+			a = &account{}
+			m.accounts[addr] = a
+		}
+		a.connected, a.registered = a.connected+add.connected, a.registered+add.registered
+		if *a == (account{}) {
+			delete(m.accounts, addr)
+		}
+		m.admitted.Add(add.connected + add.registered)
+	}
+	m.mu.Unlock()
+	if ok {
+		return nil
+	}
+	c.mu.Lock()
+	defer c.mu.Unlock()
+	c.episodes[Memory].rejected++
+	return ErrNoMemory
+}
+
+func always() bool { return true }
+
+// RegistryCost returns the memory that instances or services need, with their metadata of some bytes.
+func RegistryCost(items, metadata int) int64 { return int64(items)*itemCost + 2*int64(metadata) } // it is also rendered
+
+// Register admits n bytes of instances or services that outlast the connection of their request.
+func (c *Controller) Register(addr netip.Addr, n int64) error {
+	if n == 0 {
+		return nil
+	}
+	return c.charge(addr, account{registered: n}, func() bool { return c.allows(newItems, c.clusterUsage(), addr) })
+}
+
+// heaviest returns the addresses that hold most.
+func (m *memory) heaviest() []Share {
+	m.mu.Lock()
+	defer m.mu.Unlock()
+	held := make(map[Client]int64, len(m.accounts))
+	for addr, a := range m.accounts {
+		held[Client{Addr: addr}] = a.connected + a.registered
+	}
+	return largest(held)
+}
