@@ -8,6 +8,7 @@ import (
 	"sync"
 	"time"
 
+	"nactor/internal/admission"
 	"nactor/internal/ipaddr"
 	"nactor/internal/naming"
 )
@@ -30,6 +31,9 @@ func (r *request) subscribe(key naming.Key, udpPort int, clusters string, sw *na
 	peer, ok := netip.AddrFromSlice(r.RemoteIP())
 	if !ok || !r.s.cfg.PushAllowed(ip, peer.Unmap()) {
 		return false
+	}
+	if r.s.cfg.Admission.Usage() >= admission.RejectFrom && r.s.cfg.Reader.View(key) == nil {
+		return false // names that do not exist are the ones that can be endless; the client still polls
 	}
 	r.s.cfg.Subscriptions.Subscribe(key, naming.Subscriber{
 		Addr:     netip.AddrPortFrom(ip, uint16(udpPort)),

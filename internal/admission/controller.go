@@ -31,6 +31,8 @@ type Options struct {
 	PeerUsage func() float64
 	// OnEpisode is called when an overload begins, and when it has ended. It must not block. Optional.
 	OnEpisode func(Episode)
+	// Lap returns once all other work that is ready has run. Only tests set it.
+	Lap func()
 }
 
 // Controller admits requests and connections. It is safe for concurrent use. A nil Controller admits
@@ -60,17 +62,15 @@ func (c *Controller) Run(ctx context.Context) error {
 	if c.opt.Disabled {
 		return nil
 	}
-	poller, err := newPoller()
-	if err != nil {
-		return err
+	lap := c.opt.Lap
+	if lap == nil {
+		poller, err := newPoller()
+		if err != nil {
+			return err
+		}
+		defer poller.close()
+		lap = poller.lap
 	}
-	defer poller.close()
-	c.run(ctx, poller.lap)
-	return nil
-}
-
-// run is [Controller.Run] with a function that returns once all other work that is ready has run.
-func (c *Controller) run(ctx context.Context, lap func()) {
 	defer c.openAll()
 	timedLap := func() time.Duration {
 		start := time.Now()
@@ -85,7 +85,7 @@ func (c *Controller) run(ctx context.Context, lap func()) {
 	for batch := minBatch; ; {
 		select {
 		case <-ctx.Done():
-			return
+			return nil
 		case <-ticker.C:
 			c.adjust(timedLap())
 		case <-c.wake:

@@ -73,6 +73,10 @@ func TestCoalesceDelay(t *testing.T) {
 			t.Errorf("%d bytes: %v, want %v", size, got, want)
 		}
 	}
+	few, many := coalesceDelay(2000, 20, defaultPushWindow), coalesceDelay(2000, 1000, defaultPushWindow)
+	if few != minCoalesceDelay || many < 10*few {
+		t.Errorf("%v for 20 subscribers and %v for 1,000, want the minimum and much more", few, many)
+	}
 	if got := coalesceDelay(300, 1, time.Millisecond); got != time.Millisecond {
 		t.Errorf("%v, the window is 1 ms", got)
 	}

@@ -1,0 +1,178 @@
+package admission
+
+import (
+	"context"
+	"errors"
+	"net/netip"
+	"runtime"
+	"sync"
+	"sync/atomic"
+	"testing"
+	"testing/synctest"
+	"time"
+)
+
+var heavy, light = netip.MustParseAddr("127.0.0.2"), netip.MustParseAddr("127.0.0.3")
+
+// rig runs a controller and its clients in virtual time.
+type rig struct {
+	*Controller
+	ctx context.Context
+	wg  sync.WaitGroup
+}
+
+func inRig(t *testing.T, o Options, test func(*testing.T, *rig)) {
+	synctest.Test(t, func(t *testing.T) {
+		ctx, cancel := context.WithCancel(t.Context())
+		r := &rig{Controller: New(o), ctx: ctx}
+		r.memory.measure = func(bool) (int64, uint64) { return 0, 0 }
+		r.wg.Go(func() { _ = r.Run(ctx) })
+		defer r.wg.Wait()
+		defer cancel()
+		test(t, r)
+	})
+}
+
+// request runs work when it is admitted, and returns the time that all took.
+func (r *rig) request(l Lane, who Client, vital bool, work func()) (took time.Duration, err error) {
+	start := time.Now()
+	ticket, ok := r.TryEnter(l)
+	if !ok {
+		ticket, err = r.Wait(r.ctx, l, who, vital)
+	}
+	if err == nil {
+		work()
+		ticket.Leave()
+	}
+	return time.Since(start), err
+}
+
+// flood starts connections that repeat a request without a pause, and returns the count of their successes.
+func (r *rig) flood(l Lane, connections int, work func()) *atomic.Int64 {
+	var done atomic.Int64
+	for conn := range connections {
+		r.wg.Go(func() {
+			for r.ctx.Err() == nil {
+				if _, err := r.request(l, Client{Addr: heavy, Conn: conn}, false, work); err == nil {
+					done.Add(1)
+				}
+			}
+		})
+	}
+	return &done
+}
+
+// server does one piece of work at a time, in the order of arrival.
+type server struct {
+	mu   sync.Mutex
+	free time.Time
+}
+
+func (s *server) work(d time.Duration) {
+	s.mu.Lock()
+	s.free = time.Now().Add(max(time.Until(s.free), 0) + d)
+	until := s.free
+	s.mu.Unlock()
+	time.Sleep(time.Until(until))
+}
+
+// A flood fills a CPU, on which raft runs too, or a log that only writes wait for. Either stays fully used.
+func TestFloodDelaysOnlyItself(t *testing.T) {
+	const cost, connections = time.Millisecond, 1500
+	for _, lane := range []Lane{Read, Publication} {
+		var cpu, log server
+		bottleneck, bound := &cpu, 100*time.Millisecond
+		if lane == Publication {
+			bottleneck, bound = &log, 500*time.Millisecond
+		}
+		work := func() { bottleneck.work(cost) }
+		inRig(t, Options{Lap: func() { time.Sleep(time.Nanosecond); cpu.work(0) }}, func(t *testing.T, r *rig) {
+			done := r.flood(lane, connections, work)
+			time.Sleep(10 * time.Second)
+			before, start := done.Load(), time.Now()
+			for range 20 {
+				if took, err := r.request(lane, Client{Addr: light}, false, work); took > bound || err != nil {
+					t.Fatalf("lane %d: another client's request took %v, where all those ahead take %v: %v", lane, took, connections*cost, err)
+				}
+				time.Sleep(100 * time.Millisecond)
+			}
+			if got, possible := done.Load()-before, int64(time.Since(start)/cost); got < possible*9/10 {
+				t.Errorf("lane %d: the flood got %d of %d possible requests", lane, got, possible)
+			}
+		})
+	}
+}
+
+// Writes that share each fsync are slow however many they are, so a limit would only cost throughput.
+func TestSlowDiskIsNoOverload(t *testing.T) {
+	const fsync, connections = 600 * time.Millisecond, 500
+	inRig(t, Options{Lap: func() {}}, func(t *testing.T, r *rig) {
+		work := func() { time.Sleep(fsync) }
+		for range 3 {
+			_, _ = r.request(Publication, Client{}, false, work) // the result shows below
+		}
+		r.flood(Publication, connections, work)
+		time.Sleep(10 * time.Second)
+		if s := r.Status(); s.Waited > 0 || s.Rejected[CPU] > 0 {
+			t.Errorf("requests waited for %v, and %d were rejected", s.Waited, s.Rejected[CPU])
+		}
+	})
+}
+
+func TestLimitFollowsADiskThatTurnsSlow(t *testing.T) {
+	const fsync, connections = 600 * time.Millisecond, 500
+	inRig(t, Options{Lap: func() {}}, func(t *testing.T, r *rig) {
+		r.flood(Publication, connections, func() { time.Sleep(fsync) })
+		time.Sleep(30 * time.Second)
+		if s := r.Status(); s.Waiting > 0 {
+			t.Errorf("%d requests still wait", s.Waiting)
+		}
+	})
+}
+
+func TestLongWaitRejectsAllButVitalRequests(t *testing.T) {
+	inRig(t, Options{Lap: func() { time.Sleep(time.Minute) }}, func(t *testing.T, r *rig) {
+		time.Sleep(time.Minute + time.Second) // in its second lap
+		for vital, want := range map[bool]error{true: nil, false: ErrOverloaded} {
+			if took, err := r.request(Read, Client{}, vital, func() {}); took != maxWait || !errors.Is(err, want) {
+				t.Errorf("vital %t: %v after %v, want %v after %v", vital, err, took, want, maxWait)
+			}
+		}
+		if s := r.Status(); s.Waiting != 0 || s.Rejected[CPU] != 1 {
+			t.Errorf("%d wait and %d were rejected, want 0 and 1", s.Waiting, s.Rejected[CPU])
+		}
+	})
+}
+
+func TestDisabledDelaysNothing(t *testing.T) {
+	inRig(t, Options{Disabled: true, Memory: 1, Lap: func() { time.Sleep(time.Second) }}, func(t *testing.T, r *rig) {
+		time.Sleep(time.Minute)
+		_, entered := r.TryEnter(Registration)
+		if _, err := r.ConnectClient(heavy, false); !entered || err != nil || r.Tracking() {
+			t.Errorf("entered %t, tracking %t: %v", entered, r.Tracking(), err)
+		}
+	})
+}
+
+func TestLapFollowsAllRunnableGoroutines(t *testing.T) {
+	if runtime.GOOS == "windows" {
+		t.Skip("a lap only yields on Windows")
+	}
+	defer runtime.GOMAXPROCS(runtime.GOMAXPROCS(1))
+	p, err := newPoller()
+	if err != nil {
+		t.Fatal(err)
+	}
+	defer p.close()
+	const goroutines = 100
+	for range 100 { // the runtime also polls every 10 ms, which can end a lap early
+		var ran atomic.Int64
+		for range goroutines {
+			go ran.Add(1)
+		}
+		if p.lap(); ran.Load() == goroutines {
+			return
+		}
+	}
+	t.Error("no lap waited for the other goroutines")
+}

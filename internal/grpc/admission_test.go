@@ -1,0 +1,91 @@
+package grpc
+
+import (
+	"context"
+	"fmt"
+	"io"
+	"net/netip"
+	"strings"
+	"sync"
+	"testing"
+	"testing/synctest"
+	"time"
+
+	"nactor/internal/admission"
+)
+
+func instanceRequest(op string, port int) string {
+	return fmt.Sprintf(`{"serviceName":"s","type":%q,"instance":{"ip":"127.0.0.1","port":%d}}`, op, port)
+}
+
+func TestFullNodeKeepsItsClients(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		control := admission.New(admission.Options{Memory: 1 << 20})
+		r := newMemRig(t, func(cfg *Config) { cfg.Admission = control })
+		java, golang := r.dial(), r.dial()
+		java.setup()
+		golang.open()
+		golang.send(typeSetup, `{"clientVersion":"Nacos-Go-Client:v2.3.2"}`)
+		java.call(typeInstance, instanceRequest(opRegister, 1))
+		if err := control.Register(netip.Addr{}, 750<<10); err != nil {
+			t.Fatal(err)
+		}
+		const ok, rejected = `"resultCode":200`, `"errorCode":503`
+		for _, tt := range []struct {
+			from               *peer
+			kind, body         string
+			wantKind, wantBody string
+		}{
+			{java, typeInstance, instanceRequest(opRegister, 1), typeInstanceResponse, ok},
+			{java, typeInstance, instanceRequest(opRegister, 2), typeInstanceResponse, rejected},
+			{golang, typeInstance, instanceRequest(opRegister, 2), typeError, rejected},
+			{java, typeSubscribe, `{"serviceName":"s","subscribe":true}`, typeSubscribeResponse, rejected},
+			{golang, typeConfigListen, `{"listen":true,"configListenContexts":[{"dataId":"d","group":"g"}]}`, typeConfigListenResponse, rejected},
+			{java, typeQuery, `{"serviceName":"s"}`, typeQueryResponse, ok},
+			{java, typeInstance, instanceRequest(opDeregister, 1), typeInstanceResponse, ok},
+		} {
+			if kind, body := tt.from.call(tt.kind, tt.body); kind != tt.wantKind || !strings.Contains(body, tt.wantBody) {
+				t.Errorf("%s %s: got %s %s, want %s with %s", tt.kind, tt.body, kind, body, tt.wantKind, tt.wantBody)
+			}
+		}
+		conn, err := r.connect(t.Context())
+		if err != nil {
+			t.Fatal(err)
+		}
+		defer conn.Close()
+		if b, _ := io.ReadAll(conn); len(b) > 0 {
+			t.Errorf("a new connection got a handshake: %q", b)
+		}
+	})
+}
+
+func TestOverloadRejectsOnlyWhatIsRetried(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		control := admission.New(admission.Options{Lap: func() { time.Sleep(time.Hour) }})
+		ctx, cancel := context.WithCancel(t.Context())
+		var running sync.WaitGroup
+		defer running.Wait()
+		defer cancel()
+		running.Go(func() { _ = control.Run(ctx) })
+		time.Sleep(time.Hour + time.Second) // in its second lap
+		p := newMemRig(t, func(cfg *Config) { cfg.Admission = control }).dial()
+		p.setup()
+		synctest.Wait() // until the server knows the client
+		for _, tt := range []struct {
+			kind, body string
+			rejected   bool
+		}{
+			{typeInstance, instanceRequest(opRegister, 1), true},
+			{typeQuery, `{"serviceName":"s"}`, true},
+			{typeConfigPublish, `{"dataId":"d","group":"g","content":"c"}`, true},
+			{typeInstance, instanceRequest(opDeregister, 1), false},
+			{typeConfigQuery, `{"dataId":"d","group":"g"}`, false},
+			{typeHealthCheck, `{}`, false},
+			{typeServerCheck, `{}`, false},
+		} {
+			if kind, body := p.call(tt.kind, tt.body); kind == typeError || strings.Contains(body, `"errorCode":503`) != tt.rejected {
+				t.Errorf("%s %s: got %s %s; want a rejection: %t", tt.kind, tt.body, kind, body, tt.rejected)
+			}
+		}
+	})
+}
