@@ -136,10 +136,12 @@ func (r *request) serverState() error {
 	if checks { // Nactor only: spares nactor doctor requests that would be denied
 		caller, err := control.Authenticate(context.Background(), access.Credentials{Token: r.credentials().Token})
 		password, key := "unknown", "unknown" // others would learn this without leaving an audit entry
-		if err == nil && caller.Admin() || r.remoteIP().IsLoopback() && r.direct() {
+		trusted := err == nil && caller.Admin() || r.remoteIP().IsLoopback() && r.direct()
+		if trusted {
 			password, key = strconv.FormatBool(control.HasDefaultPassword()), strconv.FormatBool(control.AcceptsDefaultKey())
 		}
 		b = fmt.Appendf(b, `,"token_valid":"%t","default_password":%q,"default_token_key":%q`, err == nil, password, key)
+		b = appendOverloads(b, r.s.cfg.Admission.Status().Episodes, trusted)
 	}
 	if id := r.s.cfg.Bridge.BridgeID(); id != "" { // Nactor only: two bridges between the same servers would keep instances alive forever
 		b = wire.AppendString(append(b, `,"bridge":`...), id)

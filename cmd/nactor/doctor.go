@@ -29,8 +29,9 @@ func doctorCommand() *cobra.Command {
 suggests a fix for each problem. It changes nothing.
 
 It checks for misspelled or ignored settings, low disk space, closed ports, clock
-skew, resource limits, nodes that disagree, and default passwords and keys. On Linux
-it uses the flags and environment that the running server was started with.
+skew, resource limits, overload, nodes that disagree, and default passwords and keys.
+It shows how many more clients each node has memory for. On Linux it uses the flags
+and environment that the running server was started with.
 
 Exits with 1 if any finding has the level "wrong", as when no server is running, and
 with 0 otherwise.`,

@@ -69,6 +69,27 @@ groups:
         annotations:
           summary: "{{ $labels.instance }} rejected large requests for lack of memory"
           description: Give it more memory.
+      - alert: NactorMemoryRunsOut
+        expr: nactor_memory_held_bytes{job="nactor"} > 0.8 * (nactor_memory_admission_limit_bytes{job="nactor"} > 0)
+        for: 2m
+        labels: {severity: warning}
+        annotations:
+          summary: "{{ $labels.instance }} holds over 80% of the memory from which it rejects new clients"
+          description: Give it more memory, or add nodes. Run nactor doctor to see how many more clients fit.
+      - alert: NactorRequestsWait
+        expr: rate(nactor_overload_wait_seconds_total{job="nactor"}[2m]) > 1
+        for: 5m
+        labels: {severity: warning}
+        annotations:
+          summary: "{{ $labels.instance }} is overloaded, and requests keep waiting for their turn"
+          description: Run nactor doctor to see the heaviest clients. Fix them, or give the node more CPU or a faster disk.
+      - alert: NactorOverloadRejections
+        expr: rate(nactor_overload_rejected_total{job="nactor"}[2m]) > 0
+        for: 3m
+        labels: {severity: critical}
+        annotations:
+          summary: "{{ $labels.instance }} keeps rejecting clients for lack of {{ $labels.resource }}"
+          description: Run nactor doctor to see the heaviest clients. Fix them, or give the nodes more of that resource.
       - alert: NactorFilesRunOut
         expr: process_open_fds{job="nactor"} > 0.8 * process_max_fds{job="nactor"}
         for: 5m

@@ -3421,6 +3421,17 @@ paths:
                   token_valid: {type: string, enum: ['true', 'false'], description: 'With `checks`: whether the request has a valid token.'}
                   default_password: {type: string, enum: ['true', 'false', unknown], description: 'With `checks`: whether the user `nacos` has the default password.'}
                   default_token_key: {type: string, enum: ['true', 'false', unknown], description: 'With `checks`: whether the default token key of Nacos is accepted.'}
+                  overloads:
+                    type: array
+                    description: 'With `checks`: the current overloads of this node. Omitted if there are none.'
+                    items:
+                      type: object
+                      properties:
+                        resource: {type: string, enum: [cpu, memory]}
+                        since: {type: string, format: date-time}
+                        rejected: {type: integer, description: Requests and connections.}
+                        heaviest: {$ref: '#/components/schemas/HeaviestClients'}
+                      required: [resource, since, rejected]
                   bridge: {type: string, description: Id of this server's bridge to a remote server. Omitted if there is none.}
                 required: [version, standalone_mode, function_mode, auth_enabled, auth_admin_request]
                 additionalProperties: false
@@ -3635,6 +3646,7 @@ paths:
                         member: {type: string, description: The node concerned.}
                         version: {type: string}
                         dataModel: {type: string}
+                        heaviest: {$ref: '#/components/schemas/HeaviestClients'}
                         op: {type: string}
                         request: {type: string, description: As in the audit log.}
                         status: {type: integer, description: HTTP status.}
@@ -8468,6 +8480,16 @@ components:
           schema: {type: object, required: [code, message, data], properties: {code: {type: integer}, message: {type: string}}}
           example: {code: 20004, message: resource not found, data: the config does not exist}
   schemas:
+    HeaviestClients:
+      type: array
+      description: The clients with the largest part in an overload. Only for administrators.
+      items:
+        type: object
+        properties:
+          user: {type: string}
+          address: {type: string}
+          percent: {type: integer, description: 'Of the requests that had to wait, or of the memory that clients hold.'}
+        required: [address, percent]
     Rollout:
       type: object
       properties:

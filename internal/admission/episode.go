@@ -2,11 +2,10 @@ package admission
 
 import (
 	"cmp"
-	"fmt"
-	"net/netip"
 	"slices"
-	"strings"
 	"time"
+
+	"nactor/internal/events"
 )
 
 // Resource is what a node is short of.
@@ -30,6 +29,8 @@ const (
 	lastingWaits = 5 * time.Second
 	// calmTime is how long a node must do without both for the episode to end.
 	calmTime = time.Minute
+	// rankEvery is how often the heaviest clients of an episode are determined again.
+	rankEvery = 5 * time.Second
 
 	maxShares  = 3
 	maxCounted = 10_000 // clients whose requests are counted
@@ -41,19 +42,14 @@ type Episode struct {
 	Since    time.Time `json:"since"`
 	Ended    bool      `json:"-"`
 	Rejected uint64    `json:"rejected"`
-	Heaviest []Share   `json:"heaviest"`
+	Heaviest []Share   `json:"heaviest,omitempty"` // as of its latest overload; immutable
 }
 
-// Share is a client's part of the requests that had to wait, or of the memory that clients hold.
-type Share struct {
-	User    string     `json:"user,omitempty"`
-	Addr    netip.Addr `json:"address"`
-	Percent int        `json:"percent"`
-}
+// Share is a client's part of an overload.
+type Share = events.Share
 
-func (s Share) String() string {
-	return strings.TrimPrefix(fmt.Sprintf("%s@%s (%d%%)", s.User, s.Addr, s.Percent), "@")
-}
+// ClientsIn returns about how many 2.x clients, each with an instance, fit into some bytes.
+func ClientsIn(bytes int64) int64 { return max(bytes, 0) / (clientCost + itemCost) }
 
 // episodes tracks the overloads of each resource. [Controller.mu] guards it.
 type episodes [resourceCount]tracker
@@ -64,6 +60,7 @@ type tracker struct {
 	requests     map[Client]int64
 	waitingSince time.Time // zero unless requests have been waiting long
 	lastOverload time.Time
+	rankedAt     time.Time
 	current      *Episode
 }
 
@@ -92,11 +89,14 @@ func (e *episodes) observe(now time.Time, waited time.Duration, holders func() [
 		lasting := waited >= longWait && !t.waitingSince.IsZero() && now.Sub(t.waitingSince) >= lastingWaits
 		switch overloaded := t.rejected > t.seen || lasting; {
 		case overloaded && t.current == nil:
-			t.lastOverload, t.before = now, t.seen
+			t.lastOverload, t.rankedAt, t.before = now, now, t.seen
 			t.current = &Episode{Resource: Resource(r), Since: now, Rejected: t.rejected - t.before, Heaviest: heaviest()}
 			changed = append(changed, *t.current)
 		case overloaded:
 			t.lastOverload, t.current.Rejected = now, t.rejected-t.before
+			if now.Sub(t.rankedAt) >= rankEvery {
+				t.rankedAt, t.current.Heaviest = now, heaviest()
+			}
 		case t.current != nil && now.Sub(t.lastOverload) >= calmTime:
 			t.current.Ended = true
 			changed, t.current = append(changed, *t.current), nil
@@ -119,7 +119,7 @@ func (e *episodes) status() (rejected map[Resource]uint64, current []Episode) {
 	return rejected, current
 }
 
-// largest returns the clients with the largest amounts.
+// largest returns the clients with the largest amounts. One among hundreds of equals is not worth naming.
 func largest(amounts map[Client]int64) (shares []Share) {
 	var total int64
 	clients := make([]Client, 0, len(amounts))
@@ -128,7 +128,9 @@ func largest(amounts map[Client]int64) (shares []Share) {
 	}
 	slices.SortFunc(clients, func(a, b Client) int { return cmp.Or(cmp.Compare(amounts[b], amounts[a]), a.Addr.Compare(b.Addr)) })
 	for _, who := range clients[:min(len(clients), maxShares)] {
-		shares = append(shares, Share{who.User, who.Addr, int(100 * amounts[who] / max(total, 1))})
+		if percent := int(100 * amounts[who] / max(total, 1)); percent > 0 {
+			shares = append(shares, Share{User: who.User, Addr: who.Addr, Percent: percent})
+		}
 	}
 	return shares
 }

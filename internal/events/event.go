@@ -5,6 +5,7 @@ import (
 	"fmt"
 	"net/netip"
 	"strconv"
+	"strings"
 	"time"
 
 	"nactor/internal/auth"
@@ -58,6 +59,8 @@ type Details struct {
 	Version   string `json:"version,omitempty"`
 	DataModel string `json:"dataModel,omitempty"`
 
+	Heaviest []Share `json:"heaviest,omitempty"` // only administrators get them
+
 	Op      string            `json:"op,omitempty"`
 	Request string            `json:"request,omitempty"` // as in the audit log
 	Status  int               `json:"status,omitempty"`
@@ -69,6 +72,29 @@ type Details struct {
 }
 
 var noDetails Details
+
+// Share is a client's part of the requests that had to wait, or of the memory that clients hold.
+type Share struct {
+	User    string     `json:"user,omitempty"`
+	Addr    netip.Addr `json:"address"`
+	Percent int        `json:"percent"`
+}
+
+func (s Share) String() string {
+	if s.User == "" {
+		return fmt.Sprintf("%s (%d%%)", s.Addr, s.Percent)
+	}
+	return fmt.Sprintf("%s at %s (%d%%)", s.User, s.Addr, s.Percent)
+}
+
+// JoinShares lists shares, separated by commas.
+func JoinShares(shares []Share) string {
+	list := make([]string, len(shares))
+	for i, s := range shares {
+		list[i] = s.String()
+	}
+	return strings.Join(list, ", ")
+}
 
 // Availability says that an event changed whether its service has a healthy and enabled instance.
 type Availability string

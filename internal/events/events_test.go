@@ -413,3 +413,18 @@ func TestHangingFilesBlockNobody(t *testing.T) {
 		}
 	})
 }
+
+func TestOnlyAdministratorsSeeHeaviestClients(t *testing.T) {
+	all, tl := cluster(t, 2)
+	heaviest := []Share{{"ann", netip.MustParseAddr("10.1.1.1"), 90}}
+	all[1].Record(Event{Kind: NodeOverloaded, Details: &Details{Heaviest: heaviest}})
+	if got := pageOf(t, tl, Query{Filter: Filter{IP: "10.1.1.1"}, Limit: 9}).Events; len(got) != 1 || !slices.Equal(got[0].Heaviest, heaviest) {
+		t.Errorf("an administrator finds %+v", got)
+	}
+	if got := pageOf(t, tl, Query{Filter: Filter{Reader: &Reader{}}, Limit: 9}).Events; len(got) != 1 || got[0].Heaviest != nil {
+		t.Errorf("a reader finds %+v", got)
+	}
+	if got := pageOf(t, tl, Query{Filter: Filter{Reader: &Reader{}, IP: "10.1.1.1"}, Limit: 9}).Events; len(got) != 0 {
+		t.Errorf("a reader who guesses the address finds %+v", got)
+	}
+}

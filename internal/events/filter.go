@@ -16,7 +16,7 @@ import (
 type Filter struct {
 	Since, Until time.Time // inclusive, exclusive
 	Resource               // with both Service and DataID, either matches
-	IP           string    // of an instance, a caller, a node, or a subscriber that a delivery names
+	IP           string    // of an instance, a caller, a node, or a client that a delivery or an overload names
 	User         string
 	Kinds        []Kind  // or families
 	Reader       *Reader // nil for an administrator
@@ -112,7 +112,8 @@ func (e *Event) mentions(ip string) bool {
 		host, _, _ := ipaddr.SplitHostPort(address)
 		return address == ip || host == ip
 	}
-	fromIP := e.Source.IsValid() && e.Source.String() == ip
+	fromIP := e.Source.IsValid() && e.Source.String() == ip ||
+		slices.ContainsFunc(e.Heaviest, func(s Share) bool { return s.Addr.String() == ip })
 	return e.IP == ip || fromIP || isAt(e.Member) || isAt(e.Slowest) || slices.ContainsFunc(e.Undelivered, isAt)
 }
 
@@ -148,6 +149,11 @@ func (m *matcher) decode(line []byte) (e Event, ok bool) {
 		}
 	}
 	e.Details = &Details{}
-	ok = json.Unmarshal(line, &e) == nil && m.matches(&e)
-	return e, ok
+	if json.Unmarshal(line, &e) != nil {
+		return e, false
+	}
+	if m.accounts != nil {
+		e.Heaviest = nil // before the match, which would reveal them
+	}
+	return e, m.matches(&e)
 }

@@ -47,6 +47,10 @@ var (
 	NodeLeft    = kind("node.left", nodes)
 	NodeLost    = kind("node.lost", nodes)
 
+	// These have the Cause [CPU] or [Memory], the Heaviest clients, and the Count of rejections so far.
+	NodeOverloaded    = kind("node.overloaded", nodes)
+	NodeOverloadEnded = kind("node.overload-ended", nodes)
+
 	UpgradeSwitched   = kind("upgrade.switched", nodes)
 	DoubleWriteClosed = kind("upgrade.double-write-closed", nodes)
 	LossAccepted      = kind("upgrade.loss-accepted", nodes)
@@ -81,6 +85,10 @@ const (
 	Restore          Cause = "restore"
 	Rollback         Cause = "rollback"
 	Rollout          Cause = "rollout"
+
+	// Of an overload:
+	CPU    Cause = "cpu"
+	Memory Cause = "memory"
 
 	// Of [Omitted]:
 	RateLimit Cause = "rate-limit"

@@ -12,6 +12,7 @@ type Kind string
 // The kinds.
 const (
 	NodeLost           Kind = "node.lost"
+	NodeOverloaded     Kind = "node.overloaded"
 	ServiceUnavailable Kind = "service.unavailable"
 	ServiceRecovered   Kind = "service.recovered"
 	RolloutRolledBack  Kind = "rollout.rolled-back"
@@ -22,7 +23,7 @@ const (
 
 // Kinds returns the kinds that a target can select, the most urgent first.
 func Kinds() []Kind {
-	return []Kind{NodeLost, ServiceUnavailable, RolloutRolledBack, ServiceRecovered, ConfigPublished}
+	return []Kind{NodeLost, ServiceUnavailable, NodeOverloaded, RolloutRolledBack, ServiceRecovered, ConfigPublished}
 }
 
 // event is what a target learns of an [events.Event]. Receivers and other nodes read its JSON, so only
@@ -41,12 +42,14 @@ type event struct {
 	User   string       `json:"user,omitempty"`
 	MD5    string       `json:"md5,omitempty"`
 	Gray   string       `json:"gray,omitempty"`
+
+	Heaviest []events.Share `json:"heaviest,omitempty"`
 }
 
 func eventOf(kind Kind, e *events.Event) event {
 	return event{
 		ID: e.ID, Time: e.Time, Kind: kind, Resource: e.Resource, IP: e.IP, Port: e.Port,
-		Member: e.Member, Cause: e.Cause, Reason: e.Reason, User: e.User, MD5: e.MD5, Gray: e.Gray,
+		Member: e.Member, Cause: e.Cause, Reason: e.Reason, User: e.User, MD5: e.MD5, Gray: e.Gray, Heaviest: e.Heaviest,
 	}
 }
 

@@ -1,6 +1,7 @@
 package webhook
 
 import (
+	"bytes"
 	"context"
 	"encoding/json"
 	"log/slog"
@@ -59,6 +60,7 @@ type Notifier struct {
 
 	mu             sync.Mutex
 	losses, outbox queue
+	overloads      queue
 	dropped        int // since the last batch
 	outages        outages
 	seen           seenSet
@@ -89,6 +91,8 @@ func (n *Notifier) Observe(e events.Event) {
 	switch {
 	case e.Availability == events.Lost:
 		q, kind = &n.losses, ServiceUnavailable
+	case kind == NodeOverloaded:
+		q = &n.overloads
 	case kind != NodeLost && kind != ConfigPublished && kind != RolloutRolledBack:
 		return
 	}
@@ -128,7 +132,18 @@ func (n *Notifier) Run(ctx context.Context) {
 
 // pass gives this node's events to all nodes. The first that accepts them sends them.
 func (n *Notifier) pass(ctx context.Context) {
-	b := n.nextBatch()
+	n.passBatch(ctx, n.nextBatch(), "")
+	n.mu.Lock()
+	overloads := batch{Events: n.overloads.take(math.MaxInt)}
+	n.mu.Unlock()
+	n.passBatch(ctx, overloads, laterKinds)
+}
+
+// laterKinds precedes a batch with kinds that 0.3.0 would drop, or send as an empty message. Such a node
+// cannot decode it, and so leaves it to the next.
+const laterKinds = "+"
+
+func (n *Notifier) passBatch(ctx context.Context, b batch, prefix string) {
 	if len(b.Losses)+len(b.Events)+b.Dropped == 0 {
 		return
 	}
@@ -141,7 +156,7 @@ func (n *Notifier) pass(ctx context.Context) {
 			continue
 		}
 		encoded, _ := json.Marshal(b) // cannot fail for strings, numbers and current times
-		accepted := n.cfg.Pass(ctx, node, encoded)
+		accepted := n.cfg.Pass(ctx, node, append([]byte(prefix), encoded...))
 		b.Taken = b.Taken || accepted
 	}
 }
@@ -166,7 +181,7 @@ func (n *Notifier) available(r events.Resource) bool {
 // Receive takes the events of another node, and reports whether it has accepted them.
 func (n *Notifier) Receive(encoded []byte) bool {
 	var b batch
-	if json.Unmarshal(encoded, &b) != nil {
+	if json.Unmarshal(bytes.TrimPrefix(encoded, []byte(laterKinds)), &b) != nil {
 		return false
 	}
 	n.mu.Lock()

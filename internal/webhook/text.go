@@ -8,6 +8,7 @@ import (
 	"unicode"
 
 	"nactor/internal/errdefs"
+	"nactor/internal/events"
 )
 
 // Limits on a chat message. Slack allows 3,000 characters in a block, and DingTalk and Feishu 20,000
@@ -20,6 +21,7 @@ const (
 
 var headings = map[Kind]string{
 	NodeLost:           "node lost",
+	NodeOverloaded:     "node overloaded",
 	ServiceUnavailable: "no available instance",
 	ServiceRecovered:   "service recovered",
 	RolloutRolledBack:  "rollout rolled back",
@@ -75,6 +77,11 @@ func (e *event) line() string {
 	add(", user ", inert(e.User))
 	add(", cause ", inert(string(e.Cause)))
 	add(": ", inert(e.Reason))
+	heaviest := slices.Clone(e.Heaviest)
+	for i, s := range heaviest {
+		heaviest[i].User, heaviest[i].Addr = inert(s.User), s.Addr.WithZone("") // a proxy may forward any zone
+	}
+	add(", heaviest clients: ", events.JoinShares(heaviest))
 	return line
 }
 

@@ -9,6 +9,7 @@ import (
 	"log/slog"
 	"net/http"
 	"net/http/httptest"
+	"net/netip"
 	"slices"
 	"strings"
 	"sync"
@@ -33,6 +34,7 @@ type rig struct {
 
 	mu        sync.Mutex
 	dead      map[string]bool
+	old       string // the node that runs 0.3.0
 	available map[string]bool
 	replies   []int // statuses of the next responses
 	bodies    []string
@@ -76,7 +78,7 @@ func (r *rig) view(k naming.Key) *naming.View {
 
 func (r *rig) pass(_ context.Context, node string, batch []byte) bool {
 	r.mu.Lock()
-	dead := r.dead[node]
+	dead := r.dead[node] || node == r.old && !json.Valid(batch)
 	r.mu.Unlock()
 	return !dead && r.nodes[node[0]-'0'].Receive(batch)
 }
@@ -184,6 +186,28 @@ func TestOneMessageForOneEvent(t *testing.T) {
 		r.nodes[2].Observe(e) // a late copy
 		r.nodes[2].Observe(published("a"))
 		r.expect(time.Minute, "1: config.published a")
+	})
+}
+
+func TestOverload(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		r := newRig(t, Target{Format: DingTalk})
+		overload := func(sender string) {
+			t.Helper()
+			e := recorded(events.NodeOverloaded, events.Resource{}, "x")
+			e.Cause, e.Heaviest = events.CPU, []events.Share{{User: "@all", Addr: netip.MustParseAddr("10.0.0.7"), Percent: 93}}
+			r.nodes[2].Observe(e)
+			r.nodes[2].Observe(recorded(events.NodeOverloadEnded, events.Resource{}, "x"))
+			want := ` x, cause cpu, heaviest clients: ＠all at 10.0.0.7 (93%)\n\nSent by ` + sender
+			if got := r.after(settle); len(got) != 1 || !strings.Contains(got[0], "Nactor: node overloaded") || !strings.Contains(got[0], want) {
+				t.Errorf("got %q, want one message with %q", got, want)
+			}
+		}
+		overload("0")
+		r.mu.Lock()
+		r.old = "0"
+		r.mu.Unlock()
+		overload("1")
 	})
 }
 

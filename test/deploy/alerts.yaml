@@ -7,6 +7,10 @@ tests:
       - {series: 'http_server_requests_seconds_count{job="nactor", instance="a", status="503", uri="/v1/console/health/readiness"}', values: 0+600x120}
       - {series: 'nacos_monitor{job="nactor", instance="a", module="naming", name="ipCount"}', values: 100x120}
       - {series: 'nactor_info{job="nactor", instance="a", version="1", commit="1"}', values: 1x120}
+      - {series: 'nactor_memory_held_bytes{job="nactor", instance="a"}', values: 90x120}
+      - {series: 'nactor_memory_admission_limit_bytes{job="nactor", instance="a"}', values: 0x120}
+      - {series: 'nactor_overload_wait_seconds_total{job="nactor", instance="a"}', values: 0x50 9000x69}
+      - {series: 'nactor_overload_rejected_total{job="nactor", instance="a", resource="cpu"}', values: 0x50 9000x69}
       - {series: 'up{job="nactor", instance="b"}', values: 0x120}
       - {series: 'http_server_requests_seconds_count{job="nactor", instance="b", status="503", uri="/v1/cs/configs"}', values: 0+600x120}
       - {series: 'nacos_monitor{job="nactor", instance="b", module="naming", name="ipCount"}', values: 50x120}
@@ -18,12 +22,19 @@ tests:
       - {series: 'nactor_replication_alone_total{job="nactor", instance="b"}', values: 0+1x120}
       - {series: 'nactor_beats_dropped_total{job="nactor", instance="b"}', values: 0+1x120}
       - {series: 'nactor_request_memory_refused_total{job="nactor", instance="b"}', values: 0+1x120}
+      - {series: 'nactor_memory_held_bytes{job="nactor", instance="b"}', values: 90x120}
+      - {series: 'nactor_memory_admission_limit_bytes{job="nactor", instance="b"}', values: 100x120}
+      - {series: 'nactor_overload_wait_seconds_total{job="nactor", instance="b"}', values: 0+600x120}
+      - {series: 'nactor_overload_rejected_total{job="nactor", instance="b", resource="cpu"}', values: 0+1x120}
       - {series: 'process_open_fds{job="nactor", instance="b"}', values: 900x120}
       - {series: 'process_max_fds{job="nactor", instance="b"}', values: 1000x120}
     promql_expr_test:
       - expr: count(ALERTS{instance!="a"})
         eval_time: 1h
-        exp_samples: [{value: 12}]
+        exp_samples: [{value: 15}]
       - expr: ALERTS{instance="a"}
         eval_time: 1h
+        exp_samples: []
+      - expr: ALERTS{instance="a", alertstate="firing"} # just after its burst of overload
+        eval_time: 52m
         exp_samples: []

@@ -41,7 +41,7 @@ const lowFileLimit = 10_000
 func runChecks(all []member) (out []Finding) {
 	checks := []func([]member) []Finding{
 		checkMembers, checkViews, checkLinks, checkPorts, checkClocks, checkReleases, checkSettings, checkLimits, checkBalance,
-		checkAuth,
+		checkMemory, checkFailover, checkOverloads, checkAuth,
 	}
 	for _, check := range checks {
 		out = append(out, check(all)...)

@@ -56,6 +56,8 @@ type serverState struct {
 	TokenValid      string `json:"token_valid"`
 	DefaultKey      string `json:"default_token_key"` // it accepts tokens signed with Nacos's default key
 	DefaultPassword string `json:"default_password"`  // the user nacos has the password nacos
+
+	Overloads []overload `json:"overloads"` // none up to 0.3.0
 }
 
 // Cluster checks a running server and all nodes of its cluster. The server may be a load balancer.

@@ -6,13 +6,14 @@ import (
 	"github.com/prometheus/client_golang/prometheus"
 
 	"nactor/internal/admission"
+	"nactor/internal/events"
 )
 
 // startAdmission starts the admission control that HTTP and gRPC share.
 func (n *Node) startAdmission(context.Context) error {
 	n.admission = admission.New(admission.Options{
 		Memory: admission.MemoryLimit(), Disabled: !n.cfg.Admission, Reconnecting: n.views.Reconnecting,
-		OnEpisode: func(e admission.Episode) { n.logs.Main.Warn("overload", "episode", e) },
+		OnEpisode: n.reportEpisode,
 	})
 	n.run(func(ctx context.Context) { n.failOn(n.admission.Run(ctx)) })
 	return nil
@@ -38,4 +39,17 @@ func (n *Node) admissionMetrics(r registry) {
 			ConstLabels: prometheus.Labels{"resource": resource.String()},
 		}, func() float64 { return float64(status().Rejected[resource]) }))
 	}
+}
+
+// reportEpisode logs and records that an overload has begun or ended.
+func (n *Node) reportEpisode(e admission.Episode) {
+	kind, log, message := events.NodeOverloaded, n.logs.Main.Warn, "this node is overloaded; run nactor doctor"
+	if e.Ended {
+		kind, log, message = events.NodeOverloadEnded, n.logs.Main.Info, "this node is no longer overloaded"
+	}
+	log(message, "resource", e.Resource, "rejected", e.Rejected, "heaviest", events.JoinShares(e.Heaviest))
+	n.events.Record(events.Event{
+		Kind: kind, Origin: events.Origin{Cause: events.Cause(e.Resource.String())},
+		Details: &events.Details{Member: n.directory.Addr, Count: int(e.Rejected), Heaviest: e.Heaviest},
+	})
 }

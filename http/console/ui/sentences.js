@@ -52,6 +52,10 @@ const happenings = {
   'node.joined': (e, v) => [t('Node {member} joined the cluster.', v)],
   'node.left': (e, v) => [t('Node {member} left the cluster.', v)],
   'node.lost': (e, v) => [t('Node {member} was lost: it stopped responding.', v)],
+  'node.overloaded': (e, v) => [e.cause === 'memory' ? t('Node {member} is overloaded: memory is short.', v)
+    : t('Node {member} is overloaded: requests have to wait.', v), heaviest(e)],
+  'node.overload-ended': (e, v) => [e.cause === 'memory' ? t('Node {member} has enough memory again.', v)
+    : t('Node {member} keeps up with its requests again.', v), t('Rejected requests and connections: {n}.', { n: number(e.count ?? 0) }), heaviest(e)],
   'upgrade.switched': e => [t('The cluster switched to the data model {model}.', { model: e.dataModel })],
   'upgrade.double-write-closed': () => [t('Double write was turned off.')],
   'upgrade.loss-accepted': e => [t('The loss of instances in the switch to 2.0 was accepted: {n}.', { n: number(e.count) })],
@@ -63,6 +67,9 @@ const happenings = {
 }
 
 const step = ({ params: p }) => p?.steps && t('Step {step} of {steps}; canaries: {n}.', { step: p.step, steps: Number(p.steps) + 1, n: p.clients })
+
+const share = ({ user, address, percent }) => [user && `${user} @ `, client(address), ` (${percent}%)`]
+const heaviest = e => e.heaviest && t('Heaviest clients: {clients}.', { clients: html`<span>${e.heaviest.map((s, i) => [i > 0 && ', ', share(s)])}</span>` })
 
 function publication(e, v) {
   if (e.gray) return t('Gray release {gray} of {what} was published.', v)
@@ -109,6 +116,8 @@ const causes = {
   __proto__: null,
   request: () => null,
   rollback: () => null,
+  cpu: () => null,
+  memory: () => null,
   heartbeat: () => t('A heartbeat arrived.'),
   'heartbeats-missed': e => e.lastHeartbeat ? t('It missed its heartbeats; the last was at {time}.', { time: time(e.lastHeartbeat) }) : t('It missed its heartbeats.'),
   'connection-closed': () => t('Its connection closed.'),
@@ -163,7 +172,7 @@ const troubles = ['instance.unhealthy', 'instance.removed', 'instance.offline', 
 
 // severity returns the class that marks an event in the list: bad, warn, change, or none.
 export function severity(e) {
-  if (e.availability === 'lost' || ['node.lost', 'rollout.rolled-back'].includes(e.kind)) return 'bad'
+  if (e.availability === 'lost' || ['node.lost', 'node.overloaded', 'rollout.rolled-back'].includes(e.kind)) return 'bad'
   if (troubles.includes(e.kind) || (e.delivered ?? 0) < e.subscribers) return 'warn'
   return /^(config|rollout|admin|upgrade)\./.test(e.kind) || e.operator ? 'change' : ''
 }

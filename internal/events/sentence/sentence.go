@@ -43,6 +43,8 @@ var verbs = map[events.Kind]string{
 	events.NodeJoined:         "joined the cluster",
 	events.NodeLeft:           "left the cluster",
 	events.NodeLost:           "was lost",
+	events.NodeOverloaded:     "is overloaded",
+	events.NodeOverloadEnded:  "is no longer overloaded",
 	events.DoubleWriteClosed:  "double write was closed",
 }
 
@@ -92,6 +94,8 @@ func happening(e events.Event) string {
 		return configChange(e, verb) + caller(e) + why(e)
 	case family == "delivery":
 		return delivery(e)
+	case e.Kind == events.NodeOverloaded, e.Kind == events.NodeOverloadEnded:
+		return overload(e, verb)
 	case family == "node":
 		return fmt.Sprint("node ", e.Member, " ", verb, optional(" (Nactor %s)", e.Version), why(e))
 	case family == "rollout":
@@ -191,6 +195,14 @@ func rollout(e events.Event, verb string) string {
 		text += fmt.Sprintf(" (step %s of %s)", step, e.Params["steps"])
 	}
 	return text + optional(": %s", e.Reason)
+}
+
+func overload(e events.Event, verb string) string {
+	text := fmt.Sprintf("node %s %s (%s)", e.Member, verb, e.Cause)
+	if e.Kind == events.NodeOverloadEnded {
+		text += fmt.Sprintf("; rejections: %d", e.Count)
+	}
+	return text + optional("; heaviest clients: %s", events.JoinShares(e.Heaviest))
 }
 
 func delivery(e events.Event) string {

@@ -19,6 +19,10 @@ func TestSentences(t *testing.T) {
 			"config d (namespace dev, group G): content was rolled back (MD5 a to b) by ann",
 		`"kind":"rollout.rolled-back","cause":"rollout","reason":"why","params":{"id":"ab","step":"1","steps":"3","code":"c"}`: "" +
 			"rollout ab was rolled back (step 1 of 3): why",
+		`"kind":"node.overloaded","member":"a:1","cause":"cpu","heaviest":[{"user":"ann","address":"::1","percent":90},{"address":"::2","percent":4}]`: "" +
+			"node a:1 is overloaded (cpu); heaviest clients: ann at ::1 (90%), ::2 (4%)",
+		`"kind":"node.overload-ended","member":"a:1","cause":"memory","count":7`: "" +
+			"node a:1 is no longer overloaded (memory); rejections: 7",
 		`"kind":"future.kind","cause":"future"`: "future.kind: future",
 	} {
 		var e events.Event
