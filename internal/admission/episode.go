@@ -48,6 +48,9 @@ type Episode struct {
 // Share is a client's part of an overload.
 type Share = events.Share
 
+// FailoverFactor is how many times its admission limit a node may hold for the clients of a failed node.
+const FailoverFactor = returningUntil / RejectFrom
+
 // ClientsIn returns about how many 2.x clients, each with an instance, fit into some bytes.
 func ClientsIn(bytes int64) int64 { return max(bytes, 0) / (clientCost + itemCost) }
 

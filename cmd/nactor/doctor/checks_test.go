@@ -94,13 +94,13 @@ func TestRunChecks(t *testing.T) {
 			all[1].metrics = map[string]float64{"process_max_fds": 1024, "process_open_fds": 1000}
 		}, "wrong open files 10.0.0.2:8848 has 1000"},
 		{"requests rejected for lack of memory", 3, func(all []member) { all[1].metrics = map[string]float64{"nactor_request_memory_refused_total": 7} }, "note memory 10.0.0.2:8848 has rejected 7 large requests"},
-		{"memory to spare", 3, func(all []member) { hold(all, 500, 40, 40, 40) }, ""},
+		{"memory for a failover beyond the limit", 3, func(all []member) { hold(all, 1200, 75, 75, 75) }, ""},
 		{"memory near the limit", 3, func(all []member) { hold(all, 100, 40, 90, 40) },
 			"note memory 10.0.0.2:8848 holds 90 MiB, and rejects new clients from 100 MiB: room for about 1"},
 		{"memory at the limit", 1, func(all []member) { hold(all, 100, 110) }, "wrong memory 10.0.0.1:8848 holds 110 MiB"},
-		{"no memory for a failover", 3, func(all []member) { hold(all, 1200, 75, 75, 75); all[1].metrics["nactor_connections"]++ },
+		{"no memory for a failover", 3, func(all []member) { hold(all, 5000, 75, 75, 75); all[1].metrics["nactor_connections"]++ },
 			"note failover if 10.0.0.2:8848 fails, the other nodes have room for only about"},
-		{"a failover to a node of 0.3.0", 3, func(all []member) { hold(all, 1200, 75, 75) }, ""},
+		{"a failover to a node of 0.3.0", 3, func(all []member) { hold(all, 5000, 75, 75) }, ""},
 		{"an overload without rejections", 3, func(all []member) { all[1].Overloads = []overload{{Resource: "cpu"}} },
 			"note overload 10.0.0.2:8848 has been overloaded (cpu)"},
 		{"an overload behind a load balancer", 4, func(all []member) {

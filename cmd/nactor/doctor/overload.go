@@ -26,10 +26,10 @@ func (m *member) memory() (held, limit float64) {
 	return m.metrics["nactor_memory_held_bytes"], m.metrics["nactor_memory_admission_limit_bytes"]
 }
 
-// room returns about how many more 2.x clients a node has memory for.
-func (m *member) room() int64 {
+// room returns about how many more 2.x clients a node has memory for, up to a multiple of its limit.
+func (m *member) room(factor float64) int64 {
 	held, limit := m.memory()
-	return admission.ClientsIn(int64(limit - held))
+	return admission.ClientsIn(int64(factor*limit - held))
 }
 
 // checkMemory reports how far each node is from its admission limit.
@@ -40,7 +40,7 @@ func checkMemory(all []member) (out []Finding) {
 			continue
 		}
 		found := fmt.Sprintf("%s holds %.0f MiB, and rejects new clients from %.0f MiB", m.address, held/(1<<20), limit/(1<<20))
-		room := fmt.Sprintf(": room for about %d more 2.x clients", m.room())
+		room := fmt.Sprintf(": room for about %d more 2.x clients", m.room(1))
 		const advice = "give it more memory, or add nodes if it has many clients"
 		switch {
 		case held >= limit:
@@ -65,10 +65,10 @@ func checkFailover(all []member) (out []Finding) {
 		if _, limit := m.memory(); limit == 0 {
 			return nil // its room is unknown
 		}
-		total += m.room()
+		total += m.room(admission.FailoverFactor)
 	}
 	for _, m := range up {
-		clients, room := int64(m.metrics["nactor_connections"]), total-m.room()
+		clients, room := int64(m.metrics["nactor_connections"]), total-m.room(admission.FailoverFactor)
 		if clients-room > worst {
 			worst = clients - room
 			out = []Finding{finding("failover", Note,
