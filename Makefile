@@ -23,7 +23,7 @@ DURATION ?= 1h
 # SHORT=-short selects the part of a suite that make ci runs.
 SHORT ?=
 # All packages except the suites that have their own targets.
-UNITS = $$(go list ./... | grep -vE '/test/(api|conformance|console|faults|replace|sim|system|update)$$')
+UNITS = $$(go list ./... | grep -vE '/test/(api|conformance|console|faults|overload|replace|sim|system|update)$$')
 # go test, with the results recorded for the summary printed by .ci/stages.
 GOTEST = go tool gotestsum --format standard-quiet --hide-summary skipped --jsonfile target/results/$@.json -- -vet=off
 # Suites that run real processes mostly wait, and depend on files that the test cache does not track.
@@ -58,7 +58,7 @@ ci: ## run the checks that every change must pass (called by .ci/run)
 
 .PHONY: ci-full
 ci-full: ## run the checks that every release must pass, including the long tests (needs root)
-	@SHORT= SEEDS=100 SEED=2 .ci/stages $(STAGES) conformance replace fuzz systems packages-try deploy
+	@SHORT= SEEDS=100 SEED=2 .ci/stages $(STAGES) conformance replace overload fuzz systems packages-try deploy
 
 .PHONY: vet
 vet: ## run gofmt and go vet
@@ -94,6 +94,10 @@ system: ## test real servers: health checks, switches, backup, import, bridge, d
 .PHONY: faults
 faults: ## test faults and the 1.x to 2.0 upgrade on real clusters under load (partitions need root)
 	$(SUITE) -parallel 4 -skip '^TestSoak$$' ./test/faults
+
+.PHONY: overload
+overload: ## overload clusters that have CPU and memory limits, and judge what others notice (needs root, and an idle machine)
+	$(SUITE) ./test/overload
 
 .PHONY: soak
 soak: ## run a cluster under load and faults for DURATION (1h), and check for leaks (partitions need root)

@@ -6,7 +6,7 @@ import (
 	"encoding/json"
 	"fmt"
 	"net"
-	"sync"
+	"net/netip"
 	"sync/atomic"
 
 	"google.golang.org/grpc"
@@ -24,7 +24,7 @@ type Client struct {
 	tcp    atomic.Pointer[net.TCPConn]
 	cancel context.CancelFunc
 	onPush func(serviceInfo []byte)
-	reads  sync.WaitGroup
+	ended  chan struct{} // nil until the stream is set up
 }
 
 // bufferSize is the size of each connection's buffers. SDKs use more, which here would only cost
@@ -34,12 +34,21 @@ const bufferSize = 2 << 10
 // Connect connects to the gRPC port at addr and sends the setup request. If onPush is not nil, it
 // is called with the JSON of each pushed service, one at a time.
 func Connect(ctx context.Context, addr string, onPush func(serviceInfo []byte)) (*Client, error) {
+	return ConnectFrom(ctx, netip.Addr{}, addr, onPush)
+}
+
+// ConnectFrom is [Connect] from a local address, unless that is zero.
+func ConnectFrom(ctx context.Context, source netip.Addr, addr string, onPush func(serviceInfo []byte)) (*Client, error) {
+	var dialer net.Dialer
+	if source.IsValid() {
+		dialer.LocalAddr = &net.TCPAddr{IP: source.AsSlice()}
+	}
 	c := &Client{onPush: onPush}
 	conn, err := grpc.NewClient("passthrough:///"+addr,
 		grpc.WithTransportCredentials(insecure.NewCredentials()), grpc.WithDisableServiceConfig(), grpc.WithDisableRetry(),
 		grpc.WithReadBufferSize(bufferSize), grpc.WithWriteBufferSize(bufferSize), grpc.WithIdleTimeout(0),
 		grpc.WithContextDialer(func(ctx context.Context, addr string) (net.Conn, error) {
-			conn, err := (&net.Dialer{}).DialContext(ctx, "tcp", addr)
+			conn, err := dialer.DialContext(ctx, "tcp", addr)
 			if err == nil {
 				c.tcp.Store(conn.(*net.TCPConn))
 			}
@@ -66,7 +75,8 @@ func Connect(ctx context.Context, addr string, onPush func(serviceInfo []byte)) 
 		c.Close()
 		return nil, fmt.Errorf("set up a client at %s: %w", addr, err)
 	}
-	c.reads.Go(c.read)
+	c.ended = make(chan struct{})
+	go c.read()
 	return c, nil
 }
 
@@ -76,6 +86,7 @@ func newPayload(kind, body string) *grpcpb.Payload {
 
 // read receives and acks pushes until the stream ends.
 func (c *Client) read() {
+	defer close(c.ended)
 	for {
 		in := &grpcpb.Payload{}
 		if c.stream.RecvMsg(in) != nil {
@@ -128,6 +139,15 @@ func (c *Client) Subscribe(ctx context.Context, service string) error {
 		`{"requestId":"1","namespace":"public","serviceName":%q,"groupName":"DEFAULT_GROUP","subscribe":true,"clusters":""}`, service))
 }
 
+// Publish publishes a config.
+func (c *Client) Publish(ctx context.Context, dataID, content string) error {
+	return c.call(ctx, "ConfigPublishRequest", fmt.Sprintf(
+		`{"requestId":"1","tenant":"","dataId":%q,"group":"DEFAULT_GROUP","content":%q}`, dataID, content))
+}
+
+// Ended returns a channel that is closed when the connection is.
+func (c *Client) Ended() <-chan struct{} { return c.ended }
+
 // CheckHealth sends a HealthCheckRequest, which keeps the connection alive.
 func (c *Client) CheckHealth(ctx context.Context) error {
 	return c.call(ctx, "HealthCheckRequest", `{"requestId":"1"}`)
@@ -137,7 +157,9 @@ func (c *Client) CheckHealth(ctx context.Context) error {
 func (c *Client) Close() {
 	c.cancel()
 	c.conn.Close()
-	c.reads.Wait()
+	if c.ended != nil {
+		<-c.ended
+	}
 }
 
 // Abort drops the connection with a TCP reset, as if the process had died.

@@ -15,24 +15,29 @@ import (
 // awaitTurn delays the request while the node is overloaded, and returns an error if it must be rejected.
 func (r *request) awaitTurn() (err error) {
 	r.hadTurn = true
-	lane := admission.Read
+	class := admission.Read
 	switch {
 	case r.op.is(probe | exportsMetrics):
 		return nil
 	case r.op.is(heartbeat):
-		lane = admission.KeepAlive
-	case r.op.access == clientWrite:
-		lane = admission.Registration
-	case r.op.access == configWrite:
-		lane = admission.Publication
+		class = admission.KeepAlive
+	case r.op.is(registration) && string(r.raw("ephemeral")) != "false":
+		class = admission.Registration
+	case r.op.access == clientWrite, r.op.access == configWrite:
+		class = admission.Durable
 	}
 	control, ok := r.s.cfg.Admission, false
-	if r.ticket, ok = control.TryEnter(lane); ok || r.op.is(calledByNodes|peerBody) && r.fromNode() {
+	if r.seat, ok = control.TryEnter(class); ok || r.fromPeer() {
 		return nil
 	}
 	who := admission.Client{User: r.caller.Name, Addr: r.clientAddr(), Conn: r.Conn()}
-	r.ticket, err = control.Wait(r.s.stopping, lane, who, r.op.is(vital))
+	r.seat, err = control.Wait(r.s.stopping, class, who, r.op.is(critical))
 	return err
+}
+
+// fromPeer reports whether this is traffic between nodes, which Java nodes send over HTTP.
+func (r *request) fromPeer() bool {
+	return (r.op.is(calledByNodes|peerBody) || r.op.access == clusterOnly || r.op.access == unsupported) && r.fromNode()
 }
 
 // endTurn ends the request's turn. One that has failed before waits now, so that a loop of those is paced too.
@@ -40,8 +45,8 @@ func (r *request) endTurn() {
 	if !r.hadTurn {
 		_ = r.awaitTurn() // it has its response
 	}
-	r.ticket.Leave()
-	if c, ok := r.Conn().(*clientConn); ok && c.holding != nil && c.holding.Transient {
+	r.seat.Leave()
+	if c, ok := r.Conn().(*clientConn); ok && c.holding.Transient() {
 		r.SetConnectionClose()
 	}
 }
@@ -56,8 +61,7 @@ func (r *request) overloaded(err error) {
 // proxies vouch for, or else the peer's.
 func (r *request) clientAddr() netip.Addr {
 	addr := r.remoteIP()
-	trusted := func(p netip.Prefix) bool { return p.Contains(addr) }
-	if !slices.ContainsFunc(r.s.cfg.TrustedProxies, trusted) {
+	if !r.s.cfg.Admission.IsProxy(addr) {
 		return addr
 	}
 	hops := bytes.Split(bytes.Join(r.Request.Header.PeekAll(forwardedHeader), []byte(",")), []byte(","))
@@ -66,7 +70,7 @@ func (r *request) clientAddr() netip.Addr {
 		if err != nil {
 			break
 		}
-		if addr = next.Unmap(); !slices.ContainsFunc(r.s.cfg.TrustedProxies, trusted) {
+		if addr = next.Unmap(); !r.s.cfg.Admission.IsProxy(addr) {
 			break
 		}
 	}
@@ -78,8 +82,8 @@ func (r *request) admitGrowth(key naming.Key, cmd naming.Command) error {
 	if !r.s.cfg.Admission.Tracking() {
 		return nil
 	}
-	items, metadata := naming.Growth(r.s.cfg.Reader.View(key), cmd)
-	return r.delayRejection(r.s.cfg.Admission.Register(r.clientAddr(), admission.RegistryCost(items, metadata)))
+	cost := admission.RegistryCost(naming.Growth(r.s.cfg.Reader.View(key), cmd))
+	return r.delayRejection(r.s.cfg.Admission.Register(r.clientAddr(), cost))
 }
 
 // admitListeners returns an error if a long poll is larger than the connection's earlier ones, and memory is
@@ -98,8 +102,8 @@ func (r *request) admitListeners(n int) error {
 
 func (r *request) delayRejection(err error) error {
 	if err != nil {
-		r.ticket.Leave()
-		r.ticket = admission.Ticket{}
+		r.seat.Leave()
+		r.seat = admission.Seat{}
 		_ = wake.Sleep(r.s.stopping, admission.RejectionDelay) // a stop only ends it sooner
 	}
 	return err

@@ -44,11 +44,11 @@ func TestOverloadSparesProbesAndHeartbeats(t *testing.T) {
 	t.Parallel()
 	ctx, cancel := context.WithCancel(t.Context())
 	var control *admission.Controller
-	control = admission.New(admission.Options{Lap: func() {
+	control = admission.New(admission.Options{Yield: func() {
 		if _, open := control.TryEnter(admission.Read); !open {
 			<-ctx.Done()
 		}
-		time.Sleep(50 * time.Millisecond) // a slow lap
+		time.Sleep(50 * time.Millisecond) // a slow yield
 	}})
 	var running, requests sync.WaitGroup
 	defer running.Wait()
@@ -71,7 +71,7 @@ func TestOverloadSparesProbesAndHeartbeats(t *testing.T) {
 }
 
 func TestClientAddr(t *testing.T) {
-	s := New(complete(Config{TrustedProxies: []netip.Prefix{netip.MustParsePrefix("127.1.0.0/16")}}))
+	s := New(complete(Config{Admission: admission.New(admission.Options{Proxies: []netip.Prefix{netip.MustParsePrefix("127.1.0.0/16")}})}))
 	for _, tt := range []struct{ peer, forwarded, want string }{
 		{"127.0.0.2", "127.0.0.9", "127.0.0.2"},
 		{"127.1.0.1", "", "127.1.0.1"},

@@ -92,12 +92,11 @@ type Config struct {
 	// These require authentication on /v3/admin and /v3/console, even if Access does not.
 	AdminAPIAuth, ConsoleAPIAuth bool
 
-	Limits         Limits
-	Admission      *admission.Controller // nil admits everything
-	TrustedProxies []netip.Prefix        // whose X-Forwarded-For names the client for admission
-	ReadTimeout    time.Duration         // per request, or per 64 KiB of it; default 5 s
-	WriteTimeout   time.Duration         // per response, or per 64 KiB of it; default 10 s
-	IdleTimeout    time.Duration         // between requests; default 60 s
+	Limits       Limits
+	Admission    *admission.Controller // nil admits everything
+	ReadTimeout  time.Duration         // per request, or per 64 KiB of it; default 5 s
+	WriteTimeout time.Duration         // per response, or per 64 KiB of it; default 10 s
+	IdleTimeout  time.Duration         // between requests; default 60 s
 
 	// PushAllowed decides whether a client that connects from peer may have pushes sent to
 	// clientIP. It defaults to [DefaultPushAllowed] with TrustedCIDRs.

@@ -5,6 +5,7 @@ import (
 	"net/url"
 	"strings"
 	"time"
+	"unsafe"
 
 	"github.com/valyala/fasthttp"
 
@@ -196,6 +197,11 @@ func (r *request) getConfig() error {
 		r.setHeader(tagHeader, url.QueryEscape(tag))
 	}
 	if r.enveloped {
+		if len(c.Content) > maxPooledBody {
+			if err := r.reserveMemory(2 * int64(len(c.Content))); err != nil {
+				return err
+			}
+		}
 		r.text(c.Content)
 		return nil
 	}
@@ -203,7 +209,11 @@ func (r *request) getConfig() error {
 	// logged in.
 	r.setHeader("Content-Security-Policy", "sandbox")
 	r.SetContentType(mediaType(c.Type))
-	r.SetBodyString(c.Content)
+	if len(c.Content) > maxPooledBody { // all its listeners fetch it at once, so they share the cached copy
+		r.Response.SetBodyRaw(unsafe.Slice(unsafe.StringData(c.Content), len(c.Content)))
+	} else {
+		r.SetBodyString(c.Content)
+	}
 	return nil
 }
 

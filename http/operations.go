@@ -5,12 +5,12 @@ package http
 // Naming.
 var (
 	opRegisterInstance      = op(namingArea, clientWrite, (*request).registerInstance).with(registration)
-	opDeregisterInstance    = op(namingArea, clientWrite, (*request).deregisterInstance).with(registration | vital)
+	opDeregisterInstance    = op(namingArea, clientWrite, (*request).deregisterInstance).with(registration | critical)
 	opUpdateInstance        = op(namingArea, clientWrite, (*request).updateInstance)
 	opPatchInstance         = op(namingArea, clientWrite, (*request).patchInstance)
 	opShowInstance          = op(namingArea, clientRead, (*request).showInstance).with(mirrored)
 	opListInstances         = op(namingArea, clientRead, (*request).listInstances).with(mirrored)
-	opBeat                  = op(namingArea, clientWrite, (*request).beat).with(heartbeat | vital | servedIsolated)
+	opBeat                  = op(namingArea, clientWrite, (*request).beat).with(heartbeat | critical | servedIsolated)
 	opPutMetadata           = op(namingArea, clientWrite, (*request).putMetadata)
 	opRemoveMetadata        = op(namingArea, clientWrite, (*request).removeMetadata)
 	opInstanceStatuses      = op(namingArea, clientRead, (*request).instanceStatuses).with(calledByNodes).onService((*request).statusesKey)
@@ -67,7 +67,7 @@ var (
 	opSetCapacity      = op(configArea, admin, (*request).setCapacity)
 	opConfigHealth     = op(configArea, public, (*request).configHealth)
 	opConfigChanged    = op(configArea, clusterOnly, (*request).configChanged)
-	opGetConfig        = op(configArea, configRead, (*request).getConfig).with(vital)
+	opGetConfig        = op(configArea, configRead, (*request).getConfig).with(critical)
 	opShowConfig       = op(configArea, configRead, (*request).showConfig)
 	opSearchConfigs    = op(configArea, configRead, (*request).searchConfigs).with(filtered).onConfigs((*request).searchedConfigs)
 	opShowBeta         = op(configArea, configRead, (*request).showBeta)
@@ -109,7 +109,7 @@ var (
 
 // Accounts.
 var (
-	opLogin            = op(accountArea, public, (*request).login).with(vital)
+	opLogin            = op(accountArea, public, (*request).login).with(critical)
 	opListUsers        = op(accountArea, admin, (*request).listUsers)
 	opSearchUsers      = op(accountArea, admin, (*request).searchUsers)
 	opCreateUser       = op(accountArea, admin, (*request).createUser)
@@ -131,7 +131,7 @@ var (
 	opLiveness           = op(coreArea, public, (*request).liveness).with(probe)
 	opReadiness          = op(coreArea, public, (*request).readiness).with(probe)
 	opConsoleNotice      = op(coreArea, public, (*request).consoleNotice).with(absentIn142)
-	opServerState        = op(coreArea, public, (*request).serverState).with(vital)
+	opServerState        = op(coreArea, public, (*request).serverState).with(critical)
 	opShowProblems       = op(coreArea, authenticated, (*request).showProblems)
 	opShowAccess         = op(coreArea, authenticated, (*request).showAccess)
 	opListEvents         = op(coreArea, authenticated, (*request).listEvents)
@@ -141,7 +141,7 @@ var (
 	opShowClient         = op(coreArea, authenticated, (*request).showClient).with(nactorOnly)
 	opClusterFigures     = op(coreArea, authenticated, (*request).clusterFigures)
 	opNamespaceUsage     = op(coreArea, authenticated, (*request).listNamespaceUsage)
-	opClusterNodes       = op(coreArea, authenticated, (*request).clusterNodes).with(vital | servedIsolated)
+	opClusterNodes       = op(coreArea, authenticated, (*request).clusterNodes).with(critical | servedIsolated)
 	opClusterSimpleNodes = op(coreArea, authenticated, (*request).clusterSimpleNodes)
 	opClusterSelf        = op(coreArea, authenticated, (*request).clusterSelf)
 	opClusterHealth      = op(coreArea, public, (*request).clusterHealth)

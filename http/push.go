@@ -32,8 +32,8 @@ func (r *request) subscribe(key naming.Key, udpPort int, clusters string, sw *na
 	if !ok || !r.s.cfg.PushAllowed(ip, peer.Unmap()) {
 		return false
 	}
-	if r.s.cfg.Admission.Usage() >= admission.RejectFrom && r.s.cfg.Reader.View(key) == nil {
-		return false // names that do not exist are the ones that can be endless; the client still polls
+	if usage := r.s.cfg.Admission.Usage(); usage >= admission.Full || usage >= admission.RejectFrom && r.s.cfg.Reader.View(key) == nil {
+		return false // the client still polls
 	}
 	r.s.cfg.Subscriptions.Subscribe(key, naming.Subscriber{
 		Addr:     netip.AddrPortFrom(ip, uint16(udpPort)),

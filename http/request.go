@@ -41,7 +41,7 @@ type request struct {
 	command   naming.Command // the one that is forwarded
 
 	hadTurn bool // see [request.awaitTurn]
-	ticket  admission.Ticket
+	seat    admission.Seat
 
 	registry naming.Registry // if set, replaces Config.Registry
 

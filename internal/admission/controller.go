@@ -13,9 +13,9 @@ import (
 const (
 	// tick is how often the load is measured.
 	tick = 250 * time.Millisecond
-	// slowLap is the delay in the scheduler, or in the queue, from which requests are paced.
-	slowLap = 10 * time.Millisecond
-	// A lane releases between minBatch and maxBatch requests in a lap, so that a lap takes about slowLap.
+	// slowYield is the delay in the scheduler, or in the queue, from which requests are paced.
+	slowYield = 10 * time.Millisecond
+	// A class releases between minBatch and maxBatch requests in a yield, so that a yield takes about slowYield.
 	minBatch, maxBatch = 8, 128
 )
 
@@ -24,15 +24,17 @@ type Options struct {
 	Memory int64 // the limit in bytes; 0 if it is unknown
 	// Disabled admits everything but large requests beyond their budget.
 	Disabled bool
-	// Reconnecting returns the addresses of the clients that have lost their connection, and whose instances
-	// are still listed. It is called only while memory is short. Optional.
-	Reconnecting func() map[netip.Addr]bool
+	// Proxies are shared by many clients, so they are not rejected earlier for holding much.
+	Proxies []netip.Prefix
+	// Lost returns the addresses of the connections that have been lost, but whose instances are still listed,
+	// by connection ID. It is called only while memory is short. Optional.
+	Lost func() map[string]netip.Addr
 	// PeerUsage returns the highest [Controller.Usage] among the other nodes. Optional.
 	PeerUsage func() float64
 	// OnEpisode is called when an overload begins, and when it has ended. It must not block. Optional.
 	OnEpisode func(Episode)
-	// Lap returns once all other work that is ready has run. Only tests set it.
-	Lap func()
+	// Yield returns once all other work that is ready has run. Only tests set it.
+	Yield func()
 }
 
 // Controller admits requests and connections. It is safe for concurrent use. A nil Controller admits
@@ -45,7 +47,7 @@ type Controller struct {
 	budget budget
 
 	mu       sync.Mutex
-	lanes    [laneCount]lane
+	classes  [classCount]class
 	waited   time.Duration // the longest wait that has ended since the last tick
 	episodes episodes
 }
@@ -62,19 +64,19 @@ func (c *Controller) Run(ctx context.Context) error {
 	if c.opt.Disabled {
 		return nil
 	}
-	lap := c.opt.Lap
-	if lap == nil {
+	yield := c.opt.Yield
+	if yield == nil {
 		poller, err := newPoller()
 		if err != nil {
 			return err
 		}
 		defer poller.close()
-		lap = poller.lap
+		yield = poller.yield
 	}
 	defer c.openAll()
-	timedLap := func() time.Duration {
+	timedYield := func() time.Duration {
 		start := time.Now()
-		lap()
+		yield()
 		return time.Since(start)
 	}
 	var background sync.WaitGroup
@@ -87,12 +89,12 @@ func (c *Controller) Run(ctx context.Context) error {
 		case <-ctx.Done():
 			return nil
 		case <-ticker.C:
-			c.adjust(timedLap())
+			c.adjust(timedYield())
 		case <-c.wake:
 			if !c.release(batch) {
 				continue
 			}
-			if timedLap() < slowLap {
+			if timedYield() < slowYield {
 				batch = min(batch+minBatch, maxBatch)
 			} else {
 				batch = max(batch/2, minBatch)
@@ -103,16 +105,16 @@ func (c *Controller) Run(ctx context.Context) error {
 }
 
 // adjust sets the limits from the measurements of the last tick.
-func (c *Controller) adjust(lap time.Duration) {
+func (c *Controller) adjust(yield time.Duration) {
 	c.mu.Lock()
 	waited := c.waited
 	c.waited = 0
-	for i := range c.lanes {
-		c.lanes[i].adjustLimit()
+	for i := range c.classes {
+		c.classes[i].adjustLimit()
 	}
 	changed := c.episodes.observe(time.Now(), waited, c.memory.heaviest)
 	c.mu.Unlock()
-	c.pacing.Store(lap > slowLap || waited > slowLap)
+	c.pacing.Store(yield > slowYield || waited > slowYield)
 	c.wake.Send()
 	for _, e := range changed {
 		if c.opt.OnEpisode != nil {
@@ -124,8 +126,8 @@ func (c *Controller) adjust(lap time.Duration) {
 // openAll lifts the limits, and releases all that wait.
 func (c *Controller) openAll() {
 	c.pacing.Store(false)
-	for i := range c.lanes {
-		c.lanes[i].limit.Store(0)
+	for i := range c.classes {
+		c.classes[i].limit.Store(0)
 	}
 	for c.release(maxBatch) {
 	}
@@ -153,9 +155,9 @@ func (c *Controller) Status() (s Status) {
 	s.LargeRequests, s.LargeRejected = c.budget.used.Load(), c.budget.rejected.Load()
 	c.mu.Lock()
 	defer c.mu.Unlock()
-	for i := range c.lanes {
-		s.Waiting += int(c.lanes[i].waiting.Load())
-		s.Waited += c.lanes[i].waited
+	for i := range c.classes {
+		s.Waiting += int(c.classes[i].waiting.Load())
+		s.Waited += c.classes[i].waited
 	}
 	s.Rejected, s.Episodes = c.episodes.status()
 	return s

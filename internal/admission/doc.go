@@ -5,9 +5,9 @@
 //
 // Go's scheduler has no priorities: with thousands of busy clients, raft and gossip would wait behind all of
 // them at every step. So when the scheduler falls behind, requests wait in a fair queue instead, and are
-// released a few at a time, each batch after everything else that was ready has run (lap_unix.go). Traffic
+// released a few at a time, each batch after everything else that was ready has run (yield_unix.go). Traffic
 // between nodes never enters the queue. Writes also wait for other nodes and for disks, so their number in
-// flight is limited while their latency grows with it (lane.go).
+// flight is limited while their latency grows with it (class.go).
 //
 // # Memory
 //

@@ -48,12 +48,6 @@ type Episode struct {
 // Share is a client's part of an overload.
 type Share = events.Share
 
-// FailoverFactor is how many times its admission limit a node may hold for the clients of a failed node.
-const FailoverFactor = returningUntil / RejectFrom
-
-// ClientsIn returns about how many 2.x clients, each with an instance, fit into some bytes.
-func ClientsIn(bytes int64) int64 { return max(bytes, 0) / (clientCost + itemCost) }
-
 // episodes tracks the overloads of each resource. [Controller.mu] guards it.
 type episodes [resourceCount]tracker
 
@@ -84,7 +78,7 @@ func (e *episodes) observe(now time.Time, waited time.Duration, holders func() [
 	switch {
 	case waited >= longWait && cpu.waitingSince.IsZero():
 		cpu.waitingSince = now
-	case waited < slowLap:
+	case waited < slowYield:
 		cpu.waitingSince = time.Time{}
 	}
 	for r, heaviest := range [resourceCount]func() []Share{CPU: func() []Share { return largest(cpu.requests) }, Memory: holders} {
@@ -106,7 +100,7 @@ func (e *episodes) observe(now time.Time, waited time.Duration, holders func() [
 		}
 		t.seen = t.rejected
 	}
-	if waited < slowLap {
+	if waited < slowYield {
 		cpu.requests = nil
 	}
 	return changed

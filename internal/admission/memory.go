@@ -4,6 +4,7 @@ import (
 	"maps"
 	"math"
 	"net/netip"
+	"slices"
 	"sync"
 	"sync/atomic"
 	"time"
@@ -27,8 +28,8 @@ var (
 const (
 	// RejectFrom is the usage below which nothing is rejected for memory.
 	RejectFrom = 0.5
-	// returningUntil is the usage up to which clients may come back for their listed instances.
-	returningUntil = 0.78
+	// Full is the usage up to which clients may come back for what they had.
+	Full = 0.78
 	// trackFrom is the usage from which registrations are attributed to addresses.
 	trackFrom = 0.25
 )
@@ -40,17 +41,21 @@ const (
 	itemCost         = 2 << 10 // an instance or a service, without its metadata
 	SubscriptionCost = 512     // also for a config listener
 
-	// smallHolding is what an ordinary application holds.
+	// smallHolding is what an ordinary application holds, with two connections.
 	smallHolding = 256 << 10
+	// minTransient is how many HTTP connections are admitted at any usage, for probes and heartbeats.
+	minTransient = 128
 )
 
 const (
-	// halfLife is how long a registration over HTTP counts against its address. Its end names no client.
+	// halfLife is how long a registration that outlasts its connection counts against its address.
 	halfLife = 30 * time.Minute
 	// maxMeasurementAge is how long rejections may rest on one garbage collection, for each 100 MiB in use.
 	maxMeasurementAge = 5 * time.Second
-	// ageInterval is how often the accounts are aged.
-	ageInterval = time.Minute
+	// creditTime is how long an address may take back what it has released or lost.
+	creditTime = 30 * time.Second
+	// ageInterval is how often the accounts are aged, and scanInterval how often lost connections are looked for.
+	ageInterval, scanInterval = 10 * time.Second, time.Second
 )
 
 // ErrNoMemory rejects something that the node would have to keep.
@@ -67,18 +72,38 @@ type memory struct {
 	admitted atomic.Int64  // since then, less what was released
 	peers    atomic.Uint64 // the highest usage of another node, as float bits
 
-	cycles             uint64 // these are used only by measureMemory
-	measuredAt, agedAt time.Time
+	// Only measureMemory uses these.
+	cycles                        uint64
+	measuredAt, agedAt, scannedAt time.Time
+	lost                          map[string]netip.Addr // connections that have been credited
 
-	mu           sync.Mutex
-	accounts     map[netip.Addr]*account
-	reconnecting map[netip.Addr]bool
+	mu        sync.Mutex
+	accounts  map[netip.Addr]*account
+	transient int // open connections; see [Holding.Transient]
 }
 
 // account is what an address holds, in bytes.
 type account struct {
-	connected  int64 // by its open connections
-	registered int64 // see halfLife
+	connected   int64 // by its open connections
+	registered  int64 // see halfLife
+	credit      int64 // see creditTime
+	creditUntil time.Time
+}
+
+func (a *account) addCredit(n int64, now time.Time) {
+	a.credit, a.creditUntil = a.credit+n, now.Add(creditTime)
+}
+
+func (a *account) empty() bool { return a.connected == 0 && a.registered < itemCost && a.credit == 0 }
+
+// account returns the account of an address, which it creates if necessary. m.mu must be held.
+func (m *memory) account(addr netip.Addr) *account {
+	a := m.accounts[addr]
+	if a == nil {
+		a = &account{}
+		m.accounts[addr] = a
+	}
+	return a
 }
 
 func (m *memory) held() int64 { return m.measured.Load() + max(m.admitted.Load(), 0) }
@@ -113,29 +138,47 @@ func (c *Controller) measureMemory(now time.Time) {
 	if c.opt.PeerUsage != nil {
 		m.peers.Store(math.Float64bits(c.opt.PeerUsage()))
 	}
-	var reconnecting map[netip.Addr]bool
-	if short && c.opt.Reconnecting != nil {
-		reconnecting = c.opt.Reconnecting()
+	if short && c.opt.Lost != nil && now.Sub(m.scannedAt) >= scanInterval {
+		m.scannedAt = now
+		m.creditLost(c.opt.Lost(), now)
 	}
-	m.mu.Lock()
-	defer m.mu.Unlock()
-	m.reconnecting = reconnecting
 	if now.Sub(m.agedAt) >= ageInterval {
 		m.agedAt = now
-		maps.DeleteFunc(m.accounts, func(_ netip.Addr, a *account) bool {
-			a.registered = int64(float64(a.registered) * math.Exp2(-float64(ageInterval)/float64(halfLife)))
-			return a.connected == 0 && a.registered < itemCost
-		})
+		m.age(now)
 	}
 }
 
-// allows reports whether an address may hold more at a usage. m.mu must be held.
+// creditLost lets the clients of lost connections come back, once for each.
+func (m *memory) creditLost(lost map[string]netip.Addr, now time.Time) {
+	m.mu.Lock()
+	defer m.mu.Unlock()
+	for id, addr := range lost {
+		if _, credited := m.lost[id]; !credited {
+			m.account(addr).addCredit(smallHolding, now)
+		}
+	}
+	m.lost = lost
+}
+
+func (m *memory) age(now time.Time) {
+	m.mu.Lock()
+	defer m.mu.Unlock()
+	maps.DeleteFunc(m.accounts, func(_ netip.Addr, a *account) bool {
+		a.registered = int64(float64(a.registered) * math.Exp2(-float64(ageInterval)/float64(halfLife)))
+		if now.After(a.creditUntil) {
+			a.credit = 0
+		}
+		return a.empty()
+	})
+}
+
+// allows reports whether an address may hold more at a usage. c.memory.mu must be held.
 func (c *Controller) allows(b band, usage float64, addr netip.Addr) bool {
 	if usage < b.from || usage >= b.to {
 		return usage < b.from
 	}
 	a := c.memory.accounts[addr]
-	if a == nil {
+	if a == nil || c.IsProxy(addr) {
 		return true
 	}
 	// The allowance falls by the same factor with each step through the band.
@@ -143,22 +186,32 @@ func (c *Controller) allows(b band, usage float64, addr netip.Addr) bool {
 	return float64(a.connected+a.registered) < top*math.Pow(smallHolding/top, x)
 }
 
-// charge adds to an address's account if check, which runs with m.mu held, allows that.
-func (c *Controller) charge(addr netip.Addr, add account, check func() bool) error {
+// admits is like [Controller.allows] for n bytes, and also lets the address use its credit.
+func (c *Controller) admits(b band, usage float64, addr netip.Addr, n int64) bool {
+	a := c.memory.accounts[addr]
+	ok := c.allows(b, usage, addr) || a != nil && a.credit >= n && usage < Full
+	if ok && a != nil {
+		a.credit = max(a.credit-n, 0)
+	}
+	return ok
+}
+
+// IsProxy reports whether an address is one of [Options.Proxies].
+func (c *Controller) IsProxy(addr netip.Addr) bool {
+	return c != nil && slices.ContainsFunc(c.opt.Proxies, func(p netip.Prefix) bool { return p.Contains(addr) })
+}
+
+// charge adds to an address's account if check, which runs with c.memory.mu held, allows that.
+func (c *Controller) charge(addr netip.Addr, connected, registered int64, check func() bool) error {
 	m := &c.memory
 	m.mu.Lock()
 	ok := check()
 	if ok {
-		a := m.accounts[addr]
-		if a == nil {
-			a = &account{}
-			m.accounts[addr] = a
-		}
-		a.connected, a.registered = a.connected+add.connected, a.registered+add.registered
-		if *a == (account{}) {
+		a := m.account(addr)
+		if a.connected, a.registered = a.connected+connected, a.registered+registered; a.empty() {
 			delete(m.accounts, addr)
 		}
-		m.admitted.Add(add.connected + add.registered)
+		m.admitted.Add(connected + registered)
 	}
 	m.mu.Unlock()
 	if ok {
@@ -170,7 +223,11 @@ func (c *Controller) charge(addr netip.Addr, add account, check func() bool) err
 	return ErrNoMemory
 }
 
-func always() bool { return true }
+// FailoverFactor is how many times its admission limit a node may hold for the clients of a failed node.
+const FailoverFactor = Full / RejectFrom
+
+// ClientsIn returns about how many 2.x clients, each with an instance, fit into some bytes.
+func ClientsIn(bytes int64) int64 { return max(bytes, 0) / (clientCost + itemCost) }
 
 // RegistryCost returns the memory that instances or services need, with their metadata of some bytes.
 func RegistryCost(items, metadata int) int64 { return int64(items)*itemCost + 2*int64(metadata) } // it is also rendered
@@ -180,7 +237,7 @@ func (c *Controller) Register(addr netip.Addr, n int64) error {
 	if n == 0 {
 		return nil
 	}
-	return c.charge(addr, account{registered: n}, func() bool { return c.allows(newItems, c.clusterUsage(), addr) })
+	return c.charge(addr, 0, n, func() bool { return c.allows(newItems, c.clusterUsage(), addr) })
 }
 
 // heaviest returns the addresses that hold most.

@@ -1,6 +1,7 @@
 package admission
 
 import (
+	"cmp"
 	"net/netip"
 	"testing"
 	"time"
@@ -11,16 +12,16 @@ const testLimit = 256 << 20
 // node is a controller whose heap a test sets.
 type node struct {
 	*Controller
-	heap         float64 // share of the limit
-	peer         float64
-	reconnecting map[netip.Addr]bool
-	cycles       uint64
+	heap   float64 // share of the limit
+	peer   float64
+	lost   map[string]netip.Addr
+	cycles uint64
 }
 
 func newNode() *node {
 	n := &node{}
 	n.Controller = New(Options{
-		Memory: testLimit, PeerUsage: func() float64 { return n.peer }, Reconnecting: func() map[netip.Addr]bool { return n.reconnecting },
+		Memory: testLimit, PeerUsage: func() float64 { return n.peer }, Lost: func() map[string]netip.Addr { return n.lost },
 	})
 	n.memory.measure = func(bool) (int64, uint64) { return int64(n.heap * testLimit), n.cycles }
 	return n
@@ -64,6 +65,7 @@ func TestHeaviestIsRejectedFirst(t *testing.T) {
 		h.Close()
 		h.Close()
 	}
+	n.memory.age(time.Now().Add(2 * creditTime))
 	if a := n.memory.accounts[heavy]; a != nil {
 		t.Errorf("after closing all, it holds %+v", *a)
 	}
@@ -74,7 +76,7 @@ func TestHeaviestIsRejectedFirst(t *testing.T) {
 
 func TestFullNode(t *testing.T) {
 	n := newNode()
-	n.reconnecting = map[netip.Addr]bool{light: true}
+	n.lost = map[string]netip.Addr{"1": light}
 	n.collect(0.7)
 	if _, err := n.ConnectClient(heavy, false); err == nil {
 		t.Error("a newcomer is admitted")
@@ -86,17 +88,46 @@ func TestFullNode(t *testing.T) {
 	if err != nil || returned.Subscribe(SubscriptionCost) != nil {
 		t.Errorf("a client cannot return for its listed instances, or subscribe again: %v", err)
 	}
+	if returned.Publish(1<<20, func() bool { return true }) != nil || returned.Publish(1<<20, func() bool { return false }) == nil {
+		t.Error("it must be able to publish what is listed, and only that")
+	}
+	if returned.Subscribe(smallHolding) == nil {
+		t.Error("it may take more than an ordinary client has")
+	}
 	h, err := n.ConnectHTTP(heavy, false)
-	if err != nil || !h.Transient || h.Subscribe(SubscriptionCost) == nil || n.Register(heavy, 1) == nil || n.Register(heavy, 0) != nil {
+	if err != nil || !h.Transient() || h.Subscribe(SubscriptionCost) == nil || n.Register(heavy, 1) == nil || n.Register(heavy, 0) != nil {
 		t.Errorf("an HTTP connection must be admitted for one request, which may add nothing: %v", err)
 	}
 	n.collect(0.9)
-	_, errHTTP := n.ConnectHTTP(light, false)
-	if _, err := n.ConnectClient(light, false); err == nil || errHTTP == nil {
-		t.Errorf("at the limit: %v, %v; want two rejections", err, errHTTP)
+	admitted := 1
+	for ; admitted < 10*minTransient; admitted++ {
+		if _, err := n.ConnectHTTP(light, false); err != nil {
+			break
+		}
+	}
+	if _, err := n.ConnectClient(light, false); err == nil || admitted != minTransient {
+		t.Errorf("at the limit: %v, and %d HTTP connections; want a rejection and %d", err, admitted, minTransient)
 	}
 	if !n.TryAcquire(1) || n.TryAcquire(testLimit/5) {
 		t.Error("large requests must share only what is left")
+	}
+}
+
+// Behind a proxy, each long poll may have a new connection.
+func TestListenersSurviveTheirConnection(t *testing.T) {
+	n := newNode()
+	poll := func() error {
+		h, err := n.ConnectHTTP(light, false)
+		defer h.Close()
+		return cmp.Or(err, h.Subscribe(100*SubscriptionCost))
+	}
+	for _, heap := range []float64{0.4, 0.7, 0.7} {
+		if n.collect(heap); poll() != nil {
+			t.Errorf("the poll is rejected at a usage of %.1f", heap)
+		}
+	}
+	if n.memory.age(time.Now().Add(2 * creditTime)); poll() == nil {
+		t.Error("it is admitted long after the last one")
 	}
 }
 

@@ -41,16 +41,6 @@ func (f *flow) add(path []any, w *waiter) {
 	child.add(path[1:], w)
 }
 
-// hasRoom reports whether the flow at path may have one more waiter: either all together have fewer than
-// capacity, or a flow on the path has less than its share of that. So twice the capacity is never exceeded
-// by the flows of one level.
-func (f *flow) hasRoom(path []any, capacity int) bool {
-	if f == nil || f.size < capacity {
-		return capacity > 0
-	}
-	return len(path) > 0 && f.children[path[0]].hasRoom(path[1:], capacity/(len(f.children)+1))
-}
-
 // next returns the waiter whose turn it is, and moves its flows to the back. f must not be empty.
 func (f *flow) next() *waiter {
 	first := f.turns.Front()

@@ -38,22 +38,3 @@ func TestFairShares(t *testing.T) {
 		t.Errorf("an empty queue keeps %d flows", len(q.children))
 	}
 }
-
-func TestFullQueueHasRoomForOthers(t *testing.T) {
-	const capacity = 100
-	var q flow
-	fill := func(addr func(i int) int) (added int) {
-		for i := range 100 * capacity {
-			if path := []any{"user", addr(i), i}; q.hasRoom(path, capacity) {
-				q.add(path, &waiter{})
-				added++
-			}
-		}
-		return added
-	}
-	heavy, light := fill(func(int) int { return -1 }), fill(func(int) int { return -2 })
-	fill(func(i int) int { return i })
-	if heavy < capacity || light == 0 || q.size > 4*capacity {
-		t.Errorf("a first address got %d places, a second %d, and all %d, of %d", heavy, light, q.size, capacity)
-	}
-}

@@ -99,7 +99,7 @@ func growStack(i int) byte {
 
 // accept handles a request, running its checks in the same order as Nacos's GrpcRequestAcceptor. A
 // panic fails only this request.
-func (s *Server) accept(ctx context.Context, in *grpcpb.Payload, turn *admission.Ticket) (out *message) {
+func (s *Server) accept(ctx context.Context, in *grpcpb.Payload, turn *admission.Seat) (out *message) {
 	kind := in.GetMetadata().GetType()
 	defer func() {
 		if p := recover(); p != nil {
@@ -157,8 +157,8 @@ func (s *Server) accept(ctx context.Context, in *grpcpb.Payload, turn *admission
 	c.audit(kind, req, err)
 	if errors.Is(err, admission.ErrNoMemory) {
 		turn.Leave()
-		*turn = admission.Ticket{}
-		_ = wake.Sleep(ctx, admission.RejectionDelay) // the client has given up
+		*turn = admission.Seat{}
+		_ = wake.Sleep(ctx, admission.RejectionDelay) // it ends early if the client gives up
 		return c.overloaded(h, req.RequestID, err)
 	}
 	if err != nil && h.isConfig { // SDKs read the error from the response type they expect

@@ -10,25 +10,25 @@ import (
 	"nactor/internal/naming"
 )
 
-// lanes has the request types that are not [admission.Read].
-var lanes = map[string]admission.Lane{
+// classes has the request types that are not [admission.Read].
+var classes = map[string]admission.Class{
 	typeHealthCheck:   admission.KeepAlive,
 	typeInstance:      admission.Registration,
 	typeBatch:         admission.Registration,
-	typePersistent:    admission.Registration,
-	typeConfigPublish: admission.Publication,
-	typeConfigRemove:  admission.Publication,
+	typePersistent:    admission.Durable,
+	typeConfigPublish: admission.Durable,
+	typeConfigRemove:  admission.Durable,
 }
 
 // acceptInTurn is [Server.accept] after the wait that an overload requires. That comes before the request is
 // decoded, so it counts against the user of the connection's last request.
 func (s *Server) acceptInTurn(ctx context.Context, in *grpcpb.Payload) *message {
 	kind := in.GetMetadata().GetType()
-	lane, special := lanes[kind]
+	class, special := classes[kind]
 	if !special {
-		lane = admission.Read
+		class = admission.Read
 	}
-	turn, ok := s.cfg.Admission.TryEnter(lane)
+	turn, ok := s.cfg.Admission.TryEnter(class)
 	if !ok {
 		t := transportOf(ctx)
 		t.touch()
@@ -38,15 +38,28 @@ func (s *Server) acceptInTurn(ctx context.Context, in *grpcpb.Payload) *message 
 		}
 		h, known := handlers[kind]
 		// SDKs reconnect after a failed check, never repeat a deregistration, and may start without a config.
-		vital := c == nil || !known || kind == typeHealthCheck || kind == typeConfigQuery ||
-			lane == admission.Registration && bytes.Contains(in.GetBody().GetValue(), []byte(opDeregister))
+		// A connection's first registration may be all that keeps an instance listed after a failover.
+		critical := c == nil || !known || kind == typeHealthCheck || kind == typeConfigQuery || class == admission.Registration && !c.publishes() ||
+			(kind == typeInstance || kind == typePersistent) && bytes.Contains(in.GetBody().GetValue(), []byte(opDeregister))
 		var err error
-		if turn, err = s.cfg.Admission.Wait(ctx, lane, who, vital); err != nil {
+		t.waiting.Add(1)
+		turn, err = s.cfg.Admission.Wait(ctx, class, who, critical)
+		t.waiting.Add(-1)
+		t.admitted.Notify()
+		if err != nil {
 			return c.overloaded(h, "", err)
 		}
 	}
 	defer func() { turn.Leave() }()
 	return s.accept(ctx, in, &turn)
+}
+
+// awaitRoom delays reading while too many requests wait, and this connection has one of them. So the rest stay in
+// the client. It takes at most one wait.
+func (t *transport) awaitRoom() {
+	if t.waiting.Load() > 0 {
+		_ = t.admitted.WaitUntil(context.Background(), func() bool { return t.waiting.Load() == 0 || !t.listener.memory.Crowded() }) // it cannot fail
+	}
 }
 
 // overloaded rejects a request so that the client's SDK repeats it later, on the same connection. After an
@@ -59,23 +72,63 @@ func (c *client) overloaded(h handler, requestID string, err error) *message {
 	return reply(h.responseType, response{ErrorCode: codeOverloaded, Message: err.Error(), RequestID: requestID})
 }
 
-// publish registers instances, if the nodes have memory for those that are new.
+// publish replaces the instances that the client has in a service, if the nodes have memory for them.
 func (c *client) publish(ctx context.Context, key naming.Key, list []*naming.Instance) error {
-	if c.server.cfg.Admission.Tracking() {
-		items, metadata := naming.InstanceGrowth(c.server.cfg.Reader.View(key), list...)
-		if err := c.server.cfg.Admission.Register(c.transport.remote.Addr(), admission.RegistryCost(items, metadata)); err != nil {
-			return err
-		}
+	if err := c.admitPublication(key, list); err != nil {
+		return err
 	}
 	return c.connection.Publish(ctx, key, list)
 }
 
-// awaitPushTurn delays the push of a service while the node is overloaded. Services take turns, so that a
-// large fan-out delays only its own pushes.
-func (c *client) awaitPushTurn(key naming.Key) (waited bool) {
+// admitPublication charges the connection for list instead of its previous instances in a service. It cannot
+// fail if list is empty.
+func (c *client) admitPublication(key naming.Key, list []*naming.Instance) error {
+	var cost int64
+	for _, in := range list {
+		cost += admission.RegistryCost(1, in.Metadata.Size())
+	}
+	listed := func() bool {
+		items, metadata := naming.InstanceGrowth(c.server.cfg.Reader.View(key), list...)
+		return items+metadata == 0
+	}
+	c.publishMu.Lock()
+	defer c.publishMu.Unlock()
+	if err := c.transport.holding.Publish(cost-c.published[key], listed); err != nil {
+		return err
+	}
+	if c.published == nil {
+		c.published = map[naming.Key]int64{}
+	}
+	if c.published[key] = cost; cost == 0 {
+		delete(c.published, key)
+	}
+	return nil
+}
+
+func (c *client) publishes() bool {
+	c.publishMu.Lock()
+	defer c.publishMu.Unlock()
+	return len(c.published) > 0
+}
+
+// admitGrowth returns an error if a command would add to the registry what some node has no memory for.
+func (c *client) admitGrowth(key naming.Key, cmd naming.Command) error {
+	control := c.server.cfg.Admission
+	if !control.Tracking() {
+		return nil
+	}
+	return control.Register(c.transport.remote.Addr(), admission.RegistryCost(naming.Growth(c.server.cfg.Reader.View(key), cmd)))
+}
+
+// pacedFanOut is the number of subscribers from which the pushes of a service may have to wait. A wait also
+// delays the client's other pushes.
+const pacedFanOut = 32
+
+// awaitPushTurn delays the push of a popular service while the node is overloaded. Such services take turns.
+func (c *client) awaitPushTurn(key naming.Key, fanOut int) (waited bool) {
 	_, ok := c.server.cfg.Admission.TryEnter(admission.Push)
-	if !ok {
-		_, _ = c.server.cfg.Admission.Wait(context.Background(), admission.Push, admission.Client{Conn: key}, true) // a vital one cannot fail
+	if ok = ok || fanOut < pacedFanOut; !ok {
+		_, _ = c.server.cfg.Admission.Wait(context.Background(), admission.Push, admission.Client{Conn: key}, true) // a critical one cannot fail
 	}
 	return !ok
 }

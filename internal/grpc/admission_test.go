@@ -14,8 +14,8 @@ import (
 	"nactor/internal/admission"
 )
 
-func instanceRequest(op string, port int) string {
-	return fmt.Sprintf(`{"serviceName":"s","type":%q,"instance":{"ip":"127.0.0.1","port":%d}}`, op, port)
+func instanceRequest(op string, service int) string {
+	return fmt.Sprintf(`{"serviceName":"s%d","type":%q,"instance":{"ip":"127.0.0.1","port":1}}`, service, op)
 }
 
 func TestFullNodeKeepsItsClients(t *testing.T) {
@@ -27,7 +27,7 @@ func TestFullNodeKeepsItsClients(t *testing.T) {
 		golang.open()
 		golang.send(typeSetup, `{"clientVersion":"Nacos-Go-Client:v2.3.2"}`)
 		java.call(typeInstance, instanceRequest(opRegister, 1))
-		if err := control.Register(netip.Addr{}, 750<<10); err != nil {
+		if err := control.Register(netip.Addr{}, 620<<10); err != nil {
 			t.Fatal(err)
 		}
 		const ok, rejected = `"resultCode":200`, `"errorCode":503`
@@ -39,6 +39,8 @@ func TestFullNodeKeepsItsClients(t *testing.T) {
 			{java, typeInstance, instanceRequest(opRegister, 1), typeInstanceResponse, ok},
 			{java, typeInstance, instanceRequest(opRegister, 2), typeInstanceResponse, rejected},
 			{golang, typeInstance, instanceRequest(opRegister, 2), typeError, rejected},
+			{java, typePersistent, instanceRequest(opRegister, 2), typeInstanceResponse, rejected},
+			{golang, typeInstance, instanceRequest(opRegister, 1), typeInstanceResponse, ok},
 			{java, typeSubscribe, `{"serviceName":"s","subscribe":true}`, typeSubscribeResponse, rejected},
 			{golang, typeConfigListen, `{"listen":true,"configListenContexts":[{"dataId":"d","group":"g"}]}`, typeConfigListenResponse, rejected},
 			{java, typeQuery, `{"serviceName":"s"}`, typeQueryResponse, ok},
@@ -59,23 +61,40 @@ func TestFullNodeKeepsItsClients(t *testing.T) {
 	})
 }
 
-func TestOverloadRejectsOnlyWhatIsRetried(t *testing.T) {
+// whenOverloaded runs a test with a client of a server that releases no waiting request.
+func whenOverloaded(t *testing.T, test func(*testing.T, *peer)) {
 	synctest.Test(t, func(t *testing.T) {
-		control := admission.New(admission.Options{Lap: func() { time.Sleep(time.Hour) }})
+		control := admission.New(admission.Options{Yield: func() { time.Sleep(time.Hour) }})
 		ctx, cancel := context.WithCancel(t.Context())
 		var running sync.WaitGroup
 		defer running.Wait()
 		defer cancel()
 		running.Go(func() { _ = control.Run(ctx) })
-		time.Sleep(time.Hour + time.Second) // in its second lap
+		time.Sleep(time.Hour + time.Second) // in its second yield
 		p := newMemRig(t, func(cfg *Config) { cfg.Admission = control }).dial()
 		p.setup()
 		synctest.Wait() // until the server knows the client
+		test(t, p)
+	})
+}
+
+func TestLargeContentIsEncodedOnce(t *testing.T) {
+	var cache contentCache
+	content := strings.Repeat("a\n", 1<<16)
+	first, second, prefix := cache.encode(content), cache.encode(content), cache.encode(content[:2])
+	if &first[0] != &second[0] || len(second) != 3<<16+2 || string(prefix) != `"a\n"` {
+		t.Errorf("shared: %t, %d bytes; a prefix is %.20s", &first[0] == &second[0], len(second), prefix)
+	}
+}
+
+func TestOverloadRejectsOnlyWhatIsRetried(t *testing.T) {
+	whenOverloaded(t, func(t *testing.T, p *peer) {
 		for _, tt := range []struct {
 			kind, body string
 			rejected   bool
 		}{
-			{typeInstance, instanceRequest(opRegister, 1), true},
+			{typeInstance, instanceRequest(opRegister, 1), false},
+			{typeInstance, instanceRequest(opRegister, 2), true},
 			{typeQuery, `{"serviceName":"s"}`, true},
 			{typeConfigPublish, `{"dataId":"d","group":"g","content":"c"}`, true},
 			{typeInstance, instanceRequest(opDeregister, 1), false},

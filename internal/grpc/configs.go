@@ -44,8 +44,14 @@ type configQueryFields struct {
 
 func (f configQueryFields) appendTo(m *message) {
 	c := cmp.Or(f.found, &configs.Config{})
-	b := slices.Grow(m.body, len(c.Content)+len(c.Content)/8) // with room for escapes
-	b = appendOptional(b, `,"content":`, c.Content)
+	b := m.body
+	if len(c.Content) > freeInboundBytes {
+		b = append(b, `,"content":`...)
+		m.shared, m.at = largeContents.encode(c.Content), len(b)
+	} else {
+		b = slices.Grow(b, len(c.Content)+len(c.Content)/8) // with room for escapes
+		b = appendOptional(b, `,"content":`, c.Content)
+	}
 	b = appendOptional(b, `,"contentType":`, c.Type)
 	b = appendOptional(b, `,"md5":`, c.MD5)
 	b = strconv.AppendInt(append(b, `,"lastModified":`...), c.Modified, 10)

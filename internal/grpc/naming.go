@@ -77,6 +77,7 @@ func (c *client) instance(ctx context.Context, r *request) (response, error) {
 		if in, err := r.Instance.toInstance(true); err == nil { // as in Nacos, the instance is optional
 			named = new(c.server.cfg.Reader.View(key).RespellClient(in.Addr(), true))
 		}
+		_ = c.admitPublication(key, nil)
 		return response{Type: r.Type}, c.connection.Withdraw(ctx, key, named)
 	}
 	return response{}, errdefs.Invalid("Unsupported request type %s", r.Type)
@@ -124,6 +125,9 @@ func (c *client) persistent(ctx context.Context, r *request) (response, error) {
 		cmd = naming.Respell(c.server.cfg.Reader, key, naming.Deregister{Addr: in.Addr()})
 	default:
 		return response{}, errdefs.Invalid("Unsupported request type %s", r.Type)
+	}
+	if err := c.admitGrowth(key, cmd); err != nil {
+		return response{}, err
 	}
 	if !audit.Routine(c.server.cfg.Reader, key, cmd) {
 		r.note(audit.Command(key, cmd))

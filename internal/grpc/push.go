@@ -50,9 +50,13 @@ type client struct {
 	configQueue  pushQueue
 	timer        *time.Timer // wakes the sender when the first of either queue is due
 
+	publishMu sync.Mutex
+	published map[naming.Key]int64 // the memory of its instances, by service
+
 	// watchMu guards watches and their state. Unlike mu, it is held while reading the registry.
-	watchMu sync.Mutex
-	watches []*watch
+	watchMu     sync.Mutex
+	watches     []*watch
+	mostWatches int // that it has had, and has been charged for
 }
 
 // queueOf returns the queue that a subscription belongs to.
@@ -228,12 +232,12 @@ func (c *client) nextPush(now time.Time) (*message, time.Duration) {
 	sub.sentAt = time.Now() // now may precede the change that this push delivers
 	c.queueOf(sub).update(sub)
 	c.acks[id] = sub
-	clusters, config := sub.clusters, sub.config
+	clusters, config, fanOut := sub.clusters, sub.config, sub.fanOut
 	c.mu.Unlock()
 	if config != nil {
 		return config.notification(id), 0
 	}
-	if c.awaitPushTurn(sub.key) {
+	if c.awaitPushTurn(sub.key, fanOut) {
 		c.mu.Lock()
 		now = time.Now()
 		sub.dirty, sub.sentAt, sub.ackDeadline = false, now, now.Add(ackTimeout) // this push has the changes since

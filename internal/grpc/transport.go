@@ -15,6 +15,7 @@ import (
 
 	"nactor/internal/admission"
 	"nactor/internal/socket"
+	"nactor/internal/wake"
 )
 
 // transport is one TCP connection. Its ID, "<unix ms>_<ip>_<port>", also identifies the client
@@ -31,7 +32,9 @@ type transport struct {
 	once       sync.Once
 	registered chan struct{} // closed when a client has registered
 	client     atomic.Pointer[client]
-	lastActive atomic.Int64 // when the client last sent a message, in Unix ns
+	lastActive atomic.Int64   // when the client last sent a message, in Unix ns
+	waiting    atomic.Int32   // its requests that wait for admission
+	admitted   wake.Broadcast // one of them no longer does
 }
 
 func (t *transport) touch() { t.lastActive.Store(time.Now().UnixNano()) }
@@ -44,6 +47,7 @@ var errNoMemory = errors.New("message exceeds the memory available for large req
 
 // Read implements [net.Conn].
 func (t *transport) Read(b []byte) (int, error) {
+	t.awaitRoom()
 	n, err := t.Conn.Read(b)
 	if !t.inbound.scan(b[:n]) {
 		return 0, errNoMemory
@@ -54,6 +58,7 @@ func (t *transport) Read(b []byte) (int, error) {
 // ReadOnReady is an optional method that gRPC prefers to Read. With it, an idle connection from
 // [socket.Direct] holds no read buffer.
 func (t *transport) ReadOnReady(size int, pool mem.BufferPool) (*[]byte, int, error) {
+	t.awaitRoom()
 	b, n, err := socket.ReadPooled(t.Conn, size, pool)
 	if n > 0 && !t.inbound.scan((*b)[:n]) {
 		return b, 0, errNoMemory

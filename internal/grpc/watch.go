@@ -67,6 +67,9 @@ func (c *client) watchServices(_ context.Context, r *request) (response, error) 
 	return c.watch(r, watchableServices, c.server.cfg.ServiceWatches)
 }
 
+// watchCost is the memory of a watch that matches some hundred names.
+const watchCost = 32 << 10
+
 // watch starts, renews or cancels a fuzzy watch. Clients renew it after a reconnect and every few
 // minutes, with the keys they have.
 func (c *client) watch(r *request, of *watchable, limits WatchLimits) (response, error) {
@@ -87,6 +90,12 @@ func (c *client) watch(r *request, of *watchable, limits WatchLimits) (response,
 		return response{
 			ErrorCode: codeTooManyPatterns, Message: fmt.Sprintf("this client has reached the limit of %d fuzzy watch patterns", limit),
 		}, nil
+	}
+	if len(c.watches) == c.mostWatches {
+		if err := c.transport.holding.Subscribe(watchCost); err != nil {
+			return response{}, err
+		}
+		c.mostWatches++
 	}
 	w := &watch{client: c, of: of, pattern: p, user: r.account(), limit: cmp.Or(limits.Matches, 500), known: map[string]bool{}}
 	w.claim(r.Received)

@@ -36,16 +36,18 @@ func Growth(v *View, cmd Command) (items, metadata int) {
 	case UpdateService:
 		return 0, max(0, c.Meta.Metadata.Size()-meta.Metadata.Size())
 	case UpdateCluster:
-		if !slices.ContainsFunc(meta.Clusters, func(old ClusterMeta) bool { return old.Name == c.Cluster.Name }) {
+		i := slices.IndexFunc(meta.Clusters, func(old ClusterMeta) bool { return old.Name == c.Cluster.Name })
+		if i < 0 {
 			return 1, c.Cluster.Metadata.Size()
 		}
+		return 0, max(0, c.Cluster.Metadata.Size()-meta.Clusters[i].Metadata.Size())
 	}
 	return 0, 0
 }
 
-// metadataSlack is how much the metadata of a listed instance may grow without counting, as when it has a
-// timestamp or a version.
-const metadataSlack = 256
+// smallMetadata is the size up to which the metadata of a listed instance may grow without counting, as when it
+// has a timestamp or a version.
+const smallMetadata = 2 << 10
 
 // InstanceGrowth is [Growth] for a registration of instances.
 func InstanceGrowth(v *View, instances ...*Instance) (items, metadata int) {
@@ -58,7 +60,7 @@ func InstanceGrowth(v *View, instances ...*Instance) (items, metadata int) {
 		i := slices.IndexFunc(listed, func(old *Instance) bool { return old.Cluster == in.Cluster })
 		if i < 0 {
 			items, metadata = items+1, metadata+in.Metadata.Size()
-		} else if more := in.Metadata.Size() - listed[i].Metadata.Size(); more > metadataSlack {
+		} else if more := in.Metadata.Size() - listed[i].Metadata.Size(); more > 0 && in.Metadata.Size() > smallMetadata {
 			metadata += more
 		}
 	}

@@ -12,9 +12,14 @@ import (
 // startAdmission starts the admission control that HTTP and gRPC share.
 func (n *Node) startAdmission(context.Context) error {
 	n.admission = admission.New(admission.Options{
-		Memory: admission.MemoryLimit(), Disabled: !n.cfg.Admission, Reconnecting: n.views.Reconnecting,
+		Memory: admission.MemoryLimit(), Disabled: !n.cfg.Admission, Proxies: n.cfg.TrustedProxies,
+		Lost:      n.views.LostConnections,
 		OnEpisode: n.reportEpisode,
 	})
+	fit := admission.ClientsIn(int64(float64(n.admission.Status().MemoryLimit) * admission.Full))
+	if n.cfg.GRPCMaxSet && fit > 0 && (n.cfg.GRPCMaxClients == 0 || int64(n.cfg.GRPCMaxClients) > fit) {
+		n.logs.Main.Warn("nactor.grpc.max-clients allows more clients than this node has memory for: lower or remove it", "fit", fit)
+	}
 	n.run(func(ctx context.Context) { n.failOn(n.admission.Run(ctx)) })
 	return nil
 }

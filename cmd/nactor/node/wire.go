@@ -917,7 +917,6 @@ func (n *Node) httpConfig(changes backend.Changes) http.Config {
 			Header: n.cfg.HTTPMaxHeader, Body: n.cfg.HTTPMaxBody, Content: n.cfg.MaxContent,
 			Connections: n.cfg.HTTPMaxConns, ConnectionsByIP: n.cfg.HTTPMaxPerIP, Explicit: n.cfg.HTTPMaxSet,
 		},
-		TrustedProxies: n.cfg.TrustedProxies,
 
 		Registry:      n.bridge.Registry(),
 		Reader:        n.views,

@@ -9,23 +9,23 @@ import (
 	"nactor/internal/errdefs"
 )
 
-// Lane is a kind of work. Each has its own queue, so that none can starve another.
-type Lane uint8
+// Class is a kind of work. Each has its own queue, so that none can starve another.
+type Class uint8
 
-// The lanes.
+// The classes.
 const (
-	KeepAlive    Lane = iota // heartbeats and connection checks, which get the largest share
-	Read                     // and all that has no other lane
-	Registration             // changes of instances and services
-	Publication              // changes of configs
-	Push                     // of a service; the changes during its wait are merged
-	laneCount
+	KeepAlive    Class = iota // heartbeats and connection checks, which get the largest share
+	Read                      // and all that has no other class
+	Registration              // changes of ephemeral instances
+	Durable                   // changes that wait for raft or a database
+	Push                      // of a service; the changes during its wait are merged
+	classCount
 )
 
 const (
 	// maxWait leaves a rejection time to reach an SDK, whose requests time out after 3 s.
 	maxWait = 2 * time.Second
-	// keepAliveShare is how many heartbeats are released for each request of another lane.
+	// keepAliveShare is how many heartbeats are released for each request of another class.
 	keepAliveShare = 4
 	// waiterCost is the memory that a waiting request is assumed to hold.
 	waiterCost = 32 << 10
@@ -47,7 +47,7 @@ type Client struct {
 // ErrOverloaded rejects a request that has waited too long for its turn.
 var ErrOverloaded = errdefs.Unavailable("this server is overloaded, and this client is over its fair share: retry later")
 
-type lane struct {
+type class struct {
 	waiting atomic.Int64
 	queue   flow          // guarded by [Controller.mu]
 	waited  time.Duration // likewise
@@ -60,35 +60,35 @@ type lane struct {
 	baseline       time.Duration
 }
 
-func (l Lane) isWrite() bool { return l == Registration || l == Publication }
+func (l Class) isWrite() bool { return l == Registration || l == Durable }
 
-// Ticket is an admitted request. The zero value is valid.
-type Ticket struct {
+// Seat is an admitted request. The zero value is valid.
+type Seat struct {
 	c     *Controller // nil unless it is a write
-	lane  Lane
+	class Class
 	start time.Time
 }
 
 // TryEnter admits a request if the node is not overloaded. Otherwise call [Controller.Wait].
-func (c *Controller) TryEnter(l Lane) (Ticket, bool) {
+func (c *Controller) TryEnter(l Class) (Seat, bool) {
 	switch {
 	case c == nil:
-		return Ticket{}, true
-	case c.pacing.Load(), c.lanes[l].waiting.Load() > 0, l.isWrite() && !c.lanes[l].begin():
-		return Ticket{}, false
+		return Seat{}, true
+	case c.pacing.Load(), c.classes[l].waiting.Load() > 0, l.isWrite() && !c.classes[l].begin():
+		return Seat{}, false
 	}
-	return c.ticket(l), true
+	return c.seat(l), true
 }
 
-func (c *Controller) ticket(l Lane) Ticket {
+func (c *Controller) seat(l Class) Seat {
 	if !l.isWrite() {
-		return Ticket{}
+		return Seat{}
 	}
-	return Ticket{c, l, time.Now()}
+	return Seat{c, l, time.Now()}
 }
 
 // begin counts a write as in flight, unless that would exceed the limit.
-func (l *lane) begin() bool {
+func (l *class) begin() bool {
 	n := l.inFlight.Add(1)
 	if limit := l.limit.Load(); limit > 0 && n > limit {
 		l.inFlight.Add(-1)
@@ -101,11 +101,11 @@ func (l *lane) begin() bool {
 }
 
 // Leave ends the request. Call it once.
-func (t Ticket) Leave() {
+func (t Seat) Leave() {
 	if t.c == nil {
 		return
 	}
-	l := &t.c.lanes[t.lane]
+	l := &t.c.classes[t.class]
 	l.duration.Add(int64(time.Since(t.start)))
 	l.done.Add(1)
 	l.inFlight.Add(-1)
@@ -115,32 +115,40 @@ func (t Ticket) Leave() {
 }
 
 // Wait admits a request when its turn has come. If that takes too long or ctx is done first, it returns
-// [ErrOverloaded], unless the request is vital: clients would not retry it, or would reconnect.
-func (c *Controller) Wait(ctx context.Context, l Lane, who Client, vital bool) (Ticket, error) {
-	lane, w := &c.lanes[l], &waiter{since: time.Now(), turn: make(chan struct{})}
+// [ErrOverloaded], unless the request is critical: clients would not retry it, or would reconnect.
+func (c *Controller) Wait(ctx context.Context, l Class, who Client, critical bool) (Seat, error) {
+	class, w := &c.classes[l], &waiter{since: time.Now(), turn: make(chan struct{})}
 	path := []any{who.User, who.Addr, who.Conn}
 	c.mu.Lock()
 	defer c.mu.Unlock()
 	if l != Push {
 		c.episodes[CPU].count(who)
 	}
-	if c.opt.Memory == 0 || lane.queue.hasRoom(path, int(c.opt.Memory/int64(laneCount)/waiterCost)) {
-		lane.queue.add(path, w)
-		lane.waiting.Add(1)
-		c.mu.Unlock()
-		c.wake.Send()
-		w.await(ctx)
-		c.mu.Lock()
-		if w.flow == nil {
-			return c.ticket(l), nil
-		}
-		c.dequeue(lane, w, time.Now())
+	class.queue.add(path, w)
+	class.waiting.Add(1)
+	c.mu.Unlock()
+	c.wake.Send()
+	w.await(ctx)
+	c.mu.Lock()
+	if w.flow == nil {
+		return c.seat(l), nil
 	}
-	if vital {
-		return Ticket{}, nil
+	c.dequeue(class, w, time.Now())
+	if critical {
+		return Seat{}, nil
 	}
 	c.episodes[CPU].rejected++
-	return Ticket{}, ErrOverloaded
+	return Seat{}, ErrOverloaded
+}
+
+// Crowded reports whether the waiting requests take a quarter of the free memory. A server must then read
+// no further requests from a connection that has one waiting.
+func (c *Controller) Crowded() bool {
+	var waiting int64
+	for i := range c.classes {
+		waiting += c.classes[i].waiting.Load()
+	}
+	return c.opt.Memory > 0 && waiting*waiterCost > (c.opt.Memory-c.memory.held())/4
 }
 
 func (w *waiter) await(ctx context.Context) {
@@ -154,20 +162,20 @@ func (w *waiter) await(ctx context.Context) {
 }
 
 // dequeue ends a wait. c.mu must be held.
-func (c *Controller) dequeue(l *lane, w *waiter, now time.Time) {
+func (c *Controller) dequeue(l *class, w *waiter, now time.Time) {
 	w.remove()
 	l.waiting.Add(-1)
 	l.waited += now.Sub(w.since)
 	c.waited = max(c.waited, now.Sub(w.since))
 }
 
-// release admits up to batch requests of each lane, and reports whether there were any.
+// release admits up to batch requests of each class, and reports whether there were any.
 func (c *Controller) release(batch int) (released bool) {
 	now := time.Now()
 	c.mu.Lock()
 	defer c.mu.Unlock()
-	for id := range laneCount {
-		l, n := &c.lanes[id], batch
+	for id := range classCount {
+		l, n := &c.classes[id], batch
 		if id == KeepAlive {
 			n *= keepAliveShare
 		}
@@ -183,7 +191,7 @@ func (c *Controller) release(batch int) (released bool) {
 
 // adjustLimit limits the writes in flight by their latency in the last tick. Writes that are slow however few
 // they are, as on a slow disk, are not limited: more of them share each fsync.
-func (l *lane) adjustLimit() {
+func (l *class) adjustLimit() {
 	done := l.done.Swap(0)
 	if done == 0 {
 		return

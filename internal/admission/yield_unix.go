@@ -24,9 +24,9 @@ func newPoller() (*poller, error) {
 	return &poller{r, w, raw}, err
 }
 
-// lap returns once the sockets that were readable before have been handed to the scheduler, which polls
+// yield returns once the sockets that were readable before have been handed to the scheduler, which polls
 // them when it has run out of goroutines.
-func (p *poller) lap() {
+func (p *poller) yield() {
 	var b [1]byte
 	written := false
 	_ = p.raw.Read(func(fd uintptr) (done bool) { // it fails only after close

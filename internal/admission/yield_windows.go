@@ -7,5 +7,5 @@ type poller struct{}
 
 func newPoller() (*poller, error) { return &poller{}, nil }
 
-func (*poller) lap()   { runtime.Gosched() }
+func (*poller) yield() { runtime.Gosched() }
 func (*poller) close() {}

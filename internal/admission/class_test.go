@@ -4,6 +4,7 @@ import (
 	"context"
 	"errors"
 	"net/netip"
+	"os"
 	"runtime"
 	"sync"
 	"sync/atomic"
@@ -34,21 +35,21 @@ func inRig(t *testing.T, o Options, test func(*testing.T, *rig)) {
 }
 
 // request runs work when it is admitted, and returns the time that all took.
-func (r *rig) request(l Lane, who Client, vital bool, work func()) (took time.Duration, err error) {
+func (r *rig) request(l Class, who Client, critical bool, work func()) (took time.Duration, err error) {
 	start := time.Now()
-	ticket, ok := r.TryEnter(l)
+	seat, ok := r.TryEnter(l)
 	if !ok {
-		ticket, err = r.Wait(r.ctx, l, who, vital)
+		seat, err = r.Wait(r.ctx, l, who, critical)
 	}
 	if err == nil {
 		work()
-		ticket.Leave()
+		seat.Leave()
 	}
 	return time.Since(start), err
 }
 
 // flood starts connections that repeat a request without a pause, and returns the count of their successes.
-func (r *rig) flood(l Lane, connections int, work func()) *atomic.Int64 {
+func (r *rig) flood(l Class, connections int, work func()) *atomic.Int64 {
 	var done atomic.Int64
 	for conn := range connections {
 		r.wg.Go(func() {
@@ -79,25 +80,25 @@ func (s *server) work(d time.Duration) {
 // A flood fills a CPU, on which raft runs too, or a log that only writes wait for. Either stays fully used.
 func TestFloodDelaysOnlyItself(t *testing.T) {
 	const cost, connections = time.Millisecond, 1500
-	for _, lane := range []Lane{Read, Publication} {
+	for _, class := range []Class{Read, Durable} {
 		var cpu, log server
 		bottleneck, bound := &cpu, 100*time.Millisecond
-		if lane == Publication {
+		if class == Durable {
 			bottleneck, bound = &log, 500*time.Millisecond
 		}
 		work := func() { bottleneck.work(cost) }
-		inRig(t, Options{Lap: func() { time.Sleep(time.Nanosecond); cpu.work(0) }}, func(t *testing.T, r *rig) {
-			done := r.flood(lane, connections, work)
+		inRig(t, Options{Yield: func() { time.Sleep(time.Nanosecond); cpu.work(0) }}, func(t *testing.T, r *rig) {
+			done := r.flood(class, connections, work)
 			time.Sleep(10 * time.Second)
 			before, start := done.Load(), time.Now()
 			for range 20 {
-				if took, err := r.request(lane, Client{Addr: light}, false, work); took > bound || err != nil {
-					t.Fatalf("lane %d: another client's request took %v, where all those ahead take %v: %v", lane, took, connections*cost, err)
+				if took, err := r.request(class, Client{Addr: light}, false, work); took > bound || err != nil {
+					t.Fatalf("class %d: another client's request took %v, where all those ahead take %v: %v", class, took, connections*cost, err)
 				}
 				time.Sleep(100 * time.Millisecond)
 			}
 			if got, possible := done.Load()-before, int64(time.Since(start)/cost); got < possible*9/10 {
-				t.Errorf("lane %d: the flood got %d of %d possible requests", lane, got, possible)
+				t.Errorf("class %d: the flood got %d of %d possible requests", class, got, possible)
 			}
 		})
 	}
@@ -106,12 +107,12 @@ func TestFloodDelaysOnlyItself(t *testing.T) {
 // Writes that share each fsync are slow however many they are, so a limit would only cost throughput.
 func TestSlowDiskIsNoOverload(t *testing.T) {
 	const fsync, connections = 600 * time.Millisecond, 500
-	inRig(t, Options{Lap: func() {}}, func(t *testing.T, r *rig) {
+	inRig(t, Options{Yield: func() {}}, func(t *testing.T, r *rig) {
 		work := func() { time.Sleep(fsync) }
 		for range 3 {
-			_, _ = r.request(Publication, Client{}, false, work) // the result shows below
+			_, _ = r.request(Durable, Client{}, false, work) // the result shows below
 		}
-		r.flood(Publication, connections, work)
+		r.flood(Durable, connections, work)
 		time.Sleep(10 * time.Second)
 		if s := r.Status(); s.Waited > 0 || s.Rejected[CPU] > 0 {
 			t.Errorf("requests waited for %v, and %d were rejected", s.Waited, s.Rejected[CPU])
@@ -121,8 +122,8 @@ func TestSlowDiskIsNoOverload(t *testing.T) {
 
 func TestLimitFollowsADiskThatTurnsSlow(t *testing.T) {
 	const fsync, connections = 600 * time.Millisecond, 500
-	inRig(t, Options{Lap: func() {}}, func(t *testing.T, r *rig) {
-		r.flood(Publication, connections, func() { time.Sleep(fsync) })
+	inRig(t, Options{Yield: func() {}}, func(t *testing.T, r *rig) {
+		r.flood(Durable, connections, func() { time.Sleep(fsync) })
 		time.Sleep(30 * time.Second)
 		if s := r.Status(); s.Waiting > 0 {
 			t.Errorf("%d requests still wait", s.Waiting)
@@ -130,12 +131,12 @@ func TestLimitFollowsADiskThatTurnsSlow(t *testing.T) {
 	})
 }
 
-func TestLongWaitRejectsAllButVitalRequests(t *testing.T) {
-	inRig(t, Options{Lap: func() { time.Sleep(time.Minute) }}, func(t *testing.T, r *rig) {
-		time.Sleep(time.Minute + time.Second) // in its second lap
-		for vital, want := range map[bool]error{true: nil, false: ErrOverloaded} {
-			if took, err := r.request(Read, Client{}, vital, func() {}); took != maxWait || !errors.Is(err, want) {
-				t.Errorf("vital %t: %v after %v, want %v after %v", vital, err, took, want, maxWait)
+func TestLongWaitRejectsAllButCriticalRequests(t *testing.T) {
+	inRig(t, Options{Yield: func() { time.Sleep(time.Minute) }}, func(t *testing.T, r *rig) {
+		time.Sleep(time.Minute + time.Second) // in its second yield
+		for critical, want := range map[bool]error{true: nil, false: ErrOverloaded} {
+			if took, err := r.request(Read, Client{}, critical, func() {}); took != maxWait || !errors.Is(err, want) {
+				t.Errorf("critical %t: %v after %v, want %v after %v", critical, err, took, want, maxWait)
 			}
 		}
 		if s := r.Status(); s.Waiting != 0 || s.Rejected[CPU] != 1 {
@@ -145,7 +146,7 @@ func TestLongWaitRejectsAllButVitalRequests(t *testing.T) {
 }
 
 func TestDisabledDelaysNothing(t *testing.T) {
-	inRig(t, Options{Disabled: true, Memory: 1, Lap: func() { time.Sleep(time.Second) }}, func(t *testing.T, r *rig) {
+	inRig(t, Options{Disabled: true, Memory: 1, Yield: func() { time.Sleep(time.Second) }}, func(t *testing.T, r *rig) {
 		time.Sleep(time.Minute)
 		_, entered := r.TryEnter(Registration)
 		if _, err := r.ConnectClient(heavy, false); !entered || err != nil || r.Tracking() {
@@ -154,9 +155,9 @@ func TestDisabledDelaysNothing(t *testing.T) {
 	})
 }
 
-func TestLapFollowsAllRunnableGoroutines(t *testing.T) {
+func TestYieldLetsSocketsBeRead(t *testing.T) {
 	if runtime.GOOS == "windows" {
-		t.Skip("a lap only yields on Windows")
+		t.Skip("a yield only yields on Windows")
 	}
 	defer runtime.GOMAXPROCS(runtime.GOMAXPROCS(1))
 	p, err := newPoller()
@@ -164,15 +165,28 @@ func TestLapFollowsAllRunnableGoroutines(t *testing.T) {
 		t.Fatal(err)
 	}
 	defer p.close()
-	const goroutines = 100
-	for range 100 { // the runtime also polls every 10 ms, which can end a lap early
-		var ran atomic.Int64
-		for range goroutines {
-			go ran.Add(1)
-		}
-		if p.lap(); ran.Load() == goroutines {
-			return
-		}
+	socket, peer, err := os.Pipe()
+	if err != nil {
+		t.Fatal(err)
 	}
-	t.Error("no lap waited for the other goroutines")
+	var read atomic.Int64
+	var reader sync.WaitGroup
+	defer reader.Wait()
+	defer peer.Close()
+	reader.Go(func() {
+		defer socket.Close()
+		for _, err := socket.Read(make([]byte, 1)); err == nil; _, err = socket.Read(make([]byte, 1)) {
+			read.Add(1)
+		}
+	})
+	const rounds = 100
+	for range rounds {
+		if _, err := peer.Write([]byte{0}); err != nil {
+			t.Fatal(err)
+		}
+		p.yield()
+	}
+	if n := read.Load(); n < rounds/2 { // one poll wakes both, in any order
+		t.Errorf("the reader got %d of %d messages", n, rounds)
+	}
 }

@@ -1,0 +1,19 @@
+package replica
+
+import (
+	"net/netip"
+
+	"nactor/internal/naming"
+)
+
+// LostConnections returns the addresses of the lost connections whose instances are still listed, by their IDs.
+func (s *Views) LostConnections() map[string]netip.Addr {
+	lost := map[string]netip.Addr{}
+	s.withPublication(func(p *naming.Publication) bool {
+		if len(p.Instances) > 0 && (p.Detached || !s.ProcessAlive(p.Client.Node)) {
+			lost[p.Client.ID] = p.Client.Addr()
+		}
+		return false
+	})
+	return lost
+}

@@ -1,0 +1,144 @@
+package overload
+
+import (
+	"flag"
+	"fmt"
+	"net"
+	"os"
+	"path/filepath"
+	"strconv"
+	"strings"
+	"testing"
+	"time"
+
+	"nactor/test/proctest"
+)
+
+var (
+	cores    = flag.Float64("overload.cores", 0.3, "CPU limit of each node")
+	duration = flag.Duration("overload.duration", 30*time.Second, "duration of each overload")
+	binary   = flag.String("overload.binary", "", "server to test instead of this tree's")
+)
+
+func TestMain(m *testing.M) {
+	if addrs := os.Getenv(bystanderEnv); addrs != "" {
+		os.Exit(runBystander(strings.Split(addrs, ",")))
+	}
+	os.Exit(proctest.Run(m))
+}
+
+// cluster is three nodes with limits as in containers.
+type cluster struct {
+	t          *testing.T
+	nodes      []*proctest.Server
+	http, grpc []string // addresses
+}
+
+func startCluster(t *testing.T, mib int) *cluster {
+	proctest.Long(t)
+	c, specs := &cluster{t: t}, proctest.Cluster(t, 3)
+	for i := range specs {
+		s := &specs[i]
+		s.Prefix, s.Binary = limit(t, fmt.Sprintf("nactor-test-%d-%d", os.Getpid(), i), mib), *binary
+		s.Args = append(s.Args, "--set", "nacos.core.support.upgrade.from.1x=false")
+		host, _, _ := net.SplitHostPort(s.Addr)
+		port, _ := strconv.Atoi(proctest.Port)
+		c.http, c.grpc = append(c.http, s.Addr), append(c.grpc, net.JoinHostPort(host, strconv.Itoa(port+1000)))
+	}
+	c.nodes = proctest.StartAll(t, specs)
+	return c
+}
+
+// limit creates cgroups for the time of the test, and returns a command prefix that enters them.
+func limit(t *testing.T, name string, mib int) []string {
+	const root, period = "/sys/fs/cgroup", 100_000
+	quota, memory := int(*cores*period), strconv.Itoa(mib<<20)
+	files := map[string]string{name + "/cpu.max": fmt.Sprint(quota, period), name + "/memory.max": memory}
+	if _, err := os.Stat(root + "/memory/memory.limit_in_bytes"); err == nil { // v1
+		files = map[string]string{"cpu/" + name + "/cpu.cfs_quota_us": strconv.Itoa(quota), "memory/" + name + "/memory.limit_in_bytes": memory}
+	}
+	var script string
+	for file, value := range files {
+		file = filepath.Join(root, file)
+		dir := filepath.Dir(file)
+		if os.Mkdir(dir, 0o755) == nil {
+			t.Cleanup(func() { os.Remove(dir) })
+		}
+		if _, err := os.Stat(file); err != nil { // only the kernel can have created it
+			t.Skip("needs root, and writable cgroups with the cpu and memory controllers")
+		}
+		if err := os.WriteFile(file, []byte(value), 0); err != nil {
+			t.Fatal(err)
+		}
+		script += "echo $$ >" + dir + "/cgroup.procs && "
+	}
+	return []string{"sh", "-c", script + `exec "$@"`, "sh"}
+}
+
+// Metrics of a node.
+const (
+	held           = "nactor_memory_held_bytes"
+	admissionLimit = "nactor_memory_admission_limit_bytes"
+	waited         = "nactor_overload_wait_seconds_total"
+	rejectedMemory = `nactor_overload_rejected_total{resource="memory"}`
+	connections    = "nactor_connections"
+	instances      = `nacos_monitor{module="naming",name="ipCount"}`
+)
+
+func (c *cluster) metrics(node int) map[string]float64 {
+	c.t.Helper()
+	r, err := proctest.Send(c.http[node], "", "GET", "/nacos/actuator/prometheus", "")
+	if err := proctest.OK(r, err); err != nil {
+		c.t.Fatalf("read the metrics of node %d: %v", node, err)
+	}
+	all := map[string]float64{}
+	for line := range strings.Lines(r.Body) {
+		name, value, _ := strings.Cut(strings.TrimSpace(line), " ")
+		all[name], _ = strconv.ParseFloat(value, 64) // 0 for a comment
+	}
+	return all
+}
+
+func (c *cluster) sum(metric string) (sum float64) {
+	c.t.Helper()
+	for i := range c.nodes {
+		sum += c.metrics(i)[metric]
+	}
+	return sum
+}
+
+// awaitInstances waits until each node lists n instances.
+func (c *cluster) awaitInstances(n int) {
+	c.t.Helper()
+	proctest.Eventually(c.t, proctest.Timeout, "all nodes list all instances", func() error {
+		for i := range c.nodes {
+			if listed := int(c.metrics(i)[instances]); listed != n {
+				return fmt.Errorf("node %d lists %d of %d", i, listed, n)
+			}
+		}
+		return nil
+	})
+}
+
+// elections returns how often a node has become the raft leader.
+func (c *cluster) elections() (n int) {
+	for _, s := range c.nodes {
+		logs, _ := filepath.Glob(filepath.Join(s.Home, "logs", "*.log")) // the pattern is valid
+		for _, file := range logs {
+			n += strings.Count(s.Log(filepath.Base(file)), "entering leader state")
+		}
+	}
+	return n
+}
+
+// requireAlive ends the test if a node has exited, as one does that exceeds its memory limit.
+func (c *cluster) requireAlive() {
+	c.t.Helper()
+	for i, s := range c.nodes {
+		select {
+		case <-s.Ended():
+			c.t.Fatalf("node %d has died", i)
+		default:
+		}
+	}
+}
