@@ -42,6 +42,7 @@ type Mesh struct {
 	links     map[string]*link
 	quiet     int            // checks in a row at which all links worked
 	resumedAt naming.Instant // see [Mesh.AnnounceResumed]
+	memory    uint32         // see [Mesh.ShareMemoryUsage]
 }
 
 // link is what this node has heard from another.
@@ -132,6 +133,20 @@ func (m *Mesh) AllResumed() (all bool) {
 	return all
 }
 
+// ShareMemoryUsage makes the probes say which share of its memory this node uses, and returns the highest share
+// that another node has reported. While own is not 0, a probe is sent at every check.
+func (m *Mesh) ShareMemoryUsage(own float64) (highest float64) {
+	m.mu.Lock()
+	defer m.mu.Unlock()
+	m.memory = uint32(100 * own)
+	for _, id := range m.peers {
+		if l := m.links[id]; l != nil { // also if it is silent for a moment, as a full node may be
+			highest = max(highest, float64(l.probe.GetMemoryPercent())/100)
+		}
+	}
+	return highest
+}
+
 // heard returns a node's latest probe, or nil if its link is silent. m.mu is held.
 func (m *Mesh) heard(id string) *actorpb.Probe {
 	if l := m.links[id]; l != nil && m.now().Since(l.heardAt) < clock.LinkTimeout {
@@ -191,7 +206,7 @@ func (m *Mesh) probes() map[string]*actorpb.Probe {
 		}
 	}
 	resumed := now.Since(m.resumedAt) < resumedTime
-	if m.quiet++; resumed || len(working) < max(len(m.peers), len(m.links)) {
+	if m.quiet++; resumed || m.memory > 0 || len(working) < max(len(m.peers), len(m.links)) {
 		m.quiet = 0
 	}
 	if m.quiet > quietTicks && m.quiet%quietTicks != 0 {
@@ -200,7 +215,7 @@ func (m *Mesh) probes() map[string]*actorpb.Probe {
 	out := map[string]*actorpb.Probe{}
 	for _, id := range slices.AppendSeq(slices.Clone(m.peers), maps.Keys(m.links)) {
 		if _, peer := slices.BinarySearch(m.peers, id); peer || m.heard(id) != nil {
-			out[id] = &actorpb.Probe{Heard: m.heard(id) != nil, Links: working, Reach: reach, Resumed: resumed}
+			out[id] = &actorpb.Probe{Heard: m.heard(id) != nil, Links: working, Reach: reach, Resumed: resumed, MemoryPercent: m.memory}
 		}
 	}
 	return out

@@ -61,3 +61,21 @@ func TestRoutes(t *testing.T) {
 		})
 	}
 }
+
+func TestMemoryUsageIsShared(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		now := clock.New().Now
+		b := New(func(string, string, proto.Message) {}, now)
+		inboxes := b.Inboxes(map[string]func(string, proto.Message){})
+		a := New(func(_, inbox string, m proto.Message) { inboxes[inbox]("a", m) }, now)
+		a.SetPeers([]string{"b"})
+		b.SetPeers([]string{"a"})
+		for _, usage := range []float64{0.75, 0} {
+			a.ShareMemoryUsage(usage)
+			a.send("b", Inbox, a.probes()["b"])
+			if got := b.ShareMemoryUsage(0.9); got != usage {
+				t.Errorf("the peer's usage is %v, want %v", got, usage)
+			}
+		}
+	})
+}

@@ -29,8 +29,9 @@ type Options struct {
 	// Lost returns the addresses of the connections that have been lost, but whose instances are still listed,
 	// by connection ID. It is called only while memory is short. Optional.
 	Lost func() map[string]netip.Addr
-	// PeerUsage returns the highest [Controller.Usage] among the other nodes. Optional.
-	PeerUsage func() float64
+	// ShareUsage gives the other nodes this node's [Controller.Usage], or 0 if that is low, and returns the highest
+	// of theirs. Optional.
+	ShareUsage func(own float64) float64
 	// OnEpisode is called when an overload begins, and when it has ended. It must not block. Optional.
 	OnEpisode func(Episode)
 	// Yield returns once all other work that is ready has run. Only tests set it.

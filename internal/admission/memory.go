@@ -135,8 +135,12 @@ func (c *Controller) measureMemory(now time.Time) {
 		m.measured.Store(held)
 		m.admitted.Add(-before)
 	}
-	if c.opt.PeerUsage != nil {
-		m.peers.Store(math.Float64bits(c.opt.PeerUsage()))
+	if c.opt.ShareUsage != nil {
+		own := c.Usage()
+		if own < trackFrom {
+			own = 0
+		}
+		m.peers.Store(math.Float64bits(c.opt.ShareUsage(own)))
 	}
 	if short && c.opt.Lost != nil && now.Sub(m.scannedAt) >= scanInterval {
 		m.scannedAt = now

@@ -21,7 +21,7 @@ type node struct {
 func newNode() *node {
 	n := &node{}
 	n.Controller = New(Options{
-		Memory: testLimit, PeerUsage: func() float64 { return n.peer }, Lost: func() map[string]netip.Addr { return n.lost },
+		Memory: testLimit, ShareUsage: func(float64) float64 { return n.peer }, Lost: func() map[string]netip.Addr { return n.lost },
 	})
 	n.memory.measure = func(bool) (int64, uint64) { return int64(n.heap * testLimit), n.cycles }
 	return n

@@ -13,8 +13,9 @@ import (
 func (n *Node) startAdmission(context.Context) error {
 	n.admission = admission.New(admission.Options{
 		Memory: admission.MemoryLimit(), Disabled: !n.cfg.Admission, Proxies: n.cfg.TrustedProxies,
-		Lost:      n.views.LostConnections,
-		OnEpisode: n.reportEpisode,
+		Lost:       n.views.LostConnections,
+		ShareUsage: n.services.Mesh.ShareMemoryUsage,
+		OnEpisode:  n.reportEpisode,
 	})
 	fit := admission.ClientsIn(int64(float64(n.admission.Status().MemoryLimit) * admission.Full))
 	if n.cfg.GRPCMaxSet && fit > 0 && (n.cfg.GRPCMaxClients == 0 || int64(n.cfg.GRPCMaxClients) > fit) {
