@@ -10,7 +10,6 @@ import (
 	"runtime/debug"
 	"sync"
 
-	"github.com/KimMachineGun/automemlimit/memlimit"
 	"github.com/spf13/cobra"
 	"github.com/spf13/pflag"
 
@@ -152,8 +151,7 @@ func runServer(ctx context.Context, o settings.Options, replace bool, stdout, st
 	}
 	defer logs.Close()
 	slog.SetDefault(logs.Main) // for libraries that use the default logger
-	// GOMEMLIMIT defaults to 90% of the cgroup limit, where there are cgroups.
-	if _, err := memlimit.Set(); err != nil && !errors.Is(err, memlimit.ErrCgroupsNotSupported) && !errors.Is(err, memlimit.ErrNoCgroup) {
+	if err := setMemoryLimit(); err != nil {
 		logs.Main.Warn("cannot detect the memory limit; set GOMEMLIMIT if there is one", "err", err)
 	}
 	var gcTuner sync.WaitGroup
