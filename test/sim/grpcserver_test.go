@@ -115,7 +115,7 @@ func (c *conn) subscribe(key naming.Key) {
 	c.node.w.model.Unlock()
 	c.handle.Subscribe(key, "")
 	if c.node.views.View(key) != nil {
-		c.push(key)
+		c.push(key, 1)
 	}
 }
 
@@ -209,7 +209,7 @@ func (n *node) dueWork(now time.Time) (work []func()) {
 		}
 		for key, sub := range c.subs {
 			if !sub.pushed && now.Sub(sub.since) >= unknownPushDelay {
-				work = append(work, func() { c.push(key) })
+				work = append(work, func() { c.push(key, 1) })
 			}
 		}
 	}
