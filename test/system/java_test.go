@@ -20,6 +20,7 @@ import (
 	"nactor/internal/auth/access"
 	"nactor/internal/auth/access/accesstest"
 	"nactor/internal/migrate/distro"
+	"nactor/internal/migrate/distro/handover"
 	"nactor/internal/nodestate"
 	"nactor/test/distrotest"
 	"nactor/test/proctest"
@@ -306,6 +307,11 @@ func TestTakesOverWithoutTheLeader(t *testing.T) {
 	t.Parallel()
 	const services, instances = 5, 3
 	a := startJavaCluster(t, 4)
+	for i := 1; i < 4; i++ { // first, because Java nodes that disagree about owners drop services
+		a.stopJava(i)
+	}
+	java := handover.Cluster{Client: &distro.Client{}, Nodes: a.members[:1]}
+	proctest.Eventually(t, proctest.Timeout, "the last Java node owns everything", func() error { return java.CheckRing(t.Context()) })
 	for i := range services {
 		for ip := range instances {
 			if err := write(a.members[0], http.MethodPost, fmt.Sprintf("/instance?serviceName=s%d&ip=10.0.0.%d&port=80", i, ip)); err != nil {
@@ -315,9 +321,6 @@ func TestTakesOverWithoutTheLeader(t *testing.T) {
 	}
 	proctest.Eventually(t, proctest.Timeout, "the last Java node has everything", func() error { return a.checkAll(0, services, instances) })
 	clients := a.startHeartbeats(services, instances)
-	for i := 1; i < 4; i++ {
-		a.stopJava(i)
-	}
 	for i := 1; i < 4; i++ {
 		a.nactor[i] = a.specs[i].Launch(t)
 	}
