@@ -15,7 +15,7 @@ const (
 	tick = 250 * time.Millisecond
 	// slowYield is the delay in the scheduler, or in the queue, from which requests are paced.
 	slowYield = 10 * time.Millisecond
-	// A class releases between minBatch and maxBatch requests in a yield, so that a yield takes about slowYield.
+	// Between two yields, minBatch to maxBatch requests of each class are released: as many as take slowYield.
 	minBatch, maxBatch = 8, 128
 )
 

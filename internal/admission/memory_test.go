@@ -1,7 +1,6 @@
 package admission
 
 import (
-	"cmp"
 	"net/netip"
 	"testing"
 	"time"
@@ -118,8 +117,11 @@ func TestListenersSurviveTheirConnection(t *testing.T) {
 	n := newNode()
 	poll := func() error {
 		h, err := n.ConnectHTTP(light, false)
+		if err != nil {
+			return err
+		}
 		defer h.Close()
-		return cmp.Or(err, h.Subscribe(100*SubscriptionCost))
+		return h.Subscribe(100 * SubscriptionCost)
 	}
 	for _, heap := range []float64{0.4, 0.7, 0.7} {
 		if n.collect(heap); poll() != nil {

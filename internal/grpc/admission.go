@@ -39,7 +39,8 @@ func (s *Server) acceptInTurn(ctx context.Context, in *grpcpb.Payload) *message 
 		h, known := handlers[kind]
 		// SDKs reconnect after a failed check, never repeat a deregistration, and may start without a config.
 		// A connection's first registration may be all that keeps an instance listed after a failover.
-		critical := c == nil || !known || kind == typeHealthCheck || kind == typeConfigQuery || class == admission.Registration && !c.publishes() ||
+		critical := c == nil || !known || kind == typeHealthCheck || kind == typeConfigQuery ||
+			class == admission.Registration && !c.publishes() ||
 			(kind == typeInstance || kind == typePersistent) && bytes.Contains(in.GetBody().GetValue(), []byte(opDeregister))
 		var err error
 		t.waiting.Add(1)
@@ -58,7 +59,8 @@ func (s *Server) acceptInTurn(ctx context.Context, in *grpcpb.Payload) *message 
 // the client. It takes at most one wait.
 func (t *transport) awaitRoom() {
 	if t.waiting.Load() > 0 {
-		_ = t.admitted.WaitUntil(context.Background(), func() bool { return t.waiting.Load() == 0 || !t.listener.memory.Crowded() }) // it cannot fail
+		hasRoom := func() bool { return t.waiting.Load() == 0 || !t.listener.memory.Crowded() }
+		_ = t.admitted.WaitUntil(context.Background(), hasRoom) // it cannot fail
 	}
 }
 
