@@ -122,8 +122,11 @@ func TestLogChanges(t *testing.T) {
 			r.add("")
 			time.Sleep(2 * time.Millisecond)
 		}
-		if limit := uint64((churn+maxFlushPause)/minFlushPause) + 10; r.appended > limit {
-			t.Errorf("%d flushes under churn, want at most %d", r.appended, limit)
+		r.mu.Lock()
+		flushes := r.appended
+		r.mu.Unlock()
+		if limit := uint64((churn+maxFlushPause)/minFlushPause) + 10; flushes > limit {
+			t.Errorf("%d flushes under churn, want at most %d", flushes, limit)
 		}
 
 		r.change(func() { r.slow = time.Second })
