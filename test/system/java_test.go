@@ -307,10 +307,13 @@ func TestTakesOverWithoutTheLeader(t *testing.T) {
 	t.Parallel()
 	const services, instances = 5, 3
 	a := startJavaCluster(t, 4)
+	java := handover.Cluster{Client: &distro.Client{}, Nodes: a.members[:1]}
+	proctest.Eventually(t, proctest.Timeout, "a Java node has seen its raft leader", func() bool {
+		return a.java[0].PersistentReady() && java.Client.Node(a.members[0]).CheckServing(t.Context()) == nil
+	})
 	for i := 1; i < 4; i++ { // first, because Java nodes that disagree about owners drop services
 		a.stopJava(i)
 	}
-	java := handover.Cluster{Client: &distro.Client{}, Nodes: a.members[:1]}
 	proctest.Eventually(t, proctest.Timeout, "the last Java node owns everything", func() error { return java.CheckRing(t.Context()) })
 	for i := range services {
 		for ip := range instances {
