@@ -115,6 +115,12 @@ func (o *Observer) introduce(ctx context.Context, peer Peer, n *guardedNode) {
 	}
 	ctx, cancel := context.WithTimeout(ctx, probeTimeout)
 	defer cancel()
+	if lead := o.Lead(); lead.Decided() && !lead.Java {
+		// It would acknowledge persistent writes before the handover pauses it, and the handover would erase them.
+		if s, err := o.Client.Node(peer.Address).Switches(ctx); err != nil || !distro.Paused(s) {
+			return
+		}
+	}
 	uses, err := o.Client.Node(peer.Address).UsesRaftGroup(ctx)
 	n.usesRaft = uses
 	if err != nil || uses || handover.CheckLeader(ctx, peer.Address) != nil { // without a leader it would reject all clients

@@ -2,6 +2,7 @@ package observer
 
 import (
 	"fmt"
+	"slices"
 	"testing"
 	"time"
 
@@ -64,6 +65,28 @@ func TestGuardRefreshes(t *testing.T) {
 	if owned, _ := sinceLastBeat(survivor, ring); owned < age {
 		t.Error("the node's own lists were overwritten")
 	}
+}
+
+// Until it knows all members, a Java node acknowledges no persistent write.
+func TestReturningNodeIsPausedBeforeItStoresWrites(t *testing.T) {
+	t.Parallel()
+	o, _ := startGuarded(t)
+	if err := o.SetLead(t.Context(), false); err != nil {
+		t.Fatal(err)
+	}
+	address := distrotest.Addresses(t, 1)[0]
+	node := distrotest.Start(t, address, []string{address, o.Self}, distrotest.Options{Timing: distrotest.NoExpiry})
+	introduced := func() bool {
+		o.introduce(t.Context(), o.probe(t.Context(), address), &guardedNode{})
+		return !slices.ContainsFunc(node.Members(), func(m distro.Member) bool { return m.ExtendInfo.Version == "" })
+	}
+	if introduced() {
+		t.Error("it was introduced while it served clients")
+	}
+	if err := o.Client.Node(address).Pause(t.Context(), distro.RejectUntilLead); err != nil {
+		t.Fatal(err)
+	}
+	eventually(t, "the paused node is introduced", introduced)
 }
 
 func TestGuardResumesAbandonedNodes(t *testing.T) {
