@@ -30,8 +30,8 @@ const (
 	// waiterCost is the memory that a waiting request is assumed to hold.
 	waiterCost = 32 << 10
 
-	// The writes in flight are limited so that they take no longer than extraLatency plus twice as long as
-	// at most minInFlight of them do.
+	// The writes in flight are limited so that they take half as long again as minInFlight of them do, or
+	// extraLatency longer if that is more.
 	minInFlight  = 32
 	extraLatency = 200 * time.Millisecond
 )
@@ -117,28 +117,54 @@ func (t Seat) Leave() {
 // Wait admits a request when its turn has come. If that takes too long or ctx is done first, it returns
 // [ErrOverloaded], unless the request is critical: clients would not retry it, or would reconnect.
 func (c *Controller) Wait(ctx context.Context, l Class, who Client, critical bool) (Seat, error) {
-	class, w := &c.classes[l], &waiter{since: time.Now(), turn: make(chan struct{})}
-	path := []any{who.User, who.Addr, who.Conn}
+	timeout := time.NewTimer(maxWait)
+	defer timeout.Stop()
+	switch {
+	case c.await(ctx, l, who, timeout.C):
+		return c.seat(l), nil
+	case critical:
+		return Seat{}, nil
+	}
 	c.mu.Lock()
 	defer c.mu.Unlock()
+	c.episodes[CPU].rejected++
+	return Seat{}, ErrOverloaded
+}
+
+// AdmitCleanup paces the work for a client that no request waits for, however long that takes. It always
+// queues, because thousands of clients may leave before the next tick. It returns the function to call when the
+// work is done.
+func (c *Controller) AdmitCleanup(ctx context.Context, client netip.Addr) (done func()) {
+	if c == nil || !c.running.Load() || !c.await(ctx, Registration, Client{Addr: client}, nil) {
+		return func() {}
+	}
+	return c.seat(Registration).Leave
+}
+
+// await queues a request, and reports whether its turn has come before timeout or the end of ctx.
+func (c *Controller) await(ctx context.Context, l Class, who Client, timeout <-chan time.Time) bool {
+	class, w := &c.classes[l], &waiter{since: time.Now(), turn: make(chan struct{})}
+	c.mu.Lock()
 	if l != Push {
 		c.episodes[CPU].count(who)
 	}
-	class.queue.add(path, w)
+	class.queue.add([]any{who.User, who.Addr, who.Conn}, w)
 	class.waiting.Add(1)
 	c.mu.Unlock()
 	c.wake.Send()
-	w.await(ctx)
+	select {
+	case <-w.turn:
+		return true
+	case <-timeout:
+	case <-ctx.Done():
+	}
 	c.mu.Lock()
-	if w.flow == nil {
-		return c.seat(l), nil
+	defer c.mu.Unlock()
+	released := w.flow == nil
+	if !released {
+		c.dequeue(class, w, time.Now())
 	}
-	c.dequeue(class, w, time.Now())
-	if critical {
-		return Seat{}, nil
-	}
-	c.episodes[CPU].rejected++
-	return Seat{}, ErrOverloaded
+	return released
 }
 
 // Crowded reports whether the waiting requests take a quarter of the free memory. A server must then read
@@ -149,16 +175,6 @@ func (c *Controller) Crowded() bool {
 		waiting += c.classes[i].waiting.Load()
 	}
 	return c.opt.Memory > 0 && waiting*waiterCost > (c.opt.Memory-c.memory.held())/4
-}
-
-func (w *waiter) await(ctx context.Context) {
-	timeout := time.NewTimer(maxWait)
-	defer timeout.Stop()
-	select {
-	case <-w.turn:
-	case <-timeout.C:
-	case <-ctx.Done():
-	}
 }
 
 // dequeue ends a wait. c.mu must be held.
@@ -200,7 +216,7 @@ func (l *class) adjustLimit() {
 	if peak <= minInFlight || latency < l.baseline {
 		l.baseline = latency
 	}
-	ratio := float64(2*l.baseline+extraLatency) / float64(max(latency, 1))
+	ratio := float64(l.baseline+max(l.baseline/2, extraLatency)) / float64(max(latency, 1))
 	if limit := l.limit.Load(); ratio >= 1 && (limit == 0 || peak < limit) {
 		l.limit.Store(0)
 		return

@@ -145,6 +145,17 @@ func TestLongWaitRejectsAllButCriticalRequests(t *testing.T) {
 	})
 }
 
+func TestCleanupWaitsAsLongAsItTakes(t *testing.T) {
+	inRig(t, Options{Yield: func() { time.Sleep(time.Minute) }}, func(t *testing.T, r *rig) {
+		time.Sleep(time.Minute + time.Second) // in its second yield
+		start := time.Now()
+		r.AdmitCleanup(r.ctx, heavy)()
+		if took, inFlight := time.Since(start), r.classes[Registration].inFlight.Load(); took <= maxWait || inFlight != 0 {
+			t.Errorf("it waited for %v, and left %d in flight", took, inFlight)
+		}
+	})
+}
+
 func TestDisabledDelaysNothing(t *testing.T) {
 	inRig(t, Options{Disabled: true, Memory: 1, Yield: func() { time.Sleep(time.Second) }}, func(t *testing.T, r *rig) {
 		time.Sleep(time.Minute)

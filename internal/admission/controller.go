@@ -16,7 +16,7 @@ const (
 	// slowYield is the delay in the scheduler, or in the queue, from which requests are paced.
 	slowYield = 10 * time.Millisecond
 	// Between two yields, minBatch to maxBatch requests of each class are released: as many as take slowYield.
-	minBatch, maxBatch = 8, 128
+	minBatch, maxBatch = 8, 64
 )
 
 // Options configure a [Controller].
@@ -41,11 +41,12 @@ type Options struct {
 // Controller admits requests and connections. It is safe for concurrent use. A nil Controller admits
 // everything.
 type Controller struct {
-	opt    Options
-	pacing atomic.Bool // requests must wait for their turn
-	wake   wake.Signal // a request may be released
-	memory memory
-	budget budget
+	opt     Options
+	pacing  atomic.Bool // requests must wait for their turn
+	running atomic.Bool
+	wake    wake.Signal // a request may be released
+	memory  memory
+	budget  budget
 
 	mu       sync.Mutex
 	classes  [classCount]class
@@ -74,6 +75,7 @@ func (c *Controller) Run(ctx context.Context) error {
 		defer poller.close()
 		yield = poller.yield
 	}
+	c.running.Store(true)
 	defer c.openAll()
 	timedYield := func() time.Duration {
 		start := time.Now()
@@ -126,6 +128,7 @@ func (c *Controller) adjust(yield time.Duration) {
 
 // openAll lifts the limits, and releases all that wait.
 func (c *Controller) openAll() {
+	c.running.Store(false)
 	c.pacing.Store(false)
 	for i := range c.classes {
 		c.classes[i].limit.Store(0)

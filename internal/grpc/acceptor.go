@@ -57,7 +57,6 @@ var handlers = map[string]handler{
 
 // unary serves /Request/request.
 func (s *Server) unary(_ any, ctx context.Context, dec func(any) error, _ grpc.UnaryServerInterceptor) (any, error) {
-	growStack(0)
 	in := &grpcpb.Payload{}
 	if err := dec(in); err != nil {
 		return nil, err
@@ -219,7 +218,9 @@ func (s *Server) stream(_ any, stream grpc.ServerStream) (err error) {
 		if c == nil {
 			return
 		}
+		done := s.cfg.Admission.AdmitCleanup(s.stopped, t.remote.Addr())
 		s.removeClient(c)
+		done()
 		// gRPC forbids sending on the stream after this handler returns, so wait for the sender.
 		// Closing the connection unblocks it if it is stuck in a send.
 		closeTimer := time.AfterFunc(shutdownGrace, func() { t.Close() })

@@ -32,7 +32,7 @@ func (s *Server) monitor() {
 	for tick := 1; ; tick++ {
 		select {
 		case <-t.C:
-		case <-s.quit:
+		case <-s.stopped.Done():
 			return
 		}
 		in1XMode, pushing := s.cfg.In1XMode(), s.pushing()

@@ -91,7 +91,8 @@ type Server struct {
 
 	lastRequestID atomic.Uint64 // of server-to-client requests
 	stats         pushStats
-	quit          chan struct{}
+	stopped       context.Context // ends when Shutdown closes the connections
+	stop          context.CancelFunc
 	wg            sync.WaitGroup
 }
 
@@ -107,9 +108,10 @@ func New(cfg Config) *Server {
 		cfg.PushWindow = defaultPushWindow
 	}
 	s := &Server{
-		cfg: cfg, clients: map[string]*client{}, clientsPerIP: map[string]int{}, quit: make(chan struct{}),
+		cfg: cfg, clients: map[string]*client{}, clientsPerIP: map[string]int{},
 		conns: &trackingListener{memory: cfg.Admission, limits: cfg.Limits, maxMessage: cfg.MaxMessage},
 	}
+	s.stopped, s.stop = context.WithCancel(context.Background())
 	s.grpc = grpc.NewServer(
 		grpc.ForceServerCodecV2(codec{encoding.GetCodecV2(proto.Name)}),
 		grpc.MaxRecvMsgSize(cfg.MaxMessage),
@@ -176,7 +178,7 @@ wait:
 			break wait
 		}
 	}
-	close(s.quit)
+	s.stop()
 	s.grpc.Stop()
 	for _, c := range s.allClients() {
 		s.removeClient(c)

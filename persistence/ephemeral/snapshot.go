@@ -95,10 +95,10 @@ type instanceFile struct {
 
 // flush writes the changes since the last flush.
 func (i *instanceFile) flush() error {
+	defer i.throttle(time.Now())
 	if i.file == nil || i.size > 2*i.baseSize+maxAppended || i.drops != i.replica.Drops() {
 		return i.rewrite()
 	}
-	defer i.throttle(time.Now())
 	size, err := appendTo(i.file, i.registry.WriteChanges)
 	if err != nil {
 		return err

@@ -7,7 +7,7 @@ import (
 )
 
 // electionRounds is how many heartbeat timeouts an ordinary election may take.
-const electionRounds = 5
+const electionRounds = 3
 
 // Leaderless returns how long this node has had no contact with a leader. It is 0 during an
 // ordinary election.

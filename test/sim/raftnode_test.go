@@ -59,7 +59,7 @@ func (n *node) openRaft(config *actors.Config) {
 	r, disk, transport := &raftNode{}, n.w.raft.disks[n.name], &raftTransport{n: n, rpcs: make(chan raft.RPC)}
 	var err error
 	r.Store, err = quorum.Open(quorum.Options{
-		Dir: disk.dir, Heartbeat: 600 * time.Millisecond, Lease: 600 * time.Millisecond,
+		Dir: disk.dir, Heartbeat: time.Second, Lease: time.Second,
 		SnapshotEntries: 512, TrailingEntries: 64, // a node that was down sometimes needs a snapshot
 		Simulation: &quorum.Simulation{Transport: transport, Forwarder: transport, Logs: disk.log, Stable: disk.log, Snapshots: disk.snapshots},
 		FreeSpace:  func(string) (int64, error) { return 1 << 40, nil },

@@ -129,12 +129,12 @@ func (n *Node) start(ctx context.Context) error {
 		n.buildReadiness,
 		n.startRegistry,
 		n.joinCluster,
+		n.startAdmission,
 		n.startClientActors,
 		n.restoreStandalone,
 		n.watchHealth,
 		n.startWebhooks,
 		n.startRollouts,
-		n.startAdmission,
 		n.serveGRPC,
 		n.serveHTTP,
 		n.becomeReady,
@@ -235,8 +235,8 @@ const (
 	// trailingEntries is the number of log entries kept after a snapshot, for lagging followers.
 	trailingEntries = 1024
 	// raftHeartbeatTimeout is how long a follower waits for the leader before it starts an election.
-	// Persistent writes resume 1 to 2 s after a leader stops responding.
-	raftHeartbeatTimeout = 600 * time.Millisecond
+	// A node whose CPU is throttled can stall for most of that. A crash is noticed sooner.
+	raftHeartbeatTimeout = time.Second
 )
 
 func (n *Node) openRaft() error {
@@ -750,6 +750,7 @@ func (n *Node) startClientActors(context.Context) (err error) {
 		Querier:  n.services.Querier,
 		Process:  n.services.Table.Process,
 		Version:  n.services.NewVersion,
+		Admit:    n.admission.AdmitCleanup,
 	})
 	n.hooks.subscribers.Store(&subscribers{n.push, n.clients})
 	n.run(n.clients.Run)
