@@ -160,7 +160,7 @@ func (c *client) send(key naming.Key, p *publication, commands []naming.Command)
 	p.busy = true
 	root, self, origin := c.ctx.ActorSystem().Root, c.ctx.Self(), p.origin
 	done := &reconciled{key: key, generation: p.generation}
-	c.background(c.info.Addr.Addr(), len(p.waiters) > 0, func(ctx context.Context) {
+	c.background(c.info.Addr.Addr(), c.closed, func(ctx context.Context) {
 		ctx = events.WithOrigin(ctx, origin)
 		for i := 0; i < len(commands) && done.err == nil; i++ {
 			_, done.err = c.cfg.Registry.Do(ctx, key, commands[i])

@@ -31,8 +31,7 @@ type Config struct {
 	Querier  *query.Querier
 	Process  func() string         // identifies the current run of this node
 	Version  func() naming.Version // issues a new version
-	// Admit, if set, delays work that no request waits for, such as the removal of a closed connection's instances.
-	// It returns the function to call when the work is done.
+	// Admit, if set, paces the requests for closed connections. It returns the function to call after one.
 	Admit func(context.Context, netip.Addr) (done func())
 }
 
@@ -196,10 +195,10 @@ func (c *Clients) toVerify(slot int, all bool) []*connection {
 
 // background runs a connection's registry request on a new goroutine, once fewer than maxInFlight
 // are in flight. The goroutines are bounded, because a connection has at most one request for each
-// service. admitted says that a client's request waits for this one, and has been admitted.
-func (c *Clients) background(client netip.Addr, admitted bool, request func(context.Context)) {
+// service.
+func (c *Clients) background(client netip.Addr, closed bool, request func(context.Context)) {
 	c.wg.Go(func() {
-		if !admitted && c.cfg.Admit != nil {
+		if closed && c.cfg.Admit != nil {
 			defer c.cfg.Admit(c.quit, client)()
 		}
 		select {

@@ -131,14 +131,14 @@ func (c *Controller) Wait(ctx context.Context, l Class, who Client, critical boo
 	return Seat{}, ErrOverloaded
 }
 
-// AdmitCleanup paces the work for a client that no request waits for, however long that takes. It always
+// AdmitCleanup paces the work for a client that has gone, however long that takes. It always
 // queues, because thousands of clients may leave before the next tick. It returns the function to call when the
 // work is done.
-func (c *Controller) AdmitCleanup(ctx context.Context, client netip.Addr) (done func()) {
-	if c == nil || !c.running.Load() || !c.await(ctx, Registration, Client{Addr: client}, nil) {
+func (c *Controller) AdmitCleanup(ctx context.Context, l Class, client netip.Addr) (done func()) {
+	if c == nil || !c.running.Load() || !c.await(ctx, l, Client{Addr: client}, nil) {
 		return func() {}
 	}
-	return c.seat(Registration).Leave
+	return c.seat(l).Leave
 }
 
 // await queues a request, and reports whether its turn has come before timeout or the end of ctx.

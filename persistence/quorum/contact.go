@@ -21,7 +21,7 @@ func (r *Store) Leaderless() time.Duration {
 // pingLeader tracks contact with the leader until Close. This covers both directions: raft forgets
 // a leader whose heartbeats stop, and the ping takes the same path as forwarded writes.
 func (r *Store) pingLeader() {
-	t := time.NewTicker(r.opt.Heartbeat)
+	t := time.NewTicker(r.opt.Heartbeat / 2)
 	defer t.Stop()
 	for {
 		changed := r.leader.Next()

@@ -87,7 +87,7 @@ func TestCutLeader(t *testing.T) {
 	var heal func()
 	took := p.inject(func() { heal = r.partition(side) })
 	cut := time.Now()
-	r.within("majority: persistent writes recover", writeRecoveryLimit, took...)
+	r.within("majority: persistent writes recover", takeoverLimit, took...)
 
 	// Send persistent and ephemeral writes to the minority until the partition heals.
 	var persistent, ephemeral writeCounter

@@ -4,6 +4,7 @@ import (
 	"context"
 	"errors"
 	"fmt"
+	"net/netip"
 	"path/filepath"
 	"strings"
 	"time"
@@ -750,7 +751,9 @@ func (n *Node) startClientActors(context.Context) (err error) {
 		Querier:  n.services.Querier,
 		Process:  n.services.Table.Process,
 		Version:  n.services.NewVersion,
-		Admit:    n.admission.AdmitCleanup,
+		Admit: func(ctx context.Context, client netip.Addr) func() {
+			return n.admission.AdmitCleanup(ctx, admission.Registration, client)
+		},
 	})
 	n.hooks.subscribers.Store(&subscribers{n.push, n.clients})
 	n.run(n.clients.Run)
