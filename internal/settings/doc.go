@@ -3,5 +3,5 @@
 //
 // The sources, in increasing precedence, are: built-in defaults, conf/application.properties, the
 // environment, --set key=value, and dedicated flags such as -m. Settings that Nacos has keep their
-// keys; the others start with "nactor.". keys.go declares them, and [Keys] lists them.
+// keys; the others start with "nactor.". keys_*.go declare them, and [Keys] lists them.
 package settings

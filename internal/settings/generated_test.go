@@ -36,7 +36,7 @@ func checkGenerated(t *testing.T, name, want string) {
 		}
 	}
 	if readFile(t, name) != want {
-		t.Errorf("%s differs from keys.go: go test ./internal/settings -run TestGenerated -update", name)
+		t.Errorf("%s differs from keys*.go: go test ./internal/settings -run TestGenerated -update", name)
 	}
 }
 
