@@ -28,7 +28,7 @@ type scenario struct {
 	auth             bool
 	short            bool     // runs under -short
 	pushes           bool     // providers and subscribers with 2.x clients are checked too
-	clients          []string // official 2.x SDKs to connect
+	clients          []string // official SDKs to connect
 }
 
 var scenarios = map[string]scenario{
@@ -36,6 +36,9 @@ var scenarios = map[string]scenario{
 	"closed": {upgrade: "upgraded = true", closeDoubleWrite: true, pushes: true},
 	"double write, a cluster key, authentication, and a 2.x client": {
 		short: true, upgrade: "upgraded = true", auth: true, pushes: true, clients: []string{"go-2.3.2"}, args: securedArgs,
+	},
+	"Java and Go clients": {
+		upgrade: "upgraded = true", auth: true, clients: []string{"java-1.4.8", "java-2.5.1", "java-3.1.1", "go-1.1.6", "go-2.3.2"}, args: securedArgs,
 	},
 }
 
