@@ -104,7 +104,7 @@ func TestEffectsAreComplete(t *testing.T) {
 			return fmt.Sprint(in.IP, in.Port, cluster, in.Ephemeral)
 		}
 		var before *naming.View
-		check := func(e naming.Effects) {
+		check := func(c naming.Command, e naming.Effects) {
 			after := w.view()
 			if same := sameView(before, after); e.Changed && same && len(e.Records) == 0 {
 				t.Fatalf("Changed is set, but nothing changed: %+v", e)
@@ -125,7 +125,8 @@ func TestEffectsAreComplete(t *testing.T) {
 				if old == nil && ev.Kind != naming.InstanceRegistered {
 					t.Fatalf("%v of an unknown instance: %+v", ev.Kind, ev.Instance)
 				}
-				if ev.Kind == naming.HealthChanged && old.Healthy == ev.Instance.Healthy {
+				// A probe publishes its result even if it is not new, because a replica may lack it.
+				if health, _ := c.(naming.SetHealth); ev.Kind == naming.HealthChanged && old.Healthy == ev.Instance.Healthy && !health.Probe {
 					t.Fatalf("HealthChanged without a change: %+v", ev.Instance)
 				}
 				if ev.Kind == naming.InstanceDeregistered || ev.Kind == naming.InstanceExpired {
@@ -153,7 +154,9 @@ func TestEffectsAreComplete(t *testing.T) {
 			}
 			before = after
 		}
-		randomRun(t, Addrs(), func(c naming.Command) { check(w.step(c)) }, func(d time.Duration) { w.advance(d, check) })
+		randomRun(t, Addrs(), func(c naming.Command) { check(c, w.step(c)) }, func(d time.Duration) {
+			w.advance(d, func(e naming.Effects) { check(naming.Tick{}, e) })
+		})
 	})
 }
 
