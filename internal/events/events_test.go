@@ -127,7 +127,10 @@ func TestParseKinds(t *testing.T) {
 	}
 }
 
-func TestPagesHaveEachFactOnce(t *testing.T) {
+// In virtual time, no search times out and leaves a node out of a page.
+func TestPagesHaveEachFactOnce(t *testing.T) { synctest.Test(t, testPagesHaveEachFactOnce) }
+
+func testPagesHaveEachFactOnce(t *testing.T) {
 	nodes, tl := cluster(t, 3)
 	random, now := rand.New(rand.NewPCG(1, 2)), time.Now()
 	const facts = 200
