@@ -70,17 +70,20 @@ func (c *Cluster) Missing() (out []Node) {
 type Tracker struct{ downSince map[string]time.Time }
 
 // Obsolete returns a voter that should be removed, and why. The reason is empty if there is none.
-// It returns one at a time, because each removal changes how many are left.
+// It returns one at a time, because each removal changes how many are left. Those that are down come
+// first: until they are gone, the quorum may need a live one.
 func (w *Tracker) Obsolete(c *Cluster, now time.Time) (v Voter, reason string) {
 	unlisted := c.Unlisted()
-	for _, v := range c.Voters {
-		m := w.observe(c, v, now)
-		m.dropped = contains(unlisted, v.ID)
-		if reason := m.obsolete(len(c.Voters), c.Expect, c.GracePeriod); reason != "" {
-			return v, reason
+	for _, voter := range c.Voters {
+		m := w.observe(c, voter, now)
+		m.dropped = contains(unlisted, voter.ID)
+		if why := m.obsolete(len(c.Voters), c.Expect, c.GracePeriod); why != "" {
+			if v, reason = voter, why; m.status != "alive" {
+				break
+			}
 		}
 	}
-	return v, ""
+	return v, reason
 }
 
 // minVoters is the cluster size at or below which dead voters are kept, and which no stop alone shrinks,

@@ -126,10 +126,12 @@ func TestObsoleteAfterGracePeriod(t *testing.T) {
 	}
 }
 
-// A stopped voter is removed at once if a Java node has taken its place.
+// A stopped voter is removed at once if a Java node has taken its place, and before a live one that
+// an operator has removed.
 func TestObsoleteUnderJava(t *testing.T) {
 	c := newCluster(newNode("a", "alive"), newNode("b", "alive"), newNode("c", "failed"))
 	c.Foreign = []string{c.Nodes[2].Address}
+	c.Removed = func(id string) bool { return id == "a" }
 	if v, reason := new(Tracker).Obsolete(c, time.Unix(0, 0)); reason == "" || v.ID != "c" {
 		t.Errorf("%v %q", v, reason)
 	}
