@@ -3,7 +3,6 @@ package distrotest
 import (
 	"bytes"
 	"encoding/json"
-	"maps"
 	"net/http"
 	"slices"
 	"strconv"
@@ -104,9 +103,15 @@ func (n *Node) handleGetDatum(w http.ResponseWriter, r *http.Request) {
 		http.Error(w, err.Error(), http.StatusInternalServerError)
 		return
 	}
-	all := n.Datums()
-	maps.DeleteFunc(all, func(k naming.Key, _ []distro.Instance) bool { return !slices.Contains(keys, k) })
-	writeJSON(w, all)
+	d := distro.Datums{}
+	n.mu.Lock()
+	for _, k := range keys {
+		if list, ok := n.services[k]; ok {
+			d[k] = slices.Clone(list)
+		}
+	}
+	n.mu.Unlock()
+	writeJSON(w, d)
 }
 
 // push sends the lists that have changed to all members.
