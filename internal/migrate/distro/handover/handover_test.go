@@ -18,6 +18,7 @@ import (
 	"nactor/internal/nacosclient"
 	"nactor/internal/naming"
 	"nactor/internal/nodestate"
+	"nactor/internal/sys/wake"
 	"nactor/test/distrotest"
 	"nactor/test/proctest"
 	"nactor/test/replaytest"
@@ -76,8 +77,23 @@ func TestRepair(t *testing.T) {
 	create(nodes[1].Address, "left-by-its-clients")
 	register(t, nodes[0].Address, "empty-at-one", "&ephemeral=false")
 	register(t, nodes[0].Address, "beating", "")
-	if n, err := c.Repair(t.Context()); n != 2 || err != nil {
-		t.Errorf("%d services were rewritten, want 2: %v", n, err)
+	register(t, nodes[0].Address, "busy-and-gone-at-one", "&ephemeral=false")
+	ctx, cancel := context.WithCancel(t.Context())
+	var client sync.WaitGroup
+	defer client.Wait()
+	defer cancel()
+	client.Go(func() {
+		port := 0
+		wake.Every(ctx, 100*time.Millisecond, func() {
+			port++
+			target := fmt.Sprint("/nacos/v1/ns/instance?serviceName=busy-and-gone-at-one&ephemeral=false&ip=127.0.0.2&port=", port)
+			if err := proctest.OK(proctest.Send(nodes[0].Address, "", http.MethodPost, target, "")); err != nil {
+				t.Error(err)
+			}
+		})
+	})
+	if n, err := c.Repair(t.Context()); n != 3 || err != nil {
+		t.Errorf("%d services were rewritten, want 3: %v", n, err)
 	}
 }
 

@@ -210,8 +210,7 @@ func (c *Cluster) read(ctx context.Context, address string) (contents, error) {
 const repairConcurrency = 4
 
 // forLost calls do with the best copy of each suspect that some node has lost, and returns how many there
-// were. Copies that differ because a write is in flight change within [ReplicationLag]; rewriting such a
-// service could undo that write.
+// were. It reads them twice, because copies also differ while a write is in flight.
 func (c *Cluster) forLost(ctx context.Context, suspects []naming.Key, do func(context.Context, replica) error) (int, error) {
 	suspects = slices.Compact(slices.SortedFunc(slices.Values(suspects), naming.Key.Compare))
 	suspects = slices.DeleteFunc(suspects, func(k naming.Key) bool { return !fsm.ValidInV1(k, nil) }) // loaded from a file; cannot be written
@@ -234,13 +233,27 @@ func (c *Cluster) forLost(ctx context.Context, suspects []naming.Key, do func(co
 	var lost atomic.Int64
 	keys := slices.Collect(maps.Keys(differing))
 	err = c.forCopies(ctx, "checking them again", keys, func(ctx context.Context, k naming.Key, copies []replica) error {
-		if !slices.EqualFunc(copies, differing[k], func(a, b replica) bool { return alike(a.service, b.service) }) {
+		if !isLost(differing[k], copies) {
 			return nil
 		}
 		lost.Add(1)
 		return do(ctx, slices.MaxFunc(copies, func(a, b replica) int { return cmp.Compare(weight(a.service), weight(b.service)) }))
 	})
 	return int(lost.Load()), err
+}
+
+// isLost reports whether the copies of a service differ in the same way as [ReplicationLag] before.
+// Otherwise a rewrite could undo a write to its settings. Clients may keep changing its instances on
+// the nodes that have any.
+func isLost(before, now []replica) bool {
+	if slices.EqualFunc(before, now, func(a, b replica) bool { return alike(a.service, b.service) }) {
+		return true
+	}
+	incomplete := slices.ContainsFunc(now, func(r replica) bool { return weight(r.service) != weight(now[0].service) })
+	return incomplete && slices.EqualFunc(before, now, func(a, b replica) bool {
+		w := weight(a.service)
+		return w == weight(b.service) && (w == 0 || ownSettings(a.service).Same(ownSettings(b.service)))
+	})
 }
 
 // forCopies reads each service from all nodes, and calls do with the copies.
