@@ -92,7 +92,14 @@ func (rp *Manager) Remove(ctx context.Context, names []string) error {
 		rp.selfRemovals.Add(1)
 		defer rp.selfRemovals.Add(-1)
 	}
-	checkRemovable := func(id string) error { return rp.raft.CheckRemovable(ctx, id) }
+	checkRemovable := func(id string) error {
+		for { // this node waits, because the leader may be about to drop a voter that Java has replaced
+			err := rp.raft.CheckRemovable(ctx, id)
+			if err == nil || id != rp.dir.ID || wake.Sleep(ctx, 200*time.Millisecond) != nil {
+				return err
+			}
+		}
+	}
 	var removing []voters.Removed
 	for _, name := range names {
 		found, err := state.Removable(name, rp.dir.ID, allowSelf, checkRemovable, rp.dir.Removals.All(), time.Now())

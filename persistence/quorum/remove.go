@@ -54,12 +54,12 @@ func (r *Store) checkQuorumWithout(ctx context.Context, id string) error {
 	return nil
 }
 
-// CheckRemovable returns an error if a supposedly dead member should not be removed, because it
-// responds or too few of the others do. It changes nothing. Errors have kind [errdefs.KindInvalid]
-// or [errdefs.KindUnavailable].
+// CheckRemovable returns an error if a member should not be removed, because too few of the others
+// respond, or because it responds and is not this node. It changes nothing. Errors have kind
+// [errdefs.KindInvalid] or [errdefs.KindUnavailable].
 func (r *Store) CheckRemovable(ctx context.Context, id string) error {
 	for _, m := range r.Peers() {
-		if m.ID == id && r.ping(ctx, m) == nil {
+		if m.ID == id && id != r.id.Store && r.ping(ctx, m) == nil {
 			return errdefs.Invalid("cannot remove node %s: it responds at %s; stop it first", id, m.Addr)
 		}
 	}

@@ -104,14 +104,14 @@ func (c *Cluster) Removable(
 		}
 		n := c.node(id)
 		switch {
-		case id == self && allowSelf:
-		case id == self:
+		case id == self && allowSelf && c.LastTwo(id): // storing the removal proves that the other responds
+		case id == self && !allowSelf:
 			return nil, errdefs.Invalid("%s is the node that handles this request; "+
 				"to remove it, stop it and send the request to another node", address)
 		case n != nil && n.up() && c.LastTwo(id):
 			return nil, errdefs.Invalid("cannot remove %s: it is alive, and stopping it would cost the quorum; "+
 				"keep it running and ask that node itself: nactor members remove %[1]s --yes --server %[1]s", address)
-		case n != nil && n.mayBeAlive():
+		case id != self && n != nil && n.mayBeAlive():
 			return nil, errdefs.Invalid("cannot remove %s: it is %s; "+StopFirst, address, n.Status)
 		case c.isVoter(id):
 			if err := canRemove(id); err != nil {

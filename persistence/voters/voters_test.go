@@ -159,6 +159,9 @@ func TestRemovable(t *testing.T) {
 			t.Errorf("%s: %v, %v, want %q", tt.name, out, err, tt.err)
 		}
 	}
+	if out, err := c.Removable("needed", "needed", true, canRemove, &RemovedNodes{}, time.Unix(5, 0)); err == nil {
+		t.Errorf("a node that the quorum needs has removed itself: %v", out)
+	}
 }
 
 // "Stop it first" would be bad advice for one of the last two members.
