@@ -237,23 +237,35 @@ func (c *Cluster) forLost(ctx context.Context, suspects []naming.Key, do func(co
 			return nil
 		}
 		lost.Add(1)
-		return do(ctx, slices.MaxFunc(copies, func(a, b replica) int { return cmp.Compare(weight(a.service), weight(b.service)) }))
+		return do(ctx, best(copies))
 	})
 	return int(lost.Load()), err
 }
 
 // isLost reports whether the copies of a service differ in the same way as [ReplicationLag] before.
-// Otherwise a rewrite could undo a write to its settings. Clients may keep changing its instances on
-// the nodes that have any.
+// Otherwise a rewrite could undo a write to its settings. Clients may keep changing the instances,
+// if some node has had nothing both times, and the others have had the same settings.
 func isLost(before, now []replica) bool {
 	if slices.EqualFunc(before, now, func(a, b replica) bool { return alike(a.service, b.service) }) {
 		return true
 	}
-	incomplete := slices.ContainsFunc(now, func(r replica) bool { return weight(r.service) != weight(now[0].service) })
-	return incomplete && slices.EqualFunc(before, now, func(a, b replica) bool {
-		w := weight(a.service)
-		return w == weight(b.service) && (w == 0 || ownSettings(a.service).Same(ownSettings(b.service)))
-	})
+	missing, settings := false, ownSettings(cmp.Or(best(now).service, &nacosclient.Service{}))
+	complete := func(r replica) bool {
+		return r.service != nil && len(r.service.Instances) > 0 && ownSettings(r.service).Same(settings)
+	}
+	for i := range now {
+		switch {
+		case weight(before[i].service) == 0 && weight(now[i].service) == 0:
+			missing = true
+		case !complete(before[i]) || !complete(now[i]):
+			return false
+		}
+	}
+	return missing
+}
+
+func best(copies []replica) replica {
+	return slices.MaxFunc(copies, func(a, b replica) int { return cmp.Compare(weight(a.service), weight(b.service)) })
 }
 
 // forCopies reads each service from all nodes, and calls do with the copies.
