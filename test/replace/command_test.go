@@ -4,7 +4,9 @@ import (
 	"context"
 	"errors"
 	"io"
+	"os"
 	"os/exec"
+	"path/filepath"
 	"slices"
 	"strings"
 	"sync"
@@ -37,6 +39,18 @@ type command struct {
 	written chan struct{} // signals new output
 }
 
+// unpackedBinary returns a binary that has the scripts next to it, as in the archive.
+func unpackedBinary(t testing.TB) string {
+	t.Helper()
+	dir := t.TempDir()
+	binary := filepath.Join(dir, "target", "nactor")
+	if err := errors.Join(os.CopyFS(filepath.Join(dir, "bin"), os.DirFS("../../bin")),
+		os.Mkdir(filepath.Dir(binary), 0o755), os.Link(proctest.Binary(t), binary)); err != nil {
+		t.Fatal(err)
+	}
+	return binary
+}
+
 // launch starts nactor upgrade for a node and captures its output, unless stdout is set. When the
 // test ends or the node's timeout expires, the command is stopped with a goroutine dump.
 func launch(t testing.TB, n *javatest.Node, stdout io.Writer, args ...string) *command {
@@ -45,7 +59,7 @@ func launch(t testing.TB, n *javatest.Node, stdout io.Writer, args ...string) *c
 	if args[0] == "status" {
 		target = []string{"--server", n.Addr}
 	}
-	binary := proctest.Binary(t)
+	binary := unpackedBinary(t)
 	ctx, cancel := context.WithTimeout(t.Context(), n.Timeout)
 	c := &command{
 		Cmd: exec.CommandContext(ctx, binary, slices.Concat([]string{"upgrade"}, args, target)...),
