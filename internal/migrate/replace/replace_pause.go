@@ -4,6 +4,7 @@ import (
 	"context"
 	"errors"
 	"fmt"
+	"sync"
 	"syscall"
 	"time"
 
@@ -38,19 +39,34 @@ func (r *replacement) stopOneOfSeveral(ctx context.Context, cluster *handover.Cl
 	if err := r.unlessForced(ctx, retryWhileProgressing(ctx, rescue)); err != nil {
 		return err
 	}
-	start := time.Now()
-	known := cluster.Snapshots(ctx, append(r.others().Nodes, r.otherNactorNodes()...))
+	start, others := time.Now(), append(r.others().Nodes, r.otherNactorNodes()...)
+	known := cluster.Snapshots(ctx, others)
 	if err := r.unlessForced(ctx, cluster.AwaitReports(ctx, r.self, leaveTime+time.Since(start))); err != nil {
 		return err
 	}
 	r.beginPause(ctx)
+	// A list may have changed and changed back, and a node may have got only the first change.
+	var reread sync.WaitGroup
+	defer reread.Wait()
+	reread.Go(func() {
+		ctx, cancel := context.WithTimeout(ctx, leaveTime)
+		defer cancel()
+		for node, lists := range cluster.Snapshots(ctx, others) {
+			if lists != nil {
+				known[node] = lists
+			}
+		}
+	})
 	r.leftRaft = true
 	leave, cancel := context.WithTimeout(ctx, leaveTimeout)
 	defer cancel()
 	if err := r.unlessForced(ctx, cluster.LeaveRaft(leave, r.self)); err != nil {
 		return err
 	}
-	owned, err := cluster.Stop(ctx, r.self, func() error { return r.stopJava(ctx) })
+	owned, err := cluster.Stop(ctx, r.self, func() error {
+		reread.Wait() // after the stop, the others may have newer lists
+		return r.stopJava(ctx)
+	})
 	if err != nil {
 		return r.stopIfForced(ctx, err)
 	}
