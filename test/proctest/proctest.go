@@ -295,8 +295,8 @@ func (s *Server) Log(name string) string {
 var portsTried atomic.Uint32
 
 // FreePort returns a free loopback TCP port whose gRPC port (+1000) is free too. It avoids the
-// ephemeral range and ports it has already returned, since those could be taken before the server
-// binds them. Each process starts at a different offset.
+// ephemeral range, the demo's ports and ports it has already returned, since those could be taken
+// before the server binds them. Each process starts at a different offset.
 func FreePort(t testing.TB) int {
 	t.Helper()
 	if runtime.GOOS == "linux" { // elsewhere net.Listen takes this lock itself
@@ -305,7 +305,7 @@ func FreePort(t testing.TB) int {
 		defer syscall.ForkLock.RUnlock()
 	}
 	for range 1000 {
-		n := (os.Getpid()*97 + 3*int(portsTried.Add(1))) % 11_000
+		n := (os.Getpid()*97 + 3*int(portsTried.Add(1))) % 8_000
 		port := 10_000 + n/1000*2000 + n%1000 // a node uses up to three more ports in the next thousand
 		http, err := net.Listen("tcp", fmt.Sprintf("127.0.0.1:%d", port))
 		if err != nil {
