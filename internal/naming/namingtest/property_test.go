@@ -126,7 +126,9 @@ func TestEffectsAreComplete(t *testing.T) {
 					t.Fatalf("%v of an unknown instance: %+v", ev.Kind, ev.Instance)
 				}
 				// A probe publishes its result even if it is not new, because a replica may lack it.
-				if health, _ := c.(naming.SetHealth); ev.Kind == naming.HealthChanged && old.Healthy == ev.Instance.Healthy && !health.Probe {
+				health, _ := c.(naming.SetHealth)
+				republished := health.Probe && old != nil && ev.Instance.HealthTime > old.HealthTime
+				if ev.Kind == naming.HealthChanged && old.Healthy == ev.Instance.Healthy && !republished {
 					t.Fatalf("HealthChanged without a change: %+v", ev.Instance)
 				}
 				if ev.Kind == naming.InstanceDeregistered || ev.Kind == naming.InstanceExpired {
