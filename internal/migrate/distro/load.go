@@ -192,7 +192,7 @@ func (f *Syncer) dueForCheck(all bool) []naming.Key {
 	checkedAt := map[naming.Key]time.Time{}
 	f.mu.Lock()
 	for k, l := range f.listed {
-		covered := l.statusSum != "" && l.list.Count > 0 && !l.checkedAt.IsZero()
+		covered := l.status.sum != "" && l.list.Count > 0 && !l.checkedAt.IsZero()
 		if time.Since(l.checkedAt) > sweepInterval && (all || !covered) {
 			checkedAt[k] = l.checkedAt
 		}

@@ -152,17 +152,33 @@ func TestStatusChecksumsRevealSettings(t *testing.T) {
 	do(t, "POST", java, "/instance", "serviceName", "s", "ip", "127.0.0.9", "port", "80")
 	f, _ := runSyncer(t, syncerConfig(java), nil)
 	awaitLoad(t, f)
-	for _, threshold := range []float64{0.25, 0.5} {
+	set := func(threshold float64) {
 		do(t, "PUT", java, "/service", "serviceName", "s", "protectThreshold", fmt.Sprint(threshold))
+	}
+	report := func(threshold float64) {
 		const status = `{"clientIP":%q,"statuses":"{\"namespaceId\":\"public\",\"serviceName2Checksum\":{\"DEFAULT_GROUP@@s\":\"%v\"}}"}`
 		if err := f.HandleStatus(fmt.Appendf(nil, status, java, threshold)); err != nil {
 			t.Fatal(err)
 		}
+	}
+	change := func(threshold float64) {
+		set(threshold)
+		report(threshold)
 		proctest.Eventually(t, 30*time.Second, "the threshold arrives before the next sweep", func() bool {
 			meta := f.Mirror.View(key("s")).Meta
-			return meta != nil && meta.ProtectThreshold == threshold
+			return meta != nil && meta.ProtectThreshold == threshold && !f.Stale(key("s"))
 		})
 	}
+	change(0.25)
+	change(0.5)
+	eventually(t, "a repeated checksum causes no fetch", func() bool { report(0.5); return len(f.Suspects()) == 0 })
+
+	// A write that is undone between two reports leaves the checksum as it was.
+	set(0.75)
+	if err := f.Fetch(t.Context(), key("s")); err != nil {
+		t.Fatal(err)
+	}
+	change(0.5)
 }
 
 func TestStaleWhileJavaFails(t *testing.T) {

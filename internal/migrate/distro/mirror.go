@@ -37,6 +37,7 @@ type service struct {
 	persistent    []*naming.Instance
 	meta          *naming.ServiceMeta
 	persistentSeq uint64 // when persistent and meta were read; 0 if never
+	edits         int    // how often they have changed since they were first read
 	listed        bool   // the Java nodes had the service then
 	deletedSeq    uint64 // when it was seen to be deleted; 0 if it has been listed since
 }
@@ -301,6 +302,9 @@ func (m *Mirror) applyPersistent(at uint64, saved naming.Saved, listed bool) err
 	}
 	sorted := slices.SortedFunc(slices.Values(saved.Instances), (*naming.Instance).Compare)
 	same := slices.EqualFunc(s.persistent, sorted, (*naming.Instance).Same) && s.meta.Same(saved.Meta)
+	if !same && s.persistentSeq > 0 {
+		s.edits++
+	}
 	s.persistent, s.meta, s.persistentSeq, s.listed = sorted, saved.Meta, at, listed
 	if listed && s.deletedSeq < at {
 		s.deletedSeq = 0
@@ -309,6 +313,16 @@ func (m *Mirror) applyPersistent(at uint64, saved naming.Saved, listed bool) err
 		m.markChanged(saved.Key)
 	}
 	return nil
+}
+
+// edits returns the number of changes to the settings and persistent instances of a service.
+func (m *Mirror) edits(k naming.Key) int {
+	m.mu.Lock()
+	defer m.mu.Unlock()
+	if s := m.services[k]; s != nil {
+		return s.edits
+	}
+	return 0
 }
 
 // reserve accounts for n more instances, or fails if they would exceed [MaxInstances].

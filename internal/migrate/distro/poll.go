@@ -17,10 +17,17 @@ import (
 // listed is what a [Syncer] knows about a service in the latest listing.
 type listed struct {
 	list       nacosclient.List
-	node       string    // whose listing it is
-	mismatches int       // consecutive listings that were the same, and differed from the mirror
-	statusSum  string    // the last status checksum; empty if there was none
+	node       string // whose listing it is
+	mismatches int    // consecutive listings that were the same, and differed from the mirror
+	status     lastStatus
 	checkedAt  time.Time // when the settings were last read; zero if they are due
+}
+
+// lastStatus is the last status checksum of a service. The same one again proves the mirror current only
+// if the mirror has not changed either: it may have fetched a write that was undone since.
+type lastStatus struct {
+	sum   string // empty if there was none
+	edits int    // see [Mirror.edits]
 }
 
 // overdueAfter is how late a listing may be before the whole mirror counts as stale.
@@ -166,7 +173,7 @@ func (f *Syncer) compare(all map[naming.Key]*listed, allNodes, thorough bool) (d
 	defer f.mu.Unlock()
 	for k, old := range last {
 		if l := all[k]; l != nil {
-			l.statusSum, l.checkedAt = old.statusSum, old.checkedAt
+			l.status, l.checkedAt = old.status, old.checkedAt
 		} else if !allNodes {
 			all[k] = old
 		}

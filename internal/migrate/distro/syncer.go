@@ -123,16 +123,16 @@ func (f *Syncer) HandleStatus(body []byte) error {
 	f.mu.Lock()
 	defer f.mu.Unlock()
 	for k, sum := range sums {
-		l := f.listed[k]
+		l, status := f.listed[k], lastStatus{sum, f.Mirror.edits(k)}
 		switch {
-		case l == nil, l.statusSum == sum:
+		case l == nil, l.status == status:
 			continue
-		case l.statusSum == "": // nothing to compare it with
+		case l.status.sum == "": // nothing to compare it with
 			l.checkedAt = time.Time{}
 		default:
 			f.suspect(k)
 		}
-		l.statusSum = sum
+		l.status = status
 	}
 	return nil
 }
