@@ -1,6 +1,7 @@
 package distrotest
 
 import (
+	"bytes"
 	"context"
 	"encoding/json"
 	"io"
@@ -101,6 +102,7 @@ type Node struct {
 	dataChanges          []string
 	requests             []Request
 	local                localSwitches
+	onPause              func()
 
 	clusterMetadata map[string]map[string]string // only what was set through this node
 
@@ -362,8 +364,9 @@ func (n *Node) routes() http.Handler {
 
 // Request is a request that a node has received from a server or a command.
 type Request struct {
-	At     time.Time
-	Paused bool // the node rejected registrations then
+	At      time.Time
+	Service string // its name without the group, if the request is about a single service
+	Paused  bool   // the node rejected registrations then
 }
 
 // Requests returns the requests that the node has received, except those of clients.
@@ -377,10 +380,22 @@ func (n *Node) record(r *http.Request) {
 	if strings.Contains(r.UserAgent(), "-Client") {
 		return
 	}
-	paused := n.limitedStatus("/nacos/v1/ns/instance?") != 0
+	service, paused := serviceOf(r), n.paused()
 	n.mu.Lock()
 	defer n.mu.Unlock()
-	n.requests = append(n.requests, Request{time.Now(), paused})
+	n.requests = append(n.requests, Request{time.Now(), service, paused})
+}
+
+func serviceOf(r *http.Request) string {
+	if r.Method == http.MethodGet && strings.HasSuffix(r.URL.Path, "/distro/datum") {
+		body := bodyOf(r)
+		r.Body = io.NopCloser(bytes.NewReader(body))
+		if keys, _ := distro.ParseKeys(body); len(keys) == 1 {
+			return keys[0].Name
+		}
+	}
+	name := r.URL.Query().Get("serviceName")
+	return name[strings.LastIndex(name, "@")+1:]
 }
 
 // localSwitches are the switches that can be set on a single node.
@@ -404,10 +419,23 @@ func (n *Node) setSwitches(w http.ResponseWriter, r *http.Request) {
 		local = localSwitches{}
 	}
 	n.mu.Lock()
-	defer n.mu.Unlock()
 	n.local = local
+	onPause := n.onPause
+	n.mu.Unlock()
+	if onPause != nil && n.paused() {
+		onPause()
+	}
 	io.WriteString(w, "ok")
 }
+
+// OnPause sets a function that runs on each update of the switches that leaves the node paused, before its response.
+func (n *Node) OnPause(f func()) {
+	n.mu.Lock()
+	defer n.mu.Unlock()
+	n.onPause = f
+}
+
+func (n *Node) paused() bool { return n.limitedStatus("/nacos/v1/ns/instance?") != 0 }
 
 // switches returns the group's switches with this node's overrides.
 func (n *Node) switches() map[string]any {

@@ -47,9 +47,9 @@ func TestPause(t *testing.T) {
 				smallest = requests
 			}
 			for step, n := range requests {
-				// Polls and the changes of the last moment vary. Reading each persistent service once is too much.
-				if limit := smallest[step] + size/5; n > limit {
-					t.Errorf("%s: Java got %d requests while writes waited, and %d at the smallest size", step, n, smallest[step])
+				// Polls vary. One request for each persistent service that never changes is too much.
+				if limit := smallest[step] + size/10; n > limit {
+					t.Errorf("%s: Java got %d requests not caused by writes while writes waited, and %d at the smallest size", step, n, smallest[step])
 				}
 			}
 		})
@@ -57,14 +57,20 @@ func TestPause(t *testing.T) {
 }
 
 // measurePauses returns the number of requests that Java has received while writes waited, by step.
+// It omits those about services that change: Nactor fetches them in bursts after each status report, which
+// may fall into any pause. The printed table includes them.
 func measurePauses(t *testing.T, size int) map[string]int {
 	nodes := javatest.SimulateWith(t, 3, javatest.Simulation{Timing: realTiming})
 	for _, n := range nodes {
 		n.Timeout = 15 * proctest.Timeout
 	}
 	c := newCycle(t, startLoad(t, nodes, smallPlan))
-	c.extra = []string{"printed pause", "longest heartbeat", "requests in longest write", "requests while rejecting"}
-	c.fill(loadtest.Bulk{Services: size, WriteEvery: 20 * time.Millisecond, Lists: 20})
+	c.extra = []string{"printed pause", "longest heartbeat", "requests in longest write", "requests while rejecting", "not caused by writes"}
+	c.fill(loadtest.Bulk{Services: size, Constant: size / 2, WriteEvery: 20 * time.Millisecond, Lists: 20})
+	changing := map[string]bool{}
+	for _, service := range c.ChangingBulk() {
+		changing[loadtest.ServiceName(service)] = true
+	}
 	beating, requests := c.BulkInstances(12), map[string]int{}
 	for _, way := range []string{"replace", "return"} {
 		for _, n := range nodes {
@@ -75,15 +81,17 @@ func measurePauses(t *testing.T, size int) map[string]int {
 				printed = m[1]
 			}
 			wait := r.seen.LongestWait
-			waiting := c.countRequests(func(q distrotest.Request) bool {
+			waiting, constant := c.countRequests(changing, func(q distrotest.Request) bool {
 				return q.At.After(c.history.Time(wait.From)) && q.At.Before(c.history.Time(wait.To))
 			})
-			rejecting := c.countRequests(func(q distrotest.Request) bool { return q.Paused && q.At.After(c.history.Time(r.from)) })
-			r.extra = []string{printed, seconds(beat), fmt.Sprint(waiting), fmt.Sprint(rejecting)}
-			requests[r.name] = waiting
+			rejecting, constantRejecting := c.countRequests(changing, func(q distrotest.Request) bool {
+				return q.Paused && q.At.After(c.history.Time(r.from))
+			})
 			if way == "replace" { // a returning node also rejects writes while it is filled, but others take them
-				requests[r.name] = max(waiting, rejecting)
+				constant = max(constant, constantRejecting)
 			}
+			requests[r.name] = constant
+			r.extra = []string{printed, seconds(beat), fmt.Sprint(waiting), fmt.Sprint(rejecting), fmt.Sprint(constant)}
 		}
 		c.endRound("after "+way, func() {
 			if c.switched = way == "replace"; c.switched {
@@ -94,11 +102,19 @@ func measurePauses(t *testing.T, size int) map[string]int {
 	return requests
 }
 
-func (c *cycle) countRequests(match func(distrotest.Request) bool) (count int) {
+// countRequests counts the matching requests, and those of them that are not about a changing service.
+func (c *cycle) countRequests(changing map[string]bool, match func(distrotest.Request) bool) (all, constant int) {
 	for _, n := range c.nodes {
-		count += len(slices.DeleteFunc(n.Simulated().Requests(), func(q distrotest.Request) bool { return !match(q) }))
+		for _, q := range n.Simulated().Requests() {
+			if !match(q) {
+				continue
+			}
+			if all++; !changing[q.Service] {
+				constant++
+			}
+		}
 	}
-	return count
+	return all, constant
 }
 
 // watchHeartbeats sends heartbeats through each node but the changing one, without failover, until stop is

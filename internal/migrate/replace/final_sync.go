@@ -5,6 +5,7 @@ import (
 	"context"
 	"fmt"
 	"maps"
+	"math"
 	"slices"
 	"sync"
 	"time"
@@ -34,8 +35,8 @@ type finalSync struct {
 	written map[naming.Key]bool
 	// kept are the services that Java had lost before this run. Nactor has their only copy.
 	kept map[naming.Key]bool
-	// checksums are those of each Nactor node's ephemeral instances, at the last catchUp.
-	checksums []map[naming.Key]string
+	// checksums are those of the Java node before the last pass, so the registry has these lists or newer ones.
+	checksums checksums
 }
 
 // listingLag is how long an overloaded Java node may take to list a write. Files that are older have
@@ -80,19 +81,38 @@ func (s *finalSync) begin(ctx context.Context) (err error) {
 }
 
 // catchUp copies what has changed, so that little is left for [finalSync.finish].
-func (s *finalSync) catchUp(ctx context.Context) error {
-	if _, err := s.syncFiles(ctx); err != nil {
+func (s *finalSync) catchUp(ctx context.Context) (err error) {
+	if s.checksums, err = checksumsOf(ctx, s.java); err != nil {
 		return err
 	}
 	if err := s.syncLists(ctx); err != nil {
 		return err
 	}
-	s.checksums = make([]map[naming.Key]string, len(s.nactor))
-	return s.onEachNode(func(i int) error {
-		lists, err := s.nactor[i].Datums(ctx)
-		s.checksums[i] = checksumsOf(lists)
-		return err
-	})
+	// A pass leaves what was written during it, so passes repeat until the backlog stops shrinking.
+	for last := math.MaxInt; ; {
+		backlog, err := s.copyChanges(ctx)
+		if err != nil || backlog >= last-last/4 {
+			return err
+		}
+		last = backlog
+	}
+}
+
+// copyChanges has the services fetched that have changed since the last pass, and returns their number.
+func (s *finalSync) copyChanges(ctx context.Context) (int, error) {
+	changed, err := s.changedLists(ctx)
+	if err != nil {
+		return 0, err
+	}
+	if err := s.fetch(ctx, "copying recent writes", changed); err != nil {
+		return 0, err
+	}
+	written, err := s.scanFiles()
+	if err != nil {
+		return 0, err
+	}
+	_, err = s.syncWritten(ctx, written)
+	return len(changed) + len(written), err
 }
 
 // finish returns once the Nactor nodes have all writes that the paused Java node has acknowledged.
@@ -105,7 +125,11 @@ func (s *finalSync) finish(ctx context.Context) error {
 			return cmp.Or(wake.Sleep(ctx, usualListingLag), s.syncLists(ctx))
 		}
 		return poll(ctx, 20*time.Millisecond, func() error {
-			unlike, err := s.syncFiles(ctx)
+			keys, err := s.scanFiles()
+			if err != nil {
+				return err
+			}
+			unlike, err := s.syncWritten(ctx, keys)
 			if len(unlike) > 0 {
 				err = cmp.Or(err, fmt.Errorf("the Java node does not list its latest writes to %d services, such as %s", len(unlike), unlike[0]))
 			}
@@ -127,8 +151,8 @@ func (s *finalSync) checkUnchanged() error {
 	return err
 }
 
-// syncFiles has the services fetched whose files have changed, and returns those that still differ.
-func (s *finalSync) syncFiles(ctx context.Context) ([]naming.Key, error) {
+// scanFiles returns the services whose files have changed and are not known to match Nactor.
+func (s *finalSync) scanFiles() ([]naming.Key, error) {
 	files, err := distro.ScanFiles(s.home)
 	if err != nil {
 		return nil, err
@@ -138,7 +162,11 @@ func (s *finalSync) syncFiles(ctx context.Context) ([]naming.Key, error) {
 		delete(s.kept, k)
 	}
 	s.files = files
-	keys := s.fetchable(slices.Collect(maps.Keys(s.written)))
+	return s.fetchable(slices.Collect(maps.Keys(s.written))), nil
+}
+
+// syncWritten has the services of a scan fetched, and returns those that still differ from their files.
+func (s *finalSync) syncWritten(ctx context.Context, keys []naming.Key) ([]naming.Key, error) {
 	if err := s.fetch(ctx, "copying recent writes", keys); err != nil {
 		return nil, err
 	}
@@ -163,27 +191,36 @@ func (s *finalSync) syncLists(ctx context.Context) error {
 	return s.fetch(ctx, "copying services", differing)
 }
 
-// changedLists returns the services whose ephemeral instances differ from those of a Nactor node at the
-// last catchUp.
+// changedLists returns the services whose ephemeral instances have changed since the last call, or differ
+// in a Nactor node's mirror, which may have got a change that was undone since. The caller must fetch them.
 func (s *finalSync) changedLists(ctx context.Context) (keys []naming.Key, err error) {
-	lists, err := s.java.Datums(ctx)
-	sums := checksumsOf(lists)
-	for _, known := range s.checksums {
-		for _, side := range []map[naming.Key]string{sums, known} {
+	var java checksums
+	var read errgroup.Group
+	read.Go(func() (err error) { java, err = checksumsOf(ctx, s.java); return err })
+	mirrors := make([]checksums, len(s.nactor))
+	err = s.onEachNode(func(i int) (err error) { mirrors[i], err = checksumsOf(ctx, s.nactor[i]); return err })
+	if err = cmp.Or(read.Wait(), err); err != nil {
+		return nil, err
+	}
+	for _, other := range append(mirrors, s.checksums) {
+		for _, side := range []checksums{java, other} {
 			for k := range side {
-				if sums[k] != known[k] {
+				if java[k] != other[k] {
 					keys = append(keys, k)
 				}
 			}
 		}
 	}
-	return keys, err
+	s.checksums = java
+	return s.fetchable(keys), nil
 }
 
-// checksumsOf returns the checksums of the lists that are not empty. They ignore health, which Nactor
-// checks anew.
-func checksumsOf(lists distro.Datums) map[naming.Key]string {
-	sums := make(map[naming.Key]string, len(lists))
+// checksums are those of the ephemeral lists that are not empty. They ignore health, which Nactor checks anew.
+type checksums map[naming.Key]string
+
+func checksumsOf(ctx context.Context, n *distro.Node) (checksums, error) {
+	lists, err := n.Datums(ctx)
+	sums := make(checksums, len(lists))
 	for k, list := range lists {
 		for i := range list {
 			list[i].Healthy = true
@@ -192,7 +229,7 @@ func checksumsOf(lists distro.Datums) map[naming.Key]string {
 			sums[k] = distro.Checksum(list)
 		}
 	}
-	return sums
+	return sums, err
 }
 
 // lists returns the lists of the Java node and those of each Nactor node.

@@ -41,32 +41,35 @@ func (r *replacement) stopOneOfSeveral(ctx context.Context, cluster *handover.Cl
 	}
 	start, others := time.Now(), append(r.others().Nodes, r.otherNactorNodes()...)
 	known := cluster.Snapshots(ctx, others)
-	if err := r.unlessForced(ctx, cluster.AwaitReports(ctx, r.self, leaveTime+time.Since(start))); err != nil {
+	readTime := time.Since(start)
+	if err := r.unlessForced(ctx, cluster.AwaitReports(ctx, r.self, leaveTime+readTime)); err != nil {
 		return err
 	}
 	r.beginPause(ctx)
 	// A list may have changed and changed back, and a node may have got only the first change.
+	var current map[string]distro.Datums
 	var reread sync.WaitGroup
-	defer reread.Wait()
 	reread.Go(func() {
-		ctx, cancel := context.WithTimeout(ctx, leaveTime)
+		ctx, cancel := context.WithTimeout(ctx, min(leaveTime+2*readTime, leaveTimeout))
 		defer cancel()
-		for node, lists := range cluster.Snapshots(ctx, others) {
-			if lists != nil {
-				known[node] = lists
-			}
-		}
+		current = cluster.Snapshots(ctx, others)
 	})
 	r.leftRaft = true
 	leave, cancel := context.WithTimeout(ctx, leaveTimeout)
 	defer cancel()
-	if err := r.unlessForced(ctx, cluster.LeaveRaft(leave, r.self)); err != nil {
+	err := cluster.LeaveRaft(leave, r.self)
+	reread.Wait()
+	if err := r.unlessForced(ctx, err); err != nil {
 		return err
 	}
-	owned, err := cluster.Stop(ctx, r.self, func() error {
-		reread.Wait() // after the stop, the others may have newer lists
-		return r.stopJava(ctx)
-	})
+	for node, lists := range current {
+		if lists == nil {
+			fmt.Fprintf(r.out, "(%s did not send its instances, and may miss a write of the last two seconds) ", node)
+			continue
+		}
+		known[node] = lists
+	}
+	owned, err := cluster.Stop(ctx, r.self, func() error { return r.stopJava(ctx) })
 	if err != nil {
 		return r.stopIfForced(ctx, err)
 	}
