@@ -105,6 +105,7 @@ type Node struct {
 	onPause              func()
 
 	clusterMetadata map[string]map[string]string // only what was set through this node
+	health          map[string]bool              // likewise
 
 	statements    []string
 	droppedUpload bool // the first SQL upload has been dropped
@@ -151,6 +152,7 @@ func Start(t testing.TB, address string, members []string, o Options) *Node {
 		t: t, home: o.Home, started: time.Now(), quirks: o.Quirks,
 		client:   &distro.Client{HTTP: &http.Client{Transport: transport, Timeout: 2 * time.Second}},
 		services: map[naming.Key][]distro.Instance{}, dirty: map[naming.Key]struct{}{}, clusterMetadata: map[string]map[string]string{}, loaded: !o.WarmUp,
+		health: map[string]bool{},
 	}
 	if s := o.Auth; s != nil {
 		n.client.IdentityKey, n.client.IdentityValue = s.IdentityKey, s.IdentityValue
@@ -329,6 +331,7 @@ func (n *Node) routes() http.Handler {
 			http.Error(w, "caused: old raft protocol already stop;", http.StatusInternalServerError)
 		}
 	})
+	handle("PUT /ns/health/instance", n.routed(n.writeHealth))
 	handle("PUT /ns/cluster", n.writeCluster)
 	handle("PUT /ns/instance/beat", n.routed(n.beat))
 	handle("GET /ns/instance/list", n.list)

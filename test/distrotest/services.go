@@ -60,7 +60,27 @@ func (n *Node) allInstances(k naming.Key) []distro.Instance {
 	n.mu.Lock()
 	defer n.mu.Unlock()
 	s, _ := n.persistent(k)
-	return slices.Concat(n.services[k], s.Instances)
+	all := slices.Concat(n.services[k], s.Instances)
+	for i := range all {
+		if healthy, set := n.health[k.String()+"/"+distro.Address(&all[i])]; set {
+			all[i].Healthy = healthy
+		}
+	}
+	return all
+}
+
+// writeHealth sets the health of an instance on this node only. A real node passes it on with its next
+// status report.
+func (n *Node) writeHealth(w http.ResponseWriter, r *http.Request) {
+	k := requestKey(r)
+	if !slices.Contains(n.settings(k).Unchecked, r.FormValue("clusterName")) {
+		http.Error(w, "health check is still working, service: "+k.Grouped(), http.StatusBadRequest)
+		return
+	}
+	n.mu.Lock()
+	defer n.mu.Unlock()
+	n.health[k.String()+"/"+r.FormValue("ip")+":"+r.FormValue("port")] = r.FormValue("healthy") == "true"
+	w.Write([]byte("ok"))
 }
 
 // routed forwards a write to the service's owner, or handles it locally if this node is the owner.

@@ -81,32 +81,34 @@ func (s *finalSync) begin(ctx context.Context) (err error) {
 }
 
 // catchUp copies what has changed, so that little is left for [finalSync.finish].
-func (s *finalSync) catchUp(ctx context.Context) (err error) {
-	if s.checksums, err = checksumsOf(ctx, s.java); err != nil {
-		return err
-	}
-	if err := s.syncLists(ctx); err != nil {
-		return err
-	}
-	// A pass leaves what was written during it, so passes repeat until the backlog stops shrinking.
-	for last := math.MaxInt; ; {
-		backlog, err := s.copyChanges(ctx)
-		if err != nil || backlog >= last-last/4 {
+func (s *finalSync) catchUp(ctx context.Context) error {
+	err := retryWhileProgressing(ctx, func(ctx context.Context) (err error) {
+		if s.checksums, err = checksumsOf(ctx, s.java); err != nil {
 			return err
 		}
-		last = backlog
+		return s.syncLists(ctx)
+	})
+	// A pass leaves what was written during it, so passes repeat until the backlog stops shrinking.
+	for last, backlog := math.MaxInt, 0; err == nil; last = backlog {
+		err = retryWhileProgressing(ctx, func(ctx context.Context) (err error) { backlog, err = s.copyChanges(ctx); return err })
+		if backlog >= last-last/4 {
+			break
+		}
 	}
+	return err
 }
 
 // copyChanges has the services fetched that have changed since the last pass, and returns their number.
 func (s *finalSync) copyChanges(ctx context.Context) (int, error) {
-	changed, err := s.changedLists(ctx)
+	changed, sums, err := s.changedLists(ctx)
 	if err != nil {
 		return 0, err
 	}
-	if err := s.fetch(ctx, "copying recent writes", changed); err != nil {
+	changed = s.fetchable(changed)
+	if err := s.fetch(ctx, "copying ephemeral instances", changed); err != nil {
 		return 0, err
 	}
+	s.checksums = sums
 	written, err := s.scanFiles()
 	if err != nil {
 		return 0, err
@@ -119,7 +121,7 @@ func (s *finalSync) copyChanges(ctx context.Context) (int, error) {
 func (s *finalSync) finish(ctx context.Context) error {
 	var both errgroup.Group
 	var changed []naming.Key
-	both.Go(func() (err error) { changed, err = s.changedLists(ctx); return err })
+	both.Go(func() (err error) { changed, _, err = s.changedLists(ctx); return err })
 	both.Go(func() error {
 		if !distro.HasStore(s.home) {
 			return cmp.Or(wake.Sleep(ctx, usualListingLag), s.syncLists(ctx))
@@ -191,16 +193,15 @@ func (s *finalSync) syncLists(ctx context.Context) error {
 	return s.fetch(ctx, "copying services", differing)
 }
 
-// changedLists returns the services whose ephemeral instances have changed since the last call, or differ
-// in a Nactor node's mirror, which may have got a change that was undone since. The caller must fetch them.
-func (s *finalSync) changedLists(ctx context.Context) (keys []naming.Key, err error) {
-	var java checksums
+// changedLists returns the services whose ephemeral instances have changed since the last pass, or differ
+// in a Nactor node's mirror, which may have got a change that was undone since. It also returns Java's checksums.
+func (s *finalSync) changedLists(ctx context.Context) (keys []naming.Key, java checksums, err error) {
 	var read errgroup.Group
 	read.Go(func() (err error) { java, err = checksumsOf(ctx, s.java); return err })
 	mirrors := make([]checksums, len(s.nactor))
 	err = s.onEachNode(func(i int) (err error) { mirrors[i], err = checksumsOf(ctx, s.nactor[i]); return err })
 	if err = cmp.Or(read.Wait(), err); err != nil {
-		return nil, err
+		return nil, nil, err
 	}
 	for _, other := range append(mirrors, s.checksums) {
 		for _, side := range []checksums{java, other} {
@@ -211,8 +212,7 @@ func (s *finalSync) changedLists(ctx context.Context) (keys []naming.Key, err er
 			}
 		}
 	}
-	s.checksums = java
-	return s.fetchable(keys), nil
+	return keys, java, nil
 }
 
 // checksums are those of the ephemeral lists that are not empty. They ignore health, which Nactor checks anew.

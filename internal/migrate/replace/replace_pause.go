@@ -50,7 +50,7 @@ func (r *replacement) stopOneOfSeveral(ctx context.Context, cluster *handover.Cl
 	var current map[string]distro.Datums
 	var reread sync.WaitGroup
 	reread.Go(func() {
-		ctx, cancel := context.WithTimeout(ctx, min(leaveTime+2*readTime, leaveTimeout))
+		ctx, cancel := context.WithTimeout(ctx, leaveTime+min(readTime, leaveTime))
 		defer cancel()
 		current = cluster.Snapshots(ctx, others)
 	})
@@ -129,7 +129,7 @@ func (r *replacement) stopLast(ctx context.Context, cluster *handover.Cluster) e
 // catchUp copies what has changed on the last Java node, so that little is left for the pause.
 func (r *replacement) catchUp(ctx context.Context) error {
 	if r.sync != nil {
-		if err := retryWhileProgressing(ctx, r.sync.catchUp); err != nil {
+		if err := r.sync.catchUp(ctx); err != nil {
 			return fmt.Errorf("copy the latest changes of the last Java node: %w", cannotVerify(err))
 		}
 	}

@@ -45,6 +45,10 @@ func (r *replacement) handOver(ctx context.Context) (result string, err error) {
 		fmt.Fprintf(r.out, "(%v) ", err)
 	}
 	ring := distro.NewRing(cluster.Nodes...)
+	wrongHealth, err := cluster.WrongHealth(ctx, ring.Without(r.self))
+	if err := r.unlessForced(ctx, err); err != nil {
+		return "", err
+	}
 	moved, err := cluster.RefreshMoving(ctx, ring, ring.Without(r.self))
 	if err := r.unlessForced(ctx, err); err != nil {
 		return "", err
@@ -68,6 +72,9 @@ func (r *replacement) handOver(ctx context.Context) (result string, err error) {
 		fmt.Fprintf(r.out, "(%v) ", err)
 	}
 	r.endPause()
+	if err := cluster.FixHealth(ctx, wrongHealth); err != nil {
+		fmt.Fprintf(r.out, "(%v; correct it with PUT /nacos/v1/ns/health/instance) ", err)
+	}
 	return fmt.Sprintf("writes waited up to %.1f s; %d services changed owners", r.longestPause.Seconds(), moved), nil
 }
 
