@@ -67,7 +67,8 @@ func (f *feed) read(q session) (changed map[configs.Key]bool, intact bool, err e
 	}
 	var byTime []feedEntry
 	if q.historyTimeIndexed {
-		byTime, err = q.feedEntries(fmt.Sprint("WHERE gmt_modified IS NOT NULL ORDER BY gmt_modified DESC LIMIT ", latestEntries))
+		// Times are whole seconds, and PostgreSQL returns equal ones in any order.
+		byTime, err = q.feedEntries(fmt.Sprint("WHERE gmt_modified IS NOT NULL ORDER BY gmt_modified DESC, nid DESC LIMIT ", latestEntries))
 		if err != nil {
 			return nil, false, err
 		}
