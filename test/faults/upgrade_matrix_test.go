@@ -194,13 +194,18 @@ func TestUpgradeComparesContents(t *testing.T) {
 	const addr = "&ip=127.9.9.9&port=1&ephemeral=false"
 	n := u.nodes[0].api
 	const name = "contents"
-	for _, path := range []string{"/v1/ns/instance?weight=1", "/v1/ns/upgrade/ops/instance?ver=v2&weight=2"} {
-		if err := n.Do(http.MethodPost, path+"&serviceName="+name+addr, nil, loadtest.WriteTimeout, nil); err != nil {
-			t.Fatal(err)
-		}
+	post := func(path string) error {
+		return n.Do(http.MethodPost, path+"&serviceName="+name+addr, nil, loadtest.WriteTimeout, nil)
+	}
+	if err := post("/v1/ns/instance?weight=1"); err != nil {
+		t.Fatal(err)
 	}
 	// All 2.X nodes report both weights, and the upgrade check names the service.
 	differ := func() error {
+		// The service drops this write when it changes, or moves to the node that has just restarted.
+		if err := post("/v1/ns/upgrade/ops/instance?ver=v2&weight=2"); err != nil {
+			return err
+		}
 		for _, n := range u.newNodes() {
 			for ver, want := range map[string]float64{"v1": 1, "v2": 2} {
 				var in struct{ Weight float64 }
