@@ -110,8 +110,12 @@ func call[P, R any](p *page, command cdp.Command[P, R], params P) {
 // eval returns the value of an expression, after it has settled if it is a promise.
 func (p *page) eval(expression string) any {
 	p.t.Helper()
+	return run(p, expression, evaluate(expression))
+}
+
+func evaluate(expression string) chromedp.Action[any] {
 	asUser := func(e *runtime.EvaluateParams) { e.UserGesture = new(true) }
-	return run(p, expression, chromedp.Evaluate[any](expression, chromedp.EvalAwaitPromise, asUser))
+	return chromedp.Evaluate[any](expression, chromedp.EvalAwaitPromise, asUser)
 }
 
 // reload loads the page again.
@@ -166,7 +170,14 @@ func (p *page) waitUntil(what, expression string) {
 			p.t.Logf("the page at %v:\n%v", p.eval("location.href"), p.eval("document.body?.innerText"))
 		}
 	}()
-	proctest.Eventually(p.t, proctest.Timeout, what, func() bool { return p.eval("Boolean("+expression+")") == true })
+	condition := func(ctx context.Context, tab *chromedp.Target) (any, error) {
+		result, err := evaluate("Boolean("+expression+")")(ctx, tab)
+		if err != nil && strings.Contains(err.Error(), "navigated or closed") { // a change of language reloads the page
+			return false, nil
+		}
+		return result, err
+	}
+	proctest.Eventually(p.t, proctest.Timeout, what, func() bool { return run(p, expression, condition) == true })
 	ok = true
 }
 
