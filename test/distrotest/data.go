@@ -204,7 +204,7 @@ func (n *Node) handleChecksums(w http.ResponseWriter, r *http.Request) {
 	}
 	for k := range n.services {
 		if _, listed := sums[k]; !listed && ring.Owner(k) == source {
-			delete(n.services, k)
+			n.dropList(k)
 		}
 	}
 	n.mu.Unlock()

@@ -2,6 +2,7 @@ package distrotest
 
 import (
 	"io"
+	"math"
 	"net/http"
 	"os"
 	"path/filepath"
@@ -149,5 +150,15 @@ func TestReplayedDeletions(t *testing.T) {
 		if listed := n.allInstances(demo); len(listed) != want {
 			t.Errorf("after %d snapshots, %v is listed, want %d instances", snapshots, listed, want)
 		}
+	}
+}
+
+// A node that knows a service only from an ephemeral list keeps it when anti-entropy removes that list.
+func TestServiceOutlivesItsList(t *testing.T) {
+	n := &Node{Raft: NewRaft(), persistentReady: true, services: map[naming.Key][]distro.Instance{demo: nil}}
+	n.writeInstances(demo, func([]distro.Instance) []distro.Instance { return []distro.Instance{{IP: "127.0.0.1", Port: 1}} })
+	n.dropList(demo)
+	if s, listed := n.persistentAt(demo, math.MaxInt); !listed || len(s.Instances) != 1 {
+		t.Errorf("the node has %v; listed: %v", s, listed)
 	}
 }

@@ -192,6 +192,18 @@ func (n *Node) persistentAt(k naming.Key, upTo int) (s Service, listed bool) {
 	return s, listed
 }
 
+// dropList removes the ephemeral instances of a service. If it has persistent ones, the service stays,
+// even if the node knew it only from that list.
+func (n *Node) dropList(k naming.Key) {
+	s, listed := n.persistentAt(k, math.MaxInt)
+	if e := n.Raft.entry(k, math.MaxInt); !listed && e.instancesSeq > e.deletedSeq {
+		files := map[naming.Key]Service{k: s}
+		maps.Copy(files, n.files) // it may be shared
+		n.files = files
+	}
+	delete(n.services, k)
+}
+
 // has reports whether the node has a service, persistent or not, even if it does not list it yet.
 func (n *Node) has(k naming.Key) bool {
 	_, listed := n.persistentAt(k, math.MaxInt)
