@@ -155,7 +155,8 @@ func TestReplayedDeletions(t *testing.T) {
 
 // A node that knows a service only from an ephemeral list keeps it when anti-entropy removes that list.
 func TestServiceOutlivesItsList(t *testing.T) {
-	n := &Node{Raft: NewRaft(), persistentReady: true, services: map[naming.Key][]distro.Instance{demo: nil}}
+	leader, _ := startAlone(t, Options{})
+	n := &Node{Raft: leader.Raft, persistentReady: true, services: map[naming.Key][]distro.Instance{demo: nil}}
 	n.writeInstances(demo, func([]distro.Instance) []distro.Instance { return []distro.Instance{{IP: "127.0.0.1", Port: 1}} })
 	n.dropList(demo)
 	if s, listed := n.persistentAt(demo, math.MaxInt); !listed || len(s.Instances) != 1 {
