@@ -88,7 +88,7 @@ func TestWithoutQuorum(t *testing.T) {
 	wait(t, "persistent services work", func() bool { return nodes[0].PersistentReady() && nodes[0].status() == nodestate.Up })
 	nodes[1].Stop()
 	wait(t, "the remaining node owns all services", func() bool { return len(nodes[0].ring()) == 1 })
-	code := send(t, "client", "POST", nodes[0].Address, "/instance?serviceName=demo&ip=1.1.1.1&port=80&ephemeral=false")
+	code := send(t, "client", "POST", nodes[0].Address, "/instance?serviceName=demo&ip=127.0.0.9&port=80&ephemeral=false")
 	if code != http.StatusOK || len(nodes[0].Raft.keys()) != 0 {
 		t.Errorf("a persistent write returned %d and was stored in %v", code, nodes[0].Raft.keys())
 	}
