@@ -36,6 +36,8 @@ func TestReleasedRecords(t *testing.T) {
 		"2dae55d-cluster":       counts(9, 33, 18, 65),
 		"aeae40a-standalone":    counts(9, 33, 18, 63),
 		"aeae40a-cluster":       counts(9, 33, 18, 75),
+		"386d214-standalone":    counts(9, 33, 18, 72),
+		"386d214-cluster":       counts(9, 33, 18, 87),
 	} {
 		t.Run(fixture, func(t *testing.T) {
 			dirs, err := filepath.Glob(filepath.Join(proctest.Unpack(t, fixture), "*", "data"))
