@@ -1,14 +1,32 @@
-# A three-node cluster. Before the first deployment, create the cluster key:
+# Generated from deploy/helm/nactor by "make manifest".
+#
+# A three-node cluster. Set the image, and before the first deployment create the cluster key:
 #
 #   kubectl create secret generic nactor --from-literal=cluster-key="$(openssl rand -hex 32)"
 #   kubectl apply -f deploy/kubernetes/nactor.yaml
 #
 # Applications use the address nactor:8848. A rolling upgrade replaces one node at a time and waits until it is ready.
+apiVersion: policy/v1
+kind: PodDisruptionBudget
+metadata:
+  name: nactor
+  labels:
+    app: nactor
+    app.kubernetes.io/name: nactor
+    app.kubernetes.io/instance: "nactor"
+spec:
+  maxUnavailable: 1
+  selector:
+    matchLabels: {app: nactor}
+---
 apiVersion: v1
 kind: Service
 metadata:
   name: nactor
-  labels: {app: nactor}
+  labels:
+    app: nactor
+    app.kubernetes.io/name: nactor
+    app.kubernetes.io/instance: "nactor"
 spec:
   selector: {app: nactor}
   ports:
@@ -20,7 +38,11 @@ apiVersion: v1
 kind: Service
 metadata:
   name: nactor-nodes
-  labels: {app: nactor}
+  labels:
+    app: nactor
+    app.kubernetes.io/name: nactor
+    app.kubernetes.io/instance: "nactor"
+    app.kubernetes.io/component: nodes
 spec:
   clusterIP: None
   publishNotReadyAddresses: true
@@ -33,20 +55,14 @@ spec:
     - {name: gossip-udp, port: 9850, protocol: UDP}
     - {name: raft, port: 7848}
 ---
-apiVersion: policy/v1
-kind: PodDisruptionBudget
-metadata:
-  name: nactor
-spec:
-  maxUnavailable: 1
-  selector:
-    matchLabels: {app: nactor}
----
 apiVersion: apps/v1
 kind: StatefulSet
 metadata:
   name: nactor
-  labels: {app: nactor}
+  labels:
+    app: nactor
+    app.kubernetes.io/name: nactor
+    app.kubernetes.io/instance: "nactor"
 spec:
   serviceName: nactor-nodes
   replicas: 3
@@ -57,9 +73,15 @@ spec:
     matchLabels: {app: nactor}
   template:
     metadata:
-      labels: {app: nactor}
+      labels:
+        app: nactor
+        app.kubernetes.io/name: nactor
+        app.kubernetes.io/instance: "nactor"
     spec:
       terminationGracePeriodSeconds: 60
+      automountServiceAccountToken: false
+      # The variables that describe other services could be taken for settings.
+      enableServiceLinks: false
       securityContext:
         runAsNonRoot: true
         runAsUser: 10001
@@ -76,7 +98,8 @@ spec:
                   matchLabels: {app: nactor}
       containers:
         - name: nactor
-          image: nactor:latest
+          image: "nactor:0.4.0"
+          imagePullPolicy: IfNotPresent
           env:
             - {name: MODE, value: cluster}
             - {name: EMBEDDED_STORAGE, value: embedded}
@@ -85,7 +108,7 @@ spec:
               value: nactor-0.nactor-nodes:8848 nactor-1.nactor-nodes:8848 nactor-2.nactor-nodes:8848
             - name: NACTOR_CLUSTER_KEY
               valueFrom:
-                secretKeyRef: {name: nactor, key: cluster-key}
+                secretKeyRef: {name: "nactor", key: "cluster-key"}
           ports:
             - {name: http, containerPort: 8848}
             - {name: grpc, containerPort: 9848}
@@ -105,8 +128,11 @@ spec:
             periodSeconds: 10
             failureThreshold: 6
           resources:
-            requests: {cpu: 500m, memory: 256Mi}
-            limits: {memory: 1Gi}
+            limits:
+              memory: 1Gi
+            requests:
+              cpu: 500m
+              memory: 256Mi
           securityContext:
             allowPrivilegeEscalation: false
             readOnlyRootFilesystem: true
