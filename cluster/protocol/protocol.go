@@ -6,7 +6,7 @@
 //
 //	1-3  releases before 0.3.0; no longer supported
 //	4    0.3.0: a connection's instances are replicated as one publication
-//	5    the switch to 2.0 hides twins instead of deleting them; every store has an id
+//	5    0.4.0: the switch to 2.0 hides twins instead of deleting them; every store has an id
 //
 // # Adding or changing a message
 //
