@@ -133,7 +133,7 @@ func (s *Store) applyDifference(ctx context.Context, m *primary, d *difference, 
 	if err := s.migrateGray(ctx, grayKeys); err != nil {
 		return err
 	}
-	if err := m.query(ctx, longTimeout, func(q session) error { return s.repairTimestamps(q, d.future) }); err != nil {
+	if err := m.run(ctx, longTimeout, func(q session) error { return s.repairTimestamps(q, d.future) }); err != nil {
 		return err
 	}
 	hadCopy := s.copyComplete()

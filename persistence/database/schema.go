@@ -75,7 +75,7 @@ func (s *Store) tableReplaced(m *primary, table string) bool {
 // returns what it has found so far.
 func (s *Store) inspect(ctx context.Context, server *server, why trigger) (*primary, error) {
 	m := &primary{server: server}
-	return m, m.query(ctx, longTimeout, func(q session) (err error) {
+	return m, m.run(ctx, longTimeout, func(q session) (err error) {
 		if why == startup {
 			if err := s.createTables(q); err != nil {
 				return err

@@ -36,7 +36,7 @@ func (s *Store) connected() (*primary, error) {
 	return nil, errNotConnected
 }
 
-// query runs a group of queries under one timeout, without a transaction.
+// query runs a group of queries under one timeout, on the primary.
 func (s *Store) query(ctx context.Context, timeout time.Duration, queries func(session) error) error {
 	m, err := s.connected()
 	if err != nil {
@@ -45,7 +45,31 @@ func (s *Store) query(ctx context.Context, timeout time.Duration, queries func(s
 	return m.query(ctx, timeout, queries)
 }
 
+// query uses a transaction that begins with a locking read. A proxy that splits reads from writes
+// would otherwise send the queries to a replica, which may lack this node's own writes.
 func (m *primary) query(ctx context.Context, timeout time.Duration, queries func(session) error) error {
+	level := sql.LevelRepeatableRead // PolarDB splits transactions at a lower level
+	if m.platform == PostgreSQL {
+		level = sql.LevelReadCommitted // an older snapshot would find a reloaded table empty
+	}
+	return m.run(ctx, timeout, func(q session) error {
+		tx, err := m.reads.Load().BeginTx(q.ctx, &sql.TxOptions{Isolation: level})
+		if err != nil {
+			return err
+		}
+		q.conn = tx // after an error, the end of q.ctx rolls it back
+		if _, err := q.queryInt("SELECT 1 FOR UPDATE"); err != nil {
+			return err
+		}
+		if err := queries(q); err != nil {
+			return err
+		}
+		return commit(q.ctx, tx)
+	})
+}
+
+// run runs a group of statements under one timeout, without a transaction.
+func (m *primary) run(ctx context.Context, timeout time.Duration, queries func(session) error) error {
 	ctx, cancel := context.WithTimeout(ctx, timeout)
 	defer cancel()
 	return queries(session{ctx, m, m.reads.Load()})
@@ -117,15 +141,19 @@ func (m *primary) attempt(ctx context.Context, level sql.IsolationLevel, compute
 		_ = tx.Rollback() // the server rolls back anyway if this fails
 		return err
 	}
-	committed := make(chan error, 1)
-	go func() { committed <- tx.Commit() }() // the MySQL driver ignores ctx here and waits for [longTimeout]
-	select {
-	case err = <-committed:
-	case <-ctx.Done():
-		err = ctx.Err()
-	}
-	if err != nil && classify(err).kind == unavailable {
+	if err = commit(ctx, tx); err != nil && classify(err).kind == unavailable {
 		return abortError{errdefs.Unavailable("the database did not confirm the commit: %w; it may still take effect", err)}
 	}
 	return err
+}
+
+func commit(ctx context.Context, tx *sql.Tx) error {
+	committed := make(chan error, 1)
+	go func() { committed <- tx.Commit() }() // the MySQL driver ignores ctx here and waits for [longTimeout]
+	select {
+	case err := <-committed:
+		return err
+	case <-ctx.Done():
+		return ctx.Err()
+	}
 }
