@@ -41,7 +41,7 @@ func TestRawRequests(t *testing.T) {
 		{"one type twice", get(host + "Content-Type: a/b\r\nContent-Type: a/b\r\n"), "200 "},
 		{"two types", get(host + "Content-Type: a/b\r\nContent-Type: a/c\r\n"), "200 "},
 		{"two types and two hosts", get(host + "Content-Type: a/b\r\nContent-Type: a/c\r\n" + host), "400 malformed request"},
-		{"two types, one folded", get(host + "Content-Type: a/b\r\nContent-Type: a/c\r\n d\r\n"), "400 folded header"},
+		{"two types, one folded", get(host + "Content-Type: a/b\r\n d\r\nContent-Type: a/c\r\n"), "400 folded header"},
 		{"a user in the host", get("Host: me@node\r\n"), "400 malformed request"},
 		{"bare line feeds", "GET " + list + " HTTP/1.1\nHost: node\n\n", "400 malformed request"},
 		{"endless chunk extension", post("Transfer-Encoding: chunked\r\n", "1;"+strings.Repeat("x", 17<<10)), "400 malformed request"},

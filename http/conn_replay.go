@@ -47,7 +47,7 @@ func (s *Server) enableRepairs(server *fasthttp.Server) {
 	}
 	server.ErrorHandler = func(ctx *fasthttp.RequestCtx, err error) {
 		if c := connOf(ctx); isRepairable(err) && !c.bufferedServed {
-			c.serveAgain(second, keepLastContentType(c.buffered))
+			c.serveAgain(second, keepFirstContentType(c.buffered))
 			return
 		}
 		second.ErrorHandler(ctx, err)
@@ -60,25 +60,17 @@ func isRepairable(err error) bool {
 	return strings.HasPrefix(err.Error(), "error when reading request headers: conflicting content-type headers")
 }
 
-// keepLastContentType removes the other Content-Type headers from the start of a request. It validates
-// nothing, since fasthttp parses the result.
-func keepLastContentType(request []byte) []byte {
+// keepFirstContentType removes the Content-Type headers that Tomcat ignores from the start of a
+// request. It validates nothing, since fasthttp parses the result.
+func keepFirstContentType(request []byte) []byte {
 	request = bytes.TrimLeft(request, "\r\n")
-	head, _, _ := bytes.Cut(request, []byte("\r\n\r\n"))
 	out := make([]byte, 0, len(request))
-	types := 0
-	for line := range bytes.Lines(head) {
-		if hasPrefixFold(line, "Content-Type:") {
-			types++
-		}
-	}
-	dropping := false
+	var seen, dropping, inBody bool
 	for line := range bytes.Lines(request) {
+		inBody = inBody || string(line) == "\r\n"
 		if folded := line[0] == ' ' || line[0] == '\t'; !folded {
-			dropping = types > 1 && hasPrefixFold(line, "Content-Type:")
-			if dropping {
-				types--
-			}
+			isType := !inBody && hasPrefixFold(line, "Content-Type:")
+			seen, dropping = seen || isType, seen && isType
 		}
 		if !dropping {
 			out = append(out, line...)

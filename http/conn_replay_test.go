@@ -13,9 +13,9 @@ import (
 	"github.com/valyala/fasthttp/fasthttputil"
 )
 
-const twoContentTypes = "content-type: application/json\r\nContent-Type: application/x-www-form-urlencoded\r\n"
+const twoContentTypes = "content-type: application/x-www-form-urlencoded\r\nContent-Type: application/json\r\n"
 
-// rawPublish returns a request whose body only counts if the last content type is a form.
+// rawPublish returns a request whose body only counts if the first content type is a form.
 func rawPublish(query, headers, content string) string {
 	body := "content=" + content
 	return fmt.Sprintf("POST /nacos/v1/cs/configs?group=g&dataId=%s HTTP/1.1\r\nHost: node\r\n%sContent-Length: %d\r\n\r\n%s", query, headers, len(body), body)
@@ -27,7 +27,7 @@ func TestRepairedRequests(t *testing.T) {
 	const form = "Content-Type: application/x-www-form-urlencoded\r\n"
 	for _, tt := range []struct{ name, before, query, headers, content string }{
 		{name: "two types", headers: twoContentTypes, content: "a"},
-		{name: "three types", headers: "Content-Type: a/b\r\n" + twoContentTypes, content: "a"},
+		{name: "three types", headers: twoContentTypes + "CONTENT-TYPE: a/b\r\n", content: "a"},
 		{name: "after a blank line", before: "\r\n", headers: twoContentTypes, content: "a"},
 		{name: "the body is kept", headers: twoContentTypes, content: "# a\r\n\r\nContent-Type: a/b\r\nContent-Type: a/c\r\n"},
 		{name: "a large body", headers: twoContentTypes, content: padding + padding},
@@ -87,8 +87,8 @@ func TestRepairOnAUsedConnection(t *testing.T) {
 }
 
 func TestRepairDropsAFoldedHeaderWhole(t *testing.T) {
-	got := keepLastContentType([]byte("PUT / HTTP/1.1\r\nA: a\r\nContent-Type: x\r\n , b\r\nContent-Type: y\r\n ;z\r\n\r\n body"))
-	if want := "PUT / HTTP/1.1\r\nA: a\r\nContent-Type: y\r\n ;z\r\n\r\n body"; string(got) != want {
+	got := keepFirstContentType([]byte("PUT / HTTP/1.1\r\nA: a\r\nContent-Type: x\r\n , b\r\nContent-Type: y\r\n ;z\r\n\r\n body"))
+	if want := "PUT / HTTP/1.1\r\nA: a\r\nContent-Type: x\r\n , b\r\n\r\n body"; string(got) != want {
 		t.Errorf("got %q, want %q", got, want)
 	}
 }
