@@ -55,7 +55,9 @@ func TestSubscribe(t *testing.T) {
 			t.Errorf("%s: %d subscribers, want %d", header, got, want)
 		}
 	}
-	count(at, golang)
+	count(at)
+	// Of two agents, Tomcat reads the first.
+	r.raw("GET /nacos" + q + at + " HTTP/1.1\r\nHost: node\r\nConnection: close\r\n" + golang + "\r\nuser-agent: curl/7\r\n\r\n")
 	want := naming.Subscriber{Addr: netip.MustParseAddrPort("10.0.0.9:54951"), Agent: "Nacos-Go-Client:v1.1.6", App: "shop", Clusters: "c"}
 	if got := r.Subscribers(key); len(got) != 1 || got[0] != want {
 		t.Errorf("%+v, want %+v", got, want)

@@ -111,10 +111,13 @@ func (r *request) finish(rt *endpoint) {
 }
 
 // wellFormed rejects requests that fasthttp accepts but another server might interpret differently
-// (request smuggling).
+// (request smuggling). Of several user agents it keeps the first, as Tomcat does.
 func (r *request) wellFormed() bool {
 	h := &r.Request.Header
-	folded, contradictory := checkFraming(h.RawHeaders())
+	folded, contradictory, agents := scanHeaders(h.RawHeaders())
+	if agents > 1 { // fasthttp has kept the last
+		h.SetUserAgentBytes(sentHeader(h.RawHeaders(), "User-Agent:"))
+	}
 	switch {
 	case !h.IsHTTP11() && string(h.Protocol()) != "HTTP/1.0":
 		r.reject(fasthttp.StatusHTTPVersionNotSupported, "HTTP version not supported")
@@ -122,7 +125,7 @@ func (r *request) wellFormed() bool {
 		r.reject(fasthttp.StatusBadRequest, "Transfer-Encoding and Content-Length in one request")
 	case folded:
 		r.reject(fasthttp.StatusBadRequest, "folded header")
-	case len(h.RequestURI()) > 0 && h.RequestURI()[0] != '/' && !bytes.EqualFold(r.URI().Host(), sentHost(h.RawHeaders())):
+	case len(h.RequestURI()) > 0 && h.RequestURI()[0] != '/' && !bytes.EqualFold(r.URI().Host(), sentHeader(h.RawHeaders(), "Host:")):
 		r.reject(fasthttp.StatusBadRequest, "the request target names another host")
 	case len(h.ContentEncoding()) > 0 && !r.fromNode(): // Java nodes set the header on uncompressed bodies
 		r.reject(fasthttp.StatusUnsupportedMediaType, "request bodies must not be compressed")
@@ -135,12 +138,12 @@ func (r *request) wellFormed() bool {
 	return false
 }
 
-// sentHost returns the Host header as it was sent. fasthttp replaces the parsed one with the host
-// of an absolute request target.
-func sentHost(headers []byte) []byte {
+// sentHeader returns the value of the first header line with a prefix, as it was sent. fasthttp
+// replaces the parsed Host with the host of an absolute request target.
+func sentHeader(headers []byte, prefix string) []byte {
 	for line := range bytes.Lines(headers) {
-		if hasPrefixFold(line, "Host:") {
-			return bytes.TrimSpace(line[len("Host:"):])
+		if hasPrefixFold(line, prefix) {
+			return bytes.TrimSpace(line[len(prefix):])
 		}
 	}
 	return nil
@@ -156,9 +159,9 @@ func (r *request) method() string {
 	return ""
 }
 
-// checkFraming detects ambiguous framing: a folded header, and both Content-Length and
-// Transfer-Encoding.
-func checkFraming(headers []byte) (folded, contradictory bool) {
+// scanHeaders detects ambiguous framing: a folded header, and both Content-Length and
+// Transfer-Encoding. It also counts the User-Agent headers.
+func scanHeaders(headers []byte) (folded, contradictory bool, agents int) {
 	var length, encoding bool
 	for len(headers) > 0 {
 		switch headers[0] {
@@ -168,6 +171,10 @@ func checkFraming(headers []byte) (folded, contradictory bool) {
 			length = length || hasPrefixFold(headers, "Content-Length:")
 		case 't', 'T':
 			encoding = encoding || hasPrefixFold(headers, "Transfer-Encoding:")
+		case 'u', 'U':
+			if hasPrefixFold(headers, "User-Agent:") {
+				agents++
+			}
 		}
 		n := bytes.IndexByte(headers, '\n')
 		if n < 0 {
@@ -175,7 +182,7 @@ func checkFraming(headers []byte) (folded, contradictory bool) {
 		}
 		headers = headers[n+1:]
 	}
-	return folded, length && encoding
+	return folded, length && encoding, agents
 }
 
 // reject responds with an error and closes the connection.
