@@ -93,6 +93,30 @@ func TestConcurrentBootstrap(t *testing.T) {
 	}
 }
 
+// The bootstrap has its own probes, which may find a slow Java node that those of Run have missed. A
+// node that became ready then would list no instances, and reject the Java nodes' tokens.
+func TestNotReadyAfterBootstrapFoundJava(t *testing.T) {
+	members := distrotest.Addresses(t, 2)
+	java := distrotest.Start(t, members[0], members, distrotest.Options{})
+	o := startAt(t, members[1], members[0], members)
+	o.IsNew, o.CaughtUp = func() bool { return true }, func() bool { return true }
+	o.peers.Store(&[]Peer{{Address: members[0], Kind: Unresponsive}})
+	if reason := o.NotReadyReason(); reason != "" {
+		t.Errorf("a new cluster waits for a member that never responded: %s", reason)
+	}
+	if !o.ShouldBootstrap(t.Context()) {
+		t.Fatal("it does not bootstrap")
+	}
+	if o.NotReadyReason() == "" {
+		t.Error("it is ready before the lead is decided")
+	}
+	java.Stop()
+	o.probeAll(t.Context(), o.Others())
+	if reason := o.NotReadyReason(); reason != "" {
+		t.Errorf("it waits for a Java node that has stopped: %s", reason)
+	}
+}
+
 func TestCanClaim(t *testing.T) {
 	java := Peer{Address: "b", Kind: Java}
 	for name, tt := range map[string]struct {

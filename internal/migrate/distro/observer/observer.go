@@ -68,6 +68,7 @@ type Observer struct {
 	session        atomic.Pointer[syncSession] // nil if there are no Java nodes to mirror
 	rounds         atomic.Uint64               // completed rounds of probing and deciding
 	javaRestarted  bool                        // a Java node started while Nactor leads; used only by Run
+	foundJava      atomic.Bool                 // by any probe, since the last that showed that none runs
 	claimed        atomic.Bool
 	lastConfigSync configSync  // used only by CopyConfigs
 	wake           wake.Signal // the lead or the number of Java nodes changed
@@ -137,7 +138,7 @@ func (o *Observer) NotReadyReason() string {
 	switch {
 	case !lead.Decided() && o.peers.Load() == nil && o.IsNew():
 		return "looking for Java nodes at the listed addresses"
-	case !lead.Decided() && len(o.JavaNodes()) > 0 && o.IsNew():
+	case !lead.Decided() && o.foundJava.Load() && o.IsNew():
 		return "waiting for the decision that the Java nodes lead"
 	case !lead.Decided() && (o.peers.Load() == nil || len(o.JavaNodes()) > 0) && !o.CaughtUp():
 		return "joining the Nactor nodes, which know whether the Java nodes lead"

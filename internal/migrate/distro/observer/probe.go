@@ -5,6 +5,7 @@ import (
 	"encoding/json"
 	"errors"
 	"net/http"
+	"slices"
 	"strings"
 	"sync"
 	"syscall"
@@ -58,7 +59,8 @@ const (
 // probeTimeout limits one round of probes.
 const probeTimeout = 2 * time.Second
 
-// probeAll probes the addresses in parallel.
+// probeAll probes the addresses in parallel. It records whether there are Java nodes: a slow one may
+// respond to the probes of the bootstrap, but not to those of Run.
 func (o *Observer) probeAll(ctx context.Context, addresses []string) []Peer {
 	ctx, cancel := context.WithTimeout(ctx, probeTimeout)
 	defer cancel()
@@ -68,6 +70,10 @@ func (o *Observer) probeAll(ctx context.Context, addresses []string) []Peer {
 		wg.Go(func() { peers[i] = o.probe(ctx, address) })
 	}
 	wg.Wait()
+	found := slices.ContainsFunc(peers, func(p Peer) bool { return p.Kind == Java })
+	if found || allGone(peers) {
+		o.foundJava.Store(found)
+	}
 	return peers
 }
 
