@@ -8,6 +8,7 @@ import (
 	"iter"
 	"maps"
 	"slices"
+	"strings"
 	"time"
 
 	"nactor/internal/configs"
@@ -38,8 +39,13 @@ type difference struct {
 	goneKeys, vanishedKeys []configs.Key
 	older                  []configs.Key // some of those that differ without being newer
 	future                 bool          // a config's timestamp is in the future
-	usersGone              bool          // the table of users was replaced, and is empty
+	usersGone              bool          // a restore has emptied the table of users
 	unreadable             map[*configTable][]rowSummary
+
+	reverted   bool                 // a config has returned to older content
+	newer      map[configs.Key]bool // created, changed or deleted after the copy was made
+	lastID     int64                // the highest of config_info in the copy
+	missingIDs map[int64]bool       // of the rows that config_info lacks
 }
 
 var digestSeed = maphash.MakeSeed()
@@ -55,9 +61,10 @@ func (s *Store) compare(ctx context.Context, m *primary, why trigger) (*differen
 	}
 	d := &difference{
 		stale: map[*configTable][]rowSummary{}, equal: map[*configTable][]rowSummary{}, unreadable: map[*configTable][]rowSummary{},
+		newer: map[configs.Key]bool{}, missingIDs: map[int64]bool{},
 	}
 	last := s.watch.feed.last()
-	d.configs, d.empty = len(all), last == feedEntry{}
+	d.configs, d.emptied, d.empty = len(all), true, last == feedEntry{}
 	if s.predatesHold(last.modified) {
 		s.watch.hold.lastRestored = last
 	}
@@ -69,6 +76,9 @@ func (s *Store) compare(ctx context.Context, m *primary, why trigger) (*differen
 				if t.stores(n.Variant) {
 					known[n] = summary
 				}
+			}
+			if e.Main != nil {
+				d.lastID = max(d.lastID, e.Main.ID)
 			}
 		}
 		if err := s.compareTable(ctx, m, t, known, d, why); err != nil {
@@ -121,6 +131,9 @@ func (s *Store) compareTable(
 		}
 		for _, r := range page {
 			d.empty = false
+			if t == mainTable {
+				d.emptied, d.damaged = false, d.damaged || s.watch.lostIDs[r.id]
+			}
 			if r.duplicate && t == mainTable && m.columns.has(grayTable.name) { // 3.x
 				m.publicTenant = "public"
 			}
@@ -130,6 +143,9 @@ func (s *Store) compareTable(
 				delete(unmatched, r.name)
 			} else if cached != nil {
 				others[r.name] = r
+			}
+			if cached == nil && (t != mainTable || r.id > d.lastID) || cached != nil && r.modified > cached.Modified {
+				d.newer[r.name.Key] = true
 			}
 			d.future = d.future || r.modified > future
 			// The public namespace has two names, so a config can have a second, hidden row. That
@@ -146,6 +162,7 @@ func (s *Store) compareTable(
 		switch r, moved := others[n]; {
 		case !moved:
 			d.missing = append(d.missing, n)
+			d.missingIDs[cached.ID] = d.missingIDs[cached.ID] || t == mainTable
 		case r.md5 == cached.MD5: // otherwise it is stale already
 			d.equal[t] = append(d.equal[t], r)
 		}
@@ -159,6 +176,7 @@ func (d *difference) addStale(t *configTable, r rowSummary, cached *configs.Summ
 	if restored || older && r.modified < cached.Modified {
 		d.note(r)
 	}
+	d.reverted = d.reverted || older && r.modified < cached.Modified && r.md5 != cached.MD5
 	if older && t == mainTable && len(d.older) < 10*manyConfigs {
 		d.older = append(d.older, r.name.Key)
 	}
@@ -246,6 +264,7 @@ func (s *Store) findGone(ctx context.Context, m *primary, d *difference) error {
 		for _, k := range chunk {
 			switch isDeleted, hasHistory := deleted[k]; {
 			case isDeleted:
+				d.newer[k] = true
 			case !hasHistory && len(oldest) > 0 && s.createdSince(k, oldest[0].modified):
 				undone = append(undone, k) // its entry is gone while an older one is left: rewound, not pruned
 			default:
@@ -277,29 +296,63 @@ func (s *Store) createdSince(k configs.Key, at int64) bool {
 	return c != nil && c.IP != "" && c.Created >= at
 }
 
-// findDamage finds out whether tables are missing, or were replaced by ones that lack rows.
+// findDamage looks for evidence of a restore in progress.
 func (s *Store) findDamage(q session, d *difference, why trigger) error {
 	d.note(q.tableVersions.String())
-	if !s.replaced(q.primary) {
+	replaced := s.replaced(q.primary)
+	if !replaced && !d.manyGone() {
 		return nil
-	}
-	for table := range s.watch.schema.Tables {
-		if _, exists := q.tableVersions[table]; !exists {
-			d.damaged = true
-			d.keyless = d.keyless || isPrimaryKey(table) && s.tableReplaced(q.primary, mainTable.name)
-		}
 	}
 	old := s.lists.Load()
 	l, err := q.lists(old)
 	if err != nil {
 		return err
 	}
-	d.note(l.lengths())
-	for i, n := range l.lengths() {
-		d.damaged = d.damaged || n < old.lengths()[i] && (n == 0 || why != startup) // it may have missed a deletion
-	}
-	grayMissing := slices.ContainsFunc(d.missing, func(n configs.Name) bool { return n.Variant != configs.Main })
-	d.damaged = d.damaged || d.gone > 0 || grayMissing
 	d.usersGone = len(l.Accounts.Users) == 0 && len(old.Accounts.Users) > 0
+	d.damaged = d.damaged || d.usersGone
+	if replaced {
+		for table := range s.watch.schema.Tables {
+			if _, exists := q.tableVersions[table]; !exists {
+				d.damaged = true
+				d.keyless = d.keyless || isPrimaryKey(table) && s.tableReplaced(q.primary, mainTable.name)
+			}
+		}
+		d.note(l.lengths())
+		for i, n := range l.lengths() {
+			d.damaged = d.damaged || n < old.lengths()[i] && (n == 0 || why != startup) // it may have missed a deletion
+		}
+	}
+	reloading := d.manyGone() && (d.reverted || q.truncated(d.lastID)) || slices.ContainsFunc(d.missing, func(n configs.Name) bool {
+		return (n.Variant != configs.Main || d.gone > 0) && s.tableReplaced(q.primary, q.tables(n.Variant)[0].name)
+	})
+	d.supersedes = why == startup && s.supersedesCopy(q.primary, d, reloading)
+	d.damaged = d.damaged || reloading
 	return nil
+}
+
+// supersedesCopy reports whether the database is complete, and either another one or ahead of the copy.
+func (s *Store) supersedesCopy(m *primary, d *difference, reloading bool) bool {
+	if d.emptied || d.keyless {
+		return false
+	}
+	if s.watch.schema.Server != "" && !s.sameDatabase() {
+		return !slices.ContainsFunc(missingTables(m.columns), func(table string) bool { return table != bindingsTable })
+	}
+	newer := false
+	for e := range s.watch.feed.seen {
+		newer = newer || d.newer[e.key]
+	}
+	return newer && !d.damaged && (!reloading || s.watch.hold.historyReplaced) // a dump loads the history after the configs
+}
+
+// truncated reports whether config_info would assign an id again. MySQL's TRUNCATE leaves no other trace.
+func (q session) truncated(usedID int64) bool {
+	var table, definition string
+	if q.platform == MySQL {
+		_ = q.each(func(rows cursor) error { return rows.Scan(&table, &definition) }, "SHOW CREATE TABLE config_info") // a proxy may reject it
+	}
+	_, option, _ := strings.Cut(definition, " AUTO_INCREMENT=")
+	var next int64
+	_, err := fmt.Sscan(option, &next)
+	return err == nil && next <= usedID
 }

@@ -18,10 +18,14 @@ const manyConfigs = 10
 type findings struct {
 	configs int  // in the local copy
 	gone    int  // of these, how many have newly vanished without a history entry
-	empty   bool // the database has neither configs nor history
+	emptied bool // config_info has no rows
+	empty   bool // nor has the history
 	rewound bool // many configs have changed without becoming newer
-	// damaged means that a table is missing, or that tables were replaced and lack rows.
+	// damaged is evidence of a restore in progress, which deleted rows alone are not: a table is missing,
+	// tables were replaced or emptied and lack rows, or old rows reappear after many have gone.
 	damaged bool
+	// supersedes means that the database is complete, and newer than the copy or another one.
+	supersedes bool
 	// keyless means that a table has lost its primary key. pg_restore adds the keys last, and a row
 	// written before that would make it fail.
 	keyless bool
@@ -37,7 +41,7 @@ type verdict int
 
 const (
 	applyAll      verdict = iota
-	deferRemovals         // a few configs are gone, and may be about to be inserted again
+	deferRemovals         // configs are gone, and may be about to be inserted again
 	keepVanished          // many are gone, and the database has settled: apply the rest
 	awaitSettling         // apply nothing yet
 	rejectWrites          // likewise, and a write could break the restore
@@ -56,11 +60,11 @@ type hold struct {
 // decide returns what to do after a full comparison. Only findings that have not changed for a while
 // end a hold: a restore can look complete between two of its tables.
 func (h *hold) decide(f findings, why trigger, now time.Time, o *Options) verdict {
-	h.blocked = h.blocked || f.manyGone() || f.damaged || f.keyless
+	h.blocked = h.blocked || f.emptied && f.manyGone() || f.damaged || f.keyless
 	h.changing = h.changing || f.rewound && why != startup
-	calm := !h.blocked && !h.changing && (f.gone == 0 || why == startup)
-	nothingToServe := why == startup && f.configs == 0 // its clients would get 404 meanwhile
-	if calm || nothingToServe || why == requested {
+	calm := !h.blocked && !h.changing && (f.gone == 0 || why == startup && !f.manyGone())
+	obsolete := why == startup && (f.configs == 0 || f.supersedes) // the copy is not worth serving meanwhile
+	if calm || obsolete || why == requested {
 		*h = hold{}
 		return applyAll
 	}

@@ -24,6 +24,7 @@ type watch struct {
 	feed     feed
 	sample   sample
 	hold     hold
+	lostIDs  map[int64]bool // of the rows that are gone, if they are many; only a restore inserts them again
 	schema   schemaRecord
 	versions []string // of the tables with which the copy has been reconciled
 	adopted  bool     // a server has been in use

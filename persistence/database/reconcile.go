@@ -75,10 +75,7 @@ func (s *Store) reconcile(ctx context.Context, why trigger) error {
 	took := now.Sub(began)
 	w.sample, w.notBefore = sample{}, now.Add(min(3*took, s.opt.SettleTime))
 	w.due = now.Add(reconcileInterval)
-	switch v {
-	case deferRemovals:
-		w.compareBy(w.hold.quietSince.Add(s.opt.SettleTime))
-	case awaitSettling, rejectWrites:
+	if !w.hold.since.IsZero() {
 		w.compareBy(now.Add(max(took, s.opt.SettleTime/5)))
 	}
 	if v == rejectWrites {
@@ -106,7 +103,7 @@ func (s *Store) keep(d *difference, v verdict, why trigger) map[configs.Key]bool
 		kept = nil
 		s.keepUsers.Store(false)
 	}
-	usersGone := d.usersGone && why != requested
+	usersGone := d.usersGone && why != requested && !d.supersedes
 	if usersGone {
 		s.keepUsers.Store(true)
 	}
@@ -123,6 +120,10 @@ func (s *Store) keep(d *difference, v verdict, why trigger) map[configs.Key]bool
 	s.index.setVanished(vanished)
 	if v == keepVanished || v == deferRemovals {
 		kept = slices.Concat(kept, d.goneKeys)
+	}
+	s.watch.lostIDs = nil
+	if len(vanished) > 0 || v == deferRemovals && d.manyGone() {
+		s.watch.lostIDs = d.missingIDs
 	}
 	return keySet(kept, true)
 }

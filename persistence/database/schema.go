@@ -68,7 +68,7 @@ func (s *Store) replaced(m *primary) bool {
 
 // tableReplaced is like replaced, for one table.
 func (s *Store) tableReplaced(m *primary, table string) bool {
-	return s.replaced(m) && m.tableVersions[table] != s.watch.schema.Tables[table]
+	return m.tableVersions[table] != s.watch.schema.Tables[table] && s.replaced(m)
 }
 
 // inspect reads a server's schema, and resets the feed to the end of its history. With an error it
