@@ -31,6 +31,9 @@ func (a accounts) Change(ctx context.Context, c auth.Change) error {
 				"create them, and restart")}
 		}
 		current, err := q.accounts()
+		if err == nil && a.store.lostAdmin(current) {
+			err = q.checkTables()
+		}
 		if err != nil {
 			return err
 		}

@@ -100,7 +100,7 @@ func (s *Store) compare(ctx context.Context, m *primary, why trigger) (*differen
 		if err := s.findDamage(q, d, why); err != nil {
 			return err
 		}
-		return q.checkTables()
+		return q.checkTablesIf(why != routine)
 	})
 }
 

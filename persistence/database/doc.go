@@ -10,8 +10,8 @@
 //	readers, listeners ◄─────────── local copy
 //
 // The database belongs to its DBA, who may restore it at any time. Polls look for signs of that
-// (schema.go, feed.go, sample.go) and then compare all rows (compare.go). The copy follows a wholesale
-// change only once it has settled (hold.go).
+// (catalog.go, feed.go, sample.go) and then compare all rows (compare.go). The copy follows a restore
+// only once it has settled (hold.go).
 //
 // The local copy keeps configs in an [standalone.Store], and accounts, namespaces and capacities in
 // memory and in lists.json.

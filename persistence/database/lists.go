@@ -62,6 +62,11 @@ func (l *lists) lengths() [6]int {
 	return [...]int{len(a.Users), len(a.Roles), len(a.Permissions), len(a.Bindings), len(l.Namespaces), len(l.Capacities)}
 }
 
+// lostAdmin reports whether the database has lost its last administrator, which no request can cause.
+func (s *Store) lostAdmin(t auth.Tables) bool {
+	return s.lists.Load().accounts.HasAdmin() && !auth.NewAccounts(t).HasAdmin()
+}
+
 // updateLists persists and publishes newly read lists, if they have changed.
 func (s *Store) updateLists(l *lists) error {
 	old := s.lists.Load()

@@ -162,7 +162,7 @@ func (s *Store) reloadLists() error {
 		if l, err = q.lists(s.lists.Load()); err != nil {
 			return err
 		}
-		return q.checkTables()
+		return q.checkTablesIf(s.lostAdmin(l.Accounts))
 	})
 	if err != nil {
 		return err

@@ -5,6 +5,7 @@ import (
 	"errors"
 	"maps"
 	"slices"
+	"sync"
 	"time"
 
 	"nactor/internal/configs"
@@ -34,6 +35,10 @@ type watch struct {
 	due       time.Time // of the next full comparison
 	notBefore time.Time // the earliest full comparison that a sample can cause
 	keepUntil time.Time // when vanished configs and users are no longer served
+
+	lastRows    *lastRows  // as the latest poll has read them
+	checking    sync.Mutex // held by the goroutine of watchTables, which owns lastColumns
+	lastColumns time.Time  // when they were last read
 }
 
 // Reread schedules a reload of configs that another node has changed or, without keys, of accounts
@@ -130,17 +135,21 @@ func (s *Store) poll(ctx context.Context) error {
 	if w.hold.blocked && !due && s.Health() != nil {
 		return s.Health()
 	}
-	if m == nil || s.Health() != nil || due || m.unknownTables.Load() != nil {
+	if m == nil || s.Health() != nil {
 		return s.catchUp(ctx, routine)
 	}
 	if err := s.checkWritable(ctx, m.server); err != nil {
 		return err
 	}
+	s.watchTables(ctx, m)
+	if due || m.unknownTables.Load() != nil {
+		return s.catchUp(ctx, routine)
+	}
 	var changed map[configs.Key]bool
 	var grayChanged []configs.Key
 	var intact bool
 	if err := s.query(ctx, s.opt.QueryTimeout, func(q session) (err error) {
-		if err := q.checkTables(); err != nil {
+		if err := w.advanceLastRows(q); err != nil {
 			return err
 		}
 		changed, intact, err = w.feed.read(q)

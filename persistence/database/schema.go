@@ -74,6 +74,10 @@ func (s *Store) tableReplaced(m *primary, table string) bool {
 // inspect reads a server's schema, and resets the feed to the end of its history. With an error it
 // returns what it has found so far.
 func (s *Store) inspect(ctx context.Context, server *server, why trigger) (*primary, error) {
+	if old := s.primary.Load(); why == routine && old != nil && old.server == server && s.Health() == nil && old.unknownTables.Load() == nil {
+		m := new(*old) // watchTables has found the schema unchanged
+		return m, m.query(ctx, longTimeout, s.inspectRows)
+	}
 	m := &primary{server: server}
 	return m, m.run(ctx, longTimeout, func(q session) (err error) {
 		if why == startup {
@@ -100,23 +104,30 @@ func (s *Store) inspect(ctx context.Context, server *server, why trigger) (*prim
 		if !s.watch.hold.blocked && s.repairColumns(q, m.columns) {
 			return errReplaced // inspect it again
 		}
-		if m.layout, err = q.detectLayout(m.columns); err != nil {
-			return err
-		}
 		if err := m.detectFeatures(q); err != nil {
 			return err
 		}
-		feed, err := s.watch.feed.restart(q)
-		if err != nil {
+		if err := s.inspectRows(q); err != nil {
 			return err
 		}
-		s.watch.feed = feed
 		_, hasKey := m.tableVersions[primaryKeyOf+mainTable.name]
-		if m.platform == PostgreSQL && !hasKey && len(feed.seen) == 0 && !s.copyComplete() { // a dump adds the keys last
+		if m.platform == PostgreSQL && !hasKey && len(s.watch.feed.seen) == 0 && !s.copyComplete() { // a dump adds the keys last
 			return &dbError{restoring, errors.New("the database is incomplete: config_info has no primary key; finish its restore, or add one")}
 		}
 		return nil
 	})
+}
+
+// inspectRows is the part of inspect that does not read the catalog.
+func (s *Store) inspectRows(q session) (err error) {
+	if q.layout, err = q.detectLayout(q.columns); err != nil {
+		return err
+	}
+	feed, err := s.watch.feed.restart(q)
+	if err == nil {
+		s.watch.feed = feed
+	}
+	return err
 }
 
 // detectFeatures adapts to the server's version and settings.

@@ -31,6 +31,7 @@ type server struct {
 	// unknownTables is a version of the tables that a statement has met, and the next full comparison
 	// covers. Behind a proxy, only writes may reach the machine that has it.
 	unknownTables atomic.Pointer[string]
+	lastRows      atomic.Pointer[lastRows] // of tables that are known; nil at first
 }
 
 // Timeouts of database operations.
@@ -68,7 +69,7 @@ func (s *server) reopen(o *Options) {
 		probe.SetMaxOpenConns(1)
 		probe.SetConnMaxLifetime(probeLifetime)
 	}
-	forReads := max(1, size/4)
+	forReads := max(1, min(2, size/2), size/4) // a slow check of the tables occupies one
 	reads := newPool(o, s.connector, forReads)
 	writes := reads
 	if size > forReads {

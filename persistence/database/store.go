@@ -137,6 +137,7 @@ func Open(ctx context.Context, o Options) (*Store, error) {
 		return nil, errors.Join(fmt.Errorf("open the database: %w", classify(err)), s.Close())
 	}
 	s.recordHealth(err)
+	_ = s.query(ctx, o.QueryTimeout, s.watch.advanceLastRows) // polls repeat it
 	return s, nil
 }
 

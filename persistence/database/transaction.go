@@ -134,8 +134,12 @@ func (m *primary) attempt(ctx context.Context, level sql.IsolationLevel, compute
 	}
 	q := session{ctx, m, tx}
 	err = compute(q)
-	if err == nil {
-		err = q.checkTables() // last, when the transaction has locked those that it uses
+	intact := false
+	if err == nil { // last, when the transaction has locked the tables that it uses
+		intact, err = q.hasLastRows()
+	}
+	if err == nil && !intact {
+		err = q.checkTables()
 	}
 	if err != nil {
 		_ = tx.Rollback() // the server rolls back anyway if this fails
