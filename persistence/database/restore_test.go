@@ -3,11 +3,9 @@ package database_test
 import (
 	"fmt"
 	"io"
-	"net"
 	"os"
 	"path/filepath"
 	"strings"
-	"sync"
 	"sync/atomic"
 	"testing"
 	"time"
@@ -193,6 +191,119 @@ func testVanished(t *testing.T, server *databasetest.Server) {
 	await(t, other, "the configs expire", func() bool { return settled(other) && count(t, other) == 16 })
 }
 
+// replaceTable replaces a table by one with some of its rows, as a restore does. MySQL's tables must be
+// older than a second.
+func replaceTable(t *testing.T, d databasetest.Database, table, where string) {
+	t.Helper()
+	dump := "dump_" + table
+	d.Exec(t, "ALTER TABLE "+table+" RENAME TO "+dump)
+	if d.Platform == databasetest.PostgreSQL {
+		d.Exec(t, "CREATE TABLE "+table+" (LIKE "+dump+" INCLUDING ALL)", "ALTER TABLE "+table+" OWNER TO "+d.User)
+	} else {
+		d.Exec(t, "CREATE TABLE "+table+" LIKE "+dump)
+	}
+	d.Exec(t, "INSERT INTO "+table+" SELECT * FROM "+dump+" WHERE "+where)
+}
+
+// testEvidence checks that many deleted rows block writes only together with evidence of a restore.
+func testEvidence(t *testing.T, server *databasetest.Server) {
+	d := server.Create(t, "evidence")
+	o := options(t, d)
+	s, stop := open(t, o)
+	defer stop()
+	publishMany(t, s, "c", 20, "1", 1)
+	d.Exec(t, "CREATE TABLE dump AS SELECT * FROM config_info", "DELETE FROM config_info WHERE data_id <> 'c0'", "TRUNCATE TABLE his_config_info")
+	await(t, s, "the loss is reported", func() bool {
+		if s.Status().Restoring {
+			t.Fatal("deleted rows count as a restore")
+		}
+		return s.Status().Vanished == 19
+	})
+	stop()
+
+	const loadOne = "INSERT INTO config_info SELECT * FROM dump WHERE data_id = 'c1'"
+	o.SettleTime = time.Hour
+	s, stop = open(t, o)
+	defer stop()
+	publish(t, s, "c2", "again")
+	compareAfter := func(statement string) error {
+		publish(t, s, "c0", statement)
+		if err := s.Configurations().Sync(t.Context()); err != nil {
+			t.Fatal(err)
+		}
+		d.Exec(t, statement, "DELETE FROM his_config_info") // which causes a comparison
+		return s.Configurations().Sync(t.Context())
+	}
+	if err := compareAfter("SELECT 1"); err != nil || count(t, s) != 20 {
+		t.Fatalf("after publishing a deleted config: %d configs, %v", count(t, s), err)
+	}
+	if err := compareAfter(loadOne); err == nil || !s.Status().Restoring {
+		t.Fatalf("after a row has reappeared: %+v, %v", s.Status(), err)
+	}
+
+	for _, statements := range [][]string{
+		{"UPDATE config_info SET content = 'old', gmt_modified = '2020-01-01' WHERE data_id = 'c0'"},
+		{"DELETE FROM config_info"},
+		{"TRUNCATE TABLE config_info", loadOne},
+	} {
+		stop()
+		d.Exec(t, statements...)
+		s, stop = open(t, o)
+		defer stop()
+		if err := put(t.Context(), s, "new", "1"); errdefs.KindOf(err) != errdefs.KindUnavailable || count(t, s) != 20 {
+			t.Errorf("after %s: %d configs, and a write gets %v", statements, count(t, s), err)
+		}
+	}
+}
+
+// testOutdatedCopy checks which databases a node follows as soon as it has started.
+func testOutdatedCopy(t *testing.T, server *databasetest.Server) {
+	d, another := server.Create(t, "outdated"), server.Create(t, "outdated_another")
+	write := func(d databasetest.Database, dataID, content string) {
+		s, stop := open(t, options(t, d))
+		defer stop()
+		publish(t, s, dataID, content)
+	}
+	o := options(t, d)
+	o.SettleTime = time.Hour
+	s, stop := open(t, o)
+	defer stop()
+	created := time.Now()
+	publishMany(t, s, "c", 20, "1", 5)
+	publishMany(t, s, "deleted", 10, "1", 5)
+	createUser(t, s, "admin", true)
+	await(t, s, "a new table gets another creation time", func() bool { return time.Since(created) > time.Second })
+	stop()
+	start := func(when string, want database.Status, n int, dataID, content string) {
+		t.Helper()
+		s, stop = open(t, o)
+		defer stop()
+		if c := get(t, s, dataID); s.Status() != want || count(t, s) != n || c == nil || c.Content != content {
+			t.Fatalf("%s: %+v, %d configs, %+v", when, s.Status(), count(t, s), c)
+		}
+	}
+
+	d.Exec(t, "DELETE FROM config_info WHERE data_id LIKE 'deleted%'", "DELETE FROM his_config_info")
+	write(d, "c0", "2")
+	start("newer history", database.Status{}, 20, "c0", "2")
+
+	write(d, "c1", "2")
+	replaceTable(t, d, "config_info", "data_id IN ('c0', 'c1')")
+	start("newer history, and half of a restore", database.Status{Restoring: true}, 20, "c1", "1")
+	replaceTable(t, d, "his_config_info", "1 = 1")
+	start("newer history, and a complete restore", database.Status{}, 2, "c1", "2")
+
+	write(another, "a", "1")
+	o.Servers = []string{another.DSN()}
+	another.Exec(t, "ALTER TABLE users RENAME TO later")
+	start("another database that lacks a table", database.Status{Restoring: true}, 2, "c1", "2")
+	another.Exec(t, "ALTER TABLE later RENAME TO users")
+	start("another database", database.Status{}, 1, "a", "1")
+	if s.Accounts().Accounts().Admin("admin") {
+		t.Error("a user of the previous database is left")
+	}
+}
+
 // testRewindWhileStopped checks a node that has witnessed neither the later configs nor the restore.
 func testRewindWhileStopped(t *testing.T, server *databasetest.Server) {
 	d := server.Create(t, "stopped")
@@ -204,13 +315,8 @@ func testRewindWhileStopped(t *testing.T, server *databasetest.Server) {
 	publishMany(t, s, "later", 15, "1", 1)
 	await(t, s, "a new table gets another creation time", func() bool { return time.Since(created) > time.Second })
 	stop()
-	d.Exec(t, "DELETE FROM config_info WHERE data_id LIKE 'later%'", "ALTER TABLE his_config_info RENAME TO dump")
-	if d.Platform == databasetest.PostgreSQL {
-		d.Exec(t, "CREATE TABLE his_config_info (LIKE dump INCLUDING ALL)", "ALTER TABLE his_config_info OWNER TO "+d.User)
-	} else {
-		d.Exec(t, "CREATE TABLE his_config_info LIKE dump")
-	}
-	d.Exec(t, "INSERT INTO his_config_info SELECT * FROM dump WHERE data_id LIKE 'c%'")
+	d.Exec(t, "DELETE FROM config_info WHERE data_id LIKE 'later%'")
+	replaceTable(t, d, "his_config_info", "data_id LIKE 'c%'")
 	s, stop = open(t, o)
 	defer stop()
 	if count(t, s) != 5 || !settled(s) {
@@ -349,28 +455,10 @@ func testSplitProxy(t *testing.T, server *databasetest.Server) {
 // testSwitchover moves an address to another server. The old one stays up, and keeps its connections.
 func testSwitchover(t *testing.T, server *databasetest.Server) {
 	old, next := createTables(t, server, "switchover"), createTables(t, databasetest.Start(t, server.Platform), "switchover")
-	l, err := net.Listen("tcp", "127.0.0.1:0")
-	if err != nil {
-		t.Fatal(err)
-	}
 	var target atomic.Value
 	target.Store(old.Addr)
-	var proxy sync.WaitGroup
-	defer proxy.Wait()
-	defer l.Close()
-	proxy.Go(func() {
-		for client, err := l.Accept(); err == nil; client, err = l.Accept() {
-			db, err := net.Dial("tcp", target.Load().(string))
-			if err != nil {
-				t.Error(err)
-				return
-			}
-			proxy.Go(func() { _, _ = io.Copy(db, client); db.Close() }) // an error ends the connection too
-			proxy.Go(func() { _, _ = io.Copy(client, db); client.Close() })
-		}
-	})
 	behindProxy := old
-	behindProxy.Addr = l.Addr().String()
+	behindProxy.Addr = proxy(t, func() (string, io.Writer) { return target.Load().(string), io.Discard })
 	s, stop := open(t, options(t, behindProxy))
 	defer stop()
 	publish(t, s, "a", "0")

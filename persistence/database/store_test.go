@@ -39,7 +39,8 @@ func testPlatform(t *testing.T, platform string) {
 			"polling": testPolling, "late entry": testLateEntry, "administrators": testAdministrators, "bindings": testBindings,
 			"irregular rows": testIrregularRows, "optional tables": testOptionalTables, "PostgreSQL settings": testPostgreSQLSettings,
 			"restore": testRestore, "rewind": testRewind, "vanished": testVanished, "users vanished": testUsersVanished, "ids": testIDs,
-			"rewind while stopped": testRewindWhileStopped, "split proxy": testSplitProxy,
+			"rewind while stopped": testRewindWhileStopped, "split proxy": testSplitProxy, "evidence": testEvidence, "outdated copy": testOutdatedCopy,
+			"split reads": testSplitReads, "slow catalog": testSlowCatalog,
 			"remedies": testRemedies, "large history": testLargeHistory,
 		} {
 			t.Run(name, func(t *testing.T) {
