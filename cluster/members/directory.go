@@ -74,6 +74,14 @@ func (d *Directory) AnyOtherHasLeader() bool {
 	})) > 0
 }
 
+// Advise appends the way to regain a quorum to a problem, if no node is known to have one.
+func (d *Directory) Advise(problem string) string {
+	if problem == "" || !d.Raft.LacksQuorum() || d.AnyOtherHasLeader() {
+		return problem
+	}
+	return problem + ". " + nodestate.QuorumAdvice
+}
+
 // RingIsEmpty reports whether no node owns services.
 func (d *Directory) RingIsEmpty() bool { return len(d.Members().Ring().Owners()) == 0 }
 

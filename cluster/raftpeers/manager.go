@@ -210,7 +210,7 @@ func (rp *Manager) NotReadyReason() string {
 		if rp.raft.Abstains() {
 			reason += ", without this one, whose raft log is torn"
 		}
-		return reason + " (if they are lost permanently, see nactor recover --help)"
+		return rp.dir.Advise(reason)
 	}
 	if !rp.raft.CaughtUp() {
 		return "the store is catching up with its leader"

@@ -130,6 +130,8 @@ func (b *Members) describe(ms *cluster.Members, of *cluster.Member) http.Member 
 		m.Problem = b.Peers.Stays(of)
 	case of.ID == b.Directory.ID && !raft.EverHadLeader() && m.Problem == "":
 		m.Problem = of.Addr() + ": " + b.Peers.NotReadyReason()
+	case of.ID == b.Directory.ID:
+		m.Problem = b.Directory.Advise(m.Problem)
 	}
 	leader, ok := raft.Leader()
 	if !ok || m.State == nodestate.Down || of.Stall == nodestate.NoLeader {

@@ -13,6 +13,11 @@ const (
 	NoLeader            // it has no contact with the raft leader, or has not caught up since
 )
 
+// QuorumAdvice ends the messages of a node that lacks a quorum. It cannot tell lost nodes from a
+// partition, in which a recovery would split the cluster.
+const QuorumAdvice = "To regain a quorum, start the stopped nodes or repair the network to them. " +
+	"Only if they are lost permanently, see nactor recover --help"
+
 // MayLackChanges reports whether the replica may lack changes that other nodes have.
 func (s Stall) MayLackChanges() bool { return s > Full }
 

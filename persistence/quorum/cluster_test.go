@@ -13,6 +13,7 @@ import (
 
 	"nactor/internal/errdefs"
 	"nactor/internal/naming"
+	"nactor/internal/nodestate"
 	"nactor/persistence"
 	"nactor/persistence/records"
 	"nactor/persistence/storetest"
@@ -116,6 +117,36 @@ func TestMinorityRejectsWrites(t *testing.T) {
 		}
 		if _, ok := last.Saved(storetest.Key); ok {
 			t.Error("the rejected write was applied")
+		}
+	})
+}
+
+// An election is no loss of quorum. After a loss, writes fail at once and name the remedy.
+func TestLacksQuorum(t *testing.T) {
+	t.Parallel()
+	inVirtualTime(t, func(t *testing.T) {
+		c := newTestCluster(t, 3, nil)
+		last := c.follower()
+		c.leader().crash(t)
+		for range 200 {
+			time.Sleep(last.opt.Heartbeat / 10)
+			if last.LacksQuorum() {
+				t.Fatal("two of three nodes lack a quorum")
+			}
+		}
+		for _, n := range c.nodes {
+			if n != last && !n.isClosed() {
+				n.crash(t)
+			}
+		}
+		time.Sleep(2 * electionRounds * last.opt.Heartbeat)
+		if !last.LacksQuorum() {
+			t.Error("one of three nodes has a quorum")
+		}
+		begin := time.Now()
+		err := storetest.Commit(last, storetest.Instance(storetest.Key, 1))
+		if errdefs.KindOf(err) != errdefs.KindUnavailable || !strings.HasSuffix(err.Error(), nodestate.QuorumAdvice) || time.Since(begin) > 0 {
+			t.Errorf("after %v: %v", time.Since(begin), err)
 		}
 	})
 }

@@ -4,6 +4,9 @@ import (
 	"time"
 
 	"github.com/hashicorp/raft"
+
+	"nactor/internal/errdefs"
+	"nactor/internal/nodestate"
 )
 
 // electionRounds is how many heartbeat timeouts an ordinary election may take.
@@ -16,6 +19,26 @@ func (r *Store) Leaderless() time.Duration {
 		return d
 	}
 	return 0
+}
+
+// LacksQuorum reports whether this node has had no leader for longer than an election takes, and
+// reaches too few members to elect one.
+func (r *Store) LacksQuorum() bool { return r.Leaderless() > 0 && r.checkQuorum("") != nil }
+
+// checkQuorum returns an error if this node has recently had contact with only a minority. The
+// outcome says what became of a write.
+func (r *Store) checkQuorum(outcome string) error {
+	members, seen := r.Peers(), 1
+	for _, m := range members {
+		if m.ID != r.id.Store && r.recentlySeen(m.ID) {
+			seen++
+		}
+	}
+	if seen > len(members)/2 {
+		return nil
+	}
+	return errdefs.Unavailable("no quorum: this node sees %d of %d nodes of the cluster, and needs %d; %s. %s",
+		seen, len(members), len(members)/2+1, outcome, nodestate.QuorumAdvice)
 }
 
 // pingLeader tracks contact with the leader until Close. This covers both directions: raft forgets

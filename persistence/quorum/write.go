@@ -218,6 +218,12 @@ func (r *Store) replicate(group []raftJob, cost int64) ([]error, error) {
 	if err := r.failure.Load(); err != nil {
 		return nil, *err
 	}
+	// Callers and SDKs would time out before a waiting write does, and never learn the reason.
+	if r.Leaderless() > 0 && r.isMember(raft.ServerID(r.id.Store)) {
+		if err := r.checkQuorum("nothing was written"); err != nil {
+			return nil, err
+		}
+	}
 	// Check the local disk first: once committed, the command must be applied on this node too.
 	if err := r.checkSpace(2 * max(cost-maxCost, 0)); err != nil {
 		return nil, err
@@ -372,24 +378,16 @@ func (r *Store) isApplied(c entries.Origin) (bool, error) {
 // timeoutError explains why a write was not committed in time.
 func (r *Store) timeoutError(last error) error {
 	const advice = "it may still take effect; try again later"
-	members := r.Peers()
 	switch {
 	case r.ctx.Err() != nil:
 		return file.ErrClosed()
-	case len(members) == 0:
+	case len(r.Peers()) == 0:
 		return errdefs.Unavailable("this node is not a member of a cluster yet; try again when it is")
 	case !r.isMember(raft.ServerID(r.id.Store)):
 		return errdefs.Unavailable("this node is no longer a member of the cluster")
 	}
-	seen := 1
-	for _, m := range members {
-		if m.ID != r.id.Store && r.recentlySeen(m.ID) {
-			seen++
-		}
-	}
-	if seen <= len(members)/2 {
-		return errdefs.Unavailable("no quorum: this node sees %d of %d nodes of the cluster, and needs %d; %s",
-			seen, len(members), len(members)/2+1, advice)
+	if err := r.checkQuorum("it may still take effect"); err != nil {
+		return err
 	}
 	if last == nil {
 		return errdefs.Unavailable("the write was not applied within %v; %s", r.opt.Timeout, advice)

@@ -11,6 +11,7 @@ import (
 	"testing"
 
 	"nactor/internal/backup"
+	"nactor/internal/nodestate"
 	"nactor/test/proctest"
 )
 
@@ -53,6 +54,10 @@ func TestRecover(t *testing.T) {
 		return proctest.OK(proctest.Send(survivor.Addr, "", http.MethodGet, "/nacos/v1/core/ops/contents?kind=users&stale=true", ""))
 	})
 	wantOutput(runCLI(t, 0, "", "backup", file, "--server", survivor.Addr), "may be stale")
+	proctest.Eventually(t, proctest.Timeout, "doctor says how to regain a quorum", func() bool {
+		out, _ := nactor(t, "doctor", "--server", survivor.Addr)
+		return strings.Contains(out, "→ "+nodestate.QuorumAdvice)
+	})
 	survivor.Kill()
 	wantOutput(runCLI(t, 0, "", "backup", file, "--home", home), "last change is from")
 	runCLI(t, 0, "", "recover", "--home", home, "--yes")

@@ -58,17 +58,16 @@ func checkMembers(all []member) (out []Finding) {
 		switch {
 		case m.unreachable != nil && m.state != "" && m.state != nodestate.Up:
 			out = append(out, finding("members", Wrong, m.address+" is "+string(m.state),
-				"start it. If it is permanently lost, run nactor members remove "+m.address+
-					", delete it from the member lists, and restart the other nodes one by one. Without a quorum, see nactor recover --help instead"))
+				"start it. If it is permanently lost and the others have a quorum, run nactor members remove "+m.address+
+					", delete it from the member lists, and restart the other nodes one by one"))
 		case m.unreachable != nil:
 			out = append(out, finding("members", Wrong,
 				fmt.Sprintf("%s is up for the other nodes but unreachable from this machine: %v", m.address, m.unreachable),
 				"make sure that clients can reach this address"))
 		case m.notReady != "" && (m.state != nodestate.Isolation || m.problem == ""): // an old release knows less about why it is excluded
-			out = append(out, finding("members", Wrong, m.address+" is not ready: "+m.notReady,
-				"if this persists, see logs/nacos.log on that node"))
+			out = append(out, reported(m.address+" is not ready: "+m.notReady, "if this persists, see logs/nacos.log on that node"))
 		case m.problem != "":
-			out = append(out, finding("members", Wrong, m.problem, "see logs/nacos.log on that node"))
+			out = append(out, reported(m.problem, "see logs/nacos.log on that node"))
 		}
 	}
 	switch {
@@ -90,6 +89,14 @@ func checkMembers(all []member) (out []Finding) {
 			"add a third node"))
 	}
 	return out
+}
+
+// reported returns the finding for a problem that a node reports. The node's own advice comes first.
+func reported(problem, advice string) Finding {
+	if found, ok := strings.CutSuffix(problem, ". "+nodestate.QuorumAdvice); ok {
+		problem, advice = found, nodestate.QuorumAdvice
+	}
+	return finding("members", Wrong, problem, advice)
 }
 
 // checkViews reports nodes that some members see as up and others do not.

@@ -183,6 +183,7 @@ const chinese = {
   'has not reported for %v': '已 $1 没有报告',
   'waiting to be added to the raft cluster': '等待加入存储',
   'the store has no leader: waiting for a majority of its members': '存储没有领导者：等待多数成员',
+  'To regain a quorum, start the stopped nodes or repair the network to them. Only if they are lost permanently, see nactor recover --help': '要恢复多数派，请启动已停止的节点或修复与它们之间的网络。仅当它们永久丢失时，才参阅 nactor recover --help',
   'the store is catching up with its leader': '存储正在追赶领导者',
   'a service handoff is in progress': '正在接管或移交服务',
   'the first start of a cluster requires all configured members: waiting for %s': '集群首次启动需要所有列出的节点：正在等待 $1',
