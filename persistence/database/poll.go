@@ -152,9 +152,9 @@ func (s *Store) poll(ctx context.Context) error {
 		if err := w.advanceLastRows(q); err != nil {
 			return err
 		}
-		changed, intact, err = w.feed.read(q)
+		grayChanged, err = w.feed.readGray(q) // in the order of a dump, which a deadlock could abort
 		if err == nil {
-			grayChanged, err = w.feed.readGray(q)
+			changed, intact, err = w.feed.read(q)
 		}
 		return err
 	}); err != nil {
