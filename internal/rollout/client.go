@@ -36,7 +36,7 @@ type Instance struct {
 
 // apps returns the applications at the address. A process is taken for the instance beside it,
 // unless there are more processes than ports, or processes of several kinds.
-func (s *Sample) apps() (apps []App) {
+func (s *Sample) apps(o *Observation) (apps []App) {
 	var ports []int
 	for _, in := range s.Instances {
 		if in.App.Service != "" && !in.Serving {
@@ -46,12 +46,53 @@ func (s *Sample) apps() (apps []App) {
 	}
 	mixed := slices.ContainsFunc(s.Processes, func(p center.Process) bool { return p.Kind != s.Processes[0].Kind })
 	if mixed || len(s.Processes) > len(ports) {
-		for _, p := range s.Processes {
-			// One beside an instance may be that instance, so it cannot stand in for one that runs alone.
-			apps = addNew(apps, App{Kind: p.Kind + uint64(min(len(ports), 1))})
+		for i, p := range s.Processes {
+			if slices.ContainsFunc(s.Processes[:i], func(q center.Process) bool { return q.Kind == p.Kind }) {
+				continue
+			}
+			// One beside an instance may be that instance, so it cannot stand in for one that runs alone,
+			// nor for those that outnumber the instances that they may be.
+			app := App{Kind: p.Kind + uint64(min(len(ports), 1))}
+			if len(ports) > 0 && s.hasSurplus(p.Kind, o) {
+				app.Kind++
+			}
+			apps = addNew(apps, app)
 		}
 	}
 	return apps
+}
+
+// hasSurplus reports whether some process of a kind is certainly none of the instances.
+func (s *Sample) hasSurplus(kind uint64, o *Observation) bool {
+	var ports []int
+	for _, in := range s.Instances {
+		if slices.Contains(o.kindsOf(in.App), kind) {
+			ports = addNew(ports, in.Port)
+		}
+	}
+	return len(slices.DeleteFunc(slices.Clone(s.Processes), func(p center.Process) bool { return p.Kind != kind })) > len(ports)
+}
+
+// kindsOf returns the kinds that a service's processes may be of: those at all of its addresses.
+func (o *Observation) kindsOf(service App) []uint64 {
+	if o.kinds == nil {
+		o.kinds = map[App][]uint64{}
+		for _, s := range o.Samples {
+			for _, in := range s.Instances {
+				var common []uint64
+				earlier, seen := o.kinds[in.App]
+				for _, p := range s.Processes {
+					if !seen || slices.Contains(earlier, p.Kind) {
+						common = addNew(common, p.Kind)
+					}
+				}
+				if common != nil { // otherwise its process is not listening right now
+					o.kinds[in.App] = common
+				}
+			}
+		}
+	}
+	return o.kinds[service]
 }
 
 func addNew[T comparable](list []T, item T) []T {
@@ -190,9 +231,9 @@ func (c *client) shows(app App) bool {
 }
 
 // settle makes a sample the normal state.
-func (c *client) settle(s Sample) {
+func (c *client) settle(s Sample, o *Observation) {
 	if c.Apps == nil || !slices.Equal(s.Processes, c.normal.Processes) || !slices.Equal(s.Instances, c.normal.Instances) {
-		c.Apps, c.normal = s.apps(), s
+		c.Apps, c.normal = s.apps(o), s
 	}
 	c.Processes, c.Instances, c.Registered = c.Running, c.Serving, len(s.Instances) > 0
 }
@@ -204,7 +245,7 @@ func (c *client) enlist(now time.Duration) {
 }
 
 // update applies a sample and the exits since the last one, and reports whether it has failed.
-func (c *client) update(s Sample, exits int, m moment) bool {
+func (c *client) update(s Sample, o *Observation, exits int, m moment) bool {
 	wasDown, wasSick := c.down(), c.Sick
 	cause, at := c.losses(s, exits, m)
 	health := s.health(HealthFailed)
@@ -236,7 +277,7 @@ func (c *client) update(s Sample, exits int, m moment) bool {
 	// If its instance is offline, the change may be why, so that does not pass for its normal state.
 	registers := c.Canary && !c.Registered && len(s.Instances) > 0 && !c.down()
 	if steady && (registers || !c.Canary && (!c.down() || m.now-c.FailedAt > quietTime)) {
-		c.settle(s)
+		c.settle(s, o)
 		if registers {
 			c.Apps = slices.Clone(c.Apps)
 			for i, app := range c.Apps {

@@ -19,6 +19,8 @@ type Observation struct {
 	// These are nil if all is well. If Cluster is not, Samples may be incomplete.
 	Cluster, OldNodes, Query *Reason
 	Revoked                  bool // the owner may no longer write the config
+
+	kinds map[App][]uint64 // caches [Observation.kindsOf]
 }
 
 // Effect is a conditional write to the config.

@@ -75,7 +75,7 @@ func (e *Evidence) adopt(o *Observation, baseMD5 string, first bool) {
 			IP: s.IP, Since: e.Clock, New: !first, FailedAt: e.Clock, Flaky: keepsFailing(earlier[s.IP], len(s.Processes)),
 			Running: len(s.Processes), Serving: s.serving(), Sick: s.health(HealthFailed) != nil, sample: s,
 		}
-		c.settle(s)
+		c.settle(s, o)
 		e.Clients = append(e.Clients, c)
 	}
 	if len(e.Clients) > known {
@@ -112,7 +112,7 @@ func (e *Evidence) update(o *Observation, m moment) (failed, interrupted bool) {
 		} else if c.Running == 0 {
 			s.Instances = nil
 		}
-		failure := c.update(s, exits[c.IP], m)
+		failure := c.update(s, o, exits[c.IP], m)
 		failed = failed || failure
 		interrupted = interrupted || c.Canary && !c.Excused && (failure || c.Sick || exits[c.IP] > 0 || s.serving() < c.Serving)
 	}

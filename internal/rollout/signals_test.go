@@ -10,6 +10,7 @@ import (
 	"testing/synctest"
 
 	"nactor/internal/auth"
+	"nactor/internal/configs/center"
 	"nactor/internal/naming"
 )
 
@@ -286,6 +287,20 @@ func TestApplications(t *testing.T) {
 		},
 	} {
 		t.Run(name, func(t *testing.T) { synctest.Test(t, func(t *testing.T) { story(newWorld(t, 10)) }) })
+	}
+}
+
+// A worker listens to the same configs as the service b, and both share their addresses.
+func TestInstanceDoesNotStandInForWorker(t *testing.T) {
+	o := Observation{Samples: []Sample{
+		{Processes: []center.Process{{Kind: 10}}, Instances: []Instance{{App: App{Service: "a"}}}},
+		{Processes: []center.Process{{Kind: 10}, {Kind: 20}}, Instances: []Instance{{App: App{Service: "a"}}}},
+		{Processes: []center.Process{{Kind: 20}, {Kind: 30}}, Instances: []Instance{{App: App{Service: "b"}}}},
+		{Processes: []center.Process{{Kind: 20}, {Kind: 20}}, Instances: []Instance{{App: App{Service: "b"}}}},
+	}}
+	worker, withB := App{Kind: 22}, o.Samples[2].apps(&o)
+	if !slices.Contains(o.Samples[1].apps(&o), worker) || !slices.Contains(o.Samples[3].apps(&o), worker) || slices.Contains(withB, worker) {
+		t.Errorf("the worker is not told from %v", withB)
 	}
 }
 
