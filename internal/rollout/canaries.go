@@ -27,6 +27,8 @@ type census struct {
 	byID      map[App]*application
 	listeners int  // addresses that the change will reach
 	processes int  // and their processes
+	unsettled int  // listeners that are too new to be chosen
+	gone      int  // canaries that no longer listen
 	standing  int  // canaries that count toward the size of the step
 	renewed   bool // a client has come during the rollout
 	full      bool // the list has no room for one that is wanted
@@ -43,7 +45,11 @@ type application struct {
 	standing int
 	shown    bool          // by a canary, right now
 	failed   bool          // a canary has
+	hit      bool          // one has, or is down or excused since a person continued
 	left     time.Duration // when a client last did
+
+	// Its instances, or else processes: see [census.measure].
+	size, spare, lost int
 }
 
 func takeCensus(r *Record, e *Evidence, m moment) *census {
@@ -57,6 +63,11 @@ func takeCensus(r *Record, e *Evidence, m moment) *census {
 			n.listeners++
 			n.processes += c.Running
 			n.renewed = n.renewed || c.New
+			if !n.settled(c) {
+				n.unsettled++
+			}
+		} else if c.Canary {
+			n.gone++
 		}
 		for _, id := range c.Apps {
 			a := n.byID[id]
@@ -84,6 +95,9 @@ func takeCensus(r *Record, e *Evidence, m moment) *census {
 	n.apps = slices.DeleteFunc(n.apps, func(a *application) bool {
 		return a.Service != "" && a.Kind == notServing && n.byID[App{Service: a.Service}] != nil
 	})
+	for _, a := range n.apps {
+		n.measure(a)
+	}
 	return n
 }
 
@@ -111,6 +125,10 @@ func (n *census) countCanary(c *client) {
 		a := n.byID[id]
 		shows := !c.Excused && c.shows(id)
 		a.tried, a.shown, a.failed = true, a.shown || shows, a.failed || c.Canary && c.failures() > 0
+		a.hit = a.hit || !well
+		if !c.Canary && n.available(c, id) {
+			a.spare -= c.instancesOf(id)
+		}
 		if waiting || well && shows {
 			a.standing++
 		}
@@ -143,27 +161,33 @@ func (n *census) arriving() bool {
 func (n *census) nextStep() {
 	n.Step++
 	n.Listeners, n.Confirmed = n.listeners, false
-	n.grow(func(*application) bool { return true })
+	n.grow()
 	n.Progress = Progress{Canaries: n.standing}
 }
 
-// refill replaces the canaries that have failed, and covers new applications. It reports whether it
-// has added one.
-func (n *census) refill() bool {
-	before := len(n.IPs)
-	n.grow(func(a *application) bool { return a.failed })
-	return len(n.IPs) > before
+// share returns the size of the step among all addresses that it could have reached so far.
+func (n *census) share() (size, total int) {
+	total = n.listeners - n.unsettled + n.gone
+	return n.Plan.Steps[n.Step-1].size(total), total
+}
+
+// growing reports whether the step will be too small once its new listeners have settled.
+func (n *census) growing() bool {
+	return n.unsettled > 0 && n.standing < n.Plan.Steps[n.Step-1].size(n.listeners)
 }
 
 // grow gives each application the canary that it needs. Up to the size of the step, it then adds
-// those of the eligible applications, so that all have about the same share.
-func (n *census) grow(eligible func(*application) bool) {
-	size := n.Plan.Steps[n.Step-1].size(min(n.Listeners, n.listeners))
+// more, so that all have about the same share. Only its own application replaces a failed canary.
+// It reports whether it has added one.
+func (n *census) grow() (added bool) {
+	size := n.Plan.Steps[n.Step-1].size(n.listeners - n.unsettled)
+	planned, _ := n.share()
 	lacks := func(a *application) bool { return a.standing == 0 && n.needsCanary(a) }
+	wants := func(a *application) bool { return lacks(a) || n.standing < size && (a.hit || len(n.IPs) < planned) }
 	for open := slices.Clone(n.apps); ; {
-		open = slices.DeleteFunc(open, func(a *application) bool { return !lacks(a) && (n.standing >= size || !eligible(a)) })
+		open = slices.DeleteFunc(open, func(a *application) bool { return !wants(a) })
 		if len(open) == 0 {
-			return
+			return added
 		}
 		a := slices.MinFunc(open, func(a, b *application) int {
 			return cmp.Or(prefer(lacks(a), lacks(b)), cmp.Compare(a.standing*max(b.members, 1), b.standing*max(a.members, 1)),
@@ -174,21 +198,25 @@ func (n *census) grow(eligible func(*application) bool) {
 			open = slices.DeleteFunc(open, func(b *application) bool { return b == a })
 			continue
 		}
-		grown := append(slices.Clip(n.IPs), c.IP)
-		if length := len(strings.Join(grown, ",")); length > maxList || length > maxStepList && !lacks(a) {
+		if length := n.listLength(c); length > maxList || length > maxStepList && !lacks(a) {
 			n.full = true
-			return
+			return added
 		}
-		n.IPs = grown
+		n.IPs, n.Listeners, added = append(slices.Clip(n.IPs), c.IP), n.listeners, true
 		n.countCanary(c)
 	}
+}
+
+// listLength returns the length of the beta release's list with one more client.
+func (n *census) listLength(c *client) int {
+	return len(strings.Join(append(slices.Clip(n.IPs), c.IP), ","))
 }
 
 // candidate returns the control that is best suited as a canary of an application, or nil.
 func (n *census) candidate(a *application) (best *client) {
 	for _, c := range a.clients {
 		fit := !c.Canary && !c.down() && !c.missing() && c.shows(a.App) && n.settled(c) && (!a.shown || !c.flaky(n.m.now))
-		if fit && (best == nil || n.compare(a, c, best) < 0) && !slices.Contains(n.IPs, c.IP) {
+		if fit && n.spares(a, c, !a.tried) && (best == nil || n.compare(a, c, best) < 0) && !slices.Contains(n.IPs, c.IP) {
 			best = c
 		}
 	}
@@ -205,7 +233,8 @@ func (n *census) compare(app *application, a, b *client) int {
 	rank := func(c *client) uint64 { return naming.Mix(naming.Hash(n.ID, c.IP)) }
 	return cmp.Or(
 		prefer(!a.flaky(n.m.now), !b.flaky(n.m.now)), prefer(steady(a), steady(b)), prefer(a.sample.checked(), b.sample.checked()),
-		prefer(stays(a), stays(b)), cmp.Compare(a.Processes, b.Processes), cmp.Compare(rank(a), rank(b)))
+		prefer(n.spares(app, a, false), n.spares(app, b, false)), prefer(stays(a), stays(b)),
+		cmp.Compare(a.Processes, b.Processes), cmp.Compare(rank(a), rank(b)))
 }
 
 // prefer orders true before false.

@@ -4,9 +4,9 @@
 // [Record] in a document. A proposal is the same record before its first step.
 //
 // [Decide] is the state machine, a pure function. [Service.Drive] observes, calls it, and stores or
-// executes its result. The rule is in four files: client.go counts the failures at an address,
-// canaries.go chooses canaries for each application, judge.go weighs their failures against those of
-// the other clients, and watch.go acts on that.
+// executes its result. The rule is in five files: client.go counts the failures at an address,
+// canaries.go chooses canaries for each application, budget.go limits them, judge.go weighs their
+// failures against those of the other clients, and watch.go acts on that.
 //
 // Three rules make driving safe after a crash, and with two drivers at once:
 //

@@ -28,6 +28,8 @@ type Evidence struct {
 	Counted  map[uint64]uint64 `json:"counted,omitempty"`  // the last exit of each log; shared, so replace it
 	Waived   []App             `json:"waived,omitempty"`   // a person has accepted that they have no canary
 	QueryBad time.Duration     `json:"queryBad,omitempty"` // in this step
+	// WrittenOff is when a person last continued without the canaries that were down.
+	WrittenOff time.Duration `json:"writtenOff,omitempty"`
 }
 
 func (e *Evidence) find(ip string) (int, bool) {

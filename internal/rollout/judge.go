@@ -28,11 +28,13 @@ type tally struct {
 	ripe               bool     // a cause other than the change has had the time to reach the controls too
 	overdue            bool     // a second canary has had the time to fail too
 	renewed            bool     // the application has new clients
+	lost               int      // instances of canaries that are down, and that no new ones make up for
 	last               *client  // the canary that failed last
 	ips                []string // of the canaries that failed
 }
 
 func (n *census) tally(a *application) (t tally) {
+	t.lost = a.lost
 	byHealth := false
 	for _, c := range a.clients {
 		byHealth = byHealth || c.Canary && c.failures() > 0 && c.Cause.Code == HealthFailed
@@ -132,7 +134,9 @@ func (t *tally) guilty() bool {
 
 // guiltyAlone is [tally.guilty] for an application that can get no second canary.
 func (t *tally) guiltyAlone() bool {
-	return (t.prompt && t.canaries.harm >= 2 || t.canaries.struck >= harmLimit && t.canaries.harm > 0) && t.last.down() && t.controls.failed == 0
+	c := t.canaries
+	staysOffline := t.overdue && t.last.Running >= t.last.Processes // for longer than a process drains
+	return (t.prompt && c.harm >= 2 || c.struck >= harmLimit && c.harm > 0 || staysOffline) && t.last.down() && t.controls.failed == 0
 }
 
 // alarming reports whether the failures are no evidence, but too many to try further canaries.
@@ -144,8 +148,11 @@ func (t *tally) alarming() bool {
 func (t *tally) doubtful() bool {
 	c := t.canaries
 	unexplained := t.controls.failed == 0 || c.failed == c.size || t.chance() < doubtChance
-	return (c.struck >= 2 || t.prompt) && unexplained || c.harmed >= 2 && c.harm*t.controls.size > t.controls.harm*c.size
+	depleted := t.lost >= 2 && c.failed >= 2 && c.failed*t.controls.size > t.controls.failed*c.size
+	return (c.struck >= 2 || t.prompt) && unexplained || depleted || c.harmed >= 2 && c.harm*t.controls.size > t.controls.harm*c.size
 }
+
+func anyFailure(*tally) bool { return true }
 
 // reason describes the failures.
 func (t *tally) reason() *Reason {

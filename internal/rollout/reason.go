@@ -84,7 +84,7 @@ const (
 )
 
 // acceptable reports whether a person who continues a rollout overrules this reason for its pause.
-func (c Code) acceptable() bool { return c == Doubt || c == Untested }
+func (c Code) acceptable() bool { return c == Doubt || c == Untested || c == NoCanaries }
 
 // Reason explains a state, a warning or a rejection. Its code determines which fields are set.
 // As an error, it is a request that conflicts with the state of the config or the cluster.

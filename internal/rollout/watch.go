@@ -86,10 +86,15 @@ func (d *decision) absorb() (n *census, changed, interrupted bool) {
 		e.forgive()
 		w.spent = 0
 	}
+	if accepted != "" {
+		e.WrittenOff = e.Clock
+	}
 	n = takeCensus(&d.Record, e, m)
 	if accepted == Untested {
 		for _, a := range n.untested() {
-			e.Waived = append(slices.Clip(e.Waived), a.App)
+			if c := n.candidate(a); c == nil || n.listLength(c) > maxList {
+				e.Waived = append(slices.Clip(e.Waived), a.App)
+			}
 		}
 	}
 	changed = added || failed || accepted != "" || e.Revision != stored.Revision || e.Revision == 0 || queryBad && w.baked > 0
@@ -111,7 +116,7 @@ func (d *decision) act(n *census, interrupted bool) {
 		return
 	}
 	held := d.heldBack(n)
-	if mayGrow && doubt == nil && held == nil && n.refill() {
+	if mayGrow && doubt == nil && held == nil && n.grow() {
 		d.w.baked, d.Progress.BakedMs = 0, 0
 		return
 	}
@@ -127,7 +132,7 @@ func (d *decision) act(n *census, interrupted bool) {
 	case passed:
 		doubt = n.judge(n.apps, (*tally).doubtful)
 	case interrupted && d.w.spent > max(stallBakes*step.Bake(), minStall):
-		doubt = n.judge(n.apps, func(*tally) bool { return true })
+		doubt = n.judge(n.apps, anyFailure)
 	}
 	switch {
 	case d.waitsForPerson() && (doubt == nil || d.Reason.Code != ManualStep):
@@ -172,10 +177,15 @@ func (d *decision) missingData(n *census) *Reason {
 	case len(waiting) > 0:
 		few, text := firstFew(waiting, 5)
 		return Reason{Code: NotDelivered, IPs: few, Count: len(waiting)}.say("the new content has not reached %s", text)
-	case len(n.canaries(func(c *client) bool { return c.Running > 0 })) == 0:
-		return because(NoCanaries, "no canary is left, and no other client can replace one")
 	}
-	return cmp.Or(untestedReason(n.untested()), n.healthGap())
+	gap := untestedReason(n.untested())
+	if len(n.canaries(func(c *client) bool { return c.Running > 0 })) == 0 {
+		gap = because(NoCanaries, "no canary is left, and no other client can be spared: the rollout waits for more clients, or for a person")
+	}
+	if failures := n.judge(n.untested(), anyFailure); failures != nil {
+		gap = gap.say("%s; the change may be at fault: %s", gap.Message, failures.Message)
+	}
+	return cmp.Or(gap, n.healthGap())
 }
 
 // healthGap returns why the plan's health URL says nothing about the canaries, or nil.
@@ -207,7 +217,7 @@ func (d *decision) count(n *census, concern *Reason, interrupted bool) (passed b
 	case interrupted:
 		w.baked, d.Progress.BakedMs = 0, 0
 	case steady && now == good && running:
-		w.baked = min(w.baked+n.m.elapsed, bake)
+		w.baked += n.m.elapsed
 	}
 	if w.unknown += n.m.elapsed; !steady || now != unknown {
 		w.unknown = 0
@@ -216,10 +226,13 @@ func (d *decision) count(n *census, concern *Reason, interrupted bool) (passed b
 	if steady && n.m.elapsed >= minGap && d.now.Sub(w.saved) >= saveEvery {
 		w.saved = d.now
 		d.Progress = Progress{
-			BakedMs: w.baked.Milliseconds(), Concern: concern,
+			BakedMs: min(w.baked, bake).Milliseconds(), Concern: concern,
 			Canaries:  len(n.canaries(func(c *client) bool { return c.Running > 0 })),
 			Delivered: len(n.canaries(func(c *client) bool { return c.Running > 0 && c.sample.holding(d.MD5) >= c.Running })),
 		}
+	}
+	if n.growing() { // for a limited time, because short-lived processes never settle
+		bake += 2 * settleTime
 	}
 	return running && steady && now == good && !interrupted && w.baked >= bake && n.m.elapsed >= minGap
 }

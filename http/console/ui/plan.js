@@ -38,7 +38,7 @@ function planParams({ steps, advance, bake, healthPath, healthPort, service, que
 
 // sentence turns a message of the server into a sentence in the user's language.
 export function sentence(message) {
-  const [, doubt, failures] = /^(the change may or may not .+?): (.+)$/.exec(message) ?? []
+  const [, doubt, failures] = /^(.*the change may .+?): (.+)$/.exec(message) ?? []
   if (doubt) return `${sentence(doubt)}: ${sentence(failures)}`
   const [, n, all, what, ips, others, allOthers] = /^(\d+) of (\d+) canaries (.+?) \((.*)\), and (\d+) of (\d+) other clients$/.exec(message) ?? []
   const v = { n, all, ips, others, allOthers }
