@@ -3,6 +3,7 @@
 package rollout
 
 import (
+	"cmp"
 	"fmt"
 	"math"
 	"math/rand/v2"
@@ -34,6 +35,13 @@ const (
 	someProcesses = "a third of the processes crash"
 )
 
+// The causes of an outage.
+const (
+	byStep        = "a step reached all instances"
+	byReplacement = "a canary was added after a failure"
+	byOthers      = "the spared instances failed or left by themselves"
+)
+
 var (
 	effects = []string{"crash", "offline", "health", "errors"}
 	timings = []string{"at once", "late", "now and then"}
@@ -49,6 +57,9 @@ type simApp struct {
 	register int  // how long a process listens before it registers
 	drains   bool // it fails its health URL before it stops, instead of deregistering
 	refresh  int  // how long a 1.x process does not poll after a change
+
+	processes []*simProcess
+	emptiedBy string // who has given the config to its last available instance, if anybody
 }
 
 type simProcess struct {
@@ -63,6 +74,7 @@ type simProcess struct {
 
 	up            bool
 	hasNew        bool
+	hadNew        bool
 	struck        bool
 	downUntil     int
 	deafUntil     int // it runs, but does not listen
@@ -94,6 +106,9 @@ type fleet struct {
 	defect defect
 	struck bool // by the defect
 
+	exposed int             // processes that have got the config
+	outages map[string]bool // the causes of those of services with two instances or more
+
 	healthPath, query bool // in the plan
 	nodeRestart       int  // of the node that drives
 	lastError         int  // of a canary, as Prometheus has it
@@ -108,6 +123,7 @@ func newFleet(seed uint64, config string) *fleet {
 	rng := rand.New(rand.NewPCG(seed, 0))
 	chance := func(percent int) bool { return rng.IntN(100) < percent }
 	f := &fleet{rng: rng, now: -warmUp, nodeRestart: never, lastError: -never, healthPath: chance(50), query: chance(25)}
+	f.outages = map[string]bool{}
 	if chance(10) {
 		f.nodeRestart = between(rng, 1, 360)
 	}
@@ -126,7 +142,7 @@ func newFleet(seed uint64, config string) *fleet {
 		f.apps = append(f.apps, a)
 		var running []*simProcess
 		neighbors := slices.Clone(f.hosts)
-		for range pick(rng, 1, 2, 2, 3, 3, 4, 4, 6, 8, 12, 20, 40) {
+		for range pick(rng, 1, 2, 2, 2, 2, 3, 3, 3, 3, 4, 4, 6, 8, 12, 20, 40) {
 			var host *simHost
 			if sharesHosts && len(neighbors) > 0 && chance(60) {
 				host = pick(rng, neighbors...)
@@ -169,7 +185,7 @@ func (f *fleet) add(a *simApp, host *simHost, start int) *simProcess {
 		diedAt: -never, downUntil: -never, deafUntil: -never, through: -never,
 	}
 	p.accident, p.blip = start+int(p.rng.ExpFloat64()*2*day), start+int(p.rng.ExpFloat64()*day/4)
-	host.processes = append(host.processes, p)
+	host.processes, a.processes = append(host.processes, p), append(a.processes, p)
 	return p
 }
 
@@ -245,6 +261,32 @@ func (f *fleet) tick() {
 			}
 		}
 	}
+	for _, a := range f.apps {
+		if f.struck && f.isDown(a) {
+			f.outages[cmp.Or(a.emptiedBy, byOthers)] = true
+		}
+	}
+}
+
+// available reports whether a process serves its consumers, as far as the plan's signals can tell.
+func (f *fleet) available(p *simProcess) bool {
+	registered, _, enabled := f.instance(p)
+	return p.up && registered && enabled && (!f.healthPath || f.passesHealth(p)) && !(f.defect.effect == "errors" && f.now < p.through)
+}
+
+// isDown reports whether the defect has struck a service of two instances or more, and none is available.
+func (f *fleet) isDown(a *simApp) bool {
+	instances, struck := 0, false
+	for _, p := range a.processes {
+		if f.available(p) {
+			return false
+		}
+		if p.start <= f.now && f.now < p.stop && (p.up || p.downUntil != never || a.recovery != "replace") {
+			instances++
+		}
+		struck = struck || p.struck
+	}
+	return a.service != "" && instances >= 2 && struck
 }
 
 func (f *fleet) run(p *simProcess) {
@@ -256,7 +298,10 @@ func (f *fleet) run(p *simProcess) {
 		p.deafUntil = now + between(p.rng, 1, 30)
 	}
 	if p.up && p.host.canary && !p.hasNew && now >= p.deafUntil {
-		p.hasNew = true
+		if !p.hadNew {
+			f.exposed++
+		}
+		p.hasNew, p.hadNew = true, true
 		if p.app.v1 {
 			p.deafUntil = now + p.app.refresh
 		}
@@ -338,9 +383,24 @@ func (f *fleet) nodes() string {
 	return "after"
 }
 
+// release gives the config to the addresses.
 func (f *fleet) release(ips []string) {
+	spared := func(a *simApp) bool {
+		return slices.ContainsFunc(a.processes, func(p *simProcess) bool { return !p.host.canary && f.available(p) })
+	}
+	before := slices.DeleteFunc(slices.Clone(f.apps), func(a *simApp) bool { return !spared(a) })
 	for _, ip := range ips {
 		i, _ := slices.BinarySearchFunc(f.hosts, ip, func(h *simHost, ip string) int { return strings.Compare(h.ip, ip) })
 		f.hosts[i].canary = true
+	}
+	for _, a := range before {
+		switch {
+		case spared(a):
+			a.emptiedBy = ""
+		case slices.ContainsFunc(a.processes, func(p *simProcess) bool { return p.hadNew && (p.struck || !p.up) }):
+			a.emptiedBy = byReplacement
+		default:
+			a.emptiedBy = byStep
+		}
 	}
 }
