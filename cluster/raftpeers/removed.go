@@ -139,8 +139,7 @@ func (rp *Manager) storeRemoval(ctx context.Context, removing []voters.Removed, 
 		_, err = rp.raft.PutDocument(ctx, voters.RemovedDocument, current.Version, value)
 		switch {
 		case lastTwo && errdefs.KindOf(err) == errdefs.KindUnavailable:
-			return errdefs.Unavailable("%w; one of two members can be removed only while both run: "+
-				"start it again, or see nactor recover --help", err)
+			return errdefs.Unavailable("one of two members can be removed only while both run: %w", err)
 		case !errors.Is(err, persistence.ErrConflict):
 			return err
 		case ctx.Err() != nil:
