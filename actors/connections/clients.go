@@ -51,10 +51,11 @@ type Clients struct {
 
 	swept [naming.Partitions]atomic.Uint64 // [replica.Views.Changes] at the last sweep
 
-	inFlight chan struct{} // semaphore for the requests in flight, across all clients
-	quit     context.Context
-	stop     context.CancelFunc
-	wg       sync.WaitGroup
+	inFlight          chan struct{} // semaphore for the requests in flight, across all clients
+	updates, removals backlog       // of open and of closed connections; removals may wait long for [Config.Admit]
+	quit              context.Context
+	stop              context.CancelFunc
+	wg                sync.WaitGroup
 }
 
 var _ naming.Connections = (*Clients)(nil)
@@ -83,7 +84,8 @@ const (
 	// that this node's connections have orphaned. The partitions are spread over time slots too.
 	sweepEvery = 2
 
-	maxInFlight = 512 // registry requests, across all clients
+	maxInFlight = 512             // registry requests, across all clients
+	maxRemovals = maxInFlight / 2 // those for closed connections, which must leave room for open ones
 )
 
 // inline runs an idle client actor on the sender's goroutine. Its Receive is short and never blocks,
@@ -98,6 +100,7 @@ func New(cfg Config) *Clients {
 	c := &Clients{
 		cfg: cfg, open: map[string]*connection{}, detached: map[string]naming.Instant{},
 		inFlight: make(chan struct{}, maxInFlight), quit: quit, stop: stop,
+		updates: backlog{maxWorkers: maxInFlight}, removals: backlog{maxWorkers: maxRemovals},
 	}
 	for i := range c.bySlot {
 		c.bySlot[i] = map[*connection]struct{}{}

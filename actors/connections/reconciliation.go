@@ -8,7 +8,7 @@ import (
 
 // reconciliation is the commands that bring a service to a connection's desired state. They block,
 // so they are executed outside the actor: by the goroutine of the client's request, which has to wait
-// for them anyway, or else by a new one.
+// for them anyway, or else by a worker.
 type reconciliation struct {
 	key        naming.Key
 	generation uint64
@@ -31,21 +31,33 @@ func (c *connection) foreground(r *reconciliation) {
 	}
 }
 
-// background executes a reconciliation on a new goroutine, once fewer than maxInFlight are in flight.
-// The goroutines are bounded, because a connection has at most one for each service.
+// background queues a reconciliation for a worker.
 func (c *connection) background(r *reconciliation) {
+	all, q := c.clients, &c.clients.updates
+	if r.closed {
+		q = &all.removals
+	}
+	if q.add(c, r) {
+		all.wg.Go(func() {
+			for c, r := q.next(); r != nil; c, r = q.next() {
+				c.executeInTurn(r)
+			}
+		})
+	}
+}
+
+// executeInTurn executes a reconciliation once fewer than maxInFlight are in flight.
+func (c *connection) executeInTurn(r *reconciliation) {
 	all := c.clients
-	all.wg.Go(func() {
-		if r.closed && all.cfg.Admit != nil {
-			defer all.cfg.Admit(all.quit, c.info.Addr.Addr())()
-		}
-		select {
-		case all.inFlight <- struct{}{}:
-			defer func() { <-all.inFlight }()
-		case <-all.quit.Done():
-		}
-		c.execute(r)
-	})
+	if r.closed && all.cfg.Admit != nil {
+		defer all.cfg.Admit(all.quit, c.info.Addr.Addr())()
+	}
+	select {
+	case all.inFlight <- struct{}{}:
+		defer func() { <-all.inFlight }()
+	case <-all.quit.Done():
+	}
+	c.execute(r)
 }
 
 var errInterrupted = errdefs.Unavailable("the request was interrupted by an internal error: retry it")
