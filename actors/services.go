@@ -43,15 +43,16 @@ type Log interface {
 
 // Config holds the dependencies of [Services].
 type Config struct {
-	Logger *slog.Logger // naming-server.log
-	Clock  clock.Clock
-	Wall   time.Time // wall-clock time at startup; time.Now() if zero
-	Store  service.Committer
-	Views  *replica.Views
-	Rules  *naming.Rules
-	Health service.Health   // nil disables active health checks
-	Events *events.Recorder // may be nil
-	Self   string           // id of this node
+	Logger  *slog.Logger // naming-server.log
+	Clock   clock.Clock
+	Wall    time.Time // wall-clock time at startup; time.Now() if zero
+	Store   service.Committer
+	Views   *replica.Views
+	Rules   *naming.Rules
+	Health  service.Health   // nil disables active health checks
+	Events  *events.Recorder // may be nil
+	Self    string           // id of this node
+	MaxIdle int              // see [service.Config]
 
 	// InitialLayout applies until SetLayout is called.
 	InitialLayout naming.Layout
@@ -124,7 +125,7 @@ func NewServices(cfg Config) *Services {
 	s.Host.Configure(service.Config{
 		Logger: cfg.Logger, Clock: cfg.Clock, Time: s.time, Store: cfg.Store, Views: cfg.Views, Rules: cfg.Rules,
 		Replicas: s.replicator, CanCheckHealth: s.canCheckHealth, HasMajority: s.hasMajority,
-		Health: cfg.Health, Events: cfg.Events, Owns: s.owns, Forward: s.forward, Standalone: standalone,
+		Health: cfg.Health, Events: cfg.Events, Owns: s.owns, Forward: s.forward, Standalone: standalone, MaxIdle: cfg.MaxIdle,
 	})
 	s.Host.SetLayout(cfg.InitialLayout)
 	s.Router = forward.NewRouter(forward.Config{

@@ -1,6 +1,7 @@
 package service
 
 import (
+	"cmp"
 	"runtime"
 	"time"
 
@@ -123,7 +124,7 @@ func (h *Host) activate(e *entry, keep bool) *actor.PID {
 	if e.active == nil {
 		a := &activation{props: *h.props}
 		v := e.checkpoint.View()
-		if n := h.activations.Add(1); keep && n <= MaxIdle || v != nil && len(v.Instances) >= largeService {
+		if n := h.activations.Add(1); keep && n <= int64(cmp.Or(h.cfg.MaxIdle, MaxIdle)) || v != nil && len(v.Instances) >= largeService {
 			a.idleTime = IdleTime
 		}
 		// As Proto.Actor's own activator does, bind a copy of the kind's props to the identity.

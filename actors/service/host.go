@@ -73,6 +73,7 @@ type Config struct {
 	// Standalone means that no other node can know a service. In a cluster, a command that finds
 	// nothing must still be recorded.
 	Standalone bool
+	MaxIdle    int // replaces [MaxIdle] unless it is 0
 }
 
 // Host holds the services that this node owns, and routes commands to their grains.

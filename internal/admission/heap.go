@@ -19,6 +19,15 @@ func MemoryLimit() int64 {
 	return int64(total)
 }
 
+// Scaled returns the size of a cache that has up to most items, but only one for each perItem bytes of the memory
+// limit. A cache that fills as clients leave could otherwise kill a small node.
+func Scaled(most int, perItem int64) int {
+	if limit := MemoryLimit(); limit > 0 {
+		return int(min(int64(most), max(limit/perItem, 1)))
+	}
+	return most
+}
+
 // measureHeap returns the memory that a garbage collection would not free, as of the last one, and the
 // number of those. With collect, it runs one first.
 func measureHeap(collect bool) (held int64, cycles uint64) {

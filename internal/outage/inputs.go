@@ -11,6 +11,7 @@ import (
 	"nactor/internal/events"
 	"nactor/internal/naming"
 	"nactor/internal/sys/ipaddr"
+	"nactor/internal/sys/wake"
 )
 
 // The methods in this file are called on the paths of requests. They do not block, and leave the
@@ -21,6 +22,9 @@ const maxQueued = 50_000
 
 // inbox holds what has happened since the last round.
 type inbox struct {
+	batch int // the changes from which a round should not wait: their losses would outgrow the limit
+	due   wake.Signal
+
 	mu      sync.Mutex
 	changes []func(now time.Time)
 	causes  []func(now time.Time) // applied last, because an event can precede the change of the replica
@@ -42,6 +46,9 @@ func (in *inbox) add(queue *[]func(time.Time), f func(now time.Time)) {
 	defer in.mu.Unlock()
 	if len(*queue) < maxQueued {
 		*queue = append(*queue, f)
+	}
+	if len(*queue) == in.batch {
+		in.due.Send()
 	}
 }
 

@@ -376,17 +376,17 @@ func TestConditionsOfAllNodes(t *testing.T) {
 func TestMassOutageIsBounded(t *testing.T) {
 	inCluster(t, 2, func(c *cluster) {
 		const asked = 3000
-		for i := range maxLosses + 100 {
+		for i := range MaxLosses + 100 {
 			key := naming.Key{Namespace: "prod", Group: "G", Name: fmt.Sprint(i)}
 			c.set(key, true, "10.0.0.1")
 			c.set(key, false)
-			if i >= maxLosses+100-asked {
+			if i >= MaxLosses+100-asked {
 				c.nodes[0].Asked(key, shop, "")
 			}
 		}
 		c.pass(3 * time.Second)
 		for _, n := range c.nodes {
-			if got := len(n.Status().Services); got != asked || len(n.losses) > maxLosses {
+			if got := len(n.Status().Services); got != asked || len(n.losses) > MaxLosses {
 				t.Errorf("%d outages among %d losses, want %d", got, len(n.losses), asked)
 			}
 		}

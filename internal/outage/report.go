@@ -37,11 +37,11 @@ func detailLimit(n int) int { return max(1, maxDetails/max(1, n)) }
 
 // encode returns the same bytes for the same records. If there are too many, it prefers those with
 // consumers.
-func encode(records []record) []byte {
+func (t *Tracker) encode(records []record) []byte {
 	slices.SortFunc(records, func(a, b record) int {
 		return cmp.Or(cmp.Compare(len(b.Consumers), len(a.Consumers)), a.Service.Compare(b.Service))
 	})
-	records = append([]record{}, first(records, maxLosses)...)
+	records = append([]record{}, first(records, t.cfg.MaxLosses)...)
 	limit := detailLimit(len(records))
 	for i := range records {
 		r := &records[i]
@@ -61,7 +61,7 @@ func (t *Tracker) publish(own []record, ready bool) {
 		t.report.Store(nil)
 		return
 	}
-	next, sum := &report{Records: encode(own)}, fnv.New64a()
+	next, sum := &report{Records: t.encode(own)}, fnv.New64a()
 	sum.Write(next.Records)
 	next.Version = sum.Sum64()
 	if last := t.report.Swap(next); last == nil || last.Version != next.Version {
@@ -79,7 +79,7 @@ func (t *Tracker) Answer(query []byte) []byte {
 	case !t.cfg.Ready():
 		out.Report = nil
 	case q.All:
-		out.Report = &report{Records: encode(t.allRecords())}
+		out.Report = &report{Records: t.encode(t.allRecords())}
 	case q.Version == out.Report.Version:
 		out.Report = &report{Version: q.Version}
 	}

@@ -16,8 +16,9 @@ import (
 
 // Config holds the dependencies of a [Tracker].
 type Config struct {
-	Logger *slog.Logger
-	File   string
+	Logger    *slog.Logger
+	File      string
+	MaxLosses int // default [MaxLosses]
 
 	Ready       func() bool // the replica is current; it must not read the replica
 	View        func(naming.Key) *naming.View
@@ -36,7 +37,9 @@ const (
 	spreadTime = 2 * time.Minute
 	keepTime   = 24 * time.Hour
 
-	maxLosses         = 20_000
+	// MaxLosses is how many services without an available instance a node tracks at most.
+	MaxLosses = 20_000
+
 	maxQueries        = 100_000 // consumers that this node knows by their queries
 	maxServiceQueries = 100     // of them, for one service
 )
@@ -63,8 +66,9 @@ type Tracker struct {
 
 // New returns a tracker. Connect the methods in inputs.go, and call [Tracker.Run].
 func New(cfg Config) *Tracker {
+	cfg.MaxLosses = cmp.Or(cfg.MaxLosses, MaxLosses)
 	t := &Tracker{
-		cfg: cfg, unsaved: wake.New(), peers: map[string]*peer{},
+		cfg: cfg, inbox: inbox{batch: cfg.MaxLosses, due: wake.New()}, unsaved: wake.New(), peers: map[string]*peer{},
 		losses: map[naming.Key]*loss{}, queries: map[naming.Key]map[client]time.Time{},
 	}
 	t.status.Store(&Status{})
@@ -97,8 +101,10 @@ func (t *Tracker) Run(ctx context.Context) {
 	defer wg.Wait()
 	wg.Go(func() { t.keepSaved(ctx) })
 	for {
-		pause := min(max(pauseFactor*t.round(ctx), minPause), maxPause)
-		if wake.Sleep(ctx, pause) != nil {
+		select {
+		case <-time.After(min(max(pauseFactor*t.round(ctx), minPause), maxPause)):
+		case <-t.inbox.due:
+		case <-ctx.Done():
 			return
 		}
 	}
@@ -250,13 +256,13 @@ func (t *Tracker) noteQueries(made map[uint64][]client, now time.Time) {
 
 // evict removes the losses beyond the limit that have been without a consumer for longest.
 func (t *Tracker) evict() {
-	if len(t.losses) <= maxLosses {
+	if len(t.losses) <= t.cfg.MaxLosses {
 		return
 	}
 	all := slices.SortedFunc(maps.Values(t.losses), func(a, b *loss) int {
 		return cmp.Or(b.touched.Compare(a.touched), cmp.Compare(len(b.Consumers), len(a.Consumers)), a.Service.Compare(b.Service))
 	})
-	for _, l := range all[maxLosses:] {
+	for _, l := range all[t.cfg.MaxLosses:] {
 		delete(t.losses, l.Service)
 	}
 }

@@ -6,6 +6,7 @@ import (
 
 	"nactor/cluster"
 	"nactor/http/backend"
+	"nactor/internal/admission"
 	"nactor/internal/outage"
 )
 
@@ -14,6 +15,7 @@ func (n *Node) buildOutages() {
 	n.outages = outage.New(outage.Config{
 		Logger:      n.logs.Naming,
 		File:        filepath.Join(n.cfg.DataDir(), "outages.json"),
+		MaxLosses:   admission.Scaled(outage.MaxLosses, 128<<10), // with the reports of three nodes, about 4% of the memory
 		Ready:       func() bool { return n.state.Up() && !n.views.Stale() },
 		View:        n.views.View,
 		Subscribers: n.views.Subscribers,

@@ -11,6 +11,7 @@ import (
 	"nactor/actors/connections"
 	"nactor/actors/push"
 	"nactor/actors/replica"
+	"nactor/actors/service"
 	"nactor/actors/upgrade"
 	"nactor/internal/admission"
 	"nactor/internal/healthcheck"
@@ -43,6 +44,7 @@ func (n *Node) buildRegistry(context.Context) error {
 		Health:        n.prober,
 		Rules:         new(n.rules(n.switches.Switches())),
 		InitialLayout: upgrade.InitialLayout(n.cfg),
+		MaxIdle:       admission.Scaled(service.MaxIdle, 64<<10), // 4% of the memory
 	}
 	if n.clustered {
 		c.Log, c.Members, c.MinAcks = n.raft, n.directory.VoterIDs, n.cfg.MinAcks
