@@ -2,13 +2,10 @@ package server
 
 import (
 	"context"
-	"errors"
 	"os"
 	"runtime/debug"
 	runtimemetrics "runtime/metrics"
 	"time"
-
-	"github.com/KimMachineGun/automemlimit/memlimit"
 
 	"nactor/internal/sys/wake"
 )
@@ -20,28 +17,6 @@ const (
 	maxGCHeadroom  = 64 << 20
 	gcTuneInterval = 250 * time.Millisecond
 )
-
-// setMemoryLimit lets GOMEMLIMIT default to 90% of the cgroup limit, where there are cgroups.
-func setMemoryLimit() error {
-	_, err := memlimit.Set(memlimit.WithProvider(func() (uint64, error) {
-		limit, err := memlimit.FromCgroup()
-		return withoutOverhead(limit), err
-	}))
-	if errors.Is(err, memlimit.ErrCgroupsNotSupported) || errors.Is(err, memlimit.ErrNoCgroup) {
-		return nil
-	}
-	return err
-}
-
-// withoutOverhead lowers a small container's limit, of which the usual tenth would not hold the binary, the
-// sockets and the files being written.
-func withoutOverhead(limit uint64) uint64 {
-	const small = 512 << 20
-	if limit >= small {
-		return limit
-	}
-	return limit - min(limit, small-limit)/10
-}
 
 // tuneGC adjusts the GC percentage until ctx is done. It does nothing if GOGC is set.
 func tuneGC(ctx context.Context) {

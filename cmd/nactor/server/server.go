@@ -165,13 +165,13 @@ func runServer(ctx context.Context, program Program, o settings.Options, replace
 	}
 	defer logs.Close()
 	slog.SetDefault(logs.Main) // for libraries that use the default logger
-	if err := setMemoryLimit(); err != nil {
-		logs.Main.Warn("cannot detect the memory limit; set GOMEMLIMIT if there is one", "err", err)
-	}
 	var gcTuner sync.WaitGroup
 	defer gcTuner.Wait()
 	gcCtx, stopGCTuner := context.WithCancel(context.Background())
 	defer stopGCTuner()
+	if err := setMemoryLimit(gcCtx); err != nil {
+		logs.Main.Warn("cannot detect the memory limit; set GOMEMLIMIT if there is one", "err", err)
+	}
 	gcTuner.Go(func() { tuneGC(gcCtx) })
 
 	printBanner(stdout, cfg, program.Version, os.Getpid())
