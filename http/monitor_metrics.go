@@ -29,7 +29,9 @@ func newMetrics(s *Server) *metrics {
 	reg := s.cfg.Metrics
 	reg.MustRegister(m.requests, requestCounts{m.requests}, monitor{s}, configMonitor{s}, javaProcess{}, prometheus.NewGaugeFunc(prometheus.GaugeOpts{
 		Name: "nactor_http_connections", Help: "Open client connections.",
-	}, func() float64 { return float64(s.conns.count()) }))
+	}, func() float64 { return float64(s.conns.count()) }), prometheus.NewGaugeFunc(prometheus.GaugeOpts{
+		Name: "nactor_http_connections_limit", Help: "Limit on client connections, from nactor.http.max-connections.",
+	}, func() float64 { return float64(s.cfg.Limits.Connections) }))
 	m.serve = fasthttpadaptor.NewFastHTTPHandler(promhttp.HandlerFor(reg, promhttp.HandlerOpts{DisableCompression: true}))
 	return m
 }

@@ -2687,14 +2687,16 @@ func (x *BeatsTaken) GetId() uint64 {
 
 // Probe tests the direct link to a node. It has no response.
 type Probe struct {
-	state         protoimpl.MessageState `protogen:"open.v1"`
-	Heard         bool                   `protobuf:"varint,1,opt,name=heard,proto3" json:"heard,omitempty"`                                      // the sender receives the receiver's probes
-	Links         []string               `protobuf:"bytes,2,rep,name=links,proto3" json:"links,omitempty"`                                       // ids of the nodes to which the sender has a working link
-	Resumed       bool                   `protobuf:"varint,4,opt,name=resumed,proto3" json:"resumed,omitempty"`                                  // the sender has just come out of a long stall
-	Reach         uint32                 `protobuf:"varint,3,opt,name=reach,proto3" json:"reach,omitempty"`                                      // how many nodes the sender can exchange messages with, including itself
-	MemoryPercent uint32                 `protobuf:"varint,5,opt,name=memory_percent,json=memoryPercent,proto3" json:"memory_percent,omitempty"` // of the sender's limit that is in use; 0 if that is little
-	unknownFields protoimpl.UnknownFields
-	sizeCache     protoimpl.SizeCache
+	state              protoimpl.MessageState `protogen:"open.v1"`
+	Heard              bool                   `protobuf:"varint,1,opt,name=heard,proto3" json:"heard,omitempty"`                                                     // the sender receives the receiver's probes
+	Links              []string               `protobuf:"bytes,2,rep,name=links,proto3" json:"links,omitempty"`                                                      // ids of the nodes to which the sender has a working link
+	Resumed            bool                   `protobuf:"varint,4,opt,name=resumed,proto3" json:"resumed,omitempty"`                                                 // the sender has just come out of a long stall
+	Reach              uint32                 `protobuf:"varint,3,opt,name=reach,proto3" json:"reach,omitempty"`                                                     // how many nodes the sender can exchange messages with, including itself
+	MemoryPercent      uint32                 `protobuf:"varint,5,opt,name=memory_percent,json=memoryPercent,proto3" json:"memory_percent,omitempty"`                // of the sender's limit that is in use; 0 if that is little
+	ConnectionsPercent uint32                 `protobuf:"varint,6,opt,name=connections_percent,json=connectionsPercent,proto3" json:"connections_percent,omitempty"` // the part of memory_percent that its clients' connections hold; 0 from 0.4.0
+	Room               uint32                 `protobuf:"varint,7,opt,name=room,proto3" json:"room,omitempty"`                                                       // how many more 2.x clients the sender accepts; 0 from 0.4.0
+	unknownFields      protoimpl.UnknownFields
+	sizeCache          protoimpl.SizeCache
 }
 
 func (x *Probe) Reset() {
@@ -2758,6 +2760,20 @@ func (x *Probe) GetReach() uint32 {
 func (x *Probe) GetMemoryPercent() uint32 {
 	if x != nil {
 		return x.MemoryPercent
+	}
+	return 0
+}
+
+func (x *Probe) GetConnectionsPercent() uint32 {
+	if x != nil {
+		return x.ConnectionsPercent
+	}
+	return 0
+}
+
+func (x *Probe) GetRoom() uint32 {
+	if x != nil {
+		return x.Room
 	}
 	return 0
 }
@@ -5487,13 +5503,15 @@ const file_actors_actorpb_actorpb_proto_rawDesc = "" +
 	"millis_ago\x18\x03 \x03(\rR\tmillisAgo\"\x1c\n" +
 	"\n" +
 	"BeatsTaken\x12\x0e\n" +
-	"\x02id\x18\x01 \x01(\x04R\x02id\"\x8a\x01\n" +
+	"\x02id\x18\x01 \x01(\x04R\x02id\"\xcf\x01\n" +
 	"\x05Probe\x12\x14\n" +
 	"\x05heard\x18\x01 \x01(\bR\x05heard\x12\x14\n" +
 	"\x05links\x18\x02 \x03(\tR\x05links\x12\x18\n" +
 	"\aresumed\x18\x04 \x01(\bR\aresumed\x12\x14\n" +
 	"\x05reach\x18\x03 \x01(\rR\x05reach\x12%\n" +
-	"\x0ememory_percent\x18\x05 \x01(\rR\rmemoryPercent\"q\n" +
+	"\x0ememory_percent\x18\x05 \x01(\rR\rmemoryPercent\x12/\n" +
+	"\x13connections_percent\x18\x06 \x01(\rR\x12connectionsPercent\x12\x12\n" +
+	"\x04room\x18\a \x01(\rR\x04room\"q\n" +
 	"\aRelayed\x12\x12\n" +
 	"\x04from\x18\x01 \x01(\tR\x04from\x12\x0e\n" +
 	"\x02to\x18\x02 \x01(\tR\x02to\x12\x14\n" +

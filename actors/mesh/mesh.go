@@ -17,6 +17,7 @@ import (
 
 	"nactor/actors/actorpb"
 	"nactor/actors/clock"
+	"nactor/internal/admission"
 	"nactor/internal/naming"
 	"nactor/internal/sys/wake"
 )
@@ -40,9 +41,9 @@ type Mesh struct {
 	mu        sync.Mutex
 	peers     []string // sorted
 	links     map[string]*link
-	quiet     int            // checks in a row at which all links worked
-	resumedAt naming.Instant // see [Mesh.AnnounceResumed]
-	memory    uint32         // see [Mesh.ShareMemoryUsage]
+	quiet     int              // checks in a row at which all links worked
+	resumedAt naming.Instant   // see [Mesh.AnnounceResumed]
+	memory    admission.Report // see [Mesh.ExchangeMemory]
 }
 
 // link is what this node has heard from another.
@@ -133,18 +134,21 @@ func (m *Mesh) AllResumed() (all bool) {
 	return all
 }
 
-// ShareMemoryUsage makes the probes say which share of its memory this node uses, and returns the highest share
-// that another node has reported. While own is not 0, a probe is sent at every check.
-func (m *Mesh) ShareMemoryUsage(own float64) (highest float64) {
+// ExchangeMemory puts this node's report into its probes, and returns those of the other nodes. While its usage
+// is not 0, a probe is sent at every check.
+func (m *Mesh) ExchangeMemory(own admission.Report) (others []admission.Report) {
 	m.mu.Lock()
 	defer m.mu.Unlock()
-	m.memory = uint32(100 * own)
+	m.memory = own
 	for _, id := range m.peers {
-		if l := m.links[id]; l != nil { // also if it is silent for a moment, as a full node may be
-			highest = max(highest, float64(l.probe.GetMemoryPercent())/100)
+		if l := m.links[id]; l != nil && l.probe != nil { // also if it is silent for a moment, as a full node may be
+			others = append(others, admission.Report{
+				Usage: float64(l.probe.MemoryPercent) / 100, Connections: float64(l.probe.ConnectionsPercent) / 100,
+				Room: int(m.heard(id).GetRoom()),
+			})
 		}
 	}
-	return highest
+	return others
 }
 
 // heard returns a node's latest probe, or nil if its link is silent. m.mu is held.
@@ -206,7 +210,7 @@ func (m *Mesh) probes() map[string]*actorpb.Probe {
 		}
 	}
 	resumed := now.Since(m.resumedAt) < resumedTime
-	if m.quiet++; resumed || m.memory > 0 || len(working) < max(len(m.peers), len(m.links)) {
+	if m.quiet++; resumed || m.memory.Usage > 0 || len(working) < max(len(m.peers), len(m.links)) {
 		m.quiet = 0
 	}
 	if m.quiet > quietTicks && m.quiet%quietTicks != 0 {
@@ -215,7 +219,10 @@ func (m *Mesh) probes() map[string]*actorpb.Probe {
 	out := map[string]*actorpb.Probe{}
 	for _, id := range slices.AppendSeq(slices.Clone(m.peers), maps.Keys(m.links)) {
 		if _, peer := slices.BinarySearch(m.peers, id); peer || m.heard(id) != nil {
-			out[id] = &actorpb.Probe{Heard: m.heard(id) != nil, Links: working, Reach: reach, Resumed: resumed, MemoryPercent: m.memory}
+			out[id] = &actorpb.Probe{
+				Heard: m.heard(id) != nil, Links: working, Reach: reach, Resumed: resumed,
+				MemoryPercent: uint32(100 * m.memory.Usage), ConnectionsPercent: uint32(100 * m.memory.Connections), Room: uint32(m.memory.Room),
+			}
 		}
 	}
 	return out

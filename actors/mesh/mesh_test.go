@@ -12,6 +12,7 @@ import (
 
 	"nactor/actors/actorpb"
 	"nactor/actors/clock"
+	"nactor/internal/admission"
 )
 
 func TestRoutes(t *testing.T) {
@@ -70,12 +71,16 @@ func TestMemoryUsageIsShared(t *testing.T) {
 		a := New(func(_, inbox string, m proto.Message) { inboxes[inbox]("a", m) }, now)
 		a.SetPeers([]string{"b"})
 		b.SetPeers([]string{"a"})
-		for _, usage := range []float64{0.75, 0} {
-			a.ShareMemoryUsage(usage)
+		for _, want := range []admission.Report{{Usage: 0.75, Connections: 0.5}, {Room: 7}} {
+			a.ExchangeMemory(want)
 			a.send("b", Inbox, a.probes()["b"])
-			if got := b.ShareMemoryUsage(0.9); got != usage {
-				t.Errorf("the peer's usage is %v, want %v", got, usage)
+			if got := b.ExchangeMemory(admission.Report{Usage: 0.9}); len(got) != 1 || got[0] != want {
+				t.Errorf("the peer reports %v, want %v", got, want)
 			}
+		}
+		time.Sleep(clock.LinkTimeout)
+		if got := b.ExchangeMemory(admission.Report{}); got[0].Room != 0 {
+			t.Errorf("a silent peer has room: %v", got)
 		}
 	})
 }

@@ -15,10 +15,11 @@ func (c *Controller) TryGrow(held, n int64) bool {
 	if c == nil {
 		return true
 	}
-	size := min(c.opt.Memory/2, c.opt.Memory-c.memory.held())
+	limit := c.memory.limit.Load()
+	size := min(limit/2, limit-c.memory.held())
 	for {
 		used := c.budget.used.Load()
-		if c.opt.Memory > 0 && used > held && used+n > size {
+		if limit > 0 && used > held && used+n > size {
 			c.budget.rejected.Add(1)
 			return false
 		}

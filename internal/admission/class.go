@@ -200,7 +200,8 @@ func (c *Controller) Crowded() bool {
 	for i := range c.classes {
 		waiting += c.classes[i].waiting.Load()
 	}
-	return c.opt.Memory > 0 && waiting*waiterCost > (c.opt.Memory-c.memory.held())/4
+	limit := c.memory.limit.Load()
+	return limit > 0 && waiting*waiterCost > (limit-c.memory.held())/4
 }
 
 // dequeue ends a wait. c.mu must be held.

@@ -21,7 +21,7 @@ const (
 
 // Options configure a [Controller].
 type Options struct {
-	Memory int64 // the limit in bytes; 0 if it is unknown
+	Memory int64 // the limit in bytes; 0 if it is unknown. See [Controller.SetLimit]
 	// Disabled admits everything but large requests beyond their budget.
 	Disabled bool
 	// Proxies are shared by many clients, so they are not rejected earlier for holding much.
@@ -29,9 +29,8 @@ type Options struct {
 	// Lost returns the addresses of the connections that have been lost, but whose instances are still listed,
 	// by connection ID. It is called only while memory is short. Optional.
 	Lost func() map[string]netip.Addr
-	// ShareUsage gives the other nodes this node's [Controller.Usage], or 0 if that is low, and returns the highest
-	// of theirs. Optional.
-	ShareUsage func(own float64) float64
+	// Exchange gives the other nodes this node's report, and returns theirs. Optional.
+	Exchange func(own Report) []Report
 	// OnEpisode is called when an overload begins, and when it has ended. It must not block. Optional.
 	OnEpisode func(Episode)
 	// Yield returns once all other work that is ready has run. Only tests set it.
@@ -58,6 +57,8 @@ type Controller struct {
 func New(o Options) *Controller {
 	c := &Controller{opt: o, wake: wake.New()}
 	c.memory.accounts, c.memory.measure = map[netip.Addr]*account{}, measureHeap
+	c.memory.peers.Store(summarize(nil))
+	c.SetLimit(o.Memory)
 	return c
 }
 
@@ -140,6 +141,7 @@ func (c *Controller) openAll() {
 // Status is the load of a node.
 type Status struct {
 	MemoryLimit, MemoryHeld int64 // in bytes; the limit is 0 if none applies
+	MemoryConnections       int64 // the part of MemoryHeld that would move with the clients; an estimate
 	LargeRequests           int64 // bytes reserved
 	LargeRejected           int64
 	Waiting                 int                 // requests and pushes
@@ -154,7 +156,7 @@ func (c *Controller) Status() (s Status) {
 		return s
 	}
 	if !c.opt.Disabled {
-		s.MemoryLimit, s.MemoryHeld = c.opt.Memory, c.memory.held()
+		s.MemoryLimit, s.MemoryHeld, s.MemoryConnections = c.memory.limit.Load(), c.memory.held(), c.memory.connections.Load()
 	}
 	s.LargeRequests, s.LargeRejected = c.budget.used.Load(), c.budget.rejected.Load()
 	c.mu.Lock()

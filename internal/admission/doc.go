@@ -13,4 +13,7 @@
 //
 // As the memory in use approaches the limit, the node rejects what is new, first from the addresses that hold
 // most (memory.go). Large requests share what is left (budget.go).
+//
+// Clients that lose their node all move to the next one in their list, and stay. So nodes exchange reports, and
+// one that is fuller than another sheds clients, and meanwhile admits what that one would (cluster.go).
 package admission

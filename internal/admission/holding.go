@@ -11,24 +11,34 @@ import (
 type Holding struct {
 	c         *Controller
 	addr      netip.Addr
+	http      bool        // it cannot be shed
 	transient atomic.Bool // changed with [memory.mu] held
 
-	mu    sync.Mutex
-	bytes int64 // 0 once it is closed
+	mu       sync.Mutex
+	bytes    int64 // 0 once it is closed
+	local    int64 // the part of bytes that is not in the registry
+	credited bool  // see [Holding.ExpectReturn]
 }
 
 // ConnectClient admits the connection of a 2.x client. With exempt, an operator's limit decides instead.
 func (c *Controller) ConnectClient(addr netip.Addr, exempt bool) (*Holding, error) {
-	return c.connect(addr, clientCost, func(*Holding) bool { return c.admits(newClients, c.Usage(), addr, clientCost) || exempt })
+	return c.connect(addr, clientCost, func(*Holding) bool {
+		b, usage := newClients, c.Usage()
+		if c.memory.peers.Load().room { // this node will shed as many
+			b = anyClients
+		}
+		return c.admits(b.depth(usage), usage < Full, addr, clientCost) || exempt
+	})
 }
 
 // ConnectHTTP admits an HTTP connection. With exempt, an operator's limit decides instead.
 func (c *Controller) ConnectHTTP(addr netip.Addr, exempt bool) (*Holding, error) {
 	return c.connect(addr, connectionCost, func(h *Holding) bool {
-		if c.admits(newClients, c.Usage(), addr, connectionCost) || exempt {
+		h.http = true
+		if usage := c.Usage(); c.admits(newClients.depth(usage), usage < Full, addr, connectionCost) || exempt {
 			return true
 		}
-		ok := c.memory.transient < minTransient || c.allows(newConnections, c.Usage(), addr)
+		ok := c.memory.transient < minTransient || c.allows(newConnections.depth(c.Usage()), addr)
 		h.setTransient(ok)
 		return ok
 	})
@@ -38,10 +48,11 @@ func (c *Controller) connect(addr netip.Addr, n int64, check func(*Holding) bool
 	if c == nil || c.opt.Disabled {
 		return nil, nil
 	}
-	h := &Holding{c: c, addr: addr, bytes: n}
+	h := &Holding{c: c, addr: addr, bytes: n, local: n}
 	if err := c.charge(addr, n, 0, func() bool { return check(h) }); err != nil {
 		return nil, err
 	}
+	c.memory.connections.Add(n)
 	return h, nil
 }
 
@@ -59,8 +70,13 @@ func (h *Holding) setTransient(transient bool) {
 
 // Subscribe admits n more bytes of subscriptions or listeners. The connection may then stay.
 func (h *Holding) Subscribe(n int64) error {
-	return h.add(n, func() bool {
-		ok := h.c.admits(newItems, h.c.Usage(), h.addr, n)
+	return h.add(n, true, func() bool {
+		usage := h.c.Usage()
+		depth, ceiling := h.c.localDepth(), anyItems.to
+		if h.http { // its next long poll goes to another node
+			depth, ceiling = newItems.depth(usage), Full
+		}
+		ok := h.c.admits(depth, usage < ceiling, h.addr, n)
 		h.setTransient(h.Transient() && !ok)
 		return ok
 	})
@@ -70,18 +86,20 @@ func (h *Holding) Subscribe(n int64) error {
 // go before new ones.
 func (h *Holding) Publish(n int64, listed func() bool) error {
 	if h == nil || n <= 0 {
-		h.Release(-n)
+		h.release(-n, false)
 		return nil
 	}
-	usage := h.c.clusterUsage()
-	returned := usage >= newItems.from && usage < Full && listed()
-	return h.add(n, func() bool { return h.c.admits(newItems, usage, h.addr, n) || returned })
+	depth, mayReturn := h.c.registryDepth(), h.c.clusterUsage() < anyItems.to
+	returned := depth >= 0 && mayReturn && listed()
+	return h.add(n, false, func() bool { return h.c.admits(depth, mayReturn, h.addr, n) || returned })
 }
 
-// Release returns n bytes that were admitted.
-func (h *Holding) Release(n int64) {
-	_ = h.add(-n, func() bool { // it allows everything
-		if !h.Transient() && h.c.Tracking() {
+// Release returns n bytes that [Holding.Subscribe] has admitted.
+func (h *Holding) Release(n int64) { h.release(n, true) }
+
+func (h *Holding) release(n int64, local bool) {
+	_ = h.add(-n, local, func() bool { // it allows everything
+		if !h.Transient() && !h.credited && h.c.Tracking() {
 			h.c.memory.account(h.addr).addCredit(min(n, h.bytes), time.Now())
 		}
 		h.setTransient(false)
@@ -89,7 +107,21 @@ func (h *Holding) Release(n int64) {
 	})
 }
 
-func (h *Holding) add(n int64, check func() bool) error {
+// ExpectReturn gives the credit for a connection before it closes. An SDK that is asked to reconnect opens its
+// new connection first, and may know no other node.
+func (h *Holding) ExpectReturn() {
+	if h == nil {
+		return
+	}
+	h.mu.Lock()
+	defer h.mu.Unlock()
+	h.c.memory.mu.Lock()
+	defer h.c.memory.mu.Unlock()
+	h.credited = true
+	h.c.memory.account(h.addr).addCredit(h.bytes, time.Now())
+}
+
+func (h *Holding) add(n int64, local bool, check func() bool) error {
 	if h == nil || n == 0 {
 		return nil
 	}
@@ -99,11 +131,15 @@ func (h *Holding) add(n int64, check func() bool) error {
 		return nil
 	}
 	n = max(n, -h.bytes)
-	err := h.c.charge(h.addr, n, 0, check)
-	if err == nil {
-		h.bytes += n
+	if err := h.c.charge(h.addr, n, 0, check); err != nil {
+		return err
 	}
-	return err
+	if h.bytes += n; local {
+		n = max(n, -h.local)
+		h.local += n
+		h.c.memory.connections.Add(n)
+	}
+	return nil
 }
 
 // Close returns all that the connection holds. It is idempotent.

@@ -16,11 +16,16 @@ import (
 // part of the memory is rejected; at its end, everyone is.
 type band struct{ from, to float64 }
 
+// depth returns how far a usage is into the band: below 0 before its start, and 1 at its end.
+func (b band) depth(usage float64) float64 { return (usage - b.from) / (b.to - b.from) }
+
 // New clients are rejected first, so that those admitted can still register and subscribe. The rest of the
 // limit is for garbage and for requests.
 var (
 	newClients     = band{RejectFrom, 0.62}
 	newItems       = band{0.57, 0.69}
+	anyClients     = band{0.69, 0.74} // also if another node has room
+	anyItems       = band{0.76, 0.82} // also if another node has room, or a client had them before
 	newConnections = band{0.82, 0.85} // of HTTP, which may carry a heartbeat
 )
 
@@ -28,7 +33,7 @@ var (
 const (
 	// RejectFrom is the usage below which nothing is rejected for memory.
 	RejectFrom = 0.5
-	// Full is the usage up to which clients may come back for what they had.
+	// Full is the usage up to which clients may reconnect, if they were connected before.
 	Full = 0.78
 	// trackFrom is the usage from which registrations are attributed to addresses.
 	trackFrom = 0.25
@@ -38,8 +43,9 @@ const (
 const (
 	clientCost       = 56 << 10
 	connectionCost   = 30 << 10
-	itemCost         = 2 << 10 // an instance or a service, without its metadata
-	SubscriptionCost = 512     // also for a config listener
+	itemCost         = 2 << 10               // an instance or a service, without its metadata
+	SubscriptionCost = 512                   // also for a config listener
+	ClientBytes      = clientCost + itemCost // a 2.x client with an instance
 
 	// smallHolding is what an ordinary application holds, with two connections.
 	smallHolding = 256 << 10
@@ -67,10 +73,13 @@ const RejectionDelay = 500 * time.Millisecond
 
 // memory tracks the memory in use, and who holds it.
 type memory struct {
-	measure  func(collect bool) (held int64, cycles uint64)
-	measured atomic.Int64  // at the last garbage collection
-	admitted atomic.Int64  // since then, less what was released
-	peers    atomic.Uint64 // the highest usage of another node, as float bits
+	measure     func(collect bool) (held int64, cycles uint64)
+	limit       atomic.Int64 // 0 if it is unknown
+	measured    atomic.Int64 // at the last garbage collection
+	admitted    atomic.Int64 // since then, less what was released
+	connections atomic.Int64 // see [Report.Connections]
+	vacancies   atomic.Int64 // see [Controller.SetVacancies]
+	peers       atomic.Pointer[peers]
 
 	// Only measureMemory uses these.
 	cycles                        uint64
@@ -108,17 +117,23 @@ func (m *memory) account(addr netip.Addr) *account {
 
 func (m *memory) held() int64 { return m.measured.Load() + max(m.admitted.Load(), 0) }
 
+// SetLimit changes the memory limit, in bytes.
+func (c *Controller) SetLimit(bytes int64) { c.memory.limit.Store(bytes) }
+
 // Usage returns the share of the memory limit that is in use, or 0 if no limit applies.
 func (c *Controller) Usage() float64 {
-	if c == nil || c.opt.Disabled || c.opt.Memory == 0 {
+	if c == nil || c.opt.Disabled {
 		return 0
 	}
-	return float64(c.memory.held()) / float64(c.opt.Memory)
+	return c.memory.share(c.memory.held())
 }
 
-// clusterUsage returns the usage of the fullest node. Each of them holds all instances.
-func (c *Controller) clusterUsage() float64 {
-	return max(c.Usage(), math.Float64frombits(c.memory.peers.Load()))
+// share returns bytes as a share of the limit, or 0 without one.
+func (m *memory) share(bytes int64) float64 {
+	if limit := m.limit.Load(); limit > 0 {
+		return float64(bytes) / float64(limit)
+	}
+	return 0
 }
 
 // Tracking reports whether callers must report new instances. Otherwise they need not find out which are new.
@@ -127,22 +142,18 @@ func (c *Controller) Tracking() bool { return c != nil && c.clusterUsage() >= tr
 // measureMemory updates the measurements.
 func (c *Controller) measureMemory(now time.Time) {
 	m := &c.memory
-	short := c.Usage() >= RejectFrom
+	usage := c.Usage()
 	stale := now.Sub(m.measuredAt) > maxMeasurementAge*time.Duration(1+m.held()/(100<<20))
 	before := m.admitted.Load()
-	if held, cycles := m.measure(short && stale); cycles != m.cycles { // an idle node would not collect for minutes
+	if held, cycles := m.measure(usage >= shedFrom && stale); cycles != m.cycles { // an idle node would not collect for minutes
 		m.cycles, m.measuredAt = cycles, now
 		m.measured.Store(held)
 		m.admitted.Add(-before)
 	}
-	if c.opt.ShareUsage != nil {
-		own := c.Usage()
-		if own < trackFrom {
-			own = 0
-		}
-		m.peers.Store(math.Float64bits(c.opt.ShareUsage(own)))
+	if c.opt.Exchange != nil {
+		m.peers.Store(summarize(c.opt.Exchange(c.report())))
 	}
-	if short && c.opt.Lost != nil && now.Sub(m.scannedAt) >= scanInterval {
+	if usage >= RejectFrom && c.opt.Lost != nil && now.Sub(m.scannedAt) >= scanInterval {
 		m.scannedAt = now
 		m.creditLost(c.opt.Lost(), now)
 	}
@@ -176,24 +187,24 @@ func (m *memory) age(now time.Time) {
 	})
 }
 
-// allows reports whether an address may hold more at a usage. c.memory.mu must be held.
-func (c *Controller) allows(b band, usage float64, addr netip.Addr) bool {
-	if usage < b.from || usage >= b.to {
-		return usage < b.from
+// allows reports whether an address may hold more at a depth in a band. c.memory.mu must be held.
+func (c *Controller) allows(depth float64, addr netip.Addr) bool {
+	if depth < 0 || depth >= 1 {
+		return depth < 0
 	}
 	a := c.memory.accounts[addr]
 	if a == nil || c.IsProxy(addr) {
 		return true
 	}
 	// The allowance falls by the same factor with each step through the band.
-	top, x := max(float64(c.opt.Memory)/16, smallHolding), (usage-b.from)/(b.to-b.from)
-	return float64(a.connected+a.registered) < top*math.Pow(smallHolding/top, x)
+	top := max(float64(c.memory.limit.Load())/16, smallHolding)
+	return float64(a.connected+a.registered) < top*math.Pow(smallHolding/top, depth)
 }
 
-// admits is like [Controller.allows] for n bytes, and also lets the address use its credit.
-func (c *Controller) admits(b band, usage float64, addr netip.Addr, n int64) bool {
+// admits is like [Controller.allows] for n bytes, and with onCredit also lets the address use its credit.
+func (c *Controller) admits(depth float64, onCredit bool, addr netip.Addr, n int64) bool {
 	a := c.memory.accounts[addr]
-	ok := c.allows(b, usage, addr) || a != nil && a.credit >= n && usage < Full
+	ok := c.allows(depth, addr) || onCredit && a != nil && a.credit >= n
 	if ok && a != nil {
 		a.credit = max(a.credit-n, 0)
 	}
@@ -227,11 +238,11 @@ func (c *Controller) charge(addr netip.Addr, connected, registered int64, check 
 	return ErrNoMemory
 }
 
-// FailoverFactor is how many times its admission limit a node may hold for the clients of a failed node.
-const FailoverFactor = Full / RejectFrom
+// FailoverFactor is how many times its admission limit a node can hold before it rejects any request.
+var FailoverFactor = newItems.from / RejectFrom
 
-// ClientsIn returns about how many 2.x clients, each with an instance, fit into some bytes.
-func ClientsIn(bytes int64) int64 { return max(bytes, 0) / (clientCost + itemCost) }
+// ClientsIn returns about how many 2.x clients fit into some bytes.
+func ClientsIn(bytes int64) int64 { return max(bytes, 0) / ClientBytes }
 
 // RegistryCost returns the memory that instances or services need, with their metadata of some bytes.
 func RegistryCost(items, metadata int) int64 { return int64(items)*itemCost + 2*int64(metadata) } // it is also rendered
@@ -241,7 +252,7 @@ func (c *Controller) Register(addr netip.Addr, n int64) error {
 	if n == 0 {
 		return nil
 	}
-	return c.charge(addr, 0, n, func() bool { return c.allows(newItems, c.clusterUsage(), addr) })
+	return c.charge(addr, 0, n, func() bool { return c.allows(c.registryDepth(), addr) })
 }
 
 // heaviest returns the addresses that hold most.

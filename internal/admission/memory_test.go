@@ -12,7 +12,8 @@ const testLimit = 256 << 20
 type node struct {
 	*Controller
 	heap   float64 // share of the limit
-	peer   float64
+	peers  []Report
+	sent   Report
 	lost   map[string]netip.Addr
 	cycles uint64
 }
@@ -20,7 +21,8 @@ type node struct {
 func newNode() *node {
 	n := &node{}
 	n.Controller = New(Options{
-		Memory: testLimit, ShareUsage: func(float64) float64 { return n.peer }, Lost: func() map[string]netip.Addr { return n.lost },
+		Memory: testLimit, Exchange: func(own Report) []Report { n.sent = own; return n.peers },
+		Lost: func() map[string]netip.Addr { return n.lost },
 	})
 	n.memory.measure = func(bool) (int64, uint64) { return int64(n.heap * testLimit), n.cycles }
 	return n
@@ -138,7 +140,7 @@ func TestFullPeerStopsOnlyTheRegistry(t *testing.T) {
 	if n.collect(0.1); n.Tracking() {
 		t.Error("an empty node tracks registrations")
 	}
-	n.peer = 0.7
+	n.peers = []Report{{Usage: 0.7}}
 	n.collect(0.1)
 	h, err := n.ConnectClient(light, false)
 	if err != nil || h.Subscribe(SubscriptionCost) != nil {

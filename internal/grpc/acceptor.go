@@ -162,7 +162,7 @@ func (s *Server) accept(ctx context.Context, in *grpcpb.Payload, turn *admission
 		turn.Leave()
 		*turn = admission.Seat{}
 		_ = wake.Sleep(ctx, admission.RejectionDelay) // it ends early if the client gives up
-		return c.overloaded(h, req.RequestID, err)
+		return c.overloaded(kind, req.RequestID, err)
 	}
 	if err != nil && h.isConfig { // SDKs read the error from the response type they expect
 		resp, err = response{ErrorCode: codeOf(err), Message: err.Error()}, nil
@@ -196,6 +196,9 @@ func codeOf(err error) int {
 		return codeInvalid
 	case errdefs.KindNotFound:
 		return codeNotFound
+	}
+	if errors.Is(err, auth.ErrNotAllowed) {
+		return codeForbidden
 	}
 	return codeServerError
 }

@@ -30,7 +30,9 @@ func (c *client) authorize(ctx context.Context, action auth.Action, kind string,
 	}
 	if err != nil {
 		control.AuditDenial(caller.Name, cred.From, kind, err)
-		return err
+		if !r.partlyDenied {
+			return err
+		}
 	}
 	id := caller.Identity()
 	r.user, r.accountID, r.bearer = id.User, id.AccountID, id.Bearer
@@ -71,7 +73,9 @@ func (r *request) permitted(caller access.Caller, action auth.Action, kind strin
 		return nil
 	}
 	objects, err := r.resources(kind)
-	if err == nil && slices.ContainsFunc(objects, func(o auth.Resource) bool { return !caller.Allows(action, o) }) {
+	count := len(objects)
+	if allowed := slices.DeleteFunc(objects, func(o auth.Resource) bool { return !caller.Allows(action, o) }); err == nil && len(allowed) < count {
+		r.partlyDenied = len(allowed) > 0 // only a batch of listeners has several
 		return auth.ErrNotAllowed
 	}
 	return err

@@ -121,6 +121,30 @@ func TestAccess(t *testing.T) {
 	}
 }
 
+func TestDeniedListenerHidesNoChange(t *testing.T) {
+	control, token := accesstest.Control(t, nil)
+	r := newRig(t, func(c *Config) { c.Access = control })
+	p := r.dialAs(pythonClient) // it is sent only real changes
+	listen := func() decodedResponse {
+		_, a := p.callWithHeaders(map[string]string{"accessToken": token(accesstest.Reader)}, typeConfigListen,
+			`{"listen":true,"configListenContexts":[{"dataId":"d","group":"G","tenant":"secret","md5":""},{"dataId":"d","group":"G","md5":""}]}`)
+		return a
+	}
+	publish := func(namespace string) {
+		if err := r.server.cfg.Configs.Publish(t.Context(), &configs.Publish{Name: configs.Name{Key: configs.NewKey(namespace, "G", "d")}, Content: "x"}); err != nil {
+			t.Fatal(err)
+		}
+	}
+	publish("secret")
+	if a := listen(); a.ErrorCode != codeForbidden || len(r.server.allClients()[0].configs) != 1 {
+		t.Errorf("after a change of the denied config: %+v", a)
+	}
+	publish("")
+	if a := listen(); !a.Success {
+		t.Errorf("after a change of the allowed config: %+v", a)
+	}
+}
+
 // Permission is checked on the service that is actually changed, whatever else the request names.
 func TestAccessChecksResolvedService(t *testing.T) {
 	control, token := accesstest.Control(t, nil)

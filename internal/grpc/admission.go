@@ -3,6 +3,7 @@ package grpc
 import (
 	"bytes"
 	"context"
+	"slices"
 	"strings"
 
 	"nactor/internal/admission"
@@ -36,7 +37,7 @@ func (s *Server) acceptInTurn(ctx context.Context, in *grpcpb.Payload) *message 
 		if c != nil && c.account.Load() != nil {
 			who.User = c.account.Load().User
 		}
-		h, known := handlers[kind]
+		_, known := handlers[kind]
 		// SDKs reconnect after a failed check, never repeat a deregistration, and may start without a config.
 		// A connection's first registration may be all that keeps an instance listed after a failover.
 		critical := c == nil || !known || kind == typeHealthCheck || kind == typeConfigQuery ||
@@ -48,7 +49,7 @@ func (s *Server) acceptInTurn(ctx context.Context, in *grpcpb.Payload) *message 
 		t.waiting.Add(-1)
 		t.admitted.Notify()
 		if err != nil {
-			return c.overloaded(h, "", err)
+			return c.overloaded(kind, "", err)
 		}
 	}
 	defer func() { turn.Leave() }()
@@ -64,22 +65,50 @@ func (t *transport) awaitRoom() {
 	}
 }
 
-// overloaded rejects a request so that the client's SDK repeats it later, on the same connection. After an
-// ErrorResponse, the others would retry without a pause. After any other, the Go SDK would never register or
-// subscribe again.
-func (c *client) overloaded(h handler, requestID string, err error) *message {
-	if !h.isConfig && strings.Contains(c.version, "Go-Client") {
+// goAttempts is how often the Go SDK sends a request before it returns an error.
+const goAttempts = 3
+
+// overloaded rejects a request with the response type that it expects: after an ErrorResponse, SDKs retry
+// without a pause. But the Go SDK returns no error for any other, so it gets that. It then repeats all its
+// registrations and subscriptions, and would do so forever if one of those got another.
+func (c *client) overloaded(kind, requestID string, err error) *message {
+	h, repeatable := handlers[kind], kind == typeInstance || kind == typeBatch || kind == typeSubscribe
+	if repeatable && !c.retries() {
+		c.incomplete.Store(true)
+	}
+	if !h.isConfig && strings.HasPrefix(c.version, goSDK) && (!repeatable || c.overloads.Add(1) <= goAttempts) {
 		return errorReply(requestID, codeOverloaded, err.Error())
 	}
 	return reply(h.responseType, response{ErrorCode: codeOverloaded, Message: err.Error(), RequestID: requestID})
 }
 
+// retries reports whether the client's SDK repeats a rejected registration or subscription until it succeeds.
+func (c *client) retries() bool {
+	version, java := strings.CutPrefix(c.version, javaSDK+"Client:v")
+	return java && version != "2.0.0" && version != "2.0.1" && version != "2.0.2"
+}
+
 // publish replaces the instances that the client has in a service, if the nodes have memory for them.
 func (c *client) publish(ctx context.Context, key naming.Key, list []*naming.Instance) error {
-	if err := c.admitPublication(key, list); err != nil {
-		return err
+	err := c.admitPublication(key, list)
+	if err == nil {
+		return c.connection.Publish(ctx, key, list)
 	}
-	return c.connection.Publish(ctx, key, list)
+	// After a reconnect, an SDK repeats a batch with the instances that were rejected. The others must stay.
+	view := c.server.cfg.Reader.View(key)
+	if view != nil && view.Publications.Find(c.transport.id) == nil {
+		listed := slices.DeleteFunc(slices.Clone(list), func(in *naming.Instance) bool { return !isListed(view, in) })
+		if len(listed) > 0 && c.admitPublication(key, listed) == nil {
+			_ = c.connection.Publish(ctx, key, listed) // the request fails either way
+		}
+	}
+	return err
+}
+
+// isListed reports whether instances add nothing to a service.
+func isListed(view *naming.View, instances ...*naming.Instance) bool {
+	items, metadata := naming.InstanceGrowth(view, instances...)
+	return items+metadata == 0
 }
 
 // admitPublication charges the connection for list instead of its previous instances in a service. It cannot
@@ -89,10 +118,7 @@ func (c *client) admitPublication(key naming.Key, list []*naming.Instance) error
 	for _, in := range list {
 		cost += admission.RegistryCost(1, in.Metadata.Size())
 	}
-	listed := func() bool {
-		items, metadata := naming.InstanceGrowth(c.server.cfg.Reader.View(key), list...)
-		return items+metadata == 0
-	}
+	listed := func() bool { return isListed(c.server.cfg.Reader.View(key), list...) }
 	c.publishMu.Lock()
 	defer c.publishMu.Unlock()
 	if err := c.transport.holding.Publish(cost-c.published[key], listed); err != nil {

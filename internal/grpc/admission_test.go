@@ -2,9 +2,11 @@ package grpc
 
 import (
 	"context"
+	"encoding/json"
 	"fmt"
 	"io"
 	"net/netip"
+	"slices"
 	"strings"
 	"sync"
 	"testing"
@@ -39,10 +41,13 @@ func TestFullNodeKeepsItsClients(t *testing.T) {
 			{java, typeInstance, instanceRequest(opRegister, 1), typeInstanceResponse, ok},
 			{java, typeInstance, instanceRequest(opRegister, 2), typeInstanceResponse, rejected},
 			{golang, typeInstance, instanceRequest(opRegister, 2), typeError, rejected},
+			{golang, typeInstance, instanceRequest(opRegister, 2), typeError, rejected},
+			{golang, typeInstance, instanceRequest(opRegister, 2), typeError, rejected},
+			{golang, typeInstance, instanceRequest(opRegister, 2), typeInstanceResponse, rejected}, // the SDK repeats all that it has
 			{java, typePersistent, instanceRequest(opRegister, 2), typeInstanceResponse, rejected},
 			{golang, typeInstance, instanceRequest(opRegister, 1), typeInstanceResponse, ok},
 			{java, typeSubscribe, `{"serviceName":"s","subscribe":true}`, typeSubscribeResponse, rejected},
-			{golang, typeConfigListen, `{"listen":true,"configListenContexts":[{"dataId":"d","group":"g"}]}`, typeConfigListenResponse, rejected},
+			{golang, typeConfigListen, listenToOne, typeConfigListenResponse, rejected},
 			{java, typeQuery, `{"serviceName":"s"}`, typeQueryResponse, ok},
 			{java, typeInstance, instanceRequest(opDeregister, 1), typeInstanceResponse, ok},
 		} {
@@ -57,6 +62,69 @@ func TestFullNodeKeepsItsClients(t *testing.T) {
 		defer conn.Close()
 		if b, _ := io.ReadAll(conn); len(b) > 0 {
 			t.Errorf("a new connection got a handshake: %q", b)
+		}
+	})
+}
+
+func TestRejectedListenerHidesNoChange(t *testing.T) {
+	listen := func(configs ...string) string {
+		return `{"listen":true,"configListenContexts":[{"group":"g","md5":"","dataId":"` + strings.Join(configs, `"},{"group":"g","md5":"","dataId":"`) + `"}]}`
+	}
+	for version, want := range map[string][]string{
+		"Nacos-Java-Client:v2.5.1":   {"first", "second", "in valid"},
+		"Nacos-Python-Client:v3.2.0": {"first"},
+	} {
+		synctest.Test(t, func(t *testing.T) {
+			control := admission.New(admission.Options{Memory: 1 << 20})
+			p := newMemRig(t, func(cfg *Config) { cfg.Admission = control }).dialAs(version)
+			p.call(typeConfigListen, listen("first"))
+			control.SetLimit(1)
+			batch := listen("second", "in valid", "first")
+			if _, body := p.call(typeConfigListen, batch); !strings.Contains(body, `"errorCode":503`) {
+				t.Errorf("%s, without a change: %s", version, body)
+			}
+			p.call(typeConfigPublish, `{"dataId":"first","group":"g","content":"c"}`)
+			_, body := p.call(typeConfigListen, batch)
+			if got := changedConfigs(t, body); !slices.Equal(got, want) {
+				t.Errorf("%s, after a change: %s, want %q", version, body, want)
+			}
+		})
+	}
+}
+
+func changedConfigs(t *testing.T, body string) (ids []string) {
+	t.Helper()
+	var r struct{ ChangedConfigs []configName }
+	if err := json.Unmarshal([]byte(body), &r); err != nil {
+		t.Fatal(err)
+	}
+	for _, c := range r.ChangedConfigs {
+		ids = append(ids, c.DataID)
+	}
+	return ids
+}
+
+func TestRejectedBatchKeepsWhatIsListed(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		control := admission.New(admission.Options{Memory: 1 << 20})
+		r := newMemRig(t, func(cfg *Config) { cfg.Admission = control })
+		old, reconnected := r.dialAs(javaClient), r.dialAs(javaClient)
+		old.call(typeInstance, instanceRequest(opRegister, 1))
+		if err := control.Register(netip.Addr{}, 620<<10); err != nil {
+			t.Fatal(err)
+		}
+		_, body := reconnected.call(typeBatch,
+			`{"serviceName":"s1","type":"batchRegisterInstance","instances":[{"ip":"127.0.0.1","port":2},{"ip":"127.0.0.1","port":1}]}`)
+		var ports []int
+		for _, c := range r.conns {
+			for _, list := range c.pubs {
+				for _, in := range list {
+					ports = append(ports, in.Port)
+				}
+			}
+		}
+		if !strings.Contains(body, `"errorCode":503`) || !slices.Equal(ports, []int{1, 1}) {
+			t.Errorf("the two connections publish the ports %v after %s", ports, body)
 		}
 	})
 }

@@ -76,6 +76,13 @@ func (s *Server) Shrink(keep int, to Redirect) int {
 	return len(moved)
 }
 
+// How the versions of the official SDKs begin.
+const (
+	javaSDK   = "Nacos-Java-"
+	goSDK     = "Nacos-Go-"
+	pythonSDK = "Nacos-Python-"
+)
+
 // identity is a client's self-description, truncated to the limits below.
 type identity struct {
 	version, app, tenant string

@@ -123,7 +123,7 @@ func (c *client) queryConfig(_ context.Context, r *request) (response, error) {
 // expectsBooleanTag reports whether the client is the Go or the Python SDK. They declare the tag of
 // a query response as a boolean, and reject a response that names one.
 func (c *client) expectsBooleanTag() bool {
-	return strings.HasPrefix(c.version, "Nacos-Go-") || strings.HasPrefix(c.version, "Nacos-Python-")
+	return strings.HasPrefix(c.version, goSDK) || strings.HasPrefix(c.version, pythonSDK)
 }
 
 // addition returns an entry of the request's additionMap, or nil if it is missing or empty. SDKs
@@ -182,32 +182,42 @@ func (l *listenedConfig) notification(id string) *message {
 
 // batchListen adds or removes config listeners and returns the configs whose MD5 differs from the
 // client's.
+//
+// SDKs keep a rejected config in every batch, and fetch changes only after one that succeeds. So a batch with
+// a rejected config fails only if it has no change to report. When it succeeds, the SDK must not take that
+// config for accepted: the Python SDK would if it were reported as changed, and the others if it were not.
 func (c *client) batchListen(_ context.Context, r *request) (response, error) {
-	var changed configListenFields
+	var changed, rejected configListenFields
+	var rejection error
 	caller := c.caller(r)
 	caller.ClientTag = boundedCopy(caller.ClientTag) // it stays in memory
 	for _, l := range r.Listens {
-		key := l.key()
 		if !r.Listen {
-			c.unlisten(key)
+			c.unlisten(l.key())
 			continue
-		}
-		if err := key.Check(); err != nil {
-			return response{}, err
 		}
 		md5 := "null" // matches no real MD5
 		if l.MD5 != nil {
 			md5 = *l.MD5
 		}
-		differs, err := c.listen(caller, l.configName, md5)
-		if err != nil {
-			return response{}, err
+		differs, err := false, l.key().Check()
+		if r.partlyDenied && !c.server.canRead(r.account(), l.resource()) {
+			err = auth.ErrNotAllowed
+		} else if err == nil {
+			differs, err = c.listen(caller, l.configName, md5)
 		}
-		if differs {
+		switch rejection = cmp.Or(rejection, err); {
+		case err != nil && strings.HasPrefix(c.version, pythonSDK):
+		case differs:
 			changed = append(changed, l.configName)
+		case err != nil:
+			rejected = append(rejected, l.configName)
 		}
 	}
-	return response{fields: changed}, nil
+	if len(changed) == 0 && rejection != nil {
+		return response{}, rejection
+	}
+	return response{fields: append(changed, rejected...)}, nil
 }
 
 func (c *client) listen(caller configs.Caller, name configName, md5 string) (differs bool, err error) {
@@ -226,8 +236,8 @@ func (c *client) listen(caller configs.Caller, name configName, md5 string) (dif
 		c.configs[key] = &subscription{config: config, index: -1}
 	}
 	c.mu.Unlock()
-	if err != nil {
-		return false, err
+	if err != nil { // the SDK retries every 5 s, and gets the changes that way
+		return c.server.cfg.Configs.Entry(key).Outdates(caller, md5), err
 	}
 	differs, err = l.AddTagged(key, md5, config.tag)
 	c.mu.Lock()

@@ -6,6 +6,7 @@
 //	server.go     the gRPC server, adding and removing clients, shutdown
 //	monitor.go    liveness checks and reconnect requests
 //	limits.go     connection limits
+//	rebalance.go  shedding clients, and making them repeat rejected requests
 //	clients.go    listing and rebalancing clients, for operators
 //	transport.go  a TCP connection and the client registered on it
 //	inbound.go    memory accounting for partially received messages
@@ -66,8 +67,9 @@
 // # Overload
 //
 // A request waits for its turn before it is decoded (admission.go). It is rejected with a response,
-// because SDKs reconnect after a gRPC-level error, and the response's type depends on what makes
-// that SDK retry later. A connection for which there is no memory is closed before the handshake.
+// because SDKs reconnect after a gRPC-level error, and the response's type depends on the SDK.
+// One that would not retry is asked to reconnect once there is room (rebalance.go). A connection for
+// which there is no memory is closed before the handshake.
 //
 // # Incomplete messages
 //

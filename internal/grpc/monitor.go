@@ -37,8 +37,10 @@ func (s *Server) monitor() {
 		}
 		in1XMode, pushing := s.cfg.In1XMode(), s.pushing()
 		now, ready := time.Now(), s.cfg.Readiness() == Ready
-		s.redirects.prune(now)
-		for _, c := range s.allClients() {
+		s.redirects.prune(now, redirectInterval)
+		clients := s.allClients()
+		s.rebalance(clients, ready, now)
+		for _, c := range clients {
 			switch {
 			case (ready && !in1XMode || !ready && now.Sub(c.connectedAt) > redirectInterval) && c.rejected.Swap(false):
 				// Some SDKs do not retry a rejected request unless they reconnect.

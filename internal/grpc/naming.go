@@ -104,6 +104,7 @@ func (c *client) batch(ctx context.Context, r *request) (response, error) {
 		}
 		list = append(list, in)
 	}
+	c.batched.Store(true)
 	c.noteRegistrations(r, key, list)
 	return response{Type: r.Type}, c.publish(ctx, key, list)
 }

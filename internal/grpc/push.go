@@ -28,8 +28,12 @@ type client struct {
 	identity
 	connectedAt time.Time
 	subscriber  events.Subscriber // its address, converted once
+	cameBack    bool              // after [client.move]
 
 	rejected       atomic.Bool  // a request was rejected in 1.X mode, or by an unready node
+	incomplete     atomic.Bool  // it lacks a registration or subscription, which its SDK repeats only after a reconnect
+	overloads      atomic.Int32 // its registrations and subscriptions that were rejected for overload
+	batched        atomic.Bool  // it has registered a batch
 	ejected        atomic.Bool  // the server has given up on it
 	held           atomic.Bool  // its service pushes wait for [Server.pushing]
 	resetAt        atomic.Int64 // when it was first asked to reconnect, in Unix ns; 0 if never

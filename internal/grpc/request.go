@@ -105,6 +105,7 @@ type request struct {
 	user           string               // the authenticated user; empty if authentication is off
 	accountID      string               // of user
 	bearer         *auth.Bearer         // set if user presents a provider's token
+	partlyDenied   bool                 // user may listen to only some of Listens
 	actions        []audit.Action       // see [request.note]
 	origin         events.OriginContext // the context of a write
 }

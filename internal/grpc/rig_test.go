@@ -250,6 +250,16 @@ func (r *rig) dial(opts ...grpc.DialOption) *peer {
 	return &peer{t: r.t, conn: conn, pushes: make(chan *grpcpb.Payload, 1000)}
 }
 
+// dialAs connects as a version of an SDK, and waits until the server knows the client.
+func (r *rig) dialAs(version string) *peer {
+	r.t.Helper()
+	p := r.dial()
+	p.open()
+	p.send(typeSetup, `{"clientVersion":"`+version+`"}`)
+	p.call(typeHealthCheck, `{}`)
+	return p
+}
+
 // setup opens the stream and sends a setup request.
 func (p *peer) setup() {
 	p.t.Helper()

@@ -19,6 +19,7 @@ import (
 	"nactor/internal/auth/access"
 	"nactor/internal/configs/center"
 	"nactor/internal/events"
+	"nactor/internal/logging"
 	"nactor/internal/naming"
 	"nactor/internal/outage"
 )
@@ -79,7 +80,8 @@ const (
 
 // Server is the gRPC server for 2.x clients. Create it with [New].
 type Server struct {
-	redirects redirects
+	redirects redirects // by an unready node
+	moved     redirects // by [Server.rebalance]
 	cfg       Config
 	grpc      *grpc.Server
 	conns     *trackingListener
@@ -93,6 +95,8 @@ type Server struct {
 
 	lastRequestID atomic.Uint64 // of server-to-client requests
 	stats         pushStats
+	shed          atomic.Int64
+	shedLog       logging.Limiter
 	stopped       context.Context // ends when Shutdown closes the connections
 	stop          context.CancelFunc
 	wg            sync.WaitGroup
@@ -225,6 +229,7 @@ func (s *Server) addClient(t *transport, id identity) (*client, error) {
 		return nil, err
 	}
 	c := newClient(s, t, id)
+	c.cameBack = s.moved.has(c.application())
 	s.clients[t.id] = c
 	s.clientsPerIP[ip]++
 	t.client.Store(c)

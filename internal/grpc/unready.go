@@ -62,7 +62,7 @@ func (s *Server) canForward(readiness Readiness, kind string, r *request) bool {
 // which the Go SDK would skip its registrations too. Nor does it have codeStarting, which in a
 // config response means "not found".
 func (c *client) redirect(h handler, r *request, now time.Time) *message {
-	if c.server.redirects.first(c.transport.remote.Addr().String()+" "+c.ip+" "+c.labels["module"], now) || c.resetAt.Load() != 0 {
+	if c.server.redirects.first(c.application(), now) || c.resetAt.Load() != 0 {
 		c.resetAt.CompareAndSwap(0, now.UnixNano())
 		return errorReply("", codeUnregistered, "This server is not ready. Use another one.")
 	}
@@ -88,7 +88,7 @@ type redirects struct {
 
 const maxRedirects = 100_000
 
-// first records a redirect, and reports whether it is the first within redirectInterval.
+// first records a redirect, and reports whether it is the first that is remembered.
 func (r *redirects) first(application string, now time.Time) bool {
 	r.mu.Lock()
 	defer r.mu.Unlock()
@@ -102,10 +102,17 @@ func (r *redirects) first(application string, now time.Time) bool {
 	return true
 }
 
-func (r *redirects) prune(now time.Time) {
+func (r *redirects) has(application string) bool {
 	r.mu.Lock()
 	defer r.mu.Unlock()
-	maps.DeleteFunc(r.at, func(_ string, at time.Time) bool { return now.Sub(at) > redirectInterval })
+	_, ok := r.at[application]
+	return ok
+}
+
+func (r *redirects) prune(now time.Time, maxAge time.Duration) {
+	r.mu.Lock()
+	defer r.mu.Unlock()
+	maps.DeleteFunc(r.at, func(_ string, at time.Time) bool { return now.Sub(at) > maxAge })
 }
 
 // ReadinessOf returns the readiness of a node with a status.

@@ -103,6 +103,23 @@ func TestRunChecks(t *testing.T) {
 		{"memory at the limit", 1, func(all []member) { hold(all, 100, 110) }, "wrong memory 10.0.0.1:8848 holds 110 MiB"},
 		{"no memory for a failover", 3, func(all []member) { hold(all, 5000, 75, 75, 75); all[1].metrics["nactor_connections"]++ },
 			"note failover if 10.0.0.2:8848 fails, the other nodes have room for only about"},
+		{"no memory for the subscriptions of a failed node", 3, func(all []member) {
+			hold(all, 100, 79, 79, 79)
+			all[2].metrics["nactor_memory_connections_bytes"] = 75 << 20
+		}, "note failover if 10.0.0.3:8848 fails, the other nodes have room for only about 93 of its 100 connections, limited by memory"},
+		{"no file descriptors for a failover", 3, func(all []member) {
+			all[2].metrics["nactor_http_connections"], all[2].metrics["nactor_http_connections_limit"] = 10, 10
+			all[0].metrics["nactor_http_connections"] = 20_000
+			all[1].metrics["process_max_fds"], all[1].metrics["process_open_fds"] = 20_512, 5000
+		}, "note failover if 10.0.0.1:8848 fails, the other nodes have room for only about 15000 of its 20000 connections, limited by ulimit -n"},
+		{"max-clients allows no failover", 3, func(all []member) {
+			hold(all, 70, 10, 10, 10)
+			for _, m := range all {
+				m.metrics["nactor_connections_limit"] = 100
+			}
+		}, "note failover if 10.0.0.1:8848 fails, the other nodes have room for only about 60 of its 70 connections, limited by nactor.grpc.max-clients"},
+		{"max-clients is reached", 1, func(all []member) { hold(all, 100, 10); all[0].metrics["nactor_connections_limit"] = 100 },
+			"note memory 10.0.0.1:8848 holds 10 MiB, and rejects new clients from 100 MiB: room for about 0 more 2.x clients, limited by nactor.grpc.max-clients"},
 		{"a failover to a node of 0.3.0", 3, func(all []member) { hold(all, 5000, 75, 75) }, ""},
 		{"an overload without rejections", 3, func(all []member) { all[1].Overloads = []overload{{Resource: "cpu"}} },
 			"note overload 10.0.0.2:8848 has been overloaded (cpu)"},

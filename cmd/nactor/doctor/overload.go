@@ -2,11 +2,13 @@ package doctor
 
 import (
 	"fmt"
+	"math"
 	"slices"
 	"time"
 
 	"nactor/internal/admission"
 	"nactor/internal/events"
+	"nactor/internal/sys/socket"
 )
 
 // overload is an [admission.Episode] as a node reports it.
@@ -26,13 +28,49 @@ func (m *member) memory() (held, limit float64) {
 	return m.metrics["nactor_memory_held_bytes"], m.metrics["nactor_memory_admission_limit_bytes"]
 }
 
-// room returns about how many more 2.x clients a node has memory for, up to a multiple of its limit.
-func (m *member) room(factor float64) int64 {
-	held, limit := m.memory()
-	return admission.ClientsIn(int64(factor*limit - held))
+// demand is what some clients need of a node.
+type demand struct{ bytes, grpc, http float64 }
+
+var oneClient = demand{bytes: admission.ClientBytes, grpc: 1}
+
+// demand returns what a node's clients would need of the others.
+func (m *member) demand() demand {
+	d := demand{m.metrics["nactor_memory_connections_bytes"], m.metrics["nactor_connections"], m.metrics["nactor_http_connections"]}
+	d.bytes = max(d.bytes, d.grpc*admission.ClientBytes) // 0.4.0 does not report it
+	return d
 }
 
-// checkMemory reports how far each node is from its admission limit.
+// room returns how many times a demand fits into a node, up to a multiple of its admission limit, and the limit
+// that decides. A limit that the node does not report is left out.
+func (m *member) room(d demand, factor float64) (times float64, decides string) {
+	held, memory := m.memory()
+	files := uint64(m.metrics["process_max_fds"])
+	times = math.Inf(1)
+	for _, l := range []struct {
+		name                string
+		limit, used, needed float64
+	}{
+		{"memory", factor * memory, held, d.bytes},
+		{"nactor.grpc.max-clients", m.metrics["nactor_connections_limit"], m.metrics["nactor_connections"], d.grpc},
+		{"nactor.http.max-connections", m.metrics["nactor_http_connections_limit"], m.metrics["nactor_http_connections"], d.http},
+		{"ulimit -n", float64(files - socket.Reserve(files)), m.metrics["process_open_fds"], d.grpc + d.http},
+	} {
+		if fit := max(l.limit-l.used, 0) / l.needed; l.limit > 0 && l.needed > 0 && fit < times {
+			times, decides = fit, l.name
+		}
+	}
+	return times, decides
+}
+
+// moreRoom is the remedy for a limit that [member.room] names.
+func moreRoom(limit string) string {
+	if limit == "memory" {
+		return "give the nodes more memory, or add nodes if they have many clients"
+	}
+	return "raise " + limit + ", or add nodes"
+}
+
+// checkMemory reports how far each node is from its admission limit, and how many more clients it accepts.
 func checkMemory(all []member) (out []Finding) {
 	for _, m := range all {
 		held, limit := m.memory()
@@ -40,13 +78,16 @@ func checkMemory(all []member) (out []Finding) {
 			continue
 		}
 		found := fmt.Sprintf("%s holds %.0f MiB, and rejects new clients from %.0f MiB", m.address, held/(1<<20), limit/(1<<20))
-		room := fmt.Sprintf(": room for about %d more 2.x clients", m.room(1))
-		const advice = "give it more memory, or add nodes if it has many clients"
+		clients, decides := m.room(oneClient, 1)
+		room := fmt.Sprintf(": room for about %.0f more 2.x clients", math.Floor(clients))
+		if decides != "memory" {
+			room += ", limited by " + decides
+		}
 		switch {
 		case held >= limit:
-			out = append(out, finding("memory", Wrong, found, advice))
-		case held > memoryWarning*limit:
-			out = append(out, finding("memory", Note, found+room, advice))
+			out = append(out, finding("memory", Wrong, found, moreRoom("memory")))
+		case held > memoryWarning*limit, clients < 1:
+			out = append(out, finding("memory", Note, found+room, moreRoom(decides)))
 		default:
 			out = append(out, finding("memory", OK, found+room, ""))
 		}
@@ -54,26 +95,26 @@ func checkMemory(all []member) (out []Finding) {
 	return out
 }
 
-// checkFailover reports the node whose clients the others are least able to take, if they lack the memory.
+// checkFailover reports the node whose clients the others are least able to take, unless all would fit.
 func checkFailover(all []member) (out []Finding) {
 	up := slices.DeleteFunc(slices.Clone(all), func(m member) bool { return !m.listed || m.unreachable != nil })
-	if len(up) < 2 {
-		return nil
-	}
-	var total, worst int64
-	for _, m := range up {
-		if _, limit := m.memory(); limit == 0 {
-			return nil // its room is unknown
+	worst := 1.0
+	for _, failed := range up {
+		d, share, most, limit := failed.demand(), 0.0, -1.0, "" // the limit of the node with most room
+		for _, m := range up {
+			if m.address == failed.address {
+				continue
+			}
+			times, decides := m.room(d, admission.FailoverFactor)
+			if share += times; times > most {
+				most, limit = times, decides
+			}
 		}
-		total += m.room(admission.FailoverFactor)
-	}
-	for _, m := range up {
-		clients, room := int64(m.metrics["nactor_connections"]), total-m.room(admission.FailoverFactor)
-		if clients-room > worst {
-			worst = clients - room
-			out = []Finding{finding("failover", Note,
-				fmt.Sprintf("if %s fails, the other nodes have room for only about %d of its %d 2.x clients", m.address, room, clients),
-				"give the nodes more memory, or add a node")}
+		if clients := d.grpc + d.http; len(up) > 1 && share < worst {
+			worst = share
+			out = []Finding{finding("failover", Note, fmt.Sprintf(
+				"if %s fails, the other nodes have room for only about %.0f of its %.0f connections, limited by %s",
+				failed.address, math.Floor(share*clients), clients, limit), moreRoom(limit))}
 		}
 	}
 	return out

@@ -2,26 +2,32 @@ package node
 
 import (
 	"context"
+	"net/netip"
+	"time"
 
 	"github.com/prometheus/client_golang/prometheus"
 
 	"nactor/internal/admission"
 	"nactor/internal/events"
+	"nactor/internal/sys/wake"
 )
 
 // startAdmission starts the admission control that HTTP and gRPC share.
 func (n *Node) startAdmission(context.Context) error {
 	n.admission = admission.New(admission.Options{
 		Memory: admission.MemoryLimit(), Disabled: !n.cfg.Admission, Proxies: n.cfg.TrustedProxies,
-		Lost:       n.views.LostConnections,
-		ShareUsage: n.services.Mesh.ShareMemoryUsage,
-		OnEpisode:  n.reportEpisode,
+		Lost:      func() map[string]netip.Addr { return n.views.LostConnections(n.services.Table.Process()) },
+		Exchange:  n.services.Mesh.ExchangeMemory,
+		OnEpisode: n.reportEpisode,
 	})
 	fit := admission.ClientsIn(int64(float64(n.admission.Status().MemoryLimit) * admission.Full))
 	if n.cfg.GRPCMaxSet && fit > 0 && (n.cfg.GRPCMaxClients == 0 || int64(n.cfg.GRPCMaxClients) > fit) {
 		n.logs.Main.Warn("nactor.grpc.max-clients allows more clients than this node has memory for: lower or remove it", "fit", fit)
 	}
 	n.run(func(ctx context.Context) { n.failOn(n.admission.Run(ctx)) })
+	n.run(func(ctx context.Context) { // a container can be resized
+		wake.Every(ctx, time.Second, func() { n.admission.SetLimit(admission.MemoryLimit()) })
+	})
 	return nil
 }
 
@@ -33,6 +39,8 @@ func (n *Node) admissionMetrics(r registry) {
 		func() float64 { return float64(status().LargeRejected) })
 	r.gauge("nactor_memory_held_bytes", "Memory that a garbage collection would not free.",
 		func() float64 { return float64(status().MemoryHeld) })
+	r.gauge("nactor_memory_connections_bytes", "Estimated part of nactor_memory_held_bytes that is for connections and their subscriptions.",
+		func() float64 { return float64(status().MemoryConnections) })
 	r.gauge("nactor_memory_admission_limit_bytes", "The value of nactor_memory_held_bytes from which new clients are rejected; 0 for none.",
 		func() float64 { return float64(status().MemoryLimit) * admission.RejectFrom })
 	r.gauge("nactor_overload_waiting_requests", "Requests and pushes that are waiting for their turn.",

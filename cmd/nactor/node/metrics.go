@@ -107,6 +107,12 @@ func (n *Node) clientMetrics(r registry) {
 	r.MustRegister(n.grpcRequests)
 	r.gauge("nactor_connections", "Connected 2.x clients.",
 		func() float64 { return float64(n.clients.Len()) })
+	if n.grpc != nil {
+		r.gauge("nactor_connections_limit", "Limit on 2.x clients, from nactor.grpc.max-clients or the limit rule; 0 for none.",
+			func() float64 { return float64(n.grpc.MaxClients()) })
+		r.counter("nactor_connections_shed_total", "2.x clients that were asked to move to a node with more memory free.",
+			func() float64 { return float64(n.grpc.Shed()) })
+	}
 	r.counter("nactor_connection_pushes_total", "gRPC pushes sent to 2.x clients.",
 		func() float64 { return float64(n.grpcPushes().Sent) })
 	r.counter("nactor_connection_pushes_acked_total", "gRPC pushes that were acknowledged.",

@@ -26,12 +26,14 @@ type ClientListener struct {
 	logLimit logging.Limiter
 }
 
-// reserve returns how many of limit file descriptors clients may not use.
+// Reserve returns how many of limit file descriptors 2.x clients may not use.
+func Reserve(limit uint64) uint64 { return min(limit/8, maxReserve) }
+
 func (l *ClientListener) reserve(limit uint64) uint64 {
 	if l.HalfReserve {
-		return min(limit/8, maxReserve) / 2
+		return Reserve(limit) / 2
 	}
-	return min(limit/8, maxReserve)
+	return Reserve(limit)
 }
 
 // Accept implements [net.Listener]. It must not be called concurrently.
