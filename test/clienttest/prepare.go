@@ -66,6 +66,12 @@ var all = []SDK{
 	withGRPC(official("java", "3.1.1", builder.java)),
 }
 
+// Old are clients that repeat a rejected request only after a reconnect. Only the tests of that run them.
+var Old = []SDK{
+	withGRPC(official("go", "2.2.6", func(b builder) ([]string, error) { return b.compile("gosdk2", "-modfile=2.2.6.mod") })),
+	withGRPC(official("python", "2.0.9", builder.python)),
+}
+
 // SDKs returns the clients to test: all, or under -short one for each language and protocol.
 func SDKs() []SDK {
 	return slices.DeleteFunc(slices.Clone(all), func(s SDK) bool { return s.long && testing.Short() })
@@ -124,9 +130,9 @@ func (b builder) sourcePath(name ...string) string {
 func (b builder) goClient() ([]string, error)  { return b.compile("gosdk") }
 func (b builder) goClient2() ([]string, error) { return b.compile("gosdk2") }
 
-func (b builder) compile(name string) ([]string, error) {
-	bin := filepath.Join(b.out, name)
-	return []string{bin}, run(b.sourcePath(name), "go", "build", "-o", bin, ".")
+func (b builder) compile(name string, flags ...string) ([]string, error) {
+	bin := filepath.Join(b.out, name+"-"+b.version)
+	return []string{bin}, run(b.sourcePath(name), "go", slices.Concat([]string{"build", "-o", bin}, flags)...)
 }
 
 // package-lock.json pins the version, including that of nacos-naming, for which the nacos package
@@ -158,7 +164,7 @@ func cacheDir(name string) (string, error) {
 	return dir, os.MkdirAll(dir, 0o755)
 }
 
-// python/requirements.txt pins the version.
+// python/constraints.txt pins the dependencies.
 func (b builder) python() ([]string, error) {
 	dir, err := cacheDir("python-" + b.version)
 	if err != nil {
@@ -167,22 +173,19 @@ func (b builder) python() ([]string, error) {
 	runner := []string{filepath.Join(dir, "bin", "python"), b.sourcePath("python", "runner.py")}
 	// The marker file is written only after a complete installation.
 	installed := filepath.Join(dir, "installed.txt")
-	want, err := os.ReadFile(b.sourcePath("python", "requirements.txt"))
-	if err != nil {
-		return nil, err
-	}
-	if have, err := os.ReadFile(installed); err == nil && string(have) == string(want) {
+	want := "nacos-sdk-python==" + b.version
+	if have, err := os.ReadFile(installed); err == nil && string(have) == want {
 		return runner, nil
 	}
 	for _, args := range [][]string{
 		{"python3", "-m", "venv", "--clear", dir},
-		{runner[0], "-m", "pip", "install", "--quiet", "--disable-pip-version-check", "-r", "requirements.txt", "-c", "constraints.txt"},
+		{runner[0], "-m", "pip", "install", "--quiet", "--disable-pip-version-check", want, "-c", "constraints.txt"},
 	} {
 		if err := run(b.sourcePath("python"), args[0], args[1:]...); err != nil {
 			return nil, err
 		}
 	}
-	return runner, os.WriteFile(installed, want, 0o644)
+	return runner, os.WriteFile(installed, []byte(want), 0o644)
 }
 
 // maven serializes builds: concurrent downloads corrupt Maven's local repository.

@@ -27,21 +27,25 @@ func TestMain(m *testing.M) {
 	os.Exit(proctest.Run(m))
 }
 
-// cluster is three nodes with limits as in containers.
+// cluster is nodes with limits as in containers.
 type cluster struct {
 	t          *testing.T
 	nodes      []*proctest.Server
+	cgroups    []*proctest.Cgroup
 	http, grpc []string // addresses
 }
 
-func startCluster(t *testing.T, mib int) *cluster {
+func startCluster(t *testing.T, mib int) *cluster { return startNodes(t, 3, *cores, mib) }
+
+func startNodes(t *testing.T, count int, cores float64, mib int) *cluster {
 	proctest.Long(t)
-	c, specs := &cluster{t: t}, proctest.Cluster(t, 3)
+	c, specs := &cluster{t: t}, proctest.Cluster(t, count)
 	for i := range specs {
 		s := &specs[i]
 		cgroup := proctest.NewCgroup(t)
-		cgroup.LimitCPU(t, *cores)
+		cgroup.LimitCPU(t, cores)
 		cgroup.LimitMemory(t, mib)
+		c.cgroups = append(c.cgroups, cgroup)
 		s.Prefix, s.Binary = cgroup.Prefix(), *binary
 		s.Args = append(s.Args, "--set", "nacos.core.support.upgrade.from.1x=false")
 		host, _, _ := net.SplitHostPort(s.Addr)
@@ -58,6 +62,8 @@ const (
 	admissionLimit = "nactor_memory_admission_limit_bytes"
 	waited         = "nactor_overload_wait_seconds_total"
 	rejectedMemory = `nactor_overload_rejected_total{resource="memory"}`
+	rejectedCPU    = `nactor_overload_rejected_total{resource="cpu"}`
+	shed           = "nactor_connections_shed_total"
 	connections    = "nactor_connections"
 	instances      = `nacos_monitor{module="naming",name="ipCount"}`
 )
