@@ -72,6 +72,10 @@ func moreRoom(limit string) string {
 
 // checkMemory reports how far each node is from its admission limit, and how many more clients it accepts.
 func checkMemory(all []member) (out []Finding) {
+	hasRoom := slices.ContainsFunc(all, func(m member) bool {
+		clients, _ := m.room(oneClient, 1)
+		return m.listed && m.unreachable == nil && m.notReady == "" && clients >= 1
+	})
 	for _, m := range all {
 		held, limit := m.memory()
 		if limit == 0 {
@@ -84,7 +88,7 @@ func checkMemory(all []member) (out []Finding) {
 			room += ", limited by " + decides
 		}
 		switch {
-		case held >= limit:
+		case held >= limit && !hasRoom:
 			out = append(out, finding("memory", Wrong, found, moreRoom("memory")))
 		case held > memoryWarning*limit, clients < 1:
 			out = append(out, finding("memory", Note, found+room, moreRoom(decides)))
