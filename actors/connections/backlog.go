@@ -45,7 +45,8 @@ func (b *backlog) next() (*connection, *reconciliation) {
 	list := b.waiting[c]
 	r := list[0]
 	list[0], b.turns[0], b.turns = nil, nil, b.turns[1:]
-	if delete(b.waiting, c); len(list) > 1 {
+	delete(b.waiting, c)
+	if len(list) > 1 {
 		b.waiting[c], b.turns = list[1:], append(b.turns, c)
 	}
 	return c, r

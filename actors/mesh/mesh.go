@@ -17,8 +17,8 @@ import (
 
 	"nactor/actors/actorpb"
 	"nactor/actors/clock"
-	"nactor/internal/admission"
 	"nactor/internal/naming"
+	"nactor/internal/nodestate"
 	"nactor/internal/sys/wake"
 )
 
@@ -43,7 +43,7 @@ type Mesh struct {
 	links     map[string]*link
 	quiet     int              // checks in a row at which all links worked
 	resumedAt naming.Instant   // see [Mesh.AnnounceResumed]
-	memory    admission.Report // see [Mesh.ExchangeMemory]
+	memory    nodestate.Memory // see [Mesh.ExchangeMemory]
 }
 
 // link is what this node has heard from another.
@@ -136,13 +136,13 @@ func (m *Mesh) AllResumed() (all bool) {
 
 // ExchangeMemory puts this node's report into its probes, and returns those of the other nodes. While its usage
 // is not 0, a probe is sent at every check.
-func (m *Mesh) ExchangeMemory(own admission.Report) (others []admission.Report) {
+func (m *Mesh) ExchangeMemory(own nodestate.Memory) (others []nodestate.Memory) {
 	m.mu.Lock()
 	defer m.mu.Unlock()
 	m.memory = own
 	for _, id := range m.peers {
 		if l := m.links[id]; l != nil && l.probe != nil { // also if it is silent for a moment, as a full node may be
-			others = append(others, admission.Report{
+			others = append(others, nodestate.Memory{
 				Usage: float64(l.probe.MemoryPercent) / 100, Connections: float64(l.probe.ConnectionsPercent) / 100,
 				Room: int(m.heard(id).GetRoom()),
 			})

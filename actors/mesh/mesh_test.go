@@ -12,7 +12,7 @@ import (
 
 	"nactor/actors/actorpb"
 	"nactor/actors/clock"
-	"nactor/internal/admission"
+	"nactor/internal/nodestate"
 )
 
 func TestRoutes(t *testing.T) {
@@ -71,15 +71,15 @@ func TestMemoryUsageIsShared(t *testing.T) {
 		a := New(func(_, inbox string, m proto.Message) { inboxes[inbox]("a", m) }, now)
 		a.SetPeers([]string{"b"})
 		b.SetPeers([]string{"a"})
-		for _, want := range []admission.Report{{Usage: 0.75, Connections: 0.5}, {Room: 7}} {
+		for _, want := range []nodestate.Memory{{Usage: 0.75, Connections: 0.5}, {Room: 7}} {
 			a.ExchangeMemory(want)
 			a.send("b", Inbox, a.probes()["b"])
-			if got := b.ExchangeMemory(admission.Report{Usage: 0.9}); len(got) != 1 || got[0] != want {
+			if got := b.ExchangeMemory(nodestate.Memory{Usage: 0.9}); len(got) != 1 || got[0] != want {
 				t.Errorf("the peer reports %v, want %v", got, want)
 			}
 		}
 		time.Sleep(clock.LinkTimeout)
-		if got := b.ExchangeMemory(admission.Report{}); got[0].Room != 0 {
+		if got := b.ExchangeMemory(nodestate.Memory{}); got[0].Room != 0 {
 			t.Errorf("a silent peer has room: %v", got)
 		}
 	})

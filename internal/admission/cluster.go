@@ -4,6 +4,8 @@ import (
 	"math"
 	"net/netip"
 	"time"
+
+	"nactor/internal/nodestate"
 )
 
 const (
@@ -22,18 +24,12 @@ const (
 	retryDelay  = 5 * time.Second
 )
 
-// Report is a node's memory, as the other nodes learn it.
-type Report struct {
-	Usage float64 // 0 if that is low
-	// Connections is the part of Usage that its connections and their subscriptions hold. Unlike the
-	// registry, it would move to another node with the clients.
-	Connections float64
-	Room        int // for more 2.x clients, by memory and [Controller.SetVacancies]
-}
+// Report is what nodes exchange.
+type Report = nodestate.Memory
 
 // itemDepth returns how short a node is of memory for instances and subscriptions. Its connections count only
 // up to the usage elsewhere, because their clients could be served there, unless the node is really full.
-func (r Report) itemDepth(elsewhere float64) float64 {
+func itemDepth(r Report, elsewhere float64) float64 {
 	return max(newItems.depth(min(r.Usage, max(r.Usage-r.Connections, elsewhere))), anyItems.depth(r.Usage))
 }
 
@@ -42,13 +38,13 @@ type peers struct {
 	reports           []Report
 	emptiest, fullest float64 // usages
 	room              bool    // one of them has some
-	depth             float64 // the highest [Report.itemDepth]
+	depth             float64 // the highest [itemDepth]
 }
 
 func summarize(reports []Report) *peers {
 	p := &peers{reports: reports, emptiest: math.Inf(1), depth: math.Inf(-1)}
 	for _, r := range reports {
-		p.emptiest, p.fullest, p.depth = min(p.emptiest, r.Usage), max(p.fullest, r.Usage), max(p.depth, r.itemDepth(0))
+		p.emptiest, p.fullest, p.depth = min(p.emptiest, r.Usage), max(p.fullest, r.Usage), max(p.depth, itemDepth(r, 0))
 		p.room = p.room || r.Room > 0
 	}
 	return p
@@ -79,7 +75,7 @@ func (c *Controller) report() (r Report) {
 func (c *Controller) clusterUsage() float64 { return max(c.Usage(), c.memory.peers.Load().fullest) }
 
 // localDepth is the depth for what only this node will hold.
-func (c *Controller) localDepth() float64 { return c.own().itemDepth(c.memory.peers.Load().emptiest) }
+func (c *Controller) localDepth() float64 { return itemDepth(c.own(), c.memory.peers.Load().emptiest) }
 
 // registryDepth is the depth for instances and services, which every node will hold.
 func (c *Controller) registryDepth() float64 { return max(c.localDepth(), c.memory.peers.Load().depth) }

@@ -77,7 +77,7 @@ type memory struct {
 	limit       atomic.Int64 // 0 if it is unknown
 	measured    atomic.Int64 // at the last garbage collection
 	admitted    atomic.Int64 // since then, less what was released
-	connections atomic.Int64 // see [Report.Connections]
+	connections atomic.Int64 // see [nodestate.Memory]
 	vacancies   atomic.Int64 // see [Controller.SetVacancies]
 	peers       atomic.Pointer[peers]
 

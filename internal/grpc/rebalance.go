@@ -53,7 +53,8 @@ func (s *Server) moveClients(clients []*client, surplus int, now time.Time) {
 	slices.SortFunc(candidates, func(a, b *client) int { return b.connectedAt.Compare(a.connectedAt) })
 	for _, c := range candidates[:max(min(len(candidates), surplus, moves), 0)] {
 		c.move(now)
-		if s.shed.Add(1); s.shedLog.Allow(now, time.Minute) {
+		s.shed.Add(1)
+		if s.shedLog.Allow(now, time.Minute) {
 			s.cfg.Logger.Info("shedding 2.x clients, because another node has more memory free", "clients", len(clients))
 		}
 	}
