@@ -127,6 +127,13 @@ func TestLacksQuorum(t *testing.T) {
 	inVirtualTime(t, func(t *testing.T) {
 		c := newTestCluster(t, 3, nil)
 		last := c.follower()
+		time.Sleep(last.opt.Heartbeat)
+		last.lastSeen.Clear()
+		last.lastContact.Store(new(time.Now().Add(-time.Minute)))
+		if last.LacksQuorum() {
+			t.Error("a node that has just resumed from a pause lacks a quorum")
+		}
+		time.Sleep(last.opt.Heartbeat)
 		c.leader().crash(t)
 		for range 200 {
 			time.Sleep(last.opt.Heartbeat / 10)

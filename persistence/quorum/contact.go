@@ -22,8 +22,10 @@ func (r *Store) Leaderless() time.Duration {
 }
 
 // LacksQuorum reports whether this node has had no leader for longer than an election takes, and
-// reaches too few members to elect one.
-func (r *Store) LacksQuorum() bool { return r.Leaderless() > 0 && r.checkQuorum("") != nil }
+// reaches too few members to elect one. After a pause of its own, it first needs time to hear from them.
+func (r *Store) LacksQuorum() bool {
+	return r.Leaderless() > 0 && r.missedPings.Load() >= electionRounds && r.checkQuorum("") != nil
+}
 
 // checkQuorum returns an error if this node has recently had contact with only a minority. The
 // outcome says what became of a write.
@@ -50,9 +52,11 @@ func (r *Store) pingLeader() {
 		changed := r.leader.Next()
 		if leader, ok := r.Leader(); ok && r.ping(r.ctx, leader) == nil {
 			r.lastContact.Store(new(time.Now()))
+			r.missedPings.Store(0)
 		}
 		select {
 		case <-t.C:
+			r.missedPings.Add(1)
 		case <-changed:
 		case <-r.ctx.Done():
 			return

@@ -201,6 +201,7 @@ type Store struct {
 	lag            lagTracker
 	progress       progress
 	lastContact    atomic.Pointer[time.Time] // when the leader last responded
+	missedPings    atomic.Int32              // ticks of [Store.pingLeader] since then
 	abstains       atomic.Bool               // stays out of elections until a torn log is repaired
 	failure        atomic.Pointer[error]
 	failed         chan struct{} // closed when failure is set

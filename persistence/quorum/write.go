@@ -219,7 +219,7 @@ func (r *Store) replicate(group []raftJob, cost int64) ([]error, error) {
 		return nil, *err
 	}
 	// Callers and SDKs would time out before a waiting write does, and never learn the reason.
-	if r.Leaderless() > 0 && r.isMember(raft.ServerID(r.id.Store)) {
+	if r.LacksQuorum() && r.isMember(raft.ServerID(r.id.Store)) {
 		if err := r.checkQuorum("nothing was written"); err != nil {
 			return nil, err
 		}
