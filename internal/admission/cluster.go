@@ -44,8 +44,10 @@ type peers struct {
 func summarize(reports []Report) *peers {
 	p := &peers{reports: reports, emptiest: math.Inf(1), depth: math.Inf(-1)}
 	for _, r := range reports {
-		p.emptiest, p.fullest, p.depth = min(p.emptiest, r.Usage), max(p.fullest, r.Usage), max(p.depth, itemDepth(r, 0))
-		p.room = p.room || r.Room > 0
+		p.fullest, p.depth, p.room = max(p.fullest, r.Usage), max(p.depth, itemDepth(r, 0)), p.room || r.Room > 0
+		if r.Room > 0 || r.Usage >= shedFrom { // or it takes no clients, whatever its memory
+			p.emptiest = min(p.emptiest, r.Usage)
+		}
 	}
 	return p
 }

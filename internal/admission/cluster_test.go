@@ -1,6 +1,7 @@
 package admission
 
 import (
+	"errors"
 	"testing"
 	"time"
 )
@@ -27,9 +28,10 @@ func TestConnectionsCountWhereNothingElseHasRoom(t *testing.T) {
 		{"a peer is short because of its connections", Report{Usage: 0.2}, []Report{{Usage: 0.75, Connections: 0.6}}, true, true},
 		{"a peer is really full", Report{Usage: 0.2}, []Report{{Usage: 0.83, Connections: 0.7}}, false, true},
 		{"the registry fills a small peer", Report{Usage: 0.2}, []Report{{Usage: 0.74, Connections: 0.04}}, false, true},
-		{"short beside an empty node", Report{Usage: 0.75, Connections: 0.6}, []Report{{Usage: 0.75, Connections: 0.6}, {}}, true, true},
-		{"really full beside an empty node", Report{Usage: 0.83, Connections: 0.7}, []Report{{}}, false, false},
-		{"the registry fills this node", Report{Usage: 0.74, Connections: 0.04}, []Report{{}}, false, false},
+		{"short beside an empty node", Report{Usage: 0.75, Connections: 0.6}, []Report{{Usage: 0.75, Connections: 0.6}, {Room: 1}}, true, true},
+		{"really full beside an empty node", Report{Usage: 0.83, Connections: 0.7}, []Report{{Room: 1}}, false, false},
+		{"the registry fills this node", Report{Usage: 0.74, Connections: 0.04}, []Report{{Room: 1}}, false, false},
+		{"short beside an unready node", Report{Usage: 0.75, Connections: 0.6}, []Report{{}}, false, false},
 		{"all are short", Report{Usage: 0.7, Connections: 0.6}, []Report{{Usage: 0.7, Connections: 0.6}}, false, false},
 		{"standalone", Report{Usage: 0.7, Connections: 0.6}, nil, false, false},
 	} {
@@ -124,14 +126,30 @@ func TestReport(t *testing.T) {
 func TestMovedClientMayReturnOnce(t *testing.T) {
 	n := newNode()
 	old := n.connect(t, 0.0001)[0]
-	n.collect(0.7)
-	old.ExpectReturn()
-	if _, err := n.ConnectClient(old.addr, false); err != nil {
-		t.Errorf("before its old connection has closed: %v", err)
+	start := func(h *Holding) error {
+		return errors.Join(h.Subscribe(1<<20), h.Publish(1<<20, func() bool { return true }))
 	}
+	if err := start(old); err != nil {
+		t.Fatal(err)
+	}
+	n.collect(0.9)
+	old.ExpectReturn()
+	if h, err := n.ConnectClient(old.addr, false); err != nil || start(h) != nil {
+		t.Errorf("it does not get all that it had before its old connection has closed: %v", err)
+	}
+	n.collect(0.7)
 	old.Close()
 	if _, err := n.ConnectClient(old.addr, false); err == nil {
 		t.Error("its address has gained a connection")
+	}
+}
+
+func TestMovedClientKeepsItsInstancesBesideAFullNode(t *testing.T) {
+	n := newNode()
+	n.peers = []Report{{Usage: 0.9}}
+	n.collect(0.1)
+	if h := n.connect(t, 0.0001)[0]; h.Publish(1, func() bool { return true }) != nil || h.Publish(1, func() bool { return false }) == nil {
+		t.Error("it must be able to publish what is listed, and only that")
 	}
 }
 

@@ -12,6 +12,7 @@ type Holding struct {
 	c         *Controller
 	addr      netip.Addr
 	http      bool        // it cannot be shed
+	expected  bool        // it replaces one; see [Holding.ExpectReturn]
 	transient atomic.Bool // changed with [memory.mu] held
 
 	mu       sync.Mutex
@@ -22,12 +23,13 @@ type Holding struct {
 
 // ConnectClient admits the connection of a 2.x client. With exempt, an operator's limit decides instead.
 func (c *Controller) ConnectClient(addr netip.Addr, exempt bool) (*Holding, error) {
-	return c.connect(addr, clientCost, func(*Holding) bool {
+	return c.connect(addr, clientCost, func(h *Holding) bool {
+		h.expected = c.memory.accounts[addr].claim(clientCost)
 		b, usage := newClients, c.Usage()
 		if c.memory.peers.Load().room { // this node will shed as many
 			b = anyClients
 		}
-		return c.admits(b.depth(usage), usage < Full, addr, clientCost) || exempt
+		return h.expected || c.admits(b.depth(usage), usage < Full, addr, clientCost) || exempt
 	})
 }
 
@@ -76,22 +78,22 @@ func (h *Holding) Subscribe(n int64) error {
 		if h.http { // its next long poll goes to another node
 			depth, ceiling = newItems.depth(usage), Full
 		}
-		ok := h.c.admits(depth, usage < ceiling, h.addr, n)
+		ok := h.expected && h.c.memory.accounts[h.addr].claim(n) || h.c.admits(depth, usage < ceiling, h.addr, n)
 		h.setTransient(h.Transient() && !ok)
 		return ok
 	})
 }
 
 // Publish admits n more bytes of instances, which all nodes will hold. Those that the cluster already lists
-// go before new ones.
+// go before new ones, and need nothing more of the other nodes.
 func (h *Holding) Publish(n int64, listed func() bool) error {
 	if h == nil || n <= 0 {
 		h.release(-n, false)
 		return nil
 	}
-	depth, mayReturn := h.c.registryDepth(), h.c.clusterUsage() < anyItems.to
-	returned := depth >= 0 && mayReturn && listed()
-	return h.add(n, false, func() bool { return h.c.admits(depth, mayReturn, h.addr, n) || returned })
+	depth := h.c.registryDepth()
+	returned := depth >= 0 && (h.expected || h.c.Usage() < anyItems.to) && listed()
+	return h.add(n, false, func() bool { return h.c.admits(depth, h.c.clusterUsage() < anyItems.to, h.addr, n) || returned })
 }
 
 // Release returns n bytes that [Holding.Subscribe] has admitted.
@@ -107,8 +109,8 @@ func (h *Holding) release(n int64, local bool) {
 	})
 }
 
-// ExpectReturn gives the credit for a connection before it closes. An SDK that is asked to reconnect opens its
-// new connection first, and may know no other node.
+// ExpectReturn reserves what a connection would free for its address, however full the node is. An SDK that is
+// asked to reconnect opens its new connection first, and may know no other node.
 func (h *Holding) ExpectReturn() {
 	if h == nil {
 		return
@@ -118,7 +120,8 @@ func (h *Holding) ExpectReturn() {
 	h.c.memory.mu.Lock()
 	defer h.c.memory.mu.Unlock()
 	h.credited = true
-	h.c.memory.account(h.addr).addCredit(h.bytes, time.Now())
+	a := h.c.memory.account(h.addr)
+	a.reserved, a.creditUntil = a.reserved+h.local, time.Now().Add(creditTime)
 }
 
 func (h *Holding) add(n int64, local bool, check func() bool) error {

@@ -96,6 +96,7 @@ type account struct {
 	connected   int64 // by its open connections
 	registered  int64 // see halfLife
 	credit      int64 // see creditTime
+	reserved    int64 // credit that counts at any usage; see [Holding.ExpectReturn]
 	creditUntil time.Time
 }
 
@@ -103,7 +104,18 @@ func (a *account) addCredit(n int64, now time.Time) {
 	a.credit, a.creditUntil = a.credit+n, now.Add(creditTime)
 }
 
-func (a *account) empty() bool { return a.connected == 0 && a.registered < itemCost && a.credit == 0 }
+// claim takes n reserved bytes, if the account exists and has them.
+func (a *account) claim(n int64) bool {
+	if a == nil || a.reserved < n {
+		return false
+	}
+	a.reserved -= n
+	return true
+}
+
+func (a *account) empty() bool {
+	return a.connected == 0 && a.registered < itemCost && a.credit+a.reserved == 0
+}
 
 // account returns the account of an address, which it creates if necessary. m.mu must be held.
 func (m *memory) account(addr netip.Addr) *account {
@@ -181,7 +193,7 @@ func (m *memory) age(now time.Time) {
 	maps.DeleteFunc(m.accounts, func(_ netip.Addr, a *account) bool {
 		a.registered = int64(float64(a.registered) * math.Exp2(-float64(ageInterval)/float64(halfLife)))
 		if now.After(a.creditUntil) {
-			a.credit = 0
+			a.credit, a.reserved = 0, 0
 		}
 		return a.empty()
 	})

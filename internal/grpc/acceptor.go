@@ -14,6 +14,7 @@ import (
 	"nactor/internal/auth"
 	"nactor/internal/errdefs"
 	"nactor/internal/grpc/grpcpb"
+	"nactor/internal/naming"
 	"nactor/internal/sys/wake"
 )
 
@@ -161,7 +162,10 @@ func (s *Server) accept(ctx context.Context, in *grpcpb.Payload, turn *admission
 	if errors.Is(err, admission.ErrNoMemory) {
 		turn.Leave()
 		*turn = admission.Seat{}
-		_ = wake.Sleep(ctx, admission.RejectionDelay) // it ends early if the client gives up
+		// After a reconnect, an SDK repeats its requests one by one, and its instances are listed only for so long.
+		if h.isConfig || time.Since(c.connectedAt) > naming.ConnectionGrace {
+			_ = wake.Sleep(ctx, admission.RejectionDelay) // it ends early if the client gives up
+		}
 		return c.overloaded(kind, req.RequestID, err)
 	}
 	if err != nil && h.isConfig { // SDKs read the error from the response type they expect

@@ -32,6 +32,10 @@ func TestFullNodeKeepsItsClients(t *testing.T) {
 		if err := control.Register(netip.Addr{}, 620<<10); err != nil {
 			t.Fatal(err)
 		}
+		began := time.Now()
+		if java.call(typeSubscribe, `{"serviceName":"s","subscribe":true}`); time.Since(began) > 0 {
+			t.Error("a rejection delays what a new connection has yet to repeat")
+		}
 		const ok, rejected = `"resultCode":200`, `"errorCode":503`
 		for _, tt := range []struct {
 			from               *peer

@@ -3,9 +3,11 @@ package grpc
 import (
 	"cmp"
 	"context"
+	"errors"
 	"strings"
 	"time"
 
+	"nactor/internal/admission"
 	"nactor/internal/audit"
 	"nactor/internal/errdefs"
 	"nactor/internal/naming"
@@ -104,9 +106,11 @@ func (c *client) batch(ctx context.Context, r *request) (response, error) {
 		}
 		list = append(list, in)
 	}
-	c.batched.Store(true)
 	c.noteRegistrations(r, key, list)
-	return response{Type: r.Type}, c.publish(ctx, key, list)
+	if err = c.publish(ctx, key, list); !errors.Is(err, admission.ErrNoMemory) {
+		c.batched.Store(true)
+	}
+	return response{Type: r.Type}, err
 }
 
 // persistent registers or deregisters a persistent instance, which outlives the connection.
