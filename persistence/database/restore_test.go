@@ -304,6 +304,28 @@ func testOutdatedCopy(t *testing.T, server *databasetest.Server) {
 	}
 }
 
+// testLockedTables checks that a read which waits for one table has not locked another. PostgreSQL could
+// abort a restore to resolve that deadlock.
+func testLockedTables(t *testing.T, server *databasetest.Server) {
+	if server.Platform != databasetest.PostgreSQL {
+		return // MySQL aborts the read
+	}
+	d := server.Create(t, "locked")
+	_, stop := open(t, options(t, d))
+	defer stop()
+	restore := d.Begin(t)
+	restore.Exec(t, "LOCK TABLE his_config_info")
+	proctest.Eventually(t, time.Minute, "a poll waits", func() error {
+		const waiting = "SELECT COUNT(*) FROM pg_stat_activity WHERE datname = 'locked' AND wait_event = 'relation'"
+		if n := d.QueryString(t, waiting); n != "1" {
+			return fmt.Errorf("%s sessions wait", n)
+		}
+		return nil
+	})
+	restore.Exec(t, "LOCK TABLE config_info, config_info_beta, config_info_tag, config_info_gray NOWAIT")
+	restore.Commit(t)
+}
+
 // testRewindWhileStopped checks a node that has witnessed neither the later configs nor the restore.
 func testRewindWhileStopped(t *testing.T, server *databasetest.Server) {
 	d := server.Create(t, "stopped")

@@ -61,11 +61,28 @@ func (m *primary) query(ctx context.Context, timeout time.Duration, queries func
 		if _, err := q.queryInt("SELECT 1 FOR UPDATE"); err != nil {
 			return err
 		}
+		if m.platform == PostgreSQL {
+			q.conn = unlockingTx{tx}
+			if _, err := q.exec("SAVEPOINT unlocked"); err != nil {
+				return err
+			}
+		}
 		if err := queries(q); err != nil {
 			return err
 		}
 		return commit(q.ctx, tx)
 	})
+}
+
+// unlockingTx releases the table locks of each query before the next. A restore that locks tables in
+// another order would deadlock with them, and PostgreSQL may abort either side.
+type unlockingTx struct{ *sql.Tx }
+
+func (tx unlockingTx) QueryContext(ctx context.Context, query string, args ...any) (*sql.Rows, error) {
+	if _, err := tx.ExecContext(ctx, "ROLLBACK TO SAVEPOINT unlocked"); err != nil {
+		return nil, err
+	}
+	return tx.Tx.QueryContext(ctx, query, args...)
 }
 
 // run runs a group of statements under one timeout, without a transaction.
