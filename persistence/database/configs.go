@@ -54,6 +54,9 @@ func (c configStore) Change(ctx context.Context, names []configs.Name, compute f
 	timeout := c.store.opt.QueryTimeout + time.Duration(len(names))*timeoutPerConfig
 	err := c.store.transact(ctx, timeout, sql.LevelReadCommitted, func(q session) error {
 		current, err := q.lockConfigs(names)
+		if err == nil && len(current) == 0 {
+			err = c.store.checkEmptied(q)
+		}
 		if err != nil {
 			return err
 		}

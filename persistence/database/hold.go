@@ -11,8 +11,11 @@ const (
 	requested         // an operator has confirmed that the database is right
 )
 
-// manyConfigs is the number of configs from which a change is wholesale, in a database of any size.
-const manyConfigs = 10
+// The numbers of configs from which a change is wholesale.
+const (
+	manyConfigs    = 10 // in a database of any size
+	severalConfigs = 3  // if they are half of all
+)
 
 // findings are the signs of a restore that a full comparison has found.
 type findings struct {
@@ -33,7 +36,7 @@ type findings struct {
 }
 
 func (f findings) manyGone() bool {
-	return f.gone >= manyConfigs || f.gone >= 3 && 2*f.gone >= f.configs || f.gone > 0 && f.empty
+	return f.gone >= manyConfigs || f.gone >= severalConfigs && 2*f.gone >= f.configs || f.gone > 0 && f.empty
 }
 
 // verdict is what to do with the differences between the database and the local copy.

@@ -149,6 +149,9 @@ func (s *Store) poll(ctx context.Context) error {
 	var grayChanged []configs.Key
 	var intact bool
 	if err := s.query(ctx, s.opt.QueryTimeout, func(q session) (err error) {
+		if err := s.checkEmptied(q); err != nil {
+			return err
+		}
 		if err := w.advanceLastRows(q); err != nil {
 			return err
 		}

@@ -326,6 +326,26 @@ func testLockedTables(t *testing.T, server *databasetest.Server) {
 	restore.Commit(t)
 }
 
+// testEmptied checks that neither a write nor the first rows of a dump hide that config_info was emptied.
+func testEmptied(t *testing.T, server *databasetest.Server) {
+	d := server.Create(t, "emptied")
+	o := options(t, d)
+	o.SettleTime = time.Hour
+	s, stop := open(t, o)
+	defer stop()
+	publishMany(t, s, "c", 20, "1", 1)
+	d.Exec(t, "CREATE TABLE dump AS SELECT * FROM config_info", "DELETE FROM config_info")
+	check := func(when string) {
+		t.Helper()
+		if err := put(t.Context(), s, "c7", "2"); errdefs.KindOf(err) != errdefs.KindUnavailable || !s.Status().Restoring || count(t, s) != 20 {
+			t.Fatalf("%s: %+v, %d configs, and a write gets %v", when, s.Status(), count(t, s), err)
+		}
+	}
+	check("an empty table")
+	d.Exec(t, "INSERT INTO config_info SELECT * FROM dump WHERE data_id = 'c0'")
+	check("a reload that pauses")
+}
+
 // testRewindWhileStopped checks a node that has witnessed neither the later configs nor the restore.
 func testRewindWhileStopped(t *testing.T, server *databasetest.Server) {
 	d := server.Create(t, "stopped")

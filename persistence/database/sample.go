@@ -73,6 +73,19 @@ func (q session) lastKey() (k configs.Key, err error) {
 	return k, err
 }
 
+// checkEmptied fails if config_info has lost all its rows, until a full comparison has dealt with that.
+// The first new row would hide this evidence of a restore.
+func (s *Store) checkEmptied(q session) error {
+	if rows, err := q.queryInt("SELECT 1 FROM config_info LIMIT 1"); rows > 0 || err != nil {
+		return err
+	}
+	lost := slices.DeleteFunc(s.index.pick(nil), func(k configs.Key) bool { want, _ := s.expected(k); return want == nil })
+	if len(lost) >= severalConfigs {
+		return errReplaced
+	}
+	return nil
+}
+
 // expected returns what the database should have for a config, according to the local copy.
 func (s *Store) expected(k configs.Key) (*configs.Summary, error) {
 	e, err := s.copy.Entry(k)
