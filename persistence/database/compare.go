@@ -33,7 +33,7 @@ type difference struct {
 	findings
 	// The stale rows differ from the copy. The equal ones are reloaded for what a summary lacks.
 	stale, equal map[*configTable][]rowSummary
-	missing      []configs.Name // in the copy, but not in the database
+	missing      map[configs.Name]*configs.Summary // in the copy, but not in the database
 	// Of the missing configs, goneKeys have newly vanished without a history entry, and vanishedKeys
 	// were known to have.
 	goneKeys, vanishedKeys []configs.Key
@@ -42,10 +42,9 @@ type difference struct {
 	usersGone              bool          // a restore has emptied the table of users
 	unreadable             map[*configTable][]rowSummary
 
-	reverted   bool                 // a config has returned to older content
-	newer      map[configs.Key]bool // created, changed or deleted after the copy was made
-	lastID     int64                // the highest of config_info in the copy
-	missingIDs map[int64]bool       // of the rows that config_info lacks
+	reverted bool                 // a config has returned to older content
+	newer    map[configs.Key]bool // created, changed or deleted after the copy was made
+	lastID   int64                // the highest of config_info in the copy
 }
 
 var digestSeed = maphash.MakeSeed()
@@ -61,7 +60,7 @@ func (s *Store) compare(ctx context.Context, m *primary, why trigger) (*differen
 	}
 	d := &difference{
 		stale: map[*configTable][]rowSummary{}, equal: map[*configTable][]rowSummary{}, unreadable: map[*configTable][]rowSummary{},
-		newer: map[configs.Key]bool{}, missingIDs: map[int64]bool{},
+		newer: map[configs.Key]bool{}, missing: map[configs.Name]*configs.Summary{},
 	}
 	last := s.watch.feed.last()
 	d.configs, d.emptied, d.empty = len(all), true, last == feedEntry{}
@@ -130,9 +129,9 @@ func (s *Store) compareTable(
 			s.index.addSizes(page)
 		}
 		for _, r := range page {
-			d.empty = false
-			if t == mainTable {
-				d.emptied, d.damaged = false, d.damaged || s.watch.lostIDs[r.id]
+			d.empty, d.emptied = false, d.emptied && t != mainTable
+			if lost := s.watch.lost[r.name]; lost != nil && (r.modified == lost.Modified || r.id == lost.ID && r.modified < lost.Modified) {
+				d.damaged = true
 			}
 			if r.duplicate && t == mainTable && m.columns.has(grayTable.name) { // 3.x
 				m.publicTenant = "public"
@@ -161,8 +160,7 @@ func (s *Store) compareTable(
 	for n, cached := range unmatched {
 		switch r, moved := others[n]; {
 		case !moved:
-			d.missing = append(d.missing, n)
-			d.missingIDs[cached.ID] = d.missingIDs[cached.ID] || t == mainTable
+			d.missing[n] = cached
 		case r.md5 == cached.MD5: // otherwise it is stale already
 			d.equal[t] = append(d.equal[t], r)
 		}
@@ -234,7 +232,7 @@ const historyBatchKeys = 100
 // findGone finds the missing configs for which the history does not account.
 func (s *Store) findGone(ctx context.Context, m *primary, d *difference) error {
 	var keys []configs.Key
-	for _, n := range d.missing {
+	for n := range d.missing {
 		switch {
 		case n.Variant != configs.Main:
 		case s.index.hasVanished(n.Key):
@@ -322,9 +320,10 @@ func (s *Store) findDamage(q session, d *difference, why trigger) error {
 			d.damaged = d.damaged || n < old.lengths()[i] && (n == 0 || why != startup) // it may have missed a deletion
 		}
 	}
-	reloading := d.manyGone() && (d.reverted || q.truncated(d.lastID)) || slices.ContainsFunc(d.missing, func(n configs.Name) bool {
-		return (n.Variant != configs.Main || d.gone > 0) && s.tableReplaced(q.primary, q.tables(n.Variant)[0].name)
-	})
+	reloading := d.manyGone() && (d.reverted || q.truncated(d.lastID))
+	for n := range d.missing {
+		reloading = reloading || (n.Variant != configs.Main || d.gone > 0) && s.tableReplaced(q.primary, q.tables(n.Variant)[0].name)
+	}
 	d.supersedes = why == startup && s.supersedesCopy(q.primary, d, reloading)
 	d.damaged = d.damaged || reloading
 	return nil

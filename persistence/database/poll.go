@@ -25,7 +25,6 @@ type watch struct {
 	feed     feed
 	sample   sample
 	hold     hold
-	lostIDs  map[int64]bool // of the rows that are gone, if they are many; only a restore inserts them again
 	schema   schemaRecord
 	versions []string // of the tables with which the copy has been reconciled
 	adopted  bool     // a server has been in use
@@ -35,6 +34,8 @@ type watch struct {
 	due       time.Time // of the next full comparison
 	notBefore time.Time // the earliest full comparison that a sample can cause
 	keepUntil time.Time // when vanished configs and users are no longer served
+
+	lost map[configs.Name]*configs.Summary // the rows that are gone, if they are many; only a restore brings them back
 
 	lastRows    *lastRows  // as the latest poll has read them
 	checking    sync.Mutex // held by the goroutine of watchTables, which owns lastColumns

@@ -121,9 +121,9 @@ func (s *Store) keep(d *difference, v verdict, why trigger) map[configs.Key]bool
 	if v == keepVanished || v == deferRemovals {
 		kept = slices.Concat(kept, d.goneKeys)
 	}
-	s.watch.lostIDs = nil
+	s.watch.lost = nil
 	if len(vanished) > 0 || v == deferRemovals && d.manyGone() {
-		s.watch.lostIDs = d.missingIDs
+		s.watch.lost = d.missing
 	}
 	return keySet(kept, true)
 }
@@ -147,7 +147,7 @@ func (s *Store) applyDifference(ctx context.Context, m *primary, d *difference, 
 			}
 			b.add(r.name.Key, r.size, false)
 		}
-		for _, n := range d.missing {
+		for n := range d.missing {
 			if t.stores(n.Variant) && !kept[n.Key] {
 				b.add(n.Key, 0, true)
 			}

@@ -346,6 +346,38 @@ func testEmptied(t *testing.T, server *databasetest.Server) {
 	check("a reload that pauses")
 }
 
+// testReappearingRows checks that a row is recognized by more than its id, which a new config can reuse
+// and a dump can omit.
+func testReappearingRows(t *testing.T, server *databasetest.Server) {
+	d := server.Create(t, "reappearing")
+	o := options(t, d)
+	o.SettleTime = time.Hour
+	s, stop := open(t, o)
+	defer stop()
+	publishMany(t, s, "c", 20, "1", 1)
+	compareAfter := func(statement string) error {
+		publish(t, s, "c0", statement)
+		if err := s.Configurations().Sync(t.Context()); err != nil {
+			t.Fatal(err)
+		}
+		d.Exec(t, statement, "DELETE FROM his_config_info") // which causes a comparison
+		return s.Configurations().Sync(t.Context())
+	}
+	d.Exec(t, "CREATE TABLE dump AS SELECT * FROM config_info")
+	for _, statement := range []string{
+		"DELETE FROM config_info WHERE data_id <> 'c0'",
+		"INSERT INTO config_info (id, data_id, group_id, content) SELECT id, 'new', group_id, content FROM dump WHERE data_id = 'c1'",
+	} {
+		if err := compareAfter(statement); err != nil {
+			t.Fatalf("after %s: %v", statement, err)
+		}
+	}
+	const columns = "data_id, group_id, tenant_id, content, gmt_modified"
+	if compareAfter("INSERT INTO config_info ("+columns+") SELECT "+columns+" FROM dump WHERE data_id = 'c2'") == nil {
+		t.Error("an old row with a new id is no evidence")
+	}
+}
+
 // testRewindWhileStopped checks a node that has witnessed neither the later configs nor the restore.
 func testRewindWhileStopped(t *testing.T, server *databasetest.Server) {
 	d := server.Create(t, "stopped")
