@@ -42,9 +42,11 @@ type difference struct {
 	usersGone              bool          // a restore has emptied the table of users
 	unreadable             map[*configTable][]rowSummary
 
-	reverted bool                 // a config has returned to older content
-	newer    map[configs.Key]bool // created, changed or deleted after the copy was made
-	lastID   int64                // the highest of config_info in the copy
+	reverted     bool                 // a config has returned to older content
+	newer        map[configs.Key]bool // created, changed or deleted after the copy was made
+	bypassed     bool                 // the history shows that a config was not deleted through the API
+	lastModified int64                // the newest timestamp in the copy
+	lastID       int64                // the highest of config_info in the copy
 }
 
 var digestSeed = maphash.MakeSeed()
@@ -77,7 +79,7 @@ func (s *Store) compare(ctx context.Context, m *primary, why trigger) (*differen
 				}
 			}
 			if e.Main != nil {
-				d.lastID = max(d.lastID, e.Main.ID)
+				d.lastID, d.lastModified = max(d.lastID, e.Main.ID), max(d.lastModified, e.Main.Modified)
 			}
 		}
 		if err := s.compareTable(ctx, m, t, known, d, why); err != nil {
@@ -267,6 +269,7 @@ func (s *Store) findGone(ctx context.Context, m *primary, d *difference) error {
 				undone = append(undone, k) // its entry is gone while an older one is left: rewound, not pruned
 			default:
 				d.goneKeys = append(d.goneKeys, k)
+				d.bypassed = d.bypassed || hasHistory || len(oldest) > 0 && oldest[0].modified <= d.lastModified
 			}
 		}
 	}
@@ -341,7 +344,14 @@ func (s *Store) supersedesCopy(m *primary, d *difference, reloading bool) bool {
 	for e := range s.watch.feed.seen {
 		newer = newer || d.newer[e.key]
 	}
-	return newer && !d.damaged && (!reloading || s.watch.hold.historyReplaced) // a dump loads the history after the configs
+	cutOff := 2*d.gone >= d.configs // as by a restore that has died, or has yet to load the highest ids
+	for n, cached := range d.missing {
+		cutOff = cutOff || n.Variant == configs.Main && cached.ID == d.lastID
+	}
+	if !newer || d.damaged || cutOff && d.bypassed {
+		return false
+	}
+	return !reloading || s.watch.hold.historyReplaced // a dump loads the history after the configs
 }
 
 // truncated reports whether config_info would assign an id again. MySQL's TRUNCATE leaves no other trace.

@@ -259,10 +259,10 @@ func testEvidence(t *testing.T, server *databasetest.Server) {
 // testOutdatedCopy checks which databases a node follows as soon as it has started.
 func testOutdatedCopy(t *testing.T, server *databasetest.Server) {
 	d, another := server.Create(t, "outdated"), server.Create(t, "outdated_another")
-	write := func(d databasetest.Database, dataID, content string) {
+	write := func(d databasetest.Database, change func(*database.Store)) {
 		s, stop := open(t, options(t, d))
 		defer stop()
-		publish(t, s, dataID, content)
+		change(s)
 	}
 	o := options(t, d)
 	o.SettleTime = time.Hour
@@ -284,16 +284,16 @@ func testOutdatedCopy(t *testing.T, server *databasetest.Server) {
 	}
 
 	d.Exec(t, "DELETE FROM config_info WHERE data_id LIKE 'deleted%'", "DELETE FROM his_config_info")
-	write(d, "c0", "2")
+	write(d, func(s *database.Store) { publishMany(t, s, "c", 1, "2", 3) })
 	start("newer history", database.Status{}, 20, "c0", "2")
 
-	write(d, "c1", "2")
+	write(d, func(s *database.Store) { publish(t, s, "c1", "2") })
 	replaceTable(t, d, "config_info", "data_id IN ('c0', 'c1')")
 	start("newer history, and half of a restore", database.Status{Restoring: true}, 20, "c1", "1")
-	replaceTable(t, d, "his_config_info", "1 = 1")
+	replaceTable(t, d, "his_config_info", "data_id = 'c1'")
 	start("newer history, and a complete restore", database.Status{}, 2, "c1", "2")
 
-	write(another, "a", "1")
+	write(another, func(s *database.Store) { publish(t, s, "a", "1") })
 	o.Servers = []string{another.DSN()}
 	another.Exec(t, "ALTER TABLE users RENAME TO later")
 	start("another database that lacks a table", database.Status{Restoring: true}, 2, "c1", "2")
@@ -375,6 +375,39 @@ func testReappearingRows(t *testing.T, server *databasetest.Server) {
 	const columns = "data_id, group_id, tenant_id, content, gmt_modified"
 	if compareAfter("INSERT INTO config_info ("+columns+") SELECT "+columns+" FROM dump WHERE data_id = 'c2'") == nil {
 		t.Error("an old row with a new id is no evidence")
+	}
+}
+
+// testStartDuringReload checks a node with an outdated copy beside rows that were deleted by SQL. It keeps
+// them if they may be what a dump has not loaded yet.
+func testStartDuringReload(t *testing.T, server *databasetest.Server) {
+	for i, tt := range []struct {
+		deleted, pruned string
+		want            int
+	}{
+		{"last", "none", 45}, {"last", "last", 45}, {"middle", "none", 35}, {"first", "none", 45},
+	} {
+		d := server.Create(t, fmt.Sprint("start_reload", i))
+		o := options(t, d)
+		o.SettleTime = time.Hour
+		s, stop := open(t, o)
+		defer stop()
+		publishMany(t, s, "first", 24, "1", 7)
+		publishMany(t, s, "middle", 10, "1", 6)
+		publishMany(t, s, "c", 1, "1", 6)
+		publishMany(t, s, "last", 10, "1", 5)
+		stop()
+		s, stop = open(t, options(t, d))
+		defer stop()
+		publish(t, s, "c0", "2")
+		stop()
+		d.Exec(t, "DELETE FROM config_info WHERE data_id LIKE '"+tt.deleted+"%'", "DELETE FROM his_config_info WHERE data_id LIKE '"+tt.pruned+"%'")
+		s, stop = open(t, o)
+		defer stop()
+		if count(t, s) != tt.want || get(t, s, "c0").Content != "2" || s.Health() != nil {
+			t.Errorf("%+v: %d configs, %+v, %v", tt, count(t, s), get(t, s, "c0"), s.Health())
+		}
+		stop()
 	}
 }
 

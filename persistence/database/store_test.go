@@ -41,7 +41,7 @@ func testPlatform(t *testing.T, platform string) {
 			"restore": testRestore, "rewind": testRewind, "vanished": testVanished, "users vanished": testUsersVanished, "ids": testIDs,
 			"rewind while stopped": testRewindWhileStopped, "split proxy": testSplitProxy, "evidence": testEvidence, "outdated copy": testOutdatedCopy,
 			"split reads": testSplitReads, "slow catalog": testSlowCatalog, "locked tables": testLockedTables, "emptied": testEmptied,
-			"remedies": testRemedies, "reappearing rows": testReappearingRows, "large history": testLargeHistory,
+			"remedies": testRemedies, "reappearing rows": testReappearingRows, "start during reload": testStartDuringReload, "large history": testLargeHistory,
 		} {
 			t.Run(name, func(t *testing.T) {
 				t.Parallel()
