@@ -105,6 +105,8 @@ func (s *Store) Run(ctx context.Context) {
 			close(waiting.done)
 		}
 		if ctx.Err() != nil {
+			s.watch.checking.Lock() // wait for watchTables
+			defer s.watch.checking.Unlock()
 			return
 		}
 	}
