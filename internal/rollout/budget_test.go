@@ -113,6 +113,25 @@ func TestBudget(t *testing.T) {
 			w.expect(Finished, "")
 			w.expectCanaries(1)
 		}},
+		"a canary starts slowly, and listens before it registers": {2, func(w *world) {
+			up, canary := w.Clients, w.start().IPs[0]
+			w.pass(15)
+			w.kill(canary)
+			w.pass(70)
+			w.Clients, w.unhealthy[canary] = up, true
+			w.pass(10)
+			w.expect(Paused, Untested)
+		}},
+		"a canary is briefly offline, twice": {2, func(w *world) {
+			canary := w.start().IPs[0]
+			for range 2 {
+				w.pass(70)
+				w.unhealthy[canary] = true
+				w.pass(5)
+				w.unhealthy[canary] = false
+			}
+			w.expect(Running, "")
+		}},
 		"a canary is redeployed": {3, func(w *world) {
 			canary := w.start("bake", "20s").IPs[0]
 			w.pass(15)

@@ -135,7 +135,8 @@ func (t *tally) guilty() bool {
 // guiltyAlone is [tally.guilty] for an application that can get no second canary.
 func (t *tally) guiltyAlone() bool {
 	c := t.canaries
-	staysOffline := t.overdue && t.last.Running >= t.last.Processes // for longer than a process drains
+	// One outage has lasted longer than a process drains, and is no restart that has yet to register.
+	staysOffline := t.overdue && t.last.Outages == 1 && t.last.Exits == 0 && t.last.Running >= t.last.Processes
 	return (t.prompt && c.harm >= 2 || c.struck >= harmLimit && c.harm > 0 || staysOffline) && t.last.down() && t.controls.failed == 0
 }
 
