@@ -37,9 +37,10 @@ const (
 
 // The causes of an outage.
 const (
-	byStep        = "a step reached all instances"
+	byStep        = "a step reached all available instances"
 	byReplacement = "a canary was added after a failure"
 	byOthers      = "the spared instances failed or left by themselves"
+	byUnseen      = "the spared ones fail a health URL that is not called"
 )
 
 var (
@@ -262,7 +263,11 @@ func (f *fleet) tick() {
 		}
 	}
 	for _, a := range f.apps {
-		if f.struck && f.isDown(a) {
+		switch {
+		case !f.struck || !f.isDown(a):
+		case slices.ContainsFunc(a.processes, f.available):
+			f.outages[byUnseen] = true
+		default:
 			f.outages[cmp.Or(a.emptiedBy, byOthers)] = true
 		}
 	}
@@ -274,14 +279,16 @@ func (f *fleet) available(p *simProcess) bool {
 	return p.up && registered && enabled && (!f.healthPath || f.passesHealth(p)) && !(f.defect.effect == "errors" && f.now < p.through)
 }
 
-// isDown reports whether the defect has struck a service of two instances or more, and none is available.
+// isDown reports whether the defect has struck a service of two instances or more, and none works,
+// whether or not the plan can see that.
 func (f *fleet) isDown(a *simApp) bool {
 	instances, struck := 0, false
 	for _, p := range a.processes {
-		if f.available(p) {
+		if f.available(p) && f.passesHealth(p) {
 			return false
 		}
-		if p.start <= f.now && f.now < p.stop && (p.up || p.downUntil != never || a.recovery != "replace") {
+		replaced := !p.up && a.recovery == "replace" && f.now >= p.diedAt+a.startup
+		if p.start <= f.now && f.now < p.stop && !replaced {
 			instances++
 		}
 		struck = struck || p.struck
