@@ -105,10 +105,23 @@ func TestBudget(t *testing.T) {
 			w.pass(15)
 			w.expect(RolledBack, InstancesLost)
 		}},
-		"a canary restarts": {2, func(w *world) {
+		"only the canary restarts": {2, func(w *world) {
 			canary := w.start("bake", "20s").IPs[0]
 			w.pass(15)
 			w.restart(canary)
+			w.pass(90)
+			w.expect(Paused, Doubt)
+			w.do(Continue)
+			w.pass(60)
+			w.expect(Finished, "")
+			w.expectCanaries(1)
+		}},
+		"all instances restart": {2, func(w *world) {
+			w.start("bake", "20s")
+			for _, ip := range w.Clients {
+				w.pass(15)
+				w.restart(ip)
+			}
 			w.pass(90)
 			w.expect(Finished, "")
 			w.expectCanaries(1)

@@ -149,8 +149,12 @@ func (t *tally) alarming() bool {
 func (t *tally) doubtful() bool {
 	c := t.canaries
 	unexplained := t.controls.failed == 0 || c.failed == c.size || t.chance() < doubtChance
+	// No new instances make up for the canaries, as they would in a deployment.
 	depleted := t.lost >= 2 && c.failed >= 2 && c.failed*t.controls.size > t.controls.failed*c.size
-	return (c.struck >= 2 || t.prompt) && unexplained || depleted || c.harmed >= 2 && c.harm*t.controls.size > t.controls.harm*c.size
+	// Only the canary has exited, and the others were spared, so none has shown that this was chance.
+	unrefuted := c.size == 1 && t.last.Exits > 0 && t.controls.size > 0 && t.controls.failed == 0
+	return (c.struck >= 2 || t.prompt) && unexplained || depleted || unrefuted ||
+		c.harmed >= 2 && c.harm*t.controls.size > t.controls.harm*c.size
 }
 
 func anyFailure(*tally) bool { return true }
