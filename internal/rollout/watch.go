@@ -180,7 +180,8 @@ func (d *decision) missingData(n *census) *Reason {
 	}
 	gap := untestedReason(n.untested())
 	if len(n.canaries(func(c *client) bool { return c.Running > 0 })) == 0 {
-		gap = because(NoCanaries, "no canary is left, and no other client can be spared: the rollout waits for more clients, or for a person")
+		gap = because(NoCanaries,
+			"no canary is left, and no client can be spared: add clients, finish or abort. Continuing tries another, but never the last")
 	}
 	if failures := n.judge(n.untested(), anyFailure); failures != nil {
 		gap = gap.say("%s; the change may be at fault: %s", gap.Message, failures.Message)

@@ -26,7 +26,7 @@ const chinese = {
   'the response has a warning, so it may be partial': '响应带有警告，数据可能不完整',
   'a node has come or gone, and canaries may be reconnecting': '有节点加入或离开，金丝雀客户端可能正在重连',
   'the new content has not reached %s': '新内容尚未送达 $1',
-  'no canary is left, and no other client can be spared: the rollout waits for more clients, or for a person': '金丝雀客户端已全部离开，也没有多余的客户端可以替代：分批发布将等待更多客户端或人工处理',
+  'no canary is left, and no client can be spared: add clients, finish or abort. Continuing tries another, but never the last': '金丝雀客户端已全部离开，也没有多余的客户端可以替代：请增加客户端，或完成、终止发布。选择继续会再尝试一个客户端，但不会使用最后一个',
   '; the change may be at fault': '；可能由此变更引起',
   'the publication was rejected: %v': '发布被拒绝：$1',
   'the gray release has changed since: look at it again': '灰度版本已被修改，请重新查看',
