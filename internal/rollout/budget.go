@@ -4,8 +4,8 @@ import "slices"
 
 // This file limits how much of an application the canaries may take, like a disruption budget.
 
-// instancesOf returns how many instances of an application it normally has. For processes without
-// instances, and for a canary that another driver has chosen, that is an estimate.
+// instancesOf returns how many instances of an application normally run at the address. For processes
+// without instances, and for a canary that another driver has chosen, that is an estimate.
 func (c *client) instancesOf(app App) (n int) {
 	for _, in := range c.normal.Instances {
 		if in.App == app && in.Serving {
@@ -18,6 +18,8 @@ func (c *client) instancesOf(app App) (n int) {
 	return n
 }
 
+// available reports whether an application works at an address. A control that keeps failing is not
+// relied on, even while it is up.
 func (n *census) available(c *client, app App) bool {
 	return !c.down() && c.shows(app) && (c.Canary || !c.flaky(n.m.now))
 }
@@ -49,10 +51,10 @@ func (n *census) measure(a *application) {
 	a.size += a.lost
 }
 
-// spares reports whether each application at an address keeps enough instances if it becomes a canary
-// of a. Each gives half of them, or the step's share if that is more, but not its last one. Until a
-// canary fails, a step that covers everyone is exempt, and so is a first canary, without which an
-// application would get the change untested.
+// spares reports whether each application at c keeps enough instances if c becomes a canary of a. Each
+// gives half of them, or the step's share if that is more, but not its last one. Until a canary of
+// either fails, a step that covers everyone is exempt, and so is a's first canary, without which a
+// would get the change untested.
 func (n *census) spares(a *application, c *client, first bool) bool {
 	size, total := n.share()
 	return !slices.ContainsFunc(c.Apps, func(id App) bool {

@@ -45,11 +45,13 @@ type application struct {
 	standing int
 	shown    bool          // by a canary, right now
 	failed   bool          // a canary has
-	hit      bool          // one has, or is down or excused since a person continued
+	hit      bool          // a canary has failed, is down, or is excused
 	left     time.Duration // when a client last did
 
-	// Its instances, or else processes: see [census.measure].
-	size, spare, lost int
+	// These count its instances, or else its processes.
+	size  int // available or lost
+	spare int // available, with the old content
+	lost  int // of canaries that are down, unless new ones make up for them
 }
 
 func takeCensus(r *Record, e *Evidence, m moment) *census {

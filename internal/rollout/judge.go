@@ -28,7 +28,7 @@ type tally struct {
 	ripe               bool     // a cause other than the change has had the time to reach the controls too
 	overdue            bool     // a second canary has had the time to fail too
 	renewed            bool     // the application has new clients
-	lost               int      // instances of canaries that are down, and that no new ones make up for
+	lost               int      // see [application.lost]
 	last               *client  // the canary that failed last
 	ips                []string // of the canaries that failed
 }
