@@ -88,6 +88,39 @@ func TestBudget(t *testing.T) {
 				w.t.Error(message)
 			}
 		}},
+		"instances that keep failing do not count": {4, func(w *world) {
+			canary := w.start().IPs[0]
+			w.pass(15)
+			w.kill(canary)
+			for _, ip := range slices.Repeat(w.Clients[:2], 2) {
+				w.restart(ip)
+			}
+			w.pass(30)
+			w.expectCanaries(1)
+		}},
+		"continuing does not waive an application that can spare a client": {10, func(w *world) {
+			for _, ip := range w.Clients[:3] {
+				w.services[ip] = "small"
+			}
+			canary := slices.Min(w.start("steps", "2", "bake", "20s").IPs)
+			w.pass(15)
+			w.kill(canary)
+			w.pass(30)
+			w.expect(Paused, Untested)
+			w.do(Continue)
+			w.pass(15)
+			w.kill(w.status().IPs[2])
+			w.pass(60)
+			w.expect(Paused, Untested)
+		}},
+		"a worker's first canary does not take the last instance after a crash": {2, func(w *world) {
+			canary := w.start("steps", "1").IPs[0]
+			w.pass(15)
+			w.kill(canary)
+			w.Clients = slices.Repeat(w.Clients, 2)
+			w.pass(30)
+			w.expectCanaries(1)
+		}},
 		"instances at one address count one by one": {2, func(w *world) {
 			w.services[w.Clients[0]], w.services[w.Clients[1]] = "", ""
 			w.Clients = append(w.Clients, "127.0.9.9", "127.0.9.9", "127.0.9.9")
