@@ -36,22 +36,23 @@ func (s *Server) rebalance(clients []*client, ready bool, now time.Time) {
 func (s *Server) moveClients(clients []*client, surplus int, now time.Time) {
 	s.moved.prune(now, returnWindow)
 	control, moves := s.cfg.Admission, maxMoves
+	settled := func(c *client) bool { return now.Sub(c.connectedAt) >= minMoveAge }
 	var candidates []*client
 	for _, c := range clients {
 		switch {
 		case c.resetAt.Load() != 0:
 			surplus--
-		case now.Sub(c.connectedAt) < minMoveAge:
-		case c.incomplete.Load() && moves > 0 && c.resumes() && control.HasRoomFor(c.transport.remote.Addr()):
+		case c.incomplete.Load() && moves > 0 && settled(c) && c.resumes() && control.HasRoomFor(c.transport.remote.Addr()):
 			c.move(now)
 			moves--
 		case surplus > 0 && !c.cameBack && c.resumes():
 			candidates = append(candidates, c)
 		}
 	}
-	// The newest are those that another node has lost.
+	// The newest are those that another node has lost. They are worth waiting for: the others would move needlessly.
 	slices.SortFunc(candidates, func(a, b *client) int { return b.connectedAt.Compare(a.connectedAt) })
-	for _, c := range candidates[:max(min(len(candidates), surplus, moves), 0)] {
+	candidates = slices.DeleteFunc(candidates[:max(min(len(candidates), surplus), 0)], func(c *client) bool { return !settled(c) })
+	for _, c := range candidates[:min(len(candidates), moves)] {
 		c.move(now)
 		s.shed.Add(1)
 		if s.shedLog.Allow(now, time.Minute) {

@@ -72,8 +72,9 @@ func TestShedding(t *testing.T) {
 				t.Errorf("%s: the clients %v are reset, want %v", what, got, want)
 			}
 		}
-		expect("just connected", 100)
-		time.Sleep(minMoveAge)
+		time.Sleep(minMoveAge - 4500*time.Microsecond)
+		expect("only the oldest has settled", 2)
+		time.Sleep(time.Second)
 		expect("the newest that would lose nothing", 2, 1, 2)
 		expect("those are still on their way", 2)
 		peers = append(peers, r.dialAs(javaClient))
