@@ -57,6 +57,9 @@ func TestAvalanche(t *testing.T) {
 	time.Sleep(*duration / 2)
 	t.Logf("%d clients, of which %d lost their node; %d of those are registered on the others",
 		len(fleet), len(fleet)-len(others), int(registered.Load())-len(others))
+	if n := lostMoreThan(0, others); n > 0 {
+		t.Errorf("%d clients of the other nodes lost their connection", n)
+	}
 	restarted := time.Now()
 	c.nodes[victim] = c.nodes[victim].Restart()
 	ready := time.Since(restarted)
@@ -71,9 +74,15 @@ func TestAvalanche(t *testing.T) {
 	time.Sleep(time.Until(killed.Add(naming.ConnectionGrace + checkInterval)))
 	c.requireAlive()
 	c.awaitInstances(len(fleet) + sdks)
-	if dropped := slices.DeleteFunc(others, func(l *leanClient) bool { return l.lost.Load() == 0 }); len(dropped) > 0 {
-		t.Errorf("%d clients of the other nodes lost their connection", len(dropped))
+	// A shed client may reach the restarted node through the third.
+	if n := lostMoreThan(2, others) + lostMoreThan(3, fleet); n > 0 {
+		t.Errorf("%d clients were sent in circles", n)
 	}
+}
+
+// lostMoreThan counts the clients that have lost more than some connections.
+func lostMoreThan(connections int64, clients []*leanClient) int {
+	return len(slices.DeleteFunc(slices.Clone(clients), func(l *leanClient) bool { return l.lost.Load() <= connections }))
 }
 
 // startSDKs starts official clients with an instance each, and returns a node that has both a Java and a Go
