@@ -63,7 +63,12 @@ func (r *registry) ReadSnapshot(src io.Reader) (int, error) {
 	return len(b), err
 }
 
-func (r *registry) Counts() naming.Counts    { return naming.Counts{Instances: len(r.all)} }
+func (r *registry) Counts() naming.Counts {
+	r.mu.Lock()
+	defer r.mu.Unlock()
+	return naming.Counts{Instances: len(r.all)}
+}
+
 func (r *registry) Changed() <-chan struct{} { return r.changed }
 
 func (r *registry) Drops() uint64 {
