@@ -133,6 +133,6 @@ func (u *upgrade) expectJoinRejected(n *node) {
 		u.t.Errorf("%v does not report why it exits:\n%s", n, output)
 	}
 	for _, other := range u.newNodes() {
-		other.awaitLine("refused", u.since)
+		other.awaitLine("a 1.X node is rejected", u.since)
 	}
 }
