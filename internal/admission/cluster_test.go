@@ -51,7 +51,7 @@ func TestClientsAreAdmittedWhileAnotherNodeHasRoom(t *testing.T) {
 		usage float64
 		room  int
 		want  bool
-	}{{0.68, 1, true}, {0.68, 0, false}, {0.71, 1, false}} {
+	}{{0.68, 1, true}, {0.68, 0, false}, {0.75, 1, false}} {
 		n := newNode()
 		n.peers = []Report{{Room: tt.room}}
 		n.collect(tt.usage)

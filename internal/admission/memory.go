@@ -24,7 +24,7 @@ func (b band) depth(usage float64) float64 { return (usage - b.from) / (b.to - b
 var (
 	newClients     = band{RejectFrom, 0.62}
 	newItems       = band{0.57, 0.69}
-	anyClients     = band{0.66, 0.70} // also if another node has room
+	anyClients     = band{0.70, 0.74} // also if another node has room
 	anyItems       = band{0.76, 0.82} // also if another node has room, or a client had them before
 	newConnections = band{0.82, 0.85} // of HTTP, which may carry a heartbeat
 )
