@@ -34,7 +34,7 @@ type JavaNodes interface {
 	CanServe() bool
 	// Gone reports whether it is certain that none is running.
 	Gone() bool
-	// Frozen reports whether persistent writes must wait, because the Java nodes are about to lead.
+	// Frozen reports whether writes other than heartbeats must wait, because the Java nodes are about to lead.
 	Frozen() bool
 	// SetLead makes either the Java nodes or this cluster authoritative. It returns a
 	// [errdefs.KindInvalid] error if that is not possible.
@@ -95,7 +95,7 @@ func (r *request) forwardWrite() bool {
 		// it back.
 		r.registry = java
 		return false
-	case java.Frozen() && r.writesPersistent() && !r.awaitHandover():
+	case java.Frozen() && !r.op.is(heartbeat) && !r.awaitHandover():
 		r.noteForwarded()
 		r.fail(errHandover)
 		return true
@@ -145,18 +145,6 @@ func (r *request) forwardRead(nodes []string) {
 	r.tryJava(nodes[:min(len(nodes), readAttempts)], forwardTimeout, func(res *fasthttp.Response) bool {
 		return isFinalResponse(res) && res.StatusCode() != fasthttp.StatusForbidden // this node has authorized it
 	})
-}
-
-// writesPersistent reports whether a naming write may change persistent data.
-func (r *request) writesPersistent() bool {
-	if r.op.is(heartbeat) {
-		return false
-	}
-	ephemeral := r.s.cfg.Settings.Switches().DefaultInstanceEphemeral
-	if value := r.optional("ephemeral"); len(value) > 0 {
-		ephemeral = parseLoose(value)
-	}
-	return !r.op.is(registration) || !ephemeral
 }
 
 // writesEmbedded reports whether a request may change data that Java nodes keep in embedded storage.

@@ -124,22 +124,25 @@ func TestWritesAreForwardedToJava(t *testing.T) {
 	}
 }
 
-// During a handover, persistent writes wait for its end, and then go to the side that leads.
+// During a handover, writes other than heartbeats wait for its end, and then go to the side that leads.
 func TestWritesDuringHandover(t *testing.T) {
 	good, seen := javaNode(t, 200, "ok")
 	j := &fakeJavaNodes{nodes: []string{good}}
 	r := handlerRig(t, func(c *Config) { c.JavaNodes = j })
 	for target, waits := range map[string]bool{
-		inst + "?serviceName=s&ip=127.0.0.9&port=80":                 false,
-		inst + "?serviceName=s&ip=127.0.0.9&port=80&ephemeral=false": true,
-		"/v1/ns/service?serviceName=s":                               true,
+		"PUT " + inst + "/beat?serviceName=s&ip=127.0.0.9&port=80":               false,
+		"POST " + inst + "?serviceName=s&ip=127.0.0.9&port=80":                   true,
+		"DELETE " + inst + "?serviceName=s&ip=127.0.0.9&port=80":                 true,
+		"DELETE " + inst + "?serviceName=s&ip=127.0.0.9&port=80&ephemeral=false": true,
+		"DELETE /v1/ns/service?serviceName=s":                                    true,
 	} {
 		j.frozen.Store(3)
-		if a := r.send("DELETE", target, ""); a.code != 200 || (j.frozen.Load() < 0) != waits {
+		method, path, _ := strings.Cut(target, " ")
+		if a := r.send(method, path, ""); a.code != 200 || (j.frozen.Load() < 0) != waits {
 			t.Errorf("%s: %v; want waiting to be %t", target, a, waits)
 		}
 	}
-	if len(seen()) != 3 || len(r.commands) > 0 {
+	if len(seen()) != 5 || len(r.commands) > 0 {
 		t.Errorf("forwarded to Java: %q, executed locally: %q", seen(), r.commands)
 	}
 }

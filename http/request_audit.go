@@ -42,6 +42,18 @@ func (r *request) noteForwarded() {
 	}
 }
 
+// writesPersistent reports whether a naming write may change persistent data.
+func (r *request) writesPersistent() bool {
+	if r.op.is(heartbeat) {
+		return false
+	}
+	ephemeral := r.s.cfg.Settings.Switches().DefaultInstanceEphemeral
+	if value := r.optional("ephemeral"); len(value) > 0 {
+		ephemeral = parseLoose(value)
+	}
+	return !r.op.is(registration) || !ephemeral
+}
+
 // audit logs the noted actions. A write that failed before it had one is logged without details.
 func (r *request) audit(rt *route) {
 	status := r.Response.StatusCode()

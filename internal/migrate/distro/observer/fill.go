@@ -105,7 +105,7 @@ func (f *filler) keepUp(ctx context.Context) error {
 	}
 }
 
-// copyLast copies the last changes once persistent writes are held, and lets heartbeats pass, which
+// copyLast copies the last changes once writes are held, and lets heartbeats pass, which
 // the Nactor nodes forward as soon as the lead changes.
 func (f *filler) copyLast(ctx context.Context) error {
 	if err := cmp.Or(wake.Sleep(ctx, freezeDelay), f.o.SyncStore(ctx)); err != nil {
@@ -268,8 +268,8 @@ func (f *filler) verify(ctx context.Context) error {
 	}
 }
 
-// sendLateChanges sends the ephemeral writes since the last pass. It preserves the changes that were
-// made on the nodes in the meantime.
+// sendLateChanges sends what heartbeats, timeouts and slow writes have changed since the last pass. It
+// preserves the changes that were made on the nodes in the meantime.
 func (f *filler) sendLateChanges(ctx context.Context) error {
 	late := f.unsent(f.takeChanges())
 	if len(late) == 0 {

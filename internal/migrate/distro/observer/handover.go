@@ -239,7 +239,7 @@ func (t *transfer) awaitRequest(ctx context.Context) error {
 
 var errTooSlow = fmt.Errorf("the Java nodes take longer than %v to store the latest changes, which is as long as writes may wait", freezeLimit)
 
-// finish holds persistent writes, copies the last changes, and gives the lead to the Java nodes. ctx
+// finish holds writes, copies the last changes, and gives the lead to the Java nodes. ctx
 // ends when the lead changes, unlike parent.
 func (t *transfer) finish(parent, ctx context.Context, f *filler) error {
 	o, start := t.o, time.Now()

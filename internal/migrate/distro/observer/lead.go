@@ -15,7 +15,7 @@ const leadDocument = "lead"
 // version of the [Lead] that is still in effect.
 const freezeDocument = "freeze"
 
-// freezeState blocks persistent writes until the [Lead] changes.
+// freezeState blocks writes until the [Lead] changes.
 type freezeState struct {
 	lead  uint64 // version of the current Lead
 	since time.Time
@@ -54,7 +54,7 @@ func decodeLead(value []byte, version uint64) (Lead, error) {
 	return l, nil
 }
 
-// setFrozen blocks or unblocks persistent writes on all nodes.
+// setFrozen blocks or unblocks writes on all nodes.
 func (o *Observer) setFrozen(ctx context.Context, on bool) error {
 	ctx, cancel := context.WithTimeout(ctx, decideTimeout)
 	defer cancel()

@@ -50,8 +50,8 @@ func (s *State) Handover() *switchover.Handover { return s.handover.Load() }
 // Gone reports whether the last probe showed for certain that no Java node is running.
 func (s *State) Gone() bool { return s.Peers() != nil && allGone(s.Peers()) }
 
-// Frozen reports whether persistent writes must wait because the Java nodes are about to lead
-// and would miss them.
+// Frozen reports whether writes must wait because the Java nodes are about to lead and would miss
+// them. Ephemeral ones wait too: a follower learns of the new lead after the last copy.
 func (s *State) Frozen() bool {
 	f := s.frozen.Load()
 	return f != nil && f.lead == s.Lead().version && time.Since(f.since) < freezeTimeout
