@@ -5,13 +5,18 @@ import (
 	"net/http"
 	"net/url"
 	"strings"
+	"sync"
 	"testing"
+	"time"
 
 	"nactor/internal/migrate/distro"
 	"nactor/internal/naming"
 	"nactor/test/javatest"
+	"nactor/test/loadtest"
 	"nactor/test/proctest"
 )
+
+const noExpiry = "&metadata=preserved.heart.beat.timeout%3D3600000,preserved.ip.delete.timeout%3D3600000"
 
 // An instance is deregistered and registered again just before its owner stops, and the other nodes get
 // only the deregistration. The owner's list is then the same as the one that they had before the pause.
@@ -23,8 +28,7 @@ func TestStopAfterUndoneDeregistration(t *testing.T) {
 		proctest.Eventually(t, proctest.Timeout, "the node accepts persistent writes", n.Simulated().PersistentReady)
 	}
 	mustWrite(t, nodes[1], "POST instance?ephemeral=false&ip=127.0.0.1&port=1&serviceName=db") // without files, the final sync compares all lists
-	const keep = "&metadata=preserved.heart.beat.timeout%3D3600000,preserved.ip.delete.timeout%3D3600000"
-	for i, n := range nodes { // one of several, and then the last
+	for i, n := range nodes {                                                                  // one of several, and then the last
 		other, key := nodes[1-i], moving(nodes[i:], n, nil)
 		listed := func() error {
 			a, err := proctest.Send(other.Addr, "", http.MethodGet, "/nacos/v1/ns/instance/list?serviceName="+key.Name, "")
@@ -33,7 +37,7 @@ func TestStopAfterUndoneDeregistration(t *testing.T) {
 			}
 			return err
 		}
-		mustWrite(t, n, "POST instance?ip=127.0.0.1&port=8080&serviceName="+key.Name+keep)
+		mustWrite(t, n, "POST instance?ip=127.0.0.1&port=8080&serviceName="+key.Name+noExpiry)
 		proctest.Eventually(t, proctest.Timeout, "the other node has the instance", listed)
 		n.Simulated().OnPause(func() {
 			if err := new(distro.Client).Node(other.Addr).Put(t.Context(), distro.Datums{key: {}}); err != nil {
@@ -45,6 +49,52 @@ func TestStopAfterUndoneDeregistration(t *testing.T) {
 		}
 		if err := listed(); err != nil {
 			t.Errorf("after the replacement of node %d: %v", i, err)
+		}
+	}
+}
+
+// Clients register without a pause through both Nactor nodes while a Java node takes the lead. The raft
+// follower learns of that last.
+func TestWritesWhileJavaTakesLead(t *testing.T) {
+	proctest.Long(t)
+	t.Parallel()
+	proctest.Binary(t)
+	nodes := javatest.Simulate(t, 3)
+	c := &cluster{t: t, load: startLoad(t, nodes, smallPlan)}
+	for _, n := range nodes {
+		c.upgradeManually(n, true, "-p", "embedded")
+	}
+	done, acked := make(chan struct{}), make([]map[int]string, len(nodes))
+	var writers sync.WaitGroup
+	for i := 1; i < len(nodes); i++ {
+		acked[i] = map[int]string{}
+		writers.Go(func() {
+			for port := 1; loadtest.Pause(5*time.Millisecond, done); port++ {
+				service := fmt.Sprintf("serviceName=via%d-%d", i, port%20)
+				target := fmt.Sprintf("/nacos/v1/ns/instance?ip=127.0.0.1&port=%d&%s%s", port, service, noExpiry)
+				if proctest.OK(proctest.Send(nodes[i].Addr, "", http.MethodPost, target, "")) == nil {
+					acked[i][port] = service
+				}
+			}
+		})
+	}
+	stop := sync.OnceFunc(func() { close(done); writers.Wait() })
+	defer stop()
+	c.downgradeManually(nodes[0])
+	stop()
+	lists := map[string]string{}
+	for i := range acked {
+		for port, service := range acked[i] {
+			if lists[service] == "" {
+				a, err := proctest.Send(nodes[0].Addr, "", http.MethodGet, "/nacos/v1/ns/instance/list?"+service, "")
+				if err := proctest.OK(a, err); err != nil {
+					t.Fatal(err)
+				}
+				lists[service] = a.Body
+			}
+			if !strings.Contains(lists[service], fmt.Sprintf(`"port":%d,`, port)) {
+				t.Errorf("Java lacks registration %d of %d through node %d", port, len(acked[i]), i)
+			}
 		}
 	}
 }
