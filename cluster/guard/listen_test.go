@@ -17,6 +17,8 @@ import (
 	"time"
 
 	"github.com/hashicorp/raft"
+
+	"nactor/test/proctest"
 )
 
 func listen(t testing.TB, key Key, filter Filter) *Listener {
@@ -253,10 +255,10 @@ func TestAddresses(t *testing.T) {
 		}
 	})
 	t.Run("no key, to another machine", func(t *testing.T) {
-		host := nonLoopbackHost(t)
+		host := proctest.OwnAddress(t)
 		inner, err := net.Listen("tcp", net.JoinHostPort(host, "0"))
 		if err != nil {
-			t.Skip(err)
+			t.Fatal(err)
 		}
 		defer inner.Close()
 		if c, err := Dial(context.Background(), inner.Addr().String(), Key{}); !errors.Is(err, ErrNoKey) {
@@ -265,20 +267,6 @@ func TestAddresses(t *testing.T) {
 	})
 }
 
-// nonLoopbackHost returns a non-loopback address of this machine.
-func nonLoopbackHost(t *testing.T) string {
-	addrs, err := net.InterfaceAddrs()
-	if err != nil {
-		t.Fatal(err)
-	}
-	for _, a := range addrs {
-		if n, ok := a.(*net.IPNet); ok && n.IP.To4() != nil && !n.IP.IsLoopback() {
-			return n.IP.String()
-		}
-	}
-	t.Skip("no network but loopback")
-	return ""
-}
 
 // 500 idle connections do not lock out a peer, hold a bounded number of goroutines, and are closed
 // with the listener.

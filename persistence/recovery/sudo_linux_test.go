@@ -9,13 +9,12 @@ import (
 	"testing"
 
 	"nactor/internal/document"
+"nactor/test/proctest"
 )
 
 // The server's user can clean up what root leaves behind after an interruption at the prompt.
 func TestInterruptedUnderSudo(t *testing.T) {
-	if os.Geteuid() != 0 {
-		t.Skip("needs root")
-	}
+	proctest.RequireMachine(t, os.Geteuid() == 0, "root")
 	const nobody = 65534
 	dir, errAborted := survivor(t), errors.New("no")
 	must(t, os.Chmod(filepath.Dir(dir), 0o755), filepath.WalkDir(dir, func(path string, _ fs.DirEntry, err error) error {

@@ -29,7 +29,6 @@ type row struct {
 const (
 	passed  = "pass"
 	failed  = "FAIL"
-	skipped = "SKIPPED"
 	// measured is the status of a measurement that has no limit.
 	measured = "measured"
 )
@@ -51,12 +50,6 @@ func (tb *table) expect(t testing.TB, ok bool, fault, what, measured, limit stri
 	tb.add(r)
 }
 
-// skip records that a fault cannot be injected here, and skips the test.
-func (tb *table) skip(t testing.TB, fault, why string) {
-	t.Helper()
-	tb.add(row{fault, why, "", "", skipped})
-	t.Skipf("SKIPPED: %s: %s", fault, why)
-}
 
 func (tb *table) print(w io.Writer) {
 	tb.mu.Lock()

@@ -66,9 +66,8 @@ func (g *Cgroup) set(t testing.TB, controller, file, value string) {
 		g.owner.Cleanup(func() { os.Remove(dir) })
 	}
 	file = filepath.Join(dir, file)
-	if _, err := os.Stat(file); err != nil { // only the kernel can have created it
-		t.Skipf("needs root, and writable cgroups with the %s controller", controller)
-	}
+	_, err := os.Stat(file) // only the kernel can have created it
+	RequireMachine(t, err == nil, "root, and writable cgroups with the "+controller+" controller")
 	if err := os.WriteFile(file, []byte(value), 0); err != nil {
 		t.Fatal(err)
 	}

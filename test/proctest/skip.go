@@ -1,6 +1,8 @@
 package proctest
 
 import (
+	"errors"
+	"net"
 	"os"
 	"testing"
 )
@@ -17,6 +19,35 @@ func Require(t testing.TB, err error) {
 		t.Fatalf("missing prerequisite (CI is set): %v", err)
 	}
 	t.Skipf("missing prerequisite: %v", err)
+}
+
+// RequireMachine is like [Require], for a privilege or a feature of the machine, such as root. Under
+// -short the test is skipped even when CI is set, so that make ci runs in any container.
+func RequireMachine(t testing.TB, has bool, what string) {
+	t.Helper()
+	switch {
+	case has:
+	case testing.Short():
+		t.Skipf("needs %s", what)
+	default:
+		Require(t, errors.New(what))
+	}
+}
+
+// OwnAddress returns an IPv4 address of this machine that is not a loopback address.
+func OwnAddress(t testing.TB) string {
+	t.Helper()
+	addrs, err := net.InterfaceAddrs()
+	if err != nil {
+		t.Fatal(err)
+	}
+	for _, a := range addrs {
+		if n, ok := a.(*net.IPNet); ok && n.IP.To4() != nil && !n.IP.IsLoopback() {
+			return n.IP.String()
+		}
+	}
+	RequireMachine(t, false, "an address other than loopback")
+	return ""
 }
 
 // Long skips a test under -short. It still runs in make ci-full.

@@ -16,9 +16,7 @@ import (
 // The user has no passwd entry, and can write only to data/ and logs/, which belong to root.
 func TestVolumesOfAnotherUser(t *testing.T) {
 	t.Parallel()
-	if os.Geteuid() != 0 {
-		t.Skip("only root can create another user's directories")
-	}
+	proctest.RequireMachine(t, os.Geteuid() == 0, "root")
 	must := func(t *testing.T, errs ...error) {
 		t.Helper()
 		if err := errors.Join(errs...); err != nil {

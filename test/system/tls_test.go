@@ -17,7 +17,7 @@ import (
 // from elsewhere only if nactor.ssl.plain is set. A new certificate needs no restart.
 func TestTLS(t *testing.T) {
 	t.Parallel()
-	hostIP := notLoopback(t)
+	hostIP := proctest.OwnAddress(t)
 	dir := t.TempDir()
 	ca := tlsporttest.NewAuthority(t, dir)
 	cert, key := ca.IssueFiles(t, dir, "first")
@@ -75,18 +75,3 @@ func TestTLS(t *testing.T) {
 	}
 }
 
-// notLoopback returns a non-loopback address of this machine.
-func notLoopback(t *testing.T) string {
-	t.Helper()
-	addrs, err := net.InterfaceAddrs()
-	if err != nil {
-		t.Fatal(err)
-	}
-	for _, a := range addrs {
-		if n, ok := a.(*net.IPNet); ok && n.IP.To4() != nil && !n.IP.IsLoopback() {
-			return n.IP.String()
-		}
-	}
-	t.Skip("this machine has no address but loopback")
-	return ""
-}
