@@ -11,7 +11,6 @@ import (
 	"strings"
 	"sync"
 	"testing"
-	"time"
 
 	"nactor/test/proctest"
 )
@@ -30,9 +29,8 @@ type fakeCluster struct {
 	namespaces  map[string]bool
 	requests    map[string]int // by method and path, and "full" for heartbeats with an instance
 	ref         int
-	mute        bool          // it does not push
-	immortal    bool          // probes do not time out
-	interval    time.Duration // between heartbeats
+	mute        bool // it does not push
+	immortal    bool // probes do not time out
 }
 
 func newFakeCluster(t *testing.T) *fakeCluster {

@@ -2,7 +2,6 @@ package bench
 
 import (
 	"context"
-	"errors"
 	"fmt"
 	"io"
 	"maps"
@@ -12,12 +11,10 @@ import (
 	"sync"
 	"testing"
 	"time"
-
-	"nactor/test/proctest"
 )
 
 const (
-	testInterval = 200 * time.Millisecond
+	testInterval = 2 * time.Second // the generator uses real sockets, and must outlast a busy machine's stalls
 	victim       = "10.0.0.7"
 )
 
@@ -59,9 +56,6 @@ func rejectBeats(nodes int) func(*fakeCluster) {
 	}
 }
 
-// stalled matches the results of a run in which the machine stalled for a test's short interval.
-var stalled = regexp.MustCompile(`fell behind|when the next was due|renewed in time|was not pushed|pushed unchanged|registered only`)
-
 func TestHeartbeatVerdicts(t *testing.T) {
 	const instances = 25
 	var cases sync.WaitGroup // they only wait, so all run at once
@@ -91,7 +85,7 @@ func TestHeartbeatVerdicts(t *testing.T) {
 			c.intercept = atBeat(func(http.ResponseWriter, string) bool {
 				c.mu.Unlock()
 				defer c.mu.Lock()
-				time.Sleep(2 * c.interval)
+				time.Sleep(2 * testInterval)
 				return false
 			})
 		}, `exit 1: the server did not keep up: \d+ heartbeats had no response`, 0},
@@ -99,30 +93,20 @@ func TestHeartbeatVerdicts(t *testing.T) {
 		{"no timeouts", func(c *fakeCluster) { c.immortal = true }, `exit 3: .*without heartbeats stayed healthy`, 0},
 	} {
 		test := func(t *testing.T) {
-			var c *fakeCluster
-			interval := testInterval
-			proctest.Eventually(t, proctest.Timeout, "a run without a stall", func() error {
-				c = newFakeCluster(t)
-				c.mu.Lock()
-				c.interval = interval
-				tt.fault(c)
-				c.mu.Unlock()
-				b := heartbeatBench{
-					Options:    Options{Servers: []string{strings.Join(c.addrs, ",")}, Instances: instances, Connections: 4, Time: 6 * interval},
-					perService: 10, interval: interval,
-				}
-				var out strings.Builder
-				err := b.onTarget(t.Context(), &out, io.Discard, func(ctx context.Context, s target) error { return b.run(ctx, s, &out, io.Discard) })
-				fmt.Fprintf(&out, "exit %d: %v", ExitCode(err), err)
-				if regexp.MustCompile("(?s)" + tt.want).MatchString(out.String()) {
-					return nil
-				}
-				if !stalled.MatchString(out.String()) {
-					t.Fatalf("want %s:\n%s", tt.want, &out)
-				}
-				interval *= 2 // a busy machine would stall the next run too
-				return errors.New(out.String())
-			})
+			c := newFakeCluster(t)
+			c.mu.Lock()
+			tt.fault(c)
+			c.mu.Unlock()
+			b := heartbeatBench{
+				Options:    Options{Servers: []string{strings.Join(c.addrs, ",")}, Instances: instances, Connections: 4, Time: 6 * testInterval},
+				perService: 10, interval: testInterval,
+			}
+			var out strings.Builder
+			err := b.onTarget(t.Context(), &out, io.Discard, func(ctx context.Context, s target) error { return b.run(ctx, s, &out, io.Discard) })
+			fmt.Fprintf(&out, "exit %d: %v", ExitCode(err), err)
+			if !regexp.MustCompile("(?s)" + tt.want).MatchString(out.String()) {
+				t.Fatalf("want %s:\n%s", tt.want, &out)
+			}
 			if left := c.left(); len(left) > 0 {
 				t.Errorf("left behind: %v", left)
 			}
