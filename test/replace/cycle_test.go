@@ -270,15 +270,13 @@ func (c *cycle) command(n *javatest.Node, args ...string) string {
 	if args[0] == "return" {
 		defer deprioritizeInBackground(c.t, n)()
 	}
-	for try, flags := range [][]string{nil, nil, {"--force"}} {
+	for _, flags := range [][]string{nil, nil, {"--force"}} {
 		cmd := launch(c.t, n, nil, slices.Concat(args, flags)...)
 		err := cmd.wait()
 		if err == nil {
 			return cmd.printed()
 		}
-		if try > 0 || !tooBusy(cmd.printed()) {
-			c.t.Errorf("%s of %s: %v", args[0], n.Addr, err)
-		}
+		c.t.Errorf("%s of %s: %v", args[0], n.Addr, err)
 	}
 	c.t.FailNow()
 	return ""

@@ -41,17 +41,9 @@ func script(t *testing.T, n *javatest.Node, name string, args ...string) {
 		if err == nil {
 			return
 		}
-		if !tooBusy(string(out)) {
-			t.Errorf("%s of %s: %v", name, n.Addr, err)
-		}
+		t.Errorf("%s of %s: %v", name, n.Addr, err)
 	}
 	t.Fatalf("%s of %s keeps failing", name, n.Addr)
-}
-
-// tooBusy reports whether a command has left the last Java node running because its pause would have been
-// too long. That is right on a starved machine.
-func tooBusy(output string) bool {
-	return strings.Contains(output, "did not get the last writes within")
 }
 
 // upgradeManually stops a Java node, unpacks Nactor and starts it. With unpackFirst, Nactor's script
