@@ -57,21 +57,40 @@ func sameView(a, b *naming.View) bool {
 		})
 }
 
-// Records and registrations may be interleaved in any order. The result always equals the view of a
-// reference node that loaded all records at startup.
-func TestApplyAndMergeCommute(t *testing.T) {
+// withoutStoredHealth returns a view in which all persistent instances have the same health state.
+func withoutStoredHealth(v *naming.View) *naming.View {
+	if v == nil {
+		return nil
+	}
+	out := &naming.View{Meta: v.Meta, Overrides: v.Overrides}
+	for _, in := range v.Instances {
+		if !in.Ephemeral {
+			in = new(*in)
+			in.Healthy, in.HealthTime = true, 0
+		}
+		out.Instances = append(out.Instances, in)
+	}
+	return out
+}
+
+// Records and registrations may be interleaved in any order. The result equals the view of a reference
+// node that loaded all records at startup, except in the health of persistent instances. That commutes
+// only if the records agree on it and all results are later; TestStoredAndReplicatedHealth has the rest.
+func TestApplyAndMergeCommuteExceptStoredHealth(t *testing.T) {
 	randtest.Check(t, func(t *rapid.T) {
 		model := rapid.SampledFrom([]naming.DataModel{naming.V1, naming.V2}).Draw(t, "data model")
 		records, all := drawRecords(t), drawRegistrations(t)
-		// Health does not commute with a later record, or with one that changes it: see health_test.go.
-		for i, r := range records {
-			if records[i].Time = 1; r.Instance != nil {
-				r.Instance.Healthy = r.Addr.IP != "1.1.1.2"
+		healthCommutes := rapid.Bool().Draw(t, "results are later than records")
+		if healthCommutes {
+			for i, r := range records {
+				if records[i].Time = 1; r.Instance != nil {
+					r.Instance.Healthy = r.Addr.IP != "1.1.1.2"
+				}
 			}
-		}
-		for i, r := range all {
-			if !r.Ephemeral {
-				all[i].HealthTime++
+			for i, r := range all {
+				if !r.Ephemeral {
+					all[i].HealthTime++
+				}
 			}
 		}
 		ledger := namingtest.Ledger{}
@@ -95,7 +114,11 @@ func TestApplyAndMergeCommute(t *testing.T) {
 			r.checkConsistent(t)
 			checkSame := func(what string) {
 				t.Helper()
-				if !sameView(r.View(key), reference.View(key)) || r.Checksum(key.Partition()) != reference.Checksum(key.Partition()) {
+				same := sameView(withoutStoredHealth(r.View(key)), withoutStoredHealth(reference.View(key)))
+				if healthCommutes {
+					same = sameView(r.View(key), reference.View(key)) && r.Checksum(key.Partition()) == reference.Checksum(key.Partition())
+				}
+				if !same {
 					t.Fatalf("%s: listed %s\nwant %s", what, r.listed(), reference.listed())
 				}
 			}
