@@ -50,8 +50,8 @@ func TestConformance(t *testing.T) {
 					}
 				}
 			}
-			namingtest.Run(t, func(*testing.T) namingtest.Rig {
-				return namingtest.Rig{Registry: n, Reader: n.Views, Model: model, Advance: advance}
+			namingtest.Run(t, model, func(*testing.T) namingtest.Rig {
+				return namingtest.Rig{Registry: n, Reader: n.Views, Advance: advance}
 			})
 		})
 	}

@@ -14,36 +14,30 @@ import (
 type Rig struct {
 	naming.Registry
 	naming.Reader
-	Model Model // the serving data model
 
-	// Advance moves the implementation's clock forward and returns once the effects are visible. If
-	// it is nil, cases that need it are skipped.
+	// Advance moves the implementation's clock forward and returns once the effects are visible.
 	Advance func(time.Duration)
 }
 
-// Run runs the conformance suite. start is called once per case and may return the same rig each
+// Run runs the cases for the serving data model. start is called once per case and may return the same rig each
 // time, because each case uses its own namespace.
-func Run(t *testing.T, start func(t *testing.T) Rig) {
+func Run(t *testing.T, model Model, start func(t *testing.T) Rig) {
 	for i, b := range behaviors() {
+		if b.model != 0 && b.model != model {
+			continue
+		}
 		t.Run(b.name, func(t *testing.T) {
 			r := start(t)
-			if b.model != 0 && b.model != r.Model {
-				t.Skipf("only for %v", b.model)
-			}
-			if b.needsClock && r.Advance == nil {
-				t.Skip("the rig has no fake clock")
-			}
-			b.run(&suite{T: t, Rig: r, key: naming.Key{Namespace: fmt.Sprintf("conformance-%d", i), Group: "DEFAULT_GROUP", Name: "s"}})
+			b.run(&suite{T: t, Rig: r, Model: model, key: naming.Key{Namespace: fmt.Sprintf("conformance-%d", i), Group: "DEFAULT_GROUP", Name: "s"}})
 		})
 	}
 }
 
 // behavior is one case of the suite.
 type behavior struct {
-	name       string
-	model      Model // 0 means both
-	needsClock bool
-	run        func(*suite)
+	name  string
+	model Model // 0 means both
+	run   func(*suite)
 }
 
 func behaviors() []behavior {
@@ -58,7 +52,8 @@ func behaviors() []behavior {
 type suite struct {
 	*testing.T
 	Rig
-	key naming.Key
+	Model Model
+	key   naming.Key
 }
 
 // do executes a command that must succeed.

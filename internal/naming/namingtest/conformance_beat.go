@@ -49,7 +49,7 @@ var beatBehaviors = []behavior{
 		s.do(naming.Beat{Addr: in.Addr()})
 		s.want("healthy after a beat", s.only().Healthy, true)
 	}},
-	{name: "unhealthy after 15 s, gone after 30 s", needsClock: true, run: func(s *suite) {
+	{name: "unhealthy after 15 s, gone after 30 s", run: func(s *suite) {
 		s.do(naming.Register{Instance: ephemeral("1.1.1.1")})
 		s.Advance(14_900 * ms)
 		s.want("healthy after 14.9 s", s.only().Healthy, true)
@@ -61,7 +61,7 @@ var beatBehaviors = []behavior{
 		s.count(0)
 		s.want("known after 30.1 s", s.do(naming.Beat{Addr: addr("1.1.1.1")}).Known, false)
 	}},
-	{name: "an instance whose beats arrive in time is healthy", needsClock: true, run: func(s *suite) {
+	{name: "an instance whose beats arrive in time is healthy", run: func(s *suite) {
 		s.do(naming.Register{Instance: ephemeral("1.1.1.1")})
 		for range 20 {
 			s.Advance(14_500 * ms)
@@ -69,7 +69,7 @@ var beatBehaviors = []behavior{
 			s.do(naming.Beat{Addr: addr("1.1.1.1")})
 		}
 	}},
-	{name: "a beat revives an unhealthy instance", needsClock: true, run: func(s *suite) {
+	{name: "a beat revives an unhealthy instance", run: func(s *suite) {
 		s.do(naming.Register{Instance: ephemeral("1.1.1.1")})
 		s.Advance(20 * time.Second)
 		s.want("healthy", s.only().Healthy, false)
@@ -77,21 +77,21 @@ var beatBehaviors = []behavior{
 		s.Advance(14_900 * ms)
 		s.want("healthy after a beat", s.only().Healthy, true)
 	}},
-	{name: "registering again counts as a heartbeat", needsClock: true, run: func(s *suite) {
+	{name: "registering again counts as a heartbeat", run: func(s *suite) {
 		s.do(naming.Register{Instance: ephemeral("1.1.1.1")})
 		s.Advance(10 * time.Second)
 		s.do(naming.Register{Instance: ephemeral("1.1.1.1")})
 		s.Advance(10 * time.Second)
 		s.want("healthy", s.only().Healthy, true)
 	}},
-	{name: "an operator's change does not count as a heartbeat", needsClock: true, run: func(s *suite) {
+	{name: "an operator's change does not count as a heartbeat", run: func(s *suite) {
 		s.do(naming.Register{Instance: ephemeral("1.1.1.1")})
 		s.Advance(14 * time.Second)
 		s.do(naming.Update{Addr: addr("1.1.1.1"), Ephemeral: true, Override: naming.Override{Weight: 2, Enabled: true}})
 		s.Advance(1100 * ms)
 		s.want("healthy", s.only().Healthy, false)
 	}},
-	{name: "an instance may set its own timeouts", needsClock: true, run: func(s *suite) {
+	{name: "an instance may set its own timeouts", run: func(s *suite) {
 		quick, slow := ephemeral("1.1.1.1"), ephemeral("2.2.2.2")
 		quick.Metadata = md(naming.MetaBeatTimeout, "3000", naming.MetaDeleteTimeout, "6000")
 		slow.Metadata = md(naming.MetaBeatTimeout, "60000", naming.MetaDeleteTimeout, "90000")
@@ -108,7 +108,7 @@ var beatBehaviors = []behavior{
 		s.Advance(30 * time.Second)
 		s.count(0)
 	}},
-	{name: "an operator may set an instance's timeouts", needsClock: true, run: func(s *suite) {
+	{name: "an operator may set an instance's timeouts", run: func(s *suite) {
 		s.do(naming.Register{Instance: ephemeral("1.1.1.1")})
 		s.do(naming.EditMetadata{Metadata: md(naming.MetaBeatTimeout, "3000"), Targets: []naming.Addr{addr("1.1.1.1")}})
 		s.Advance(3100 * ms)
@@ -117,7 +117,7 @@ var beatBehaviors = []behavior{
 		s.Advance(100 * ms)
 		s.count(0)
 	}},
-	{name: "enableClientBeat=true keeps an instance without beats", needsClock: true, run: func(s *suite) {
+	{name: "enableClientBeat=true keeps an instance without beats", run: func(s *suite) {
 		in := ephemeral("1.1.1.1")
 		in.Metadata = md(naming.MetaClientBeat, "true")
 		s.do(naming.Register{Instance: in})

@@ -128,7 +128,7 @@ var instanceBehaviors = []behavior{
 			s.Fatal("a published view was modified")
 		}
 	}},
-	{name: "a persistent instance never expires", needsClock: true, run: func(s *suite) {
+	{name: "a persistent instance never expires", run: func(s *suite) {
 		s.do(naming.Register{Instance: persistent("1.1.1.1")})
 		s.Advance(time.Hour)
 		s.want("healthy", s.only().Healthy, true)

@@ -22,7 +22,7 @@ var operatorBehaviors = []behavior{
 		s.want("weight", s.only().Weight, 7)
 		s.want("metadata", s.only().Metadata, md("k", "1", "note", "x"))
 	}},
-	{name: "an override survives a short absence", model: V2, needsClock: true, run: func(s *suite) {
+	{name: "an override survives a short absence", model: V2, run: func(s *suite) {
 		s.putThenRegister()
 		s.do(naming.Deregister{Addr: addr("1.1.1.1"), Ephemeral: true})
 		s.Advance(50 * time.Second)

@@ -94,7 +94,7 @@ var serviceBehaviors = []behavior{
 		s.wantError(naming.Register{Instance: ephemeral("1.1.1.1")}, errdefs.KindInvalid,
 			"dom name can only have these characters: 0-9a-zA-Z-._:, current: DEFAULT_GROUP@@ä")
 	}},
-	{name: "an empty service expires after a minute", needsClock: true, run: func(s *suite) {
+	{name: "an empty service expires after a minute", run: func(s *suite) {
 		s.do(naming.Register{Instance: ephemeral("1.1.1.1")})
 		s.do(naming.Deregister{Addr: addr("1.1.1.1"), Ephemeral: true})
 		s.Advance(59 * time.Second)

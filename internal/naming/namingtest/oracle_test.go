@@ -10,9 +10,9 @@ import (
 func TestConformance(t *testing.T) {
 	for _, m := range []Model{V1, V2} {
 		t.Run(m.String(), func(t *testing.T) {
-			Run(t, func(*testing.T) Rig {
+			Run(t, m, func(*testing.T) Rig {
 				o := NewOracle(m)
-				return Rig{Registry: o, Reader: o, Model: m, Advance: o.Advance}
+				return Rig{Registry: o, Reader: o, Advance: o.Advance}
 			})
 		})
 	}
@@ -21,7 +21,7 @@ func TestConformance(t *testing.T) {
 // The suite must also pass when all cases share one rig.
 func TestConformanceOnOneRig(t *testing.T) {
 	o := NewOracle(V2)
-	Run(t, func(*testing.T) Rig { return Rig{Registry: o, Reader: o, Model: V2, Advance: o.Advance} })
+	Run(t, V2, func(*testing.T) Rig { return Rig{Registry: o, Reader: o, Advance: o.Advance} })
 }
 
 func TestOracleSettings(t *testing.T) {
