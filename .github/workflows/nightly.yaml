@@ -33,3 +33,14 @@ jobs:
       - run: .ci/run ci-full # installs what is missing, then make ci-full
       - run: make vulncheck
         if: ${{ !cancelled() }}
+
+  fresh-seeds:
+    runs-on: ubuntu-latest
+    timeout-minutes: 90
+    steps:
+      - uses: actions/checkout@v5
+      - uses: actions/setup-go@v6
+        with:
+          go-version: "1.26"
+          check-latest: true
+      - run: make sim SEEDS=300 SEED=$((1000000 + 300 * GITHUB_RUN_NUMBER)) # a rerun repeats them

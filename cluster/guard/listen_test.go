@@ -267,7 +267,6 @@ func TestAddresses(t *testing.T) {
 	})
 }
 
-
 // 500 idle connections do not lock out a peer, hold a bounded number of goroutines, and are closed
 // with the listener.
 func TestHalfOpen(t *testing.T) {

@@ -27,8 +27,8 @@ type row struct {
 }
 
 const (
-	passed  = "pass"
-	failed  = "FAIL"
+	passed = "pass"
+	failed = "FAIL"
 	// measured is the status of a measurement that has no limit.
 	measured = "measured"
 )
@@ -49,7 +49,6 @@ func (tb *table) expect(t testing.TB, ok bool, fault, what, measured, limit stri
 	}
 	tb.add(r)
 }
-
 
 func (tb *table) print(w io.Writer) {
 	tb.mu.Lock()

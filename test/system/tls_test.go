@@ -74,4 +74,3 @@ func TestTLS(t *testing.T) {
 		t.Errorf("%v %s", err, out)
 	}
 }
-
