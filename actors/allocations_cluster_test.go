@@ -11,7 +11,6 @@ import (
 
 	"nactor/actors"
 	"nactor/actors/actorstest"
-	"nactor/cluster/protocol"
 	"nactor/internal/naming"
 )
 
@@ -22,8 +21,6 @@ type transport struct {
 	inboxes map[string]map[string]func(string, proto.Message)
 	busy    chan struct{} // capacity 1: one message at a time
 }
-
-func (w transport) Protocol() int { return protocol.Supported().Last }
 
 func (w transport) Send(to, inbox string, message proto.Message) {
 	decoded := message.ProtoReflect().New().Interface()

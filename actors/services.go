@@ -29,9 +29,6 @@ type Peers interface {
 	// Send sends a message to an inbox of another node. It does not block, and the message may be
 	// lost.
 	Send(to, inbox string, message proto.Message)
-	// Protocol returns the protocol version that the cluster currently uses. Messages introduced by
-	// a later version must not be sent; package nactor/cluster/protocol lists the versions.
-	Protocol() int
 }
 
 // Log is the replicated store of a cluster. Package quorum implements it.
@@ -145,9 +142,6 @@ func NewServices(cfg Config) *Services {
 
 // Send implements [Peers], with routes around broken links.
 func (s *Services) Send(to, inbox string, message proto.Message) { s.Mesh.Send(to, inbox, message) }
-
-// Protocol implements [Peers].
-func (s *Services) Protocol() int { return s.cfg.Peers.Protocol() }
 
 // NewVersion returns a version later than any that this node has seen.
 func (s *Services) NewVersion() naming.Version { return s.time.Next() }

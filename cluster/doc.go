@@ -36,16 +36,15 @@
 // same. It saves each set first, and with --bootstrap-expect a later set contains the earlier ones
 // and a node that it was told to join. The rule and its proof are in
 // persistence/voters/bootstrap.go. The price is that a node that dies in the middle must come back,
-// or be replaced at its address. Nodes of protocol version 4 announce nothing, and count as
-// agreeing to a member list. Nodes that cannot be reached cannot object: an empty seed and enough
-// other empty nodes form a new store if no old member finds them within 3 s.
+// or be replaced at its address. Nodes that cannot be reached cannot object: an empty seed and
+// enough other empty nodes form a new store if no old member finds them within 3 s.
 //
 // # Why gossip can share the raft port
 //
 // Nacos has no gossip port, so its layouts leave no room for one: 8848 + 1002 is the gRPC port of
 // 8850. Only TCP collides, so the node keeps its gossip address and its UDP socket, and a tag sends
 // streams to its raft port (package gossipport). It still takes the TCP port when that is free,
-// because nodes of protocol version 4 know no other, and releases it when a neighbor asks.
+// because a node that joins tries it first, and releases it when a neighbor asks.
 //
 // # Three failure detectors
 //

@@ -12,11 +12,10 @@ const OriginalCluster = "original"
 // Lineage is what a node's store knows about who shares its data. Gossip joins whatever has the
 // cluster key, so the membership may include nodes of other stores.
 type Lineage struct {
-	Store   string                 // the store's id; "" if it knows none yet
-	Knows   func(id string) bool   // whether a node is, or was, a member of the store
-	Single  bool                   // the store has one voter
-	Lagging bool                   // Knows may lack members that joined while this node was down
-	IsSeed  func(addr string) bool // whether this node was told to join an address that is no voter's
+	Store  string                 // the store's id; "" if it knows none yet
+	Knows  func(id string) bool   // whether a node is, or was, a member of the store
+	Single bool                   // the store has one voter
+	IsSeed func(addr string) bool // whether this node was told to join an address that is no voter's
 }
 
 // hasData reports whether a member has announced that it belongs to a store.
@@ -28,13 +27,11 @@ func (m *Member) storeName() string { return cmp.Or(m.Store, m.Cluster) }
 // foreignTest returns the test for members of another store than local's. It goes by store ids, and
 // where a node has none, by whether the store knows it.
 func (l *Lineage) foreignTest(local *Member, all map[string]*Member) func(*Member) bool {
-	own, trustsOld := l.Store, false
+	own := l.Store
 	isNew := !l.Knows(local.ID) // it has yet to receive the log, and so knows no members
 	for _, id := range slices.Sorted(maps.Keys(all)) {
 		if m := all[id]; l.Knows(id) {
 			own = cmp.Or(own, m.Store)
-			// A member that runs 0.3.0 accepts other such nodes anyway, and one may be the leader.
-			trustsOld = trustsOld || l.Lagging && m.Present() && m.Unidentified()
 		}
 	}
 	return func(m *Member) bool {
@@ -46,7 +43,7 @@ func (l *Lineage) foreignTest(local *Member, all map[string]*Member) func(*Membe
 		case m.Store != "":
 			return m.Store != own && !(isNew && own == "")
 		}
-		return !isNew && !l.Knows(m.ID) && !(trustsOld && m.Unidentified())
+		return !isNew && !l.Knows(m.ID)
 	}
 }
 
@@ -71,7 +68,7 @@ func (s *storeGroup) add(m *Member, named bool) {
 	}
 }
 
-// compareAge orders the older store first. IsSeed and ids from 0.3.0 are the shorter ones.
+// compareAge orders the older store first. Names without a time of creation are shorter, and older.
 func (s *storeGroup) compareAge(o *storeGroup) int {
 	return cmp.Or(cmp.Compare(len(s.store), len(o.store)), cmp.Compare(s.store, o.store))
 }

@@ -15,7 +15,6 @@ import (
 //	upper   it is serving
 //	k, l    the first node knows it as a member, or lists it; a node with data knows itself
 //	d, r    it is down, or removed
-//	z       the first node has not caught up
 func storeView(nodes string) (*Members, []*Member) {
 	var all []*Member
 	l, flags := &Lineage{}, map[string]string{}
@@ -43,7 +42,7 @@ func storeView(nodes string) (*Members, []*Member) {
 		flags[m.ID], flags[m.Addr()] = text[1:], text[1:]
 		all = append(all, m)
 	}
-	l.Store, l.Lagging = all[0].Store, strings.Contains(flags["0"], "z")
+	l.Store = all[0].Store
 	l.Single = !strings.Contains(nodes, "k")
 	l.Knows = func(id string) bool { return strings.Contains(flags[id], "k") || id == "0" && all[0].hasData() }
 	l.IsSeed = func(addr string) bool { return strings.Contains(flags[addr], "l") }
@@ -77,16 +76,13 @@ func TestStoresDoNotMerge(t *testing.T) {
 		{"a serving cluster that lists a smaller one", "B B B Al Al", "...xx", false},
 		{"the members that a recovery has removed", "b alr alr", ".xx", false},
 
-		{"members without an id", "A Ok nk", "...", false},
-		{"strangers without an id", "A A O N", "..xx", false},
+		{"members without an id", "A Nk nk", "...", false},
+		{"strangers without an id", "A A N N", "..xx", false},
 		{"a voter that has joined another store", "A A Bk", "..x", false},
 		{"a node that was down when the id was given", "n Ak A B", "...x", false},
 		{"two clusters that have no id yet", "n nk nl nl nl", "..xxx", false},
-		{"a leader of 0.3.0 that joined while this node was down", "nz Ok O", "...", false},
-		{"the same, once this node knows all members", "N Ok O", "..x", false},
-		{"the same, if no member runs 0.3.0", "az Ak O", "..x", false},
 
-		{"an empty node joins a cluster that is being upgraded", "e O O A", "....", false},
+		{"an empty node joins a cluster whose id is new", "e N N A", "....", false},
 		{"an empty node prefers the listed store", "e A A bl", ".xx.", false},
 		{"then the serving one", "e al Bl", ".x.", false},
 		{"then the older one", "e Bl Al", ".x.", false},
@@ -123,9 +119,9 @@ func TestForeignNodeDoesNotLowerTheProtocol(t *testing.T) {
 	}
 }
 
-// A recovery keeps the records of the old members, and 0.3.0 announces its id as the cluster.
+// A recovery keeps the records of the old members, and announces its id as the cluster.
 func TestRecoveredStoreRejectsKnownMember(t *testing.T) {
-	_, all := storeView("A O O")
+	_, all := storeView("A N N")
 	all[0].Cluster, all[2].Cluster = all[0].Store, all[0].Store
 	all[2], _ = parseMember("2", all[2].tags())
 	all[2].Status = Alive

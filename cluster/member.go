@@ -58,7 +58,7 @@ type Member struct {
 	Tunneled          bool            // it accepts gossip streams on its raft port instead of its gossip port
 	DoubleWriteClosed bool            // it knows that double write is closed, so 1.X nodes are rejected
 	Removed           string          // id of a node that is still running although it was permanently removed
-	Cluster           string          // what 0.3.0 takes for the id of its store; "" if it has no data yet
+	Cluster           string          // [OriginalCluster], or the id of its store after a recovery; "" if it has no data yet
 	Store             string          // id of its store; "" if it knows none
 	Stall             nodestate.Stall // of its replica of the raft store
 	Database          Database
@@ -69,9 +69,6 @@ type Member struct {
 	startID  uint64    // orders the runs of a node; see nextStartID
 	removed  bool      // permanently, from this node's store
 }
-
-// Unidentified reports whether the member runs a release that gives its store no id.
-func (m *Member) Unidentified() bool { return m.Protocols.Last < protocol.StoreIDs }
 
 // Addr returns the member's HTTP address, host:port, by which operators know it.
 func (m *Member) Addr() string { return net.JoinHostPort(m.Host, strconv.Itoa(m.HTTPPort)) }

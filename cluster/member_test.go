@@ -67,14 +67,14 @@ func TestProtocol(t *testing.T) {
 
 // Node c starts beside a and b, and has no version in common with b. All agree that it is excluded.
 func TestIncompatibleProtocols(t *testing.T) {
-	const first, v020, v030, later = "", "1-3", "1-4", "1001-1002"
+	const first, v030, v040, later = "", "1-4", "4-5", "1001-1002"
 	current := protocol.Supported().String()
-	advice := ":1 runs a release before 0.3.0: upgrade through 0.3.0, or restart all nodes at once with the new release"
+	advice := ":1 runs a release before 0.4.0: upgrade through 0.4.0, or restart all nodes at once with the new release"
 	for _, tt := range []struct{ a, b, c, ending string }{
-		{current, current, v020, ". c" + advice},
+		{current, current, v030, ". c" + advice},
 		{current, current, first, ". c" + advice},
-		{v030, current, v020, ". c" + advice},
-		{v030, v020, current, ". b" + advice},
+		{v040, current, v030, ". c" + advice},
+		{v040, v030, current, ". b" + advice},
 		{current, current, later, "Run a release on c:1 that supports one of the other nodes' versions"},
 	} {
 		all := []*Member{

@@ -10,7 +10,6 @@ import (
 	"github.com/asynkron/protoactor-go/actor"
 	"google.golang.org/protobuf/proto"
 
-	"nactor/cluster/protocol"
 	"nactor/internal/sys/errno"
 )
 
@@ -79,14 +78,6 @@ func (c *Cluster) RemoteEndpoint(addr string) string {
 		return ms.Members().RemoteEndpoint(addr)
 	}
 	return addr
-}
-
-// Protocol returns the protocol version that the cluster currently uses; see [Members.Protocol].
-func (c *Cluster) Protocol() int {
-	if ms := c.Membership(); ms != nil {
-		return ms.Members().Protocol()
-	}
-	return protocol.Supported().First
 }
 
 // SetUnresponsive reports to the membership whether a node acknowledges messages; see

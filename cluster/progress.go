@@ -13,7 +13,7 @@ type Database string
 
 // The values of Database.
 const (
-	DatabaseUnknown Database = "" // it has none, has just got it back, or runs 0.3.0, which does not report it
+	DatabaseUnknown Database = "" // it has none, or has just got it back
 	DatabaseUp      Database = "1"
 	DatabaseDown    Database = "0"
 	// DatabaseRestoring means that the database is incomplete or changing wholesale. The member serves
@@ -24,8 +24,8 @@ const (
 	DatabaseVanished Database = "vanished"
 )
 
-// stalls has, for each stall, its gossip tags and its grace period. Nodes of 0.3.0 know all tags but
-// the last. The grace period is how much later the other nodes may report a problem that all have.
+// stalls has, for each stall, its gossip tags and its grace period. The grace period is how much later
+// the other nodes may report a problem that all have.
 var stalls = map[nodestate.Stall]struct {
 	tags  []string
 	grace time.Duration

@@ -19,7 +19,7 @@ func membersWith(words string) (ms *Members, voters []string) {
 			switch c {
 			case "nodb":
 				m.Database = DatabaseDown
-			case "0.3.0":
+			case "unknown":
 				m.Database = DatabaseUnknown
 			case "unready":
 				m.State = Joining
@@ -61,7 +61,7 @@ func TestCompare(t *testing.T) {
 		{"slow slow slow", "", "", ""},
 		{"full full full", "", "", ""},
 		{"nodb nodb nodb", "", "", ""},
-		{"nodb nodb 0.3.0", "", "", ""},
+		{"nodb nodb unknown", "", "", ""},
 		{"noleader unready unready", "", "", ""},
 		{"noleader dead dead", "", "", ""},
 	} {
@@ -115,7 +115,6 @@ func TestStandingWaitsForEvidence(t *testing.T) {
 	})
 }
 
-// Release 0.3.0 sets and reads the tags full, late and nl.
 func TestStallTagsOfThePreviousRelease(t *testing.T) {
 	for tags, want := range map[string]nodestate.Stall{
 		"": nodestate.NoStall, "full": nodestate.Full, "late": nodestate.Behind, "full late": nodestate.FullAndBehind,

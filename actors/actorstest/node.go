@@ -18,7 +18,6 @@ import (
 	"nactor/actors/partitions"
 	"nactor/actors/replica"
 	"nactor/actors/replication"
-	"nactor/cluster/protocol"
 	"nactor/internal/naming"
 )
 
@@ -45,9 +44,6 @@ func (s Send) Send(to, inbox string, message proto.Message) {
 	}
 	s(to, inbox, decoded)
 }
-
-// Protocol implements actors.Peers.
-func (s Send) Protocol() int { return protocol.Supported().Last }
 
 // Start starts the services of a node. Unset fields of cfg default to those of a new node "a". If
 // send is nil, the node is standalone.

@@ -16,7 +16,7 @@ func (v *voter) reasons(state switchover.State) []string {
 	if state.Mode == switchover.V1 {
 		loss := v.Loss()
 		v.twins.logBlocking(loss)
-		if reason := v.lossReason(loss); reason != "" {
+		if reason := lossReason(loss); reason != "" {
 			out = append(out, reason)
 		}
 	}

@@ -1,7 +1,6 @@
 package upgrade
 
 import (
-	"cmp"
 	"context"
 	"errors"
 	"fmt"
@@ -19,7 +18,6 @@ import (
 
 	"nactor/actors/clock"
 	"nactor/actors/service"
-	"nactor/cluster/protocol"
 	"nactor/internal/document"
 	"nactor/internal/errdefs"
 	"nactor/internal/naming"
@@ -44,7 +42,6 @@ type rig struct {
 	history      []switchover.State
 	consent      document.Latest[[]byte]
 	twins        atomic.Pointer[[]naming.Twins] // of the registry
-	protocol     atomic.Int32                   // the negotiated version, if not 0
 	unconfirmed  int                            // the next n writes are applied but not confirmed
 	fail         int                            // the next n writes are rejected
 	fresh        bool                           // a new cluster, without services
@@ -275,7 +272,6 @@ func (n *testNode) Send(to, inbox string, message proto.Message) {
 }
 
 // Protocol implements actors.Peers.
-func (n *testNode) Protocol() int { return cmp.Or(int(n.r.protocol.Load()), protocol.Supported().Last) }
 
 // System implements upgrade.Placement.
 func (n *testNode) System() *actor.ActorSystem { return n.system }

@@ -34,7 +34,7 @@ func (n *Node) Explain(ctx context.Context) (switchover.Explanation, error) {
 	}
 	e, err := n.Upgrade.Explain(ctx)
 	e.Lead, e.Loss = n.Directory.Java.LeadStatus(), n.Upgrade.Loss()
-	for i, m := range e.Members { // set here, because the coordinator may run an older release
+	for i, m := range e.Members {
 		e.Members[i].Java = n.Directory.Java.PeerAt(m.ID) != nil
 	}
 	if err == nil && n.Directory.Java.Existed() && !e.Closed() {

@@ -6,7 +6,6 @@ import (
 	"fmt"
 	"slices"
 
-	"nactor/cluster/protocol"
 	"nactor/internal/document"
 	"nactor/internal/errdefs"
 	"nactor/internal/events"
@@ -51,14 +50,11 @@ func (u *Upgrade) Loss() switchover.Loss {
 
 // lossReason returns why a loss keeps this node from being ready, or "". It names no service,
 // because anyone may read it.
-func (u *Upgrade) lossReason(loss switchover.Loss) string {
-	switch {
-	case loss.Blocking > 0:
-		return fmt.Sprintf("2.0 would hide %d of the instances whose ip:port is in several clusters; see nactor upgrade status", loss.Blocking)
-	case loss.Instances > 0 && u.Peers.Protocol() < protocol.Twins:
-		return fmt.Sprintf("nodes of Nactor 0.3.0 would delete the %d instances that 2.0 hides; upgrade those nodes first", loss.Instances)
+func lossReason(loss switchover.Loss) string {
+	if loss.Blocking == 0 {
+		return ""
 	}
-	return ""
+	return fmt.Sprintf("2.0 would hide %d of the instances whose ip:port is in several clusters; see nactor upgrade status", loss.Blocking)
 }
 
 // AcceptLoss lets the next switch hide the twins that exist now, and returns them. Twins that appear

@@ -6,7 +6,6 @@ import (
 	"testing"
 	"time"
 
-	"nactor/cluster/protocol"
 	"nactor/internal/errdefs"
 	"nactor/internal/events"
 	"nactor/internal/naming"
@@ -112,10 +111,7 @@ func TestAcceptLoss(t *testing.T) {
 			t.Errorf("the loss is %+v", loss)
 		}
 
-		r.protocol.Store(protocol.Twins - 1)
 		r.acceptLoss(2)
-		r.expectBlocked(0, "0.3.0 would delete the 2 instances")
-		r.protocol.Store(0)
 		r.awaitDecision(switchTime, 1, switchover.V2)
 		r.expectLogged("an operator accepted that", 2)
 

@@ -152,7 +152,7 @@ func (d *Directory) VoterIDs() (ids []string) {
 // Lineage returns what tells the nodes of this node's store from others.
 func (d *Directory) Lineage() *cluster.Lineage {
 	return &cluster.Lineage{
-		Store: d.Raft.StoreID(), Knows: d.Raft.Knows, Single: len(d.Raft.Peers()) == 1, Lagging: !d.Raft.CaughtUp(), IsSeed: d.isSeed,
+		Store: d.Raft.StoreID(), Knows: d.Raft.Knows, Single: len(d.Raft.Peers()) == 1, IsSeed: d.isSeed,
 	}
 }
 
@@ -164,7 +164,7 @@ func (d *Directory) isSeed(addr string) bool {
 	})
 }
 
-// ClusterID returns the ID that 0.3.0 expects of this node's store, or "" if it has no data yet.
+// ClusterID returns this node's [cluster.Member.Cluster].
 func (d *Directory) ClusterID() string {
 	if !d.Raft.EverHadLeader() {
 		return ""

@@ -4,8 +4,7 @@
 //
 // # Version history
 //
-//	1-3  releases before 0.3.0; no longer supported
-//	4    0.3.0: a connection's instances are replicated as one publication
+//	1-4  releases before 0.4.0; no longer supported
 //	5    0.4.0: the switch to 2.0 hides twins instead of deleting them; every store has an id
 //
 // # Adding or changing a message
@@ -17,7 +16,7 @@
 //     number of [spoken]. Describe the change in the history.
 //   - Send the new message only while the negotiated version, [nactor/cluster.Members.Protocol], is
 //     at least that one; otherwise send the old message. Check on every send, because an older node
-//     may join at any time. Actors use [nactor/actors.Peers].
+//     may join at any time.
 //   - Accept both messages, whatever the negotiated version is.
 //   - Retry until acknowledged, as with all messages: one sent to a node that has just been
 //     downgraded is lost. Build the message again for each retry.
@@ -37,16 +36,10 @@ import (
 
 // spoken is the range of versions that this binary supports. Tests simulate a later release by
 // overriding it: go build -ldflags '-X nactor/cluster/protocol.spoken=6-7'.
-var spoken = "4-5"
+var spoken = "5-5"
 
 // OldestRelease is the oldest release that has a version in common with this binary.
-const OldestRelease = "0.3.0"
-
-// Twins is the version from which nodes keep an ip:port in several clusters through 2.0 mode.
-const Twins = 5
-
-// StoreIDs is the version from which nodes give their store an id, and announce it.
-const StoreIDs = 5
+const OldestRelease = "0.4.0"
 
 // Supported returns the versions that this binary supports.
 func Supported() Range { return Parse(spoken) }

@@ -52,14 +52,12 @@ func (g Gate) MayCampaign() bool {
 	return gossip != nil && !gossip.MayBeCopy()
 }
 
-// StoreOf returns the id of a node's store, if gossip says that it has this node's data. The id is ""
-// for a node of 0.3.0; a later release announces one as soon as it has a leader.
-func (g Gate) StoreOf(id string) (store string, ok bool) {
-	m := g.find(id)
-	if m == nil || m.Status == cluster.Incompatible {
-		return "", false
+// StoreOf returns the id of a node's store, if gossip says that it has this node's data, or else "".
+func (g Gate) StoreOf(id string) string {
+	if m := g.find(id); m != nil && m.Status != cluster.Incompatible {
+		return m.Store
 	}
-	return m.Store, m.Store != "" || m.Cluster != "" && m.Unidentified()
+	return ""
 }
 
 // CheckPeer returns an error if a node is incompatible and must not exchange raft messages with

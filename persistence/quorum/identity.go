@@ -19,8 +19,8 @@ import (
 
 // A node exchanges messages only with nodes of its own store: those that have the store's id, and
 // those that it knows as members. Node ids are unique and a node never changes its store, so the
-// second test also serves for nodes that have no store id, because they run 0.3.0 or were down when
-// the store got it.
+// second test also serves for nodes that have no store id, because they were down when the store
+// got it.
 
 // identity says which store a replica belongs to.
 type identity struct {
@@ -118,7 +118,7 @@ func (r *Store) hasWritten(id string) bool {
 }
 
 // CheckMembership asks nodes whether they know this one. Until this node has a store id, it forgets those
-// that deny it: a leader of 0.3.0 adds any node that it finds, also one of another store.
+// that deny it: a log of 0.3.0 may have added a node of another store.
 func (r *Store) CheckMembership(ctx context.Context, nodes []Server) {
 	var all sync.WaitGroup
 	for _, s := range nodes {
@@ -164,12 +164,9 @@ func (r *Store) admit(id string) error {
 	if err := r.opt.CheckPeer(id); err != nil || r.opt.StoreOf == nil || r.Knows(id) {
 		return err
 	}
-	theirs, ok := r.opt.StoreOf(id)
-	if !ok {
-		return errors.New("it is not known to belong to this node's cluster")
-	}
+	theirs := r.opt.StoreOf(id)
 	if theirs == "" {
-		return nil
+		return errors.New("it is not known to belong to this node's cluster")
 	}
 	r.binding.Lock()
 	defer r.binding.Unlock()

@@ -17,10 +17,10 @@ import (
 type storeIDs struct{ sync.Map }
 
 func (s *storeIDs) options(o *Options) {
-	o.StoreOf = func(id string) (string, bool) {
+	o.StoreOf = func(id string) string {
 		store, _ := s.Load(id)
-		text, ok := store.(string)
-		return text, ok
+		text, _ := store.(string)
+		return text
 	}
 }
 
@@ -121,7 +121,7 @@ func TestEmptyNodeJoinsOneStore(t *testing.T) {
 	})
 }
 
-// A node that returns with 0.3.0 announces no store id.
+// A node that was down when the store got its id announces none.
 func TestFormerMembersAreKnown(t *testing.T) {
 	t.Parallel()
 	inVirtualTime(t, func(t *testing.T) {
@@ -152,7 +152,7 @@ func TestFormerMembersAreKnown(t *testing.T) {
 	})
 }
 
-// A leader of 0.3.0 adds whatever node it finds.
+// A log of 0.3.0 may have added whatever node its leader found.
 func TestForgetsMemberThatDeniesIt(t *testing.T) {
 	t.Parallel()
 	inVirtualTime(t, func(t *testing.T) {

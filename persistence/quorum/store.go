@@ -55,8 +55,8 @@ type Options struct {
 	// must not block.
 	CheckPeer func(id string) error
 	// StoreOf, if set, restricts this node to the members that it knows, and the nodes for which it
-	// returns true and this store's id, or "" for a node without one. It must not block.
-	StoreOf func(id string) (store string, ok bool)
+	// returns this store's id. It must not block.
+	StoreOf func(id string) string
 	// MemberList, if set, returns the addresses that this node reports to [Store.MemberLists].
 	MemberList func() []string
 	// MayCampaign, if set, reports whether this node may ask others for votes. It must not block.

@@ -190,7 +190,6 @@ const chinese = {
   'the first start of a cluster requires all configured members: waiting for %s': '集群首次启动需要所有列出的节点：正在等待 $1',
   'Java nodes lead this cluster': '此集群由 Java 节点主导',
   '2.0 would hide %d of the instances whose ip:port is in several clusters; see nactor upgrade status': '2.0 将隐藏 $1 个实例，它们的 ip:port 属于多个集群；请查看 nactor upgrade status',
-  'nodes of Nactor 0.3.0 would delete the %d instances that 2.0 hides; upgrade those nodes first': 'Nactor 0.3.0 的节点会删除 2.0 隐藏的 $1 个实例；请先升级这些节点',
   '2.0 lists its ip:port only in cluster %s; ': '2.0 只在集群 $1 中列出它的 ip:port；',
   'an operator accepted that': '管理员已接受',
   'also those that are registered later': '也包括之后注册的实例',
