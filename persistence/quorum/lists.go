@@ -10,7 +10,7 @@ import (
 )
 
 // MemberLists asks nodes for their [Options.MemberList], and returns the lists by node id. Only nodes
-// that respond have an entry. It is empty if the node has no list, and nil if it cannot report it, as in 0.3.0.
+// that respond have an entry. It is empty if the node has no list, and nil if that is too long to report.
 func (r *Store) MemberLists(ctx context.Context, nodes []Server) map[string][]string {
 	ctx, cancel := context.WithTimeout(ctx, r.opt.Timeout/3)
 	defer cancel()

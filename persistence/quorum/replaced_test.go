@@ -42,7 +42,7 @@ func TestFreshNodeAtADeadMembersAddress(t *testing.T) {
 			}
 		}
 		vote()
-		// A leader that runs 0.3.0 sends it the log.
+		// A leader that takes it for the dead node sends it the log.
 		m := &raft.AppendEntriesRequest{RPCHeader: sender.header(), Term: leader.term(), Entries: []*raft.Log{{}}}
 		if err := leader.entry(1, m.Entries[0]); err != nil {
 			t.Fatal(err)

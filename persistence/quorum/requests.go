@@ -19,7 +19,7 @@ const (
 	opApply    = 1 // a command
 	opAddVoter = 2 // id, address
 	opRemove   = 3 // id
-	opPing     = 4 // id; id of the sender, which 0.3.0 neither sends nor reads
+	opPing     = 4 // id; id of the sender
 	opList     = 5 // id; a response continues with addresses, separated by spaces
 
 	statusOK          = 0
@@ -102,10 +102,7 @@ func (r *Store) Serve(ctx context.Context, body []byte) []byte {
 		if id := string(rest.Bytes(entries.MaxNodeID)); rest.Err != nil || id != r.id.Store {
 			return encodeResponse(errdefs.Unavailable("another node, %s, is at that address", r.id.Store))
 		}
-		if from := string(rest.Bytes(entries.MaxNodeID)); from != "" {
-			return encodeResponse(r.servePing(from))
-		}
-		return encodeResponse(nil)
+		return encodeResponse(r.servePing(string(rest.Bytes(entries.MaxNodeID))))
 	}
 	return encodeResponse(errdefs.Invalid("unknown operation %d", body[1]))
 }

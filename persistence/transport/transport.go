@@ -350,7 +350,7 @@ func (t *Transport) send(
 	if err := call(at); err != nil {
 		return err
 	}
-	if len(header.ID) > 0 && raft.ServerID(header.ID) != id { // 0.3.0 acknowledges heartbeats without an id
+	if len(header.ID) > 0 && raft.ServerID(header.ID) != id { // raft's response to TimeoutNow has no id
 		return fmt.Errorf("another node, %.64q, is at %s", header.ID, at)
 	}
 	t.node.OnContact(id)

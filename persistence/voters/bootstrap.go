@@ -33,17 +33,17 @@ const FromList = -1
 // String is the inverse of [ParseIntent].
 func (i Intent) String() string { return fmt.Sprintf("%d,%s,%t", i.Expect, i.Set, i.Done) }
 
-// ParseIntent returns nil if a node announces no intent, as in releases before 0.4.0.
-func ParseIntent(text string) *Intent {
+// ParseIntent returns the zero Intent if a node announces none.
+func ParseIntent(text string) Intent {
 	fields := strings.Split(text, ",")
 	if len(fields) < 3 {
-		return nil
+		return Intent{}
 	}
 	expect, err := strconv.Atoi(fields[0])
 	if err != nil {
-		return nil
+		return Intent{}
 	}
-	return &Intent{Expect: expect, Set: fields[1], Done: fields[2] == "true"}
+	return Intent{Expect: expect, Set: fields[1], Done: fields[2] == "true"}
 }
 
 // Digest identifies a set of voters by their ids. Gossip has no room for the set itself.
@@ -118,14 +118,12 @@ func (c *Cluster) Next(s Start) Step {
 // agreed returns the set to bootstrap with, or nil if there is none yet. last is this node's current
 // promise.
 func (c *Cluster) agreed(s Start, last []Voter) []Voter {
-	digest, agree, silent := Digest(last), 0, 0
+	digest, agree := Digest(last), 0
 	for _, v := range last {
 		switch n := c.node(v.ID); {
 		case v.ID == s.Self:
 			agree++
 		case n == nil || n.Established:
-		case n.Intent == nil:
-			silent++
 		case n.Intent.Set == digest:
 			agree++
 		case n.Intent.Done: // it will never announce last, and may need this node's vote
@@ -134,9 +132,7 @@ func (c *Cluster) agreed(s Start, last []Voter) []Voter {
 			}
 		}
 	}
-	// Nodes of 0.3.0 bootstrap from their lists without a word. As a majority they elect a leader by
-	// themselves, which adds this node; otherwise they need its vote.
-	if agree+silent == len(last) && silent <= agree {
+	if agree == len(last) {
 		return last
 	}
 	return nil
@@ -167,8 +163,6 @@ func (c *Cluster) chooseExpected(s Start, last []Voter) (step Step) {
 		switch {
 		case !n.up():
 			continue
-		case n.Intent == nil:
-			return waiting("waiting for %s to bootstrap the cluster from a member list: its release has no --bootstrap-expect", n.Address)
 		case n.Intent.Expect == FromList:
 			return waiting("waiting for %s to bootstrap the cluster from its member list: it has no --bootstrap-expect", n.Address)
 		case expect == 0:
@@ -210,7 +204,7 @@ func (c *Cluster) disagreement(s Start, set []Voter) string {
 		case n == nil || !n.up():
 			return fmt.Sprintf("%s stopped while the cluster was bootstrapping: start it again, "+
 				"or empty the data directories of all nodes", c.Address(v.Addr))
-		case n.Intent == nil || n.Intent.Set == digest:
+		case n.Intent.Set == digest:
 		case n.Intent.Done:
 			return fmt.Sprintf("%s has bootstrapped with other nodes: waiting to be added; "+
 				"if those are gone, empty its data directory", n.Address)

@@ -29,7 +29,7 @@ type founder struct {
 
 func (f *founder) announce() {
 	n := newNode(f.id, "alive")
-	n.Intent = &Intent{Expect: f.expect, Done: f.store != nil}
+	n.Intent = Intent{Expect: f.expect, Done: f.store != nil}
 	if f.store != nil {
 		n.Intent.Set = Digest(f.store)
 	} else if len(f.promised) > 0 {
@@ -188,7 +188,7 @@ func TestNext(t *testing.T) {
 	}
 	up := func(id string, expect int, promise string) Node {
 		n := newNode(id, "alive")
-		n.Intent = &Intent{Expect: expect}
+		n.Intent = Intent{Expect: expect}
 		if promise != "" {
 			n.Intent.Set = Digest(set(promise))
 		}
@@ -198,7 +198,6 @@ func TestNext(t *testing.T) {
 		edit(&n)
 		return n
 	}
-	old := func(id string) Node { return newNode(id, "alive") }
 	member := func(id, status string) Node { return with(newNode(id, status), func(n *Node) { n.Established = true }) }
 	wipedC := with(up("c2", 3, ""), func(n *Node) { n.Addr, n.Address = "store-c", "c:1" })
 	three := Start{Expect: 3, Seeds: 1, Settled: true}
@@ -218,7 +217,6 @@ func TestNext(t *testing.T) {
 		{"no flag and no seed", Start{Seeds: 1, Unreached: []string{"x"}}, nil, "cannot reach x to join its cluster; to start a new cluster, give every node --bootstrap-expect"},
 		{"another value", three, []Node{b, c, up("d", 5, "")}, "d:1 has --bootstrap-expect 5, and another node has 3"},
 		{"a node with a list", three, []Node{b, c, up("d", FromList, "")}, "waiting for d:1 to bootstrap"},
-		{"a node of 0.3.0", three, []Node{b, c, old("d")}, "its release has no --bootstrap-expect"},
 		{"one of two seeds is down", Start{Expect: 3, Seeds: 2, Unreached: []string{"x"}, Settled: true}, []Node{b, c}, "promise a b c"},
 		{"enough seeds are down for a store", Start{Expect: 1, Seeds: 2, Unreached: []string{"x"}, Settled: true}, nil, "waiting for x"},
 		{"a store exists", three, []Node{b, c, member("d", "alive")}, WaitingToBeAdded},
@@ -228,8 +226,6 @@ func TestNext(t *testing.T) {
 		{"a promised node was wiped", promised, []Node{b, wipedC}, "promise a b c2"},
 		{"lists differ", listed, []Node{up("b", FromList, "a b c"), up("c", FromList, "a b c d")}, "waiting for c:1 to announce the same initial voters: give all nodes the same member list"},
 		{"a listed node is dead", listed, []Node{up("b", FromList, ""), with(c, func(n *Node) { n.Status = "failed" })}, "requires all configured members: waiting for c:1"},
-		{"0.3.0 needs this node's vote", listed, []Node{up("b", FromList, "a b c"), old("c")}, "bootstrap a b c"},
-		{"0.3.0 has the majority", listed, []Node{old("b"), old("c")}, WaitingToBeAdded},
 	} {
 		tt.start.Self = "a"
 		step := newCluster(append([]Node{up("a", tt.start.Expect, "")}, tt.others...)...).Next(tt.start)

@@ -13,7 +13,7 @@ import (
 const ClusterDocument = "cluster-id"
 
 // StoreDocument is the name of the document with the id of a cluster that was never recovered. A
-// running cluster cannot write [ClusterDocument]: nodes of 0.3.0 would reject the members that
+// running cluster cannot write [ClusterDocument]: its nodes would reject the members that
 // have not applied it yet.
 const StoreDocument = "store-id"
 

@@ -28,7 +28,7 @@ func TestScalingInByLists(t *testing.T) {
 		{"one of four has left, and a list is unknown", "a:alive:abc b:alive:abc c:alive d:left", 0, time.Minute, ""},
 		{"it is suspect", "a:alive:ab b:alive:ab c:suspect", 0, time.Minute, ""},
 		{"it speaks another protocol version", "a:alive:ab b:alive:ab c:apart", 0, time.Minute, ""},
-		{"a member has no list, or runs 0.3.0", "a:alive:ab b:alive c:left", 0, time.Minute, ""},
+		{"a member has no list", "a:alive:ab b:alive c:left", 0, time.Minute, ""},
 		{"each lists only the seed", "a:alive:a b:alive:ab c:left", 0, time.Minute, ""},
 		{"a Java node or an alias is listed", "a:alive:abx b:alive:abx c:left", 0, time.Minute, ""},
 		{"the list only names seeds", "a:alive:ab b:alive:ab c:left", 3, time.Minute, ""},

@@ -18,12 +18,12 @@ type Voter struct {
 // Node is a node as the gossip membership sees it.
 type Node struct {
 	Voter
-	Address     string  // the address that operators know it by
-	Status      string  // gossip status: alive, suspect, left, …
-	Leaving     bool    // it is shutting down gracefully
-	Established bool    // it has been in a raft cluster that had a leader
-	Intent      *Intent // nil if it is established, or announces none
-	Excluded    bool    // it must not become a voter
+	Address     string // the address that operators know it by
+	Status      string // gossip status: alive, suspect, left, …
+	Leaving     bool   // it is shutting down gracefully
+	Established bool   // it has been in a raft cluster that had a leader
+	Intent      Intent // zero if it is established
+	Excluded    bool   // it must not become a voter
 }
 
 func (n *Node) up() bool { return n.Status == "alive" }
