@@ -96,7 +96,7 @@ func (a *Querier) Events(ctx context.Context, node string, query []byte) ([]byte
 	return m.GetEvents(), err
 }
 
-// Outages requests another node's report of outages. A node of 0.3.0 responds with nothing.
+// Outages requests another node's report of outages.
 func (a *Querier) Outages(ctx context.Context, node string, query []byte) ([]byte, error) {
 	m, err := One[*actorpb.DiagnosticsAnswer](ctx, a, node, func(id uint64) proto.Message {
 		return &actorpb.DiagnosticsQuery{Id: id, Outages: query}

@@ -24,15 +24,6 @@ func (a *Querier) SubscribersLike(ctx context.Context, like naming.Key, everywhe
 	return all
 }
 
-// SubscribersOn returns up to maxResults of another node's subscriptions in a namespace, or none if it
-// does not respond.
-func (a *Querier) SubscribersOn(ctx context.Context, node, namespace string) (list []naming.Subscription) {
-	All(ctx, a, node, func(id uint64) proto.Message {
-		return &actorpb.SubscribersQuery{Id: id, Like: actorpb.FromKey(naming.Key{Namespace: namespace})}
-	}, func(_ string, m *actorpb.SubscribersAnswer) { list = m.Naming() })
-	return list
-}
-
 // subscribers lists the subscribers of this node.
 func (a *Querier) subscribers(_ context.Context, q *actorpb.SubscribersQuery) *actorpb.SubscribersAnswer {
 	list := a.cfg.Views.SubscribersLike(q.Like.Naming())

@@ -3,7 +3,6 @@ package outage
 import (
 	"path"
 	"regexp"
-	"slices"
 	"strings"
 	"sync"
 	"time"
@@ -101,19 +100,13 @@ func (t *Tracker) Unavailable(key naming.Key, before, after *naming.View) {
 	}
 }
 
-// observedKinds are the kinds of events that Observe needs.
-var observedKinds = []events.Kind{
-	events.InstanceRemoved, events.InstanceUnhealthy, events.InstanceOffline, events.InstanceChanged, events.AdminChange,
-}
-
 // Observe takes an event of this node.
 func (t *Tracker) Observe(e events.Event) {
-	if slices.Contains(observedKinds, e.Kind) {
-		t.observe(e)
+	switch e.Kind {
+	case events.InstanceRemoved, events.InstanceUnhealthy, events.InstanceOffline, events.InstanceChanged, events.AdminChange:
+	default:
+		return
 	}
-}
-
-func (t *Tracker) observe(e events.Event) {
 	key := naming.Key{Namespace: e.Namespace, Group: e.Group, Name: e.Service}
 	weightless := e.Weight != nil && *e.Weight == 0
 	switch {

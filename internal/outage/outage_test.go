@@ -16,7 +16,6 @@ import (
 	"time"
 
 	"nactor/internal/events"
-	"nactor/internal/events/eventstest"
 	"nactor/internal/naming"
 )
 
@@ -34,7 +33,6 @@ type node struct {
 	file        string
 	down        bool
 	unready     bool
-	old         *events.Recorder // set if it runs 0.3.0
 	subscribers []naming.Subscriber
 	conditions  []Condition
 	sent        int // bytes
@@ -74,25 +72,17 @@ func (c *cluster) start(n *node) {
 
 func (n *node) peer(address string) Peer {
 	return Peer{
-		Address: address, Events: n.old.Answer,
-		Ask: func(_ context.Context, q []byte) (response []byte, _ error) {
-			if n.old == nil {
-				response = n.Answer(q)
-			}
+		Address: address,
+		Ask: func(_ context.Context, q []byte) ([]byte, error) {
+			response := n.Answer(q)
 			n.sent += len(response)
 			return response, nil
-		},
-		Subscribers: func(context.Context, string) (list []naming.Subscription) {
-			for _, s := range n.subscribers {
-				list = append(list, naming.Subscription{Key: orders, Subscriber: s})
-			}
-			return list
 		},
 	}
 }
 
 func (c *cluster) running() []*node {
-	return slices.DeleteFunc(slices.Clone(c.nodes), func(n *node) bool { return n.down || n.old != nil })
+	return slices.DeleteFunc(slices.Clone(c.nodes), func(n *node) bool { return n.down })
 }
 
 func (c *cluster) pass(d time.Duration) {
@@ -340,25 +330,6 @@ func TestRestartOfAStandaloneServer(t *testing.T) {
 		if _, err := os.Stat(n.file); !errors.Is(err, os.ErrNotExist) {
 			t.Errorf("the file after the recovery: %v", err)
 		}
-	})
-}
-
-// A node of 0.3.0 owns the service, has its subscriber, and deletes it.
-func TestOldPeer(t *testing.T) {
-	inCluster(t, 3, func(c *cluster) {
-		old := c.nodes[0]
-		old.old, old.subscribers = eventstest.Recorder(c.t), []naming.Subscriber{subscriber("10.1.0.2", "c")}
-		c.pass(2 * time.Second)
-		old.old.Record(removal(orders, "10.0.0.1", events.Lost))
-		c.kill(orders)
-		c.pass(oldPeerEvery + time.Second)
-		c.expect("connection-closed [{10.1.0.2 }]")
-		if missing := c.nodes[1].Status().Missing; !slices.Equal(missing, []string{"127.0.0.1:8848"}) {
-			t.Errorf("missing nodes: %v", missing)
-		}
-		old.old.Record(deletion())
-		c.pass(2 * time.Second)
-		c.expect("none")
 	})
 }
 

@@ -8,26 +8,17 @@ import (
 	"sync"
 	"time"
 
-	"nactor/internal/events"
 	"nactor/internal/naming"
 )
 
-// Peer is another node. Its functions give up by themselves after a few seconds.
+// Peer is another node.
 type Peer struct {
 	Address string
-	// Ask returns what [Tracker.Answer] returns on that node. A node of 0.3.0 returns nothing, and is
-	// asked for its subscribers and events instead.
-	Ask         func(ctx context.Context, query []byte) ([]byte, error)
-	Subscribers func(ctx context.Context, namespace string) []naming.Subscription
-	Events      func(ctx context.Context, query []byte) ([]byte, error)
+	// Ask returns what [Tracker.Answer] returns on that node. It gives up by itself after a few seconds.
+	Ask func(ctx context.Context, query []byte) ([]byte, error)
 }
 
-const (
-	// A node of 0.3.0 scans all its services for the subscribers in each namespace.
-	oldPeerEvery, oldPeerTimeout = 5 * time.Second, 2 * time.Second
-
-	conditionTTL = 30 * time.Second // an overloaded node may miss a few rounds
-)
+const conditionTTL = 30 * time.Second // an overloaded node may miss a few rounds
 
 // peer is what another node has last sent. Its consumers stay for [queryTTL] if it falls silent,
 // because they take a while to move to another node.
@@ -39,10 +30,6 @@ type peer struct {
 
 	conditions  []Condition
 	respondedAt time.Time
-
-	// Of 0.3.0:
-	subscribers map[naming.Key][]naming.Subscriber
-	follow      string
 }
 
 // askPeers returns the responses of the live nodes by address, nil for one that sent none.
@@ -57,11 +44,7 @@ func (t *Tracker) askPeers(ctx context.Context, all bool) map[string][]byte {
 		t.peers[node.Address] = p
 		wg.Go(func() {
 			query, _ := json.Marshal(request{p.version, all}) // cannot fail
-			response, err := node.Ask(ctx, query)
-			if err == nil && len(response) == 0 {
-				t.askOldPeer(ctx, node, p)
-			}
-			responses[i] = response
+			responses[i], _ = node.Ask(ctx, query)            // the node is reported as missing
 		})
 	}
 	wg.Wait()
@@ -72,47 +55,6 @@ func (t *Tracker) askPeers(ctx context.Context, all bool) map[string][]byte {
 	return byAddress
 }
 
-func (t *Tracker) askOldPeer(ctx context.Context, node Peer, p *peer) {
-	timeline := events.Timeline{Peers: func() []events.Peer { return []events.Peer{{Address: node.Address, Ask: node.Events}} }}
-	q := events.Query{Filter: events.Filter{Kinds: observedKinds}, Limit: events.MaxLimit, After: p.follow}
-	if p.follow == "" { // only to get a position
-		q.Since, q.Limit = time.Now(), 1
-	}
-	if page, err := timeline.Search(ctx, q); err == nil && len(page.Missing) == 0 {
-		p.follow = page.Follow
-		for _, e := range page.Events {
-			t.observe(e)
-		}
-	}
-	if time.Since(p.reportedAt) < oldPeerEvery {
-		return
-	}
-	ctx, cancel := context.WithTimeout(ctx, oldPeerTimeout)
-	defer cancel()
-	found := map[naming.Key][]naming.Subscriber{}
-	for namespace := range t.namespaces() {
-		for _, s := range node.Subscribers(ctx, namespace) {
-			found[s.Key] = append(found[s.Key], s.Subscriber)
-		}
-		if ctx.Err() != nil {
-			found = p.subscribers
-			break
-		}
-	}
-	p.version, p.records, p.subscribers, p.reportedAt = 0, nil, found, time.Now()
-}
-
-// namespaces returns those that have a loss.
-func (t *Tracker) namespaces() map[string]bool {
-	t.mu.Lock()
-	defer t.mu.Unlock()
-	set := map[string]bool{}
-	for key := range t.losses {
-		set[key.Namespace] = true
-	}
-	return set
-}
-
 // receive stores the responses, and adds the other nodes to status. It returns those with a current report.
 func (t *Tracker) receive(responses map[string][]byte, status *Status, now time.Time) (reports []*peer) {
 	for address, p := range t.peers {
@@ -120,7 +62,7 @@ func (t *Tracker) receive(responses map[string][]byte, status *Status, now time.
 		var r response
 		switch {
 		case json.Unmarshal(encoded, &r) == nil:
-			p.synced, p.conditions, p.respondedAt, p.follow = r.Synced, r.Conditions, now, ""
+			p.synced, p.conditions, p.respondedAt = r.Synced, r.Conditions, now
 		case live:
 			status.Missing = append(status.Missing, address)
 		case now.Sub(p.reportedAt) > queryTTL:
@@ -155,7 +97,7 @@ func (p *peer) store(r *report, now time.Time) bool {
 		}
 		p.records = records
 	}
-	p.version, p.reportedAt, p.subscribers = r.Version, now, nil
+	p.version, p.reportedAt = r.Version, now
 	return true
 }
 
@@ -165,7 +107,6 @@ func (t *Tracker) remoteConsumers(l *loss) (list []Consumer, more bool) {
 		if time.Since(p.reportedAt) > queryTTL {
 			continue
 		}
-		list = append(list, l.consumersAmong(p.subscribers[l.Service])...)
 		if r := p.records[l.Service]; r != nil {
 			list, more = append(list, r.Consumers...), more || r.MoreConsumers
 		}

@@ -12,9 +12,7 @@ import { Outage } from './outage.js'
 export async function loadAlerts(signal) {
   const [summary, { data: nodes }, rejections] = await Promise.all([
     get('v1/console/troubles', {}, signal), get('v1/core/cluster/nodes', {}, signal), getAsAdmin('v1/auth/refusals', signal, { data: [] })])
-  const none = { count: 0, configs: [] } // a load balancer may pick a node of 0.3.0, which lacks these fields
-  const defaults = { outages: [], outageCount: 0, nodeConditions: [], missingNodes: [], pausedRollouts: none, proposals: none, withoutConsumersCount: summary.data.withoutHealthyCount }
-  return { ...defaults, ...summary.data, nodes, rejections: rejections.data }
+  return { ...summary.data, nodes, rejections: rejections.data }
 }
 
 const maxNamed = 5 // items named per kind of alert
