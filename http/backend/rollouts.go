@@ -41,11 +41,8 @@ func (c RolloutCluster) Listeners(ctx context.Context, k configs.Key) (all rollo
 		for _, e := range m.Exits {
 			all.Exits = append(all.Exits, center.Exit{IP: e.Ip, MD5: e.Md5, Log: e.Log, Seq: e.Seq})
 		}
-		switch {
-		case len(m.Listeners) >= query.MaxListeners:
+		if len(m.Listeners) >= query.MaxListeners {
 			all.Silent = append(all.Silent, c.AddrOf(node))
-		case len(m.Listeners) > 0 && !m.Processes:
-			all.Old = append(all.Old, c.AddrOf(node))
 		}
 	})
 	for _, node := range failed {

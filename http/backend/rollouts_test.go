@@ -7,7 +7,6 @@ import (
 
 	"google.golang.org/protobuf/proto"
 
-	"nactor/actors/actorpb"
 	"nactor/actors/query"
 	"nactor/internal/configs"
 	"nactor/internal/configs/center"
@@ -49,14 +48,10 @@ func TestRolloutListenersOfAllNodes(t *testing.T) {
 		peer := query.New(query.Config{Send: func(_, _ string, m proto.Message) { self.Receive("peer", m) }})
 		ConfigListeners(remote, peer)
 		self = query.New(query.Config{
-			Nodes: func() []string { return []string{"peer", "old", "silent"} },
+			Nodes: func() []string { return []string{"peer", "silent"} },
 			Send: func(to, _ string, m proto.Message) {
-				switch to {
-				case "peer":
+				if to == "peer" {
 					peer.Receive("self", m)
-				case "old":
-					id := m.(*actorpb.ConfigListenersQuery).Id
-					self.Receive(to, &actorpb.ConfigListenersAnswer{Id: id, Listeners: []*actorpb.ConfigListener{{Ip: "127.0.0.6"}}})
 				}
 			},
 		})
@@ -65,8 +60,8 @@ func TestRolloutListenersOfAllNodes(t *testing.T) {
 		for _, p := range all.Processes {
 			kinds[p.Kind] = true
 		}
-		if len(all.Processes) != 5 || len(kinds) != 4 || len(all.Exits) != 1 ||
-			!slices.Equal(all.Silent, []string{"silent"}) || !slices.Equal(all.Old, []string{"old"}) {
+		if len(all.Processes) != 4 || len(kinds) != 3 || len(all.Exits) != 1 ||
+			!slices.Equal(all.Silent, []string{"silent"}) {
 			t.Errorf("%+v", all)
 		}
 	})

@@ -17,8 +17,8 @@ type Observation struct {
 	Exits     []center.Exit
 	Processes string // see [Cluster.Processes]
 	// These are nil if all is well. If Cluster is not, Samples may be incomplete.
-	Cluster, OldNodes, Query *Reason
-	Revoked                  bool // the owner may no longer write the config
+	Cluster, Query *Reason
+	Revoked        bool // the owner may no longer write the config
 
 	kinds map[App][]uint64 // caches [Observation.kindsOf]
 }

@@ -38,26 +38,12 @@ func (r *Record) plaintext(content string) string {
 	return text
 }
 
-// encryptedMark precedes the stored BaseMD5 of a record with a data key. Nactor 0.3.0 would promote
-// the ciphertext without that key. With the mark, it sees a changed config and stops the rollout.
-const encryptedMark = "encrypted:"
-
-// recordFields is a Record without its methods.
-type recordFields Record
-
-// MarshalJSON adds [encryptedMark].
-func (r Record) MarshalJSON() ([]byte, error) {
-	if r.DataKey != "" {
-		r.BaseMD5 = encryptedMark + r.BaseMD5
-	}
-	return json.Marshal(recordFields(r))
-}
-
-// UnmarshalJSON removes [encryptedMark], unless 0.3.0 has rewritten the record and dropped its key.
+// UnmarshalJSON removes the prefix that 0.4.0 gives the BaseMD5 of a record with a data key.
 func (r *Record) UnmarshalJSON(data []byte) error {
-	err := json.Unmarshal(data, (*recordFields)(r))
-	if r.DataKey != "" {
-		r.BaseMD5 = strings.TrimPrefix(r.BaseMD5, encryptedMark)
+	type fields Record // without this method
+	err := json.Unmarshal(data, (*fields)(r))
+	if r.DataKey != "" { // else 0.3.0 has dropped the key, and the rollout must stop
+		r.BaseMD5 = strings.TrimPrefix(r.BaseMD5, "encrypted:")
 	}
 	return err
 }

@@ -5,20 +5,15 @@ import (
 	"testing"
 )
 
-// Nactor 0.3.0 must not take the record of an encrypted config for one that it can promote.
-func TestEncryptedRecordIsOutdatedForOldReleases(t *testing.T) {
-	for _, dataKey := range []string{"", "key"} {
-		data, err := json.Marshal(Record{Status: Status{BaseMD5: "base"}, DataKey: dataKey})
-		if err != nil {
-			t.Fatal(err)
-		}
-		var old struct{ BaseMD5 string }
-		var current Record
-		if json.Unmarshal(data, &old) != nil || json.Unmarshal(data, &current) != nil {
-			t.Fatalf("cannot decode %s", data)
-		}
-		if current.BaseMD5 != "base" || current.DataKey != dataKey || (old.BaseMD5 == "base") != (dataKey == "") {
-			t.Errorf("%s is read as %+v, and by 0.3.0 as %+v", data, current, old)
+func TestEncryptedRecordOfLastRelease(t *testing.T) {
+	for data, want := range map[string]string{
+		`{"baseMd5":"encrypted:base","dataKey":"key"}`: "base",
+		`{"baseMd5":"base","dataKey":"key"}`:           "base",
+		`{"baseMd5":"encrypted:base"}`:                 "encrypted:base", // without its key it must not be promoted
+	} {
+		var r Record
+		if err := json.Unmarshal([]byte(data), &r); err != nil || r.BaseMD5 != want {
+			t.Errorf("%s has the base %q, want %q: %v", data, r.BaseMD5, want, err)
 		}
 	}
 }

@@ -139,9 +139,6 @@ func (e *Evidence) store(r *Record) {
 	stored.Clients, r.Canaries = nil, nil
 	for _, c := range e.Clients {
 		keep := slices.Contains(r.IPs, c.IP)
-		if keep && c.Running > 0 {
-			r.Canaries = append(r.Canaries, Canary{IP: c.IP, Instances: c.Serving})
-		}
 		if !keep && (c.failures() > 0 || c.New) && controls < maxStoredControls {
 			keep, controls = true, controls+1
 		}
@@ -154,9 +151,6 @@ func (e *Evidence) store(r *Record) {
 			c.sample, c.normal, c.absent, c.missingSince = Sample{}, Sample{}, 0, 0
 			stored.Clients = append(stored.Clients, c)
 		}
-	}
-	if r.State == Paused && r.Reason.Code.acceptable() {
-		r.Canaries = nil // a driver of 0.3.0 does not know the reason, but stays paused without canaries
 	}
 	r.Format, r.Evidence = recordFormat, &stored
 }

@@ -65,11 +65,6 @@ func (s *Service) survey(ctx context.Context, r *Record) Observation {
 	for _, ip := range slices.Sorted(maps.Keys(byIP)) {
 		o.Samples = append(o.Samples, Sample{IP: ip, Processes: byIP[ip]})
 	}
-	if old := slices.Sorted(slices.Values(all.Old)); len(old) > 0 {
-		o.OldNodes = Reason{Code: OldNode, Nodes: old}.say(
-			"node %s runs Nactor 0.3.0, which misses crashes of its clients: the rollout waits until it is upgraded, or a person finishes it",
-			strings.Join(old, ", "))
-	}
 	if silent := slices.Sorted(slices.Values(all.Silent)); len(silent) > 0 {
 		o.Cluster = Reason{Code: NodeSilent, Nodes: silent}.say("cannot get all listeners of node %s", strings.Join(silent, ", "))
 	}

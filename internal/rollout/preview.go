@@ -78,7 +78,7 @@ func (s *Service) prepare(ctx context.Context, req *Request) (_ Record, p Previe
 	if signal == nil && len(r.IPs) == 0 {
 		return r, Preview{}, because(NoListeners, "no client listens to the config, so nothing would test the change: publish it instead")
 	}
-	r.warn(o.OldNodes, blindSpot(&r), addedKeys(main, req.Content), s.tagReleases(&r), s.javaNodes())
+	r.warn(blindSpot(&r), addedKeys(main, req.Content), s.tagReleases(&r), s.javaNodes())
 	if signal == nil {
 		signal = s.checkQuery(ctx, &r)
 	}

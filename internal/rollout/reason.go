@@ -21,7 +21,6 @@ const (
 const (
 	NodeSilent       Code = "node-silent"
 	OldJava          Code = "old-java"
-	OldNode          Code = "old-node"
 	Untested         Code = "untested" // also a warning
 	NoCanaries       Code = "no-canaries"
 	NotDelivered     Code = "not-delivered"

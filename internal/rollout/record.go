@@ -99,7 +99,7 @@ type Record struct {
 	Services  []ServiceName `json:"services,omitempty"`  // whose instances are watched
 	Unwatched []ServiceName `json:"unwatched,omitempty"` // these only tell applications apart
 	Evidence  *Evidence     `json:"evidence,omitempty"`
-	Canaries  []Canary      `json:"canaries,omitempty"`  // for a driver of 0.3.0, and from one
+	Canaries  []Canary      `json:"canaries,omitempty"`  // read only if it has no Evidence
 	Processes string        `json:"processes,omitempty"` // see [Cluster.Processes]
 	Confirmed bool          `json:"confirmed,omitempty"` // a person has ended the current manual step
 	Accepted  Code          `json:"accepted,omitempty"`  // the reason that a person has overruled, until the driver has seen it
@@ -124,10 +124,9 @@ type ServiceName struct {
 	Name  string `json:"name"`
 }
 
-// Canary is all that 0.3.0 knows of one.
+// Canary is a live canary in a record without [Evidence].
 type Canary struct {
-	IP        string `json:"ip"`
-	Instances int    `json:"instances,omitempty"` // healthy ones
+	IP string `json:"ip"`
 }
 
 // owns reports whether a beta release, which may be nil, is the rollout's own and unchanged.

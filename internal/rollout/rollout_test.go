@@ -270,7 +270,7 @@ func TestNamespacesDoNotCrowdEachOtherOut(t *testing.T) {
 	}
 	fill("dev")
 	if beyond := s.table.list(func(r *Record) bool { return r.slot >= baseSlots }); len(beyond) > 0 {
-		t.Errorf("0.3.0 would not see %d records", len(beyond))
+		t.Errorf("%d records are beyond the base slots", len(beyond))
 	}
 	fill("test")
 	fill("prod")

@@ -50,9 +50,7 @@ type Cluster interface {
 type Listeners struct {
 	Processes []center.Process
 	Exits     []center.Exit
-	// Silent has the nodes whose listeners are missing. Old has those that have listeners but run 0.3.0,
-	// which reports one process for each address, and no exits.
-	Silent, Old []string
+	Silent    []string // the nodes whose listeners are missing
 }
 
 // Service manages the rollouts. Every node has one, and takes requests; one node at a time calls

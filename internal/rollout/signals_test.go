@@ -140,14 +140,6 @@ func TestSignals(t *testing.T) {
 			w.pass(100)
 			w.expect(Paused, NodeSilent)
 		},
-		"a node of 0.3.0": func(w *world, _ string) {
-			w.old = []string{"node"}
-			w.pass(100)
-			w.expect(Paused, OldNode)
-			w.old = nil
-			w.pass(75)
-			w.expect(Finished, "")
-		},
 		"a forbidden health check": func(w *world, _ string) {
 			w.health = func(string) (string, error) { return "", errors.New("not allowed") }
 			w.pass(100)
@@ -325,8 +317,8 @@ func TestManagementPort(t *testing.T) {
 	}
 }
 
-// A node of 0.3.0 drops the fields that it does not know from a record.
-func TestRecordOfLastRelease(t *testing.T) {
+// A record of 0.3.0 lists its canaries, and has no evidence.
+func TestRecordWithoutEvidence(t *testing.T) {
 	for want, fate := range map[State]func(*world, string){Finished: func(*world, string) {}, RolledBack: (*world).restart} {
 		synctest.Test(t, func(t *testing.T) {
 			w := newWorld(t, 10)
@@ -335,9 +327,7 @@ func TestRecordOfLastRelease(t *testing.T) {
 			value, version, _ := w.docs.Document(slotName(0))
 			var fields map[string]json.RawMessage
 			w.must(json.Unmarshal(value, &fields))
-			if got := string(fields["canaries"]); got != `[{"ip":"`+canary+`","instances":1}]` {
-				t.Errorf("0.3.0 would watch %s", got)
-			}
+			fields["canaries"] = json.RawMessage(`[{"ip":"` + canary + `","instances":1}]`)
 			delete(fields, "format")
 			delete(fields, "evidence")
 			value, _ = json.Marshal(fields)

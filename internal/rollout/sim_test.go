@@ -42,7 +42,7 @@ type world struct {
 	metadata    naming.Metadata
 	lingering   []string // addresses that have an instance even while they do not listen
 	exits       []center.Exit
-	silent, old []string
+	silent      []string
 }
 
 type faultyConfigs struct {
@@ -108,7 +108,7 @@ func (r registry) View(k naming.Key) *naming.View {
 // Listeners reports what the store has, whichever node wrote it.
 func (w *world) Listeners(ctx context.Context, k configs.Key) Listeners {
 	w.must(w.Configs.Sync(ctx))
-	return Listeners{Processes: w.Listening(k), Exits: w.exits, Silent: w.silent, Old: w.old}
+	return Listeners{Processes: w.Listening(k), Exits: w.exits, Silent: w.silent}
 }
 
 // restart restarts a process at an address, too quickly for any sample.

@@ -15,8 +15,8 @@ import (
 )
 
 // Documents can be neither listed nor deleted, so the records are in a fixed number of them, and a
-// new record replaces one that has ended. 0.3.0 reads only the first baseSlots, so the others are
-// used only while more records are open than it allows.
+// new record replaces one that has ended. Slots beyond baseSlots are used only while many records
+// are open. Nodes of two releases must choose the same slot; see [Service.create].
 const (
 	slots          = 1024
 	baseSlots      = 128

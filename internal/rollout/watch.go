@@ -171,10 +171,7 @@ func (d *decision) heldBack(n *census) *Reason {
 // missingData returns what keeps the signals from seeing the change at work, or nil.
 func (d *decision) missingData(n *census) *Reason {
 	waiting := n.canaries(func(c *client) bool { return c.sample.holding(d.MD5) < len(c.sample.Processes) })
-	switch {
-	case d.o.OldNodes != nil:
-		return d.o.OldNodes
-	case len(waiting) > 0:
+	if len(waiting) > 0 {
 		few, text := firstFew(waiting, 5)
 		return Reason{Code: NotDelivered, IPs: few, Count: len(waiting)}.say("the new content has not reached %s", text)
 	}

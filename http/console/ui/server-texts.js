@@ -19,7 +19,6 @@ const chinese = {
   'the change may or may not be at fault, so a person must continue or abort': '无法判断是否由此变更引起，须由人工继续或终止',
   'no canary can test the change for %s: the rollout waits for one, or for a person to continue': '没有金丝雀客户端能为 $1 验证此变更：分批发布将等待，直到有可用的客户端或人工继续',
   'the application at ': '位于此地址的应用：',
-  'node %s runs Nactor 0.3.0, which misses crashes of its clients: the rollout waits until it is upgraded, or a person finishes it': '节点 $1 运行的 Nactor 0.3.0 会漏掉客户端的崩溃：分批发布将等待，直到该节点升级或人工完成发布',
   'step %d was added, so that each application has a canary': '已增加第 $1 批，使每个应用都有金丝雀客户端',
   'the first step reaches every process, %d in all: those at one address get a change together': '第一批就会覆盖全部 $1 个进程：同一地址上的进程会同时收到变更',
   'the Prometheus query divides 0 by 0, as an error rate does without requests': 'Prometheus 查询出现 0 除以 0，例如没有请求时的错误率',
