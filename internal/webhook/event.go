@@ -39,7 +39,7 @@ type event struct {
 	Kind Kind      `json:"kind"`
 	events.Resource
 
-	// The sender adds these, also to the events of a 0.3.0 node.
+	// The sender adds these.
 	NamespaceName string `json:"namespaceName,omitempty"`
 	URL           string `json:"url,omitempty"` // in the console
 

@@ -48,24 +48,20 @@ func TestStartingNodeLeavesNamesToTheNext(t *testing.T) {
 	})
 }
 
-// A 0.3.0 node leaves proposals and pauses to the next.
 func TestProposalAndPauseHaveNamesAndLinks(t *testing.T) {
 	for format, parts := range map[Format][]string{
 		JSON: {
-			`"node":"1"`, `"kind":"rollout.proposed"`, `"kind":"rollout.paused"`, `"namespace":"7b1f"`, `"namespaceName":"prod"`,
+			`"node":"0"`, `"kind":"rollout.proposed"`, `"kind":"rollout.paused"`, `"namespace":"7b1f"`, `"namespaceName":"prod"`,
 			`"rollout":"r1"`, `"url":"http://console/#/config?group=G\u0026name=a+b\u0026ns=7b1f"`,
 		},
 		WeCom: {
-			"Nactor: rollout paused", "Nactor: change proposed", "Sent by 1",
+			"Nactor: rollout paused", "Nactor: change proposed", "Sent by 0",
 			`a b, group G, namespace prod, rollout r1: 10.0.0.7 failed\nhttp://console/#/config?group=G\u0026name=a+b\u0026ns=7b1f\n`,
 		},
 		Slack: {`"\u003chttp://console/#/config?group=G\u0026amp;name=a+b\u0026amp;ns=7b1f|Open in the console\u003e"`},
 	} {
 		synctest.Test(t, func(t *testing.T) {
 			r := newRig(t, Target{Format: format, Namespaces: []string{"prod"}})
-			r.mu.Lock()
-			r.old = "0"
-			r.mu.Unlock()
 			for _, kind := range []events.Kind{events.RolloutProposed, events.RolloutPaused} {
 				e := recorded(kind, events.Config("7b1f", "G", "a b"), "")
 				e.Cause, e.User, e.Reason, e.Params = events.Rollout, "(nobody)", "10.0.0.7 failed", map[string]string{"id": "r1"}

@@ -61,8 +61,7 @@ type Notifier struct {
 
 	mu             sync.Mutex
 	losses, outbox queue
-	later          queue // see [laterKinds]
-	dropped        int   // since the last batch
+	dropped        int // since the last batch
 	outages        outages
 	seen           seenSet
 	stopping       bool
@@ -92,9 +91,7 @@ func (n *Notifier) Observe(e events.Event) {
 	switch {
 	case e.Availability == events.Lost:
 		q, kind = &n.losses, ServiceUnavailable
-	case kind == NodeOverloaded, kind == RolloutPaused, kind == RolloutProposed:
-		q = &n.later
-	case kind != NodeLost && kind != ConfigPublished && kind != RolloutRolledBack:
+	case !slices.Contains([]Kind{NodeLost, NodeOverloaded, ConfigPublished, RolloutProposed, RolloutPaused, RolloutRolledBack}, kind):
 		return
 	}
 	n.mu.Lock()
@@ -131,20 +128,12 @@ func (n *Notifier) Run(ctx context.Context) {
 	n.client.CloseIdleConnections()
 }
 
+// batchMark precedes the JSON of a batch. A node of 0.4.0 sends some batches without it.
+const batchMark = "+"
+
 // pass gives this node's events to all nodes. The first that accepts them sends them.
 func (n *Notifier) pass(ctx context.Context) {
-	n.passBatch(ctx, n.nextBatch(), "")
-	n.mu.Lock()
-	later := batch{Events: n.later.take(math.MaxInt)}
-	n.mu.Unlock()
-	n.passBatch(ctx, later, laterKinds)
-}
-
-// laterKinds precedes a batch with kinds that 0.3.0 would drop, or send as an empty message. Such a node
-// cannot decode it, and so leaves it to the next.
-const laterKinds = "+"
-
-func (n *Notifier) passBatch(ctx context.Context, b batch, prefix string) {
+	b := n.nextBatch()
 	if len(b.Losses)+len(b.Events)+b.Dropped == 0 {
 		return
 	}
@@ -157,7 +146,7 @@ func (n *Notifier) passBatch(ctx context.Context, b batch, prefix string) {
 			continue
 		}
 		encoded, _ := json.Marshal(b) // cannot fail for strings, numbers and current times
-		accepted := n.cfg.Pass(ctx, node, append([]byte(prefix), encoded...))
+		accepted := n.cfg.Pass(ctx, node, append([]byte(batchMark), encoded...))
 		b.Taken = b.Taken || accepted
 	}
 }
@@ -182,7 +171,7 @@ func (n *Notifier) available(r events.Resource) bool {
 // Receive takes the events of another node, and reports whether it has accepted them.
 func (n *Notifier) Receive(encoded []byte) bool {
 	var b batch
-	if json.Unmarshal(bytes.TrimPrefix(encoded, []byte(laterKinds)), &b) != nil {
+	if json.Unmarshal(bytes.TrimPrefix(encoded, []byte(batchMark)), &b) != nil {
 		return false
 	}
 	// A starting node may not know the namespaces yet. It watches the outages, but leaves the sending to the next.

@@ -39,7 +39,6 @@ type rig struct {
 	mu        sync.Mutex
 	dead      map[string]bool
 	starting  map[string]bool // not ready, and without namespaces
-	old       string          // the node that runs 0.3.0
 	available map[string]bool
 	replies   []int    // statuses of the next responses
 	rejects   string   // if not empty, a request with this text gets 400
@@ -117,7 +116,7 @@ func (r *rig) view(k naming.Key) *naming.View {
 
 func (r *rig) pass(_ context.Context, node string, batch []byte) bool {
 	r.mu.Lock()
-	dead := r.dead[node] || node == r.old && !json.Valid(batch)
+	dead := r.dead[node]
 	r.mu.Unlock()
 	return !dead && r.nodes[node[0]-'0'].Receive(batch)
 }
@@ -240,22 +239,23 @@ func TestOneMessageForOneEvent(t *testing.T) {
 func TestOverload(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		r := newRig(t, Target{Format: DingTalk})
-		overload := func(sender string) {
-			t.Helper()
-			e := recorded(events.NodeOverloaded, events.Resource{}, "x")
-			e.Cause, e.Heaviest = events.CPU, []events.Share{{User: "@all", Addr: netip.MustParseAddr("10.0.0.7"), Percent: 93}}
-			r.nodes[2].Observe(e)
-			r.nodes[2].Observe(recorded(events.NodeOverloadEnded, events.Resource{}, "x"))
-			want := ` x, cause cpu, heaviest clients: ＠all at 10.0.0.7 (93%)\nhttp://console/#/\n\nSent by ` + sender
-			if got := r.after(settle); len(got) != 1 || !strings.Contains(got[0], "Nactor: node overloaded") || !strings.Contains(got[0], want) {
-				t.Errorf("got %q, want one message with %q", got, want)
-			}
+		e := recorded(events.NodeOverloaded, events.Resource{}, "x")
+		e.Cause, e.Heaviest = events.CPU, []events.Share{{User: "@all", Addr: netip.MustParseAddr("10.0.0.7"), Percent: 93}}
+		r.nodes[2].Observe(e)
+		r.nodes[2].Observe(recorded(events.NodeOverloadEnded, events.Resource{}, "x"))
+		want := ` x, cause cpu, heaviest clients: ＠all at 10.0.0.7 (93%)\nhttp://console/#/\n\nSent by 0`
+		if got := r.after(settle); len(got) != 1 || !strings.Contains(got[0], "Nactor: node overloaded") || !strings.Contains(got[0], want) {
+			t.Errorf("got %q, want one message with %q", got, want)
 		}
-		overload("0")
-		r.mu.Lock()
-		r.old = "0"
-		r.mu.Unlock()
-		overload("1")
+	})
+}
+
+// A node of 0.4.0 marks only some of its batches.
+func TestReceivesBatchWithoutMark(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		r := newRig(t, Target{Format: JSON})
+		r.nodes[0].Receive([]byte(`{"Events":[{"kind":"config.published","dataId":"a"}]}`))
+		r.expect(settle, "0: config.published a")
 	})
 }
 
