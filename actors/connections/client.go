@@ -145,25 +145,21 @@ func (c *client) publish(m *publish) {
 	}
 }
 
-// plan begins the reconciliation that brings a service to the desired state, and then executes the
-// commands in cleanup.
-func (c *client) plan(key naming.Key, p *publication, cleanup ...naming.Command) *reconciliation {
+// plan begins the reconciliation that brings a service to the desired state.
+func (c *client) plan(key naming.Key, p *publication) *reconciliation {
 	if r, ended := c.cfg.Views.Withdrawal(key, c.info.ID); ended && len(p.desired) > 0 && r.Version.Compare(p.version) > 0 {
 		p.version = r.Version
 	}
 	// Only a request gets a new version. A repair or a close must not outrank what the client has
 	// published over another connection since.
 	p.version = p.version.Next()
-	commands := []naming.Command{
-		naming.Publish{Publication: naming.NewPublication(c.identity, p.version, p.desired), Named: p.named, Closed: c.closed},
-	}
-	return c.begin(key, p, append(commands, cleanup...))
+	return c.begin(key, p, naming.Publish{Publication: naming.NewPublication(c.identity, p.version, p.desired), Named: p.named, Closed: c.closed})
 }
 
 // begin marks a publication as busy until the reconciliation that it returns has been executed.
-func (c *client) begin(key naming.Key, p *publication, commands []naming.Command) *reconciliation {
+func (c *client) begin(key naming.Key, p *publication, cmd naming.Publish) *reconciliation {
 	p.busy = true
-	return &reconciliation{key: key, generation: p.generation, origin: p.origin, closed: c.closed, commands: commands}
+	return &reconciliation{key: key, generation: p.generation, origin: p.origin, closed: c.closed, command: cmd}
 }
 
 func (c *client) reconciled(m *reconciled) {
@@ -173,7 +169,7 @@ func (c *client) reconciled(m *reconciled) {
 	}
 	p.busy, p.settled = false, m.err == nil
 	p.verified, c.verified = 0, 0
-	c.sweepAgain(m.key) // the commands may have failed, and a busy publication ignores found
+	c.sweepAgain(m.key) // the command may have failed, and a busy publication ignores found
 	switch kind := errdefs.KindOf(m.err); {
 	case m.generation != p.generation:
 	case m.err == nil:
@@ -213,7 +209,7 @@ func (c *client) advance(key naming.Key, p *publication) {
 	p.waiters = nil
 	// Mark it as detached, so that the client's next connection ends it.
 	if listed := c.listed(key); listed != nil {
-		c.background(c.begin(key, p, []naming.Command{naming.Publish{Publication: listed.Detach()}}))
+		c.background(c.begin(key, p, naming.Publish{Publication: listed.Detach()}))
 		return
 	}
 	c.sweepAgain(key)
@@ -271,30 +267,14 @@ func (c *client) mayBeGone(key naming.Key) bool {
 // found withdraws an instance that is in the registry but not in the desired state. If it belongs to
 // an outdated publication, verify replaces that.
 func (c *client) found(m *found) {
-	if p := c.pubs[m.key]; c.detached || p != nil && (p.busy || m.instance.Published() && len(p.desired) > 0) {
+	if p := c.pubs[m.key]; c.detached || p != nil && (p.busy || len(p.desired) > 0) {
 		return
 	}
 	p := c.publication(m.key)
 	if m.instance.Version.Compare(p.version) > 0 {
 		p.version = m.instance.Version
 	}
-	c.background(c.plan(m.key, p, c.deregisterCopies(m.key)...))
-}
-
-// deregisterCopies returns the commands that remove this connection's registrations by address. A
-// node of 0.3.0 converts publications to those if it meets an older node while this one is away. They
-// would outlive the publication, because this process is alive.
-func (c *client) deregisterCopies(key naming.Key) (commands []naming.Command) {
-	view := c.cfg.Views.View(key)
-	if view == nil {
-		return nil
-	}
-	for _, in := range view.All() {
-		if !in.Published() && in.Client.Same(c.identity) {
-			commands = append(commands, naming.Deregister{Addr: in.Addr(), Ephemeral: true, Client: c.info.ID})
-		}
-	}
-	return commands
+	c.background(c.plan(m.key, p))
 }
 
 func (c *client) disconnect(m *disconnect) {

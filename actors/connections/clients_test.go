@@ -245,22 +245,6 @@ func TestConnection(t *testing.T) {
 				t.Errorf("listed %+v: %v", n.listed(1), err)
 			}
 		},
-		"a publication replaces the registrations by address that a peer has made of it": func(t *testing.T, n node) {
-			publish(t, n.connect("c1"), 1, 2)
-			n.Views.Clear() // this node was cut off, and starts over with the peer's data
-			for i := 1; i <= 3; i++ {
-				n.register(t, i, "a1", "c1")
-			}
-			n.Views.Resume()
-			for range 10 * sweepEvery {
-				if time.Sleep(verifyEvery / 5); n.listed(1) == nil || n.listed(2) == nil {
-					t.Fatalf("the service lists %+v, want instances 1 and 2", n.Views.View(key(1)).Instances)
-				}
-			}
-			if all := n.Views.View(key(1)).All(); len(all) != 2 || !all[0].Published() || !all[1].Published() {
-				t.Errorf("the service has %+v, want only the publication", all)
-			}
-		},
 		"an HTTP registration is not tied to the connection": func(t *testing.T, n node) {
 			conn := n.connect("c1")
 			publish(t, conn, 1)
@@ -303,10 +287,9 @@ func TestConnection(t *testing.T) {
 			n.register(t, 1, "a1", "c0")
 			conn := n.connect("c1")
 			publish(t, conn, 2)
-			n.register(t, 3, "a1", "c1")
 			n.register(t, 4, "a1", naming.MirrorClient("a1").ID)
 			time.Sleep(3 * sweepEvery * verifyEvery)
-			if n.listed(1) != nil || n.listed(3) != nil || n.listed(2) == nil || n.listed(4) == nil {
+			if n.listed(1) != nil || n.listed(2) == nil || n.listed(4) == nil {
 				t.Error("an orphan is listed, or a live or mirrored instance is missing")
 			}
 		},

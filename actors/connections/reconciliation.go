@@ -6,15 +6,15 @@ import (
 	"nactor/internal/naming"
 )
 
-// reconciliation is the commands that bring a service to a connection's desired state. They block,
-// so they are executed outside the actor: by the goroutine of the client's request, which has to wait
-// for them anyway, or else by a worker.
+// reconciliation is the command that brings a service to a connection's desired state. It blocks,
+// so it is executed outside the actor: by the goroutine of the client's request, which has to wait
+// for it anyway, or else by a worker.
 type reconciliation struct {
 	key        naming.Key
 	generation uint64
 	origin     events.Origin
 	closed     bool // the connection has closed
-	commands   []naming.Command
+	command    naming.Command
 }
 
 // tooLate ends a request's offer to execute a reconciliation, because the actor was busy.
@@ -62,17 +62,11 @@ func (c *connection) executeInTurn(r *reconciliation) {
 
 var errInterrupted = errdefs.Unavailable("the request was interrupted by an internal error: retry it")
 
-// execute executes the commands until one fails, and tells the actor, even after a panic. A client that
-// gives up does not cancel them, because the owner's response updates this node's replica.
+// execute executes the command, and tells the actor, even after a panic. A client that
+// gives up does not cancel it, because the owner's response updates this node's replica.
 func (c *connection) execute(r *reconciliation) {
 	err := errInterrupted
 	defer func() { c.clients.cfg.System.Root.Send(c.pid, &reconciled{r.key, r.generation, err}) }()
 	ctx := events.WithOrigin(c.clients.quit, r.origin)
-	for _, cmd := range r.commands {
-		if _, failure := c.clients.cfg.Registry.Do(ctx, r.key, cmd); failure != nil {
-			err = failure
-			return
-		}
-	}
-	err = nil
+	_, err = c.clients.cfg.Registry.Do(ctx, r.key, r.command)
 }

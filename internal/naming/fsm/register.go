@@ -87,8 +87,7 @@ func (t *step) register(in *naming.Instance) {
 // this one. Only one registration is listed and replicated: a connection's wins over a heartbeat
 // client's, which wins over a mirrored one. The owner keeps one registration of each other rank as
 // a standby. Connections publish (publish.go), and their instances hide whatever is registered here.
-// Their registrations by address come from a snapshot of 0.2.0, or from a node of 0.3.0 that has been
-// in a cluster with 0.2.0.
+// Their registrations by address come from a snapshot of 0.2.0.
 
 // Client ranks. The highest-ranking registration of an address is listed.
 const (
