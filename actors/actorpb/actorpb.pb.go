@@ -160,7 +160,7 @@ type Instance struct {
 	Client        string                 `protobuf:"bytes,10,opt,name=client,proto3" json:"client,omitempty"`                           // id of the connection that published it
 	ClientNode    string                 `protobuf:"bytes,11,opt,name=client_node,json=clientNode,proto3" json:"client_node,omitempty"` // the process that holds the connection
 	Id            string                 `protobuf:"bytes,12,opt,name=id,proto3" json:"id,omitempty"`                                   // chosen by the client
-	Precedence    int32                  `protobuf:"zigzag32,13,opt,name=precedence,proto3" json:"precedence,omitempty"`                // see naming.Precedence; 0.3.0 drops it
+	Precedence    int32                  `protobuf:"zigzag32,13,opt,name=precedence,proto3" json:"precedence,omitempty"`                // see naming.Precedence
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -740,7 +740,7 @@ type Registration struct {
 	// If set, this is a connection's publication, and instance is only its first instance.
 	Publisher     *Publisher  `protobuf:"bytes,8,opt,name=publisher,proto3" json:"publisher,omitempty"`
 	More          []*Instance `protobuf:"bytes,9,rep,name=more,proto3" json:"more,omitempty"`   // the other instances of a publication, without their client
-	Twin          bool        `protobuf:"varint,10,opt,name=twin,proto3" json:"twin,omitempty"` // its ip:port is in several clusters, which 2.0 must keep apart; 0.3.0 ignores it
+	Twin          bool        `protobuf:"varint,10,opt,name=twin,proto3" json:"twin,omitempty"` // its ip:port is in several clusters, which 2.0 must keep apart
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -2929,7 +2929,6 @@ type ActorsAnswer struct {
 	Id            uint64                 `protobuf:"varint,1,opt,name=id,proto3" json:"id,omitempty"`
 	Total         uint64                 `protobuf:"varint,2,opt,name=total,proto3" json:"total,omitempty"`
 	Actors        []*Activation          `protobuf:"bytes,3,rep,name=actors,proto3" json:"actors,omitempty"`
-	Filtered      bool                   `protobuf:"varint,4,opt,name=filtered,proto3" json:"filtered,omitempty"` // ActorsQuery.active was honored; 0.3.0 ignores a filtered response without it
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -2983,13 +2982,6 @@ func (x *ActorsAnswer) GetActors() []*Activation {
 		return x.Actors
 	}
 	return nil
-}
-
-func (x *ActorsAnswer) GetFiltered() bool {
-	if x != nil {
-		return x.Filtered
-	}
-	return false
 }
 
 type Activation struct {
@@ -3194,7 +3186,7 @@ type ConfigListenersAnswer struct {
 	state         protoimpl.MessageState `protogen:"open.v1"`
 	Id            uint64                 `protobuf:"varint,1,opt,name=id,proto3" json:"id,omitempty"`
 	Listeners     []*ConfigListener      `protobuf:"bytes,2,rep,name=listeners,proto3" json:"listeners,omitempty"`
-	Processes     bool                   `protobuf:"varint,3,opt,name=processes,proto3" json:"processes,omitempty"` // as in the query; 0.3.0 leaves it false
+	Processes     bool                   `protobuf:"varint,3,opt,name=processes,proto3" json:"processes,omitempty"` // as in the query; 0.4.0 pauses a rollout without it
 	Exits         []*ConfigExit          `protobuf:"bytes,4,rep,name=exits,proto3" json:"exits,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
@@ -3503,7 +3495,7 @@ type DiagnosticsAnswer struct {
 	Changes       []*AuditEntry          `protobuf:"bytes,3,rep,name=changes,proto3" json:"changes,omitempty"`
 	Samples       []byte                 `protobuf:"bytes,4,opt,name=samples,proto3" json:"samples,omitempty"` // JSON
 	Events        []byte                 `protobuf:"bytes,5,opt,name=events,proto3" json:"events,omitempty"`   // empty if the search failed
-	Outages       []byte                 `protobuf:"bytes,6,opt,name=outages,proto3" json:"outages,omitempty"` // empty from 0.3.0
+	Outages       []byte                 `protobuf:"bytes,6,opt,name=outages,proto3" json:"outages,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -3843,7 +3835,7 @@ func (x *WebhookEventsAnswer) GetAccepted() bool {
 type DatabaseChanged struct {
 	state          protoimpl.MessageState `protogen:"open.v1"`
 	Configurations []*Key                 `protobuf:"bytes,1,rep,name=configurations,proto3" json:"configurations,omitempty"` // name is the data id
-	All            bool                   `protobuf:"varint,2,opt,name=all,proto3" json:"all,omitempty"`                      // an operator has asked for a reload of everything; 0.3.0 ignores it
+	All            bool                   `protobuf:"varint,2,opt,name=all,proto3" json:"all,omitempty"`                      // an operator has asked for a reload of everything
 	unknownFields  protoimpl.UnknownFields
 	sizeCache      protoimpl.SizeCache
 }
@@ -4238,7 +4230,7 @@ func (x *Publication) GetAddr() *Addr {
 	return nil
 }
 
-// StructureQuery requests the services of a node that exist in only one of the given data model and
+// StructureQuery requests the services of a node that differ between the given data model and
 // the serving one. The response is StructureAnswer.
 type StructureQuery struct {
 	state         protoimpl.MessageState `protogen:"open.v1"`
@@ -4295,9 +4287,7 @@ func (x *StructureQuery) GetStructure() uint32 {
 type StructureAnswer struct {
 	state         protoimpl.MessageState `protogen:"open.v1"`
 	Id            uint64                 `protobuf:"varint,1,opt,name=id,proto3" json:"id,omitempty"`
-	Kept          bool                   `protobuf:"varint,2,opt,name=kept,proto3" json:"kept,omitempty"`        // false if the node does not maintain the data model
 	Missing       []*Key                 `protobuf:"bytes,3,rep,name=missing,proto3" json:"missing,omitempty"`   // visible to readers, but missing from the data model
-	Extra         []*Key                 `protobuf:"bytes,4,rep,name=extra,proto3" json:"extra,omitempty"`       // the reverse
 	Repaired      []*View                `protobuf:"bytes,5,rep,name=repaired,proto3" json:"repaired,omitempty"` // the services that an operator wrote to in it, unless they are missing
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
@@ -4340,23 +4330,9 @@ func (x *StructureAnswer) GetId() uint64 {
 	return 0
 }
 
-func (x *StructureAnswer) GetKept() bool {
-	if x != nil {
-		return x.Kept
-	}
-	return false
-}
-
 func (x *StructureAnswer) GetMissing() []*Key {
 	if x != nil {
 		return x.Missing
-	}
-	return nil
-}
-
-func (x *StructureAnswer) GetExtra() []*Key {
-	if x != nil {
-		return x.Extra
 	}
 	return nil
 }
@@ -5523,12 +5499,11 @@ const file_actors_actorpb_actorpb_proto_rawDesc = "" +
 	"\x04name\x18\x02 \x01(\tR\x04name\x12\x14\n" +
 	"\x05limit\x18\x03 \x01(\rR\x05limit\x12\x1b\n" +
 	"\x06active\x18\x04 \x01(\bH\x00R\x06active\x88\x01\x01B\t\n" +
-	"\a_active\"\x83\x01\n" +
+	"\a_active\"m\n" +
 	"\fActorsAnswer\x12\x0e\n" +
 	"\x02id\x18\x01 \x01(\x04R\x02id\x12\x14\n" +
 	"\x05total\x18\x02 \x01(\x04R\x05total\x121\n" +
-	"\x06actors\x18\x03 \x03(\v2\x19.nactor.actors.ActivationR\x06actors\x12\x1a\n" +
-	"\bfiltered\x18\x04 \x01(\bR\bfiltered\"k\n" +
+	"\x06actors\x18\x03 \x03(\v2\x19.nactor.actors.ActivationR\x06actorsJ\x04\b\x04\x10\x05\"k\n" +
 	"\n" +
 	"Activation\x12\x1a\n" +
 	"\bidentity\x18\x01 \x01(\tR\bidentity\x12\x10\n" +
@@ -5631,13 +5606,11 @@ const file_actors_actorpb_actorpb_proto_rawDesc = "" +
 	"\x04addr\x18\x02 \x01(\v2\x13.nactor.actors.AddrR\x04addr\">\n" +
 	"\x0eStructureQuery\x12\x0e\n" +
 	"\x02id\x18\x01 \x01(\x04R\x02id\x12\x1c\n" +
-	"\tstructure\x18\x02 \x01(\rR\tstructure\"\xbe\x01\n" +
+	"\tstructure\x18\x02 \x01(\rR\tstructure\"\x8c\x01\n" +
 	"\x0fStructureAnswer\x12\x0e\n" +
-	"\x02id\x18\x01 \x01(\x04R\x02id\x12\x12\n" +
-	"\x04kept\x18\x02 \x01(\bR\x04kept\x12,\n" +
-	"\amissing\x18\x03 \x03(\v2\x12.nactor.actors.KeyR\amissing\x12(\n" +
-	"\x05extra\x18\x04 \x03(\v2\x12.nactor.actors.KeyR\x05extra\x12/\n" +
-	"\brepaired\x18\x05 \x03(\v2\x13.nactor.actors.ViewR\brepaired\"J\n" +
+	"\x02id\x18\x01 \x01(\x04R\x02id\x12,\n" +
+	"\amissing\x18\x03 \x03(\v2\x12.nactor.actors.KeyR\amissing\x12/\n" +
+	"\brepaired\x18\x05 \x03(\v2\x13.nactor.actors.ViewR\brepairedJ\x04\b\x02\x10\x03J\x04\b\x04\x10\x05\"J\n" +
 	"\x10SubscribersQuery\x12\x0e\n" +
 	"\x02id\x18\x01 \x01(\x04R\x02id\x12&\n" +
 	"\x04like\x18\x02 \x01(\v2\x12.nactor.actors.KeyR\x04like\"f\n" +
@@ -5869,21 +5842,20 @@ var file_actors_actorpb_actorpb_proto_depIdxs = []int32{
 	0,  // 64: nactor.actors.Publication.key:type_name -> nactor.actors.Key
 	1,  // 65: nactor.actors.Publication.addr:type_name -> nactor.actors.Addr
 	0,  // 66: nactor.actors.StructureAnswer.missing:type_name -> nactor.actors.Key
-	0,  // 67: nactor.actors.StructureAnswer.extra:type_name -> nactor.actors.Key
-	7,  // 68: nactor.actors.StructureAnswer.repaired:type_name -> nactor.actors.View
-	0,  // 69: nactor.actors.SubscribersQuery.like:type_name -> nactor.actors.Key
-	60, // 70: nactor.actors.SubscribersAnswer.subscriptions:type_name -> nactor.actors.Subscription
-	0,  // 71: nactor.actors.Subscription.key:type_name -> nactor.actors.Key
-	40, // 72: nactor.actors.ActorAnswer.stats:type_name -> nactor.actors.ActorStats
-	7,  // 73: nactor.actors.ActorAnswer.v1_state:type_name -> nactor.actors.View
-	7,  // 74: nactor.actors.ActorAnswer.v2_state:type_name -> nactor.actors.View
-	64, // 75: nactor.actors.UpgradeReport.differing:type_name -> nactor.actors.UpgradeDiffering
-	39, // 76: nactor.actors.UpgradeAnswer.actor:type_name -> nactor.actors.Activation
-	77, // [77:77] is the sub-list for method output_type
-	77, // [77:77] is the sub-list for method input_type
-	77, // [77:77] is the sub-list for extension type_name
-	77, // [77:77] is the sub-list for extension extendee
-	0,  // [0:77] is the sub-list for field type_name
+	7,  // 67: nactor.actors.StructureAnswer.repaired:type_name -> nactor.actors.View
+	0,  // 68: nactor.actors.SubscribersQuery.like:type_name -> nactor.actors.Key
+	60, // 69: nactor.actors.SubscribersAnswer.subscriptions:type_name -> nactor.actors.Subscription
+	0,  // 70: nactor.actors.Subscription.key:type_name -> nactor.actors.Key
+	40, // 71: nactor.actors.ActorAnswer.stats:type_name -> nactor.actors.ActorStats
+	7,  // 72: nactor.actors.ActorAnswer.v1_state:type_name -> nactor.actors.View
+	7,  // 73: nactor.actors.ActorAnswer.v2_state:type_name -> nactor.actors.View
+	64, // 74: nactor.actors.UpgradeReport.differing:type_name -> nactor.actors.UpgradeDiffering
+	39, // 75: nactor.actors.UpgradeAnswer.actor:type_name -> nactor.actors.Activation
+	76, // [76:76] is the sub-list for method output_type
+	76, // [76:76] is the sub-list for method input_type
+	76, // [76:76] is the sub-list for extension type_name
+	76, // [76:76] is the sub-list for extension extendee
+	0,  // [0:76] is the sub-list for field type_name
 }
 
 func init() { file_actors_actorpb_actorpb_proto_init() }

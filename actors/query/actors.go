@@ -82,7 +82,7 @@ func (a *Querier) actors(_ context.Context, q *actorpb.ActorsQuery) *actorpb.Act
 		list = slices.DeleteFunc(list, func(x service.Activation) bool { return x.Active != *q.Active })
 		total, list = len(list), list[:min(int(q.Limit), len(list))]
 	}
-	out := &actorpb.ActorsAnswer{Total: uint64(total), Filtered: true}
+	out := &actorpb.ActorsAnswer{Total: uint64(total)}
 	for _, x := range list {
 		out.Actors = append(out.Actors, ToActivation(x))
 	}

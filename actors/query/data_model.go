@@ -72,9 +72,6 @@ func (a *Querier) Repaired(ctx context.Context) (repaired map[naming.Key]*naming
 		for _, k := range m.Missing {
 			repaired[k.Naming()] = nil
 		}
-		for _, k := range m.Extra { // 0.3.0 sends no views
-			repaired[k.Naming()] = &naming.View{Key: k.Naming(), DataModel: x}
-		}
 		for _, v := range m.Repaired {
 			repaired[v.Key.Naming()] = v.Naming()
 		}
@@ -84,19 +81,15 @@ func (a *Querier) Repaired(ctx context.Context) (repaired map[naming.Key]*naming
 
 // structure returns this node's repairs of a data model.
 func (a *Querier) structure(_ context.Context, m *actorpb.StructureQuery) *actorpb.StructureAnswer {
-	x, layout := naming.DataModel(m.Structure), a.cfg.Services.Layout()
-	out := &actorpb.StructureAnswer{Kept: layout.Has(x) || x == naming.V2}
-	if x == layout.Serving() { // the sender is still in the other mode
+	out := &actorpb.StructureAnswer{}
+	if naming.DataModel(m.Structure) == a.cfg.Services.Layout().Serving() { // the sender is still in the other mode
 		return out
 	}
 	for key, v := range a.cfg.Services.Repaired() {
 		if v == nil {
 			out.Missing = append(out.Missing, actorpb.FromKey(key))
-			continue
-		}
-		out.Repaired = append(out.Repaired, actorpb.FromView(v))
-		if a.cfg.Views.View(key) == nil {
-			out.Extra = append(out.Extra, actorpb.FromKey(key))
+		} else {
+			out.Repaired = append(out.Repaired, actorpb.FromView(v))
 		}
 	}
 	return out

@@ -190,7 +190,7 @@ func TestDataModelsOfOtherNodes(t *testing.T) {
 			t.Errorf("of an owner that runs as 1.x: %v, %v", all, err)
 		}
 		response = &actorpb.StructureAnswer{
-			Kept: true, Missing: []*actorpb.Key{actorpb.FromKey(service(1))}, Extra: []*actorpb.Key{actorpb.FromKey(service(7))},
+			Missing: []*actorpb.Key{actorpb.FromKey(service(1))}, Repaired: []*actorpb.View{actorpb.FromView(&naming.View{Key: service(7)})},
 		}
 		want := []naming.Key{service(0), service(2), service(7)}
 		if all, err := n.Querier.ServicesIn(t.Context(), "n", naming.V2); err != nil || !slices.Equal(all, want) {

@@ -23,8 +23,7 @@ type Filter struct {
 	Reader       *Reader // nil for an administrator
 }
 
-// Parts selects events by parts of their names. A node of 0.3.0 ignores it and returns too much, so the
-// node that merges the results matches them again.
+// Parts selects events by parts of their names.
 type Parts struct {
 	Group, Service, DataID, User string // with both Service and DataID, either matches
 }

@@ -1,8 +1,6 @@
 package events
 
 import (
-	"context"
-	"encoding/json"
 	"fmt"
 	"slices"
 	"testing"
@@ -58,16 +56,6 @@ func TestImportIsOneRow(t *testing.T) {
 
 func TestPartsOfNames(t *testing.T) {
 	nodes, tl := cluster(t, 2)
-	old := func(ctx context.Context, query []byte) ([]byte, error) { // 0.3.0
-		var q request
-		if err := json.Unmarshal(query, &q); err != nil {
-			return nil, err
-		}
-		q.Filter.Parts = Parts{}
-		query, _ = json.Marshal(q)
-		return nodes[1].Answer(ctx, query)
-	}
-	tl.Peers = func() []Peer { return []Peer{{"old", old}} }
 	for _, r := range nodes {
 		r.Record(instance(InstanceRemoved, "my-<orders>", 1))
 		r.Record(instance(InstanceRemoved, "carts", 1))
