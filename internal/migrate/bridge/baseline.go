@@ -96,8 +96,8 @@ type baselineDocument struct {
 	Bridge  string         `json:"bridge"` // Settings.ID
 	To      string         `json:"to"`     // Settings.To
 	Objects []storedObject `json:"objects,omitempty"`
-	// Release 0.1.0-dev knows only these checksums, and drops Objects when it writes a shard.
-	Configurations []storedSum `json:"configurations"`
+	// A shard of release 0.1.0-dev has only these checksums.
+	Configurations []storedSum `json:"configurations,omitempty"`
 	Releases       []storedSum `json:"releases,omitempty"`
 }
 
@@ -290,16 +290,6 @@ func (b *baseline) takeShard(i int) (doc baselineDocument, dirty bool) {
 	for s, parts := range b.entries[i] {
 		for part, e := range parts {
 			doc.Objects = append(doc.Objects, storedObject{s, part, e})
-			sum := storedSum{s.Namespace, s.Group, s.Name, e.Fields[fieldContent], part}
-			switch {
-			case s.Kind != KindConfig || e.Early || sum.Sum == "":
-			case part == "":
-				sum.Sum = contentMD5(e.Fields)
-				doc.Configurations = append(doc.Configurations, sum)
-			default:
-				sum.Sum = contentMD5(e.Fields) + " " + e.Fields[fieldBetaIPs]
-				doc.Releases = append(doc.Releases, sum)
-			}
 		}
 	}
 	return doc, true

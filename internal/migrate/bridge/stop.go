@@ -46,8 +46,7 @@ func (d Difference) Blocking() bool {
 // The limits on the steps of [Bridge.Stop].
 const (
 	stopProbeTimeout = 45 * time.Second
-	// acceptTimeout is how long the leader may take to start the last sync. One of an older release
-	// never does.
+	// acceptTimeout is how long the leader may take to start the last sync.
 	acceptTimeout   = 20 * time.Second
 	fullSyncTimeout = 10 * time.Minute
 )

@@ -4,7 +4,6 @@ import (
 	"context"
 	"fmt"
 	"slices"
-	"strings"
 	"sync"
 	"time"
 
@@ -76,12 +75,10 @@ func except(list, others []string) []string {
 }
 
 // voters are the raft addresses at which a node will go on voting.
-type voters struct {
-	java, witnesses []string
-	recruits        []string // those of the witnesses that will call [Witness.Leave]; Nactor 0.3.0 does not
-}
+type voters struct{ java, witnesses []string }
 
-// recruitMessage is in the response of such a witness to a request that it does not serve.
+// recruitMessage is in a witness's response to a request that it does not serve. A node of 0.4.0 adds
+// only those witnesses to the group that send it.
 const recruitMessage = "this is a Nactor node, which keeps the quorum when it stops"
 
 func (v voters) areMajorityOf(peers []string) bool {
@@ -100,7 +97,7 @@ func peersAfterStop(peers []string, self string, running voters, wantsSeat bool)
 		return peers
 	}
 	next := slices.Clone(peers)
-	for _, p := range append([]string{self}, running.recruits...) {
+	for _, p := range append([]string{self}, running.witnesses...) {
 		if !slices.Contains(next, p) {
 			next = append(next, p)
 		}
@@ -144,9 +141,6 @@ func probePeers(ctx context.Context, addresses []string, leader, self string) vo
 			running.java = append(running.java, address)
 		case codes.Unimplemented:
 			running.witnesses = append(running.witnesses, address)
-			if strings.Contains(errs[i].Error(), recruitMessage) {
-				running.recruits = append(running.recruits, address)
-			}
 		}
 	}
 	return running

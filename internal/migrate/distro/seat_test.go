@@ -5,7 +5,7 @@ import (
 	"testing"
 )
 
-// Each letter is a node; s is the one that stops, and o runs Nactor 0.3.0. With a minus, s wants no seat.
+// Each letter is a node; s is the one that stops. With a minus, s wants no seat.
 func TestPeersAfterStop(t *testing.T) {
 	for name, tt := range map[string]struct{ peers, java, witnesses, want string }{
 		"last Nactor node":            {"ab", "ab", "", "abs"},
@@ -16,15 +16,13 @@ func TestPeersAfterStop(t *testing.T) {
 		"no witness to help":          {"a", "a", "", "a"},
 		"the other witness is gone":   {"asw", "a", "", "a"},
 		"a cluster of two, as before": {"as", "a", "", "as"},
-		"0.3.0 is not recruited":      {"a", "a", "o", "a"},
-		"0.3.0 votes as a peer":       {"aso", "a", "o", "aso"},
 		"-no peer":                    {"a", "a", "w", "a"},
 		"-not needed":                 {"asw", "a", "w", "asw"},
 		"-the last witness":           {"asw", "a", "", "a"},
 		"-a cluster of two":           {"as", "a", "", "a"},
 	} {
 		nodes := func(s string) []string { return strings.Split(s, "") }
-		running := voters{nodes(tt.java), nodes(tt.witnesses), except(nodes(tt.witnesses), nodes("o"))}
+		running := voters{nodes(tt.java), nodes(tt.witnesses)}
 		got := peersAfterStop(nodes(tt.peers), "s", running, name[0] != '-')
 		if strings.Join(got, "") != tt.want {
 			t.Errorf("%s: got %s, want %s", name, got, tt.want)

@@ -34,7 +34,7 @@ const (
 )
 
 // snapshotTime is the modification time of the files that Nactor writes to a raft directory. A later
-// one means that Java has run, also to Nactor 0.3.0.
+// one means that Java has run.
 var snapshotTime = time.Date(2000, 1, 1, 0, 0, 0, 0, time.UTC)
 
 // write stores the snapshot in the directory of the raft group, as JRaft does.

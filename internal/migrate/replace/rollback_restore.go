@@ -151,7 +151,7 @@ func (r *rollback) requestHandover(ctx context.Context) error {
 	return nactor.setLead(ctx, "java")
 }
 
-// handoverState returns the zero value if the Nactor node does not report one, like release 0.3.0.
+// handoverState returns the zero value if the Nactor node does not report one.
 func (r *rollback) handoverState(ctx context.Context) switchover.Handover {
 	if e, err := r.upgradeStatus(ctx, r.nactor[0]); err == nil && e.Lead != nil && e.Lead.Handover != nil {
 		return *e.Lead.Handover
