@@ -126,7 +126,7 @@ func (s *finalSync) finish(ctx context.Context) error {
 		if !distro.HasStore(s.home) {
 			return cmp.Or(wake.Sleep(ctx, usualListingLag), s.syncLists(ctx))
 		}
-		return poll(ctx, 20*time.Millisecond, func() error {
+		return wake.Retry(ctx, 20*time.Millisecond, func() error {
 			keys, err := s.scanFiles()
 			if err != nil {
 				return err

@@ -27,7 +27,7 @@ const resumeTimeout = 30 * time.Second
 func resume(ctx context.Context, java *handover.Cluster) error {
 	ctx, cancel := context.WithTimeout(ctx, resumeTimeout)
 	defer cancel()
-	err := poll(ctx, time.Second, func() error { return java.Resume(ctx) })
+	err := wake.Retry(ctx, time.Second, func() error { return java.Resume(ctx) })
 	if err != nil {
 		err = fmt.Errorf("some Java nodes are still paused: they do not expire instances and may reject clients; "+
 			"run this command again: %w", err)
@@ -42,7 +42,7 @@ func awaitHeartbeats(ctx context.Context, java *handover.Cluster) (result string
 	defer cancel()
 	var first distro.Datums
 	total, missing, lastProgress, took := 0, 0, time.Time{}, time.Duration(0)
-	err = poll(wait, time.Second, func() error {
+	err = wake.Retry(wait, time.Second, func() error {
 		if err := wake.Sleep(wait, min(2*took, naming.DefaultBeatInterval)); err != nil { // leave the nodes time for heartbeats
 			return err
 		}

@@ -19,6 +19,7 @@ import (
 	"nactor/internal/migrate/distro/handover"
 	"nactor/internal/migrate/javahome"
 	"nactor/internal/settings"
+	"nactor/internal/sys/wake"
 )
 
 // localNode is the Nacos home and the address that this command switches between Java and Nactor.
@@ -151,7 +152,7 @@ func (n *localNode) awaitJavaExit(ctx context.Context) error {
 	n.javaProc = nil
 	wait, cancel := context.WithTimeout(ctx, 2*stopTimeout)
 	defer cancel()
-	return poll(wait, 50*time.Millisecond, func() error {
+	return wake.Retry(wait, 50*time.Millisecond, func() error {
 		java, err := javahome.Find(n.home)
 		if java != nil {
 			err = fmt.Errorf("process %d has not exited", java.PID)
@@ -167,7 +168,7 @@ func (n *localNode) stopServer(ctx context.Context, pid int) error {
 	}
 	wait, cancel := context.WithTimeout(ctx, 2*stopTimeout)
 	defer cancel()
-	return poll(wait, 20*time.Millisecond, func() error {
+	return wake.Retry(wait, 20*time.Millisecond, func() error {
 		if running, _, err := n.env.RunningServer(n.cfg.DataDir()); err != nil || running == pid {
 			return errors.Join(err, fmt.Errorf("process %d is still running", pid))
 		}

@@ -18,6 +18,7 @@ import (
 	"nactor/internal/migrate/javahome"
 	"nactor/internal/progress"
 	"nactor/internal/settings"
+	"nactor/internal/sys/wake"
 )
 
 // Replace replaces the Java node of a home with Nactor. If restart is not empty, it is the shell
@@ -404,7 +405,7 @@ func (r *replacement) start(ctx context.Context) (string, error) {
 
 // pollServer polls until cond succeeds or the new server exits.
 func (r *replacement) pollServer(ctx context.Context, interval time.Duration, cond func() error) error {
-	err := poll(ctx, interval, func() error {
+	err := wake.Retry(ctx, interval, func() error {
 		if r.serverExited() != nil {
 			return nil
 		}

@@ -10,6 +10,7 @@ import (
 	api "nactor/internal/nacosclient"
 	"nactor/internal/progress"
 	"nactor/internal/settings"
+	"nactor/internal/sys/wake"
 )
 
 // The steps of [replacement] that copy the last Java node's data before it is paused.
@@ -102,7 +103,7 @@ func (r *replacement) awaitConfigs(ctx context.Context, java, nactor *api.Client
 		}
 	}
 	var readErr error
-	err := poll(ctx, 500*time.Millisecond, func() error {
+	err := wake.Retry(ctx, 500*time.Millisecond, func() error {
 		var stale string
 		if r.copiedRevision, readErr = java.Revision(ctx); readErr == nil {
 			stale, readErr = backup.FindDifference(nactor.Contents(ctx, backup.Configs), counted)

@@ -14,6 +14,7 @@ import (
 	api "nactor/internal/nacosclient"
 	"nactor/internal/naming"
 	"nactor/internal/naming/wire"
+	"nactor/internal/sys/wake"
 )
 
 // importMetadata imports the metadata of service clusters, which is only available from the last
@@ -27,7 +28,7 @@ func (r *replacement) importMetadata(ctx context.Context) (int, error) {
 	if err != nil || len(all) == 0 {
 		return 0, err
 	}
-	if err := poll(ctx, readyInterval, func() error {
+	if err := wake.Retry(ctx, readyInterval, func() error {
 		e, err := r.upgradeStatus(ctx, r.self)
 		if err == nil && e.Lead != nil && e.Lead.By == "java" {
 			err = errors.New("the Nactor nodes have not taken the lead yet")

@@ -14,6 +14,7 @@ import (
 
 	"nactor/internal/migrate/distro"
 	api "nactor/internal/nacosclient"
+	"nactor/internal/sys/wake"
 )
 
 // The steps of [replacement] that stop the Java node and let Nactor take over.
@@ -66,7 +67,7 @@ func (r *replacement) handOver(ctx context.Context) (result string, err error) {
 	if len(cluster.Nodes) == 1 { // faster than waiting for the Nactor nodes to notice
 		err = r.adminClient(r.otherNactorNodes()[0]).setLead(ctx, "nactor")
 	} else {
-		err = errors.Join(r.announceDowngrade(ctx), poll(ctx, 50*time.Millisecond, func() error { return r.others().CheckRing(ctx) }))
+		err = errors.Join(r.announceDowngrade(ctx), wake.Retry(ctx, 50*time.Millisecond, func() error { return r.others().CheckRing(ctx) }))
 	}
 	if err != nil {
 		fmt.Fprintf(r.out, "(%v) ", err)
@@ -128,7 +129,7 @@ func (r *replacement) restartUnit(ctx context.Context) error {
 	exited := make(chan error, 1)
 	go func() { exited <- cmd.Wait() }() // once Java has stopped, the new server's readiness is checked instead
 	var cmdErr error
-	err := poll(ctx, 10*time.Millisecond, func() error {
+	err := wake.Retry(ctx, 10*time.Millisecond, func() error {
 		select {
 		case err := <-exited:
 			if err != nil {

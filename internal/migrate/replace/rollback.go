@@ -13,6 +13,7 @@ import (
 	"nactor/internal/migrate/distro/handover"
 	"nactor/internal/migrate/javahome"
 	api "nactor/internal/nacosclient"
+	"nactor/internal/sys/wake"
 )
 
 // Rollback starts the Java node of a home again, in place of the Nactor node that replaced it. If
@@ -161,7 +162,7 @@ func (r *rollback) stop(ctx context.Context) (string, error) {
 	}
 	wait, cancel := context.WithTimeout(ctx, stopTimeout)
 	defer cancel()
-	return result, poll(wait, 50*time.Millisecond, func() error { // the process may still be exiting
+	return result, wake.Retry(wait, 50*time.Millisecond, func() error { // the process may still be exiting
 		_, err := r.env.ArchiveData(r.cfg.DataDir())
 		if errors.Is(err, fs.ErrNotExist) {
 			return nil
@@ -177,7 +178,7 @@ func (r *rollback) removeMember(ctx context.Context, address string) error {
 	defer cancel()
 	via := r.adminClient(address)
 	var err error
-	timeoutErr := poll(wait, time.Second, func() error {
+	timeoutErr := wake.Retry(wait, time.Second, func() error {
 		var retry bool
 		if retry, err = r.env.RemoveMember(wait, via.Client, r.self); retry {
 			return err // it has just exited, and the others have not noticed yet

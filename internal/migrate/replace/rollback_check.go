@@ -19,6 +19,7 @@ import (
 	"nactor/internal/naming/switchover"
 	"nactor/internal/progress"
 	"nactor/internal/sys/errno"
+	"nactor/internal/sys/wake"
 )
 
 // settleTimeout is how long to wait for nodes that are still busy with a previous operation.
@@ -33,7 +34,7 @@ func (r *rollback) check(ctx context.Context) (string, error) {
 	r.inProgress = r.inProgress || javahome.InRollback(r.home) || pid == 0 && !r.isMember()
 	wait, cancel := context.WithTimeout(ctx, settleTimeout)
 	defer cancel()
-	if err := poll(wait, time.Second, func() error { return r.checkMembers(ctx) }); err != nil {
+	if err := wake.Retry(wait, time.Second, func() error { return r.checkMembers(ctx) }); err != nil {
 		return "", err
 	}
 	if len(r.others) > 0 {

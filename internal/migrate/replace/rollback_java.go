@@ -18,6 +18,7 @@ import (
 	"nactor/internal/migrate/javahome"
 	"nactor/internal/progress"
 	"nactor/internal/settings"
+	"nactor/internal/sys/wake"
 )
 
 // The steps of [rollback] that start and monitor the Java process.
@@ -88,7 +89,7 @@ func (r *rollback) startJava(ctx context.Context) (string, error) {
 	}
 	lastCheck, failed := time.Now(), false
 	var raftSince time.Time // when it started a raft group
-	err := poll(wait, 50*time.Millisecond, func() error {
+	err := wake.Retry(wait, 50*time.Millisecond, func() error {
 		failed = errors.Is(syscall.Kill(pid, 0), syscall.ESRCH)
 		if !failed && time.Since(lastCheck) > time.Second {
 			lastCheck, failed = time.Now(), javahome.StartFailed(r.home, logOffset)

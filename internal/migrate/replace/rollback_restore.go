@@ -44,7 +44,7 @@ func (r *rollback) restoreEmbedded(ctx context.Context) (string, error) {
 	ctx, cancel := progress.WithTimeout(ctx, restoreTimeout)
 	defer cancel()
 	nactor, result := r.adminClient(r.nactor[0]), ""
-	if err := poll(ctx, 50*time.Millisecond, func() error {
+	if err := wake.Retry(ctx, 50*time.Millisecond, func() error {
 		password, err := r.allNodes().RestoreAccounts(ctx, nactor.Client)
 		if password != "" {
 			result = "; Java's default administrator nacos has the new password " + password
@@ -56,7 +56,7 @@ func (r *rollback) restoreEmbedded(ctx context.Context) (string, error) {
 	r.defaultPassword = false
 	java := r.client.Catalog(r.self)
 	defer java.Close()
-	err := poll(ctx, 500*time.Millisecond, func() error { // the handover copies later changes
+	err := wake.Retry(ctx, 500*time.Millisecond, func() error { // the handover copies later changes
 		_, err := reconcile.Configs(ctx, nactor.Client, reconcile.Java{Client: java})
 		return err
 	})
@@ -88,7 +88,7 @@ func (r *rollback) giveLeadToJava(ctx context.Context) (result string, err error
 	if err != nil {
 		return "", err
 	}
-	if err := poll(ctx, 500*time.Millisecond, func() error {
+	if err := wake.Retry(ctx, 500*time.Millisecond, func() error {
 		pauseErr := r.java().PauseWith(ctx, switches, distro.RejectInstances)
 		introduceErr := single.Introduce(ctx, r.self, single.Nodes)
 		if err := errors.Join(pauseErr, introduceErr); err != nil {
@@ -107,7 +107,7 @@ func (r *rollback) giveLeadToJava(ctx context.Context) (result string, err error
 			err = errors.Join(err, resume(context.WithoutCancel(ctx), single))
 		}
 	}()
-	if err := poll(ctx, 200*time.Millisecond, func() error {
+	if err := wake.Retry(ctx, 200*time.Millisecond, func() error {
 		if requested { // the response may have been lost; if Java leads, its data is newer
 			if e, err := r.upgradeStatus(ctx, r.nactor[0]); err != nil || e.Lead != nil && e.Lead.By == "java" {
 				return err
@@ -167,7 +167,7 @@ func (r *rollback) mayLead(ctx context.Context) bool {
 
 // serve makes the Java node serve clients. Its health checks stay disabled.
 func (r *rollback) serve(ctx context.Context) error {
-	return poll(ctx, 100*time.Millisecond, func() error {
+	return wake.Retry(ctx, 100*time.Millisecond, func() error {
 		var err error
 		if len(r.others) > 0 {
 			err = r.java().CopySwitchesFrom(ctx, r.client.Node(r.others[0])) // that node is paused too
@@ -231,7 +231,7 @@ func (r *rollback) joinJava(ctx context.Context) (string, error) {
 		return err
 	}
 	for _, step := range []func() error{settle, repair, compare, settle} {
-		if err := poll(ctx, time.Second, step); err != nil {
+		if err := wake.Retry(ctx, time.Second, step); err != nil {
 			return "", err
 		}
 	}
@@ -255,7 +255,7 @@ func (r *rollback) enterRing(ctx context.Context) (string, error) {
 		return err
 	})
 	group.Go(func() error {
-		return poll(ctx, 100*time.Millisecond, func() error {
+		return wake.Retry(ctx, 100*time.Millisecond, func() error {
 			storing = time.Now()
 			return r.checkUsesRaft(ctx)
 		})

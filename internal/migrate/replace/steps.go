@@ -7,6 +7,7 @@ import (
 	"time"
 
 	"nactor/internal/progress"
+	"nactor/internal/sys/wake"
 )
 
 // step is one stage of a long procedure whose progress is shown to the operator.
@@ -52,26 +53,5 @@ const stallTimeout = 45 * time.Second
 func retryWhileProgressing(ctx context.Context, try func(context.Context) error) error {
 	ctx, cancel := progress.WithTimeout(ctx, stallTimeout)
 	defer cancel()
-	return poll(ctx, time.Second, func() error { return try(ctx) })
-}
-
-// poll calls cond until it returns nil. If ctx is done first, it returns cond's last error.
-func poll(ctx context.Context, interval time.Duration, cond func() error) error {
-	t := time.NewTicker(interval)
-	defer t.Stop()
-	var lastErr error
-	for {
-		err := cond()
-		if err == nil {
-			return nil
-		}
-		if lastErr == nil || ctx.Err() == nil { // keep the real cause rather than the timeout
-			lastErr = err
-		}
-		select {
-		case <-t.C:
-		case <-ctx.Done():
-			return lastErr
-		}
-	}
+	return wake.Retry(ctx, time.Second, func() error { return try(ctx) })
 }

@@ -10,6 +10,7 @@ import (
 	"nactor/internal/migrate/distro/handover"
 	"nactor/internal/naming/switchover"
 	"nactor/internal/progress"
+	"nactor/internal/sys/wake"
 )
 
 // verifyTimeout is how long the nodes may go on differing in the same services. Java nodes exchange
@@ -44,7 +45,7 @@ func (n *localNode) compareWithJava(ctx context.Context) error {
 	wait, cancel := context.WithTimeout(ctx, settleTimeout)
 	defer cancel()
 	var e switchover.Explanation
-	err := poll(wait, time.Second, func() (err error) {
+	err := wake.Retry(wait, time.Second, func() (err error) {
 		e, err = n.upgradeStatus(wait, reference)
 		return err
 	})

@@ -35,7 +35,7 @@ func AwaitEqual(ctx context.Context, c *distro.Client, reference string, nodes [
 			continue
 		}
 		pair := comparison{client: c, nodes: [2]string{reference, node}, fix: fix}
-		if err := pair.await(ctx); err != nil {
+		if err := wake.Retry(ctx, compareInterval, func() error { return pair.compare(ctx) }); err != nil {
 			return 0, err
 		}
 		services = pair.services
@@ -52,26 +52,14 @@ type comparison struct {
 	services int
 	open     map[naming.Key]*[2][]nacosclient.List // what each node has shown of the services that still differ
 	fixAt    time.Time
-}
-
-func (c *comparison) await(ctx context.Context) error {
-	var lastErr error
-	for {
-		start := time.Now()
-		err := c.compare(ctx)
-		if err == nil {
-			return nil
-		}
-		if lastErr == nil || ctx.Err() == nil { // keep the real cause rather than the timeout
-			lastErr = err
-		}
-		if wake.Sleep(ctx, max(compareInterval, min(time.Since(start), ReplicationLag))) != nil {
-			return lastErr
-		}
-	}
+	took     time.Duration // the last pass
 }
 
 func (c *comparison) compare(ctx context.Context) error {
+	if err := wake.Sleep(ctx, min(c.took, ReplicationLag)-compareInterval); err != nil { // slow nodes get a longer pause
+		return err
+	}
+	defer func(start time.Time) { c.took = time.Since(start) }(time.Now())
 	var lists [2]nacosclient.Lists
 	if err := parallel(c.nodes[:], func(i int, address string) (err error) {
 		lists[i], err = c.client.Node(address).Lists(ctx)

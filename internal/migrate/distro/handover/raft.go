@@ -98,21 +98,10 @@ func (c *Cluster) WithLeader(ctx context.Context, action string, try func(leader
 
 // retry calls try until it succeeds or ctx is done. The error is prefixed with action.
 func retry(ctx context.Context, action string, try func() error) error {
-	var lastErr error
-	for {
-		err := try()
-		if err == nil {
-			return nil
-		}
-		if lastErr == nil || ctx.Err() == nil { // keep the real cause rather than the timeout
-			lastErr = err
-		}
-		select {
-		case <-time.After(raftRetryInterval):
-		case <-ctx.Done():
-			return fmt.Errorf("%s: %w", action, lastErr)
-		}
+	if err := wake.Retry(ctx, raftRetryInterval, try); err != nil {
+		return fmt.Errorf("%s: %w", action, err)
 	}
+	return nil
 }
 
 // JoinRaft adds a running node to each of the other nodes' raft groups that it has failed to join

@@ -229,17 +229,8 @@ func (c *Cluster) Resume(ctx context.Context) error {
 	if i < 0 {
 		return err
 	}
-	for { // an operator may have set a switch meanwhile; see [distro.Node.Pause]
-		broadcastErr := c.Client.Node(c.Nodes[i]).BroadcastSwitches(ctx)
-		if broadcastErr == nil {
-			return err
-		}
-		select {
-		case <-time.After(raftRetryInterval):
-		case <-ctx.Done():
-			return errors.Join(err, broadcastErr)
-		}
-	}
+	// An operator may have set a switch meanwhile; see [distro.Node.Pause].
+	return errors.Join(err, wake.Retry(ctx, raftRetryInterval, func() error { return c.Client.Node(c.Nodes[i]).BroadcastSwitches(ctx) }))
 }
 
 // CheckSettled returns an error unless all nodes see each other as UP, and so agree on owners.
