@@ -24,33 +24,17 @@ type List struct {
 	Count     int                // of instances; the only field that is set if the server ignores withInstances
 }
 
-// Same reports whether two lists are equal apart from health. A missing service is like an empty one.
-func (l List) Same(o List) bool {
-	if l.Count != len(l.Instances) || o.Count != len(o.Instances) {
-		return l.Count == o.Count
+// ListOf returns a service, which may be nil, as a listing would show it.
+func ListOf(v *naming.View) (l List) {
+	if v != nil {
+		l.Instances, l.Count = v.Instances, len(v.Instances)
+		l.Metadata = cmp.Or(v.Meta, &naming.ServiceMeta{}).Metadata
 	}
-	return l.Metadata.Equal(o.Metadata) && slices.EqualFunc(l.Instances, o.Instances, func(a, b *naming.Instance) bool {
-		return a.Addr() == b.Addr() && a.Weight == b.Weight && a.Enabled == b.Enabled && a.Metadata.Equal(b.Metadata)
-	})
+	return l
 }
 
 // Lists are all services of a server.
 type Lists map[naming.Key]List
-
-// Differing returns the services whose lists are not the [List.Same].
-func (l Lists) Differing(o Lists) (keys []naming.Key) {
-	for k, list := range l {
-		if !list.Same(o[k]) {
-			keys = append(keys, k)
-		}
-	}
-	for k, list := range o {
-		if _, compared := l[k]; !compared && !list.Same(List{}) {
-			keys = append(keys, k)
-		}
-	}
-	return keys
-}
 
 // listConcurrency is the number of namespaces that are listed in parallel.
 const listConcurrency = 4

@@ -32,6 +32,14 @@ func (s *Service) Content() *backup.Service {
 	return out
 }
 
+// View returns the persistent part of the service, or nil for a nil service.
+func (s *Service) View() *naming.View {
+	if s == nil {
+		return nil
+	}
+	return &naming.View{Key: s.Key, Meta: &s.Meta, Instances: slices.SortedFunc(slices.Values(s.Instances), (*naming.Instance).Compare)}
+}
+
 // Persistent reports whether the service outlives its clients: it has persistent instances, its own
 // settings, or no instances at all, like a service that an operator has just created.
 func (s *Service) Persistent() bool { return s.Content().Persistent() }

@@ -7,6 +7,8 @@ import (
 	"unicode/utf16"
 	"unicode/utf8"
 
+	"nactor/internal/migrate/reconcile"
+	"nactor/internal/nacosclient"
 	"nactor/internal/naming"
 	"nactor/internal/naming/wire"
 )
@@ -81,13 +83,32 @@ func (d Datums) Counts() map[naming.Key]int {
 	return counts
 }
 
+// ListOf returns instances as a listing would show them.
+func ListOf(list []Instance) nacosclient.List {
+	instances := make([]*naming.Instance, len(list))
+	for i := range list {
+		instances[i] = list[i].ToNaming()
+	}
+	slices.SortFunc(instances, (*naming.Instance).Compare)
+	return nacosclient.List{Instances: instances, Count: len(list)}
+}
+
+// Lists applies [ListOf] to each service.
+func (d Datums) Lists() nacosclient.Lists {
+	lists := make(nacosclient.Lists, len(d))
+	for k, list := range d {
+		lists[k] = ListOf(list)
+	}
+	return lists
+}
+
 // Merge is a three-way merge: it applies to b the registrations, updates and deregistrations that
 // turned base into a.
 func Merge(base, a, b []Instance) []Instance {
 	changed := slices.DeleteFunc(slices.Clone(a), func(in Instance) bool {
 		return slices.ContainsFunc(base, func(old Instance) bool {
-			old.Healthy = in.Healthy // ignore health: the node that receives the heartbeats decides it
-			return sameAddr(&old, &in) && Checksum([]Instance{old}) == Checksum([]Instance{in})
+			// The node that receives the heartbeats decides the health.
+			return sameAddr(&old, &in) && reconcile.DiffInstance(old.ToNaming(), in.ToNaming(), reconcile.Health|reconcile.Kind) == 0
 		})
 	})
 	return append(without(without(b, without(base, a)), changed), changed...)

@@ -9,6 +9,7 @@ import (
 	"sync"
 	"time"
 
+	"nactor/internal/migrate/reconcile"
 	"nactor/internal/nacosclient"
 	"nactor/internal/naming"
 	"nactor/internal/sys/wake"
@@ -161,7 +162,7 @@ func (f *Syncer) compare(all map[naming.Key]*listed, allNodes, thorough bool) (d
 		if f.mirrors(k, l) {
 			continue
 		}
-		if old := last[k]; old != nil && old.list.Same(l.list) && sameHealth(old.list, l.list) {
+		if old := last[k]; old != nil && reconcile.DiffLists(old.list, l.list, 0) == 0 {
 			l.mismatches = old.mismatches
 		}
 		l.mismatches++
@@ -183,10 +184,6 @@ func (f *Syncer) compare(all map[naming.Key]*listed, allNodes, thorough bool) (d
 	return differing
 }
 
-func sameHealth(a, b nacosclient.List) bool {
-	return slices.EqualFunc(a.Instances, b.Instances, func(a, b *naming.Instance) bool { return a.Healthy == b.Healthy })
-}
-
 // mirrors reports whether the mirror has a service as it is listed, or has left it to the initial
 // load. l is nil if it is not listed.
 func (f *Syncer) mirrors(k naming.Key, l *listed) bool {
@@ -202,18 +199,5 @@ func (f *Syncer) mirrors(k naming.Key, l *listed) bool {
 
 // matches reports whether a service, which may be nil, looks as a listing shows it.
 func matches(l nacosclient.List, v *naming.View) bool {
-	v = cmp.Or(v, &naming.View{})
-	if l.Count != len(v.Instances) || l.Count != len(l.Instances) {
-		return l.Count == len(v.Instances)
-	}
-	for i, want := range l.Instances {
-		// An ephemeral and a persistent instance at one address may be listed in either order.
-		if !slices.ContainsFunc(v.Instances[max(i-1, 0):min(i+2, l.Count)], func(in *naming.Instance) bool {
-			return in.Addr() == want.Addr() && in.Weight == want.Weight && in.Enabled == want.Enabled &&
-				in.Healthy == want.Healthy && in.Metadata.Equal(want.Metadata)
-		}) {
-			return false
-		}
-	}
-	return l.Metadata.Equal(cmp.Or(v.Meta, &naming.ServiceMeta{}).Metadata)
+	return reconcile.DiffLists(l, nacosclient.ListOf(v), 0) == 0
 }

@@ -22,8 +22,7 @@ func Plan(want, have *naming.View) []naming.Command {
 	}
 	for _, in := range want.Instances {
 		old := find(have, in)
-		same := old != nil && old.Weight == in.Weight && old.Enabled == in.Enabled && old.Metadata.Equal(in.Metadata)
-		if !same || in.Ephemeral && old.Healthy != in.Healthy {
+		if old == nil || DiffInstance(old, in, Health) != 0 || in.Ephemeral && old.Healthy != in.Healthy {
 			registered := *in // the registry takes ownership
 			commands = append(commands, naming.Register{Instance: &registered})
 		}
@@ -65,8 +64,8 @@ func planMeta(meta *naming.ServiceMeta, v *naming.View) (commands []naming.Comma
 		return []naming.Command{naming.CreateService{Meta: want}}
 	}
 	wantClusters, haveClusters := want.Clusters, have.Clusters
-	want.Clusters, have.Clusters = nil, nil
-	if stored == nil || !want.Same(&have) {
+	want.Clusters = nil
+	if stored == nil || diffSettings(want, have) != 0 {
 		commands = append(commands, naming.UpdateService{Meta: want})
 	}
 	var names []string
@@ -75,7 +74,7 @@ func planMeta(meta *naming.ServiceMeta, v *naming.View) (commands []naming.Comma
 	}
 	slices.Sort(names)
 	for _, name := range slices.Compact(names) {
-		if c := clusterOrDefault(wantClusters, name); !sameCluster(c, clusterOrDefault(haveClusters, name)) {
+		if c := clusterOrDefault(wantClusters, name); diffCluster(c, clusterOrDefault(haveClusters, name)) != 0 {
 			commands = append(commands, naming.UpdateCluster{Cluster: c})
 		}
 	}
@@ -97,8 +96,4 @@ func clusterOrDefault(list []naming.ClusterMeta, name string) naming.ClusterMeta
 		}
 	}
 	return naming.ClusterMeta{Name: name, CheckPort: 80, UseInstancePort: true, Checker: naming.HealthChecker{Type: "TCP"}}
-}
-
-func sameCluster(a, b naming.ClusterMeta) bool {
-	return (&naming.ServiceMeta{Clusters: []naming.ClusterMeta{a}}).Same(&naming.ServiceMeta{Clusters: []naming.ClusterMeta{b}})
 }

@@ -31,6 +31,9 @@ func TestPlanConverges(t *testing.T) {
 			return s.View()
 		}
 		java, local := draw("java"), draw("local")
+		if Diff(java, local, 0) != 0 && len(Plan(java, local)) == 0 {
+			t.Fatalf("there is no plan for a difference in %b", Diff(java, local, 0))
+		}
 		s := fsm.New(naming.V1, key)
 		s.Sync(env.Now, local)
 		for _, cmd := range Plan(java, local) {
@@ -41,6 +44,9 @@ func TestPlanConverges(t *testing.T) {
 		result := s.View()
 		if again := Plan(java, result); len(again) > 0 {
 			t.Fatalf("the second plan is not empty: %#v", again)
+		}
+		if d := Diff(java, result, 0); d != 0 {
+			t.Fatalf("the result differs in %b", d)
 		}
 		var want []*naming.Instance
 		if java != nil {

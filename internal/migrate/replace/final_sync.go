@@ -35,8 +35,8 @@ type finalSync struct {
 	written map[naming.Key]bool
 	// kept are the services that Java had lost before this run. Nactor has their only copy.
 	kept map[naming.Key]bool
-	// checksums are those of the Java node before the last pass, so the registry has these lists or newer ones.
-	checksums checksums
+	// ephemeral are the Java node's lists before the last pass, so the registry has these or newer ones.
+	ephemeral api.Lists
 }
 
 // listingLag is how long an overloaded Java node may take to list a write. Files that are older have
@@ -83,7 +83,7 @@ func (s *finalSync) begin(ctx context.Context) (err error) {
 // catchUp copies what has changed, so that little is left for [finalSync.finish].
 func (s *finalSync) catchUp(ctx context.Context) error {
 	err := retryWhileProgressing(ctx, func(ctx context.Context) (err error) {
-		if s.checksums, err = checksumsOf(ctx, s.java); err != nil {
+		if s.ephemeral, err = ephemeralLists(ctx, s.java); err != nil {
 			return err
 		}
 		return s.syncLists(ctx)
@@ -100,7 +100,7 @@ func (s *finalSync) catchUp(ctx context.Context) error {
 
 // copyChanges has the services fetched that have changed since the last pass, and returns their number.
 func (s *finalSync) copyChanges(ctx context.Context) (int, error) {
-	changed, sums, err := s.changedLists(ctx)
+	changed, lists, err := s.changedLists(ctx)
 	if err != nil {
 		return 0, err
 	}
@@ -108,7 +108,7 @@ func (s *finalSync) copyChanges(ctx context.Context) (int, error) {
 	if err := s.fetch(ctx, "copying ephemeral instances", changed); err != nil {
 		return 0, err
 	}
-	s.checksums = sums
+	s.ephemeral = lists
 	written, err := s.scanFiles()
 	if err != nil {
 		return 0, err
@@ -188,48 +188,30 @@ func (s *finalSync) syncLists(ctx context.Context) error {
 	maps.DeleteFunc(s.kept, func(k naming.Key, _ bool) bool { _, listed := lists[k]; return listed })
 	var differing []naming.Key
 	for _, other := range copies {
-		differing = append(differing, lists.Differing(other)...)
+		differing = append(differing, reconcile.Differing(lists, other, reconcile.Health)...)
 	}
 	return s.fetch(ctx, "copying services", differing)
 }
 
 // changedLists returns the services whose ephemeral instances have changed since the last pass, or differ
-// in a Nactor node's mirror, which may have got a change that was undone since. It also returns Java's checksums.
-func (s *finalSync) changedLists(ctx context.Context) (keys []naming.Key, java checksums, err error) {
+// in a Nactor node's mirror, which may have got a change that was undone since. It also returns Java's lists.
+func (s *finalSync) changedLists(ctx context.Context) (keys []naming.Key, java api.Lists, err error) {
 	var read errgroup.Group
-	read.Go(func() (err error) { java, err = checksumsOf(ctx, s.java); return err })
-	mirrors := make([]checksums, len(s.nactor))
-	err = s.onEachNode(func(i int) (err error) { mirrors[i], err = checksumsOf(ctx, s.nactor[i]); return err })
+	read.Go(func() (err error) { java, err = ephemeralLists(ctx, s.java); return err })
+	mirrors := make([]api.Lists, len(s.nactor))
+	err = s.onEachNode(func(i int) (err error) { mirrors[i], err = ephemeralLists(ctx, s.nactor[i]); return err })
 	if err = cmp.Or(read.Wait(), err); err != nil {
 		return nil, nil, err
 	}
-	for _, other := range append(mirrors, s.checksums) {
-		for _, side := range []checksums{java, other} {
-			for k := range side {
-				if java[k] != other[k] {
-					keys = append(keys, k)
-				}
-			}
-		}
+	for _, other := range append(mirrors, s.ephemeral) {
+		keys = append(keys, reconcile.Differing(java, other, reconcile.Health)...) // Nactor checks health anew
 	}
 	return keys, java, nil
 }
 
-// checksums are those of the ephemeral lists that are not empty. They ignore health, which Nactor checks anew.
-type checksums map[naming.Key]string
-
-func checksumsOf(ctx context.Context, n *distro.Node) (checksums, error) {
-	lists, err := n.Datums(ctx)
-	sums := make(checksums, len(lists))
-	for k, list := range lists {
-		for i := range list {
-			list[i].Healthy = true
-		}
-		if len(list) > 0 {
-			sums[k] = distro.Checksum(list)
-		}
-	}
-	return sums, err
+func ephemeralLists(ctx context.Context, n *distro.Node) (api.Lists, error) {
+	d, err := n.Datums(ctx)
+	return d.Lists(), err
 }
 
 // lists returns the lists of the Java node and those of each Nactor node.
@@ -277,24 +259,8 @@ func (s *finalSync) matchesFiles(ctx context.Context, k naming.Key) (bool, error
 			return true, err
 		}
 	}
-	return len(reconcile.Plan(withoutVolatile(stored), withoutVolatile(have))) == 0, nil
-}
-
-// withoutVolatile returns a service without what Java's files and its API disagree on: health, and the
-// metadata of clusters. A missing service is like an empty one.
-func withoutVolatile(s *api.Service) *naming.View {
-	v := &naming.View{Meta: &naming.ServiceMeta{}}
-	if s == nil {
-		return v
-	}
-	v.Meta, v.Instances = &s.Meta, slices.SortedFunc(slices.Values(s.Instances), (*naming.Instance).Compare)
-	for i := range v.Meta.Clusters {
-		v.Meta.Clusters[i].Metadata = nil
-	}
-	for _, in := range v.Instances {
-		in.Healthy = true
-	}
-	return v
+	// Java's files and its API disagree on these.
+	return reconcile.Diff(stored.View(), have.View(), reconcile.Health|reconcile.ClusterMetadata) == 0, nil
 }
 
 // fetchable returns the keys sorted, each once, and without those that a fetch would delete wrongly.

@@ -8,6 +8,7 @@ import (
 	"time"
 
 	"nactor/internal/migrate/distro"
+	"nactor/internal/migrate/reconcile"
 	"nactor/internal/nacosclient"
 	"nactor/internal/naming"
 	"nactor/internal/progress"
@@ -69,18 +70,18 @@ func (c *comparison) compare(ctx context.Context) error {
 	}
 	if c.open == nil {
 		c.open, c.fixAt = map[naming.Key]*[2][]nacosclient.List{}, time.Now().Add(ReplicationLag)
-		for _, k := range lists[0].Differing(lists[1]) {
+		for _, k := range reconcile.Differing(lists[0], lists[1], reconcile.Health) {
 			c.open[k] = &[2][]nacosclient.List{}
 		}
 		c.services = max(len(lists[0]), len(c.open))
 	}
 	for k, shown := range c.open {
 		for i := range shown {
-			if list := lists[i][k]; !slices.ContainsFunc(shown[i], list.Same) {
+			if list := lists[i][k]; !among(shown[i], list) {
 				shown[i] = append(shown[i], list)
 			}
 		}
-		if slices.ContainsFunc(shown[0], lists[1][k].Same) || slices.ContainsFunc(shown[1], lists[0][k].Same) {
+		if among(shown[0], lists[1][k]) || among(shown[1], lists[0][k]) {
 			delete(c.open, k)
 		}
 	}
@@ -97,4 +98,8 @@ func (c *comparison) compare(ctx context.Context) error {
 		c.fixAt = time.Now().Add(ReplicationLag)
 	}
 	return err
+}
+
+func among(shown []nacosclient.List, list nacosclient.List) bool {
+	return slices.ContainsFunc(shown, func(l nacosclient.List) bool { return reconcile.DiffLists(l, list, reconcile.Health) == 0 })
 }

@@ -13,6 +13,7 @@ import (
 
 	"nactor/internal/auth"
 	"nactor/internal/migrate/distro"
+	"nactor/internal/migrate/reconcile"
 	"nactor/internal/nacosclient"
 	"nactor/internal/naming"
 	"nactor/internal/nodestate"
@@ -266,7 +267,7 @@ func (p *preflight) checkServices() {
 	found := fmt.Sprintf("%d, with %d instances", len(byNode[0]), instances)
 	var suspects []naming.Key
 	for _, other := range byNode[1:] {
-		suspects = append(suspects, byNode[0].Differing(other)...)
+		suspects = append(suspects, reconcile.Differing(byNode[0], other, reconcile.Health)...)
 	}
 	lost, err := (&Cluster{p.client, p.java}).forLost(p.ctx, suspects, func(context.Context, replica) error { return nil })
 	switch {

@@ -249,9 +249,9 @@ func isLost(before, now []replica) bool {
 	if slices.EqualFunc(before, now, func(a, b replica) bool { return alike(a.service, b.service) }) {
 		return true
 	}
-	missing, settings := false, ownSettings(cmp.Or(best(now).service, &nacosclient.Service{}))
+	missing, reference := false, best(now).service
 	complete := func(r replica) bool {
-		return r.service != nil && len(r.service.Instances) > 0 && ownSettings(r.service).Same(settings)
+		return r.service != nil && len(r.service.Instances) > 0 && sameSettings(r.service, reference)
 	}
 	for i := range now {
 		switch {
@@ -283,20 +283,13 @@ func (c *Cluster) forCopies(ctx context.Context, task string, keys []naming.Key,
 	})
 }
 
-// alike reports whether two copies of a service have the same instances and settings, apart from
-// those of clusters, which nodes report differently. A nil copy is like an empty one.
+// alike reports whether two copies of a service, which may be nil, agree in all that a node can lose.
 func alike(a, b *nacosclient.Service) bool {
-	if !isStored(a) || !isStored(b) {
-		return weight(a) == 0 && weight(b) == 0
-	}
-	return ownSettings(a).Same(ownSettings(b)) &&
-		slices.EqualFunc(a.Instances, b.Instances, func(x, y *naming.Instance) bool { return x.Compare(y) == 0 })
+	return reconcile.Diff(a.View(), b.View(), reconcile.Attributes|reconcile.Health|reconcile.Clusters) == 0
 }
 
-func ownSettings(s *nacosclient.Service) *naming.ServiceMeta {
-	m := s.Meta
-	m.Clusters, m.Selector.Type = nil, cmp.Or(m.Selector.Type, "none")
-	return &m
+func sameSettings(a, b *nacosclient.Service) bool {
+	return reconcile.Diff(a.View(), b.View(), ^reconcile.Settings) == 0
 }
 
 // weight ranks the copies of a service by how much they have. A node that has missed a service has
@@ -309,7 +302,7 @@ func weight(s *nacosclient.Service) int {
 	if len(s.Instances) > 0 {
 		w++
 	}
-	if !ownSettings(s).Same(ownSettings(&nacosclient.Service{})) {
+	if !sameSettings(s, nil) {
 		w += 2
 	}
 	return w

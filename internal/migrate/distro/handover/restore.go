@@ -83,10 +83,6 @@ func readServices(
 	return all, nil
 }
 
-func viewOf(s *nacosclient.Service) *naming.View {
-	return &naming.View{Key: s.Key, Meta: &s.Meta, Instances: slices.SortedFunc(slices.Values(s.Instances), (*naming.Instance).Compare)}
-}
-
 // Restorer makes the persistent services of Java nodes equal to those of Nactor. It remembers what
 // the nodes have, so no client may write to them while it is in use. After an error it is unusable.
 type Restorer struct {
@@ -217,7 +213,7 @@ func (r *Restorer) views(k naming.Key, wanted *naming.View) (want, have *naming.
 	if s == nil {
 		return wanted, nil
 	}
-	have = viewOf(s)
+	have = s.View()
 	if wanted == nil && s.Ephemeral > 0 { // keep the service for them
 		wanted = &naming.View{}
 	}
@@ -261,41 +257,18 @@ func (r *Restorer) Verify(ctx context.Context, ephemeral distro.Datums) ([]namin
 	if err != nil {
 		return nil, err
 	}
-	want := map[naming.Key]map[naming.Addr]bool{}
-	for _, k := range slices.Concat(slices.Collect(maps.Keys(listed)), slices.Collect(maps.Keys(r.have)), slices.Collect(maps.Keys(ephemeral))) {
-		if want[k] == nil {
-			want[k] = ephemeralAddrs(ephemeral[k])
-		}
-	}
+	want := ephemeral.Lists()
 	for k, s := range r.have {
-		maps.Copy(want[k], addrs(s.Instances))
+		all := slices.SortedFunc(slices.Values(slices.Concat(want[k].Instances, s.Instances)), (*naming.Instance).Compare)
+		want[k] = nacosclient.List{Instances: all, Count: len(all)}
 	}
-	maps.DeleteFunc(want, func(k naming.Key, all map[naming.Addr]bool) bool {
-		if list := listed[k]; list.Count != len(list.Instances) {
-			return list.Count >= len(all) // the node lists only counts
-		}
-		return maps.Equal(all, addrs(listed[k].Instances))
+	keys := slices.DeleteFunc(reconcile.Differing(want, listed, ^reconcile.Addresses), func(k naming.Key) bool {
+		return len(listed[k].Instances) == 0 && listed[k].Count > want[k].Count // the node lists only counts, and misses none
 	})
-	keys := slices.SortedFunc(maps.Keys(want), naming.Key.Compare)
+	slices.SortFunc(keys, naming.Key.Compare)
 	return keys, progress.ForEach(ctx, "reading the services that differ", keys, writeConcurrency, func(ctx context.Context, k naming.Key) error {
 		return r.reread(ctx, catalog, k)
 	})
-}
-
-func addrs(list []*naming.Instance) map[naming.Addr]bool {
-	set := make(map[naming.Addr]bool, len(list))
-	for _, in := range list {
-		set[in.Addr()] = true
-	}
-	return set
-}
-
-func ephemeralAddrs(list []distro.Instance) map[naming.Addr]bool {
-	set := make(map[naming.Addr]bool, len(list))
-	for _, in := range list {
-		set[naming.Addr{IP: in.IP, Port: in.Port, Cluster: in.Cluster}] = true
-	}
-	return set
 }
 
 // Replicate writes every persistent service to the raft log. Nodes that have loaded a service from

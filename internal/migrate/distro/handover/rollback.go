@@ -281,7 +281,10 @@ func (c *Cluster) ReplicateInstances(ctx context.Context) error {
 
 // hasPersistent reports whether a service lists more than its ephemeral instances.
 func hasPersistent(list nacosclient.List, ephemeral []distro.Instance) bool {
-	known := ephemeralAddrs(ephemeral)
+	known := map[naming.Addr]bool{}
+	for _, in := range distro.ListOf(ephemeral).Instances {
+		known[in.Addr()] = true
+	}
 	for _, in := range list.Instances {
 		if !known[in.Addr()] {
 			return true

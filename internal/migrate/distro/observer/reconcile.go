@@ -161,17 +161,7 @@ func (o *Observer) differing(m *distro.Mirror) []naming.Key {
 func (o *Observer) outdated(m *distro.Mirror, key naming.Key) bool {
 	want, have := o.views(m, key)
 	_, presence := m.Lookup(key)
-	return differs(want, have) || want == nil && have != nil && presence != distro.Present
-}
-
-// differs reports whether two views of a service look different to clients. The mirrors of two nodes
-// may disagree on whether an empty service exists.
-func differs(want, have *naming.View) bool {
-	explicit := func(v *naming.View) *naming.View {
-		v = cmp.Or(v, &naming.View{})
-		return &naming.View{Instances: v.Instances, Meta: cmp.Or(v.Meta, &naming.ServiceMeta{})}
-	}
-	return len(reconcile.Plan(explicit(want), explicit(have))) > 0
+	return reconcile.Diff(want, have, 0) != 0 || want == nil && have != nil && presence != distro.Present
 }
 
 // Reconcile makes all services that this node owns match the Java nodes, and returns when they do.

@@ -7,6 +7,7 @@ import (
 	"time"
 
 	"nactor/internal/migrate/distro"
+	"nactor/internal/migrate/reconcile"
 	"nactor/internal/naming"
 	"nactor/internal/naming/fsm"
 	"nactor/internal/sys/wake"
@@ -99,7 +100,7 @@ func shows(m *distro.Mirror, key naming.Key, writes []*write) bool {
 			s.Step(env, cmd)
 		}
 	}
-	return !differs(s.View(), v)
+	return reconcile.Diff(s.View(), v, 0) == 0
 }
 
 // pendingWrites are the forwarded writes that the registry does not show yet. The zero value is ready.
