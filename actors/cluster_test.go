@@ -13,11 +13,11 @@ import (
 	"nactor/actors"
 	"nactor/actors/actorpb"
 	"nactor/actors/actorstest"
-	"nactor/actors/clock"
 	"nactor/actors/partitions"
 	"nactor/actors/replica"
 	"nactor/actors/replication"
 	"nactor/internal/naming"
+	"nactor/internal/timeouts"
 )
 
 // nodes is a set of nodes that run only the services, with a latency of 1 ms. See test/sim for
@@ -101,7 +101,7 @@ func TestRepeatedRegistrationAfterTheOwnerDied(t *testing.T) {
 // An idle node detects an unresponsive owner equally fast, wherever between two pings a command
 // arrives.
 func TestPeerTimeoutStartsWithAWaitingCommand(t *testing.T) {
-	for phase := time.Duration(0); phase < 2*clock.RetryInterval; phase += clock.RetryInterval / 5 {
+	for phase := time.Duration(0); phase < 2*timeouts.RetryInterval; phase += timeouts.RetryInterval / 5 {
 		synctest.Test(t, func(t *testing.T) {
 			unresponsive := make(chan time.Time, 1)
 			var a *actorstest.Node
@@ -120,7 +120,7 @@ func TestPeerTimeoutStartsWithAWaitingCommand(t *testing.T) {
 			if _, err := a.Do(t.Context(), key, naming.UpdateService{}); err == nil {
 				t.Error("an unresponsive owner responded")
 			}
-			if d := (<-unresponsive).Sub(started); d > clock.MaxStall+5*clock.AckDelay/2 {
+			if d := (<-unresponsive).Sub(started); d > timeouts.MaxStall+5*timeouts.AckDelay/2 {
 				t.Errorf("noticed after %v", d)
 			}
 		})

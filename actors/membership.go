@@ -9,7 +9,6 @@ import (
 
 	"google.golang.org/protobuf/proto"
 
-	"nactor/actors/clock"
 	"nactor/actors/forward"
 	"nactor/actors/partitions"
 	"nactor/actors/query"
@@ -17,6 +16,7 @@ import (
 	"nactor/internal/errdefs"
 	"nactor/internal/naming"
 	"nactor/internal/sys/wake"
+	"nactor/internal/timeouts"
 )
 
 // Inboxes returns the handlers for messages from other nodes, by inbox name: those of the services,
@@ -182,7 +182,7 @@ func (s *Services) recoverFromStall() {
 		s.resumedAt = now
 		s.Mesh.AnnounceResumed()
 	}
-	if long && now.Since(s.resumedAt) < clock.LinkTimeout {
+	if long && now.Since(s.resumedAt) < timeouts.LinkTimeout {
 		return // until the other nodes' probes say whether they were running
 	}
 	if s.rejoining && (s.Table.Owned() > 0 || s.Table.Leaving()) {

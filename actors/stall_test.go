@@ -15,6 +15,7 @@ import (
 	"nactor/actors/clock"
 	"nactor/internal/errdefs"
 	"nactor/internal/naming"
+	"nactor/internal/timeouts"
 )
 
 // A node that has stalled executes no queued command and accepts no heartbeat from that time, until
@@ -104,7 +105,7 @@ func TestShortStall(t *testing.T) {
 			return false
 		}}, func(string, string, proto.Message) {})
 		n.SetTopology(actorstest.OwnedBy("a"))
-		base.ahead.Add(int64(clock.MaxStall - clock.ObserveEvery))
+		base.ahead.Add(int64(timeouts.MaxStall - clock.ObserveEvery))
 		if _, err := n.Do(t.Context(), key, naming.Register{Instance: instance(1, true)}); err != nil {
 			t.Error(err)
 		}

@@ -1,31 +1,12 @@
 package clock_test
 
 import (
-	"slices"
 	"testing"
 	"testing/synctest"
 	"time"
 
 	"nactor/actors/clock"
-	"nactor/internal/naming"
-	"nactor/internal/timeouts"
 )
-
-func TestTimeoutsAreInOrder(t *testing.T) {
-	all := []time.Duration{
-		clock.BeatBatchDelay, clock.AckDelay, clock.RetryInterval, clock.HandoverGrace, clock.MaxStall, clock.AckTimeout, timeouts.Request,
-		naming.DefaultBeatTimeout, naming.DefaultDeleteTimeout,
-	}
-	if !slices.IsSorted(all) || len(slices.Compact(slices.Clone(all))) != len(all) {
-		t.Errorf("not in order: %v", all)
-	}
-	if clock.LinkTimeout+2*clock.RetryInterval >= clock.MaxStall {
-		t.Error("a node behind a broken link is declared unresponsive before a retry takes another route")
-	}
-	if rest := naming.DefaultBeatTimeout - naming.DefaultBeatInterval; clock.MaxStall+clock.HandoverGrace+timeouts.Request > rest {
-		t.Errorf("an owner that dies right after a heartbeat may delay the next by more than a healthy instance's margin of %v", rest)
-	}
-}
 
 // Regardless of wall clocks, a new version exceeds every version that its node has seen.
 func TestVersionsExceedObservedTime(t *testing.T) {

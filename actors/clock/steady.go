@@ -6,6 +6,7 @@ import (
 	"time"
 
 	"nactor/internal/naming"
+	"nactor/internal/timeouts"
 )
 
 // Clock returns the current instant.
@@ -71,7 +72,7 @@ func (c *Steady) skip() {
 	defer c.mu.Unlock()
 	now := int64(c.base.Now())
 	if gap := now - c.lastObserved.Load(); gap > int64(maxGap) {
-		if gap > int64(MaxStall) {
+		if gap > int64(timeouts.MaxStall) {
 			c.stall.Store(gap) // first, so that whoever reads the adjusted clock sees the stall
 			c.resumed.Store(now)
 		}

@@ -6,10 +6,10 @@ import (
 	"time"
 
 	"nactor/actors/actorpb"
-	"nactor/actors/clock"
 	"nactor/actors/service"
 	"nactor/internal/naming"
 	"nactor/internal/sys/wake"
+	"nactor/internal/timeouts"
 )
 
 // beats queues heartbeats for the owners of their services. The owner is looked up at send time, so
@@ -33,7 +33,7 @@ type beatBatch struct {
 // after it has missed three.
 const maxBeats = 200_000
 
-// Forward sends heartbeats to the owner of a service within [clock.BeatBatchDelay].
+// Forward sends heartbeats to the owner of a service within [timeouts.BeatBatchDelay].
 func (r *Router) Forward(key naming.Key, list []service.Heartbeat) { r.beats.add(key, list) }
 
 // Dropped returns how many heartbeats were dropped because the queue was full.
@@ -110,7 +110,7 @@ func (b *beats) requeue(now naming.Instant) {
 	b.mu.Lock()
 	defer b.mu.Unlock()
 	for id, f := range b.unacked {
-		if now.Since(f.sent) < clock.RetryInterval {
+		if now.Since(f.sent) < timeouts.RetryInterval {
 			continue
 		}
 		delete(b.unacked, id)

@@ -10,7 +10,6 @@ import (
 	"google.golang.org/protobuf/proto"
 
 	"nactor/actors/actorpb"
-	"nactor/actors/clock"
 	"nactor/actors/replica"
 	"nactor/actors/service"
 	"nactor/internal/errdefs"
@@ -252,7 +251,7 @@ func (l *link) failPending() {
 
 // run sends batches until quit is closed.
 func (l *link) run() {
-	t, batchTimer := wake.NewTicker(clock.RetryInterval), time.NewTimer(batchDelay)
+	t, batchTimer := wake.NewTicker(timeouts.RetryInterval), time.NewTimer(batchDelay)
 	defer t.Stop()
 	defer batchTimer.Stop()
 	for {
@@ -283,7 +282,7 @@ func (l *link) resendOverdue(now time.Time) {
 	defer l.mu.Unlock()
 	maps.DeleteFunc(l.abandoned, func(_ uint64, a abandoned) bool { return now.Sub(a.at) >= maxLateness })
 	for _, q := range l.waiting {
-		if q.resend && now.Sub(q.sent) >= clock.RetryInterval {
+		if q.resend && now.Sub(q.sent) >= timeouts.RetryInterval {
 			q.sent = now
 			l.commands = append(l.commands, q.Command)
 		}

@@ -205,7 +205,7 @@ func (r *Router) acceptBeat(owner string, key naming.Key, b naming.Beat) (naming
 func revivable(v *naming.View, addr naming.Addr, now naming.Instant) *naming.Instance {
 	in := v.DataModel.Lookup(v.All(), addr, true)
 	if in == nil || in.Client != nil || in.Clock == nil ||
-		now.Since(in.Clock.TimeoutStart())+clock.MaxStall > naming.DeleteTimeout(in.Metadata) {
+		now.Since(in.Clock.TimeoutStart())+timeouts.MaxStall > naming.DeleteTimeout(in.Metadata) {
 		return nil
 	}
 	return in
@@ -345,12 +345,12 @@ func (r *Router) nextJob() (f func()) {
 
 // Run forwards heartbeats until ctx is done, and then closes the links to other nodes.
 func (r *Router) Run(ctx context.Context) {
-	t := wake.NewTicker(clock.RetryInterval)
+	t := wake.NewTicker(timeouts.RetryInterval)
 	defer t.Stop()
 	for {
 		select {
 		case <-r.beats.wake:
-			pause := time.NewTimer(clock.BeatBatchDelay)
+			pause := time.NewTimer(timeouts.BeatBatchDelay)
 			select {
 			case <-pause.C:
 				r.flush()

@@ -16,10 +16,10 @@ import (
 	"google.golang.org/protobuf/proto"
 
 	"nactor/actors/actorpb"
-	"nactor/actors/clock"
 	"nactor/internal/naming"
 	"nactor/internal/nodestate"
 	"nactor/internal/sys/wake"
+	"nactor/internal/timeouts"
 )
 
 // Inbox receives probes, and the messages that this node is asked to relay.
@@ -28,7 +28,7 @@ const Inbox = "mesh"
 // Links are checked every probeInterval. Any message shows that one works, and replication pings an
 // idle peer, so while nothing is broken or changing a probe is sent only at every quietTicks-th check.
 const (
-	probeInterval = clock.LinkTimeout / 4
+	probeInterval = timeouts.LinkTimeout / 4
 	quietTicks    = 8
 )
 
@@ -99,7 +99,7 @@ func (m *Mesh) Relayed(id string) bool {
 	m.mu.Lock()
 	defer m.mu.Unlock()
 	l := m.links[id]
-	return l != nil && m.now().Since(l.relayedAt) < 2*clock.LinkTimeout
+	return l != nil && m.now().Since(l.relayedAt) < 2*timeouts.LinkTimeout
 }
 
 // Reach returns how many nodes another node can exchange messages with, including itself. It returns
@@ -153,7 +153,7 @@ func (m *Mesh) ExchangeMemory(own nodestate.Memory) (others []nodestate.Memory) 
 
 // heard returns a node's latest probe, or nil if its link is silent. m.mu is held.
 func (m *Mesh) heard(id string) *actorpb.Probe {
-	if l := m.links[id]; l != nil && m.now().Since(l.heardAt) < clock.LinkTimeout {
+	if l := m.links[id]; l != nil && m.now().Since(l.heardAt) < timeouts.LinkTimeout {
 		return l.probe
 	}
 	return nil
@@ -202,7 +202,7 @@ func (m *Mesh) probes() map[string]*actorpb.Probe {
 	m.mu.Lock()
 	defer m.mu.Unlock()
 	now := m.now()
-	maps.DeleteFunc(m.links, func(_ string, l *link) bool { return now.Since(max(l.heardAt, l.relayedAt)) > 2*clock.LinkTimeout })
+	maps.DeleteFunc(m.links, func(_ string, l *link) bool { return now.Since(max(l.heardAt, l.relayedAt)) > 2*timeouts.LinkTimeout })
 	working, reach := m.route(), uint32(1)
 	for _, id := range m.peers {
 		if m.Reachable(id) {

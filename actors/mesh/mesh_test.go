@@ -13,6 +13,7 @@ import (
 	"nactor/actors/actorpb"
 	"nactor/actors/clock"
 	"nactor/internal/nodestate"
+	"nactor/internal/timeouts"
 )
 
 func TestRoutes(t *testing.T) {
@@ -45,7 +46,7 @@ func TestRoutes(t *testing.T) {
 				}})
 			}
 			var wg sync.WaitGroup
-			ctx, cancel := context.WithTimeout(t.Context(), clock.LinkTimeout+time.Millisecond)
+			ctx, cancel := context.WithTimeout(t.Context(), timeouts.LinkTimeout+time.Millisecond)
 			defer cancel()
 			for _, m := range meshes {
 				wg.Go(func() { m.Run(ctx) })
@@ -78,7 +79,7 @@ func TestMemoryUsageIsShared(t *testing.T) {
 				t.Errorf("the peer reports %v, want %v", got, want)
 			}
 		}
-		time.Sleep(clock.LinkTimeout)
+		time.Sleep(timeouts.LinkTimeout)
 		if got := b.ExchangeMemory(nodestate.Memory{}); got[0].Room != 0 {
 			t.Errorf("a silent peer has room: %v", got)
 		}

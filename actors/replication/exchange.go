@@ -5,8 +5,8 @@ import (
 	"time"
 
 	"nactor/actors/actorpb"
-	"nactor/actors/clock"
 	"nactor/internal/naming"
+	"nactor/internal/timeouts"
 )
 
 // pull is the state of an anti-entropy exchange, in which this node requests a peer's registrations
@@ -65,7 +65,7 @@ func (l *link) sendDigest() {
 // resendDigest resends a digest whose response is overdue.
 func (l *link) resendDigest(now naming.Instant) {
 	l.mu.Lock()
-	late := len(l.pull.remaining) > 0 && now.Since(l.pull.sent) >= clock.RetryInterval+l.pull.slack
+	late := len(l.pull.remaining) > 0 && now.Since(l.pull.sent) >= timeouts.RetryInterval+l.pull.slack
 	l.mu.Unlock()
 	if late {
 		l.sendDigest()
@@ -146,7 +146,7 @@ func (l *link) receiveKnown(m *actorpb.Known) {
 	l.mu.Lock()
 	if m.Id != l.pull.id && m.Part == 0 {
 		// The peer is slow. Resending at the same pace would make each of its responses stale.
-		l.pull.slack = min(l.pull.slack+clock.RetryInterval, clock.MaxStall)
+		l.pull.slack = min(l.pull.slack+timeouts.RetryInterval, timeouts.MaxStall)
 	}
 	if m.Id != l.pull.id || m.Part != l.pull.part || len(l.pull.remaining) == 0 {
 		l.mu.Unlock()
@@ -193,7 +193,7 @@ func (l *link) syncing(now naming.Instant) bool {
 func (l *link) pulling(now naming.Instant) bool {
 	l.mu.Lock()
 	defer l.mu.Unlock()
-	return l.pull.until > now || l.pull.until > 0 && now.Since(l.pull.received) < clock.AckTimeout
+	return l.pull.until > now || l.pull.until > 0 && now.Since(l.pull.received) < timeouts.AckTimeout
 }
 
 // synced reports whether an exchange has completed since the link was created.

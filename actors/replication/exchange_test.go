@@ -10,9 +10,9 @@ import (
 	"google.golang.org/protobuf/proto"
 
 	"nactor/actors/actorpb"
-	"nactor/actors/clock"
 	"nactor/actors/replica"
 	"nactor/internal/naming"
+	"nactor/internal/timeouts"
 )
 
 // A partition that matched or was sent is not compared again, however many others differ. Under
@@ -49,7 +49,7 @@ func TestPartitionsAreComparedOnce(t *testing.T) {
 		n.mu.Unlock()
 		n.dropTo(b.id) // so that there is only one response
 		b.compare(true)
-		time.Sleep(clock.RetryInterval / 2)
+		time.Sleep(timeouts.RetryInterval / 2)
 		n.mu.Lock()
 		defer n.mu.Unlock()
 		if len(missing) == 0 {
@@ -68,7 +68,7 @@ func TestExchangeWithASlowPeer(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		n := connect(t, 0, "a", "b")
 		a := n.nodes["a"]
-		time.Sleep(2 * clock.HandoverGrace)
+		time.Sleep(2 * timeouts.HandoverGrace)
 		n.mu.Lock()
 		n.lag = 600 * time.Millisecond
 		n.mu.Unlock()
@@ -95,7 +95,7 @@ func TestRoundsDuringChurn(t *testing.T) {
 		synctest.Test(t, func(t *testing.T) {
 			n := connect(t, 0, "a", "b")
 			a := n.nodes["a"]
-			time.Sleep(2 * clock.HandoverGrace)
+			time.Sleep(2 * timeouts.HandoverGrace)
 			rounds, key := 0, a.owned()
 			n.mu.Lock()
 			n.onSend = func(from, _ string, m proto.Message) {

@@ -6,8 +6,8 @@ import (
 	"sync/atomic"
 	"time"
 
-	"nactor/actors/clock"
 	"nactor/internal/naming"
+	"nactor/internal/timeouts"
 )
 
 // feed is the log of changes to this node's services. Each link reads it at its own pace. Merging
@@ -227,7 +227,7 @@ func (f *feed) releaseAndUnlock() {
 	var ready []waiter
 	rest := f.waiting[:0]
 	for _, w := range f.waiting {
-		timedOut := now.Sub(w.since) > clock.AckTimeout
+		timedOut := now.Sub(w.since) > timeouts.AckTimeout
 		if !timedOut && f.mustWait(w) {
 			rest = append(rest, w)
 			continue

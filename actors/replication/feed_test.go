@@ -5,8 +5,8 @@ import (
 	"testing/synctest"
 	"time"
 
-	"nactor/actors/clock"
 	"nactor/internal/naming"
+	"nactor/internal/timeouts"
 )
 
 // A change is acknowledged once enough nodes have merged it, or no node is left that could.
@@ -38,7 +38,7 @@ func TestFeedWaitsForCopies(t *testing.T) {
 		}, waits: true},
 		"a lagging node does not count": {minAcks: 1, then: func(f *feed, a, _ *link) { f.ack(a, f.skip(a)-1) }, waits: true},
 		"nobody has it in time": {minAcks: 1, then: func(f *feed, _, _ *link) {
-			time.Sleep(clock.AckTimeout + time.Millisecond)
+			time.Sleep(timeouts.AckTimeout + time.Millisecond)
 			f.sweep()
 		}, underReplicated: true},
 	} {
@@ -70,7 +70,7 @@ func TestFeedWaitsForAll(t *testing.T) {
 		"both have it":   {func(f *feed, b *link) { f.ack(b, 1) }, false},
 		"one is suspect": {func(f *feed, b *link) { f.setSuspect(b, true) }, false},
 		"one is new":     {func(f *feed, b *link) { f.join(&link{}); f.leave(b) }, false},
-		"one is slow":    {func(f *feed, _ *link) { time.Sleep(clock.AckTimeout + time.Millisecond); f.sweep() }, false},
+		"one is slow":    {func(f *feed, _ *link) { time.Sleep(timeouts.AckTimeout + time.Millisecond); f.sweep() }, false},
 	} {
 		t.Run(name, func(t *testing.T) {
 			synctest.Test(t, func(t *testing.T) {

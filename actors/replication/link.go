@@ -9,9 +9,9 @@ import (
 	"time"
 
 	"nactor/actors/actorpb"
-	"nactor/actors/clock"
 	"nactor/internal/naming"
 	"nactor/internal/sys/wake"
+	"nactor/internal/timeouts"
 )
 
 // Peer is another node of the cluster.
@@ -111,7 +111,7 @@ func newLink(r *Replicator, p Peer) *link {
 
 // run sends until quit is closed.
 func (l *link) run() {
-	t, batchTimer := wake.NewTicker(clock.RetryInterval/2), time.NewTimer(batchDelay)
+	t, batchTimer := wake.NewTicker(timeouts.RetryInterval/2), time.NewTimer(batchDelay)
 	defer t.Stop()
 	defer batchTimer.Stop()
 	for {
@@ -235,9 +235,9 @@ func (l *link) retry() {
 		l.skip() // replaying a long backlog would show the peer's subscribers states that are over
 	}
 	l.mu.Lock()
-	l.rewind(now, clock.RetryInterval)
+	l.rewind(now, timeouts.RetryInterval)
 	l.mu.Unlock()
-	l.pingIfIdle(clock.RetryInterval)
+	l.pingIfIdle(timeouts.RetryInterval)
 	l.resendDigest(now)
 	l.wake.Send()
 }
@@ -268,7 +268,7 @@ func (l *link) receiveAck(m *actorpb.Merged) {
 	l.unackedSince, l.sent = 0, now
 	switch {
 	case m.From > l.acked+1: // an earlier message was lost
-		l.rewind(now, clock.RetryInterval/10)
+		l.rewind(now, timeouts.RetryInterval/10)
 	case m.To > l.acked:
 		l.acked, l.lastProgress, l.urgent = m.To, now, false
 		l.next = max(l.next, l.acked+1) // next may have been rewound meanwhile
@@ -288,7 +288,7 @@ func (l *link) receiveAck(m *actorpb.Merged) {
 func (l *link) unresponsive(now naming.Instant) bool {
 	l.mu.Lock()
 	defer l.mu.Unlock()
-	return l.unackedSince != 0 && now.Since(l.unackedSince) > clock.MaxStall
+	return l.unackedSince != 0 && now.Since(l.unackedSince) > timeouts.MaxStall
 }
 
 // idle reports whether the peer has merged everything.

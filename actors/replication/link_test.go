@@ -9,9 +9,9 @@ import (
 	"google.golang.org/protobuf/proto"
 
 	"nactor/actors/actorpb"
-	"nactor/actors/clock"
 	"nactor/actors/replica"
 	"nactor/internal/naming"
+	"nactor/internal/timeouts"
 )
 
 // An acknowledgement may arrive just before a resend. Later changes still reach the node.
@@ -19,7 +19,7 @@ func TestAckDuringAResend(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		n := connect(t, 0, "a", "b")
 		a, b := n.nodes["a"], n.nodes["b"]
-		time.Sleep(compareEvery + clock.HandoverGrace + time.Second) // past the first anti-entropy round; the next is after the test
+		time.Sleep(compareEvery + timeouts.HandoverGrace + time.Second) // past the first anti-entropy round; the next is after the test
 		key := a.owned()
 		n.dropTo("b")
 		for i := range 3 {
@@ -45,7 +45,7 @@ func TestUnresponsiveNodeIsNotFlooded(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		n := connect(t, 0, "a", "b")
 		a := n.nodes["a"]
-		time.Sleep(compareEvery + clock.HandoverGrace + time.Second)
+		time.Sleep(compareEvery + timeouts.HandoverGrace + time.Second)
 		n.dropTo("b")
 		key := a.owned()
 		var sent atomic.Int64
@@ -65,7 +65,7 @@ func TestUnresponsiveNodeIsNotFlooded(t *testing.T) {
 		if n := sent.Load(); n > 2*changes {
 			t.Errorf("%d changes were sent as %d", changes, n)
 		}
-		time.Sleep(clock.RetryInterval)
+		time.Sleep(timeouts.RetryInterval)
 		if err := n.converged(); err != nil {
 			t.Error(err)
 		}
@@ -77,7 +77,7 @@ func TestLargeServiceIsSentInChunks(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		n := connect(t, 0, "a", "b")
 		a := n.nodes["a"]
-		time.Sleep(compareEvery + clock.HandoverGrace + time.Second)
+		time.Sleep(compareEvery + timeouts.HandoverGrace + time.Second)
 		n.mu.Lock()
 		n.onSend = func(_, _ string, m proto.Message) {
 			if size := proto.Size(m); size > 3*messageSize {
@@ -103,7 +103,7 @@ func TestLargeServiceIsSentInChunks(t *testing.T) {
 		c := n.start("c", 0, []string{"a", "b"})
 		a.setPeers("b", "c")
 		c.setPeers("a", "b")
-		time.Sleep(clock.HandoverGrace)
+		time.Sleep(timeouts.HandoverGrace)
 		if err := n.converged(); err != nil {
 			t.Error("c did not converge")
 		}
@@ -118,7 +118,7 @@ func TestDeregisteredWhileAway(t *testing.T) {
 		a, b := n.nodes["a"], n.nodes["b"]
 		key := a.owned()
 		a.publish(key, 1, naming.Healthy, nil)
-		time.Sleep(compareEvery + clock.HandoverGrace + time.Second)
+		time.Sleep(compareEvery + timeouts.HandoverGrace + time.Second)
 		a.setPeers()
 		a.publish(key, 1, naming.Expired, nil)
 		a.setPeers("b")

@@ -174,12 +174,12 @@ func (r *Replicator) SetPeers(peers []Peer, gained bool) {
 		r.feed.setSuspect(r.link(p.ID), p.Suspect)
 	}
 	if len(toSync) > 0 || gained {
-		r.SuspendHealthChecks(clock.HandoverGrace)
+		r.SuspendHealthChecks(timeouts.HandoverGrace)
 		// Nodes may briefly disagree about ownership and ignore each other's health states, so
 		// compare again afterwards.
-		r.recompareAt.Store(int64(r.cfg.Clock.Now().Add(clock.HandoverGrace)))
+		r.recompareAt.Store(int64(r.cfg.Clock.Now().Add(timeouts.HandoverGrace)))
 	}
-	until := r.cfg.Clock.Now().Add(clock.MaxStall + clock.HandoverGrace)
+	until := r.cfg.Clock.Now().Add(timeouts.MaxStall + timeouts.HandoverGrace)
 	for _, l := range toSync {
 		l.exchange(until, false)
 	}
@@ -205,7 +205,7 @@ func (r *Replicator) Exchange() {
 	r.mu.Lock()
 	all := slices.Collect(maps.Values(r.links))
 	r.mu.Unlock()
-	until := r.cfg.Clock.Now().Add(clock.MaxStall + clock.HandoverGrace)
+	until := r.cfg.Clock.Now().Add(timeouts.MaxStall + timeouts.HandoverGrace)
 	for _, l := range all {
 		l.exchange(until, false)
 	}
@@ -226,7 +226,7 @@ func (r *Replicator) SuspendHealthChecks(d time.Duration) {
 // for it.
 func (r *Replicator) exchanged(awaited bool) {
 	if awaited {
-		r.SuspendHealthChecks(clock.HandoverGrace) // heartbeats that were handed over may still be in flight
+		r.SuspendHealthChecks(timeouts.HandoverGrace) // heartbeats that were handed over may still be in flight
 	}
 	r.onExchanged()
 }
@@ -372,7 +372,7 @@ func (r *Replicator) merge(from string, services [][]byte, senderSynced, isRespo
 			r.cfg.Changed(key)
 		}
 		if merged.Unresolved && owner == from {
-			r.recompareAt.CompareAndSwap(0, int64(now.Add(clock.HandoverGrace)))
+			r.recompareAt.CompareAndSwap(0, int64(now.Add(timeouts.HandoverGrace)))
 		}
 		if len(merged.Newer) > 0 && !r.stale() {
 			newer = append(newer, actorpb.EncodeService(key, merged.Newer, now))
@@ -387,7 +387,7 @@ func (r *Replicator) merge(from string, services [][]byte, senderSynced, isRespo
 
 // Run maintains the links until ctx is done, and then closes them.
 func (r *Replicator) Run(ctx context.Context) {
-	t := wake.NewTicker(clock.AckDelay)
+	t := wake.NewTicker(timeouts.AckDelay)
 	defer t.Stop()
 	rounds := schedule{compared: time.Now(), checked: time.Now()}
 	for {

@@ -11,9 +11,9 @@ import (
 	"google.golang.org/protobuf/proto"
 
 	"nactor/actors/actorpb"
-	"nactor/actors/clock"
 	"nactor/actors/replica"
 	"nactor/internal/naming"
+	"nactor/internal/timeouts"
 )
 
 // Nodes converge despite lost, duplicated and reordered messages.
@@ -112,7 +112,7 @@ func TestDigestsInParts(t *testing.T) {
 				if parts.Load() < 4 {
 					t.Errorf("%d messages", parts.Load())
 				}
-				time.Sleep(clock.HandoverGrace)
+				time.Sleep(timeouts.HandoverGrace)
 				if !b.Synced() {
 					t.Error("b is not synced after the grace period")
 				}
@@ -126,7 +126,7 @@ func TestNodeThatIsTooFarBehind(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		n := connect(t, 0, "a", "b")
 		a := n.nodes["a"]
-		time.Sleep(compareEvery + clock.HandoverGrace + time.Second) // past the first anti-entropy round; the next is after the test
+		time.Sleep(compareEvery + timeouts.HandoverGrace + time.Second) // past the first anti-entropy round; the next is after the test
 		n.dropTo("b")
 		key := a.owned()
 		for i := range maxLag + window + 10 {
@@ -156,7 +156,7 @@ func TestHealthStateOfANewOwner(t *testing.T) {
 			peers = append(peers, fmt.Sprint("silent", i))
 		}
 		b.setPeers(peers...)
-		time.Sleep(compareEvery + clock.HandoverGrace + time.Second)
+		time.Sleep(compareEvery + timeouts.HandoverGrace + time.Second)
 		key, in := a.owned(), instance(0)
 		in.Ephemeral = false
 		for _, d := range n.nodes {
@@ -171,7 +171,7 @@ func TestHealthStateOfANewOwner(t *testing.T) {
 		if healthy(a) || !healthy(b) {
 			t.Fatalf("healthy at a: %v, at b: %v", healthy(a), healthy(b))
 		}
-		time.Sleep(clock.MaxStall + 3*clock.HandoverGrace)
+		time.Sleep(timeouts.MaxStall + 3*timeouts.HandoverGrace)
 		if healthy(b) {
 			t.Error("b lacks the owner's health check result")
 		}
@@ -212,19 +212,19 @@ func TestUnresponsiveNode(t *testing.T) {
 		n := connect(t, 0, "a")
 		a := n.nodes["a"]
 		a.setPeers("a", "b")
-		time.Sleep(clock.MaxStall)
+		time.Sleep(timeouts.MaxStall)
 		synctest.Wait()
 		if a.unresponsive["b"] || a.Synced() {
 			t.Error("reported unresponsive or synced before the timeout")
 		}
-		time.Sleep(clock.HandoverGrace + clock.RetryInterval)
+		time.Sleep(timeouts.HandoverGrace + timeouts.RetryInterval)
 		synctest.Wait()
 		if !a.unresponsive["b"] || !a.Synced() || a.SyncedWith("b") {
 			t.Errorf("unresponsive: %v, synced: %v", a.unresponsive["b"], a.Synced())
 		}
 		b := n.start("b", 0, []string{"a"})
 		b.setPeers("a", "b")
-		time.Sleep(2 * clock.RetryInterval)
+		time.Sleep(2 * timeouts.RetryInterval)
 		synctest.Wait()
 		if a.unresponsive["b"] || !a.SyncedWith("b") {
 			t.Error("b is not reported responsive and synced after it starts")

@@ -44,7 +44,7 @@ type Replicas interface {
 	// merges them from the response, and otherwise 0.
 	Await(seq uint64, copies int, done func())
 	// AwaitAll calls done once every responsive node has merged all changes so far, or after
-	// [clock.AckTimeout].
+	// [timeouts.AckTimeout].
 	AwaitAll(done func())
 }
 
