@@ -4,13 +4,15 @@
 
 usage() {
     cat <<'EOF'
-Usage: startup.sh [-m standalone|cluster] [-p embedded] [-c ip:port,...] [-f all|naming|config] [-s name] [-- ARGUMENT...]
+Usage: startup.sh [-m standalone|cluster] [-p embedded] [-c ip:port,...] [-f all|naming|config] [-d merged|server] [-s name] [-- ARGUMENT...]
   -m  mode; the default is cluster, or standalone with -p embedded if no cluster is configured:
       no member list, no cluster setting, and no cluster data in the home directory
   -p  embedded: store configs and users in the home directory; otherwise a cluster stores them
       in the database configured in conf/application.properties
   -c  cluster member list; overrides conf/cluster.conf
-  -f  function mode: service discovery (naming), configuration management (config), or all
+  -f  function mode: service discovery (naming), configuration management (config), or all;
+      microservice and ai are the same as all
+  -d  deployment type: with the web console (merged), or without (server)
   -s  binary in target/ to run (default nactor)
   --  pass the remaining arguments to "nactor server", such as --set server.port=8858
 Environment: STARTUP_TIMEOUT  seconds to wait until the server is ready (default 60)
@@ -40,13 +42,15 @@ case ${MODE:-} in
     *) mode=default ;;
 esac
 functions=
+deployment=
 server=nactor
 storage=
 listed=
-while getopts ":m:f:s:c:p:h" opt; do
+while getopts ":m:f:d:s:c:p:h" opt; do
     case $opt in
         m) mode=$OPTARG ;;
         f) functions=$OPTARG ;;
+        d) deployment=$OPTARG ;;
         s) server=$OPTARG ;;
         c) listed=yes; members=$OPTARG ;;
         p) storage=$OPTARG ;;
@@ -70,6 +74,7 @@ fi
 # Build the arguments as a list, so that paths may contain spaces.
 set -- server --home "$BASE_DIR" -m "$mode" "$@"
 [ -n "$functions" ] && set -- "$@" --set "nacos.functionMode=$functions"
+[ -n "$deployment" ] && set -- "$@" --set "nacos.deployment.type=$deployment"
 [ -n "$storage" ] && set -- "$@" -p "$storage"
 [ -n "$listed" ] && set -- "$@" -c "$members" # even if empty: it still means cluster mode
 

@@ -18,7 +18,13 @@ var shareable = []string{
 }
 
 // LoadProperties reads the settings without validating them.
-func LoadProperties(o Options) (*Properties, error) { return loadProperties(o.Home, o) }
+func LoadProperties(o Options) (*Properties, error) {
+	p, err := loadProperties(o.Home, o)
+	if err == nil {
+		(&reader{p: p}).applyNewNames(ignored{}, o.Storage)
+	}
+	return p, err
+}
 
 // Describe returns the settings that are set, with their sources, for a bug report. It also returns the
 // secrets among the values that it hides, so that they can be masked elsewhere.

@@ -92,7 +92,7 @@ func injectedByKubernetes(name, value string) bool {
 
 const javaOptionsSource = "JAVA_OPT"
 
-var securityPrefixes = []string{"server.ssl.", "spring.ssl.", "nacos.remote.server.rpc.tls.", "nacos.core.auth."}
+var securityPrefixes = []string{"server.ssl.", "spring.ssl.", "nacos.remote.server.rpc.tls.", "nacos.core.auth.", authPrefix33}
 
 // javaOptions returns the TLS and authentication settings among the -D flags that Nacos's scripts
 // pass to Java. Ignoring those would leave the server open.
@@ -123,7 +123,7 @@ func (env environment) warnings() []string {
 		switch {
 		case serviceLink(name, value) && known[name]:
 			out = append(out, fmt.Sprintf("environment variable %s=%s looks like a Kubernetes service link and is ignored", name, value))
-		case !strings.HasPrefix(name, "NACTOR_") || known[name] || injectedByKubernetes(name, value):
+		case !strings.HasPrefix(name, "NACTOR_") || known[name] || newSpelling(name[len("NACTOR_"):]) != "" || injectedByKubernetes(name, value):
 		default:
 			out = append(out, fmt.Sprintf("environment variable %s sets no property that this version reads", name))
 		}

@@ -27,7 +27,7 @@ var imageVariables = []imageVariable{
 	{"IGNORED_INTERFACES", keyIgnored, nil},
 	{"USE_ONLY_SITE_INTERFACES", keySiteLocal, nil},
 	{"MEMBER_LIST", keyMembers, nil},
-	{"FUNCTION_MODE", keyFunctions, map[string]string{"naming": "naming", "config": "config", "all": "all", "microservice": "all"}},
+	{"FUNCTION_MODE", keyFunctions, map[string]string{"naming": "naming", "config": "config", "all": "all", "microservice": "all", "ai": "ai"}},
 	{"MYSQL_DATABASE_NUM", keyDBNum, nil},
 	{"MYSQL_SERVICE_USER", keyDBUser, nil},
 	{"MYSQL_SERVICE_PASSWORD", keyDBPassword, nil},

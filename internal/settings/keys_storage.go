@@ -72,7 +72,7 @@ func storageKeys(c *Config) []Key {
 			Name: keyFunctions, Default: "all",
 			field: into(&c.Functions, functionMode),
 			Description: "`naming` or `config`: serve only service discovery or only configuration management. Same as " +
-				"`-f`.",
+				"`-f`. `microservice` and `ai` serve both, like `all`.",
 		},
 		{
 			Name: "nacos.config.retention.days", Default: "30",

@@ -26,10 +26,14 @@ type Options struct {
 	AsVersion string   // --as-version
 	Set       []string // --set key=value
 	Environ   []string // if nil, os.Environ() is used
+
+	// KeepEmbedded returns why a standalone server must not use the database that only the names of
+	// Nacos 3.3 select, or "". Its argument has that database, unless the settings are invalid. It may be nil.
+	KeepEmbedded func(*Config) (reason string)
 }
 
-// Load reads all sources. Its error joins all problems, so that an operator can fix them at once.
-func Load(o Options) (*Config, error) {
+// load reads all sources. If they are readable but invalid, it also returns what it has made of them.
+func load(o Options, why ignored) (*Config, error) {
 	home, err := FindHome(o.Home)
 	if err != nil {
 		return nil, err
@@ -40,6 +44,7 @@ func Load(o Options) (*Config, error) {
 	}
 	r := &reader{p: p, home: home}
 	c := &Config{Home: home, Raw: p, Warnings: append(p.warnings(), warnUnreadFiles(home)...)}
+	r.applyNewNames(why, o.Storage)
 	r.deployment(c, o)
 	c.IP = r.advertisedAddress()
 	c.BindAddress = r.host(keyAddress)
@@ -59,6 +64,9 @@ func Load(o Options) (*Config, error) {
 	c.Logging = r.logLevels()
 	c.Webhooks, c.WebhookConsoleURL = r.webhooks(), r.webhookConsoleURL()
 	r.fields(c) // after the rules above, which replace whole structs
+	if r.p.Value(keyFunctions) == "ai" {
+		r.warn(keyFunctions, "is ai, but there is no AI registry: this server has services and configs only")
+	}
 	c.ProbePort = r.probePort(c)
 	if c.Mode == Standalone {
 		c.Warnings = append(c.Warnings, r.checkStandaloneFlags(o)...)
@@ -66,7 +74,7 @@ func Load(o Options) (*Config, error) {
 		r.cluster(c, o)
 	}
 	if err := errors.Join(r.errs...); err != nil {
-		return nil, err
+		return c, err
 	}
 	c.Warnings = slices.Concat(c.Warnings, r.warnings, p.unsupported())
 	p.read = nil // Raw is read-only from here on
@@ -94,6 +102,10 @@ func (r *reader) deployment(c *Config, o Options) {
 		var ignored []string
 		c.Database, ignored = r.database(platform)
 		c.Warnings = slices.Concat(c.Warnings, ignored, r.embeddedOverridden(o.Storage, platform))
+	} else if probe := (&reader{p: r.p}); !probe.embedded(o.Storage) {
+		if name, url := probe.oldValue(keyDBURL); url != "" {
+			r.warn(name, "has no effect with embedded storage: to use that database, set "+keyPlatform22)
+		}
 	}
 }
 

@@ -13,6 +13,9 @@ import (
 // oidcPrefix starts the settings of Nacos's OIDC plugin.
 const oidcPrefix = "nacos.core.auth.plugin.oidc."
 
+// oidcTimeout has no effect without authorization-endpoint.
+const oidcTimeout = "authorization-timeout-ms"
+
 // oidcFixed are the plugin's settings that may only have the value that describes this server.
 var oidcFixed = []struct{ name, value, reason string }{
 	{"authorization-endpoint", "", "permissions come from roles, not from an external service"},
@@ -48,8 +51,12 @@ func (r *reader) oidc(report func(key, text string)) *oidc.Config {
 	for _, f := range oidcFixed {
 		require(strings.EqualFold(r.stringOr(oidcPrefix+f.name, f.value), f.value), oidcPrefix+f.name, "is not supported: "+f.reason)
 	}
-	r.string(oidcPrefix + "authorization-timeout-ms") // has no effect without the endpoint
-	for _, name := range r.p.unread(oidcPrefix) {
+	r.string(oidcPrefix + oidcTimeout)
+	unknown := r.p.unread(oidcPrefix)
+	if r.p.renamed[keyOIDCIssuer] != "" { // otherwise 0.4.0 starts with them, and they get a warning
+		unknown = append(unknown, r.p.unread(authPrefix33+"oidc.")...)
+	}
+	for _, name := range unknown {
 		require(false, name, "is not supported: remove it")
 	}
 	if !usable {

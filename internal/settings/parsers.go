@@ -132,12 +132,12 @@ func logLevel(text string) (slog.Level, error) {
 // functionMode returns "naming", "config", or "" for both.
 func functionMode(text string) (string, error) {
 	switch text {
-	case "all":
+	case "all", "microservice", "ai": // these differ only in the AI registry
 		return "", nil
 	case "naming", "config":
 		return text, nil
 	}
-	return "", errors.New("is not one of all, naming and config")
+	return "", errors.New("is not one of all, naming, config, microservice and ai")
 }
 
 // encryption reports whether AES is selected, the only algorithm.

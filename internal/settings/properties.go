@@ -27,6 +27,7 @@ type Properties struct {
 
 	javaOptions map[string]string // see [Properties.Lookup]
 	read        map[string]bool   // normalized keys that have been looked up; may be nil
+	renamed     map[string]string // for a key that is read under its name of Nacos 3.3, that name
 }
 
 const maxFileSize = 1 << 20
@@ -97,19 +98,19 @@ func parseSet(args []string) (map[string]string, error) {
 }
 
 // normalizeDBKeys renames the db.* properties that use another spelling that Spring accepts, such
-// as db.url[0] or db.pool.config.maximum-pool-size.
+// as db.url[0] or db.pool.config.maximum-pool-size, and likewise the names of Nacos 3.3.
 func normalizeDBKeys(values map[string]string) map[string]string {
 	out := maps.Clone(values)
 	for name, value := range values {
-		if !strings.HasPrefix(name, "db.") {
-			continue
-		}
 		dotted := strings.NewReplacer("[", ".", "]", "").Replace(name)
-		canonical := afterHyphen.ReplaceAllStringFunc(dotted, func(s string) string { return strings.ToUpper(s[1:]) })
-		if match := similar(canonical); strings.HasPrefix(match, "db.") {
-			canonical = match
+		canonical := newSpelling(dotted)
+		if strings.HasPrefix(name, "db.") {
+			canonical = afterHyphen.ReplaceAllStringFunc(dotted, func(s string) string { return strings.ToUpper(s[1:]) })
+			if match := similar(canonical); strings.HasPrefix(match, "db.") {
+				canonical = match
+			}
 		}
-		if _, both := values[canonical]; !both {
+		if _, both := values[canonical]; !both && canonical != "" {
 			delete(out, name)
 			out[canonical] = value
 		}
@@ -123,6 +124,9 @@ var afterHyphen = regexp.MustCompile("-[a-z]")
 // defaults are not consulted.
 func (p *Properties) Lookup(key string) (value, source string, ok bool) {
 	p.markRead(key)
+	if name := p.renamed[key]; name != "" {
+		return p.Lookup(name)
+	}
 	if v, _ := findKey(p.set, key); v != "" {
 		return v, "--set", true
 	}
@@ -169,7 +173,7 @@ func (p *Properties) value(key string) (string, error) {
 // invalid returns the error for a problem with the value of key.
 func (p *Properties) invalid(key, problem string) error {
 	raw, source, _ := p.Lookup(key)
-	return &Error{Key: key, Value: raw, Problem: problem, Source: source}
+	return &Error{Key: cmp.Or(p.renamed[key], key), Value: raw, Problem: problem, Source: source}
 }
 
 // resolve returns the value of ${name}: a property, or else the environment variable of exactly

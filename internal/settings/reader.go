@@ -85,5 +85,5 @@ func (r *reader) problem(key, text string) { r.addError(r.p.invalid(key, text)) 
 // warn records a warning about key. It does not show the value, which may be secret.
 func (r *reader) warn(key, text string) {
 	_, source, _ := r.p.Lookup(key)
-	r.warnings = append(r.warnings, fmt.Sprintf("%s %s (%s)", key, text, cmp.Or(source, r.p.fileName)))
+	r.warnings = append(r.warnings, fmt.Sprintf("%s %s (%s)", cmp.Or(r.p.renamed[key], key), text, cmp.Or(source, r.p.fileName)))
 }

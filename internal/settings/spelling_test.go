@@ -41,7 +41,8 @@ func TestIgnored(t *testing.T) {
 	if got := c.Raw.Ignored(); !slices.Equal(got, []string{"nacos.cmdb.loadDataAtStart"}) {
 		t.Errorf("%q", got)
 	}
-	if len(c.Warnings) != 2 || !strings.HasPrefix(c.Warnings[1], "sever.address: not a property of this server, did you mean server.address?") {
+	if len(c.Warnings) != 3 || !strings.HasPrefix(c.Warnings[1], "sever.address: not a property of this server, did you mean server.address?") ||
+		!strings.HasPrefix(c.Warnings[2], "db.url.0 has no effect with embedded storage") {
 		t.Errorf("%q", c.Warnings)
 	}
 }

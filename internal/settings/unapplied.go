@@ -2,6 +2,7 @@ package settings
 
 import (
 	"fmt"
+	"maps"
 	"slices"
 	"strings"
 )
@@ -56,14 +57,20 @@ func (p *Properties) isOn(value string) bool {
 // nacos3Defaults reports the switches that are on by default in Nacos 3, if the settings may have been
 // written for it. Nothing tells its image's variables from those of 2.x.
 func (p *Properties) nacos3Defaults() []Unapplied {
-	unset := slices.DeleteFunc([]string{keyAdminAuth, keyConsoleAuth}, func(key string) bool { return p.Value(key) != "" })
-	signs := []string{"NACOS_AUTH_TOKEN", keyMainPort, keyContextPath3, keyDeployment, keyNacosConsolePort}
-	i := slices.IndexFunc(signs, func(key string) bool { return p.Value(key) != "" })
+	isSet := func(key string) bool { return p.Value(key) != "" }
+	signs33 := slices.Sorted(maps.Values(newNames))
+	signs := append(signs33, "NACOS_AUTH_TOKEN", keyMainPort, keyContextPath3, keyDeployment, keyNacosConsolePort)
+	i := slices.IndexFunc(signs, isSet)
+	switches, suggests := []string{keyAdminAuth, keyConsoleAuth}, "Nacos 3, which requires a login for its admin API and console"
+	if i < len(signs33) {
+		switches, suggests = append(switches, keyAuth), "Nacos 3.3, which requires a login for all of its APIs"
+	}
+	unset := slices.DeleteFunc(switches, isSet)
 	if i < 0 || len(unset) == 0 {
 		return nil
 	}
 	return []Unapplied{{
-		"authentication is OFF. " + signs[i] + " suggests Nacos 3, which requires a login for its admin API and console by default",
+		"authentication is OFF. " + signs[i] + " suggests " + suggests + " by default",
 		"set " + keyAuth + "=true. To keep them open without this warning, set " + strings.Join(unset, " and ") + " to false",
 	}}
 }

@@ -37,6 +37,7 @@ func TestUnappliedAuth(t *testing.T) {
 		{"", "", "$NACOS_AUTH_ENABLE=true\n$NACOS_CORE_AUTH_ENABLED=false", "change it in environment variable NACOS_CORE_AUTH_ENABLED"},
 		{"", "", "$NACOS_AUTH_TOKEN=nil", "NACOS_AUTH_TOKEN suggests Nacos 3"},
 		{"", "", keyMainPort + "=8848\n" + keyAdminAuth + "=false", "set " + keyConsoleAuth + " to false"},
+		{"", "", authPrefix33 + "type=nacos\n" + keyAdminAuth + "=false\n" + keyConsoleAuth + "=false", "set " + keyAuth + " to false"},
 
 		{"", "", "", ""},
 		{"", "", on + "\n$NACOS_AUTH_TOKEN=" + "abcdefghijklmnopqrstuvwxyz.0123456789", ""},

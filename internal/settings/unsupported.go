@@ -65,7 +65,17 @@ var guards = []guard{
 	{"nacos.core.auth.ldap.ignore.partial.result.exception", "*", ""}, // referrals are always ignored
 	{"nacos.core.auth.enable.userAgentAuthWhite", "false", "a User-Agent authenticates no one"},
 	{"nacos.core.auth.", "", ""},
+	{"nacos.plugin.auth.nacos.caching.enabled", "*", ""},
+	{"nacos.plugin.auth.nacos.token.cache.enable", "*", ""},
+	{"nacos.plugin.auth.nacos.anonymous.ai.enabled", "false", ""},
+	{"nacos.plugin.auth.ldap.ignore-partial-result-exception", "*", ""},
 	{"nacos.plugin.auth.", "", ""},
+	{"nacos.auth.", "", "see nacos.core.auth.* in docs/settings.md"},
+	{"nacos.plugin.datasource.log.", "*", ""},
+	{"nacos.plugin.datasource.db.pool.", "*", ""},
+	{"nacos.plugin.datasource.db.query-timeout", "3", ""},
+	{"nacos.plugin.datasource", "", ""},
+	{"spring.datasource.url", "", "use " + keyDBURL},
 	{"nacos.plugin.control.", "", ""},
 	{"nacos.core.param.check.", "true", "parameters are always checked"},
 	{"nacos.core.api.compatibility.", "true", "the v1 and v2 APIs are always served"},
@@ -78,6 +88,7 @@ var guards = []guard{
 	{"nacos.console.", "", "the console is on the HTTP port, at the context path"},
 	{"nacos.server.grpc.port.offset", "1000", "the gRPC port is the HTTP port + 1000"},
 	{"nacos.server.", "", ""},
+	{"nacos.remote.grpc.listen.ip", "", "use " + keyAddress},
 	{"nacos.inetutils.", "", ""},
 	{"nacos.preferHostnameOverIp", "false", "use " + keyPreferHostname},
 	{"nacos.core.member.", "", ""},
@@ -87,6 +98,8 @@ var guards = []guard{
 	{"nacos.istio.mcp.server.enabled", "false", ""},
 	{"nacos.k8s.sync.enabled", "false", ""},
 	{"nacos.ai.mcp.registry.enabled", "false", ""},
+	{"nacos.ai.skill.registry.enabled", "false", ""},
+	{"nacos.ai.ard.enabled", "false", ""},
 }
 
 // guardOf returns the guard of a key or environment variable, or nil.
@@ -119,6 +132,8 @@ func (p *Properties) unsupported() (out []string) {
 		same, problem := g.same, "not supported, "+cmp.Or(g.instead, "ignored")
 		if i := slices.IndexFunc(keys, func(k Key) bool { return normalizeKey(k.Name) == normalizeKey(withoutIndex(name)) }); i >= 0 {
 			same, problem = keys[i].Default, "has no effect with the other settings"
+		} else if newSpelling(name) != "" {
+			problem = "has no effect with the other settings"
 		}
 		if value != "" && same != "*" && !strings.EqualFold(value, same) {
 			out = append(out, fmt.Sprintf("%s: %s (%s)", name, problem, source))

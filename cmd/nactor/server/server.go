@@ -136,6 +136,7 @@ func runServer(ctx context.Context, program Program, o settings.Options, replace
 	if os.Getenv("GOTRACEBACK") == "" {
 		disableCoreDumps() // they would contain passwords and keys
 	}
+	o.KeepEmbedded = node.KeepEmbedded
 	cfg, err := settings.Load(o)
 	if err == nil {
 		err = CheckRequired(cfg)

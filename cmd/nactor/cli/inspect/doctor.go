@@ -15,6 +15,7 @@ import (
 	"nactor/cmd/nactor/doctor"
 	"nactor/cmd/nactor/exit"
 	"nactor/cmd/nactor/homedir"
+	"nactor/cmd/nactor/node"
 	"nactor/cmd/nactor/server"
 	"nactor/internal/migrate/compat"
 	api "nactor/internal/nacosclient"
@@ -98,7 +99,7 @@ func checkHome(ctx context.Context, home string) ([]doctor.Finding, error) {
 		return nil, err
 	}
 	o, known := server.ProcessOptions(pid)
-	o.Home = home
+	o.Home, o.KeepEmbedded = home, node.KeepEmbedded
 	cfg, err := settings.Load(o)
 	if err == nil && known {
 		err = server.CheckRequired(cfg)
