@@ -13,7 +13,9 @@ type Database string
 
 // The values of Database.
 const (
-	DatabaseUnknown Database = "" // it has none, or has just got it back
+	DatabaseUnknown Database = ""  // it runs 0.4.0, and has none or has just got it back
+	DatabaseNone    Database = "e" // it uses embedded storage
+	DatabaseBack    Database = "b" // it has just got it back
 	DatabaseUp      Database = "1"
 	DatabaseDown    Database = "0"
 	// DatabaseRestoring means that the database is incomplete or changing wholesale. The member serves

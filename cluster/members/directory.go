@@ -186,6 +186,9 @@ func (d *Directory) Problem(ms *cluster.Members, m *cluster.Member) string {
 			store = m.Addr() + ": " + err.Error() // gossip has no room for the reason
 		}
 	}
+	if m.State == cluster.Joining {
+		store = cmp.Or(store, ms.OtherStorage(m))
+	}
 	return cmp.Or(ms.Incompatibility(m.ID), store)
 }
 

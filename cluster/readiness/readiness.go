@@ -256,6 +256,9 @@ func (rd *Controller) awaitTurn(ctx context.Context, after absence, quorumDue ti
 	if reason == "" && after != yielded {
 		reason = rd.cfg.Java.NotReadyReason()
 	}
+	if storage := ms.OtherStorage(self); after == started && storage != "" {
+		return nodestate.Starting, errors.New(storage)
+	}
 	switch {
 	case reason != "":
 		return state, errors.New(reason)

@@ -107,7 +107,7 @@ const databaseRecovery = 5 * time.Second
 func (n *Node) databaseProgress() cluster.Database {
 	switch {
 	case n.database == nil:
-		return cluster.DatabaseUnknown
+		return cluster.DatabaseNone
 	case n.database.Status().Restoring:
 		n.hooks.databaseDownAt.Store(new(time.Now()))
 		return cluster.DatabaseRestoring
@@ -116,7 +116,7 @@ func (n *Node) databaseProgress() cluster.Database {
 		return cluster.DatabaseDown
 	}
 	if at := n.hooks.databaseDownAt.Load(); at != nil && time.Since(*at) < databaseRecovery {
-		return cluster.DatabaseUnknown
+		return cluster.DatabaseBack
 	}
 	if n.database.Status().Vanished > 0 {
 		return cluster.DatabaseVanished

@@ -195,6 +195,7 @@ func (n *Node) startGossip(c cluster.Config) (err error) {
 		Release:    n.opts.Version,
 		Cluster:    n.directory.ClusterID(),
 		Store:      n.raft.StoreID(),
+		Database:   n.databaseProgress(),
 		// This must be in the first gossip message, or a new node could bootstrap a second cluster
 		// with restarting nodes.
 		Bootstrapped: intent == "",
