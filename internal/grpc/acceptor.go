@@ -124,7 +124,7 @@ func (s *Server) accept(ctx context.Context, in *grpcpb.Payload, turn *admission
 	}
 	h, known := handlers[kind]
 	if f := s.cfg.Functions; !known || h.action != 0 && f != "" && h.isConfig != (f == "config") {
-		return errorReply("", codeNoHandler, "RequestHandler Not Found")
+		return s.refuse(t, kind)
 	}
 	c := t.awaitClient(ctx)
 	if c == nil {
@@ -263,6 +263,7 @@ func (s *Server) stream(_ any, stream grpc.ServerStream) (err error) {
 				return nil
 			}
 			c = created
+			c.logUnsupported(c.labels["module"]) // given the abilities, its SDK may send no request
 			if setup.Abilities != nil {
 				c.sendControl(s.setupAck())
 			}
@@ -278,8 +279,10 @@ func (s *Server) stream(_ any, stream grpc.ServerStream) (err error) {
 }
 
 // setupAck returns the server's abilities. It has no request ID, and clients do not respond. In 1.X
-// mode they keep registering persistent instances over HTTP, which works then.
+// mode they keep registering persistent instances over HTTP, which works then. An ability that is
+// left out counts as unknown, not as lacking.
 func (s *Server) setupAck() *message {
-	const body = `{"headers":{},"abilityTable":{"supportPersistentInstanceByGrpc":%t,"fuzzyWatch":true},"module":"internal"}`
+	const body = `{"headers":{},"abilityTable":{"supportPersistentInstanceByGrpc":%t,"fuzzyWatch":true,` +
+		`"lock":false,"mcp":false,"agent":false},"module":"internal"}`
 	return &message{kind: typeSetupAck, body: fmt.Appendf(nil, body, !s.cfg.In1XMode())}
 }

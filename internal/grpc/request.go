@@ -13,15 +13,16 @@ import (
 
 // Error codes in Nacos's responses.
 const (
-	codeInvalid      = 400
-	codeForbidden    = 403
-	codeNotFound     = 404
-	codeServerError  = 500
-	codeMalformed    = 502
-	codeOverloaded   = 503
-	codeStarting     = 300
-	codeUnregistered = 301
-	codeNoHandler    = 302
+	codeInvalid        = 400
+	codeForbidden      = 403
+	codeNotFound       = 404
+	codeServerError    = 500
+	codeNotImplemented = 501
+	codeMalformed      = 502
+	codeOverloaded     = 503
+	codeStarting       = 300
+	codeUnregistered   = 301
+	codeNoHandler      = 302
 
 	codeTooManyPatterns = 50310
 	codeTooManyMatches  = 50311

@@ -97,6 +97,7 @@ type Server struct {
 	stats         pushStats
 	shed          atomic.Int64
 	shedLog       logging.Limiter
+	refused       logging.Once
 	stopped       context.Context // ends when Shutdown closes the connections
 	stop          context.CancelFunc
 	wg            sync.WaitGroup

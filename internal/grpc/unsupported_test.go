@@ -1,0 +1,32 @@
+package grpc
+
+import (
+	"bytes"
+	"log/slog"
+	"strings"
+	"testing"
+)
+
+func TestUnsupportedModules(t *testing.T) {
+	var log bytes.Buffer
+	t.Run("requests", func(t *testing.T) { // the server has stopped when this returns
+		r := newRig(t, func(c *Config) { c.Logger = slog.New(slog.NewTextHandler(&log, nil)) })
+		p := r.dial()
+		p.setup()
+		for request, want := range map[string]string{
+			"QueryPromptRequest": "QueryPromptResponse", "BatchAgentEndpointRequest": "AgentEndpointResponse",
+		} {
+			kind, body := p.call(request, `{}`)
+			if kind != want || !strings.Contains(body, `"errorCode":501`) || !strings.Contains(body, "keep a Nacos 3 server") {
+				t.Errorf("%s: %s %s", request, kind, body)
+			}
+		}
+		lock := r.dial()
+		lock.open()
+		lock.send(typeSetup, `{"abilityTable":{},"labels":{"module":"lock"}}`)
+		lock.awaitPush()
+	})
+	if text := log.String(); strings.Count(text, "no AI registry") != 1 || strings.Count(text, "no distributed locks") != 1 {
+		t.Error(text)
+	}
+}
