@@ -112,6 +112,9 @@ func (r *request) respondSessionWithHint(s access.Session, idTokenHint string) {
 // createFirstAdmin creates the first administrator. The caller must know the code in this node's
 // log.
 func (r *request) createFirstAdmin() error {
+	if !r.has("code") {
+		return r.refuseFirstAdmin()
+	}
 	cred := access.Credentials{From: r.remoteIP(), User: r.stringOr("username", "nacos"), Password: r.springString("password")}
 	code := r.springString("code")
 	if r.err != nil {
@@ -123,6 +126,17 @@ func (r *request) createFirstAdmin() error {
 		return err
 	}
 	return r.resultMessage("create user ok!")
+}
+
+// refuseFirstAdmin answers the request of Nacos's set-up scripts, which has no code.
+func (r *request) refuseFirstAdmin() error {
+	if r.s.cfg.Access.Accounts().HasAdmin() {
+		return r.respondCode(fasthttp.StatusConflict, auth.ErrHasAdmin.Error(), nil)
+	}
+	const why = "the first administrator is not created on request: start the server with nactor.auth.admin-password, " +
+		"or add the parameter 'code' from this node's nacos.log or data/first-admin.code"
+	r.logRefusal(why)
+	return withCode(codeMissingParameter, errdefs.Invalid(why))
 }
 
 // resultMessage responds with text in the core API's envelope. Nacos 1.4.2 puts it in "message",

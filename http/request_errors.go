@@ -124,6 +124,12 @@ func (s *Server) notFound(r *request) {
 		r.springError(fasthttp.StatusNotImplemented, peerRejectedMessage)
 		return
 	}
+	hasV3 := !s.emulates142 && (s.cfg.JavaNodes == nil || !s.cfg.JavaNodes.Lead())
+	if why := unsupportedArea(path); why != "" && hasV3 {
+		r.logRefusal(why)
+		r.notImplemented(why)
+		return
+	}
 	if isNamingPath(path) {
 		r.springError(fasthttp.StatusNotImplemented, "no such api:"+method+":"+errdefs.Excerpt(path))
 		return

@@ -17,6 +17,7 @@ import (
 const (
 	noLookup        = "not supported: nodes discover each other by gossip, seeded from conf/cluster.conf or --join, so there is no lookup mode to switch"
 	noMemberUpdates = "not supported: nodes exchange their member information by gossip"
+	noPlugins       = "not supported: Java plugins cannot be loaded; see docs/migration.md for what replaces them"
 	noCommands      = "not supported: raft membership follows the node list, and the leader is elected automatically"
 )
 
@@ -53,6 +54,34 @@ func (r *request) oldRaft() error { return errdefs.Rejected("old raft protocol a
 func isPeerPath(path string) bool {
 	path, _ = strings.CutPrefix(trimSlash(path), contextPath+"/v1/ns/")
 	return strings.HasPrefix(path, "distro/") || slices.Contains([]string{"service/status", "service/checksum", "operator/server/status", "ops/server/status"}, path)
+}
+
+// unsupportedArea returns the refusal for a path in a part of the v3 API that is not served, or "".
+func unsupportedArea(path string) string {
+	for _, area := range []struct{ prefix, why string }{
+		{"client/ai", errdefs.NoAIRegistry}, {"admin/ai", errdefs.NoAIRegistry}, {"console/ai", errdefs.NoAIRegistry},
+		{"ai", errdefs.NoAIRegistry}, {"auth/visibility", errdefs.NoAIRegistry}, {"console/copilot", errdefs.NoAIRegistry},
+		{"console/plugin", noPlugins},
+	} {
+		if strings.HasPrefix(path+"/", contextPath+"/v3/"+area.prefix+"/") {
+			return area.why
+		}
+	}
+	return ""
+}
+
+// notImplemented responds with 501. Some clients show the message, others the data.
+func (r *request) notImplemented(why string) {
+	r.SetStatusCode(fasthttp.StatusNotImplemented)
+	_ = r.respondCode(codeServerError, why, why) // a string is always encoded
+}
+
+// logRefusal names a client that asks for something which is refused on purpose, once.
+func (r *request) logRefusal(why string) {
+	if from := r.remoteIP().String(); r.s.refused.First(from + why) {
+		r.s.cfg.Logger.Warn("refused a client", "from", from, "client", errdefs.Excerpt(string(r.UserAgent())),
+			"path", errdefs.Excerpt(string(r.Path())), "reason", why)
+	}
 }
 
 // rejectPeer rejects a request from a Nacos server that is not in this cluster.

@@ -14,6 +14,7 @@ import (
 	"github.com/fasthttp/router"
 	"github.com/valyala/fasthttp"
 
+	"nactor/internal/logging"
 	"nactor/internal/naming"
 	"nactor/internal/sys/wake"
 )
@@ -33,6 +34,7 @@ type Server struct {
 	hosted       cached[map[string][]naming.Key]
 	metadata     metadataCache
 	samples      sampleHistory
+	refused      logging.Once
 	methods      map[string]string   // allowed methods by path, for 405
 	largeBodies  map[string][]*route // by path; see largeBodyRoute
 	longPolls    atomic.Int64        // number of waiting long polls

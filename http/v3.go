@@ -9,7 +9,7 @@ import (
 	"nactor/internal/errdefs"
 )
 
-// The v3 API of Nacos 3.0.3 has the envelope and the error codes of the v2 API. Its four groups are
+// The v3 API of Nacos 3 has the envelope and the error codes of the v2 API. Its four groups are
 // each served whole, because programs probe one route and then rely on the rest. Responses that
 // differ from those of v1 and v2 are rendered in v3_*.go.
 
@@ -130,7 +130,6 @@ func v3AdminRows() []row {
 		noClientCaches = "not supported: this server does not query the caches of clients; " +
 			"GET /v3/admin/cs/listener shows the MD5 that they have"
 		noDerby     = "not supported: there is no Derby database; use nactor backup, restore and import"
-		noPlugins   = "not supported: Java plugins cannot be loaded"
 		noGrayRules = "not supported: there are no tagv2 rules or named gray releases; " +
 			"POST /v3/admin/cs/config with the header betaIps or the parameter tag"
 	)
@@ -203,6 +202,7 @@ func v3AdminRows() []row {
 func v3ConsoleRows() []row {
 	return []row{
 		{get, "/ns/instance/list", opCatalogInstances.by((*request).instancePageV3)},
+		{deleteAny, "/ns/instance", op(namingArea, clientWrite, (*request).removePersistentV3)},
 		{put, "/ns/service/cluster", opUpdateCluster},
 
 		{get, "/cs/config", opShowConfig.by((*request).showConfigV3).nullIfNotFound()},
@@ -229,8 +229,9 @@ func constant(data any) func(*request) error {
 // notServed returns an operation that is rejected with a reason.
 func notServed(why string) operation {
 	return op(coreArea, unsupported, func(r *request) error {
-		r.SetStatusCode(fasthttp.StatusNotImplemented)
-		return r.respondCode(codeServerError, why, why) // some clients show the message, others the data
+		r.logRefusal(why)
+		r.notImplemented(why)
+		return nil
 	})
 }
 

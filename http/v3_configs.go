@@ -38,21 +38,23 @@ func (r *request) getConfigV3() error {
 
 // configSummaryV3 is a config in a list. The ID is a string, since some clients read no number.
 type configSummaryV3 struct {
-	ID        string `json:"id"`
-	Namespace string `json:"namespaceId"`
-	Group     string `json:"groupName"`
-	DataID    string `json:"dataId"`
-	MD5       string `json:"md5"`
-	Type      string `json:"type"`
-	AppName   string `json:"appName"`
-	Created   int64  `json:"createTime"`
-	Modified  int64  `json:"modifyTime"`
+	ID        string  `json:"id"`
+	Namespace string  `json:"namespaceId"`
+	Group     string  `json:"groupName"`
+	DataID    string  `json:"dataId"`
+	MD5       string  `json:"md5"`
+	Type      string  `json:"type"`
+	AppName   string  `json:"appName"`
+	Created   int64   `json:"createTime"`
+	Modified  int64   `json:"modifyTime"`
+	Desc      *string `json:"desc"`
+	Tags      *string `json:"configTags"`
 }
 
 func configSummaryV3Of(f center.SearchResult) configSummaryV3 {
 	return configSummaryV3{
 		ID: strconv.FormatInt(f.ID, 10), Namespace: cmp.Or(f.Namespace, naming.DefaultNamespace), Group: f.Group, DataID: f.DataID,
-		MD5: f.MD5, Type: f.Type, AppName: f.AppName, Modified: f.Modified,
+		MD5: f.MD5, Type: f.Type, AppName: f.AppName, Modified: f.Modified, Desc: orNull(f.Desc), Tags: orNull(strings.Join(f.Tags, ",")),
 	}
 }
 
@@ -60,18 +62,16 @@ func configSummaryV3Of(f center.SearchResult) configSummaryV3 {
 type configV3 struct {
 	configSummaryV3
 	Content  string  `json:"content"`
-	Desc     *string `json:"desc"`
 	DataKey  string  `json:"encryptedDataKey"`
 	User     *string `json:"createUser"`
 	IP       *string `json:"createIp"`
-	Tags     *string `json:"configTags"`
 	GrayName string  `json:"grayName,omitempty"`
 	GrayRule string  `json:"grayRule,omitempty"`
 }
 
 func configV3Of(c *configs.Config) configV3 {
 	out := configV3{configSummaryV3Of(center.SearchResult{Key: c.Key, Summary: &c.Summary}),
-		c.Content, orNull(c.Desc), c.EncryptedDataKey, orNull(c.User), orNull(c.IP), orNull(strings.Join(c.Tags, ",")), "", ""}
+		c.Content, c.EncryptedDataKey, orNull(c.User), orNull(c.IP), "", ""}
 	out.Created = c.Created
 	return out
 }

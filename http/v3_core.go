@@ -7,7 +7,6 @@ import (
 
 	"github.com/valyala/fasthttp"
 
-	"nactor/internal/auth"
 	"nactor/internal/errdefs"
 	"nactor/internal/naming"
 )
@@ -31,6 +30,8 @@ func (r *request) serverStateV3() error {
 		"login_page_enabled": strconv.FormatBool(authRequired),
 		"auth_admin_request": strconv.FormatBool(needsAdmin),
 		"console_ui_enabled": strconv.FormatBool(!c.NoConsole),
+		"ai_enabled":         "false",
+		"copilot_enabled":    "false",
 		"maxContent":         itoa(c.Limits.Content),
 	})
 }
@@ -115,12 +116,8 @@ func (r *request) clusterLoadV3() error {
 
 // createFirstAdminV3 needs the setup code, like its v1 sibling. Nacos lets anyone in.
 func (r *request) createFirstAdminV3() error {
-	if r.s.cfg.Access.Accounts().HasAdmin() {
-		return r.respondCode(fasthttp.StatusConflict, auth.ErrHasAdmin.Error(), nil)
-	}
-	if !r.has("code") {
-		return withCode(codeMissingParameter, errdefs.Invalid("required parameter 'code' is missing: "+
-			"find it in this node's nacos.log or in data/first-admin.code"))
+	if r.s.cfg.Access.Accounts().HasAdmin() || !r.has("code") {
+		return r.refuseFirstAdmin()
 	}
 	if err := r.createFirstAdmin(); err != nil {
 		return err

@@ -45,6 +45,19 @@ func (r *request) listInstancesV3() error {
 	return nil
 }
 
+// removePersistentV3 deregisters an instance for the console. An ephemeral one would come back.
+func (r *request) removePersistentV3() error {
+	key, addr, ephemeral := r.key(), r.addr(), r.springBool("ephemeral", false)
+	switch {
+	case r.err != nil:
+		return r.err
+	case ephemeral:
+		return withCode(codeBadParameter, errdefs.Invalid("the console API deregisters only persistent instances: "+
+			"take an ephemeral one offline, or use /v3/admin/ns/instance"))
+	}
+	return r.doOK(key, naming.Deregister{Addr: addr})
+}
+
 func instanceJSON(key naming.Key) func(*naming.Instance) json.RawMessage {
 	return func(in *naming.Instance) json.RawMessage { return wire.AppendInstance(nil, key, in, in.Healthy) }
 }

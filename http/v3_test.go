@@ -60,12 +60,56 @@ func TestV3GrayReleasesAndMetadata(t *testing.T) {
 		{"DELETE", config + "/gray" + key + "&grayName=tag_blue", `"data":true`},
 		{"GET", config + "/gray" + key + "&grayName=tag_blue", `"code":20004`},
 		{"PUT", config + "/metadata" + key + "&desc=two", `"data":true`},
-		{"GET", config + key, `"content":"main","desc":"two","encryptedDataKey":"","createUser":null,"createIp":"127.0.0.1","configTags":"t"`},
+		{"GET", config + key, `"desc":"two","configTags":"t","content":"main","encryptedDataKey":"","createUser":null,"createIp":"127.0.0.1"`},
+		{"GET", config + "/list", `"desc":"two","configTags":"t"`},
 		{"PUT", config + "/metadata?dataId=none&groupName=G&desc=two", `"code":30000`},
 	} {
 		if a := r.send(tt.method, tt.target, ""); !strings.Contains(a.body, tt.want) {
 			t.Errorf("%s %s: %v, want %s", tt.method, tt.target, a, tt.want)
 		}
+	}
+}
+
+func TestV3ConsoleRemovesOnlyPersistentInstances(t *testing.T) {
+	const instance = "/ns/instance?serviceName=db&ip=127.0.0.9&port=80"
+	r := handlerRig(t)
+	for _, tt := range []struct{ method, target, want string }{
+		{"POST", "/v3/admin" + instance + "&ephemeral=false", `"data":"ok"`},
+		{"DELETE", "/v3/console" + instance + "&ephemeral=true", `"code":20002`},
+		{"GET", "/v3/client/ns/instance/list?serviceName=db", "127.0.0.9"},
+		{"DELETE", "/v3/console" + instance, `"data":"ok"`},
+		{"GET", "/v3/client/ns/instance/list?serviceName=db", `"data":[]`},
+	} {
+		if a := r.send(tt.method, tt.target, ""); !strings.Contains(a.body, tt.want) {
+			t.Errorf("%s %s: %v, want %s", tt.method, tt.target, a, tt.want)
+		}
+	}
+}
+
+func TestRefusalsNameTheirRemedy(t *testing.T) {
+	r := handlerRig(t)
+	for _, tt := range []struct {
+		method, path string
+		status       int
+		want         string
+	}{
+		{"GET", "/v3/client/ai/prompt", 501, "keep a Nacos 3 server"},
+		{"POST", "/v3/admin/ai/mcp", 501, "keep a Nacos 3 server"},
+		{"GET", "/v3/console/plugin", 501, "Java plugins"},
+		{"GET", "/v3/admin/aim", 404, ""},
+		{"POST", "/v3/auth/user/admin", 400, "nactor.auth.admin-password"},
+		{"POST", firstAdminPath, 400, "nactor.auth.admin-password"},
+	} {
+		if a := r.send(tt.method, tt.path, ""); a.code != tt.status || !strings.Contains(a.body, tt.want) {
+			t.Errorf("%s %s: %v", tt.method, tt.path, a)
+		}
+	}
+	if n := strings.Count(r.logs.String(), "refused a client"); n != 3 {
+		t.Errorf("%d lines for three reasons:\n%s", n, r.logs)
+	}
+	withAdmin, _ := authRig(t, nil)
+	if a := withAdmin.send("POST", firstAdminPath+"?password=x", ""); a.code != 200 || !strings.Contains(a.body, `"code":409`) {
+		t.Errorf("with an administrator: %v", a)
 	}
 }
 

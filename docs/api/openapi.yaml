@@ -7654,6 +7654,21 @@ paths:
       responses:
         '501': {$ref: '#/components/responses/FaultV3'}
   /v3/console/ns/instance:
+    delete:
+      operationId: v3DeleteConsoleNsInstance
+      tags: [v3]
+      summary: Removes a persistent instance; succeeds if it does not exist.
+      parameters:
+      - {$ref: '#/components/parameters/serviceName'}
+      - {$ref: '#/components/parameters/groupName'}
+      - {$ref: '#/components/parameters/namespaceId'}
+      - {$ref: '#/components/parameters/ip'}
+      - {$ref: '#/components/parameters/port'}
+      - {$ref: '#/components/parameters/clusterName'}
+      - {name: ephemeral, in: query, description: Must be false., schema: {type: boolean, default: false}}
+      responses:
+        '200': {$ref: '#/components/responses/DoneV2'}
+        default: {$ref: '#/components/responses/FaultV3'}
     put:
       operationId: v3PutConsoleNsInstance
       tags: [v3]
@@ -8627,6 +8642,8 @@ components:
         appName: {type: string}
         createTime: {type: integer}
         modifyTime: {type: integer}
+        desc: {type: [string, 'null']}
+        configTags: {type: [string, 'null']}
     ConfigV3:
       type: object
       properties:

@@ -49,6 +49,7 @@ type Summary struct {
 	MD5      string
 	Type     string
 	AppName  string
+	Desc     string   // [Main] only
 	Tags     []string // for searching; [Main] only
 	IPs      []string // the clients that get it; [Beta] only
 	Modified int64    // Unix ms
@@ -73,7 +74,7 @@ type Config struct {
 	// Decrypted marks a copy for a response, whose Content is the plain text. It is never stored.
 	Decrypted bool
 
-	Desc, Use, Effect, Schema string // [Main] only
+	Use, Effect, Schema string // [Main] only
 }
 
 // MD5 returns the hex checksum that clients compare, computed over the bytes as published.

@@ -54,8 +54,8 @@ func testNacos(t *testing.T, server *databasetest.Server) {
 	defer stop()
 	app, china := name("app.yaml"), time.FixedZone("", 8*3600)
 	want := &configs.Config{
-		Name: app, Content: "a: 2", Desc: "about", Created: time.Date(2021, 8, 3, 14, 0, 0, 0, china).UnixMilli(),
-		Summary: configs.Summary{ID: 7, MD5: configs.MD5("a: 2"), Type: "yaml", AppName: "shop", Tags: []string{"two", "one"}, IP: "10.0.0.9", Modified: time.Date(2021, 8, 3, 14, 30, 0, 0, china).UnixMilli()},
+		Name: app, Content: "a: 2", Created: time.Date(2021, 8, 3, 14, 0, 0, 0, china).UnixMilli(),
+		Summary: configs.Summary{ID: 7, MD5: configs.MD5("a: 2"), Type: "yaml", AppName: "shop", Desc: "about", Tags: []string{"two", "one"}, IP: "10.0.0.9", Modified: time.Date(2021, 8, 3, 14, 30, 0, 0, china).UnixMilli()},
 	}
 	if got := get(t, s, "app.yaml"); !reflect.DeepEqual(got, want) {
 		t.Errorf("got  %+v\nwant %+v", got, want)

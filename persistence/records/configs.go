@@ -161,7 +161,8 @@ func withContent(record any, content string) ([]byte, error) {
 
 func (r *configRecord) summary() *configs.Summary {
 	return &configs.Summary{
-		ID: r.ID, MD5: r.MD5, Type: r.Type, AppName: r.AppName, Tags: r.Tags, IPs: r.IPs, Modified: r.Modified, User: r.User, IP: r.IP,
+		ID: r.ID, MD5: r.MD5, Type: r.Type, AppName: r.AppName, Desc: r.Desc, Tags: r.Tags, IPs: r.IPs,
+		Modified: r.Modified, User: r.User, IP: r.IP,
 	}
 }
 
@@ -177,7 +178,7 @@ func decodeConfig(n configs.Name, key, value []byte) (*configs.Config, error) {
 	}
 	return &configs.Config{
 		Name: n, Summary: *r.summary(), Content: string(content), Created: r.Created,
-		Desc: r.Desc, Use: r.Use, Effect: r.Effect, Schema: r.Schema, EncryptedDataKey: r.EncryptedDataKey,
+		Use: r.Use, Effect: r.Effect, Schema: r.Schema, EncryptedDataKey: r.EncryptedDataKey,
 	}, nil
 }
 

@@ -40,4 +40,4 @@ func (c *Control) FirstAdmin(ctx context.Context, cred Credentials, code string)
 
 // errNoAdmin starts with the usual message, because clients match on that prefix.
 var errNoAdmin = fmt.Errorf("%w This server has no administrator yet. To create one, run this on its machine: "+
-	"nactor user create nacos --admin", auth.ErrUnknownUser)
+	"nactor user create nacos --admin, or start it with nactor.auth.admin-password", auth.ErrUnknownUser)

@@ -34,7 +34,7 @@ func packed(t *testing.T, legacy bool, list ...*configs.Config) []byte {
 // An export followed by an import preserves all that the format can represent.
 func TestArchive(t *testing.T) {
 	for _, legacy := range []bool{true, false} {
-		one := &configs.Config{Name: configs.Name{Key: configs.Key{Group: "G", DataID: "a.b.yaml"}}, Content: "größe: 1\r\n", Summary: configs.Summary{Type: "yaml", AppName: "shop", Tags: []string{"x", "y"}}, Desc: "about", Use: "u"}
+		one := &configs.Config{Name: configs.Name{Key: configs.Key{Group: "G", DataID: "a.b.yaml"}}, Content: "größe: 1\r\n", Summary: configs.Summary{Type: "yaml", AppName: "shop", Tags: []string{"x", "y"}, Desc: "about"}, Use: "u"}
 		two := &configs.Config{Name: configs.Name{Key: configs.Key{Group: "G", DataID: "plain"}}, Content: "x", Summary: configs.Summary{Type: "text"}}
 		list, skipped, err := Unpack(packed(t, legacy, one, two), "dev")
 		if err != nil || len(list) != 2 || len(skipped) != 0 {
@@ -167,7 +167,7 @@ func TestExportComesBackExactly(t *testing.T) {
 func TestAttributesComeBackExactly(t *testing.T) {
 	long := func(n int) string { return strings.Repeat("配", n) }
 	for _, desc := range []string{long(256), "\n", "\na", " a\nb", "\ta\nb", "a\r\nb \n\n", "a\n\tb", "\u2028a\nb", "#: - ~", "\x00\x1b🚀"} {
-		c := &configs.Config{Content: "x", Desc: desc, Use: long(64), Effect: long(64), Schema: desc}
+		c := &configs.Config{Content: "x", Summary: configs.Summary{Desc: desc}, Use: long(64), Effect: long(64), Schema: desc}
 		c.Key, c.AppName, c.Tags = configs.Key{Group: "G", DataID: "a"}, long(128), []string{long(128), "2", "3", "4", "5", "6"}
 		list, skipped, err := Unpack(packed(t, false, c), "")
 		if err != nil || len(list) != 1 {

@@ -82,9 +82,11 @@ func TestStore(t *testing.T, open func() (configs.Store, func())) {
 		t.Fatal(got, err)
 	}
 	want := &configs.Config{
-		Name:    main,
-		Summary: configs.Summary{ID: got.ID, MD5: configs.MD5(content), Type: word, AppName: word, Tags: tags, Modified: now, User: "u", IP: "10.0.0.1"},
-		Content: content, Created: now, Desc: word, Use: word, Effect: word, Schema: word, EncryptedDataKey: "key=",
+		Name: main,
+		Summary: configs.Summary{
+			ID: got.ID, MD5: configs.MD5(content), Type: word, AppName: word, Desc: word, Tags: tags, Modified: now, User: "u", IP: "10.0.0.1",
+		},
+		Content: content, Created: now, Use: word, Effect: word, Schema: word, EncryptedDataKey: "key=",
 	}
 	if got.ID == 0 || !reflect.DeepEqual(got, want) {
 		t.Errorf("got  %+v\nwant %+v", got, want)
