@@ -3,8 +3,6 @@ package cluster
 import (
 	"strings"
 	"testing"
-
-	"nactor/cluster/protocol"
 )
 
 // The first node starts. A capital letter is a node that serves.
@@ -16,16 +14,13 @@ func TestOtherStorage(t *testing.T) {
 		"d E D": false, "e E D D": true, // a cluster that is split already
 		"d e": true, "e d": true, "d e e": true, "e e d": false,
 		"e V4 V4": false, "d V4 V4": true, "d v4 v4": false, // 0.4.0 without a database
-		"d V3 V3": false, "d DEAD DEAD": false,
+		"d DEAD DEAD": false,
 	} {
 		ms := &Members{}
 		for i, word := range strings.Fields(nodes) {
 			m := &Member{ID: string(rune('a' + i)), Status: Alive, State: Joining, Database: kinds[strings.ToLower(word)]}
 			if word == strings.ToUpper(word) {
 				m.State = Ready
-			}
-			if word != "V3" {
-				m.Protocols.Last = protocol.StoreIDs
 			}
 			if word == "DEAD" {
 				m.Status = Failed

@@ -6,7 +6,6 @@ import (
 	"log/slog"
 	"slices"
 	"strings"
-	"time"
 
 	"nactor/actors"
 	"nactor/actors/clock"
@@ -19,7 +18,6 @@ import (
 	"nactor/internal/naming/switchover"
 	"nactor/internal/nodestate"
 	"nactor/internal/settings"
-	"nactor/internal/sys/wake"
 )
 
 // Node connects an [Upgrade] to a real node: to its settings, members, store and readiness. A
@@ -27,7 +25,6 @@ import (
 type Node struct {
 	Upgrade   *Upgrade
 	Settings  *settings.Config
-	State     *nodestate.Tracker
 	Directory *members.Directory
 	Services  *actors.Services
 	Views     *replica.Views
@@ -117,46 +114,24 @@ func (n *Node) CheckCanJoin() error {
 		n.Settings.AsVersion, by)
 }
 
-// AdoptMode applies the cluster's upgrade decision. A 1.x node then waits until the cluster has
+// AdoptMode applies the cluster's upgrade decision. A 1.x node must call it again until the cluster has
 // downgraded for it.
-func (n *Node) AdoptMode(ctx context.Context) error {
+func (n *Node) AdoptMode(ctx context.Context) (waitsFor string, err error) {
 	if err := n.Upgrade.Start(ctx); err != nil {
-		return fmt.Errorf("apply the cluster's upgrade decision: %w", err)
+		return "", fmt.Errorf("apply the cluster's upgrade decision: %w", err)
 	}
-	for n.runsAs1X() && n.Upgrade.Stored().Mode != switchover.V1 {
-		if err := n.CheckCanJoin(); err != nil {
-			return err
-		}
-		n.State.Set(nodestate.Starting, "the cluster is in 2.0 mode: waiting for it to downgrade to 1.x for this node")
-		if wake.Sleep(ctx, nodestate.PollInterval) != nil {
-			return context.Cause(ctx)
-		}
+	if n.runsAs1X() && n.Upgrade.Stored().Mode != switchover.V1 {
+		return "the cluster is in 2.0 mode: waiting for it to downgrade to 1.x for this node", nil
 	}
-	return nil
+	return "", nil
 }
 
-// AwaitFirstDecision delays the readiness of a new cluster that has 1.x support turned off. Before
-// its first decision it runs in 1.x mode, in which operator overrides of ephemeral instances are not
-// persisted.
-func (n *Node) AwaitFirstDecision(ctx context.Context) error {
-	var lastUpdate time.Time
-	for !n.Settings.UpgradeFrom1X && n.Upgrade.Applied().Epoch == 0 && !n.Directory.Java.Lead() && !n.has1XMember() {
-		if time.Since(lastUpdate) > time.Second {
-			lastUpdate = time.Now()
-			n.State.Set(nodestate.Starting, n.waitReason(ctx))
-		}
-		if wake.Sleep(ctx, nodestate.PollInterval/5) != nil {
-			return context.Cause(ctx)
-		}
-		if err := n.State.Err(); err != nil {
-			return err
-		}
+// FirstDecision returns why a new cluster that has 1.x support turned off has not switched to 2.0 yet,
+// or "". Until then, operator overrides of ephemeral instances would not be persisted.
+func (n *Node) FirstDecision(ctx context.Context) (waitsFor string) {
+	if n.Settings.UpgradeFrom1X || n.Upgrade.Applied().Epoch > 0 || n.Directory.Java.Lead() || n.has1XMember() {
+		return ""
 	}
-	return nil
-}
-
-// waitReason explains why the cluster has not switched to 2.0 yet.
-func (n *Node) waitReason(ctx context.Context) string {
 	const reason = "nacos.core.support.upgrade.from.1x is false: waiting for the cluster to switch to 2.0"
 	ctx, cancel := context.WithTimeout(ctx, nodestate.PollInterval)
 	defer cancel()

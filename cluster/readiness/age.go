@@ -17,7 +17,7 @@ func (rd *Controller) Age() (a backup.Age) {
 		a.Stale = cmp.Or(a.Stale, "it has no contact with the raft leader")
 		a.LastResort = rd.lastResort()
 	}
-	if st := rd.state.Status(); st.State != nodestate.Up {
+	if st := rd.cfg.State.Status(); st.State != nodestate.Up {
 		a.Stale = cmp.Or(a.Stale, st.Reason, "it is not ready")
 	}
 	if a.Stale != "" && rd.dir.Raft.Index() > 1 { // the first entry is only the raft configuration

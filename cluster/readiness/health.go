@@ -42,7 +42,9 @@ func (rd *Controller) WatchProgress(ctx context.Context) {
 	for {
 		rd.announceProgress()
 		v := standing.Update(gossip.Members(), *gossip.Self(), rd.dir.VoterIDs(), gossip.Ping)
-		rd.yield(rd.apply(v))
+		if rd.lasting.Store(&v); v.Yield || v.Isolated {
+			rd.wake.Send()
+		}
 		if v.Successors != nil {
 			if err := rd.dir.Raft.HandOver(v.Successors); err != nil {
 				rd.cfg.Logger.Warn("this node's store makes no progress, but it is still the raft leader", "err", err)
@@ -81,30 +83,6 @@ func (rd *Controller) announceProgress() {
 	}
 }
 
-// apply records whether this node is isolated, and returns why it must be unready, or "". The state
-// says what it still accepts.
-func (rd *Controller) apply(v cluster.Health) (state nodestate.State, reason string) {
-	ms, self := rd.dir.Members(), rd.dir.Gossip().Self()
-	if rd.dir.Java.Lead() { // the Java nodes handle all writes, so only the database matters
-		v = cluster.Health{Isolated: v.Isolated && self.Database == cluster.DatabaseDown}
-	}
-	isolation := ""
-	if v.Isolated {
-		isolation = self.Problem()
-	}
-	if began := rd.state.SetIsolation(isolation); began && !v.Yield && rd.state.Up() {
-		rd.cfg.Logger.Warn("this node rejects config requests and logins: another node has newer data", "reason", isolation)
-		rd.tasks.Go(rd.cfg.OnUnready)
-	}
-	if reason := rd.cutOff.Load(); reason != nil {
-		return nodestate.Starting, *reason // it cannot forward anything, so all clients must go elsewhere
-	}
-	if v.Yield || ms.Incompatibility(self.ID) != "" {
-		return nodestate.WriteOnly, rd.dir.Problem(ms, self)
-	}
-	return "", ""
-}
-
 // WatchRoutes makes the node unready while it is cut off from the actors of the nodes that serve. It
 // runs until ctx is done.
 func (rd *Controller) WatchRoutes(ctx context.Context) {
@@ -112,33 +90,8 @@ func (rd *Controller) WatchRoutes(ctx context.Context) {
 	wake.Every(ctx, healthInterval, func() {
 		reason := cutoff.Update(rd.dir.Gossip(), rd.cfg.Routes)
 		rd.cfg.Services.SetCutOff(reason != "", len(rd.dir.OtherOwners()) > 0)
-		if reason == "" {
-			rd.cutOff.Store(nil)
-			rd.resumeIfSynced(ctx)
-			return
+		if rd.cutOff.Store(&reason); reason != "" {
+			rd.wake.Send()
 		}
-		rd.cutOff.Store(&reason)
-		rd.yield(nodestate.Starting, reason)
-	})
-}
-
-// resumeIfSynced ends the staleness of the replica on a ready node. An unready one does that in join.
-func (rd *Controller) resumeIfSynced(ctx context.Context) {
-	if rd.cfg.Stale() && rd.state.Up() {
-		_ = rd.awaitServices(ctx, true) // the next tick tries again
-	}
-}
-
-// yield hands this node's services and all queries to other nodes, if there is a reason, and rejoins
-// once there is none. In state WriteOnly it keeps forwarding heartbeats and registrations to the
-// owners, because some clients know only this node.
-func (rd *Controller) yield(state nodestate.State, reason string) {
-	if reason == "" || !rd.state.SetIfUp(state, reason) {
-		return
-	}
-	rd.cfg.Logger.Warn("this node is not ready: a healthier node is available", "reason", reason)
-	rd.tasks.Go(func() {
-		rd.cfg.OnUnready()
-		rd.rejoin(yielded)
 	})
 }

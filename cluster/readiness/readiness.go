@@ -1,14 +1,13 @@
 // Package readiness decides whether a node serves requests. It puts the node into service once it
 // has synced with the others, makes it unready while a healthier node is available, and hands off
-// its services on shutdown.
+// its services on shutdown. The rules are the pure function decide, which one loop applies.
 package readiness
 
 import (
+	"cmp"
 	"context"
-	"errors"
 	"fmt"
 	"log/slog"
-	"strings"
 	"sync/atomic"
 	"time"
 
@@ -19,10 +18,6 @@ import (
 	"nactor/internal/nodestate"
 	"nactor/internal/sys/wake"
 )
-
-// ErrCopied means that two nodes have the same ID, because one runs on a copy of the other's data
-// directory.
-var ErrCopied = errors.New("its home was copied")
 
 // Services is the node's registry. Package actors implements it.
 type Services interface {
@@ -35,8 +30,8 @@ type Services interface {
 // Upgrade is the node's part in the upgrade from 1.x to 2.0. Package actors/upgrade implements it.
 type Upgrade interface {
 	CheckCanJoin() error
-	AdoptMode(context.Context) error
-	AwaitFirstDecision(context.Context) error
+	AdoptMode(context.Context) (waitsFor string, err error)
+	FirstDecision(context.Context) (waitsFor string)
 }
 
 // Config holds the dependencies of a [Controller].
@@ -67,219 +62,200 @@ type Config struct {
 
 // Controller sets the state of one node.
 type Controller struct {
-	cfg   Config
-	dir   *members.Directory
-	state *nodestate.Tracker
-	tasks *tasks
+	cfg Config
+	dir *members.Directory
+
+	// Only the loop uses these.
+	state    state
+	progress progress
+	pending  string
+
+	// Others report these, and wake the loop.
+	stalled atomic.Bool
+	cutOff  atomic.Pointer[string]
+	lasting atomic.Pointer[cluster.Health]
+	wake    wake.Signal
+	abort   atomic.Pointer[context.CancelFunc] // of the last attempt to enter, which cannot succeed after a stall
 
 	noStore atomic.Pointer[time.Time] // when no member had a store yet
-	cutOff  atomic.Pointer[string]    // why it cannot reach the actors of the nodes that serve; nil if it can
 }
 
-// New returns a controller. Call Stop even if the node never serves.
+// New returns a controller.
 func New(cfg Config) *Controller {
-	return &Controller{cfg: cfg, dir: cfg.Directory, state: cfg.State, tasks: newTasks()}
+	rd := &Controller{cfg: cfg, dir: cfg.Directory, state: state{Status: cfg.State.Status()}, wake: wake.New()}
+	rd.cutOff.Store(new(""))
+	rd.lasting.Store(&cluster.Health{})
+	return rd
 }
-
-// Stop ends an attempt to become ready again, and prevents new ones.
-func (rd *Controller) Stop() { rd.tasks.stop() }
 
 // ServeStandalone puts a standalone node into service. It has nothing to wait for.
 func (rd *Controller) ServeStandalone(ctx context.Context) {
 	rd.cfg.BeforeServing(ctx)
-	rd.state.Set(nodestate.Up, "")
+	rd.cfg.State.Set(nodestate.Status{State: nodestate.Up})
 }
 
 // Join waits until this node of a cluster has synced with the others, then puts it into service.
 func (rd *Controller) Join(ctx context.Context) error {
 	rd.announceProgress()
-	return rd.join(ctx, started)
+	return rd.loop(ctx, true)
 }
 
-// absence is why a node is out of service.
-type absence int
-
-const (
-	started absence = iota
-	paused          // other nodes may have taken it for dead
-	yielded
-)
-
-// rejoin takes this node out of the ring, and puts it back into service when it may serve.
-func (rd *Controller) rejoin(after absence) {
-	rd.dir.Gossip().Announce(func(self *cluster.Member) {
-		if self.State == cluster.Ready { // it may already be leaving
-			self.State = cluster.Joining
-		}
-	})
-	switch err := rd.join(rd.tasks.ctx, after); {
-	case err == nil:
-		rd.cfg.Logger.Info("this node is ready again")
-	case rd.tasks.ctx.Err() == nil:
-		rd.state.Fail(fmt.Errorf("rejoin the cluster: %w", err))
+// Run follows Join. It takes the node out of service and back, until ctx is done.
+func (rd *Controller) Run(ctx context.Context) {
+	if err := rd.loop(ctx, false); ctx.Err() == nil {
+		rd.cfg.State.Fail(fmt.Errorf("rejoin the cluster: %w", err))
 	}
 }
 
-func (rd *Controller) join(ctx context.Context, after absence) error {
-	m := rd.dir.Gossip()
-	logged, lastNoConflict, shown := time.Now(), time.Now(), ""
-	quorumDue := time.Now()
-	if after == started {
-		quorumDue = quorumDue.Add(quorumTimeout)
-	}
-	for {
-		next := time.After(nodestate.PollInterval)
-		if after == started && rd.alone() {
-			quorumDue = time.Now().Add(quorumTimeout)
-		}
-		state, err := rd.awaitTurn(ctx, after, quorumDue)
-		if err := rd.cfg.Upgrade.CheckCanJoin(); err != nil {
+// loop applies [decide]. It blocks only while the node does not serve, when nothing is urgent.
+func (rd *Controller) loop(ctx context.Context, joining bool) error {
+	logged, shown := time.Now(), ""
+	for !joining || rd.state.phase != serving {
+		if err := cmp.Or(rd.cfg.State.Err(), context.Cause(ctx)); err != nil {
 			return err
 		}
-		if err := rd.state.Err(); err != nil {
-			return err
+		old, interval := rd.state, nodestate.PollInterval
+		if old.phase == serving {
+			interval = healthInterval
 		}
-		other := m.Conflict()
-		if after == yielded {
-			other = nil // it has been a member all along, so the other one is the copy
+		due, f := time.After(interval), rd.observe(ctx)
+		s, do := decide(time.Now(), old, f)
+		if rd.state = s; s.Status != rd.cfg.State.Status() {
+			rd.cfg.State.Set(s.Status)
 		}
 		switch {
-		case other == nil && err == nil:
-			if err := rd.cfg.Upgrade.AdoptMode(ctx); err != nil {
-				return err
-			}
-			return rd.startServing(ctx)
-		case other == nil:
-			lastNoConflict = time.Now()
-		case time.Since(lastNoConflict) > idConflictTimeout:
-			return fmt.Errorf("node %s at %s has the same id %s as this one: %w; "+
-				"move %s away on one of them and start it again",
-				other.Process, other.Addr(), other.ID, ErrCopied, rd.cfg.DataDir)
-		default:
-			err = fmt.Errorf("the node at %s has the same id: "+
-				"waiting to see whether it is a previous incarnation of this node", other.Addr())
-		}
-		if ctx.Err() != nil {
-			return context.Cause(ctx)
-		}
-		if after == started && state == nodestate.WriteOnly { // it forwards writes from now on
-			if err := rd.cfg.Upgrade.AdoptMode(ctx); err != nil {
-				return err
-			}
-		}
-		rd.state.Set(state, err.Error())
-		if after != yielded && time.Since(logged) > 10*time.Second {
+		case s.phase == yielded && do.Withdraw:
+			rd.cfg.Logger.Warn("this node is not ready: a healthier node is available", "reason", s.Reason)
+		case do.Evict:
+			rd.cfg.Logger.Warn("this node rejects config requests and logins: another node has newer data", "reason", s.Reason)
+		case s.phase == serving && old.phase != serving && !joining:
+			rd.cfg.Logger.Info("this node is ready again")
+		case s.phase >= yielded || s.phase != old.phase:
 			logged = time.Now()
-			rd.cfg.Logger.Info("not ready yet", "reason", err)
-			if shown != err.Error() {
-				shown = err.Error()
+		case time.Since(logged) > 10*time.Second:
+			logged = time.Now()
+			rd.cfg.Logger.Info("not ready yet", "reason", s.Reason)
+			if shown != s.Reason {
+				shown = s.Reason
 				rd.cfg.OnWaiting(shown)
 			}
 		}
-		<-next
+		if err := rd.execute(ctx, do); err != nil {
+			return err
+		}
+		if s.phase == old.phase && rd.progress == f.Progress {
+			select {
+			case <-due:
+			case <-rd.wake:
+			case <-ctx.Done():
+			}
+		}
 	}
+	return nil
 }
 
-// quorumTimeout is how long a node that has started and found other nodes waits for its store to
-// catch up, before it settles for the data of its last run.
-const quorumTimeout = 10 * time.Second
+// observe gathers the facts. A node that waits for its turn also waits briefly for its sync.
+func (rd *Controller) observe(ctx context.Context) facts {
+	f := facts{Progress: rd.progress, Pending: rd.pending, DataDir: rd.cfg.DataDir}
+	switch p := rd.state.phase; {
+	case p < entering:
+		f.Synced = rd.awaitServices(ctx, nodestate.PollInterval, p == yielded)
+	case p == serving && rd.cfg.Stale():
+		rd.awaitServices(ctx, 0, true) // ends the staleness
+	}
+	ms, self := rd.dir.Members(), rd.dir.Gossip().Self()
+	f.Self, f.Stalled, f.CutOff, f.JavaLeads = *self, rd.stalled.Swap(false), *rd.cutOff.Load(), rd.dir.Java.Lead()
+	f.Health, f.Lasting = ms.Compare(self, rd.dir.VoterIDs()), *rd.lasting.Load()
+	f.Incompatible, f.Problem = ms.Incompatibility(self.ID) != "", rd.dir.Problem(ms, self)
+	if rd.state.phase != serving {
+		f.Excluded, f.Twin, f.Storage = rd.cfg.Upgrade.CheckCanJoin(), rd.dir.Gossip().Conflict(), ms.OtherStorage(self)
+		f.Alone, f.Missing, f.Java = rd.alone(), rd.dir.Missing(), rd.cfg.Java.NotReadyReason()
+		f.Store, f.BestCopy = rd.cfg.Peers.NotReadyReason(), !ms.Outdone(self) && rd.dir.Raft.EverSynced()
+	}
+	return f
+}
 
-// idConflictTimeout is how long to wait when another node has this node's ID. It may be a killed
-// previous incarnation that gossip has not yet declared dead.
-const idConflictTimeout = 8 * time.Second
+func (rd *Controller) execute(ctx context.Context, do actions) (err error) {
+	if do.Evict {
+		rd.cfg.OnUnready()
+	}
+	if do.Withdraw {
+		rd.progress, rd.pending = 0, ""
+		rd.announce(cluster.Ready, cluster.Joining)
+	}
+	if do.Advance > rd.progress {
+		rd.pending, err = rd.advance(ctx, do.Advance)
+	}
+	return cmp.Or(do.Fail, err)
+}
 
-// startServing makes this node an owner of services and marks it ready.
-func (rd *Controller) startServing(ctx context.Context) error {
+// advance makes one attempt to reach a progress, and returns what it waits for.
+func (rd *Controller) advance(ctx context.Context, to progress) (waitsFor string, err error) {
+	if waitsFor, err = rd.cfg.Upgrade.AdoptMode(ctx); waitsFor != "" || err != nil {
+		return waitsFor, err
+	}
+	if rd.progress = adopted; to == adopted {
+		return "", nil
+	}
+	rd.announce(cluster.Joining, cluster.Ready)
+	ctx, abort := context.WithCancel(ctx)
+	defer abort()
+	rd.abort.Store(&abort)
+	wait, cancel := context.WithTimeout(ctx, nodestate.PollInterval)
+	defer cancel()
+	if rd.stalled.Load() || rd.cfg.Services.AwaitOwnership(wait) != nil {
+		return "", nil
+	}
+	if err := rd.cfg.Java.CatchUp(ctx, func(task string) {
+		rd.cfg.State.Set(nodestate.Status{State: nodestate.Starting, Reason: task, Isolated: rd.state.Isolated})
+	}); err != nil {
+		return "syncing from the Java nodes: " + err.Error(), nil
+	}
+	if waitsFor = rd.cfg.Upgrade.FirstDecision(ctx); waitsFor == "" {
+		rd.cfg.BeforeServing(ctx)
+		rd.progress = entered
+	}
+	return waitsFor, nil
+}
+
+// announce gossips a change of this node's state, unless it is already leaving.
+func (rd *Controller) announce(from, to cluster.State) {
 	rd.dir.Gossip().Announce(func(self *cluster.Member) {
-		if self.State == cluster.Joining { // it may already be leaving
-			self.State = cluster.Ready
+		if self.State == from {
+			self.State = to
 		}
 	})
-	if err := rd.cfg.Services.AwaitOwnership(ctx); err != nil {
-		return err
-	}
-	if err := rd.cfg.Java.AwaitReconciled(ctx); err != nil {
-		return err
-	}
-	if err := rd.cfg.Upgrade.AwaitFirstDecision(ctx); err != nil {
-		return err
-	}
-	rd.cfg.BeforeServing(ctx)
-	rd.state.Set(nodestate.Up, "")
-	return nil
 }
 
 // OnStall makes this node rejoin the cluster after the process was paused, unless no other node is
 // up. It reports whether the node rejoins.
 func (rd *Controller) OnStall(d time.Duration) bool {
 	m := rd.dir.Gossip()
-	if m == nil {
+	if m == nil || rd.alone() || m.Self().State == cluster.Leaving {
 		return false
 	}
-	rejoin, serving := mustRejoin(m.Self().State, rd.alone())
-	if !serving {
-		return rejoin
+	if m.Self().State == cluster.Ready {
+		rd.cfg.Logger.Warn("this node stalled; rejoining, because other nodes may have taken over its services",
+			"for", d.Round(time.Millisecond))
 	}
-	rd.cfg.Logger.Warn("this node stalled; rejoining, because other nodes may have taken over its services",
-		"for", d.Round(time.Millisecond))
-	rd.state.Set(nodestate.Starting, "this node stalled and is resyncing with the cluster")
-	rd.tasks.Go(func() { rd.rejoin(paused) })
+	rd.stalled.Store(true)
+	if abort := rd.abort.Load(); abort != nil {
+		(*abort)()
+	}
+	rd.wake.Send()
 	return true
 }
 
-// mustRejoin reports whether a stalled node must resync before it serves again, and whether it is
-// currently serving. A node that is starting or unready waits for the others anyway.
-func mustRejoin(s cluster.State, noPeers bool) (rejoin, serving bool) {
-	rejoin = !noPeers && s != cluster.Leaving
-	return rejoin, rejoin && s == cluster.Ready
-}
-
-// awaitTurn waits briefly until this node may serve. The error says what it is still waiting for, and
-// the state what it accepts meanwhile.
-func (rd *Controller) awaitTurn(ctx context.Context, after absence, quorumDue time.Time) (nodestate.State, error) {
-	err := rd.awaitServices(ctx, after == yielded)
-	ms, self := rd.dir.Members(), rd.dir.Gossip().Self()
-	state, reason := rd.apply(ms.Compare(self, rd.dir.VoterIDs()))
-	// A store that cannot catch up is good enough if none does better, unless it has never had the data.
-	stuck := self.Stall == nodestate.NoLeader || self.Stall == nodestate.Full || self.Stall == nodestate.FullAndBehind
-	goodEnough := stuck && !time.Now().Before(quorumDue) && !ms.Outdone(self) && rd.dir.Raft.EverSynced()
-	if after != yielded && !goodEnough && ms.Incompatibility(self.ID) == "" {
-		if store := rd.cfg.Peers.NotReadyReason(); store != "" {
-			return nodestate.Starting, errors.New(store)
-		}
-	}
-	if state == "" && after == yielded {
-		state = nodestate.WriteOnly
-	} else if state == "" || after == started && err != nil {
-		state = nodestate.Starting
-	}
-	if reason == "" && after != yielded {
-		reason = rd.cfg.Java.NotReadyReason()
-	}
-	if storage := ms.OtherStorage(self); after == started && storage != "" {
-		return nodestate.Starting, errors.New(storage)
-	}
-	switch {
-	case reason != "":
-		return state, errors.New(reason)
-	case err == nil:
-		return state, nil
-	case rd.alone():
-		return state, fmt.Errorf("waiting for other nodes: none of %s responds", strings.Join(rd.dir.Missing(), ", "))
-	}
-	return state, errors.New("waiting for the initial sync from the other nodes")
-}
-
-// awaitServices waits briefly until this node has synced with the current owners. Unless it has been
+// awaitServices reports whether this node syncs with the current owners in time. Unless it has been
 // in contact with them, finding none is no evidence that there are none.
-func (rd *Controller) awaitServices(ctx context.Context, inContact bool) error {
-	ctx, cancel := context.WithTimeout(ctx, nodestate.PollInterval)
+func (rd *Controller) awaitServices(ctx context.Context, timeout time.Duration, inContact bool) bool {
+	ctx, cancel := context.WithTimeout(ctx, timeout)
 	defer cancel()
 	return rd.cfg.Services.AwaitSync(ctx, func() ([]string, bool) {
 		onlyNactorNode := rd.dir.Java.Lead() || len(rd.dir.Raft.Peers()) == 1
 		known := inContact || !rd.alone() || len(rd.dir.Missing()) == 0 || onlyNactorNode
 		return rd.dir.OtherOwners(), known && rd.dir.Members().Incompatibility(rd.dir.ID) == ""
-	})
+	}) == nil
 }
 
 // alone reports whether no other node is up.

@@ -2,7 +2,6 @@
 package nodestate
 
 import (
-	"cmp"
 	"sync"
 	"sync/atomic"
 	"time"
@@ -42,17 +41,16 @@ type Tracker struct {
 	// the tracker is in use.
 	OnSet func(Status)
 
-	status    atomic.Pointer[Status]
-	isolation atomic.Value // a string: why the node is isolated
-	failed    chan struct{}
-	failOnce  sync.Once
-	err       error // valid once failed is closed
+	status   atomic.Pointer[Status]
+	failed   chan struct{}
+	failOnce sync.Once
+	err      error // valid once failed is closed
 }
 
 // NewTracker returns the tracker of a node that is starting.
 func NewTracker() *Tracker {
 	t := &Tracker{failed: make(chan struct{})}
-	t.Set(Starting, "")
+	t.Set(Status{State: Starting})
 	return t
 }
 
@@ -61,42 +59,18 @@ func (t *Tracker) Status() Status {
 	if err := t.Err(); err != nil {
 		return Status{State: Down, Reason: err.Error()}
 	}
-	status := *t.status.Load()
-	if reason, _ := t.isolation.Load().(string); reason != "" {
-		status.Isolated, status.Reason = true, cmp.Or(status.Reason, reason)
-	}
-	return status
+	return *t.status.Load()
 }
 
 // Up reports whether the node serves all requests.
 func (t *Tracker) Up() bool { return t.Status().State == Up }
 
-// Set changes the state.
-func (t *Tracker) Set(state State, reason string) {
-	status := Status{State: state, Reason: reason}
+// Set changes the status.
+func (t *Tracker) Set(status Status) {
 	t.status.Store(&status)
 	if t.OnSet != nil {
 		t.OnSet(status)
 	}
-}
-
-// SetIfUp is like Set for a node that is up, and reports whether it was.
-func (t *Tracker) SetIfUp(state State, reason string) bool {
-	old, status := t.status.Load(), Status{State: state, Reason: reason}
-	if old.State != Up || t.Err() != nil || !t.status.CompareAndSwap(old, &status) {
-		return false
-	}
-	if t.OnSet != nil {
-		t.OnSet(status)
-	}
-	return true
-}
-
-// SetIsolation records why the node is isolated, or with "" that it is not. It reports whether an
-// isolation has begun.
-func (t *Tracker) SetIsolation(reason string) (began bool) {
-	old, _ := t.isolation.Swap(reason).(string)
-	return old == "" && reason != ""
 }
 
 // Fail records a fatal error. Only the first call has an effect.

@@ -144,6 +144,7 @@ func (n *Node) becomeReady(ctx context.Context) error {
 	if err := n.readiness.Join(ctx); err != nil {
 		return err
 	}
+	n.run(n.readiness.Run)
 	n.peers.MarkReplaceUsed()
 	return nil
 }

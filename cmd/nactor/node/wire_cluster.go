@@ -75,7 +75,7 @@ func (n *Node) buildMigration(context.Context) (err error) {
 	if !n.clustered {
 		return nil
 	}
-	n.mirror, err = javanodes.NewMirror(n.java, n.contents, n.state, observer.Config{
+	n.mirror, err = javanodes.NewMirror(n.java, n.contents, observer.Config{
 		Logger:       n.logs.Naming,
 		Self:         n.directory.Addr,
 		Others:       n.directory.Unoccupied,
@@ -104,7 +104,6 @@ func (n *Node) buildReadiness(context.Context) (err error) {
 		Upgrade:   n.upgrade,
 		Events:    n.events,
 		Settings:  n.cfg,
-		State:     n.state,
 		Directory: n.directory,
 		Services:  n.services,
 		Views:     n.views,
@@ -253,6 +252,5 @@ func (n *Node) watchHealth(ctx context.Context) error {
 		n.readiness.ServeStandalone(ctx)
 	}
 	n.background(n.readiness.LogWritable, func(ctx context.Context) { n.firstAdmin().Run(ctx, n.state) })
-	n.cleanup(n.readiness.Stop)
 	return nil
 }

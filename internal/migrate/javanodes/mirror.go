@@ -12,7 +12,6 @@ import (
 	"nactor/internal/migrate/distro/observer"
 	"nactor/internal/migrate/reconcile"
 	"nactor/internal/naming/switchover"
-	"nactor/internal/nodestate"
 	"nactor/internal/progress"
 	"nactor/internal/sys/wake"
 )
@@ -33,12 +32,11 @@ type Mirror struct {
 	*View
 	*observer.Observer
 	local *server.Server
-	state *nodestate.Tracker
 }
 
 // NewMirror reads from the store which side leads. It completes cfg with what follows from the view
 // and the settings: the state, the member list, the clients, the local data and the handover check.
-func NewMirror(view *View, local *server.Server, state *nodestate.Tracker, cfg observer.Config) (*Mirror, error) {
+func NewMirror(view *View, local *server.Server, cfg observer.Config) (*Mirror, error) {
 	view.resolve()
 	s := view.Settings
 	cfg.State, cfg.Members, cfg.CheckHandover = &view.observed, view.listed, view.checkHandover
@@ -54,7 +52,7 @@ func NewMirror(view *View, local *server.Server, state *nodestate.Tracker, cfg o
 		cfg.Embedded = reconcile.Local{Server: local}
 	}
 	o, err := observer.New(cfg)
-	return &Mirror{View: view, Observer: o, local: local, state: state}, err
+	return &Mirror{View: view, Observer: o, local: local}, err
 }
 
 // checkHandover returns an error if the Java nodes must not take over the lead, because the cluster
@@ -121,19 +119,11 @@ func (m *Mirror) copySwitches(ctx context.Context) {
 // Store returns this node's progress in creating the cluster's store.
 func (m *Mirror) Store() string { return string(m.StoreState()) }
 
-// AwaitReconciled waits until this node's services match those of the Java nodes, if they lead.
-func (m *Mirror) AwaitReconciled(ctx context.Context) error {
-	for {
-		err := m.Reconcile(progress.Watch(ctx, func(s progress.Status) { m.state.Set(nodestate.Starting, s.String()) }))
-		if err == nil && m.StoreAccounts() && !m.local.Access.Accounts().HasAdmin() {
-			err = m.CopyAccounts(ctx, m.local.Access)
-		}
-		if err == nil || ctx.Err() != nil {
-			return context.Cause(ctx)
-		}
-		m.state.Set(nodestate.Starting, "syncing from the Java nodes: "+err.Error())
-		if wake.Sleep(ctx, nodestate.PollInterval) != nil {
-			return context.Cause(ctx)
-		}
+// CatchUp makes this node's services match those of the Java nodes, if they lead, and reports its tasks.
+func (m *Mirror) CatchUp(ctx context.Context, report func(task string)) error {
+	err := m.Reconcile(progress.Watch(ctx, func(s progress.Status) { report(s.String()) }))
+	if err == nil && m.StoreAccounts() && !m.local.Access.Accounts().HasAdmin() {
+		err = m.CopyAccounts(ctx, m.local.Access)
 	}
+	return err
 }
