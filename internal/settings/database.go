@@ -2,6 +2,7 @@ package settings
 
 import (
 	"cmp"
+	"errors"
 	"fmt"
 	"slices"
 	"strconv"
@@ -21,6 +22,7 @@ type Database struct {
 	IdleTime, LifeTime time.Duration
 	InitSQL            string // runs on each new connection
 	Repair             bool   // allows changes to Nacos's tables
+	PublicOnly         bool   // Nacos 3 used the tables without its compatible mode
 }
 
 // The platforms, as Nacos names them.
@@ -44,6 +46,14 @@ func (r *reader) platform() string {
 	}
 	r.problem(key, "is not supported: use mysql (also for MariaDB) or postgresql")
 	return ""
+}
+
+// Database returns the database settings of a home, whose other settings need not be valid. It has no
+// servers if none is configured.
+func (p *Properties) Database() (Database, error) {
+	r := &reader{p: p, home: p.Home()}
+	d, _ := r.database(r.platform())
+	return d, errors.Join(r.errs...)
 }
 
 // database reads db.* as Nacos does: each server has its own URL, and its own user and password or
@@ -99,6 +109,8 @@ func (r *reader) database(platform string) (d Database, warnings []string) {
 	d.IdleTime = read(r, keyDBPoolIdleTime, millis)
 	d.LifeTime = read(r, keyDBPoolLifeTime, millis)
 	d.InitSQL, d.Repair = r.string(keyDBPoolInit), r.bool(keyDBRepair)
+	compatible, err := boolean(r.p.Value(keyCompatibleMode))
+	d.PublicOnly = err == nil && !compatible // earlier releases start with any value
 	d.ConnectTimeout = cmp.Or(d.ConnectTimeout, read(r, keyDBPoolTimeout, millis))
 	slices.Sort(ignored)
 	if len(ignored) > 0 {

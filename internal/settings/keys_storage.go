@@ -16,6 +16,7 @@ const (
 	keyDBPoolLifeTime = "db.pool.config.maxLifetime"
 	keyDBPoolInit     = "db.pool.config.connectionInitSql"
 	keyDBRepair       = "nactor.db.repair"
+	keyCompatibleMode = "nacos.config.namespace.compatible.mode"
 	keyFunctions      = "nacos.functionMode"
 	keyLimits         = "isCapacityLimitCheck"
 )
@@ -67,6 +68,11 @@ func storageKeys(c *Config) []Key {
 			Name: keyDBRepair, Default: "false",
 			Description: "Allow the [repairs](database.md#changes-to-the-database) of Nacos's tables that the log " +
 				"suggests.",
+		},
+		{
+			Name: keyCompatibleMode, Default: "true",
+			Description: "false: serve the [public namespace](database.md#the-public-namespace) only from the rows that Nacos 3.3 " +
+				"reads. Set it on all nodes.",
 		},
 		{
 			Name: keyFunctions, Default: "all",

@@ -1,6 +1,7 @@
 package database
 
 import (
+	"cmp"
 	"context"
 	"database/sql"
 	"fmt"
@@ -12,6 +13,7 @@ import (
 	"time"
 
 	"nactor/internal/configs"
+	"nactor/internal/naming"
 )
 
 // pageRows limits how many rows one query of a full comparison reads.
@@ -19,13 +21,16 @@ const pageRows = 1000
 
 // rowSummary holds the values of a row that are compared with the local copy.
 type rowSummary struct {
-	id        int64
-	name      configs.Name
-	skipped   bool   // no client could request it
-	duplicate bool   // see migrateUser
-	md5       string // of the content
-	modified  int64
-	size      int // of the content, in bytes
+	id       int64
+	name     configs.Name
+	skipped  bool   // no client could request it
+	md5      string // of the content
+	modified int64
+	size     int // of the content, in bytes
+
+	public, nullTenant bool   // its tenant_id is "public", or NULL
+	marker             string // its src_user, at least if that is a marker
+	doubt              doubt  // set by [primary.servedRows]
 }
 
 // difference is the result of comparing the database with the local copy.
@@ -41,6 +46,7 @@ type difference struct {
 	future                 bool          // a config's timestamp is in the future
 	usersGone              bool          // a restore has emptied the table of users
 	unreadable             map[*configTable][]rowSummary
+	doubts                 map[configs.Name]rowSummary
 
 	reverted     bool                 // a config has returned to older content
 	newer        map[configs.Key]bool // created, changed or deleted after the copy was made
@@ -62,7 +68,7 @@ func (s *Store) compare(ctx context.Context, m *primary, why trigger) (*differen
 	}
 	d := &difference{
 		stale: map[*configTable][]rowSummary{}, equal: map[*configTable][]rowSummary{}, unreadable: map[*configTable][]rowSummary{},
-		newer: map[configs.Key]bool{}, missing: map[configs.Name]*configs.Summary{},
+		newer: map[configs.Key]bool{}, missing: map[configs.Name]*configs.Summary{}, doubts: map[configs.Name]rowSummary{},
 	}
 	last := s.watch.feed.last()
 	d.configs, d.emptied, d.empty = len(all), true, last == feedEntry{}
@@ -115,58 +121,46 @@ func (s *Store) compareTable(
 	ctx context.Context, m *primary, t *configTable, known map[configs.Name]*configs.Summary, d *difference, why trigger,
 ) error {
 	unmatched := maps.Clone(known)
-	others := map[configs.Name]rowSummary{} // rows with another id than in the copy
 	future := time.Now().Add(maxClockLead / 2).UnixMilli()
-	for page, err := range m.pages(ctx, t) {
+	for page, err := range m.servedRows(ctx, t) {
 		if err != nil {
 			return err
 		}
 		page = slices.DeleteFunc(page, func(r rowSummary) bool {
+			if r.doubt != certain {
+				d.doubts[r.name] = r
+			}
+			if !r.skipped {
+				d.empty, d.emptied = false, d.emptied && t != mainTable
+			}
 			if r.skipped || r.md5 == configs.UnreadableMD5 {
 				d.unreadable[t] = append(d.unreadable[t], r)
 			}
-			return r.skipped
+			return r.skipped || r.doubt == hidden
 		})
 		if t == mainTable {
 			s.index.addSizes(page)
 		}
 		for _, r := range page {
-			d.empty, d.emptied = false, d.emptied && t != mainTable
 			if lost := s.watch.lost[r.name]; lost != nil && (r.modified == lost.Modified || r.id == lost.ID && r.modified < lost.Modified) {
 				d.damaged = true
 			}
-			if r.duplicate && t == mainTable && m.columns.has(grayTable.name) { // 3.x
-				m.publicTenant = "public"
-			}
 			cached := known[r.name]
 			sameRow := cached != nil && cached.ID == r.id
-			if sameRow {
-				delete(unmatched, r.name)
-			} else if cached != nil {
-				others[r.name] = r
-			}
+			delete(unmatched, r.name)
 			if cached == nil && (t != mainTable || r.id > d.lastID) || cached != nil && r.modified > cached.Modified {
 				d.newer[r.name.Key] = true
 			}
 			d.future = d.future || r.modified > future
-			// The public namespace has two names, so a config can have a second, hidden row. That
-			// normally has the same content, and only its MD5 is compared.
 			switch {
 			case cached == nil, cached.MD5 != r.md5, sameRow && cached.Modified != r.modified:
 				d.addStale(t, r, cached, s.predatesHold(r.modified))
-			case why == requested, r.modified > future && s.opt.Repair:
+			case !sameRow, why == requested, r.modified > future && s.opt.Repair:
 				d.equal[t] = append(d.equal[t], r)
 			}
 		}
 	}
-	for n, cached := range unmatched {
-		switch r, moved := others[n]; {
-		case !moved:
-			d.missing[n] = cached
-		case r.md5 == cached.MD5: // otherwise it is stale already
-			d.equal[t] = append(d.equal[t], r)
-		}
-	}
+	maps.Copy(d.missing, unmatched)
 	return nil
 }
 
@@ -182,9 +176,11 @@ func (d *difference) addStale(t *configTable, r rowSummary, cached *configs.Summ
 	}
 }
 
-// pages yields all rows of a table.
-func (m *primary) pages(ctx context.Context, t *configTable) iter.Seq2[[]rowSummary, error] {
+// servedRows yields the rows of a table in pages, and for the public namespace only the chosen ones.
+// Reading config_info sets m's tenancy, which the other tables need.
+func (m *primary) servedRows(ctx context.Context, t *configTable) iter.Seq2[[]rowSummary, error] {
 	return func(yield func([]rowSummary, error) bool) {
+		var public, served []rowSummary
 		var after []any // none at first: ids can be negative
 		for where, more := "", true; more; where = "WHERE id > ? " {
 			var page []rowSummary
@@ -196,29 +192,47 @@ func (m *primary) pages(ctx context.Context, t *configTable) iter.Seq2[[]rowSumm
 			if more {
 				after = []any{page[pageRows-1].id}
 			}
+			page = slices.DeleteFunc(page, func(r rowSummary) bool {
+				isPublic := r.name.Namespace == "" && !r.skipped
+				if isPublic {
+					public = append(public, r)
+				}
+				return isPublic
+			})
 			if !yield(page, err) {
 				return
 			}
 		}
+		if t == mainTable {
+			m.detectTenancy(public)
+		}
+		for _, rows := range groupRows(public) {
+			r, d := m.choose(rows)
+			r.doubt = d
+			served = append(served, r)
+		}
+		slices.SortFunc(served, func(a, b rowSummary) int { return cmp.Compare(a.id, b.id) })
+		yield(served, nil)
 	}
 }
 
 // summaries returns the rows of a table that the SQL clauses select.
 func (q session) summaries(t *configTable, clauses string, args ...any) (page []rowSummary, err error) {
 	query := fmt.Sprintf("SELECT id, data_id, group_id, tenant_id, %s, %s, OCTET_LENGTH(content), %s, "+
-		"CASE WHEN src_user = '%s' THEN 1 ELSE 0 END FROM %s %s",
-		t.grayColumn, q.md5Expr, q.configTimeExpr("gmt_modified"), migrateUser, t.name, clauses)
+		"CASE WHEN src_user IN ('%s', '%s') THEN src_user END FROM %s %s",
+		t.grayColumn, q.md5Expr, q.configTimeExpr("gmt_modified"), nacosMarker, nactorMarker, t.name, clauses)
 	err = q.each(func(rows cursor) error {
 		var r rowSummary
-		var dataID, group, tenant, grayName string
+		var dataID, group, grayName string
+		var tenant sql.NullString
 		var size sql.NullInt64
 		var modified time.Time
-		var duplicate int
-		err := rows.Scan(&r.id, &dataID, &group, &tenant, &grayName, &r.md5, &size, &modified, &duplicate)
-		key := q.rowKey(dataID, group, tenant)
+		err := rows.Scan(&r.id, &dataID, &group, &tenant, &grayName, &r.md5, &size, &modified, &r.marker)
+		key := q.rowKey(dataID, group, tenant.String)
 		variant, known := t.variantOf(grayName)
 		r.name, r.modified = configs.Name{Key: key, Variant: variant}, q.decodeConfigTime(modified)
-		r.skipped, r.duplicate, r.size = !isAddressable(key) || !known, duplicate == 1, int(size.Int64)
+		r.skipped, r.size = !isAddressable(key) || !known, int(size.Int64)
+		r.public, r.nullTenant = tenant.String == naming.DefaultNamespace, !tenant.Valid
 		if !size.Valid {
 			r.md5 = configs.UnreadableMD5
 		}
@@ -234,9 +248,10 @@ const historyBatchKeys = 100
 // findGone finds the missing configs for which the history does not account.
 func (s *Store) findGone(ctx context.Context, m *primary, d *difference) error {
 	var keys []configs.Key
-	for n := range d.missing {
-		switch {
+	for n, cached := range d.missing {
+		switch r := d.doubts[n]; {
 		case n.Variant != configs.Main:
+		case r.doubt == hidden && r.id == cached.ID: // its row is no longer served, but has not gone
 		case s.index.hasVanished(n.Key):
 			d.vanishedKeys = append(d.vanishedKeys, n.Key)
 		default:

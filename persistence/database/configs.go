@@ -102,10 +102,19 @@ func (s *Store) announce(q session, repeated []*configs.HistoryEntry, current ma
 		}
 		row := current[p.Name()]
 		same := cached != nil && cached.MD5 == row.MD5 && cached.AppName == row.AppName && cached.ExtInfo() == row.ExtInfo()
-		if same && !s.index.isUnannounced(p.Key) {
+		t := q.tables(p.Variant)[0]
+		rewrite, err := q.outOfStep(t, p.Name())
+		if err == nil && rewrite {
+			next := *row
+			next.Modified, next.User, next.IP = p.Modified, p.By.User, p.By.IP
+			err = q.publish(&next, row)
+		}
+		if err != nil {
+			return err
+		}
+		if same && !rewrite && !s.index.isUnannounced(p.Key) {
 			continue
 		}
-		t := q.tables(p.Variant)[0]
 		where, args := t.whereName(p.Name())
 		// Nacos checks the column in a compare-and-set. A hidden row may have other content.
 		if _, err := q.update(t.name, []field{{"md5", row.MD5}}, where+" AND id = ?", append(args, row.ID)...); err != nil {
@@ -156,8 +165,16 @@ func (q session) lockConfigs(names []configs.Name) (map[configs.Name]*configs.Co
 // apply writes changes to the tables the way Java nodes do.
 func (q session) apply(changes configs.Changes, current map[configs.Name]*configs.Config) error {
 	for _, n := range changes.Remove {
-		if err := q.remove(n); err != nil {
-			return err
+		names := []configs.Name{n}
+		if current[n] == nil && n.Namespace == "" && q.publicOnly { // spare the hidden rows
+			names = slices.DeleteFunc(slices.Collect(maps.Keys(current)), func(served configs.Name) bool {
+				return n.Variant != configs.Main || served.Key != n.Key
+			})
+		}
+		for _, n := range names {
+			if err := q.remove(n); err != nil {
+				return err
+			}
 		}
 	}
 	for _, w := range changes.Write {
@@ -226,6 +243,11 @@ func (q session) publish(c, old *configs.Config) error {
 		// store only whole seconds.
 		at = max(at, old.Modified+999)
 	}
+	paired := c.Namespace == "" && q.nacos3
+	user := orNull(c.User)
+	if isMarker(c.User) { // a backup may have it
+		user = nil
+	}
 	inserted := false
 	for i, t := range q.tables(c.Variant) {
 		row := []field{
@@ -243,25 +265,28 @@ func (q session) publish(c, old *configs.Config) error {
 		if err != nil && i == 0 { // a column missing from a legacy table is not an error
 			return err
 		}
-		var found int64
-		if old != nil || i > 0 {
-			where, args := t.whereName(c.Name)
-			where += " AND tenant_id IS NOT NULL" // Java nodes see no changes in such a row; add a proper one
-			changed := append(slices.Clip(row), field{"src_user", orNull(c.User)})
-			if old != nil && c.Created != old.Created { // a restored gray release
-				changed = append(changed, field{"gmt_create", q.encodeConfigTime(c.Created)})
-			}
-			found, err = q.update(t.name, changed, where, args...)
+		changed := append(slices.Clip(row), field{"src_user", user})
+		if old != nil && c.Created != old.Created { // a restored gray release
+			changed = append(changed, field{"gmt_create", q.encodeConfigTime(c.Created)})
+		}
+		where, args := t.whereName(c.Name)
+		var found, duplicates int64
+		if paired && (old != nil || i > 0 || q.publicOnly) { // a new config may have a hidden row
+			duplicates, err = q.update(t.name, append(slices.Clip(row), field{"src_user", q.marker()}), where+" AND tenant_id = ''", args...)
 			if err != nil {
 				return err
 			}
-			if found > 1 && q.publicTenant != "" { // keep the marker by which 3.x tables are recognized
-				if _, err := q.update(t.name, []field{{"src_user", migrateUser}}, where+" AND tenant_id = ''", args...); err != nil {
-					return err
-				}
+		}
+		if paired {
+			where += " AND tenant_id <> ''"
+		}
+		if old != nil || i > 0 {
+			// Java nodes see no changes in a row whose tenant_id is NULL; add a proper one.
+			if found, err = q.update(t.name, changed, where+" AND tenant_id IS NOT NULL", args...); err != nil {
+				return err
 			}
 		}
-		if found > 0 {
+		if found > 0 || i > 0 && duplicates > 0 { // the readers of a legacy table use ""
 			continue
 		}
 		inserted = true
@@ -270,14 +295,12 @@ func (q session) publish(c, old *configs.Config) error {
 		if t.grayColumn != "''" {
 			row = append(row, field{t.grayColumn, t.grayNameOf(c.Variant)})
 		}
-		namespace := c.Namespace
-		if namespace == "" && q.publicTenant != "" { // like the duplicate that Nacos 3.x would create, this row has no tags
-			namespace = q.publicTenant
-			if err := q.insert(t.name, append(slices.Clip(row), field{"tenant_id", ""}, field{"src_user", migrateUser})); err != nil {
+		if paired && duplicates == 0 {
+			if err := q.insert(t.name, append(slices.Clip(row), field{"tenant_id", ""}, field{"src_user", q.marker()})); err != nil {
 				return err
 			}
 		}
-		if err := q.insert(t.name, append(slices.Clip(row), field{"tenant_id", namespace}, field{"src_user", orNull(c.User)})); err != nil {
+		if err := q.insert(t.name, append(slices.Clip(row), field{"tenant_id", q.tenantOf(c.Key)}, field{"src_user", user})); err != nil {
 			return err
 		}
 	}
@@ -285,7 +308,7 @@ func (q session) publish(c, old *configs.Config) error {
 	if !inserted {
 		storedTags = old.Tags
 	}
-	if c.Variant != configs.Main || slices.Equal(c.Tags, storedTags) {
+	if c.Variant != configs.Main || !paired && slices.Equal(c.Tags, storedTags) { // the other row may have other tags
 		return nil
 	}
 	return q.writeTags(c)

@@ -13,6 +13,8 @@
 // (catalog.go, feed.go, sample.go) and then compare all rows (compare.go). The copy follows a restore
 // only once it has settled (hold.go).
 //
+// A config of the public namespace can have two rows; public.go chooses between them.
+//
 // The local copy keeps configs in an [standalone.Store], and accounts, namespaces and capacities in
 // memory and in lists.json.
 package database

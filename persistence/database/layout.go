@@ -24,9 +24,7 @@ type layout struct {
 	// formalFilter is the SQL condition that selects the history entries of configs, not of gray
 	// releases.
 	formalFilter string
-	// publicTenant is the tenant_id of the public namespace in the history. A full comparison sets it,
-	// because only the rows reveal it.
-	publicTenant string
+	tenancy
 }
 
 // detectLayout infers a database's Nacos version from its tables and columns.
@@ -54,12 +52,9 @@ func (q session) detectLayout(all columns) (layout, error) {
 
 const noFilter = "1 = 1"
 
-// migrateUser is the src_user that marks a duplicate row. Nacos 3.x keeps everything in the public
-// namespace twice, under "public" and under "", so that clients can use either name.
-const migrateUser = "nacos_namespace_migrate"
-
 const (
 	historyTable  = "his_config_info"
+	aiTable       = "ai_resource"        // since 3.2
 	dataKeyColumn = "encrypted_data_key" // since 2.1; for tag releases since 2.5
 )
 

@@ -5,6 +5,7 @@ import (
 	"context"
 	"database/sql"
 	"slices"
+	"strings"
 	"time"
 
 	"github.com/google/uuid"
@@ -50,7 +51,7 @@ func (n namespaces) CreateNamespace(ctx context.Context, ns naming.Namespace) (c
 		if err != nil || !created {
 			return err
 		}
-		now := time.Now().UnixMilli()
+		now := q.namespaceTime()
 		return q.insert("tenant_info", []field{
 			{"kp", "1"}, {"tenant_id", ns.ID}, {"tenant_name", ns.Name}, {"tenant_desc", ns.Description},
 			{"create_source", "nacos"}, {"gmt_create", now}, {"gmt_modified", now},
@@ -66,9 +67,18 @@ func (n namespaces) UpdateNamespace(ctx context.Context, ns naming.Namespace) er
 	}
 	return n.change(ctx, func(q session) error {
 		_, err := q.exec("UPDATE tenant_info SET tenant_name = ?, tenant_desc = ?, gmt_modified = ? WHERE kp = '1' AND tenant_id = ?",
-			ns.Name, ns.Description, time.Now().UnixMilli(), ns.ID)
+			ns.Name, ns.Description, q.namespaceTime(), ns.ID)
 		return err
 	})
+}
+
+// namespaceTime returns the time for tenant_info, which has milliseconds except in Nacos's own schema for PostgreSQL.
+func (q session) namespaceTime() any {
+	now := time.Now().UnixMilli()
+	if strings.HasPrefix(q.columns[column{"tenant_info", "gmt_modified"}].name, "timestamp") {
+		return q.encodeTime(now)
+	}
+	return now
 }
 
 // RemoveNamespace implements [naming.Namespaces].

@@ -35,7 +35,8 @@ type watch struct {
 	notBefore time.Time // the earliest full comparison that a sample can cause
 	keepUntil time.Time // when vanished configs and users are no longer served
 
-	lost map[configs.Name]*configs.Summary // the rows that are gone, if they are many; only a restore brings them back
+	doubts map[configs.Name]rowSummary       // a change of one of these configs outdates the notes
+	lost   map[configs.Name]*configs.Summary // the rows that are gone, if they are many; only a restore brings them back
 
 	lastRows    *lastRows  // as the latest poll has read them
 	checking    sync.Mutex // held by the goroutine of watchTables, which owns lastColumns
@@ -176,6 +177,11 @@ func (s *Store) poll(ctx context.Context) error {
 	keys := keySet(slices.Concat(grayChanged, w.feed.pendingGray), false)
 	maps.Copy(keys, changed)
 	w.feed.pendingGray = grayChanged
+	for n := range w.doubts {
+		if _, ok := keys[n.Key]; ok {
+			w.compareBy(w.notBefore)
+		}
+	}
 	lists := time.Since(w.lastLists) > listsInterval
 	if lists {
 		w.lastLists = time.Now()

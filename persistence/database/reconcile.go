@@ -90,6 +90,8 @@ func (s *Store) reconcile(ctx context.Context, why trigger) error {
 		if err := s.applyDifference(ctx, m, d, kept); err != nil {
 			return err
 		}
+		w.doubts = d.doubts
+		s.updateNotes(m.notes(ctx, d.doubts))
 	}
 	w.lastLists = time.Now()
 	return s.refresh(ctx, nil, true)

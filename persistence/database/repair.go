@@ -6,9 +6,8 @@ import (
 	"time"
 )
 
-// Early Nactor releases treated Nacos 2.4 and 2.5 databases like those of 2.0. This file finds the
-// resulting damage, which would break Nacos after a rollback. It is repaired only if
-// [Options.Repair] is set.
+// This file finds what would break Nacos if it took the database over: tables of earlier versions, and
+// damage by early Nactor releases. It is repaired only if [Options.Repair] is set.
 
 // repair runs a statement if that is allowed. Otherwise, or if it fails, repair logs the problem.
 func (s *Store) repair(q session, problem, statement string) bool {
@@ -24,13 +23,31 @@ func (s *Store) repair(q session, problem, statement string) bool {
 	return true
 }
 
-// repairColumns adds a column that Nacos 2.5 needs to start, and reports whether it did.
-func (s *Store) repairColumns(q session, all columns) bool {
-	if !all.has(grayTable.name) || !all.has(betaTable.name) || all.has(betaTable.name, dataKeyColumn) {
+// repairColumns changes the columns that Nacos 2.5 and later cannot use, and reports whether it did.
+func (s *Store) repairColumns(q session) (repaired bool) {
+	all := q.columns
+	if !all.has(grayTable.name) {
 		return false
 	}
-	statement := "ALTER TABLE " + betaTable.name + " ADD " + dataKeyColumn + " varchar(1024) NOT NULL DEFAULT ''"
-	return s.repair(q, "Nacos 2.5 would not start with this database, because a column is missing", statement)
+	if all.has(betaTable.name) && !all.has(betaTable.name, dataKeyColumn) {
+		repaired = s.repair(q, "Nacos 2.5 would not start with this database, because a column is missing",
+			"ALTER TABLE "+betaTable.name+" ADD "+dataKeyColumn+" varchar(1024) NOT NULL DEFAULT ''")
+	}
+	if q.platform != PostgreSQL {
+		return repaired
+	}
+	for _, table := range []string{mainTable.name, grayTable.name, "config_tags_relation", historyTable} {
+		if !all[column{table, "tenant_id"}].notNullEmpty {
+			repaired = s.repair(q, "Nacos 3.3 would not start with this database, because tenant_id must be NOT NULL DEFAULT ''",
+				fmt.Sprintf("UPDATE %s SET tenant_id = '' WHERE tenant_id IS NULL; "+
+					"ALTER TABLE %[1]s ALTER tenant_id SET DEFAULT '', ALTER tenant_id SET NOT NULL", table)) || repaired
+		}
+	}
+	if all[column{"tenant_info", "gmt_modified"}].name == "bigint" {
+		repaired = s.repair(q, "Nacos 3.2 and later could not create namespaces in this database, because they write timestamps",
+			"ALTER TABLE tenant_info ALTER gmt_create TYPE text, ALTER gmt_modified TYPE text") || repaired
+	}
+	return repaired
 }
 
 // maxClockLead is how far a config's timestamp may be ahead of the database's clock.

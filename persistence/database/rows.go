@@ -76,29 +76,28 @@ func (q session) readConfigs(t *configTable, keys []configs.Key, lock bool) (map
 	}
 	where, args := whereKeys(keys)
 	query := fmt.Sprintf("SELECT id, data_id, group_id, tenant_id, content, %s, %s, src_user, src_ip, app_name, %s, %s, %s, %s "+
-		"FROM %s WHERE %s ORDER BY tenant_id IS NULL, tenant_id, id",
+		"FROM %s WHERE %s ORDER BY tenant_id, id", // by id alone, a scan of the primary key would lock all rows
 		q.configTimeExpr("gmt_create"), q.configTimeExpr("gmt_modified"), t.grayColumn, t.ruleColumn, q.dataKeyExpr(t.name),
 		t.extraColumns, t.name, where)
 	if lock {
 		query += " FOR UPDATE"
 	}
-	found := map[configs.Name]*configs.Config{}
+	var all []rowSummary
+	byID := map[int64]*configs.Config{}
 	err := q.each(func(rows cursor) error {
 		c := &configs.Config{}
-		var group, tenant, grayName, rule string
-		var content sql.NullString
+		var group, grayName, rule string
+		var tenant, content sql.NullString
 		var created, modified time.Time
 		err := rows.Scan(&c.ID, &c.DataID, &group, &tenant, &content, &created, &modified, &c.User, &c.IP, &c.AppName,
 			&grayName, &rule, &c.EncryptedDataKey, &c.Type, &c.Desc, &c.Use, &c.Effect, &c.Schema)
 		if err != nil {
 			return err
 		}
-		key := q.rowKey(c.DataID, group, tenant)
+		key := q.rowKey(c.DataID, group, tenant.String)
 		variant, known := t.variantOf(grayName)
 		name := configs.Name{Key: key, Variant: variant}
-		// "" takes precedence over "public", and that over NULL.
-		shadowed := found[name] != nil && found[name].User != migrateUser
-		if !isAddressable(key) || !known || shadowed {
+		if !isAddressable(key) || !known {
 			return nil
 		}
 		if !slices.Contains(keys, key) { // the collation may be case-insensitive
@@ -113,9 +112,19 @@ func (q session) readConfigs(t *configTable, keys []configs.Key, lock bool) (map
 			c.MD5 = configs.UnreadableMD5
 		}
 		c.IPs, c.Created, c.Modified = t.betaIPs(variant, rule), q.decodeConfigTime(created), q.decodeConfigTime(modified)
-		found[name] = c
+		byID[c.ID] = c
+		all = append(all, rowSummary{
+			id: c.ID, name: name, md5: c.MD5, modified: c.Modified,
+			public: tenant.String == naming.DefaultNamespace, nullTenant: !tenant.Valid, marker: c.User,
+		})
 		return nil
 	}, query, args...)
+	found := map[configs.Name]*configs.Config{}
+	for n, rows := range groupRows(all) {
+		if r, d := q.choose(rows); d != hidden {
+			found[n] = byID[r.id]
+		}
+	}
 	if err != nil || t != mainTable {
 		return found, err
 	}

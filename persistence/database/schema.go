@@ -101,7 +101,7 @@ func (s *Store) inspect(ctx context.Context, server *server, why trigger) (*prim
 			return &dbError{restoring, fmt.Errorf("the database is incomplete: the tables %s are missing, or the user has no privileges "+
 				"on them; finish its restore, or for a new installation empty it and remove %s", strings.Join(missing, ", "), s.opt.CopyDir)}
 		}
-		if !s.watch.hold.blocked && s.repairColumns(q, m.columns) {
+		if !s.watch.hold.blocked && s.repairColumns(q) {
 			return errReplaced // inspect it again
 		}
 		if err := m.detectFeatures(q); err != nil {
@@ -123,6 +123,7 @@ func (s *Store) inspectRows(q session) (err error) {
 	if q.layout, err = q.detectLayout(q.columns); err != nil {
 		return err
 	}
+	q.publicOnly = s.opt.PublicOnly
 	feed, err := s.watch.feed.restart(q)
 	if err == nil {
 		s.watch.feed = feed

@@ -38,6 +38,9 @@ type Options struct {
 	InitSQL string
 	// Repair allows the changes to Nacos's tables that are listed in repair.go.
 	Repair bool
+	// PublicOnly says that Nacos 3 used the database without keeping the public namespace's rows under ""
+	// up to date.
+	PublicOnly bool
 
 	MaxOpen, MaxIdle int           // connections; default 20 and 2
 	ConnectTimeout   time.Duration // default 3 s
@@ -93,6 +96,7 @@ type Store struct {
 	lastErr  atomic.Pointer[dbError] // see Health
 	failures atomic.Int64            // see Failures
 	status   atomic.Pointer[Status]
+	notes    atomic.Pointer[[]Note]
 	watch    watch
 
 	bolt       *standalone.Store // holds the local copy of the configs
@@ -123,6 +127,7 @@ func Open(ctx context.Context, o Options) (*Store, error) {
 		next: newRefreshRound(), refreshRequested: wake.New(),
 		sync: newRefreshRound(), syncRequested: wake.New(),
 	}
+	s.notes.Store(new([]Note))
 	s.lists.Store(&lists{accounts: auth.NewAccounts(auth.Tables{})})
 	if err := s.openServers(); err != nil {
 		return nil, err

@@ -16,6 +16,8 @@ import (
 // The schema of a new database: one statement per table, separated by empty lines. It is that of
 // Nacos 2.5.0, which all versions from 1.4 to 3.x can use, but in utf8mb4, with
 // [bindingsTable], and with a primary key for every table, which managed databases require.
+// On PostgreSQL, Nacos 3.3 requires tenant_id to be NOT NULL, and writes timestamps to tenant_info
+// where earlier versions write numbers: text accepts both, and nobody reads them.
 // config_info comes last: if it exists, all tables do.
 var (
 	//go:embed mysql.sql
@@ -32,6 +34,8 @@ type column struct{ table, name string }
 type columnType struct {
 	name   string // as in information_schema
 	length int    // in characters, or 0 if unlimited
+	// notNullEmpty is set if it is NOT NULL DEFAULT '' on PostgreSQL.
+	notNullEmpty bool
 }
 
 // has reports whether a table exists, with the given columns.
@@ -201,10 +205,11 @@ func missingTables(present columns) []string {
 
 // readColumns lists the tables that unqualified, lowercase names refer to.
 func (q session) readColumns() (columns, error) {
-	query := `SELECT IF(@@lower_case_table_names = 0, table_name, LOWER(table_name)), LOWER(column_name), data_type, character_maximum_length
+	query := `SELECT IF(@@lower_case_table_names = 0, table_name, LOWER(table_name)), LOWER(column_name), data_type, character_maximum_length, FALSE
 		FROM information_schema.columns WHERE table_schema = DATABASE()`
 	if q.platform == PostgreSQL {
-		query = `SELECT table_name, column_name, data_type, character_maximum_length FROM information_schema.columns
+		query = `SELECT table_name, column_name, data_type, character_maximum_length,
+			is_nullable = 'NO' AND COALESCE(column_default, '') LIKE '%''''%' FROM information_schema.columns
 			WHERE (table_schema::text, table_name::text) IN (SELECT nspname::text, relname::text FROM pg_class c JOIN pg_namespace n ON n.oid = relnamespace
 				WHERE nspname = ANY (current_schemas(false)) AND pg_table_is_visible(c.oid))`
 	}
@@ -212,7 +217,7 @@ func (q session) readColumns() (columns, error) {
 	err := q.each(func(rows cursor) error {
 		var c column
 		var t columnType
-		err := rows.Scan(&c.table, &c.name, &t.name, &t.length)
+		err := rows.Scan(&c.table, &c.name, &t.name, &t.length, &t.notNullEmpty)
 		all[c] = t
 		return err
 	}, query)

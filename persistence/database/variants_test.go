@@ -50,7 +50,7 @@ func testIrregularRows(t *testing.T, server *databasetest.Server) {
 	} else {
 		d.Exec(t, "ALTER TABLE roles DROP CONSTRAINT idx_user_role")
 		for table, columns := range map[string]string{
-			"config_info": "content encrypted_data_key gmt_create gmt_modified", "his_config_info": "content id encrypted_data_key gmt_modified",
+			"config_info": "content tenant_id encrypted_data_key gmt_create gmt_modified", "his_config_info": "content id encrypted_data_key gmt_modified",
 			"users": "password", "roles": "role", "group_capacity": "quota",
 		} {
 			for column := range strings.FieldsSeq(columns) {

@@ -39,7 +39,7 @@ func Check(ctx context.Context, cfg *settings.Config, others []string) error {
 		return err
 	}
 	if cfg.Storage == settings.External {
-		if err := database.Check(ctx, databaseOptions(cfg)); err != nil {
+		if err := database.Check(ctx, databaseOptions(cfg.Database)); err != nil {
 			return fmt.Errorf("the database cannot be used with the settings of this home: %w", err)
 		}
 	}

@@ -95,7 +95,7 @@ func (n *Node) openEmbedded() (platformData, error) {
 }
 
 func (n *Node) openDatabase(ctx context.Context) (_ platformData, err error) {
-	o := databaseOptions(n.cfg)
+	o := databaseOptions(n.cfg.Database)
 	o.CopyDir, o.Logger, o.Fatal = filepath.Join(n.cfg.DataDir(), "database"), n.logs.Main, n.diskFailed
 	o.OnStatus = n.databaseStatusChanged
 	if n.database, err = database.Open(ctx, o); err != nil {
@@ -128,10 +128,9 @@ func (n *Node) openDatabase(ctx context.Context) (_ platformData, err error) {
 	}, nil
 }
 
-func databaseOptions(cfg *settings.Config) database.Options {
-	d := cfg.Database
+func databaseOptions(d settings.Database) database.Options {
 	return database.Options{
-		Platform: database.Platform(d.Platform), Servers: d.Servers, InitSQL: d.InitSQL, Repair: d.Repair,
+		Platform: database.Platform(d.Platform), Servers: d.Servers, InitSQL: d.InitSQL, Repair: d.Repair, PublicOnly: d.PublicOnly,
 		MaxOpen: d.MaxOpen, MaxIdle: d.MaxIdle, ConnectTimeout: d.ConnectTimeout, IdleTime: d.IdleTime, LifeTime: d.LifeTime,
 	}
 }

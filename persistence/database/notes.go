@@ -1,0 +1,123 @@
+package database
+
+import (
+	"context"
+	"reflect"
+	"slices"
+	"strings"
+
+	"nactor/internal/configs"
+)
+
+// Note names rows that are not served as Nacos would serve them, with what to do about it.
+type Note struct {
+	Found, Advice string
+	Names         []string
+}
+
+const modeSetting = "nacos.config.namespace.compatible.mode"
+
+var doubtNotes = [...]Note{
+	undecided: {
+		Found: "configs differ between their rows under tenant_id '' and 'public', and nothing says which is current",
+		Advice: "if Nacos 3 used this database, set " + modeSetting + "=false on all nodes to serve 'public'; " +
+			"otherwise check them and publish them again, which overwrites both rows",
+	},
+	unpaired: {
+		Found:  "configs are served from rows under tenant_id '', where Nacos 3.3 does not find them",
+		Advice: "publish those that you need again, and delete those that Nacos 3 had deleted",
+	},
+	hidden: {
+		Found:  "configs exist only under tenant_id '', and are hidden because of " + modeSetting + "=false",
+		Advice: "Nacos 3 does not serve them either; their rows are kept, so publish the content of any that you need",
+	},
+}
+
+// notes returns the notes about the given rows, and about the AI registry.
+func (m *primary) notes(ctx context.Context, doubts map[configs.Name]rowSummary) []Note {
+	all := append(slices.Clone(doubtNotes[:]), Note{
+		Found:  "the prompts, skills and other entries of the AI registry in the table " + aiTable + " are kept, but their API is not served",
+		Advice: "keep a Nacos for the applications that use them",
+	})
+	if m.migrated && !m.publicOnly {
+		all[unpaired].Advice += ", or hide them with " + modeSetting + "=false on all nodes"
+	}
+	for n, r := range doubts {
+		name := n.Key.String()
+		if n.Variant != configs.Main {
+			name += " " + n.Variant.GrayName()
+		}
+		all[r.doubt].Names = append(all[r.doubt].Names, name)
+	}
+	if ai, name := &all[len(all)-1], "id"; m.since32() {
+		if m.columns.has(aiTable, "type", "name") {
+			name = "CONCAT(type, ' ', name)"
+		}
+		_ = m.run(ctx, longTimeout, func(q session) error { // nothing else depends on this table
+			return q.each(func(rows cursor) error {
+				ai.Names = append(ai.Names, "")
+				return rows.Scan(&ai.Names[len(ai.Names)-1])
+			}, "SELECT "+name+" FROM "+aiTable)
+		})
+	}
+	for _, n := range all {
+		slices.Sort(n.Names)
+	}
+	return slices.DeleteFunc(all, func(n Note) bool { return len(n.Names) == 0 })
+}
+
+// Notes returns the notes of the latest full comparison.
+func (s *Store) Notes() []Note { return *s.notes.Load() }
+
+const maxLoggedNames = 1000
+
+// updateNotes logs the notes that have changed.
+func (s *Store) updateNotes(notes []Note) {
+	previous := *s.notes.Swap(&notes)
+	for _, n := range notes {
+		if !slices.ContainsFunc(previous, func(old Note) bool { return reflect.DeepEqual(old, n) }) {
+			s.opt.Logger.Warn(n.Found+": "+n.Advice, "count", len(n.Names), "names", strings.Join(n.Names[:min(len(n.Names), maxLoggedNames)], ", "))
+		}
+	}
+}
+
+// Inspect returns the notes that a store would have about a database. It changes nothing.
+func Inspect(ctx context.Context, o Options) ([]Note, error) {
+	o.setDefaults()
+	s := &Store{opt: o}
+	s.watch.feed.created = map[configs.Key]int64{}
+	if err := s.openServers(); err != nil {
+		return nil, err
+	}
+	defer s.closeServers()
+	server, err := s.chooseServer(ctx)
+	if err != nil {
+		return nil, err
+	}
+	m := &primary{server: server}
+	if err := m.run(ctx, longTimeout, func(q session) (err error) {
+		if m.columns, err = q.readColumns(); err != nil || !m.columns.has(mainTable.name) {
+			return err
+		}
+		if err := m.detectFeatures(q); err != nil {
+			return err
+		}
+		return s.inspectRows(q)
+	}); err != nil {
+		return nil, err
+	}
+	doubts := map[configs.Name]rowSummary{}
+	for _, t := range m.configTables {
+		for page, err := range m.servedRows(ctx, t) {
+			if err != nil {
+				return nil, err
+			}
+			for _, r := range page {
+				if r.doubt != certain {
+					doubts[r.name] = r
+				}
+			}
+		}
+	}
+	return m.notes(ctx, doubts), nil
+}

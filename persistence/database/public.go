@@ -1,0 +1,121 @@
+package database
+
+import (
+	"slices"
+
+	"nactor/internal/configs"
+	"nactor/internal/naming"
+)
+
+// The public namespace has two tenant IDs. Nacos before 3.0 serves the rows under "", and later
+// versions those under "public". Nacos 3.0 to 3.2 copy the old rows and, in their compatible mode,
+// keep both equal. Without that mode, and since 3.3, the rows under "" are left behind.
+
+// The values of src_user that mark a row as the duplicate of another. Nactor writes Nacos's marker
+// only where that is in use: it says that all rows under "" have been copied.
+const (
+	nacosMarker  = "nacos_namespace_migrate"
+	nactorMarker = "nactor_duplicate"
+)
+
+func isMarker(user string) bool { return user == nacosMarker || user == nactorMarker }
+
+// tenancy describes how a database stores the public namespace.
+type tenancy struct {
+	publicOnly bool // see [Options.PublicOnly]
+	// A full comparison sets these, because only the rows reveal them.
+	migrated bool // a row has Nacos's marker
+	nacos3   bool // Nacos 3 uses the database, so every config needs a row under "public"
+}
+
+// detectTenancy infers the tenancy from the public namespace's rows in config_info.
+func (m *primary) detectTenancy(rows []rowSummary) {
+	since25 := m.columns.has(grayTable.name)
+	m.migrated = since25 && slices.ContainsFunc(rows, func(r rowSummary) bool { return r.marker == nacosMarker })
+	usesEmpty := slices.ContainsFunc(rows, func(r rowSummary) bool { return !r.public && !isMarker(r.marker) })
+	m.nacos3 = m.publicOnly || m.since32() || m.migrated || since25 && len(rows) > 0 && !usesEmpty
+}
+
+// since32 reports whether the tables are those of Nacos 3.2 or later.
+func (m *primary) since32() bool { return m.columns[column{aiTable, "id"}] != columnType{} }
+
+// tenantOf returns the tenant_id of a config's main row, and of its history.
+func (m *primary) tenantOf(k configs.Key) string {
+	if k.Namespace == "" && m.nacos3 {
+		return naming.DefaultNamespace
+	}
+	return k.Namespace
+}
+
+// marker returns the src_user for duplicates.
+func (m *primary) marker() string {
+	if m.migrated {
+		return nacosMarker
+	}
+	return nactorMarker
+}
+
+// doubt is why a config needs an operator's attention.
+type doubt int
+
+const (
+	certain   doubt = iota
+	undecided       // its rows differ, and nothing says which is current
+	unpaired        // it has no row under "public", where Nacos 3 reads
+	hidden          // likewise, and it is not served
+)
+
+// choose returns the row that the owner of the database serves, among those of one config.
+func (m *primary) choose(rows []rowSummary) (rowSummary, doubt) {
+	e := slices.IndexFunc(rows, func(r rowSummary) bool { return !r.public && !r.nullTenant })
+	p := slices.IndexFunc(rows, func(r rowSummary) bool { return r.public })
+	empty, public := rows[max(e, 0)], rows[max(p, 0)]
+	differ, newer := public.md5 != empty.md5, public.modified > empty.modified
+	switch {
+	case empty.name.Namespace != "", p < 0 && !m.nacos3:
+		return empty, certain
+	case p < 0 && e >= 0 && m.publicOnly && (m.migrated || isMarker(empty.marker)):
+		return empty, hidden
+	case p < 0: // earlier releases wrote such rows
+		return empty, unpaired
+	case e < 0, m.publicOnly, isMarker(empty.marker):
+		return public, certain
+	case isMarker(public.marker) && (!newer || !differ && !m.since32()): // an unedited copy, which lacks the tags
+		return empty, certain
+	case isMarker(public.marker), m.since32():
+		return public, certain
+	}
+	d := certain
+	if differ && m.columns.has(grayTable.name) { // Nacos 2.5 to 3.1 have the same tables
+		d = undecided
+	}
+	if m.migrated && newer {
+		return public, d
+	}
+	return empty, d
+}
+
+// groupRows returns the rows of each config.
+func groupRows(rows []rowSummary) map[configs.Name][]rowSummary {
+	byName := map[configs.Name][]rowSummary{}
+	for _, r := range rows {
+		byName[r.name] = append(byName[r.name], r)
+	}
+	return byName
+}
+
+// outOfStep reports whether some version of Nacos or Nactor would serve other content for a config
+// of the public namespace, or none.
+func (q session) outOfStep(t *configTable, n configs.Name) (bool, error) {
+	if n.Namespace != "" {
+		return false, nil
+	}
+	where, args := t.whereName(n)
+	rows, err := q.summaries(t, "WHERE "+where, args...)
+	if err != nil || len(rows) == 0 {
+		return false, err
+	}
+	served, d := q.choose(rows)
+	return d == undecided || d == unpaired ||
+		q.nacos3 && slices.ContainsFunc(rows, func(r rowSummary) bool { return !r.nullTenant && r.md5 != served.md5 }), nil
+}
