@@ -8,7 +8,9 @@ import (
 	"nactor/internal/configs"
 	"nactor/internal/migrate/compat"
 	"nactor/internal/nodestate"
+	"nactor/internal/settings"
 	"nactor/internal/sys/wake"
+	"nactor/persistence/database"
 )
 
 // settingsInterval is how often the settings file is checked for changes.
@@ -75,5 +77,29 @@ func (n *Node) contentFindings() []compat.Finding {
 
 // unsupported returns all findings of this node, for nactor doctor.
 func (n *Node) unsupported() any {
-	return append(append([]compat.Finding{}, compat.Home(n.cfg.Raw)...), n.contentFindings()...)
+	findings := append(append([]compat.Finding{}, compat.Home(n.cfg.Raw)...), n.contentFindings()...)
+	if n.database != nil {
+		findings = append(findings, rowFindings(n.database.Notes())...)
+	}
+	return findings
+}
+
+func rowFindings(notes []database.Note) (out []compat.Finding) {
+	for _, n := range notes {
+		out = append(out, compat.Rows(n.Found, n.Advice, n.Names))
+	}
+	return out
+}
+
+// InspectDatabase returns what a node with these settings would find in its database, if it has one.
+func InspectDatabase(ctx context.Context, p *settings.Properties) []compat.Finding {
+	var notes []database.Note
+	d, err := p.Database()
+	if err == nil && len(d.Servers) > 0 {
+		notes, err = database.Inspect(ctx, databaseOptions(d))
+	}
+	if err != nil {
+		return []compat.Finding{compat.NotChecked("the database", err, "fix the cause, and check again")}
+	}
+	return rowFindings(notes)
 }

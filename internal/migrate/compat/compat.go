@@ -19,6 +19,18 @@ func note(check, found, advice string) Finding {
 	return Finding{Check: check, Level: handover.Warning, Found: found, Advice: advice}
 }
 
+// DatabaseCheck is the check of findings about the rows of a database.
+const DatabaseCheck = "database"
+
+// Rows returns a finding about the named rows of a database.
+func Rows(found, advice string, names []string) Finding {
+	var s sample
+	for _, name := range names {
+		s.add(name)
+	}
+	return note(DatabaseCheck, found+" ("+s.String()+")", advice)
+}
+
 // Line returns a finding as one line of a log or report.
 func Line(f Finding) string { return f.Found + ": " + f.Advice }
 

@@ -12,6 +12,7 @@ import (
 	"testing"
 
 	"nactor/internal/backup"
+	"nactor/internal/configs"
 	"nactor/internal/nacosclient"
 	"nactor/internal/settings"
 )
@@ -88,7 +89,13 @@ func TestContents(t *testing.T) {
 	var c Contents
 	c.Add(&backup.Object{Service: &backup.Service{Namespace: "public", Group: "G", Name: "plain"}})
 	c.Add(&backup.Object{Config: &backup.Config{Group: "G", DataID: "my-cipher-aes-x"}})
+	c.AddConfig(configs.Key{Group: "skill_service", DataID: "app.yaml"})
 	expect(t, "ordinary contents", c.Findings(false))
+	for _, group := range []string{"prompt__hello__1.0", "nacos-ai-prompt", "skill_sum__v1", "agentspec__worker"} {
+		var c Contents
+		c.AddConfig(configs.Key{Group: group, DataID: "content.json"})
+		expect(t, group, c.Findings(false), group)
+	}
 
 	for i := range 7 {
 		c.Add(&backup.Object{Service: &backup.Service{Namespace: "n", Group: "G", Name: fmt.Sprint(7 - i), Selector: "CONSUMER.label.a = PROVIDER.label.a"}})

@@ -1,6 +1,7 @@
 package compat
 
 import (
+	"regexp"
 	"slices"
 	"strings"
 
@@ -10,9 +11,9 @@ import (
 )
 
 // The groups in which Nacos 3 stores its AI registry. Agents also have configs in the group "agent",
-// which is too common a name to go by.
+// which is too common a name to go by. So is the prefix "skill_" alone.
 var (
-	aiConfigGroups  = []string{"mcp-server-versions", "mcp-server", "mcp-tools", "agent-version"}
+	aiConfigGroups  = regexp.MustCompile(`^(mcp-(server-versions|server|tools|resources)|agent-version|nacos-ai-prompt|(prompt|agentspec|skill_.*)__.+)$`)
 	aiServiceGroups = []string{"mcp-endpoints", "agent-endpoints"}
 )
 
@@ -32,7 +33,7 @@ func (c *Contents) Add(o *backup.Object) {
 // AddConfig adds a config.
 func (c *Contents) AddConfig(k configs.Key) {
 	switch {
-	case slices.Contains(aiConfigGroups, k.Group):
+	case aiConfigGroups.MatchString(k.Group), k.DataID == "skill_index.json":
 		c.ai.add(k.String())
 	case strings.HasPrefix(k.DataID, "cipher-aes-"):
 		c.aes.add(k.String())
@@ -60,7 +61,7 @@ func (c *Contents) Findings(decrypts bool) (out []Finding) {
 	}
 	add(c.selectors, "selectors", "label selectors are stored but ignored, so consumers get all instances",
 		"if Nacos had a CMDB plugin, filter by cluster or metadata in the clients; without one it ignores them too")
-	add(c.ai, "AI registry", "the entries of the MCP and agent registry are kept, but its API is not served",
+	add(c.ai, "AI registry", "MCP servers, agents, prompts and skills are kept, but the API of the AI registry is not served",
 		"keep a Nacos for the applications that use it")
 	if !decrypts {
 		add(c.aes, "encryption", "configs are named for the AES encryption plugin", "if Nacos had that plugin, and unless you have done so, "+aesAdvice)

@@ -14,6 +14,11 @@ import (
 // QuickTimeout limits [Remote] for commands whose main purpose is another.
 const QuickTimeout = 30 * time.Second
 
+// NotChecked returns the finding for a check that has failed.
+func NotChecked(what string, err error, advice string) Finding {
+	return note("not checked", what+" could not be checked ("+err.Error()+")", advice)
+}
+
 // Remote checks the contents of a running server. It lists all configs, and takes one request for each
 // service. What it cannot read becomes a finding too.
 func Remote(ctx context.Context, c *nacosclient.Client, decrypts bool) []Finding {
@@ -21,7 +26,7 @@ func Remote(ctx context.Context, c *nacosclient.Client, decrypts bool) []Finding
 	var failures []Finding
 	failed := func(what string, err error) {
 		if err != nil {
-			failures = append(failures, note("not checked", what+" could not be checked ("+err.Error()+")",
+			failures = append(failures, NotChecked(what, err,
 				"fix the cause; on a large server, run nactor upgrade preflight, which has no time limit"))
 		}
 	}
@@ -72,7 +77,7 @@ func UnseenHome(ctx context.Context, c *nacosclient.Client) []Finding {
 	if _, err := c.Get(ctx, distro.OpenAPIPath, nil); err == nil {
 		return nil
 	}
-	return []Finding{note("not checked", "Nacos's plugins and limit rules do not apply in Nactor, and cannot be seen over the network",
+	return []Finding{note("not checked", "Nacos's plugins and limit rules do not apply in Nactor; they and its database cannot be seen over the network",
 		"on its machine, run nactor upgrade preflight --home with its home directory")}
 }
 

@@ -107,6 +107,9 @@ func checkHome(ctx context.Context, home string) ([]doctor.Finding, error) {
 	findings := doctor.Home(cfg, err)
 	if properties, err := settings.LoadProperties(o); err == nil { // also if they are invalid, as a Nacos's often are
 		findings = append(findings, compat.Home(properties)...)
+		if pid == 0 { // a running server reports this itself
+			findings = append(findings, node.InspectDatabase(ctx, properties)...)
+		}
 	}
 	if err != nil {
 		return findings, nil

@@ -7,6 +7,7 @@ import (
 	"errors"
 	"fmt"
 	"net/url"
+	"slices"
 	"strings"
 	"time"
 
@@ -15,10 +16,12 @@ import (
 	"nactor/cmd/nactor/cli"
 	"nactor/cmd/nactor/exit"
 	"nactor/cmd/nactor/homedir"
+	"nactor/cmd/nactor/node"
 	"nactor/internal/migrate/compat"
 	"nactor/internal/migrate/distro"
 	"nactor/internal/migrate/distro/handover"
 	api "nactor/internal/nacosclient"
+	"nactor/internal/nacosclient/admin"
 	"nactor/internal/progress"
 	"nactor/internal/settings"
 )
@@ -32,8 +35,8 @@ func upgradePreflightCommand() *cobra.Command {
 		Short: "Check whether a Java Nacos 1.x cluster can be replaced in place",
 		Long: `Checks whether Nactor can replace the nodes of a running Java Nacos cluster one by
 one. It reports what would not be migrated and what to do about it, and changes
-nothing. For Nacos 1.4 to 3 it also names what will stop working: selectors, MCP
-entries and, with --home, plugins and limit rules.
+nothing. For Nacos 1.4 to 3 it also names what will stop working: selectors, the AI
+registry and, with --home, plugins, limit rules and rows of the database.
 
 Exits with 1 if any finding has the level "stop", and with 0 otherwise.`,
 		Example: `  nactor upgrade preflight --server 10.0.0.1:8848 --home /opt/nacos`,
@@ -69,7 +72,7 @@ Exits with 1 if any finding has the level "stop", and with 0 otherwise.`,
 	}
 	f := c.Flags()
 	f.StringVar(&server, "server", cli.DefaultServer, "`host:port` of any Java node, followed by its context path unless that is /nacos")
-	f.StringVar(&home, "home", "", "home `directory` of the Nacos on this machine, to check its plugins and limit rules")
+	f.StringVar(&home, "home", "", "home `directory` of the Nacos on this machine, to check its plugins, limit rules and database")
 	f.BoolVar(&asJSON, "json", false, "print the findings as JSON")
 	identity.addFlag(c)
 	return c
@@ -91,13 +94,22 @@ func propertiesOf(home string) (*settings.Properties, error) {
 func checkUnsupported(ctx context.Context, c *api.Client, home *settings.Properties) []compat.Finding {
 	defer c.Close()
 	if home == nil {
-		return append(compat.Remote(ctx, c, false), compat.UnseenHome(ctx, c)...)
+		return slices.Concat(compat.Remote(ctx, c, false), compat.UnseenHome(ctx, c), reportedRows(ctx, c))
 	}
-	findings := append(compat.Remote(ctx, c, compat.Decrypts(home)), compat.Home(home)...)
+	findings := slices.Concat(compat.Remote(ctx, c, compat.Decrypts(home)), compat.Home(home), node.InspectDatabase(ctx, home))
 	if !home.AuthEnabled() {
 		findings = append(findings, compat.LostLogin(ctx, c)...)
 	}
 	return findings
+}
+
+// reportedRows returns what a Nactor server has found in its database.
+func reportedRows(ctx context.Context, c *api.Client) []compat.Finding {
+	var state struct{ Unsupported []compat.Finding }
+	if body, err := (&admin.Client{Client: c}).ChecksJSON(ctx); err == nil {
+		_ = json.Unmarshal(body, &state) // Nacos has no such field
+	}
+	return slices.DeleteFunc(state.Unsupported, func(f compat.Finding) bool { return f.Check != compat.DatabaseCheck })
 }
 
 // identityFlag is the server identity with which Java nodes authenticate to each other when
