@@ -14,7 +14,8 @@ import (
 func checkUnsupported(all []member) (out []Finding) {
 	nodes, reporting := map[Finding][]string{}, 0
 	for _, m := range all {
-		if m.Unsupported == nil || !m.listed && len(all) > 1 { // a load balancer repeats one of the nodes
+		// The unlisted address comes last, and repeats a node. As loopback, it may be the only one to report.
+		if m.Unsupported == nil || !m.listed && reporting > 0 {
 			continue
 		}
 		reporting++

@@ -14,4 +14,7 @@ func TestUnsupportedIsReportedOnce(t *testing.T) {
 	if want := []Finding{everywhere, finding("plugins", Note, "on b: not loaded", "")}; !slices.Equal(got, want) {
 		t.Errorf("%+v", got)
 	}
+	if got := checkUnsupported([]member{node("a", true), node("loopback", false, local)}); !slices.Equal(got, []Finding{local}) {
+		t.Errorf("only loopback is trusted: %+v", got)
+	}
 }
