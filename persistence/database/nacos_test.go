@@ -92,6 +92,9 @@ func testNacos(t *testing.T, server *databasetest.Server) {
 	if both, only := get(t, s, "both"), get(t, s, "only"); both.Content != "shown" || only == nil || get(t, s, "unreadable") != nil {
 		t.Errorf("%+v, %+v", both, only)
 	}
+	if got := named(s.Notes(), "other content"); got != "both" || len(s.Notes()) != 1 {
+		t.Errorf("notes: %+v", s.Notes())
+	}
 	publish(t, s, "only", "changed")
 	if tenant := d.QueryString(t, "SELECT tenant_id FROM config_info WHERE data_id = 'only'"); tenant != "public" {
 		t.Errorf("the row moved to namespace %q", tenant)

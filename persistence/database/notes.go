@@ -23,6 +23,10 @@ var doubtNotes = [...]Note{
 		Advice: "if Nacos 3 used this database, set " + modeSetting + "=false on all nodes to serve 'public'; " +
 			"otherwise check them and publish them again, which overwrites both rows",
 	},
+	shadowed: {
+		Found:  "configs have other content under tenant_id 'public', which is not served",
+		Advice: "Nacos gave it to clients whose namespace is set to public: move it to another namespace, or publish the content that all should get",
+	},
 	unpaired: {
 		Found:  "configs are served from rows under tenant_id '', where Nacos 3.3 does not find them",
 		Advice: "publish those that you need again, and delete those that Nacos 3 had deleted",

@@ -178,7 +178,7 @@ func (s *Store) poll(ctx context.Context) error {
 	maps.Copy(keys, changed)
 	w.feed.pendingGray = grayChanged
 	for n := range w.doubts {
-		if _, ok := keys[n.Key]; ok {
+		if _, ok := changed[n.Key]; ok && n.Variant == configs.Main || slices.Contains(grayChanged, n.Key) {
 			w.compareBy(w.notBefore)
 		}
 	}

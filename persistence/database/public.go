@@ -61,6 +61,7 @@ type doubt int
 const (
 	certain   doubt = iota
 	undecided       // its rows differ, and nothing says which is current
+	shadowed        // its rows differ, in the tables of a Nacos before 2.5
 	unpaired        // it has no row under "public", where Nacos 3 reads
 	hidden          // likewise, and it is not served
 )
@@ -85,14 +86,17 @@ func (m *primary) choose(rows []rowSummary) (rowSummary, doubt) {
 	case isMarker(public.marker), m.since32():
 		return public, certain
 	}
-	d := certain
-	if differ && m.columns.has(grayTable.name) { // Nacos 2.5 to 3.1 have the same tables
-		d = undecided
-	}
+	served := empty
 	if m.migrated && newer {
-		return public, d
+		served = public
 	}
-	return empty, d
+	switch {
+	case !differ:
+		return served, certain
+	case m.columns.has(grayTable.name): // Nacos 2.5 to 3.1 have the same tables
+		return served, undecided
+	}
+	return served, shadowed
 }
 
 // groupRows returns the rows of each config.
@@ -116,6 +120,5 @@ func (q session) outOfStep(t *configTable, n configs.Name) (bool, error) {
 		return false, err
 	}
 	served, d := q.choose(rows)
-	return d == undecided || d == unpaired ||
-		q.nacos3 && slices.ContainsFunc(rows, func(r rowSummary) bool { return !r.nullTenant && r.md5 != served.md5 }), nil
+	return d != certain || q.nacos3 && slices.ContainsFunc(rows, func(r rowSummary) bool { return !r.nullTenant && r.md5 != served.md5 }), nil
 }

@@ -9,6 +9,7 @@ import (
 	"time"
 
 	"nactor/internal/configs"
+	"nactor/internal/configs/configstest"
 	"nactor/internal/naming"
 	"nactor/persistence/database"
 	"nactor/persistence/database/databasetest"
@@ -140,13 +141,13 @@ func testPublicWrites(t *testing.T, server *databasetest.Server) {
 	rows("deleted", "again", "2")
 }
 
-// testNacos33 checks the PostgreSQL tables against Nacos 3.3, which requires a tenant_id that is never
+// testRepairs checks the PostgreSQL tables against Nacos 3.3, which requires a tenant_id that is never
 // NULL, and writes timestamps to tenant_info where earlier versions write milliseconds.
-func testNacos33(t *testing.T, server *databasetest.Server) {
+func testRepairs(t *testing.T, server *databasetest.Server) {
 	if server.Platform != databasetest.PostgreSQL {
 		return
 	}
-	d := createTables(t, server, "nacos33")
+	d := createTables(t, server, "repairs")
 	o := options(t, d)
 	check := func() {
 		t.Helper()
@@ -174,10 +175,32 @@ func testNacos33(t *testing.T, server *databasetest.Server) {
 	startupLog(t, o)
 	o.Repair = false
 	check()
+}
 
-	d.Exec(t, "ALTER TABLE tenant_info ALTER gmt_create TYPE timestamp USING NOW(), ALTER gmt_modified TYPE timestamp USING NOW()")
+// testNacos33 runs the suite of config stores on tables like those of Nacos 3.3.
+func testNacos33(t *testing.T, server *databasetest.Server) {
+	d := createTables(t, server, "nacos33")
+	d.Exec(t, "DROP TABLE config_info_aggr, config_info_beta, config_info_tag", "CREATE TABLE ai_resource (id bigint PRIMARY KEY)")
+	if d.Platform == databasetest.MySQL {
+		for _, table := range []string{"config_info", "config_info_gray", "config_tags_relation", "his_config_info", "tenant_info"} {
+			d.Exec(t, "ALTER TABLE "+table+" CONVERT TO CHARACTER SET utf8mb4 COLLATE utf8mb4_unicode_ci")
+		}
+	} else {
+		d.Exec(t, "ALTER TABLE ai_resource OWNER TO "+d.User,
+			"ALTER TABLE tenant_info ALTER gmt_create TYPE timestamp USING NOW(), ALTER gmt_modified TYPE timestamp USING NOW()",
+			"ALTER TABLE config_info ALTER encrypted_data_key DROP DEFAULT", "ALTER TABLE his_config_info ALTER encrypted_data_key DROP DEFAULT")
+	}
+	o := options(t, d)
+	configstest.TestStore(t, func() (configs.Store, func()) {
+		s, stop := open(t, o)
+		return s.Configurations(), stop
+	})
 	s, stop := open(t, o)
 	defer stop()
+	publish(t, s, "new", "1")
+	if got := d.QueryString(t, "SELECT COUNT(*) FROM config_info WHERE data_id = 'new' AND tenant_id = 'public'"); got != "1" || len(s.Notes()) > 0 {
+		t.Errorf("Nacos finds %s rows; %+v", got, s.Notes())
+	}
 	dev := naming.Namespace{ID: "dev", Name: "dev"}
 	if created, err := s.Namespaces().CreateNamespace(t.Context(), dev); !created {
 		t.Error(err)
