@@ -11,6 +11,7 @@ import (
 	"time"
 
 	"nactor/internal/naming"
+	"nactor/internal/sys/network"
 
 	"github.com/asynkron/protoactor-go/actor"
 	pacluster "github.com/asynkron/protoactor-go/cluster"
@@ -29,7 +30,8 @@ type Config struct {
 
 	// The remaining fields are not used in standalone mode.
 
-	Gossip Gossip
+	Gossip  Gossip
+	Network network.Network
 	// Remote holds the options of Proto.Actor's remote: which peers may connect and which messages
 	// are accepted.
 	Remote []remote.ConfigOption
@@ -127,7 +129,7 @@ func (c *Cluster) Start(cfg Config) (err error) {
 		}
 	})
 	if cfg.Gossip.Refused == nil {
-		cfg.Gossip.Refused = refusesConnections
+		cfg.Gossip.Refused = func(m *Member) bool { return refusesConnections(cfg.Network, m) }
 	}
 	m, err := Join(cfg.Gossip)
 	if err != nil {

@@ -1,8 +1,8 @@
 package cluster
 
 import (
+	"context"
 	"fmt"
-	"net"
 	"strings"
 	"syscall"
 	"time"
@@ -11,6 +11,7 @@ import (
 	"google.golang.org/protobuf/proto"
 
 	"nactor/internal/sys/errno"
+	"nactor/internal/sys/network"
 )
 
 // InboxPrefix is the name prefix of the only actors that other nodes may send to.
@@ -112,8 +113,8 @@ const dialTimeout = 500 * time.Millisecond
 
 // refusesConnections reports whether nothing listens on a member's actor port. Only ECONNREFUSED
 // counts: a timeout may be a slow network or a paused process.
-func refusesConnections(m *Member) bool {
-	conn, err := net.DialTimeout("tcp", m.Endpoint(m.RemotePort), dialTimeout)
+func refusesConnections(n network.Network, m *Member) bool {
+	conn, err := n.Dial(context.Background(), m.Endpoint(m.RemotePort), dialTimeout)
 	if err != nil {
 		return errno.Is(err, syscall.ECONNREFUSED)
 	}

@@ -56,7 +56,9 @@ func New(cfg Config) *Server {
 	s.metrics = newMetrics(s)
 	s.upstream = &fasthttp.Client{
 		MaxConnsPerHost: s.cfg.Limits.Connections, MaxResponseBodySize: s.cfg.Limits.maxContentsBody(), NoDefaultUserAgentHeader: true,
-		Dial: func(address string) (net.Conn, error) { return net.DialTimeout("tcp", address, forwardTimeout) },
+		Dial: func(address string) (net.Conn, error) {
+			return cfg.Network.Dial(context.Background(), address, forwardTimeout)
+		},
 		// Do not retry on the same node: some writes are not idempotent.
 		RetryIfErr: func(*fasthttp.Request, int, error) (bool, bool) { return false, false },
 	}

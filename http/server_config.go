@@ -21,6 +21,7 @@ import (
 	"nactor/internal/naming"
 	"nactor/internal/outage"
 	"nactor/internal/rollout"
+	"nactor/internal/sys/network"
 	"nactor/internal/webhook"
 )
 
@@ -35,6 +36,7 @@ type Config struct {
 	Outages       *outage.Tracker // may be nil
 	Settings      naming.Settings
 	Configs       *center.Service
+	Network       network.Network // on which requests are forwarded to Java nodes
 	Listeners     ConfigListeners
 	Rollouts      *rollout.Service
 	Members       Members

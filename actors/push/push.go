@@ -17,6 +17,7 @@ import (
 	"nactor/actors/replica"
 	"nactor/internal/events"
 	"nactor/internal/naming"
+	"nactor/internal/sys/network"
 )
 
 // Rules of Nacos's UdpPushService.
@@ -35,6 +36,7 @@ type Config struct {
 	Events      *events.Recorder // may be nil
 	Switches    func() *naming.Switches
 	Delay       time.Duration // changes within this time are coalesced into one push
+	Network     network.Network
 	Bind        string        // local address of the socket; "" for all
 	AckTimeout  time.Duration // 10 s if zero, as in Nacos
 
@@ -75,7 +77,7 @@ func Start(system *actor.ActorSystem, cfg Config) (*Push, error) {
 	}
 	p := &Push{cfg: cfg, system: system}
 	var err error
-	if p.socket, err = openSocket(cfg.Bind); err != nil {
+	if p.socket, err = openSocket(cfg.Network, cfg.Bind); err != nil {
 		return nil, err
 	}
 	p.pid, err = system.Root.SpawnNamed(actor.PropsFromProducer(func() actor.Actor { return newPusher(p) }), "push")

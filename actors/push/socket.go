@@ -12,6 +12,7 @@ import (
 	"github.com/valyala/fastjson"
 
 	"nactor/internal/sys/egress"
+	"nactor/internal/sys/network"
 )
 
 // Sizes of the queues between the socket's goroutines and the push actor. Overflow is dropped and
@@ -35,7 +36,7 @@ type datagram struct {
 // socket is the UDP socket with a goroutine for each direction, so that the actor never
 // waits for the kernel.
 type socket struct {
-	conn    *net.UDPConn
+	conn    network.UDPConn
 	out     chan datagram
 	acks    chan ack
 	waiting atomic.Bool // the actor has been notified of queued acks
@@ -46,8 +47,8 @@ type socket struct {
 }
 
 // openSocket opens a socket on an ephemeral port of addr. Call run to start it.
-func openSocket(addr string) (*socket, error) {
-	conn, err := net.ListenUDP("udp", &net.UDPAddr{IP: net.ParseIP(addr)})
+func openSocket(n network.Network, addr string) (*socket, error) {
+	conn, err := n.ListenUDP((&net.UDPAddr{IP: net.ParseIP(addr)}).String())
 	if err != nil {
 		return nil, fmt.Errorf("open the UDP socket for pushes: %w", err)
 	}

@@ -11,6 +11,7 @@ import (
 	"io"
 	"log/slog"
 	"net"
+	"net/netip"
 	"strconv"
 	"sync"
 	"syscall"
@@ -20,13 +21,15 @@ import (
 
 	"nactor/cluster/guard"
 	"nactor/internal/sys/errno"
+	"nactor/internal/sys/network"
 	"nactor/internal/sys/wake"
 )
 
 // Config configures a [Port].
 type Config struct {
-	Logger *slog.Logger
-	Key    guard.Key
+	Logger  *slog.Logger
+	Key     guard.Key
+	Network network.Network
 	// Tunneled reports whether streams to the process with a serf name take its raft port.
 	Tunneled func(name string) bool
 }
@@ -41,8 +44,8 @@ type Port struct {
 	wg      sync.WaitGroup
 
 	mu  sync.Mutex
-	udp *net.UDPConn // nil before Listen
-	tcp net.Listener // nil while streams are tunneled
+	udp network.UDPConn // nil before Listen
+	tcp net.Listener    // nil while streams are tunneled
 }
 
 var _ memberlist.NodeAwareTransport = (*Port)(nil)
@@ -50,7 +53,7 @@ var _ memberlist.NodeAwareTransport = (*Port)(nil)
 // New returns a port that is not open yet.
 func New(cfg Config) *Port {
 	p := &Port{cfg: cfg, packets: make(chan *memberlist.Packet), streams: make(chan net.Conn)}
-	p.ctx, p.cancel = context.WithCancel(context.Background())
+	p.ctx, p.cancel = context.WithCancel(network.With(context.Background(), cfg.Network))
 	return p
 }
 
@@ -65,15 +68,15 @@ func (p *Port) Listen(host string, port int, reserved bool) error {
 	p.mu.Lock()
 	defer p.mu.Unlock()
 	addr := net.JoinHostPort(host, strconv.Itoa(port))
-	udp, err := net.ListenPacket("udp", addr)
+	udp, err := p.cfg.Network.ListenUDP(addr)
 	if err != nil {
 		return err
 	}
-	p.udp = udp.(*net.UDPConn)
+	p.udp = udp
 	_ = p.udp.SetReadBuffer(readBuffer) // the default works too
 	p.wg.Go(p.readPackets)
 	if !reserved {
-		tcp, err := net.Listen("tcp", addr)
+		tcp, err := p.cfg.Network.Listen(addr)
 		if err == nil {
 			p.tcp = tcp
 			p.wg.Go(func() { p.accept(tcp) })
@@ -115,7 +118,7 @@ func (p *Port) release() bool {
 func (p *Port) readPackets() {
 	buf := make([]byte, maxPacket)
 	for {
-		n, from, err := p.udp.ReadFrom(buf)
+		n, from, err := p.udp.ReadFromUDPAddrPort(buf)
 		if err != nil && !p.retry(err) {
 			return
 		}
@@ -123,7 +126,7 @@ func (p *Port) readPackets() {
 			continue
 		}
 		select {
-		case p.packets <- &memberlist.Packet{Buf: append([]byte(nil), buf[:n]...), From: from, Timestamp: time.Now()}:
+		case p.packets <- &memberlist.Packet{Buf: append([]byte(nil), buf[:n]...), From: net.UDPAddrFromAddrPort(from), Timestamp: time.Now()}:
 		case <-p.ctx.Done():
 			return
 		}
@@ -190,9 +193,9 @@ func (p *Port) FinalAdvertiseAddr(host string, port int) (net.IP, int, error) {
 
 // WriteTo implements [memberlist.Transport].
 func (p *Port) WriteTo(b []byte, addr string) (time.Time, error) {
-	to, err := net.ResolveUDPAddr("udp", addr)
+	to, err := netip.ParseAddrPort(addr) // memberlist knows only IP addresses
 	if err == nil {
-		_, err = p.udp.WriteTo(b, to)
+		_, err = p.udp.WriteToUDPAddrPort(b, to)
 	}
 	return time.Now(), err
 }
@@ -204,7 +207,7 @@ func (p *Port) WriteToAddress(b []byte, to memberlist.Address) (time.Time, error
 
 // DialTimeout implements [memberlist.Transport].
 func (p *Port) DialTimeout(addr string, timeout time.Duration) (net.Conn, error) {
-	return (&net.Dialer{Timeout: timeout}).DialContext(p.ctx, "tcp", addr)
+	return p.cfg.Network.Dial(p.ctx, addr, timeout)
 }
 
 // DialAddressTimeout implements [memberlist.NodeAwareTransport].

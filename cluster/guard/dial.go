@@ -11,6 +11,7 @@ import (
 	"time"
 
 	"nactor/internal/sys/errno"
+	"nactor/internal/sys/network"
 	"nactor/internal/sys/socket"
 )
 
@@ -34,10 +35,9 @@ func Dial(ctx context.Context, addr string, key Key) (net.Conn, error) {
 
 // dialTCP connects without TLS. Without a key it allows only loopback peers.
 func dialTCP(ctx context.Context, addr string, key Key) (net.Conn, error) {
-	d := net.Dialer{KeepAlive: 15 * time.Second}
 	ctx, cancel := context.WithTimeout(ctx, handshakeTimeout)
 	defer cancel()
-	c, err := hedge(ctx, func(ctx context.Context) (net.Conn, error) { return d.DialContext(ctx, "tcp", addr) })
+	c, err := hedge(ctx, func(ctx context.Context) (net.Conn, error) { return network.Of(ctx).Dial(ctx, addr, handshakeTimeout) })
 	if err != nil {
 		return nil, fmt.Errorf("connect to node %s: %w", addr, err)
 	}

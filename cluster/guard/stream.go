@@ -7,11 +7,14 @@ import (
 	"time"
 
 	"github.com/hashicorp/raft"
+
+	"nactor/internal/sys/network"
 )
 
 // Stream is the raft transport between nodes. Closing it closes the listener.
 type Stream struct {
 	*Listener
+	Network    network.Network // to dial on
 	advertised address
 }
 
@@ -32,7 +35,7 @@ func NewStream(l *Listener, advertised string) (*Stream, error) {
 	if host, _, err := net.SplitHostPort(advertised); err != nil || host == "" {
 		return nil, fmt.Errorf("invalid advertised address %q: want host:port", advertised)
 	}
-	return &Stream{l, address(advertised)}, nil
+	return &Stream{Listener: l, advertised: address(advertised)}, nil
 }
 
 // Addr returns the advertised address.
@@ -41,7 +44,7 @@ func (s *Stream) Addr() net.Addr { return s.advertised }
 // Dial implements [raft.StreamLayer] with the listener's key. A zero timeout means none, as in
 // raft; the limit of [Dial] still applies.
 func (s *Stream) Dial(to raft.ServerAddress, timeout time.Duration) (net.Conn, error) {
-	ctx := context.Background()
+	ctx := network.With(context.Background(), s.Network)
 	if timeout > 0 {
 		var cancel context.CancelFunc
 		ctx, cancel = context.WithTimeout(ctx, timeout)

@@ -9,6 +9,7 @@ import (
 	"nactor/cluster"
 	"nactor/internal/migrate/javanodes"
 	"nactor/internal/nodestate"
+	"nactor/internal/sys/network"
 	"nactor/persistence"
 	"nactor/persistence/quorum"
 	"nactor/persistence/voters"
@@ -21,6 +22,7 @@ type Directory struct {
 	Logger   *slog.Logger
 	ID       string // of this node
 	Addr     string // its HTTP address
+	Network  network.Network
 	List     *List
 	Removals *Removals
 	Cluster  *cluster.Cluster

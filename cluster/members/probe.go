@@ -13,6 +13,7 @@ import (
 	"nactor/cluster/gossipport"
 	"nactor/cluster/guard"
 	"nactor/internal/settings"
+	"nactor/internal/sys/network"
 )
 
 const (
@@ -22,8 +23,8 @@ const (
 )
 
 // CheckReachable checks that this node can be reached at an address that it advertises.
-func CheckReachable(addr string) error {
-	conn, err := net.DialTimeout("tcp", addr, reachTimeout)
+func CheckReachable(ctx context.Context, addr string) error {
+	conn, err := network.Of(ctx).Dial(ctx, addr, reachTimeout)
 	if err != nil {
 		return fmt.Errorf("other nodes would not reach this one at %s: %w; "+
 			"set nacos.inetutils.ip-address to an address of this machine that they can use", addr, err)
@@ -97,7 +98,7 @@ func (d *Directory) BrokenLinks(links Links) []string {
 			broken[i].gossip = net.JoinHostPort(m.Host, strconv.Itoa(m.SerfPort))
 		})
 		wg.Go(func() {
-			conn, err := net.DialTimeout("tcp", m.Endpoint(m.RaftPort), linkProbeTimeout)
+			conn, err := d.Network.Dial(context.Background(), m.Endpoint(m.RaftPort), linkProbeTimeout)
 			if err != nil {
 				broken[i].raft = m.RaftAddr()
 				return

@@ -23,6 +23,7 @@ import (
 	"google.golang.org/protobuf/types/known/anypb"
 
 	"nactor/internal/grpc/grpcpb"
+	"nactor/internal/sys/network"
 )
 
 const (
@@ -97,7 +98,7 @@ func (c *Client) Dial(ctx context.Context, o DialOptions) (*Conn, error) {
 		creds = credentials.NewTLS(&tls.Config{MinVersion: tls.VersionTLS12})
 	}
 	limit := c.options.MaxResponse
-	cc, err := grpc.NewClient("passthrough:///"+c.GRPCAddress(), grpc.WithTransportCredentials(creds), grpc.WithNoProxy(),
+	cc, err := grpc.NewClient("passthrough:///"+c.GRPCAddress(), grpc.WithTransportCredentials(creds), network.Of(ctx).GRPC(),
 		grpc.WithDefaultCallOptions(grpc.MaxCallRecvMsgSize(limit), grpc.MaxCallSendMsgSize(limit)))
 	if err != nil {
 		return nil, err

@@ -14,6 +14,7 @@ import (
 	"nactor/internal/logging"
 	"nactor/internal/nodestate"
 	"nactor/internal/settings"
+	"nactor/internal/sys/network"
 	"nactor/internal/sys/wake"
 	"nactor/persistence/quorum"
 )
@@ -32,11 +33,13 @@ type Options struct {
 	Print func(text string)
 	// Version and Commit identify this binary.
 	Version, Commit string
+	Environment     Environment
 }
 
 // Node is a running node.
 type Node struct {
 	opts      Options
+	env       Environment
 	cfg       *settings.Config
 	logs      *logging.Logs
 	key       guard.Key
@@ -64,11 +67,11 @@ func Start(ctx context.Context, o Options) (*Node, error) {
 	if o.Print == nil {
 		o.Print = func(string) {}
 	}
-	n := &Node{opts: o, cfg: o.Config, logs: o.Logs, key: key, clustered: o.Config.Mode == settings.Cluster}
+	n := &Node{opts: o, env: o.Environment, cfg: o.Config, logs: o.Logs, key: key, clustered: o.Config.Mode == settings.Cluster}
 	n.state = nodestate.NewTracker()
 	n.hooks.votersOutdated, n.hooks.stallChanged = wake.New(), wake.New()
-	n.stopping, n.beginStop = context.WithCancel(context.Background())
-	if err := n.start(ctx); err != nil {
+	n.stopping, n.beginStop = context.WithCancel(n.onNetwork(context.Background()))
+	if err := n.start(n.onNetwork(ctx)); err != nil {
 		if disk, failed := errors.AsType[*DiskError](n.Err()); failed {
 			return nil, disk
 		}
@@ -80,6 +83,7 @@ func Start(ctx context.Context, o Options) (*Node, error) {
 // Stop shuts the node down gracefully: it finishes accepted requests and flushes pending writes. It
 // returns when that is complete or ctx is done.
 func (n *Node) Stop(ctx context.Context) (err error) {
+	ctx = n.onNetwork(ctx)
 	if n.clustered && n.mirror != nil {
 		n.mirror.PrepareDowngrade(ctx, n.state.Up())
 	}
@@ -132,7 +136,7 @@ func (n *Node) cleanup(stop func()) {
 }
 
 // run starts tasks that the parts started later depend on. They are canceled once those have stopped.
-func (n *Node) run(tasks ...func(context.Context)) { n.spawn(context.Background(), tasks) }
+func (n *Node) run(tasks ...func(context.Context)) { n.spawn(context.WithoutCancel(n.stopping), tasks) }
 
 // background starts tasks that are canceled as soon as Stop is called.
 func (n *Node) background(tasks ...func(context.Context)) { n.spawn(n.stopping, tasks) }
@@ -147,6 +151,10 @@ func (n *Node) spawn(parent context.Context, tasks []func(context.Context)) {
 		cancel()
 		wg.Wait()
 	})
+}
+
+func (n *Node) onNetwork(ctx context.Context) context.Context {
+	return network.With(ctx, n.env.Network)
 }
 
 // failOn fails the node if err is not nil.

@@ -92,10 +92,10 @@ func (n *Node) httpClients(ln net.Listener) net.Listener {
 // bind binds a TCP port, which it takes over from a node that has it as its gossip port.
 func (n *Node) bind(purpose, setting string, port int) (net.Listener, error) {
 	addr := hostPort(n.cfg.BindAddress, port)
-	ln, err := net.Listen("tcp", addr)
-	if errno.Is(err, syscall.EADDRINUSE) && inUseForUDP(addr) {
+	ln, err := n.env.Network.Listen(addr)
+	if errno.Is(err, syscall.EADDRINUSE) && n.inUseForUDP(addr) {
 		n.requestRelease(port)
-		if ln, err = net.Listen("tcp", addr); errno.Is(err, syscall.EADDRINUSE) {
+		if ln, err = n.env.Network.Listen(addr); errno.Is(err, syscall.EADDRINUSE) {
 			return nil, fmt.Errorf("listen for %s on port %d: %w; it seems to be the gossip port of the node on port %d, "+
 				"which releases it only if it runs 0.4.0 or later with the same nactor.cluster.key: "+
 				"upgrade that node, start this one before it, or set another %s", purpose, port, err, settings.PortOfSerfPort(port), setting)
@@ -107,8 +107,8 @@ func (n *Node) bind(purpose, setting string, port int) (net.Listener, error) {
 	return ln, nil
 }
 
-func inUseForUDP(addr string) bool {
-	conn, err := net.ListenPacket("udp", addr)
+func (n *Node) inUseForUDP(addr string) bool {
+	conn, err := n.env.Network.ListenUDP(addr)
 	if err == nil {
 		conn.Close()
 	}

@@ -31,6 +31,7 @@ func (n *Node) findMembers(ctx context.Context) (err error) {
 	n.java = &javanodes.View{
 		Logger:     n.logs.Main,
 		Settings:   n.cfg,
+		Network:    n.env.Network,
 		MemberList: n.list.Peers,
 		Decision:   n.decision.Stored,
 		HadNactor:  func(addr string) bool { return n.cluster.Membership().Members().At(addr) != nil },
@@ -151,10 +152,10 @@ func (n *Node) firstAdmin() firstadmin.Setup {
 
 // joinCluster starts the actor system and, in a cluster, gossip and the parts that need it. It does
 // not make the node ready.
-func (n *Node) joinCluster(context.Context) (err error) {
-	c := cluster.Config{Logger: n.logs.Main, Hosts: []cluster.Host{n.services.Host}}
+func (n *Node) joinCluster(ctx context.Context) (err error) {
+	c := cluster.Config{Logger: n.logs.Main, Network: n.env.Network, Hosts: []cluster.Host{n.services.Host}}
 	if n.clustered {
-		err = n.startGossip(c)
+		err = n.startGossip(ctx, c)
 	} else {
 		err = n.cluster.StartStandalone(c)
 	}
@@ -178,7 +179,7 @@ func (n *Node) joinCluster(context.Context) (err error) {
 	return nil
 }
 
-func (n *Node) startGossip(c cluster.Config) (err error) {
+func (n *Node) startGossip(ctx context.Context, c cluster.Config) (err error) {
 	if err := n.openGossipPort(); err != nil {
 		return err
 	}
@@ -242,7 +243,7 @@ func (n *Node) startGossip(c cluster.Config) (err error) {
 	if err := n.cluster.Start(c); err != nil {
 		return err
 	}
-	return members.CheckReachable(hostPort(n.ip.String(), self.RemotePort))
+	return members.CheckReachable(ctx, hostPort(n.ip.String(), self.RemotePort))
 }
 
 func (n *Node) watchHealth(ctx context.Context) error {

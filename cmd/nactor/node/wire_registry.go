@@ -30,6 +30,7 @@ func (n *Node) buildRegistry(context.Context) error {
 		Logger:        n.logs.Naming,
 		Switches:      func() *naming.Switches { return n.java.CheckSwitches(n.switches.Switches()) },
 		AllowThisHost: n.cfg.CheckThisHost,
+		Dial:          n.env.Network.DialFunc(),
 		Report:        n.healthChecked,
 	})
 	n.cleanup(n.prober.Stop)
@@ -96,6 +97,7 @@ func (n *Node) startClientActors(context.Context) (err error) {
 		Subscribers: n.views,
 		Switches:    n.switches.Switches,
 		Delay:       n.cfg.PushDelay,
+		Network:     n.env.Network,
 		Bind:        n.cfg.BindAddress,
 		Packet: func(dst []byte, v *naming.View, clusters string, cacheMillis int64, now time.Time, ref int64) []byte {
 			return wire.AppendPush(dst, v, wire.Query{Clusters: clusters, CacheMillis: cacheMillis, Now: now}, ref)

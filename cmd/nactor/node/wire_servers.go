@@ -107,6 +107,7 @@ func (n *Node) httpConfig(changes backend.Changes) http.Config {
 		SetLogLevel:    n.logs.SetLevel,
 		Metrics:        n.metrics(),
 		OpenAPI:        api.OpenAPI,
+		Network:        n.env.Network,
 		Home:           n.cfg.Home,
 		Version:        n.cfg.AsVersion,
 		Functions:      n.cfg.Functions,

@@ -30,6 +30,7 @@ func (n *Node) openStore(context.Context) (err error) {
 		Logger:   n.logs.Main,
 		ID:       n.store.NodeID(),
 		Addr:     hostPort(n.cfg.IP, n.ports.httpPort()),
+		Network:  n.env.Network,
 		List:     n.list,
 		Removals: n.removals,
 		Cluster:  n.cluster,
@@ -75,12 +76,14 @@ func (n *Node) openRaft() error {
 		return err
 	}
 	n.gossip = gossipport.New(gossipport.Config{
-		Logger: n.logs.Main, Key: n.key, Tunneled: func(process string) bool { return n.directory.Tunneled(process) },
+		Logger: n.logs.Main, Key: n.key, Network: n.env.Network,
+		Tunneled: func(process string) bool { return n.directory.Tunneled(process) },
 	})
 	stream, err := guard.NewStream(guard.NewListener(listener, n.key, filter), hostPort(n.cfg.IP, n.cfg.RaftPort()))
 	if err != nil {
 		return fmt.Errorf("listen for raft connections: %w", err)
 	}
+	stream.Network = n.env.Network
 	gate := raftpeers.Gate{Cluster: n.cluster, Removals: n.removals, Replace: n.opts.Replace}
 	n.raft, err = quorum.Open(quorum.Options{
 		Dir:             n.cfg.DataDir(),

@@ -10,6 +10,8 @@ import (
 	"google.golang.org/grpc/credentials/insecure"
 	"google.golang.org/protobuf/encoding/protowire"
 	"google.golang.org/protobuf/types/known/emptypb"
+
+	"nactor/internal/sys/network"
 )
 
 // PersistentGroup is the raft group for persistent instances and service settings.
@@ -109,7 +111,7 @@ func callRaftWith(ctx context.Context, address, request, group string, message [
 
 // invokeRaft sends a protobuf message of the given Java class, and returns the response.
 func invokeRaft(ctx context.Context, address, class string, message []byte) ([]byte, error) {
-	conn, err := grpc.NewClient("passthrough:///"+address, grpc.WithTransportCredentials(insecure.NewCredentials()), grpc.WithNoProxy())
+	conn, err := grpc.NewClient("passthrough:///"+address, grpc.WithTransportCredentials(insecure.NewCredentials()), network.Of(ctx).GRPC())
 	if err != nil {
 		return nil, err
 	}

@@ -40,7 +40,7 @@ func NewMirror(view *View, local *server.Server, cfg observer.Config) (*Mirror, 
 	view.resolve()
 	s := view.Settings
 	cfg.State, cfg.Members, cfg.CheckHandover = &view.observed, view.listed, view.checkHandover
-	cfg.HTTP = &http.Client{Transport: &http.Transport{MaxIdleConnsPerHost: 8, IdleConnTimeout: time.Minute}}
+	cfg.HTTP = &http.Client{Transport: &http.Transport{DialContext: view.Network.DialFunc(), MaxIdleConnsPerHost: 8, IdleConnTimeout: time.Minute}}
 	cfg.Client = &distro.Client{
 		HTTP:          cfg.HTTP,
 		ContextPath:   s.ContextPath,

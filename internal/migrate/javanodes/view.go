@@ -18,6 +18,7 @@ import (
 	"nactor/internal/naming"
 	"nactor/internal/naming/switchover"
 	"nactor/internal/settings"
+	"nactor/internal/sys/network"
 )
 
 // View is what a node knows of the Java nodes. It shows none until a [Mirror] observes them, and so
@@ -25,6 +26,7 @@ import (
 type View struct {
 	Logger     *slog.Logger
 	Settings   *settings.Config
+	Network    network.Network
 	MemberList func() []settings.Peer
 	Decision   func() switchover.State   // the cluster's upgrade decision
 	HadNactor  func(address string) bool // whether gossip has seen a Nactor node there

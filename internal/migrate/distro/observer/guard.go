@@ -4,7 +4,6 @@ import (
 	"context"
 	"errors"
 	"maps"
-	"net"
 	"slices"
 	"sync"
 	"sync/atomic"
@@ -13,6 +12,7 @@ import (
 	"nactor/internal/migrate/distro"
 	"nactor/internal/migrate/distro/handover"
 	"nactor/internal/naming"
+	"nactor/internal/sys/network"
 )
 
 // When a Java node stops or starts, most services get a new owner. It has seen none of their
@@ -88,7 +88,7 @@ func (o *Observer) guard(ctx context.Context) {
 // watchExit holds an idle connection to a Java node, and triggers a probe when it closes. So the
 // guard usually learns of a crash before the other Java nodes do.
 func (o *Observer) watchExit(ctx context.Context, address string) {
-	conn, err := (&net.Dialer{Timeout: probeTimeout}).DialContext(ctx, "tcp", address)
+	conn, err := network.Of(ctx).Dial(ctx, address, probeTimeout)
 	if err != nil {
 		return
 	}
