@@ -35,6 +35,8 @@ type Config struct {
 	// Remote holds the options of Proto.Actor's remote: which peers may connect and which messages
 	// are accepted.
 	Remote []remote.ConfigOption
+	// StartRemote, if set, replaces Proto.Actor's remote in a simulation.
+	StartRemote func(*actor.ActorSystem)
 	// Inboxes are the handlers for messages from other nodes, by inbox name. Each runs on its own
 	// goroutine, one message at a time, and must not block. from is the sender's node id.
 	Inboxes map[string]func(from string, message proto.Message)
@@ -164,6 +166,11 @@ func (c *Cluster) start(cfg Config, rc *remote.Config, owned func(string) bool) 
 		c.lookup.hosts[h.Kind().Kind] = h
 	}
 	c.pa = pacluster.New(system, pacluster.Configure("nactor", p, c.lookup, rc, opts...))
+	if cfg.StartRemote != nil {
+		cfg.StartRemote(system)
+		c.pa.IdentityLookup = c.lookup // as StartMember does
+		return nil
+	}
 	// StartMember sleeps for a second after everything is up. Wait for the provider's signal
 	// instead of its return.
 	failed := make(chan error, 1)
@@ -212,6 +219,10 @@ func (c *Cluster) Stop(ctx context.Context) error {
 
 func (c *Cluster) stopActors() error {
 	if c.pa == nil {
+		return nil
+	}
+	if c.pa.Remote == nil { // see Config.StartRemote
+		c.System().Shutdown()
 		return nil
 	}
 	<-c.started

@@ -35,6 +35,8 @@ type Options struct {
 	OnEpisode func(Episode)
 	// Yield returns once all other work that is ready has run. Only tests set it.
 	Yield func()
+	// Heap replaces the measurement of the heap. Only tests set it.
+	Heap func(collect bool) (held int64, cycles uint64)
 }
 
 // Controller admits requests and connections. It is safe for concurrent use. A nil Controller admits
@@ -57,6 +59,9 @@ type Controller struct {
 func New(o Options) *Controller {
 	c := &Controller{opt: o, wake: wake.New()}
 	c.memory.accounts, c.memory.measure = map[netip.Addr]*account{}, measureHeap
+	if o.Heap != nil {
+		c.memory.measure = o.Heap
+	}
 	c.memory.peers.Store(summarize(nil))
 	c.SetLimit(o.Memory)
 	return c

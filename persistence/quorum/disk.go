@@ -94,6 +94,8 @@ func (r *Store) probeDisk(due wake.Signal) {
 	write := func() error { return writeProbe(path) }
 	if sim := r.opt.Simulation; sim != nil {
 		write = func() error { return sim.Stable.Set([]byte(probeFile), nil) }
+	} else if r.opt.Fsync != nil {
+		write = func() error { r.opt.Fsync(); return nil }
 	}
 	for {
 		select {

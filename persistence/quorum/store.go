@@ -94,6 +94,8 @@ type Options struct {
 	// OpenFile and FreeSpace, if set, replace the operating system's functions in tests.
 	OpenFile  func(name string, flag int, perm os.FileMode) (*os.File, error)
 	FreeSpace func(dir string) (int64, error)
+	// Fsync, if set, replaces the fsync of the log in a test with virtual time. The database then has none.
+	Fsync func()
 
 	// Simulation, if set, replaces the network and raft's files. The database stays a file, without
 	// fsync.
@@ -273,7 +275,8 @@ func (r *Store) open() (err error) {
 	}
 	sim := r.opt.Simulation
 	o := machine.Options{
-		Dir: dir, ID: r.id, OpenFile: r.opt.OpenFile, NoSync: sim != nil, Fatal: r.fail, Changed: r.onApplied, Logger: r.opt.Logger,
+		Dir: dir, ID: r.id, OpenFile: r.opt.OpenFile, NoSync: sim != nil || r.opt.Fsync != nil,
+		Fatal: r.fail, Changed: r.onApplied, Logger: r.opt.Logger,
 	}
 	if r.machine, err = machine.Open(o); err != nil {
 		return wrap(database, err)
@@ -292,6 +295,7 @@ func (r *Store) open() (err error) {
 		if r.log, err = raftlog.Open(dir, r.id, r.opt.OpenFile, r.fail); err != nil {
 			return wrap(filepath.Join(dir, raftlog.File), err)
 		}
+		r.log.ReplaceFsync(r.opt.Fsync)
 		if err := r.abstainIfTorn(); err != nil {
 			return wrap(filepath.Join(dir, raftlog.File), err)
 		}

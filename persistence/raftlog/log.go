@@ -39,6 +39,7 @@ type Log struct {
 	path  string
 	fatal func(error) // called once, after failed is set
 
+	fsync    func() // nil except in tests
 	openFile file.OpenFunc
 	swap     sync.RWMutex // guards db, which Shrink replaces
 	db       *bbolt.DB
@@ -309,8 +310,14 @@ func (l *Log) GetUint64(key []byte) (uint64, error) {
 	return binary.BigEndian.Uint64(v), nil
 }
 
+// ReplaceFsync makes each write call f instead of fsync, unless f is nil. Call it before the first.
+func (l *Log) ReplaceFsync(f func()) { l.fsync, l.db.NoSync = f, f != nil }
+
 // write runs f in one write transaction.
 func (l *Log) write(f func(*file.Ledger) error) error {
+	if l.fsync != nil {
+		l.fsync() // without a lock, on which virtual time would stand still
+	}
 	l.swap.RLock()
 	defer l.swap.RUnlock()
 	if err := l.failed.Load(); err != nil {

@@ -19,6 +19,8 @@ func (n *Node) startAdmission(context.Context) error {
 		Lost:      func() map[string]netip.Addr { return n.views.LostConnections(n.services.Table.Process()) },
 		Exchange:  n.services.Mesh.ExchangeMemory,
 		OnEpisode: n.reportEpisode,
+		Heap:      n.env.Heap,
+		Yield:     n.env.Yield,
 	})
 	fit := admission.ClientsIn(int64(float64(n.admission.Status().MemoryLimit) * admission.Full))
 	if n.cfg.GRPCMaxSet && fit > 0 && (n.cfg.GRPCMaxClients == 0 || int64(n.cfg.GRPCMaxClients) > fit) {

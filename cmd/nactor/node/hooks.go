@@ -126,6 +126,9 @@ func (n *Node) databaseProgress() cluster.Database {
 
 func (n *Node) becameUnready() {
 	n.http.ReleaseLongPolls()
+	if n.env.OnUnready != nil {
+		n.env.OnUnready()
+	}
 	if n.grpc != nil {
 		n.grpc.Shrink(0, "")
 	}

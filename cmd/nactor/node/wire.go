@@ -131,6 +131,9 @@ func (n *Node) start(ctx context.Context) error {
 }
 
 func (n *Node) becomeReady(ctx context.Context) error {
+	if n.env.OnBuilt != nil {
+		n.env.OnBuilt(Parts{n.state, n.directory, n.switches, n.configs, n.views, n.services, n.upgrade, n.clients})
+	}
 	if n.opts.Serving != nil {
 		if err := n.opts.Serving(n.Addr()); err != nil {
 			return err

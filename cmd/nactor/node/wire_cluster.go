@@ -153,7 +153,7 @@ func (n *Node) firstAdmin() firstadmin.Setup {
 // joinCluster starts the actor system and, in a cluster, gossip and the parts that need it. It does
 // not make the node ready.
 func (n *Node) joinCluster(ctx context.Context) (err error) {
-	c := cluster.Config{Logger: n.logs.Main, Network: n.env.Network, Hosts: []cluster.Host{n.services.Host}}
+	c := cluster.Config{Logger: n.logs.Main, Network: n.env.Network, StartRemote: n.env.StartRemote, Hosts: []cluster.Host{n.services.Host}}
 	if n.clustered {
 		err = n.startGossip(ctx, c)
 	} else {
@@ -172,7 +172,7 @@ func (n *Node) joinCluster(ctx context.Context) (err error) {
 	if n.cfg.AddressServer != "" {
 		n.background(func(ctx context.Context) { n.list.Poll(ctx, n.key) })
 	}
-	n.upgrading.Configure(n.logs.Naming, n.clock, faultPoint)
+	n.upgrading.Configure(n.logs.Naming, n.clock, n.env.FaultPoint)
 	n.run(n.upgrade.Run, causedBy(events.Java, n.mirror.Run))
 	n.background(causedBy(events.Java, n.mirror.Sync))
 	n.run(func(ctx context.Context) { n.failOn(n.peers.Run(ctx)) })

@@ -22,7 +22,7 @@ import (
 // buildRegistry builds service discovery: the service grains, their replica and the health checks.
 func (n *Node) buildRegistry(context.Context) error {
 	n.onStop(n.cluster.Stop) // here, because the registry's actors need the actor system to the end
-	n.clock = clock.NewSteady(nil)
+	n.clock = clock.NewSteady(n.env.Clock)
 	n.background(every(clock.ObserveEvery, n.clock.Observe))
 	n.views = replica.New(n.clock.Now, n.serviceChanged)
 	n.buildOutages()
@@ -39,6 +39,7 @@ func (n *Node) buildRegistry(context.Context) error {
 		Events:        n.events,
 		Self:          n.directory.ID,
 		Clock:         n.clock,
+		Wall:          n.env.Wall,
 		Store:         n.store,
 		Saved:         n.store.Saved,
 		Views:         n.views,

@@ -90,6 +90,7 @@ func (n *Node) openRaft() error {
 		Logger:          n.logs.Raft,
 		MinFree:         n.cfg.StoreMinFree,
 		Fatal:           n.raftFailed,
+		Fsync:           n.env.Fsync,
 		Stream:          stream,
 		Gossip:          n.gossip.Serve,
 		AddressOf:       gate.AddressOf,
