@@ -115,8 +115,8 @@ func Open(o Options) (*Machine, error) {
 }
 
 func (m *Machine) openDatabase(path string) (*bbolt.DB, error) {
-	o := &bbolt.Options{OpenFile: m.OpenFile, NoSync: m.NoSync}
-	if !m.NoSync && !shortReads {
+	o := &bbolt.Options{OpenFile: m.OpenFile, NoSync: m.NoSync, NoGrowSync: m.NoSync}
+	if !shortReads {
 		o.InitialMmapSize = initialMmapSize
 	}
 	return file.OpenWith(path, o)
