@@ -185,7 +185,7 @@ func (n *names) services(namespace string) iter.Seq[naming.Key] {
 	}
 	return func(yield func(naming.Key) bool) {
 		for _, each := range n.namespaces() {
-			for k := range n.services(each) {
+			for k := range n.walk(naming.Key{Namespace: each}, false) {
 				if !yield(k) {
 					return
 				}

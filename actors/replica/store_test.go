@@ -18,6 +18,15 @@ func service(k naming.Key) naming.Record {
 	return naming.Record{Kind: naming.RecordService, Key: k, Service: &naming.ServiceMeta{}}
 }
 
+// The keys of a Java node's data are not validated, and "" also stands for all namespaces.
+func TestServiceWithoutNamespace(t *testing.T) {
+	s, key := New(func() naming.Instant { return 0 }, nil), naming.Key{Group: "g", Name: "a"}
+	s.Apply([]naming.Record{service(key)})
+	if got := slices.Collect(s.Services("")); !slices.Equal(got, []naming.Key{key}) {
+		t.Errorf("all services: %v", got)
+	}
+}
+
 func TestNames(t *testing.T) {
 	s := New(func() naming.Instant { return 0 }, nil)
 	for _, n := range []string{"b", "c", "a"} {
