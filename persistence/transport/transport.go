@@ -91,12 +91,15 @@ var (
 // rpcTimeout limits an RPC, including the peer's fsync.
 const rpcTimeout = 5 * time.Second
 
+// maxPool is the number of idle connections that raft keeps to each member.
+const maxPool = 3
+
 // Open returns a transport over stream. It accepts connections after [Transport.Start].
 func Open(stream raft.StreamLayer, n Node, logger hclog.Logger) (*Transport, error) {
 	m := newMux(stream, n.Serve, n.Warn)
 	m.gossip = n.Gossip
 	t, err := Wrap(raft.NewNetworkTransportWithConfig(&raft.NetworkTransportConfig{
-		Stream: m, MaxPool: 3, MaxRPCsInFlight: 1, Timeout: rpcTimeout, Logger: logger,
+		Stream: m, MaxPool: maxPool, MaxRPCsInFlight: 1, Timeout: rpcTimeout, Logger: logger,
 	}), &streamForwarder{m: m}, n)
 	if err == nil {
 		t.mux = m
@@ -422,13 +425,26 @@ func (t *Transport) AppendEntries(
 	return err
 }
 
+// pastBrokenConnections repeats a request for a vote that fails at once. Followers do not use their
+// connections to each other between elections, so any of them may have broken unnoticed, and raft
+// asks only once in a term.
+func pastBrokenConnections(ask func() error) (err error) {
+	began := time.Now()
+	for range maxPool + 1 {
+		if err = ask(); err == nil || time.Since(began) >= time.Second {
+			break
+		}
+	}
+	return err
+}
+
 // RequestVote implements [raft.Transport].
 func (t *Transport) RequestVote(id raft.ServerID, at raft.ServerAddress, m *raft.RequestVoteRequest, resp *raft.RequestVoteResponse) error {
 	if err := t.checkCampaign(); err != nil {
 		return err
 	}
 	return t.send(id, at, &resp.RPCHeader, &resp.Term, func(at raft.ServerAddress) error {
-		return t.inner.RequestVote(id, at, m, resp)
+		return pastBrokenConnections(func() error { return t.inner.RequestVote(id, at, m, resp) })
 	})
 }
 
@@ -440,7 +456,7 @@ func (t *Transport) RequestPreVote(
 		return err
 	}
 	return t.send(id, at, &resp.RPCHeader, &resp.Term, func(at raft.ServerAddress) error {
-		return t.preVote.RequestPreVote(id, at, m, resp)
+		return pastBrokenConnections(func() error { return t.preVote.RequestPreVote(id, at, m, resp) })
 	})
 }
 
