@@ -9,6 +9,7 @@ import (
 	"testing/synctest"
 	"time"
 
+	"nactor/cluster/gossipport"
 	"nactor/cluster/simnet"
 )
 
@@ -24,9 +25,14 @@ func gossipTest(t *testing.T, test func(*testing.T, *simnet.Network)) {
 func joinAs(t *testing.T, network *simnet.Network, name string, edit func(*Gossip)) (*Membership, *simnet.Host) {
 	t.Helper()
 	host := network.Boot(name)
+	logger := slog.New(slog.DiscardHandler)
+	port := gossipport.New(gossipport.Config{Logger: logger, Network: host.Network(), Tunneled: func(string) bool { return false }})
+	if err := port.Listen("", 9850, false); err != nil {
+		t.Fatal(err)
+	}
 	cfg := Gossip{
 		Self:   Member{ID: name, Host: name, HTTPPort: 8848, RemotePort: 9849, RaftPort: 7848, SerfPort: 9850},
-		Logger: slog.New(slog.DiscardHandler), Bind: host.IP(), Advertise: host.IP(), Transport: host,
+		Logger: logger, Bind: host.IP(), Advertise: host.IP(), Transport: port,
 		Seeds: func() []Seed { return []Seed{{network.IP("a").String() + ":9850"}} },
 	}
 	if edit != nil {

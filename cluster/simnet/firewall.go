@@ -1,12 +1,14 @@
 package simnet
 
-// Port is one of the ports on which a host listens.
-type Port string
+// Port is a TCP or UDP port of a host.
+type Port uint16
 
-// The ports of a host.
+// The ports between nodes, if server.port is the default.
 const (
-	ActorPort  Port = "actor"
-	GossipPort Port = "gossip"
+	HTTPPort   Port = 8848
+	RaftPort   Port = 7848
+	ActorPort  Port = 9849
+	GossipPort Port = 9850
 )
 
 // Action is what a firewall does with traffic.

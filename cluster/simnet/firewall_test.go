@@ -5,16 +5,18 @@ import (
 	"syscall"
 	"testing"
 	"testing/synctest"
-	"time"
 )
 
 func TestBlock(t *testing.T) {
 	for _, action := range []Action{Discard, Refuse} {
 		synctest.Test(t, func(t *testing.T) {
 			n := New(1)
-			a, b := listen(n, "a"), listen(n, "b")
+			a, b := listen(t, n, "a"), listen(t, n, "b")
+			from, _ := a.ListenUDP(":0")
+			b.ListenUDP(":9850")
+			b.Listen(":9850")
 			dial := func() error {
-				_, err := a.DialTimeout(b.IP()+":7946", time.Second)
+				_, err := a.dial("b", GossipPort)
 				return err
 			}
 
@@ -23,17 +25,17 @@ func TestBlock(t *testing.T) {
 			b.sendRange("a", 0, 1)
 			b.expect(t, "actor port blocked")
 			a.expect(t, "the other direction", 0)
-			if refused, err := a.Refused("b"), dial(); refused != (action == Refuse) || err != nil {
+			if refused, err := a.refused("b", ActorPort), dial(); refused != (action == Refuse) || err != nil {
 				t.Errorf("%s on the actor port: refused: %v; gossip dial: %v", action, refused, err)
 			}
 			n.Heal()
 
 			n.Block("a", "b", GossipPort, action)
 			a.sendRange("b", 0, 1)
-			_, _ = a.WriteTo([]byte("ping"), b.IP()+":7946")
+			from.WriteToUDPAddrPort([]byte("ping"), a.address("b", GossipPort))
 			b.expect(t, "gossip port blocked", 0)
-			if err := dial(); err == nil || errors.Is(err, syscall.ECONNREFUSED) != (action == Refuse) || len(b.PacketCh()) > 0 {
-				t.Errorf("%s on the gossip port: dial: %v; %d packets", action, err, len(b.PacketCh()))
+			if err := dial(); err == nil || errors.Is(err, syscall.ECONNREFUSED) != (action == Refuse) || len(b.udp[GossipPort].packets) > 0 {
+				t.Errorf("%s on the gossip port: dial: %v; %d packets", action, err, len(b.udp[GossipPort].packets))
 			}
 		})
 	}

@@ -2,9 +2,10 @@ package simnet
 
 import (
 	"fmt"
-	"sync"
+	"net/netip"
 	"time"
 
+	"github.com/asynkron/protoactor-go/actor"
 	"google.golang.org/protobuf/proto"
 )
 
@@ -23,36 +24,38 @@ type linkKey struct{ from, to *Host }
 
 // envelope is a message in flight. It is serialized, so that hosts share no memory.
 type envelope struct {
-	inbox string
-	kind  proto.Message
-	body  []byte
-	due   time.Time
+	target string
+	sender *actor.PID
+	kind   proto.Message
+	body   []byte
+	due    time.Time
 }
 
-// lostInterval is the minimum time between OnLost callbacks while a process keeps sending to a dead
+// lostInterval is the minimum time between reports of a lost connection while a process keeps sending to a dead
 // one.
 const lostInterval = 250 * time.Millisecond
 
-// Send sends a message to an inbox of another host without blocking. Messages may be lost, but are
+// send sends a message to an actor of another host without blocking. Messages may be lost, but are
 // never reordered.
-func (h *Host) Send(to, inbox string, message proto.Message) {
-	body, err := proto.Marshal(message)
-	if err != nil {
-		panic(fmt.Sprintf("marshal %T: %v", message, err))
+func (h *Host) send(ip netip.Addr, m envelope) {
+	var err error
+	if m.body, err = proto.Marshal(m.kind); err != nil {
+		panic(fmt.Sprintf("marshal %T: %v", m.kind, err))
 	}
 	n := h.net
 	n.mu.Lock()
 	defer n.mu.Unlock()
-	target := n.hosts[to]
+	target := n.hostAt(ip)
 	if target == nil || h.dead {
 		return
 	}
+	to := target.name
 	action := n.action(h.name, to, ActorPort)
 	if target.dead && action != Discard || action == Refuse {
 		n.stats.Lost++
 		if n.reachable(h.name, to) && n.reachable(to, h.name) && time.Since(h.notifiedAt[to]) >= lostInterval {
 			h.notifiedAt[to] = time.Now()
-			time.AfterFunc(2*n.latency(), func() { h.notifyLost(to) })
+			time.AfterFunc(2*n.latency(), func() { h.notifyLost(target) })
 		}
 		return
 	}
@@ -60,7 +63,7 @@ func (h *Host) Send(to, inbox string, message proto.Message) {
 		return
 	}
 	n.stats.Messages++
-	n.stats.Bytes += len(body)
+	n.stats.Bytes += len(m.body)
 	key := linkKey{h, target}
 	l := n.links[key]
 	if l == nil {
@@ -68,7 +71,8 @@ func (h *Host) Send(to, inbox string, message proto.Message) {
 		n.links[key] = l
 	}
 	l.last = later(l.last, time.Now().Add(n.latency()))
-	l.queue = append(l.queue, envelope{inbox, message, body, l.last})
+	m.due = l.last
+	l.queue = append(l.queue, m)
 	l.arm()
 }
 
@@ -93,11 +97,6 @@ func (l *link) arm() {
 	})
 }
 
-// connects reports whether the link is between a and b, in either direction.
-func (l *link) connects(a, b string) bool {
-	return l.from.name == a && l.to.name == b || l.from.name == b && l.to.name == a
-}
-
 // deliver delivers the messages that are due, unless a pause or a cut delays them.
 func (l *link) deliver() {
 	n := l.net
@@ -115,55 +114,10 @@ func (l *link) deliver() {
 			n.stats.Lost++
 			continue
 		}
-		if in := l.to.inboxes[m.inbox]; in != nil {
-			in.post(l.from.name, m)
-		}
+		l.to.receive(m)
 	}
 	if len(l.queue) == 0 && l.from.dead {
 		delete(n.links, linkKey{l.from, l.to})
 	}
 	l.arm()
-}
-
-// inbox delivers messages one at a time. Its goroutine runs only while messages are queued.
-type inbox struct {
-	receive func(from string, message proto.Message)
-
-	mu      sync.Mutex
-	queue   []arrival
-	running bool
-}
-
-type arrival struct {
-	from string
-	envelope
-}
-
-func (in *inbox) post(from string, m envelope) {
-	in.mu.Lock()
-	defer in.mu.Unlock()
-	in.queue = append(in.queue, arrival{from, m})
-	if !in.running {
-		in.running = true
-		go in.run()
-	}
-}
-
-func (in *inbox) run() {
-	for {
-		in.mu.Lock()
-		if len(in.queue) == 0 {
-			in.running = false
-			in.mu.Unlock()
-			return
-		}
-		m := in.queue[0]
-		in.queue = in.queue[1:]
-		in.mu.Unlock()
-		message := m.kind.ProtoReflect().New().Interface()
-		if err := proto.Unmarshal(m.body, message); err != nil {
-			panic(fmt.Sprintf("unmarshal %T: %v", message, err))
-		}
-		in.receive(m.from, message)
-	}
 }

@@ -18,8 +18,8 @@ type Network struct {
 	names      []string         // in the order of their addresses
 	cut        map[route]bool
 	firewall   map[rule]Action
-	paused     map[string]bool
-	bufferCuts bool // a cut delays messages instead of dropping them
+	paused     map[string]chan struct{} // closed by Resume
+	bufferCuts bool                     // a cut delays messages instead of dropping them
 	links      map[linkKey]*link
 	delay      time.Duration
 	jitter     time.Duration
@@ -40,7 +40,7 @@ func New(seed uint64) *Network {
 		hosts:    map[string]*Host{},
 		cut:      map[route]bool{},
 		firewall: map[rule]Action{},
-		paused:   map[string]bool{},
+		paused:   map[string]chan struct{}{},
 		links:    map[linkKey]*link{},
 		delay:    200 * time.Microsecond,
 	}
@@ -53,7 +53,7 @@ func (n *Network) Boot(name string) *Host {
 	if old := n.hosts[name]; old != nil && !old.dead {
 		panic(fmt.Sprintf("%s is running", name))
 	}
-	delete(n.paused, name)
+	n.unpause(name)
 	h := newHost(n, name, n.ip(name))
 	n.hosts[name] = h
 	return h
@@ -72,11 +72,22 @@ func (n *Network) ip(name string) netip.Addr {
 		i = len(n.names)
 		n.names = append(n.names, name)
 	}
-	return netip.AddrFrom4([4]byte{10, 0, 0, byte(i + 1)})
+	return netip.AddrFrom4([4]byte{127, 1, 0, byte(i + 1)})
+}
+
+// hostAt returns the latest run of the host at an address, or nil. The caller holds the lock.
+func (n *Network) hostAt(ip netip.Addr) *Host {
+	for _, h := range n.hosts {
+		if h.ip == ip {
+			return h
+		}
+	}
+	return nil
 }
 
 // BufferDuringCuts sets what happens to messages during a cut. If true, they are delivered when it
-// ends, as by TCP retransmission; otherwise they are lost, as when TCP gives up.
+// ends, as by TCP retransmission; otherwise they are lost, and a connection that had any
+// is reset, as when TCP gives up.
 func (n *Network) BufferDuringCuts(buffer bool) {
 	n.mu.Lock()
 	defer n.mu.Unlock()
@@ -99,28 +110,31 @@ func (n *Network) CutOneWay(from, to string) {
 
 // Restore undoes Cut.
 func (n *Network) Restore(a, b string) {
-	n.mu.Lock()
-	delete(n.cut, route{a, b})
-	delete(n.cut, route{b, a})
-	pending := n.deliveries(func(l *link) bool { return l.connects(a, b) })
-	n.mu.Unlock()
-	runAll(pending)
+	n.release(func() {
+		delete(n.cut, route{a, b})
+		delete(n.cut, route{b, a})
+	})
 }
 
-// deliveries returns the functions that resume delivery on the matching links. The caller holds the
-// lock.
-func (n *Network) deliveries(match func(*link) bool) (pending []func()) {
-	for _, l := range n.links {
-		if match(l) {
-			pending = append(pending, l.deliver)
+// release ends a fault, and delivers the traffic that it has delayed.
+func (n *Network) release(end func()) {
+	n.mu.Lock()
+	end()
+	var pending []func()
+	for _, name := range n.names {
+		if h := n.hosts[name]; h != nil {
+			pending, h.held = append(pending, h.held...), nil
+			for c := range h.conns {
+				c.rearm()
+			}
 		}
 	}
-	return pending
-}
-
-func runAll(all []func()) {
-	for _, f := range all {
-		f()
+	for _, l := range n.links {
+		pending = append(pending, l.deliver)
+	}
+	n.mu.Unlock()
+	for _, deliver := range pending {
+		deliver()
 	}
 }
 
@@ -139,16 +153,14 @@ func (n *Network) Partition(groups ...[]string) {
 
 // Heal undoes every Cut, Block and Drop.
 func (n *Network) Heal() {
-	n.mu.Lock()
-	clear(n.cut)
-	clear(n.firewall)
-	n.drop = 0
-	pending := n.deliveries(func(*link) bool { return true })
-	n.mu.Unlock()
-	runAll(pending)
+	n.release(func() {
+		clear(n.cut)
+		clear(n.firewall)
+		n.drop = 0
+	})
 }
 
-// Drop makes the network lose a fraction of all packets and messages.
+// Drop makes the network lose a fraction of all packets and messages. Connections retransmit.
 func (n *Network) Drop(rate float64) {
 	n.mu.Lock()
 	defer n.mu.Unlock()
@@ -162,30 +174,22 @@ func (n *Network) Delay(base, jitter time.Duration) {
 	n.delay, n.jitter = base, jitter
 }
 
-// Pause delays all traffic to and from a host, like SIGSTOP. Unlike with SIGSTOP, its timers keep
-// running, so it sees its peers as unresponsive.
+// Pause delays all traffic to and from a host, like SIGSTOP. Unlike with SIGSTOP, its goroutines
+// keep running until they send a UDP packet.
 func (n *Network) Pause(name string) {
 	n.mu.Lock()
 	defer n.mu.Unlock()
-	n.paused[name] = true
+	n.paused[name] = make(chan struct{})
 }
 
-// Resume delivers the traffic that Pause delayed.
-func (n *Network) Resume(name string) {
-	n.mu.Lock()
-	if !n.paused[name] {
-		n.mu.Unlock()
-		return
+// Resume undoes Pause.
+func (n *Network) Resume(name string) { n.release(func() { n.unpause(name) }) }
+
+func (n *Network) unpause(name string) {
+	if resumed := n.paused[name]; resumed != nil {
+		close(resumed)
+		delete(n.paused, name)
 	}
-	delete(n.paused, name)
-	var pending []func()
-	for _, h := range n.hosts {
-		pending = append(pending, h.held...)
-		h.held = nil
-	}
-	pending = append(pending, n.deliveries(func(l *link) bool { return l.from.name == name || l.to.name == name })...)
-	n.mu.Unlock()
-	runAll(pending)
 }
 
 // Break resets the connections between two live hosts: messages in flight are lost, and both hosts
@@ -199,16 +203,22 @@ func (n *Network) Break(a, b string) {
 			l.queue = nil
 		}
 	}
+	for c := range x.conns {
+		if c.peer.host == y {
+			c.reset()
+			c.peer.reset()
+		}
+	}
 	n.mu.Unlock()
-	x.notifyLost(b)
-	y.notifyLost(a)
+	x.notifyLost(y)
+	y.notifyLost(x)
 }
 
 // Paused reports whether a host is paused.
 func (n *Network) Paused(name string) bool {
 	n.mu.Lock()
 	defer n.mu.Unlock()
-	return n.paused[name]
+	return n.paused[name] != nil
 }
 
 // Connected reports whether two hosts are alive and can reach each other.
@@ -233,11 +243,13 @@ func (n *Network) alive(name string) bool {
 // reachable reports whether traffic currently gets from one host to another. The caller holds the
 // lock.
 func (n *Network) reachable(from, to string) bool {
-	return !n.cut[route{from, to}] && !n.paused[from] && !n.paused[to]
+	return !n.cut[route{from, to}] && !n.eitherPaused(from, to)
 }
 
 // eitherPaused reports whether one of two hosts is paused. The caller holds the lock.
-func (n *Network) eitherPaused(from, to string) bool { return n.paused[from] || n.paused[to] }
+func (n *Network) eitherPaused(from, to string) bool {
+	return n.paused[from] != nil || n.paused[to] != nil
+}
 
 // buffered reports whether a cut delays the messages from one host to another. The caller holds the
 // lock.

@@ -1,35 +1,68 @@
 package simnet
 
 import (
+	"context"
+	"errors"
+	"io"
+	"net"
+	"net/netip"
+	"os"
 	"slices"
+	"syscall"
 	"testing"
 	"testing/synctest"
 	"time"
 
-	"google.golang.org/protobuf/proto"
+	"github.com/asynkron/protoactor-go/actor"
+	"github.com/asynkron/protoactor-go/remote"
 	"google.golang.org/protobuf/types/known/wrapperspb"
 )
 
-// listener records the numbers that arrive at a host.
-type listener struct {
+// process records the numbers that arrive at a host, and the connections that it loses.
+type process struct {
 	*Host
-	got []int64
+	got  []int64
+	lost []string
 }
 
-func listen(n *Network, name string) *listener {
-	l := &listener{Host: n.Boot(name)}
-	l.Open("in", func(_ string, m proto.Message) { l.got = append(l.got, m.(*wrapperspb.Int64Value).Value) })
+func listen(t *testing.T, n *Network, name string) *process {
+	l, system := &process{Host: n.Boot(name)}, actor.NewActorSystem()
+	t.Cleanup(l.Kill)
+	l.StartRemote(system)
+	system.Root.SpawnNamed(actor.PropsFromFunc(func(ctx actor.Context) {
+		if m, ok := ctx.Message().(*wrapperspb.Int64Value); ok {
+			l.got = append(l.got, m.Value)
+		}
+	}), "in")
+	system.EventStream.Subscribe(func(event any) {
+		if e, ok := event.(*remote.EndpointTerminatedEvent); ok {
+			l.lost = append(l.lost, e.Address)
+		}
+	})
 	return l
 }
 
+func (l *process) address(name string, port Port) netip.AddrPort {
+	return netip.AddrPortFrom(l.net.IP(name), uint16(port))
+}
+
 // sendRange sends the numbers in [low, high).
-func (l *listener) sendRange(to string, low, high int64) {
+func (l *process) sendRange(to string, low, high int64) {
 	for i := low; i < high; i++ {
-		l.Send(to, "in", wrapperspb.Int64(i))
+		l.system.Root.RequestWithCustomSender(actor.NewPID(l.address(to, ActorPort).String(), "in"), wrapperspb.Int64(i), l.system.NewLocalPID("in"))
 	}
 }
 
-func (l *listener) expect(t *testing.T, what string, want ...int64) {
+func (l *process) dial(to string, port Port) (net.Conn, error) {
+	return l.Network().Dial(context.Background(), l.address(to, port).String(), time.Second)
+}
+
+func (l *process) refused(to string, port Port) bool {
+	_, err := l.dial(to, port)
+	return errors.Is(err, syscall.ECONNREFUSED)
+}
+
+func (l *process) expect(t *testing.T, what string, want ...int64) {
 	t.Helper()
 	time.Sleep(time.Second)
 	synctest.Wait()
@@ -42,7 +75,7 @@ func (l *listener) expect(t *testing.T, what string, want ...int64) {
 func TestMessages(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		n := New(1)
-		a, b := listen(n, "a"), listen(n, "b")
+		a, b := listen(t, n, "a"), listen(t, n, "b")
 		n.Delay(time.Millisecond, 10*time.Millisecond)
 		a.sendRange("b", 0, 5)
 		b.expect(t, "in order, whatever the jitter", 0, 1, 2, 3, 4)
@@ -84,12 +117,10 @@ func TestMessages(t *testing.T) {
 func TestKill(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		n := New(1)
-		a, b := listen(n, "a"), listen(n, "b")
-		var lost []string
-		b.OnLost(func(name string) { lost = append(lost, name) })
+		a, b := listen(t, n, "a"), listen(t, n, "b")
 		b.sendRange("a", 0, 1)
 		a.expect(t, "alive", 0)
-		if b.Refused("a") || !n.Connected("a", "b") {
+		if b.refused("a", ActorPort) || !n.Connected("a", "b") {
 			t.Error("a live host refuses connections")
 		}
 
@@ -97,19 +128,19 @@ func TestKill(t *testing.T) {
 		a.Kill()
 		a.sendRange("b", 1, 2)
 		b.expect(t, "sent before the kill", 0)
-		if !b.Refused("a") || n.Connected("a", "b") {
+		if !b.refused("a", ActorPort) || n.Connected("a", "b") {
 			t.Error("a dead host does not refuse connections")
 		}
-		if !slices.Equal(lost, []string{"a"}) {
-			t.Errorf("OnLost called for %v", lost)
+		if !slices.Equal(b.lost, []string{a.system.Address()}) {
+			t.Errorf("lost the connections to %v", b.lost)
 		}
 		n.Cut("a", "b")
-		if b.Refused("a") {
+		if b.refused("a", ActorPort) {
 			t.Error("an unreachable host refuses connections instead of timing out")
 		}
 		n.Heal()
 
-		again := listen(n, "a")
+		again := listen(t, n, "a")
 		b.sendRange("a", 3, 4)
 		again.expect(t, "after a restart", 3)
 		again.sendRange("b", 0, 1)
@@ -118,36 +149,43 @@ func TestKill(t *testing.T) {
 	})
 }
 
-func TestStreams(t *testing.T) {
-	synctest.Test(t, func(t *testing.T) {
-		n := New(1)
-		a, b := n.Boot("a"), n.Boot("b")
-		conn, err := a.DialTimeout(b.IP()+":1", time.Second)
-		if err != nil {
-			t.Fatal(err)
-		}
-		far := <-b.StreamCh()
-		go conn.Write([]byte("x"))
-		buf := make([]byte, 1)
-		if _, err := far.Read(buf); err != nil || buf[0] != 'x' {
-			t.Errorf("%q, %v", buf, err)
-		}
-		n.Cut("a", "b")
-		if _, err := conn.Write([]byte("y")); err != nil {
-			t.Errorf("write during a cut: %v", err)
-		}
-		begun := time.Now()
-		if _, err := a.DialTimeout(b.IP()+":1", time.Second); err == nil || time.Since(begun) != time.Second {
-			t.Errorf("a dial through a cut: %v after %v", err, time.Since(begun))
-		}
-		n.Heal()
-		b.Kill()
-		if _, err := conn.Read(buf); err == nil {
-			t.Error("the connection stays open after its peer was killed")
-		}
-		if _, err := a.DialTimeout(b.IP()+":1", time.Second); err == nil {
-			t.Error("a dead host accepts a connection")
-		}
-		a.Kill()
-	})
+func TestConnections(t *testing.T) {
+	for name, tt := range map[string]struct {
+		fault func(n *Network, a *Host) // before a writes
+		end   func(n *Network, a *Host) // after that
+		want  string
+		err   error
+	}{
+		"killed":        {end: func(_ *Network, a *Host) { a.Kill() }, want: "x"},
+		"crashed":       {end: func(_ *Network, a *Host) { a.Crash() }, err: syscall.ECONNRESET},
+		"broken":        {end: func(n *Network, _ *Host) { n.Break("a", "b") }, err: syscall.ECONNRESET},
+		"cut":           {fault: func(n *Network, _ *Host) { n.Cut("a", "b") }, err: os.ErrDeadlineExceeded},
+		"lossy":         {fault: func(n *Network, _ *Host) { n.Drop(0.5) }, want: "x", err: os.ErrDeadlineExceeded},
+		"given up":      {func(n *Network, _ *Host) { n.Cut("a", "b") }, healSoon, "", syscall.ECONNRESET},
+		"retransmitted": {func(n *Network, _ *Host) { n.BufferDuringCuts(true); n.Cut("a", "b") }, healSoon, "x", os.ErrDeadlineExceeded},
+	} {
+		synctest.Test(t, func(t *testing.T) {
+			n := New(1)
+			a := listen(t, n, "a")
+			l, _ := n.Boot("b").Listen(":1")
+			near, err := a.dial("b", 1)
+			if err != nil {
+				t.Fatal(err)
+			}
+			far, _ := l.Accept()
+			if tt.fault != nil {
+				tt.fault(n, a.Host)
+			}
+			near.Write([]byte("x"))
+			if tt.end != nil {
+				tt.end(n, a.Host)
+			}
+			far.SetDeadline(time.Now().Add(time.Hour))
+			if got, err := io.ReadAll(far); string(got) != tt.want || !errors.Is(err, tt.err) {
+				t.Errorf("%s: read %q, %v; want %q, %v", name, got, err, tt.want, tt.err)
+			}
+		})
+	}
 }
+
+func healSoon(n *Network, _ *Host) { time.AfterFunc(time.Second, n.Heal) }

@@ -19,6 +19,7 @@ import (
 	"nactor/internal/migrate/distro"
 	"nactor/internal/naming"
 	"nactor/internal/nodestate"
+	"nactor/internal/sys/network"
 	"nactor/internal/sys/wake"
 	"nactor/test/proctest"
 )
@@ -67,6 +68,7 @@ type Options struct {
 	LocalSwitches json.RawMessage        // node-local switches in its home; defaults to the group's
 	Auth          *Auth                  // nil disables authentication
 	HTTP          http.RoundTripper
+	Network       network.Network
 }
 
 // Node is a simulated Java node.
@@ -75,6 +77,7 @@ type Node struct {
 	Raft    *Raft
 
 	t       testing.TB
+	network network.Network
 	home    string
 	started time.Time
 	timing  Timing
@@ -146,10 +149,10 @@ func Start(t testing.TB, address string, members []string, o Options) *Node {
 		o.Raft = NewRaft()
 	}
 	ctx, cancel := context.WithCancel(context.Background())
-	transport := &http.Transport{MaxIdleConnsPerHost: 8}
+	transport := &http.Transport{DialContext: o.Network.DialFunc(), MaxIdleConnsPerHost: 8}
 	n := &Node{
 		Address: address, Raft: o.Raft, timing: o.Timing, auth: o.Auth, ctx: ctx, stop: cancel,
-		t: t, home: o.Home, started: time.Now(), quirks: o.Quirks,
+		t: t, network: o.Network, home: o.Home, started: time.Now(), quirks: o.Quirks,
 		client:   &distro.Client{HTTP: &http.Client{Transport: transport, Timeout: 2 * time.Second}},
 		services: map[naming.Key][]distro.Instance{}, dirty: map[naming.Key]struct{}{}, clusterMetadata: map[string]map[string]string{}, loaded: !o.WarmUp,
 		health: map[string]bool{},
@@ -157,7 +160,7 @@ func Start(t testing.TB, address string, members []string, o Options) *Node {
 	if s := o.Auth; s != nil {
 		n.client.IdentityKey, n.client.IdentityValue = s.IdentityKey, s.IdentityValue
 	}
-	raftLn, err := net.Listen("tcp", distro.MemberAt(address).RaftAddress())
+	raftLn, err := o.Network.Listen(distro.MemberAt(address).RaftAddress())
 	if err != nil {
 		t.Fatalf("start raft of a simulated Java node: %v", err)
 	}
@@ -191,7 +194,7 @@ func Start(t testing.TB, address string, members []string, o Options) *Node {
 		n.Raft.replayDeletions(snapshotSeq(o.Home))
 	}
 	loaded := o.Empty && wake.Sleep(ctx, n.timing.Load) == nil && n.load() // before it listens, like a real node
-	ln, err := net.Listen("tcp", address)
+	ln, err := o.Network.Listen(address)
 	if err != nil {
 		n.Stop()
 		t.Fatalf("start a simulated Java node: %v", err)

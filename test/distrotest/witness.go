@@ -28,7 +28,7 @@ func (n *Node) sendHeartbeats() {
 
 // appendEntries sends an AppendEntries with more fields to a peer: a raft address, or one with an index.
 func (n *Node) appendEntries(to string, more []byte) error {
-	conn, err := grpc.NewClient("passthrough:///"+strings.TrimSuffix(to, ":1"), grpc.WithTransportCredentials(insecure.NewCredentials()), grpc.WithNoProxy())
+	conn, err := grpc.NewClient("passthrough:///"+strings.TrimSuffix(to, ":1"), grpc.WithTransportCredentials(insecure.NewCredentials()), n.network.GRPC())
 	if err != nil {
 		return err
 	}

@@ -114,7 +114,7 @@ func (k *checker) checkAll() {
 			continue
 		}
 		for _, key := range k.keys {
-			k.checkList(n, key, n.views.View(key), "lists")
+			k.checkList(n, key, n.Views.View(key), "lists")
 		}
 		for _, c := range n.conns {
 			k.checkSubscriber(c)
@@ -124,7 +124,7 @@ func (k *checker) checkAll() {
 
 // memory returns nil for a node that is not judged, because it is unready, paused or about to resync.
 func (k *checker) memory(n *node) *memory {
-	if !n.serving.Load() || k.w.net.Paused(n.name) || n.clock.Stalled() > 0 {
+	if !n.serving() || k.w.net.Paused(n.name) || n.Services.Stalled() {
 		delete(k.memories, n)
 		return nil
 	}
@@ -192,7 +192,7 @@ func (k *checker) fail(s *sighting, c suspect, rule, format string, args ...any)
 	}
 	lines = append(lines, "nodes:")
 	for _, n := range k.w.all() {
-		lines = append(lines, fmt.Sprintf("  %s (ready: %v, owner: %s) %s", n.name, n.serving.Load(), n.services.Owner(s.key), render(n.views.View(s.key))))
+		lines = append(lines, fmt.Sprintf("  %s (ready: %v, owner: %s) %s", n.name, n.serving(), n.Services.Owner(s.key), render(n.Views.View(s.key))))
 	}
 	k.w.t.Errorf("%.3f s: %s", k.w.seconds(s.now), strings.Join(lines, "\n"))
 }

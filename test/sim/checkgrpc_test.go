@@ -227,7 +227,7 @@ func (s *sighting) lapsed(c *conn, t time.Time) bool {
 // checkSubscriber checks that the last push over a connection was the node's current list.
 func (k *checker) checkSubscriber(c *conn) {
 	for key, sub := range c.subs {
-		v := c.node.views.View(key)
+		v := c.node.Views.View(key)
 		switch {
 		case c.abandoned || v == sub.view || render(v) == render(sub.view):
 			sub.view, sub.staleSince = v, time.Time{}

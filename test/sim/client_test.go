@@ -99,7 +99,7 @@ func (c *client) update(edit func(*instanceState)) {
 // sendAny tries one node after another until one responds.
 func (c *client) sendAny(cmd func() naming.Command) (naming.Result, ack, error) {
 	err := errRefused
-	nodes := slices.DeleteFunc(c.w.serving(), func(n *node) bool { return c.only != "" && n.name != c.only })
+	nodes := slices.DeleteFunc(c.w.accepting(), func(n *node) bool { return c.only != "" && n.name != c.only })
 	for i, at := range c.rand.Perm(len(nodes)) {
 		if i == attempts {
 			break
@@ -121,7 +121,7 @@ func (c *client) sendAny(cmd func() naming.Command) (naming.Result, ack, error) 
 // request sends one command to one node.
 func (w *world) request(n *node, key naming.Key, cmd naming.Command) (r naming.Result, err error) {
 	err = w.call(n, func(ctx context.Context) (err error) {
-		r, err = n.services.Router.Do(ctx, key, cmd)
+		r, err = n.Services.Router.Do(ctx, key, cmd)
 		return err
 	})
 	return r, err
@@ -203,8 +203,8 @@ func (c *client) deregister(stop <-chan struct{}) {
 	time.Sleep(500 * time.Millisecond)
 	for {
 		listed := map[string]bool{}
-		for _, n := range c.w.serving() {
-			v := n.views.View(c.key)
+		for _, n := range c.w.accepting() {
+			v := n.Views.View(c.key)
 			listed[n.name] = v != nil && v.FindClient(c.ip, c.port, true) != nil
 		}
 		_, a, err := c.sendAny(func() naming.Command { return naming.Deregister{Addr: c.addr(), Ephemeral: true} })

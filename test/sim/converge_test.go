@@ -18,9 +18,9 @@ func (w *world) divergence(keys []naming.Key) string {
 		return "no node is serving"
 	}
 	for p := range naming.Partitions {
-		want := nodes[0].views.Checksum(p)
+		want := nodes[0].Views.Checksum(p)
 		for _, n := range nodes[1:] {
-			if n.views.Checksum(p) != want {
+			if n.Views.Checksum(p) != want {
 				return fmt.Sprintf("partition %d: %s", p, w.describePartition(nodes[0], n, p))
 			}
 		}
@@ -38,7 +38,7 @@ func (w *world) describePartition(a, b *node, p int) string {
 	keys := map[naming.Key]bool{}
 	text := ""
 	for _, n := range []*node{a, b} {
-		for _, v := range n.views.Partition(p) {
+		for _, v := range n.Views.Partition(p) {
 			keys[v.Key] = true
 		}
 	}
@@ -50,17 +50,17 @@ func (w *world) describePartition(a, b *node, p int) string {
 
 // hosts reports whether a service is active on a node.
 func (n *node) hosts(key naming.Key) bool {
-	_, matches := n.services.Host.List(key.String(), math.MaxInt)
+	_, matches := n.Services.Host.List(key.String(), math.MaxInt)
 	return slices.ContainsFunc(matches, func(a service.Activation) bool { return a.Identity == key.String() })
 }
 
 // describe describes a node's view of a service.
 func (n *node) describe(key naming.Key) string {
-	text := fmt.Sprintf("%s with ring %x: owner of %s is %s, ", n.name, n.members().Ring().ID()>>48, key.Name, n.services.Owner(key))
+	text := fmt.Sprintf("%s with ring %x: owner of %s is %s, ", n.name, n.members().Ring().ID()>>48, key.Name, n.Services.Owner(key))
 	if n.hosts(key) {
 		text += "active locally, "
 	}
-	v := n.views.View(key)
+	v := n.Views.View(key)
 	if v == nil {
 		return text + "no view"
 	}
@@ -82,8 +82,8 @@ func (w *world) checkActivations(key naming.Key) string {
 	}
 	var owner, instances = "", 0
 	for _, n := range w.serving() {
-		owner = n.services.Owner(key)
-		if v := n.views.View(key); v != nil {
+		owner = n.Services.Owner(key)
+		if v := n.Views.View(key); v != nil {
 			instances = len(v.Instances)
 		}
 	}

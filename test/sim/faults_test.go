@@ -49,7 +49,7 @@ func (w *world) others(name string) []string {
 func (w *world) restart(name string) {
 	w.recordEvent()
 	w.start(name)
-	w.within(30*time.Second, name+" is serving again", func() bool { return w.node(name).serving.Load() })
+	w.within(30*time.Second, name+" is serving again", func() bool { return w.node(name).serving() })
 	w.recordEvent()
 }
 

@@ -245,7 +245,7 @@ func (c *grpcClient) connect() {
 
 // redo sends what the connection does not have yet.
 func (c *grpcClient) redo(current *conn) {
-	if !current.node.reachable() || !current.node.serving.Load() {
+	if !current.node.reachable() || !current.node.serving() {
 		return
 	}
 	var missing []naming.Key

@@ -21,7 +21,6 @@ func onStage(t *testing.T, script func(*stage)) {
 	inWorld(t, 9, threeNodes, func(w *world) {
 		s := &stage{world: w, keys: keys(simServices), subscribers: map[string]*grpcClient{}, stop: make(chan struct{})}
 		defer close(s.stop)
-		w.stalls = true
 		w.startAll()
 		time.Sleep(time.Second)
 		check := newChecker(w, nil)
@@ -94,7 +93,7 @@ func TestMovedClientSurvivesHeal(t *testing.T) {
 // Two nodes that reach each other only through a third keep serving their clients.
 func TestFollowerLinkCut(t *testing.T) {
 	for name, ports := range map[string][]simnet.Port{
-		"all": {simnet.ActorPort, simnet.GossipPort}, "actor": {simnet.ActorPort}, "gossip": {simnet.GossipPort},
+		"all": allPorts, "actor": {simnet.ActorPort}, "gossip": {simnet.GossipPort},
 	} {
 		t.Run(name, func(t *testing.T) {
 			onStage(t, func(s *stage) {
@@ -173,7 +172,7 @@ func TestFrozenSubscriber(t *testing.T) {
 		s.resumeNode(s.node("c"))
 		s.subscribers["c"].setFrozen(false)
 		s.healAfter(time.Second)
-		s.within(mergeLimit, "c has rejoined", s.node("c").serving.Load)
+		s.within(mergeLimit, "c has rejoined", s.node("c").serving)
 		time.Sleep(mergeLimit)
 	})
 }

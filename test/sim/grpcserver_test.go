@@ -51,7 +51,7 @@ func (n *node) accept(client *grpcClient, number int) *conn {
 	n.w.model.Lock()
 	draining := n.draining
 	n.w.model.Unlock()
-	if draining || !n.serving.Load() || !n.reachable() {
+	if draining || !n.serving() || !n.reachable() {
 		return nil
 	}
 	c := &conn{
@@ -59,7 +59,7 @@ func (n *node) accept(client *grpcClient, number int) *conn {
 		heardAt: time.Now(), probedAt: never, resetAt: never, endedAt: never,
 	}
 	addr := netip.AddrPortFrom(netip.MustParseAddr(client.ip), uint16(40000+number))
-	c.handle = n.clients.Connect(naming.ConnectionInfo{ID: c.id, Addr: addr, Changed: c.push, Idle: c.idle})
+	c.handle = n.Clients.Connect(naming.ConnectionInfo{ID: c.id, Addr: addr, Changed: c.push, Idle: c.idle})
 	n.w.model.Lock()
 	defer n.w.model.Unlock()
 	n.conns = append(n.conns, c)
@@ -88,7 +88,7 @@ func (c *conn) execute(ctx context.Context, r *request) error {
 func (c *conn) noteTakeover(r *request) {
 	c.node.w.model.Lock()
 	defer c.node.w.model.Unlock()
-	v := c.node.views.View(c.client.key)
+	v := c.node.Views.View(c.client.key)
 	if v == nil || v.Publications.Find(c.id) != nil {
 		return
 	}
@@ -102,9 +102,9 @@ func (c *conn) noteTakeover(r *request) {
 
 // succeeds reports whether the connection's predecessor is known to be over.
 func (c *conn) succeeds() bool {
-	v := c.node.views.View(c.client.key)
+	v := c.node.Views.View(c.client.key)
 	return v == nil || !slices.ContainsFunc(v.Publications, func(p *naming.Publication) bool {
-		return p.Client.ID == c.predecessor && !p.Detached && c.node.views.ProcessAlive(p.Client.Node)
+		return p.Client.ID == c.predecessor && !p.Detached && c.node.Views.ProcessAlive(p.Client.Node)
 	})
 }
 
@@ -114,7 +114,7 @@ func (c *conn) subscribe(key naming.Key) {
 	c.subs[key] = &subscription{since: time.Now()}
 	c.node.w.model.Unlock()
 	c.handle.Subscribe(key, "")
-	if c.node.views.View(key) != nil {
+	if c.node.Views.View(key) != nil {
 		c.push(key, 1)
 	}
 }
@@ -125,7 +125,7 @@ func (c *conn) push(key naming.Key, _ int) {
 	w.model.Lock()
 	defer w.model.Unlock()
 	if sub := c.subs[key]; sub != nil {
-		sub.pushed, sub.view = true, c.node.views.View(key)
+		sub.pushed, sub.view = true, c.node.Views.View(key)
 		w.check.checkList(c.node, key, sub.view, "pushes to "+c.id)
 	}
 }
@@ -167,11 +167,17 @@ func (n *node) drainConnections() {
 	n.w.model.Lock()
 	n.draining = true
 	n.w.model.Unlock()
-	n.clients.DetachAll()
+	n.Clients.DetachAll()
 	n.resetConnections()
-	for end := time.Now().Add(drainTimeout); n.clients.Len() > 0 && time.Now().Before(end); {
+	for end := time.Now().Add(drainTimeout); n.connected() && time.Now().Before(end); {
 		time.Sleep(clientTick)
 	}
+}
+
+func (n *node) connected() bool {
+	n.w.model.Lock()
+	defer n.w.model.Unlock()
+	return len(n.conns) > 0
 }
 
 // monitor ejects unresponsive clients and sends the delayed pushes, until the process exits.

@@ -23,7 +23,7 @@ const (
 )
 
 // TestSimHistories checks that durable writes through different nodes are linearizable under
-// faults. The nodes use the real raft store.
+// faults.
 func TestSimHistories(t *testing.T) {
 	for i := range max(*seeds/4, 1) {
 		seed := *firstSeed + uint64(i)
@@ -38,7 +38,7 @@ func TestSimHistories(t *testing.T) {
 
 func (w *world) simHistories() {
 	w.maxSpan = 10 * time.Second // stale writes occur when a fault begins and ends
-	w.startOnRaft()
+	w.startAll()
 	load := historytest.NewLoad(durableAPI{w}, w.seed, w.began)
 	w.within(10*time.Second, "all nodes accept writes", func() bool { return load.Probe() == nil })
 	w.runUnderFaults(load)
@@ -94,9 +94,9 @@ func (d durableAPI) Write(node int, key historytest.Key, r historytest.Request) 
 	case historytest.Instance:
 		_, err = d.w.request(n, serviceKey(key.Service()), instanceCommand(key, r))
 	case historytest.Config:
-		err = d.w.call(n, func(ctx context.Context) error { return n.raft.writeConfig(ctx, key, r) })
+		err = d.w.call(n, func(ctx context.Context) error { return n.writeConfig(ctx, key, r) })
 	case historytest.Namespace:
-		err = d.w.call(n, func(ctx context.Context) error { return n.raft.writeNamespace(ctx, key, r) })
+		err = d.w.call(n, func(ctx context.Context) error { return n.writeNamespace(ctx, key, r) })
 	}
 	switch {
 	case err == nil:
@@ -127,28 +127,28 @@ func instanceCommand(key historytest.Key, r historytest.Request) naming.Command 
 	return naming.Register{Instance: in}
 }
 
-func (s *raftNode) writeConfig(ctx context.Context, key historytest.Key, r historytest.Request) error {
+func (n *node) writeConfig(ctx context.Context, key historytest.Key, r historytest.Request) error {
 	p := &configs.Publish{Name: configName(key), Content: strconv.Itoa(r.Value.N)}
 	switch r.Verb {
 	case historytest.Delete:
-		return s.configs.Remove(ctx, p.Name, configs.Author{})
+		return n.Configs.Remove(ctx, p.Name, configs.Author{})
 	case historytest.CAS:
 		p.CAS = configs.MD5(strconv.Itoa(r.From.N))
 	}
-	return s.configs.Publish(ctx, p)
+	return n.Configs.Publish(ctx, p)
 }
 
 var errExists = errors.New("the namespace exists")
 
-func (s *raftNode) writeNamespace(ctx context.Context, key historytest.Key, r historytest.Request) error {
+func (n *node) writeNamespace(ctx context.Context, key historytest.Key, r historytest.Request) error {
 	ns := naming.Namespace{ID: key.String(), Name: strconv.Itoa(r.Value.N)}
 	switch r.Verb {
 	case historytest.Delete:
-		return s.settings.RemoveNamespace(ctx, ns.ID)
+		return n.Switches.RemoveNamespace(ctx, ns.ID)
 	case historytest.Rename:
-		return s.settings.UpdateNamespace(ctx, ns)
+		return n.Switches.UpdateNamespace(ctx, ns)
 	}
-	created, err := s.settings.CreateNamespace(ctx, ns)
+	created, err := n.Switches.CreateNamespace(ctx, ns)
 	if err == nil && !created {
 		return errExists
 	}
@@ -158,6 +158,9 @@ func (s *raftNode) writeNamespace(ctx context.Context, key historytest.Key, r hi
 func (d durableAPI) Read(node int, key historytest.Key) (v historytest.Value, ok bool) {
 	n := d.w.node(d.w.names[node])
 	err := d.w.call(n, func(context.Context) (err error) {
+		if !n.serving() {
+			return errRefused
+		}
 		switch key.Kind {
 		case historytest.Instance:
 			if in := n.findInstance(serviceKey(key.Service()), key.IP(), false); in != nil {
@@ -165,11 +168,11 @@ func (d durableAPI) Read(node int, key historytest.Key) (v historytest.Value, ok
 			}
 		case historytest.Config:
 			var c *configs.Config
-			if c, err = n.raft.configs.Get(configName(key).Key, configs.Caller{}); c != nil {
+			if c, err = n.Configs.Get(configName(key).Key, configs.Caller{}); c != nil {
 				v.N, err = strconv.Atoi(c.Content)
 			}
 		case historytest.Namespace:
-			for _, ns := range n.raft.settings.Namespaces() {
+			for _, ns := range n.Switches.Namespaces() {
 				if ns.ID == key.String() {
 					v.N, err = strconv.Atoi(ns.Name)
 				}

@@ -10,7 +10,7 @@ import (
 // longFaults outlast the timeouts of ephemeral instances and of their tombstones. Only TestSim uses
 // them.
 var longFaults = []fault{
-	{"long link cut", func(w *world) string { return w.cutRandomLink(simnet.ActorPort, simnet.GossipPort) }},
+	{"long link cut", func(w *world) string { return w.cutRandomLink(allPorts...) }},
 	{"actor link cut", func(w *world) string { return w.cutRandomLink(simnet.ActorPort) }},
 	{"gossip link cut", func(w *world) string { return w.cutRandomLink(simnet.GossipPort) }},
 	{"actor port cut", func(w *world) string {
@@ -26,6 +26,8 @@ var longFaults = []fault{
 		return w.restartAll(w.rand.IntN(2) == 0, w.randDuration(time.Second, time.Minute), w.randDuration(0, 20*time.Second))
 	}},
 }
+
+var allPorts = []simnet.Port{simnet.ActorPort, simnet.GossipPort, simnet.RaftPort, simnet.HTTPPort}
 
 // firewall describes how traffic between two nodes is blocked.
 type firewall struct {

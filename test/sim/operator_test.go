@@ -75,7 +75,8 @@ func (o *operator) check() {
 			if listed := n.findInstance(id.key, id.ip, false) != nil; listed != exists {
 				o.w.trace("VIOLATION I4: %s lists persistent %s %s: %v, acknowledged: %v", n.name, id.key.Name, id.ip, listed, exists)
 				for _, n := range o.w.serving() {
-					o.w.trace("  %s; persisted: %v", n.describe(id.key), n.store.persistedIPs(id.key))
+					saved, _ := n.raft.Saved(id.key)
+					o.w.trace("  %s; persisted: %s", n.describe(id.key), render(saved.View(naming.V2)))
 				}
 				o.w.t.Logf("trace of the instance:\n%s", o.w.linesWith(id.key.Name+" "+id.ip))
 				o.w.t.Errorf("I4: %s lists persistent instance %s of %s: %v; want %v", n.name, id.ip, id.key.Name, listed, exists)

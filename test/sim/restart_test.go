@@ -1,8 +1,8 @@
 package sim
 
 import (
-	"bytes"
 	"fmt"
+	"os"
 	"slices"
 	"sync"
 	"testing"
@@ -11,33 +11,6 @@ import (
 	"nactor/cluster/simnet"
 	"nactor/internal/naming"
 )
-
-// saveSnapshot leaves what a log of every change would have left.
-func (n *node) saveSnapshot() {
-	var file bytes.Buffer
-	if err := n.services.WriteSnapshot(&file); err != nil {
-		n.w.t.Errorf("%s failed to write its snapshot: %v", n.name, err)
-	}
-	n.w.setSnapshot(n.name, file.Bytes())
-}
-
-func (w *world) setSnapshot(name string, file []byte) {
-	w.mu.Lock()
-	defer w.mu.Unlock()
-	w.snapshots[name] = file
-}
-
-func (n *node) restoreSnapshot() {
-	n.w.mu.Lock()
-	file := n.w.snapshots[n.name]
-	n.w.mu.Unlock()
-	if file == nil {
-		return
-	}
-	if _, err := n.services.ReadSnapshot(bytes.NewReader(file)); err != nil {
-		n.w.t.Errorf("%s failed to read its snapshot: %v", n.name, err)
-	}
-}
 
 // stopAll stops nodes at once, and begins an outage.
 func (w *world) stopAll(gracefully bool, names ...string) {
@@ -48,7 +21,7 @@ func (w *world) stopAll(gracefully bool, names ...string) {
 		if gracefully {
 			wg.Go(w.node(name).leave)
 		} else {
-			wg.Go(w.node(name).kill)
+			w.node(name).kill()
 		}
 	}
 	wg.Wait()
@@ -56,7 +29,7 @@ func (w *world) stopAll(gracefully bool, names ...string) {
 	w.begin(outage, "")
 }
 
-// endOutage is called when a node is about to serve.
+// endOutage is called when a node begins to serve.
 func (w *world) endOutage() {
 	if slices.ContainsFunc(w.disturbances(), func(d disturbance) bool { return d.kind == outage && d.to == never }) {
 		w.end()
@@ -106,7 +79,9 @@ func TestRestartIsInvisible(t *testing.T) {
 		"a long wait for the second node": func(s *stage) { s.restartAll(false, time.Second, 2*naming.ConnectionGrace) },
 		"a lost snapshot": func(s *stage) {
 			s.stopAll(false, s.names...)
-			s.setSnapshot("a", nil)
+			if err := os.Remove(s.node("a").dataFile("replica.log")); err != nil {
+				s.t.Fatal(err)
+			}
 			s.net.Block("b", "a", simnet.ActorPort, simnet.Discard) // gossip is faster than the first sync
 			time.AfterFunc(2500*time.Millisecond, s.net.Heal)
 			s.startApart(time.Second, "b", "a", "c")

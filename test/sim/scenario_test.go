@@ -52,7 +52,7 @@ func (w *world) register(n *node, key naming.Key, ip string) {
 
 // findInstance returns the instance that a node lists at an address, or nil.
 func (n *node) findInstance(key naming.Key, ip string, ephemeral bool) *naming.Instance {
-	if v := n.views.View(key); v != nil {
+	if v := n.Views.View(key); v != nil {
 		return v.FindClient(ip, 8080, ephemeral)
 	}
 	return nil
@@ -114,7 +114,7 @@ func TestOwnerDies(t *testing.T) {
 			w.within(failoverLimit-time.Since(killed), "writes recover at "+n.name, func() bool {
 				ctx, cancel := context.WithTimeout(context.Background(), 100*time.Millisecond)
 				defer cancel()
-				_, err := n.services.Router.Do(ctx, all[0], naming.Register{Instance: instance("10.1.0.2", true)})
+				_, err := n.Services.Router.Do(ctx, all[0], naming.Register{Instance: instance("10.1.0.2", true)})
 				return err == nil
 			})
 		}
@@ -292,9 +292,8 @@ func TestMoveRestartsHeartbeatTimeout(t *testing.T) {
 	})
 	t.Run("join", func(t *testing.T) {
 		inWorld(t, 5, threeNodes, func(w *world) {
-			w.start("a")
-			w.start("b")
-			w.within(10*time.Second, "two nodes are serving", func() bool { return len(w.serving()) == 2 })
+			w.startAll()
+			w.node("c").leave()
 			all := keys(50) // enough that some are sure to move
 			since := time.Now()
 			for _, key := range all {

@@ -10,6 +10,7 @@ import (
 	"time"
 
 	"nactor/internal/naming"
+	"nactor/internal/naming/switchover"
 )
 
 var (
@@ -18,6 +19,7 @@ var (
 	simFault  = flag.String("sim.faults", "", "only faults whose name contains this")
 	simRules  = flag.String("sim.rules", "", "only violations whose rule matches this regular expression, such as R1|returned")
 	simPlain  = flag.Bool("sim.plain", false, "2.x clients keep one address and send no batches, to isolate the effects of faults")
+	simTrace  = flag.Bool("sim.trace", false, "print the whole trace of a failed run")
 	simTime   = flag.Duration("sim.time", 5*time.Minute, "virtual time of one random run")
 )
 
@@ -26,7 +28,7 @@ const (
 	simClients     = 24
 	simGRPCClients = 18 // in half of the services
 
-	maxGoroutines = 300 // three idle nodes have about 100; each client and checker adds one
+	maxGoroutines = 400 // three idle nodes have about 300; each client and checker adds one
 )
 
 // TestSim runs clients against a cluster while injecting one random fault after another.
@@ -54,8 +56,13 @@ func (w *world) sim(d time.Duration) {
 	for i := range simClients {
 		clients = append(clients, w.newClient(i, keys[w.rand.IntN(len(keys))]))
 	}
-	w.stalls = true
+	if w.seed%2 == 0 {
+		w.settings = nil // the default, with double write
+	}
 	w.startAll()
+	w.within(upgradeLimit, "all nodes run as 2.0", func() bool {
+		return !slices.ContainsFunc(w.all(), func(n *node) bool { return n.Upgrade.Applied().Mode != switchover.V2 })
+	})
 	w.recordEvent()
 	quiet, stop := make(chan struct{}), make(chan struct{})
 	for _, c := range clients {

@@ -50,10 +50,10 @@ func TestSizes(t *testing.T) {
 
 			dead := names[size-1]
 			w.net.Pause(dead) // like a power failure: no messages, and its connections stay open
-			key := slices.IndexFunc(keys(1000), func(k naming.Key) bool { return w.node(dead).services.Owner(k) == dead })
+			key := slices.IndexFunc(keys(1000), func(k naming.Key) bool { return w.node(dead).Services.Owner(k) == dead })
 			orphan := keys(1000)[key]
 			takeover := w.within(time.Minute, "all nodes have reassigned the dead node's services", func() bool {
-				return !slices.ContainsFunc(w.serving(), func(n *node) bool { return n.name != dead && n.services.Owner(orphan) == dead })
+				return !slices.ContainsFunc(w.serving(), func(n *node) bool { return n.name != dead && n.Services.Owner(orphan) == dead })
 			})
 			if takeover > failoverLimit {
 				t.Errorf("%d nodes: failover took %v", size, takeover)

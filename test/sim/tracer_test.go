@@ -7,17 +7,21 @@ import (
 	"strings"
 )
 
-// tracer is a log handler that writes to the trace of a world.
-type tracer struct {
-	w    *world
-	name string
-}
+// log returns a logger that writes to the trace. An error fails the test.
+func (w *world) log(n *node) *slog.Logger { return slog.New(tracer{n}) }
+
+type tracer struct{ *node }
 
 // Enabled implements slog.Handler.
-func (t tracer) Enabled(context.Context, slog.Level) bool { return true }
+func (t tracer) Enabled(_ context.Context, level slog.Level) bool {
+	return level >= slog.LevelInfo && t.host.Alive()
+}
 
 // Handle implements slog.Handler.
 func (t tracer) Handle(_ context.Context, r slog.Record) error {
+	if strings.HasPrefix(r.Message, "health check changed") {
+		return nil // nothing listens at the persistent instances
+	}
 	var b strings.Builder
 	r.Attrs(func(a slog.Attr) bool {
 		fmt.Fprintf(&b, " %s=%v", a.Key, a.Value)

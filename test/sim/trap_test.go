@@ -46,7 +46,7 @@ func (n *node) onFaultPoint(point string) {
 	w := n.w
 	w.mu.Lock()
 	t := w.trap
-	if t == nil || t.point != point || !n.serving.Load() || n.ctx.Err() != nil {
+	if t == nil || t.point != point || !n.serving() || n.ctx.Err() != nil {
 		w.mu.Unlock()
 		return
 	}

@@ -3,6 +3,8 @@ package sim
 import (
 	"context"
 	"fmt"
+	"net/netip"
+	"strings"
 	"sync"
 	"time"
 
@@ -80,17 +82,45 @@ func (r *upgradeChecker) latest() decision {
 	return r.decisions[len(r.decisions)-1]
 }
 
-// checkDecision records a decision and checks it against the previous one and the membership.
-func (r *upgradeChecker) checkDecision(by *node, d document) {
-	r.mu.Lock()
-	defer r.mu.Unlock()
-	next, err := switchover.Decode(d.value)
+func (n *node) old() bool { return switchover.Is1X(n.version) }
+
+// watch makes a node report the decisions that it stores, and each change that readers can see. r may
+// be nil.
+func (r *upgradeChecker) watch(n *node) {
+	if r == nil {
+		return
+	}
+	n.raft.OnDocument(func(name string, value []byte, _ uint64) {
+		if name == upgrade.Document {
+			r.mu.Lock()
+			defer r.mu.Unlock()
+			r.checkDecision(n, value)
+		}
+	})
+	subscriber := n.Clients.Connect(naming.ConnectionInfo{
+		ID: "checker", Addr: netip.MustParseAddrPort("10.9.9.9:9999"), Changed: func(key naming.Key, _ int) { r.checkVisible(n, key) },
+	})
+	for key := range r.clients {
+		subscriber.Subscribe(key, "")
+	}
+}
+
+// checkDecision checks a decision in a node's store. It records a new one, and checks it against the
+// previous one and the membership. The caller holds the lock.
+func (r *upgradeChecker) checkDecision(by *node, value []byte) {
+	next, err := switchover.Decode(value)
 	if err != nil {
-		r.fail("%s wrote %q: %v", by.name, d.value, err)
+		r.fail("%s stores %q: %v", by.name, value, err)
 		return
 	}
 	last := r.decisions[len(r.decisions)-1]
-	r.w.trace("%s has decided: epoch %d, %v, double write %v: %s", by.name, next.Epoch, next.Mode, next.DoubleWrite, next.Cause)
+	if next.Epoch <= last.Epoch {
+		if first := r.decisions[next.Epoch].State; !next.Same(first) {
+			r.fail("upgrade: %s stores %+v, and another node %+v", by.name, next, first)
+		}
+		return
+	}
+	r.w.trace("%s stores the decision: epoch %d, %v, double write %v: %s", by.name, next.Epoch, next.Mode, next.DoubleWrite, next.Cause)
 	r.decisions = append(r.decisions, decision{next, time.Now()})
 	if next.Epoch != last.Epoch+1 {
 		r.fail("upgrade: epoch %d comes after %d", next.Epoch, last.Epoch)
@@ -138,23 +168,30 @@ func (r *upgradeChecker) run(stop <-chan struct{}) {
 	}
 }
 
-// checkAll checks the mode of every node.
+// checkAll checks the mode of every node. r may be nil.
 func (r *upgradeChecker) checkAll() {
+	if r == nil {
+		return
+	}
 	stable := r.w.stable()
 	r.mu.Lock()
 	defer r.mu.Unlock()
-	last := r.decisions[len(r.decisions)-1]
 	for _, n := range r.w.all() {
-		if n.decisionApplied.Load() && n.host.Alive() {
-			r.checkNode(n, last, stable)
+		if n.started.Load() && n.listening() || n.accepting() {
+			r.checkNode(n, stable)
 		}
 	}
 	r.checkMixedModes()
 }
 
 // checkNode checks one node against the decision.
-func (r *upgradeChecker) checkNode(n *node, last decision, stable bool) {
-	state := n.upgrade.Applied()
+func (r *upgradeChecker) checkNode(n *node, stable bool) {
+	state := n.Upgrade.Applied()
+	if state.Epoch >= uint64(len(r.decisions)) { // the node hears from its store before watch does
+		value, _, _ := n.raft.Document(upgrade.Document)
+		r.checkDecision(n, value)
+	}
+	last := r.decisions[len(r.decisions)-1]
 	switch {
 	case state.Epoch < r.reached[n.name]:
 		r.fail("I2: %s is at epoch %d, but was at %d before", n.name, state.Epoch, r.reached[n.name])
@@ -171,18 +208,18 @@ func (r *upgradeChecker) checkNode(n *node, last decision, stable bool) {
 		if r.applied[state.Epoch] == nil {
 			r.applied[state.Epoch] = map[*node]bool{}
 		}
-		if first := !r.applied[state.Epoch][n]; first && stable && n.serving.Load() && n.startedAt.Before(last.at) {
+		if first := !r.applied[state.Epoch][n]; first && stable && n.serving() && n.startedAt.Before(last.at) {
 			r.slowest = max(r.slowest, age)
 		}
 		r.applied[state.Epoch][n] = true
 	}
-	if !stable || !n.serving.Load() {
+	if !stable || !n.serving() {
 		return
 	}
 	if state.Epoch < last.Epoch && age > applyLimit+upgradeCheckInterval {
 		r.fail("I2: %s is still at epoch %d, %v after %d was decided", n.name, state.Epoch, age, last.Epoch)
 	}
-	if differing, _ := n.services.Host.Differing(); differing > 0 {
+	if differing, _ := n.Services.Host.Differing(); differing > 0 {
 		r.fail("I3: at %s %d services differ between the data models, although no manual repair was made", n.name, differing)
 	}
 	if n.old() && time.Since(n.startedAt) > detectionLimit && last.Mode == switchover.V2 {
@@ -196,7 +233,7 @@ func (r *upgradeChecker) checkMixedModes() {
 	mixedSince := map[[2]string]time.Time{}
 	for _, a := range r.w.serving() {
 		for _, b := range r.w.serving() {
-			if !a.old() || b.old() || b.upgrade.Applied().Mode != switchover.V2 || !r.w.net.Connected(a.name, b.name) {
+			if !a.old() || b.old() || b.Upgrade.Applied().Mode != switchover.V2 || !r.w.net.Connected(a.name, b.name) {
 				continue
 			}
 			pair := [2]string{a.name, b.name}
@@ -217,7 +254,7 @@ func (r *upgradeChecker) checkVisible(n *node, key naming.Key) {
 	if len(clients) == 0 {
 		return
 	}
-	v := n.views.View(key)
+	v := n.Views.View(key)
 	stable := r.w.stable()
 	r.mu.Lock()
 	defer r.mu.Unlock()
@@ -241,7 +278,7 @@ func (r *upgradeChecker) checkVisible(n *node, key naming.Key) {
 				what = "as missing"
 			}
 			r.fail("I5: %s shows %s %s, %v after its last beat at %s; mode %v, epoch %d", n.name, c.name, what, time.Since(beat.at), beat.node,
-				n.upgrade.Applied().Mode, n.upgrade.Applied().Epoch)
+				n.Upgrade.Applied().Mode, n.Upgrade.Applied().Epoch)
 		}
 	}
 }
@@ -263,19 +300,17 @@ func (r *upgradeChecker) unsettled(keys []naming.Key) string {
 	}
 	coordinators := 0
 	for _, n := range r.w.all() {
-		if !n.serving.Load() {
+		if !n.serving() {
 			return n.name + " is not serving"
 		}
-		if state := n.upgrade.Applied(); !state.Same(last.State) {
+		if state := n.Upgrade.Applied(); !state.Same(last.State) {
 			return fmt.Sprintf("%s is at epoch %d, not %d", n.name, state.Epoch, last.Epoch)
 		}
-		if n.placement.has(upgrade.Kind, upgrade.Identity) {
-			coordinators++
-		}
-		if got, want := n.services.Host.Layout(), r.layout(n, last.State); got != want {
+		coordinators += n.coordinators()
+		if got, want := n.Services.Host.Layout(), r.layout(n, last.State); got != want {
 			return fmt.Sprintf("the services of %s have layout %v, want %v", n.name, got, want)
 		}
-		if c := n.services.Census(nil); last.Closed() && c.V1.Services != 0 {
+		if c := n.Services.Census(nil); last.Closed() && c.V1.Services != 0 {
 			return fmt.Sprintf("%s: double write is closed, but the 1.x data model holds %+v", n.name, c.V1)
 		}
 		m := r.w.all()[0].members().Find(n.name)
@@ -287,6 +322,18 @@ func (r *upgradeChecker) unsettled(keys []naming.Key) string {
 		return fmt.Sprintf("%d coordinators", coordinators)
 	}
 	return r.checkExplanations(last)
+}
+
+// coordinators returns the number of the upgrade's coordinators that run on a node.
+func (n *node) coordinators() (count int) {
+	for _, actors := range n.Directory.Cluster.System().ProcessRegistry.LocalPIDs.LocalPIDs {
+		for _, id := range actors.Keys() {
+			if strings.HasPrefix(id, upgrade.Kind+":") {
+				count++
+			}
+		}
+	}
+	return count
 }
 
 // layout returns the layout that a node's services must have in state s.
@@ -313,7 +360,7 @@ func (r *upgradeChecker) checkExplanations(last decision) string {
 		phase = switchover.Done
 	}
 	for _, n := range r.w.all() {
-		e, err := n.upgrade.Explain(context.Background())
+		e, err := n.Upgrade.Explain(context.Background())
 		if err != nil {
 			return fmt.Sprintf("%s: Explain failed: %v", n.name, err)
 		}
@@ -331,7 +378,7 @@ func (r *upgradeChecker) checkExplanations(last decision) string {
 func (r *upgradeChecker) explain() string {
 	text := ""
 	for _, n := range r.w.serving() {
-		e, err := n.upgrade.Explain(context.Background())
+		e, err := n.Upgrade.Explain(context.Background())
 		text += fmt.Sprintf("%s: %s %q %v; ", n.name, e.Phase, e.WaitsFor, err)
 	}
 	return text

@@ -15,6 +15,9 @@ import (
 )
 
 const (
+	oldVersion = "1.4.2"
+	newVersion = "2.0.4"
+
 	upgradeServices = 8
 	upgradeClients  = 12
 
@@ -54,7 +57,7 @@ func (w *world) simUpgrade(withFaults bool) {
 	for i := range upgradeClients {
 		clients = append(clients, w.newClient(i, keys[w.rand.IntN(len(keys))]))
 	}
-	w.upgrades, w.stalls = true, true
+	w.settings = nil
 	for _, name := range w.names {
 		w.versions[name] = oldVersion
 	}
@@ -158,7 +161,7 @@ func (s *upgradeScenario) replace(name, version string) {
 	s.mu.Unlock()
 	s.start(name)
 	s.recordEvent()
-	s.within(30*time.Second, name+" serves as "+version, func() bool { return s.node(name).serving.Load() })
+	s.within(30*time.Second, name+" serves as "+version, func() bool { return s.node(name).serving() })
 	s.recordEvent()
 }
 
@@ -182,7 +185,7 @@ func (s *upgradeScenario) awaitMode(mode switchover.Mode, limit time.Duration) {
 	inMode := func() bool {
 		last := s.upgradeCheck.latest()
 		return last.Mode == mode && len(s.serving()) == len(s.names) && !slices.ContainsFunc(s.all(), func(n *node) bool {
-			return !n.upgrade.Applied().Same(last.State)
+			return !n.Upgrade.Applied().Same(last.State)
 		})
 	}
 	var t *trap
@@ -218,7 +221,7 @@ func (s *upgradeScenario) finishTrap(t *trap) {
 // expectCloseRejected checks that double write cannot be closed in a 1.X cluster.
 func (s *upgradeScenario) expectCloseRejected() {
 	n := s.node(s.anyNode())
-	err := n.upgrade.CloseDoubleWrite(context.Background())
+	err := n.Upgrade.CloseDoubleWrite(context.Background())
 	if kind := errdefs.KindOf(err); err == nil || kind != errdefs.KindInvalid && kind != errdefs.KindUnavailable {
 		s.t.Errorf("upgrade: closing double write in a 1.X cluster was not rejected: %v", err)
 	}
@@ -238,14 +241,14 @@ func (s *upgradeScenario) closeDoubleWrite() {
 		}
 		n := nodes[s.rand.IntN(len(nodes))]
 		ctx, cancel := context.WithTimeout(context.Background(), requestTimeout)
-		err := n.upgrade.CloseDoubleWrite(ctx)
+		err := n.Upgrade.CloseDoubleWrite(ctx)
 		cancel()
 		if t != nil && len(t.triggered) > 0 {
 			s.finishTrap(t)
 			t = nil
 		}
 		if err == nil && n.ctx.Err() == nil {
-			if !n.upgrade.Applied().Closed() {
+			if !n.Upgrade.Applied().Closed() {
 				s.t.Errorf("upgrade: %s has closed double write, but has not applied that", n.name)
 			}
 			break
@@ -272,8 +275,8 @@ func (s *upgradeScenario) expectJoinRejected() {
 	s.recordEvent()
 	s.versions[name] = oldVersion
 	n := s.start(name)
-	s.within(20*time.Second, name+" is rejected", func() bool { return n.startErr.Load() != nil || n.serving.Load() })
-	if n.serving.Load() {
+	s.within(20*time.Second, name+" is rejected", func() bool { return n.startErr.Load() != nil || n.serving() })
+	if n.serving() {
 		s.t.Errorf("upgrade: %s serves as %s after double write is closed", name, oldVersion)
 	}
 	s.kill(name)
@@ -281,6 +284,6 @@ func (s *upgradeScenario) expectJoinRejected() {
 	s.versions[name] = newVersion
 	s.mu.Unlock()
 	s.start(name)
-	s.within(30*time.Second, name+" is serving again", func() bool { return s.node(name).serving.Load() })
+	s.within(30*time.Second, name+" is serving again", func() bool { return s.node(name).serving() })
 	s.recordEvent()
 }

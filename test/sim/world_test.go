@@ -2,11 +2,11 @@ package sim
 
 import (
 	"cmp"
+	"context"
 	"fmt"
-	"io"
-	"log/slog"
 	"math/rand/v2"
 	"runtime"
+	"runtime/debug"
 	"slices"
 	"strings"
 	"sync"
@@ -16,40 +16,37 @@ import (
 
 	"nactor/cluster/simnet"
 	"nactor/internal/naming"
+	"nactor/internal/sys/wake"
 )
 
 // world is a cluster in virtual time.
 type world struct {
-	t       *testing.T
-	seed    uint64
-	rand    *rand.Rand // for the test script only; other goroutines have their own
-	clocks  *rand.Rand // for the nodes' clock skew
-	net     *simnet.Network
-	ledger  *ledger
-	raft    *raftWorld // nil if the nodes use the ledger
-	names   []string
-	minAcks int
-	began   time.Time
-	maxSpan time.Duration // caps random durations, such as those of faults; 0 for no cap
-
-	stalls bool // a pause stops the node's clock, so that it rejoins afterwards
+	t        *testing.T
+	seed     uint64
+	rand     *rand.Rand // for the test script only; other goroutines have their own
+	clocks   *rand.Rand // for the nodes' clock skew
+	net      *simnet.Network
+	names    []string
+	settings []string // of every node, as key=value
+	began    time.Time
+	maxSpan  time.Duration // caps random durations, such as those of faults; 0 for no cap
 
 	// model guards the 2.x clients, their connections and the checker. Only views are read while it
 	// is held, because any goroutine of a node may push.
 	model sync.Mutex
 	check *checker // nil unless clients are being checked
 
-	upgrades     bool              // nodes apply the cluster's decision; otherwise they run as 2.0
 	versions     map[string]string // by node; the default is newVersion
 	upgradeCheck *upgradeChecker   // nil without an upgrade
 
 	mu        sync.Mutex
 	nodes     map[string]*node
-	snapshots map[string][]byte // of the ephemeral instances, by node
+	latencies map[string]time.Duration // of the disks that are slow, by host
 	lines     []string
 	history   disturbances
 	trap      *trap
-	wg        sync.WaitGroup
+	wg        sync.WaitGroup // clients and checkers
+	processes sync.WaitGroup
 }
 
 // inWorld runs script in a world with the named hosts, none of them booted yet.
@@ -58,12 +55,21 @@ func inWorld(t *testing.T, seed uint64, names []string, script func(*world)) {
 	// reused. Two garbage collections empty a sync.Pool.
 	runtime.GC()
 	runtime.GC()
+	watchdog := time.AfterFunc(standstillLimit, standstill)
+	defer watchdog.Stop()
+	ticks := make(chan struct{})
+	defer close(ticks)
+	go func() {
+		for range ticks {
+			watchdog.Reset(standstillLimit)
+		}
+	}()
 	synctest.Test(t, func(t *testing.T) {
 		w := &world{
-			t: t, seed: seed, rand: rand.New(rand.NewPCG(seed, 1)), clocks: rand.New(rand.NewPCG(seed, 2)), net: simnet.New(seed), names: names, minAcks: 1,
-			began: time.Now(), nodes: map[string]*node{}, versions: map[string]string{}, snapshots: map[string][]byte{},
+			t: t, seed: seed, rand: rand.New(rand.NewPCG(seed, 1)), clocks: rand.New(rand.NewPCG(seed, 2)), net: simnet.New(seed), names: names,
+			began: time.Now(), nodes: map[string]*node{}, versions: map[string]string{}, latencies: map[string]time.Duration{},
+			settings: []string{"nacos.core.support.upgrade.from.1x=false"},
 		}
-		w.ledger = newLedger(w)
 		for _, name := range names {
 			w.net.IP(name)
 		}
@@ -73,8 +79,20 @@ func inWorld(t *testing.T, seed uint64, names []string, script func(*world)) {
 			}
 		}()
 		defer w.tearDown()
+		ctx, cancel := context.WithCancel(t.Context())
+		defer cancel()
+		go wake.Every(ctx, time.Second, func() { ticks <- struct{}{} })
 		script(w)
 	})
+}
+
+// standstillLimit is how much real time a second of virtual time may take.
+const standstillLimit = 20 * time.Second
+
+func standstill() {
+	debug.SetTraceback("all")
+	panic("virtual time stands still: look for a goroutine in the bubble that is not durably blocked. " +
+		"It probably waits for a mutex whose holder waits for the network or the disk")
 }
 
 // tearDown kills all processes and waits for sleeping goroutines to finish.
@@ -82,13 +100,15 @@ func (w *world) tearDown() {
 	w.net.Heal()
 	for _, n := range w.all() {
 		w.net.Resume(n.name)
-		n.kill()
+		n.die()
 	}
+	w.processes.Wait()
 	w.wg.Wait()
 	time.Sleep(time.Minute)
 }
 
 func (w *world) add(n *node) {
+	w.upgradeCheck.watch(n)
 	w.mu.Lock()
 	defer w.mu.Unlock()
 	w.nodes[n.name] = n
@@ -116,7 +136,12 @@ func (w *world) all() []*node {
 
 // serving returns the nodes that serve clients.
 func (w *world) serving() []*node {
-	return slices.DeleteFunc(w.all(), func(n *node) bool { return !n.serving.Load() })
+	return slices.DeleteFunc(w.all(), func(n *node) bool { return !n.serving() })
+}
+
+// accepting returns the nodes that accept writes.
+func (w *world) accepting() []*node {
+	return slices.DeleteFunc(w.all(), func(n *node) bool { return !n.accepting() })
 }
 
 // version returns the version that a node advertises when it next starts.
@@ -128,25 +153,10 @@ func (w *world) version(name string) string {
 
 // wallClock returns a node's wall clock time at startup, with a new random skew of up to a minute
 // in either direction.
-func (w *world) wallClock(name string) time.Time {
+func (w *world) wallClock() time.Time {
 	w.mu.Lock()
 	defer w.mu.Unlock()
 	return time.Now().Add(time.Duration(w.clocks.Int64N(int64(2*time.Minute))) - time.Minute)
-}
-
-// start boots a node and makes it ready in the background.
-func (w *world) start(name string) *node {
-	w.trace("start %s", name)
-	n := w.boot(name)
-	w.wg.Go(func() {
-		if err := n.becomeReady(); err == nil {
-			w.trace("%s is serving", name)
-		} else if n.ctx.Err() == nil {
-			w.trace("%s failed to start: %v", name, err)
-			n.startErr.Store(&err)
-		}
-	})
-	return n
 }
 
 // startAll starts all nodes and waits until they are serving.
@@ -163,21 +173,10 @@ func (w *world) kill(name string) {
 	w.node(name).kill()
 }
 
-// hasQuorum reports whether a node is connected to a majority of the nodes, counting itself.
-func (w *world) hasQuorum(name string) bool {
-	reachable := 0
-	for _, other := range w.names {
-		if other == name || w.net.Connected(name, other) {
-			reachable++
-		}
-	}
-	return 2*reachable > len(w.names)
-}
-
 // owner returns the serving node that considers itself the owner of a service, or nil.
 func (w *world) owner(key naming.Key) *node {
 	for _, n := range w.serving() {
-		if n.services.Owner(key) == n.name {
+		if n.Services.Owner(key) == n.name {
 			return n
 		}
 	}
@@ -199,7 +198,7 @@ func (w *world) within(limit time.Duration, what string, cond func() bool) time.
 
 // trace records an event for the failure report.
 func (w *world) trace(format string, args ...any) {
-	line := fmt.Sprintf("%10.3f ", w.seconds(time.Now())) + fmt.Sprintf(format, args...)
+	line := fmt.Sprintf("%10.3f ", w.seconds(time.Now())) + strings.Join(strings.Fields(fmt.Sprintf(format, args...)), " ")
 	w.mu.Lock()
 	defer w.mu.Unlock()
 	w.lines = append(w.lines, line)
@@ -237,10 +236,8 @@ func (w *world) report() {
 		first = len(lines)
 	}
 	from, to := max(0, first-eventsBefore), min(len(lines), first+eventsAfter)
+	if *simTrace {
+		from, to = 0, len(lines)
+	}
 	w.t.Logf("%d events, showing %d to %d:\n%s", len(lines), from, to, strings.Join(lines[from:to], "\n"))
 }
-
-func (w *world) discardLogger() *slog.Logger { return slog.New(slog.NewTextHandler(io.Discard, nil)) }
-
-// log returns a logger that writes to the trace.
-func (w *world) log(name string) *slog.Logger { return slog.New(tracer{w, name}) }

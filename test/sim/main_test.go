@@ -1,0 +1,22 @@
+package sim
+
+import (
+	"flag"
+	"os"
+	"runtime"
+	"runtime/debug"
+	"testing"
+
+	"github.com/valyala/fasthttp"
+)
+
+func TestMain(m *testing.M) {
+	// The first response starts the goroutine that keeps the Date header current. It never ends, so
+	// no world may own it.
+	_ = new(fasthttp.ResponseHeader).String()
+	debug.SetGCPercent(400) // a world is small, and makes much garbage
+	if flag.Parse(); testing.Short() {
+		runtime.GOMAXPROCS(1) // a third less CPU time; the full run has more interleavings
+	}
+	os.Exit(m.Run())
+}

@@ -1,0 +1,113 @@
+package sim
+
+import (
+	"bytes"
+	"crypto/rand"
+	"net/http"
+	"net/url"
+	"sync/atomic"
+	"testing"
+	"time"
+
+	"nactor/internal/nacosclient"
+	"nactor/internal/sys/network"
+	"nactor/test/distrotest"
+)
+
+// The other tests enter below the servers, which is cheaper and lets the checker see inside.
+
+// application is a machine whose requests take the network.
+type application struct {
+	w       *world
+	network network.Network
+}
+
+func (w *world) newApplication() application {
+	host := w.net.Boot("application")
+	w.t.Cleanup(host.Kill)
+	return application{w, host.Network()}
+}
+
+// at returns a client for one server.
+func (a application) at(name string) *nacosclient.Client {
+	transport := &http.Transport{DialContext: a.network.DialFunc(), DisableKeepAlives: true}
+	return nacosclient.New(a.w.address(name), nacosclient.Options{HTTP: &http.Client{Transport: transport}})
+}
+
+// register registers an instance of the service s0 over HTTP.
+func (a application) register(name, ip string) error {
+	_, err := a.at(name).Send(a.w.t.Context(), http.MethodPost, "/v1/ns/instance", url.Values{"serviceName": {"DEFAULT_GROUP@@s0"}, "ip": {ip}, "port": {"8080"}})
+	return err
+}
+
+// lists reports whether a server responds to a query with that instance.
+func (a application) lists(name, ip string) bool {
+	body, err := a.at(name).Get(a.w.t.Context(), "/v1/ns/instance/list", url.Values{"serviceName": {"DEFAULT_GROUP@@s0"}})
+	return err == nil && bytes.Contains(body, []byte(`"`+ip+`"`))
+}
+
+// With a cluster key, clients register over HTTP and are pushed over gRPC. A node that yields sends
+// its 2.x clients away, rejects queries and forwards registrations.
+func TestThroughServers(t *testing.T) {
+	inWorld(t, 1, threeNodes, func(w *world) {
+		w.settings = append(w.settings, "nactor.cluster.key="+rand.Text()+rand.Text())
+		w.startAll()
+		app := w.newApplication()
+		var pushed, reset atomic.Bool
+		conn, err := app.at("c").Dial(network.With(w.t.Context(), app.network), nacosclient.DialOptions{
+			OnPush: func(kind string, body []byte) {
+				pushed.CompareAndSwap(false, bytes.Contains(body, []byte("10.1.0.1")))
+				reset.CompareAndSwap(false, kind == "ConnectResetRequest")
+			},
+		})
+		if err != nil {
+			w.t.Fatal(err)
+		}
+		defer conn.Close()
+		subscribe := map[string]any{"serviceName": "s0", "groupName": "DEFAULT_GROUP", "subscribe": true}
+		if err := conn.Request("SubscribeServiceRequest", subscribe, nil); err != nil {
+			w.t.Fatal(err)
+		}
+		if err := app.register("a", "10.1.0.1"); err != nil {
+			w.t.Fatal(err)
+		}
+		w.within(visibilityLimit, "the subscriber at c is pushed", pushed.Load)
+
+		w.setDiskLatency("c", hangingWrite)
+		w.within(yieldLimit, "c resets its connection", reset.Load)
+		if err := app.register("c", "10.1.0.2"); err != nil {
+			w.t.Errorf("c does not forward a registration: %v", err)
+		}
+		w.within(visibilityLimit, "b lists what c has forwarded", func() bool { return app.lists("b", "10.1.0.2") })
+		if app.lists("c", "10.1.0.2") {
+			w.t.Error("c responds to a query while it yields")
+		}
+		w.setDiskLatency("c", 0)
+		w.within(yieldLimit, "c responds to queries again", func() bool { return app.lists("c", "10.1.0.2") })
+	})
+}
+
+// A node among Java nodes mirrors their instances, and passes registrations on to them.
+func TestAmongJavaNodes(t *testing.T) {
+	inWorld(t, 1, threeNodes, func(w *world) {
+		w.settings = nil
+		group := distrotest.NewRaft()
+		for _, name := range []string{"b", "c"} {
+			o := distrotest.Options{Network: w.net.Boot(name).Network(), Raft: group, Timing: distrotest.NoExpiry}
+			defer distrotest.Start(w.t, w.address(name), w.addresses(), o).Stop()
+		}
+		app := w.newApplication()
+		w.within(5*time.Second, "the Java nodes accept a registration", func() bool { return app.register("b", "10.1.0.1") == nil })
+		a := w.start("a")
+		w.within(15*time.Second, "a is serving", a.serving)
+		if !a.Directory.Java.Lead() || a.findInstance(serviceKey("s0"), "10.1.0.1", true) == nil {
+			w.t.Errorf("a is ready without the Java nodes' instance; they lead: %v", a.Directory.Java.Lead())
+		}
+		if err := app.register("a", "10.1.0.2"); err != nil {
+			w.t.Fatal(err)
+		}
+		w.within(visibilityLimit, "all nodes list it", func() bool {
+			return app.lists("a", "10.1.0.2") && app.lists("b", "10.1.0.2") && app.lists("c", "10.1.0.2")
+		})
+	})
+}
