@@ -118,3 +118,19 @@ func TestStalledDisks(t *testing.T) {
 		w.awaitProgress()
 	})
 }
+
+// A successor wins its first election, although its idle connections to the other voter are broken.
+func TestHandoverAfterBrokenConnections(t *testing.T) {
+	inWorld(t, 1, threeNodes, func(w *world) {
+		w.startAll()
+		for range 3 { // only nodes that have campaigned have such connections
+			leader := w.awaitProgress()
+			followers, term := w.others(leader), w.node(leader).raft.Status().Term
+			w.net.Break(followers[0], followers[1])
+			w.stallDisk(leader, hangingWrite, 0)
+			if now := w.node(followers[0]).raft.Status().Term; now != term+1 {
+				w.t.Errorf("the handover from %s took from term %d to %d", leader, term, now)
+			}
+		}
+	})
+}
