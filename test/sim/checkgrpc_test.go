@@ -182,12 +182,19 @@ func (s *sighting) required(c *grpcClient, newestListed int) *request {
 		if len(r.endpoints) == 0 || s.lapsed(r.conn, successor) {
 			return nil
 		}
-		if r.generation <= newestListed || r.acked != never && !s.faults.discarded(r.conn.node.name, r.acked) && !s.now.Before(s.faults.ackDue(r.conn.node.name, s.node.name, r.acked)) {
+		if r.generation <= newestListed && !s.undone(r) || r.acked != never && !s.faults.discarded(r.conn.node.name, r.acked) && !s.now.Before(s.faults.ackDue(r.conn.node.name, s.node.name, r.acked)) {
 			return r
 		}
 		next = r
 	}
 	return nil
+}
+
+// undone reports whether a request no longer counts, although it may have been listed: it has failed
+// because its node's actor port was cut, and its connection has ended.
+func (s *sighting) undone(r *request) bool {
+	cut := func(d disturbance) bool { return d.kind == portCut && d.node == r.conn.node.name && d.during(r.sent) }
+	return r.acked == never && r.conn.endedAt != never && slices.ContainsFunc(s.faults, cut)
 }
 
 // tookOver returns when a connection's first publication was acknowledged on the node's side.

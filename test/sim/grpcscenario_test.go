@@ -1,6 +1,7 @@
 package sim
 
 import (
+	"slices"
 	"testing"
 	"time"
 
@@ -203,4 +204,21 @@ func TestActorPortCut(t *testing.T) {
 			})
 		})
 	}
+}
+
+// A node whose actor port is cut can pass a request on, but gets no response. So the request is listed
+// although it fails. Once its connection has ended, the client's older one takes its place again, and
+// the client is never missing.
+func TestFailedRequestIsUndone(t *testing.T) {
+	onStage(t, func(s *stage) {
+		key := s.keys[slices.IndexFunc(s.keys, func(k naming.Key) bool { return s.owner(k).name == "a" })]
+		c := s.connect("c", key)
+		c.publish(onPorts(8080)...)
+		time.Sleep(2 * time.Second)
+		c.locked(func() { c.prefer, c.connectTime = "c", 4*time.Second })
+		c.reconnect(makeBeforeBreak)
+		time.Sleep(3800 * time.Millisecond) // until just before it connects
+		s.cutActorPort("c", firewall{[]simnet.Port{simnet.ActorPort}, simnet.Refuse, false}, 6500*time.Millisecond)
+		time.Sleep(mergeLimit)
+	})
 }
