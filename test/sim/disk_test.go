@@ -74,6 +74,8 @@ func (w *world) stallRandomDisk(latency time.Duration) string {
 func (w *world) stallDisk(name string, latency, span time.Duration) {
 	w.trace("the disk of %s takes %v for each write", name, latency)
 	w.setDiskLatency(name, latency)
+	w.recordEvent() // its services move away, and back
+	defer w.recordEvent()
 	defer w.setDiskLatency(name, 0)
 	time.Sleep(yieldLimit)
 	for _, n := range w.all() {

@@ -13,6 +13,7 @@ var longFaults = []fault{
 	{"long link cut", func(w *world) string { return w.cutRandomLink(allPorts...) }},
 	{"actor link cut", func(w *world) string { return w.cutRandomLink(simnet.ActorPort) }},
 	{"gossip link cut", func(w *world) string { return w.cutRandomLink(simnet.GossipPort) }},
+	{"raft link cut", func(w *world) string { return w.cutRandomLink(simnet.RaftPort) }},
 	{"actor port cut", func(w *world) string {
 		w.chooseBuffering()
 		return w.cutActorPort(w.anyNode(), w.randFirewall(simnet.ActorPort), w.randLongDuration())

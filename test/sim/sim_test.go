@@ -6,6 +6,7 @@ import (
 	"runtime"
 	"slices"
 	"strings"
+	"sync"
 	"testing"
 	"time"
 
@@ -65,6 +66,8 @@ func (w *world) sim(d time.Duration) {
 	})
 	w.recordEvent()
 	quiet, stop := make(chan struct{}), make(chan struct{})
+	quiesce := sync.OnceFunc(func() { close(quiet) })
+	defer quiesce()
 	for _, c := range clients {
 		w.wg.Go(func() { c.run(quiet, stop) })
 	}
@@ -83,7 +86,7 @@ func (w *world) sim(d time.Duration) {
 	w.wg.Go(func() { check.run(stop) })
 	defer close(stop)
 
-	candidates := slices.DeleteFunc(slices.Concat(faults, longFaults), func(f fault) bool { return !strings.Contains(f.name, *simFault) })
+	candidates := slices.DeleteFunc(slices.Concat(faults, longFaults, diskFaults), func(f fault) bool { return !strings.Contains(f.name, *simFault) })
 	end := time.Now().Add(d)
 	for n := 0; time.Now().Before(end); n++ {
 		time.Sleep(w.randDuration(5*time.Second, 45*time.Second))
@@ -92,7 +95,7 @@ func (w *world) sim(d time.Duration) {
 		w.trace("fault %d, %s: %s", n, f.name, f.run(w))
 	}
 	w.trace("no more faults or new writes")
-	close(quiet)
+	quiesce()
 	// Let the instances of dead clients expire.
 	time.Sleep(deadBeatLimit + time.Second)
 	<-operatorDone

@@ -6,6 +6,7 @@ import (
 	"fmt"
 	"runtime"
 	"slices"
+	"sync"
 	"testing"
 	"time"
 
@@ -70,11 +71,7 @@ func (w *world) simUpgrade(withFaults bool) {
 	w.recordEvent()
 	quiet, stop := make(chan struct{}), make(chan struct{})
 	defer close(stop)
-	quiesce := func() {
-		if !closed(quiet) {
-			close(quiet)
-		}
-	}
+	quiesce := sync.OnceFunc(func() { close(quiet) })
 	defer quiesce()
 	for _, c := range clients {
 		w.wg.Go(func() { c.run(quiet, stop) })
