@@ -133,7 +133,7 @@ conformance: ## test the HTTP API request by request, then with the official cli
 
 .PHONY: console
 console: ## test the web console in Chromium: workflows and accessibility
-	$(SUITE) ./test/console
+	$(SUITE) -parallel 3 ./test/console
 
 .PHONY: screenshots
 screenshots: ## save screenshots of all console pages and the main dialogs to target/screenshots

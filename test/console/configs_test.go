@@ -12,6 +12,7 @@ import (
 // release. Clients get each version. A server without the config module has
 // no menu entry for it.
 func TestConfigs(t *testing.T) {
+	t.Parallel()
 	b := startBrowser(t)
 	s := proctest.Start(t, t.TempDir())
 	p := b.open(s.Addr, "#/services")
@@ -135,6 +136,7 @@ func TestConfigs(t *testing.T) {
 // Several configs are cloned into another namespace, after a review of the conflicts, and then
 // deleted.
 func TestCloneAndDeleteConfigs(t *testing.T) {
+	t.Parallel()
 	b := startBrowser(t)
 	s := proctest.Start(t, t.TempDir())
 	mustSend(t, s.Addr, "POST", "/v1/console/namespaces?customNamespaceId=prod&namespaceName=Production")

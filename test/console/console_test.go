@@ -15,6 +15,7 @@ func TestMain(m *testing.M) { os.Exit(proctest.Run(m)) }
 
 // An operator finds a service, edits an instance and takes it offline, and clients stop seeing it.
 func TestServices(t *testing.T) {
+	t.Parallel()
 	b := startBrowser(t)
 	s := proctest.Start(t, t.TempDir())
 	disableHealthChecks(t, s.Addr)
@@ -61,6 +62,7 @@ func TestServices(t *testing.T) {
 // With authentication on, the first administrator is created with the server's setup code, logs in,
 // and lands on the page that was requested.
 func TestLogin(t *testing.T) {
+	t.Parallel()
 	b := startBrowser(t)
 	s := proctest.Start(t, t.TempDir(), "--set", "nacos.core.auth.enabled=true", "--set", "nacos.core.auth.plugin.nacos.token.secret.key="+tokenKey)
 	p := b.open(s.Addr, "#/services")
@@ -92,6 +94,7 @@ func TestLogin(t *testing.T) {
 // One form creates a user with read permission on one namespace. The page reports what that user is
 // denied.
 func TestAdministration(t *testing.T) {
+	t.Parallel()
 	b := startBrowser(t)
 	s := proctest.Start(t, t.TempDir(), "--set", "nacos.core.auth.enabled=true", "--set", "nacos.core.auth.plugin.nacos.token.secret.key="+tokenKey,
 		"--set", "nactor.auth.admin-password=correct horse")
@@ -163,6 +166,7 @@ const tokenKey = "dGhpcyBpcyBhIHRlc3Qga2V5IG9mIG1vcmUgdGhhbiAzMiBieXRlcw=="
 // Browsers do not treat a plain HTTP address on a network as a secure context. The console works
 // there, and explains what to do when an action needs an administrator.
 func TestPlainAddress(t *testing.T) {
+	t.Parallel()
 	b := startBrowser(t)
 	s := proctest.Start(t, t.TempDir())
 	p := b.open(strings.Replace(s.Addr, "127.0.0.1", "nactor.test", 1), "#/services")
@@ -188,6 +192,7 @@ func TestPlainAddress(t *testing.T) {
 
 // The server treats a request through a container's published port as remote, even from localhost.
 func TestPublishedPort(t *testing.T) {
+	t.Parallel()
 	b := startBrowser(t)
 	s := proctest.Start(t, t.TempDir())
 	port := httptest.NewServer(httputil.NewSingleHostReverseProxy(&url.URL{Scheme: "http", Host: s.Addr}))
@@ -201,6 +206,7 @@ func TestPublishedPort(t *testing.T) {
 
 // The overview lists problems and links to them, and the service list can be filtered by them.
 func TestOverviewWarnings(t *testing.T) {
+	t.Parallel()
 	b := startBrowser(t)
 	s := proctest.Start(t, t.TempDir())
 	disableHealthChecks(t, s.Addr)
@@ -234,6 +240,7 @@ func TestOverviewWarnings(t *testing.T) {
 // The page of a service with two clusters lists the instances of both. It takes several offline at
 // once, edits a cluster's health check, and shows client examples.
 func TestClusters(t *testing.T) {
+	t.Parallel()
 	b := startBrowser(t)
 	s := proctest.Start(t, t.TempDir())
 	disableHealthChecks(t, s.Addr)

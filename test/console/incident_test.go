@@ -46,6 +46,7 @@ func awaitContent(t *testing.T, addr, want string) {
 // An operator finds a bad change that was made on another node, and rolls it back. A fix that is
 // published while the dialog is open is not overwritten unseen.
 func TestIncident(t *testing.T) {
+	t.Parallel()
 	b := startBrowser(t)
 	nodes := proctest.StartAll(t, proctest.Cluster(t, 2))
 	addr := nodes[0].Addr
@@ -109,6 +110,7 @@ func TestIncident(t *testing.T) {
 
 // Two users edit one config. Edits survive a reload, and line endings survive the editor.
 func TestEditor(t *testing.T) {
+	t.Parallel()
 	b := startBrowser(t)
 	s := proctest.Start(t, t.TempDir())
 	crlf := func(text string) string { return strings.ReplaceAll(text, "\n", "\r\n") }
@@ -152,6 +154,7 @@ func TestEditor(t *testing.T) {
 
 // An unhealthy instance shows its last check, also on a node that does not own the service.
 func TestUnhealthyReason(t *testing.T) {
+	t.Parallel()
 	b := startBrowser(t)
 	specs := proctest.Cluster(t, 2)
 	for i := range specs {
@@ -174,6 +177,7 @@ func TestUnhealthyReason(t *testing.T) {
 
 // The history marks a gray release, restores it for its clients only, and restores a description.
 func TestGrayHistory(t *testing.T) {
+	t.Parallel()
 	b := startBrowser(t)
 	s := proctest.Start(t, t.TempDir())
 	mustSend(t, s.Addr, "POST", ordersConfig+"&content=one&desc=first-description")

@@ -153,6 +153,7 @@ func (p *page) follow(label, text string) {
 }
 
 func TestOIDC(t *testing.T) {
+	t.Parallel()
 	b := startBrowser(t)
 	s := startSSO(t)
 	const button = "Log in with SSO"

@@ -37,6 +37,7 @@ func (a account) awaitChange(ip, dataID, content string) error {
 // A config kills all instances of a service. A reader sees that on the overview of any node, with the
 // consumers and the diff, also after the loss of a node. The time is logged, because machines differ.
 func TestOutage(t *testing.T) {
+	t.Parallel()
 	size, services := 3, 2000
 	if testing.Short() {
 		size, services = 1, 0

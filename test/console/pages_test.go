@@ -219,6 +219,7 @@ func (p *page) checkDialogs(tc pageCase) {
 
 // Each page loads, is accessible and fits the screen. Its buttons work.
 func TestPages(t *testing.T) {
+	t.Parallel()
 	b := startBrowser(t)
 	script := readAxe(t)
 	addr, pages := startShop(t)

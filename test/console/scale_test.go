@@ -11,6 +11,7 @@ import (
 // Measures page load times with 10,000 services of 10 instances each and 10,000 configs. The times
 // are logged, not asserted, because machines differ.
 func TestManyServices(t *testing.T) {
+	t.Parallel()
 	proctest.Long(t)
 	const services = 10_000
 	b := startBrowser(t)

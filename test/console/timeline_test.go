@@ -62,6 +62,7 @@ func (p *page) waitForNoText(text string) {
 
 // A user who may only read finds out why a service is gone, and which change came just before.
 func TestTimeline(t *testing.T) {
+	t.Parallel()
 	b := startBrowser(t)
 	s := proctest.Start(t, t.TempDir(), withAuth...)
 	admin := logIn(t, s.Addr, "nacos")

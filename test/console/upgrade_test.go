@@ -15,6 +15,7 @@ import (
 // An operator watches three nodes upgrade from 1.X to 2.0, downgrade and upgrade again, and then
 // closes double write. The page recovers by itself when its own node is replaced.
 func TestUpgrade(t *testing.T) {
+	t.Parallel()
 	proctest.Long(t)
 	b := startBrowser(t)
 	specs := proctest.Cluster(t, 3)
@@ -84,6 +85,7 @@ func TestUpgrade(t *testing.T) {
 
 // Each node gets commands for its own home, and only a Java node is replaced by upgrade replace.
 func TestUpgradeCommands(t *testing.T) {
+	t.Parallel()
 	b := startBrowser(t)
 	specs := proctest.Cluster(t, 3)
 	for i := range specs {
