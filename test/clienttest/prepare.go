@@ -1,7 +1,10 @@
 package clienttest
 
 import (
+	"errors"
 	"fmt"
+	"hash/crc32"
+	"io/fs"
 	"os"
 	"os/exec"
 	"path/filepath"
@@ -191,21 +194,46 @@ func (b builder) python() ([]string, error) {
 // maven serializes builds: concurrent downloads corrupt Maven's local repository.
 var maven sync.Mutex
 
+// java builds each version of the SDK and of the runner once, in a directory of its own, so that jars of
+// two versions never share a class path.
 func (b builder) java() ([]string, error) {
-	// Each version gets a clean directory, so that jars of two versions never share a class path.
-	dir := filepath.Join(b.out, "java-"+b.version)
-	if err := os.CopyFS(dir, os.DirFS(b.sourcePath("java"))); err != nil {
+	pom, pomErr := os.ReadFile(b.sourcePath("java", "pom.xml"))
+	code, codeErr := os.ReadFile(b.sourcePath("java", "src", "main", "java", "Runner.java"))
+	cache, err := cacheDir(fmt.Sprintf("java-%s-%x", b.version, crc32.ChecksumIEEE(slices.Concat(pom, code))))
+	if err := errors.Join(pomErr, codeErr, err); err != nil {
 		return nil, err
+	}
+	target := filepath.Join(cache, "target")
+	if _, err := os.Stat(target); err != nil {
+		if err := b.buildJava(target); err != nil {
+			return nil, err
+		}
+	}
+	classes := filepath.Join(target, "runner.jar") + ":" + filepath.Join(target, "dependency", "*")
+	home := filepath.Join(b.out, "java-"+b.version)
+	return []string{"java", "-Xmx128m", "-XX:+UseSerialGC", "-XX:TieredStopAtLevel=1", "-Duser.home=" + home, "-DJM.LOG.PATH=" + home, "-DJM.SNAPSHOT.PATH=" + home,
+		"-Dcom.alibaba.nacos.naming.cache.dir=" + home, "-cp", classes, "Runner"}, nil
+}
+
+// buildJava creates target by a rename, so that it is complete if it exists.
+func (b builder) buildJava(target string) error {
+	dir, err := os.MkdirTemp(filepath.Dir(target), "build")
+	if err != nil {
+		return err
+	}
+	defer os.RemoveAll(dir)
+	if err := os.CopyFS(dir, os.DirFS(b.sourcePath("java"))); err != nil {
+		return err
 	}
 	maven.Lock()
 	defer maven.Unlock()
 	if err := run(dir, "mvn", "-q", "-B", "-Dnacos.client.version="+b.version, "package", "dependency:copy-dependencies"); err != nil {
-		return nil, err
+		return err
 	}
-	classes := filepath.Join(dir, "target", "runner.jar") + ":" + filepath.Join(dir, "target", "dependency", "*")
-	home := filepath.Join(dir, "home")
-	return []string{"java", "-Xmx128m", "-XX:+UseSerialGC", "-XX:TieredStopAtLevel=1", "-Duser.home=" + home, "-DJM.LOG.PATH=" + home, "-DJM.SNAPSHOT.PATH=" + home,
-		"-Dcom.alibaba.nacos.naming.cache.dir=" + home, "-cp", classes, "Runner"}, nil
+	if err := os.Rename(filepath.Join(dir, "target"), target); !errors.Is(err, fs.ErrExist) { // another suite was faster
+		return err
+	}
+	return nil
 }
 
 // rust/Cargo.lock pins the version. The first build takes minutes.
