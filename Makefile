@@ -92,12 +92,14 @@ manifest: ## regenerate deploy/kubernetes/nactor.yaml from the Helm chart (needs
 vulncheck: ## check the binaries for known vulnerabilities (queries the Go vulnerability database)
 	go run golang.org/x/vuln/cmd/govulncheck@v1.11.0 ./cmd/nactor ./cmd/nactor-bench
 
-# These take minutes with the race detector, so make ci runs them only without it.
-SLOW_WITH_RACE := TestSwitchModel|TestBadInputEverywhere|TestOpenAPI|TestArchiveBombs
+# make ci runs these packages and tests only without the race detector, which makes them slow and has little to find there.
+SEQUENTIAL := bench|docs|test|cmd/nactor|http/console|internal/(settings|rollout|naming/.*|migrate/bridge/services)|persistence/(file|records)
+SLOW_WITH_RACE := SwitchModel|BadInputEverywhere|OpenAPI|ArchiveBombs|Access|EveryWriteIsAudited|NamespaceIsolation|PostgreSQL|MySQLSettings|MySQLWithoutCommonCipher|ClusterLargestConfig|MassOutageIsBounded|InboundTrackerFollowsEveryStream
 
 .PHONY: race
 race: ## run the unit tests with the race detector (needs gcc)
-	CGO_ENABLED=1 $(GOTEST) -race $(SHORT) $(if $(SHORT),-skip '^($(SLOW_WITH_RACE))$$') -p 4 -timeout 20m $(UNITS)
+	CGO_ENABLED=1 $(GOTEST) -race $(SHORT) $(if $(SHORT),-skip '^Test($(SLOW_WITH_RACE))$$') -p 4 -timeout 20m \
+		$$(echo "$(UNITS)" $(if $(SHORT),| grep -vE '^nactor/($(SEQUENTIAL))$$'))
 
 .PHONY: sim
 sim: ## simulate clusters in virtual time with random faults: SEEDS runs, starting at SEED
