@@ -55,8 +55,10 @@ type node struct {
 	exitedAt time.Time
 }
 
-// stopTimeout is that of nactor server.
-const stopTimeout = 30 * time.Second
+const (
+	stopTimeout       = 30 * time.Second // as in nactor server
+	snapshotThreshold = 64               // so that a node that was down sometimes needs a snapshot
+)
 
 // start starts a process on a host, and returns once it listens. It becomes ready in the background.
 func (w *world) start(name string) *node {
@@ -111,7 +113,7 @@ func (n *node) settings() *settings.Config {
 		Home: n.home, Mode: "cluster", Storage: "embedded", Members: strings.Join(n.w.addresses(), ","), AsVersion: n.version, Environ: []string{},
 		Set: append([]string{
 			"nacos.inetutils.ip-address=" + n.host.IP(),
-			"nactor.store.snapshot-threshold=256", // a node that was down sometimes needs a snapshot
+			fmt.Sprint("nactor.store.snapshot-threshold=", snapshotThreshold),
 		}, n.w.settings...),
 	})
 	if err != nil {

@@ -10,6 +10,7 @@ import (
 
 	"nactor/cluster/simnet"
 	"nactor/internal/naming"
+	"nactor/persistence/records"
 )
 
 // stopAll stops nodes at once, and begins an outage.
@@ -121,5 +122,29 @@ func TestOldSnapshotIsDiscarded(t *testing.T) {
 		time.Sleep(2 * tombstoneOutlived)
 		s.restart("c")
 		time.Sleep(mergeLimit)
+	})
+}
+
+// A node that lacks more entries than the others have kept gets a snapshot, and lists its instances.
+func TestCatchUpFromSnapshot(t *testing.T) {
+	inWorld(t, 1, threeNodes, func(w *world) {
+		w.startAll()
+		w.kill("c")
+		all := keys(2 * snapshotThreshold)
+		w.awaitRing("a", "a", "b")
+		w.within(5*time.Second, "the store has a leader", func() bool { return records.Barrier(w.t.Context(), w.node("a").raft) == nil })
+		for _, key := range all {
+			w.must(w.node("a"), key, naming.Register{Instance: instance("10.1.0.1", false)})
+		}
+		time.Sleep(40 * time.Second) // raft checks the length of its log at least that often
+		w.restart("c")
+		for _, key := range all {
+			if w.node("c").findInstance(key, "10.1.0.1", false) == nil {
+				w.t.Fatalf("c is ready without the instance of %s", key.Name)
+			}
+		}
+		if w.linesWith("c INFO raft: Installed remote snapshot") == "" {
+			w.t.Error("c has not needed a snapshot")
+		}
 	})
 }
