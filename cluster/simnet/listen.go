@@ -7,13 +7,12 @@ import (
 	"os"
 	"syscall"
 	"time"
-
-	"nactor/internal/sys/wake"
 )
 
 const (
-	backlog    = 256
-	synTimeout = time.Second // until a SYN is sent again; it doubles each time
+	backlog = 256
+	// A SYN is sent again after synTimeout, which doubles up to lastSynTimeout.
+	synTimeout, lastSynTimeout = time.Second, 32 * time.Second
 )
 
 type listener struct {
@@ -77,12 +76,17 @@ func (h *Host) DialContext(ctx context.Context, _, addr string) (net.Conn, error
 	wait := 2 * h.net.latency()
 	h.net.mu.Unlock()
 	for retry := synTimeout; err == nil; wait, retry = retry, 2*retry {
-		if wake.Sleep(ctx, wait) != nil {
+		select {
+		case <-time.After(wait):
+			var c *conn
+			if c, err = h.connect(to); c != nil {
+				return c, nil
+			}
+		case <-ctx.Done():
 			err = os.ErrDeadlineExceeded
-		} else if c, refused := h.connect(to); c != nil {
-			return c, nil
-		} else {
-			err = refused
+		}
+		if err == nil && retry > lastSynTimeout {
+			err = syscall.ETIMEDOUT
 		}
 	}
 	return nil, &net.OpError{Op: "dial", Net: "tcp", Addr: net.TCPAddrFromAddrPort(to), Err: err}
