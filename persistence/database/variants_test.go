@@ -197,7 +197,7 @@ func TestMySQLSettings(t *testing.T) {
 // Without a common cipher suite, optional TLS falls back to plaintext, and required TLS fails.
 func TestMySQLWithoutCommonCipher(t *testing.T) {
 	t.Parallel()
-	d := startWithCiphers(t, "AES256-SHA256").Create(t, "dhe")
+	d := startWithCiphers(t, "ECDHE-ECDSA-AES128-GCM-SHA256").Create(t, "ciphers") // which does not suit the RSA certificate
 	o := options(t, d)
 	o.Servers[0] = d.DSN() + "?tls=preferred"
 	if log := startupLog(t, o); !strings.Contains(log, "connecting without TLS") {

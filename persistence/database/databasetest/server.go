@@ -55,7 +55,7 @@ func Start(t testing.TB, platform string, args ...string) *Server {
 	t.Cleanup(func() { os.RemoveAll(s.dir) })
 	port := proctest.FreePort(t)
 	s.Addr = fmt.Sprintf("127.0.0.1:%d", port)
-	if err := s.install(install, port); err != nil {
+	if err := s.install(install, port, args); err != nil {
 		t.Fatalf("install a database server in %s: %v", s.dir, err)
 	}
 	s.args = append(s.args, args...)
@@ -92,7 +92,7 @@ func (s *Server) find() (binaries [2]string, err error) {
 
 // install initializes the server's data directory. Commits survive a crash of the process, but not
 // of the machine.
-func (s *Server) install(binaries [2]string, port int) error {
+func (s *Server) install(binaries [2]string, port int, args []string) error {
 	data := filepath.Join(s.dir, "data")
 	// At startup, a server deletes the temporary tables in its tmpdir, even those of other servers.
 	fast := []string{"--tmpdir=" + s.dir, "--innodb-flush-method=nosync", "--innodb-doublewrite=0", "--innodb-buffer-pool-size=32M", "--innodb-log-file-size=16M", "--aria-log-file-size=8M"}
@@ -103,7 +103,7 @@ func (s *Server) install(binaries [2]string, port int) error {
 	}, fast...)
 	if s.Platform == MySQL && os.Getenv(mysqlEnv) != "" {
 		common := []string{binaries[1], "--no-defaults", "--datadir=" + data, "--tmpdir=" + s.dir, "--innodb-flush-method=nosync", "--skip-log-bin"}
-		setup = slices.Concat(common, []string{"--initialize-insecure"})
+		setup = slices.Concat(common, args, []string{"--initialize-insecure"}) // some settings cannot change later
 		s.args = slices.Concat(common, []string{"--bind-address=127.0.0.1", fmt.Sprintf("--port=%d", port), "--socket=" + filepath.Join(s.dir, "socket"),
 			"--innodb-flush-log-at-trx-commit=2", "--mysqlx=off", "--performance-schema=off"})
 	}
