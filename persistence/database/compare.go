@@ -212,6 +212,11 @@ func (m *primary) servedRows(ctx context.Context, t *configTable) iter.Seq2[[]ro
 			served = append(served, r)
 		}
 		slices.SortFunc(served, func(a, b rowSummary) int { return cmp.Compare(a.id, b.id) })
+		for _, r := range served {
+			if r.doubt == hidden && !isMarker(r.marker) {
+				m.unmarked[t] = append(m.unmarked[t], r.id)
+			}
+		}
 		yield(served, nil)
 	}
 }

@@ -164,6 +164,11 @@ func (q session) lockConfigs(names []configs.Name) (map[configs.Name]*configs.Co
 
 // apply writes changes to the tables the way Java nodes do.
 func (q session) apply(changes configs.Changes, current map[configs.Name]*configs.Config) error {
+	if slices.ContainsFunc(changes.Remove, func(n configs.Name) bool { return n.Namespace == "" && current[n] != nil }) {
+		if err := q.markHidden(); err != nil {
+			return err
+		}
+	}
 	for _, n := range changes.Remove {
 		names := []configs.Name{n}
 		if current[n] == nil && n.Namespace == "" && q.publicOnly { // spare the hidden rows

@@ -26,10 +26,13 @@ type tenancy struct {
 	// A full comparison sets these, because only the rows reveal them.
 	migrated bool // a row has Nacos's marker
 	nacos3   bool // Nacos 3 uses the database, so every config needs a row under "public"
+
+	unmarked map[*configTable][]any // the ids of rows that are hidden only because other rows have Nacos's marker
 }
 
 // detectTenancy infers the tenancy from the public namespace's rows in config_info.
 func (m *primary) detectTenancy(rows []rowSummary) {
+	m.unmarked = map[*configTable][]any{}
 	since25 := m.columns.has(grayTable.name)
 	m.migrated = since25 && slices.ContainsFunc(rows, func(r rowSummary) bool { return r.marker == nacosMarker })
 	usesEmpty := slices.ContainsFunc(rows, func(r rowSummary) bool { return !r.public && !isMarker(r.marker) })
@@ -97,6 +100,20 @@ func (m *primary) choose(rows []rowSummary) (rowSummary, doubt) {
 		return served, undecided
 	}
 	return served, shadowed
+}
+
+// markHidden marks the hidden rows as duplicates. Otherwise, deleting the last marked config would
+// revive all those that Nacos 3 has deleted.
+func (q session) markHidden() error {
+	for _, t := range q.configTables {
+		for chunk := range slices.Chunk(q.unmarked[t], batchKeys) {
+			where := "id IN (" + placeholders(len(chunk)) + ") AND COALESCE(src_user, '') <> '" + nacosMarker + "'"
+			if _, err := q.update(t.name, []field{{"src_user", nacosMarker}}, where, chunk...); err != nil {
+				return err
+			}
+		}
+	}
+	return nil
 }
 
 // groupRows returns the rows of each config.

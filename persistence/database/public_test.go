@@ -141,6 +141,24 @@ func testPublicWrites(t *testing.T, server *databasetest.Server) {
 	rows("deleted", "again", "2")
 }
 
+// testStaysHidden checks that deleting the last marked config revives nothing that Nacos 3 has deleted.
+func testStaysHidden(t *testing.T, server *databasetest.Server) {
+	d := createTables(t, server, "stays_hidden")
+	addRow(t, d, "deleted", "", "ann", 2020)
+	addRow(t, d, "marked", "", "ann", 2020)
+	addRow(t, d, "marked", "public", nacosMarker, 2021)
+	o := options(t, d)
+	o.PublicOnly = true
+	s, stop := open(t, o)
+	defer stop()
+	change(t, s, name("marked"), func(current *configs.Config) (configs.Changes, error) {
+		return configs.Remove(name("marked"), current, 1, configs.Author{}), nil
+	})
+	if err := s.Reload(t.Context()); err != nil || served(t, s) != "" || named(s.Notes(), "hidden") != "deleted" {
+		t.Errorf("served %s; %+v, %v", served(t, s), s.Notes(), err)
+	}
+}
+
 // testRepairs checks the PostgreSQL tables against Nacos 3.3, which requires a tenant_id that is never
 // NULL, and writes timestamps to tenant_info where earlier versions write milliseconds.
 func testRepairs(t *testing.T, server *databasetest.Server) {

@@ -36,7 +36,8 @@ func testPlatform(t *testing.T, platform string) {
 		for name, test := range map[string]func(*testing.T, *databasetest.Server){
 			"primary keys":   testPrimaryKeys,
 			"configurations": testConfigurations, "open errors": testOpenErrors, "nacos": testNacos, "gray": testGray, "recorded": testRecorded, "clock": testClock, "many rows": testManyRows,
-			"public rows": testPublicRows, "public writes": testPublicWrites, "Nacos 3.3": testNacos33, "repairs": testRepairs,
+			"public rows": testPublicRows, "public writes": testPublicWrites, "stays hidden": testStaysHidden,
+			"Nacos 3.3": testNacos33, "repairs": testRepairs,
 			"polling": testPolling, "late entry": testLateEntry, "administrators": testAdministrators, "bindings": testBindings,
 			"irregular rows": testIrregularRows, "optional tables": testOptionalTables, "PostgreSQL settings": testPostgreSQLSettings,
 			"restore": testRestore, "rewind": testRewind, "vanished": testVanished, "users vanished": testUsersVanished, "ids": testIDs,
