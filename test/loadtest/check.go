@@ -8,6 +8,8 @@ import (
 	"slices"
 	"strings"
 	"time"
+
+	"nactor/test/listcheck"
 )
 
 // Kind is a kind of violation. I1, I4 and so on refer to the invariants in the documentation.
@@ -154,7 +156,7 @@ func (h *History) check() *Result {
 		defer in.mu.Unlock()
 		byService[in.Service] = append(byService[in.Service], in)
 	}
-	cache := map[[2]int][]expectation{} // by node and instance
+	cache := map[[3]int]*expectation{} // by node, source and instance
 	for _, r := range h.reads {
 		switch {
 		// A starting Java node serves config reads before it has loaded the configs.
@@ -182,7 +184,7 @@ func (h *History) excused(r read) bool {
 }
 
 // checkRead checks one list against the expectations.
-func (h *History) checkRead(v *Result, r read, instances []*Instance, cache map[[2]int][]expectation) {
+func (h *History) checkRead(v *Result, r read, instances []*Instance, cache map[[3]int]*expectation) {
 	wrong, tally := false, &v.Wrong[r.source]
 	fail := func(kind Kind, key int, format string, args ...any) {
 		v.fail(kind, key, r.call, "node %d (%v) at %v: %s", r.node, r.source, r.call, fmt.Sprintf(format, args...))
@@ -197,33 +199,32 @@ func (h *History) checkRead(v *Result, r read, instances []*Instance, cache map[
 	}
 	missed := false
 	for _, in := range instances {
-		key := [2]int{r.node, in.ID}
-		ds, ok := cache[key]
-		if !ok {
-			ds = h.expectations(in, r.node)
-			cache[key] = ds
+		key := [3]int{r.node, int(r.source), in.ID}
+		if cache[key] == nil {
+			cache[key] = h.expect(in, r.node, r.source)
 		}
 		s, listed := seen[in.ID]
-		checked, violated := false, false
+		o := listcheck.Observation{From: r.call, To: r.ret}
+		if listed {
+			o.Instances, o.Unhealthy = itself, !s.healthy
+		}
 		if listed && (s.torn || s.edit > in.edits) {
 			fail(torn, in.ID, "instance %d of service %d with edit %d of %d", in.ID, in.Service, s.edit, in.edits)
 		}
-		for _, d := range ds {
-			if r.call < d.from || r.ret > d.to || d.nactorOnly && r.source != Nactor {
-				continue
-			}
-			checked = true
-			if kind := d.violation(r, in, s, listed); kind != "" {
-				fault := h.allowed(kind, r, in)
-				if fault != "" {
-					kind = Kind(allowedPrefix + fault)
-				}
-				fail(kind, in.ID, "responded after %v: %s", Short(r.ret-r.call), in.describe(d, r))
-				violated, missed = true, missed || d.what == present && fault == ""
-				break
-			}
+		kind := cache[key].judge(in, o)
+		if listed && !in.Disabled && s.edit < in.edits && s.edit < h.leastEdit(in, r) {
+			kind = lostEdit
 		}
-		if checked {
+		violated := kind != ""
+		if violated {
+			if fault := h.allowed(kind, r, in); fault != "" {
+				kind = Kind(allowedPrefix + fault)
+			} else if !listed {
+				missed = true
+			}
+			fail(kind, in.ID, "responded after %v: %s", Short(r.ret-r.call), in.describe(r))
+		}
+		if violated || in.Disabled || cache[key].Decided(o) {
 			v.checked++
 			tally.Age = max(tally.Age, h.age(r, in, violated))
 		}
@@ -236,35 +237,36 @@ func (h *History) checkRead(v *Result, r read, instances []*Instance, cache map[
 	}
 }
 
-// violation returns the kind of violation that a read shows, or "".
-func (d expectation) violation(r read, in *Instance, s ListedInstance, listed bool) Kind {
-	switch {
-	case d.what == present && !listed && r.call < d.own:
+// judge returns the kind of violation that an observation shows, or "". Reads of one node overlap, so
+// there is no memory of earlier ones.
+func (e *expectation) judge(in *Instance, o listcheck.Observation) Kind {
+	switch rule, i := e.Judge(o, &listcheck.Memory{}); {
+	case rule == "":
+		return ""
+	case rule == listcheck.Missing && o.From < e.limits[i].own:
 		return ownWrite
-	case d.what == present && !listed && in.Persistent:
+	case rule == listcheck.Missing && in.Persistent:
 		return lostPersistent
-	case d.what == present && !listed:
+	case rule == listcheck.Missing:
 		return lost
-	case d.what == healthy && listed && !s.healthy:
+	case rule == listcheck.Unhealthy:
 		return Unhealthy
-	case d.what == absent && listed && in.Persistent:
-		return revived
-	case d.what == absent && listed:
-		return ghost
-	case d.what == expired && listed:
-		return notExpired
-	case d.what == hidden && listed:
+	case in.Disabled:
 		return exposed
-	case d.what == edited && listed && s.edit < d.edit:
-		return lostEdit
+	case rule != listcheck.Overdue:
+		return unknown
+	case in.Persistent:
+		return revived
+	case o.From > e.limits[i].removed:
+		return ghost
 	}
-	return ""
+	return notExpired
 }
 
 // describe formats an instance's writes up to a read.
-func (in *Instance) describe(d expectation, r read) string {
+func (in *Instance) describe(r read) string {
 	var b strings.Builder
-	fmt.Fprintf(&b, "instance %d of %s; write at %v sets the expectation from %v on;", in.ID, ServiceName(in.Service), d.since, d.from)
+	fmt.Fprintf(&b, "instance %d of %s;", in.ID, ServiceName(in.Service))
 	var past []write
 	for _, w := range in.writes {
 		if w.call <= r.ret {
@@ -284,7 +286,7 @@ func (in *Instance) describe(d expectation, r read) string {
 func (in *Instance) describeAll() string {
 	in.mu.Lock()
 	defer in.mu.Unlock()
-	return in.describe(expectation{}, read{ret: forever})
+	return in.describe(read{ret: forever})
 }
 
 // Short rounds a duration for display.

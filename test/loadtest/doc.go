@@ -3,8 +3,8 @@
 //
 // A [Load] registers, edits and deregisters instances, sends heartbeats, publishes configs, and
 // reads all of it from every node; its [Plan] may add official clients. A [History] records each
-// write, read and push, and the test adds the faults that it injects. [Load.Check] derives from the
-// acknowledged writes what each read must return, and reports the violations. A [Bulk] adds the
+// write, read and push, and the test adds the faults that it injects. [Load.Check] derives the
+// limits of each write from those, and has package listcheck judge every read. A [Bulk] adds the
 // size and the past of a company's registry, and [Load.Audit] compares all of it with every node.
 //
 // The checker tolerates a busy machine. The deadline for replicating a write is extended by the

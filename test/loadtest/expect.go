@@ -6,26 +6,20 @@ import (
 	"time"
 
 	"nactor/internal/naming"
-	"nactor/internal/timeouts"
+	"nactor/test/listcheck"
 )
 
 // Time limits that the checker enforces.
 const (
 	// ListedAfter is how soon after its acknowledgment a write must be visible on every node.
-	ListedAfter = time.Second
+	ListedAfter = listcheck.Visible
 	// javaListedAfter is the same among Java nodes, which need up to 2 s.
 	javaListedAfter = 4 * time.Second
 	// takeoverDelay is how long after an owner is cut off the new owner may take to replicate its
 	// writes. A write is acknowledged once one other node has it.
 	takeoverDelay = 4 * time.Second
 	// Margin is the tolerance before a timeout expires.
-	Margin      = time.Second
-	expirySlack = 5 * time.Second
-	// maxLateApply is how long a running node may keep working on a request that its client
-	// abandoned.
-	maxLateApply = timeouts.Request + time.Second
-	// lostBeatMargin replaces Margin when the last heartbeat may not have reached the owner.
-	lostBeatMargin = 7 * time.Second
+	Margin = listcheck.Margin
 	// unhealthyGrace is how long a new owner keeps an instance that was already unhealthy.
 	unhealthyGrace = naming.DefaultDeleteTimeout / 2
 	// takeoverGrace is what a new owner adds to the timeouts of instances taken over from a dead
@@ -33,27 +27,21 @@ const (
 	takeoverGrace = 10 * time.Second
 )
 
-// expectation is what one node must return for one instance in any read that falls entirely between
-// from and to.
-type expectation struct {
-	from, to   Instant
-	what       expectedState
-	since      Instant // time of the write that it follows from
-	own        Instant // until then, it applies only because this node accepted the write
-	edit       int     // for edited: the minimum edit number
-	nactorOnly bool
+// limit is when a write binds one node; see [listcheck.Client].
+type limit struct {
+	due, kept, healthy Instant
+	removed            Instant // by a deregistration
+	own                Instant // until then, it is due only because this node accepted it
 }
 
-type expectedState int
+// expectation is what one node must list of one instance.
+type expectation struct {
+	listcheck.Client
+	limits []limit
+}
 
-const (
-	present expectedState = iota // listed
-	healthy                      // listed as healthy, if at all
-	absent                       // not listed: it was deregistered
-	expired                      // not listed: its heartbeats stopped
-	hidden                       // not listed: it is disabled
-	edited                       // listed with this edit, if at all
-)
+// itself is what a write registers. Its content is checked apart, by [History.leastEdit].
+var itself = make([]listcheck.Instance, 1)
 
 // MaxStall caps what a busy machine adds to a deadline, so that every limit can fail on any
 // machine.
@@ -105,58 +93,54 @@ func (h *History) visibleAt(w write, node int) Instant {
 	return at
 }
 
-// expectations returns what a node must list for an instance, and when.
-func (h *History) expectations(in *Instance, node int) []expectation {
-	if in.Disabled {
-		return []expectation{{to: forever, what: hidden}}
-	}
-	out := h.edits(in, node)
+// expect returns what a node must list for an instance, and when.
+func (h *History) expect(in *Instance, node int, source Source) *expectation {
+	e := &expectation{}
+	add := func(w listcheck.Write, l limit) { e.Writes, e.limits = append(e.Writes, w), append(e.limits, l) }
 	for i, w := range in.writes {
-		if w.op == edit || w.outcome != Acked || w.op != Deregister && h.maybeUndone(in, i) || h.diedWithNode(w) {
+		if w.op == edit || in.Disabled {
 			continue
 		}
-		next := forever // time of the next write that may end this state
-		for _, later := range in.writes[i+1:] {
-			if later.op != edit && (w.op == Deregister) != (later.op == Deregister) {
-				next = later.call
-				break
-			}
-		}
-		from, own := h.visibleAt(w, node), Instant(0)
-		if w.node == node {
-			own = w.ret + ListedAfter
+		l := limit{due: forever, kept: forever, removed: forever}
+		binds := w.outcome == Acked && (w.op == Deregister || !h.maybeUndone(in, i)) && !h.diedWithNode(w)
+		if binds {
+			l.due = h.visibleAt(w, node)
 		}
 		if w.op == Deregister {
-			if from, ok := h.removedBy(in, i, from); ok && from < next {
-				out = append(out, expectation{from: from, to: next, what: absent, since: w.call})
+			add(listcheck.Write{Call: w.call}, l)
+			if binds {
+				removed := h.removedBy(in, i, l.due)
+				for earlier := range e.limits {
+					e.limits[earlier].removed = min(e.limits[earlier].removed, removed)
+				}
 			}
 			continue
+		}
+		if w.node == node && binds {
+			l.own = w.ret + ListedAfter
+		}
+		switch {
+		case in.managed:
+			l.healthy = forever
+		case !in.Persistent:
+			l.kept, l.healthy = w.call+naming.DefaultDeleteTimeout-Margin, w.call+naming.DefaultBeatTimeout-h.margin(w)
+			if at := slices.IndexFunc(h.wipes, func(wipe Instant) bool { return wipe >= w.call }); at >= 0 {
+				l.kept = min(l.kept, h.wipes[at])
+			}
 		}
 		// Among Java nodes, a Nactor node still lists what it has acknowledged. Known gap: if Java has
 		// not listed the deregistration before it yet, the node cannot tell the new state from the old.
-		if h.Java && w.op == Register && w.node == node && !h.followsDeregistration(in, i) && !isConfig(in.Service) && !h.excused(read{node: node, call: w.call, ret: from}) {
-			out = append(out, expectation{from: w.ret, to: min(next, from), what: present, since: w.call, own: forever, nactorOnly: true})
+		if binds && h.Java && source == Nactor && w.op == Register && w.node == node && !h.followsDeregistration(in, i) && !isConfig(in.Service) && !h.excused(read{node: node, call: w.call, ret: l.due}) {
+			add(listcheck.Write{Instances: itself, Call: w.call}, limit{due: w.ret, kept: l.kept, removed: forever, own: forever})
 		}
-		if in.managed {
-			out = append(out, expectation{from: from, to: next, what: healthy, since: w.call})
-		}
-		if in.Persistent || in.managed {
-			out = append(out, expectation{from: from, to: next, what: present, since: w.call, own: own})
-			continue
-		}
-		for _, wipe := range h.wipes {
-			if wipe >= w.call {
-				next = min(next, wipe)
-			}
-		}
-		out = append(out,
-			expectation{from: from, to: min(next, w.call+naming.DefaultDeleteTimeout-Margin), what: present, since: w.call, own: own},
-			expectation{from: from, to: min(next, w.call+naming.DefaultBeatTimeout-h.margin(w)), what: healthy, since: w.call})
+		add(listcheck.Write{Instances: itself, Call: w.call}, l)
 	}
-	if d, ok := h.expectExpiry(in); ok && !h.Java {
-		out = append(out, d)
-	}
-	return out
+	expired := h.expired(in)
+	e.Due = func(i int) Instant { return e.limits[i].due }
+	e.Kept = func(i int) Instant { return e.limits[i].kept }
+	e.Healthy = func(i int) Instant { return e.limits[i].healthy }
+	e.Gone = func(i int) Instant { return min(e.limits[i].removed, expired) }
+	return e
 }
 
 // followsDeregistration reports whether a deregistration may not have been visible at the i-th write.
@@ -164,28 +148,23 @@ func (h *History) followsDeregistration(in *Instance, i int) bool {
 	return slices.ContainsFunc(in.writes[:i], func(w write) bool { return w.op == Deregister && h.After(w.ret, javaListedAfter) > in.writes[i].call })
 }
 
-// edits returns which edit must be visible from when. A write with an unknown outcome may be
+// leastEdit returns the oldest edit that a read may show. A write with an unknown outcome may be
 // applied late and overwrite a newer edit. A deregistration with an unknown outcome may have
 // removed the stored attributes but not the instance.
-func (h *History) edits(in *Instance, node int) []expectation {
-	var out []expectation
+func (h *History) leastEdit(in *Instance, r read) (least int) {
 	late := Instant(0)
-	for i, w := range in.writes {
+	for _, w := range in.writes {
 		switch {
-		case w.outcome == maybe && w.op != Deregister:
+		case w.call >= r.ret:
+		case w.outcome == maybe && w.op == Deregister:
+			least = 0
+		case w.outcome == maybe:
 			late = max(late, h.applyDeadline(w))
-		case w.op == edit && w.call > late:
-			to := forever
-			for _, later := range in.writes[i+1:] {
-				if later.op == Deregister && later.outcome == maybe {
-					to = later.call
-					break
-				}
-			}
-			out = append(out, expectation{from: h.visibleAt(w, node), to: to, what: edited, since: w.call, edit: w.edit})
+		case w.op == edit && w.call > late && r.call >= h.visibleAt(w, r.node):
+			least = w.edit
 		}
 	}
-	return out
+	return least
 }
 
 // margin returns how long before its timeout an instance may turn unhealthy. A heartbeat accepted
@@ -193,7 +172,7 @@ func (h *History) edits(in *Instance, node int) []expectation {
 func (h *History) margin(w write) time.Duration {
 	for i := range h.NetworkFaults {
 		if fault := &h.NetworkFaults[i]; w.ret >= fault.From-Margin && w.call <= fault.To+fault.Settle {
-			return lostBeatMargin
+			return listcheck.LostBeatMargin
 		}
 	}
 	return Margin
@@ -221,7 +200,7 @@ func (h *History) applyDeadline(w write) Instant {
 			end = max(end, fault.To)
 		}
 	}
-	return end + maxLateApply
+	return end + listcheck.LateApply
 }
 
 // maybeUndone reports whether an earlier deregistration may have been applied after the i-th write.
@@ -263,40 +242,39 @@ func (h *History) Indeterminate(in *Instance) bool {
 // removedBy returns when the instance deregistered by the i-th write must be gone, given that the
 // write is visible at from. If an earlier abandoned request may have been applied after it, the
 // instance only has to expire.
-func (h *History) removedBy(in *Instance, i int, from Instant) (Instant, bool) {
+func (h *History) removedBy(in *Instance, i int, from Instant) Instant {
 	for _, w := range in.writes[:i] {
 		if w.outcome != maybe || w.op == Deregister || w.op == edit && !isConfig(in.Service) || h.applyDeadline(w) < in.writes[i].call {
 			continue
 		}
 		if in.Persistent || in.managed {
-			return 0, false
+			return forever
 		}
 		from = max(from, h.expiry(h.applyDeadline(w)))
 	}
-	return from, true
+	return from
 }
 
-// expectExpiry returns the expectation that an ephemeral instance expires, because its heartbeats
-// stopped or its deregistration was never acknowledged.
-func (h *History) expectExpiry(in *Instance) (expectation, bool) {
-	if in.Persistent || in.managed || len(in.writes) == 0 {
-		return expectation{}, false
+// expired returns when an ephemeral instance must have expired, because its heartbeats stopped or its
+// deregistration was never acknowledged.
+func (h *History) expired(in *Instance) Instant {
+	if in.Persistent || in.managed || h.Java || len(in.writes) == 0 {
+		return forever
 	}
-	last := in.writes[len(in.writes)-1]
-	if last.op == Deregister && last.outcome == Acked {
-		return expectation{}, false
+	if last := in.writes[len(in.writes)-1]; last.op == Deregister && last.outcome == Acked {
+		return forever
 	}
-	var at, call Instant
+	var at Instant
 	for _, w := range in.writes {
 		end := w.ret
 		if w.outcome == maybe {
 			end = h.applyDeadline(w)
 		}
 		if w.op != Deregister && w.op != edit {
-			at, call = max(at, end), w.call
+			at = max(at, end)
 		}
 	}
-	return expectation{from: h.expiry(at), to: forever, what: expired, since: call}, true
+	return h.expiry(at)
 }
 
 // timeoutStart returns when the timeout of an instance may last have begun, given its last
@@ -329,14 +307,14 @@ func (h *History) timeoutStart(lastBeat Instant) Instant {
 
 // expiry returns when an instance whose last heartbeat was at the given time must be gone.
 func (h *History) expiry(at Instant) Instant {
-	end := at + naming.DefaultDeleteTimeout + expirySlack
+	end := at + naming.DefaultDeleteTimeout + listcheck.ExpirySlack
 	for _, a := range h.Downtimes {
 		if a.sudden && a.From >= at && a.From <= end {
 			end += takeoverGrace
 		}
 		for _, moved := range []Instant{a.From, a.To} {
 			if moved >= at && moved <= end {
-				end = max(end, moved+unhealthyGrace+expirySlack)
+				end = max(end, moved+unhealthyGrace+listcheck.ExpirySlack)
 			}
 		}
 	}
@@ -351,10 +329,10 @@ func (h *History) expiry(at Instant) Instant {
 		}
 		end = max(end, fault.To+fault.Settle)
 	}
-	end = max(end, h.timeoutStart(at)+naming.DefaultDeleteTimeout+expirySlack)
+	end = max(end, h.timeoutStart(at)+naming.DefaultDeleteTimeout+listcheck.ExpirySlack)
 	for _, restart := range h.fullRestarts {
 		if restart.from <= end && restart.to >= at { // a restored instance gets a new timeout
-			end = max(end, restart.to+naming.DefaultDeleteTimeout+expirySlack)
+			end = max(end, restart.to+naming.DefaultDeleteTimeout+listcheck.ExpirySlack)
 		}
 	}
 	return end + h.stalls(at, end) // a node does not count the time in which it cannot run

@@ -5,13 +5,15 @@ import (
 	"sync"
 	"sync/atomic"
 	"time"
+
+	"nactor/test/listcheck"
 )
 
 // Instant is the time elapsed since the start of a history.
-type Instant = time.Duration
+type Instant = listcheck.Instant
 
 // forever is later than anything in a history.
-const forever = Instant(1<<62 - 1)
+const forever = listcheck.Never
 
 // History records the clients' writes and reads and the faults injected meanwhile. Nodes, services
 // and instances are identified by number.

@@ -7,25 +7,20 @@ import (
 	"slices"
 	"strings"
 	"time"
+
+	"nactor/test/listcheck"
 )
 
-// The bounds of docs/consistency.md.
+// The limits for [Provider.MayLinger].
 const (
-	// visibleWithin is how soon an acknowledged request, or a close, is listed and pushed everywhere.
-	visibleWithin = time.Second
-	// AfterNodeLoss is how long the instances of a connection may outlive its node, or remain beside
-	// those of the client's next connection.
-	AfterNodeLoss = 38 * time.Second
-	// AfterReset is how long they may outlive a connection that was asked to reconnect.
-	AfterReset = 40 * time.Second
-	// AfterOutage is how long they may be listed once a node is ready after a restart of all.
-	AfterOutage = 31 * time.Second
+	AfterNodeLoss = listcheck.AfterNodeLoss
+	AfterReset    = listcheck.AfterReset
+	AfterOutage   = listcheck.AfterOutage
 )
 
-// instant is the time since the start of a run.
-type instant = time.Duration
+type instant = listcheck.Instant
 
-const never = instant(1 << 60)
+const never = listcheck.Never
 
 // Instance is one instance of a provider. The IP address is the provider's.
 type Instance struct {
@@ -33,24 +28,21 @@ type Instance struct {
 	Protocol string // its only metadata
 }
 
-func (in Instance) String() string {
-	return strings.TrimSuffix(fmt.Sprintf("%d/%s", in.Port, in.Protocol), "/")
-}
-
 // state is the sorted instances of one provider in one service.
-type state []Instance
+type state = []listcheck.Instance
 
-func newState(instances ...Instance) state {
-	return slices.SortedFunc(slices.Values(instances), func(a, b Instance) int {
-		return cmp.Or(cmp.Compare(a.Port, b.Port), cmp.Compare(a.Protocol, b.Protocol))
-	})
+func newState(s state, more ...Instance) state {
+	for _, in := range more {
+		s = append(s, listcheck.Instance{Port: in.Port, Protocol: in.Protocol})
+	}
+	slices.SortFunc(s, func(a, b listcheck.Instance) int { return cmp.Or(a.Port-b.Port, cmp.Compare(a.Protocol, b.Protocol)) })
+	return s
 }
 
 // request is a state that a provider requested in all its services. Its death is an empty one.
 type request struct {
 	state
-	call, ret instant       // ret is never unless it was acknowledged
-	within    time.Duration // how soon after ret the earlier states are gone
+	call, ret instant // ret is never unless it was acknowledged
 }
 
 // leftover is the state of an earlier connection, which may be shown for a limited time.
@@ -117,7 +109,7 @@ type history struct {
 }
 
 func (h *history) deadline(from instant, d time.Duration) instant {
-	if from == never {
+	if from == never || d == never {
 		return never
 	}
 	return from + d + h.stalls(from, from+d)
@@ -125,16 +117,16 @@ func (h *history) deadline(from instant, d time.Duration) instant {
 
 // violation is an observation that breaks a rule for one provider.
 type violation struct {
-	rule, provider, problem string
+	rule     listcheck.Rule
+	provider string
 	observation
 	got state
 }
 
 // progress is what one observer has shown of one provider in one service.
 type progress struct {
-	removal   int     // the latest empty request that it has shown; 0 if none
-	removedAt instant // when it first did
-	listedAt  instant // when it last listed the provider or was pushed it, as healthy
+	listcheck.Memory
+	listedAt instant // when it last listed the provider or was pushed it, as healthy
 }
 
 // check returns all violations.
@@ -153,20 +145,20 @@ func (h *history) check() (out []violation) {
 			delete(unknown, p.ip)
 			k := key{o.observer, p.ip, o.service}
 			before := seen[k]
-			if rule, problem := h.judge(p, o, &before); rule != "" {
-				out = append(out, violation{rule, p.name, problem, o, o.view[p.ip].state})
+			if rule := h.judge(p, o, &before); rule != "" {
+				out = append(out, violation{rule, p.name, o, o.view[p.ip].state})
 			}
 			seen[k] = before
 		}
 		for ip, got := range unknown {
-			out = append(out, violation{"R3", ip, "never registered", o, got.state})
+			out = append(out, violation{listcheck.Unrequested, ip, o, got.state})
 		}
 	}
 	return out
 }
 
 // judge returns the rule that an observation breaks for one provider, if any.
-func (h *history) judge(p *timeline, o observation, seen *progress) (rule, problem string) {
+func (h *history) judge(p *timeline, o observation, seen *progress) listcheck.Rule {
 	got := o.view[p.ip]
 	from, separated := o.from, false
 	for _, e := range h.exceptions {
@@ -180,55 +172,42 @@ func (h *history) judge(p *timeline, o observation, seen *progress) (rule, probl
 	case live && o.source != cached:
 		seen.listedAt = o.from
 	case !live && separated:
-		return "", ""
+		return ""
 	}
 
-	// The requests from first to last may have been in effect.
-	first, last := 0, 0
+	// Leftovers come first, as writes of an earlier connection that are never due.
+	var writes []listcheck.Write
+	var due, gone []instant
+	for _, l := range p.leftovers {
+		if l.from <= o.to && len(l.state) > 0 {
+			writes, due, gone = append(writes, listcheck.Write{Instances: l.state, Conn: "earlier"}), append(due, never), append(gone, h.deadline(l.from, l.within))
+		}
+	}
+	first, ended := len(writes), false
 	for i, r := range p.requests {
-		if r.call <= o.to {
-			last = i
+		if r.call > o.to {
+			break
 		}
-		if h.deadline(r.ret, r.within) < from {
-			first = i
+		visible := h.deadline(r.ret, listcheck.Visible)
+		if i == 1 && seen.listedAt > 0 && from == o.from {
+			visible = min(visible, from-1) // this observer is past the time before the first registration
 		}
-	}
-	if seen.listedAt > 0 && from == o.from {
-		first = max(first, 1) // this observer is past the time before the first registration
-	}
-	// After the removal is shown, the margin allows for a subscriber that moves to a slower node.
-	if len(got.state) > 0 && seen.removal == last && last > 0 && h.deadline(seen.removedAt, visibleWithin) < from {
-		return "R2", "back after it was gone"
-	}
-	ended := len(p.requests[last].state) == 0
-	if len(got.state) == 0 && ended && seen.removal != last {
-		seen.removal, seen.removedAt = last, o.to
-	}
-	if got.unhealthy && !ended {
-		return "R1", "unhealthy"
-	}
-	for _, r := range p.requests[first : last+1] {
-		if slices.Equal(got.state, r.state) {
-			return "", ""
+		for earlier := first; earlier < len(gone); earlier++ {
+			gone[earlier] = min(gone[earlier], visible)
 		}
-		for _, l := range p.leftovers {
-			if l.from <= o.to && from <= h.deadline(l.from, l.within) &&
-				slices.Equal(got.state, slices.Compact(newState(slices.Concat(r.state, l.state)...))) {
-				return "", ""
-			}
-		}
+		writes, due, gone = append(writes, listcheck.Write{Instances: r.state}), append(due, visible+1), append(gone, never)
+		ended = len(r.state) == 0
 	}
-	switch {
-	case len(got.state) == 0 && first == last:
-		return "R1", "missing"
-	case len(got.state) == 0:
-		return "R3", "missing between two states"
-	case ended && first == last:
-		return "R2", "not gone in time"
-	case slices.ContainsFunc(p.requests[:first], func(r request) bool { return slices.Equal(got.state, r.state) }):
-		return "R3", "in an outdated state"
+	limits := listcheck.Client{
+		Writes: writes,
+		Due:    func(i int) instant { return due[i] },
+		Kept:   func(int) instant { return never },
+		Gone:   func(i int) instant { return gone[i] },
+		// The margin allows for a subscriber that moves to a slower node.
+		Final: func(empty instant) instant { return h.deadline(empty, listcheck.Visible) },
 	}
-	return "R3", "in a state that it never requested"
+	rule, _ := limits.Judge(listcheck.Observation{From: from, To: o.to, Instances: got.state, Unhealthy: got.unhealthy && !ended}, &seen.Memory)
+	return rule
 }
 
 // checkCurrent returns an error unless an observation shows exactly the provider's last request.
@@ -240,11 +219,11 @@ func (p *timeline) checkCurrent(o observation) error {
 	return nil
 }
 
-// summarize returns one line for each provider and problem, with the first example.
+// summarize returns one line for each provider and rule, with the first example.
 func summarize(violations []violation) (lines []string) {
 	groups := map[string][]violation{}
 	for _, v := range violations {
-		title := fmt.Sprintf("%s: %q is %s", v.rule, v.provider, v.problem)
+		title := fmt.Sprintf("%s: %q", v.rule, v.provider)
 		groups[title] = append(groups[title], v)
 	}
 	for _, title := range slices.Sorted(maps.Keys(groups)) {

@@ -91,7 +91,7 @@ func newView(hosts []clienttest.Host) view {
 	v := view{}
 	for _, h := range hosts {
 		s := v[h.IP]
-		v[h.IP] = shown{newState(append(s.state, Instance{h.Port, h.Metadata["protocol"]})...), s.unhealthy || !h.Healthy}
+		v[h.IP] = shown{newState(s.state, Instance{h.Port, h.Metadata["protocol"]}), s.unhealthy || !h.Healthy}
 	}
 	return v
 }
@@ -188,7 +188,7 @@ func (p *Provider) Publish(instances ...Instance) *Provider {
 	if only := args.Batch[0]; len(instances) == 1 {
 		args = clienttest.Args{Op: "register", IP: only.IP, Port: only.Port, Metadata: only.Metadata}
 	}
-	p.send(newState(instances...), args)
+	p.send(newState(nil, instances...), args)
 	return p
 }
 
@@ -203,7 +203,7 @@ func (p *Provider) Deregister() {
 func (p *Provider) send(s state, args clienttest.Args) {
 	p.r.t.Helper()
 	args.Cluster, args.Weight, args.Enabled, args.Ephemeral = "DEFAULT", 1, true, true
-	p.record(s, visibleWithin, func() bool {
+	p.record(s, func() bool {
 		errs := make([]error, p.timeline.services)
 		var wg sync.WaitGroup
 		for i := range errs {
@@ -223,7 +223,7 @@ func (p *Provider) send(s state, args clienttest.Args) {
 func (p *Provider) Kill() {
 	p.r.t.Helper()
 	p.r.Logf("%q dies", p.timeline.name)
-	p.record(nil, visibleWithin, func() bool {
+	p.record(nil, func() bool {
 		p.client.Kill()
 		return true
 	})
@@ -233,14 +233,14 @@ func (p *Provider) Kill() {
 func (p *Provider) Close() {
 	p.r.t.Helper()
 	p.r.Logf("%q closes", p.timeline.name)
-	p.record(nil, visibleWithin, func() bool {
+	p.record(nil, func() bool {
 		p.client.Must(clienttest.Args{Op: "close"})
 		return true
 	})
 }
 
-func (p *Provider) record(s state, within time.Duration, do func() (acknowledged bool)) {
-	req := request{s, p.r.now(), never, within}
+func (p *Provider) record(s state, do func() (acknowledged bool)) {
+	req := request{s, p.r.now(), never}
 	if do() {
 		req.ret = p.r.now()
 	}

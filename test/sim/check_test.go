@@ -9,16 +9,12 @@ import (
 	"time"
 
 	"nactor/internal/naming"
+	"nactor/test/listcheck"
 )
 
-// The checker applies three rules to every push, and to every list of a ready node:
-//
-//	R1  The instances of a client that is connected or beating are listed and healthy.
-//	R2  Those of a dead client, or withdrawn ones, are gone within a bound and never return.
-//	R3  What is listed of a client is a state that it asked for, and subscribers have the current list.
-//
-// checkbeat_test.go has them for 1.x clients, and checkgrpc_test.go for 2.x clients. R1 and R2 are
-// suspended during random message loss, which can look like any partition.
+// The checker passes every push, and every list of a ready node, to package listcheck.
+// checkbeat_test.go has the limits for 1.x clients, and checkgrpc_test.go those for 2.x clients. R1 and
+// R2 are suspended during random message loss, which can look like any partition.
 
 const pollInterval = 500 * time.Millisecond
 
@@ -38,7 +34,7 @@ type checker struct {
 // memory is what a node has listed since it last became ready.
 type memory struct {
 	beating map[*client]*beatMemory
-	grpc    map[*grpcClient]*grpcMemory
+	grpc    map[*grpcClient]*listcheck.Memory
 }
 
 // sighting is one list or push.
@@ -129,7 +125,7 @@ func (k *checker) memory(n *node) *memory {
 		return nil
 	}
 	if k.memories[n] == nil {
-		k.memories[n] = &memory{map[*client]*beatMemory{}, map[*grpcClient]*grpcMemory{}}
+		k.memories[n] = &memory{map[*client]*beatMemory{}, map[*grpcClient]*listcheck.Memory{}}
 	}
 	return k.memories[n]
 }
@@ -151,12 +147,15 @@ func (k *checker) checkList(n *node, key naming.Key, v *naming.View, how string)
 	}
 	for _, c := range k.grpcClients[key] {
 		if m.grpc[c] == nil {
-			m.grpc[c] = &grpcMemory{newest: -1, dropped: map[*request]time.Time{}}
+			m.grpc[c] = &listcheck.Memory{}
 		}
 		k.checkGRPC(s, c, m.grpc[c])
 	}
 	k.checks.Add(int64(len(k.clients[key]) + len(k.grpcClients[key])))
 }
+
+// instant converts a time for package listcheck.
+func instant(t time.Time) listcheck.Instant { return t.Sub(never) + listcheck.Never }
 
 // suspect is a client of either kind, for a report.
 type suspect interface {

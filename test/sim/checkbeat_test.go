@@ -6,21 +6,21 @@ import (
 	"time"
 
 	"nactor/internal/naming"
+	"nactor/test/listcheck"
 )
 
-// This file has the rules for clients that send heartbeats.
+// This file has the limits for clients that send heartbeats.
 
 const (
-	beatMargin     = time.Second      // safety margin before the heartbeat timeout
-	lostBeatMargin = 7 * time.Second  // one heartbeat lost with its node, plus the next interval
-	expirySlack    = 5 * time.Second  // from a timeout until every node has dropped the instance
-	deadBeatLimit  = 75 * time.Second // from the last heartbeat, however often the owner changes
+	beatMargin    = listcheck.Margin
+	expirySlack   = listcheck.ExpirySlack
+	deadBeatLimit = 75 * time.Second // from the last heartbeat, however often the owner changes
 )
 
 // beatMemory is what a node last listed of a client.
 type beatMemory struct {
 	healthy bool // while the client was up
-	dropped bool // after its deregistration or timeout
+	listcheck.Memory
 }
 
 func (c *client) describe() (string, []string) {
@@ -42,35 +42,49 @@ func (c *client) describe() (string, []string) {
 	return fmt.Sprintf("%s (%s)", c.name, c.ip), history
 }
 
+// The writes of a client that is up are its heartbeats. Others have registered, and perhaps ended.
+var (
+	beatWrites  = slices.Repeat([]listcheck.Write{{Instances: make([]listcheck.Instance, 1)}}, keptBeats)
+	endedWrites = []listcheck.Write{beatWrites[0], {}}
+)
+
 func (k *checker) checkBeating(s *sighting, c *client, m *beatMemory) {
 	state := c.state()
-	var in *naming.Instance
+	o := listcheck.Observation{From: instant(s.now), To: instant(s.now)}
 	if s.view != nil {
-		in = s.view.FindClient(c.ip, c.port, true)
+		if in := s.view.FindClient(c.ip, c.port, true); in != nil {
+			o.Instances, o.Unhealthy = beatWrites[0].Instances, !in.Healthy
+		}
 	}
-	healthy, dead := in != nil && in.Healthy, state.phase == left || state.phase == crashed
-	deregistered := state.phase == left && s.deregistrationHolds(state)
+	unlimited := func(int) listcheck.Instant { return listcheck.Never }
+	limits := listcheck.Client{Writes: endedWrites[:1], Due: unlimited, Kept: unlimited, Gone: unlimited, Healthy: unlimited}
 	switch {
 	case s.lossy:
-	case state.phase == up && !healthy:
-		if beat, ok := s.bindingBeat(state, m.healthy); ok {
-			rule := "R1 beating missing"
-			if in != nil {
-				rule = "R1 beating unhealthy"
+	case state.phase == up:
+		limits.Writes = beatWrites[:len(state.beats)]
+		limits.Due = func(i int) listcheck.Instant { return instant(s.beatDue(state.reg, state.beats[i], m.healthy)) }
+		limits.Kept = func(i int) listcheck.Instant { return instant(s.beatLasts(state.reg, state.beats[i], m.healthy)) }
+	case state.phase == left || state.phase == crashed:
+		deregistered := state.phase == left && s.deregistrationHolds(state)
+		limits.Writes = endedWrites
+		limits.Gone = func(int) listcheck.Instant {
+			if deregistered {
+				return instant(earliest(s.expiryDue(state), s.faults.due(state.dereg.node, s.node.name, state.dereg.at)))
 			}
-			k.fail(s, c, rule, "last beat %v ago at %s; healthy before: %v", s.now.Sub(beat.at), beat.node, m.healthy)
+			return instant(s.expiryDue(state))
 		}
-	case !dead || in == nil:
-	case m.dropped:
-		k.fail(s, c, "R2 beating returned", "the node had dropped it")
-	case deregistered && s.now.After(s.faults.due(state.dereg.node, s.node.name, state.dereg.at)):
-		k.fail(s, c, "R2 beating overdue", "deregistered %v ago at %s", s.now.Sub(state.dereg.at), state.dereg.node)
-	case s.now.After(s.expiryDue(state)):
-		k.fail(s, c, "R2 beating overdue", "no heartbeat for %v", s.now.Sub(state.lastSent))
+		limits.Final = func(listcheck.Instant) listcheck.Instant {
+			if deregistered && !s.faults.separated(state.dereg.node, s.node.name, state.dereg.at) ||
+				s.now.Sub(state.lastSent) >= naming.DefaultDeleteTimeout && !s.missedLastBeat(state) {
+				return 0
+			}
+			return listcheck.Never
+		}
 	}
-	m.healthy = healthy && state.phase == up
-	m.dropped = dead && in == nil && !s.lossy && (deregistered && !s.faults.separated(state.dereg.node, s.node.name, state.dereg.at) ||
-		s.now.Sub(state.lastSent) >= naming.DefaultDeleteTimeout && !s.missedLastBeat(state))
+	if rule, _ := limits.Judge(o, &m.Memory); rule != "" {
+		k.fail(s, c, string(rule), "last heartbeat sent %v ago; healthy before: %v", s.now.Sub(state.lastSent), m.healthy)
+	}
+	m.healthy = o.Instances != nil && !o.Unhealthy && state.phase == up
 }
 
 // missedLastBeat reports whether the last heartbeat went to the other side of a partition, where the
@@ -100,31 +114,28 @@ func (s *sighting) expiryDue(state instanceState) time.Time {
 	return earliest(granted, s.faults.expiry(s.node.name, state.lastSent, deadBeatLimit))
 }
 
-// bindingBeat returns a recent heartbeat from the node's side of the network, because of which the
-// instance must be healthy. An instance that was healthy must stay so. Any other may have to wait
-// for an owner or a merge.
-func (s *sighting) bindingBeat(state instanceState, wasHealthy bool) (ack, bool) {
-	n := s.node.name
-	if !wasHealthy && (s.now.Before(s.faults.ackDue(state.reg.node, n, state.reg.at)) || s.healing()) {
-		return ack{}, false
+// beatDue returns from when a heartbeat binds the node. An instance that was healthy must stay so. Any
+// other may have to wait for an owner or a merge.
+func (s *sighting) beatDue(reg, b ack, wasHealthy bool) time.Time {
+	switch n := s.node.name; {
+	case s.faults.separated(b.node, n, b.at), !wasHealthy && s.healing():
+		return never
+	case wasHealthy:
+		return b.at.Add(visibilityLimit)
+	default:
+		return latest(s.faults.ackDue(reg.node, n, reg.at), s.faults.due(b.node, n, b.at))
 	}
-	margin := beatMargin
-	if s.now.Sub(s.faults.lastChange()) < 2*naming.DefaultBeatTimeout {
-		margin = lostBeatMargin
+}
+
+// beatLasts returns until when a heartbeat keeps the instance listed and healthy.
+func (s *sighting) beatLasts(reg, b ack, wasHealthy bool) time.Time {
+	switch {
+	case !wasHealthy && s.faults.during(reg.at, stoppingAll) && s.faults.during(b.at, stoppingAll):
+		return b.at // only the last node to stop may have known the instance
+	case s.now.Sub(s.faults.lastChange()) < 2*naming.DefaultBeatTimeout:
+		return s.faults.served(b.at, naming.DefaultBeatTimeout-listcheck.LostBeatMargin)
 	}
-	for _, b := range slices.Backward(state.beats) {
-		arrived := b.at.Add(visibilityLimit)
-		if !wasHealthy {
-			arrived = s.faults.due(b.node, n, b.at)
-		}
-		if !wasHealthy && s.faults.during(state.reg.at, stoppingAll) && s.faults.during(b.at, stoppingAll) {
-			break // only the last node to stop may have known the instance
-		}
-		if !s.now.Before(arrived) && !s.faults.separated(b.node, n, b.at) {
-			return b, !s.now.After(s.faults.served(b.at, naming.DefaultBeatTimeout-margin))
-		}
-	}
-	return ack{}, false
+	return s.faults.served(b.at, naming.DefaultBeatTimeout-beatMargin)
 }
 
 // healing reports whether a node that was cut off has just returned.

@@ -7,29 +7,20 @@ import (
 	"time"
 
 	"nactor/internal/naming"
+	"nactor/test/listcheck"
 )
 
-// This file has the rules for 2.x clients.
+// This file has the limits for 2.x clients.
 
 const (
-	keptFor       = naming.ConnectionGrace - time.Second    // at least, after a reset or the loss of a node
-	lostNodeLimit = naming.ConnectionGrace + takeoverLimit  // at most, after the loss of a node
-	detachLimit   = naming.ConnectionGrace + 10*time.Second // at most, after a reset: until the next sweep
+	keptFor       = naming.ConnectionGrace - time.Second // at least, after a reset or the loss of a node
+	lostNodeLimit = listcheck.AfterNodeLoss
+	detachLimit   = listcheck.AfterReset
 
 	// A connection that closes within reconnectWindow of its node's pause, or of taking over an address,
 	// keeps its instances for as long again, because its client is probably reconnecting.
 	reconnectWindow = 10 * time.Second
 )
-
-// grpcMemory is what a node has listed of a client.
-type grpcMemory struct {
-	shown   publications
-	newest  int // the highest generation so far, or -1
-	dropped map[*request]time.Time
-}
-
-// publications is what a list shows of a client, by the request that asked for it.
-type publications map[*request][]endpoint
 
 func (c *grpcClient) describe() (string, []string) {
 	return fmt.Sprintf("%s (%s)", c.name, c.ip), c.events
@@ -40,94 +31,64 @@ func endpointOf(in *naming.Instance) endpoint {
 	return endpoint{in.Port, in.Cluster, protocol}
 }
 
-func (k *checker) checkGRPC(s *sighting, c *grpcClient, m *grpcMemory) {
-	shown, newest := publications{}, -1
+// write returns a request as package listcheck sees it.
+func (r *request) write() listcheck.Write {
+	w := listcheck.Write{Conn: r.conn}
+	for _, e := range r.endpoints {
+		w.Instances = append(w.Instances, listcheck.Instance{Port: e.port, Cluster: e.cluster, Protocol: e.protocol, Generation: r.generation})
+	}
+	return w
+}
+
+func (k *checker) checkGRPC(s *sighting, c *grpcClient, m *listcheck.Memory) {
+	o := listcheck.Observation{From: instant(s.now), To: instant(s.now)}
 	for _, in := range listed(s.view) {
-		if in.IP != c.ip {
-			continue
-		}
-		tag, _ := in.Metadata.Get(generationKey)
-		generation, err := strconv.Atoi(tag)
-		if err != nil || generation >= len(c.requests) {
-			k.fail(s, c, "R3 unknown", "no request had the metadata %v", in.Metadata)
-			continue
-		}
-		if !in.Healthy && !s.lossy {
-			k.fail(s, c, "R1 unhealthy", "g%d", generation)
-		}
-		r := c.requests[generation]
-		shown[r], newest = append(shown[r], endpointOf(in)), max(newest, generation)
-	}
-	for r := range m.shown {
-		if shown[r] == nil && !s.faults.leaseRace(r.conn.node.name, s.now) {
-			m.dropped[r] = s.now
+		if in.IP == c.ip {
+			tag, _ := in.Metadata.Get(generationKey)
+			generation, err := strconv.Atoi(tag)
+			if err != nil {
+				generation = -1
+			}
+			o.Instances = append(o.Instances, listcheck.Instance{Port: in.Port, Cluster: in.Cluster, Protocol: endpointOf(in).protocol, Generation: generation})
+			o.Unhealthy = o.Unhealthy || !in.Healthy
 		}
 	}
-	for r := range shown {
-		k.checkWhole(s, r, shown)
-		if !s.lossy {
-			k.checkNotOver(s, r, m)
-		}
-		delete(m.dropped, r)
+	limits := listcheck.Client{
+		Writes: c.writes,
+		Due:    func(i int) listcheck.Instant { return instant(s.requestDue(c.requests[i], i < m.Listed)) },
+		Kept:   func(i int) listcheck.Instant { return instant(s.keptUntil(c.requests[i])) },
+		Gone:   func(i int) listcheck.Instant { return instant(s.removalDue(c.requests[i])) },
+		Return: func(i int, dropped listcheck.Instant) listcheck.Instant {
+			return instant(s.mayReturnUntil(c.requests[i], s.now.Add(dropped-o.To)))
+		},
 	}
-	if r := s.required(c, m.newest); r != nil && newest < r.generation && !s.lossy {
-		rule := "R1 missing"
-		switch {
-		case r.generation > m.newest:
-		case len(shown) > 0:
-			rule = "R1 reverted"
-		default:
-			rule = "R1 vanished"
-		}
-		k.fail(s, c, rule, "want g%d or a later one", r.generation)
-	}
-	m.shown, m.newest = shown, max(m.newest, newest)
-}
-
-// checkWhole checks R3: a publication is listed whole, except for the addresses that a later
-// connection publishes, and never together with another one of its connection.
-func (k *checker) checkWhole(s *sighting, r *request, shown publications) {
-	want := slices.Clone(r.endpoints)
-	for other := range shown {
-		switch {
-		case other.generation <= r.generation:
-		case other.conn == r.conn:
-			k.fail(s, r.conn.client, "R3 mixed", "g%d and g%d are of one connection", r.generation, other.generation)
-			return
-		default:
-			want = slices.DeleteFunc(want, other.names)
-		}
-	}
-	got := shown[r]
-	if len(got) != len(want) || slices.ContainsFunc(want, func(e endpoint) bool { return !slices.Contains(got, e) }) {
-		k.fail(s, r.conn.client, "R3 partial", "g%d is %v, want %v", r.generation, got, want)
+	if rule, i := limits.Judge(o, m); rule == listcheck.Unrequested {
+		k.fail(s, c, string(rule), "%v", o.Instances)
+	} else if rule != "" && !s.lossy {
+		k.fail(s, c, string(rule), "g%d; the latest ever listed is g%d", i, m.Listed-1)
 	}
 }
 
-// checkNotOver checks R2 for a publication that is listed.
-func (k *checker) checkNotOver(s *sighting, r *request, m *grpcMemory) {
-	c := r.conn.client
-	// Until it is over, a publication may return: after a partition, or from behind a later one.
-	over := earliest(r.conn.endedAt, r.conn.node.exitedAt)
+// mayReturnUntil returns until when a publication that the node has dropped may be listed again. Until
+// it is over it may: after a partition, or from behind a later one.
+func (s *sighting) mayReturnUntil(r *request, dropped time.Time) time.Time {
+	c, origin := r.conn.client, r.conn.node
+	over := earliest(r.conn.endedAt, origin.exitedAt)
 	if next := r.generation + 1; next < len(c.requests) && c.requests[next].conn == r.conn {
 		over = earliest(over, c.requests[next].acked)
 	}
-	if at, ok := m.dropped[r]; ok && (!at.Before(over) || s.now.After(s.faults.due(r.conn.node.name, s.node.name, over))) {
-		k.fail(s, c, "R2 returned", "g%d was dropped %v ago", r.generation, s.now.Sub(at))
+	switch {
+	case s.faults.leaseRace(origin.name, dropped):
+		return never
+	case dropped.Before(over):
+		return s.faults.due(origin.name, s.node.name, over)
 	}
-	if due, why := s.removalDue(r); s.now.After(due) {
-		k.fail(s, c, "R2 overdue", "g%d had to be gone %v ago: %s", r.generation, s.now.Sub(due), why)
-	}
+	return dropped.Add(-1)
 }
 
-// removalDue returns when the node must have dropped a publication, and why.
-func (s *sighting) removalDue(r *request) (due time.Time, why string) {
-	due = never
-	bound := func(t time.Time, reason string) {
-		if t.Before(due) {
-			due, why = t, reason
-		}
-	}
+// removalDue returns when the node must have dropped a publication.
+func (s *sighting) removalDue(r *request) time.Time {
+	due := never
 	conn, origin, n := r.conn, r.conn.node, s.node.name
 
 	lostAt := origin.exitedAt
@@ -137,19 +98,19 @@ func (s *sighting) removalDue(r *request) (due time.Time, why string) {
 		}
 	}
 	if lostAt != never {
-		bound(s.faults.expiry(n, lostAt, lostNodeLimit), "its node was lost")
+		due = s.faults.expiry(n, lostAt, lostNodeLimit)
 	}
 
 	if conn.endedAt != never {
-		t, reason := s.faults.due(origin.name, n, conn.endedAt), "its connection was closed"
+		t := s.faults.due(origin.name, n, conn.endedAt)
 		if conn.endedAt.Sub(conn.tookOverAt) <= reconnectWindow || s.faults.resumedWithin(origin.name, conn.endedAt, reconnectWindow) {
 			t = s.faults.due(origin.name, n, conn.endedAt.Add(reconnectWindow))
 		}
 		if conn.detached {
-			t, reason = s.faults.due(origin.name, n, conn.endedAt.Add(detachLimit)), "its connection was reset"
+			t = s.faults.due(origin.name, n, conn.endedAt.Add(detachLimit))
 		}
 		if t.Before(origin.exitedAt) { // or the removal may have been lost with the node
-			bound(t, reason)
+			due = earliest(due, t)
 		}
 	}
 
@@ -161,33 +122,24 @@ func (s *sighting) removalDue(r *request) (due time.Time, why string) {
 		switch {
 		case later.acked == never, s.faults.discarded(later.conn.node.name, later.acked):
 		case later.conn == conn:
-			bound(s.faults.due(origin.name, n, later.acked), "it was replaced or withdrawn")
+			due = earliest(due, s.faults.due(origin.name, n, later.acked)) // replaced or withdrawn
 		case !later.sent.Before(orphanedAt) && slices.ContainsFunc(r.endpoints, later.names):
-			bound(s.faults.due(later.conn.node.name, n, later.acked), "a new connection took over its address")
+			due = earliest(due, s.faults.due(later.conn.node.name, n, later.acked)) // its address was taken over
 		}
 	}
-	return due, why
+	return due
 }
 
-// required returns the oldest publication that satisfies R1, or nil if the node may list nothing.
-// That is the last one that the node has listed or must have received, provided that the client has
-// stayed registered ever since.
-func (s *sighting) required(c *grpcClient, newestListed int) *request {
-	successor := s.now // when a later connection's publication took over
-	var next *request
-	for _, r := range slices.Backward(c.requests) {
-		if next != nil && next.conn != r.conn {
-			successor = earliest(successor, s.tookOver(next.conn))
-		}
-		if len(r.endpoints) == 0 || s.lapsed(r.conn, successor) {
-			return nil
-		}
-		if r.generation <= newestListed && !s.undone(r) || r.acked != never && !s.faults.discarded(r.conn.node.name, r.acked) && !s.now.Before(s.faults.ackDue(r.conn.node.name, s.node.name, r.acked)) {
-			return r
-		}
-		next = r
+// requestDue returns from when the node must list a request or a later one: once it has, or must have
+// received it.
+func (s *sighting) requestDue(r *request, listed bool) time.Time {
+	switch {
+	case listed && !s.undone(r):
+		return r.sent
+	case r.acked == never || s.faults.discarded(r.conn.node.name, r.acked):
+		return never
 	}
-	return nil
+	return s.faults.ackDue(r.conn.node.name, s.node.name, r.acked)
 }
 
 // undone reports whether a request no longer counts, although it may have been listed: it has failed
@@ -208,9 +160,10 @@ func (s *sighting) tookOver(c *conn) time.Time {
 	return never
 }
 
-// lapsed reports whether the node was free to drop a connection's instances before t.
-func (s *sighting) lapsed(c *conn, t time.Time) bool {
-	end := c.endedAt
+// keptUntil returns until when the node must keep a publication. If a later connection's has taken over
+// by then, the client has stayed registered.
+func (s *sighting) keptUntil(r *request) time.Time {
+	c, end := r.conn, r.conn.endedAt
 	switch {
 	case c.detached:
 		end = s.faults.served(end, keptFor)
@@ -228,7 +181,12 @@ func (s *sighting) lapsed(c *conn, t time.Time) bool {
 			end = earliest(end, d.from.Add(keptFor))
 		}
 	}
-	return end.Before(t) || end.Equal(s.now)
+	for _, later := range c.client.requests[r.generation+1:] {
+		if later.conn != c && end.Before(s.now) && !end.Before(s.tookOver(later.conn)) {
+			return never
+		}
+	}
+	return end.Add(-1)
 }
 
 // checkSubscriber checks that the last push over a connection was the node's current list.

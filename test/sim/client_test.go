@@ -10,7 +10,7 @@ import (
 	"time"
 
 	"nactor/internal/naming"
-	"nactor/internal/timeouts"
+	"nactor/test/listcheck"
 )
 
 // client simulates a 1.x SDK with one instance: it registers, sends heartbeats and deregisters,
@@ -58,7 +58,7 @@ const (
 
 const (
 	requestTimeout = 6 * time.Second // how long a client waits for one response
-	maxApplyDelay  = timeouts.Request + time.Second
+	maxApplyDelay  = listcheck.LateApply
 	beatInterval   = naming.DefaultBeatInterval
 	attempts       = 3 // nodes tried per request
 	keptBeats      = 16

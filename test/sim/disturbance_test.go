@@ -5,15 +5,16 @@ import (
 	"time"
 
 	"nactor/internal/naming"
+	"nactor/test/listcheck"
 )
 
 // This file records the faults of a run. All exemptions from the checker's rules derive from them.
 
 const (
-	visibilityLimit = time.Second      // from an acknowledgment until every node lists it
-	relayLimit      = 4 * time.Second  // from the cut of a link until a third node relays
-	takeoverLimit   = 8 * time.Second  // from the loss of an owner until a takeover
-	mergeLimit      = 10 * time.Second // from a heal until every node has everything
+	visibilityLimit = listcheck.Visible
+	relayLimit      = listcheck.Relay
+	takeoverLimit   = listcheck.Takeover
+	mergeLimit      = listcheck.Merge
 	unreadyLimit    = 10 * time.Second // from the cut of its actor port until a node is unready
 )
 

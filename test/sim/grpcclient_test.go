@@ -9,6 +9,7 @@ import (
 	"time"
 
 	"nactor/internal/naming"
+	"nactor/test/listcheck"
 )
 
 const (
@@ -96,6 +97,7 @@ type grpcClient struct {
 	conn         *conn
 	previous     *conn // to be closed after the redo
 	requests     []*request
+	writes       []listcheck.Write // the same, for the checker
 	events       []string
 
 	// Used only by run.
@@ -277,7 +279,7 @@ func (c *grpcClient) send(current *conn) bool {
 	err := c.w.call(current.node, func(ctx context.Context) error {
 		c.locked(func() {
 			r.generation, r.endpoints, r.withdrawn, r.sent = len(c.requests), c.desired, c.withdrawn, time.Now()
-			c.requests = append(c.requests, r)
+			c.requests, c.writes = append(c.requests, r), append(c.writes, r.write())
 			c.log("g%d over %s: %v", r.generation, current.id, r.endpoints)
 		})
 		return current.execute(ctx, r)
