@@ -42,7 +42,8 @@ func (rd *Controller) WatchProgress(ctx context.Context) {
 	for {
 		rd.announceProgress()
 		v := standing.Update(gossip.Members(), *gossip.Self(), rd.dir.VoterIDs(), gossip.Ping)
-		if rd.lasting.Store(&v); v.Yield || v.Isolated {
+		rd.lasting.Store(&v)
+		if v.Yield || v.Isolated {
 			rd.wake.Send()
 		}
 		if v.Successors != nil {
@@ -90,7 +91,8 @@ func (rd *Controller) WatchRoutes(ctx context.Context) {
 	wake.Every(ctx, healthInterval, func() {
 		reason := cutoff.Update(rd.dir.Gossip(), rd.cfg.Routes)
 		rd.cfg.Services.SetCutOff(reason != "", len(rd.dir.OtherOwners()) > 0)
-		if rd.cutOff.Store(&reason); reason != "" {
+		rd.cutOff.Store(&reason)
+		if reason != "" {
 			rd.wake.Send()
 		}
 	})
