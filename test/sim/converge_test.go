@@ -66,7 +66,7 @@ func (n *node) describe(key naming.Key) string {
 	}
 	text += "shows"
 	for _, in := range v.Instances {
-		text += fmt.Sprintf(" %s/%v@%d.%d", in.IP, in.Healthy, in.Version.Time/1e6%1e7, in.HealthTime/1e6%1e7)
+		text += fmt.Sprintf(" %s/%v*%v@%v.%d", in.IP, in.Healthy, in.Weight, in.Version, in.HealthTime)
 	}
 	return text
 }
@@ -77,7 +77,7 @@ func (w *world) checkActivations(key naming.Key) string {
 	var activeOn []string
 	for _, n := range w.serving() {
 		if n.hosts(key) {
-			activeOn = append(activeOn, n.name)
+			activeOn = append(activeOn, n.Directory.ID)
 		}
 	}
 	var owner, instances = "", 0

@@ -29,9 +29,10 @@ import (
 type node struct {
 	server.Parts
 	w         *world
-	name      string // also its ID
+	name      string // also its ID, unless its home was wiped or copied
 	version   string // the Nacos version that it advertises
 	home      string
+	flags     flags
 	host      *simnet.Host
 	raft      *quorum.Store
 	clock     pausableClock
@@ -41,8 +42,8 @@ type node struct {
 	exit     context.CancelFunc
 	signaled context.Context // canceled when it is told to stop
 	signal   context.CancelFunc
-	started  atomic.Bool // it has been ready
-	startErr atomic.Pointer[error]
+	started  atomic.Bool           // it has been ready
+	startErr atomic.Pointer[error] // also that of a failure which its flags allow
 
 	gate     sync.Mutex     // orders inflight.Add and the write of closed
 	inflight sync.WaitGroup // client requests
@@ -65,13 +66,13 @@ func (w *world) start(name string) *node {
 	w.trace("start %s", name)
 	time.Sleep(5 * time.Millisecond) // incarnations are distinguished by start time
 	n := &node{w: w, name: name, version: w.version(name), home: w.home(name), host: w.net.Boot(name), startedAt: time.Now(), exitedAt: never}
-	n.clock.base = clock.New()
+	n.clock.base, n.flags = clock.New(), w.flags[name]
 	n.ctx, n.exit = context.WithCancel(context.Background())
 	n.signaled, n.signal = context.WithCancel(n.ctx)
 	log, built := w.log(n), make(chan struct{})
 	o := server.Options{
-		Config: n.settings(),
-		Logs:   &logging.Logs{Main: log, Naming: log, Raft: log, Push: log, Audit: log, AuditFailures: log},
+		Config: n.settings(), Replace: n.flags.replace,
+		Logs: &logging.Logs{Main: log, Naming: log, Raft: log, Push: log, Audit: log, AuditFailures: log},
 		Environment: server.Environment{
 			Network: network.Network{Simulated: sockets{n.host, n}}, StartRemote: n.host.StartRemote,
 			Clock: &n.clock, Wall: w.wallClock(), Fsync: n.fsync,
@@ -88,7 +89,10 @@ func (w *world) start(name string) *node {
 	select {
 	case <-built:
 	case <-n.ctx.Done():
-		w.t.Fatalf("%s failed to start: %v", name, *n.startErr.Load())
+		if !n.flags.mayFail {
+			w.t.Fatalf("%s failed to start: %v", name, *n.startErr.Load())
+		}
+		return n
 	}
 	w.processes.Go(n.monitor)
 	return n
@@ -98,6 +102,9 @@ func (w *world) start(name string) *node {
 func (w *world) home(name string) string {
 	if old := w.node(name); old != nil {
 		return old.home
+	}
+	if home := w.flags[name].home; home != "" {
+		return home
 	}
 	home, id := w.t.TempDir(), file.NewIdentity()
 	id.Store = name
@@ -110,10 +117,12 @@ func (w *world) home(name string) string {
 
 func (n *node) settings() *settings.Config {
 	cfg, err := settings.Load(settings.Options{
-		Home: n.home, Mode: "cluster", Storage: "embedded", Members: strings.Join(n.w.addresses(), ","), AsVersion: n.version, Environ: []string{},
+		Home: n.home, Mode: "cluster", Storage: "embedded", AsVersion: n.version, Environ: []string{},
+		Members: strings.Join(n.w.addressesOf(n.w.memberList(n.flags)), ","), Join: n.w.addressesOf(n.flags.join), Expect: n.flags.expect,
 		Set: append([]string{
 			"nacos.inetutils.ip-address=" + n.host.IP(),
 			fmt.Sprint("nactor.store.snapshot-threshold=", snapshotThreshold),
+			"nactor.auth.trusted-networks=" + n.w.net.IP("application").String(),
 		}, n.w.settings...),
 	})
 	if err != nil {
@@ -128,8 +137,10 @@ func (w *world) address(name string) string {
 }
 
 // addresses returns the member list.
-func (w *world) addresses() (list []string) {
-	for _, name := range w.names {
+func (w *world) addresses() []string { return w.addressesOf(w.memberList(flags{})) }
+
+func (w *world) addressesOf(names []string) (list []string) {
+	for _, name := range names {
 		list = append(list, w.address(name))
 	}
 	return list
@@ -151,7 +162,9 @@ func (n *node) run(o server.Options) {
 	select {
 	case <-n.signaled.Done():
 	case <-running.Done():
-		if n.host.Alive() {
+		if n.flags.mayFail {
+			n.startErr.Store(new(running.Err()))
+		} else if n.host.Alive() {
 			n.w.t.Errorf("%s failed: %v", n.name, running.Err())
 		}
 	}

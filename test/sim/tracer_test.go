@@ -28,7 +28,7 @@ func (t tracer) Handle(_ context.Context, r slog.Record) error {
 		return true
 	})
 	t.w.trace("%s %v %s%s", t.name, r.Level, r.Message, b.String())
-	if r.Level >= slog.LevelError {
+	if r.Level >= slog.LevelError && !t.flags.mayFail {
 		t.w.t.Errorf("%s: %s%s", t.name, r.Message, b.String())
 	}
 	return nil

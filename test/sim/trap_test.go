@@ -8,10 +8,14 @@ import (
 // trap is a fault that triggers at a fault point of the upgrade.
 type trap struct {
 	point     string
-	action    string // crash, cut, pause
-	victim    string // "" for the first node to reach the point
+	action    string           // crash, cut, pause, hold
+	victim    string           // "" for the first node to reach the point
+	only      func(*node) bool // which nodes trigger it; nil for all
 	triggered chan string
 }
+
+// holdTime is how long the action "hold" keeps a goroutine at its fault point.
+const holdTime = 5 * time.Second
 
 // faultPoints are the fault points of package actors/upgrade.
 var faultPoints = []string{
@@ -24,6 +28,10 @@ func (w *world) setTrap() *trap {
 	if w.rand.IntN(3) == 0 {
 		t.victim = w.anyNode()
 	}
+	return w.arm(t)
+}
+
+func (w *world) arm(t *trap) *trap {
 	w.mu.Lock()
 	defer w.mu.Unlock()
 	w.trap = t
@@ -46,7 +54,7 @@ func (n *node) onFaultPoint(point string) {
 	w := n.w
 	w.mu.Lock()
 	t := w.trap
-	if t == nil || t.point != point || !n.serving() || n.ctx.Err() != nil {
+	if t == nil || t.point != point || !n.serving() || n.ctx.Err() != nil || t.only != nil && !t.only(n) {
 		w.mu.Unlock()
 		return
 	}
@@ -68,11 +76,13 @@ func (n *node) onFaultPoint(point string) {
 		w.pauseNode(victim)
 	}
 	t.triggered <- victim.name
+	if t.action == "hold" {
+		time.Sleep(holdTime)
+	}
 }
 
 // release ends the fault of a triggered trap.
-func (w *world) release(t *trap, victim string) string {
-	d := w.randDuration(10*time.Millisecond, 12*time.Second)
+func (w *world) release(t *trap, victim string, d time.Duration) string {
 	if t.action == "crash" {
 		w.kill(victim)
 	}

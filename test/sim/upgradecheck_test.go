@@ -313,7 +313,7 @@ func (r *upgradeChecker) unsettled(keys []naming.Key) string {
 		if c := n.Services.Census(nil); last.Closed() && c.V1.Services != 0 {
 			return fmt.Sprintf("%s: double write is closed, but the 1.x data model holds %+v", n.name, c.V1)
 		}
-		m := r.w.all()[0].members().Find(n.name)
+		m := r.w.all()[0].members().Find(n.Directory.ID)
 		if want := old == 0; !n.old() && (m == nil || m.ReadyToUpgrade == nil || *m.ReadyToUpgrade != want) {
 			return fmt.Sprintf("%s does not announce readyToUpgrade=%v", n.name, want)
 		}

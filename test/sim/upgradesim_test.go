@@ -212,7 +212,7 @@ func (s *upgradeScenario) finishTrap(t *trap) {
 		return
 	}
 	s.trapsTriggered++
-	s.trace("trap: %s", s.release(t, <-t.triggered))
+	s.trace("trap: %s", s.release(t, <-t.triggered, s.randDuration(10*time.Millisecond, 12*time.Second)))
 }
 
 // expectCloseRejected checks that double write cannot be closed in a 1.X cluster.

@@ -27,7 +27,8 @@ type world struct {
 	clocks   *rand.Rand // for the nodes' clock skew
 	net      *simnet.Network
 	names    []string
-	settings []string // of every node, as key=value
+	flags    map[string]flags // by node
+	settings []string         // of every node, as key=value
 	began    time.Time
 	maxSpan  time.Duration // caps random durations, such as those of faults; 0 for no cap
 
@@ -68,6 +69,7 @@ func inWorld(t *testing.T, seed uint64, names []string, script func(*world)) {
 		w := &world{
 			t: t, seed: seed, rand: rand.New(rand.NewPCG(seed, 1)), clocks: rand.New(rand.NewPCG(seed, 2)), net: simnet.New(seed), names: names,
 			began: time.Now(), nodes: map[string]*node{}, versions: map[string]string{}, latencies: map[string]time.Duration{},
+			flags:    map[string]flags{},
 			settings: []string{"nacos.core.support.upgrade.from.1x=false"},
 		}
 		for _, name := range names {
@@ -176,7 +178,7 @@ func (w *world) kill(name string) {
 // owner returns the serving node that considers itself the owner of a service, or nil.
 func (w *world) owner(key naming.Key) *node {
 	for _, n := range w.serving() {
-		if n.Services.Owner(key) == n.name {
+		if n.Services.Owner(key) == n.Directory.ID {
 			return n
 		}
 	}

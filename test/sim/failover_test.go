@@ -1,0 +1,186 @@
+package sim
+
+import (
+	"fmt"
+	"os"
+	"slices"
+	"testing"
+	"time"
+
+	"nactor/cluster/simnet"
+	"nactor/internal/naming"
+	"nactor/test/proctest"
+)
+
+// These tests have the limits of "Failover" in docs/clustering.md.
+
+// crashLimit is how soon after a crash writes succeed again.
+const crashLimit = 3 * time.Second
+
+// inLoadedWorld runs a script on nodes that serve clients.
+func inLoadedWorld(t *testing.T, names []string, script func(*world)) {
+	inWorld(t, *firstSeed, names, func(w *world) {
+		w.startAll()
+		w.underLoad(w.newClients(), func() { script(w) })
+	})
+}
+
+func TestRollingRestart(t *testing.T) {
+	inLoadedWorld(t, threeNodes, func(w *world) {
+		w.expectAvailable(func() {
+			for _, name := range w.names {
+				w.terminate(name)
+				w.startTogether(name)
+			}
+		})
+	})
+}
+
+func TestLeaderDies(t *testing.T) {
+	inLoadedWorld(t, threeNodes, func(w *world) {
+		for range 3 {
+			leader := w.awaitProgress()
+			w.expectRecovery(leader, crashLimit, func() { w.lose(leader) })
+			w.startTogether(leader)
+		}
+	})
+}
+
+// A short pause moves no service. After a long one the others have taken over, and the node rejoins.
+func TestPauses(t *testing.T) {
+	inLoadedWorld(t, threeNodes, func(w *world) {
+		for _, d := range []time.Duration{500 * time.Millisecond, 2 * time.Second, 10 * time.Second} {
+			for _, leads := range []bool{true, false} {
+				victim := w.awaitProgress()
+				if !leads {
+					victim = w.others(victim)[0]
+				}
+				moved := func() bool {
+					return slices.ContainsFunc(w.all(), func(n *node) bool { return len(n.members().Ring().Owners()) < 3 })
+				}
+				w.within(mergeLimit, "all nodes own services", func() bool { return !moved() })
+				w.expectRecovery(victim, min(d+time.Second, takeoverLimit), func() {
+					w.pauseNode(w.node(victim))
+					time.AfterFunc(d, func() { w.resumeNode(w.node(victim)) })
+					w.holds(d+2*time.Second, fmt.Sprint("no service moves in a pause of ", d), func() bool { return d > 2*time.Second || !moved() })
+				})
+			}
+		}
+	})
+}
+
+// split partitions the network.
+func (w *world) split(side ...string) {
+	for _, name := range side {
+		w.begin(partitioned, name)
+	}
+	w.net.Partition(side, slices.DeleteFunc(slices.Clone(w.names), func(name string) bool { return slices.Contains(side, name) }))
+}
+
+// Both sides of a partition keep serving, with or without a majority, and merge without a restart.
+func TestPartitionOfLargerCluster(t *testing.T) {
+	proctest.Long(t)
+	for _, names := range [][]string{{"a", "b", "c", "d"}, {"a", "b", "c", "d", "e"}} {
+		inLoadedWorld(t, names, func(w *world) {
+			w.split("a", "b")
+			w.holds(12*time.Second, "all nodes serve", func() bool { return len(w.serving()) == len(names) })
+			w.healAfter(0)
+			time.Sleep(mergeLimit + time.Second)
+		})
+	}
+}
+
+// An isolated leader accepts only ephemeral writes. It catches up at once, and causes no election.
+func TestLeaderIsolated(t *testing.T) {
+	inLoadedWorld(t, threeNodes, func(w *world) {
+		old := w.node(w.awaitProgress())
+		other, key := w.node(w.others(old.name)[0]), serviceKey("cut")
+		w.expectRecovery(old.name, takeoverLimit, func() {
+			w.split(old.name)
+			for _, key := range keys(3) {
+				if _, err := w.request(old, key, naming.Register{Instance: instance("10.7.0.1", false)}); err == nil {
+					w.t.Error("the minority has acknowledged a persistent write")
+				}
+			}
+		})
+		w.register(old, serviceKey("minority"), "10.7.0.2")
+		w.must(other, key, naming.Register{Instance: instance("10.7.0.3", false)})
+		term := other.raft.Status().Term
+		w.healAfter(0)
+		w.within(time.Second, "the minority catches up", func() bool { return old.findInstance(key, "10.7.0.3", false) != nil })
+		w.holds(mergeLimit, "the term stays", func() bool { return other.raft.Status().Term == term })
+	})
+}
+
+// A node that yields says why, hands over its services, and returns by itself.
+func TestYieldingNodeSaysWhy(t *testing.T) {
+	inWorld(t, *firstSeed, threeNodes, func(w *world) {
+		w.startAll()
+		app := w.newApplication()
+		for _, tt := range []struct {
+			reason string
+			cause  func(leader string)
+		}{
+			{"has a disk that hangs", func(leader string) { w.setDiskLatency(leader, hangingWrite) }},
+			{"no contact with the raft leader", func(leader string) {
+				for _, other := range w.others(leader) {
+					w.block(other, leader, firewall{[]simnet.Port{simnet.RaftPort}, simnet.Discard, true})
+				}
+			}},
+		} {
+			leader := w.awaitProgress()
+			tt.cause(leader)
+			app.await(yieldLimit, leader, readinessPath, tt.reason)
+			if _, err := app.try(leader, "POST", "/v1/auth/login?username=a&password=b"); !mentions(err, "503") || !mentions(err, tt.reason) {
+				w.t.Errorf("login: %v; want 503 and %q", err, tt.reason)
+			}
+			for _, key := range keys(simServices) {
+				w.must(w.node(w.others(leader)[0]), key, naming.Register{Instance: instance("10.1.0.1", false)})
+			}
+			w.setDiskLatency(leader, 0)
+			w.net.Heal()
+		}
+		w.awaitProgress()
+	})
+}
+
+// A node that cannot write leaves configs and persistent instances to the others. Moving its
+// database file away has the effect of a full disk.
+func TestNodeThatCannotWrite(t *testing.T) {
+	inWorld(t, *firstSeed, threeNodes, func(w *world) {
+		w.flags["c"] = flags{mayFail: true}
+		w.startAll()
+		app, database := w.newApplication(), w.node("c").dataFile("nactor.db")
+		app.must("a", "POST", configPath+"&content=old")
+		app.await(visibilityLimit, "c", configPath, "old")
+		longPoll := make(chan error, 1)
+		w.wg.Go(func() {
+			_, err := app.at("c").WithHeader("Long-Pulling-Timeout", "60000").Do(w.t.Context(), "POST", "/v1/cs/configs/listener", nil,
+				"application/x-www-form-urlencoded", []byte("Listening-Configs=b%02G%02%01"))
+			longPoll <- err
+		})
+		time.Sleep(100 * time.Millisecond)
+		if err := os.Rename(database, database+".away"); err != nil {
+			w.t.Fatal(err)
+		}
+		app.must("a", "POST", configPath+"&content=new")
+		app.await(yieldLimit, "c", readinessPath, "was deleted")
+		app.await(0, "c", configPath, "503")
+		app.await(visibilityLimit, "a", membersPath, w.address("c")+" rejects persistent writes")
+		w.awaitRing("a", "a", "b")
+		for _, key := range keys(simServices) {
+			w.must(w.node("a"), key, naming.Register{Instance: instance("10.1.0.1", false)})
+		}
+		if err := app.register("c", "10.1.0.2"); err != nil { // some clients know only this node
+			w.t.Error(err)
+		}
+		if err := <-longPoll; !mentions(err, "503") {
+			w.t.Errorf("the long poll ended with: %v", err)
+		}
+		if err := os.Rename(database+".away", database); err != nil {
+			w.t.Fatal(err)
+		}
+		w.awaitServing("c")
+		app.await(0, "c", configPath, "new")
+	})
+}
