@@ -232,3 +232,29 @@ func corruptFile(t *testing.T, path string, corrupt func(*testing.T, []byte) []b
 		t.Fatal(err)
 	}
 }
+
+// expectWritable checks that each node accepts ephemeral and persistent registrations, and that all
+// nodes list them.
+func (c *cluster) expectWritable() {
+	c.t.Helper()
+	for i, n := range c.alive() {
+		for _, persistent := range []bool{false, true} {
+			in := c.history.NewInstance(i, persistent)
+			if err := n.api.Register(in); err != nil {
+				c.t.Errorf("%v: register, persistent %v: %v", n, persistent, err)
+				continue
+			}
+			for _, other := range c.alive() {
+				proctest.Eventually(c.t, proctest.Timeout, fmt.Sprintf("%v lists what %v accepted", other, n), func() error {
+					list, err := other.api.List(i)
+					for _, s := range list {
+						if s.ID == in.ID {
+							return nil
+						}
+					}
+					return fmt.Errorf("%v %v", list, err)
+				})
+			}
+		}
+	}
+}

@@ -23,12 +23,11 @@
 // TestSoak repeats faults under both kinds of load, and checks for leaks. Only make soak runs it.
 //
 // An [upgrade] is a run in which 1.X nodes (the same binary, started with --as-version) and 2.X
-// nodes replace each other. It also samples each node's mode continuously, counts the cluster's
-// upgrade and downgrade decisions, and compares the two data models while writes are suspended. A
-// node that has to fail at a specific point is built with the tag faultpoints, and NACTOR_FAULT
-// selects the point.
+// nodes replace each other. It also counts the cluster's decisions, and compares the two data models
+// while writes are suspended.
 //
-//	go test -parallel 4 -timeout 60m -run '^TestUpgrade' ./test/faults
+// This package has one pass of each main path, and what needs a real process. The variants, such as
+// faults during the upgrade, are in test/sim.
 //
 // A failed test keeps the home directories of its nodes and logs their location.
 package faults

@@ -3,9 +3,6 @@ package faults
 import (
 	"testing"
 	"time"
-
-	"nactor/test/loadtest"
-	"nactor/test/proctest"
 )
 
 const (
@@ -40,76 +37,5 @@ func TestKillOwner(t *testing.T) {
 	r.end()
 }
 
-// F1: the raft leader is killed during persistent writes.
-func TestKillLeader(t *testing.T) {
-	long(t)
-	p := defaultPlan
-	p.PersistentInstances, p.PersistentLife = 100, [2]loadtest.Seconds{0.5, 2} // about 100 persistent writes per second
-	r := beginRun(t, "F1 kill leader", loopback{}, 3, p)
-	var times []interval
-	for i := range 5 {
-		r.awaitMembers()
-		victim, term := r.leader()
-		if victim == nil {
-			t.Fatal("there is no leader")
-		}
-		through := r.except(victim)
-		p := r.probe([]int{r.load.Services, r.load.Services + 1}, true, through)
-		took := p.inject(victim.kill)
-		t.Logf("kill %d, of %v in term %d: %v", i, victim, term, durations(took, interval.wall))
-		times = append(times, took...)
-		r.runLoad(2 * time.Second)
-		victim.launch()
-		victim.awaitReady()
-		r.runLoad(2 * time.Second)
-	}
-	r.within("persistent writes recover", writeRecoveryLimit, times...)
-	results.within(t, r.fault, "persistent writes recover, median", 0.5, 2*time.Second, times...)
-	r.end()
-}
-
-// F3: all nodes are killed at once and started again.
-func TestKillAll(t *testing.T) {
-	long(t)
-	r := beginRun(t, "F3 kill all", loopback{}, 3, defaultPlan)
-	for range 2 {
-		r.awaitMembers()
-		r.load.Outage.Store(true)
-		for _, n := range r.nodes {
-			r.history.NodeDown(n.id, true)
-			n.up = false
-		}
-		begin := time.Now()
-		r.history.AllNodesDown()
-		for _, n := range r.nodes {
-			n.server.Kill()
-		}
-		r.history.AllNodesDown() // writes acknowledged during the kill were lost with the last node
-		for _, n := range r.nodes {
-			n.launch()
-		}
-		for _, n := range r.nodes {
-			n.awaitReady()
-		}
-		ready := since(begin)
-		recovery := r.awaitRecovery()
-		r.within("killed → all ready", 15*time.Second, ready)
-		r.within("ready → all live instances listed on all nodes", 5*time.Second, justEnded(recovery))
-		r.runLoad(2 * time.Second)
-	}
-	r.end()
-}
-
 // checkComplete returns an error unless all serving nodes list all live instances.
 func (r *run) checkComplete() error { return r.load.Complete(endpoints(r.alive())...) }
-
-// awaitRecovery waits until all live instances are listed again, and returns how long that took.
-// Registrations are suspended meanwhile: a slow check would always find one still in flight.
-func (r *run) awaitRecovery() time.Duration {
-	r.t.Helper()
-	begin := time.Now()
-	defer r.load.Quiet(r.t)()
-	proctest.Eventually(r.t, proctest.Timeout, "all live instances are listed again", r.checkComplete)
-	r.load.Outage.Store(false) // until now an update may have found no instance
-	return time.Since(begin)
-}

@@ -25,8 +25,7 @@ type node struct {
 	c      *cluster
 	up     bool // expected to serve
 
-	old   atomic.Bool // runs as a 1.X node
-	fault string      // injected fault, as point=action
+	old atomic.Bool // runs as a 1.X node
 }
 
 // oldVersion is the version that a 1.X node runs as.
@@ -41,9 +40,6 @@ func (n *node) launch(extraArgs ...string) {
 	spec.Args = slices.Concat(spec.Args, n.c.extraArgs, extraArgs)
 	if n.old.Load() {
 		spec.Args = append(spec.Args, "--as-version", oldVersion)
-	}
-	if n.fault != "" {
-		spec.Tags, spec.Env = "faultpoints", []string{"NACTOR_FAULT=" + n.fault}
 	}
 	n.server = spec.Launch(n.c.owner)
 }

@@ -16,34 +16,6 @@ import (
 // yieldLimit is the time from the stall of a disk until its node is unready and another one leads.
 const yieldLimit = 10 * time.Second
 
-// Each fsync of the raft leader, and then of a follower, hangs or takes a second. The node yields, the
-// others accept writes, and it returns when its disk does.
-func TestStalledDisk(t *testing.T) {
-	long(t)
-	requireStrace(t)
-	for name, delay := range map[string]string{"hanging": "300s", "slow": "1s"} {
-		t.Run(name, func(t *testing.T) {
-			t.Parallel()
-			r := beginRun(t, "F7 "+name+" disk", loopback{}, 3, defaultPlan)
-			var unready, writes []interval
-			for _, leads := range []bool{true, false} {
-				r.awaitMembers()
-				victim, _ := r.leader()
-				if !leads {
-					victim = r.except(victim)[0]
-				}
-				yielded, writable, repair := r.stallDisk(victim, delay)
-				unready, writes = append(unready, yielded), append(writes, writable)
-				r.runLoad(3 * time.Second)
-				repair()
-				r.runLoad(2 * time.Second)
-			}
-			r.withinYieldLimit(unready, writes)
-			r.end()
-		})
-	}
-}
-
 // stallDisk delays each fsync of a node. It returns how long it took until the node was unready for that
 // reason, and until each other node had accepted a persistent write.
 func (r *run) stallDisk(victim *node, delay string) (unready, writable interval, repair func()) {

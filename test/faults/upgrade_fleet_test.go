@@ -141,7 +141,7 @@ func TestUpgradeFleet(t *testing.T) {
 	proctest.Long(t) // serial: it needs the CPUs
 	light := mixedPlan
 	light.Services, light.Instances, light.PersistentServices, light.PersistentInstances, light.Lists = 40, 300, 5, 20, 50
-	u := beginUpgrade(t, "14,000 instances with heartbeats", loopback{}, 3, true, light)
+	u := beginUpgrade(t, "14,000 instances with heartbeats", light)
 	b := &beatingFleet{fleet: fleet{1400, 10}, u: u}
 	b.begin(t)
 	u.runLoad(10 * time.Second)

@@ -13,7 +13,6 @@ import (
 // upgrade is a run in which 1.X and 2.X nodes replace each other.
 type upgrade struct {
 	*run
-	modes       *modeWatcher
 	decisions   int       // expected number of cluster decisions
 	since       time.Time // time of the last event that affects the decision
 	closed      bool      // double write is closed
@@ -35,22 +34,18 @@ var mixedPlan = loadtest.Plan{
 	Variety: loadtest.Mixed,
 }
 
-// beginUpgrade starts a new 1.X or 2.X cluster under load.
-func beginUpgrade(t *testing.T, fault string, g testNetwork, size int, old bool, p loadtest.Plan, args ...string) *upgrade {
+// beginUpgrade starts a 1.X cluster of three nodes under load.
+func beginUpgrade(t *testing.T, fault string, p loadtest.Plan) *upgrade {
 	t.Helper()
-	c := newCluster(t, g, size)
-	c.extraArgs = append([]string{"--set", fmt.Sprint("nactor.upgrade.check-interval=", checkInterval.Milliseconds())}, args...)
+	c := newCluster(t, loopback{}, 3)
+	c.extraArgs = []string{"--set", fmt.Sprint("nactor.upgrade.check-interval=", checkInterval.Milliseconds())}
 	for _, n := range c.nodes {
-		n.old.Store(old)
+		n.old.Store(true)
 	}
 	u := &upgrade{since: time.Now()}
 	c.start()
 	u.run = c.startLoad(t, fault, p)
 	u.alwaysAvailable = true
-	u.modes = c.watchModes()
-	if !old {
-		u.awaitUpgrade()
-	}
 	return u
 }
 
@@ -94,27 +89,6 @@ func (u *upgrade) launch(n *node) {
 	if !n.old.Load() && !u.closed {
 		n.awaitLine(lineDoubleWriteCheck, began)
 	}
-}
-
-// add starts one more node and adds it to the clients' server list.
-func (u *upgrade) add(old bool) *node {
-	u.t.Helper()
-	n := u.newJoiner(u.alive()[0])
-	n.old.Store(old)
-	u.since = time.Now()
-	u.launch(n)
-	u.modes.watch(n)
-	u.load.Add(n.api.Endpoint)
-	return n
-}
-
-// drop takes a node out of the clients' server list and stops it, as an operator would.
-func (u *upgrade) drop(n *node) {
-	u.t.Helper()
-	u.since = time.Now()
-	u.load.Remove(n.api.Endpoint)
-	n.stop()
-	u.awaitMembers()
 }
 
 // newNodes returns the serving 2.X nodes.
@@ -254,41 +228,9 @@ func (u *upgrade) awaitDowngrade() {
 	}
 }
 
-// expectNoDecision checks that nothing is decided for some time.
-func (u *upgrade) expectNoDecision(mode string, d time.Duration) {
-	u.t.Helper()
-	for end := time.Now().Add(d); time.Now().Before(end); {
-		for _, n := range u.newNodes() {
-			if x, err := n.api.explain(); err == nil && (x.Epoch != u.decisions || x.Mode != mode) {
-				u.t.Fatalf("%v is in mode %s at epoch %d, because %s; want no new decision", n, x.Mode, x.Epoch, x.Cause)
-			}
-		}
-		u.runLoad(sampleInterval)
-	}
-}
-
-// coordinator returns the node that has written the last decision, according to the logs.
-func (u *upgrade) coordinator() *node {
-	u.t.Helper()
-	var last time.Time
-	var coordinator *node
-	for _, n := range u.nodes {
-		for _, at := range n.logged(namingLog, lineDecided, time.Time{}) {
-			if at.After(last) {
-				last, coordinator = at, n
-			}
-		}
-	}
-	if coordinator == nil {
-		u.t.Fatal("no node has logged a decision")
-	}
-	return coordinator
-}
-
-// finish calls end and checks the decisions and the duration of each switch.
+// finish calls end and reports the duration of each switch.
 func (u *upgrade) finish() {
 	u.t.Helper()
-	u.modes.report(u.t, u.fault, u.decisions)
 	if len(u.switchTimes) > 0 {
 		u.measure("last vote → last flip", u.switchTimes...)
 	}

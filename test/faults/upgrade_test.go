@@ -21,7 +21,7 @@ func TestUpgradeFullRun(t *testing.T) {
 		p.Beat, p.Crashes = [2]loadtest.Seconds{3, 5}, 0.1
 		runTime = 10 * time.Second
 	}
-	u := beginUpgrade(t, "upgrade, full run", loopback{}, 3, true, p)
+	u := beginUpgrade(t, "upgrade, full run", p)
 	u.setServiceMetadata()
 	u.stage("1.4.2", func() {
 		for _, n := range u.nodes {

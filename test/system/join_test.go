@@ -14,6 +14,7 @@ import (
 // Three nodes two ports apart get the same command line. They form one store, and two of them have
 // a quorum after all were stopped.
 func TestBootstrapExpect(t *testing.T) {
+	proctest.Long(t)
 	t.Parallel()
 	host := proctest.Host()
 	port, _ := strconv.Atoi(proctest.Port)

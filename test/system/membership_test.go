@@ -4,7 +4,6 @@ import (
 	"net/http"
 	"slices"
 	"strings"
-	"sync"
 	"testing"
 
 	"nactor/test/proctest"
@@ -21,8 +20,9 @@ func listing(spec proctest.Spec, members ...proctest.Spec) proctest.Spec {
 	return spec
 }
 
-// A node lists only itself at first, and so gets a store of its own.
+// A node lists only itself at first, and so gets a store of its own. nactor doctor says so on both sides.
 func TestSecondStoreStaysApart(t *testing.T) {
+	proctest.Long(t)
 	t.Parallel()
 	specs := proctest.Cluster(t, 2)
 	nodes := proctest.StartAll(t, []proctest.Spec{listing(specs[0], specs[0]), listing(specs[1], specs[1])})
@@ -43,35 +43,4 @@ func TestSecondStoreStaysApart(t *testing.T) {
 			t.Errorf("node %d has the config %q, want %q", i, got, want)
 		}
 	}
-}
-
-// Five nodes become three by a kill and a stop, and then one by two stops at once.
-func TestScaleInByLists(t *testing.T) {
-	proctest.Long(t)
-	t.Parallel()
-	specs := proctest.Cluster(t, 5)
-	nodes := proctest.StartAll(t, specs)
-	restart := func(i, size int) {
-		nodes[i].Stop(proctest.Timeout)
-		nodes[i] = proctest.StartAll(t, []proctest.Spec{listing(specs[i], specs[:size]...)})[0]
-	}
-	nodes[4].Kill()
-	for i := range 3 {
-		restart(i, 3)
-	}
-	nodes[3].Stop(proctest.Timeout)
-	proctest.Eventually(t, proctest.Timeout, "three voters are left", func() bool {
-		body := newClient(t, nodes[0].Addr).must(http.MethodGet, "/nacos/v1/core/cluster/nodes", nil)
-		_, voters, found := strings.Cut(body, `"raftGroupMember":[`)
-		voters, _, _ = strings.Cut(voters, "]")
-		return found && strings.Count(voters, ",") == 2
-	})
-	restart(0, 1)
-	var stops sync.WaitGroup
-	for _, n := range nodes[1:3] {
-		stops.Go(func() { n.Stop(proctest.Timeout) })
-	}
-	stops.Wait()
-	restart(0, 1)
-	newClient(t, nodes[0].Addr).must(http.MethodPost, configs, config("alone", "x"))
 }

@@ -23,6 +23,7 @@ func wantArchives(t *testing.T, specs []proctest.Spec, want ...int) {
 
 // --replace-node is on all nodes from their first start, and stays there.
 func TestReplaceNodeLeftInPlace(t *testing.T) {
+	proctest.Long(t)
 	t.Parallel()
 	specs := proctest.Cluster(t, 3)
 	for i := range specs {

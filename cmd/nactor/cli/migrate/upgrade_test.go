@@ -54,6 +54,25 @@ func member(addr, status string, ready bool) switchover.MemberExplanation {
 	return switchover.MemberExplanation{Address: addr, Status: status, Ready: &ready}
 }
 
+// Both commands name the instances that the switch would hide.
+func TestLossIsPrinted(t *testing.T) {
+	loss := switchover.Loss{Instances: 1, Blocking: 1, Twins: []switchover.LostTwins{{Service: "public##G@@ledger", Hidden: []string{"west"}, Blocking: true}}}
+	status := upgradeStatus(switchover.Waiting, switchover.V1)
+	status.Loss = loss
+	responses := map[string]any{"GET /nacos/v1/ns/upgrade/ops/explain": status, "PUT /nacos/v1/ns/upgrade/ops/accept-loss": loss}
+	s := httptest.NewServer(http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
+		if err := json.NewEncoder(w).Encode(responses[r.Method+" "+r.URL.Path]); err != nil {
+			t.Error(err)
+		}
+	}))
+	defer s.Close()
+	for _, command := range []string{"status", "accept-loss"} {
+		if code, stdout, stderr := runCLI("upgrade", command, "--server", s.URL); code != 0 || !strings.Contains(stdout, "G@@ledger") {
+			t.Errorf("%s: exit code %d\n%s%s", command, code, stdout, stderr)
+		}
+	}
+}
+
 func TestUpgradeStatus(t *testing.T) {
 	u := startStatusServer(t, upgradeStatus(switchover.Waiting, switchover.V1, member("a:1", "alive", true), member("b:1", "failed", true), member("c:1", "alive", false)))
 	code, stdout, stderr := runCLI("upgrade", "status", "--server", u.addr())
