@@ -23,11 +23,6 @@ import (
 	"nactor/internal/sys/egress"
 )
 
-var (
-	buildMu  sync.Mutex
-	binaries = map[string]string{}
-)
-
 // BuildDir creates the directory for build output, once per test process. [Run] removes it.
 var BuildDir = sync.OnceValues(func() (string, error) {
 	dir, err := os.MkdirTemp("", "nactor-test-")
@@ -37,19 +32,14 @@ var BuildDir = sync.OnceValues(func() (string, error) {
 
 var buildDir atomic.Pointer[string] // nil if nothing was built
 
-// build builds the binary with the given build tags, once per test process.
-func build(tags string) (string, error) {
-	buildMu.Lock()
-	defer buildMu.Unlock()
-	if bin := binaries[tags]; bin != "" {
-		return bin, nil
-	}
+// build builds the binary, once per test process.
+var build = sync.OnceValues(func() (string, error) {
 	dir, err := BuildDir()
 	if err != nil {
 		return "", err
 	}
-	bin := filepath.Join(dir, "nactor"+tags)
-	args := []string{"build", "-tags", tags, "-o", bin}
+	bin := filepath.Join(dir, "nactor")
+	args := []string{"build", "-o", bin}
 	if raceEnabled {
 		args = append(args, "-race")
 	}
@@ -57,16 +47,13 @@ func build(tags string) (string, error) {
 	if err != nil {
 		return "", fmt.Errorf("go build: %w\n%s", err, out)
 	}
-	binaries[tags] = bin
 	return bin, nil
-}
+})
 
 // Binary returns the path of the freshly built binary. TestMain must go through [Run].
-func Binary(t testing.TB) string { return binary(t, "") }
-
-func binary(t testing.TB, tags string) string {
+func Binary(t testing.TB) string {
 	t.Helper()
-	bin, err := build(tags)
+	bin, err := build()
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -115,7 +102,6 @@ type Spec struct {
 	// Prefix is a wrapper command, such as ip netns exec. It must exec the server, so that the
 	// process started is the server itself.
 	Prefix []string
-	Tags   string   // build tags of the binary
 	Binary string   // overrides the freshly built binary, e.g. with an earlier release
 	Env    []string // key=value, added to the test's environment
 	// HTTP is the client used to reach Addr. It defaults to http.DefaultClient.
@@ -166,7 +152,7 @@ func (spec Spec) Launch(t testing.TB) *Server {
 	s := &Server{Addr: spec.Addr, Home: spec.Home, t: t, spec: spec, out: &lockedBuffer{}, done: make(chan struct{})}
 	bin := spec.Binary
 	if bin == "" {
-		bin = binary(t, spec.Tags)
+		bin = Binary(t)
 	}
 	argv := append(slices.Clone(spec.Prefix), bin, "server", "-m", spec.Mode, "--home", spec.Home,
 		"--set", "server.address="+host, "--set", "server.port="+port, "--set", "nactor.check.this-host=true")

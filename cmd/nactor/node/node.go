@@ -67,9 +67,6 @@ func Start(ctx context.Context, o Options) (*Node, error) {
 	if o.Print == nil {
 		o.Print = func(string) {}
 	}
-	if o.Environment.FaultPoint == nil {
-		o.Environment.FaultPoint = faultPoint
-	}
 	n := &Node{opts: o, env: o.Environment, cfg: o.Config, logs: o.Logs, key: key, clustered: o.Config.Mode == settings.Cluster}
 	n.state = nodestate.NewTracker()
 	n.hooks.votersOutdated, n.hooks.stallChanged = wake.New(), wake.New()
