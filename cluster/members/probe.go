@@ -52,7 +52,7 @@ func CheckPorts(ctx context.Context, cfg *settings.Config, key guard.Key, addres
 	conn.Close()
 	for _, localPort := range []int{cfg.RemotePort(), cfg.SerfPort()} {
 		addr := portOf(cfg, peer, localPort)
-		conn, err := new(net.Dialer).DialContext(ctx, "tcp", addr)
+		conn, err := network.DialContext(ctx, "tcp", addr)
 		if err != nil && localPort == cfg.SerfPort() {
 			if tunnel, tunnelErr := gossipport.DialTunnel(ctx, addr, key); tunnelErr == nil {
 				conn, err = tunnel, nil

@@ -19,6 +19,8 @@ import (
 	"sync"
 	"sync/atomic"
 	"time"
+
+	"nactor/internal/sys/network"
 )
 
 // UserAgent is sent unless [Options.Header] has another. The program adds its version at startup.
@@ -105,7 +107,8 @@ func New(server string, o Options) *Client {
 	o.Timeout = cmp.Or(o.Timeout, 30*time.Second)
 	o.MaxResponse = cmp.Or(o.MaxResponse, 64<<20)
 	if o.HTTP == nil {
-		o.HTTP = &http.Client{Transport: &http.Transport{MaxIdleConnsPerHost: writeConcurrency, IdleConnTimeout: 30 * time.Second}}
+		transport := &http.Transport{DialContext: network.DialContext, MaxIdleConnsPerHost: writeConcurrency, IdleConnTimeout: 30 * time.Second}
+		o.HTTP = &http.Client{Transport: transport}
 	}
 	// Following a redirect would turn a write into a GET, whose success would pass for the write's.
 	o.HTTP = new(*o.HTTP)

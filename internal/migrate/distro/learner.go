@@ -20,6 +20,7 @@ import (
 	"google.golang.org/grpc/status"
 
 	"nactor/internal/progress"
+	"nactor/internal/sys/network"
 )
 
 // learnerSuffix turns a raft address into the ID of a second peer at that address. A learner under
@@ -75,7 +76,7 @@ func CopyLog(ctx context.Context, leader, self, bind string) (*Snapshot, error) 
 	if err != nil {
 		return nil, err
 	}
-	listener, err := net.Listen("tcp", net.JoinHostPort(bind, strconv.Itoa(MemberAt(self).Port)))
+	listener, err := network.Of(ctx).Listen(net.JoinHostPort(bind, strconv.Itoa(MemberAt(self).Port)))
 	if err != nil {
 		return nil, err
 	}

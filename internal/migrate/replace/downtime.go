@@ -8,8 +8,8 @@ import (
 
 // watchDowntime polls a node until stop is called. stop returns the longest time for which the node
 // did not respond to clients.
-func watchDowntime(c *client) (stop func() time.Duration) {
-	ctx, cancel := context.WithCancel(context.Background())
+func watchDowntime(ctx context.Context, c *client) (stop func() time.Duration) {
+	ctx, cancel := context.WithCancel(context.WithoutCancel(ctx))
 	longest := make(chan time.Duration)
 	go func() {
 		defer c.Close()

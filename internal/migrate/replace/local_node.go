@@ -51,7 +51,7 @@ func (n *localNode) prepare() (err error) {
 	if n.home, err = settings.FindHome(n.home); err != nil {
 		return &UsageError{err}
 	}
-	if n.javaProc, err = javahome.Find(n.home); err != nil {
+	if n.javaProc, err = n.env.FindJava(n.home); err != nil {
 		return err
 	}
 	owner, known := javahome.StartedBy(n.home)
@@ -74,7 +74,7 @@ func (n *localNode) prepare() (err error) {
 // thawJava undoes [replacement.freezeIfUnchanged], which a killed command cannot.
 func (n *localNode) thawJava() {
 	if n.javaProc != nil {
-		_ = syscall.Kill(n.javaProc.PID, syscall.SIGCONT) // it may have exited
+		_ = n.env.Signal(n.javaProc.PID, syscall.SIGCONT) // it may have exited
 	}
 }
 
@@ -142,7 +142,7 @@ func (n *localNode) killJava(ctx context.Context) error { return n.signalJava(ct
 
 // signalJava sends a signal to the Java node and waits for it to exit.
 func (n *localNode) signalJava(ctx context.Context, signal syscall.Signal) error {
-	if err := syscall.Kill(n.javaProc.PID, signal); err != nil && !errors.Is(err, syscall.ESRCH) {
+	if err := n.env.Signal(n.javaProc.PID, signal); err != nil && !errors.Is(err, syscall.ESRCH) {
 		return err
 	}
 	return n.awaitJavaExit(ctx)
@@ -153,7 +153,7 @@ func (n *localNode) awaitJavaExit(ctx context.Context) error {
 	wait, cancel := context.WithTimeout(ctx, 2*stopTimeout)
 	defer cancel()
 	return wake.Retry(wait, 50*time.Millisecond, func() error {
-		java, err := javahome.Find(n.home)
+		java, err := n.env.FindJava(n.home)
 		if java != nil {
 			err = fmt.Errorf("process %d has not exited", java.PID)
 		}
@@ -163,7 +163,7 @@ func (n *localNode) awaitJavaExit(ctx context.Context) error {
 
 // stopServer sends SIGTERM to the Nactor server and waits for it to exit.
 func (n *localNode) stopServer(ctx context.Context, pid int) error {
-	if err := syscall.Kill(pid, syscall.SIGTERM); err != nil && !errors.Is(err, syscall.ESRCH) {
+	if err := n.env.Signal(pid, syscall.SIGTERM); err != nil && !errors.Is(err, syscall.ESRCH) {
 		return err
 	}
 	wait, cancel := context.WithTimeout(ctx, 2*stopTimeout)

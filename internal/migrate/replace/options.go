@@ -3,11 +3,13 @@ package replace
 import (
 	"context"
 	"io"
+	"syscall"
 	"time"
 
 	"nactor/internal/auth"
 	"nactor/internal/migrate/distro"
 	"nactor/internal/migrate/distro/handover"
+	"nactor/internal/migrate/javahome"
 	api "nactor/internal/nacosclient"
 	"nactor/internal/settings"
 )
@@ -33,6 +35,12 @@ type Env struct {
 	// OperatorKey returns the token key derived from the cluster key, or nil if there is no cluster
 	// key.
 	OperatorKey func(*settings.Config) (auth.Secret, error)
+
+	// The processes of this machine: [javahome.Find], [javahome.Install], [javahome.Start] and [syscall.Kill].
+	FindJava func(home string) (*javahome.Process, error)
+	Install  func(home string) (summary string, err error)
+	Start    func(home string, c javahome.Command) (pid int, exited <-chan error, err error)
+	Signal   func(pid int, s syscall.Signal) error
 
 	// RunningServer returns the PID and address of the Nactor server. pid is 0 if none is running.
 	RunningServer func(dir string) (pid int, address string, err error)

@@ -11,6 +11,7 @@ import (
 	"nactor/internal/migrate/javahome"
 	"nactor/internal/settings"
 	"nactor/internal/sys/errno"
+	"nactor/internal/sys/network"
 )
 
 // portPollInterval is how often the Java node's ports are checked. It is short because the delay is
@@ -34,7 +35,7 @@ func AwaitPorts(ctx context.Context, cfg *settings.Config, check func(*settings.
 	}
 	notified := false
 	for t := time.NewTicker(portPollInterval); ; {
-		busyPort, err := portInUse(cfg.BindAddress, ports)
+		busyPort, err := portInUse(ctx, cfg.BindAddress, ports)
 		if err != nil || busyPort == 0 {
 			return err
 		}
@@ -52,9 +53,9 @@ func AwaitPorts(ctx context.Context, cfg *settings.Config, check func(*settings.
 }
 
 // portInUse returns the first of ports that is in use, or 0 if all are free.
-func portInUse(host string, ports []int) (int, error) {
+func portInUse(ctx context.Context, host string, ports []int) (int, error) {
 	for _, port := range ports {
-		l, err := net.Listen("tcp", net.JoinHostPort(host, strconv.Itoa(port)))
+		l, err := network.Of(ctx).Listen(net.JoinHostPort(host, strconv.Itoa(port)))
 		if errno.Is(err, syscall.EADDRINUSE) {
 			return port, nil
 		}

@@ -18,6 +18,7 @@ import (
 	"nactor/internal/migrate/javahome"
 	"nactor/internal/progress"
 	"nactor/internal/settings"
+	"nactor/internal/sys/network"
 	"nactor/internal/sys/wake"
 )
 
@@ -98,7 +99,7 @@ func (r *replacement) cleanUp(ctx context.Context) {
 	if r.members == nil {
 		return // it has not contacted any node
 	}
-	java, err := javahome.Find(r.home)
+	java, err := r.env.FindJava(r.home)
 	gone := r.javaStopped || err == nil && java == nil // if it crashed, the new server has taken over
 	if pid, _, err := r.env.RunningServer(r.cfg.DataDir()); err == nil && pid != 0 && r.exited != nil && !gone {
 		if err := r.stopServer(ctx, pid); err != nil {
@@ -159,7 +160,7 @@ func (r *replacement) check(ctx context.Context) (string, error) {
 	if err := cmp.Or(r.checkOldStore(ctx), r.checkStore(ctx, nactor)); err != nil {
 		return "", err
 	}
-	if err := cmp.Or(r.checkPorts(), r.env.CanJoin(ctx, r.cfg, nactor)); err != nil {
+	if err := cmp.Or(r.checkPorts(ctx), r.env.CanJoin(ctx, r.cfg, nactor)); err != nil {
 		return "", fmt.Errorf("the new server could not run on this machine: %w", err)
 	}
 	java := len(handover.JavaNodes(members))
@@ -187,8 +188,8 @@ func (r *replacement) checkStore(ctx context.Context, nactor []string) error {
 
 // checkPorts returns an error if another process uses a port that the new server needs and that the
 // Java node does not hold.
-func (r *replacement) checkPorts() error {
-	gossip, err := net.ListenPacket("udp", net.JoinHostPort(r.cfg.BindAddress, strconv.Itoa(r.cfg.SerfPort())))
+func (r *replacement) checkPorts(ctx context.Context) error {
+	gossip, err := network.Of(ctx).ListenUDP(net.JoinHostPort(r.cfg.BindAddress, strconv.Itoa(r.cfg.SerfPort())))
 	if err != nil { // the server can do without this port for TCP, which a Java node two ports up has
 		return fmt.Errorf("the new server needs UDP port %d; stop the process that uses it: %w", r.cfg.SerfPort(), err)
 	}
@@ -199,7 +200,7 @@ func (r *replacement) checkPorts() error {
 			ports = append(ports, r.cfg.GRPCPort(), r.cfg.RemotePort())
 		}
 	}
-	port, err := portInUse(r.cfg.BindAddress, ports)
+	port, err := portInUse(ctx, r.cfg.BindAddress, ports)
 	if err == nil && port != 0 {
 		err = fmt.Errorf("another process is using port %d: stop it or move it to another port", port)
 	}
@@ -260,7 +261,7 @@ func (r *replacement) install(ctx context.Context) (string, error) {
 			return "", err
 		}
 	}
-	result, err := javahome.Install(r.home)
+	result, err := r.env.Install(r.home)
 	if err == nil && r.restart != "" && !javahome.StartsNactor(r.home) {
 		err = errors.New("bin/startup.sh of the home would start Java again: " +
 			"run the nactor binary from an unpacked release archive, which includes its own scripts")
@@ -386,7 +387,7 @@ func (r *replacement) start(ctx context.Context) (string, error) {
 	for _, s := range o.Set {
 		args = append(args, "--set", s)
 	}
-	pid, exited, err := javahome.Start(r.home, javahome.Command{Args: args, Env: o.Environ, Dir: r.home})
+	pid, exited, err := r.env.Start(r.home, javahome.Command{Args: args, Env: o.Environ, Dir: r.home})
 	if err != nil {
 		return "", err
 	}
@@ -521,7 +522,7 @@ func (r *replacement) replaceStopped(ctx context.Context) error {
 // printRecovery prints the current state and how to continue or roll back. It returns err.
 func (r *replacement) printRecovery(err error) error {
 	state := "The Java node is still serving"
-	if java, e := javahome.Find(r.home); e == nil && java == nil {
+	if java, e := r.env.FindJava(r.home); e == nil && java == nil {
 		state = "The Java node has stopped; the other nodes are serving"
 	}
 	fmt.Fprintf(r.out, "\n%s. Fix the cause below, then run one of these:\n", state)

@@ -168,7 +168,7 @@ func (r *replacement) freezeIfUnchanged() error {
 	if r.sync == nil {
 		return nil
 	}
-	_ = syscall.Kill(r.javaProc.PID, syscall.SIGSTOP) // it may have exited
+	_ = r.env.Signal(r.javaProc.PID, syscall.SIGSTOP) // it may have exited
 	err := r.sync.checkUnchanged()
 	if err != nil || r.restart != "" { // the restart command expects it to handle signals
 		r.thawJava()

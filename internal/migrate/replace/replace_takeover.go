@@ -25,7 +25,7 @@ func (r *replacement) takeOver(ctx context.Context) (result string, err error) {
 	if err := r.serverExited(); err != nil {
 		return "", err
 	}
-	downtime := watchDowntime(r.newClient(r.address(), api.Options{Timeout: time.Second, Token: r.token}))
+	downtime := watchDowntime(ctx, r.newClient(r.address(), api.Options{Timeout: time.Second, Token: r.token}))
 	defer func() { result += fmt.Sprintf("; this node was unavailable for %.1f s", downtime().Seconds()) }()
 	if result, err = r.handOver(ctx); err != nil {
 		return "", err
@@ -108,7 +108,7 @@ func (r *replacement) stopJava(ctx context.Context) error {
 		}
 	}
 	r.javaStopped = true
-	err := syscall.Kill(r.javaProc.PID, syscall.SIGKILL)
+	err := r.env.Signal(r.javaProc.PID, syscall.SIGKILL)
 	if errors.Is(err, syscall.ESRCH) {
 		return nil
 	}

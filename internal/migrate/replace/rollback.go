@@ -102,8 +102,8 @@ func (r *rollback) run(ctx context.Context) error {
 // again.
 func (r *rollback) cleanUp(ctx context.Context) {
 	ctx = context.WithoutCancel(ctx)
-	r.dropDeadNodes()
-	if java, _ := javahome.Find(r.home); java == nil {
+	r.dropDeadNodes(ctx)
+	if java, _ := r.env.FindJava(r.home); java == nil {
 		r.javaServes, r.javaLeads = false, false
 	} else {
 		fmt.Fprintln(r.out, "\nCleaning up. This may take a minute; do not interrupt it.")

@@ -5,7 +5,6 @@ import (
 	"context"
 	"errors"
 	"fmt"
-	"net"
 	"slices"
 	"strings"
 	"syscall"
@@ -19,6 +18,7 @@ import (
 	"nactor/internal/naming/switchover"
 	"nactor/internal/progress"
 	"nactor/internal/sys/errno"
+	"nactor/internal/sys/network"
 	"nactor/internal/sys/wake"
 )
 
@@ -159,7 +159,7 @@ func (r *rollback) prepareFirst(ctx context.Context) error {
 	// The Java nodes that led are gone and this one starts empty, so Nactor must lead until its
 	// data has been copied.
 	for _, address := range r.unreachable {
-		if !isDown(address) {
+		if !isDown(ctx, address) {
 			return fmt.Errorf("%s does not respond but may still be serving clients: restart it. "+
 				"If it is permanently gone, confirm that with PUT /nacos%s?by=nactor at %s, and run this command again",
 				address, leadPath, r.nactor[0])
@@ -193,10 +193,15 @@ func (r *rollback) checkNames(ctx context.Context) error {
 
 // isDown reports whether address refuses connections, which means for certain that no node is
 // running there.
-func isDown(address string) bool {
-	conn, err := net.DialTimeout("tcp", address, 3*time.Second)
+func isDown(ctx context.Context, address string) bool {
+	return errno.Is(connect(ctx, address), syscall.ECONNREFUSED)
+}
+
+// connect opens a connection and closes it. It ignores an interrupt, which says nothing about the node.
+func connect(ctx context.Context, address string) error {
+	conn, err := network.Of(ctx).Dial(context.WithoutCancel(ctx), address, 3*time.Second)
 	if err == nil {
 		conn.Close()
 	}
-	return errno.Is(err, syscall.ECONNREFUSED)
+	return err
 }

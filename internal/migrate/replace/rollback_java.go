@@ -6,7 +6,6 @@ import (
 	"errors"
 	"fmt"
 	"io/fs"
-	"net"
 	"slices"
 	"strings"
 	"sync"
@@ -66,7 +65,7 @@ func (r *rollback) startJava(ctx context.Context) (string, error) {
 		}
 		// Without file.encoding, Java would decode the restored user names with the system's
 		// charset.
-		if pid, _, err = javahome.Start(r.home, c.With("-Dnacos.naming.data.warmup=true", "-Dfile.encoding=UTF-8", delayCleaning)); err != nil {
+		if pid, _, err = r.env.Start(r.home, c.With("-Dnacos.naming.data.warmup=true", "-Dfile.encoding=UTF-8", delayCleaning)); err != nil {
 			return "", errors.Join(err, javahome.RemoveSwitches(r.home, r.client.PausedSwitches()))
 		}
 	}
@@ -90,7 +89,7 @@ func (r *rollback) startJava(ctx context.Context) (string, error) {
 	lastCheck, failed := time.Now(), false
 	var raftSince time.Time // when it started a raft group
 	err := wake.Retry(wait, 50*time.Millisecond, func() error {
-		failed = errors.Is(syscall.Kill(pid, 0), syscall.ESRCH)
+		failed = errors.Is(r.env.Signal(pid, 0), syscall.ESRCH)
 		if !failed && time.Since(lastCheck) > time.Second {
 			lastCheck, failed = time.Now(), javahome.StartFailed(r.home, logOffset)
 			select {
@@ -169,7 +168,7 @@ func (r *rollback) prepareHome(ctx context.Context) error {
 func (r *rollback) abandon(ctx context.Context, pid int) error {
 	ctx, cancel := context.WithTimeout(ctx, raftTimeout)
 	defer cancel()
-	r.dropDeadNodes()
+	r.dropDeadNodes(ctx)
 	if len(r.others) > 0 {
 		// Without a leader, keeping it would not help.
 		if err := r.otherNodes().LeaveRaft(ctx, r.self); err != nil && !errors.Is(err, handover.ErrNoLeader) {
@@ -177,7 +176,7 @@ func (r *rollback) abandon(ctx context.Context, pid int) error {
 				"run this command again soon: %w", err)
 		}
 	}
-	_ = syscall.Kill(pid, syscall.SIGKILL) // it may have exited already
+	_ = r.env.Signal(pid, syscall.SIGKILL) // it may have exited already
 	if err := javahome.RemoveSwitches(r.home, r.client.PausedSwitches()); err != nil {
 		fmt.Fprintf(r.out, "(%v) ", err)
 	}
@@ -186,14 +185,8 @@ func (r *rollback) abandon(ctx context.Context, pid int) error {
 
 // dropDeadNodes removes the Java nodes that have died from r.others. A slow node still accepts
 // connections.
-func (r *rollback) dropDeadNodes() {
-	r.others = slices.DeleteFunc(r.others, func(address string) bool {
-		conn, err := net.DialTimeout("tcp", address, 3*time.Second)
-		if err == nil {
-			conn.Close()
-		}
-		return err != nil
-	})
+func (r *rollback) dropDeadNodes(ctx context.Context) {
+	r.others = slices.DeleteFunc(r.others, func(address string) bool { return connect(ctx, address) != nil })
 }
 
 // discardJava kills a Java node that has to start from scratch.
@@ -229,7 +222,7 @@ func (r *rollback) monitored(do func(context.Context) (string, error)) func(cont
 
 // checkAlive returns an error if the local Java node has exited.
 func (r *rollback) checkAlive(pid int) error {
-	if pid != 0 && errors.Is(syscall.Kill(pid, 0), syscall.ESRCH) {
+	if pid != 0 && errors.Is(r.env.Signal(pid, 0), syscall.ESRCH) {
 		return fmt.Errorf("the Java node has exited: see %s/logs/start.out", r.home)
 	}
 	return nil
@@ -251,7 +244,7 @@ func (r *rollback) awaitExit(ctx context.Context, pid int, others []string) erro
 			return err
 		}
 		for _, address := range others {
-			if !isDown(address) {
+			if !isDown(ctx, address) {
 				refused[address] = 0
 				continue
 			}

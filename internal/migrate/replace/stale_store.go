@@ -12,6 +12,7 @@ import (
 	"nactor/internal/migrate/distro"
 	"nactor/internal/migrate/distro/observer"
 	"nactor/internal/settings"
+	"nactor/internal/sys/network"
 )
 
 // After a manual downgrade, a home still has the store of its Nactor node. That cluster has gone on
@@ -26,7 +27,7 @@ func ArchiveStaleStore(ctx context.Context, cfg *settings.Config, env *Env, noti
 		return nil
 	}
 	identity := cfg.Access.Identity
-	client := &distro.Client{ContextPath: cfg.ContextPath, IdentityKey: identity.Header, IdentityValue: identity.Value}
+	client := &distro.Client{ContextPath: cfg.ContextPath, IdentityKey: identity.Header, IdentityValue: identity.Value, HTTP: direct}
 	if err := checkStale(ctx, cfg, client); err != nil {
 		notify(fmt.Sprintf("Java has run in this home, but this node starts with the data that it had before: %v", err))
 		return nil
@@ -39,6 +40,9 @@ func ArchiveStaleStore(ctx context.Context, cfg *settings.Config, env *Env, noti
 	return nil
 }
 
+// direct keeps no connections, because each member is asked once.
+var direct = &http.Client{Transport: &http.Transport{DialContext: network.DialContext, DisableKeepAlives: true}}
+
 // probeTimeout limits the requests to one member.
 const probeTimeout = 3 * time.Second
 
@@ -46,7 +50,6 @@ const probeTimeout = 3 * time.Second
 func checkStale(ctx context.Context, cfg *settings.Config, client *distro.Client) error {
 	self := settings.Peer{Host: cfg.IP, Port: cfg.Port}.String()
 	javaErr, nactorErr := errors.New("no other member serves"), error(nil)
-	direct := &http.Client{Transport: &http.Transport{DisableKeepAlives: true}}
 	for _, peer := range cfg.Peers {
 		if peer.String() == self {
 			continue

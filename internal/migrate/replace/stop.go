@@ -59,13 +59,13 @@ func (r *replacement) findJavaToStop() (err error) {
 	if r.home, err = settings.FindHome(r.home); err != nil {
 		return &UsageError{err}
 	}
-	if r.javaProc, err = javahome.Find(r.home); err != nil {
+	if r.javaProc, err = r.env.FindJava(r.home); err != nil {
 		return err
 	}
 	if r.javaProc == nil {
 		return ErrNotRunning
 	}
-	if err := syscall.Kill(r.javaProc.PID, 0); err != nil {
+	if err := r.env.Signal(r.javaProc.PID, 0); err != nil {
 		return &UsageError{fmt.Errorf("cannot signal the Java node, process %d: run this as user %s: %w",
 			r.javaProc.PID, userName(r.javaProc.UID), err)}
 	}

@@ -51,10 +51,15 @@ func (n Network) ListenUDP(addr string) (UDPConn, error) {
 func (n Network) Dial(ctx context.Context, addr string, timeout time.Duration) (net.Conn, error) {
 	ctx, cancel := context.WithTimeout(ctx, timeout)
 	defer cancel()
-	if dial := n.DialFunc(); dial != nil {
-		return dial(ctx, "tcp", addr)
+	return DialContext(With(ctx, n), "tcp", addr)
+}
+
+// DialContext connects on the network of a context.
+func DialContext(ctx context.Context, protocol, addr string) (net.Conn, error) {
+	if dial := Of(ctx).DialFunc(); dial != nil {
+		return dial(ctx, protocol, addr)
 	}
-	return new(net.Dialer).DialContext(ctx, "tcp", addr)
+	return new(net.Dialer).DialContext(ctx, protocol, addr)
 }
 
 // DialFunc is for a client that has a dialer of its own. It returns nil, which selects that dialer,

@@ -22,6 +22,7 @@ import (
 	"nactor/cmd/nactor/node"
 	"nactor/cmd/nactor/server"
 	"nactor/internal/auth"
+	"nactor/internal/migrate/javahome"
 	"nactor/internal/migrate/replace"
 	api "nactor/internal/nacosclient"
 	"nactor/internal/nacosclient/admin"
@@ -159,7 +160,7 @@ func runProcedure(
 	if o.Java, err = identity.client(); err != nil {
 		return err
 	}
-	o.Out, o.Env = cmd.OutOrStdout(), replaceEnv
+	o.Out, o.Env = cmd.OutOrStdout(), ReplaceEnv
 	// The output may be piped to a command that exits early, such as head. SIGPIPE must not abort
 	// the procedure halfway.
 	signal.Notify(make(chan os.Signal, 1), syscall.SIGPIPE)
@@ -172,12 +173,18 @@ func runProcedure(
 	return err
 }
 
-var replaceEnv = &replace.Env{
+// ReplaceEnv is what the procedures get on a real machine.
+var ReplaceEnv = &replace.Env{
 	CheckSettings: func(cfg *settings.Config) error { return cmp.Or(server.CheckRequired(cfg), node.CheckKey(cfg)) },
 	CanJoin: func(ctx context.Context, cfg *settings.Config, nodes []string) error {
 		return cmp.Or(node.CheckDataDir(cfg), node.Check(ctx, cfg, nodes))
 	},
 	OperatorKey: operatorKey,
+
+	FindJava: javahome.Find,
+	Install:  javahome.Install,
+	Start:    javahome.Start,
+	Signal:   syscall.Kill,
 
 	RunningServer: homedir.RunningServer,
 	ServerAddress: homedir.ServerAddress,
@@ -221,5 +228,5 @@ func SucceedJava(ctx context.Context, cfg *settings.Config, log func(text string
 	if err := replace.AwaitPorts(ctx, cfg, node.CheckKey, log); err != nil || cfg.Mode != settings.Cluster {
 		return err
 	}
-	return replace.ArchiveStaleStore(ctx, cfg, replaceEnv, log)
+	return replace.ArchiveStaleStore(ctx, cfg, ReplaceEnv, log)
 }
