@@ -8,6 +8,7 @@ import (
 	"path/filepath"
 	"slices"
 	"strings"
+	"time"
 
 	"nactor/internal/migrate/distro"
 	"nactor/internal/naming"
@@ -62,7 +63,8 @@ func (n *Node) store(k naming.Key, e logged, seq int) {
 		switch {
 		case written > seq && value != nil:
 			text, _ := json.Marshal(map[string]any{"key": key, "value": value, "timestamp": 1})
-			err = errors.Join(os.MkdirAll(dir, 0o755), os.WriteFile(filepath.Join(dir, key), text, 0o644))
+			name, now := filepath.Join(dir, key), time.Now() // which may be virtual
+			err = errors.Join(os.MkdirAll(dir, 0o755), os.WriteFile(name, text, 0o644), os.Chtimes(name, now, now))
 		case max(written, e.deletedSeq) > seq:
 			err = os.RemoveAll(filepath.Join(dir, key))
 		}

@@ -1,7 +1,6 @@
 package distrotest
 
 import (
-	"bytes"
 	"context"
 	"encoding/json"
 	"io"
@@ -34,6 +33,12 @@ type Timing struct {
 	Delete    time.Duration
 	Load      time.Duration // from startup until the node loads the others' data
 	Clean     time.Duration // from when a service is empty until it is deleted; zero for never
+}
+
+// Real is the timing of Nacos 1.4.2, for virtual time.
+var Real = Timing{
+	Report: 2 * time.Second, Push: time.Second, Verify: 5 * time.Second, Expire: 5 * time.Second,
+	Unhealthy: 15 * time.Second, Delete: 30 * time.Second, Load: 3 * time.Second, Clean: time.Minute,
 }
 
 // Fast is the timing of Nacos 1.4.2, twenty times as fast.
@@ -82,6 +87,7 @@ type Node struct {
 	started time.Time
 	timing  Timing
 	auth    *Auth
+	cores   chan struct{} // an element for each request that is being worked on
 	client  *distro.Client
 	server  *http.Server
 	grpc    *grpc.Server
@@ -103,7 +109,6 @@ type Node struct {
 	emptySince           map[naming.Key]time.Time
 	persistentReady      bool // all members are known to run 1.4 or later
 	dataChanges          []string
-	requests             []Request
 	local                localSwitches
 	onPause              func()
 
@@ -155,7 +160,7 @@ func Start(t testing.TB, address string, members []string, o Options) *Node {
 		t: t, network: o.Network, home: o.Home, started: time.Now(), quirks: o.Quirks,
 		client:   &distro.Client{HTTP: &http.Client{Transport: transport, Timeout: 2 * time.Second}},
 		services: map[naming.Key][]distro.Instance{}, dirty: map[naming.Key]struct{}{}, clusterMetadata: map[string]map[string]string{}, loaded: !o.WarmUp,
-		health: map[string]bool{},
+		health: map[string]bool{}, cores: make(chan struct{}, cores),
 	}
 	if s := o.Auth; s != nil {
 		n.client.IdentityKey, n.client.IdentityValue = s.IdentityKey, s.IdentityValue
@@ -213,7 +218,7 @@ func Start(t testing.TB, address string, members []string, o Options) *Node {
 		n.every(n.timing.Expire, n.clean)
 	}
 	if o.Witnesses {
-		n.every(n.timing.Verify, n.sendHeartbeats)
+		n.every(min(n.timing.Verify, ackLease/5), n.sendHeartbeats)
 	}
 	t.Cleanup(func() {
 		n.Stop()
@@ -349,7 +354,7 @@ func (n *Node) routes() http.Handler {
 		http.Error(w, "no such api:"+r.Method+":"+r.URL.Path, http.StatusNotImplemented)
 	})
 	return http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
-		n.record(r)
+		n.work(r.Context())
 		if status := n.limitedStatus(r.RequestURI); status != 0 {
 			w.WriteHeader(status)
 			return
@@ -366,42 +371,6 @@ func (n *Node) routes() http.Handler {
 		}
 		n.serveSlowly(mux, w, r)
 	})
-}
-
-// Request is a request that a node has received from a server or a command.
-type Request struct {
-	At      time.Time
-	Service string // its name without the group, if the request is about a single service
-	Paused  bool   // the node rejected registrations then
-}
-
-// Requests returns the requests that the node has received, except those of clients.
-func (n *Node) Requests() []Request {
-	n.mu.Lock()
-	defer n.mu.Unlock()
-	return slices.Clone(n.requests)
-}
-
-func (n *Node) record(r *http.Request) {
-	if strings.Contains(r.UserAgent(), "-Client") {
-		return
-	}
-	service, paused := serviceOf(r), n.paused()
-	n.mu.Lock()
-	defer n.mu.Unlock()
-	n.requests = append(n.requests, Request{time.Now(), service, paused})
-}
-
-func serviceOf(r *http.Request) string {
-	if r.Method == http.MethodGet && strings.HasSuffix(r.URL.Path, "/distro/datum") {
-		body := bodyOf(r)
-		r.Body = io.NopCloser(bytes.NewReader(body))
-		if keys, _ := distro.ParseKeys(body); len(keys) == 1 {
-			return keys[0].Name
-		}
-	}
-	name := r.URL.Query().Get("serviceName")
-	return name[strings.LastIndex(name, "@")+1:]
 }
 
 // localSwitches are the switches that can be set on a single node.

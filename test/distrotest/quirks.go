@@ -1,6 +1,7 @@
 package distrotest
 
 import (
+	"context"
 	"maps"
 	"net/http"
 	"net/http/httptest"
@@ -13,6 +14,8 @@ import (
 // Quirks are what a real node shows when it is busy, has just started, or has a past. The zero value
 // has none of them.
 type Quirks struct {
+	// RequestTime is how long each HTTP request occupies one of the four cores of the node.
+	RequestTime time.Duration
 	// SlowReads is how long a GET of services or instances takes. The response is half that old.
 	SlowReads time.Duration
 	// ListLag is the time from the acknowledgment of a persistent write until the node lists it. Writes
@@ -45,6 +48,17 @@ func (n *Node) currentQuirks() Quirks {
 func (n *Node) listedUpTo() int {
 	n.notified = n.Raft.writtenBy(time.Now().Add(-n.quirks.ListLag), n.notified)
 	return n.notified
+}
+
+const cores = 4
+
+// work applies [Quirks.RequestTime].
+func (n *Node) work(ctx context.Context) {
+	if d := n.currentQuirks().RequestTime; d > 0 {
+		n.cores <- struct{}{}
+		_ = wake.Sleep(ctx, d) // if the client has gone, nobody reads the response
+		<-n.cores
+	}
 }
 
 // serveSlowly applies [Quirks.SlowReads].

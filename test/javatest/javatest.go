@@ -64,10 +64,9 @@ type Node struct {
 	// Timeout detects a hang in the start of the node, or in a command that replaces or starts it.
 	Timeout time.Duration
 
-	t         testing.TB
-	simulator *simulator // nil for a real node
-	cmd       *exec.Cmd
-	done      chan struct{} // closed when cmd has exited
+	t    testing.TB
+	cmd  *exec.Cmd
+	done chan struct{} // closed when cmd has exited
 
 	options    []string // of the last Launch
 	outputSize int64    // before it

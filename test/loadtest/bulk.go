@@ -22,7 +22,6 @@ import (
 type Bulk struct {
 	Services int
 	Twins    int // so many of them have one address in two clusters
-	Constant int // so many of them never change
 	Configs  int
 	// WriteEvery is the pause of three clients, which change ephemeral instances, persistent
 	// instances and settings. Most of their writes are final, so that an audit finds a lost one.
@@ -161,13 +160,10 @@ func mustAll[T any](l *Load, what string, items []T, f func(T) error) {
 	}
 }
 
-// ChangingBulk returns the services of the bulk that its clients write to.
-func (l *Load) ChangingBulk() []int { return l.bulk.all[:l.bulk.Services-l.bulk.Constant] }
-
 // RunBulk starts the writers and readers of the bulk.
 func (l *Load) RunBulk() {
 	var ephemeral, persistent []int
-	for _, service := range l.ChangingBulk() {
+	for _, service := range l.bulk.all[:l.bulk.Services] {
 		if isPersistentBulk(service) {
 			persistent = append(persistent, service)
 		} else {

@@ -24,6 +24,9 @@ func Stalled(from, to time.Time) time.Duration {
 	return min(to.Sub(from), s[last].total-s[first].total+max(0, to.Sub(s[last].at)))
 }
 
+// NewExactHistory is [NewHistory] for virtual time, in which no machine stalls.
+func NewExactHistory() *History { return &History{began: time.Now()} }
+
 type stallSample struct {
 	at    time.Time
 	total time.Duration

@@ -16,7 +16,6 @@ import (
 	"nactor/internal/migrate/javahome"
 	"nactor/internal/naming/switchover"
 	"nactor/test/clienttest"
-	"nactor/test/distrotest"
 	"nactor/test/javatest"
 	"nactor/test/loadtest"
 	"nactor/test/proctest"
@@ -89,24 +88,6 @@ func TestThereAndBack(t *testing.T) {
 			c.fill(loadtest.Bulk{Services: *bulkServices, Twins: 8, Configs: *bulkConfigs, WriteEvery: 500 * time.Millisecond, Lists: 10})
 			c.run(strings.Split(*rounds, ",")...)
 		})
-	}
-}
-
-// TestSimulatedThereAndBack mixes the manual steps with the commands, among Java nodes that are as slow
-// as real ones on a busy machine.
-func TestSimulatedThereAndBack(t *testing.T) {
-	t.Parallel()
-	proctest.Binary(t)
-	nodes := javatest.Simulate(t, 3)
-	c := newCycle(t, startLoad(t, nodes, withChurn(smallPlan)))
-	c.fill(loadtest.Bulk{Services: 24, Twins: 2, WriteEvery: 250 * time.Millisecond, Lists: 10})
-	for _, n := range nodes {
-		n.SetQuirks(distrotest.Quirks{SlowReads: 50 * time.Millisecond, ListLag: 300 * time.Millisecond, NoStatusFor: 15 * time.Second, ReplayDeletions: true})
-	}
-	if testing.Short() {
-		c.run("upgrade+upgrade+replace", "downgrade+downgrade+return")
-	} else {
-		c.run("upgrade", "downgrade", "replace+replace+upgrade", "return+downgrade+return", "replace")
 	}
 }
 
@@ -205,9 +186,8 @@ func (c *cluster) explain(node int) (e switchover.Explanation) {
 	return e
 }
 
-// step upgrades or downgrades one node, and judges what clients have seen meanwhile. It returns the row
-// of the step, and the output of its command.
-func (c *cycle) step(n *javatest.Node, way string) (r *row, output string) {
+// step upgrades or downgrades one node, and judges what clients have seen meanwhile.
+func (c *cycle) step(n *javatest.Node, way string) {
 	c.t.Helper()
 	node := slices.Index(c.nodes, n)
 	if way == "downgrade" || way == "return" {
@@ -220,7 +200,7 @@ func (c *cycle) step(n *javatest.Node, way string) (r *row, output string) {
 			c.history.AllowOverwrites(start)
 		}
 	}
-	r = c.begin(fmt.Sprintf("%s %d", way, node))
+	r := c.begin(fmt.Sprintf("%s %d", way, node))
 	c.markChanging(n)
 	end := c.history.Allow(loadtest.StaleHealth, loadtest.MissedPush)
 	var storage []string
@@ -233,16 +213,15 @@ func (c *cycle) step(n *javatest.Node, way string) (r *row, output string) {
 	case "downgrade":
 		c.downgradeManually(n)
 	case "return":
-		output = c.command(n, append([]string{way}, storage...)...)
+		c.command(n, append([]string{way}, storage...)...)
 	default:
-		output = c.command(n, way)
+		c.command(n, way)
 	}
 	r.took = c.history.Now() - r.from
 	c.history.NodeUp(node)
 	end()
 	pause(c.t, c.settle/4)
 	c.judge(r)
-	return r, output
 }
 
 func javaListens(n *javatest.Node) bool {
@@ -256,8 +235,8 @@ func javaListens(n *javatest.Node) bool {
 	return err == nil
 }
 
-// command runs replace or return, and returns its output. If it fails, so does the test, and it runs again.
-func (c *cycle) command(n *javatest.Node, args ...string) string {
+// command runs replace or return. If it fails, so does the test, and it runs again.
+func (c *cycle) command(n *javatest.Node, args ...string) {
 	c.t.Helper()
 	if at := c.interruptAt[args[0]]; at != "" && n == c.nodes[1] {
 		delete(c.interruptAt, args[0])
@@ -274,12 +253,11 @@ func (c *cycle) command(n *javatest.Node, args ...string) string {
 		cmd := launch(c.t, n, nil, slices.Concat(args, flags)...)
 		err := cmd.wait()
 		if err == nil {
-			return cmd.printed()
+			return
 		}
 		c.t.Errorf("%s of %s: %v", args[0], n.Addr, err)
 	}
 	c.t.FailNow()
-	return ""
 }
 
 func (c *cycle) begin(name string) *row {
@@ -290,7 +268,7 @@ func (c *cycle) begin(name string) *row {
 }
 
 // judge fails the test if clients have seen something wrong since the last row. A write may be
-// rejected, since its client retries: the table shows for how long.
+// rejected, since its client retries: the table shows for how long, and test/sim has the limits.
 func (c *cycle) judge(r *row) {
 	c.t.Helper()
 	c.ReadSome()

@@ -29,12 +29,6 @@ var smallPlan = loadtest.Plan{
 	Services: 10, Permanent: 30, Beat: [2]loadtest.Seconds{1, 1}, PersistentServices: 1, PersistentInstances: 1, Probed: true, Lists: 20,
 }
 
-func startSimulated(t *testing.T) *cluster {
-	t.Parallel()
-	proctest.Binary(t)
-	return start(t, javatest.Simulate(t, 3))
-}
-
 func start(t *testing.T, nodes []*javatest.Node) *cluster {
 	return &cluster{t: t, load: startLoad(t, nodes, smallPlan)}
 }
@@ -138,41 +132,6 @@ func (c *cluster) checkRejoined() {
 	c.awaitComplete()
 }
 
-// TestRollbackFaults injects each fault in each step of the rollback of the first, second and last
-// node. To run a subset, use -run '/the_Java_node_dies/step_5'.
-func TestRollbackFaults(t *testing.T) {
-	proctest.Long(t)
-	t.Parallel()
-	for _, kind := range []fault{interrupted, killed, javaKilled, otherKilled} {
-		t.Run(string(kind), func(t *testing.T) {
-			t.Parallel()
-			for step := 1; step <= returnSteps; step++ {
-				if kind == javaKilled && step < 3 {
-					continue // Java is not running yet
-				}
-				t.Run(fmt.Sprint("step ", step), func(t *testing.T) { testFaultInStep(t, kind, step) })
-			}
-		})
-	}
-}
-
-func testFaultInStep(t *testing.T, kind fault, step int) {
-	c := startSimulated(t)
-	for _, n := range c.nodes {
-		c.step(n, "replace")
-	}
-	c.step(c.nodes[0], "status", "--wait", "v2")
-	for i, n := range c.nodes {
-		if kind == otherKilled && i == 0 { // no other Java node is running yet
-			c.step(n, "return")
-			continue
-		}
-		c.rollBackWithFault(n, step, kind, c.nodes[0])
-		c.resume(c.nodes[:i+1]...)
-	}
-	c.checkRejoined()
-}
-
 // TestRollbackFaultsWithJava injects faults with real Java nodes. Each round has some for the
 // rollback of the first, second and last node.
 func TestRollbackFaultsWithJava(t *testing.T) {
@@ -200,28 +159,6 @@ func TestRollbackFaultsWithJava(t *testing.T) {
 				c.resume(c.nodes[:i+1]...)
 			}
 			c.checkRejoined()
-		})
-	}
-}
-
-// TestReplaceAfterInterruptedRollback replaces a node again instead of completing its rollback.
-func TestReplaceAfterInterruptedRollback(t *testing.T) {
-	proctest.Long(t)
-	t.Parallel()
-	for _, step := range []int{3, 4, 5, 6} {
-		t.Run(fmt.Sprint("step ", step), func(t *testing.T) {
-			c := startSimulated(t)
-			for _, n := range c.nodes {
-				c.step(n, "replace")
-			}
-			c.step(c.nodes[0], "status", "--wait", "v2")
-			c.rollBackWithFault(c.nodes[0], step, killed, nil)
-			c.step(c.nodes[0], "replace")
-			c.step(c.nodes[0], "return")
-			c.rollBackWithFault(c.nodes[1], step, killed, nil)
-			c.step(c.nodes[1], "replace")
-			c.registerPersistent(c.nodes[0])
-			c.awaitComplete()
 		})
 	}
 }

@@ -12,7 +12,6 @@ import (
 	"testing"
 	"time"
 
-	"nactor/internal/migrate/distro"
 	"nactor/internal/migrate/javahome"
 	"nactor/persistence/database/databasetest"
 	"nactor/test/javatest"
@@ -160,19 +159,4 @@ func TestManual(t *testing.T) {
 	}
 	c.registerPersistent(nodes[0])
 	c.awaitComplete()
-}
-
-// TestShutdownScript stops a Java node with Nactor's shutdown.sh.
-func TestShutdownScript(t *testing.T) {
-	c := startSimulated(t)
-	pause(t, 16*time.Second) // until the heartbeats that non-owners know have timed out
-	c.report("before")
-	c.upgradeManually(c.nodes[0], true, "-p", "embedded")
-	c.awaitComplete()
-	c.checkNoViolations("upgraded")
-	for _, n := range c.nodes[1:] {
-		if s, err := (&distro.Client{}).Node(n.Addr).Switches(t.Context()); err != nil || distro.Paused(s) {
-			t.Errorf("%s is stopped or still paused: %v", n.Addr, err)
-		}
-	}
 }

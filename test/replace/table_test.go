@@ -11,18 +11,16 @@ import (
 
 // table has a row for each step of a [cycle].
 type table struct {
-	extra   []string // names of more columns
 	rows    []*row
 	audited int // number of rows that an audit has followed
 }
 
 type row struct {
-	name  string
-	from  loadtest.Instant
-	took  time.Duration
-	seen  *loadtest.Result // nil if the test has ended in this step
-	lost  int
-	extra []string
+	name string
+	from loadtest.Instant
+	took time.Duration
+	seen *loadtest.Result // nil if the test has ended in this step
+	lost int
 }
 
 // count adds the losses of an audit to the steps in which they were written. If they are older than the
@@ -43,7 +41,7 @@ func (t *table) count(losses []loadtest.Loss) {
 func (t *table) String() string {
 	var b strings.Builder
 	w := tabwriter.NewWriter(&b, 0, 0, 2, ' ', 0)
-	fmt.Fprintln(w, "step\ttook\tlists\twrong: Nactor\twrong: Java\twrong: pushes\tlost writes\tlongest write\t"+strings.Join(t.extra, "\t"))
+	fmt.Fprintln(w, "step\ttook\tlists\twrong: Nactor\twrong: Java\twrong: pushes\tlost writes\tlongest write")
 	for i, r := range t.rows {
 		if r.seen == nil {
 			fmt.Fprintf(w, "%s\tunfinished\n", r.name)
@@ -61,7 +59,7 @@ func (t *table) String() string {
 		if i < t.audited {
 			lost = fmt.Sprint(r.lost)
 		}
-		fmt.Fprintf(w, "%s\t%s\t%s\n", lost, seconds(r.seen.LongestWait.Duration()), strings.Join(r.extra, "\t"))
+		fmt.Fprintf(w, "%s\t%s\n", lost, seconds(r.seen.LongestWait.Duration()))
 	}
 	w.Flush()
 	return b.String()

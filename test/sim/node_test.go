@@ -100,6 +100,9 @@ func (w *world) start(name string) *node {
 
 // home returns the home directory of a host's next process. A new one has the host's name as its ID.
 func (w *world) home(name string) string {
+	if home := w.homes[name]; home != "" {
+		return home
+	}
 	if old := w.node(name); old != nil {
 		return old.home
 	}

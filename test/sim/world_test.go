@@ -38,6 +38,7 @@ type world struct {
 	check *checker // nil unless clients are being checked
 
 	versions     map[string]string // by node; the default is newVersion
+	homes        map[string]string // by node; the default is a new directory
 	upgradeCheck *upgradeChecker   // nil without an upgrade
 
 	mu        sync.Mutex

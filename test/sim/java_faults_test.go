@@ -1,0 +1,192 @@
+package sim
+
+import (
+	"fmt"
+	"slices"
+	"testing"
+	"time"
+
+	"nactor/internal/migrate/distro"
+	"nactor/internal/migrate/javahome"
+	"nactor/test/loadtest"
+	"nactor/test/proctest"
+)
+
+// returnFault is a failure while a node is rolled back to Java.
+type returnFault string
+
+const (
+	commandInterrupted returnFault = "the command is interrupted"
+	commandKilled      returnFault = "the command is killed"
+	javaKilled         returnFault = "the Java node dies"
+	otherJavaKilled    returnFault = "another Java node dies"
+)
+
+// returnSteps is the number of steps of nactor upgrade return.
+const returnSteps = 7
+
+// afterUpgrade runs script in a cluster under load whose Java nodes have all been replaced.
+func afterUpgrade(t *testing.T, script func(*javaCluster)) {
+	amongJava(t, *firstSeed, threeNodes, func(c *javaCluster) {
+		c.startLoad(smallPlan)
+		c.changeAll(byReplace)
+		c.awaitSwitch()
+		c.Check()
+		script(c)
+	})
+}
+
+// returnWithFault starts rolling back a node, and injects a fault just after a step has begun.
+func (c *javaCluster) returnWithFault(m *machine, step int, fault returnFault, other *machine) {
+	c.t.Helper()
+	cmd := m.launch(byReturn)
+	cmd.awaitOutput(fmt.Sprintf("[%d/%d]", step, returnSteps))
+	c.trace("in step %d %s", step, fault)
+	switch fault {
+	case commandInterrupted:
+		cmd.interrupt()
+	case commandKilled:
+		cmd.kill()
+	case otherJavaKilled:
+		other.stop()
+	case javaKilled:
+		c.eventually("Java runs", m.runsJava)
+		m.stop()
+	}
+	_ = cmd.wait() // may or may not fail
+}
+
+// resume does what an operator does after a fault: it reruns the command on each node whose rollback is incomplete.
+func (c *javaCluster) resume(machines ...*machine) {
+	c.t.Helper()
+	for range 3 {
+		failed := false
+		for _, m := range machines {
+			if !m.runsJava() || javahome.InRollback(m.home) {
+				failed = m.launch(byReturn).wait() != nil || failed
+			}
+		}
+		if !failed {
+			c.awaitComplete()
+			return
+		}
+	}
+	c.t.Fatal("rerunning the command does not complete the rollback")
+}
+
+// checkOneCluster checks that no Java node is paused, and that a persistent instance of each node reaches all.
+func (c *javaCluster) checkOneCluster() {
+	c.t.Helper()
+	for i, m := range c.machines {
+		if m.runsJava() {
+			if s, err := c.javaClient(m).Switches(c.t.Context()); err != nil || distro.Paused(s) {
+				c.t.Errorf("%s is still paused, %v", m.name, err)
+			}
+		}
+		in := c.history.NewInstance(c.AllServices()+i, true)
+		c.eventually("an instance is registered", func() bool { return c.RegisterPersistent(in, c.endpoints[i]) == nil })
+	}
+	c.awaitComplete()
+}
+
+// Clients see nothing wrong while a rollback goes through one fault after another.
+func TestReturnResumes(t *testing.T) {
+	afterUpgrade(t, func(c *javaCluster) {
+		first, second, last := c.machines[2], c.machines[1], c.machines[0]
+		silent := c.history.NewInstance(0, false)
+		c.Attempt(silent, loadtest.Register, c.endpoints[0])
+		for _, listed := range []bool{true, false} { // expiry is paused only during the replacement
+			c.eventually("an instance without heartbeats is listed, and expires", func() bool {
+				time.Sleep(time.Second)
+				list, err := c.endpoints[0].List(0)
+				return err == nil && slices.ContainsFunc(list, func(s loadtest.ListedInstance) bool { return s.ID == silent.ID }) == listed
+			})
+		}
+		for i := range c.machines {
+			c.history.NodeDown(i, false)
+		}
+		end := c.history.Allow(loadtest.StaleHealth)
+		c.returnWithFault(first, 5, commandKilled, nil)
+		if second.launch(byReturn).wait() == nil {
+			c.t.Error("a node was rolled back while another still lacked data")
+		}
+		c.resume(first)
+		c.returnWithFault(second, 5, commandKilled, nil)
+		c.returnWithFault(second, 5, otherJavaKilled, first)
+		c.resume(second, first)
+		c.returnWithFault(last, 4, javaKilled, nil)
+		c.resume(last)
+		end()
+		c.checkOneCluster()
+		c.ReadBack()
+		if err := c.Check().Err(); err != nil {
+			c.t.Error(err)
+		}
+	})
+}
+
+// TestReturnFaults injects each fault in each step of the rollback of the first, second and last node.
+func TestReturnFaults(t *testing.T) {
+	proctest.Long(t)
+	for _, fault := range []returnFault{commandInterrupted, commandKilled, javaKilled, otherJavaKilled} {
+		for step := 1; step <= returnSteps; step++ {
+			if fault == javaKilled && step < 3 {
+				continue // Java is not running yet
+			}
+			t.Run(fmt.Sprintf("%s/step %d", fault, step), func(t *testing.T) {
+				afterUpgrade(t, func(c *javaCluster) {
+					for i, m := range c.machines {
+						if fault != otherJavaKilled || i > 0 {
+							c.returnWithFault(m, step, fault, c.machines[0])
+						}
+						c.resume(c.machines[:i+1]...)
+					}
+					c.checkOneCluster()
+				})
+			})
+		}
+	}
+}
+
+// A node is replaced again instead of completing its rollback.
+func TestReplaceAfterKilledReturn(t *testing.T) {
+	proctest.Long(t)
+	for _, step := range []int{3, 4, 5, 6} {
+		t.Run(fmt.Sprint("step ", step), func(t *testing.T) {
+			afterUpgrade(t, func(c *javaCluster) {
+				for _, m := range c.machines[:2] {
+					c.returnWithFault(m, step, commandKilled, nil)
+					m.must(byReplace)
+					c.awaitComplete()
+					if m == c.machines[0] {
+						m.must(byReturn)
+					}
+				}
+				c.checkOneCluster()
+			})
+		})
+	}
+}
+
+// A replacement that cannot work leaves Java serving, and return undoes what it has done.
+func TestReplaceWithAnotherKey(t *testing.T) {
+	amongJava(t, *firstSeed, threeNodes, func(c *javaCluster) {
+		first, second := c.machines[0], c.machines[1]
+		const service = "serviceName=DEFAULT_GROUP@@db"
+		c.mustSend(second, "POST instance?ephemeral=false&ip=127.0.0.1&port=1&"+service)
+		c.mustSend(second, "PUT cluster?clusterName=DEFAULT&checkPort=80&useInstancePort4Check=true&healthChecker=%7B%22type%22:%22TCP%22%7D&metadata=room%3D7&"+service)
+		first.must(byReplace)
+		undo := second.configure("nactor.cluster.key=which the other node does not have")
+		if cmd := second.launch(byReplace); cmd.wait() == nil || !second.runsJava() {
+			c.t.Fatalf("a Java node was stopped for one that cannot join the others: %v", cmd.err)
+		}
+		undo()
+		second.must(byReturn)
+		second.must(byReplace)
+		c.machines[2].must(byReplace)
+		c.awaitSwitch()
+		if !c.shows(first, "catalog/service?"+service, `"room":"7"`) {
+			c.t.Error("a cluster has lost the metadata that only one Java node reported")
+		}
+	})
+}
