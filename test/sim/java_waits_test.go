@@ -16,8 +16,8 @@ import (
 	"nactor/test/proctest"
 )
 
-// waits are the longest waits in one step, with the clients' retries.
-type waits struct {
+// stepWaits are the longest waits in one step, with the clients' retries.
+type stepWaits struct {
 	step             string
 	write, heartbeat time.Duration
 }
@@ -29,7 +29,7 @@ func TestWaits(t *testing.T) {
 	slack := distrotest.Real.Report // Java notices a change at its next member report, whenever that is
 	for _, ways := range [][]string{{byReplace, byReturn}, {upgradeByHand, downgradeByHand}} {
 		t.Run(ways[0], func(t *testing.T) {
-			var small []waits
+			var small []stepWaits
 			t.Run("500", func(t *testing.T) { small = measureWaits(t, 500, ways) })
 			t.Run("5000", func(t *testing.T) {
 				large := measureWaits(t, 5000, ways)
@@ -43,7 +43,7 @@ func TestWaits(t *testing.T) {
 	}
 }
 
-func measureWaits(t *testing.T, services int, ways []string) (all []waits) {
+func measureWaits(t *testing.T, services int, ways []string) (all []stepWaits) {
 	amongJava(t, *firstSeed, threeNodes, func(c *javaCluster) {
 		c.startLoad(smallPlan)
 		c.fill(loadtest.Bulk{Services: services, WriteEvery: 100 * time.Millisecond, Lists: 10})
@@ -55,7 +55,7 @@ func measureWaits(t *testing.T, services int, ways []string) (all []waits) {
 			for _, m := range c.machines {
 				longestHeartbeat := c.watchHeartbeats(m, beating)
 				defer longestHeartbeat() // if the step fails
-				w := waits{step: way + " of " + m.name, write: c.step(m, way).LongestWait.Duration(), heartbeat: longestHeartbeat()}
+				w := stepWaits{step: way + " of " + m.name, write: c.step(m, way).LongestWait.Duration(), heartbeat: longestHeartbeat()}
 				c.t.Logf("%s: a heartbeat waited %v", w.step, loadtest.Short(w.heartbeat))
 				if w.heartbeat > waitLimit {
 					c.t.Errorf("%s: a heartbeat waited %v", w.step, w.heartbeat)
