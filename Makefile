@@ -103,7 +103,7 @@ race: ## run the unit tests with the race detector (needs gcc)
 
 .PHONY: sim
 sim: ## simulate clusters in virtual time with random faults: SEEDS runs, starting at SEED
-	$(SUITE) ./test/sim -args -sim.seeds=$(SEEDS) -sim.seed=$(SEED)
+	$(SUITE) $(if $(SHORT),-run '^TestSim') ./test/sim -args -sim.seeds=$(SEEDS) -sim.seed=$(SEED)
 
 .PHONY: system
 system: ## test real servers: health checks, switches, backup, import, bridge, databases, scale, the demo
