@@ -65,6 +65,13 @@ func (h *Host) expiry(version naming.Version) time.Time {
 	return time.Now().Add(remaining)
 }
 
+// sendBack adds changes to the response of a forwarded call, unless its connection is [naming.Publish.Closed].
+func (c *call) sendBack(changes ...naming.Registration) {
+	if publish, _ := c.cmd.(naming.Publish); c.reply != nil && !publish.Closed {
+		c.changes = append(c.changes, changes...)
+	}
+}
+
 // complete delivers the response. The grain must not touch the call afterwards.
 func (c *call) complete() {
 	if reply, changes := c.reply, c.changes; reply != nil {

@@ -35,7 +35,7 @@ func (g *ServiceGrain) step(c *call, cmd naming.Command) {
 	if c != nil {
 		env.Version = c.version
 		if known, ok := g.outdated(c); ok {
-			c.changes = []naming.Registration{known}
+			c.sendBack(known)
 			// Publish it again: the previous owner may have died before it reached all nodes.
 			g.changes, g.awaitingPublish = append(g.changes, known), append(g.awaitingPublish, c)
 			return
@@ -72,9 +72,7 @@ func (g *ServiceGrain) step(c *call, cmd naming.Command) {
 		g.changes = append(g.changes, r)
 	}
 	c.result, c.err = e.Result, e.Err
-	if publish, _ := cmd.(naming.Publish); c.reply != nil && !publish.Closed {
-		c.changes = append(c.changes, g.changes[first:]...)
-	}
+	c.sendBack(g.changes[first:]...)
 	switch {
 	case stores:
 		g.collect(e.Records, c)

@@ -90,6 +90,29 @@ func TestCommandsOfOtherNodes(t *testing.T) {
 	})
 }
 
+// The node of a closed connection must not get its tombstone ahead of what the client has published
+// since, also if the owner has withdrawn the publication already.
+func TestClosedConnectionGetsNoTombstone(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		r := start(t, false)
+		p := naming.NewPublication(&naming.Client{ID: "old", Node: "b"}, naming.Version{Time: 5, Node: 7}, []*naming.Instance{instance(1, true)})
+		r.do(naming.Publish{Publication: p})
+		orphaned := naming.NewPublication(p.Client, naming.Version{Time: 6, Node: 8}, nil)
+		for i, tombstone := range []*naming.Publication{orphaned, p.Withdrawal()} {
+			r.DoAll([]service.Request{{From: "b", Key: key, Command: naming.Publish{Publication: tombstone, Closed: true},
+				Reply: func(_ naming.Result, changes []naming.Registration, err error) {
+					if err != nil || len(changes) > 0 {
+						t.Errorf("response %d: %v, %v", i, changes, err)
+					}
+				}}})
+			synctest.Wait()
+		}
+		if len(r.published) != 3 {
+			t.Errorf("%d of 3 changes were replicated", len(r.published))
+		}
+	})
+}
+
 // A late or duplicate command does not undo a later one.
 func TestLateCommands(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
