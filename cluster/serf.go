@@ -91,6 +91,7 @@ const (
 	clearAfterDials  = 10
 	debounce         = 30 * time.Millisecond
 	leaveTimeout     = 3 * time.Second
+	tombstoneTimeout = 10 * time.Minute // how long a node that has left is listed
 )
 
 // Join starts the membership. It returns as soon as it is listening; unreachable seeds are retried
@@ -120,7 +121,7 @@ func Join(cfg Gossip) (*Membership, error) {
 	c.LeavePropagateDelay = 500 * time.Millisecond
 	c.ReconnectInterval = 2 * time.Second
 	c.ReconnectTimeout = 24 * time.Hour
-	c.TombstoneTimeout = 10 * time.Minute
+	c.TombstoneTimeout = tombstoneTimeout
 	c.ReconnectTimeoutOverride = reaper{m}
 	c.ValidateNodeNames = false
 	ml := memberlist.DefaultLANConfig()
@@ -164,7 +165,16 @@ func (r reaper) ReconnectTimeout(s *serf.Member, timeout time.Duration) time.Dur
 	if current := ms.Find(process.ID); current != nil && current.startID > process.startID {
 		return 0
 	}
+	if hasLeft(s, process) {
+		return tombstoneTimeout
+	}
 	return timeout
+}
+
+// hasLeft reports whether a process has stopped on purpose. Serf alone cannot tell: it ignores a leave
+// that a full state sync overtakes, and then takes the process for failed.
+func hasLeft(s *serf.Member, m *Member) bool {
+	return s.Status == serf.StatusLeft || s.Status == serf.StatusFailed && m.State == Leaving
 }
 
 // Members returns the current membership snapshot.
@@ -411,7 +421,7 @@ func (m *Membership) rebuild() {
 			continue
 		}
 		switch {
-		case s.Status == serf.StatusLeft:
+		case hasLeft(&s, member):
 			member.Status = Left
 		case s.Status == serf.StatusFailed, s.Status == serf.StatusNone:
 			member.Status = Failed

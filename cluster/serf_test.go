@@ -84,6 +84,7 @@ func TestNodeThatLeftStaysGoneDespiteAnEarlierCrash(t *testing.T) {
 			m.Stop()
 		}
 		b, _ := joinAs(t, network, "b", nil)
+		b.Announce(func(m *Member) { m.State = Leaving })
 		if err := b.Leave(t.Context()); err != nil {
 			t.Fatal(err)
 		}
@@ -93,6 +94,25 @@ func TestNodeThatLeftStaysGoneDespiteAnEarlierCrash(t *testing.T) {
 		}
 		if m := a.Members().Find("dead"); m == nil || m.Status != Failed {
 			t.Errorf("the node that never came back is listed as %+v", m)
+		}
+	})
+}
+
+// Serf's announcement of a leave can be lost. The node's state has told the others before.
+func TestNodeThatWasLeavingHasLeft(t *testing.T) {
+	gossipTest(t, func(t *testing.T, network *simnet.Network) {
+		a, _ := joinAs(t, network, "a", nil)
+		b, host := joinAs(t, network, "b", nil)
+		b.Announce(func(m *Member) { m.State = Leaving })
+		host.Kill()
+		b.Stop()
+		time.Sleep(time.Minute)
+		if m := a.Members().Find("b"); m == nil || m.Status != Left {
+			t.Errorf("it is listed as %+v", m)
+		}
+		time.Sleep(tombstoneTimeout)
+		if m := a.Members().Find("b"); m != nil {
+			t.Errorf("it is still listed as %s", m.Status)
 		}
 	})
 }
