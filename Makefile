@@ -50,16 +50,17 @@ build: ## build target/nactor and target/nactor-bench
 test: vet ## run the quick tests (before each commit)
 	$(GOTEST) -short -p 4 $(UNITS) ./test/sim
 
-# Stages joined by + run at the same time, because one of them mostly waits.
-STAGES := test lint+chart race system faults update console+sim
+# Stages joined by + run at the same time, because one of them mostly waits. The simulator does not
+# mind being slow, so make ci gives it the idle CPU time.
 
 .PHONY: ci
 ci: ## run the checks that every change must pass (called by .ci/run)
-	@SHORT=-short SEEDS=20 SEED=2 .ci/stages $(STAGES) conformance+replace
+	@SHORT=-short SEEDS=20 SEED=2 .ci/stages test '~sim' lint+chart race system faults update console conformance+replace
 
 .PHONY: ci-full
 ci-full: ## run the checks that every release must pass, including the long tests (needs root)
-	@SHORT= SEEDS=100 SEED=2 .ci/stages $(STAGES) conformance replace overload fuzz systems packages-try deploy
+	@SHORT= SEEDS=100 SEED=2 .ci/stages test lint+chart race system faults update console+sim \
+		conformance replace overload fuzz systems packages-try deploy
 
 .PHONY: vet
 vet: ## run gofmt and go vet

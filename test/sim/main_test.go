@@ -2,6 +2,8 @@ package sim
 
 import (
 	"flag"
+	"io"
+	"log"
 	"os"
 	"runtime"
 	"runtime/debug"
@@ -14,7 +16,8 @@ func TestMain(m *testing.M) {
 	// The first response starts the goroutine that keeps the Date header current. It never ends, so
 	// no world may own it.
 	_ = new(fasthttp.ResponseHeader).String()
-	debug.SetGCPercent(400) // a world is small, and makes much garbage
+	log.SetOutput(io.Discard) // net/http reports each idle connection that a stopping node closes
+	debug.SetGCPercent(400)   // a world is small, and makes much garbage
 	if flag.Parse(); testing.Short() {
 		runtime.GOMAXPROCS(1) // a third less CPU time; the full run has more interleavings
 	}
