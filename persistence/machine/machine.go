@@ -44,6 +44,7 @@ type Machine struct {
 	replacing     sync.Mutex               // held while db is replaced
 	applied       atomic.Pointer[position] // the last applied entry
 	failed        atomic.Pointer[error]
+	released      chan struct{} // closed when the last snapshot is released; nil before the first
 	closing       sync.WaitGroup
 	allowShortLog bool // the log or snapshots were damaged and may be behind the database
 }
@@ -374,7 +375,8 @@ func (m *Machine) Snapshot() (raft.FSMSnapshot, error) {
 		defer tx.Rollback() // read-only
 		return spool(tx, filepath.Join(m.Dir, spoolFile))
 	}
-	return &snapshot{tx}, nil
+	m.released = make(chan struct{})
+	return &snapshot{tx, m.released}, nil
 }
 
 // Restore implements [raft.FSM]. It builds a new database from the snapshot, and then atomically
@@ -445,9 +447,15 @@ func (m *Machine) replaceDatabase(path string) error {
 		return err
 	}
 	m.db.Store(db)
-	// Close waits for the old database's readers, so it runs in the background: one of them may be
-	// a snapshot that waits for raft's main loop, which waits for this call.
-	m.closing.Go(func() { _ = before.Close() })
+	// A snapshot may be reading the old database, and wait for raft's main loop, which waits for this
+	// call. Close would wait for it too, but on a mutex, which stops the simulator's clock.
+	released := m.released
+	m.closing.Go(func() {
+		if released != nil {
+			<-released
+		}
+		_ = before.Close()
+	})
 	return nil
 }
 

@@ -245,7 +245,10 @@ func fillFromSnapshot(db *bbolt.DB, from io.Reader, id *file.Identity) error {
 
 // snapshot is a point-in-time view of the database. It holds a read transaction, which does not
 // block the writer as long as the file fits in the mapping.
-type snapshot struct{ tx *bbolt.Tx }
+type snapshot struct {
+	tx       *bbolt.Tx
+	released chan struct{}
+}
 
 // Persist implements [raft.FSMSnapshot].
 func (s *snapshot) Persist(sink raft.SnapshotSink) error {
@@ -256,4 +259,7 @@ func (s *snapshot) Persist(sink raft.SnapshotSink) error {
 }
 
 // Release implements [raft.FSMSnapshot].
-func (s *snapshot) Release() { _ = s.tx.Rollback() } // read-only: nothing to lose
+func (s *snapshot) Release() {
+	_ = s.tx.Rollback() // read-only: nothing to lose
+	close(s.released)
+}
