@@ -39,7 +39,7 @@ func (h *Host) recordBeat(key naming.Key, beat Heartbeat, want *naming.Instance)
 	if in == nil {
 		return naming.Result{}, false
 	}
-	if beat.At.Since(in.Clock.TimeoutStart()) >= naming.BeatTimeout(in.Metadata)/2 {
+	if silence, timeout := beat.At.Since(in.Clock.TimeoutStart()), naming.BeatTimeout(in.Metadata); silence >= timeout/2 {
 		// The heartbeat is late, so an active grain may be marking the instance unhealthy right
 		// now. The lock keeps a passivated grain from being activated to do so.
 		e := h.directory.find(key)
@@ -50,6 +50,9 @@ func (h *Host) recordBeat(key naming.Key, beat Heartbeat, want *naming.Instance)
 		defer e.mu.Unlock()
 		if in = h.beatTarget(key, beat.Addr, want); in == nil || e.active != nil || !e.owned || e.pending.Load() < 0 {
 			return naming.Result{}, false
+		}
+		if silence >= timeout {
+			h.backlog.add(h.cfg.Clock.Now())
 		}
 	}
 	in.Clock.RecordBeat(beat.At)

@@ -47,6 +47,9 @@ func (g *ServiceGrain) step(c *call, cmd naming.Command) {
 		return
 	}
 	e := g.state.Step(env, cmd)
+	if e.Overdue {
+		g.host.backlog.add(now)
+	}
 	first := len(g.changes)
 	for _, event := range e.Events {
 		if event.Kind == naming.InstanceRenewed && g.host.cfg.Standalone {

@@ -91,6 +91,7 @@ type Host struct {
 	processAlive    func(string) bool
 	processLost     func(string) naming.Instant
 	repairs         repairs
+	backlog         backlog
 	healthWrites    atomic.Int64 // in flight; see maxHealthWrites
 	activations     atomic.Int64
 	restarts        atomic.Uint64
@@ -136,7 +137,7 @@ func (h *Host) env(now naming.Instant) naming.Env {
 	return naming.Env{
 		Now: now, Rules: h.rules.Load(), NewVersion: h.newVersion, ProcessAlive: h.processAlive, ProcessLost: h.processLost,
 		LastUnreachable: naming.Instant(h.lastUnreachable.Load()), DoubleWrite: h.acceptsRepairs(),
-		MarkLate: !h.cfg.Standalone,
+		MarkLate: !h.cfg.Standalone, Backlog: h.backlog.exists(now),
 	}
 }
 

@@ -120,6 +120,8 @@ type Env struct {
 	ProcessLost func(process string) Instant
 	// MarkLate enables the health state [Late].
 	MarkLate bool
+	// Backlog means that heartbeats are queued somewhere. It extends their timeouts by [BacklogGrace].
+	Backlog bool
 	// LastUnreachable is when a cluster member was last seen to be unreachable, or 0 if never.
 	// Instances that seem to be gone may still be alive on that member.
 	LastUnreachable Instant
@@ -165,6 +167,7 @@ type Effects struct {
 	Records []Record // must be durable before the change is published or acknowledged
 	Events  []Event
 	Empty   bool // the service no longer exists
+	Overdue bool // the command was a heartbeat that came after its timeout
 }
 
 // EventKind is the type of an [Event].

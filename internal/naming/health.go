@@ -56,6 +56,9 @@ const (
 	DefaultBeatTimeout   = 15 * time.Second
 	DefaultDeleteTimeout = 30 * time.Second
 
+	// BacklogGrace is how much longer a heartbeat may take while heartbeats are queued.
+	BacklogGrace = 30 * time.Second
+
 	MetaBeatInterval  = "preserved.heart.beat.interval"
 	MetaBeatTimeout   = "preserved.heart.beat.timeout"
 	MetaDeleteTimeout = "preserved.ip.delete.timeout"

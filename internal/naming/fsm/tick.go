@@ -10,6 +10,9 @@ import (
 // recheckInterval is how often the owner revisits instances whose heartbeat checks are turned off.
 const recheckInterval = 5 * time.Second
 
+// backlogRecheck is how soon after a backlog of heartbeats their timeouts apply again.
+const backlogRecheck = 2 * time.Second
+
 // healthAction is the outcome of checking one instance's health.
 type healthAction uint8
 
@@ -149,6 +152,10 @@ func (t *step) checkHealth(in *naming.Instance) healthAction {
 		return noChange
 	}
 	last := max(in.Clock.TimeoutStart(), rules.CheckSince)
+	if t.env.Backlog {
+		last = last.Add(naming.BacklogGrace)
+		t.scheduleTick(now.Add(backlogRecheck))
+	}
 	elapsed := now.Since(last)
 	if rules.Expire && elapsed >= naming.DeleteTimeout(in.Metadata) {
 		return evict
