@@ -34,17 +34,25 @@ help: ## list the targets
 	@awk -F ':.*## ' '/^[a-z-]+:.*## / { printf "  make %-18s %s\n", $$1, $$2 }' Makefile
 
 .PHONY: demo
-demo: build ## watch three local nodes upgrade from 1.x to 2.0 and back, under load (a minute)
+demo: target/nactor ## watch three local nodes upgrade from 1.x to 2.0 and back, under load (a minute)
 	@exec target/nactor demo
 
 .PHONY: run
-run: build ## build and run a standalone server on port 8848, with this directory as its home
+run: target/nactor ## build and run a standalone server on port 8848, with this directory as its home
 	@exec target/nactor server -m standalone --home "$(CURDIR)"
 
 .PHONY: build
 build: ## build target/nactor and target/nactor-bench
-	@mkdir -p target
-	go build -ldflags '$(LDFLAGS)' -o target/ ./cmd/nactor ./cmd/nactor-bench
+	$(call compile,./cmd/nactor ./cmd/nactor-bench)
+
+.PHONY: target/nactor
+target/nactor:
+	$(call compile,./cmd/nactor)
+
+define compile
+@[ -e target/nactor ] || echo "With an empty build cache, this takes a few minutes."
+go build -ldflags '$(LDFLAGS)' -o target/ $(1)
+endef
 
 .PHONY: test
 test: vet ## run the quick tests (before each commit)
