@@ -69,6 +69,23 @@ func TestPauses(t *testing.T) {
 	})
 }
 
+// A node that the others have taken for dead fails its probe from the moment it runs again.
+func TestProbeFailsRightAfterPause(t *testing.T) {
+	inWorld(t, 1, threeNodes, func(w *world) {
+		w.startAll()
+		const probe = "/v1/console/health/readiness"
+		app := w.newApplication()
+		app.must("c", "GET", probe)
+		w.pauseNode(w.node("c"))
+		time.Sleep(10*time.Second + time.Millisecond)
+		w.resumeNode(w.node("c"))
+		if body, err := app.try("c", "GET", probe); err == nil {
+			w.t.Errorf("the probe passes: %s", body)
+		}
+		app.await(mergeLimit, "c", probe, "OK")
+	})
+}
+
 // split partitions the network.
 func (w *world) split(side ...string) {
 	for _, name := range side {

@@ -1,8 +1,10 @@
 package sim
 
 import (
+	"errors"
 	"fmt"
 	"os"
+	"path/filepath"
 	"slices"
 	"sync"
 	"testing"
@@ -122,6 +124,28 @@ func TestOldSnapshotIsDiscarded(t *testing.T) {
 		time.Sleep(2 * tombstoneOutlived)
 		s.restart("c")
 		time.Sleep(mergeLimit)
+	})
+}
+
+// The log beside a store that has been archived is not that of the new cluster.
+func TestSnapshotWithoutStoreIsIgnored(t *testing.T) {
+	inWorld(t, 1, threeNodes, func(w *world) {
+		w.startAll()
+		key := serviceKey("orders")
+		w.must(w.node("a"), key, naming.Register{Instance: instance("10.1.0.1", true)})
+		w.stopAll(true, w.names...)
+		log := w.node("a").dataFile("replica.log")
+		for _, name := range w.names {
+			w.wipe(name)
+		}
+		kept := w.node("a").dataFile("replica.log")
+		if err := errors.Join(os.MkdirAll(filepath.Dir(kept), 0o700), os.Rename(log, kept)); err != nil {
+			w.t.Fatal(err)
+		}
+		w.startAll()
+		if w.node("a").findInstance(key, "10.1.0.1", true) != nil {
+			w.t.Error("an instance of the old cluster is listed")
+		}
 	})
 }
 
