@@ -69,10 +69,6 @@ func (h *Host) Lookup(identity string) *actor.PID {
 // keepActive keeps a grain active for the caller of [Host.Lookup], who is about to use its PID.
 type keepActive struct{}
 
-func (keepActive) run(g *ServiceGrain) {
-	g.idleTime = IdleTime
-	g.touch(true)
-}
 func (keepActive) fail(*ServiceGrain, error) {}
 
 // reserve returns the entry of a service, created if necessary, and reserves a mailbox slot in it
@@ -110,6 +106,23 @@ func (h *Host) send(e *entry, message any) bool {
 func (h *Host) post(e *entry, t task) bool {
 	_, ok := e.reserveSlot()
 	return ok && h.send(e, t)
+}
+
+// tell sends a task to a grain if it is active, and reports whether it did. e may be nil.
+func (h *Host) tell(e *entry, t task) bool {
+	if e == nil {
+		return false
+	}
+	e.mu.Lock()
+	a, ok := e.active, false
+	if a != nil {
+		_, ok = e.reserveSlot()
+	}
+	e.mu.Unlock()
+	if ok {
+		h.system.Root.Send(a.pid, t)
+	}
+	return ok
 }
 
 // activate returns the PID of a grain, which it spawns if necessary, or nil if the service cannot

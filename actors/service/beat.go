@@ -9,8 +9,7 @@ type Heartbeat struct {
 }
 
 // tryWithoutGrain executes the commands that need no activation: the heartbeat of a healthy
-// instance, a query, and on a standalone node a registration that changes nothing. It returns false
-// for any other.
+// instance, and on a standalone node a registration that changes nothing. It returns false for any other.
 func (h *Host) tryWithoutGrain(key naming.Key, cmd naming.Command) (naming.Result, bool) {
 	switch c := cmd.(type) {
 	case naming.Beat:
@@ -19,13 +18,6 @@ func (h *Host) tryWithoutGrain(key naming.Key, cmd naming.Command) (naming.Resul
 		if h.cfg.Standalone && c.Instance != nil { // in a cluster its version must be replicated
 			_, ok := h.recordBeat(key, Heartbeat{c.Instance.Addr(), h.cfg.Clock.Now()}, c.Instance)
 			return naming.Result{}, ok
-		}
-	case naming.Inspect:
-		if h.cfg.Owns(key.Partition()) && !h.repairs.has(key) {
-			if !h.acceptsRepairs() && c.DataModel != h.cfg.Views.DataModel() {
-				return naming.Result{}, true
-			}
-			return naming.Result{View: h.cfg.Views.View(key).As(c.DataModel)}, true
 		}
 	}
 	return naming.Result{}, false
@@ -74,18 +66,19 @@ func (g *ServiceGrain) mergeBeats() { g.state.MergeClocks(g.host.cfg.Views.View(
 // beats are heartbeats that other nodes have responded to.
 type beats struct{ list []Heartbeat }
 
-func (b *beats) run(g *ServiceGrain) {
+func (*beats) fail(*ServiceGrain, error) {}
+
+func (g *ServiceGrain) applyBeats(list []Heartbeat) {
 	if g.moved {
-		g.host.cfg.Forward(g.key, b.list)
+		g.host.cfg.Forward(g.key, list)
 		return
 	}
 	now := g.host.cfg.Clock.Now()
 	g.countMessage(now)
-	for _, beat := range b.list {
+	for _, beat := range list {
 		g.step(nil, naming.Beat{Addr: beat.Addr, Ago: max(0, now.Since(beat.At))})
 	}
 }
-func (*beats) fail(*ServiceGrain, error) {}
 
 // Beats records heartbeats that other nodes have responded to.
 func (h *Host) Beats(key naming.Key, list []Heartbeat) {

@@ -43,8 +43,6 @@ type committed struct {
 	err error
 }
 
-func (m *committed) run(g *ServiceGrain) { g.committed(m) }
-
 // fail responds to the calls that are still waiting after the grain has panicked.
 func (c *commit) fail(g *ServiceGrain, _ error) { g.failCalls(g.takeWaiters(c)) }
 
@@ -270,8 +268,6 @@ type replicated struct {
 	*commit
 	records []naming.Record
 }
-
-func (m *replicated) run(g *ServiceGrain) { g.replicated(m) }
 
 // replicated submits the delayed records, unless the grain has restarted or is leaving. Then they
 // could undo later writes, so their commands are left to the next grain.

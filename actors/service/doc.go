@@ -10,9 +10,9 @@
 //	reminders.go   timers that outlast passivation
 //	supervisor.go  restart after a panic
 //	mailbox.go     a mailbox that runs the actor on the sender's goroutine
-//	beat.go        heartbeats and queries, which need no activation
+//	beat.go        heartbeats, which need no activation
 //	move.go        a partition comes to this node, or leaves it
-//	layout.go      the switch between the data models
+//	layout.go      the switch between the data models, and reads of either
 //	repair.go      an operator's writes to the data model that does not serve
 //
 // # Design

@@ -27,8 +27,8 @@ func (g *ServiceGrain) dispatch(c *call) {
 // step applies a command to the state. c is nil when no caller waits for it.
 func (g *ServiceGrain) step(c *call, cmd naming.Command) {
 	now := g.host.cfg.Clock.Now()
-	if g.state.DataModel() != g.host.servingModel(g.entry) {
-		g.reload() // the cluster has switched data models
+	if g.unconverted() {
+		g.convert() // the command has overtaken the switch
 	}
 	env := g.host.env(now)
 	env.Events = g.events

@@ -34,10 +34,51 @@ type ServiceGrain struct {
 }
 
 // V1 returns the service in the data model of Nacos 1.x, or nil if that model does not have it.
-func (g *ServiceGrain) V1() *naming.View { return g.state.ViewIn(naming.V1, g.host.doubleWrite.Load()) }
+func (g *ServiceGrain) V1() *naming.View { return g.state.ViewIn(naming.V1, g.host.acceptsRepairs()) }
 
 // V2 returns the service in the data model of Nacos 2.0, or nil if that model does not have it.
-func (g *ServiceGrain) V2() *naming.View { return g.state.ViewIn(naming.V2, g.host.doubleWrite.Load()) }
+func (g *ServiceGrain) V2() *naming.View { return g.state.ViewIn(naming.V2, g.host.acceptsRepairs()) }
+
+// Receive implements actor.Actor. It never blocks.
+func (g *ServiceGrain) Receive(ctx actor.Context) {
+	message := ctx.Message()
+	if !g.begin(message) {
+		return
+	}
+	switch m := message.(type) {
+	case *call: // a client's command: register, deregister, update, ...
+		g.dispatch(m)
+	case *beats: // heartbeats that other nodes have responded to
+		g.applyBeats(m.list)
+	case reminder: // an instance may have timed out
+		g.checkTimeouts()
+
+	case switchDataModel: // the cluster has switched to 2.0, or back to 1.x
+		g.convert()
+	case closeDoubleWrite: // the data model that does not serve is given up
+		g.dropOtherModel()
+	case read: // ver=v1 or ver=v2
+		g.read(m)
+
+	case *replicated: // the other nodes have what a write waited for
+		g.replicated(m)
+	case *committed: // the store has decided a write
+		g.committed(m)
+	case changed: // another node or the store has changed the replica
+		g.changed()
+	case *leave: // the service moves to another node
+		g.leave(m)
+
+	case *inspect: // nactor actors
+		m.reply <- g.describe()
+	case keepActive: // the cluster's identity lookup has handed out the PID
+		g.idleTime = IdleTime
+		g.touch(true)
+	}
+	if g.finish() {
+		ctx.Stop(ctx.Self())
+	}
+}
 
 // work is a grain's work in progress. The grain does not passivate until it is done.
 type work struct {
@@ -67,32 +108,34 @@ func (w *work) hasPendingWrite() bool { return w.commit != nil || !w.batch.empty
 
 // task is a message to a grain other than a client's command.
 type task interface {
-	run(*ServiceGrain)
-	// fail responds in place of run when the grain has panicked.
+	// fail responds to it when the grain has panicked.
 	fail(*ServiceGrain, error)
 }
 
-// Receive implements actor.Actor.
-func (g *ServiceGrain) Receive(ctx actor.Context) {
-	switch m := ctx.Message().(type) {
+// begin notes a message as in progress, so that a restart can fail it, and loads the state. It
+// returns false for the messages of the actor's life cycle.
+func (g *ServiceGrain) begin(message any) bool {
+	switch m := message.(type) {
 	case *call:
 		g.call = m
 		_, beat := m.cmd.(naming.Beat)
 		g.touch(!beat)
-		g.load()
-		g.dispatch(m)
 	case task:
 		g.pending.Add(-1)
 		g.task = m
-		g.load()
-		m.run(g)
-		g.task = nil
 	case *actor.Restarting:
 		g.restarting()
-		return
+		return false
 	default:
-		return
+		return false
 	}
+	g.load()
+	return true
+}
+
+// finish publishes and stores what a message has changed. If it returns true, the grain must stop.
+func (g *ServiceGrain) finish() bool {
+	g.task = nil
 	g.reportRepairs()
 	g.flush()
 	g.saveHealth()
@@ -100,10 +143,10 @@ func (g *ServiceGrain) Receive(ctx actor.Context) {
 		g.sinceFlush, g.reloaded = 0, false
 	}
 	if g.retire() || g.passivate() {
-		ctx.Stop(ctx.Self())
-		return
+		return true
 	}
 	g.schedule()
+	return false
 }
 
 // load restores the state from the checkpoint and the replica. It runs for the first message, not
@@ -169,7 +212,9 @@ func (g *ServiceGrain) idle() bool { return g.idleTime == 0 || g.lastReminder >=
 // reminder is the message for a deadline that has passed: an instance may have timed out.
 type reminder struct{}
 
-func (reminder) run(g *ServiceGrain) {
+func (reminder) fail(*ServiceGrain, error) {}
+
+func (g *ServiceGrain) checkTimeouts() {
 	now := g.host.cfg.Clock.Now()
 	g.lastReminder = now
 	if deadline, ok := g.state.Deadline(); !ok || deadline > now || g.moved || !g.host.cfg.CanCheckHealth(g.key) {
@@ -185,7 +230,6 @@ func (reminder) run(g *ServiceGrain) {
 		g.countMessage(now)
 	}
 }
-func (reminder) fail(*ServiceGrain, error) {}
 
 // passivate saves a checkpoint and deactivates the grain if it is idle. If it returns true, the
 // grain must stop.

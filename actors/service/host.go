@@ -159,6 +159,11 @@ func (h *Host) Do(ctx context.Context, key naming.Key, cmd naming.Command, versi
 	if result, ok := h.tryWithoutGrain(key, cmd); ok || h.noop(key, cmd) {
 		return result, nil
 	}
+	if _, ok := cmd.(naming.Inspect); ok {
+		c := h.newCall(cmd, version, events.Origin{})
+		h.read(key, read{c})
+		return c.wait(ctx, key)
+	}
 	e, err := h.reserve(key)
 	if err != nil {
 		return naming.Result{}, err
@@ -187,17 +192,18 @@ type Request struct {
 func (h *Host) DoAll(requests []Request) {
 	entries := make([]*entry, len(requests))
 	for i, r := range requests {
-		var result naming.Result
-		var err error
-		done := false
-		if _, query := r.Command.(naming.Inspect); query { // other commands must stay in order
-			result, done = h.tryWithoutGrain(r.Key, r.Command)
+		if _, ok := r.Command.(naming.Inspect); ok { // other commands must stay in order
+			c := h.newCall(r.Command, r.Version, r.Origin)
+			c.reply = r.Reply
+			h.read(r.Key, read{c})
+			continue
 		}
-		if !done && !h.noop(r.Key, r.Command) {
+		var err error
+		if !h.noop(r.Key, r.Command) {
 			entries[i], err = h.reserve(r.Key)
 		}
 		if entries[i] == nil {
-			r.Reply(result, nil, err)
+			r.Reply(naming.Result{}, nil, err)
 		}
 	}
 	for i, r := range requests {
@@ -222,7 +228,7 @@ func (h *Host) noop(key naming.Key, cmd naming.Command) bool {
 		noEffect = h.cfg.Standalone // in a cluster this node may not know of the service yet
 	case naming.RemoveService:
 		noEffect = h.cfg.Standalone && h.cfg.Views.DataModel() != naming.V1 // 1.x rejects it
-	case naming.Tick, naming.Inspect:
+	case naming.Tick:
 		noEffect = true
 	}
 	return noEffect && h.directory.find(key) == nil && h.cfg.Views.View(key) == nil

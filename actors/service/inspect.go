@@ -6,8 +6,6 @@ import (
 	"strings"
 	"time"
 
-	"github.com/asynkron/protoactor-go/actor"
-
 	"nactor/internal/errdefs"
 	"nactor/internal/naming"
 )
@@ -55,6 +53,7 @@ func (e *entry) row(now naming.Instant) Activation {
 // describe returns the detail view of a service with its two states. e.mu is held.
 func (h *Host) describe(e *entry, v1, v2 *naming.View) *Info {
 	now := h.cfg.Clock.Now()
+	v1, v2 = h.derive(v1, naming.V1), h.derive(v2, naming.V2)
 	info := &Info{
 		Activation: e.row(now), Serves: h.servingModel(e), LastBeat: -1,
 		V1: countOf(v1).instances(), V2: countOf(v2).instances(), V1State: v1, V2State: v2,
@@ -79,13 +78,11 @@ func (h *Host) describe(e *entry, v1, v2 *naming.View) *Info {
 // inspect asks an active grain to describe itself. It does not count as activity.
 type inspect struct{ reply chan *Info } // capacity 1; receives nil if the grain failed
 
-func (m *inspect) run(g *ServiceGrain) {
-	g.mergeBeats()
-	m.reply <- g.describe()
-}
 func (m *inspect) fail(*ServiceGrain, error) { m.reply <- nil }
 
 func (g *ServiceGrain) describe() *Info {
+	g.convert()
+	g.mergeBeats()
 	g.mu.Lock()
 	defer g.mu.Unlock()
 	info := g.host.describe(g.entry, g.V1(), g.V2())
@@ -96,19 +93,16 @@ func (g *ServiceGrain) describe() *Info {
 // Inspect describes a service without activating it. The error is of kind [errdefs.KindNotFound]
 // when this node does not host it, and [errdefs.KindUnavailable] when its grain does not respond.
 func (h *Host) Inspect(ctx context.Context, key naming.Key) (*Info, error) {
-	var info *Info
-	var pid *actor.PID
-	if e := h.directory.find(key); e != nil {
-		info, pid = h.inspectEntry(e)
-	}
-	switch {
-	case info != nil:
-		return info, nil
-	case pid == nil:
+	e, m := h.directory.find(key), &inspect{reply: make(chan *Info, 1)}
+	if e == nil || e.pending.Load() < 0 {
 		return nil, errdefs.NotFound("service %s has no actor on this node", key)
 	}
-	m := &inspect{reply: make(chan *Info, 1)}
-	h.system.Root.Send(pid, m)
+	if !h.tell(e, m) {
+		e.mu.Lock()
+		defer e.mu.Unlock()
+		v := h.cfg.Views.View(key)
+		return h.describe(e, v, v), nil
+	}
 	select {
 	case info := <-m.reply:
 		if info == nil {
@@ -118,21 +112,6 @@ func (h *Host) Inspect(ctx context.Context, key naming.Key) (*Info, error) {
 	case <-ctx.Done():
 		return nil, errdefs.Unavailable("service %s did not respond in time: %w", key, ctx.Err())
 	}
-}
-
-// inspectEntry describes a passivated service. For an active one it reserves a mailbox slot and
-// returns the PID.
-func (h *Host) inspectEntry(e *entry) (*Info, *actor.PID) {
-	e.mu.Lock()
-	defer e.mu.Unlock()
-	if e.active == nil {
-		v := h.cfg.Views.View(e.key)
-		return h.describe(e, h.derive(v, naming.V1), h.derive(v, naming.V2)), nil
-	}
-	if _, ok := e.reserveSlot(); !ok {
-		return nil, nil
-	}
-	return nil, e.active.pid
 }
 
 // List returns the number of this node's services, active or passivated, whose identity contains

@@ -18,7 +18,9 @@ func (h *Host) Changed(key naming.Key) {
 // changed notifies a grain that the replica has a change that the grain did not make.
 type changed struct{}
 
-func (changed) run(g *ServiceGrain) {
+func (changed) fail(*ServiceGrain, error) {}
+
+func (g *ServiceGrain) changed() {
 	if g.moved || g.leaving != nil {
 		g.movedBack = true
 		return
@@ -26,7 +28,6 @@ func (changed) run(g *ServiceGrain) {
 	g.touch(false)
 	g.reload()
 }
-func (changed) fail(*ServiceGrain, error) {}
 
 // Adopt takes over the services of a partition that have instances or will expire. Their timeouts
 // start now. It sets reminders and activates no grain.
@@ -104,7 +105,7 @@ func (h *Host) forwardBeats(key naming.Key, instances []*naming.Instance) {
 // failed, possibly twice.
 type leave struct{ done func() }
 
-func (m *leave) run(g *ServiceGrain) {
+func (g *ServiceGrain) leave(m *leave) {
 	if g.moved || g.leaving != nil {
 		m.done()
 		return

@@ -44,12 +44,6 @@ func (r *repairs) set(key naming.Key, to Repair) (old Repair) {
 	return old
 }
 
-func (r *repairs) has(key naming.Key) bool {
-	r.mu.Lock()
-	defer r.mu.Unlock()
-	return r.byKey[key].Writes > 0
-}
-
 // all returns a copy, so that callers do not hold a lock that grains need.
 func (r *repairs) all() map[naming.Key]Repair {
 	r.mu.Lock()

@@ -30,6 +30,7 @@ type rig struct {
 	system *actor.ActorSystem
 
 	watched atomic.Pointer[naming.View] // last view passed to the health checker
+	stuck   chan struct{}               // if set, the health checker blocks on it
 
 	mu        sync.Mutex
 	storeErr  error           // returned by the store
@@ -208,8 +209,14 @@ func (r *rig) release(waiting *[]func()) {
 // health is a fake health checker.
 type health struct{ r *rig }
 
-func (h health) Watch(v *naming.View) { h.r.maybePanic("health"); h.r.watched.Store(v) }
-func (h health) Forget(naming.Key)    {}
+func (h health) Watch(v *naming.View) {
+	h.r.maybePanic("health")
+	if h.r.stuck != nil {
+		<-h.r.stuck
+	}
+	h.r.watched.Store(v)
+}
+func (h health) Forget(naming.Key) {}
 
 // do executes a command, which must succeed.
 func (r *rig) do(cmd naming.Command) naming.Result {

@@ -22,12 +22,10 @@ type Service struct {
 // service changes first.
 const RepairTime = 20 * time.Second
 
-// Step executes one command; see [State.Step]. A [naming.InDataModel] or [naming.Inspect] for the
-// non-serving data model does not count as a change to the service.
+// Step executes one command; see [State.Step]. A [naming.InDataModel] for the non-serving data
+// model does not count as a change to the service.
 func (s *Service) Step(env naming.Env, cmd naming.Command) naming.Effects {
 	switch c := cmd.(type) {
-	case naming.Inspect:
-		return naming.Effects{Result: naming.Result{View: s.ViewIn(c.DataModel, env.DoubleWrite)}, Empty: !s.Exists()}
 	case naming.InDataModel:
 		if err := s.checkRepair(env, c); err != nil {
 			return naming.Effects{Err: err, Empty: !s.Exists()}

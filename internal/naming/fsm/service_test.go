@@ -28,7 +28,7 @@ func register(ip string) naming.Command { return naming.Register{Instance: inst(
 func wantInstances(t *testing.T, s *Service, model naming.DataModel, want ...string) {
 	t.Helper()
 	var got []string
-	if v := s.Step(atDoubleWrite(0), naming.Inspect{DataModel: model}).Result.View; v != nil {
+	if v := s.ViewIn(model, true); v != nil {
 		for _, in := range v.Instances {
 			got = append(got, in.IP)
 		}
