@@ -2,7 +2,8 @@
 // whichever node owns them, and the local subscribers to them. It serves queries without contacting
 // another node.
 //
-//   - merge.go merges ephemeral instances from other nodes and from local grains.
+//   - merge.go merges ephemeral instances from other nodes and from local grains, by
+//     last-writer-wins. exceptions.go has the three exceptions.
 //   - publications.go does that for the publications of connections, and leases.go ends those of
 //     lost nodes.
 //   - reset.go discards what is too stale to merge.

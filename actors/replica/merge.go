@@ -10,7 +10,7 @@ import (
 )
 
 // Source says where registrations come from, which decides whose health state wins between equal
-// versions. A greater version always wins.
+// versions. Between different ones, see [Views.Merge].
 type Source uint8
 
 // The sources.
@@ -49,9 +49,12 @@ const tombstoneTTL = 2 * naming.DefaultDeleteTimeout
 // of a large service, all of whose instances may deregister within a minute.
 const maxTombstones = 16384
 
-// Merge merges registrations of a service into the replica. It is commutative and idempotent, and
-// takes ownership of all. timestamp must return a cluster time later than any that this node has
-// seen.
+// Merge merges registrations of a service into the replica, and takes ownership of all. timestamp
+// must return a cluster time later than any that this node has seen.
+//
+// The greater version wins, in any order and from any source, except that a timeout loses in the three
+// cases of exceptions.go. Between equal versions the [Source] decides, and the owner's health states
+// win by their timestamps, in any order. Merging a registration again changes nothing.
 func (s *Views) Merge(key naming.Key, all []naming.Registration, from Source, timestamp func() uint64) MergeResult {
 	m := s.begin(key)
 	all = m.latest(all)
@@ -252,13 +255,10 @@ func (m *merger) merge(r naming.Registration, from Source, timestamp func() uint
 	m.mergeSilence(listed, r)
 	switch c := r.Version.Compare(current.Version); {
 	case c > 0 && m.stillBeating(listed, r):
-		// Keep the instance, with a version just above the expired one, so that any later
-		// deregistration still wins.
+		// The version is just above the expired one, so that any later deregistration still wins.
 		current.Version, current.HealthTime = r.Version.Next(), timestamp()
 		r, m.Newer = current, append(m.Newer, current)
-	// A client may register on one side of a partition, and then send its heartbeats to the other. So
-	// until the owner has seen both sides, a timeout yields to a healthy state of any version.
-	case c > 0 && from != FromOwner && listed != nil && current.Health == naming.Healthy && timedOut(r):
+	case c > 0 && listed != nil && unconfirmedTimeout(current, r, from):
 		if r.Instance == nil && from < AtOwner {
 			m.Unresolved = true
 			return
@@ -269,7 +269,7 @@ func (m *merger) merge(r naming.Registration, from Source, timestamp func() uint
 		if r.Instance != nil && from >= AtOwner {
 			r.HealthTime = timestamp()
 		}
-	case c < 0 && from == AtNewOwner && r.Health == naming.Healthy && r.Instance.Client == nil && timedOut(current):
+	case c < 0 && aliveElsewhere(current, r, from):
 		r.Version, r.HealthTime = current.Version.Next(), timestamp()
 		r.Instance = cmp.Or(current.Instance, r.Instance)
 	case !known || c > 0:
@@ -316,23 +316,6 @@ func (m *merger) mergeSilence(listed *naming.Instance, r naming.Registration) {
 		r.SilentSince = lastBeat
 		m.Newer = append(m.Newer, r)
 	}
-}
-
-// timedOut reports whether an ephemeral instance has lost its health, or expired, since it was
-// registered.
-func timedOut(r naming.Registration) bool {
-	return r.Ephemeral && r.Health >= naming.Unhealthy && r.HealthTime != r.Version.Time
-}
-
-// stillBeating reports whether a listed instance still sends heartbeats although a later
-// registration of it has expired. During a network partition a client may register on one side and
-// then send its heartbeats to the other.
-func (m *merger) stillBeating(listed *naming.Instance, r naming.Registration) bool {
-	if r.Health != naming.Expired || r.Deregistered() || listed == nil || listed.Client != nil || listed.Clock == nil {
-		return false
-	}
-	lastBeat := listed.Clock.LastBeat()
-	return lastBeat != 0 && m.now.Since(lastBeat) < naming.DeleteTimeout(listed.Metadata)
 }
 
 // lookup returns the listed instance that r is about, if any, and its current registration or

@@ -95,8 +95,9 @@ func (r *rig) checkVisible(t rapid.TB, all []naming.Registration) {
 	}
 }
 
-// Merging in any order, in any batches and with any duplicates converges: each instance ends with
-// its greatest version and that version's latest health state.
+// Merging an owner's registrations in any order, in any batches and with any duplicates converges on a
+// node that gets no heartbeats: each instance ends with its greatest version and that version's latest
+// health state.
 func TestStoresConverge(t *testing.T) {
 	randtest.Check(t, func(t *rapid.T) {
 		model := rapid.SampledFrom([]naming.DataModel{naming.V1, naming.V2}).Draw(t, "data model")
@@ -138,6 +139,64 @@ func TestStoresConverge(t *testing.T) {
 			}
 			if r.View(key) != visible {
 				t.Fatal("a repeated merge replaced the view")
+			}
+		}
+	})
+}
+
+var sources = []Source{FromReplica, FromNewOwner, FromOwner, AtOwner, AtNewOwner}
+
+// Unless something has timed out, the greatest version wins whatever the order and the sources, and
+// whether or not heartbeats arrive.
+func TestGreatestVersionWinsFromAnySource(t *testing.T) {
+	randtest.Check(t, func(t *rapid.T) {
+		model := rapid.SampledFrom([]naming.DataModel{naming.V1, naming.V2}).Draw(t, "data model")
+		all := slices.DeleteFunc(drawRegistrations(t), func(r naming.Registration) bool { return !r.Ephemeral || timedOut(r) })
+		drawHeartbeats(t, all)
+		r := newRig(model)
+		for order := rapid.Permutation(all).Draw(t, "order"); len(order) > 0; {
+			n := rapid.IntRange(1, len(order)).Draw(t, "batch")
+			r.merge(rapid.SampledFrom(sources).Draw(t, "source"), order[:n]...)
+			order = order[n:]
+		}
+		r.checkConsistent(t)
+		for _, want := range winners(model, all) {
+			if got, _ := r.Lookup(key, want.Addr); got.Version != want.Version || got.Deregistered() != want.Deregistered() {
+				t.Fatalf("got %s, want %s", brief([]naming.Registration{got}), brief([]naming.Registration{want}))
+			}
+		}
+	})
+}
+
+// drawHeartbeats gives some instances a recent heartbeat.
+func drawHeartbeats(t *rapid.T, all []naming.Registration) {
+	for _, r := range all {
+		if r.Ephemeral && r.Instance != nil && rapid.Bool().Draw(t, "beating") {
+			r.Instance.Clock = &naming.BeatClock{}
+			r.Instance.Clock.RecordBeat(startTime)
+		}
+	}
+}
+
+// This holds for the exceptions and for twins too.
+func TestMergeIsIdempotent(t *testing.T) {
+	randtest.Check(t, func(t *rapid.T) {
+		all, p := drawRegistrations(t), key.Partition()
+		drawHeartbeats(t, all)
+		r := newRig(rapid.SampledFrom([]naming.DataModel{naming.V1, naming.V2}).Draw(t, "data model"))
+		r.Apply(stored)
+		if rapid.Bool().Draw(t, "synced") {
+			r.Resume()
+		}
+		twins := rapid.Bool().Draw(t, "twins")
+		for _, incoming := range rapid.Permutation(all).Draw(t, "order") {
+			from := rapid.SampledFrom(sources).Draw(t, "source")
+			incoming.Twin = twins && incoming.Ephemeral && rapid.Bool().Draw(t, "twin")
+			r.merge(from, incoming)
+			once := brief(r.Registrations(p)[key])
+			r.merge(from, incoming)
+			if twice := brief(r.Registrations(p)[key]); twice != once {
+				t.Fatalf("%s from %d leaves\n%s\nand then\n%s", brief([]naming.Registration{incoming}), from, once, twice)
 			}
 		}
 	})
