@@ -4,7 +4,9 @@ import "nactor/internal/naming"
 
 // The health of a persistent instance reaches a replica on two paths. The owner replicates the result
 // of a check at once, which needs neither a disk nor a quorum, and then rewrites the instance's record.
-// [naming.Instance.Unsaved] marks the time in between.
+// [naming.Instance.Unsaved] marks the time in between. The two paths do not commute: a record that
+// arrives first gives the health its own time. So the owner has the last word, by replicating a health
+// that a record has set, and by answering a node that reports such a time.
 
 // withHealth returns a stored persistent instance with a health state.
 func withHealth(stored *naming.Instance, healthy bool, at uint64) *naming.Instance {
@@ -22,8 +24,10 @@ func applyHealth(meta *naming.ServiceMeta, listed, stored *naming.Instance, writ
 		return withHealth(stored, stored.Healthy, 0)
 	case listed.Healthy == stored.Healthy, written != 0 && listed.HealthTime > written && !meta.Unchecked(listed.Cluster):
 		return withHealth(stored, listed.Healthy, listed.HealthTime)
+	case written == 0:
+		written = listed.HealthTime + 1 // so that it wins against delayed results
 	}
-	return withHealth(stored, stored.Healthy, max(written, listed.HealthTime+1)) // so that it wins against delayed results
+	return withHealth(stored, stored.Healthy, max(written, listed.HealthTime))
 }
 
 // loadHealth is applyHealth for a record of unknown age. Only a result that was never stored is kept.
@@ -74,6 +78,8 @@ func (m *merger) mergeHealth(listed *naming.Instance, r naming.Registration, fro
 		m.accept(listed, r)
 	case alive && r.HealthTime < listed.HealthTime: // the store has confirmed the failure
 		m.Newer = append(m.Newer, listed.Registration())
+	case from == FromOwner && r.HealthTime < listed.HealthTime && listed.Healthy == (r.Health < naming.Unhealthy):
+		m.Newer = append(m.Newer, listed.Registration()) // the record has overtaken its result
 	default:
 		return false
 	}

@@ -52,9 +52,11 @@ const maxTombstones = 16384
 // Merge merges registrations of a service into the replica, and takes ownership of all. timestamp
 // must return a cluster time later than any that this node has seen.
 //
-// The greater version wins, in any order and from any source, except that a timeout loses in the three
-// cases of exceptions.go. Between equal versions the [Source] decides, and the owner's health states
-// win by their timestamps, in any order. Merging a registration again changes nothing.
+// The greater version of an instance wins, in any order and from any source, except that a timeout
+// loses in the three cases of exceptions.go. (Whether 2.0 takes two clusters for one instance depends
+// on what it knows of twins; see [identity].) Between equal versions the [Source] decides, and the
+// owner's health states win by their timestamps, in any order. Merging a registration again changes
+// nothing.
 func (s *Views) Merge(key naming.Key, all []naming.Registration, from Source, timestamp func() uint64) MergeResult {
 	m := s.begin(key)
 	all = m.latest(all)

@@ -129,7 +129,8 @@ func TestStoresConverge(t *testing.T) {
 				var newer []naming.Registration
 				if i := slices.IndexFunc(want, func(w naming.Registration) bool {
 					return same(model, w, incoming)
-				}); want[i].Version.Compare(incoming.Version) > 0 {
+				}); want[i].Version.Compare(incoming.Version) > 0 ||
+					!incoming.Ephemeral && want[i].HealthTime > incoming.HealthTime && (want[i].Health < naming.Unhealthy) == (incoming.Health < naming.Unhealthy) {
 					newer = want[i : i+1]
 				}
 				if m := r.merge(FromOwner, incoming); len(m.Applied) > 0 || brief(m.Newer) != brief(newer) {
@@ -154,15 +155,24 @@ func TestGreatestVersionWinsFromAnySource(t *testing.T) {
 		all := slices.DeleteFunc(drawRegistrations(t), func(r naming.Registration) bool { return !r.Ephemeral || timedOut(r) })
 		drawHeartbeats(t, all)
 		r := newRig(model)
+		if rapid.Bool().Draw(t, "twins") { // which are merged cluster by cluster
+			model = naming.V1
+			for i := range all {
+				all[i].Twin = true
+			}
+		}
 		for order := rapid.Permutation(all).Draw(t, "order"); len(order) > 0; {
 			n := rapid.IntRange(1, len(order)).Draw(t, "batch")
 			r.merge(rapid.SampledFrom(sources).Draw(t, "source"), order[:n]...)
 			order = order[n:]
 		}
 		r.checkConsistent(t)
-		for _, want := range winners(model, all) {
-			if got, _ := r.Lookup(key, want.Addr); got.Version != want.Version || got.Deregistered() != want.Deregistered() {
-				t.Fatalf("got %s, want %s", brief([]naming.Registration{got}), brief([]naming.Registration{want}))
+		got, want := r.Registrations(key.Partition())[key], winners(model, all)
+		for _, w := range want {
+			if len(got) != len(want) || !slices.ContainsFunc(got, func(g naming.Registration) bool {
+				return g.Addr == w.Addr && g.Version == w.Version && g.Deregistered() == w.Deregistered()
+			}) {
+				t.Fatalf("got\n%s\nwant the versions of\n%s", brief(got), brief(want))
 			}
 		}
 	})

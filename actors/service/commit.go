@@ -35,6 +35,7 @@ type commit struct {
 	calls       []*call
 	deferred    []naming.Registration
 	savesHealth bool
+	records     []naming.Record // in a cluster, with the revision last
 }
 
 // committed delivers the outcome of a commit to the grain.
@@ -211,7 +212,7 @@ func (g *ServiceGrain) deferChanges(first int) {
 // nodes apply them once the store has committed them.
 func (g *ServiceGrain) write() {
 	b := g.batch
-	g.batch, g.commit = batch{}, &commit{b.writers, b.deferred, b.savesHealth}
+	g.batch, g.commit = batch{}, &commit{calls: b.writers, deferred: b.deferred, savesHealth: b.savesHealth}
 	g.committing += len(b.writers)
 	if g.host.cfg.Standalone {
 		now := g.host.newVersion().Time
@@ -225,11 +226,12 @@ func (g *ServiceGrain) write() {
 			g.revision = r.Revision
 		}
 	}
+	g.commit.records = b.records
 	if !b.removesOverride {
-		g.store(b.records)
+		g.store()
 		return
 	}
-	host, self, m := g.host, g.entry, &replicated{g.commit, b.records}
+	host, self, m := g.host, g.entry, &replicated{g.commit}
 	g.host.cfg.Replicas.AwaitAll(func() { go host.post(self, m) })
 }
 
@@ -246,14 +248,14 @@ func (b *batch) revisionRecord(key naming.Key, id naming.Version) naming.Record 
 }
 
 // store submits the records of the current commit.
-func (g *ServiceGrain) store(records []naming.Record) {
+func (g *ServiceGrain) store() {
 	host, self, c := g.host, g.entry, g.commit
 	// Post from a new goroutine, or the mailbox would run the grain on the store's goroutine.
 	done := func(err error) { go host.post(self, &committed{c, err}) }
 	if c.savesHealth {
 		done = host.trackHealthWrite(done)
 	}
-	host.cfg.Store.Commit(records, done)
+	host.cfg.Store.Commit(c.records, done)
 }
 
 // Records and registrations reach other nodes by different paths. When a registration replaces an
@@ -264,10 +266,7 @@ func (g *ServiceGrain) store(records []naming.Record) {
 func isOverrideRemoval(r naming.Record) bool { return r.Kind == naming.RecordOverride && r.Delete }
 
 // replicated tells the grain that delayed records no longer have to wait for the other nodes.
-type replicated struct {
-	*commit
-	records []naming.Record
-}
+type replicated struct{ *commit }
 
 // replicated submits the delayed records, unless the grain has restarted or is leaving. Then they
 // could undo later writes, so their commands are left to the next grain.
@@ -276,16 +275,18 @@ func (g *ServiceGrain) replicated(m *replicated) {
 		g.committed(&committed{m.commit, ErrMoved})
 		return
 	}
-	g.store(m.records)
+	g.store()
 }
 
 // committed responds to the calls of a commit, or requeues them if its revision was stale. After a
 // failure the state is reloaded from the replica. That mirrors the store, even if a write that
 // timed out is applied later.
 func (g *ServiceGrain) committed(m *committed) {
-	if m.err == nil && len(m.deferred) > 0 && !g.moved {
-		g.changes = append(g.changes, m.deferred...)
-		g.publish()
+	if m.err == nil && !g.moved {
+		if changes := g.appendHealthSetBy(m.deferred, m.records); len(changes) > 0 {
+			g.changes = append(g.changes, changes...)
+			g.publish()
+		}
 	}
 	calls := g.takeWaiters(m.commit)
 	retry := errors.Is(m.err, naming.ErrStale) && g.commit == m.commit

@@ -76,6 +76,24 @@ func (g *ServiceGrain) writeHealth() {
 	}
 }
 
+// appendHealthSetBy appends the health states that committed records have changed in the replica. On
+// another node, a delayed result may arrive after the records, and these states must follow it.
+func (g *ServiceGrain) appendHealthSetBy(changes []naming.Registration, records []naming.Record) []naming.Registration {
+	if g.host.cfg.Standalone {
+		return changes
+	}
+	v, written := g.host.cfg.Views.View(g.key), records[len(records)-1].Revision.ID.Time
+	for _, r := range records {
+		if r.Instance == nil || v == nil {
+			continue
+		}
+		if in := naming.V1.Lookup(v.All(), r.Addr, false); in != nil && in.HealthTime >= written {
+			changes = append(changes, in.Registration())
+		}
+	}
+	return changes
+}
+
 // trackHealthWrite counts a write of results as in flight, and returns done with the bookkeeping added.
 func (h *Host) trackHealthWrite(done func(error)) func(error) {
 	h.healthWrites.Add(1)

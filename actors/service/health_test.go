@@ -206,3 +206,64 @@ func TestFailingServicesLeaveRoomInTheStore(t *testing.T) {
 		}
 	})
 }
+
+// The health of a persistent instance reaches another node through the store and through replication.
+// However the two interleave, the nodes end with equal digests, without anti-entropy.
+func TestStoredHealthConverges(t *testing.T) {
+	set := func(healthy bool) naming.Command {
+		return naming.SetHealth{Addr: probe(1, true).Addr, Healthy: healthy}
+	}
+	for name, script := range map[string]func(*rig){
+		"checks": func(r *rig) {
+			for _, healthy := range []bool{false, true, false} {
+				r.do(probe(1, healthy))
+				synctest.Wait()
+			}
+		},
+		"an operator": func(r *rig) {
+			r.do(naming.UpdateCluster{Cluster: naming.ClusterMeta{Name: "DEFAULT", Checker: naming.HealthChecker{Type: "NONE"}}})
+			r.do(set(false))
+			r.do(set(true))
+		},
+		"registered again before a result is stored": func(r *rig) {
+			r.change(func() { r.minority = true })
+			r.do(probe(1, false))
+			r.do(register())
+		},
+	} {
+		t.Run(name, func(t *testing.T) {
+			var messages int
+			for order := 0; order < 1<<messages; order++ { // a bit for each message: whether it is the store's
+				synctest.Test(t, func(t *testing.T) {
+					r := start(t, false)
+					r.views.Resume()
+					r.do(register())
+					script(r)
+					synctest.Wait()
+					other := replica.New(r.base.Now, nil)
+					other.Resume()
+					other.Apply(r.log[0])
+					log, changes := r.log[1:], r.published
+					messages = len(log) + len(changes)
+					for bits := order; len(log)+len(changes) > 0; bits >>= 1 {
+						if len(changes) == 0 || len(log) > 0 && bits&1 == 1 {
+							other.Apply(log[0])
+							log = log[1:]
+							continue
+						}
+						response := other.Merge(key, changes[0], replica.FromOwner, r.time.Timestamp).Newer
+						changes = changes[1:]
+						if applied := r.views.Merge(key, response, replica.AtOwner, r.time.Timestamp).Applied; len(applied) > 0 {
+							changes = append(changes, applied)
+						}
+					}
+					if p := key.Partition(); other.Checksum(p) != r.views.Checksum(p) {
+						a, b := r.views.View(key).Instances[0], other.View(key).Instances[0]
+						t.Fatalf("order %b: healthy is %v at the owner, and %v with a time %+d ns on the other node",
+							order, a.Healthy, b.Healthy, int64(b.HealthTime-a.HealthTime))
+					}
+				})
+			}
+		})
+	}
+}

@@ -3,6 +3,7 @@ package service_test
 import (
 	"fmt"
 	"log/slog"
+	"slices"
 	"sync"
 	"sync/atomic"
 	"testing"
@@ -33,12 +34,13 @@ type rig struct {
 	stuck   chan struct{}               // if set, the health checker blocks on it
 
 	mu        sync.Mutex
-	storeErr  error           // returned by the store
-	slow      bool            // the store delays its responses
-	batches   int             // batches committed
-	records   int             // records in those batches
-	writes    []func()        // writes waiting for the store
-	unseen    []naming.Record // written by another owner, not yet applied locally
+	storeErr  error             // returned by the store
+	slow      bool              // the store delays its responses
+	batches   int               // batches committed
+	records   int               // records in those batches
+	writes    []func()          // writes waiting for the store
+	unseen    []naming.Record   // written by another owner, not yet applied locally
+	log       [][]naming.Record // the batches that the store has accepted
 	published [][]naming.Registration
 	holdAcks  bool // the other nodes acknowledge nothing
 	syncing   bool
@@ -132,6 +134,7 @@ func (r *rig) Commit(batch []naming.Record, done func(error)) {
 		}
 		if err == nil {
 			r.views.Apply(batch)
+			r.log = append(r.log, batch)
 		}
 		done(err)
 	}
@@ -156,7 +159,7 @@ func (r *rig) Publish(_ naming.Key, changes []naming.Registration, _ bool, _ str
 	r.maybePanic("replicas")
 	r.mu.Lock()
 	defer r.mu.Unlock()
-	r.published = append(r.published, changes)
+	r.published = append(r.published, slices.Clone(changes))
 	return uint64(len(r.published))
 }
 
