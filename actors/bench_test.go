@@ -35,6 +35,19 @@ func BenchmarkBeat(b *testing.B) {
 	})
 }
 
+// Each registration changes the instance, and so is a message to an active grain.
+func BenchmarkChangeInstance(b *testing.B) {
+	n, key := actorstest.Start(b, actors.Config{}, nil), named(0)
+	b.ReportAllocs()
+	for i := 0; b.Loop(); i++ {
+		in := instance(0, true)
+		in.Weight = float64(1 + i%2)
+		if _, err := n.Do(b.Context(), key, naming.Register{Instance: in}); err != nil {
+			b.Fatal(err)
+		}
+	}
+}
+
 func BenchmarkRegisterNewServices(b *testing.B) {
 	n := actorstest.Start(b, actors.Config{}, nil)
 	b.ReportAllocs()

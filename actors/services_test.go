@@ -2,7 +2,6 @@ package actors_test
 
 import (
 	"fmt"
-	"math"
 	"runtime"
 	"sync/atomic"
 	"testing"
@@ -42,7 +41,7 @@ func TestConformance(t *testing.T) {
 			n := actorstest.Start(t, actors.Config{InitialLayout: layout, Clock: m}, nil)
 			advance := func(d time.Duration) {
 				m.ahead.Add(int64(d))
-				_, active := n.Host.List("", math.MaxInt)
+				active := n.Host.List("", nil)
 				for _, a := range active {
 					k, _ := naming.ParseIdentity(a.Identity)
 					if _, err := n.Do(t.Context(), k, naming.Tick{}); err != nil {

@@ -4,6 +4,8 @@ import (
 	"context"
 	"encoding/json"
 	"fmt"
+	"slices"
+	"strings"
 	"time"
 
 	"nactor/internal/errdefs"
@@ -12,9 +14,8 @@ import (
 
 // Inspector gives access to the state of the cluster's actors.
 type Inspector interface {
-	// Actors returns a page of the matching actors, sorted by identity, and the total number of
-	// matches.
-	Actors(ctx context.Context, q ActorQuery) (page []Actor, total int, err error)
+	// Actors returns a page of the matching actors.
+	Actors(ctx context.Context, q ActorQuery) ActorList
 	// Actor describes one actor without activating it. The error kind is errdefs.KindInvalid for a
 	// malformed identity, errdefs.KindNotFound if there is no such actor, and errdefs.KindUnavailable
 	// if it does not respond before ctx ends.
@@ -31,9 +32,33 @@ const (
 type ActorQuery struct {
 	Kind, Node, State string
 	Name              string // part of the identity
+	Sort              string // one of [ActorSorts], the greatest first; by identity if it is empty
 	Page              int    // from 1
 	Size              int    // 0 to 1000
 }
+
+// ActorSorts returns what actors can be sorted by.
+func ActorSorts() []string { return []string{"rate", "mailbox", "restarts", "instances"} }
+
+// ActorList is a page of actors.
+type ActorList struct {
+	Count      int              `json:"count"`          // of all matches
+	Sort       string           `json:"sort,omitempty"` // as requested; 0.4.0 ignores the parameter
+	Actors     []Actor          `json:"actors"`
+	Incomplete []IncompleteNode `json:"incomplete,omitempty"`
+}
+
+// IncompleteNode is a node whose actors are missing from a list, or from its order.
+type IncompleteNode struct {
+	Node   string `json:"node"`
+	Reason string `json:"reason"`
+}
+
+// The reasons of an [IncompleteNode]. The console translates them.
+const (
+	NodeSilent = "did not respond: its actors may be missing"
+	NodeTooOld = "runs an older release, which cannot sort: its busiest actors may be missing"
+)
 
 // Actor is a row in the list of actors.
 type Actor struct {
@@ -46,6 +71,10 @@ type Actor struct {
 	Handled    uint64 `json:"handled"`
 	Restarts   uint64 `json:"restarts"`
 	IdleMillis *int64 `json:"idleMillis,omitempty"` // since the last message; nil if there was none
+
+	// Only in a sorted list.
+	Instances *uint64 `json:"instances,omitempty"`
+	Rate      *uint64 `json:"rate,omitempty"` // per second, with the heartbeats that bypass a grain
 }
 
 // ActorDetail is an [Actor] with the details of its kind. At most one of the pointers is set.
@@ -137,6 +166,7 @@ func (r *request) listActors() error {
 		Node:  r.name("node", ""),
 		Name:  r.name("name", ""),
 		State: r.name("state", ""),
+		Sort:  r.name("sort", ""),
 	}
 	q.Page, q.Size = r.page(1, 50)
 	if r.err != nil {
@@ -145,20 +175,17 @@ func (r *request) listActors() error {
 	if q.State != "" && q.State != ActorActive && q.State != ActorPassivated {
 		return errdefs.Invalid("state %.40q is neither %s nor %s", q.State, ActorActive, ActorPassivated)
 	}
+	if q.Sort != "" && !slices.Contains(ActorSorts(), q.Sort) {
+		return errdefs.Invalid("sort %.40q is not one of %s", q.Sort, strings.Join(ActorSorts(), ", "))
+	}
 	ctx, cancel := context.WithTimeout(context.Background(), inspectTimeout)
 	defer cancel()
-	list, total := []Actor{}, 0
+	var list ActorList
 	if r.s.cfg.Inspector != nil {
-		page, n, err := r.s.cfg.Inspector.Actors(ctx, q)
-		if err != nil {
-			return err
-		}
-		list, total = append(list, page...), n
+		list = r.s.cfg.Inspector.Actors(ctx, q)
 	}
-	return r.result(struct {
-		Count  int     `json:"count"`
-		Actors []Actor `json:"actors"`
-	}{total, list})
+	list.Sort, list.Actors = q.Sort, append([]Actor{}, list.Actors...) // never null
+	return r.result(list)
 }
 
 func (r *request) actorDetail() error {

@@ -137,14 +137,14 @@ func someActors() []ActorDetail {
 	}}
 }
 
-func (n node) Actors(_ context.Context, q ActorQuery) ([]Actor, int, error) {
+func (n node) Actors(_ context.Context, q ActorQuery) ActorList {
 	var out []Actor
 	for _, a := range n.f.actors {
 		if (q.Kind == "" || q.Kind == a.Kind) && (q.State == "" || q.State == a.State) && (q.Node == "" || q.Node == a.Node) && strings.Contains(a.Identity, q.Name) {
 			out = append(out, a.Actor)
 		}
 	}
-	return pageOf(out, q.Page, q.Size), len(out), nil
+	return ActorList{Count: len(out), Actors: pageOf(out, q.Page, q.Size)}
 }
 
 func (n node) Actor(ctx context.Context, identity string) (ActorDetail, error) {

@@ -2862,6 +2862,7 @@ type ActorsQuery struct {
 	Name          string                 `protobuf:"bytes,2,opt,name=name,proto3" json:"name,omitempty"`            // substring of the identity
 	Limit         uint32                 `protobuf:"varint,3,opt,name=limit,proto3" json:"limit,omitempty"`         // maximum length of the list
 	Active        *bool                  `protobuf:"varint,4,opt,name=active,proto3,oneof" json:"active,omitempty"` // only the active or the passivated ones; unset: all
+	Sort          string                 `protobuf:"bytes,5,opt,name=sort,proto3" json:"sort,omitempty"`            // measure the rates, and list the greatest by this first; 0.4.0 ignores it
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -2922,6 +2923,13 @@ func (x *ActorsQuery) GetActive() bool {
 		return *x.Active
 	}
 	return false
+}
+
+func (x *ActorsQuery) GetSort() string {
+	if x != nil {
+		return x.Sort
+	}
+	return ""
 }
 
 type ActorsAnswer struct {
@@ -3050,7 +3058,10 @@ type ActorStats struct {
 	Mailbox       int64                  `protobuf:"varint,2,opt,name=mailbox,proto3" json:"mailbox,omitempty"`
 	Handled       uint64                 `protobuf:"varint,3,opt,name=handled,proto3" json:"handled,omitempty"`
 	Restarts      uint64                 `protobuf:"varint,4,opt,name=restarts,proto3" json:"restarts,omitempty"`
-	Idle          int64                  `protobuf:"varint,5,opt,name=idle,proto3" json:"idle,omitempty"` // ns since the last message; negative: none yet
+	Idle          int64                  `protobuf:"varint,5,opt,name=idle,proto3" json:"idle,omitempty"`         // ns since the last message; negative: none yet
+	Measured      bool                   `protobuf:"varint,6,opt,name=measured,proto3" json:"measured,omitempty"` // the node has measured the rate and sorted, as the query asked
+	Rate          uint64                 `protobuf:"varint,7,opt,name=rate,proto3" json:"rate,omitempty"`         // per second
+	Instances     uint64                 `protobuf:"varint,8,opt,name=instances,proto3" json:"instances,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -3116,6 +3127,27 @@ func (x *ActorStats) GetRestarts() uint64 {
 func (x *ActorStats) GetIdle() int64 {
 	if x != nil {
 		return x.Idle
+	}
+	return 0
+}
+
+func (x *ActorStats) GetMeasured() bool {
+	if x != nil {
+		return x.Measured
+	}
+	return false
+}
+
+func (x *ActorStats) GetRate() uint64 {
+	if x != nil {
+		return x.Rate
+	}
+	return 0
+}
+
+func (x *ActorStats) GetInstances() uint64 {
+	if x != nil {
+		return x.Instances
 	}
 	return 0
 }
@@ -3895,6 +3927,7 @@ type ClientsQuery struct {
 	Name          string                 `protobuf:"bytes,5,opt,name=name,proto3" json:"name,omitempty"`         // substring of the identity of the actors to list
 	Limit         uint32                 `protobuf:"varint,6,opt,name=limit,proto3" json:"limit,omitempty"`      // maximum length of the list
 	Inspect       bool                   `protobuf:"varint,7,opt,name=inspect,proto3" json:"inspect,omitempty"`  // name is a whole identity: describe that client
+	Sort          string                 `protobuf:"bytes,8,opt,name=sort,proto3" json:"sort,omitempty"`         // as in ActorsQuery
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -3976,6 +4009,13 @@ func (x *ClientsQuery) GetInspect() bool {
 		return x.Inspect
 	}
 	return false
+}
+
+func (x *ClientsQuery) GetSort() string {
+	if x != nil {
+		return x.Sort
+	}
+	return ""
 }
 
 type ClientsAnswer struct {
@@ -4596,7 +4636,6 @@ type ActorAnswer struct {
 	Revision      uint64                 `protobuf:"varint,5,opt,name=revision,proto3" json:"revision,omitempty"`
 	Instances     uint64                 `protobuf:"varint,6,opt,name=instances,proto3" json:"instances,omitempty"` // in the 2.0 data model
 	Mailbox       int64                  `protobuf:"varint,7,opt,name=mailbox,proto3" json:"mailbox,omitempty"`
-	Committing    bool                   `protobuf:"varint,8,opt,name=committing,proto3" json:"committing,omitempty"`
 	LastBeat      int64                  `protobuf:"varint,9,opt,name=last_beat,json=lastBeat,proto3" json:"last_beat,omitempty"` // ns ago; negative: none
 	Handled       uint64                 `protobuf:"varint,10,opt,name=handled,proto3" json:"handled,omitempty"`
 	InstancesV1   uint64                 `protobuf:"varint,11,opt,name=instances_v1,json=instancesV1,proto3" json:"instances_v1,omitempty"`
@@ -4686,13 +4725,6 @@ func (x *ActorAnswer) GetMailbox() int64 {
 		return x.Mailbox
 	}
 	return 0
-}
-
-func (x *ActorAnswer) GetCommitting() bool {
-	if x != nil {
-		return x.Committing
-	}
-	return false
 }
 
 func (x *ActorAnswer) GetLastBeat() int64 {
@@ -5493,12 +5525,13 @@ const file_actors_actorpb_actorpb_proto_rawDesc = "" +
 	"\x02to\x18\x02 \x01(\tR\x02to\x12\x14\n" +
 	"\x05inbox\x18\x03 \x01(\tR\x05inbox\x12\x12\n" +
 	"\x04type\x18\x04 \x01(\tR\x04type\x12\x18\n" +
-	"\amessage\x18\x05 \x01(\fR\amessage\"o\n" +
+	"\amessage\x18\x05 \x01(\fR\amessage\"\x83\x01\n" +
 	"\vActorsQuery\x12\x0e\n" +
 	"\x02id\x18\x01 \x01(\x04R\x02id\x12\x12\n" +
 	"\x04name\x18\x02 \x01(\tR\x04name\x12\x14\n" +
 	"\x05limit\x18\x03 \x01(\rR\x05limit\x12\x1b\n" +
-	"\x06active\x18\x04 \x01(\bH\x00R\x06active\x88\x01\x01B\t\n" +
+	"\x06active\x18\x04 \x01(\bH\x00R\x06active\x88\x01\x01\x12\x12\n" +
+	"\x04sort\x18\x05 \x01(\tR\x04sortB\t\n" +
 	"\a_active\"m\n" +
 	"\fActorsAnswer\x12\x0e\n" +
 	"\x02id\x18\x01 \x01(\x04R\x02id\x12\x14\n" +
@@ -5508,14 +5541,17 @@ const file_actors_actorpb_actorpb_proto_rawDesc = "" +
 	"Activation\x12\x1a\n" +
 	"\bidentity\x18\x01 \x01(\tR\bidentity\x12\x10\n" +
 	"\x03pid\x18\x02 \x01(\tR\x03pid\x12/\n" +
-	"\x05stats\x18\x03 \x01(\v2\x19.nactor.actors.ActorStatsR\x05stats\"\x88\x01\n" +
+	"\x05stats\x18\x03 \x01(\v2\x19.nactor.actors.ActorStatsR\x05stats\"\xd6\x01\n" +
 	"\n" +
 	"ActorStats\x12\x16\n" +
 	"\x06active\x18\x01 \x01(\bR\x06active\x12\x18\n" +
 	"\amailbox\x18\x02 \x01(\x03R\amailbox\x12\x18\n" +
 	"\ahandled\x18\x03 \x01(\x04R\ahandled\x12\x1a\n" +
 	"\brestarts\x18\x04 \x01(\x04R\brestarts\x12\x12\n" +
-	"\x04idle\x18\x05 \x01(\x03R\x04idle\"w\n" +
+	"\x04idle\x18\x05 \x01(\x03R\x04idle\x12\x1a\n" +
+	"\bmeasured\x18\x06 \x01(\bR\bmeasured\x12\x12\n" +
+	"\x04rate\x18\a \x01(\x04R\x04rate\x12\x1c\n" +
+	"\tinstances\x18\b \x01(\x04R\tinstances\"w\n" +
 	"\x14ConfigListenersQuery\x12\x0e\n" +
 	"\x02id\x18\x01 \x01(\x04R\x02id\x121\n" +
 	"\x04like\x18\x02 \x01(\v2\x1d.nactor.actors.ConfigListenerR\x04like\x12\x1c\n" +
@@ -5573,7 +5609,7 @@ const file_actors_actorpb_actorpb_proto_rawDesc = "" +
 	"\baccepted\x18\x02 \x01(\bR\baccepted\"_\n" +
 	"\x0fDatabaseChanged\x12:\n" +
 	"\x0econfigurations\x18\x01 \x03(\v2\x12.nactor.actors.KeyR\x0econfigurations\x12\x10\n" +
-	"\x03all\x18\x02 \x01(\bR\x03all\"\xaa\x01\n" +
+	"\x03all\x18\x02 \x01(\bR\x03all\"\xbe\x01\n" +
 	"\fClientsQuery\x12\x0e\n" +
 	"\x02id\x18\x01 \x01(\x04R\x02id\x12\x16\n" +
 	"\x06shrink\x18\x02 \x01(\bR\x06shrink\x12\x12\n" +
@@ -5581,7 +5617,8 @@ const file_actors_actorpb_actorpb_proto_rawDesc = "" +
 	"\bredirect\x18\x04 \x01(\tR\bredirect\x12\x12\n" +
 	"\x04name\x18\x05 \x01(\tR\x04name\x12\x14\n" +
 	"\x05limit\x18\x06 \x01(\rR\x05limit\x12\x18\n" +
-	"\ainspect\x18\a \x01(\bR\ainspect\"\xbb\x02\n" +
+	"\ainspect\x18\a \x01(\bR\ainspect\x12\x12\n" +
+	"\x04sort\x18\b \x01(\tR\x04sort\"\xbb\x02\n" +
 	"\rClientsAnswer\x12\x0e\n" +
 	"\x02id\x18\x01 \x01(\x04R\x02id\x12\x16\n" +
 	"\x06serves\x18\x02 \x01(\bR\x06serves\x12\x10\n" +
@@ -5629,7 +5666,7 @@ const file_actors_actorpb_actorpb_proto_rawDesc = "" +
 	"\n" +
 	"ActorQuery\x12\x0e\n" +
 	"\x02id\x18\x01 \x01(\x04R\x02id\x12\x1a\n" +
-	"\bidentity\x18\x02 \x01(\tR\bidentity\"\xea\x03\n" +
+	"\bidentity\x18\x02 \x01(\tR\bidentity\"\xd0\x03\n" +
 	"\vActorAnswer\x12\x0e\n" +
 	"\x02id\x18\x01 \x01(\x04R\x02id\x12\x12\n" +
 	"\x04kind\x18\x02 \x01(\rR\x04kind\x12\x14\n" +
@@ -5637,10 +5674,7 @@ const file_actors_actorpb_actorpb_proto_rawDesc = "" +
 	"\x03pid\x18\x04 \x01(\tR\x03pid\x12\x1a\n" +
 	"\brevision\x18\x05 \x01(\x04R\brevision\x12\x1c\n" +
 	"\tinstances\x18\x06 \x01(\x04R\tinstances\x12\x18\n" +
-	"\amailbox\x18\a \x01(\x03R\amailbox\x12\x1e\n" +
-	"\n" +
-	"committing\x18\b \x01(\bR\n" +
-	"committing\x12\x1b\n" +
+	"\amailbox\x18\a \x01(\x03R\amailbox\x12\x1b\n" +
 	"\tlast_beat\x18\t \x01(\x03R\blastBeat\x12\x18\n" +
 	"\ahandled\x18\n" +
 	" \x01(\x04R\ahandled\x12!\n" +
@@ -5649,7 +5683,7 @@ const file_actors_actorpb_actorpb_proto_rawDesc = "" +
 	"\apending\x18\r \x01(\bR\apending\x12/\n" +
 	"\x05stats\x18\x0e \x01(\v2\x19.nactor.actors.ActorStatsR\x05stats\x12.\n" +
 	"\bv1_state\x18\x0f \x01(\v2\x13.nactor.actors.ViewR\av1State\x12.\n" +
-	"\bv2_state\x18\x10 \x01(\v2\x13.nactor.actors.ViewR\av2State\"\xc4\x02\n" +
+	"\bv2_state\x18\x10 \x01(\v2\x13.nactor.actors.ViewR\av2StateJ\x04\b\b\x10\t\"\xc4\x02\n" +
 	"\rUpgradeReport\x12\x18\n" +
 	"\aprocess\x18\x01 \x01(\tR\aprocess\x12\x18\n" +
 	"\aapplied\x18\x02 \x01(\fR\aapplied\x12\x14\n" +

@@ -11,6 +11,7 @@ import (
 
 	"nactor/actors/actorpb"
 	"nactor/actors/query"
+	"nactor/actors/service"
 	"nactor/internal/naming"
 )
 
@@ -18,25 +19,24 @@ import (
 const maxResults = 10_000
 
 // Actors returns the client actors of all nodes; see [query.Querier.Actors].
-func (c *Clients) Actors(ctx context.Context, f query.Filter) (total int, list []query.Actor) {
+func (c *Clients) Actors(ctx context.Context, f query.Filter) (l query.Listing) {
 	if f.Active != nil && !*f.Active {
-		return 0, nil // a client actor is active for as long as its connection lasts
+		return l // a client actor is active for as long as its connection lasts
 	}
 	limit := min(max(f.Limit, 1), maxResults) // a limit of 0 would also skip the total
-	c.queryAll(ctx, f.Node, &actorpb.ClientsQuery{Name: f.Name, Limit: uint32(limit)}, func(node string, a *actorpb.ClientsAnswer) {
-		total += int(a.Total)
-		for _, x := range a.Actors {
-			list = append(list, query.FromActivation(ClientKind, node, x))
-		}
-	})
-	return total, query.First(list, f.Limit)
+	l.Silent = query.Everywhere(ctx, c.cfg.Querier, f.Node, func(id uint64) proto.Message {
+		return &actorpb.ClientsQuery{Id: id, Name: f.Name, Limit: uint32(limit), Sort: f.Sort}
+	}, func(node string, a *actorpb.ClientsAnswer) { l.Add(ClientKind, node, a.Total, a.Actors) })
+	return l
 }
 
 // Inspect finds the actor of a connection on any node. state is nil if the actor does not respond.
 func (c *Clients) Inspect(ctx context.Context, id string) (row query.Actor, state *actorpb.ClientState, found bool) {
 	ctx, cancel := context.WithCancel(ctx)
 	defer cancel()
-	c.queryAll(ctx, "", &actorpb.ClientsQuery{Name: id, Limit: maxResults, Inspect: true}, func(node string, a *actorpb.ClientsAnswer) {
+	query.Everywhere(ctx, c.cfg.Querier, "", func(n uint64) proto.Message {
+		return &actorpb.ClientsQuery{Id: n, Name: id, Limit: maxResults, Inspect: true}
+	}, func(node string, a *actorpb.ClientsAnswer) {
 		for _, x := range a.Actors {
 			if x.Identity == id {
 				row, state, found = query.FromActivation(ClientKind, node, x), a.Client, true
@@ -47,36 +47,36 @@ func (c *Clients) Inspect(ctx context.Context, id string) (row query.Actor, stat
 	return row, state, found
 }
 
-// queryAll queries one node, or all nodes including this one if node is "".
-func (c *Clients) queryAll(ctx context.Context, node string, q *actorpb.ClientsQuery, add func(string, *actorpb.ClientsAnswer)) {
-	if node == "" || node == c.cfg.Self {
-		add(c.cfg.Self, c.handleQuery(q))
-	}
-	query.All(ctx, c.cfg.Querier, node, func(id uint64) proto.Message {
-		numbered := proto.CloneOf(q)
-		numbered.Id = id
-		return numbered
-	}, add)
-}
-
 // list adds the matching actors of this node to out.
 func (c *Clients) list(q *actorpb.ClientsQuery, out *actorpb.ClientsAnswer) {
+	before := map[string]uint64{} // messages handled, by PID
+	if q.Sort != "" {
+		for _, a := range c.matching(q.Name) {
+			before[a.PID] = a.Handled
+		}
+		time.Sleep(service.SampleTime)
+	}
+	list := c.matching(q.Name)
+	for i := 0; q.Sort != "" && i < len(list); i++ {
+		list[i].Measured, list[i].Rate = true, list[i].Handled-before[list[i].PID]
+	}
+	out.Total, out.Actors = uint64(len(list)), query.First(list, q.Sort, q.Limit)
+}
+
+// matching returns the actors of this node whose identity contains substr.
+func (c *Clients) matching(substr string) (out []service.Activation) {
 	c.mu.Lock()
 	open := maps.Clone(c.open)
 	c.mu.Unlock()
-	for _, id := range slices.Sorted(maps.Keys(open)) {
-		if !strings.Contains(id, q.Name) {
-			continue
-		}
-		if out.Total++; len(out.Actors) < int(q.Limit) {
-			out.Actors = append(out.Actors, open[id].activation())
+	for id, conn := range open {
+		if strings.Contains(id, substr) {
+			out = append(out, conn.activation())
 		}
 	}
+	return out
 }
 
-func (c *connection) activation() *actorpb.Activation {
-	return query.ToActivation(c.meter.Read(c.info.ID, c.pid))
-}
+func (c *connection) activation() service.Activation { return c.meter.Read(c.info.ID, c.pid) }
 
 // describe asks a client actor what it publishes.
 type describe struct {
@@ -92,7 +92,7 @@ func (c *Clients) inspect(id string, out *actorpb.ClientsAnswer) {
 	if conn == nil {
 		return
 	}
-	out.Actors = []*actorpb.Activation{conn.activation()}
+	out.Actors = []*actorpb.Activation{query.ToActivation(conn.activation())}
 	m := &describe{reply: make(chan []*actorpb.Publication, 1)}
 	c.cfg.System.Root.Send(conn.pid, m)
 	select {

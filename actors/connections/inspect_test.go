@@ -3,6 +3,7 @@ package connections
 import (
 	"testing"
 	"testing/synctest"
+	"time"
 
 	"nactor/actors/query"
 	"nactor/internal/naming"
@@ -36,13 +37,19 @@ func TestInspect(t *testing.T) {
 			total, listed int
 		}{
 			{query.Filter{Limit: 1}, 2, 1},
-			{query.Filter{}, 2, 0},
+			{query.Filter{}, 2, 1},
 			{query.Filter{Name: "10", Active: new(true), Limit: 5}, 1, 1},
 			{query.Filter{Active: new(false), Limit: 5}, 0, 0},
 		} {
-			if total, list := n.Clients.Actors(t.Context(), c.Filter); total != c.total || len(list) != c.listed {
-				t.Errorf("%+v: %d: %+v", c.Filter, total, list)
+			if l := n.Clients.Actors(t.Context(), c.Filter); l.Total != c.total || len(l.Actors) != c.listed {
+				t.Errorf("%+v: %+v", c.Filter, l)
 			}
+		}
+		busy := n.connect("c2")
+		time.AfterFunc(time.Second/2, func() { busy.Publish(t.Context(), key(1), []*naming.Instance{instance(2)}) })
+		if l := n.Clients.Actors(t.Context(), query.Filter{Sort: "rate", Limit: 2}); l.Actors[0].Identity != "c2" || l.Actors[0].Rate == 0 ||
+			l.Actors[1].Rate != 0 {
+			t.Errorf("by rate: %+v", l)
 		}
 	})
 }

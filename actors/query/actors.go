@@ -3,8 +3,8 @@ package query
 import (
 	"cmp"
 	"context"
-	"math"
 	"slices"
+	"strings"
 	"time"
 
 	"google.golang.org/protobuf/proto"
@@ -26,13 +26,42 @@ type Filter struct {
 	Name   string // substring of the identity
 	Node   string // id
 	Active *bool
-	Limit  int // maximum length of the list
+	Sort   string // see [Compare]. Unless it is empty, each node first measures for [service.SampleTime]
+	Limit  int    // maximum length of each node's list
+}
+
+// Listing is what the nodes have reported, in no particular order.
+type Listing struct {
+	Total  int // matches, which may be more than are listed
+	Actors []Actor
+	Silent []string // ids of the nodes that did not respond
+}
+
+// Add adds the response of a node.
+func (l *Listing) Add(kind, node string, total uint64, actors []*actorpb.Activation) {
+	l.Total += int(total)
+	for _, m := range actors {
+		l.Actors = append(l.Actors, FromActivation(kind, node, m))
+	}
+}
+
+// Single lists the only actor of a kind, if it is in the state that f selects. err is from the query
+// to a.Node, which is "" if it has none.
+func Single(f Filter, a Actor, err error) Listing {
+	switch {
+	case err != nil && a.Node != "":
+		return Listing{Silent: []string{a.Node}}
+	case err != nil || f.Active != nil && a.Active != *f.Active:
+		return Listing{}
+	}
+	return Listing{Total: 1, Actors: []Actor{a}}
 }
 
 // ToActivation returns the message for a local actor.
 func ToActivation(a service.Activation) *actorpb.Activation {
 	return &actorpb.Activation{Identity: a.Identity, Pid: a.PID, Stats: &actorpb.ActorStats{
 		Active: a.Active, Mailbox: a.Mailbox, Handled: a.Handled, Restarts: a.Restarts, Idle: int64(a.Idle),
+		Measured: a.Measured, Rate: a.Rate, Instances: a.Instances,
 	}}
 }
 
@@ -42,51 +71,57 @@ func FromActivation(kind, node string, m *actorpb.Activation) Actor {
 	return Actor{Kind: kind, Activation: service.Activation{
 		Identity: m.GetIdentity(), Node: node, PID: m.GetPid(), Active: s.GetActive(),
 		Mailbox: s.GetMailbox(), Handled: s.GetHandled(), Restarts: s.GetRestarts(), Idle: time.Duration(s.GetIdle()),
+		Measured: s.GetMeasured(), Rate: s.GetRate(), Instances: s.GetInstances(),
 	}}
 }
 
-// First returns the first limit actors by identity.
-func First(list []Actor, limit int) []Actor {
-	slices.SortFunc(list, func(a, b Actor) int { return cmp.Or(cmp.Compare(a.Identity, b.Identity), cmp.Compare(a.Node, b.Node)) })
-	return list[:min(limit, len(list))]
+// Compare returns the order of a list of actors: the greatest rate, mailbox, restarts or instances
+// first, as sort says, and otherwise by identity.
+func Compare(sort string) func(a, b service.Activation) int {
+	return func(a, b service.Activation) int {
+		c := 0
+		switch sort {
+		case "rate":
+			c = cmp.Compare(b.Rate, a.Rate)
+		case "mailbox":
+			c = cmp.Compare(b.Mailbox, a.Mailbox)
+		case "restarts":
+			c = cmp.Compare(b.Restarts, a.Restarts)
+		case "instances":
+			c = cmp.Compare(b.Instances, a.Instances)
+		}
+		return cmp.Or(c, strings.Compare(a.Identity, b.Identity), strings.Compare(a.Node, b.Node))
+	}
 }
 
-// Actors returns how many services match, active or passivated, and the first f.Limit of them by
-// identity. A node that does not respond is left out; the list of members shows its state.
-func (a *Querier) Actors(ctx context.Context, f Filter) (total int, list []Actor) {
-	limit := min(f.Limit, maxResults)
-	add := func(node string, m *actorpb.ActorsAnswer) {
-		total += int(m.Total)
-		for _, x := range m.Actors {
-			list = append(list, FromActivation(service.Kind, node, x))
-		}
+// First returns the messages for the first limit of a node's actors.
+func First(list []service.Activation, sort string, limit uint32) (out []*actorpb.Activation) {
+	slices.SortFunc(list, Compare(sort))
+	for _, a := range list[:min(int(limit), len(list))] {
+		out = append(out, ToActivation(a))
 	}
-	newQuery := func(id uint64) *actorpb.ActorsQuery {
-		return &actorpb.ActorsQuery{Id: id, Name: f.Name, Limit: uint32(limit), Active: f.Active}
-	}
-	if f.Node == "" || f.Node == a.cfg.Self {
-		add(a.cfg.Self, a.actors(ctx, newQuery(0)))
-	}
-	All(ctx, a, f.Node, func(id uint64) proto.Message { return newQuery(id) }, add)
-	return total, First(list, limit)
+	return out
+}
+
+// Actors lists the services that match, active or passivated.
+func (a *Querier) Actors(ctx context.Context, f Filter) Listing {
+	var l Listing
+	l.Silent = Everywhere(ctx, a, f.Node, func(id uint64) proto.Message {
+		return &actorpb.ActorsQuery{Id: id, Name: f.Name, Limit: uint32(min(f.Limit, maxResults)), Active: f.Active, Sort: f.Sort}
+	}, func(node string, m *actorpb.ActorsAnswer) { l.Add(service.Kind, node, m.Total, m.Actors) })
+	return l
 }
 
 // actors lists the services of this node.
 func (a *Querier) actors(_ context.Context, q *actorpb.ActorsQuery) *actorpb.ActorsAnswer {
-	var total int
-	var list []service.Activation
-	if q.Active == nil {
-		total, list = a.cfg.Services.List(q.Name, int(q.Limit))
-	} else {
-		_, list = a.cfg.Services.List(q.Name, math.MaxInt)
-		list = slices.DeleteFunc(list, func(x service.Activation) bool { return x.Active != *q.Active })
-		total, list = len(list), list[:min(int(q.Limit), len(list))]
+	var rates map[naming.Key]uint64
+	if q.Sort != "" {
+		rates = a.cfg.Services.Rates()
 	}
-	out := &actorpb.ActorsAnswer{Total: uint64(total)}
-	for _, x := range list {
-		out.Actors = append(out.Actors, ToActivation(x))
-	}
-	return out
+	list := slices.DeleteFunc(a.cfg.Services.List(q.Name, rates), func(x service.Activation) bool {
+		return q.Active != nil && x.Active != *q.Active
+	})
+	return &actorpb.ActorsAnswer{Total: uint64(len(list)), Actors: First(list, q.Sort, q.Limit)}
 }
 
 // maxInstances limits the instances of each data model in a detail view.
@@ -94,22 +129,16 @@ const maxInstances = 1000
 
 // Inspect describes a service on any node without activating it. The error is of kind
 // [errdefs.KindNotFound] if there is no such service, and [errdefs.KindUnavailable] on a timeout.
+// If the owner does not respond, the result still has its Node.
 func (a *Querier) Inspect(ctx context.Context, identity string) (service.Info, error) {
 	key, err := parseIdentity(identity)
 	if err != nil {
 		return service.Info{}, err
 	}
-	var m *actorpb.ActorAnswer
 	owner := cmp.Or(a.cfg.Owner(key), a.cfg.Self)
-	if owner == a.cfg.Self {
-		m, err = a.inspect(ctx, identity)
-	} else {
-		m, err = One[*actorpb.ActorAnswer](ctx, a, owner, func(id uint64) proto.Message {
-			return &actorpb.ActorQuery{Id: id, Identity: identity}
-		})
-	}
+	m, err := One[*actorpb.ActorAnswer](ctx, a, owner, func(id uint64) proto.Message { return &actorpb.ActorQuery{Id: id, Identity: identity} })
 	if err != nil {
-		return service.Info{}, err
+		return service.Info{Activation: service.Activation{Node: owner}}, err
 	}
 	if m.Error != "" {
 		return service.Info{}, &errdefs.Error{Kind: errdefs.Kind(m.Kind), Message: m.Error}
@@ -118,7 +147,7 @@ func (a *Querier) Inspect(ctx context.Context, identity string) (service.Info, e
 	return service.Info{
 		Activation: row.Activation, Revision: m.Revision, Serves: naming.DataModel(m.Serves),
 		V1: int(m.InstancesV1), V2: int(m.Instances), V1State: fromState(m.V1State), V2State: fromState(m.V2State),
-		Pending: m.Pending, Committing: m.Committing, LastBeat: time.Duration(m.LastBeat),
+		Pending: m.Pending, LastBeat: time.Duration(m.LastBeat),
 	}, nil
 }
 
@@ -148,7 +177,7 @@ func (a *Querier) inspect(ctx context.Context, identity string) (*actorpb.ActorA
 		Pid: i.PID, Mailbox: i.Mailbox, Handled: i.Handled, Stats: ToActivation(i.Activation).Stats,
 		Revision: i.Revision, Serves: uint32(i.Serves), InstancesV1: uint64(i.V1), Instances: uint64(i.V2),
 		V1State: toState(i.V1State), V2State: toState(i.V2State),
-		Pending: i.Pending, Committing: i.Committing, LastBeat: int64(i.LastBeat),
+		Pending: i.Pending, LastBeat: int64(i.LastBeat),
 	}, nil
 }
 

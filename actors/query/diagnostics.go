@@ -1,6 +1,7 @@
 package query
 
 import (
+	"cmp"
 	"context"
 	"slices"
 	"time"
@@ -50,15 +51,9 @@ func (d Diagnostics) respond(ctx context.Context, q *actorpb.DiagnosticsQuery) *
 // Checks returns the latest health checks of a service's unhealthy instances, or none if its owner
 // does not respond.
 func (a *Querier) Checks(ctx context.Context, key naming.Key) []naming.CheckResult {
-	request := func(id uint64) *actorpb.DiagnosticsQuery {
+	m, _ := One[*actorpb.DiagnosticsAnswer](ctx, a, cmp.Or(a.cfg.Owner(key), a.cfg.Self), func(id uint64) proto.Message {
 		return &actorpb.DiagnosticsQuery{Id: id, Checks: actorpb.FromKey(key)}
-	}
-	var m *actorpb.DiagnosticsAnswer
-	if owner := a.cfg.Owner(key); owner == "" || owner == a.cfg.Self {
-		m = local[*actorpb.DiagnosticsAnswer](ctx, a, request(0))
-	} else {
-		m, _ = One[*actorpb.DiagnosticsAnswer](ctx, a, owner, func(id uint64) proto.Message { return request(id) })
-	}
+	})
 	var out []naming.CheckResult
 	for _, c := range m.GetChecks() {
 		out = append(out, naming.CheckResult{Addr: c.Addr.Naming(), Time: time.Unix(0, c.Time), Output: c.Output})

@@ -83,14 +83,6 @@ func Handle[Query, Answer Message](a *Querier, respond func(context.Context, Que
 	a.handlers[reflect.TypeFor[Answer]()] = nil
 }
 
-// local queries this node.
-func local[Answer Message](ctx context.Context, a *Querier, q Message) Answer {
-	a.mu.Lock()
-	respond := a.handlers[reflect.TypeOf(q)]
-	a.mu.Unlock()
-	return respond(ctx, q).(Answer)
-}
-
 // Stop rejects new queries and waits for the running handlers.
 func (a *Querier) Stop() {
 	a.mu.Lock()
@@ -99,9 +91,16 @@ func (a *Querier) Stop() {
 	a.wg.Wait()
 }
 
-// One queries one node. request builds the message for a request id.
+// One queries one node, which may be this one. request builds the message for a request id.
 func One[Answer proto.Message](ctx context.Context, a *Querier, to string, request func(id uint64) proto.Message) (Answer, error) {
-	return Call[Answer](ctx, a.requests, to, func(id uint64) { a.cfg.Send(to, Inbox, request(id)) })
+	if to != a.cfg.Self {
+		return Call[Answer](ctx, a.requests, to, func(id uint64) { a.cfg.Send(to, Inbox, request(id)) })
+	}
+	q := request(0).(Message)
+	a.mu.Lock()
+	respond := a.handlers[reflect.TypeOf(q)]
+	a.mu.Unlock()
+	return respond(ctx, q).(Answer), nil
 }
 
 // All queries all other nodes, or only node if it is not empty, and calls add for each response,
@@ -109,9 +108,22 @@ func One[Answer proto.Message](ctx context.Context, a *Querier, to string, reque
 func All[Answer proto.Message](
 	ctx context.Context, a *Querier, node string, request func(id uint64) proto.Message, add func(node string, response Answer),
 ) (failed []string) {
+	return each(ctx, a, a.cfg.Nodes(), node, request, add)
+}
+
+// Everywhere is like [All], and queries this node too, at the same time.
+func Everywhere[Answer proto.Message](
+	ctx context.Context, a *Querier, node string, request func(id uint64) proto.Message, add func(node string, response Answer),
+) (failed []string) {
+	return each(ctx, a, append([]string{a.cfg.Self}, a.cfg.Nodes()...), node, request, add)
+}
+
+func each[Answer proto.Message](
+	ctx context.Context, a *Querier, nodes []string, node string, request func(id uint64) proto.Message, add func(string, Answer),
+) (failed []string) {
 	var mu sync.Mutex
 	var wg sync.WaitGroup
-	for _, id := range a.cfg.Nodes() {
+	for _, id := range nodes {
 		if node != "" && node != id {
 			continue
 		}

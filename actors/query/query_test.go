@@ -218,7 +218,9 @@ func TestActorsOfOtherNodes(t *testing.T) {
 		if _, err := n.Do(t.Context(), service(1), naming.Register{Instance: instance(1)}); err != nil {
 			t.Fatal(err)
 		}
-		total, list := n.Querier.Actors(t.Context(), query.Filter{Name: "s", Limit: 10})
+		l := n.Querier.Actors(t.Context(), query.Filter{Name: "s", Limit: 10})
+		total, list := l.Total, l.Actors
+		slices.SortFunc(list, func(a, b query.Actor) int { return query.Compare("")(a.Activation, b.Activation) })
 		if total != 6 || len(list) != 2 || list[0].Node != "b" || list[1].Node != "a" || list[1].Identity != service(1).String() {
 			t.Errorf("%d: %+v", total, list)
 		}
@@ -226,8 +228,8 @@ func TestActorsOfOtherNodes(t *testing.T) {
 			t.Errorf("states: %+v", list)
 		}
 		for active, want := range map[bool]int{true: 1, false: 0} {
-			if total, list := n.Querier.Actors(t.Context(), query.Filter{Active: &active, Limit: 10}); total != want || len(list) != want {
-				t.Errorf("active %v: %d: %+v", active, total, list)
+			if l := n.Querier.Actors(t.Context(), query.Filter{Active: &active, Limit: 10}); l.Total != want || len(l.Actors) != want {
+				t.Errorf("active %v: %+v", active, l)
 			}
 		}
 		if info, err := n.Querier.Inspect(t.Context(), service(1).String()); err != nil || info.Node != "a" || info.V2 != 1 ||
@@ -241,6 +243,33 @@ func TestActorsOfOtherNodes(t *testing.T) {
 		}
 		if _, err := n.Querier.Inspect(t.Context(), "nonsense"); errdefs.KindOf(err) != errdefs.KindInvalid {
 			t.Errorf("nonsense: %v", err)
+		}
+	})
+}
+
+// A node sorts before it cuts its list. The sample of this node runs while the others take theirs.
+func TestSortedActors(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		n := startWithPeer(t, actors.Config{}, func(proto.Message) proto.Message { return nil })
+		n.SetTopology(actorstest.OwnedBy("a", "silent"))
+		register := func(s, i int) {
+			if _, err := n.Do(t.Context(), service(s), naming.Register{Instance: instance(i)}); err != nil {
+				t.Error(err)
+			}
+		}
+		for s, count := range []int{1, 2, 1} {
+			for i := range count {
+				register(s, i)
+			}
+		}
+		for sort, first := range map[string]int{"": 0, "instances": 1, "rate": 2} {
+			time.AfterFunc(time.Second/2, func() { register(2, 0) })
+			began := time.Now()
+			l := n.Querier.Actors(t.Context(), query.Filter{Sort: sort, Limit: 1})
+			if l.Total != 3 || len(l.Actors) != 1 || l.Actors[0].Identity != service(first).String() || l.Actors[0].Measured != (sort != "") ||
+				!slices.Equal(l.Silent, []string{"silent"}) || time.Since(began) > query.Timeout {
+				t.Errorf("by %q, after %v: %+v", sort, time.Since(began), l)
+			}
 		}
 	})
 }

@@ -15,13 +15,8 @@ func (a *Querier) HandleSingleton(identity string, describe func() service.Activ
 }
 
 // Singleton describes such an actor on a node.
-func (a *Querier) Singleton(ctx context.Context, node, kind, identity string) (_ Actor, err error) {
-	m := a.singleton(identity)
-	if node != a.cfg.Self {
-		m, err = One[*actorpb.ActorAnswer](ctx, a, node, func(id uint64) proto.Message {
-			return &actorpb.ActorQuery{Id: id, Identity: identity}
-		})
-	}
+func (a *Querier) Singleton(ctx context.Context, node, kind, identity string) (Actor, error) {
+	m, err := One[*actorpb.ActorAnswer](ctx, a, node, func(id uint64) proto.Message { return &actorpb.ActorQuery{Id: id, Identity: identity} })
 	return FromActivation(kind, node, &actorpb.Activation{Identity: identity, Pid: m.GetPid(), Stats: m.GetStats()}), err
 }
 

@@ -65,7 +65,7 @@ func TestIdleGrainPassivates(t *testing.T) {
 			idle.LastBeat != service.IdleTime+time.Second {
 			t.Errorf("passivated: %+v", idle)
 		}
-		if n, list := r.List("", 9); n != 1 || list[0] != idle.Activation || r.Stats().Activations != 0 {
+		if list := r.List("", nil); len(list) != 1 || list[0] != idle.Activation || r.Stats().Activations != 0 {
 			t.Errorf("listed: %+v, %+v", list, r.Stats())
 		}
 		r.do(naming.Register{Instance: instance(2, true)})

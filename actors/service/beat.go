@@ -82,6 +82,9 @@ func (g *ServiceGrain) applyBeats(list []Heartbeat) {
 
 // Beats records heartbeats that other nodes have responded to.
 func (h *Host) Beats(key naming.Key, list []Heartbeat) {
+	if h.sample.running.Load() {
+		h.sample.add(key, len(list))
+	}
 	if h.cfg.Views.View(key) == nil {
 		return
 	}

@@ -14,6 +14,7 @@
 //	move.go        a partition comes to this node, or leaves it
 //	layout.go      the switch between the data models, and reads of either
 //	repair.go      an operator's writes to the data model that does not serve
+//	inspect.go     the list of actors and their details; rate.go finds the busy ones
 //
 // # Design
 //

@@ -27,9 +27,7 @@ func (g *ServiceGrain) dispatch(c *call) {
 // step applies a command to the state. c is nil when no caller waits for it.
 func (g *ServiceGrain) step(c *call, cmd naming.Command) {
 	now := g.host.cfg.Clock.Now()
-	if g.unconverted() {
-		g.convert() // the command has overtaken the switch
-	}
+	g.convert() // the command may have overtaken the switch
 	env := g.host.env(now)
 	env.Events = g.events
 	if c != nil {

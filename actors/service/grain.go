@@ -58,7 +58,7 @@ func (g *ServiceGrain) Receive(ctx actor.Context) {
 	case closeDoubleWrite: // the data model that does not serve is given up
 		g.dropOtherModel()
 	case read: // ver=v1 or ver=v2
-		g.read(m)
+		m.respond(g.viewIn(m.DataModel), nil)
 
 	case *replicated: // the other nodes have what a write waited for
 		g.replicated(m)
@@ -75,9 +75,19 @@ func (g *ServiceGrain) Receive(ctx actor.Context) {
 		g.idleTime = IdleTime
 		g.touch(true)
 	}
-	if g.finish() {
-		ctx.Stop(ctx.Self())
+	g.task = nil
+
+	g.reportRepairs()
+	g.flush()
+	g.saveHealth()
+	if g.done() {
+		g.sinceFlush, g.reloaded = 0, false
 	}
+	if g.retire() || g.passivate() {
+		ctx.Stop(ctx.Self())
+		return
+	}
+	g.schedule()
 }
 
 // work is a grain's work in progress. The grain does not passivate until it is done.
@@ -131,22 +141,6 @@ func (g *ServiceGrain) begin(message any) bool {
 	}
 	g.load()
 	return true
-}
-
-// finish publishes and stores what a message has changed. If it returns true, the grain must stop.
-func (g *ServiceGrain) finish() bool {
-	g.task = nil
-	g.reportRepairs()
-	g.flush()
-	g.saveHealth()
-	if g.done() {
-		g.sinceFlush, g.reloaded = 0, false
-	}
-	if g.retire() || g.passivate() {
-		return true
-	}
-	g.schedule()
-	return false
 }
 
 // load restores the state from the checkpoint and the replica. It runs for the first message, not

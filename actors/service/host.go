@@ -87,6 +87,7 @@ type Host struct {
 	rules           atomic.Pointer[naming.Rules]
 	doubleWrite     atomic.Bool  // the non-serving data model is maintained too
 	lastUnreachable atomic.Int64 // see [naming.Env]
+	sample          sample
 	newVersion      func() naming.Version
 	processAlive    func(string) bool
 	processLost     func(string) naming.Instant
@@ -156,12 +157,15 @@ func (h *Host) updateHealthChecks(key naming.Key, v *naming.View) {
 // Do executes a command on a service that this node owns. The version is the one that the
 // receiving node gave the command.
 func (h *Host) Do(ctx context.Context, key naming.Key, cmd naming.Command, version naming.Version) (naming.Result, error) {
+	if h.sample.running.Load() {
+		h.sample.add(key, 1)
+	}
 	if result, ok := h.tryWithoutGrain(key, cmd); ok || h.noop(key, cmd) {
 		return result, nil
 	}
-	if _, ok := cmd.(naming.Inspect); ok {
+	if q, ok := cmd.(naming.Inspect); ok {
 		c := h.newCall(cmd, version, events.Origin{})
-		h.read(key, read{c})
+		h.read(key, read{c, q})
 		return c.wait(ctx, key)
 	}
 	e, err := h.reserve(key)
@@ -192,10 +196,13 @@ type Request struct {
 func (h *Host) DoAll(requests []Request) {
 	entries := make([]*entry, len(requests))
 	for i, r := range requests {
-		if _, ok := r.Command.(naming.Inspect); ok { // other commands must stay in order
+		if h.sample.running.Load() {
+			h.sample.add(r.Key, 1)
+		}
+		if q, ok := r.Command.(naming.Inspect); ok { // other commands must stay in order
 			c := h.newCall(r.Command, r.Version, r.Origin)
 			c.reply = r.Reply
-			h.read(r.Key, read{c})
+			h.read(r.Key, read{c, q})
 			continue
 		}
 		var err error

@@ -2,7 +2,6 @@ package service
 
 import (
 	"context"
-	"slices"
 	"strings"
 	"time"
 
@@ -20,19 +19,23 @@ type Activation struct {
 	Handled  uint64        // messages since this node took the service over, excluding inspections
 	Restarts uint64        // by the supervisor, over the same period
 	Idle     time.Duration // since the last message; negative if there was none
+
+	// Only in a sorted list.
+	Measured  bool
+	Rate      uint64 // per second; see [Host.Rates]
+	Instances uint64 // of a service
 }
 
 // Info is the detail view of a service.
 type Info struct {
 	Activation
-	Revision   uint64 // of the view that is published on its node
-	Serves     naming.DataModel
-	V1, V2     int           // instances in each data model
-	V1State    *naming.View  // nil if the data model lacks the service or is not maintained
-	V2State    *naming.View  // likewise
-	Pending    bool          // a [Repair] is in effect
-	Committing bool          // a commit is in flight
-	LastBeat   time.Duration // since the last heartbeat or registration; negative if this node saw none
+	Revision uint64 // of the view that is published on its node
+	Serves   naming.DataModel
+	V1, V2   int           // instances in each data model
+	V1State  *naming.View  // nil if the data model lacks the service or is not maintained
+	V2State  *naming.View  // likewise
+	Pending  bool          // a [Repair] is in effect
+	LastBeat time.Duration // since the last heartbeat or registration; negative if this node saw none
 }
 
 // row describes a service for the list. e.mu is held.
@@ -53,7 +56,9 @@ func (e *entry) row(now naming.Instant) Activation {
 // describe returns the detail view of a service with its two states. e.mu is held.
 func (h *Host) describe(e *entry, v1, v2 *naming.View) *Info {
 	now := h.cfg.Clock.Now()
-	v1, v2 = h.derive(v1, naming.V1), h.derive(v2, naming.V2)
+	if !h.Layout().Has(naming.V2) {
+		v2 = nil // this node runs as 1.x, and has v2 only for the reads of others
+	}
 	info := &Info{
 		Activation: e.row(now), Serves: h.servingModel(e), LastBeat: -1,
 		V1: countOf(v1).instances(), V2: countOf(v2).instances(), V1State: v1, V2State: v2,
@@ -86,7 +91,7 @@ func (g *ServiceGrain) describe() *Info {
 	g.mu.Lock()
 	defer g.mu.Unlock()
 	info := g.host.describe(g.entry, g.V1(), g.V2())
-	info.Pending, info.Committing = g.state.Repairs() > 0, g.commit != nil
+	info.Pending = g.state.Repairs() > 0
 	return info
 }
 
@@ -100,8 +105,7 @@ func (h *Host) Inspect(ctx context.Context, key naming.Key) (*Info, error) {
 	if !h.tell(e, m) {
 		e.mu.Lock()
 		defer e.mu.Unlock()
-		v := h.cfg.Views.View(key)
-		return h.describe(e, v, v), nil
+		return h.describe(e, h.derive(key, naming.V1), h.derive(key, naming.V2)), nil
 	}
 	select {
 	case info := <-m.reply:
@@ -114,19 +118,26 @@ func (h *Host) Inspect(ctx context.Context, key naming.Key) (*Info, error) {
 	}
 }
 
-// List returns the number of this node's services, active or passivated, whose identity contains
-// substr, and the first limit of them by identity.
-func (h *Host) List(substr string, limit int) (int, []Activation) {
-	var out []Activation
-	now := h.cfg.Clock.Now()
-	for _, e := range h.directory.all() {
+// List returns this node's services, active or passivated, whose identity contains substr. If rates is
+// not nil, the rows are measured, and include the services that had requests but have no entry.
+func (h *Host) List(substr string, rates map[naming.Key]uint64) (out []Activation) {
+	now, entries := h.cfg.Clock.Now(), h.directory.all()
+	for key := range rates {
+		if h.directory.find(key) == nil {
+			entries = append(entries, &entry{key: key})
+		}
+	}
+	for _, e := range entries {
 		e.mu.Lock()
 		a := e.row(now)
 		e.mu.Unlock()
-		if strings.Contains(a.Identity, substr) {
-			out = append(out, a)
+		if !strings.Contains(a.Identity, substr) {
+			continue
 		}
+		if a.Measured = rates != nil; a.Measured {
+			a.Rate, a.Instances = rates[e.key], uint64(countOf(h.cfg.Views.View(e.key)).instances())
+		}
+		out = append(out, a)
 	}
-	slices.SortFunc(out, func(a, b Activation) int { return strings.Compare(a.Identity, b.Identity) })
-	return len(out), out[:min(limit, len(out))]
+	return out
 }

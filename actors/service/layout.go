@@ -13,21 +13,20 @@ func (h *Host) SetLayout(to naming.Layout) {
 	from := h.Layout()
 	h.doubleWrite.Store(to.DoubleWrite)
 	h.cfg.Views.SetDataModel(to.Serving())
+	var m task
 	switch {
-	case h.activations.Load() == 0:
 	case from.Serving() != to.Serving():
-		go h.broadcast(switchDataModel{})
+		m = switchDataModel{}
 	case from.DoubleWrite && !to.DoubleWrite:
-		go h.broadcast(closeDoubleWrite{})
+		m = closeDoubleWrite{}
+	default:
+		return
 	}
-}
-
-// broadcast sends a task to the active grains. They run one by one on the caller's goroutine, so
-// even [MaxIdle] of them take one core at most.
-func (h *Host) broadcast(t task) {
-	for _, e := range h.directory.all() {
-		h.tell(e, t)
-	}
+	go func() { // the grains run on it one by one, so even [MaxIdle] of them take one core at most
+		for _, e := range h.directory.all() {
+			h.tell(e, m)
+		}
+	}()
 }
 
 // The messages of an upgrade carry no layout. The grain reads the current one, so a message that a
@@ -40,12 +39,9 @@ type (
 func (switchDataModel) fail(*ServiceGrain, error)  {}
 func (closeDoubleWrite) fail(*ServiceGrain, error) {}
 
-// unconverted reports whether the state is in another data model than the one that serves.
-func (g *ServiceGrain) unconverted() bool { return g.state.DataModel() != g.host.servingModel(g.entry) }
-
 // convert puts the state under the rules of the serving data model.
 func (g *ServiceGrain) convert() {
-	if g.unconverted() && !g.moved {
+	if g.state.DataModel() != g.host.servingModel(g.entry) && !g.moved {
 		g.reload()
 	}
 }
@@ -57,12 +53,13 @@ func (g *ServiceGrain) dropOtherModel() {
 	}
 }
 
-// read is a call with a [naming.Inspect]. It does not count as activity.
-type read struct{ *call }
+// read is a call for the service in a data model. It does not count as activity.
+type read struct {
+	*call
+	naming.Inspect
+}
 
 func (m read) fail(_ *ServiceGrain, err error) { m.respond(nil, err) }
-
-func (m read) model() naming.DataModel { return m.cmd.(naming.Inspect).DataModel }
 
 func (m read) respond(v *naming.View, err error) {
 	m.result.View, m.err = v, err
@@ -74,41 +71,30 @@ func (h *Host) read(key naming.Key, m read) {
 	if !h.cfg.Owns(key.Partition()) {
 		m.respond(nil, ErrMoved)
 	} else if !h.tell(h.directory.find(key), m) {
-		m.respond(h.published(key, m.model()), nil)
+		m.respond(h.derive(key, m.DataModel), nil)
 	}
 }
 
-func (g *ServiceGrain) read(m read) {
-	g.convert()
-	switch {
-	case g.moved:
-		m.respond(nil, ErrMoved)
-	case g.hasPendingWrite() && g.state.Repairs() == 0: // the state has what the store may yet reject
-		m.respond(g.host.published(g.key, m.model()), nil)
-	case m.model() == naming.V1:
-		m.respond(g.V1(), nil)
-	default:
-		m.respond(g.V2(), nil)
+// viewIn returns what a read gets.
+func (g *ServiceGrain) viewIn(x naming.DataModel) *naming.View {
+	switch g.convert(); {
+	case g.moved, g.hasPendingWrite() && g.state.Repairs() == 0: // the state may have what the store will reject
+		return g.host.derive(g.key, x)
+	case x == naming.V1:
+		return g.V1()
 	}
-}
-
-// published returns a service of the replica in a data model, or nil if that cannot be read.
-func (h *Host) published(key naming.Key, x naming.DataModel) *naming.View {
-	if !h.acceptsRepairs() && x != h.cfg.Views.DataModel() {
-		return nil
-	}
-	return h.cfg.Views.View(key).As(x)
+	return g.V2()
 }
 
 // servingModel returns the data model in which readers see a service.
 func (h *Host) servingModel(e *entry) naming.DataModel { return h.cfg.Views.Serves(int(e.partition)) }
 
-// derive converts a view to a data model. It returns nil if that model is not maintained.
-func (h *Host) derive(v *naming.View, x naming.DataModel) *naming.View {
-	if !h.Layout().Has(x) {
+// derive returns a service of the replica in a data model, or nil if that model is not maintained.
+func (h *Host) derive(key naming.Key, x naming.DataModel) *naming.View {
+	if !h.acceptsRepairs() && x != h.cfg.Views.DataModel() {
 		return nil
 	}
-	return v.As(x)
+	return h.cfg.Views.View(key).As(x)
 }
 
 // acceptsRepairs reports whether the non-serving data model can be read and written through this

@@ -16,22 +16,16 @@ import (
 func (u *Upgrade) Actor(ctx context.Context) (query.Actor, error) {
 	owner := u.owner()
 	a, err := u.call(ctx, owner, func(id uint64) proto.Message { return &actorpb.UpgradeExplain{Id: id, Actor: true} })
-	if err != nil {
-		return query.Actor{}, err
-	}
-	return query.FromActivation(Kind, owner, a.Actor), nil
+	return query.FromActivation(Kind, owner, a.GetActor()), err
 }
 
-// Actors lists the coordinator if it matches and its node responds; see [query.Querier.Actors].
-func (u *Upgrade) Actors(ctx context.Context, f query.Filter) (int, []query.Actor) {
+// Actors lists the coordinator if it matches.
+func (u *Upgrade) Actors(ctx context.Context, f query.Filter) query.Listing {
 	if !strings.Contains(Identity, f.Name) || f.Node != "" && f.Node != u.owner() {
-		return 0, nil
+		return query.Listing{}
 	}
 	row, err := u.Actor(ctx)
-	if err != nil || f.Active != nil && row.Active != *f.Active {
-		return 0, nil
-	}
-	return 1, []query.Actor{row}
+	return query.Single(f, row, err)
 }
 
 // activation describes the coordinator on this node.

@@ -22,12 +22,12 @@ func TestCoordinatorIsListedByEveryNode(t *testing.T) {
 			t.Errorf("inspections were counted: %d messages, then %d", first.Handled, again.Handled)
 		}
 		for _, n := range r.all() {
-			if total, list := n.Actors(t.Context(), query.Filter{}); total != 1 || list[0].Node != "a" || list[0].PID != first.PID {
-				t.Errorf("%s lists %+v", n.name, list)
+			if l := n.Actors(t.Context(), query.Filter{}); l.Total != 1 || l.Actors[0].Node != "a" || l.Actors[0].PID != first.PID {
+				t.Errorf("%s lists %+v", n.name, l)
 			}
 		}
 		for _, f := range []query.Filter{{Node: "b"}, {Name: "orders"}, {Active: new(false)}} {
-			if total, _ := r.node("b").Actors(t.Context(), f); total != 0 {
+			if total := r.node("b").Actors(t.Context(), f).Total; total != 0 {
 				t.Errorf("%+v matches", f)
 			}
 		}

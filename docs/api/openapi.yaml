@@ -4116,7 +4116,7 @@ paths:
     get:
       operationId: listActors
       tags: [core]
-      summary: The actors of the cluster, active or passivated, sorted by identity.
+      summary: The actors of the cluster, active or passivated.
       parameters:
       - name: kind
         in: query
@@ -4134,6 +4134,10 @@ paths:
         in: query
         description: Substring of the identity.
         schema: {type: string}
+      - name: sort
+        in: query
+        description: The greatest first, instead of by identity. It adds `rate` and `instances`, and takes a second.
+        schema: {type: string, enum: [rate, mailbox, restarts, instances]}
       - name: pageNo
         in: query
         description: Page number, starting at 1.
@@ -4156,9 +4160,18 @@ paths:
                     type: object
                     properties:
                       count: {type: integer}
+                      sort: {type: string, description: As requested.}
                       actors:
                         type: array
                         items: {$ref: '#/components/schemas/Actor'}
+                      incomplete:
+                        type: array
+                        description: The nodes that did not respond within 2 s, or are too old to sort. Omitted if there are none.
+                        items:
+                          type: object
+                          properties:
+                            node: {type: string}
+                            reason: {type: string}
                     required: [count, actors]
                     additionalProperties: false
                 required: [code, message, data]
@@ -9781,6 +9794,8 @@ components:
         handled: {type: integer, description: 'Messages since the actor came to its node, without inspections.'}
         restarts: {type: integer, description: Restarts by its supervisor.}
         idleMillis: {type: integer, description: Time since its last activity. Omitted before the first message.}
+        instances: {type: integer, description: 'With `sort`, of a service.'}
+        rate: {type: integer, description: "With `sort`: the requests that reached a service's owner in a second, with heartbeats, or the messages of a client."}
       required: [identity, kind, node]
       additionalProperties: false
     ActorDetail:

@@ -28,8 +28,8 @@ type Inspector struct {
 }
 
 // listers returns, for each kind of actor, the function that counts and lists them.
-func (in *Inspector) listers() map[string]func(context.Context, query.Filter) (int, []query.Actor) {
-	return map[string]func(context.Context, query.Filter) (int, []query.Actor){
+func (in *Inspector) listers() map[string]func(context.Context, query.Filter) query.Listing {
+	return map[string]func(context.Context, query.Filter) query.Listing{
 		service.Kind:           in.Querier.Actors,
 		connections.ClientKind: in.Clients.Actors,
 		upgrade.Kind:           in.Upgrade.Actors,
@@ -41,38 +41,51 @@ func (in *Inspector) listers() map[string]func(context.Context, query.Filter) (i
 func ActorKinds() []string { return slices.Sorted(maps.Keys(new(Inspector).listers())) }
 
 // Actors implements http.Inspector.
-func (in *Inspector) Actors(ctx context.Context, q http.ActorQuery) (page []http.Actor, total int, _ error) {
-	f := query.Filter{Name: q.Name, Limit: q.Page * q.Size}
+func (in *Inspector) Actors(ctx context.Context, q http.ActorQuery) (out http.ActorList) {
+	f := query.Filter{Name: q.Name, Sort: q.Sort, Limit: q.Page * q.Size}
 	if q.State != "" {
 		f.Active = new(q.State == http.ActorActive)
 	}
 	if q.Node != "" {
 		if f.Node = in.Directory.IDOf(q.Node); f.Node == "" {
-			return nil, 0, nil
+			return out
 		}
 	}
 	var (
-		wg  sync.WaitGroup
-		mu  sync.Mutex
-		all []query.Actor
+		wg         sync.WaitGroup
+		mu         sync.Mutex
+		all        []query.Actor
+		incomplete = map[string]string{} // reasons, by node
 	)
 	for kind, list := range in.listers() {
 		if q.Kind != "" && q.Kind != kind {
 			continue
 		}
 		wg.Go(func() { // concurrently: a node that is down uses up the whole timeout
-			count, actors := list(ctx, f)
+			l := list(ctx, f)
 			mu.Lock()
 			defer mu.Unlock()
-			total, all = total+count, append(all, actors...)
+			out.Count, all = out.Count+l.Total, append(all, l.Actors...)
+			for _, node := range l.Silent {
+				incomplete[in.Directory.AddrOf(node)] = http.NodeSilent
+			}
 		})
 	}
 	wg.Wait()
-	all = query.First(all, f.Limit)
-	for _, a := range all[min(f.Limit-q.Size, len(all)):] {
-		page = append(page, in.row(a))
+	order := query.Compare(q.Sort)
+	slices.SortFunc(all, func(a, b query.Actor) int { return order(a.Activation, b.Activation) })
+	for i, a := range all {
+		if q.Sort != "" && !a.Measured && (a.Kind == service.Kind || a.Kind == connections.ClientKind) {
+			incomplete[in.Directory.AddrOf(a.Node)] = http.NodeTooOld
+		}
+		if i >= f.Limit-q.Size && i < f.Limit {
+			out.Actors = append(out.Actors, in.row(a))
+		}
 	}
-	return page, total, nil
+	for _, node := range slices.Sorted(maps.Keys(incomplete)) {
+		out.Incomplete = append(out.Incomplete, http.IncompleteNode{Node: node, Reason: incomplete[node]})
+	}
+	return out
 }
 
 func (in *Inspector) row(a query.Actor) http.Actor {
@@ -80,10 +93,17 @@ func (in *Inspector) row(a query.Actor) http.Actor {
 	if a.Active {
 		state = http.ActorActive
 	}
-	return http.Actor{
+	row := http.Actor{
 		Identity: a.Identity, Kind: a.Kind, Node: in.Directory.AddrOf(a.Node), PID: a.PID, State: state,
 		Mailbox: a.Mailbox, Handled: a.Handled, Restarts: a.Restarts, IdleMillis: millis(a.Idle),
 	}
+	if a.Measured {
+		row.Rate = &a.Rate
+	}
+	if a.Measured && a.Kind == service.Kind {
+		row.Instances = &a.Instances
+	}
+	return row
 }
 
 // millis returns nil for a negative duration, which means never.
@@ -92,6 +112,14 @@ func millis(d time.Duration) *int64 {
 		return nil
 	}
 	return new(d.Milliseconds())
+}
+
+// silent names the node whose query has failed by its address. Without a node, it returns err.
+func (in *Inspector) silent(node string, err error) error {
+	if node == "" {
+		return err
+	}
+	return errdefs.Unavailable("node %s, which hosts the actor, did not respond in time", in.Directory.AddrOf(node))
 }
 
 // Actor implements http.Inspector. The format of the identity determines the kind.
@@ -103,7 +131,7 @@ func (in *Inspector) Actor(ctx context.Context, identity string) (http.ActorDeta
 		return in.coordinator(ctx)
 	}
 	if identity == driver.Identity {
-		_, list := in.rolloutActors(ctx, query.Filter{})
+		list := in.rolloutActors(ctx, query.Filter{}).Actors
 		if len(list) == 0 {
 			return http.ActorDetail{}, errdefs.NotFound("no rollout is active, or the node that drives them does not respond")
 		}
@@ -115,7 +143,7 @@ func (in *Inspector) Actor(ctx context.Context, identity string) (http.ActorDeta
 func (in *Inspector) service(ctx context.Context, identity string) (http.ActorDetail, error) {
 	s, err := in.Querier.Inspect(ctx, identity)
 	if err != nil {
-		return http.ActorDetail{}, err
+		return http.ActorDetail{}, in.silent(s.Node, err)
 	}
 	row := in.row(query.Actor{Activation: s.Activation, Kind: service.Kind})
 	d := &http.ServiceDetail{
@@ -150,7 +178,7 @@ func (in *Inspector) coordinator(ctx context.Context) (http.ActorDetail, error) 
 	}
 	a, err := in.Upgrade.Actor(ctx)
 	if err != nil {
-		return http.ActorDetail{}, err
+		return http.ActorDetail{}, in.silent(a.Node, err)
 	}
 	if !a.Active { // querying the votes would activate it
 		return http.ActorDetail{Actor: in.row(a)}, nil

@@ -96,17 +96,11 @@ func (c RolloutCluster) Driver() string {
 }
 
 // rolloutActors lists the driver of the rollouts, which exists only while one is active.
-func (in *Inspector) rolloutActors(ctx context.Context, f query.Filter) (int, []query.Actor) {
-	if len(in.Driver.Rollouts.Active()) == 0 || !strings.Contains(driver.Identity, f.Name) {
-		return 0, nil
-	}
+func (in *Inspector) rolloutActors(ctx context.Context, f query.Filter) query.Listing {
 	owner := in.Driver.Owner()
-	if owner == "" || f.Node != "" && f.Node != owner {
-		return 0, nil
+	if len(in.Driver.Rollouts.Active()) == 0 || !strings.Contains(driver.Identity, f.Name) || owner == "" || f.Node != "" && f.Node != owner {
+		return query.Listing{}
 	}
 	row, err := in.Querier.Singleton(ctx, owner, driver.Kind, driver.Identity)
-	if err != nil || f.Active != nil && row.Active != *f.Active {
-		return 0, nil
-	}
-	return 1, []query.Actor{row}
+	return query.Single(f, row, err)
 }

@@ -2,7 +2,6 @@ package sim
 
 import (
 	"fmt"
-	"math"
 	"slices"
 	"time"
 
@@ -50,7 +49,7 @@ func (w *world) describePartition(a, b *node, p int) string {
 
 // hosts reports whether a service is active on a node.
 func (n *node) hosts(key naming.Key) bool {
-	_, matches := n.Services.Host.List(key.String(), math.MaxInt)
+	matches := n.Services.Host.List(key.String(), nil)
 	return slices.ContainsFunc(matches, func(a service.Activation) bool { return a.Identity == key.String() })
 }
 

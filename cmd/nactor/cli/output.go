@@ -3,6 +3,7 @@ package cli
 import (
 	"bytes"
 	"cmp"
+	"context"
 	"encoding/json"
 	"fmt"
 	"io"
@@ -10,6 +11,7 @@ import (
 	"strconv"
 	"strings"
 	"text/tabwriter"
+	"time"
 	"unicode"
 
 	"golang.org/x/term"
@@ -22,6 +24,30 @@ import (
 func IsTerminal(w io.Writer) bool {
 	f, ok := w.(*os.File)
 	return ok && term.IsTerminal(int(f.Fd()))
+}
+
+// Watch prints the time and what draw writes every second, until it is interrupted or draw fails.
+func Watch(ctx context.Context, w io.Writer, draw func(ctx context.Context, screen io.Writer) error) error {
+	ctx, stop := Interruptible(ctx)
+	defer stop()
+	for tick := time.Tick(time.Second); ; {
+		var screen bytes.Buffer
+		if err := draw(ctx, &screen); err != nil || ctx.Err() != nil {
+			return err
+		}
+		head := time.Now().Format(time.TimeOnly)
+		if IsTerminal(w) {
+			head = "\x1b[H\x1b[2J" + head // clear the screen
+		}
+		if _, err := fmt.Fprintf(w, "%s\n%s\n", head, &screen); err != nil {
+			return err
+		}
+		select {
+		case <-tick:
+		case <-ctx.Done():
+			return nil
+		}
+	}
 }
 
 // PrintText prints text that others have written, with its control characters escaped.

@@ -4,6 +4,9 @@
 import { language } from './i18n.js'
 
 const chinese = {
+  // Actors
+  'did not respond: its actors may be missing': '没有响应：列表中可能缺少它的 actor',
+  'runs an older release, which cannot sort: its busiest actors may be missing': '运行的是不支持排序的旧版本：列表中可能缺少它最繁忙的 actor',
   // Events
   'the client stopped responding': '客户端不再响应',
   // Rollouts and proposals

@@ -74,24 +74,29 @@ func (c *Client) RemoveMember(ctx context.Context, member string) error {
 const actorsPath = "/v1/core/ops/actors"
 
 // ActorFilter selects actors. An empty field selects all.
-type ActorFilter struct{ Kind, State, Node, NamePart string }
+type ActorFilter struct{ Kind, State, Node, NamePart, Sort string }
 
 // ActorsJSON returns a page of the cluster's actors. The first page is 1.
 func (c *Client) ActorsJSON(ctx context.Context, f ActorFilter, pageNo, pageSize int) ([]byte, error) {
 	return c.get(ctx, actorsPath, withoutEmpty(url.Values{
-		"kind": {f.Kind}, "state": {f.State}, "node": {f.Node}, "name": {f.NamePart},
+		"kind": {f.Kind}, "state": {f.State}, "node": {f.Node}, "name": {f.NamePart}, "sort": {f.Sort},
 		"pageNo": {strconv.Itoa(pageNo)}, "pageSize": {strconv.Itoa(pageSize)},
 	}))
 }
 
-// ErrNoActor means that no actor has an identity.
-var ErrNoActor = errors.New("there is no such actor")
+// ErrNoActor means that no service has an identity, and ErrNoIdentity that a text is no actor's.
+var (
+	ErrNoActor    = errors.New("there is no such actor")
+	ErrNoIdentity = errors.New("not the identity of an actor")
+)
 
-// ActorJSON returns the details of one actor, or [ErrNoActor].
+// ActorJSON returns the details of one actor, or [ErrNoActor] or [ErrNoIdentity].
 func (c *Client) ActorJSON(ctx context.Context, identity string) ([]byte, error) {
 	body, err := c.get(ctx, actorsPath+"/detail", url.Values{"identity": {identity}})
 	if statusErr, ok := errors.AsType[*nacosclient.StatusError](err); ok && strings.Contains(statusErr.Reason, "has no actor") {
 		return nil, ErrNoActor
+	} else if ok && strings.Contains(statusErr.Reason, "is not of the form") {
+		return nil, ErrNoIdentity
 	}
 	return body, err
 }

@@ -1,92 +1,135 @@
 package cluster
 
 import (
+	"context"
 	"errors"
 	"fmt"
+	"io"
+	"os"
 	"slices"
 	"strings"
 
 	"github.com/spf13/cobra"
+	"github.com/valyala/fastjson"
+	"golang.org/x/term"
 
 	"nactor/cmd/nactor/cli"
 	"nactor/cmd/nactor/exit"
+	"nactor/http"
 	"nactor/http/backend"
 	"nactor/internal/nacosclient/admin"
 )
 
+// actorsOptions are the flags and the argument of nactor actors.
+type actorsOptions struct {
+	server        cli.Target
+	filter        admin.ActorFilter
+	name          string // an identity, or a part of one
+	page, size    int
+	asJSON, watch bool
+}
+
 // ActorsCommand returns nactor actors.
 func ActorsCommand() *cobra.Command {
-	var server cli.Target
-	var filter admin.ActorFilter
-	var page, size int
-	var asJSON bool
-	kinds := backend.ActorKinds()
+	var o actorsOptions
+	kinds, sorts := backend.ActorKinds(), http.ActorSorts()
 	c := &cobra.Command{
 		Use:   "actors [identity]",
 		Short: "List or inspect the actors of a cluster",
 		Long: `Lists the actors of a running cluster or, given an identity, shows one in detail.
-Inspecting an actor does not activate it.
+A part of an identity lists its matches. Inspecting an actor does not activate it.
+--sort takes a second to measure RATE: the requests that reach a service's owner,
+including the heartbeats that bypass its grain, or the messages of a client.
 
 The kinds of actors:
   service  a service, in both data models (identity: namespace@@group@@service)
   client   a connected 2.x client
   upgrade  the upgrade coordinator (identity: cluster)
   rollout  the driver of config rollouts, while one is active (identity: rollouts)`,
-		Example: `  # List actors whose identity contains "orders"
-  nactor actors --name orders
+		Example: `  # Watch the busiest actors, as with top
+  nactor actors --sort rate --watch
 
-  # List active services
-  nactor actors --kind service --state active
+  # Find the actors whose identity contains "orders"
+  nactor actors orders
 
   # Inspect a service, and the upgrade coordinator
   nactor actors public@@DEFAULT_GROUP@@orders
   nactor actors cluster`,
 		Args: cobra.MaximumNArgs(1),
-		RunE: func(cmd *cobra.Command, args []string) error {
-			if page < 1 || size < 1 {
+		RunE: func(cmd *cobra.Command, args []string) (err error) {
+			switch {
+			case o.page < 1 || o.size < 1:
 				return exit.With(exit.Usage, errors.New("--page and --size must be at least 1"))
+			case o.filter.Kind != "" && !slices.Contains(kinds, o.filter.Kind):
+				return exit.With(exit.Usage, fmt.Errorf("--kind %q is not one of %s", o.filter.Kind, strings.Join(kinds, ", ")))
+			case o.filter.Sort != "" && !slices.Contains(sorts, o.filter.Sort):
+				return exit.With(exit.Usage, fmt.Errorf("--sort %q is not one of %s", o.filter.Sort, strings.Join(sorts, ", ")))
+			case len(args) == 1: // it may begin with the name of a namespace; an unknown one has no actors
+				resolver := cli.NamespaceResolver{AllowUnknown: true}
+				if o.name, err = resolver.ResolvePrefix(cmd, args[0], "@@", cli.NewClient(o.server.Address()).Client); err != nil {
+					return err
+				}
 			}
-			if filter.Kind != "" && !slices.Contains(kinds, filter.Kind) {
-				return exit.With(exit.Usage, fmt.Errorf("--kind %q is not one of %s", filter.Kind, strings.Join(kinds, ", ")))
+			if !o.watch {
+				return o.print(cmd.Context(), cmd.OutOrStdout())
 			}
-			var body []byte
-			var err error
-			if len(args) == 1 {
-				body, err = inspectActor(cmd, &server, args[0])
-			} else {
-				body, err = cli.Ask(&server, func(c *admin.Client) ([]byte, error) { return c.ActorsJSON(cmd.Context(), filter, page, size) })
-			}
-			if err != nil {
-				return err
-			}
-			if asJSON {
-				return cli.PrintJSON(cmd.OutOrStdout(), body)
-			}
-			return printTable(cmd.OutOrStdout(), body)
+			return cli.Watch(cmd.Context(), cmd.OutOrStdout(), func(ctx context.Context, screen io.Writer) error {
+				if _, lines, err := term.GetSize(int(os.Stdout.Fd())); err == nil && lines > 0 && !cmd.Flags().Changed("size") {
+					o.size = max(1, lines-12) // or the first rows would scroll away
+				}
+				if err := o.print(ctx, screen); err != nil {
+					fmt.Fprintln(screen, cli.Sanitize(err.Error()))
+				}
+				return nil
+			})
 		},
 	}
 	f := c.Flags()
-	server.AddFlag(c)
-	f.StringVar(&filter.Kind, "kind", "", "filter by `kind`: "+strings.Join(kinds, ", "))
-	f.StringVar(&filter.State, "state", "", "filter by `state`: active or passivated")
-	f.StringVar(&filter.Node, "node", "", "filter by node, as `host:port`")
-	f.StringVar(&filter.NamePart, "name", "", "filter by identities that contain `text`")
-	f.IntVar(&page, "page", 1, "page number")
-	f.IntVar(&size, "size", 50, "actors per page")
-	f.BoolVar(&asJSON, "json", false, "print the response as JSON")
+	o.server.AddFlag(c)
+	f.StringVar(&o.filter.Kind, "kind", "", "filter by `kind`: "+strings.Join(kinds, ", "))
+	f.StringVar(&o.filter.State, "state", "", "filter by `state`: active or passivated")
+	f.StringVar(&o.filter.Node, "node", "", "filter by node, as `host:port`")
+	f.StringVar(&o.filter.NamePart, "name", "", "filter by identities that contain `text`")
+	f.StringVar(&o.filter.Sort, "sort", "", "sort by `column`, the greatest first: "+strings.Join(sorts, ", "))
+	f.IntVar(&o.page, "page", 1, "page number")
+	f.IntVar(&o.size, "size", 50, "actors per page")
+	f.BoolVar(&o.asJSON, "json", false, "print the response as JSON")
+	f.BoolVar(&o.watch, "watch", false, "refresh every second until Ctrl+C")
+	c.MarkFlagsMutuallyExclusive("json", "watch")
 	return c
 }
 
-// inspectActor returns the details of an actor, whose identity may have the name of a namespace.
-func inspectActor(cmd *cobra.Command, server *cli.Target, identity string) ([]byte, error) {
-	resolver := cli.NamespaceResolver{AllowUnknown: true} // it then has no actors
-	identity, err := resolver.ResolvePrefix(cmd, identity, "@@", cli.NewClient(server.Address()).Client)
-	if err != nil {
-		return nil, err
+func (o *actorsOptions) print(ctx context.Context, w io.Writer) error {
+	body, err := cli.Ask(&o.server, func(c *admin.Client) ([]byte, error) { return o.fetch(ctx, c) })
+	switch {
+	case errors.Is(err, admin.ErrNoActor):
+		return fmt.Errorf("there is no actor %s: see nactor actors, which lists them", cli.Sanitize(o.name))
+	case err != nil:
+		return err
+	case o.asJSON:
+		return cli.PrintJSON(w, body)
+	case o.filter.Sort != "" || o.name != "" || o.watch:
+		return printTable(w, body, "pid") // it repeats the identity, and would push the figures off the screen
 	}
-	body, err := cli.Ask(server, func(c *admin.Client) ([]byte, error) { return c.ActorJSON(cmd.Context(), identity) })
-	if errors.Is(err, admin.ErrNoActor) {
-		return nil, fmt.Errorf("there is no actor %s: see nactor actors, which lists them", cli.Sanitize(identity))
+	return printTable(w, body)
+}
+
+// fetch returns the details of the actor that o.name identifies, or else a list.
+func (o *actorsOptions) fetch(ctx context.Context, c *admin.Client) ([]byte, error) {
+	filter := o.filter
+	if o.name != "" {
+		if body, err := c.ActorJSON(ctx, o.name); !errors.Is(err, admin.ErrNoIdentity) {
+			return body, err
+		}
+		filter.NamePart = o.name
+	}
+	body, err := c.ActorsJSON(ctx, filter, o.page, o.size)
+	switch {
+	case err != nil:
+	case fastjson.GetString(body, "data", "sort") != filter.Sort:
+		err = fmt.Errorf("%s runs a release that cannot sort actors: omit --sort, or choose an upgraded node with --server", c.Name())
+	case o.name != "" && fastjson.GetInt(body, "data", "count") == 0 && !fastjson.Exists(body, "data", "incomplete"):
+		err = admin.ErrNoActor
 	}
 	return body, err
 }

@@ -16,7 +16,13 @@ func TestActors(t *testing.T) {
 		switch r.URL.Query().Get("identity") {
 		case "none":
 			http.Error(w, "service none has no actor on this node", http.StatusNotFound)
+		case "ord":
+			http.Error(w, `identity "ord" is not of the form namespace@@group@@service`, http.StatusBadRequest)
 		case "":
+			if r.URL.Query().Get("sort") == "rate" {
+				w.Write([]byte(`{"data":{"sort":"rate","actors":[{"identity":"x","pid":"p","rate":7}],"incomplete":[{"node":"n3"}]}}`))
+				return
+			}
 			w.Write([]byte(listResponse))
 		default:
 			w.Write([]byte(`{"identity":"x","handled":7}`))
@@ -32,6 +38,9 @@ func TestActors(t *testing.T) {
 		{"--state active", "/nacos/v1/core/ops/actors?pageNo=1&pageSize=50&state=active", "public@@g@@orders", "", 0},
 		{"--json", "/nacos/v1/core/ops/actors?pageNo=1&pageSize=50", "  \"code\": 200,\n", "", 0},
 		{"public@@g@@x", "/nacos/v1/core/ops/actors/detail?identity=public%40%40g%40%40x", "handled   7", "", 0},
+		{"ord", "/nacos/v1/core/ops/actors?name=ord&pageNo=1&pageSize=50", "public@@g@@orders", "", 0},
+		{"--sort rate", "/nacos/v1/core/ops/actors?pageNo=1&pageSize=50&sort=rate", "x         7\n\nincomplete:\nNODE\nn3\n", "", 0},
+		{"--sort mailbox", "/nacos/v1/core/ops/actors?pageNo=1&pageSize=50&sort=mailbox", "", "cannot sort actors", exit.Failure},
 		{"none", "/nacos/v1/core/ops/actors/detail?identity=none", "", "there is no actor none: see nactor actors", exit.Failure},
 	} {
 		code, stdout, stderr := runCLI(append([]string{"actors", "--server", addr}, strings.Fields(tt.args)...)...)

@@ -16,7 +16,7 @@ import (
 // printTable prints a JSON response in human-readable form, keeping the server's field order.
 // Scalar values get one line each, followed by a table for each list of objects. It relies on no
 // field names, so it shows responses from other server versions in full.
-func printTable(w io.Writer, body []byte) error {
+func printTable(w io.Writer, body []byte, omitColumns ...string) error {
 	v, err := fastjson.ParseBytes(body)
 	if err != nil {
 		return fmt.Errorf("the response is not JSON: %w", err)
@@ -35,7 +35,7 @@ func printTable(w io.Writer, body []byte) error {
 			if list.name != "actors" { // a list of actors needs no title
 				fmt.Fprintf(tw, "%s:\n", list.name)
 			}
-			printRows(tw, list.rows)
+			printRows(tw, list.rows, omitColumns...)
 		}
 	default:
 		fmt.Fprintln(tw, formatCell(v))
@@ -70,12 +70,12 @@ func isRows(list []*fastjson.Value) bool {
 }
 
 // printRows prints a list of objects as a table with a header.
-func printRows(w io.Writer, list []*fastjson.Value) {
+func printRows(w io.Writer, list []*fastjson.Value, omitColumns ...string) {
 	var columns []string
 	for _, row := range list {
 		if o := row.GetObject(); o != nil {
 			o.Visit(func(key []byte, _ *fastjson.Value) {
-				if !slices.Contains(columns, string(key)) {
+				if !slices.Contains(columns, string(key)) && !slices.Contains(omitColumns, string(key)) {
 					columns = append(columns, string(key))
 				}
 			})
