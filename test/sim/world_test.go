@@ -89,8 +89,8 @@ func inWorld(t *testing.T, seed uint64, names []string, script func(*world)) {
 	})
 }
 
-// standstillLimit is how much real time a second of virtual time may take.
-const standstillLimit = 20 * time.Second
+// standstillLimit is how much real time a second of virtual time may take, at the lowest priority.
+const standstillLimit = 2 * time.Minute
 
 func standstill() {
 	debug.SetTraceback("all")
