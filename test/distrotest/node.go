@@ -106,6 +106,7 @@ type Node struct {
 	missedUpTo           int  // services created up to this sequence number are not listed
 	missesLog, raftFirst bool
 	files                map[naming.Key]Service
+	ownSettings          map[naming.Key]int // the sequence number of the last that were written through this node
 	emptySince           map[naming.Key]time.Time
 	persistentReady      bool // all members are known to run 1.4 or later
 	dataChanges          []string
@@ -160,7 +161,7 @@ func Start(t testing.TB, address string, members []string, o Options) *Node {
 		t: t, network: o.Network, home: o.Home, started: time.Now(), quirks: o.Quirks,
 		client:   &distro.Client{HTTP: &http.Client{Transport: transport, Timeout: 2 * time.Second}},
 		services: map[naming.Key][]distro.Instance{}, dirty: map[naming.Key]struct{}{}, clusterMetadata: map[string]map[string]string{}, loaded: !o.WarmUp,
-		health: map[string]bool{}, cores: make(chan struct{}, cores),
+		health: map[string]bool{}, ownSettings: map[naming.Key]int{}, cores: make(chan struct{}, cores),
 	}
 	if s := o.Auth; s != nil {
 		n.client.IdentityKey, n.client.IdentityValue = s.IdentityKey, s.IdentityValue

@@ -185,6 +185,9 @@ func (n *Node) persistentAt(k naming.Key, upTo int) (s Service, listed bool) {
 	if rewritten {
 		s.Settings, listed = e.Settings, true
 	}
+	if n.ownSettings[k] > upTo {
+		s.Settings = n.Raft.entry(k, n.ownSettings[k]).Settings
+	}
 	_, ephemeral := n.services[k]
 	if e.instancesSeq > 0 && (rewritten || e.instancesSeq > n.missedUpTo && (listed || ephemeral)) {
 		s.Instances = e.Instances
@@ -211,11 +214,12 @@ func (n *Node) has(k naming.Key) bool {
 	return listed || ephemeral
 }
 
-// writeSettings changes the settings that the node has, and writes them to the log.
+// writeSettings changes the settings that the node has, and writes them to the log. Like Nacos, it changes
+// the service in its memory first, so it shows them without [Quirks.ListLag].
 func (n *Node) writeSettings(k naming.Key, change func(*Settings)) {
 	s, _ := n.persistentAt(k, math.MaxInt)
 	change(&s.Settings)
-	n.Raft.write(k, func(e *logged, seq int) { e.Settings, e.settingsSeq = s.Settings, seq })
+	n.Raft.write(k, func(e *logged, seq int) { e.Settings, e.settingsSeq, n.ownSettings[k] = s.Settings, seq, seq })
 }
 
 // writeInstances changes the instances in the node's store, and writes them all to the log.

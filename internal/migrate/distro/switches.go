@@ -83,7 +83,8 @@ var (
 	// RejectInstances covers queries, heartbeats and writes.
 	RejectInstances = Rejection{"/v1/ns/instanc", "/v1/ns/service?", "/v1/ns/cluste"}
 	// RejectServices covers queries, and writes to the settings of services and clusters.
-	RejectServices = Rejection{"/v1/ns/instance/lis", "/v1/ns/service?", "/v1/ns/cluste"}
+	RejectServices = slices.Concat(RejectQueries, RejectSettings)
+	RejectSettings = Rejection{"/v1/ns/service?", "/v1/ns/cluste"}
 	// RejectUntilLead is RejectInstances for a node that the Nactor nodes resume once it leads.
 	RejectUntilLead = append(Rejection{awaitsLeadMarker}, RejectInstances...)
 )
@@ -99,6 +100,11 @@ const awaitsLeadMarker = "/nactor/awaits-lead"
 // AwaitsLead reports whether s belongs to a node that was paused with [RejectUntilLead].
 func (c *Client) AwaitsLead(s *naming.Switches) bool {
 	return s.LimitedURLMap[c.pathPrefix()+awaitsLeadMarker] != 0
+}
+
+// RejectsQueries reports whether s belongs to a node that is paused because it lacks data.
+func (c *Client) RejectsQueries(s *naming.Switches) bool {
+	return s.LimitedURLMap[c.pathPrefix()+RejectQueries[0]]+s.LimitedURLMap[c.pathPrefix()+RejectInstances[0]] != 0
 }
 
 // antiEntropyPaths are where nodes exchange list checksums and instance health every 5 s. During a
@@ -173,6 +179,18 @@ func (n *Node) PauseWith(ctx context.Context, s *naming.Switches, rejected Rejec
 		return err
 	}
 	return n.setSwitch(ctx, batchEntry, string(value), true)
+}
+
+// Hold pauses the node, in addition to any pause that it is in. Even after an error, call release.
+func (n *Node) Hold(ctx context.Context, rejected Rejection) (release func(context.Context) error, err error) {
+	restore := func(*pauseSwitches) {}
+	_, err = n.updateSwitches(ctx, func(p *pauseSwitches) {
+		old := pauseSwitches{p.HealthCheck, maps.Clone(p.Limited)}
+		restore = func(p *pauseSwitches) { *p = old }
+		p.pause(n.client.pathPrefix(), rejected)
+		maps.Copy(p.Limited, old.Limited)
+	})
+	return func(ctx context.Context) error { _, err := n.updateSwitches(ctx, restore); return err }, err
 }
 
 // Resume undoes [Node.Pause] and reports whether the node was paused.

@@ -54,7 +54,15 @@ func register(t *testing.T, address, service, more string) {
 	}
 }
 
-// Repair rewrites exactly the services that are incomplete on some node.
+// beforeRequests is a transport that calls a function first.
+type beforeRequests func(*http.Request)
+
+func (f beforeRequests) RoundTrip(r *http.Request) (*http.Response, error) {
+	f(r)
+	return http.DefaultTransport.RoundTrip(r)
+}
+
+// Repair rewrites exactly the services that are incomplete on some node, and undoes no write.
 func TestRepair(t *testing.T) {
 	t.Parallel()
 	c := &handover.Cluster{Client: &distro.Client{}, Nodes: distrotest.Addresses(t, 2)}
@@ -92,8 +100,19 @@ func TestRepair(t *testing.T) {
 			}
 		})
 	})
+	edit := func() error {
+		return proctest.OK(proctest.Send(nodes[1].Address, "", http.MethodPut, "/nacos/v1/ns/service?serviceName=gone-at-one&protectThreshold=0.7", ""))
+	}
+	c.Client.HTTP = &http.Client{Transport: beforeRequests(func(r *http.Request) {
+		if r.Method == http.MethodPut && strings.Contains(r.URL.RawQuery, "%40gone-at-one") && edit() == nil {
+			t.Error("a client has changed settings that are about to be overwritten")
+		}
+	})}
 	if n, err := c.Repair(t.Context()); n != 3 || err != nil {
 		t.Errorf("%d services were rewritten, want 3: %v", n, err)
+	}
+	if s, err := c.Client.Node(nodes[1].Address).Switches(t.Context()); err != nil || distro.Paused(s) || edit() != nil {
+		t.Errorf("the node is still paused: %v", err)
 	}
 }
 

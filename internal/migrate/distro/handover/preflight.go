@@ -269,12 +269,12 @@ func (p *preflight) checkServices() {
 	for _, other := range byNode[1:] {
 		suspects = append(suspects, reconcile.Differing(byNode[0], other, reconcile.Health)...)
 	}
-	lost, err := (&Cluster{p.client, p.java}).forLost(p.ctx, suspects, func(context.Context, replica) error { return nil })
+	lost, err := (&Cluster{p.client, p.java}).findLost(p.ctx, suspects)
 	switch {
 	case err != nil:
 		p.add("services", Blocker, err.Error(), "")
-	case lost > 0:
-		p.add("services", Warning, fmt.Sprintf("%s; some Java nodes have lost %d persistent ones", found, lost),
+	case len(lost) > 0:
+		p.add("services", Warning, fmt.Sprintf("%s; some Java nodes have lost %d persistent ones", found, len(lost)),
 			"nactor upgrade replace repairs this")
 	default:
 		p.add("services", OK, found, "")

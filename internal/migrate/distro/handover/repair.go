@@ -8,7 +8,6 @@ import (
 	"maps"
 	"slices"
 	"sync"
-	"sync/atomic"
 	"time"
 
 	"nactor/internal/migrate/distro"
@@ -57,13 +56,13 @@ func (c *Cluster) Repair(ctx context.Context) (int, error) {
 			}
 		}
 	}
-	return c.forLost(ctx, suspects, c.rewrite)
+	return c.repair(ctx, suspects)
 }
 
 // RepairServices is a [Fix] for Java nodes. It restores the persistent part of the services, and sends each node
 // the owner's ephemeral instances again: a node that got them before it knew the service does not list them.
 func (c *Cluster) RepairServices(ctx context.Context, _ string, keys []naming.Key) error {
-	if _, err := c.forLost(ctx, keys, c.rewrite); err != nil {
+	if _, err := c.repair(ctx, keys); err != nil {
 		return err
 	}
 	ring := distro.NewRing(c.Nodes...)
@@ -112,8 +111,7 @@ func (c *Cluster) relist(ctx context.Context, owner string, keys []naming.Key) e
 	return nil
 }
 
-// rewrite writes a service's settings to the raft log. That makes all nodes pick it up, and load
-// its instances.
+// rewrite writes a service's settings to the raft log, so that all nodes pick it up with its instances.
 func (c *Cluster) rewrite(ctx context.Context, r replica) error {
 	k := r.service.Key
 	_, err := c.Client.Node(r.node).Do(ctx, k, naming.UpdateService{Meta: r.service.Meta})
@@ -206,43 +204,54 @@ func (c *Cluster) read(ctx context.Context, address string) (contents, error) {
 	return contents{d, all}, err
 }
 
-// repairConcurrency is the number of services compared or repaired in parallel.
-const repairConcurrency = 4
+const (
+	repairConcurrency = 4                      // services that are compared or repaired in parallel
+	rewriteBatch      = 64                     // services that are rewritten while clients wait
+	rewriteGap        = 250 * time.Millisecond // between batches, for those clients
+)
 
-// forLost calls do with the best copy of each suspect that some node has lost, and returns how many there
-// were. It reads them twice, because copies also differ while a write is in flight.
-func (c *Cluster) forLost(ctx context.Context, suspects []naming.Key, do func(context.Context, replica) error) (int, error) {
-	suspects = slices.Compact(slices.SortedFunc(slices.Values(suspects), naming.Key.Compare))
-	suspects = slices.DeleteFunc(suspects, func(k naming.Key) bool { return !fsm.ValidInV1(k, nil) }) // loaded from a file; cannot be written
-	var mu sync.Mutex
-	differing := map[naming.Key][]replica{}
-	err := c.forCopies(ctx, "checking the services that differ", suspects, func(_ context.Context, k naming.Key, copies []replica) error {
-		if slices.ContainsFunc(copies, func(r replica) bool { return !alike(copies[0].service, r.service) }) {
-			mu.Lock()
-			defer mu.Unlock()
-			differing[k] = copies
+// repair rewrites the suspects that some node has lost, and returns how many there were. Java has no
+// conditional write, so the nodes reject other settings from the last read until the rewrite.
+func (c *Cluster) repair(ctx context.Context, suspects []naming.Key) (int, error) {
+	lost, err := c.findLost(ctx, suspects)
+	for i, batch := range slices.Collect(slices.Chunk(slices.Collect(maps.Keys(lost)), rewriteBatch)) {
+		if err = cmp.Or(err, wake.Sleep(ctx, rewriteGap)); err != nil {
+			break
 		}
-		return nil
-	})
-	if err != nil || len(differing) == 0 {
-		return 0, err
-	}
-	if err := wake.Sleep(ctx, ReplicationLag); err != nil {
-		return 0, err
-	}
-	var lost atomic.Int64
-	keys := slices.Collect(maps.Keys(differing))
-	err = c.forCopies(ctx, "checking them again", keys, func(ctx context.Context, k naming.Key, copies []replica) error {
-		if !isLost(differing[k], copies) {
-			return nil
+		release, holdErr := c.Hold(ctx, distro.RejectSettings)
+		if err = cmp.Or(holdErr, wake.Sleep(ctx, applyDelay)); err == nil { // writes that have begun go first
+			_, err = c.selectCopies(ctx, fmt.Sprint("repairing batch ", i+1), batch, func(k naming.Key, copies []replica) (bool, error) {
+				if !isLost(lost[k], copies) {
+					return false, nil
+				}
+				return true, c.rewrite(ctx, best(copies))
+			})
 		}
-		lost.Add(1)
-		return do(ctx, best(copies))
-	})
-	return int(lost.Load()), err
+		err = errors.Join(err, release())
+	}
+	return len(lost), err
 }
 
-// isLost reports whether the copies of a service differ in the same way as [ReplicationLag] before.
+// findLost returns the copies of the suspects that some node has lost. It reads them twice, because
+// copies also differ while a write is in flight.
+func (c *Cluster) findLost(ctx context.Context, suspects []naming.Key) (map[naming.Key][]replica, error) {
+	suspects = slices.Compact(slices.SortedFunc(slices.Values(suspects), naming.Key.Compare))
+	suspects = slices.DeleteFunc(suspects, func(k naming.Key) bool { return !fsm.ValidInV1(k, nil) }) // loaded from a file; cannot be written
+	differing, err := c.selectCopies(ctx, "checking the services that differ", suspects, func(_ naming.Key, copies []replica) (bool, error) {
+		return slices.ContainsFunc(copies, func(r replica) bool { return !alike(copies[0].service, r.service) }), nil
+	})
+	if err != nil || len(differing) == 0 {
+		return nil, err
+	}
+	if err := wake.Sleep(ctx, ReplicationLag); err != nil {
+		return nil, err
+	}
+	return c.selectCopies(ctx, "checking them again", slices.Collect(maps.Keys(differing)), func(k naming.Key, copies []replica) (bool, error) {
+		return isLost(differing[k], copies), nil
+	})
+}
+
+// isLost reports whether the copies of a service differ in the same way as at least [ReplicationLag] before.
 // Otherwise a rewrite could undo a write to its settings. Clients may keep changing the instances,
 // if some node has had nothing both times, and the others have had the same settings.
 func isLost(before, now []replica) bool {
@@ -268,9 +277,13 @@ func best(copies []replica) replica {
 	return slices.MaxFunc(copies, func(a, b replica) int { return cmp.Compare(weight(a.service), weight(b.service)) })
 }
 
-// forCopies reads each service from all nodes, and calls do with the copies.
-func (c *Cluster) forCopies(ctx context.Context, task string, keys []naming.Key, do func(context.Context, naming.Key, []replica) error) error {
-	return progress.ForEach(ctx, task, keys, repairConcurrency, func(ctx context.Context, k naming.Key) error {
+// selectCopies reads each service from all nodes, and returns the copies for which keep reports true.
+func (c *Cluster) selectCopies(
+	ctx context.Context, task string, keys []naming.Key, keep func(naming.Key, []replica) (bool, error),
+) (map[naming.Key][]replica, error) {
+	var mu sync.Mutex
+	kept := map[naming.Key][]replica{}
+	return kept, progress.ForEach(ctx, task, keys, repairConcurrency, func(ctx context.Context, k naming.Key) error {
 		copies := make([]replica, len(c.Nodes))
 		if err := parallel(c.Nodes, func(i int, address string) (err error) {
 			copies[i].node = address
@@ -279,7 +292,13 @@ func (c *Cluster) forCopies(ctx context.Context, task string, keys []naming.Key,
 		}); err != nil {
 			return err
 		}
-		return do(ctx, k, copies)
+		ok, err := keep(k, copies)
+		if ok {
+			mu.Lock()
+			defer mu.Unlock()
+			kept[k] = copies
+		}
+		return err
 	})
 }
 

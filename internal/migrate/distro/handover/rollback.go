@@ -107,6 +107,7 @@ func (c *Cluster) Join(ctx context.Context, address string) (accepting time.Time
 }
 
 // sendRest sends a node that has joined the services that it lacks, and the lists of the other owners.
+// If it was sent a service just after its deletion, the others need that too, or miss its next instances.
 func (c *Cluster) sendRest(ctx context.Context, address string) error {
 	services, err := c.Client.Node(c.without(address)[0]).Lists(ctx)
 	if err != nil {
@@ -121,13 +122,16 @@ func (c *Cluster) sendRest(ctx context.Context, address string) error {
 	if err != nil {
 		return err
 	}
-	missing := distro.Datums{}
+	missing, extra := distro.Datums{}, maps.Clone(rest)
+	maps.DeleteFunc(extra, func(k naming.Key, list []distro.Instance) bool { return len(list) > 0 || ring.Owner(k) != address })
 	for k := range services {
+		delete(extra, k)
 		if _, known := have[k]; !known && ring.Owner(k) != address && fsm.ValidInV1(k, nil) {
 			missing[k] = rest[k]
 		}
 	}
-	if err := c.Client.Node(address).Send(ctx, missing); err != nil {
+	spreadErr := parallel(c.without(address), func(_ int, other string) error { return c.Client.Node(other).Send(ctx, extra) })
+	if err := cmp.Or(spreadErr, c.Client.Node(address).Send(ctx, missing)); err != nil {
 		return err
 	}
 	maps.DeleteFunc(rest, func(k naming.Key, _ []distro.Instance) bool { return ring.Owner(k) == address })
@@ -164,6 +168,23 @@ func (c *Cluster) relayChanges(ctx context.Context, address string, services []n
 // would delete live instances.
 func (c *Cluster) PauseOthers(ctx context.Context, address string) error {
 	return parallel(c.without(address), func(_ int, other string) error { return c.Client.Node(other).Pause(ctx, distro.RejectNothing) })
+}
+
+// Hold makes all nodes reject some requests. Even after an error, call release.
+func (c *Cluster) Hold(ctx context.Context, rejected distro.Rejection) (release func() error, err error) {
+	ctx = context.WithoutCancel(ctx) // a node could apply an abandoned request after its release
+	releases := make([]func(context.Context) error, len(c.Nodes))
+	err = parallel(c.Nodes, func(i int, address string) (err error) {
+		releases[i], err = c.Client.Node(address).Hold(ctx, rejected)
+		return err
+	})
+	return func() error {
+		ctx, cancel := context.WithTimeout(ctx, 30*time.Second) // a node sets no switch during a raft election
+		defer cancel()
+		return parallel(c.Nodes, func(i int, address string) error {
+			return retry(ctx, "resume "+address, func() error { return releases[i](ctx) })
+		})
+	}, err
 }
 
 // sendLateChanges sends the new owners the changes that clients have made on the old owners since
