@@ -6,6 +6,7 @@ import (
 	"fmt"
 	"os"
 	"path/filepath"
+	"slices"
 	"strings"
 	"sync"
 	"testing"
@@ -13,6 +14,7 @@ import (
 
 	"nactor/internal/sys/wake"
 	"nactor/test/distrotest"
+	"nactor/test/loadtest"
 )
 
 // Clients register without a pause through both Nactor nodes while a Java node takes the lead. The raft
@@ -27,34 +29,140 @@ func TestWritesWhileJavaTakesLead(t *testing.T) {
 		c.net.Delay(20*time.Millisecond, 0)
 		java.startJava()
 		time.Sleep(javaStartTime + distrotest.Real.Load)
-		ctx, cancel := context.WithCancel(c.t.Context())
-		defer cancel()
-		var acked sync.Map // port → service
-		var writers sync.WaitGroup
-		writers.Go(func() {
-			for port := 1; wake.Sleep(ctx, 5*time.Millisecond) == nil; port++ {
-				writers.Go(func() { // one that waits does not hold up the next
-					service := fmt.Sprint("serviceName=s", port%41)
-					if _, err := c.send(c.machines[1+port%2], fmt.Sprintf("POST instance?ip=127.0.0.1&port=%d&%s%s", port, service, noExpiry)); err == nil {
-						acked.Store(port, service)
-					}
-				})
-			}
-		})
+		stop := c.keepRegistering(5*time.Millisecond, 41, c.machines[1:])
 		c.awaitJava(java)
-		cancel()
-		writers.Wait()
-		lists := map[any]string{}
-		for port, service := range acked.Range {
-			if lists[service] == "" {
-				lists[service] = c.mustSend(java, fmt.Sprint("GET instance/list?", service))
-			}
-			if !strings.Contains(lists[service], fmt.Sprintf(`"port":%d,`, port)) {
-				c.t.Errorf("Java lacks registration %d in %s", port, service)
-			}
+		if lost := c.lacking(java, stop()); len(lost) > 0 {
+			c.t.Errorf("Java lacks %v", lost)
 		}
-		if len(lists) == 0 {
+	})
+}
+
+// registration is one that was acknowledged.
+type registration struct {
+	service string
+	port    int
+	at      float64 // as in the trace
+}
+
+// keepRegistering registers instances that never expire in some services, through the nodes in turn, until stop is called.
+func (c *javaCluster) keepRegistering(every time.Duration, services int, through []*machine) (stop func() []registration) {
+	ctx, cancel := context.WithCancel(c.t.Context())
+	var mu sync.Mutex
+	var acked []registration
+	var writers sync.WaitGroup
+	writers.Go(func() {
+		for port := 1; wake.Sleep(ctx, every) == nil; port++ {
+			writers.Go(func() { // one that waits does not hold up the next
+				service := fmt.Sprint("serviceName=s", port%services)
+				if _, err := c.send(through[port%len(through)], fmt.Sprintf("POST instance?ip=127.0.0.1&port=%d&%s%s", port, service, noExpiry)); err == nil {
+					mu.Lock()
+					defer mu.Unlock()
+					acked = append(acked, registration{service, port, c.seconds(time.Now())})
+				}
+			})
+		}
+	})
+	return func() []registration {
+		cancel()
+		if writers.Wait(); len(acked) == 0 {
 			c.t.Error("no write was acknowledged")
+		}
+		return acked
+	}
+}
+
+// lacking returns the registrations that a node does not list.
+func (c *javaCluster) lacking(m *machine, all []registration) []registration {
+	lists := map[string]string{}
+	return slices.DeleteFunc(all, func(r registration) bool {
+		if lists[r.service] == "" {
+			lists[r.service] = c.mustSend(m, "GET instance/list?"+r.service)
+		}
+		return strings.Contains(lists[r.service], fmt.Sprintf(`"port":%d,`, r.port))
+	})
+}
+
+// besideJava runs script in a cluster in which only the first node runs Java.
+func besideJava(t *testing.T, script func(c *javaCluster, java, second, last *machine)) {
+	amongJava(t, *firstSeed, threeNodes, func(c *javaCluster) {
+		c.machines[1].must(byReplace)
+		c.machines[2].must(byReplace)
+		script(c, c.machines[0], c.machines[1], c.machines[2])
+	})
+}
+
+// The owner of a service has just joined. The other Java node gets its list a second later.
+func TestOwnWriteAtNewOwner(t *testing.T) {
+	besideJava(t, func(c *javaCluster, java, second, nactor *machine) {
+		second.must(byReturn)
+		java.setQuirks(busyJava)
+		service := "serviceName=" + movingService(c.machines[:2], second, nil).Name
+		for port := 80; port < 90; port++ {
+			c.mustSend(nactor, fmt.Sprint("POST instance?ip=127.0.0.1&port=", port, "&", service))
+			time.AfterFunc(10*time.Millisecond, func() { c.mustSend(nactor, "POST instance?ip=127.0.0.2&port=1&"+service) }) // keeps it suspect
+			if !c.shows(nactor, "instance/list?"+service, fmt.Sprint(`"port":`, port)) {
+				c.t.Fatalf("the node does not list its registration of port %d", port)
+			}
+			time.Sleep(time.Second)
+		}
+	})
+}
+
+// The only Java node with data dies while another joins, which lists the services as empty.
+func TestJoiningNodeIsLeftAlone(t *testing.T) {
+	besideJava(t, func(c *javaCluster, java, second, nactor *machine) {
+		const db = "serviceName=db"
+		c.mustSend(nactor, "POST instance?ephemeral=false&ip=127.0.0.1&port=8080&"+db)
+		old := second.simulated()
+		cmd := second.launch(byReturn)
+		c.eventually("the node has the service", func() bool { return second.simulated() != old && len(second.simulated().Datums()) > 0 })
+		java.stop()
+		cmd.kill()
+		time.Sleep(settleTime)
+		if !c.shows(nactor, "instance/list?"+db, `"port":8080`) {
+			c.t.Error("Nactor has dropped the last copy of the instance")
+		}
+	})
+}
+
+// A service is deleted while a joining node is being sent it, and is created again.
+func TestDeletionWhileJavaJoins(t *testing.T) {
+	besideJava(t, func(c *javaCluster, java, second, _ *machine) {
+		db, register := "serviceName="+movingService(c.machines[:2], second, nil).Name, "POST instance?ephemeral=false&ip=127.0.0.1&port=1&"
+		c.mustSend(java, register+db)
+		c.mustSend(java, "POST instance?ip=127.0.0.1&port=1&namespaceId=other&"+db+noExpiry) // so the command has lists to relay
+		java.setQuirks(busyJava)
+		old := second.simulated()
+		cmd := second.launch(byReturn)
+		c.eventually("Java listens", func() bool { return second.simulated() != old })
+		c.mustSend(java, "DELETE service?"+db)
+		time.Sleep(4 * time.Second)
+		c.mustSend(java, register+db)
+		c.within(4*time.Second, "the other node lists the instance", func() bool { return c.shows(java, "instance/list?"+db, `"port":1,`) })
+		if err := cmd.wait(); err != nil {
+			c.t.Error(err)
+		}
+	})
+}
+
+// A node that joins by hand owns services at once, and the others notice it only at their next report.
+// The last one has no Nactor node beside it. No write is lost outside the time that the checker allows.
+func TestWritesWhileJavaJoinsByHand(t *testing.T) {
+	amongJava(t, 2, threeNodes, func(c *javaCluster) { // the timers of this seed make them notice late
+		m := c.machines[2]
+		c.change(m, upgradeByHand)
+		old := m.simulated()
+		m.stop()
+		m.startJava()
+		c.eventually("Java listens", func() bool { return m.simulated() != old })
+		allowed := c.seconds(time.Now().Add(loadtest.OverwriteTime + loadtest.NoticeTime))
+		stop := c.keepRegistering(40*time.Millisecond, 13, c.machines)
+		time.Sleep(2 * distrotest.Real.Verify)
+		acked := stop()
+		time.Sleep(2 * distrotest.Real.Verify)
+		lost := c.lacking(m, acked)
+		if slices.ContainsFunc(lost, func(r registration) bool { return r.at > allowed }) {
+			c.t.Errorf("writes after %.3f are lost: %v", allowed, lost)
 		}
 	})
 }

@@ -113,6 +113,25 @@ func TestStopBeforeStatusReport(t *testing.T) {
 	})
 }
 
+// Services move between the remaining nodes, which notice the stop at different times.
+func TestWritesWhileOwnersChange(t *testing.T) {
+	amongJava(t, 2, threeNodes, func(c *javaCluster) { // the timers of this seed are far apart
+		cmd := c.machines[0].launch("stop")
+		cmd.awaitOutput("stop Java")
+		stop := c.keepRegistering(20*time.Millisecond, 13, c.machines[1:])
+		cmd.awaitOutput("wait for heartbeats")
+		time.Sleep(time.Second)
+		acked := stop()
+		if err := cmd.wait(); err != nil {
+			c.t.Fatal(err)
+		}
+		time.Sleep(2 * distrotest.Real.Verify)
+		if lost := c.lacking(c.machines[1], acked); len(lost) > 0 {
+			c.t.Errorf("lost: %v", lost)
+		}
+	})
+}
+
 // movingService returns a service that moves between two owners when the first Java node stops. A nil to
 // stands for any node.
 func movingService(java []*machine, from, to *machine) naming.Key {

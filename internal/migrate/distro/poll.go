@@ -76,7 +76,7 @@ func (f *Syncer) poll(ctx context.Context, thorough bool) (time.Duration, error)
 	case <-ctx.Done():
 		return 0, context.Cause(ctx)
 	}
-	nodes := f.Nodes(naming.Key{})
+	nodes := slices.DeleteFunc(f.Nodes(naming.Key{}), func(node string) bool { return f.Settled(node) == "" })
 	if len(nodes) == 0 {
 		return minFetchDelay, errNoJavaNodes
 	}

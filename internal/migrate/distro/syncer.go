@@ -24,7 +24,7 @@ type SyncerConfig struct {
 	// Nodes returns the addresses (ip:port) of the Java nodes to read a service from, the most trusted
 	// one first. For the zero key it returns them all. No other node is queried or trusted.
 	Nodes func(naming.Key) []string
-	// Settled returns the node whose catalog stands in for that of a node, which may have just joined.
+	// Settled returns the node whose catalog stands in for that of a node, which may have just joined, or "".
 	Settled func(address string) string
 	// Local returns this cluster's copy of a service, or nil. If it matches the listing, the initial
 	// load takes it instead of reading the service.
@@ -331,6 +331,10 @@ func (f *Syncer) Fetch(ctx context.Context, k naming.Key) error {
 // others that have listed it are asked, because a Java node can lose services that others still have.
 func (f *Syncer) fetchPersistent(ctx context.Context, node string, k naming.Key) error {
 	mark, first := f.Mirror.mark(), f.Settled(node)
+	if first == "" {
+		return errNoJavaNodes
+	}
+	listed := f.Listings.has(first, k)
 	others := slices.DeleteFunc(f.Nodes(k), func(other string) bool { return other == first || !f.Listings.has(other, k) })
 	for _, address := range append([]string{first}, others...) {
 		s, err := f.Client.Node(address).shared().Service(ctx, k)
@@ -342,6 +346,9 @@ func (f *Syncer) fetchPersistent(ctx context.Context, node string, k naming.Key)
 			f.checked(k)
 			return f.Mirror.applyPersistent(mark, savedOf(s), true)
 		}
+	}
+	if listed { // the next listing may be seconds away
+		f.Mirror.MarkDeleted(k)
 	}
 	return f.Mirror.applyPersistent(mark, naming.Saved{Key: k}, false)
 }

@@ -229,6 +229,13 @@ func (n *localNode) survey(ctx context.Context) error {
 	return errors.Join(errs...)
 }
 
+// warn prints an error that does not end the step, if there is one.
+func (n *localNode) warn(err error) {
+	if err != nil {
+		fmt.Fprintf(n.out, "(%v) ", err)
+	}
+}
+
 // address returns the address at which the local node listens.
 func (n *localNode) address() string { return net.JoinHostPort(n.cfg.IP, strconv.Itoa(n.cfg.Port)) }
 

@@ -226,9 +226,7 @@ func (r *replacement) abortRollback(ctx context.Context) error {
 		}
 		leave, cancel := context.WithTimeout(ctx, raftTimeout)
 		defer cancel()
-		if err := java.LeaveRaft(leave, r.self); err != nil { // continue anyway: a group without a leader stores nothing
-			fmt.Fprintf(r.out, "(%v) ", err)
-		}
+		r.warn(java.LeaveRaft(leave, r.self)) // continue anyway: a group without a leader stores nothing
 	} else {
 		if nactor == "" {
 			return nil
@@ -278,9 +276,7 @@ func (r *replacement) others() *handover.Cluster {
 
 // resumeOthers resumes the remaining Java nodes, which a killed command may have left paused.
 func (r *replacement) resumeOthers(ctx context.Context) {
-	if err := resume(ctx, r.others()); err != nil {
-		fmt.Fprintf(r.out, "(%v) ", err)
-	}
+	r.warn(resume(ctx, r.others()))
 }
 
 // awaitHeartbeats resumes the remaining Java nodes once they have received a heartbeat from every

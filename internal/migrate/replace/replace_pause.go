@@ -1,6 +1,7 @@
 package replace
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"fmt"
@@ -19,9 +20,7 @@ import (
 // other nodes.
 func (r *replacement) beginPause(ctx context.Context) {
 	// Not canceled: the node could apply an abandoned request after it was resumed.
-	if err := r.java().Pause(context.WithoutCancel(ctx), distro.RejectWrites); err != nil { // may fail if it has lost its quorum
-		fmt.Fprintf(r.out, "(%v) ", err)
-	}
+	r.warn(r.java().Pause(context.WithoutCancel(ctx), distro.RejectWrites)) // may fail if it has lost its quorum
 	r.pausedAt = time.Now()
 }
 
@@ -30,6 +29,8 @@ func (r *replacement) endPause() { r.longestPause = max(r.longestPause, time.Sin
 const (
 	leaveTime    = 1500 * time.Millisecond // for a raft leader to leave the groups and stop; missing the moment costs more than being early
 	leaveTimeout = 10 * time.Second        // it rejects writes meanwhile
+	pushDelay    = 2300 * time.Millisecond // from a write until Java has pushed its list
+	holdLimit    = 4500 * time.Millisecond // in a cluster of three, all nodes have noticed a stop by then
 )
 
 // stopOneOfSeveral stops a Java node while others remain, and sends them the lists that it owned. They
@@ -69,16 +70,39 @@ func (r *replacement) stopOneOfSeveral(ctx context.Context, cluster *handover.Cl
 		}
 		known[node] = lists
 	}
+	if len(r.others().Nodes) > 1 {
+		defer r.holdOthers(ctx)()
+	}
 	owned, err := cluster.Stop(ctx, r.self, func() error { return r.stopJava(ctx) })
-	if err != nil {
-		return r.stopIfForced(ctx, err)
+	if err := r.stopIfForced(ctx, err); err != nil {
+		return err
 	}
 	ctx, cancel = context.WithTimeout(context.WithoutCancel(ctx), time.Minute) // an interrupt now would lose the owned lists
 	defer cancel()
 	if err := cluster.SendChanged(ctx, owned, known); err != nil {
 		fmt.Fprintf(r.out, "(client writes of the last two seconds may be lost for half a minute: %v) ", err)
 	}
+	r.warn(r.announceDowngrade(ctx))
 	return nil
+}
+
+// holdOthers makes the remaining Java nodes reject writes. Services move between them too, and an old and a
+// new owner would overwrite each other's lists. end waits until each has one owner, with the latest list.
+func (r *replacement) holdOthers(ctx context.Context) (end func()) {
+	release, err := r.others().Hold(ctx, distro.RejectWrites)
+	pushed := time.Now().Add(pushDelay)
+	return func() {
+		if r.javaStopped {
+			ctx, cancel := context.WithTimeout(context.WithoutCancel(ctx), holdLimit)
+			defer cancel()
+			err = cmp.Or(err, wake.Sleep(ctx, time.Until(pushed)), r.awaitRing(ctx))
+		}
+		r.warn(errors.Join(err, release()))
+	}
+}
+
+func (r *replacement) awaitRing(ctx context.Context) error {
+	return wake.Retry(ctx, 50*time.Millisecond, func() error { return r.others().CheckRing(ctx) })
 }
 
 const (

@@ -42,9 +42,7 @@ func (r *replacement) takeOver(ctx context.Context) (result string, err error) {
 // handOver pauses the other Java nodes, stops this one, and gives its services to the others.
 func (r *replacement) handOver(ctx context.Context) (result string, err error) {
 	cluster := r.javaCluster()
-	if err := cluster.PauseOthers(ctx, r.self); err != nil { // may fail if a Java node has lost its quorum
-		fmt.Fprintf(r.out, "(%v) ", err)
-	}
+	r.warn(cluster.PauseOthers(ctx, r.self)) // may fail if a Java node has lost its quorum
 	ring := distro.NewRing(cluster.Nodes...)
 	wrongHealth, err := cluster.WrongHealth(ctx, ring.Without(r.self))
 	if err := r.unlessForced(ctx, err); err != nil {
@@ -65,12 +63,9 @@ func (r *replacement) handOver(ctx context.Context) (result string, err error) {
 	ctx, cancel := context.WithTimeout(context.WithoutCancel(ctx), time.Minute)
 	defer cancel()
 	if len(cluster.Nodes) == 1 { // faster than waiting for the Nactor nodes to notice
-		err = r.adminClient(r.otherNactorNodes()[0]).setLead(ctx, "nactor")
+		r.warn(r.adminClient(r.otherNactorNodes()[0]).setLead(ctx, "nactor"))
 	} else {
-		err = errors.Join(r.announceDowngrade(ctx), wake.Retry(ctx, 50*time.Millisecond, func() error { return r.others().CheckRing(ctx) }))
-	}
-	if err != nil {
-		fmt.Fprintf(r.out, "(%v) ", err)
+		r.warn(r.awaitRing(ctx))
 	}
 	r.endPause()
 	if err := cluster.FixHealth(ctx, wrongHealth); err != nil {

@@ -177,9 +177,7 @@ func (r *rollback) abandon(ctx context.Context, pid int) error {
 		}
 	}
 	_ = r.env.Signal(pid, syscall.SIGKILL) // it may have exited already
-	if err := javahome.RemoveSwitches(r.home, r.client.PausedSwitches()); err != nil {
-		fmt.Fprintf(r.out, "(%v) ", err)
-	}
+	r.warn(javahome.RemoveSwitches(r.home, r.client.PausedSwitches()))
 	return nil
 }
 

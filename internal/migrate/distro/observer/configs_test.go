@@ -28,11 +28,11 @@ func TestRestartedNodeIsLast(t *testing.T) {
 func TestSettledNode(t *testing.T) {
 	o := &Observer{Config: Config{State: &State{}}}
 	var peers []Peer
-	for address, age := range map[string]time.Duration{"oldest": time.Hour, "settled": 2 * joinTime, "new": time.Second} {
-		peers = append(peers, Peer{Address: address, Kind: Java, upSince: time.Now().Add(-age)})
+	for address, age := range map[string]time.Duration{"oldest": time.Hour, "settled": 2 * joinTime, "new": time.Second, "filling": 3 * joinTime} {
+		peers = append(peers, Peer{Address: address, Kind: Java, upSince: time.Now().Add(-age), filled: address != "filling"})
 	}
 	o.peers.Store(&peers)
-	for address, want := range map[string]string{"oldest": "oldest", "settled": "settled", "new": "oldest"} {
+	for address, want := range map[string]string{"oldest": "oldest", "settled": "settled", "new": "oldest", "filling": "oldest"} {
 		if got := o.settledNode(address); got != want {
 			t.Errorf("%s: got %s, want %s", address, got, want)
 		}

@@ -104,18 +104,18 @@ func (o *Observer) hasUnpushed(key naming.Key) bool {
 // joinTime is how long a Java node that has joined others may list persistent services as empty.
 const joinTime = time.Minute
 
-// settledNode returns address, or the longest-running Java node if the one at address has just joined.
+// settledNode returns address or, if that node has just joined, the longest-running one with data, or "".
 func (o *Observer) settledNode(address string) string {
 	var node, oldest Peer
 	for _, peer := range o.Peers() {
 		if peer.Address == address {
 			node = peer
 		}
-		if peer.Kind == Java && (oldest.Address == "" || peer.upSince.Before(oldest.upSince)) {
+		if peer.Kind == Java && peer.filled && (oldest.Address == "" || peer.upSince.Before(oldest.upSince)) {
 			oldest = peer
 		}
 	}
-	if oldest.Address != "" && time.Since(node.upSince) < joinTime && node.upSince.Sub(oldest.upSince) > probeTimeout {
+	if !node.filled || oldest.Address != "" && time.Since(node.upSince) < joinTime && node.upSince.Sub(oldest.upSince) > probeTimeout {
 		return oldest.Address
 	}
 	return address

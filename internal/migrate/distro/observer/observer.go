@@ -233,7 +233,7 @@ func (o *Observer) updatePeers(peers []Peer) {
 				peers[i].LastSeen = old.LastSeen
 			}
 			if peer.Kind != Down && !stopped && !old.upSince.IsZero() {
-				peers[i].upSince = old.upSince
+				peers[i].upSince, peers[i].filled = old.upSince, old.filled || peer.filled
 			}
 			if peer.Version == "" { // a Java node forgets its own version when its member list changes
 				peers[i].Version = old.Version

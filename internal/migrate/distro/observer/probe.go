@@ -34,6 +34,7 @@ type Peer struct {
 	LastSeen time.Time // last response of a Java node; zero if none since startup
 	upSince  time.Time // when the Java node began responding
 	starting bool      // unresponsive since it was down
+	filled   bool      // see [Observer.isFilled]
 
 	// As reported by a Java node:
 	Version string // empty if not reported
@@ -103,7 +104,7 @@ func (o *Observer) probe(ctx context.Context, address string) Peer {
 	case err == nil, errors.As(err, &statusErr) && statusErr.Status == http.StatusForbidden:
 		peer.Kind, peer.Members = Java, members
 		peer.LastSeen = time.Now()
-		peer.upSince = peer.LastSeen
+		peer.upSince, peer.filled = peer.LastSeen, o.isFilled(ctx, address)
 	case errno.Is(err, syscall.ECONNREFUSED):
 		peer.Kind = Down
 	}
@@ -123,6 +124,17 @@ func (o *Observer) probe(ctx context.Context, address string) Peer {
 		}
 	}
 	return peer
+}
+
+// isFilled reports whether a Java node has its data. One that nactor upgrade return adds to others rejects
+// queries until then, and lists persistent services as empty. The first gets the lead only with its data.
+func (o *Observer) isFilled(ctx context.Context, address string) bool {
+	known := slices.ContainsFunc(o.Peers(), func(p Peer) bool { return p.Address == address && p.filled })
+	if lead := o.Lead(); known || lead.Decided() && !lead.Java {
+		return true
+	}
+	s, err := o.Client.Node(address).Switches(ctx)
+	return err == nil && !o.Client.RejectsQueries(s)
 }
 
 // FetchStoreState returns a Nactor node's store state, or "" if the node lacks that endpoint.

@@ -94,11 +94,11 @@ func (o *Observer) newSyncer() (syncer *distro.Syncer) {
 	})
 }
 
-// fetched reconciles a service that has just been fetched, if this node owns it or has forwarded a
-// write to it. It reports whether the registry now has the service with all such writes.
+// fetched reconciles a fetched service if this node owns it, has forwarded writes to it, or has seen its
+// deletion, which a new owner would take for a loss. It reports whether the registry shows those writes.
 func (o *Observer) fetched(ctx context.Context, m *distro.Mirror, key naming.Key) bool {
 	writes := o.writes.of(key)
-	if len(writes) == 0 && !o.Owns(key) {
+	if _, presence := m.Lookup(key); len(writes) == 0 && !o.Owns(key) && presence != distro.Deleted {
 		return true
 	}
 	if removes(writes) {

@@ -46,10 +46,13 @@ func (o *Observer) FresherNodes(key naming.Key) []string {
 	if syncer != nil && syncer.Listing() { // otherwise a node that fails the probe may hang
 		nodes = o.sources(key)
 	}
+	if syncer != nil && len(nodes) > 0 && o.settledNode(nodes[0]) != nodes[0] && len(distro.InstancesOf(o.Reader.View(key))) > 0 {
+		return nil // another node than the owner lacks the latest ephemeral instances
+	}
 	for i, address := range nodes {
 		nodes[i] = o.settledNode(address)
 	}
-	return slices.Compact(nodes)
+	return slices.DeleteFunc(slices.Compact(nodes), func(address string) bool { return address == "" })
 }
 
 func (o *Observer) stale(syncer *distro.Syncer, key naming.Key) bool {

@@ -119,6 +119,19 @@ func TestStaleRegistryIsNotServed(t *testing.T) {
 	eventually(t, "it serves other services", func() bool { return len(o.FresherNodes(key("other"))) == 0 })
 }
 
+// The owner of a service may have started after its deletion, and would keep it as lost.
+func TestDeletionNeedsNeitherOwnerNorListing(t *testing.T) {
+	t.Parallel()
+	var transport noListings
+	o, java := startWithJava(t, func(c *Config) {
+		c.Client.HTTP, c.Owns = &http.Client{Transport: &transport}, func(naming.Key) bool { return false }
+	}, "p")
+	transport.Store(true)
+	writeToJava(t, java, "p", naming.RemoveService{})
+	o.activeSyncer().Suspect(key("p"))
+	eventually(t, "the service is removed", func() bool { return o.Reader.View(key("p")) == nil })
+}
+
 // Another node's late command creates a service again after its deletion.
 func TestEmptyServiceThatJavaLacksIsRemoved(t *testing.T) {
 	t.Parallel()
