@@ -24,7 +24,8 @@ type WrongLists struct {
 	Age   time.Duration // the longest time for which an instance is known to have been listed wrongly
 }
 
-// JavaFault is a wrong list that only Java can prevent. It never excuses a Nactor node, or a push.
+// JavaFault is a wrong list that only Java can prevent, as docs/upgrade-1x-to-2.md promises. It never
+// excuses a Nactor node, or a push.
 type JavaFault struct {
 	name    string
 	kinds   []Kind
@@ -75,7 +76,7 @@ func (h *History) Allow(faults ...JavaFault) (end func()) {
 // allowed returns the name of the fault that excuses a violation, or "".
 func (h *History) allowed(kind Kind, r read, in *Instance) string {
 	for _, s := range h.javaStarts() {
-		if s.ByHand && r.source == Java && r.node == s.Node && r.ret >= s.began && s.covers(h, r.call) {
+		if s.ByHand && r.source == Java && r.node == s.Node && r.ret >= s.began && s.covers(h, r.call, OverwriteTime) {
 			return "old lists of a Java node that has just started by hand"
 		}
 	}
@@ -98,15 +99,21 @@ func (in *Instance) changedAt(r read) Instant {
 	return 0
 }
 
-// overwriteTime is how long after a Java node has begun to listen it may cost ephemeral writes.
-const overwriteTime = 2 * time.Second
+const (
+	// OverwriteTime is how long a Java node that has begun to listen may cost ephemeral writes once the
+	// others know it: until they have pushed the lists that they owned.
+	OverwriteTime = 2 * time.Second
+	// NoticeTime is how long the others in a cluster of three take to know it, unless a command tells
+	// them. Each reports to one member every 2 s.
+	NoticeTime = 4 * time.Second
+)
 
 // JavaStart describes the start of a Java node.
 type JavaStart struct {
 	Node   int
 	ByHand bool
-	// Loading, if set, reports whether the node may have loaded its lists. Nothing refreshes those of a node
-	// that joins others by hand, so they overwrite the writes from then on.
+	// Loading is set for a node that joins others by hand, and reports whether it may have loaded its lists.
+	// Nothing refreshes them, so they overwrite the writes from then on.
 	Loading func() bool
 	Listens func() bool
 }
@@ -118,10 +125,10 @@ type javaStart struct {
 	listening atomic.Int64 // an Instant; zero until the node listens
 }
 
-// covers reports whether an instant is before the end of the period.
-func (s *javaStart) covers(h *History, at Instant) bool {
+// covers reports whether the node had listened for at most d at an instant.
+func (s *javaStart) covers(h *History, at Instant, d time.Duration) bool {
 	listening := Instant(s.listening.Load())
-	return listening == 0 || at <= h.After(listening, overwriteTime)
+	return listening == 0 || at <= h.After(listening, d)
 }
 
 // AllowOverwrites records that a Java node is about to start. As soon as it listens, it acts as an owner
@@ -147,7 +154,10 @@ func (h *History) mayBeOverwritten(in *Instance, op Operation) bool {
 			return s.Loading != nil && s.Loading()
 		}
 		s.listening.CompareAndSwap(0, int64(h.Now()))
-		return s.covers(h, h.Now())
+		if s.Loading != nil {
+			return s.covers(h, h.Now(), NoticeTime+OverwriteTime)
+		}
+		return s.covers(h, h.Now(), OverwriteTime)
 	})
 }
 

@@ -8,7 +8,6 @@ import (
 
 	"nactor/test/distrotest"
 	"nactor/test/loadtest"
-	"nactor/test/proctest"
 )
 
 // busyJava is as slow as a real node on a busy machine, and has its other quirks.
@@ -27,7 +26,7 @@ func (c *javaCluster) startChurn(passingServices int) {
 	}
 }
 
-// The commands replace all nodes and, without -short, return them.
+// The commands replace all nodes, and return them.
 func TestReplaceAndReturn(t *testing.T) {
 	amongJava(t, *firstSeed, threeNodes, func(c *javaCluster) {
 		c.startChurn(0)
@@ -35,17 +34,14 @@ func TestReplaceAndReturn(t *testing.T) {
 			for _, m := range c.machines {
 				c.step(m, way)
 			}
-			if c.endRound(way); testing.Short() {
-				return
-			}
+			c.endRound(way)
 		}
 	})
 }
 
 // TestThereAndBack mixes the commands with the manual steps, while services come and go. An even seed and the
-// next one have each way for each node, and sixteen seeds have all mixtures.
+// next one have each way for each node, and sixteen seeds have all mixtures. With -short it ends after the rollback.
 func TestThereAndBack(t *testing.T) {
-	proctest.Long(t)
 	for i := range max(1, *seeds/10) {
 		seed := *firstSeed + uint64(i)
 		t.Run(fmt.Sprint("seed=", seed), func(t *testing.T) {
@@ -58,7 +54,9 @@ func TestThereAndBack(t *testing.T) {
 						c.step(m, way)
 						taken = append(taken, way)
 					}
-					c.endRound(strings.Join(taken, "+"))
+					if c.endRound(strings.Join(taken, "+")); testing.Short() && ways[1] == byReturn {
+						return
+					}
 				}
 				c.mustSend(c.machines[0], "PUT operator/switches?entry=doubleWriteEnabled&value=false")
 				c.ReadBack()
