@@ -70,13 +70,20 @@ func (m *Membership) joinMissing() (missing []string, err error) {
 // join tries each way to a seed until one works, and returns the error of the first.
 func (m *Membership) join(seed Seed) (first error) {
 	var ways [][]string
+	anyLive := false
 	for _, addr := range seed {
 		addrs, err := m.resolve(addr)
 		if err != nil {
 			first = cmp.Or(first, err)
 			break // the other addresses have the same host
 		}
+		// A name may stand for all nodes, like a headless Service. The live ones need no join.
+		resolved := len(addrs)
+		addrs = slices.DeleteFunc(addrs, func(a string) bool { return m.isLive(Seed{a}) })
 		ways = append(ways, addrs)
+		if anyLive = len(addrs) < resolved; anyLive {
+			break
+		}
 		if m.cfg.Tunnel != nil {
 			tunneled := make([]string, len(addrs))
 			for i, a := range addrs {
@@ -89,7 +96,7 @@ func (m *Membership) join(seed Seed) (first error) {
 		n, err := m.serf.Join(way, true)
 		first = cmp.Or(first, err)
 		return n > 0
-	})
+	}) || anyLive
 	m.mu.Lock()
 	defer m.mu.Unlock()
 	if responded != m.responded[seed[0]] {

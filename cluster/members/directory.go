@@ -9,6 +9,7 @@ import (
 	"nactor/cluster"
 	"nactor/internal/migrate/javanodes"
 	"nactor/internal/nodestate"
+	"nactor/internal/settings"
 	"nactor/internal/sys/network"
 	"nactor/persistence"
 	"nactor/persistence/quorum"
@@ -128,10 +129,11 @@ func (d *Directory) Tunneled(process string) bool {
 // Missing returns the configured members at whose address neither a Nactor nor a Java node is up.
 func (d *Directory) Missing() []string {
 	ms := d.Members()
-	return slices.DeleteFunc(addresses(d.List.toJoin()), func(addr string) bool {
-		m := ms.At(addr)
-		return m != nil && m.Up() || d.Java.PeerAt(addr) != nil
-	})
+	return addresses(slices.DeleteFunc(d.List.toJoin(), func(p settings.Peer) bool {
+		m := ms.At(p.String())
+		byAnotherName := slices.Contains(d.List.cfg.Join, p) && ms.Reached(d.List.seed(p))
+		return m != nil && m.Up() || byAnotherName || d.Java.PeerAt(p.String()) != nil
+	}))
 }
 
 // Unoccupied returns the listed addresses of other nodes at which no Nactor node is up.

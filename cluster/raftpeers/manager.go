@@ -26,6 +26,7 @@ type Config struct {
 	DataDir           string
 	DeadServerTimeout time.Duration
 	Expect            int          // --bootstrap-expect, or 0
+	MinVoters         int          // 0 means Expect
 	Replace           *Replacement // nil without --replace-node
 	Directory         *members.Directory
 	// Wake is signaled when the raft leader, the membership or the removed nodes change.
@@ -157,6 +158,19 @@ func (rp *Manager) StopVoting(ctx context.Context) {
 	}
 }
 
+// AwaitRemoval keeps a node that has left in the quorum until it has lost its vote, if it will. Nodes
+// that stop together, as pods do in a rollback, could otherwise take the quorum with them.
+func (rp *Manager) AwaitRemoval(ctx context.Context) {
+	if rp.cfg.MinVoters == 0 || rp.dir.Gossip() == nil {
+		return
+	}
+	ctx, cancel := context.WithTimeout(ctx, 3*time.Second)
+	defer cancel()
+	for rp.clusterState().DropsOnStop(rp.dir.ID, rp.dir.Addr) && wake.Sleep(ctx, 100*time.Millisecond) == nil {
+		rp.raft.TransferLeadership() // Run has ended, so this node would remove no one
+	}
+}
+
 // clusterState returns the input for decisions about the raft configuration.
 func (rp *Manager) clusterState() *voters.Cluster { return rp.clusterStateOf(rp.dir.Members()) }
 
@@ -164,7 +178,7 @@ func (rp *Manager) clusterStateOf(ms *cluster.Members) *voters.Cluster {
 	c := &voters.Cluster{
 		Listed:      rp.dir.List.Has,
 		Voters:      rp.voters(),
-		Expect:      rp.cfg.Expect,
+		Expect:      cmp.Or(rp.cfg.MinVoters, rp.cfg.Expect),
 		Removed:     rp.dir.Removals.Has,
 		Address:     rp.dir.List.HTTPAddr,
 		GracePeriod: rp.cfg.DeadServerTimeout,

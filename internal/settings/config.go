@@ -63,6 +63,7 @@ type Config struct {
 	AddressServer   string // URL of the member list; "" for none
 	Join            []Peer // members to join through; need not be all of them
 	BootstrapExpect int    // how many nodes bootstrap a new cluster; 0 if the member list decides
+	MinVoters       int    // that must remain when one stops; 0 means BootstrapExpect
 
 	Console, Metrics bool // whether the HTTP port serves them
 

@@ -98,6 +98,12 @@ func clusterKeys(c *Config) []Key {
 				"nodes have joined each other. Empty or 0: the member list decides.",
 		},
 		{
+			Name: "nactor.cluster.min-voters", Default: "0",
+			field: into(&c.MinVoters, integer(0, maxExpect)),
+			Description: "A node that stops keeps its vote if fewer voters would [remain](clustering.md#add-or-remove-nodes). " +
+				"0: the value of `--bootstrap-expect`.",
+		},
+		{
 			Name: "nactor.replication.min-acks", Default: "1",
 			field: into(&c.MinAcks, integer(0, 100)),
 			Description: "Other nodes that must acknowledge a registration before the client gets a response. The response " +

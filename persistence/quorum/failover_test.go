@@ -54,7 +54,7 @@ func TestLeadershipGoesToALiveNode(t *testing.T) {
 			slices.Reverse(followers)
 		}
 		followers[0].crash(t) // the first choice
-		leader.transferLeadership()
+		leader.TransferLeadership()
 		if c.leader() != followers[1] {
 			t.Error("the live follower is not the leader")
 		}

@@ -318,9 +318,9 @@ func (r *Store) awaitMembers(ctx context.Context, change func() raft.Future) err
 	}
 }
 
-// transferLeadership makes another member the leader, if this node is the leader and there are
+// TransferLeadership makes another member the leader, if this node is the leader and there are
 // others. Raft would choose by the length of their logs alone, so in an idle cluster a dead one too.
-func (r *Store) transferLeadership() {
+func (r *Store) TransferLeadership() {
 	for _, id := range r.transport.Followers() {
 		if r.raft.State() != raft.Leader || r.transport.Disconnected() {
 			return
@@ -351,7 +351,7 @@ func (r *Store) stepDownWhenDiskFull() {
 		select {
 		case <-r.diskFull:
 			r.opt.Logger.Warn("this node's disk is full: transferring leadership", "dir", r.opt.Dir)
-			r.transferLeadership()
+			r.TransferLeadership()
 		case <-r.ctx.Done():
 			return
 		}

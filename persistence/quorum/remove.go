@@ -33,7 +33,7 @@ func (r *Store) removeAsLeader(ctx context.Context, id string) error {
 	if id == r.id.Store {
 		// Let the next leader remove this node. If it removed itself and then died, the other
 		// member of a two-node cluster could be left with the old configuration and no quorum.
-		r.transferLeadership()
+		r.TransferLeadership()
 		return errNotLeader
 	}
 	return r.lockMembers(ctx, func() error {

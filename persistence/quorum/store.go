@@ -473,7 +473,7 @@ func (r *Store) Close() error {
 	deadline := time.AfterFunc(r.opt.Timeout, r.cancel)
 	<-r.writerDone
 	deadline.Stop()
-	r.transferLeadership()
+	r.TransferLeadership()
 	r.cancel()
 	r.routines.Wait()
 	r.closeErr = r.closeFiles()

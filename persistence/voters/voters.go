@@ -37,7 +37,7 @@ type Cluster struct {
 	Voters      []Voter
 	Listed      func(address string) bool    // whether it is in this node's member list
 	Lists       map[string][]string          // member lists of the nodes that respond, by id; nil if unknown
-	Expect      int                          // this node's --bootstrap-expect, or 0
+	Expect      int                          // how many voters a stop must leave, or 0
 	Removed     func(id string) bool         // whether an operator permanently removed it
 	Address     func(raftAddr string) string // maps a raft address to Node.Address
 	Foreign     []string                     // addresses at which a Java node runs
@@ -90,12 +90,17 @@ func (w *Tracker) Obsolete(c *Cluster, now time.Time) (v Voter, reason string) {
 // like Consul's min_quorum. A removed voter would not count toward the quorum when it comes back.
 const minVoters = 3
 
+// DropsOnStop reports whether a voter loses its vote when it stops.
+func (c *Cluster) DropsOnStop(id, address string) bool {
+	left := memberState{removed: c.Removed(id), status: "left", listed: c.Listed(address)}
+	return c.isVoter(id) && left.obsolete(len(c.Voters), c.Expect, c.GracePeriod) != ""
+}
+
 // Stays returns what an operator should know about a voter that stops, if it is kept however long
 // it is down. Otherwise it returns "".
 func (c *Cluster) Stays(id, address string) string {
-	left := memberState{removed: c.Removed(id), status: "left", listed: c.Listed(address)}
 	switch n := len(c.Voters); {
-	case !c.isVoter(id) || n == 1 || n > minVoters || left.obsolete(n, c.Expect, c.GracePeriod) != "":
+	case !c.isVoter(id) || n == 1 || n > minVoters || c.DropsOnStop(id, address):
 		return ""
 	case n == 2:
 		return address + " stays a voter, one of 2: persistent writes fail until it runs again"

@@ -115,6 +115,7 @@ func (n *Node) buildReadiness(context.Context) (err error) {
 			DataDir:           n.cfg.DataDir(),
 			DeadServerTimeout: n.cfg.DeadServerTimeout,
 			Expect:            n.cfg.BootstrapExpect,
+			MinVoters:         n.cfg.MinVoters,
 			Replace:           n.opts.Replace,
 			Directory:         n.directory,
 			Wake:              n.hooks.votersOutdated,

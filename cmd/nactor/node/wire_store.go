@@ -114,6 +114,12 @@ func (n *Node) openRaft() error {
 	}
 	n.store = n.raft
 	n.onStop(func(context.Context) error { return n.raft.Close() })
+	n.onStop(func(ctx context.Context) error {
+		if n.peers != nil && n.Err() == nil {
+			n.peers.AwaitRemoval(ctx)
+		}
+		return nil
+	})
 	n.onStop(func(context.Context) error { return n.gossip.Shutdown() }) // serf does that too, if it gets to start
 	if err := raftpeers.CheckNotRemoved(n.cfg.DataDir(), n.raft.NodeID()); err != nil {
 		return err
