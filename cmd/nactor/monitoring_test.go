@@ -16,8 +16,9 @@ func TestMonitoringUsesExportedMetrics(t *testing.T) {
 	address := fmt.Sprintf("127.0.0.1:%d", proctest.FreePort(t))
 	port := strings.TrimPrefix(address, "127.0.0.1:")
 	exported := string(scrapeMetrics(t, settings.Options{Mode: "cluster", Storage: "embedded", Members: address, Set: []string{"server.port=" + port, "server.address=127.0.0.1"}}))
-	// These exist only with a database (covered by test/system), or after a request from a 2.x
-	// client.
+	// These exist only with a database or TLS (covered by test/system), or after a request from a
+	// 2.x client.
+	exported += "nactor_certificate_expiry_timestamp_seconds 1\n"
 	exported += "nactor_database_up 1\nnactor_database_restoring 0\nnactor_database_vanished_rows 0\ngrpc_server_requests_seconds_count 1\n"
 	names := regexp.MustCompile(`\b(?:nactor|nacos|http_server|grpc_server|process|jvm|go|system)_[a-z_]+`)
 	monitor := regexp.MustCompile(`module=\\?"(\w+)\\?", name=\\?"(\w+)\\?"`)

@@ -117,6 +117,12 @@ groups:
         annotations:
           summary: "{{ $labels.instance }} is using over 80% of its file descriptors"
           description: Each client connection uses one. Raise the limit (LimitNOFILE= or ulimit -n).
+      - alert: NactorCertificateExpires
+        expr: nactor_certificate_expiry_timestamp_seconds{job="nactor"} - time() < 14 * 86400
+        labels: {severity: warning}
+        annotations:
+          summary: "The TLS certificate of {{ $labels.instance }} has less than 14 days left"
+          description: Replace its files. The node reloads them without a restart.
       - alert: NactorTwoReleases
         expr: count by (job) (count by (job, version, commit) (nactor_info{job="nactor"})) > 1
         for: 1d

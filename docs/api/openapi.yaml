@@ -3504,8 +3504,9 @@ paths:
                           type: object
                           properties:
                             node: {type: string}
-                            kind: {type: string, description: 'cpu or memory for an overload, database-restoring or database-vanished.'}
+                            kind: {type: string, description: 'cpu or memory for an overload, database-restoring, database-vanished, or certificate if one expires within 14 days.'}
                             since: {type: string, description: RFC 3339.}
+                            expires: {type: string, description: When the certificate expires. RFC 3339.}
                       missingNodes: {type: array, items: {type: string}, description: Live nodes whose consumers may be missing from the outages.}
                     required: [serviceCount, withoutHealthyCount, unhealthyInstanceCount, services, savesChanges]
                     additionalProperties: false

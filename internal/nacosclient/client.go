@@ -250,10 +250,13 @@ func (c *Client) doOnce(ctx context.Context, method, path string, query url.Valu
 	if err != nil {
 		return nil, c.transportError(timeoutCause(ctx, err))
 	}
-	c.reached.Store(true)
 	defer resp.Body.Close()
 	progress := progressReader{resp.Body, func() { idleTimer.Reset(c.options.Timeout) }}
 	respBody, err := io.ReadAll(io.LimitReader(progress, int64(c.options.MaxResponse)+1))
+	if resp.StatusCode == http.StatusBadRequest && resp.TLS == nil && requiresTLS.Match(respBody) { // a reset may have followed
+		return nil, c.transportError(fmt.Errorf("%w: use https://%s", errRequiresTLS, c.name))
+	}
+	c.reached.Store(true)
 	if err != nil {
 		return nil, c.transportError(timeoutCause(ctx, err))
 	}
@@ -356,6 +359,9 @@ func (c *Client) transportError(err error) error {
 }
 
 func (e *TransportError) Error() string {
+	if IsTLS(e) {
+		return "cannot connect to the server at " + e.Server + ": " + e.err.Error()
+	}
 	return "no response from the server at " + e.Server + ": " + e.err.Error()
 }
 func (e *TransportError) Unwrap() error { return e.err }

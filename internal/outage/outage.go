@@ -95,8 +95,10 @@ type ConfigChange struct {
 // Condition is a state of a node that needs a person.
 type Condition struct {
 	Node  string    `json:"node"`
-	Kind  string    `json:"kind"` // "cpu" or "memory" for an overload, "database-restoring" or "database-vanished"
+	Kind  string    `json:"kind"` // "cpu" or "memory" for an overload, "database-restoring", "database-vanished" or "certificate"
 	Since time.Time `json:"since,omitzero"`
+
+	Expires time.Time `json:"expires,omitzero"` // of a certificate
 }
 
 // Status is the state of the cluster. It is immutable.

@@ -2,12 +2,13 @@ package tlsport
 
 import (
 	"crypto/tls"
+	"crypto/x509"
 	"encoding/pem"
 	"fmt"
 	"log/slog"
 	"os"
 	"strings"
-	"sync"
+	"sync/atomic"
 	"time"
 
 	"nactor/internal/sys/textfile"
@@ -36,55 +37,61 @@ func (f Files) Check() error {
 	return err
 }
 
-// reloadInterval is the minimum time between checks for changed files. Checks happen when a client
-// connects.
-const reloadInterval = 10 * time.Second
+// ReloadInterval is how often to call [Certificates.Refresh].
+const ReloadInterval = 10 * time.Second
 
-// reloader holds the most recent certificates that loaded successfully.
-type reloader struct {
-	files  Files
-	logger *slog.Logger
+// ExpiryWarning is how long before its expiry a certificate needs attention.
+const ExpiryWarning = 14 * 24 * time.Hour
 
-	mu          sync.Mutex
-	lastCheck   time.Time
+// Certificates holds the most recent certificates that loaded successfully.
+type Certificates struct {
+	files       Files
+	logger      *slog.Logger
 	fingerprint string // of the files that config was loaded from
-	config      *tls.Config
+	config      atomic.Pointer[tls.Config]
 }
 
-// Load reads the files and returns a TLS config that reloads them when they change. If a reload
-// fails, it logs an error and keeps the old certificates.
-func Load(f Files, logger *slog.Logger) (*tls.Config, error) {
-	c := &reloader{files: f, logger: logger}
-	if err := c.reload(); err != nil {
-		return nil, err
-	}
-	current := func(*tls.ClientHelloInfo) (*tls.Config, error) { return c.current(time.Now()), nil }
-	return &tls.Config{MinVersion: tls.VersionTLS12, NextProtos: f.NextProtos, GetConfigForClient: current}, nil
+// Load reads the files.
+func Load(f Files, logger *slog.Logger) (*Certificates, error) {
+	c := &Certificates{files: f, logger: logger}
+	return c, c.reload()
 }
 
-// current returns the config for a new connection, reloading it if the files have changed.
-func (c *reloader) current(t time.Time) *tls.Config {
-	c.mu.Lock()
-	defer c.mu.Unlock()
-	if t.Sub(c.lastCheck) < reloadInterval {
-		return c.config
-	}
-	c.lastCheck = t
-	if fingerprint := c.files.fingerprint(); fingerprint != c.fingerprint {
-		if err := c.reload(); err != nil {
-			c.logger.Error("cannot load the new certificates, keeping the old ones", "err", err)
-			return c.config
+// Config returns a TLS config that always serves the current certificates.
+func (c *Certificates) Config() *tls.Config {
+	current := func(*tls.ClientHelloInfo) (*tls.Config, error) { return c.config.Load(), nil }
+	return &tls.Config{MinVersion: tls.VersionTLS12, NextProtos: c.files.NextProtos, GetConfigForClient: current}
+}
+
+// Expiry returns when the first certificate of the current chain expires.
+func (c *Certificates) Expiry() (first time.Time) {
+	for _, der := range c.config.Load().Certificates[0].Certificate {
+		if cert, err := x509.ParseCertificate(der); err == nil && (first.IsZero() || cert.NotAfter.Before(first)) {
+			first = cert.NotAfter
 		}
-		c.logger.Info("certificates reloaded")
 	}
-	return c.config
+	return first
 }
 
-func (c *reloader) reload() error {
+// Refresh reloads the files if they have changed. If that fails, it logs an error and keeps the old
+// certificates. It must not be called concurrently.
+func (c *Certificates) Refresh() {
+	if c.files.fingerprint() == c.fingerprint {
+		return
+	}
+	if err := c.reload(); err != nil {
+		c.logger.Error("cannot load the new certificates, keeping the old ones", "err", err)
+		return
+	}
+	c.logger.Info("certificates reloaded")
+}
+
+func (c *Certificates) reload() error {
 	fingerprint := c.files.fingerprint()
 	config, err := c.files.config()
 	if err == nil {
-		c.config, c.fingerprint, c.lastCheck = config, fingerprint, time.Now()
+		c.config.Store(config)
+		c.fingerprint = fingerprint
 	}
 	if err == nil && c.files.trustsUnmarked() {
 		c.logger.Warn("trusting certificates that are not marked as trusted, unlike Java: add them with keytool -importcert",

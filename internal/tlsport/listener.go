@@ -3,6 +3,7 @@ package tlsport
 import (
 	"crypto/tls"
 	"errors"
+	"fmt"
 	"net"
 	"sync"
 	"sync/atomic"
@@ -53,9 +54,11 @@ func (c *conn) detect() (net.Conn, error) {
 		case first[0] == recordTypeHandshake:
 			inner = tls.Server(inner, c.listener.Config)
 		case !c.listener.AllowPlain(c.RemoteAddr()):
-			// Explain the failure to HTTP/1 clients.
-			_, _ = c.Conn.Write([]byte("HTTP/1.0 400 Bad Request\r\nContent-Type: text/plain\r\nConnection: close\r\n\r\n" +
-				"This port requires TLS: use https://\n"))
+			// Explain the failure to HTTP/1 clients. They need the length, because closing with an
+			// unread request resets the connection.
+			const reason = "This port requires TLS: use https://\n"
+			_, _ = fmt.Fprintf(c.Conn, "HTTP/1.0 400 Bad Request\r\nContent-Type: text/plain\r\nContent-Length: %d\r\n\r\n%s",
+				len(reason), reason)
 			c.err = ErrPlaintext
 			return
 		}

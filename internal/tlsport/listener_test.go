@@ -26,7 +26,7 @@ var quiet = slog.New(slog.DiscardHandler)
 // echo starts an echo server with the given certificates, and returns its address.
 func echo(t *testing.T, f Files, plain bool) string {
 	t.Helper()
-	config, err := Load(f, quiet)
+	certificates, err := Load(f, quiet)
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -34,7 +34,7 @@ func echo(t *testing.T, f Files, plain bool) string {
 	if err != nil {
 		t.Fatal(err)
 	}
-	l := &Listener{Listener: inner, Config: config, AllowPlain: func(net.Addr) bool { return plain }}
+	l := &Listener{Listener: inner, Config: certificates.Config(), AllowPlain: func(net.Addr) bool { return plain }}
 	done := make(chan struct{})
 	go func() {
 		defer close(done)
@@ -139,21 +139,15 @@ func TestReload(t *testing.T) {
 	ca := tlsporttest.NewAuthority(t, dir)
 	f := Files{}
 	f.Cert, f.Key = ca.IssueFiles(t, dir, "first")
-	c := &reloader{files: f, logger: quiet}
-	if err := c.reload(); err != nil {
+	c, err := Load(f, quiet)
+	if err != nil {
 		t.Fatal(err)
 	}
-	now := time.Now()
 	name := func() string {
-		t.Helper()
-		now = now.Add(reloadInterval)
-		leaf := c.current(now).Certificates[0].Leaf
-		return leaf.Subject.CommonName
+		c.Refresh()
+		return c.config.Load().Certificates[0].Leaf.Subject.CommonName
 	}
 	ca.IssueFiles(t, dir, "second")
-	if got := c.current(now).Certificates[0].Leaf.Subject.CommonName; got != "first" {
-		t.Errorf("reloaded too early: %s", got)
-	}
 	if got := name(); got != "second" {
 		t.Error(got)
 	}

@@ -228,9 +228,10 @@ func TestOverviewWarnings(t *testing.T) {
 	// States that take long to bring about.
 	texts := p.eval(`import('./console/alerts.js').then(async m => m.alertsOf({
 		...await m.loadAlerts(), pausedRollouts: { count: 1, configs: [{ tenant: '', group: 'G', dataId: 'a' }] },
-		nodeConditions: [{ node: 'a:1', kind: 'database-restoring' }, { node: 'b:1', kind: 'database-restoring' }, { node: 'b:1', kind: 'memory', since: 0 }],
+		nodeConditions: [{ node: 'a:1', kind: 'database-restoring' }, { node: 'b:1', kind: 'database-restoring' }, { node: 'b:1', kind: 'memory', since: 0 },
+			...[['a:1', '2000'], ['b:1', '2999'], ['c:1', '2999']].map(([node, expires]) => ({ node, kind: 'certificate', expires }))],
 	}).map(alert => alert.text).join())`).(string)
-	for _, want := range []string{"The database is being restored", "b:1 has been overloaded since", "Paused rollouts: 1"} {
+	for _, want := range []string{"The database is being restored", "b:1 has been overloaded since", "Paused rollouts: 1", "of a:1 expired on", "of b:1, c:1 expires on"} {
 		if strings.Count(texts, want) != 1 {
 			t.Errorf("the alerts are %q, want %q once", texts, want)
 		}

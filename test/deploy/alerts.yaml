@@ -11,6 +11,8 @@ tests:
       - {series: 'nactor_memory_admission_limit_bytes{job="nactor", instance="a"}', values: 0x120}
       - {series: 'nactor_overload_wait_seconds_total{job="nactor", instance="a"}', values: 0x50 9000x69}
       - {series: 'nactor_overload_rejected_total{job="nactor", instance="a", resource="cpu"}', values: 0x50 9000x69}
+      - {series: 'nactor_certificate_expiry_timestamp_seconds{job="nactor", instance="a"}', values: 1296000x120} # 15 days
+      - {series: 'nactor_certificate_expiry_timestamp_seconds{job="nactor", instance="b"}', values: 1123200x120}
       - {series: 'up{job="nactor", instance="b"}', values: 0x120}
       - {series: 'http_server_requests_seconds_count{job="nactor", instance="b", status="503", uri="/v1/cs/configs"}', values: 0+600x120}
       - {series: 'nacos_monitor{job="nactor", instance="b", module="naming", name="ipCount"}', values: 50x120}
@@ -31,7 +33,7 @@ tests:
     promql_expr_test:
       - expr: count(ALERTS{instance!="a"})
         eval_time: 1h
-        exp_samples: [{value: 15}]
+        exp_samples: [{value: 16}]
       - expr: ALERTS{instance="a"}
         eval_time: 1h
         exp_samples: []

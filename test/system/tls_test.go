@@ -49,6 +49,13 @@ func TestTLS(t *testing.T) {
 			t.Errorf("%s: %d %v", url, code, err)
 		}
 	}
+	if out, err := nactor(t, "members", "--server", remoteAddr); err == nil || !strings.Contains(out, "use https://"+remoteAddr) {
+		t.Errorf("a command without TLS: %v %s", err, out)
+	}
+	// The test's certificates last an hour.
+	if out, _ := nactor(t, "doctor", "--server", s.Addr); !strings.Contains(out, " expires on ") {
+		t.Errorf("doctor misses the expiry: %s", out)
+	}
 	ca.IssueFiles(t, dir, "second")
 	proctest.Eventually(t, proctest.Timeout, "the new certificate", func() bool {
 		_, name, _ := get("https://" + s.Addr)

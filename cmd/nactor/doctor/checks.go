@@ -9,6 +9,7 @@ import (
 	"time"
 
 	"nactor/internal/migrate/distro/handover"
+	"nactor/internal/nacosclient"
 	"nactor/internal/naming/switchover"
 	"nactor/internal/nodestate"
 )
@@ -40,8 +41,8 @@ const lowFileLimit = 10_000
 // runChecks evaluates the collected state of a cluster. One of the members may be a load balancer.
 func runChecks(all []member) (out []Finding) {
 	checks := []func([]member) []Finding{
-		checkMembers, checkViews, checkLinks, checkPorts, checkClocks, checkReleases, checkSettings, checkLimits, checkBalance,
-		checkMemory, checkFailover, checkOverloads, checkWebhooks, checkAuth, checkUnsupported,
+		checkMembers, checkViews, checkLinks, checkPorts, checkCertificates, checkClocks, checkReleases, checkSettings, checkLimits,
+		checkBalance, checkMemory, checkFailover, checkOverloads, checkWebhooks, checkAuth, checkUnsupported,
 	}
 	for _, check := range checks {
 		out = append(out, check(all)...)
@@ -60,6 +61,8 @@ func checkMembers(all []member) (out []Finding) {
 			out = append(out, finding("members", Wrong, m.address+" is "+string(m.state),
 				"start it. If it is permanently lost and the others have a quorum, run nactor members remove "+m.address+
 					", delete it from the member lists, and restart the other nodes one by one"))
+		case nacosclient.IsTLS(m.unreachable):
+			out = append(out, finding("certificate", Wrong, m.unreachable.Error(), "see docs/authentication.md#tls"))
 		case m.unreachable != nil:
 			out = append(out, finding("members", Wrong,
 				fmt.Sprintf("%s is up for the other nodes but unreachable from this machine: %v", m.address, m.unreachable),

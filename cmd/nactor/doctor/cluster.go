@@ -43,6 +43,7 @@ type member struct {
 	peerStates  map[string]nodestate.State
 	release     string // the Nactor version; empty if not reported
 	metrics     map[string]float64
+	expiry      time.Time // of its first certificate to expire; zero without TLS
 	serverState
 }
 
@@ -68,7 +69,9 @@ type serverState struct {
 func Cluster(ctx context.Context, server string, o nacosclient.Options) []Finding {
 	o.Timeout = requestTimeout
 	first := probe(ctx, server, o)
-	if first.unreachable != nil {
+	if nacosclient.IsTLS(first.unreachable) {
+		return []Finding{finding("certificate", Wrong, first.unreachable.Error(), "see docs/authentication.md#tls")}
+	} else if first.unreachable != nil {
 		return []Finding{finding("server", Wrong, first.unreachable.Error(), "start it, or specify another server with --server host:port")}
 	}
 	if first.DefaultPassword == "" && first.hasState { // Nacos, or an earlier release
@@ -89,7 +92,7 @@ func checkNodes(ctx context.Context, first member, o nacosclient.Options) []Find
 		wg.Go(func() {
 			all[i] = first
 			if n.Address != first.address {
-				all[i] = probe(ctx, nodeURL(ctx, n.Address), o)
+				all[i] = probe(ctx, nacosclient.NodeURL(ctx, n.Address), o)
 			}
 			all[i].listed, all[i].version, all[i].state, all[i].problem = true, n.ExtendInfo.Version, n.State, n.ExtendInfo.Problem
 		})
@@ -97,7 +100,7 @@ func checkNodes(ctx context.Context, first member, o nacosclient.Options) []Find
 	wg.Wait()
 	if !slices.ContainsFunc(all, func(m member) bool { return m.address == first.address }) {
 		// A load balancer: the node behind it is already listed.
-		all = append(all, member{address: first.address, grpcErr: first.grpcErr, serverState: first.serverState})
+		all = append(all, member{address: first.address, grpcErr: first.grpcErr, expiry: first.expiry, serverState: first.serverState})
 	}
 	return runChecks(all)
 }
@@ -122,6 +125,10 @@ func probe(ctx context.Context, server string, o nacosclient.Options) member {
 	}
 	if body, err := c.Metrics(ctx); err == nil {
 		m.metrics, m.release = parseMetrics(string(body))
+	}
+	m.expiry = servedExpiry(ctx, server)
+	if at := time.Unix(int64(m.metrics[expiryMetric]), 0); m.metrics[expiryMetric] > 0 && (m.expiry.IsZero() || at.Before(m.expiry)) {
+		m.expiry = at
 	}
 	if m.AuthEnabled == "true" && m.TokenValid == "false" {
 		m.denied = true // asking would leave a denial in the audit log

@@ -1,25 +1,41 @@
 package doctor
 
 import (
-	"net"
-	"net/http"
+	"fmt"
 	"net/http/httptest"
+	"strings"
 	"testing"
+	"time"
 
-	"nactor/internal/tlsport"
+	"nactor/internal/nacosclient"
 )
 
-func TestNodeURL(t *testing.T) {
-	certified := httptest.NewTLSServer(nil)
-	certified.Close() // only its certificate is needed
-	for scheme, allowPlain := range map[string]bool{"http://": true, "https://": false} {
-		node := httptest.NewUnstartedServer(http.HandlerFunc(func(http.ResponseWriter, *http.Request) {}))
-		node.Listener = &tlsport.Listener{Listener: node.Listener, Config: certified.TLS, AllowPlain: func(net.Addr) bool { return allowPlain }}
-		node.Start()
-		t.Cleanup(node.Close)
-		address := node.Listener.Addr().String()
-		if got := nodeURL(t.Context(), address); got != scheme+address {
-			t.Errorf("with plaintext allowed: %t, nodeURL = %s, want %s", allowPlain, got, scheme+address)
+func TestCertificates(t *testing.T) {
+	const day = 24 * time.Hour
+	for want, left := range map[string][]time.Duration{
+		"":                          {},
+		"ok no certificate expires": {90 * day, 15 * day},
+		"note the certificate of 10.0.0.2:8848 expires":  {90 * day, 13 * day},
+		"wrong the certificate of 10.0.0.1:8848 expired": {-time.Minute, 90 * day},
+	} {
+		all := healthy(3)
+		for i, d := range left {
+			all[i].expiry = time.Now().Add(d)
+		}
+		got := checkCertificates(all)
+		if len(got) != min(len(left), 1) || len(got) > 0 && !strings.HasPrefix(fmt.Sprint(got[0].Level, " ", got[0].Found), want) {
+			t.Errorf("with %v left: %+v, want %q", left, got, want)
+		}
+	}
+}
+
+func TestTLSServerIsNotCalledDead(t *testing.T) {
+	server := httptest.NewTLSServer(nil)
+	defer server.Close()
+	for address, want := range map[string]string{server.URL: "SSL_CERT_FILE", server.Listener.Addr().String(): "use " + server.URL} {
+		got := Cluster(t.Context(), address, nacosclient.Options{})
+		if len(got) != 1 || !strings.Contains(got[0].Found, want) || strings.Contains(got[0].Advice, "start it") {
+			t.Errorf("%s: %+v, want %q", address, got, want)
 		}
 	}
 }

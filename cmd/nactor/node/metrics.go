@@ -29,6 +29,10 @@ func (n *Node) metrics() *prometheus.Registry {
 	)
 	r.counter("nactor_log_lines_dropped_total", "Log lines, including those of the audit log, lost because a file was too slow.",
 		func() float64 { return float64(n.logs.Dropped()) })
+	if len(n.ports.certificates) > 0 {
+		r.gauge("nactor_certificate_expiry_timestamp_seconds", "When the first of the TLS certificates that this node serves expires.",
+			func() float64 { return float64(n.ports.expiry().Unix()) })
+	}
 	n.storeMetrics(r)
 	n.registryMetrics(r)
 	n.clientMetrics(r)

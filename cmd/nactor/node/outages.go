@@ -3,11 +3,13 @@ package node
 import (
 	"context"
 	"path/filepath"
+	"time"
 
 	"nactor/cluster"
 	"nactor/http/backend"
 	"nactor/internal/admission"
 	"nactor/internal/outage"
+	"nactor/internal/tlsport"
 )
 
 // buildOutages connects the tracker to the replica, before that has any service.
@@ -36,6 +38,9 @@ func (n *Node) trackOutages(context.Context) error {
 func (n *Node) conditions() (list []outage.Condition) {
 	for _, e := range n.admission.Status().Episodes {
 		list = append(list, outage.Condition{Node: n.directory.Addr, Kind: e.Resource.String(), Since: e.Since})
+	}
+	if at := n.ports.expiry(); !at.IsZero() && time.Until(at) < tlsport.ExpiryWarning {
+		list = append(list, outage.Condition{Node: n.directory.Addr, Kind: "certificate", Expires: at})
 	}
 	switch n.databaseProgress() {
 	case cluster.DatabaseRestoring:

@@ -3,7 +3,6 @@ package node
 import (
 	"cmp"
 	"context"
-	"crypto/tls"
 	"fmt"
 	"net"
 	"net/netip"
@@ -23,6 +22,18 @@ type ports struct {
 	http    net.Listener
 	console net.Listener // nil without a console port
 	grpc    net.Listener // nil when running as 1.x
+
+	certificates []*tlsport.Certificates // of those with TLS
+}
+
+// expiry returns when the first of the certificates expires, or the zero time without TLS.
+func (p *ports) expiry() (first time.Time) {
+	for _, c := range p.certificates {
+		if at := c.Expiry(); first.IsZero() || at.Before(first) {
+			first = at
+		}
+	}
+	return first
 }
 
 // close may be called more than once, and after the servers have closed the listeners.
@@ -47,19 +58,21 @@ func (p *ports) bindAddr() netip.Addr {
 
 // listen binds a client port. Its errors name the setting to change.
 func (n *Node) listen(purpose, setting string, port int, t settings.TLS) (net.Listener, error) {
-	var tlsConfig *tls.Config
+	var certificates *tlsport.Certificates
 	if t.Enabled {
 		var err error
-		if tlsConfig, err = tlsport.Load(t.Files, n.logs.Main); err != nil {
+		if certificates, err = tlsport.Load(t.Files, n.logs.Main); err != nil {
 			return nil, &SettingsError{fmt.Errorf("TLS for %s: %w", purpose, err)}
 		}
 	}
 	ln, err := n.bind(purpose, setting, port)
-	if err != nil || tlsConfig == nil {
+	if err != nil || !t.Enabled {
 		return ln, err
 	}
+	n.background(every(tlsport.ReloadInterval, certificates.Refresh))
+	n.ports.certificates = append(n.ports.certificates, certificates)
 	allowPlain := func(from net.Addr) bool { return t.AllowPlain || t.AllowLocalPlain && n.isLocal(from) }
-	return &tlsport.Listener{Listener: ln, Config: tlsConfig, AllowPlain: allowPlain}, nil
+	return &tlsport.Listener{Listener: ln, Config: certificates.Config(), AllowPlain: allowPlain}, nil
 }
 
 // openProbePort opens the console port for health probes. Nobody has asked for it, so the node

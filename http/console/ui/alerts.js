@@ -31,8 +31,18 @@ function conditionAlerts(conditions) {
   return [
     has('database-restoring') && t('The database is being restored. Nodes serve their copy of it, and may reject changes.'),
     has('database-vanished') && t('Many configurations have vanished from the database. Nodes still serve them; run nactor doctor.'),
-    ...conditions.filter(c => !c.kind.startsWith('database-')).map(conditionText),
+    ...conditions.filter(c => !c.kind.startsWith('database-') && c.kind !== 'certificate').map(conditionText),
   ].filter(Boolean).map(text => ({ kind: 'bad', text, to: link('timeline', { kind: 'node,upgrade' }) }))
+}
+
+// certificateAlerts has one alert for the nodes that share a certificate.
+function certificateAlerts(conditions) {
+  const all = conditions.filter(c => c.kind === 'certificate')
+  return [...new Set(all.map(c => c.expires))].map(at => {
+    const values = { nodes: all.filter(c => c.expires === at).map(c => c.node).join(', '), time: time(at) }
+    return new Date(at) > Date.now() ? { kind: 'warn', text: t('The TLS certificate of {nodes} expires on {time}. Replace its files; no restart is needed.', values) }
+      : { kind: 'bad', text: t('The TLS certificate of {nodes} expired on {time}. Replace its files; no restart is needed.', values) }
+  })
 }
 
 const named = (page, namespace, group, name) => ({
@@ -54,6 +64,7 @@ export function alertsOf({ services, serviceCount, withoutHealthyCount, withoutC
     ...unavailable.map(n => ({ kind: 'bad', text: t('{node} is unavailable: {state}', { node: n.address, state: n.state }), to: link('nodes') })),
     ...withProblem.map(n => ({ kind: n.state === 'UP' ? 'warn' : 'bad', text: translateMessage(n.extendInfo.problem), to: link('nodes') })),
     ...conditionAlerts(nodeConditions),
+    ...certificateAlerts(nodeConditions),
     ...waiting(pausedRollouts, t('Paused rollouts: {n}', { n: number(pausedRollouts.count) })),
     ...withoutConsumersCount ? [{ kind: 'warn', text: t('Services with no available instances: {n}', { n: number(withoutConsumersCount) }), names: names(down), to: all(down, 'none') }] : [],
     ...serviceCount > withoutHealthyCount ? [{ kind: 'warn', text: t('Services with unhealthy instances: {n}', { n: number(serviceCount - withoutHealthyCount) }), names: names(degraded), to: all(degraded, 'unhealthy') }] : [],

@@ -741,6 +741,8 @@ export default {
   'Your version': '您的版本',
   'ZIP file': '压缩包',
   '{delivered} of {n} canaries have the change.': '{n} 个金丝雀客户端中有 {delivered} 个已收到变更。',
+  'The TLS certificate of {nodes} expired on {time}. Replace its files; no restart is needed.': '{nodes} 的 TLS 证书已于 {time} 过期。请替换证书文件，无需重启。',
+  'The TLS certificate of {nodes} expires on {time}. Replace its files; no restart is needed.': '{nodes} 的 TLS 证书将于 {time} 过期。请替换证书文件，无需重启。',
   '{node} has been overloaded since {time}: memory is short.': '{node} 自 {time} 起过载：内存不足。',
   '{node} has been overloaded since {time}: requests have to wait.': '{node} 自 {time} 起过载：请求需要排队。',
   '{node} is unavailable: {state}': '{node} 不可用：{state}',

@@ -102,6 +102,9 @@ func (d *debugCollector) addCluster(server string, local bool) error {
 	var wg sync.WaitGroup
 	for name, address := range d.nodes(entry, local) {
 		wg.Go(func() {
+			if address != entry.Address && !strings.HasPrefix(address, "https://") {
+				address = api.NodeURL(d.ctx, address)
+			}
 			c := cli.NewClientWith(address, api.Options{Timeout: debugTimeout + d.cpu, Token: token})
 			defer c.Close()
 			d.addNode(c, "nodes/"+name)

@@ -34,10 +34,10 @@ func DoctorCommand() *cobra.Command {
 suggests a fix for each problem. It changes nothing.
 
 It checks for misspelled or ignored settings, low disk space, closed ports, clock
-skew, resource limits, overload, nodes that disagree, default passwords and keys,
-and features that work only in Nacos. It shows how many more clients each node has
-memory for. On Linux it uses the flags and environment that the running server was
-started with.
+skew, expiring certificates, resource limits, overload, nodes that disagree, default
+passwords and keys, and features that work only in Nacos. It shows how many more
+clients each node has memory for. On Linux it uses the flags and environment that
+the running server was started with.
 
 Exits with 1 if any finding has the level "wrong", as when no server is running, and
 with 0 otherwise.`,
@@ -159,7 +159,7 @@ func runningPeers(ctx context.Context, cfg *settings.Config) (running []string) 
 		if p == (settings.Peer{Host: cfg.IP, Port: cfg.Port}) {
 			continue
 		}
-		if state, err := cli.NewClient(p.String()).State(ctx); err == nil && !switchover.Is1X(state.Version) {
+		if state, err := cli.NewClient(api.NodeURL(ctx, p.String())).State(ctx); err == nil && !switchover.Is1X(state.Version) {
 			running = append(running, p.String())
 		}
 	}

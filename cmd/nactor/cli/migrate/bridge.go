@@ -184,7 +184,7 @@ func bridgeStatus(ctx context.Context, server *cli.Target) (admin.BridgeStatus, 
 		return nil, err
 	}
 	if status, err := body.Decode(); err == nil && status.Leader != "" {
-		if fromLeader, err := cli.NewClient(status.Leader).BridgeStatus(ctx); err == nil {
+		if fromLeader, err := cli.NewClient(api.NodeURL(ctx, status.Leader)).BridgeStatus(ctx); err == nil {
 			return fromLeader, nil
 		}
 	}
