@@ -87,6 +87,8 @@ func environ(t *testing.T, statefulSet any, secrets map[string]string) (variable
 		value, ok := field(variable, "value").(string)
 		if ref := field(variable, "valueFrom.secretKeyRef"); ref != nil {
 			value, ok = secrets[field(ref, "name").(string)+"/"+field(ref, "key").(string)]
+		} else if field(variable, "valueFrom") != nil {
+			continue // the pod's name and the ConfigMap; test/deploy runs them
 		}
 		if !ok {
 			t.Fatalf("%v has no value", variable)

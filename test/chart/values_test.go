@@ -3,6 +3,7 @@ package chart
 import (
 	"encoding/base64"
 	"fmt"
+	"reflect"
 	"slices"
 	"strings"
 	"testing"
@@ -52,13 +53,19 @@ func TestStandalone(t *testing.T) {
 func TestCluster(t *testing.T) {
 	all := render(t, "a", "replicas=2,clusterKey.existingSecret=keys,clusterKey.key=nodes")
 	variables := environ(t, all["StatefulSet a-nactor"], secrets)
-	for _, want := range []string{"NACTOR_CLUSTER_KEY=key", "NACOS_SERVERS=a-nactor-0.a-nactor-nodes:8848 a-nactor-1.a-nactor-nodes:8848"} {
+	for _, want := range []string{"NACTOR_CLUSTER_KEY=key", "NACTOR_CLUSTER_JOIN=a-nactor-nodes:8848"} {
 		if !slices.Contains(variables, want) {
 			t.Errorf("%q lacks %s", variables, want)
 		}
 	}
 	expect(t, all["StatefulSet a-nactor"], map[string]string{"spec.replicas": "2", "spec.serviceName": "a-nactor-nodes"})
 	expect(t, all["Service a-nactor-nodes"], map[string]string{"spec.selector.app": "a-nactor"})
+	expect(t, all["Service a-nactor"], map[string]string{"spec.ports.1.name": "grpc", "spec.ports.1.appProtocol": "tcp"})
+	expect(t, all["ConfigMap a-nactor-nodes"], map[string]string{"data.replicas": "2"})
+	scaled := render(t, "a", "replicas=5,clusterKey.existingSecret=keys,clusterKey.key=nodes")
+	if !reflect.DeepEqual(field(scaled["StatefulSet a-nactor"], "spec.template"), field(all["StatefulSet a-nactor"], "spec.template")) {
+		t.Error("scaling changes the pod template, which restarts the pods")
+	}
 	for name := range all {
 		if strings.HasPrefix(name, "Secret ") {
 			t.Errorf("the chart renders the %s", name)
@@ -119,7 +126,7 @@ func TestServiceMonitor(t *testing.T) {
 
 func TestValuesThatArePassedOn(t *testing.T) {
 	cfg, statefulSet := load(t, "image.repository=team/nactor,image.tag=next,imagePullSecrets[0].name=pull",
-		"persistence.size=1Gi,persistence.storageClass=fast,nodeSelector.disk=ssd,tolerations[0].key=infra",
+		"persistence.size=1Gi,persistence.storageClass=fast,nodeSelector.disk=ssd,tolerations[0].key=infra,podSecurityContext.fsGroup=7",
 		"extraEnv[0].name=NACOS_FUNCTION_MODE,extraEnv[0].value=naming",
 		"extraVolumes[0].name=ca,extraVolumeMounts[0].name=ca,extraVolumeMounts[0].mountPath=/ca")
 	if cfg.Functions != "naming" {
@@ -130,6 +137,8 @@ func TestValuesThatArePassedOn(t *testing.T) {
 		container + "volumeMounts.2.mountPath": "/ca",
 		pod + "volumes.1.name":                 "ca",
 		pod + "imagePullSecrets.0.name":        "pull",
+		container + "volumeMounts.1.name":      "logs", // they could fill so small a volume
+		pod + "securityContext":                "map[fsGroup:7 runAsNonRoot:true seccompProfile:map[type:RuntimeDefault]]",
 		pod + "nodeSelector.disk":              "ssd",
 		pod + "tolerations.0.key":              "infra",
 

@@ -57,11 +57,12 @@ stop swapped
 
 # cluster FILE: starts the nodes of a file, on the volumes of the previous start if there was one.
 cluster() {
-    local lines names=() dns=() i mount volumes
+    local lines names=() dns=() i name mount volumes
     mapfile -t lines < <(/usr/bin/python3 test/deploy/nodes.py "$1")
     for i in 1 2 3; do
         eval "set -- ${lines[i - 1]}"
-        names+=("$1") dns+=("--add-host=$2:10.0.0.$i")
+        names+=("$1")
+        for name in $2; do dns+=("--add-host=$name:10.0.0.$i"); done
     done
     for i in 1 2 3; do
         eval "set -- ${lines[i - 1]}"

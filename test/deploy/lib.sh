@@ -50,11 +50,16 @@ eventually() {
     done
 }
 
-# hosts: creates the network namespaces host1 to host3 at 10.0.0.1 to 10.0.0.3. This one is 10.0.0.254.
-hosts() {
-    ip link add lan type bridge
+# lan: creates the bridge lan, on which this network namespace is 10.0.0.254.
+lan() {
+    ip link add lan address 02:00:00:00:00:01 type bridge
     ip addr add 10.0.0.254/24 dev lan
     ip link set lan up
+}
+
+# hosts: creates the network namespaces host1 to host3 on it, at 10.0.0.1 to 10.0.0.3.
+hosts() {
+    lan
     for i in 1 2 3; do
         ip netns add "host$i"
         ip link add "veth$i" master lan up type veth peer name eth0 netns "host$i"
@@ -62,6 +67,12 @@ hosts() {
         ip -n "host$i" link set eth0 up
         ip -n "host$i" link set lo up
     done
+}
+
+# rejects TEXT COMMAND...: the command fails, and prints the text.
+rejects() {
+    if "${@:2}" >"$work/rejected.out" 2>&1; then fail "succeeded: ${*:2}"; fi
+    grep -q -e "$1" "$work/rejected.out"
 }
 
 request() { curl -sSf --noproxy '*' --max-time 60 "$@"; }

@@ -1,6 +1,6 @@
 """Prints each node of a compose file or Kubernetes manifest as a line of shell arguments.
 
-A line has the node's name, its DNS name, the owner and mode of a new volume ("-" if they are the
+A line has the node's name, its DNS names, the owner and mode of a new volume ("-" if they are the
 image's), the mount points, the HTTP probes, and the options of podman run.
 """
 import os
@@ -32,8 +32,6 @@ def kubernetes(path):
         options += ["--read-only", "--read-only-tmpfs=false"]
     if not security["allowPrivilegeEscalation"]:
         options.append("--security-opt=no-new-privileges")
-    # A secret comes from this process's environment.
-    options += [f"--env={e['name']}={e.get('value') or os.environ[e['name']]}" for e in container["env"]]
     # The kubelet describes each service in variables, which look like settings if it is named nactor.
     options += ["--env=NACTOR_SERVICE_HOST=10.0.0.100", "--env=NACTOR_PORT=tcp://10.0.0.100:8848"] * pod.get("enableServiceLinks", True)
     ports = {p["name"]: p["containerPort"] for p in container["ports"]}
@@ -42,8 +40,11 @@ def kubernetes(path):
     mounts = " ".join(m["mountPath"] for m in container["volumeMounts"])
     for i in range(stateful["spec"]["replicas"]):
         name = f"{stateful['metadata']['name']}-{i}"
-        dns = f"{name}.{stateful['spec']['serviceName']}"
-        yield name, dns, f"0:{security['fsGroup']} 2775", mounts, probes, "--hostname=" + name, *options, container["image"]
+        dns = "{0}.{1} {1}".format(name, stateful["spec"]["serviceName"])
+        # A secret comes from this process's environment.
+        given = os.environ | {"STATEFULSET_POD": name, "NACTOR_CLUSTER_BOOTSTRAP_EXPECT": str(stateful["spec"]["replicas"])}
+        env = [f"--env={e['name']}={e.get('value') or given[e['name']]}".replace("$(STATEFULSET_POD)", name) for e in container["env"]]
+        yield name, dns, f"0:{security['fsGroup']} 2775", mounts, probes, "--hostname=" + name, *options, *env, container["image"]
 
 
 for node in (compose if sys.argv[1].endswith("compose.yaml") else kubernetes)(sys.argv[1]):

@@ -7,8 +7,11 @@ imagePullSecrets: []
 
 # cluster or standalone. It cannot be changed later.
 mode: cluster
-# Nodes of a cluster. Scale in by one at a time, so that the restarts keep a quorum.
+# Nodes of a cluster. Scaling restarts no other pod. Scaling in must keep more than half of them.
 replicas: 3
+# An upgrade that would lose the quorum is refused. The number of a revision, as in that error, lets
+# this one revision through; true lets all through.
+skipQuorumCheck: false
 
 # The chart creates no Secret, and reads none.
 clusterKey:
@@ -32,6 +35,7 @@ database:
   existingSecret: "" # its keys are username and password
 
 # Each node's volume, also with a database. Kubernetes does not let an upgrade change these.
+# From 5Gi it also keeps the logs, which otherwise end with the pod.
 persistence:
   size: 10Gi
   storageClass: "" # empty: the default class
@@ -46,6 +50,8 @@ serviceMonitor:
 resources:
   requests: {cpu: 500m, memory: 256Mi}
   limits: {memory: 1Gi}
+# Empty: user, group and fsGroup 10001. OpenShift assigns its own: set {runAsNonRoot: true}.
+podSecurityContext: {}
 nodeSelector: {}
 tolerations: []
 

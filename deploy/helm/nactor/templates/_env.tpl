@@ -10,9 +10,17 @@
 - {name: EMBEDDED_STORAGE, value: embedded}
 {{- end }}
 {{- if eq .Values.mode "cluster" }}
-- {name: PREFER_HOST_MODE, value: hostname}
-- name: NACOS_SERVERS
-  value: {{ include "nactor.members" . }}
+{{- /* Nothing here depends on replicas, so scaling restarts no pod. Nodes have these names in their stored data. */}}
+- name: STATEFULSET_POD
+  valueFrom:
+    fieldRef: {fieldPath: metadata.name}
+- {name: NACOS_INETUTILS_IP_ADDRESS, value: "$(STATEFULSET_POD).{{ include "nactor.name" . }}-nodes"}
+- {name: NACTOR_CLUSTER_JOIN, value: "{{ include "nactor.name" . }}-nodes:8848"}
+- {name: NACTOR_CLUSTER_MIN_VOTERS, value: "3"}
+{{- /* Optional, because a rollback may delete the ConfigMap. Without it, a pod only joins. */}}
+- name: NACTOR_CLUSTER_BOOTSTRAP_EXPECT
+  valueFrom:
+    configMapKeyRef: {name: {{ include "nactor.name" . }}-nodes, key: replicas, optional: true}
 {{ include "nactor.fromSecret" (list "NACTOR_CLUSTER_KEY" (include "nactor.clusterKeySecret" .) .Values.clusterKey.key) }}
 {{- end }}
 {{- with .Values.auth.existingSecret }}

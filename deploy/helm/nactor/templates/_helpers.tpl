@@ -17,10 +17,9 @@ app.kubernetes.io/instance: {{ .Release.Name | quote }}
 {{ .Values.clusterKey.existingSecret | default (include "nactor.name" .) }}
 {{- end }}
 
-{{/* The member list. Nodes are known by these names in their stored data. */}}
-{{- define "nactor.members" -}}
-{{- $name := include "nactor.name" . }}
-{{- range $i := until (int .Values.replicas) }}{{ if $i }} {{ end }}{{ $name }}-{{ $i }}.{{ $name }}-nodes:8848{{ end }}
+{{/* Not empty if the data volume has 5 GB or more, so that logs cannot fill it. */}}
+{{- define "nactor.keepsLogs" -}}
+{{ regexFind "^([5-9]|[1-9][0-9]+)([.][0-9]*)?G|^[1-9][0-9.]*T" .Values.persistence.size }}
 {{- end }}
 
 {{/* The kubelet does not verify the certificate. */}}

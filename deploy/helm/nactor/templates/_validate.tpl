@@ -20,11 +20,10 @@
     {{- if and (eq .name "MODE") (ne .value $.Values.mode) }}
       {{- fail (printf "the volumes have data of mode=%s: keep that mode, or install another release and restore a backup there (docs/backup.md)" .value) }}
     {{- end }}
-    {{- if eq .name "NACOS_SERVERS" }}
-      {{- $nodes := len (splitList " " .value) }}
-      {{- if le (mul 2 $.Values.replicas) $nodes }}
-        {{- fail (printf "replicas=%v would leave %d nodes without a quorum: keep more than half of them, or install another release and restore a backup there (docs/backup.md)" $.Values.replicas $nodes) }}
-      {{- end }}
+  {{- end }}
+  {{- if and (eq $.Values.mode "cluster") (not (has (toString $.Values.skipQuorumCheck) (list "true" (toString $.Release.Revision)))) }}
+    {{- with include "nactor.quorumRisk" (list $ .) }}
+      {{- fail (printf "%s (docs/kubernetes.md). No pod was stopped. To proceed anyway, add --set skipQuorumCheck=%d" . $.Release.Revision) }}
     {{- end }}
   {{- end }}
 {{- end }}

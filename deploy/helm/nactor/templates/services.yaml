@@ -1,4 +1,5 @@
-{{- $name := include "nactor.name" . -}}
+{{- $name := include "nactor.name" . }}
+{{- $https := empty .Values.tls.existingSecret | ternary "" ", appProtocol: https" -}}
 apiVersion: v1
 kind: Service
 metadata:
@@ -8,8 +9,9 @@ metadata:
 spec:
   selector: {app: {{ $name }}}
   ports:
-    - {name: http, port: 8848}
-    - {name: grpc, port: 9848}
+    - {name: http, port: 8848{{ $https }}}
+    # A client's session is its TCP connection, so a service mesh must not proxy it as HTTP/2.
+    - {name: grpc, port: 9848, appProtocol: tcp}
 ---
 # Headless service that gives each node a DNS name. Nodes use it to find each other before they are ready.
 apiVersion: v1
@@ -24,8 +26,8 @@ spec:
   publishNotReadyAddresses: true
   selector: {app: {{ $name }}}
   ports:
-    - {name: http, port: 8848}
-    - {name: grpc, port: 9848}
+    - {name: http, port: 8848{{ $https }}}
+    - {name: grpc, port: 9848, appProtocol: tcp}
     - {name: actors, port: 9849}
     - {name: gossip, port: 9850}
     - {name: gossip-udp, port: 9850, protocol: UDP}
