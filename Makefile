@@ -231,7 +231,7 @@ packages: ## build a deb and an rpm for this machine's architecture in target/di
 packages-try: packages ## test installing, starting, upgrading and removing the deb in a namespace (needs root)
 	deploy/packaging/try-deb.sh
 
-DEPLOY ?= alerts logrotate nginx systemd container wine
+DEPLOY ?= alerts logrotate nginx checklist systemd container kubernetes wine
 .PHONY: deploy
 deploy: packages ## run the files in deploy/ and bin/ with nginx, systemd, Podman, Wine and others (needs root)
 	@status=0; for name in $(DEPLOY); do echo "-- $$name"; test/deploy/$$name.sh || status=1; done; exit $$status
