@@ -43,7 +43,7 @@ type member struct {
 	peerStates  map[string]nodestate.State
 	release     string // the Nactor version; empty if not reported
 	metrics     map[string]float64
-	expiry      time.Time // of its first certificate to expire; zero without TLS
+	served      time.Time // see [servedExpiry]
 	serverState
 }
 
@@ -100,7 +100,7 @@ func checkNodes(ctx context.Context, first member, o nacosclient.Options) []Find
 	wg.Wait()
 	if !slices.ContainsFunc(all, func(m member) bool { return m.address == first.address }) {
 		// A load balancer: the node behind it is already listed.
-		all = append(all, member{address: first.address, grpcErr: first.grpcErr, expiry: first.expiry, serverState: first.serverState})
+		all = append(all, member{address: first.address, grpcErr: first.grpcErr, served: first.served, serverState: first.serverState})
 	}
 	return runChecks(all)
 }
@@ -126,10 +126,7 @@ func probe(ctx context.Context, server string, o nacosclient.Options) member {
 	if body, err := c.Metrics(ctx); err == nil {
 		m.metrics, m.release = parseMetrics(string(body))
 	}
-	m.expiry = servedExpiry(ctx, server)
-	if at := time.Unix(int64(m.metrics[expiryMetric]), 0); m.metrics[expiryMetric] > 0 && (m.expiry.IsZero() || at.Before(m.expiry)) {
-		m.expiry = at
-	}
+	m.served = servedExpiry(ctx, server)
 	if m.AuthEnabled == "true" && m.TokenValid == "false" {
 		m.denied = true // asking would leave a denial in the audit log
 		return m

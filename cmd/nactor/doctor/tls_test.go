@@ -20,7 +20,7 @@ func TestCertificates(t *testing.T) {
 	} {
 		all := healthy(3)
 		for i, d := range left {
-			all[i].expiry = time.Now().Add(d)
+			all[i].metrics[expiryMetric] = float64(time.Now().Add(d).Unix())
 		}
 		got := checkCertificates(all)
 		if len(got) != min(len(left), 1) || len(got) > 0 && !strings.HasPrefix(fmt.Sprint(got[0].Level, " ", got[0].Found), want) {
