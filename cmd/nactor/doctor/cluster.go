@@ -99,7 +99,10 @@ func checkNodes(ctx context.Context, first member, o nacosclient.Options) []Find
 	}
 	wg.Wait()
 	if !slices.ContainsFunc(all, func(m member) bool { return m.address == first.address }) {
-		// A load balancer: the node behind it is already listed.
+		// A load balancer: the node behind it is already listed, but its certificate may have hidden it.
+		if first.served.IsZero() && !slices.ContainsFunc(all, func(m member) bool { return m.expiry().Equal(first.expiry()) }) {
+			first.served = first.expiry()
+		}
 		all = append(all, member{address: first.address, grpcErr: first.grpcErr, served: first.served, serverState: first.serverState})
 	}
 	return runChecks(all)
