@@ -14,7 +14,7 @@ git archive --prefix=released/ "$(grep -v '^#' test/update/last-release.txt):dep
 cp deploy/kubernetes/nactor.yaml test/chart/testdata/released.yaml test/deploy/kubelet.py "$work"
 install -D "$(command -v nactor)" "$work/images/next"
 ln "$work/images/next" "$work/images/$(cat VERSION)"
-install "${RELEASED:-$work/images/next}" "$work/images/latest"
+install "${RELEASED:-$work/images/next}" "$work/images/$(awk '$1 == "appVersion:" { print $2 }' "$work/released/Chart.yaml")"
 cd "$work"
 export HOME=$work KUBECONFIG=$work/kubeconfig SSL_CERT_FILE=$work/tls.crt CURL_CA_BUNDLE=$work/tls.crt NO_PROXY='*' no_proxy='*'
 echo 127.0.0.1 localhost >hosts
@@ -97,17 +97,15 @@ scene_manifest() {
 }
 
 scene_released() {
-    helm install nactor ./released --set image.tag=latest >helm.out
+    helm install nactor ./released >helm.out
     keep 3
     before=$(identities)
     step "  upgrade in place"
     rejects 'without a quorum' upgrade --set replicas=1
     upgrade
     settled 3
-    upgrade --set image.tag=next
-    settled 3
     step "  and back"
-    rollback 1
+    rollback
     settled 3
     [ "$(identities)" = "$before" ]
 }
