@@ -42,7 +42,7 @@ python3 kubelet.py >kubelet.out 2>&1 &
 
 at() { echo "nactor-$1.nactor-nodes:8848"; }
 upgrade() { helm upgrade --install nactor ./chart --reuse-values "$@" >helm.out; }
-rollback() { helm rollback nactor "$@" >helm.out; }
+rollback() { helm rollback nactor >helm.out; }
 scale() { kubectl scale statefulset/nactor --replicas="$1" >/dev/null; }
 pods() { kubectl get pod "${@/#/nactor-}" -o 'jsonpath={..uid}'; }
 identities() { kubectl get statefulset,service,pvc -o 'jsonpath={.items[*].metadata.uid} {.items[*].spec.clusterIP}'; }
