@@ -119,9 +119,6 @@ func (p *restorer) user(u *backup.User) error {
 	if !access.IsHash(u.Hash) {
 		return errdefs.Invalid("the password is not a bcrypt hash")
 	}
-	if u.Name == p.By.User {
-		p.Overwrite = false // do not lock out the caller
-	}
 	accounts := p.Access.Accounts()
 	have, found := accounts.User(u.Name)
 	switch {
@@ -130,6 +127,8 @@ func (p *restorer) user(u *backup.User) error {
 		// An import needs an administrator on each server. Their salted hashes differ even if the
 		// password is the same.
 		p.result.Note = "this administrator keeps its password here; clients that log in as it need that one"
+	case found && u.Name == p.By.User: // a new password could lock out the caller
+		p.result.Note = "you are logged in as this user, so it keeps its password; to change that, run nactor user password"
 	case found && !p.conflict("the password differs, and the roles may too"):
 		return nil
 	case isAdmin && access.MatchesHash(u.Hash, u.Name):

@@ -33,7 +33,7 @@ func TestPutUser(t *testing.T) {
 		{"the same, with an extra role", backup.User{Name: accesstest.Reader, Hash: existing.Hash, Roles: []string{"R", "W"}}, PutOptions{}, 0, backup.Updated, false, []string{"R", "W"}},
 		{"another password", backup.User{Name: accesstest.Reader, Hash: hash("p"), Roles: []string{"X"}}, PutOptions{}, 0, "", true, []string{"R", "W"}},
 		{"overwritten", backup.User{Name: accesstest.Reader, Hash: hash("p"), Roles: []string{"X"}}, PutOptions{Overwrite: true}, 0, backup.Updated, false, []string{"R", "W", "X"}},
-		{"the caller", backup.User{Name: accesstest.Admin, Hash: hash("p")}, PutOptions{Overwrite: true, By: configs.Author{User: accesstest.Admin}}, 0, "", true, []string{auth.AdminRole}},
+		{"the caller", backup.User{Name: accesstest.Admin, Hash: hash("p")}, PutOptions{Overwrite: true, By: configs.Author{User: accesstest.Admin}}, 0, "", false, []string{auth.AdminRole}},
 		{"an import adds the roles of an administrator of both servers",
 			backup.User{Name: accesstest.Admin, Hash: hash(accesstest.Admin), Roles: []string{auth.AdminRole, "X"}},
 			PutOptions{Import: true}, 0, backup.Updated, false, []string{auth.AdminRole, "X"}},
@@ -49,6 +49,9 @@ func TestPutUser(t *testing.T) {
 			}
 			if result.Outcome != c.outcome || len(result.Differs) > 0 != c.differs {
 				t.Errorf("%+v", result)
+			}
+			if u, _ := control.Accounts().User(c.opts.By.User); u.Hash == c.user.Hash {
+				t.Error("the caller's password was replaced")
 			}
 			var roles []string
 			for _, r := range control.Accounts().Tables().Roles {

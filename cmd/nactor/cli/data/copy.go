@@ -248,7 +248,11 @@ func (r *report) summarize(ctx context.Context, err error) error {
 			fmt.Fprintf(r.out, "  and %d more\n", more)
 		}
 	}
-	list("Skipped because the destination differs (use --overwrite to replace):", r.conflicts, r.moreConflicts)
+	advice := " (use --overwrite to replace)"
+	if r.putOptions.Overwrite { // earlier releases skip the caller's own account
+		advice = ""
+	}
+	list("Skipped because the destination differs"+advice+":", r.conflicts, r.moreConflicts)
 	list("Rejected by the server:", r.rejections, r.moreRejections)
 	list("Not provided by the source:", r.omitted, 0)
 	list("Note:", r.notes, 0)
