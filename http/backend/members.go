@@ -77,7 +77,9 @@ func (b *Members) Members() []http.Member {
 		if peer := dir.Java.PeerAt(addr); peer != nil {
 			add(javaMember(peer))
 		}
-		add(memberAt(addr, nodestate.Down))
+		if !dir.Removals.All().HasAddress(addr) || dir.Java.Reused(addr) { // the list is read only at the start
+			add(memberAt(addr, nodestate.Down))
+		}
 	}
 	for _, v := range dir.Raft.Peers() {
 		if ms.Find(v.ID) == nil && !dir.Removals.Has(v.ID) {
