@@ -13,6 +13,7 @@ import (
 	"fmt"
 	"io"
 	"maps"
+	"net"
 	"net/http"
 	"net/url"
 	"strings"
@@ -362,7 +363,7 @@ func (e *TransportError) Error() string {
 	if IsTLS(e) {
 		return "cannot connect to the server at " + e.Server + ": " + e.err.Error()
 	}
-	return "no response from the server at " + e.Server + ": " + e.err.Error()
+	return "no response from the server at " + e.Server + ": " + e.err.Error() + portHint(e.Server)
 }
 func (e *TransportError) Unwrap() error { return e.err }
 
@@ -386,7 +387,20 @@ func (e *StatusError) Error() string {
 	if e.explained {
 		return fmt.Sprintf("the server at %s reports: %.500s", e.Server, e.Reason)
 	}
-	return fmt.Sprintf("the server at %s returned %d %s: %.500s", e.Server, e.Status, http.StatusText(e.Status), e.Reason)
+	text := fmt.Sprintf("the server at %s returned %d %s: %.500s", e.Server, e.Status, http.StatusText(e.Status), e.Reason)
+	if strings.HasPrefix(e.Header.Get("Content-Type"), "text/html") { // probably a web server
+		text += portHint(e.Server)
+	}
+	return text
+}
+
+// portHint suggests Nacos's port for a server that was given without one, and so has that of its scheme.
+func portHint(server string) string {
+	host, _, _ := strings.Cut(server, "/")
+	if _, _, err := net.SplitHostPort(host); err == nil {
+		return ""
+	}
+	return "; the address has no port: try " + host + ":8848"
 }
 
 // reason extracts the message from an error response of Nacos.

@@ -1,6 +1,9 @@
 package nacosclient
 
-import "testing"
+import (
+	"strings"
+	"testing"
+)
 
 func TestReason(t *testing.T) {
 	for in, want := range map[string]string{
@@ -12,6 +15,15 @@ func TestReason(t *testing.T) {
 	} {
 		if got := reason([]byte(in)); got != want {
 			t.Errorf("%q: %q, want %q", in, got, want)
+		}
+	}
+}
+
+func TestPortHint(t *testing.T) {
+	for server, want := range map[string]string{"nacos": "nacos:8848", "[::1]/ctx": "[::1]:8848", "nacos:80": "", "[::1]:8848/ctx": ""} {
+		_, got, _ := strings.Cut(portHint(server), "try ")
+		if got != want {
+			t.Errorf("%s: got %q, want %q", server, got, want)
 		}
 	}
 }
