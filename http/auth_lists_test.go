@@ -44,6 +44,8 @@ func TestListsAreFiltered(t *testing.T) {
 		"/v1/console/namespaces/usage":                       `"data":[{"namespace":"","serviceCount":1,"configCount":1}]`,
 		"/v1/console/figures":                                `"services":1,"instances":1,"configurations":1,`,
 		"/v1/console/figures/cluster":                        `"services":1,"instances":1,"configurations":1,`,
+		"/v1/console/search?text=i&limit=1":                  `"more":false,"results":[{"kind":"service","namespace":"public","group":"SHOP","name":"mine"},{"kind":"config"`,
+		"/v1/console/search?text=127&limit=1":                `"more":false,"results":[{"kind":"instance","namespace":"public","group":"SHOP","name":"mine"`,
 		"/v2/console/namespace/list":                         `"configCount":1`,
 
 		search + "OTHER" + page:                                   denied,

@@ -2,6 +2,8 @@ package http
 
 import (
 	"bytes"
+	"cmp"
+	"fmt"
 	"net/url"
 	"time"
 	"unsafe"
@@ -84,6 +86,7 @@ const (
 	forwardedHeader   = "X-Forwarded-For"
 	betaIPsHeader     = "betaIps"
 	casHeader         = "casMd5"
+	casModifiedHeader = "Nactor-Cas-Modified"
 	dataKeyHeader     = "Encrypted-Data-Key"
 	missingConfigText = "config data not exist\n"
 )
@@ -273,6 +276,18 @@ func (r *request) publishParam(name string) *string {
 // casMD5 returns the MD5 that the config must have for a write to succeed, or "" for any.
 func (r *request) casMD5() string { return string(r.Request.Header.Peek(casHeader)) }
 
+// casModified returns the condition that a config and its beta release still have the modification
+// times in the header, or nil. Unlike the MD5, they also reveal a deletion or a new rollout.
+func (r *request) casModified() center.Condition {
+	want := string(r.Request.Header.Peek(casModifiedHeader))
+	if want == "" {
+		return nil
+	}
+	return func(main, beta *configs.Summary) bool {
+		return main != nil && want == fmt.Sprintf("%d,%d", main.Modified, cmp.Or(beta, &configs.Summary{}).Modified)
+	}
+}
+
 // editor returns what executes the request's changes to configs. It reads parameters.
 func (r *request) editor() center.Editor { return r.s.cfg.Configs.Editor(r.author(), r.note) }
 
@@ -284,6 +299,7 @@ func (r *request) publishConfig() error {
 	p := configs.NewPublish(r.configKey(), content, r.publishParam)
 	p.CAS, p.MayBePlain = r.casMD5(), true
 	editor := r.editor()
+	editor.While = r.casModified()
 	if r.err != nil {
 		return r.err
 	}

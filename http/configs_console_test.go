@@ -83,3 +83,21 @@ func TestNamespaceUsage(t *testing.T) {
 	r.rows([]endpointCase{{"GET", "/v1/console/namespaces/usage", "", 200, `…[{"namespace":"","serviceCount":1,"configCount":1},` +
 		`{"namespace":"dev","serviceCount":0,"configCount":1},{"namespace":"prod","serviceCount":2,"configCount":0}]`}})
 }
+
+// The modification times reveal what the MD5 does not.
+func TestCasModified(t *testing.T) {
+	r := start(t)
+	for dataID, meanwhile := range map[string][]string{"same": nil, "deleted": {"DELETE"}, "beta": {"POST", "betaIps: 10.0.0.5"}} {
+		target := "/v1/cs/configs?group=G&dataId=" + dataID
+		r.send("POST", target, "content=bad")
+		modified := r.server.cfg.Configs.Entry(configs.NewKey("", "G", dataID)).Main.Modified
+		if meanwhile != nil {
+			r.send(meanwhile[0], target, "content=canary", meanwhile[1:]...)
+		}
+		a := r.send("POST", target, "content=good", "casMd5: "+configs.MD5("bad"), fmt.Sprintf("Nactor-Cas-Modified: %d,0", modified))
+		written := r.send("GET", target, "").body == "good"
+		if written != (meanwhile == nil) || written == strings.Contains(a.body, configs.ErrStale.Error()) {
+			t.Errorf("%s: written is %t: %v", dataID, written, a)
+		}
+	}
+}

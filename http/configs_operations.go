@@ -171,7 +171,7 @@ const maxPageBytes = 32 << 20
 func (r *request) searchConfigs() error {
 	dataID, group := r.springString("dataId"), r.springString("group")
 	no, size := r.springInt("pageNo"), r.springInt("pageSize")
-	order, withStatus := r.configOrder(), r.springBool("withStatus", false)
+	order, withStatus, withContent := r.configOrder(), r.springBool("withStatus", false), r.springBool("withContent", true)
 	if r.err != nil {
 		return r.err
 	}
@@ -199,12 +199,13 @@ func (r *request) searchConfigs() error {
 	}
 	items, bytes := []item{}, 0
 	for _, f := range page {
-		c, err := r.s.cfg.Configs.ReadDecrypted(configs.Name{Key: f.Key})
-		if errors.Is(err, configs.ErrUnreadable) { // list it, so that it can be deleted
-			c, err = &configs.Config{Name: configs.Name{Key: f.Key}, Summary: *f.Summary}, nil
-		}
-		if err != nil {
-			return err
+		c := &configs.Config{Name: configs.Name{Key: f.Key}, Summary: *f.Summary}
+		if withContent {
+			if read, err := r.s.cfg.Configs.ReadDecrypted(c.Name); err == nil {
+				c = read
+			} else if !errors.Is(err, configs.ErrUnreadable) { // such a config is listed, so that it can be deleted
+				return err
+			}
 		}
 		if c == nil { // removed concurrently
 			continue

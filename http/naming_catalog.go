@@ -29,7 +29,7 @@ func (r *request) catalogInstances() error {
 	key := r.springKey()
 	cluster := r.springString("clusterName")
 	no, size := r.springInt("pageNo"), r.springInt("pageSize")
-	health := r.healthFilter()
+	health, words := r.healthFilter(), strings.Fields(strings.ToLower(r.filterParam("contains")))
 	if r.err != nil {
 		return r.err
 	}
@@ -42,12 +42,20 @@ func (r *request) catalogInstances() error {
 	}
 	var list []*naming.Instance
 	for _, in := range v.Registered() {
-		if (cluster == "" || in.Cluster == cluster) && (health == "" || !in.Healthy) {
+		if (cluster == "" || in.Cluster == cluster) && (health == "" || !in.Healthy) && hasWords(in, words) {
 			list = append(list, in)
 		}
 	}
 	r.json(wire.AppendCatalogInstances(r.begin(), "list", key, pageOf(list, no, size), len(list), r.usesV1Model()))
 	return nil
+}
+
+// hasWords reports whether each word occurs in an instance's address or in a key=value of its metadata.
+func hasWords(in *naming.Instance, words []string) bool {
+	return !slices.ContainsFunc(words, func(word string) bool {
+		inPair := func(p naming.Pair) bool { return containsLower(p.Key+"="+p.Value, word) }
+		return !containsLower(ipaddr.JoinHostPort(in.IP, in.Port), word) && !slices.ContainsFunc(in.Metadata, inPair)
+	})
 }
 
 // notInCatalog returns the error for an unknown service. Nacos 2.0.3 in 1.X mode omits the group.

@@ -130,6 +130,7 @@ func v1Rows() []row {
 		row{get, "/v1/console/figures", opListSamples},
 		row{get, "/v1/console/figures/cluster", opClusterFigures},
 		row{get, "/v1/console/namespaces/usage", opNamespaceUsage},
+		row{get, "/v1/console/search", opSearch},
 		row{get, "/v1/console/clients", opShowClients},
 		row{get, "/v1/console/client", opShowClient},
 

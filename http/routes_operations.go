@@ -139,6 +139,7 @@ var (
 	opListSamples        = op(coreArea, authenticated, (*request).listSamples)
 	opShowClients        = op(coreArea, authenticated, (*request).showClients).with(nactorOnly)
 	opShowClient         = op(coreArea, authenticated, (*request).showClient).with(nactorOnly)
+	opSearch             = op(coreArea, authenticated, (*request).search).with(nactorOnly)
 	opClusterFigures     = op(coreArea, authenticated, (*request).clusterFigures)
 	opNamespaceUsage     = op(coreArea, authenticated, (*request).listNamespaceUsage)
 	opClusterNodes       = op(coreArea, authenticated, (*request).clusterNodes).with(critical | servedIsolated)

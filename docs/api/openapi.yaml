@@ -596,6 +596,10 @@ paths:
         in: query
         description: '`unhealthy`: only the unhealthy ones.'
         schema: {type: string, enum: [unhealthy]}
+      - name: contains
+        in: query
+        description: 'Nactor only. Words that must each occur in the `ip:port` or in a `key=value` of the metadata, in any letter case.'
+        schema: {type: string}
       responses:
         '200':
           description: Success.
@@ -2477,6 +2481,10 @@ paths:
         in: query
         description: 'Nactor only. Sorts a search by `dataId`, `modified` or `author`; a leading `-` reverses the order.'
         schema: {type: string}
+      - name: withContent
+        in: query
+        description: 'Nactor only. With `false`, the results of a search have an empty `content`.'
+        schema: {type: boolean, default: true}
       - name: withStatus
         in: query
         description: 'Nactor only. Adds `lastModified`, `srcUser`, `srcIp` and `hasGrayRelease` to the results of a search.'
@@ -2535,6 +2543,8 @@ paths:
         The `betaIps` header publishes a gray release for those addresses, and `tag` one for clients with that tag.
         Omitted fields are unchanged. Content is limited to 10 MiB. With the `casMd5` header, the config is published
         only if its current content has that MD5.
+        Nactor only: with the header `Nactor-Cas-Modified: A,B`, the config must exist with the `modifyTime` A, and its beta release
+        must have the `lastModified` B, which is 0 if there is none.
 
         `import=true` publishes the configs of the archive in the form field `file` to the namespace `namespace`.
         `unrecognizedData` lists the files that cannot be imported (`itemName`, `reason`). `clone=true` copies the configs
@@ -3859,6 +3869,54 @@ paths:
                       required: [namespace, serviceCount, configCount]
                       additionalProperties: false
                 required: [code, data]
+        '500': {$ref: '#/components/responses/Refused'}
+        '503': {$ref: '#/components/responses/Unavailable'}
+  /v1/console/search:
+    get:
+      operationId: search
+      tags: [console]
+      summary: Finds the services, configs and instances that the caller may read, in all namespaces. The shortest matches come first.
+      parameters:
+      - name: text
+        in: query
+        required: true
+        description: Part of a service name, a data ID or an instance's `ip:port`, in any letter case.
+        schema: {type: string}
+        example: orders
+      - name: limit
+        in: query
+        description: The most results of each kind.
+        schema: {type: integer, default: 20, minimum: 1, maximum: 500}
+      responses:
+        '200':
+          description: Success.
+          content:
+            application/json:
+              schema:
+                type: object
+                properties:
+                  code: {type: integer}
+                  message: {type: 'null'}
+                  data:
+                    type: object
+                    properties:
+                      more: {type: boolean, description: The limit has cut off some results.}
+                      results:
+                        type: array
+                        items:
+                          type: object
+                          properties:
+                            kind: {type: string, enum: [service, config, instance]}
+                            namespace: {type: string}
+                            group: {type: string}
+                            name: {type: string, description: The service name or data ID.}
+                            address: {type: string, description: Only for an instance.}
+                          required: [kind, namespace, group, name]
+                          additionalProperties: false
+                    required: [more, results]
+                    additionalProperties: false
+                required: [code, data]
+        '400': {$ref: '#/components/responses/Invalid'}
         '500': {$ref: '#/components/responses/Refused'}
         '503': {$ref: '#/components/responses/Unavailable'}
   /v1/console/clients:

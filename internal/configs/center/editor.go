@@ -14,6 +14,9 @@ type Editor struct {
 	service *Service
 	author  configs.Author
 	note    func(audit.Action)
+
+	// While, if set, is a condition for Publish, on the config and its beta release.
+	While Condition
 }
 
 // Editor returns the editor for one request. note gets an action for each change.
@@ -31,6 +34,9 @@ func (e Editor) Publish(ctx context.Context, p *configs.Publish) error {
 	e.note(audit.PublishConfig(p))
 	if err != nil {
 		return err
+	}
+	if e.While != nil {
+		return e.service.PublishWhile(ctx, p, configs.Beta, e.While)
 	}
 	return e.service.Publish(ctx, p)
 }

@@ -1,0 +1,99 @@
+package http
+
+import (
+	"cmp"
+	"slices"
+	"strings"
+
+	"nactor/internal/auth"
+	"nactor/internal/configs"
+	"nactor/internal/errdefs"
+	"nactor/internal/naming"
+	"nactor/internal/sys/ipaddr"
+)
+
+const maxSearchLimit = 500 // results of each kind
+
+// searchResult is a service, a config, or an instance of the named service.
+type searchResult struct {
+	Kind      string `json:"kind"`
+	Namespace string `json:"namespace"`
+	Group     string `json:"group"`
+	Name      string `json:"name"`
+	Address   string `json:"address,omitempty"`
+}
+
+// compareResults puts short matches first, so that an exact one is never cut off by longer ones.
+func compareResults(a, b searchResult) int {
+	x, y := cmp.Or(a.Address, a.Name), cmp.Or(b.Address, b.Name)
+	if order := cmp.Or(cmp.Compare(len(x), len(y)), strings.Compare(x, y)); order != 0 {
+		return order
+	}
+	return cmp.Or(strings.Compare(a.Name, b.Name), strings.Compare(a.Namespace, b.Namespace), strings.Compare(a.Group, b.Group))
+}
+
+// ranking keeps the first distinct results, and one beyond its limit to show that there are more.
+type ranking struct {
+	limit int
+	list  []searchResult
+}
+
+func (k *ranking) add(found searchResult) {
+	if i, known := slices.BinarySearchFunc(k.list, found, compareResults); !known && i <= k.limit {
+		k.list = slices.Insert(k.list[:min(len(k.list), k.limit)], i, found)
+	}
+}
+
+// search finds the services, configs and instance addresses that contain a text, in any letter case.
+// It makes one pass over this node's copies, and so activates no grain.
+func (r *request) search() error {
+	text, limit := strings.ToLower(strings.TrimSpace(r.filterParam("text"))), r.intOr("limit", 20)
+	if r.err != nil {
+		return r.err
+	}
+	if text == "" || limit < 1 || limit > maxSearchLimit {
+		return errdefs.Invalid("a search needs a text, and a limit from 1 to %d", maxSearchLimit)
+	}
+	if err := r.checkConfigsReady(); err != nil { // the registry is not complete either
+		return err
+	}
+	services, dataIDs, instances := ranking{limit: limit}, ranking{limit: limit}, ranking{limit: limit}
+	if r.s.cfg.Functions != "config" {
+		r.searchRegistry(text, &services, &instances)
+	}
+	if r.s.cfg.Functions != "naming" {
+		for _, k := range r.s.cfg.Configs.Keys(func(k configs.Key) bool { return containsLower(k.DataID, text) }) {
+			if r.allowsConfig(auth.Read, k) {
+				dataIDs.add(searchResult{"config", cmp.Or(k.Namespace, naming.DefaultNamespace), k.Group, k.DataID, ""})
+			}
+		}
+	}
+	results, more := []searchResult{}, false
+	for _, k := range []ranking{services, dataIDs, instances} {
+		results, more = append(results, k.list[:min(len(k.list), limit)]...), more || len(k.list) > limit
+	}
+	return r.result(map[string]any{"results": results, "more": more})
+}
+
+func (r *request) searchRegistry(text string, services, instances *ranking) {
+	noView := &naming.View{} // removed meanwhile
+	matchName := func(k naming.Key) {
+		if containsLower(k.Name, text) {
+			services.add(searchResult{"service", k.Namespace, k.Group, k.Name, ""})
+		}
+	}
+	for k := range r.readable(slices.Values(r.s.cfg.Outages.Status().Services)) { // they may have been removed for being empty
+		matchName(k)
+	}
+	for k := range r.readable(r.s.cfg.Reader.Services("")) {
+		matchName(k)
+		for _, in := range cmp.Or(r.s.cfg.Reader.View(k), noView).Registered() {
+			if address := ipaddr.JoinHostPort(in.IP, in.Port); containsLower(address, text) {
+				instances.add(searchResult{"instance", k.Namespace, k.Group, k.Name, address})
+			}
+		}
+	}
+}
+
+// containsLower reports whether s, in lower case, contains part.
+func containsLower(s, part string) bool { return strings.Contains(strings.ToLower(s), part) }
