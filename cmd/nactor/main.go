@@ -12,6 +12,7 @@ import (
 	"nactor/cmd/nactor/cli/data"
 	"nactor/cmd/nactor/cli/inspect"
 	"nactor/cmd/nactor/cli/migrate"
+	"nactor/cmd/nactor/cli/namespace"
 	"nactor/cmd/nactor/cli/service"
 	"nactor/cmd/nactor/cli/timeline"
 	"nactor/cmd/nactor/cli/tool"
@@ -57,7 +58,8 @@ Environment variables:
 	root.CompletionOptions.HiddenDefaultCmd = true
 	addGroup(root, "Server", server.Command(server.Program{Version: version, Commit: commit, BeforeStart: migrate.SucceedJava}),
 		inspect.ReadyCommand(), inspect.PIDCommand(), inspect.DoctorCommand(), inspect.DebugCommand(versionLine()), timeline.WebhookCommand())
-	addGroup(root, "Config and Service", config.Command(), service.Command(), service.InstanceCommand(), timeline.EventsCommand())
+	addGroup(root, "Config and Service", config.Command(), service.Command(), service.InstanceCommand(), timeline.EventsCommand(),
+		namespace.Command(), namespace.SearchCommand())
 	addGroup(root, "Cluster", cluster.MembersCommand(), cluster.ActorsCommand())
 	addGroup(root, "Authentication", user.LoginCommand(), user.Command(), user.SecretCommand())
 	addGroup(root, "Backup and Recovery", data.BackupCommand(), data.RestoreCommand(), data.RecoverCommand())

@@ -57,6 +57,10 @@ func TestUsageErrors(t *testing.T) {
 		{"server -m standalone --join x:1 --home " + home, "names nodes of a cluster"},
 		{"server -m cluster -p embedded --join 127.0.0.1 --home " + home, "has no port: write 127.0.0.1:8848"},
 		{"user bogus", `unknown command "bogus" for "nactor user"`},
+		{"config lst", "did you mean nactor config list?"},
+		{"config rollout strat x --wait", "did you mean nactor config rollout start?"},
+		{"namespace create a.b", "may contain only letters"},
+		{"members --home " + home + " --server x", "either --home with a directory or --server"},
 		{"user bogus --help", `unknown command "bogus"`},
 		{"bridge bogus", `unknown command "bogus"`},
 		{"members bogus", `unknown command "bogus"`},
@@ -85,6 +89,14 @@ func TestEmptyArgument(t *testing.T) {
 		if code != exit.Usage || stdout != "" || !strings.Contains(stderr, " is empty") {
 			t.Errorf("%s: exit %d, stdout %q, stderr %q", command, code, stdout, stderr)
 		}
+	}
+}
+
+// The default server may be another one than that of the home.
+func TestHomeWithoutServer(t *testing.T) {
+	code, _, stderr := runCLI("namespace", "list", "--home", t.TempDir())
+	if code != exit.Failure || !strings.Contains(stderr, "no server is running in this home") {
+		t.Errorf("exit %d, stderr %q", code, stderr)
 	}
 }
 

@@ -13,6 +13,7 @@ import (
 	"strings"
 	"testing"
 
+	"nactor/cmd/nactor/cli/clitest"
 	"nactor/test/proctest"
 )
 
@@ -193,10 +194,11 @@ func postForm(t *testing.T, server, path, form string) {
 
 func TestNamespacesByName(t *testing.T) {
 	t.Parallel()
-	s := proctest.Start(t, t.TempDir())
+	home := t.TempDir()
+	s := proctest.Start(t, home)
 	run := cliFor(t, s.Addr)
 	for id, name := range map[string]string{"p1": "Production", "t1": "Test", "t2": "Test", "x": "p1", "g1": "ghost"} {
-		postForm(t, s.Addr, "/v1/console/namespaces", "customNamespaceId="+id+"&namespaceName="+name)
+		run("", "namespace create "+id+" --name "+name, 0)
 	}
 	run("a=1", "config put a -n Production", 0, "Published p1/")
 	run("a=2", "config put a -n p1", 0, "Published p1/")
@@ -224,6 +226,18 @@ func TestNamespacesByName(t *testing.T) {
 	err = json.NewDecoder(resp.Body).Decode(&permissions)
 	if got := fmt.Sprint(permissions.PageItems); got != "[{p1:*:*}]" {
 		t.Errorf("the permissions are %s (%v)", got, err)
+	}
+
+	run("", "user list --json", 0, `[{"username":"app","roles":["`)
+	run("", "search S --json", 0, `[{"kind":"service","namespace":"ghost","group":"DEFAULT_GROUP","name":"s"},`)
+	run("", "search A --limit 1", 0, "config", "there are more")
+	run("", "namespace create p1", 8)
+	run("", "namespace create public", 8)
+	run("", "namespace delete Production", 8, "services: 1, configs: 1")
+	run("", "namespace delete t2", 0)
+	run("", "namespace delete t2", 7)
+	if out := runCLI(t, 0, "", "namespace", "list", "--home", home); !strings.Contains(clitest.Squeeze(out), "p1 Production 1 1 -\nt1 Test 0 0 -\nx p1 0 0 -\nghost - 1 1 -\n") {
+		t.Errorf("the namespaces are:\n%s", out)
 	}
 
 	remote := proctest.Start(t, t.TempDir())

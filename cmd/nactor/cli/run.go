@@ -27,7 +27,10 @@ func Run(root *cobra.Command, args []string, stdout, stderr io.Writer) int {
 	root.SetErr(stderr)
 	// An error before the command starts running is a usage error.
 	running := false
-	root.PersistentPreRun = func(*cobra.Command, []string) { running = true }
+	root.PersistentPreRunE = func(c *cobra.Command, _ []string) error {
+		running = true
+		return resolveHome(c)
+	}
 	err := execute(root)
 	if w, ok := root.ErrOrStderr().(*logging.Writer); ok { // a server's
 		stderr = w
@@ -40,7 +43,13 @@ func Run(root *cobra.Command, args []string, stdout, stderr io.Writer) int {
 		fmt.Fprintf(stderr, "nactor: %s\n", textfile.Printable(err.Error()))
 	}
 	if !running {
-		failed, _, _ := root.Find(args) // the root, if no command matches
+		failed, _, _ := root.Find(args)                                         // the root, if no command matches
+		if rest := failed.Flags().Args(); len(rest) > 0 && failed.HasParent() { // cobra makes suggestions only for the root
+			failed.SuggestionsMinimumDistance = 2
+			for _, name := range failed.SuggestionsFor(rest[0]) {
+				fmt.Fprintf(stderr, "nactor: did you mean %s %s?\n", failed.CommandPath(), name)
+			}
+		}
 		fmt.Fprintf(stderr, "nactor: see %s --help\n", failed.CommandPath())
 		return exit.Usage
 	}

@@ -27,17 +27,22 @@ type Scope struct {
 
 // Command returns a command with the scope's flags. When it runs, s.Namespace is an ID.
 func (s *Scope) Command(c *cobra.Command) *cobra.Command {
-	s.AddFlag(c)
-	f := c.Flags()
+	f := s.Unscoped(c).Flags()
 	f.StringVarP(&s.Namespace, "namespace", "n", naming.DefaultNamespace, "`namespace`, by ID or name")
 	s.Resolver.AddFlag(c)
 	f.StringVarP(&s.Group, "group", "g", "", "group `name` (default: "+naming.DefaultGroup+"; lists show all groups)")
-	f.BoolVar(&s.JSON, "json", false, "print JSON")
 	_ = c.RegisterFlagCompletionFunc("namespace", completeNames(s.namespaces)) // the flag exists
 	c.PreRunE = func(cmd *cobra.Command, _ []string) (err error) {
 		s.Namespace, err = s.ResolveNamespace(cmd, s.Namespace)
 		return err
 	}
+	return c
+}
+
+// Unscoped returns a command with only the flags that select the server and the output.
+func (s *Scope) Unscoped(c *cobra.Command) *cobra.Command {
+	s.AddFlag(c)
+	c.Flags().BoolVar(&s.JSON, "json", false, "print JSON")
 	return c
 }
 

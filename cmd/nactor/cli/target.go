@@ -1,14 +1,17 @@
 package cli
 
 import (
+	"cmp"
 	"errors"
 	"fmt"
 	"net"
+	"net/url"
 	"strings"
 	"time"
 
 	"github.com/spf13/cobra"
 
+	"nactor/cmd/nactor/exit"
 	"nactor/cmd/nactor/homedir"
 	api "nactor/internal/nacosclient"
 	"nactor/internal/nacosclient/admin"
@@ -21,8 +24,39 @@ const DefaultServer = "127.0.0.1:8848"
 // one running in the home directory, else DefaultServer.
 type Target struct{ Server string }
 
-// AddFlag adds --server.
+// AddFlag adds --server, and --home as another way to give it.
 func (t *Target) AddFlag(c *cobra.Command) {
+	t.AddServerFlag(c)
+	c.Flags().String("home", "", "home `directory` of a running server, instead of --server")
+	c.Flag("home").Annotations = map[string][]string{namesServer: {}}
+}
+
+// namesServer marks the --home flag of a [Target].
+const namesServer = "nactor-names-server"
+
+// resolveHome sets --server from --home. It fails if no server runs there: the default server
+// could be another one.
+func resolveHome(c *cobra.Command) error {
+	home := c.Flag("home")
+	if home == nil || !home.Changed || home.Annotations[namesServer] == nil {
+		return nil
+	}
+	if home.Value.String() == "" || c.Flag("server").Changed {
+		return exit.With(exit.Usage, errors.New("specify either --home with a directory or --server"))
+	}
+	dir, err := homedir.FindDataDir(home.Value.String())
+	if err != nil {
+		return err
+	}
+	addr, err := homedir.ServerAddress(dir)
+	if err != nil {
+		return err
+	}
+	return c.Flags().Set("server", addr)
+}
+
+// AddServerFlag adds --server, for a command with a --home of its own.
+func (t *Target) AddServerFlag(c *cobra.Command) {
 	c.Flags().StringVar(&t.Server, "server", "", "server `host:port`, or a comma-separated list to try in order\n"+
 		"(default: the server running in the home directory, else "+DefaultServer+")")
 }
@@ -50,7 +84,14 @@ func (t *Target) AddressIn(home string) string {
 }
 
 func acceptsConnections(server string) bool {
-	conn, err := net.DialTimeout("tcp", NewClient(server).Name(), 2*time.Second)
+	if !strings.Contains(server, "://") {
+		server = "http://" + server
+	}
+	u, err := url.Parse(server)
+	if err != nil {
+		return false
+	}
+	conn, err := net.DialTimeout("tcp", net.JoinHostPort(u.Hostname(), cmp.Or(u.Port(), u.Scheme)), 2*time.Second)
 	if err != nil {
 		return false
 	}

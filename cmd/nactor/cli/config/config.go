@@ -31,8 +31,6 @@ func Command() *cobra.Command {
   nactor config history orders.yaml -g SHOP
   nactor config diff orders.yaml -g SHOP
   nactor config rollback orders.yaml -g SHOP`,
-		Args: cobra.NoArgs,
-		RunE: func(cmd *cobra.Command, _ []string) error { return cmd.Help() },
 	}
 	c.AddCommand(configListCommand(), configGetCommand(), configPutCommand(), configDeleteCommand())
 	c.AddCommand(configHistoryCommand(), configDiffCommand(), configRollbackCommand())

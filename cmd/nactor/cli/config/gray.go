@@ -38,8 +38,6 @@ func configGrayCommand() *cobra.Command {
 		Use:     "gray",
 		Short:   "Show, promote and stop beta and tag releases",
 		Example: `  nactor config gray list orders.yaml -g SHOP`,
-		Args:    cobra.NoArgs,
-		RunE:    func(cmd *cobra.Command, _ []string) error { return cmd.Help() },
 	}
 	c.AddCommand(grayListCommand(), grayGetCommand(), grayPromoteCommand(), grayStopCommand())
 	return c

@@ -23,8 +23,6 @@ func configRolloutCommand() *cobra.Command {
 The servers run it, so it goes on when the command ends. See docs/safe-config-changes.md.`,
 		Example: `  nactor config rollout start orders.yaml ./orders.yaml --health-path /actuator/health --wait
   nactor config rollout list`,
-		Args: cobra.NoArgs,
-		RunE: func(cmd *cobra.Command, _ []string) error { return cmd.Help() },
 	}
 	c.AddCommand(rolloutStartCommand(), rolloutListCommand(), rolloutShowCommand(), rolloutApproveCommand(),
 		rolloutCommand(rollout.Reject, "Reject a proposal, or withdraw your own"),
@@ -45,8 +43,7 @@ type rolloutScope struct {
 
 // byID returns a command whose argument is the ID of a rollout.
 func (s *rolloutScope) byID(c *cobra.Command, run func(*cobra.Command, rollout.Status) error) *cobra.Command {
-	s.AddFlag(c)
-	c.Flags().BoolVar(&s.JSON, "json", false, "print JSON")
+	s.Unscoped(c)
 	c.Args = cobra.ExactArgs(1)
 	c.RunE = func(cmd *cobra.Command, args []string) error {
 		list, err := s.Client().Rollouts(cmd.Context())

@@ -90,7 +90,7 @@ Exits with 6 if some data could not be backed up; the output lists it.`,
 			return err
 		},
 	}
-	server.AddFlag(c)
+	server.AddServerFlag(c)
 	c.Flags().StringVar(&home, "home", "", "server home `directory`; a stopped server's files are only read")
 	kindsFlag(c, &only, backup.BackupKinds)
 	jsonReportFlag(c, &asJSON)
@@ -247,6 +247,9 @@ func RestoreCommand() *cobra.Command {
 		Long: `Verifies FILE, then restores its contents to a running server. Existing objects are
 left unchanged unless --overwrite is given, and nothing is ever deleted. If the
 restore is interrupted, run it again to resume.
+
+With authentication on, log in as an administrator; on an empty server, create one
+first. That user keeps its password.
 
 Exits with 6 if some objects were skipped or rejected; the output lists them.`,
 		Example: `  # Show what would be restored

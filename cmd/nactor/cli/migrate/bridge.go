@@ -37,8 +37,6 @@ remote Nacos, so that applications can migrate one at a time without downtime.
 
 Start the bridge, point your applications at this server, and stop the bridge when
 "nactor bridge status" shows that all of them have migrated.`,
-		Args: cobra.NoArgs,
-		RunE: func(cmd *cobra.Command, _ []string) error { return cmd.Help() },
 	}
 	c.AddCommand(bridgeStartCommand(), bridgeStatusCommand(), bridgeVerifyCommand(), bridgeMissingCommand(), bridgeStopCommand())
 	return c

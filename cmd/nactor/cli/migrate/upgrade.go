@@ -32,8 +32,6 @@ func UpgradeCommand() *cobra.Command {
 Run "preflight" once, then "replace" on each machine in turn, and follow the switch
 to 2.0 with "status". Until double write is closed, "return" rolls a node back to
 Java. See docs/upgrade-1x-to-2.md for the procedure.`,
-		Args: cobra.NoArgs,
-		RunE: func(cmd *cobra.Command, _ []string) error { return cmd.Help() },
 	}
 	c.AddCommand(upgradeStatusCommand(), upgradePreflightCommand(), upgradeReplaceCommand(), upgradeStopCommand(), upgradeReturnCommand(),
 		upgradeAcceptLossCommand(), upgradeCheckStopCommand())

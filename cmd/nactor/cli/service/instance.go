@@ -19,8 +19,6 @@ func InstanceCommand() *cobra.Command {
 		Use:     "instance",
 		Short:   "Take instances offline, and bring them back online",
 		Example: `  nactor instance offline orders 10.0.0.5:8080 -g SHOP`,
-		Args:    cobra.NoArgs,
-		RunE:    func(cmd *cobra.Command, _ []string) error { return cmd.Help() },
 	}
 	c.AddCommand(
 		setEnabledCommand(false, &cobra.Command{

@@ -26,8 +26,6 @@ func Command() *cobra.Command {
 		Use:     "service",
 		Short:   "List, show and watch services",
 		Example: `  nactor service show orders -g SHOP`,
-		Args:    cobra.NoArgs,
-		RunE:    func(cmd *cobra.Command, _ []string) error { return cmd.Help() },
 	}
 	c.AddCommand(serviceListCommand(), serviceShowCommand(), serviceWatchCommand())
 	return c

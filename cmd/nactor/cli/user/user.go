@@ -6,6 +6,7 @@ import (
 	"encoding/json"
 	"errors"
 	"fmt"
+	"io"
 	"io/fs"
 	"os"
 	"path/filepath"
@@ -25,9 +26,41 @@ import (
 
 // Command returns nactor user.
 func Command() *cobra.Command {
-	c := &cobra.Command{Use: "user", Short: "Create and delete users, change passwords and revoke tokens"}
-	c.AddCommand(createUserCommand(), passwordCommand(), revokeTokensCommand(), deleteUserCommand())
+	c := &cobra.Command{Use: "user", Short: "List, create and delete users, change passwords and revoke tokens"}
+	c.AddCommand(listCommand(), createUserCommand(), passwordCommand(), revokeTokensCommand(), deleteUserCommand())
 	return c
+}
+
+func listCommand() *cobra.Command {
+	type account struct {
+		Name  string   `json:"username"`
+		Roles []string `json:"roles"`
+	}
+	var s cli.Scope
+	return s.Unscoped(&cobra.Command{
+		Use:   "list",
+		Short: "List the users, with their roles",
+		Args:  cobra.NoArgs,
+		RunE: func(cmd *cobra.Command, _ []string) error {
+			tables, err := s.Client().Accounts(cmd.Context())
+			if err != nil {
+				return s.Client().WithLoginHint(err)
+			}
+			roles, list := map[string][]string{}, []account{}
+			for _, r := range tables.Roles {
+				roles[r.User] = append(roles[r.User], r.Name)
+			}
+			for _, u := range tables.Users {
+				list = append(list, account{u.Name, append([]string{}, roles[u.Name]...)})
+			}
+			return s.Print(cmd, list, func(w io.Writer) {
+				fmt.Fprintln(w, "USER\tROLES")
+				for _, a := range list {
+					fmt.Fprintf(w, "%s\t%s\n", cli.Cell(a.Name), cli.Cell(strings.Join(a.Roles, ",")))
+				}
+			})
+		},
+	})
 }
 
 func createUserCommand() *cobra.Command {
@@ -75,7 +108,7 @@ the same command in its home directory, and start the node again.`,
 		},
 	}
 	f := c.Flags()
-	server.AddFlag(c)
+	server.AddServerFlag(c)
 	resolver.AddFlag(c)
 	f.StringVar(&password, "password", "", "`password`, visible to other users of this machine (default: prompt)")
 	f.StringVar(&home, "home", "", cli.HomeFlagHelp)

@@ -1,0 +1,88 @@
+package admin
+
+import (
+	"cmp"
+	"context"
+	"fmt"
+	"net/http"
+	"net/url"
+	"slices"
+	"strconv"
+
+	"nactor/internal/nacosclient"
+	"nactor/internal/naming"
+)
+
+const namespacesPath = "/v1/console/namespaces"
+
+// Namespace is a namespace as the API returns it and --json prints it.
+type Namespace struct {
+	ID          string `json:"namespace"`
+	Name        string `json:"namespaceShowName"`
+	Description string `json:"namespaceDesc"`
+	Services    int    `json:"serviceCount"`
+	Configs     int    `json:"configCount"`
+}
+
+// Namespaces returns those in which the caller has a permission. One that clients use, but that was
+// never created, has no name.
+func (c *Client) Namespaces(ctx context.Context) ([]Namespace, error) {
+	var list, usage struct{ Data []Namespace }
+	if err := c.getJSON(ctx, namespacesPath, nil, &list); err != nil {
+		return nil, err
+	}
+	err := c.getJSON(ctx, namespacesPath+"/usage", nil, &usage)
+	var all []Namespace
+	for _, n := range slices.Concat(list.Data, usage.Data) {
+		n.ID = cmp.Or(n.ID, naming.DefaultNamespace)
+		if i := slices.IndexFunc(all, func(listed Namespace) bool { return listed.ID == n.ID }); i >= 0 {
+			all[i].Services = n.Services
+		} else {
+			all = append(all, n)
+		}
+	}
+	return all, c.needsRelease(err, "count the services of a namespace")
+}
+
+// CreateNamespace returns false if the ID is taken or invalid.
+func (c *Client) CreateNamespace(ctx context.Context, ns naming.Namespace) (bool, error) {
+	if ns.ID == naming.DefaultNamespace { // as in Nacos, the server would list a second one
+		return false, nil
+	}
+	body, err := c.form(ctx, http.MethodPost, namespacesPath,
+		url.Values{"customNamespaceId": {ns.ID}, "namespaceName": {ns.Name}, "namespaceDesc": {ns.Description}})
+	return string(body) == "true", err
+}
+
+// DeleteNamespace deletes the name and description of a namespace, but not its contents.
+func (c *Client) DeleteNamespace(ctx context.Context, id string) error {
+	_, err := c.Send(ctx, http.MethodDelete, namespacesPath, url.Values{"namespaceId": {id}})
+	return c.WithLoginHint(err)
+}
+
+// SearchResult is a service, a config or an instance, as the API returns it and --json prints it.
+type SearchResult struct {
+	Kind      string `json:"kind"`
+	Namespace string `json:"namespace"`
+	Group     string `json:"group"`
+	Name      string `json:"name"`
+	Address   string `json:"address,omitempty"`
+}
+
+// Search returns up to limit results of each kind from all namespaces, and whether there are more.
+func (c *Client) Search(ctx context.Context, text string, limit int) (list []SearchResult, more bool, err error) {
+	var data struct {
+		Results []SearchResult
+		More    bool
+	}
+	err = c.getJSON(ctx, "/v1/console/search", url.Values{"text": {text}, "limit": {strconv.Itoa(limit)}}, &struct{ Data any }{&data})
+	return data.Results, data.More, c.needsRelease(err, "search all namespaces")
+}
+
+// needsRelease explains the error of a server that lacks an API.
+func (c *Client) needsRelease(err error, what string) error {
+	if nacosclient.NoSuchAPI(err) {
+		return fmt.Errorf("the server at %s cannot %s: it must run the same release of Nactor as this command, or a later one", c.Name(), what)
+	}
+	return err
+}
