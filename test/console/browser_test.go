@@ -226,11 +226,15 @@ func (p *page) insert(text string) {
 	call(p, input.InsertText, input.InsertTextParams{Text: text})
 }
 
-// press presses "Tab", "Enter" or "Escape".
+// press presses "Tab", "Enter", "Escape", "Down" or a character.
 func (p *page) press(keys ...string) {
 	p.t.Helper()
 	for _, key := range keys {
-		run(p, "press "+key, chromedp.KeyEvent(map[string]string{"Tab": kb.Tab, "Enter": kb.Enter, "Escape": kb.Escape}[key]))
+		if len(key) == 1 { // chromedp would type it even if the page prevents that
+			call(p, input.DispatchKeyEvent, input.DispatchKeyEventParams{Type: "keyDown", Key: key, Text: key})
+			continue
+		}
+		run(p, "press "+key, chromedp.KeyEvent(map[string]string{"Tab": kb.Tab, "Enter": kb.Enter, "Escape": kb.Escape, "Down": kb.ArrowDown}[key]))
 	}
 }
 

@@ -179,6 +179,25 @@ func TestCloneAndDeleteConfigs(t *testing.T) {
 	p.waitForText("Total: 1")
 }
 
+func TestSelectAllConfigs(t *testing.T) {
+	t.Parallel()
+	b := startBrowser(t)
+	s := proctest.Start(t, t.TempDir())
+	mustSend(t, s.Addr, "POST", "/v1/console/namespaces?customNamespaceId=prod&namespaceName=Production")
+	for i := range 22 {
+		mustSend(t, s.Addr, "POST", "/v1/cs/configs?group=G%d&dataId=c%d&content=x", min(i, 1), i)
+	}
+	p := b.open(s.Addr, "#/configs?group=G1")
+	p.waitForText("Total: 21")
+	p.eval("document.querySelector('th input').click()")
+	p.click("Select all 21")
+	p.waitForText("21 selected")
+	p.click("Clone…")
+	p.click("Continue")
+	p.click("Clone")
+	p.waitForText("21 cloned")
+}
+
 // hasConfigs reports whether a server has the config API.
 func hasConfigs(t *testing.T, addr string) bool {
 	t.Helper()

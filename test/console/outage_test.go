@@ -100,6 +100,7 @@ func TestOutage(t *testing.T) {
 	admin.send("POST", "/v1/cs/rollouts/propose?comment=why&tenant=prod&group=SHOP&dataId=db.yaml&content=pool:+10")
 	p.click("Show diff")
 	p.waitForDiff("pool: 20", "pool: 0")
+	p.waitForNoText("Roll back…")
 	p.checkFits("outage-diff")
 	p.click("Close")
 	p.waitForText("Proposals that wait for a review: 1")
@@ -131,4 +132,42 @@ func TestOutage(t *testing.T) {
 	}
 	on(2).send("POST", instance+lasting, "orders", hosts[0])
 	p.waitForNoText("orders has no available instance")
+}
+
+// A writer undoes the change before an outage, but nothing that has happened to the config since.
+func TestUndo(t *testing.T) {
+	t.Parallel()
+	b := startBrowser(t)
+	s := proctest.Start(t, t.TempDir())
+	const config, instance = "/v1/cs/configs?group=SHOP&dataId=orders.yaml", "/v1/ns/instance?serviceName=SHOP@@orders&ip=127.0.1.1&port=80"
+	mustSend(t, s.Addr, "POST", config+"&content=pool:+20")
+	mustSend(t, s.Addr, "POST", instance+lasting)
+	mustSend(t, s.Addr, "POST", config+"&content=pool:+0")
+	mustSend(t, s.Addr, "DELETE", instance)
+	mustSend(t, s.Addr, "GET", "/v1/ns/instance/list?serviceName=SHOP@@orders")
+	p := b.open(s.Addr, "#/")
+	p.click("Show diff")
+	p.click("Roll back…")
+	p.waitForDiff("pool: 0", "pool: 20")
+	mustSend(t, s.Addr, "POST", config+"&content=pool:+5&tag=green") // no obstacle
+	mustSend(t, s.Addr, "POST", config+"&content=pool:+0&desc=edited")
+	p.click("Roll back")
+	p.waitForText("Someone else changed this configuration")
+	p.click("Cancel")
+	p.click("Show diff")
+	p.waitForText("has changed again since")
+	p.click("Close")
+
+	mustSend(t, s.Addr, "POST", instance+lasting)
+	p.waitForNoText("orders has no available instance")
+	mustSend(t, s.Addr, "POST", config+"&content=pool:+-1")
+	mustSend(t, s.Addr, "DELETE", instance)
+	mustSend(t, s.Addr, "GET", "/v1/ns/instance/list?serviceName=SHOP@@orders")
+	p.click("Show diff")
+	p.click("Roll back…")
+	p.click("Roll back")
+	p.waitForText("orders.yaml was rolled back")
+	if got := mustSend(t, s.Addr, "GET", config); got != "pool: 0" {
+		t.Errorf("the content is %q", got)
+	}
 }

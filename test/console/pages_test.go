@@ -234,6 +234,13 @@ func TestPages(t *testing.T) {
 			p.eval(script + "; true")
 			p.checkAccessible(tc.name)
 			p.checkFits(tc.name)
+			if tc.name == "empty" {
+				p.press("/")
+				p.insert("customers")
+				p.waitForText("Results: 1")
+				p.checkAccessible("search")
+				p.press("Escape")
+			}
 			if *screenshots != "" {
 				p.eval("localStorage.setItem('nactor-language', 'zh')")
 				p.reload()

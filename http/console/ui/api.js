@@ -10,6 +10,8 @@ export class UserError extends Error {
   }
 }
 
+export const staleError = () => Object.assign(new UserError(t('Someone else changed this configuration in the meantime. Cancel, review it and try again.')), { stale: true })
+
 // reported returns an error that is to be shown. If it is a bug, it also goes to the browser's console.
 export function reported(error) {
   if (!(error instanceof UserError) && error.name !== 'AbortError') reportError(error)
@@ -93,9 +95,7 @@ export async function send(method, path, params = {}, signal, headers = {}) {
     logOut()
     throw new UserError(t('Your session has expired. Log in again.'))
   }
-  if (message.includes('server md5 may have changed')) {
-    throw Object.assign(new UserError(t('Someone else changed this configuration in the meantime. Cancel, review it and try again.')), { stale: true })
-  }
+  if (message.includes('server md5 may have changed')) throw staleError()
   const error = new UserError(translateMessage(message) || t('The server returned status {status}.', { status: response.status }), response.status)
   throw Object.assign(error, { notFound: /\bservice (.+ is )?not found/.test(message) }) // its status varies, as in Nacos
 }

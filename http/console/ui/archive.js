@@ -23,7 +23,7 @@ export const policyField = () => ({ name: 'policy', label: t('If a configuration
 export function showImportResult({ succCount, failData = [], skipData = [], unrecognizedData = [] }, title) {
   const notImported = [...failData, ...skipData].map(c => c.dataId).concat(unrecognizedData.map(u => translateMessage(u.reason ? `${u.itemName}: ${u.reason}` : u.itemName)))
   refresh()
-  openDialog({ title: title(number(succCount)), text: notImported.length > 0 && t('Not imported: {names}', { names: notImported.join(', ') }) })
+  openDialog({ title: title(number(succCount)), body: notImported.length > 0 && html`<p class="names" tabindex="0">${t('Not imported: {names}', { names: notImported.join(', ') })}</p>` })
 }
 
 // withGrayRelease returns the items of a preview that would be overwritten while they have a gray release.

@@ -9,7 +9,19 @@ import { namespaces, namespaceLabel, namespaceOptions } from './namespace.js'
 import { policyField, showImportResult, GrayNote, withGrayRelease } from './archive.js'
 
 const path = 'v1/cs/configs'
-const request = (query, list) => send('POST', `${path}?${new URLSearchParams({ clone: true, ...query })}`, list.map(c => ({ cfgId: c.id, dataId: c.dataId, group: c.group })))
+const maxCloned = 1000 // in one request
+
+// request sends a list in as many requests as it needs, and adds up their counts and lists.
+async function request(query, list) {
+  const sum = {}
+  for (let i = 0; i < list.length && !sum.failData; i += maxCloned) {
+    const part = list.slice(i, i + maxCloned).map(c => ({ cfgId: c.id, dataId: c.dataId, group: c.group }))
+    const { data } = await send('POST', `${path}?${new URLSearchParams({ clone: true, ...query })}`, part)
+    for (const [name, value] of Object.entries(data)) sum[name] = Array.isArray(value) ? [...sum[name] ?? [], ...value] : (sum[name] ?? 0) + value
+    if (data.failData) sum.skipData = [...sum.skipData ?? [], ...list.slice(i + maxCloned)] // aborted
+  }
+  return sum
+}
 
 // clone prompts for the target namespace, previews conflicts, and then copies the configs.
 export function clone(list, from, done) {
@@ -25,8 +37,9 @@ export function clone(list, from, done) {
 }
 
 async function preview(list, from, namespace, done) {
-  const { data: { items } } = await request({ preview: true, tenant: namespace }, list)
-  const conflicts = items.filter(i => i.exists && !i.same).length
+  const { items } = await request({ preview: true, tenant: namespace }, list), differs = i => i.exists && !i.same
+  const conflicts = items.filter(differs).length
+  items.sort((a, b) => differs(b) - differs(a))
   openDialog({
     title: t('Clone to {what}?', { what: namespaceLabel(namespace) }), ns: namespace, action: t('Clone'), wide: true,
     text: conflicts ? t('Configurations that already exist with different content: {n}. Overwriting them publishes the new content immediately.', { n: conflicts }) : t('No existing content will change.'),
@@ -37,7 +50,7 @@ async function preview(list, from, namespace, done) {
       <${GrayNote} list=${withGrayRelease(items)} />`,
     fields: conflicts ? [policyField()] : [],
     run: async ({ policy = 'SKIP' }) => {
-      const { data } = await request({ policy, tenant: namespace }, list)
+      const data = await request({ policy, tenant: namespace }, list)
       done()
       showImportResult(data, n => t('{n} cloned', { n }))
     },

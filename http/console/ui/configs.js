@@ -23,9 +23,11 @@ const contains = text => text ? `*${text}*` : ''
 
 const searchParams = ({ q, group, tag, app, text }) => ({ dataId: contains(q), group: contains(group), config_tags: tag ?? '', appName: app ?? '', config_detail: contains(text) })
 
+const search = (query, params, signal) => get(path, {
+  search: query.q || query.group ? 'blur' : 'accurate', ...searchParams(query), tenant: query.ns ?? '', withContent: false, ...params }, signal)
+
 export async function load({ page = 1, sort = 'dataId', ...query }, signal) {
-  const list = await get(path, {
-    search: query.q || query.group ? 'blur' : 'accurate', ...searchParams(query), tenant: query.ns ?? '', sortBy: sort, withStatus: true, pageNo: page, pageSize: size }, signal)
+  const list = await search(query, { sortBy: sort, withStatus: true, pageNo: page, pageSize: size }, signal)
   return { ...list, order: sort, elsewhere: list.totalCount ? [] : await findElsewhere(query.ns, 'configCount', signal) }
 }
 
@@ -35,6 +37,7 @@ export function view({ totalCount, pageItems, order, elsewhere }, query) {
     ${totalCount > 0 && html`<${ActionButton} run=${() => exportConfigs(ns, searchParams(query))}>${t('Export')}<//>`}
     ${mayCreate('config', ns) && html`<button onClick=${() => importConfigs(ns)}>${t('Import…')}</button><button onClick=${() => create(ns)}>${t('Create configuration')}</button>`}</span>`
   const keyOf = c => ({ dataId: c.dataId, group: c.group, tenant: ns })
+  const all = { count: totalCount, filter: searchParams(query), load: async () => (await search(query, { pageNo: 1, pageSize: totalCount })).pageItems }
   if (!totalCount && !Object.values(searchParams(query)).some(Boolean)) {
     return elsewhere.length
       ? html`<${Empty} title=${t('No configurations in {namespace}', { namespace: namespaceLabel(ns) })}><${Elsewhere} page="configs" list=${elsewhere} /><p>${add}</p><//>`
@@ -43,7 +46,7 @@ export function view({ totalCount, pageItems, order, elsewhere }, query) {
   }
   return html`<div class="filters"><${Filter} name="q" label=${t('Data ID')} /><${Filter} name="group" label=${t('Group')} /><${Filter} name="tag" label=${t('Tag')} />
       <${Filter} name="app" label=${t('Application')} /><${Filter} name="text" label=${t('Content')} />${add}</div>
-    ${totalCount ? html`<${Selection} key=${ns} label=${t('Configurations')} rows=${pageItems} name=${c => c.id} rowLabel=${c => c.dataId} order=${order} columns=${[
+    ${totalCount ? html`<${Selection} key=${ns} label=${t('Configurations')} rows=${pageItems} name=${c => c.id} rowLabel=${c => c.dataId} order=${order} all=${all} columns=${[
       { head: t('Data ID'), sort: 'dataId', cell: c => html`<span><a href=${link('config', { group: c.group, name: c.dataId })}>${c.dataId}</a>
         ${c.hasGrayRelease && html` <${Badge} kind="warn">${t('gray release')}<//>`}</span>` },
       { head: t('Group'), cell: c => c.group },
@@ -51,8 +54,8 @@ export function view({ totalCount, pageItems, order, elsewhere }, query) {
       { head: t('Application'), cell: c => c.appName || '–' },
       { head: t('Last modified'), sort: '-modified', cell: c => c.lastModified ? time(c.lastModified) : '–' },
       { head: t('Operator'), sort: 'author', cell: c => author(c) || '–' },
-    ]} actions=${(selected, clear) => html`<${ActionButton} run=${() => clone(selected, ns, clear)}>${t('Clone…')}<//>
-      <${ActionButton} run=${() => exportConfigs(ns, {}, selected.map(c => c.id).join())}>${t('Export')}<//>
+    ]} actions=${(selected, clear, filter) => html`<${ActionButton} run=${() => clone(selected, ns, clear)}>${t('Clone…')}<//>
+      <${ActionButton} run=${() => filter ? exportConfigs(ns, filter) : exportConfigs(ns, {}, selected.map(c => c.id).join())}>${t('Export')}<//>
       ${selected.map(keyOf).every(mayWriteConfig) && html`<${ActionButton} run=${() => reviewDelete(selected.map(keyOf), clear)}>${t('Delete…')}<//>`}`} />
       <p class="muted">${t('Total: {count}', { count: number(totalCount) })}</p><${Pagination} count=${totalCount} size=${size} />`
       : html`<p>${t('No matching configurations. Tag and application must match exactly.')}</p>`}`

@@ -1,5 +1,5 @@
 // A service's instance list, with single and bulk actions.
-import { html, Badge, CheckboxFilter, Pagination, Table } from './ui.js'
+import { html, Badge, Filter, CheckboxFilter, Pagination, Table } from './ui.js'
 import { openDialog, ActionButton } from './form.js'
 import { Selection } from './selection.js'
 import { Client } from './clients.js'
@@ -34,7 +34,7 @@ export function Instances({ of: key, list, count, health, clusters }) {
   ]
   const actions = (selected, clear) => [[false, t('Take offline')], [true, t('Bring online')]].map(([enabled, text]) =>
     html`<${ActionButton} run=${() => setEnabled(key, selected, enabled, clear)}>${text}<//>`)
-  return html`<div class="filters"><${CheckboxFilter} name="sick" label=${t('Unhealthy only')} /></div>
+  return html`<div class="filters"><${Filter} name="q" label=${t('Address or metadata')} /><${CheckboxFilter} name="sick" label=${t('Unhealthy only')} /></div>
     ${count ? html`<${writable ? Selection : Table} key=${JSON.stringify(key)} label=${t('Instances')} rows=${list} name=${id} rowLabel=${address} columns=${columns} actions=${actions} />
       <${Pagination} count=${count} size=${size} />` : html`<p class="muted">${t('No instances found.')}</p>`}`
 }

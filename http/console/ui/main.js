@@ -8,6 +8,7 @@ import { loginPage, firstAdminPage } from './login.js'
 import { resumeSSO, endSSO } from './sso.js'
 import { pages, menu } from './pages.js'
 import { loadNamespaces, namespaces, namespaceId, namespaceLabel, namespaceOptions, NamespaceId } from './namespace.js'
+import { SearchButton } from './search.js'
 import { changePassword } from './users.js'
 
 // isAvailable reports whether the menu offers a page to this user on this server.
@@ -89,7 +90,7 @@ function renderPage() {
   render(html`
     <header>
       <a class="name" href=${link('')}><img src="console/logo.svg" alt="" width="28" height="28" />Nactor</a>
-      ${!authPage && html`<${Menu} current=${current.parentPage ?? page} />`}
+      ${!authPage && html`<${SearchButton} /><${Menu} current=${current.parentPage ?? page} />`}
       <div class="about">
         ${server?.auth_enabled === 'false' && html`<p>${t('Authentication is off: anyone who can reach this port can read and change services and configurations.')}</p>`}
         ${session() ? html`<p>${session().user}</p>

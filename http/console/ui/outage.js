@@ -46,7 +46,7 @@ export function Outage({ of: s }) {
         ${moreConsumers && html`<small>${t('There are more.')}</small>`}</dd>
       <dt>${t('Changed just before')}</dt><dd>${configs.length ? configs.map(c => html`<div class="actions">${resourceLink('config', c.namespace, c.group, c.dataId)}
         <small>${time(c.time)}${c.gray && ` · ${t('gray release')}`}</small>
-        ${c.md5 !== c.previousMd5 && html`<${ActionButton} run=${() => showChangeOf(c)}>${t('Show diff')}<//>`}</div>`)
+        ${c.md5 !== c.previousMd5 && html`<${ActionButton} run=${() => showChangeOf(c, true)}>${t('Show diff')}<//>`}</div>`)
         : html`<span class="muted">${t('No change to its configurations was found.')}</span>`}</dd>
     </dl></article>`
 }

@@ -2,7 +2,7 @@
 import { html } from './ui.js'
 import { openDialog } from './form.js'
 import { t, time, number } from './i18n.js'
-import { get, send, mapConcurrently, UserError } from './api.js'
+import { get, send, mapConcurrently, UserError, staleError } from './api.js'
 import { Diff, formatOf } from './editor.js'
 import { modeField, planFields, reviewRollout } from './plan.js'
 import { syntaxErrorOf, forces, SyntaxNote } from './syntax.js'
@@ -53,11 +53,13 @@ const targetFields = to => [
 // reviewPublish shows what publishing changes, and publishes on confirmation. base is the version
 // that the user started from: the config, or the gray release in to. If it is no longer current, the
 // dialog also shows the other change. If chooseTarget is set, the user can choose a rollout or a gray release.
+// reviewed has the modification times of the config and its beta release. With it, any change since is an error.
 export async function reviewPublish(spec) {
-  const { key, base, version, to, title, action, note, chooseTarget, done } = spec
+  const { key, base, version, to, title, action, note, chooseTarget, done, reviewed } = spec
   const [config, releases] = await Promise.all([getConfig(key), getReleases(key)])
   const releaseFor = tag => releases.find(r => r.tag === tag)
   const current = to && releaseFor(to.tag) || config, format = spec.format ?? formatOf(config, key.dataId), conflict = current?.md5 !== base?.md5
+  if (conflict && reviewed) throw staleError()
   const syntaxError = version.encryptedDataKey && !config?.decrypted ? null : await syntaxErrorOf(key.dataId, format, version.content)
   const mayRollOut = config && (config.decrypted || !config.encryptedDataKey && !version.encryptedDataKey)
   const modes = modeField(mayRollOut ? ['all', 'steps', 'gray'] : ['all', 'gray'], spec.mode ?? (to ? 'gray' : 'all'))
@@ -70,7 +72,7 @@ export async function reviewPublish(spec) {
     run: async values => {
       const { mode, betaIps, tag } = values, gray = mode === 'gray'
       if (gray && !betaIps === !tag) throw new UserError(t('Enter either beta IPs or a tag. To target both, publish twice.'))
-      const target = gray ? releaseFor(tag) : config, headers = { ...ifUnchanged(target), ...spec.headers }
+      const target = gray ? releaseFor(tag) : config, headers = { ...ifUnchanged(target), ...spec.headers, ...reviewed && { 'Nactor-Cas-Modified': reviewed } }
       const reviewAgain = () => reviewPublish({ ...spec, mode, base: target, to: gray && { betaIps, tag } })
       if (target && target !== current) return reviewAgain() // the diff was for another target
       if (mode === 'steps') return reviewRollout(key, '', { content: version.content, baseMd5: config.md5, force: forces(syntaxError) }, values, done)
@@ -78,7 +80,7 @@ export async function reviewPublish(spec) {
       try {
         await send('POST', path, { ...key, ...spec.attributes, content: version.content, encryptedDataKey: version.encryptedDataKey, type: format, appName: spec.appName, tag: tag || null }, undefined, headers)
       } catch (error) {
-        if (error.stale) return reviewAgain()
+        if (error.stale && !reviewed) return reviewAgain()
         throw error
       }
       await done?.()

@@ -32,7 +32,7 @@ async function loadService(query, signal) {
   const key = keyOf(query)
   const [{ service, clusters }, { list, count }, subscribers] = await Promise.all([
     get('v1/ns/catalog/service', key, signal),
-    get('v1/ns/catalog/instances', { ...key, clusterName: query.cluster ?? '', health: query.sick ? 'unhealthy' : null, pageNo: query.page ?? 1, pageSize: size }, signal),
+    get('v1/ns/catalog/instances', { ...key, clusterName: query.cluster ?? '', health: query.sick ? 'unhealthy' : null, contains: query.q, pageNo: query.page ?? 1, pageSize: size }, signal),
     getSubscribers(key, signal)])
   return { service, clusters, list, count, ...subscribers }
 }

@@ -33,7 +33,7 @@ export function view({ count, services, elsewhere }, { ns, q, group, health, ful
       ${add}</div>
     ${count ? html`<${Table} label=${t('Services')} rows=${services} name=${s => `${s.groupName}@@${s.name}`} columns=${columns} order=${sort} />
       <p class="muted">${t('Total: {count}', { count: number(count) })}</p><${Pagination} count=${count} size=${size} />`
-      : html`<p>${t('No matching services. The search is case-sensitive and matches any part of a name.')}</p>`}`
+      : html`<p>${t('No matching services. This filter is case-sensitive; Search is not, and covers all namespaces.')}</p>`}`
 }
 
 export const NoServices = ({ ns, children }) => html`<${Empty} title=${t('No services registered yet')}>
