@@ -45,7 +45,7 @@ func Run(root *cobra.Command, args []string, stdout, stderr io.Writer) int {
 	if !running {
 		failed, _, _ := root.Find(args)                                         // the root, if no command matches
 		if rest := failed.Flags().Args(); len(rest) > 0 && failed.HasParent() { // cobra makes suggestions only for the root
-			failed.SuggestionsMinimumDistance = 2
+			failed.SuggestionsMinimumDistance = 1 + len(rest[0])/4
 			for _, name := range failed.SuggestionsFor(rest[0]) {
 				fmt.Fprintf(stderr, "nactor: did you mean %s %s?\n", failed.CommandPath(), name)
 			}

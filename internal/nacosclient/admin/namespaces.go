@@ -82,7 +82,7 @@ func (c *Client) Search(ctx context.Context, text string, limit int) (list []Sea
 // needsRelease explains the error of a server that lacks an API.
 func (c *Client) needsRelease(err error, what string) error {
 	if nacosclient.NoSuchAPI(err) {
-		return fmt.Errorf("the server at %s cannot %s: it must run the same release of Nactor as this command, or a later one", c.Name(), what)
+		return fmt.Errorf("to %s, the server must run this release of Nactor or a later one: %w", what, err)
 	}
 	return err
 }

@@ -20,7 +20,8 @@ func removeMemberCommand() *cobra.Command {
 		Short: "Permanently remove a dead node from the cluster",
 		Long: `Removes a node that will never come back, so that the other nodes and the upgrade
 stop waiting for it. The request is rejected while the node is alive, or while too
-few other nodes respond. Also remove it from conf/cluster.conf on the other nodes.
+few other nodes respond. Also remove it from conf/cluster.conf on the other nodes;
+they need no restart.
 
 To shrink a cluster from two nodes to one, keep both running, because one of two is
 not a quorum. Send the request to the node being removed with --server; it then exits.
