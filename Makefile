@@ -245,7 +245,8 @@ bundles: ## rebuild the console's CodeMirror and uPlot bundles from their lock f
 	@mkdir -p target/.bundles && cp http/console/bundles/* target/.bundles
 	npm ci --prefix target/.bundles --ignore-scripts --no-audit --no-fund --silent
 	cd target/.bundles && node_modules/.bin/esbuild codemirror.js uplot.js --bundle --minify --format=esm --outdir=../../http/console/ui/vendor
-	cd target/.bundles/node_modules && { LC_ALL=C grep -h '^Copyright' @*/*/LICENSE crelt/LICENSE style-mod/LICENSE w3c-keyname/LICENSE | LC_ALL=C sort -u; \
+	for f in http/console/ui/vendor/codemirror.js http/console/ui/vendor/uplot.js; do target/.bundles/node_modules/.bin/terser --module -c passes=2 -m -o $$f $$f; done
+	cd target/.bundles/node_modules && { LC_ALL=C grep -h '^Copyright' @codemirror/*/LICENSE @lezer/*/LICENSE @marijn/*/LICENSE crelt/LICENSE style-mod/LICENSE w3c-keyname/LICENSE | LC_ALL=C sort -u; \
 		sed '1,/^Copyright/d' @codemirror/view/LICENSE; } > ../../../http/console/ui/vendor/LICENSE-codemirror
 	cp target/.bundles/node_modules/uplot/LICENSE http/console/ui/vendor/LICENSE-uplot
 
