@@ -1,6 +1,7 @@
 package console
 
 import (
+	"fmt"
 	"net/http"
 	"strings"
 	"testing"
@@ -179,13 +180,17 @@ func TestCloneAndDeleteConfigs(t *testing.T) {
 	p.waitForText("Total: 1")
 }
 
+// All pages of a filter are cloned, although they are too large for one request.
 func TestSelectAllConfigs(t *testing.T) {
 	t.Parallel()
 	b := startBrowser(t)
 	s := proctest.Start(t, t.TempDir())
 	mustSend(t, s.Addr, "POST", "/v1/console/namespaces?customNamespaceId=prod&namespaceName=Production")
 	for i := range 22 {
-		mustSend(t, s.Addr, "POST", "/v1/cs/configs?group=G%d&dataId=c%d&content=x", min(i, 1), i)
+		form := fmt.Sprintf("group=G%d&dataId=c%d&content=%s", min(i, 1), i, strings.Repeat("x", 300<<10))
+		if err := proctest.OK(proctest.Send(s.Addr, "", "POST", "/nacos/v1/cs/configs", form)); err != nil {
+			t.Fatal(err)
+		}
 	}
 	p := b.open(s.Addr, "#/configs?group=G1")
 	p.waitForText("Total: 21")

@@ -9,16 +9,21 @@ import { namespaces, namespaceLabel, namespaceOptions } from './namespace.js'
 import { policyField, showImportResult, GrayNote, withGrayRelease } from './archive.js'
 
 const path = 'v1/cs/configs'
-const maxCloned = 1000 // in one request
 
-// request sends a list in as many requests as it needs, and adds up their counts and lists.
+// request sends a list in parts that the server accepts, and adds up the counts and lists in the responses.
 async function request(query, list) {
   const sum = {}
-  for (let i = 0; i < list.length && !sum.failData; i += maxCloned) {
-    const part = list.slice(i, i + maxCloned).map(c => ({ cfgId: c.id, dataId: c.dataId, group: c.group }))
-    const { data } = await send('POST', `${path}?${new URLSearchParams({ clone: true, ...query })}`, part)
-    for (const [name, value] of Object.entries(data)) sum[name] = Array.isArray(value) ? [...sum[name] ?? [], ...value] : (sum[name] ?? 0) + value
-    if (data.failData) sum.skipData = [...sum.skipData ?? [], ...list.slice(i + maxCloned)] // aborted
+  for (let from = 0, size = 1000; from < list.length;) {
+    const part = list.slice(from, from + size).map(c => ({ cfgId: c.id, dataId: c.dataId, group: c.group }))
+    try {
+      const { data } = await send('POST', `${path}?${new URLSearchParams({ clone: true, ...query })}`, part)
+      for (const [name, value] of Object.entries(data)) sum[name] = Array.isArray(value) ? [...sum[name] ?? [], ...value] : (sum[name] ?? 0) + value
+      from += size
+      if (data.failData) return { ...sum, skipData: [...sum.skipData ?? [], ...list.slice(from)] } // aborted
+    } catch (error) {
+      if (!error.tooMuch || part.length === 1) throw Object.assign(error, { details: sum.succCount > 0 && html`<p>${t('{n} cloned', { n: sum.succCount })}</p>` })
+      size = Math.ceil(part.length / 2)
+    }
   }
   return sum
 }
