@@ -76,23 +76,40 @@ func (r *request) search() error {
 }
 
 func (r *request) searchRegistry(text string, services, instances *ranking) {
-	noView := &naming.View{} // removed meanwhile
-	matchName := func(k naming.Key) {
-		if containsLower(k.Name, text) {
-			services.add(searchResult{"service", k.Namespace, k.Group, k.Name, ""})
+	match := func(v *naming.View) {
+		if !r.canRead(v.Key) {
+			return
 		}
-	}
-	for k := range r.readable(slices.Values(r.s.cfg.Outages.Status().Services)) { // they may have been removed for being empty
-		matchName(k)
-	}
-	for k := range r.readable(r.s.cfg.Reader.Services("")) {
-		matchName(k)
-		for _, in := range cmp.Or(r.s.cfg.Reader.View(k), noView).Registered() {
+		if containsLower(v.Key.Name, text) {
+			services.add(searchResult{"service", v.Key.Namespace, v.Key.Group, v.Key.Name, ""})
+		}
+		for _, in := range v.Instances {
 			if address := ipaddr.JoinHostPort(in.IP, in.Port); containsLower(address, text) {
-				instances.add(searchResult{"instance", k.Namespace, k.Group, k.Name, address})
+				instances.add(searchResult{"instance", v.Key.Namespace, v.Key.Group, v.Key.Name, address})
 			}
 		}
 	}
+	for key := range r.s.outages() { // the service may have been removed for being empty
+		match(&naming.View{Key: key})
+	}
+	for p := range naming.Partitions { // much faster than a lookup for each name
+		for _, v := range prefetch(r.s.cfg.Partition(p)) {
+			match(v)
+		}
+	}
+}
+
+// prefetch loads the names and addresses into the CPU's cache. A search mostly waits for memory, and
+// only in a loop as short as this do those waits overlap.
+func prefetch(views []*naming.View) []*naming.View {
+	var sink [8]byte
+	for _, v := range views {
+		copy(sink[:], v.Key.Name)
+		for _, in := range v.Instances {
+			copy(sink[:], in.IP)
+		}
+	}
+	return views
 }
 
 // containsLower reports whether s, in lower case, contains part.

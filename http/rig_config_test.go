@@ -20,6 +20,14 @@ import (
 
 // complete fills in what a node always provides and most tests do not care about.
 func complete(c Config) Config {
+	c.Partition = func(p int) (views []*naming.View) {
+		for key := range c.Reader.Services("") {
+			if key.Partition() == p {
+				views = append(views, c.Reader.View(key))
+			}
+		}
+		return views
+	}
 	if c.Version == "" {
 		c.Version = "2.0.3"
 	}

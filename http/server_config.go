@@ -30,6 +30,7 @@ import (
 type Config struct {
 	Registry      naming.Registry
 	Reader        naming.Reader
+	Partition     func(int) []*naming.View // the views of a partition, in any order
 	DataModels    naming.DataModelReader
 	Subscriptions naming.Subscriptions
 	Audience      naming.SubscriberFinder

@@ -128,6 +128,7 @@ func (n *Node) httpConfig(changes backend.Changes) http.Config {
 
 		Registry:      n.bridge.Registry(),
 		Reader:        n.views,
+		Partition:     n.views.Partition,
 		Subscriptions: n.views,
 		DataModels:    querier,
 		Audience:      querier,
