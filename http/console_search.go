@@ -48,13 +48,10 @@ func (k *ranking) add(found searchResult) {
 // It makes one pass over this node's copies, and so activates no grain.
 func (r *request) search() error {
 	text, limit := strings.ToLower(strings.TrimSpace(r.filterParam("text"))), r.intOr("limit", 20)
-	if r.err != nil {
-		return r.err
-	}
-	if text == "" || limit < 1 || limit > maxSearchLimit {
+	if r.err == nil && (text == "" || limit < 1 || limit > maxSearchLimit) {
 		return errdefs.Invalid("a search needs a text, and a limit from 1 to %d", maxSearchLimit)
 	}
-	if err := r.checkConfigsReady(); err != nil { // the registry is not complete either
+	if err := cmp.Or(r.err, r.checkConfigsReady()); err != nil { // without all configs, it may lack services too
 		return err
 	}
 	services, dataIDs, instances := ranking{limit: limit}, ranking{limit: limit}, ranking{limit: limit}

@@ -35,6 +35,8 @@ by its address (--server) or by its home directory (--home), the directory that
 contains conf, data and logs. Without either, they use the default home of
 "nactor server" or, if that is not a home, the one of the deb or rpm package.
 
+With --json, members, actors and bridge wrap their result in "data", as the API does.
+
 Some messages refer to pages in docs/. That directory is in the home directory
 (archive, container image), /usr/share/doc/nactor (deb, rpm),
 PREFIX/share/doc/nactor (make install) or the source tree.

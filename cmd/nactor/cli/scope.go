@@ -87,8 +87,12 @@ func (s *Scope) Print(cmd *cobra.Command, value any, text func(w io.Writer)) err
 	return cmp.Or(PrintText(w, b.String()), w.Flush())
 }
 
-func (s *Scope) namespaces(ctx context.Context, _ []string) ([]string, error) {
-	return s.Client().NamespaceIDs(ctx)
+func (s *Scope) namespaces(ctx context.Context, _ []string) (ids []string, err error) {
+	list, err := s.Client().Namespaces(ctx)
+	for _, n := range list {
+		ids = append(ids, n.ID)
+	}
+	return ids, err
 }
 
 // completeNames returns a shell completion that offers what names returns for the arguments so far.

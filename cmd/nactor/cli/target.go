@@ -49,10 +49,7 @@ func resolveHome(c *cobra.Command) error {
 		return err
 	}
 	addr, err := homedir.ServerAddress(dir)
-	if err != nil {
-		return err
-	}
-	return c.Flags().Set("server", addr)
+	return cmp.Or(err, c.Flags().Set("server", addr))
 }
 
 // AddServerFlag adds --server, for a command with a --home of its own.

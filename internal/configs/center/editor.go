@@ -15,8 +15,7 @@ type Editor struct {
 	author  configs.Author
 	note    func(audit.Action)
 
-	// While, if set, is a condition for Publish, on the config and its beta release.
-	While Condition
+	While Condition // for Publish, on the config and its beta release; may be nil
 }
 
 // Editor returns the editor for one request. note gets an action for each change.

@@ -1,7 +1,6 @@
 package admin
 
 import (
-	"cmp"
 	"context"
 	"net/http"
 	"net/url"
@@ -11,7 +10,6 @@ import (
 	"nactor/internal/configs"
 	"nactor/internal/events"
 	"nactor/internal/nacosclient"
-	"nactor/internal/naming"
 )
 
 const configsPath = "/v1/cs/configs"
@@ -36,16 +34,6 @@ func params(k configs.Key, more ...string) url.Values {
 		v.Set(more[i], more[i+1])
 	}
 	return v
-}
-
-// NamespaceIDs returns the IDs of public and of the namespaces that were created.
-func (c *Client) NamespaceIDs(ctx context.Context) (ids []string, err error) {
-	var list struct{ Data []struct{ Namespace string } }
-	err = c.getJSON(ctx, "/v1/console/namespaces", nil, &list)
-	for _, n := range list.Data {
-		ids = append(ids, cmp.Or(n.Namespace, naming.DefaultNamespace))
-	}
-	return ids, err
 }
 
 // Config returns a config, or nil if it does not exist. It never returns a gray release.

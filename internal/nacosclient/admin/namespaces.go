@@ -41,7 +41,7 @@ func (c *Client) Namespaces(ctx context.Context) ([]Namespace, error) {
 			all = append(all, n)
 		}
 	}
-	return all, c.needsRelease(err, "count the services of a namespace")
+	return all, needsRelease(err, "count the services of a namespace")
 }
 
 // CreateNamespace returns false if the ID is taken or invalid.
@@ -71,16 +71,13 @@ type SearchResult struct {
 
 // Search returns up to limit results of each kind from all namespaces, and whether there are more.
 func (c *Client) Search(ctx context.Context, text string, limit int) (list []SearchResult, more bool, err error) {
-	var data struct {
-		Results []SearchResult
-		More    bool
-	}
+	data := struct{ Results, More any }{&list, &more}
 	err = c.getJSON(ctx, "/v1/console/search", url.Values{"text": {text}, "limit": {strconv.Itoa(limit)}}, &struct{ Data any }{&data})
-	return data.Results, data.More, c.needsRelease(err, "search all namespaces")
+	return list, more, needsRelease(err, "search all namespaces")
 }
 
 // needsRelease explains the error of a server that lacks an API.
-func (c *Client) needsRelease(err error, what string) error {
+func needsRelease(err error, what string) error {
 	if nacosclient.NoSuchAPI(err) {
 		return fmt.Errorf("to %s, the server must run this release of Nactor or a later one: %w", what, err)
 	}
