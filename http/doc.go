@@ -21,6 +21,7 @@
 //	auth      authentication, authorization and accounts
 //	naming    services and instances
 //	configs   configs and their rollouts
+//	mcp       the MCP registry
 //	cluster   members, connections of 2.x clients, actors, and the upgrade from 1.X
 //	migrate   the bridge, and Java nodes in a mixed cluster
 //	console   the web console and its endpoints

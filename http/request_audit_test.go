@@ -147,6 +147,7 @@ func (d *document) exampleWrite(r *rig, rt route, v variant, admin string) (targ
 		args.Set(v.param, v.value)
 	}
 	r.seedRollout(rt.path, args, admin)
+	r.seedMCP(rt.path, admin)
 	body, contentType = d.paths[rt.path][rt.method].body, "application/json"
 	switch {
 	case v.param == "clone":

@@ -13,6 +13,7 @@ import (
 	"nactor/internal/configs/center"
 	"nactor/internal/debuginfo"
 	"nactor/internal/events"
+	"nactor/internal/mcp"
 	"nactor/internal/naming"
 	"nactor/internal/rollout"
 	"nactor/internal/rollout/rollouttest"
@@ -43,6 +44,7 @@ func complete(c Config) Config {
 	if c.Listeners == nil {
 		c.Listeners = localListeners{c.Configs}
 	}
+	c.MCP = &mcp.Registry{Configs: c.Configs, Services: c.Reader}
 	c.Rollouts = rollout.New(rollout.Config{
 		Logger: slog.New(slog.DiscardHandler), Documents: &rollouttest.Documents{}, Configs: c.Configs, Registry: c.Reader,
 		Prometheus: rollout.Prometheus{URL: &url.URL{}}, // no request can be made to it

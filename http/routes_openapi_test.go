@@ -285,6 +285,7 @@ func (d *document) callOperation(t *testing.T, kind, method, path string, op doc
 		}
 		if without == "" {
 			r.seedRollout(path, args)
+			r.seedMCP(path)
 		}
 		if args.Has("code") { // the setup code is random
 			args.Set("code", r.server.cfg.Access.NewSetupCode())

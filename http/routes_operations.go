@@ -99,6 +99,15 @@ var (
 	opPromote      = op(configArea, configWrite, (*request).promoteGrayRelease).with(rolloutTraits)
 )
 
+// MCP servers.
+var (
+	opListMCPServers  = mcpOp(configRead, (*request).listMCPServers)
+	opShowMCPServer   = mcpOp(configRead, (*request).showMCPServer)
+	opCreateMCPServer = mcpOp(configWrite, (*request).createMCPServer).with(contentBody)
+	opUpdateMCPServer = mcpOp(configWrite, (*request).updateMCPServer).with(contentBody)
+	opRemoveMCPServer = mcpOp(configWrite, (*request).removeMCPServer)
+)
+
 // Namespaces.
 var (
 	opListNamespaces  = op(namespaceArea, authenticated, (*request).listNamespaces)

@@ -18,6 +18,7 @@ const (
 	noLookup        = "not supported: nodes discover each other by gossip, seeded from conf/cluster.conf or --join, so there is no lookup mode to switch"
 	noMemberUpdates = "not supported: nodes exchange their member information by gossip"
 	noPlugins       = "not supported: Java plugins cannot be loaded; see docs/migration.md for what replaces them"
+	noFetching      = "not supported: this server fetches no URL that a user supplies; send the tools in toolSpecification"
 	noCommands      = "not supported: raft membership follows the node list, and the leader is elected automatically"
 )
 
@@ -59,6 +60,7 @@ func isPeerPath(path string) bool {
 // unsupportedArea returns the refusal for a path in a part of the v3 API that is not served, or "".
 func unsupportedArea(path string) string {
 	for _, area := range []struct{ prefix, why string }{
+		{"console/ai/mcp/importToolsFromMcp", noFetching}, {"console/ai/mcp/import", noFetching},
 		{"client/ai", errdefs.NoAIRegistry}, {"admin/ai", errdefs.NoAIRegistry}, {"console/ai", errdefs.NoAIRegistry},
 		{"ai", errdefs.NoAIRegistry}, {"auth/visibility", errdefs.NoAIRegistry}, {"console/copilot", errdefs.NoAIRegistry},
 		{"console/plugin", noPlugins},

@@ -18,6 +18,7 @@ import (
 	"nactor/internal/configs/center"
 	"nactor/internal/debuginfo"
 	"nactor/internal/events"
+	"nactor/internal/mcp"
 	"nactor/internal/naming"
 	"nactor/internal/outage"
 	"nactor/internal/rollout"
@@ -40,6 +41,7 @@ type Config struct {
 	Network       network.Network // on which requests are forwarded to Java nodes
 	Listeners     ConfigListeners
 	Rollouts      *rollout.Service
+	MCP           *mcp.Registry
 	Members       Members
 	Upgrade       Upgrade
 	Bridge        Bridge

@@ -150,6 +150,8 @@ var codeMessages = map[int]string{
 	codeNamespaceNotFound: "namespace not exist",
 	codeNamespaceExists:   "namespace already exist",
 	codeServerError:       "server error",
+	50000:                 "MCP server not found",
+	50001:                 "MCP server version not found",
 
 	codeNoNamespace:  "namespace not exist",
 	codeBadMetadata:  "imported metadata is invalid",

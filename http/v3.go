@@ -122,6 +122,12 @@ func v3SharedRows() []row {
 		{get, "/core/namespace", opListNamespaces.by((*request).showNamespaceV3).rejecting(codeNamespaceNotFound)},
 		{put, "/core/namespace", opUpdateNamespace},
 		{deleteAny, "/core/namespace", opRemoveNamespace},
+
+		{get, "/ai/mcp/list", opListMCPServers},
+		{get, "/ai/mcp", opShowMCPServer},
+		{post, "/ai/mcp", opCreateMCPServer},
+		{put, "/ai/mcp", opUpdateMCPServer},
+		{deleteAny, "/ai/mcp", opRemoveMCPServer},
 	}
 }
 

@@ -16,7 +16,7 @@ var layers = map[string]string{
 	"cmd":   "actors bench cluster cmd docs http internal persistence",
 	"bench": "internal persistence/file",
 	"docs":  "",
-	"http":  "http internal/audit internal/auth internal/backup internal/admission internal/configs internal/debuginfo internal/healthcheck internal/naming internal/outage internal/rollout internal/sys/socket internal/webhook",
+	"http":  "http internal/audit internal/auth internal/backup internal/admission internal/configs internal/debuginfo internal/healthcheck internal/mcp internal/naming internal/outage internal/rollout internal/sys/socket internal/webhook",
 
 	"http/backend": "actors cluster http/. internal",
 
@@ -63,13 +63,14 @@ var layers = map[string]string{
 	"internal/configs":         "internal/configs internal/naming internal/sys/textfile",
 	"internal/events":          "internal/auth/. internal/sys/files internal/naming/.",
 	"internal/rollout":         "internal/auth/. internal/configs internal/document internal/events/. internal/naming/.",
+	"internal/mcp":             "internal/auth/. internal/configs internal/naming/.",
 	"internal/healthcheck":     "internal/naming",
 	"internal/outage":          "internal/sys/files internal/naming/.",
 	"internal/webhook":         "internal/events internal/naming/. internal/outage",
 	"internal/tlsport":         "internal/sys/textfile",
 	"internal/settings":        "internal/auth internal/configs/. internal/naming/. internal/sys/textfile internal/tlsport internal/webhook",
 	"internal/backup":          "internal/auth internal/backup internal/configs internal/naming internal/sys/textfile",
-	"internal/grpc":            "internal/audit internal/auth internal/admission internal/configs internal/grpc internal/naming internal/outage internal/sys/socket internal/sys/textfile",
+	"internal/grpc":            "internal/audit internal/auth internal/admission internal/configs internal/grpc internal/mcp internal/naming internal/outage internal/sys/socket internal/sys/textfile",
 	"internal/nacosclient":     "internal/auth internal/backup internal/configs internal/grpc/grpcpb internal/naming",
 	"internal/migrate":         "internal",
 

@@ -7029,6 +7029,73 @@ paths:
             application/json:
               schema: {type: object, required: [code, message, data], properties: {data: {type: array, items: {$ref: '#/components/schemas/NamespaceV3'}}}}
         default: {$ref: '#/components/responses/FaultV3'}
+  /v3/admin/ai/mcp/list:
+    get:
+      operationId: v3GetAdminAiMcpList
+      tags: [v3]
+      summary: Lists the MCP servers that the caller may read.
+      parameters:
+      - {$ref: '#/components/parameters/namespaceId'}
+      - {$ref: '#/components/parameters/mcpName'}
+      - {$ref: '#/components/parameters/pageNoV3'}
+      - {$ref: '#/components/parameters/pageSizeV3'}
+      - {name: search, in: query, description: With blur a part of the name matches., schema: {type: string, enum: [accurate, blur], default: accurate}}
+      responses:
+        '200': {$ref: '#/components/responses/McpServers'}
+        default: {$ref: '#/components/responses/FaultV3'}
+  /v3/admin/ai/mcp:
+    get:
+      operationId: v3GetAdminAiMcp
+      tags: [v3]
+      summary: Returns a version of an MCP server, by default the one that was added last.
+      parameters:
+      - {$ref: '#/components/parameters/namespaceId'}
+      - {$ref: '#/components/parameters/mcpName'}
+      - {$ref: '#/components/parameters/mcpId'}
+      - {$ref: '#/components/parameters/mcpVersion'}
+      responses:
+        '200': {$ref: '#/components/responses/McpServer'}
+        default: {$ref: '#/components/responses/FaultV3'}
+    post:
+      operationId: v3PostAdminAiMcp
+      tags: [v3]
+      summary: Creates an MCP server, and returns its ID.
+      parameters:
+      - {$ref: '#/components/parameters/namespaceId'}
+      - {name: serverSpecification, in: query, description: 'The server and its version, as JSON; see docs/mcp.md.', required: true, schema: {type: string}, example: '{"name":"maps","protocol":"stdio","version":"2"}'}
+      - {$ref: '#/components/parameters/mcpTools'}
+      - {$ref: '#/components/parameters/mcpResources'}
+      - {$ref: '#/components/parameters/mcpEndpoint'}
+      responses:
+        '200': {$ref: '#/components/responses/DoneV2'}
+        default: {$ref: '#/components/responses/FaultV3'}
+    put:
+      operationId: v3PutAdminAiMcp
+      tags: [v3]
+      summary: Adds or replaces a version of an MCP server.
+      parameters:
+      - {$ref: '#/components/parameters/namespaceId'}
+      - {name: serverSpecification, in: query, description: 'The server and its version, as JSON; see docs/mcp.md.', required: true, schema: {type: string}, example: '{"name":"files","protocol":"stdio","version":"2"}'}
+      - {$ref: '#/components/parameters/mcpTools'}
+      - {$ref: '#/components/parameters/mcpResources'}
+      - {$ref: '#/components/parameters/mcpEndpoint'}
+      - {name: latest, in: query, description: Marks it as the latest version., schema: {type: boolean, default: true}}
+      - {name: overrideExisting, in: query, description: Removes its other fixed addresses., schema: {type: boolean, default: false}}
+      responses:
+        '200': {$ref: '#/components/responses/DoneV2'}
+        default: {$ref: '#/components/responses/FaultV3'}
+    delete:
+      operationId: v3DeleteAdminAiMcp
+      tags: [v3]
+      summary: Deletes a version of an MCP server, by default all.
+      parameters:
+      - {$ref: '#/components/parameters/namespaceId'}
+      - {$ref: '#/components/parameters/mcpName'}
+      - {$ref: '#/components/parameters/mcpId'}
+      - {$ref: '#/components/parameters/mcpVersion'}
+      responses:
+        '200': {$ref: '#/components/responses/DoneV2'}
+        default: {$ref: '#/components/responses/FaultV3'}
   /v3/admin/core/namespace:
     get:
       operationId: v3GetAdminCoreNamespace
@@ -8075,6 +8142,73 @@ paths:
             application/json:
               schema: {type: object, required: [code, message, data], properties: {data: {type: array, items: {$ref: '#/components/schemas/NamespaceV3'}}}}
         default: {$ref: '#/components/responses/FaultV3'}
+  /v3/console/ai/mcp/list:
+    get:
+      operationId: v3GetConsoleAiMcpList
+      tags: [v3]
+      summary: Lists the MCP servers that the caller may read.
+      parameters:
+      - {$ref: '#/components/parameters/namespaceId'}
+      - {$ref: '#/components/parameters/mcpName'}
+      - {$ref: '#/components/parameters/pageNoV3'}
+      - {$ref: '#/components/parameters/pageSizeV3'}
+      - {name: search, in: query, description: With blur a part of the name matches., schema: {type: string, enum: [accurate, blur], default: accurate}}
+      responses:
+        '200': {$ref: '#/components/responses/McpServers'}
+        default: {$ref: '#/components/responses/FaultV3'}
+  /v3/console/ai/mcp:
+    get:
+      operationId: v3GetConsoleAiMcp
+      tags: [v3]
+      summary: Returns a version of an MCP server, by default the one that was added last.
+      parameters:
+      - {$ref: '#/components/parameters/namespaceId'}
+      - {$ref: '#/components/parameters/mcpName'}
+      - {$ref: '#/components/parameters/mcpId'}
+      - {$ref: '#/components/parameters/mcpVersion'}
+      responses:
+        '200': {$ref: '#/components/responses/McpServer'}
+        default: {$ref: '#/components/responses/FaultV3'}
+    post:
+      operationId: v3PostConsoleAiMcp
+      tags: [v3]
+      summary: Creates an MCP server, and returns its ID.
+      parameters:
+      - {$ref: '#/components/parameters/namespaceId'}
+      - {name: serverSpecification, in: query, description: 'The server and its version, as JSON; see docs/mcp.md.', required: true, schema: {type: string}, example: '{"name":"maps","protocol":"stdio","version":"2"}'}
+      - {$ref: '#/components/parameters/mcpTools'}
+      - {$ref: '#/components/parameters/mcpResources'}
+      - {$ref: '#/components/parameters/mcpEndpoint'}
+      responses:
+        '200': {$ref: '#/components/responses/DoneV2'}
+        default: {$ref: '#/components/responses/FaultV3'}
+    put:
+      operationId: v3PutConsoleAiMcp
+      tags: [v3]
+      summary: Adds or replaces a version of an MCP server.
+      parameters:
+      - {$ref: '#/components/parameters/namespaceId'}
+      - {name: serverSpecification, in: query, description: 'The server and its version, as JSON; see docs/mcp.md.', required: true, schema: {type: string}, example: '{"name":"files","protocol":"stdio","version":"2"}'}
+      - {$ref: '#/components/parameters/mcpTools'}
+      - {$ref: '#/components/parameters/mcpResources'}
+      - {$ref: '#/components/parameters/mcpEndpoint'}
+      - {name: latest, in: query, description: Marks it as the latest version., schema: {type: boolean, default: true}}
+      - {name: overrideExisting, in: query, description: Removes its other fixed addresses., schema: {type: boolean, default: false}}
+      responses:
+        '200': {$ref: '#/components/responses/DoneV2'}
+        default: {$ref: '#/components/responses/FaultV3'}
+    delete:
+      operationId: v3DeleteConsoleAiMcp
+      tags: [v3]
+      summary: Deletes a version of an MCP server, by default all.
+      parameters:
+      - {$ref: '#/components/parameters/namespaceId'}
+      - {$ref: '#/components/parameters/mcpName'}
+      - {$ref: '#/components/parameters/mcpId'}
+      - {$ref: '#/components/parameters/mcpVersion'}
+      responses:
+        '200': {$ref: '#/components/responses/DoneV2'}
+        default: {$ref: '#/components/responses/FaultV3'}
   /v3/console/core/namespace:
     get:
       operationId: v3GetConsoleCoreNamespace
@@ -8325,6 +8459,12 @@ components:
     rolloutQuery: {name: query, in: query, description: PromQL that returns 0 while all is well. `$canaries` is a regular expression of their addresses., schema: {type: string}}
     rolloutDryRun: {name: dryRun, in: query, description: Returns a preview instead., schema: {type: boolean, default: false}}
     configGroup: {name: groupName, in: query, description: The group of the config., required: true, schema: {type: string}, example: DEFAULT_GROUP}
+    mcpName: {name: mcpName, in: query, description: The name of an MCP server., schema: {type: string}, example: files}
+    mcpId: {name: mcpId, in: query, description: The ID of an MCP server. It takes precedence over the name., schema: {type: string}}
+    mcpVersion: {name: version, in: query, description: A version of the MCP server., schema: {type: string}}
+    mcpTools: {name: toolSpecification, in: query, description: 'The tools, as JSON.', schema: {type: string}}
+    mcpResources: {name: resourceSpecification, in: query, description: 'The resources, as JSON.', schema: {type: string}}
+    mcpEndpoint: {name: endpointSpecification, in: query, description: 'A service (REF) or a fixed address (DIRECT), as JSON. Required unless the protocol is stdio.', schema: {type: string}}
     pageNoV3: {name: pageNo, in: query, description: From 1., schema: {type: integer, default: 1}}
     pageSizeV3: {name: pageSize, in: query, description: Items per page., schema: {type: integer, default: 100}}
     policyV3: {name: policy, in: query, description: What to do with configs that exist., schema: {type: string, enum: [ABORT, SKIP, OVERWRITE], default: ABORT}}
@@ -8593,6 +8733,16 @@ components:
         application/json:
           schema: {$ref: '#/components/schemas/StringResult'}
           example: {code: 21008, message: service not exist, data: 'service not found, namespace: public, serviceName: DEFAULT_GROUP@@orders'}
+    McpServers:
+      description: A page of MCP servers, each with its versions in `versionDetails`.
+      content:
+        application/json:
+          schema: {type: object, required: [code, message, data], properties: {data: {type: object, required: [totalCount, pageNumber, pagesAvailable, pageItems]}}}
+    McpServer:
+      description: A version of an MCP server, with its tools and its healthy endpoints.
+      content:
+        application/json:
+          schema: {type: object, required: [code, message, data], properties: {data: {type: object, required: [id, name, version, allVersions, toolSpec, backendEndpoints, frontendEndpoints]}}}
     FaultV3:
       description: An error code and message, with the details in `data`.
       content:

@@ -21,7 +21,7 @@ const (
 type Resource struct {
 	Namespace string // "public", never "", for the default namespace
 	Group     string
-	Name      string // service name or dataId
+	Name      string // service name, dataId or MCP server's name
 	Kind      Kind
 }
 
@@ -30,19 +30,23 @@ func ConfigResource(k configs.Key) Resource {
 	return Resource{Namespace: cmp.Or(k.Namespace, defaultNamespace), Group: k.Group, Name: k.DataID, Kind: Config}
 }
 
-// Kind distinguishes services from configs.
+// Kind distinguishes services, configs and MCP servers.
 type Kind uint8
 
 // The kinds.
 const (
 	Service Kind = iota
 	Config
+	AI
 )
 
 // path returns the name as spelled in permissions.
 func (r Resource) path() string {
-	if r.Kind == Config {
+	switch r.Kind {
+	case Config:
 		return "config/" + r.Name
+	case AI:
+		return "ai/" + r.Name
 	}
 	return "naming/" + r.Name
 }

@@ -37,9 +37,19 @@ var doubtNotes = [...]Note{
 	},
 }
 
+var managedMCP = Note{
+	Found:  "Nacos 3.3 manages MCP servers in the table " + aiTable + ", so they are served, but releasing, changing and deleting any gets error 501",
+	Advice: "keep a Nacos 3.3 for such changes, or see docs/mcp.md",
+}
+
+// ManagesMCP reports whether the latest full comparison found MCP servers in Nacos 3.3's table.
+func (s *Store) ManagesMCP() bool {
+	return slices.ContainsFunc(s.Notes(), func(n Note) bool { return n.Found == managedMCP.Found })
+}
+
 // notes returns the notes about the given rows, and about the AI registry.
 func (m *primary) notes(ctx context.Context, doubts map[configs.Name]rowSummary) []Note {
-	all := append(slices.Clone(doubtNotes[:]), Note{
+	all := append(slices.Clone(doubtNotes[:]), managedMCP, Note{
 		Found:  "the prompts, skills and other entries of the AI registry in the table " + aiTable + " are kept, but their API is not served",
 		Advice: "keep a Nacos for the applications that use them",
 	})
@@ -53,14 +63,19 @@ func (m *primary) notes(ctx context.Context, doubts map[configs.Name]rowSummary)
 		}
 		all[r.doubt].Names = append(all[r.doubt].Names, name)
 	}
-	if ai, name := &all[len(all)-1], "id"; m.since32() {
+	if name := "id"; m.since32() {
 		if m.columns.has(aiTable, "type", "name") {
 			name = "CONCAT(type, ' ', name)"
 		}
-		_ = m.run(ctx, longTimeout, func(q session) error { // nothing else depends on this table
+		_ = m.run(ctx, longTimeout, func(q session) error { // a user who may not read this table can still run a server
 			return q.each(func(rows cursor) error {
-				ai.Names = append(ai.Names, "")
-				return rows.Scan(&ai.Names[len(ai.Names)-1])
+				entry, note := "", &all[len(all)-1]
+				err := rows.Scan(&entry)
+				if server, ok := strings.CutPrefix(entry, "mcp "); ok {
+					entry, note = server, &all[len(all)-2]
+				}
+				note.Names = append(note.Names, entry)
+				return err
 			}, "SELECT "+name+" FROM "+aiTable)
 		})
 	}

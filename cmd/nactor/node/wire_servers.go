@@ -11,6 +11,7 @@ import (
 	"nactor/http/backend"
 	"nactor/internal/debuginfo"
 	"nactor/internal/grpc"
+	"nactor/internal/mcp"
 	"nactor/internal/naming"
 	"nactor/internal/naming/switchover"
 	"nactor/internal/sys/socket"
@@ -72,6 +73,11 @@ func (n *Node) serveGRPC(context.Context) error {
 	port := &socket.ClientListener{Listener: n.ports.grpc, Logger: n.logs.Main}
 	n.background(limits.Watch, func(context.Context) { n.failOn(n.grpc.Serve(port)) }) // Stop shuts it down first
 	return nil
+}
+
+// mcp returns an MCP registry. It has no state that the two APIs would have to share.
+func (n *Node) mcp() *mcp.Registry {
+	return &mcp.Registry{Configs: n.configs, Services: n.views, ReadOnly: func() bool { return n.database != nil && n.database.ManagesMCP() }}
 }
 
 func (n *Node) serveHTTP(context.Context) error {
@@ -143,6 +149,7 @@ func (n *Node) httpConfig(changes backend.Changes) http.Config {
 		OIDC:        n.oidc,
 		Configs:     n.configs,
 		Rollouts:    n.driver.Rollouts,
+		MCP:         n.mcp(),
 		Listeners:   backend.ConfigListeners(n.configs, querier),
 		Settings:    n.data.withNamespaces(switches),
 		SyncStore:   n.syncStore,

@@ -499,11 +499,12 @@ func (s *Service) ByID(id int64) (configs.Key, bool) {
 // computeFunc returns the changes to the current variants at a time (Unix ms).
 type computeFunc func(current []*configs.Config, at int64) (configs.Changes, error)
 
-// change changes variants of one config and makes the result visible before it returns.
+// change changes configs in one transaction, and makes the result visible before it returns.
 func (s *Service) change(ctx context.Context, names []configs.Name, compute computeFunc) error {
-	n := names[0]
-	s.dirty.begin(n.Key)
-	defer s.dirty.end(n.Key)
+	for _, n := range names {
+		s.dirty.begin(n.Key)
+		defer s.dirty.end(n.Key)
+	}
 	var replaced []*configs.Config
 	var written configs.Changes
 	var at time.Time
@@ -516,10 +517,15 @@ func (s *Service) change(ctx context.Context, names []configs.Name, compute comp
 		return err
 	}
 	defer s.recordWrite(ctx, at, replaced, written)
-	s.dirty.unmark(n.Key)
-	if err := s.reload(n.Key); err != nil {
-		s.dirty.mark([]configs.Key{n.Key})
-		return fmt.Errorf("reload the written config: %w", err)
+	for i, n := range names {
+		if i > 0 && n.Key == names[i-1].Key {
+			continue
+		}
+		s.dirty.unmark(n.Key)
+		if failed := s.reload(n.Key); failed != nil {
+			s.dirty.mark([]configs.Key{n.Key})
+			err = fmt.Errorf("reload the written config: %w", failed)
+		}
 	}
-	return nil
+	return err
 }

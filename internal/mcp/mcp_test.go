@@ -1,0 +1,348 @@
+package mcp
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"slices"
+	"strings"
+	"testing"
+
+	"nactor/internal/audit"
+	"nactor/internal/auth"
+	"nactor/internal/auth/authtest"
+	"nactor/internal/configs"
+	"nactor/internal/configs/center"
+	"nactor/internal/configs/configstest"
+	"nactor/internal/errdefs"
+	"nactor/internal/naming"
+	"nactor/internal/naming/namingtest"
+)
+
+// store lets a test act between the reads of a change and its write.
+type store struct {
+	configstest.Memory
+	beforeChange func()
+}
+
+func (s *store) Change(ctx context.Context, names []configs.Name, f func([]*configs.Config) (configs.Changes, error)) error {
+	if before := s.beforeChange; before != nil {
+		s.beforeChange = nil
+		before()
+	}
+	return s.Memory.Change(ctx, names, f)
+}
+
+type rig struct {
+	Session  // of an administrator
+	t        *testing.T
+	store    *store
+	services *namingtest.Oracle
+}
+
+func newRig(t *testing.T) *rig {
+	r := &rig{t: t, store: &store{}, services: namingtest.NewOracle(namingtest.V2)}
+	service, err := center.New(center.Config{Store: r.store})
+	if err != nil {
+		t.Fatal(err)
+	}
+	r.Session = (&Registry{Configs: service, Services: r.services}).For("", Caller{
+		Editor: service.Editor(configs.Author{}, func(audit.Action) {}),
+		Do: func(key naming.Key, cmd naming.Command) error {
+			_, err := r.services.Do(t.Context(), key, cmd)
+			return err
+		},
+	})
+	return r
+}
+
+// as returns the session of a user with permissions such as "public:*:ai/maps=r".
+func (r *rig) as(grants string) Session {
+	changes := []auth.Change{auth.CreateUser{User: auth.User{Name: "u", Hash: "x"}}, auth.AddRole{Role: auth.Role{Name: "R", User: "u"}}}
+	for grant := range strings.FieldsSeq(grants) {
+		resource, action, _ := strings.Cut(grant, "=")
+		changes = append(changes, auth.AddPermission{Permission: auth.Permission{Role: "R", Resource: resource, Action: action}})
+	}
+	s, accounts := r.Session, authtest.New(r.t, changes...).Accounts()
+	s.caller.Allows = func(a auth.Action, res auth.Resource) bool { return accounts.Allows("u", a, res) }
+	return s
+}
+
+// draft returns a version with tools. endpoint is a port for a fixed address, "group/service", or "".
+func draft(name, version, endpoint string) Draft {
+	params := map[string]string{
+		"serverSpecification": fmt.Sprintf(`{"name":%q,"protocol":"mcp-sse","versionDetail":{"version":%q,"is_latest":true}}`, name, version),
+		"toolSpecification":   `{"tools":[{"name":"t"}]}`,
+	}
+	if group, service, ok := strings.Cut(endpoint, "/"); ok {
+		params["endpointSpecification"] = fmt.Sprintf(`{"type":"REF","data":{"groupName":%q,"serviceName":%q}}`, group, service)
+	} else if endpoint != "" {
+		params["endpointSpecification"] = `{"type":"DIRECT","data":{"address":"127.0.0.9","port":` + endpoint + "}}"
+	}
+	d, _ := ParseDraft(func(name string) []byte { return []byte(params[name]) })
+	return d
+}
+
+func (r *rig) release(d Draft) string {
+	r.t.Helper()
+	id, err := r.Release(r.t.Context(), d)
+	r.must(err)
+	return id
+}
+
+func (r *rig) must(err error) {
+	r.t.Helper()
+	if err != nil {
+		r.t.Fatal(err)
+	}
+}
+
+func (r *rig) publish(group, dataID, content string) {
+	r.t.Helper()
+	r.must(r.registry.Configs.Publish(r.t.Context(), &configs.Publish{Name: configs.Name{Key: r.config(group, dataID)}, Content: content}))
+}
+
+// expect compares a version with "version of all-versions ports", or with the status of an error.
+func (r *rig) expect(name, version, want string) {
+	r.t.Helper()
+	d, err := r.Get(Selector{Name: name, Version: version})
+	got := status(err)
+	if err == nil {
+		got = d.Version + " of"
+		for _, v := range d.Versions {
+			got += " " + v.Version + map[bool]string{true: "*"}[*v.Latest]
+		}
+		for _, e := range d.Backends {
+			got += fmt.Sprint(" :", e.Port)
+		}
+	}
+	if got != want {
+		r.t.Errorf("%s %s: %s (%v), want %s", name, version, got, err, want)
+	}
+}
+
+func status(err error) string {
+	if rejected, ok := errors.AsType[*Error](err); ok {
+		return fmt.Sprint(rejected.Status)
+	}
+	switch {
+	case errors.Is(err, auth.ErrNotAllowed):
+		return "403"
+	case errdefs.KindOf(err) == errdefs.KindInvalid:
+		return "400"
+	}
+	return fmt.Sprint(err)
+}
+
+const ok = "<nil>"
+
+func TestConcurrentReleases(t *testing.T) {
+	otherTools := draft("a", "1", "")
+	otherTools.Tools = nil
+	for _, tt := range []struct {
+		name, earlier string
+		second        Draft
+		status, want  string
+	}{
+		{"first versions", "", draft("a", "2", ""), ok, "2 of 1 2*"},
+		{"later versions", "0", draft("a", "2", ""), ok, "2 of 0 1 2*"},
+		{"replicas", "", draft("a", "1", ""), ok, "1 of 1*"},
+		{"one version with other tools", "", otherTools, "409", "1 of 1*"},
+	} {
+		t.Run(tt.name, func(t *testing.T) {
+			r := newRig(t)
+			if tt.earlier != "" {
+				r.release(draft("a", tt.earlier, ""))
+			}
+			r.store.beforeChange = func() { r.release(draft("a", "1", "")) }
+			if _, err := r.Release(t.Context(), tt.second); status(err) != tt.status {
+				t.Error(err)
+			}
+			r.expect("a", "", tt.want)
+			if list, _ := r.List("*"); len(list) != 1 {
+				t.Errorf("%d servers", len(list))
+			}
+		})
+	}
+}
+
+func TestInterruptedChangesCanBeRepeated(t *testing.T) {
+	r := newRig(t)
+	r.store.FailWrites(errdefs.Unavailable("down"))
+	if _, err := r.Create(t.Context(), draft("a", "1", "81")); err == nil {
+		t.Fatal("no error")
+	}
+	r.expect("a", "", "404")
+	r.store.FailWrites(nil)
+	_, err := r.Create(t.Context(), draft("a", "1", "82"))
+	r.must(err)
+	r.expect("a", "", "1 of 1* :82")
+
+	r.store.FailWrites(errdefs.Unavailable("down"))
+	if r.Delete(t.Context(), Selector{Name: "a"}) == nil {
+		t.Fatal("no error")
+	}
+	r.store.FailWrites(nil)
+	r.must(r.Delete(t.Context(), Selector{Name: "a"}))
+	if left := slices.Collect(r.services.Services("")); len(left) > 0 || r.registry.Configs.Total() > 0 {
+		t.Errorf("left: %v %v", left, r.registry.Configs.Names())
+	}
+
+	// Nacos writes the list of versions first.
+	r.publish(VersionsGroup, "x"+versionsSuffix, `{"name":"b","versionDetails":[{"version":"1"}]}`)
+	r.expect("b", "", "404")
+	r.release(draft("b", "1", ""))
+	r.expect("b", "", "1 of 1*")
+}
+
+func TestDeletingAVersionKeepsTheOthers(t *testing.T) {
+	r := newRig(t)
+	r.release(draft("a", "1", "81"))
+	r.release(draft("a", "2", "mcp-endpoints/a::1"))
+	r.release(draft("a", "3", "83"))
+	if err := r.Delete(t.Context(), Selector{Name: "a", Version: "9"}); status(err) != "404" {
+		t.Error(err)
+	}
+	r.must(r.Delete(t.Context(), Selector{Name: "a", Version: "3"}))
+	r.expect("a", "3", "404")
+	r.must(r.Delete(t.Context(), Selector{Name: "a", Version: "1"}))
+	r.expect("a", "", "2 of 2* :81")
+	if left := slices.Collect(r.services.Services("")); len(left) != 1 || r.registry.Configs.Total() != 3 {
+		t.Errorf("left: %v %v", left, r.registry.Configs.Names())
+	}
+}
+
+func TestUpdateOverridesAddressesAndResources(t *testing.T) {
+	r, d := newRig(t), draft("a", "1", "81")
+	d.Resources = &resources{Resources: []object{{}}}
+	r.release(d)
+	if got, err := r.Get(Selector{Name: "a"}); err != nil || len(got.Resources.Resources) != 1 {
+		t.Errorf("%+v %v", got, err)
+	}
+	r.must(r.Update(t.Context(), draft("a", "1", "82"), true, true))
+	r.expect("a", "", "1 of 1* :82")
+	if r.registry.Configs.Total() != 3 {
+		t.Error(r.registry.Configs.Names())
+	}
+}
+
+func TestNamesFollowTheConfigs(t *testing.T) {
+	r := newRig(t)
+	id := r.release(draft("a", "1", "81"))
+	r.expect("a", "", "1 of 1* :81")
+	r.publish(VersionsGroup, id+versionsSuffix, `{"name":"b","versionDetails":[{"version":"1"}]}`)
+	r.expect("a", "", "404")
+	r.expect("b", "", "1 of 1 :81")
+	r.release(draft("a", "2", ""))
+	r.expect("a", "", "2 of 2*")
+	r.expect("b", "", "1 of 1 :81")
+
+	rename := draft("a", "1", "G/s")
+	rename.Server.ID = id
+	if err := r.Update(t.Context(), rename, true, false); status(err) != "409" {
+		t.Errorf("rename to a name in use: %v", err)
+	}
+	for name, version := range map[string]string{"x::1": "1", "G@@x": "1", "*": "1", "x": "1@@y"} {
+		if _, err := r.Release(t.Context(), draft(name, version, "81")); status(err) != "400" {
+			t.Errorf("%s %s: %v", name, version, err)
+		}
+	}
+	r.release(draft("io.example/天气 2", "1.0.0-rc.1", "81"))
+}
+
+func TestMalformedConfigsFailOnlyTheirServer(t *testing.T) {
+	for _, tt := range []struct{ suffix, content, want string }{
+		{versionsSuffix, "text", "500"},
+		{versionsSuffix, "null", "500"},
+		{versionsSuffix, `{"name":"a","versionDetails":[]}`, "500"},
+		{versionsSuffix, `{"name":"a","versionDetails":[null]}`, "404"},
+		{"-1-mcp-server.json", "[]", "500"},
+		{"-1-mcp-server.json", "null", "1 of 1*"},
+		{"-1-mcp-server.json", `{"remoteServerConfig":{"frontEndpointConfigList":[null,{"endpointType":"REF","endpointData":1}]}}`, "1 of 1*"},
+		{"-1-mcp-tools.json", `{"tools":1}`, "500"},
+	} {
+		r := newRig(t)
+		r.release(draft("b", "1", ""))
+		dataID := r.release(draft("a", "1", "")) + tt.suffix
+		keys := r.registry.Configs.Keys(func(k configs.Key) bool { return k.DataID == dataID })
+		r.publish(keys[0].Group, dataID, tt.content)
+		r.expect("a", "", tt.want)
+		r.expect("b", "", "1 of 1*")
+		if list, err := r.List("b"); err != nil || len(list) != 1 {
+			t.Errorf("%s: %v %v", tt.content, list, err)
+		}
+		if tt.suffix != versionsSuffix {
+			r.must(r.Delete(t.Context(), Selector{Name: "a"}))
+		}
+	}
+}
+
+func TestPermissions(t *testing.T) {
+	const own, all = "public:DEFAULT_GROUP:ai/", "public:*:ai/*"
+	r, ctx := newRig(t), t.Context()
+	secretID, mineID := r.release(draft("secret", "1", "81")), r.release(draft("mine", "1", ""))
+	r.release(draft("ref", "1", "G/orders"))
+	r.release(draft("alias", "1", "mcp-endpoints/secret::1"))
+	r.release(draft("split", "1", "mcp-endpoints/G@@split::1"))
+	get := func(sel Selector) func(Session) error {
+		return func(s Session) error { _, err := s.Get(sel); return err }
+	}
+	register := func(name string) func(Session) error {
+		return func(s Session) error { _, err := s.Service(name, ""); return err }
+	}
+	update := func(id, name string) func(Session) error {
+		d := draft(name, "2", "82")
+		d.Server.ID = id
+		return func(s Session) error { return s.Update(ctx, d, false, false) }
+	}
+	for i, tt := range []struct {
+		grants string
+		do     func(Session) error
+		want   string
+	}{
+		{own + "mine=r", get(Selector{Name: "mine"}), ok},
+		{own + "mine=r", get(Selector{ID: mineID}), ok},
+		{own + "mine=w", get(Selector{Name: "mine"}), "403"},
+		{"dev:*:*=rw public:*:config/*=rw public:*:naming/*=rw", get(Selector{Name: "mine"}), "403"},
+		{own + "mine=r", get(Selector{ID: secretID, Name: "mine"}), "403"},
+		{own + "mine=r", get(Selector{Name: "absent"}), "403"},
+		{own + "mine=r", get(Selector{ID: "absent"}), "403"},
+		{all + "=r", get(Selector{ID: "absent"}), "404"},
+		{own + "mine=w", register("mine"), ok},
+		{own + "mine=r", register("mine"), "403"},
+		{own + "mine=w", update("", "mine"), ok},
+		{own + "mine=w", update(secretID, "mine"), "403"},
+		{own + "mine=w", update(mineID, "other"), "403"},
+		{own + "mine=w", func(s Session) error { return s.Delete(ctx, Selector{ID: secretID, Name: "mine"}) }, "403"},
+		{own + "new=w", func(s Session) error { _, err := s.Release(ctx, draft("new", "1", "G/orders")); return err }, ok},
+		{all + "=rw", get(Selector{Name: "ref"}), "403"},
+		{all + "=r public:G:naming/orders=r", get(Selector{Name: "ref"}), ok},
+		{all + "=rw public:G:naming/orders=r", register("ref"), "403"},
+		{all + "=w public:G:naming/orders=w", register("ref"), ok},
+		{own + "alias=rw", register("alias"), "403"},
+		{own + "alias=rw", get(Selector{Name: "alias"}), "403"},
+		{all + "=w", register("alias"), ok},
+		{all + "=w", register("split"), "403"},
+	} {
+		if err := tt.do(r.as(tt.grants)); status(err) != tt.want {
+			t.Errorf("%d, %s: %v, want %s", i, tt.grants, err, tt.want)
+		}
+	}
+	if d, err := r.as(own + "ref=rw public:G:naming/orders=w").Get(Selector{Name: "ref"}); err != nil || d.Backends != nil {
+		t.Errorf("a provider must get its version without endpoints: %+v %v", d, err)
+	}
+}
+
+func TestReadOnly(t *testing.T) {
+	r := newRig(t)
+	r.release(draft("a", "1", "81"))
+	r.registry.ReadOnly = func() bool { return true }
+	_, created := r.Create(t.Context(), draft("b", "1", "81"))
+	_, repeated := r.Release(t.Context(), draft("a", "1", "81"))
+	_, registered := r.Service("a", "1")
+	got := []string{status(created), status(r.Delete(t.Context(), Selector{Name: "a"})), status(repeated), status(registered)}
+	if !slices.Equal(got, []string{"501", "501", "409", ok}) {
+		t.Error(got)
+	}
+	r.expect("a", "", "1 of 1* :81")
+}

@@ -1,0 +1,279 @@
+// Package mcp is the MCP registry of Nacos 3.0 to 3.2: a layer over configs and services that stores
+// nothing else.
+//
+// A server is a config that lists its versions. Each version has a config of its own, up to two more
+// for its tools and resources, and a service whose instances are its endpoints. A change writes all
+// of its configs in one transaction, on condition that the list of versions is the one that it read.
+// The ID of a new server follows from its name, so that two first releases meet at that config too.
+//
+// Anyone may have written the configs: Nacos, an import, a user. So their content alone decides what
+// a server is called, and a malformed one fails only the requests for its own server.
+//
+// Nothing is pushed: SDKs poll for the servers that they subscribe to.
+package mcp
+
+import (
+	"cmp"
+	"encoding/json"
+	"errors"
+	"fmt"
+	"slices"
+	"strings"
+	"sync"
+
+	"nactor/internal/auth"
+	"nactor/internal/configs"
+	"nactor/internal/configs/center"
+	"nactor/internal/errdefs"
+	"nactor/internal/naming"
+)
+
+// VersionsGroup is the group that has one config for each server.
+const VersionsGroup = "mcp-server-versions"
+
+const (
+	versionsSuffix = "-mcp-versions.json"
+
+	specGroup, toolsGroup, resourcesGroup = "mcp-server", "mcp-tools", "mcp-resources"
+	endpointGroup                         = "mcp-endpoints"
+)
+
+// Error is a rejection with Nacos's HTTP status, which is also its code in gRPC, and its error code.
+type Error struct {
+	Status, Code int
+	message      string
+}
+
+func (e *Error) Error() string { return e.message }
+
+func (e Error) with(format string, args ...any) error {
+	e.message = fmt.Sprintf(format, args...)
+	return &e
+}
+
+var (
+	missing   = Error{Status: 400, Code: 10000}
+	noServer  = Error{Status: 404, Code: 50000}
+	noVersion = Error{Status: 404, Code: 50001}
+	conflict  = Error{Status: 409, Code: 20005}
+	malformed = Error{Status: 500, Code: 30000}
+	readOnly  = Error{Status: 501, Code: 30000}
+)
+
+// Registry is the MCP registry of a node. Safe for concurrent use.
+type Registry struct {
+	Configs  *center.Service
+	Services naming.Reader
+	// ReadOnly reports whether Nacos 3.3 manages MCP servers in the database. It may be nil.
+	ReadOnly func() bool
+
+	// hints has the ID under which a server's [auth.Resource] was last found. Each use checks it
+	// against the config, so a stale one only costs a search.
+	hints sync.Map
+}
+
+// Caller is the sender of a request.
+type Caller struct {
+	Allows func(auth.Action, auth.Resource) bool // nil allows everything
+	Editor center.Editor
+	Do     func(naming.Key, naming.Command) error // admits, audits and executes a command
+}
+
+// Session is the registry for one request in one namespace.
+type Session struct {
+	registry  *Registry
+	caller    Caller
+	namespace string
+}
+
+// For returns the registry as a caller may use it.
+func (r *Registry) For(namespace string, c Caller) Session {
+	return Session{r, c, cmp.Or(configs.Namespace(namespace), naming.DefaultNamespace)}
+}
+
+// Resource returns what a permission on a server covers; * stands for all servers.
+func (s Session) Resource(name string) auth.Resource {
+	return auth.Resource{Namespace: s.namespace, Group: naming.DefaultGroup, Name: name, Kind: auth.AI}
+}
+
+func (s Session) allows(action auth.Action, r auth.Resource) bool {
+	return s.caller.Allows == nil || s.caller.Allows(action, r)
+}
+
+// Selector names a server by its ID or, without one, by its name.
+type Selector struct{ ID, Name, Version string }
+
+// entry is a stored server.
+type entry struct {
+	Summary
+	md5 string
+	err error // set if the config is malformed; Name is then from its attributes
+}
+
+func (e *entry) index(version string) int {
+	return slices.IndexFunc(e.Versions, func(v Version) bool { return v.Version == version })
+}
+
+func (e *entry) markLatest() {
+	for i, v := range e.Versions {
+		e.Versions[i].Latest = new(v.Version == e.Latest)
+	}
+}
+
+func (s Session) config(group, dataID string) configs.Key {
+	return configs.NewKey(s.namespace, group, dataID)
+}
+
+// part returns the key of a version's config in a group.
+func (s Session) part(group, id, version string) configs.Key {
+	return s.config(group, id+"-"+version+"-"+group+".json")
+}
+
+// read decodes a config, and returns nil if it does not exist.
+func (s Session) read(k configs.Key, into any) (*configs.Config, error) {
+	c, err := s.registry.Configs.Read(configs.Name{Key: k})
+	if c != nil && err == nil {
+		err = json.Unmarshal([]byte(c.Content), into)
+	}
+	if err != nil && (c != nil || errors.Is(err, configs.ErrUnreadable)) {
+		return c, malformed.with("the config %s is malformed (%v): correct or delete it", k, err)
+	}
+	return c, err
+}
+
+// load returns the server with an ID, or nil.
+func (s Session) load(id string) (*entry, error) {
+	e, k := &entry{}, s.config(VersionsGroup, id+versionsSuffix)
+	c, err := s.read(k, &e.Summary)
+	if c == nil {
+		return nil, err
+	}
+	if err == nil && (e.Name == "" || len(e.Versions) == 0) {
+		err = malformed.with("the config %s lacks name or versionDetails: correct or delete it", k)
+	}
+	e.ID, e.Name, e.md5, e.err = id, cmp.Or(e.Name, c.AppName), c.MD5, err
+	return e, nil
+}
+
+// all returns the servers of the namespace, the oldest first.
+func (s Session) all() (list []*entry, err error) {
+	found := s.registry.Configs.Search(configs.Search{Namespace: configs.Namespace(s.namespace), Group: VersionsGroup})
+	slices.SortStableFunc(found, func(a, b center.SearchResult) int { return cmp.Compare(a.ID, b.ID) })
+	for _, c := range found {
+		if id, ok := strings.CutSuffix(c.DataID, versionsSuffix); ok && c.MD5 != configs.UnreadableMD5 {
+			e, err := s.load(id)
+			if err != nil {
+				return nil, err
+			} else if e != nil {
+				list = append(list, e)
+			}
+		}
+	}
+	return list, nil
+}
+
+// named returns the oldest server with a name, or nil.
+func (s Session) named(name string) (*entry, error) {
+	hints, key := &s.registry.hints, s.Resource(name)
+	if id, ok := hints.Load(key); ok {
+		if e, err := s.load(id.(string)); err != nil || e != nil && e.Name == name {
+			return e, err
+		}
+		hints.Delete(key)
+	}
+	list, err := s.all()
+	i := slices.IndexFunc(list, func(e *entry) bool { return e.Name == name })
+	if i < 0 {
+		return nil, err
+	}
+	hints.Store(key, list[i].ID)
+	return list[i], nil
+}
+
+// find returns a server on which the caller has a permission, or nil if there is none to be found.
+// Only a caller who could have used it learns that it does not exist.
+func (s Session) find(action auth.Action, id, name string) (e *entry, err error) {
+	switch {
+	case id != "":
+		e, err = s.load(id)
+	case name == "":
+		err = missing.with("required parameter 'mcpId' or 'mcpName' is missing")
+	case s.allows(action, s.Resource(name)):
+		e, err = s.named(name)
+	}
+	if e != nil {
+		name = e.Name
+	}
+	switch {
+	case err != nil:
+		return nil, err
+	case !s.allows(action, s.Resource(cmp.Or(name, "*"))):
+		return nil, auth.ErrNotAllowed
+	case e == nil:
+		return nil, nil
+	}
+	return e, e.err
+}
+
+// require is find for a server that must exist.
+func (s Session) require(action auth.Action, sel Selector) (*entry, error) {
+	e, err := s.find(action, sel.ID, sel.Name)
+	if e == nil && err == nil {
+		err = noServer.with("MCP server `%s` not found in namespaceId: `%s`", errdefs.Excerpt(cmp.Or(sel.ID, sel.Name)), s.namespace)
+	}
+	return e, err
+}
+
+// version returns a version of a server. As in Nacos, the default is the one that was added last,
+// even if it is not marked as the latest.
+func (s Session) version(e *entry, version string) (*spec, error) {
+	v := &spec{}
+	version = cmp.Or(version, e.Versions[len(e.Versions)-1].Version)
+	c, err := s.read(s.part(specGroup, e.ID, version), v)
+	if err == nil && (c == nil || e.index(version) < 0) {
+		err = noVersion.with("mcp server `%s` for version `%s` not found", e.ID, errdefs.Excerpt(version))
+	}
+	v.ID, v.Name, v.Version = e.ID, cmp.Or(v.Name, e.Name), version
+	v.VersionDetail = &Version{version, cmp.Or(v.VersionDetail, &Version{}).Released, new(version == e.Latest)}
+	return v, err
+}
+
+// Get returns a version of a server.
+func (s Session) Get(sel Selector) (*Detail, error) {
+	e, err := s.require(auth.Read, sel)
+	if err != nil {
+		return nil, err
+	}
+	v, err := s.version(e, sel.Version)
+	if err != nil {
+		return nil, err
+	}
+	e.markLatest()
+	d := &Detail{Server: v.Server, Versions: e.Versions, Namespace: s.namespace}
+	d.Enabled = cmp.Or(d.Enabled, new(true))
+	if v.Tools != "" {
+		_, err = s.read(s.config(toolsGroup, v.Tools), &d.Tools)
+	}
+	if v.Resources != "" && err == nil {
+		_, err = s.read(s.config(resourcesGroup, v.Resources), &d.Resources)
+	}
+	if !v.isLocal() && err == nil {
+		err = s.addEndpoints(d)
+	}
+	return d, err
+}
+
+// List returns the servers that the caller may read and whose names match. * is a wildcard.
+func (s Session) List(pattern string) (list []Summary, err error) {
+	entries, err := s.all()
+	for _, e := range entries {
+		if e.err == nil && naming.Match(pattern, e.Name) && s.allows(auth.Read, s.Resource(e.Name)) {
+			e.markLatest()
+			if i := e.index(e.Latest); i >= 0 {
+				e.Version, e.VersionDetail = e.Latest, &e.Versions[i]
+			}
+			list = append(list, e.Summary)
+		}
+	}
+	return list, err
+}
