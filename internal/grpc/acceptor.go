@@ -14,6 +14,7 @@ import (
 	"nactor/internal/auth"
 	"nactor/internal/errdefs"
 	"nactor/internal/grpc/grpcpb"
+	"nactor/internal/mcp"
 	"nactor/internal/naming"
 	"nactor/internal/sys/wake"
 )
@@ -54,6 +55,10 @@ var handlers = map[string]handler{
 
 	typeConfigWatch:  {typeConfigWatchResponse, auth.Read, true, (*client).watchConfigs},
 	typeServiceWatch: {typeServiceWatchResponse, auth.Read, false, (*client).watchServices},
+
+	typeMCPQuery:    mcpHandler(typeMCPQuery, auth.Read, (*client).queryMCPServer),
+	typeMCPRelease:  mcpHandler(typeMCPRelease, auth.Write, (*client).releaseMCPServer),
+	typeMCPEndpoint: mcpHandler(typeMCPEndpoint, auth.Write, (*client).mcpEndpoint),
 }
 
 // unary serves /Request/request.
@@ -123,14 +128,14 @@ func (s *Server) accept(ctx context.Context, in *grpcpb.Payload, turn *admission
 		return reply(typeServerCheckResponse, response{fields: serverCheckFields{t.id}})
 	}
 	h, known := handlers[kind]
-	if f := s.cfg.Functions; !known || h.action != 0 && f != "" && h.isConfig != (f == "config") {
+	if f := s.cfg.Functions; !known || h.action != 0 && f != "" && (h.isConfig != (f == "config") || isMCP(kind)) {
 		return s.refuse(t, kind)
 	}
 	c := t.awaitClient(ctx)
 	if c == nil {
 		return errorReply("", codeUnregistered, "Connection is unregistered.")
 	}
-	req := &request{Listen: true, payloadHeaders: in.GetMetadata().GetHeaders()}
+	req := &request{Listen: true, body: in.GetBody().GetValue(), payloadHeaders: in.GetMetadata().GetHeaders()}
 	if err := decode(in, req); err != nil {
 		return errorReply("", codeMalformed, err.Error())
 	}
@@ -195,6 +200,9 @@ func (t *transport) awaitClient(ctx context.Context) *client {
 }
 
 func codeOf(err error) int {
+	if rejected, ok := errors.AsType[*mcp.Error](err); ok {
+		return rejected.Status
+	}
 	switch errdefs.KindOf(err) {
 	case errdefs.KindInvalid, errdefs.KindRejected:
 		return codeInvalid
@@ -263,7 +271,9 @@ func (s *Server) stream(_ any, stream grpc.ServerStream) (err error) {
 				return nil
 			}
 			c = created
-			c.logUnsupported(c.labels["module"]) // given the abilities, its SDK may send no request
+			if c.labels["module"] == "lock" { // given the abilities, its SDK sends no request
+				c.logUnsupported(errdefs.NoLocks)
+			}
 			if setup.Abilities != nil {
 				c.sendControl(s.setupAck())
 			}
@@ -283,6 +293,6 @@ func (s *Server) stream(_ any, stream grpc.ServerStream) (err error) {
 // left out counts as unknown, not as lacking.
 func (s *Server) setupAck() *message {
 	const body = `{"headers":{},"abilityTable":{"supportPersistentInstanceByGrpc":%t,"fuzzyWatch":true,` +
-		`"lock":false,"mcp":false,"agent":false},"module":"internal"}`
-	return &message{kind: typeSetupAck, body: fmt.Appendf(nil, body, !s.cfg.In1XMode())}
+		`"lock":false,"mcp":%t,"agent":false},"module":"internal"}`
+	return &message{kind: typeSetupAck, body: fmt.Appendf(nil, body, !s.cfg.In1XMode(), s.cfg.Functions == "")}
 }

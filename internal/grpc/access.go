@@ -25,7 +25,7 @@ func (c *client) authorize(ctx context.Context, action auth.Action, kind string,
 		cred.User, cred.Password = r.header("username"), r.header("password")
 	}
 	caller, err := control.Authenticate(ctx, cred)
-	if err == nil && !caller.Admin() {
+	if err == nil && !caller.Admin() && !isMCP(kind) {
 		err = r.permitted(caller, action, kind)
 	}
 	if err != nil {
@@ -35,7 +35,7 @@ func (c *client) authorize(ctx context.Context, action auth.Action, kind string,
 		}
 	}
 	id := caller.Identity()
-	r.user, r.accountID, r.bearer = id.User, id.AccountID, id.Bearer
+	r.caller, r.user, r.accountID, r.bearer = caller, id.User, id.AccountID, id.Bearer
 	if last := c.account.Load(); last == nil || last.AccountID != id.AccountID {
 		c.switchAccount(id)
 	}

@@ -3,6 +3,7 @@ package grpc
 import (
 	"encoding/json"
 	"slices"
+	"strconv"
 	"strings"
 	"testing"
 
@@ -65,6 +66,10 @@ func TestAccess(t *testing.T) {
 
 		typeConfigWatch:  `{"watchType":"WATCH","groupKeyPattern":"public>>*>>*"}`,
 		typeServiceWatch: `{"watchType":"WATCH","groupKeyPattern":"public>>*>>*"}`,
+
+		typeMCPQuery:    `{"mcpName":"m"}`,
+		typeMCPRelease:  `{` + mcpRelease("CALLER") + `}`,
+		typeMCPEndpoint: `{` + mcpEndpoint + `"registerEndpoint"}`,
 	}
 	with := func(name string) map[string]string { return map[string]string{"accessToken": token(name)} }
 	callers := []struct {
@@ -94,13 +99,14 @@ func TestAccess(t *testing.T) {
 		&configs.Publish{Name: configs.Name{Key: configs.Key{Group: "G", DataID: "d"}}, Content: "x"}); err != nil {
 		t.Fatal(err)
 	}
+	p.callWithHeaders(with(accesstest.Admin), typeMCPRelease, `{`+mcpRelease("first")+`}`)
 	for kind, h := range handlers {
-		for _, caller := range callers {
+		for i, caller := range callers {
 			body, ok := bodies[kind]
 			if !ok {
 				t.Fatalf("%s is not tested", kind)
 			}
-			respType, a := p.callWithHeaders(caller.headers, kind, body)
+			respType, a := p.callWithHeaders(caller.headers, kind, strings.Replace(body, "CALLER", strconv.Itoa(i), 1))
 			if respType != h.responseType {
 				t.Errorf("%s by %s: a %s: %s", kind, caller.name, respType, a.Message)
 			}

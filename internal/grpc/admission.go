@@ -19,6 +19,8 @@ var classes = map[string]admission.Class{
 	typePersistent:    admission.Durable,
 	typeConfigPublish: admission.Durable,
 	typeConfigRemove:  admission.Durable,
+	typeMCPRelease:    admission.Durable,
+	typeMCPEndpoint:   admission.Registration,
 }
 
 // acceptInTurn is [Server.accept] after the wait that an overload requires. That comes before the request is

@@ -17,7 +17,7 @@ func TestEveryWriteIsAudited(t *testing.T) {
 	const online, offline = `{"ip":"127.0.0.1","port":80}`, `{"ip":"127.0.0.1","port":80,"enabled":false}`
 	const two = online + `,{"ip":"127.0.0.1","port":81}`
 	const batch = `"serviceName":"d","type":"batchRegisterInstance","instances":[`
-	covered := map[string]bool{}
+	covered := map[string]bool{typeMCPEndpoint: true} // always an application's routine
 	for _, step := range []struct{ kind, body, want string }{
 		{typeInstance, `"serviceName":"a","type":"registerInstance","instance":` + online, ""},
 		{typeInstance, `"serviceName":"a","type":"registerInstance","instance":` + offline, "enabled=false"},
@@ -31,6 +31,8 @@ func TestEveryWriteIsAudited(t *testing.T) {
 		{typePersistent, `"serviceName":"c","type":"deregisterInstance","instance":` + online, "ephemeral=false op=instance.remove"},
 		{typeConfigPublish, `"dataId":"d","group":"G","content":"x"`, "tenant= group=G dataId=d contentMd5=" + configs.MD5("x")},
 		{typeConfigRemove, `"dataId":"d","group":"G"`, "gRPC ConfigRemoveRequest tenant= group=G dataId=d op=config.remove"},
+		{typeMCPRelease, mcpRelease("1"), "group=mcp-server "},
+		{typeMCPEndpoint, mcpEndpoint + `"registerEndpoint"`, ""},
 	} {
 		before := len(control.Audit().Changes())
 		if _, a := p.callWithHeaders(map[string]string{"accessToken": token(accesstest.Writer)}, step.kind, "{"+step.body+"}"); !a.Success {
@@ -40,7 +42,7 @@ func TestEveryWriteIsAudited(t *testing.T) {
 		if step.want == "" && len(added) == 0 {
 			continue
 		}
-		if step.want == "" || len(added) != 1 || added[0].User != accesstest.Writer || !strings.Contains(added[0].What, step.want) {
+		if step.want == "" || len(added) != 1+map[string]int{typeMCPRelease: 1}[step.kind] || added[0].User != accesstest.Writer || !strings.Contains(added[0].What, step.want) {
 			t.Errorf("%s %s: %+v, want %q", step.kind, step.body, added, step.want)
 		}
 		covered[step.kind] = true

@@ -16,6 +16,7 @@
 //	lenient.go    JSON scalars of the wrong type
 //	naming.go     naming request handlers
 //	configs.go    config request handlers
+//	mcp.go        MCP registry request handlers
 //	watch.go      fuzzy watch: requests and pushes
 //	watchable.go  fuzzy watch: patterns, and what differs between configs and services
 //	push.go       per-client push loop

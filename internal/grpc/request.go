@@ -6,6 +6,7 @@ import (
 
 	"nactor/internal/audit"
 	"nactor/internal/auth"
+	"nactor/internal/auth/access"
 	"nactor/internal/errdefs"
 	"nactor/internal/events"
 	"nactor/internal/grpc/grpcpb"
@@ -103,6 +104,8 @@ type request struct {
 	Received     []string `json:"receivedGroupKeys"`
 
 	payloadHeaders map[string]string
+	body           []byte
+	caller         access.Caller
 	user           string               // the authenticated user; empty if authentication is off
 	accountID      string               // of user
 	bearer         *auth.Bearer         // set if user presents a provider's token

@@ -21,6 +21,7 @@ import (
 	"nactor/internal/configs/center"
 	"nactor/internal/configs/configstest"
 	"nactor/internal/grpc/grpcpb"
+	"nactor/internal/mcp"
 	"nactor/internal/naming"
 	"nactor/internal/naming/namingtest"
 	"nactor/test/proctest"
@@ -96,7 +97,7 @@ func rigOn(t testing.TB, l net.Listener, configure func(*Config)) *rig {
 	if err != nil {
 		t.Fatal(err)
 	}
-	cfg.Configs = configService
+	cfg.Configs, cfg.MCP = configService, &mcp.Registry{Configs: configService, Services: r.Oracle}
 	if configure != nil {
 		configure(&cfg)
 	}

@@ -20,6 +20,7 @@ import (
 	"nactor/internal/configs/center"
 	"nactor/internal/events"
 	"nactor/internal/logging"
+	"nactor/internal/mcp"
 	"nactor/internal/naming"
 	"nactor/internal/outage"
 )
@@ -31,6 +32,7 @@ type Config struct {
 	Reader      naming.Reader
 	Connections naming.Connections
 	Configs     *center.Service
+	MCP         *mcp.Registry
 	Functions   string // "naming" or "config" to serve only that; empty for both
 	Switches    func() *naming.Switches
 	Access      *access.Control

@@ -7,10 +7,6 @@ import (
 	"nactor/internal/errdefs"
 )
 
-// unsupportedModules has the refusal for each module of the SDKs that this server lacks. An SDK opens
-// a connection for each module, and a label names it.
-var unsupportedModules = map[string]string{"ai": errdefs.NoAIRegistry, "lock": errdefs.NoLocks}
-
 var unsupportedRequest = regexp.MustCompile(`^[A-Za-z]{0,40}(Mcp|Agent|Prompt|Skill|Lock)[A-Za-z]{0,40}Request$`)
 
 // refuse rejects a request that has no handler. For a module that is lacking it uses the response type
@@ -19,20 +15,22 @@ func (s *Server) refuse(t *transport, kind string) *message {
 	if !unsupportedRequest.MatchString(kind) {
 		return errorReply("", codeNoHandler, "RequestHandler Not Found")
 	}
-	module := "ai"
+	why := errdefs.NoAIRegistry
 	if strings.Contains(kind, "Lock") {
-		module = "lock"
+		why = errdefs.NoLocks
+	} else if isMCP(kind) {
+		why = errdefs.NoMCPInFunctionMode
 	}
 	if c := t.client.Load(); c != nil {
-		c.logUnsupported(module)
+		c.logUnsupported(why)
 	}
 	responseType := strings.TrimSuffix(strings.TrimPrefix(kind, "Batch"), "Request") + "Response"
-	return reply(responseType, response{ErrorCode: codeNotImplemented, Message: unsupportedModules[module]})
+	return reply(responseType, response{ErrorCode: codeNotImplemented, Message: why})
 }
 
 // logUnsupported names a client that uses a module which this server lacks, once.
-func (c *client) logUnsupported(module string) {
-	if why := unsupportedModules[module]; why != "" && c.server.refused.First(c.transport.remoteIP+" "+c.app+" "+module) {
+func (c *client) logUnsupported(why string) {
+	if c.server.refused.First(c.transport.remoteIP + " " + c.app + " " + why) {
 		c.server.cfg.Logger.Warn("refused a client", "from", c.transport.remoteIP, "app", c.app, "client", c.version, "reason", why)
 	}
 }

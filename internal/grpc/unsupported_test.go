@@ -26,7 +26,7 @@ func TestUnsupportedModules(t *testing.T) {
 		lock.send(typeSetup, `{"abilityTable":{},"labels":{"module":"lock"}}`)
 		lock.awaitPush()
 	})
-	if text := log.String(); strings.Count(text, "no AI registry") != 1 || strings.Count(text, "no distributed locks") != 1 {
+	if text := log.String(); strings.Count(text, "serves only MCP") != 1 || strings.Count(text, "no distributed locks") != 1 {
 		t.Error(text)
 	}
 }

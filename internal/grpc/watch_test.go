@@ -30,7 +30,7 @@ func TestAbilities(t *testing.T) {
 			p.open()
 			p.send(typeSetup, `{"abilityTable":{}}`)
 			kind, body := p.awaitPush()
-			want := fmt.Sprintf("map[agent:false fuzzyWatch:true lock:false mcp:false supportPersistentInstanceByGrpc:%t]", !in1XMode)
+			want := fmt.Sprintf("map[agent:false fuzzyWatch:true lock:false mcp:true supportPersistentInstanceByGrpc:%t]", !in1XMode)
 			if kind != typeSetupAck || fmt.Sprint(body["abilityTable"]) != want {
 				t.Errorf("%s %v", kind, body)
 			}

@@ -53,6 +53,7 @@ func (n *Node) serveGRPC(context.Context) error {
 		Stale:          n.views.Stale,
 		Connections:    n.clients,
 		Configs:        n.configs,
+		MCP:            n.mcp(),
 		Access:         n.access,
 		Switches:       n.switches.Switches,
 		Readiness:      func() grpc.Readiness { return grpc.ReadinessOf(n.state.Status()) },
