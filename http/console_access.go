@@ -49,9 +49,10 @@ func (r *request) showAccess() error {
 		Permissions []permission `json:"permissions"`
 		Home        string       `json:"home,omitempty"`
 		Database    bool         `json:"database"`
+		MCP         bool         `json:"mcp,omitempty"`
 
 		Installations map[string]switchover.Installation `json:"installations,omitempty"`
-	}{Permissions: []permission{}, Database: r.s.cfg.ReloadConfigs != nil}
+	}{Permissions: []permission{}, Database: r.s.cfg.ReloadConfigs != nil, MCP: r.seesMCPServers()}
 	out.Admin = r.isAdmin()
 	if out.Admin {
 		out.Home, out.Installations = r.s.cfg.Home, r.s.cfg.Upgrade.Installations()

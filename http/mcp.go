@@ -4,6 +4,7 @@ import (
 	"cmp"
 	"encoding/json"
 	"errors"
+	"slices"
 	"strings"
 
 	"nactor/internal/auth"
@@ -42,6 +43,16 @@ func mcpOp(level accessLevel, handle func(*request, mcp.Session) error) operatio
 	}).onConfigs(func(*request) []configs.Key { return nil })
 }
 
+// seesMCPServers reports whether a namespace in which the caller may list MCP servers has any.
+func (r *request) seesMCPServers() bool {
+	keys := r.s.cfg.Configs.Keys(func(k configs.Key) bool { return k.Group == mcp.VersionsGroup })
+	return r.s.cfg.Functions == "" && slices.ContainsFunc(keys, func(k configs.Key) bool { return r.canListMCP(r.s.cfg.MCP.For(k.Namespace, mcp.Caller{})) })
+}
+
+func (r *request) canListMCP(s mcp.Session) bool {
+	return !r.authRequired() || r.caller.CanList(s.Resource("*"))
+}
+
 func (r *request) mcpSelector() mcp.Selector {
 	return mcp.Selector{ID: r.name("mcpId", ""), Name: r.name("mcpName", ""), Version: r.name("version", "")}
 }
@@ -64,7 +75,7 @@ func (r *request) listMCPServers(s mcp.Session) error {
 	switch {
 	case r.err != nil:
 		return r.err
-	case r.authRequired() && !r.caller.CanList(s.Resource("*")):
+	case !r.canListMCP(s):
 		return auth.ErrNotAllowed
 	case search == "blur":
 		pattern = "*" + pattern + "*"

@@ -73,7 +73,14 @@ func TestMCPRoutesAuthorizeTheServer(t *testing.T) {
 			auth.AddRole{Role: auth.Role{Name: "R", User: "ann"}},
 			auth.AddPermission{Permission: auth.Permission{Role: "R", Resource: "public:DEFAULT_GROUP:ai/maps", Action: "rw"}})
 	})
+	inMenu := func() bool {
+		return strings.Contains(r.send(get, "/v1/console/access", "", "Authorization: Bearer "+token("ann")).body, `"mcp":true`)
+	}
+	before := inMenu()
 	r.seedMCP(mcpPath, "Authorization: Bearer "+token("root"))
+	if before || !inMenu() {
+		t.Error("the console's menu does not follow the first server")
+	}
 	spec := func(name string) string {
 		return "serverSpecification=" + url.QueryEscape(`{"name":"`+name+`","protocol":"stdio","version":"1"}`)
 	}

@@ -3551,6 +3551,7 @@ paths:
                             action: {type: string}
                       home: {type: string, description: The node's home. For administrators only.}
                       database: {type: boolean, description: Configs are stored in an external database.}
+                      mcp: {type: boolean, description: There are MCP servers that the caller may list.}
                       installations:
                         type: object
                         description: How the nodes of a cluster are installed, by node ID, if they have reported it. For administrators only.

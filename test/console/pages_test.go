@@ -3,6 +3,7 @@ package console
 import (
 	"flag"
 	"fmt"
+	"net/url"
 	"os"
 	"os/exec"
 	"path/filepath"
@@ -56,6 +57,8 @@ var configPages = []pageCase{
 	{"compare", "#/compare?group=SHOP&name=orders.yaml&left=in:prod", "jdbc:mysql"},
 	{"deleted", "#/deleted", "No deleted configurations found."},
 	{"rollouts", "#/rollouts", "Open proposals"},
+	{"mcp", "#/mcp", "Latest version"},
+	{"mcp-server", "#/mcp?name=order-tracking", "track_shipment"},
 	{"timeline", "#/timeline", "was published"},
 }
 
@@ -92,6 +95,15 @@ func startShop(t *testing.T) (string, []pageCase) {
 	}
 	mustSend(t, addr, "POST", "/v1/cs/rollouts/propose?tenant=%s&group=%s&dataId=%s&content=pool=30&comment=For+the+sale",
 		stagingID, longGroup, longService)
+	for _, release := range [][2]string{{"POST", "1.0.0"}, {"PUT", "1.1.0"}} {
+		mustSend(t, addr, release[0], "/v3/admin/ai/mcp?%s", url.Values{
+			"serverSpecification": {`{"name":"order-tracking","description":"Looks up orders and their shipments.","protocol":"mcp-sse",
+				"version":"` + release[1] + `","remoteServerConfig":{"exportPath":"/sse"}}`},
+			"toolSpecification": {`{"tools":[{"name":"track_shipment","description":"Returns where the parcels of an order are.",
+				"inputSchema":{"properties":{"order_id":{},"postal_code":{}}}},{"name":"cancel_order"}],"toolsMeta":{"cancel_order":{"enabled":false}}}`},
+			"endpointSpecification": {`{"type":"REF","data":{"groupName":"SHOP","serviceName":"payments"}}`},
+		}.Encode())
+	}
 	return addr, slices.Concat(pages, configPages)
 }
 

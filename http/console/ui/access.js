@@ -11,6 +11,8 @@ export const isAdmin = () => access.admin
 
 export const usesDatabase = () => access.database
 
+export const hasMCPServers = () => access.mcp === true
+
 // installationOf returns a node's { home, scripts }, if it has reported them. Only administrators get them.
 export const installationOf = id => access.installations?.[id]
 
@@ -19,10 +21,10 @@ export const getAsAdmin = (path, signal, fallback) => isAdmin() ? get(path, {}, 
 
 const matches = (pattern, text) => new RegExp(`^${pattern.split('*').map(part => part.replace(/[.+?^${}()|[\]\\]/g, String.raw`\$&`)).join('.*')}$`).test(text)
 
-// covers reports whether a permission's resource can match services (kind 'naming') or configs.
+// covers reports whether a permission's resource can match services (kind 'naming'), configs or MCP servers ('ai').
 export function covers(resource, kind) {
   const name = resource.split(':').slice(2).join(':')
-  return !name.startsWith(kind === 'config' ? 'naming' : 'config')
+  return !['naming', 'config', 'ai'].some(other => other !== kind && name.startsWith(other))
 }
 
 const writable = () => access.permissions.filter(p => p.action.includes('w')).map(p => p.resource.replace(/^(?=:)/, 'public'))

@@ -89,7 +89,7 @@ export async function send(method, path, params = {}, signal, headers = {}) {
   const json = response.headers.get('Content-Type')?.startsWith('application/json') && text ? JSON.parse(text) : null
   if (response.ok && [0, 200].includes(json?.code ?? 200)) return json ?? text
   const isHTML = response.headers.get('Content-Type')?.startsWith('text/html') // a proxy's error page
-  const message = json?.message ?? (isHTML ? '' : text).replace(/^caused: (.*);$/s, '$1')
+  const message = path.startsWith('v3/') && json?.data || (json?.message ?? (isHTML ? '' : text).replace(/^caused: (.*);$/s, '$1'))
   if (response.status === 403 && /^(token (expired|invalid)|unknown user)!/.test(message)) {
     if (!token) throw new UserError(t('Invalid username or password.'))
     logOut()

@@ -12,7 +12,7 @@ import { SearchButton } from './search.js'
 import { changePassword } from './users.js'
 
 // isAvailable reports whether the menu offers a page to this user on this server.
-const isAvailable = page => !(page.adminOnly && session() && !isAdmin()) &&
+const isAvailable = page => (page.inMenu?.() ?? true) && !(page.adminOnly && session() && !isAdmin()) &&
   !(page.functionMode && (server?.function_mode && server.function_mode !== page.functionMode || !mayUse(page.functionMode)))
 
 let server // as last reported

@@ -7,6 +7,7 @@
 //   namespaced           the page has a namespace selector
 //   parentPage           for a page that is not in the menu, the page that links to it
 //   adminOnly            the menu shows the page to administrators only
+//   inMenu()             the menu shows the page only if this returns true
 //   functionMode         'naming' or 'config': the menu hides the page on a server in the other mode
 import { t } from './i18n.js'
 import * as overview from './overview.js'
@@ -17,6 +18,7 @@ import * as config from './config.js'
 import * as compare from './compare.js'
 import * as deleted from './deleted.js'
 import * as rollouts from './rollouts.js'
+import * as mcp from './mcp.js'
 import * as timeline from './timeline.js'
 import * as clients from './clients.js'
 import * as client from './client.js'
@@ -31,11 +33,11 @@ import * as actor from './actor.js'
 
 export const pages = {
   __proto__: null, // the URL may contain any key, such as "constructor"
-  '': overview, services, service, configs, config, compare, deleted, rollouts, timeline, clients, client, upgrade, bridge, nodes, namespaces, users, switches, actors, actor,
+  '': overview, services, service, configs, config, compare, deleted, rollouts, mcp, timeline, clients, client, upgrade, bridge, nodes, namespaces, users, switches, actors, actor,
 }
 
 export const menu = [
-  { label: t('Operations'), items: ['', 'services', 'configs', 'rollouts', 'timeline', 'clients'] },
+  { label: t('Operations'), items: ['', 'services', 'configs', 'rollouts', 'mcp', 'timeline', 'clients'] },
   { label: t('Administration'), items: ['nodes', 'namespaces', 'users', 'switches', 'actors'] },
   { label: t('Migration'), items: ['upgrade', 'bridge'] },
 ]

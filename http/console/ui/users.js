@@ -51,6 +51,7 @@ const namespaceOf = permission => permission.resource.split(':')[0]
 const kinds = () => ({
   naming: { label: t('Services'), actions: { rw: t('discover, register, change and delete'), r: t('discover'), w: t('register, change and delete') } },
   config: { label: t('Configurations'), actions: { r: t('read'), rw: t('read, publish and delete'), w: t('publish and delete') } },
+  ai: { label: t('MCP servers'), actions: { '': t('no access'), r: t('discover'), rw: t('discover, register, change and delete'), w: t('register, change and delete') } },
 })
 
 // actionFields has one field for each kind. The defaults are what an application needs. extra has
@@ -65,7 +66,7 @@ const dubboGroups = ['mapping', 'dubbo']
 function permissionsOf({ namespace, group = '*', name = '*', ...actions }) {
   const on = (kind, group, action) => ({ resource: `${namespace}:${group}:${kind}/${name}`, action })
   return Object.keys(kinds()).filter(kind => actions[kind]).flatMap(kind => actions[kind] === 'dubbo'
-    ? [on(kind, group, 'r'), ...dubboGroups.map(g => on(kind, g, 'w'))] : [on(kind, group, actions[kind])])
+    ? [on(kind, group, 'r'), ...dubboGroups.map(g => on(kind, g, 'w'))] : [on(kind, kind === 'ai' ? '*' : group, actions[kind])]) // MCP servers have no group
 }
 
 const isRegular = values => values.admin !== 'true'
