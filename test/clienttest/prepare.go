@@ -167,22 +167,26 @@ func cacheDir(name string) (string, error) {
 	return dir, os.MkdirAll(dir, 0o755)
 }
 
-// python/constraints.txt pins the dependencies.
 func (b builder) python() ([]string, error) {
-	dir, err := cacheDir("python-" + b.version)
+	return b.virtualenv("python-", "runner.py", "nacos-sdk-python", "constraints.txt")
+}
+
+// virtualenv installs a package for a script. The file constraints pins its dependencies.
+func (b builder) virtualenv(prefix, script, name, constraints string) ([]string, error) {
+	dir, err := cacheDir(prefix + b.version)
 	if err != nil {
 		return nil, err
 	}
-	runner := []string{filepath.Join(dir, "bin", "python"), b.sourcePath("python", "runner.py")}
+	runner := []string{filepath.Join(dir, "bin", "python"), b.sourcePath("python", script)}
 	// The marker file is written only after a complete installation.
 	installed := filepath.Join(dir, "installed.txt")
-	want := "nacos-sdk-python==" + b.version
+	want := name + "==" + b.version
 	if have, err := os.ReadFile(installed); err == nil && string(have) == want {
 		return runner, nil
 	}
 	for _, args := range [][]string{
 		{"python3", "-m", "venv", "--clear", dir},
-		{runner[0], "-m", "pip", "install", "--quiet", "--disable-pip-version-check", want, "-c", "constraints.txt"},
+		{runner[0], "-m", "pip", "install", "--quiet", "--disable-pip-version-check", want, "-c", constraints},
 	} {
 		if err := run(b.sourcePath("python"), args[0], args[1:]...); err != nil {
 			return nil, err
