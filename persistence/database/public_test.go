@@ -88,7 +88,7 @@ func testPublicRows(t *testing.T, server *databasetest.Server) {
 	addRow(t, d, "dup", "public", "ann", 2021)
 	check(false, "both[public] copy[] dup[public] old[]", "both", "old", "")
 
-	d.Exec(t, "CREATE TABLE ai_resource (id bigint PRIMARY KEY, type text, name text)", "INSERT INTO ai_resource VALUES (1, 'prompt', 'hello')")
+	d.Exec(t, "CREATE TABLE ai_resource (id bigint PRIMARY KEY, type text, name text)", "INSERT INTO ai_resource VALUES (1, 'prompt', 'hello'), (2, 'mcp', 'maps')")
 	if d.Platform == databasetest.PostgreSQL {
 		d.Exec(t, "ALTER TABLE ai_resource OWNER TO "+d.User)
 	}
@@ -96,7 +96,7 @@ func testPublicRows(t *testing.T, server *databasetest.Server) {
 	addRow(t, d, "y", "", "ann", 2020)
 	check(false, "both[public] copy[] dup[public] old[] x[] y[]", "", "old x y", "")
 	check(true, "both[public] copy[public] dup[public]", "", "", "old x y") // half of all, but no loss of rows
-	if notes, err := database.Inspect(t.Context(), o); named(notes, "ai_resource") != "prompt hello" {
+	if notes, err := database.Inspect(t.Context(), o); named(notes, "entries of the AI registry") != "prompt hello" || named(notes, "gets error 501") != "maps" {
 		t.Errorf("notes: %+v, %v", notes, err)
 	}
 }

@@ -27,7 +27,7 @@ func TestUnsupportedFeaturesAreNamed(t *testing.T) {
 	write("plugins/nacos-aes-encryption-plugin.jar", "")
 	old, target := proctest.Start(t, home), proctest.Start(t, t.TempDir())
 	c := newClient(t, old.Addr)
-	c.must(http.MethodPost, "/nacos/v1/cs/configs", url.Values{"dataId": {"weather"}, "group": {"mcp-server"}, "content": {"{}"}})
+	c.must(http.MethodPost, "/nacos/v1/cs/configs", url.Values{"dataId": {"weather"}, "group": {"agent-version"}, "content": {"{}"}})
 	c.must(http.MethodPost, "/nacos/v1/ns/service", url.Values{
 		"serviceName": {"zoned"}, "selector": {`{"type":"label","expression":"CONSUMER.label.site = PROVIDER.label.site"}`},
 	})
@@ -49,7 +49,7 @@ func TestUnsupportedFeaturesAreNamed(t *testing.T) {
 		{"bridge start --to " + old.Addr + " --server " + target.Addr, nil},
 	} {
 		out, _ := nactor(t, strings.Fields(tt.args)...) // a standalone server fails the preflight
-		for _, want := range append(tt.more, "(public/mcp-server/weather)", "(public@@DEFAULT_GROUP@@zoned)") {
+		for _, want := range append(tt.more, "(public/agent-version/weather)", "(public@@DEFAULT_GROUP@@zoned)") {
 			if strings.Count(out, want) != 1 {
 				t.Errorf("%s does not name %q once:\n%s", tt.args, want, out)
 			}

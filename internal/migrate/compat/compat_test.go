@@ -100,14 +100,15 @@ func TestContents(t *testing.T) {
 	for i := range 7 {
 		c.Add(&backup.Object{Service: &backup.Service{Namespace: "n", Group: "G", Name: fmt.Sprint(7 - i), Selector: "CONSUMER.label.a = PROVIDER.label.a"}})
 	}
-	c.Add(&backup.Object{Service: &backup.Service{Namespace: "n", Group: "mcp-endpoints", Name: "s"}})
+	c.Add(&backup.Object{Service: &backup.Service{Namespace: "n", Group: "agent-endpoints", Name: "s"}})
+	c.Add(&backup.Object{Service: &backup.Service{Namespace: "n", Group: "mcp-endpoints", Name: "served"}})
 	for _, config := range []backup.Config{
-		{Group: "mcp-tools", DataID: "t"}, {Group: "G", DataID: "cipher-aes-a"}, {Group: "G", DataID: "cipher-aes-a", GrayRelease: "beta"},
+		{Group: "mcp-tools", DataID: "served"}, {Group: "agent-version", DataID: "t"}, {Group: "G", DataID: "cipher-aes-a"}, {Group: "G", DataID: "cipher-aes-a", GrayRelease: "beta"},
 		{Group: "G", DataID: "cipher-sm4-a"},
 	} {
 		c.Add(&backup.Object{Config: &config})
 	}
-	const selectors, ai, sm4 = "(n@@G@@1, n@@G@@2, n@@G@@3, n@@G@@4, n@@G@@5 and 2 more)", "(n@@mcp-endpoints@@s, public/mcp-tools/t)", "(public/G/cipher-sm4-a)"
+	const selectors, ai, sm4 = "(n@@G@@1, n@@G@@2, n@@G@@3, n@@G@@4, n@@G@@5 and 2 more)", "(n@@agent-endpoints@@s, public/agent-version/t)", "(public/G/cipher-sm4-a)"
 	expect(t, "without decryption", c.Findings(false), selectors, ai, "(public/G/cipher-aes-a)", sm4)
 	expect(t, "with decryption", c.Findings(true), selectors, ai, sm4)
 }
@@ -123,7 +124,7 @@ func TestUnreadableRemote(t *testing.T) {
 	defer s.Close()
 	c := nacosclient.New(s.URL, nacosclient.Options{})
 	defer c.Close()
-	expect(t, "contents", Remote(t.Context(), c, false), "selectors could not be checked", "MCP entries could not be checked")
+	expect(t, "contents", Remote(t.Context(), c, false), "selectors could not be checked", "AI registry could not be checked")
 	expect(t, "login", LostLogin(t.Context(), c), "requires a login")
 	expect(t, "home", UnseenHome(t.Context(), c), "preflight --home")
 }

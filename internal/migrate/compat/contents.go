@@ -2,7 +2,6 @@ package compat
 
 import (
 	"regexp"
-	"slices"
 	"strings"
 
 	"nactor/internal/backup"
@@ -10,12 +9,9 @@ import (
 	"nactor/internal/naming"
 )
 
-// The groups in which Nacos 3 stores its AI registry. Agents also have configs in the group "agent",
-// which is too common a name to go by. So is the prefix "skill_" alone.
-var (
-	aiConfigGroups  = regexp.MustCompile(`^(mcp-(server-versions|server|tools|resources)|agent-version|nacos-ai-prompt|(prompt|agentspec|skill_.*)__.+)$`)
-	aiServiceGroups = []string{"mcp-endpoints", "agent-endpoints"}
-)
+// The groups in which Nacos 3 stores agents, prompts and skills. Agents also have configs in the group
+// "agent", which is too common a name to go by. So is the prefix "skill_" alone.
+var aiConfigGroups = regexp.MustCompile(`^(agent-version|nacos-ai-prompt|(prompt|agentspec|skill_.*)__.+)$`)
 
 // Contents collects the services and configs that depend on features of Nacos. The zero value is empty.
 type Contents struct{ selectors, ai, aes, otherCiphers sample }
@@ -44,7 +40,7 @@ func (c *Contents) AddConfig(k configs.Key) {
 
 // AddService adds a service. meta may be nil.
 func (c *Contents) AddService(key naming.Key, meta *naming.ServiceMeta) {
-	if slices.Contains(aiServiceGroups, key.Group) {
+	if key.Group == "agent-endpoints" {
 		c.ai.add(key.String())
 	}
 	if meta != nil && strings.TrimSpace(meta.Selector.Expression) != "" {
@@ -61,8 +57,8 @@ func (c *Contents) Findings(decrypts bool) (out []Finding) {
 	}
 	add(c.selectors, "selectors", "label selectors are stored but ignored, so consumers get all instances",
 		"if Nacos had a CMDB plugin, filter by cluster or metadata in the clients; without one it ignores them too")
-	add(c.ai, "AI registry", "MCP servers, agents, prompts and skills are kept, but the API of the AI registry is not served",
-		"keep a Nacos for the applications that use it")
+	add(c.ai, "AI registry", "A2A agents, prompts and skills are kept, but of the AI registry only MCP servers are served",
+		"keep a Nacos for the applications that use them")
 	if !decrypts {
 		add(c.aes, "encryption", "configs are named for the AES encryption plugin", "if Nacos had that plugin, and unless you have done so, "+aesAdvice)
 	}

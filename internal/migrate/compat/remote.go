@@ -44,7 +44,7 @@ func Remote(ctx context.Context, c *nacosclient.Client, decrypts bool) []Finding
 		contents.AddService(s.Key, &s.Meta)
 		namespaces[configs.Namespace(s.Key.Namespace)] = true
 	}
-	failed("encrypted configs and MCP entries", contents.readConfigs(ctx, api, namespaces))
+	failed("encrypted configs and entries of the AI registry", contents.readConfigs(ctx, api, namespaces))
 	return append(contents.Findings(decrypts), failures...)
 }
 
