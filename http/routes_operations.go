@@ -103,8 +103,7 @@ var (
 var (
 	opListMCPServers  = mcpOp(configRead, (*request).listMCPServers)
 	opShowMCPServer   = mcpOp(configRead, (*request).showMCPServer)
-	opCreateMCPServer = mcpOp(configWrite, (*request).createMCPServer).with(contentBody)
-	opUpdateMCPServer = mcpOp(configWrite, (*request).updateMCPServer).with(contentBody)
+	opWriteMCPServer  = mcpOp(configWrite, (*request).writeMCPServer).with(contentBody)
 	opRemoveMCPServer = mcpOp(configWrite, (*request).removeMCPServer)
 )
 

@@ -125,8 +125,8 @@ func v3SharedRows() []row {
 
 		{get, "/ai/mcp/list", opListMCPServers},
 		{get, "/ai/mcp", opShowMCPServer},
-		{post, "/ai/mcp", opCreateMCPServer},
-		{put, "/ai/mcp", opUpdateMCPServer},
+		{post, "/ai/mcp", opWriteMCPServer},
+		{put, "/ai/mcp", opWriteMCPServer},
 		{deleteAny, "/ai/mcp", opRemoveMCPServer},
 	}
 }

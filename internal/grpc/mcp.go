@@ -12,17 +12,15 @@ import (
 	"nactor/internal/naming"
 )
 
-// The requests of the MCP registry.
 const typeMCPQuery, typeMCPRelease, typeMCPEndpoint = "QueryMcpServerRequest", "ReleaseMcpServerRequest", "McpServerEndpointRequest"
 
-func isMCP(kind string) bool {
-	return kind == typeMCPQuery || kind == typeMCPRelease || kind == typeMCPEndpoint
-}
+func isMCP(k string) bool { return k == typeMCPQuery || k == typeMCPRelease || k == typeMCPEndpoint }
 
-// mcpRequest has their fields, which no other request shares.
+// mcpRequest has the fields of the MCP requests, which no other request shares.
 type mcpRequest struct {
-	*request  `json:"-"`
-	session   mcp.Session
+	*request `json:"-"`
+	session  mcp.Session
+	mcp.Draft
 	Namespace string `json:"namespaceId"`
 	Name      string `json:"mcpName"`
 	Version   string `json:"version"`
@@ -34,16 +32,13 @@ type mcpRequest struct {
 // current. The registry checks the permission, once it knows which server is meant.
 func mcpHandler(kind string, action auth.Action, handle func(*client, context.Context, mcpRequest) (response, error)) handler {
 	return handler{strings.TrimSuffix(kind, "Request") + "Response", action, true, func(c *client, ctx context.Context, r *request) (response, error) {
-		var m mcpRequest
-		if err := unmarshalLenient(r.body, &m); err != nil {
+		m, cfg := mcpRequest{}, &c.server.cfg
+		if err := json.Unmarshal(r.body, &m); err != nil {
 			return response{}, errdefs.Invalid("decode %s: %v", kind, err)
 		}
-		cfg := &c.server.cfg
-		caller := mcp.Caller{Editor: c.editor(r), Do: func(key naming.Key, cmd naming.Command) error { return c.do(ctx, r, key, cmd) }}
-		if cfg.Access.Required() {
-			caller.Allows = r.caller.Allows
-		}
-		m.request, m.session = r, cfg.MCP.For(m.Namespace, caller)
+		m.request, m.session = r, cfg.MCP.For(m.Namespace, func(a auth.Action, res auth.Resource) bool { return !cfg.Access.Required() || r.caller.Allows(a, res) })
+		m.session.Editor = c.editor(r)
+		m.session.Do = func(key naming.Key, cmd naming.Command) (naming.Result, error) { return c.do(ctx, r, key, cmd) }
 		resp, err := handle(c, ctx, m)
 		if errors.Is(err, auth.ErrNotAllowed) {
 			cfg.Access.AuditDenial(r.user, c.transport.remote.Addr(), kind, err)
@@ -69,11 +64,7 @@ func (c *client) queryMCPServer(_ context.Context, r mcpRequest) (response, erro
 }
 
 func (c *client) releaseMCPServer(ctx context.Context, r mcpRequest) (response, error) {
-	var d mcp.Draft
-	if err := json.Unmarshal(r.body, &d); err != nil {
-		return response{}, errdefs.Invalid("decode %s: %v", typeMCPRelease, err)
-	}
-	id, err := r.session.Release(ctx, d)
+	id, err := r.session.Write(ctx, mcp.Release, r.Draft)
 	return response{fields: jsonField{"mcpId", id}}, err
 }
 
@@ -87,18 +78,16 @@ func (c *client) mcpEndpoint(ctx context.Context, r mcpRequest) (response, error
 	if r.Version != "" {
 		requested.Metadata = map[string]string{"_mcp_server_version": r.Version}
 	}
-	in, err := requested.toInstance(true)
-	if err != nil {
+	switch in, err := requested.toInstance(true); {
+	case err != nil:
 		return response{}, err
-	}
-	switch r.Type {
-	case "registerEndpoint":
+	case r.Type == "registerEndpoint":
 		key, err := r.session.Service(r.Name, r.Version)
 		if err != nil {
 			return response{}, err
 		}
 		return response{Type: r.Type}, c.publish(ctx, key, []*naming.Instance{in})
-	case "deregisterEndpoint":
+	case r.Type == "deregisterEndpoint":
 		keys, err := r.session.ServicesWith(r.Name, in.Addr())
 		for _, key := range keys {
 			_ = c.admitPublication(key, nil)

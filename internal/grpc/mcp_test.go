@@ -20,8 +20,8 @@ func TestRecordedMCP(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	// Nacos drops null from the schemas of tools.
-	ignored := regexp.MustCompile(`\d{4}-\d\d-\d\dT[\d:]{8}Z|,"default":null`)
+	// Nacos leaves out null, even in the schemas of tools.
+	ignored := regexp.MustCompile(`\d{4}-\d\d-\d\dT[\d:]{8}Z|,"\w+":null`)
 	normalize := func(response []byte) (fields map[string]any) {
 		if err := json.Unmarshal(ignored.ReplaceAll(response, nil), &fields); err != nil {
 			t.Fatal(err)

@@ -132,19 +132,19 @@ func (c *client) persistent(ctx context.Context, r *request) (response, error) {
 	default:
 		return response{}, errdefs.Invalid("Unsupported request type %s", r.Type)
 	}
-	return response{Type: r.Type}, c.do(ctx, r, key, cmd)
+	_, err = c.do(ctx, r, key, cmd)
+	return response{Type: r.Type}, err
 }
 
 // do admits, audits and executes a command.
-func (c *client) do(ctx context.Context, r *request, key naming.Key, cmd naming.Command) error {
+func (c *client) do(ctx context.Context, r *request, key naming.Key, cmd naming.Command) (naming.Result, error) {
 	if err := c.admitGrowth(key, cmd); err != nil {
-		return err
+		return naming.Result{}, err
 	}
 	if !audit.Routine(c.server.cfg.Reader, key, cmd) {
 		r.note(audit.Command(key, cmd))
 	}
-	_, err := c.server.cfg.Registry.Do(ctx, key, cmd)
-	return err
+	return c.server.cfg.Registry.Do(ctx, key, cmd)
 }
 
 // query returns a service without subscribing to it.

@@ -46,13 +46,11 @@ func newRig(t *testing.T) *rig {
 	if err != nil {
 		t.Fatal(err)
 	}
-	r.Session = (&Registry{Configs: service, Services: r.services}).For("", Caller{
-		Editor: service.Editor(configs.Author{}, func(audit.Action) {}),
-		Do: func(key naming.Key, cmd naming.Command) error {
-			_, err := r.services.Do(t.Context(), key, cmd)
-			return err
-		},
-	})
+	r.Session = (&Registry{Configs: service, Services: r.services}).For("", func(auth.Action, auth.Resource) bool { return true })
+	r.Editor = service.Editor(configs.Author{}, func(audit.Action) {})
+	r.Do = func(key naming.Key, cmd naming.Command) (naming.Result, error) {
+		return r.services.Do(t.Context(), key, cmd)
+	}
 	return r
 }
 
@@ -64,28 +62,27 @@ func (r *rig) as(grants string) Session {
 		changes = append(changes, auth.AddPermission{Permission: auth.Permission{Role: "R", Resource: resource, Action: action}})
 	}
 	s, accounts := r.Session, authtest.New(r.t, changes...).Accounts()
-	s.caller.Allows = func(a auth.Action, res auth.Resource) bool { return accounts.Allows("u", a, res) }
+	s.allows = func(a auth.Action, res auth.Resource) bool { return accounts.Allows("u", a, res) }
 	return s
 }
 
 // draft returns a version with tools. endpoint is a port for a fixed address, "group/service", or "".
 func draft(name, version, endpoint string) Draft {
-	params := map[string]string{
-		"serverSpecification": fmt.Sprintf(`{"name":%q,"protocol":"mcp-sse","versionDetail":{"version":%q,"is_latest":true}}`, name, version),
-		"toolSpecification":   `{"tools":[{"name":"t"}]}`,
+	d := Draft{
+		Server: &Server{Name: name, Protocol: "mcp-sse", VersionDetail: &Version{Version: version, Latest: new(true)}},
+		Tools:  &tools{Tools: []object{{"name": []byte(`"t"`)}}}, Latest: true,
 	}
 	if group, service, ok := strings.Cut(endpoint, "/"); ok {
-		params["endpointSpecification"] = fmt.Sprintf(`{"type":"REF","data":{"groupName":%q,"serviceName":%q}}`, group, service)
+		d.Endpoint = &endpointSpec{reference, map[string]any{"groupName": group, "serviceName": service}}
 	} else if endpoint != "" {
-		params["endpointSpecification"] = `{"type":"DIRECT","data":{"address":"127.0.0.9","port":` + endpoint + "}}"
+		d.Endpoint = &endpointSpec{direct, map[string]any{"address": "127.0.0.9", "port": endpoint}}
 	}
-	d, _ := ParseDraft(func(name string) []byte { return []byte(params[name]) })
 	return d
 }
 
 func (r *rig) release(d Draft) string {
 	r.t.Helper()
-	id, err := r.Release(r.t.Context(), d)
+	id, err := r.Write(r.t.Context(), Release, d)
 	r.must(err)
 	return id
 }
@@ -99,7 +96,7 @@ func (r *rig) must(err error) {
 
 func (r *rig) publish(group, dataID, content string) {
 	r.t.Helper()
-	r.must(r.registry.Configs.Publish(r.t.Context(), &configs.Publish{Name: configs.Name{Key: r.config(group, dataID)}, Content: content}))
+	r.must(r.Configs.Publish(r.t.Context(), &configs.Publish{Name: r.config(group, dataID), Content: content}))
 }
 
 // expect compares a version with "version of all-versions ports", or with the status of an error.
@@ -155,7 +152,7 @@ func TestConcurrentReleases(t *testing.T) {
 				r.release(draft("a", tt.earlier, ""))
 			}
 			r.store.beforeChange = func() { r.release(draft("a", "1", "")) }
-			if _, err := r.Release(t.Context(), tt.second); status(err) != tt.status {
+			if _, err := r.Write(t.Context(), Release, tt.second); status(err) != tt.status {
 				t.Error(err)
 			}
 			r.expect("a", "", tt.want)
@@ -169,12 +166,12 @@ func TestConcurrentReleases(t *testing.T) {
 func TestInterruptedChangesCanBeRepeated(t *testing.T) {
 	r := newRig(t)
 	r.store.FailWrites(errdefs.Unavailable("down"))
-	if _, err := r.Create(t.Context(), draft("a", "1", "81")); err == nil {
+	if _, err := r.Write(t.Context(), Create, draft("a", "1", "81")); err == nil {
 		t.Fatal("no error")
 	}
 	r.expect("a", "", "404")
 	r.store.FailWrites(nil)
-	_, err := r.Create(t.Context(), draft("a", "1", "82"))
+	_, err := r.Write(t.Context(), Create, draft("a", "1", "82"))
 	r.must(err)
 	r.expect("a", "", "1 of 1* :82")
 
@@ -184,8 +181,8 @@ func TestInterruptedChangesCanBeRepeated(t *testing.T) {
 	}
 	r.store.FailWrites(nil)
 	r.must(r.Delete(t.Context(), Selector{Name: "a"}))
-	if left := slices.Collect(r.services.Services("")); len(left) > 0 || r.registry.Configs.Total() > 0 {
-		t.Errorf("left: %v %v", left, r.registry.Configs.Names())
+	if left := slices.Collect(r.services.Services("")); len(left) > 0 || r.Configs.Total() > 0 {
+		t.Errorf("left: %v %v", left, r.Configs.Names())
 	}
 
 	// Nacos writes the list of versions first.
@@ -207,22 +204,25 @@ func TestDeletingAVersionKeepsTheOthers(t *testing.T) {
 	r.expect("a", "3", "404")
 	r.must(r.Delete(t.Context(), Selector{Name: "a", Version: "1"}))
 	r.expect("a", "", "2 of 2* :81")
-	if left := slices.Collect(r.services.Services("")); len(left) != 1 || r.registry.Configs.Total() != 3 {
-		t.Errorf("left: %v %v", left, r.registry.Configs.Names())
+	if left := slices.Collect(r.services.Services("")); len(left) != 1 || r.Configs.Total() != 3 {
+		t.Errorf("left: %v %v", left, r.Configs.Names())
 	}
 }
 
 func TestUpdateOverridesAddressesAndResources(t *testing.T) {
 	r, d := newRig(t), draft("a", "1", "81")
-	d.Resources = &resources{Resources: []object{{}}}
+	d.Resources = object{"resources": []byte("[{}]")}
 	r.release(d)
-	if got, err := r.Get(Selector{Name: "a"}); err != nil || len(got.Resources.Resources) != 1 {
+	if got, err := r.Get(Selector{Name: "a"}); err != nil || len(got.Resources) != 1 {
 		t.Errorf("%+v %v", got, err)
 	}
-	r.must(r.Update(t.Context(), draft("a", "1", "82"), true, true))
+	d = draft("a", "1", "82")
+	d.Override = true
+	_, err := r.Write(t.Context(), Update, d)
+	r.must(err)
 	r.expect("a", "", "1 of 1* :82")
-	if r.registry.Configs.Total() != 3 {
-		t.Error(r.registry.Configs.Names())
+	if r.Configs.Total() != 3 {
+		t.Error(r.Configs.Names())
 	}
 }
 
@@ -239,11 +239,11 @@ func TestNamesFollowTheConfigs(t *testing.T) {
 
 	rename := draft("a", "1", "G/s")
 	rename.Server.ID = id
-	if err := r.Update(t.Context(), rename, true, false); status(err) != "409" {
+	if _, err := r.Write(t.Context(), Update, rename); status(err) != "409" {
 		t.Errorf("rename to a name in use: %v", err)
 	}
 	for name, version := range map[string]string{"x::1": "1", "G@@x": "1", "*": "1", "x": "1@@y"} {
-		if _, err := r.Release(t.Context(), draft(name, version, "81")); status(err) != "400" {
+		if _, err := r.Write(t.Context(), Release, draft(name, version, "81")); status(err) != "400" {
 			t.Errorf("%s %s: %v", name, version, err)
 		}
 	}
@@ -264,7 +264,7 @@ func TestMalformedConfigsFailOnlyTheirServer(t *testing.T) {
 		r := newRig(t)
 		r.release(draft("b", "1", ""))
 		dataID := r.release(draft("a", "1", "")) + tt.suffix
-		keys := r.registry.Configs.Keys(func(k configs.Key) bool { return k.DataID == dataID })
+		keys := r.Configs.Keys(func(k configs.Key) bool { return k.DataID == dataID })
 		r.publish(keys[0].Group, dataID, tt.content)
 		r.expect("a", "", tt.want)
 		r.expect("b", "", "1 of 1*")
@@ -292,8 +292,8 @@ func TestPermissions(t *testing.T) {
 	}
 	update := func(id, name string) func(Session) error {
 		d := draft(name, "2", "82")
-		d.Server.ID = id
-		return func(s Session) error { return s.Update(ctx, d, false, false) }
+		d.Server.ID, d.Latest = id, false
+		return func(s Session) error { _, err := s.Write(ctx, Update, d); return err }
 	}
 	for i, tt := range []struct {
 		grants string
@@ -314,7 +314,7 @@ func TestPermissions(t *testing.T) {
 		{own + "mine=w", update(secretID, "mine"), "403"},
 		{own + "mine=w", update(mineID, "other"), "403"},
 		{own + "mine=w", func(s Session) error { return s.Delete(ctx, Selector{ID: secretID, Name: "mine"}) }, "403"},
-		{own + "new=w", func(s Session) error { _, err := s.Release(ctx, draft("new", "1", "G/orders")); return err }, ok},
+		{own + "new=w", func(s Session) error { _, err := s.Write(ctx, Release, draft("new", "1", "G/orders")); return err }, ok},
 		{all + "=rw", get(Selector{Name: "ref"}), "403"},
 		{all + "=r public:G:naming/orders=r", get(Selector{Name: "ref"}), ok},
 		{all + "=rw public:G:naming/orders=r", register("ref"), "403"},
@@ -336,9 +336,9 @@ func TestPermissions(t *testing.T) {
 func TestReadOnly(t *testing.T) {
 	r := newRig(t)
 	r.release(draft("a", "1", "81"))
-	r.registry.ReadOnly = func() bool { return true }
-	_, created := r.Create(t.Context(), draft("b", "1", "81"))
-	_, repeated := r.Release(t.Context(), draft("a", "1", "81"))
+	r.ReadOnly = func() bool { return true }
+	_, created := r.Write(t.Context(), Create, draft("b", "1", "81"))
+	_, repeated := r.Write(t.Context(), Release, draft("a", "1", "81"))
 	_, registered := r.Service("a", "1")
 	got := []string{status(created), status(r.Delete(t.Context(), Selector{Name: "a"})), status(repeated), status(registered)}
 	if !slices.Equal(got, []string{"501", "501", "409", ok}) {

@@ -1,13 +1,12 @@
 package mcp
 
 import (
-	"bytes"
+	"cmp"
 	"encoding/json"
 	"strings"
 )
 
-// object is a JSON object that the registry passes on without looking into it.
-type object = map[string]json.RawMessage
+type object = map[string]json.RawMessage // passed on without looking into it
 
 // Server is what describes an MCP server, in requests, responses and configs.
 type Server struct {
@@ -31,6 +30,8 @@ type Server struct {
 
 // isLocal reports whether clients start the server themselves, so that it has no endpoints.
 func (s *Server) isLocal() bool { return strings.EqualFold(s.Protocol, "stdio") }
+
+func (s *Server) remote() *remote { return cmp.Or(s.Remote, &remote{}) }
 
 // Version is one version of a server.
 type Version struct {
@@ -56,10 +57,10 @@ type spec struct {
 // Detail is a version of a server, with its tools and its endpoints.
 type Detail struct {
 	Server
-	Backends  []Endpoint `json:"backendEndpoints,omitzero"`
-	Frontends []Endpoint `json:"frontendEndpoints,omitzero"`
-	Tools     *tools     `json:"toolSpec,omitzero"`
-	Resources *resources `json:"resourceSpec,omitzero"`
+	Backends  []Endpoint `json:"backendEndpoints"`
+	Frontends []Endpoint `json:"frontendEndpoints"`
+	Tools     *tools     `json:"toolSpec"`
+	Resources object     `json:"resourceSpec,omitzero"`
 	Versions  []Version  `json:"allVersions"`
 	Namespace string     `json:"namespaceId"`
 }
@@ -86,14 +87,6 @@ func (t *tools) fillDefaults() {
 	}
 }
 
-type resources struct {
-	Type       string   `json:"specificationType,omitempty"`
-	Encrypted  object   `json:"encryptData,omitzero"`
-	Resources  []object `json:"resources,omitzero"`
-	Templates  []object `json:"resourceTemplates,omitzero"`
-	Extensions object   `json:"extensions,omitzero"`
-}
-
 type remote struct {
 	Service *serviceRef `json:"serviceRef,omitzero"`
 	Path    *string     `json:"exportPath,omitzero"`
@@ -109,12 +102,12 @@ type serviceRef struct {
 
 // front says where a gateway offers the server.
 type front struct {
-	Type     string   `json:"type,omitempty"`
-	Protocol string   `json:"protocol,omitempty"`
-	Kind     string   `json:"endpointType,omitempty"`
-	Data     any      `json:"endpointData,omitzero"` // a serviceRef for REF, an address for DIRECT
-	Path     *string  `json:"path,omitzero"`
-	Headers  []object `json:"headers,omitzero"`
+	Type     string          `json:"type,omitempty"`
+	Protocol string          `json:"protocol,omitempty"`
+	Kind     string          `json:"endpointType,omitempty"`
+	Data     json.RawMessage `json:"endpointData,omitzero"` // a serviceRef for REF, an address for DIRECT
+	Path     *string         `json:"path,omitzero"`
+	Headers  []object        `json:"headers,omitzero"`
 }
 
 // Endpoint is an address at which a server or its gateway is reached.
@@ -126,11 +119,7 @@ type Endpoint struct {
 	Headers  []object `json:"headers,omitzero"`
 }
 
-// encode returns the content of a config.
 func encode(v any) string {
-	var b bytes.Buffer
-	e := json.NewEncoder(&b)
-	e.SetEscapeHTML(false)
-	_ = e.Encode(v) // all of it was decoded from JSON
-	return strings.TrimSpace(b.String())
+	b, _ := json.Marshal(v) // all of it was decoded from JSON
+	return string(b)
 }

@@ -7,9 +7,7 @@
 // The ID of a new server follows from its name, so that two first releases meet at that config too.
 //
 // Anyone may have written the configs: Nacos, an import, a user. So their content alone decides what
-// a server is called, and a malformed one fails only the requests for its own server.
-//
-// Nothing is pushed: SDKs poll for the servers that they subscribe to.
+// a server is called, and a malformed one fails only its own server. Nothing is pushed: SDKs poll.
 package mcp
 
 import (
@@ -29,14 +27,9 @@ import (
 )
 
 // VersionsGroup is the group that has one config for each server.
-const VersionsGroup = "mcp-server-versions"
+const VersionsGroup, versionsSuffix = "mcp-server-versions", "-mcp-versions.json"
 
-const (
-	versionsSuffix = "-mcp-versions.json"
-
-	specGroup, toolsGroup, resourcesGroup = "mcp-server", "mcp-tools", "mcp-resources"
-	endpointGroup                         = "mcp-endpoints"
-)
+const specGroup, toolsGroup, resourcesGroup, endpointGroup = "mcp-server", "mcp-tools", "mcp-resources", "mcp-endpoints"
 
 // Error is a rejection with Nacos's HTTP status, which is also its code in gRPC, and its error code.
 type Error struct {
@@ -49,6 +42,11 @@ func (e *Error) Error() string { return e.message }
 func (e Error) with(format string, args ...any) error {
 	e.message = fmt.Sprintf(format, args...)
 	return &e
+}
+
+func (e Error) is(err error) bool {
+	other, ok := errors.AsType[*Error](err)
+	return ok && other.Code == e.Code
 }
 
 var (
@@ -64,40 +62,29 @@ var (
 type Registry struct {
 	Configs  *center.Service
 	Services naming.Reader
-	// ReadOnly reports whether Nacos 3.3 manages MCP servers in the database. It may be nil.
-	ReadOnly func() bool
-
+	ReadOnly func() bool // reports whether Nacos 3.3 manages MCP servers in the database; may be nil
 	// hints has the ID under which a server's [auth.Resource] was last found. Each use checks it
 	// against the config, so a stale one only costs a search.
 	hints sync.Map
 }
 
-// Caller is the sender of a request.
-type Caller struct {
-	Allows func(auth.Action, auth.Resource) bool // nil allows everything
-	Editor center.Editor
-	Do     func(naming.Key, naming.Command) error // admits, audits and executes a command
-}
-
-// Session is the registry for one request in one namespace.
+// Session is the registry as one request may use it. To write, set Editor and Do.
 type Session struct {
-	registry  *Registry
-	caller    Caller
+	*Registry
+	Editor    center.Editor
+	Do        func(naming.Key, naming.Command) (naming.Result, error) // admits, audits and executes
+	allows    func(auth.Action, auth.Resource) bool
 	namespace string
 }
 
-// For returns the registry as a caller may use it.
-func (r *Registry) For(namespace string, c Caller) Session {
-	return Session{r, c, cmp.Or(configs.Namespace(namespace), naming.DefaultNamespace)}
+// For returns the session of a caller with some permissions, in a namespace.
+func (r *Registry) For(namespace string, allows func(auth.Action, auth.Resource) bool) Session {
+	return Session{Registry: r, allows: allows, namespace: cmp.Or(configs.Namespace(namespace), naming.DefaultNamespace)}
 }
 
 // Resource returns what a permission on a server covers; * stands for all servers.
 func (s Session) Resource(name string) auth.Resource {
 	return auth.Resource{Namespace: s.namespace, Group: naming.DefaultGroup, Name: name, Kind: auth.AI}
-}
-
-func (s Session) allows(action auth.Action, r auth.Resource) bool {
-	return s.caller.Allows == nil || s.caller.Allows(action, r)
 }
 
 // Selector names a server by its ID or, without one, by its name.
@@ -120,25 +107,22 @@ func (e *entry) markLatest() {
 	}
 }
 
-func (s Session) config(group, dataID string) configs.Key {
-	return configs.NewKey(s.namespace, group, dataID)
+func (s Session) config(group, dataID string) configs.Name {
+	return configs.Name{Key: configs.NewKey(s.namespace, group, dataID)}
 }
 
-// part returns the key of a version's config in a group.
-func (s Session) part(group, id, version string) configs.Key {
-	return s.config(group, id+"-"+version+"-"+group+".json")
-}
+// partID returns the data ID of a version's config in a group.
+func partID(group, id, version string) string { return id + "-" + version + "-" + group + ".json" }
 
 // read decodes a config, and returns nil if it does not exist.
-func (s Session) read(k configs.Key, into any) (*configs.Config, error) {
-	c, err := s.registry.Configs.Read(configs.Name{Key: k})
-	if c != nil && err == nil {
-		err = json.Unmarshal([]byte(c.Content), into)
+func (s Session) read(n configs.Name, into any) (*configs.Config, error) {
+	c, err := s.Configs.Read(n)
+	if c == nil || err != nil {
+		return nil, err
+	} else if err := json.Unmarshal([]byte(c.Content), into); err != nil {
+		return c, malformed.with("the config %s is malformed (%v): correct or delete it", n.Key, err)
 	}
-	if err != nil && (c != nil || errors.Is(err, configs.ErrUnreadable)) {
-		return c, malformed.with("the config %s is malformed (%v): correct or delete it", k, err)
-	}
-	return c, err
+	return c, nil
 }
 
 // load returns the server with an ID, or nil.
@@ -149,24 +133,24 @@ func (s Session) load(id string) (*entry, error) {
 		return nil, err
 	}
 	if err == nil && (e.Name == "" || len(e.Versions) == 0) {
-		err = malformed.with("the config %s lacks name or versionDetails: correct or delete it", k)
+		err = malformed.with("the config %s lacks name or versionDetails: correct or delete it", k.Key)
 	}
 	e.ID, e.Name, e.md5, e.err = id, cmp.Or(e.Name, c.AppName), c.MD5, err
+	e.markLatest()
 	return e, nil
 }
 
 // all returns the servers of the namespace, the oldest first.
 func (s Session) all() (list []*entry, err error) {
-	found := s.registry.Configs.Search(configs.Search{Namespace: configs.Namespace(s.namespace), Group: VersionsGroup})
+	found := s.Configs.Search(configs.Search{Namespace: configs.Namespace(s.namespace), Group: VersionsGroup})
 	slices.SortStableFunc(found, func(a, b center.SearchResult) int { return cmp.Compare(a.ID, b.ID) })
 	for _, c := range found {
-		if id, ok := strings.CutSuffix(c.DataID, versionsSuffix); ok && c.MD5 != configs.UnreadableMD5 {
-			e, err := s.load(id)
-			if err != nil {
-				return nil, err
-			} else if e != nil {
-				list = append(list, e)
-			}
+		if id, ok := strings.CutSuffix(c.DataID, versionsSuffix); !ok || c.MD5 == configs.UnreadableMD5 {
+			continue
+		} else if e, err := s.load(id); err != nil {
+			return nil, err
+		} else if e != nil {
+			list = append(list, e)
 		}
 	}
 	return list, nil
@@ -174,54 +158,42 @@ func (s Session) all() (list []*entry, err error) {
 
 // named returns the oldest server with a name, or nil.
 func (s Session) named(name string) (*entry, error) {
-	hints, key := &s.registry.hints, s.Resource(name)
-	if id, ok := hints.Load(key); ok {
+	if id, ok := s.hints.Load(s.Resource(name)); ok {
 		if e, err := s.load(id.(string)); err != nil || e != nil && e.Name == name {
 			return e, err
 		}
-		hints.Delete(key)
+		s.hints.Delete(s.Resource(name))
 	}
 	list, err := s.all()
 	i := slices.IndexFunc(list, func(e *entry) bool { return e.Name == name })
 	if i < 0 {
 		return nil, err
 	}
-	hints.Store(key, list[i].ID)
+	s.hints.Store(s.Resource(name), list[i].ID)
 	return list[i], nil
 }
 
-// find returns a server on which the caller has a permission, or nil if there is none to be found.
-// Only a caller who could have used it learns that it does not exist.
-func (s Session) find(action auth.Action, id, name string) (e *entry, err error) {
-	switch {
-	case id != "":
-		e, err = s.load(id)
-	case name == "":
-		err = missing.with("required parameter 'mcpId' or 'mcpName' is missing")
-	case s.allows(action, s.Resource(name)):
-		e, err = s.named(name)
+// get returns a version of a server on which the caller has a permission. If only the version is at
+// fault, it returns the server too. Only a caller who could have used a server learns of its absence.
+func (s Session) get(action auth.Action, sel Selector) (e *entry, v *spec, err error) {
+	if sel.ID != "" {
+		e, err = s.load(sel.ID)
+	} else if sel.Name == "" {
+		return nil, nil, missing.with("required parameter 'mcpId' or 'mcpName' is missing")
+	} else if s.allows(action, s.Resource(sel.Name)) {
+		e, err = s.named(sel.Name)
 	}
 	if e != nil {
-		name = e.Name
+		sel.Name, err = e.Name, e.err
 	}
 	switch {
-	case err != nil:
-		return nil, err
-	case !s.allows(action, s.Resource(cmp.Or(name, "*"))):
-		return nil, auth.ErrNotAllowed
-	case e == nil:
-		return nil, nil
+	case !s.allows(action, s.Resource(cmp.Or(sel.Name, "*"))):
+		return nil, nil, auth.ErrNotAllowed
+	case e == nil || err != nil:
+		return nil, nil, cmp.Or(err, noServer.with("MCP server `%s` not found in namespaceId: `%s`", errdefs.Excerpt(cmp.Or(sel.ID, sel.Name)), s.namespace))
 	}
-	return e, e.err
-}
-
-// require is find for a server that must exist.
-func (s Session) require(action auth.Action, sel Selector) (*entry, error) {
-	e, err := s.find(action, sel.ID, sel.Name)
-	if e == nil && err == nil {
-		err = noServer.with("MCP server `%s` not found in namespaceId: `%s`", errdefs.Excerpt(cmp.Or(sel.ID, sel.Name)), s.namespace)
-	}
-	return e, err
+	v, err = s.version(e, sel.Version)
+	return e, v, err
 }
 
 // version returns a version of a server. As in Nacos, the default is the one that was added last,
@@ -229,7 +201,7 @@ func (s Session) require(action auth.Action, sel Selector) (*entry, error) {
 func (s Session) version(e *entry, version string) (*spec, error) {
 	v := &spec{}
 	version = cmp.Or(version, e.Versions[len(e.Versions)-1].Version)
-	c, err := s.read(s.part(specGroup, e.ID, version), v)
+	c, err := s.read(s.config(specGroup, partID(specGroup, e.ID, version)), v)
 	if err == nil && (c == nil || e.index(version) < 0) {
 		err = noVersion.with("mcp server `%s` for version `%s` not found", e.ID, errdefs.Excerpt(version))
 	}
@@ -240,27 +212,17 @@ func (s Session) version(e *entry, version string) (*spec, error) {
 
 // Get returns a version of a server.
 func (s Session) Get(sel Selector) (*Detail, error) {
-	e, err := s.require(auth.Read, sel)
+	e, v, err := s.get(auth.Read, sel)
 	if err != nil {
 		return nil, err
 	}
-	v, err := s.version(e, sel.Version)
-	if err != nil {
-		return nil, err
-	}
-	e.markLatest()
 	d := &Detail{Server: v.Server, Versions: e.Versions, Namespace: s.namespace}
-	d.Enabled = cmp.Or(d.Enabled, new(true))
-	if v.Tools != "" {
-		_, err = s.read(s.config(toolsGroup, v.Tools), &d.Tools)
+	_, toolsErr := s.read(s.config(toolsGroup, v.Tools), &d.Tools)
+	_, resourcesErr := s.read(s.config(resourcesGroup, v.Resources), &d.Resources)
+	if err := cmp.Or(s.addEndpoints(d), toolsErr, resourcesErr); err != nil {
+		return nil, err
 	}
-	if v.Resources != "" && err == nil {
-		_, err = s.read(s.config(resourcesGroup, v.Resources), &d.Resources)
-	}
-	if !v.isLocal() && err == nil {
-		err = s.addEndpoints(d)
-	}
-	return d, err
+	return d, nil
 }
 
 // List returns the servers that the caller may read and whose names match. * is a wildcard.
@@ -268,7 +230,6 @@ func (s Session) List(pattern string) (list []Summary, err error) {
 	entries, err := s.all()
 	for _, e := range entries {
 		if e.err == nil && naming.Match(pattern, e.Name) && s.allows(auth.Read, s.Resource(e.Name)) {
-			e.markLatest()
 			if i := e.index(e.Latest); i >= 0 {
 				e.Version, e.VersionDetail = e.Latest, &e.Versions[i]
 			}

@@ -3,7 +3,6 @@ package mcp
 import (
 	"cmp"
 	"context"
-	"encoding/json"
 	"errors"
 	"slices"
 	"strings"
@@ -13,134 +12,79 @@ import (
 
 	"nactor/internal/auth"
 	"nactor/internal/configs"
-	"nactor/internal/configs/center"
 	"nactor/internal/errdefs"
 	"nactor/internal/naming"
 	"nactor/internal/timeouts"
 )
 
+// Mode says what a write expects to find.
+type Mode int
+
+// Create expects no server, Update a server, and Release no such version.
+const Create, Update, Release Mode = 0, 1, 2
+
+const nameInUse = "mcp server `%s` has existed, please update it rather than create."
+
 // Draft is a version to be written, as clients send it.
 type Draft struct {
 	Server    *Server       `json:"serverSpecification"`
 	Tools     *tools        `json:"toolSpecification"`
-	Resources *resources    `json:"resourceSpecification"`
+	Resources object        `json:"resourceSpecification"`
 	Endpoint  *endpointSpec `json:"endpointSpecification"`
+	Latest    bool          `json:"-"` // the server takes its name and description from this version
+	Override  bool          `json:"-"` // the version loses its other fixed addresses
 }
 
-// ParseDraft decodes a draft from parameters in JSON. mcpName is the default of its name.
-func ParseDraft(param func(name string) []byte) (d Draft, err error) {
-	for name, into := range map[string]any{
-		"serverSpecification": &d.Server, "toolSpecification": &d.Tools, "resourceSpecification": &d.Resources, "endpointSpecification": &d.Endpoint,
-	} {
-		if text := param(name); len(text) > 0 {
-			if err := json.Unmarshal(text, into); err != nil {
-				return d, errdefs.Invalid("parameter %s is invalid: %v", name, err)
-			}
-		}
-	}
-	if d.Server != nil {
-		d.Server.Name = cmp.Or(d.Server.Name, string(param("mcpName")))
-	}
-	return d, nil
-}
-
-// normalize validates the draft and fills in its defaults.
-func (d *Draft) normalize() error {
+// Write stores a version of a server, and returns the server's ID.
+func (s Session) Write(ctx context.Context, mode Mode, d Draft) (id string, err error) {
 	v := d.Server
 	if v == nil || v.Name == "" {
-		return missing.with("required parameter 'serverSpecification', or its name, is missing")
+		return "", missing.with("required parameter 'serverSpecification', or its name, is missing")
 	}
 	v.VersionDetail, v.Enabled = cmp.Or(v.VersionDetail, &Version{Version: v.Version}), cmp.Or(v.Enabled, new(true))
-	if strings.TrimSpace(v.VersionDetail.Version) == "" {
-		return errdefs.Invalid("Version must be specified in parameter `serverSpecification`")
+	sel := Selector{v.ID, v.Name, v.VersionDetail.Version}
+	switch {
+	case strings.TrimSpace(sel.Version) == "":
+		return "", errdefs.Invalid("Version must be specified in parameter `serverSpecification`")
+	case mode == Create:
+		sel.ID = ""
+	case mode == Release: // without an endpoint, the version gets a service to register in
+		d.Latest = *cmp.Or(v.VersionDetail.Latest, new(false))
+		d.Endpoint = cmp.Or(d.Endpoint, &endpointSpec{reference, map[string]any{"groupName": endpointGroup, "serviceName": v.Name + "::" + sel.Version}})
 	}
-	v.Capabilities = []string{}
-	if d.Tools != nil {
-		d.Tools.fillDefaults()
-		v.Capabilities = append(v.Capabilities, "TOOL")
-	}
-	if r := d.Resources; r != nil && (len(r.Resources)+len(r.Templates) > 0 || r.Encrypted != nil) {
-		v.Capabilities = append(v.Capabilities, "RESOURCE")
-	}
-	return nil
-}
-
-// Create adds a server with its first version, and returns its ID.
-func (s Session) Create(ctx context.Context, d Draft) (id string, err error) {
-	if err := d.normalize(); err != nil {
-		return "", err
-	}
-	err = s.retry(ctx, func(ctx context.Context) (err error) {
-		if err = s.checkUnused(d.Server.Name); err == nil {
-			id, err = s.create(ctx, d)
-		}
-		return err
-	})
-	return id, err
-}
-
-// Update adds or replaces a version. latest also makes the server take its name and description.
-// override removes the fixed addresses that the version had before.
-func (s Session) Update(ctx context.Context, d Draft, latest, override bool) error {
-	if err := d.normalize(); err != nil {
-		return err
-	}
-	return s.retry(ctx, func(ctx context.Context) error {
-		e, err := s.require(auth.Write, Selector{ID: d.Server.ID, Name: d.Server.Name})
-		if err != nil {
-			return err
-		}
-		return s.write(ctx, e, d, latest, override)
-	})
-}
-
-// Release adds a version, and the server if it is new, and returns the server's ID. Without an
-// endpoint, the version gets a service in which its instances can register.
-func (s Session) Release(ctx context.Context, d Draft) (id string, err error) {
-	if err := d.normalize(); err != nil {
-		return "", err
-	}
-	name, version := d.Server.Name, d.Server.VersionDetail
-	d.Endpoint = cmp.Or(d.Endpoint, &endpointSpec{Type: reference, Data: map[string]any{
-		"namespaceId": s.namespace, "groupName": endpointGroup, "serviceName": name + "::" + version.Version,
-	}})
-	before, _ := s.find(auth.Write, d.Server.ID, name) // its errors recur below
-	concurrent := before == nil || before.index(version.Version) < 0
+	cmp.Or(d.Tools, &tools{}).fillDefaults()
+	_, _, unseen := s.get(auth.Write, sel)
 	err = s.retry(ctx, func(ctx context.Context) error {
-		e, err := s.find(auth.Write, d.Server.ID, name)
-		if e == nil && err == nil && d.Server.ID != "" {
-			err = s.checkUnused(name)
+		e, stored, err := s.get(auth.Write, sel)
+		switch {
+		case noServer.is(err) && mode != Update:
+			e, err = s.newEntry(v)
+		case e == nil:
+		case mode == Create:
+			err = conflict.with(nameInUse, v.Name)
+		case mode == Update || noVersion.is(err):
+			err = nil
+		case err == nil && unseen != nil && s.repeats(d, stored): // replicas start together; after a conflict they would not register
+			id = e.ID
+			return nil
+		case err == nil:
+			err = conflict.with("Mcp Server %s and target version %s already exist, do not do release", e.Name, sel.Version)
 		}
 		if err != nil {
-			return err
-		}
-		if e == nil {
-			id, err = s.create(ctx, d)
 			return err
 		}
 		id = e.ID
-		stored, err := s.version(e, version.Version)
-		if rejected, ok := errors.AsType[*Error](err); ok && rejected.Code == noVersion.Code {
-			return s.write(ctx, e, d, version.Latest != nil && *version.Latest, false)
-		}
-		// Replicas that start together release the same version. After a conflict they would not register.
-		if err != nil || concurrent && s.repeats(d, stored) {
-			return err
-		}
-		return conflict.with("Mcp Server %s and target version %s already exist, do not do release", e.Name, version.Version)
+		return s.write(ctx, e, d)
 	})
 	return id, err
 }
 
-// repeats reports whether a draft has the protocol, the endpoint's service and the tools of a stored
-// version, and no fixed address.
+// repeats reports whether a draft has the service and the tools of a stored version, and no fixed address.
 func (s Session) repeats(d Draft, stored *spec) bool {
-	var storedTools *tools
-	_, toolsErr := s.read(s.config(toolsGroup, stored.Tools), &storedTools)
-	v := spec{Server: *d.Server}
+	v, storedTools := spec{Server: *d.Server}, (*tools)(nil)
+	_, unread := s.read(s.config(toolsGroup, stored.Tools), &storedTools)
 	fixed, err := s.resolve(&v, d.Endpoint)
-	same := v.Protocol == stored.Protocol && encode(v.Remote) == encode(stored.Remote) && encode(d.Tools) == encode(storedTools)
-	return same && fixed == nil && cmp.Or(toolsErr, err) == nil
+	return cmp.Or(unread, err) == nil && fixed == nil && encode([]any{v.Protocol, v.Remote, d.Tools}) == encode([]any{stored.Protocol, stored.Remote, storedTools})
 }
 
 // retry runs a change on a current copy of the configs, and again if another change came first.
@@ -148,175 +92,149 @@ func (s Session) retry(ctx context.Context, change func(context.Context) error) 
 	ctx, cancel := context.WithTimeout(ctx, timeouts.Request)
 	defer cancel()
 	for ctx.Err() == nil {
-		if err := s.registry.Configs.Sync(ctx); err != nil {
+		if err := s.Configs.Sync(ctx); err != nil {
 			return err
-		}
-		if err := change(ctx); !errors.Is(err, configs.ErrStale) {
+		} else if err := change(ctx); !errors.Is(err, configs.ErrStale) {
 			return err
 		}
 	}
 	return errdefs.Unavailable("timed out behind other changes of this MCP server; try again")
 }
 
-func (s Session) checkWritable() error {
-	if f := s.registry.ReadOnly; f != nil && f() {
-		return readOnly.with("not supported: Nacos 3.3 manages the MCP servers of this database in the table ai_resource, " +
-			"and would miss this change; make it there, or see docs/mcp.md")
+// newEntry returns a server that has only its ID: the requested one, or else one that follows from its name.
+func (s Session) newEntry(v *Server) (*entry, error) {
+	inUse := func(k configs.Key) bool { return k.Group == VersionsGroup && k.DataID == v.ID+versionsSuffix }
+	if v.ID != "" && (len(v.ID) != 36 || uuid.Validate(v.ID) != nil || len(s.Configs.Keys(inUse)) > 0) {
+		return nil, errdefs.Invalid("parameter `serverSpecification.id` must be a UUID that no other MCP server has")
 	}
-	return nil
+	for id := uuid.NewSHA1(uuid.Nil, []byte(s.namespace+"/"+v.Name)); ; id = uuid.NewSHA1(id, nil) {
+		if e, err := s.load(id.String()); e == nil || e.Name == v.Name { // otherwise a renamed server has kept it
+			return &entry{Summary: Summary{Server: Server{ID: cmp.Or(v.ID, id.String())}}}, err
+		}
+	}
 }
 
-// checkUnused returns an error unless a name is free, and the caller may take it.
-func (s Session) checkUnused(name string) error {
-	other, err := s.find(auth.Write, "", name)
-	if other != nil && err == nil {
-		return conflict.with("mcp server `%s` has existed, please update it rather than create.", name)
-	}
-	return err
-}
-
-// checkName rejects a new name with what separates the parts of services, permissions and tags.
-func checkName(name string) error {
-	if strings.ContainsAny(name, ":@*,") || name != strings.TrimSpace(name) {
+// checkNewName returns an error unless the caller may give e a name.
+func (s Session) checkNewName(e *entry, name string) error {
+	switch other, _, err := s.get(auth.Write, Selector{Name: name}); {
+	case other != nil && other.ID != e.ID:
+		return conflict.with(nameInUse, name)
+	case other == nil && !noServer.is(err):
+		return err
+	case strings.ContainsAny(name, ":@*,") || name != strings.TrimSpace(name): // separators in services, permissions and tags
 		return errdefs.Invalid("the name %q must not contain any of :@*, nor start or end with a space", errdefs.Excerpt(name))
 	}
 	return naming.CheckName("mcpName", name)
 }
 
-func (s Session) create(ctx context.Context, d Draft) (string, error) {
-	name, id := d.Server.Name, d.Server.ID
-	if err := checkName(name); err != nil {
-		return "", err
-	}
-	if id == "" {
-		id = s.deriveID(name)
-	} else if len(id) != 36 || uuid.Validate(id) != nil {
-		return "", errdefs.Invalid("parameter `serverSpecification.id` must be a UUID")
-	} else if len(s.registry.Configs.Keys(func(k configs.Key) bool { return k.Group == VersionsGroup && k.DataID == id+versionsSuffix })) > 0 {
-		return "", errdefs.Invalid("parameter `serverSpecification.id` conflict with exist mcp server id")
-	}
-	return id, s.write(ctx, &entry{Summary: Summary{Server: Server{ID: id, Name: name}}}, d, true, false)
-}
-
-// deriveID returns the ID for a new server. It skips those that servers have kept after a rename.
-func (s Session) deriveID(name string) string {
-	for id := uuid.NewSHA1(uuid.Nil, []byte(s.namespace+"/"+name)); ; id = uuid.NewSHA1(id, nil) {
-		if e, _ := s.load(id.String()); e == nil || e.Name == name { // the write reports errors and conflicts
-			return id.String()
-		}
-	}
-}
-
-// write stores a version of e, which has none if it is new.
-func (s Session) write(ctx context.Context, e *entry, d Draft, latest, override bool) error {
-	v, version := spec{Server: *d.Server}, *d.Server.VersionDetail
-	v.ID, v.VersionDetail = e.ID, &version
+// write stores a version of e.
+func (s Session) write(ctx context.Context, e *entry, d Draft) error {
+	v, version, now := spec{Server: *d.Server}, *d.Server.VersionDetail, time.Now().UTC().Format(time.RFC3339)
+	v.ID, v.VersionDetail, v.Capabilities = e.ID, &version, []string{}
 	fixed, err := s.resolve(&v, d.Endpoint)
-	if err == nil && v.Name != e.Name {
-		err = cmp.Or(s.checkUnused(v.Name), checkName(v.Name))
+	if v.Name != e.Name {
+		err = cmp.Or(s.checkNewName(e, v.Name), err)
 	}
-	if err := cmp.Or(err, s.checkWritable()); err != nil {
+	if err != nil {
 		return err
 	}
-	i, added := e.index(version.Version), false
-	if i < 0 {
-		i, added, e.Versions = len(e.Versions), true, append(e.Versions, Version{Version: version.Version})
+	list := s.removal(e, version.Version)
+	if d.Tools != nil {
+		v.Tools, v.Capabilities = fill(list[0], v.Name, d.Tools), append(v.Capabilities, "TOOL")
 	}
-	if latest {
+	if d.Resources != nil {
+		v.Resources, v.Capabilities = fill(list[1], v.Name, d.Resources), append(v.Capabilities, "RESOURCE")
+	}
+	if e.index(version.Version) < 0 { // any address in its service is left over
+		d.Override, e.Versions = true, append(e.Versions, Version{Version: version.Version})
+	}
+	if e.md5 == "" { // the first version
+		d.Latest, version.Released = true, now
+	}
+	if d.Latest {
 		e.Server = Server{ID: e.ID, Name: v.Name, Protocol: v.Protocol, FrontProtocol: v.FrontProtocol,
 			Description: v.Description, Repository: v.Repository, Enabled: v.Enabled, Capabilities: v.Capabilities}
-		e.Latest, e.Versions[i].Released = version.Version, time.Now().UTC().Format(time.RFC3339)
-		e.markLatest()
+		e.Latest, e.Versions[e.index(version.Version)].Released = version.Version, now
 	}
-	if e.md5 == "" {
-		version.Released = e.Versions[i].Released
-	}
-
-	b := s.batch(e)
-	if k := s.part(toolsGroup, e.ID, version.Version); d.Tools != nil {
-		v.Tools, b.Publish = k.DataID, append(b.Publish, publication(k, v.Name, d.Tools))
-	} else {
-		b.Remove = append(b.Remove, k)
-	}
-	if k := s.part(resourcesGroup, e.ID, version.Version); slices.Contains(v.Capabilities, "RESOURCE") {
-		v.Resources, b.Publish = k.DataID, append(b.Publish, publication(k, v.Name, d.Resources))
-	} else {
-		b.Remove = append(b.Remove, k)
-	}
-	b.Publish = append(b.Publish, publication(s.part(specGroup, e.ID, version.Version), v.Name, v), publication(b.Guard, e.Name, e.Summary))
-	for _, p := range b.Publish {
-		if err := s.registry.Configs.Check(p); err != nil {
-			return errdefs.Invalid("cannot store the version in %s: %v", p.Group, err)
-		}
-	}
-	if fixed == nil {
-		return s.caller.Editor.Apply(ctx, b)
+	fill(list[2], v.Name, v)
+	if list, err = s.prepare(e, list); err != nil {
+		return err
+	} else if fixed == nil {
+		return s.Editor.Apply(ctx, list, e.md5)
 	}
 	// The address comes first: until the configs exist, no reader sees it and nothing blocks a retry.
 	key, _ := s.service(v.Remote.Service) // resolve has checked it
 	if err := s.addFixed(key, fixed); err != nil {
 		return err
-	}
-	if err := s.caller.Editor.Apply(ctx, b); err != nil || !added && !override {
+	} else if err := s.Editor.Apply(ctx, list, e.md5); err != nil || !d.Override {
 		return err
 	}
 	return s.removeFixed(key, fixed)
 }
 
-// batch returns an empty change that fails if another one has changed e.
-func (s Session) batch(e *entry) center.Batch {
-	return center.Batch{Guard: s.config(VersionsGroup, e.ID+versionsSuffix), MD5: e.md5}
+// removal returns the changes that remove a version's tools, resources and specification.
+func (s Session) removal(e *entry, version string) (list []*configs.Publish) {
+	for _, group := range []string{toolsGroup, resourcesGroup, specGroup} {
+		list = append(list, &configs.Publish{Name: s.config(group, partID(group, e.ID, version))})
+	}
+	return list
 }
 
-// publication returns the write of a config, with the tags by which Nacos finds it.
-func publication(k configs.Key, name string, content any) *configs.Publish {
-	tags := []string{"nacos.internal.config=mcp"}
-	if k.Group == VersionsGroup {
-		tags = append(tags, "mcpServerName="+name)
+// fill turns a removal into a write, with the tag by which Nacos knows it, and returns its data ID.
+func fill(p *configs.Publish, name string, content any, tags ...string) string {
+	p.Content, p.Type, p.AppName, p.Tags = encode(content), new("json"), &name, new(append([]string{"nacos.internal.config=mcp"}, tags...))
+	return p.DataID
+}
+
+// prepare ends a list of changes with e's own config, and checks that all of them can be made.
+func (s Session) prepare(e *entry, list []*configs.Publish) ([]*configs.Publish, error) {
+	if s.ReadOnly != nil && s.ReadOnly() {
+		return nil, readOnly.with("not supported: Nacos 3.3 manages the MCP servers of this database in the table ai_resource, " +
+			"and would miss this change; make it there, or see docs/mcp.md")
 	}
-	return &configs.Publish{Name: configs.Name{Key: k}, Content: encode(content), Type: new("json"), AppName: &name, Tags: &tags}
+	list = append(list, &configs.Publish{Name: s.config(VersionsGroup, e.ID+versionsSuffix)})
+	if len(e.Versions) > 0 {
+		e.markLatest()
+		fill(list[len(list)-1], e.Name, e.Summary, "mcpServerName="+e.Name)
+	}
+	for _, p := range list {
+		if err := s.Configs.Check(p); err != nil && p.Content != "" {
+			return nil, errdefs.Invalid("cannot store the MCP server in the group %s: %v", p.Group, err)
+		}
+	}
+	return list, nil
 }
 
 // Delete removes one version, or all. The server goes with its last one.
 func (s Session) Delete(ctx context.Context, sel Selector) error {
 	return s.retry(ctx, func(ctx context.Context) error {
-		e, err := s.require(auth.Write, sel)
-		if err == nil && sel.Version != "" && e.index(sel.Version) < 0 {
-			_, err = s.version(e, sel.Version)
-		}
-		if err := cmp.Or(err, s.checkWritable()); err != nil {
+		e, _, err := s.get(auth.Write, sel)
+		if e == nil || sel.Version != "" && e.index(sel.Version) < 0 {
 			return err
 		}
-		b, kept, needed := s.batch(e), []Version{}, map[naming.Key]bool{}
-		for _, v := range e.Versions {
-			keep := sel.Version != "" && v.Version != sel.Version
-			if key, ok := s.ownService(e, v.Version); ok {
+		list, needed := []*configs.Publish{}, map[naming.Key]bool{}
+		for _, version := range slices.Clone(e.Versions) {
+			keep := sel.Version != "" && version.Version != sel.Version
+			v, _ := s.version(e, version.Version) // a malformed one can be deleted too
+			if key, err := s.service(v.remote().Service); err == nil && s.owner(key) == v.Name {
 				needed[key] = needed[key] || keep
 			}
-			if keep {
-				kept = append(kept, v)
-				continue
-			}
-			for _, group := range []string{specGroup, toolsGroup, resourcesGroup} {
-				b.Remove = append(b.Remove, s.part(group, e.ID, v.Version))
+			if i := e.index(version.Version); !keep {
+				list, e.Versions = append(list, s.removal(e, version.Version)...), slices.Delete(e.Versions, i, i+1)
 			}
 		}
+		if len(e.Versions) > 0 && e.index(e.Latest) < 0 {
+			e.Latest = e.Versions[len(e.Versions)-1].Version
+		}
+		list, err = s.prepare(e, list)
 		for key, keep := range needed { // first, so that a retry still finds them
-			if !keep {
-				if err := s.removeService(key); err != nil {
-					return err
-				}
+			if !keep && err == nil {
+				err = s.removeService(key)
 			}
 		}
-		if e.Versions = kept; len(kept) == 0 {
-			b.Remove = append(b.Remove, b.Guard)
-			return s.caller.Editor.Apply(ctx, b)
+		if err != nil {
+			return err
 		}
-		if e.index(e.Latest) < 0 {
-			e.Latest = kept[len(kept)-1].Version
-			e.markLatest()
-		}
-		b.Publish = append(b.Publish, publication(b.Guard, e.Name, e.Summary))
-		return s.caller.Editor.Apply(ctx, b)
+		return s.Editor.Apply(ctx, list, e.md5)
 	})
 }

@@ -16,7 +16,7 @@ const service = { head: t('Service'), cell: s => html`<a href=${link('service', 
 const group = { head: t('Group'), cell: s => s.group }
 const namespace = { head: t('Namespace'), cell: s => html`<${Namespace} id=${s.namespace ?? s.tenant} />` }
 
-const Section = ({ head, rows, none, name, columns }) => html`<h2>${head}</h2>${rows.length
+export const Section = ({ head, rows, none, name, columns }) => html`<h2>${head}</h2>${rows.length
   ? html`<${Table} label=${head} rows=${rows} name=${name} columns=${columns} />` : html`<p class="muted">${none}</p>`}`
 
 export const view = ({ registered, subscribed, listens }, { name }) => html`

@@ -3,18 +3,16 @@ import { html, Table, Badge, Pagination, Filter } from './ui.js'
 import { link } from './router.js'
 import { t, time, number } from './i18n.js'
 import { get } from './api.js'
-import { hasMCPServers } from './access.js'
+import { Section } from './client.js'
 
 const path = 'v3/console/ai/mcp', size = 20
 
 export const title = ({ name }) => name ?? t('MCP servers')
 export const namespaced = true
-export const inMenu = hasMCPServers
+export { hasMCPServers as inMenu } from './access.js'
 
-export async function load({ ns, name, version, q, page }, signal) {
-  if (name) return (await get(path, { namespaceId: ns, mcpName: name, version }, signal)).data
-  return (await get(`${path}/list`, { namespaceId: ns, mcpName: q, search: 'blur', pageNo: page, pageSize: size }, signal)).data
-}
+export const load = async ({ ns, name, version, q, page }, signal) => (await (name ? get(path, { namespaceId: ns, mcpName: name, version }, signal)
+  : get(`${path}/list`, { namespaceId: ns, mcpName: q, search: 'blur', pageNo: page, pageSize: size }, signal))).data
 
 export const view = (data, query) => data.pageItems ? list(data) : server(data, query)
 
@@ -30,27 +28,24 @@ const list = ({ totalCount, pageItems }) => html`
     { head: t('Versions'), number: true, cell: s => number(s.versionDetails.length) },
   ]} /><${Pagination} count=${totalCount} size=${size} />` : html`<p class="muted">${t('No MCP servers found in this namespace.')}</p>`}`
 
-const Section = ({ head, rows, none, columns }) => html`<h2>${head}</h2>${rows?.length
-  ? html`<${Table} label=${head} rows=${rows} name=${JSON.stringify} columns=${columns} />` : html`<p class="muted">${none}</p>`}`
-
 function server(s, { name }) {
   const ref = s.remoteServerConfig?.serviceRef
   const endpoints = [...s.backendEndpoints ?? [], ...(s.frontendEndpoints ?? []).map(e => ({ ...e, gateway: true }))]
   return html`
     <p>${s.description}</p>
     <p><span class="muted">${t('Version')}</span> ${s.version} · <span class="muted">${t('Protocol')}</span> ${s.protocol ?? '–'}${state(s.enabled)}</p>
-    ${s.protocol !== 'stdio' && html`<${Section} head=${t('Endpoints')} rows=${endpoints}
+    ${s.protocol !== 'stdio' && html`<${Section} name=${JSON.stringify} head=${t('Endpoints')} rows=${endpoints}
       none=${s.backendEndpoints ? t('No healthy endpoints.') : t('You may not read the service of this version.')} columns=${[
       { head: t('Address'), cell: e => html`<span class="code">${e.address}:${e.port}</span> ${e.gateway && html`<${Badge}>${t('gateway')}<//>`}` },
       { head: t('Path'), cell: e => e.path || '–' },
       { head: t('Service'), cell: e => ref && !e.gateway ? html`<a href=${link('service', { group: ref.groupName, name: ref.serviceName })}>${ref.serviceName}</a>` : '–' },
     ]} />`}
-    <${Section} head=${t('Tools')} rows=${s.toolSpec?.tools?.filter(Boolean)} none=${t('This version lists no tools.')} columns=${[
+    <${Section} name=${JSON.stringify} head=${t('Tools')} rows=${s.toolSpec?.tools?.filter(Boolean) ?? []} none=${t('This version lists no tools.')} columns=${[
       { head: t('Name'), cell: tool => html`<span class="code">${String(tool.name)}</span>${state(s.toolSpec.toolsMeta?.[tool.name]?.enabled)}` },
       { head: t('Description'), cell: tool => String(tool.description || '–') },
       { head: t('Parameters'), cell: tool => Object.keys(tool.inputSchema?.properties ?? {}).join(', ') || '–' },
     ]} />
-    <${Section} head=${t('All versions')} rows=${s.allVersions.toReversed()} columns=${[
+    <${Section} name=${JSON.stringify} head=${t('All versions')} rows=${s.allVersions.toReversed()} columns=${[
       { head: t('Version'), cell: v => html`${v.version === s.version ? html`<b>${v.version}</b>` : html`<a href=${link('mcp', { name, version: v.version })}>${v.version}</a>`}
         ${' '}${v.is_latest && html`<${Badge} kind="ok">${t('latest')}<//>`}` },
       { head: t('Released'), cell: v => v.release_date ? time(v.release_date) : '–' },

@@ -6,6 +6,8 @@ import (
 
 	"nactor/internal/audit"
 	"nactor/internal/configs"
+	"nactor/internal/errdefs"
+	"nactor/internal/events"
 )
 
 // Editor makes the changes that a client requests, over HTTP or gRPC. It puts their author in the
@@ -71,4 +73,43 @@ func (e Editor) Import(ctx context.Context, list []*configs.Publish, policy conf
 		}
 	}
 	return result, nil
+}
+
+// Apply changes configs in one transaction, without encryption. An entry without content removes its
+// config; the others must have passed [Service.Check]. Apply fails with [configs.ErrStale] unless the
+// last config has the MD5, or is absent if that is empty.
+func (e Editor) Apply(ctx context.Context, list []*configs.Publish, md5 string) error {
+	names, actions := make([]configs.Name, len(list)), []audit.Action{}
+	for i, p := range list {
+		p.By, names[i] = e.author, p.Name
+	}
+	ctx = events.WithOrigin(ctx, withAuthor(events.OriginOf(ctx), e.author))
+	writes := slices.DeleteFunc(slices.Clone(list), func(p *configs.Publish) bool { return p.Content == "" })
+	err := e.service.admit(ctx, writes, func(limits map[configs.Scope]configs.Capacity) error {
+		return e.service.change(ctx, names, func(current []*configs.Config, at int64) (configs.Changes, error) {
+			all, last := configs.Changes{Limits: limits}, current[len(list)-1]
+			actions = nil
+			if last == nil && md5 != "" || last != nil && last.MD5 != md5 {
+				return all, errdefs.Rejected("nothing was written: %w", configs.ErrStale)
+			}
+			for i, p := range list {
+				var c configs.Changes
+				if p.Content != "" {
+					c, _ = p.Apply(current[i], at) // only a condition of its own would fail it
+					actions = append(actions, audit.PublishConfig(p))
+				} else if current[i] != nil {
+					c, actions = configs.Remove(p.Name, current[i], at, e.author), append(actions, audit.RemoveConfig(p.Name))
+				}
+				all.Write, all.Remove = append(all.Write, c.Write...), append(all.Remove, c.Remove...)
+				all.History, all.Repeated = append(all.History, c.History...), append(all.Repeated, c.Repeated...)
+			}
+			return all, nil
+		})
+	})
+	for i, a := range actions {
+		if err == nil || i == len(actions)-1 { // the log takes all but a request's last action for done
+			e.note(a)
+		}
+	}
+	return err
 }
