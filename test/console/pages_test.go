@@ -57,7 +57,7 @@ var configPages = []pageCase{
 	{"compare", "#/compare?group=SHOP&name=orders.yaml&left=in:prod", "jdbc:mysql"},
 	{"deleted", "#/deleted", "No deleted configurations found."},
 	{"rollouts", "#/rollouts", "Open proposals"},
-	{"mcp", "#/mcp", "Latest version"},
+	{"mcp", "#/mcp", "order-tracking"},
 	{"mcp-server", "#/mcp?name=order-tracking", "track_shipment"},
 	{"timeline", "#/timeline", "was published"},
 }

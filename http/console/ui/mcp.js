@@ -1,7 +1,6 @@
-// MCP servers: the list, or one server with its versions, endpoints and tools.
 import { html, Table, Badge, Pagination, Filter } from './ui.js'
 import { link } from './router.js'
-import { t, time, number } from './i18n.js'
+import { t, time } from './i18n.js'
 import { get } from './api.js'
 import { Section } from './client.js'
 
@@ -11,8 +10,8 @@ export const title = ({ name }) => name ?? t('MCP servers')
 export const namespaced = true
 export { hasMCPServers as inMenu } from './access.js'
 
-export const load = async ({ ns, name, version, q, page }, signal) => (await (name ? get(path, { namespaceId: ns, mcpName: name, version }, signal)
-  : get(`${path}/list`, { namespaceId: ns, mcpName: q, search: 'blur', pageNo: page, pageSize: size }, signal))).data
+export const load = async ({ ns, name, version, q, page }, signal) =>
+  (await get(name ? path : `${path}/list`, { namespaceId: ns, mcpName: name ?? q, version, search: 'blur', pageNo: page, pageSize: size }, signal)).data
 
 export const view = (data, query) => data.pageItems ? list(data) : server(data, query)
 
@@ -21,33 +20,30 @@ const state = enabled => enabled === false && html` <${Badge} kind="warn">${t('d
 const list = ({ totalCount, pageItems }) => html`
   <div class="filters"><${Filter} name="q" label=${t('Name')} /></div>
   ${totalCount ? html`<${Table} label=${t('MCP servers')} rows=${pageItems} name=${s => s.id} columns=${[
-    { head: t('Name'), cell: s => html`<a href=${link('mcp', { name: s.name })}>${s.name}</a>${state(s.enabled)}` },
-    { head: t('Description'), cell: s => s.description || '–' },
-    { head: t('Protocol'), cell: s => s.protocol ?? '–' },
-    { head: t('Latest version'), cell: s => s.version ?? '–' },
-    { head: t('Versions'), number: true, cell: s => number(s.versionDetails.length) },
-  ]} /><${Pagination} count=${totalCount} size=${size} />` : html`<p class="muted">${t('No MCP servers found in this namespace.')}</p>`}`
+    { head: t('Name'), cell: s => html`<a href=${link('mcp', { name: s.name })}>${s.name}</a>` },
+    { head: t('Description'), cell: s => s.description },
+    { head: t('Protocol'), cell: s => s.protocol },
+    { head: t('Version'), cell: s => [s.version, state(s.enabled)] },
+  ]} /><${Pagination} count=${totalCount} size=${size} />` : html`<p class="muted">${t('none')}</p>`}`
 
 function server(s, { name }) {
   const ref = s.remoteServerConfig?.serviceRef
   const endpoints = [...s.backendEndpoints ?? [], ...(s.frontendEndpoints ?? []).map(e => ({ ...e, gateway: true }))]
   return html`
     <p>${s.description}</p>
-    <p><span class="muted">${t('Version')}</span> ${s.version} · <span class="muted">${t('Protocol')}</span> ${s.protocol ?? '–'}${state(s.enabled)}</p>
+    <p>${t('Version')} ${s.version} · ${s.protocol}${state(s.enabled)}</p>
     ${s.protocol !== 'stdio' && html`<${Section} name=${JSON.stringify} head=${t('Endpoints')} rows=${endpoints}
-      none=${s.backendEndpoints ? t('No healthy endpoints.') : t('You may not read the service of this version.')} columns=${[
-      { head: t('Address'), cell: e => html`<span class="code">${e.address}:${e.port}</span> ${e.gateway && html`<${Badge}>${t('gateway')}<//>`}` },
-      { head: t('Path'), cell: e => e.path || '–' },
-      { head: t('Service'), cell: e => ref && !e.gateway ? html`<a href=${link('service', { group: ref.groupName, name: ref.serviceName })}>${ref.serviceName}</a>` : '–' },
+      none=${s.backendEndpoints ? t('none') : t('no access')} columns=${[
+      { head: t('Address'), cell: e => html`<span class="code">${e.address}:${e.port}${e.path}</span> ${e.gateway && html`<${Badge}>${t('gateway')}<//>`}` },
+      { head: t('Service'), cell: e => ref && !e.gateway && html`<a href=${link('service', { group: ref.groupName, name: ref.serviceName })}>${ref.serviceName}</a>` },
     ]} />`}
-    <${Section} name=${JSON.stringify} head=${t('Tools')} rows=${s.toolSpec?.tools?.filter(Boolean) ?? []} none=${t('This version lists no tools.')} columns=${[
+    <${Section} name=${JSON.stringify} head=${t('Tools')} rows=${s.toolSpec?.tools?.filter(Boolean) ?? []} none=${t('none')} columns=${[
       { head: t('Name'), cell: tool => html`<span class="code">${String(tool.name)}</span>${state(s.toolSpec.toolsMeta?.[tool.name]?.enabled)}` },
-      { head: t('Description'), cell: tool => String(tool.description || '–') },
-      { head: t('Parameters'), cell: tool => Object.keys(tool.inputSchema?.properties ?? {}).join(', ') || '–' },
+      { head: t('Description'), cell: tool => String(tool.description ?? '') },
+      { head: t('Parameters'), cell: tool => Object.keys(tool.inputSchema?.properties ?? {}).join(', ') },
     ]} />
-    <${Section} name=${JSON.stringify} head=${t('All versions')} rows=${s.allVersions.toReversed()} columns=${[
-      { head: t('Version'), cell: v => html`${v.version === s.version ? html`<b>${v.version}</b>` : html`<a href=${link('mcp', { name, version: v.version })}>${v.version}</a>`}
-        ${' '}${v.is_latest && html`<${Badge} kind="ok">${t('latest')}<//>`}` },
-      { head: t('Released'), cell: v => v.release_date ? time(v.release_date) : '–' },
+    <${Section} name=${JSON.stringify} head=${t('Versions')} rows=${s.allVersions.toReversed()} columns=${[
+      { head: t('Version'), cell: v => html`<a href=${link('mcp', { name, version: v.version })}>${v.version}</a>` },
+      { head: t('Released'), cell: v => html`${v.release_date && time(v.release_date)} ${v.is_latest && html`<${Badge} kind="ok">${t('latest')}<//>`}` },
     ]} />`
 }
