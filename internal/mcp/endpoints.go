@@ -135,8 +135,7 @@ func (s Session) addEndpoints(d *Detail) (denied error) {
 	if d.isLocal() {
 		return nil
 	}
-	instances := func(ref *serviceRef, like Endpoint) []Endpoint {
-		list := []Endpoint{}
+	instances := func(ref *serviceRef, like Endpoint) (list []Endpoint) {
 		key, invalid := s.service(ref)
 		if err := s.checkService(auth.Read, d.Name, key); err != nil && invalid == nil {
 			if s.checkService(auth.Write, d.Name, key) != nil { // a provider only needs to learn where to register
@@ -147,7 +146,7 @@ func (s Session) addEndpoints(d *Detail) (denied error) {
 		for _, in := range s.view(key).Select(nil, true).Instances {
 			list = append(list, Endpoint{like.Protocol, in.IP, in.Port, like.Path, like.Headers})
 		}
-		return list
+		return append([]Endpoint{}, list...) // nil means that they are withheld
 	}
 	r := d.remote()
 	d.Backends, d.Frontends = instances(r.Service, Endpoint{Protocol: cmp.Or(r.Service, &serviceRef{}).Protocol, Path: r.Path}), []Endpoint{}

@@ -3,6 +3,7 @@ package mcp
 import (
 	"cmp"
 	"encoding/json"
+	"maps"
 	"strings"
 )
 
@@ -76,14 +77,11 @@ type tools struct {
 
 // fillDefaults adds what Nacos always writes. Gateways that read the config rely on it.
 func (t *tools) fillDefaults() {
-	t.Tools, t.Schemes = append([]object{}, t.Tools...), append([]object{}, t.Schemes...)
-	if t.Meta == nil {
-		t.Meta = map[string]object{}
-	}
-	for _, meta := range t.Meta {
-		if meta != nil && meta["enabled"] == nil {
-			meta["enabled"] = []byte("true")
-		}
+	given := t.Meta
+	t.Tools, t.Schemes, t.Meta = append([]object{}, t.Tools...), append([]object{}, t.Schemes...), map[string]object{}
+	for name, meta := range given {
+		t.Meta[name] = object{"enabled": []byte("true")}
+		maps.Copy(t.Meta[name], meta)
 	}
 }
 

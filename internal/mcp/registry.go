@@ -63,8 +63,7 @@ type Registry struct {
 	Configs  *center.Service
 	Services naming.Reader
 	ReadOnly func() bool // reports whether Nacos 3.3 manages MCP servers in the database; may be nil
-	// hints has the ID under which a server's [auth.Resource] was last found. Each use checks it
-	// against the config, so a stale one only costs a search.
+	// hints has the ID last found for a name. Each use checks it, so a stale one only costs a search.
 	hints sync.Map
 }
 
