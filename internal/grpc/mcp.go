@@ -72,7 +72,7 @@ func (c *client) releaseMCPServer(ctx context.Context, r mcpRequest) (response, 
 func (c *client) mcpEndpoint(ctx context.Context, r mcpRequest) (response, error) {
 	if c.server.cfg.In1XMode() {
 		c.rejected.Store(true)
-		return response{}, errors.New(mode1XMessage)
+		return response{ErrorCode: codeServerError, Message: mode1XMessage}, nil
 	}
 	requested := instance{IP: r.Address, Port: r.Port}
 	if r.Version != "" {
