@@ -1,6 +1,19 @@
 // Package console embeds the web console, which browsers load from /nacos/. It is plain HTML, CSS
 // and JavaScript modules, served from ui/ without a build step. It gets its data from the public
 // HTTP API, like any other client.
+//
+// To add a page, write a module like namespaces.js, list it in pages.js, add its
+// translations to zh.js, and add it to the list in test/console/pages_test.go.
+//
+// A page module exports title(query) and view(data, query), and optionally:
+//
+//	load(query, signal)  fetches the data for view; polled while the tab is visible
+//	pollInterval         the polling interval in ms (default 3000)
+//	namespaced           the page has a namespace selector
+//	parentPage           for a page that is not in the menu, the page that links to it
+//	adminOnly            the menu shows the page to administrators only
+//	inMenu()             the menu shows the page only if this returns true
+//	functionMode         'naming' or 'config': the menu hides the page on a server in the other mode
 package console
 
 import (

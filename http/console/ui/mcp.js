@@ -27,20 +27,16 @@ const list = ({ totalCount, pageItems }) => html`
   ]} /><${Pagination} count=${totalCount} size=${size} />` : html`<p class="muted">${t('none')}</p>`}`
 
 function server(s, { name }) {
-  const ref = s.remoteServerConfig?.serviceRef
-  const endpoints = [...s.backendEndpoints ?? [], ...(s.frontendEndpoints ?? []).map(e => ({ ...e, gateway: true }))]
   return html`
     <p>${s.description}</p>
-    <p>${t('Version')} ${s.version} · ${s.protocol}${state(s.enabled)}</p>
-    ${s.protocol !== 'stdio' && html`<${Section} name=${JSON.stringify} head=${t('Endpoints')} rows=${endpoints}
+    <p>${t('Version')} ${s.version}${state(s.enabled)}</p>
+    ${s.protocol !== 'stdio' && html`<${Section} name=${JSON.stringify} head=${t('Endpoints')} rows=${s.backendEndpoints ?? []}
       none=${s.backendEndpoints ? t('none') : t('no access')} columns=${[
-      { head: t('Address'), cell: e => html`<span class="code">${e.address}:${e.port}${e.path}</span> ${e.gateway && html`<${Badge}>${t('gateway')}<//>`}` },
-      { head: t('Service'), cell: e => ref && !e.gateway && html`<a href=${link('service', { group: ref.groupName, name: ref.serviceName })}>${ref.serviceName}</a>` },
+      { head: t('Address'), cell: e => html`<span class="code">${e.address}:${e.port}${e.path}</span>` },
     ]} />`}
     <${Section} name=${JSON.stringify} head=${t('Tools')} rows=${s.toolSpec?.tools?.filter(Boolean) ?? []} none=${t('none')} columns=${[
       { head: t('Name'), cell: tool => html`<span class="code">${String(tool.name)}</span>${state(s.toolSpec.toolsMeta?.[tool.name]?.enabled)}` },
       { head: t('Description'), cell: tool => String(tool.description ?? '') },
-      { head: t('Parameters'), cell: tool => Object.keys(tool.inputSchema?.properties ?? {}).join(', ') },
     ]} />
     <${Section} name=${JSON.stringify} head=${t('Versions')} rows=${s.allVersions.toReversed()} columns=${[
       { head: t('Version'), cell: v => html`<a href=${link('mcp', { name, version: v.version })}>${v.version}</a>` },

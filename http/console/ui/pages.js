@@ -1,14 +1,3 @@
-// The pages and the menu. To add one, write a module like namespaces.js, list it here, add its
-// translations to zh.js, and add it to the list in test/console/pages_test.go.
-//
-// A page module exports title(query) and view(data, query), and optionally:
-//   load(query, signal)  fetches the data for view; polled while the tab is visible
-//   pollInterval         the polling interval in ms (default 3000)
-//   namespaced           the page has a namespace selector
-//   parentPage           for a page that is not in the menu, the page that links to it
-//   adminOnly            the menu shows the page to administrators only
-//   inMenu()             the menu shows the page only if this returns true
-//   functionMode         'naming' or 'config': the menu hides the page on a server in the other mode
 import { t } from './i18n.js'
 import * as overview from './overview.js'
 import * as services from './services.js'

@@ -66,7 +66,7 @@ const dubboGroups = ['mapping', 'dubbo']
 function permissionsOf({ namespace, group = '*', name = '*', ...actions }) {
   const on = (kind, group, action) => ({ resource: `${namespace}:${group}:${kind}/${name}`, action })
   return Object.keys(kinds()).filter(kind => actions[kind]).flatMap(kind => actions[kind] === 'dubbo'
-    ? [on(kind, group, 'r'), ...dubboGroups.map(g => on(kind, g, 'w'))] : [on(kind, kind === 'ai' ? '*' : group, actions[kind])]) // MCP servers have no group
+    ? [on(kind, group, 'r'), ...dubboGroups.map(g => on(kind, g, 'w'))] : [on(kind, kind === 'ai' ? '*' : group, actions[kind])])
 }
 
 const isRegular = values => values.admin !== 'true'
