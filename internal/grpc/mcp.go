@@ -38,7 +38,12 @@ func mcpHandler(kind string, action auth.Action, handle func(*client, context.Co
 		}
 		m.request, m.session = r, cfg.MCP.For(m.Namespace, func(a auth.Action, res auth.Resource) bool { return !cfg.Access.Required() || r.caller.Allows(a, res) })
 		m.session.Editor = c.editor(r)
-		m.session.Do = func(key naming.Key, cmd naming.Command) (naming.Result, error) { return c.do(ctx, r, key, cmd) }
+		m.session.Do = func(key naming.Key, cmd naming.Command) (naming.Result, error) {
+			if cfg.In1XMode() { // Java nodes may own the persistent instances
+				return naming.Result{}, errdefs.Unavailable("%s", mode1XMessage)
+			}
+			return c.do(ctx, r, key, cmd)
+		}
 		resp, err := handle(c, ctx, m)
 		if errors.Is(err, auth.ErrNotAllowed) {
 			cfg.Access.AuditDenial(r.user, c.transport.remote.Addr(), kind, err)

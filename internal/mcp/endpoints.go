@@ -122,7 +122,8 @@ func (s Session) removeFixed(key naming.Key, keep *naming.Instance) (err error) 
 
 // removeService removes the fixed addresses of a service, and the service unless it has other instances.
 func (s Session) removeService(key naming.Key) (err error) {
-	if meta := s.view(key).Meta; meta != nil && meta.Metadata.Map()[fixedMark] != "" {
+	// A service that existed before its first fixed address has no mark.
+	if meta := s.view(key).Meta; meta != nil && (meta.Metadata.Map()[fixedMark] != "" || meta.Unchecked(naming.DefaultCluster)) {
 		if err = s.removeFixed(key, &naming.Instance{}); err == nil && len(s.view(key).All()) == 0 {
 			_, err = s.Do(key, naming.RemoveService{})
 		}
@@ -130,10 +131,22 @@ func (s Session) removeService(key naming.Key) (err error) {
 	return err
 }
 
+// maxEndpointBytes limits the endpoints in a response. Fronts, instances and paths multiply, so the
+// size of the config does not.
+const maxEndpointBytes = 16 << 20
+
 // addEndpoints lists the healthy instances of a version's services.
 func (s Session) addEndpoints(d *Detail) (denied error) {
 	if d.isLocal() {
 		return nil
+	}
+	room := maxEndpointBytes
+	add := func(list []Endpoint, e Endpoint) []Endpoint {
+		if room < 0 {
+			return list
+		}
+		room -= len(encode(e))
+		return append(list, e)
 	}
 	instances := func(ref *serviceRef, like Endpoint) (list []Endpoint) {
 		key, invalid := s.service(ref)
@@ -144,13 +157,16 @@ func (s Session) addEndpoints(d *Detail) (denied error) {
 			return nil
 		}
 		for _, in := range s.view(key).Select(nil, true).Instances {
-			list = append(list, Endpoint{like.Protocol, in.IP, in.Port, like.Path, like.Headers})
+			list = add(list, Endpoint{like.Protocol, in.IP, in.Port, like.Path, like.Headers})
 		}
 		return append([]Endpoint{}, list...) // nil means that they are withheld
 	}
 	r := d.remote()
 	d.Backends, d.Frontends = instances(r.Service, Endpoint{Protocol: cmp.Or(r.Service, &serviceRef{}).Protocol, Path: r.Path}), []Endpoint{}
 	for _, f := range r.Fronts {
+		if room < 0 {
+			break
+		}
 		like := Endpoint{Protocol: f.Protocol, Path: f.Path, Headers: f.Headers, Port: 443}
 		switch f.Kind {
 		case reference:
@@ -163,12 +179,15 @@ func (s Session) addEndpoints(d *Detail) (denied error) {
 				like.Address = host
 				like.Port, _ = strconv.Atoi(port)
 			}
-			d.Frontends = append(d.Frontends, like)
+			d.Frontends = add(d.Frontends, like)
 		default:
 			for _, b := range d.Backends {
-				d.Frontends = append(d.Frontends, Endpoint{b.Protocol, b.Address, b.Port, cmp.Or(f.Path, b.Path), f.Headers})
+				d.Frontends = add(d.Frontends, Endpoint{b.Protocol, b.Address, b.Port, cmp.Or(f.Path, b.Path), f.Headers})
 			}
 		}
+	}
+	if room < 0 {
+		return malformed.with("the endpoints of this version exceed %d bytes: shorten its exportPath or frontEndpointConfigList", maxEndpointBytes)
 	}
 	return denied
 }

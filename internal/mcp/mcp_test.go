@@ -346,3 +346,49 @@ func TestReadOnly(t *testing.T) {
 	}
 	r.expect("a", "", "1 of 1* :81")
 }
+
+func TestEndpointsOfResponseAreLimited(t *testing.T) {
+	r, d := newRig(t), draft("a", "1", "81")
+	d.Server.Remote = &remote{Path: new(strings.Repeat("x", 1<<20)), Fronts: make([]front, 20)}
+	r.release(d)
+	r.expect("a", "1", "500")
+}
+
+// The old name's permission must not reach the service of a version that a renamed server has kept.
+func TestRenamedServerKeepsItsService(t *testing.T) {
+	r, renamed := newRig(t), draft("b", "2", "82")
+	renamed.Server.ID = r.release(draft("a", "1", "81"))
+	_, err := r.Write(t.Context(), Update, renamed)
+	r.must(err)
+	if _, err := r.Write(t.Context(), Release, draft("a", "1", "83")); status(err) != "409" {
+		t.Errorf("the same name and version: %v", err)
+	}
+	r.release(draft("a", "3", "83"))
+	r.expect("b", "1", "1 of 1 2* :81")
+}
+
+func TestFixedAddressesDoNotReturn(t *testing.T) {
+	for name, leave := range map[string]func(*rig){
+		"a failed write": func(r *rig) {
+			key, err := r.service(&serviceRef{Group: endpointGroup, Name: "a::1"})
+			r.must(err)
+			r.must(r.addFixed(key, &naming.Instance{IP: "127.0.0.9", Port: 81, Cluster: naming.DefaultCluster, Weight: 1, Enabled: true, Healthy: true}))
+		},
+		"an update and a deletion": func(r *rig) {
+			r.release(draft("a", "1", "81"))
+			_, err := r.Write(r.t.Context(), Update, draft("a", "1", "G/other"))
+			r.must(err)
+			r.must(r.Delete(r.t.Context(), Selector{Name: "a"}))
+			if key, _ := r.service(&serviceRef{Group: endpointGroup, Name: "a::1"}); len(r.view(key).All()) > 0 {
+				r.t.Error("the address outlives its server")
+			}
+		},
+	} {
+		t.Run(name, func(t *testing.T) {
+			r := newRig(t)
+			leave(r)
+			r.release(draft("a", "1", ""))
+			r.expect("a", "1", "1 of 1*")
+		})
+	}
+}

@@ -127,6 +127,19 @@ func (s Session) checkNewName(e *entry, name string) error {
 	return naming.CheckName("mcpName", name)
 }
 
+// checkNotKept returns an error if a renamed server still has this version under this name: the two
+// would share one service.
+func (s Session) checkNotKept(e *entry, name, version string) error {
+	for _, c := range s.Configs.Search(configs.Search{Namespace: configs.Namespace(s.namespace), Group: specGroup, AppName: name}) {
+		if id, ok := strings.CutSuffix(c.DataID, partID(specGroup, "", version)); ok && id != e.ID {
+			if other, _ := s.load(id); other != nil && other.Name != name && other.index(version) >= 0 {
+				return conflict.with("a renamed MCP server still has the version %s of `%s`: choose another version, or delete that one", errdefs.Excerpt(version), name)
+			}
+		}
+	}
+	return nil
+}
+
 // write stores a version of e.
 func (s Session) write(ctx context.Context, e *entry, d Draft) error {
 	v, version, now := spec{Server: *d.Server}, *d.Server.VersionDetail, time.Now().UTC().Format(time.RFC3339)
@@ -135,7 +148,7 @@ func (s Session) write(ctx context.Context, e *entry, d Draft) error {
 	if v.Name != e.Name {
 		err = cmp.Or(s.checkNewName(e, v.Name), err)
 	}
-	if err != nil {
+	if err := cmp.Or(err, s.checkNotKept(e, v.Name, version.Version)); err != nil {
 		return err
 	}
 	list := s.removal(e, version.Version)
@@ -145,7 +158,8 @@ func (s Session) write(ctx context.Context, e *entry, d Draft) error {
 	if d.Resources != nil {
 		v.Resources, v.Capabilities = fill(list[1], v.Name, d.Resources), append(v.Capabilities, "RESOURCE")
 	}
-	if e.index(version.Version) < 0 { // any address in its service is left over
+	added := e.index(version.Version) < 0
+	if added { // any address in its service is left over
 		d.Override, e.Versions = true, append(e.Versions, Version{Version: version.Version})
 	}
 	if e.md5 == "" { // the first version
@@ -160,7 +174,10 @@ func (s Session) write(ctx context.Context, e *entry, d Draft) error {
 	if list, err = s.prepare(e, list); err != nil {
 		return err
 	} else if fixed == nil {
-		return s.Editor.Apply(ctx, list, e.md5)
+		if err := s.Editor.Apply(ctx, list, e.md5); err != nil || !added {
+			return err
+		}
+		return s.removeLeftovers(e, &v)
 	}
 	// The address comes first: until the configs exist, no reader sees it and nothing blocks a retry.
 	key, _ := s.service(v.Remote.Service) // resolve has checked it
@@ -170,6 +187,21 @@ func (s Session) write(ctx context.Context, e *entry, d Draft) error {
 		return err
 	}
 	return s.removeFixed(key, fixed)
+}
+
+// removeLeftovers removes the fixed addresses that a failed write has left in a new version's own service.
+func (s Session) removeLeftovers(e *entry, v *spec) error {
+	key, err := s.service(v.remote().Service)
+	shares := func(other Version) bool {
+		stored, _ := s.version(e, other.Version)
+		k, _ := s.service(stored.remote().Service)
+		return k == key && other.Version != v.VersionDetail.Version
+	}
+	own := err == nil && s.owner(key) == v.Name && key.Name == v.Name+"::"+v.VersionDetail.Version
+	if !own || len(s.view(key).All()) == 0 || slices.ContainsFunc(e.Versions, shares) {
+		return nil
+	}
+	return s.removeService(key)
 }
 
 // removal returns the changes that remove a version's tools, resources and specification.
@@ -216,8 +248,11 @@ func (s Session) Delete(ctx context.Context, sel Selector) error {
 		for _, version := range slices.Clone(e.Versions) {
 			keep := sel.Version != "" && version.Version != sel.Version
 			v, _ := s.version(e, version.Version) // a malformed one can be deleted too
-			if key, err := s.service(v.remote().Service); err == nil && s.owner(key) == v.Name {
-				needed[key] = needed[key] || keep
+			// Its own service may have addresses from before an update.
+			for _, ref := range []*serviceRef{v.remote().Service, {Group: endpointGroup, Name: v.Name + "::" + version.Version}} {
+				if key, err := s.service(ref); err == nil && s.owner(key) == v.Name {
+					needed[key] = needed[key] || keep
+				}
 			}
 			if i := e.index(version.Version); !keep {
 				list, e.Versions = append(list, s.removal(e, version.Version)...), slices.Delete(e.Versions, i, i+1)

@@ -47,8 +47,8 @@ func (s *Store) ManagesMCP() bool {
 	return slices.ContainsFunc(s.Notes(), func(n Note) bool { return n.Found == managedMCP.Found })
 }
 
-// notes returns the notes about the given rows, and about the AI registry.
-func (m *primary) notes(ctx context.Context, doubts map[configs.Name]rowSummary) []Note {
+// notes returns the notes about the given rows, and about the AI registry unless that is unread.
+func (m *primary) notes(ctx context.Context, doubts map[configs.Name]rowSummary) (_ []Note, unread error) {
 	all := append(slices.Clone(doubtNotes[:]), managedMCP, Note{
 		Found:  "the prompts, skills and other entries of the AI registry in the table " + aiTable + " are kept, but their API is not served",
 		Advice: "keep a Nacos for the applications that use them",
@@ -67,7 +67,7 @@ func (m *primary) notes(ctx context.Context, doubts map[configs.Name]rowSummary)
 		if m.columns.has(aiTable, "type", "name") {
 			name = "CONCAT(type, ' ', name)"
 		}
-		_ = m.run(ctx, longTimeout, func(q session) error { // a user who may not read this table can still run a server
+		unread = m.run(ctx, longTimeout, func(q session) error { // a user who may not read this table can still run a server
 			return q.each(func(rows cursor) error {
 				entry, note := "", &all[len(all)-1]
 				err := rows.Scan(&entry)
@@ -82,7 +82,7 @@ func (m *primary) notes(ctx context.Context, doubts map[configs.Name]rowSummary)
 	for _, n := range all {
 		slices.Sort(n.Names)
 	}
-	return slices.DeleteFunc(all, func(n Note) bool { return len(n.Names) == 0 })
+	return slices.DeleteFunc(all, func(n Note) bool { return len(n.Names) == 0 }), unread
 }
 
 // Notes returns the notes of the latest full comparison.
@@ -138,5 +138,6 @@ func Inspect(ctx context.Context, o Options) ([]Note, error) {
 			}
 		}
 	}
-	return m.notes(ctx, doubts), nil
+	notes, _ := m.notes(ctx, doubts)
+	return notes, nil
 }

@@ -91,7 +91,9 @@ func (s *Store) reconcile(ctx context.Context, why trigger) error {
 			return err
 		}
 		w.doubts = d.doubts
-		s.updateNotes(m.notes(ctx, d.doubts))
+		if notes, unread := m.notes(ctx, d.doubts); unread == nil || !s.ManagesMCP() { // a failed query must not allow MCP writes
+			s.updateNotes(notes)
+		}
 	}
 	w.lastLists = time.Now()
 	return s.refresh(ctx, nil, true)
