@@ -77,7 +77,7 @@ metadata:
     app.kubernetes.io/name: nactor
     app.kubernetes.io/instance: "nactor"
   annotations:
-    checksum/pod: "b61100468f38280affb973d001d913dcfabbb3986163bf7102ca93de9f16572f"
+    checksum/pod: "bd6fe77c4feccd4aa0396619fdbe739d90f5eaa85c1b1e9bad9bcb0b97855e0a"
 spec:
   serviceName: nactor-nodes
   replicas: 3
@@ -123,7 +123,7 @@ spec:
               valueFrom:
                 fieldRef: {fieldPath: metadata.name}
             - {name: NACOS_INETUTILS_IP_ADDRESS, value: "$(STATEFULSET_POD).nactor-nodes"}
-            - {name: NACTOR_CLUSTER_JOIN, value: "nactor-nodes:8848"}
+            - {name: NACTOR_CLUSTER_JOIN, value: "nactor-nodes:8848,nactor-0.nactor-nodes:8848"}
             - {name: NACTOR_CLUSTER_MIN_VOTERS, value: "3"}
             - name: NACTOR_CLUSTER_BOOTSTRAP_EXPECT
               valueFrom:

@@ -53,7 +53,7 @@ func TestStandalone(t *testing.T) {
 func TestCluster(t *testing.T) {
 	all := render(t, "a", "replicas=2,clusterKey.existingSecret=keys,clusterKey.key=nodes")
 	variables := environ(t, all["StatefulSet a-nactor"], secrets)
-	for _, want := range []string{"NACTOR_CLUSTER_KEY=key", "NACTOR_CLUSTER_JOIN=a-nactor-nodes:8848"} {
+	for _, want := range []string{"NACTOR_CLUSTER_KEY=key", "NACTOR_CLUSTER_JOIN=a-nactor-nodes:8848,a-nactor-0.a-nactor-nodes:8848"} {
 		if !slices.Contains(variables, want) {
 			t.Errorf("%q lacks %s", variables, want)
 		}

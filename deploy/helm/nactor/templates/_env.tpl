@@ -15,7 +15,8 @@
   valueFrom:
     fieldRef: {fieldPath: metadata.name}
 - {name: NACOS_INETUTILS_IP_ADDRESS, value: "$(STATEFULSET_POD).{{ include "nactor.name" . }}-nodes"}
-- {name: NACTOR_CLUSTER_JOIN, value: "{{ include "nactor.name" . }}-nodes:8848"}
+{{- /* Pod 0 is named, so that a pod that kubectl adds to a release of one waits for it, and forms no store of its own. */}}
+- {name: NACTOR_CLUSTER_JOIN, value: "{{ include "nactor.name" . }}-nodes:8848,{{ include "nactor.name" . }}-0.{{ include "nactor.name" . }}-nodes:8848"}
 - {name: NACTOR_CLUSTER_MIN_VOTERS, value: "3"}
 {{- /* Optional, because a rollback may delete the ConfigMap. Without it, a pod only joins. */}}
 - name: NACTOR_CLUSTER_BOOTSTRAP_EXPECT

@@ -9,15 +9,20 @@
 
 {{- $ready := list }}
 {{- $down := list }}
+{{- $outdated := false }}
 {{- range $i := until $old }}
   {{- $pod := lookup "v1" "Pod" $.Release.Namespace (printf "%s-%d" $name $i) }}
+  {{- if and $pod (lt $i $new) (ne (dig "metadata" "labels" "controller-revision-hash" "" $pod) (dig "status" "updateRevision" "" $live)) }}
+    {{- $outdated = true }}
+  {{- end }}
   {{- range dig "status" "conditions" (list) $pod }}
     {{- if and (eq .type "Ready") (eq .status "True") (not $pod.metadata.deletionTimestamp) }}{{ $ready = append $ready $i }}{{ end }}
   {{- end }}
 {{- end }}
 
 {{- $changed := ne (dig "metadata" "annotations" "checksum/pod" "" $live) (include "nactor.pod" $ | sha256sum) }}
-{{- $restarts := or $changed (ne $container.image (include "nactor.image" $)) }}
+{{- /* Scaling in also resumes an earlier upgrade that waits for a surplus pod. */}}
+{{- $restarts := or $changed (ne $container.image (include "nactor.image" $)) (and $outdated (lt $new $old)) }}
 
 {{- /* The controller stops all surplus pods at once. It restarts the others from the last to the first, and
        waits for those that it has restarted, but not for a pod that is down and comes later. */}}
@@ -29,7 +34,7 @@
   {{- else if and $down (or $restarts (ge $i $new)) (le (mul 2 (sub $kept (lt $i $new | ternary 1 0))) (max $old $new)) }}
     {{- $risk = printf "stopping %s-%d would lose the quorum while these pods are not ready: %s. Repair them first" $name $i (join ", " $down) }}
   {{- else if and $restarts (lt $i $new) (lt $new $old) (le (mul 2 (sub $kept 1)) $old) }}
-    {{- $risk = "scaling in while the pods restart would lose the quorum: change replicas in an upgrade of its own" }}
+    {{- $risk = "scaling in while the pods restart would lose the quorum: change replicas in an upgrade of its own, once all pods are up to date" }}
   {{- end }}
 {{- end }}
 
