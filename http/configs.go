@@ -300,6 +300,9 @@ func (r *request) publishConfig() error {
 	p.CAS, p.MayBePlain = r.casMD5(), true
 	editor := r.editor()
 	editor.While = r.casModified()
+	if editor.While != nil && p.Variant != configs.Main && p.Variant != configs.Beta {
+		r.setErr(errdefs.Invalid("the header %s does not cover tag releases: use %s", casModifiedHeader, casHeader))
+	}
 	if r.err != nil {
 		return r.err
 	}

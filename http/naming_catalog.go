@@ -30,6 +30,9 @@ func (r *request) catalogInstances() error {
 	cluster := r.springString("clusterName")
 	no, size := r.springInt("pageNo"), r.springInt("pageSize")
 	health, words := r.healthFilter(), strings.Fields(strings.ToLower(r.filterParam("contains")))
+	if len(words) > maxFilterWords {
+		r.setErr(errdefs.Invalid("contains has more than %d words", maxFilterWords))
+	}
 	if r.err != nil {
 		return r.err
 	}
@@ -49,6 +52,8 @@ func (r *request) catalogInstances() error {
 	r.json(wire.AppendCatalogInstances(r.begin(), "list", key, pageOf(list, no, size), len(list), r.usesV1Model()))
 	return nil
 }
+
+const maxFilterWords = 16 // each is a pass over all instances and their metadata
 
 // hasWords reports whether each word occurs in an instance's address or in a key=value of its metadata.
 func hasWords(in *naming.Instance, words []string) bool {

@@ -598,7 +598,7 @@ paths:
         schema: {type: string, enum: [unhealthy]}
       - name: contains
         in: query
-        description: 'Nactor only. Words that must each occur in the `ip:port` or in a `key=value` of the metadata, in any letter case.'
+        description: 'Nactor only. Up to 16 words that must each occur in the `ip:port` or in a `key=value` of the metadata, in any letter case.'
         schema: {type: string}
       responses:
         '200':
