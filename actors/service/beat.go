@@ -43,7 +43,7 @@ func (h *Host) recordBeat(key naming.Key, beat Heartbeat, want *naming.Instance)
 		if in = h.beatTarget(key, beat.Addr, want); in == nil || e.active != nil || !e.owned || e.pending.Load() < 0 {
 			return naming.Result{}, false
 		}
-		if silence >= timeout {
+		if silence >= max(timeout, naming.DefaultBeatTimeout) {
 			h.backlog.add(h.cfg.Clock.Now())
 		}
 	}

@@ -314,7 +314,7 @@ func (t *step) beat(c naming.Beat) {
 		}
 		return
 	}
-	t.Overdue = at.Since(in.Clock.TimeoutStart()) >= naming.BeatTimeout(in.Metadata)
+	t.Overdue = at.Since(in.Clock.TimeoutStart()) >= max(naming.BeatTimeout(in.Metadata), naming.DefaultBeatTimeout)
 	in.Clock.RecordBeat(at)
 	if !in.Healthy && c.Ago < naming.BeatTimeout(in.Metadata) {
 		t.toggleHealth(i)
