@@ -1,6 +1,7 @@
 package sim
 
 import (
+	"errors"
 	"fmt"
 	"net/url"
 	"strings"
@@ -8,6 +9,7 @@ import (
 	"time"
 
 	"nactor/internal/migrate/distro"
+	"nactor/internal/migrate/replace"
 	"nactor/internal/naming"
 	"nactor/test/distrotest"
 )
@@ -159,6 +161,28 @@ func TestStopWithOldHeartbeats(t *testing.T) {
 		c.checkOneCluster()
 		if err := c.Check().Err(); err != nil {
 			c.t.Error(err)
+		}
+	})
+}
+
+// A stop that is killed after Java has ended leaves the others rejecting writes, until it is run again.
+func TestKilledStopIsFinished(t *testing.T) {
+	amongJava(t, *firstSeed, threeNodes, func(c *javaCluster) {
+		m := c.machines[0]
+		cmd := m.launch("stop")
+		c.eventually("Java stops", func() bool { return !m.runsJava() })
+		cmd.kill()
+		_ = cmd.wait()
+		const register = "POST /instance?serviceName=a&ip=10.1.0.1&port=80"
+		time.Sleep(20 * time.Second)
+		if _, err := c.send(c.machines[1], register); err == nil {
+			c.t.Fatal("the command was killed outside its pause")
+		}
+		if err := m.launch("stop").wait(); !errors.Is(err, replace.ErrNotRunning) {
+			c.t.Fatalf("the second run: %v", err)
+		}
+		for _, other := range c.machines[1:] {
+			c.mustSend(other, register)
 		}
 	})
 }

@@ -107,6 +107,11 @@ func (c *Client) RejectsQueries(s *naming.Switches) bool {
 	return s.LimitedURLMap[c.pathPrefix()+RejectQueries[0]]+s.LimitedURLMap[c.pathPrefix()+RejectInstances[0]] != 0
 }
 
+// RejectsWrites reports whether s belongs to a node that is paused with [RejectWrites].
+func (c *Client) RejectsWrites(s *naming.Switches) bool {
+	return s.LimitedURLMap[c.pathPrefix()+RejectWrites[0]] != 0
+}
+
 // antiEntropyPaths are where nodes exchange list checksums and instance health every 5 s. During a
 // membership change two nodes may both believe that they own a service. Anti-entropy would then
 // drop the instances that the other node does not know yet, or mark them unhealthy. Changes are

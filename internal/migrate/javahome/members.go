@@ -67,6 +67,18 @@ func BeginRollback(home string, java, members []string) error {
 // node, with raft groups of its own.
 func StartedFirst(home string) bool { return exists(filepath.Join(home, firstNodeMarker)) }
 
+// stopMarker exists while nactor upgrade stop may have other Java nodes paused.
+const stopMarker = "data/java-stopping"
+
+// BeginStop marks the home until [EndStop].
+func BeginStop(home string) error { return os.WriteFile(filepath.Join(home, stopMarker), nil, 0o644) }
+
+// InStop reports whether a stop of the home's Java node has begun and not ended.
+func InStop(home string) bool { return exists(filepath.Join(home, stopMarker)) }
+
+// EndStop undoes [BeginStop].
+func EndStop(home string) error { return remove(home, stopMarker) }
+
 func remove(home, name string) error {
 	if err := os.Remove(filepath.Join(home, name)); err != nil && !errors.Is(err, fs.ErrNotExist) {
 		return err

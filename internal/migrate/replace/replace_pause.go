@@ -31,6 +31,7 @@ const (
 	leaveTimeout = 10 * time.Second        // it rejects writes meanwhile
 	pushDelay    = 2300 * time.Millisecond // from a write until Java has pushed its list
 	holdLimit    = 4500 * time.Millisecond // in a cluster of three, all nodes have noticed a stop by then
+	longestHold  = 10 * time.Second        // however slow the restart command or another node is
 )
 
 // stopOneOfSeveral stops a Java node while others remain, and sends them the lists that it owned. They
@@ -90,6 +91,8 @@ func (r *replacement) stopOneOfSeveral(ctx context.Context, cluster *handover.Cl
 // new owner would overwrite each other's lists. end waits until each has one owner, with the latest list.
 func (r *replacement) holdOthers(ctx context.Context) (end func()) {
 	release, err := r.others().Hold(ctx, distro.RejectWrites)
+	released := make(chan error, 1)
+	timer := time.AfterFunc(longestHold, func() { released <- release() })
 	pushed := time.Now().Add(pushDelay)
 	return func() {
 		if r.javaStopped {
@@ -97,7 +100,10 @@ func (r *replacement) holdOthers(ctx context.Context) (end func()) {
 			defer cancel()
 			err = cmp.Or(err, wake.Sleep(ctx, time.Until(pushed)), r.awaitRing(ctx))
 		}
-		r.warn(errors.Join(err, release()))
+		if timer.Stop() {
+			released <- release()
+		}
+		r.warn(errors.Join(err, <-released))
 	}
 }
 

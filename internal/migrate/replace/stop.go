@@ -21,6 +21,11 @@ var ErrNotRunning = errors.New("no Java node is running in this home")
 func Stop(ctx context.Context, o Options) error {
 	r := replacement{localNode: newLocalNode(o)}
 	if err := r.findJavaToStop(); err != nil {
+		if errors.Is(err, ErrNotRunning) && javahome.InStop(r.home) {
+			if err := r.finishStop(ctx); err != nil {
+				return fmt.Errorf("the Java node has stopped, but the others may still be paused: %w", err)
+			}
+		}
 		return err
 	}
 	r.thawJava()
@@ -30,7 +35,11 @@ func Stop(ctx context.Context, o Options) error {
 		fmt.Fprintf(r.out, "systemd manages it, and may restart it: see systemctl status %s\n", unit)
 	}
 
-	if !r.javaProc.Command.Standalone() {
+	if r.stoppedByReplace(ctx) {
+		if err := r.stopJava(ctx); err != nil {
+			return err
+		}
+	} else if !r.javaProc.Command.Standalone() {
 		if err := r.stopPrepared(ctx); err != nil {
 			switch {
 			case ctx.Err() != nil || r.javaStopped:
@@ -72,6 +81,16 @@ func (r *replacement) findJavaToStop() (err error) {
 	return nil
 }
 
+// stoppedByReplace reports whether this is systemd's ExecStop within nactor upgrade replace --restart.
+// That has prepared the stop, and relies on the node accepting no more writes.
+func (r *replacement) stoppedByReplace(ctx context.Context) bool {
+	if os.Getenv("SERVICE_RESULT") == "" || r.loadSettings() != nil {
+		return false
+	}
+	s, err := r.java().Switches(ctx)
+	return err == nil && r.client.RejectsWrites(s)
+}
+
 // ensureJavaExits terminates the Java node, or only waits if the handover has already stopped it.
 func (r *replacement) ensureJavaExits(ctx context.Context) error {
 	if r.javaStopped {
@@ -93,9 +112,32 @@ func (r *replacement) stopPrepared(ctx context.Context) error {
 		{"compare the Java nodes", r.repair},
 		{"check the raft groups", r.prepareRaft},
 		{"copy services, configs and users", r.copyAhead},
-		{"stop Java", r.handOver},
-		{"wait for heartbeats", r.awaitHeartbeats},
+		{"stop Java", func(ctx context.Context) (string, error) {
+			r.warn(javahome.BeginStop(r.home))
+			return r.handOver(ctx)
+		}},
+		{"wait for heartbeats", func(ctx context.Context) (string, error) {
+			result, err := r.awaitHeartbeats(ctx)
+			if err == nil {
+				r.warn(javahome.EndStop(r.home))
+			}
+			return result, err
+		}},
 	})
+}
+
+// finishStop resumes the Java nodes that an earlier run may have left rejecting writes.
+func (r *replacement) finishStop(ctx context.Context) error {
+	if err := r.loadSettings(); err != nil {
+		return err
+	}
+	if err := r.survey(ctx); err != nil {
+		return err
+	}
+	if err := resume(ctx, r.others()); err != nil {
+		return err
+	}
+	return javahome.EndStop(r.home)
 }
 
 // checkBeforeStop surveys the cluster, saves Java's command line for a rollback, and checks that this
