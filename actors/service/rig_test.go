@@ -125,6 +125,7 @@ func (r *rig) maybePanic(where string) {
 func (r *rig) Commit(batch []naming.Record, done func(error)) {
 	r.mu.Lock()
 	write := func() {
+		r.mu.Lock()
 		err := r.storeErr
 		if last := batch[len(batch)-1]; err == nil && last.Precondition != nil {
 			r.views.Apply(r.unseen) // these are earlier in the log
@@ -136,6 +137,7 @@ func (r *rig) Commit(batch []naming.Record, done func(error)) {
 			r.views.Apply(batch)
 			r.log = append(r.log, batch)
 		}
+		r.mu.Unlock()
 		done(err)
 	}
 	r.batches++
