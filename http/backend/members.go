@@ -73,11 +73,13 @@ func (b *Members) Members() []http.Member {
 			}
 		}
 	}
+	// A removed node stays listed until another has taken its place: in a rollback, Java is about to start there.
+	replaced := len(out) >= len(dir.List.Addresses())
 	for _, addr := range dir.List.Addresses() {
 		if peer := dir.Java.PeerAt(addr); peer != nil {
 			add(javaMember(peer))
 		}
-		if !dir.Removals.All().HasAddress(addr) || dir.Java.Reused(addr) { // the list is read only at the start
+		if !replaced || !dir.Removals.All().HasAddress(addr) || dir.Java.Reused(addr) {
 			add(memberAt(addr, nodestate.Down))
 		}
 	}

@@ -4,6 +4,7 @@ import (
 	"fmt"
 	"slices"
 	"sync"
+	"strings"
 	"testing"
 	"time"
 
@@ -127,6 +128,21 @@ func TestWipedNode(t *testing.T) {
 			})
 		})
 	}
+}
+
+// A removed node that the member list names is shown until another has taken its place. Otherwise
+// nactor upgrade return would not wait for the Java node that is starting there.
+func TestRemovedNodeIsListedUntilReplaced(t *testing.T) {
+	inWorld(t, 1, threeNodes, func(w *world) {
+		w.startAll()
+		app, address := w.newApplication(), w.address("c")
+		listed := func() bool { return strings.Contains(app.must("a", "GET", "/v1/core/cluster/nodes"), address) }
+		w.kill("c")
+		w.within(time.Minute, "c is removed", func() bool { return app.remove("a", "c") == nil })
+		w.holds(time.Second, "c is listed", listed)
+		w.join("d", "")
+		w.within(startLimit, "c is not listed", func() bool { return !listed() })
+	})
 }
 
 func TestGrowAndShrink(t *testing.T) {

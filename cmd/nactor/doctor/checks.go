@@ -60,7 +60,7 @@ func checkMembers(all []member) (out []Finding) {
 		case m.unreachable != nil && m.state != "" && m.state != nodestate.Up:
 			out = append(out, finding("members", Wrong, m.address+" is "+string(m.state),
 				"start it. If it is permanently lost and the others have a quorum, run nactor members remove "+m.address+
-					", and delete it from the member lists"))
+					", and delete it from the member lists. Unless a new node replaces it, restart the others one by one"))
 		case nacosclient.IsTLS(m.unreachable):
 			out = append(out, finding("certificate", Wrong, m.unreachable.Error(), "see docs/authentication.md#tls"))
 		case m.unreachable != nil:
