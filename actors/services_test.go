@@ -34,10 +34,15 @@ type offsetClock struct {
 
 func (m *offsetClock) Now() naming.Instant { return m.Clock.Now() + naming.Instant(m.ahead.Load()) }
 
+// stoppedClock keeps real time out of the checks at 100 ms before a timeout.
+type stoppedClock naming.Instant
+
+func (c stoppedClock) Now() naming.Instant { return naming.Instant(c) }
+
 func TestConformance(t *testing.T) {
 	for layout, model := range map[naming.Layout]namingtest.Model{{Serves: naming.V1}: namingtest.V1, {Serves: naming.V2}: namingtest.V2} {
 		t.Run(layout.Serves.String(), func(t *testing.T) {
-			m := &offsetClock{Clock: clock.New()}
+			m := &offsetClock{Clock: stoppedClock(clock.New().Now())}
 			n := actorstest.Start(t, actors.Config{InitialLayout: layout, Clock: m}, nil)
 			advance := func(d time.Duration) {
 				m.ahead.Add(int64(d))

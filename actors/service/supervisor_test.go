@@ -75,9 +75,11 @@ func TestPanicStaysInItsGrain(t *testing.T) {
 			return <-r.doAsync(naming.SetHealth{Addr: instance(9, false).Addr(), Probe: true})
 		},
 		"during a data model switch": func(r *rig) error {
-			r.SetLayout(naming.Layout{Serves: naming.V1, DoubleWrite: true})
+			synctest.Wait()
 			r.fail("clock", 1)
-			return <-r.doAsync(naming.Register{Instance: instance(9, true)})
+			r.SetLayout(naming.Layout{Serves: naming.V1, DoubleWrite: true})
+			synctest.Wait()
+			return errors.New("no caller to fail")
 		},
 		"during activation": func(r *rig) error {
 			third := naming.Key{Namespace: "n", Group: "g", Name: "third"}

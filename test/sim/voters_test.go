@@ -3,8 +3,8 @@ package sim
 import (
 	"fmt"
 	"slices"
-	"sync"
 	"strings"
+	"sync"
 	"testing"
 	"time"
 
