@@ -2,6 +2,7 @@ package database_test
 
 import (
 	"context"
+	"errors"
 	"flag"
 	"log/slog"
 	"sync"
@@ -14,6 +15,7 @@ import (
 	"nactor/internal/configs/configstest"
 	"nactor/persistence/database"
 	"nactor/persistence/database/databasetest"
+	"nactor/persistence/file"
 	"nactor/test/proctest"
 )
 
@@ -68,7 +70,13 @@ func options(t *testing.T, d databasetest.Database) database.Options {
 // open opens a store and runs it until the returned function is called.
 func open(t *testing.T, o database.Options) (*database.Store, func()) {
 	t.Helper()
-	s, err := database.Open(t.Context(), o)
+	var s *database.Store
+	var err error
+	// A process that a parallel test is starting shares this one's file locks until its exec.
+	proctest.Eventually(t, proctest.Timeout, "the local copy is unlocked", func() bool {
+		s, err = database.Open(t.Context(), o)
+		return !errors.Is(err, file.ErrLocked)
+	})
 	if err != nil {
 		t.Fatal(err)
 	}
