@@ -107,17 +107,12 @@ func (s *Services) watchLosses(ctx context.Context) {
 	lease, recheck := wake.NewTicker(leaseEvery), time.NewTicker(pruneEvery)
 	defer lease.Stop()
 	defer recheck.Stop()
-	checked := s.cfg.Clock.Now()
 	for previous, handled := uint64(0), uint64(0); ; {
 		select {
 		case <-lease.C:
-			now := s.cfg.Clock.Now()
-			if s.restart.pending.Load() {
-				s.cfg.Views.ExtendLeases(now.Since(checked)) // there is no node to reconnect to yet
-			} else if s.Host.Rules().Expire {
+			if !s.restart.pending.Load() && s.Host.Rules().Expire {
 				s.stale.addAll(s.cfg.Views.ExpireLeases(s.Host.RecordLapse))
 			}
-			checked = now
 		case <-recheck.C:
 			changes := s.cfg.Views.ClusterChanges()
 			if changes != handled {

@@ -51,6 +51,7 @@ func (s *Services) settleRestart(t partitions.Topology) {
 			s.restart.starting[p.Process] = true
 		}
 	}
+	s.cfg.Views.HoldLeases(len(owners) == 0)
 	s.restart.pending.Store(len(owners) == 0)
 }
 
@@ -87,6 +88,7 @@ func (s *Services) ReadSnapshot(src io.Reader) (int, error) {
 	if s.cfg.Peers != nil {
 		s.restart.starting = map[string]bool{}
 		s.restart.pending.Store(true)
+		s.cfg.Views.HoldLeases(true)                // there is no node to reconnect to yet
 		s.cfg.Views.SetProcesses(map[string]bool{}) // so that leases continue where they were
 	}
 	in := bufio.NewReader(src)

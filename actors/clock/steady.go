@@ -51,6 +51,14 @@ func NewSteady(base Clock) *Steady {
 	return c
 }
 
+// WithStalls returns a clock like c that excludes no time.
+func WithStalls(c Clock) Clock {
+	if steady, ok := c.(*Steady); ok {
+		return steady.base
+	}
+	return c
+}
+
 // Now implements [Clock].
 func (c *Steady) Now() naming.Instant {
 	now := int64(c.base.Now())

@@ -278,7 +278,7 @@ func (c *connection) close(m disconnect) {
 	c.clients.mu.Lock()
 	delete(c.clients.open, c.info.ID)
 	delete(c.clients.bySlot[c.slot], c)
-	switch now := c.clients.cfg.Clock.Now(); {
+	switch now := clock.WithStalls(c.clients.cfg.Clock).Now(); { // meanwhile the client can use another node
 	case m.detach:
 		c.clients.detached[c.info.ID] = now.Add(naming.ConnectionGrace)
 	case reconnecting:

@@ -15,6 +15,7 @@ import (
 
 	"nactor/actors"
 	"nactor/actors/actorstest"
+	"nactor/actors/clock"
 	"nactor/actors/partitions"
 	"nactor/actors/replication"
 	"nactor/internal/errdefs"
@@ -481,7 +482,41 @@ func TestConnection(t *testing.T) {
 	}
 }
 
-// A subscribed connection is notified of each change until it closes.
+// pausable is a clock that can jump, as after a pause.
+type pausable struct {
+	clock.Clock
+	paused atomic.Int64
+}
+
+func (p *pausable) Now() naming.Instant { return p.Clock.Now() + naming.Instant(p.paused.Load()) }
+
+// A pause does not restart the grace period, but a client that has no other node still has time to reconnect.
+func TestPauseCountsTowardTheGracePeriod(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		base := &pausable{Clock: clock.New()}
+		steady := clock.NewSteady(base)
+		run := func(d time.Duration) {
+			for range d / clock.ObserveEvery {
+				time.Sleep(clock.ObserveEvery)
+				steady.Observe()
+			}
+		}
+		n := startWith(t, actors.Config{Clock: steady})
+		conn := n.connect("c1")
+		if err := conn.Publish(t.Context(), key(1), []*naming.Instance{instance(1)}); err != nil {
+			t.Fatal(err)
+		}
+		conn.Detach()
+		base.paused.Store(int64(naming.ConnectionGrace))
+		if run(reconnectWindow - time.Second); n.listed(1) == nil {
+			t.Fatal("the instance was deregistered before the client could reconnect")
+		}
+		if run(2 * time.Second); n.listed(1) != nil {
+			t.Error("the instance of a client that did not reconnect is listed")
+		}
+	})
+}
+
 // The timeline tells a frozen client from one that has exited.
 func TestEventsOfClosedConnections(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
@@ -505,6 +540,7 @@ func TestEventsOfClosedConnections(t *testing.T) {
 	})
 }
 
+// A subscribed connection is notified of each change until it closes.
 func TestConnectionSubscribes(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		n := start(t)

@@ -43,10 +43,13 @@ func (c *connection) noteTakeover(key naming.Key, instances []*naming.Instance) 
 
 // reconnecting reports whether a connection that closes now is probably being replaced.
 func (c *Clients) reconnecting(t takeover) bool {
-	if steady, ok := c.cfg.Clock.(*clock.Steady); ok && steady.StalledWithin(reconnectWindow) {
-		return true
-	}
-	return t.at != 0 && c.cfg.Clock.Now().Since(t.at) < reconnectWindow && !c.connected(t.key, t.from)
+	return c.justResumed() || t.at != 0 && c.cfg.Clock.Now().Since(t.at) < reconnectWindow && !c.connected(t.key, t.from)
+}
+
+// justResumed reports whether clients may still be reconnecting after a stall of this node.
+func (c *Clients) justResumed() bool {
+	steady, ok := c.cfg.Clock.(*clock.Steady)
+	return ok && steady.StalledWithin(reconnectWindow)
 }
 
 // connected reports whether a connection is still open and publishes in a service. Whoever took
@@ -62,9 +65,12 @@ func (c *Clients) connected(key naming.Key, connection string) bool {
 
 // endGrace forgets the detached connections whose time is over, and reports whether there were any.
 func (c *Clients) endGrace() bool {
+	if c.justResumed() {
+		return false // they may have had no other node
+	}
 	c.mu.Lock()
 	defer c.mu.Unlock()
-	now, before := c.cfg.Clock.Now(), len(c.detached)
+	now, before := clock.WithStalls(c.cfg.Clock).Now(), len(c.detached)
 	maps.DeleteFunc(c.detached, func(_ string, until naming.Instant) bool { return until <= now })
 	return len(c.detached) < before
 }

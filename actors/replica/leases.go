@@ -19,8 +19,9 @@ type leases struct {
 	alive   atomic.Pointer[map[string]bool] // nil before the first membership: then all are alive
 	changes atomic.Uint64
 
-	mu   sync.Mutex
-	lost map[string]*loss
+	mu     sync.Mutex
+	lost   map[string]*loss
+	heldAt naming.Instant // while leases are held, until when that has been credited; otherwise 0
 }
 
 // loss records that a process is not in the cluster.
@@ -70,8 +71,29 @@ func (s *Views) AgeLosses(stall time.Duration) {
 	}
 }
 
-// ExtendLeases gives the clients of lost processes more time to reconnect.
-func (s *Views) ExtendLeases(d time.Duration) { s.AgeLosses(-d) }
+// HoldLeases stops or resumes the aging of leases.
+func (s *Views) HoldLeases(hold bool) {
+	l, now := &s.leases, s.now()
+	l.mu.Lock()
+	defer l.mu.Unlock()
+	l.credit(now)
+	l.heldAt = 0
+	if hold {
+		l.heldAt = now
+	}
+}
+
+// credit extends held leases until now. That must precede each use of an age: nodes adopt the
+// greatest one that they hear of, so errors would add up. l.mu is held.
+func (l *leases) credit(now naming.Instant) {
+	if l.heldAt == 0 || now <= l.heldAt {
+		return
+	}
+	for _, x := range l.lost {
+		x.since = x.since.Add(now.Since(l.heldAt))
+	}
+	l.heldAt = now
+}
 
 // ProcessAlive reports whether a process is in the cluster.
 func (s *Views) ProcessAlive(process string) bool { return s.leases.isAlive(process) }
@@ -116,6 +138,7 @@ func (l *leases) lapsed(process string, now, reported naming.Instant) bool {
 
 // record returns the loss of a process, which begins now unless it is known. l.mu is held.
 func (l *leases) record(process string, now naming.Instant) *loss {
+	l.credit(now)
 	x := l.lost[process]
 	if x == nil {
 		if l.lost == nil {

@@ -92,6 +92,32 @@ func TestLeases(t *testing.T) {
 	}
 }
 
+// Nodes that start together exchange the ages of their leases while those are held.
+func TestHeldLeasesDoNotAge(t *testing.T) {
+	a, b := newRig(naming.V2), newRig(naming.V2)
+	for _, r := range []*rig{a, b} {
+		r.SetProcesses(nil)
+		r.HoldLeases(true)
+		r.merge(FromOwner, published("a", 5, "1"))
+	}
+	for range 10 {
+		a.clock = a.clock.Add(time.Minute)
+		b.clock = a.clock
+		b.merge(FromReplica, a.Registrations(key.Partition())[key]...)
+		a, b = b, a
+	}
+	a.clock = a.clock.Add(time.Minute)
+	a.HoldLeases(false)
+	a.clock = a.clock.Add(naming.ConnectionGrace - 1)
+	if a.ExpireLeases(nil); a.listed() != "1" {
+		t.Error("the lease ended early")
+	}
+	a.clock++
+	if a.ExpireLeases(nil); a.listed() != "" {
+		t.Error("the lease did not end")
+	}
+}
+
 // While the replica is rebuilt, subscribers hear nothing. Then they are notified, also of a service
 // that has not come back.
 func TestClearNotifiesAfterResume(t *testing.T) {

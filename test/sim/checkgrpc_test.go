@@ -102,13 +102,14 @@ func (s *sighting) removalDue(r *request) time.Time {
 	}
 
 	if conn.endedAt != never {
-		t := s.faults.due(origin.name, n, conn.endedAt)
-		if conn.endedAt.Sub(conn.tookOverAt) <= reconnectWindow || s.faults.resumedWithin(origin.name, conn.endedAt, reconnectWindow) {
-			t = s.faults.due(origin.name, n, conn.endedAt.Add(reconnectWindow))
+		end := conn.endedAt
+		switch {
+		case conn.detached:
+			end = s.faults.afterPause(origin.name, end, end.Add(detachLimit))
+		case end.Sub(conn.tookOverAt) <= reconnectWindow || s.faults.resumedWithin(origin.name, end, reconnectWindow):
+			end = s.faults.afterPause(origin.name, end, end.Add(reconnectWindow))
 		}
-		if conn.detached {
-			t = s.faults.due(origin.name, n, conn.endedAt.Add(detachLimit))
-		}
+		t := s.faults.due(origin.name, n, end)
 		if t.Before(origin.exitedAt) { // or the removal may have been lost with the node
 			due = earliest(due, t)
 		}

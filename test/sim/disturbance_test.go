@@ -97,6 +97,17 @@ func (ds disturbances) resumedWithin(node string, t time.Time, limit time.Durati
 	})
 }
 
+// afterPause returns when a grace period on a node ends: not within reconnectWindow of a pause that
+// interrupted it.
+func (ds disturbances) afterPause(node string, from, to time.Time) time.Time {
+	for _, d := range ds {
+		if d.kind == paused && d.node == node && d.from.Before(to) && d.to.After(from) {
+			to = latest(to, d.to.Add(reconnectWindow))
+		}
+	}
+	return to
+}
+
 // leaseRace reports whether origin returned just as the lease of its publications ran out at t. Some
 // nodes may then have dropped them and others not, from which they come back.
 func (ds disturbances) leaseRace(origin string, t time.Time) bool {
