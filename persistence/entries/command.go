@@ -135,8 +135,7 @@ func Decode(b []byte) (c Command, err error) {
 	if v := r.byte(); v != Version {
 		r.Fail("unsupported version %d", v)
 	}
-	c.Origin.Node = string(r.Bytes(MaxNodeID))
-	c.Origin.Start, c.Origin.Number = r.Number(), r.Number()
+	c.Origin = r.origin()
 	if c.Origin.Node == "" || c.Origin.Start == 0 || c.Origin.Number == 0 {
 		r.Fail("no origin")
 	}
@@ -156,6 +155,17 @@ func Decode(b []byte) (c Command, err error) {
 		return Command{}, fmt.Errorf("decode a command of %d bytes: %w", len(b), r.Err)
 	}
 	return c, nil
+}
+
+// OriginOf returns the origin of an encoded command, without validating it.
+func OriginOf(b []byte) Origin {
+	r := Reader{Rest: b}
+	r.byte()
+	return r.origin()
+}
+
+func (r *Reader) origin() Origin {
+	return Origin{Node: string(r.Bytes(MaxNodeID)), Start: r.Number(), Number: r.Number()}
 }
 
 // Reader decodes fields from untrusted bytes. After an error its methods return zero values.

@@ -90,7 +90,7 @@ func (r *Store) broadcastCommit() {
 		}
 		var last raft.Log
 		before := r.raft.CurrentTerm()
-		at := r.machine.AppliedIndex()
+		at := r.raft.CommitIndex()
 		if r.raft.State() != raft.Leader || r.raft.CurrentTerm() != before || r.entry(at, &last) != nil || last.Term != before {
 			continue
 		}

@@ -172,6 +172,7 @@ type Store struct {
 	id        *file.Identity
 	dir       *os.File // locked while the store is open
 	machine   *machine.Machine
+	applier   applier
 	log       *raftlog.Log // nil in a simulation
 	logs      raft.LogStore
 	transport *transport.Transport
@@ -362,7 +363,8 @@ func (r *Store) startRaft(logger *raftLogger, stable raft.StableStore, snapshots
 	c.NoLegacyTelemetry = true
 	c.NoSnapshotRestoreOnStart = !restore
 	c.Logger = logger
-	node, err := raft.NewRaft(c, r.machine, meteredLog{r.logs, &r.progress.disk}, stable, snapshots, r.transport)
+	r.applier.store = r
+	node, err := raft.NewRaft(c, &r.applier, meteredLog{r.logs, &r.progress.disk}, stable, snapshots, r.transport)
 	if err != nil {
 		return fmt.Errorf("start raft in %s: %w", r.opt.Dir, err)
 	}
@@ -489,6 +491,7 @@ func (r *Store) closeFiles() error {
 	if r.raft != nil {
 		r.futures.drain(r.opt.Timeout)
 		errs = append(errs, r.raft.Shutdown().Error())
+		r.applier.flush()
 	}
 	if r.transport != nil {
 		errs = append(errs, r.transport.Close())

@@ -45,6 +45,12 @@ func (w *waiter) expect(number uint64) <-chan []error {
 	return w.out
 }
 
+func (w *waiter) waiting() bool {
+	w.mu.Lock()
+	defer w.mu.Unlock()
+	return w.number != 0
+}
+
 // claim reports whether the writer is waiting for a command. If so, the caller must deliver the
 // results.
 func (w *waiter) claim(number uint64) bool {
@@ -68,7 +74,7 @@ func (w *waiter) cancel() bool {
 }
 
 // commitWaiters notifies the leader's request handlers when the commands that they appended, on
-// behalf of any node, are applied.
+// behalf of any node, are committed.
 type commitWaiters struct {
 	mu   sync.Mutex
 	out  map[entries.Origin][]chan struct{}
@@ -184,9 +190,15 @@ func (r *Store) enqueue(j raftJob) error {
 // preserves the order across leader changes.
 func (r *Store) runWriter() {
 	defer close(r.writerDone)
+	var next forecast
 	for first := range r.jobs {
-		group, cost := r.collectGroup(first)
+		group, cost := r.collectGroup(first, next)
+		began := time.Now()
 		results, err := r.replicate(group, cost)
+		next = forecast{}
+		if err == nil && len(group) >= minBusyGroup {
+			next = forecast{len(r.jobs) + len(group), time.Now().Add(min(time.Since(began)/2, maxGroupDelay))}
+		}
 		for i, j := range group {
 			if err == nil {
 				j.done(results[i])
@@ -197,17 +209,35 @@ func (r *Store) runWriter() {
 	}
 }
 
-func (r *Store) collectGroup(first raftJob) (group []raftJob, cost int64) {
+// forecast is the size that the next group is expected to reach, and until when. Busy clients write
+// again as soon as they get a response; without a delay they would form two groups that take turns,
+// with twice the syncs.
+type forecast struct {
+	batches int
+	until   time.Time
+}
+
+const (
+	minBusyGroup  = 4 // a smaller group never delays the next
+	maxGroupDelay = 10 * time.Millisecond
+)
+
+func (r *Store) collectGroup(first raftJob, expected forecast) (group []raftJob, cost int64) {
 	group, cost = []raftJob{first}, first.cost
+	delay := time.NewTimer(time.Until(expected.until))
+	defer delay.Stop()
 	for size := len(first.encoded); size < entries.GroupSize && cost < maxCost && len(group) < entries.MaxBatches; {
+		if len(r.jobs) == 0 && len(group) >= expected.batches {
+			break
+		}
 		select {
 		case j, ok := <-r.jobs:
 			if !ok {
 				return group, cost
 			}
 			group, cost, size = append(group, j), cost+j.cost, size+len(j.encoded)
-		default:
-			return group, cost
+		case <-delay.C:
+			expected.batches = 0
 		}
 	}
 	return group, cost
@@ -310,7 +340,7 @@ func (r *Store) callLeader(ctx context.Context, body []byte, local func(context.
 
 var errNoLeader = errors.New("there is no leader")
 
-// applyAsLeader appends a command to the log and waits until it is committed and applied. It fails
+// applyAsLeader appends a command to the log and waits until it is committed. It fails
 // if this node is not the leader.
 func (r *Store) applyAsLeader(ctx context.Context, data []byte) error {
 	c, err := entries.Decode(data)
@@ -411,7 +441,7 @@ func (r *Store) onApplied(applied machine.Applied) {
 	for i, c := range applied.Commands {
 		waited := c.Origin.Node == r.id.Store && c.Origin.Start == r.start.Load() && r.waiter.claim(c.Origin.Number)
 		r.opt.OnApply(c.Records, !waited)
-		r.commits.deliver(c.Origin)
+		r.commits.deliver(c.Origin) // for a retry that has arrived since the commit
 		if waited {
 			own = &applied.Commands[i]
 		}
@@ -435,7 +465,6 @@ func (r *Store) onApplied(applied machine.Applied) {
 	if r.logTooLarge() {
 		r.compact.Send()
 	}
-	r.commitAdvanced.Send()
 }
 
 // deliverRestored delivers the results of a pending command that arrived as part of a snapshot.
