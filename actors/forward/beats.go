@@ -19,14 +19,21 @@ type beats struct {
 	waiting map[naming.Key][]service.Heartbeat
 	count   int
 	unacked map[uint64]beatBatch // by message id
+	acks    map[string]beatAck   // the latest, by owner
 	wake    wake.Signal
 	dropped atomic.Uint64
 }
 
 // beatBatch is the content of one sent message.
 type beatBatch struct {
+	owner string
 	sent  naming.Instant
 	beats map[naming.Key][]service.Heartbeat
+}
+
+type beatAck struct {
+	id uint64
+	at naming.Instant
 }
 
 // maxBeats limits the queue. Dropping a heartbeat is tolerable, because an instance times out only
@@ -78,9 +85,9 @@ func (r *Router) flush() {
 		id := r.ids.Add(1)
 		b.mu.Lock()
 		if b.unacked == nil {
-			b.unacked = map[uint64]beatBatch{}
+			b.unacked, b.acks = map[uint64]beatBatch{}, map[string]beatAck{}
 		}
-		b.unacked[id] = beatBatch{now, all}
+		b.unacked[id] = beatBatch{owner, now, all}
 		b.mu.Unlock()
 		if owner == "" {
 			continue // no owner right now; requeue will retry
@@ -99,18 +106,24 @@ func (r *Router) flush() {
 }
 
 // ack records that a batch was acknowledged.
-func (b *beats) ack(id uint64) {
+func (b *beats) ack(owner string, id uint64, now naming.Instant) {
 	b.mu.Lock()
 	defer b.mu.Unlock()
-	delete(b.unacked, id)
+	if delete(b.unacked, id); len(b.unacked) == 0 {
+		clear(b.acks)
+	} else {
+		b.acks[owner] = beatAck{id, now}
+	}
 }
 
-// requeue puts back the heartbeats that were not acknowledged in time and may have been lost.
+// requeue puts back the heartbeats that were not acknowledged in time and may have been lost. An owner
+// that is still acknowledging earlier batches is only behind, and copies would put it further behind.
 func (b *beats) requeue(now naming.Instant) {
 	b.mu.Lock()
 	defer b.mu.Unlock()
 	for id, f := range b.unacked {
-		if now.Since(f.sent) < timeouts.RetryInterval {
+		last := b.acks[f.owner]
+		if now.Since(f.sent) < timeouts.RetryInterval || last.id < id && now.Since(last.at) < timeouts.RetryInterval {
 			continue
 		}
 		delete(b.unacked, id)

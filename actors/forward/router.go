@@ -255,7 +255,7 @@ func (r *Router) Receive(from string, message proto.Message) {
 		}
 		r.cfg.Send(from, Inbox, &actorpb.BeatsTaken{Id: m.Id})
 	case *actorpb.BeatsTaken:
-		r.beats.ack(m.Id)
+		r.beats.ack(from, m.Id, r.cfg.Clock.Now())
 	}
 }
 

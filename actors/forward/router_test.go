@@ -11,6 +11,7 @@ import (
 	"google.golang.org/protobuf/proto"
 
 	"nactor/actors/actorpb"
+	"nactor/actors/service"
 	"nactor/internal/errdefs"
 	"nactor/internal/naming"
 	"nactor/internal/timeouts"
@@ -240,6 +241,36 @@ func TestHeartbeatsOnACongestedLink(t *testing.T) {
 			}
 		})
 	}
+}
+
+// An owner that is behind gets no copies of what it has yet to read, but it does of what was lost.
+func TestHeartbeatsForAnOwnerThatIsBehind(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		w := startNodes(t, "b", "a", "b")
+		a, b := w.nodes["a"], w.nodes["b"]
+		const batches, lost = 20, 15
+		var sent int
+		var read time.Time
+		w.drop = func(_, _ string, m proto.Message) bool {
+			if _, ok := m.(*actorpb.Beats); !ok {
+				return false
+			}
+			if sent++; sent != lost {
+				read = time.Now().Add(max(0, time.Until(read)) + timeouts.RetryInterval/2)
+				time.AfterFunc(time.Until(read), func() { b.router.Receive("a", m) })
+			}
+			return true
+		}
+		for range batches {
+			a.router.Forward(key, []service.Heartbeat{{Addr: instance().Addr(), At: a.clock.Now()}})
+			time.Sleep(timeouts.BeatBatchDelay + time.Millisecond)
+		}
+		time.Sleep(naming.DefaultBeatTimeout)
+		synctest.Wait()
+		if len(b.beats) != batches || !a.router.Idle() {
+			t.Errorf("the owner received %d heartbeats, want %d", len(b.beats), batches)
+		}
+	})
 }
 
 // Heartbeats reach the final owner of the service exactly once, with their age.
