@@ -13,12 +13,15 @@ func (s *Services) ExpectDelivery(key naming.Key) {
 	if s.cfg.Events == nil {
 		return
 	}
-	change := events.Change{Resource: events.Service(key), ID: stateID(s.cfg.Views.View(key))}
+	change := events.Change{Resource: events.Service(key), State: (*state)(s.cfg.Views.View(key))}
 	s.cfg.Events.Expect(change, s.cfg.Views.SubscriberAddresses(key))
 }
 
-// stateID is equal on nodes that list the same instances. v may be nil.
-func stateID(v *naming.View) (id events.ID) {
+// state is a service's view, or nil, as the outcome of a change.
+type state naming.View
+
+// ID is equal on nodes that list the same instances.
+func (v *state) ID() (id events.ID) {
 	if v == nil {
 		return 0
 	}

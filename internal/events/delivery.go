@@ -29,6 +29,8 @@ type Subscriber = fmt.Stringer
 type Change struct {
 	Resource
 	ID ID // the same on all nodes
+	// State, if set, replaces ID. It is asked only for the last of the changes that count as one.
+	State interface{ ID() ID }
 
 	MD5, PreviousMD5, Gray string // of a config
 }
@@ -169,6 +171,9 @@ func (d *delivery) event() Event {
 		}
 	}
 	slices.Sort(details.Undelivered)
+	if d.State != nil {
+		d.ID = d.State.ID()
+	}
 	kind := ConfigDelivery
 	if d.Service != "" {
 		kind = ServiceDelivery

@@ -24,6 +24,7 @@ type View struct {
 	all          []*Instance // nil unless instances share an ip:port
 
 	renderings atomic.Pointer[cachedRendering] // nil until the view is first rendered
+	hosts      hostIndex
 }
 
 // Ephemeral reports whether the service counts as ephemeral: all its instances are ephemeral or, if
@@ -224,7 +225,11 @@ func (v *View) BeatTarget(a Addr) *Instance {
 	if v == nil {
 		return nil
 	}
-	if in := v.DataModel.Lookup(v.All(), a, true); in != nil && in.Healthy && !in.Late && in.Client == nil {
+	all := v.All()
+	if !v.SharesHost() {
+		all = v.hosts.narrow(all, a.IP, a.Port)
+	}
+	if in := v.DataModel.Lookup(all, a, true); in != nil && in.Healthy && !in.Late && in.Client == nil {
 		return in
 	}
 	return nil
