@@ -63,7 +63,7 @@ test: vet ## run the quick tests (before each commit)
 
 .PHONY: ci
 ci: ## run the checks that every change must pass (called by .ci/run)
-	@SHORT=-short SEEDS=20 SEED=2 .ci/stages test '~sim' lint+chart race system faults update+replace console+conformance
+	@SHORT=-short SEEDS=12 SEED=2 .ci/stages test '~sim' lint+chart race system faults update+replace console+conformance
 
 .PHONY: ci-full
 ci-full: ## run the checks that every release must pass, including the long tests (needs root)

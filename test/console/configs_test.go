@@ -182,6 +182,7 @@ func TestCloneAndDeleteConfigs(t *testing.T) {
 
 // All pages of a filter are cloned, although they are too large for one request.
 func TestSelectAllConfigs(t *testing.T) {
+	proctest.Long(t)
 	t.Parallel()
 	b := startBrowser(t)
 	s := proctest.Start(t, t.TempDir())

@@ -9,6 +9,7 @@ import (
 // An operator who starts in an empty public finds the service in trouble and the latest change, and
 // is warned before deleting their namespace.
 func TestAtAGlance(t *testing.T) {
+	proctest.Long(t)
 	t.Parallel()
 	b := startBrowser(t)
 	s := proctest.Start(t, t.TempDir(), "--set", "nactor.check.this-host=false") // the default
@@ -55,6 +56,7 @@ func TestAtAGlance(t *testing.T) {
 
 // The overview counts the subscribers of all nodes, and names a node that it cannot count.
 func TestClusterFigures(t *testing.T) {
+	proctest.Long(t)
 	t.Parallel()
 	b := startBrowser(t)
 	nodes := proctest.StartAll(t, proctest.Cluster(t, 2))

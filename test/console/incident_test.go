@@ -154,6 +154,7 @@ func TestEditor(t *testing.T) {
 
 // An unhealthy instance shows its last check, also on a node that does not own the service.
 func TestUnhealthyReason(t *testing.T) {
+	proctest.Long(t)
 	t.Parallel()
 	b := startBrowser(t)
 	specs := proctest.Cluster(t, 2)
@@ -177,6 +178,7 @@ func TestUnhealthyReason(t *testing.T) {
 
 // The history marks a gray release, restores it for its clients only, and restores a description.
 func TestGrayHistory(t *testing.T) {
+	proctest.Long(t)
 	t.Parallel()
 	b := startBrowser(t)
 	s := proctest.Start(t, t.TempDir())

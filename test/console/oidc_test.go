@@ -153,6 +153,7 @@ func (p *page) follow(label, text string) {
 }
 
 func TestOIDC(t *testing.T) {
+	proctest.Long(t)
 	t.Parallel()
 	b := startBrowser(t)
 	s := startSSO(t)

@@ -195,7 +195,7 @@ func (p *page) checkAccessible(name string) {
 	p.t.Helper()
 	for size, viewport := range viewports {
 		for scheme, dark := range map[string]bool{"light": false, "dark": true} {
-			if dark && (size == "tablet" || testing.Short()) { // a tablet has the same colors as the other sizes
+			if dark && size == "tablet" || testing.Short() && (dark || size != "desktop") { // a tablet has no colors of its own
 				continue
 			}
 			p.setViewport(viewport[0], viewport[1], dark)

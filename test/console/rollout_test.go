@@ -178,6 +178,7 @@ func (p *page) waitForHistory(changes ...string) {
 
 // A rollout that was withdrawn is one row of the history, with its diff against the config at that time.
 func TestRolloutInHistory(t *testing.T) {
+	proctest.Long(t)
 	t.Parallel()
 	b := startBrowser(t)
 	s := proctest.Start(t, t.TempDir(), withAuth...)

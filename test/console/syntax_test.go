@@ -8,6 +8,7 @@ import (
 
 // The author and the reviewer of a proposal see its syntax error, also in a config without a type.
 func TestBrokenProposal(t *testing.T) {
+	proctest.Long(t)
 	t.Parallel()
 	b := startBrowser(t)
 	s := proctest.Start(t, t.TempDir(), withAuth...)

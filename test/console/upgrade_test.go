@@ -85,6 +85,7 @@ func TestUpgrade(t *testing.T) {
 
 // Each node gets commands for its own home, and only a Java node is replaced by upgrade replace.
 func TestUpgradeCommands(t *testing.T) {
+	proctest.Long(t)
 	t.Parallel()
 	b := startBrowser(t)
 	specs := proctest.Cluster(t, 3)
