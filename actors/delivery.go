@@ -13,19 +13,19 @@ func (s *Services) ExpectDelivery(key naming.Key) {
 	if s.cfg.Events == nil {
 		return
 	}
-	change := events.Change{Resource: events.Service(key), State: (*state)(s.cfg.Views.View(key))}
+	change := events.Change{Resource: events.Service(key)}
+	if v := s.cfg.Views.View(key); v != nil {
+		change.State = new(state(v.Instances)) // the view would keep its renderings in memory
+	}
 	s.cfg.Events.Expect(change, s.cfg.Views.SubscriberAddresses(key))
 }
 
-// state is a service's view, or nil, as the outcome of a change.
-type state naming.View
+// state is the listed instances of a service.
+type state []*naming.Instance
 
 // ID is equal on nodes that list the same instances.
-func (v *state) ID() (id events.ID) {
-	if v == nil {
-		return 0
-	}
-	for _, in := range v.Instances {
+func (s *state) ID() (id events.ID) {
+	for _, in := range *s {
 		n := uint64(in.Port) + math.Float64bits(in.Weight)
 		if in.Ephemeral {
 			n += in.HealthTime

@@ -45,9 +45,9 @@ type Clients struct {
 	open      map[string]*connection
 	bySlot    [verifySlots]map[*connection]struct{} // the open connections
 	server    *Server
-	detached  map[string]naming.Instant // until when each detached connection's instances stay, by id
-	opened    int                       // connections since startup
-	detaching bool                      // set by DetachAll
+	detached  map[string]deadline // until when each detached connection's instances stay, by id
+	opened    int                 // connections since startup
+	detaching bool                // set by DetachAll
 
 	swept [naming.Partitions]atomic.Uint64 // [replica.Views.Changes] at the last sweep
 
@@ -98,7 +98,7 @@ var errClosed = errdefs.Unavailable("the connection is closed")
 func New(cfg Config) *Clients {
 	quit, stop := context.WithCancel(context.Background())
 	c := &Clients{
-		cfg: cfg, open: map[string]*connection{}, detached: map[string]naming.Instant{},
+		cfg: cfg, open: map[string]*connection{}, detached: map[string]deadline{},
 		inFlight: make(chan struct{}, maxInFlight), quit: quit, stop: stop,
 		updates: backlog{maxWorkers: maxInFlight}, removals: backlog{maxWorkers: maxRemovals},
 	}
@@ -278,11 +278,11 @@ func (c *connection) close(m disconnect) {
 	c.clients.mu.Lock()
 	delete(c.clients.open, c.info.ID)
 	delete(c.clients.bySlot[c.slot], c)
-	switch now := clock.WithStalls(c.clients.cfg.Clock).Now(); { // meanwhile the client can use another node
+	switch {
 	case m.detach:
-		c.clients.detached[c.info.ID] = now.Add(naming.ConnectionGrace)
+		c.clients.detached[c.info.ID] = c.clients.after(naming.ConnectionGrace)
 	case reconnecting:
-		c.clients.detached[c.info.ID], m.detach = now.Add(reconnectWindow), true
+		c.clients.detached[c.info.ID], m.detach = c.clients.after(reconnectWindow), true
 	}
 	m.detach = m.detach || c.clients.detaching
 	c.clients.mu.Unlock()

@@ -63,14 +63,21 @@ func (c *Clients) connected(key naming.Key, connection string) bool {
 	return p != nil && !p.Detached && c.cfg.Views.ProcessAlive(p.Client.Node)
 }
 
+// deadline is the end of a grace period, without this node's stalls and with them.
+type deadline struct{ running, elapsed naming.Instant }
+
+func (c *Clients) after(d time.Duration) deadline {
+	return deadline{c.cfg.Clock.Now().Add(d), clock.WithStalls(c.cfg.Clock).Now().Add(d)}
+}
+
 // endGrace forgets the detached connections whose time is over, and reports whether there were any.
+// A stall counts, because their clients could use another node, but not right after it: they may have none.
 func (c *Clients) endGrace() bool {
-	if c.justResumed() {
-		return false // they may have had no other node
-	}
 	c.mu.Lock()
 	defer c.mu.Unlock()
-	now, before := clock.WithStalls(c.cfg.Clock).Now(), len(c.detached)
-	maps.DeleteFunc(c.detached, func(_ string, until naming.Instant) bool { return until <= now })
+	now, resumed, before := c.after(0), c.justResumed(), len(c.detached)
+	maps.DeleteFunc(c.detached, func(_ string, until deadline) bool {
+		return until.running <= now.running || until.elapsed <= now.elapsed && !resumed
+	})
 	return len(c.detached) < before
 }

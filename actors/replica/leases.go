@@ -83,8 +83,8 @@ func (s *Views) HoldLeases(hold bool) {
 	}
 }
 
-// credit extends held leases until now. That must precede each use of an age: nodes adopt the
-// greatest one that they hear of, so errors would add up. l.mu is held.
+// credit extends held leases until now. That must precede each exchange of ages: nodes adopt
+// the greatest one that they hear of, so errors would add up. l.mu is held.
 func (l *leases) credit(now naming.Instant) {
 	if l.heldAt == 0 || now <= l.heldAt {
 		return

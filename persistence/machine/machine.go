@@ -28,7 +28,7 @@ import (
 )
 
 // Machine applies log entries to the database. The last applied index is stored in the database
-// too, so entries that are replayed are skipped. Raft calls it from one goroutine.
+// too, so entries that are replayed are skipped. Calls that change it must not overlap.
 //
 // Its own records are in the settings bucket:
 //

@@ -23,7 +23,7 @@ const (
 type applier struct {
 	store *Store
 
-	mu    sync.Mutex // held while the machine changes
+	mu    sync.Mutex // held while entries are applied
 	held  []*raft.Log
 	size  int
 	timer *time.Timer // runs while entries are held

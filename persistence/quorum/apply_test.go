@@ -46,6 +46,10 @@ func TestHeldEntries(t *testing.T) {
 		if snapshot.Release(); n.Index() != leader.Index() {
 			t.Error("the snapshot lacks the held entry")
 		}
+		began := time.Now()
+		if storetest.MustCommit(t, leader, storetest.Instance(storetest.Key, 0)); time.Since(began) >= maxHold {
+			t.Errorf("the own command took %v", time.Since(began))
+		}
 	})
 }
 

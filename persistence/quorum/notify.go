@@ -99,10 +99,14 @@ func (r *Store) broadcastCommit() {
 				continue
 			}
 			if _, waiting := busy.LoadOrStore(m.ID, true); waiting {
-				continue // the next broadcast, or raft, will reach it
+				continue // its response triggers the next broadcast
 			}
 			r.calls.Go(func() {
-				defer busy.Delete(m.ID)
+				defer func() {
+					if busy.Delete(m.ID); r.raft.CommitIndex() > at {
+						r.commitAdvanced.Send()
+					}
+				}()
 				q := &raft.AppendEntriesRequest{
 					RPCHeader: raft.RPCHeader{ProtocolVersion: raft.ProtocolVersionMax, ID: []byte(r.id.Store), Addr: []byte(r.id.Store)},
 					Term:      last.Term, PrevLogEntry: last.Index, PrevLogTerm: last.Term, LeaderCommitIndex: last.Index,

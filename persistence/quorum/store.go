@@ -36,7 +36,7 @@ type Options struct {
 	Dir     string       // created if missing
 	Logger  *slog.Logger // naming-raft.log
 	MinFree int64        // free bytes below which writes are rejected; default 16 MiB
-	// Fatal is called once, on one of raft's goroutines, when a write or fsync has failed, or with
+	// Fatal is called once, on one of the store's goroutines, when a write or fsync has failed, or with
 	// [ErrDiverged]. The process must then exit. Fatal must not block or call Close.
 	Fatal func(error)
 
@@ -64,7 +64,7 @@ type Options struct {
 
 	// OnApply is called with the service records of each command, in log order, after this node has
 	// applied the command and before its callbacks run. unsolicited is true if no caller on this
-	// node is waiting for the command. OnApply runs on the goroutine that applies entries and must
+	// node is waiting for the command. Calls of OnApply do not overlap, and must
 	// not block. It may be called before Open returns.
 	OnApply func(records []naming.Record, unsolicited bool)
 	// OnRestore is called instead of OnApply after a snapshot is restored, with all services of the

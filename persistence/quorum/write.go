@@ -425,7 +425,7 @@ func (r *Store) timeoutError(last error) error {
 	return errdefs.Unavailable("no leader accepted the write within %v: %w; %s", r.opt.Timeout, last, advice)
 }
 
-// onApplied runs on the state machine's goroutine after each transaction. It notifies this node's
+// onApplied runs after each transaction, one call at a time. It notifies this node's
 // readers first, and then the writer that is waiting.
 func (r *Store) onApplied(applied machine.Applied) {
 	if applied.Restored || len(applied.Configs) > 0 {
