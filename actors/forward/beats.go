@@ -109,7 +109,8 @@ func (r *Router) flush() {
 func (b *beats) ack(owner string, id uint64, now naming.Instant) {
 	b.mu.Lock()
 	defer b.mu.Unlock()
-	if delete(b.unacked, id); len(b.unacked) == 0 {
+	delete(b.unacked, id)
+	if len(b.unacked) == 0 {
 		clear(b.acks)
 	} else {
 		b.acks[owner] = beatAck{id, now}

@@ -103,7 +103,8 @@ func (r *Store) broadcastCommit() {
 			}
 			r.calls.Go(func() {
 				defer func() {
-					if busy.Delete(m.ID); r.raft.CommitIndex() > at {
+					busy.Delete(m.ID)
+					if r.raft.CommitIndex() > at {
 						r.commitAdvanced.Send()
 					}
 				}()
