@@ -35,7 +35,7 @@ type loss struct {
 const lossTTL = 10 * time.Minute
 
 // briefLoss is a loss that shortens a lease too little to matter.
-const briefLoss = 2 * time.Second
+const briefLoss = 500 * time.Millisecond
 
 // SetProcesses sets the processes with which this node can exchange messages, including its own. It
 // must not be called concurrently.
