@@ -77,10 +77,11 @@ func (s *sighting) mayReturnUntil(r *request, dropped time.Time) time.Time {
 	if next := r.generation + 1; next < len(c.requests) && c.requests[next].conn == r.conn {
 		over = earliest(over, c.requests[next].acked)
 	}
+	hidden := slices.ContainsFunc(c.requests[r.generation+1:], func(later *request) bool { return later.conn != r.conn && !later.sent.After(dropped) })
 	switch {
 	case s.faults.leaseRace(origin.name, dropped):
 		return never
-	case dropped.Before(over):
+	case dropped.Before(over), hidden && s.faults.undetected(over): // the cut has delayed its end
 		return s.faults.due(origin.name, s.node.name, over)
 	}
 	return dropped.Add(-1)
