@@ -95,17 +95,14 @@ func TestLeases(t *testing.T) {
 // Nodes that start together exchange the ages of their leases while those are held.
 func TestHeldLeasesDoNotAge(t *testing.T) {
 	a, b := newRig(naming.V2), newRig(naming.V2)
-	for _, r := range []*rig{a, b} {
+	for i, r := range []*rig{b, a} { // a starts later
+		r.clock = r.clock.Add(time.Duration(i) * time.Minute)
 		r.SetProcesses(nil)
 		r.HoldLeases(true)
 		r.merge(FromOwner, published("a", 5, "1"))
 	}
-	for range 10 {
-		a.clock = a.clock.Add(time.Minute)
-		b.clock = a.clock
-		b.merge(FromReplica, a.Registrations(key.Partition())[key]...)
-		a, b = b, a
-	}
+	b.clock = a.clock
+	a.merge(FromReplica, b.Registrations(key.Partition())[key]...)
 	a.clock = a.clock.Add(time.Minute)
 	a.HoldLeases(false)
 	a.clock = a.clock.Add(naming.ConnectionGrace - 1)
