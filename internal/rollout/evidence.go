@@ -132,18 +132,20 @@ func (e *Evidence) forgive() {
 }
 
 // store writes the evidence to a record: the canaries, some controls that have failed or are new,
-// and one client of each application, so that none is overlooked while its clients reconnect.
+// and one control of each application. So none is overlooked while its clients reconnect, and an outage
+// of all is not taken for one of the canaries.
 func (e *Evidence) store(r *Record) {
 	e.Revision++
 	stored, apps, controls := *e, map[App]bool{}, 0
 	stored.Clients, r.Canaries = nil, nil
 	for _, c := range e.Clients {
-		keep := slices.Contains(r.IPs, c.IP)
+		canary := slices.Contains(r.IPs, c.IP)
+		keep := canary
 		if !keep && (c.failures() > 0 || c.New) && controls < maxStoredControls {
 			keep, controls = true, controls+1
 		}
 		for _, app := range c.Apps {
-			if c.Running > 0 && !apps[app] {
+			if !canary && c.Running > 0 && !apps[app] {
 				keep, apps[app] = true, true
 			}
 		}

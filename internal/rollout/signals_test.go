@@ -35,6 +35,22 @@ func (w *world) expectCanaries(n int) {
 	}
 }
 
+// The next driver can compare a canary with a control, whichever of them has the first address.
+func TestStoredEvidenceHasAControl(t *testing.T) {
+	for _, canary := range []string{"127.0.0.1", "127.0.0.2"} {
+		var e Evidence
+		for _, ip := range []string{"127.0.0.1", "127.0.0.2", "127.0.0.3"} {
+			e.Clients = append(e.Clients, client{IP: ip, Apps: []App{{}}, Running: 1})
+		}
+		var r Record
+		r.IPs = []string{canary}
+		e.store(&r)
+		if len(r.Evidence.Clients) != 2 {
+			t.Errorf("canary %s: stored %+v", canary, r.Evidence.Clients)
+		}
+	}
+}
+
 func TestSignals(t *testing.T) {
 	for name, story := range map[string]func(w *world, canary string){
 		"restarts between two observations, under changing drivers": func(w *world, canary string) {
