@@ -138,7 +138,7 @@ func (a application) decode(name, request string, v any) {
 // not. The 2.X nodes report that, and the switch does not keep the wrong weight.
 func TestUpgradeComparesContents(t *testing.T) {
 	inMatrix(t, oldVersion, func(m *matrix) {
-		const in = "serviceName=contents&ip=127.2.0.1&port=1&ephemeral=false"
+		const in = "serviceName=contents&ip=127.2.0.1&port=1&ephemeral=false&healthy=false" // or its check would discard the write
 		m.replace(newVersion, "a", "b")
 		m.app.must("a", "POST", "/v1/ns/instance?weight=1&"+in)
 		time.Sleep(visibilityLimit)
@@ -151,8 +151,8 @@ func TestUpgradeComparesContents(t *testing.T) {
 			m.app.await(agreementLimit, name, "/v1/ns/upgrade/ops/explain", "@@contents")
 		}
 		m.replace(newVersion, "c")
-		m.end()
 		m.decides(1)
+		m.end()
 		for _, name := range m.names {
 			m.app.await(0, name, "/v1/ns/instance/list?serviceName=contents", `"weight":1`)
 		}
