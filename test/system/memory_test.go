@@ -22,11 +22,14 @@ import (
 
 // A flood of large requests does not push the server over its memory limit, and heartbeats keep
 // working. Without a memory budget, each of these floods would use several times the limit.
+// Overload protection is off, so that the budget alone must hold. It would reject new clients and
+// listeners whenever a GC cycle meets a flood; test/overload covers it.
 func TestMemory(t *testing.T) {
 	proctest.Long(t)
 	const soft, hard = 64 << 20, 200 << 20 // hard allows for mapped files and uncollected garbage
 	s := proctest.Spec{
 		Mode: "standalone", Addr: fmt.Sprintf("127.0.0.1:%d", proctest.FreePort(t)), Home: t.TempDir(), Env: []string{fmt.Sprintf("GOMEMLIMIT=%d", soft)},
+		Args: []string{"--set", "nactor.admission.enabled=false"},
 	}.Launch(t)
 	if err := s.Ready(proctest.Timeout); err != nil {
 		t.Fatal(err)
@@ -34,6 +37,8 @@ func TestMemory(t *testing.T) {
 	c := newClient(t, s.Addr)
 	c.must(http.MethodPost, "/nacos/v1/ns/instance", instance("steady", 1))
 	done, beats := make(chan struct{}), sync.WaitGroup{}
+	defer beats.Wait()
+	defer close(done)
 	beats.Go(func() {
 		for {
 			if code, body, err := c.do(http.MethodPut, "/nacos/v1/ns/instance/beat", instance("steady", 1)); err != nil || code != http.StatusOK {
@@ -56,8 +61,6 @@ func TestMemory(t *testing.T) {
 		return url.Values{"dataId": {strconv.Itoa(i)}, "group": {"g"}, "content": {content}}
 	})
 	flood(t, s.Addr, "/nacos/v1/cs/configs/listener", 40, func(int) url.Values { return url.Values{"Listening-Configs": {names.String()}} })
-	close(done)
-	beats.Wait()
 	if runtime.GOOS != "linux" {
 		return
 	}
