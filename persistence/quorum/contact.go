@@ -43,14 +43,14 @@ func (r *Store) checkQuorum(outcome string) error {
 		seen, len(members), len(members)/2+1, outcome, nodestate.QuorumAdvice)
 }
 
-// pingLeader tracks contact with the leader until Close. This covers both directions: raft forgets
-// a leader whose heartbeats stop, and the ping takes the same path as forwarded writes.
+// pingLeader tracks contact with the leader until Close. This covers both directions: the leader's
+// heartbeats, and a ping that takes the same path as forwarded writes.
 func (r *Store) pingLeader() {
 	t := time.NewTicker(r.opt.Heartbeat / 2)
 	defer t.Stop()
 	for {
 		changed := r.leader.Next()
-		if leader, ok := r.Leader(); ok && r.ping(r.ctx, leader) == nil {
+		if leader, ok := r.Leader(); ok && r.ping(r.ctx, leader) == nil && r.hearsLeader() {
 			r.lastContact.Store(new(time.Now()))
 			r.missedPings.Store(0)
 		}
@@ -62,6 +62,12 @@ func (r *Store) pingLeader() {
 			return
 		}
 	}
+}
+
+// hearsLeader reports whether this node leads or receives heartbeats. A leader that has stepped down
+// still responds to pings, and raft takes up to three heartbeat timeouts to forget it.
+func (r *Store) hearsLeader() bool {
+	return r.IsLeader() || time.Since(r.raft.LastContact()) < r.opt.Heartbeat
 }
 
 // leads reports whether this node is follower's leader in the given term.

@@ -381,6 +381,29 @@ func TestReplicationResumesWithoutBackoff(t *testing.T) {
 	})
 }
 
+// Followers that noticed it seconds after their leader would seem healthier, and make it yield.
+func TestFollowersNoticeThatLeaderSteppedDown(t *testing.T) {
+	root := t.TempDir()
+	synctest.Test(t, func(t *testing.T) {
+		net := startSim(t, root)
+		defer net.close(t)
+		for range 10 { // raft's timeouts are random
+			leader := net.leader()
+			time.Sleep(time.Second)
+			for _, n := range net.nodes {
+				n.trans.DisconnectAll() // pings still arrive
+			}
+			time.Sleep((electionRounds+1)*leader.opt.Heartbeat + time.Millisecond)
+			for name, n := range net.nodes {
+				if n != leader && n.Leaderless() == 0 {
+					t.Fatalf("node %s still has a leader", name)
+				}
+			}
+			net.isolate("", false)
+		}
+	})
+}
+
 func TestLeaderless(t *testing.T) {
 	root := t.TempDir()
 	synctest.Test(t, func(t *testing.T) {
