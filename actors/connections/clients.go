@@ -279,8 +279,8 @@ func (c *connection) close(m disconnect) {
 	delete(c.clients.open, c.info.ID)
 	delete(c.clients.bySlot[c.slot], c)
 	switch {
-	case m.detach:
-		c.clients.detached[c.info.ID] = c.clients.after(naming.ConnectionGrace)
+	case m.detach, reconnecting && c.info.SlowRedo:
+		c.clients.detached[c.info.ID], m.detach = c.clients.after(naming.ConnectionGrace), true
 	case reconnecting:
 		c.clients.detached[c.info.ID], m.detach = c.clients.after(reconnectWindow), true
 	}

@@ -431,6 +431,19 @@ func TestConnection(t *testing.T) {
 				t.Error("the instance of a client that has exited is listed")
 			}
 		},
+		"an SDK with a slow redo gets the whole grace period": func(t *testing.T, n node) {
+			first, second := n.connect("c1"), n.Connect(naming.ConnectionInfo{ID: "c2", SlowRedo: true})
+			publish(t, first, 1)
+			first.Detach()
+			publish(t, second, 1)
+			second.Close()
+			if time.Sleep(naming.ConnectionGrace - time.Second); n.listed(1) == nil {
+				t.Fatal("the instance was deregistered before the client could register again")
+			}
+			if time.Sleep(2 * time.Second); n.listed(1) != nil {
+				t.Error("the instance of a client that has exited is listed")
+			}
+		},
 		"many grace periods end on time": func(t *testing.T, n node) {
 			conn := n.connect("c1")
 			for i := range 4 * maxInFlight {

@@ -83,6 +83,8 @@ type ConnectionInfo struct {
 	Reset func()
 	// Idle returns the time since the client last sent anything. It may be nil.
 	Idle func() time.Duration
+	// SlowRedo says that the SDK may take until [ConnectionGrace] after a reconnect to register again.
+	SlowRedo bool
 }
 
 // Connection is a connected client. Its methods are safe for concurrent use.
