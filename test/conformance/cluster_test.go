@@ -4,6 +4,7 @@ import (
 	"fmt"
 	"net/http"
 	"os"
+	"os/exec"
 	"slices"
 	"strings"
 	"testing"
@@ -116,7 +117,8 @@ func (w *watchedCluster) during(what string, up addrs, action func()) {
 		for name := range w.clients {
 			for _, addr := range up {
 				if h := listHosts(w.T, addr, "", group, w.serviceOf(name)); len(h) != 1 || !h[0].Healthy {
-					w.Fatalf("%s: %s lists %+v for the client %s", what, addr, h, name)
+					events, _ := exec.Command(proctest.Binary(w.T), "events", "--server", addr, "--service", w.serviceOf(name), "--json").CombinedOutput()
+					w.Fatalf("%s: %s lists %+v for the client %s, after these events:\n%s", what, addr, h, name, events)
 				}
 			}
 		}
@@ -167,6 +169,27 @@ func (w *watchedCluster) drain(node, to int) {
 				delete(w.clients, name)
 			}
 		}
+	}
+	w.awaitPublishedOn(slices.Delete(slices.Clone(w.at), node, node+1))
+}
+
+// awaitPublishedOn waits until the 2.x clients have registered again over connections to these nodes.
+// Their SDKs do that on a timer, and after a downgrade it would be rejected.
+func (w *watchedCluster) awaitPublishedOn(nodes addrs) {
+	w.Helper()
+	for name, c := range w.clients {
+		if !c.SDK.GRPC {
+			continue
+		}
+		proctest.Eventually(w.T, proctest.Timeout, "the client "+name+" registers again", func() bool {
+			var publishers struct{ Data []struct{ ClientID string } }
+			getJSON(w.T, nodes[0], "/v2/ns/client/service/publisher/list?groupName="+group+"&serviceName="+w.serviceOf(name), &publishers)
+			open := map[string]any{}
+			for _, addr := range nodes {
+				getJSON(w.T, addr, "/v2/core/loader/current", &open)
+			}
+			return slices.ContainsFunc(publishers.Data, func(p struct{ ClientID string }) bool { return open[p.ClientID] != nil })
+		})
 	}
 }
 
