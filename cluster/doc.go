@@ -48,7 +48,7 @@
 //
 // # Three failure detectors
 //
-// Gossip needs 2 to 3.5 s to declare a node dead, and more than 10 s on a node that is partitioned
+// Gossip needs 2.2 to 4 s to declare a node dead, and more than 10 s on a node that is partitioned
 // from all others, because that node first suspects itself. Two faster signals supplement it. When
 // a connection breaks, we dial the peer's port: only a dead process causes "connection refused".
 // And a peer that acknowledges nothing for 2.5 s leaves the ring until it responds again. Both

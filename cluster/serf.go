@@ -75,9 +75,10 @@ type Membership struct {
 	conflict atomic.Pointer[Member] // another live process with this node's id
 }
 
-// With these settings a killed node is detected in 2 to 3.5 s, and a stall of 2 s is tolerated.
+// With these settings a killed node is detected in 2.2 to 4 s. A stall of 2 s is tolerated, because the
+// node then refutes the suspicion within a gossip interval.
 const (
-	probeInterval = 500 * time.Millisecond
+	probeInterval = 550 * time.Millisecond
 	probeTimeout  = 250 * time.Millisecond
 	suspicionMult = 3
 	joinInterval  = time.Second
