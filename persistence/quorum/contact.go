@@ -67,7 +67,7 @@ func (r *Store) pingLeader() {
 // hearsLeader reports whether this node leads or receives heartbeats. A leader that has stepped down
 // still responds to pings, and raft takes up to three heartbeat timeouts to forget it.
 func (r *Store) hearsLeader() bool {
-	return r.IsLeader() || time.Since(r.raft.LastContact()) < r.opt.Heartbeat
+	return r.IsLeader() || r.transport.HeartbeatWithin(r.opt.Heartbeat) || time.Since(r.raft.LastContact()) < r.opt.Heartbeat
 }
 
 // leads reports whether this node is follower's leader in the given term.

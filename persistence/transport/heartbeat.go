@@ -1,6 +1,10 @@
 package transport
 
-import "github.com/hashicorp/raft"
+import (
+	"time"
+
+	"github.com/hashicorp/raft"
+)
 
 // SetHeartbeatHandler implements [raft.Transport], but does not use raft's handler, which changes
 // the term concurrently with raft's main loop. A deposed leader could then append an entry with its
@@ -14,6 +18,9 @@ func (t *Transport) heartbeat(rpc raft.RPC) {
 		return
 	}
 	m, ok := rpc.Command.(*raft.AppendEntriesRequest)
+	if ok && m.Term >= t.node.Term() {
+		t.lastHeartbeat.Store(new(time.Now()))
+	}
 	if ok && m.Term > t.node.Term() {
 		t.newerLeader.Store(m)
 	}
@@ -27,6 +34,13 @@ func (t *Transport) heartbeat(rpc raft.RPC) {
 	case t.heartbeats <- raft.RPC{Command: m, RespChan: make(chan raft.RPCResponse, 1)}:
 	default: // one is already queued, and will reset the election timer
 	}
+}
+
+// HeartbeatWithin reports whether a leader's heartbeat has arrived within d. Raft's main loop does not
+// see it while it waits for the disk.
+func (t *Transport) HeartbeatWithin(d time.Duration) bool {
+	at := t.lastHeartbeat.Load()
+	return at != nil && time.Since(*at) < d
 }
 
 // NewerLeader returns the leader of a term that raft has not reached yet, because its main loop is

@@ -46,7 +46,8 @@ type Transport struct {
 	progress   progress
 	heartbeats chan raft.RPC // acknowledged, and queued for raft
 
-	newerLeader atomic.Pointer[raft.AppendEntriesRequest] // the last heartbeat of a later term
+	newerLeader   atomic.Pointer[raft.AppendEntriesRequest] // the last heartbeat of a later term
+	lastHeartbeat atomic.Pointer[time.Time]
 
 	out          chan raft.RPC
 	disconnected atomic.Bool // all traffic is blocked

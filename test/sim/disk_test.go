@@ -121,6 +121,20 @@ func TestStalledDisks(t *testing.T) {
 	})
 }
 
+// Raft's main loop, which waits for the disk, sees no heartbeats meanwhile.
+func TestHangingFollowerKeepsItsLeader(t *testing.T) {
+	inWorld(t, *firstSeed, threeNodes, func(w *world) {
+		w.startAll()
+		leader := w.awaitProgress()
+		follower := w.node(w.others(leader)[0])
+		w.setDiskLatency(follower.name, hangingWrite)
+		w.newApplication().must(leader, "POST", configPath+"&content=new")
+		w.holds(10*time.Second, "the follower has a leader", func() bool { return follower.raft.Leaderless() == 0 })
+		w.setDiskLatency(follower.name, 0)
+		w.awaitProgress()
+	})
+}
+
 // A successor wins its first election, although its idle connections to the other voter are broken.
 func TestHandoverAfterBrokenConnections(t *testing.T) {
 	inWorld(t, 1, threeNodes, func(w *world) {
