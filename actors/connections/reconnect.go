@@ -12,7 +12,7 @@ import (
 // connection before it registers again, and it may do so twice in a row: the Java SDK switches
 // servers once for a reset request, and once more if the stream ends before it has connected. So a
 // connection that closes within reconnectWindow of a reconnect, or of a stall that causes one, keeps
-// its instances for as long again.
+// its instances for as long again, or longer with [naming.ConnectionInfo.SlowRedo].
 const reconnectWindow = 10 * time.Second
 
 // takeover records that a connection has published an address of another connection, which is how a
