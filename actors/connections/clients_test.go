@@ -436,6 +436,7 @@ func TestConnection(t *testing.T) {
 			publish(t, first, 1)
 			first.Detach()
 			publish(t, second, 1)
+			time.Sleep(reconnectWindow - time.Second)
 			second.Close()
 			if time.Sleep(naming.ConnectionGrace - time.Second); n.listed(1) == nil {
 				t.Fatal("the instance was deregistered before the client could register again")
