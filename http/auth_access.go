@@ -160,7 +160,9 @@ func (r *request) checkPermission() error {
 	case r.op.service != nil:
 		key = r.op.service(r)
 	default:
-		key = r.key()
+		if key = r.key(); r.err == nil {
+			r.service = key
+		}
 	}
 	if r.err != nil {
 		return r.err
@@ -220,7 +222,7 @@ func (r *request) credentials() access.Credentials {
 		return c
 	}
 	c := access.Credentials{From: r.remoteIP()}
-	if token, ok := bytes.CutPrefix(r.Request.Header.Peek(fasthttp.HeaderAuthorization), []byte("Bearer ")); ok {
+	if token, ok := bytes.CutPrefix(r.header(fasthttp.HeaderAuthorization), []byte("Bearer ")); ok {
 		c.Token = bytes.TrimSpace(token)
 		return c
 	}

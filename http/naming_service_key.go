@@ -11,6 +11,9 @@ import (
 
 // key reads the service key as the instance endpoints do.
 func (r *request) key() naming.Key {
+	if r.err == nil && r.service.Name != "" {
+		return r.service
+	}
 	if r.s.emulates142 && !r.has("serviceName") && r.has("dom") { // its name in clients before 1.0
 		return r.keyOf(r.optional("dom"))
 	}

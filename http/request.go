@@ -32,6 +32,7 @@ type request struct {
 	file []byte         // the uploaded config archive, or nil
 
 	caller    access.Caller  // set if the request was authenticated
+	service   naming.Key     // set if [request.key] was read to authorize the caller
 	actions   []audit.Action // see [request.note]
 	forwarded bool           // see [request.noteForwarded]
 	command   naming.Command // the one that is forwarded

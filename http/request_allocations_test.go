@@ -7,6 +7,8 @@ import (
 	"testing"
 
 	"github.com/valyala/fasthttp"
+
+	"nactor/internal/auth/access/accesstest"
 )
 
 // Guards against new allocations on the hot routes. Only the names and the command, which the
@@ -18,6 +20,17 @@ func TestAllocations(t *testing.T) {
 		if n := testing.AllocsPerRun(1000, s.prepared(t, tt.raw)); n > limits[tt.name] {
 			t.Errorf("%s: %v allocations, want at most %v", tt.name, n, limits[tt.name])
 		}
+	}
+}
+
+func TestAuthorizationDoesNotAllocate(t *testing.T) {
+	control, token := accesstest.Control(t, nil)
+	open, _ := benchServer(t)
+	guarded, _ := benchServer(t, func(c *Config) { c.Access = control })
+	raw := benchRequest("PUT", inst+"/beat?serviceName=orders&ip=10.0.0.1&port=80&accessToken="+token(accesstest.Writer), "")
+	without, with := testing.AllocsPerRun(1000, open.prepared(t, raw)), testing.AllocsPerRun(1000, guarded.prepared(t, raw))
+	if with > without {
+		t.Errorf("a heartbeat needs %v allocations with authorization, and %v without", with, without)
 	}
 }
 
