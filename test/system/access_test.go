@@ -153,7 +153,8 @@ func TestOwnHealthChecksAreUnprivileged(t *testing.T) {
 }
 
 // Checking a token adds little to the CPU time of a heartbeat. The test alternates between servers
-// with and without authentication until the median ratio reaches the target.
+// with and without authentication until the median ratio reaches the target. Each round has new
+// processes, because one can be a few percent slower than another for as long as it runs.
 func TestTokensAreCheap(t *testing.T) {
 	proctest.Long(t)
 	secret, err := nactor(t, "secret")
@@ -162,8 +163,9 @@ func TestTokensAreCheap(t *testing.T) {
 	}
 	const path = "/nacos/v1/ns/instance"
 	query := instance("beaten", 1)
-	noAuth := newClient(t, proctest.Start(t, t.TempDir()).Addr)
-	withAuth := newClient(t, proctest.Start(t, t.TempDir(), "--set", "nacos.core.auth.enabled=true", "--set", tokenKey+"="+strings.TrimSpace(secret), "--set", "nactor.auth.admin-password="+adminPassword).Addr)
+	open := proctest.Start(t, t.TempDir())
+	guarded := proctest.Start(t, t.TempDir(), "--set", "nacos.core.auth.enabled=true", "--set", tokenKey+"="+strings.TrimSpace(secret), "--set", "nactor.auth.admin-password="+adminPassword)
+	withAuth := newClient(t, guarded.Addr)
 	token := withAuth.login("nacos", adminPassword)
 	// Use an ordinary user, whose permissions are checked on each request.
 	admin := url.Values{"accessToken": {token}, "username": {"app"}, "password": {"battery"}, "role": {"app"}, "resource": {":*:*"}, "action": {"rw"}}
@@ -171,7 +173,9 @@ func TestTokensAreCheap(t *testing.T) {
 		withAuth.must(http.MethodPost, "/nacos/v1/auth/"+what, admin)
 	}
 	query.Set("accessToken", withAuth.login("app", "battery"))
-	cost := func(c *client) float64 {
+	cost := func(s *proctest.Server) float64 {
+		defer s.Kill()
+		c := newClient(t, s.Addr)
 		c.must(http.MethodPost, path, query)
 		raw := []byte("PUT " + path + "/beat?" + query.Encode() + " HTTP/1.1\r\nHost: bench\r\nContent-Length: 0\r\n\r\n")
 		before := c.cpuTime()
@@ -180,13 +184,14 @@ func TestTokensAreCheap(t *testing.T) {
 	}
 	var ratios []float64
 	for len(ratios) < 60 {
-		without, with := cost(noAuth), cost(withAuth)
+		without, with := cost(open), cost(guarded)
 		ratios = append(ratios, without/with)
 		slices.Sort(ratios)
 		if median := ratios[len(ratios)/2]; len(ratios) >= 7 && median >= 0.9 {
 			t.Logf("%.2f after %d rounds", median, len(ratios))
 			return
 		}
+		open, guarded = open.Restart(), guarded.Restart()
 	}
 	t.Errorf("the ratio is %.2f", ratios[len(ratios)/2])
 }
