@@ -178,6 +178,7 @@ func TestTokensAreCheap(t *testing.T) {
 		c := newClient(t, s.Addr)
 		c.must(http.MethodPost, path, query)
 		raw := []byte("PUT " + path + "/beat?" + query.Encode() + " HTTP/1.1\r\nHost: bench\r\nContent-Length: 0\r\n\r\n")
+		load(t, c.addr, bench.Load{Count: 5_000, Request: func(int) []byte { return raw }}) // warm-up would pull the ratio toward 1
 		before := c.cpuTime()
 		load(t, c.addr, bench.Load{Count: 30_000, Request: func(int) []byte { return raw }})
 		return c.cpuTime() - before
