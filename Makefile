@@ -20,14 +20,15 @@ FUZZTIME ?= 20000x
 SEEDS ?= 10
 SEED ?= 1
 DURATION ?= 1h
-# SHORT=-short selects the part of a suite that make ci runs.
-SHORT ?=
+# The build tag that selects how much of a suite runs: ci or full (see test/tier).
+TIER ?= full
+SHORT = $(filter ci,$(TIER))
 # All packages except the suites that have their own targets.
 UNITS = $$(go list ./... | grep -vE '/test/(api|chart|conformance|console|faults|overload|replace|sim|system|update)$$')
 # go test, with the results recorded for the summary printed by .ci/stages.
 GOTEST = go tool gotestsum --format standard-quiet --hide-summary skipped --jsonfile target/results/$@.json -- -vet=off
 # Suites that run real processes mostly wait, and depend on files that the test cache does not track.
-SUITE = $(GOTEST) $(SHORT) -count=1 -timeout $(if $(SHORT),15m,60m)
+SUITE = $(GOTEST) -tags $(TIER) -count=1 -timeout $(if $(SHORT),15m,60m)
 
 .PHONY: help
 help: ## list the targets
@@ -56,28 +57,28 @@ endef
 
 .PHONY: test
 test: vet ## run the quick tests (before each commit)
-	$(GOTEST) -short -p 4 $(UNITS) ./test/sim
+	$(GOTEST) -p 4 $(UNITS) ./test/sim
 
 # Stages joined by + run at the same time, because one of them mostly waits. The simulator does not
 # mind being slow, so make ci gives it the idle CPU time.
 
 .PHONY: ci
 ci: ## run the checks that every change must pass (called by .ci/run)
-	@SHORT=-short SEEDS=12 SEED=2 .ci/stages test '~sim' lint+chart race system faults update+replace console+conformance
+	@TIER=ci SEEDS=12 SEED=2 .ci/stages test '~sim' lint+chart race system faults update+replace console+conformance
 
 .PHONY: ci-full
 ci-full: ## run the checks that every release must pass, including the long tests (needs root)
-	@SHORT= SEEDS=100 SEED=2 .ci/stages test lint+chart race system faults update console+sim \
+	@TIER=full SEEDS=100 SEED=2 .ci/stages test lint+chart race system faults update console+sim \
 		conformance replace overload fuzz systems packages-try deploy
 
 .PHONY: vet
 vet: ## run gofmt and go vet
 	@bad=$$(gofmt -l .); [ -z "$$bad" ] || { echo "not formatted (run gofmt -w):"; echo "$$bad"; exit 1; }
-	go vet ./...
+	go vet -tags full ./...
 
 .PHONY: lint
 lint: ## lint Go, shell scripts, workflows and the console's JavaScript (needs ShellCheck and npm)
-	go tool staticcheck ./...
+	go tool staticcheck -tags full ./...
 	for module in test/clienttest/go*/; do go vet -C "$$module" ./...; done
 	shellcheck bin/*.sh deploy/packaging/*.sh deploy/packaging/files/*.sh test/deploy/*.sh .ci/*
 	go run github.com/rhysd/actionlint/cmd/actionlint@v1.7.12 .github/workflows/*.yaml
@@ -95,7 +96,7 @@ chart: ## lint and test the Helm chart, and check that the Kubernetes manifest i
 
 .PHONY: manifest
 manifest: ## regenerate deploy/kubernetes/nactor.yaml from the Helm chart (needs Helm)
-	CI=true go test -count=1 ./test/chart -run TestManifestIsCurrent -args -update
+	CI=true go test -tags ci -count=1 ./test/chart -run TestManifestIsCurrent -args -update
 
 .PHONY: vulncheck
 vulncheck: ## check the binaries for known vulnerabilities (queries the Go vulnerability database)
@@ -107,7 +108,7 @@ SLOW_WITH_RACE := SwitchModel|BadInputEverywhere|OpenAPI|ArchiveBombs|Access|Eve
 
 .PHONY: race
 race: ## run the unit tests with the race detector (needs gcc)
-	CGO_ENABLED=1 $(GOTEST) -race $(SHORT) $(if $(SHORT),-skip '^Test($(SLOW_WITH_RACE))$$') -p 4 -timeout 20m \
+	CGO_ENABLED=1 $(GOTEST) -race -tags $(TIER) $(if $(SHORT),-skip '^Test($(SLOW_WITH_RACE))$$') -p 4 -timeout 20m \
 		$$(echo "$(UNITS)" $(if $(SHORT),| grep -vE '^nactor/($(SEQUENTIAL))$$'))
 
 .PHONY: sim
@@ -128,7 +129,7 @@ overload: ## overload clusters that have CPU and memory limits, and judge what o
 
 .PHONY: soak
 soak: ## run a cluster under load and faults for DURATION (1h), and check for leaks (some faults need root)
-	go test -count=1 -v -timeout 0 -run '^TestSoak$$' ./test/faults -args -soak.duration=$(DURATION)
+	go test -tags full -count=1 -v -timeout 0 -run '^TestSoak$$' ./test/faults -args -soak.duration=$(DURATION)
 
 .PHONY: update
 update: ## test a rolling upgrade from the last release and its rollback, under load (needs the git history)
@@ -148,7 +149,7 @@ console: ## test the web console in Chromium: workflows and accessibility
 
 .PHONY: screenshots
 screenshots: ## save screenshots of all console pages and the main dialogs to target/screenshots
-	go test -count=1 -short ./test/console -args -screenshots "$(CURDIR)/target/screenshots"
+	go test -tags ci -count=1 ./test/console -args -screenshots "$(CURDIR)/target/screenshots"
 
 .PHONY: bench
 bench: build ## benchmark a server over HTTP and gRPC against bare servers

@@ -19,6 +19,7 @@ import (
 	"nactor/internal/naming"
 	"nactor/internal/naming/wire"
 	"nactor/test/randtest"
+	"nactor/test/tier"
 )
 
 // Three nodes get random requests in 1.x mode, switch, go on, and downgrade, twice. The oracle is
@@ -30,7 +31,7 @@ import (
 //   - All nodes show the same, also after one has lost its ephemeral instances, and under a new owner.
 func TestSwitchModel(t *testing.T) {
 	runs := 200
-	if testing.Short() {
+	if !tier.IsFull {
 		runs = 40
 	}
 	seeds, coverage := randtest.New(t), map[string]int{}

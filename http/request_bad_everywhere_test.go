@@ -15,6 +15,7 @@ import (
 	"github.com/valyala/fasthttp"
 
 	"nactor/internal/naming"
+	"nactor/test/tier"
 )
 
 // hostile returns unusual and invalid parameter values.
@@ -59,7 +60,7 @@ func TestBadInputEverywhere(t *testing.T) {
 					strings.HasPrefix(rt.path, "/v1/ns/ops/") || rt.path == "/actuator/prometheus" {
 					continue
 				}
-				if testing.Short() && rt.api.version == 3 {
+				if !tier.IsFull && rt.api.version == 3 {
 					continue // it reads its parameters with the functions of v2
 				}
 				if kind != "2.0" && !strings.HasPrefix(rt.path, inst) && !strings.HasPrefix(rt.path, svc) && !strings.HasPrefix(rt.path, "/v1/ns/catalog") {

@@ -19,6 +19,7 @@ import (
 	"google.golang.org/protobuf/types/known/wrapperspb"
 
 	"nactor/test/randtest"
+	"nactor/test/tier"
 )
 
 // fakeStream is a stream whose messages come from a slice.
@@ -173,7 +174,7 @@ func (n *node) random(r *rand.Rand) *remote.MessageBatch {
 
 func TestFuzzedBatches(t *testing.T) {
 	batches := 100_000
-	if testing.Short() {
+	if !tier.IsFull {
 		batches = 10_000
 	}
 	n := capturing(t)

@@ -21,6 +21,7 @@ import (
 	"nactor/cmd/nactor/exit"
 	"nactor/cmd/nactor/homedir"
 	"nactor/test/proctest"
+	"nactor/test/tier"
 )
 
 // scriptHome is a home laid out like a make dist archive. Its nactor binary is this test binary.
@@ -124,7 +125,7 @@ func TestStartAndShutdown(t *testing.T) {
 	for _, shell := range []string{"sh", "bash"} {
 		t.Run(shell, func(t *testing.T) {
 			if shell == "bash" {
-				proctest.Long(t)
+				tier.Full(t)
 			}
 			t.Parallel()
 			h := newScriptHome(t)
@@ -200,7 +201,7 @@ func TestStartAndShutdown(t *testing.T) {
 }
 
 func TestStartupReportsErrors(t *testing.T) {
-	proctest.Long(t)
+	tier.Full(t)
 	h := newScriptHome(t)
 	start := filepath.Join(h.dir, "bin", "startup.sh")
 	h.run("sh", "/", start, "-h").want(t, 0, "Usage: startup.sh")
@@ -225,7 +226,7 @@ func TestStartupReportsErrors(t *testing.T) {
 // A killed server leaves its pid file behind. Neither script may mistake it for a running server,
 // even if the pid has been reused.
 func TestStalePID(t *testing.T) {
-	proctest.Long(t)
+	tier.Full(t)
 	h := newScriptHome(t)
 	start, shutdown := filepath.Join(h.dir, "bin", "startup.sh"), filepath.Join(h.dir, "bin", "shutdown.sh")
 	h.run("sh", "/", start, "-m", "standalone").want(t, 0)
@@ -251,7 +252,7 @@ func waitUnlocked(t *testing.T, h *scriptHome) {
 
 // Of several concurrent starts, one wins and the others report that a server is running.
 func TestStartsRace(t *testing.T) {
-	proctest.Long(t)
+	tier.Full(t)
 	h := newScriptHome(t)
 	start := filepath.Join(h.dir, "bin", "startup.sh")
 	var results [3]result

@@ -18,6 +18,7 @@ import (
 	"nactor/internal/naming"
 	"nactor/internal/rollout/rollouttest"
 	"nactor/test/randtest"
+	"nactor/test/tier"
 )
 
 var key = configs.Key{Group: "G", DataID: "app.properties"}
@@ -219,7 +220,7 @@ func (w *world) publish(content string, ips ...string) {
 func TestSimulation(t *testing.T) {
 	seeds, outcomes := randtest.New(t), map[State]int{}
 	runs := 3000
-	if testing.Short() {
+	if !tier.IsFull {
 		runs = 300
 	}
 	for range runs {

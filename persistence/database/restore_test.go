@@ -15,6 +15,7 @@ import (
 	"nactor/persistence/database"
 	"nactor/persistence/database/databasetest"
 	"nactor/test/proctest"
+	"nactor/test/tier"
 )
 
 // publishMany publishes the configs prefix0, prefix1 and so on, some minutes ago.
@@ -530,7 +531,7 @@ func testRemedies(t *testing.T, server *databasetest.Server) {
 
 // testLargeHistory lists and prunes more history entries than one statement handles.
 func testLargeHistory(t *testing.T, server *databasetest.Server) {
-	proctest.Long(t)
+	tier.Full(t)
 	d := createTables(t, server, "large_history")
 	d.Exec(t, "CREATE TABLE digits (n int)", "INSERT INTO digits VALUES (0), (1), (2), (3), (4), (5), (6), (7), (8), (9), (10)",
 		`INSERT INTO his_config_info (id, data_id, group_id, content, op_type) SELECT 0, CONCAT(a.n, '.', b.n, '.', c.n, '.', e.n), 'G', '', 'I'

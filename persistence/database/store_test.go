@@ -17,6 +17,7 @@ import (
 	"nactor/persistence/database/databasetest"
 	"nactor/persistence/file"
 	"nactor/test/proctest"
+	"nactor/test/tier"
 )
 
 func TestMain(m *testing.M) {
@@ -53,9 +54,9 @@ func testPlatform(t *testing.T, platform string) {
 			})
 		}
 	})
-	t.Run("switchover", func(t *testing.T) { proctest.Long(t); testSwitchover(t, server) })
+	t.Run("switchover", func(t *testing.T) { tier.Full(t); testSwitchover(t, server) })
 	t.Run("outage", func(t *testing.T) { testOutage(t, server) })
-	t.Run("unavailable", func(t *testing.T) { proctest.Long(t); testUnavailable(t, server) })
+	t.Run("unavailable", func(t *testing.T) { tier.Full(t); testUnavailable(t, server) })
 }
 
 func options(t *testing.T, d databasetest.Database) database.Options {

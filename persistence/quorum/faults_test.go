@@ -26,6 +26,7 @@ import (
 	"nactor/persistence/storetest"
 	"nactor/test/proctest"
 	"nactor/test/randtest"
+	"nactor/test/tier"
 )
 
 // raftSample creates a stopped single-node cluster with a log of several pages.
@@ -156,7 +157,7 @@ func TestLogBitFlips(t *testing.T) {
 		rng := randtest.New(t)
 		used, rejected := filetest.UsedPages(t, f), 0
 		tries := 150
-		if testing.Short() {
+		if !tier.IsFull {
 			tries = 20
 		}
 		for range tries {

@@ -13,6 +13,7 @@ import (
 	"nactor/internal/naming"
 	"nactor/persistence/storetest"
 	"nactor/test/proctest"
+	"nactor/test/tier"
 )
 
 // frequentSnapshots takes snapshots constantly, so that a kill is likely to interrupt one.
@@ -66,7 +67,7 @@ func writeAsCluster(dir string) {
 func TestKillAllMembers(t *testing.T) {
 	t.Parallel()
 	rounds := 4
-	if testing.Short() {
+	if !tier.IsFull {
 		rounds = 1
 	}
 	dir := t.TempDir()

@@ -18,6 +18,7 @@ import (
 	"nactor/persistence/file/filetest"
 	"nactor/persistence/storetest"
 	"nactor/test/randtest"
+	"nactor/test/tier"
 )
 
 // sample creates a store with enough records for a tree of several levels. It returns the final
@@ -241,7 +242,7 @@ func TestBitFlips(t *testing.T) {
 	want := storetest.ServicesOf(t, b)
 	closeStore(t, b)
 	n, rejected := 400, 0
-	if testing.Short() {
+	if !tier.IsFull {
 		n = 50
 	}
 	used := filetest.UsedPages(t, f)[2:] // TestTornMetaPage covers the meta pages

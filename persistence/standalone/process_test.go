@@ -14,6 +14,7 @@ import (
 	"nactor/persistence"
 	"nactor/persistence/file"
 	"nactor/persistence/storetest"
+	"nactor/test/tier"
 )
 
 // children are the roles that this test binary can run as a subprocess.
@@ -102,7 +103,7 @@ func TestOnlyOneProcessCreatesTheStore(t *testing.T) {
 // Writes acknowledged before kill -9 survive, and the file is intact.
 func TestKill(t *testing.T) {
 	rounds := 4
-	if testing.Short() {
+	if !tier.IsFull {
 		rounds = 1
 	}
 	dir := t.TempDir()

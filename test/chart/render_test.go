@@ -1,3 +1,5 @@
+//go:build ci || full
+
 // Package chart tests the Helm chart, and the manifest that is generated from it.
 package chart
 

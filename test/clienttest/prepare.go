@@ -11,9 +11,9 @@ import (
 	"slices"
 	"strings"
 	"sync"
-	"testing"
 
 	"nactor/test/proctest"
+	"nactor/test/tier"
 )
 
 // SDK is one official client in one version.
@@ -75,9 +75,9 @@ var Old = []SDK{
 	withGRPC(official("python", "2.0.9", builder.python)),
 }
 
-// SDKs returns the clients to test: all, or under -short one for each language and protocol.
+// SDKs returns the clients to test: all in the full suite, otherwise one for each language and protocol.
 func SDKs() []SDK {
-	return slices.DeleteFunc(slices.Clone(all), func(s SDK) bool { return s.long && testing.Short() })
+	return slices.DeleteFunc(slices.Clone(all), func(s SDK) bool { return s.long && !tier.IsFull })
 }
 
 // Named returns the client with a name, such as java-1.4.2.

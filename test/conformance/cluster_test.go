@@ -1,3 +1,5 @@
+//go:build ci || full
+
 package conformance
 
 import (
@@ -13,6 +15,7 @@ import (
 	"nactor/internal/naming"
 	"nactor/test/clienttest"
 	"nactor/test/proctest"
+	"nactor/test/tier"
 )
 
 // as1X makes a node run as 1.X.
@@ -263,7 +266,7 @@ func (w *watchedCluster) awaitComplete() {
 // addresses stay listed and healthy on every running node, and new registrations succeed. Only the
 // clients' own retries are relied on.
 func TestClusterFaults(t *testing.T) {
-	proctest.Long(t)
+	tier.Full(t)
 	t.Parallel()
 	w := watchCluster(t, "faults", "--set", "nactor.upgrade.check-interval=500")
 	w.registerClients(false)
@@ -283,7 +286,7 @@ func TestClusterFaults(t *testing.T) {
 // write. 2.x clients connect after the switch. During the downgrade their instances stay listed but
 // their requests are rejected; they redo them after the next switch.
 func TestClusterUpgrade(t *testing.T) {
-	proctest.Long(t)
+	tier.Full(t)
 	t.Parallel()
 	w := watchCluster(t, "upgrade", append(slices.Clone(as1X), "--set", "nactor.upgrade.check-interval=500")...)
 	w.registerClients(false)

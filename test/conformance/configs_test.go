@@ -1,3 +1,5 @@
+//go:build ci || full
+
 package conformance
 
 import (
@@ -10,6 +12,7 @@ import (
 	"nactor/persistence/database/databasetest"
 	"nactor/test/clienttest"
 	"nactor/test/proctest"
+	"nactor/test/tier"
 )
 
 // hasConfigs reports whether a client's runner has operations on configs.
@@ -26,7 +29,7 @@ func TestConfigs(t *testing.T) {
 
 // The same works when the configs are stored in a database.
 func TestConfigsInADatabase(t *testing.T) {
-	proctest.Long(t)
+	tier.Full(t)
 	t.Parallel()
 	d := databasetest.Start(t, databasetest.MySQL).Create(t, "nacos")
 	useConfigs(t, addrs{proctest.Start(t, t.TempDir(), d.ServerArgs()...).Addr})
@@ -53,7 +56,7 @@ func useConfigs(t *testing.T, at addrs) {
 // Listeners that know all nodes of a cluster are notified of changes while one node is down, and
 // after it restarts.
 func TestClusterConfigs(t *testing.T) {
-	proctest.Long(t)
+	tier.Full(t)
 	t.Parallel()
 	w := watchCluster(t, "configs", "--set", "nactor.upgrade.check-interval=500")
 	w.awaitMetrics("upgraded = true")

@@ -1,3 +1,5 @@
+//go:build ci || full
+
 package conformance
 
 import (
@@ -13,6 +15,7 @@ import (
 
 	"nactor/test/clienttest"
 	"nactor/test/proctest"
+	"nactor/test/tier"
 )
 
 // getJSON decodes a node's response. A nil target accepts any response.
@@ -48,7 +51,7 @@ func awaitPush(t *testing.T, c *client, ip string) {
 // any combination of SDKs. Operators can list the connections of each node and redirect them, and
 // subscriptions survive the redirect.
 func TestClusterConnections(t *testing.T) {
-	proctest.Long(t)
+	tier.Full(t)
 	t.Parallel()
 	w := watchCluster(t, "connections", "--set", "nactor.upgrade.check-interval=500")
 	w.awaitMetrics("upgraded = true")

@@ -1,3 +1,5 @@
+//go:build ci || full
+
 package conformance
 
 import (
@@ -14,6 +16,7 @@ import (
 
 	"nactor/internal/tlsport/tlsporttest"
 	"nactor/test/proctest"
+	"nactor/test/tier"
 )
 
 // Passwords on a server with authentication enabled.
@@ -126,7 +129,7 @@ func TestCredentials(t *testing.T) {
 			}
 			reader.Kill()
 			wrong.Kill()
-			if testing.Short() {
+			if !tier.IsFull {
 				return
 			}
 			// Heartbeats and calls continue with a new token.

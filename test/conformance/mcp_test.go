@@ -1,3 +1,5 @@
+//go:build ci || full
+
 package conformance
 
 import (
@@ -12,6 +14,7 @@ import (
 	"nactor/internal/naming"
 	"nactor/test/clienttest"
 	"nactor/test/proctest"
+	"nactor/test/tier"
 )
 
 // mcpTeam is the clients of one namespace, each with only the permissions that it needs on Nacos.
@@ -40,7 +43,7 @@ func (m *mcpTeam) await(server, want string) {
 }
 
 func TestMCP(t *testing.T) {
-	proctest.Long(t)
+	tier.Full(t)
 	nodes := proctest.StartCluster(t, 3, "--set", "nacos.core.auth.enabled=true", "--set", "nactor.auth.admin-password="+adminPassword,
 		"--set", "nacos.core.auth.default.token.secret.key=VGhpc0lzT25seUZvclRlc3RzT2ZOYWN0b3IwMTIzNDU2Nzg5")
 	at, users := addrs{nodes[0].Addr, nodes[1].Addr, nodes[2].Addr}, 0

@@ -1,3 +1,5 @@
+//go:build ci || full
+
 package conformance
 
 import (
@@ -8,6 +10,7 @@ import (
 	"time"
 
 	"nactor/test/proctest"
+	"nactor/test/tier"
 )
 
 func hasFuzzyWatch(s sdk) bool { return strings.HasPrefix(s.Name, "java-3.") }
@@ -56,7 +59,7 @@ func watchNames(t *testing.T, s sdk, watchAt, changeAt string) *client {
 
 // A fuzzy watch reports names that another node changes, also while the watcher is disconnected.
 func TestClusterFuzzyWatch(t *testing.T) {
-	proctest.Long(t)
+	tier.Full(t)
 	t.Parallel()
 	eachOf(t, hasFuzzyWatch, func(t *testing.T, s sdk) {
 		w := watchCluster(t, "fuzzy", "--set", "nactor.upgrade.check-interval=500")

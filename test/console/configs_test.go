@@ -1,3 +1,5 @@
+//go:build ci || full
+
 package console
 
 import (
@@ -7,6 +9,7 @@ import (
 	"testing"
 
 	"nactor/test/proctest"
+	"nactor/test/tier"
 )
 
 // An operator publishes a config, reviews the diff and publishes new content, also as a gray
@@ -182,7 +185,7 @@ func TestCloneAndDeleteConfigs(t *testing.T) {
 
 // All pages of a filter are cloned, although they are too large for one request.
 func TestSelectAllConfigs(t *testing.T) {
-	proctest.Long(t)
+	tier.Full(t)
 	t.Parallel()
 	b := startBrowser(t)
 	s := proctest.Start(t, t.TempDir())

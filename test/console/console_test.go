@@ -1,3 +1,5 @@
+//go:build ci || full
+
 package console
 
 import (
@@ -9,6 +11,7 @@ import (
 	"testing"
 
 	"nactor/test/proctest"
+	"nactor/test/tier"
 )
 
 func TestMain(m *testing.M) { os.Exit(proctest.Run(m)) }
@@ -192,7 +195,7 @@ func TestPlainAddress(t *testing.T) {
 
 // The server treats a request through a container's published port as remote, even from localhost.
 func TestPublishedPort(t *testing.T) {
-	proctest.Long(t)
+	tier.Full(t)
 	t.Parallel()
 	b := startBrowser(t)
 	s := proctest.Start(t, t.TempDir())
@@ -207,7 +210,7 @@ func TestPublishedPort(t *testing.T) {
 
 // The overview lists problems and links to them, and the service list can be filtered by them.
 func TestOverviewWarnings(t *testing.T) {
-	proctest.Long(t)
+	tier.Full(t)
 	t.Parallel()
 	b := startBrowser(t)
 	s := proctest.Start(t, t.TempDir())
@@ -243,7 +246,7 @@ func TestOverviewWarnings(t *testing.T) {
 // The page of a service with two clusters lists the instances of both. It takes several offline at
 // once, edits a cluster's health check, and shows client examples.
 func TestClusters(t *testing.T) {
-	proctest.Long(t)
+	tier.Full(t)
 	t.Parallel()
 	b := startBrowser(t)
 	s := proctest.Start(t, t.TempDir())

@@ -1,15 +1,18 @@
+//go:build ci || full
+
 package console
 
 import (
 	"testing"
 
 	"nactor/test/proctest"
+	"nactor/test/tier"
 )
 
 // An operator who starts in an empty public finds the service in trouble and the latest change, and
 // is warned before deleting their namespace.
 func TestAtAGlance(t *testing.T) {
-	proctest.Long(t)
+	tier.Full(t)
 	t.Parallel()
 	b := startBrowser(t)
 	s := proctest.Start(t, t.TempDir(), "--set", "nactor.check.this-host=false") // the default
@@ -56,7 +59,7 @@ func TestAtAGlance(t *testing.T) {
 
 // The overview counts the subscribers of all nodes, and names a node that it cannot count.
 func TestClusterFigures(t *testing.T) {
-	proctest.Long(t)
+	tier.Full(t)
 	t.Parallel()
 	b := startBrowser(t)
 	nodes := proctest.StartAll(t, proctest.Cluster(t, 2))

@@ -1,3 +1,5 @@
+//go:build ci || full
+
 package console
 
 import (
@@ -8,6 +10,7 @@ import (
 	"testing"
 
 	"nactor/test/proctest"
+	"nactor/test/tier"
 )
 
 const ordersConfig = "/v1/cs/configs?group=SHOP&dataId=orders.yaml"
@@ -154,7 +157,7 @@ func TestEditor(t *testing.T) {
 
 // An unhealthy instance shows its last check, also on a node that does not own the service.
 func TestUnhealthyReason(t *testing.T) {
-	proctest.Long(t)
+	tier.Full(t)
 	t.Parallel()
 	b := startBrowser(t)
 	specs := proctest.Cluster(t, 2)
@@ -178,7 +181,7 @@ func TestUnhealthyReason(t *testing.T) {
 
 // The history marks a gray release, restores it for its clients only, and restores a description.
 func TestGrayHistory(t *testing.T) {
-	proctest.Long(t)
+	tier.Full(t)
 	t.Parallel()
 	b := startBrowser(t)
 	s := proctest.Start(t, t.TempDir())

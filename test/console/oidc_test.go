@@ -1,3 +1,5 @@
+//go:build ci || full
+
 package console
 
 import (
@@ -20,6 +22,7 @@ import (
 	"github.com/chromedp/chromedp"
 
 	"nactor/test/proctest"
+	"nactor/test/tier"
 )
 
 // startProvider installs oidc-provider from npm, and runs it at addr for the console at a URL.
@@ -153,7 +156,7 @@ func (p *page) follow(label, text string) {
 }
 
 func TestOIDC(t *testing.T) {
-	proctest.Long(t)
+	tier.Full(t)
 	t.Parallel()
 	b := startBrowser(t)
 	s := startSSO(t)

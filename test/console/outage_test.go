@@ -1,3 +1,5 @@
+//go:build ci || full
+
 package console
 
 import (
@@ -11,6 +13,7 @@ import (
 	"time"
 
 	"nactor/test/proctest"
+	"nactor/test/tier"
 )
 
 // lasting is the metadata of an instance that needs no heartbeats.
@@ -39,7 +42,7 @@ func (a account) awaitChange(ip, dataID, content string) error {
 func TestOutage(t *testing.T) {
 	t.Parallel()
 	size, services := 3, 2000
-	if testing.Short() {
+	if !tier.IsFull {
 		size, services = 1, 0
 	}
 	b := startBrowser(t)

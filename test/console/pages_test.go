@@ -1,3 +1,5 @@
+//go:build ci || full
+
 package console
 
 import (
@@ -13,6 +15,7 @@ import (
 	"time"
 
 	"nactor/test/proctest"
+	"nactor/test/tier"
 )
 
 var screenshots = flag.String("screenshots", "", "write pictures of all pages to this `directory`")
@@ -195,7 +198,7 @@ func (p *page) checkAccessible(name string) {
 	p.t.Helper()
 	for size, viewport := range viewports {
 		for scheme, dark := range map[string]bool{"light": false, "dark": true} {
-			if dark && size == "tablet" || testing.Short() && (dark || size != "desktop") { // a tablet has no colors of its own
+			if dark && size == "tablet" || !tier.IsFull && (dark || size != "desktop") { // a tablet has no colors of its own
 				continue
 			}
 			p.setViewport(viewport[0], viewport[1], dark)

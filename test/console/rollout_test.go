@@ -1,3 +1,5 @@
+//go:build ci || full
+
 package console
 
 import (
@@ -13,6 +15,7 @@ import (
 	"testing"
 
 	"nactor/test/proctest"
+	"nactor/test/tier"
 )
 
 const (
@@ -178,7 +181,7 @@ func (p *page) waitForHistory(changes ...string) {
 
 // A rollout that was withdrawn is one row of the history, with its diff against the config at that time.
 func TestRolloutInHistory(t *testing.T) {
-	proctest.Long(t)
+	tier.Full(t)
 	t.Parallel()
 	b := startBrowser(t)
 	s := proctest.Start(t, t.TempDir(), withAuth...)
@@ -207,7 +210,7 @@ func TestRolloutInHistory(t *testing.T) {
 
 // A change that crashes its canary is rolled back, and a good one reaches everyone, step by step.
 func TestRolloutRollsBack(t *testing.T) {
-	proctest.Long(t)
+	tier.Full(t)
 	t.Parallel()
 	reader, writer, clients := startTeam(t)
 	reader.propose(crashing, "Save connections")

@@ -1,3 +1,5 @@
+//go:build ci || full
+
 package console
 
 import (
@@ -6,13 +8,14 @@ import (
 	"testing"
 
 	"nactor/test/proctest"
+	"nactor/test/tier"
 )
 
 // Measures page load times with 10,000 services of 10 instances each and 10,000 configs. The times
 // are logged, not asserted, because machines differ.
 func TestManyServices(t *testing.T) {
 	t.Parallel()
-	proctest.Long(t)
+	tier.Full(t)
 	const services = 10_000
 	b := startBrowser(t)
 	s := proctest.Start(t, t.TempDir())

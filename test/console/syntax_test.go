@@ -1,14 +1,17 @@
+//go:build ci || full
+
 package console
 
 import (
 	"testing"
 
 	"nactor/test/proctest"
+	"nactor/test/tier"
 )
 
 // The author and the reviewer of a proposal see its syntax error, also in a config without a type.
 func TestBrokenProposal(t *testing.T) {
-	proctest.Long(t)
+	tier.Full(t)
 	t.Parallel()
 	b := startBrowser(t)
 	s := proctest.Start(t, t.TempDir(), withAuth...)

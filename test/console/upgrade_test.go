@@ -1,3 +1,5 @@
+//go:build ci || full
+
 package console
 
 import (
@@ -10,13 +12,14 @@ import (
 
 	"nactor/test/distrotest"
 	"nactor/test/proctest"
+	"nactor/test/tier"
 )
 
 // An operator watches three nodes upgrade from 1.X to 2.0, downgrade and upgrade again, and then
 // closes double write. The page recovers by itself when its own node is replaced.
 func TestUpgrade(t *testing.T) {
 	t.Parallel()
-	proctest.Long(t)
+	tier.Full(t)
 	b := startBrowser(t)
 	specs := proctest.Cluster(t, 3)
 	for i := range specs {
@@ -85,7 +88,7 @@ func TestUpgrade(t *testing.T) {
 
 // Each node gets commands for its own home, and only a Java node is replaced by upgrade replace.
 func TestUpgradeCommands(t *testing.T) {
-	proctest.Long(t)
+	tier.Full(t)
 	t.Parallel()
 	b := startBrowser(t)
 	specs := proctest.Cluster(t, 3)

@@ -1,8 +1,12 @@
+//go:build ci || full
+
 package faults
 
 import (
 	"testing"
 	"time"
+
+	"nactor/test/tier"
 )
 
 const (
@@ -18,7 +22,7 @@ func TestKillOwner(t *testing.T) {
 	t.Parallel()
 	r := beginRun(t, "F2 kill owner", loopback{}, 3, defaultPlan)
 	victims := r.nodes
-	if testing.Short() {
+	if !tier.IsFull {
 		victims = victims[:1]
 	}
 	var times []interval

@@ -1,3 +1,5 @@
+//go:build ci || full
+
 package faults
 
 import (
@@ -8,11 +10,12 @@ import (
 
 	"nactor/test/loadtest"
 	"nactor/test/proctest"
+	"nactor/test/tier"
 )
 
 // Measures how long after its registration on one node the other nodes list an instance.
 func TestListedElsewhere(t *testing.T) {
-	proctest.Long(t) // serial: other tests would stall the machine
+	tier.Full(t) // serial: other tests would stall the machine
 	r := beginRun(t, "listed elsewhere", loopback{}, 3, defaultPlan)
 	var mu sync.Mutex
 	var acked, listed []interval

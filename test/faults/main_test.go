@@ -1,3 +1,5 @@
+//go:build ci || full
+
 package faults
 
 import (
@@ -5,6 +7,7 @@ import (
 	"testing"
 
 	"nactor/test/proctest"
+	"nactor/test/tier"
 )
 
 func TestMain(m *testing.M) {
@@ -18,6 +21,6 @@ func TestMain(m *testing.M) {
 // long marks a long-tier test that mostly waits, and so runs in parallel with others.
 func long(t *testing.T) {
 	t.Helper()
-	proctest.Long(t)
+	tier.Full(t)
 	t.Parallel()
 }

@@ -1,3 +1,5 @@
+//go:build ci || full
+
 package faults
 
 import (
@@ -14,6 +16,7 @@ import (
 	"nactor/bench"
 	"nactor/test/loadtest"
 	"nactor/test/proctest"
+	"nactor/test/tier"
 )
 
 // fleet is a large set of instances that rarely need a heartbeat.
@@ -36,7 +39,7 @@ func (f fleet) register(i int) []byte {
 
 // A node joins a cluster with many instances, while heartbeats continue.
 func TestJoinLargeCluster(t *testing.T) {
-	proctest.Long(t) // serial: it needs the CPUs
+	tier.Full(t) // serial: it needs the CPUs
 	const fault = "join, 20,000 × 5"
 	f := fleet{20_000, 5}
 	c := newCluster(t, loopback{}, 3)

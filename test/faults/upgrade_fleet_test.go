@@ -1,3 +1,5 @@
+//go:build ci || full
+
 package faults
 
 import (
@@ -12,7 +14,7 @@ import (
 	"nactor/bench"
 	"nactor/internal/naming"
 	"nactor/test/loadtest"
-	"nactor/test/proctest"
+	"nactor/test/tier"
 )
 
 // beatingFleet is a fleet that sends heartbeats every five seconds, as real clients do, while its
@@ -138,7 +140,7 @@ func (b *beatingFleet) watch(n *node) {
 // 14,000 instances send heartbeats while the cluster is upgraded, downgraded and upgraded again.
 // None of them disappears or becomes unhealthy.
 func TestUpgradeFleet(t *testing.T) {
-	proctest.Long(t) // serial: it needs the CPUs
+	tier.Full(t) // serial: it needs the CPUs
 	light := mixedPlan
 	light.Services, light.Instances, light.PersistentServices, light.PersistentInstances, light.Lists = 40, 300, 5, 20, 50
 	u := beginUpgrade(t, "14,000 instances with heartbeats", light)

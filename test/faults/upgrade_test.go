@@ -1,3 +1,5 @@
+//go:build ci || full
+
 package faults
 
 import (
@@ -8,6 +10,7 @@ import (
 
 	"nactor/test/loadtest"
 	"nactor/test/proctest"
+	"nactor/test/tier"
 )
 
 // Under load, a 1.X cluster is upgraded node by node as the upgrade guide describes, downgraded the
@@ -16,7 +19,7 @@ import (
 func TestUpgradeFullRun(t *testing.T) {
 	t.Parallel()
 	p, runTime := mixedPlan, 2*time.Second
-	if !testing.Short() {
+	if tier.IsFull {
 		p.Services, p.Instances, p.PersistentServices, p.PersistentInstances = 270, 1350, 30, 150 // 300 × 5
 		p.Beat, p.Crashes = [2]loadtest.Seconds{3, 5}, 0.1
 		runTime = 10 * time.Second

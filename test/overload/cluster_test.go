@@ -1,3 +1,5 @@
+//go:build ci || full
+
 package overload
 
 import (
@@ -12,6 +14,7 @@ import (
 	"time"
 
 	"nactor/test/proctest"
+	"nactor/test/tier"
 )
 
 var (
@@ -38,7 +41,7 @@ type cluster struct {
 func startCluster(t *testing.T, mib int) *cluster { return startNodes(t, 3, *cores, mib) }
 
 func startNodes(t *testing.T, count int, cores float64, mib int) *cluster {
-	proctest.Long(t)
+	tier.Full(t)
 	c, specs := &cluster{t: t}, proctest.Cluster(t, count)
 	for i := range specs {
 		s := &specs[i]

@@ -7,6 +7,7 @@ import (
 	"testing"
 
 	"nactor/internal/sys/egress"
+	"nactor/test/tier"
 )
 
 func TestMain(m *testing.M) { os.Exit(Run(m)) }
@@ -20,7 +21,7 @@ func TestContactingOtherMachinesFails(t *testing.T) {
 		offend(t)
 		return
 	}
-	Long(t)
+	tier.Full(t)
 	isolated := func(command ...string) *exec.Cmd {
 		return exec.Command("unshare", append([]string{"--map-root-user", "--net", "sh", "-c", `ip link set lo up && exec "$@"`, "-"}, command...)...)
 	}

@@ -5,6 +5,8 @@ import (
 	"net"
 	"os"
 	"testing"
+
+	"nactor/test/tier"
 )
 
 // Require ends the test if err reports a missing prerequisite, such as a client, a database or a
@@ -21,13 +23,13 @@ func Require(t testing.TB, err error) {
 	t.Skipf("missing prerequisite: %v", err)
 }
 
-// RequireMachine is like [Require], for a privilege or a feature of the machine, such as root. Under
-// -short the test is skipped even when CI is set, so that make ci runs in any container.
+// RequireMachine is like [Require], for a privilege or a feature of the machine, such as root. Except in
+// the full suite, the test is skipped even when CI is set, so that make ci runs in any container.
 func RequireMachine(t testing.TB, has bool, what string) {
 	t.Helper()
 	switch {
 	case has:
-	case testing.Short():
+	case !tier.IsFull:
 		t.Skipf("needs %s", what)
 	default:
 		Require(t, errors.New(what))
@@ -48,12 +50,4 @@ func OwnAddress(t testing.TB) string {
 	}
 	RequireMachine(t, false, "an address other than loopback")
 	return ""
-}
-
-// Long skips a test under -short. It still runs in make ci-full.
-func Long(t testing.TB) {
-	t.Helper()
-	if testing.Short() {
-		t.Skip("long: runs in make ci-full")
-	}
 }

@@ -1,5 +1,5 @@
-// Package randtest seeds randomized tests. Under -short the seed is fixed, so that a new draw
-// cannot fail an unrelated change. Otherwise each run draws a new one. -rapid.seed sets it.
+// Package randtest seeds randomized tests. The seed is fixed, so that a new draw cannot fail an
+// unrelated change. Only the full suite draws a new one for each run. -rapid.seed sets it.
 package randtest
 
 import (
@@ -10,6 +10,8 @@ import (
 	"testing"
 
 	"pgregory.net/rapid"
+
+	"nactor/test/tier"
 )
 
 // seed picks the seed of this process and passes it on to rapid.
@@ -19,7 +21,7 @@ var seed = sync.OnceValue(func() uint64 {
 	switch {
 	case n != 0:
 		return n
-	case testing.Short():
+	case !tier.IsFull:
 		n = 1
 	default:
 		n = rand.Uint64()

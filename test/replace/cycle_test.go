@@ -1,3 +1,5 @@
+//go:build ci || full
+
 package replace
 
 import (
@@ -19,6 +21,7 @@ import (
 	"nactor/test/javatest"
 	"nactor/test/loadtest"
 	"nactor/test/proctest"
+	"nactor/test/tier"
 )
 
 // The flags of TestThereAndBack.
@@ -60,7 +63,7 @@ func adminToken(t *testing.T, n *javatest.Node) string {
 // TestThereAndBack upgrades and downgrades real Java nodes in every way, with authentication, under a load
 // that changes persistent data too. Nacos 1.4.6 and later cannot run as a cluster with embedded storage.
 func TestThereAndBack(t *testing.T) {
-	proctest.Long(t)
+	tier.Full(t)
 	proctest.Binary(t)
 	for _, storage := range []string{"database", "embedded"} {
 		t.Run(storage, func(t *testing.T) {

@@ -1,3 +1,5 @@
+//go:build ci || full
+
 package replace
 
 import (
@@ -14,6 +16,7 @@ import (
 	"nactor/test/javatest"
 	"nactor/test/loadtest"
 	"nactor/test/proctest"
+	"nactor/test/tier"
 )
 
 // cluster is a cluster of Java nodes under a small load, without official clients.
@@ -135,7 +138,7 @@ func (c *cluster) checkRejoined() {
 // TestRollbackFaultsWithJava injects faults with real Java nodes. Each round has some for the
 // rollback of the first, second and last node.
 func TestRollbackFaultsWithJava(t *testing.T) {
-	proctest.Long(t)
+	tier.Full(t)
 	type injection struct {
 		step int
 		kind fault

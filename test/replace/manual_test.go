@@ -1,3 +1,5 @@
+//go:build ci || full
+
 package replace
 
 import (
@@ -17,6 +19,7 @@ import (
 	"nactor/test/javatest"
 	"nactor/test/loadtest"
 	"nactor/test/proctest"
+	"nactor/test/tier"
 )
 
 // unpack copies Nactor's scripts and binary over a home, as unpacking the archive does.
@@ -112,7 +115,7 @@ func useDatabase(t *testing.T, nodes []*javatest.Node) {
 
 // TestManual follows the upgrade and downgrade steps of the Nacos manual.
 func TestManual(t *testing.T) {
-	proctest.Long(t)
+	tier.Full(t)
 	proctest.Binary(t)
 	nodes := javatest.Cluster(t, slices.Repeat([]string{javatest.Nacos1}, 3)...)
 	useDatabase(t, nodes)

@@ -1,3 +1,5 @@
+//go:build ci || full
+
 package replace
 
 import (
@@ -20,6 +22,7 @@ import (
 	"nactor/test/javatest"
 	"nactor/test/loadtest"
 	"nactor/test/proctest"
+	"nactor/test/tier"
 )
 
 var (
@@ -30,7 +33,7 @@ var (
 
 // startJava starts one Java node per release, by default three of 1.4, and puts them under load.
 func startJava(t *testing.T, releases ...string) ([]*javatest.Node, *load) {
-	proctest.Long(t)
+	tier.Full(t)
 	proctest.Binary(t) // build it before any timeout is running
 	if releases == nil {
 		releases = slices.Repeat([]string{javatest.Nacos1}, 3)

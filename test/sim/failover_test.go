@@ -9,7 +9,7 @@ import (
 
 	"nactor/cluster/simnet"
 	"nactor/internal/naming"
-	"nactor/test/proctest"
+	"nactor/test/tier"
 )
 
 // These tests have the limits of "Failover" in docs/clustering.md.
@@ -96,7 +96,7 @@ func (w *world) split(side ...string) {
 
 // Both sides of a partition keep serving, with or without a majority, and merge without a restart.
 func TestPartitionOfLargerCluster(t *testing.T) {
-	proctest.Long(t)
+	tier.Full(t)
 	for _, names := range [][]string{{"a", "b", "c", "d"}, {"a", "b", "c", "d", "e"}} {
 		inLoadedWorld(t, names, func(w *world) {
 			w.split("a", "b")

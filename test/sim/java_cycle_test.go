@@ -8,6 +8,7 @@ import (
 
 	"nactor/test/distrotest"
 	"nactor/test/loadtest"
+	"nactor/test/tier"
 )
 
 // busyJava is as slow as a real node on a busy machine, and has its other quirks.
@@ -40,7 +41,7 @@ func TestReplaceAndReturn(t *testing.T) {
 }
 
 // TestThereAndBack mixes the commands with the manual steps, while services come and go. An even seed and the
-// next one have each way for each node, and sixteen seeds have all mixtures. With -short it ends after the rollback.
+// next one have each way for each node, and sixteen seeds have all mixtures. Only the full suite goes on after the rollback.
 func TestThereAndBack(t *testing.T) {
 	for i := range max(1, *seeds/10) {
 		seed := *firstSeed + uint64(i)
@@ -54,7 +55,7 @@ func TestThereAndBack(t *testing.T) {
 						c.step(m, way)
 						taken = append(taken, way)
 					}
-					if c.endRound(strings.Join(taken, "+")); testing.Short() && ways[1] == byReturn {
+					if c.endRound(strings.Join(taken, "+")); !tier.IsFull && ways[1] == byReturn {
 						return
 					}
 				}

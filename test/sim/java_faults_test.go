@@ -9,7 +9,7 @@ import (
 	"nactor/internal/migrate/distro"
 	"nactor/internal/migrate/javahome"
 	"nactor/test/loadtest"
-	"nactor/test/proctest"
+	"nactor/test/tier"
 )
 
 // returnFault is a failure while a node is rolled back to Java.
@@ -127,7 +127,7 @@ func TestReturnResumes(t *testing.T) {
 
 // TestReturnFaults injects each fault in each step of the rollback of the first, second and last node.
 func TestReturnFaults(t *testing.T) {
-	proctest.Long(t)
+	tier.Full(t)
 	for _, fault := range []returnFault{commandInterrupted, commandKilled, javaKilled, otherJavaKilled} {
 		for step := 1; step <= returnSteps; step++ {
 			if fault == javaKilled && step < 3 {
@@ -150,7 +150,7 @@ func TestReturnFaults(t *testing.T) {
 
 // A node is replaced again instead of completing its rollback.
 func TestReplaceAfterKilledReturn(t *testing.T) {
-	proctest.Long(t)
+	tier.Full(t)
 	for _, step := range []int{3, 4, 5, 6} {
 		t.Run(fmt.Sprint("step ", step), func(t *testing.T) {
 			afterUpgrade(t, func(c *javaCluster) {

@@ -13,7 +13,7 @@ import (
 	"nactor/internal/sys/wake"
 	"nactor/test/distrotest"
 	"nactor/test/loadtest"
-	"nactor/test/proctest"
+	"nactor/test/tier"
 )
 
 // stepWaits are the longest waits in one step, with the clients' retries.
@@ -25,7 +25,7 @@ type stepWaits struct {
 // TestWaits measures each step of the upgrade and the rollback, by the commands and by hand. No client waits for
 // longer than the manual says, and ten times as many services make no step much worse.
 func TestWaits(t *testing.T) {
-	proctest.Long(t)
+	tier.Full(t)
 	slack := distrotest.Real.Report // Java notices a change at its next member report, whenever that is
 	for _, ways := range [][]string{{byReplace, byReturn}, {upgradeByHand, downgradeByHand}} {
 		t.Run(ways[0], func(t *testing.T) {

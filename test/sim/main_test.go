@@ -1,7 +1,6 @@
 package sim
 
 import (
-	"flag"
 	"io"
 	"log"
 	"os"
@@ -10,6 +9,8 @@ import (
 	"testing"
 
 	"github.com/valyala/fasthttp"
+
+	"nactor/test/tier"
 )
 
 func TestMain(m *testing.M) {
@@ -18,7 +19,7 @@ func TestMain(m *testing.M) {
 	_ = new(fasthttp.ResponseHeader).String()
 	log.SetOutput(io.Discard) // net/http reports each idle connection that a stopping node closes
 	debug.SetGCPercent(400)   // a world is small, and makes much garbage
-	if flag.Parse(); testing.Short() {
+	if !tier.IsFull {
 		runtime.GOMAXPROCS(1) // a third less CPU time; the full run has more interleavings
 	}
 	os.Exit(m.Run())

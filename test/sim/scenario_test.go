@@ -9,6 +9,7 @@ import (
 
 	"nactor/cluster/simnet"
 	"nactor/internal/naming"
+	"nactor/test/tier"
 )
 
 var threeNodes = []string{"a", "b", "c"}
@@ -139,7 +140,7 @@ func TestOwnerDies(t *testing.T) {
 // before.
 func TestRepeatedRegistrationsAfterOwnerDies(t *testing.T) {
 	kills := 20
-	if testing.Short() {
+	if !tier.IsFull {
 		kills = 3
 	}
 	inWorld(t, 4, threeNodes, func(w *world) {

@@ -6,16 +6,15 @@ import (
 	"testing"
 	"time"
 
-	"nactor/test/proctest"
-
 	"nactor/cluster/simnet"
 	"nactor/internal/naming"
+	"nactor/test/tier"
 )
 
 // TestSizes measures traffic, replication latency and failover time with 3 to 25 nodes.
 // docs/sizing.md has the table.
 func TestSizes(t *testing.T) {
-	proctest.Long(t)
+	tier.Full(t)
 	const registrations = 200
 	for _, size := range []int{3, 5, 9, 15, 25} {
 		var names []string

@@ -9,7 +9,7 @@ import (
 	"testing"
 	"time"
 
-	"nactor/test/proctest"
+	"nactor/test/tier"
 )
 
 // edgeServices block the switch of a Nacos cluster forever.
@@ -30,7 +30,7 @@ var edgeServices = []struct {
 // Services whose data models are hard to compare, or that change constantly, are not damaged by the
 // switch. It waits only for those that would lose an instance, until an operator accepts that.
 func TestUpgradeEdgeServices(t *testing.T) {
-	proctest.Long(t)
+	tier.Full(t)
 	inMatrix(t, oldVersion, func(m *matrix) {
 		lasting := url.QueryEscape(`{"preserved.heart.beat.timeout":"600000","preserved.ip.delete.timeout":"600000"}`)
 		for _, s := range edgeServices {

@@ -13,7 +13,7 @@ import (
 	"nactor/internal/nacosclient"
 	"nactor/internal/naming"
 	"nactor/internal/naming/switchover"
-	"nactor/test/proctest"
+	"nactor/test/tier"
 )
 
 // matrix is a scripted upgrade under load. The upgrade checker judges each decision, and the script
@@ -117,7 +117,7 @@ func (m *matrix) closeDoubleWrite(through string) error {
 
 // However many nodes go back to 1.X, the cluster downgrades once and upgrades once, and no write fails.
 func TestUpgradeAndDowngrade(t *testing.T) {
-	proctest.Long(t)
+	tier.Full(t)
 	inMatrix(t, oldVersion, func(m *matrix) {
 		m.expectAvailable(func() {
 			m.replace(newVersion, "a")
@@ -149,7 +149,7 @@ func TestUpgradeAllAtOnce(t *testing.T) {
 
 // With any number of 1.X nodes, a 2.X node that joins changes nothing, and a 1.X node that joins holds up the upgrade.
 func TestUpgradeWithJoins(t *testing.T) {
-	proctest.Long(t)
+	tier.Full(t)
 	inMatrix(t, newVersion, func(m *matrix) {
 		m.expectAvailable(func() {
 			for _, names := range [][]string{{"c"}, {"a", "b"}} {
@@ -169,7 +169,7 @@ func TestUpgradeWithJoins(t *testing.T) {
 }
 
 func TestOldNodesJoin(t *testing.T) {
-	proctest.Long(t)
+	tier.Full(t)
 	inMatrix(t, newVersion, func(m *matrix) {
 		m.join("d", oldVersion) // two at once cause one decision
 		m.join("e", oldVersion)
@@ -211,7 +211,7 @@ func TestUpgradeInterrupted(t *testing.T) {
 	for _, action := range []string{"crash", "pause", "cut"} {
 		t.Run(action, func(t *testing.T) {
 			if action != "crash" {
-				proctest.Long(t)
+				tier.Full(t)
 			}
 			inMatrix(t, newVersion, func(m *matrix) {
 				for _, tt := range []struct {
@@ -251,7 +251,7 @@ func TestUpgradeInterrupted(t *testing.T) {
 
 // A node that was down learns the decision before it serves, and the upgrade waits for it.
 func TestUpgradeWhileNodeIsDown(t *testing.T) {
-	proctest.Long(t)
+	tier.Full(t)
 	inMatrix(t, newVersion, func(m *matrix) {
 		m.terminate("c")
 		m.replace(oldVersion, "a")
@@ -283,7 +283,7 @@ func TestUpgradeWhileNodeIsDown(t *testing.T) {
 
 // No loss or restart of 2.X nodes causes a downgrade, also once the decision is in a raft snapshot only.
 func TestStaysUpgraded(t *testing.T) {
-	proctest.Long(t)
+	tier.Full(t)
 	inMatrix(t, oldVersion, func(m *matrix) {
 		m.replace(newVersion, m.names...)
 		m.decides(1)
@@ -313,7 +313,7 @@ func TestStaysUpgraded(t *testing.T) {
 
 // Double write is closed while a 1.X node joins. Exactly one of the two succeeds.
 func TestCloseRacesWithOldNode(t *testing.T) {
-	proctest.Long(t)
+	tier.Full(t)
 	outcomes := map[bool]bool{}
 	for _, lead := range []time.Duration{0, 5 * time.Millisecond, time.Second, 5 * time.Second} {
 		inMatrix(t, newVersion, func(m *matrix) {
@@ -344,7 +344,7 @@ func rejected(err error) bool {
 
 // A 1.X node is lost for good. The upgrade waits until it is replaced or removed, even if the others restart.
 func TestUpgradeAfterNodeLoss(t *testing.T) {
-	proctest.Long(t)
+	tier.Full(t)
 	remove := func(m *matrix) {
 		m.setNames(m.others("c"))
 		if err := m.app.remove("b", "c"); err != nil {
@@ -385,7 +385,7 @@ func TestUpgradeAfterNodeLoss(t *testing.T) {
 
 // In Nacos, the switch copies instances and so restarts their heartbeat timeouts.
 func TestSwitchDoesNotDelayExpiry(t *testing.T) {
-	proctest.Long(t)
+	tier.Full(t)
 	inMatrix(t, newVersion, func(m *matrix) {
 		for _, version := range []string{oldVersion, newVersion} {
 			due := time.Now().Add(naming.DefaultDeleteTimeout + expirySlack)

@@ -1,3 +1,5 @@
+//go:build ci || full
+
 package system
 
 import (
@@ -14,6 +16,7 @@ import (
 	"nactor/bench"
 	"nactor/persistence/database/databasetest"
 	"nactor/test/proctest"
+	"nactor/test/tier"
 )
 
 const (
@@ -156,7 +159,7 @@ func TestOwnHealthChecksAreUnprivileged(t *testing.T) {
 // with and without authentication until the median ratio reaches the target. Each round has new
 // processes, because one can be a few percent slower than another for as long as it runs.
 func TestTokensAreCheap(t *testing.T) {
-	proctest.Long(t)
+	tier.Full(t)
 	secret, err := nactor(t, "secret")
 	if err != nil {
 		t.Fatal(secret, err)

@@ -1,3 +1,5 @@
+//go:build ci || full
+
 package system
 
 import (
@@ -11,12 +13,13 @@ import (
 	"testing"
 
 	"nactor/test/proctest"
+	"nactor/test/tier"
 )
 
 // A cluster under a context path forms from an address server that is late, follows its list, and
 // outlives it.
 func TestAddressServer(t *testing.T) {
-	proctest.Long(t)
+	tier.Full(t)
 	t.Parallel()
 	var list atomic.Value
 	list.Store("")

@@ -1,3 +1,5 @@
+//go:build ci || full
+
 package system
 
 import (
@@ -15,6 +17,7 @@ import (
 	"testing"
 
 	"nactor/test/proctest"
+	"nactor/test/tier"
 )
 
 // The benchmarks run against real servers without a failed request. Their figures are not judged.
@@ -65,7 +68,7 @@ func TestBenchmarks(t *testing.T) {
 		}
 	})
 	t.Run("compare on three nodes", func(t *testing.T) {
-		proctest.Long(t)
+		tier.Full(t)
 		if out := run(t, "compare --bare --nodes 3"+briefComparison, "new="+proctest.Binary(t)); len(comparedRatio.FindAll(out, -1)) != 5 {
 			t.Errorf("want a ratio in each of five rows:\n%s", out)
 		}
@@ -77,7 +80,7 @@ func TestBenchmarks(t *testing.T) {
 		}
 	})
 	t.Run("heartbeat with a killed node", func(t *testing.T) {
-		proctest.Long(t)
+		tier.Full(t)
 		t.Parallel()
 		if out := run(t, "heartbeat --instances 2000 --kill"); !regexp.MustCompile(`(?s)\nkilled .*\nheld 2000 instances`).Match(out) {
 			t.Errorf("%s", out)
@@ -94,7 +97,7 @@ func TestBenchmarks(t *testing.T) {
 	})
 	t.Run("fanout", func(t *testing.T) { run(t, "fanout --clients 50 --stalled 2 --rounds 1") })
 	t.Run("reconnect", func(t *testing.T) {
-		proctest.Long(t)
+		tier.Full(t)
 		run(t, "reconnect --services 20")
 	})
 }

@@ -1,3 +1,5 @@
+//go:build ci || full
+
 package system
 
 import (
@@ -9,6 +11,7 @@ import (
 
 	"nactor/test/nacostest"
 	"nactor/test/proctest"
+	"nactor/test/tier"
 )
 
 // testPersistent registers and deregisters a persistent instance on both sides, in every order.
@@ -111,7 +114,7 @@ func TestBridgeOfflineInstances(t *testing.T) {
 	for _, version := range []string{"1.4.2", "2.5.1", "3.2.0"} {
 		t.Run(version, func(t *testing.T) {
 			if version != "2.5.1" {
-				proctest.Long(t)
+				tier.Full(t)
 			}
 			t.Parallel()
 			s, _ := newBridgeTest(t, version)

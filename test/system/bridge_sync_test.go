@@ -1,3 +1,5 @@
+//go:build ci || full
+
 package system
 
 import (
@@ -17,6 +19,7 @@ import (
 	"nactor/internal/migrate/bridge"
 	"nactor/test/nacostest"
 	"nactor/test/proctest"
+	"nactor/test/tier"
 )
 
 // These tests cover the objects that the bridge merges: configs, namespaces and persistent
@@ -384,7 +387,7 @@ func TestEncryptedConfigs(t *testing.T) {
 	for _, version := range []string{"2.2.3", "2.5.1", "3.2.0"} {
 		t.Run(version, func(t *testing.T) {
 			if version < "3" {
-				proctest.Long(t)
+				tier.Full(t)
 			}
 			t.Parallel()
 			s, _ := newBridgeTest(t, version)
@@ -425,7 +428,7 @@ func TestBridgePersistentChanges(t *testing.T) {
 	for _, version := range []string{"1.4.2", "3.2.0"} {
 		t.Run(version, func(t *testing.T) {
 			if version < "3" {
-				proctest.Long(t)
+				tier.Full(t)
 			}
 			t.Parallel()
 			s, _ := newBridgeTest(t, version)

@@ -1,3 +1,5 @@
+//go:build ci || full
+
 package system
 
 import (
@@ -12,6 +14,7 @@ import (
 
 	"nactor/test/nacostest"
 	"nactor/test/proctest"
+	"nactor/test/tier"
 )
 
 // bridgeTest is a local Nactor server or cluster and a remote Nacos, connected by a bridge.
@@ -142,7 +145,7 @@ func TestBridge(t *testing.T) {
 	for _, version := range []string{"1.4.2", "2.0.3", "2.5.1", "3.0.3", "3.2.0"} {
 		t.Run(version, func(t *testing.T) {
 			if version == "3.0.3" {
-				proctest.Long(t)
+				tier.Full(t)
 			}
 			t.Parallel()
 			server := proctest.Start(t, t.TempDir())

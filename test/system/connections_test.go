@@ -1,3 +1,5 @@
+//go:build ci || full
+
 package system
 
 import (
@@ -11,6 +13,7 @@ import (
 
 	"nactor/bench"
 	"nactor/test/proctest"
+	"nactor/test/tier"
 )
 
 // grpcAddr returns the address that 2.x clients connect to.
@@ -30,7 +33,7 @@ func grpcAddr(t testing.TB, httpAddr string) string {
 // 2.x clients connect, register, subscribe and disconnect, half of them abruptly. They leak no
 // connections, services, goroutines, files or memory.
 func TestClientsDoNotLeak(t *testing.T) {
-	proctest.Long(t)
+	tier.Full(t)
 	const (
 		clients = 300
 		rounds  = 4

@@ -1,3 +1,5 @@
+//go:build ci || full
+
 package system
 
 import (
@@ -14,6 +16,7 @@ import (
 
 	"nactor/persistence/database/databasetest"
 	"nactor/test/proctest"
+	"nactor/test/tier"
 )
 
 const configs, namespaces = "/nacos/v1/cs/configs", "/nacos/v1/console/namespaces"
@@ -118,7 +121,7 @@ func TestDatabaseCluster(t *testing.T) {
 	c.awaitAll("the namespace", func(c *client) bool { return strings.Contains(c.must(http.MethodGet, namespaces, nil), "Development") })
 
 	outage := 30 * time.Second
-	if testing.Short() {
+	if !tier.IsFull {
 		outage = 5 * time.Second
 	}
 	w := startWriters(t, nodeA, nodeB)

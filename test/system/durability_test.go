@@ -1,3 +1,5 @@
+//go:build ci || full
+
 package system
 
 import (
@@ -9,6 +11,7 @@ import (
 	"time"
 
 	"nactor/test/proctest"
+	"nactor/test/tier"
 )
 
 // Every persistent registration that was acknowledged before kill -9 survives it.
@@ -20,7 +23,7 @@ func TestAcknowledgedSurvivesKill(t *testing.T) {
 		workers   = 32
 	)
 	rounds := 3
-	if testing.Short() {
+	if !tier.IsFull {
 		rounds = 1
 	}
 	home := t.TempDir()

@@ -1,3 +1,5 @@
+//go:build ci || full
+
 package system
 
 import (
@@ -9,12 +11,13 @@ import (
 	"testing"
 
 	"nactor/test/proctest"
+	"nactor/test/tier"
 )
 
 // Three nodes two ports apart get the same command line. They form one store, and two of them have
 // a quorum after all were stopped.
 func TestBootstrapExpect(t *testing.T) {
-	proctest.Long(t)
+	tier.Full(t)
 	t.Parallel()
 	host := proctest.Host()
 	port, _ := strconv.Atoi(proctest.Port)

@@ -1,3 +1,5 @@
+//go:build ci || full
+
 package system
 
 import (
@@ -7,6 +9,7 @@ import (
 	"testing"
 
 	"nactor/test/proctest"
+	"nactor/test/tier"
 )
 
 // listing returns a node's spec with another member list.
@@ -22,7 +25,7 @@ func listing(spec proctest.Spec, members ...proctest.Spec) proctest.Spec {
 
 // A node lists only itself at first, and so gets a store of its own. nactor doctor says so on both sides.
 func TestSecondStoreStaysApart(t *testing.T) {
-	proctest.Long(t)
+	tier.Full(t)
 	t.Parallel()
 	specs := proctest.Cluster(t, 2)
 	nodes := proctest.StartAll(t, []proctest.Spec{listing(specs[0], specs[0]), listing(specs[1], specs[1])})

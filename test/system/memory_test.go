@@ -1,3 +1,5 @@
+//go:build ci || full
+
 package system
 
 import (
@@ -18,6 +20,7 @@ import (
 
 	"nactor/internal/grpc/grpctest"
 	"nactor/test/proctest"
+	"nactor/test/tier"
 )
 
 // A flood of large requests does not push the server over its memory limit, and heartbeats keep
@@ -25,7 +28,7 @@ import (
 // Overload protection is off, so that the budget alone must hold. It would reject new clients and
 // listeners whenever a GC cycle meets a flood; test/overload covers it.
 func TestMemory(t *testing.T) {
-	proctest.Long(t)
+	tier.Full(t)
 	const soft, hard = 64 << 20, 200 << 20 // hard allows for mapped files and uncollected garbage
 	s := proctest.Spec{
 		Mode: "standalone", Addr: fmt.Sprintf("127.0.0.1:%d", proctest.FreePort(t)), Home: t.TempDir(), Env: []string{fmt.Sprintf("GOMEMLIMIT=%d", soft)},

@@ -1,3 +1,5 @@
+//go:build ci || full
+
 package system
 
 import (
@@ -9,6 +11,7 @@ import (
 
 	"nactor/internal/backup"
 	"nactor/test/proctest"
+	"nactor/test/tier"
 )
 
 // wantArchives checks how often each node has been replaced.
@@ -23,7 +26,7 @@ func wantArchives(t *testing.T, specs []proctest.Spec, want ...int) {
 
 // --replace-node is on all nodes from their first start, and stays there.
 func TestReplaceNodeLeftInPlace(t *testing.T) {
-	proctest.Long(t)
+	tier.Full(t)
 	t.Parallel()
 	specs := proctest.Cluster(t, 3)
 	for i := range specs {

@@ -1,3 +1,5 @@
+//go:build ci || full
+
 package system
 
 import (
@@ -18,6 +20,7 @@ import (
 	"nactor/internal/rollout"
 	"nactor/persistence/database/databasetest"
 	"nactor/test/proctest"
+	"nactor/test/tier"
 )
 
 // poller is a 1.x client of app.txt. It exits when it gets the content "crash".
@@ -58,7 +61,7 @@ func TestRollout(t *testing.T) {
 }
 
 func TestRolloutWithDatabase(t *testing.T) {
-	proctest.Long(t)
+	tier.Full(t)
 	t.Parallel()
 	d := databasetest.Start(t, databasetest.MySQL).Create(t, "nacos")
 	checkRollout(t, proctest.Start(t, t.TempDir(), d.ServerArgs()...))
@@ -132,7 +135,7 @@ func (f *fleet) with(suffix string) (ips []string) {
 // Bad configs reach one or two of twenty applications. A good one reaches all, although the driving node is
 // killed at each step.
 func TestRolloutInCluster(t *testing.T) {
-	proctest.Long(t)
+	tier.Full(t)
 	t.Parallel()
 	f := &fleet{t: t, binary: filepath.Join(t.TempDir(), "app"), got: map[string][]string{}}
 	proctest.Require(t, exec.Command("go", "build", "-C", "../clienttest/gosdk2", "-o", f.binary, "./app").Run())

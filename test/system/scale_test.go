@@ -1,3 +1,5 @@
+//go:build ci || full
+
 package system
 
 import (
@@ -14,6 +16,7 @@ import (
 
 	"nactor/bench"
 	"nactor/test/proctest"
+	"nactor/test/tier"
 )
 
 // load runs l against a server and returns the outcome. It fails the test if a request fails.
@@ -45,7 +48,7 @@ func (c *client) cpuTime() float64 {
 
 // Each registration creates a new service. The last ones cost about as much CPU time as the first.
 func TestNewServicesDoNotSlowDown(t *testing.T) {
-	proctest.Long(t)
+	tier.Full(t)
 	server := proctest.Start(t, t.TempDir())
 	c := newClient(t, server.Addr)
 	all := bench.Fleet{Services: 100_000, Instances: 1, Prefix: "new"}
@@ -64,7 +67,7 @@ func TestNewServicesDoNotSlowDown(t *testing.T) {
 // Instances whose heartbeats stop together all turn unhealthy and expire, while other instances
 // keep registering.
 func TestMassExpiry(t *testing.T) {
-	proctest.Long(t)
+	tier.Full(t)
 	server := proctest.Start(t, t.TempDir())
 	fleet := bench.Fleet{Services: 10_000, Instances: 10, Prefix: "silent"}
 	// These timeouts leave time to register all instances before the first turns unhealthy.

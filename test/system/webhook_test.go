@@ -1,3 +1,5 @@
+//go:build ci || full
+
 package system
 
 import (
@@ -15,6 +17,7 @@ import (
 	"golang.org/x/sync/errgroup"
 
 	"nactor/test/proctest"
+	"nactor/test/tier"
 )
 
 // receiver is a webhook in the JSON format.
@@ -58,7 +61,7 @@ func (r *receiver) await(t *testing.T, kind string, want int) {
 
 // A config is published, 10,000 instances expire at once, a node is killed, and a service recovers.
 func TestWebhooksOfACluster(t *testing.T) {
-	proctest.Long(t)
+	tier.Full(t)
 	t.Parallel()
 	const services, instances = 1000, 10_000
 	hook := &receiver{}

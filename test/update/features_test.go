@@ -1,3 +1,5 @@
+//go:build ci || full
+
 package update
 
 import (
@@ -13,13 +15,14 @@ import (
 	"nactor/internal/rollout"
 	"nactor/test/clienttest"
 	"nactor/test/proctest"
+	"nactor/test/tier"
 )
 
 const rolledOut = "rolled-out" // the data ID
 
 // Each release takes over the open rollouts, the events and the OIDC accounts that the other has stored.
 func TestFeaturesSurviveUpgradeAndRollback(t *testing.T) {
-	proctest.Long(t)
+	tier.Full(t)
 	t.Parallel()
 	old := lastReleaseBinary(t)
 	proctest.Binary(t)

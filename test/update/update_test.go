@@ -1,3 +1,5 @@
+//go:build ci || full
+
 package update
 
 import (
@@ -13,6 +15,7 @@ import (
 	"nactor/test/clienttest"
 	"nactor/test/loadtest"
 	"nactor/test/proctest"
+	"nactor/test/tier"
 )
 
 const (
@@ -26,7 +29,7 @@ type scenario struct {
 	upgrade          string   // expected upgrade status before the rolling upgrade
 	closeDoubleWrite bool     // double write is closed first
 	auth             bool
-	short            bool     // runs under -short
+	short            bool     // also runs with -tags ci
 	pushes           bool     // providers and subscribers with 2.x clients are checked too
 	clients          []string // official SDKs to connect
 }
@@ -225,7 +228,7 @@ func TestUpdate(t *testing.T) {
 		t.Run(name, func(t *testing.T) {
 			t.Parallel()
 			if !s.short {
-				proctest.Long(t)
+				tier.Full(t)
 			}
 			sdks := s.clients
 			if s.pushes {
@@ -252,7 +255,7 @@ func TestUpdate(t *testing.T) {
 // A node that supports only later peer protocol versions does not serve, and reports the
 // incompatible node. The others keep running.
 func TestIncompatibleProtocolVersion(t *testing.T) {
-	proctest.Long(t)
+	tier.Full(t)
 	t.Parallel()
 	later := futureBinary(t)
 	c := start(t, scenario{upgrade: "upgraded = true"}, "")

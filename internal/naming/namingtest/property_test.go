@@ -12,6 +12,7 @@ import (
 
 	"nactor/internal/naming"
 	"nactor/test/randtest"
+	"nactor/test/tier"
 )
 
 // Each property is checked 1,000 times unless -rapid.checks is given. rapid's own default is 100.
@@ -21,7 +22,7 @@ func TestMain(m *testing.M) {
 	flag.Visit(func(f *flag.Flag) { set = set || f.Name == "rapid.checks" })
 	if !set {
 		n := "1000"
-		if testing.Short() {
+		if !tier.IsFull {
 			n = "200"
 		}
 		flag.Set("rapid.checks", n)

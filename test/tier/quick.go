@@ -1,0 +1,5 @@
+//go:build !ci && !full
+
+package tier
+
+const current = quick
