@@ -19,6 +19,18 @@ spec:
   selector:
     matchLabels: {app: nactor}
 ---
+# A pod without data joins the others, or waits until this many pods without data have met.
+apiVersion: v1
+kind: ConfigMap
+metadata:
+  name: nactor-nodes
+  labels:
+    app: nactor
+    app.kubernetes.io/name: nactor
+    app.kubernetes.io/instance: "nactor"
+data:
+  replicas: "3"
+---
 apiVersion: v1
 kind: Service
 metadata:
@@ -31,7 +43,8 @@ spec:
   selector: {app: nactor}
   ports:
     - {name: http, port: 8848}
-    - {name: grpc, port: 9848}
+    # A client's session is its TCP connection, so a service mesh must not proxy it as HTTP/2.
+    - {name: grpc, port: 9848, appProtocol: tcp}
 ---
 # Headless service that gives each node a DNS name. Nodes use it to find each other before they are ready.
 apiVersion: v1
@@ -49,7 +62,7 @@ spec:
   selector: {app: nactor}
   ports:
     - {name: http, port: 8848}
-    - {name: grpc, port: 9848}
+    - {name: grpc, port: 9848, appProtocol: tcp}
     - {name: actors, port: 9849}
     - {name: gossip, port: 9850}
     - {name: gossip-udp, port: 9850, protocol: UDP}
@@ -63,6 +76,8 @@ metadata:
     app: nactor
     app.kubernetes.io/name: nactor
     app.kubernetes.io/instance: "nactor"
+  annotations:
+    checksum/pod: "bd6fe77c4feccd4aa0396619fdbe739d90f5eaa85c1b1e9bad9bcb0b97855e0a"
 spec:
   serviceName: nactor-nodes
   replicas: 3
@@ -83,11 +98,12 @@ spec:
       # The variables that describe other services could be taken for settings.
       enableServiceLinks: false
       securityContext:
+        fsGroup: 10001
+        runAsGroup: 10001
         runAsNonRoot: true
         runAsUser: 10001
-        runAsGroup: 10001
-        fsGroup: 10001
-        seccompProfile: {type: RuntimeDefault}
+        seccompProfile:
+          type: RuntimeDefault
       affinity:
         podAntiAffinity:
           preferredDuringSchedulingIgnoredDuringExecution:
@@ -98,14 +114,20 @@ spec:
                   matchLabels: {app: nactor}
       containers:
         - name: nactor
-          image: "nactor:0.4.0"
+          image: "nactor:0.5.0"
           imagePullPolicy: IfNotPresent
           env:
             - {name: MODE, value: cluster}
             - {name: EMBEDDED_STORAGE, value: embedded}
-            - {name: PREFER_HOST_MODE, value: hostname}
-            - name: NACOS_SERVERS
-              value: nactor-0.nactor-nodes:8848 nactor-1.nactor-nodes:8848 nactor-2.nactor-nodes:8848
+            - name: STATEFULSET_POD
+              valueFrom:
+                fieldRef: {fieldPath: metadata.name}
+            - {name: NACOS_INETUTILS_IP_ADDRESS, value: "$(STATEFULSET_POD).nactor-nodes"}
+            - {name: NACTOR_CLUSTER_JOIN, value: "nactor-nodes:8848,nactor-0.nactor-nodes:8848"}
+            - {name: NACTOR_CLUSTER_MIN_VOTERS, value: "3"}
+            - name: NACTOR_CLUSTER_BOOTSTRAP_EXPECT
+              valueFrom:
+                configMapKeyRef: {name: nactor-nodes, key: replicas, optional: true}
             - name: NACTOR_CLUSTER_KEY
               valueFrom:
                 secretKeyRef: {name: "nactor", key: "cluster-key"}
@@ -139,9 +161,9 @@ spec:
             capabilities: {drop: [ALL]}
           volumeMounts:
             - {name: data, mountPath: /home/nacos/data}
-            - {name: logs, mountPath: /home/nacos/logs}
+            - {name: data, mountPath: /home/nacos/logs, subPath: logs}
       volumes:
-        - name: logs
+        - name: logs # used with a small data volume
           emptyDir: {sizeLimit: 3Gi}
   volumeClaimTemplates:
     - metadata:
