@@ -8,24 +8,18 @@ import (
 	"sync"
 	"testing"
 
-	"go.uber.org/goleak"
-
 	"nactor/bench"
 	"nactor/cmd/nactor/node"
 	"nactor/internal/logging"
 	"nactor/internal/settings"
+	"nactor/test/leaktest"
 	"nactor/test/proctest"
 )
 
 // Neither a node nor its 2.x clients leak goroutines, even if some clients are still connected when
 // it stops.
 func TestNoGoroutineLeaks(t *testing.T) {
-	defer goleak.VerifyNone(t, goleak.IgnoreCurrent(),
-		// fasthttp's date updater and worker pools live as long as the process.
-		goleak.IgnoreAnyFunction("github.com/valyala/fasthttp.updateServerDate.func1"),
-		goleak.IgnoreAnyFunction("github.com/valyala/fasthttp.(*workerPool).Start.func2"),
-		// Proto.Actor's gossip log throttle exits by itself within a minute.
-		goleak.IgnoreAnyFunction("github.com/asynkron/protoactor-go/cluster.(*Gossiper).StartGossiping.NewThrottle.func3.1"))
+	leaktest.Check(t)
 	port := proctest.FreePort(t)
 	cfg, err := settings.Load(settings.Options{Home: t.TempDir(), Mode: "standalone", Environ: []string{}, Set: []string{"server.address=127.0.0.1", "server.port=" + strconv.Itoa(port)}})
 	if err != nil {

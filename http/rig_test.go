@@ -19,7 +19,6 @@ import (
 
 	"github.com/valyala/fasthttp"
 	"github.com/valyala/fasthttp/fasthttputil"
-	"go.uber.org/goleak"
 
 	"nactor/internal/configs"
 	"nactor/internal/configs/center"
@@ -28,19 +27,10 @@ import (
 	"nactor/internal/naming/fsm"
 	"nactor/internal/naming/namingtest"
 	"nactor/internal/nodestate"
+	"nactor/test/leaktest"
 )
 
-func TestMain(m *testing.M) {
-	goleak.VerifyTestMain(m,
-		// The process-wide clock for the Date header.
-		goleak.IgnoreAnyFunction("github.com/valyala/fasthttp.updateServerDate.func1"),
-		// The cleaners of the client for Java nodes run for up to 10 s after it is closed.
-		goleak.IgnoreAnyFunction("github.com/valyala/fasthttp.(*Client).mCleaner"),
-		goleak.IgnoreAnyFunction("github.com/valyala/fasthttp.(*HostClient).connsCleaner"),
-		// Sleeps 10 s at a time, and exits at the first wakeup after its server has stopped.
-		goleak.IgnoreAnyFunction("github.com/valyala/fasthttp.(*workerPool).Start.func2"),
-	)
-}
+func TestMain(m *testing.M) { leaktest.Main(m) }
 
 // registry is an in-memory fake of a node. It records every command.
 type registry struct {

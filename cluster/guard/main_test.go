@@ -1,26 +1,19 @@
 package guard
 
 import (
-	"fmt"
-	"os"
 	"testing"
 	"time"
 
-	"go.uber.org/goleak"
-
+	"nactor/test/leaktest"
 	"nactor/test/proctest"
 )
 
 func TestMain(m *testing.M) {
-	code := m.Run()
-	for _, n := range started {
-		n.stop()
-	}
-	if err := goleak.Find(); err != nil && code == 0 {
-		fmt.Fprintln(os.Stderr, err)
-		code = 1
-	}
-	os.Exit(code)
+	leaktest.Main(m, func() {
+		for _, n := range started {
+			n.stop()
+		}
+	})
 }
 
 func eventually(t testing.TB, what string, ok func() bool) {

@@ -3,8 +3,8 @@ package grpc
 import (
 	"testing"
 
-	"go.uber.org/goleak"
+	"nactor/test/leaktest"
 )
 
 // TestMain checks that the server leaks no goroutines.
-func TestMain(m *testing.M) { goleak.VerifyTestMain(m) }
+func TestMain(m *testing.M) { leaktest.Main(m) }

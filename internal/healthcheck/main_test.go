@@ -10,12 +10,11 @@ import (
 	"testing"
 	"time"
 
-	"go.uber.org/goleak"
-
 	"nactor/internal/naming"
+	"nactor/test/leaktest"
 )
 
-func TestMain(m *testing.M) { goleak.VerifyTestMain(m) }
+func TestMain(m *testing.M) { leaktest.Main(m) }
 
 var key = naming.Key{Namespace: "public", Group: "DEFAULT_GROUP", Name: "s"}
 

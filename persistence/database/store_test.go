@@ -9,13 +9,12 @@ import (
 	"testing"
 	"time"
 
-	"go.uber.org/goleak"
-
 	"nactor/internal/configs"
 	"nactor/internal/configs/configstest"
 	"nactor/persistence/database"
 	"nactor/persistence/database/databasetest"
 	"nactor/persistence/file"
+	"nactor/test/leaktest"
 	"nactor/test/proctest"
 	"nactor/test/tier"
 )
@@ -25,7 +24,7 @@ func TestMain(m *testing.M) {
 	if err := flag.Set("test.parallel", "16"); err != nil { // the tests mostly wait, and use little CPU
 		panic(err)
 	}
-	goleak.VerifyTestMain(m, goleak.IgnoreTopFunction("nactor/test/proctest.onOneThread"))
+	leaktest.Main(m)
 }
 
 func TestMySQL(t *testing.T)      { testPlatform(t, databasetest.MySQL) }

@@ -7,7 +7,7 @@ import (
 	"os/exec"
 	"testing"
 
-	"go.uber.org/goleak"
+	"nactor/test/leaktest"
 )
 
 const (
@@ -26,7 +26,7 @@ func RunChild(m *testing.M, children map[string]func(dir string)) {
 		children[child](os.Getenv(childDirEnv))
 		return
 	}
-	goleak.VerifyTestMain(m)
+	leaktest.Main(m)
 }
 
 // Child runs the test binary as a subprocess in the named role, and returns a scanner of its

@@ -11,15 +11,14 @@ import (
 	"testing/synctest"
 	"time"
 
-	"go.uber.org/goleak"
-
 	"nactor/internal/audit"
 	"nactor/internal/configs"
 	"nactor/internal/configs/configstest"
 	"nactor/internal/errdefs"
+	"nactor/test/leaktest"
 )
 
-func TestMain(m *testing.M) { goleak.VerifyTestMain(m) }
+func TestMain(m *testing.M) { leaktest.Main(m) }
 
 var key = configs.Key{Group: "G", DataID: "a"}
 
