@@ -17,6 +17,7 @@ import (
 	"time"
 
 	"nactor/internal/naming"
+	"nactor/test/proctest"
 )
 
 // networkProber returns a prober that uses the real network. Tests run its checks directly.
@@ -33,12 +34,7 @@ func addrOf(a net.Addr) naming.Addr {
 
 // closedAddr returns an address that nothing listens on.
 func closedAddr(t *testing.T) naming.Addr {
-	l, err := net.Listen("tcp", "127.0.0.1:0")
-	if err != nil {
-		t.Fatal(err)
-	}
-	l.Close()
-	return addrOf(l.Addr())
+	return addrOf(&net.TCPAddr{IP: net.IPv4(127, 0, 0, 1), Port: proctest.FreePort(t)})
 }
 
 // probeRetrying runs one check, and retries on a timeout because the machine may be overloaded.

@@ -12,7 +12,6 @@ import (
 	"os"
 	"os/exec"
 	"path/filepath"
-	"runtime"
 	"slices"
 	"sync"
 	"sync/atomic"
@@ -275,37 +274,6 @@ func (s *Server) Log(name string) string {
 		s.t.Fatal(err)
 	}
 	return string(b)
-}
-
-// portsTried counts the ports that [FreePort] has tried.
-var portsTried atomic.Uint32
-
-// FreePort returns a free loopback TCP port whose gRPC port (+1000) is free too. It avoids the
-// ephemeral range, the demo's ports and ports it has already returned, since those could be taken
-// before the server binds them. Each process starts at a different offset.
-func FreePort(t testing.TB) int {
-	t.Helper()
-	if runtime.GOOS == "linux" { // elsewhere net.Listen takes this lock itself
-		// A process that is forked meanwhile would keep the port bound until its exec.
-		syscall.ForkLock.RLock()
-		defer syscall.ForkLock.RUnlock()
-	}
-	for range 1000 {
-		n := (os.Getpid()*97 + 3*int(portsTried.Add(1))) % 8_000
-		port := 10_000 + n/1000*2000 + n%1000 // a node uses up to three more ports in the next thousand
-		http, err := net.Listen("tcp", fmt.Sprintf("127.0.0.1:%d", port))
-		if err != nil {
-			continue
-		}
-		http.Close()
-		grpc, err := net.Listen("tcp", fmt.Sprintf("127.0.0.1:%d", port+1000))
-		if err == nil {
-			grpc.Close()
-			return port
-		}
-	}
-	t.Fatal("no free ports")
-	return 0
 }
 
 // lockedBuffer is a buffer that is safe to read while a process writes to it.

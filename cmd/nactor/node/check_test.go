@@ -10,6 +10,7 @@ import (
 	"nactor/cluster/guard"
 	"nactor/internal/settings"
 	"nactor/persistence/standalone"
+	"nactor/test/proctest"
 )
 
 // fakePeer listens on the cluster ports of a Nactor node, except for the one named by closed.
@@ -19,31 +20,24 @@ func fakePeer(t *testing.T, key, closed string) (address string) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	const first, last = 12000, 30000 // below the ephemeral port range
-	for port := first; port < last; port += 7 {
-		raft, err := guard.Listen(net.JoinHostPort("127.0.0.1", strconv.Itoa(port-1000)), k, guard.Filter{})
-		if err != nil {
+	port := proctest.FreePort(t)
+	at := func(offset int) string { return net.JoinHostPort("127.0.0.1", strconv.Itoa(port+offset)) }
+	raft, err := guard.Listen(at(-1000), k, guard.Filter{})
+	if err != nil {
+		t.Fatal(err)
+	}
+	t.Cleanup(func() { raft.Close() })
+	for name, offset := range map[string]int{"actors": 1001, "gossip": 1002} {
+		if name == closed {
 			continue
 		}
-		t.Cleanup(func() { raft.Close() })
-		listening := true
-		for name, offset := range map[string]int{"actors": 1001, "gossip": 1002} {
-			l, err := net.Listen("tcp", net.JoinHostPort("127.0.0.1", strconv.Itoa(port+offset)))
-			if err != nil {
-				listening = false
-				continue
-			}
-			if name == closed {
-				l.Close()
-			}
-			t.Cleanup(func() { l.Close() })
+		l, err := net.Listen("tcp", at(offset))
+		if err != nil {
+			t.Fatal(err)
 		}
-		if listening {
-			return net.JoinHostPort("127.0.0.1", strconv.Itoa(port))
-		}
+		t.Cleanup(func() { l.Close() })
 	}
-	t.Fatal("no free ports")
-	return ""
+	return at(0)
 }
 
 // Check detects that a replacement node could not join, before the old node is stopped.
