@@ -6,12 +6,13 @@ import (
 	"net/http"
 	"net/http/httptest"
 	"os"
-	"runtime"
 	"strconv"
 	"strings"
 	"sync/atomic"
 	"testing"
 	"time"
+
+	"nactor/test/proctest"
 )
 
 func TestPairedRatio(t *testing.T) {
@@ -57,9 +58,7 @@ func TestCPUAccount(t *testing.T) {
 }
 
 func runCompare(t *testing.T, args string) error {
-	if runtime.GOOS != "linux" {
-		t.Skip("the load generator needs Linux")
-	}
+	proctest.RequireLinux(t, "the load generator")
 	c := compareCommand()
 	c.SetArgs(strings.Fields(strings.ReplaceAll(args, "PID", strconv.Itoa(os.Getpid()))))
 	c.SetOut(io.Discard)

@@ -8,6 +8,8 @@ import (
 	"strings"
 	"testing"
 	"time"
+
+	"nactor/test/proctest"
 )
 
 func TestServers(t *testing.T) {
@@ -32,6 +34,7 @@ func TestNothingToMeasure(t *testing.T) {
 
 // A server that rejects all registrations is not measured.
 func TestNothingIsRegistered(t *testing.T) {
+	proctest.RequireLinux(t, "the load generator")
 	server := httptest.NewServer(http.NotFoundHandler())
 	defer server.Close()
 	o := Options{Servers: []string{server.Listener.Addr().String()}, Services: 1, Instances: 1, Connections: 1, Rounds: 1, Time: time.Millisecond}
@@ -43,6 +46,7 @@ func TestNothingIsRegistered(t *testing.T) {
 
 // Nacos closes a connection after 100 requests.
 func TestLoadReconnects(t *testing.T) {
+	proctest.RequireLinux(t, "the load generator")
 	server := httptest.NewServer(http.HandlerFunc(func(w http.ResponseWriter, _ *http.Request) { w.Header().Set("Connection", "close") }))
 	defer server.Close()
 	o, err := Load{Addr: server.Listener.Addr().String(), Connections: 2, Count: 10, Request: Fleet{Services: 1, Instances: 1}.List}.Run(t.Context())

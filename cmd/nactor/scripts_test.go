@@ -60,7 +60,7 @@ func newScriptHome(t *testing.T) *scriptHome {
 	h.write("conf/application.properties", fmt.Sprintf("server.port=%d\nserver.address=127.0.0.1\n", h.port))
 	t.Cleanup(func() {
 		if pid, _, _ := homedir.RunningServer(filepath.Join(h.dir, "data")); pid != 0 {
-			syscall.Kill(pid, syscall.SIGKILL)
+			proctest.Signal(pid, syscall.SIGKILL)
 		}
 	})
 	return h
@@ -231,7 +231,7 @@ func TestStalePID(t *testing.T) {
 	start, shutdown := filepath.Join(h.dir, "bin", "startup.sh"), filepath.Join(h.dir, "bin", "shutdown.sh")
 	h.run("sh", "/", start, "-m", "standalone").want(t, 0)
 	pid, _, _ := homedir.RunningServer(filepath.Join(h.dir, "data"))
-	if err := syscall.Kill(pid, syscall.SIGKILL); err != nil {
+	if err := proctest.Signal(pid, syscall.SIGKILL); err != nil {
 		t.Fatal(err)
 	}
 	waitUnlocked(t, h)

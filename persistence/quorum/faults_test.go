@@ -13,7 +13,6 @@ import (
 
 	"github.com/hashicorp/raft"
 	"go.etcd.io/bbolt"
-	"golang.org/x/sys/unix"
 
 	"nactor/internal/errdefs"
 	"nactor/internal/naming"
@@ -344,18 +343,12 @@ func (b *faultyDisk) redirect(t *testing.T, name, device string) {
 	t.Helper()
 	b.mu.Lock()
 	defer b.mu.Unlock()
-	other, err := os.OpenFile(device, os.O_RDWR, 0)
-	if err != nil {
-		t.Fatal(err)
-	}
-	defer other.Close()
-	if err := unix.Dup3(int(other.Fd()), int(b.files[name].Fd()), unix.O_CLOEXEC); err != nil {
-		t.Fatal(err)
-	}
+	storetest.Redirect(t, b.files[name], device)
 }
 
 // After one disk failure a node never acknowledges a write again. The others keep working.
 func TestDiskFailureOfMemberLatches(t *testing.T) {
+	proctest.RequireLinux(t, "/dev/full")
 	t.Parallel()
 	for _, file := range []string{raftlog.File, file.DatabaseFile} {
 		for _, device := range []string{"/dev/full", "/dev/null"} {

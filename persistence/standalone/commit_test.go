@@ -11,16 +11,17 @@ import (
 	"strings"
 	"sync"
 	"sync/atomic"
+	"syscall"
 	"testing"
 	"time"
 
 	"go.etcd.io/bbolt"
-	"golang.org/x/sys/unix"
 
 	"nactor/internal/errdefs"
 	"nactor/internal/naming"
 	"nactor/persistence/file"
 	"nactor/persistence/storetest"
+	"nactor/test/proctest"
 )
 
 // lastTx returns the number of the last transaction.
@@ -307,11 +308,10 @@ func TestDeletedDatabaseRejectsWrites(t *testing.T) {
 	storetest.MustCommit(t, b, storetest.Instance(storetest.Key, 3))
 }
 
-// openFaulty opens a store whose database file a test can break. redirect points bbolt's file
-// descriptor at a device, so that real system calls fail. With /dev/full writes fail (ENOSPC); with
-// /dev/null they succeed and fdatasync fails (EINVAL).
+// openFaulty opens a store whose database file a test can break with [storetest.Redirect].
 func openFaulty(t *testing.T, dir string, fatal func(error)) (b *Store, redirect func(device string)) {
 	t.Helper()
+	proctest.RequireLinux(t, "/dev/full")
 	closeStore(t, open(t, dir))
 	var file *os.File
 	b = openWith(t, Options{Dir: dir, Fatal: fatal, OpenFile: func(name string, flag int, perm os.FileMode) (*os.File, error) {
@@ -321,21 +321,14 @@ func openFaulty(t *testing.T, dir string, fatal func(error)) (b *Store, redirect
 	}})
 	return b, func(device string) {
 		t.Helper()
-		other, err := os.OpenFile(device, os.O_RDWR, 0)
-		if err != nil {
-			t.Fatal(err)
-		}
-		defer other.Close()
-		if err := unix.Dup3(int(other.Fd()), int(file.Fd()), unix.O_CLOEXEC); err != nil {
-			t.Fatal(err)
-		}
+		storetest.Redirect(t, file, device)
 	}
 }
 
 // A write error is fatal: no pending commit succeeds, nothing more is written even if the disk
 // recovers, and Fatal is called once.
 func TestFirstFaultLatches(t *testing.T) {
-	for device, cause := range map[string]error{"/dev/full": unix.ENOSPC, "/dev/null": unix.EINVAL} {
+	for device, cause := range map[string]error{"/dev/full": syscall.ENOSPC, "/dev/null": syscall.EINVAL} {
 		t.Run(device, func(t *testing.T) {
 			dir := t.TempDir()
 			var fatal []error

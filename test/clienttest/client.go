@@ -199,10 +199,10 @@ func (c *Client) Kill() {
 }
 
 // Pause suspends the client with SIGSTOP until Resume is called.
-func (c *Client) Pause() { c.signal(syscall.SIGSTOP) }
+func (c *Client) Pause() { c.signal(proctest.SIGSTOP) }
 
 // Resume continues a paused client.
-func (c *Client) Resume() { c.signal(syscall.SIGCONT) }
+func (c *Client) Resume() { c.signal(proctest.SIGCONT) }
 
 func (c *Client) signal(sig syscall.Signal) {
 	c.t.Helper()

@@ -5,11 +5,11 @@
 // recovery, and checks every instance list that a node returned against the writes acknowledged
 // before it. Measurements are collected in one table, printed at the end of the go test output.
 //
-// Network partitions need root and nft, disk faults need strace. Most tests spend their time
-// waiting, so they run in parallel.
+// The tests need Linux. Network partitions need root and nft, disk faults need strace. Most tests
+// spend their time waiting, so they run in parallel.
 //
-//	go test -short -parallel 4 ./test/faults        # a killed owner, replacements, an upgrade and back
-//	go test -parallel 4 -timeout 60m ./test/faults  # everything
+//	go test -tags ci -parallel 4 ./test/faults                 # a killed owner, replacements, an upgrade and back
+//	go test -tags full -parallel 4 -timeout 60m ./test/faults  # everything
 //
 // A busy machine does not cause a time limit to be exceeded. Durations whose limit the simulator
 // already verifies are only reported. Other limits are checked after subtracting machine stalls, up

@@ -1,4 +1,4 @@
-//go:build ci || full
+//go:build (ci || full) && linux
 
 package faults
 

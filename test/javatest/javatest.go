@@ -325,10 +325,10 @@ func (n *Node) signal(s syscall.Signal) {
 	var errs []error
 	java, err := javahome.Find(n.Home)
 	if errs = append(errs, err); java != nil {
-		errs = append(errs, syscall.Kill(java.PID, s))
+		errs = append(errs, proctest.Signal(java.PID, s))
 	}
 	if pid := n.Successor(); pid != 0 {
-		errs = append(errs, syscall.Kill(pid, s))
+		errs = append(errs, proctest.Signal(pid, s))
 	}
 	for _, err := range errs {
 		if err != nil && !errors.Is(err, syscall.ESRCH) {

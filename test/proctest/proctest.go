@@ -221,10 +221,10 @@ func (s *Server) Kill() {
 }
 
 // Pause suspends the process with SIGSTOP until Resume is called.
-func (s *Server) Pause() { s.signal(syscall.SIGSTOP) }
+func (s *Server) Pause() { s.signal(SIGSTOP) }
 
 // Resume continues a paused process.
-func (s *Server) Resume() { s.signal(syscall.SIGCONT) }
+func (s *Server) Resume() { s.signal(SIGCONT) }
 
 func (s *Server) signal(sig syscall.Signal) {
 	s.t.Helper()

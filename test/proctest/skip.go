@@ -4,6 +4,7 @@ import (
 	"errors"
 	"net"
 	"os"
+	"runtime"
 	"testing"
 
 	"nactor/test/tier"
@@ -33,6 +34,14 @@ func RequireMachine(t testing.TB, has bool, what string) {
 		t.Skipf("needs %s", what)
 	default:
 		Require(t, errors.New(what))
+	}
+}
+
+// RequireLinux skips a test on other systems. what names the feature that it needs.
+func RequireLinux(t testing.TB, what string) {
+	t.Helper()
+	if runtime.GOOS != "linux" {
+		t.Skipf("needs Linux for %s", what)
 	}
 }
 

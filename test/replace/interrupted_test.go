@@ -98,7 +98,7 @@ func (c *cluster) inject(cmd *command, target *javatest.Node, kind fault, other 
 	case javaKilled:
 		proctest.Eventually(c.t, proctest.Timeout, "Java runs", func() bool {
 			java, _ := javahome.Find(target.Home)
-			return java != nil && syscall.Kill(java.PID, syscall.SIGKILL) == nil
+			return java != nil && proctest.Signal(java.PID, syscall.SIGKILL) == nil
 		})
 	}
 }

@@ -65,7 +65,7 @@ func TestCrashIsNotAUsageError(t *testing.T) {
 	spec := proctest.Cluster(t, 1)[0]
 	spec.Prefix = []string{"sh", "-c", `ulimit -c 0 && exec "$@"`, "sh"}
 	s := proctest.StartAll(t, []proctest.Spec{spec})[0]
-	if err := syscall.Kill(s.Pid(), syscall.SIGABRT); err != nil {
+	if err := proctest.Signal(s.Pid(), syscall.SIGABRT); err != nil {
 		t.Fatal(err)
 	}
 	if code := s.Wait(proctest.Timeout); code != -1 {

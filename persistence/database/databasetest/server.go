@@ -139,7 +139,7 @@ func (s *Server) command(args []string) *exec.Cmd {
 	cmd := exec.Command(args[0], args[1:]...)
 	cmd.Dir = s.dir
 	if os.Getuid() == 0 {
-		cmd.SysProcAttr = &syscall.SysProcAttr{Credential: &syscall.Credential{Uid: nobody, Gid: nobody}}
+		proctest.RunAs(cmd, nobody)
 	}
 	return cmd
 }
@@ -187,10 +187,10 @@ func (s *Server) Kill() {
 }
 
 // Pause freezes the server until [Server.Continue]: connections stay open, but get no responses.
-func (s *Server) Pause() { s.signal(syscall.SIGSTOP) }
+func (s *Server) Pause() { s.signal(proctest.SIGSTOP) }
 
 // Continue resumes the server after [Server.Pause].
-func (s *Server) Continue() { s.signal(syscall.SIGCONT) }
+func (s *Server) Continue() { s.signal(proctest.SIGCONT) }
 
 // signal sends a signal to the server and its children: PostgreSQL has a process for each connection.
 func (s *Server) signal(sig syscall.Signal) {
@@ -203,7 +203,7 @@ func (s *Server) signal(sig syscall.Signal) {
 	for _, child := range strings.Fields(fmt.Sprint(pid, " ", string(children))) {
 		pid, err := strconv.Atoi(child)
 		if err == nil {
-			err = syscall.Kill(pid, sig)
+			err = proctest.Signal(pid, sig)
 		}
 		if err != nil && !errors.Is(err, syscall.ESRCH) { // a child may have exited
 			s.t.Fatal(err)
