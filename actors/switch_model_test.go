@@ -30,10 +30,7 @@ import (
 //   - A heartbeat changes no persistent instance.
 //   - All nodes show the same, also after one has lost its ephemeral instances, and under a new owner.
 func TestSwitchModel(t *testing.T) {
-	runs := 200
-	if !tier.IsFull {
-		runs = 40
-	}
+	runs := tier.Pick(15, 40, 200)
 	seeds, coverage := randtest.New(t), map[string]int{}
 	for run := 0; run < runs && !t.Failed(); run++ {
 		random := rand.New(rand.NewPCG(seeds.Uint64(), 0))

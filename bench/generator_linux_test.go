@@ -8,6 +8,8 @@ import (
 	"sync/atomic"
 	"testing"
 	"time"
+
+	"nactor/test/tier"
 )
 
 // generatorFor returns a generator with one connection to a handler.
@@ -46,6 +48,7 @@ func TestRejectionsAreCounted(t *testing.T) {
 
 // A stall counts for every request that was due during it, not only for the one in flight.
 func TestPacedLatencyIncludesWaiting(t *testing.T) {
+	tier.CI(t)
 	const stall = 200 * time.Millisecond
 	var stalled atomic.Bool
 	g := generatorFor(t, func(http.ResponseWriter, *http.Request) {

@@ -1,3 +1,5 @@
+//go:build ci || full
+
 // Package docs tests the pages: links lead somewhere, examples can be pasted, and the index and the
 // translations are up to date.
 package docs

@@ -1,3 +1,5 @@
+//go:build ci || full
+
 package docs
 
 import (

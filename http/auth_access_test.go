@@ -51,6 +51,7 @@ type caller struct {
 
 // Every route is tried with every kind of caller. testdata/routes.txt lists the access levels.
 func TestAccess(t *testing.T) {
+	d := readDocument(t)
 	clients := []accessLevel{authenticated, clientRead, clientList, clientWrite, configRead, configWrite}
 	all := append([]accessLevel{account, admin, clusterOnly}, clients...)
 	wrong, nacos := []string{"Authorization: Bearer abc"}, []string{"User-Agent: Nacos-Server:v2.0.3", "serverIdentity: security"}
@@ -81,14 +82,13 @@ func TestAccess(t *testing.T) {
 		},
 	} {
 		for _, who := range callers {
-			t.Run(fmt.Sprintf("auth required %t/%s", required, who.name), func(t *testing.T) { who.tryAll(t, required) })
+			t.Run(fmt.Sprintf("auth required %t/%s", required, who.name), func(t *testing.T) { who.tryAll(t, d, required) })
 		}
 	}
 }
 
 // tryAll calls every route with the examples of the OpenAPI document.
-func (who caller) tryAll(t *testing.T, required bool) {
-	d := readDocument(t)
+func (who caller) tryAll(t *testing.T, d *document, required bool) {
 	var r *rig
 	var token func(string) string
 	var accounts *auth.Accounts

@@ -17,6 +17,7 @@ import (
 
 	"nactor/internal/naming"
 	"nactor/internal/nodestate"
+	"nactor/test/tier"
 )
 
 // Raw requests that fasthttp rejects, and those that it accepts but we reject. An upgrade of
@@ -82,6 +83,7 @@ func TestRawRequests(t *testing.T) {
 		t.Run(tt.name, func(t *testing.T) {
 			r := defaultTimeout
 			if strings.HasPrefix(tt.want, "408 ") { // other cases could hit the short timeout on a busy machine
+				tier.CI(t)
 				r = shortTimeout
 			}
 			want := strings.Split(tt.want, "\n")
@@ -107,6 +109,7 @@ func TestRawRequests(t *testing.T) {
 
 // The write deadline of one response must not suppress the error for a later request.
 func TestMalformedAfterAPause(t *testing.T) {
+	tier.CI(t)
 	t.Parallel()
 	ln, err := net.Listen("tcp", "127.0.0.1:0")
 	if err != nil {
@@ -271,6 +274,7 @@ func TestShutdownTimeout(t *testing.T) {
 }
 
 func TestShutdownEndsSlowTransfers(t *testing.T) {
+	tier.CI(t)
 	t.Parallel()
 	r := start(t, func(c *Config) { c.ReadTimeout, c.WriteTimeout = time.Hour, time.Hour })
 	r.publish(t, "dataId=a&group=G&content="+strings.Repeat("x", 2<<20))

@@ -12,6 +12,7 @@ import (
 
 	"nactor/internal/admission"
 	"nactor/test/proctest"
+	"nactor/test/tier"
 )
 
 const admittedInstance = "?serviceName=s&ip=127.0.0.1&port=1"
@@ -41,6 +42,7 @@ func TestFullNodeKeepsItsInstances(t *testing.T) {
 }
 
 func TestOverloadSparesProbesAndHeartbeats(t *testing.T) {
+	tier.CI(t)
 	t.Parallel()
 	ctx, cancel := context.WithCancel(t.Context())
 	var control *admission.Controller

@@ -50,6 +50,7 @@ var structured = []string{"metadata", "beat", "instances", "selector", "healthCh
 func TestBadInputEverywhere(t *testing.T) {
 	d := readDocument(t)
 	values := hostile()
+	stride := tier.Pick(7, 1, 1) // the quick suite sends a sample
 	for kind := range kinds {
 		t.Run(kind, func(t *testing.T) {
 			r := handlerRig(t, func(c *Config) { c.Version = kinds[kind].version })
@@ -84,7 +85,9 @@ func TestBadInputEverywhere(t *testing.T) {
 						if len(value) > 10_000 && !slices.Contains(structured, name) {
 							continue
 						}
-						requests++
+						if requests++; requests%stride != 0 {
+							continue
+						}
 						r.sendHostile(kind, rt, base, name, value)
 						if t.Failed() {
 							t.Fatalf("%s %s: %s=%.80q", rt.method, rt.path, name, value)
@@ -92,7 +95,7 @@ func TestBadInputEverywhere(t *testing.T) {
 					}
 				}
 			}
-			t.Logf("%d requests", requests)
+			t.Logf("%d requests", requests/stride)
 		})
 	}
 }

@@ -16,6 +16,7 @@ import (
 	"nactor/internal/auth"
 	"nactor/internal/auth/authtest"
 	"nactor/internal/naming"
+	"nactor/test/tier"
 )
 
 // document is docs/api/openapi.yaml.
@@ -255,6 +256,9 @@ func TestOpenAPI(t *testing.T) {
 	for _, path := range slices.Sorted(maps.Keys(d.paths)) {
 		for method, op := range d.paths[path] {
 			for kind := range kinds {
+				if kind != "2.0" && tier.IsQuick {
+					continue
+				}
 				if kind != "2.0" && strings.HasPrefix(op.id, "v3") { // one format, and absent from 1.4.2
 					continue
 				}

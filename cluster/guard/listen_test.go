@@ -19,6 +19,7 @@ import (
 	"github.com/hashicorp/raft"
 
 	"nactor/test/proctest"
+	"nactor/test/tier"
 )
 
 func listen(t testing.TB, key Key, filter Filter) *Listener {
@@ -270,6 +271,7 @@ func TestAddresses(t *testing.T) {
 // 500 idle connections do not lock out a peer, hold a bounded number of goroutines, and are closed
 // with the listener.
 func TestHalfOpen(t *testing.T) {
+	tier.CI(t)
 	l := listen(t, keyA(), Filter{})
 	serveEcho(t, l)
 	const n = 500
@@ -302,6 +304,7 @@ func TestHalfOpen(t *testing.T) {
 
 // Connections that nobody accepts are bounded too.
 func TestNobodyAccepts(t *testing.T) {
+	tier.CI(t)
 	for name, key := range map[string]Key{"plain": {}, "with a key": keyA()} {
 		t.Run(name, func(t *testing.T) {
 			l := listen(t, key, Filter{})

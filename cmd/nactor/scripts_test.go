@@ -1,3 +1,5 @@
+//go:build ci || full
+
 package main
 
 import (

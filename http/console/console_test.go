@@ -9,6 +9,8 @@ import (
 	"slices"
 	"strings"
 	"testing"
+
+	"nactor/test/tier"
 )
 
 // The console is small, loads nothing from other origins, and never parses strings as markup.
@@ -33,6 +35,7 @@ func TestFiles(t *testing.T) {
 // Every UI string has a Chinese translation with the same placeholders, and no translation is
 // unused.
 func TestChinese(t *testing.T) {
+	tier.CI(t)
 	text := `'((?:[^'\\]|\\.)*)'`
 	used, chinese := map[string]bool{}, map[string]string{}
 	for name, f := range files() {
@@ -70,6 +73,7 @@ func TestChinese(t *testing.T) {
 
 // Every server message that the console translates still occurs in the Go sources.
 func TestServerTexts(t *testing.T) {
+	tier.CI(t)
 	var sources []byte
 	err := filepath.WalkDir("../..", func(path string, entry fs.DirEntry, err error) error {
 		if err != nil || filepath.Ext(path) != ".go" {

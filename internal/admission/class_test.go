@@ -11,6 +11,8 @@ import (
 	"testing"
 	"testing/synctest"
 	"time"
+
+	"nactor/test/tier"
 )
 
 var heavy, light = netip.MustParseAddr("127.0.0.2"), netip.MustParseAddr("127.0.0.3")
@@ -190,6 +192,7 @@ func TestDisabledDelaysNothing(t *testing.T) {
 }
 
 func TestYieldLetsSocketsBeRead(t *testing.T) {
+	tier.CI(t)
 	if runtime.GOOS == "windows" {
 		t.Skip("a yield only yields on Windows")
 	}

@@ -27,6 +27,7 @@ import (
 	"nactor/internal/healthcheck/mysqltest"
 	"nactor/internal/naming"
 	"nactor/test/proctest"
+	"nactor/test/tier"
 )
 
 func mysqlPlan(user, password, command string) *plan {
@@ -367,6 +368,7 @@ func (r recorder) Read(b []byte) (int, error) {
 
 // Runs against a real MySQL server, if one is installed.
 func TestRealMySQL(t *testing.T) {
+	tier.CI(t)
 	addr := realMySQL(t)
 	p := networkProber(t)
 	for _, c := range []struct {

@@ -17,6 +17,7 @@ import (
 
 	"nactor/internal/events"
 	"nactor/internal/naming"
+	"nactor/test/tier"
 )
 
 var orders = naming.Key{Namespace: "prod", Group: "G", Name: "orders"}
@@ -345,6 +346,7 @@ func TestConditionsOfAllNodes(t *testing.T) {
 }
 
 func TestMassOutageIsBounded(t *testing.T) {
+	tier.CI(t)
 	inCluster(t, 2, func(c *cluster) {
 		const asked = 3000
 		for i := range MaxLosses + 100 {

@@ -18,6 +18,7 @@ import (
 	"time"
 
 	"nactor/internal/configs"
+	"nactor/test/tier"
 )
 
 var (
@@ -90,6 +91,7 @@ func playFleet(f *fleet, seed uint64) score {
 
 // Each fleet gets a good config and a bad one, and one in five one with a faint defect. docs/safe-config-changes.md has the result.
 func TestScorecard(t *testing.T) {
+	tier.CI(t)
 	defer debug.SetGCPercent(debug.SetGCPercent(1000)) // the heap is tiny, so it would be collected all the time
 	rows := map[string][]score{}
 	var mu sync.Mutex

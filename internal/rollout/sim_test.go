@@ -219,10 +219,7 @@ func (w *world) publish(content string, ips ...string) {
 // Two drivers race and crash at every write, while data goes missing and people interfere.
 func TestSimulation(t *testing.T) {
 	seeds, outcomes := randtest.New(t), map[State]int{}
-	runs := 3000
-	if !tier.IsFull {
-		runs = 300
-	}
+	runs := tier.Pick(60, 300, 3000)
 	for range runs {
 		seed := seeds.Uint64()
 		synctest.Test(t, func(t *testing.T) { outcomes[simulate(t, seed)]++ })

@@ -17,6 +17,7 @@ import (
 	"nactor/persistence/database"
 	"nactor/persistence/database/databasetest"
 	"nactor/test/proctest"
+	"nactor/test/tier"
 )
 
 // createTables creates a database with the tables, and no rows.
@@ -166,6 +167,7 @@ func startWithCiphers(t *testing.T, ciphers string, args ...string) *databasetes
 // The store works with the server settings that Connector/J hides from Nacos, and with the cipher
 // suites of MySQL 5.7.
 func TestMySQLSettings(t *testing.T) {
+	tier.CI(t)
 	t.Parallel()
 	server := startWithCiphers(t, "DHE-RSA-AES128-GCM-SHA256:AES128-GCM-SHA256", "--log-bin", "--binlog-format=STATEMENT", "--lower-case-table-names=1")
 	d := server.Create(t, "settings")
@@ -196,6 +198,7 @@ func TestMySQLSettings(t *testing.T) {
 
 // Without a common cipher suite, optional TLS falls back to plaintext, and required TLS fails.
 func TestMySQLWithoutCommonCipher(t *testing.T) {
+	tier.CI(t)
 	t.Parallel()
 	d := startWithCiphers(t, "ECDHE-ECDSA-AES128-GCM-SHA256").Create(t, "ciphers") // which does not suit the RSA certificate
 	o := options(t, d)

@@ -17,6 +17,7 @@ import (
 	"nactor/persistence/records"
 	"nactor/persistence/storetest"
 	"nactor/test/proctest"
+	"nactor/test/tier"
 )
 
 func TestBeforeBootstrap(t *testing.T) {
@@ -77,6 +78,7 @@ func TestLeaderRejectsUnparsableRecords(t *testing.T) {
 // A node's batches are applied in order and each callback runs once. A batch is rejected
 // immediately if it is too large or the queue is full.
 func TestWriteQueue(t *testing.T) {
+	tier.CI(t)
 	t.Parallel()
 	inVirtualTime(t, func(t *testing.T) {
 		c := newTestCluster(t, 3, nil)

@@ -14,6 +14,7 @@ import (
 	"nactor/persistence/records"
 	"nactor/persistence/storetest"
 	"nactor/test/proctest"
+	"nactor/test/tier"
 )
 
 // A config published on any node is visible on all nodes, and their watchers are notified.
@@ -51,6 +52,7 @@ func TestClusterConfigs(t *testing.T) {
 // The largest content can be replaced on any node, although the old content goes into the
 // history.
 func TestClusterLargestConfig(t *testing.T) {
+	tier.CI(t)
 	t.Parallel()
 	inVirtualTime(t, func(t *testing.T) {
 		c := newTestCluster(t, 3, nil)

@@ -65,6 +65,7 @@ func writeAsCluster(dir string) {
 
 // All members are killed at once, several times.
 func TestKillAllMembers(t *testing.T) {
+	tier.CI(t)
 	t.Parallel()
 	rounds := 4
 	if !tier.IsFull {

@@ -6,7 +6,7 @@
 //
 // To keep a cluster running for manual testing, for an hour or until Ctrl-C:
 //
-//	NACOS_1X_HOME=/opt/nacos go test -count=1 -timeout 0 -v -run '^TestCluster$' \
+//	NACOS_1X_HOME=/opt/nacos go test -tags full -count=1 -timeout 0 -v -run '^TestCluster$' \
 //	    ./test/javatest -args -hold 1h
 package javatest
 

@@ -20,6 +20,7 @@ import (
 	"time"
 
 	"nactor/internal/sys/egress"
+	"nactor/test/tier"
 )
 
 // BuildDir creates the directory for build output, once per test process. [Run] removes it.
@@ -52,6 +53,7 @@ var build = sync.OnceValues(func() (string, error) {
 // Binary returns the path of the freshly built binary. TestMain must go through [Run].
 func Binary(t testing.TB) string {
 	t.Helper()
+	tier.CI(t)
 	bin, err := build()
 	if err != nil {
 		t.Fatal(err)

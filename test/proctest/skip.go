@@ -12,9 +12,10 @@ import (
 
 // Require ends the test if err reports a missing prerequisite, such as a client, a database or a
 // browser. The test is skipped on a developer's machine and fails when CI is set, so that a broken
-// installation cannot turn a run green.
+// installation cannot turn a run green. The quick suite skips it whatever is installed.
 func Require(t testing.TB, err error) {
 	t.Helper()
+	tier.CI(t)
 	if err == nil {
 		return
 	}
@@ -24,10 +25,11 @@ func Require(t testing.TB, err error) {
 	t.Skipf("missing prerequisite: %v", err)
 }
 
-// RequireMachine is like [Require], for a privilege or a feature of the machine, such as root. Except in
-// the full suite, the test is skipped even when CI is set, so that make ci runs in any container.
+// RequireMachine is like [Require], for a privilege or a feature of the machine, such as root. With
+// -tags ci the test is skipped even when CI is set, so that make ci runs in any container.
 func RequireMachine(t testing.TB, has bool, what string) {
 	t.Helper()
+	tier.CI(t)
 	switch {
 	case has:
 	case !tier.IsFull:
@@ -48,6 +50,7 @@ func RequireLinux(t testing.TB, what string) {
 // OwnAddress returns an IPv4 address of this machine that is not a loopback address.
 func OwnAddress(t testing.TB) string {
 	t.Helper()
+	tier.CI(t)
 	addrs, err := net.InterfaceAddrs()
 	if err != nil {
 		t.Fatal(err)

@@ -4,9 +4,9 @@
 // Two tests simulate the Java nodes, for what only real processes show; test/sim has the other
 // scenarios. The rest take an hour and need an unpacked Nacos release, without which they are skipped:
 //
-//	NACOS_1X_HOME=/opt/nacos go test -parallel 4 -timeout 150m ./test/replace
+//	NACOS_1X_HOME=/opt/nacos go test -tags full -parallel 4 -timeout 150m ./test/replace
 //
 // TestThereAndBack prints a table of what clients have seen in each step. Its size is set by flags:
 //
-//	go test -v -timeout 1h -run ThereAndBack/database ./test/replace -args -bulk 2000 -configs 3000
+//	go test -tags full -v -timeout 1h -run ThereAndBack/database ./test/replace -args -bulk 2000 -configs 3000
 package replace

@@ -11,6 +11,7 @@ import (
 	"nactor/internal/settings"
 	"nactor/persistence/standalone"
 	"nactor/test/proctest"
+	"nactor/test/tier"
 )
 
 // fakePeer listens on the cluster ports of a Nactor node, except for the one named by closed.
@@ -42,6 +43,7 @@ func fakePeer(t *testing.T, key, closed string) (address string) {
 
 // Check detects that a replacement node could not join, before the old node is stopped.
 func TestCheck(t *testing.T) {
+	tier.CI(t)
 	const key = "0123456789-the-same-key"
 	cfg := &settings.Config{Mode: settings.Cluster, Storage: settings.Embedded, IP: "127.0.0.1", Port: 8848, ClusterKey: key,
 		Peers: []settings.Peer{{Host: "127.0.0.1", Port: 8848}}}

@@ -15,11 +15,13 @@ import (
 	"nactor/persistence/quorum"
 	"nactor/persistence/raftlog"
 	"nactor/test/proctest"
+	"nactor/test/tier"
 )
 
 // The only member of a cluster keeps its data with --replace-node. Once it has been replaced, it does
 // not serve an empty store.
 func TestReplaceTheOnlyMember(t *testing.T) {
+	tier.CI(t)
 	port := strconv.Itoa(proctest.FreePort(t))
 	cfg, err := settings.Load(settings.Options{Home: t.TempDir(), Mode: "cluster", Storage: "embedded", Environ: []string{}, Set: []string{
 		"server.address=127.0.0.1", "nacos.inetutils.ip-address=127.0.0.1", "server.port=" + port, "nacos.member.list=127.0.0.1:" + port,
