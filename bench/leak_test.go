@@ -14,6 +14,7 @@ import (
 	"nactor/internal/settings"
 	"nactor/test/leaktest"
 	"nactor/test/proctest"
+	"nactor/test/tier"
 )
 
 // Neither a node nor its 2.x clients leak goroutines, even if some clients are still connected when
@@ -21,7 +22,10 @@ import (
 func TestNoGoroutineLeaks(t *testing.T) {
 	leaktest.Check(t)
 	port := proctest.FreePort(t)
-	cfg, err := settings.Load(settings.Options{Home: t.TempDir(), Mode: "standalone", Environ: []string{}, Set: []string{"server.address=127.0.0.1", "server.port=" + strconv.Itoa(port)}})
+	cfg, err := settings.Load(settings.Options{Home: t.TempDir(), Mode: "standalone", Environ: []string{}, Set: []string{
+		"server.address=127.0.0.1", "server.port=" + strconv.Itoa(port),
+		"nactor.admission.enabled=false", // a busy machine must not cause rejections
+	}})
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -31,7 +35,7 @@ func TestNoGoroutineLeaks(t *testing.T) {
 	}
 	addr := net.JoinHostPort("127.0.0.1", strconv.Itoa(port+1000))
 	var wg sync.WaitGroup
-	stay := make([]*bench.Client, 300)
+	stay := make([]*bench.Client, tier.Pick(30, 300, 300))
 	sem := make(chan struct{}, 32) // limits concurrent connects
 	for i := range stay {
 		sem <- struct{}{}

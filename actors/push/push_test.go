@@ -13,15 +13,17 @@ import (
 	"strings"
 	"sync/atomic"
 	"testing"
+	"testing/synctest"
 	"time"
 
-	"github.com/asynkron/protoactor-go/actor"
-
+	"nactor/actors/actorstest"
 	"nactor/actors/push"
 	"nactor/actors/replica"
+	"nactor/cluster/simnet"
 	"nactor/internal/events"
 	"nactor/internal/events/eventstest"
 	"nactor/internal/naming"
+	"nactor/internal/sys/network"
 	"nactor/test/proctest"
 )
 
@@ -29,6 +31,7 @@ var key = naming.Key{Namespace: "public", Group: "g", Name: "s"}
 
 // pushRig is a push actor over a replica that the test changes itself.
 type pushRig struct {
+	clients  *simnet.Host
 	views    *replica.Views
 	push     *push.Push
 	switches atomic.Pointer[naming.Switches]
@@ -47,15 +50,15 @@ func startPush(t *testing.T) *pushRig {
 func startPushWith(t *testing.T, ackTimeout time.Duration) *pushRig {
 	t.Helper()
 	quiet := slog.New(slog.DiscardHandler)
-	system := actor.NewActorSystemWithConfig(actor.Configure(actor.WithLoggerFactory(func(*actor.ActorSystem) *slog.Logger { return quiet })))
-	t.Cleanup(system.Shutdown)
-	r := &pushRig{events: eventstest.Recorder(t)}
+	system := actorstest.System(t)
+	sim := simnet.New(1)
+	r := &pushRig{clients: sim.Boot("clients"), events: eventstest.Recorder(t)}
 	r.switches.Store(naming.DefaultSwitches())
 	r.views = replica.New(func() naming.Instant { return 1 }, func(n replica.Notice) { r.push.Notify(n) })
 	var err error
 	r.push, err = push.Start(system, push.Config{
 		Logger: quiet, Views: r.views, Subscribers: r.views, Switches: r.switches.Load,
-		Delay: pushDelay, AckTimeout: ackTimeout, Bind: "127.0.0.1", Events: r.events,
+		Delay: pushDelay, AckTimeout: ackTimeout, Network: sim.Boot("server").Network(), Events: r.events,
 		Packet: func(dst []byte, v *naming.View, clusters string, _ int64, _ time.Time, ref int64) []byte {
 			return fmt.Appendf(dst, `{"type":"dom","data":"%d %s%s","lastRefTime":%d}`, v.Revision, clusters, r.padding, ref)
 		},
@@ -92,18 +95,42 @@ type pushed struct {
 
 // client is a UDP subscriber.
 type client struct {
-	*net.UDPConn
-	t *testing.T
+	network.UDPConn
+	t       *testing.T
+	packets chan datagram
 }
 
-func newClient(t *testing.T) *client {
+type datagram struct {
+	from netip.AddrPort
+	data []byte
+}
+
+func (r *pushRig) newClient(t *testing.T) *client {
 	t.Helper()
-	conn, err := net.ListenUDP("udp4", &net.UDPAddr{IP: net.IPv4(127, 0, 0, 1)})
+	conn, err := r.clients.ListenUDP(":0")
 	if err != nil {
 		t.Fatal(err)
 	}
 	t.Cleanup(func() { conn.Close() })
-	return &client{conn, t}
+	c := &client{conn, t, make(chan datagram)}
+	go c.read()
+	return c
+}
+
+// read passes on packets until the test ends.
+func (c *client) read() {
+	buf := make([]byte, 65536)
+	for {
+		n, from, err := c.ReadFromUDPAddrPort(buf)
+		if err != nil {
+			return
+		}
+		select {
+		case c.packets <- datagram{from, bytes.Clone(buf[:n])}:
+		case <-c.t.Context().Done():
+			return
+		}
+	}
 }
 
 func (c *client) subscriber(clusters string) naming.Subscriber {
@@ -124,14 +151,14 @@ func (c *client) ackUntil(holds func() bool) {
 
 func (c *client) receive(within time.Duration) (pushed, bool) {
 	c.t.Helper()
-	buf := make([]byte, 65536)
-	c.SetReadDeadline(time.Now().Add(within))
-	n, from, err := c.ReadFromUDPAddrPort(buf)
-	if err != nil {
+	var d datagram
+	select {
+	case d = <-c.packets:
+	case <-time.After(within):
 		return pushed{}, false
 	}
-	p := pushed{from: from}
-	b := buf[:n]
+	p := pushed{from: d.from}
+	b := d.data
 	if b[0] == 0x1f {
 		p.gzip = true
 		z, err := gzip.NewReader(bytes.NewReader(b))
@@ -161,197 +188,229 @@ const (
 )
 
 func TestPushAndAck(t *testing.T) {
-	for _, format := range []string{stringAck, numberAck} {
-		r, c := startPush(t), newClient(t)
-		r.change()
-		r.views.Subscribe(key, c.subscriber("a,b"))
-		p, ok := c.receive(time.Minute)
-		if !ok || p.Type != "dom" || p.Data != "1 a,b" || p.Ref <= 0 || p.Ref >= 1<<53 || p.gzip {
-			t.Fatalf("first push: %+v %v", p, ok)
+	synctest.Test(t, func(t *testing.T) {
+		for _, format := range []string{stringAck, numberAck} {
+			r := startPush(t)
+			c := r.newClient(t)
+			r.change()
+			r.views.Subscribe(key, c.subscriber("a,b"))
+			p, ok := c.receive(time.Minute)
+			if !ok || p.Type != "dom" || p.Data != "1 a,b" || p.Ref <= 0 || p.Ref >= 1<<53 || p.gzip {
+				t.Fatalf("first push: %+v %v", p, ok)
+			}
+			c.ack(p, format)
+			eventually(t, func() bool { return r.push.Stats().Acked == 1 })
+			s := r.push.Stats()
+			if s.Sent != 1 || s.Failed != 0 || s.MaxCost <= 0 {
+				t.Errorf("stats %+v", s)
+			}
 		}
-		c.ack(p, format)
-		eventually(t, func() bool { return r.push.Stats().Acked == 1 })
-		s := r.push.Stats()
-		if s.Sent != 1 || s.Failed != 0 || s.MaxCost <= 0 {
-			t.Errorf("stats %+v", s)
-		}
-	}
+	})
 }
 
 func TestPollingSubscriberIsNotPushed(t *testing.T) {
-	r, c, polling := startPush(t), newClient(t), newClient(t)
-	sub := polling.subscriber("")
-	sub.Polling = true
-	r.views.Subscribe(key, sub)
-	r.views.Subscribe(key, c.subscriber(""))
-	for range 2 { // the first push may be the one to a new subscriber alone
-		for want := fmt.Sprintf("%d ", r.change()); ; {
-			p, ok := c.receive(time.Minute)
-			if !ok {
-				t.Fatal("no push")
-			}
-			if c.ack(p, stringAck); p.Data == want {
-				break
+	synctest.Test(t, func(t *testing.T) {
+		r := startPush(t)
+		c := r.newClient(t)
+		polling := r.newClient(t)
+		sub := polling.subscriber("")
+		sub.Polling = true
+		r.views.Subscribe(key, sub)
+		r.views.Subscribe(key, c.subscriber(""))
+		for range 2 { // the first push may be the one to a new subscriber alone
+			for want := fmt.Sprintf("%d ", r.change()); ; {
+				p, ok := c.receive(time.Minute)
+				if !ok {
+					t.Fatal("no push")
+				}
+				if c.ack(p, stringAck); p.Data == want {
+					break
+				}
 			}
 		}
-	}
-	if p, ok := polling.receive(pushDelay); ok {
-		t.Errorf("pushed %+v", p)
-	}
+		if p, ok := polling.receive(pushDelay); ok {
+			t.Errorf("pushed %+v", p)
+		}
+	})
 }
 
 func TestPushIsRetriedOnce(t *testing.T) {
-	r, c := startPushWith(t, 100*time.Millisecond), newClient(t)
-	r.change()
-	r.views.Subscribe(key, c.subscriber(""))
-	first, ok := c.receive(time.Minute)
-	second, again := c.receive(time.Minute)
-	if !ok || !again || first.Ref != second.Ref {
-		t.Fatalf("first %+v, repeated %+v", first, second)
-	}
-	eventually(t, func() bool { return r.push.Stats().Failed == 1 })
-	if p, ok := c.receive(300 * time.Millisecond); ok {
-		t.Errorf("sent a third time: %+v", p)
-	}
+	synctest.Test(t, func(t *testing.T) {
+		r := startPushWith(t, 100*time.Millisecond)
+		c := r.newClient(t)
+		r.change()
+		r.views.Subscribe(key, c.subscriber(""))
+		first, ok := c.receive(time.Minute)
+		second, again := c.receive(time.Minute)
+		if !ok || !again || first.Ref != second.Ref {
+			t.Fatalf("first %+v, repeated %+v", first, second)
+		}
+		eventually(t, func() bool { return r.push.Stats().Failed == 1 })
+		if p, ok := c.receive(300 * time.Millisecond); ok {
+			t.Errorf("sent a third time: %+v", p)
+		}
+	})
 }
 
 // The first change of a burst is pushed immediately, and the latest state after the delay.
 func TestBurstIsCoalesced(t *testing.T) {
-	r, c := startPush(t), newClient(t)
-	r.change()
-	r.views.Subscribe(key, c.subscriber(""))
-	p, _ := c.receive(time.Minute)
-	c.ack(p, stringAck)
-	eventually(t, func() bool { return r.push.Stats().Acked == 1 })
-	begin := time.Now()
-	last := uint64(0)
-	for range 100 {
-		last = r.change()
-	}
-	delays := time.Since(begin) / pushDelay
-	for want := fmt.Sprintf("%d ", last); p.Data != want; {
-		var ok bool
-		if p, ok = c.receive(time.Minute); !ok {
-			t.Fatalf("after a burst: %+v, want state %q", p, want)
-		}
+	synctest.Test(t, func(t *testing.T) {
+		r := startPush(t)
+		c := r.newClient(t)
+		r.change()
+		r.views.Subscribe(key, c.subscriber(""))
+		p, _ := c.receive(time.Minute)
 		c.ack(p, stringAck)
-	}
-	s := r.push.Stats()
-	if limit := int64(3 + delays); s.Sent > limit {
-		t.Errorf("%d packets, want %d at most", s.Sent, limit)
-	}
-	c.ackUntil(func() bool { return r.push.Stats().Acked >= 2 })
+		eventually(t, func() bool { return r.push.Stats().Acked == 1 })
+		last := uint64(0)
+		for range 100 {
+			last = r.change()
+		}
+		for want := fmt.Sprintf("%d ", last); p.Data != want; {
+			var ok bool
+			if p, ok = c.receive(time.Minute); !ok {
+				t.Fatalf("after a burst: %+v, want state %q", p, want)
+			}
+			c.ack(p, stringAck)
+		}
+		s := r.push.Stats()
+		const limit = 3 // to the new subscriber, and for the first and the last change
+		if s.Sent > limit {
+			t.Errorf("%d packets, want %d at most", s.Sent, limit)
+		}
+		c.ackUntil(func() bool { return r.push.Stats().Acked >= 2 })
+	})
 }
 
 func TestManySubscribersAreAllPushed(t *testing.T) {
-	r := startPush(t)
-	r.change()
-	clients := make([]*client, 50)
-	for i := range clients {
-		clients[i] = newClient(t)
-		r.views.Subscribe(key, clients[i].subscriber(""))
-	}
-	for i, c := range clients {
-		p, ok := c.receive(time.Minute)
-		if !ok {
-			t.Fatalf("client %d was not pushed", i)
+	synctest.Test(t, func(t *testing.T) {
+		r := startPush(t)
+		r.change()
+		clients := make([]*client, 50)
+		for i := range clients {
+			clients[i] = r.newClient(t)
+			r.views.Subscribe(key, clients[i].subscriber(""))
 		}
-		c.ack(p, stringAck)
-	}
-	eventually(t, func() bool { return r.push.Stats().Acked == int64(len(clients)) })
+		for i, c := range clients {
+			p, ok := c.receive(time.Minute)
+			if !ok {
+				t.Fatalf("client %d was not pushed", i)
+			}
+			c.ack(p, stringAck)
+		}
+		eventually(t, func() bool { return r.push.Stats().Acked == int64(len(clients)) })
+	})
 }
 
 // The Java client of 1.x subscribes again for each set of clusters that its application asks for.
 func TestOneClientMaySubscribeSeveralTimes(t *testing.T) {
-	r, c := startPush(t), newClient(t)
-	r.views.Subscribe(key, c.subscriber(""))
-	r.views.Subscribe(key, c.subscriber("c2"))
-	got := map[string]bool{}
-	for range 2 { // twice, so that the initial push to a new subscriber cannot satisfy the test
-		state := fmt.Sprintf("%d ", r.change())
-		for !got[state] || !got[state+"c2"] {
-			p, ok := c.receive(time.Minute)
-			if !ok {
-				t.Fatalf("pushed %v, want state %q for all clusters and for c2", got, state)
+	synctest.Test(t, func(t *testing.T) {
+		r := startPush(t)
+		c := r.newClient(t)
+		r.views.Subscribe(key, c.subscriber(""))
+		r.views.Subscribe(key, c.subscriber("c2"))
+		got := map[string]bool{}
+		for range 2 { // twice, so that the initial push to a new subscriber cannot satisfy the test
+			state := fmt.Sprintf("%d ", r.change())
+			for !got[state] || !got[state+"c2"] {
+				p, ok := c.receive(time.Minute)
+				if !ok {
+					t.Fatalf("pushed %v, want state %q for all clusters and for c2", got, state)
+				}
+				c.ack(p, stringAck)
+				got[p.Data] = true
 			}
-			c.ack(p, stringAck)
-			got[p.Data] = true
 		}
-	}
-	c.ackUntil(func() bool { return r.push.Stats().Acked >= 2 })
+		c.ackUntil(func() bool { return r.push.Stats().Acked >= 2 })
+	})
 }
 
 func TestLargePushIsCompressedAndTooLargeIsNotSent(t *testing.T) {
-	r, c := startPush(t), newClient(t)
-	r.padding = strings.Repeat("x", 2000)
-	r.change()
-	r.views.Subscribe(key, c.subscriber(""))
-	if p, ok := c.receive(time.Minute); !ok || !p.gzip {
-		t.Fatalf("%v, gzip %v", ok, p.gzip)
-	} else {
-		c.ack(p, stringAck)
-	}
-	eventually(t, func() bool { return r.push.Stats().Acked == 1 })
-	random := make([]byte, 0, 200_000)
-	for i := range 40_000 {
-		random = fmt.Appendf(random, "%x", i*2654435761)
-	}
-	r.padding = string(random)
-	r.change()
-	eventually(t, func() bool { return r.push.Stats().Oversized == 1 })
+	synctest.Test(t, func(t *testing.T) {
+		r := startPush(t)
+		c := r.newClient(t)
+		r.padding = strings.Repeat("x", 2000)
+		r.change()
+		r.views.Subscribe(key, c.subscriber(""))
+		if p, ok := c.receive(time.Minute); !ok || !p.gzip {
+			t.Fatalf("%v, gzip %v", ok, p.gzip)
+		} else {
+			c.ack(p, stringAck)
+		}
+		eventually(t, func() bool { return r.push.Stats().Acked == 1 })
+		random := make([]byte, 0, 200_000)
+		for i := range 40_000 {
+			random = fmt.Appendf(random, "%x", i*2654435761)
+		}
+		r.padding = string(random)
+		r.change()
+		eventually(t, func() bool { return r.push.Stats().Oversized == 1 })
+	})
 }
 
 func TestUnknownServiceIsNotPushedAsEmpty(t *testing.T) {
-	r, c := startPush(t), newClient(t)
-	r.views.Subscribe(key, c.subscriber(""))
-	if p, ok := c.receive(200 * time.Millisecond); ok {
-		t.Fatalf("pushed %+v", p)
-	}
-	r.change() // known now, and empty
-	if _, ok := c.receive(time.Minute); !ok {
-		t.Error("a service that is known to be empty was not pushed")
-	}
+	synctest.Test(t, func(t *testing.T) {
+		r := startPush(t)
+		c := r.newClient(t)
+		r.views.Subscribe(key, c.subscriber(""))
+		if p, ok := c.receive(200 * time.Millisecond); ok {
+			t.Fatalf("pushed %+v", p)
+		}
+		r.change() // known now, and empty
+		if _, ok := c.receive(time.Minute); !ok {
+			t.Error("a service that is known to be empty was not pushed")
+		}
+	})
 }
 
 func TestPushSwitchedOff(t *testing.T) {
-	r, c := startPush(t), newClient(t)
-	off := *naming.DefaultSwitches()
-	off.PushEnabled = false
-	r.switches.Store(&off)
-	r.change()
-	r.views.Subscribe(key, c.subscriber(""))
-	if p, ok := c.receive(200 * time.Millisecond); ok {
-		t.Errorf("pushed %+v", p)
-	}
+	synctest.Test(t, func(t *testing.T) {
+		r := startPush(t)
+		c := r.newClient(t)
+		off := *naming.DefaultSwitches()
+		off.PushEnabled = false
+		r.switches.Store(&off)
+		r.change()
+		r.views.Subscribe(key, c.subscriber(""))
+		if p, ok := c.receive(200 * time.Millisecond); ok {
+			t.Errorf("pushed %+v", p)
+		}
+	})
 }
 
 func TestGarbageAcks(t *testing.T) {
-	r, c := startPush(t), newClient(t)
-	r.change()
-	r.views.Subscribe(key, c.subscriber(""))
-	p, ok := c.receive(time.Minute)
-	if !ok {
-		t.Fatal("no push")
-	}
-	for _, b := range []string{
-		"", "x", "{}", `{"type":"push-ack"}`, `{"type":"push-ack","lastRefTime":{}}`, `{"type":"push-ack","lastRefTime":"x"}`,
-		`[]`, strings.Repeat("[", 1900),
-	} {
-		if _, err := c.WriteToUDPAddrPort([]byte(b), p.from); err != nil {
-			t.Fatal(err)
+	synctest.Test(t, func(t *testing.T) {
+		r := startPush(t)
+		c := r.newClient(t)
+		r.change()
+		r.views.Subscribe(key, c.subscriber(""))
+		p, ok := c.receive(time.Minute)
+		if !ok {
+			t.Fatal("no push")
 		}
-	}
-	c.ack(p, stringAck)
-	eventually(t, func() bool { return r.push.Stats().Acked == 1 })
+		for _, b := range []string{
+			"", "x", "{}", `{"type":"push-ack"}`, `{"type":"push-ack","lastRefTime":{}}`, `{"type":"push-ack","lastRefTime":"x"}`,
+			`[]`, strings.Repeat("[", 1900),
+		} {
+			if _, err := c.WriteToUDPAddrPort([]byte(b), p.from); err != nil {
+				t.Fatal(err)
+			}
+		}
+		c.ack(p, stringAck)
+		eventually(t, func() bool { return r.push.Stats().Acked == 1 })
+	})
 }
 
 func TestAcknowledgmentConfirmsDelivery(t *testing.T) {
-	r, c := startPush(t), newClient(t)
-	r.views.Subscribe(key, c.subscriber(""))
-	r.events.Expect(events.Change{Resource: events.Service(key)}, r.views.SubscriberAddresses(key))
-	r.change()
-	c.ackUntil(func() bool { return len(eventstest.Recorded(t, r.events)) > 0 })
-	if e := eventstest.Recorded(t, r.events)[0]; e.Delivered != 1 || e.Slowest != c.LocalAddr().String() {
-		t.Errorf("got %+v", e.Details)
-	}
+	synctest.Test(t, func(t *testing.T) {
+		r := startPush(t)
+		c := r.newClient(t)
+		r.views.Subscribe(key, c.subscriber(""))
+		r.events.Expect(events.Change{Resource: events.Service(key)}, r.views.SubscriberAddresses(key))
+		r.change()
+		c.ackUntil(func() bool { return len(eventstest.Recorded(t, r.events)) > 0 })
+		if e := eventstest.Recorded(t, r.events)[0]; e.Delivered != 1 || e.Slowest != c.LocalAddr().String() {
+			t.Errorf("got %+v", e.Details)
+		}
+	})
 }

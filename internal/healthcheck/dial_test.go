@@ -21,8 +21,9 @@ import (
 )
 
 // networkProber returns a prober that uses the real network. Tests run its checks directly.
+// They never time out, because a busy machine could cause that; timeouts are tested in virtual time.
 func networkProber(t *testing.T) *Prober {
-	p := New(Config{AllowThisHost: true, Switches: naming.DefaultSwitches, Report: func(context.Context, naming.Key, naming.SetHealth) error { return nil }})
+	p := New(Config{Dial: dialUntimed, Switches: naming.DefaultSwitches, Report: func(context.Context, naming.Key, naming.SetHealth) error { return nil }})
 	t.Cleanup(p.Stop)
 	return p
 }
@@ -37,14 +38,19 @@ func closedAddr(t *testing.T) naming.Addr {
 	return addrOf(&net.TCPAddr{IP: net.IPv4(127, 0, 0, 1), Port: proctest.FreePort(t)})
 }
 
-// probeRetrying runs one check, and retries on a timeout because the machine may be overloaded.
-func (p *Prober) probeRetrying(plan *plan, addr naming.Addr) (out outcome) {
-	for end := time.Now().Add(time.Minute); time.Now().Before(end); {
-		if out = p.probe(plan, addr); !out.busy || out.status != 0 {
-			break
-		}
+// untimedConn ignores deadlines.
+type untimedConn struct{ net.Conn }
+
+func (untimedConn) SetDeadline(time.Time) error      { return nil }
+func (untimedConn) SetReadDeadline(time.Time) error  { return nil }
+func (untimedConn) SetWriteDeadline(time.Time) error { return nil }
+
+func dialUntimed(ctx context.Context, network, address string) (net.Conn, error) {
+	conn, err := dialer(true)(context.WithoutCancel(ctx), network, address)
+	if err != nil {
+		return nil, err
 	}
-	return out
+	return untimedConn{conn}, nil
 }
 
 func TestTCP(t *testing.T) {
@@ -55,22 +61,22 @@ func TestTCP(t *testing.T) {
 	}
 	defer l.Close() // no Accept needed: the kernel completes the handshake
 	a := addrOf(l.Addr())
-	if out := p.probeRetrying(defaultPlan, a); out.result != passed || out.String() != "tcp:ok" {
+	if out := p.probe(defaultPlan, a); out.result != passed || out.String() != "tcp:ok" {
 		t.Errorf("%+v", out)
 	}
 	named := a
 	named.IP = "localhost"
-	if out := p.probeRetrying(defaultPlan, named); out.result != passed {
+	if out := p.probe(defaultPlan, named); out.result != passed {
 		t.Errorf("by name: %+v", out)
 	}
-	if out := p.probeRetrying(defaultPlan, closedAddr(t)); out.result != failedImmediately {
+	if out := p.probe(defaultPlan, closedAddr(t)); out.result != failedImmediately {
 		t.Errorf("closed port: %+v", out)
 	}
-	if out := p.probeRetrying(newPlan(spec{fixedPort: true, port: a.Port}), closedAddr(t)); out.result != passed {
+	if out := p.probe(newPlan(spec{fixedPort: true, port: a.Port}), closedAddr(t)); out.result != passed {
 		t.Errorf("check port: %+v", out)
 	}
 	for _, port := range []int{0, -1, 70000} {
-		if out := p.probeRetrying(defaultPlan, naming.Addr{IP: "127.0.0.1", Port: port}); out.result != failed {
+		if out := p.probe(defaultPlan, naming.Addr{IP: "127.0.0.1", Port: port}); out.result != failed {
 			t.Errorf("port %d: %+v", port, out)
 		}
 	}
@@ -80,7 +86,7 @@ func TestTCP(t *testing.T) {
 	if l6, err := net.Listen("tcp", "[::1]:0"); err == nil {
 		defer l6.Close()
 		for _, ip := range []string{"::1", "[::1]", "[0:0:0:0:0:0:0:1%eth9]"} {
-			if out := p.probeRetrying(defaultPlan, naming.Addr{IP: ip, Port: addrOf(l6.Addr()).Port}); out.result != passed {
+			if out := p.probe(defaultPlan, naming.Addr{IP: ip, Port: addrOf(l6.Addr()).Port}); out.result != passed {
 				t.Errorf("%s: %+v", ip, out)
 			}
 		}
@@ -147,7 +153,9 @@ func TestHTTP(t *testing.T) {
 		{"/ok HTTP/1.1\r\nHost: evil\r\n\r\n", 0, failed, false},      // invalid path
 		{"/ok?a HTTP/1.1\r\nHost: evil\r\n\r\n", 0, failed, false},    // invalid path
 	} {
-		out := p.probeRetrying(newPlan(spec{kind: kindHTTP, path: c.path, expected: c.expected}), a)
+		plan := newPlan(spec{kind: kindHTTP, path: c.path, expected: c.expected})
+		plan.timeout = proctest.Timeout
+		out := p.probe(plan, a)
 		if out.result != c.want || out.busy != c.busy {
 			t.Errorf("%q, expected %d: %v %+v", c.path, c.expected, out, out)
 		}
@@ -155,15 +163,15 @@ func TestHTTP(t *testing.T) {
 	if elsewhere.Load() != 0 {
 		t.Error("another address was requested")
 	}
-	out := p.probeRetrying(newPlan(spec{kind: kindHTTP, path: "/ok?q=1", headers: "X-A:1|bad|Host:example.org|y: z |c:d:e|User-Agent:me"}), a)
+	out := p.probe(newPlan(spec{kind: kindHTTP, path: "/ok?q=1", headers: "X-A:1|bad|Host:example.org|y: z |c:d:e|User-Agent:me"}), a)
 	if out.result != passed || lastReq.Host != "example.org" || lastReq.Header.Get("X-A") != "1" || lastReq.Header.Get("Y") != "z" ||
 		lastReq.Header.Get("C") != "" || lastReq.UserAgent() != "me" || lastReq.RequestURI != "/ok?q=1" || lastReq.Method != "GET" {
 		t.Errorf("%+v %+v", out, lastReq)
 	}
-	if p.probeRetrying(newPlan(spec{kind: kindHTTP, path: "/ok"}), a); lastReq.UserAgent() != "VIPServer" {
+	if p.probe(newPlan(spec{kind: kindHTTP, path: "/ok"}), a); lastReq.UserAgent() != "VIPServer" {
 		t.Errorf("%+v", lastReq.Header)
 	}
-	if out := p.probeRetrying(newPlan(spec{kind: kindHTTP, path: "/"}), closedAddr(t)); out.result != failedImmediately {
+	if out := p.probe(newPlan(spec{kind: kindHTTP, path: "/"}), closedAddr(t)); out.result != failedImmediately {
 		t.Errorf("closed port: %+v", out)
 	}
 }

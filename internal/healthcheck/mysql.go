@@ -6,7 +6,6 @@ import (
 	"errors"
 	"fmt"
 	"net"
-	"os"
 	"slices"
 	"strings"
 	"time"
@@ -135,24 +134,16 @@ type timedConn struct {
 	end time.Time
 }
 
-func (c *timedConn) deadline() (time.Time, error) {
-	now := time.Now()
-	if !now.Before(c.end) {
-		return now, os.ErrDeadlineExceeded
+func (c *timedConn) deadline() time.Time {
+	if d := time.Now().Add(responseTimeout); d.Before(c.end) {
+		return d
 	}
-	if d := now.Add(responseTimeout); d.Before(c.end) {
-		return d, nil
-	}
-	return c.end, nil
+	return c.end
 }
 
 // Read implements net.Conn.
 func (c *timedConn) Read(b []byte) (int, error) {
-	d, err := c.deadline()
-	if err == nil {
-		err = c.SetReadDeadline(d)
-	}
-	if err != nil {
+	if err := c.SetReadDeadline(c.deadline()); err != nil {
 		return 0, err
 	}
 	return c.Conn.Read(b)
@@ -160,11 +151,7 @@ func (c *timedConn) Read(b []byte) (int, error) {
 
 // Write implements net.Conn.
 func (c *timedConn) Write(b []byte) (int, error) {
-	d, err := c.deadline()
-	if err == nil {
-		err = c.SetWriteDeadline(d)
-	}
-	if err != nil {
+	if err := c.SetWriteDeadline(c.deadline()); err != nil {
 		return 0, err
 	}
 	return c.Conn.Write(b)

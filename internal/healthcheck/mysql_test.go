@@ -96,7 +96,7 @@ func TestMySQL(t *testing.T) {
 			if c.change != nil {
 				c.change(&s)
 			}
-			out := p.probeRetrying(mysqlPlan(c.user, c.password, c.command), addrOf(s.Listen(t)))
+			out := p.probe(mysqlPlan(c.user, c.password, c.command), addrOf(s.Listen(t)))
 			text := ""
 			if out.err != nil {
 				text = out.err.Error()
@@ -110,11 +110,11 @@ func TestMySQL(t *testing.T) {
 			proctest.Eventually(t, time.Minute, "the connection is closed", func() bool { open, _ := s.Connections(); return open == 0 })
 		})
 	}
-	if out := p.probeRetrying(mysqlPlan("u", "p", "select 1"), closedAddr(t)); out.result != failedImmediately || out.String()[:6] != "mysql:" {
+	if out := p.probe(mysqlPlan("u", "p", "select 1"), closedAddr(t)); out.result != failedImmediately || out.String()[:6] != "mysql:" {
 		t.Errorf("closed port: %+v", out)
 	}
 	s := mysqltest.Server{User: "u", Password: "p", Results: results}
-	p.probeRetrying(mysqlPlan("u", "p", "select 1"), addrOf(s.Listen(t)))
+	p.probe(mysqlPlan("u", "p", "select 1"), addrOf(s.Listen(t)))
 	proctest.Eventually(t, time.Minute, "the client sends COM_QUIT", func() bool { _, quits := s.Connections(); return quits > 0 })
 }
 
@@ -371,6 +371,8 @@ func TestRealMySQL(t *testing.T) {
 	tier.CI(t)
 	addr := realMySQL(t)
 	p := networkProber(t)
+	timed := New(Config{AllowThisHost: true, Switches: p.cfg.Switches, Report: p.cfg.Report})
+	defer timed.Stop()
 	for _, c := range []struct {
 		user, password, command string
 		result                  result
@@ -391,9 +393,9 @@ func TestRealMySQL(t *testing.T) {
 		{"u", "pässword", "load data local infile '/etc/hostname' into table mysql.user", failedImmediately, "run the command"},
 		{"tls", "p", "select 1", passed, ""},
 	} {
-		check := p.probeRetrying
+		check := p.probe
 		if c.err == "timeout" {
-			check = p.probe // probeRetrying would retry it
+			check = timed.probe
 		}
 		out := check(mysqlPlan(c.user, c.password, c.command), addr)
 		text := ""
@@ -404,10 +406,10 @@ func TestRealMySQL(t *testing.T) {
 			t.Errorf("%s %s: %v %q, want %v %q", c.user, c.command, out.result, text, c.result, c.err)
 		}
 	}
-	if out := p.probeRetrying(mysqlPlan("root", "", "set global read_only=1"), addr); !errors.Is(out.err, errNoResult) {
+	if out := p.probe(mysqlPlan("root", "", "set global read_only=1"), addr); !errors.Is(out.err, errNoResult) {
 		t.Fatal(out)
 	}
-	if out := p.probeRetrying(mysqlPlan("u", "pässword", readOnlyCommand), addr); out.result != failed || !errors.Is(out.err, errReadOnly) {
+	if out := p.probe(mysqlPlan("u", "pässword", readOnlyCommand), addr); out.result != failed || !errors.Is(out.err, errReadOnly) {
 		t.Errorf("read-only: %+v", out)
 	}
 }
