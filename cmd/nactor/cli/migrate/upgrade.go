@@ -112,6 +112,7 @@ func waitUpgrade(
 	}
 	t := time.NewTicker(waitInterval)
 	defer t.Stop()
+	var previous error
 	for {
 		resp, err := upgradeStatusOf(ctx, server, &limit)
 		statusErr, ok := errors.AsType[*api.StatusError](err)
@@ -122,8 +123,8 @@ func waitUpgrade(
 		if mode == "" {
 			return resp, err
 		}
-		if err != nil && body != nil && ctx.Err() != nil { // the timeout has cut off the last poll
-			err = errStillWaiting
+		if err != nil && previous != nil && ctx.Err() != nil { // the timeout has cut off the last poll
+			err = previous
 		} else if err == nil {
 			body = resp
 			e, invalid := body.Decode()
@@ -135,6 +136,7 @@ func waitUpgrade(
 			}
 			err = errStillWaiting
 		}
+		previous = err
 		select {
 		case <-t.C:
 		case <-ctx.Done():

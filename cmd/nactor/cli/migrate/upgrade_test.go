@@ -3,19 +3,22 @@ package migrate
 import (
 	"context"
 	"encoding/json"
-	"fmt"
 	"net/http"
 	"net/http/httptest"
 	"strings"
 	"sync/atomic"
 	"testing"
+	"testing/synctest"
 	"time"
 
+	"github.com/spf13/cobra"
+
+	"nactor/cluster/simnet"
 	"nactor/cmd/nactor/cli"
 	"nactor/cmd/nactor/cli/clitest"
 	"nactor/cmd/nactor/exit"
 	"nactor/internal/naming/switchover"
-	"nactor/test/proctest"
+	"nactor/internal/sys/network"
 )
 
 var runCLI = clitest.Runner(UpgradeCommand)
@@ -110,12 +113,24 @@ func TestUpgradeWait(t *testing.T) {
 	if code, stdout, stderr = runCLI(append(wait, "1m")...); code != 0 || !strings.Contains(stdout, "done") {
 		t.Error(code, stdout, stderr)
 	}
-	u.Close()
-	proctest.Eventually(t, time.Minute, "the last error is reported", func() error { // the timeout may interrupt a request
-		if code, _, stderr = runCLI(append(wait, "300ms")...); code != exit.Failure || !strings.Contains(stderr, "connection refused") {
-			return fmt.Errorf("exit code %d: %s", code, stderr)
+}
+
+// A timeout that interrupts a poll does not hide why the one before it failed.
+func TestUpgradeWaitReportsTheLastError(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		sim := simnet.New(1)
+		sim.Delay(10*time.Millisecond, 0)
+		server := sim.Boot("server").IP() + ":8848" // nothing listens
+		root := &cobra.Command{Use: "nactor"}
+		root.AddCommand(UpgradeCommand())
+		root.SetContext(network.With(t.Context(), sim.Boot("operator").Network()))
+		timeout := waitInterval + time.Millisecond
+		var out strings.Builder
+		code := cli.Run(root, []string{"upgrade", "status", "--server", server, "--wait", "v2", "--timeout", timeout.String()}, &out, &out)
+		if code != exit.Failure || !strings.Contains(out.String(), "connection refused") {
+			t.Errorf("got exit code %d and %q, want a refused connection", code, &out)
 		}
-		return nil
+		time.Sleep(time.Second) // the interrupted dial ends
 	})
 }
 
