@@ -21,6 +21,8 @@ var serverBinary string
 // errInconclusive marks a run that says nothing about the server, good or bad.
 var errInconclusive = errors.New("inconclusive")
 
+var errNeedsLinux = errors.New("this benchmark needs Linux: run it there, with --server for a server on this machine")
+
 // ExitCode returns the exit code for the result of a [Command].
 func ExitCode(err error) int {
 	switch {

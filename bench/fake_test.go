@@ -4,22 +4,22 @@ import (
 	"encoding/json"
 	"fmt"
 	"maps"
-	"net"
 	"net/http"
-	"net/http/httptest"
+	"net/netip"
 	"slices"
 	"strings"
 	"sync"
 	"testing"
+	"time"
 
-	"nactor/test/proctest"
+	"nactor/internal/sys/network"
 )
 
 // fakeCluster is two nodes with the 1.x API and UDP pushes. It has no clock: a probe times out
 // when the next one is registered.
 type fakeCluster struct {
 	addrs []string
-	udp   *net.UDPConn
+	udp   network.UDPConn
 	// intercept, if set, may respond to a request itself, and then returns true. mu is held.
 	intercept func(node int, w http.ResponseWriter, r *http.Request) bool
 
@@ -33,8 +33,9 @@ type fakeCluster struct {
 	immortal    bool // probes do not time out
 }
 
-func newFakeCluster(t *testing.T) *fakeCluster {
-	udp, err := net.ListenUDP("udp4", &net.UDPAddr{IP: net.IPv4(127, 0, 0, 1)})
+// newFakeCluster starts the nodes on the machine with that network and IP address.
+func newFakeCluster(t *testing.T, on network.Network, ip string) *fakeCluster {
+	udp, err := on.ListenUDP(ip + ":0")
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -43,20 +44,15 @@ func newFakeCluster(t *testing.T) *fakeCluster {
 		udp: udp, services: map[string]map[string]bool{}, subscribers: [2]map[string]string{{}, {}},
 		namespaces: map[string]bool{}, requests: map[string]int{},
 	}
-	serve := func(port int, handler http.Handler) string {
-		ln, err := net.Listen("tcp", fmt.Sprint("127.0.0.1:", port))
+	for node := range c.subscribers {
+		ln, err := on.Listen(ip + ":0")
 		if err != nil {
 			t.Fatal(err)
 		}
-		server := &httptest.Server{Listener: ln, Config: &http.Server{Handler: handler}}
-		server.Start()
-		t.Cleanup(server.Close)
-		return ln.Addr().String()
-	}
-	for node := range c.subscribers {
-		port := proctest.FreePort(t)
-		serve(port+grpcPortOffset, http.NotFoundHandler()) // so that no other test's server gets the port
-		c.addrs = append(c.addrs, serve(port, http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) { c.handle(node, w, r) })))
+		server := &http.Server{Handler: http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) { c.handle(node, w, r) })}
+		go server.Serve(ln)
+		t.Cleanup(func() { server.Close() })
+		c.addrs = append(c.addrs, ln.Addr().String())
 	}
 	return c
 }
@@ -119,10 +115,11 @@ func listOf(service string, health map[string]bool) []byte {
 }
 
 func (c *fakeCluster) push(node int, service string, health map[string]bool) {
-	if to, err := net.ResolveUDPAddr("udp4", c.subscribers[node][service]); err == nil && !c.mute {
+	if to, err := netip.ParseAddrPort(c.subscribers[node][service]); err == nil && !c.mute {
 		c.ref++
 		packet, _ := json.Marshal(map[string]any{"type": "dom", "lastRefTime": c.ref, "data": string(listOf(service, health))})
-		c.udp.WriteToUDP(packet, to)
+		// The simulated network may reorder packets that are sent at the same instant.
+		time.AfterFunc(time.Duration(c.ref), func() { c.udp.WriteToUDPAddrPort(packet, to) })
 	}
 }
 

@@ -96,7 +96,7 @@ func (f *fleetClients) forEach(ctx context.Context, start func(client int) error
 }
 
 func (f *fleetClients) register(i int) (err error) {
-	c := &conn{socket: -1}
+	c := &conn{}
 	f.conns = append(f.conns, c)
 	if c.to, err = f.protocol.address(f.Addrs[(f.First+i)%len(f.Addrs)]); err != nil {
 		return err

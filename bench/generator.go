@@ -40,7 +40,7 @@ type response struct {
 // connections, sends prebuilt requests, and parses only enough of a response to find its end.
 type generator struct {
 	protocol protocol
-	poller   *poller
+	poller   poller
 	conns    []*conn
 	buf      []byte // for reads; shared by the connections
 
@@ -52,7 +52,7 @@ type generator struct {
 type conn struct {
 	session
 	to     *net.TCPAddr
-	socket socket // -1 if closed
+	socket socket // nil if closed
 	out    bytes.Buffer
 	in     []byte    // the incomplete message, if any
 	next   int       // index of its next request
@@ -72,7 +72,7 @@ func newGenerator(ctx context.Context, p protocol, addrs []string, connections i
 		}
 	}()
 	for i := range connections {
-		c := &conn{socket: -1}
+		c := &conn{}
 		g.conns = append(g.conns, c)
 		c.to, err = p.address(addrs[i%len(addrs)])
 		if err != nil {
@@ -115,10 +115,11 @@ func (g *generator) close() {
 }
 
 func (c *conn) close() {
-	if c.socket >= 0 {
+	if c.socket != nil {
 		c.socket.close()
 	}
-	c.socket, c.in = -1, nil
+	c.socket = nil
+	c.in = nil
 }
 
 func (c *conn) flush() error {
@@ -283,7 +284,7 @@ func (p *pass) sendDue() (err error) {
 		}
 		i := <-p.idle
 		c := p.conns[i]
-		if c.socket < 0 {
+		if c.socket == nil {
 			if err := p.connect(i); err != nil {
 				return err
 			}

@@ -125,7 +125,7 @@ func newBeatClients(ctx context.Context, s target, l *ledger, interval time.Dura
 		node := &beatNode{}
 		for range connections {
 			node.free = append(node.free, len(g.conns))
-			g.conns, b.links = append(g.conns, &conn{to: to, socket: -1, session: &httpSession{}}), append(b.links, beatLink{node: n})
+			g.conns, b.links = append(g.conns, &conn{to: to, session: &httpSession{}}), append(b.links, beatLink{node: n})
 		}
 		b.nodes = append(b.nodes, node)
 	}
@@ -287,7 +287,7 @@ func (b *beatClients) sendQueued(n int) {
 func (b *beatClients) send(i int) {
 	c, l := b.conns[i], &b.links[i]
 	var err error
-	if c.socket < 0 {
+	if c.socket == nil {
 		l.connecting, l.deadline = true, time.Now().Add(javaConnectTimeout)
 		c.socket, err = b.poller.startDial(c.to, i)
 	}
@@ -376,7 +376,7 @@ func (b *beatClients) finish(r beatRequest) {
 // receive reads from a connection, and handles its response if that is complete.
 func (b *beatClients) receive(i int) {
 	c, l := b.conns[i], &b.links[i]
-	if c.socket < 0 {
+	if c.socket == nil {
 		return
 	}
 	resp, err := b.read(c)

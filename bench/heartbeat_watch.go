@@ -20,6 +20,7 @@ import (
 	"golang.org/x/sync/errgroup"
 
 	"nactor/internal/nacosclient"
+	"nactor/internal/sys/network"
 	"nactor/internal/sys/wake"
 )
 
@@ -34,7 +35,7 @@ type watcher struct {
 	interval time.Duration
 
 	grpc   *nacosclient.Conn // nil if udp is used
-	udp    *net.UDPConn
+	udp    network.UDPConn
 	cancel context.CancelFunc
 	group  sync.WaitGroup
 
@@ -64,7 +65,7 @@ func startWatcher(ctx context.Context, s target, addr string, l *ledger, probes 
 	w.grpc, err = w.client.Dial(ctx, nacosclient.DialOptions{ClientVersion: "Nacos-Java-Client:v2.0.3", OnPush: w.receiveGRPC})
 	period := 6 * interval
 	if err != nil {
-		if w.udp, err = listenFor(addr); err != nil {
+		if w.udp, err = listenFor(ctx, addr); err != nil {
 			w.cancel()
 			return nil, fmt.Errorf("open a UDP port for the pushes of %s: %w", addr, err)
 		}
@@ -76,13 +77,16 @@ func startWatcher(ctx context.Context, s target, addr string, l *ledger, probes 
 }
 
 // listenFor opens a UDP port at the local address that reaches a server.
-func listenFor(server string) (*net.UDPConn, error) {
-	route, err := net.Dial("udp4", server) // sends nothing
+func listenFor(ctx context.Context, server string) (network.UDPConn, error) {
+	ctx, cancel := context.WithTimeout(ctx, dialTimeout)
+	defer cancel()
+	route, err := network.DialContext(ctx, "tcp4", server)
 	if err != nil {
 		return nil, err
 	}
 	defer route.Close()
-	c, err := net.ListenUDP("udp4", &net.UDPAddr{IP: route.LocalAddr().(*net.UDPAddr).IP})
+	local := net.UDPAddr{IP: route.LocalAddr().(*net.TCPAddr).IP}
+	c, err := network.Of(ctx).ListenUDP(local.String())
 	if err == nil {
 		_ = c.SetReadBuffer(8 << 20) // the server repeats a push that was dropped
 	}
@@ -251,7 +255,7 @@ func (w *watcher) receiveGRPC(kind string, body []byte) {
 func (w *watcher) receiveUDP() {
 	var outer, inner fastjson.Parser
 	for buf := make([]byte, 64<<10); ; {
-		n, from, err := w.udp.ReadFromUDP(buf)
+		n, from, err := w.udp.ReadFromUDPAddrPort(buf)
 		if err != nil {
 			return // closed; otherwise the next probe is missed
 		}
@@ -269,7 +273,7 @@ func (w *watcher) receiveUDP() {
 			continue
 		}
 		ref := push.GetInt64("lastRefTime")
-		_, _ = w.udp.WriteToUDP(fmt.Appendf(nil, `{"type":"push-ack","lastRefTime":"%d","data":""}`, ref), from)
+		_, _ = w.udp.WriteToUDPAddrPort(fmt.Appendf(nil, `{"type":"push-ack","lastRefTime":"%d","data":""}`, ref), from)
 		w.receive(list, ref)
 	}
 }

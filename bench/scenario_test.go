@@ -46,7 +46,6 @@ func TestNothingIsRegistered(t *testing.T) {
 
 // Nacos closes a connection after 100 requests.
 func TestLoadReconnects(t *testing.T) {
-	proctest.RequireLinux(t, "the load generator")
 	server := httptest.NewServer(http.HandlerFunc(func(w http.ResponseWriter, _ *http.Request) { w.Header().Set("Connection", "close") }))
 	defer server.Close()
 	o, err := Load{Addr: server.Listener.Addr().String(), Connections: 2, Count: 10, Request: Fleet{Services: 1, Instances: 1}.List}.Run(t.Context())

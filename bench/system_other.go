@@ -6,4 +6,4 @@ import "time"
 
 func cpuTime(int) time.Duration { return 0 }
 
-func setPaused(int, bool) error { return errNoPoller }
+func setPaused(int, bool) error { return errNeedsLinux }

@@ -6,11 +6,13 @@ import (
 	"net/http"
 	"strings"
 	"testing"
+
+	"nactor/internal/sys/network"
 )
 
 // What cannot be deleted is named, and stays visible in its namespace.
 func TestCleanupNamesWhatIsLeft(t *testing.T) {
-	c := newFakeCluster(t)
+	c := newFakeCluster(t, network.Network{}, "127.0.0.1")
 	fleet := Fleet{Services: 3, Instances: 2, Prefix: "own"}
 	err := Options{}.inWorkspace(t.Context(), target{name: "fake", addrs: c.addrs}, io.Discard, io.Discard, func(ctx context.Context, s target) error {
 		c.mu.Lock()

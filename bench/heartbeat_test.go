@@ -8,13 +8,15 @@ import (
 	"net/http"
 	"regexp"
 	"strings"
-	"sync"
 	"testing"
+	"testing/synctest"
 	"time"
+
+	"nactor/cluster/simnet"
 )
 
 const (
-	testInterval = 2 * time.Second // the generator uses real sockets, and must outlast a busy machine's stalls
+	testInterval = 200 * time.Millisecond // short, because the generator wakes every millisecond
 	victim       = "10.0.0.7"
 )
 
@@ -58,8 +60,6 @@ func rejectBeats(nodes int) func(*fakeCluster) {
 
 func TestHeartbeatVerdicts(t *testing.T) {
 	const instances = 25
-	var cases sync.WaitGroup // they only wait, so all run at once
-	defer cases.Wait()
 	for _, tt := range []struct {
 		name  string
 		fault func(*fakeCluster)
@@ -93,7 +93,10 @@ func TestHeartbeatVerdicts(t *testing.T) {
 		{"no timeouts", func(c *fakeCluster) { c.immortal = true }, `exit 3: .*without heartbeats stayed healthy`, 0},
 	} {
 		test := func(t *testing.T) {
-			c := newFakeCluster(t)
+			sim := simnet.New(1)
+			servers := sim.Boot("servers")
+			c := newFakeCluster(t, servers.Network(), servers.IP())
+			ctx := generateFrom(t, sim.Boot("generator"))
 			c.mu.Lock()
 			tt.fault(c)
 			c.mu.Unlock()
@@ -102,7 +105,7 @@ func TestHeartbeatVerdicts(t *testing.T) {
 				perService: 10, interval: testInterval,
 			}
 			var out strings.Builder
-			err := b.onTarget(t.Context(), &out, io.Discard, func(ctx context.Context, s target) error { return b.run(ctx, s, &out, io.Discard) })
+			err := b.onTarget(ctx, &out, io.Discard, func(ctx context.Context, s target) error { return b.run(ctx, s, &out, io.Discard) })
 			fmt.Fprintf(&out, "exit %d: %v", ExitCode(err), err)
 			if !regexp.MustCompile("(?s)" + tt.want).MatchString(out.String()) {
 				t.Fatalf("want %s:\n%s", tt.want, &out)
@@ -120,7 +123,7 @@ func TestHeartbeatVerdicts(t *testing.T) {
 				t.Errorf("%d full heartbeats, but only the first of an instance should be", full)
 			}
 		}
-		cases.Go(func() { t.Run(tt.name, test) })
+		t.Run(tt.name, func(t *testing.T) { synctest.Test(t, test) })
 	}
 }
 
