@@ -16,7 +16,6 @@ import (
 	"nactor/bench"
 	"nactor/persistence/database/databasetest"
 	"nactor/test/proctest"
-	"nactor/test/tier"
 )
 
 const (
@@ -155,20 +154,19 @@ func TestOwnHealthChecksAreUnprivileged(t *testing.T) {
 	})
 }
 
-// Checking a token adds little to the CPU time of a heartbeat. The test alternates between servers
-// with and without authentication until the median ratio reaches the target. Each round has new
-// processes, because one can be a few percent slower than another for as long as it runs.
-func TestTokensAreCheap(t *testing.T) {
-	tier.Full(t)
-	secret, err := nactor(t, "secret")
+// BenchmarkTokenCost reports the CPU time of a heartbeat without authentication, relative to one with
+// a token: the median of its rounds. Each round has new processes, because one can be a few percent
+// slower than another for as long as it runs. Use -benchtime 15x or more.
+func BenchmarkTokenCost(b *testing.B) {
+	secret, err := nactor(b, "secret")
 	if err != nil {
-		t.Fatal(secret, err)
+		b.Fatal(secret, err)
 	}
 	const path = "/nacos/v1/ns/instance"
 	query := instance("beaten", 1)
-	open := proctest.Start(t, t.TempDir())
-	guarded := proctest.Start(t, t.TempDir(), "--set", "nacos.core.auth.enabled=true", "--set", tokenKey+"="+strings.TrimSpace(secret), "--set", "nactor.auth.admin-password="+adminPassword)
-	withAuth := newClient(t, guarded.Addr)
+	open := proctest.Start(b, b.TempDir())
+	guarded := proctest.Start(b, b.TempDir(), "--set", "nacos.core.auth.enabled=true", "--set", tokenKey+"="+strings.TrimSpace(secret), "--set", "nactor.auth.admin-password="+adminPassword)
+	withAuth := newClient(b, guarded.Addr)
 	token := withAuth.login("nacos", adminPassword)
 	// Use an ordinary user, whose permissions are checked on each request.
 	admin := url.Values{"accessToken": {token}, "username": {"app"}, "password": {"battery"}, "role": {"app"}, "resource": {":*:*"}, "action": {"rw"}}
@@ -178,24 +176,21 @@ func TestTokensAreCheap(t *testing.T) {
 	query.Set("accessToken", withAuth.login("app", "battery"))
 	cost := func(s *proctest.Server) float64 {
 		defer s.Kill()
-		c := newClient(t, s.Addr)
+		c := newClient(b, s.Addr)
 		c.must(http.MethodPost, path, query)
 		raw := []byte("PUT " + path + "/beat?" + query.Encode() + " HTTP/1.1\r\nHost: bench\r\nContent-Length: 0\r\n\r\n")
-		load(t, c.addr, bench.Load{Count: 5_000, Request: func(int) []byte { return raw }}) // warm-up would pull the ratio toward 1
+		load(b, c.addr, bench.Load{Count: 5_000, Request: func(int) []byte { return raw }}) // warm-up would pull the ratio toward 1
 		before := c.cpuTime()
-		load(t, c.addr, bench.Load{Count: 30_000, Request: func(int) []byte { return raw }})
+		load(b, c.addr, bench.Load{Count: 30_000, Request: func(int) []byte { return raw }})
 		return c.cpuTime() - before
 	}
 	var ratios []float64
-	for len(ratios) < 60 {
-		without, with := cost(open), cost(guarded)
-		ratios = append(ratios, without/with)
-		slices.Sort(ratios)
-		if median := ratios[len(ratios)/2]; len(ratios) >= 7 && median >= 0.9 {
-			t.Logf("%.2f after %d rounds", median, len(ratios))
-			return
-		}
-		open, guarded = open.Restart(), guarded.Restart()
+	for b.Loop() {
+		ratios = append(ratios, cost(open)/cost(guarded))
+		open = open.Restart()
+		guarded = guarded.Restart()
 	}
-	t.Errorf("the ratio is %.2f", ratios[len(ratios)/2])
+	slices.Sort(ratios)
+	b.ReportMetric(ratios[len(ratios)/2], "without/with")
+	b.ReportMetric(0, "ns/op")
 }

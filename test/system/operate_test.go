@@ -14,7 +14,7 @@ import (
 )
 
 // nactor runs the binary and returns its output.
-func nactor(t *testing.T, args ...string) (string, error) {
+func nactor(t testing.TB, args ...string) (string, error) {
 	t.Helper()
 	out, err := exec.Command(proctest.Binary(t), args...).CombinedOutput()
 	return string(out), err

@@ -20,7 +20,7 @@ import (
 )
 
 // load runs l against a server and returns the outcome. It fails the test if a request fails.
-func load(t *testing.T, addr string, l bench.Load) bench.Outcome {
+func load(t testing.TB, addr string, l bench.Load) bench.Outcome {
 	t.Helper()
 	l.Addr, l.Connections = addr, 32
 	o, err := l.Run(context.Background())
