@@ -11,9 +11,9 @@
 //	go test -tags ci -parallel 4 ./test/faults                 # a killed owner, replacements, an upgrade and back
 //	go test -tags full -parallel 4 -timeout 60m ./test/faults  # everything
 //
-// A busy machine does not cause a time limit to be exceeded. Durations whose limit the simulator
-// already verifies are only reported. Other limits are checked after subtracting machine stalls, up
-// to three seconds.
+// Durations whose limit the simulator verifies are only reported. Another limit passes only by the
+// measured time. An excess that machine stalls of up to three seconds may explain is inconclusive, and
+// is listed among the skipped tests.
 //
 // TestLinearizable checks the histories of durable writes instead, with package historytest.
 //

@@ -15,7 +15,7 @@ import (
 // run is one scenario: a cluster under load.
 type run struct {
 	*cluster
-	t     testing.TB
+	t     *testing.T
 	fault string
 	load  *loadtest.Load
 	// alwaysAvailable means that a client that fails over between nodes always gets a response.
@@ -29,7 +29,7 @@ var defaultPlan = loadtest.Plan{
 }
 
 // beginRun starts a cluster of n nodes under load and returns once the load is steady.
-func beginRun(t testing.TB, fault string, g testNetwork, n int, p loadtest.Plan) *run {
+func beginRun(t *testing.T, fault string, g testNetwork, n int, p loadtest.Plan) *run {
 	t.Helper()
 	c := newCluster(t, g, n)
 	c.start()
@@ -37,7 +37,7 @@ func beginRun(t testing.TB, fault string, g testNetwork, n int, p loadtest.Plan)
 }
 
 // startLoad starts a load on a running cluster and returns once the load is steady.
-func (c *cluster) startLoad(t testing.TB, fault string, p loadtest.Plan) *run {
+func (c *cluster) startLoad(t *testing.T, fault string, p loadtest.Plan) *run {
 	t.Helper()
 	c.awaitMembers()
 	c.setVariety(p.Variety)

@@ -31,6 +31,8 @@ type row struct {
 const (
 	passed = "pass"
 	failed = "FAIL"
+	// inconclusive is the status of a time that exceeds its limit by less than the machine stalled.
+	inconclusive = "inconclusive"
 	// measured is the status of a measurement that has no limit.
 	measured = "measured"
 )
@@ -116,11 +118,20 @@ func (tb *table) measure(fault, what string, times ...time.Duration) {
 	tb.add(row{fault, what, newDistribution(times).String(), "", measured})
 }
 
-// within checks a time limit that the simulator does not verify: the q-quantile of the
-// intervals, minus machine stalls, must not exceed it.
-func (tb *table) within(t testing.TB, fault, what string, q float64, limit time.Duration, intervals ...interval) {
+// within checks the q-quantile of the intervals against a time limit. Only the measured time can
+// pass. If stalls of the machine may explain an excess, the check counts as a skipped test.
+func (tb *table) within(t *testing.T, fault, what string, q float64, limit time.Duration, intervals ...interval) {
 	t.Helper()
-	wall, net := durations(intervals, interval.wall).quantile(q), durations(intervals, interval.withoutStalls).quantile(q)
-	tb.expect(t, len(intervals) > 0 && net <= limit, fault, what,
-		fmt.Sprintf("%v, without stalls %v (%d)", loadtest.Short(wall), loadtest.Short(net), len(intervals)), "≤ "+limit.String())
+	wall := durations(intervals, interval.wall).quantile(q)
+	net := durations(intervals, interval.withoutStalls).quantile(q)
+	times := fmt.Sprintf("%v, without stalls %v (%d)", loadtest.Short(wall), loadtest.Short(net), len(intervals))
+	bound := "≤ " + limit.String()
+	if net <= limit && limit < wall {
+		tb.add(row{fault, what, times, bound, inconclusive})
+		t.Run(what, func(t *testing.T) {
+			t.Skipf("inconclusive on a busy machine: %s: %s: %s, limit %v", fault, what, times, limit)
+		})
+		return
+	}
+	tb.expect(t, len(intervals) > 0 && wall <= limit, fault, what, times, bound)
 }
