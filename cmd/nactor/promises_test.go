@@ -2,7 +2,6 @@ package main
 
 import (
 	"bytes"
-	"context"
 	"flag"
 	"maps"
 	"os"
@@ -17,9 +16,7 @@ import (
 
 	"nactor/bench"
 	"nactor/cmd/nactor/cli"
-	"nactor/cmd/nactor/node"
 	"nactor/docs/api"
-	"nactor/internal/logging"
 	"nactor/internal/settings"
 )
 
@@ -126,26 +123,8 @@ func collectMetrics(t *testing.T, add func(...string)) {
 // scrapeMetrics starts a server and scrapes it twice, so that the result includes request metrics.
 func scrapeMetrics(t *testing.T, o settings.Options) []byte {
 	t.Helper()
-	o.Home = t.TempDir()
-	cfg, err := settings.Load(o)
-	if err != nil {
-		t.Fatal(err)
-	}
-	logs, err := logging.Open(cfg.LogDir(), cfg.Logging)
-	if err != nil {
-		t.Fatal(err)
-	}
-	defer logs.Close()
-	addr := ""
-	n, err := node.Start(t.Context(), node.Options{Config: cfg, Logs: logs, Serving: func(at string) error { addr = at; return nil }})
-	if err != nil {
-		t.Fatal(err)
-	}
-	defer func() {
-		if err := n.Stop(context.Background()); err != nil {
-			t.Error(err)
-		}
-	}()
+	addr := startServer(t, o)
+	var err error
 	var body []byte
 	for range 2 {
 		if body, err = cli.NewClient(addr).Metrics(t.Context()); err != nil {
