@@ -8,6 +8,7 @@ import (
 	"net"
 	"os"
 	"path/filepath"
+	"runtime"
 	"strings"
 	"time"
 
@@ -21,7 +22,7 @@ var serverBinary string
 // errInconclusive marks a run that says nothing about the server, good or bad.
 var errInconclusive = errors.New("inconclusive")
 
-var errNeedsLinux = errors.New("this benchmark needs Linux: run it there, with --server for a server on this machine")
+var errNeedsLinux = errors.New("the benchmarks need Linux: run them there, with --server for a server on this machine")
 
 // ExitCode returns the exit code for the result of a [Command].
 func ExitCode(err error) int {
@@ -68,6 +69,7 @@ func Command() *cobra.Command {
 			"Load is sent only to the given servers, and stops when the rounds are done.\n\n" + workspaceHelp,
 		SilenceUsage: true,
 		Args:         cobra.NoArgs,
+		PreRunE:      checkSystem,
 		RunE: func(cmd *cobra.Command, _ []string) error {
 			return Run(cmd.Context(), o, cmd.OutOrStdout(), progressOf(cmd))
 		},
@@ -92,9 +94,24 @@ func Command() *cobra.Command {
 	f.BoolVar(&o.Cluster, "cluster", false, "start a three-node cluster instead of a standalone server, and spread the load over its nodes")
 	f.BoolVar(&o.Auth, "auth", false, "also measure a temporary server with authentication on")
 	f.StringVar(&o.JSON, "json", "", "write the results to this `file`, for nactor-bench chart")
-	c.AddCommand(bareCommand(), chartCommand(), fanOutCommand(), reconnectCommand(), clusterCommand(), compareCommand(),
-		heartbeatCommand(), registerCommand(), fleetCommand(), fleetWorkerCommand(), connectionsCommand(), configsCommand(), upgradeCommand())
+	c.AddCommand(bareCommand(), chartCommand(), fleetWorkerCommand())
+	for _, benchmark := range []*cobra.Command{
+		fanOutCommand(), reconnectCommand(), clusterCommand(), compareCommand(), heartbeatCommand(), registerCommand(),
+		fleetCommand(), connectionsCommand(), configsCommand(), upgradeCommand(),
+	} {
+		benchmark.PreRunE = checkSystem
+		c.AddCommand(benchmark)
+	}
 	return c
+}
+
+// checkSystem rejects a benchmark that cannot run on this system, before it starts or changes anything.
+// The load generator needs epoll, and temporary servers need many loopback addresses.
+func checkSystem(cmd *cobra.Command, _ []string) error {
+	if runtime.GOOS != "linux" {
+		return fmt.Errorf("%s: %w", cmd.CommandPath(), errNeedsLinux)
+	}
+	return nil
 }
 
 const workspaceHelp = "On a given server it works in a temporary namespace or, if it may not create one, in public. It deletes what it\n" +

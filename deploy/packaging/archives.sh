@@ -6,6 +6,16 @@
 set -euo pipefail
 cd "$(dirname "${BASH_SOURCE[0]}")/../.."
 [ $# -gt 0 ] || set -- linux/amd64 linux/arm64 darwin/amd64 darwin/arm64 windows/amd64 windows/arm64
+for tool in tar touch sha256sum; do
+    if ! [[ $("$tool" --version 2>/dev/null) =~ GNU|coreutils ]]; then
+        echo "make dist needs GNU $tool on the PATH. On macOS: brew install gnu-tar coreutils, and add their gnubin directories" >&2
+        exit 1
+    fi
+done
+if [[ $* == *windows* ]] && ! command -v zip >/dev/null; then
+    echo "the archives for Windows need zip: install it, or name other platforms, as in SYSTEMS=linux/amd64" >&2
+    exit 1
+fi
 out=$PWD/target/dist
 stage=$(mktemp -d)
 trap 'rm -rf "$stage"' EXIT
