@@ -107,6 +107,9 @@ func TestExamplesCanBePasted(t *testing.T) {
 			if strings.Contains(line, "…") {
 				t.Errorf("%s: the reader has to fill in %q", page, line)
 			}
+			if page == "README.md" && strings.Contains(line, " # ") {
+				t.Errorf("%s: interactive zsh takes the comment in %q for arguments", page, line)
+			}
 		}
 	}
 }
