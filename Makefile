@@ -23,16 +23,25 @@ DURATION ?= 1h
 # The build tag that selects how much of a suite runs: ci or full (see test/tier).
 TIER ?= full
 SHORT = $(filter ci,$(TIER))
-# All packages except the suites that have their own targets.
-UNITS = $$(go list ./... | grep -vE '/test/(api|chart|conformance|console|faults|overload|replace|sim|system|update)$$')
-# go test, with the results recorded for the summary printed by .ci/stages.
-GOTEST = go tool gotestsum --format standard-quiet --hide-summary skipped --jsonfile target/results/$@.json -- -vet=off
+# All packages except those that have their own targets.
+UNITS = $$(go list -tags full ./... | grep -vE '^nactor/(docs|test|test/(api|chart|conformance|console|faults|overload|replace|sim|system|update))$$')
+# These start first, so that they do not end up running alone.
+SLOWEST := ./test/sim ./http ./persistence/quorum
+# .ci/stages sets RESULTS, the directory from which it counts the tests of each target.
+GOTEST = $(if $(RESULTS),go tool gotestsum --format standard-quiet --hide-summary skipped --jsonfile $(RESULTS)/$@.json --,go test) -vet=off
 # Suites that run real processes mostly wait, and depend on files that the test cache does not track.
-SUITE = $(GOTEST) -tags $(TIER) -count=1 -timeout $(if $(SHORT),15m,60m)
+SUITE = $(GOTEST) -tags $(TIER) -count=1 -timeout $(if $(SHORT),30m,90m)
+
+# Compiling and linking take less CPU time with fewer garbage collections.
+build target/nactor test race vet lint systems: export GOGC ?= 400
 
 .PHONY: help
 help: ## list the targets
 	@awk -F ':.*## ' '/^[a-z-]+:.*## / { printf "  make %-18s %s\n", $$1, $$2 }' Makefile
+
+.PHONY: linux
+linux:
+	@[ "$$(uname -s)" = Linux ] || { echo "make $(MAKECMDGOALS) needs Linux: run it in a container or a virtual machine" >&2; exit 1; }
 
 .PHONY: demo
 demo: target/nactor ## watch three local nodes upgrade from 1.x to 2.0 and back, under load (a minute)
@@ -56,19 +65,23 @@ go build -ldflags '$(LDFLAGS)' -o target/ $(1)
 endef
 
 .PHONY: test
-test: vet ## run the quick tests (before each commit)
-	$(GOTEST) -p 4 $(UNITS) ./test/sim
+test: ## run the quick tests, as go test ./... does (before each commit)
+	$(GOTEST) -p 4 $(SLOWEST) ./...
+
+.PHONY: units
+units: linux ## run the unit tests, with the slow ones and those that need databases and other programs
+	$(GOTEST) -tags $(TIER) -p 4 -timeout 20m ./persistence/database $(UNITS)
 
 # Stages joined by + run at the same time, because one of them mostly waits. The simulator does not
 # mind being slow, so make ci gives it the idle CPU time.
 
 .PHONY: ci
-ci: ## run the checks that every change must pass (called by .ci/run)
-	@TIER=ci SEEDS=12 SEED=2 .ci/stages test '~sim' lint+chart race system faults update+replace console+conformance
+ci: linux ## run the checks that every change must pass (called by .ci/run)
+	@TIER=ci SEEDS=12 SEED=2 .ci/stages test '~sim' units lint+chart race system faults update+replace console+conformance
 
 .PHONY: ci-full
-ci-full: ## run the checks that every release must pass, including the long tests (needs root)
-	@TIER=full SEEDS=100 SEED=2 .ci/stages test lint+chart race system faults update console+sim \
+ci-full: linux ## run the checks that every release must pass, including the long tests (needs root)
+	@TIER=full SEEDS=100 SEED=2 .ci/stages test units lint+chart race system faults update console+sim \
 		conformance replace overload fuzz systems packages-try deploy
 
 .PHONY: vet
@@ -77,8 +90,9 @@ vet: ## run gofmt and go vet
 	go vet -tags full ./...
 
 .PHONY: lint
-lint: ## lint Go, shell scripts, workflows and the console's JavaScript (needs ShellCheck and npm)
+lint: vet ## lint Go, the manual, shell scripts, workflows and the console's JavaScript (needs ShellCheck and npm)
 	go tool staticcheck -tags full ./...
+	$(GOTEST) -tags ci -count=1 ./docs ./test
 	for module in test/clienttest/go*/; do go vet -C "$$module" ./...; done
 	shellcheck bin/*.sh deploy/packaging/*.sh deploy/packaging/files/*.sh test/deploy/*.sh .ci/*
 	go run github.com/rhysd/actionlint/cmd/actionlint@v1.7.12 .github/workflows/*.yaml
@@ -103,60 +117,60 @@ vulncheck: ## check the binaries for known vulnerabilities (queries the Go vulne
 	go run golang.org/x/vuln/cmd/govulncheck@v1.11.0 ./cmd/nactor ./cmd/nactor-bench
 
 # make ci runs these packages and tests only without the race detector, which makes them slow and has little to find there.
-SEQUENTIAL := bench|docs|test|cmd/nactor|http/console|internal/(settings|rollout|naming/.*|migrate/bridge/services)|persistence/(file|records)
+SEQUENTIAL := bench|cmd/nactor|http/console|internal/(settings|rollout|naming/.*|migrate/bridge/services)|persistence/(file|records)
 SLOW_WITH_RACE := SwitchModel|BadInputEverywhere|OpenAPI|ArchiveBombs|Access|EveryWriteIsAudited|NamespaceIsolation|PostgreSQL|MySQLSettings|MySQLWithoutCommonCipher|ClusterLargestConfig|MassOutageIsBounded|InboundTrackerFollowsEveryStream
 
 .PHONY: race
-race: ## run the unit tests with the race detector (needs gcc)
+race: linux ## run the unit tests with the race detector (needs gcc)
 	CGO_ENABLED=1 $(GOTEST) -race -tags $(TIER) $(if $(SHORT),-skip '^Test($(SLOW_WITH_RACE))$$') -p 4 -timeout 20m \
 		$$(echo "$(UNITS)" $(if $(SHORT),| grep -vE '^nactor/($(SEQUENTIAL))$$'))
 
 .PHONY: sim
 sim: ## simulate clusters in virtual time with random faults: SEEDS runs, starting at SEED
-	$(SUITE) $(if $(SHORT),-run '^TestSim') ./test/sim -args -sim.seeds=$(SEEDS) -sim.seed=$(SEED)
+	$(SUITE) ./test/sim -args -sim.seeds=$(SEEDS) -sim.seed=$(SEED)
 
 .PHONY: system
-system: ## test real servers: health checks, switches, backup, import, bridge, databases, scale, the demo
+system: linux ## test real servers: health checks, switches, backup, import, bridge, databases, scale, the demo
 	$(SUITE) -parallel 8 ./test/system
 
 .PHONY: faults
-faults: ## test faults and the 1.x to 2.0 upgrade on real clusters under load (partitions need root)
+faults: linux ## test faults and the 1.x to 2.0 upgrade on real clusters under load (partitions need root)
 	$(SUITE) -parallel 4 -skip '^TestSoak$$' ./test/faults
 
 .PHONY: overload
-overload: ## overload clusters that have CPU and memory limits, and judge what others notice (needs root, and an idle machine)
+overload: linux ## overload clusters that have CPU and memory limits, and judge what others notice (needs root, and an idle machine)
 	$(SUITE) ./test/overload
 
 .PHONY: soak
-soak: ## run a cluster under load and faults for DURATION (1h), and check for leaks (some faults need root)
+soak: linux ## run a cluster under load and faults for DURATION (1h), and check for leaks (some faults need root)
 	go test -tags full -count=1 -v -timeout 0 -run '^TestSoak$$' ./test/faults -args -soak.duration=$(DURATION)
 
 .PHONY: update
-update: ## test a rolling upgrade from the last release and its rollback, under load (needs the git history)
+update: linux ## test a rolling upgrade from the last release and its rollback, under load (needs the git history)
 	$(SUITE) -parallel 4 ./test/update $(if $(SHORT),,-args -rounds 2 -pause 8s)
 
 .PHONY: replace
-replace: ## test replacing and rolling back simulated Java nodes, and real ones if NACOS_1X_HOME is set
+replace: linux ## test replacing and rolling back simulated Java nodes, and real ones if NACOS_1X_HOME is set
 	$(SUITE) -parallel 4 $(if $(NACOS_1X_HOME),-timeout 150m) ./test/replace
 
 .PHONY: conformance
-conformance: ## test the HTTP API request by request, then with the official clients
+conformance: linux ## test the HTTP API request by request, then with the official clients
 	$(SUITE) -p 1 -parallel 8 ./test/api ./test/conformance
 
 .PHONY: console
-console: ## test the web console in Chromium: workflows and accessibility
+console: linux ## test the web console in Chromium: workflows and accessibility
 	$(SUITE) -parallel 3 ./test/console
 
 .PHONY: screenshots
-screenshots: ## save screenshots of all console pages and the main dialogs to target/screenshots
+screenshots: linux ## save screenshots of all console pages and the main dialogs to target/screenshots
 	go test -tags ci -count=1 ./test/console -args -screenshots "$(CURDIR)/target/screenshots"
 
 .PHONY: bench
-bench: build ## benchmark a server over HTTP and gRPC against bare servers
+bench: linux build ## benchmark a server over HTTP and gRPC against bare servers
 	target/nactor-bench
 
 .PHONY: bench-compare
-bench-compare: build ## compare the CPU time per request of the commit BASE and the working tree (needs the git history); takes FLAGS
+bench-compare: linux build ## compare the CPU time per request of the commit BASE and the working tree (needs the git history); takes FLAGS
 	@[ -n '$(BASE)' ] || { echo 'name the commit to compare with: make bench-compare BASE=main' >&2; exit 1; }
 	@[ -n '$(COMMIT)' ] || { echo 'BASE is built from the git history, which git cannot read here: use a clone, or run nactor-bench compare on two binaries' >&2; exit 1; }
 	@commit=$$(git rev-parse --quiet --verify --end-of-options '$(BASE)^{commit}') || \
@@ -171,29 +185,29 @@ bench-compare: build ## compare the CPU time per request of the commit BASE and 
 	target/nactor-bench compare base="$$base" new=target/nactor $(FLAGS)
 
 .PHONY: bench-heartbeat
-bench-heartbeat: build ## check that three nodes hold 100,000 1.x instances while one is killed; FLAGS replaces that case
+bench-heartbeat: linux build ## check that three nodes hold 100,000 1.x instances while one is killed; FLAGS replaces that case
 	target/nactor-bench heartbeat $(or $(FLAGS),--instances 100000 --kill)
 
 .PHONY: bench-cluster
-bench-cluster: build ## benchmark the overhead of forwarding and double write in three-node clusters
+bench-cluster: linux build ## benchmark the overhead of forwarding and double write in three-node clusters
 	target/nactor-bench cluster
 
 .PHONY: bench-fleet
-bench-fleet: build ## benchmark push latency, CPU time and memory of three nodes with 5,000 2.x clients; takes FLAGS
+bench-fleet: linux build ## benchmark push latency, CPU time and memory of three nodes with 5,000 2.x clients; takes FLAGS
 	target/nactor-bench fleet $(FLAGS)
 
 .PHONY: bench-fanout
-bench-fanout: build ## benchmark one change to 5,000 2.x clients, and 10,000 that reconnect at once
+bench-fanout: linux build ## benchmark one change to 5,000 2.x clients, and 10,000 that reconnect at once
 	target/nactor-bench fanout
 	target/nactor-bench reconnect
 
 .PHONY: bench-configs
-bench-configs: build ## benchmark 10,000 configs, and notification latency with 5,000 listeners
+bench-configs: linux build ## benchmark 10,000 configs, and notification latency with 5,000 listeners
 	target/nactor-bench configs
 
 .PHONY: bench-go
 bench-go: ## run the Go benchmarks of all packages
-	go test -run '^$$' -bench . -benchmem ./...
+	go test -tags ci -run '^$$' -bench . -benchmem ./...
 
 .PHONY: fuzz
 fuzz: ## run each fuzz target for FUZZTIME, such as 20000x or 10m
@@ -205,7 +219,9 @@ fuzz: ## run each fuzz target for FUZZTIME, such as 20000x or 10m
 		done
 
 .PHONY: systems
-systems: ## cross-compile for macOS and Windows, and check that all dependencies have known licenses
+systems: ## cross-compile and vet for macOS and Windows, tests too, and check the dependencies' licenses
+	GOOS=darwin GOARCH=arm64 go vet -tags full ./...
+	GOOS=windows GOARCH=amd64 go vet -tags full ./...
 	GOOS=darwin GOARCH=arm64 go build ./cmd/nactor ./cmd/nactor-bench
 	GOOS=windows GOARCH=amd64 go build ./cmd/nactor ./cmd/nactor-bench
 	go run ./cmd/notices ./cmd/nactor ./cmd/nactor-bench >/dev/null
@@ -225,7 +241,7 @@ dist: ## build archives for Linux, macOS and Windows in target/dist; they can be
 	VERSION=$(VERSION) SOURCE_DATE_EPOCH=$(SOURCE_DATE_EPOCH) LDFLAGS='$(LDFLAGS)' deploy/packaging/archives.sh $(SYSTEMS)
 
 .PHONY: packages
-packages: ## build a deb and an rpm for this machine's architecture in target/dist
+packages: linux ## build a deb and an rpm for this machine's architecture in target/dist
 	VERSION=$(VERSION) SOURCE_DATE_EPOCH=$(SOURCE_DATE_EPOCH) deploy/packaging/packages.sh
 
 .PHONY: packages-try

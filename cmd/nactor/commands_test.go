@@ -69,9 +69,9 @@ func TestDailyCommands(t *testing.T) {
 	write("configs/DEFAULT_GROUP/orders.yaml", "pool: 2\n")
 	run("config apply configs -n prod --dry-run", "+pool: 2")
 	run("config get orders.yaml -n prod", "pool: 1")
-	run("config apply configs -n prod --yes", "")
+	run("config apply configs -n prod", "")
 	run("config get orders.yaml -n prod", "pool: 2")
-	run("config rollback orders.yaml -n prod --yes", "")
+	run("config rollback orders.yaml -n prod", "")
 	run("config get orders.yaml -n prod", "pool: 1")
 	run("search orders", "orders.yaml")
 
