@@ -4,7 +4,7 @@ import (
 	"slices"
 	"strings"
 
-	"nactor/internal/migrate/distro/observer"
+	"nactor/internal/migrate/observer"
 	"nactor/internal/naming"
 	"nactor/internal/naming/switchover"
 )

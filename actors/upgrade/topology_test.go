@@ -3,7 +3,7 @@ package upgrade
 import (
 	"testing"
 
-	"nactor/internal/migrate/distro/observer"
+	"nactor/internal/migrate/observer"
 	"nactor/internal/naming/switchover"
 )
 

@@ -14,7 +14,7 @@ import (
 	"nactor/cluster/raftpeers"
 	"nactor/http"
 	"nactor/internal/errdefs"
-	"nactor/internal/migrate/distro/observer"
+	"nactor/internal/migrate/observer"
 	"nactor/internal/naming/switchover"
 	"nactor/internal/nodestate"
 )

@@ -8,7 +8,7 @@ import (
 	"slices"
 	"testing"
 
-	"nactor/internal/migrate/distro/handover"
+	"nactor/internal/migrate/handover"
 	"nactor/test/javatest"
 	"nactor/test/loadtest"
 	"nactor/test/proctest"

@@ -22,7 +22,7 @@ import (
 	"nactor/internal/auth/access"
 	"nactor/internal/auth/access/accesstest"
 	"nactor/internal/migrate/distro"
-	"nactor/internal/migrate/distro/handover"
+	"nactor/internal/migrate/handover"
 	"nactor/internal/nodestate"
 	"nactor/test/distrotest"
 	"nactor/test/proctest"

@@ -16,7 +16,7 @@ import (
 
 	"golang.org/x/term"
 
-	"nactor/internal/migrate/distro/handover"
+	"nactor/internal/migrate/handover"
 	"nactor/internal/sys/textfile"
 )
 

@@ -8,7 +8,7 @@ import (
 	"strings"
 	"time"
 
-	"nactor/internal/migrate/distro/handover"
+	"nactor/internal/migrate/handover"
 	"nactor/internal/nacosclient"
 	"nactor/internal/naming/switchover"
 	"nactor/internal/nodestate"

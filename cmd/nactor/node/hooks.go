@@ -12,7 +12,7 @@ import (
 	"nactor/actors/push"
 	"nactor/actors/replica"
 	"nactor/cluster"
-	"nactor/internal/migrate/distro/observer"
+	"nactor/internal/migrate/observer"
 	"nactor/internal/naming"
 	"nactor/internal/sys/wake"
 )

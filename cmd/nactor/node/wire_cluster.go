@@ -17,8 +17,8 @@ import (
 	"nactor/internal/backup/server"
 	"nactor/internal/events"
 	"nactor/internal/migrate/bridge"
-	"nactor/internal/migrate/distro/observer"
 	"nactor/internal/migrate/javanodes"
+	"nactor/internal/migrate/observer"
 	"nactor/internal/naming"
 )
 

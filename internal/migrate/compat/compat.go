@@ -8,7 +8,7 @@ import (
 	"slices"
 	"strings"
 
-	"nactor/internal/migrate/distro/handover"
+	"nactor/internal/migrate/handover"
 	"nactor/internal/settings"
 )
 

@@ -12,9 +12,6 @@ import (
 	"nactor/internal/naming/wire"
 )
 
-// emptyChecksum is the checksum of an empty instance list.
-var emptyChecksum = Checksum(nil)
-
 // Checksum returns the checksum that Java nodes use to compare a service's instance list. It does
 // not cover the time of the last heartbeat.
 func Checksum(list []Instance) string {

@@ -139,8 +139,13 @@ func (n *Node) Service(ctx context.Context, k naming.Key) (*nacosclient.Service,
 	return n.shared().Service(ctx, k)
 }
 
-// maxBatch is the number of services that Java nodes send in one request.
-const maxBatch = 1000
+// Settings is like [Node.Service], but does not read the instances.
+func (n *Node) Settings(ctx context.Context, k naming.Key) (*nacosclient.Service, error) {
+	return n.shared().Settings(ctx, k)
+}
+
+// MaxBatch is the number of services that Java nodes send in one request.
+const MaxBatch = 1000
 
 // Send overwrites the node's instance lists with d. The node accepts them unchecked and treats
 // every instance as having just sent a heartbeat: if it owns the service, it waits a full timeout
@@ -149,7 +154,7 @@ func (n *Node) Send(ctx context.Context, d Datums) error { return n.Put(ctx, d.W
 
 // Put is like [Node.Send], but keeps the heartbeat times in d.
 func (n *Node) Put(ctx context.Context, d Datums) error {
-	batch := make(Datums, min(len(d), maxBatch))
+	batch := make(Datums, min(len(d), MaxBatch))
 	send := func() error {
 		if len(batch) == 0 {
 			return nil // Java rejects an empty map
@@ -160,7 +165,7 @@ func (n *Node) Put(ctx context.Context, d Datums) error {
 	}
 	for k, list := range d {
 		batch[k] = list
-		if len(batch) == maxBatch {
+		if len(batch) == MaxBatch {
 			if err := send(); err != nil {
 				return err
 			}
@@ -173,7 +178,7 @@ func (n *Node) Put(ctx context.Context, d Datums) error {
 // ip:port.
 func (n *Node) Statuses(ctx context.Context, k naming.Key) (map[string]bool, error) {
 	const path = "/v1/ns/instance/statuses"
-	b, err := n.call(ctx, http.MethodGet, path, url.Values{"key": {serviceID(k)}}, nil)
+	b, err := n.call(ctx, http.MethodGet, path, url.Values{"key": {ServiceID(k)}}, nil)
 	if err != nil {
 		return nil, err
 	}

@@ -47,13 +47,13 @@ func instancesOf(v *naming.View, ephemeral bool) []Instance {
 func DatumsOf(r naming.Reader) Datums {
 	d := Datums{}
 	for k := range r.Services("") {
-		d.add(r.View(k))
+		d.Add(r.View(k))
 	}
 	return d
 }
 
-// add adds the ephemeral instances of a service, if there are any.
-func (d Datums) add(v *naming.View) {
+// Add adds the ephemeral instances of a service, if there are any.
+func (d Datums) Add(v *naming.View) {
 	if v == nil {
 		return
 	}

@@ -11,10 +11,6 @@
 //     code).
 //   - [Client] and [Node] query a Java node for its members, data and raft groups, and send it
 //     data.
-//   - [Mirror] is the local copy of the Java nodes' data, in the types of package naming.
-//   - [Syncer] keeps it up to date: it applies what the Java nodes push, fetches what differs from
-//     their listings, and knows when the mirror is stale.
-//   - [Listings] tell a service that was deleted from one that the Java nodes have lost.
 //   - [Witness] gives a Java node the raft quorum that it lacks among Nactor nodes.
 //   - [PrepareHome] writes the data with which a Java node starts again: its files, and a [Snapshot].
 //   - [DatumsOf] builds the snapshot that a restarted Java node loads from a Nactor node.

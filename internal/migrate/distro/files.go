@@ -94,7 +94,7 @@ func (f Files) Before(t time.Time, home string) Files {
 func ReadFiles(home string, k naming.Key) (s *nacosclient.Service, hasSettings bool, err error) {
 	var content [2][]byte
 	for i, prefix := range filePrefixes {
-		content[i], err = os.ReadFile(filepath.Join(home, StoreDir, k.Namespace, prefix+serviceID(k)))
+		content[i], err = os.ReadFile(filepath.Join(home, StoreDir, k.Namespace, prefix+ServiceID(k)))
 		if err != nil && !errors.Is(err, fs.ErrNotExist) {
 			return nil, false, err
 		}

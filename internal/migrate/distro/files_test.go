@@ -26,7 +26,7 @@ func TestFiles(t *testing.T) {
 	empty := scan()
 	for i, name := range []string{"service", "instances"} {
 		text, err := os.ReadFile("testdata/nacos-1.4.8-" + name + ".json")
-		if err := errors.Join(err, os.MkdirAll(dir, 0o755), os.WriteFile(filepath.Join(dir, filePrefixes[i]+serviceID(k)), text, 0o644)); err != nil {
+		if err := errors.Join(err, os.MkdirAll(dir, 0o755), os.WriteFile(filepath.Join(dir, filePrefixes[i]+ServiceID(k)), text, 0o644)); err != nil {
 			t.Fatal(err)
 		}
 	}
@@ -39,7 +39,7 @@ func TestFiles(t *testing.T) {
 	}
 
 	written := scan()
-	if err := os.Remove(filepath.Join(dir, metaPrefix+serviceID(k))); err != nil {
+	if err := os.Remove(filepath.Join(dir, metaPrefix+ServiceID(k))); err != nil {
 		t.Fatal(err)
 	}
 	for what, changed := range map[string][]naming.Key{

@@ -1,4 +1,4 @@
-package distro
+package distro_test
 
 import (
 	"encoding/json"
@@ -7,6 +7,8 @@ import (
 
 	"pgregory.net/rapid"
 
+	"nactor/internal/migrate/distro"
+	"nactor/internal/migrate/mirror"
 	"nactor/internal/naming"
 	"nactor/internal/naming/namingtest"
 	"nactor/test/randtest"
@@ -14,14 +16,14 @@ import (
 
 // Any request body is either parsed or rejected; none causes a panic.
 func FuzzRequests(f *testing.F) {
-	for _, r := range recording(f) {
+	for _, r := range distro.Recording(f) {
 		f.Add([]byte(r.Body))
 	}
 	f.Add([]byte{0x1f, 0x8b, 8, 0})
-	f.Add(encodeStrings([]string{"a", "b"}))
+	f.Add(distro.EncodeStrings([]string{"a", "b"}))
 	f.Fuzz(func(t *testing.T, body []byte) {
-		if d, err := ParseDatums(body); err == nil {
-			m := &Mirror{}
+		if d, err := distro.ParseDatums(body); err == nil {
+			m := &mirror.Mirror{}
 			if err := m.Put(d); err != nil {
 				t.Fatal(err)
 			}
@@ -31,11 +33,11 @@ func FuzzRequests(f *testing.F) {
 				}
 			}
 		}
-		ParseChecksums(body)
-		ParseKeys(body)
-		ParseStatus(body)
-		ParseReport(body)
-		parseResponse(body)
+		distro.ParseChecksums(body)
+		distro.ParseKeys(body)
+		distro.ParseStatus(body)
+		distro.ParseReport(body)
+		distro.ParseResponse(body)
 	})
 }
 
@@ -52,7 +54,7 @@ func TestDatumsRoundTrip(t *testing.T) {
 				want = append(want, &plain)
 			}
 		}
-		b, err := json.Marshal(Datums{v.Key: InstancesOf(v)})
+		b, err := json.Marshal(distro.Datums{v.Key: distro.InstancesOf(v)})
 		if err != nil {
 			t.Fatal(err)
 		}
@@ -61,7 +63,7 @@ func TestDatumsRoundTrip(t *testing.T) {
 				t.Fatalf("not ASCII: %s", b)
 			}
 		}
-		d, err := ParseDatums(b)
+		d, err := distro.ParseDatums(b)
 		if err != nil {
 			t.Fatal(err)
 		}

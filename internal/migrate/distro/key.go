@@ -16,7 +16,7 @@ const metaPrefix = "com.alibaba.nacos.naming.domains.meta."
 const namespaceSeparator = "##"
 
 // datumKey returns the datum key of a service's ephemeral instance list.
-func datumKey(k naming.Key) string { return ephemeralPrefix + serviceID(k) }
+func datumKey(k naming.Key) string { return ephemeralPrefix + ServiceID(k) }
 
 // parseDatumKey is the inverse of datumKey. It returns false for other kinds of keys.
 func parseDatumKey(s string) (naming.Key, bool) {
@@ -40,8 +40,8 @@ func ServiceOf(name string) (naming.Key, bool) {
 	return parseServiceID(id)
 }
 
-// serviceID returns namespace##group@@name.
-func serviceID(k naming.Key) string { return k.Namespace + namespaceSeparator + k.Grouped() }
+// ServiceID returns namespace##group@@name.
+func ServiceID(k naming.Key) string { return k.Namespace + namespaceSeparator + k.Grouped() }
 
 func parseServiceID(s string) (naming.Key, bool) {
 	namespace, grouped, ok := strings.Cut(s, namespaceSeparator)

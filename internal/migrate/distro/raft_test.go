@@ -4,9 +4,11 @@ import (
 	"slices"
 	"strings"
 	"testing"
+	"time"
 
 	"nactor/internal/migrate/distro"
 	"nactor/test/distrotest"
+	"nactor/test/proctest"
 )
 
 func TestRaft(t *testing.T) {
@@ -28,7 +30,7 @@ func TestRaft(t *testing.T) {
 	if err := remove(); err == nil || !strings.Contains(err.Error(), "another configuration change") {
 		t.Errorf("a busy group returned %v", err)
 	}
-	eventually(t, "the group is not busy any more", func() bool { return remove() == nil })
+	proctest.Eventually(t, time.Minute, "the group is not busy any more", func() bool { return remove() == nil })
 	peers := func() []string {
 		peers, err := distro.RaftPeers(t.Context(), second, distro.PersistentGroup)
 		if err != nil {

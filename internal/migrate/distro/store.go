@@ -117,7 +117,7 @@ func StoreOf(services naming.Reader, switches *naming.Switches) (s Store, skippe
 			skipped = append(skipped, k)
 			continue
 		}
-		err = cmp.Or(err, s.put(metaPrefix+serviceID(k), storedService(v)), s.put(persistentPrefix+serviceID(k), instances{list}))
+		err = cmp.Or(err, s.put(metaPrefix+ServiceID(k), storedService(v)), s.put(persistentPrefix+ServiceID(k), instances{list}))
 	}
 	return s, skipped, err
 }
@@ -127,7 +127,7 @@ func StoreOf(services naming.Reader, switches *naming.Switches) (s Store, skippe
 // it serves, and its incomplete checksums make the other nodes drop the rest.
 func (s Store) AddEphemeral(services naming.Reader) (err error) {
 	for k := range services.Services("") {
-		name, v := metaPrefix+serviceID(k), services.View(k)
+		name, v := metaPrefix+ServiceID(k), services.View(k)
 		if s[storePath(name)] == nil && v != nil && len(instancesOf(v, true)) > 0 && hasFileName(k) && fsm.ValidInV1(k, nil) {
 			err = cmp.Or(err, s.put(name, storedService(v)))
 		}
@@ -136,7 +136,7 @@ func (s Store) AddEphemeral(services naming.Reader) (err error) {
 }
 
 func hasFileName(k naming.Key) bool {
-	name := metaPrefix + serviceID(k)
+	name := metaPrefix + ServiceID(k)
 	return !strings.ContainsAny(name, `/\`) && len(name) <= maxFileName && filepath.IsLocal(k.Namespace)
 }
 

@@ -9,7 +9,7 @@ import (
 	"nactor/internal/backup/server"
 	"nactor/internal/errdefs"
 	"nactor/internal/migrate/distro"
-	"nactor/internal/migrate/distro/observer"
+	"nactor/internal/migrate/observer"
 	"nactor/internal/migrate/reconcile"
 	"nactor/internal/naming/switchover"
 	"nactor/internal/progress"

@@ -14,7 +14,7 @@ import (
 
 	"nactor/internal/auth"
 	"nactor/internal/migrate/distro"
-	"nactor/internal/migrate/distro/observer"
+	"nactor/internal/migrate/observer"
 	"nactor/internal/naming"
 	"nactor/internal/naming/switchover"
 	"nactor/internal/settings"

@@ -4,7 +4,7 @@ import (
 	"testing"
 	"time"
 
-	"nactor/internal/migrate/distro/observer"
+	"nactor/internal/migrate/observer"
 	"nactor/internal/settings"
 )
 

@@ -6,7 +6,7 @@ import (
 	"time"
 
 	"nactor/internal/migrate/distro"
-	"nactor/internal/migrate/distro/handover"
+	"nactor/internal/migrate/handover"
 	"nactor/internal/naming"
 	"nactor/internal/progress"
 	"nactor/internal/sys/wake"

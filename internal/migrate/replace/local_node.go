@@ -16,7 +16,7 @@ import (
 	"time"
 
 	"nactor/internal/migrate/distro"
-	"nactor/internal/migrate/distro/handover"
+	"nactor/internal/migrate/handover"
 	"nactor/internal/migrate/javahome"
 	"nactor/internal/settings"
 	"nactor/internal/sys/wake"

@@ -8,7 +8,7 @@ import (
 
 	"nactor/internal/auth"
 	"nactor/internal/migrate/distro"
-	"nactor/internal/migrate/distro/handover"
+	"nactor/internal/migrate/handover"
 	"nactor/internal/migrate/javahome"
 	api "nactor/internal/nacosclient"
 	"nactor/internal/settings"

@@ -14,7 +14,7 @@ import (
 	"time"
 
 	"nactor/internal/backup"
-	"nactor/internal/migrate/distro/handover"
+	"nactor/internal/migrate/handover"
 	"nactor/internal/migrate/javahome"
 	"nactor/internal/progress"
 	"nactor/internal/settings"

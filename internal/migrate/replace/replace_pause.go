@@ -10,7 +10,7 @@ import (
 	"time"
 
 	"nactor/internal/migrate/distro"
-	"nactor/internal/migrate/distro/handover"
+	"nactor/internal/migrate/handover"
 	"nactor/internal/sys/wake"
 )
 

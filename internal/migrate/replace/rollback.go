@@ -10,7 +10,7 @@ import (
 	"strings"
 	"time"
 
-	"nactor/internal/migrate/distro/handover"
+	"nactor/internal/migrate/handover"
 	"nactor/internal/migrate/javahome"
 	api "nactor/internal/nacosclient"
 	"nactor/internal/sys/wake"

@@ -12,7 +12,7 @@ import (
 
 	"nactor/internal/backup"
 	"nactor/internal/migrate/distro"
-	"nactor/internal/migrate/distro/handover"
+	"nactor/internal/migrate/handover"
 	"nactor/internal/migrate/javahome"
 	"nactor/internal/naming"
 	"nactor/internal/naming/switchover"

@@ -13,7 +13,7 @@ import (
 	"time"
 
 	"nactor/internal/migrate/distro"
-	"nactor/internal/migrate/distro/handover"
+	"nactor/internal/migrate/handover"
 	"nactor/internal/migrate/javahome"
 	"nactor/internal/progress"
 	"nactor/internal/settings"

@@ -6,7 +6,7 @@ import (
 	"fmt"
 	"slices"
 
-	"nactor/internal/migrate/distro/handover"
+	"nactor/internal/migrate/handover"
 	"nactor/internal/migrate/javahome"
 	"nactor/internal/progress"
 )

@@ -14,7 +14,7 @@ import (
 
 	"nactor/internal/backup"
 	"nactor/internal/migrate/distro"
-	"nactor/internal/migrate/distro/handover"
+	"nactor/internal/migrate/handover"
 	"nactor/internal/migrate/javahome"
 	"nactor/internal/migrate/reconcile"
 	"nactor/internal/naming/switchover"

@@ -10,7 +10,7 @@ import (
 
 	"nactor/internal/backup"
 	"nactor/internal/migrate/distro"
-	"nactor/internal/migrate/distro/observer"
+	"nactor/internal/migrate/observer"
 	"nactor/internal/settings"
 	"nactor/internal/sys/network"
 )

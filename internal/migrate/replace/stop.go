@@ -8,7 +8,7 @@ import (
 	"slices"
 	"syscall"
 
-	"nactor/internal/migrate/distro/handover"
+	"nactor/internal/migrate/handover"
 	"nactor/internal/migrate/javahome"
 	"nactor/internal/settings"
 )

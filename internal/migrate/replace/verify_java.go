@@ -7,7 +7,7 @@ import (
 	"strings"
 	"time"
 
-	"nactor/internal/migrate/distro/handover"
+	"nactor/internal/migrate/handover"
 	"nactor/internal/naming/switchover"
 	"nactor/internal/progress"
 	"nactor/internal/sys/wake"

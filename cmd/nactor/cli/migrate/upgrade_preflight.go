@@ -19,7 +19,7 @@ import (
 	"nactor/cmd/nactor/node"
 	"nactor/internal/migrate/compat"
 	"nactor/internal/migrate/distro"
-	"nactor/internal/migrate/distro/handover"
+	"nactor/internal/migrate/handover"
 	api "nactor/internal/nacosclient"
 	"nactor/internal/nacosclient/admin"
 	"nactor/internal/progress"

@@ -13,7 +13,7 @@ import (
 
 	"nactor/internal/errdefs"
 	"nactor/internal/migrate/distro"
-	"nactor/internal/migrate/distro/handover"
+	"nactor/internal/migrate/handover"
 	"nactor/internal/naming"
 	"nactor/test/distrotest"
 	"nactor/test/proctest"

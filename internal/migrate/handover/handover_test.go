@@ -14,7 +14,7 @@ import (
 
 	"nactor/internal/auth/access"
 	"nactor/internal/migrate/distro"
-	"nactor/internal/migrate/distro/handover"
+	"nactor/internal/migrate/handover"
 	"nactor/internal/nacosclient"
 	"nactor/internal/naming"
 	"nactor/internal/nodestate"
@@ -427,7 +427,7 @@ func TestPreflightOfLaterNacos(t *testing.T) {
 	const contents = "3 services with 8 instances, and 8 configurations"
 	for _, version := range []string{"2.5.1", "3.0.3"} {
 		c := &distro.Client{}
-		members, err := handover.Survey(t.Context(), c, replaytest.Serve(t, "../../../nacosclient/testdata/nacos-"+version+".json"))
+		members, err := handover.Survey(t.Context(), c, replaytest.Serve(t, "../../nacosclient/testdata/nacos-"+version+".json"))
 		if err != nil {
 			t.Fatal(err)
 		}

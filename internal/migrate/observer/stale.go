@@ -7,6 +7,7 @@ import (
 	"time"
 
 	"nactor/internal/migrate/distro"
+	"nactor/internal/migrate/mirror"
 	"nactor/internal/migrate/reconcile"
 	"nactor/internal/naming"
 	"nactor/internal/naming/fsm"
@@ -55,13 +56,13 @@ func (o *Observer) FresherNodes(key naming.Key) []string {
 	return slices.DeleteFunc(slices.Compact(nodes), func(address string) bool { return address == "" })
 }
 
-func (o *Observer) stale(syncer *distro.Syncer, key naming.Key) bool {
+func (o *Observer) stale(syncer *mirror.Syncer, key naming.Key) bool {
 	o.writes.await(key)
 	if stale := syncer.Stale(key); stale || key == (naming.Key{}) {
 		return stale
 	}
 	_, presence := syncer.Mirror.Lookup(key)
-	return presence == distro.Unread || o.outdated(syncer.Mirror, key) // its owner may be another node
+	return presence == mirror.Unread || o.outdated(syncer.Mirror, key) // its owner may be another node
 }
 
 // write is a write that a Java node has acknowledged.
@@ -80,10 +81,10 @@ func removes(writes []*write) bool {
 }
 
 // shows reports whether the mirror has the writes, that is, whether repeating them would change nothing.
-func shows(m *distro.Mirror, key naming.Key, writes []*write) bool {
+func shows(m *mirror.Mirror, key naming.Key, writes []*write) bool {
 	v, presence := m.Lookup(key)
 	if removes(writes) {
-		return presence != distro.Present
+		return presence != mirror.Present
 	}
 	rules := naming.DefaultRules()
 	env := naming.Env{Now: naming.Instant(time.Now().UnixNano()), Rules: &rules}
@@ -96,7 +97,7 @@ func shows(m *distro.Mirror, key naming.Key, writes []*write) bool {
 		case naming.Register:
 			s.Step(env, naming.Register{Instance: new(*cmd.Instance)}) // it takes ownership
 		case naming.CreateService:
-			if presence != distro.Present {
+			if presence != mirror.Present {
 				return false
 			}
 		default:

@@ -1,4 +1,4 @@
-package distro_test
+package mirror
 
 import (
 	"context"
@@ -51,9 +51,9 @@ func eventually(t *testing.T, what string, ok func() bool) {
 }
 
 // syncerConfig is that of a node that owns all services and has none.
-func syncerConfig(java ...string) distro.SyncerConfig {
-	return distro.SyncerConfig{
-		Client: &distro.Client{}, Listings: &distro.Listings{}, Logger: slog.New(slog.DiscardHandler),
+func syncerConfig(java ...string) SyncerConfig {
+	return SyncerConfig{
+		Client: &distro.Client{}, Listings: &Listings{}, Logger: slog.New(slog.DiscardHandler),
 		Nodes: func(naming.Key) []string { return slices.Clone(java) }, Settled: func(address string) string { return address },
 		Local: func(naming.Key) *naming.View { return nil }, Owns: func(naming.Key) bool { return true },
 		Unpushed: func(naming.Key) bool { return false }, Fetched: func(context.Context, naming.Key) bool { return true },
@@ -61,9 +61,9 @@ func syncerConfig(java ...string) distro.SyncerConfig {
 }
 
 // startSyncer simulates a Nactor node at address: a syncer and the routes that it needs.
-func startSyncer(t *testing.T, address string, java ...string) *distro.Syncer {
+func startSyncer(t *testing.T, address string, java ...string) *Syncer {
 	t.Helper()
-	f := distro.NewSyncer(syncerConfig(java...))
+	f := NewSyncer(syncerConfig(java...))
 	mux := http.NewServeMux()
 	handle := func(pattern string, f func(r *http.Request, body []byte) error) {
 		mux.HandleFunc(pattern, func(w http.ResponseWriter, r *http.Request) {
@@ -106,7 +106,7 @@ func startSyncer(t *testing.T, address string, java ...string) *distro.Syncer {
 
 // hasInstances reports whether the mirror has exactly these instances of a service, written as
 // ip:port, with a trailing ! if unhealthy.
-func hasInstances(m *distro.Mirror, k naming.Key, want ...string) bool {
+func hasInstances(m *Mirror, k naming.Key, want ...string) bool {
 	var got []string
 	if v := m.View(k); v != nil {
 		for _, in := range v.Instances {

@@ -8,6 +8,7 @@ import (
 
 	"nactor/internal/errdefs"
 	"nactor/internal/migrate/distro"
+	"nactor/internal/migrate/mirror"
 	"nactor/internal/naming"
 	"nactor/internal/naming/fsm"
 	"nactor/internal/sys/wake"
@@ -123,7 +124,7 @@ func (o *Observer) settledNode(address string) string {
 
 // pushChanges pushes locally changed lists to all other nodes, Java and Nactor, until ctx is done.
 // A Java node that misses a push catches up through the owner's checksums.
-func (o *Observer) pushChanges(ctx context.Context, m *distro.Mirror) {
+func (o *Observer) pushChanges(ctx context.Context, m *mirror.Mirror) {
 	for {
 		select {
 		case <-o.unpushed.wake:

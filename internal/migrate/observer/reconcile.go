@@ -7,8 +7,8 @@ import (
 	"sync"
 	"time"
 
-	"nactor/internal/migrate/distro"
-	"nactor/internal/migrate/distro/handover"
+	"nactor/internal/migrate/handover"
+	"nactor/internal/migrate/mirror"
 	"nactor/internal/migrate/reconcile"
 	"nactor/internal/naming"
 	"nactor/internal/progress"
@@ -33,12 +33,12 @@ const (
 // syncSession mirrors the Java nodes for one version of the [Lead]. Each change starts a new
 // session, because the old mirror may lack what was sent to the Java nodes during the handover.
 type syncSession struct {
-	*distro.Syncer
+	*mirror.Syncer
 	lead Lead
 }
 
 // activeSyncer returns the syncer for the current lead, or nil unless the Java nodes lead.
-func (o *Observer) activeSyncer() *distro.Syncer {
+func (o *Observer) activeSyncer() *mirror.Syncer {
 	session := o.session.Load()
 	if lead := o.Lead(); session == nil || !lead.Java || session.lead.version != lead.version {
 		return nil
@@ -80,8 +80,8 @@ func (o *Observer) syncLoop(ctx context.Context) {
 	}
 }
 
-func (o *Observer) newSyncer() (syncer *distro.Syncer) {
-	return distro.NewSyncer(distro.SyncerConfig{
+func (o *Observer) newSyncer() (syncer *mirror.Syncer) {
+	return mirror.NewSyncer(mirror.SyncerConfig{
 		Client: o.Client, Listings: &o.listings, Logger: o.Logger,
 		Nodes: o.sources, Settled: o.settledNode, Owns: o.Owns, Unpushed: o.hasUnpushed,
 		Local: func(key naming.Key) *naming.View {
@@ -96,9 +96,9 @@ func (o *Observer) newSyncer() (syncer *distro.Syncer) {
 
 // fetched reconciles a fetched service if this node owns it, has forwarded writes to it, or has seen its
 // deletion, which a new owner would take for a loss. It reports whether the registry shows those writes.
-func (o *Observer) fetched(ctx context.Context, m *distro.Mirror, key naming.Key) bool {
+func (o *Observer) fetched(ctx context.Context, m *mirror.Mirror, key naming.Key) bool {
 	writes := o.writes.of(key)
-	if _, presence := m.Lookup(key); len(writes) == 0 && !o.Owns(key) && presence != distro.Deleted {
+	if _, presence := m.Lookup(key); len(writes) == 0 && !o.Owns(key) && presence != mirror.Deleted {
 		return true
 	}
 	if removes(writes) {
@@ -116,7 +116,7 @@ func (o *Observer) fetched(ctx context.Context, m *distro.Mirror, key naming.Key
 }
 
 // reconcileChanges applies the mirror's changes to this node's services, until ctx is done.
-func (o *Observer) reconcileChanges(ctx context.Context, syncer *distro.Syncer) {
+func (o *Observer) reconcileChanges(ctx context.Context, syncer *mirror.Syncer) {
 	for {
 		select {
 		case <-syncer.Mirror.Changed():
@@ -138,7 +138,7 @@ func (o *Observer) warnUnreconciled(ctx context.Context, err error) {
 
 // compareLoop reconciles this node's services once the mirror is complete. From then on, it has those
 // fetched that differ, because a command has failed or a change was missed. It runs until ctx is done.
-func (o *Observer) compareLoop(ctx context.Context, syncer *distro.Syncer) {
+func (o *Observer) compareLoop(ctx context.Context, syncer *mirror.Syncer) {
 	if syncer.AwaitLoad(ctx) != nil {
 		return
 	}
@@ -152,16 +152,16 @@ func (o *Observer) compareLoop(ctx context.Context, syncer *distro.Syncer) {
 }
 
 // differing returns the services in which the registry differs from the mirror.
-func (o *Observer) differing(m *distro.Mirror) []naming.Key {
+func (o *Observer) differing(m *mirror.Mirror) []naming.Key {
 	return slices.DeleteFunc(o.allKeys(m), func(key naming.Key) bool { return !o.outdated(m, key) })
 }
 
 // outdated reports whether the registry differs from the mirror in a service. That includes an empty one
 // that the Java nodes do not have: a late command of another node can bring it back after its deletion.
-func (o *Observer) outdated(m *distro.Mirror, key naming.Key) bool {
+func (o *Observer) outdated(m *mirror.Mirror, key naming.Key) bool {
 	want, have := o.views(m, key)
 	_, presence := m.Lookup(key)
-	return reconcile.Diff(want, have, 0) != 0 || want == nil && have != nil && presence != distro.Present
+	return reconcile.Diff(want, have, 0) != 0 || want == nil && have != nil && presence != mirror.Present
 }
 
 // Reconcile makes all services that this node owns match the Java nodes, and returns when they do.
@@ -175,7 +175,7 @@ func (o *Observer) Reconcile(ctx context.Context) error {
 }
 
 // allKeys returns the services that are in the mirror or in the registry.
-func (o *Observer) allKeys(m *distro.Mirror) []naming.Key {
+func (o *Observer) allKeys(m *mirror.Mirror) []naming.Key {
 	keys := m.Services()
 	for key := range o.Reader.Services("") {
 		if m.View(key) == nil {
@@ -192,7 +192,7 @@ func (o *Observer) ownedKeys(keys []naming.Key) []naming.Key {
 
 // reconcileKeys reconciles the given services, and reports its [progress]. A service that fails does
 // not stop the others.
-func (o *Observer) reconcileKeys(ctx context.Context, m *distro.Mirror, keys []naming.Key) (firstErr error) {
+func (o *Observer) reconcileKeys(ctx context.Context, m *mirror.Mirror, keys []naming.Key) (firstErr error) {
 	done := 0
 	for batch := range slices.Chunk(keys, reconcileBatch) {
 		if err := o.reconciling.lock(ctx, batch); err != nil {
@@ -211,17 +211,17 @@ func (o *Observer) reconcileKeys(ctx context.Context, m *distro.Mirror, keys []n
 // views returns what a local service should be, and what it is. Persistent instances are kept if the
 // Java nodes lack the service without having deleted it: they can lose it when a node stops, and the
 // local copy may be the last one.
-func (o *Observer) views(m *distro.Mirror, key naming.Key) (want, have *naming.View) {
+func (o *Observer) views(m *mirror.Mirror, key naming.Key) (want, have *naming.View) {
 	have = o.Reader.View(key)
 	java, presence := m.Lookup(key)
 	switch {
-	case presence == distro.Unread:
+	case presence == mirror.Unread:
 		return have, have
-	case java != nil, have == nil, presence == distro.Deleted:
+	case java != nil, have == nil, presence == mirror.Deleted:
 		return java, have
 	}
 	want = handover.PersistentPart(have)
-	if presence == distro.Present {
+	if presence == mirror.Present {
 		want.Instances = nil
 	}
 	if len(want.Instances) == 0 && have.Meta != nil {

@@ -12,7 +12,7 @@ import (
 
 	"nactor/internal/backup"
 	"nactor/internal/migrate/distro"
-	"nactor/internal/migrate/distro/handover"
+	"nactor/internal/migrate/handover"
 	"nactor/internal/migrate/reconcile"
 	"nactor/internal/naming"
 	"nactor/internal/naming/fsm"

@@ -1,4 +1,4 @@
-package distro_test
+package mirror
 
 import (
 	"context"
@@ -11,7 +11,6 @@ import (
 	"testing"
 	"time"
 
-	"nactor/internal/migrate/distro"
 	"nactor/internal/naming"
 	"nactor/test/distrotest"
 	"nactor/test/proctest"
@@ -51,10 +50,10 @@ func silentJava(t *testing.T) string {
 	return java.Address
 }
 
-func runSyncer(t *testing.T, cfg distro.SyncerConfig, reject func(string, int) bool) (*distro.Syncer, *tap) {
+func runSyncer(t *testing.T, cfg SyncerConfig, reject func(string, int) bool) (*Syncer, *tap) {
 	p := &tap{counts: map[string]int{}, reject: reject}
 	cfg.Client.HTTP = &http.Client{Transport: p}
-	f := distro.NewSyncer(cfg)
+	f := NewSyncer(cfg)
 	ctx, cancel := context.WithCancel(t.Context())
 	done := make(chan struct{})
 	go func() { f.Run(ctx); close(done) }()
@@ -62,7 +61,7 @@ func runSyncer(t *testing.T, cfg distro.SyncerConfig, reject func(string, int) b
 	return f, p
 }
 
-func awaitLoad(t *testing.T, f *distro.Syncer) {
+func awaitLoad(t *testing.T, f *Syncer) {
 	t.Helper()
 	eventually(t, "the mirror is complete", func() bool { return f.Mirror.CheckComplete() == nil })
 }

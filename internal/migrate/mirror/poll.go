@@ -1,4 +1,4 @@
-package distro
+package mirror
 
 import (
 	"cmp"

@@ -10,7 +10,8 @@ import (
 	"time"
 
 	"nactor/internal/migrate/distro"
-	"nactor/internal/migrate/distro/handover"
+	"nactor/internal/migrate/handover"
+	"nactor/internal/migrate/mirror"
 	"nactor/internal/naming"
 	"nactor/internal/sys/network"
 )
@@ -183,7 +184,7 @@ func resend(ctx context.Context, node *distro.Node, lists distro.Datums, ring di
 
 // notOwned returns the lists of the services that a node does not own. The others must not be
 // overwritten, because the node's own are newer.
-func notOwned(m *distro.Mirror, ring distro.Ring, address string) distro.Datums {
+func notOwned(m *mirror.Mirror, ring distro.Ring, address string) distro.Datums {
 	lists := m.Datums()
 	maps.DeleteFunc(lists, func(k naming.Key, _ []distro.Instance) bool { return ring.Owner(k) == address })
 	return lists

@@ -11,7 +11,7 @@ import (
 
 	"nactor/internal/errdefs"
 	"nactor/internal/migrate/distro"
-	"nactor/internal/migrate/distro/handover"
+	"nactor/internal/migrate/handover"
 	"nactor/internal/naming"
 	"nactor/internal/naming/switchover"
 	"nactor/internal/progress"

@@ -11,7 +11,7 @@ import (
 	"time"
 
 	"nactor/internal/migrate/distro"
-	"nactor/internal/migrate/distro/handover"
+	"nactor/internal/migrate/handover"
 	"nactor/internal/naming"
 	"nactor/test/distrotest"
 	"nactor/test/proctest"

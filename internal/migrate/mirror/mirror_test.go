@@ -1,21 +1,22 @@
-package distro
+package mirror
 
 import (
 	"testing"
 
+	"nactor/internal/migrate/distro"
 	"nactor/internal/naming"
 )
 
-func lists(name string, ips ...string) Datums {
-	d := Datums{keyOf(name): []Instance{}}
+func lists(name string, ips ...string) distro.Datums {
+	d := distro.Datums{key(name): []distro.Instance{}}
 	for _, ip := range ips {
-		d[keyOf(name)] = append(d[keyOf(name)], Instance{IP: ip, Port: 80, Healthy: true, Ephemeral: true, Cluster: "DEFAULT"})
+		d[key(name)] = append(d[key(name)], distro.Instance{IP: ip, Port: 80, Healthy: true, Ephemeral: true, Cluster: "DEFAULT"})
 	}
 	return d
 }
 
 func persistent(name string, ips ...string) naming.Saved {
-	s := naming.Saved{Key: keyOf(name)}
+	s := naming.Saved{Key: key(name)}
 	for _, ip := range ips {
 		s.Instances = append(s.Instances, &naming.Instance{IP: ip, Port: 80, Healthy: true, Cluster: "DEFAULT"})
 	}
@@ -23,7 +24,7 @@ func persistent(name string, ips ...string) naming.Saved {
 }
 
 func count(m *Mirror, name string) int {
-	v := m.View(keyOf(name))
+	v := m.View(key(name))
 	if v == nil {
 		return 0
 	}
@@ -49,7 +50,7 @@ func TestStaleResponses(t *testing.T) {
 	m.loadEphemeral(early, nil)
 	m.applyPersistent(early, persistent("per"), false)
 	check("stale full load", 2, 1)
-	m.applyFetched(early, []naming.Key{keyOf("eph")}, lists("eph", "1.1.1.3"))
+	m.applyFetched(early, []naming.Key{key("eph")}, lists("eph", "1.1.1.3"))
 	check("stale fetch of one list", 2, 1)
 	m.loadEphemeral(m.mark(), nil)
 	m.applyPersistent(m.mark(), persistent("per"), false)
@@ -67,19 +68,19 @@ func TestEmptyServices(t *testing.T) {
 	m.Put(lists("gone", "1.1.1.1"))
 	m.Put(lists("gone"))
 	for _, name := range []string{"gone", "created"} {
-		m.applyPersistent(m.mark(), naming.Saved{Key: keyOf(name), Meta: &naming.ServiceMeta{Selector: naming.Selector{Type: "none"}}}, true)
+		m.applyPersistent(m.mark(), naming.Saved{Key: key(name), Meta: &naming.ServiceMeta{Selector: naming.Selector{Type: "none"}}}, true)
 	}
-	if m.View(keyOf("gone")) != nil {
+	if m.View(key("gone")) != nil {
 		t.Error("a service whose clients have left is treated as explicitly created")
 	}
-	if m.View(keyOf("created")) == nil {
+	if m.View(key("created")) == nil {
 		t.Error("a created service is missing")
 	}
 }
 
 func TestMirrorIsBounded(t *testing.T) {
 	m := &Mirror{instances: MaxInstances}
-	if err := m.Put(lists("one more", "1.1.1.1")); err == nil || m.View(keyOf("one more")) != nil {
+	if err := m.Put(lists("one more", "1.1.1.1")); err == nil || m.View(key("one more")) != nil {
 		t.Errorf("one more instance: %v", err)
 	}
 }

@@ -1,4 +1,4 @@
-package distro
+package mirror
 
 import (
 	"cmp"
@@ -7,6 +7,7 @@ import (
 	"slices"
 	"time"
 
+	"nactor/internal/migrate/distro"
 	"nactor/internal/naming"
 	"nactor/internal/progress"
 	"nactor/internal/sys/wake"
@@ -74,8 +75,8 @@ func (f *Syncer) loadDatums(ctx context.Context) error {
 	if err != nil {
 		return err
 	}
-	byNode := make(map[string]Datums, len(nodes))
-	all := Datums{}
+	byNode := make(map[string]distro.Datums, len(nodes))
+	all := distro.Datums{}
 	for _, address := range nodes {
 		d, err := f.Client.Node(address).Datums(ctx)
 		if err != nil {
@@ -88,7 +89,7 @@ func (f *Syncer) loadDatums(ctx context.Context) error {
 			}
 		}
 	}
-	ring := RingOf(members)
+	ring := distro.RingOf(members)
 	for k := range all {
 		if list, ok := byNode[ring.Owner(k)][k]; ok {
 			all[k] = list
@@ -141,7 +142,7 @@ func (f *Syncer) loadService(ctx context.Context, k naming.Key) error {
 	if !matches(l.list, f.Mirror.View(k)) { // it has more than ephemeral instances
 		return f.fetchPersistent(ctx, l.node, k)
 	}
-	s, err := f.Client.Node(l.node).shared().Settings(ctx, k)
+	s, err := f.Client.Node(l.node).Settings(ctx, k)
 	if err != nil {
 		return err
 	}
@@ -213,7 +214,7 @@ func (f *Syncer) check(ctx context.Context, k naming.Key) error {
 	if l == nil {
 		return nil
 	}
-	s, err := f.Client.Node(l.node).shared().Settings(ctx, k)
+	s, err := f.Client.Node(l.node).Settings(ctx, k)
 	if err != nil {
 		return err
 	}

@@ -1,4 +1,4 @@
-package distro
+package mirror
 
 import (
 	"cmp"
@@ -8,12 +8,16 @@ import (
 	"slices"
 	"sync"
 
+	"nactor/internal/migrate/distro"
 	"nactor/internal/naming"
 	"nactor/internal/sys/wake"
 )
 
 // MaxInstances is the capacity of a [Mirror].
 const MaxInstances = 1 << 20
+
+// emptyChecksum is the checksum of an empty instance list.
+var emptyChecksum = distro.Checksum(nil)
 
 // Mirror is the local copy of the Java nodes' naming data. It is safe for concurrent use. The zero
 // value is an empty mirror.
@@ -49,10 +53,10 @@ type list struct {
 }
 
 // listsOf converts datums to the mirror's representation.
-func listsOf(d Datums) map[naming.Key]list {
+func listsOf(d distro.Datums) map[naming.Key]list {
 	all := make(map[naming.Key]list, len(d))
 	for k, in := range d {
-		l := list{make([]*naming.Instance, len(in)), Checksum(in)}
+		l := list{make([]*naming.Instance, len(in)), distro.Checksum(in)}
 		for i := range in {
 			l.ephemeral[i] = in[i].ToNaming()
 		}
@@ -64,7 +68,7 @@ func listsOf(d Datums) map[naming.Key]list {
 
 // Put stores lists that a Java node has pushed, or that this node has changed on a Java node's
 // behalf. If they exceed [MaxInstances], it fails after storing some of them.
-func (m *Mirror) Put(d Datums) error {
+func (m *Mirror) Put(d distro.Datums) error {
 	all := listsOf(d)
 	m.mu.Lock()
 	defer m.mu.Unlock()
@@ -83,7 +87,7 @@ func (m *Mirror) mark() uint64 {
 
 // applyFetched applies the response to a request for some lists that started at mark. Requested
 // lists that are missing from d are removed. Lists pushed since mark are newer and are kept.
-func (m *Mirror) applyFetched(mark uint64, requested []naming.Key, d Datums) error {
+func (m *Mirror) applyFetched(mark uint64, requested []naming.Key, d distro.Datums) error {
 	all := listsOf(d)
 	m.mu.Lock()
 	defer m.mu.Unlock()
@@ -96,7 +100,7 @@ func (m *Mirror) applyFetched(mark uint64, requested []naming.Key, d Datums) err
 }
 
 // loadEphemeral replaces all lists with the result of a full load that started at mark.
-func (m *Mirror) loadEphemeral(mark uint64, d Datums) error {
+func (m *Mirror) loadEphemeral(mark uint64, d distro.Datums) error {
 	if err := m.applyFetched(mark, m.keys(), d); err != nil {
 		return err
 	}
@@ -195,10 +199,10 @@ func (m *Mirror) Services() []naming.Key {
 }
 
 // Datums returns all mirrored ephemeral instances.
-func (m *Mirror) Datums() Datums {
-	d := Datums{}
+func (m *Mirror) Datums() distro.Datums {
+	d := distro.Datums{}
 	for _, k := range m.Services() {
-		d.add(m.View(k))
+		d.Add(m.View(k))
 	}
 	return d
 }
@@ -328,7 +332,7 @@ func (m *Mirror) edits(k naming.Key) int {
 // reserve accounts for n more instances, or fails if they would exceed [MaxInstances].
 func (m *Mirror) reserve(k naming.Key, n int) error {
 	if n > 0 && m.instances+n > MaxInstances {
-		return fmt.Errorf("copy service %s: there are more than %d instances", serviceID(k), MaxInstances)
+		return fmt.Errorf("copy service %s: there are more than %d instances", distro.ServiceID(k), MaxInstances)
 	}
 	m.instances += n
 	return nil

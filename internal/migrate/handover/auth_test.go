@@ -8,7 +8,7 @@ import (
 	"nactor/internal/auth/access"
 	"nactor/internal/auth/access/accesstest"
 	"nactor/internal/migrate/distro"
-	"nactor/internal/migrate/distro/handover"
+	"nactor/internal/migrate/handover"
 	"nactor/test/distrotest"
 )
 

@@ -17,7 +17,8 @@ import (
 	"nactor/internal/errdefs"
 	"nactor/internal/logging"
 	"nactor/internal/migrate/distro"
-	"nactor/internal/migrate/distro/handover"
+	"nactor/internal/migrate/handover"
+	"nactor/internal/migrate/mirror"
 	"nactor/internal/migrate/reconcile"
 	"nactor/internal/naming"
 	"nactor/internal/sys/errno"
@@ -83,7 +84,7 @@ type Observer struct {
 	seenVersion    uint64          // last Lead version that decide saw; used only by Run
 	restarted      wake.Signal     // restarted Java nodes should get the lead
 	handoverDue    atomic.Bool     // restarted Java nodes do not lead yet
-	listings       distro.Listings
+	listings       mirror.Listings
 	base           atomic.Pointer[handover.Services] // when the Java nodes in Lead.Last stopped; nil if this node did not see that
 
 	handoverRequests chan *handoverRequest

@@ -7,8 +7,8 @@ import (
 	"time"
 
 	"nactor/internal/errdefs"
-	"nactor/internal/migrate/distro"
-	"nactor/internal/migrate/distro/handover"
+	"nactor/internal/migrate/handover"
+	"nactor/internal/migrate/mirror"
 	"nactor/internal/naming"
 	"nactor/internal/naming/fsm"
 	"nactor/internal/sys/wake"
@@ -40,7 +40,7 @@ func (o *Observer) watchListings(ctx context.Context) {
 				services = len(counts)
 			}
 		}
-		if wake.Sleep(ctx, distro.ListingPause(time.Since(start), len(nodes), services)) != nil {
+		if wake.Sleep(ctx, mirror.ListingPause(time.Since(start), len(nodes), services)) != nil {
 			return
 		}
 	}
@@ -50,7 +50,7 @@ func (o *Observer) watchListings(ctx context.Context) {
 const recreateRetryDelay = time.Second
 
 // recreateAllLost gives the Java nodes the services that were lost with one of them, until ctx is done.
-func (o *Observer) recreateAllLost(ctx context.Context, syncer *distro.Syncer) {
+func (o *Observer) recreateAllLost(ctx context.Context, syncer *mirror.Syncer) {
 	var retry <-chan time.Time
 	for {
 		select {
@@ -74,7 +74,7 @@ func (o *Observer) recreateAllLost(ctx context.Context, syncer *distro.Syncer) {
 // recreateTimeout is long enough for the Java nodes to notice that one of them has stopped.
 const recreateTimeout = 30 * time.Second
 
-func (o *Observer) recreateLost(ctx context.Context, syncer *distro.Syncer, key naming.Key) error {
+func (o *Observer) recreateLost(ctx context.Context, syncer *mirror.Syncer, key naming.Key) error {
 	java, local := o.NodesFor(naming.Key{}), o.Reader.View(key)
 	if len(java) == 0 || local == nil {
 		return nil
@@ -88,7 +88,7 @@ func (o *Observer) recreateLost(ctx context.Context, syncer *distro.Syncer, key 
 	if err := syncer.Fetch(ctx, key); err != nil {
 		return err
 	}
-	if v, presence := syncer.Mirror.Lookup(key); v != nil || presence != distro.Absent {
+	if v, presence := syncer.Mirror.Lookup(key); v != nil || presence != mirror.Absent {
 		return nil
 	}
 	o.Logger.Info("the Java nodes have lost a persistent service; creating it again", "service", key.Grouped())
@@ -126,7 +126,7 @@ func (o *Observer) catchUp(ctx context.Context, thorough bool) error {
 }
 
 // awaitSyncer is like activeSyncer, but waits for it if the Java nodes have just taken the lead.
-func (o *Observer) awaitSyncer(ctx context.Context) (*distro.Syncer, error) {
+func (o *Observer) awaitSyncer(ctx context.Context) (*mirror.Syncer, error) {
 	for {
 		if syncer := o.activeSyncer(); syncer != nil || !o.Lead().Java {
 			return syncer, nil

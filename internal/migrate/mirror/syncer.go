@@ -1,4 +1,4 @@
-package distro
+package mirror
 
 import (
 	"context"
@@ -10,6 +10,7 @@ import (
 	"time"
 
 	"nactor/internal/logging"
+	"nactor/internal/migrate/distro"
 	"nactor/internal/nacosclient"
 	"nactor/internal/naming"
 	"nactor/internal/sys/wake"
@@ -17,7 +18,7 @@ import (
 
 // SyncerConfig holds the dependencies of a [Syncer].
 type SyncerConfig struct {
-	Client   *Client
+	Client   *distro.Client
 	Listings *Listings
 	Logger   *slog.Logger
 
@@ -81,7 +82,7 @@ var errNoJavaNodes = errors.New("no Java node to sync from")
 // HandleDatums handles PUT /v1/ns/distro/datum, which carries changed instance lists. Java responds
 // with "ok".
 func (f *Syncer) HandleDatums(body []byte) error {
-	d, err := ParseDatums(body)
+	d, err := distro.ParseDatums(body)
 	if err != nil {
 		return err
 	}
@@ -95,7 +96,7 @@ func (f *Syncer) HandleChecksums(source string, body []byte) error {
 	if !f.isSource(source) {
 		return ErrUnknownNode
 	}
-	sums, err := ParseChecksums(body)
+	sums, err := distro.ParseChecksums(body)
 	if err != nil {
 		return err
 	}
@@ -113,7 +114,7 @@ func (f *Syncer) HandleChecksums(source string, body []byte) error {
 // the sender owns and that has instances. Unlike a listing, it covers the protect threshold and the
 // health checkers. Java responds with "ok".
 func (f *Syncer) HandleStatus(body []byte) error {
-	source, sums, err := ParseStatus(body)
+	source, sums, err := distro.ParseStatus(body)
 	if err != nil {
 		return err
 	}
@@ -292,7 +293,7 @@ func (f *Syncer) fetchLists(ctx context.Context, keys []naming.Key) error {
 		byOwner[nodes[0]] = append(byOwner[nodes[0]], k)
 	}
 	for owner, keys := range byOwner {
-		for batch := range slices.Chunk(keys, maxBatch) {
+		for batch := range slices.Chunk(keys, distro.MaxBatch) {
 			if err := f.fetchListsFrom(ctx, owner, batch); err != nil {
 				return err
 			}
@@ -337,7 +338,7 @@ func (f *Syncer) fetchPersistent(ctx context.Context, node string, k naming.Key)
 	listed := f.Listings.has(first, k)
 	others := slices.DeleteFunc(f.Nodes(k), func(other string) bool { return other == first || !f.Listings.has(other, k) })
 	for _, address := range append([]string{first}, others...) {
-		s, err := f.Client.Node(address).shared().Service(ctx, k)
+		s, err := f.Client.Node(address).Service(ctx, k)
 		if err != nil {
 			return err
 		}
