@@ -10,7 +10,7 @@ import (
 	"testing"
 )
 
-var doctorCheck = regexp.MustCompile(`\b(?:finding\(|add\(m, |reportMismatch\(all, )"([^"]+)"`)
+var doctorCheck = regexp.MustCompile(`\b(?:newFinding\(|add\(m, |reportMismatch\(all, )"([^"]+)"`)
 
 func TestChecklistNamesEveryCheckOfDoctor(t *testing.T) {
 	checklist, checks := pages(t)["docs/production.md"], map[string]bool{}

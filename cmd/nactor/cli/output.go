@@ -16,7 +16,7 @@ import (
 
 	"golang.org/x/term"
 
-	"nactor/internal/migrate/handover"
+	"nactor/internal/finding"
 	"nactor/internal/sys/textfile"
 )
 
@@ -100,7 +100,7 @@ func Sanitize(s string) string {
 }
 
 // PrintFindings prints the results of checks, each with its advice.
-func PrintFindings(w io.Writer, findings []handover.Finding) error {
+func PrintFindings(w io.Writer, findings []finding.Finding) error {
 	tw := tabwriter.NewWriter(w, 0, 0, 2, ' ', 0)
 	for _, f := range findings {
 		fmt.Fprintf(tw, "%s\t%s\t%s\n", f.Level, f.Check, Sanitize(f.Found))

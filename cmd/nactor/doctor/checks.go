@@ -8,23 +8,23 @@ import (
 	"strings"
 	"time"
 
-	"nactor/internal/migrate/handover"
+	"nactor/internal/finding"
 	"nactor/internal/nacosclient"
 	"nactor/internal/naming/switchover"
 	"nactor/internal/nodestate"
 )
 
 // Finding is the result of one check. The upgrade preflight uses the same type.
-type Finding = handover.Finding
+type Finding = finding.Finding
 
 // The levels of a finding. Wrong means that something is broken, or soon will be.
 const (
-	OK    = handover.OK
-	Note  = handover.Warning
-	Wrong = handover.Level("wrong")
+	OK    = finding.OK
+	Note  = finding.Warning
+	Wrong = finding.Level("wrong")
 )
 
-func finding(check string, level handover.Level, found, advice string) Finding {
+func newFinding(check string, level finding.Level, found, advice string) Finding {
 	return Finding{Check: check, Level: level, Found: found, Advice: advice}
 }
 
@@ -58,13 +58,13 @@ func checkMembers(all []member) (out []Finding) {
 		}
 		switch {
 		case m.unreachable != nil && m.state != "" && m.state != nodestate.Up:
-			out = append(out, finding("members", Wrong, m.address+" is "+string(m.state),
+			out = append(out, newFinding("members", Wrong, m.address+" is "+string(m.state),
 				"start it. If it is permanently lost and the others have a quorum, run nactor members remove "+m.address+
 					", and delete it from the member lists. Unless a new node replaces it, restart the others one by one"))
 		case nacosclient.IsTLS(m.unreachable):
-			out = append(out, finding("certificate", Wrong, m.unreachable.Error(), "see docs/authentication.md#tls"))
+			out = append(out, newFinding("certificate", Wrong, m.unreachable.Error(), "see docs/authentication.md#tls"))
 		case m.unreachable != nil:
-			out = append(out, finding("members", Wrong,
+			out = append(out, newFinding("members", Wrong,
 				fmt.Sprintf("%s is up for the other nodes but unreachable from this machine: %v", m.address, m.unreachable),
 				"make sure that clients can reach this address"))
 		case m.notReady != "" && (m.state != nodestate.Isolation || m.problem == ""): // an old release knows less about why it is excluded
@@ -75,20 +75,20 @@ func checkMembers(all []member) (out []Finding) {
 	}
 	switch {
 	case count == 0 && all[0].denied:
-		out = append(out, finding("members", Note,
+		out = append(out, newFinding("members", Note,
 			"only administrators can list the members, so only "+all[0].address+" was checked",
 			"log in with nactor login and run this again"))
 	case len(out) > 0:
 	case count == 0:
-		out = append(out, finding("members", Wrong, all[0].address+" responds but does not list its members",
+		out = append(out, newFinding("members", Wrong, all[0].address+" responds but does not list its members",
 			"check that it is a Nacos server, or specify another one with --server host:port"))
 	case count == 1:
-		out = append(out, finding("members", OK, "the single node is ready", ""))
+		out = append(out, newFinding("members", OK, "the single node is ready", ""))
 	default:
-		out = append(out, finding("members", OK, fmt.Sprintf("%d nodes are up and ready", count), ""))
+		out = append(out, newFinding("members", OK, fmt.Sprintf("%d nodes are up and ready", count), ""))
 	}
 	if count == 2 {
-		out = append(out, finding("members", Note, "there are two nodes: if one is down, the other rejects persistent writes",
+		out = append(out, newFinding("members", Note, "there are two nodes: if one is down, the other rejects persistent writes",
 			"add a third node"))
 	}
 	return out
@@ -99,7 +99,7 @@ func reported(problem, advice string) Finding {
 	if found, ok := strings.CutSuffix(problem, ". "+nodestate.QuorumAdvice); ok {
 		problem, advice = found, nodestate.QuorumAdvice
 	}
-	return finding("members", Wrong, problem, advice)
+	return newFinding("members", Wrong, problem, advice)
 }
 
 // checkViews reports nodes that some members see as up and others do not.
@@ -116,7 +116,7 @@ func checkViews(all []member) (out []Finding) {
 			}
 		}
 		if up != "" && down != "" {
-			out = append(out, finding("members", Wrong,
+			out = append(out, newFinding("members", Wrong,
 				fmt.Sprintf("%s sees %s as up, but %s does not", up, subject.address, down),
 				"check the network between the last two; all ports between nodes must be open"))
 		}
@@ -129,7 +129,7 @@ func checkViews(all []member) (out []Finding) {
 func checkLinks(all []member) (out []Finding) {
 	for _, m := range all {
 		if len(m.brokenLinks) > 0 {
-			out = append(out, finding("links", Wrong, m.address+" cannot reach "+strings.Join(m.brokenLinks, ", "),
+			out = append(out, newFinding("links", Wrong, m.address+" cannot reach "+strings.Join(m.brokenLinks, ", "),
 				"open these ports between the nodes, in both directions"))
 		}
 	}
@@ -139,12 +139,12 @@ func checkLinks(all []member) (out []Finding) {
 func checkPorts(all []member) (out []Finding) {
 	for _, m := range all {
 		if m.unreachable == nil && m.grpcErr != nil && !(m.version != "" && switchover.Is1X(m.version)) {
-			out = append(out, finding("ports", Wrong, fmt.Sprintf("2.x clients cannot reach %s: %v", grpcAddress(m.address), m.grpcErr),
+			out = append(out, newFinding("ports", Wrong, fmt.Sprintf("2.x clients cannot reach %s: %v", grpcAddress(m.address), m.grpcErr),
 				"open this gRPC port (always the HTTP port + 1000) in firewalls, containers and load balancers"))
 		}
 	}
 	if len(out) == 0 {
-		out = append(out, finding("ports", OK, "1.x and 2.x clients can reach all responding nodes", ""))
+		out = append(out, newFinding("ports", OK, "1.x and 2.x clients can reach all responding nodes", ""))
 	}
 	return out
 }
@@ -160,12 +160,12 @@ func checkClocks(all []member) []Finding {
 	level := Note
 	switch {
 	case skew < clockSkewNote:
-		return []Finding{finding("clocks", OK, "the clocks of all nodes are in sync", "")}
+		return []Finding{newFinding("clocks", OK, "the clocks of all nodes are in sync", "")}
 	case skew >= clockSkewWrong:
 		level = Wrong
 	}
 	return []Finding{
-		finding("clocks", level, fmt.Sprintf("the clock of %s is %s ahead of %s", fast.address, skew.Round(time.Second), slow.address),
+		newFinding("clocks", level, fmt.Sprintf("the clock of %s is %s ahead of %s", fast.address, skew.Round(time.Second), slow.address),
 			"sync all machines with the same NTP servers (chrony, systemd-timesyncd)"),
 	}
 }
@@ -219,7 +219,7 @@ func labeled(label, value string) string {
 
 // reportMismatch returns a finding if value differs between the reachable nodes. It is "" for a node
 // that has not said, such as one that is starting.
-func reportMismatch(all []member, check string, level handover.Level, advice string, value func(member) string) []Finding {
+func reportMismatch(all []member, check string, level finding.Level, advice string, value func(member) string) []Finding {
 	by := map[string][]string{}
 	for _, m := range all {
 		if m.listed && m.unreachable == nil && value(m) != "" {
@@ -233,14 +233,14 @@ func reportMismatch(all []member, check string, level handover.Level, advice str
 	for _, what := range slices.Sorted(maps.Keys(by)) {
 		parts = append(parts, what+" on "+strings.Join(by[what], ", "))
 	}
-	return []Finding{finding(check, level, strings.Join(parts, "; "), advice)}
+	return []Finding{newFinding(check, level, strings.Join(parts, "; "), advice)}
 }
 
 // checkLimits reports nodes that are short of file descriptors or memory, or have lost their
 // database.
 func checkLimits(all []member) (out []Finding) {
-	add := func(m member, check string, level handover.Level, found, advice string) {
-		out = append(out, finding(check, level, m.address+" "+found, advice))
+	add := func(m member, check string, level finding.Level, found, advice string) {
+		out = append(out, newFinding(check, level, m.address+" "+found, advice))
 	}
 	for _, m := range all {
 		if m.metrics == nil && m.hasState && m.DefaultPassword != "" {
@@ -302,7 +302,7 @@ func checkBalance(all []member) []Finding {
 	if most-fewest < minImbalance || max(most-avg, avg-fewest) <= avg/2 {
 		return nil
 	}
-	return []Finding{finding("connections", Note, "2.x clients are spread unevenly: "+strings.Join(found, ", "),
+	return []Finding{newFinding("connections", Note, "2.x clients are spread unevenly: "+strings.Join(found, ", "),
 		"rebalance them in the console, or on a node's machine: curl localhost:8848/nacos/v2/core/loader/smartReloadCluster")}
 }
 
@@ -311,24 +311,24 @@ func checkAuth(all []member) (out []Finding) {
 	i := max(0, slices.IndexFunc(all, func(m member) bool { return m.AuthEnabled != "" }))
 	first := all[i]
 	if first.AuthEnabled == "false" {
-		out = append(out, finding("sign-in", Note,
+		out = append(out, newFinding("sign-in", Note,
 			"authentication is off: anyone who can reach the server can read and change configs and services",
 			"set nacos.core.auth.enabled=true unless the network is trusted"))
 	}
 	if first.NeedsAdmin == "true" {
-		out = append(out, finding("sign-in", Wrong, "there is no administrator",
+		out = append(out, newFinding("sign-in", Wrong, "there is no administrator",
 			"run nactor user create nacos --admin on one of the nodes"))
 	}
 	if slices.ContainsFunc(all, func(m member) bool { return m.DefaultPassword == "true" }) {
-		out = append(out, finding("sign-in", Wrong, "the user nacos has the Nacos default password",
+		out = append(out, newFinding("sign-in", Wrong, "the user nacos has the Nacos default password",
 			"change it: nactor user password nacos"))
 	}
 	if slices.ContainsFunc(all, func(m member) bool { return m.AuthEnabled == "true" && m.DefaultKey == "true" }) {
-		out = append(out, finding("sign-in", Wrong, "anyone can forge tokens: the Nacos default token key is accepted",
+		out = append(out, newFinding("sign-in", Wrong, "anyone can forge tokens: the Nacos default token key is accepted",
 			"close double write when the upgrade is done, or replace nacos.core.auth.default.token.secret.key"))
 	}
 	if len(out) == 0 && first.AuthEnabled == "true" {
-		out = append(out, finding("sign-in", OK, "authentication is on and no default credentials are in use", ""))
+		out = append(out, newFinding("sign-in", OK, "authentication is on and no default credentials are in use", ""))
 	}
 	return out
 }

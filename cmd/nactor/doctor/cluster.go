@@ -70,9 +70,9 @@ func Cluster(ctx context.Context, server string, o nacosclient.Options) []Findin
 	o.Timeout = requestTimeout
 	first := probe(ctx, server, o)
 	if nacosclient.IsTLS(first.unreachable) {
-		return []Finding{finding("certificate", Wrong, first.unreachable.Error(), "see docs/authentication.md#tls")}
+		return []Finding{newFinding("certificate", Wrong, first.unreachable.Error(), "see docs/authentication.md#tls")}
 	} else if first.unreachable != nil {
-		return []Finding{finding("server", Wrong, first.unreachable.Error(), "start it, or specify another server with --server host:port")}
+		return []Finding{newFinding("server", Wrong, first.unreachable.Error(), "start it, or specify another server with --server host:port")}
 	}
 	if first.DefaultPassword == "" && first.hasState { // Nacos, or an earlier release
 		first.tryDefaultCredentials(ctx, server)

@@ -16,22 +16,22 @@ import (
 func Home(cfg *settings.Config, err error) (out []Finding) {
 	if err != nil {
 		for line := range strings.Lines(err.Error()) {
-			out = append(out, finding("settings", Wrong, strings.TrimSpace(line), "fix this setting; the server cannot start with it"))
+			out = append(out, newFinding("settings", Wrong, strings.TrimSpace(line), "fix this setting; the server cannot start with it"))
 		}
 		return out
 	}
 	for _, w := range cfg.Warnings {
-		out = append(out, finding("settings", Note, w, ""))
+		out = append(out, newFinding("settings", Note, w, ""))
 	}
 	if names := cfg.Raw.Ignored(); len(names) > 0 {
-		out = append(out, finding("settings", Note, "these are ignored by this server: "+strings.Join(names, ", "), ""))
+		out = append(out, newFinding("settings", Note, "these are ignored by this server: "+strings.Join(names, ", "), ""))
 	}
 	if id := cfg.Access.Identity; cfg.Access.Required && id.Header == "serverIdentity" && id.Value == "security" {
-		out = append(out, finding("settings", Note, "nacos.core.auth.server.identity.value has the Nacos default value",
+		out = append(out, newFinding("settings", Note, "nacos.core.auth.server.identity.value has the Nacos default value",
 			"only Java nodes need it; remove it once they are gone"))
 	}
 	if len(out) == 0 {
-		out = append(out, finding("settings", OK, "all settings are valid", ""))
+		out = append(out, newFinding("settings", OK, "all settings are valid", ""))
 	}
 	return append(out, checkDisk(cfg)...)
 }
@@ -49,32 +49,32 @@ func checkDisk(cfg *settings.Config) []Finding {
 	found := fmt.Sprintf("%d MB free for %s", free>>20, dir)
 	switch {
 	case err != nil:
-		return []Finding{finding("disk", Wrong, err.Error(), "")}
+		return []Finding{newFinding("disk", Wrong, err.Error(), "")}
 	case free < cfg.StoreMinFree:
-		return []Finding{finding("disk", Wrong, found+": persistent writes are rejected", "free up disk space")}
+		return []Finding{newFinding("disk", Wrong, found+": persistent writes are rejected", "free up disk space")}
 	case free < logs:
 		return []Finding{
-			finding("disk", Note, found+fmt.Sprintf(", but logs can grow to %d MB", logs>>20),
+			newFinding("disk", Note, found+fmt.Sprintf(", but logs can grow to %d MB", logs>>20),
 				"free up disk space, or lower nactor.log.max-files"),
 		}
 	}
-	return []Finding{finding("disk", OK, found, "")}
+	return []Finding{newFinding("disk", OK, found, "")}
 }
 
 // Connectivity checks that a node with these settings can connect to its database and to the other
 // nodes, given by their HTTP addresses.
 func Connectivity(ctx context.Context, cfg *settings.Config, others []string) (out []Finding) {
 	if err := node.Check(ctx, cfg, nil); err != nil {
-		return []Finding{finding("settings", Wrong, err.Error(), "")}
+		return []Finding{newFinding("settings", Wrong, err.Error(), "")}
 	}
 	for _, other := range others {
 		if err := node.Check(ctx, cfg, []string{other}); err != nil {
-			out = append(out, finding("ports", Wrong, fmt.Sprintf("this node cannot connect to %s: %v", other, err),
+			out = append(out, newFinding("ports", Wrong, fmt.Sprintf("this node cannot connect to %s: %v", other, err),
 				"open all ports between the nodes, and use the same nactor.cluster.key on all of them"))
 		}
 	}
 	if len(others) > 0 && len(out) == 0 {
-		out = append(out, finding("ports", OK, "this node can reach the other nodes on all cluster ports", ""))
+		out = append(out, newFinding("ports", OK, "this node can reach the other nodes on all cluster ports", ""))
 	}
 	return out
 }

@@ -89,11 +89,11 @@ func checkMemory(all []member) (out []Finding) {
 		}
 		switch {
 		case held >= limit && !hasRoom:
-			out = append(out, finding("memory", Wrong, found, moreRoom("memory")))
+			out = append(out, newFinding("memory", Wrong, found, moreRoom("memory")))
 		case held > memoryWarning*limit, clients < 1:
-			out = append(out, finding("memory", Note, found+room, moreRoom(decides)))
+			out = append(out, newFinding("memory", Note, found+room, moreRoom(decides)))
 		default:
-			out = append(out, finding("memory", OK, found+room, ""))
+			out = append(out, newFinding("memory", OK, found+room, ""))
 		}
 	}
 	return out
@@ -116,7 +116,7 @@ func checkFailover(all []member) (out []Finding) {
 		}
 		if clients := d.grpc + d.http; len(up) > 1 && share < worst {
 			worst = share
-			out = []Finding{finding("failover", Note, fmt.Sprintf(
+			out = []Finding{newFinding("failover", Note, fmt.Sprintf(
 				"if %s fails, the other nodes have room for only about %.0f of its %.0f connections, limited by %s",
 				failed.address, math.Floor(share*clients), clients, limit), moreRoom(limit))}
 		}
@@ -144,7 +144,7 @@ func checkOverloads(all []member) (out []Finding) {
 			case m.DefaultPassword == "unknown": // it does not take this caller for an administrator
 				advice = "to see the heaviest clients, run this on that node, or as an administrator after nactor login"
 			}
-			out = append(out, finding("overload", level, found, advice))
+			out = append(out, newFinding("overload", level, found, advice))
 		}
 	}
 	return out

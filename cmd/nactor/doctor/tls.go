@@ -49,11 +49,11 @@ func checkCertificates(all []member) (out []Finding) {
 		at := m.expiry().UTC().Format("2006-01-02 15:04 MST")
 		switch left := time.Until(m.expiry()); {
 		case left <= 0:
-			out = append(out, finding("certificate", Wrong, fmt.Sprintf("the certificate of %s expired on %s", m.address, at), renew))
+			out = append(out, newFinding("certificate", Wrong, fmt.Sprintf("the certificate of %s expired on %s", m.address, at), renew))
 		case left < tlsport.ExpiryWarning:
-			out = append(out, finding("certificate", Note, fmt.Sprintf("the certificate of %s expires on %s", m.address, at), renew))
+			out = append(out, newFinding("certificate", Note, fmt.Sprintf("the certificate of %s expires on %s", m.address, at), renew))
 		case len(out) == 0:
-			return []Finding{finding("certificate", OK, "no certificate expires before "+at, "")}
+			return []Finding{newFinding("certificate", OK, "no certificate expires before "+at, "")}
 		}
 	}
 	return out

@@ -39,7 +39,7 @@ func checkUnreported(ctx context.Context, m member, server string, o nacosclient
 		return nil
 	}
 	if m.DefaultPassword == "unknown" {
-		return []Finding{finding("not checked", Note, "only administrators see the settings and features that work only in Nacos",
+		return []Finding{newFinding("not checked", Note, "only administrators see the settings and features that work only in Nacos",
 			"log in with nactor login, or run this on a node")}
 	}
 	c := nacosclient.New(server, o)

@@ -8,15 +8,15 @@ import (
 	"slices"
 	"strings"
 
-	"nactor/internal/migrate/handover"
+	"nactor/internal/finding"
 	"nactor/internal/settings"
 )
 
 // Finding is something that will stop working, with what to do about it.
-type Finding = handover.Finding
+type Finding = finding.Finding
 
 func note(check, found, advice string) Finding {
-	return Finding{Check: check, Level: handover.Warning, Found: found, Advice: advice}
+	return Finding{Check: check, Level: finding.Warning, Found: found, Advice: advice}
 }
 
 // DatabaseCheck is the check of findings about the rows of a database.

@@ -7,6 +7,7 @@ import (
 	"nactor/internal/auth"
 	"nactor/internal/auth/access"
 	"nactor/internal/auth/access/accesstest"
+	"nactor/internal/finding"
 	"nactor/internal/migrate/distro"
 	"nactor/internal/migrate/handover"
 	"nactor/test/distrotest"
@@ -22,28 +23,28 @@ func TestPreflightWithAuth(t *testing.T) {
 			}
 		})
 		java := distrotest.Cluster(t, 1, distrotest.Options{Auth: &distrotest.Auth{Control: control, IdentityKey: "k", IdentityValue: "v"}})[0]
-		levels := func(c *distro.Client) map[string]handover.Level {
+		levels := func(c *distro.Client) map[string]finding.Level {
 			members, err := handover.Survey(context.Background(), c, java.Address)
 			if err != nil {
 				t.Fatal(err)
 			}
-			out := map[string]handover.Level{}
+			out := map[string]finding.Level{}
 			for _, f := range handover.Preflight(context.Background(), c, members) {
 				out[f.Check] = f.Level
 			}
 			return out
 		}
-		want := handover.OK
+		want := finding.OK
 		if defaultKey {
-			want = handover.Warning
+			want = finding.Warning
 		}
-		if l := levels(&distro.Client{}); l["services"] != handover.Blocker || l["sign-in"] != want {
+		if l := levels(&distro.Client{}); l["services"] != finding.Blocker || l["sign-in"] != want {
 			t.Errorf("default key %t, anonymous: %v", defaultKey, l)
 		}
-		if l := levels(&distro.Client{IdentityKey: "k", IdentityValue: "v"}); l["services"] != handover.OK {
+		if l := levels(&distro.Client{IdentityKey: "k", IdentityValue: "v"}); l["services"] != finding.OK {
 			t.Errorf("default key %t, with the identity: %v", defaultKey, l)
 		}
-		if l := levels(&distro.Client{Token: token(accesstest.Admin)}); !defaultKey && l["services"] != handover.OK {
+		if l := levels(&distro.Client{Token: token(accesstest.Admin)}); !defaultKey && l["services"] != finding.OK {
 			t.Errorf("with a token: %v", l)
 		}
 	}

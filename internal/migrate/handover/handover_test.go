@@ -13,6 +13,7 @@ import (
 	"time"
 
 	"nactor/internal/auth/access"
+	"nactor/internal/finding"
 	"nactor/internal/migrate/distro"
 	"nactor/internal/migrate/handover"
 	"nactor/internal/nacosclient"
@@ -359,13 +360,13 @@ func TestPreflight(t *testing.T) {
 	t.Parallel()
 	nodes, c := cluster(t)
 	register(t, nodes[0].Address, "saved", "&ephemeral=false")
-	levels := func() map[string]handover.Level {
+	levels := func() map[string]finding.Level {
 		t.Helper()
 		members, err := handover.Survey(context.Background(), c.Client, nodes[0].Address)
 		if err != nil {
 			t.Fatal(err)
 		}
-		out := map[string]handover.Level{}
+		out := map[string]finding.Level{}
 		for _, f := range handover.Preflight(context.Background(), c.Client, members) {
 			t.Logf("%+v", f)
 			out[f.Check] = f.Level
@@ -373,12 +374,12 @@ func TestPreflight(t *testing.T) {
 		return out
 	}
 	for check, level := range levels() {
-		if level == handover.Blocker {
+		if level == finding.Blocker {
 			t.Errorf("check %s blocks the replacement of a healthy cluster", check)
 		}
 	}
 	nodes[2].Stop()
-	if levels()["members"] != handover.Blocker {
+	if levels()["members"] != finding.Blocker {
 		t.Error("an unreachable node is not a blocker")
 	}
 }
@@ -409,7 +410,7 @@ func TestPreflightNamesTwins(t *testing.T) {
 		var found []string
 		var advice string
 		for _, f := range handover.Preflight(t.Context(), c.Client, members) {
-			if f.Check == "switch to 2.0" && f.Level == handover.Warning {
+			if f.Check == "switch to 2.0" && f.Level == finding.Warning {
 				found, advice = append(found, f.Found), f.Advice
 			}
 		}
@@ -431,14 +432,14 @@ func TestPreflightOfLaterNacos(t *testing.T) {
 		if err != nil {
 			t.Fatal(err)
 		}
-		found := map[string]handover.Finding{}
+		found := map[string]finding.Finding{}
 		for _, f := range handover.Preflight(t.Context(), c, members) {
 			found[f.Check] = f
 		}
-		if f := found["version"]; f.Level != handover.Blocker || !strings.Contains(f.Found, version) || !strings.Contains(f.Advice, "nactor bridge start") {
+		if f := found["version"]; f.Level != finding.Blocker || !strings.Contains(f.Found, version) || !strings.Contains(f.Advice, "nactor bridge start") {
 			t.Errorf("%s: the version finding is %+v", version, f)
 		}
-		if f := found["contents"]; f.Level != handover.OK || f.Found != contents {
+		if f := found["contents"]; f.Level != finding.OK || f.Found != contents {
 			t.Errorf("%s: the contents are %+v, want %s", version, f, contents)
 		}
 	}

@@ -12,6 +12,7 @@ import (
 	"time"
 
 	"nactor/internal/auth"
+	"nactor/internal/finding"
 	"nactor/internal/migrate/distro"
 	"nactor/internal/migrate/reconcile"
 	"nactor/internal/nacosclient"
@@ -19,31 +20,13 @@ import (
 	"nactor/internal/nodestate"
 )
 
-// Level is the severity of a [Finding].
-type Level string
-
-// Severity levels.
-const (
-	OK      Level = "ok"
-	Warning Level = "note" // something will be lost or needs attention later
-	Blocker Level = "stop" // must be fixed before any node is replaced
-)
-
-// Finding is the result of one check.
-type Finding struct {
-	Check  string `json:"check"`
-	Level  Level  `json:"level"`
-	Found  string `json:"found"`
-	Advice string `json:"toDo,omitempty"`
-}
-
 // Preflight checks whether the Java nodes of a cluster can be replaced one by one, and what would
 // not be migrated. It changes nothing.
-func Preflight(ctx context.Context, c *distro.Client, members []Member) []Finding {
+func Preflight(ctx context.Context, c *distro.Client, members []Member) []finding.Finding {
 	p := &preflight{ctx: ctx, client: c, members: members, java: JavaNodes(members)}
 	p.checkMembers()
 	if len(p.java) == 0 {
-		p.add("Java nodes", Blocker, "none responds", "there is nothing to replace")
+		p.add("Java nodes", finding.Blocker, "none responds", "there is nothing to replace")
 		return p.findings
 	}
 	p.catalog = c.Catalog(p.java[0])
@@ -69,11 +52,11 @@ type preflight struct {
 	// standalone is set if the Java node is not part of a cluster.
 	standalone bool
 	embedded   bool // configs and users are in embedded storage
-	findings   []Finding
+	findings   []finding.Finding
 }
 
-func (p *preflight) add(check string, level Level, found, advice string) {
-	p.findings = append(p.findings, Finding{check, level, found, advice})
+func (p *preflight) add(check string, level finding.Level, found, advice string) {
+	p.findings = append(p.findings, finding.Finding{check, level, found, advice})
 }
 
 func (p *preflight) checkMembers() {
@@ -84,19 +67,19 @@ func (p *preflight) checkMembers() {
 		}
 		if m.standalone {
 			p.standalone = true
-			p.add("members", Blocker, m.Address+" runs standalone",
+			p.add("members", finding.Blocker, m.Address+" runs standalone",
 				"no other node could serve during the replacement: "+
 					"start Nactor next to it, start a bridge, and move the applications one by one; see docs/migration.md")
 			return
 		}
 	}
 	if len(unreachable) > 0 {
-		p.add("members", Blocker, strings.Join(unreachable, ", ")+" does not respond or is not ready",
+		p.add("members", finding.Blocker, strings.Join(unreachable, ", ")+" does not respond or is not ready",
 			"start it, wait for it, or remove it from conf/cluster.conf on all nodes: "+
 				"if another node stops now, the cluster loses its quorum")
 		return
 	}
-	p.add("members", OK, fmt.Sprintf("%d respond, %d of them Java nodes", len(p.members), len(p.java)), "")
+	p.add("members", finding.OK, fmt.Sprintf("%d respond, %d of them Java nodes", len(p.members), len(p.java)), "")
 }
 
 // checkContents reports what an import would migrate. It is used when the nodes cannot be replaced
@@ -104,10 +87,10 @@ func (p *preflight) checkMembers() {
 func (p *preflight) checkContents() {
 	t, err := p.catalog.Totals(p.ctx)
 	if err != nil {
-		p.add("contents", Blocker, err.Error(), p.authAdvice(err))
+		p.add("contents", finding.Blocker, err.Error(), p.authAdvice(err))
 		return
 	}
-	p.add("contents", OK, fmt.Sprintf("%d services with %d instances, and %d configurations", t.Services, t.Instances, t.Configurations),
+	p.add("contents", finding.OK, fmt.Sprintf("%d services with %d instances, and %d configurations", t.Services, t.Instances, t.Configurations),
 		"nactor import --from http://"+p.java[0]+" --dry-run shows what will not be migrated; ephemeral instances move with their clients")
 }
 
@@ -133,16 +116,16 @@ func (p *preflight) checkVersions() bool {
 		case v.Major == 1 && v.Minor == 4:
 		case v.Major == 2 && v.Minor == 0 && !p.upgraded(m.Address):
 		case v.Major == 1:
-			p.add("version", Blocker, m.Address+" is Nacos "+m.Version, "upgrade the Java nodes to 1.4.2 first")
+			p.add("version", finding.Blocker, m.Address+" is Nacos "+m.Version, "upgrade the Java nodes to 1.4.2 first")
 			return false
 		default:
-			p.add("version", Blocker, m.Address+" is Nacos "+m.Version+", which already runs the 2.0 logic",
+			p.add("version", finding.Blocker, m.Address+" is Nacos "+m.Version+", which already runs the 2.0 logic",
 				"such nodes cannot be replaced one by one: start a Nactor cluster next to them, connect the two with nactor bridge start, "+
 					"and move the applications one by one; see docs/migration.md")
 			return false
 		}
 	}
-	p.add("version", OK, "Nacos "+strings.Join(slices.Sorted(maps.Keys(versions)), " and "), "")
+	p.add("version", finding.OK, "Nacos "+strings.Join(slices.Sorted(maps.Keys(versions)), " and "), "")
 	return true
 }
 
@@ -177,26 +160,26 @@ func (p *preflight) checkViews() {
 		for _, seen := range m.view {
 			list = append(list, seen.Address)
 			if slices.Contains(p.java, seen.Address) && seen.State != nodestate.Up {
-				p.add("list of members", Blocker, fmt.Sprintf("%s sees %s as %s", m.Address, seen.Address, seen.State),
+				p.add("list of members", finding.Blocker, fmt.Sprintf("%s sees %s as %s", m.Address, seen.Address, seen.State),
 					"wait a few seconds; if this persists, check the network between them")
 				return
 			}
 		}
 		slices.Sort(list)
 		if !slices.Equal(list, want) {
-			p.add("list of members", Blocker, fmt.Sprintf("%s lists %s", m.Address, strings.Join(list, ", ")),
+			p.add("list of members", finding.Blocker, fmt.Sprintf("%s lists %s", m.Address, strings.Join(list, ", ")),
 				"make conf/cluster.conf the same on all nodes")
 			return
 		}
 	}
-	p.add("list of members", OK, "the same on all Java nodes", "")
+	p.add("list of members", finding.OK, "the same on all Java nodes", "")
 }
 
 func (p *preflight) checkRaft() {
 	groups, err := raftGroups(p.ctx, p.java)
-	level, advice := Blocker, "start the Java nodes that have stopped; without a quorum these groups acknowledge writes but store nothing"
+	level, advice := finding.Blocker, "start the Java nodes that have stopped; without a quorum these groups acknowledge writes but store nothing"
 	if len(p.java) == 1 {
-		level, advice = Warning, "the last Java node has no quorum, so it loses writes: replace it soon"
+		level, advice = finding.Warning, "the last Java node has no quorum, so it loses writes: replace it soon"
 	}
 	if err != nil {
 		if !errors.Is(err, ErrNoLeader) {
@@ -214,12 +197,12 @@ func (p *preflight) checkRaft() {
 			return
 		}
 		if len(peers) < len(p.java) {
-			p.add("raft", Warning, fmt.Sprintf("group %s has %d members, for %d Java nodes", name, len(peers), len(p.java)),
+			p.add("raft", finding.Warning, fmt.Sprintf("group %s has %d members, for %d Java nodes", name, len(peers), len(p.java)),
 				"this happens after an interrupted replacement: resume it, or restart the missing Java node")
 			return
 		}
 	}
-	p.add("raft", OK, fmt.Sprintf("%d groups with leaders", len(groups)), "")
+	p.add("raft", finding.OK, fmt.Sprintf("%d groups with leaders", len(groups)), "")
 }
 
 func portOf(address string) string { return address[strings.LastIndexByte(address, ':')+1:] }
@@ -227,22 +210,22 @@ func portOf(address string) string { return address[strings.LastIndexByte(addres
 func (p *preflight) checkSwitches() {
 	var s struct{ DistroEnabled, DefaultInstanceEphemeral bool }
 	if err := getJSON(p.ctx, p.catalog, "/v1/ns/operator/switches", &s); err != nil {
-		p.add("switches", Blocker, err.Error(), "")
+		p.add("switches", finding.Blocker, err.Error(), "")
 		return
 	}
 	if !s.DistroEnabled {
-		p.add("switches", Blocker, "distroEnabled is off: every node expires all instances", "set it to true")
+		p.add("switches", finding.Blocker, "distroEnabled is off: every node expires all instances", "set it to true")
 		return
 	}
 	for _, address := range p.java {
 		if s, err := p.client.Node(address).Switches(p.ctx); err == nil && distro.Paused(s) {
-			p.add("switches", Warning, address+" is paused and does not expire instances: "+
+			p.add("switches", finding.Warning, address+" is paused and does not expire instances: "+
 				"another nactor upgrade command is running, or was killed",
 				"wait for it, or run it again")
 			return
 		}
 	}
-	p.add("switches", OK, "distroEnabled is on", "")
+	p.add("switches", finding.OK, "distroEnabled is on", "")
 }
 
 // checkServices compares the nodes by their listings, which costs them few requests.
@@ -257,7 +240,7 @@ func (p *preflight) checkServices() {
 		ephemeral, err = p.client.Node(p.java[0]).Datums(p.ctx)
 	}
 	if err != nil {
-		p.add("services", Blocker, err.Error(), p.authAdvice(err))
+		p.add("services", finding.Blocker, err.Error(), p.authAdvice(err))
 		return
 	}
 	instances := 0
@@ -272,12 +255,12 @@ func (p *preflight) checkServices() {
 	lost, err := (&Cluster{p.client, p.java}).findLost(p.ctx, suspects)
 	switch {
 	case err != nil:
-		p.add("services", Blocker, err.Error(), "")
+		p.add("services", finding.Blocker, err.Error(), "")
 	case len(lost) > 0:
-		p.add("services", Warning, fmt.Sprintf("%s; some Java nodes have lost %d persistent ones", found, len(lost)),
+		p.add("services", finding.Warning, fmt.Sprintf("%s; some Java nodes have lost %d persistent ones", found, len(lost)),
 			"nactor upgrade replace repairs this")
 	default:
-		p.add("services", OK, found, "")
+		p.add("services", finding.OK, found, "")
 	}
 	p.checkTwins(twinsIn(byNode, ephemeral))
 }
@@ -289,17 +272,17 @@ func (p *preflight) checkConfigs() {
 		count = fmt.Sprintf("%d configurations", t.Configurations)
 	}
 	if p.embedded {
-		p.add("configurations", Warning, count+" and the users, in the embedded storage of the Java nodes",
+		p.add("configurations", finding.Warning, count+" and the users, in the embedded storage of the Java nodes",
 			"the Java nodes serve them until the last one is replaced; Nactor copies them continuously")
 		for _, m := range p.members {
 			if v := naming.ParseNacosVersion(m.Version); v.Major == 1 && v.Minor == 4 && v.Patch >= 6 {
-				p.add("way back", Warning, "Nacos "+m.Version+" does not start with empty embedded storage, as it has after a rollback",
+				p.add("way back", finding.Warning, "Nacos "+m.Version+" does not start with empty embedded storage, as it has after a rollback",
 					"to roll back, put the nacos-server.jar of Nacos 1.4.5 into target/ first")
 				break
 			}
 		}
 	} else {
-		p.add("configurations", OK, count+" and the users, in a database",
+		p.add("configurations", finding.OK, count+" and the users, in a database",
 			"Nactor uses it too: leave the spring.datasource and db settings unchanged")
 	}
 	if p.denialReason("") == "" {
@@ -309,15 +292,15 @@ func (p *preflight) checkConfigs() {
 	anonymous := nacosclient.New(p.java[0], nacosclient.Options{Timeout: requestTimeout, ContextPath: p.client.ContextPath})
 	defer anonymous.Close()
 	if anonymous.HasDefaultPassword(p.ctx) {
-		p.add("administrator", Warning, "the user nacos has Nacos's default password", "change it: Nactor migrates all users unchanged")
+		p.add("administrator", finding.Warning, "the user nacos has Nacos's default password", "change it: Nactor migrates all users unchanged")
 	}
 	const found = "authentication is enabled"
 	token := auth.DecodeSecret(auth.DefaultNacosSecret).Sign(auth.Claims{User: "nacos", Expires: time.Now().Add(time.Minute)})
 	if reason := p.denialReason(token); reason != "" && !strings.Contains(reason, string(auth.ErrNotAllowed)) {
-		p.add("sign-in", OK, found+"; Nactor uses the same settings", "")
+		p.add("sign-in", finding.OK, found+"; Nactor uses the same settings", "")
 		return
 	}
-	p.add("sign-in", Warning, found+", but anyone can forge tokens: the secret key is Nacos's default",
+	p.add("sign-in", finding.Warning, found+", but anyone can forge tokens: the secret key is Nacos's default",
 		"keep that key for the Java nodes, "+
 			"and set a new one for Nactor on all machines as nacos.core.auth.plugin.nacos.token.secret.key; nactor secret generates one. "+
 			"Since Nacos 1.4.5 the line with the old key is commented out, but the key is still used: uncomment that line")

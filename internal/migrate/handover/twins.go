@@ -5,6 +5,7 @@ import (
 	"slices"
 	"strings"
 
+	"nactor/internal/finding"
 	"nactor/internal/migrate/distro"
 	"nactor/internal/nacosclient"
 	"nactor/internal/naming"
@@ -20,7 +21,7 @@ const maxTwinFindings = 200
 func (p *preflight) checkTwins(all []naming.Twins) {
 	const check = "switch to 2.0"
 	if len(all) == 0 {
-		p.add(check, OK, "no ip:port is in several clusters of a service", "")
+		p.add(check, finding.OK, "no ip:port is in several clusters of a service", "")
 		return
 	}
 	for _, t := range all[:min(maxTwinFindings, len(all))] {
@@ -32,10 +33,10 @@ func (p *preflight) checkTwins(all []naming.Twins) {
 			kind = "ephemeral"
 		}
 		slices.Sort(clusters)
-		p.add(check, Warning, fmt.Sprintf("%s has %s (%s) in the clusters %s",
+		p.add(check, finding.Warning, fmt.Sprintf("%s has %s (%s) in the clusters %s",
 			switchover.ServiceName(t.Key), ipaddr.JoinHostPort(t.Listed.IP, t.Listed.Port), kind, strings.Join(clusters, ", ")), "")
 	}
-	p.add(check, Warning, fmt.Sprintf("2.0 lists an ip:port in only one cluster, so the switch will wait; addresses affected: %d", len(all)),
+	p.add(check, finding.Warning, fmt.Sprintf("2.0 lists an ip:port in only one cluster, so the switch will wait; addresses affected: %d", len(all)),
 		switchover.Remedy+" once a node runs Nactor")
 }
 

@@ -7,8 +7,8 @@ import (
 	"time"
 
 	"nactor/internal/auth"
+	"nactor/internal/finding"
 	"nactor/internal/migrate/distro"
-	"nactor/internal/migrate/handover"
 	"nactor/internal/migrate/javahome"
 	api "nactor/internal/nacosclient"
 	"nactor/internal/settings"
@@ -66,7 +66,7 @@ type Env struct {
 	// CopyUsers copies users and permissions to a Nactor node, overwriting existing ones.
 	CopyUsers func(ctx context.Context, from *api.Client, to string, token func() string) error
 	// PrintFindings prints the result of the preflight checks.
-	PrintFindings func(io.Writer, []handover.Finding) error
+	PrintFindings func(io.Writer, []finding.Finding) error
 }
 
 // UsageError is an error that the operator can fix by changing flags or settings, or by running the

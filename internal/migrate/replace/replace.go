@@ -14,6 +14,7 @@ import (
 	"time"
 
 	"nactor/internal/backup"
+	"nactor/internal/finding"
 	"nactor/internal/migrate/handover"
 	"nactor/internal/migrate/javahome"
 	"nactor/internal/progress"
@@ -146,7 +147,7 @@ func (r *replacement) check(ctx context.Context) (string, error) {
 		return "", err
 	}
 	findings := handover.Preflight(ctx, r.client, members)
-	if slices.ContainsFunc(findings, func(f handover.Finding) bool { return f.Level == handover.Blocker }) {
+	if slices.ContainsFunc(findings, func(f finding.Finding) bool { return f.Level == finding.Blocker }) {
 		fmt.Fprintln(r.out)
 		if err := r.env.PrintFindings(r.out, findings); err != nil {
 			return "", err

@@ -17,6 +17,7 @@ import (
 	"nactor/cmd/nactor/exit"
 	"nactor/cmd/nactor/homedir"
 	"nactor/cmd/nactor/node"
+	"nactor/internal/finding"
 	"nactor/internal/migrate/compat"
 	"nactor/internal/migrate/distro"
 	"nactor/internal/migrate/handover"
@@ -133,9 +134,9 @@ func (i *identityFlag) client() (*distro.Client, error) {
 }
 
 // blockerError returns exit.ErrSilent if any finding blocks the replacement of a node.
-func blockerError(findings []handover.Finding) error {
+func blockerError(findings []finding.Finding) error {
 	for _, f := range findings {
-		if f.Level == handover.Blocker {
+		if f.Level == finding.Blocker {
 			return exit.ErrSilent
 		}
 	}
