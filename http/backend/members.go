@@ -205,12 +205,8 @@ func javaMember(peer *observer.Peer) http.Member {
 	case observer.Unresponsive:
 		m.State = nodestate.Suspicious
 	}
-	for _, reported := range peer.Members {
-		if reported.Address == peer.Address && reported.ExtendInfo.Raft != nil {
-			for name, g := range reported.ExtendInfo.Raft.Groups {
-				m.RaftGroups = append(m.RaftGroups, http.RaftGroup{Name: name, Leader: g.Leader, Members: g.Members, Term: g.Term})
-			}
-		}
+	for name, g := range peer.RaftGroups {
+		m.RaftGroups = append(m.RaftGroups, http.RaftGroup{Name: name, Leader: g.Leader, Members: g.Members, Term: g.Term})
 	}
 	return m
 }

@@ -17,6 +17,7 @@ import (
 	"nactor/internal/backup/server"
 	"nactor/internal/events"
 	"nactor/internal/migrate/bridge"
+	"nactor/internal/migrate/distro"
 	"nactor/internal/migrate/javanodes"
 	"nactor/internal/migrate/observer"
 	"nactor/internal/naming"
@@ -31,10 +32,10 @@ func (n *Node) findMembers(ctx context.Context) (err error) {
 	n.java = &javanodes.View{
 		Logger:     n.logs.Main,
 		Settings:   n.cfg,
-		Network:    n.env.Network,
 		MemberList: n.list.Peers,
 		Decision:   n.decision.Stored,
 		HadNactor:  func(addr string) bool { return n.cluster.Membership().Members().At(addr) != nil },
+		HadJava:    func() bool { return distro.HasStore(n.cfg.Home) },
 	}
 	if !n.clustered {
 		return nil
@@ -76,7 +77,7 @@ func (n *Node) buildMigration(context.Context) (err error) {
 	if !n.clustered {
 		return nil
 	}
-	n.mirror, err = javanodes.NewMirror(n.java, n.contents, observer.Config{
+	n.mirror, err = javanodes.NewMirror(n.java, n.env.Network, n.contents, observer.Config{
 		Logger:       n.logs.Naming,
 		Self:         n.directory.Addr,
 		Others:       n.directory.Unoccupied,

@@ -13,6 +13,7 @@ import (
 	"nactor/internal/migrate/reconcile"
 	"nactor/internal/naming/switchover"
 	"nactor/internal/progress"
+	"nactor/internal/sys/network"
 	"nactor/internal/sys/wake"
 )
 
@@ -36,11 +37,11 @@ type Mirror struct {
 
 // NewMirror reads from the store which side leads. It completes cfg with what follows from the view
 // and the settings: the state, the member list, the clients, the local data and the handover check.
-func NewMirror(view *View, local *server.Server, cfg observer.Config) (*Mirror, error) {
+func NewMirror(view *View, sockets network.Network, local *server.Server, cfg observer.Config) (*Mirror, error) {
 	view.resolve()
 	s := view.Settings
 	cfg.State, cfg.Members, cfg.CheckHandover = &view.observed, view.listed, view.checkHandover
-	cfg.HTTP = &http.Client{Transport: &http.Transport{DialContext: view.Network.DialFunc(), MaxIdleConnsPerHost: 8, IdleConnTimeout: time.Minute}}
+	cfg.HTTP = &http.Client{Transport: &http.Transport{DialContext: sockets.DialFunc(), MaxIdleConnsPerHost: 8, IdleConnTimeout: time.Minute}}
 	cfg.Client = &distro.Client{
 		HTTP:          cfg.HTTP,
 		ContextPath:   s.ContextPath,
@@ -70,7 +71,7 @@ func (v *View) checkHandover() error {
 
 // Run watches the Java nodes and mirrors their services until ctx is done.
 func (m *Mirror) Run(ctx context.Context) {
-	m.witness.Store(m.Witness)
+	m.SetWitness(m.Witness.Take)
 	m.Observer.Run(ctx)
 }
 

@@ -13,12 +13,10 @@ import (
 	"time"
 
 	"nactor/internal/auth"
-	"nactor/internal/migrate/distro"
 	"nactor/internal/migrate/observer"
 	"nactor/internal/naming"
 	"nactor/internal/naming/switchover"
 	"nactor/internal/settings"
-	"nactor/internal/sys/network"
 )
 
 // View is what a node knows of the Java nodes. It shows none until a [Mirror] observes them, and so
@@ -26,14 +24,14 @@ import (
 type View struct {
 	Logger     *slog.Logger
 	Settings   *settings.Config
-	Network    network.Network
 	MemberList func() []settings.Peer
 	Decision   func() switchover.State   // the cluster's upgrade decision
 	HadNactor  func(address string) bool // whether gossip has seen a Nactor node there
+	HadJava    func() bool               // whether this node's home has the data of a Java node
 
 	observed observer.State
 	hosts    atomic.Pointer[map[string][]netip.Addr] // resolved addresses of the member list, by host name
-	witness  atomic.Pointer[distro.Witness]          // nil until the mirror runs
+	witness  atomic.Pointer[func(net.Conn)]          // nil until the mirror runs
 }
 
 // Lead reports whether the Java nodes lead, that is, own the services.
@@ -67,7 +65,7 @@ func (v *View) embedded() bool { return v.Settings.Storage == settings.Embedded 
 
 // MayTakeOverHome reports whether a Java node may start in this node's home and join leading Java
 // nodes.
-func (v *View) MayTakeOverHome() bool { return v.Lead() && distro.HasStore(v.Settings.Home) }
+func (v *View) MayTakeOverHome() bool { return v.Lead() && v.HadJava() }
 
 // PeerAt returns the Java node at address, or nil if there is none. While the Java nodes lead, one
 // that has stopped responding still counts.
@@ -184,8 +182,11 @@ func (v *View) WitnessFor(a netip.Addr) func(net.Conn) {
 	if witness == nil || !v.Existed() || !v.Listed(a) {
 		return nil
 	}
-	return witness.Take
+	return *witness
 }
+
+// SetWitness sets the handler that [View.WitnessFor] returns.
+func (v *View) SetWitness(serve func(net.Conn)) { v.witness.Store(&serve) }
 
 // resolve resolves the host names in the member list.
 func (v *View) resolve() {

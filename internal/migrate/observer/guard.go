@@ -60,7 +60,7 @@ func (o *Observer) guard(ctx context.Context) {
 		peers := o.Peers()
 		live := distro.NewRing(o.JavaNodes()...)
 		settled := !slices.ContainsFunc(peers, func(p Peer) bool {
-			return p.Kind != Nactor && (p.Kind != Java || !slices.Equal(distro.RingOf(p.Members), live))
+			return p.Kind != Nactor && (p.Kind != Java || !slices.Equal(p.Ring, live))
 		})
 		var wg sync.WaitGroup
 		for _, peer := range peers {
@@ -70,7 +70,7 @@ func (o *Observer) guard(ctx context.Context) {
 				nodes[peer.Address] = &guardedNode{}
 			case peer.Kind != Java || len(peer.Members) == 0:
 			case n == nil: // it ran before this node did
-				nodes[peer.Address] = &guardedNode{ring: distro.RingOf(peer.Members)}
+				nodes[peer.Address] = &guardedNode{ring: peer.Ring}
 			default:
 				if !n.watched.Swap(true) {
 					watchers.Go(func() { o.watchExit(ctx, peer.Address); n.watched.Store(false) })
@@ -105,13 +105,7 @@ func (o *Observer) watchExit(ctx context.Context, address string) {
 // introduce reports the version of each member that a starting Java node does not know yet. Nactor
 // nodes send no reports, and the node stores no persistent data until it knows all versions.
 func (o *Observer) introduce(ctx context.Context, peer Peer, n *guardedNode) {
-	var unknown []string
-	for _, m := range peer.Members {
-		if m.ExtendInfo.Version == "" {
-			unknown = append(unknown, m.Address)
-		}
-	}
-	if n.usesRaft || len(unknown) == 0 {
+	if n.usesRaft || len(peer.UnknownVersions) == 0 {
 		return
 	}
 	ctx, cancel := context.WithTimeout(ctx, probeTimeout)
@@ -127,7 +121,7 @@ func (o *Observer) introduce(ctx context.Context, peer Peer, n *guardedNode) {
 	if err != nil || uses || handover.CheckLeader(ctx, peer.Address) != nil { // without a leader it would reject all clients
 		return
 	}
-	if err := (&handover.Cluster{Client: o.Client}).Introduce(ctx, peer.Address, unknown); err != nil {
+	if err := (&handover.Cluster{Client: o.Client}).Introduce(ctx, peer.Address, peer.UnknownVersions); err != nil {
 		o.Logger.Warn("cannot report the members to a Java node; retrying", "node", peer.Address, "err", err)
 	}
 }
@@ -135,7 +129,7 @@ func (o *Observer) introduce(ctx context.Context, peer Peer, n *guardedNode) {
 // refresh resets the timeouts of the instances that a node may come to own, if its ring has changed
 // or is about to.
 func (o *Observer) refresh(ctx context.Context, peer Peer, n *guardedNode, live distro.Ring) {
-	view := distro.RingOf(peer.Members)
+	view := distro.Ring(peer.Ring)
 	syncer := o.activeSyncer()
 	switch {
 	case !o.Lead().Java: // the handover sends all lists
@@ -209,7 +203,7 @@ func (o *Observer) PrepareForJava(ctx context.Context) error {
 	for _, peer := range o.Peers() {
 		if peer.Kind == Java && len(peer.Members) > 0 {
 			errs = append(errs, o.Client.Node(peer.Address).Put(ctx,
-				leased(notOwned(syncer.Mirror, distro.RingOf(peer.Members), peer.Address))))
+				leased(notOwned(syncer.Mirror, peer.Ring, peer.Address))))
 		}
 	}
 	return errors.Join(errs...)

@@ -94,7 +94,7 @@ func (o *Observer) checkStartedByHand(ctx context.Context) error {
 			return err
 		case len(peer.Members) == 0:
 			return fmt.Errorf("%s rejects this node: check nacos.core.auth.server.identity.key and .value", peer.Address)
-		case !slices.ContainsFunc(peer.Members, func(m distro.Member) bool { return m.Address == o.Self }):
+		case !slices.Contains(peer.Members, o.Self):
 			return fmt.Errorf("%s does not list this node, as while nactor upgrade return runs", peer.Address)
 		case distro.Paused(s) && !o.Client.AwaitsLead(s):
 			return fmt.Errorf("nactor upgrade return has paused %s", peer.Address)

@@ -398,7 +398,7 @@ func (o *Observer) NodesFor(key naming.Key) []string {
 	}
 	for _, peer := range o.Peers() {
 		if peer.Kind == Java && len(peer.Members) > 0 {
-			if i := slices.Index(nodes, distro.RingOf(peer.Members).Owner(key)); i > 0 {
+			if i := slices.Index(nodes, distro.Ring(peer.Ring).Owner(key)); i > 0 {
 				nodes[0], nodes[i] = nodes[i], nodes[0]
 			}
 			break

@@ -37,10 +37,20 @@ type Peer struct {
 	filled   bool      // see [Observer.isFilled]
 
 	// As reported by a Java node:
-	Version string // empty if not reported
-	Members []distro.Member
+	Version         string               // empty if not reported
+	Members         []string             // its member list; empty if it rejects this node
+	Ring            []string             // the members among which it divides the services, sorted
+	UnknownVersions []string             // the members whose version it does not know
+	RaftGroups      map[string]RaftGroup // by name
 
 	store StoreState // Nactor nodes only
+}
+
+// RaftGroup is a raft group of the Java nodes. Its addresses have the raft port.
+type RaftGroup struct {
+	Leader  string
+	Members []string
+	Term    int64
 }
 
 // StorePath is where a Nactor node reports its [StoreState]. Builds from before the first release
@@ -102,17 +112,13 @@ func (o *Observer) probe(ctx context.Context, address string) Peer {
 	var statusErr *nacosclient.StatusError
 	switch {
 	case err == nil, errors.As(err, &statusErr) && statusErr.Status == http.StatusForbidden:
-		peer.Kind, peer.Members = Java, members
+		peer.Kind = Java
 		peer.LastSeen = time.Now()
 		peer.upSince, peer.filled = peer.LastSeen, o.isFilled(ctx, address)
 	case errno.Is(err, syscall.ECONNREFUSED):
 		peer.Kind = Down
 	}
-	for _, m := range members {
-		if m.Address == address {
-			peer.Version = m.ExtendInfo.Version
-		}
-	}
+	addMembers(&peer, members)
 	// A node that has just started has not recorded its own version, and a report in its name
 	// overwrites that with ours. A 2.0 node keeps ours, because it then runs the 1.x logic.
 	if peer.Kind == Java && (peer.Version == "" || peer.Version == distro.Version) {
@@ -124,6 +130,27 @@ func (o *Observer) probe(ctx context.Context, address string) Peer {
 		}
 	}
 	return peer
+}
+
+// addMembers records what a Java node's member list says.
+func addMembers(peer *Peer, members []distro.Member) {
+	peer.Ring = distro.RingOf(members)
+	for _, m := range members {
+		peer.Members = append(peer.Members, m.Address)
+		if m.ExtendInfo.Version == "" {
+			peer.UnknownVersions = append(peer.UnknownVersions, m.Address)
+		}
+		if m.Address != peer.Address {
+			continue
+		}
+		peer.Version = m.ExtendInfo.Version
+		if raft := m.ExtendInfo.Raft; raft != nil {
+			peer.RaftGroups = map[string]RaftGroup{}
+			for name, group := range raft.Groups {
+				peer.RaftGroups[name] = RaftGroup(group)
+			}
+		}
+	}
 }
 
 // isFilled reports whether a Java node has its data. One that nactor upgrade return adds to others rejects
