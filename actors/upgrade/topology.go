@@ -4,7 +4,7 @@ import (
 	"slices"
 	"strings"
 
-	"nactor/internal/migrate/observer"
+	"nactor/internal/mixed"
 	"nactor/internal/naming"
 	"nactor/internal/naming/switchover"
 )
@@ -46,7 +46,7 @@ func (n *Node) topology() *Topology {
 
 // withJava adds a Java node to the members, unless a Nactor node has replaced it since the last probe.
 // It takes the place of a stopped Nactor node at its address, which stays a voter after a manual downgrade.
-func withJava(members []Member, peer *observer.Peer) []Member {
+func withJava(members []Member, peer *mixed.Peer) []Member {
 	if slices.ContainsFunc(members, func(m Member) bool { return m.Address == peer.Address && m.Up }) {
 		return members
 	}
@@ -54,8 +54,8 @@ func withJava(members []Member, peer *observer.Peer) []Member {
 }
 
 // javaMember returns a Java node as a 1.x member.
-func javaMember(peer *observer.Peer) Member {
-	up, status := peer.Kind == observer.Java, "alive"
+func javaMember(peer *mixed.Peer) Member {
+	up, status := peer.Kind == mixed.Java, "alive"
 	if !up {
 		status = "silent"
 	}

@@ -3,7 +3,7 @@ package upgrade
 import (
 	"testing"
 
-	"nactor/internal/migrate/observer"
+	"nactor/internal/mixed"
 	"nactor/internal/naming/switchover"
 )
 
@@ -23,7 +23,7 @@ func TestAbsentMembers(t *testing.T) {
 
 // Each address counts once while its node changes from Nactor to Java or back.
 func TestOneMemberPerAddress(t *testing.T) {
-	java := &observer.Peer{Address: "a", Kind: observer.Java}
+	java := &mixed.Peer{Address: "a", Kind: mixed.Java}
 	for _, up := range []bool{false, true} {
 		got := withJava([]Member{{Member: switchover.Member{ID: "nactor", Address: "a", Up: up}}}, java)
 		if len(got) != 1 || got[0].Java == up {

@@ -7,7 +7,7 @@ import (
 	"strings"
 
 	"nactor/cluster"
-	"nactor/internal/migrate/javanodes"
+	"nactor/internal/mixed"
 	"nactor/internal/nodestate"
 	"nactor/internal/settings"
 	"nactor/internal/sys/network"
@@ -27,7 +27,7 @@ type Directory struct {
 	List     *List
 	Removals *Removals
 	Cluster  *cluster.Cluster
-	Java     *javanodes.View
+	Java     *mixed.View
 	Store    persistence.Store
 	Raft     *quorum.Store // same as Store; nil if standalone
 }

@@ -14,7 +14,7 @@ import (
 	"nactor/cluster/raftpeers"
 	"nactor/http"
 	"nactor/internal/errdefs"
-	"nactor/internal/migrate/observer"
+	"nactor/internal/mixed"
 	"nactor/internal/naming/switchover"
 	"nactor/internal/nodestate"
 )
@@ -196,13 +196,13 @@ func nactorMember(m *cluster.Member) http.Member {
 }
 
 // javaMember converts a Java node.
-func javaMember(peer *observer.Peer) http.Member {
+func javaMember(peer *mixed.Peer) http.Member {
 	m := memberAt(peer.Address, nodestate.Down)
 	m.Version, m.RaftPort, m.LastRefresh = peer.Version, m.Port-raftPortOffset, peer.LastSeen
 	switch peer.Kind {
-	case observer.Java:
+	case mixed.Java:
 		m.State = nodestate.Up
-	case observer.Unresponsive:
+	case mixed.Unresponsive:
 		m.State = nodestate.Suspicious
 	}
 	for name, g := range peer.RaftGroups {

@@ -12,7 +12,7 @@ import (
 	"nactor/actors/push"
 	"nactor/actors/replica"
 	"nactor/cluster"
-	"nactor/internal/migrate/observer"
+	"nactor/internal/mixed"
 	"nactor/internal/naming"
 	"nactor/internal/sys/wake"
 )
@@ -95,7 +95,7 @@ func (n *Node) membersChanged(ms *cluster.Members) {
 }
 
 // leadChanged turns this node's health checks on or off, depending on whether the Java nodes lead.
-func (n *Node) leadChanged(observer.Lead) {
+func (n *Node) leadChanged(mixed.Lead) {
 	n.hooks.leadChangedAt.Store(int64(n.clock.Now()))
 	n.switchesChanged(n.switches.Switches())
 }

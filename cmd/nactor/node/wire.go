@@ -29,6 +29,7 @@ import (
 	"nactor/internal/healthcheck"
 	"nactor/internal/migrate/bridge"
 	"nactor/internal/migrate/javanodes"
+	"nactor/internal/mixed"
 	"nactor/internal/naming"
 	"nactor/internal/nodestate"
 	"nactor/internal/outage"
@@ -50,7 +51,7 @@ type parts struct {
 	gossip   *gossipport.Port // nil if standalone
 	removals *members.Removals
 	decision *upgrade.Decision
-	java     *javanodes.View
+	java     *mixed.View
 
 	store     store
 	raft      *quorum.Store // same as store; nil if standalone

@@ -20,6 +20,7 @@ import (
 	"nactor/internal/migrate/distro"
 	"nactor/internal/migrate/javanodes"
 	"nactor/internal/migrate/observer"
+	"nactor/internal/mixed"
 	"nactor/internal/naming"
 )
 
@@ -29,7 +30,7 @@ func (n *Node) findMembers(ctx context.Context) (err error) {
 	n.cluster = cluster.New()
 	n.removals = &members.Removals{}
 	n.decision = &upgrade.Decision{}
-	n.java = &javanodes.View{
+	n.java = &mixed.View{
 		Logger:     n.logs.Main,
 		Settings:   n.cfg,
 		MemberList: n.list.Peers,

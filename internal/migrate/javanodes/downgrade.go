@@ -105,7 +105,7 @@ func (m *Mirror) prepareHome(ctx context.Context, d *distro.Departure) error {
 		log.Warn("a Java node could not store these services, because of their names", "services", skipped)
 	}
 	if !m.Lead() {
-		if err := distro.PrepareHome(ctx, home, store, nil); err != nil || !m.embedded() || len(m.local.Configs.Names()) == 0 {
+		if err := distro.PrepareHome(ctx, home, store, nil); err != nil || !m.EmbeddedStorage() || len(m.local.Configs.Names()) == 0 {
 			return err
 		}
 		return distro.ExpectConfigs(home)
@@ -136,7 +136,7 @@ func (m *Mirror) prepareHome(ctx context.Context, d *distro.Departure) error {
 	case d.Seated:
 		m.notify(joinNotice)
 		return distro.PrepareJoin(home)
-	case len(m.listed()) == 2: // nothing is wrong, and it is so at every restart
+	case len(m.MemberAddresses()) == 2: // nothing is wrong, and it is so at every restart
 		m.notify("To downgrade this node of a two-node cluster, use nactor upgrade return.")
 		return nil
 	}
@@ -148,7 +148,7 @@ func (m *Mirror) raftAddress() string { return distro.MemberAt(m.Self).RaftAddre
 
 func (m *Mirror) leave(ctx context.Context, leader string, wantsSeat bool, d *distro.Departure) error {
 	var members []string
-	for _, address := range m.listed() {
+	for _, address := range m.MemberAddresses() {
 		members = append(members, distro.MemberAt(address).RaftAddress())
 	}
 	return m.Witness.Leave(ctx, leader, m.raftAddress(), members, wantsSeat, d)

@@ -1,3 +1,4 @@
+// Package javanodes runs the observer on a node of a cluster.
 package javanodes
 
 import (
@@ -7,11 +8,10 @@ import (
 	"time"
 
 	"nactor/internal/backup/server"
-	"nactor/internal/errdefs"
 	"nactor/internal/migrate/distro"
 	"nactor/internal/migrate/observer"
 	"nactor/internal/migrate/reconcile"
-	"nactor/internal/naming/switchover"
+	"nactor/internal/mixed"
 	"nactor/internal/progress"
 	"nactor/internal/sys/network"
 	"nactor/internal/sys/wake"
@@ -30,17 +30,17 @@ const (
 // Mirror runs the observer of the Java nodes on one node of a cluster, and copies their switches,
 // configs and users while they lead.
 type Mirror struct {
-	*View
+	*mixed.View
 	*observer.Observer
 	local *server.Server
 }
 
 // NewMirror reads from the store which side leads. It completes cfg with what follows from the view
 // and the settings: the state, the member list, the clients, the local data and the handover check.
-func NewMirror(view *View, sockets network.Network, local *server.Server, cfg observer.Config) (*Mirror, error) {
-	view.resolve()
+func NewMirror(view *mixed.View, sockets network.Network, local *server.Server, cfg observer.Config) (*Mirror, error) {
+	view.Resolve()
 	s := view.Settings
-	cfg.State, cfg.Members, cfg.CheckHandover = &view.observed, view.listed, view.checkHandover
+	cfg.State, cfg.Members, cfg.CheckHandover = &view.Observed, view.MemberAddresses, view.CheckHandover
 	cfg.HTTP = &http.Client{Transport: &http.Transport{DialContext: sockets.DialFunc(), MaxIdleConnsPerHost: 8, IdleConnTimeout: time.Minute}}
 	cfg.Client = &distro.Client{
 		HTTP:          cfg.HTTP,
@@ -49,24 +49,11 @@ func NewMirror(view *View, sockets network.Network, local *server.Server, cfg ob
 		IdentityValue: s.Access.Identity.Value,
 	}
 	cfg.SharesAccounts = s.Access.Required
-	if view.embedded() {
+	if view.EmbeddedStorage() {
 		cfg.Embedded = reconcile.Local{Server: local}
 	}
 	o, err := observer.New(cfg)
 	return &Mirror{View: view, Observer: o, local: local}, err
-}
-
-// checkHandover returns an error if the Java nodes must not take over the lead, because the cluster
-// is in 2.0 mode.
-func (v *View) checkHandover() error {
-	switch decision := v.Decision(); {
-	case decision.Mode == switchover.V1:
-		return nil
-	case decision.Closed():
-		return errdefs.Invalid("double write has been closed: this cluster cannot be downgraded to 1.x")
-	}
-	return errdefs.Unavailable("the cluster is in 2.0 mode; " +
-		"it downgrades a few seconds after a Java 1.x node starts at a listed address")
 }
 
 // Run watches the Java nodes and mirrors their services until ctx is done.
@@ -81,7 +68,7 @@ func (m *Mirror) Sync(ctx context.Context) {
 	defer wg.Wait()
 	wg.Go(func() { m.cancelDowngrade(ctx) })
 	wg.Go(func() { distro.CleanStaging(ctx, m.Settings.Home) })
-	wg.Go(func() { wake.Every(ctx, resolveInterval, m.resolve) })
+	wg.Go(func() { wake.Every(ctx, resolveInterval, m.Resolve) })
 	wg.Go(func() { wake.Every(ctx, accountsInterval, func() { m.copyAccounts(ctx) }) })
 	wg.Go(func() { wake.Every(ctx, configsInterval, func() { m.copyConfigs(ctx) }) })
 	wg.Go(func() { wake.Every(ctx, switchesInterval, func() { m.copySwitches(ctx) }) })

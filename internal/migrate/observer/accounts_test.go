@@ -7,6 +7,7 @@ import (
 	"nactor/internal/auth/access/accesstest"
 	"nactor/internal/auth/authtest"
 	"nactor/internal/migrate/distro"
+	"nactor/internal/mixed"
 	"nactor/test/distrotest"
 )
 
@@ -15,13 +16,13 @@ func TestAccounts(t *testing.T) {
 	control, _ := accesstest.Control(t, nil)
 	java := distrotest.Cluster(t, 1, distrotest.Options{Auth: &distrotest.Auth{Control: control, IdentityKey: "k", IdentityValue: "v"}})[0]
 	local := authtest.New(t, auth.CreateUser{User: auth.User{Name: "only here"}})
-	o := &Observer{Config: Config{State: &State{}, Client: &distro.Client{IdentityKey: "k", IdentityValue: "v"}}}
-	o.peers.Store(&[]Peer{{Address: java.Address, Kind: Java}})
-	o.lead.Update(Lead{}, 1)
+	o := &Observer{Config: Config{State: &mixed.State{}, Client: &distro.Client{IdentityKey: "k", IdentityValue: "v"}}}
+	o.SetPeers([]mixed.Peer{{Address: java.Address, Kind: mixed.Java}})
+	o.UpdateLead(mixed.Lead{Version: 1})
 	if err := o.CopyAccounts(t.Context(), local); err != nil || local.Accounts().HasAdmin() {
 		t.Errorf("users are copied although this cluster leads: %v", err)
 	}
-	o.lead.Update(Lead{Java: true}, 2)
+	o.UpdateLead(mixed.Lead{Java: true, Version: 2})
 	if err := o.CopyAccounts(t.Context(), local); err != nil {
 		t.Fatal(err)
 	}

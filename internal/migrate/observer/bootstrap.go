@@ -3,6 +3,8 @@ package observer
 import (
 	"context"
 	"slices"
+
+	"nactor/internal/mixed"
 )
 
 // Normally all listed nodes bootstrap the store together on a cluster's first start. If the other
@@ -11,14 +13,14 @@ import (
 // it probes the others: at least one of them sees the other's claim.
 
 // StoreState returns the state of this node's store, for other nodes that are about to bootstrap.
-func (o *Observer) StoreState() StoreState {
+func (o *Observer) StoreState() mixed.StoreState {
 	switch {
 	case o.HasStore():
-		return StoreCreated
+		return mixed.StoreCreated
 	case o.claimed.Load():
-		return StoreClaimed
+		return mixed.StoreClaimed
 	}
-	return StoreNone
+	return mixed.StoreNone
 }
 
 // ShouldBootstrap reports whether this node should bootstrap a single-node store. The caller must
@@ -37,7 +39,7 @@ func (o *Observer) ShouldBootstrap(ctx context.Context) bool {
 		return false
 	}
 	for _, peer := range peers {
-		if peer.store == StoreClaimed {
+		if peer.Store == mixed.StoreClaimed {
 			return false // wait for it to withdraw its claim
 		}
 	}
@@ -47,13 +49,13 @@ func (o *Observer) ShouldBootstrap(ctx context.Context) bool {
 // canClaim reports whether self may claim the bootstrap: there is a Java node, no Nactor node has a
 // store or a claim with a lower address, and every peer responds. A peer that does not respond
 // might have a store.
-func canClaim(self string, peers []Peer) bool {
+func canClaim(self string, peers []mixed.Peer) bool {
 	java := false
 	for _, peer := range peers {
 		switch {
-		case peer.Kind == Java:
+		case peer.Kind == mixed.Java:
 			java = true
-		case peer.Kind != Nactor, peer.store == StoreCreated, peer.store == StoreClaimed && peer.Address < self:
+		case peer.Kind != mixed.Nactor, peer.Store == mixed.StoreCreated, peer.Store == mixed.StoreClaimed && peer.Address < self:
 			return false
 		}
 	}

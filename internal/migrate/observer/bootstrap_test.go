@@ -12,6 +12,7 @@ import (
 	"time"
 
 	"nactor/internal/migrate/distro"
+	"nactor/internal/mixed"
 	"nactor/test/distrotest"
 	"nactor/test/randtest"
 )
@@ -28,7 +29,7 @@ func startAt(t testing.TB, self, java string, members []string) *newNode {
 	s := &newNode{}
 	client := &http.Client{Transport: &http.Transport{DisableKeepAlives: true}}
 	s.Observer = &Observer{Config: Config{
-		State: &State{}, Self: self, Client: &distro.Client{HTTP: client}, HTTP: client, HasStore: s.bootstrapped.Load,
+		State: &mixed.State{}, Self: self, Client: &distro.Client{HTTP: client}, HTTP: client, HasStore: s.bootstrapped.Load,
 		Members: func() []string { return members },
 		Others:  func() []string { return []string{java} },
 	}}
@@ -100,7 +101,7 @@ func TestNotReadyAfterBootstrapFoundJava(t *testing.T) {
 	java := distrotest.Start(t, members[0], members, distrotest.Options{})
 	o := startAt(t, members[1], members[0], members)
 	o.IsNew, o.CaughtUp = func() bool { return true }, func() bool { return true }
-	o.peers.Store(&[]Peer{{Address: members[0], Kind: Unresponsive}})
+	o.SetPeers([]mixed.Peer{{Address: members[0], Kind: mixed.Unresponsive}})
 	if reason := o.NotReadyReason(); reason != "" {
 		t.Errorf("a new cluster waits for a member that never responded: %s", reason)
 	}
@@ -118,20 +119,20 @@ func TestNotReadyAfterBootstrapFoundJava(t *testing.T) {
 }
 
 func TestCanClaim(t *testing.T) {
-	java := Peer{Address: "b", Kind: Java}
+	java := mixed.Peer{Address: "b", Kind: mixed.Java}
 	for name, tt := range map[string]struct {
-		peers []Peer
+		peers []mixed.Peer
 		want  bool
 	}{
 		"no peers":                      {nil, false},
-		"only Nactor nodes":             {[]Peer{{Kind: Nactor, store: StoreNone}}, false},
-		"Java nodes":                    {[]Peer{java, java}, true},
-		"a new node and a Java node":    {[]Peer{java, {Address: "a", Kind: Nactor, store: StoreNone}}, true},
-		"a claim from a lower address":  {[]Peer{java, {Address: "a", Kind: Nactor, store: StoreClaimed}}, false},
-		"a claim from a higher address": {[]Peer{java, {Address: "z", Kind: Nactor, store: StoreClaimed}}, true},
-		"one that has a store":          {[]Peer{java, {Address: "z", Kind: Nactor, store: StoreCreated}}, false},
-		"one that is down":              {[]Peer{java, {Kind: Down}}, false},
-		"an unresponsive one":           {[]Peer{java, {Kind: Unresponsive}}, false},
+		"only Nactor nodes":             {[]mixed.Peer{{Kind: mixed.Nactor, Store: mixed.StoreNone}}, false},
+		"Java nodes":                    {[]mixed.Peer{java, java}, true},
+		"a new node and a Java node":    {[]mixed.Peer{java, {Address: "a", Kind: mixed.Nactor, Store: mixed.StoreNone}}, true},
+		"a claim from a lower address":  {[]mixed.Peer{java, {Address: "a", Kind: mixed.Nactor, Store: mixed.StoreClaimed}}, false},
+		"a claim from a higher address": {[]mixed.Peer{java, {Address: "z", Kind: mixed.Nactor, Store: mixed.StoreClaimed}}, true},
+		"one that has a store":          {[]mixed.Peer{java, {Address: "z", Kind: mixed.Nactor, Store: mixed.StoreCreated}}, false},
+		"one that is down":              {[]mixed.Peer{java, {Kind: mixed.Down}}, false},
+		"an unresponsive one":           {[]mixed.Peer{java, {Kind: mixed.Unresponsive}}, false},
 	} {
 		if got := canClaim("m", tt.peers); got != tt.want {
 			t.Errorf("%s: %t", name, got)

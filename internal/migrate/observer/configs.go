@@ -16,7 +16,7 @@ import (
 )
 
 // configSync records the last copy of the Java nodes' configs: its revision, the version of the
-// [Lead] at the time, and when it was made.
+// [mixed.Lead] at the time, and when it was made.
 type configSync struct {
 	revision string
 	lead     uint64
@@ -42,7 +42,7 @@ func (o *Observer) CopyConfigs(ctx context.Context) error {
 	if err != nil {
 		return err
 	}
-	unchanged := current == o.lastConfigSync.revision && o.Lead().version == o.lastConfigSync.lead
+	unchanged := current == o.lastConfigSync.revision && o.Lead().Version == o.lastConfigSync.lead
 	if unchanged && time.Since(o.lastConfigSync.at) < fullCompareInterval {
 		return nil
 	}
@@ -51,7 +51,7 @@ func (o *Observer) CopyConfigs(ctx context.Context) error {
 	if err != nil {
 		return fmt.Errorf("copy the configurations of the Java nodes: %w", err)
 	}
-	o.lastConfigSync = configSync{current, o.Lead().version, time.Now()}
+	o.lastConfigSync = configSync{current, o.Lead().Version, time.Now()}
 	for _, err := range outcome.Skipped {
 		o.Logger.Warn("cannot copy an item from the Java nodes; it will be lost when the last of them stops", "err", err)
 	}

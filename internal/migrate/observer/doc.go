@@ -5,7 +5,7 @@
 // forward writes to a Java node. When the last Java node stops, all Nactor nodes take the lead
 // immediately and together.
 //
-//   - [Lead] records which side leads. It is kept in the store, so that all Nactor nodes agree.
+//   - [mixed.Lead] records which side leads. It is kept in the store, so that all Nactor nodes agree.
 //   - [Observer.ShouldBootstrap] picks the one Nactor node that bootstraps the store while the
 //     other members are Java nodes.
 //   - [Observer.FresherNodes] says when this node's copy is too stale to serve.

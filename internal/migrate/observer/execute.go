@@ -9,6 +9,7 @@ import (
 	"nactor/internal/errdefs"
 	"nactor/internal/migrate/distro"
 	"nactor/internal/migrate/mirror"
+	"nactor/internal/mixed"
 	"nactor/internal/naming"
 	"nactor/internal/naming/fsm"
 	"nactor/internal/sys/wake"
@@ -107,16 +108,16 @@ const joinTime = time.Minute
 
 // settledNode returns address or, if that node has just joined, the longest-running one with data, or "".
 func (o *Observer) settledNode(address string) string {
-	var node, oldest Peer
+	var node, oldest mixed.Peer
 	for _, peer := range o.Peers() {
 		if peer.Address == address {
 			node = peer
 		}
-		if peer.Kind == Java && peer.filled && (oldest.Address == "" || peer.upSince.Before(oldest.upSince)) {
+		if peer.Kind == mixed.Java && peer.Filled && (oldest.Address == "" || peer.UpSince.Before(oldest.UpSince)) {
 			oldest = peer
 		}
 	}
-	if !node.filled || oldest.Address != "" && time.Since(node.upSince) < joinTime && node.upSince.Sub(oldest.upSince) > probeTimeout {
+	if !node.Filled || oldest.Address != "" && time.Since(node.UpSince) < joinTime && node.UpSince.Sub(oldest.UpSince) > probeTimeout {
 		return oldest.Address
 	}
 	return address

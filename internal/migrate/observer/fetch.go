@@ -9,6 +9,7 @@ import (
 	"nactor/internal/errdefs"
 	"nactor/internal/migrate/handover"
 	"nactor/internal/migrate/mirror"
+	"nactor/internal/mixed"
 	"nactor/internal/naming"
 	"nactor/internal/naming/fsm"
 	"nactor/internal/sys/wake"
@@ -22,7 +23,7 @@ func (o *Observer) sources(key naming.Key) []string {
 		return nodes
 	}
 	for _, peer := range o.Peers() {
-		if peer.Kind == Unresponsive && !peer.starting && !peer.LastSeen.IsZero() {
+		if peer.Kind == mixed.Unresponsive && !peer.Starting && !peer.LastSeen.IsZero() {
 			nodes = append(nodes, peer.Address)
 		}
 	}

@@ -12,6 +12,7 @@ import (
 	"nactor/internal/migrate/distro"
 	"nactor/internal/migrate/handover"
 	"nactor/internal/migrate/mirror"
+	"nactor/internal/mixed"
 	"nactor/internal/naming"
 	"nactor/internal/sys/network"
 )
@@ -59,16 +60,16 @@ func (o *Observer) guard(ctx context.Context) {
 		}
 		peers := o.Peers()
 		live := distro.NewRing(o.JavaNodes()...)
-		settled := !slices.ContainsFunc(peers, func(p Peer) bool {
-			return p.Kind != Nactor && (p.Kind != Java || !slices.Equal(p.Ring, live))
+		settled := !slices.ContainsFunc(peers, func(p mixed.Peer) bool {
+			return p.Kind != mixed.Nactor && (p.Kind != mixed.Java || !slices.Equal(p.Ring, live))
 		})
 		var wg sync.WaitGroup
 		for _, peer := range peers {
 			n := nodes[peer.Address]
 			switch {
-			case peer.Kind == Down:
+			case peer.Kind == mixed.Down:
 				nodes[peer.Address] = &guardedNode{}
-			case peer.Kind != Java || len(peer.Members) == 0:
+			case peer.Kind != mixed.Java || len(peer.Members) == 0:
 			case n == nil: // it ran before this node did
 				nodes[peer.Address] = &guardedNode{ring: peer.Ring}
 			default:
@@ -104,7 +105,7 @@ func (o *Observer) watchExit(ctx context.Context, address string) {
 
 // introduce reports the version of each member that a starting Java node does not know yet. Nactor
 // nodes send no reports, and the node stores no persistent data until it knows all versions.
-func (o *Observer) introduce(ctx context.Context, peer Peer, n *guardedNode) {
+func (o *Observer) introduce(ctx context.Context, peer mixed.Peer, n *guardedNode) {
 	if n.usesRaft || len(peer.UnknownVersions) == 0 {
 		return
 	}
@@ -128,7 +129,7 @@ func (o *Observer) introduce(ctx context.Context, peer Peer, n *guardedNode) {
 
 // refresh resets the timeouts of the instances that a node may come to own, if its ring has changed
 // or is about to.
-func (o *Observer) refresh(ctx context.Context, peer Peer, n *guardedNode, live distro.Ring) {
+func (o *Observer) refresh(ctx context.Context, peer mixed.Peer, n *guardedNode, live distro.Ring) {
 	view := distro.Ring(peer.Ring)
 	syncer := o.activeSyncer()
 	switch {
@@ -201,7 +202,7 @@ func (o *Observer) PrepareForJava(ctx context.Context) error {
 	defer cancel()
 	var errs []error
 	for _, peer := range o.Peers() {
-		if peer.Kind == Java && len(peer.Members) > 0 {
+		if peer.Kind == mixed.Java && len(peer.Members) > 0 {
 			errs = append(errs, o.Client.Node(peer.Address).Put(ctx,
 				leased(notOwned(syncer.Mirror, peer.Ring, peer.Address))))
 		}
@@ -210,7 +211,7 @@ func (o *Observer) PrepareForJava(ctx context.Context) error {
 }
 
 // resumeIfAbandoned resumes a node that a killed upgrade command or Nactor node has left paused.
-func (o *Observer) resumeIfAbandoned(ctx context.Context, peer Peer, n *guardedNode, settled bool) {
+func (o *Observer) resumeIfAbandoned(ctx context.Context, peer mixed.Peer, n *guardedNode, settled bool) {
 	if !settled || !o.Lead().Java {
 		n.pausedSince = time.Time{}
 	}

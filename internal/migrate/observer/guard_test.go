@@ -7,6 +7,7 @@ import (
 	"time"
 
 	"nactor/internal/migrate/distro"
+	"nactor/internal/mixed"
 	"nactor/test/distrotest"
 )
 
@@ -106,11 +107,11 @@ func TestGuardResumesAbandonedNodes(t *testing.T) {
 		{"abandoned", distro.RejectNothing, true, time.Hour, false},
 		{"its handover was cut short", distro.RejectUntilLead, false, 0, false},
 	} {
-		o.peers.Store(&[]Peer{{Address: node.Address, Kind: Java}})
+		o.SetPeers([]mixed.Peer{{Address: node.Address, Kind: mixed.Java}})
 		if err := node.Pause(t.Context(), tt.rejected); err != nil {
 			t.Fatal(err)
 		}
-		o.resumeIfAbandoned(t.Context(), Peer{Address: node.Address}, &guardedNode{pausedSince: time.Now().Add(-tt.since)}, tt.settled)
+		o.resumeIfAbandoned(t.Context(), mixed.Peer{Address: node.Address}, &guardedNode{pausedSince: time.Now().Add(-tt.since)}, tt.settled)
 		if s, err := node.Switches(t.Context()); err != nil || distro.Paused(s) != tt.wantPaused {
 			t.Errorf("%s: want paused to be %t, %v", tt.name, tt.wantPaused, err)
 		}

@@ -12,6 +12,7 @@ import (
 	"nactor/internal/errdefs"
 	"nactor/internal/migrate/distro"
 	"nactor/internal/migrate/handover"
+	"nactor/internal/mixed"
 	"nactor/internal/naming"
 	"nactor/internal/naming/switchover"
 	"nactor/internal/progress"
@@ -85,7 +86,7 @@ func (o *Observer) checkStartedByHand(ctx context.Context) error {
 	ctx, cancel := context.WithTimeout(ctx, decideTimeout)
 	defer cancel()
 	for _, peer := range o.Peers() {
-		if peer.Kind != Java {
+		if peer.Kind != mixed.Java {
 			continue
 		}
 		s, err := o.Client.Node(peer.Address).Switches(ctx)
@@ -140,7 +141,7 @@ func (o *Observer) giveLeadToJava(ctx context.Context, request *handoverRequest)
 type transfer struct {
 	o       *Observer
 	java    *handover.Cluster
-	old     Lead
+	old     mixed.Lead
 	request *handoverRequest // the latest; nil if no operator has started the transfer
 	pause   time.Duration    // the longest for which writes have waited
 }
@@ -158,10 +159,10 @@ const (
 // run copies everything, then what has changed meanwhile, and holds writes only for the last changes.
 func (t *transfer) run(parent context.Context) error {
 	o := t.o
-	defer func() { o.handover.Store(&switchover.Handover{PauseMillis: t.pause.Milliseconds()}) }()
-	o.handover.Store(nil)
+	defer func() { o.SetHandover(&switchover.Handover{PauseMillis: t.pause.Milliseconds()}) }()
+	o.SetHandover(nil)
 	ctx, stop := t.watch(progress.Watch(parent, func(s progress.Status) {
-		o.handover.Store(&switchover.Handover{Task: s.Task, Done: s.Done, Total: s.Total})
+		o.SetHandover(&switchover.Handover{Task: s.Task, Done: s.Done, Total: s.Total})
 	}))
 	defer stop()
 	// The nodes that led until they stopped have their own switches, and configs were read-only since.
@@ -199,13 +200,13 @@ func (t *transfer) watch(parent context.Context) (_ context.Context, stop func()
 	ctx, cancelTimeout := progress.WithTimeout(parent, handoverTimeout)
 	ctx, cancel := context.WithCancelCause(ctx)
 	started := time.Now()
-	restarted := func(p Peer) bool {
-		return slices.Contains(t.java.Nodes, p.Address) && (p.Kind == Down || p.upSince.After(started))
+	restarted := func(p mixed.Peer) bool {
+		return slices.Contains(t.java.Nodes, p.Address) && (p.Kind == mixed.Down || p.UpSince.After(started))
 	}
 	var wg sync.WaitGroup
 	wg.Go(func() {
 		wake.Every(ctx, initialSyncPoll, func() {
-			if t.o.Lead().version != t.old.version {
+			if t.o.Lead().Version != t.old.Version {
 				cancel(errors.New("the lead has just changed; try again"))
 			} else if slices.ContainsFunc(t.o.Peers(), restarted) {
 				cancel(errors.New("a Java node has stopped"))
@@ -264,7 +265,7 @@ func (t *transfer) finish(parent, ctx context.Context, f *filler) error {
 		if t.request != nil {
 			cause = causeOperator
 		}
-		err = o.putLead(parent, t.old, Lead{Java: true, Cause: cause})
+		err = o.putLead(parent, t.old, mixed.Lead{Java: true, Cause: cause})
 	}
 	if err != nil {
 		unfreezeErr := o.setFrozen(context.WithoutCancel(ctx), false)

@@ -20,6 +20,7 @@ import (
 	"nactor/internal/migrate/handover"
 	"nactor/internal/migrate/mirror"
 	"nactor/internal/migrate/reconcile"
+	"nactor/internal/mixed"
 	"nactor/internal/naming"
 	"nactor/internal/sys/errno"
 	"nactor/internal/sys/wake"
@@ -27,7 +28,7 @@ import (
 
 // Config holds the dependencies of an [Observer].
 type Config struct {
-	*State // written by the observer
+	*mixed.State // written by the observer
 
 	Logger  *slog.Logger
 	Self    string          // this node's ip:port, as in the member list
@@ -50,8 +51,8 @@ type Config struct {
 	CheckHandover func() error
 	// SyncStore waits until this node has applied all acknowledged writes.
 	SyncStore func(context.Context) error
-	// OnLeadChange is called with each new [Lead]. It must not block.
-	OnLeadChange func(Lead)
+	// OnLeadChange is called with each new [mixed.Lead]. It must not block.
+	OnLeadChange func(mixed.Lead)
 
 	Registry naming.Registry
 	Reader   naming.Reader
@@ -105,7 +106,7 @@ func New(cfg Config) (*Observer, error) {
 	}
 	o.Store.OnDocument(func(name string, value []byte, _ uint64) {
 		if name == freezeDocument {
-			o.applyFreeze(value)
+			o.ApplyFreeze(value)
 		}
 	})
 	return o, document.Watch(o.Store, leadDocument, o.applyLead, onError)
@@ -113,14 +114,14 @@ func New(cfg Config) (*Observer, error) {
 
 // applyLead applies a new value of the lead document.
 func (o *Observer) applyLead(value []byte, version uint64) error {
-	next, err := decodeLead(value, version)
+	next, err := mixed.DecodeLead(value, version)
 	if err != nil {
 		return err
 	}
-	if old := o.Lead(); old.Java && version > old.version && len(next.Last) > 0 && o.activeSyncer() != nil {
+	if old := o.Lead(); old.Java && version > old.Version && len(next.Last) > 0 && o.activeSyncer() != nil {
 		o.base.Store(new(handover.ServicesOf(o.Reader)))
 	}
-	if !o.lead.Update(next, version) || !next.Decided() {
+	if !o.UpdateLead(next) || !next.Decided() {
 		return nil
 	}
 	if len(next.Last) == 0 {
@@ -137,11 +138,11 @@ func (o *Observer) applyLead(value []byte, version uint64) error {
 func (o *Observer) NotReadyReason() string {
 	lead := o.Lead()
 	switch {
-	case !lead.Decided() && o.peers.Load() == nil && o.IsNew():
+	case !lead.Decided() && o.Peers() == nil && o.IsNew():
 		return "looking for Java nodes at the listed addresses"
 	case !lead.Decided() && o.foundJava.Load() && o.IsNew():
 		return "waiting for the decision that the Java nodes lead"
-	case !lead.Decided() && (o.peers.Load() == nil || len(o.JavaNodes()) > 0) && !o.CaughtUp():
+	case !lead.Decided() && (o.Peers() == nil || len(o.JavaNodes()) > 0) && !o.CaughtUp():
 		return "joining the Nactor nodes, which know whether the Java nodes lead"
 	case lead.Java:
 		syncer := o.activeSyncer()
@@ -193,7 +194,7 @@ func (o *Observer) Run(ctx context.Context) {
 		}
 		o.updatePeers(peers)
 		o.probed.Send()
-		if allGone(peers) {
+		if mixed.AllGone(peers) {
 			absentRounds++
 		} else {
 			absentRounds = 0
@@ -213,10 +214,10 @@ func (o *Observer) Run(ctx context.Context) {
 
 // updatePeers stores probe results. For a Java node that did not respond, it keeps what was known
 // before.
-func (o *Observer) updatePeers(peers []Peer) {
+func (o *Observer) updatePeers(peers []mixed.Peer) {
 	var running []string
 	for i, peer := range peers {
-		if peer.Kind == Java || peer.Kind == Unresponsive {
+		if peer.Kind == mixed.Java || peer.Kind == mixed.Unresponsive {
 			running = append(running, peer.Address)
 		}
 		for _, old := range o.Peers() {
@@ -224,17 +225,17 @@ func (o *Observer) updatePeers(peers []Peer) {
 				continue
 			}
 			// An unresponsive node may never have stopped, but a starting one is unresponsive too.
-			stopped := old.Kind == Down || old.starting
-			peers[i].starting = stopped && peer.Kind == Unresponsive
-			o.javaRestarted = o.javaRestarted || stopped && peer.Kind == Java
-			if peer.Kind != old.Kind && (peer.Kind == Java || old.Kind == Java) {
+			stopped := old.Kind == mixed.Down || old.Starting
+			peers[i].Starting = stopped && peer.Kind == mixed.Unresponsive
+			o.javaRestarted = o.javaRestarted || stopped && peer.Kind == mixed.Java
+			if peer.Kind != old.Kind && (peer.Kind == mixed.Java || old.Kind == mixed.Java) {
 				o.Logger.Info("a Java node came up or went down", "address", peer.Address, "found", peer.Kind, "before", old.Kind)
 			}
-			if peer.Kind == Unresponsive || peer.Kind == Down {
+			if peer.Kind == mixed.Unresponsive || peer.Kind == mixed.Down {
 				peers[i].LastSeen = old.LastSeen
 			}
-			if peer.Kind != Down && !stopped && !old.upSince.IsZero() {
-				peers[i].upSince, peers[i].filled = old.upSince, old.filled || peer.filled
+			if peer.Kind != mixed.Down && !stopped && !old.UpSince.IsZero() {
+				peers[i].UpSince, peers[i].Filled = old.UpSince, old.Filled || peer.Filled
 			}
 			if peer.Version == "" { // a Java node forgets its own version when its member list changes
 				peers[i].Version = old.Version
@@ -243,7 +244,7 @@ func (o *Observer) updatePeers(peers []Peer) {
 	}
 	o.javaRestarted = o.javaRestarted && !o.Lead().Java
 	before := len(o.JavaNodes())
-	o.peers.Store(&peers)
+	o.SetPeers(peers)
 	for _, key := range o.listings.Retain(running) {
 		o.lost.add(key)
 	}
@@ -257,17 +258,6 @@ func (o *Observer) updatePeers(peers []Peer) {
 	}
 }
 
-// allGone reports whether it is certain that no Java node is running. A node that times out may
-// still be serving clients.
-func allGone(peers []Peer) bool {
-	for _, peer := range peers {
-		if peer.Kind == Java || peer.Kind == Unresponsive {
-			return false
-		}
-	}
-	return true
-}
-
 // decide changes the lead if necessary. Only the raft leader does.
 func (o *Observer) decide(ctx context.Context, absentRounds int) {
 	lead := o.Lead()
@@ -275,22 +265,22 @@ func (o *Observer) decide(ctx context.Context, absentRounds int) {
 	switch java := o.JavaNodes(); {
 	case !o.IsLeader():
 	case !lead.Decided() && len(java) > 0 && o.IsNew():
-		err = o.putLead(ctx, lead, Lead{Java: true, Cause: "this cluster started among the Java nodes " + strings.Join(java, ", ")})
+		err = o.putLead(ctx, lead, mixed.Lead{Java: true, Cause: "this cluster started among the Java nodes " + strings.Join(java, ", ")})
 	case len(lead.Awaited) > 0 && len(o.notReplaced(lead.Awaited)) == 0:
-		err = o.putLead(ctx, lead, Lead{Cause: "Nactor nodes have replaced the Java nodes"})
+		err = o.putLead(ctx, lead, mixed.Lead{Cause: "Nactor nodes have replaced the Java nodes"})
 	case len(o.notReplaced(lead.Last)) < len(lead.Last):
-		err = o.putLead(ctx, lead, Lead{Cause: lead.Cause, Awaited: lead.Awaited, Last: o.notReplaced(lead.Last)})
+		err = o.putLead(ctx, lead, mixed.Lead{Cause: lead.Cause, Awaited: lead.Awaited, Last: o.notReplaced(lead.Last)})
 	case lead.Java && absentRounds > 1 && o.AnyReady():
-		err = o.putLead(ctx, lead, Lead{Cause: "no Java node is left", Awaited: o.javaSeenSince(time.Time{}), Last: o.lastJavaNodes()})
+		err = o.putLead(ctx, lead, mixed.Lead{Cause: "no Java node is left", Awaited: o.javaSeenSince(time.Time{}), Last: o.lastJavaNodes()})
 	}
 	if err != nil {
 		o.Logger.Warn("the lead may not have been saved; will retry if still needed", "err", err)
 	}
-	if o.Lead().version != lead.version {
+	if o.Lead().Version != lead.Version {
 		return
 	}
-	if o.seenVersion != lead.version { // an operator's decision overrides an earlier restart of a Java node
-		o.seenVersion, o.javaRestarted = lead.version, o.javaRestarted && lead.Cause != causeOperator
+	if o.seenVersion != lead.Version { // an operator's decision overrides an earlier restart of a Java node
+		o.seenVersion, o.javaRestarted = lead.Version, o.javaRestarted && lead.Cause != causeOperator
 	}
 	java := o.JavaNodes()
 	restarted := o.javaRestarted || slices.ContainsFunc(java, func(address string) bool { return slices.Contains(lead.Awaited, address) })
@@ -328,11 +318,11 @@ func (o *Observer) lastJavaNodes() []string {
 // notReplaced returns the addresses at which no Nactor node runs.
 func (o *Observer) notReplaced(addresses []string) []string {
 	return slices.DeleteFunc(slices.Clone(addresses), func(address string) bool {
-		return !slices.ContainsFunc(o.Peers(), func(peer Peer) bool { return peer.Address == address })
+		return !slices.ContainsFunc(o.Peers(), func(peer mixed.Peer) bool { return peer.Address == address })
 	})
 }
 
-func (o *Observer) putLead(ctx context.Context, old, next Lead) error {
+func (o *Observer) putLead(ctx context.Context, old, next mixed.Lead) error {
 	next.DecidedAt = time.Now().UTC().Truncate(time.Millisecond)
 	value, err := json.Marshal(next)
 	if err != nil {
@@ -340,7 +330,7 @@ func (o *Observer) putLead(ctx context.Context, old, next Lead) error {
 	}
 	ctx, cancel := context.WithTimeout(ctx, decideTimeout)
 	defer cancel()
-	_, err = o.Store.PutDocument(ctx, leadDocument, old.version, value)
+	_, err = o.Store.PutDocument(ctx, leadDocument, old.Version, value)
 	if err != nil {
 		return fmt.Errorf("save the lead: %w", err)
 	}
@@ -369,8 +359,8 @@ func (o *Observer) SetLead(ctx context.Context, java bool) error {
 	if err := o.catchUp(sync, false); err != nil && !errno.Is(err, syscall.ECONNREFUSED) { // continue anyway: the Java nodes may be broken
 		o.Logger.Warn("Nactor takes the lead but may lack the latest writes to the Java nodes", "err", err)
 	}
-	err := o.putLead(ctx, lead, Lead{Cause: causeOperator})
-	if err != nil && o.Lead().version > lead.version { // a concurrent decision won, such as "no Java node is left"
+	err := o.putLead(ctx, lead, mixed.Lead{Cause: causeOperator})
+	if err != nil && o.Lead().Version > lead.Version { // a concurrent decision won, such as "no Java node is left"
 		return o.SetLead(ctx, java)
 	}
 	return err
@@ -379,7 +369,7 @@ func (o *Observer) SetLead(ctx context.Context, java bool) error {
 // takeOverTimeout is short because clients are waiting for the change of lead.
 const takeOverTimeout = 3 * time.Second
 
-// causeOperator is the [Lead.Cause] of an operator's decision. It is stored and compared, so it
+// causeOperator is the [mixed.Lead.Cause] of an operator's decision. It is stored and compared, so it
 // must not change.
 const causeOperator = "an operator has decided"
 
@@ -389,15 +379,15 @@ const causeOperator = "an operator has decided"
 func (o *Observer) NodesFor(key naming.Key) []string {
 	nodes := o.JavaNodes()
 	if key == (naming.Key{}) {
-		upSince := map[string]time.Time{}
+		UpSince := map[string]time.Time{}
 		for _, peer := range o.Peers() {
-			upSince[peer.Address] = peer.upSince
+			UpSince[peer.Address] = peer.UpSince
 		}
-		slices.SortStableFunc(nodes, func(a, b string) int { return upSince[a].Compare(upSince[b]) })
+		slices.SortStableFunc(nodes, func(a, b string) int { return UpSince[a].Compare(UpSince[b]) })
 		return nodes
 	}
 	for _, peer := range o.Peers() {
-		if peer.Kind == Java && len(peer.Members) > 0 {
+		if peer.Kind == mixed.Java && len(peer.Members) > 0 {
 			if i := slices.Index(nodes, distro.Ring(peer.Ring).Owner(key)); i > 0 {
 				nodes[0], nodes[i] = nodes[i], nodes[0]
 			}
@@ -410,10 +400,10 @@ func (o *Observer) NodesFor(key naming.Key) []string {
 // supports reports whether the witness may serve a Java node: it must be the one that has run
 // longest, because a newer one may lack data.
 func (o *Observer) supports(raftAddress string) bool {
-	var oldest *Peer
+	var oldest *mixed.Peer
 	for _, peer := range o.Peers() {
-		running := peer.Kind == Java || peer.Kind == Unresponsive && !peer.starting && !peer.LastSeen.IsZero()
-		if running && (oldest == nil || peer.upSince.Before(oldest.upSince)) {
+		running := peer.Kind == mixed.Java || peer.Kind == mixed.Unresponsive && !peer.Starting && !peer.LastSeen.IsZero()
+		if running && (oldest == nil || peer.UpSince.Before(oldest.UpSince)) {
 			oldest = &peer
 		}
 	}

@@ -17,6 +17,7 @@ import (
 
 	"nactor/internal/errdefs"
 	"nactor/internal/migrate/distro"
+	"nactor/internal/mixed"
 	"nactor/internal/naming"
 	"nactor/internal/naming/namingtest"
 	"nactor/internal/sys/wake"
@@ -81,7 +82,7 @@ func startObserver(t *testing.T, members []string, self string, change func(*Con
 		HasStore: func() bool { return true }, CaughtUp: func() bool { return true },
 		IsLeader: func() bool { return true }, IsNew: func() bool { return true }, AnyReady: func() bool { return true },
 		CheckHandover: func() error { return nil }, SyncStore: func(context.Context) error { return nil }, Switches: naming.DefaultSwitches,
-		State: &State{}, OnLeadChange: func(Lead) {}, Registry: registry, Reader: registry, Owns: func(naming.Key) bool { return true },
+		State: &mixed.State{}, OnLeadChange: func(mixed.Lead) {}, Registry: registry, Reader: registry, Owns: func(naming.Key) bool { return true },
 	}
 	if change != nil {
 		change(&cfg)
@@ -259,7 +260,7 @@ func TestLastJavaNodeRestarts(t *testing.T) {
 	if _, err := registry.Do(t.Context(), key("s"), naming.Register{Instance: in}); err != nil {
 		t.Fatal(err)
 	}
-	eventually(t, "its address is probed", func() bool { return o.Peers()[0].Kind == Down })
+	eventually(t, "its address is probed", func() bool { return o.Peers()[0].Kind == mixed.Down })
 	java = distrotest.Start(t, members[0], members, distrotest.Options{Timing: distrotest.NoExpiry})
 	eventually(t, "the Java node leads again", func() bool { return o.Lead().Java })
 	if len(java.Datums()[key("s")]) != 1 {
@@ -272,7 +273,7 @@ func TestLastJavaNodeRestartsUnobserved(t *testing.T) {
 	t.Parallel()
 	members := distrotest.Addresses(t, 2)
 	distrotest.Start(t, members[0], members, distrotest.Options{Timing: distrotest.NoExpiry})
-	decided, err := json.Marshal(Lead{Cause: "no Java node is left", Awaited: members[:1]})
+	decided, err := json.Marshal(mixed.Lead{Cause: "no Java node is left", Awaited: members[:1]})
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -440,16 +441,16 @@ func TestDatums(t *testing.T) {
 // A starting Java node listens before it responds. That must not hide its restart.
 func TestRestartDetection(t *testing.T) {
 	for _, tc := range []struct {
-		kinds []Kind
+		kinds []mixed.Kind
 		want  bool
 	}{
-		{[]Kind{Down, Java}, true},
-		{[]Kind{Down, Unresponsive, Unresponsive, Java}, true},
-		{[]Kind{Java, Unresponsive, Java}, false},
+		{[]mixed.Kind{mixed.Down, mixed.Java}, true},
+		{[]mixed.Kind{mixed.Down, mixed.Unresponsive, mixed.Unresponsive, mixed.Java}, true},
+		{[]mixed.Kind{mixed.Java, mixed.Unresponsive, mixed.Java}, false},
 	} {
-		o := &Observer{Config: Config{State: &State{}, Logger: slog.New(slog.DiscardHandler)}, wake: wake.New()}
+		o := &Observer{Config: Config{State: &mixed.State{}, Logger: slog.New(slog.DiscardHandler)}, wake: wake.New()}
 		for _, kind := range tc.kinds {
-			o.updatePeers([]Peer{{Address: "127.0.0.1:8848", Kind: kind}})
+			o.updatePeers([]mixed.Peer{{Address: "127.0.0.1:8848", Kind: kind}})
 		}
 		if o.javaRestarted != tc.want {
 			t.Errorf("%v: restarted is %t", tc.kinds, o.javaRestarted)
@@ -460,18 +461,18 @@ func TestRestartDetection(t *testing.T) {
 // Only the Java node that ran last has the latest data, and only until Nactor has run in its home.
 func TestLastJavaNodes(t *testing.T) {
 	o, err := New(Config{
-		State: &State{}, Logger: slog.New(slog.DiscardHandler), Store: &fakeStore{value: []byte(`{"java":true}`), version: 1}, OnLeadChange: func(Lead) {},
+		State: &mixed.State{}, Logger: slog.New(slog.DiscardHandler), Store: &fakeStore{value: []byte(`{"java":true}`), version: 1}, OnLeadChange: func(mixed.Lead) {},
 		IsLeader: func() bool { return true }, AnyReady: func() bool { return true },
 	})
 	if err != nil {
 		t.Fatal(err)
 	}
-	early, last := Peer{Address: "early", Kind: Down, LastSeen: time.Now().Add(-time.Minute)}, Peer{Address: "last", Kind: Down, LastSeen: time.Now()}
+	early, last := mixed.Peer{Address: "early", Kind: mixed.Down, LastSeen: time.Now().Add(-time.Minute)}, mixed.Peer{Address: "last", Kind: mixed.Down, LastSeen: time.Now()}
 	for _, step := range []struct {
-		peers []Peer
+		peers []mixed.Peer
 		want  []string
-	}{{[]Peer{early, last}, []string{"last"}}, {[]Peer{early}, nil}} {
-		o.peers.Store(&step.peers)
+	}{{[]mixed.Peer{early, last}, []string{"last"}}, {[]mixed.Peer{early}, nil}} {
+		o.SetPeers(step.peers)
 		o.decide(t.Context(), 2)
 		if lead := o.Lead(); !slices.Equal(lead.Last, step.want) || len(lead.Awaited) != 2 {
 			t.Errorf("with %d peers: %+v", len(step.peers), lead)

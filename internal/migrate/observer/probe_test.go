@@ -9,6 +9,7 @@ import (
 	"testing"
 
 	"nactor/internal/migrate/distro"
+	"nactor/internal/mixed"
 	"nactor/test/distrotest"
 )
 
@@ -29,8 +30,8 @@ func TestProbeDistinguishesNactorFromJava(t *testing.T) {
 	java := distrotest.Addresses(t, 1)
 	distrotest.Start(t, java[0], java, distrotest.Options{})
 	client := &http.Client{Transport: &http.Transport{DisableKeepAlives: true}}
-	o := &Observer{Config: Config{State: &State{}, Client: &distro.Client{HTTP: client}, HTTP: client}}
-	for address, want := range map[string]Kind{older.Listener.Addr().String(): Nactor, java[0]: Java} {
+	o := &Observer{Config: Config{State: &mixed.State{}, Client: &distro.Client{HTTP: client}, HTTP: client}}
+	for address, want := range map[string]mixed.Kind{older.Listener.Addr().String(): mixed.Nactor, java[0]: mixed.Java} {
 		if got := o.probe(context.Background(), address); got.Kind != want {
 			t.Errorf("got %v, want %v", got.Kind, want)
 		}
@@ -51,8 +52,8 @@ func TestProbeFindsTheRealVersion(t *testing.T) {
 			}
 		}))
 		defer java.Close()
-		o := &Observer{Config: Config{State: &State{}, Client: &distro.Client{HTTP: java.Client()}, HTTP: java.Client()}}
-		if got := o.probe(t.Context(), java.Listener.Addr().String()); got.Kind != Java || got.Version != want {
+		o := &Observer{Config: Config{State: &mixed.State{}, Client: &distro.Client{HTTP: java.Client()}, HTTP: java.Client()}}
+		if got := o.probe(t.Context(), java.Listener.Addr().String()); got.Kind != mixed.Java || got.Version != want {
 			t.Errorf("Nacos %s: got %v of version %q, want %s", runs, got.Kind, got.Version, want)
 		}
 	}

@@ -10,6 +10,7 @@ import (
 	"nactor/internal/migrate/handover"
 	"nactor/internal/migrate/mirror"
 	"nactor/internal/migrate/reconcile"
+	"nactor/internal/mixed"
 	"nactor/internal/naming"
 	"nactor/internal/progress"
 	"nactor/internal/sys/wake"
@@ -30,17 +31,17 @@ const (
 	initialSyncPoll = 50 * time.Millisecond
 )
 
-// syncSession mirrors the Java nodes for one version of the [Lead]. Each change starts a new
+// syncSession mirrors the Java nodes for one version of the [mixed.Lead]. Each change starts a new
 // session, because the old mirror may lack what was sent to the Java nodes during the handover.
 type syncSession struct {
 	*mirror.Syncer
-	lead Lead
+	lead mixed.Lead
 }
 
 // activeSyncer returns the syncer for the current lead, or nil unless the Java nodes lead.
 func (o *Observer) activeSyncer() *mirror.Syncer {
 	session := o.session.Load()
-	if lead := o.Lead(); session == nil || !lead.Java || session.lead.version != lead.version {
+	if lead := o.Lead(); session == nil || !lead.Java || session.lead.Version != lead.Version {
 		return nil
 	}
 	return session.Syncer
@@ -68,7 +69,7 @@ func (o *Observer) syncLoop(ctx context.Context) {
 		case found && lead.Decided():
 			wg.Go(func() { o.watchListings(sessionCtx) })
 		}
-		for ctx.Err() == nil && o.Lead().version == lead.version && (lead.Java || found == (len(o.JavaNodes()) > 0)) {
+		for ctx.Err() == nil && o.Lead().Version == lead.Version && (lead.Java || found == (len(o.JavaNodes()) > 0)) {
 			select {
 			case <-o.wake:
 			case <-ctx.Done():

@@ -5,6 +5,7 @@ import (
 	"testing"
 
 	"nactor/internal/migrate/distro"
+	"nactor/internal/mixed"
 	"nactor/internal/naming/namingtest"
 	"nactor/test/distrotest"
 )
@@ -16,9 +17,9 @@ func TestCopySwitches(t *testing.T) {
 	if err := local.SetSwitch(t.Context(), "pushEnabled", "false", false); err != nil {
 		t.Fatal(err)
 	}
-	o := &Observer{Config: Config{State: &State{}, Logger: slog.New(slog.DiscardHandler), Client: &distro.Client{}, IsLeader: func() bool { return true }}}
-	o.peers.Store(&[]Peer{{Address: java.Address, Kind: Java}})
-	o.lead.Update(Lead{}, 1)
+	o := &Observer{Config: Config{State: &mixed.State{}, Logger: slog.New(slog.DiscardHandler), Client: &distro.Client{}, IsLeader: func() bool { return true }}}
+	o.SetPeers([]mixed.Peer{{Address: java.Address, Kind: mixed.Java}})
+	o.UpdateLead(mixed.Lead{Version: 1})
 	check := func(when string, health, push bool) {
 		t.Helper()
 		if err := o.CopySwitches(t.Context(), local); err != nil {
@@ -29,7 +30,7 @@ func TestCopySwitches(t *testing.T) {
 		}
 	}
 	check("this cluster leads", true, false)
-	o.lead.Update(Lead{Java: true}, 2)
+	o.UpdateLead(mixed.Lead{Java: true, Version: 2})
 	check("the Java nodes lead", false, true)
 	java.SetSwitch("healthCheckEnabled", true)
 	check("the Java nodes enable health checks again", true, true)

@@ -11,6 +11,7 @@ import (
 	"nactor/internal/backup"
 	"nactor/internal/migrate/distro"
 	"nactor/internal/migrate/observer"
+	"nactor/internal/mixed"
 	"nactor/internal/settings"
 	"nactor/internal/sys/network"
 )
@@ -59,9 +60,9 @@ func checkStale(ctx context.Context, cfg *settings.Config, client *distro.Client
 		node := client.Node(peer.String())
 		switch state, err := observer.FetchStoreState(ctx, direct, node.Address); {
 		case err != nil:
-		case state == observer.StoreCreated && hasStoreLeader(ctx, node):
+		case state == mixed.StoreCreated && hasStoreLeader(ctx, node):
 			return nil
-		case state == observer.StoreCreated:
+		case state == mixed.StoreCreated:
 			nactorErr = fmt.Errorf("the Nactor node %s needs it for its quorum", node.Address)
 		case state == "" && javaErr != nil && node.CheckUp(ctx) == nil:
 			javaErr = checkFilled(ctx, cfg.Home, client, node.Address)

@@ -1,4 +1,4 @@
-package javanodes
+package mixed
 
 import (
 	"context"
@@ -28,7 +28,7 @@ func (s guardedConfigs) Change(
 			"or confirm as an administrator that it will not come back: "+
 			"curl -X PUT 'localhost:%d/nacos/v1/ns/upgrade/ops/lead?by=nactor'", address, s.java.Settings.Port)
 	}
-	if s.java.observed.Frozen() {
+	if s.java.Observed.Frozen() {
 		return errdefs.Unavailable("the Java nodes are about to take the lead and would miss this change; try again in a second")
 	}
 	return s.Store.Change(ctx, names, change)
@@ -37,8 +37,8 @@ func (s guardedConfigs) Change(
 // awaitedNode returns the address of a Java node that went down without being replaced and may come
 // back, or "" if there is none.
 func (v *View) awaitedNode() string {
-	for _, address := range v.observed.Lead().Awaited {
-		if !v.HadNactor(address) && slices.Contains(v.listed(), address) {
+	for _, address := range v.Observed.Lead().Awaited {
+		if !v.HadNactor(address) && slices.Contains(v.MemberAddresses(), address) {
 			return address
 		}
 	}

@@ -1,6 +1,4 @@
-// Package javanodes has the rules for a node whose cluster has Java nodes, or had them. [View] says
-// what they mean for the other parts of the node, and [Mirror] copies their data.
-package javanodes
+package mixed
 
 import (
 	"log/slog"
@@ -13,13 +11,13 @@ import (
 	"time"
 
 	"nactor/internal/auth"
-	"nactor/internal/migrate/observer"
+	"nactor/internal/errdefs"
 	"nactor/internal/naming"
 	"nactor/internal/naming/switchover"
 	"nactor/internal/settings"
 )
 
-// View is what a node knows of the Java nodes. It shows none until a [Mirror] observes them, and so
+// View is what a node knows of the Java nodes. It shows none until an observer probes them, and so
 // never does on a standalone server.
 type View struct {
 	Logger     *slog.Logger
@@ -29,39 +27,41 @@ type View struct {
 	HadNactor  func(address string) bool // whether gossip has seen a Nactor node there
 	HadJava    func() bool               // whether this node's home has the data of a Java node
 
-	observed observer.State
-	hosts    atomic.Pointer[map[string][]netip.Addr] // resolved addresses of the member list, by host name
-	witness  atomic.Pointer[func(net.Conn)]          // nil until the mirror runs
+	Observed State // written by the observer
+
+	hosts   atomic.Pointer[map[string][]netip.Addr] // resolved addresses of the member list, by host name
+	witness atomic.Pointer[func(net.Conn)]          // nil until the observer runs
 }
 
 // Lead reports whether the Java nodes lead, that is, own the services.
-func (v *View) Lead() bool { return v.observed.Lead().Java }
+func (v *View) Lead() bool { return v.Observed.Lead().Java }
 
 // Existed reports whether Java nodes lead this cluster or once did.
-func (v *View) Existed() bool { return v.observed.Lead().Decided() }
+func (v *View) Existed() bool { return v.Observed.Lead().Decided() }
 
 // JavaNodes returns the addresses of the Java nodes that responded to the last probe.
-func (v *View) JavaNodes() []string { return v.observed.JavaNodes() }
+func (v *View) JavaNodes() []string { return v.Observed.JavaNodes() }
 
 // CanServe reports whether the Java nodes can serve requests for this node while it starts. Until
 // the first probe, it assumes that there may be some.
 func (v *View) CanServe() bool {
-	noneFound := v.observed.Peers() != nil && len(v.JavaNodes()) == 0
-	return v.hasMirror() && !noneFound && (v.Lead() || !v.Existed())
+	noneFound := v.Observed.Peers() != nil && len(v.JavaNodes()) == 0
+	return v.hasObserver() && !noneFound && (v.Lead() || !v.Existed())
 }
 
 // StoreConfigs reports whether the configs are in the embedded storage of leading Java nodes.
-func (v *View) StoreConfigs() bool { return v.Lead() && v.embedded() }
+func (v *View) StoreConfigs() bool { return v.Lead() && v.EmbeddedStorage() }
 
 // StoreAccounts is like StoreConfigs, for users. With authentication off, only operators need users,
 // so Java and Nactor nodes each keep their own.
 func (v *View) StoreAccounts() bool {
-	return (v.Lead() || v.CanServe()) && v.embedded() && v.Settings.Access.Required
+	return (v.Lead() || v.CanServe()) && v.EmbeddedStorage() && v.Settings.Access.Required
 }
 
-func (v *View) hasMirror() bool { return v.hosts.Load() != nil }
+func (v *View) hasObserver() bool { return v.hosts.Load() != nil }
 
-func (v *View) embedded() bool { return v.Settings.Storage == settings.Embedded }
+// EmbeddedStorage reports whether configs and users are in the store, and not in a database.
+func (v *View) EmbeddedStorage() bool { return v.Settings.Storage == settings.Embedded }
 
 // MayTakeOverHome reports whether a Java node may start in this node's home and join leading Java
 // nodes.
@@ -69,10 +69,10 @@ func (v *View) MayTakeOverHome() bool { return v.Lead() && v.HadJava() }
 
 // PeerAt returns the Java node at address, or nil if there is none. While the Java nodes lead, one
 // that has stopped responding still counts.
-func (v *View) PeerAt(address string) *observer.Peer {
-	for _, p := range v.observed.Peers() {
-		silent := v.Lead() && !p.LastSeen.IsZero() && p.Kind != observer.Nactor
-		if p.Address == address && (p.Kind == observer.Java || silent) {
+func (v *View) PeerAt(address string) *Peer {
+	for _, p := range v.Observed.Peers() {
+		silent := v.Lead() && !p.LastSeen.IsZero() && p.Kind != Nactor
+		if p.Address == address && (p.Kind == Java || silent) {
 			return &p
 		}
 	}
@@ -81,10 +81,11 @@ func (v *View) PeerAt(address string) *observer.Peer {
 
 // Addresses returns the listed addresses for which [View.PeerAt] has a node.
 func (v *View) Addresses() []string {
-	return slices.DeleteFunc(v.listed(), func(address string) bool { return v.PeerAt(address) == nil })
+	return slices.DeleteFunc(v.MemberAddresses(), func(address string) bool { return v.PeerAt(address) == nil })
 }
 
-func (v *View) listed() (addresses []string) {
+// MemberAddresses returns the addresses in the member list.
+func (v *View) MemberAddresses() (addresses []string) {
 	for _, p := range v.MemberList() {
 		addresses = append(addresses, p.String())
 	}
@@ -94,26 +95,26 @@ func (v *View) listed() (addresses []string) {
 // Reused reports whether the address of a removed node has had another node since, as it does after
 // "upgrade return".
 func (v *View) Reused(address string) bool {
-	return reused(address, v.observed.Peers(), v.observed.Lead())
+	return reused(address, v.Observed.Peers(), v.Observed.Lead())
 }
 
 // A peer's LastSeen is cleared while Nactor runs there, so any value is more recent than the removal.
-func reused(address string, peers []observer.Peer, lead observer.Lead) bool {
-	return slices.Contains(lead.Awaited, address) || slices.ContainsFunc(peers, func(p observer.Peer) bool {
-		return p.Address == address && (p.Kind == observer.Nactor || !p.LastSeen.IsZero())
+func reused(address string, peers []Peer, lead Lead) bool {
+	return slices.Contains(lead.Awaited, address) || slices.ContainsFunc(peers, func(p Peer) bool {
+		return p.Address == address && (p.Kind == Nactor || !p.LastSeen.IsZero())
 	})
 }
 
 // LeadStatus reports whether Java or Nactor leads. It returns nil if that is undecided.
 func (v *View) LeadStatus() *switchover.Lead {
-	lead := v.observed.Lead()
+	lead := v.Observed.Lead()
 	switch {
 	case !lead.Decided():
 		return nil
 	case lead.Java:
-		return &switchover.Lead{By: "java", Since: lead.DecidedAt, Cause: lead.Cause, Handover: v.observed.Handover()}
+		return &switchover.Lead{By: "java", Since: lead.DecidedAt, Cause: lead.Cause, Handover: v.Observed.Handover()}
 	}
-	return &switchover.Lead{By: "nactor", Since: lead.DecidedAt, Cause: lead.Cause, Handover: v.observed.Handover()}
+	return &switchover.Lead{By: "nactor", Since: lead.DecidedAt, Cause: lead.Cause, Handover: v.Observed.Handover()}
 }
 
 // TokenKey returns the Java nodes' token key for as long as their tokens can be valid. While a
@@ -136,8 +137,8 @@ func (v *View) TokenKeyUnknown() bool {
 	if v.Settings.Access.JavaSecret == nil || len(v.JavaNodes()) > 0 || v.Existed() {
 		return false
 	}
-	peers := v.observed.Peers()
-	return peers == nil || slices.ContainsFunc(peers, func(p observer.Peer) bool { return p.Kind == observer.Unresponsive })
+	peers := v.Observed.Peers()
+	return peers == nil || slices.ContainsFunc(peers, func(p Peer) bool { return p.Kind == Unresponsive })
 }
 
 // ServerHeader returns the headers that identify a request to a Java node as coming from a server.
@@ -163,7 +164,7 @@ func (v *View) CheckSwitches(sw *naming.Switches) *naming.Switches {
 // Listed reports whether an IP address belongs to a listed node that may be a Java node. All
 // loopback addresses count as one machine. Once double write is closed, no Java node can be a member.
 func (v *View) Listed(a netip.Addr) bool {
-	if !v.hasMirror() || v.Decision().Closed() {
+	if !v.hasObserver() || v.Decision().Closed() {
 		return false
 	}
 	sameMachine := func(host netip.Addr) bool { return host == a || host.IsLoopback() && a.IsLoopback() }
@@ -188,8 +189,8 @@ func (v *View) WitnessFor(a netip.Addr) func(net.Conn) {
 // SetWitness sets the handler that [View.WitnessFor] returns.
 func (v *View) SetWitness(serve func(net.Conn)) { v.witness.Store(&serve) }
 
-// resolve resolves the host names in the member list.
-func (v *View) resolve() {
+// Resolve resolves the host names in the member list.
+func (v *View) Resolve() {
 	all := map[string][]netip.Addr{}
 	if old := v.hosts.Load(); old != nil {
 		maps.Copy(all, *old) // keep the old addresses if a lookup fails
@@ -208,4 +209,17 @@ func (v *View) resolve() {
 		}
 	}
 	v.hosts.Store(&all)
+}
+
+// CheckHandover returns an error if the Java nodes must not take over the lead, because the cluster
+// is in 2.0 mode.
+func (v *View) CheckHandover() error {
+	switch decision := v.Decision(); {
+	case decision.Mode == switchover.V1:
+		return nil
+	case decision.Closed():
+		return errdefs.Invalid("double write has been closed: this cluster cannot be downgraded to 1.x")
+	}
+	return errdefs.Unavailable("the cluster is in 2.0 mode; " +
+		"it downgrades a few seconds after a Java 1.x node starts at a listed address")
 }

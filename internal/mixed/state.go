@@ -1,6 +1,7 @@
-package observer
+package mixed
 
 import (
+	"strconv"
 	"sync/atomic"
 	"time"
 
@@ -8,8 +9,8 @@ import (
 	"nactor/internal/naming/switchover"
 )
 
-// State is what an [Observer] knows of the Java nodes. It is separate so that the parts of a node
-// that the observer uses can read it. In the zero value, there are no Java nodes.
+// State holds the lead and the latest probe results. It is safe for concurrent use. In the zero value,
+// there are no Java nodes.
 type State struct {
 	lead   document.Latest[Lead]
 	peers  atomic.Pointer[[]Peer] // nil before the first probe
@@ -24,6 +25,9 @@ func (s *State) Lead() Lead {
 	return lead
 }
 
+// UpdateLead records a lead unless its version or a later one is known, and reports whether it did.
+func (s *State) UpdateLead(lead Lead) bool { return s.lead.Update(lead, lead.Version) }
+
 // Peers returns the last probe results for the members that are not known to be Nactor nodes. It
 // returns nil before the first probe.
 func (s *State) Peers() []Peer {
@@ -32,6 +36,9 @@ func (s *State) Peers() []Peer {
 	}
 	return nil
 }
+
+// SetPeers records a round of probes. The slice must not be nil, or change afterwards.
+func (s *State) SetPeers(peers []Peer) { s.peers.Store(&peers) }
 
 // JavaNodes returns the addresses of the Java nodes that responded to the last probe.
 func (s *State) JavaNodes() []string {
@@ -47,12 +54,34 @@ func (s *State) JavaNodes() []string {
 // Handover returns the state of the last handover to the Java nodes that this node has run, or nil.
 func (s *State) Handover() *switchover.Handover { return s.handover.Load() }
 
+// SetHandover sets what [State.Handover] returns.
+func (s *State) SetHandover(h *switchover.Handover) { s.handover.Store(h) }
+
 // Gone reports whether the last probe showed for certain that no Java node is running.
-func (s *State) Gone() bool { return s.Peers() != nil && allGone(s.Peers()) }
+func (s *State) Gone() bool { return s.Peers() != nil && AllGone(s.Peers()) }
 
 // Frozen reports whether writes must wait because the Java nodes are about to lead and would miss
 // them. Ephemeral ones wait too: a follower learns of the new lead after the last copy.
 func (s *State) Frozen() bool {
 	f := s.frozen.Load()
-	return f != nil && f.lead == s.Lead().version && time.Since(f.since) < freezeTimeout
+	return f != nil && f.lead == s.Lead().Version && time.Since(f.since) < freezeTimeout
+}
+
+// freezeState blocks writes until the [Lead] changes.
+type freezeState struct {
+	lead  uint64 // version of the current Lead
+	since time.Time
+}
+
+// freezeTimeout limits a freeze, in case the node that set it has crashed.
+const freezeTimeout = 30 * time.Second
+
+// ApplyFreeze applies a new value of the freeze document.
+func (s *State) ApplyFreeze(value []byte) {
+	lead, err := strconv.ParseUint(string(value), 10, 64)
+	if err != nil {
+		s.frozen.Store(nil)
+		return
+	}
+	s.frozen.Store(&freezeState{lead, time.Now()})
 }

@@ -1,0 +1,40 @@
+package mixed
+
+import (
+	"testing"
+	"time"
+
+	"nactor/internal/settings"
+)
+
+func TestReusedAddress(t *testing.T) {
+	for _, c := range []struct {
+		name    string
+		peer    Peer
+		awaited []string
+		reused  bool
+	}{
+		{name: "nothing runs there", peer: Peer{Kind: Down}},
+		{name: "its machine is off", peer: Peer{Kind: Unresponsive}},
+		{name: "a Java node has run there", peer: Peer{Kind: Down, LastSeen: time.Now()}, reused: true},
+		{name: "a Java node is awaited there", peer: Peer{Kind: Down}, awaited: []string{"c"}, reused: true},
+		{name: "its replacement has yet to join", peer: Peer{Kind: Nactor}, reused: true},
+	} {
+		c.peer.Address = "c"
+		if got := reused("c", []Peer{c.peer}, Lead{Awaited: c.awaited}); got != c.reused {
+			t.Errorf("%s: reused %v", c.name, got)
+		}
+	}
+}
+
+// Before the first probe, a node cannot know whether its tokens must suit Java nodes.
+func TestTokenKeyUnknown(t *testing.T) {
+	v := &View{Settings: &settings.Config{}}
+	if v.TokenKeyUnknown() {
+		t.Error("unknown although there is only one key")
+	}
+	v.Settings.Access.JavaSecret = make([]byte, 32)
+	if !v.TokenKeyUnknown() {
+		t.Error("known before the first probe")
+	}
+}
