@@ -6,6 +6,7 @@
 //
 //   - [Lead] records which side leads. It is kept in the store, so that all Nactor nodes agree.
 //   - [State] holds it, with what the probes have found at each member's address ([Peer]).
+//   - [Decide] and [DecideRequest] say when the lead changes; decide.go has all the rules.
 //   - [View] says what that means for the other parts of a node.
 //
 // This package contacts no node. The packages under internal/migrate do.

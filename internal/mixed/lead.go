@@ -25,6 +25,15 @@ type Lead struct {
 // had a Java node.
 func (l Lead) Decided() bool { return l.Version > 0 }
 
+// Nactor reports whether Nactor has taken the lead from Java nodes.
+func (l Lead) Nactor() bool { return l.Decided() && !l.Java }
+
+// causeOperator is part of the stored format, and must not change: no other field marks an operator's
+// decision, and nodes of other releases read and write it.
+const causeOperator = "an operator has decided"
+
+func (l Lead) byOperator() bool { return l.Cause == causeOperator }
+
 // DecodeLead decodes a version of the store document.
 func DecodeLead(value []byte, version uint64) (Lead, error) {
 	l := Lead{Version: version}

@@ -1,6 +1,7 @@
 package mixed
 
 import (
+	"slices"
 	"strconv"
 	"sync/atomic"
 	"time"
@@ -41,14 +42,14 @@ func (s *State) Peers() []Peer {
 func (s *State) SetPeers(peers []Peer) { s.peers.Store(&peers) }
 
 // JavaNodes returns the addresses of the Java nodes that responded to the last probe.
-func (s *State) JavaNodes() []string {
-	var out []string
-	for _, peer := range s.Peers() {
-		if peer.Kind == Java {
-			out = append(out, peer.Address)
-		}
-	}
-	return out
+func (s *State) JavaNodes() []string { return javaNodes(s.Peers()) }
+
+// JavaNodesByUptime is like JavaNodes, with the longest-running node first. One that has just started
+// may not have all configs and persistent services yet.
+func (s *State) JavaNodesByUptime() []string {
+	peers := slices.Clone(s.Peers())
+	slices.SortStableFunc(peers, func(a, b Peer) int { return a.UpSince.Compare(b.UpSince) })
+	return javaNodes(peers)
 }
 
 // Handover returns the state of the last handover to the Java nodes that this node has run, or nil.

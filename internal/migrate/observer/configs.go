@@ -12,7 +12,6 @@ import (
 	"nactor/internal/backup"
 	"nactor/internal/migrate/reconcile"
 	"nactor/internal/nacosclient"
-	"nactor/internal/naming"
 )
 
 // configSync records the last copy of the Java nodes' configs: its revision, the version of the
@@ -31,7 +30,7 @@ const fullCompareInterval = time.Minute
 // storage while the Java nodes lead, so that Nactor can serve them as soon as the last Java node
 // stops. One node does this for the whole cluster.
 func (o *Observer) CopyConfigs(ctx context.Context) error {
-	java := o.NodesFor(naming.Key{})
+	java := o.JavaNodesByUptime()
 	up := slices.IndexFunc(java, func(address string) bool { return o.Client.Node(address).CheckUp(ctx) == nil })
 	if !o.Lead().Java || up < 0 { // they may still be loading their storage
 		return nil

@@ -9,7 +9,6 @@ import (
 	"nactor/internal/errdefs"
 	"nactor/internal/migrate/handover"
 	"nactor/internal/migrate/mirror"
-	"nactor/internal/mixed"
 	"nactor/internal/naming"
 	"nactor/internal/naming/fsm"
 	"nactor/internal/sys/wake"
@@ -23,7 +22,7 @@ func (o *Observer) sources(key naming.Key) []string {
 		return nodes
 	}
 	for _, peer := range o.Peers() {
-		if peer.Kind == mixed.Unresponsive && !peer.Starting && !peer.LastSeen.IsZero() {
+		if peer.StalledJava() {
 			nodes = append(nodes, peer.Address)
 		}
 	}
@@ -76,7 +75,7 @@ func (o *Observer) recreateAllLost(ctx context.Context, syncer *mirror.Syncer) {
 const recreateTimeout = 30 * time.Second
 
 func (o *Observer) recreateLost(ctx context.Context, syncer *mirror.Syncer, key naming.Key) error {
-	java, local := o.NodesFor(naming.Key{}), o.Reader.View(key)
+	java, local := o.JavaNodesByUptime(), o.Reader.View(key)
 	if len(java) == 0 || local == nil {
 		return nil
 	}

@@ -98,7 +98,7 @@ func (o *Observer) watchExit(ctx context.Context, address string) {
 	defer context.AfterFunc(ctx, func() { conn.Close() })()
 	connected := time.Now()
 	_, _ = conn.Read(make([]byte, 1))
-	if time.Since(connected) > probeInterval { // do not spin if it closes at once
+	if time.Since(connected) > mixed.ProbeInterval { // do not spin if it closes at once
 		o.disconnected.Send()
 	}
 }
@@ -111,7 +111,7 @@ func (o *Observer) introduce(ctx context.Context, peer mixed.Peer, n *guardedNod
 	}
 	ctx, cancel := context.WithTimeout(ctx, probeTimeout)
 	defer cancel()
-	if lead := o.Lead(); lead.Decided() && !lead.Java {
+	if o.Lead().Nactor() {
 		// It would acknowledge persistent writes before the handover pauses it, and the handover would erase them.
 		if s, err := o.Client.Node(peer.Address).Switches(ctx); err != nil || !distro.Paused(s) {
 			return

@@ -13,7 +13,6 @@ import (
 	"nactor/internal/migrate/distro"
 	"nactor/internal/migrate/handover"
 	"nactor/internal/mixed"
-	"nactor/internal/naming"
 	"nactor/internal/naming/switchover"
 	"nactor/internal/progress"
 	"nactor/internal/sys/wake"
@@ -108,7 +107,7 @@ func (o *Observer) checkStartedByHand(ctx context.Context) error {
 // error they stay paused, so that their clients use Nactor nodes. request is nil unless an operator
 // has started the handover.
 func (o *Observer) giveLeadToJava(ctx context.Context, request *handoverRequest) error {
-	t := &transfer{o: o, old: o.Lead(), request: request, java: &handover.Cluster{Client: o.Client, Nodes: o.NodesFor(naming.Key{})}}
+	t := &transfer{o: o, old: o.Lead(), request: request, java: &handover.Cluster{Client: o.Client, Nodes: o.JavaNodesByUptime()}}
 	err := o.CheckHandover()
 	switch {
 	case t.old.Java:
@@ -261,11 +260,7 @@ func (t *transfer) finish(parent, ctx context.Context, f *filler) error {
 		err = errTooSlow
 	}
 	if err == nil {
-		cause := "a Java node has come back"
-		if t.request != nil {
-			cause = causeOperator
-		}
-		err = o.putLead(parent, t.old, mixed.Lead{Java: true, Cause: cause})
+		err = o.putLead(parent, t.old, mixed.HandedOver(t.request != nil))
 	}
 	if err != nil {
 		unfreezeErr := o.setFrozen(context.WithoutCancel(ctx), false)

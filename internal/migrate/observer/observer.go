@@ -7,7 +7,6 @@ import (
 	"log/slog"
 	"net/http"
 	"slices"
-	"strings"
 	"sync"
 	"sync/atomic"
 	"syscall"
@@ -69,7 +68,6 @@ type Observer struct {
 	Config
 	session        atomic.Pointer[syncSession] // nil if there are no Java nodes to mirror
 	rounds         atomic.Uint64               // completed rounds of probing and deciding
-	javaRestarted  bool                        // a Java node started while Nactor leads; used only by Run
 	foundJava      atomic.Bool                 // by any probe, since the last that showed that none runs
 	claimed        atomic.Bool
 	lastConfigSync configSync  // used only by CopyConfigs
@@ -82,7 +80,6 @@ type Observer struct {
 	writes         pendingWrites
 	logLimit       logging.Limiter // of warnUnreconciled
 	lost           keySet          // services that only a Java node had that has stopped
-	seenVersion    uint64          // last Lead version that decide saw; used only by Run
 	restarted      wake.Signal     // restarted Java nodes should get the lead
 	handoverDue    atomic.Bool     // restarted Java nodes do not lead yet
 	listings       mirror.Listings
@@ -159,12 +156,11 @@ func (o *Observer) NotReadyReason() string {
 	return ""
 }
 
-// Members are probed every probeInterval. When no Java node is found, a second probe confirms that
-// after confirmDelay. A starting Java node is probed every startingInterval, because it serves stale
+// Members are probed every [mixed.ProbeInterval]. When no Java node is found, a second probe confirms
+// that after confirmDelay. A starting Java node is probed every startingInterval, because it serves stale
 // data until it is paused.
 const (
 	startingInterval = 50 * time.Millisecond
-	probeInterval    = 500 * time.Millisecond
 	confirmDelay     = 200 * time.Millisecond
 	decideTimeout    = 5 * time.Second
 )
@@ -178,7 +174,7 @@ func (o *Observer) Run(ctx context.Context) {
 	wg.Go(func() { o.guard(ctx) })
 	wg.Go(func() { o.runHandovers(ctx) })
 	wg.Go(func() { o.Witness.Run(ctx.Done()) })
-	absentRounds := 0 // consecutive rounds without a Java node
+	var history mixed.History
 	timer := time.NewTimer(0)
 	defer timer.Stop()
 	for {
@@ -194,55 +190,37 @@ func (o *Observer) Run(ctx context.Context) {
 		}
 		o.updatePeers(peers)
 		o.probed.Send()
-		if mixed.AllGone(peers) {
-			absentRounds++
-		} else {
-			absentRounds = 0
-		}
-		o.decide(ctx, absentRounds)
+		history = o.decide(ctx, history)
 		o.rounds.Add(1)
-		pause := probeInterval
-		if absentRounds == 1 && o.Lead().Java {
-			pause = confirmDelay
-		}
-		if absentRounds > 0 && !o.Lead().Java && o.Witness.Active() {
-			pause = startingInterval
-		}
-		timer.Reset(pause)
+		timer.Reset(o.untilNextProbe(history))
 	}
 }
 
-// updatePeers stores probe results. For a Java node that did not respond, it keeps what was known
-// before.
-func (o *Observer) updatePeers(peers []mixed.Peer) {
+func (o *Observer) untilNextProbe(history mixed.History) time.Duration {
+	switch javaLeads := o.Lead().Java; {
+	case javaLeads && history.AbsentRounds == 1:
+		return confirmDelay
+	case !javaLeads && history.AbsentRounds > 0 && o.Witness.Active():
+		return startingInterval
+	}
+	return mixed.ProbeInterval
+}
+
+// updatePeers records a round of probes, and logs what has changed.
+func (o *Observer) updatePeers(probed []mixed.Peer) {
+	peers := mixed.MergeProbes(o.Peers(), probed)
 	var running []string
-	for i, peer := range peers {
-		if peer.Kind == mixed.Java || peer.Kind == mixed.Unresponsive {
+	for _, peer := range peers {
+		if peer.MayRunJava() {
 			running = append(running, peer.Address)
 		}
 		for _, old := range o.Peers() {
-			if old.Address != peer.Address {
-				continue
-			}
-			// An unresponsive node may never have stopped, but a starting one is unresponsive too.
-			stopped := old.Kind == mixed.Down || old.Starting
-			peers[i].Starting = stopped && peer.Kind == mixed.Unresponsive
-			o.javaRestarted = o.javaRestarted || stopped && peer.Kind == mixed.Java
-			if peer.Kind != old.Kind && (peer.Kind == mixed.Java || old.Kind == mixed.Java) {
+			changed := old.Address == peer.Address && old.Kind != peer.Kind
+			if changed && (peer.Kind == mixed.Java || old.Kind == mixed.Java) {
 				o.Logger.Info("a Java node came up or went down", "address", peer.Address, "found", peer.Kind, "before", old.Kind)
-			}
-			if peer.Kind == mixed.Unresponsive || peer.Kind == mixed.Down {
-				peers[i].LastSeen = old.LastSeen
-			}
-			if peer.Kind != mixed.Down && !stopped && !old.UpSince.IsZero() {
-				peers[i].UpSince, peers[i].Filled = old.UpSince, old.Filled || peer.Filled
-			}
-			if peer.Version == "" { // a Java node forgets its own version when its member list changes
-				peers[i].Version = old.Version
 			}
 		}
 	}
-	o.javaRestarted = o.javaRestarted && !o.Lead().Java
 	before := len(o.JavaNodes())
 	o.SetPeers(peers)
 	for _, key := range o.listings.Retain(running) {
@@ -250,7 +228,7 @@ func (o *Observer) updatePeers(peers []mixed.Peer) {
 	}
 	if current := o.JavaNodes(); len(current) != before {
 		o.wake.Send()
-		if lead := o.Lead(); len(current) > 0 && lead.Decided() && !lead.Java {
+		if len(current) > 0 && o.Lead().Nactor() {
 			o.Logger.Warn("Java nodes are running while Nactor leads, so Nactor does not see their clients' writes. "+
 				"If they do not get the lead within a minute, replace them (nactor upgrade replace), "+
 				"or roll back to them (nactor upgrade return)", "nodes", current)
@@ -258,68 +236,33 @@ func (o *Observer) updatePeers(peers []mixed.Peer) {
 	}
 }
 
-// decide changes the lead if necessary. Only the raft leader does.
-func (o *Observer) decide(ctx context.Context, absentRounds int) {
-	lead := o.Lead()
-	var err error
-	switch java := o.JavaNodes(); {
-	case !o.IsLeader():
-	case !lead.Decided() && len(java) > 0 && o.IsNew():
-		err = o.putLead(ctx, lead, mixed.Lead{Java: true, Cause: "this cluster started among the Java nodes " + strings.Join(java, ", ")})
-	case len(lead.Awaited) > 0 && len(o.notReplaced(lead.Awaited)) == 0:
-		err = o.putLead(ctx, lead, mixed.Lead{Cause: "Nactor nodes have replaced the Java nodes"})
-	case len(o.notReplaced(lead.Last)) < len(lead.Last):
-		err = o.putLead(ctx, lead, mixed.Lead{Cause: lead.Cause, Awaited: lead.Awaited, Last: o.notReplaced(lead.Last)})
-	case lead.Java && absentRounds > 1 && o.AnyReady():
-		err = o.putLead(ctx, lead, mixed.Lead{Cause: "no Java node is left", Awaited: o.javaSeenSince(time.Time{}), Last: o.lastJavaNodes()})
+// decide applies [mixed.Decide] to the last round of probes, and returns the history for the next.
+func (o *Observer) decide(ctx context.Context, history mixed.History) mixed.History {
+	facts := mixed.Facts{
+		Lead:              o.Lead(),
+		Peers:             o.Peers(),
+		History:           history,
+		RaftLeader:        o.IsLeader(),
+		AnyReady:          o.AnyReady(),
+		DoubleWriteClosed: errdefs.KindOf(o.CheckHandover()) == errdefs.KindInvalid,
 	}
-	if err != nil {
-		o.Logger.Warn("the lead may not have been saved; will retry if still needed", "err", err)
+	if !facts.Lead.Decided() && len(o.JavaNodes()) > 0 { // saves all other clusters a read of the store
+		facts.NewCluster = o.IsNew()
 	}
-	if o.Lead().Version != lead.Version {
-		return
+	d := mixed.Decide(facts)
+	if d.Next != nil {
+		if err := o.putLead(ctx, facts.Lead, *d.Next); err != nil {
+			o.Logger.Warn("the lead may not have been saved; will retry if still needed", "err", err)
+		}
 	}
-	if o.seenVersion != lead.Version { // an operator's decision overrides an earlier restart of a Java node
-		o.seenVersion, o.javaRestarted = lead.Version, o.javaRestarted && lead.Cause != causeOperator
+	if o.Lead().Version != facts.Lead.Version { // the rest of the decision is outdated
+		return d.History
 	}
-	java := o.JavaNodes()
-	restarted := o.javaRestarted || slices.ContainsFunc(java, func(address string) bool { return slices.Contains(lead.Awaited, address) })
-	due := restarted && len(java) > 0 && lead.Decided() && !lead.Java
-	o.handoverDue.Store(due && errdefs.KindOf(o.CheckHandover()) != errdefs.KindInvalid)
-	if due && o.IsLeader() {
+	o.handoverDue.Store(d.HandoverDue)
+	if d.StartHandover {
 		o.restarted.Send()
 	}
-}
-
-// javaSeenSince returns the addresses at which a Java node has responded after a time.
-func (o *Observer) javaSeenSince(since time.Time) (addresses []string) {
-	for _, peer := range o.Peers() {
-		if peer.LastSeen.After(since) {
-			addresses = append(addresses, peer.Address)
-		}
-	}
-	return addresses
-}
-
-// lastJavaNodes returns the Java nodes that responded in the last round in which any did.
-func (o *Observer) lastJavaNodes() []string {
-	var last time.Time
-	for _, peer := range o.Peers() {
-		if peer.LastSeen.After(last) {
-			last = peer.LastSeen
-		}
-	}
-	if last.IsZero() {
-		return nil
-	}
-	return o.javaSeenSince(last.Add(-probeInterval))
-}
-
-// notReplaced returns the addresses at which no Nactor node runs.
-func (o *Observer) notReplaced(addresses []string) []string {
-	return slices.DeleteFunc(slices.Clone(addresses), func(address string) bool {
-		return !slices.ContainsFunc(o.Peers(), func(peer mixed.Peer) bool { return peer.Address == address })
-	})
+	return d.History
 }
 
 func (o *Observer) putLead(ctx context.Context, old, next mixed.Lead) error {
@@ -343,25 +286,29 @@ func (o *Observer) putLead(ctx context.Context, old, next mixed.Lead) error {
 // kind [errdefs.KindInvalid] if there is no Java node to give the lead to.
 func (o *Observer) SetLead(ctx context.Context, java bool) error {
 	lead := o.Lead()
-	switch {
-	case java && lead.Java:
+	switch mixed.DecideRequest(lead, java) {
+	case mixed.Sync:
 		if err := o.catchUp(ctx, true); err != nil {
 			return errdefs.Unavailable("sync from the Java nodes: %w", err)
 		}
-		return nil
-	case java:
+	case mixed.HandOver:
 		return o.requestHandover(ctx)
-	case !lead.Java && len(lead.Awaited) == 0:
-		return nil
+	case mixed.TakeOver:
+		return o.takeOver(ctx, lead)
 	}
+	return nil
+}
+
+// takeOver gives Nactor the lead at an operator's request.
+func (o *Observer) takeOver(ctx context.Context, lead mixed.Lead) error {
 	sync, cancel := context.WithTimeout(ctx, takeOverTimeout)
 	defer cancel()
 	if err := o.catchUp(sync, false); err != nil && !errno.Is(err, syscall.ECONNREFUSED) { // continue anyway: the Java nodes may be broken
 		o.Logger.Warn("Nactor takes the lead but may lack the latest writes to the Java nodes", "err", err)
 	}
-	err := o.putLead(ctx, lead, mixed.Lead{Cause: causeOperator})
+	err := o.putLead(ctx, lead, mixed.TakenOver())
 	if err != nil && o.Lead().Version > lead.Version { // a concurrent decision won, such as "no Java node is left"
-		return o.SetLead(ctx, java)
+		return o.SetLead(ctx, false)
 	}
 	return err
 }
@@ -369,23 +316,13 @@ func (o *Observer) SetLead(ctx context.Context, java bool) error {
 // takeOverTimeout is short because clients are waiting for the change of lead.
 const takeOverTimeout = 3 * time.Second
 
-// causeOperator is the [mixed.Lead.Cause] of an operator's decision. It is stored and compared, so it
-// must not change.
-const causeOperator = "an operator has decided"
-
 // NodesFor returns the addresses of the responding Java nodes, with the owner of key first, which saves
-// a hop. For the zero key they are ordered by uptime, longest first, because a node that has just
-// started may not have all configs and persistent services yet.
+// a hop. For the zero key they are ordered by uptime, longest first.
 func (o *Observer) NodesFor(key naming.Key) []string {
-	nodes := o.JavaNodes()
 	if key == (naming.Key{}) {
-		UpSince := map[string]time.Time{}
-		for _, peer := range o.Peers() {
-			UpSince[peer.Address] = peer.UpSince
-		}
-		slices.SortStableFunc(nodes, func(a, b string) int { return UpSince[a].Compare(UpSince[b]) })
-		return nodes
+		return o.JavaNodesByUptime()
 	}
+	nodes := o.JavaNodes()
 	for _, peer := range o.Peers() {
 		if peer.Kind == mixed.Java && len(peer.Members) > 0 {
 			if i := slices.Index(nodes, distro.Ring(peer.Ring).Owner(key)); i > 0 {
@@ -402,7 +339,7 @@ func (o *Observer) NodesFor(key naming.Key) []string {
 func (o *Observer) supports(raftAddress string) bool {
 	var oldest *mixed.Peer
 	for _, peer := range o.Peers() {
-		running := peer.Kind == mixed.Java || peer.Kind == mixed.Unresponsive && !peer.Starting && !peer.LastSeen.IsZero()
+		running := peer.Kind == mixed.Java || peer.StalledJava()
 		if running && (oldest == nil || peer.UpSince.Before(oldest.UpSince)) {
 			oldest = &peer
 		}

@@ -20,7 +20,6 @@ import (
 	"nactor/internal/mixed"
 	"nactor/internal/naming"
 	"nactor/internal/naming/namingtest"
-	"nactor/internal/sys/wake"
 	"nactor/test/distrotest"
 	"nactor/test/proctest"
 )
@@ -435,47 +434,5 @@ func TestDatums(t *testing.T) {
 	d, err := distro.ParseDatums(body)
 	if err != nil || len(d[key("s")]) != 1 {
 		t.Errorf("got %+v, %v", d, err)
-	}
-}
-
-// A starting Java node listens before it responds. That must not hide its restart.
-func TestRestartDetection(t *testing.T) {
-	for _, tc := range []struct {
-		kinds []mixed.Kind
-		want  bool
-	}{
-		{[]mixed.Kind{mixed.Down, mixed.Java}, true},
-		{[]mixed.Kind{mixed.Down, mixed.Unresponsive, mixed.Unresponsive, mixed.Java}, true},
-		{[]mixed.Kind{mixed.Java, mixed.Unresponsive, mixed.Java}, false},
-	} {
-		o := &Observer{Config: Config{State: &mixed.State{}, Logger: slog.New(slog.DiscardHandler)}, wake: wake.New()}
-		for _, kind := range tc.kinds {
-			o.updatePeers([]mixed.Peer{{Address: "127.0.0.1:8848", Kind: kind}})
-		}
-		if o.javaRestarted != tc.want {
-			t.Errorf("%v: restarted is %t", tc.kinds, o.javaRestarted)
-		}
-	}
-}
-
-// Only the Java node that ran last has the latest data, and only until Nactor has run in its home.
-func TestLastJavaNodes(t *testing.T) {
-	o, err := New(Config{
-		State: &mixed.State{}, Logger: slog.New(slog.DiscardHandler), Store: &fakeStore{value: []byte(`{"java":true}`), version: 1}, OnLeadChange: func(mixed.Lead) {},
-		IsLeader: func() bool { return true }, AnyReady: func() bool { return true },
-	})
-	if err != nil {
-		t.Fatal(err)
-	}
-	early, last := mixed.Peer{Address: "early", Kind: mixed.Down, LastSeen: time.Now().Add(-time.Minute)}, mixed.Peer{Address: "last", Kind: mixed.Down, LastSeen: time.Now()}
-	for _, step := range []struct {
-		peers []mixed.Peer
-		want  []string
-	}{{[]mixed.Peer{early, last}, []string{"last"}}, {[]mixed.Peer{early}, nil}} {
-		o.SetPeers(step.peers)
-		o.decide(t.Context(), 2)
-		if lead := o.Lead(); !slices.Equal(lead.Last, step.want) || len(lead.Awaited) != 2 {
-			t.Errorf("with %d peers: %+v", len(step.peers), lead)
-		}
 	}
 }

@@ -111,7 +111,7 @@ func addMembers(peer *mixed.Peer, members []distro.Member) {
 // queries until then, and lists persistent services as empty. The first gets the lead only with its data.
 func (o *Observer) isFilled(ctx context.Context, address string) bool {
 	known := slices.ContainsFunc(o.Peers(), func(p mixed.Peer) bool { return p.Address == address && p.Filled })
-	if lead := o.Lead(); known || lead.Decided() && !lead.Java {
+	if known || o.Lead().Nactor() {
 		return true
 	}
 	s, err := o.Client.Node(address).Switches(ctx)

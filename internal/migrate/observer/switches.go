@@ -14,7 +14,7 @@ import (
 // does this for the whole cluster. Otherwise health checks that an operator has disabled would
 // start when the last Java node stops.
 func (o *Observer) CopySwitches(ctx context.Context, local naming.Settings) error {
-	java := o.NodesFor(naming.Key{})
+	java := o.JavaNodesByUptime()
 	if !o.Lead().Java || !o.IsLeader() || len(java) == 0 {
 		return nil
 	}

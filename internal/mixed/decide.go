@@ -1,0 +1,150 @@
+package mixed
+
+import (
+	"slices"
+	"strings"
+	"time"
+)
+
+// This file has all rules for which side leads. docs/adr/0010-java-leads.md gives the reasons.
+//
+// The Java nodes lead from the start if a new Nactor cluster finds any.
+//
+// Nactor takes the lead
+//   - when two rounds of probes in a row show that no Java node runs, and a Nactor node is ready, and
+//     so has all their data. A member that times out may still serve clients, and counts as running;
+//   - or when an operator requests it, as nactor upgrade replace does for the last Java node.
+//
+// Nactor gives the lead back
+//   - when a Java node comes back, because clients use it whichever side leads. One that already ran
+//     when an operator gave Nactor the lead does not count;
+//   - or when an operator requests it, as nactor upgrade return does for the first Java node.
+//
+// Taking the lead is one write to the store. Giving it back takes a handover, which first makes the Java
+// nodes equal to this cluster. The handover waits while the cluster is in 2.0 mode, or nactor upgrade
+// return is still preparing the node. It is rejected for good once double write is closed.
+
+// ProbeInterval is the usual time between two rounds of probes.
+const ProbeInterval = 500 * time.Millisecond
+
+// roundsToTakeOver is the number of consecutive rounds that must find no Java node.
+const roundsToTakeOver = 2
+
+// Facts are what a node knows after a round of probes.
+type Facts struct {
+	Lead    Lead
+	Peers   []Peer  // the members that are not known to be Nactor nodes; see [MergeProbes]
+	History History // from the previous round's decision
+
+	RaftLeader        bool // this node acts for the cluster
+	NewCluster        bool // the Nactor cluster has never been used
+	AnyReady          bool // some Nactor node is ready
+	DoubleWriteClosed bool
+}
+
+// History is what a node carries from one round to the next. It starts as the zero value.
+type History struct {
+	AbsentRounds int // consecutive rounds that showed that no Java node runs
+
+	javaRestarted bool   // a Java node has started while the Java nodes did not lead
+	leadVersion   uint64 // of the lead in the last round
+}
+
+// Decision is what a node does after a round of probes.
+type Decision struct {
+	Next *Lead // the lead to store, or nil to keep the current one
+	// StartHandover makes this node attempt a handover, which ends with [HandedOver] or logs why it cannot.
+	StartHandover bool
+	// HandoverDue makes a stopping node wait for the handover, which may need its vote.
+	HandoverDue bool
+	History     History
+}
+
+// Decide applies the rules to a round of probes. It is pure. Every node calls it, so that a new raft
+// leader has the history too.
+func Decide(f Facts) Decision {
+	d := Decision{History: nextHistory(f)}
+	cameBack := javaCameBack(f, d.History)
+	d.HandoverDue = cameBack && !f.DoubleWriteClosed
+	if f.RaftLeader {
+		d.Next = nextLead(f, d.History)
+		d.StartHandover = cameBack
+	}
+	return d
+}
+
+func nextHistory(f Facts) History {
+	next := History{leadVersion: f.Lead.Version}
+	if AllGone(f.Peers) {
+		next.AbsentRounds = f.History.AbsentRounds + 1
+	}
+	restarted := f.History.javaRestarted || slices.ContainsFunc(f.Peers, func(p Peer) bool { return p.Restarted })
+	operatorJustDecided := f.Lead.byOperator() && f.Lead.Version != f.History.leadVersion
+	next.javaRestarted = restarted && !f.Lead.Java && !operatorJustDecided
+	return next
+}
+
+func nextLead(f Facts, h History) *Lead {
+	lead := f.Lead
+	java := javaNodes(f.Peers)
+	stillLast := notReplaced(f.Peers, lead.Last)
+	switch {
+	case !lead.Decided() && f.NewCluster && len(java) > 0:
+		return &Lead{Java: true, Cause: "this cluster started among the Java nodes " + strings.Join(java, ", ")}
+
+	// In these two cases Nactor keeps the lead, and forgets Java nodes that it has replaced.
+	case len(lead.Awaited) > 0 && len(notReplaced(f.Peers, lead.Awaited)) == 0:
+		return &Lead{Cause: "Nactor nodes have replaced the Java nodes"}
+	case len(stillLast) < len(lead.Last):
+		return &Lead{Cause: lead.Cause, Awaited: lead.Awaited, Last: stillLast}
+
+	case lead.Java && h.AbsentRounds >= roundsToTakeOver && f.AnyReady:
+		return &Lead{Cause: "no Java node is left", Awaited: javaSeenSince(f.Peers, time.Time{}), Last: lastJavaNodes(f.Peers)}
+	}
+	return nil
+}
+
+// javaCameBack reports whether Nactor leads although a Java node runs again. Either this node has seen
+// it start, or the lead lists it as stopped.
+func javaCameBack(f Facts, h History) bool {
+	java := javaNodes(f.Peers)
+	awaited := slices.ContainsFunc(java, func(address string) bool { return slices.Contains(f.Lead.Awaited, address) })
+	return f.Lead.Nactor() && len(java) > 0 && (h.javaRestarted || awaited)
+}
+
+// Action is what a node does at an operator's request.
+type Action string
+
+// The actions.
+const (
+	Nothing  Action = "nothing"
+	Sync     Action = "sync"      // copy the latest writes of the Java nodes, which keep the lead
+	TakeOver Action = "take over" // try the same, then store [TakenOver]
+	HandOver Action = "hand over" // run a handover, which stores [HandedOver]
+)
+
+// DecideRequest applies the rules to an operator's request that the Java nodes lead, or that Nactor does.
+func DecideRequest(lead Lead, toJava bool) Action {
+	switch {
+	case toJava && lead.Java:
+		return Sync
+	case toJava:
+		return HandOver
+	case lead.Java:
+		return TakeOver
+	case len(lead.Awaited) > 0: // the operator confirms that they will not come back
+		return TakeOver
+	}
+	return Nothing
+}
+
+// TakenOver returns the lead that an operator has given to Nactor. It awaits no Java node.
+func TakenOver() Lead { return Lead{Cause: causeOperator} }
+
+// HandedOver returns the lead that completes a handover.
+func HandedOver(byOperator bool) Lead {
+	if byOperator {
+		return Lead{Java: true, Cause: causeOperator}
+	}
+	return Lead{Java: true, Cause: "a Java node has come back"}
+}
