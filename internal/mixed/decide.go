@@ -24,9 +24,6 @@ import (
 // nodes equal to this cluster. The handover waits while the cluster is in 2.0 mode, or nactor upgrade
 // return is still preparing the node. It is rejected for good once double write is closed.
 
-// ProbeInterval is the usual time between two rounds of probes.
-const ProbeInterval = 500 * time.Millisecond
-
 // roundsToTakeOver is the number of consecutive rounds that must find no Java node.
 const roundsToTakeOver = 2
 

@@ -5,6 +5,13 @@ import (
 	"time"
 )
 
+const (
+	// ProbeInterval is the usual time between two rounds of probes.
+	ProbeInterval = 500 * time.Millisecond
+	// ProbeTimeout limits one round.
+	ProbeTimeout = 2 * time.Second
+)
+
 // Kind classifies what a probe found at a member's address.
 type Kind uint8
 

@@ -85,7 +85,7 @@ func Start(ctx context.Context, o Options) (*Node, error) {
 func (n *Node) Stop(ctx context.Context) (err error) {
 	ctx = n.onNetwork(ctx)
 	if n.clustered && n.mirror != nil {
-		n.mirror.PrepareDowngrade(ctx, n.state.Up())
+		n.mirror.Downgrade.Prepare(ctx, n.state.Up())
 	}
 	if n.witness != nil {
 		n.witness.Stopping(n.Err())

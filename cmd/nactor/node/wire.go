@@ -28,7 +28,7 @@ import (
 	"nactor/internal/grpc"
 	"nactor/internal/healthcheck"
 	"nactor/internal/migrate/bridge"
-	"nactor/internal/migrate/javanodes"
+	"nactor/internal/migrate/observer"
 	"nactor/internal/mixed"
 	"nactor/internal/naming"
 	"nactor/internal/nodestate"
@@ -73,7 +73,7 @@ type parts struct {
 
 	contents  *server.Server // configs, namespaces and accounts, as a whole
 	bridge    *bridge.Bridge
-	mirror    *javanodes.Mirror  // nil if standalone
+	mirror    *observer.Node     // nil if standalone
 	peers     *raftpeers.Manager // likewise
 	upgrade   *upgrade.Upgrade
 	upgrading *upgrade.Node

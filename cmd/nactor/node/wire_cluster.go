@@ -18,7 +18,6 @@ import (
 	"nactor/internal/events"
 	"nactor/internal/migrate/bridge"
 	"nactor/internal/migrate/distro"
-	"nactor/internal/migrate/javanodes"
 	"nactor/internal/migrate/observer"
 	"nactor/internal/mixed"
 	"nactor/internal/naming"
@@ -78,7 +77,7 @@ func (n *Node) buildMigration(context.Context) (err error) {
 	if !n.clustered {
 		return nil
 	}
-	n.mirror, err = javanodes.NewMirror(n.java, n.env.Network, n.contents, observer.Config{
+	n.mirror, err = observer.NewNode(n.java, n.env.Network, n.contents, observer.Config{
 		Logger:       n.logs.Naming,
 		Self:         n.directory.Addr,
 		Others:       n.directory.Unoccupied,

@@ -1,11 +1,3 @@
-// Package handover prepares a cluster of Nacos 1.x Java nodes for a membership change, so that
-// clients do not notice it: before Nactor replaces a node, and before a Java node rejoins in a
-// rollback.
-//
-// Without help, Java nodes lose data in every such change. The new owner of a service has not seen
-// its recent heartbeats and deletes live instances ([Cluster.RefreshMoving]). Persistent services
-// that only some nodes know are lost with those nodes ([Cluster.Repair]). And a cluster whose raft
-// groups have no quorum accepts persistent writes and drops them ([Cluster.LeaveRaft]).
 package handover
 
 import (

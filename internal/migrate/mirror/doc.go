@@ -4,4 +4,6 @@
 //   - [Syncer] keeps it up to date: it applies what the Java nodes push, fetches what differs from
 //     their listings, and knows when the mirror is stale.
 //   - [Listings] tell a service that was deleted from one that the Java nodes have lost.
+//   - [Reconciler] applies the mirror to the registry, and copies configs, users and switches.
+//     [Reconciler.FresherNodes] says when this node's copy is too stale to serve.
 package mirror

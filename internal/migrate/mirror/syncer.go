@@ -244,7 +244,7 @@ func (f *Syncer) settle(ctx context.Context, k naming.Key, again wake.Signal) {
 	}
 }
 
-// warnInterval limits the rate of warnings: when a Java node fails, it fails for many services.
+// warnInterval limits the rate of warnings: when a Java node or the store fails, it fails for many services.
 const warnInterval = 10 * time.Second
 
 // warn logs err, unless it is nil or expected.

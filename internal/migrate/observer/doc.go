@@ -1,14 +1,10 @@
-// Package observer runs a Nactor node in a mixed cluster with Java nodes of Nacos 1.x.
+// Package observer probes the members of a cluster for Java nodes, and applies the rules of package
+// mixed to what it finds.
 //
-// One side leads: it is the source of truth for naming data. While the Java nodes lead, they apply
-// all writes, check health and expire instances. Nactor nodes mirror their data, serve queries, and
-// forward writes to a Java node. When the last Java node stops, all Nactor nodes take the lead
-// immediately and together.
-//
-//   - [mixed.Lead] records which side leads. It is kept in the store, so that all Nactor nodes agree.
+//   - [Observer.Run] is the loop: it probes, calls [mixed.Decide], and stores the lead. It also runs
+//     the parts that act on the result, which are in the packages mirror and handover.
+//   - [Observer.SetLead] applies an operator's request.
 //   - [Observer.ShouldBootstrap] picks the one Nactor node that bootstraps the store while the
 //     other members are Java nodes.
-//   - [Observer.FresherNodes] says when this node's copy is too stale to serve.
-//   - [Observer.Reconcile] makes the registry equal to the Java nodes while those lead, and
-//     [Observer.SetLead] makes them equal to the registry before they lead again.
+//   - [Node] connects an observer to a server's settings and data.
 package observer

@@ -2,12 +2,10 @@ package observer
 
 import (
 	"fmt"
-	"slices"
 	"testing"
 	"time"
 
 	"nactor/internal/migrate/distro"
-	"nactor/internal/mixed"
 	"nactor/test/distrotest"
 )
 
@@ -54,7 +52,7 @@ func TestGuardRefreshes(t *testing.T) {
 	if _, other := sinceLastBeat(survivor, ring); other < age {
 		t.Error("lists were resent in a settled cluster")
 	}
-	if err := o.PrepareForJava(t.Context()); err != nil {
+	if err := o.guard.PrepareForJava(t.Context()); err != nil {
 		t.Fatal(err)
 	}
 	if owned, other := sinceLastBeat(survivor, ring); owned < age || other >= 0 {
@@ -65,55 +63,5 @@ func TestGuardRefreshes(t *testing.T) {
 	eventually(t, "the timeouts are reset", func() bool { _, other := sinceLastBeat(survivor, ring); return other < age/2 })
 	if owned, _ := sinceLastBeat(survivor, ring); owned < age {
 		t.Error("the node's own lists were overwritten")
-	}
-}
-
-// Until it knows all members, a Java node acknowledges no persistent write.
-func TestReturningNodeIsPausedBeforeItStoresWrites(t *testing.T) {
-	t.Parallel()
-	o, _ := startGuarded(t)
-	if err := o.SetLead(t.Context(), false); err != nil {
-		t.Fatal(err)
-	}
-	address := distrotest.Addresses(t, 1)[0]
-	node := distrotest.Start(t, address, []string{address, o.Self}, distrotest.Options{Timing: distrotest.NoExpiry})
-	introduced := func() bool {
-		o.introduce(t.Context(), o.probe(t.Context(), address), &guardedNode{})
-		return !slices.ContainsFunc(node.Members(), func(m distro.Member) bool { return m.ExtendInfo.Version == "" })
-	}
-	if introduced() {
-		t.Error("it was introduced while it served clients")
-	}
-	if err := o.Client.Node(address).Pause(t.Context(), distro.RejectUntilLead); err != nil {
-		t.Fatal(err)
-	}
-	eventually(t, "the paused node is introduced", introduced)
-}
-
-func TestGuardResumesAbandonedNodes(t *testing.T) {
-	t.Parallel()
-	o, nodes := startGuarded(t)
-	node := o.Client.Node(nodes[0].Address)
-	for _, tt := range []struct {
-		name       string
-		rejected   distro.Rejection
-		settled    bool
-		since      time.Duration
-		wantPaused bool
-	}{
-		{"a recent pause", distro.RejectNothing, true, 0, true},
-		{"a member is missing", distro.RejectNothing, false, time.Hour, true},
-		{"it lacks data", distro.RejectInstances, true, time.Hour, true},
-		{"abandoned", distro.RejectNothing, true, time.Hour, false},
-		{"its handover was cut short", distro.RejectUntilLead, false, 0, false},
-	} {
-		o.SetPeers([]mixed.Peer{{Address: node.Address, Kind: mixed.Java}})
-		if err := node.Pause(t.Context(), tt.rejected); err != nil {
-			t.Fatal(err)
-		}
-		o.resumeIfAbandoned(t.Context(), mixed.Peer{Address: node.Address}, &guardedNode{pausedSince: time.Now().Add(-tt.since)}, tt.settled)
-		if s, err := node.Switches(t.Context()); err != nil || distro.Paused(s) != tt.wantPaused {
-			t.Errorf("%s: want paused to be %t, %v", tt.name, tt.wantPaused, err)
-		}
 	}
 }

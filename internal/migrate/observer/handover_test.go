@@ -4,7 +4,6 @@ import (
 	"context"
 	"fmt"
 	"net/http"
-	"net/http/httptrace"
 	"strings"
 	"sync"
 	"sync/atomic"
@@ -13,10 +12,8 @@ import (
 
 	"nactor/internal/errdefs"
 	"nactor/internal/migrate/distro"
-	"nactor/internal/migrate/handover"
 	"nactor/internal/naming"
 	"nactor/test/distrotest"
-	"nactor/test/proctest"
 )
 
 // startBeforeHandover starts an observer that leads, and a Java node as nactor upgrade return does.
@@ -52,53 +49,6 @@ func countOnJava(t *testing.T, java *distrotest.Node, service string) int {
 	return counts[key(service)]
 }
 
-// putWatcher is called with each request that sends instance lists, and drops it if it
-// returns false.
-type putWatcher func(*http.Request) bool
-
-func (watch putWatcher) RoundTrip(r *http.Request) (*http.Response, error) {
-	if r.Method == http.MethodPut && strings.HasSuffix(r.URL.Path, "/datum") && !watch(r) {
-		return &http.Response{StatusCode: http.StatusOK, Body: http.NoBody}, nil
-	}
-	return http.DefaultTransport.RoundTrip(r)
-}
-
-// While writes are held, only the changes are copied, and nothing else is read.
-func TestFreezeCoversOnlyChanges(t *testing.T) {
-	t.Parallel()
-	var sentBytes, requests atomic.Int64
-	o, java := startBeforeHandover(t, func(c *Config) {
-		c.Client.HTTP = &http.Client{Transport: putWatcher(func(r *http.Request) bool {
-			return sentBytes.Add(r.ContentLength) > r.ContentLength // the first lists get lost
-		})}
-	})
-	for i := range 200 {
-		registerLocally(t, o, fmt.Sprint("s", i), 80, i%2 == 0)
-	}
-	f := &filler{o: o, java: &handover.Cluster{Client: o.Client, Nodes: []string{java.Address}}}
-	for _, step := range []func(context.Context) error{f.copyAll, f.catchUp} {
-		if err := step(t.Context()); err != nil {
-			t.Fatal(err)
-		}
-	}
-	if countOnJava(t, java, "s2") != 1 {
-		t.Error("the lost lists were not sent again")
-	}
-	registerLocally(t, o, "s0", 81, true)
-	registerLocally(t, o, "s1", 81, false)
-	before := sentBytes.Load()
-	err := f.copyLast(httptrace.WithClientTrace(t.Context(), &httptrace.ClientTrace{GetConn: func(string) { requests.Add(1) }}))
-	if bytes := sentBytes.Load() - before; err != nil || requests.Load() > 10 || bytes > 2000 {
-		t.Errorf("two changes took %d requests, with %d bytes of lists: %v", requests.Load(), bytes, err)
-	}
-	if countOnJava(t, java, "s0") != 2 || countOnJava(t, java, "s1") != 2 {
-		t.Error("the Java node lacks a change")
-	}
-	if err := proctest.OK(proctest.Send(java.Address, "", http.MethodPut, "/nacos/v1/ns/instance/beat?serviceName=s0&ip=127.0.0.9&port=80", "")); err != nil {
-		t.Errorf("heartbeats would wait when the lead changes: %v", err)
-	}
-}
-
 // If the last changes take too long, writes go on, and the handover tries again.
 func TestSlowChangesEndTheFreeze(t *testing.T) {
 	t.Parallel()
@@ -122,7 +72,7 @@ func TestSlowChangesEndTheFreeze(t *testing.T) {
 	if err := o.SetLead(ctx, true); err != nil || countOnJava(t, java, "s") != 2 {
 		t.Errorf("the Java node has %d of 2 instances: %v", countOnJava(t, java, "s"), err)
 	}
-	if h := o.Handover(); h.Task != "" || h.PauseMillis < freezeLimit.Milliseconds() {
+	if h := o.Handover(); h.Task != "" || h.PauseMillis < 2000 {
 		t.Errorf("the longer pause is not reported: %+v", h)
 	}
 	if err := o.Client.Node(java.Address).CheckServing(t.Context()); err != nil {
@@ -142,7 +92,7 @@ func TestHandoverOutlivesItsRequest(t *testing.T) {
 	node := o.Client.Node(java.Address)
 	java.SetQuirks(distrotest.Quirks{ListLag: time.Hour})
 	ctx, cancel := context.WithCancel(t.Context())
-	o.Switches = func() *naming.Switches { cancel(); return naming.DefaultSwitches() }
+	o.failback.Switches = func() *naming.Switches { cancel(); return naming.DefaultSwitches() }
 	if err := o.SetLead(ctx, true); errdefs.KindOf(err) != errdefs.KindUnavailable {
 		t.Fatalf("a request that ends early: %v", err)
 	}

@@ -2,26 +2,20 @@ package observer
 
 import (
 	"context"
-	"encoding/json"
-	"fmt"
 	"log/slog"
 	"net/http"
-	"slices"
 	"sync"
 	"sync/atomic"
-	"syscall"
 	"time"
 
 	"nactor/internal/document"
 	"nactor/internal/errdefs"
-	"nactor/internal/logging"
 	"nactor/internal/migrate/distro"
 	"nactor/internal/migrate/handover"
 	"nactor/internal/migrate/mirror"
 	"nactor/internal/migrate/reconcile"
 	"nactor/internal/mixed"
 	"nactor/internal/naming"
-	"nactor/internal/sys/errno"
 	"nactor/internal/sys/wake"
 )
 
@@ -62,40 +56,61 @@ type Config struct {
 	SharesAccounts bool             // users are copied from the Java nodes while those lead
 }
 
-// Observer probes the Java nodes, decides which side leads, and mirrors their data into the
-// registry.
+// Observer probes the members, and applies the decision which side leads.
 type Observer struct {
 	Config
-	session        atomic.Pointer[syncSession] // nil if there are no Java nodes to mirror
-	rounds         atomic.Uint64               // completed rounds of probing and deciding
-	foundJava      atomic.Bool                 // by any probe, since the last that showed that none runs
-	claimed        atomic.Bool
-	lastConfigSync configSync  // used only by CopyConfigs
-	wake           wake.Signal // the lead or the number of Java nodes changed
-	probed         wake.Signal // a round of probes has finished
-	disconnected   wake.Signal // a Java node has closed the connection of watchExit
-	reconciling    keyLocks
-	editMu         sync.Mutex // serializes list updates; see Do
-	unpushed       keySet     // lists to push to the other nodes
-	writes         pendingWrites
-	logLimit       logging.Limiter // of warnUnreconciled
-	lost           keySet          // services that only a Java node had that has stopped
-	restarted      wake.Signal     // restarted Java nodes should get the lead
-	handoverDue    atomic.Bool     // restarted Java nodes do not lead yet
-	listings       mirror.Listings
-	base           atomic.Pointer[handover.Services] // when the Java nodes in Lead.Last stopped; nil if this node did not see that
-
-	handoverRequests chan *handoverRequest
-
+	*mirror.Reconciler
 	// Witness serves the Java nodes on this node's raft port.
-	Witness *distro.Witness
+	Witness  *distro.Witness
+	failback *handover.Failback
+	guard    *handover.Guard
+
+	rounds       atomic.Uint64 // completed rounds of probing and deciding
+	foundJava    atomic.Bool   // by any probe, since the last that showed that none runs
+	claimed      atomic.Bool   // this node is about to bootstrap the store
+	probed       wake.Signal   // a round of probes has finished
+	disconnected wake.Signal   // a Java node may have exited
 }
 
 // New returns an observer that watches the lead in the local store.
 func New(cfg Config) (*Observer, error) {
-	o := &Observer{
-		Config: cfg, wake: wake.New(), probed: wake.New(), disconnected: wake.New(), restarted: wake.New(),
-		handoverRequests: make(chan *handoverRequest), unpushed: newKeySet(), lost: newKeySet(),
+	o := &Observer{Config: cfg, probed: wake.New(), disconnected: wake.New()}
+	o.Reconciler = mirror.NewReconciler(mirror.Config{
+		State:          cfg.State,
+		Logger:         cfg.Logger,
+		Self:           cfg.Self,
+		Members:        cfg.Members,
+		Client:         cfg.Client,
+		CaughtUp:       cfg.CaughtUp,
+		IsLeader:       cfg.IsLeader,
+		NotReadyReason: o.NotReadyReason,
+		Registry:       cfg.Registry,
+		Reader:         cfg.Reader,
+		Owns:           cfg.Owns,
+		Embedded:       cfg.Embedded,
+	})
+	o.failback = handover.NewFailback(handover.FailbackConfig{
+		State:          cfg.State,
+		Logger:         cfg.Logger,
+		Self:           cfg.Self,
+		Client:         cfg.Client,
+		IsOnlyNactor:   func() bool { return len(cfg.Others()) == len(cfg.Members())-1 },
+		CheckHandover:  cfg.CheckHandover,
+		SyncStore:      cfg.SyncStore,
+		SetFrozen:      o.setFrozen,
+		PutLead:        o.putLead,
+		Reader:         cfg.Reader,
+		Switches:       cfg.Switches,
+		Embedded:       cfg.Embedded,
+		SharesAccounts: cfg.SharesAccounts,
+	})
+	o.guard = &handover.Guard{
+		State:        cfg.State,
+		Logger:       cfg.Logger,
+		Client:       cfg.Client,
+		Mirror:       o.CompleteMirror,
+		Probed:       o.probed,
+		Disconnected: o.disconnected,
 	}
 	o.Witness = distro.NewWitness(o.supports, func() bool { return o.Lead().Java })
 	onError := func(err error) {
@@ -107,26 +122,6 @@ func New(cfg Config) (*Observer, error) {
 		}
 	})
 	return o, document.Watch(o.Store, leadDocument, o.applyLead, onError)
-}
-
-// applyLead applies a new value of the lead document.
-func (o *Observer) applyLead(value []byte, version uint64) error {
-	next, err := mixed.DecodeLead(value, version)
-	if err != nil {
-		return err
-	}
-	if old := o.Lead(); old.Java && version > old.Version && len(next.Last) > 0 && o.activeSyncer() != nil {
-		o.base.Store(new(handover.ServicesOf(o.Reader)))
-	}
-	if !o.UpdateLead(next) || !next.Decided() {
-		return nil
-	}
-	if len(next.Last) == 0 {
-		o.base.Store(nil)
-	}
-	o.OnLeadChange(next)
-	o.wake.Send()
-	return nil
 }
 
 // NotReadyReason returns what this node is waiting for before it may own services, or "" if it is
@@ -142,16 +137,7 @@ func (o *Observer) NotReadyReason() string {
 	case !lead.Decided() && (o.Peers() == nil || len(o.JavaNodes()) > 0) && !o.CaughtUp():
 		return "joining the Nactor nodes, which know whether the Java nodes lead"
 	case lead.Java:
-		syncer := o.activeSyncer()
-		if syncer == nil {
-			return "about to sync from the Java nodes"
-		}
-		if err := syncer.Mirror.CheckComplete(); err != nil {
-			if status := syncer.LoadProgress(); status.Total > 0 {
-				return status.String()
-			}
-			return err.Error()
-		}
+		return o.Missing()
 	}
 	return ""
 }
@@ -170,9 +156,9 @@ const (
 func (o *Observer) Run(ctx context.Context) {
 	var wg sync.WaitGroup
 	defer wg.Wait()
-	wg.Go(func() { o.syncLoop(ctx) })
-	wg.Go(func() { o.guard(ctx) })
-	wg.Go(func() { o.runHandovers(ctx) })
+	wg.Go(func() { o.Reconciler.Run(ctx) })
+	wg.Go(func() { o.guard.Run(ctx) })
+	wg.Go(func() { o.failback.Run(ctx) })
 	wg.Go(func() { o.Witness.Run(ctx.Done()) })
 	var history mixed.History
 	timer := time.NewTimer(0)
@@ -223,11 +209,9 @@ func (o *Observer) updatePeers(probed []mixed.Peer) {
 	}
 	before := len(o.JavaNodes())
 	o.SetPeers(peers)
-	for _, key := range o.listings.Retain(running) {
-		o.lost.add(key)
-	}
+	o.RetainNodes(running)
 	if current := o.JavaNodes(); len(current) != before {
-		o.wake.Send()
+		o.StateChanged()
 		if len(current) > 0 && o.Lead().Nactor() {
 			o.Logger.Warn("Java nodes are running while Nactor leads, so Nactor does not see their clients' writes. "+
 				"If they do not get the lead within a minute, replace them (nactor upgrade replace), "+
@@ -258,80 +242,8 @@ func (o *Observer) decide(ctx context.Context, history mixed.History) mixed.Hist
 	if o.Lead().Version != facts.Lead.Version { // the rest of the decision is outdated
 		return d.History
 	}
-	o.handoverDue.Store(d.HandoverDue)
-	if d.StartHandover {
-		o.restarted.Send()
-	}
+	o.failback.Apply(d)
 	return d.History
-}
-
-func (o *Observer) putLead(ctx context.Context, old, next mixed.Lead) error {
-	next.DecidedAt = time.Now().UTC().Truncate(time.Millisecond)
-	value, err := json.Marshal(next)
-	if err != nil {
-		return err
-	}
-	ctx, cancel := context.WithTimeout(ctx, decideTimeout)
-	defer cancel()
-	_, err = o.Store.PutDocument(ctx, leadDocument, old.Version, value)
-	if err != nil {
-		return fmt.Errorf("save the lead: %w", err)
-	}
-	o.Logger.Info("lead changed", "java", next.Java, "cause", next.Cause)
-	return nil
-}
-
-// SetLead gives the lead to the Java nodes or to Nactor at an operator's request. It returns when
-// the other side is equal to the leading one, also if the Java nodes lead already. The error has
-// kind [errdefs.KindInvalid] if there is no Java node to give the lead to.
-func (o *Observer) SetLead(ctx context.Context, java bool) error {
-	lead := o.Lead()
-	switch mixed.DecideRequest(lead, java) {
-	case mixed.Sync:
-		if err := o.catchUp(ctx, true); err != nil {
-			return errdefs.Unavailable("sync from the Java nodes: %w", err)
-		}
-	case mixed.HandOver:
-		return o.requestHandover(ctx)
-	case mixed.TakeOver:
-		return o.takeOver(ctx, lead)
-	}
-	return nil
-}
-
-// takeOver gives Nactor the lead at an operator's request.
-func (o *Observer) takeOver(ctx context.Context, lead mixed.Lead) error {
-	sync, cancel := context.WithTimeout(ctx, takeOverTimeout)
-	defer cancel()
-	if err := o.catchUp(sync, false); err != nil && !errno.Is(err, syscall.ECONNREFUSED) { // continue anyway: the Java nodes may be broken
-		o.Logger.Warn("Nactor takes the lead but may lack the latest writes to the Java nodes", "err", err)
-	}
-	err := o.putLead(ctx, lead, mixed.TakenOver())
-	if err != nil && o.Lead().Version > lead.Version { // a concurrent decision won, such as "no Java node is left"
-		return o.SetLead(ctx, false)
-	}
-	return err
-}
-
-// takeOverTimeout is short because clients are waiting for the change of lead.
-const takeOverTimeout = 3 * time.Second
-
-// NodesFor returns the addresses of the responding Java nodes, with the owner of key first, which saves
-// a hop. For the zero key they are ordered by uptime, longest first.
-func (o *Observer) NodesFor(key naming.Key) []string {
-	if key == (naming.Key{}) {
-		return o.JavaNodesByUptime()
-	}
-	nodes := o.JavaNodes()
-	for _, peer := range o.Peers() {
-		if peer.Kind == mixed.Java && len(peer.Members) > 0 {
-			if i := slices.Index(nodes, distro.Ring(peer.Ring).Owner(key)); i > 0 {
-				nodes[0], nodes[i] = nodes[i], nodes[0]
-			}
-			break
-		}
-	}
-	return nodes
 }
 
 // supports reports whether the witness may serve a Java node: it must be the one that has run

@@ -21,13 +21,10 @@ import (
 // lack this endpoint.
 const StorePath = "/v1/core/cluster/store"
 
-// probeTimeout limits one round of probes.
-const probeTimeout = 2 * time.Second
-
 // probeAll probes the addresses in parallel. It records whether there are Java nodes: a slow one may
 // respond to the probes of the bootstrap, but not to those of Run.
 func (o *Observer) probeAll(ctx context.Context, addresses []string) []mixed.Peer {
-	ctx, cancel := context.WithTimeout(ctx, probeTimeout)
+	ctx, cancel := context.WithTimeout(ctx, mixed.ProbeTimeout)
 	defer cancel()
 	peers := make([]mixed.Peer, len(addresses))
 	var wg sync.WaitGroup

@@ -87,7 +87,8 @@ func TestOwnWritesShow(t *testing.T) {
 		eventually(t, "the write shows: "+name, func() bool { return c.shown(o.Reader.View(key(name))) })
 	}
 	transport.Store(false)
-	proctest.Eventually(t, writeTimeout/2, "the node serves all services again", func() bool { return len(o.FresherNodes(naming.Key{})) == 0 })
+	// After a minute it would stop waiting for the writes anyway.
+	proctest.Eventually(t, 30*time.Second, "the node serves all services again", func() bool { return len(o.FresherNodes(naming.Key{})) == 0 })
 }
 
 // Another Nactor node has synced a write that this node's mirror lacks, and then Java stops.
@@ -99,7 +100,7 @@ func TestStaleMirrorRevertsNothing(t *testing.T) {
 	if _, err := o.Registry.Do(t.Context(), key("p"), naming.Register{Instance: persistentAt("127.0.0.8", 1)}); err != nil {
 		t.Fatal(err)
 	}
-	eventually(t, "the difference is noticed", func() bool { return len(o.activeSyncer().Suspects()) > 0 })
+	eventually(t, "the difference is noticed", func() bool { return len(o.ActiveSyncer().Suspects()) > 0 })
 	if err := o.SetLead(t.Context(), false); err != nil || !lists(o.Reader, "p", "127.0.0.8", "127.0.0.9") {
 		t.Errorf("%v, and %+v is listed", err, o.Reader.View(key("p")))
 	}
@@ -111,7 +112,7 @@ func TestStaleRegistryIsNotServed(t *testing.T) {
 	o, java := startWithJava(t, func(c *Config) { c.Owns = func(naming.Key) bool { return false } }, "p", "other")
 	writeToJava(t, java, "p", naming.Register{Instance: persistentAt("127.0.0.9", 5)})
 	eventually(t, "the mirror has the change", func() bool {
-		return o.activeSyncer().Mirror.View(key("p")).Instances[0].Weight == 5 && len(o.FresherNodes(naming.Key{})) == 0
+		return o.ActiveSyncer().Mirror.View(key("p")).Instances[0].Weight == 5 && len(o.FresherNodes(naming.Key{})) == 0
 	})
 	if len(o.FresherNodes(key("p"))) != 1 {
 		t.Error("the node serves the old weight")
@@ -128,7 +129,7 @@ func TestDeletionNeedsNeitherOwnerNorListing(t *testing.T) {
 	}, "p")
 	transport.Store(true)
 	writeToJava(t, java, "p", naming.RemoveService{})
-	o.activeSyncer().Suspect(key("p"))
+	o.ActiveSyncer().Suspect(key("p"))
 	eventually(t, "the service is removed", func() bool { return o.Reader.View(key("p")) == nil })
 }
 

@@ -1,4 +1,4 @@
-package observer
+package mirror
 
 import (
 	"context"
@@ -8,8 +8,6 @@ import (
 
 	"nactor/internal/errdefs"
 	"nactor/internal/migrate/distro"
-	"nactor/internal/migrate/mirror"
-	"nactor/internal/mixed"
 	"nactor/internal/naming"
 	"nactor/internal/naming/fsm"
 	"nactor/internal/sys/wake"
@@ -20,7 +18,7 @@ import (
 // forwarded back. So this node does what the Java node would have done: it updates the instance
 // list in the mirror and pushes it to all nodes. The registry is then reconciled with the mirror.
 
-var _ naming.Registry = (*Observer)(nil)
+var _ naming.Registry = (*Reconciler)(nil)
 
 const (
 	fetchTimeout = 500 * time.Millisecond // a Java node waits 2 s for the whole request
@@ -28,21 +26,21 @@ const (
 )
 
 // Do implements [naming.Registry] for commands that a Java node has forwarded to this node.
-func (o *Observer) Do(ctx context.Context, key naming.Key, cmd naming.Command) (naming.Result, error) {
-	if _, beat := cmd.(naming.Beat); beat && o.NotReadyReason() != "" {
+func (r *Reconciler) Do(ctx context.Context, key naming.Key, cmd naming.Command) (naming.Result, error) {
+	if _, beat := cmd.(naming.Beat); beat && r.NotReadyReason() != "" {
 		// Either the Java nodes are not expiring instances, or the next owner will get a heartbeat
 		// soon. So there is nothing to do, but the response must be fast: each forwarded heartbeat
 		// blocks one of a Java node's 200 threads.
 		return naming.Result{Known: true}, nil
 	}
-	if missing := o.awaitReady(ctx); missing != "" {
+	if missing := r.awaitReady(ctx); missing != "" {
 		return naming.Result{}, errdefs.Unavailable("this node has just replaced a Java node (%s); try again", missing)
 	}
-	syncer := o.activeSyncer()
+	syncer := r.ActiveSyncer()
 	if syncer == nil {
-		return o.Registry.Do(ctx, key, cmd)
+		return r.Registry.Do(ctx, key, cmd)
 	}
-	if _, beat := cmd.(naming.Beat); (!beat || syncer.Mirror.View(key) == nil) && !o.unpushed.has(key) {
+	if _, beat := cmd.(naming.Beat); (!beat || syncer.Mirror.View(key) == nil) && !r.unpushed.has(key) {
 		// Lists are replaced as a whole, so the change must be based on the newest one. That is the
 		// Java owner's list, unless the local one has changes that have not been pushed yet.
 		fetch, cancel := context.WithTimeout(ctx, fetchTimeout)
@@ -51,8 +49,8 @@ func (o *Observer) Do(ctx context.Context, key naming.Key, cmd naming.Command) (
 		}
 		cancel()
 	}
-	o.editMu.Lock()
-	defer o.editMu.Unlock()
+	r.editMu.Lock()
+	defer r.editMu.Unlock()
 	rules := naming.DefaultRules()
 	now := naming.Instant(time.Now().UnixNano())
 	s := fsm.New(naming.V1, key)
@@ -68,7 +66,7 @@ func (o *Observer) Do(ctx context.Context, key naming.Key, cmd naming.Command) (
 	if err := syncer.Mirror.Put(distro.Datums{key: distro.InstancesOf(s.View())}); err != nil {
 		return naming.Result{}, err
 	}
-	o.unpushed.add(key)
+	r.unpushed.add(key)
 	return e.Result, nil
 }
 
@@ -78,13 +76,13 @@ const readyTimeout = 1300 * time.Millisecond
 
 // awaitReady waits for the initial sync. It returns "" on success, or what is still missing after
 // the timeout.
-func (o *Observer) awaitReady(ctx context.Context) string {
+func (r *Reconciler) awaitReady(ctx context.Context) string {
 	ctx, cancel := context.WithTimeout(ctx, readyTimeout)
 	defer cancel()
 	t := time.NewTicker(20 * time.Millisecond)
 	defer t.Stop()
 	for {
-		missing := o.NotReadyReason()
+		missing := r.NotReadyReason()
 		if missing == "" {
 			return ""
 		}
@@ -97,42 +95,22 @@ func (o *Observer) awaitReady(ctx context.Context) string {
 }
 
 // hasUnpushed reports whether the other nodes may not have the mirror's list of a service yet.
-func (o *Observer) hasUnpushed(key naming.Key) bool {
-	o.editMu.Lock()
-	defer o.editMu.Unlock()
-	return o.unpushed.has(key)
-}
-
-// joinTime is how long a Java node that has joined others may list persistent services as empty.
-const joinTime = time.Minute
-
-// settledNode returns address or, if that node has just joined, the longest-running one with data, or "".
-func (o *Observer) settledNode(address string) string {
-	var node, oldest mixed.Peer
-	for _, peer := range o.Peers() {
-		if peer.Address == address {
-			node = peer
-		}
-		if peer.Kind == mixed.Java && peer.Filled && (oldest.Address == "" || peer.UpSince.Before(oldest.UpSince)) {
-			oldest = peer
-		}
-	}
-	if !node.Filled || oldest.Address != "" && time.Since(node.UpSince) < joinTime && node.UpSince.Sub(oldest.UpSince) > probeTimeout {
-		return oldest.Address
-	}
-	return address
+func (r *Reconciler) hasUnpushed(key naming.Key) bool {
+	r.editMu.Lock()
+	defer r.editMu.Unlock()
+	return r.unpushed.has(key)
 }
 
 // pushChanges pushes locally changed lists to all other nodes, Java and Nactor, until ctx is done.
 // A Java node that misses a push catches up through the owner's checksums.
-func (o *Observer) pushChanges(ctx context.Context, m *mirror.Mirror) {
+func (r *Reconciler) pushChanges(ctx context.Context, m *Mirror) {
 	for {
 		select {
-		case <-o.unpushed.wake:
+		case <-r.unpushed.wake:
 		case <-ctx.Done():
 			return
 		}
-		keys, d := o.unpushed.all(), distro.Datums{}
+		keys, d := r.unpushed.all(), distro.Datums{}
 		for key := range keys {
 			if v := m.View(key); v != nil {
 				d[key] = distro.InstancesOf(v)
@@ -140,24 +118,24 @@ func (o *Observer) pushChanges(ctx context.Context, m *mirror.Mirror) {
 				d[key] = nil
 			}
 		}
-		o.broadcast(ctx, d)
-		o.unpushed.remove(keys)
+		r.broadcast(ctx, d)
+		r.unpushed.remove(keys)
 	}
 }
 
 // broadcast sends lists to all other nodes, including those that failed the last probe, which may
 // just be slow.
-func (o *Observer) broadcast(ctx context.Context, d distro.Datums) {
+func (r *Reconciler) broadcast(ctx context.Context, d distro.Datums) {
 	ctx, cancel := context.WithTimeout(ctx, pushTimeout)
 	defer cancel()
 	var wg sync.WaitGroup
-	for _, address := range o.Members() {
-		if address == o.Self {
+	for _, address := range r.Members() {
+		if address == r.Self {
 			continue
 		}
 		wg.Go(func() {
-			if err := o.Client.Node(address).Send(ctx, d); err != nil {
-				o.Logger.Debug("failed to push a change to a node", "node", address, "err", err)
+			if err := r.Client.Node(address).Send(ctx, d); err != nil {
+				r.Logger.Debug("failed to push a change to a node", "node", address, "err", err)
 			}
 		})
 	}

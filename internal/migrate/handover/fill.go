@@ -1,4 +1,4 @@
-package observer
+package handover
 
 import (
 	"cmp"
@@ -12,7 +12,6 @@ import (
 
 	"nactor/internal/backup"
 	"nactor/internal/migrate/distro"
-	"nactor/internal/migrate/handover"
 	"nactor/internal/migrate/reconcile"
 	"nactor/internal/naming"
 	"nactor/internal/naming/fsm"
@@ -23,15 +22,15 @@ import (
 // filler makes paused Java nodes equal to this cluster. It remembers what it has copied, so that
 // later passes send requests only for what has changed.
 type filler struct {
-	o       *Observer
-	java    *handover.Cluster
+	fb      *Failback
+	java    *Cluster
 	ownData bool // the nodes keep their switches and configs
 
 	byCommand bool // nactor upgrade return has paused the nodes, and resumes them
 	switches  *naming.Switches
 	accounts  []*backup.Object
 	configs   *reconcile.ConfigCopier
-	restorer  *handover.Restorer
+	restorer  *Restorer
 	views     map[naming.Key]*naming.View // as they were copied
 	sent      distro.Datums
 	leaseEnd  time.Time // of the oldest list in sent
@@ -43,13 +42,13 @@ const fillLease = 15 * time.Second
 
 // copyAll pauses the nodes, and copies the persistent data.
 func (f *filler) copyAll(ctx context.Context) (err error) {
-	o := f.o
+	fb := f.fb
 	for _, address := range f.java.Nodes {
-		s, err := o.Client.Node(address).Switches(ctx)
+		s, err := fb.Client.Node(address).Switches(ctx)
 		if err != nil {
 			return err
 		}
-		f.byCommand = f.byCommand || distro.Paused(s) && !o.Client.AwaitsLead(s)
+		f.byCommand = f.byCommand || distro.Paused(s) && !fb.Client.AwaitsLead(s)
 	}
 	if err := f.pause(ctx, f.rejection()); err != nil {
 		return err
@@ -57,19 +56,19 @@ func (f *filler) copyAll(ctx context.Context) (err error) {
 	if err := f.copyEmbedded(ctx); err != nil { // first: a pause does not cover configs and users
 		return err
 	}
-	if err := cmp.Or(o.CheckHandover(), f.java.CheckWritable(ctx)); err != nil {
+	if err := cmp.Or(fb.CheckHandover(), f.java.CheckWritable(ctx)); err != nil {
 		return err
 	}
 	if f.restorer, err = f.java.NewRestorer(ctx); err != nil {
 		return err
 	}
-	if base := o.base.Load(); base != nil && f.ownData {
+	if base := fb.base.Load(); base != nil && f.ownData {
 		f.restorer.Base = *base
 	}
 	f.views, f.sent = map[naming.Key]*naming.View{}, distro.Datums{}
 	want := f.persistent(f.takeChanges())
 	if rejected := want.Rejected(); len(rejected) > 0 {
-		o.Logger.Warn("the Java nodes cannot store these persistent services, because of their names", "services", rejected)
+		fb.Logger.Warn("the Java nodes cannot store these persistent services, because of their names", "services", rejected)
 	}
 	if err := f.restorer.Restore(ctx, want); err != nil || f.byCommand { // which starts the node without files
 		return err
@@ -108,7 +107,7 @@ func (f *filler) keepUp(ctx context.Context) error {
 // copyLast copies the last changes once writes are held, and lets heartbeats pass, which
 // the Nactor nodes forward as soon as the lead changes.
 func (f *filler) copyLast(ctx context.Context) error {
-	if err := cmp.Or(wake.Sleep(ctx, freezeDelay), f.o.SyncStore(ctx)); err != nil {
+	if err := cmp.Or(wake.Sleep(ctx, freezeDelay), f.fb.SyncStore(ctx)); err != nil {
 		return err
 	}
 	if err := f.copyChanges(ctx); err != nil {
@@ -119,15 +118,15 @@ func (f *filler) copyLast(ctx context.Context) error {
 
 // open makes the nodes serve clients, once they lead.
 func (f *filler) open(ctx context.Context) {
-	ctx, cancel := context.WithTimeout(context.WithoutCancel(ctx), decideTimeout)
+	ctx, cancel := context.WithTimeout(context.WithoutCancel(ctx), switchesTimeout)
 	defer cancel()
 	if err := f.sendLateChanges(ctx); err != nil {
-		f.o.Logger.Warn("client writes of the last second may be lost for half a minute", "err", err)
+		f.fb.Logger.Warn("client writes of the last second may be lost for half a minute", "err", err)
 	}
 	if !f.byCommand {
-		f.o.resumeAwaiting(ctx)
+		resumeAwaiting(ctx, f.fb.Client, f.fb.JavaNodes(), f.fb.Logger)
 	} else if err := f.pause(ctx, distro.RejectNothing); err != nil {
-		f.o.Logger.Warn("the Java nodes lead, but reject clients until nactor upgrade return completes", "err", err)
+		f.fb.Logger.Warn("the Java nodes lead, but reject clients until nactor upgrade return completes", "err", err)
 	}
 }
 
@@ -140,10 +139,10 @@ func (f *filler) rejection() distro.Rejection {
 
 // pause pauses the nodes, and gives them this cluster's switches unless they keep their own.
 func (f *filler) pause(ctx context.Context, rejected distro.Rejection) error {
-	f.switches = f.o.Switches()
+	f.switches = f.fb.Switches()
 	var errs []error
 	for _, address := range f.java.Nodes {
-		if node := f.o.Client.Node(address); f.ownData {
+		if node := f.fb.Client.Node(address); f.ownData {
 			errs = append(errs, node.Pause(ctx, rejected))
 		} else {
 			errs = append(errs, node.PauseWith(ctx, f.switches, rejected))
@@ -164,8 +163,8 @@ func (f *filler) copyChanges(ctx context.Context) error {
 // takeChanges updates f.views, and returns the services that have changed. Views are immutable.
 func (f *filler) takeChanges() (changed []naming.Key) {
 	current := make(map[naming.Key]*naming.View, len(f.views))
-	for k := range f.o.Reader.Services("") {
-		if v := f.o.Reader.View(k); v != nil {
+	for k := range f.fb.Reader.Services("") {
+		if v := f.fb.Reader.View(k); v != nil {
 			current[k] = v
 			if v != f.views[k] {
 				changed = append(changed, k)
@@ -181,12 +180,12 @@ func (f *filler) takeChanges() (changed []naming.Key) {
 	return changed
 }
 
-func (f *filler) persistent(keys []naming.Key) handover.Services {
-	all := make(handover.Services, len(keys))
+func (f *filler) persistent(keys []naming.Key) Services {
+	all := make(Services, len(keys))
 	for _, k := range keys {
 		all[k] = nil
 		if v := f.views[k]; v != nil {
-			all[k] = handover.PersistentPart(v)
+			all[k] = PersistentPart(v)
 		}
 	}
 	return all
@@ -219,7 +218,7 @@ func (f *filler) send(ctx context.Context, lists distro.Datums) error {
 	maps.Copy(f.sent, lists)
 	leased := lists.WithLastBeat(time.Now().Add(fillLease).UnixMilli())
 	for _, address := range f.java.Nodes {
-		if err := f.o.Client.Node(address).Put(ctx, leased); err != nil {
+		if err := f.fb.Client.Node(address).Put(ctx, leased); err != nil {
 			return err
 		}
 	}
@@ -244,7 +243,7 @@ func (f *filler) renewLease(ctx context.Context) error {
 
 // verify waits until the nodes list the instances that were copied, and copies again what they lack.
 func (f *filler) verify(ctx context.Context) error {
-	for delay := 100 * time.Millisecond; ; delay = min(2*delay, handover.ReplicationLag) {
+	for delay := 100 * time.Millisecond; ; delay = min(2*delay, ReplicationLag) {
 		expected := f.sent
 		if !f.switches.DefaultInstanceEphemeral { // then a list creates no service, but the next heartbeat does
 			expected = nil
@@ -275,7 +274,7 @@ func (f *filler) sendLateChanges(ctx context.Context) error {
 	if len(late) == 0 {
 		return nil
 	}
-	remote, err := f.o.Client.Node(f.java.Nodes[0]).Datum(ctx, slices.Collect(maps.Keys(late))...)
+	remote, err := f.fb.Client.Node(f.java.Nodes[0]).Datum(ctx, slices.Collect(maps.Keys(late))...)
 	if err != nil {
 		return err
 	}
@@ -288,10 +287,10 @@ func (f *filler) sendLateChanges(ctx context.Context) error {
 // copyEmbedded fills the embedded storage of the nodes. Users come first, because until then the
 // administrator has the default password.
 func (f *filler) copyEmbedded(ctx context.Context) error {
-	if f.o.Embedded == nil {
+	if f.fb.Embedded == nil {
 		return nil
 	}
-	if !f.ownData || f.o.SharesAccounts {
+	if !f.ownData || f.fb.SharesAccounts {
 		if err := f.copyAccounts(ctx); err != nil {
 			return err
 		}
@@ -299,14 +298,14 @@ func (f *filler) copyEmbedded(ctx context.Context) error {
 	if f.ownData {
 		return nil
 	}
-	java := f.o.Client.Catalog(f.java.Nodes[0])
+	java := f.fb.Client.Catalog(f.java.Nodes[0])
 	defer java.Close()
 	first := f.configs == nil
 	if first {
 		f.configs = &reconcile.ConfigCopier{}
 	}
 	f.configs.To = reconcile.Java{Client: java}
-	outcome, err := f.configs.Copy(ctx, f.o.Embedded)
+	outcome, err := f.configs.Copy(ctx, f.fb.Embedded)
 	if err == nil && len(outcome.Skipped) > 0 {
 		err = fmt.Errorf("the Java node cannot store %d configs or namespaces: %w", len(outcome.Skipped), outcome.Skipped[0])
 	}
@@ -319,20 +318,20 @@ func (f *filler) copyEmbedded(ctx context.Context) error {
 func (f *filler) copyAccounts(ctx context.Context) error {
 	current := []*backup.Object{}
 	for _, kind := range []backup.Kind{backup.Users, backup.Permissions} {
-		for o, err := range f.o.Embedded.Contents(ctx, kind) {
+		for object, err := range f.fb.Embedded.Contents(ctx, kind) {
 			if err != nil {
 				return err
 			}
-			current = append(current, o)
+			current = append(current, object)
 		}
 	}
 	if reflect.DeepEqual(current, f.accounts) {
 		return nil
 	}
 	f.accounts = current
-	password, err := f.java.RestoreAccounts(ctx, f.o.Embedded)
+	password, err := f.java.RestoreAccounts(ctx, f.fb.Embedded)
 	if password != "" {
-		f.o.Logger.Warn("the default administrator of the Java nodes has a random password, because this cluster has no such user",
+		f.fb.Logger.Warn("the default administrator of the Java nodes has a random password, because this cluster has no such user",
 			"user", "nacos")
 	}
 	return err

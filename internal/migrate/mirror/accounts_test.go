@@ -1,4 +1,4 @@
-package observer
+package mirror
 
 import (
 	"testing"
@@ -16,14 +16,14 @@ func TestAccounts(t *testing.T) {
 	control, _ := accesstest.Control(t, nil)
 	java := distrotest.Cluster(t, 1, distrotest.Options{Auth: &distrotest.Auth{Control: control, IdentityKey: "k", IdentityValue: "v"}})[0]
 	local := authtest.New(t, auth.CreateUser{User: auth.User{Name: "only here"}})
-	o := &Observer{Config: Config{State: &mixed.State{}, Client: &distro.Client{IdentityKey: "k", IdentityValue: "v"}}}
-	o.SetPeers([]mixed.Peer{{Address: java.Address, Kind: mixed.Java}})
-	o.UpdateLead(mixed.Lead{Version: 1})
-	if err := o.CopyAccounts(t.Context(), local); err != nil || local.Accounts().HasAdmin() {
+	r := &Reconciler{Config: Config{State: &mixed.State{}, Client: &distro.Client{IdentityKey: "k", IdentityValue: "v"}}}
+	r.SetPeers([]mixed.Peer{{Address: java.Address, Kind: mixed.Java}})
+	r.UpdateLead(mixed.Lead{Version: 1})
+	if err := r.CopyAccounts(t.Context(), local); err != nil || local.Accounts().HasAdmin() {
 		t.Errorf("users are copied although this cluster leads: %v", err)
 	}
-	o.UpdateLead(mixed.Lead{Java: true, Version: 2})
-	if err := o.CopyAccounts(t.Context(), local); err != nil {
+	r.UpdateLead(mixed.Lead{Java: true, Version: 2})
+	if err := r.CopyAccounts(t.Context(), local); err != nil {
 		t.Fatal(err)
 	}
 	writer := auth.Resource{Namespace: "public", Group: "G", Name: "s"}
@@ -31,7 +31,7 @@ func TestAccounts(t *testing.T) {
 		t.Errorf("the accounts are %+v", a.Tables())
 	}
 	before := local.Changed()
-	if err := o.CopyAccounts(t.Context(), local); err != nil {
+	if err := r.CopyAccounts(t.Context(), local); err != nil {
 		t.Fatal(err)
 	}
 	select {

@@ -1,4 +1,4 @@
-package observer
+package mirror
 
 import (
 	"cmp"
@@ -20,12 +20,12 @@ type LocalAccounts interface {
 
 // CopyAccounts replaces the local accounts with those in the Java nodes' embedded storage while the
 // Java nodes lead, so that clients can log in at any node.
-func (o *Observer) CopyAccounts(ctx context.Context, local LocalAccounts) error {
-	java := o.JavaNodes()
-	if !o.Lead().Java || len(java) == 0 {
+func (r *Reconciler) CopyAccounts(ctx context.Context, local LocalAccounts) error {
+	java := r.JavaNodes()
+	if !r.Lead().Java || len(java) == 0 {
 		return nil
 	}
-	remote, err := o.fetchAccounts(ctx, java[0])
+	remote, err := r.fetchAccounts(ctx, java[0])
 	if err == nil && !reflect.DeepEqual(remote, local.Accounts().Tables()) {
 		err = local.Change(ctx, auth.ReplaceAll{Tables: remote})
 	}
@@ -37,8 +37,8 @@ func (o *Observer) CopyAccounts(ctx context.Context, local LocalAccounts) error 
 
 // fetchAccounts returns a Java node's accounts. It sorts them, because Java lists them in any
 // order.
-func (o *Observer) fetchAccounts(ctx context.Context, node string) (auth.Tables, error) {
-	c := o.Client.Catalog(node)
+func (r *Reconciler) fetchAccounts(ctx context.Context, node string) (auth.Tables, error) {
+	c := r.Client.Catalog(node)
 	defer c.Close()
 	t, err := c.Accounts(ctx)
 	slices.SortFunc(t.Users, func(a, b auth.User) int { return strings.Compare(a.Name, b.Name) })

@@ -1,4 +1,4 @@
-package observer
+package mirror
 
 import (
 	"context"
@@ -13,12 +13,12 @@ import (
 // CopySwitches copies the Java nodes' switches to this cluster while the Java nodes lead. One node
 // does this for the whole cluster. Otherwise health checks that an operator has disabled would
 // start when the last Java node stops.
-func (o *Observer) CopySwitches(ctx context.Context, local naming.Settings) error {
-	java := o.JavaNodesByUptime()
-	if !o.Lead().Java || !o.IsLeader() || len(java) == 0 {
+func (r *Reconciler) CopySwitches(ctx context.Context, local naming.Settings) error {
+	java := r.JavaNodesByUptime()
+	if !r.Lead().Java || !r.IsLeader() || len(java) == 0 {
 		return nil
 	}
-	remote, err := o.Client.Node(java[0]).Switches(ctx)
+	remote, err := r.Client.Node(java[0]).Switches(ctx)
 	if err != nil {
 		return fmt.Errorf("copy the switches of the Java nodes: %w", err)
 	}
@@ -39,7 +39,7 @@ func (o *Observer) CopySwitches(ctx context.Context, local naming.Settings) erro
 			errs = append(errs, fmt.Errorf("copy the switch %s of the Java nodes: %w", set.Entry, err))
 			continue
 		}
-		o.Logger.Info("copied a switch of the Java nodes", "entry", set.Entry, "value", value)
+		r.Logger.Info("copied a switch of the Java nodes", "entry", set.Entry, "value", value)
 	}
 	return errors.Join(errs...)
 }

@@ -1,4 +1,4 @@
-package observer
+package mirror
 
 import (
 	"cmp"
@@ -11,6 +11,7 @@ import (
 
 	"nactor/internal/backup"
 	"nactor/internal/migrate/reconcile"
+	"nactor/internal/mixed"
 	"nactor/internal/nacosclient"
 )
 
@@ -29,30 +30,30 @@ const fullCompareInterval = time.Minute
 // CopyConfigs replaces the local namespaces and configs with those in the Java nodes' embedded
 // storage while the Java nodes lead, so that Nactor can serve them as soon as the last Java node
 // stops. One node does this for the whole cluster.
-func (o *Observer) CopyConfigs(ctx context.Context) error {
-	java := o.JavaNodesByUptime()
-	up := slices.IndexFunc(java, func(address string) bool { return o.Client.Node(address).CheckUp(ctx) == nil })
-	if !o.Lead().Java || up < 0 { // they may still be loading their storage
+func (r *Reconciler) CopyConfigs(ctx context.Context) error {
+	java := r.JavaNodesByUptime()
+	up := slices.IndexFunc(java, func(address string) bool { return r.Client.Node(address).CheckUp(ctx) == nil })
+	if !r.Lead().Java || up < 0 { // they may still be loading their storage
 		return nil
 	}
-	from := &leadingSource{Client: o.Client.Catalog(java[up]), observer: o}
+	from := &leadingSource{Client: r.Client.Catalog(java[up]), state: r.State}
 	defer from.Close()
 	current, err := from.Revision(ctx)
 	if err != nil {
 		return err
 	}
-	unchanged := current == o.lastConfigSync.revision && o.Lead().Version == o.lastConfigSync.lead
-	if unchanged && time.Since(o.lastConfigSync.at) < fullCompareInterval {
+	unchanged := current == r.lastConfigSync.revision && r.Lead().Version == r.lastConfigSync.lead
+	if unchanged && time.Since(r.lastConfigSync.at) < fullCompareInterval {
 		return nil
 	}
 	from.revision = current
-	outcome, err := reconcile.Configs(ctx, from, o.Embedded)
+	outcome, err := reconcile.Configs(ctx, from, r.Embedded)
 	if err != nil {
 		return fmt.Errorf("copy the configurations of the Java nodes: %w", err)
 	}
-	o.lastConfigSync = configSync{current, o.Lead().Version, time.Now()}
+	r.lastConfigSync = configSync{current, r.Lead().Version, time.Now()}
 	for _, err := range outcome.Skipped {
-		o.Logger.Warn("cannot copy an item from the Java nodes; it will be lost when the last of them stops", "err", err)
+		r.Logger.Warn("cannot copy an item from the Java nodes; it will be lost when the last of them stops", "err", err)
 	}
 	return nil
 }
@@ -61,14 +62,14 @@ func (o *Observer) CopyConfigs(ctx context.Context) error {
 // local data is newer from then on, and if the configs change, because the listing may have gaps then.
 type leadingSource struct {
 	*nacosclient.Client
-	observer *Observer
+	state    *mixed.State
 	revision string // from before the listing
 }
 
 func (l *leadingSource) Contents(ctx context.Context, kind backup.Kind) iter.Seq2[*backup.Object, error] {
 	return func(yield func(*backup.Object, error) bool) {
 		for o, err := range l.Client.Contents(ctx, kind) {
-			if !l.observer.Lead().Java {
+			if !l.state.Lead().Java {
 				o, err = nil, errors.New("the Java nodes no longer lead")
 			}
 			if !yield(o, err) {

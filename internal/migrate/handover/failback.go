@@ -1,18 +1,21 @@
-package observer
+package handover
 
 import (
 	"cmp"
 	"context"
 	"errors"
 	"fmt"
+	"log/slog"
 	"slices"
 	"sync"
+	"sync/atomic"
 	"time"
 
 	"nactor/internal/errdefs"
 	"nactor/internal/migrate/distro"
-	"nactor/internal/migrate/handover"
+	"nactor/internal/migrate/reconcile"
 	"nactor/internal/mixed"
+	"nactor/internal/naming"
 	"nactor/internal/naming/switchover"
 	"nactor/internal/progress"
 	"nactor/internal/sys/wake"
@@ -26,7 +29,60 @@ const (
 	handoverTimeout = 2 * time.Minute
 	// requestWait is how long a handover that an operator has requested waits for the next request.
 	requestWait = 30 * time.Second
+	// switchesTimeout limits reading or setting the switches of the Java nodes.
+	switchesTimeout = 5 * time.Second
+	// statePoll is how often a wait checks the lead and the probe results.
+	statePoll = 50 * time.Millisecond
 )
+
+// FailbackConfig holds the dependencies of a [Failback].
+type FailbackConfig struct {
+	*mixed.State
+
+	Logger *slog.Logger
+	Self   string // this node's ip:port, as in the member list
+	Client *distro.Client
+
+	IsOnlyNactor  func() bool  // whether no other member is a Nactor node
+	CheckHandover func() error // see [mixed.View.CheckHandover]
+	// SyncStore waits until this node has applied all acknowledged writes.
+	SyncStore func(context.Context) error
+	// SetFrozen blocks or unblocks writes on all nodes.
+	SetFrozen func(ctx context.Context, on bool) error
+	// PutLead stores the next lead, unless the old one has been replaced.
+	PutLead func(ctx context.Context, old, next mixed.Lead) error
+
+	Reader         naming.Reader
+	Switches       func() *naming.Switches
+	Embedded       reconcile.Target // the local configs and users; nil if they are in a database
+	SharesAccounts bool             // users are copied from the Java nodes while those lead
+}
+
+// Failback runs the handovers that give the lead back to the Java nodes.
+type Failback struct {
+	FailbackConfig
+	requests  chan *handoverRequest
+	restarted wake.Signal // restarted Java nodes should get the lead
+	due       atomic.Bool // restarted Java nodes do not lead yet
+	base      atomic.Pointer[Services]
+}
+
+// NewFailback returns a Failback that does nothing until it is run.
+func NewFailback(cfg FailbackConfig) *Failback {
+	return &Failback{FailbackConfig: cfg, requests: make(chan *handoverRequest), restarted: wake.New()}
+}
+
+// Apply executes what a decision says about the handover. It does not block.
+func (fb *Failback) Apply(d mixed.Decision) {
+	fb.due.Store(d.HandoverDue)
+	if d.StartHandover {
+		fb.restarted.Send()
+	}
+}
+
+// SetBase records the services as they were when the Java nodes in [mixed.Lead.Last] stopped, or nil
+// if that is not known.
+func (fb *Failback) SetBase(services *Services) { fb.base.Store(services) }
 
 // handoverRequest is an operator's request to give the lead to the Java nodes.
 type handoverRequest struct {
@@ -34,11 +90,11 @@ type handoverRequest struct {
 	result chan error // of capacity 1
 }
 
-// requestHandover gives the lead to the Java nodes at an operator's request. If ctx ends first, the
+// Request gives the lead to the Java nodes at an operator's request. If ctx ends first, the
 // copying goes on, and the next request completes the handover.
-func (o *Observer) requestHandover(ctx context.Context) error {
+func (fb *Failback) Request(ctx context.Context) error {
 	r := &handoverRequest{ctx, make(chan error, 1)}
-	for requests := o.handoverRequests; ; requests = nil {
+	for requests := fb.requests; ; requests = nil {
 		select {
 		case requests <- r:
 		case err := <-r.result:
@@ -49,31 +105,31 @@ func (o *Observer) requestHandover(ctx context.Context) error {
 	}
 }
 
-// runHandovers runs one handover at a time, until ctx is done: at an operator's request, and to Java
+// Run runs one handover at a time, until ctx is done: at an operator's request, and to Java
 // nodes that have started while Nactor leads, because clients use them whichever side leads.
-func (o *Observer) runHandovers(ctx context.Context) {
+func (fb *Failback) Run(ctx context.Context) {
 	lastErr := ""
 	for {
 		var request *handoverRequest
 		var err error
 		select {
-		case request = <-o.handoverRequests:
-		case <-o.restarted:
-			if o.Lead().Java {
+		case request = <-fb.requests:
+		case <-fb.restarted:
+			if fb.Lead().Java {
 				continue
 			}
-			err = o.checkStartedByHand(ctx)
+			err = fb.checkStartedByHand(ctx)
 		case <-ctx.Done():
 			return
 		}
 		if err == nil {
-			err = o.giveLeadToJava(ctx, request)
+			err = fb.giveLeadToJava(ctx, request)
 		}
 		if err == nil {
 			lastErr = ""
 		} else if err.Error() != lastErr && ctx.Err() == nil {
 			lastErr = err.Error()
-			o.Logger.Warn("cannot hand the lead to the Java nodes yet. "+
+			fb.Logger.Warn("cannot hand the lead to the Java nodes yet. "+
 				"If this persists, run nactor upgrade return on their machines", "err", err)
 		}
 	}
@@ -81,22 +137,22 @@ func (o *Observer) runHandovers(ctx context.Context) {
 
 // checkStartedByHand returns an error if nactor upgrade return may be filling a Java node. It starts
 // the node without the Nactor members, and pauses it before it adds them.
-func (o *Observer) checkStartedByHand(ctx context.Context) error {
-	ctx, cancel := context.WithTimeout(ctx, decideTimeout)
+func (fb *Failback) checkStartedByHand(ctx context.Context) error {
+	ctx, cancel := context.WithTimeout(ctx, switchesTimeout)
 	defer cancel()
-	for _, peer := range o.Peers() {
+	for _, peer := range fb.Peers() {
 		if peer.Kind != mixed.Java {
 			continue
 		}
-		s, err := o.Client.Node(peer.Address).Switches(ctx)
+		s, err := fb.Client.Node(peer.Address).Switches(ctx)
 		switch {
 		case err != nil:
 			return err
 		case len(peer.Members) == 0:
 			return fmt.Errorf("%s rejects this node: check nacos.core.auth.server.identity.key and .value", peer.Address)
-		case !slices.Contains(peer.Members, o.Self):
+		case !slices.Contains(peer.Members, fb.Self):
 			return fmt.Errorf("%s does not list this node, as while nactor upgrade return runs", peer.Address)
-		case distro.Paused(s) && !o.Client.AwaitsLead(s):
+		case distro.Paused(s) && !fb.Client.AwaitsLead(s):
 			return fmt.Errorf("nactor upgrade return has paused %s", peer.Address)
 		}
 	}
@@ -106,9 +162,9 @@ func (o *Observer) checkStartedByHand(ctx context.Context) error {
 // giveLeadToJava makes the Java nodes equal to this cluster, and then makes them lead. After an
 // error they stay paused, so that their clients use Nactor nodes. request is nil unless an operator
 // has started the handover.
-func (o *Observer) giveLeadToJava(ctx context.Context, request *handoverRequest) error {
-	t := &transfer{o: o, old: o.Lead(), request: request, java: &handover.Cluster{Client: o.Client, Nodes: o.JavaNodesByUptime()}}
-	err := o.CheckHandover()
+func (fb *Failback) giveLeadToJava(ctx context.Context, request *handoverRequest) error {
+	t := &transfer{fb: fb, old: fb.Lead(), request: request, java: &Cluster{Client: fb.Client, Nodes: fb.JavaNodesByUptime()}}
+	err := fb.CheckHandover()
 	switch {
 	case t.old.Java:
 		err = nil
@@ -120,15 +176,15 @@ func (o *Observer) giveLeadToJava(ctx context.Context, request *handoverRequest)
 			err = errdefs.Unavailable("hand the lead to the Java nodes: %w", err)
 		}
 	}
-	if err != nil && request != nil && !o.handoverDue.Load() { // nothing will try again
-		o.resumeAwaiting(ctx)
+	if err != nil && request != nil && !fb.due.Load() { // nothing will try again
+		resumeAwaiting(ctx, fb.Client, fb.JavaNodes(), fb.Logger)
 	}
 	if t.request != nil {
 		t.request.result <- err
 	}
 	for {
 		select {
-		case waiting := <-o.handoverRequests:
+		case waiting := <-fb.requests:
 			waiting.result <- err
 		default:
 			return err
@@ -138,8 +194,8 @@ func (o *Observer) giveLeadToJava(ctx context.Context, request *handoverRequest)
 
 // transfer is one attempt to give the lead to the Java nodes.
 type transfer struct {
-	o       *Observer
-	java    *handover.Cluster
+	fb      *Failback
+	java    *Cluster
 	old     mixed.Lead
 	request *handoverRequest // the latest; nil if no operator has started the transfer
 	pause   time.Duration    // the longest for which writes have waited
@@ -157,16 +213,16 @@ const (
 
 // run copies everything, then what has changed meanwhile, and holds writes only for the last changes.
 func (t *transfer) run(parent context.Context) error {
-	o := t.o
-	defer func() { o.SetHandover(&switchover.Handover{PauseMillis: t.pause.Milliseconds()}) }()
-	o.SetHandover(nil)
+	fb := t.fb
+	defer func() { fb.SetHandover(&switchover.Handover{PauseMillis: t.pause.Milliseconds()}) }()
+	fb.SetHandover(nil)
 	ctx, stop := t.watch(progress.Watch(parent, func(s progress.Status) {
-		o.SetHandover(&switchover.Handover{Task: s.Task, Done: s.Done, Total: s.Total})
+		fb.SetHandover(&switchover.Handover{Task: s.Task, Done: s.Done, Total: s.Total})
 	}))
 	defer stop()
 	// The nodes that led until they stopped have their own switches, and configs were read-only since.
 	ownData := !slices.ContainsFunc(t.java.Nodes, func(address string) bool { return !slices.Contains(t.old.Last, address) })
-	f := &filler{o: o, java: t.java, ownData: ownData}
+	f := &filler{fb: fb, java: t.java, ownData: ownData}
 	err := f.copyAll(ctx)
 	for err == nil {
 		if err = t.awaitRequest(ctx); err == nil {
@@ -183,7 +239,7 @@ func (t *transfer) run(parent context.Context) error {
 		if err = t.finish(parent, ctx, f); !errors.Is(err, errTooSlow) {
 			break
 		}
-		o.Logger.Info("the handover to the Java nodes is delayed; retrying", "err", err)
+		fb.Logger.Info("the handover to the Java nodes is delayed; retrying", "err", err)
 		if wake.Sleep(ctx, freezeBackoff) == nil {
 			err = nil
 		}
@@ -204,10 +260,10 @@ func (t *transfer) watch(parent context.Context) (_ context.Context, stop func()
 	}
 	var wg sync.WaitGroup
 	wg.Go(func() {
-		wake.Every(ctx, initialSyncPoll, func() {
-			if t.o.Lead().Version != t.old.Version {
+		wake.Every(ctx, statePoll, func() {
+			if t.fb.Lead().Version != t.old.Version {
 				cancel(errors.New("the lead has just changed; try again"))
-			} else if slices.ContainsFunc(t.o.Peers(), restarted) {
+			} else if slices.ContainsFunc(t.fb.Peers(), restarted) {
 				cancel(errors.New("a Java node has stopped"))
 			}
 		})
@@ -228,7 +284,7 @@ func (t *transfer) awaitRequest(ctx context.Context) error {
 		return nil
 	}
 	select {
-	case t.request = <-t.o.handoverRequests:
+	case t.request = <-t.fb.requests:
 		return nil
 	case <-time.After(requestWait):
 		return errors.New("the request has timed out, and was not repeated")
@@ -242,11 +298,11 @@ var errTooSlow = fmt.Errorf("the Java nodes take longer than %v to store the lat
 // finish holds writes, copies the last changes, and gives the lead to the Java nodes. ctx
 // ends when the lead changes, unlike parent.
 func (t *transfer) finish(parent, ctx context.Context, f *filler) error {
-	o, start := t.o, time.Now()
+	fb, start := t.fb, time.Now()
 	copied, limit := make(chan error, 1), time.NewTimer(freezeLimit)
 	defer limit.Stop()
-	if err := o.setFrozen(ctx, true); err != nil {
-		return errors.Join(err, o.setFrozen(context.WithoutCancel(ctx), false))
+	if err := fb.SetFrozen(ctx, true); err != nil {
+		return errors.Join(err, fb.SetFrozen(context.WithoutCancel(ctx), false))
 	}
 	go func() { copied <- f.copyLast(ctx) }()
 	var err error
@@ -256,18 +312,18 @@ func (t *transfer) finish(parent, ctx context.Context, f *filler) error {
 	case <-limit.C:
 		err = errTooSlow
 	}
-	if err == nil && !o.Frozen() { // this process was stalled
+	if err == nil && !fb.Frozen() { // this process was stalled
 		err = errTooSlow
 	}
 	if err == nil {
-		err = o.putLead(parent, t.old, mixed.HandedOver(t.request != nil))
+		err = fb.PutLead(parent, t.old, mixed.HandedOver(t.request != nil))
 	}
 	if err != nil {
-		unfreezeErr := o.setFrozen(context.WithoutCancel(ctx), false)
+		unfreezeErr := fb.SetFrozen(context.WithoutCancel(ctx), false)
 		t.pause = max(t.pause, time.Since(start))
 		copyErr := <-copied // canceling it would leave unknown what the nodes have
 		// Otherwise the lead was saved after all. Until then, the nodes must not take heartbeats from Nactor.
-		if !o.Lead().Java {
+		if !fb.Lead().Java {
 			return cmp.Or(copyErr, unfreezeErr, f.pause(parent, f.rejection()), err)
 		}
 	}
@@ -276,38 +332,38 @@ func (t *transfer) finish(parent, ctx context.Context, f *filler) error {
 	return nil
 }
 
-// resumeAwaiting resumes the Java nodes that [filler.pause] has paused.
-func (o *Observer) resumeAwaiting(ctx context.Context) {
-	ctx, cancel := context.WithTimeout(context.WithoutCancel(ctx), decideTimeout)
-	defer cancel()
-	awaiting := &handover.Cluster{Client: o.Client}
-	for _, address := range o.JavaNodes() {
-		if s, err := o.Client.Node(address).Switches(ctx); err == nil && o.Client.AwaitsLead(s) {
-			awaiting.Nodes = append(awaiting.Nodes, address)
-		}
-	}
-	if err := awaiting.Resume(ctx); err != nil {
-		o.Logger.Warn("cannot resume the Java nodes", "nodes", awaiting.Nodes, "err", err)
-	}
-}
-
 // handoverWait is how long a stopping node waits for a handover, which may need its vote.
 const handoverWait = 15 * time.Second
 
-// awaitHandover waits while Java nodes that have restarted do not lead yet. If they still do not,
+// Await waits while Java nodes that have restarted do not lead yet. If they still do not,
 // the last Nactor node resumes them, because no other could.
-func (o *Observer) awaitHandover(ctx context.Context) {
+func (fb *Failback) Await(ctx context.Context) {
 	wait, cancel := context.WithTimeout(ctx, handoverWait)
 	defer cancel()
-	t := time.NewTicker(initialSyncPoll)
+	t := time.NewTicker(statePoll)
 	defer t.Stop()
-	for o.handoverDue.Load() && !o.Lead().Java && wait.Err() == nil {
+	for fb.due.Load() && !fb.Lead().Java && wait.Err() == nil {
 		select {
 		case <-t.C:
 		case <-wait.Done():
 		}
 	}
-	if len(o.Others()) == len(o.Members())-1 {
-		o.resumeAwaiting(ctx)
+	if fb.IsOnlyNactor() {
+		resumeAwaiting(ctx, fb.Client, fb.JavaNodes(), fb.Logger)
+	}
+}
+
+// resumeAwaiting resumes those of the Java nodes that [filler.pause] has paused.
+func resumeAwaiting(ctx context.Context, client *distro.Client, nodes []string, log *slog.Logger) {
+	ctx, cancel := context.WithTimeout(context.WithoutCancel(ctx), switchesTimeout)
+	defer cancel()
+	awaiting := &Cluster{Client: client}
+	for _, address := range nodes {
+		if s, err := client.Node(address).Switches(ctx); err == nil && client.AwaitsLead(s) {
+			awaiting.Nodes = append(awaiting.Nodes, address)
+		}
+	}
+	if err := awaiting.Resume(ctx); err != nil {
+		log.Warn("cannot resume the Java nodes", "nodes", awaiting.Nodes, "err", err)
 	}
 }

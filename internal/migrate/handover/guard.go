@@ -1,8 +1,9 @@
-package observer
+package handover
 
 import (
 	"context"
 	"errors"
+	"log/slog"
 	"maps"
 	"slices"
 	"sync"
@@ -10,11 +11,10 @@ import (
 	"time"
 
 	"nactor/internal/migrate/distro"
-	"nactor/internal/migrate/handover"
-	"nactor/internal/migrate/mirror"
 	"nactor/internal/mixed"
 	"nactor/internal/naming"
 	"nactor/internal/sys/network"
+	"nactor/internal/sys/wake"
 )
 
 // When a Java node stops or starts, most services get a new owner. It has seen none of their
@@ -36,6 +36,20 @@ const (
 	pauseCheckInterval = 5 * time.Second
 )
 
+// Guard protects the Java nodes from membership changes that no command has prepared.
+type Guard struct {
+	*mixed.State
+
+	Logger       *slog.Logger
+	Client       *distro.Client
+	Mirror       func() Mirror   // returns nil unless the Java nodes lead and the mirror is complete
+	Probed       <-chan struct{} // receives after each round of probes
+	Disconnected wake.Signal     // sent when a Java node may have exited
+}
+
+// Mirror is this node's copy of the Java nodes' ephemeral instances.
+type Mirror interface{ Datums() distro.Datums }
+
 // guardedNode is what the guard knows about a Java node.
 type guardedNode struct {
 	ring        distro.Ring // by which it last received heartbeats; nil if it has just started
@@ -46,20 +60,20 @@ type guardedNode struct {
 	watched     atomic.Bool // watchExit is running
 }
 
-// guard protects the Java nodes after each round of probes, until ctx is done. Every Nactor node
+// Run protects the Java nodes after each round of probes, until ctx is done. Every Nactor node
 // runs it, so that it needs no quorum.
-func (o *Observer) guard(ctx context.Context) {
+func (g *Guard) Run(ctx context.Context) {
 	nodes := map[string]*guardedNode{}
 	var watchers sync.WaitGroup
 	defer watchers.Wait()
 	for {
 		select {
-		case <-o.probed:
+		case <-g.Probed:
 		case <-ctx.Done():
 			return
 		}
-		peers := o.Peers()
-		live := distro.NewRing(o.JavaNodes()...)
+		peers := g.Peers()
+		live := distro.NewRing(g.JavaNodes()...)
 		settled := !slices.ContainsFunc(peers, func(p mixed.Peer) bool {
 			return p.Kind != mixed.Nactor && (p.Kind != mixed.Java || !slices.Equal(p.Ring, live))
 		})
@@ -74,12 +88,12 @@ func (o *Observer) guard(ctx context.Context) {
 				nodes[peer.Address] = &guardedNode{ring: peer.Ring}
 			default:
 				if !n.watched.Swap(true) {
-					watchers.Go(func() { o.watchExit(ctx, peer.Address); n.watched.Store(false) })
+					watchers.Go(func() { g.watchExit(ctx, peer.Address); n.watched.Store(false) })
 				}
 				wg.Go(func() {
-					o.introduce(ctx, peer, n)
-					o.refresh(ctx, peer, n, live)
-					o.resumeIfAbandoned(ctx, peer, n, settled)
+					g.introduce(ctx, peer, n)
+					g.refresh(ctx, peer, n, live)
+					g.resumeIfAbandoned(ctx, peer, n, settled)
 				})
 			}
 		}
@@ -89,8 +103,8 @@ func (o *Observer) guard(ctx context.Context) {
 
 // watchExit holds an idle connection to a Java node, and triggers a probe when it closes. So the
 // guard usually learns of a crash before the other Java nodes do.
-func (o *Observer) watchExit(ctx context.Context, address string) {
-	conn, err := network.Of(ctx).Dial(ctx, address, probeTimeout)
+func (g *Guard) watchExit(ctx context.Context, address string) {
+	conn, err := network.Of(ctx).Dial(ctx, address, mixed.ProbeTimeout)
 	if err != nil {
 		return
 	}
@@ -99,44 +113,44 @@ func (o *Observer) watchExit(ctx context.Context, address string) {
 	connected := time.Now()
 	_, _ = conn.Read(make([]byte, 1))
 	if time.Since(connected) > mixed.ProbeInterval { // do not spin if it closes at once
-		o.disconnected.Send()
+		g.Disconnected.Send()
 	}
 }
 
 // introduce reports the version of each member that a starting Java node does not know yet. Nactor
 // nodes send no reports, and the node stores no persistent data until it knows all versions.
-func (o *Observer) introduce(ctx context.Context, peer mixed.Peer, n *guardedNode) {
+func (g *Guard) introduce(ctx context.Context, peer mixed.Peer, n *guardedNode) {
 	if n.usesRaft || len(peer.UnknownVersions) == 0 {
 		return
 	}
-	ctx, cancel := context.WithTimeout(ctx, probeTimeout)
+	ctx, cancel := context.WithTimeout(ctx, mixed.ProbeTimeout)
 	defer cancel()
-	if o.Lead().Nactor() {
+	if g.Lead().Nactor() {
 		// It would acknowledge persistent writes before the handover pauses it, and the handover would erase them.
-		if s, err := o.Client.Node(peer.Address).Switches(ctx); err != nil || !distro.Paused(s) {
+		if s, err := g.Client.Node(peer.Address).Switches(ctx); err != nil || !distro.Paused(s) {
 			return
 		}
 	}
-	uses, err := o.Client.Node(peer.Address).UsesRaftGroup(ctx)
+	uses, err := g.Client.Node(peer.Address).UsesRaftGroup(ctx)
 	n.usesRaft = uses
-	if err != nil || uses || handover.CheckLeader(ctx, peer.Address) != nil { // without a leader it would reject all clients
+	if err != nil || uses || CheckLeader(ctx, peer.Address) != nil { // without a leader it would reject all clients
 		return
 	}
-	if err := (&handover.Cluster{Client: o.Client}).Introduce(ctx, peer.Address, peer.UnknownVersions); err != nil {
-		o.Logger.Warn("cannot report the members to a Java node; retrying", "node", peer.Address, "err", err)
+	if err := (&Cluster{Client: g.Client}).Introduce(ctx, peer.Address, peer.UnknownVersions); err != nil {
+		g.Logger.Warn("cannot report the members to a Java node; retrying", "node", peer.Address, "err", err)
 	}
 }
 
 // refresh resets the timeouts of the instances that a node may come to own, if its ring has changed
 // or is about to.
-func (o *Observer) refresh(ctx context.Context, peer mixed.Peer, n *guardedNode, live distro.Ring) {
+func (g *Guard) refresh(ctx context.Context, peer mixed.Peer, n *guardedNode, live distro.Ring) {
 	view := distro.Ring(peer.Ring)
-	syncer := o.activeSyncer()
+	m := g.Mirror()
 	switch {
-	case !o.Lead().Java: // the handover sends all lists
+	case !g.Lead().Java: // the handover sends all lists
 		n.ring = view
 		return
-	case slices.Equal(view, live) && slices.Equal(view, n.ring), syncer == nil, syncer.Mirror.CheckComplete() != nil:
+	case slices.Equal(view, live) && slices.Equal(view, n.ring), m == nil:
 		return
 	}
 	interval := refreshInterval
@@ -146,16 +160,16 @@ func (o *Observer) refresh(ctx context.Context, peer mixed.Peer, n *guardedNode,
 	if time.Since(n.refreshedAt) >= interval {
 		ctx, cancel := context.WithTimeout(ctx, refreshInterval)
 		defer cancel()
-		node := o.Client.Node(peer.Address)
+		node := g.Client.Node(peer.Address)
 		switches, err := node.Switches(ctx)
 		if err == nil && !distro.Paused(switches) { // otherwise an upgrade command is in charge
 			if time.Since(n.refreshedAt) > time.Minute {
-				o.Logger.Info("the Java nodes have changed: resetting heartbeat timeouts", "node", peer.Address)
+				g.Logger.Info("the Java nodes have changed: resetting heartbeat timeouts", "node", peer.Address)
 			}
-			err = resend(ctx, node, notOwned(syncer.Mirror, n.ring, peer.Address), view)
+			err = resend(ctx, node, notOwned(m, n.ring, peer.Address), view)
 		}
 		if err != nil {
-			o.Logger.Warn("cannot reset heartbeat timeouts on a Java node; retrying", "node", peer.Address, "err", err)
+			g.Logger.Warn("cannot reset heartbeat timeouts on a Java node; retrying", "node", peer.Address, "err", err)
 			return
 		}
 		n.refreshedAt = time.Now()
@@ -179,60 +193,59 @@ func resend(ctx context.Context, node *distro.Node, lists distro.Datums, ring di
 
 // notOwned returns the lists of the services that a node does not own. The others must not be
 // overwritten, because the node's own are newer.
-func notOwned(m *mirror.Mirror, ring distro.Ring, address string) distro.Datums {
+func notOwned(m Mirror, ring distro.Ring, address string) distro.Datums {
 	lists := m.Datums()
 	maps.DeleteFunc(lists, func(k naming.Key, _ []distro.Instance) bool { return ring.Owner(k) == address })
 	return lists
 }
 
-// leased dates the heartbeats in lists ahead. The next heartbeat or refresh ends the lease.
-func leased(lists distro.Datums) distro.Datums {
+// Leased dates the heartbeats in lists ahead. The next heartbeat or refresh ends the lease.
+func Leased(lists distro.Datums) distro.Datums {
 	return lists.WithLastBeat(time.Now().Add(startupLease).UnixMilli())
 }
 
 // PrepareForJava prepares the Java nodes for one that may start in place of this stopping node. That
 // one loads their lists, and no Nactor node may be left to guard them.
-func (o *Observer) PrepareForJava(ctx context.Context) error {
-	o.awaitHandover(ctx)
-	syncer := o.activeSyncer()
-	if syncer == nil || syncer.Mirror.CheckComplete() != nil {
+func (g *Guard) PrepareForJava(ctx context.Context) error {
+	m := g.Mirror()
+	if m == nil {
 		return nil
 	}
 	ctx, cancel := context.WithTimeout(ctx, refreshInterval)
 	defer cancel()
 	var errs []error
-	for _, peer := range o.Peers() {
+	for _, peer := range g.Peers() {
 		if peer.Kind == mixed.Java && len(peer.Members) > 0 {
-			errs = append(errs, o.Client.Node(peer.Address).Put(ctx,
-				leased(notOwned(syncer.Mirror, peer.Ring, peer.Address))))
+			errs = append(errs, g.Client.Node(peer.Address).Put(ctx,
+				Leased(notOwned(m, peer.Ring, peer.Address))))
 		}
 	}
 	return errors.Join(errs...)
 }
 
 // resumeIfAbandoned resumes a node that a killed upgrade command or Nactor node has left paused.
-func (o *Observer) resumeIfAbandoned(ctx context.Context, peer mixed.Peer, n *guardedNode, settled bool) {
-	if !settled || !o.Lead().Java {
+func (g *Guard) resumeIfAbandoned(ctx context.Context, peer mixed.Peer, n *guardedNode, settled bool) {
+	if !settled || !g.Lead().Java {
 		n.pausedSince = time.Time{}
 	}
-	if !o.Lead().Java || time.Since(n.checkedAt) < pauseCheckInterval {
+	if !g.Lead().Java || time.Since(n.checkedAt) < pauseCheckInterval {
 		return
 	}
 	n.checkedAt = time.Now()
-	ctx, cancel := context.WithTimeout(ctx, probeTimeout)
+	ctx, cancel := context.WithTimeout(ctx, mixed.ProbeTimeout)
 	defer cancel()
-	node := o.Client.Node(peer.Address)
+	node := g.Client.Node(peer.Address)
 	switches, err := node.Switches(ctx)
 	switch {
 	case err != nil:
-	case o.Client.AwaitsLead(switches):
-		o.resumeAwaiting(ctx)
+	case g.Client.AwaitsLead(switches):
+		resumeAwaiting(ctx, g.Client, g.JavaNodes(), g.Logger)
 	case !settled || !distro.Paused(switches) || node.CheckServing(ctx) != nil: // a node that rejects clients still lacks data
 		n.pausedSince = time.Time{}
 	case n.pausedSince.IsZero():
 		n.pausedSince = time.Now()
 	case time.Since(n.pausedSince) > abandonedPause:
 		_, err := node.Resume(ctx)
-		o.Logger.Warn("resuming a Java node that an interrupted upgrade command left paused", "node", peer.Address, "err", err)
+		g.Logger.Warn("resuming a Java node that an interrupted upgrade command left paused", "node", peer.Address, "err", err)
 	}
 }

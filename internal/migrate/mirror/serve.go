@@ -1,47 +1,48 @@
-package observer
+package mirror
 
 import (
 	"encoding/json"
 
 	"nactor/internal/migrate/distro"
+	"nactor/internal/migrate/handover"
 )
 
 // Handlers for the Distro requests of Java nodes. Unless the Java nodes lead, their data does not
 // reach the registry.
 
 // ReceiveDatums handles a push of changed instance lists.
-func (o *Observer) ReceiveDatums(body []byte) error {
-	if session := o.session.Load(); session != nil {
+func (r *Reconciler) ReceiveDatums(body []byte) error {
+	if session := r.session.Load(); session != nil {
 		return session.HandleDatums(body)
 	}
 	return nil
 }
 
 // ReceiveChecksums handles the checksums of the lists that a Java node owns.
-func (o *Observer) ReceiveChecksums(source string, body []byte) error {
-	if session := o.session.Load(); session != nil {
+func (r *Reconciler) ReceiveChecksums(source string, body []byte) error {
+	if session := r.session.Load(); session != nil {
 		return session.HandleChecksums(source, body)
 	}
 	return nil
 }
 
 // ReceiveStatus handles the status checksums of the services that a Java node owns.
-func (o *Observer) ReceiveStatus(body []byte) error {
-	if session := o.session.Load(); session != nil {
+func (r *Reconciler) ReceiveStatus(body []byte) error {
+	if session := r.session.Load(); session != nil {
 		return session.HandleStatus(body)
 	}
 	return nil
 }
 
 // Datum returns the instance lists that a Java node requests.
-func (o *Observer) Datum(body []byte) ([]byte, error) {
+func (r *Reconciler) Datum(body []byte) ([]byte, error) {
 	keys, err := distro.ParseKeys(body)
 	if err != nil {
 		return nil, err
 	}
 	d := distro.Datums{}
 	for _, key := range keys {
-		if v := o.Reader.View(key); v != nil {
+		if v := r.Reader.View(key); v != nil {
 			d[key] = distro.InstancesOf(v)
 		}
 	}
@@ -52,15 +53,15 @@ func (o *Observer) Datum(body []byte) ([]byte, error) {
 // the lists come from this node's mirror and not from the registry. The upgrade commands read them
 // to find the pushes that this node has missed and resend them. The registry would mask such gaps,
 // because other Nactor nodes update it too.
-func (o *Observer) Datums() ([]byte, error) {
-	if syncer := o.activeSyncer(); syncer != nil && syncer.Mirror.CheckComplete() == nil {
-		return json.Marshal(leased(syncer.Mirror.Datums()))
+func (r *Reconciler) Datums() ([]byte, error) {
+	if m := r.CompleteMirror(); m != nil {
+		return json.Marshal(handover.Leased(m.Datums()))
 	}
-	return json.Marshal(leased(distro.DatumsOf(o.Reader)))
+	return json.Marshal(handover.Leased(distro.DatumsOf(r.Reader)))
 }
 
 // ReportRejection returns the response to member reports that keeps this node out of the Java nodes' ring.
-func (o *Observer) ReportRejection() (status int, header, value, body string) {
-	r := distro.ReportRejection
-	return r.Status, r.Header, r.Value, r.Body
+func (r *Reconciler) ReportRejection() (status int, header, value, body string) {
+	resp := distro.ReportRejection
+	return resp.Status, resp.Header, resp.Value, resp.Body
 }

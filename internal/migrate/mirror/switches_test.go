@@ -1,4 +1,4 @@
-package observer
+package mirror
 
 import (
 	"log/slog"
@@ -17,12 +17,12 @@ func TestCopySwitches(t *testing.T) {
 	if err := local.SetSwitch(t.Context(), "pushEnabled", "false", false); err != nil {
 		t.Fatal(err)
 	}
-	o := &Observer{Config: Config{State: &mixed.State{}, Logger: slog.New(slog.DiscardHandler), Client: &distro.Client{}, IsLeader: func() bool { return true }}}
-	o.SetPeers([]mixed.Peer{{Address: java.Address, Kind: mixed.Java}})
-	o.UpdateLead(mixed.Lead{Version: 1})
+	r := &Reconciler{Config: Config{State: &mixed.State{}, Logger: slog.New(slog.DiscardHandler), Client: &distro.Client{}, IsLeader: func() bool { return true }}}
+	r.SetPeers([]mixed.Peer{{Address: java.Address, Kind: mixed.Java}})
+	r.UpdateLead(mixed.Lead{Version: 1})
 	check := func(when string, health, push bool) {
 		t.Helper()
-		if err := o.CopySwitches(t.Context(), local); err != nil {
+		if err := r.CopySwitches(t.Context(), local); err != nil {
 			t.Fatal(err)
 		}
 		if s := local.Switches(); s.HealthCheckEnabled != health || s.PushEnabled != push {
@@ -30,11 +30,11 @@ func TestCopySwitches(t *testing.T) {
 		}
 	}
 	check("this cluster leads", true, false)
-	o.UpdateLead(mixed.Lead{Java: true, Version: 2})
+	r.UpdateLead(mixed.Lead{Java: true, Version: 2})
 	check("the Java nodes lead", false, true)
 	java.SetSwitch("healthCheckEnabled", true)
 	check("the Java nodes enable health checks again", true, true)
-	if err := o.Client.Node(java.Address).Pause(t.Context(), distro.RejectNothing); err != nil {
+	if err := r.Client.Node(java.Address).Pause(t.Context(), distro.RejectNothing); err != nil {
 		t.Fatal(err)
 	}
 	check("a Java node is paused", true, true)

@@ -1,4 +1,4 @@
-package observer
+package mirror
 
 import (
 	"context"
@@ -7,7 +7,6 @@ import (
 	"time"
 
 	"nactor/internal/migrate/distro"
-	"nactor/internal/migrate/mirror"
 	"nactor/internal/migrate/reconcile"
 	"nactor/internal/naming"
 	"nactor/internal/naming/fsm"
@@ -26,11 +25,11 @@ const (
 	maxWrites = 64
 )
 
-// Written notifies the observer that a Java node has acknowledged a write to a service. cmd is nil if
+// Written notifies the reconciler that a Java node has acknowledged a write to a service. cmd is nil if
 // this node could not parse it.
-func (o *Observer) Written(key naming.Key, cmd naming.Command) {
-	if syncer := o.activeSyncer(); syncer != nil {
-		o.writes.add(key, cmd)
+func (r *Reconciler) Written(key naming.Key, cmd naming.Command) {
+	if syncer := r.ActiveSyncer(); syncer != nil {
+		r.writes.add(key, cmd)
 		syncer.Suspect(key)
 	}
 }
@@ -38,31 +37,31 @@ func (o *Observer) Written(key naming.Key, cmd naming.Command) {
 // FresherNodes returns the Java nodes that should serve a read of a service, or of all services if
 // key is zero. There are none unless this node knows its own copy to be stale. It may wait a moment for
 // a write that this node has forwarded.
-func (o *Observer) FresherNodes(key naming.Key) []string {
-	syncer := o.activeSyncer()
-	if !o.Lead().Java || syncer != nil && !o.stale(syncer, key) {
+func (r *Reconciler) FresherNodes(key naming.Key) []string {
+	syncer := r.ActiveSyncer()
+	if !r.Lead().Java || syncer != nil && !r.stale(syncer, key) {
 		return nil
 	}
-	nodes := o.NodesFor(key)
+	nodes := r.NodesFor(key)
 	if syncer != nil && syncer.Listing() { // otherwise a node that fails the probe may hang
-		nodes = o.sources(key)
+		nodes = r.sources(key)
 	}
-	if syncer != nil && len(nodes) > 0 && o.settledNode(nodes[0]) != nodes[0] && len(distro.InstancesOf(o.Reader.View(key))) > 0 {
+	if syncer != nil && len(nodes) > 0 && r.settledNode(nodes[0]) != nodes[0] && len(distro.InstancesOf(r.Reader.View(key))) > 0 {
 		return nil // another node than the owner lacks the latest ephemeral instances
 	}
 	for i, address := range nodes {
-		nodes[i] = o.settledNode(address)
+		nodes[i] = r.settledNode(address)
 	}
 	return slices.DeleteFunc(slices.Compact(nodes), func(address string) bool { return address == "" })
 }
 
-func (o *Observer) stale(syncer *mirror.Syncer, key naming.Key) bool {
-	o.writes.await(key)
+func (r *Reconciler) stale(syncer *Syncer, key naming.Key) bool {
+	r.writes.await(key)
 	if stale := syncer.Stale(key); stale || key == (naming.Key{}) {
 		return stale
 	}
 	_, presence := syncer.Mirror.Lookup(key)
-	return presence == mirror.Unread || o.outdated(syncer.Mirror, key) // its owner may be another node
+	return presence == Unread || r.outdated(syncer.Mirror, key) // its owner may be another node
 }
 
 // write is a write that a Java node has acknowledged.
@@ -81,10 +80,10 @@ func removes(writes []*write) bool {
 }
 
 // shows reports whether the mirror has the writes, that is, whether repeating them would change nothing.
-func shows(m *mirror.Mirror, key naming.Key, writes []*write) bool {
+func shows(m *Mirror, key naming.Key, writes []*write) bool {
 	v, presence := m.Lookup(key)
 	if removes(writes) {
-		return presence != mirror.Present
+		return presence != Present
 	}
 	rules := naming.DefaultRules()
 	env := naming.Env{Now: naming.Instant(time.Now().UnixNano()), Rules: &rules}
@@ -97,7 +96,7 @@ func shows(m *mirror.Mirror, key naming.Key, writes []*write) bool {
 		case naming.Register:
 			s.Step(env, naming.Register{Instance: new(*cmd.Instance)}) // it takes ownership
 		case naming.CreateService:
-			if presence != mirror.Present {
+			if presence != Present {
 				return false
 			}
 		default:

@@ -1,9 +1,10 @@
-package javanodes
+package handover
 
 import (
 	"context"
 	"errors"
 	"fmt"
+	"log/slog"
 	"os"
 	"path/filepath"
 	"slices"
@@ -11,7 +12,8 @@ import (
 	"time"
 
 	"nactor/internal/migrate/distro"
-	"nactor/internal/migrate/handover"
+	"nactor/internal/mixed"
+	"nactor/internal/naming"
 	"nactor/internal/progress"
 	"nactor/internal/sys/wake"
 )
@@ -34,58 +36,75 @@ const (
 	seatsFile = "data/downgrade-seats"
 )
 
-// PrepareDowngrade lets a Java node start in this home in place of the stopping server, as in the
+// Downgrade prepares the home of a stopping node, and the other nodes, for a Java node that an operator
+// may start there.
+type Downgrade struct {
+	View     *mixed.View
+	Logger   *slog.Logger
+	Self     string // this node's ip:port, as in the member list
+	Client   *distro.Client
+	Witness  *distro.Witness
+	Failback *Failback
+	Guard    *Guard
+
+	Reader     naming.Reader
+	Switches   func() *naming.Switches
+	HasConfigs func() bool
+}
+
+// Prepare lets a Java node start in this home in place of the stopping server, as in the
 // downgrade steps of the Nacos manual. That needs complete data. In any case, it lets the Java nodes do
 // without the server's vote.
-func (m *Mirror) PrepareDowngrade(ctx context.Context, complete bool) {
-	if !m.Existed() || m.Decision().Closed() {
+func (dg *Downgrade) Prepare(ctx context.Context, complete bool) {
+	if !dg.View.Existed() || dg.View.Decision().Closed() {
 		return
 	}
 	ctx, cancel := context.WithTimeout(ctx, prepareTimeout)
 	defer cancel()
 	var err error
-	hadJava := distro.HasStore(m.Settings.Home)
+	hadJava := distro.HasStore(dg.View.Settings.Home)
 	if complete {
-		err = m.PrepareForJava(ctx)
+		dg.Failback.Await(ctx)
+		err = dg.Guard.PrepareForJava(ctx)
 	} else if hadJava {
 		err = errors.New("this node was not ready")
 	}
 	var d distro.Departure
 	if complete && hadJava {
-		err = errors.Join(err, m.prepareHome(ctx, &d))
-	} else if m.Lead() && len(m.View.JavaNodes()) > 0 {
-		if err := m.withLeader(ctx, "leave", func(ctx context.Context, leader string) error { return m.leave(ctx, leader, false, &d) }); err != nil {
-			m.warn("the Java nodes may have no quorum without this node", err)
+		err = errors.Join(err, dg.prepareHome(ctx, &d))
+	} else if dg.View.Lead() && len(dg.View.JavaNodes()) > 0 {
+		if err := dg.withLeader(ctx, "leave", func(ctx context.Context, leader string) error { return dg.leave(ctx, leader, false, &d) }); err != nil {
+			dg.warn("the Java nodes may have no quorum without this node", err)
 		}
 	}
 	if len(d.Added) > 0 {
-		err = errors.Join(err, m.appendLine(seatsFile, strings.Join(d.Added, " ")))
+		err = errors.Join(err, dg.appendLine(seatsFile, strings.Join(d.Added, " ")))
 	}
 	if len(d.Dropped) > 0 {
-		m.warn("stopped nodes have lost their seats in the raft group of the Java nodes; to downgrade them, use nactor upgrade return",
+		dg.warn("stopped nodes have lost their seats in the raft group of the Java nodes; to downgrade them, use nactor upgrade return",
 			fmt.Errorf("no node runs at %s (raft port)", strings.Join(d.Dropped, ", ")))
 	}
 	if d.NoQuorum {
-		m.warn("the Java node has no quorum, and loses persistent writes until Nactor or Java runs here again",
+		dg.warn("the Java node has no quorum, and loses persistent writes until Nactor or Java runs here again",
 			errors.New("its raft group has only these two peers"))
 	}
 	if err != nil {
-		m.warn("cannot prepare for a manual downgrade; to downgrade, use nactor upgrade return", err)
+		dg.warn("cannot prepare for a manual downgrade; to downgrade, use nactor upgrade return", err)
 	}
 }
 
-func (m *Mirror) warn(text string, err error) {
-	m.Observer.Logger.Warn(text, "err", err)
-	m.notify(fmt.Sprintf("Warning: %s: %v", text, err))
+func (dg *Downgrade) warn(text string, err error) {
+	dg.Logger.Warn(text, "err", err)
+	dg.notify(fmt.Sprintf("Warning: %s: %v", text, err))
 }
 
-func (m *Mirror) notify(line string) {
-	_ = m.appendLine(noticeFile, line) // the stop goes on regardless
+func (dg *Downgrade) notify(line string) {
+	_ = dg.appendLine(noticeFile, line) // the stop goes on regardless
 }
 
 // appendLine appends to a file in the home.
-func (m *Mirror) appendLine(name, line string) error {
-	f, err := os.OpenFile(filepath.Join(m.Settings.Home, name), os.O_WRONLY|os.O_CREATE|os.O_APPEND, 0o644)
+func (dg *Downgrade) appendLine(name, line string) error {
+	f, err := os.OpenFile(filepath.Join(dg.View.Settings.Home, name), os.O_WRONLY|os.O_CREATE|os.O_APPEND, 0o644)
 	if err != nil {
 		return err
 	}
@@ -94,69 +113,69 @@ func (m *Mirror) appendLine(name, line string) error {
 }
 
 // prepareHome writes the data with which a Java node serves at once, even if no other is left.
-func (m *Mirror) prepareHome(ctx context.Context, d *distro.Departure) error {
-	log, home := m.Observer.Logger, m.Settings.Home
+func (dg *Downgrade) prepareHome(ctx context.Context, d *distro.Departure) error {
+	log, home := dg.Logger, dg.View.Settings.Home
 	log.Info("writing the persistent services to the files of the Java node, for a downgrade")
-	store, skipped, err := distro.StoreOf(m.Reader, m.Switches())
+	store, skipped, err := distro.StoreOf(dg.Reader, dg.Switches())
 	if err != nil {
 		return err
 	}
 	if len(skipped) > 0 {
 		log.Warn("a Java node could not store these services, because of their names", "services", skipped)
 	}
-	if !m.Lead() {
-		if err := distro.PrepareHome(ctx, home, store, nil); err != nil || !m.EmbeddedStorage() || len(m.local.Configs.Names()) == 0 {
+	if !dg.View.Lead() {
+		if err := distro.PrepareHome(ctx, home, store, nil); err != nil || !dg.View.EmbeddedStorage() || !dg.HasConfigs() {
 			return err
 		}
 		return distro.ExpectConfigs(home)
 	}
 	// Make this node look like a Java node that is stopping: a peer of the raft group, with its current state.
 	var snapshot *distro.Snapshot
-	joinErr := m.withLeader(ctx, "join", func(ctx context.Context, leader string) (err error) {
-		if err = m.leave(ctx, leader, true, d); err != nil {
+	joinErr := dg.withLeader(ctx, "join", func(ctx context.Context, leader string) (err error) {
+		if err = dg.leave(ctx, leader, true, d); err != nil {
 			return err
 		}
-		if snapshot, err = m.Witness.CopyLog(ctx, leader, m.raftAddress(), store); err != nil || !d.Seated {
+		if snapshot, err = dg.Witness.CopyLog(ctx, leader, dg.raftAddress(), store); err != nil || !d.Seated {
 			return err
 		}
 		// Another node may have been releasing the seat just when this one found it.
 		peers, err := distro.RaftPeers(ctx, leader, distro.PersistentGroup)
-		if err == nil && !slices.Contains(peers, m.raftAddress()) {
+		if err == nil && !slices.Contains(peers, dg.raftAddress()) {
 			err = errors.New("another node has removed this one")
 		}
 		return err
 	})
 	if joinErr == nil && d.Seated {
 		store = nil // Java will unpack the snapshot, and list that
-		joinErr = snapshot.Store.AddEphemeral(m.Reader)
+		joinErr = snapshot.Store.AddEphemeral(dg.Reader)
 	}
 	switch err := errors.Join(joinErr, distro.PrepareHome(ctx, home, store, snapshot)); {
 	case err != nil:
 		return err
 	case d.Seated:
-		m.notify(joinNotice)
+		dg.notify(joinNotice)
 		return distro.PrepareJoin(home)
-	case len(m.MemberAddresses()) == 2: // nothing is wrong, and it is so at every restart
-		m.notify("To downgrade this node of a two-node cluster, use nactor upgrade return.")
+	case len(dg.View.MemberAddresses()) == 2: // nothing is wrong, and it is so at every restart
+		dg.notify("To downgrade this node of a two-node cluster, use nactor upgrade return.")
 		return nil
 	}
 	return errors.New("too few members that can vote in its place run to keep this one in the raft group, " +
 		"so Java would miss the persistent writes until its start")
 }
 
-func (m *Mirror) raftAddress() string { return distro.MemberAt(m.Self).RaftAddress() }
+func (dg *Downgrade) raftAddress() string { return distro.MemberAt(dg.Self).RaftAddress() }
 
-func (m *Mirror) leave(ctx context.Context, leader string, wantsSeat bool, d *distro.Departure) error {
+func (dg *Downgrade) leave(ctx context.Context, leader string, wantsSeat bool, d *distro.Departure) error {
 	var members []string
-	for _, address := range m.MemberAddresses() {
+	for _, address := range dg.View.MemberAddresses() {
 		members = append(members, distro.MemberAt(address).RaftAddress())
 	}
-	return m.Witness.Leave(ctx, leader, m.raftAddress(), members, wantsSeat, d)
+	return dg.Witness.Leave(ctx, leader, dg.raftAddress(), members, wantsSeat, d)
 }
 
 // withLeader calls try with the leader of the Java nodes' raft group, until it succeeds or stalls.
-func (m *Mirror) withLeader(ctx context.Context, verb string, try func(ctx context.Context, leader string) error) error {
-	java := &handover.Cluster{Client: m.Client, Nodes: m.View.JavaNodes()}
+func (dg *Downgrade) withLeader(ctx context.Context, verb string, try func(ctx context.Context, leader string) error) error {
+	java := &Cluster{Client: dg.Client, Nodes: dg.View.JavaNodes()}
 	if len(java.Nodes) == 0 {
 		return errors.New("the Java nodes lead, but none of them responds")
 	}
@@ -165,10 +184,10 @@ func (m *Mirror) withLeader(ctx context.Context, verb string, try func(ctx conte
 	return java.WithLeader(ctx, verb+" the raft group of the Java nodes", func(leader string) error { return try(ctx, leader) })
 }
 
-// cancelDowngrade undoes [Mirror.PrepareDowngrade], because Nactor has started instead of Java. It
+// Cancel undoes [Downgrade.Prepare], because Nactor has started instead of Java. It
 // returns when that is complete or ctx is done.
-func (m *Mirror) cancelDowngrade(ctx context.Context) {
-	log, home := m.Observer.Logger, m.Settings.Home
+func (dg *Downgrade) Cancel(ctx context.Context) {
+	log, home := dg.Logger, dg.View.Settings.Home
 	_ = os.Remove(filepath.Join(home, noticeFile)) // bin/shutdown.sh removes it too
 	if err := distro.CancelJoin(home); err != nil {
 		log.Warn("cannot delete the outdated files for a manual downgrade; to downgrade, use nactor upgrade return", "err", err)
@@ -179,19 +198,19 @@ func (m *Mirror) cancelDowngrade(ctx context.Context) {
 	if statErr != nil || err != nil {
 		return
 	}
-	for javaRan := distro.LastRan(home).After(info.ModTime()); !javaRan && (m.Lead() || !m.Existed()); {
-		if wake.Sleep(ctx, releaseInterval) != nil || m.Witness.Leaving() {
+	for javaRan := distro.LastRan(home).After(info.ModTime()); !javaRan && (dg.View.Lead() || !dg.View.Existed()); {
+		if wake.Sleep(ctx, releaseInterval) != nil || dg.Witness.Leaving() {
 			return
 		}
 		var err error
-		if leaderErr := m.withLeader(ctx, "leave", func(ctx context.Context, leader string) error {
-			err = distro.ReleaseSeats(ctx, leader, m.raftAddress(), strings.Fields(string(added)))
+		if leaderErr := dg.withLeader(ctx, "leave", func(ctx context.Context, leader string) error {
+			err = distro.ReleaseSeats(ctx, leader, dg.raftAddress(), strings.Fields(string(added)))
 			return nil // this loop retries, at a lower rate
 		}); leaderErr == nil && err == nil {
 			break
 		}
 	}
-	if !m.Witness.Leaving() { // otherwise it may list new seats
+	if !dg.Witness.Leaving() { // otherwise it may list new seats
 		_ = os.Remove(name) // the next start tries again
 	}
 }
