@@ -61,7 +61,7 @@ func (l *load) repair() error {
 	}
 	ctx := l.t.Context()
 	java := handover.Cluster{Client: javatest.Client(), Nodes: addresses(l.nodes)}
-	_, err := java.Repair(ctx)
+	_, err := java.RepairAll(ctx)
 	errs := []error{incomplete, err}
 	wait, cancel := context.WithTimeout(ctx, 2*handover.ReplicationLag)
 	defer cancel()

@@ -3,7 +3,7 @@
 //
 // Without help, Java nodes lose data in every such change. The new owner of a service has not seen
 // its recent heartbeats and deletes live instances ([Cluster.RefreshMoving]). Persistent services
-// that only some nodes know are lost with those nodes ([Cluster.Repair]). And a cluster whose raft
+// that only some nodes know are lost with those nodes ([Cluster.RepairAll]). And a cluster whose raft
 // groups have no quorum accepts persistent writes and drops them ([Cluster.LeaveRaft]).
 //
 //   - [Cluster] has the steps. The commands of package replace call them, after [Preflight].

@@ -63,7 +63,7 @@ func (f beforeRequests) RoundTrip(r *http.Request) (*http.Response, error) {
 	return http.DefaultTransport.RoundTrip(r)
 }
 
-// Repair rewrites exactly the services that are incomplete on some node, and undoes no write.
+// RepairAll rewrites exactly the services that are incomplete on some node, and undoes no write.
 func TestRepair(t *testing.T) {
 	t.Parallel()
 	c := &handover.Cluster{Client: &distro.Client{}, Nodes: distrotest.Addresses(t, 2)}
@@ -109,7 +109,7 @@ func TestRepair(t *testing.T) {
 			t.Error("a client has changed settings that are about to be overwritten")
 		}
 	})}
-	if n, err := c.Repair(t.Context()); n != 3 || err != nil {
+	if n, err := c.RepairAll(t.Context()); n != 3 || err != nil {
 		t.Errorf("%d services were rewritten, want 3: %v", n, err)
 	}
 	if s, err := c.Client.Node(nodes[1].Address).Switches(t.Context()); err != nil || distro.Paused(s) || edit() != nil {

@@ -19,6 +19,10 @@ import (
 	"nactor/internal/sys/wake"
 )
 
+// Java nodes can disagree for good on which persistent services exist, although their raft log has the
+// instances: a node lists those only if it has seen the service's settings. So every repair writes the
+// settings again, as an update through a node that has the service, or else by creating it.
+
 // applyDelay is how long a node usually takes to show a write that the raft group has committed.
 const applyDelay = 50 * time.Millisecond
 
@@ -34,10 +38,10 @@ func isStored(s *nacosclient.Service) bool {
 	return s != nil && (len(s.Instances) > 0 || s.Content().Configured())
 }
 
-// Repair restores the persistent services that some nodes do not list, or list without their
+// RepairAll restores the persistent services that some nodes do not list, or list without their
 // instances or settings, and returns how many there were. It reads every service of each node once.
 // Clients may write meanwhile.
-func (c *Cluster) Repair(ctx context.Context) (int, error) {
+func (c *Cluster) RepairAll(ctx context.Context) (int, error) {
 	if len(c.Nodes) < 2 {
 		return 0, nil
 	}
@@ -56,13 +60,13 @@ func (c *Cluster) Repair(ctx context.Context) (int, error) {
 			}
 		}
 	}
-	return c.repair(ctx, suspects)
+	return c.repairPersistent(ctx, suspects)
 }
 
 // RepairServices is a [Fix] for Java nodes. It restores the persistent part of the services, and sends each node
 // the owner's ephemeral instances again: a node that got them before it knew the service does not list them.
 func (c *Cluster) RepairServices(ctx context.Context, _ string, keys []naming.Key) error {
-	if _, err := c.repair(ctx, keys); err != nil {
+	if _, err := c.repairPersistent(ctx, keys); err != nil {
 		return err
 	}
 	ring := distro.NewRing(c.Nodes...)
@@ -71,7 +75,7 @@ func (c *Cluster) RepairServices(ctx context.Context, _ string, keys []naming.Ke
 		if len(owned) == 0 {
 			return nil
 		}
-		if err := c.relist(ctx, owner, owned); err != nil {
+		if err := c.resendUnlisted(ctx, owner, owned); err != nil {
 			return err
 		}
 		lists, err := c.Client.Node(owner).Datum(ctx, owned...)
@@ -82,9 +86,9 @@ func (c *Cluster) RepairServices(ctx context.Context, _ string, keys []naming.Ke
 	})
 }
 
-// relist makes the owner of services list the ephemeral instances that it holds. Sending it a list can
+// resendUnlisted makes the owner of services list the ephemeral instances that it holds. Sending it a list can
 // undo a client's write, so that happens only where they differ, and right after reading the list.
-func (c *Cluster) relist(ctx context.Context, owner string, keys []naming.Key) error {
+func (c *Cluster) resendUnlisted(ctx context.Context, owner string, keys []naming.Key) error {
 	node := c.Client.Node(owner)
 	listed, err := node.Lists(ctx)
 	if err != nil {
@@ -111,8 +115,8 @@ func (c *Cluster) relist(ctx context.Context, owner string, keys []naming.Key) e
 	return nil
 }
 
-// rewrite writes a service's settings to the raft log, so that all nodes pick it up with its instances.
-func (c *Cluster) rewrite(ctx context.Context, r replica) error {
+// replicateSettings writes a service's settings to the raft log, so that all nodes pick it up with its instances.
+func (c *Cluster) replicateSettings(ctx context.Context, r replica) error {
 	k := r.service.Key
 	_, err := c.Client.Node(r.node).Do(ctx, k, naming.UpdateService{Meta: r.service.Meta})
 	if err == nil {
@@ -126,10 +130,10 @@ func (c *Cluster) rewrite(ctx context.Context, r replica) error {
 	return fmt.Errorf("rewrite service %s: %w", k, err)
 }
 
-// Recreate creates a persistent service that the nodes do not know. Its instances normally come back
+// RecreateService creates a persistent service that the nodes do not know. Its instances normally come back
 // from the raft log; if none does, they are registered again. Until then, the nodes acknowledge a
 // deregistration without effect.
-func (c *Cluster) Recreate(ctx context.Context, v *naming.View) error {
+func (c *Cluster) RecreateService(ctx context.Context, v *naming.View) error {
 	var meta naming.ServiceMeta
 	if v.Meta != nil {
 		meta = *v.Meta
@@ -158,10 +162,10 @@ func (c *Cluster) Recreate(ctx context.Context, v *naming.View) error {
 	})
 }
 
-// Rescue recreates the persistent services that only the node at address knows on the other nodes.
+// CopyUnsharedServices recreates the persistent services that only the node at address knows on the other nodes.
 // A node creates such a service if a registration arrives during an election. It must still be in the
 // raft group, or it may list services that have been deleted since.
-func (c *Cluster) Rescue(ctx context.Context, address string) error {
+func (c *Cluster) CopyUnsharedServices(ctx context.Context, address string) error {
 	others := &Cluster{Client: c.Client, Nodes: c.without(address)}
 	own, err := c.Client.Node(address).Counts(ctx)
 	if err != nil {
@@ -179,7 +183,7 @@ func (c *Cluster) Rescue(ctx context.Context, address string) error {
 		}
 		s, err := catalog.Service(ctx, k)
 		if err == nil && s != nil && len(s.Instances) > 0 && fsm.ValidInV1(k, s.Instances) {
-			err = others.Recreate(ctx, &naming.View{Key: k, Meta: &s.Meta}) // the log has its instances, and may be newer
+			err = others.RecreateService(ctx, &naming.View{Key: k, Meta: &s.Meta}) // the log has its instances, and may be newer
 		}
 		if err != nil {
 			return err
@@ -210,9 +214,9 @@ const (
 	rewriteGap        = 250 * time.Millisecond // between batches, for those clients
 )
 
-// repair rewrites the suspects that some node has lost, and returns how many there were. Java has no
+// repairPersistent rewrites the suspects that some node has lost, and returns how many there were. Java has no
 // conditional write, so the nodes reject other settings from the last read until the rewrite.
-func (c *Cluster) repair(ctx context.Context, suspects []naming.Key) (int, error) {
+func (c *Cluster) repairPersistent(ctx context.Context, suspects []naming.Key) (int, error) {
 	lost, err := c.findLost(ctx, suspects)
 	for i, batch := range slices.Collect(slices.Chunk(slices.Collect(maps.Keys(lost)), rewriteBatch)) {
 		if err = cmp.Or(err, wake.Sleep(ctx, rewriteGap)); err != nil {
@@ -224,7 +228,7 @@ func (c *Cluster) repair(ctx context.Context, suspects []naming.Key) (int, error
 				if !isLost(lost[k], copies) {
 					return false, nil
 				}
-				return true, c.rewrite(ctx, best(copies))
+				return true, c.replicateSettings(ctx, mostComplete(copies))
 			})
 		}
 		err = errors.Join(err, release())
@@ -258,13 +262,13 @@ func isLost(before, now []replica) bool {
 	if slices.EqualFunc(before, now, func(a, b replica) bool { return alike(a.service, b.service) }) {
 		return true
 	}
-	missing, reference := false, best(now).service
+	missing, reference := false, mostComplete(now).service
 	complete := func(r replica) bool {
 		return r.service != nil && len(r.service.Instances) > 0 && sameSettings(r.service, reference)
 	}
 	for i := range now {
 		switch {
-		case weight(before[i].service) == 0 && weight(now[i].service) == 0:
+		case completeness(before[i].service) == 0 && completeness(now[i].service) == 0:
 			missing = true
 		case !complete(before[i]) || !complete(now[i]):
 			return false
@@ -273,8 +277,8 @@ func isLost(before, now []replica) bool {
 	return missing
 }
 
-func best(copies []replica) replica {
-	return slices.MaxFunc(copies, func(a, b replica) int { return cmp.Compare(weight(a.service), weight(b.service)) })
+func mostComplete(copies []replica) replica {
+	return slices.MaxFunc(copies, func(a, b replica) int { return cmp.Compare(completeness(a.service), completeness(b.service)) })
 }
 
 // selectCopies reads each service from all nodes, and returns the copies for which keep reports true.
@@ -311,9 +315,9 @@ func sameSettings(a, b *nacosclient.Service) bool {
 	return reconcile.Diff(a.View(), b.View(), ^reconcile.Settings) == 0
 }
 
-// weight ranks the copies of a service by how much they have. A node that has missed a service has
+// completeness ranks the copies of a service by how much they have. A node that has missed a service has
 // it without instances, with the default settings, or not at all.
-func weight(s *nacosclient.Service) int {
+func completeness(s *nacosclient.Service) int {
 	if s == nil {
 		return 0
 	}

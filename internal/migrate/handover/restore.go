@@ -279,7 +279,7 @@ func (r *Restorer) Replicate(ctx context.Context) error {
 	})
 	return progress.ForEach(ctx, "writing services to the raft log", keys, writeConcurrency, func(ctx context.Context, k naming.Key) error {
 		s := r.have[k]
-		if err := r.java.rewrite(ctx, replica{r.java.Nodes[0], s}); err != nil || len(s.Instances) == 0 {
+		if err := r.java.replicateSettings(ctx, replica{r.java.Nodes[0], s}); err != nil || len(s.Instances) == 0 {
 			return err
 		}
 		return r.java.rewriteInstances(ctx, k, s.Instances)

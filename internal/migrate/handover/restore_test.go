@@ -103,7 +103,7 @@ func TestReplicateInstances(t *testing.T) {
 			}
 		}
 		joined := joinEmpty(t, c, java.Raft)
-		if _, err := c.Repair(t.Context()); err != nil {
+		if _, err := c.RepairAll(t.Context()); err != nil {
 			t.Fatal(err)
 		}
 		checkCounts(t, joined, map[naming.Key]int{key("s"): want})
@@ -136,7 +136,7 @@ func TestRescue(t *testing.T) {
 	register(t, java.Address, "s", "&ephemeral=false")
 	register(t, java.Address, "beating", "")
 	other := joinEmpty(t, c, java.Raft)
-	if err := c.Rescue(t.Context(), java.Address); err != nil {
+	if err := c.CopyUnsharedServices(t.Context(), java.Address); err != nil {
 		t.Fatal(err)
 	}
 	checkCounts(t, other, map[naming.Key]int{key("s"): 1})

@@ -76,7 +76,7 @@ func (r *Reconciler) recreateLost(ctx context.Context, syncer *Syncer, key namin
 		return nil
 	}
 	r.Logger.Info("the Java nodes have lost a persistent service; creating it again", "service", key.Grouped())
-	return (&handover.Cluster{Client: r.Client, Nodes: java}).Recreate(ctx, kept)
+	return (&handover.Cluster{Client: r.Client, Nodes: java}).RecreateService(ctx, kept)
 }
 
 // SyncAll makes the registry equal to the Java nodes' listing, whichever Nactor node owns a service.

@@ -23,7 +23,7 @@ const (
 	loadRetryDelay = 500 * time.Millisecond
 	// sweepInterval is the least time between two checks of a service's settings.
 	sweepInterval = time.Minute
-	// sweepPace is how many times as long as a check has taken the sweep waits after it.
+	// sweepPace limits the load on Java: after a check, the sweep waits this multiple of its duration.
 	sweepPace = 20
 	// sweepBatch is the number of checks after which the sweep looks for more urgent ones.
 	sweepBatch = 100
@@ -128,7 +128,8 @@ func (f *Syncer) loadUnread(ctx context.Context) error {
 	return err
 }
 
-// loadService reads no more of a service than this node lacks.
+// loadService adds a listed service to the mirror with as few requests as possible: none if this
+// cluster has a current copy, and one for the settings if it has only ephemeral instances.
 func (f *Syncer) loadService(ctx context.Context, k naming.Key) error {
 	l := f.lookup(k)
 	if l == nil {
@@ -149,7 +150,7 @@ func (f *Syncer) loadService(ctx context.Context, k naming.Key) error {
 	if s == nil {
 		return f.Fetch(ctx, k)
 	}
-	f.checked(k)
+	f.markChecked(k)
 	s.Ephemeral = l.list.Count
 	return f.Mirror.applyPersistent(adoptedSeq, savedOf(s), true)
 }
@@ -160,7 +161,7 @@ func (f *Syncer) lookup(k naming.Key) *listed {
 	return f.listed[k]
 }
 
-func (f *Syncer) checked(k naming.Key) {
+func (f *Syncer) markChecked(k naming.Key) {
 	f.mu.Lock()
 	defer f.mu.Unlock()
 	if l := f.listed[k]; l != nil {
@@ -175,7 +176,7 @@ func (f *Syncer) sweep(ctx context.Context) {
 		due := f.dueForCheck(true)
 		for _, k := range due[:min(len(due), sweepBatch)] {
 			start := time.Now()
-			f.warn(ctx, "cannot check the settings of a service on the Java nodes; retrying", f.check(ctx, k))
+			f.warn(ctx, "cannot check the settings of a service on the Java nodes; retrying", f.compareSettings(ctx, k))
 			if wake.Sleep(ctx, min(sweepPace*time.Since(start), time.Second)) != nil {
 				return
 			}
@@ -203,13 +204,15 @@ func (f *Syncer) dueForCheck(all bool) []naming.Key {
 	return slices.SortedFunc(maps.Keys(checkedAt), func(a, b naming.Key) int { return checkedAt[a].Compare(checkedAt[b]) })
 }
 
-// CheckSettings suspects those of this node's services whose settings have changed unnoticed.
+// CheckSettings looks for changed settings that no status checksum would reveal, among the services
+// that this node owns. It queues those services to be fetched.
 func (f *Syncer) CheckSettings(ctx context.Context) error {
-	return progress.ForEach(ctx, "checking the settings of services", f.dueForCheck(false), scanConcurrency, f.check)
+	return progress.ForEach(ctx, "checking the settings of services", f.dueForCheck(false), scanConcurrency, f.compareSettings)
 }
 
-// check suspects a service if its settings differ from the mirror's.
-func (f *Syncer) check(ctx context.Context, k naming.Key) error {
+// compareSettings reads a service's settings from a Java node. If they differ from the mirror's, it
+// queues the service to be fetched.
+func (f *Syncer) compareSettings(ctx context.Context, k naming.Key) error {
 	l := f.lookup(k)
 	if l == nil {
 		return nil
@@ -219,11 +222,16 @@ func (f *Syncer) check(ctx context.Context, k naming.Key) error {
 		return err
 	}
 	have := cmp.Or(f.Mirror.View(k), &naming.View{}).Meta
-	if s == nil || !s.Meta.Same(have) && !(isDefaultMeta(&s.Meta) && isDefaultMeta(have)) {
+	if s == nil || !sameSettings(&s.Meta, have) {
 		f.Suspect(k)
 	}
-	f.checked(k)
+	f.markChecked(k)
 	return nil
+}
+
+// sameSettings treats all spellings of the default settings as equal.
+func sameSettings(a, b *naming.ServiceMeta) bool {
+	return a.Same(b) || (isDefaultMeta(a) && isDefaultMeta(b))
 }
 
 // FetchAll fetches services now, ahead of the suspect ones, and reports its progress.

@@ -99,8 +99,8 @@ func (f *Syncer) poll(ctx context.Context, thorough bool) (time.Duration, error)
 	return pause, cmp.Or(err, listsErr)
 }
 
-// listNodes returns the listings of the nodes that respond, and suspects the services that they have
-// deleted.
+// listNodes returns the listings of the nodes that respond, and queues the services that they have
+// deleted to be fetched.
 func (f *Syncer) listNodes(ctx context.Context, nodes []string) (map[string]nacosclient.Lists, error) {
 	lists, errs := make([]nacosclient.Lists, len(nodes)), make([]error, len(nodes))
 	var wg sync.WaitGroup

@@ -142,7 +142,7 @@ func (f *Syncer) isSource(address string) bool {
 	return slices.Contains(f.Nodes(naming.Key{}), address)
 }
 
-// Suspect has services fetched, because they may have changed.
+// Suspect marks services as possibly changed, and queues them to be fetched.
 func (f *Syncer) Suspect(keys ...naming.Key) {
 	f.mu.Lock()
 	defer f.mu.Unlock()
@@ -344,7 +344,7 @@ func (f *Syncer) fetchPersistent(ctx context.Context, node string, k naming.Key)
 		}
 		if s != nil {
 			f.Listings.add(address, k)
-			f.checked(k)
+			f.markChecked(k)
 			return f.Mirror.applyPersistent(mark, savedOf(s), true)
 		}
 	}

@@ -308,7 +308,7 @@ func (r *replacement) repair(ctx context.Context) (string, error) {
 	}
 	wait, cancel := progress.WithTimeout(ctx, stallTimeout)
 	defer cancel()
-	repaired, err := java.Repair(wait)
+	repaired, err := java.RepairAll(wait)
 	services := 0
 	if err == nil {
 		services, err = handover.AwaitEqual(wait, r.client, r.self, java.Nodes, java.RepairServices)

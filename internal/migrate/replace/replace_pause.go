@@ -27,18 +27,26 @@ func (r *replacement) beginPause(ctx context.Context) {
 func (r *replacement) endPause() { r.longestPause = max(r.longestPause, time.Since(r.pausedAt)) }
 
 const (
-	leaveTime    = 1500 * time.Millisecond // for a raft leader to leave the groups and stop; missing the moment costs more than being early
-	leaveTimeout = 10 * time.Second        // it rejects writes meanwhile
-	pushDelay    = 2300 * time.Millisecond // from a write until Java has pushed its list
-	holdLimit    = 4500 * time.Millisecond // in a cluster of three, all nodes have noticed a stop by then
-	longestHold  = 10 * time.Second        // however slow the restart command or another node is
+	// leaveTime estimates how long a raft leader takes to leave the groups and stop. The stop should come
+	// just before the other nodes report to this one, because that is how they notice it. The estimate is
+	// generous: if the stop is late, they forward writes to it for another whole round of reports.
+	leaveTime = 1500 * time.Millisecond
+	// leaveTimeout limits leaving the raft groups, because the node rejects writes meanwhile.
+	leaveTimeout = 10 * time.Second
+	// pushDelay is the time from a write until Java has pushed the changed list to the other nodes.
+	pushDelay = 2300 * time.Millisecond
+	// holdLimit is how long after the stop the other nodes may reject writes. In a cluster of three, all
+	// have noticed the stop by then.
+	holdLimit = 4500 * time.Millisecond
+	// longestHold is how long they may do so in total, however slow the restart command or a node is.
+	longestHold = 10 * time.Second
 )
 
 // stopOneOfSeveral stops a Java node while others remain, and sends them the lists that it owned. They
 // may not have all of them yet.
 func (r *replacement) stopOneOfSeveral(ctx context.Context, cluster *handover.Cluster) error {
-	rescue := func(ctx context.Context) error { return cluster.Rescue(ctx, r.self) }
-	if err := r.unlessForced(ctx, retryWhileProgressing(ctx, rescue)); err != nil {
+	copyUnshared := func(ctx context.Context) error { return cluster.CopyUnsharedServices(ctx, r.self) }
+	if err := r.unlessForced(ctx, retryWhileProgressing(ctx, copyUnshared)); err != nil {
 		return err
 	}
 	start, others := time.Now(), append(r.others().Nodes, r.otherNactorNodes()...)

@@ -31,7 +31,7 @@ func (r *rollback) keepJava(ctx context.Context) error {
 		}},
 		{"repair what it has missed", func(ctx context.Context) (string, error) {
 			r.others = slices.DeleteFunc(r.javaCluster().Nodes, func(a string) bool { return a == r.self })
-			n, err := r.allNodes().Repair(ctx)
+			n, err := r.allNodes().RepairAll(ctx)
 			if err == nil && len(r.others) > 0 {
 				err = r.writeConfigFiles(ctx)
 			}

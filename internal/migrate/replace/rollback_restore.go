@@ -209,7 +209,7 @@ func (r *rollback) writeConfigFiles(ctx context.Context) error {
 func (r *rollback) joinJava(ctx context.Context) (string, error) {
 	all := r.allNodes()
 	if r.javaServes {
-		_, err := all.Repair(ctx)
+		_, err := all.RepairAll(ctx)
 		return "already copied", err
 	}
 	rejected, err := r.enterRing(ctx)
@@ -225,7 +225,7 @@ func (r *rollback) joinJava(ctx context.Context) (string, error) {
 	// Reloading the member list erases the node's record of its own version. Report it again, or no
 	// node would recognize it as 1.x.
 	settle := func() error { return cmp.Or(all.Introduce(ctx, r.self, []string{r.self}), all.CheckSettled(ctx)) }
-	repair := func() error { _, err := all.Repair(ctx); return err }
+	repair := func() error { _, err := all.RepairAll(ctx); return err }
 	compare := func() error {
 		_, err := handover.AwaitEqual(ctx, r.client, r.others[0], []string{r.self}, all.RepairServices)
 		return err

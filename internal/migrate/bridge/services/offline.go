@@ -6,15 +6,18 @@ import (
 	"nactor/internal/naming"
 )
 
-// Copies and mirrored instances carry a state one way, away from the application's server. An
-// operator's override on the other side hides that state, and nothing carries it back. So the
-// offline state of ephemeral instances is merged separately, and written as an override.
+// The bridge copies an ephemeral instance in one direction: from the server where its application has
+// registered to the other one. An operator may take it offline on either server, and a change to the
+// copy would never reach the original. So the offline state is merged separately, in both directions,
+// and written as an override.
 
-// SettleTime is how long both sides must differ before that is no longer a list's lag.
+// SettleTime is how long a difference between the sides must last to count. A shorter one may only
+// mean that one side does not list a write yet.
 const SettleTime = 2 * time.Second
 
-// Offline merges the offline state of a service's ephemeral instances. The zero value knows no
-// past, so an instance that is offline on one side goes offline on the other.
+// Offline merges the offline state of a service's ephemeral instances. It remembers the state on which
+// both sides last agreed, and the side that has changed since wins. The zero value assumes that all
+// were online, so an instance that is offline on one side goes offline on the other.
 type Offline struct{ seen map[naming.Addr]observation }
 
 // observation is what is known about an address.
@@ -44,7 +47,7 @@ type Mismatch struct {
 }
 
 // Compare compares a local service, which may be nil, with all of the remote's instances, including
-// offline ones. settling reports that there are differences which are too recent to tell.
+// offline ones. settling reports that there are differences younger than [SettleTime].
 func (o *Offline) Compare(now naming.Instant, view *naming.View, all []*naming.Instance) (out []Mismatch, settling bool) {
 	var registered []*naming.Instance
 	if view != nil {
@@ -122,8 +125,9 @@ func (o *Offline) Mirrorable(view *naming.View, all []*naming.Instance) (offline
 	return offline, updates
 }
 
-// fix makes the side win that has changed. It writes no override for what a copy or a mirrored
-// instance is about to carry, because that would outlast the application's next registration.
+// fix returns the write that copies the state of the side that has changed. There is none if the
+// ordinary sync of the instance will copy it, because an override would outlast the application's next
+// registration.
 func (seen observation) fix(local, remote *naming.Instance) Fix {
 	remoteWins, overridden := remote.Enabled == seen.offline, local.Registered != nil
 	switch {
