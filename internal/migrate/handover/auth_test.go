@@ -1,7 +1,6 @@
 package handover_test
 
 import (
-	"context"
 	"testing"
 
 	"nactor/internal/auth"
@@ -10,42 +9,45 @@ import (
 	"nactor/internal/finding"
 	"nactor/internal/migrate/distro"
 	"nactor/internal/migrate/handover"
+	"nactor/test/distrosim"
 	"nactor/test/distrotest"
 )
 
 // With authentication enabled, Preflight needs credentials too, and it detects the default secret
 // key.
 func TestPreflightWithAuth(t *testing.T) {
-	for _, defaultKey := range []bool{false, true} {
-		control, token := accesstest.Control(t, func(c *access.Config) {
+	distrosim.Run(t, func(t *distrosim.T) {
+		for _, defaultKey := range []bool{false, true} {
+			control, token := accesstest.Control(t, func(c *access.Config) {
+				if defaultKey {
+					c.Secret = func() (auth.Secret, error) { return auth.DecodeSecret(auth.DefaultNacosSecret), nil }
+				}
+			})
+			java := t.Cluster(1, distrotest.Options{Auth: &distrotest.Auth{Control: control, IdentityKey: "k", IdentityValue: "v"}})[0]
+			levels := func(c *distro.Client) map[string]finding.Level {
+				members, err := handover.Survey(t.Context(), c, java.Address)
+				if err != nil {
+					t.Fatal(err)
+				}
+				out := map[string]finding.Level{}
+				for _, f := range handover.Preflight(t.Context(), c, members) {
+					out[f.Check] = f.Level
+				}
+				return out
+			}
+			want := finding.OK
 			if defaultKey {
-				c.Secret = func() (auth.Secret, error) { return auth.DecodeSecret(auth.DefaultNacosSecret), nil }
+				want = finding.Warning
 			}
-		})
-		java := distrotest.Cluster(t, 1, distrotest.Options{Auth: &distrotest.Auth{Control: control, IdentityKey: "k", IdentityValue: "v"}})[0]
-		levels := func(c *distro.Client) map[string]finding.Level {
-			members, err := handover.Survey(context.Background(), c, java.Address)
-			if err != nil {
-				t.Fatal(err)
+			if l := levels(t.Client()); l["services"] != finding.Blocker || l["sign-in"] != want {
+				t.Errorf("default key %t, anonymous: %v", defaultKey, l)
 			}
-			out := map[string]finding.Level{}
-			for _, f := range handover.Preflight(context.Background(), c, members) {
-				out[f.Check] = f.Level
+			if l := levels(&distro.Client{HTTP: t.HTTP(), IdentityKey: "k", IdentityValue: "v"}); l["services"] != finding.OK {
+				t.Errorf("default key %t, with the identity: %v", defaultKey, l)
 			}
-			return out
+			if l := levels(&distro.Client{HTTP: t.HTTP(), Token: token(accesstest.Admin)}); !defaultKey && l["services"] != finding.OK {
+				t.Errorf("with a token: %v", l)
+			}
 		}
-		want := finding.OK
-		if defaultKey {
-			want = finding.Warning
-		}
-		if l := levels(&distro.Client{}); l["services"] != finding.Blocker || l["sign-in"] != want {
-			t.Errorf("default key %t, anonymous: %v", defaultKey, l)
-		}
-		if l := levels(&distro.Client{IdentityKey: "k", IdentityValue: "v"}); l["services"] != finding.OK {
-			t.Errorf("default key %t, with the identity: %v", defaultKey, l)
-		}
-		if l := levels(&distro.Client{Token: token(accesstest.Admin)}); !defaultKey && l["services"] != finding.OK {
-			t.Errorf("with a token: %v", l)
-		}
-	}
+	})
 }

@@ -5,7 +5,6 @@ import (
 	"errors"
 	"fmt"
 	"net/http"
-	"net/http/httptest"
 	"slices"
 	"strings"
 	"sync"
@@ -20,19 +19,20 @@ import (
 	"nactor/internal/naming"
 	"nactor/internal/nodestate"
 	"nactor/internal/sys/wake"
+	"nactor/test/distrosim"
 	"nactor/test/distrotest"
 	"nactor/test/proctest"
 	"nactor/test/replaytest"
 )
 
 // cluster returns three simulated Java nodes.
-func cluster(t *testing.T) ([]*distrotest.Node, *handover.Cluster) {
+func cluster(t *distrosim.T) ([]*distrotest.Node, *handover.Cluster) {
 	return clusterOf(t, distrotest.Fast)
 }
 
-func clusterOf(t *testing.T, timing distrotest.Timing) ([]*distrotest.Node, *handover.Cluster) {
-	nodes := distrotest.Cluster(t, 3, distrotest.Options{Timing: timing})
-	c := &handover.Cluster{Client: &distro.Client{}}
+func clusterOf(t *distrosim.T, timing distrotest.Timing) ([]*distrotest.Node, *handover.Cluster) {
+	nodes := t.Cluster(3, distrotest.Options{Timing: timing})
+	c := &handover.Cluster{Client: t.Client()}
 	for _, n := range nodes {
 		c.Nodes = append(c.Nodes, n.Address)
 	}
@@ -47,144 +47,143 @@ func clusterOf(t *testing.T, timing distrotest.Timing) ([]*distrotest.Node, *han
 	return nodes, c
 }
 
-func register(t *testing.T, address, service, more string) {
+func register(t *distrosim.T, address, service, more string) {
 	t.Helper()
-	err := proctest.OK(proctest.Send(address, "", http.MethodPost, "/nacos/v1/ns/instance?ip=10.0.0.1&port=80&serviceName="+service+more, ""))
+	err := proctest.OK(t.Send(address, http.MethodPost, "/nacos/v1/ns/instance?ip=10.0.0.1&port=80&serviceName="+service+more))
 	if err != nil {
 		t.Fatal(err)
 	}
-}
-
-// beforeRequests is a transport that calls a function first.
-type beforeRequests func(*http.Request)
-
-func (f beforeRequests) RoundTrip(r *http.Request) (*http.Response, error) {
-	f(r)
-	return http.DefaultTransport.RoundTrip(r)
 }
 
 // RepairAll rewrites exactly the services that are incomplete on some node, and undoes no write.
 func TestRepair(t *testing.T) {
 	t.Parallel()
-	c := &handover.Cluster{Client: &distro.Client{}, Nodes: distrotest.Addresses(t, 2)}
-	var nodes []*distrotest.Node
-	for _, a := range c.Nodes {
-		nodes = append(nodes, distrotest.Start(t, a, c.Nodes, distrotest.Options{})) // separate raft groups
-	}
-	proctest.Eventually(t, time.Minute, "the nodes accept persistent services", func() bool { return nodes[0].PersistentReady() && nodes[1].PersistentReady() })
-	create := func(address, service string) {
-		t.Helper()
-		if err := proctest.OK(proctest.Send(address, "", http.MethodPost, "/nacos/v1/ns/service?serviceName="+service, "")); err != nil {
-			t.Fatal(err)
+	distrosim.Run(t, func(t *distrosim.T) {
+		c := &handover.Cluster{Client: t.Client(), Nodes: t.Addresses(2)}
+		var nodes []*distrotest.Node
+		for _, a := range c.Nodes {
+			nodes = append(nodes, t.Start(a, c.Nodes, distrotest.Options{})) // separate raft groups
 		}
-	}
-	for _, n := range nodes {
-		create(n.Address, "same")
-		create(n.Address, "empty-at-one")
-	}
-	create(nodes[1].Address, "gone-at-one&protectThreshold=0.5")
-	create(nodes[1].Address, "left-by-its-clients")
-	register(t, nodes[0].Address, "empty-at-one", "&ephemeral=false")
-	register(t, nodes[0].Address, "beating", "")
-	register(t, nodes[0].Address, "busy-and-gone-at-one", "&ephemeral=false")
-	ctx, cancel := context.WithCancel(t.Context())
-	var client sync.WaitGroup
-	defer client.Wait()
-	defer cancel()
-	client.Go(func() {
-		port := 0
-		wake.Every(ctx, 100*time.Millisecond, func() {
-			port++
-			target := fmt.Sprint("/nacos/v1/ns/instance?serviceName=busy-and-gone-at-one&ephemeral=false&ip=127.0.0.2&port=", port)
-			if err := proctest.OK(proctest.Send(nodes[0].Address, "", http.MethodPost, target, "")); err != nil {
-				t.Error(err)
+		proctest.Eventually(t, time.Minute, "the nodes accept persistent services", func() bool { return nodes[0].PersistentReady() && nodes[1].PersistentReady() })
+		create := func(address, service string) {
+			t.Helper()
+			if err := proctest.OK(t.Send(address, http.MethodPost, "/nacos/v1/ns/service?serviceName="+service)); err != nil {
+				t.Fatal(err)
 			}
-		})
-	})
-	edit := func() error {
-		return proctest.OK(proctest.Send(nodes[1].Address, "", http.MethodPut, "/nacos/v1/ns/service?serviceName=gone-at-one&protectThreshold=0.7", ""))
-	}
-	c.Client.HTTP = &http.Client{Transport: beforeRequests(func(r *http.Request) {
-		if r.Method == http.MethodPut && strings.Contains(r.URL.RawQuery, "%40gone-at-one") && edit() == nil {
-			t.Error("a client has changed settings that are about to be overwritten")
 		}
-	})}
-	if n, err := c.RepairAll(t.Context()); n != 3 || err != nil {
-		t.Errorf("%d services were rewritten, want 3: %v", n, err)
-	}
-	if s, err := c.Client.Node(nodes[1].Address).Switches(t.Context()); err != nil || distro.Paused(s) || edit() != nil {
-		t.Errorf("the node is still paused: %v", err)
-	}
+		for _, n := range nodes {
+			create(n.Address, "same")
+			create(n.Address, "empty-at-one")
+		}
+		create(nodes[1].Address, "gone-at-one&protectThreshold=0.5")
+		create(nodes[1].Address, "left-by-its-clients")
+		register(t, nodes[0].Address, "empty-at-one", "&ephemeral=false")
+		register(t, nodes[0].Address, "beating", "")
+		register(t, nodes[0].Address, "busy-and-gone-at-one", "&ephemeral=false")
+		ctx, cancel := context.WithCancel(t.Context())
+		var client sync.WaitGroup
+		defer client.Wait()
+		defer cancel()
+		client.Go(func() {
+			port := 0
+			wake.Every(ctx, 100*time.Millisecond, func() {
+				port++
+				target := fmt.Sprint("/nacos/v1/ns/instance?serviceName=busy-and-gone-at-one&ephemeral=false&ip=127.0.0.2&port=", port)
+				if err := proctest.OK(t.Send(nodes[0].Address, http.MethodPost, target)); err != nil {
+					t.Error(err)
+				}
+			})
+		})
+		edit := func() error {
+			return proctest.OK(t.Send(nodes[1].Address, http.MethodPut, "/nacos/v1/ns/service?serviceName=gone-at-one&protectThreshold=0.7"))
+		}
+		c.Client.HTTP = t.Intercept(func(r *http.Request) error {
+			if r.Method == http.MethodPut && strings.Contains(r.URL.RawQuery, "%40gone-at-one") && edit() == nil {
+				t.Error("a client has changed settings that are about to be overwritten")
+			}
+			return nil
+		})
+		if n, err := c.RepairAll(t.Context()); n != 3 || err != nil {
+			t.Errorf("%d services were rewritten, want 3: %v", n, err)
+		}
+		if s, err := c.Client.Node(nodes[1].Address).Switches(t.Context()); err != nil || distro.Paused(s) || edit() != nil {
+			t.Errorf("the node is still paused: %v", err)
+		}
+	})
 }
 
 // The next owner of a service gets a fresh heartbeat time.
 func TestRefreshMoving(t *testing.T) {
 	t.Parallel()
-	nodes, c := clusterOf(t, distrotest.NoExpiry)
-	const services = 12
-	for i := range services {
-		register(t, nodes[i%3].Address, fmt.Sprint("s", i), "")
-	}
-	proctest.Eventually(t, time.Minute, "all nodes have all services", func() bool {
-		return !slices.ContainsFunc(nodes, func(n *distrotest.Node) bool { return len(n.Datums()) < services })
+	distrosim.Run(t, func(t *distrosim.T) {
+		nodes, c := clusterOf(t, distrotest.NoExpiry)
+		const services = 12
+		for i := range services {
+			register(t, nodes[i%3].Address, fmt.Sprint("s", i), "")
+		}
+		proctest.Eventually(t, time.Minute, "all nodes have all services", func() bool {
+			return !slices.ContainsFunc(nodes, func(n *distrotest.Node) bool { return len(n.Datums()) < services })
+		})
+		now := distro.NewRing(c.Nodes...)
+		next := now.Without(nodes[2].Address)
+		start := time.Now().UnixMilli()
+		n, err := c.RefreshMoving(t.Context(), now, next)
+		if err != nil {
+			t.Fatal(err)
+		}
+		want := 0
+		for i := range services {
+			k := naming.Key{Namespace: "public", Group: "DEFAULT_GROUP", Name: fmt.Sprint("s", i)}
+			owner := next.Owner(k)
+			if now.Owner(k) == owner {
+				continue
+			}
+			want++
+			at := slices.IndexFunc(nodes, func(n *distrotest.Node) bool { return n.Address == owner })
+			if list := nodes[at].Datums()[k]; len(list) != 1 || list[0].LastBeat < start {
+				t.Errorf("%s, the next owner of %v, has %+v", owner, k, list)
+			}
+		}
+		if n != want {
+			t.Errorf("%d services were refreshed, want %d", n, want)
+		}
 	})
-	now := distro.NewRing(c.Nodes...)
-	next := now.Without(nodes[2].Address)
-	start := time.Now().UnixMilli()
-	n, err := c.RefreshMoving(context.Background(), now, next)
-	if err != nil {
-		t.Fatal(err)
-	}
-	want := 0
-	for i := range services {
-		k := naming.Key{Namespace: "public", Group: "DEFAULT_GROUP", Name: fmt.Sprint("s", i)}
-		owner := next.Owner(k)
-		if now.Owner(k) == owner {
-			continue
-		}
-		want++
-		at := slices.IndexFunc(nodes, func(n *distrotest.Node) bool { return n.Address == owner })
-		if list := nodes[at].Datums()[k]; len(list) != 1 || list[0].LastBeat < start {
-			t.Errorf("%s, the next owner of %v, has %+v", owner, k, list)
-		}
-	}
-	if n != want {
-		t.Errorf("%d services were refreshed, want %d", n, want)
-	}
 }
 
 // Changes that a node has not pushed yet are not lost when it is stopped.
 func TestSendChanged(t *testing.T) {
 	t.Parallel()
-	noPush := distrotest.NoExpiry
-	noPush.Push, noPush.Verify = time.Hour, time.Hour
-	nodes, c := clusterOf(t, noPush)
-	k := naming.Key{Namespace: "public", Group: "DEFAULT_GROUP", Name: "s"}
-	owner := distro.NewRing(c.Nodes...).Owner(k)
-	register(t, owner, "s", "")
-	var others []string
-	for _, a := range c.Nodes {
-		if a != owner {
-			others = append(others, a)
+	distrosim.Run(t, func(t *distrosim.T) {
+		noPush := distrotest.NoExpiry
+		noPush.Push, noPush.Verify = time.Hour, time.Hour
+		nodes, c := clusterOf(t, noPush)
+		k := naming.Key{Namespace: "public", Group: "DEFAULT_GROUP", Name: "s"}
+		owner := distro.NewRing(c.Nodes...).Owner(k)
+		register(t, owner, "s", "")
+		var others []string
+		for _, a := range c.Nodes {
+			if a != owner {
+				others = append(others, a)
+			}
 		}
-	}
-	failed := errors.New("it cannot be stopped")
-	if d, err := c.Stop(t.Context(), owner, func() error { return failed }); len(d) > 0 || !errors.Is(err, failed) {
-		t.Errorf("Stop of a node that keeps running returned %v, %v", d, err)
-	}
-	stopped := false
-	last, err := c.Stop(t.Context(), owner, func() error { stopped = true; return nil })
-	if err != nil || !stopped {
-		t.Fatal(stopped, err)
-	}
-	if err := c.SendChanged(t.Context(), last, c.Snapshots(t.Context(), others)); err != nil {
-		t.Fatal(err)
-	}
-	for _, n := range nodes {
-		if len(n.Datums()[k]) != 1 {
-			t.Errorf("%s does not know the instance", n.Address)
+		failed := errors.New("it cannot be stopped")
+		if d, err := c.Stop(t.Context(), owner, func() error { return failed }); len(d) > 0 || !errors.Is(err, failed) {
+			t.Errorf("Stop of a node that keeps running returned %v, %v", d, err)
 		}
-	}
+		stopped := false
+		last, err := c.Stop(t.Context(), owner, func() error { stopped = true; return nil })
+		if err != nil || !stopped {
+			t.Fatal(stopped, err)
+		}
+		if err := c.SendChanged(t.Context(), last, c.Snapshots(t.Context(), others)); err != nil {
+			t.Fatal(err)
+		}
+		for _, n := range nodes {
+			if len(n.Datums()[k]) != 1 {
+				t.Errorf("%s does not know the instance", n.Address)
+			}
+		}
+	})
 }
 
 // serviceOf returns a service that owner owns.
@@ -200,108 +199,114 @@ func serviceOf(c *handover.Cluster, owner, prefix string) naming.Key {
 // A rejoining node gets the changes that clients make while it is being synced.
 func TestJoin(t *testing.T) {
 	t.Parallel()
-	isolated := distrotest.Fast // nodes exchange only what this test sends
-	isolated.Report, isolated.Push, isolated.Verify, isolated.Expire = time.Hour, time.Hour, time.Hour, time.Hour
-	c := &handover.Cluster{Client: &distro.Client{}, Nodes: distrotest.Addresses(t, 3)}
-	var nodes []*distrotest.Node
-	raft := distrotest.NewRaft()
-	for _, a := range c.Nodes {
-		nodes = append(nodes, distrotest.Start(t, a, c.Nodes, distrotest.Options{Timing: isolated, Raft: raft, WarmUp: true}))
-	}
-	for _, n := range nodes {
-		proctest.Eventually(t, time.Minute, "the node has loaded the others' data", func() error { return c.Client.Node(n.Address).CheckServing(t.Context()) })
-	}
-	for i := range 2 {
-		if err := c.Introduce(t.Context(), nodes[i].Address, c.Nodes[:2]); err != nil {
+	distrosim.Run(t, func(t *distrosim.T) {
+		isolated := distrotest.Fast // nodes exchange only what this test sends
+		isolated.Report, isolated.Push, isolated.Verify, isolated.Expire = time.Hour, time.Hour, time.Hour, time.Hour
+		c := &handover.Cluster{Client: t.Client(), Nodes: t.Addresses(3)}
+		var nodes []*distrotest.Node
+		raft := distrotest.NewRaft()
+		for _, a := range c.Nodes {
+			nodes = append(nodes, t.Start(a, c.Nodes, distrotest.Options{Timing: isolated, Raft: raft, WarmUp: true}))
+		}
+		for _, n := range nodes {
+			proctest.Eventually(t, time.Minute, "the node has loaded the others' data", func() error { return c.Client.Node(n.Address).CheckServing(t.Context()) })
+		}
+		for i := range 2 {
+			if err := c.Introduce(t.Context(), nodes[i].Address, c.Nodes[:2]); err != nil {
+				t.Fatal(err)
+			}
+		}
+		k, registered := serviceOf(c, nodes[2].Address, "s"), 0
+		registering := make(chan struct{}, 1) // waiting for a mutex would stop virtual time
+		more := func() {
+			registering <- struct{}{}
+			defer func() { <-registering }()
+			if registered == 7 { // later changes would be replicated normally
+				return
+			}
+			register(t, nodes[0].Address, k.Name, fmt.Sprint("&clusterName=c", registered))
+			registered++
+		}
+		more()
+		others := serviceOf(c, nodes[0].Address, "others")
+		register(t, nodes[0].Address, others.Name, "")
+		c.Client.HTTP = &http.Client{Transport: distrosim.RoundTripFunc(func(r *http.Request) (*http.Response, error) {
+			res, err := t.Transport.RoundTrip(r)
+			if strings.HasSuffix(r.URL.Path, "/datums") {
+				more() // after every read of all lists
+			}
+			return res, err
+		})}
+		if _, err := c.Join(t.Context(), nodes[2].Address); err != nil {
 			t.Fatal(err)
 		}
-	}
-	k, registered := serviceOf(c, nodes[2].Address, "s"), 0
-	var registering sync.Mutex
-	more := func() {
-		registering.Lock()
-		defer registering.Unlock()
-		if registered == 7 { // later changes would be replicated normally
-			return
+		for _, n := range nodes {
+			if list := n.Datums()[k]; len(list) != registered {
+				t.Errorf("of %d instances %s has %d: %+v", registered, n.Address, len(list), list)
+			}
 		}
-		register(t, nodes[0].Address, k.Name, fmt.Sprint("&clusterName=c", registered))
-		registered++
-	}
-	more()
-	others := serviceOf(c, nodes[0].Address, "others")
-	register(t, nodes[0].Address, others.Name, "")
-	c.Client.HTTP = &http.Client{Transport: roundTrip(func(r *http.Request) (*http.Response, error) {
-		res, err := http.DefaultTransport.RoundTrip(r)
-		if strings.HasSuffix(r.URL.Path, "/datums") {
-			more() // after every read of all lists
+		if len(nodes[2].Datums()[others]) != 1 {
+			t.Error("the joined node lacks a service that another node owns")
 		}
-		return res, err
-	})}
-	if _, err := c.Join(t.Context(), nodes[2].Address); err != nil {
-		t.Fatal(err)
-	}
-	for _, n := range nodes {
-		if list := n.Datums()[k]; len(list) != registered {
-			t.Errorf("of %d instances %s has %d: %+v", registered, n.Address, len(list), list)
-		}
-	}
-	if len(nodes[2].Datums()[others]) != 1 {
-		t.Error("the joined node lacks a service that another node owns")
-	}
+	})
 }
 
 // The raft groups keep their quorum when a node leaves.
 func TestLeaveRaft(t *testing.T) {
 	t.Parallel()
-	nodes, c := cluster(t)
-	ctx, cancel := context.WithTimeout(context.Background(), time.Minute)
-	defer cancel()
-	for i, want := range []int{2, 1, 1} { // the last one stays
-		if err := c.LeaveRaft(ctx, nodes[i].Address); err != nil {
-			t.Fatal(err)
+	distrosim.Run(t, func(t *distrosim.T) {
+		nodes, c := cluster(t)
+		ctx, cancel := context.WithTimeout(t.Context(), time.Minute)
+		defer cancel()
+		for i, want := range []int{2, 1, 1} { // the last one stays
+			if err := c.LeaveRaft(ctx, nodes[i].Address); err != nil {
+				t.Fatal(err)
+			}
+			if peers := nodes[0].Raft.Peers(); len(peers) != want {
+				t.Errorf("%d nodes have left, and the members are %v", i+1, peers)
+			}
+			c.Nodes = c.Nodes[min(1, len(c.Nodes)-1):]
 		}
-		if peers := nodes[0].Raft.Peers(); len(peers) != want {
-			t.Errorf("%d nodes have left, and the members are %v", i+1, peers)
-		}
-		c.Nodes = c.Nodes[min(1, len(c.Nodes)-1):]
-	}
+	})
 }
 
 // A paused node rejects the given requests and expires no instances.
 func TestPause(t *testing.T) {
 	t.Parallel()
-	nodes, c := cluster(t)
-	list := func(i int) int {
-		t.Helper()
-		a, err := proctest.Send(nodes[i].Address, "", http.MethodGet, "/nacos/v1/ns/instance/list?serviceName=s", "")
-		if err != nil {
+	distrosim.Run(t, func(t *distrosim.T) {
+		nodes, c := cluster(t)
+		list := func(i int) int {
+			t.Helper()
+			a, err := t.Send(nodes[i].Address, http.MethodGet, "/nacos/v1/ns/instance/list?serviceName=s")
+			if err != nil {
+				t.Fatal(err)
+			}
+			return a.Code
+		}
+		node := c.Client.Node(nodes[0].Address)
+		if err := node.Pause(t.Context(), distro.RejectQueries); err != nil {
 			t.Fatal(err)
 		}
-		return a.Code
-	}
-	node := c.Client.Node(nodes[0].Address)
-	if err := node.Pause(t.Context(), distro.RejectQueries); err != nil {
-		t.Fatal(err)
-	}
-	kept, expired := serviceOf(c, nodes[0].Address, "s"), serviceOf(c, nodes[1].Address, "s")
-	register(t, nodes[0].Address, kept.Name, "")
-	register(t, nodes[0].Address, expired.Name, "")
-	proctest.Eventually(t, time.Minute, "another node expires its instance", func() bool { return len(nodes[1].Datums()[expired]) == 0 })
-	if d := nodes[0].Datums()[kept]; len(d) != 1 || !d[0].Healthy {
-		t.Errorf("the paused node has %+v", d)
-	}
-	for _, path := range []string{"/distro/checksum?source=any", "/service/status"} {
-		if a, err := proctest.Send(nodes[0].Address, "", http.MethodPut, "/nacos/v1/ns"+path, ""); err != nil || a.Code != http.StatusNotFound {
-			t.Errorf("the paused node runs anti-entropy: %s returned %v, %v", path, a, err)
+		kept, expired := serviceOf(c, nodes[0].Address, "s"), serviceOf(c, nodes[1].Address, "s")
+		register(t, nodes[0].Address, kept.Name, "")
+		register(t, nodes[0].Address, expired.Name, "")
+		proctest.Eventually(t, time.Minute, "another node expires its instance", func() bool { return len(nodes[1].Datums()[expired]) == 0 })
+		if d := nodes[0].Datums()[kept]; len(d) != 1 || !d[0].Healthy {
+			t.Errorf("the paused node has %+v", d)
 		}
-	}
-	if a, b := list(0), list(1); a != 503 || b != 200 {
-		t.Errorf("the paused node returns %d, another one %d", a, b)
-	}
-	if err := c.Resume(t.Context()); err != nil || list(0) != 200 {
-		t.Errorf("after Resume the node returns %d, %v", list(0), err)
-	}
-	proctest.Eventually(t, time.Minute, "the node expires its instance", func() bool { return len(nodes[0].Datums()[kept]) == 0 })
+		for _, path := range []string{"/distro/checksum?source=any", "/service/status"} {
+			if a, err := t.Send(nodes[0].Address, http.MethodPut, "/nacos/v1/ns"+path); err != nil || a.Code != http.StatusNotFound {
+				t.Errorf("the paused node runs anti-entropy: %s returned %v, %v", path, a, err)
+			}
+		}
+		if a, b := list(0), list(1); a != 503 || b != 200 {
+			t.Errorf("the paused node returns %d, another one %d", a, b)
+		}
+		if err := c.Resume(t.Context()); err != nil || list(0) != 200 {
+			t.Errorf("after Resume the node returns %d, %v", list(0), err)
+		}
+		proctest.Eventually(t, time.Minute, "the node expires its instance", func() bool { return len(nodes[0].Datums()[kept]) == 0 })
+	})
 }
 
 // A resumed node broadcasts its switches, with retries. A node that is still paused does not.
@@ -312,31 +317,28 @@ func TestResume(t *testing.T) {
 		broadcasts int
 	}{"paused": {false, 0}, "resumed": {true, 2}} {
 		t.Run(name, func(t *testing.T) {
-			c, broadcasts := &handover.Cluster{Client: &distro.Client{}}, 0
-			s := httptest.NewServer(http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
-				if r.Method == http.MethodGet {
-					w.Write(c.Client.PausedSwitches())
-					return
+			distrosim.Run(t, func(t *distrosim.T) {
+				c, broadcasts := &handover.Cluster{Client: t.Client()}, 0
+				s := t.Serve(http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
+					if r.Method == http.MethodGet {
+						w.Write(c.Client.PausedSwitches())
+						return
+					}
+					if r.FormValue("debug") == "false" {
+						broadcasts++
+					}
+					if !tt.resumes || broadcasts == 1 {
+						http.Error(w, "there is no leader", http.StatusInternalServerError)
+					}
+				}))
+				c.Nodes = []string{s}
+				if err := c.Resume(t.Context()); (err == nil) != tt.resumes || broadcasts != tt.broadcasts {
+					t.Errorf("%v; its switches were broadcast %d times, want %d", err, broadcasts, tt.broadcasts)
 				}
-				if r.FormValue("debug") == "false" {
-					broadcasts++
-				}
-				if !tt.resumes || broadcasts == 1 {
-					http.Error(w, "there is no leader", http.StatusInternalServerError)
-				}
-			}))
-			defer s.Close()
-			c.Nodes = []string{strings.TrimPrefix(s.URL, "http://")}
-			if err := c.Resume(t.Context()); (err == nil) != tt.resumes || broadcasts != tt.broadcasts {
-				t.Errorf("%v; its switches were broadcast %d times, want %d", err, broadcasts, tt.broadcasts)
-			}
+			})
 		})
 	}
 }
-
-type roundTrip func(*http.Request) (*http.Response, error)
-
-func (f roundTrip) RoundTrip(r *http.Request) (*http.Response, error) { return f(r) }
 
 func TestCountMissedHeartbeats(t *testing.T) {
 	t.Parallel()
@@ -358,66 +360,70 @@ func TestCountMissedHeartbeats(t *testing.T) {
 // Preflight reports what blocks a replacement.
 func TestPreflight(t *testing.T) {
 	t.Parallel()
-	nodes, c := cluster(t)
-	register(t, nodes[0].Address, "saved", "&ephemeral=false")
-	levels := func() map[string]finding.Level {
-		t.Helper()
-		members, err := handover.Survey(context.Background(), c.Client, nodes[0].Address)
-		if err != nil {
-			t.Fatal(err)
+	distrosim.Run(t, func(t *distrosim.T) {
+		nodes, c := cluster(t)
+		register(t, nodes[0].Address, "saved", "&ephemeral=false")
+		levels := func() map[string]finding.Level {
+			t.Helper()
+			members, err := handover.Survey(t.Context(), c.Client, nodes[0].Address)
+			if err != nil {
+				t.Fatal(err)
+			}
+			out := map[string]finding.Level{}
+			for _, f := range handover.Preflight(t.Context(), c.Client, members) {
+				t.Logf("%+v", f)
+				out[f.Check] = f.Level
+			}
+			return out
 		}
-		out := map[string]finding.Level{}
-		for _, f := range handover.Preflight(context.Background(), c.Client, members) {
-			t.Logf("%+v", f)
-			out[f.Check] = f.Level
+		for check, level := range levels() {
+			if level == finding.Blocker {
+				t.Errorf("check %s blocks the replacement of a healthy cluster", check)
+			}
 		}
-		return out
-	}
-	for check, level := range levels() {
-		if level == finding.Blocker {
-			t.Errorf("check %s blocks the replacement of a healthy cluster", check)
+		nodes[2].Stop()
+		if levels()["members"] != finding.Blocker {
+			t.Error("an unreachable node is not a blocker")
 		}
-	}
-	nodes[2].Stop()
-	if levels()["members"] != finding.Blocker {
-		t.Error("an unreachable node is not a blocker")
-	}
+	})
 }
 
 // Preflight names the instances that will hold back the switch, and only those.
 func TestPreflightNamesTwins(t *testing.T) {
 	t.Parallel()
-	nodes, c := cluster(t)
-	for service, registrations := range map[string][]string{
-		"ledger": {"&ephemeral=false&clusterName=A", "&ephemeral=false&clusterName=B"},
-		"orders": {"&clusterName=A", "&clusterName=B", "&clusterName=C"},
-		"kinds":  {"&ephemeral=false&clusterName=A", "&clusterName=B"},
-	} {
-		for _, more := range registrations {
-			register(t, nodes[0].Address, service, more)
-		}
-	}
-	want := []string{
-		"public##DEFAULT_GROUP@@ledger has 10.0.0.1:80 (persistent) in the clusters A, B",
-		"public##DEFAULT_GROUP@@orders has 10.0.0.1:80 (ephemeral) in the clusters A, B, C",
-		"2.0 lists an ip:port in only one cluster, so the switch will wait; addresses affected: 2",
-	}
-	proctest.Eventually(t, time.Minute, "the findings name the twins", func() error {
-		members, err := handover.Survey(t.Context(), c.Client, nodes[0].Address)
-		if err != nil {
-			return err
-		}
-		var found []string
-		var advice string
-		for _, f := range handover.Preflight(t.Context(), c.Client, members) {
-			if f.Check == "switch to 2.0" && f.Level == finding.Warning {
-				found, advice = append(found, f.Found), f.Advice
+	distrosim.Run(t, func(t *distrosim.T) {
+		nodes, c := cluster(t)
+		for service, registrations := range map[string][]string{
+			"ledger": {"&ephemeral=false&clusterName=A", "&ephemeral=false&clusterName=B"},
+			"orders": {"&clusterName=A", "&clusterName=B", "&clusterName=C"},
+			"kinds":  {"&ephemeral=false&clusterName=A", "&clusterName=B"},
+		} {
+			for _, more := range registrations {
+				register(t, nodes[0].Address, service, more)
 			}
 		}
-		if !slices.Equal(found, want) || !strings.Contains(advice, "accept-loss") {
-			return fmt.Errorf("found %q, advice %q", found, advice)
+		want := []string{
+			"public##DEFAULT_GROUP@@ledger has 10.0.0.1:80 (persistent) in the clusters A, B",
+			"public##DEFAULT_GROUP@@orders has 10.0.0.1:80 (ephemeral) in the clusters A, B, C",
+			"2.0 lists an ip:port in only one cluster, so the switch will wait; addresses affected: 2",
 		}
-		return nil
+		proctest.Eventually(t, time.Minute, "the findings name the twins", func() error {
+			members, err := handover.Survey(t.Context(), c.Client, nodes[0].Address)
+			if err != nil {
+				return err
+			}
+			var found []string
+			var advice string
+			for _, f := range handover.Preflight(t.Context(), c.Client, members) {
+				if f.Check == "switch to 2.0" && f.Level == finding.Warning {
+					found, advice = append(found, f.Found), f.Advice
+				}
+			}
+			if !slices.Equal(found, want) || !strings.Contains(advice, "accept-loss") {
+				return fmt.Errorf("found %q, advice %q", found, advice)
+			}
+			return nil
+		})
 	})
 }
 
@@ -449,46 +455,47 @@ func TestPreflightOfLaterNacos(t *testing.T) {
 // password.
 func TestRestoreAccounts(t *testing.T) {
 	t.Parallel()
-	const admin = `{"user":{"username":"nacos","password":"$2a$10$changed","roles":["ROLE_ADMIN"]}}`
-	const others = `{"user":{"username":"orders","password":"$2a$10$orders","roles":["reader"]}},{"user":{"username":"root","password":"$2a$10$root","roles":["ROLE_ADMIN"]}}`
-	for _, c := range []struct {
-		users          string
-		want           []string // users on the Java node
-		randomPassword bool     // nacos gets a random password
-	}{
-		{admin + "," + others, []string{"nacos", "orders", "root"}, false},
-		{others, []string{"orders", "root", "nacos"}, true},
-		{"", []string{"nacos"}, true},
-	} {
-		nactor := httptest.NewServer(http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
-			list := ""
-			if q := r.URL.Query(); q.Get("after") == "" {
-				list = map[string]string{"users": c.users, "permissions": `{"permission":{"role":"reader","resource":":*:*","action":"r"}}`}[q.Get("kind")]
+	distrosim.Run(t, func(t *distrosim.T) {
+		const admin = `{"user":{"username":"nacos","password":"$2a$10$changed","roles":["ROLE_ADMIN"]}}`
+		const others = `{"user":{"username":"orders","password":"$2a$10$orders","roles":["reader"]}},{"user":{"username":"root","password":"$2a$10$root","roles":["ROLE_ADMIN"]}}`
+		for _, c := range []struct {
+			users          string
+			want           []string // users on the Java node
+			randomPassword bool     // nacos gets a random password
+		}{
+			{admin + "," + others, []string{"nacos", "orders", "root"}, false},
+			{others, []string{"orders", "root", "nacos"}, true},
+			{"", []string{"nacos"}, true},
+		} {
+			nactor := t.Serve(http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
+				list := ""
+				if q := r.URL.Query(); q.Get("after") == "" {
+					list = map[string]string{"users": c.users, "permissions": `{"permission":{"role":"reader","resource":":*:*","action":"r"}}`}[q.Get("kind")]
+				}
+				fmt.Fprintf(w, `{"code":200,"data":[%s]}`, list)
+			}))
+			from := nacosclient.New(nactor, nacosclient.Options{})
+			defer from.Close()
+			java := t.Cluster(1, distrotest.Options{})[0]
+			password := ""
+			proctest.Eventually(t, time.Minute, "the Java node accepts the users", func() (err error) {
+				password, err = (&handover.Cluster{Client: t.Client(), Nodes: []string{java.Address}}).RestoreAccounts(t.Context(), from)
+				return err
+			})
+			var got []string
+			hash := ""
+			for _, s := range java.Statements() {
+				if _, values, ok := strings.Cut(s, "into users (enabled, username, password) values (true, "); ok {
+					parts := strings.Split(values, "'")
+					got, hash = append(got, parts[1]), parts[3]
+				}
 			}
-			fmt.Fprintf(w, `{"code":200,"data":[%s]}`, list)
-		}))
-		defer nactor.Close()
-		from := nacosclient.New(nactor.URL, nacosclient.Options{})
-		defer from.Close()
-		java := distrotest.Cluster(t, 1, distrotest.Options{})[0]
-		password := ""
-		proctest.Eventually(t, time.Minute, "the Java node accepts the users", func() (err error) {
-			password, err = (&handover.Cluster{Client: &distro.Client{}, Nodes: []string{java.Address}}).RestoreAccounts(t.Context(), from)
-			return err
-		})
-		var got []string
-		hash := ""
-		for _, s := range java.Statements() {
-			if _, values, ok := strings.Cut(s, "into users (enabled, username, password) values (true, "); ok {
-				parts := strings.Split(values, "'")
-				got, hash = append(got, parts[1]), parts[3]
+			if !slices.Equal(got, c.want) {
+				t.Errorf("users %s: the Java node has %v, want %v", c.users, got, c.want)
+			}
+			if c.randomPassword != (password != "") || c.randomPassword && !access.MatchesHash(hash, password) {
+				t.Errorf("users %s: the new password of nacos is %q, its hash %s", c.users, password, hash)
 			}
 		}
-		if !slices.Equal(got, c.want) {
-			t.Errorf("users %s: the Java node has %v, want %v", c.users, got, c.want)
-		}
-		if c.randomPassword != (password != "") || c.randomPassword && !access.MatchesHash(hash, password) {
-			t.Errorf("users %s: the new password of nacos is %q, its hash %s", c.users, password, hash)
-		}
-	}
+	})
 }

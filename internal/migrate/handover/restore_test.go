@@ -13,6 +13,7 @@ import (
 	"nactor/internal/migrate/distro"
 	"nactor/internal/migrate/handover"
 	"nactor/internal/naming"
+	"nactor/test/distrosim"
 	"nactor/test/distrotest"
 	"nactor/test/proctest"
 )
@@ -39,22 +40,22 @@ func wanted(ports ...int) *naming.View {
 }
 
 // startFromFiles starts a single node that has loaded its services from files.
-func startFromFiles(t *testing.T, files map[naming.Key]distrotest.Service) (*distrotest.Node, *handover.Cluster) {
-	java := distrotest.Cluster(t, 1, distrotest.Options{Timing: distrotest.NoExpiry, Files: files})[0]
+func startFromFiles(t *distrosim.T, files map[naming.Key]distrotest.Service) (*distrotest.Node, *handover.Cluster) {
+	java := t.Cluster(1, distrotest.Options{Timing: distrotest.NoExpiry, Files: files})[0]
 	proctest.Eventually(t, time.Minute, "the node accepts persistent services", java.PersistentReady)
-	return java, &handover.Cluster{Client: &distro.Client{}, Nodes: []string{java.Address}}
+	return java, &handover.Cluster{Client: t.Client(), Nodes: []string{java.Address}}
 }
 
 // joinEmpty adds a node without data to the cluster.
-func joinEmpty(t *testing.T, c *handover.Cluster, group *distrotest.Raft) *distro.Node {
-	address := distrotest.Addresses(t, 1)[0]
+func joinEmpty(t *distrosim.T, c *handover.Cluster, group *distrotest.Raft) *distro.Node {
+	address := t.Addresses(1)[0]
 	o := distrotest.Options{Timing: distrotest.NoExpiry, Raft: group, Empty: true, SelfJoin: true}
-	proctest.Eventually(t, time.Minute, "the node has joined", distrotest.Start(t, address, []string{address}, o).PersistentReady)
+	proctest.Eventually(t, time.Minute, "the node has joined", t.Start(address, []string{address}, o).PersistentReady)
 	c.Nodes = append(c.Nodes, address)
 	return c.Client.Node(address)
 }
 
-func checkCounts(t *testing.T, n *distro.Node, want map[naming.Key]int) {
+func checkCounts(t *distrosim.T, n *distro.Node, want map[naming.Key]int) {
 	t.Helper()
 	if counts, err := n.Counts(t.Context()); err != nil || !maps.Equal(counts, want) {
 		t.Errorf("the node lists %v, %v; want %v", counts, err, want)
@@ -64,122 +65,132 @@ func checkCounts(t *testing.T, n *distro.Node, want map[naming.Key]int) {
 // A paused node ends with exactly the wanted services, and passes them on to a node that joins.
 func TestRestore(t *testing.T) {
 	t.Parallel()
-	java, c := startFromFiles(t, map[naming.Key]distrotest.Service{
-		key("same"): onPorts(1), key("shrunk"): onPorts(1, 2), key("deleted"): onPorts(1), key("now-ephemeral"): onPorts(1),
-	})
-	node := c.Client.Node(java.Address)
-	if err := node.Pause(t.Context(), distro.RejectInstances); err != nil {
-		t.Fatal(err)
-	}
-	restorer, err := c.NewRestorer(t.Context())
-	if err != nil {
-		t.Fatal(err)
-	}
-	want := handover.Services{key("same"): wanted(1), key("shrunk"): wanted(2), key("new"): wanted(1, 2, 3), key("now-ephemeral"): wanted()}
-	if err := restorer.Restore(t.Context(), want); err != nil {
-		t.Fatal(err)
-	}
-	checkCounts(t, node, map[naming.Key]int{key("same"): 1, key("shrunk"): 1, key("new"): 3, key("now-ephemeral"): 0})
-	if proctest.OK(proctest.Send(java.Address, "", http.MethodDelete, "/nacos/v1/ns/service?serviceName=same", "")) == nil {
-		t.Error("a client has deleted a service on the paused node")
-	}
+	distrosim.Run(t, func(t *distrosim.T) {
+		java, c := startFromFiles(t, map[naming.Key]distrotest.Service{
+			key("same"): onPorts(1), key("shrunk"): onPorts(1, 2), key("deleted"): onPorts(1), key("now-ephemeral"): onPorts(1),
+		})
+		node := c.Client.Node(java.Address)
+		if err := node.Pause(t.Context(), distro.RejectInstances); err != nil {
+			t.Fatal(err)
+		}
+		restorer, err := c.NewRestorer(t.Context())
+		if err != nil {
+			t.Fatal(err)
+		}
+		want := handover.Services{key("same"): wanted(1), key("shrunk"): wanted(2), key("new"): wanted(1, 2, 3), key("now-ephemeral"): wanted()}
+		if err := restorer.Restore(t.Context(), want); err != nil {
+			t.Fatal(err)
+		}
+		checkCounts(t, node, map[naming.Key]int{key("same"): 1, key("shrunk"): 1, key("new"): 3, key("now-ephemeral"): 0})
+		if proctest.OK(t.Send(java.Address, http.MethodDelete, "/nacos/v1/ns/service?serviceName=same")) == nil {
+			t.Error("a client has deleted a service on the paused node")
+		}
 
-	if err := restorer.Replicate(t.Context()); err != nil {
-		t.Fatal(err)
-	}
-	address := distrotest.Addresses(t, 1)[0]
-	distrotest.Start(t, address, []string{address}, distrotest.Options{Raft: java.Raft, Empty: true, SelfJoin: true, RaftFirst: true})
-	checkCounts(t, c.Client.Node(address), map[naming.Key]int{key("same"): 1, key("shrunk"): 1, key("new"): 3})
+		if err := restorer.Replicate(t.Context()); err != nil {
+			t.Fatal(err)
+		}
+		address := t.Addresses(1)[0]
+		t.Start(address, []string{address}, distrotest.Options{Raft: java.Raft, Empty: true, SelfJoin: true, RaftFirst: true})
+		checkCounts(t, c.Client.Node(address), map[naming.Key]int{key("same"): 1, key("shrunk"): 1, key("new"): 3})
+	})
 }
 
 // A node that joins empty gets the instances from the others' files only if they were replicated.
 func TestReplicateInstances(t *testing.T) {
 	t.Parallel()
-	for replicate, want := range map[bool]int{false: 0, true: 2} {
-		java, c := startFromFiles(t, map[naming.Key]distrotest.Service{key("s"): onPorts(1, 2)})
-		if replicate {
-			if err := c.ReplicateInstances(t.Context()); err != nil {
+	distrosim.Run(t, func(t *distrosim.T) {
+		for replicate, want := range map[bool]int{false: 0, true: 2} {
+			java, c := startFromFiles(t, map[naming.Key]distrotest.Service{key("s"): onPorts(1, 2)})
+			if replicate {
+				if err := c.ReplicateInstances(t.Context()); err != nil {
+					t.Fatal(err)
+				}
+			}
+			joined := joinEmpty(t, c, java.Raft)
+			if _, err := c.RepairAll(t.Context()); err != nil {
 				t.Fatal(err)
 			}
+			checkCounts(t, joined, map[naming.Key]int{key("s"): want})
 		}
-		joined := joinEmpty(t, c, java.Raft)
-		if _, err := c.RepairAll(t.Context()); err != nil {
-			t.Fatal(err)
-		}
-		checkCounts(t, joined, map[naming.Key]int{key("s"): want})
-	}
+	})
 }
 
 // A node that restarts with its own data keeps the writes that Nactor has missed, and gets those that
 // Nactor has made since. A name that it would reject is skipped.
 func TestRestoreFromBase(t *testing.T) {
 	t.Parallel()
-	java, c := startFromFiles(t, map[naming.Key]distrotest.Service{
-		key("grown-there"): onPorts(1, 2), key("created-there"): onPorts(1), key("shrunk-here"): onPorts(1, 2), key("deleted-here"): onPorts(1),
+	distrosim.Run(t, func(t *distrosim.T) {
+		java, c := startFromFiles(t, map[naming.Key]distrotest.Service{
+			key("grown-there"): onPorts(1, 2), key("created-there"): onPorts(1), key("shrunk-here"): onPorts(1, 2), key("deleted-here"): onPorts(1),
+		})
+		restorer, err := c.NewRestorer(t.Context())
+		if err != nil {
+			t.Fatal(err)
+		}
+		restorer.Base = handover.Services{key("grown-there"): wanted(1), key("shrunk-here"): wanted(1, 2), key("deleted-here"): wanted(1)}
+		want := handover.Services{key("grown-there"): wanted(1), key("shrunk-here"): wanted(1), key("名字"): wanted(1)}
+		if err := restorer.Restore(t.Context(), want); err != nil {
+			t.Fatal(err)
+		}
+		checkCounts(t, c.Client.Node(java.Address), map[naming.Key]int{key("grown-there"): 2, key("created-there"): 1, key("shrunk-here"): 1})
 	})
-	restorer, err := c.NewRestorer(t.Context())
-	if err != nil {
-		t.Fatal(err)
-	}
-	restorer.Base = handover.Services{key("grown-there"): wanted(1), key("shrunk-here"): wanted(1, 2), key("deleted-here"): wanted(1)}
-	want := handover.Services{key("grown-there"): wanted(1), key("shrunk-here"): wanted(1), key("名字"): wanted(1)}
-	if err := restorer.Restore(t.Context(), want); err != nil {
-		t.Fatal(err)
-	}
-	checkCounts(t, c.Client.Node(java.Address), map[naming.Key]int{key("grown-there"): 2, key("created-there"): 1, key("shrunk-here"): 1})
 }
 
 // A service that only a leaving node knows gets to the others, with the instances in the raft log.
 func TestRescue(t *testing.T) {
 	t.Parallel()
-	java, c := startFromFiles(t, map[naming.Key]distrotest.Service{key("s"): {}})
-	register(t, java.Address, "s", "&ephemeral=false")
-	register(t, java.Address, "beating", "")
-	other := joinEmpty(t, c, java.Raft)
-	if err := c.CopyUnsharedServices(t.Context(), java.Address); err != nil {
-		t.Fatal(err)
-	}
-	checkCounts(t, other, map[naming.Key]int{key("s"): 1})
+	distrosim.Run(t, func(t *distrosim.T) {
+		java, c := startFromFiles(t, map[naming.Key]distrotest.Service{key("s"): {}})
+		register(t, java.Address, "s", "&ephemeral=false")
+		register(t, java.Address, "beating", "")
+		other := joinEmpty(t, c, java.Raft)
+		if err := c.CopyUnsharedServices(t.Context(), java.Address); err != nil {
+			t.Fatal(err)
+		}
+		checkCounts(t, other, map[naming.Key]int{key("s"): 1})
+	})
 }
 
 // A write that is acknowledged but not listed yet is sent once. One that is never listed is sent again.
 func TestRestoreWaitsForTheListing(t *testing.T) {
 	t.Parallel()
-	const services = 40
-	java, c := startFromFiles(t, nil)
-	distrotest.Seed([]*distrotest.Node{java}, manyServices(services))
-	restorer, err := c.NewRestorer(t.Context())
-	if err != nil {
-		t.Fatal(err)
-	}
-	var deletions, creations, running, most atomic.Int64
-	c.Client.HTTP = &http.Client{Transport: roundTrip(func(r *http.Request) (*http.Response, error) {
-		if n := running.Add(1); n > most.Load() {
-			most.Store(n)
+	distrosim.Run(t, func(t *distrosim.T) {
+		const services = 40
+		java, c := startFromFiles(t, nil)
+		distrotest.Seed([]*distrotest.Node{java}, manyServices(services))
+		restorer, err := c.NewRestorer(t.Context())
+		if err != nil {
+			t.Fatal(err)
 		}
-		defer running.Add(-1)
-		if r.Method == http.MethodDelete && strings.HasSuffix(r.URL.Path, "/service") {
-			deletions.Add(1)
+		var deletions, creations, running, most atomic.Int64
+		c.Client.HTTP = &http.Client{Transport: distrosim.RoundTripFunc(func(r *http.Request) (*http.Response, error) {
+			if n := running.Add(1); n > most.Load() {
+				most.Store(n)
+			}
+			defer running.Add(-1)
+			if r.Method == http.MethodDelete && strings.HasSuffix(r.URL.Path, "/service") {
+				deletions.Add(1)
+			}
+			if r.Method == http.MethodPost && creations.Add(1) == 1 {
+				return &http.Response{StatusCode: http.StatusOK, Body: http.NoBody}, nil
+			}
+			return t.Transport.RoundTrip(r)
+		})}
+		java.SetQuirks(distrotest.Quirks{ListLag: 500 * time.Millisecond})
+		if err := restorer.Restore(t.Context(), nil); err != nil {
+			t.Fatal(err)
 		}
-		if r.Method == http.MethodPost && creations.Add(1) == 1 {
-			return &http.Response{StatusCode: http.StatusOK, Body: http.NoBody}, nil
+		if deletions.Load() != services || most.Load() > 8 {
+			t.Errorf("%d deletions for %d services, up to %d requests at a time", deletions.Load(), services, most.Load())
 		}
-		return http.DefaultTransport.RoundTrip(r)
-	})}
-	java.SetQuirks(distrotest.Quirks{ListLag: 500 * time.Millisecond})
-	if err := restorer.Restore(t.Context(), nil); err != nil {
-		t.Fatal(err)
-	}
-	if deletions.Load() != services || most.Load() > 8 {
-		t.Errorf("%d deletions for %d services, up to %d requests at a time", deletions.Load(), services, most.Load())
-	}
 
-	java.SetQuirks(distrotest.Quirks{})
-	restorer.ResendAfter = 0
-	if err := restorer.Update(t.Context(), handover.Services{key("lost"): wanted(1)}); err != nil {
-		t.Fatal(err)
-	}
-	checkCounts(t, c.Client.Node(java.Address), map[naming.Key]int{key("lost"): 1})
+		java.SetQuirks(distrotest.Quirks{})
+		restorer.ResendAfter = 0
+		if err := restorer.Update(t.Context(), handover.Services{key("lost"): wanted(1)}); err != nil {
+			t.Fatal(err)
+		}
+		checkCounts(t, c.Client.Node(java.Address), map[naming.Key]int{key("lost"): 1})
+	})
 }
 
 func manyServices(n int) map[naming.Key]distrotest.Service {
@@ -194,27 +205,29 @@ func manyServices(n int) map[naming.Key]distrotest.Service {
 // does not depend on how many there are.
 func TestJoinTakesNoRequestPerService(t *testing.T) {
 	t.Parallel()
-	const services = 200
-	java, c := startFromFiles(t, nil)
-	distrotest.Seed([]*distrotest.Node{java}, manyServices(services))
-	joined := joinEmpty(t, c, java.Raft)
-	all, own := map[naming.Key]int{}, map[naming.Key]int{}
-	for k := range manyServices(services) {
-		all[k] = 0
-		if distro.NewRing(c.Nodes...).Owner(k) == joined.Address {
-			own[k] = 0
+	distrosim.Run(t, func(t *distrosim.T) {
+		const services = 200
+		java, c := startFromFiles(t, nil)
+		distrotest.Seed([]*distrotest.Node{java}, manyServices(services))
+		joined := joinEmpty(t, c, java.Raft)
+		all, own := map[naming.Key]int{}, map[naming.Key]int{}
+		for k := range manyServices(services) {
+			all[k] = 0
+			if distro.NewRing(c.Nodes...).Owner(k) == joined.Address {
+				own[k] = 0
+			}
 		}
-	}
-	c.Client.HTTP = &http.Client{Transport: roundTrip(func(r *http.Request) (*http.Response, error) {
-		if strings.HasSuffix(r.URL.Path, "/report") { // it enters the ring
-			checkCounts(t, joined, own)
+		c.Client.HTTP = &http.Client{Transport: distrosim.RoundTripFunc(func(r *http.Request) (*http.Response, error) {
+			if strings.HasSuffix(r.URL.Path, "/report") { // it enters the ring
+				checkCounts(t, joined, own)
+			}
+			return t.Transport.RoundTrip(r)
+		})}
+		var requests atomic.Int64
+		ctx := httptrace.WithClientTrace(t.Context(), &httptrace.ClientTrace{GetConn: func(string) { requests.Add(1) }})
+		if _, err := c.Join(ctx, joined.Address); err != nil || requests.Load() > 25 {
+			t.Errorf("%d requests for %d services: %v", requests.Load(), services, err)
 		}
-		return http.DefaultTransport.RoundTrip(r)
-	})}
-	var requests atomic.Int64
-	ctx := httptrace.WithClientTrace(t.Context(), &httptrace.ClientTrace{GetConn: func(string) { requests.Add(1) }})
-	if _, err := c.Join(ctx, joined.Address); err != nil || requests.Load() > 25 {
-		t.Errorf("%d requests for %d services: %v", requests.Load(), services, err)
-	}
-	checkCounts(t, joined, all)
+		checkCounts(t, joined, all)
+	})
 }

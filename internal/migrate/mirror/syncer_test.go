@@ -5,7 +5,6 @@ import (
 	"fmt"
 	"io"
 	"log/slog"
-	"net"
 	"net/http"
 	"net/url"
 	"slices"
@@ -14,6 +13,7 @@ import (
 
 	"nactor/internal/migrate/distro"
 	"nactor/internal/naming"
+	"nactor/test/distrosim"
 	"nactor/test/distrotest"
 	"nactor/test/proctest"
 )
@@ -23,7 +23,7 @@ func key(name string) naming.Key {
 }
 
 // do sends a client's request to a node.
-func do(t *testing.T, method, address, path string, params ...string) string {
+func do(t *distrosim.T, method, address, path string, params ...string) string {
 	t.Helper()
 	query := url.Values{}
 	for i := 0; i < len(params); i += 2 {
@@ -33,7 +33,7 @@ func do(t *testing.T, method, address, path string, params ...string) string {
 	if err != nil {
 		t.Fatal(err)
 	}
-	res, err := http.DefaultClient.Do(req)
+	res, err := t.HTTP().Do(req)
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -45,15 +45,15 @@ func do(t *testing.T, method, address, path string, params ...string) string {
 	return string(b)
 }
 
-func eventually(t *testing.T, what string, ok func() bool) {
+func eventually(t *distrosim.T, what string, ok func() bool) {
 	t.Helper()
 	proctest.Eventually(t, time.Minute, what, ok)
 }
 
 // syncerConfig is that of a node that owns all services and has none.
-func syncerConfig(java ...string) SyncerConfig {
+func syncerConfig(t *distrosim.T, java ...string) SyncerConfig {
 	return SyncerConfig{
-		Client: &distro.Client{}, Listings: &Listings{}, Logger: slog.New(slog.DiscardHandler),
+		Client: t.Client(), Listings: &Listings{}, Logger: slog.New(slog.DiscardHandler),
 		Nodes: func(naming.Key) []string { return slices.Clone(java) }, Settled: func(address string) string { return address },
 		Local: func(naming.Key) *naming.View { return nil }, Owns: func(naming.Key) bool { return true },
 		Unpushed: func(naming.Key) bool { return false }, Fetched: func(context.Context, naming.Key) bool { return true },
@@ -61,9 +61,9 @@ func syncerConfig(java ...string) SyncerConfig {
 }
 
 // startSyncer simulates a Nactor node at address: a syncer and the routes that it needs.
-func startSyncer(t *testing.T, address string, java ...string) *Syncer {
+func startSyncer(t *distrosim.T, address string, java ...string) *Syncer {
 	t.Helper()
-	f := NewSyncer(syncerConfig(java...))
+	f := NewSyncer(syncerConfig(t, java...))
 	mux := http.NewServeMux()
 	handle := func(pattern string, f func(r *http.Request, body []byte) error) {
 		mux.HandleFunc(pattern, func(w http.ResponseWriter, r *http.Request) {
@@ -87,19 +87,13 @@ func startSyncer(t *testing.T, address string, java ...string) *Syncer {
 		w.WriteHeader(distro.ReportRejection.Status)
 		io.WriteString(w, distro.ReportRejection.Body)
 	})
-	ln, err := net.Listen("tcp", address)
-	if err != nil {
-		t.Fatal(err)
-	}
-	server := &http.Server{Handler: mux}
+	t.ServeAt(address, mux)
 	ctx, cancel := context.WithCancel(t.Context())
 	done := make(chan struct{})
-	go server.Serve(ln)
 	go func() { f.Run(ctx); close(done) }()
 	t.Cleanup(func() {
 		cancel()
 		<-done
-		server.Close()
 	})
 	return f
 }
@@ -121,68 +115,72 @@ func hasInstances(m *Mirror, k naming.Key, want ...string) bool {
 }
 
 func TestSyncer(t *testing.T) {
-	java := distrotest.Cluster(t, 3, distrotest.Options{Timing: distrotest.NoExpiry})
-	a, b, c := java[0].Address, java[1].Address, java[2].Address
-	eventually(t, "all nodes accept persistent instances", func() bool {
-		for _, n := range java {
-			if !n.PersistentReady() {
-				return false
+	distrosim.Run(t, func(t *distrosim.T) {
+		java := t.Cluster(3, distrotest.Options{Timing: distrotest.NoExpiry})
+		a, b, c := java[0].Address, java[1].Address, java[2].Address
+		eventually(t, "all nodes accept persistent instances", func() bool {
+			for _, n := range java {
+				if !n.PersistentReady() {
+					return false
+				}
+			}
+			return true
+		})
+		do(t, "POST", a, "/instance", "serviceName", "eph", "ip", "1.1.1.1", "port", "80", "metadata", `{"stadt":"Zürich"}`)
+		do(t, "POST", b, "/instance", "serviceName", "per", "ip", "2.2.2.2", "port", "80", "ephemeral", "false")
+		do(t, "POST", c, "/service", "serviceName", "empty", "protectThreshold", "0.5")
+
+		eventually(t, "all nodes have the instance", func() bool {
+			return len(java[0].Datums()) == 1 && len(java[1].Datums()) == 1
+		})
+
+		java[2].Stop()
+		f := startSyncer(t, c, a, b)
+		eventually(t, "the mirror is complete", func() bool { return f.Mirror.CheckComplete() == nil })
+		if !hasInstances(f.Mirror, key("eph"), "1.1.1.1:80") || !hasInstances(f.Mirror, key("per"), "2.2.2.2:80") {
+			t.Errorf("the mirror has %v", f.Mirror.Services())
+		}
+		if v := f.Mirror.View(key("eph")); v != nil {
+			if city, _ := v.Instances[0].Metadata.Get("stadt"); city != "Zürich" {
+				t.Errorf("the mirrored metadata is %q", city)
 			}
 		}
-		return true
-	})
-	do(t, "POST", a, "/instance", "serviceName", "eph", "ip", "1.1.1.1", "port", "80", "metadata", `{"stadt":"Zürich"}`)
-	do(t, "POST", b, "/instance", "serviceName", "per", "ip", "2.2.2.2", "port", "80", "ephemeral", "false")
-	do(t, "POST", c, "/service", "serviceName", "empty", "protectThreshold", "0.5")
-
-	eventually(t, "all nodes have the instance", func() bool {
-		return len(java[0].Datums()) == 1 && len(java[1].Datums()) == 1
-	})
-
-	java[2].Stop()
-	f := startSyncer(t, c, a, b)
-	eventually(t, "the mirror is complete", func() bool { return f.Mirror.CheckComplete() == nil })
-	if !hasInstances(f.Mirror, key("eph"), "1.1.1.1:80") || !hasInstances(f.Mirror, key("per"), "2.2.2.2:80") {
-		t.Errorf("the mirror has %v", f.Mirror.Services())
-	}
-	if v := f.Mirror.View(key("eph")); v != nil {
-		if city, _ := v.Instances[0].Metadata.Get("stadt"); city != "Zürich" {
-			t.Errorf("the mirrored metadata is %q", city)
+		if v := f.Mirror.View(key("empty")); v == nil || v.Meta == nil || v.Meta.ProtectThreshold != 0.5 {
+			t.Errorf("the explicitly created service is mirrored as %+v", v)
 		}
-	}
-	if v := f.Mirror.View(key("empty")); v == nil || v.Meta == nil || v.Meta.ProtectThreshold != 0.5 {
-		t.Errorf("the explicitly created service is mirrored as %+v", v)
-	}
-	f.Mirror.TakeChanges()
+		f.Mirror.TakeChanges()
 
-	eventually(t, "the Nactor node is in no Java node's ring", func() bool {
-		return !slices.Contains(distro.RingOf(java[0].Members()), c) && !slices.Contains(distro.RingOf(java[1].Members()), c)
+		eventually(t, "the Nactor node is in no Java node's ring", func() bool {
+			return !slices.Contains(distro.RingOf(java[0].Members()), c) && !slices.Contains(distro.RingOf(java[1].Members()), c)
+		})
+		do(t, "POST", a, "/instance", "serviceName", "eph", "ip", "1.1.1.2", "port", "80")
+		eventually(t, "a registration arrives", func() bool { return hasInstances(f.Mirror, key("eph"), "1.1.1.1:80", "1.1.1.2:80") })
+		<-f.Mirror.Changed()
+		if got := f.Mirror.TakeChanges(); !slices.Equal(got, []naming.Key{key("eph")}) {
+			t.Errorf("TakeChanges() = %v", got)
+		}
+		do(t, "DELETE", b, "/instance", "serviceName", "eph", "ip", "1.1.1.1", "port", "80")
+		eventually(t, "a deregistration arrives", func() bool { return hasInstances(f.Mirror, key("eph"), "1.1.1.2:80") })
+		do(t, "POST", b, "/instance", "serviceName", "per", "ip", "2.2.2.3", "port", "80", "ephemeral", "false", "healthy", "false")
+		eventually(t, "a persistent instance arrives", func() bool { return hasInstances(f.Mirror, key("per"), "2.2.2.2:80", "2.2.2.3:80!") })
+		do(t, "POST", b, "/instance", "serviceName", "per", "ip", "2.2.2.2", "port", "80", "ephemeral", "false", "weight", "5")
+		eventually(t, "its new weight arrives", func() bool { v := f.Mirror.View(key("per")); return v != nil && v.Instances[0].Weight == 5 })
 	})
-	do(t, "POST", a, "/instance", "serviceName", "eph", "ip", "1.1.1.2", "port", "80")
-	eventually(t, "a registration arrives", func() bool { return hasInstances(f.Mirror, key("eph"), "1.1.1.1:80", "1.1.1.2:80") })
-	<-f.Mirror.Changed()
-	if got := f.Mirror.TakeChanges(); !slices.Equal(got, []naming.Key{key("eph")}) {
-		t.Errorf("TakeChanges() = %v", got)
-	}
-	do(t, "DELETE", b, "/instance", "serviceName", "eph", "ip", "1.1.1.1", "port", "80")
-	eventually(t, "a deregistration arrives", func() bool { return hasInstances(f.Mirror, key("eph"), "1.1.1.2:80") })
-	do(t, "POST", b, "/instance", "serviceName", "per", "ip", "2.2.2.3", "port", "80", "ephemeral", "false", "healthy", "false")
-	eventually(t, "a persistent instance arrives", func() bool { return hasInstances(f.Mirror, key("per"), "2.2.2.2:80", "2.2.2.3:80!") })
-	do(t, "POST", b, "/instance", "serviceName", "per", "ip", "2.2.2.2", "port", "80", "ephemeral", "false", "weight", "5")
-	eventually(t, "its new weight arrives", func() bool { v := f.Mirror.View(key("per")); return v != nil && v.Instances[0].Weight == 5 })
 }
 
 // If a Java node is late to push a list, its listing reveals the change.
 func TestLateList(t *testing.T) {
-	late := distrotest.NoExpiry
-	late.Push, late.Verify = time.Hour, time.Hour
-	java := distrotest.Cluster(t, 2, distrotest.Options{Timing: late})
-	a, b := java[0].Address, java[1].Address
-	java[1].Stop()
-	f := startSyncer(t, b, a)
-	eventually(t, "the mirror is complete", func() bool { return f.Mirror.CheckComplete() == nil })
-	do(t, "POST", a, "/instance", "serviceName", "eph", "ip", "1.1.1.1", "port", "80")
-	eventually(t, "the registration arrives", func() bool { return hasInstances(f.Mirror, key("eph"), "1.1.1.1:80") })
+	distrosim.Run(t, func(t *distrosim.T) {
+		late := distrotest.NoExpiry
+		late.Push, late.Verify = time.Hour, time.Hour
+		java := t.Cluster(2, distrotest.Options{Timing: late})
+		a, b := java[0].Address, java[1].Address
+		java[1].Stop()
+		f := startSyncer(t, b, a)
+		eventually(t, "the mirror is complete", func() bool { return f.Mirror.CheckComplete() == nil })
+		do(t, "POST", a, "/instance", "serviceName", "eph", "ip", "1.1.1.1", "port", "80")
+		eventually(t, "the registration arrives", func() bool { return hasInstances(f.Mirror, key("eph"), "1.1.1.1:80") })
+	})
 }
 
 // The new owner of a service has seen no heartbeats. It deletes the instances unless they were sent
@@ -190,42 +188,44 @@ func TestLateList(t *testing.T) {
 func TestHandOver(t *testing.T) {
 	for _, protected := range []bool{false, true} {
 		t.Run(fmt.Sprintf("protected=%t", protected), func(t *testing.T) {
-			timing := distrotest.Fast
-			timing.Unhealthy, timing.Delete = 15*time.Second, 30*time.Second
-			java := distrotest.Cluster(t, 2, distrotest.Options{Timing: timing})
-			a, b := java[0].Address, java[1].Address
-			ring := distro.NewRing(a, b)
-			eventually(t, "both nodes are in the ring", func() bool {
-				return len(distro.RingOf(java[0].Members())) == 2 && len(distro.RingOf(java[1].Members())) == 2
+			distrosim.Run(t, func(t *distrosim.T) {
+				timing := distrotest.Fast
+				timing.Unhealthy, timing.Delete = 15*time.Second, 30*time.Second
+				java := t.Cluster(2, distrotest.Options{Timing: timing})
+				a, b := java[0].Address, java[1].Address
+				ring := distro.NewRing(a, b)
+				eventually(t, "both nodes are in the ring", func() bool {
+					return len(distro.RingOf(java[0].Members())) == 2 && len(distro.RingOf(java[1].Members())) == 2
+				})
+				var k naming.Key
+				for i := 0; ring.Owner(k) != b; i++ {
+					k = key(fmt.Sprint("s", i))
+				}
+				do(t, "POST", b, "/instance", "serviceName", k.Name, "ip", "1.1.1.1", "port", "80")
+				eventually(t, "the other node has the instance", func() bool { return len(java[0].Datums()[k]) == 1 })
+				// Simulate an hour of heartbeats that only the owner has seen.
+				java[0].Age(time.Hour)
+				if protected {
+					client := t.Client()
+					d, err := client.Node(b).Datums(t.Context())
+					if err != nil {
+						t.Fatal(err)
+					}
+					if err := client.Node(a).Send(t.Context(), d); err != nil {
+						t.Fatal(err)
+					}
+				}
+				java[1].Stop()
+				eventually(t, "the remaining node owns the service", func() bool { return len(distro.RingOf(java[0].Members())) == 1 })
+				if !protected {
+					eventually(t, "the instance is deleted", func() bool { return len(java[0].Datums()[k]) == 0 })
+					return
+				}
+				time.Sleep(4 * timing.Expire) // the instance must survive several expiry checks
+				if len(java[0].Datums()[k]) == 0 {
+					t.Error("the instance was deleted")
+				}
 			})
-			var k naming.Key
-			for i := 0; ring.Owner(k) != b; i++ {
-				k = key(fmt.Sprint("s", i))
-			}
-			do(t, "POST", b, "/instance", "serviceName", k.Name, "ip", "1.1.1.1", "port", "80")
-			eventually(t, "the other node has the instance", func() bool { return len(java[0].Datums()[k]) == 1 })
-			// Simulate an hour of heartbeats that only the owner has seen.
-			java[0].Age(time.Hour)
-			if protected {
-				client := &distro.Client{}
-				d, err := client.Node(b).Datums(t.Context())
-				if err != nil {
-					t.Fatal(err)
-				}
-				if err := client.Node(a).Send(t.Context(), d); err != nil {
-					t.Fatal(err)
-				}
-			}
-			java[1].Stop()
-			eventually(t, "the remaining node owns the service", func() bool { return len(distro.RingOf(java[0].Members())) == 1 })
-			if !protected {
-				eventually(t, "the instance is deleted", func() bool { return len(java[0].Datums()[k]) == 0 })
-				return
-			}
-			time.Sleep(4 * timing.Expire) // the instance must survive several expiry checks
-			if len(java[0].Datums()[k]) == 0 {
-				t.Error("the instance was deleted")
-			}
 		})
 	}
 }

@@ -1,18 +1,16 @@
 package observer
 
 import (
-	"context"
 	"encoding/json"
 	"fmt"
-	"net"
 	"net/http"
 	"sync"
 	"sync/atomic"
 	"testing"
 	"time"
 
-	"nactor/internal/migrate/distro"
 	"nactor/internal/mixed"
+	"nactor/test/distrosim"
 	"nactor/test/distrotest"
 	"nactor/test/randtest"
 )
@@ -24,29 +22,21 @@ type newNode struct {
 }
 
 // startAt starts a node that knows from gossip that java is the only member that is not Nactor.
-func startAt(t testing.TB, self, java string, members []string) *newNode {
+func startAt(t *distrosim.T, self, java string, members []string) *newNode {
 	t.Helper()
 	s := &newNode{}
-	client := &http.Client{Transport: &http.Transport{DisableKeepAlives: true}}
 	s.Observer = &Observer{Config: Config{
-		State: &mixed.State{}, Self: self, Client: &distro.Client{HTTP: client}, HTTP: client, HasStore: s.bootstrapped.Load,
+		State: &mixed.State{}, Self: self, Client: t.Client(), HTTP: t.HTTP(), HasStore: s.bootstrapped.Load,
 		Members: func() []string { return members },
 		Others:  func() []string { return []string{java} },
 	}}
-	ln, err := net.Listen("tcp", self)
-	if err != nil {
-		t.Fatal(err)
-	}
-	server := &http.Server{Handler: http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
+	t.ServeAt(self, http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
 		if r.URL.Path != "/nacos"+StorePath {
 			http.NotFound(w, r)
 			return
 		}
 		json.NewEncoder(w).Encode(map[string]any{"data": map[string]any{"store": s.StoreState()}})
-	})}
-	var wg sync.WaitGroup
-	wg.Go(func() { server.Serve(ln) })
-	t.Cleanup(func() { server.Close(); wg.Wait() })
+	}))
 	return s
 }
 
@@ -55,41 +45,43 @@ func TestConcurrentBootstrap(t *testing.T) {
 	rng := randtest.New(t)
 	for round := range 20 {
 		t.Run(fmt.Sprint(round), func(t *testing.T) {
-			members := distrotest.Addresses(t, 3)
-			var java []*distrotest.Node
-			for _, a := range members {
-				java = append(java, distrotest.Start(t, a, members, distrotest.Options{}))
-			}
-			var bootstrapped atomic.Int32
-			var wg sync.WaitGroup
-			order := rng.Perm(3)
-			for _, i := range order[:2] {
-				offset := time.Duration(rng.Int64N(int64(4 * time.Millisecond)))
-				wg.Go(func() {
-					time.Sleep(offset) // vary the interleaving
-					java[i].Stop()
-					s := startAt(t, members[i], members[order[2]], members)
-					for begin := time.Now(); bootstrapped.Load() == 0; {
-						if s.ShouldBootstrap(context.Background()) {
-							s.bootstrapped.Store(true)
-							bootstrapped.Add(1)
+			distrosim.Run(t, func(t *distrosim.T) {
+				members := t.Addresses(3)
+				var java []*distrotest.Node
+				for _, a := range members {
+					java = append(java, t.Start(a, members, distrotest.Options{}))
+				}
+				var bootstrapped atomic.Int32
+				var wg sync.WaitGroup
+				order := rng.Perm(3)
+				for _, i := range order[:2] {
+					offset := time.Duration(rng.Int64N(int64(4 * time.Millisecond)))
+					wg.Go(func() {
+						time.Sleep(offset) // vary the interleaving
+						java[i].Stop()
+						s := startAt(t, members[i], members[order[2]], members)
+						for begin := time.Now(); bootstrapped.Load() == 0; {
+							if s.ShouldBootstrap(t.Context()) {
+								s.bootstrapped.Store(true)
+								bootstrapped.Add(1)
+							}
+							if time.Since(begin) > time.Minute {
+								t.Error("no node bootstraps")
+								return
+							}
 						}
-						if time.Since(begin) > time.Minute {
-							t.Error("no node bootstraps")
-							return
+						for range 3 {
+							if !s.bootstrapped.Load() && s.ShouldBootstrap(t.Context()) {
+								t.Error("two nodes bootstrap")
+							}
 						}
-					}
-					for range 3 {
-						if !s.bootstrapped.Load() && s.ShouldBootstrap(context.Background()) {
-							t.Error("two nodes bootstrap")
-						}
-					}
-				})
-			}
-			wg.Wait()
-			if n := bootstrapped.Load(); n != 1 {
-				t.Errorf("%d nodes bootstrapped", n)
-			}
+					})
+				}
+				wg.Wait()
+				if n := bootstrapped.Load(); n != 1 {
+					t.Errorf("%d nodes bootstrapped", n)
+				}
+			})
 		})
 	}
 }
@@ -97,25 +89,27 @@ func TestConcurrentBootstrap(t *testing.T) {
 // The bootstrap has its own probes, which may find a slow Java node that those of Run have missed. A
 // node that became ready then would list no instances, and reject the Java nodes' tokens.
 func TestNotReadyAfterBootstrapFoundJava(t *testing.T) {
-	members := distrotest.Addresses(t, 2)
-	java := distrotest.Start(t, members[0], members, distrotest.Options{})
-	o := startAt(t, members[1], members[0], members)
-	o.IsNew, o.CaughtUp = func() bool { return true }, func() bool { return true }
-	o.SetPeers([]mixed.Peer{{Address: members[0], Kind: mixed.Unresponsive}})
-	if reason := o.NotReadyReason(); reason != "" {
-		t.Errorf("a new cluster waits for a member that never responded: %s", reason)
-	}
-	if !o.ShouldBootstrap(t.Context()) {
-		t.Fatal("it does not bootstrap")
-	}
-	if o.NotReadyReason() == "" {
-		t.Error("it is ready before the lead is decided")
-	}
-	java.Stop()
-	o.probeAll(t.Context(), o.Others())
-	if reason := o.NotReadyReason(); reason != "" {
-		t.Errorf("it waits for a Java node that has stopped: %s", reason)
-	}
+	distrosim.Run(t, func(t *distrosim.T) {
+		members := t.Addresses(2)
+		java := t.Start(members[0], members, distrotest.Options{})
+		o := startAt(t, members[1], members[0], members)
+		o.IsNew, o.CaughtUp = func() bool { return true }, func() bool { return true }
+		o.SetPeers([]mixed.Peer{{Address: members[0], Kind: mixed.Unresponsive}})
+		if reason := o.NotReadyReason(); reason != "" {
+			t.Errorf("a new cluster waits for a member that never responded: %s", reason)
+		}
+		if !o.ShouldBootstrap(t.Context()) {
+			t.Fatal("it does not bootstrap")
+		}
+		if o.NotReadyReason() == "" {
+			t.Error("it is ready before the lead is decided")
+		}
+		java.Stop()
+		o.probeAll(t.Context(), o.Others())
+		if reason := o.NotReadyReason(); reason != "" {
+			t.Errorf("it waits for a Java node that has stopped: %s", reason)
+		}
+	})
 }
 
 func TestCanClaim(t *testing.T) {

@@ -6,12 +6,14 @@ import (
 	"time"
 
 	"nactor/internal/migrate/distro"
+	"nactor/internal/mixed"
+	"nactor/test/distrosim"
 	"nactor/test/distrotest"
 )
 
 // startGuarded starts two Java nodes with some services, and an observer that mirrors them.
-func startGuarded(t *testing.T) (*Observer, []*distrotest.Node) {
-	nodes := distrotest.Cluster(t, 2, distrotest.Options{Timing: distrotest.NoExpiry})
+func startGuarded(t *distrosim.T) (*Observer, []*distrotest.Node) {
+	nodes := t.Cluster(2, distrotest.Options{Timing: distrotest.NoExpiry})
 	eventually(t, "the nodes see each other", func() bool {
 		return len(distro.RingOf(nodes[0].Members())) == 2 && len(distro.RingOf(nodes[1].Members())) == 2
 	})
@@ -20,7 +22,7 @@ func startGuarded(t *testing.T) (*Observer, []*distrotest.Node) {
 		register(t, nodes[0].Address, fmt.Sprint("s", i), "127.0.0.9")
 	}
 	eventually(t, "both have all services", func() bool { return len(nodes[0].Datums()) == services && len(nodes[1].Datums()) == services })
-	self := distrotest.Addresses(t, 1)[0]
+	self := t.Addresses(1)[0]
 	o, _ := startObserver(t, []string{nodes[0].Address, nodes[1].Address, self}, self, nil)
 	eventually(t, "the sync is complete", func() bool { return o.Lead().Java && o.NotReadyReason() == "" })
 	return o, nodes
@@ -43,25 +45,26 @@ func sinceLastBeat(n *distrotest.Node, ring distro.Ring) (newestOwned, oldestOth
 // When a Java node stops, the other gets fresh timeouts for the services that it takes over.
 func TestGuardRefreshes(t *testing.T) {
 	t.Parallel()
-	o, nodes := startGuarded(t)
-	ring, survivor := distro.NewRing(nodes[0].Address, nodes[1].Address), nodes[0]
-	const age = 20 * time.Minute
-	survivor.Age(age)
-	rounds := o.rounds.Load()
-	eventually(t, "the guard has seen the settled cluster", func() bool { return o.rounds.Load() > rounds+2 })
-	if _, other := sinceLastBeat(survivor, ring); other < age {
-		t.Error("lists were resent in a settled cluster")
-	}
-	if err := o.guard.PrepareForJava(t.Context()); err != nil {
-		t.Fatal(err)
-	}
-	if owned, other := sinceLastBeat(survivor, ring); owned < age || other >= 0 {
-		t.Errorf("with a lease, the last heartbeats are %v old for its own services, and %v for the others", owned, other)
-	}
-	survivor.Age(age)
-	nodes[1].Stop()
-	eventually(t, "the timeouts are reset", func() bool { _, other := sinceLastBeat(survivor, ring); return other < age/2 })
-	if owned, _ := sinceLastBeat(survivor, ring); owned < age {
-		t.Error("the node's own lists were overwritten")
-	}
+	distrosim.Run(t, func(t *distrosim.T) {
+		o, nodes := startGuarded(t)
+		ring, survivor := distro.NewRing(nodes[0].Address, nodes[1].Address), nodes[0]
+		const age = 20 * time.Minute
+		survivor.Age(age)
+		time.Sleep(4 * mixed.ProbeInterval) // the guard sees the settled cluster
+		if _, other := sinceLastBeat(survivor, ring); other < age {
+			t.Error("lists were resent in a settled cluster")
+		}
+		if err := o.guard.PrepareForJava(t.Context()); err != nil {
+			t.Fatal(err)
+		}
+		if owned, other := sinceLastBeat(survivor, ring); owned < age || other >= 0 {
+			t.Errorf("with a lease, the last heartbeats are %v old for its own services, and %v for the others", owned, other)
+		}
+		survivor.Age(age)
+		nodes[1].Stop()
+		eventually(t, "the timeouts are reset", func() bool { _, other := sinceLastBeat(survivor, ring); return other < age/2 })
+		if owned, _ := sinceLastBeat(survivor, ring); owned < age {
+			t.Error("the node's own lists were overwritten")
+		}
+	})
 }

@@ -65,11 +65,10 @@ type Observer struct {
 	failback *handover.Failback
 	guard    *handover.Guard
 
-	rounds       atomic.Uint64 // completed rounds of probing and deciding
-	foundJava    atomic.Bool   // by any probe, since the last that showed that none runs
-	claimed      atomic.Bool   // this node is about to bootstrap the store
-	probed       wake.Signal   // a round of probes has finished
-	disconnected wake.Signal   // a Java node may have exited
+	foundJava    atomic.Bool // by any probe, since the last that showed that none runs
+	claimed      atomic.Bool // this node is about to bootstrap the store
+	probed       wake.Signal // a round of probes has finished
+	disconnected wake.Signal // a Java node may have exited
 }
 
 // New returns an observer that watches the lead in the local store.
@@ -177,7 +176,6 @@ func (o *Observer) Run(ctx context.Context) {
 		o.updatePeers(peers)
 		o.probed.Send()
 		history = o.decide(ctx, history)
-		o.rounds.Add(1)
 		timer.Reset(o.untilNextProbe(history))
 	}
 }

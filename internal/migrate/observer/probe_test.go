@@ -1,7 +1,6 @@
 package observer
 
 import (
-	"context"
 	"fmt"
 	"io"
 	"net/http"
@@ -10,32 +9,33 @@ import (
 
 	"nactor/internal/migrate/distro"
 	"nactor/internal/mixed"
+	"nactor/test/distrosim"
 	"nactor/test/distrotest"
 )
 
 // Nactor nodes respond like Java nodes. Builds before the first release lack the store endpoint,
 // and a later release may too.
 func TestProbeDistinguishesNactorFromJava(t *testing.T) {
-	older := httptest.NewServer(http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
-		switch r.URL.Path {
-		case "/nacos" + distro.OpenAPIPath:
-			io.WriteString(w, "openapi: 3.1.0\n")
-		case "/nacos/v1/core/cluster/nodes":
-			io.WriteString(w, `{"code":200,"data":[{"ip":"127.0.0.1","port":8848,"state":"UP"}]}`)
-		default:
-			http.NotFound(w, r)
+	distrosim.Run(t, func(t *distrosim.T) {
+		older := t.Serve(http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
+			switch r.URL.Path {
+			case "/nacos" + distro.OpenAPIPath:
+				io.WriteString(w, "openapi: 3.1.0\n")
+			case "/nacos/v1/core/cluster/nodes":
+				io.WriteString(w, `{"code":200,"data":[{"ip":"127.0.0.1","port":8848,"state":"UP"}]}`)
+			default:
+				http.NotFound(w, r)
+			}
+		}))
+		java := t.Addresses(1)
+		t.Start(java[0], java, distrotest.Options{})
+		o := &Observer{Config: Config{State: &mixed.State{}, Client: t.Client(), HTTP: t.HTTP()}}
+		for address, want := range map[string]mixed.Kind{older: mixed.Nactor, java[0]: mixed.Java} {
+			if got := o.probe(t.Context(), address); got.Kind != want {
+				t.Errorf("got %v, want %v", got.Kind, want)
+			}
 		}
-	}))
-	defer older.Close()
-	java := distrotest.Addresses(t, 1)
-	distrotest.Start(t, java[0], java, distrotest.Options{})
-	client := &http.Client{Transport: &http.Transport{DisableKeepAlives: true}}
-	o := &Observer{Config: Config{State: &mixed.State{}, Client: &distro.Client{HTTP: client}, HTTP: client}}
-	for address, want := range map[string]mixed.Kind{older.Listener.Addr().String(): mixed.Nactor, java[0]: mixed.Java} {
-		if got := o.probe(context.Background(), address); got.Kind != want {
-			t.Errorf("got %v, want %v", got.Kind, want)
-		}
-	}
+	})
 }
 
 // After a rollback, a Java node's own member entry has the version of Nactor's reports.

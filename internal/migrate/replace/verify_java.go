@@ -15,7 +15,7 @@ import (
 
 // verifyTimeout is how long the nodes may go on differing in the same services. Java nodes exchange
 // checksums every 5 s.
-var verifyTimeout = 20 * time.Second
+const verifyTimeout = 20 * time.Second
 
 // checkJavaHasAll returns an error if the local Nactor node must keep running, because the cluster has
 // Java nodes that do not lead or lack some of its instances. With --force it only warns.
