@@ -9,6 +9,7 @@ import (
 	"testing"
 
 	"nactor/test/proctest"
+	"nactor/test/tier"
 )
 
 // startFakeJava starts a process with the command line of a Java node. It exits when the test ends.
@@ -34,6 +35,7 @@ func startFakeJava(t *testing.T, home string, args ...string) {
 }
 
 func TestFind(t *testing.T) {
+	tier.CI(t) // needs /bin/sh and Linux's /proc
 	_, err := os.Stat("/proc/self/cmdline")
 	proctest.Require(t, err)
 	home, other := t.TempDir(), t.TempDir()
@@ -172,6 +174,7 @@ func TestInstallOverManualUpgrade(t *testing.T) {
 
 // A Java node that fails to start logs that, but may keep running.
 func TestStartFailed(t *testing.T) {
+	tier.CI(t) // needs /bin/echo
 	home := t.TempDir()
 	before := OutputSize(home)
 	_, exited, err := Start(home, Command{Args: []string{"/bin/echo", "ERROR Nacos failed to start, please see nacos.log"}})

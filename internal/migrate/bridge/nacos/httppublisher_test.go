@@ -7,11 +7,13 @@ import (
 	"nactor/internal/naming"
 	"nactor/test/nacostest"
 	"nactor/test/proctest"
+	"nactor/test/tier"
 )
 
 // A copy on Nacos 1.x tracks the instance's local health, although registering again cannot change
 // a record's health.
 func TestCopyHealth(t *testing.T) {
+	tier.CI(t) // waits for real heartbeats
 	t.Parallel()
 	remote := nacostest.Start(t, "1.4.2")
 	s, err := New(Options{URL: remote.Addr})
@@ -37,6 +39,7 @@ func TestCopyHealth(t *testing.T) {
 // An application owns the record of an address on Nacos 1.x, and the same address is registered
 // locally.
 func TestApplicationOwnedRecord(t *testing.T) {
+	tier.CI(t) // records age in real time
 	t.Parallel()
 	for _, c := range []struct {
 		name     string

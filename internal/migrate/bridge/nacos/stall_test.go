@@ -7,10 +7,12 @@ import (
 
 	"nactor/internal/migrate/bridge/nacos"
 	"nactor/test/nacostest"
+	"nactor/test/tier"
 )
 
 // A server may stall for seconds, in a GC pause for example. The registrations must survive that.
 func TestServerStall(t *testing.T) {
+	tier.CI(t) // stalls in real time
 	t.Parallel()
 	remote := nacostest.Start(t, "2.5.1")
 	s, err := nacos.New(nacos.Options{URL: remote.Addr})

@@ -1,6 +1,7 @@
 package nacos_test
 
 import (
+	"runtime"
 	"testing"
 
 	"google.golang.org/grpc"
@@ -13,6 +14,9 @@ import (
 
 // The remote's gRPC port may require TLS while its HTTP port does not.
 func TestTLS(t *testing.T) {
+	if runtime.GOOS != "linux" {
+		t.Skip("needs Linux, where SSL_CERT_FILE sets the trusted authorities")
+	}
 	dir := t.TempDir()
 	authority := tlsporttest.NewAuthority(t, dir)
 	t.Setenv("SSL_CERT_FILE", authority.File)

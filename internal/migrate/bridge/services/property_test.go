@@ -9,9 +9,10 @@ import (
 
 	"nactor/internal/naming"
 	"nactor/internal/naming/fsm"
+	"nactor/test/tier"
 )
 
-var seeds = flag.Int("seeds", 10, "how many random histories to simulate")
+var seeds = flag.Int("seeds", tier.Pick(3, 10, 10), "how many random histories to simulate")
 
 // Timings of the simulated Nacos, as measured on real servers.
 const (
