@@ -92,7 +92,7 @@ func readProcess(dir string, args []string) (*Process, error) {
 	if err != nil {
 		return nil, err
 	}
-	p := &Process{PID: pid, UID: int(info.Sys().(*syscall.Stat_t).Uid), Unit: Unit(pid), Command: Command{Args: args}}
+	p := &Process{PID: pid, UID: ownerOf(info), Unit: Unit(pid), Command: Command{Args: args}}
 	if p.UID != os.Geteuid() && os.Geteuid() != 0 {
 		return p, nil // another user's environment is not readable
 	}

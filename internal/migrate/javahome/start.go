@@ -7,7 +7,6 @@ import (
 	"os"
 	"os/exec"
 	"path/filepath"
-	"syscall"
 )
 
 // Start starts a detached server that outlives this process. Its output is appended to
@@ -24,7 +23,7 @@ func Start(home string, c Command) (pid int, exited <-chan error, err error) {
 	defer out.Close()
 	cmd := exec.Command(c.Args[0], c.Args[1:]...)
 	cmd.Env, cmd.Dir, cmd.Stdout, cmd.Stderr = c.Env, c.Dir, out, out
-	cmd.SysProcAttr = &syscall.SysProcAttr{Setsid: true}
+	cmd.SysProcAttr = detached()
 	if err := cmd.Start(); err != nil {
 		return 0, nil, fmt.Errorf("start %s: %w", c.Args[0], err)
 	}
@@ -39,7 +38,7 @@ func outputFile(home string) string { return filepath.Join(home, "logs", "start.
 func StartedBy(home string) (uid int, known bool) {
 	for _, name := range []string{filepath.Join(home, commandFile), outputFile(home)} {
 		if info, err := os.Stat(name); err == nil {
-			return int(info.Sys().(*syscall.Stat_t).Uid), true
+			return ownerOf(info), true
 		}
 	}
 	return 0, false

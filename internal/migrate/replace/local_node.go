@@ -74,7 +74,7 @@ func (n *localNode) prepare() (err error) {
 // thawJava undoes [replacement.freezeIfUnchanged], which a killed command cannot.
 func (n *localNode) thawJava() {
 	if n.javaProc != nil {
-		_ = n.env.Signal(n.javaProc.PID, syscall.SIGCONT) // it may have exited
+		_ = n.env.Signal(n.javaProc.PID, javahome.Continue) // it may have exited
 	}
 }
 

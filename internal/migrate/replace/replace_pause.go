@@ -6,11 +6,11 @@ import (
 	"errors"
 	"fmt"
 	"sync"
-	"syscall"
 	"time"
 
 	"nactor/internal/migrate/distro"
 	"nactor/internal/migrate/handover"
+	"nactor/internal/migrate/javahome"
 	"nactor/internal/sys/wake"
 )
 
@@ -206,7 +206,7 @@ func (r *replacement) freezeIfUnchanged() error {
 	if r.sync == nil {
 		return nil
 	}
-	_ = r.env.Signal(r.javaProc.PID, syscall.SIGSTOP) // it may have exited
+	_ = r.env.Signal(r.javaProc.PID, javahome.Suspend) // it may have exited
 	err := r.sync.checkUnchanged()
 	if err != nil || r.restart != "" { // the restart command expects it to handle signals
 		r.thawJava()

@@ -1,0 +1,19 @@
+//go:build !windows
+
+package javahome
+
+import (
+	"io/fs"
+	"syscall"
+)
+
+// The signals that suspend a process, and let it continue.
+const (
+	Suspend  = syscall.SIGSTOP
+	Continue = syscall.SIGCONT
+)
+
+func ownerOf(info fs.FileInfo) (uid int) { return int(info.Sys().(*syscall.Stat_t).Uid) }
+
+// detached lets a process outlive the terminal.
+func detached() *syscall.SysProcAttr { return &syscall.SysProcAttr{Setsid: true} }
