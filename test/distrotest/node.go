@@ -21,6 +21,7 @@ import (
 	"nactor/internal/sys/network"
 	"nactor/internal/sys/wake"
 	"nactor/test/proctest"
+	"nactor/test/tier"
 )
 
 // Timing holds a node's intervals and timeouts.
@@ -134,6 +135,7 @@ func Addresses(t testing.TB, n int) []string {
 // Cluster starts n nodes that know each other and share a raft group.
 func Cluster(t testing.TB, n int, o Options) []*Node {
 	t.Helper()
+	tier.CI(t) // real time, and loopback addresses that only Linux has
 	if o.Raft == nil {
 		o.Raft = NewRaft()
 	}
