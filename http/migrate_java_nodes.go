@@ -20,7 +20,7 @@ import (
 )
 
 // JavaNodes gives access to the listed members of this cluster that run Java Nacos; see package
-// distro/observer.
+// internal/migrate/observer.
 type JavaNodes interface {
 	// Lead reports whether the Java nodes are authoritative for naming data. It is called for every
 	// write.

@@ -6,7 +6,8 @@ import (
 	"time"
 )
 
-// This file has all rules for which side leads. docs/adr/0010-java-leads.md gives the reasons.
+// This file has the rules for which side leads. docs/adr/0010-java-leads.md gives the reasons.
+// Each node probes the other members every [ProbeInterval], which is one round.
 //
 // The Java nodes lead from the start if a new Nactor cluster finds any.
 //
@@ -23,6 +24,7 @@ import (
 // Taking the lead is one write to the store. Giving it back takes a handover, which first makes the Java
 // nodes equal to this cluster. The handover waits while the cluster is in 2.0 mode, or nactor upgrade
 // return is still preparing the node. It is rejected for good once double write is closed.
+// The handover checks that itself, starting with [View.CheckHandover], so that it can log why.
 
 // roundsToTakeOver is the number of consecutive rounds that must find no Java node.
 const roundsToTakeOver = 2
@@ -89,7 +91,8 @@ func nextLead(f Facts, h History) *Lead {
 	case !lead.Decided() && f.NewCluster && len(java) > 0:
 		return &Lead{Java: true, Cause: "this cluster started among the Java nodes " + strings.Join(java, ", ")}
 
-	// In these two cases Nactor keeps the lead, and forgets Java nodes that it has replaced.
+	// In these two cases Nactor keeps the lead, and forgets Java nodes that it has replaced: among
+	// those that may come back (Awaited), and those of them that have the latest data (Last).
 	case len(lead.Awaited) > 0 && len(notReplaced(f.Peers, lead.Awaited)) == 0:
 		return &Lead{Cause: "Nactor nodes have replaced the Java nodes"}
 	case len(stillLast) < len(lead.Last):
