@@ -7,6 +7,7 @@ import (
 	"testing"
 
 	"nactor/cmd/nactor/cli"
+	"nactor/cmd/nactor/cli/clitest"
 	"nactor/cmd/nactor/exit"
 )
 
@@ -16,7 +17,7 @@ func TestMain(m *testing.M) {
 	if os.Getenv("NACTOR_TEST_RUN_MAIN") == "1" {
 		main()
 	}
-	os.Exit(m.Run())
+	clitest.Main(m)
 }
 
 // runCLI runs a command line in this process.

@@ -11,6 +11,8 @@ import (
 	"testing"
 	"testing/synctest"
 	"time"
+
+	"nactor/test/proctest"
 )
 
 func must(t *testing.T, err error) {
@@ -83,7 +85,7 @@ func TestRotationKeepsWhatIsNotItsOwn(t *testing.T) {
 		if want := []string{"3", "4", "", "5", ""}; !slices.Equal(got, want) {
 			t.Errorf("%v contain %q, want %q", entries, got, want)
 		}
-		if info, err := os.Stat(link); err != nil || info.Mode().Perm() != 0o600 {
+		if info, err := os.Stat(link); err != nil || !proctest.HasMode(info, 0o600) {
 			t.Errorf("the mode was not kept: %v, %v", info, err)
 		}
 	})

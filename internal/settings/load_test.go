@@ -340,14 +340,14 @@ func TestAnyFreePort(t *testing.T) {
 
 func TestHomeMustExist(t *testing.T) {
 	dir := t.TempDir()
-	if _, err := Load(Options{Home: filepath.Join(dir, "nowhere")}); err == nil || !strings.Contains(err.Error(), "create it") {
+	if _, err := Load(Options{Home: filepath.Join(dir, "nowhere"), Environ: []string{}}); err == nil || !strings.Contains(err.Error(), "create it") {
 		t.Error(err)
 	}
 	file := filepath.Join(dir, "file")
 	if err := os.WriteFile(file, nil, 0o644); err != nil {
 		t.Fatal(err)
 	}
-	if _, err := Load(Options{Home: file}); err == nil {
+	if _, err := Load(Options{Home: file, Environ: []string{}}); err == nil {
 		t.Error("a file was taken for a home")
 	}
 }
@@ -357,7 +357,7 @@ func TestUnreadableProperties(t *testing.T) {
 	if err := os.Mkdir(filepath.Join(dir, "conf", "application.properties"), 0o755); err != nil {
 		t.Fatal(err)
 	}
-	if _, err := Load(Options{Home: dir}); err == nil || !strings.Contains(err.Error(), "conf/application.properties cannot be read") {
+	if _, err := Load(Options{Home: dir, Environ: []string{}}); err == nil || !strings.Contains(err.Error(), "conf/application.properties cannot be read") {
 		t.Error(err)
 	}
 }

@@ -41,7 +41,7 @@ func TestWebhookConsoleURL(t *testing.T) {
 
 func TestInvalidWebhooks(t *testing.T) {
 	for _, set := range []string{"url=example.org/s3cret", "url.2=https://example.org/%s3cret", "format=teams", "kinds=services", "console-url=a:1"} {
-		_, err := Load(Options{Home: t.TempDir(), Set: []string{"nactor.webhook.url=http://localhost", "nactor.webhook." + set}})
+		_, err := Load(Options{Home: t.TempDir(), Environ: []string{}, Set: []string{"nactor.webhook.url=http://localhost", "nactor.webhook." + set}})
 		name, _, _ := strings.Cut(set, "=")
 		if err == nil || !strings.Contains(err.Error(), "nactor.webhook."+name) || strings.Contains(err.Error(), "s3cret") {
 			t.Errorf("%s: %v", set, err)

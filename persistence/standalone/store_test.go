@@ -14,6 +14,7 @@ import (
 	"nactor/persistence"
 	"nactor/persistence/file"
 	"nactor/persistence/storetest"
+	"nactor/test/proctest"
 )
 
 func TestRoundTrip(t *testing.T) {
@@ -76,7 +77,7 @@ func TestFilesAreForTheirOwnerOnly(t *testing.T) {
 	b := open(t, dir)
 	for name, want := range map[string]os.FileMode{"": 0o700, file.DatabaseFile: 0o600, file.IdentityFile: 0o600} {
 		info, err := os.Stat(filepath.Join(dir, name))
-		if err != nil || info.Mode().Perm() != want {
+		if err != nil || !proctest.HasMode(info, want) {
 			t.Errorf("%q: %v %v, want %v", name, info.Mode(), err, want)
 		}
 	}

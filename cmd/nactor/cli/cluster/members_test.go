@@ -12,6 +12,8 @@ import (
 	"nactor/cmd/nactor/exit"
 )
 
+func TestMain(m *testing.M) { clitest.Main(m) }
+
 var runCLI = clitest.Runner(MembersCommand, ActorsCommand)
 
 func TestPrintMembers(t *testing.T) {

@@ -15,7 +15,10 @@ import (
 	"nactor/cmd/nactor/cli/clitest"
 	"nactor/cmd/nactor/exit"
 	"nactor/internal/backup"
+	"nactor/test/proctest"
 )
+
+func TestMain(m *testing.M) { clitest.Main(m) }
 
 var runCLI = clitest.Runner(ImportCommand, BackupCommand, RestoreCommand)
 
@@ -94,7 +97,6 @@ func configObject(dataID, content string) *backup.Object {
 }
 
 func TestImport(t *testing.T) {
-	t.Setenv("XDG_CONFIG_HOME", t.TempDir())
 	t.Setenv("NACTOR_TOKEN", "new")
 	t.Setenv("NACTOR_FROM_TOKEN", "old")
 	_, src := startFakeServer(t, "old", configObject("a", "1"), configObject("b", "1"), &backup.Object{Service: &backup.Service{Namespace: "public", Group: "G", Name: "s", Ephemeral: 3}})
@@ -123,7 +125,6 @@ func TestImport(t *testing.T) {
 }
 
 func TestImportReportsSkippedObjects(t *testing.T) {
-	t.Setenv("XDG_CONFIG_HOME", t.TempDir())
 	_, src := startFakeServer(t, "", configObject("a", "1"), configObject("bad", "1"), configObject("c", "1"))
 	_, dst := startFakeServer(t, "", configObject("a", "2"))
 	code, out, errs := runCLI("import", "--from", src, "--server", dst)
@@ -138,7 +139,6 @@ func TestImportReportsSkippedObjects(t *testing.T) {
 }
 
 func TestCopyErrorMessages(t *testing.T) {
-	t.Setenv("XDG_CONFIG_HOME", t.TempDir())
 	t.Setenv("NACTOR_TOKEN", "new") // valid for the destination only
 	_, src := startFakeServer(t, "old", configObject("a", "1"))
 	_, dst := startFakeServer(t, "new")
@@ -165,7 +165,6 @@ func TestCopyErrorMessages(t *testing.T) {
 }
 
 func TestBackupAndRestore(t *testing.T) {
-	t.Setenv("XDG_CONFIG_HOME", t.TempDir())
 	srcServer, src := startFakeServer(t, "", configObject("a", "1"), configObject("b", strings.Repeat("x", 100_000)), &backup.Object{Switch: &backup.Switch{Entry: "check", Value: "false"}},
 		&backup.Object{Service: &backup.Service{Namespace: "public", Group: "G", Name: "ephemeral", Ephemeral: 3}})
 	fake, dst := startFakeServer(t, "")
@@ -176,7 +175,7 @@ func TestBackupAndRestore(t *testing.T) {
 	if code, out, errs := runCLI("backup", file, "--server", src); code != exit.OK {
 		t.Fatal(code, out, errs)
 	}
-	if info, err := os.Stat(file); err != nil || info.Mode().Perm() != 0o600 {
+	if info, err := os.Stat(file); err != nil || !proctest.HasMode(info, 0o600) {
 		t.Error(info.Mode(), err)
 	}
 	intact, err := os.ReadFile(file)

@@ -11,6 +11,8 @@ import (
 	"nactor/cmd/nactor/homedir"
 )
 
+func TestMain(m *testing.M) { clitest.Main(m) }
+
 var runCLI = clitest.Runner(DoctorCommand, ReadyCommand)
 
 func TestDoctorChecksHome(t *testing.T) {

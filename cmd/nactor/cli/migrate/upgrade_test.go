@@ -21,6 +21,8 @@ import (
 	"nactor/internal/sys/network"
 )
 
+func TestMain(m *testing.M) { clitest.Main(m) }
+
 var runCLI = clitest.Runner(UpgradeCommand)
 
 // statusServer is a fake server that reports an upgrade status.

@@ -3,7 +3,11 @@ package timeline
 import (
 	"testing"
 	"time"
+
+	"nactor/cmd/nactor/cli/clitest"
 )
+
+func TestMain(m *testing.M) { clitest.Main(m) }
 
 func TestParseTime(t *testing.T) {
 	now := time.Date(2030, 1, 31, 9, 0, 0, 0, time.FixedZone("", 8*3600))

@@ -13,11 +13,12 @@ import (
 	"nactor/cmd/nactor/exit"
 )
 
+func TestMain(m *testing.M) { clitest.Main(m) }
+
 var runCLI = clitest.Runner(LoginCommand)
 
 func TestLoginSendsNoSavedToken(t *testing.T) {
 	t.Setenv("HOME", t.TempDir())
-	t.Setenv("XDG_CONFIG_HOME", "")
 	t.Setenv("NACTOR_TOKEN", "stale")
 	t.Setenv(cli.PasswordEnv, "secret")
 	server := httptest.NewServer(http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {

@@ -2,6 +2,7 @@ package proctest
 
 import (
 	"errors"
+	"os"
 	"os/exec"
 	"syscall"
 )
@@ -19,3 +20,6 @@ func Signal(int, syscall.Signal) error { return errNeedsUnix }
 
 // RunAs makes a command fail on Windows.
 func RunAs(cmd *exec.Cmd, _ uint32) { cmd.Err = errNeedsUnix }
+
+// HasMode compares only the owner's write permission, because Windows has no other bit.
+func HasMode(info os.FileInfo, mode os.FileMode) bool { return info.Mode()&0o200 == mode&0o200 }

@@ -3,6 +3,7 @@
 package proctest
 
 import (
+	"os"
 	"os/exec"
 	"syscall"
 )
@@ -20,3 +21,6 @@ func Signal(pid int, s syscall.Signal) error { return syscall.Kill(pid, s) }
 func RunAs(cmd *exec.Cmd, id uint32) {
 	cmd.SysProcAttr = &syscall.SysProcAttr{Credential: &syscall.Credential{Uid: id, Gid: id}}
 }
+
+// HasMode reports whether a file has exactly these permissions.
+func HasMode(info os.FileInfo, mode os.FileMode) bool { return info.Mode().Perm() == mode }
