@@ -96,7 +96,7 @@ func (r *Store) hasApplied(index uint64) bool {
 }
 
 // catchUp tracks how far a node has caught up with the writes that it missed while it was down. It
-// works in rounds: each ends when the node has applied what was committed when the round began.
+// works in rounds: each ends when the node serves what was committed when the round began.
 type catchUp struct {
 	committed atomic.Uint64 // the last commit index that a leader reported
 
@@ -123,7 +123,7 @@ func (r *Store) CaughtUp() bool {
 		if c.target == 0 {
 			c.target = c.committed.Load()
 		}
-		if c.target == 0 || !r.hasApplied(c.target) {
+		if c.target == 0 || !r.isVisible(c.target) {
 			return false
 		}
 		c.target = 0

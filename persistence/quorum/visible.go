@@ -23,3 +23,8 @@ func (v *visible) advance(index uint64) {
 func (r *Store) AwaitIndex(ctx context.Context, index uint64) error {
 	return r.visible.advanced.WaitUntil(ctx, func() bool { return r.visible.index.Load() >= index })
 }
+
+// isVisible reports whether all entries up to index have reached the readers of services on this node.
+func (r *Store) isVisible(index uint64) bool {
+	return r.raft.CommitIndex() >= index && r.visible.index.Load() >= r.lastFSMEntry(index)
+}
