@@ -2,7 +2,6 @@ package upgrade
 
 import (
 	"context"
-	"errors"
 	"fmt"
 	"log/slog"
 	"slices"
@@ -44,6 +43,7 @@ type rig struct {
 	twins        atomic.Pointer[[]naming.Twins] // of the registry
 	unconfirmed  int                            // the next n writes are applied but not confirmed
 	fail         int                            // the next n writes are rejected
+	rivals       map[string][]byte              // by document; see outrun
 	fresh        bool                           // a new cluster, without services
 	blockers     atomic.Pointer[[]string]       // the blockers of all nodes
 	onFaultPoint func(n *testNode, at string)   // if set, called at each fault point
@@ -52,7 +52,7 @@ type rig struct {
 // inRig runs a script with a cluster in virtual time.
 func inRig(t *testing.T, script func(*testing.T, *rig)) {
 	synctest.Test(t, func(t *testing.T) {
-		r := &rig{t: t, names: []string{"a", "b", "c"}, nodes: map[string]*testNode{}}
+		r := &rig{t: t, names: []string{"a", "b", "c"}, nodes: map[string]*testNode{}, rivals: map[string][]byte{}}
 		r.blockers.Store(new([]string))
 		r.twins.Store(new([]naming.Twins))
 		defer func() {
@@ -317,13 +317,20 @@ func (n *testNode) Document(name string) ([]byte, uint64, error) {
 // OnDocument implements Store.
 func (n *testNode) OnDocument(f func(string, []byte, uint64)) { n.watch = f }
 
-var errConflict = errors.New("conflict")
-
 // PutDocument implements Store.
 func (n *testNode) PutDocument(ctx context.Context, name string, version uint64, value []byte) (uint64, error) {
 	if n.dead.Load() {
 		<-ctx.Done()
 		return 0, ctx.Err()
+	}
+	n.r.mu.Lock()
+	rival := n.r.rivals[name]
+	delete(n.r.rivals, name)
+	n.r.mu.Unlock()
+	if rival != nil {
+		if _, err := n.PutDocument(ctx, name, version, rival); err != nil {
+			n.r.t.Errorf("the rival's write: %v", err)
+		}
 	}
 	if name == ConsentDocument {
 		if !n.r.consent.Update(value, version+1) {
@@ -339,7 +346,7 @@ func (n *testNode) PutDocument(ctx context.Context, name string, version uint64,
 	}
 	if n.r.version != version {
 		n.r.mu.Unlock()
-		return 0, errConflict
+		return 0, document.ErrConflict
 	}
 	n.r.version, n.r.value = version+1, value
 	if state, err := switchover.Decode(value); err == nil {

@@ -99,6 +99,7 @@ func TestMachineIsDeterministic(t *testing.T) {
 		one, two, three := newMachine(t, t.TempDir()), newMachine(t, t.TempDir()), newMachine(t, t.TempDir())
 		var log []*raft.Log
 		numbers := map[string]uint64{}
+		resent := map[uint64]bool{} // by index
 		for i := range rapid.IntRange(1, 12).Draw(rt, "entries") {
 			e := &raft.Log{Index: uint64(i + 1), Term: 1}
 			switch rapid.IntRange(0, 5).Draw(rt, "type") {
@@ -113,6 +114,7 @@ func TestMachineIsDeterministic(t *testing.T) {
 				if len(log) > 0 { // sent twice
 					*e = *log[rapid.IntRange(0, len(log)-1).Draw(rt, "again")]
 					e.Index = uint64(i + 1)
+					resent[e.Index] = e.Type == raft.LogCommand
 					break
 				}
 				fallthrough
@@ -138,6 +140,9 @@ func TestMachineIsDeterministic(t *testing.T) {
 			log = append(log, e)
 		}
 		for _, e := range log {
+			if resent[e.Index] { // the reference gets each command once
+				e = &raft.Log{Index: e.Index, Term: e.Term, Type: raft.LogNoop}
+			}
 			one.Apply(e)
 		}
 		for rest := log; len(rest) > 0; {
@@ -159,7 +164,7 @@ func TestMachineIsDeterministic(t *testing.T) {
 		three.ApplyBatch(log)
 		want := one.state(t)
 		if got := two.state(t); !reflect.DeepEqual(got, want) {
-			rt.Errorf("batched differently: %v, want %v", got, want)
+			rt.Errorf("with duplicates, and batched differently: %v, want %v", got, want)
 		}
 		if got := three.state(t); !reflect.DeepEqual(got, want) {
 			rt.Errorf("after a snapshot: %v, want %v", got, want)
