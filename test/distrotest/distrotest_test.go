@@ -135,20 +135,32 @@ func TestStoresBeforeItLists(t *testing.T) {
 	}
 }
 
+// A replayed deletion empties a service that was created again, but only once the node uses the raft group.
 func TestReplayedDeletions(t *testing.T) {
-	for snapshots, want := range []int{0, 0, 1} {
-		n, write := startAlone(t, Options{})
-		write("POST", persistentDemo+"1")
-		write("DELETE", "/service?serviceName=demo")
-		for range snapshots {
-			n.Raft.Snapshot()
-			write("POST", persistentDemo+"2")
+	for name, tt := range map[string]struct {
+		persistentReady                    bool
+		ownSnapshot, leaderSnapshots, want int
+	}{
+		"before it knows all versions":     {want: 1},
+		"afterwards":                       {persistentReady: true, want: 0},
+		"in its own snapshot":              {persistentReady: true, ownSnapshot: 1, want: 1},
+		"after one snapshot of the leader": {persistentReady: true, leaderSnapshots: 1, want: 0},
+		"dropped from the leader's log":    {persistentReady: true, leaderSnapshots: 2, want: 1},
+	} {
+		n := &Node{Raft: NewRaft(), ctx: t.Context(), persistentReady: tt.persistentReady}
+		n.Raft.join("leader", false)
+		register := func() {
+			n.writeInstances(demo, func([]distro.Instance) []distro.Instance { return []distro.Instance{{IP: "127.0.0.1", Port: 1}} })
 		}
-		write("POST", persistentDemo+"2")
-		joining := Addresses(t, 1)
-		Start(t, joining[0], joining, Options{Raft: n.Raft, Empty: true, SelfJoin: true, RaftFirst: true, Quirks: Quirks{ReplayDeletions: true}})
-		if listed := n.allInstances(demo); len(listed) != want {
-			t.Errorf("after %d snapshots, %v is listed, want %d instances", snapshots, listed, want)
+		n.Raft.delete(demo)
+		register()
+		for range tt.leaderSnapshots {
+			n.Raft.Snapshot()
+			register()
+		}
+		n.replay(tt.ownSnapshot, time.Nanosecond)
+		if got := len(n.Raft.entry(demo, math.MaxInt).Instances); got != tt.want {
+			t.Errorf("%s: the service has %d instances, want %d", name, got, tt.want)
 		}
 	}
 }

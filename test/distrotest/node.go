@@ -10,6 +10,7 @@ import (
 	"slices"
 	"strings"
 	"sync"
+	"sync/atomic"
 	"testing"
 	"time"
 
@@ -95,6 +96,8 @@ type Node struct {
 	ctx     context.Context
 	stop    context.CancelFunc
 	wg      sync.WaitGroup
+
+	replaying atomic.Bool
 
 	mu                   sync.Mutex
 	quirks               Quirks
@@ -198,8 +201,9 @@ func Start(t testing.TB, address string, members []string, o Options) *Node {
 		}
 	}
 	n.Raft.follow(n)
-	if o.Empty && o.RaftFirst && o.Quirks.ReplayDeletions {
-		n.Raft.replayDeletions(snapshotSeq(o.Home))
+	if o.Empty && o.RaftFirst && o.Quirks.ReplayTime > 0 {
+		n.replaying.Store(true)
+		n.wg.Go(func() { n.replay(snapshotSeq(o.Home), o.Quirks.ReplayTime) })
 	}
 	loaded := o.Empty && wake.Sleep(ctx, n.timing.Load) == nil && n.load() // before it listens, like a real node
 	ln, err := o.Network.Listen(address)

@@ -111,21 +111,6 @@ func (g *Raft) Snapshot() {
 	}
 }
 
-// replayDeletions deletes the instances of each service that has a deletion in the log after seq.
-func (g *Raft) replayDeletions(seq int) {
-	var deleted []naming.Key
-	g.mu.Lock()
-	for k, e := range g.services {
-		if e.deletedSeq > max(g.droppedSeq, seq) && e.Instances != nil {
-			deleted = append(deleted, k)
-		}
-	}
-	g.mu.Unlock()
-	for _, k := range deleted {
-		g.write(k, func(e *logged, seq int) { e.Instances, e.instancesSeq = nil, seq })
-	}
-}
-
 // Seed adds services to a running cluster, much faster than requests do. Their instances may be of
 // both kinds. A service gets settings only if it has some, or persistent instances.
 func Seed(nodes []*Node, services map[naming.Key]Service) {

@@ -23,9 +23,9 @@ type Quirks struct {
 	ListLag time.Duration
 	// NoStatusFor is how long after its start the node sends no status checksums: a minute in Nacos.
 	NoStatusFor time.Duration
-	// ReplayDeletions makes an Empty node with RaftFirst repeat each service deletion in the group's
-	// log, which deletes the persistent instances that the service has now.
-	ReplayDeletions bool
+	// ReplayTime is how long an Empty node with RaftFirst takes for each entry of the group's log that its
+	// snapshot lacks. If that outlasts its start, it repeats old service deletions in the whole cluster.
+	ReplayTime time.Duration
 	// ReadBeforeJoining makes a node with RaftFirst miss the group's services unless it is a peer already.
 	ReadBeforeJoining bool
 }

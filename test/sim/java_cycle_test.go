@@ -12,7 +12,7 @@ import (
 )
 
 // busyJava is as slow as a real node on a busy machine, and has its other quirks.
-var busyJava = distrotest.Quirks{SlowReads: 50 * time.Millisecond, ListLag: 300 * time.Millisecond, NoStatusFor: time.Minute, ReplayDeletions: true}
+var busyJava = distrotest.Quirks{SlowReads: 50 * time.Millisecond, ListLag: 300 * time.Millisecond, NoStatusFor: time.Minute, ReplayTime: 20 * time.Millisecond}
 
 // startChurn starts a load that changes persistent data too, and makes the Java nodes busy.
 func (c *javaCluster) startChurn(passingServices int) {

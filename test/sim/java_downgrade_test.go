@@ -167,19 +167,24 @@ func TestWritesWhileJavaJoinsByHand(t *testing.T) {
 	})
 }
 
-// Two nodes are downgraded by hand that are outside the raft group of the Java node.
+// Two nodes are downgraded by hand that are outside the raft group of the Java node. Its log is so long
+// that without Nactor's snapshot they would reach an old deletion late enough to spread it.
 func TestDowngradeWithPast(t *testing.T) {
+	const entries, replayTime = 40, 500 * time.Millisecond
 	amongJava(t, *firstSeed, threeNodes, func(c *javaCluster) {
 		java, second, last := c.machines[0], c.machines[1], c.machines[2]
 		send := func(request string) {
 			c.eventually(request, func() bool { _, err := c.send(java, request); return err == nil })
 		}
 		const register = "POST instance?ephemeral=false&ip=127.0.0.1&serviceName="
+		for i := range entries {
+			send(fmt.Sprint(register, "past&port=1&weight=", i+1))
+		}
 		send(register + "again&port=1")
 		send("DELETE service?serviceName=again")
 		send(register + "again&port=2")
 		for _, m := range c.machines[1:] {
-			m.setQuirks(distrotest.Quirks{ReplayDeletions: true, ReadBeforeJoining: true})
+			m.setQuirks(distrotest.Quirks{ReplayTime: replayTime, ReadBeforeJoining: true})
 			c.change(m, upgradeByHand)
 		}
 		c.awaitPeers(java, 1)
@@ -197,6 +202,7 @@ func TestDowngradeWithPast(t *testing.T) {
 			}
 			m.startJava()
 			c.awaitJava(m)
+			c.eventually(m.name+" has replayed the log", func() bool { return !m.simulated().Replaying() })
 			for _, at := range c.machines {
 				for _, service := range services {
 					c.eventually(at.name+" lists "+service, func() bool { return c.shows(at, "instance/list?serviceName="+service, `"port":2`) })
