@@ -17,12 +17,12 @@ type Rule string
 
 // The rules.
 const (
-	Missing     Rule = "R1 missing"     // a live instance is not listed
-	Unhealthy   Rule = "R1 unhealthy"   // it is listed as unhealthy
-	Overdue     Rule = "R2 overdue"     // a removed, replaced or dead instance is still listed
-	Returned    Rule = "R2 returned"    // it is listed after it was gone
-	Unrequested Rule = "R3 unrequested" // no write had these instances, or only a part or a mixture is listed
-	Outdated    Rule = "R3 outdated"    // an earlier write is listed in place of one that is due
+	Missing     Rule = "R1: a live instance is missing"
+	Unhealthy   Rule = "R1: a live instance is unhealthy"
+	Overdue     Rule = "R2: the removal of an instance is overdue"
+	Returned    Rule = "R2: a removed instance has returned"
+	Unrequested Rule = "R3: an unrequested state is listed" // no write had these instances, or only a part or a mixture is listed
+	Outdated    Rule = "R3: an outdated write is listed"    // in place of one that is due
 )
 
 // The limits of the manual, and the tolerances of all suites.

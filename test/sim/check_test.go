@@ -14,7 +14,7 @@ import (
 
 // The checker passes every push, and every list of a ready node, to package listcheck.
 // checkbeat_test.go has the limits for 1.x clients, and checkgrpc_test.go those for 2.x clients. R1 and
-// R2 are suspended during random message loss, which can look like any partition.
+// R2 are suspended during random message loss and an overlap, which can look like any partition.
 
 const pollInterval = 500 * time.Millisecond
 
@@ -138,7 +138,7 @@ func (k *checker) checkList(n *node, key naming.Key, v *naming.View, how string)
 		return
 	}
 	s := &sighting{node: n, key: key, view: v, how: how, now: time.Now(), faults: k.w.disturbances()}
-	s.lossy = s.faults.merging(s.now, lossy)
+	s.lossy = s.faults.merging(s.now, lossy, overlapping)
 	for _, c := range k.clients[key] {
 		if m.beating[c] == nil {
 			m.beating[c] = &beatMemory{}

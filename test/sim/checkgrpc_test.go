@@ -202,7 +202,7 @@ func (k *checker) checkSubscriber(c *conn) {
 			sub.staleSince = time.Now()
 		case time.Since(sub.staleSince) >= visibilityLimit:
 			s := &sighting{node: c.node, key: key, how: "pushes to " + c.id, now: time.Now(), faults: k.w.disturbances()}
-			k.fail(s, c.client, "R3 stale subscriber", "the last push was %s", render(sub.view))
+			k.fail(s, c.client, "R3: a subscriber is left with a stale list", "the last push was %s", render(sub.view))
 		}
 	}
 }

@@ -104,7 +104,7 @@ func (w *world) awaitConvergence(limit time.Duration, keys []naming.Key) time.Du
 			return time.Since(begun)
 		}
 		if time.Since(begun) > limit {
-			w.t.Errorf("I2: not converged after %v without faults: %s", limit, text)
+			w.violation("the nodes have not converged after %v without faults: %s", limit, text)
 			return limit
 		}
 		time.Sleep(100 * time.Millisecond)

@@ -37,6 +37,7 @@ const (
 	paused       disturbanceKind = "pause"
 	portCut      disturbanceKind = "actor port cut"
 	lossy        disturbanceKind = "message loss"
+	overlapping  disturbanceKind = "overlap" // of a fault of a node and one of the network
 	slowed       disturbanceKind = "latency"
 	stoppingAll  disturbanceKind = "full stop"
 	outage       disturbanceKind = "full restart" // from the last node that served to the first
@@ -59,13 +60,15 @@ func (w *world) record(d disturbance) {
 	w.history = append(w.history, d)
 }
 
-// end records that all faults have ended.
-func (w *world) end() {
+// end records that the faults of some kinds have ended.
+func (w *world) end(kinds ...disturbanceKind) {
 	w.mu.Lock()
 	defer w.mu.Unlock()
 	w.history = slices.Clone(w.history) // readers hold the old one without the lock
 	for i, d := range w.history {
-		w.history[i].to = earliest(d.to, time.Now())
+		if slices.Contains(kinds, d.kind) {
+			w.history[i].to = earliest(d.to, time.Now())
+		}
 	}
 }
 
@@ -154,7 +157,7 @@ func (ds disturbances) dueAfter(origin, n string, t, since time.Time) time.Time 
 	}
 	for _, d := range ds {
 		switch {
-		case d.kind == lossy, d.separates(origin, n), d.kind == paused && d.node == n, d.kind == portCut && d.node == origin:
+		case d.kind == lossy, d.kind == overlapping, d.separates(origin, n), d.kind == paused && d.node == n, d.kind == portCut && d.node == origin:
 			delay(d.from, d.to.Add(mergeLimit))
 		case d.kind == portCut && d.node == n:
 			delay(d.from, d.from.Add(unreadyLimit))
@@ -176,14 +179,14 @@ func (ds disturbances) dueAfter(origin, n string, t, since time.Time) time.Time 
 }
 
 // expiry returns when node n must have dropped what times out limit after t. Changes of owner do not
-// extend that. Random message loss and an outage restart it, and a node that was cut off may need the
-// merge.
+// extend that. Random message loss, an overlap and an outage restart it, and a node that was cut off may
+// need the merge.
 func (ds disturbances) expiry(n string, t time.Time, limit time.Duration) time.Time {
 	due := t.Add(limit)
 	for _, d := range ds {
 		switch {
 		case d.from.After(due) || d.to.Before(t):
-		case d.kind == lossy, d.kind == outage:
+		case d.kind == lossy, d.kind == overlapping, d.kind == outage:
 			due = latest(due, d.to.Add(limit))
 		case d.node == n && d.kind != portCut:
 			due = latest(due, d.to.Add(mergeLimit))
@@ -231,7 +234,7 @@ func (ds disturbances) lastChange() (last time.Time) {
 
 // settled reports whether the cluster has recovered from all faults.
 func (ds disturbances) settled(now time.Time) bool {
-	return now.Sub(ds.lastChange()) > takeoverLimit && !ds.merging(now, linkCut, partitioned, paused, portCut, lossy)
+	return now.Sub(ds.lastChange()) > takeoverLimit && !ds.merging(now, linkCut, partitioned, paused, portCut, lossy, overlapping)
 }
 
 func latest(times ...time.Time) time.Time   { return slices.MaxFunc(times, time.Time.Compare) }

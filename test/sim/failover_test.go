@@ -9,6 +9,7 @@ import (
 
 	"nactor/cluster/simnet"
 	"nactor/internal/naming"
+	"nactor/internal/timeouts"
 	"nactor/test/tier"
 )
 
@@ -16,6 +17,11 @@ import (
 
 // crashLimit is how soon after a crash writes succeed again.
 const crashLimit = 3 * time.Second
+
+// electionLimit is how soon they do after the leader has gone silent. Raft's timers take 1 to 2 s. A follower
+// gives up its leader at the first one that finds a second of silence, so within 3 s, and rejects candidates
+// until then. If its own log is too short to win, the rejected one tries again within 2 s. Then the write is resent.
+const electionLimit = 3*time.Second + 2*time.Second + timeouts.RetryInterval
 
 // inLoadedWorld runs a script on nodes that serve clients.
 func inLoadedWorld(t *testing.T, names []string, script func(*world)) {
@@ -59,7 +65,11 @@ func TestPauses(t *testing.T) {
 					return slices.ContainsFunc(w.all(), func(n *node) bool { return len(n.members().Ring().Owners()) < 3 })
 				}
 				w.within(mergeLimit, "all nodes own services", func() bool { return !moved() })
-				w.expectRecovery(victim, min(d+time.Second, takeoverLimit), func() {
+				limit := min(d+time.Second, takeoverLimit)
+				if leads && d > time.Second { // its lease has run out, so the end of the pause does not end the wait
+					limit = max(limit, electionLimit)
+				}
+				w.expectRecovery(victim, limit, func() {
 					w.pauseNode(w.node(victim))
 					time.AfterFunc(d, func() { w.resumeNode(w.node(victim)) })
 					w.holds(d+2*time.Second, fmt.Sprint("no service moves in a pause of ", d), func() bool { return d > 2*time.Second || !moved() })

@@ -2,6 +2,7 @@ package sim
 
 import (
 	"fmt"
+	"slices"
 	"time"
 )
 
@@ -12,17 +13,24 @@ type fault struct {
 }
 
 // faults are used by all random runs.
-var faults = []fault{
+var faults = slices.Concat(nodeFaults, networkFaults)
+
+var nodeFaults = []fault{
 	{"kill and restart", (*world).killRestart},
-	{"partition", (*world).isolate},
-	{"flapping link", (*world).flap},
 	{"leave and join", (*world).leaveJoin},
 	{"pause", (*world).pause},
+}
+
+var networkFaults = []fault{
+	{"partition", (*world).isolate},
+	{"flapping link", (*world).flap},
 	{"loss", (*world).loss},
 	{"one way", (*world).oneWay},
 	{"reset connections", (*world).reset},
 	{"slow network", (*world).slow},
 }
+
+func (w *world) anyFault(of []fault) fault { return of[w.rand.IntN(len(of))] }
 
 // anyNode returns the name of a random node.
 func (w *world) anyNode() string { return w.names[w.rand.IntN(len(w.names))] }
@@ -49,6 +57,9 @@ func (w *world) others(name string) []string {
 func (w *world) restart(name string) {
 	w.recordEvent()
 	w.start(name)
+	if w.healed != nil {
+		<-w.healed // it may be cut off until then
+	}
 	w.within(30*time.Second, name+" is serving again", func() bool { return w.node(name).serving() })
 	w.recordEvent()
 }
@@ -75,10 +86,7 @@ func (w *world) isolate() string {
 	w.trace("isolate %s for %v, messages buffered: %v", name, d, buffered)
 	w.net.Partition([]string{name}, w.others(name))
 	w.begin(partitioned, name)
-	time.Sleep(d)
-	w.trace("heal")
-	w.net.Heal()
-	w.end()
+	w.healAfter(d)
 	return fmt.Sprintf("%s isolated for %v", name, d)
 }
 
@@ -99,7 +107,7 @@ func (w *world) flap() string {
 		w.net.Cut(a, b)
 		time.Sleep(w.randDuration(200*time.Millisecond, 6*time.Second))
 		w.net.Restore(a, b)
-		w.end()
+		w.end(linkCut)
 		time.Sleep(w.randDuration(200*time.Millisecond, 3*time.Second))
 	}
 	w.trace("link %s-%s is stable", a, b)
@@ -132,10 +140,7 @@ func (w *world) loss() string {
 	w.trace("drop %.0f %% of messages for %v", 100*rate, d)
 	w.net.Drop(rate)
 	w.begin(lossy, "")
-	time.Sleep(d)
-	w.trace("stop dropping messages")
-	w.net.Heal()
-	w.end()
+	w.healAfter(d)
 	return fmt.Sprintf("%.0f %% for %v", 100*rate, d)
 }
 
@@ -146,10 +151,7 @@ func (w *world) oneWay() string {
 	w.trace("block messages from %s to %s for %v, messages buffered: %v", from, to, d, w.chooseBuffering())
 	w.net.CutOneWay(from, to)
 	w.begin(linkCut, "")
-	time.Sleep(d)
-	w.trace("heal")
-	w.net.Heal()
-	w.end()
+	w.healAfter(d)
 	return fmt.Sprintf("%s to %s for %v", from, to, d)
 }
 
@@ -173,14 +175,7 @@ func (w *world) slow() string {
 	w.begin(slowed, "")
 	time.Sleep(d)
 	w.net.Delay(200*time.Microsecond, 0)
-	w.end()
+	w.end(slowed)
 	w.trace("restore normal latency")
 	return fmt.Sprintf("%v for %v", base, d)
-}
-
-// randDurationSync returns a random duration below limit. It is safe for concurrent use.
-func (w *world) randDurationSync(limit time.Duration) time.Duration {
-	w.mu.Lock()
-	defer w.mu.Unlock()
-	return time.Duration(w.rand.Int64N(int64(limit)))
 }

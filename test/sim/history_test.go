@@ -65,13 +65,13 @@ func (w *world) runUnderFaults(load *historytest.Load) {
 	load.Start(scriptInterval)
 	defer load.Stop()
 	for i := range historyFaults {
-		candidates := slices.DeleteFunc(slices.Concat(faults, diskFaults), func(f fault) bool {
+		candidates := slices.DeleteFunc(slices.Concat(faults, diskFaults, overlappingFaults), func(f fault) bool {
 			if *simFault != "" {
 				return !strings.Contains(f.name, *simFault)
 			}
 			return (f.name == "pause" || f.name == "partition") != (i%2 == 0)
 		})
-		f := candidates[w.rand.IntN(len(candidates))]
+		f := w.anyFault(candidates)
 		time.Sleep(w.randDuration(3*time.Second, 8*time.Second))
 		load.Burst(burstTime)
 		time.Sleep(w.randDuration(0, burstTime))

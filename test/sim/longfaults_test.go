@@ -7,9 +7,8 @@ import (
 	"nactor/cluster/simnet"
 )
 
-// longFaults outlast the timeouts of ephemeral instances and of their tombstones. Only TestSim uses
-// them.
-var longFaults = []fault{
+// portFaults and longFaults outlast the timeouts of ephemeral instances and of their tombstones.
+var portFaults = []fault{
 	{"long link cut", func(w *world) string { return w.cutRandomLink(allPorts...) }},
 	{"actor link cut", func(w *world) string { return w.cutRandomLink(simnet.ActorPort) }},
 	{"gossip link cut", func(w *world) string { return w.cutRandomLink(simnet.GossipPort) }},
@@ -18,6 +17,9 @@ var longFaults = []fault{
 		w.chooseBuffering()
 		return w.cutActorPort(w.anyNode(), w.randFirewall(simnet.ActorPort), w.randLongDuration())
 	}},
+}
+
+var longFaults = []fault{
 	{"offline", func(w *world) string {
 		w.chooseBuffering()
 		return w.takeOffline(w.anyNode(), w.randLongDuration())
@@ -60,7 +62,7 @@ func (w *world) healAfter(d time.Duration) {
 	time.Sleep(d)
 	w.trace("heal")
 	w.net.Heal()
-	w.end()
+	w.end(linkCut, partitioned, portCut, lossy)
 }
 
 func (w *world) cutRandomLink(ports ...simnet.Port) string {

@@ -160,7 +160,8 @@ func (n *node) run(o server.Options) {
 	}
 	n.w.trace("%s is serving", n.name)
 	n.started.Store(true)
-	n.w.endOutage()
+	n.w.end(outage)
+	n.w.operator.Load().checkStarted(n)
 	n.w.upgradeCheck.checkAll() // its first state, which the periodic check may miss
 	select {
 	case <-n.signaled.Done():

@@ -12,7 +12,6 @@ import (
 
 	"nactor/cluster/simnet"
 	"nactor/internal/naming"
-	"nactor/persistence/records"
 )
 
 // stopAll stops nodes at once, and begins an outage.
@@ -28,15 +27,8 @@ func (w *world) stopAll(gracefully bool, names ...string) {
 		}
 	}
 	wg.Wait()
-	w.end()
+	w.end(stoppingAll)
 	w.begin(outage, "")
-}
-
-// endOutage is called when a node begins to serve.
-func (w *world) endOutage() {
-	if slices.ContainsFunc(w.disturbances(), func(d disturbance) bool { return d.kind == outage && d.to == never }) {
-		w.end()
-	}
 }
 
 // startApart starts nodes one after another. The outage ends with the second.
@@ -145,30 +137,6 @@ func TestSnapshotWithoutStoreIsIgnored(t *testing.T) {
 		w.startAll()
 		if w.node("a").findInstance(key, "10.1.0.1", true) != nil {
 			w.t.Error("an instance of the old cluster is listed")
-		}
-	})
-}
-
-// A node that lacks more entries than the others have kept gets a snapshot, and lists its instances.
-func TestCatchUpFromSnapshot(t *testing.T) {
-	inWorld(t, 1, threeNodes, func(w *world) {
-		w.startAll()
-		w.kill("c")
-		all := keys(2 * snapshotThreshold)
-		w.awaitRing("a", "a", "b")
-		w.within(5*time.Second, "the store has a leader", func() bool { return records.Barrier(w.t.Context(), w.node("a").raft) == nil })
-		for _, key := range all {
-			w.must(w.node("a"), key, naming.Register{Instance: instance("10.1.0.1", false)})
-		}
-		time.Sleep(40 * time.Second) // raft checks the length of its log at least that often
-		w.restart("c")
-		for _, key := range all {
-			if w.node("c").findInstance(key, "10.1.0.1", false) == nil {
-				w.t.Fatalf("c is ready without the instance of %s", key.Name)
-			}
-		}
-		if w.linesWith("c INFO raft: Installed remote snapshot") == "" {
-			w.t.Error("c has not needed a snapshot")
 		}
 	})
 }

@@ -251,64 +251,59 @@ func TestDeregisterDuringPartition(t *testing.T) {
 }
 
 // A new owner does not expire instances for heartbeats it could not have received: the timeout
-// counts from the move.
+// counts from the move. In the services that stay, it counts from the last heartbeat.
 func TestMoveRestartsHeartbeatTimeout(t *testing.T) {
-	const withoutBeats = 12 * time.Second
-	expectUnhealthyOnTime := func(w *world, all []naming.Key, since time.Time) {
-		w.t.Helper()
-		moved := time.Now()
-		for {
-			for _, n := range w.serving() {
-				for _, key := range all {
-					in := n.findInstance(key, "10.1.0.1", true)
-					switch {
-					case in == nil && time.Since(since) > naming.DefaultDeleteTimeout:
-					case in == nil:
-						w.t.Fatalf("%s does not list %s %v after its last beat", n.name, key.Name, time.Since(since))
-					case !in.Healthy && time.Since(since) < naming.DefaultBeatTimeout-100*time.Millisecond:
-						w.t.Fatalf("%s lists %s unhealthy %v after its last beat", n.name, key.Name, time.Since(since))
-					case in.Healthy && time.Since(moved) > naming.DefaultBeatTimeout+time.Second:
-						w.t.Fatalf("%s lists %s healthy %v after its last beat, and %v after it moved", n.name, key.Name, time.Since(since), time.Since(moved))
-					}
-				}
-			}
-			if time.Since(moved) > naming.DefaultBeatTimeout+2*time.Second {
-				return
-			}
-			time.Sleep(50 * time.Millisecond)
+	const ip = "10.1.0.1"
+	stay := func(*world) {}
+	leave := func(w *world) { w.terminate("c") }
+	join := func(w *world) {
+		w.restart("c")
+		for _, name := range w.names {
+			w.awaitRing(name, threeNodes...)
 		}
 	}
-	t.Run("leave", func(t *testing.T) {
-		inWorld(t, 5, threeNodes, func(w *world) {
-			w.startAll()
-			all := keys(12)
-			since := time.Now()
-			for _, key := range all {
-				w.register(w.node("a"), key, "10.1.0.1")
-			}
-			time.Sleep(withoutBeats)
-			w.owner(all[0]).leave()
-			expectUnhealthyOnTime(w, all, since)
-		})
-	})
-	t.Run("join", func(t *testing.T) {
-		inWorld(t, 5, threeNodes, func(w *world) {
-			w.startAll()
-			w.node("c").leave()
-			all := keys(50) // enough that some are sure to move
-			since := time.Now()
-			for _, key := range all {
-				w.register(w.node("a"), key, "10.1.0.1")
-			}
-			time.Sleep(withoutBeats)
-			w.start("c")
-			w.within(3*time.Second, "the third node is serving", func() bool { return len(w.serving()) == 3 })
-			w.within(time.Second, "a service has moved", func() bool { // the others learn of it by gossip
-				return slices.ContainsFunc(all, func(key naming.Key) bool { return w.owner(key) == w.node("c") })
+	for name, tt := range map[string]struct{ prepare, afterBeat, move func(*world) }{
+		"leave":                     {stay, stay, leave},
+		"join":                      {leave, stay, join},
+		"back to the earlier owner": {leave, join, leave},
+	} {
+		t.Run(name, func(t *testing.T) {
+			inWorld(t, 5, threeNodes, func(w *world) {
+				w.startAll()
+				time.Sleep(time.Second)
+				all := keys(24)
+				moving := slices.DeleteFunc(keys(24), func(key naming.Key) bool { return w.owner(key).name != "c" })
+				if len(moving) == 0 || len(moving) == len(all) {
+					w.t.Fatalf("%d of %d services move, want some", len(moving), len(all))
+				}
+				tt.prepare(w)
+				lastBeat := time.Now()
+				for _, key := range all {
+					w.register(w.node("a"), key, ip)
+				}
+				tt.afterBeat(w)
+				time.Sleep(5 * time.Second) // after 7.5 s the instances would be late, and get no new timeout
+				moveBegan := time.Now()
+				tt.move(w)
+				moveEnded := time.Now()
+
+				expect := func(at time.Time, healthy []naming.Key, when string) {
+					time.Sleep(time.Until(at.Add(naming.DefaultBeatTimeout)))
+					for _, n := range w.serving() {
+						for _, key := range all {
+							want := slices.Contains(healthy, key)
+							if in := n.findInstance(key, ip, true); in == nil || in.Healthy != want {
+								w.t.Fatalf("%s, %s lists %s in %s; want healthy: %v", when, n.name, render(n.Views.View(key)), key.Name, want)
+							}
+						}
+					}
+				}
+				expect(lastBeat.Add(-100*time.Millisecond), all, "just within the timeout of the last heartbeat")
+				expect(moveBegan.Add(-100*time.Millisecond), moving, "just within the timeout of the move")
+				expect(moveEnded.Add(time.Second), nil, "after the timeout of the move")
 			})
-			expectUnhealthyOnTime(w, all, since)
 		})
-	})
+	}
 }
 
 // Dead instances are not revived when their service moves away and back to a freshly started
@@ -377,7 +372,7 @@ func TestKillAfterAck(t *testing.T) {
 			victim := w.node(w.anyNode())
 			for _, key := range all {
 				w.wg.Go(func() {
-					time.Sleep(w.randDurationSync(10 * time.Millisecond))
+					time.Sleep(w.randDuration(0, 10*time.Millisecond))
 					if _, err := w.request(victim, key, naming.Register{Instance: instance("10.1.0.1", true)}); err == nil {
 						acked <- key
 					}

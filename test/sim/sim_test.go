@@ -32,7 +32,7 @@ const (
 	maxGoroutines = 400 // three idle nodes have about 300; each client and checker adds one
 )
 
-// TestSim runs clients against a cluster while injecting one random fault after another.
+// TestSim runs clients against a cluster while injecting random faults.
 func TestSim(t *testing.T) {
 	for i := range *seeds {
 		seed := *firstSeed + uint64(i)
@@ -60,6 +60,9 @@ func (w *world) sim(d time.Duration) {
 	if w.seed%2 == 0 {
 		w.settings = nil // the default, with double write
 	}
+	if w.seed%3 == 0 {
+		w.settings = append(w.settings, frequentSnapshots)
+	}
 	w.startAll()
 	w.within(upgradeLimit, "all nodes run as 2.0", func() bool {
 		return !slices.ContainsFunc(w.all(), func(n *node) bool { return n.Upgrade.Applied().Mode != switchover.V2 })
@@ -86,11 +89,15 @@ func (w *world) sim(d time.Duration) {
 	w.wg.Go(func() { check.run(stop) })
 	defer close(stop)
 
-	candidates := slices.DeleteFunc(slices.Concat(faults, longFaults, diskFaults), func(f fault) bool { return !strings.Contains(f.name, *simFault) })
+	all := slices.Concat(faults, portFaults, longFaults, diskFaults, overlappingFaults)
+	candidates := slices.DeleteFunc(all, func(f fault) bool { return !strings.Contains(f.name, *simFault) })
 	end := time.Now().Add(d)
 	for n := 0; time.Now().Before(end); n++ {
 		time.Sleep(w.randDuration(5*time.Second, 45*time.Second))
-		f := candidates[w.rand.IntN(len(candidates))]
+		if w.stable() {
+			o.check() // before later writes cover a loss
+		}
+		f := w.anyFault(candidates)
 		w.trace("fault %d: %s", n, f.name)
 		w.trace("fault %d, %s: %s", n, f.name, f.run(w))
 	}
@@ -101,8 +108,13 @@ func (w *world) sim(d time.Duration) {
 	<-operatorDone
 	took := w.awaitConvergence(10*time.Second, append(keys, o.keys...))
 	o.check()
-	if n := runtime.NumGoroutine(); n > maxGoroutines {
-		w.t.Errorf("I11: %d goroutines", n)
-	}
+	w.expectNoLeak()
+	w.expectEqualDataModels()
 	w.t.Logf("%d checks; converged after %v; %+v", check.checks.Load(), took, w.net.Stats())
+}
+
+func (w *world) expectNoLeak() {
+	if n := runtime.NumGoroutine(); n > maxGoroutines {
+		w.violation("goroutines leak: %d are left, want at most %d", n, maxGoroutines)
+	}
 }

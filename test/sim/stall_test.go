@@ -32,5 +32,5 @@ func (w *world) pauseNode(n *node) {
 func (w *world) resumeNode(n *node) {
 	n.clock.stoppedAt.Store(0)
 	w.net.Resume(n.name)
-	w.end()
+	w.end(paused)
 }

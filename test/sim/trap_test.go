@@ -91,9 +91,7 @@ func (w *world) release(t *trap, victim string, d time.Duration) string {
 	case "crash":
 		w.restart(victim)
 	case "cut":
-		w.trace("heal")
-		w.net.Heal()
-		w.end()
+		w.healAfter(0)
 	case "pause":
 		w.trace("resume %s", victim)
 		w.resumeNode(w.node(victim))

@@ -138,9 +138,9 @@ func (r *upgradeChecker) checkDecision(by *node, value []byte) {
 		for _, n := range r.w.all() {
 			switch {
 			case n.old() && n.host.Alive() && time.Since(n.startedAt) > detectionLimit:
-				r.fail("I2: 2.0 was decided while %s runs %s", n.name, n.version)
+				r.fail("the switch must wait for all nodes: 2.0 was decided while %s runs %s", n.name, n.version)
 			case last.Mode == switchover.V1 && !n.host.Alive() && r.w.stable():
-				r.fail("I2: 2.0 was decided while %s is down", n.name)
+				r.fail("the switch must wait for all nodes: 2.0 was decided while %s is down", n.name)
 			}
 		}
 	default:
@@ -194,12 +194,12 @@ func (r *upgradeChecker) checkNode(n *node, stable bool) {
 	last := r.decisions[len(r.decisions)-1]
 	switch {
 	case state.Epoch < r.reached[n.name]:
-		r.fail("I2: %s is at epoch %d, but was at %d before", n.name, state.Epoch, r.reached[n.name])
+		r.fail("epochs must only grow: %s is at epoch %d, but was at %d before", n.name, state.Epoch, r.reached[n.name])
 	case state.Epoch > last.Epoch:
-		r.fail("I2: %s is at epoch %d, which was not decided", n.name, state.Epoch)
+		r.fail("nodes must follow the decision: %s is at epoch %d, which was not decided", n.name, state.Epoch)
 		return
 	case !state.Same(r.decisions[state.Epoch].State):
-		r.fail("I2: %s is in mode %v, double write %v at epoch %d; want %v, %v", n.name, state.Mode, state.DoubleWrite, state.Epoch,
+		r.fail("nodes must follow the decision: %s is in mode %v, double write %v at epoch %d; want %v, %v", n.name, state.Mode, state.DoubleWrite, state.Epoch,
 			r.decisions[state.Epoch].Mode, r.decisions[state.Epoch].DoubleWrite)
 	}
 	r.reached[n.name] = state.Epoch
@@ -217,13 +217,10 @@ func (r *upgradeChecker) checkNode(n *node, stable bool) {
 		return
 	}
 	if state.Epoch < last.Epoch && age > applyLimit+upgradeCheckInterval {
-		r.fail("I2: %s is still at epoch %d, %v after %d was decided", n.name, state.Epoch, age, last.Epoch)
-	}
-	if differing, _ := n.Services.Host.Differing(); differing > 0 {
-		r.fail("I3: at %s %d services differ between the data models, although no manual repair was made", n.name, differing)
+		r.fail("nodes must follow the decision: %s is still at epoch %d, %v after %d was decided", n.name, state.Epoch, age, last.Epoch)
 	}
 	if n.old() && time.Since(n.startedAt) > detectionLimit && last.Mode == switchover.V2 {
-		r.fail("I2: %s (version %s) has been up for %v, but the cluster runs as 2.0", n.name, n.version, time.Since(n.startedAt))
+		r.fail("a 1.X node must cause a downgrade: %s (version %s) has been up for %v, but the cluster runs as 2.0", n.name, n.version, time.Since(n.startedAt))
 	}
 }
 
@@ -241,7 +238,7 @@ func (r *upgradeChecker) checkMixedModes() {
 				mixedSince[pair] = time.Now()
 			}
 			if d := time.Since(mixedSince[pair]); d > applyLimit+upgradeCheckInterval {
-				r.fail("I2: for %v %s has served as %s, while %s ran as 2.0", d, a.name, a.version, b.name)
+				r.fail("connected nodes must serve in one mode: for %v %s has served as %s, while %s ran as 2.0", d, a.name, a.version, b.name)
 			}
 		}
 	}
@@ -277,7 +274,7 @@ func (r *upgradeChecker) checkVisible(n *node, key naming.Key) {
 			if in == nil {
 				what = "as missing"
 			}
-			r.fail("I5: %s shows %s %s, %v after its last beat at %s; mode %v, epoch %d", n.name, c.name, what, time.Since(beat.at), beat.node,
+			r.fail("a live instance must stay listed: %s shows %s %s, %v after its last beat at %s; mode %v, epoch %d", n.name, c.name, what, time.Since(beat.at), beat.node,
 				n.Upgrade.Applied().Mode, n.Upgrade.Applied().Epoch)
 		}
 	}

@@ -142,7 +142,6 @@ func TestUpgradeComparesContents(t *testing.T) {
 		m.replace(newVersion, "a", "b")
 		m.app.must("a", "POST", "/v1/ns/instance?weight=1&"+in)
 		time.Sleep(visibilityLimit)
-		m.begin(linkCut, "") // no link is, but the checker forbids a difference in a cluster at rest
 		m.app.must("a", "POST", "/v1/ns/upgrade/ops/instance?ver=v2&weight=2&"+in)
 		for _, name := range []string{"a", "b"} {
 			m.app.await(0, name, "/v1/ns/upgrade/ops/instance?ver=v1&"+in, `"weight":1`)
@@ -152,7 +151,6 @@ func TestUpgradeComparesContents(t *testing.T) {
 		}
 		m.replace(newVersion, "c")
 		m.decides(1)
-		m.end()
 		for _, name := range m.names {
 			m.app.await(0, name, "/v1/ns/instance/list?serviceName=contents", `"weight":1`)
 		}

@@ -68,12 +68,7 @@ func (m *matrix) decides(decisions uint64) {
 	m.t.Helper()
 	m.epoch += decisions
 	m.upgradeCheck.awaitSettled(downgradeLimit, nil)
-	m.within(consistencyLimit, "the data models are equal", func() bool {
-		return !slices.ContainsFunc(m.all(), func(n *node) bool {
-			pending, _ := n.Services.Host.Differing()
-			return pending > 0
-		})
-	})
+	m.expectEqualDataModels()
 	if last := m.upgradeCheck.latest(); last.Epoch != m.epoch {
 		m.t.Errorf("%d decisions, want %d; the last: %s", last.Epoch, m.epoch, last.Cause)
 	}
@@ -308,7 +303,7 @@ func TestStaysUpgraded(t *testing.T) {
 		m.decides(1)
 		m.replace(newVersion, "a", "b")
 		m.decides(1)
-	}, "nactor.store.snapshot-threshold=10")
+	}, frequentSnapshots)
 }
 
 // Double write is closed while a 1.X node joins. Exactly one of the two succeeds.
@@ -403,6 +398,26 @@ func TestSwitchDoesNotDelayExpiry(t *testing.T) {
 				if slices.ContainsFunc(keys(simServices), func(key naming.Key) bool { return n.findInstance(key, "10.6.0.1", true) != nil }) {
 					m.t.Errorf("after a was restarted as %s, %s still lists a dead instance", version, n.name)
 				}
+			}
+		}
+	})
+}
+
+// An instance that an operator took offline stays so when it registers again after a downgrade and a switch.
+func TestOverrideSurvivesSwitch(t *testing.T) {
+	inMatrix(t, newVersion, func(m *matrix) {
+		key, in := serviceKey("offline"), instance("10.1.9.1", true)
+		m.register(m.node("a"), key, in.IP)
+		m.must(m.node("a"), key, naming.Update{Addr: in.Addr(), Ephemeral: true, Override: naming.Override{Weight: 1, Enabled: false}})
+		for _, version := range []string{oldVersion, newVersion} {
+			m.replace(version, "c")
+			m.decides(1)
+		}
+		m.register(m.node("a"), key, in.IP)
+		time.Sleep(visibilityLimit)
+		for _, n := range m.all() {
+			if got := n.findInstance(key, in.IP, true); got == nil || got.Enabled {
+				m.t.Errorf("%s lists %s, want an offline instance", n.name, contents(n.Views.View(key)))
 			}
 		}
 	})

@@ -4,7 +4,6 @@ import (
 	"context"
 	"flag"
 	"fmt"
-	"runtime"
 	"slices"
 	"sync"
 	"testing"
@@ -95,9 +94,8 @@ func (w *world) simUpgrade(withFaults bool) {
 	w.awaitConvergence(10*time.Second, all)
 	settleTime := w.upgradeCheck.awaitSettled(consistencyLimit, all)
 	o.check()
-	if n := runtime.NumGoroutine(); n > maxGoroutines {
-		w.t.Errorf("I11: %d goroutines", n)
-	}
+	w.expectNoLeak()
+	w.expectEqualDataModels()
 	last := w.upgradeCheck.latest()
 	w.t.Logf("%d decisions, %d switches, the slowest applied after %v; double write closed: %v; %d checks; settled after %v; %d traps triggered",
 		last.Epoch, w.upgradeCheck.switches, w.upgradeCheck.slowest, last.Closed(), check.checks.Load(), settleTime, s.trapsTriggered)
@@ -168,7 +166,7 @@ func (s *upgradeScenario) maybeInjectFault() {
 	if !s.withFaults || s.rand.IntN(2) == 0 {
 		return
 	}
-	f := faults[s.rand.IntN(len(faults))]
+	f := s.anyFault(faults)
 	s.trace("fault %s", f.name)
 	s.trace("fault %s: %s", f.name, f.run(s.world))
 	if !*hasty {
@@ -203,6 +201,7 @@ func (s *upgradeScenario) awaitMode(mode switchover.Mode, limit time.Duration) {
 		time.Sleep(10 * time.Millisecond)
 	}
 	s.trace("all nodes are in mode %v", mode)
+	s.expectEqualDataModels()
 	time.Sleep(s.randDuration(0, 12*time.Second))
 }
 

@@ -246,3 +246,29 @@ func TestRemovedNode(t *testing.T) {
 		expectExit(w.node("c"))
 	})
 }
+
+// Two members are removed at the same time, through different nodes. Neither removal undoes the other.
+func TestConcurrentRemovals(t *testing.T) {
+	inWorld(t, 1, fiveNodes, func(w *world) {
+		w.startAll()
+		w.awaitVoters(startLimit, fiveNodes...)
+		w.loseAndAwaitLeader("d")
+		w.loseAndAwaitLeader("e")
+		app := w.newApplication()
+		var operators sync.WaitGroup
+		for through, name := range map[string]string{"a": "d", "b": "e"} {
+			operators.Go(func() {
+				if err := app.remove(through, name); err != nil {
+					w.t.Errorf("remove %s: %v", name, err)
+				}
+			})
+		}
+		operators.Wait()
+		w.awaitVoters(visibilityLimit, threeNodes...)
+		for _, name := range []string{"d", "e"} {
+			if !w.node("c").Directory.Removals.Has(name) {
+				w.t.Errorf("the removals are %+v, want %s among them", w.node("c").Directory.Removals.All(), name)
+			}
+		}
+	})
+}

@@ -3,13 +3,16 @@ package sim
 import (
 	"cmp"
 	"context"
+	"errors"
 	"fmt"
 	"math/rand/v2"
+	"os"
 	"runtime"
 	"runtime/debug"
 	"slices"
 	"strings"
 	"sync"
+	"sync/atomic"
 	"testing"
 	"testing/synctest"
 	"time"
@@ -23,14 +26,17 @@ import (
 type world struct {
 	t        *testing.T
 	seed     uint64
-	rand     *rand.Rand // for the test script only; other goroutines have their own
+	rand     *rand.Rand // for the script and its faults; clients have their own
 	clocks   *rand.Rand // for the nodes' clock skew
 	net      *simnet.Network
 	names    []string
 	flags    map[string]flags // by node
 	settings []string         // of every node, as key=value
 	began    time.Time
-	maxSpan  time.Duration // caps random durations, such as those of faults; 0 for no cap
+	maxSpan  time.Duration   // caps random durations, such as those of faults; 0 for no cap
+	healed   <-chan struct{} // closed when the network fault of the last overlap has ended; nil before the first
+
+	operator atomic.Pointer[operator] // nil unless persistent writes are being checked
 
 	// model guards the 2.x clients, their connections and the checker. Only views are read while it
 	// is held, because any goroutine of a node may push.
@@ -66,9 +72,11 @@ func inWorld(t *testing.T, seed uint64, names []string, script func(*world)) {
 			watchdog.Reset(standstillLimit)
 		}
 	}()
+	seedLibraries(t, seed)
 	synctest.Test(t, func(t *testing.T) {
 		w := &world{
-			t: t, seed: seed, rand: rand.New(rand.NewPCG(seed, 1)), clocks: rand.New(rand.NewPCG(seed, 2)), net: simnet.New(seed), names: names,
+			t: t, seed: seed, net: simnet.New(seed), names: names,
+			rand: rand.New(&sharedSource{source: rand.NewPCG(seed, 1)}), clocks: rand.New(rand.NewPCG(seed, 2)),
 			began: time.Now(), nodes: map[string]*node{}, versions: map[string]string{}, latencies: map[string]time.Duration{},
 			flags:    map[string]flags{},
 			settings: []string{"nacos.core.support.upgrade.from.1x=false"},
@@ -207,6 +215,14 @@ func (w *world) trace(format string, args ...any) {
 	w.lines = append(w.lines, line)
 }
 
+// violation fails the test, and marks the place in the trace. Its text begins with the broken rule.
+func (w *world) violation(format string, args ...any) {
+	w.t.Helper()
+	text := fmt.Sprintf(format, args...)
+	w.trace("VIOLATION %s", text)
+	w.t.Errorf("%.3f s: %s", w.seconds(time.Now()), text)
+}
+
 // seconds returns a time as the trace shows it.
 func (w *world) seconds(t time.Time) float64 { return t.Sub(w.began).Seconds() }
 
@@ -229,7 +245,7 @@ const (
 	eventsAfter  = 20
 )
 
-// report logs the events that led to a failure.
+// report logs the events that led to a failure, and saves all of them.
 func (w *world) report() {
 	w.mu.Lock()
 	defer w.mu.Unlock()
@@ -243,4 +259,20 @@ func (w *world) report() {
 		from, to = 0, len(lines)
 	}
 	w.t.Logf("%d events, showing %d to %d:\n%s", len(lines), from, to, strings.Join(lines[from:to], "\n"))
+	if path, err := w.saveTrace(lines); err != nil {
+		w.t.Logf("cannot save the trace: %v", err)
+	} else {
+		w.t.Logf("the whole trace is in %s", path)
+	}
+}
+
+// saveTrace writes a file that outlasts the test, because the same seed may not fail again.
+func (w *world) saveTrace(lines []string) (path string, err error) {
+	test, _, _ := strings.Cut(w.t.Name(), "/")
+	f, err := os.CreateTemp("", fmt.Sprintf("nactor-%s-seed%d-*.trace", test, w.seed))
+	if err != nil {
+		return "", err
+	}
+	_, err = fmt.Fprintln(f, strings.Join(lines, "\n"))
+	return f.Name(), errors.Join(err, f.Close())
 }
