@@ -8,6 +8,7 @@ import (
 
 	"nactor/cluster"
 	"nactor/persistence/records"
+	"nactor/test/tier"
 )
 
 // yieldLimit is the time from the stall of a disk until its node is unready and another one leads.
@@ -91,6 +92,7 @@ func (w *world) stallDisk(name string, latency, span time.Duration) {
 
 // No write shows these stalls: the cluster is idle.
 func TestStalledDisks(t *testing.T) {
+	tier.CI(t)
 	inWorld(t, *firstSeed, threeNodes, func(w *world) {
 		w.startAll()
 		for _, latency := range []time.Duration{hangingWrite, slowWrite} {
@@ -123,6 +125,7 @@ func TestStalledDisks(t *testing.T) {
 
 // Raft's main loop, which waits for the disk, sees no heartbeats meanwhile.
 func TestHangingFollowerKeepsItsLeader(t *testing.T) {
+	tier.CI(t)
 	inWorld(t, *firstSeed, threeNodes, func(w *world) {
 		w.startAll()
 		leader := w.awaitProgress()
@@ -137,6 +140,7 @@ func TestHangingFollowerKeepsItsLeader(t *testing.T) {
 
 // A successor wins its first election, although its idle connections to the other voter are broken.
 func TestHandoverAfterBrokenConnections(t *testing.T) {
+	tier.CI(t)
 	inWorld(t, 1, threeNodes, func(w *world) {
 		w.startAll()
 		for range 3 { // only nodes that have campaigned have such connections

@@ -32,6 +32,7 @@ func inLoadedWorld(t *testing.T, names []string, script func(*world)) {
 }
 
 func TestRollingRestart(t *testing.T) {
+	tier.CI(t)
 	inLoadedWorld(t, threeNodes, func(w *world) {
 		w.expectAvailable(func() {
 			for _, name := range w.names {
@@ -43,6 +44,7 @@ func TestRollingRestart(t *testing.T) {
 }
 
 func TestLeaderDies(t *testing.T) {
+	tier.CI(t)
 	inLoadedWorld(t, threeNodes, func(w *world) {
 		for range 3 {
 			leader := w.awaitProgress()
@@ -54,6 +56,7 @@ func TestLeaderDies(t *testing.T) {
 
 // A short pause moves no service. After a long one the others have taken over, and the node rejoins.
 func TestPauses(t *testing.T) {
+	tier.CI(t)
 	inLoadedWorld(t, threeNodes, func(w *world) {
 		for _, d := range []time.Duration{500 * time.Millisecond, 2 * time.Second, 10 * time.Second} {
 			for _, leads := range []bool{true, false} {

@@ -7,6 +7,7 @@ import (
 
 	"nactor/cluster/simnet"
 	"nactor/internal/naming"
+	"nactor/test/tier"
 )
 
 // stage is a cluster whose clients follow a script, under the checker of the random runs. It has
@@ -93,6 +94,7 @@ func TestMovedClientSurvivesHeal(t *testing.T) {
 
 // Two nodes that reach each other only through a third keep serving their clients.
 func TestFollowerLinkCut(t *testing.T) {
+	tier.CI(t)
 	for name, ports := range map[string][]simnet.Port{
 		"all": allPorts, "actor": {simnet.ActorPort}, "gossip": {simnet.GossipPort},
 	} {
@@ -131,6 +133,7 @@ func TestReplacementIsAtomic(t *testing.T) {
 
 // Clients stay listed while they move to another connection.
 func TestReconnectKeepsInstances(t *testing.T) {
+	tier.CI(t)
 	for name, move := range map[string]func(*stage, []*grpcClient){
 		"reset": func(s *stage, _ []*grpcClient) { s.node("a").resetConnections() },
 		"leave": func(s *stage, _ []*grpcClient) { s.recordEvent(); s.node("a").leave() },
@@ -153,6 +156,7 @@ func TestReconnectKeepsInstances(t *testing.T) {
 
 // Changes of owner do not extend the life of a dead client.
 func TestDeadClientsExpireInCrashLoop(t *testing.T) {
+	tier.CI(t)
 	onStage(t, func(s *stage) {
 		s.beaters("a", 0)
 		for _, c := range s.providers("c") {
@@ -164,6 +168,7 @@ func TestDeadClientsExpireInCrashLoop(t *testing.T) {
 
 // A subscriber that was frozen with its node learns that services have become empty meanwhile.
 func TestFrozenSubscriber(t *testing.T) {
+	tier.CI(t)
 	onStage(t, func(s *stage) {
 		s.after(5*time.Second, s.providers("a"), dieClosing)
 		s.subscribers["c"].setFrozen(true)
@@ -180,6 +185,7 @@ func TestFrozenSubscriber(t *testing.T) {
 
 // A node that resumes does not bring back what was removed during its pause.
 func TestPauseOutlivesTombstones(t *testing.T) {
+	tier.CI(t)
 	onStage(t, func(s *stage) {
 		s.after(5*time.Second, s.providers("a"), dieClosing)
 		s.pauseNode(s.node("c"))
@@ -194,6 +200,7 @@ const tombstoneOutlived = 80 * time.Second
 
 // A node whose actor port is cut neither serves dead clients nor brings them back.
 func TestActorPortCut(t *testing.T) {
+	tier.CI(t)
 	for name, bothWays := range map[string]bool{"inbound": false, "both ways": true} {
 		t.Run(name, func(t *testing.T) {
 			onStage(t, func(s *stage) {
@@ -210,6 +217,7 @@ func TestActorPortCut(t *testing.T) {
 // although it fails. Once its connection has ended, the client's older one takes its place again, and
 // the client is never missing.
 func TestFailedRequestIsUndone(t *testing.T) {
+	tier.CI(t)
 	onStage(t, func(s *stage) {
 		key := s.keys[slices.IndexFunc(s.keys, func(k naming.Key) bool { return s.owner(k).name == "a" })]
 		c := s.connect("c", key)

@@ -14,6 +14,7 @@ import (
 	"nactor/internal/errdefs"
 	"nactor/internal/naming"
 	"nactor/test/historytest"
+	"nactor/test/tier"
 )
 
 const (
@@ -25,12 +26,13 @@ const (
 // TestSimHistories checks that durable writes through different nodes are linearizable under
 // faults.
 func TestSimHistories(t *testing.T) {
+	tier.CI(t)
 	for i := range max(*seeds/4, 1) {
 		seed := *firstSeed + uint64(i)
 		t.Run(fmt.Sprintf("seed=%d", seed), func(t *testing.T) {
 			inWorld(t, seed, threeNodes, (*world).simHistories)
 			if t.Failed() {
-				t.Logf("to reproduce: go test ./test/sim -run 'TestSimHistories$' -sim.seeds 1 -sim.seed %d", seed)
+				t.Logf("to reproduce: go test -tags ci ./test/sim -run 'TestSimHistories$' -sim.seeds 1 -sim.seed %d", seed)
 			}
 		})
 	}

@@ -29,6 +29,7 @@ func (c *javaCluster) startChurn(passingServices int) {
 
 // The commands replace all nodes, and return them.
 func TestReplaceAndReturn(t *testing.T) {
+	tier.CI(t)
 	amongJava(t, *firstSeed, threeNodes, func(c *javaCluster) {
 		c.startChurn(0)
 		for _, way := range []string{byReplace, byReturn} {
@@ -43,6 +44,7 @@ func TestReplaceAndReturn(t *testing.T) {
 // TestThereAndBack mixes the commands with the manual steps, while services come and go. An even seed and the
 // next one have each way for each node, and sixteen seeds have all mixtures. Only the full suite goes on after the rollback.
 func TestThereAndBack(t *testing.T) {
+	tier.CI(t)
 	for i := range max(1, *seeds/10) {
 		seed := *firstSeed + uint64(i)
 		t.Run(fmt.Sprint("seed=", seed), func(t *testing.T) {

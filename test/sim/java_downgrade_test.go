@@ -15,11 +15,13 @@ import (
 	"nactor/internal/sys/wake"
 	"nactor/test/distrotest"
 	"nactor/test/loadtest"
+	"nactor/test/tier"
 )
 
 // Clients register without a pause through both Nactor nodes while a Java node takes the lead. The raft
 // follower learns of that last, by the latency of the network.
 func TestWritesWhileJavaTakesLead(t *testing.T) {
+	tier.CI(t)
 	amongJava(t, *firstSeed, threeNodes, func(c *javaCluster) {
 		c.changeAll(upgradeByHand)
 		c.awaitSwitch()
@@ -93,6 +95,7 @@ func besideJava(t *testing.T, script func(c *javaCluster, java, second, last *ma
 
 // The owner of a service has just joined. The other Java node gets its list a second later.
 func TestOwnWriteAtNewOwner(t *testing.T) {
+	tier.CI(t)
 	besideJava(t, func(c *javaCluster, java, second, nactor *machine) {
 		second.must(byReturn)
 		java.setQuirks(busyJava)
@@ -110,6 +113,7 @@ func TestOwnWriteAtNewOwner(t *testing.T) {
 
 // The only Java node with data dies while another joins, which lists the services as empty.
 func TestJoiningNodeIsLeftAlone(t *testing.T) {
+	tier.CI(t)
 	besideJava(t, func(c *javaCluster, java, second, nactor *machine) {
 		const db = "serviceName=db"
 		c.mustSend(nactor, "POST instance?ephemeral=false&ip=127.0.0.1&port=8080&"+db)
@@ -148,6 +152,7 @@ func TestDeletionWhileJavaJoins(t *testing.T) {
 // A node that joins by hand owns services at once, and the others notice it only at their next report.
 // The last one has no Nactor node beside it. No write is lost outside the time that the checker allows.
 func TestWritesWhileJavaJoinsByHand(t *testing.T) {
+	tier.CI(t)
 	amongJava(t, 2, threeNodes, func(c *javaCluster) { // the timers of this seed make them notice late
 		m := c.machines[2]
 		c.change(m, upgradeByHand)
@@ -219,6 +224,7 @@ func (c *javaCluster) awaitPeers(java *machine, n int) {
 
 // The Java node keeps its quorum, however the Nactor nodes are restarted and stopped.
 func TestStopAllWitnesses(t *testing.T) {
+	tier.CI(t)
 	amongJava(t, *firstSeed, threeNodes, func(c *javaCluster) {
 		java, second, last := c.machines[0], c.machines[1], c.machines[2]
 		c.mustSend(java, "POST instance?ephemeral=false&ip=127.0.0.1&port=1&serviceName=s")
@@ -256,6 +262,7 @@ func TestStopAllWitnesses(t *testing.T) {
 
 // The status lists each address once throughout a rollback, and does not advise removing a member.
 func TestStatusDuringRollback(t *testing.T) {
+	tier.CI(t)
 	amongJava(t, *firstSeed, threeNodes, func(c *javaCluster) {
 		c.changeAll(upgradeByHand)
 		c.awaitSwitch()

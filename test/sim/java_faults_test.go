@@ -91,6 +91,7 @@ func (c *javaCluster) checkOneCluster() {
 
 // Clients see nothing wrong while a rollback goes through one fault after another.
 func TestReturnResumes(t *testing.T) {
+	tier.CI(t)
 	afterUpgrade(t, func(c *javaCluster) {
 		first, second, last := c.machines[2], c.machines[1], c.machines[0]
 		silent := c.history.NewInstance(0, false)
@@ -170,6 +171,7 @@ func TestReplaceAfterKilledReturn(t *testing.T) {
 
 // A replacement that cannot work leaves Java serving, and return undoes what it has done.
 func TestReplaceWithAnotherKey(t *testing.T) {
+	tier.CI(t)
 	amongJava(t, *firstSeed, threeNodes, func(c *javaCluster) {
 		first, second := c.machines[0], c.machines[1]
 		const service = "serviceName=DEFAULT_GROUP@@db"

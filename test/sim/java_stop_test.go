@@ -12,6 +12,7 @@ import (
 	"nactor/internal/migrate/replace"
 	"nactor/internal/naming"
 	"nactor/test/distrotest"
+	"nactor/test/tier"
 )
 
 // The last writes of a Java node that stops.
@@ -37,6 +38,7 @@ func (c *javaCluster) checkStopRefused(java *machine) {
 
 // Writes that the last Java node has acknowledged but does not list yet change no count and no checksum.
 func TestLastJavaNodeKeepsUnlistedWrites(t *testing.T) {
+	tier.CI(t)
 	withLastJava(t, func(c *javaCluster, nactor, java *machine) {
 		const db = "serviceName=DEFAULT_GROUP@@db"
 		c.mustSend(java, "POST instance?ephemeral=false&ip=127.0.0.1&port=1&"+db)
@@ -117,6 +119,7 @@ func TestStopBeforeStatusReport(t *testing.T) {
 
 // Services move between the remaining nodes, which notice the stop at different times.
 func TestWritesWhileOwnersChange(t *testing.T) {
+	tier.CI(t)
 	amongJava(t, 2, threeNodes, func(c *javaCluster) { // the timers of this seed are far apart
 		cmd := c.machines[0].launch("stop")
 		cmd.awaitOutput("stop Java")
@@ -152,6 +155,7 @@ func movingService(java []*machine, from, to *machine) naming.Key {
 
 // The others have no recent heartbeats of a node's instances, which must not expire when it stops.
 func TestStopWithOldHeartbeats(t *testing.T) {
+	tier.CI(t)
 	amongJava(t, *firstSeed, threeNodes, func(c *javaCluster) {
 		c.startLoad(smallPlan)
 		time.Sleep(distrotest.Real.Delete)

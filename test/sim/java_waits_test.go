@@ -100,6 +100,7 @@ func (c *javaCluster) watchHeartbeats(changing *machine, instances []*loadtest.I
 
 // A Java node that misses a push is wrong until its next sync. Nactor reads from the owner, and needs no excuse.
 func TestMissedPush(t *testing.T) {
+	tier.CI(t)
 	amongJava(t, *firstSeed, threeNodes, func(c *javaCluster) {
 		nactor, owner, java := c.machines[0], c.machines[1], c.machines[2]
 		nactor.must(byReplace)

@@ -12,6 +12,7 @@ import (
 
 	"nactor/cluster/simnet"
 	"nactor/internal/naming"
+	"nactor/test/tier"
 )
 
 // stopAll stops nodes at once, and begins an outage.
@@ -58,6 +59,7 @@ func (w *world) restartAll(gracefully bool, down, apart time.Duration) string {
 // Clients that take seconds to connect, and do so twice, stay listed through restarts. Those that die
 // meanwhile expire.
 func TestRestartIsInvisible(t *testing.T) {
+	tier.CI(t)
 	for name, restart := range map[string]func(*stage){
 		"rolling": func(s *stage) {
 			for _, name := range s.names {
@@ -121,6 +123,7 @@ func TestOldSnapshotIsDiscarded(t *testing.T) {
 
 // The log beside a store that has been archived is not that of the new cluster.
 func TestSnapshotWithoutStoreIsIgnored(t *testing.T) {
+	tier.CI(t)
 	inWorld(t, 1, threeNodes, func(w *world) {
 		w.startAll()
 		key := serviceKey("orders")

@@ -76,6 +76,7 @@ func (w *world) awaitRing(name string, owners ...string) {
 }
 
 func TestStart(t *testing.T) {
+	tier.CI(t)
 	for _, order := range [][]string{{"a", "b", "c"}, {"c", "a", "b"}, {"b", "c", "a"}} {
 		for _, pause := range []time.Duration{0, 3 * time.Second} {
 			inWorld(t, 1, threeNodes, func(w *world) {
@@ -139,6 +140,7 @@ func TestOwnerDies(t *testing.T) {
 // Soon after an owner has died, re-registering existing instances through any node is as fast as
 // before.
 func TestRepeatedRegistrationsAfterOwnerDies(t *testing.T) {
+	tier.CI(t)
 	kills := 20
 	if !tier.IsFull {
 		kills = 3
@@ -176,6 +178,7 @@ func TestRepeatedRegistrationsAfterOwnerDies(t *testing.T) {
 }
 
 func TestPartitionUnion(t *testing.T) {
+	tier.CI(t)
 	for _, isolated := range threeNodes {
 		inWorld(t, 3, threeNodes, func(w *world) {
 			w.startAll()
@@ -331,6 +334,7 @@ func TestMoveKeepsMissedHeartbeats(t *testing.T) {
 
 // A node that was partitioned catches up on all changes when it returns.
 func TestSlowPeer(t *testing.T) {
+	tier.CI(t)
 	inWorld(t, 6, threeNodes, func(w *world) {
 		w.startAll()
 		all := keys(12)
@@ -363,6 +367,7 @@ func TestSlowPeer(t *testing.T) {
 // An acknowledged registration survives even if the node that acknowledged it dies immediately
 // afterward.
 func TestKillAfterAck(t *testing.T) {
+	tier.CI(t)
 	for seed := range uint64(8) {
 		inWorld(t, 100+seed, threeNodes, func(w *world) {
 			w.startAll()

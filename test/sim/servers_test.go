@@ -19,6 +19,7 @@ import (
 	"nactor/internal/sys/network"
 	"nactor/internal/sys/wake"
 	"nactor/test/distrotest"
+	"nactor/test/tier"
 )
 
 // The other tests enter below the servers, which is cheaper and lets the checker see inside.
@@ -178,6 +179,7 @@ func TestEndToEnd(t *testing.T) {
 // With a cluster key, clients register over HTTP and are pushed over gRPC. A node that yields sends
 // its 2.x clients away, rejects queries and forwards registrations.
 func TestThroughServers(t *testing.T) {
+	tier.CI(t)
 	inWorld(t, 1, threeNodes, func(w *world) {
 		w.settings = append(w.settings, "nactor.cluster.key="+rand.Text()+rand.Text())
 		w.startAll()

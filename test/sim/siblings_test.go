@@ -4,12 +4,15 @@ import (
 	"slices"
 	"testing"
 	"time"
+
+	"nactor/test/tier"
 )
 
 // Registrations acknowledged on both sides of a partition survive, even if one side's owner stops
 // just as the partition heals. Its next incarnation must not be assumed to have merged the other
 // side's state.
 func TestOwnerStopsAsPartitionHeals(t *testing.T) {
+	tier.CI(t)
 	for _, how := range []string{"leave", "kill"} {
 		t.Run(how, func(t *testing.T) {
 			inWorld(t, 8, threeNodes, func(w *world) {

@@ -12,6 +12,7 @@ import (
 
 	"nactor/internal/naming"
 	"nactor/internal/naming/switchover"
+	"nactor/test/tier"
 )
 
 var (
@@ -34,13 +35,14 @@ const (
 
 // TestSim runs clients against a cluster while injecting random faults.
 func TestSim(t *testing.T) {
+	tier.CI(t)
 	for i := range *seeds {
 		seed := *firstSeed + uint64(i)
 		t.Run(fmt.Sprintf("seed=%d", seed), func(t *testing.T) {
 			begun := time.Now()
 			inWorld(t, seed, threeNodes, func(w *world) { w.sim(*simTime) })
 			if t.Failed() {
-				t.Logf("to reproduce: go test ./test/sim -run 'TestSim$' -sim.seeds 1 -sim.seed %d -sim.time %v", seed, *simTime)
+				t.Logf("to reproduce: go test -tags ci ./test/sim -run 'TestSim$' -sim.seeds 1 -sim.seed %d -sim.time %v", seed, *simTime)
 			}
 			t.Logf("%v of virtual time took %v", *simTime, time.Since(begun).Round(time.Millisecond))
 		})

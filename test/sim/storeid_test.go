@@ -14,6 +14,7 @@ import (
 	"nactor/cmd/nactor/cli/data"
 	server "nactor/cmd/nactor/node"
 	"nactor/persistence/quorum"
+	"nactor/test/tier"
 )
 
 // startReplacing starts a node with --replace-node, and waits until it serves. It reports whether the
@@ -45,6 +46,7 @@ func (w *world) replaceData(n *node) {
 
 // A node of another cluster stays apart, and neither side loses data, until --replace-node gives up its store.
 func TestForeignNodeStaysApart(t *testing.T) {
+	tier.CI(t)
 	for name, meet := range map[string]func(*world){
 		"it has a member as its seed": func(w *world) { w.flags["d"] = flags{join: []string{"a"}} },
 		"it is the seed of a member": func(w *world) {
@@ -162,6 +164,7 @@ func TestCopiedHome(t *testing.T) {
 
 // --replace-node is on all nodes from their first start. It archives only data that the cluster cannot use.
 func TestReplaceNodeLeftInPlace(t *testing.T) {
+	tier.CI(t)
 	inWorld(t, *firstSeed, threeNodes, func(w *world) {
 		killAll := func() {
 			for _, n := range w.all() {

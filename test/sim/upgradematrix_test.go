@@ -132,6 +132,7 @@ func TestUpgradeAndDowngrade(t *testing.T) {
 }
 
 func TestUpgradeAllAtOnce(t *testing.T) {
+	tier.CI(t)
 	inMatrix(t, oldVersion, func(m *matrix) {
 		m.stopAll(true, m.names...)
 		for _, name := range m.names {
@@ -203,6 +204,7 @@ func TestOldNodesJoin(t *testing.T) {
 // A node fails at each critical point of the switch. Before the commit the others wait for it, and
 // after the commit they switch without it.
 func TestUpgradeInterrupted(t *testing.T) {
+	tier.CI(t)
 	for _, action := range []string{"crash", "pause", "cut"} {
 		t.Run(action, func(t *testing.T) {
 			if action != "crash" {

@@ -12,6 +12,7 @@ import (
 	"nactor/internal/errdefs"
 	"nactor/internal/naming"
 	"nactor/internal/naming/switchover"
+	"nactor/test/tier"
 )
 
 const (
@@ -33,6 +34,7 @@ var hasty = flag.Bool("sim.hasty", false, "let the next step of an upgrade begin
 // write, all under client load. One seed in four has no faults. The others inject faults between
 // the steps and at the critical points of a step.
 func TestSimUpgrade(t *testing.T) {
+	tier.CI(t)
 	for i := range max(*seeds/2, 1) {
 		seed := *firstSeed + uint64(i)
 		t.Run(fmt.Sprintf("seed=%d", seed), func(t *testing.T) {
@@ -43,7 +45,7 @@ func TestSimUpgrade(t *testing.T) {
 				took = time.Since(w.began)
 			})
 			if t.Failed() {
-				t.Logf("to reproduce: go test ./test/sim -run 'TestSimUpgrade$' -sim.seeds 1 -sim.seed %d", seed)
+				t.Logf("to reproduce: go test -tags ci ./test/sim -run 'TestSimUpgrade$' -sim.seeds 1 -sim.seed %d", seed)
 			}
 			t.Logf("%v of virtual time took %v", took.Round(time.Second), time.Since(begun).Round(time.Millisecond))
 		})

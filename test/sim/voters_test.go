@@ -10,6 +10,7 @@ import (
 
 	"nactor/cmd/nactor/exit"
 	"nactor/persistence/quorum"
+	"nactor/test/tier"
 )
 
 // deadServerTimeout replaces the default of ten minutes.
@@ -51,6 +52,7 @@ var bootstraps = map[string]flags{"list": {}, "expect": {join: []string{"a"}, ex
 
 // No node of a new cluster is ready before the last has started. Then they have one store.
 func TestBootstrapOrders(t *testing.T) {
+	tier.CI(t)
 	for name, f := range bootstraps {
 		for _, order := range [][]string{{"a", "b", "c"}, {"c", "a", "b"}, {"b", "c", "a"}} {
 			t.Run(fmt.Sprint(name, order), func(t *testing.T) {
@@ -74,6 +76,7 @@ func TestBootstrapOrders(t *testing.T) {
 
 // A voter that stops stays one of three however long it is down, so that any two have a quorum.
 func TestStopKeepsThreeVoters(t *testing.T) {
+	tier.CI(t)
 	for name, f := range map[string]flags{"list": bootstraps["list"], "expect": bootstraps["expect"], "join": {join: []string{"a"}}} {
 		t.Run(name, func(t *testing.T) {
 			inWorld(t, *firstSeed, threeNodes, func(w *world) {
@@ -106,6 +109,7 @@ func TestStopKeepsThreeVoters(t *testing.T) {
 // A wiped node takes the place of its predecessor and starts no second store, even if it is the
 // seed, and even if the others have restarted since the loss.
 func TestWipedNode(t *testing.T) {
+	tier.CI(t)
 	for name, f := range bootstraps {
 		t.Run(name, func(t *testing.T) {
 			inWorld(t, *firstSeed, threeNodes, func(w *world) {
@@ -133,6 +137,7 @@ func TestWipedNode(t *testing.T) {
 // A removed node that the member list names is shown until another has taken its place. Otherwise
 // nactor upgrade return would not wait for the Java node that is starting there.
 func TestRemovedNodeIsListedUntilReplaced(t *testing.T) {
+	tier.CI(t)
 	inWorld(t, 1, threeNodes, func(w *world) {
 		w.startAll()
 		app, address := w.newApplication(), w.address("c")
@@ -163,6 +168,7 @@ func TestGrowAndShrink(t *testing.T) {
 
 // Dead voters are removed after the timeout, down to three. The last one goes once it has a replacement.
 func TestDeadServerRemoval(t *testing.T) {
+	tier.CI(t)
 	inWorld(t, *firstSeed, fiveNodes, func(w *world) {
 		w.settings = append(w.settings, shortDeadTimer)
 		w.startAll()
@@ -184,6 +190,7 @@ func TestDeadServerRemoval(t *testing.T) {
 
 // Five nodes become three by a kill and a stop, and then one by two stops at once.
 func TestScaleInByLists(t *testing.T) {
+	tier.CI(t)
 	inWorld(t, *firstSeed, fiveNodes, func(w *world) {
 		w.startAll()
 		relist := func(name string, members ...string) {
@@ -209,6 +216,7 @@ func TestScaleInByLists(t *testing.T) {
 
 // Only a node that is down can be removed. If it returns, it exits and names the remedy, which works.
 func TestRemovedNode(t *testing.T) {
+	tier.CI(t)
 	inWorld(t, *firstSeed, threeNodes, func(w *world) {
 		w.flags["c"] = flags{mayFail: true}
 		w.startAll()
