@@ -120,7 +120,7 @@ func (c *conn) post(s segment) {
 		return
 	}
 	s.due = time.Now().Add(n.latency())
-	for wait := retransmitTimeout; n.drop > 0 && wait < time.Minute && n.rand.Float64() < n.drop; wait *= 2 {
+	for wait := retransmitTimeout; wait < time.Minute && n.loses(c.peer.host.name, c.host.name); wait *= 2 {
 		s.due = s.due.Add(wait)
 	}
 	if c.incoming = append(c.incoming, s); len(c.incoming) == 1 {

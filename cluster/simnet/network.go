@@ -260,11 +260,16 @@ func (n *Network) buffered(from, to string) bool {
 // shouldDrop decides whether one packet or message is lost, and counts it if so. The caller holds
 // the lock.
 func (n *Network) shouldDrop(from, to string) bool {
-	if n.cut[route{from, to}] || n.drop > 0 && n.rand.Float64() < n.drop {
+	if n.cut[route{from, to}] || n.loses(from, to) {
 		n.stats.Lost++
 		return true
 	}
 	return false
+}
+
+// loses draws for Drop, which spares what a host sends to itself. The caller holds the lock.
+func (n *Network) loses(from, to string) bool {
+	return from != to && n.drop > 0 && n.rand.Float64() < n.drop
 }
 
 // latency returns the delay of one packet or message. The caller holds the lock.
