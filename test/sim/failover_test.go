@@ -122,6 +122,7 @@ func TestPartitionOfLargerCluster(t *testing.T) {
 
 // An isolated leader accepts only ephemeral writes. It catches up at once, and causes no election.
 func TestLeaderIsolated(t *testing.T) {
+	tier.CI(t)
 	inLoadedWorld(t, threeNodes, func(w *world) {
 		old := w.node(w.awaitProgress())
 		other, key := w.node(w.others(old.name)[0]), serviceKey("cut")

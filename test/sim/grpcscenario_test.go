@@ -113,6 +113,7 @@ func TestFollowerLinkCut(t *testing.T) {
 
 // What a connection publishes is replaced in one step.
 func TestReplacementIsAtomic(t *testing.T) {
+	tier.CI(t)
 	for name, next := range map[string][]endpoint{
 		"port":      onPorts(8081),
 		"batch":     onPorts(8080, 8081, 8082),

@@ -110,6 +110,7 @@ func TestRestartIsInvisible(t *testing.T) {
 
 // A node that returns to a running cluster does not bring back what its snapshot has.
 func TestOldSnapshotIsDiscarded(t *testing.T) {
+	tier.CI(t)
 	onStage(t, func(s *stage) {
 		s.beaters("a", 0)
 		s.after(5*time.Second, s.providers("a"), dieClosing)

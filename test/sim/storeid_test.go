@@ -79,6 +79,7 @@ func TestForeignNodeStaysApart(t *testing.T) {
 
 // The leader keeps sending its log to the address of a voter that is down.
 func TestForeignNodeAtAddressOfMember(t *testing.T) {
+	tier.CI(t)
 	inWorld(t, *firstSeed, []string{"a", "b", "c", "d"}, func(w *world) {
 		app := w.twoClusters()
 		w.lose("c")

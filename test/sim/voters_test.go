@@ -151,6 +151,7 @@ func TestRemovedNodeIsListedUntilReplaced(t *testing.T) {
 }
 
 func TestGrowAndShrink(t *testing.T) {
+	tier.CI(t)
 	inLoadedWorld(t, threeNodes, func(w *world) {
 		w.expectAvailable(func() {
 			for _, name := range []string{"d", "e"} {
