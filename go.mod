@@ -14,6 +14,7 @@ require (
 	github.com/KimMachineGun/automemlimit v1.0.2
 	github.com/VictoriaMetrics/easyproto v1.2.0
 	github.com/anishathalye/porcupine v1.3.1
+	// Pinned: later commits change the wire format (MessageBatch.targets), which breaks rolling upgrades.
 	github.com/asynkron/protoactor-go v0.0.0-20240822202345-3c0e61ca19c9
 	github.com/aymanbagabas/go-udiff v0.4.2
 	github.com/chromedp/cdproto v0.162.1
