@@ -31,7 +31,8 @@ func (h *Host) recordBeat(key naming.Key, beat Heartbeat, want *naming.Instance)
 	if in == nil {
 		return naming.Result{}, false
 	}
-	if silence, timeout := beat.At.Since(in.Clock.TimeoutStart()), naming.BeatTimeout(in.Metadata); silence >= timeout/2 {
+	timeout := naming.BeatTimeout(in.Metadata)
+	if beat.At.Since(in.Clock.TimeoutStart()) >= timeout/2 {
 		// The heartbeat is late, so an active grain may be marking the instance unhealthy right
 		// now. The lock keeps a passivated grain from being activated to do so.
 		e := h.directory.find(key)
@@ -43,11 +44,10 @@ func (h *Host) recordBeat(key naming.Key, beat Heartbeat, want *naming.Instance)
 		if in = h.beatTarget(key, beat.Addr, want); in == nil || e.active != nil || !e.owned || e.pending.Load() < 0 {
 			return naming.Result{}, false
 		}
-		if silence >= max(timeout, naming.DefaultBeatTimeout) {
-			h.backlog.add(h.cfg.Clock.Now())
-		}
 	}
-	in.Clock.RecordBeat(beat.At)
+	if queued := in.Clock.Receive(beat.At, timeout); queued {
+		h.backlog.add(h.cfg.Clock.Now())
+	}
 	return naming.Result{Known: true, Interval: naming.BeatInterval(in.Metadata)}, true
 }
 

@@ -23,6 +23,27 @@ func (i Instant) Since(earlier Instant) time.Duration { return time.Duration(i -
 type BeatClock struct {
 	lastBeat atomic.Int64 // last heartbeat that this owner received, or 0
 	reset    atomic.Int64 // when this owner took the instance over; no timeout starts earlier
+	credit   atomic.Int32 // timely heartbeats less overdue ones, from -1 to maxCredit
+}
+
+// maxCredit is for how many overdue heartbeats in a row a punctual client is believed.
+const maxCredit = 40
+
+// Receive records a heartbeat, and reports whether it seems to have been queued: it is overdue, and
+// its client is not known to be slow. A client that is always late says nothing about a backlog.
+func (c *BeatClock) Receive(at Instant, timeout time.Duration) (queued bool) {
+	silence := at.Since(c.TimeoutStart())
+	overdue := silence >= max(timeout, DefaultBeatTimeout)
+	repeated := silence < minBeatInterval/2
+	c.RecordBeat(at)
+	switch credit := c.credit.Load(); {
+	case overdue && credit >= 0:
+		c.credit.Store(credit - 1)
+		return true
+	case !overdue && !repeated && credit < maxCredit:
+		c.credit.Store(credit + 1)
+	}
+	return false
 }
 
 // RecordBeat records a heartbeat or a registration. One that arrives out of order is ignored.

@@ -314,8 +314,7 @@ func (t *step) beat(c naming.Beat) {
 		}
 		return
 	}
-	t.Overdue = at.Since(in.Clock.TimeoutStart()) >= max(naming.BeatTimeout(in.Metadata), naming.DefaultBeatTimeout)
-	in.Clock.RecordBeat(at)
+	t.Overdue = in.Clock.Receive(at, naming.BeatTimeout(in.Metadata))
 	if !in.Healthy && c.Ago < naming.BeatTimeout(in.Metadata) {
 		t.toggleHealth(i)
 		t.scheduleCheck(t.instances[i], in.Clock.TimeoutStart())
