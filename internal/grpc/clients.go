@@ -81,6 +81,9 @@ const (
 	javaSDK   = "Nacos-Java-"
 	goSDK     = "Nacos-Go-"
 	pythonSDK = "Nacos-Python-"
+	rustSDK   = "Nacos-Rust-"
+
+	benchClient = "Nactor-Bench:" // stands for the Java SDK in load tests
 )
 
 // identity is a client's self-description, truncated to the limits below.

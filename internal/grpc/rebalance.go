@@ -45,7 +45,7 @@ func (s *Server) moveClients(clients []*client, surplus int, now time.Time) {
 		case c.incomplete.Load() && moves > 0 && settled(c) && c.resumes() && control.HasRoomFor(c.transport.remote.Addr()):
 			c.move(now)
 			moves--
-		case surplus > 0 && !c.cameBack && c.resumes():
+		case surplus > 0 && !c.cameBack && c.resumes() && c.redoesAtOnce():
 			candidates = append(candidates, c)
 		}
 	}
@@ -86,4 +86,11 @@ func (c *client) resumes() bool {
 	defer c.mu.Unlock()
 	return strings.HasPrefix(c.version, javaSDK) ||
 		len(c.configs) == 0 && !(c.batched.Load() && strings.HasPrefix(c.version, pythonSDK+"Client:v2."))
+}
+
+// redoesAtOnce reports whether the client's SDK is known to register and subscribe again right after a
+// reconnect. The Python SDK 3 waits for a timer of 30 s, and misses all changes meanwhile.
+func (c *client) redoesAtOnce() bool {
+	prompt := []string{javaSDK, goSDK, rustSDK, pythonSDK + "Client:v2.", benchClient}
+	return slices.ContainsFunc(prompt, func(sdk string) bool { return strings.HasPrefix(c.version, sdk) })
 }

@@ -54,6 +54,8 @@ func TestShedding(t *testing.T) {
 			{goClient, typeInstance, instanceRequest(opRegister, 1)},
 			{goClient, typeConfigListen, listenToOne},
 			{pythonClient, typeBatch, `{"serviceName":"s","type":"batchRegisterInstance","instances":[{"ip":"127.0.0.1","port":1}]}`},
+			{"Nacos-Python-Client:v3.2.0", typeSubscribe, `{"serviceName":"s","subscribe":true}`},
+			{"Unknown-Client:v1.0.0", typeSubscribe, `{"serviceName":"s","subscribe":true}`},
 		} {
 			peers = append(peers, r.dialAs(c.version))
 			peers[len(peers)-1].call(c.kind, c.body)
@@ -72,7 +74,7 @@ func TestShedding(t *testing.T) {
 				t.Errorf("%s: the clients %v are reset, want %v", what, got, want)
 			}
 		}
-		time.Sleep(minMoveAge - 4500*time.Microsecond)
+		time.Sleep(minMoveAge - 6500*time.Microsecond)
 		expect("only the oldest has settled", 2)
 		time.Sleep(time.Second)
 		expect("the newest that would lose nothing", 2, 1, 2)
