@@ -8791,6 +8791,7 @@ components:
             query: {type: string}
         step: {type: integer, description: From 1.}
         ips: {type: array, items: {type: string}}
+        suspended: {type: array, items: {type: string}, description: 'The canaries that have failed, and get the old content.'}
         listeners: {type: integer}
         progress:
           type: object

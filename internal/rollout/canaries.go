@@ -125,7 +125,7 @@ func (n *census) countCanary(c *client) {
 	}
 	for _, id := range c.Apps {
 		a := n.byID[id]
-		shows := !c.Excused && c.shows(id)
+		shows := !c.Excused && !n.suspended(c) && c.shows(id)
 		a.tried, a.shown, a.failed = true, a.shown || shows, a.failed || c.Canary && c.failures() > 0
 		a.hit = a.hit || !well
 		if !c.Canary && n.available(c, id) {

@@ -125,10 +125,11 @@ func (d *decision) run() Effect {
 		d.enter(Finishing, nil)
 	case change != nil:
 		d.withdraw(Stopped, change)
-	case len(d.o.Beta.IPs) < len(d.IPs):
+	case !slices.Equal(d.o.Beta.IPs, d.betaList()):
 		return Grow
 	default:
 		d.Applied = len(d.IPs)
+		d.AppliedSuspended = d.Suspended
 		d.watch()
 	}
 	return None

@@ -98,7 +98,7 @@ func (s *Service) execute(ctx context.Context, r Record, effect Effect) error {
 	if beta == nil || beta.MD5 != r.MD5 {
 		return configs.ErrStale
 	}
-	p := &configs.Publish{Name: name, Content: beta.Content, EncryptedDataKey: beta.EncryptedDataKey, IPs: r.IPs, By: by}
+	p := &configs.Publish{Name: name, Content: beta.Content, EncryptedDataKey: beta.EncryptedDataKey, IPs: r.betaList(), By: by}
 	if effect == Promote {
 		p.Variant, p.IPs = configs.Main, nil
 	}

@@ -89,6 +89,7 @@ type simHost struct {
 	ip        string
 	processes []*simProcess
 	canary    bool
+	suspended bool
 }
 
 type simExit struct {
@@ -304,7 +305,10 @@ func (f *fleet) run(p *simProcess) {
 	if now == f.nodeRestart && p.rng.IntN(3) == 0 {
 		p.deafUntil = now + between(p.rng, 1, 30)
 	}
-	if p.up && p.host.canary && !p.hasNew && now >= p.deafUntil {
+	if p.host.suspended && p.hasNew {
+		p.hasNew, p.next, p.through = false, never, -never
+	}
+	if p.up && p.host.canary && !p.host.suspended && !p.hasNew && now >= p.deafUntil {
 		if !p.hadNew {
 			f.exposed++
 		}

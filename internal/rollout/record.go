@@ -57,9 +57,10 @@ type Status struct {
 	Created  int64  `json:"created"`
 	Updated  int64  `json:"updated"`
 
-	Plan      *Plan    `json:"plan,omitempty"` // nil for a proposal, and for one that is published at once
-	Step      int      `json:"step,omitempty"` // from 1
-	IPs       []string `json:"ips,omitempty"`  // the list of the beta release; it only grows
+	Plan      *Plan    `json:"plan,omitempty"`      // nil for a proposal, and for one that is published at once
+	Step      int      `json:"step,omitempty"`      // from 1
+	IPs       []string `json:"ips,omitempty"`       // the canaries; the list only grows
+	Suspended []string `json:"suspended,omitempty"` // those of IPs that have failed, and get the old content
 	Listeners int      `json:"listeners,omitempty"`
 	Progress  Progress `json:"progress,omitzero"`
 	Warnings  []Reason `json:"warnings,omitempty"`
@@ -90,8 +91,9 @@ type Record struct {
 
 	// BetaID tells its beta release from a later one with the same content.
 	BetaID int64 `json:"betaId,omitempty"`
-	// Applied is how many of IPs the beta release is known to have.
-	Applied int `json:"applied,omitempty"`
+	// Applied is how many of IPs the beta release is known to have, except for AppliedSuspended.
+	Applied          int      `json:"applied,omitempty"`
+	AppliedSuspended []string `json:"appliedSuspended,omitempty"`
 	// BaseModified is the time of the content that finishing replaces. If someone restores that content
 	// right afterwards, only the time shows that it must not be replaced again.
 	BaseModified int64 `json:"baseModified,omitempty"`
@@ -134,7 +136,7 @@ func (r *Record) owns(beta *configs.Summary) bool {
 	if beta == nil || beta.ID != r.BetaID || beta.MD5 != r.MD5 {
 		return false
 	}
-	return slices.Equal(beta.IPs, r.IPs) || slices.Equal(beta.IPs, r.IPs[:r.Applied])
+	return slices.Equal(beta.IPs, r.betaList()) || slices.Equal(beta.IPs, listWithout(r.IPs[:r.Applied], r.AppliedSuspended))
 }
 
 // replaces reports whether main, which may be nil, is the version that finishing may replace.

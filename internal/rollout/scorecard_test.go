@@ -54,9 +54,12 @@ func playFleet(f *fleet, seed uint64) score {
 	var w Watch
 	main, beta := &configs.Summary{MD5: "old"}, &configs.Summary{MD5: "new"}
 	for pausedFor := 0; r.State.watched() && pausedFor < 600 && f.now < horizon; {
-		if len(r.IPs) > len(beta.IPs) {
-			beta.IPs = r.IPs
+		if list := r.betaList(); !slices.Equal(list, beta.IPs) {
+			beta.IPs = list
 			f.release(r.IPs)
+			for _, h := range f.hosts {
+				h.suspended = slices.Contains(r.Suspended, h.ip)
+			}
 		}
 		if f.tick(); f.nodeSilent() { // the next driver has only the stored record
 			stored, _ := json.Marshal(r)

@@ -41,7 +41,11 @@ type baking struct {
 func (d *decision) watch() {
 	n, changed, interrupted := d.absorb()
 	state, step, canaries := d.State, d.Step, len(d.IPs)
+	n.reinstate()
 	d.act(n, interrupted)
+	if d.State == Paused {
+		n.suspendFailed()
+	}
 	if d.State.watched() && (changed || d.State != state || d.Step != step || len(d.IPs) != canaries) {
 		d.w.evidence.store(&d.Record)
 	}
@@ -88,6 +92,7 @@ func (d *decision) absorb() (n *census, changed, interrupted bool) {
 	}
 	if accepted != "" {
 		e.WrittenOff = e.Clock
+		d.Suspended = nil
 	}
 	n = takeCensus(&d.Record, e, m)
 	if accepted == Untested {
@@ -107,7 +112,8 @@ var takingOver = &Reason{Code: Recovering}
 func (d *decision) act(n *census, interrupted bool) {
 	// A pause at a manual step, or for missing data, keeps the step at its size.
 	mayGrow := d.o.Cluster == nil && !d.o.Revoked && (!d.waitsForPerson() || d.Reason.Code == ManualStep)
-	evidence, doubt := n.judge(n.apps, (*tally).guilty), n.judge(n.apps, (*tally).alarming)
+	evidence := n.judge(n.apps, (*tally).guilty)
+	doubt := cmp.Or(n.judge(n.apps, (*tally).alarming), n.comeback())
 	if verdictOf(d.o.Query) == bad && n.e.QueryBad >= n.m.tolerance {
 		evidence = cmp.Or(evidence, d.o.Query)
 	}
@@ -170,7 +176,7 @@ func (d *decision) heldBack(n *census) *Reason {
 
 // missingData returns what keeps the signals from seeing the change at work, or nil.
 func (d *decision) missingData(n *census) *Reason {
-	waiting := n.canaries(func(c *client) bool { return c.sample.holding(d.MD5) < len(c.sample.Processes) })
+	waiting := n.canaries(func(c *client) bool { return !n.suspended(c) && c.sample.holding(d.MD5) < len(c.sample.Processes) })
 	if len(waiting) > 0 {
 		few, text := firstFew(waiting, 5)
 		return Reason{Code: NotDelivered, IPs: few, Count: len(waiting)}.say("the new content has not reached %s", text)

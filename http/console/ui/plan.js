@@ -40,6 +40,8 @@ function planParams({ steps, advance, bake, healthPath, healthPort, service, que
 export function sentence(message) {
   const [, doubt, failures] = /^(.*the change may .+?): (.+)$/.exec(message) ?? []
   if (doubt) return `${sentence(doubt)}: ${sentence(failures)}`
+  const [, back] = /^canaries that failed now run with the old content \((.*)\)$/.exec(message) ?? []
+  if (back) return t('Canaries that failed now run with the old content ({ips})', { ips: back })
   const [, n, all, what, ips, others, allOthers] = /^(\d+) of (\d+) canaries (.+?) \((.*)\), and (\d+) of (\d+) other clients$/.exec(message) ?? []
   const v = { n, all, ips, others, allOthers }
   if (what === 'disconnected') return t('{n} of {all} canaries disconnected ({ips}), and {others} of {allOthers} other clients', v)

@@ -48,7 +48,9 @@ func (s *rolloutScope) show(cmd *cobra.Command, r rollout.Status) error {
 	r = detail.Status
 	err = s.Print(cmd, detail, func(w io.Writer) {
 		fmt.Fprintf(w, "Config\t%s\nState\t%s\n", cli.Sanitize(r.Key().String()), describeRollout(r))
-		for _, line := range [][2]string{{"By", authors(r)}, {"Reason", r.Comment}, {"Canaries", strings.Join(r.IPs, " ")}} {
+		for _, line := range [][2]string{
+			{"By", authors(r)}, {"Reason", r.Comment}, {"Canaries", strings.Join(r.IPs, " ")}, {"Suspended", strings.Join(r.Suspended, " ")},
+		} {
 			if line[1] != "" {
 				fmt.Fprintf(w, "%s\t%s\n", line[0], cli.Sanitize(line[1]))
 			}
