@@ -48,6 +48,9 @@ type difference struct {
 	unreadable             map[*configTable][]rowSummary
 	doubts                 map[configs.Name]rowSummary
 
+	// Of the configs in the database, how many the copy has with the same content, and how many not.
+	shared, foreign int
+
 	reverted     bool                 // a config has returned to older content
 	newer        map[configs.Key]bool // created, changed or deleted after the copy was made
 	bypassed     bool                 // the history shows that a config was not deleted through the API
@@ -148,6 +151,11 @@ func (s *Store) compareTable(
 			cached := known[r.name]
 			sameRow := cached != nil && cached.ID == r.id
 			delete(unmatched, r.name)
+			if cached != nil && cached.MD5 == r.md5 {
+				d.shared++
+			} else {
+				d.foreign++
+			}
 			if cached == nil && (t != mainTable || r.id > d.lastID) || cached != nil && r.modified > cached.Modified {
 				d.newer[r.name.Key] = true
 			}
@@ -205,6 +213,10 @@ func (m *primary) servedRows(ctx context.Context, t *configTable) iter.Seq2[[]ro
 		}
 		if t == mainTable {
 			m.detectTenancy(public)
+			if err := m.findRepublished(ctx, public); err != nil {
+				yield(nil, err)
+				return
+			}
 		}
 		for _, rows := range groupRows(public) {
 			r, d := m.choose(rows)
@@ -358,7 +370,9 @@ func (s *Store) supersedesCopy(m *primary, d *difference, reloading bool) bool {
 		return false
 	}
 	if s.watch.schema.Server != "" && !s.sameDatabase() {
-		return !slices.ContainsFunc(missingTables(m.columns), func(table string) bool { return table != bindingsTable })
+		lacksTable := slices.ContainsFunc(missingTables(m.columns), func(table string) bool { return table != bindingsTable })
+		halfCopied := d.shared > d.foreign && (d.gone > 0 || d.damaged)
+		return !lacksTable && !halfCopied
 	}
 	newer := false
 	for e := range s.watch.feed.seen {

@@ -197,6 +197,9 @@ func (c configStore) PruneHistory(ctx context.Context, before int64) error {
 	for {
 		var ids []any
 		err := c.store.transact(ctx, longTimeout, sql.LevelReadCommitted, func(q session) error {
+			if err := q.pairRepublished(); err != nil {
+				return err
+			}
 			// A DELETE with a subquery would read the whole table.
 			query := "SELECT nid FROM his_config_info WHERE gmt_modified < ?"
 			if q.historyTimeIndexed {

@@ -2,6 +2,7 @@ package database
 
 import (
 	"context"
+	"crypto/tls"
 	"database/sql/driver"
 	"fmt"
 	"strings"
@@ -17,6 +18,7 @@ func newPostgreSQL(o *Options, dsn string) (*server, driver.Connector, error) {
 	if err != nil {
 		return nil, nil, err
 	}
+	requireHostName(c.TLSConfig, c.Host)
 	s := &server{platform: PostgreSQL, name: fmt.Sprintf("%s:%d/%s", c.Host, c.Port, c.Database), zone: time.Local}
 	for name, value := range c.RuntimeParams {
 		if strings.EqualFold(name, "timezone") {
@@ -44,4 +46,14 @@ func newPostgreSQL(o *Options, dsn string) (*server, driver.Connector, error) {
 		}
 		return err
 	})), nil
+}
+
+// requireHostName turns verify-ca into verify-full if no CA is given. pgx would trust the system's
+// roots, from which anyone can get a certificate for some name.
+func requireHostName(c *tls.Config, host string) {
+	verifiesOnlyCA := c != nil && c.VerifyPeerCertificate != nil
+	if verifiesOnlyCA && c.RootCAs == nil {
+		c.InsecureSkipVerify = false
+		c.ServerName = host
+	}
 }

@@ -1,6 +1,8 @@
 package database
 
 import (
+	"context"
+	"maps"
 	"slices"
 
 	"nactor/internal/configs"
@@ -28,6 +30,8 @@ type tenancy struct {
 	nacos3   bool // Nacos 3 uses the database, so every config needs a row under "public"
 
 	unmarked map[*configTable][]any // the ids of rows that are hidden only because other rows have Nacos's marker
+	// republished are the configs whose rows would be hidden likewise, but whose history ends in a publication.
+	republished map[configs.Name]bool
 }
 
 // detectTenancy infers the tenancy from the public namespace's rows in config_info.
@@ -37,6 +41,52 @@ func (m *primary) detectTenancy(rows []rowSummary) {
 	m.migrated = since25 && slices.ContainsFunc(rows, func(r rowSummary) bool { return r.marker == nacosMarker })
 	usesEmpty := slices.ContainsFunc(rows, func(r rowSummary) bool { return !r.public && !isMarker(r.marker) })
 	m.nacos3 = m.publicOnly || m.since32() || m.migrated || since25 && len(rows) > 0 && !usesEmpty
+}
+
+// findRepublished finds the configs that were published again after Nacos 3 had deleted them, by a
+// server that updated only the row that was left behind.
+func (m *primary) findRepublished(ctx context.Context, public []rowSummary) error {
+	m.republished = map[configs.Name]bool{}
+	var keys []configs.Key
+	for n, rows := range groupRows(public) {
+		if r, d := m.choose(rows); d == hidden && !isMarker(r.marker) {
+			keys = append(keys, n.Key)
+		}
+	}
+	for chunk := range slices.Chunk(keys, historyBatchKeys) {
+		var deleted map[configs.Key]bool
+		if err := m.query(ctx, longTimeout, func(q session) (err error) {
+			deleted, err = q.endsInDeletion(chunk)
+			return err
+		}); err != nil {
+			return err
+		}
+		for _, k := range chunk {
+			if isDeleted, hasHistory := deleted[k]; hasHistory && !isDeleted {
+				m.republished[configs.Name{Key: k}] = true
+			}
+		}
+	}
+	return nil
+}
+
+// pairRepublished gives those configs their row under "public". Otherwise they would be hidden once
+// their history has expired.
+func (q session) pairRepublished() error {
+	current, err := q.lockConfigs(slices.Collect(maps.Keys(q.republished)))
+	if err != nil {
+		return err
+	}
+	for n, row := range current {
+		lacksRow, err := q.outOfStep(mainTable, n)
+		if err == nil && lacksRow {
+			err = q.publish(row, row)
+		}
+		if err != nil {
+			return err
+		}
+	}
+	return nil
 }
 
 // since32 reports whether the tables are those of Nacos 3.2 or later.
@@ -75,10 +125,11 @@ func (m *primary) choose(rows []rowSummary) (rowSummary, doubt) {
 	p := slices.IndexFunc(rows, func(r rowSummary) bool { return r.public })
 	empty, public := rows[max(e, 0)], rows[max(p, 0)]
 	differ, newer := public.md5 != empty.md5, public.modified > empty.modified
+	leftBehind := isMarker(empty.marker) || (m.migrated && !m.republished[empty.name])
 	switch {
 	case empty.name.Namespace != "", p < 0 && !m.nacos3:
 		return empty, certain
-	case p < 0 && e >= 0 && m.publicOnly && (m.migrated || isMarker(empty.marker)):
+	case p < 0 && e >= 0 && m.publicOnly && leftBehind:
 		return empty, hidden
 	case p < 0: // earlier releases wrote such rows
 		return empty, unpaired

@@ -39,6 +39,7 @@ func testPlatform(t *testing.T, platform string) {
 			"primary keys":   testPrimaryKeys,
 			"configurations": testConfigurations, "open errors": testOpenErrors, "nacos": testNacos, "gray": testGray, "recorded": testRecorded, "clock": testClock, "many rows": testManyRows,
 			"public rows": testPublicRows, "public writes": testPublicWrites, "stays hidden": testStaysHidden,
+			"republished": testRepublished, "half copied": testHalfCopied,
 			"Nacos 3.3": testNacos33, "repairs": testRepairs,
 			"polling": testPolling, "late entry": testLateEntry, "administrators": testAdministrators, "bindings": testBindings,
 			"irregular rows": testIrregularRows, "optional tables": testOptionalTables, "PostgreSQL settings": testPostgreSQLSettings,

@@ -1,0 +1,61 @@
+package database_test
+
+import (
+	"testing"
+	"time"
+
+	"nactor/persistence/database/databasetest"
+)
+
+// testRepublished checks that a config that was published again under the old tenant ID is served,
+// also once its history has expired.
+func testRepublished(t *testing.T, server *databasetest.Server) {
+	d := createTables(t, server, "republished")
+	addRow(t, d, "marked", "public", nacosMarker, 2020)
+	for dataID, history := range map[string]string{"deleted": "UD", "again": "DU"} {
+		addRow(t, d, dataID, "", "ann", 2020)
+		for _, op := range history {
+			d.Exec(t, "INSERT INTO his_config_info (id, data_id, group_id, tenant_id, op_type, content, gmt_modified, encrypted_data_key) "+
+				"VALUES (0, '"+dataID+"', 'DEFAULT_GROUP', 'public', '"+string(op)+"', 'old', '2020-01-01 00:00:00', '')")
+		}
+	}
+	o := options(t, d)
+	o.PublicOnly = true
+	s, stop := open(t, o)
+	defer stop()
+	check := func(when string) {
+		if again, deleted := get(t, s, "again"), get(t, s, "deleted"); again == nil || deleted != nil {
+			t.Errorf("%s: got %+v and %+v, want only the first", when, again, deleted)
+		}
+	}
+	check("with the history")
+	if err := s.Configurations().PruneHistory(t.Context(), time.Now().UnixMilli()); err != nil {
+		t.Fatal(err)
+	}
+	if err := s.Reload(t.Context()); err != nil {
+		t.Fatal(err)
+	}
+	check("without it")
+}
+
+// testHalfCopied checks that a node follows a copy of its database only if that is complete.
+func testHalfCopied(t *testing.T, server *databasetest.Server) {
+	moved := server.Create(t, "half_copied_to")
+	o := options(t, server.Create(t, "half_copied_from"))
+	o.SettleTime = time.Hour
+	s, stop := open(t, o)
+	publishMany(t, s, "c", 20, "1", 5)
+	stop()
+	o.Servers = []string{moved.DSN()}
+	importer, stopImporter := open(t, options(t, moved))
+	defer stopImporter()
+	publish(t, importer, "newer", "1")
+	for _, copied := range []int{5, 20} {
+		publishMany(t, importer, "c", copied, "1", 5)
+		s, stop = open(t, o)
+		if get(t, s, "c19") == nil || settled(s) != (copied == 20) {
+			t.Errorf("with %d of 20 copied: %d configs and %+v; want all, and a hold until the copy is complete", copied, count(t, s), s.Status())
+		}
+		stop()
+	}
+}
