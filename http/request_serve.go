@@ -123,6 +123,8 @@ func (r *request) wellFormed() bool {
 		r.reject(fasthttp.StatusHTTPVersionNotSupported, "HTTP version not supported")
 	case contradictory:
 		r.reject(fasthttp.StatusBadRequest, "Transfer-Encoding and Content-Length in one request")
+	case len(h.PeekTrailerKeys()) > 0: // fasthttp has made headers of them, which a proxy may not have filtered
+		r.reject(fasthttp.StatusBadRequest, "trailers are not supported")
 	case folded:
 		r.reject(fasthttp.StatusBadRequest, "folded header")
 	case len(h.RequestURI()) > 0 && h.RequestURI()[0] != '/' && !bytes.EqualFold(r.URI().Host(), sentHeader(h.RawHeaders(), "Host:")):
