@@ -77,7 +77,7 @@ metadata:
     app.kubernetes.io/name: nactor
     app.kubernetes.io/instance: "nactor"
   annotations:
-    checksum/pod: "bd6fe77c4feccd4aa0396619fdbe739d90f5eaa85c1b1e9bad9bcb0b97855e0a"
+    checksum/pod: "ee03494d93037960be53ce6a31bd60e4416e04cf2aad3ff501b6f508c3efe254"
 spec:
   serviceName: nactor-nodes
   replicas: 3
@@ -131,6 +131,7 @@ spec:
             - name: NACTOR_CLUSTER_KEY
               valueFrom:
                 secretKeyRef: {name: "nactor", key: "cluster-key"}
+            - {name: NACTOR_SHUTDOWN_DELAY, value: "5000"}
           ports:
             - {name: http, containerPort: 8848}
             - {name: grpc, containerPort: 9848}
@@ -166,7 +167,9 @@ spec:
         - name: logs # used with a small data volume
           emptyDir: {sizeLimit: 3Gi}
   volumeClaimTemplates:
-    - metadata:
+    - apiVersion: v1
+      kind: PersistentVolumeClaim
+      metadata:
         name: data
       spec:
         accessModes: [ReadWriteOnce]

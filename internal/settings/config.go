@@ -111,6 +111,8 @@ type Config struct {
 	UpgradeFrom1X        bool // if false on all nodes, a new cluster starts permanently in 2.0 mode
 	UpgradeCheckInterval time.Duration
 
+	ShutdownDelay time.Duration // how long the server goes on serving after SIGTERM
+
 	Logging logging.Options
 
 	Webhooks     []webhook.Target

@@ -115,6 +115,11 @@ func networkKeys(c *Config) []Key {
 			Description: "Maximum size of a config's content, in bytes. Can only be raised.",
 		},
 		{
+			Name: "nactor.shutdown.delay", Default: "0",
+			field:       into(&c.ShutdownDelay, millis),
+			Description: "How long the server goes on serving after SIGTERM, in ms, while Kubernetes stops routing to it.",
+		},
+		{
 			Name: "nactor.admission.enabled", Default: "true",
 			field:       into(&c.Admission, boolean),
 			Description: "Delay and reject requests [under overload](limits.md#overload). If `false`, only the fixed limits apply.",

@@ -62,7 +62,8 @@ func TestManifestAppliesOverReleased(t *testing.T) {
 		"Service nactor-nodes":       {"spec.selector", "spec.clusterIP", "spec.publishNotReadyAddresses"},
 		"PodDisruptionBudget nactor": {"spec"},
 		"StatefulSet nactor": {
-			"spec.serviceName", "spec.selector", "spec.podManagementPolicy", "spec.volumeClaimTemplates", "spec.replicas",
+			"spec.serviceName", "spec.selector", "spec.podManagementPolicy", "spec.replicas",
+			"spec.volumeClaimTemplates.0.metadata", "spec.volumeClaimTemplates.0.spec",
 			"spec.template.metadata.labels.app", pod + "securityContext", container + "name", container + "ports", container + "volumeMounts.0",
 		},
 	} {

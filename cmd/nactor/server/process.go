@@ -32,6 +32,7 @@ type process struct {
 	signals <-chan os.Signal
 	ready   func() // called when the node is ready
 	log     func(text string)
+	delay   time.Duration // between SIGTERM and the shutdown
 
 	node       runner    // set once the node is ready
 	signaledAt time.Time // when the first signal arrived
@@ -99,9 +100,29 @@ func (p *process) run(ctx context.Context) error {
 		case sig := <-p.signals:
 			p.signaledAt = time.Now()
 			p.log(fmt.Sprintf("Nacos received %s, stopping", signalName(sig)))
+			if sig == syscall.SIGTERM && p.delay > 0 {
+				p.linger(node)
+			}
 		}
 	}
 	return p.stop(node)
+}
+
+// linger lets the node serve the requests that are still routed to it. Ctrl+C cuts that short.
+func (p *process) linger(node runner) {
+	over := time.After(p.delay)
+	for {
+		select {
+		case <-over:
+			return
+		case <-node.Done():
+			return
+		case sig := <-p.signals:
+			if p.forcesStop(sig) {
+				return
+			}
+		}
+	}
 }
 
 func exitReason(node runner) error {

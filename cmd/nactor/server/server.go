@@ -202,6 +202,7 @@ func runServer(ctx context.Context, program Program, o settings.Options, replace
 			})
 		},
 		signals: signals,
+		delay:   cfg.ShutdownDelay,
 		ready: func() {
 			started := startedLine(cfg)
 			logs.Main.Info(started)

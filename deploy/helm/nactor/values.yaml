@@ -54,6 +54,11 @@ resources:
 podSecurityContext: {}
 nodeSelector: {}
 tolerations: []
+# Such as {maxSkew: 1, topologyKey: topology.kubernetes.io/zone, whenUnsatisfiable: DoNotSchedule}.
+# Without a labelSelector, a constraint applies to the pods of this release.
+topologySpreadConstraints: []
+priorityClassName: ""
+podAnnotations: {}
 
 # Any other setting of docs/settings.md, such as {name: NACTOR_LOG_LEVEL, value: debug}.
 extraEnv: []

@@ -39,6 +39,8 @@
 - {name: NACOS_REMOTE_SERVER_RPC_TLS_CERT_PRIVATE_KEY, value: /home/nacos/tls/tls.key}
 - {name: NACOS_REMOTE_SERVER_RPC_TLS_COMPATIBILITY, value: {{ quote .Values.tls.allowPlaintext }}}
 {{- end }}
+{{- /* Requests arrive for some seconds after SIGTERM. A preStop hook would need a shell, or Kubernetes 1.30. */}}
+- {name: NACTOR_SHUTDOWN_DELAY, value: "5000"}
 {{- with .Values.extraEnv }}
 {{ toYaml . }}
 {{- end }}

@@ -10,7 +10,9 @@ app.kubernetes.io/instance: {{ .Release.Name | quote }}
 {{- end }}
 
 {{- define "nactor.image" -}}
-{{ .Values.image.repository }}:{{ .Values.image.tag | default .Chart.AppVersion }}
+{{- $tag := .Values.image.tag -}}
+{{- /* A number in a values file is a float, which would print as 2.0261231e+07. */ -}}
+{{ .Values.image.repository }}:{{ kindIs "string" $tag | ternary $tag (int64 $tag | toString) | default .Chart.AppVersion }}
 {{- end }}
 
 {{- define "nactor.clusterKeySecret" -}}

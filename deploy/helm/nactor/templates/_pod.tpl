@@ -4,6 +4,12 @@
 metadata:
   labels:
     {{- include "nactor.labels" . | nindent 4 }}
+  {{- with .Values.podAnnotations }}
+  annotations:
+    {{- range $key, $value := . }}
+    {{ quote $key }}: {{ kindIs "string" $value | ternary $value (toJson $value) | quote }}
+    {{- end }}
+  {{- end }}
 spec:
   terminationGracePeriodSeconds: 60
   automountServiceAccountToken: false
@@ -25,6 +31,15 @@ spec:
   {{ $field }}:
     {{- toYaml . | nindent 4 }}
   {{- end }}
+  {{- end }}
+  {{- with .Values.priorityClassName }}
+  priorityClassName: {{ quote . }}
+  {{- end }}
+  {{- with .Values.topologySpreadConstraints }}
+  topologySpreadConstraints:
+    {{- range . }}
+    - {{ set (deepCopy .) "labelSelector" (.labelSelector | default (dict "matchLabels" (dict "app" $name))) | toJson }}
+    {{- end }}
   {{- end }}
   containers:
     - name: nactor

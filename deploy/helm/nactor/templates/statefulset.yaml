@@ -19,7 +19,9 @@ spec:
   template:
     {{- include "nactor.pod" . | nindent 4 }}
   volumeClaimTemplates:
-    - metadata:
+    - apiVersion: v1
+      kind: PersistentVolumeClaim
+      metadata:
         name: data
       spec:
         accessModes: [ReadWriteOnce]
