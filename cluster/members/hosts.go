@@ -1,6 +1,7 @@
 package members
 
 import (
+	"cmp"
 	"context"
 	"encoding/json"
 	"maps"
@@ -20,9 +21,15 @@ const saveHostsInterval = time.Second
 func (d *Directory) SaveHosts(ctx context.Context) {
 	cfg := d.List.cfg
 	saved, failing := cfg.KnownHosts(), false
-	wake.Every(ctx, saveHostsInterval, func() {
+	save := func() {
 		next := settings.KnownHosts{Self: cfg.IP, IPs: hostIPs(d.Members().All(), d.Seeds(), saved.IPs)}
-		if maps.Equal(next.IPs, saved.IPs) && (next.Self == saved.Self || len(next.IPs) == 0) {
+		next.Joining = !d.Raft.EverHadLeader()
+		next.Routed = cfg.RoutedIP
+		if !saved.Joining { // that address may be missing for just one start
+			next.Routed = cmp.Or(saved.Routed, cfg.RoutedIP)
+		}
+		sameNames := maps.Equal(next.IPs, saved.IPs) && (next.Self == saved.Self || len(next.IPs) == 0)
+		if sameNames && next.Routed == saved.Routed && next.Joining == saved.Joining {
 			return
 		}
 		text, err := json.Marshal(next)
@@ -35,7 +42,9 @@ func (d *Directory) SaveHosts(ctx context.Context) {
 			d.Logger.Warn("cannot save the members' IP addresses; the next start needs DNS", "err", err)
 		}
 		failing = err != nil
-	})
+	}
+	save()
+	wake.Every(ctx, saveHostsInterval, save)
 }
 
 // hostIPs returns the addresses of the named members that are up, and the last ones of other seeds.

@@ -11,6 +11,7 @@ import (
 	"slices"
 	"time"
 
+	"nactor/internal/settings"
 	"nactor/internal/sys/files"
 	"nactor/persistence/quorum"
 	"nactor/persistence/voters"
@@ -22,7 +23,7 @@ const settleTime = 3 * time.Second
 
 // promisesFile holds the sets of initial voters that this node has announced. It is deleted once
 // the store has had a leader.
-const promisesFile = "bootstrap.json"
+const promisesFile = settings.PromisesFile
 
 func (rp *Manager) promisesPath() string { return filepath.Join(rp.cfg.DataDir, promisesFile) }
 

@@ -17,6 +17,14 @@ import (
 // advertisedAddress returns the address that other nodes use for this node, unless the member list
 // says otherwise.
 func (r *reader) advertisedAddress() string {
+	if host := r.selectedAddress(); host != "" {
+		return host
+	}
+	return firstAddress(r.candidateAddresses())
+}
+
+// selectedAddress returns the advertised address if the settings leave no choice, or else "".
+func (r *reader) selectedAddress() string {
 	if host := r.configuredAddress(); host != "" {
 		return host
 	}
@@ -28,7 +36,7 @@ func (r *reader) advertisedAddress() string {
 	if a, err := netip.ParseAddr(r.host(keyAddress)); err == nil && !a.IsUnspecified() {
 		return a.String() // the only address that it listens on
 	}
-	return firstAddress(r.candidateAddresses())
+	return ""
 }
 
 // configuredAddress returns the advertised address from the settings, or "" if none is set.
@@ -78,8 +86,26 @@ func (r *reader) candidateAddresses() (out []netip.Addr) {
 	return out
 }
 
+// warnIfNoCandidate warns if the inetutils filters leave no address to choose from.
+func (r *reader) warnIfNoCandidate(advertised string) {
+	key := r.firstSet(keyPreferred, keyIgnored)
+	if r.p.isOn(r.p.Value(keySiteLocal)) {
+		key = keySiteLocal
+	}
+	if r.p.Value(key) == "" || r.selectedAddress() != "" {
+		return
+	}
+	usable := func(a netip.Addr) bool { return a.IsGlobalUnicast() || key == keyPreferred }
+	if !slices.ContainsFunc(r.candidateAddresses(), usable) {
+		r.warn(key, "leaves no address of this machine, so this node advertises "+advertised)
+	}
+}
+
+// listedRegexp matches an item of a list of regular expressions. A comma in {1,3} or [1,2] does not end it.
+var listedRegexp = regexp.MustCompile(`(?:\{[^}]*\}|\[[^\]]*\]|[^,])+`)
+
 func (r *reader) regexps(key string) (out []*regexp.Regexp) {
-	for text := range strings.SplitSeq(r.string(key), ",") {
+	for _, text := range listedRegexp.FindAllString(r.string(key), -1) {
 		text = strings.TrimSpace(text)
 		if text == "" {
 			continue
@@ -125,7 +151,11 @@ func (c *Config) SetPeers(peers []Peer) []string {
 		if allLoopback(seeds) && r.configuredAddress() == "" { // only this machine can reach them
 			c.IP = ownLoopback(c.BindAddress, seeds[0].Host)
 		}
-		c.IP = cmp.Or(f.findSelf(peers, c.Port), c.IP)
+		if listed := f.findSelf(peers, c.Port); listed != "" {
+			c.IP = listed
+		} else if r.selectedAddress() == "" && !allLoopback(seeds) {
+			c.followJoinRoute(f, r.candidateAddresses(), routeSource)
+		}
 	}
 	return append(warnIfUnlisted(c), warnIfLoopback(c)...)
 }
@@ -185,13 +215,8 @@ func (r *reader) sourceAddress(to netip.Addr) netip.Addr {
 		return a
 	}
 	candidates := r.candidateAddresses()
-	if to.IsValid() {
-		if conn, err := net.DialUDP("udp", nil, net.UDPAddrFromAddrPort(netip.AddrPortFrom(to, 9))); err == nil { // sends nothing
-			defer conn.Close()
-			if a := conn.LocalAddr().(*net.UDPAddr).AddrPort().Addr().Unmap(); slices.Contains(candidates, a) {
-				return a
-			}
-		}
+	if a := routeSource(to); slices.Contains(candidates, a) {
+		return a
 	}
 	return netip.MustParseAddr(firstAddress(candidates))
 }

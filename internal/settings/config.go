@@ -65,6 +65,8 @@ type Config struct {
 	BootstrapExpect int    // how many nodes bootstrap a new cluster; 0 if the member list decides
 	MinVoters       int    // that must remain when one stops; 0 means BootstrapExpect
 
+	RoutedIP netip.Addr // IP, if it was chosen because it leads to Join
+
 	Console, Metrics bool // whether the HTTP port serves them
 
 	ClusterKey string // secret that the nodes share; may be empty

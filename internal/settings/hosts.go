@@ -10,11 +10,14 @@ import (
 	"path/filepath"
 )
 
-// KnownHosts is what a node last knew of the members that have host names. With it, the node
-// restarts while DNS is down or stale.
+// KnownHosts is what a node last knew of itself, and of the members that have host names. With it,
+// the node restarts while DNS is down or stale.
 type KnownHosts struct {
 	Self string                `json:"self"` // the host that this node advertised
 	IPs  map[string]netip.Addr `json:"ips"`  // the gossiped addresses, by host name
+
+	Routed  netip.Addr `json:"routed,omitzero"`  // its [Config.RoutedIP] when it became a member
+	Joining bool       `json:"joining,omitzero"` // it has yet to become one
 }
 
 // KnownHostsFile returns the file with the [KnownHosts], as JSON.

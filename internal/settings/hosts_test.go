@@ -18,7 +18,7 @@ func TestFindSelfWithFaultyDNS(t *testing.T) {
 	}
 	down, deleted := failing(net.DNSError{IsTimeout: true}), failing(net.DNSError{IsNotFound: true})
 	was := func(self string, a, b netip.Addr) KnownHosts {
-		return KnownHosts{self, map[string]netip.Addr{"a.nodes": a, "b.nodes": b}}
+		return KnownHosts{Self: self, IPs: map[string]netip.Addr{"a.nodes": a, "b.nodes": b}}
 	}
 	for _, tt := range []struct {
 		name, hostname string

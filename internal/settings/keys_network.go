@@ -71,7 +71,7 @@ func networkKeys(c *Config) []Key {
 		{
 			Name: keyIP,
 			Description: "IP address or host name that this node advertises to other nodes. Empty: this machine's entry in " +
-				"the member list, or else its first non-loopback address.",
+				"the member list, or its address on the route to `--join`, or else its first non-loopback address.",
 		},
 		{
 			Name:        keyServerIP,

@@ -76,6 +76,7 @@ func load(o Options, why ignored) (*Config, error) {
 	if err := errors.Join(r.errs...); err != nil {
 		return c, err
 	}
+	r.warnIfNoCandidate(c.IP)
 	c.Warnings = slices.Concat(c.Warnings, r.warnings, p.unsupported())
 	p.read = nil // Raw is read-only from here on
 	return c, nil

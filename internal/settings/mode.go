@@ -86,7 +86,7 @@ func clusterFile(home string) string {
 		}
 		return ""
 	}
-	for _, name := range []string{"raft", "raft.db", "members.snapshot", "protocol", "java-members", "java-node.json"} {
+	for _, name := range []string{"raft", "raft.db", GossipFile, "protocol", "java-members", "java-node.json"} {
 		if _, err := os.Lstat(filepath.Join(home, "data", name)); !errors.Is(err, fs.ErrNotExist) {
 			return "data/" + name + " exists"
 		}

@@ -95,8 +95,8 @@ func (c *Cluster) Next(s Start) Step {
 	}
 	var last []Voter
 	if len(s.Promised) > 0 {
-		last = s.Promised[len(s.Promised)-1]
-		if set := c.agreed(s, last); set != nil {
+		last = c.relocated(s.Promised[len(s.Promised)-1])
+		if set := c.agreed(s, last); set != nil && sharedAddress(set) == "" {
 			return Step{Bootstrap: set, Waiting: WaitingToBeAdded}
 		}
 	}
@@ -106,6 +106,9 @@ func (c *Cluster) Next(s Start) Step {
 	} else {
 		step = c.chooseExpected(s, last)
 	}
+	if addr := sharedAddress(step.Promise); addr != "" {
+		return waiting("several nodes advertise %s: give each its own address in nacos.inetutils.ip-address, and restart it", c.Address(addr))
+	}
 	if step.Promise != nil {
 		step.Waiting = c.disagreement(s, step.Promise)
 		if last != nil && Digest(step.Promise) == Digest(last) {
@@ -113,6 +116,27 @@ func (c *Cluster) Next(s Start) Step {
 		}
 	}
 	return step
+}
+
+// relocated returns a promised set with its nodes' current addresses. Only the ids were promised.
+func (c *Cluster) relocated(set []Voter) []Voter {
+	set = slices.Clone(set)
+	for i, v := range set {
+		if n := c.node(v.ID); n != nil {
+			set[i] = n.Voter
+		}
+	}
+	return set
+}
+
+// sharedAddress returns an address that two voters have, which raft rejects, or "".
+func sharedAddress(set []Voter) string {
+	for i, v := range set {
+		if slices.ContainsFunc(set[:i], func(o Voter) bool { return o.Addr == v.Addr }) {
+			return v.Addr
+		}
+	}
+	return ""
 }
 
 // agreed returns the set to bootstrap with, or nil if there is none yet. last is this node's current
@@ -128,7 +152,7 @@ func (c *Cluster) agreed(s Start, last []Voter) []Voter {
 			agree++
 		case n.Intent.Done: // it will never announce last, and may need this node's vote
 			if i := slices.IndexFunc(s.Promised, func(set []Voter) bool { return Digest(set) == n.Intent.Set }); i >= 0 {
-				return s.Promised[i]
+				return c.relocated(s.Promised[i])
 			}
 		}
 	}

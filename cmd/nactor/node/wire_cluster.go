@@ -21,6 +21,7 @@ import (
 	"nactor/internal/migrate/observer"
 	"nactor/internal/mixed"
 	"nactor/internal/naming"
+	"nactor/internal/settings"
 )
 
 // findMembers gets the member list, and finds the address at which the members reach this node.
@@ -230,7 +231,7 @@ func (n *Node) startGossip(ctx context.Context, c cluster.Config) (err error) {
 		Transport: n.gossip,
 		Tunnel:    n.gossip,
 		Key:       n.cfg.GossipKey,
-		Snapshot:  filepath.Join(n.cfg.DataDir(), "members.snapshot"),
+		Snapshot:  filepath.Join(n.cfg.DataDir(), settings.GossipFile),
 		Removed:   n.removals.Has,
 		Lineage:   n.directory.Lineage,
 		Relayed:   n.services.Mesh.Relayed,

@@ -1,0 +1,57 @@
+package settings
+
+import (
+	"context"
+	"net"
+	"net/netip"
+	"os"
+	"path/filepath"
+	"slices"
+)
+
+// Files in the data directory that show how far a node has come.
+const (
+	GossipFile   = "members.snapshot" // serf's snapshot: it has looked for a cluster
+	PromisesFile = "bootstrap.json"   // the initial voters, until the store has had a leader
+)
+
+// followJoinRoute makes a new node advertise the candidate that leads to --join. A member of a
+// cluster keeps its address, which the others and their firewalls know.
+func (c *Config) followJoinRoute(f selfFinder, candidates []netip.Addr, source func(to netip.Addr) netip.Addr) {
+	use := func(a netip.Addr) bool {
+		usable := a.IsGlobalUnicast() && slices.Contains(candidates, a)
+		if usable {
+			c.RoutedIP = a
+			c.IP = a.String()
+		}
+		return usable
+	}
+	known := c.KnownHosts()
+	isMember := !known.Joining && c.hasDataFile(GossipFile) && !c.hasDataFile(PromisesFile)
+	if isMember && (!known.Routed.IsValid() || use(known.Routed)) {
+		return
+	}
+	for _, to := range slices.Concat(f.resolve(context.Background(), c.Join)...) {
+		if use(source(to)) {
+			return
+		}
+	}
+}
+
+func (c *Config) hasDataFile(name string) bool {
+	_, err := os.Stat(filepath.Join(c.DataDir(), name))
+	return err == nil
+}
+
+// routeSource returns this machine's address on the route to another, or the zero value if there is none.
+func routeSource(to netip.Addr) netip.Addr {
+	if !to.IsValid() {
+		return netip.Addr{}
+	}
+	conn, err := net.DialUDP("udp", nil, net.UDPAddrFromAddrPort(netip.AddrPortFrom(to, 9))) // sends nothing
+	if err != nil {
+		return netip.Addr{}
+	}
+	defer conn.Close()
+	return conn.LocalAddr().(*net.UDPAddr).AddrPort().Addr().Unmap()
+}
