@@ -14,7 +14,7 @@ func TestAddressServerSettings(t *testing.T) {
 	for _, tt := range []struct{ lines, variable, want, warning string }{
 		{domain, "", "http://127.0.0.9:8080/nacos/serverlist", ""},
 		{domain + lookup + list + "address.server.port=81\naddress.server.url=/a?b=c", "", "http://127.0.0.9:81/a?b=c", ""},
-		{domain + "server.servlet.contextPath=/", "address_server_domain=::1", "http://[::1]:8080/serverlist", ""},
+		{domain + "server.servlet.contextPath=/", "address_server_domain=::1", "http://[::1]:8080/serverlist", "address_server_domain differs"},
 		{domain + list, "", "", "has no effect unless"},
 		{lookup + list, "", "", "has no effect without"},
 		{lookup + "address.server.domain=jmenv.tbsite.net", "", "", "never queried"},

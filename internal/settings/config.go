@@ -126,6 +126,8 @@ type Config struct {
 	Raw *Properties
 	// Warnings describe settings that are probably mistakes. The caller should log them.
 	Warnings []string
+	// Conflicts are the warnings about environment variables, which nactor doctor gets from the server.
+	Conflicts []string
 }
 
 // Self returns this node as a member list would name it.

@@ -146,7 +146,7 @@ func (r *reader) imageURL() string {
 	if r.p.env["MYSQL_SERVICE_DB_NAME"] == "" || r.p.env["MYSQL_SERVICE_HOST"] == "" {
 		return ""
 	}
-	x := expander{lookup: r.p.resolve}
+	x := expander{p: r.p}
 	text, err := x.expand("jdbc:mysql://${MYSQL_SERVICE_HOST}:${MYSQL_SERVICE_PORT:3306}"+
 		"/${MYSQL_SERVICE_DB_NAME}?${MYSQL_SERVICE_DB_PARAM:}", nil)
 	r.addError(err)

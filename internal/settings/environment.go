@@ -24,6 +24,16 @@ func newEnvironment(environ []string) environment {
 	return env
 }
 
+func emptyVariables(environ []string) map[string]bool {
+	empty := map[string]bool{}
+	for _, e := range environ {
+		if name, value, _ := strings.Cut(e, "="); strings.TrimSpace(value) == "" {
+			empty[name] = true
+		}
+	}
+	return empty
+}
+
 // lookup finds the variable that sets the property key, under any of its names.
 func (env environment) lookup(key string) (value, name string, ok bool) {
 	for _, name := range envNames(key) {
@@ -90,7 +100,11 @@ func injectedByKubernetes(name, value string) bool {
 	return serviceLink(name, value) || strings.Contains(name, "_SERVICE_") || strings.Contains(name, "_PORT_")
 }
 
-const javaOptionsSource = "JAVA_OPT"
+// The sources that [Properties.Lookup] names.
+const (
+	javaOptionsSource = "JAVA_OPT"
+	variableSource    = "environment variable " // followed by its name
+)
 
 var securityPrefixes = []string{"server.ssl.", "spring.ssl.", "nacos.remote.server.rpc.tls.", "nacos.core.auth.", authPrefix33}
 

@@ -18,8 +18,10 @@ const (
 // expander expands ${name} and ${name:default} as Spring does: a default may contain further
 // references, and a name without value or default is an error.
 type expander struct {
-	lookup func(name string) (string, bool)
-	steps  int
+	p     *Properties
+	steps int
+	// defaulted has the empty variables in whose place a default was used. Spring would use nothing.
+	defaulted []string
 }
 
 func (x *expander) expand(s string, path []string) (string, error) {
@@ -64,11 +66,16 @@ func (x *expander) reference(ref string, path []string) (string, error) {
 		return "", fmt.Errorf("refers to itself: %s", strings.Join(append(path[:len(path):len(path)], name), " → "))
 	}
 	subpath := append(path[:len(path):len(path)], name)
-	if value, ok := x.lookup(name); ok {
+	if value, ok := x.p.resolve(name); ok {
 		return x.expand(value, subpath)
 	}
-	if hasDefault {
-		return x.expand(def, subpath)
+	variable := x.p.emptyVariable(name)
+	if hasDefault || variable != "" {
+		value, err := x.expand(def, subpath)
+		if variable != "" && value != "" {
+			x.defaulted = append(x.defaulted, variable)
+		}
+		return value, err
 	}
 	return "", fmt.Errorf("refers to ${%s}, which is set neither as a property nor in the environment; ${%s:default} gives it a default",
 		name, name)

@@ -79,6 +79,8 @@ func load(o Options, why ignored) (*Config, error) {
 	r.warnIfNoCandidate(c.IP)
 	c.Warnings = slices.Concat(c.Warnings, r.warnings, p.unsupported())
 	p.read = nil // Raw is read-only from here on
+	c.Conflicts = conflicts(c, o)
+	c.Warnings = append(c.Warnings, c.Conflicts...)
 	return c, nil
 }
 
@@ -180,7 +182,7 @@ func loadProperties(home string, o Options) (*Properties, error) {
 	env := newEnvironment(environ(o))
 	return &Properties{
 		home: home, file: normalizeDBKeys(file), fileName: name, env: env, javaOptions: env.javaOptions(),
-		set: normalizeDBKeys(set), read: map[string]bool{},
+		set: normalizeDBKeys(set), read: map[string]bool{}, emptyEnv: emptyVariables(environ(o)),
 	}, nil
 }
 

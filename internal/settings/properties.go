@@ -23,6 +23,7 @@ type Properties struct {
 	file     map[string]string
 	fileName string // for error messages
 	env      environment
+	emptyEnv map[string]bool // the variables that are set to nothing, which env omits
 	set      map[string]string
 
 	javaOptions map[string]string // see [Properties.Lookup]
@@ -138,7 +139,7 @@ func (p *Properties) Lookup(key string) (value, source string, ok bool) {
 		return flag, javaOptionsSource, true
 	}
 	if v, name, ok := p.env.lookup(key); ok {
-		return v, "environment variable " + name, true
+		return v, variableSource + name, true
 	}
 	if v, _ := findKey(p.file, key); v != "" {
 		return v, p.fileName, true
@@ -159,7 +160,7 @@ func (p *Properties) markRead(key string) {
 // value returns a property with its references expanded, or "" if it is unset or expands to nothing.
 func (p *Properties) value(key string) (string, error) {
 	raw, _, _ := p.Lookup(key)
-	x := expander{lookup: p.resolve}
+	x := expander{p: p}
 	value, err := x.expand(raw, []string{key})
 	if err != nil {
 		return "", p.invalid(key, err.Error())
@@ -186,6 +187,16 @@ func (p *Properties) resolve(name string) (string, bool) {
 		return v, true
 	}
 	return "", false
+}
+
+// emptyVariable returns the variable that sets ${name} to nothing, or "".
+func (p *Properties) emptyVariable(name string) string {
+	for _, variable := range envNames(name) {
+		if p.emptyEnv[variable] {
+			return variable
+		}
+	}
+	return ""
 }
 
 // warnings reports settings that were probably meant for this server but have no effect.

@@ -50,7 +50,7 @@ func (p *Properties) AuthEnabled() bool { return p.isOn(p.Value(keyAuth)) }
 
 // isOn reports whether any version of Nacos reads a value as true.
 func (p *Properties) isOn(value string) bool {
-	value, _ = (&expander{lookup: p.resolve}).expand(value, nil)
+	value, _ = (&expander{p: p}).expand(value, nil)
 	return slices.Contains([]string{"true", "on", "yes", "1", "y", "t"}, strings.ToLower(strings.TrimSpace(value)))
 }
 

@@ -126,7 +126,7 @@ func (p *Properties) unsupported() (out []string) {
 		if g == nil || p.read[normalizeKey(withoutIndex(name))] {
 			return
 		}
-		if expanded, err := (&expander{lookup: p.resolve}).expand(value, nil); err == nil {
+		if expanded, err := (&expander{p: p}).expand(value, nil); err == nil {
 			value = strings.TrimSpace(expanded)
 		}
 		same, problem := g.same, "not supported, "+cmp.Or(g.instead, "ignored")

@@ -78,7 +78,7 @@ func TestContextPath(t *testing.T) {
 		if err != nil {
 			t.Fatal(err)
 		}
-		if c.ContextPath != want || len(c.Warnings) > 0 {
+		if c.ContextPath != want || len(c.Warnings) != strings.Count(lines, "$") { // each variable disagrees with the file
 			t.Errorf("%q: %s %q", lines, c.ContextPath, c.Warnings)
 		}
 	}

@@ -78,6 +78,9 @@ func (n *Node) contentFindings() []compat.Finding {
 // unsupported returns all findings of this node, for nactor doctor.
 func (n *Node) unsupported() any {
 	findings := append(append([]compat.Finding{}, compat.Home(n.cfg.Raw)...), n.contentFindings()...)
+	for _, conflict := range n.cfg.Conflicts {
+		findings = append(findings, compat.Warning("settings", conflict))
+	}
 	if n.database != nil {
 		findings = append(findings, rowFindings(n.database.Notes())...)
 	}

@@ -26,6 +26,9 @@ func Auth(p *settings.Properties) (out []Finding) {
 	return out
 }
 
+// Warning returns the finding for a text that includes its advice.
+func Warning(check, text string) Finding { return note(check, text, "") }
+
 // limitRules reports the rule files of Nacos's control plugin. The older data/loader/limitRule applies.
 func limitRules(p *settings.Properties) (out []Finding) {
 	data := filepath.Join(fromHome(p, p.Value("nacos.plugin.control.rule.local.basedir")), "data")
