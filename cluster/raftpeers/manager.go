@@ -216,6 +216,9 @@ func (rp *Manager) excludes(m *cluster.Member) bool {
 
 // NotReadyReason returns what the store is waiting for, or "" if it is ready.
 func (rp *Manager) NotReadyReason() string {
+	if problem := rp.raft.SpaceProblem(); problem != "" && !rp.raft.CaughtUp() {
+		return problem
+	}
 	if !rp.raft.HasState() {
 		return *rp.waiting.Load()
 	}

@@ -182,8 +182,8 @@ func (s *checksumReader) field(limit uint64) ([]byte, error) {
 
 // buildFromSnapshot builds a database from a snapshot under a temporary name, and returns its path.
 // On success the database is verified and durable.
-func buildFromSnapshot(from io.Reader, dir string, id *file.Identity) (path string, err error) {
-	path = filepath.Join(dir, RestoreFile)
+func (m *Machine) buildFromSnapshot(from io.Reader) (path string, err error) {
+	path = filepath.Join(m.Dir, RestoreFile)
 	if err := files.Remove(path); err != nil {
 		return "", err
 	}
@@ -191,7 +191,7 @@ func buildFromSnapshot(from io.Reader, dir string, id *file.Identity) (path stri
 	if err != nil {
 		return "", err
 	}
-	err = fillFromSnapshot(db, from, id)
+	err = m.fillFromSnapshot(db, from)
 	if err == nil {
 		err = db.Sync()
 	}
@@ -204,14 +204,24 @@ func buildFromSnapshot(from io.Reader, dir string, id *file.Identity) (path stri
 	return path, nil
 }
 
-func fillFromSnapshot(db *bbolt.DB, from io.Reader, id *file.Identity) error {
-	if err := file.Update(db, func(tx *bbolt.Tx) error { return file.Initialize(tx, id, file.Buckets) }); err != nil {
+func (m *Machine) fillFromSnapshot(db *bbolt.DB, from io.Reader) error {
+	if err := file.Update(db, func(tx *bbolt.Tx) error { return file.Initialize(tx, m.ID, file.Buckets) }); err != nil {
 		return err
 	}
 	var group []file.Change
 	size := 0
 	flush := func() error {
-		err := file.Update(db, func(tx *bbolt.Tx) error { return file.Apply(tx, group) })
+		if m.CheckSpace != nil {
+			if err := m.CheckSpace(int64(size)); err != nil {
+				return fmt.Errorf("%w: %w", ErrNoRoom, err)
+			}
+		}
+		err := file.Update(db, func(tx *bbolt.Tx) error {
+			for _, bucket := range file.Buckets {
+				tx.Bucket(bucket).FillPercent = 0.95 // the records are sorted, so the default would leave pages half empty
+			}
+			return file.Apply(tx, group)
+		})
 		group, size = group[:0], 0
 		return err
 	}

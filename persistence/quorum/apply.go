@@ -1,11 +1,14 @@
 package quorum
 
 import (
+	"errors"
 	"io"
 	"sync"
 	"time"
 
 	"github.com/hashicorp/raft"
+
+	"nactor/persistence/machine"
 
 	"nactor/persistence/entries"
 )
@@ -87,5 +90,11 @@ func (a *applier) Snapshot() (raft.FSMSnapshot, error) {
 // Restore implements [raft.FSM].
 func (a *applier) Restore(from io.ReadCloser) error {
 	a.flush()
-	return a.store.machine.Restore(from)
+	err := a.store.machine.Restore(from)
+	if errors.Is(err, machine.ErrNoRoom) {
+		a.store.abandonInstall()
+	} else {
+		a.store.shortage.failures.Store(0)
+	}
+	return err
 }

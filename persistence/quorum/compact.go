@@ -2,7 +2,6 @@ package quorum
 
 import (
 	"fmt"
-	"os"
 	"time"
 
 	"github.com/hashicorp/raft"
@@ -45,11 +44,11 @@ func (r *Store) logTooLarge() bool { return r.log != nil && r.log.Size() > r.opt
 
 // truncateLog takes a snapshot, after which raft deletes all but the trailing entries.
 func (r *Store) truncateLog() error {
-	database, err := os.Stat(r.path()) // an upper bound for the snapshot's size
+	size, err := r.machine.UsedBytes()
 	if err != nil {
 		return err
 	}
-	if err := r.checkSpace(database.Size()); err != nil {
+	if _, err := r.makeRoom(size); err != nil {
 		return fmt.Errorf("take a snapshot: %w", err)
 	}
 	trailing, err := r.log.Newest(r.opt.SnapshotBytes/3, r.opt.TrailingEntries)

@@ -203,6 +203,7 @@ type Store struct {
 	catchUp        catchUp
 	lag            lagTracker
 	progress       progress
+	shortage       shortage
 	lastContact    atomic.Pointer[time.Time] // when the leader last responded
 	missedPings    atomic.Int32              // ticks of [Store.pingLeader] since then
 	abstains       atomic.Bool               // stays out of elections until a torn log is repaired
@@ -277,7 +278,7 @@ func (r *Store) open() (err error) {
 	sim := r.opt.Simulation
 	o := machine.Options{
 		Dir: dir, ID: r.id, OpenFile: r.opt.OpenFile, NoSync: sim != nil || r.opt.Fsync != nil,
-		Fatal: r.fail, Changed: r.onApplied, Logger: r.opt.Logger,
+		Fatal: r.fail, Changed: r.onApplied, Logger: r.opt.Logger, CheckSpace: r.checkSpace,
 	}
 	if r.machine, err = machine.Open(o); err != nil {
 		return wrap(database, err)
@@ -337,6 +338,7 @@ func (r *Store) transportNode(logger *raftLogger) transport.Node {
 		FirstIndex:  r.logs.FirstIndex,
 		Leads:       r.leads,
 		CheckSpace:  r.checkSpace,
+		MakeRoom:    r.makeRoomToInstall,
 		OnCommit:    r.recordLeaderCommit,
 		OnMissed:    r.recordMissed,
 		OnContact:   r.recordContact,

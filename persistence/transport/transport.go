@@ -72,6 +72,7 @@ type Node struct {
 	FirstIndex  func() (uint64, error)                         // optional: of the log
 	Leads       func(follower raft.ServerID, term uint64) bool // whether this node is its leader in that term
 	CheckSpace  func(need int64) error                         // fails if the disk has no room for need bytes
+	MakeRoom    func(snapshot int64) error                     // likewise for installing a snapshot of that size
 	OnCommit    func(commit uint64)                            // a leader reported its commit index
 	OnMissed    func(index uint64)                             // there was no space for the entries up to index
 	OnContact   func(raft.ServerID)
@@ -189,6 +190,7 @@ func (t *Transport) inspect(c any) (from raft.ServerID, kind string, err error) 
 		from = raft.ServerID(h.GetRPCHeader().ID)
 	}
 	term, commit, last, need := uint64(0), uint64(0), uint64(0), int64(0)
+	checkSpace := t.node.CheckSpace
 	switch m := c.(type) {
 	case *raft.AppendEntriesRequest:
 		kind, term, commit = "AppendEntries", m.Term, m.LeaderCommitIndex
@@ -199,8 +201,8 @@ func (t *Transport) inspect(c any) (from raft.ServerID, kind string, err error) 
 	case *raft.RequestPreVoteRequest:
 		kind, term = "RequestPreVote", m.Term
 	case *raft.InstallSnapshotRequest:
-		// Space for the file and the database built from it.
-		kind, term, last, need, err = "InstallSnapshot", m.Term, m.LastLogIndex, 4*m.Size, inspectSnapshot(m)
+		kind, term, last, need, err = "InstallSnapshot", m.Term, m.LastLogIndex, m.Size, inspectSnapshot(m)
+		checkSpace = t.node.MakeRoom
 	case *raft.TimeoutNowRequest:
 		kind = "TimeoutNow"
 	default:
@@ -238,7 +240,7 @@ func (t *Transport) inspect(c any) (from raft.ServerID, kind string, err error) 
 		t.node.OnCommit(commit)
 	}
 	if need > 0 { // check before raft deletes the entries that it will replace
-		if err = t.node.CheckSpace(need); err != nil {
+		if err = checkSpace(need); err != nil {
 			t.node.OnMissed(last)
 		}
 	}

@@ -33,6 +33,9 @@ func Home(cfg *settings.Config, err error) (out []Finding) {
 	if len(out) == 0 {
 		out = append(out, newFinding("settings", OK, "all settings are valid", ""))
 	}
+	if text := node.CatchUpWarning(cfg); text != "" {
+		out = append(out, newFinding("disk", Note, text, ""))
+	}
 	return append(out, checkDisk(cfg)...)
 }
 

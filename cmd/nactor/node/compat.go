@@ -84,6 +84,9 @@ func (n *Node) unsupported() any {
 	if n.database != nil {
 		findings = append(findings, rowFindings(n.database.Notes())...)
 	}
+	if text := CatchUpWarning(n.cfg); text != "" {
+		findings = append(findings, compat.Warning("disk", text))
+	}
 	return findings
 }
 
