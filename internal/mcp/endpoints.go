@@ -45,6 +45,22 @@ func (f front) service() (ref *serviceRef) {
 	return ref
 }
 
+// moveTo points the references of a cloned or imported version at its new namespace. The backend's
+// names the one in which it was written. A gateway in a third one was chosen on purpose, and stays.
+func (r *remote) moveTo(namespace string) {
+	if r.Service == nil || r.Service.Namespace == namespace {
+		return
+	}
+	origin := cmp.Or(r.Service.Namespace, naming.DefaultNamespace)
+	r.Service.Namespace = namespace
+	for i, f := range r.Fronts {
+		if ref := f.service(); ref != nil && ref.Namespace == origin {
+			ref.Namespace = namespace
+			r.Fronts[i].Data = []byte(encode(ref))
+		}
+	}
+}
+
 // owner returns the name of the server that a service belongs to, or "" outside the endpoint group.
 func (s Session) owner(k naming.Key) string {
 	if k.Namespace != s.namespace || k.Group != endpointGroup {

@@ -1,10 +1,10 @@
-// Package mcp is the MCP registry of Nacos 3.0 to 3.2: a layer over configs and services that stores
-// nothing else.
+// Package mcp is the MCP registry of Nacos 3.0 to 3.2: a layer over configs and services.
 //
 // A server is a config that lists its versions. Each version has a config of its own, up to two more
 // for its tools and resources, and a service whose instances are its endpoints. A change writes all
 // of its configs in one transaction, on condition that the list of versions is the one that it read.
 // The ID of a new server follows from its name, so that two first releases meet at that config too.
+// [Locks] cover what that transaction does not: fixed addresses, and the uniqueness of names.
 //
 // Anyone may have written the configs: Nacos, an import, a user. So their content alone decides what
 // a server is called, and a malformed one fails only its own server. Nothing is pushed: SDKs poll.
@@ -30,6 +30,11 @@ import (
 const VersionsGroup, versionsSuffix = "mcp-server-versions", "-mcp-versions.json"
 
 const specGroup, toolsGroup, resourcesGroup, endpointGroup = "mcp-server", "mcp-tools", "mcp-resources", "mcp-endpoints"
+
+// IsGroup reports whether the registry keeps its configs in a group.
+func IsGroup(group string) bool {
+	return slices.Contains([]string{VersionsGroup, specGroup, toolsGroup, resourcesGroup}, group)
+}
 
 // Error is a rejection with Nacos's HTTP status, which is also its code in gRPC, and its error code.
 type Error struct {
@@ -62,6 +67,7 @@ var (
 type Registry struct {
 	Configs  *center.Service
 	Services naming.Reader
+	Locks    *Locks      // nil if changes need no order
 	ReadOnly func() bool // reports whether Nacos 3.3 manages MCP servers in the database; may be nil
 	// hints has the ID last found for a name. Each use checks it, so a stale one only costs a search.
 	hints sync.Map
@@ -74,6 +80,7 @@ type Session struct {
 	Do        func(naming.Key, naming.Command) (naming.Result, error) // admits, audits and executes
 	allows    func(auth.Action, auth.Resource) bool
 	namespace string
+	held      []string // the locks of the running change
 }
 
 // For returns the session of a caller with some permissions, in a namespace.
@@ -204,6 +211,7 @@ func (s Session) version(e *entry, version string) (*spec, error) {
 	if err == nil && (c == nil || e.index(version) < 0) {
 		err = noVersion.with("mcp server `%s` for version `%s` not found", e.ID, errdefs.Excerpt(version))
 	}
+	v.remote().moveTo(s.namespace)
 	v.ID, v.Name, v.Version = e.ID, cmp.Or(v.Name, e.Name), version
 	v.VersionDetail = &Version{version, cmp.Or(v.VersionDetail, &Version{}).Released, new(version == e.Latest)}
 	return v, err

@@ -3,7 +3,6 @@ package mcp
 import (
 	"cmp"
 	"context"
-	"errors"
 	"slices"
 	"strings"
 	"time"
@@ -14,7 +13,6 @@ import (
 	"nactor/internal/configs"
 	"nactor/internal/errdefs"
 	"nactor/internal/naming"
-	"nactor/internal/timeouts"
 )
 
 // Mode says what a write expects to find.
@@ -54,7 +52,7 @@ func (s Session) Write(ctx context.Context, mode Mode, d Draft) (id string, err 
 	}
 	cmp.Or(d.Tools, &tools{}).fillDefaults()
 	_, _, unseen := s.get(auth.Write, sel)
-	err = s.retry(ctx, func(ctx context.Context) error {
+	err = s.retry(ctx, func(ctx context.Context, s Session) error {
 		e, stored, err := s.get(auth.Write, sel)
 		switch {
 		case noServer.is(err) && mode != Update:
@@ -85,20 +83,6 @@ func (s Session) repeats(d Draft, stored *spec) bool {
 	_, unread := s.read(s.config(toolsGroup, stored.Tools), &storedTools)
 	fixed, err := s.resolve(&v, d.Endpoint)
 	return cmp.Or(unread, err) == nil && fixed == nil && encode([]any{v.Protocol, v.Remote, d.Tools}) == encode([]any{stored.Protocol, stored.Remote, storedTools})
-}
-
-// retry runs a change on a current copy of the configs, and again if another change came first.
-func (s Session) retry(ctx context.Context, change func(context.Context) error) error {
-	ctx, cancel := context.WithTimeout(ctx, timeouts.Request)
-	defer cancel()
-	for ctx.Err() == nil {
-		if err := s.Configs.Sync(ctx); err != nil {
-			return err
-		} else if err := change(ctx); !errors.Is(err, configs.ErrStale) {
-			return err
-		}
-	}
-	return errdefs.Unavailable("timed out behind other changes of this MCP server; try again")
 }
 
 // newEntry returns a server that has only its ID: the requested one, or else one that follows from its name.
@@ -149,6 +133,9 @@ func (s Session) write(ctx context.Context, e *entry, d Draft) error {
 		err = cmp.Or(s.checkNewName(e, v.Name), err)
 	}
 	if err := cmp.Or(err, s.checkNotKept(e, v.Name, version.Version)); err != nil {
+		return err
+	}
+	if err := s.requireLocks(e.Name, v.Name, d.Server.ID); err != nil {
 		return err
 	}
 	list := s.removal(e, version.Version)
@@ -239,9 +226,12 @@ func (s Session) prepare(e *entry, list []*configs.Publish) ([]*configs.Publish,
 
 // Delete removes one version, or all. The server goes with its last one.
 func (s Session) Delete(ctx context.Context, sel Selector) error {
-	return s.retry(ctx, func(ctx context.Context) error {
+	return s.retry(ctx, func(ctx context.Context, s Session) error {
 		e, _, err := s.get(auth.Write, sel)
 		if e == nil || sel.Version != "" && e.index(sel.Version) < 0 {
+			return err
+		}
+		if err := s.requireLocks(e.Name); err != nil {
 			return err
 		}
 		list, needed := []*configs.Publish{}, map[naming.Key]bool{}

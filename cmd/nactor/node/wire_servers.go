@@ -78,7 +78,12 @@ func (n *Node) serveGRPC(context.Context) error {
 
 // mcp returns an MCP registry. It has no state that the two APIs would have to share.
 func (n *Node) mcp() *mcp.Registry {
-	return &mcp.Registry{Configs: n.configs, Services: n.views, ReadOnly: func() bool { return n.database != nil && n.database.ManagesMCP() }}
+	return &mcp.Registry{
+		Configs:  n.configs,
+		Services: n.views,
+		Locks:    mcp.NewLocks(n.store),
+		ReadOnly: func() bool { return n.database != nil && n.database.ManagesMCP() },
+	}
 }
 
 func (n *Node) serveHTTP(context.Context) error {
