@@ -53,11 +53,12 @@ type Plan struct {
 	Notes     []string  `json:"notes,omitempty"`
 
 	server *nacosclient.ConfigAPI
+	spared map[Name]bool // those of Kept that --prune leaves
 }
 
 // Options control a plan.
 type Options struct {
-	Prune bool // delete the configs that have no file
+	Prune bool // delete the configs that have no file; generated ones only in a scope of one group
 	Force bool // accept syntax errors, and plain text in place of encrypted content
 }
 
@@ -73,10 +74,13 @@ func NewPlan(ctx context.Context, server *nacosclient.ConfigAPI, scope Scope, di
 		return nil, err
 	}
 	names := slices.SortedFunc(maps.Keys(local.files), Name.compare)
-	p := &Plan{Changes: []*Change{}, server: server}
+	p := &Plan{Changes: []*Change{}, server: server, spared: map[Name]bool{}}
 	for _, n := range slices.SortedFunc(maps.Keys(keys), Name.compare) {
 		switch {
 		case local.files[n] != nil:
+		case n.generated() && scope.Group == "":
+			p.Kept = append(p.Kept, n)
+			p.spared[n] = true
 		case o.Prune:
 			names = append(names, n)
 		default:
@@ -91,7 +95,7 @@ func NewPlan(ctx context.Context, server *nacosclient.ConfigAPI, scope Scope, di
 	}
 	if len(local.files)+len(local.problems) == 0 {
 		const noConfigs = "%s has no configs to apply: their paths must be GROUP/DATA_ID"
-		if len(names) > 0 {
+		if o.Prune && len(keys) > 0 {
 			return nil, conflict(noConfigs+". Nothing was deleted: --prune never deletes all configs", dir)
 		}
 		if local.metadata == nil {
@@ -114,7 +118,8 @@ func NewPlan(ctx context.Context, server *nacosclient.ConfigAPI, scope Scope, di
 	if len(local.problems) > 0 {
 		return nil, fmt.Errorf("nothing was applied, because of these files:\n%w", errors.Join(local.problems...))
 	}
-	p.Notes, p.ID = local.notes, p.checksum()
+	p.Notes = append(local.notes, sparedNotes(p.spared)...)
+	p.ID = p.checksum()
 	return p, nil
 }
 

@@ -30,7 +30,9 @@ func (p *Plan) String() string {
 		fmt.Fprintln(&b, c.Diff)
 	}
 	for _, n := range p.Kept {
-		fmt.Fprintf(&b, "note: %s is only on the server; --prune deletes it\n", n)
+		if !p.spared[n] {
+			fmt.Fprintf(&b, "note: %s is only on the server; --prune deletes it\n", n)
+		}
 	}
 	for _, note := range p.Notes {
 		fmt.Fprintf(&b, "note: %s\n", note)

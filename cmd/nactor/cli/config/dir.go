@@ -105,6 +105,7 @@ func configApplyCommand() *cobra.Command {
 		Short: "Publish the configs in a directory",
 		Long: `Compares DIR with a namespace, checks the syntax of what differs, prints a plan with
 diffs, and applies it. DIR is a pull, an unpacked export, or any GROUP/DATA_ID files.
+--prune leaves what MCP servers and Dubbo publish, unless --group names the group.
 
 Exit codes:
   0  the plan was applied, or there was nothing to do
