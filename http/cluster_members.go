@@ -62,8 +62,9 @@ type RaftGroup struct {
 // Address returns ip:port, the form in which Nacos names a member.
 func (m Member) Address() string { return net.JoinHostPort(m.IP, strconv.Itoa(m.Port)) }
 
-// response returns the member in Nacos's JSON form, with the same field order.
-func (m Member) response() any {
+// response returns the member in Nacos's JSON form, with the same field order. The v1 API has the
+// fields of Nacos 2.0, and later ones more.
+func (m Member) response(a *api) any {
 	type (
 		raft struct {
 			Groups map[string]RaftGroup `json:"metaDataMap"`
@@ -74,19 +75,21 @@ func (m Member) response() any {
 			RaftPort    string   `json:"raftPort"`
 			Ready       *bool    `json:"readyToUpgrade,omitempty"`
 			Version     string   `json:"version,omitempty"`
+			GrayModel   *bool    `json:"supportGrayModel,omitempty"`
 			Release     string   `json:"nactorVersion,omitempty"`
 			Problem     string   `json:"problem,omitempty"`
 			BrokenLinks []string `json:"brokenLinks,omitempty"`
 		}
 	)
 	out := struct {
-		IP        string          `json:"ip"`
-		Port      int             `json:"port"`
-		State     string          `json:"state"`
-		Extend    extend          `json:"extendInfo"`
-		Address   string          `json:"address"`
-		Failed    int             `json:"failAccessCnt"`
-		Abilities json.RawMessage `json:"abilities,omitempty"`
+		IP         string          `json:"ip"`
+		Port       int             `json:"port"`
+		State      string          `json:"state"`
+		Extend     extend          `json:"extendInfo"`
+		Address    string          `json:"address"`
+		Failed     int             `json:"failAccessCnt"`
+		Abilities  json.RawMessage `json:"abilities,omitempty"`
+		GRPCReport *bool           `json:"grpcReportEnabled,omitempty"`
 	}{IP: m.IP, Port: m.Port, State: string(m.State), Address: m.Address(), Failed: m.FailedAccesses}
 	out.Extend = extend{
 		RaftPort: itoa(m.RaftPort), Ready: m.ReadyToUpgrade, Version: m.Version,
@@ -101,17 +104,23 @@ func (m Member) response() any {
 			out.Extend.Raft.Groups[g.Name] = g
 		}
 	}
+	laterAbilities := ""
+	if a.version > 1 {
+		out.Extend.GrayModel = new(m.Release != "")
+		out.GRPCReport = new(false)
+		laterAbilities = `,"grpcReportEnabled":false`
+	}
 	if !strings.HasPrefix(m.Version, "1.") { // 1.x has no abilities
-		out.Abilities = fmt.Appendf(nil, `{"remoteAbility":{"supportRemoteConnection":%t},`+
-			`"configAbility":{"supportRemoteMetrics":false},"namingAbility":{"supportJraft":true}}`, m.GRPC)
+		out.Abilities = fmt.Appendf(nil, `{"remoteAbility":{"supportRemoteConnection":%t%s},`+
+			`"configAbility":{"supportRemoteMetrics":false},"namingAbility":{"supportJraft":true}}`, m.GRPC, laterAbilities)
 	}
 	return out
 }
 
-func memberResponses(list []Member) []any {
+func (r *request) memberResponses(list []Member) []any {
 	out := []any{}
 	for _, m := range list {
-		out = append(out, m.response())
+		out = append(out, m.response(r.api))
 	}
 	return out
 }

@@ -20,7 +20,7 @@ func (s *Server) members() []Member {
 }
 
 func (r *request) clusterSelf() error {
-	return r.result(r.s.cfg.Members.Self().response())
+	return r.result(r.s.cfg.Members.Self().response(r.api))
 }
 
 func (r *request) clusterNodes() error {
@@ -37,7 +37,7 @@ func (r *request) clusterNodes() error {
 			list = append(list, m)
 		}
 	}
-	return r.result(memberResponses(list))
+	return r.result(r.memberResponses(list))
 }
 
 func (r *request) clusterSimpleNodes() error {

@@ -53,6 +53,12 @@ func (r *request) seesMCPServers() bool {
 	return r.s.cfg.Functions == "" && slices.ContainsFunc(keys, func(k configs.Key) bool { return r.canListMCP(r.mcpSession(k.Namespace)) })
 }
 
+// searchesMCPServers reports whether a request lists the configs of MCP servers. Higress takes a
+// rejection for an empty registry, and removes all its routes.
+func (r *request) searchesMCPServers() bool {
+	return r.op.is(configSearch) && string(r.raw("group")) == mcp.VersionsGroup
+}
+
 func (r *request) listMCPServers(s mcp.Session, sel mcp.Selector) error {
 	pattern, search := cmp.Or(sel.Name, "*"), strings.ToLower(r.name("search", "accurate"))
 	switch {
@@ -69,12 +75,12 @@ func (r *request) listMCPServers(s mcp.Session, sel mcp.Selector) error {
 		return err
 	}
 	begin, end := naming.PageBounds(len(list), no, size)
-	return respondItems(r, list[begin:end], len(list), no, size, func(item mcp.Summary) mcp.Summary { return item })
+	return respondItems(r, list[begin:end], len(list), no, size, mcp.Summary.WithNulls)
 }
 
 func (r *request) showMCPServer(s mcp.Session, sel mcp.Selector) error {
 	d, err := s.Get(sel)
-	return cmp.Or(err, r.marshal(d)) // the response for an error replaces it
+	return cmp.Or(err, r.marshal(d.WithNulls())) // the response for an error replaces it
 }
 
 func (r *request) removeMCPServer(s mcp.Session, sel mcp.Selector) error {

@@ -46,6 +46,7 @@ func TestRecordedMCP(t *testing.T) {
 		}
 		method, target, _ := strings.Cut(q.Request, " ")
 		got := r.send(method, target, q.Form)
+		expectKeys(t, q.Case, got, q.Status, q.Body)
 		q.Body, got.body = comparableMCP(q.Body), comparableMCP(got.body)
 		if diff, why := q.diff(got), differs[q.Case]; (diff == "") != (why == "") {
 			t.Errorf("%q: %s (%s)\ngot  %d %s\nwant %d %s", q.Case, diff, why, got.code, got.body, q.Status, q.Body)

@@ -102,5 +102,5 @@ func (r *request) distroStatus() error {
 		r.json(append(r.begin(), "{}"...))
 		return nil
 	}
-	return r.marshal(map[string]any{"status": memberResponses(r.s.members())})
+	return r.marshal(map[string]any{"status": r.memberResponses(r.s.members())})
 }

@@ -142,7 +142,7 @@ func (r *request) operatorServers() error {
 		}
 		list = up
 	}
-	return r.marshal(map[string]any{"servers": memberResponses(list)})
+	return r.marshal(map[string]any{"servers": r.memberResponses(list)})
 }
 
 // clusterState responds in the format of Nacos's legacy raft. Its timers do not exist here and are

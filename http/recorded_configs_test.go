@@ -89,6 +89,7 @@ func TestRecordedConfigs(t *testing.T) {
 		}
 		replayed++
 		got := r.replay(t, q, ids)
+		expectKeys(t, q.Name, got, q.Status, q.Body)
 		why := differs[q.Name]
 		diff := q.diff(t, got, ids)
 		if (diff == "") != (why == "") {

@@ -126,6 +126,7 @@ func TestRecordedV2(t *testing.T) {
 			continue
 		}
 		replayed++
+		expectKeys(t, q.name, got, q.status, q.wantBody)
 		diff, why := q.diff(got), differs[q.name]
 		if (diff == "") != (why == "") {
 			t.Errorf("%s: %s %.300s %.200s\n%s (%s)\ngot  %d %.1500s\nwant %d %.1500s", q.name, q.method, q.target, q.body, diff, why, got.code, got.body, q.status, q.wantBody)

@@ -65,6 +65,7 @@ func TestRecordedV3(t *testing.T) {
 			server.send("POST", "/v3/admin/core/namespace", "namespaceId=test&namespaceName=Test")
 		}
 		got := server.replay(q)
+		expectKeys(t, q.Case, got, q.Status, q.Body)
 		if diff, why := q.diff(got), differs[q.Case]; (diff == "") != (why == "") {
 			t.Errorf("%q: %s %.200s\n%s (%s)\ngot  %d %.1000s\nwant %d %.1000s", q.Case, q.Request, q.RequestBody, diff, why, got.code, got.body, q.Status, q.Body)
 		}
@@ -230,7 +231,7 @@ func lacks(have, want any) string {
 // v3Differences lists the requests whose responses deliberately differ, by reason. A write that Nacos
 // rejected is sent to a separate server, unless its name starts with +.
 var v3Differences = map[string][]string{
-	"the state omits the tuning constants of the Java server": {
+	"the state has null for the tuning constants of the Java server": {
 		"state: normal", "console.server.state: normal", "signin: console /server/state, no token", "signin: console /server/state, ann",
 	},
 	"the main port also serves the console API; the replay uses only that port": {
@@ -294,9 +295,6 @@ var v3Differences = map[string][]string{
 	},
 	"a rejected registration creates no client": {
 		"clients.list", "ns.metrics: all", "signin: GET admin/ns/client/list, bob",
-	},
-	"the switches for UDP pushes have the names of Nacos 2.0": {
-		"switches.get",
 	},
 	"an unknown state matches no node": {
 		"node.list: bad state",

@@ -35,7 +35,7 @@ func (r *request) awaitTurn() (err error) {
 		return nil
 	}
 	who := admission.Client{User: r.caller.Name, Addr: r.clientAddr(), Conn: conn}
-	r.seat, err = control.Wait(r.s.stopping, class, who, r.op.is(critical))
+	r.seat, err = control.Wait(r.s.stopping, class, who, r.op.is(critical) || r.searchesMCPServers())
 	return err
 }
 

@@ -62,6 +62,8 @@ func TestOverloadSparesProbesAndHeartbeats(t *testing.T) {
 	for _, request := range [][2]string{
 		{"GET", "/v1/console/health/liveness"}, {"PUT", "/v1/ns/instance/beat" + admittedInstance},
 		{"DELETE", "/v1/ns/instance" + admittedInstance}, {"GET", "/v1/cs/configs?dataId=d&group=g"},
+		{"GET", "/v1/cs/configs?search=blur&dataId=&group=mcp-server-versions&pageNo=1&pageSize=50"},
+		{"GET", "/v3/admin/cs/config/list?search=blur&groupName=mcp-server-versions"},
 	} {
 		requests.Go(func() {
 			if a := r.send(request[0], request[1], ""); a.code == fasthttp.StatusServiceUnavailable {

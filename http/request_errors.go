@@ -92,13 +92,18 @@ func (r *request) springError(status int, message string) {
 			"<div>" + html.EscapeString(message) + "</div></body></html>")
 		return
 	}
-	b := append(r.begin(), `{"timestamp":"`...)
-	b = now.AppendFormat(b, "2006-01-02T15:04:05.000-07:00")
-	b = append(b, `","status":`+itoa(status)+`,"error":`...)
-	b = wire.AppendString(b, reason)
+	b := r.appendSpringStatus(append(r.begin(), '{'))
 	b = wire.AppendString(append(b, `,"message":`...), message)
 	b = wire.AppendString(append(b, `,"path":`...), path)
 	r.json(append(b, '}'))
+}
+
+// appendSpringStatus appends the first fields of Spring's error body.
+func (r *request) appendSpringStatus(b []byte) []byte {
+	status := r.Response.StatusCode()
+	b = time.Now().AppendFormat(append(b, `"timestamp":"`...), "2006-01-02T15:04:05.000-07:00")
+	b = append(b, `","status":`+itoa(status)+`,"error":`...)
+	return wire.AppendString(b, fasthttp.StatusMessage(status))
 }
 
 // prefersHTML reports whether the Accept header lists HTML first.

@@ -69,7 +69,7 @@ var (
 	opConfigChanged    = op(configArea, clusterOnly, (*request).configChanged)
 	opGetConfig        = op(configArea, configRead, (*request).getConfig).with(critical)
 	opShowConfig       = op(configArea, configRead, (*request).showConfig)
-	opSearchConfigs    = op(configArea, configRead, (*request).searchConfigs).with(filtered).onConfigs((*request).searchedConfigs)
+	opSearchConfigs    = op(configArea, configRead, (*request).searchConfigs).with(filtered | configSearch).onConfigs((*request).searchedConfigs)
 	opShowBeta         = op(configArea, configRead, (*request).showBeta)
 	opExportConfigs    = op(configArea, configRead, (*request).exportConfigs).with(filtered).onConfigs((*request).selectedConfigs)
 	opPublishConfig    = op(configArea, configWrite, (*request).publishConfig).with(contentBody)

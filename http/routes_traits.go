@@ -78,6 +78,7 @@ const (
 
 	heartbeat      // a write that usually changes nothing
 	critical       // never rejected for overload: clients would not retry it, or would do so in a loop, or doctor needs it
+	configSearch   // critical if it is for MCP servers
 	mirrored       // a read that Java nodes serve while this node's copy is stale
 	probe          // a liveness or readiness probe
 	absentIn142    // not served by a node that runs as Nacos 1.4.2

@@ -1,6 +1,7 @@
 package http
 
 import (
+	"bytes"
 	"errors"
 
 	"github.com/valyala/fasthttp"
@@ -222,5 +223,9 @@ func (r *request) failV2(err error) {
 	}
 	b := wire.AppendString(append(r.begin(), `{"code":`+itoa(code)+`,"message":`...), codeMessages[code])
 	b = wire.AppendString(append(b, `,"data":`...), printable(err.Error()))
+	if code == codeMissingParameter && bytes.Contains(r.Path(), []byte("/v3/auth/")) { // Nacos leaves this error to Spring
+		b = r.appendSpringStatus(append(b, ','))
+		b = wire.AppendString(append(b, `,"path":`...), errdefs.Excerpt(string(r.Path())))
+	}
 	r.json(append(b, '}'))
 }

@@ -9,13 +9,14 @@ import (
 // historyResponseV2 is a history entry with the fields of Nacos 2.5.
 type historyResponseV2 struct {
 	historyResponse
-	PublishType string `json:"publishType"`
-	GrayName    string `json:"grayName"`
-	ExtInfo     string `json:"extInfo"`
+	PublishType string  `json:"publishType"`
+	GrayName    string  `json:"grayName"`
+	ExtInfo     string  `json:"extInfo"`
+	DataKey     *string `json:"encryptedDataKey"`
 }
 
 func historyResponseV2Of(p *configs.HistoryEntry) historyResponseV2 {
-	return historyResponseV2{historyResponseOf(p), publishType(p), p.Variant.GrayName(), extInfo(p)}
+	return historyResponseV2{historyResponseOf(p), publishType(p), p.Variant.GrayName(), extInfo(p), orNull(p.EncryptedDataKey)}
 }
 
 func publishType(p *configs.HistoryEntry) string {
@@ -170,11 +171,12 @@ func (r *request) listConfigs() error {
 		Content  *string `json:"content"`
 		Type     string  `json:"type"`
 		Modified int64   `json:"lastModified"`
+		DataKey  *string `json:"encryptedDataKey"`
 	}
 	out := []item{}
 	for _, f := range r.findReadable(configs.Search{Namespace: configs.Namespace(ns)}) {
 		resp := configResponse{ID: "0", DataID: f.DataID, Group: f.Group, Tenant: f.Namespace, AppName: f.AppName}
-		out = append(out, item{resp, nil, f.Type, f.Modified})
+		out = append(out, item{resp, nil, f.Type, f.Modified, nil})
 	}
 	return r.marshal(out)
 }

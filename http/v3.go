@@ -157,7 +157,7 @@ func v3AdminRows() []row {
 		{get, "/ns/client/service/publisher/list", opListPublishers.by((*request).listPublishersV3)},
 		{get, "/ns/client/service/subscriber/list", opListSubscribers.by((*request).listSubscriberClientsV3)},
 		{get, "/ns/client/distro", opResponsibleForClient},
-		{get, "/ns/ops/switches", opShowSwitches},
+		{get, "/ns/ops/switches", opShowSwitches.by((*request).showSwitchesV3)},
 		{put, "/ns/ops/switches", opSetSwitch},
 		{get, "/ns/ops/metrics", opOperatorMetrics.by((*request).operatorMetricsV2)},
 		{put, "/ns/ops/log", opSetLogLevel},

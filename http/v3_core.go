@@ -20,7 +20,7 @@ func (r *request) serverStateV3() error {
 	}
 	authRequired := r.authRequired()
 	needsAdmin := authRequired && !c.Access.Accounts().HasAdmin()
-	return r.marshal(map[string]any{
+	state := map[string]any{
 		"version":            c.Version,
 		"startup_mode":       mode,
 		"function_mode":      orNull(c.Functions),
@@ -33,7 +33,31 @@ func (r *request) serverStateV3() error {
 		"ai_enabled":         "false",
 		"copilot_enabled":    "false",
 		"maxContent":         itoa(c.Limits.Content),
-	})
+	}
+	for _, name := range javaTuning {
+		state[name] = nil
+	}
+	return r.marshal(state)
+}
+
+// javaTuning are the keys of the state that describe the Java server's internals. They are null.
+var javaTuning = []string{
+	"config_retention_days", "datasource_platform", "plugin_datasource_log_enabled",
+	"defaultClusterQuota", "defaultGroupQuota", "defaultMaxAggrCount", "defaultMaxAggrSize", "defaultMaxSize",
+	"isCapacityLimitCheck", "isManageCapacity", "isHealthCheck", "maxHealthCheckFailCount", "notifyConnectTimeout", "notifySocketTimeout",
+}
+
+// showSwitchesV3 adds the names that Nacos 3 has for the switches of UDP pushes.
+func (r *request) showSwitchesV3() error {
+	s := r.s.cfg.Settings.Switches()
+	return r.marshal(struct {
+		*naming.Switches
+		Go     string `json:"pushVersionOfGo"`
+		Java   string `json:"pushVersionOfJava"`
+		Python string `json:"pushVersionOfPython"`
+		C      string `json:"pushVersionOfC"`
+		CSharp string `json:"pushVersionOfCsharp"`
+	}{s, s.PushGoVersion, s.PushJavaVersion, s.PushPythonVersion, s.PushCVersion, s.PushCSharpVersion})
 }
 
 // livenessStatus is liveness in Spring Boot's format.

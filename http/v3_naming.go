@@ -201,8 +201,11 @@ func (r *request) showClientV3() error {
 	port, _ := strconv.Atoi(c.Port)
 	return r.marshal(struct {
 		clientResponse
-		Port int `json:"clientPort"`
-	}{c, port})
+		Port    int     `json:"clientPort"`
+		Connect *string `json:"connectType"`
+		App     *string `json:"appName"`
+		Version *string `json:"version"`
+	}{c, port, orNull(c.Connect), c.App, c.Version})
 }
 
 func (r *request) listPublishedV3() error {

@@ -7284,7 +7284,7 @@ paths:
           description: Success.
           content:
             application/json:
-              schema: {type: object, required: [code, message, data], properties: {data: {type: object, properties: {clientId: {type: string}, ephemeral: {type: boolean}, lastUpdatedTime: {type: integer}, clientType: {type: string}, clientIp: {type: string}, clientPort: {type: integer}, connectType: {type: string}, appName: {type: string}, version: {type: string}}}}}
+              schema: {type: object, required: [code, message, data], properties: {data: {type: object, properties: {clientId: {type: string}, ephemeral: {type: boolean}, lastUpdatedTime: {type: integer}, clientType: {type: string}, clientIp: {type: string}, clientPort: {type: integer}, connectType: {type: [string, 'null']}, appName: {type: [string, 'null']}, version: {type: [string, 'null']}}}}}
         default: {$ref: '#/components/responses/FaultV3'}
   /v3/admin/ns/client/publish/list:
     get:
@@ -9716,6 +9716,11 @@ components:
         pushPythonVersion: {type: string}
         pushCVersion: {type: string}
         pushCSharpVersion: {type: string}
+        pushVersionOfGo: {type: string, description: v3 only.}
+        pushVersionOfJava: {type: string, description: v3 only.}
+        pushVersionOfPython: {type: string, description: v3 only.}
+        pushVersionOfC: {type: string, description: v3 only.}
+        pushVersionOfCsharp: {type: string, description: v3 only.}
         enableAuthentication: {type: boolean}
         overriddenServerStatus: {type: [string, 'null']}
         defaultInstanceEphemeral: {type: boolean}
@@ -9779,6 +9784,7 @@ components:
               additionalProperties: false
             raftPort: {type: string}
             readyToUpgrade: {type: boolean}
+            supportGrayModel: {type: boolean, description: Not in v1.}
             version: {type: string, description: The Nacos version that the node reports.}
             nactorVersion: {type: string, description: 'The version of Nactor. Absent for a Java node, and for a node that has not been seen yet.'}
             problem: {type: string, description: Why the node cannot take part in the cluster. Omitted if it can.}
@@ -9786,6 +9792,7 @@ components:
           additionalProperties: false
         address: {type: string}
         failAccessCnt: {type: integer}
+        grpcReportEnabled: {type: boolean, description: Not in v1.}
         abilities:
           type: object
           properties:
@@ -9793,6 +9800,7 @@ components:
               type: object
               properties:
                 supportRemoteConnection: {type: boolean}
+                grpcReportEnabled: {type: boolean, description: Not in v1.}
               required: [supportRemoteConnection]
               additionalProperties: false
             configAbility:
