@@ -282,10 +282,10 @@ func (s *Store) findGone(ctx context.Context, m *primary, d *difference) error {
 			d.goneKeys = append(d.goneKeys, chunk...)
 			continue
 		}
-		var deleted map[configs.Key]bool
+		var changes map[configs.Key]lastChange
 		var oldest []feedEntry
 		if err := m.query(ctx, longTimeout, func(q session) (err error) {
-			deleted, err = q.endsInDeletion(chunk)
+			changes, err = q.lastChanges(chunk)
 			if err == nil {
 				oldest, err = q.feedEntries("ORDER BY nid LIMIT 1")
 			}
@@ -294,8 +294,8 @@ func (s *Store) findGone(ctx context.Context, m *primary, d *difference) error {
 			return err
 		}
 		for _, k := range chunk {
-			switch isDeleted, hasHistory := deleted[k]; {
-			case isDeleted:
+			switch last, hasHistory := changes[k]; {
+			case last.deletion:
 				d.newer[k] = true
 			case !hasHistory && len(oldest) > 0 && s.createdSince(k, oldest[0].modified):
 				undone = append(undone, k) // its entry is gone while an older one is left: rewound, not pruned

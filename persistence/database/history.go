@@ -99,21 +99,28 @@ func newestFirst(p Platform) string {
 	return " ORDER BY nid DESC"
 }
 
-// endsInDeletion returns, for those of the configs that have a history, whether its newest entry is a
-// deletion.
-func (q session) endsInDeletion(keys []configs.Key) (map[configs.Key]bool, error) {
-	newest, deleted := map[configs.Key]int64{}, map[configs.Key]bool{}
+// lastChange describes the newest entry of a config's history.
+type lastChange struct {
+	id       int64
+	at       int64 // Unix milliseconds
+	deletion bool
+}
+
+// lastChanges returns the last change of those of the configs that have a history.
+func (q session) lastChanges(keys []configs.Key) (map[configs.Key]lastChange, error) {
+	changes := map[configs.Key]lastChange{}
 	where, args := whereKeys(keys)
-	return deleted, q.each(func(rows cursor) error {
+	return changes, q.each(func(rows cursor) error {
 		var dataID, group, tenant string
 		var last int64
+		var at time.Time
 		var lastDeletion sql.NullInt64
-		err := rows.Scan(&dataID, &group, &tenant, &last, &lastDeletion)
-		if k := q.rowKey(dataID, group, tenant); last >= newest[k] { // the public namespace has two names
-			newest[k], deleted[k] = last, lastDeletion.Valid && lastDeletion.Int64 == last
+		err := rows.Scan(&dataID, &group, &tenant, &last, &at, &lastDeletion)
+		if k := q.rowKey(dataID, group, tenant); last >= changes[k].id { // the public namespace has two names
+			changes[k] = lastChange{id: last, at: q.decodeTime(at), deletion: lastDeletion.Valid && lastDeletion.Int64 == last}
 		}
 		return err
-	}, "SELECT data_id, group_id, tenant_id, MAX(nid), MAX(CASE WHEN op_type = 'D' THEN nid END) FROM his_config_info "+
+	}, "SELECT data_id, group_id, tenant_id, MAX(nid), MAX(gmt_modified), MAX(CASE WHEN op_type = 'D' THEN nid END) FROM his_config_info "+
 		"WHERE ("+where+") AND "+q.formalFilter+" GROUP BY data_id, group_id, tenant_id", args...)
 }
 

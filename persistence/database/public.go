@@ -4,6 +4,7 @@ import (
 	"context"
 	"maps"
 	"slices"
+	"time"
 
 	"nactor/internal/configs"
 	"nactor/internal/naming"
@@ -30,7 +31,7 @@ type tenancy struct {
 	nacos3   bool // Nacos 3 uses the database, so every config needs a row under "public"
 
 	unmarked map[*configTable][]any // the ids of rows that are hidden only because other rows have Nacos's marker
-	// republished are the configs whose rows would be hidden likewise, but whose history ends in a publication.
+	// republished are the configs whose rows would be hidden likewise, but that a publication has written last.
 	republished map[configs.Name]bool
 }
 
@@ -43,26 +44,31 @@ func (m *primary) detectTenancy(rows []rowSummary) {
 	m.nacos3 = m.publicOnly || m.since32() || m.migrated || since25 && len(rows) > 0 && !usesEmpty
 }
 
+// historySkew is how far the times of a row and of its history entry may differ: they can be from two clocks.
+const historySkew = time.Minute
+
 // findRepublished finds the configs that were published again after Nacos 3 had deleted them, by a
 // server that updated only the row that was left behind.
 func (m *primary) findRepublished(ctx context.Context, public []rowSummary) error {
 	m.republished = map[configs.Name]bool{}
-	var keys []configs.Key
+	modified := map[configs.Key]int64{}
 	for n, rows := range groupRows(public) {
 		if r, d := m.choose(rows); d == hidden && !isMarker(r.marker) {
-			keys = append(keys, n.Key)
+			modified[n.Key] = r.modified
 		}
 	}
-	for chunk := range slices.Chunk(keys, historyBatchKeys) {
-		var deleted map[configs.Key]bool
+	for chunk := range slices.Chunk(slices.Collect(maps.Keys(modified)), historyBatchKeys) {
+		var changes map[configs.Key]lastChange
 		if err := m.query(ctx, longTimeout, func(q session) (err error) {
-			deleted, err = q.endsInDeletion(chunk)
+			changes, err = q.lastChanges(chunk)
 			return err
 		}); err != nil {
 			return err
 		}
-		for _, k := range chunk {
-			if isDeleted, hasHistory := deleted[k]; hasHistory && !isDeleted {
+		for k, last := range changes {
+			// A later publication went to the row under "public", which has since been deleted by SQL.
+			wroteThisRow := modified[k] >= last.at-historySkew.Milliseconds()
+			if !last.deletion && wroteThisRow {
 				m.republished[configs.Name{Key: k}] = true
 			}
 		}

@@ -12,18 +12,22 @@ import (
 func testRepublished(t *testing.T, server *databasetest.Server) {
 	d := createTables(t, server, "republished")
 	addRow(t, d, "marked", "public", nacosMarker, 2020)
-	for dataID, history := range map[string]string{"deleted": "UD", "again": "DU"} {
+	for dataID, history := range map[string]string{"deleted": "UD", "again": "DU", "by-sql": "U"} {
 		addRow(t, d, dataID, "", "ann", 2020)
 		for _, op := range history {
 			d.Exec(t, "INSERT INTO his_config_info (id, data_id, group_id, tenant_id, op_type, content, gmt_modified, encrypted_data_key) "+
 				"VALUES (0, '"+dataID+"', 'DEFAULT_GROUP', 'public', '"+string(op)+"', 'old', '2020-01-01 00:00:00', '')")
 		}
 	}
+	d.Exec(t, "UPDATE his_config_info SET gmt_modified = '2021-01-01 00:00:00' WHERE data_id = 'by-sql'")
 	o := options(t, d)
 	o.PublicOnly = true
 	s, stop := open(t, o)
 	defer stop()
 	check := func(when string) {
+		if got := get(t, s, "by-sql"); got != nil {
+			t.Errorf("%s: a config that was edited and then deleted by SQL is served: %+v", when, got)
+		}
 		if again, deleted := get(t, s, "again"), get(t, s, "deleted"); again == nil || deleted != nil {
 			t.Errorf("%s: got %+v and %+v, want only the first", when, again, deleted)
 		}
