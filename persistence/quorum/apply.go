@@ -8,9 +8,8 @@ import (
 
 	"github.com/hashicorp/raft"
 
-	"nactor/persistence/machine"
-
 	"nactor/persistence/entries"
+	"nactor/persistence/machine"
 )
 
 // Limits of the entries that wait for this node's command.
@@ -25,6 +24,9 @@ const (
 // node has applied its command.
 type applier struct {
 	store *Store
+	// noRoomAtStart is set if the newest snapshot did not fit at startup. Raft then tries the one before,
+	// which must fail too: it can be older than the database, and the log that follows it is gone.
+	noRoomAtStart error
 
 	mu    sync.Mutex // held while entries are applied
 	held  []*raft.Log
@@ -90,11 +92,17 @@ func (a *applier) Snapshot() (raft.FSMSnapshot, error) {
 // Restore implements [raft.FSM].
 func (a *applier) Restore(from io.ReadCloser) error {
 	a.flush()
+	if a.noRoomAtStart != nil {
+		return a.noRoomAtStart
+	}
 	err := a.store.machine.Restore(from)
-	if errors.Is(err, machine.ErrNoRoom) {
-		a.store.abandonInstall()
-	} else {
+	switch node := a.store.ready.Load(); {
+	case !errors.Is(err, machine.ErrNoRoom):
 		a.store.shortage.failures.Store(0)
+	case node == nil: // the snapshot stays: it may be all that this node has
+		a.noRoomAtStart = err
+	default:
+		a.store.abandonInstall(node.AppliedIndex())
 	}
 	return err
 }

@@ -68,14 +68,10 @@ func (r *Store) removeSnapshot(s machine.StoredSnapshot) {
 }
 
 // abandonInstall deletes the snapshot that there was no room to restore. The leader sends it again.
-func (r *Store) abandonInstall() {
-	node := r.ready.Load()
-	if node == nil { // at startup the snapshot may be all that this node has
-		return
-	}
+func (r *Store) abandonInstall(applied uint64) {
 	r.shortage.failures.Add(1)
 	for _, s := range machine.StoredSnapshots(r.opt.Dir) {
-		if s.Index > node.AppliedIndex() {
+		if s.Index > applied {
 			r.removeSnapshot(s)
 		}
 	}

@@ -2,6 +2,7 @@
 package quorum
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"fmt"
@@ -368,7 +369,7 @@ func (r *Store) startRaft(logger *raftLogger, stable raft.StableStore, snapshots
 	r.applier.store = r
 	node, err := raft.NewRaft(c, &r.applier, meteredLog{r.logs, &r.progress.disk}, stable, snapshots, r.transport)
 	if err != nil {
-		return fmt.Errorf("start raft in %s: %w", r.opt.Dir, err)
+		return fmt.Errorf("start raft in %s: %w", r.opt.Dir, cmp.Or(r.applier.noRoomAtStart, err))
 	}
 	r.raft = node
 	r.ready.Store(node)
