@@ -99,12 +99,15 @@ func (ls *Locks) with(ctx context.Context, names []string, f func(notHeld error)
 	if err != nil {
 		return f(err)
 	}
-	defer func() {
-		ctx, cancel := context.WithTimeout(context.WithoutCancel(ctx), timeouts.Request)
-		defer cancel()
-		_, _ = ls.store.PutDocument(ctx, l.name, version, []byte(unlocked)) // or else the lease ends
-	}()
+	defer ls.put(ctx, l, version, unlocked) // if that fails, the lease ends
 	return ls.with(ctx, names[1:], f)
+}
+
+// put stores the state of a lock. It outlasts ctx: an abandoned write could take a lock that nobody releases.
+func (ls *Locks) put(ctx context.Context, l *lock, version uint64, state string) (uint64, error) {
+	ctx, cancel := context.WithTimeout(context.WithoutCancel(ctx), timeouts.Request)
+	defer cancel()
+	return ls.store.PutDocument(ctx, l.name, version, []byte(state))
 }
 
 func (ls *Locks) acquire(ctx context.Context, l *lock) (version uint64, err error) {
@@ -121,7 +124,7 @@ func (ls *Locks) acquire(ctx context.Context, l *lock) (version uint64, err erro
 			}
 			continue
 		}
-		version, err = ls.store.PutDocument(ctx, l.name, version, []byte(locked))
+		version, err = ls.put(ctx, l, version, locked)
 		if !errors.Is(err, document.ErrConflict) {
 			return version, err
 		}
