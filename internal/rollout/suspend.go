@@ -45,11 +45,20 @@ func (n *census) reinstate() {
 			if !n.suspended(c) || c.down() || c.repeats() > 0 {
 				continue
 			}
-			if controls := n.tally(a).controls; controls.failed > 0 && controls.failed == controls.size {
+			if n.controlsFailedWith(a, c) {
 				n.Suspended = slices.DeleteFunc(slices.Clone(n.Suspended), func(ip string) bool { return ip == c.IP })
 			}
 		}
 	}
+}
+
+// controlsFailedWith reports whether all controls of an application have failed, and one at about the
+// time of a canary. An unrelated restart does not excuse the change.
+func (n *census) controlsFailedWith(a *application, canary *client) bool {
+	controls := n.tally(a).controls
+	return controls.failed == controls.size && slices.ContainsFunc(a.clients, func(c *client) bool {
+		return !c.Canary && c.failures() > 0 && (c.FailedAt-canary.FirstAt).Abs() <= n.m.patience()
+	})
 }
 
 // comeback returns a reason for doubt if a suspended canary has recovered, or nil.
