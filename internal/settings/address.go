@@ -154,7 +154,7 @@ func (c *Config) SetPeers(peers []Peer) []string {
 		if listed := f.findSelf(peers, c.Port); listed != "" {
 			c.IP = listed
 		} else if r.selectedAddress() == "" && !allLoopback(seeds) {
-			c.followJoinRoute(f, r.candidateAddresses(), routeSource)
+			r.warnings = append(r.warnings, c.followJoinRoute(f, r.candidateAddresses(), routeSource)...)
 		}
 	}
 	return append(warnIfUnlisted(c), warnIfLoopback(c)...)

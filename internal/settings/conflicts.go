@@ -2,7 +2,6 @@ package settings
 
 import (
 	"fmt"
-	"maps"
 	"slices"
 	"strings"
 )
@@ -23,9 +22,9 @@ var synonyms = [][]string{
 	{keyDBPassword + ".0", keyDBPassword},
 }
 
-// settingNames returns the names of each setting.
+// settingNames returns the names of each setting. That of Nacos 3.3 has the lowest precedence.
 func settingNames() [][]string {
-	names := slices.Sorted(maps.Values(newNames))
+	var names []string
 	for _, k := range keys {
 		names = append(names, namesOf(k.Name)...)
 		names = append(names, indexedDBNames(k.Name)...)
@@ -35,6 +34,13 @@ func settingNames() [][]string {
 	for _, name := range names {
 		if !slices.Contains(grouped, name) {
 			all = append(all, []string{name})
+		}
+	}
+	for i, old := range all {
+		for _, name := range old {
+			if name33 := newNames[name]; name33 != "" {
+				all[i] = append(slices.Clip(all[i]), name33)
+			}
 		}
 	}
 	return all

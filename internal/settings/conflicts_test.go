@@ -10,6 +10,7 @@ func TestVariablesThatDisagreeWithTheFile(t *testing.T) {
 	const database = "db.url.0=jdbc:mysql://127.0.0.1/a\ndb.user.0=u\n"
 	for _, tt := range []struct{ file, env, key, value, warning string }{
 		{"db.password=hush1", "MYSQL_SERVICE_PASSWORD=hush2", "db.password", "hush2", "MYSQL_SERVICE_PASSWORD differs.*the variable takes"},
+		{dbPrefix33 + "password=hush1", "MYSQL_SERVICE_PASSWORD=hush2", "db.password", "hush2", "MYSQL_SERVICE_PASSWORD differs.*the variable takes"},
 		{"db.password.0=hush1", "MYSQL_SERVICE_PASSWORD=hush2", "db.password.0", "hush1", "MYSQL_SERVICE_PASSWORD differs.*the file takes"},
 		{"db.password.0=${MYSQL_SERVICE_PASSWORD}", "MYSQL_SERVICE_PASSWORD=hush", "db.password.0", "hush", ""},
 		{"server.port=${NACOS_APPLICATION_PORT:8848}", "NACOS_SERVER_PORT=9000", keyPort, "9000", "NACOS_SERVER_PORT differs"},

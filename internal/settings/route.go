@@ -17,7 +17,7 @@ const (
 
 // followJoinRoute makes a new node advertise the candidate that leads to --join. A member of a
 // cluster keeps its address, which the others and their firewalls know.
-func (c *Config) followJoinRoute(f selfFinder, candidates []netip.Addr, source func(to netip.Addr) netip.Addr) {
+func (c *Config) followJoinRoute(f selfFinder, candidates []netip.Addr, source func(to netip.Addr) netip.Addr) (warnings []string) {
 	use := func(a netip.Addr) bool {
 		usable := a.IsGlobalUnicast() && slices.Contains(candidates, a)
 		if usable {
@@ -29,13 +29,19 @@ func (c *Config) followJoinRoute(f selfFinder, candidates []netip.Addr, source f
 	known := c.KnownHosts()
 	isMember := !known.Joining && c.hasDataFile(GossipFile) && !c.hasDataFile(PromisesFile)
 	if isMember && (!known.Routed.IsValid() || use(known.Routed)) {
-		return
+		return nil
 	}
 	for _, to := range slices.Concat(f.resolve(context.Background(), c.Join)...) {
 		if use(source(to)) {
-			return
+			return nil
 		}
 	}
+	hasOthers := slices.ContainsFunc(candidates, func(a netip.Addr) bool { return a.Is4() && a.IsGlobalUnicast() && a.String() != c.IP })
+	if len(c.Join) == 0 || !hasOthers {
+		return nil
+	}
+	return []string{"found no route to --join among this machine's addresses, so it advertises the first, " + c.IP +
+		": if the other nodes cannot reach that, set " + keyIP}
 }
 
 func (c *Config) hasDataFile(name string) bool {

@@ -40,6 +40,17 @@ func TestAddressLeadsToJoin(t *testing.T) {
 	}
 }
 
+// Debian resolves a machine's own name to 127.0.1.1.
+func TestNoRouteToJoin(t *testing.T) {
+	candidates := []netip.Addr{netip.MustParseAddr("192.0.2.1"), netip.MustParseAddr("192.0.2.2")}
+	for count, want := range map[int]int{1: 0, 2: 1} {
+		c := &Config{Home: t.TempDir(), IP: "192.0.2.1", Join: []Peer{{"127.0.1.1", 8848}}}
+		if got := c.followJoinRoute(selfFinder{}, candidates[:count], func(to netip.Addr) netip.Addr { return to }); len(got) != want {
+			t.Errorf("with %d addresses, the warnings are %q, want %d", count, got, want)
+		}
+	}
+}
+
 func TestAddressPatterns(t *testing.T) {
 	c := mustLoad(t, Options{Home: homeWithProperties(t, keyPreferred+"[0]=x[1,2]{1,3}\n"+keyPreferred+"[1]=y, z")})
 	if got, want := fmt.Sprint((&reader{p: c.Raw}).regexps(keyPreferred)), "[x[1,2]{1,3} y z]"; got != want {
