@@ -44,3 +44,8 @@ jobs:
           go-version: "1.26"
           check-latest: true
       - run: make sim SEEDS=300 SEED=$((1000000 + 300 * GITHUB_RUN_NUMBER)) # a rerun repeats them
+      - uses: actions/upload-artifact@v4
+        if: ${{ failure() }}
+        with:
+          name: traces
+          path: /tmp/nactor-*.trace
