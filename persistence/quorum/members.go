@@ -269,6 +269,17 @@ func (r *Store) hasVoter(id, addr string) bool {
 	return slices.Contains(r.Peers(), Server{id, addr})
 }
 
+// mayVoteFor reports whether this node takes part in a candidate's election. A node that has never been
+// a member votes only for a sole voter that has invited it. If that one loses its lease before this node
+// has the new configuration, no other vote can elect it, and it has every acknowledged write.
+func (r *Store) mayVoteFor(candidate raft.ServerID) bool {
+	if r.isMember(raft.ServerID(r.id.Store)) {
+		return true
+	}
+	inviter := r.inviter.Load()
+	return inviter != nil && *inviter == string(candidate) && !r.Knows(r.id.Store)
+}
+
 func (r *Store) addVoterAsLeader(ctx context.Context, id, addr string) error {
 	if id == "" || len(id) > entries.MaxNodeID || addr == "" || len(addr) > maxAddress {
 		return errdefs.Invalid("cannot add node %.64q at %.64q: it needs an id and an address", id, addr)
@@ -285,11 +296,16 @@ func (r *Store) addVoterAsLeader(ctx context.Context, id, addr string) error {
 		return nil
 	}
 	if !r.isMember(raft.ServerID(id)) {
-		if err := r.ping(ctx, Server{id, addr}); err != nil {
+		alone := len(r.Peers()) == 1
+		var flags []string
+		if alone {
+			flags = []string{pingInvites}
+		}
+		if err := r.ping(ctx, Server{id, addr}, flags...); err != nil {
 			return errdefs.Unavailable("cannot add node %s: it does not respond at %s: %w", id, addr, err)
 		}
 		// An offline recovery cannot know the address of its only member, which the new node needs.
-		if len(r.Peers()) == 1 {
+		if alone {
 			if err := r.UpdateAddresses(ctx); err != nil {
 				return err
 			}

@@ -67,13 +67,13 @@ func (r *Store) CheckRemovable(ctx context.Context, id string) error {
 }
 
 // ping checks that a node is alive. It fails if a different node is at its address.
-func (r *Store) ping(ctx context.Context, s Server) error {
+func (r *Store) ping(ctx context.Context, s Server, flags ...string) error {
 	if s.ID == r.id.Store {
 		return nil
 	}
 	ctx, cancel := context.WithTimeout(ctx, r.opt.Timeout/3)
 	defer cancel()
-	b, err := r.transport.Call(ctx, s.ID, s.Addr, encodeRequest(opPing, s.ID, r.id.Store))
+	b, err := r.transport.Call(ctx, s.ID, s.Addr, encodeRequest(opPing, append([]string{s.ID, r.id.Store}, flags...)...))
 	if err != nil {
 		return err
 	}

@@ -19,13 +19,16 @@ const (
 	opApply    = 1 // a command
 	opAddVoter = 2 // id, address
 	opRemove   = 3 // id
-	opPing     = 4 // id; id of the sender
+	opPing     = 4 // id; id of the sender; optionally pingInvites
 	opList     = 5 // id; a response continues with addresses, separated by spaces
 
 	statusOK          = 0
 	statusNotLeader   = 1
 	statusUnavailable = 2
 	statusInvalid     = 3
+
+	// pingInvites says that the sender is the only voter, and is about to add the node. 0.5.0 ignores it.
+	pingInvites = "invites"
 
 	forwardVersion = 1
 	maxAddress     = 512
@@ -102,7 +105,12 @@ func (r *Store) Serve(ctx context.Context, body []byte) []byte {
 		if id := string(rest.Bytes(entries.MaxNodeID)); rest.Err != nil || id != r.id.Store {
 			return encodeResponse(errdefs.Unavailable("another node, %s, is at that address", r.id.Store))
 		}
-		return encodeResponse(r.servePing(string(rest.Bytes(entries.MaxNodeID))))
+		from := string(rest.Bytes(entries.MaxNodeID))
+		err := r.servePing(from)
+		if err == nil && string(rest.Bytes(entries.MaxNodeID)) == pingInvites {
+			r.inviter.Store(&from)
+		}
+		return encodeResponse(err)
 	}
 	return encodeResponse(errdefs.Invalid("unknown operation %d", body[1]))
 }

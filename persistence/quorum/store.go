@@ -205,6 +205,7 @@ type Store struct {
 	lag            lagTracker
 	progress       progress
 	shortage       shortage
+	inviter        atomic.Pointer[string]    // see [Store.mayVoteFor]
 	lastContact    atomic.Pointer[time.Time] // when the leader last responded
 	missedPings    atomic.Int32              // ticks of [Store.pingLeader] since then
 	abstains       atomic.Bool               // stays out of elections until a torn log is repaired
@@ -344,7 +345,7 @@ func (r *Store) transportNode(logger *raftLogger) transport.Node {
 		OnMissed:    r.recordMissed,
 		OnContact:   r.recordContact,
 		Warn:        logger.warn,
-		IsVoter:     func() bool { return r.isMember(raft.ServerID(r.id.Store)) },
+		MayVoteFor:  r.mayVoteFor,
 		Abstains:    r.Abstains,
 		MayCampaign: r.opt.MayCampaign,
 		Gossip:      r.opt.Gossip,

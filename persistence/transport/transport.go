@@ -65,9 +65,9 @@ type Transport struct {
 type Node struct {
 	ID          raft.ServerID
 	Member      func(raft.ServerID) bool // whether to accept its messages
-	IsVoter     func() bool              // whether this node is a member itself
-	Abstains    func() bool              // optional: this node must neither vote nor campaign
-	MayCampaign func() bool              // optional: if false, this node votes but asks for no votes
+	MayVoteFor  func(candidate raft.ServerID) bool
+	Abstains    func() bool // optional: this node must neither vote nor campaign
+	MayCampaign func() bool // optional: if false, this node votes but asks for no votes
 	Term        func() uint64
 	FirstIndex  func() (uint64, error)                         // optional: of the log
 	Leads       func(follower raft.ServerID, term uint64) bool // whether this node is its leader in that term
@@ -217,7 +217,7 @@ func (t *Transport) inspect(c any) (from raft.ServerID, kind string, err error) 
 		return from, kind, errors.New("the sender has this node's id: it may have reached itself at another member's old address")
 	case err != nil:
 		return from, kind, err
-	case strings.HasSuffix(kind, "Vote") && !t.node.IsVoter():
+	case strings.HasSuffix(kind, "Vote") && !t.node.MayVoteFor(from):
 		// An empty node at a dead member's address would vote on that member's behalf, and could
 		// elect a leader that lacks acknowledged writes.
 		return from, kind, errors.New("this node is not a member of the cluster")
