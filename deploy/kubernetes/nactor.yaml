@@ -77,7 +77,7 @@ metadata:
     app.kubernetes.io/name: nactor
     app.kubernetes.io/instance: "nactor"
   annotations:
-    checksum/pod: "ee03494d93037960be53ce6a31bd60e4416e04cf2aad3ff501b6f508c3efe254"
+    checksum/pod: "9afbc46708ccc8e837e7de752c4a76e9c7a9c859af0a1d68e7e722b2c2592805"
 spec:
   serviceName: nactor-nodes
   replicas: 3
