@@ -56,7 +56,7 @@ type preflight struct {
 }
 
 func (p *preflight) add(check string, level finding.Level, found, advice string) {
-	p.findings = append(p.findings, finding.Finding{check, level, found, advice})
+	p.findings = append(p.findings, finding.Finding{Check: check, Level: level, Found: found, Advice: advice})
 }
 
 func (p *preflight) checkMembers() {
