@@ -14,7 +14,7 @@ import (
 	"nactor/test/tier"
 )
 
-// seed picks the seed of this process and passes it on to rapid.
+// seed picks the seed of this process and passes it and the tier on to rapid.
 var seed = sync.OnceValue(func() uint64 {
 	f := flag.Lookup("rapid.seed").Value
 	n := f.(flag.Getter).Get().(uint64)
@@ -27,6 +27,10 @@ var seed = sync.OnceValue(func() uint64 {
 		n = rand.Uint64()
 	}
 	if err := f.Set(strconv.FormatUint(n, 10)); err != nil {
+		panic(err)
+	}
+	// rapid runs a fifth of its cases, with half the steps, if testing.Short is true.
+	if err := flag.Set("test.short", strconv.FormatBool(!tier.IsFull)); err != nil {
 		panic(err)
 	}
 	return n
