@@ -30,7 +30,7 @@ SLOWEST := ./test/sim ./http ./persistence/quorum
 # .ci/stages sets RESULTS, the directory from which it counts the tests of each target.
 GOTEST = $(if $(RESULTS),go tool gotestsum --format standard-quiet --hide-summary skipped --jsonfile $(RESULTS)/$@.json --,go test) -vet=off
 # Suites that run real processes mostly wait, and depend on files that the test cache does not track.
-SUITE = $(GOTEST) -tags $(TIER) -count=1 -timeout $(if $(SHORT),30m,90m)
+SUITE = $(GOTEST) -tags $(TIER) -count=1 -timeout $(if $(SHORT),15m,60m)
 
 # Compiling and linking take less CPU time with fewer garbage collections.
 build target/nactor test race vet lint systems: export GOGC ?= 400
@@ -127,7 +127,7 @@ race: linux ## run the unit tests with the race detector (needs gcc)
 
 .PHONY: sim
 sim: ## simulate clusters in virtual time with random faults: SEEDS runs, starting at SEED
-	$(SUITE) ./test/sim -args -sim.seeds=$(SEEDS) -sim.seed=$(SEED)
+	$(SUITE) -timeout 90m ./test/sim -args -sim.seeds=$(SEEDS) -sim.seed=$(SEED)
 
 .PHONY: system
 system: linux ## test real servers: health checks, switches, backup, import, bridge, databases, scale, the demo
