@@ -143,6 +143,7 @@ func (c *Config) SetPeers(peers []Peer) []string {
 	r := &reader{p: c.Raw} // Load reports the errors of these settings
 	c.Peers, c.IP = peers, r.advertisedAddress()
 	f, seeds := r.selfFinder().remembering(c.KnownHosts()), slices.Concat(peers, c.Join)
+	var noRoute []string
 	if own := f.ownEntries(peers, c.Port); len(own) > 1 { // Nacos adds the address that it has detected
 		others := slices.DeleteFunc(slices.Clone(peers), func(p Peer) bool { return slices.Contains(own, p) })
 		c.IP = f.likeOthers(own, others).Host
@@ -154,10 +155,10 @@ func (c *Config) SetPeers(peers []Peer) []string {
 		if listed := f.findSelf(peers, c.Port); listed != "" {
 			c.IP = listed
 		} else if r.selectedAddress() == "" && !allLoopback(seeds) {
-			r.warnings = append(r.warnings, c.followJoinRoute(f, r.candidateAddresses(), routeSource)...)
+			noRoute = c.followJoinRoute(f, r.candidateAddresses(), routeSource)
 		}
 	}
-	return append(warnIfUnlisted(c), warnIfLoopback(c)...)
+	return slices.Concat(noRoute, warnIfUnlisted(c), warnIfLoopback(c))
 }
 
 // ownLoopback returns the address of a node whose peers are all on loopback: the one that it is
