@@ -99,7 +99,7 @@ type scenario struct {
 }
 
 // at returns the wall-clock time.
-func (s *scenario) at() time.Time { return time.Unix(1_600_000_000, 0).Add(time.Duration(s.now)) }
+func (s *scenario) at() time.Time { return time.Unix(1_600_000_000, 0).UTC().Add(time.Duration(s.now)) }
 
 func (s *scenario) line(line string) {
 	f := strings.Fields(line)
