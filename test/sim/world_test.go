@@ -7,6 +7,7 @@ import (
 	"fmt"
 	"math/rand/v2"
 	"os"
+	"regexp"
 	"runtime"
 	"runtime/debug"
 	"slices"
@@ -63,15 +64,9 @@ func inWorld(t *testing.T, seed uint64, names []string, script func(*world)) {
 	// reused. Two garbage collections empty a sync.Pool.
 	runtime.GC()
 	runtime.GC()
-	watchdog := time.AfterFunc(standstillLimit, standstill)
-	defer watchdog.Stop()
 	ticks := make(chan struct{})
 	defer close(ticks)
-	go func() {
-		for range ticks {
-			watchdog.Reset(standstillLimit)
-		}
-	}()
+	go watchForStandstill(ticks)
 	seedLibraries(t, seed)
 	synctest.Test(t, func(t *testing.T) {
 		w := &world{
@@ -97,8 +92,26 @@ func inWorld(t *testing.T, seed uint64, names []string, script func(*world)) {
 	})
 }
 
-// standstillLimit is how much real time a second of virtual time may take, at the lowest priority.
-const standstillLimit = 2 * time.Minute
+// standstillCheck is how long virtual time may stand still before the watchdog looks for a deadlock.
+const standstillCheck = 2 * time.Minute
+
+// busyGoroutine matches the stack trace of a goroutine in the bubble that only lacks CPU time or the disk.
+var busyGoroutine = regexp.MustCompile(`(?m)^goroutine \d+ \[(runnable|running|syscall|preempted|GC )[^\]]*synctest bubble`)
+
+// watchForStandstill panics if no tick arrives and no goroutine of the bubble can run. Elapsed time
+// alone proves nothing on a busy machine. It returns when ticks is closed.
+func watchForStandstill(ticks <-chan struct{}) {
+	for open := true; open; {
+		select {
+		case _, open = <-ticks:
+		case <-time.After(standstillCheck):
+			stacks := make([]byte, 64<<20)
+			if !busyGoroutine.Match(stacks[:runtime.Stack(stacks, true)]) {
+				standstill()
+			}
+		}
+	}
+}
 
 func standstill() {
 	debug.SetTraceback("all")
