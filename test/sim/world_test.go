@@ -7,9 +7,7 @@ import (
 	"fmt"
 	"math/rand/v2"
 	"os"
-	"regexp"
 	"runtime"
-	"runtime/debug"
 	"slices"
 	"strings"
 	"sync"
@@ -90,33 +88,6 @@ func inWorld(t *testing.T, seed uint64, names []string, script func(*world)) {
 		go wake.Every(ctx, time.Second, func() { ticks <- struct{}{} })
 		script(w)
 	})
-}
-
-// standstillCheck is how long virtual time may stand still before the watchdog looks for a deadlock.
-const standstillCheck = 2 * time.Minute
-
-// busyGoroutine matches the stack trace of a goroutine in the bubble that only lacks CPU time or the disk.
-var busyGoroutine = regexp.MustCompile(`(?m)^goroutine \d+ \[(runnable|running|syscall|preempted|GC )[^\]]*synctest bubble`)
-
-// watchForStandstill panics if no tick arrives and no goroutine of the bubble can run. Elapsed time
-// alone proves nothing on a busy machine. It returns when ticks is closed.
-func watchForStandstill(ticks <-chan struct{}) {
-	for open := true; open; {
-		select {
-		case _, open = <-ticks:
-		case <-time.After(standstillCheck):
-			stacks := make([]byte, 64<<20)
-			if !busyGoroutine.Match(stacks[:runtime.Stack(stacks, true)]) {
-				standstill()
-			}
-		}
-	}
-}
-
-func standstill() {
-	debug.SetTraceback("all")
-	panic("virtual time stands still: look for a goroutine in the bubble that is not durably blocked. " +
-		"It probably waits for a mutex whose holder waits for the network or the disk")
 }
 
 // tearDown kills all processes and waits for sleeping goroutines to finish.
