@@ -20,6 +20,8 @@ const (
 	RolloutPaused      Kind = "rollout.paused"
 	RolloutProposed    Kind = "rollout.proposed"
 	ConfigPublished    Kind = "config.published"
+	UpgradeSwitched    Kind = "upgrade.switched"
+	UpgradeDowngraded  Kind = "upgrade.downgraded"
 
 	test Kind = "test"
 )
@@ -27,7 +29,8 @@ const (
 // Kinds returns the kinds that a target can select, the most urgent first.
 func Kinds() []Kind {
 	return []Kind{
-		NodeLost, ServiceUnavailable, NodeOverloaded, RolloutRolledBack, RolloutPaused, ServiceRecovered, RolloutProposed, ConfigPublished,
+		NodeLost, ServiceUnavailable, NodeOverloaded, UpgradeDowngraded, RolloutRolledBack, RolloutPaused,
+		ServiceRecovered, UpgradeSwitched, RolloutProposed, ConfigPublished,
 	}
 }
 

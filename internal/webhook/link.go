@@ -22,6 +22,8 @@ func linkTo(console string, kind Kind, r events.Resource) string {
 		return console + "#/service?" + query.Encode()
 	case r.DataID != "": // with its rollouts and proposals
 		return console + "#/config?" + query.Encode()
+	case kind == UpgradeSwitched, kind == UpgradeDowngraded:
+		return console + "#/upgrade"
 	case kind == ConfigPublished, kind == RolloutRolledBack, kind == NodeLost:
 		return console + "#/timeline?kind=" + string(kind)
 	}

@@ -61,7 +61,8 @@ type Notifier struct {
 
 	mu             sync.Mutex
 	losses, outbox queue
-	dropped        int // since the last batch
+	switches       queue // passed on with switchMark
+	dropped        int   // since the last batch
 	outages        outages
 	seen           seenSet
 	stopping       bool
@@ -91,6 +92,10 @@ func (n *Notifier) Observe(e events.Event) {
 	switch {
 	case e.Availability == events.Lost:
 		q, kind = &n.losses, ServiceUnavailable
+	case kind == UpgradeSwitched && e.DataModel == "v1":
+		q, kind = &n.switches, UpgradeDowngraded
+	case kind == UpgradeSwitched:
+		q = &n.switches
 	case !slices.Contains([]Kind{NodeLost, NodeOverloaded, ConfigPublished, RolloutProposed, RolloutPaused, RolloutRolledBack}, kind):
 		return
 	}
@@ -128,12 +133,27 @@ func (n *Notifier) Run(ctx context.Context) {
 	n.client.CloseIdleConnections()
 }
 
-// batchMark precedes the JSON of a batch. A node of 0.4.0 sends some batches without it.
-const batchMark = "+"
+// A mark precedes the JSON of a batch. A node of 0.4.0 sends some batches without one.
+const (
+	batchMark = "+"
+	// switchMark makes a node of 0.5.0 reject the batch. It does not know these kinds, and would
+	// accept them without sending them.
+	switchMark = "^"
+)
 
 // pass gives this node's events to all nodes. The first that accepts them sends them.
 func (n *Notifier) pass(ctx context.Context) {
-	b := n.nextBatch()
+	n.passBatch(ctx, batchMark, n.nextBatch())
+	n.passBatch(ctx, switchMark, n.nextSwitches())
+}
+
+func (n *Notifier) nextSwitches() batch {
+	n.mu.Lock()
+	defer n.mu.Unlock()
+	return batch{Events: n.switches.take(math.MaxInt)}
+}
+
+func (n *Notifier) passBatch(ctx context.Context, mark string, b batch) {
 	if len(b.Losses)+len(b.Events)+b.Dropped == 0 {
 		return
 	}
@@ -146,7 +166,7 @@ func (n *Notifier) pass(ctx context.Context) {
 			continue
 		}
 		encoded, _ := json.Marshal(b) // cannot fail for strings, numbers and current times
-		accepted := n.cfg.Pass(ctx, node, append([]byte(batchMark), encoded...))
+		accepted := n.cfg.Pass(ctx, node, append([]byte(mark), encoded...))
 		b.Taken = b.Taken || accepted
 	}
 }
@@ -171,7 +191,7 @@ func (n *Notifier) available(r events.Resource) bool {
 // Receive takes the events of another node, and reports whether it has accepted them.
 func (n *Notifier) Receive(encoded []byte) bool {
 	var b batch
-	if json.Unmarshal(bytes.TrimPrefix(encoded, []byte(batchMark)), &b) != nil {
+	if json.Unmarshal(bytes.TrimLeft(encoded, batchMark+switchMark), &b) != nil {
 		return false
 	}
 	// A starting node may not know the namespaces yet. It watches the outages, but leaves the sending to the next.

@@ -33,6 +33,8 @@ var headings = map[Kind]string{
 	RolloutPaused:      "rollout paused",
 	RolloutProposed:    "change proposed",
 	ConfigPublished:    "config published",
+	UpgradeSwitched:    "switched to 2.0",
+	UpgradeDowngraded:  "downgraded to 1.x",
 	test:               "test message",
 }
 
