@@ -5114,11 +5114,12 @@ func (x *UpgradeExplain) GetActor() bool {
 	return false
 }
 
-// UpgradeInstallation tells every other node how the sender is installed.
+// UpgradeInstallation tells every other node how the sender is installed, and how it stands.
 type UpgradeInstallation struct {
 	state         protoimpl.MessageState `protogen:"open.v1"`
 	Home          string                 `protobuf:"bytes,1,opt,name=home,proto3" json:"home,omitempty"`
-	Scripts       bool                   `protobuf:"varint,2,opt,name=scripts,proto3" json:"scripts,omitempty"` // the home has bin/startup.sh
+	Scripts       bool                   `protobuf:"varint,2,opt,name=scripts,proto3" json:"scripts,omitempty"`  // the home has bin/startup.sh
+	Standing      *UpgradeStanding       `protobuf:"bytes,3,opt,name=standing,proto3" json:"standing,omitempty"` // unset up to 0.5.0
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -5167,6 +5168,90 @@ func (x *UpgradeInstallation) GetScripts() bool {
 	return false
 }
 
+func (x *UpgradeInstallation) GetStanding() *UpgradeStanding {
+	if x != nil {
+		return x.Standing
+	}
+	return nil
+}
+
+// UpgradeStanding is a switchover.Standing.
+type UpgradeStanding struct {
+	state           protoimpl.MessageState `protogen:"open.v1"`
+	Complete        bool                   `protobuf:"varint,1,opt,name=complete,proto3" json:"complete,omitempty"` // it has the whole registry
+	Services        uint64                 `protobuf:"varint,2,opt,name=services,proto3" json:"services,omitempty"`
+	Instances       uint64                 `protobuf:"varint,3,opt,name=instances,proto3" json:"instances,omitempty"`
+	Pending         string                 `protobuf:"bytes,4,opt,name=pending,proto3" json:"pending,omitempty"`
+	RejectedClients uint64                 `protobuf:"varint,5,opt,name=rejected_clients,json=rejectedClients,proto3" json:"rejected_clients,omitempty"`
+	unknownFields   protoimpl.UnknownFields
+	sizeCache       protoimpl.SizeCache
+}
+
+func (x *UpgradeStanding) Reset() {
+	*x = UpgradeStanding{}
+	mi := &file_actors_actorpb_actorpb_proto_msgTypes[69]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *UpgradeStanding) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*UpgradeStanding) ProtoMessage() {}
+
+func (x *UpgradeStanding) ProtoReflect() protoreflect.Message {
+	mi := &file_actors_actorpb_actorpb_proto_msgTypes[69]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use UpgradeStanding.ProtoReflect.Descriptor instead.
+func (*UpgradeStanding) Descriptor() ([]byte, []int) {
+	return file_actors_actorpb_actorpb_proto_rawDescGZIP(), []int{69}
+}
+
+func (x *UpgradeStanding) GetComplete() bool {
+	if x != nil {
+		return x.Complete
+	}
+	return false
+}
+
+func (x *UpgradeStanding) GetServices() uint64 {
+	if x != nil {
+		return x.Services
+	}
+	return 0
+}
+
+func (x *UpgradeStanding) GetInstances() uint64 {
+	if x != nil {
+		return x.Instances
+	}
+	return 0
+}
+
+func (x *UpgradeStanding) GetPending() string {
+	if x != nil {
+		return x.Pending
+	}
+	return ""
+}
+
+func (x *UpgradeStanding) GetRejectedClients() uint64 {
+	if x != nil {
+		return x.RejectedClients
+	}
+	return 0
+}
+
 type UpgradeClose struct {
 	state         protoimpl.MessageState `protogen:"open.v1"`
 	Id            uint64                 `protobuf:"varint,1,opt,name=id,proto3" json:"id,omitempty"`
@@ -5176,7 +5261,7 @@ type UpgradeClose struct {
 
 func (x *UpgradeClose) Reset() {
 	*x = UpgradeClose{}
-	mi := &file_actors_actorpb_actorpb_proto_msgTypes[69]
+	mi := &file_actors_actorpb_actorpb_proto_msgTypes[70]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -5188,7 +5273,7 @@ func (x *UpgradeClose) String() string {
 func (*UpgradeClose) ProtoMessage() {}
 
 func (x *UpgradeClose) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_actorpb_actorpb_proto_msgTypes[69]
+	mi := &file_actors_actorpb_actorpb_proto_msgTypes[70]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -5201,7 +5286,7 @@ func (x *UpgradeClose) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use UpgradeClose.ProtoReflect.Descriptor instead.
 func (*UpgradeClose) Descriptor() ([]byte, []int) {
-	return file_actors_actorpb_actorpb_proto_rawDescGZIP(), []int{69}
+	return file_actors_actorpb_actorpb_proto_rawDescGZIP(), []int{70}
 }
 
 func (x *UpgradeClose) GetId() uint64 {
@@ -5224,7 +5309,7 @@ type UpgradeAnswer struct {
 
 func (x *UpgradeAnswer) Reset() {
 	*x = UpgradeAnswer{}
-	mi := &file_actors_actorpb_actorpb_proto_msgTypes[70]
+	mi := &file_actors_actorpb_actorpb_proto_msgTypes[71]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -5236,7 +5321,7 @@ func (x *UpgradeAnswer) String() string {
 func (*UpgradeAnswer) ProtoMessage() {}
 
 func (x *UpgradeAnswer) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_actorpb_actorpb_proto_msgTypes[70]
+	mi := &file_actors_actorpb_actorpb_proto_msgTypes[71]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -5249,7 +5334,7 @@ func (x *UpgradeAnswer) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use UpgradeAnswer.ProtoReflect.Descriptor instead.
 func (*UpgradeAnswer) Descriptor() ([]byte, []int) {
-	return file_actors_actorpb_actorpb_proto_rawDescGZIP(), []int{70}
+	return file_actors_actorpb_actorpb_proto_rawDescGZIP(), []int{71}
 }
 
 func (x *UpgradeAnswer) GetId() uint64 {
@@ -5709,10 +5794,17 @@ const file_actors_actorpb_actorpb_proto_rawDesc = "" +
 	"\bdecision\x18\x02 \x01(\fR\bdecision\"6\n" +
 	"\x0eUpgradeExplain\x12\x0e\n" +
 	"\x02id\x18\x01 \x01(\x04R\x02id\x12\x14\n" +
-	"\x05actor\x18\x02 \x01(\bR\x05actor\"C\n" +
+	"\x05actor\x18\x02 \x01(\bR\x05actor\"\x7f\n" +
 	"\x13UpgradeInstallation\x12\x12\n" +
 	"\x04home\x18\x01 \x01(\tR\x04home\x12\x18\n" +
-	"\ascripts\x18\x02 \x01(\bR\ascripts\"\x1e\n" +
+	"\ascripts\x18\x02 \x01(\bR\ascripts\x12:\n" +
+	"\bstanding\x18\x03 \x01(\v2\x1e.nactor.actors.UpgradeStandingR\bstanding\"\xac\x01\n" +
+	"\x0fUpgradeStanding\x12\x1a\n" +
+	"\bcomplete\x18\x01 \x01(\bR\bcomplete\x12\x1a\n" +
+	"\bservices\x18\x02 \x01(\x04R\bservices\x12\x1c\n" +
+	"\tinstances\x18\x03 \x01(\x04R\tinstances\x12\x18\n" +
+	"\apending\x18\x04 \x01(\tR\apending\x12)\n" +
+	"\x10rejected_clients\x18\x05 \x01(\x04R\x0frejectedClients\"\x1e\n" +
 	"\fUpgradeClose\x12\x0e\n" +
 	"\x02id\x18\x01 \x01(\x04R\x02id\"\x9c\x01\n" +
 	"\rUpgradeAnswer\x12\x0e\n" +
@@ -5734,7 +5826,7 @@ func file_actors_actorpb_actorpb_proto_rawDescGZIP() []byte {
 	return file_actors_actorpb_actorpb_proto_rawDescData
 }
 
-var file_actors_actorpb_actorpb_proto_msgTypes = make([]protoimpl.MessageInfo, 71)
+var file_actors_actorpb_actorpb_proto_msgTypes = make([]protoimpl.MessageInfo, 72)
 var file_actors_actorpb_actorpb_proto_goTypes = []any{
 	(*Key)(nil),                   // 0: nactor.actors.Key
 	(*Addr)(nil),                  // 1: nactor.actors.Addr
@@ -5805,8 +5897,9 @@ var file_actors_actorpb_actorpb_proto_goTypes = []any{
 	(*UpgradeDecided)(nil),        // 66: nactor.actors.UpgradeDecided
 	(*UpgradeExplain)(nil),        // 67: nactor.actors.UpgradeExplain
 	(*UpgradeInstallation)(nil),   // 68: nactor.actors.UpgradeInstallation
-	(*UpgradeClose)(nil),          // 69: nactor.actors.UpgradeClose
-	(*UpgradeAnswer)(nil),         // 70: nactor.actors.UpgradeAnswer
+	(*UpgradeStanding)(nil),       // 69: nactor.actors.UpgradeStanding
+	(*UpgradeClose)(nil),          // 70: nactor.actors.UpgradeClose
+	(*UpgradeAnswer)(nil),         // 71: nactor.actors.UpgradeAnswer
 }
 var file_actors_actorpb_actorpb_proto_depIdxs = []int32{
 	2,  // 0: nactor.actors.Instance.registered:type_name -> nactor.actors.Instance
@@ -5884,12 +5977,13 @@ var file_actors_actorpb_actorpb_proto_depIdxs = []int32{
 	7,  // 72: nactor.actors.ActorAnswer.v1_state:type_name -> nactor.actors.View
 	7,  // 73: nactor.actors.ActorAnswer.v2_state:type_name -> nactor.actors.View
 	64, // 74: nactor.actors.UpgradeReport.differing:type_name -> nactor.actors.UpgradeDiffering
-	39, // 75: nactor.actors.UpgradeAnswer.actor:type_name -> nactor.actors.Activation
-	76, // [76:76] is the sub-list for method output_type
-	76, // [76:76] is the sub-list for method input_type
-	76, // [76:76] is the sub-list for extension type_name
-	76, // [76:76] is the sub-list for extension extendee
-	0,  // [0:76] is the sub-list for field type_name
+	69, // 75: nactor.actors.UpgradeInstallation.standing:type_name -> nactor.actors.UpgradeStanding
+	39, // 76: nactor.actors.UpgradeAnswer.actor:type_name -> nactor.actors.Activation
+	77, // [77:77] is the sub-list for method output_type
+	77, // [77:77] is the sub-list for method input_type
+	77, // [77:77] is the sub-list for extension type_name
+	77, // [77:77] is the sub-list for extension extendee
+	0,  // [0:77] is the sub-list for field type_name
 }
 
 func init() { file_actors_actorpb_actorpb_proto_init() }
@@ -5922,7 +6016,7 @@ func file_actors_actorpb_actorpb_proto_init() {
 			GoPackagePath: reflect.TypeOf(x{}).PkgPath(),
 			RawDescriptor: unsafe.Slice(unsafe.StringData(file_actors_actorpb_actorpb_proto_rawDesc), len(file_actors_actorpb_actorpb_proto_rawDesc)),
 			NumEnums:      0,
-			NumMessages:   71,
+			NumMessages:   72,
 			NumExtensions: 0,
 			NumServices:   0,
 		},

@@ -3,20 +3,25 @@ package upgrade
 import (
 	"os"
 	"path/filepath"
+	"time"
 
 	"nactor/actors/actorpb"
 	"nactor/internal/naming/switchover"
 )
 
-// shareInstallation tells the other nodes how this one is installed. Gossip has no room for a path,
-// and votes reach only the coordinator. It is repeated for nodes that have started since.
-func (u *Upgrade) shareInstallation() {
-	if u.Installation.Home == "" {
+// share tells the other nodes how this one is installed and how it stands, if that is due. Gossip has
+// no room for either, and votes reach only the coordinator.
+func (u *Upgrade) share(now time.Time) {
+	state := u.Applied()
+	if state.Closed() || (now.Before(u.shareDue) && state.Mode == u.sharedIn) {
 		return
 	}
+	u.shareDue = now.Add(shareInterval(state.Mode))
+	u.sharedIn = state.Mode
+	message := &actorpb.UpgradeInstallation{Home: u.Installation.Home, Scripts: u.Installation.Scripts, Standing: toStanding(u.Standing())}
 	for _, m := range u.topology.Load().Members {
 		if m.Up && !m.Java && m.ID != u.Self {
-			u.Peers.Send(m.ID, Inbox, &actorpb.UpgradeInstallation{Home: u.Installation.Home, Scripts: u.Installation.Scripts})
+			u.Peers.Send(m.ID, Inbox, message)
 		}
 	}
 }

@@ -29,6 +29,10 @@ type Node struct {
 	Services  *actors.Services
 	Views     *replica.Views
 	Events    *events.Recorder
+	State     *nodestate.Tracker
+	Mirror    Mirror // nil if standalone
+	// RejectedClients returns how many 2.x clients this node has recently rejected in 1.x mode.
+	RejectedClients func() int
 	// StoreNotReady returns what the cluster's store is waiting for, or "".
 	StoreNotReady func() string
 }
@@ -71,6 +75,7 @@ func (n *Node) Configure(log *slog.Logger, clock clock.Clock, faultPoint func(st
 		Placement:    n.Directory.Cluster,
 		Topology:     n.topology,
 		Blockers:     n.blockers,
+		Standing:     n.standing,
 		FaultPoint:   faultPoint,
 		Announce: func(ready *bool, closed bool) {
 			gossip.Announce(func(self *cluster.Member) { self.ReadyToUpgrade, self.DoubleWriteClosed = ready, closed })
@@ -84,13 +89,13 @@ func (n *Node) runsAs1X() bool { return switchover.Is1X(n.Settings.AsVersion) }
 func (n *Node) blockers() []string {
 	var out []string
 	if n.Directory.Java.Lead() {
-		out = append(out, "Java nodes lead this cluster")
+		out = append(out, switchover.JavaLeads)
 	}
 	if reason := n.StoreNotReady(); reason != "" {
 		out = append(out, reason)
 	}
 	if !n.Services.Synced() {
-		out = append(out, "a service handoff is in progress")
+		out = append(out, switchover.HandingOff)
 	}
 	return out
 }

@@ -111,6 +111,7 @@ func (r *rig) start(name, version string, prepare ...func(*testNode)) *testNode 
 		Logger: slog.New(n), Clock: clock.New(), Self: name, Process: n.process, Version: version, Rules: switchover.DefaultRules(),
 		Store: n, Services: n, Peers: n, Placement: n, Topology: r.topology, Blockers: func() []string { return slices.Clone(*r.blockers.Load()) },
 		Announce:   func(ready *bool, _ bool) { n.mu.Lock(); defer n.mu.Unlock(); n.ready = ready },
+		Standing:   func() switchover.Standing { return inSync },
 		FaultPoint: n.faultPoint, Installation: switchover.Installation{Home: "/opt/" + name, Scripts: name == "c"},
 	})
 	if err := n.Start(r.t.Context()); err != nil {

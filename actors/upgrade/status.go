@@ -40,6 +40,7 @@ func (n *Node) Explain(ctx context.Context) (switchover.Explanation, error) {
 	if err == nil && n.Directory.Java.Existed() && !e.Closed() {
 		e.Members = withAbsent(e.Members, n.Directory.List.Addresses())
 	}
+	n.assess(&e)
 	return e, err
 }
 
@@ -55,10 +56,12 @@ func (n *Node) explainStandalone() switchover.Explanation {
 		Differing: []switchover.Differing{},
 		Services:  int(n.Services.Stats().Grains),
 	}
-	return switchover.Explanation{
+	e := switchover.Explanation{
 		State: state, Phase: switchover.Closed, WaitsFor: []string{}, Members: []switchover.MemberExplanation{self},
 		Loss: switchover.LossOf(nil, nil),
 	}
+	e.Progress = e.Assess(switchover.Evidence{Standings: map[string]switchover.Standing{self.ID: {Registry: switchover.RegistryComplete}}})
+	return e
 }
 
 // AcceptLoss lets the next switch hide instances; see [Upgrade.AcceptLoss].

@@ -72,6 +72,8 @@ type Config struct {
 	// Blockers returns the reasons why this node is not ready, other than differences in its
 	// services, as one sentence each.
 	Blockers func() []string
+	// Standing returns this node's standing, with its counts.
+	Standing func() switchover.Standing
 	// Announce tells the other nodes whether this one is ready (nil if unknown), and whether double
 	// write is closed.
 	Announce func(ready *bool, closed bool)
@@ -107,6 +109,10 @@ type Upgrade struct {
 	rejected       map[string]bool                  // 1.X processes already logged as rejected; used only by Run
 	announcements  chan announcement                // capacity 1; the latest one not yet sent
 	installations  sync.Map                         // node ID to switchover.Installation
+	standings      sync.Map                         // node ID to heardStanding
+	shareDue       time.Time                        // used only by Run
+	sharedIn       switchover.Mode                  // likewise
+	switchDue      atomic.Pointer[time.Time]        // see timeSwitch
 	saw1X          atomic.Bool                      // this process has known of a 1.x node
 	startedEmpty   bool                             // the registry had no service at Start
 
@@ -270,6 +276,8 @@ func (u *Upgrade) Run(ctx context.Context) {
 		u.applyDecision()
 		v.check(time.Now())
 		u.coordinate()
+		u.timeSwitch()
+		u.share(time.Now())
 		select {
 		case <-t.C:
 		case <-u.wake:
@@ -369,6 +377,7 @@ func (u *Upgrade) receive(from string, message proto.Message) {
 		}
 	case *actorpb.UpgradeInstallation:
 		u.installations.Store(from, switchover.Installation{Home: m.Home, Scripts: m.Scripts})
+		u.recordStanding(from, m.Standing)
 	case *actorpb.UpgradeExplain:
 		if m.Actor {
 			u.send(from, &actorpb.UpgradeAnswer{Id: m.Id, Actor: u.activation()})

@@ -58,9 +58,6 @@ func (v *voter) check(now time.Time) {
 	}
 	v.checkedAt = now
 	v.report(state, 0)
-	if !state.Closed() {
-		v.shareInstallation()
-	}
 }
 
 // logDecision logs a newly applied decision with Nacos's log lines, which operators search for.

@@ -33,6 +33,24 @@ func fromReport(from string, m *actorpb.UpgradeReport) (switchover.Report, error
 	return r, err
 }
 
+func toStanding(s switchover.Standing) *actorpb.UpgradeStanding {
+	return &actorpb.UpgradeStanding{
+		Complete: s.Registry == switchover.RegistryComplete, Services: uint64(s.Counts.Services), Instances: uint64(s.Counts.Instances),
+		Pending: s.Pending, RejectedClients: uint64(s.RejectedClients),
+	}
+}
+
+func fromStanding(m *actorpb.UpgradeStanding) switchover.Standing {
+	s := switchover.Standing{
+		Registry: switchover.RegistrySyncing, Counts: &switchover.Counts{Services: int(m.Services), Instances: int(m.Instances)},
+		Pending: m.Pending, RejectedClients: int(m.RejectedClients),
+	}
+	if m.Complete {
+		s.Registry = switchover.RegistryComplete
+	}
+	return s
+}
+
 func toAnswer(id uint64, err error) *actorpb.UpgradeAnswer {
 	a := &actorpb.UpgradeAnswer{Id: id}
 	if err != nil {

@@ -9870,9 +9870,57 @@ components:
             additionalProperties: false
       required: [instances, blocking, twins]
       additionalProperties: false
+    UpgradeProgress:
+      type: object
+      properties:
+        step: {type: string, enum: [replace, vote, switch, close, complete], description: The first step that is not done.}
+        replaced: {type: integer}
+        votes: {type: integer, description: Nodes that vote for 2.0.}
+        coordinator: {type: string, description: The address of its node. Omitted on a standalone server.}
+        nodes:
+          type: array
+          description: In the order of the members.
+          items:
+            type: object
+            properties:
+              address: {type: string}
+              replaced: {type: boolean}
+              release: {type: string}
+              registry: {type: string, enum: [complete, source, syncing, unknown]}
+              counts:
+                type: object
+                properties:
+                  services: {type: integer}
+                  instances: {type: integer}
+              pending: {type: string, description: Why no node should be stopped yet.}
+              rejectedClients: {type: integer}
+              vote: {type: string, enum: ['yes', 'no', waiting, none]}
+              objections:
+                type: array
+                items: {type: string}
+            required: [address, replaced, registry, rejectedClients, vote]
+            additionalProperties: false
+        next:
+          type: object
+          description: The node to replace next, if one is left.
+          properties:
+            address: {type: string}
+            allowed: {type: boolean}
+            waitsFor:
+              type: array
+              items: {type: string}
+          required: [address, allowed]
+          additionalProperties: false
+        cause: {type: string, enum: [old-nodes, node-down, hidden-instances, settings-differ, votes-missing], description: Why the cluster is in 1.x mode.}
+        reason: {type: string}
+        blocked: {type: boolean, description: 'No node is left to replace, and the switch is overdue.'}
+        rejectedClients: {type: integer, description: 2.x clients that 1.x mode has rejected in the last minute.}
+      required: [step, replaced, votes, nodes, blocked, rejectedClients]
+      additionalProperties: false
     Explanation:
       type: object
       properties:
+        progress: {$ref: '#/components/schemas/UpgradeProgress'}
         loss: {$ref: '#/components/schemas/Loss'}
         epoch: {type: integer}
         mode: {type: string, enum: [v1, v2]}

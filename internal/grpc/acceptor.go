@@ -155,8 +155,7 @@ func (s *Server) accept(ctx context.Context, in *grpcpb.Payload, turn *admission
 			return reply(h.responseType, response{ErrorCode: code, Message: err.Error(), RequestID: req.RequestID})
 		}
 	}
-	if h.action != 0 && !h.isConfig && s.cfg.In1XMode() {
-		c.rejected.Store(true)
+	if h.action != 0 && !h.isConfig && c.rejectIn1XMode() {
 		return reply(h.responseType, response{ErrorCode: codeServerError, Message: mode1XMessage, RequestID: req.RequestID})
 	}
 	if h.action == auth.Write {

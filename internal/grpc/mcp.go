@@ -39,7 +39,7 @@ func mcpHandler(kind string, action auth.Action, handle func(*client, context.Co
 		m.request, m.session = r, cfg.MCP.For(m.Namespace, func(a auth.Action, res auth.Resource) bool { return !cfg.Access.Required() || r.caller.Allows(a, res) })
 		m.session.Editor = c.editor(r)
 		m.session.Do = func(key naming.Key, cmd naming.Command) (naming.Result, error) {
-			if cfg.In1XMode() { // Java nodes may own the persistent instances
+			if c.rejectIn1XMode() { // Java nodes may own the persistent instances
 				return naming.Result{}, errdefs.Unavailable("%s", mode1XMessage)
 			}
 			return c.do(ctx, r, key, cmd)
@@ -75,8 +75,7 @@ func (c *client) releaseMCPServer(ctx context.Context, r mcpRequest) (response, 
 
 // mcpEndpoint registers or deregisters the client's instance in the service of a version.
 func (c *client) mcpEndpoint(ctx context.Context, r mcpRequest) (response, error) {
-	if c.server.cfg.In1XMode() {
-		c.rejected.Store(true)
+	if c.rejectIn1XMode() {
 		return response{ErrorCode: codeServerError, Message: mode1XMessage}, nil
 	}
 	requested := instance{IP: r.Address, Port: r.Port}

@@ -44,6 +44,8 @@ type Config struct {
 	Stale func() bool
 	// In1XMode reports whether the cluster is in 1.X mode, in which naming requests are rejected.
 	In1XMode func() bool
+	// Rejections counts those requests. It may be nil.
+	Rejections *Rejections
 
 	// OnRequest, if not nil, is called with the type and latency of each request. kind is empty for
 	// an unknown type.
@@ -112,6 +114,9 @@ func New(cfg Config) *Server {
 	}
 	if cfg.Limits == nil {
 		cfg.Limits = func() *Limits { return DefaultLimits }
+	}
+	if cfg.Rejections == nil {
+		cfg.Rejections = &Rejections{}
 	}
 	if cfg.PushWindow == 0 {
 		cfg.PushWindow = defaultPushWindow

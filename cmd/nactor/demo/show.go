@@ -65,7 +65,7 @@ func (d *demo) awaitLog(ctx context.Context, node int, message string) (at strin
 	return at, err
 }
 
-// awaitVotes returns the status of the upgrade once all nodes are up, and those that vote have.
+// awaitVotes returns the status of the upgrade once all nodes are in sync, and those that vote have.
 func (d *demo) awaitVotes(ctx context.Context) (e switchover.Explanation, err error) {
 	err = localcluster.Await(ctx, func() error {
 		e, err = d.cluster.Explain(ctx)
@@ -80,6 +80,9 @@ func (d *demo) awaitVotes(ctx context.Context) (e switchover.Explanation, err er
 			if m.Status != "alive" || !voted && !switchover.Is1X(m.Version) {
 				return fmt.Errorf("%s is %s, and has not voted", m.Address, m.Status)
 			}
+		}
+		if next := e.Progress.Next; next != nil && !next.Allowed {
+			return fmt.Errorf("the nodes are not in sync: %s", strings.Join(next.WaitsFor, "; "))
 		}
 		return nil
 	})

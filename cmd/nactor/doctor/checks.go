@@ -41,8 +41,8 @@ const lowFileLimit = 10_000
 // runChecks evaluates the collected state of a cluster. One of the members may be a load balancer.
 func runChecks(all []member) (out []Finding) {
 	checks := []func([]member) []Finding{
-		checkMembers, checkViews, checkLinks, checkPorts, checkCertificates, checkClocks, checkReleases, checkSettings, checkLimits,
-		checkBalance, checkMemory, checkFailover, checkOverloads, checkWebhooks, checkAuth, checkUnsupported,
+		checkMembers, checkViews, checkLinks, checkPorts, checkCertificates, checkClocks, checkReleases, checkSettings, checkUpgrade,
+		checkLimits, checkBalance, checkMemory, checkFailover, checkOverloads, checkWebhooks, checkAuth, checkUnsupported,
 	}
 	for _, check := range checks {
 		out = append(out, check(all)...)
@@ -143,10 +143,13 @@ func checkPorts(all []member) (out []Finding) {
 				"open this gRPC port (always the HTTP port + 1000) in firewalls, containers and load balancers"))
 		}
 	}
-	if len(out) == 0 {
-		out = append(out, newFinding("ports", OK, "1.x and 2.x clients can reach all responding nodes", ""))
+	switch {
+	case len(out) > 0:
+		return out
+	case in1XMode(all): // 2.x clients get no further than the port
+		return []Finding{newFinding("ports", OK, "1.x clients can reach all responding nodes, and the gRPC ports of 2.x nodes are open", "")}
 	}
-	return out
+	return []Finding{newFinding("ports", OK, "1.x and 2.x clients can reach all responding nodes", "")}
 }
 
 func checkClocks(all []member) []Finding {
@@ -178,7 +181,7 @@ func checkReleases(all []member) []Finding {
 	return reportMismatch(all, "release", Note, "finish the rolling upgrade: "+
 		"a mixed cluster works, but only with the features of the older release",
 		func(m member) string {
-			if m.release == "" && m.notReady == "" {
+			if m.release == "" && m.notReady == "" && !runsJava(all, m.address) {
 				return "an older release or Java Nacos"
 			}
 			return m.release
@@ -195,8 +198,6 @@ func checkSettings(all []member) []Finding {
 			}
 			return "nacos.functionMode=" + cmp.Or(m.Functions, "all")
 		}),
-		reportMismatch(all, "settings", Note, "finish the upgrade: nactor upgrade status shows what is left",
-			func(m member) string { return labeled("Nacos ", m.version) }),
 		reportMismatch(all, "settings", Wrong, "a token issued by one node is rejected by another: "+
 			"give all nodes the same nacos.core.auth.plugin.nacos.token.secret.key",
 			func(m member) string {

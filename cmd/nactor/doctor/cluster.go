@@ -18,6 +18,7 @@ import (
 	"nactor/internal/auth"
 	"nactor/internal/nacosclient"
 	"nactor/internal/nacosclient/admin"
+	"nactor/internal/naming/switchover"
 	"nactor/internal/nodestate"
 )
 
@@ -44,6 +45,7 @@ type member struct {
 	release     string // the Nactor version; empty if not reported
 	metrics     map[string]float64
 	served      time.Time // see [servedExpiry]
+	upgrade     *switchover.Explanation
 	serverState
 }
 
@@ -130,6 +132,7 @@ func probe(ctx context.Context, server string, o nacosclient.Options) member {
 		m.metrics, m.release = parseMetrics(string(body))
 	}
 	m.served = servedExpiry(ctx, server)
+	m.upgrade = probeUpgrade(ctx, c)
 	if m.AuthEnabled == "true" && m.TokenValid == "false" {
 		m.denied = true // asking would leave a denial in the audit log
 		return m

@@ -36,6 +36,7 @@ func (n *Node) metrics() *prometheus.Registry {
 	n.storeMetrics(r)
 	n.registryMetrics(r)
 	n.clientMetrics(r)
+	n.upgradeMetrics(r)
 	n.rolloutMetrics(r)
 	n.eventMetrics(r)
 	n.webhookMetrics(r)
@@ -177,10 +178,12 @@ func (r registry) gauge(name, help string, value func() float64) {
 
 // flag registers a gauge that is 1 or 0.
 func (r registry) flag(name, help string, value func() bool) {
-	r.gauge(name, help, func() float64 {
-		if value() {
-			return 1
-		}
-		return 0
-	})
+	r.gauge(name, help, func() float64 { return oneIf(value()) })
+}
+
+func oneIf(b bool) float64 {
+	if b {
+		return 1
+	}
+	return 0
 }

@@ -79,6 +79,8 @@ type parts struct {
 	upgrading *upgrade.Node
 	readiness *readiness.Controller
 
+	rejections grpc.Rejections // of 2.x clients in 1.x mode
+
 	remote    *guard.Remote // nil if standalone
 	push      *push.Push
 	clients   *connections.Clients

@@ -110,6 +110,9 @@ func (n *Node) buildReadiness(context.Context) (err error) {
 		Directory: n.directory,
 		Services:  n.services,
 		Views:     n.views,
+		State:     n.state,
+
+		RejectedClients: n.rejections.Clients,
 	}
 	if n.clustered {
 		n.peers, err = raftpeers.New(raftpeers.Config{
@@ -128,6 +131,7 @@ func (n *Node) buildReadiness(context.Context) (err error) {
 			return err
 		}
 		n.upgrading.StoreNotReady = n.peers.NotReadyReason
+		n.upgrading.Mirror = n.mirror
 	}
 	n.readiness = readiness.New(readiness.Config{
 		Logger:        n.logs.Main,

@@ -58,6 +58,7 @@ func (n *Node) serveGRPC(context.Context) error {
 		Switches:       n.switches.Switches,
 		Readiness:      func() grpc.Readiness { return grpc.ReadinessOf(n.state.Status()) },
 		In1XMode:       n.upgrading.In1XMode,
+		Rejections:     &n.rejections,
 		Functions:      n.cfg.Functions,
 		MaxMessage:     n.cfg.GRPCMaxMessage,
 		PushWindow:     n.cfg.PushDelay,

@@ -33,6 +33,7 @@ type Node struct {
 	*Observer
 	Downgrade *handover.Downgrade
 	local     *server.Server
+	paused    sync.Map // address of a Java node to bool; see checkPauses
 }
 
 // NewNode reads from the store which side leads. It completes cfg with what follows from the view
@@ -84,6 +85,7 @@ func (n *Node) Sync(ctx context.Context) {
 	wg.Go(func() { wake.Every(ctx, accountsInterval, func() { n.copyAccounts(ctx) }) })
 	wg.Go(func() { wake.Every(ctx, configsInterval, func() { n.copyConfigs(ctx) }) })
 	wg.Go(func() { wake.Every(ctx, switchesInterval, func() { n.copySwitches(ctx) }) })
+	wg.Go(func() { wake.Every(ctx, switchesInterval, func() { n.checkPauses(ctx) }) })
 }
 
 // copyAccounts copies the users from the Java nodes' embedded storage. Only the raft leader does.

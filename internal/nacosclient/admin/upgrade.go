@@ -14,9 +14,12 @@ import (
 // UpgradeStatus is the JSON of the upgrade's state.
 type UpgradeStatus []byte
 
-// Decode returns the state.
+// Decode returns the state, always with its progress: the previous release reports none.
 func (s UpgradeStatus) Decode() (e switchover.Explanation, err error) {
 	err = decodeUpgrade(s, &e)
+	if e.Progress == nil || len(e.Progress.Nodes) != len(e.Members) {
+		e.Progress = e.Assess(switchover.Evidence{})
+	}
 	return e, err
 }
 

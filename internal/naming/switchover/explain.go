@@ -14,6 +14,8 @@ type Explanation struct {
 	WaitsFor []string            `json:"waitsFor"`
 	Members  []MemberExplanation `json:"members"`
 	Loss     Loss                `json:"loss,omitzero"` // set by the node that responds, from its replica
+
+	Progress *Progress `json:"progress,omitempty"` // set by the node that responds; see [Explanation.Assess]
 }
 
 // Lead says which side is authoritative for naming data in a cluster that has, or had, Java nodes.

@@ -47,14 +47,16 @@ func upgradeStatusCommand() *cobra.Command {
 	c := &cobra.Command{
 		Use:   "status",
 		Short: "Show the progress of the upgrade",
-		Long: `Shows the progress of the upgrade and what it is waiting for, then a row per node:
+		Long: `Shows the steps of the upgrade, whether the next node may be replaced, and what the
+switch to 2.0 is waiting for. Then a row per node:
 
-  READY     whether the node is ready to switch to 2.0
+  REPLACED  whether it runs Nactor as 2.x
+  REGISTRY  complete, syncing or unknown; source for a Java node that others copy
+  VOTE      on the switch: yes, no, none, or waiting (only for the other nodes)
   MODE      the data model that it serves: v1 (1.x) or v2 (2.0)
   EPOCH     the cluster decision that it has applied; each switch increments it
-  SERVICES  the number of services that it owns
+  OWNS      the number of services whose grain it hosts
   PENDING   services with a write to the inactive data model, which will be discarded
-  OLDEST    how long they have differed; reported only by the previous release
   HEARD     the age of its last report
 
 It also names the instances that 2.0 hides, or would hide; see "accept-loss".
@@ -164,21 +166,15 @@ var phaseDescriptions = map[switchover.Phase]string{
 	switchover.Closed:     "running in 2.0 mode permanently; there is nothing to do",
 }
 
-// printUpgrade prints the upgrade status: a progress bar of ready members, the current decision,
+// printUpgrade prints the upgrade status: the progress, the current decision,
 // what the upgrade is waiting for, and a table of members.
 func printUpgrade(w io.Writer, status admin.UpgradeStatus) error {
 	e, err := status.Decode()
 	if err != nil {
 		return err
 	}
-	if e.Phase != switchover.Closed { // voting ends when double write is closed
-		ready := 0
-		for _, m := range e.Members {
-			if vote(m) == "yes" {
-				ready++
-			}
-		}
-		fmt.Fprintf(w, "%s  %d of %d members ready\n\n", progressBar(ready, len(e.Members)), ready, len(e.Members))
+	if e.Progress.Step != switchover.StepComplete {
+		printProgress(w, e.Progress)
 	}
 	tw := tabwriter.NewWriter(w, 0, 0, 2, ' ', 0)
 	if e.Lead != nil {
@@ -192,6 +188,9 @@ func printUpgrade(w io.Writer, status admin.UpgradeStatus) error {
 	fmt.Fprintf(tw, "mode\t%s\tepoch %d\n", e.Mode, e.Epoch)
 	fmt.Fprintf(tw, "phase\t%s\t%s\n", cli.Sanitize(string(e.Phase)), phaseDescriptions[e.Phase])
 	fmt.Fprintf(tw, "double write\t%s\t\n", onOff(e.DoubleWrite))
+	if at := e.Progress.Coordinator; at != "" {
+		fmt.Fprintf(tw, "coordinator\t%s\t\n", cli.Sanitize(at))
+	}
 	since := ""
 	if !e.DecidedAt.IsZero() {
 		since = "since " + e.DecidedAt.Local().Format(time.DateTime)
@@ -200,21 +199,9 @@ func printUpgrade(w io.Writer, status admin.UpgradeStatus) error {
 	if err := tw.Flush(); err != nil {
 		return err
 	}
-	if len(e.WaitsFor) > 0 {
-		fmt.Fprintln(w, "\nwaits for")
-		for _, s := range e.WaitsFor {
-			fmt.Fprintf(w, "  %s\n", cli.Sanitize(s))
-		}
-	}
+	printList(w, "waits for", blockers(&e))
 	fmt.Fprintln(w)
-	fmt.Fprintln(tw, "ADDRESS\tVERSION\tSTATUS\tREADY\tMODE\tEPOCH\tSERVICES\tPENDING\tOLDEST\tHEARD")
-	for _, m := range e.Members {
-		fmt.Fprintf(tw, "%s\t%s\t%s\t%s\t%s\t%d\t%d\t%d\t%s\t%s\n",
-			cli.Sanitize(m.Address), cli.Sanitize(cmp.Or(m.Version, "-")), cli.Sanitize(cmp.Or(m.Status, "-")), vote(m),
-			cli.Sanitize(cmp.Or(m.Mode, "-")), m.Epoch, m.Services, m.Pending,
-			cli.Sanitize(cmp.Or(m.Oldest, "-")), cli.Sanitize(cmp.Or(m.ReportAge, "-")))
-	}
-	if err := tw.Flush(); err != nil {
+	if err := printNodes(w, &e); err != nil {
 		return err
 	}
 	for _, m := range e.Members {
@@ -230,17 +217,6 @@ func printUpgrade(w io.Writer, status admin.UpgradeStatus) error {
 		printLoss(w, e.Mode, e.Loss)
 	}
 	return nil
-}
-
-// vote returns a member's latest vote, or "-" if it has none or is not alive.
-func vote(m switchover.MemberExplanation) string {
-	switch {
-	case m.Ready == nil || m.Status != "alive":
-		return "-"
-	case *m.Ready:
-		return "yes"
-	}
-	return "no"
 }
 
 // barWidth is the length of a progress bar in characters.

@@ -56,7 +56,7 @@ func upgradeStatus(phase switchover.Phase, mode switchover.Mode, members ...swit
 }
 
 func member(addr, status string, ready bool) switchover.MemberExplanation {
-	return switchover.MemberExplanation{Address: addr, Status: status, Ready: &ready}
+	return switchover.MemberExplanation{ID: addr, Address: addr, Version: "2.0.3", Status: status, Ready: &ready}
 }
 
 // Both commands name the instances that the switch would hide.
@@ -82,7 +82,7 @@ func TestUpgradeStatus(t *testing.T) {
 	u := startStatusServer(t, upgradeStatus(switchover.Waiting, switchover.V1, member("a:1", "alive", true), member("b:1", "failed", true), member("c:1", "alive", false)))
 	code, stdout, stderr := runCLI("upgrade", "status", "--server", u.addr())
 	// The last vote of a failed node is not counted.
-	if code != 0 || !strings.Contains(stdout, "  1 of 3 members ready\n") || !strings.Contains(clitest.Squeeze(stdout), "b:1 - failed - ") {
+	if code != 0 || !strings.Contains(stdout, "[>] all nodes vote") || !strings.Contains(clitest.Squeeze(stdout), "b:1 2.0.3 failed yes unknown none ") {
 		t.Error(code, stdout, stderr)
 	}
 	code, stdout, stderr = runCLI("upgrade", "status", "--server", u.addr(), "--json")
@@ -92,7 +92,7 @@ func TestUpgradeStatus(t *testing.T) {
 	}
 	closed := upgradeStatus(switchover.Closed, switchover.V2, member("a:1", "alive", false))
 	u.status.Store(&closed)
-	if code, stdout, _ = runCLI("upgrade", "status", "--server", u.addr()); code != 0 || strings.Contains(stdout, "ready\n") || !strings.Contains(stdout, "there is nothing to do") {
+	if code, stdout, _ = runCLI("upgrade", "status", "--server", u.addr()); code != 0 || strings.Contains(stdout, "replaced\n") || !strings.Contains(stdout, "there is nothing to do") {
 		t.Error(code, stdout)
 	}
 }

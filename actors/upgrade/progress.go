@@ -1,0 +1,101 @@
+package upgrade
+
+import (
+	"cmp"
+	"context"
+	"time"
+
+	"nactor/cluster"
+	"nactor/internal/naming/switchover"
+	"nactor/internal/nodestate"
+)
+
+// Mirror is this node's copy of the Java nodes' data. Package observer implements it.
+type Mirror interface {
+	// Lag returns why the copy may be incomplete, or "".
+	Lag() string
+	// StandingOf returns the standing of the Java node at an address.
+	StandingOf(address string) switchover.Standing
+}
+
+// standing returns this node's standing.
+func (n *Node) standing() switchover.Standing {
+	counts, status := n.Views.Counts(), n.State.Status()
+	s := switchover.Standing{
+		Registry:        switchover.RegistrySyncing,
+		Counts:          &switchover.Counts{Services: counts.Services, Instances: counts.Instances},
+		Pending:         n.Mirror.Lag(),
+		RejectedClients: n.RejectedClients(),
+	}
+	if s.Pending != "" || status.State != nodestate.Up || n.Views.Stale() {
+		s.Pending = cmp.Or(s.Pending, status.Reason)
+		return s
+	}
+	s.Registry = switchover.RegistryComplete
+	s.Pending = n.StoreNotReady()
+	if !n.Services.Synced() {
+		s.Pending = cmp.Or(s.Pending, switchover.HandingOff)
+	}
+	return s
+}
+
+// assess sets the progress of an explanation.
+func (n *Node) assess(e *switchover.Explanation) {
+	evidence := switchover.Evidence{Coordinator: n.Upgrade.owner(), Standings: map[string]switchover.Standing{}}
+	if since := n.Upgrade.switchDue.Load(); since != nil {
+		evidence.Waited = time.Since(*since)
+	}
+	for _, m := range e.Members {
+		if m.Java {
+			evidence.Standings[m.ID] = n.Mirror.StandingOf(m.Address)
+		} else if member := n.Directory.Members().Find(m.ID); member != nil {
+			shared, shares := n.Upgrade.standingOf(member.ID, member.Process)
+			evidence.Standings[m.ID] = withGossip(member, shared, shares && !e.Closed(), n.Directory.Java.Lead())
+		}
+	}
+	e.Progress = e.Assess(evidence)
+}
+
+// withGossip completes a Nactor node's standing. Gossip is the only evidence for one that shares none.
+func withGossip(m *cluster.Member, s switchover.Standing, shares, javaLeads bool) switchover.Standing {
+	switch {
+	case !m.Up():
+		s = switchover.Standing{}
+	case m.State == cluster.Leaving:
+		s.Pending = "it is stopping"
+	case m.State == cluster.Joining:
+		s.Registry = switchover.RegistrySyncing
+	case shares:
+	case javaLeads: // it announces that it is ready before it has applied their data
+		s.Pending = "its release does not report whether it has the whole registry; check it with nactor ready"
+	default:
+		s = switchover.Standing{Registry: switchover.RegistryComplete}
+	}
+	s.Release = m.Release
+	s.Pending = cmp.Or(s.Pending, m.Problem())
+	return s
+}
+
+// scrapeTimeout keeps the metrics available while the coordinator does not respond.
+const scrapeTimeout = 500 * time.Millisecond
+
+// Progress returns the decision in effect on this node and the progress, for metrics. After the
+// switch, or without a coordinator, it takes the votes from gossip.
+func (n *Node) Progress() (switchover.State, *switchover.Progress) {
+	state := n.decision()
+	if state.Mode == switchover.V1 || !n.Directory.Clustered() {
+		ctx, cancel := context.WithTimeout(context.Background(), scrapeTimeout)
+		defer cancel()
+		if e, err := n.Explain(ctx); err == nil {
+			return state, e.Progress
+		}
+	}
+	e := switchover.Explanation{State: state}
+	for _, m := range n.Upgrade.topology.Load().Members {
+		e.Members = append(e.Members, switchover.MemberExplanation{
+			ID: m.ID, Address: m.Address, Version: m.Version, Java: m.Java, Status: m.Status, Ready: m.Ready,
+		})
+	}
+	n.assess(&e)
+	return state, e.Progress
+}
