@@ -32,6 +32,13 @@ func TestFiles(t *testing.T) {
 	t.Logf("compressed size: %d bytes", size)
 }
 
+func TestWithoutComments(t *testing.T) {
+	const code = "\nconst sample = `\n// kept\n`\n"
+	if got := string(withoutComments([]byte("// a ` in a comment" + code + "// dropped\n"))); got != code+"\n" {
+		t.Errorf("got %q, want %q", got, code+"\n")
+	}
+}
+
 // Every UI string has a Chinese translation with the same placeholders, and no translation is
 // unused.
 func TestChinese(t *testing.T) {
