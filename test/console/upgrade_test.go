@@ -57,7 +57,8 @@ func TestUpgrade(t *testing.T) {
 
 	replace(1, old(specs[1]))
 	p.waitForText("Next: replace " + specs[1].Addr)
-	p.waitForText("acts as 1.4.2: restart it")
+	p.waitUntil("two nodes look finished, and the third is next",
+		"document.querySelectorAll('.vote.waiting + .node.ok').length === 2 && document.querySelector('.node.next')?.innerText.includes('1.4.2')")
 
 	// The switch waits while it would hide an instance.
 	mustSend(t, specs[0].Addr, "POST", "/v1/ns/instance?serviceName=orders&ip=127.0.0.5&port=8080&ephemeral=false&clusterName=WEST")
@@ -66,6 +67,9 @@ func TestUpgrade(t *testing.T) {
 	p.waitForText("Next: decide on the instances")
 	p.waitForText("127.0.0.5:8080")
 	p.checkFits("upgrade-loss")
+	p.click("Overview")
+	p.waitUntil("the overview warns", "document.querySelector('.alerts')?.innerText.includes('blocked: 2.0 would hide 1')")
+	p.click("Upgrade")
 	p.click("Accept the loss…")
 	p.waitForText("will no longer get in 2.0: 1")
 	p.click("Accept the loss")

@@ -7,6 +7,7 @@ import { getAsAdmin } from './access.js'
 import { namespaceId, namespaceLabel } from './namespace.js'
 import { translateMessage } from './server-texts.js'
 import { Outage } from './outage.js'
+import { upgradeAlerts } from './upgrade.js'
 
 // loadAlerts fetches the data for Alerts.
 export async function loadAlerts(signal) {
@@ -53,7 +54,7 @@ const waiting = ({ count, configs }, text) => count ? [{
 
 // alertsOf returns a list of {kind, text, names, to}. names links to the affected services, and to
 // links to the full list.
-export function alertsOf({ services, serviceCount, withoutHealthyCount, withoutConsumersCount, savesChanges, nodes, rejections, nodeConditions, pausedRollouts, proposals }) {
+export function alertsOf({ services, serviceCount, withoutHealthyCount, withoutConsumersCount, savesChanges, nodes, rejections, nodeConditions, pausedRollouts, proposals, upgrade }) {
   const down = services.filter(s => !s.availableInstanceCount && !s.outage), degraded = services.filter(s => s.availableInstanceCount)
   const ns = s => namespaceId(s.namespaceId)
   const names = list => list.slice(0, maxNamed).map(s => named('service', s.namespaceId, s.groupName, s.name))
@@ -64,6 +65,7 @@ export function alertsOf({ services, serviceCount, withoutHealthyCount, withoutC
     ...unavailable.map(n => ({ kind: 'bad', text: t('{node} is unavailable: {state}', { node: n.address, state: n.state }), to: link('nodes') })),
     ...withProblem.map(n => ({ kind: n.state === 'UP' ? 'warn' : 'bad', text: translateMessage(n.extendInfo.problem), to: link('nodes') })),
     ...conditionAlerts(nodeConditions),
+    ...upgradeAlerts(upgrade),
     ...certificateAlerts(nodeConditions),
     ...waiting(pausedRollouts, t('Paused rollouts: {n}', { n: number(pausedRollouts.count) })),
     ...withoutConsumersCount ? [{ kind: 'warn', text: t('Services with no available instances: {n}', { n: number(withoutConsumersCount) }), names: names(down), to: all(down, 'none') }] : [],

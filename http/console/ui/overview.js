@@ -12,13 +12,14 @@ export const title = () => t('Overview')
 
 export async function load(_, signal) {
   const [{ data }, alerts, upgrade] = await Promise.all([get('v1/console/figures/cluster', {}, signal), loadAlerts(signal), nullIfUnavailable(get('v1/ns/upgrade/ops/explain', {}, signal))])
-  return { ...data, alerts, upgrade }
+  return { ...data, alerts: { ...alerts, upgrade }, upgrade }
 }
 
 export function view({ figures, filtered, missingNodes, alerts, upgrade }) {
   const now = figures.at(-1), unavailable = alerts.nodes.filter(n => n.state !== 'UP').length
   const times = figures.map(f => f.at)
   const chart = (title, value, unit) => html`<${Chart} title=${title} times=${times} values=${figures.map(value)} unit=${unit} />`
+  const progress = upgrade?.progress
   const upgradeHint = { during: t('The cluster is serving from the 1.X data model.'), after: t('The cluster has switched to 2.0 and can still be rolled back.') }[upgrade && stage(upgrade)]
   return html`
     ${now.services + now.configurations + alerts.outageCount > 0 || alertsOf(alerts).length > 0 ? html`<${Alerts} of=${alerts} />` : html`<${NoServices} />`}
@@ -30,7 +31,7 @@ export function view({ figures, filtered, missingNodes, alerts, upgrade }) {
       <${Tile} name=${t('Nodes')} value=${alerts.nodes.length - unavailable} to="nodes">${unavailable > 0 && html`<${Badge} kind="bad">${t('{n} unavailable', { n: unavailable })}<//>`}<//>
     </dl>
     ${missingNodes.length > 0 && html`<p class="note">${t('Subscribers, clients and load do not include these nodes, which sent no figures: {nodes}', { nodes: missingNodes.join(', ') })}</p>`}
-    ${upgradeHint && html`<p class="hint">${upgradeHint} <a href=${link('upgrade')}>${t('View next steps')}</a></p>`}
+    ${upgradeHint && html`<p class="hint">${upgradeHint} ${progress?.next && t('{n} of {all} nodes are replaced.', { n: progress.replaced, all: progress.nodes.length })} <a href=${link('upgrade')}>${t('View next steps')}</a></p>`}
     <div class="charts">
       ${!filtered && chart(t('Instances'), f => f.instances)}
       ${chart(t('Heartbeats per second'), f => f.beatsPerSecond)}

@@ -5,6 +5,7 @@ import { openDialog } from './form.js'
 import { t, number } from './i18n.js'
 import { get, send } from './api.js'
 import { Start, Remove, Replace, Downgrade } from './upgrade-commands.js'
+import { Steps, Diagram } from './upgrade-diagram.js'
 import { namespaceId, Namespace } from './namespace.js'
 import { translateMessage } from './server-texts.js'
 
@@ -25,7 +26,6 @@ export async function load(_, signal) {
 }
 
 const isV1 = member => /^[01]\./.test(member.version)
-const isOld = member => member.java || isV1(member) // a Java node may run 2.0
 const isDown = member => member.status !== 'alive'
 
 // stage returns 'during' while an upgrade is in progress, 'after' once it has switched but can still
@@ -36,63 +36,74 @@ export function stage({ phase, mode, epoch, lead, members, loss }) {
   return mode === 'v2' && !members.some(isV1) ? 'after' : 'during'
 }
 
+// upgradeAlerts returns the overview's alerts. An upgrade that is merely under way has none.
+export function upgradeAlerts(upgrade) {
+  const { blocked, rejectedClients, reason } = upgrade?.progress ?? {}
+  const values = { n: number(rejectedClients), why: translateMessage(reason) }
+  return [
+    rejectedClients > 0 && { kind: 'bad', text: t('2.X clients are being rejected ({n} in the last minute), because the cluster is in 1.X mode: {why}', values) },
+    blocked && { kind: 'warn', text: t('No node is left to replace, but the switch to 2.0 is blocked: {why}', values) },
+  ].filter(Boolean).map(alert => ({ ...alert, to: link('upgrade') }))
+}
+
 export function view({ upgrade, counts }) {
-  const { members, phase, mode, cause } = upgrade
-  const replaced = members.filter(m => !isOld(m) && m.status !== 'absent').length, ready = members.filter(m => m.ready && !isDown(m)).length
-  if (phase === 'closed') {
-    return html`<p><${Badge} kind="ok">${t('complete')}<//> ${t('The cluster has permanently switched to the 2.0 data model.')}</p><p class="muted">${translateMessage(cause)}</p><${Nodes} upgrade=${upgrade} />`
+  const { members, cause, progress } = upgrade
+  if (!progress) return html`<p class="note">${t('A node of an earlier release has responded. Reload the page, or open it on another node.')}</p>`
+  const picture = progress.coordinator && html`<${Steps} progress=${progress} /><${Diagram} upgrade=${upgrade} />`
+  if (progress.step === 'complete') {
+    return html`${picture}<section class="empty"><p><${Badge} kind="ok">${t('complete')}<//> ${t('The cluster has permanently switched to the 2.0 data model.')}</p>
+      <p class="muted">${translateMessage(cause)}</p></section>`
   }
-  const switched = mode === 'v2' && phase === 'done'
-  const steps = [
-    { text: t('Replace every node with 2.X'), done: replaced === members.length, detail: t('{n} of {all} nodes', { n: replaced, all: members.length }) },
-    { text: t('Both data models are consistent on all nodes'), done: switched || ready === members.length, detail: t('{n} of {all} ready', { n: ready, all: members.length }) },
-    { text: t('The cluster switches to 2.0'), done: switched, detail: t('automatically, on all nodes at once') },
-    { text: t('Turn off double write'), done: false, detail: t('once the cluster has proven stable') },
-  ]
-  const next = steps.findIndex(s => !s.done)
   return html`
-    ${upgrade.lead?.by === 'java' && html`<p>${t('Java nodes own the service data until the last one is replaced. The other nodes replicate it and forward writes to them.')}</p>`}
-    <ol class="steps">${steps.map((s, i) => html`<li class=${s.done ? 'done' : i === next ? 'next' : ''} aria-current=${i === next && 'step'}><b>${s.text}</b><span>${s.detail}</span></li>`)}</ol>
-    <section class="empty"><${NextStep} upgrade=${upgrade} switched=${switched} /></section>
+    ${upgradeAlerts(upgrade).map(alert => html`<p class="note">${alert.text}</p>`)}
+    ${picture}
+    <section class="empty next-step"><${NextStep} upgrade=${upgrade} /></section>
+    ${upgrade.lead?.by === 'java' && html`<p class="muted">${t('Java nodes own the service data until the last one is replaced. The other nodes replicate it and forward writes to them.')}</p>`}
     <${Loss} upgrade=${upgrade} />
-    <${Nodes} upgrade=${upgrade} />
     <${Differences} members=${members} />
-    ${counts && html`<h2>${t('Data models on this node')}</h2>
+    ${counts && html`<details key="counts"><summary>${t('Data models on this node')}</summary>
       <${Table} label=${t('Data models on this node')} name=${r => r.what} rows=${[
         { what: t('Services'), v1: counts.serviceCountV1, v2: counts.serviceCountV2 },
         { what: t('Instances'), v1: counts.instanceCountV1, v2: counts.instanceCountV2 }]} columns=${[
         { head: t('Count'), cell: r => r.what }, { head: '1.X', number: true, cell: r => number(r.v1) }, { head: '2.0', number: true, cell: r => number(r.v2) }]} />
-      <p class="muted">${t('Services with pending double writes: {n}', { n: number(counts.doubleWriteDelayTaskCount) })}</p>`}`
+      <p class="muted">${t('Services with pending double writes: {n}', { n: number(counts.doubleWriteDelayTaskCount) })}</p></details>`}`
 }
 
 // NextStep shows what to do next, with the commands to run.
-function NextStep({ upgrade, switched }) {
-  const { members, phase, mode, waitsFor } = upgrade, missing = members.find(isDown), first = members.find(isOld)
+function NextStep({ upgrade }) {
+  const { members, mode, waitsFor, progress: { step, next } } = upgrade
+  const missing = members.find(isDown)
   if (missing) {
     return html`<h2>${t('Next: bring {node} back', { node: missing.address })}</h2>
-      <p>${t('The node is not responding, and the other nodes are waiting for it.')}</p>
+      <p>${t('The node is not responding, and the other nodes are waiting for it.')} ${next && t('Do not replace another node yet.')}</p>
       <${Start} node=${missing} /><${Remove} node=${missing} />`
   }
-  if (first) {
-    return html`<h2>${t('Next: replace {node}', { node: first.address })}</h2>
-      <${Replace} node=${first} /><p>${t('Clients fail over to the other nodes in the meantime.')}</p>
-      <${Rollback} upgrade=${upgrade} />`
+  if (next?.allowed) {
+    return html`<h2>${t('Next: replace {node}', { node: next.address })}</h2>
+      <p><${Badge} kind="ok">${t('go ahead')}<//> ${t('All nodes are up and in sync.')} ${t('Clients fail over to the other nodes in the meantime.')}</p>
+      <${Replace} node=${members.find(m => m.address === next.address)} /><${Rollback} key="rollback" upgrade=${upgrade} />`
+  }
+  if (next) {
+    return html`<h2>${t('Next: wait until the nodes are in sync')}</h2><p>${t('Do not replace another node yet.')}</p>
+      <${Reasons} of=${next.waitsFor} /><${Rollback} key="rollback" upgrade=${upgrade} />`
   }
   if (upgrade.loss?.blocking > 0) {
     return html`<h2>${t('Next: decide on the instances that 2.0 would hide')}</h2><p>${t('The switch waits until they are gone, or until you accept the loss.')}</p>`
   }
-  if (!switched) {
+  if (step !== 'close') {
     return html`<h2>${t('Next: wait for the switch')}</h2>
       <p>${mode === 'v2' ? t('The nodes are applying the switch.') : t('The cluster switches automatically once all nodes pass two consecutive readiness checks, about 15 seconds after the last node is ready.')}</p>
-      ${phase !== 'waiting' && waitsFor.map(w => html`<p class="muted">${translateMessage(w)}</p>`)}`
+      <${Reasons} of=${waitsFor} />`
   }
   return html`<h2>${t('Next: turn off double write')}</h2>
     <p>${t('The cluster is serving from the 2.0 data model. While double write is on, you can still roll back to 1.X. Turn it off once you are sure that you will not need to.')}</p>
     <${TurnOffDoubleWrite} /><${Rollback} upgrade=${upgrade} />`
 }
 
-function Rollback({ upgrade: { members, lead } }) {
-  const replaced = members.filter(m => !isOld(m))
+const Reasons = ({ of }) => of.map(text => html`<p class="muted">${translateMessage(text)}</p>`)
+
+function Rollback({ upgrade: { members, lead, progress } }) {
+  const replaced = members.filter((_, i) => progress.nodes[i].replaced)
   return replaced.length > 0 && html`<details><summary>${t('Roll back to 1.X')}</summary>
     <p>${t('Replace the 2.X nodes with 1.X, one at a time. Two seconds after the first 1.X node joins, the cluster switches back to the 1.X data model without data loss. You can upgrade again at any time.')}</p>
     ${replaced.map(node => html`<${Downgrade} key=${node.id} node=${node} hadJava=${Boolean(lead)} />`)}</details>`
@@ -105,22 +116,6 @@ const turnOffDoubleWrite = () => openDialog({
   text: t('All nodes drop the 1.X data model and keep only the 2.0 data model. You cannot roll back to 1.X afterward, and 1.X nodes are rejected. Clients are not affected.'),
   run: () => send('PUT', 'v1/ns/operator/switches', { entry: 'doubleWriteEnabled', value: false }),
 })
-
-// Nodes lists each member and what it is waiting for.
-function Nodes({ upgrade: { members, waitsFor } }) {
-  const missing = m => m.reasons.length ? m.reasons : waitsFor.filter(w => w.startsWith(`${m.address} `)).map(w => w.slice(m.address.length + 1))
-  const others = waitsFor.filter(w => !members.some(m => w.startsWith(`${m.address} `)))
-  return html`<h2>${t('Nodes')}</h2>${others.map(w => html`<p>${translateMessage(w)}</p>`)}
-    <${Table} label=${t('Nodes')} rows=${members} name=${m => m.id} columns=${[
-      { head: t('Address'), cell: m => html`<span class="code">${m.address}</span>` },
-      { head: t('Version'), cell: m => m.java ? `${m.version} (Java)` : m.version || '–' },
-      { head: t('Status'), cell: m => isDown(m) ? html`<${Badge} kind="bad">${m.status}<//>` : m.ready ? html`<${Badge} kind="ok">${t('ready')}<//>`
-        : m.ready === false ? html`<${Badge} kind="warn">${t('not ready')}<//>` : html`<${Badge}>${isOld(m) ? t('to be replaced') : t('running')}<//>` },
-      { head: t('Data model'), cell: m => ({ v1: '1.X', v2: '2.0' })[m.mode] ?? '–' },
-      { head: t('Waiting for'), cell: m => missing(m).length ? html`<ul>${missing(m).map(r => html`<li>${translateMessage(r)}</li>`)}</ul>` : '–' },
-      { head: t('Services'), number: true, cell: m => m.mode ? number(m.services) : '–' },
-    ]} />`
-}
 
 function parseService(service) {
   const [ns, group, name] = service.match(/^(.*?)##(.*?)@@(.*)$/)?.slice(1) ?? ['', '', service]
