@@ -123,6 +123,20 @@ groups:
         annotations:
           summary: "The TLS certificate of {{ $labels.instance }} has less than 14 days left"
           description: Replace its files. The node reloads them without a restart.
+      - alert: NactorUpgradeBlocked
+        expr: max by (job, cause) (nactor_upgrade_waiting{job="nactor"}) == 1 and on (job) nactor_upgrade_blocked{job="nactor"} == 1
+        for: 2m
+        labels: {severity: warning}
+        annotations:
+          summary: "No node is left to replace, but the switch to 2.0 is blocked: {{ $labels.cause }}"
+          description: The cluster stays in 1.x mode, without service discovery for 2.x clients. Run nactor upgrade status for the remedy.
+      - alert: NactorUpgradeRejectsClients
+        expr: max by (job, cause) (nactor_upgrade_waiting{job="nactor"}) == 1 and on (job) max_over_time(nactor_upgrade_rejected_clients{job="nactor"}[5m]) > 0
+        for: 1m
+        labels: {severity: critical}
+        annotations:
+          summary: "2.x clients are rejected, because the cluster is in 1.x mode: {{ $labels.cause }}"
+          description: Finish the upgrade to 2.0. Run nactor upgrade status to see what is left.
       - alert: NactorTwoReleases
         expr: count by (job) (count by (job, version, commit) (nactor_info{job="nactor"})) > 1
         for: 1d

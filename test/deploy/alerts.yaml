@@ -40,3 +40,17 @@ tests:
       - expr: ALERTS{instance="a", alertstate="firing"} # just after its burst of overload
         eval_time: 52m
         exp_samples: []
+  # An upgrade is under way for 20 minutes and blocked for 20, rejects clients in the last 10, and switches.
+  - interval: 1m
+    input_series:
+      - {series: 'nactor_upgrade_waiting{job="nactor", instance="a", cause="old-nodes"}', values: 1x19 0x40}
+      - {series: 'nactor_upgrade_waiting{job="nactor", instance="a", cause="hidden-instances"}', values: 0x19 1x19 0x20}
+      - {series: 'nactor_upgrade_blocked{job="nactor", instance="a"}', values: 0x19 1x19 0x20}
+      - {series: 'nactor_upgrade_rejected_clients{job="nactor", instance="b"}', values: 0x29 1x10 0x19}
+    promql_expr_test:
+      - {expr: ALERTS, eval_time: 15m, exp_samples: []}
+      - expr: count by (alertname, cause) (ALERTS{alertstate="firing"})
+        eval_time: 25m
+        exp_samples: [{labels: '{alertname="NactorUpgradeBlocked", cause="hidden-instances"}', value: 1}]
+      - {expr: 'count(ALERTS{alertstate="firing", cause="hidden-instances"})', eval_time: 35m, exp_samples: [{value: 2}]}
+      - {expr: ALERTS, eval_time: 41m, exp_samples: []}
