@@ -288,6 +288,7 @@ func (r *request) tryJava(nodes []string, timeout time.Duration, accept func(*fa
 			}
 		}
 		r.Response.Header.SetContentTypeBytes(res.Header.ContentType())
+		r.Response.Header.Del(fasthttp.HeaderContentEncoding) // of the local response that this replaces
 		r.Response.SetBody(res.Body())
 		return true
 	}

@@ -24,13 +24,14 @@ func (r *request) listInstances() error {
 		cache = sw.DefaultCacheMillis // 2.0 uses one value for all clients
 	}
 	v, q := r.consume(key), wire.Query{Clusters: clusters, HealthyOnly: healthyOnly, CacheMillis: cache, Now: time.Now()}
+	q.Gap = r.gzipGap()
 	switch {
 	case r.emulates142():
 		return r.list142(key, v, q)
 	case by1X:
-		r.json(wire.AppendListV1(r.begin(), key, v, q))
+		r.jsonList(wire.AppendListV1(r.begin(), key, v, q), q.Gap)
 	default:
-		r.json(wire.AppendList(r.begin(), key, v, q))
+		r.jsonList(wire.AppendList(r.begin(), key, v, q), q.Gap)
 	}
 	return nil
 }

@@ -107,6 +107,8 @@ type Config struct {
 	AdminAPIAuth, ConsoleAPIAuth bool
 	// TrustedHosts are the names, beside localhost, under which trusted addresses may call this server.
 	TrustedHosts []string
+	// CompressLists sends large instance lists with gzip to clients that ask for it.
+	CompressLists bool
 
 	Limits       Limits
 	Admission    *admission.Controller // nil admits everything

@@ -41,7 +41,8 @@ func (r *request) listInstancesV3() error {
 	if r.err != nil {
 		return r.err
 	}
-	r.json(wire.AppendHosts(r.begin(), r.consume(key), wire.Query{Clusters: clusters}))
+	q := wire.Query{Clusters: clusters, Gap: r.gzipGap()}
+	r.jsonList(wire.AppendHosts(r.begin(), r.consume(key), q), q.Gap)
 	return nil
 }
 

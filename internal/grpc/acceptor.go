@@ -81,10 +81,10 @@ func (s *Server) unary(_ any, ctx context.Context, dec func(any) error, _ grpc.U
 		defer s.cfg.Admission.Release(cost)
 	}
 	if s.cfg.OnRequest == nil {
-		return s.acceptInTurn(ctx, in), nil
+		return s.compressResponse(ctx, s.acceptInTurn(ctx, in)), nil
 	}
 	start := time.Now()
-	out := s.acceptInTurn(ctx, in)
+	out := s.compressResponse(ctx, s.acceptInTurn(ctx, in))
 	kind := in.GetMetadata().GetType()
 	if _, known := handlers[kind]; !known && kind != typeServerCheck {
 		kind = ""

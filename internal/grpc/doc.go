@@ -13,6 +13,7 @@
 //	acceptor.go   request dispatch and rejection
 //	access.go     authentication and authorization
 //	request.go    JSON requests; response.go has the responses
+//	gzip.go       compressed lists
 //	lenient.go    JSON scalars of the wrong type
 //	naming.go     naming request handlers
 //	configs.go    config request handlers
@@ -35,7 +36,8 @@
 // # Encoding
 //
 // Responses are appended by hand (response.go). The instances of a service are encoded once per
-// view and filter, and gRPC sends those bytes to every client without a copy per message.
+// view and filter, and gRPC sends those bytes to every client without a copy per message. So it does
+// with the compressed form of a large list (gzip.go).
 //
 // Registrations are not stored here. A [naming.Connection] holds them and keeps them registered;
 // this package only passes on what to register and when the client is gone. A client is removed
@@ -52,7 +54,8 @@
 // The first change is pushed immediately and later ones are coalesced: waiting before the first
 // push would delay every isolated change just to save work in bursts. The delay grows with the size
 // of the last push and the number of subscribers, between 10 ms and the configured push window
-// (pushqueue.go). So a small service hardly lags, and one whose thousands of instances register at
+// (pushqueue.go). That is the size before compression, because clients still parse every list.
+// So a small service hardly lags, and one whose thousands of instances register at
 // once is not sent a thousand times. Pending pushes are kept in a heap, because a client may have
 // ten thousand subscriptions and all of them may change when a node fails.
 //

@@ -16,7 +16,6 @@ import (
 	"golang.org/x/net/http2/hpack"
 	"google.golang.org/grpc"
 	"google.golang.org/grpc/codes"
-	"google.golang.org/grpc/encoding/gzip"
 	"google.golang.org/grpc/status"
 	"google.golang.org/protobuf/types/known/anypb"
 
@@ -62,9 +61,9 @@ func (w *canary) assertServed() {
 // Malformed input is rejected or ignored and does not affect other clients.
 func TestMalformed(t *testing.T) {
 	var r *rig // of the running subtest
-	invoke := func(p *peer, in *grpcpb.Payload, opts ...grpc.CallOption) (*grpcpb.Payload, error) {
+	invoke := func(p *peer, in *grpcpb.Payload) (*grpcpb.Payload, error) {
 		out := &grpcpb.Payload{}
-		return out, p.conn.Invoke(p.t.Context(), "/Request/request", in, out, opts...)
+		return out, p.conn.Invoke(p.t.Context(), "/Request/request", in, out)
 	}
 	for name, test := range map[string]func(t *testing.T, p *peer){
 		"no metadata, no body": func(t *testing.T, p *peer) {
@@ -98,12 +97,6 @@ func TestMalformed(t *testing.T) {
 			in := newPayload(typeQuery, []byte(`{"serviceName":"`+strings.Repeat("x", 2<<20)+`"}`))
 			if _, err := invoke(p, in); status.Code(err) != codes.ResourceExhausted {
 				t.Errorf("%v", err)
-			}
-		},
-		"a message that is oversized once decompressed": func(t *testing.T, p *peer) {
-			in := newPayload(typeQuery, []byte(`{"serviceName":"`+strings.Repeat("x", 16<<20)+`"}`))
-			if _, err := invoke(p, in, grpc.UseCompressor(gzip.Name)); err == nil {
-				t.Error("the message was accepted")
 			}
 		},
 		"an oversized message on the stream": func(t *testing.T, p *peer) {

@@ -18,6 +18,8 @@ type message struct {
 	body   []byte
 	shared []byte
 	at     int
+
+	deflated func() []byte // of shared; see [naming.Rendering]
 }
 
 func (m *message) size() int { return len(m.body) + len(m.shared) }
@@ -32,9 +34,8 @@ const (
 	fieldBody, fieldValue    protowire.Number = 3, 2
 )
 
-// Marshal implements [encoding.CodecV2].
-func (codec) Marshal(v any) (mem.BufferSlice, error) {
-	m := v.(*message)
+// envelope returns the protobuf encoding that precedes the JSON.
+func (m *message) envelope() []byte {
 	envelope := make([]byte, 0, len(m.kind)+16)
 	for _, f := range [...]struct {
 		outer, inner protowire.Number
@@ -46,6 +47,13 @@ func (codec) Marshal(v any) (mem.BufferSlice, error) {
 		envelope = protowire.AppendVarint(protowire.AppendTag(envelope, f.inner, protowire.BytesType), uint64(f.size))
 		envelope = append(envelope, f.value...)
 	}
+	return envelope
+}
+
+// Marshal implements [encoding.CodecV2].
+func (codec) Marshal(v any) (mem.BufferSlice, error) {
+	m := v.(*message)
+	envelope := m.envelope()
 	if m.shared == nil {
 		return mem.BufferSlice{mem.SliceBuffer(envelope), mem.SliceBuffer(m.body)}, nil
 	}
@@ -132,5 +140,9 @@ type serviceFields struct {
 }
 
 func (f serviceFields) appendTo(m *message) {
-	m.body, m.shared, m.at = wire.AppendServiceInfo(append(m.body, `,"serviceInfo":`...), f.key, f.view, f.query)
+	body, gap := wire.AppendServiceInfo(append(m.body, `,"serviceInfo":`...), f.key, f.view, f.query)
+	m.body = body
+	m.shared = gap.Hosts.Bytes
+	m.at = gap.At
+	m.deflated = gap.Hosts.Deflated
 }

@@ -15,6 +15,7 @@ type sender struct {
 	mu       sync.Mutex        // no other lock is taken while it is held
 	stream   grpc.ServerStream // nil before start and after stop
 	controls []*message
+	gzip     bool // negotiated for stream; set before the goroutine first runs
 	running  bool
 	woken    bool // since the goroutine last looked for work
 	wg       sync.WaitGroup
@@ -22,6 +23,7 @@ type sender struct {
 
 // startSending sends the client's messages on stream, beginning with those already queued.
 func (c *client) startSending(stream grpc.ServerStream) {
+	c.sender.gzip = c.server.negotiateGzip(stream.Context())
 	c.sender.mu.Lock()
 	c.sender.stream = stream
 	c.sender.mu.Unlock()
@@ -101,5 +103,8 @@ func (s *sender) next(sent bool) (stream grpc.ServerStream, control *message) {
 func (c *client) send(stream grpc.ServerStream, p *message) error {
 	c.sendingSince.Store(time.Now().UnixNano())
 	defer c.sendingSince.Store(0)
+	if c.sender.gzip {
+		return stream.SendMsg(p.compress())
+	}
 	return stream.SendMsg(p)
 }

@@ -53,6 +53,7 @@ type Config struct {
 
 	Admission  *admission.Controller // nil admits everything
 	MaxMessage int                   // in bytes; default 10 MiB, as in Nacos
+	Compress   bool                  // send large lists with gzip to clients that accept it
 	PushWindow time.Duration         // longest time to coalesce changes after a push; default 500 ms, as in Nacos
 	Limits     func() *Limits        // returns a new pointer after a change; default [DefaultLimits]
 

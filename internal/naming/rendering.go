@@ -13,6 +13,9 @@ type RenderingKey struct {
 type Rendering struct {
 	Bytes     []byte
 	Protected bool // the selection reached the protect threshold
+	// Deflated returns Bytes as deflate blocks, which its first call makes, or nil if they save too
+	// little. Only a large rendering in a view's cache has this function.
+	Deflated func() []byte
 }
 
 // cachedRendering is a node of an immutable list.

@@ -91,6 +91,8 @@ type Config struct {
 	GRPCMaxClients    int           // 0 for no limit
 	GRPCMaxPerIP      int           // 0 for no limit
 
+	GRPCCompression, HTTPCompression bool // of large instance lists
+
 	ConfigWatchPatterns, ServiceWatchPatterns int // fuzzy watches per connection
 	ConfigWatchMatches, ServiceWatchMatches   int // names per fuzzy watch
 

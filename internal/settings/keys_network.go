@@ -131,6 +131,17 @@ func networkKeys(c *Config) []Key {
 				"[fair share](limits.md#overload). Otherwise all clients of a proxy count as one address.",
 		},
 		{
+			Name: "server.compression.enabled", Default: "false",
+			field: into(&c.HTTPCompression, boolean),
+			Description: "Compress [large instance lists](service-discovery.md#large-services) for HTTP clients that ask for gzip. " +
+				"The Java client 1.3.2 asks for it, but cannot read it.",
+		},
+		{
+			Name: "nactor.grpc.compression.enabled", Default: "true",
+			field:       into(&c.GRPCCompression, boolean),
+			Description: "Compress [large instance lists](service-discovery.md#large-services) for 2.x clients that accept gzip.",
+		},
+		{
 			Name: keyGRPCMaxClients, Default: "50000",
 			field: into(&c.GRPCMaxClients, integer(0, maxCount)),
 			Description: "Maximum 2.x client connections per node. Further clients are redirected to another node. 0: no " +

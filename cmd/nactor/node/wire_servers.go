@@ -61,6 +61,7 @@ func (n *Node) serveGRPC(context.Context) error {
 		Rejections:     &n.rejections,
 		Functions:      n.cfg.Functions,
 		MaxMessage:     n.cfg.GRPCMaxMessage,
+		Compress:       n.cfg.GRPCCompression,
 		PushWindow:     n.cfg.PushDelay,
 		Limits:         limits.Limits,
 		Admission:      n.admission,
@@ -132,6 +133,7 @@ func (n *Node) httpConfig(changes backend.Changes) http.Config {
 		Identity:       http.Identity(n.cfg.Access.Identity),
 		AdminAPIAuth:   n.cfg.Access.AdminAPI,
 		ConsoleAPIAuth: n.cfg.Access.ConsoleAPI,
+		CompressLists:  n.cfg.HTTPCompression,
 		TrustedHosts:   n.cfg.Access.TrustedHosts,
 		Admission:      n.admission,
 		Limits: http.Limits{

@@ -37,12 +37,27 @@ func hosts(v *naming.View, format int, q Query) naming.Rendering {
 	if found {
 		return r
 	}
-	if sel := v.Select(SplitClusters(q.Clusters), q.HealthyOnly); sel.All && key != unfiltered {
+	sel := v.Select(SplitClusters(q.Clusters), q.HealthyOnly)
+	if sel.All && key != unfiltered {
 		r = hosts(v, format, Query{})
-	} else {
-		r = render(v.Key, format, sel)
+		v.CacheRendering(key, r)
+		return r
 	}
-	v.CacheRendering(key, r)
+	r = render(v.Key, format, sel)
+	v.CacheRendering(key, withDeflated(r))
+	// Readers that rendered at the same time share the winner's compression. A rendering that the
+	// cache has rejected is not compressed, because each of its readers would do that again.
+	if cached, found := v.Rendering(key); found {
+		return cached
+	}
+	return r
+}
+
+// withDeflated gives a large rendering a compressed form, which is made on first use.
+func withDeflated(r naming.Rendering) naming.Rendering {
+	if plain := r.Bytes; len(plain) >= minCompressed {
+		r.Deflated = sync.OnceValue(func() []byte { return deflate(plain) })
+	}
 	return r
 }
 

@@ -21,7 +21,7 @@ func AppendListV1(dst []byte, key naming.Key, v *naming.View, q Query) []byte {
 		return appendRest(append(dst, `[]`...), q, false)
 	}
 	r := hosts(v, formatHostsV1, q)
-	dst = append(dst, r.Bytes...)
+	dst = q.place(dst, r)
 	dst = appendIntField(dst, `,"lastRefTime":`, q.Now.UnixMilli())
 	dst = append(append(dst, `,"checksum":"`...), checksum(v)...)
 	dst = appendBoolField(dst, `","allIPs":false,"reachProtectionThreshold":`, r.Protected)
@@ -70,7 +70,7 @@ func AppendList142(dst []byte, key naming.Key, v *naming.View, q Query142) []byt
 	}
 	// 1.4.2 counts disabled instances toward the protect threshold and filters them out afterwards;
 	// 2.0.3 does not count them. Nactor does as 2.0.3, so that all nodes of a cluster agree.
-	dst = append(append(dst, `{"hosts":`...), hosts(v, format, q.Query).Bytes...)
+	dst = q.place(append(dst, `{"hosts":`...), hosts(v, format, q.Query))
 	dst = append142Name(append(dst, `,"dom":"`...), key, q.Grouped)
 	dst = append(dst, `","name":"`...)
 	dst = appendGrouped(dst, key)

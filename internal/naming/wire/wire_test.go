@@ -101,8 +101,8 @@ func TestList(t *testing.T) {
 func TestHostsAreShared(t *testing.T) {
 	v := view(instance("1.1.1.1", "a", true, nil), instance("2.2.2.2", "b", true, nil))
 	first := func(q Query) *byte {
-		_, shared, _ := AppendServiceInfo(nil, key, v, q)
-		return &shared[0]
+		_, gap := AppendServiceInfo(nil, key, v, q)
+		return &gap.Hosts.Bytes[0]
 	}
 	all, one := first(Query{HealthyOnly: true}), first(Query{Clusters: "a"})
 	if first(Query{}) != all || first(Query{Clusters: "a,b"}) != all || first(Query{Clusters: "a"}) != one || one == all {
