@@ -27,7 +27,7 @@ func fleetCommand() *cobra.Command {
 		Use:   "fleet",
 		Short: "Benchmark push latency, CPU time and memory with thousands of 2.x clients",
 		Long: "Connects 2.x clients to all nodes. Each registers one instance, subscribes to other services, listens to a config,\n" +
-			"acknowledges pushes and sends health checks. Then instances change at a steady rate, each at most once.\n" +
+			"accepts gzip, acknowledges pushes and sends health checks. Then instances change at a steady rate, each at most once.\n" +
 			"Without --server it starts three nodes in temporary directories. Given servers, including Nacos, take turns:\n\n" +
 			"  nactor-bench fleet --server other=127.0.0.1:8848,127.0.0.1:8858,127.0.0.1:8868 --pid 4711,4712,4713\n\n" +
 			"Memory is measured as growth, so start them afresh. Fails if a subscriber misses a change.\n\n" + workspaceHelp,
@@ -125,6 +125,7 @@ type fleetResult struct {
 	empty, registered, idle, changing phase
 	latency                           *hdrhistogram.Histogram // in µs
 	pushes, checks, missed            int
+	pushBytes                         int64 // of their gRPC messages, as sent
 }
 
 // phase is what all nodes together used during a part of the run.
@@ -154,6 +155,7 @@ func (b *fleetBench) measure(ctx context.Context, s target, progress io.Writer) 
 		reports, err := workers.do(stepChange)
 		for _, report := range reports {
 			r.pushes, r.checks, r.missed = r.pushes+report.Pushes, r.checks+report.Checks, r.missed+report.Missed
+			r.pushBytes += report.PushBytes
 			r.latency.Merge(hdrhistogram.Import(report.Latency))
 		}
 		return err
@@ -234,6 +236,8 @@ func (b *fleetBench) print(out io.Writer, results []fleetResult) error {
 	row("pushes", func(r fleetResult) string { return fmt.Sprint(r.pushes) })
 	row("health checks meanwhile", func(r fleetResult) string { return fmt.Sprint(r.checks) })
 	row("missed changes", func(r fleetResult) string { return fmt.Sprint(r.missed) })
+	row("bytes per push", func(r fleetResult) string { return fmt.Sprint(r.pushBytes / int64(max(r.pushes, 1))) })
+	row("  all pushes", func(r fleetResult) string { return fmt.Sprintf("%.1f MiB", mib(r.pushBytes)) })
 	usage("share of a core: no clients", "%.1f %%", func(r fleetResult) float64 { return 100 * r.empty.cores() })
 	usage("  idle fleet", "%.1f %%", func(r fleetResult) float64 { return 100 * r.idle.cores() })
 	usage("  during changes", "%.1f %%", func(r fleetResult) float64 { return 100 * r.changing.cores() })

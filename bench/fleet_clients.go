@@ -40,6 +40,7 @@ type fleetClients struct {
 	checkAt   time.Time
 
 	pushes, checks int
+	pushBytes      int64
 	received       map[receivedChange]bool
 	latency        *hdrhistogram.Histogram
 }
@@ -52,7 +53,7 @@ type receivedChange struct {
 func runFleetClients(ctx context.Context, share fleetShare, orders <-chan fleetOrder, reports *json.Encoder) error {
 	runtime.LockOSThread()
 	defer runtime.UnlockOSThread()
-	g, err := newGenerator(ctx, overGRPC{}, nil, 0)
+	g, err := newGenerator(ctx, overGRPC{acceptGzip: true}, nil, 0)
 	if err != nil {
 		return err
 	}
@@ -105,7 +106,7 @@ func (f *fleetClients) register(i int) (err error) {
 		return err
 	}
 	s := c.session.(*grpcSession)
-	s.onPush = func(body []byte) { f.record(i, body) }
+	s.onPush = func(body []byte) { f.record(i, body, s.pushSize) }
 	s.openPushStream()
 	return firstError(c.socket.enableTimestamps(), f.enqueue(i, f.instances().registerOverGRPC(f.First+i)))
 }
@@ -138,6 +139,7 @@ func (f *fleetClients) change(ctx context.Context, begin time.Time) (fleetReport
 		}
 	}
 	f.pushes, f.checks = 0, 0
+	f.pushBytes = 0
 	for n, client := range changing {
 		if client < f.First || client >= f.First+f.Count {
 			continue
@@ -151,15 +153,18 @@ func (f *fleetClients) change(ctx context.Context, begin time.Time) (fleetReport
 		}
 	}
 	err := f.runUntil(ctx, func() bool { return len(f.received) >= expected || time.Since(due(f.Changes)) > pushTimeout })
-	return fleetReport{Pushes: f.pushes, Checks: f.checks, Missed: expected - len(f.received), Latency: f.latency.Export()}, err
+	return fleetReport{
+		Pushes: f.pushes, PushBytes: f.pushBytes, Checks: f.checks, Missed: expected - len(f.received), Latency: f.latency.Export(),
+	}, err
 }
 
 // record counts a push, and records the latency of the changes in it that are new to the client.
-func (f *fleetClients) record(client int, push []byte) {
+func (f *fleetClients) record(client int, push []byte, sentBytes int) {
 	if !bytes.Contains(push, []byte(`"serviceInfo"`)) {
 		return
 	}
 	f.pushes++
+	f.pushBytes += int64(sentBytes)
 	f.pushed[client] = true
 	for {
 		_, rest, found := bytes.Cut(push, changedField)

@@ -56,6 +56,7 @@ type fleetOrder struct {
 // fleetReport has figures only after stepChange.
 type fleetReport struct {
 	Pushes, Checks, Missed int
+	PushBytes              int64
 	Latency                *hdrhistogram.Snapshot
 }
 

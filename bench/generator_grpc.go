@@ -2,12 +2,15 @@ package bench
 
 import (
 	"bytes"
+	"compress/gzip"
 	"context"
 	"encoding/binary"
 	"errors"
 	"fmt"
+	"io"
 	"net"
 	"strings"
+	"sync"
 
 	"golang.org/x/net/http2"
 	"golang.org/x/net/http2/hpack"
@@ -19,7 +22,8 @@ import (
 
 // overGRPC is the protocol of 2.x clients. Its requests are length-prefixed payloads.
 type overGRPC struct {
-	onPush func(body []byte) // may be nil
+	onPush     func(body []byte) // may be nil
+	acceptGzip bool              // as the Java SDK does
 }
 
 const (
@@ -97,20 +101,22 @@ func (overGRPC) stall(g *generator) error {
 // grpcSession speaks just enough HTTP/2 for one call at a time and the stream of pushes. It decodes
 // no headers. It ignores the server's flow control windows, which one small request never fills.
 type grpcSession struct {
-	onPush  func(body []byte)
-	in      bytes.Reader
-	frames  *http2.Framer // writes go to a bytes.Buffer, and cannot fail
-	encoder *hpack.Encoder
-	headers bytes.Buffer
+	onPush     func(body []byte)
+	acceptGzip bool
+	in         bytes.Reader
+	frames     *http2.Framer // writes go to a bytes.Buffer, and cannot fail
+	encoder    *hpack.Encoder
+	headers    bytes.Buffer
 
 	nextStream, callStream, pushStream uint32
 	received                           uint32 // bytes since the last window update
 	last                               response
 	pushes                             []byte // the incomplete push, if any
+	pushSize                           int    // of the push that onPush gets, as it was sent
 }
 
 func (p overGRPC) newSession(out *bytes.Buffer) session {
-	s := &grpcSession{onPush: p.onPush, nextStream: 1}
+	s := &grpcSession{onPush: p.onPush, acceptGzip: p.acceptGzip, nextStream: 1}
 	s.frames, s.encoder = http2.NewFramer(out, &s.in), hpack.NewEncoder(&s.headers)
 	s.frames.SetReuseFrames()
 	out.WriteString(http2.ClientPreface)
@@ -142,6 +148,9 @@ func (s *grpcSession) open(path string, message []byte, end bool) (id uint32) {
 	for _, h := range headers {
 		s.encoder.WriteField(hpack.HeaderField{Name: h[0], Value: h[1]})
 	}
+	if s.acceptGzip {
+		s.encoder.WriteField(hpack.HeaderField{Name: "grpc-accept-encoding", Value: "gzip"})
+	}
 	s.frames.WriteHeaders(http2.HeadersFrameParam{StreamID: id, BlockFragment: s.headers.Bytes(), EndHeaders: true})
 	s.frames.WriteData(id, end, message)
 	return id
@@ -164,6 +173,9 @@ func (s *grpcSession) receive(in []byte) (n int, r *response, err error) {
 		case err != nil:
 			return n, nil, err
 		case ended && id == s.callStream:
+			if s.last.body, err = inflate(s.last.body); err != nil {
+				return n, nil, err
+			}
 			r, s.callStream = &s.last, 0
 		case ended && id == s.pushStream:
 			return n, nil, errors.New("the server ended the client's stream")
@@ -203,6 +215,25 @@ func (s *grpcSession) handle(frame http2.Frame) (ended bool, err error) {
 	return false, nil
 }
 
+var inflaters = sync.Pool{New: func() any { return new(gzip.Reader) }}
+
+// inflate returns a length-prefixed message as it would be without compression.
+func inflate(message []byte) ([]byte, error) {
+	if len(message) < prefixLen || message[0] == 0 {
+		return message, nil
+	}
+	z := inflaters.Get().(*gzip.Reader)
+	defer inflaters.Put(z)
+	if err := z.Reset(bytes.NewReader(message[prefixLen:])); err != nil {
+		return nil, fmt.Errorf("decompress a message: %w", err)
+	}
+	plain, err := io.ReadAll(z)
+	if err != nil {
+		return nil, fmt.Errorf("decompress a message: %w", err)
+	}
+	return append(binary.BigEndian.AppendUint32([]byte{0}, uint32(len(plain))), plain...), nil
+}
+
 // handlePushes reports and acknowledges the pushes that data completes.
 func (s *grpcSession) handlePushes(data []byte) error {
 	rest := append(s.pushes, data...)
@@ -211,8 +242,13 @@ func (s *grpcSession) handlePushes(data []byte) error {
 		if end > len(rest) {
 			break
 		}
+		message, err := inflate(rest[:end])
+		if err != nil {
+			return err
+		}
+		s.pushSize = end
 		var p grpcpb.Payload
-		if err := proto.Unmarshal(rest[prefixLen:end], &p); err != nil {
+		if err := proto.Unmarshal(message[prefixLen:], &p); err != nil {
 			return fmt.Errorf("decode a push: %w", err)
 		}
 		rest = rest[end:]

@@ -74,9 +74,10 @@ func TestBenchmarks(t *testing.T) {
 		}
 	})
 	t.Run("fleet", func(t *testing.T) {
-		out := run(t, "fleet --clients 60 --services 20 --subscriptions 2 --rate 20 --time 1s")
-		if !regexp.MustCompile(`\npushes +[1-9]\d*\n.*\nmissed changes +0\n`).Match(out) {
-			t.Errorf("no pushes, or missed changes:\n%s", out)
+		// A list of 60 instances has over 16 KiB before compression.
+		out := run(t, "fleet --clients 120 --services 2 --subscriptions 2 --rate 20 --time 1s")
+		if !regexp.MustCompile(`\npushes +[1-9]\d*\n.*\nmissed changes +0\nbytes per push +\d{3,4}\n`).Match(out) {
+			t.Errorf("want pushes of less than 10,000 bytes, and no missed changes:\n%s", out)
 		}
 	})
 	t.Run("heartbeat with a killed node", func(t *testing.T) {
