@@ -143,6 +143,10 @@ func TestCredentials(t *testing.T) {
 	})
 }
 
+func hasGRPCTLS(s sdk) bool {
+	return slices.Contains([]string{"go-2.3.2", "python-3.2.0", "java-2.5.1", "java-3.1.1"}, s.Name)
+}
+
 // 2.x clients connect over TLS with the same settings that they use for Nacos.
 func TestTLS(t *testing.T) {
 	t.Parallel()
@@ -152,10 +156,7 @@ func TestTLS(t *testing.T) {
 	const prefix = "nacos.remote.server.rpc.tls."
 	s := startWithAuth(t, prefix+"enableTls=true", prefix+"certChainFile=file:"+cert, prefix+"certPrivateKey="+key, prefix+"compatibility=false")
 	t.Run("sdk", func(t *testing.T) {
-		hasTLS := func(s sdk) bool {
-			return slices.Contains([]string{"go-2.3.2", "python-3.2.0", "java-2.5.1", "java-3.1.1"}, s.Name)
-		}
-		eachOf(t, hasTLS, func(t *testing.T, sdk sdk) {
+		eachOf(t, hasGRPCTLS, func(t *testing.T, sdk sdk) {
 			c := sdk.Run(t)
 			// The Python SDK requires a client certificate, even if the server does not.
 			c.Must(args{Op: "create", Servers: s.Addr, Dir: t.TempDir(), User: "writer", Password: userPassword, CA: ca.File, Cert: cert, Key: key})

@@ -91,6 +91,10 @@ func do(r gorunner.Request) (gorunner.Result, error) {
 }
 
 func create(a gorunner.Args) (*client, error) {
+	scheme := "http"
+	if a.CA != "" { // the SDK has no setting for it: name it in SSL_CERT_FILE too
+		scheme = "https"
+	}
 	var servers []constant.ServerConfig
 	for addr := range strings.SplitSeq(a.Servers, ",") {
 		ip, p, err := net.SplitHostPort(addr)
@@ -101,7 +105,7 @@ func create(a gorunner.Args) (*client, error) {
 		if err != nil {
 			return nil, err
 		}
-		servers = append(servers, *constant.NewServerConfig(ip, port))
+		servers = append(servers, *constant.NewServerConfig(ip, port, constant.WithScheme(scheme)))
 	}
 	p := vo.NacosClientParam{
 		ServerConfigs: servers,

@@ -24,7 +24,7 @@ const key = (client, a) => [client, a.group, a.service, ...(a.clusters || [])].j
 
 async function act({ op, client: name, args: a }) {
   if (op === 'create') {
-    const client = new NacosNamingClient({ logger, serverList: a.servers, namespace: a.namespace || 'public', username: a.user, password: a.password });
+    const client = new NacosNamingClient({ logger, serverList: a.servers, namespace: a.namespace || 'public', username: a.user, password: a.password, ssl: Boolean(a.ca) });
     await client.ready();
     clients.set(name, client);
     configs.set(name, {
