@@ -3,9 +3,12 @@
 SHELL := /bin/bash
 .SHELLFLAGS := -o pipefail -ec
 .DEFAULT_GOAL := help
+# gRPC's trace page uses templates, which keep the linker from dropping unused methods: 8 MB.
+# A -tags flag replaces the one in GOFLAGS, and so must repeat it.
+TAGS := grpcnotrace
 # No VCS stamping: in a container, the checkout may belong to another user. LDFLAGS sets the
 # commit instead. Binaries and tests share these flags, so that nothing is compiled twice.
-export GOFLAGS := -buildvcs=false -trimpath $(GOFLAGS)
+export GOFLAGS := -buildvcs=false -trimpath -tags=$(TAGS) $(GOFLAGS)
 export CGO_ENABLED ?= 0
 
 # A source archive has no .git, and may be unpacked inside another repository. Its commit is
@@ -30,7 +33,7 @@ SLOWEST := ./test/sim ./http ./persistence/quorum
 # .ci/stages sets RESULTS, the directory from which it counts the tests of each target.
 GOTEST = $(if $(RESULTS),go tool gotestsum --format standard-quiet --hide-summary skipped --jsonfile $(RESULTS)/$@.json --,go test) -vet=off
 # Suites that run real processes mostly wait, and depend on files that the test cache does not track.
-SUITE = $(GOTEST) -tags $(TIER) -count=1 -timeout $(if $(SHORT),15m,60m)
+SUITE = $(GOTEST) -tags $(TIER),$(TAGS) -count=1 -timeout $(if $(SHORT),15m,60m)
 
 # Compiling and linking take less CPU time with fewer garbage collections.
 build target/nactor test race vet lint systems: export GOGC ?= 400
@@ -70,7 +73,7 @@ test: ## run the quick tests, as go test ./... does (before each commit)
 
 .PHONY: units
 units: linux ## run the unit tests, with the slow ones and those that need databases and other programs
-	$(GOTEST) -tags $(TIER) -p 4 -timeout 20m ./persistence/database $(UNITS)
+	$(GOTEST) -tags $(TIER),$(TAGS) -p 4 -timeout 20m ./persistence/database $(UNITS)
 
 # Stages joined by + run at the same time, because one of them mostly waits. The simulator does not
 # mind being slow, so make ci gives it the idle CPU time.
@@ -87,12 +90,12 @@ ci-full: linux ## run the checks that every release must pass, including the lon
 .PHONY: vet
 vet: ## run gofmt and go vet
 	@bad=$$(gofmt -l .); [ -z "$$bad" ] || { echo "not formatted (run gofmt -w):"; echo "$$bad"; exit 1; }
-	go vet -tags full ./...
+	go vet -tags full,$(TAGS) ./...
 
 .PHONY: lint
 lint: vet ## lint Go, the manual, shell scripts, workflows and the console's JavaScript (needs ShellCheck and npm)
-	go tool staticcheck -tags full ./...
-	$(GOTEST) -tags ci -count=1 ./docs ./test
+	go tool staticcheck -tags full,$(TAGS) ./...
+	$(GOTEST) -tags ci,$(TAGS) -count=1 ./docs ./test
 	for module in test/clienttest/go*/; do go vet -C "$$module" ./...; done
 	shellcheck bin/*.sh deploy/packaging/*.sh deploy/packaging/files/*.sh test/deploy/*.sh .ci/*
 	go run github.com/rhysd/actionlint/cmd/actionlint@v1.7.12 .github/workflows/*.yaml
@@ -110,7 +113,7 @@ chart: ## lint and test the Helm chart, and check that the Kubernetes manifest i
 
 .PHONY: manifest
 manifest: ## regenerate deploy/kubernetes/nactor.yaml from the Helm chart (needs Helm)
-	CI=true go test -tags ci -count=1 ./test/chart -run TestManifestIsCurrent -args -update
+	CI=true go test -tags ci,$(TAGS) -count=1 ./test/chart -run TestManifestIsCurrent -args -update
 
 .PHONY: vulncheck
 vulncheck: ## check the binaries for known vulnerabilities (queries the Go vulnerability database)
@@ -122,7 +125,7 @@ SLOW_WITH_RACE := SwitchModel|BadInputEverywhere|OpenAPI|ArchiveBombs|Access|Eve
 
 .PHONY: race
 race: linux ## run the unit tests with the race detector (needs gcc)
-	CGO_ENABLED=1 $(GOTEST) -race -tags $(TIER) $(if $(SHORT),-skip '^Test($(SLOW_WITH_RACE))$$') -p 4 -timeout 20m \
+	CGO_ENABLED=1 $(GOTEST) -race -tags $(TIER),$(TAGS) $(if $(SHORT),-skip '^Test($(SLOW_WITH_RACE))$$') -p 4 -timeout 20m \
 		$$(echo "$(UNITS)" $(if $(SHORT),| grep -vE '^nactor/($(SEQUENTIAL))$$'))
 
 .PHONY: sim
@@ -143,7 +146,7 @@ overload: linux ## overload clusters that have CPU and memory limits, and judge 
 
 .PHONY: soak
 soak: linux ## run a cluster under load and faults for DURATION (1h), and check for leaks (some faults need root)
-	go test -tags full -count=1 -v -timeout 0 -run '^TestSoak$$' ./test/faults -args -soak.duration=$(DURATION)
+	go test -tags full,$(TAGS) -count=1 -v -timeout 0 -run '^TestSoak$$' ./test/faults -args -soak.duration=$(DURATION)
 
 .PHONY: update
 update: linux ## test a rolling upgrade from the last release and its rollback, under load (needs the git history)
@@ -163,7 +166,7 @@ console: linux ## test the web console in Chromium: workflows and accessibility
 
 .PHONY: screenshots
 screenshots: linux ## save screenshots of all console pages and the main dialogs to target/screenshots
-	go test -tags ci -count=1 ./test/console -args -screenshots "$(CURDIR)/target/screenshots"
+	go test -tags ci,$(TAGS) -count=1 ./test/console -args -screenshots "$(CURDIR)/target/screenshots"
 
 .PHONY: bench
 bench: linux build ## benchmark a server over HTTP and gRPC against bare servers
@@ -207,7 +210,7 @@ bench-configs: linux build ## benchmark 10,000 configs, and notification latency
 
 .PHONY: bench-go
 bench-go: ## run the Go benchmarks of all packages
-	go test -tags ci -run '^$$' -bench . -benchmem ./...
+	go test -tags ci,$(TAGS) -run '^$$' -bench . -benchmem ./...
 
 .PHONY: fuzz
 fuzz: ## run each fuzz target for FUZZTIME, such as 20000x or 10m
@@ -220,8 +223,8 @@ fuzz: ## run each fuzz target for FUZZTIME, such as 20000x or 10m
 
 .PHONY: systems
 systems: ## cross-compile and vet for macOS and Windows, tests too, and check the dependencies' licenses
-	GOOS=darwin GOARCH=arm64 go vet -tags full ./...
-	GOOS=windows GOARCH=amd64 go vet -tags full ./...
+	GOOS=darwin GOARCH=arm64 go vet -tags full,$(TAGS) ./...
+	GOOS=windows GOARCH=amd64 go vet -tags full,$(TAGS) ./...
 	GOOS=darwin GOARCH=arm64 go build ./cmd/nactor ./cmd/nactor-bench
 	GOOS=windows GOARCH=amd64 go build ./cmd/nactor ./cmd/nactor-bench
 	go run ./cmd/notices ./cmd/nactor ./cmd/nactor-bench >/dev/null

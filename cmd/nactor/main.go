@@ -54,9 +54,8 @@ Environment variables:
 
   # Watch a local cluster upgrade from 1.x to 2.0
   nactor demo`,
-		Version: versionLine(),
 	}
-	root.SetVersionTemplate("{{.Version}}\n")
+	addVersionFlag(root)
 	root.CompletionOptions.HiddenDefaultCmd = true
 	addGroup(root, "Server", server.Command(server.Program{Version: version, Commit: commit, BeforeStart: migrate.SucceedJava}),
 		inspect.ReadyCommand(), inspect.PIDCommand(), inspect.DoctorCommand(), inspect.DebugCommand(versionLine()), timeline.WebhookCommand())

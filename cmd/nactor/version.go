@@ -69,6 +69,20 @@ func versionCommand() *cobra.Command {
 	return c
 }
 
+// addVersionFlag adds --version. Cobra's own needs a template for this output, and templates keep
+// the linker from dropping unused methods, which take a sixth of the binary.
+func addVersionFlag(root *cobra.Command) {
+	wanted := root.Flags().BoolP("version", "v", false, "version for nactor")
+	help := root.HelpFunc()
+	root.SetHelpFunc(func(c *cobra.Command, args []string) { // what a command without Run executes
+		if *wanted && !c.Flags().Changed("help") {
+			fmt.Fprintln(c.OutOrStdout(), versionLine())
+			return
+		}
+		help(c, args)
+	})
+}
+
 func versionLine() string {
 	return fmt.Sprintf("nactor %s (speaks as Nacos %s), commit %s, %s %s/%s",
 		version, settings.NacosVersion, commit, runtime.Version(), runtime.GOOS, runtime.GOARCH)

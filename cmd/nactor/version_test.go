@@ -22,7 +22,7 @@ func TestVersion(t *testing.T) {
 	if version != want {
 		t.Fatalf("version.go has %s and VERSION has %s: change both", version, want)
 	}
-	for _, args := range []string{"version", "--version"} {
+	for _, args := range []string{"version", "--version", "-v"} {
 		if code, stdout, _ := runCLI(args); code != 0 || !strings.HasPrefix(stdout, "nactor "+want+" (speaks as Nacos 2.") {
 			t.Errorf("%s: exit %d: %s", args, code, stdout)
 		}
