@@ -153,7 +153,7 @@ func checkPorts(all []member) (out []Finding) {
 }
 
 func checkClocks(all []member) []Finding {
-	reporting := slices.DeleteFunc(slices.Clone(all), func(m member) bool { return len(m.peerStates) == 0 || !m.listed })
+	reporting := slices.DeleteFunc(slices.Clone(all), func(m member) bool { return len(m.peerStates) == 0 || !m.listed || m.noClock })
 	if len(reporting) < 2 {
 		return nil
 	}

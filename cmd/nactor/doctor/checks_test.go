@@ -77,6 +77,7 @@ func TestRunChecks(t *testing.T) {
 		{"a 1.x node has no gRPC", 1, func(all []member) { all[0].grpcErr, all[0].version = refused, "1.4.2" }, ""},
 		{"a clock that is behind", 3, func(all []member) { all[1].clockOffset = -5 * time.Second }, "note clocks the clock of 10.0.0.1:8848 is 5s ahead of 10.0.0.2:8848"},
 		{"a clock that is far ahead", 3, func(all []member) { all[1].clockOffset = time.Hour }, "wrong clocks the clock of 10.0.0.2:8848 is 1h0m0s"},
+		{"Nacos reports no clock", 3, func(all []member) { all[1].clockOffset, all[1].noClock = -time.Hour, true }, ""},
 		{"an unfinished rolling upgrade", 3, func(all []member) { all[1].release = "1.1 (def)" }, "note release 1.0 (abc) on 10.0.0.1:8848, 10.0.0.3:8848; 1.1 (def) on 10.0.0.2:8848"},
 		{"authentication on some nodes only", 3, func(all []member) { all[1].AuthEnabled = "false" }, "wrong settings nacos.core.auth.enabled=false on 10.0.0.2:8848; nacos.core.auth.enabled=true"},
 		{"a different token key", 3, func(all []member) { all[0].denied = true }, "wrong settings token accepted on 10.0.0.2:8848, 10.0.0.3:8848; token rejected on 10.0.0.1:8848"},

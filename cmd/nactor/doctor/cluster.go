@@ -40,6 +40,7 @@ type member struct {
 	notReady    string
 	grpcErr     error         // why its gRPC port is unreachable
 	clockOffset time.Duration // how far its clock is ahead of the local one
+	noClock     bool          // Nacos reports when its entry last changed, not the time
 	brokenLinks []string      // ports of other nodes that it cannot reach directly
 	peerStates  map[string]nodestate.State
 	release     string // the Nactor version; empty if not reported
@@ -127,6 +128,7 @@ func probe(ctx context.Context, server string, o nacosclient.Options) member {
 	if body, err := c.ChecksJSON(ctx); err == nil {
 		_ = json.Unmarshal(body, &m.serverState) // Nacos returns fewer fields
 		m.hasState = true
+		m.noClock = m.DefaultPassword == ""
 	}
 	if body, err := c.Metrics(ctx); err == nil {
 		m.metrics, m.release = parseMetrics(string(body))
