@@ -23,6 +23,10 @@ type configSync struct {
 	at       time.Time
 }
 
+// ConfigsLead returns the version of the lead under which the configs were last copied, or 0. Only
+// the goroutine that calls CopyConfigs may call it.
+func (r *Reconciler) ConfigsLead() uint64 { return r.lastConfigSync.lead }
+
 // fullCompareInterval is how often all configs are compared even if the revision is unchanged. The
 // revision includes timestamps from the Java nodes, whose clocks may be skewed.
 const fullCompareInterval = time.Minute

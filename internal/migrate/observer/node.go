@@ -4,6 +4,7 @@ import (
 	"context"
 	"net/http"
 	"sync"
+	"sync/atomic"
 	"time"
 
 	"nactor/internal/backup/server"
@@ -34,6 +35,9 @@ type Node struct {
 	Downgrade *handover.Downgrade
 	local     *server.Server
 	paused    sync.Map // address of a Java node to bool; see checkPauses
+
+	// The version of the lead under which the last copy was made; 0 if it failed.
+	configsCopied, accountsCopied atomic.Uint64
 }
 
 // NewNode reads from the store which side leads. It completes cfg with what follows from the view
@@ -95,7 +99,11 @@ func (n *Node) copyAccounts(ctx context.Context) {
 	}
 	copyCtx, cancel := context.WithTimeout(ctx, accountsInterval)
 	defer cancel()
-	if err := n.CopyAccounts(copyCtx, n.local.Access); err != nil && ctx.Err() == nil {
+	lead := n.Observed.Lead().Version
+	if err := n.CopyAccounts(copyCtx, n.local.Access); err == nil {
+		n.accountsCopied.Store(lead)
+	} else if ctx.Err() == nil {
+		n.accountsCopied.Store(0)
 		n.View.Logger.Warn("cannot sync the users from the Java nodes; will retry", "err", err)
 	}
 }
@@ -107,7 +115,10 @@ func (n *Node) copyConfigs(ctx context.Context) {
 	}
 	copyCtx, cancel := context.WithTimeout(ctx, configsTimeout)
 	defer cancel()
-	if err := n.CopyConfigs(copyCtx); err != nil && ctx.Err() == nil && n.Lead() {
+	if err := n.CopyConfigs(copyCtx); err == nil {
+		n.configsCopied.Store(n.ConfigsLead())
+	} else if ctx.Err() == nil && n.Lead() {
+		n.configsCopied.Store(0)
 		n.View.Logger.Warn("cannot sync the configs from the Java nodes; will retry", "err", err)
 	}
 }

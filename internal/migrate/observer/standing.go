@@ -9,7 +9,7 @@ import (
 	"nactor/internal/naming/switchover"
 )
 
-// Lag returns why this node may lack services of the leading Java nodes, or "".
+// Lag returns why this node may lack data of the leading Java nodes, or "".
 func (n *Node) Lag() string {
 	if !n.Lead() {
 		return ""
@@ -19,6 +19,19 @@ func (n *Node) Lag() string {
 	}
 	if syncer := n.ActiveSyncer(); syncer == nil || !syncer.Listing() {
 		return "its comparison with the Java nodes is overdue"
+	}
+	return n.storeLag()
+}
+
+// storeLag is like Lag, for the data that the raft leader copies for the whole cluster.
+func (n *Node) storeLag() string {
+	lead := n.Observed.Lead().Version
+	switch {
+	case !n.IsLeader():
+	case n.StoreConfigs() && n.configsCopied.Load() != lead:
+		return "it has not copied the configs of the Java nodes yet; if this lasts, see its log"
+	case n.StoreAccounts() && n.accountsCopied.Load() != lead:
+		return "it has not copied the users of the Java nodes yet; if this lasts, see its log"
 	}
 	return ""
 }
