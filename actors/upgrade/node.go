@@ -35,6 +35,8 @@ type Node struct {
 	RejectedClients func() int
 	// StoreNotReady returns what the cluster's store is waiting for, or "".
 	StoreNotReady func() string
+
+	progress progressCache
 }
 
 // InitialLayout returns the layout to use until the cluster's decision has been read from the store.

@@ -3,6 +3,7 @@ package upgrade
 import (
 	"cmp"
 	"context"
+	"sync/atomic"
 	"time"
 
 	"nactor/cluster"
@@ -79,15 +80,42 @@ func withGossip(m *cluster.Member, s switchover.Standing, shares, javaLeads bool
 // scrapeTimeout keeps the metrics available while the coordinator does not respond.
 const scrapeTimeout = 500 * time.Millisecond
 
-// Progress returns the decision in effect on this node and the progress, for metrics. After the
-// switch, or without a coordinator, it takes the votes from gossip.
+// progressLifetime spares the coordinator a request for each poll of the console, which gathers the metrics.
+const progressLifetime = 5 * time.Second
+
+// progressCache keeps a progress for progressLifetime, or until the next decision.
+type progressCache struct {
+	last atomic.Pointer[cachedProgress]
+}
+
+type cachedProgress struct {
+	progress *switchover.Progress
+	state    switchover.State
+	at       time.Time
+}
+
+func (c *progressCache) get(state switchover.State, load func(switchover.State) *switchover.Progress) *switchover.Progress {
+	last := c.last.Load()
+	if last == nil || last.state.Epoch != state.Epoch || time.Since(last.at) >= progressLifetime {
+		last = &cachedProgress{load(state), state, time.Now()}
+		c.last.Store(last)
+	}
+	return last.progress
+}
+
+// Progress returns the decision in effect on this node and a recent progress, for metrics.
 func (n *Node) Progress() (switchover.State, *switchover.Progress) {
 	state := n.decision()
+	return state, n.progress.get(state, n.loadProgress)
+}
+
+// loadProgress queries the coordinator. After the switch, or without one, it takes the votes from gossip.
+func (n *Node) loadProgress(state switchover.State) *switchover.Progress {
 	if state.Mode == switchover.V1 || !n.Directory.Clustered() {
 		ctx, cancel := context.WithTimeout(context.Background(), scrapeTimeout)
 		defer cancel()
 		if e, err := n.Explain(ctx); err == nil {
-			return state, e.Progress
+			return e.Progress
 		}
 	}
 	e := switchover.Explanation{State: state}
@@ -95,7 +123,10 @@ func (n *Node) Progress() (switchover.State, *switchover.Progress) {
 		e.Members = append(e.Members, switchover.MemberExplanation{
 			ID: m.ID, Address: m.Address, Version: m.Version, Java: m.Java, Status: m.Status, Ready: m.Ready,
 		})
+		if !m.Up {
+			e.WaitsFor = append(e.WaitsFor, m.Address+" is "+m.Status)
+		}
 	}
 	n.assess(&e)
-	return state, e.Progress
+	return e.Progress
 }

@@ -30,6 +30,7 @@ func (c *javaCluster) awaitProgress(limit time.Duration, what string, cond func(
 // expectMetrics checks the first node's metrics of the upgrade.
 func (c *javaCluster) expectMetrics(lines ...string) {
 	c.t.Helper()
+	time.Sleep(5 * time.Second) // they are cached
 	err := c.endpoints[0].Do("GET", "/actuator/prometheus", nil, time.Minute, func(body []byte) error {
 		for _, line := range lines {
 			if !strings.Contains(string(body), "\nnactor_upgrade_"+line+"\n") {
