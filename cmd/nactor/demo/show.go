@@ -113,21 +113,11 @@ func (d *demo) showNodes(ctx context.Context) error {
 			serves = switchover.V2
 		}
 		member := e.Members[i] // both are sorted by address
-		rows = append(rows, fmt.Sprintf("%d\t%s\t%s\t%s\t%s\t%s", i+1, member.Version, vote(member), serves,
+		rows = append(rows, fmt.Sprintf("%d\t%s\t%s\t%s\t%s\t%s", i+1, member.Version, e.Progress.Nodes[i].Vote, serves,
 			contents(m.ServiceCountV1, m.InstanceCountV1), contents(m.ServiceCountV2, m.InstanceCountV2)))
 	}
 	d.showTable(rows)
 	return nil
-}
-
-func vote(m switchover.MemberExplanation) string {
-	switch {
-	case m.Ready == nil:
-		return "-"
-	case *m.Ready:
-		return "yes"
-	}
-	return "no"
 }
 
 func contents(services, instances int) string {

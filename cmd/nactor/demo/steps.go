@@ -7,8 +7,9 @@ import (
 )
 
 const introduction = `Nacos 1.x and 2.0 keep services in different data models, v1 and v2. To upgrade
-without downtime, a cluster writes both (double write) while its nodes are
-replaced, and switches to v2 once all of them vote for it.
+without downtime, a cluster offers both (double write) while its nodes are
+replaced, and switches to v2 once all of them vote for it. Nactor stores one
+and derives the other on demand, so double write copies nothing and cannot lag.
 `
 
 var steps = []struct {
@@ -51,7 +52,7 @@ func (d *demo) start(ctx context.Context) error {
 }
 
 func (d *demo) replaceFirst(ctx context.Context) error {
-	d.say("Clients fail over while it restarts. It votes no as long as a 1.x node is left.\n")
+	d.say("Clients fail over while it restarts. Its vote waits until no 1.x node is left.\n")
 	if err := d.replace(ctx, 0); err != nil {
 		return err
 	}
@@ -78,7 +79,7 @@ func (d *demo) replaceLast(ctx context.Context) error {
 }
 
 func (d *demo) inspect(ctx context.Context) error {
-	d.say("Clients are served from v2 now. Double write keeps v1 current, for a downgrade.\n")
+	d.say("Clients are served from v2 now. Double write derives v1 from it, for a downgrade.\n")
 	return d.showService(ctx, services[0])
 }
 
