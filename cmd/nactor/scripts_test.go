@@ -174,7 +174,7 @@ func TestStartAndShutdown(t *testing.T) {
 			}
 
 			if code, found, errs := runCLI("doctor", "--home", h.dir); code != 0 || !strings.Contains(found, "the single node is ready") ||
-				!strings.Contains(found, "clients can reach all responding nodes") {
+				!strings.Contains(found, "1.x and 2.x clients can reach") {
 				t.Errorf("doctor: exit code %d\n%s%s", code, found, errs)
 			}
 
