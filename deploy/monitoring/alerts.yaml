@@ -128,7 +128,7 @@ groups:
         for: 2m
         labels: {severity: warning}
         annotations:
-          summary: "No node is left to replace, but the switch to 2.0 is blocked: {{ $labels.cause }}"
+          summary: "The switch to 2.0 is blocked: {{ $labels.cause }}"
           description: The cluster stays in 1.x mode, without service discovery for 2.x clients. Run nactor upgrade status for the remedy.
       - alert: NactorUpgradeRejectsClients
         expr: max by (job, cause) (nactor_upgrade_waiting{job="nactor"}) == 1 and on (job) max_over_time(nactor_upgrade_rejected_clients{job="nactor"}[5m]) > 0

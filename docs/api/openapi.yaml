@@ -9913,7 +9913,7 @@ components:
           additionalProperties: false
         cause: {type: string, enum: [old-nodes, node-down, hidden-instances, settings-differ, votes-missing], description: Why the cluster is in 1.x mode.}
         reason: {type: string}
-        blocked: {type: boolean, description: 'No node is left to replace, and the switch is overdue.'}
+        blocked: {type: boolean, description: 'No old node is left, and the switch is overdue.'}
         rejectedClients: {type: integer, description: 2.x clients that 1.x mode has rejected in the last minute.}
       required: [step, replaced, votes, nodes, blocked, rejectedClients]
       additionalProperties: false

@@ -25,7 +25,7 @@ var (
 	replacedDesc    = upgradeDesc("nodes_replaced", "Nodes that run Nactor as 2.x.")
 	votesDesc       = upgradeDesc("votes", "Nodes that vote for 2.0.")
 	waitingDesc     = upgradeDesc("waiting", "1 for the cause that keeps the cluster in 1.x mode.", "cause")
-	blockedDesc     = upgradeDesc("blocked", "1 if no node is left to replace, and the switch to 2.0 is overdue.")
+	blockedDesc     = upgradeDesc("blocked", "1 if no old node is left, and the switch to 2.0 is overdue.")
 )
 
 func upgradeDesc(name, help string, labels ...string) *prometheus.Desc {

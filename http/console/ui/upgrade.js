@@ -42,7 +42,7 @@ export function upgradeAlerts(upgrade) {
   const values = { n: number(rejectedClients), why: translateMessage(reason) }
   return [
     rejectedClients > 0 && { kind: 'bad', text: t('2.X clients are being rejected ({n} in the last minute), because the cluster is in 1.X mode: {why}', values) },
-    blocked && { kind: 'warn', text: t('No node is left to replace, but the switch to 2.0 is blocked: {why}', values) },
+    blocked && { kind: 'warn', text: t('The switch to 2.0 is blocked: {why}', values) },
   ].filter(Boolean).map(alert => ({ ...alert, to: link('upgrade') }))
 }
 
@@ -72,7 +72,8 @@ export function view({ upgrade, counts }) {
 // NextStep shows what to do next, with the commands to run.
 function NextStep({ upgrade }) {
   const { members, mode, waitsFor, progress: { step, next } } = upgrade
-  const missing = members.find(isDown)
+  const awaited = member => next || mode === 'v2' || waitsFor.some(text => text.startsWith(`${member.address} `)) // the switch ignores a removed member
+  const missing = members.filter(isDown).find(awaited)
   if (missing) {
     return html`<h2>${t('Next: bring {node} back', { node: missing.address })}</h2>
       <p>${t('The node is not responding, and the other nodes are waiting for it.')} ${next && t('Do not replace another node yet.')}</p>

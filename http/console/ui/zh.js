@@ -633,7 +633,7 @@ export default {
   'go ahead': '可以继续',
   'Has the whole registry': '注册表已完整同步',
   'Next: wait until the nodes are in sync': '下一步：等待节点同步完毕',
-  'No node is left to replace, but the switch to 2.0 is blocked: {why}': '已没有待替换的节点，但无法切换到 2.0：{why}',
+  'The switch to 2.0 is blocked: {why}': '无法切换到 2.0：{why}',
   'no rollback after this': '关闭后无法降级',
   'not responding': '无响应',
   'on {node}': '位于 {node}',

@@ -23,7 +23,7 @@ type Progress struct {
 
 	Cause           Cause  `json:"cause,omitempty"`
 	Reason          string `json:"reason,omitempty"` // the cause in words
-	Blocked         bool   `json:"blocked"`          // no node is left to replace, and the switch is overdue
+	Blocked         bool   `json:"blocked"`          // no old node is left, and the switch is overdue
 	RejectedClients int    `json:"rejectedClients"`  // 2.x clients, in the last minute
 }
 
@@ -137,12 +137,21 @@ func (m MemberExplanation) Old() bool { return m.Java || Is1X(m.Version) }
 
 func (m MemberExplanation) down() bool { return m.Status != "alive" }
 
+// removed reports whether only a member's address is left in the member list. The switch does not wait for it.
+func (e *Explanation) removed(m MemberExplanation) bool {
+	return m.Status == Absent && e.waitsFor(m.Address+" ") == ""
+}
+
 // Assess returns the progress of the upgrade. Without evidence, it allows no replacement.
 func (e *Explanation) Assess(evidence Evidence) *Progress {
 	p := &Progress{Nodes: []NodeProgress{}}
+	var voters []NodeProgress
 	for _, m := range e.Members {
 		n := e.assessNode(m, evidence.Standings[m.ID])
 		p.Nodes = append(p.Nodes, n)
+		if !e.removed(m) {
+			voters = append(voters, n)
+		}
 		if n.Replaced {
 			p.Replaced++
 		}
@@ -153,14 +162,14 @@ func (e *Explanation) Assess(evidence Evidence) *Progress {
 			p.Coordinator = m.Address
 		}
 	}
-	p.Step = e.step(p)
+	p.Step = e.step(p, len(voters))
 	if p.Step == StepComplete {
 		return p
 	}
 	p.Next = e.next(p.Nodes)
 	if e.Mode == V1 {
 		p.Cause, p.Reason = e.cause()
-		p.Blocked = p.overdue(evidence.Waited)
+		p.Blocked = p.overdue(voters, evidence.Waited)
 		for _, n := range p.Nodes {
 			p.RejectedClients += n.RejectedClients
 		}
@@ -172,6 +181,9 @@ func (e *Explanation) assessNode(m MemberExplanation, s Standing) NodeProgress {
 	n := NodeProgress{Address: m.Address, Replaced: !m.Old() && versionKnown(m.Version), Standing: s, Vote: VoteNone}
 	if m.down() {
 		n.Standing = Standing{Release: s.Release, Registry: RegistryUnknown, Pending: "it is not responding"}
+		if m.Status == Absent {
+			n.Pending = "no node runs there: start one, or remove it from conf/cluster.conf and restart each node"
+		}
 		return n
 	}
 	if n.Registry == "" {
@@ -212,7 +224,7 @@ func (e *Explanation) waitsFor(prefix string) string {
 	return ""
 }
 
-func (e *Explanation) step(p *Progress) Step {
+func (e *Explanation) step(p *Progress, voters int) Step {
 	switched := e.Mode == V2 && !slices.ContainsFunc(e.Members, MemberExplanation.Old)
 	switch {
 	case e.Phase == Closed || e.Closed():
@@ -221,9 +233,9 @@ func (e *Explanation) step(p *Progress) Step {
 		return StepSwitch
 	case switched:
 		return StepClose
-	case p.Replaced < len(p.Nodes) || len(p.Nodes) == 0:
+	case p.Replaced < voters || voters == 0:
 		return StepReplace
-	case p.Votes < len(p.Nodes):
+	case p.Votes < voters:
 		return StepVote
 	}
 	return StepSwitch
@@ -255,7 +267,7 @@ func (e *Explanation) cause() (Cause, string) {
 	for _, m := range e.Members {
 		if m.Old() {
 			old = append(old, m.Address)
-		} else if m.down() {
+		} else if m.down() && !e.removed(m) {
 			down = append(down, cmp.Or(e.waitsFor(m.Address+" "), m.Address+" is "+m.Status))
 		}
 	}
@@ -273,14 +285,14 @@ func (e *Explanation) cause() (Cause, string) {
 }
 
 // overdue reports whether the switch should have happened by now.
-func (p *Progress) overdue(waited time.Duration) bool {
+func (p *Progress) overdue(voters []NodeProgress, waited time.Duration) bool {
 	starting := func(n NodeProgress) bool { return !n.Replaced || n.Registry == RegistrySyncing }
 	switch {
 	case p.Cause == OldNodes:
 		return false
 	case p.Cause == HiddenInstances, p.Cause == SettingsDiffer: // waiting does not help
 		return true
-	case slices.ContainsFunc(p.Nodes, starting):
+	case slices.ContainsFunc(voters, starting):
 		return waited >= startTime
 	}
 	return waited >= switchTime
@@ -288,7 +300,7 @@ func (p *Progress) overdue(waited time.Duration) bool {
 
 // Warning says what needs an operator, and why. It is empty while the upgrade is merely under way.
 func (p *Progress) Warning() string {
-	const blocked = "no node is left to replace, but the switch to 2.0 is blocked, and the cluster stays in 1.x mode"
+	const blocked = "the switch to 2.0 is blocked, and the cluster stays in 1.x mode"
 	rejected := fmt.Sprintf("2.x clients are being rejected (%d in the last minute)", p.RejectedClients)
 	switch {
 	case p.Blocked && p.RejectedClients > 0:

@@ -21,6 +21,11 @@ func halfway() (*Explanation, *Evidence) {
 	return e, evidence
 }
 
+// absent adds a listed address at which no node runs.
+func absent(e *Explanation, _ *Evidence) {
+	e.Members = append(e.Members, MemberExplanation{ID: "d:1", Address: "d:1", Status: Absent})
+}
+
 func TestNextNodeNeedsEvidence(t *testing.T) {
 	for _, tt := range []struct {
 		name   string
@@ -47,6 +52,7 @@ func TestNextNodeNeedsEvidence(t *testing.T) {
 			v.Standings["c"] = Standing{Registry: RegistrySource, Pending: "paused"}
 		}, "waiting waiting none", "c:1: paused"},
 		{"down", func(e *Explanation, _ *Evidence) { e.Members[1].Status = "failed" }, "waiting none none", "b:1: it is not responding"},
+		{"removed, but listed", absent, "waiting waiting none", "remove it from conf/cluster.conf"},
 		{"before the downgrade", func(e *Explanation, _ *Evidence) { e.Mode = V2 }, "waiting waiting none", "downgrade"},
 	} {
 		t.Run(tt.name, func(t *testing.T) {
@@ -87,6 +93,15 @@ func TestWarnings(t *testing.T) {
 		{"loading", time.Minute, loading, StepVote, VotesMissing, ""},
 		{"never loads", time.Hour, loading, StepVote, VotesMissing, "c:1 has not reported yet"},
 		{"twins", 0, func(e *Explanation, _ *Evidence) { e.Loss.Blocking = 2 }, StepSwitch, HiddenInstances, "would hide 2"},
+		{"twins beside a removed member", 0, func(e *Explanation, v *Evidence) {
+			absent(e, v)
+			e.Loss.Blocking = 2
+		}, StepSwitch, HiddenInstances, "would hide 2"},
+		{"overdue beside a removed member", time.Minute, absent, StepSwitch, VotesMissing, "confirming their votes"},
+		{"the last node does not come back", time.Hour, func(e *Explanation, v *Evidence) {
+			absent(e, v)
+			e.WaitsFor = []string{"d:1 is in the member list"}
+		}, StepReplace, NodeDown, "1.x mode: d:1 is in the member list"},
 		{"settings", 0, func(e *Explanation, _ *Evidence) { e.WaitsFor = []string{from1X + " is false"} }, StepSwitch, SettingsDiffer, from1X},
 		{"rejecting", 0, func(e *Explanation, v *Evidence) {
 			e.Members[2].Java = true
