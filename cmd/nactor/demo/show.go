@@ -75,10 +75,13 @@ func (d *demo) awaitVotes(ctx context.Context) (e switchover.Explanation, err er
 		if len(e.Members) != len(d.cluster.Nodes) {
 			return fmt.Errorf("the cluster has %d members", len(e.Members))
 		}
-		for _, m := range e.Members {
+		for i, m := range e.Members {
 			voted := m.Ready != nil && m.Epoch == e.Epoch
 			if m.Status != "alive" || !voted && !switchover.Is1X(m.Version) {
 				return fmt.Errorf("%s is %s, and has not voted", m.Address, m.Status)
+			}
+			if n := e.Progress.Nodes[i]; e.Progress.Next != nil && n.Vote == switchover.VoteNo { // cast while it started
+				return fmt.Errorf("%s votes no: %s", m.Address, strings.Join(n.Objections, "; "))
 			}
 		}
 		if next := e.Progress.Next; next != nil && !next.Allowed {
