@@ -109,6 +109,8 @@ type Config struct {
 	MaxContent        int    // bytes of a config
 	SnapshotThreshold uint64 // log entries between two snapshots of the store
 
+	ElectionTimeout time.Duration // of raft
+
 	PrometheusURL        *url.URL // for the queries of rollouts; nil if there is none
 	PrometheusForWriters bool
 

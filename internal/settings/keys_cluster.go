@@ -110,6 +110,12 @@ func clusterKeys(c *Config) []Key {
 				"is sent anyway after 3 s, or if there are fewer nodes.",
 		},
 		{
+			Name: "nacos.core.protocol.raft.data.election_timeout_ms", Default: "2500",
+			field: into(&c.ElectionTimeout, lifetime),
+			Description: "How long the raft leader may be silent before it is [replaced](clustering.md#election-timeout), in ms. " +
+				"Less than 1000 counts as 1000.",
+		},
+		{
 			Name: "nactor.store.dead-server-timeout", Default: "600000",
 			field:       into(&c.DeadServerTimeout, millis),
 			Description: "A dead node is removed from the raft group after this time, in ms, if three others remain.",

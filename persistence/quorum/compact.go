@@ -81,7 +81,5 @@ func (r *Store) shrinkLog() error {
 }
 
 func (r *Store) setTrailing(entries uint64) error {
-	c := r.raft.ReloadableConfig()
-	c.TrailingLogs = entries
-	return r.raft.ReloadConfig(c)
+	return r.reconfigure(func(c *raft.ReloadableConfig) { c.TrailingLogs = entries })
 }

@@ -12,10 +12,15 @@ import (
 // electionRounds is how many heartbeat timeouts an ordinary election may take.
 const electionRounds = 3
 
+// contactLimit is how long a member may be silent before it counts as lost.
+func (r *Store) contactLimit() time.Duration {
+	return max(electionRounds*r.opt.Heartbeat, r.opt.ElectionTimeout+r.opt.Heartbeat/2)
+}
+
 // Leaderless returns how long this node has had no contact with a leader. It is 0 during an
 // ordinary election.
 func (r *Store) Leaderless() time.Duration {
-	if d := time.Since(*r.lastContact.Load()); d > electionRounds*r.opt.Heartbeat {
+	if d := time.Since(*r.lastContact.Load()); d > r.contactLimit() {
 		return d
 	}
 	return 0
@@ -24,23 +29,31 @@ func (r *Store) Leaderless() time.Duration {
 // LacksQuorum reports whether this node has had no leader for longer than an election takes, and
 // reaches too few members to elect one. After a pause of its own, it first needs time to hear from them.
 func (r *Store) LacksQuorum() bool {
-	return r.Leaderless() > 0 && r.missedPings.Load() >= electionRounds && r.checkQuorum("") != nil
+	campaigned := r.Leaderless() > r.opt.ElectionTimeout+r.opt.Heartbeat // until then, followers hear nothing of each other
+	return campaigned && r.missedPings.Load() >= electionRounds && r.checkQuorum("") != nil
 }
 
 // checkQuorum returns an error if this node has recently had contact with only a minority. The
 // outcome says what became of a write.
 func (r *Store) checkQuorum(outcome string) error {
-	members, seen := r.Peers(), 1
-	for _, m := range members {
-		if m.ID != r.id.Store && r.recentlySeen(m.ID) {
-			seen++
-		}
-	}
+	members := r.Peers()
+	seen := r.countSeen(members, r.contactLimit())
 	if seen > len(members)/2 {
 		return nil
 	}
 	return errdefs.Unavailable("no quorum: this node sees %d of %d nodes of the cluster, and needs %d; %s. %s",
 		seen, len(members), len(members)/2+1, outcome, nodestate.QuorumAdvice)
+}
+
+// countSeen returns how many of the members this node has had contact with, including itself.
+func (r *Store) countSeen(members []Server, within time.Duration) int {
+	seen := 1
+	for _, m := range members {
+		if m.ID != r.id.Store && r.seenWithin(m.ID, within) {
+			seen++
+		}
+	}
+	return seen
 }
 
 // pingLeader tracks contact with the leader until Close. This covers both directions: the leader's
@@ -64,10 +77,15 @@ func (r *Store) pingLeader() {
 	}
 }
 
-// hearsLeader reports whether this node leads or receives heartbeats. A leader that has stepped down
-// still responds to pings, and raft takes up to three heartbeat timeouts to forget it.
+// hearsLeader reports whether this node receives heartbeats, or leads and gets a quorum's responses. A
+// leader that is cut off or has stepped down may still respond to pings, and raft believes in it until the
+// election timeout.
 func (r *Store) hearsLeader() bool {
-	return r.IsLeader() || r.transport.HeartbeatWithin(r.opt.Heartbeat) || time.Since(r.raft.LastContact()) < r.opt.Heartbeat
+	if r.IsLeader() {
+		members := r.Peers()
+		return r.countSeen(members, r.opt.Heartbeat) > len(members)/2
+	}
+	return r.transport.HeartbeatWithin(r.opt.Heartbeat) || time.Since(r.raft.LastContact()) < r.opt.Heartbeat
 }
 
 // leads reports whether this node is follower's leader in the given term.

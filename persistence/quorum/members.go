@@ -42,11 +42,12 @@ func (l *leadership) recordContact(id raft.ServerID) {
 	at.(*atomic.Int64).Store(time.Now().UnixNano())
 }
 
-// recentlySeen reports whether there was contact with a member in the last three heartbeat
-// timeouts.
-func (r *Store) recentlySeen(id string) bool {
+// recentlySeen reports whether a member does not count as lost.
+func (r *Store) recentlySeen(id string) bool { return r.seenWithin(id, r.contactLimit()) }
+
+func (r *Store) seenWithin(id string, d time.Duration) bool {
 	at, ok := r.lastSeen.Load(raft.ServerID(id))
-	return ok && time.Since(time.Unix(0, at.(*atomic.Int64).Load())) < 3*r.opt.Heartbeat
+	return ok && time.Since(time.Unix(0, at.(*atomic.Int64).Load())) < d
 }
 
 // observe watches raft for leader changes until Close.

@@ -4,6 +4,7 @@ import (
 	"maps"
 	"slices"
 	"sync"
+	"time"
 
 	"nactor/internal/sys/wake"
 	"nactor/persistence/records"
@@ -108,14 +109,29 @@ func (r *Store) broadcastCommit() {
 						r.commitAdvanced.Send()
 					}
 				}()
-				q := &raft.AppendEntriesRequest{
-					RPCHeader: raft.RPCHeader{ProtocolVersion: raft.ProtocolVersionMax, ID: []byte(r.id.Store), Addr: []byte(r.id.Store)},
-					Term:      last.Term, PrevLogEntry: last.Index, PrevLogTerm: last.Term, LeaderCommitIndex: last.Index,
-				}
-				// Ignore the error: raft's own messages follow, and raft reports it if they fail
-				// too.
-				_ = r.transport.AppendEntries(raft.ServerID(m.ID), raft.ServerAddress(m.Addr), q, new(raft.AppendEntriesResponse))
+				r.sendCommit(m, &last)
 			})
 		}
 	}
+}
+
+// sendCommit tells a follower that an entry is committed. One that was not needed for the quorum rejects
+// that if the entry is still on its way, so it is repeated until raft's next message is due.
+func (r *Store) sendCommit(to Server, e *raft.Log) {
+	q := raft.AppendEntriesRequest{Term: e.Term, PrevLogEntry: e.Index, PrevLogTerm: e.Term, LeaderCommitIndex: e.Index}
+	for pause := time.Millisecond; r.appendNothing(to, q) && pause < retryInterval; pause *= 2 {
+		if wake.Sleep(r.ctx, pause) != nil || r.raft.CommitIndex() > e.Index {
+			return
+		}
+	}
+}
+
+// appendNothing sends an AppendEntries without entries. It ignores errors: raft's own messages follow, and
+// raft reports it if they fail too.
+func (r *Store) appendNothing(to Server, q raft.AppendEntriesRequest) (rejected bool) {
+	self := []byte(r.id.Store)
+	q.RPCHeader = raft.RPCHeader{ProtocolVersion: raft.ProtocolVersionMax, ID: self, Addr: self}
+	var response raft.AppendEntriesResponse
+	err := r.transport.AppendEntries(raft.ServerID(to.ID), raft.ServerAddress(to.Addr), &q, &response)
+	return err == nil && !response.Success
 }

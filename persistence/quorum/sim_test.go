@@ -97,17 +97,19 @@ func (n *simNet) follower() (name string, node *simNode) {
 }
 
 // startSim starts a cluster of three nodes.
-func startSim(t *testing.T, root string) *simNet {
+func startSim(t *testing.T, root string) *simNet { return startSimWith(t, root, [3]time.Duration{}) }
+
+func startSimWith(t *testing.T, root string, electionTimeouts [3]time.Duration) *simNet {
 	net := &simNet{nodes: map[string]*simNode{}, isolated: map[string]bool{}}
 	var servers []Server
-	for _, name := range []string{"a", "b", "c"} {
+	for i, name := range []string{"a", "b", "c"} {
 		_, trans := raft.NewInmemTransport(raft.ServerAddress(name))
 		stable := storetest.NewSlowDisk()
 		n := &simNode{trans: trans, disk: stable, dir: filepath.Join(root, name), reported: map[naming.Addr]string{}}
 		n.sim = Simulation{trans, simForwarder{net, name}, stable, stable, raft.NewInmemSnapshotStore()}
 		var err error
 		if n.Store, err = Open(Options{
-			Dir: n.dir, Simulation: &n.sim, SnapshotEntries: 20, TrailingEntries: 5,
+			Dir: n.dir, Simulation: &n.sim, SnapshotEntries: 20, TrailingEntries: 5, ElectionTimeout: electionTimeouts[i],
 			OnApply: func(records []naming.Record, unsolicited bool) {
 				n.mu.Lock()
 				defer n.mu.Unlock()

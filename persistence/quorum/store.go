@@ -79,11 +79,12 @@ type Options struct {
 	// are serialized and may skip intermediate leaders. If it blocks, it delays only later calls.
 	OnLeader func(id string)
 
-	// Heartbeat is how long a follower waits for the leader before it starts an election (default 1
-	// s). Lease is how long a leader keeps its leadership without contact with a quorum (default
-	// half of Heartbeat). All members must use the same values: one with a shorter timeout would
-	// win every election, even with a full disk.
-	Heartbeat, Lease time.Duration
+	// Heartbeat is how long a member may be silent before it counts as out of contact (default 1 s). It
+	// paces heartbeats, pings and campaigns. All members must use the same value.
+	Heartbeat time.Duration
+	// ElectionTimeout is how long a follower waits for a silent leader, and a leader for a quorum. It is
+	// at least Heartbeat. Members may differ: a leader is replaced once a majority has given it up.
+	ElectionTimeout time.Duration
 	// Timeout is how long a write waits for a leader and a quorum (default 3 s).
 	Timeout time.Duration
 	// A snapshot is taken when the log reaches SnapshotEntries (default 8192) or SnapshotBytes
@@ -151,7 +152,7 @@ func (o *Options) setDefaults() {
 		o.OnLeader = func(string) {}
 	}
 	setDefault(&o.Heartbeat, time.Second)
-	setDefault(&o.Lease, o.Heartbeat/2)
+	o.ElectionTimeout = max(o.ElectionTimeout, o.Heartbeat)
 	setDefault(&o.Timeout, 3*time.Second)
 	setDefault(&o.SnapshotEntries, 8192)
 	setDefault(&o.TrailingEntries, 1024)
@@ -178,6 +179,8 @@ type Store struct {
 	logs      raft.LogStore
 	transport *transport.Transport
 	raft      *raft.Raft
+
+	reconfiguring sync.Mutex // guards changes of raft's reloadable configuration
 
 	jobs       chan raftJob
 	mu         sync.RWMutex // keeps Close from closing jobs during a send
@@ -359,7 +362,9 @@ func (r *Store) transportNode(logger *raftLogger) transport.Node {
 func (r *Store) startRaft(logger *raftLogger, stable raft.StableStore, snapshots raft.SnapshotStore, restore bool) error {
 	c := raft.DefaultConfig()
 	c.LocalID = raft.ServerID(r.id.Store)
-	c.HeartbeatTimeout, c.ElectionTimeout, c.LeaderLeaseTimeout = r.opt.Heartbeat, r.opt.Heartbeat, r.opt.Lease
+	c.HeartbeatTimeout = r.opt.ElectionTimeout
+	c.LeaderLeaseTimeout = r.opt.ElectionTimeout
+	c.ElectionTimeout = r.opt.ElectionTimeout + 1 // the limit of HeartbeatTimeout; see expireFollowerTimer
 	c.SnapshotThreshold, c.TrailingLogs = r.opt.SnapshotEntries, r.opt.TrailingEntries
 	c.SnapshotInterval = snapshotInterval
 	c.MaxAppendEntries = 32
@@ -368,7 +373,8 @@ func (r *Store) startRaft(logger *raftLogger, stable raft.StableStore, snapshots
 	c.NoSnapshotRestoreOnStart = !restore
 	c.Logger = logger
 	r.applier.store = r
-	node, err := raft.NewRaft(c, &r.applier, meteredLog{r.logs, &r.progress.disk}, stable, snapshots, r.transport)
+	network := &preVoteRetrier{Transport: r.transport, store: r}
+	node, err := raft.NewRaft(c, &r.applier, meteredLog{r.logs, &r.progress.disk}, stable, snapshots, network)
 	if err != nil {
 		return fmt.Errorf("start raft in %s: %w", r.opt.Dir, cmp.Or(r.applier.noRoomAtStart, err))
 	}
@@ -385,6 +391,8 @@ func (r *Store) startRoutines() {
 	r.routines.Go(r.pingLeader)
 	r.routines.Go(r.watchProgress)
 	r.routines.Go(r.replaceCrashedLeader)
+	r.routines.Go(r.replaceSilentLeader)
+	r.routines.Go(r.sendHeartbeats)
 	r.routines.Go(r.notifyWatchers)
 	r.routines.Go(r.compactLog)
 	r.routines.Go(r.broadcastCommit)
@@ -495,7 +503,6 @@ func (r *Store) closeFiles() error {
 	if r.raft != nil {
 		r.futures.drain(r.opt.Timeout)
 		errs = append(errs, r.raft.Shutdown().Error())
-		r.applier.flush()
 	}
 	if r.transport != nil {
 		errs = append(errs, r.transport.Close())

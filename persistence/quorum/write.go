@@ -45,12 +45,6 @@ func (w *waiter) expect(number uint64) <-chan []error {
 	return w.out
 }
 
-func (w *waiter) waiting() bool {
-	w.mu.Lock()
-	defer w.mu.Unlock()
-	return w.number != 0
-}
-
 // claim reports whether the writer is waiting for a command. If so, the caller must deliver the
 // results.
 func (w *waiter) claim(number uint64) bool {

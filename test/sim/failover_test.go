@@ -9,7 +9,6 @@ import (
 
 	"nactor/cluster/simnet"
 	"nactor/internal/naming"
-	"nactor/internal/timeouts"
 	"nactor/test/tier"
 )
 
@@ -17,11 +16,6 @@ import (
 
 // crashLimit is how soon after a crash writes succeed again.
 const crashLimit = 3 * time.Second
-
-// electionLimit is how soon they do after the leader has gone silent. Raft's timers take 1 to 2 s. A follower
-// gives up its leader at the first one that finds a second of silence, so within 3 s, and rejects candidates
-// until then. If its own log is too short to win, the rejected one tries again within 2 s. Then the write is resent.
-const electionLimit = 3*time.Second + 2*time.Second + timeouts.RetryInterval
 
 // inLoadedWorld runs a script on nodes that serve clients.
 func inLoadedWorld(t *testing.T, names []string, script func(*world)) {
@@ -54,7 +48,7 @@ func TestLeaderDies(t *testing.T) {
 	})
 }
 
-// A short pause moves no service. After a long one the others have taken over, and the node rejoins.
+// A short pause moves no service, and costs no election. After a long one the others have taken over, and the node rejoins.
 func TestPauses(t *testing.T) {
 	tier.CI(t)
 	inLoadedWorld(t, threeNodes, func(w *world) {
@@ -69,16 +63,31 @@ func TestPauses(t *testing.T) {
 				}
 				w.within(mergeLimit, "all nodes own services", func() bool { return !moved() })
 				limit := min(d+time.Second, takeoverLimit)
-				if leads && d > time.Second { // its lease has run out, so the end of the pause does not end the wait
-					limit = max(limit, electionLimit)
-				}
+				term := w.node(victim).raft.Status().Term
 				w.expectRecovery(victim, limit, func() {
 					w.pauseNode(w.node(victim))
 					time.AfterFunc(d, func() { w.resumeNode(w.node(victim)) })
 					w.holds(d+2*time.Second, fmt.Sprint("no service moves in a pause of ", d), func() bool { return d > 2*time.Second || !moved() })
 				})
+				if now := w.node(victim).raft.Status().Term; now != term && d <= 2*time.Second {
+					w.t.Errorf("after a pause of %v the term is %d, want %d", d, now, term)
+				}
 			}
 		}
+	})
+}
+
+func TestElectionTimeoutSetting(t *testing.T) {
+	tier.CI(t)
+	inWorld(t, *firstSeed, threeNodes, func(w *world) {
+		w.settings = []string{"nacos.core.protocol.raft.data.election_timeout_ms=5000"}
+		w.startAll()
+		leader := w.node(w.awaitProgress())
+		term := leader.raft.Status().Term
+		w.pauseNode(leader)
+		time.Sleep(4 * time.Second)
+		w.resumeNode(leader)
+		w.holds(mergeLimit, "the term stays", func() bool { return leader.raft.Status().Term == term })
 	})
 }
 

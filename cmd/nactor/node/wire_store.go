@@ -4,7 +4,6 @@ import (
 	"context"
 	"errors"
 	"fmt"
-	"time"
 
 	"nactor/cluster/gossipport"
 	"nactor/cluster/guard"
@@ -58,13 +57,8 @@ func (n *Node) openBolt() error {
 	return nil
 }
 
-const (
-	// trailingEntries is the number of log entries kept after a snapshot, for lagging followers.
-	trailingEntries = 1024
-	// raftHeartbeatTimeout is how long a follower waits for the leader before it starts an election.
-	// A node whose CPU is throttled can stall for most of that. A crash is noticed sooner.
-	raftHeartbeatTimeout = time.Second
-)
+// trailingEntries is the number of log entries kept after a snapshot, for lagging followers.
+const trailingEntries = 1024
 
 func (n *Node) openRaft() error {
 	if n.opts.Replace == nil {
@@ -99,8 +93,7 @@ func (n *Node) openRaft() error {
 		StoreOf:         gate.StoreOf,
 		MemberList:      n.list.Addresses,
 		MayCampaign:     gate.MayCampaign,
-		Heartbeat:       raftHeartbeatTimeout,
-		Lease:           raftHeartbeatTimeout,
+		ElectionTimeout: n.cfg.ElectionTimeout,
 		SnapshotEntries: n.cfg.SnapshotThreshold,
 		TrailingEntries: min(n.cfg.SnapshotThreshold, trailingEntries),
 		OnApply:         n.recordsApplied,
