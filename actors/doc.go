@@ -16,6 +16,7 @@
 //	forward      forwarding of commands and heartbeats to the owner
 //	mesh         routes around a broken link between two nodes
 //	dbnotify     notifications of changes in a shared database
+//	visibility   the wait of a config write until the other nodes serve it
 //	query        queries that fan out to all nodes
 //	actorpb      the messages between nodes
 //	clock        the node's monotonic clock and the cluster's hybrid clock

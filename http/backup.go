@@ -62,6 +62,7 @@ func (r *request) putContent() error {
 		Overwrite: r.springBool("overwrite", false), DryRun: r.springBool("dryRun", false),
 		WithHistory: r.springBool("withHistory", false), Import: r.springBool("import", false), By: r.author(),
 	}
+	last := r.springBool("last", false)
 	if r.err == nil {
 		r.err = r.checkConfigsReady()
 	}
@@ -90,6 +91,9 @@ func (r *request) putContent() error {
 	ctx, cancel := context.WithTimeout(r.context(cause), timeouts.Request)
 	defer cancel()
 	done, err := r.backupServer().Put(ctx, &o, opts)
+	if last { // also if this one is unchanged or rejected
+		r.s.cfg.Configs.AwaitPeers(ctx)
+	}
 	if err != nil {
 		return err
 	}

@@ -337,10 +337,8 @@ func (r *request) removeConfigs() error {
 		r.deny(auth.ErrNotAllowed)
 		return nil
 	}
-	for _, k := range keys {
-		if err := editor.Remove(r.context(events.Request), configs.Name{Key: k}, ""); err != nil {
-			return err
-		}
+	if err := editor.RemoveAll(r.context(events.Request), keys); err != nil {
+		return err
 	}
 	return r.result(true)
 }

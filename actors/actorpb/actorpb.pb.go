@@ -3916,6 +3916,96 @@ func (x *DatabaseChanged) GetAll() bool {
 	return false
 }
 
+// ConfigsVisibleQuery asks a node to respond with ConfigsVisibleAnswer once it serves the configs that the
+// sender has written.
+type ConfigsVisibleQuery struct {
+	state         protoimpl.MessageState `protogen:"open.v1"`
+	Position      uint64                 `protobuf:"varint,1,opt,name=position,proto3" json:"position,omitempty"` // a raft index; with a database, a sequence number that follows DatabaseChanged
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
+}
+
+func (x *ConfigsVisibleQuery) Reset() {
+	*x = ConfigsVisibleQuery{}
+	mi := &file_actors_actorpb_actorpb_proto_msgTypes[52]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *ConfigsVisibleQuery) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*ConfigsVisibleQuery) ProtoMessage() {}
+
+func (x *ConfigsVisibleQuery) ProtoReflect() protoreflect.Message {
+	mi := &file_actors_actorpb_actorpb_proto_msgTypes[52]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use ConfigsVisibleQuery.ProtoReflect.Descriptor instead.
+func (*ConfigsVisibleQuery) Descriptor() ([]byte, []int) {
+	return file_actors_actorpb_actorpb_proto_rawDescGZIP(), []int{52}
+}
+
+func (x *ConfigsVisibleQuery) GetPosition() uint64 {
+	if x != nil {
+		return x.Position
+	}
+	return 0
+}
+
+type ConfigsVisibleAnswer struct {
+	state         protoimpl.MessageState `protogen:"open.v1"`
+	Position      uint64                 `protobuf:"varint,1,opt,name=position,proto3" json:"position,omitempty"`
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
+}
+
+func (x *ConfigsVisibleAnswer) Reset() {
+	*x = ConfigsVisibleAnswer{}
+	mi := &file_actors_actorpb_actorpb_proto_msgTypes[53]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *ConfigsVisibleAnswer) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*ConfigsVisibleAnswer) ProtoMessage() {}
+
+func (x *ConfigsVisibleAnswer) ProtoReflect() protoreflect.Message {
+	mi := &file_actors_actorpb_actorpb_proto_msgTypes[53]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use ConfigsVisibleAnswer.ProtoReflect.Descriptor instead.
+func (*ConfigsVisibleAnswer) Descriptor() ([]byte, []int) {
+	return file_actors_actorpb_actorpb_proto_rawDescGZIP(), []int{53}
+}
+
+func (x *ConfigsVisibleAnswer) GetPosition() uint64 {
+	if x != nil {
+		return x.Position
+	}
+	return 0
+}
+
 // ClientsQuery requests a node's 2.x clients. With shrink, the node first redirects clients until
 // keep are left. The response is ClientsAnswer.
 type ClientsQuery struct {
@@ -3934,7 +4024,7 @@ type ClientsQuery struct {
 
 func (x *ClientsQuery) Reset() {
 	*x = ClientsQuery{}
-	mi := &file_actors_actorpb_actorpb_proto_msgTypes[52]
+	mi := &file_actors_actorpb_actorpb_proto_msgTypes[54]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3946,7 +4036,7 @@ func (x *ClientsQuery) String() string {
 func (*ClientsQuery) ProtoMessage() {}
 
 func (x *ClientsQuery) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_actorpb_actorpb_proto_msgTypes[52]
+	mi := &file_actors_actorpb_actorpb_proto_msgTypes[54]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3959,7 +4049,7 @@ func (x *ClientsQuery) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ClientsQuery.ProtoReflect.Descriptor instead.
 func (*ClientsQuery) Descriptor() ([]byte, []int) {
-	return file_actors_actorpb_actorpb_proto_rawDescGZIP(), []int{52}
+	return file_actors_actorpb_actorpb_proto_rawDescGZIP(), []int{54}
 }
 
 func (x *ClientsQuery) GetId() uint64 {
@@ -4037,7 +4127,7 @@ type ClientsAnswer struct {
 
 func (x *ClientsAnswer) Reset() {
 	*x = ClientsAnswer{}
-	mi := &file_actors_actorpb_actorpb_proto_msgTypes[53]
+	mi := &file_actors_actorpb_actorpb_proto_msgTypes[55]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -4049,7 +4139,7 @@ func (x *ClientsAnswer) String() string {
 func (*ClientsAnswer) ProtoMessage() {}
 
 func (x *ClientsAnswer) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_actorpb_actorpb_proto_msgTypes[53]
+	mi := &file_actors_actorpb_actorpb_proto_msgTypes[55]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -4062,7 +4152,7 @@ func (x *ClientsAnswer) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ClientsAnswer.ProtoReflect.Descriptor instead.
 func (*ClientsAnswer) Descriptor() ([]byte, []int) {
-	return file_actors_actorpb_actorpb_proto_rawDescGZIP(), []int{53}
+	return file_actors_actorpb_actorpb_proto_rawDescGZIP(), []int{55}
 }
 
 func (x *ClientsAnswer) GetId() uint64 {
@@ -4155,7 +4245,7 @@ type ClientState struct {
 
 func (x *ClientState) Reset() {
 	*x = ClientState{}
-	mi := &file_actors_actorpb_actorpb_proto_msgTypes[54]
+	mi := &file_actors_actorpb_actorpb_proto_msgTypes[56]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -4167,7 +4257,7 @@ func (x *ClientState) String() string {
 func (*ClientState) ProtoMessage() {}
 
 func (x *ClientState) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_actorpb_actorpb_proto_msgTypes[54]
+	mi := &file_actors_actorpb_actorpb_proto_msgTypes[56]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -4180,7 +4270,7 @@ func (x *ClientState) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ClientState.ProtoReflect.Descriptor instead.
 func (*ClientState) Descriptor() ([]byte, []int) {
-	return file_actors_actorpb_actorpb_proto_rawDescGZIP(), []int{54}
+	return file_actors_actorpb_actorpb_proto_rawDescGZIP(), []int{56}
 }
 
 func (x *ClientState) GetAddr() string {
@@ -4228,7 +4318,7 @@ type Publication struct {
 
 func (x *Publication) Reset() {
 	*x = Publication{}
-	mi := &file_actors_actorpb_actorpb_proto_msgTypes[55]
+	mi := &file_actors_actorpb_actorpb_proto_msgTypes[57]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -4240,7 +4330,7 @@ func (x *Publication) String() string {
 func (*Publication) ProtoMessage() {}
 
 func (x *Publication) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_actorpb_actorpb_proto_msgTypes[55]
+	mi := &file_actors_actorpb_actorpb_proto_msgTypes[57]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -4253,7 +4343,7 @@ func (x *Publication) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Publication.ProtoReflect.Descriptor instead.
 func (*Publication) Descriptor() ([]byte, []int) {
-	return file_actors_actorpb_actorpb_proto_rawDescGZIP(), []int{55}
+	return file_actors_actorpb_actorpb_proto_rawDescGZIP(), []int{57}
 }
 
 func (x *Publication) GetKey() *Key {
@@ -4282,7 +4372,7 @@ type StructureQuery struct {
 
 func (x *StructureQuery) Reset() {
 	*x = StructureQuery{}
-	mi := &file_actors_actorpb_actorpb_proto_msgTypes[56]
+	mi := &file_actors_actorpb_actorpb_proto_msgTypes[58]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -4294,7 +4384,7 @@ func (x *StructureQuery) String() string {
 func (*StructureQuery) ProtoMessage() {}
 
 func (x *StructureQuery) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_actorpb_actorpb_proto_msgTypes[56]
+	mi := &file_actors_actorpb_actorpb_proto_msgTypes[58]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -4307,7 +4397,7 @@ func (x *StructureQuery) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use StructureQuery.ProtoReflect.Descriptor instead.
 func (*StructureQuery) Descriptor() ([]byte, []int) {
-	return file_actors_actorpb_actorpb_proto_rawDescGZIP(), []int{56}
+	return file_actors_actorpb_actorpb_proto_rawDescGZIP(), []int{58}
 }
 
 func (x *StructureQuery) GetId() uint64 {
@@ -4335,7 +4425,7 @@ type StructureAnswer struct {
 
 func (x *StructureAnswer) Reset() {
 	*x = StructureAnswer{}
-	mi := &file_actors_actorpb_actorpb_proto_msgTypes[57]
+	mi := &file_actors_actorpb_actorpb_proto_msgTypes[59]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -4347,7 +4437,7 @@ func (x *StructureAnswer) String() string {
 func (*StructureAnswer) ProtoMessage() {}
 
 func (x *StructureAnswer) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_actorpb_actorpb_proto_msgTypes[57]
+	mi := &file_actors_actorpb_actorpb_proto_msgTypes[59]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -4360,7 +4450,7 @@ func (x *StructureAnswer) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use StructureAnswer.ProtoReflect.Descriptor instead.
 func (*StructureAnswer) Descriptor() ([]byte, []int) {
-	return file_actors_actorpb_actorpb_proto_rawDescGZIP(), []int{57}
+	return file_actors_actorpb_actorpb_proto_rawDescGZIP(), []int{59}
 }
 
 func (x *StructureAnswer) GetId() uint64 {
@@ -4396,7 +4486,7 @@ type SubscribersQuery struct {
 
 func (x *SubscribersQuery) Reset() {
 	*x = SubscribersQuery{}
-	mi := &file_actors_actorpb_actorpb_proto_msgTypes[58]
+	mi := &file_actors_actorpb_actorpb_proto_msgTypes[60]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -4408,7 +4498,7 @@ func (x *SubscribersQuery) String() string {
 func (*SubscribersQuery) ProtoMessage() {}
 
 func (x *SubscribersQuery) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_actorpb_actorpb_proto_msgTypes[58]
+	mi := &file_actors_actorpb_actorpb_proto_msgTypes[60]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -4421,7 +4511,7 @@ func (x *SubscribersQuery) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use SubscribersQuery.ProtoReflect.Descriptor instead.
 func (*SubscribersQuery) Descriptor() ([]byte, []int) {
-	return file_actors_actorpb_actorpb_proto_rawDescGZIP(), []int{58}
+	return file_actors_actorpb_actorpb_proto_rawDescGZIP(), []int{60}
 }
 
 func (x *SubscribersQuery) GetId() uint64 {
@@ -4448,7 +4538,7 @@ type SubscribersAnswer struct {
 
 func (x *SubscribersAnswer) Reset() {
 	*x = SubscribersAnswer{}
-	mi := &file_actors_actorpb_actorpb_proto_msgTypes[59]
+	mi := &file_actors_actorpb_actorpb_proto_msgTypes[61]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -4460,7 +4550,7 @@ func (x *SubscribersAnswer) String() string {
 func (*SubscribersAnswer) ProtoMessage() {}
 
 func (x *SubscribersAnswer) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_actorpb_actorpb_proto_msgTypes[59]
+	mi := &file_actors_actorpb_actorpb_proto_msgTypes[61]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -4473,7 +4563,7 @@ func (x *SubscribersAnswer) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use SubscribersAnswer.ProtoReflect.Descriptor instead.
 func (*SubscribersAnswer) Descriptor() ([]byte, []int) {
-	return file_actors_actorpb_actorpb_proto_rawDescGZIP(), []int{59}
+	return file_actors_actorpb_actorpb_proto_rawDescGZIP(), []int{61}
 }
 
 func (x *SubscribersAnswer) GetId() uint64 {
@@ -4504,7 +4594,7 @@ type Subscription struct {
 
 func (x *Subscription) Reset() {
 	*x = Subscription{}
-	mi := &file_actors_actorpb_actorpb_proto_msgTypes[60]
+	mi := &file_actors_actorpb_actorpb_proto_msgTypes[62]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -4516,7 +4606,7 @@ func (x *Subscription) String() string {
 func (*Subscription) ProtoMessage() {}
 
 func (x *Subscription) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_actorpb_actorpb_proto_msgTypes[60]
+	mi := &file_actors_actorpb_actorpb_proto_msgTypes[62]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -4529,7 +4619,7 @@ func (x *Subscription) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Subscription.ProtoReflect.Descriptor instead.
 func (*Subscription) Descriptor() ([]byte, []int) {
-	return file_actors_actorpb_actorpb_proto_rawDescGZIP(), []int{60}
+	return file_actors_actorpb_actorpb_proto_rawDescGZIP(), []int{62}
 }
 
 func (x *Subscription) GetKey() *Key {
@@ -4585,7 +4675,7 @@ type ActorQuery struct {
 
 func (x *ActorQuery) Reset() {
 	*x = ActorQuery{}
-	mi := &file_actors_actorpb_actorpb_proto_msgTypes[61]
+	mi := &file_actors_actorpb_actorpb_proto_msgTypes[63]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -4597,7 +4687,7 @@ func (x *ActorQuery) String() string {
 func (*ActorQuery) ProtoMessage() {}
 
 func (x *ActorQuery) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_actorpb_actorpb_proto_msgTypes[61]
+	mi := &file_actors_actorpb_actorpb_proto_msgTypes[63]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -4610,7 +4700,7 @@ func (x *ActorQuery) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ActorQuery.ProtoReflect.Descriptor instead.
 func (*ActorQuery) Descriptor() ([]byte, []int) {
-	return file_actors_actorpb_actorpb_proto_rawDescGZIP(), []int{61}
+	return file_actors_actorpb_actorpb_proto_rawDescGZIP(), []int{63}
 }
 
 func (x *ActorQuery) GetId() uint64 {
@@ -4650,7 +4740,7 @@ type ActorAnswer struct {
 
 func (x *ActorAnswer) Reset() {
 	*x = ActorAnswer{}
-	mi := &file_actors_actorpb_actorpb_proto_msgTypes[62]
+	mi := &file_actors_actorpb_actorpb_proto_msgTypes[64]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -4662,7 +4752,7 @@ func (x *ActorAnswer) String() string {
 func (*ActorAnswer) ProtoMessage() {}
 
 func (x *ActorAnswer) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_actorpb_actorpb_proto_msgTypes[62]
+	mi := &file_actors_actorpb_actorpb_proto_msgTypes[64]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -4675,7 +4765,7 @@ func (x *ActorAnswer) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ActorAnswer.ProtoReflect.Descriptor instead.
 func (*ActorAnswer) Descriptor() ([]byte, []int) {
-	return file_actors_actorpb_actorpb_proto_rawDescGZIP(), []int{62}
+	return file_actors_actorpb_actorpb_proto_rawDescGZIP(), []int{64}
 }
 
 func (x *ActorAnswer) GetId() uint64 {
@@ -4802,7 +4892,7 @@ type UpgradeReport struct {
 
 func (x *UpgradeReport) Reset() {
 	*x = UpgradeReport{}
-	mi := &file_actors_actorpb_actorpb_proto_msgTypes[63]
+	mi := &file_actors_actorpb_actorpb_proto_msgTypes[65]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -4814,7 +4904,7 @@ func (x *UpgradeReport) String() string {
 func (*UpgradeReport) ProtoMessage() {}
 
 func (x *UpgradeReport) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_actorpb_actorpb_proto_msgTypes[63]
+	mi := &file_actors_actorpb_actorpb_proto_msgTypes[65]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -4827,7 +4917,7 @@ func (x *UpgradeReport) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use UpgradeReport.ProtoReflect.Descriptor instead.
 func (*UpgradeReport) Descriptor() ([]byte, []int) {
-	return file_actors_actorpb_actorpb_proto_rawDescGZIP(), []int{63}
+	return file_actors_actorpb_actorpb_proto_rawDescGZIP(), []int{65}
 }
 
 func (x *UpgradeReport) GetProcess() string {
@@ -4910,7 +5000,7 @@ type UpgradeDiffering struct {
 
 func (x *UpgradeDiffering) Reset() {
 	*x = UpgradeDiffering{}
-	mi := &file_actors_actorpb_actorpb_proto_msgTypes[64]
+	mi := &file_actors_actorpb_actorpb_proto_msgTypes[66]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -4922,7 +5012,7 @@ func (x *UpgradeDiffering) String() string {
 func (*UpgradeDiffering) ProtoMessage() {}
 
 func (x *UpgradeDiffering) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_actorpb_actorpb_proto_msgTypes[64]
+	mi := &file_actors_actorpb_actorpb_proto_msgTypes[66]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -4935,7 +5025,7 @@ func (x *UpgradeDiffering) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use UpgradeDiffering.ProtoReflect.Descriptor instead.
 func (*UpgradeDiffering) Descriptor() ([]byte, []int) {
-	return file_actors_actorpb_actorpb_proto_rawDescGZIP(), []int{64}
+	return file_actors_actorpb_actorpb_proto_rawDescGZIP(), []int{66}
 }
 
 func (x *UpgradeDiffering) GetService() string {
@@ -4964,7 +5054,7 @@ type UpgradeAsk struct {
 
 func (x *UpgradeAsk) Reset() {
 	*x = UpgradeAsk{}
-	mi := &file_actors_actorpb_actorpb_proto_msgTypes[65]
+	mi := &file_actors_actorpb_actorpb_proto_msgTypes[67]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -4976,7 +5066,7 @@ func (x *UpgradeAsk) String() string {
 func (*UpgradeAsk) ProtoMessage() {}
 
 func (x *UpgradeAsk) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_actorpb_actorpb_proto_msgTypes[65]
+	mi := &file_actors_actorpb_actorpb_proto_msgTypes[67]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -4989,7 +5079,7 @@ func (x *UpgradeAsk) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use UpgradeAsk.ProtoReflect.Descriptor instead.
 func (*UpgradeAsk) Descriptor() ([]byte, []int) {
-	return file_actors_actorpb_actorpb_proto_rawDescGZIP(), []int{65}
+	return file_actors_actorpb_actorpb_proto_rawDescGZIP(), []int{67}
 }
 
 func (x *UpgradeAsk) GetRound() uint64 {
@@ -5018,7 +5108,7 @@ type UpgradeDecided struct {
 
 func (x *UpgradeDecided) Reset() {
 	*x = UpgradeDecided{}
-	mi := &file_actors_actorpb_actorpb_proto_msgTypes[66]
+	mi := &file_actors_actorpb_actorpb_proto_msgTypes[68]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -5030,7 +5120,7 @@ func (x *UpgradeDecided) String() string {
 func (*UpgradeDecided) ProtoMessage() {}
 
 func (x *UpgradeDecided) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_actorpb_actorpb_proto_msgTypes[66]
+	mi := &file_actors_actorpb_actorpb_proto_msgTypes[68]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -5043,7 +5133,7 @@ func (x *UpgradeDecided) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use UpgradeDecided.ProtoReflect.Descriptor instead.
 func (*UpgradeDecided) Descriptor() ([]byte, []int) {
-	return file_actors_actorpb_actorpb_proto_rawDescGZIP(), []int{66}
+	return file_actors_actorpb_actorpb_proto_rawDescGZIP(), []int{68}
 }
 
 func (x *UpgradeDecided) GetVersion() uint64 {
@@ -5072,7 +5162,7 @@ type UpgradeExplain struct {
 
 func (x *UpgradeExplain) Reset() {
 	*x = UpgradeExplain{}
-	mi := &file_actors_actorpb_actorpb_proto_msgTypes[67]
+	mi := &file_actors_actorpb_actorpb_proto_msgTypes[69]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -5084,7 +5174,7 @@ func (x *UpgradeExplain) String() string {
 func (*UpgradeExplain) ProtoMessage() {}
 
 func (x *UpgradeExplain) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_actorpb_actorpb_proto_msgTypes[67]
+	mi := &file_actors_actorpb_actorpb_proto_msgTypes[69]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -5097,7 +5187,7 @@ func (x *UpgradeExplain) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use UpgradeExplain.ProtoReflect.Descriptor instead.
 func (*UpgradeExplain) Descriptor() ([]byte, []int) {
-	return file_actors_actorpb_actorpb_proto_rawDescGZIP(), []int{67}
+	return file_actors_actorpb_actorpb_proto_rawDescGZIP(), []int{69}
 }
 
 func (x *UpgradeExplain) GetId() uint64 {
@@ -5126,7 +5216,7 @@ type UpgradeInstallation struct {
 
 func (x *UpgradeInstallation) Reset() {
 	*x = UpgradeInstallation{}
-	mi := &file_actors_actorpb_actorpb_proto_msgTypes[68]
+	mi := &file_actors_actorpb_actorpb_proto_msgTypes[70]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -5138,7 +5228,7 @@ func (x *UpgradeInstallation) String() string {
 func (*UpgradeInstallation) ProtoMessage() {}
 
 func (x *UpgradeInstallation) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_actorpb_actorpb_proto_msgTypes[68]
+	mi := &file_actors_actorpb_actorpb_proto_msgTypes[70]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -5151,7 +5241,7 @@ func (x *UpgradeInstallation) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use UpgradeInstallation.ProtoReflect.Descriptor instead.
 func (*UpgradeInstallation) Descriptor() ([]byte, []int) {
-	return file_actors_actorpb_actorpb_proto_rawDescGZIP(), []int{68}
+	return file_actors_actorpb_actorpb_proto_rawDescGZIP(), []int{70}
 }
 
 func (x *UpgradeInstallation) GetHome() string {
@@ -5189,7 +5279,7 @@ type UpgradeStanding struct {
 
 func (x *UpgradeStanding) Reset() {
 	*x = UpgradeStanding{}
-	mi := &file_actors_actorpb_actorpb_proto_msgTypes[69]
+	mi := &file_actors_actorpb_actorpb_proto_msgTypes[71]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -5201,7 +5291,7 @@ func (x *UpgradeStanding) String() string {
 func (*UpgradeStanding) ProtoMessage() {}
 
 func (x *UpgradeStanding) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_actorpb_actorpb_proto_msgTypes[69]
+	mi := &file_actors_actorpb_actorpb_proto_msgTypes[71]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -5214,7 +5304,7 @@ func (x *UpgradeStanding) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use UpgradeStanding.ProtoReflect.Descriptor instead.
 func (*UpgradeStanding) Descriptor() ([]byte, []int) {
-	return file_actors_actorpb_actorpb_proto_rawDescGZIP(), []int{69}
+	return file_actors_actorpb_actorpb_proto_rawDescGZIP(), []int{71}
 }
 
 func (x *UpgradeStanding) GetComplete() bool {
@@ -5261,7 +5351,7 @@ type UpgradeClose struct {
 
 func (x *UpgradeClose) Reset() {
 	*x = UpgradeClose{}
-	mi := &file_actors_actorpb_actorpb_proto_msgTypes[70]
+	mi := &file_actors_actorpb_actorpb_proto_msgTypes[72]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -5273,7 +5363,7 @@ func (x *UpgradeClose) String() string {
 func (*UpgradeClose) ProtoMessage() {}
 
 func (x *UpgradeClose) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_actorpb_actorpb_proto_msgTypes[70]
+	mi := &file_actors_actorpb_actorpb_proto_msgTypes[72]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -5286,7 +5376,7 @@ func (x *UpgradeClose) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use UpgradeClose.ProtoReflect.Descriptor instead.
 func (*UpgradeClose) Descriptor() ([]byte, []int) {
-	return file_actors_actorpb_actorpb_proto_rawDescGZIP(), []int{70}
+	return file_actors_actorpb_actorpb_proto_rawDescGZIP(), []int{72}
 }
 
 func (x *UpgradeClose) GetId() uint64 {
@@ -5309,7 +5399,7 @@ type UpgradeAnswer struct {
 
 func (x *UpgradeAnswer) Reset() {
 	*x = UpgradeAnswer{}
-	mi := &file_actors_actorpb_actorpb_proto_msgTypes[71]
+	mi := &file_actors_actorpb_actorpb_proto_msgTypes[73]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -5321,7 +5411,7 @@ func (x *UpgradeAnswer) String() string {
 func (*UpgradeAnswer) ProtoMessage() {}
 
 func (x *UpgradeAnswer) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_actorpb_actorpb_proto_msgTypes[71]
+	mi := &file_actors_actorpb_actorpb_proto_msgTypes[73]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -5334,7 +5424,7 @@ func (x *UpgradeAnswer) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use UpgradeAnswer.ProtoReflect.Descriptor instead.
 func (*UpgradeAnswer) Descriptor() ([]byte, []int) {
-	return file_actors_actorpb_actorpb_proto_rawDescGZIP(), []int{71}
+	return file_actors_actorpb_actorpb_proto_rawDescGZIP(), []int{73}
 }
 
 func (x *UpgradeAnswer) GetId() uint64 {
@@ -5694,7 +5784,11 @@ const file_actors_actorpb_actorpb_proto_rawDesc = "" +
 	"\baccepted\x18\x02 \x01(\bR\baccepted\"_\n" +
 	"\x0fDatabaseChanged\x12:\n" +
 	"\x0econfigurations\x18\x01 \x03(\v2\x12.nactor.actors.KeyR\x0econfigurations\x12\x10\n" +
-	"\x03all\x18\x02 \x01(\bR\x03all\"\xbe\x01\n" +
+	"\x03all\x18\x02 \x01(\bR\x03all\"1\n" +
+	"\x13ConfigsVisibleQuery\x12\x1a\n" +
+	"\bposition\x18\x01 \x01(\x04R\bposition\"2\n" +
+	"\x14ConfigsVisibleAnswer\x12\x1a\n" +
+	"\bposition\x18\x01 \x01(\x04R\bposition\"\xbe\x01\n" +
 	"\fClientsQuery\x12\x0e\n" +
 	"\x02id\x18\x01 \x01(\x04R\x02id\x12\x16\n" +
 	"\x06shrink\x18\x02 \x01(\bR\x06shrink\x12\x12\n" +
@@ -5826,7 +5920,7 @@ func file_actors_actorpb_actorpb_proto_rawDescGZIP() []byte {
 	return file_actors_actorpb_actorpb_proto_rawDescData
 }
 
-var file_actors_actorpb_actorpb_proto_msgTypes = make([]protoimpl.MessageInfo, 72)
+var file_actors_actorpb_actorpb_proto_msgTypes = make([]protoimpl.MessageInfo, 74)
 var file_actors_actorpb_actorpb_proto_goTypes = []any{
 	(*Key)(nil),                   // 0: nactor.actors.Key
 	(*Addr)(nil),                  // 1: nactor.actors.Addr
@@ -5880,26 +5974,28 @@ var file_actors_actorpb_actorpb_proto_goTypes = []any{
 	(*WebhookEvents)(nil),         // 49: nactor.actors.WebhookEvents
 	(*WebhookEventsAnswer)(nil),   // 50: nactor.actors.WebhookEventsAnswer
 	(*DatabaseChanged)(nil),       // 51: nactor.actors.DatabaseChanged
-	(*ClientsQuery)(nil),          // 52: nactor.actors.ClientsQuery
-	(*ClientsAnswer)(nil),         // 53: nactor.actors.ClientsAnswer
-	(*ClientState)(nil),           // 54: nactor.actors.ClientState
-	(*Publication)(nil),           // 55: nactor.actors.Publication
-	(*StructureQuery)(nil),        // 56: nactor.actors.StructureQuery
-	(*StructureAnswer)(nil),       // 57: nactor.actors.StructureAnswer
-	(*SubscribersQuery)(nil),      // 58: nactor.actors.SubscribersQuery
-	(*SubscribersAnswer)(nil),     // 59: nactor.actors.SubscribersAnswer
-	(*Subscription)(nil),          // 60: nactor.actors.Subscription
-	(*ActorQuery)(nil),            // 61: nactor.actors.ActorQuery
-	(*ActorAnswer)(nil),           // 62: nactor.actors.ActorAnswer
-	(*UpgradeReport)(nil),         // 63: nactor.actors.UpgradeReport
-	(*UpgradeDiffering)(nil),      // 64: nactor.actors.UpgradeDiffering
-	(*UpgradeAsk)(nil),            // 65: nactor.actors.UpgradeAsk
-	(*UpgradeDecided)(nil),        // 66: nactor.actors.UpgradeDecided
-	(*UpgradeExplain)(nil),        // 67: nactor.actors.UpgradeExplain
-	(*UpgradeInstallation)(nil),   // 68: nactor.actors.UpgradeInstallation
-	(*UpgradeStanding)(nil),       // 69: nactor.actors.UpgradeStanding
-	(*UpgradeClose)(nil),          // 70: nactor.actors.UpgradeClose
-	(*UpgradeAnswer)(nil),         // 71: nactor.actors.UpgradeAnswer
+	(*ConfigsVisibleQuery)(nil),   // 52: nactor.actors.ConfigsVisibleQuery
+	(*ConfigsVisibleAnswer)(nil),  // 53: nactor.actors.ConfigsVisibleAnswer
+	(*ClientsQuery)(nil),          // 54: nactor.actors.ClientsQuery
+	(*ClientsAnswer)(nil),         // 55: nactor.actors.ClientsAnswer
+	(*ClientState)(nil),           // 56: nactor.actors.ClientState
+	(*Publication)(nil),           // 57: nactor.actors.Publication
+	(*StructureQuery)(nil),        // 58: nactor.actors.StructureQuery
+	(*StructureAnswer)(nil),       // 59: nactor.actors.StructureAnswer
+	(*SubscribersQuery)(nil),      // 60: nactor.actors.SubscribersQuery
+	(*SubscribersAnswer)(nil),     // 61: nactor.actors.SubscribersAnswer
+	(*Subscription)(nil),          // 62: nactor.actors.Subscription
+	(*ActorQuery)(nil),            // 63: nactor.actors.ActorQuery
+	(*ActorAnswer)(nil),           // 64: nactor.actors.ActorAnswer
+	(*UpgradeReport)(nil),         // 65: nactor.actors.UpgradeReport
+	(*UpgradeDiffering)(nil),      // 66: nactor.actors.UpgradeDiffering
+	(*UpgradeAsk)(nil),            // 67: nactor.actors.UpgradeAsk
+	(*UpgradeDecided)(nil),        // 68: nactor.actors.UpgradeDecided
+	(*UpgradeExplain)(nil),        // 69: nactor.actors.UpgradeExplain
+	(*UpgradeInstallation)(nil),   // 70: nactor.actors.UpgradeInstallation
+	(*UpgradeStanding)(nil),       // 71: nactor.actors.UpgradeStanding
+	(*UpgradeClose)(nil),          // 72: nactor.actors.UpgradeClose
+	(*UpgradeAnswer)(nil),         // 73: nactor.actors.UpgradeAnswer
 }
 var file_actors_actorpb_actorpb_proto_depIdxs = []int32{
 	2,  // 0: nactor.actors.Instance.registered:type_name -> nactor.actors.Instance
@@ -5963,21 +6059,21 @@ var file_actors_actorpb_actorpb_proto_depIdxs = []int32{
 	0,  // 58: nactor.actors.AuditEntry.target:type_name -> nactor.actors.Key
 	0,  // 59: nactor.actors.DatabaseChanged.configurations:type_name -> nactor.actors.Key
 	39, // 60: nactor.actors.ClientsAnswer.actors:type_name -> nactor.actors.Activation
-	54, // 61: nactor.actors.ClientsAnswer.client:type_name -> nactor.actors.ClientState
-	55, // 62: nactor.actors.ClientState.publications:type_name -> nactor.actors.Publication
+	56, // 61: nactor.actors.ClientsAnswer.client:type_name -> nactor.actors.ClientState
+	57, // 62: nactor.actors.ClientState.publications:type_name -> nactor.actors.Publication
 	0,  // 63: nactor.actors.ClientState.subscriptions:type_name -> nactor.actors.Key
 	0,  // 64: nactor.actors.Publication.key:type_name -> nactor.actors.Key
 	1,  // 65: nactor.actors.Publication.addr:type_name -> nactor.actors.Addr
 	0,  // 66: nactor.actors.StructureAnswer.missing:type_name -> nactor.actors.Key
 	7,  // 67: nactor.actors.StructureAnswer.repaired:type_name -> nactor.actors.View
 	0,  // 68: nactor.actors.SubscribersQuery.like:type_name -> nactor.actors.Key
-	60, // 69: nactor.actors.SubscribersAnswer.subscriptions:type_name -> nactor.actors.Subscription
+	62, // 69: nactor.actors.SubscribersAnswer.subscriptions:type_name -> nactor.actors.Subscription
 	0,  // 70: nactor.actors.Subscription.key:type_name -> nactor.actors.Key
 	40, // 71: nactor.actors.ActorAnswer.stats:type_name -> nactor.actors.ActorStats
 	7,  // 72: nactor.actors.ActorAnswer.v1_state:type_name -> nactor.actors.View
 	7,  // 73: nactor.actors.ActorAnswer.v2_state:type_name -> nactor.actors.View
-	64, // 74: nactor.actors.UpgradeReport.differing:type_name -> nactor.actors.UpgradeDiffering
-	69, // 75: nactor.actors.UpgradeInstallation.standing:type_name -> nactor.actors.UpgradeStanding
+	66, // 74: nactor.actors.UpgradeReport.differing:type_name -> nactor.actors.UpgradeDiffering
+	71, // 75: nactor.actors.UpgradeInstallation.standing:type_name -> nactor.actors.UpgradeStanding
 	39, // 76: nactor.actors.UpgradeAnswer.actor:type_name -> nactor.actors.Activation
 	77, // [77:77] is the sub-list for method output_type
 	77, // [77:77] is the sub-list for method input_type
@@ -6016,7 +6112,7 @@ func file_actors_actorpb_actorpb_proto_init() {
 			GoPackagePath: reflect.TypeOf(x{}).PkgPath(),
 			RawDescriptor: unsafe.Slice(unsafe.StringData(file_actors_actorpb_actorpb_proto_rawDesc), len(file_actors_actorpb_actorpb_proto_rawDesc)),
 			NumEnums:      0,
-			NumMessages:   72,
+			NumMessages:   74,
 			NumExtensions: 0,
 			NumServices:   0,
 		},

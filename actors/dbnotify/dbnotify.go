@@ -10,7 +10,7 @@ import (
 	"nactor/internal/configs"
 )
 
-// Inbox receives the notifications.
+// Inbox receives the notifications, and the messages of package visibility, which must not overtake them.
 const Inbox = "database"
 
 const maxKeysPerMessage = 1000

@@ -62,6 +62,11 @@ func (d *Directory) OtherOwners() []string {
 	return d.others(func(m *cluster.Member) bool { return m.Up() && m.State == cluster.Ready })
 }
 
+// ReadyPeers returns the IDs of the other ready nodes that support a protocol version, or a later one.
+func (d *Directory) ReadyPeers(version int) []string {
+	return d.others(func(m *cluster.Member) bool { return m.Up() && m.State == cluster.Ready && m.Protocols.Last >= version })
+}
+
 // HasSuccessors reports whether another node that is not leaving could take over this node's
 // services.
 func (d *Directory) HasSuccessors() bool {

@@ -6,6 +6,7 @@
 //
 //	1-4  releases before 0.4.0; no longer supported
 //	5    0.4.0: the switch to 2.0 hides twins instead of deleting them; every store has an id
+//	6    0.6.0: a node confirms that it serves a config; each one that supports this is asked
 //
 // # Adding or changing a message
 //
@@ -35,8 +36,11 @@ import (
 )
 
 // spoken is the range of versions that this binary supports. Tests simulate a later release by
-// overriding it: go build -ldflags '-X nactor/cluster/protocol.spoken=6-7'.
-var spoken = "5-5"
+// overriding it: go build -ldflags '-X nactor/cluster/protocol.spoken=7-8'.
+var spoken = "5-6"
+
+// ConfirmsConfigs is the version from which a node answers ConfigsVisibleQuery.
+const ConfirmsConfigs = 6
 
 // OldestRelease is the oldest release that has a version in common with this binary.
 const OldestRelease = "0.4.0"

@@ -4486,6 +4486,10 @@ paths:
         in: query
         description: The object comes from another running server, not from a backup; see docs/migration.md.
         schema: {type: boolean, default: false}
+      - name: last
+        in: query
+        description: This is the last config, so the response waits until the other nodes serve all of them; see docs/consistency.md.
+        schema: {type: boolean, default: false}
       requestBody:
         required: true
         content:

@@ -6,6 +6,7 @@ import (
 	"errors"
 	"fmt"
 	"iter"
+	"maps"
 	"net/http"
 	"net/url"
 	"slices"
@@ -124,7 +125,7 @@ func (c *Client) Put(ctx context.Context, objects iter.Seq[*backup.Object], opts
 	if opts.Import {
 		query.Set("import", "true")
 	}
-	put := func(ctx context.Context, o *backup.Object) (*PutResult, error) {
+	send := func(ctx context.Context, o *backup.Object, query url.Values) (*PutResult, error) {
 		body, err := json.Marshal(o)
 		if err != nil {
 			return nil, err
@@ -146,12 +147,36 @@ func (c *Client) Put(ctx context.Context, objects iter.Seq[*backup.Object], opts
 		}
 		return &PutResult{Object: o, Result: result.Data}, nil
 	}
+	put := func(ctx context.Context, o *backup.Object) (*PutResult, error) { return send(ctx, o, query) }
 	return func(yield func(*PutResult, error) bool) {
-		for batch := range graysLast(objects) {
+		var last *backup.Object
+		for batch := range graysLast(withoutLastConfig(objects, &last)) {
 			for result, err := range inOrder(ctx, writeConcurrency, batch, put) {
 				if !yield(result, err) || err != nil {
 					return
 				}
+			}
+		}
+		if last != nil { // its response waits until all nodes serve the configs
+			final := maps.Clone(query)
+			final.Set("last", "true")
+			yield(send(ctx, last, final))
+		}
+	}
+}
+
+// withoutLastConfig yields the objects, but leaves the last one in held if it is a config.
+func withoutLastConfig(objects iter.Seq[*backup.Object], held **backup.Object) iter.Seq[*backup.Object] {
+	return func(yield func(*backup.Object) bool) {
+		for o := range objects {
+			if *held != nil && !yield(*held) {
+				return
+			}
+			*held = nil
+			if o.Config != nil {
+				*held = o
+			} else if !yield(o) {
+				return
 			}
 		}
 	}

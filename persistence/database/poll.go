@@ -50,6 +50,14 @@ func (s *Store) Reread(keys ...configs.Key) {
 	s.refreshRequested.Send()
 }
 
+// AwaitRereads returns once the local copy has what earlier calls of [Store.Reread] have scheduled.
+func (s *Store) AwaitRereads(ctx context.Context) error {
+	if err := s.refresh(ctx, nil, false); err != nil {
+		return err
+	}
+	return s.Health() // an earlier round may have failed
+}
+
 // RereadAll schedules a [Store.Reload]. It does not block.
 func (s *Store) RereadAll() { s.nextSync(true) }
 

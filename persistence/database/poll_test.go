@@ -58,7 +58,12 @@ func testPolling(t *testing.T, server *databasetest.Server) {
 	publish(t, writer, "b", "1")
 	d.Exec(t, "UPDATE config_info SET content = 'by hand' WHERE data_id = 'b'")
 	reader.Reread(name("b").Key)
-	proctest.Eventually(t, time.Minute, "the manual change is visible", func() bool { return get(t, reader, "b") != nil && get(t, reader, "b").Content == "by hand" })
+	if err := reader.AwaitRereads(t.Context()); err != nil {
+		t.Fatal(err)
+	}
+	if got := get(t, reader, "b"); got == nil || got.Content != "by hand" {
+		t.Errorf("after the reread the copy has %+v, want the manual change", got)
+	}
 
 	createUser(t, writer, "admin", true)
 	createUser(t, writer, "ann", false)

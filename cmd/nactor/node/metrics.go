@@ -56,6 +56,8 @@ func (n *Node) storeMetrics(r registry) {
 		r.flag("nactor_store_has_leader",
 			"1 if this node is in contact with the raft leader; 0 if contact has been lost for longer than an election takes.",
 			hasLeader)
+		r.counter("nactor_config_writes_unconfirmed_total", "Config writes acknowledged although a ready node may not have served them yet.",
+			func() float64 { return float64(n.visibility.Unconfirmed()) })
 	}
 	if n.database != nil {
 		n.databaseMetrics(r)

@@ -11,6 +11,7 @@ import (
 	"nactor/actors/replica"
 	driver "nactor/actors/rollout"
 	"nactor/actors/upgrade"
+	"nactor/actors/visibility"
 	"nactor/cluster"
 	"nactor/cluster/gossipport"
 	"nactor/cluster/guard"
@@ -64,6 +65,8 @@ type parts struct {
 	oidc     *oidc.Provider  // nil if none is configured
 	access   *access.Control
 	configs  *center.Service
+
+	visibility *visibility.Barrier // nil if standalone
 
 	clock    *clock.Steady
 	views    *replica.Views

@@ -175,6 +175,7 @@ func (n *Node) joinCluster(ctx context.Context) (err error) {
 		return nil
 	}
 	n.cluster.OnLost(n.services.ConnectionLost)
+	n.run(n.visibility.Run)
 	n.background(func(ctx context.Context) { n.list.ResolveAliases(ctx, n.directory.Members) }, n.directory.SaveHosts)
 	if n.cfg.AddressServer != "" {
 		n.background(func(ctx context.Context) { n.list.Poll(ctx, n.key) })
@@ -221,9 +222,7 @@ func (n *Node) startGossip(ctx context.Context, c cluster.Config) (err error) {
 		return err
 	}
 	inboxes := n.upgrade.Inboxes()
-	if n.database != nil {
-		inboxes[dbnotify.Inbox] = dbnotify.Handler(n.database.Reread, n.database.RereadAll)
-	}
+	inboxes[dbnotify.Inbox] = n.configInbox()
 	c.Inboxes = n.services.Inboxes(inboxes) // last, so that all of them get relayed messages
 	c.Kinds, c.Remote = n.upgrade.Kinds(), n.remote.Options()
 	c.Gossip = cluster.Gossip{

@@ -76,6 +76,8 @@ func (n *Node) openPlatform(ctx context.Context) (err error) {
 	}
 	if n.clustered {
 		c.PrunesHistory = n.raft.IsLeader
+		n.visibility = n.newVisibility()
+		c.AwaitPeers = n.visibility.Await
 	}
 	if n.configs, err = center.New(c); err != nil {
 		return err

@@ -24,7 +24,7 @@ func (s *Service) PublishWhile(ctx context.Context, p *configs.Publish, gray con
 	}
 	ctx, cancel := context.WithTimeout(ctx, timeouts.Request)
 	defer cancel()
-	return s.admit(ctx, []*configs.Publish{p}, func(limits map[configs.Scope]configs.Capacity) error {
+	err := s.admit(ctx, []*configs.Publish{p}, func(limits map[configs.Scope]configs.Capacity) error {
 		name := configs.Name{Key: p.Key, Variant: gray}
 		return s.changeWhile(ctx, name, holds, func(main, gray *configs.Config, at int64) (configs.Changes, error) {
 			typed, current := *p, main
@@ -39,15 +39,17 @@ func (s *Service) PublishWhile(ctx context.Context, p *configs.Publish, gray con
 			return c, err
 		})
 	})
+	return s.acknowledge(ctx, err)
 }
 
 // RemoveWhile removes a gray release, but fails with [configs.ErrStale] unless the condition holds.
 func (s *Service) RemoveWhile(ctx context.Context, name configs.Name, by configs.Author, holds Condition) error {
 	ctx, cancel := context.WithTimeout(ctx, timeouts.Request)
 	defer cancel()
-	return s.changeWhile(ctx, name, holds, func(_, gray *configs.Config, at int64) (configs.Changes, error) {
+	err := s.changeWhile(ctx, name, holds, func(_, gray *configs.Config, at int64) (configs.Changes, error) {
 		return configs.Remove(name, gray, at, by), nil
 	})
+	return s.acknowledge(ctx, err)
 }
 
 func (s *Service) changeWhile(ctx context.Context, gray configs.Name, holds Condition,

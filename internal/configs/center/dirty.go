@@ -63,11 +63,11 @@ func (c *dirtySet) end(k configs.Key) {
 	}
 }
 
-// peek returns the keys whose changes may not be visible yet.
+// peek returns the dirty keys, including those with a local write in flight.
 func (c *dirtySet) peek() (keys []configs.Key, all bool) {
 	c.mu.Lock()
 	defer c.mu.Unlock()
-	return slices.AppendSeq(slices.Collect(maps.Keys(c.keys)), maps.Keys(c.writing)), c.all
+	return slices.Collect(maps.Keys(c.keys)), c.all
 }
 
 // take removes and returns the dirty keys, except those with a local write in flight.

@@ -11,7 +11,7 @@ import (
 )
 
 // Editor makes the changes that a client requests, over HTTP or gRPC. It puts their author in the
-// history, and describes them for the audit log.
+// history, describes them for the audit log, and waits for the other nodes to serve them.
 type Editor struct {
 	service *Service
 	author  configs.Author
@@ -39,13 +39,26 @@ func (e Editor) Publish(ctx context.Context, p *configs.Publish) error {
 	if e.While != nil {
 		return e.service.PublishWhile(ctx, p, configs.Beta, e.While)
 	}
-	return e.service.Publish(ctx, p)
+	return e.service.acknowledge(ctx, e.service.Publish(ctx, p))
 }
 
 // Remove is [Service.RemoveIf].
 func (e Editor) Remove(ctx context.Context, n configs.Name, md5 string) error {
 	e.note(audit.RemoveConfig(n))
-	return e.service.RemoveIf(ctx, n, md5, e.author)
+	return e.service.acknowledge(ctx, e.service.RemoveIf(ctx, n, md5, e.author))
+}
+
+// RemoveAll removes configs one by one, up to the first error.
+func (e Editor) RemoveAll(ctx context.Context, keys []configs.Key) error {
+	for _, k := range keys {
+		name := configs.Name{Key: k}
+		e.note(audit.RemoveConfig(name))
+		if err := e.service.Remove(ctx, name, e.author); err != nil {
+			return err
+		}
+	}
+	e.service.AwaitPeers(ctx)
+	return nil
 }
 
 // Import is [Service.Import]. Only the configs that were written are noted.
@@ -72,6 +85,7 @@ func (e Editor) Import(ctx context.Context, list []*configs.Publish, policy conf
 			e.note(audit.PublishConfig(p))
 		}
 	}
+	e.service.AwaitPeers(ctx)
 	return result, nil
 }
 
@@ -111,5 +125,5 @@ func (e Editor) Apply(ctx context.Context, list []*configs.Publish, md5 string) 
 			e.note(a)
 		}
 	}
-	return err
+	return e.service.acknowledge(ctx, err)
 }

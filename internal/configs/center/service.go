@@ -29,6 +29,8 @@ type Config struct {
 	// PrunesHistory reports whether this node removes old history, which one node per cluster must
 	// do. If it is nil, this node does.
 	PrunesHistory func() bool
+	// AwaitPeers implements [Service.AwaitPeers]. It is nil if there are no other nodes.
+	AwaitPeers func(context.Context)
 	// HistoryRetention is how long history is kept. The default is 30 days, as in Nacos.
 	HistoryRetention time.Duration
 	// Unlimited disables the operator's capacity limits. They can still be set and read.
@@ -144,18 +146,42 @@ func (s *Service) Sync(ctx context.Context) error {
 	if err := s.cfg.Store.Sync(ctx); err != nil {
 		return err
 	}
+	return s.Flush()
+}
+
+// Flush makes the changes visible that the store has reported so far, without waiting for [Service.Run].
+func (s *Service) Flush() error {
 	s.applyMu.Lock()
 	defer s.applyMu.Unlock()
+	s.reloadMu.Lock() // a key that is being reloaded is no longer marked
 	keys, all := s.dirty.peek()
+	s.reloadMu.Unlock()
 	if all {
 		return s.reloadAll()
 	}
 	for _, k := range keys {
 		if err := s.reload(k); err != nil {
+			s.dirty.mark([]configs.Key{k})
 			return err
 		}
 	}
 	return nil
+}
+
+// AwaitPeers waits briefly until the other nodes serve what this one has written. An [Editor] and the
+// conditional writes do that themselves; the other writes leave it to callers, who may have many.
+func (s *Service) AwaitPeers(ctx context.Context) {
+	if s.cfg.AwaitPeers != nil {
+		s.cfg.AwaitPeers(ctx)
+	}
+}
+
+// acknowledge returns the result of a write, after [Service.AwaitPeers] if it has succeeded.
+func (s *Service) acknowledge(ctx context.Context, err error) error {
+	if err == nil {
+		s.AwaitPeers(ctx)
+	}
+	return err
 }
 
 // reloadDirty reloads the dirty keys and marks those that fail in failed.
@@ -204,10 +230,12 @@ func (s *Service) reloadAll() error {
 	return nil
 }
 
-// reload reloads one entry and notifies its listeners if it changed.
+// reload reloads one entry and notifies its listeners if it changed. After an error, the caller must
+// mark the key again.
 func (s *Service) reload(k configs.Key) error {
 	s.reloadMu.Lock()
 	defer s.reloadMu.Unlock()
+	s.dirty.unmark(k)
 	e, err := s.cfg.Store.Entry(k)
 	if err != nil {
 		return err
@@ -521,7 +549,6 @@ func (s *Service) change(ctx context.Context, names []configs.Name, compute comp
 		if i > 0 && n.Key == names[i-1].Key {
 			continue
 		}
-		s.dirty.unmark(n.Key)
 		if failed := s.reload(n.Key); failed != nil {
 			s.dirty.mark([]configs.Key{n.Key})
 			err = fmt.Errorf("reload the written config: %w", failed)
