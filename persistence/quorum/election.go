@@ -4,6 +4,7 @@ import (
 	"math/rand/v2"
 	"slices"
 	"sync"
+	"sync/atomic"
 	"time"
 
 	"github.com/hashicorp/raft"
@@ -67,16 +68,17 @@ func (r *Store) reconfigure(edit func(*raft.ReloadableConfig)) error {
 	return r.raft.ReloadConfig(c)
 }
 
-// preVoteRetrier is raft's transport. It repeats a pre-vote that a member has not granted, because that
-// one may give up its leader, or start, a moment later. A pre-vote changes nothing on its receiver.
-type preVoteRetrier struct {
+// campaigner is raft's transport. It keeps a rejected candidate from waiting for the election timeout.
+type campaigner struct {
 	*transport.Transport
 	store  *Store
-	latest sync.Map // raft.ServerID → the request of the current round
+	latest sync.Map     // raft.ServerID → the pre-vote request of the current round
+	voting atomic.Int32 // requests for votes in flight
 }
 
-// RequestPreVote implements [raft.WithPreVote].
-func (t *preVoteRetrier) RequestPreVote(
+// RequestPreVote implements [raft.WithPreVote]. It repeats a request that a member has not granted, because
+// that one may give up its leader, or start, a moment later. A pre-vote changes nothing on its receiver.
+func (t *campaigner) RequestPreVote(
 	id raft.ServerID, at raft.ServerAddress, m *raft.RequestPreVoteRequest, resp *raft.RequestPreVoteResponse,
 ) error {
 	r := t.store
@@ -95,6 +97,24 @@ func (t *preVoteRetrier) RequestPreVote(
 		}
 		*resp = raft.RequestPreVoteResponse{}
 	}
+}
+
+// RequestVote implements [raft.Transport]. If all requests have ended and nobody has won, it reports the
+// next term. That is always safe, and makes raft a follower, which can campaign again.
+func (t *campaigner) RequestVote(id raft.ServerID, at raft.ServerAddress, m *raft.RequestVoteRequest, resp *raft.RequestVoteResponse) error {
+	r := t.store
+	t.voting.Add(1)
+	err := t.Transport.RequestVote(id, at, m, resp)
+	t.voting.Add(-1)
+	rejected := err == nil && !resp.Granted && resp.Term == m.Term
+	if !rejected || wake.Sleep(r.ctx, r.opt.Heartbeat/2) != nil {
+		return err
+	}
+	// Raft ignores the response if it has left this election.
+	if t.voting.Load() == 0 && !t.HeartbeatWithin(r.opt.Heartbeat/2) {
+		resp.Term++
+	}
+	return nil
 }
 
 // sendHeartbeats adds to a leader's heartbeats, so that they are frequent enough for a member with a

@@ -73,18 +73,26 @@ func TestMixedElectionTimeouts(t *testing.T) {
 
 func TestCrashDoesNotWaitForElectionTimeout(t *testing.T) {
 	t.Parallel()
-	inVirtualTime(t, func(t *testing.T) {
-		c := newTestCluster(t, 3, func(o *Options) {
-			o.Heartbeat = time.Second
-			o.ElectionTimeout = time.Minute
+	for splitVote, limit := range map[bool]time.Duration{false: time.Second, true: 1500 * time.Millisecond} {
+		inVirtualTime(t, func(t *testing.T) {
+			c := newTestCluster(t, 3, func(o *Options) {
+				o.Heartbeat = time.Second
+				o.ElectionTimeout = time.Minute
+			})
+			storetest.MustCommit(t, c.leader(), storetest.Service(storetest.Key, 1))
+			time.Sleep(time.Second)
+			c.leader().crash(t)
+			began := time.Now()
+			time.Sleep(130 * time.Millisecond) // the followers have noted the last contact, and not campaigned yet
+			for _, n := range c.nodes {
+				if splitVote {
+					n.transport.Campaign(raft.ServerID(n.NodeID()))
+				}
+			}
+			c.leader()
+			if took := time.Since(began); took > limit {
+				t.Errorf("split vote %t: a crashed leader was replaced after %v, want at most %v", splitVote, took, limit)
+			}
 		})
-		storetest.MustCommit(t, c.leader(), storetest.Service(storetest.Key, 1))
-		time.Sleep(time.Second)
-		c.leader().crash(t)
-		began := time.Now()
-		c.leader()
-		if took := time.Since(began); took > time.Second {
-			t.Errorf("a crashed leader was replaced after %v, want at most 1 s", took)
-		}
-	})
+	}
 }

@@ -14,6 +14,10 @@ import (
 // that sends no heartbeats and whose port refuses connections has crashed, so there is no need to
 // wait for it. If a firewall rejects the connections instead, the cost is one needless election.
 
+// maxCampaigns allows for one split vote. These campaigns have no pre-vote, so a node that cannot win must
+// not go on with them.
+const maxCampaigns = 2
+
 // replaceCrashedLeader starts an election as soon as the leader has crashed. It runs until Close.
 func (r *Store) replaceCrashedLeader() {
 	stagger := r.stagger()
@@ -21,6 +25,7 @@ func (r *Store) replaceCrashedLeader() {
 	defer t.Stop()
 	var leader Server
 	var lastContact time.Time
+	attempts := 0 // that are left
 	for {
 		select {
 		case <-t.C:
@@ -31,9 +36,10 @@ func (r *Store) replaceCrashedLeader() {
 		if current, known := r.Leader(); known {
 			leader = current
 			lastContact = r.raft.LastContact()
+			attempts = maxCampaigns
 		}
-		silent := leader.ID != "" && r.waitsSince(lastContact) && time.Since(lastContact) >= stagger
-		if !silent || !errno.Is(r.ping(r.ctx, leader), syscall.ECONNREFUSED) {
+		silent := r.waitsSince(lastContact) && time.Since(lastContact) >= stagger
+		if attempts == 0 || !silent || !errno.Is(r.ping(r.ctx, leader), syscall.ECONNREFUSED) {
 			continue
 		}
 		// Followers campaign one after another, to avoid a split vote. One with a shorter log loses
@@ -46,9 +52,9 @@ func (r *Store) replaceCrashedLeader() {
 		}
 		if rank >= 0 && r.waitsSince(lastContact) && r.Writable() == nil {
 			r.opt.Logger.Warn("the leader refuses connections: starting an election", "leader", leader.ID, "address", leader.Addr)
+			attempts--
 			r.transport.Campaign(raft.ServerID(r.id.Store))
 		}
-		leader = Server{}
 	}
 }
 

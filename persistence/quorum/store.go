@@ -373,7 +373,7 @@ func (r *Store) startRaft(logger *raftLogger, stable raft.StableStore, snapshots
 	c.NoSnapshotRestoreOnStart = !restore
 	c.Logger = logger
 	r.applier.store = r
-	network := &preVoteRetrier{Transport: r.transport, store: r}
+	network := &campaigner{Transport: r.transport, store: r}
 	node, err := raft.NewRaft(c, &r.applier, meteredLog{r.logs, &r.progress.disk}, stable, snapshots, network)
 	if err != nil {
 		return fmt.Errorf("start raft in %s: %w", r.opt.Dir, cmp.Or(r.applier.noRoomAtStart, err))
