@@ -87,7 +87,11 @@ func (s *Store) enqueue(keys map[configs.Key]bool, lists bool) *refreshRound {
 // run one at a time and read only committed data, so the copy never reverts to an older state,
 // whichever node made the change.
 func (s *Store) refresh(ctx context.Context, keys map[configs.Key]bool, lists bool) error {
-	r := s.enqueue(keys, lists)
+	return s.complete(ctx, s.enqueue(keys, lists))
+}
+
+// complete runs a round, or waits for the caller that does.
+func (s *Store) complete(ctx context.Context, r *refreshRound) error {
 	select {
 	case s.refreshing <- struct{}{}:
 		s.mu.Lock()

@@ -46,16 +46,27 @@ type watch struct {
 // Reread schedules a reload of configs that another node has changed or, without keys, of accounts
 // and namespaces. It does not block.
 func (s *Store) Reread(keys ...configs.Key) {
-	s.enqueue(keySet(keys, true), len(keys) == 0)
+	s.rereadMu.Lock()
+	defer s.rereadMu.Unlock()
+	s.lastReread = s.enqueue(keySet(keys, true), len(keys) == 0)
 	s.refreshRequested.Send()
 }
 
 // AwaitRereads returns once the local copy has what earlier calls of [Store.Reread] have scheduled.
 func (s *Store) AwaitRereads(ctx context.Context) error {
-	if err := s.refresh(ctx, nil, false); err != nil {
-		return err
+	s.rereadMu.Lock()
+	r := s.lastReread
+	s.rereadMu.Unlock()
+	if r == nil {
+		return s.Health()
 	}
-	return s.Health() // an earlier round may have failed
+	err := s.complete(ctx, r)
+	s.rereadMu.Lock()
+	defer s.rereadMu.Unlock()
+	if s.lastReread == r && ctx.Err() == nil { // report a failure once: polling finds what the round has missed
+		s.lastReread = nil
+	}
+	return errors.Join(err, s.Health()) // an earlier round may have failed
 }
 
 // RereadAll schedules a [Store.Reload]. It does not block.

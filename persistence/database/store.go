@@ -112,6 +112,9 @@ type Store struct {
 
 	syncRequested wake.Signal // a caller is waiting for sync
 
+	rereadMu   sync.Mutex
+	lastReread *refreshRound // of the latest call of Reread; nil once it has been awaited
+
 	mu   sync.Mutex    // guards next and sync
 	next *refreshRound // the next refresh, not yet started
 	sync *refreshRound // the next full sync, not yet started
