@@ -101,7 +101,9 @@ func (t *campaigner) RequestPreVote(
 
 // RequestVote implements [raft.Transport]. If all requests have ended and nobody has won, it reports the
 // next term. That is always safe, and makes raft a follower, which can campaign again.
-func (t *campaigner) RequestVote(id raft.ServerID, at raft.ServerAddress, m *raft.RequestVoteRequest, resp *raft.RequestVoteResponse) error {
+func (t *campaigner) RequestVote(
+	id raft.ServerID, at raft.ServerAddress, m *raft.RequestVoteRequest, resp *raft.RequestVoteResponse,
+) error {
 	r := t.store
 	t.voting.Add(1)
 	err := t.Transport.RequestVote(id, at, m, resp)

@@ -12,7 +12,7 @@ import (
 // A silent leader is replaced after the election timeout. Until then nothing can be
 // written, and followers may not learn that the last acknowledged writes are committed. A leader
 // that sends no heartbeats and whose port refuses connections has crashed, so there is no need to
-// wait for it. If a firewall rejects the connections instead, the cost is one needless election.
+// wait for it. If a firewall rejects the connections instead, the cost is a needless election or two.
 
 // maxCampaigns allows for one split vote. These campaigns have no pre-vote, so a node that cannot win must
 // not go on with them.
