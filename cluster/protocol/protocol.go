@@ -17,7 +17,7 @@
 //     number of [spoken]. Describe the change in the history.
 //   - Send the new message only while the negotiated version, [nactor/cluster.Members.Protocol], is
 //     at least that one; otherwise send the old message. Check on every send, because an older node
-//     may join at any time.
+//     may join at any time. A message that concerns only its receiver may go by that node's range instead.
 //   - Accept both messages, whatever the negotiated version is.
 //   - Retry until acknowledged, as with all messages: one sent to a node that has just been
 //     downgraded is lost. Build the message again for each retry.

@@ -17,8 +17,8 @@ func (r *Store) contactLimit() time.Duration {
 	return max(electionRounds*r.opt.Heartbeat, r.opt.ElectionTimeout+r.opt.Heartbeat/2)
 }
 
-// Leaderless returns how long this node has had no contact with a leader. It is 0 during an
-// ordinary election.
+// Leaderless returns how long this node has had no contact with a leader. It is 0 while a crashed
+// leader is replaced, but may not be in the last second before a silent one is.
 func (r *Store) Leaderless() time.Duration {
 	if d := time.Since(*r.lastContact.Load()); d > r.contactLimit() {
 		return d
