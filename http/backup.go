@@ -91,7 +91,7 @@ func (r *request) putContent() error {
 	ctx, cancel := context.WithTimeout(r.context(cause), timeouts.Request)
 	defer cancel()
 	done, err := r.backupServer().Put(ctx, &o, opts)
-	if last { // also if this one is unchanged or rejected
+	if last && !opts.DryRun { // also if this one is unchanged or rejected
 		r.s.cfg.Configs.AwaitPeers(ctx)
 	}
 	if err != nil {

@@ -63,7 +63,12 @@ func (s *Store) AwaitRereads(ctx context.Context) error {
 	err := s.complete(ctx, r)
 	s.rereadMu.Lock()
 	defer s.rereadMu.Unlock()
-	if s.lastReread == r && ctx.Err() == nil { // report a failure once: polling finds what the round has missed
+	switch {
+	case ctx.Err() != nil:
+	case err != nil && s.Health() == nil: // Run may not have seen the failure
+		s.lastReread = s.enqueue(r.keys, r.lists)
+		s.refreshRequested.Send()
+	case s.lastReread == r: // an outage ends with a full comparison
 		s.lastReread = nil
 	}
 	return errors.Join(err, s.Health()) // an earlier round may have failed

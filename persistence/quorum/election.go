@@ -105,9 +105,14 @@ func (t *campaigner) RequestVote(
 	id raft.ServerID, at raft.ServerAddress, m *raft.RequestVoteRequest, resp *raft.RequestVoteResponse,
 ) error {
 	r := t.store
-	t.voting.Add(1)
+	// The request to a silent leader hangs, and does not count. Other members have answered the pre-vote, if there was one.
+	var expected int32
+	if m.LeadershipTransfer || r.seenWithin(string(id), r.opt.ElectionTimeout) {
+		expected = 1
+	}
+	t.voting.Add(expected)
 	err := t.Transport.RequestVote(id, at, m, resp)
-	t.voting.Add(-1)
+	t.voting.Add(-expected)
 	rejected := err == nil && !resp.Granted && resp.Term == m.Term
 	if !rejected || wake.Sleep(r.ctx, r.opt.Heartbeat/2) != nil {
 		return err
