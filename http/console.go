@@ -134,6 +134,9 @@ func (r *request) serverState() error {
 		b = fmt.Appendf(b, `,"startup_mode":"%s","server_port":"%d","auth_system_type":"%s","login_page_enabled":"%t","console_ui_enabled":"%t","maxContent":"%d"`,
 			mode, r.s.cfg.Members.Self().Port, control.SystemType(), control.Required(), !r.s.cfg.NoConsole, r.s.cfg.Limits.Content)
 	}
+	if r.s.cfg.JavaNodes != nil && r.s.cfg.ContextPath != contextPath { // where commands find the Java nodes
+		b = wire.AppendString(append(b, `,"context_path":`...), r.s.cfg.ContextPath)
+	}
 	if checks { // Nactor only: spares nactor doctor requests that would be denied
 		caller, err := control.Authenticate(context.Background(), access.Credentials{Token: r.credentials().Token})
 		password, key := "unknown", "unknown" // others would learn this without leaving an audit entry

@@ -337,6 +337,9 @@ func peerRows() []row {
 			if r.fromNode() {
 				return handle(r)
 			}
+			if r.s.cfg.JavaNodes != nil && !r.proxied() {
+				return r.rejectUnlisted()
+			}
 			return r.rejectPeer()
 		}).with(peerBody)}
 	}

@@ -92,6 +92,16 @@ func (r *request) rejectPeer() error {
 	return nil
 }
 
+// rejectUnlisted is like rejectPeer, on a node of a cluster. It also logs the address, because Java
+// shows the response to nobody.
+func (r *request) rejectUnlisted() error {
+	why := "this is a Nacos server-to-server request, and " + r.remoteIP().String() + " is not the address of a Java node in the member list. " +
+		"If it is another address of one, make that machine send from its listed address: ip route replace ROUTE src ADDRESS, and no NAT"
+	r.logRefusal(why)
+	r.springError(fasthttp.StatusNotImplemented, why)
+	return nil
+}
+
 const peerRejectedMessage = "this is a Nacos server-to-server request, and this server is not in your cluster: use nactor upgrade replace to replace a Java node"
 
 // unknownMember responds as Nacos does to a member report that is invalid or comes from a

@@ -3451,6 +3451,7 @@ paths:
                       required: [resource, since, rejected]
                   webhook_warnings: {type: array, items: {type: string}, description: 'With `checks`, for administrators or with authentication off: namespace filters that match nothing.'}
                   unsupported: {$ref: '#/components/schemas/Findings'}
+                  context_path: {type: string, description: 'In a cluster, if it is not `/nacos`.'}
                   bridge: {type: string, description: Id of this server's bridge to a remote server. Omitted if there is none.}
                 required: [version, standalone_mode, function_mode, auth_enabled, auth_admin_request]
                 additionalProperties: false

@@ -180,8 +180,11 @@ func (c *Client) Do(ctx context.Context, method, path string, query url.Values, 
 	for {
 		bare := c.bare.Load()
 		respBody, err := c.doOnce(ctx, method, path, query, contentType, body)
-		if !bare && NoSuchAPI(err) && c.findContextPath(ctx) {
+		if !bare && c.mayBeWrongPath(err) && c.findContextPath(ctx) {
 			respBody, err = c.doOnce(ctx, method, path, query, contentType, body)
+		}
+		if err == nil && !strings.Contains(c.name, "/") {
+			c.pathChecked.Store(true)
 		}
 		if err == nil || !c.reached.Load() || !temporary(err) || time.Now().After(deadline) {
 			return respBody, err
@@ -194,10 +197,24 @@ func (c *Client) Do(ctx context.Context, method, path string, query url.Values, 
 	}
 }
 
-// findContextPath reports whether the path of the server's URL turns out to be its context path,
-// and not a proxy's prefix for /nacos. It checks once.
+// mayBeWrongPath reports whether a request may have failed because the API is not below /nacos.
+func (c *Client) mayBeWrongPath(err error) bool {
+	return NoSuchAPI(err) && c.options.ContextPath == "" && !configNotFound(err) && !resourceNotFound(err)
+}
+
+// ContextPath returns the path below which the client has found the API, "/" for the root.
+func (c *Client) ContextPath() string {
+	_, prefix, _ := strings.Cut(c.name, "/")
+	if c.bare.Load() {
+		return "/" + prefix
+	}
+	return strings.TrimSuffix("/"+prefix, "/") + cmp.Or(c.options.ContextPath, contextPath)
+}
+
+// findContextPath reports whether the path of the server's URL, which may be the root, turns out to be
+// its context path, and not a prefix for /nacos. It checks at most once.
 func (c *Client) findContextPath(ctx context.Context) bool {
-	if !strings.Contains(c.name, "/") || c.pathChecked.Load() {
+	if c.pathChecked.Load() {
 		return c.bare.Load()
 	}
 	probe := &Client{&endpoint{url: c.url, name: c.name}, c.options}

@@ -7,6 +7,7 @@ import (
 	"net/http"
 	"net/url"
 	"strconv"
+	"strings"
 )
 
 // OIDCLogin is an OpenID Connect login that waits for the user's browser.
@@ -25,7 +26,7 @@ var ErrOtherLogin = errors.New("this address is not the result of this login")
 func (c *Client) BeginOIDCLogin(ctx context.Context, port int) (l OIDCLogin, err error) {
 	const path = "/v1/auth/oidc/login"
 	baseURL := c.url + contextPath + "/"
-	if c.findContextPath(ctx) {
+	if strings.Contains(c.name, "/") && c.findContextPath(ctx) {
 		baseURL = c.url + "/"
 	}
 	body, err := c.Form(ctx, http.MethodPost, path, url.Values{"baseUrl": {baseURL}, "port": {strconv.Itoa(port)}})

@@ -12,6 +12,8 @@ type State struct {
 	Standalone bool
 	Bridge     string // ID of the server's bridge; "" if it runs none
 	Open       bool   // it reports that authentication is off
+	// ContextPath is set by Nactor if it has one beside /nacos. The Java nodes of its cluster serve only that.
+	ContextPath string
 }
 
 // State returns the state of a server, which may be Nactor or any version of Nacos.
@@ -39,6 +41,7 @@ func (c *Client) state(ctx context.Context) (State, error) {
 		StandaloneMode string `json:"standalone_mode"`
 		StartupMode    string `json:"startup_mode"` // replaces standalone_mode since 2.2
 		Bridge         string
+		ContextPath    string `json:"context_path"`
 		AuthEnabled    string `json:"auth_enabled"`
 	}
 	err := c.getJSON(ctx, "/v1/console/server/state", nil, &resp)
@@ -48,7 +51,7 @@ func (c *Client) state(ctx context.Context) (State, error) {
 	if NoSuchAPI(err) {
 		err = fmt.Errorf("%w; if its context path is not /nacos, add the path to the address", err)
 	}
-	return State{resp.Version, cmp.Or(resp.StartupMode, resp.StandaloneMode) == "standalone", resp.Bridge, resp.AuthEnabled == "false"}, err
+	return State{resp.Version, cmp.Or(resp.StartupMode, resp.StandaloneMode) == "standalone", resp.Bridge, resp.AuthEnabled == "false", resp.ContextPath}, err
 }
 
 // Totals counts a server's data across all namespaces.

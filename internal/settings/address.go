@@ -155,7 +155,7 @@ func (c *Config) SetPeers(peers []Peer) []string {
 		if listed := f.findSelf(peers, c.Port); listed != "" {
 			c.IP = listed
 		} else if r.selectedAddress() == "" && !allLoopback(seeds) {
-			noRoute = c.followJoinRoute(f, r.candidateAddresses(), routeSource)
+			noRoute = c.followJoinRoute(f, r.candidateAddresses(), RouteSource)
 		}
 	}
 	return slices.Concat(noRoute, warnIfUnlisted(c), warnIfLoopback(c))
@@ -216,7 +216,7 @@ func (r *reader) sourceAddress(to netip.Addr) netip.Addr {
 		return a
 	}
 	candidates := r.candidateAddresses()
-	if a := routeSource(to); slices.Contains(candidates, a) {
+	if a := RouteSource(to); slices.Contains(candidates, a) {
 		return a
 	}
 	return netip.MustParseAddr(firstAddress(candidates))

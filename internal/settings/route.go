@@ -49,8 +49,8 @@ func (c *Config) hasDataFile(name string) bool {
 	return err == nil
 }
 
-// routeSource returns this machine's address on the route to another, or the zero value if there is none.
-func routeSource(to netip.Addr) netip.Addr {
+// RouteSource returns this machine's address on the route to another, or the zero value if there is none.
+func RouteSource(to netip.Addr) netip.Addr {
 	if !to.IsValid() {
 		return netip.Addr{}
 	}

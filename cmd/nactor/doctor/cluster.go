@@ -3,6 +3,7 @@
 package doctor
 
 import (
+	"cmp"
 	"context"
 	"encoding/json"
 	"errors"
@@ -45,6 +46,7 @@ type member struct {
 	peerStates  map[string]nodestate.State
 	release     string // the Nactor version; empty if not reported
 	metrics     map[string]float64
+	apiPath     string    // the context path at which it has responded
 	served      time.Time // see [servedExpiry]
 	upgrade     *switchover.Explanation
 	serverState
@@ -60,6 +62,8 @@ type serverState struct {
 	TokenValid      string `json:"token_valid"`
 	DefaultKey      string `json:"default_token_key"` // it accepts tokens signed with Nacos's default key
 	DefaultPassword string `json:"default_password"`  // the user nacos has the password nacos
+
+	ContextPath string `json:"context_path"` // only from Nactor, and if it is not /nacos
 
 	Overloads []overload `json:"overloads"` // none up to 0.3.0
 
@@ -96,6 +100,9 @@ func checkNodes(ctx context.Context, first member, o nacosclient.Options) []Find
 			all[i] = first
 			if n.Address != first.address {
 				all[i] = probe(ctx, nacosclient.NodeURL(ctx, n.Address), o)
+				if path := cmp.Or(first.ContextPath, first.apiPath); !all[i].hasState && all[i].unreachable == nil {
+					all[i] = probe(ctx, nacosclient.NodeURL(ctx, n.Address)+path, o) // Java serves only its context path
+				}
 			}
 			all[i].listed, all[i].version, all[i].state, all[i].problem = true, n.ExtendInfo.Version, n.State, n.ExtendInfo.Problem
 		})
@@ -124,6 +131,7 @@ func probe(ctx context.Context, server string, o nacosclient.Options) member {
 		m.unreachable = err
 		return m
 	}
+	m.apiPath = c.ContextPath()
 	m.grpcErr = dialGRPC(ctx, m.address)
 	if body, err := c.ChecksJSON(ctx); err == nil {
 		_ = json.Unmarshal(body, &m.serverState) // Nacos returns fewer fields

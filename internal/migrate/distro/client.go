@@ -53,7 +53,7 @@ func (c *Client) timeout() time.Duration { return cmp.Or(c.Timeout, 30*time.Seco
 
 // Catalog returns a client that reads the services of the node at address.
 func (c *Client) Catalog(address string) *nacosclient.Client {
-	return nacosclient.New(address, nacosclient.Options{Header: c.header(), Timeout: c.timeout(), ContextPath: c.ContextPath})
+	return nacosclient.New(address, nacosclient.Options{Header: c.header(), Timeout: c.timeout(), ContextPath: c.pathPrefix() + "/"})
 }
 
 // Node is a client for the HTTP API of one Java node.
@@ -300,7 +300,7 @@ func (n *Node) shared() *nacosclient.Client {
 		Timeout:     c.timeout(),
 		HTTP:        cmp.Or(c.HTTP, directClient),
 		MaxResponse: maxResponseSize,
-		ContextPath: c.ContextPath,
+		ContextPath: c.pathPrefix() + "/",
 	})
 }
 

@@ -14,6 +14,7 @@ import (
 	"strconv"
 	"strings"
 	"sync"
+	"sync/atomic"
 	"time"
 
 	"google.golang.org/grpc/codes"
@@ -82,19 +83,26 @@ func CopyLog(ctx context.Context, leader, self, bind string) (*Snapshot, error) 
 	}
 	w := NewWitness(func(string) bool { return false }, func() bool { return true })
 	var serving sync.WaitGroup
-	serving.Go(func() { _ = w.server.Serve(sourceListener{listener, sources}) }) // it ends only by Stop
+	filter := &sourceListener{Listener: listener, sources: sources}
+	serving.Go(func() { _ = w.server.Serve(filter) }) // it ends only by Stop
 	defer serving.Wait()
 	defer w.server.Stop()
-	return w.CopyLog(ctx, leader, self, nil)
+	snapshot, err := w.CopyLog(ctx, leader, self, nil)
+	if from := filter.rejected.Load(); err != nil && from != nil {
+		err = fmt.Errorf("%w; a connection from %s was rejected: if that is the machine of the leader %s, "+
+			"give its route to this machine the listed source address (ip route replace ROUTE src ADDRESS)", err, from, leader)
+	}
+	return snapshot, err
 }
 
 // sourceListener accepts only connections from sources. All loopback addresses count as one.
 type sourceListener struct {
 	net.Listener
-	sources []net.IP
+	sources  []net.IP
+	rejected atomic.Pointer[net.IP] // the last one
 }
 
-func (l sourceListener) Accept() (net.Conn, error) {
+func (l *sourceListener) Accept() (net.Conn, error) {
 	for {
 		conn, err := l.Listener.Accept()
 		if err != nil {
@@ -104,6 +112,7 @@ func (l sourceListener) Accept() (net.Conn, error) {
 		if slices.ContainsFunc(l.sources, func(ip net.IP) bool { return ip.Equal(from) || ip.IsLoopback() && from.IsLoopback() }) {
 			return conn, nil
 		}
+		l.rejected.Store(&from)
 		conn.Close()
 	}
 }

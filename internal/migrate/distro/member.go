@@ -10,7 +10,7 @@ import (
 
 // Member is an entry in a Java node's member list, and also the body of a member report.
 type Member struct {
-	IP         string          `json:"ip"`
+	IP         string          `json:"ip"` // an IPv6 address has brackets
 	Port       int             `json:"port"`
 	State      nodestate.State `json:"state"`
 	ExtendInfo ExtendInfo      `json:"extendInfo"`
@@ -22,7 +22,7 @@ type Member struct {
 // port defaults to 8848. Port is 0 if the address is invalid.
 func MemberAt(address string) Member {
 	m := Member{IP: address, Port: 8848, State: nodestate.Up, Address: address}
-	if i := strings.LastIndexByte(address, ':'); i >= 0 {
+	if i := strings.LastIndexByte(address, ':'); i > strings.LastIndexByte(address, ']') {
 		m.IP = address[:i]
 		m.Port, _ = strconv.Atoi(address[i+1:])
 	} else {
@@ -63,7 +63,7 @@ func (m Member) RaftAddress() string {
 	if port == "" {
 		port = strconv.Itoa(m.Port - 1000)
 	}
-	return net.JoinHostPort(m.IP, port)
+	return net.JoinHostPort(strings.Trim(m.IP, "[]"), port)
 }
 
 // ReportRejection is the response to a member report (POST /v1/core/cluster/report) that keeps the

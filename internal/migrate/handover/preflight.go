@@ -91,7 +91,12 @@ func (p *preflight) checkContents() {
 		return
 	}
 	p.add("contents", finding.OK, fmt.Sprintf("%d services with %d instances, and %d configurations", t.Services, t.Instances, t.Configurations),
-		"nactor import --from http://"+p.java[0]+" --dry-run shows what will not be migrated; ephemeral instances move with their clients")
+		"nactor import --from http://"+p.firstServer()+" --dry-run shows what will not be migrated; ephemeral instances move with their clients")
+}
+
+// firstServer returns the first Java node as other commands take it.
+func (p *preflight) firstServer() string {
+	return nacosclient.ServerName(p.java[0] + p.client.ContextPath)
 }
 
 // authAdvice returns how to fix err if it is a 403, and "" otherwise.
@@ -99,7 +104,7 @@ func (p *preflight) authAdvice(err error) string {
 	if r, ok := errors.AsType[*nacosclient.StatusError](err); !ok || r.Status != http.StatusForbidden {
 		return ""
 	}
-	return "log in as an administrator: nactor login --server " + p.java[0] + ". Or pass the server identity, " +
+	return "log in as an administrator: nactor login --server " + p.firstServer() + ". Or pass the server identity, " +
 		"nacos.core.auth.server.identity.key and .value: --identity KEY=VALUE"
 }
 

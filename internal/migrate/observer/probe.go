@@ -14,6 +14,7 @@ import (
 	"nactor/internal/migrate/distro"
 	"nactor/internal/mixed"
 	"nactor/internal/nacosclient"
+	"nactor/internal/settings"
 	"nactor/internal/sys/errno"
 )
 
@@ -117,7 +118,7 @@ func (o *Observer) isFilled(ctx context.Context, address string) bool {
 
 // FetchStoreState returns a Nactor node's store state, or "" if the node lacks that endpoint.
 func FetchStoreState(ctx context.Context, client *http.Client, address string) (mixed.StoreState, error) {
-	body, err := nacosclient.New(address, nacosclient.Options{HTTP: client}).Get(ctx, StorePath, nil)
+	body, err := nacosclient.New(address, nacosclient.Options{HTTP: client, ContextPath: settings.ContextPath}).Get(ctx, StorePath, nil)
 	if _, unreachable := errors.AsType[*nacosclient.TransportError](err); unreachable {
 		return "", err
 	}
