@@ -15,10 +15,16 @@ const (
 	maxExpandBytes = 8 << 10
 )
 
+// resolver looks up the names in references.
+type resolver interface {
+	resolve(name string) (value string, ok bool)
+	emptyVariable(name string) string
+}
+
 // expander expands ${name} and ${name:default} as Spring does: a default may contain further
 // references, and a name without value or default is an error.
 type expander struct {
-	p     *Properties
+	p     resolver
 	steps int
 	// defaulted has the empty variables in whose place a default was used. Spring would use nothing.
 	defaulted []string

@@ -26,6 +26,7 @@ type Options struct {
 	AsVersion string   // --as-version
 	Set       []string // --set key=value
 	Environ   []string // if nil, os.Environ() is used
+	Changes   []Change // read conf/application.properties as if it had them
 
 	// KeepEmbedded returns why a standalone server must not use the database that only the names of
 	// Nacos 3.3 select, or "". Its argument has that database, unless the settings are invalid. It may be nil.
@@ -170,8 +171,7 @@ func (r *reader) checkStandaloneFlags(o Options) (warnings []string) {
 
 // loadProperties reads the file, environment and --set layers.
 func loadProperties(home string, o Options) (*Properties, error) {
-	const name = "conf/application.properties"
-	file, err := readProperties(filepath.Join(home, "conf", "application.properties"), name)
+	file, err := readProperties(filepath.Join(home, "conf", "application.properties"), mainFile)
 	if err != nil {
 		return nil, err
 	}
@@ -181,7 +181,7 @@ func loadProperties(home string, o Options) (*Properties, error) {
 	}
 	env := newEnvironment(environ(o))
 	return &Properties{
-		home: home, file: normalizeDBKeys(file), fileName: name, env: env, javaOptions: env.javaOptions(),
+		home: home, file: normalizeDBKeys(withChanges(file, o.Changes)), fileName: mainFile, env: env, javaOptions: env.javaOptions(),
 		set: normalizeDBKeys(set), read: map[string]bool{}, emptyEnv: emptyVariables(environ(o)),
 	}, nil
 }

@@ -1,7 +1,9 @@
 package settings
 
 import (
+	"errors"
 	"fmt"
+	"io"
 	"maps"
 	"os"
 	"path/filepath"
@@ -128,11 +130,18 @@ func javaFlags(text string) map[string]string {
 }
 
 // yamlSources returns the documents of a YAML or JSON text, up to the first invalid one.
-func yamlSources(name, text string) (all []source) {
+func yamlSources(name, text string) []source {
+	all, _ := parseYAML(name, text)
+	return all
+}
+
+func parseYAML(name, text string) (all []source, err error) {
 	for d := yaml.NewDecoder(strings.NewReader(text)); ; {
 		var document any
-		if d.Decode(&document) != nil {
-			return all
+		if err := d.Decode(&document); errors.Is(err, io.EOF) {
+			return all, nil
+		} else if err != nil { // its message may quote a secret
+			return all, fmt.Errorf("%s is not valid YAML", name)
 		}
 		values := map[string]string{}
 		flatten(values, "", document)
@@ -141,11 +150,22 @@ func yamlSources(name, text string) (all []source) {
 }
 
 func flatten(into map[string]string, key string, value any) {
-	children, ok := value.(map[string]any)
-	if !ok {
+	switch value := value.(type) {
+	case map[string]any:
+		for name, child := range value {
+			flatten(into, key+"."+name, child)
+		}
+	case map[any]any: // some keys are numbers, as in db.url.0
+		for name, child := range value {
+			flatten(into, fmt.Sprintf("%s.%v", key, name), child)
+		}
+	case []any:
+		for i, item := range value {
+			flatten(into, fmt.Sprintf("%s[%d]", key, i), item)
+		}
+	case nil:
+		into[strings.TrimPrefix(key, ".")] = ""
+	default:
 		into[strings.TrimPrefix(key, ".")] = fmt.Sprint(value)
-	}
-	for name, child := range children {
-		flatten(into, key+"."+name, child)
 	}
 }

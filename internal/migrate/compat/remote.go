@@ -77,7 +77,7 @@ func UnseenHome(ctx context.Context, c *nacosclient.Client) []Finding {
 	if _, err := c.Get(ctx, distro.OpenAPIPath, nil); err == nil {
 		return nil
 	}
-	return []Finding{note("not checked", "Nacos's plugins and limit rules do not apply in Nactor; they and its database cannot be seen over the network",
+	return []Finding{note("not checked", "Nacos's plugins and limit rules do not apply in Nactor; they, its settings and its database cannot be seen over the network",
 		"on its machine, run nactor upgrade preflight --home with its home directory")}
 }
 

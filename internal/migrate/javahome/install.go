@@ -65,8 +65,11 @@ func StartsNactor(home string) bool {
 	return bytes.Contains(script, []byte("server=nactor"))
 }
 
-// Uninstall restores Java's scripts, if they were kept.
+// Uninstall restores Java's settings and, if they were kept, its scripts.
 func Uninstall(home string) error {
+	if err := restoreSettings(home); err != nil {
+		return fmt.Errorf("restore Java's settings: %w", err)
+	}
 	restored := exists(filepath.Join(home, "bin", "startup.sh")) && !StartsNactor(home)
 	if restored || !exists(filepath.Join(home, javaScripts)) {
 		return nil

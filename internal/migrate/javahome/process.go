@@ -1,6 +1,7 @@
 package javahome
 
 import (
+	"bufio"
 	"bytes"
 	"encoding/json"
 	"errors"
@@ -13,6 +14,7 @@ import (
 	"strings"
 	"syscall"
 
+	"nactor/internal/settings"
 	"nactor/internal/sys/files"
 )
 
@@ -29,6 +31,8 @@ type Command struct {
 	Args []string `json:"args"`
 	Env  []string `json:"env"`
 	Dir  string   `json:"dir"`
+	// Resolved names the variables that Nactor does not inherit, because the settings file stands for them.
+	Resolved []string `json:"resolved,omitempty"`
 }
 
 // Find returns the Java node that is running in home, or nil if there is none or the system has no
@@ -48,7 +52,7 @@ func Find(home string) (*Process, error) {
 			continue // the process has exited or is exiting
 		}
 		args := splitNUL(line)
-		if path, ok := homeOf(args); !ok || !sameDir(path, want) {
+		if path, ok := homeOf(args, dir+"/cwd"); !ok || !sameDir(path, want) {
 			continue
 		}
 		p, err := readProcess(dir, args)
@@ -65,16 +69,15 @@ func splitNUL(list []byte) []string {
 }
 
 // homeOf returns the Nacos home in a command line, if it is that of a Java node.
-func homeOf(args []string) (home string, ok bool) {
+func homeOf(args []string, dir string) (home string, ok bool) {
 	if !strings.HasPrefix(filepath.Base(args[0]), "java") {
 		return "", false
 	}
-	for _, arg := range args[1:] {
-		if home, ok := strings.CutPrefix(arg, "-Dnacos.home="); ok {
-			return home, true
-		}
+	home = Command{Args: args, Dir: dir}.Java().SystemProperty("nacos.home")
+	if home == "" || filepath.IsAbs(home) {
+		return home, home != ""
 	}
-	return "", false
+	return dir + "/" + home, true // not cleaned, because dir may be a link
 }
 
 func sameDir(name, resolved string) bool {
@@ -124,21 +127,23 @@ func unitOf(cgroups string) string {
 	return ""
 }
 
+// Java returns the command as a source of settings.
+func (c Command) Java() settings.JavaCommand {
+	return settings.JavaCommand{Args: c.Args, Env: c.Env, Dir: c.Dir}
+}
+
+func (c Command) isOn(key string) bool {
+	return strings.EqualFold(c.Java().SystemProperty(key), "true")
+}
+
 // Embedded reports whether the node uses embedded storage rather than an external database.
-func (c Command) Embedded() bool { return slices.Contains(c.Args, "-DembeddedStorage=true") }
+func (c Command) Embedded() bool { return c.isOn("embeddedStorage") }
 
 // Standalone reports whether the node runs in standalone mode.
-func (c Command) Standalone() bool { return slices.Contains(c.Args, "-Dnacos.standalone=true") }
+func (c Command) Standalone() bool { return c.isOn("nacos.standalone") }
 
 // FunctionMode returns nacos.functionMode: "naming", "config", or "" for both.
-func (c Command) FunctionMode() string {
-	for _, arg := range c.Args {
-		if f, ok := strings.CutPrefix(arg, "-Dnacos.functionMode="); ok {
-			return f
-		}
-	}
-	return ""
-}
+func (c Command) FunctionMode() string { return c.Java().SystemProperty("nacos.functionMode") }
 
 // With returns a copy of the command with additional Java system properties.
 func (c Command) With(properties ...string) Command {
@@ -177,6 +182,23 @@ func LoadCommand(home string) (c Command, err error) {
 		return c, fmt.Errorf("%s has no command", name)
 	}
 	return c, nil
+}
+
+// LastCommand returns the command of a Java node that has stopped: the stored one, or else the one that
+// Nacos's startup.sh has logged, with the environment of this process.
+func LastCommand(home string) (c Command, known bool) {
+	if c, err := LoadCommand(home); err == nil {
+		return c, true
+	}
+	f, err := os.Open(outputFile(home))
+	if err != nil {
+		return c, false
+	}
+	defer f.Close()
+	line, _, _ := bufio.NewReaderSize(f, 64<<10).ReadLine()
+	args := append(strings.Fields(string(line)), "nacos.nacos") // Nacos's shutdown.sh looks for it
+	path, ok := homeOf(args, home)
+	return Command{Args: args, Env: os.Environ(), Dir: home}, ok && sameFile(path, home)
 }
 
 // DefaultCommand returns the command that Nacos's startup.sh would run, for a home without a stored

@@ -15,5 +15,12 @@ const (
 
 func ownerOf(info fs.FileInfo) (uid int) { return int(info.Sys().(*syscall.Stat_t).Uid) }
 
+func groupOf(info fs.FileInfo) (gid int) { return int(info.Sys().(*syscall.Stat_t).Gid) }
+
+func writable(path string) bool {
+	const wOK = 2
+	return syscall.Access(path, wOK) == nil
+}
+
 // detached lets a process outlive the terminal.
 func detached() *syscall.SysProcAttr { return &syscall.SysProcAttr{Setsid: true} }

@@ -15,4 +15,8 @@ const (
 
 func ownerOf(fs.FileInfo) (uid int) { return -1 } // like os.Getuid
 
+func groupOf(fs.FileInfo) (gid int) { return -1 }
+
+func writable(string) bool { return true }
+
 func detached() *syscall.SysProcAttr { return nil }

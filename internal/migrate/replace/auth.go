@@ -33,7 +33,7 @@ func (n *localNode) authenticate() error {
 	if a.JavaSecret != nil {
 		key = a.JavaSecret
 	}
-	token := n.env.SavedToken(n.self)
+	token := n.savedToken(n.self)
 	if _, err := key.Verify(token, time.Now()); err != nil {
 		token = key.Sign(auth.Claims{User: settings.FirstAdmin, Expires: time.Now().Add(a.TokenTTL)})
 	}

@@ -1,6 +1,7 @@
 package replace
 
 import (
+	"cmp"
 	"context"
 	"encoding/json"
 	"fmt"
@@ -21,10 +22,15 @@ type client struct {
 // newClient uses the token of nactor login, unless the options have one.
 func (n *localNode) newClient(address string, o api.Options) *client {
 	if o.Token == nil {
-		o.Token = func() string { return n.env.SavedToken(address) }
+		o.Token = func() string { return n.savedToken(address) }
 	}
 	o.ContextPath = n.cfg.ContextPath
 	return &client{api.New(address, o), n.env}
+}
+
+// savedToken returns the token of a login at a node, with or without its context path.
+func (n *localNode) savedToken(address string) string {
+	return cmp.Or(n.env.SavedToken(api.ServerName(address+n.cfg.ContextPath)), n.env.SavedToken(address))
 }
 
 func (c *client) explain(err error) error { return c.env.Explain(c.Client, err) }

@@ -1,6 +1,7 @@
 package replace
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"fmt"
@@ -9,7 +10,6 @@ import (
 	"os"
 	"os/exec"
 	"os/user"
-	"slices"
 	"strconv"
 	"strings"
 	"syscall"
@@ -40,6 +40,8 @@ type localNode struct {
 	self     string            // ip:port, as in the member list
 	javaProc *javahome.Process // nil if the Java node is not running
 	members  []handover.Member
+
+	javaSettings *JavaSettings // nil once Nactor has taken over
 }
 
 func newLocalNode(o Options) localNode {
@@ -65,6 +67,9 @@ func (n *localNode) prepare() (err error) {
 		}
 	}
 	n.thawJava()
+	if err := n.resolveSettings(); err != nil {
+		return err
+	}
 	if err := n.loadSettings(); err != nil {
 		return err
 	}
@@ -102,37 +107,17 @@ func userName(uid int) string {
 	return strconv.Itoa(uid)
 }
 
-// command returns the command that started the Java node, even if it has stopped since.
-func (n *localNode) command() javahome.Command {
-	if n.javaProc != nil {
-		return n.javaProc.Command
+// options returns the new server's options.
+func (n *localNode) options() (o settings.Options) {
+	if n.javaSettings != nil {
+		o = n.javaSettings.Options()
+	} else {
+		c, _ := javahome.LoadCommand(n.home) // without a saved command, the home's settings apply
+		o = serverOptions(n.home, c, nil)
 	}
-	c, _ := javahome.LoadCommand(n.home) // without a saved command, the home's settings apply
-	return c
-}
-
-// options returns the new server's options, derived from Java's command line.
-func (n *localNode) options() settings.Options {
-	o := settings.Options{
-		Home:    n.home,
-		Mode:    string(settings.Cluster),
-		Storage: n.storage,
-		Members: javahome.SavedMembers(n.home),
-		Environ: n.environ(),
-	}
-	c := n.command()
-	if c.Embedded() {
-		o.Storage = string(settings.Embedded)
-	}
-	if f := c.FunctionMode(); f != "" {
-		o.Set = append(o.Set, "nacos.functionMode="+f)
-	}
+	o.Storage = cmp.Or(o.Storage, n.storage)
 	return o
 }
-
-// environ returns the new server's environment. It includes Java's, which may contain settings such
-// as the database password.
-func (n *localNode) environ() []string { return slices.Concat(n.command().Env, os.Environ()) }
 
 // stopTimeout limits the graceful shutdown of a server.
 const stopTimeout = 30 * time.Second
@@ -222,6 +207,7 @@ func (n *localNode) survey(ctx context.Context) error {
 		members, err := handover.Survey(ctx, n.client, address)
 		if err == nil {
 			n.members = members
+			n.useListedSource(ctx)
 			return nil
 		}
 		errs = append(errs, err)

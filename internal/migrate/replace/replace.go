@@ -14,7 +14,6 @@ import (
 	"time"
 
 	"nactor/internal/backup"
-	"nactor/internal/finding"
 	"nactor/internal/migrate/handover"
 	"nactor/internal/migrate/javahome"
 	"nactor/internal/progress"
@@ -48,7 +47,8 @@ type replacement struct {
 }
 
 func (r *replacement) run(ctx context.Context) (err error) {
-	if err := r.prepare(); err != nil {
+	err = r.prepare()
+	if err := cmp.Or(r.checkJavaSettings(r.force), err); err != nil { // the findings explain invalid settings
 		return err
 	}
 	if r.javaProc != nil && javahome.InRollback(r.home) {
@@ -147,7 +147,7 @@ func (r *replacement) check(ctx context.Context) (string, error) {
 		return "", err
 	}
 	findings := handover.Preflight(ctx, r.client, members)
-	if slices.ContainsFunc(findings, func(f finding.Finding) bool { return f.Level == finding.Blocker }) {
+	if hasBlocker(findings) {
 		fmt.Fprintln(r.out)
 		if err := r.env.PrintFindings(r.out, findings); err != nil {
 			return "", err
@@ -245,8 +245,11 @@ func (r *replacement) abortRollback(ctx context.Context) error {
 
 // install installs this binary in the home. Java's files are kept.
 func (r *replacement) install(ctx context.Context) (string, error) {
+	if err := r.carrySettings(); err != nil {
+		return "", err
+	}
 	if r.javaProc != nil {
-		if err := errors.Join(r.javaProc.Command.Save(r.home), javahome.ResetMetadataImported(r.home)); err != nil {
+		if err := javahome.ResetMetadataImported(r.home); err != nil {
 			return "", err
 		}
 	}
@@ -384,7 +387,8 @@ func (r *replacement) start(ctx context.Context) (string, error) {
 	for _, s := range o.Set {
 		args = append(args, "--set", s)
 	}
-	pid, exited, err := r.env.Start(r.home, javahome.Command{Args: args, Env: o.Environ, Dir: r.home})
+	env := append(o.Environ, r.javaSettings.unwritten()...)
+	pid, exited, err := r.env.Start(r.home, javahome.Command{Args: args, Env: env, Dir: r.home})
 	if err != nil {
 		return "", err
 	}

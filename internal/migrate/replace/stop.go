@@ -1,6 +1,7 @@
 package replace
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"fmt"
@@ -35,10 +36,13 @@ func Stop(ctx context.Context, o Options) error {
 		fmt.Fprintf(r.out, "systemd manages it, and may restart it: see systemctl status %s\n", unit)
 	}
 
+	settingsErr := r.resolveSettings()
 	if r.stoppedByReplace(ctx) {
 		if err := r.stopJava(ctx); err != nil {
 			return err
 		}
+	} else if err := r.carryBeforeStop(settingsErr); err != nil {
+		return err
 	} else if !r.javaProc.Command.Standalone() {
 		if err := r.stopPrepared(ctx); err != nil {
 			switch {
@@ -63,6 +67,24 @@ func Stop(ctx context.Context, o Options) error {
 	return nil
 }
 
+// carryBeforeStop gives Java's settings to the server that the operator will start, unless they could
+// not be resolved.
+func (r *replacement) carryBeforeStop(resolveErr error) error {
+	stopsAnyway := r.force || isExecStop()
+	err := cmp.Or(resolveErr, r.checkJavaSettings(stopsAnyway))
+	if err == nil {
+		err = r.carrySettings()
+	}
+	if err != nil && stopsAnyway {
+		fmt.Fprintln(r.out, "Warning:", err)
+		return nil
+	}
+	return err
+}
+
+// isExecStop reports whether systemd runs this command, and will stop the node even if it fails.
+func isExecStop() bool { return os.Getenv("SERVICE_RESULT") != "" }
+
 // findJavaToStop finds the home and its Java process, and checks that this user may signal it.
 func (r *replacement) findJavaToStop() (err error) {
 	if r.home, err = settings.FindHome(r.home); err != nil {
@@ -84,7 +106,7 @@ func (r *replacement) findJavaToStop() (err error) {
 // stoppedByReplace reports whether this is systemd's ExecStop within nactor upgrade replace --restart.
 // That has prepared the stop, and relies on the node accepting no more writes.
 func (r *replacement) stoppedByReplace(ctx context.Context) bool {
-	if os.Getenv("SERVICE_RESULT") == "" || r.loadSettings() != nil {
+	if !isExecStop() || r.loadSettings() != nil {
 		return false
 	}
 	s, err := r.java().Switches(ctx)
@@ -140,18 +162,12 @@ func (r *replacement) finishStop(ctx context.Context) error {
 	return javahome.EndStop(r.home)
 }
 
-// checkBeforeStop surveys the cluster, saves Java's command line for a rollback, and checks that this
-// node is one of the Java nodes that respond.
+// checkBeforeStop surveys the cluster, and checks that this node is one of the Java nodes that respond.
 func (r *replacement) checkBeforeStop(ctx context.Context) (string, error) {
 	surveyErr := r.survey(ctx)
 	resetErr := javahome.ResetMetadataImported(r.home)
 	if err := errors.Join(surveyErr, resetErr); err != nil {
 		return "", err
-	}
-	if r.javaProc.UID == os.Geteuid() { // a rollback runs as the owner of this file
-		if err := r.javaProc.Command.Save(r.home); err != nil {
-			return "", err
-		}
 	}
 	java := handover.JavaNodes(r.members)
 	if !slices.Contains(java, r.self) {

@@ -21,10 +21,13 @@ import (
 	"nactor/internal/migrate/compat"
 	"nactor/internal/migrate/distro"
 	"nactor/internal/migrate/handover"
+	"nactor/internal/migrate/javahome"
+	"nactor/internal/migrate/replace"
 	api "nactor/internal/nacosclient"
 	"nactor/internal/nacosclient/admin"
 	"nactor/internal/progress"
 	"nactor/internal/settings"
+	"nactor/persistence/quorum"
 )
 
 func upgradePreflightCommand() *cobra.Command {
@@ -37,7 +40,8 @@ func upgradePreflightCommand() *cobra.Command {
 		Long: `Checks whether Nactor can replace the nodes of a running Java Nacos cluster one by
 one. It reports what would not be migrated and what to do about it, and changes
 nothing. For Nacos 1.4 to 3 it also names what will stop working: selectors, the AI
-registry and, with --home, plugins, limit rules and rows of the database.
+registry and, with --home, plugins, limit rules and rows of the database. With --home it
+also checks the settings that Java runs with, so run it on each machine.
 
 Exits with 1 if any finding has the level "stop", and with 0 otherwise.`,
 		Example: `  nactor upgrade preflight --server 10.0.0.1:8848 --home /opt/nacos`,
@@ -47,20 +51,32 @@ Exits with 1 if any finding has the level "stop", and with 0 otherwise.`,
 			if err != nil {
 				return err
 			}
-			if u, err := url.Parse("http://" + strings.TrimPrefix(server, "http://")); err == nil && !strings.HasPrefix(server, "https:") {
-				server, client.ContextPath = u.Host, u.Path
-			}
-			properties, err := propertiesOf(home)
+			local, err := inspectHome(home)
 			if err != nil {
 				return err
 			}
-			client.Token = cli.TokenFor(cli.NewClient(server).Name())
+			if local.cfg != nil && !cmd.Flags().Changed("server") {
+				server = local.cfg.Self().String()
+			}
+			if u, err := url.Parse("http://" + strings.TrimPrefix(server, "http://")); err == nil && !strings.HasPrefix(server, "https:") {
+				server = u.Host
+				client.ContextPath = u.Path
+			}
+			if client.ContextPath == "" {
+				client.ContextPath = local.contextPath(cmd.Context(), server)
+			}
+			client.Token = cmp.Or(cli.TokenFor(api.ServerName(server+client.ContextPath)), cli.TokenFor(api.ServerName(server)))
 			members, err := handover.Survey(cmd.Context(), client, server)
 			if err != nil {
+				_ = cli.PrintFindings(cmd.ErrOrStderr(), local.findings) // they may explain it
+				if api.NoSuchAPI(err) {
+					err = fmt.Errorf("%w; add its context path to --server, or give --home", err)
+				}
 				return fmt.Errorf("cannot get the member list from a Java node: %w", err)
 			}
 			ctx := progress.Sample(cmd.Context(), 3*time.Second, func(s progress.Status) { fmt.Fprintln(cmd.ErrOrStderr(), s) })
-			findings := append(handover.Preflight(ctx, client, members), checkUnsupported(ctx, client.Catalog(server), properties)...)
+			findings := slices.Concat(handover.Preflight(ctx, client, members), handover.CheckSource(ctx, client, members, local.cfg != nil),
+				local.findings, checkUnsupported(ctx, client.Catalog(server), local.properties))
 			if asJSON {
 				body, err := json.Marshal(findings)
 				if err == nil {
@@ -73,22 +89,56 @@ Exits with 1 if any finding has the level "stop", and with 0 otherwise.`,
 	}
 	f := c.Flags()
 	f.StringVar(&server, "server", cli.DefaultServer, "`host:port` of any Java node, followed by its context path unless that is /nacos")
-	f.StringVar(&home, "home", "", "home `directory` of the Nacos on this machine, to check its plugins, limit rules and database")
+	f.StringVar(&home, "home", "", "home `directory` of the Nacos on this machine, to check its settings, plugins, limit rules and database")
 	f.BoolVar(&asJSON, "json", false, "print the findings as JSON")
 	identity.addFlag(c)
 	return c
 }
 
-// propertiesOf returns the settings of a home, or nil if none is given.
-func propertiesOf(home string) (*settings.Properties, error) {
+// inspectedHome is what preflight knows of the Nacos on this machine. Without --home it is zero.
+type inspectedHome struct {
+	properties *settings.Properties
+	cfg        *settings.Config // nil unless Java runs there, with valid settings
+	findings   []finding.Finding
+}
+
+func inspectHome(home string) (h inspectedHome, err error) {
 	if home == "" {
-		return nil, nil
+		return h, nil
 	}
-	dir, err := homedir.Find(home)
+	if home, err = homedir.Find(home); err != nil {
+		return h, err
+	}
+	java, err := javahome.Find(home)
 	if err != nil {
-		return nil, err
+		return h, err
 	}
-	return settings.LoadProperties(settings.Options{Home: dir})
+	resolved, err := replace.ResolveSettings(home, java, quorum.IsMember(homedir.DataDir(home)))
+	if err != nil {
+		return h, err
+	}
+	o := settings.Options{Home: home}
+	if resolved != nil {
+		o = resolved.Options()
+		h.findings = resolved.Findings()
+	}
+	h.properties, err = settings.LoadProperties(o)
+	if java != nil {
+		o.Set = append(o.Set, "nacos.core.auth.enabled=false") // the new token key is added after this check
+		h.cfg, _ = settings.Load(o)
+	}
+	return h, err
+}
+
+// contextPath returns that of the home, or else the one at which a server responds.
+func (h inspectedHome) contextPath(ctx context.Context, server string) string {
+	if h.cfg != nil {
+		return h.cfg.ContextPath
+	}
+	c := cli.NewClient(server)
+	defer c.Close()
+	state, _ := c.State(ctx) // the survey reports an error
+	return cmp.Or(state.ContextPath, c.ContextPath())
 }
 
 // checkUnsupported checks a server, and its home unless that is nil. It closes the client.

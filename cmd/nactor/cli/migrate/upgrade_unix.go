@@ -42,7 +42,8 @@ func upgradeReplaceCommand() *cobra.Command {
 		Long: `Replaces the Java Nacos 1.4 node running in a home directory on this machine with
 Nactor, at the same address. The node is unreachable for about a second, and all
 instances stay registered. Run it as the user that runs the Java node, on one machine
-at a time.
+at a time. The settings that Java has from flags, variables and other files are written
+to conf/application.properties.
 
 It is safe to interrupt. Run it again to resume, or run "nactor upgrade return" to
 roll back.`,
@@ -147,7 +148,7 @@ It is safe to interrupt; run it again to resume.`,
 }
 
 func addForceFlag(c *cobra.Command, o *replace.Options) {
-	c.Flags().BoolVar(&o.Force, "force", false, "stop the node even if the other nodes may lack some of its data")
+	c.Flags().BoolVar(&o.Force, "force", false, "stop the node even if the other nodes may lack some of its data,\nor a setting cannot be carried over")
 }
 
 // runProcedure fills in the remaining options and runs a replacement or rollback.

@@ -1,0 +1,168 @@
+package replace
+
+import (
+	"errors"
+	"fmt"
+	"os"
+	"slices"
+	"strings"
+
+	"nactor/internal/finding"
+	"nactor/internal/migrate/javahome"
+	"nactor/internal/settings"
+)
+
+// JavaSettings are the settings of a Java node, on their way into the settings file of its home.
+type JavaSettings struct {
+	*settings.Takeover
+	home       string
+	java       javahome.Process
+	unwritable error // why the file cannot be changed
+}
+
+// ResolveSettings resolves the settings of the Java node of a home, and changes nothing. java is nil
+// if it has stopped. The result is nil if its command is unknown, or if Nactor has taken over: then
+// the file has the settings, with the operator's later edits.
+func ResolveSettings(home string, java *javahome.Process, hasStore bool) (*JavaSettings, error) {
+	if java == nil {
+		c, known := javahome.LastCommand(home)
+		if !known || hasStore || javahome.HasCarriedSettings(home) {
+			return nil, nil
+		}
+		java = &javahome.Process{UID: os.Geteuid(), Command: c}
+	}
+	lasting := os.Environ()
+	if java.Unit != "" {
+		lasting = java.Command.Env
+	}
+	t, err := settings.PlanTakeover(home, java.Command.Java(), lasting)
+	if err != nil {
+		return nil, err
+	}
+	s := &JavaSettings{Takeover: t, home: home, java: *java}
+	if len(t.Changes) > 0 {
+		s.unwritable = javahome.CheckSettingsWritable(home)
+	}
+	s.java.Command.Resolved = t.Resolved
+	return s, nil
+}
+
+// Options returns those of a server with these settings.
+func (s *JavaSettings) Options() settings.Options {
+	return serverOptions(s.home, s.java.Command, s.Changes)
+}
+
+// Findings names what is carried over, and what cannot be. It shows no value.
+func (s *JavaSettings) Findings() (all []finding.Finding) {
+	add := func(critical bool, found, advice string) {
+		f := finding.Finding{Check: "settings", Level: finding.Warning, Found: found, Advice: advice}
+		if critical {
+			f.Level = finding.Blocker
+		}
+		all = append(all, f)
+	}
+	var names []string
+	for _, c := range s.Changes {
+		if c.Source == "" {
+			names = append(names, c.Key+" (unset in Java)")
+		} else {
+			names = append(names, c.Key+" (from "+c.Source+")")
+		}
+	}
+	list := strings.Join(names, ", ")
+	switch {
+	case s.java.UID != os.Geteuid() && os.Geteuid() != 0:
+		add(false, "Java's environment was not checked", "run this as user "+userName(s.java.UID))
+	case s.unwritable != nil:
+		add(slices.ContainsFunc(s.Changes, settings.Change.Critical),
+			fmt.Sprintf("conf/application.properties cannot be changed (%v), so a restart would lose %s", s.unwritable, list),
+			"put Java's values into that file, or make it a file of this home that this user can replace")
+	case list != "":
+		all = append(all, finding.Finding{Check: "settings", Level: finding.OK, Found: "conf/application.properties gets " + list})
+	}
+	for _, p := range s.Problems {
+		add(p.Critical, p.Found, p.Advice)
+	}
+	return all
+}
+
+// resolveSettings sets n.javaSettings.
+func (n *localNode) resolveSettings() (err error) {
+	_, hasStore := n.env.StoreWritten((&settings.Config{Home: n.home}).DataDir())
+	n.javaSettings, err = ResolveSettings(n.home, n.javaProc, hasStore)
+	return invalidSettings(err)
+}
+
+// checkJavaSettings prints the findings, and returns an error if one of them stops the replacement.
+func (n *localNode) checkJavaSettings(force bool) error {
+	if n.javaSettings == nil {
+		return nil
+	}
+	findings := n.javaSettings.Findings()
+	_ = n.env.PrintFindings(n.out, findings) // the command survives a closed output
+	if !force && hasBlocker(findings) {
+		return errors.New("a setting of Java that decides data, addresses or security cannot be carried over, so nothing was changed: " +
+			"fix it as shown after the arrow, or add --force to go on without it")
+	}
+	return nil
+}
+
+func hasBlocker(findings []finding.Finding) bool {
+	return slices.ContainsFunc(findings, func(f finding.Finding) bool { return f.Level == finding.Blocker })
+}
+
+// carrySettings writes Java's settings to the file, and saves its command for a rollback. It is idempotent.
+func (n *localNode) carrySettings() error {
+	s := n.javaSettings
+	if s == nil {
+		return nil
+	}
+	c := s.java.Command
+	if s.unwritable != nil {
+		c.Resolved = nil // later commands still need them
+	} else if err := javahome.CarrySettings(n.home, s.Changes, s.java.UID); err != nil {
+		return fmt.Errorf("carry over Java's settings; to do without, put its values into the file yourself: %w", err)
+	}
+	if s.java.UID != os.Geteuid() || c.Standalone() { // a rollback runs as the owner of this file, and in a cluster
+		return nil
+	}
+	return c.Save(n.home)
+}
+
+// unwritten returns the settings that the file could not take, as variables.
+func (s *JavaSettings) unwritten() (env []string) {
+	if s == nil || s.unwritable == nil {
+		return nil
+	}
+	for _, c := range s.Changes {
+		for name, value := range c.Values {
+			env = append(env, name+"="+value)
+		}
+	}
+	return env
+}
+
+// serverOptions returns the options of the server that succeeds a Java node.
+func serverOptions(home string, c javahome.Command, pending []settings.Change) settings.Options {
+	inherited := slices.DeleteFunc(slices.Clone(c.Env), func(variable string) bool {
+		name, _, _ := strings.Cut(variable, "=")
+		return slices.Contains(c.Resolved, name)
+	})
+	o := settings.Options{
+		Home:    home,
+		Mode:    string(settings.Cluster),
+		Members: javahome.SavedMembers(home),
+		Environ: slices.Concat(inherited, os.Environ()),
+		Changes: pending,
+	}
+	if len(pending) == 0 && javahome.HasCarriedSettings(home) {
+		return o
+	}
+	if c.Embedded() {
+		o.Storage = string(settings.Embedded)
+	}
+	if f := c.FunctionMode(); f != "" {
+		o.Set = append(o.Set, "nacos.functionMode="+f)
+	}
+	return o
+}

@@ -1,0 +1,139 @@
+//go:build !windows
+
+package replace
+
+import (
+	"cmp"
+	"io"
+	"os"
+	"path/filepath"
+	"strings"
+	"syscall"
+	"testing"
+	"time"
+
+	"nactor/internal/auth"
+	"nactor/internal/finding"
+	"nactor/internal/migrate/distro"
+	"nactor/internal/migrate/javahome"
+	"nactor/internal/settings"
+)
+
+const javaFile = "\uFEFFserver.port=2001\nserver.address=127.0.0.1\n"
+
+// flaggedHome is a home whose Java node exists only as a command line.
+type flaggedHome struct {
+	Options
+	t        *testing.T
+	file     string
+	java     *javahome.Process
+	hasStore bool
+}
+
+func newFlaggedHome(t *testing.T, flags ...string) *flaggedHome {
+	dir := t.TempDir()
+	h := &flaggedHome{t: t, file: filepath.Join(dir, "conf/application.properties")}
+	h.write("conf/application.properties", javaFile)
+	h.java = &javahome.Process{UID: os.Geteuid(), Command: javahome.DefaultCommand(dir, true).With(flags...)}
+	h.java.Command.Env = []string{"DB_PASSWORD=old"}
+	h.Options = Options{Home: dir, Java: &distro.Client{}, Out: io.Discard, Env: &Env{
+		FindJava:      func(string) (*javahome.Process, error) { return h.java, nil },
+		StoreWritten:  func(string) (time.Time, bool) { return time.Time{}, h.hasStore },
+		CheckSettings: func(*settings.Config) error { return nil },
+		OperatorKey:   func(*settings.Config) (auth.Secret, error) { return nil, nil },
+		PrintFindings: func(io.Writer, []finding.Finding) error { return nil },
+		Signal: func(_ int, s syscall.Signal) error {
+			if s == syscall.SIGTERM {
+				h.java = nil
+			}
+			return nil
+		},
+	}}
+	return h
+}
+
+func (h *flaggedHome) must(err error) {
+	h.t.Helper()
+	if err != nil {
+		h.t.Fatal(err)
+	}
+}
+
+func (h *flaggedHome) write(name, text string) {
+	path := filepath.Join(h.file, "../..", name)
+	h.must(os.MkdirAll(filepath.Dir(path), 0o755))
+	h.must(os.WriteFile(path, []byte(text), 0o644))
+}
+
+func (h *flaggedHome) read() (string, os.FileMode) {
+	text, err := os.ReadFile(h.file)
+	h.must(err)
+	info, err := os.Stat(h.file)
+	h.must(err)
+	return string(text), info.Mode()
+}
+
+// expect checks the settings that a command sees.
+func (h *flaggedHome) expect(when string, port int, password string) *localNode {
+	h.t.Helper()
+	n := newLocalNode(h.Options)
+	h.must(n.prepare())
+	got := cmp.Or(n.cfg.Raw.Value("db.password"), n.cfg.Raw.Value("db.password.0"))
+	if n.cfg.Port != port || got != password {
+		h.t.Errorf("%s: port %d and password %q, want %d and %q", when, n.cfg.Port, got, port, password)
+	}
+	return &n
+}
+
+func TestSettingsThereAndBack(t *testing.T) {
+	h := newFlaggedHome(t, "-Dserver.port=2002")
+	h.must(os.Chmod(h.file, 0o664))
+	h.must(h.expect("beside Java", 2002, "old").carrySettings())
+	h.java = nil
+	text, mode := h.read()
+	if mode != 0o600 {
+		t.Errorf("the file with the password has mode %o, want 600", mode)
+	}
+	h.write("conf/application.properties", strings.NewReplacer("=2002", "=2003", "=old", "=new").Replace(text))
+	h.expect("after an edit", 2003, "new")
+
+	h.must(javahome.Uninstall(h.Home))
+	if text, mode := h.read(); text != javaFile || mode != 0o664 {
+		t.Errorf("a rollback leaves %q with mode %o, want %q with 664", text, mode, javaFile)
+	}
+	h.expect("during a rollback", 2002, "old")
+}
+
+func TestReplacedHomeKeepsItsSettings(t *testing.T) {
+	h := newFlaggedHome(t, "-Dserver.port=2002")
+	h.must(h.java.Command.Save(h.Home)) // as earlier releases did
+	h.java = nil
+	h.hasStore = true
+	h.expect("replaced earlier", 2001, "old")
+}
+
+func TestFlagsOfStoppedNodeComeFromItsLog(t *testing.T) {
+	h := newFlaggedHome(t)
+	h.write("logs/start.out", "java -Dserver.port=2002 -Ddb.password=old -Dnacos.home=. -jar nacos.jar\nNacos is starting")
+	h.java = nil
+	h.expect("after a crash", 2002, "old")
+}
+
+func TestLostSettingStopsUnlessForced(t *testing.T) {
+	unsupported := newFlaggedHome(t, "-Dnacos.standalone=true", "-Dtls.enable=true")
+	shared := newFlaggedHome(t, "-Dnacos.standalone=true")
+	shared.must(os.Remove(shared.file))
+	shared.must(os.Symlink(newFlaggedHome(t).file, shared.file))
+	for _, h := range []*flaggedHome{unsupported, shared} {
+		for _, err := range []error{Replace(t.Context(), h.Options, "", false), Stop(t.Context(), h.Options)} {
+			if text, _ := h.read(); err == nil || !strings.Contains(err.Error(), "cannot be carried") || text != javaFile || h.java == nil {
+				t.Errorf("got %v and the file %q, want a refusal that changes nothing", err, text)
+			}
+		}
+		h.Force = true
+		h.must(Stop(t.Context(), h.Options))
+		if got, want := javahome.HasCarriedSettings(h.Home), h != shared; got != want {
+			t.Errorf("a forced stop has changed the file: %t, want %t", got, want)
+		}
+	}
+}
