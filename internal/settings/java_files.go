@@ -33,7 +33,7 @@ func (j *javaSettings) readFiles(jar string) {
 	locations := j.list("spring.config.location")
 	additional := j.list("spring.config.additional-location")
 	if len(locations)+len(additional) == 0 { // not started by startup.sh
-		additional = []string{filepath.Join(j.home, "conf") + "/"}
+		additional = []string{"file:" + filepath.Join(j.home, "conf") + "/"}
 	}
 	groups := [][]string{{"classpath:/", "classpath:/config/"}, {"./", "./config/"}}
 	if len(locations) > 0 {
@@ -42,25 +42,47 @@ func (j *javaSettings) readFiles(jar string) {
 	for _, location := range slices.Concat(locations, additional, j.list("spring.config.import")) {
 		groups = append(groups, []string{location})
 	}
-	if slices.ContainsFunc(l.jar.File, func(f *zip.File) bool { return bootBefore24.MatchString(f.Name) }) {
+	if l.jarHas(bootBefore24) {
 		groups = [][]string{slices.Concat(groups...)}
 	}
 
-	flags := j.sources
-	j.sources = slices.Concat(flags, l.readGroups(groups)) // they may activate profiles
+	first := j.sources
+	if !l.jarHas(nacos140) {
+		first = slices.Concat(first, l.readOwnFile(additional))
+	}
+	j.sources = slices.Concat(first, l.readGroups(groups)) // they may activate profiles
 	l.profiles = listOr(slices.Concat(j.list("spring.profiles.include"), j.list("spring.profiles.active")),
 		listOr(j.list("spring.profiles.default"), "default")...)
 	for _, profile := range l.profiles {
 		l.profiles = append(l.profiles, j.list("spring.profiles.group."+profile)...)
 	}
-	j.sources = slices.Concat(flags, l.readGroups(groups))
-	if n := len(additional); n > 0 && strings.HasSuffix(additional[n-1], "/") { // Nacos reads this one whatever the names are
-		j.sources = append(j.sources, l.readFile(additional[n-1]+"application.properties", 0)...)
-	}
+	j.sources = slices.Concat(first, l.readGroups(groups))
 }
 
-// Until Spring Boot 2.4, the file of a profile overrides the plain files of all locations.
-var bootBefore24 = regexp.MustCompile(`/spring-boot-2\.[0-3]\.`)
+// readOwnFile returns the file that Nacos reads before Spring reads any, and that therefore overrides
+// even those of profiles: application.properties in the last location, or else in the jar.
+func (l *springLoader) readOwnFile(locations []string) []source {
+	var documents []source // Spring's own attempt reports an error
+	if n := len(locations); n > 0 && strings.HasPrefix(locations[n-1], "file:") {
+		documents, _ = l.documents(localPath(locations[n-1]) + "/application.properties")
+	}
+	if documents == nil {
+		documents, _ = l.documents("classpath:/application.properties")
+	}
+	slices.Reverse(documents)
+	return documents
+}
+
+var (
+	// Until Spring Boot 2.4, the file of a profile overrides the plain files of all locations.
+	bootBefore24 = regexp.MustCompile(`/spring-boot-2\.[0-3]\.`)
+	// Nacos 1.4.0 leaves all files to Spring.
+	nacos140 = regexp.MustCompile(`/nacos-core-1\.4\.0\.`)
+)
+
+func (l *springLoader) jarHas(library *regexp.Regexp) bool {
+	return slices.ContainsFunc(l.jar.File, func(f *zip.File) bool { return library.MatchString(f.Name) })
+}
 
 func listOr(list []string, def ...string) []string {
 	if len(list) == 0 {

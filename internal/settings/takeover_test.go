@@ -69,17 +69,19 @@ func TestTakeoverResolvesAsNacosDoes(t *testing.T) {
 		"only a system property": {installation{file: "embeddedStorage=true", afterJar: "--nacos.server.ip=127.0.0.2"}, ""},
 		"auth prefers the flag":  {installation{flags: "-D" + keyAuth + "=true", afterJar: "--" + keyAuth + "=false"}, keyAuth + "=true"},
 		"older name":             {installation{flags: "-Dnacos.preferHostnameOverIp=true"}, keyPreferHostname + "=true"},
-		"profile": {installation{file: port1, env: "SPRING_PROFILES_ACTIVE=a",
+		"file over profile":      {installation{file: port1, others: files{"conf/application-default.properties": port2}}, port1},
+		"profile": {installation{env: "SPRING_PROFILES_ACTIVE=a",
 			others: files{"conf/application-a.properties": port2, "conf/application-b.properties": port3}}, port2},
 		"YAML": {installation{file: port1,
 			others: files{"conf/application.yml": "server.port: 2\ndb: {user: {0: a}}\n---\nspring.profiles: b\ndb.user: b"}}, port1 + "\ndb.user.0=a"},
 		"working directory": {installation{others: files{"application.properties": port1, "config/application.properties": port2}}, port2},
 		"second location": {installation{afterJar: "--spring.config.additional-location=x.properties",
 			others: files{"x.properties": port1 + "\nspring.config.import=y.properties", "y.properties": port2}}, port2},
-		"other name": {installation{file: port1, afterJar: "--spring.config.name=application,custom", others: files{"conf/custom.properties": port2}}, port2},
+		"other name": {installation{afterJar: "--spring.config.name=application,custom", others: files{"conf/custom.properties": port2}}, port2},
 		"jar":        {installation{others: files{"nacos.jar": jarWith("BOOT-INF/classes/application.properties", port2)}}, port2},
-		"older Spring": {installation{file: port1,
-			others: files{"nacos.jar": jarWith("BOOT-INF/lib/spring-boot-2.1.17.jar", ""), "application-default.properties": port2}}, port2},
+		"older Spring": {installation{
+			others: files{"conf/application.yml": "server.port: 1",
+				"nacos.jar": jarWith("BOOT-INF/lib/spring-boot-2.1.17.jar", ""), "application-default.properties": port2}}, port2},
 	} {
 		plan := tt.plan(t)
 		got, _ := parseProperties(ApplyChanges(tt.file, plan.Changes))
