@@ -182,7 +182,7 @@ func listName(name string) string {
 // Secret reports whether a value of the change may be one.
 func (c Change) Secret() bool {
 	public := defaultOf(c.Key, verbatim) != "" || slices.Contains(shareable, c.Key)
-	return len(c.Values) > 0 && !public
+	return len(c.Values) > 0 && (!public || secretKey.MatchString(c.Key))
 }
 
 // Critical reports whether a server must not restart without the change. The storage and the member

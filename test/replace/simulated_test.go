@@ -60,7 +60,7 @@ func TestScripts(t *testing.T) {
 		if java, err := javahome.Find(n.Home); java != nil || err != nil {
 			t.Fatalf("Java is still running: %v", err)
 		}
-		script(t, n, "startup.sh", "-p", "embedded")
+		script(t, n, "startup.sh") // shutdown.sh has carried over the storage
 	}
 	shutDown := func(n *javatest.Node, stops bool, want string, args ...string) {
 		t.Helper()

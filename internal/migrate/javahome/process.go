@@ -167,6 +167,14 @@ func (c Command) Save(home string) error {
 	return files.WriteAtomic(name, data, 0o600) // the environment may contain passwords
 }
 
+// SaveFor is like [Command.Save], for the user that runs Java: a rollback runs as the owner of the file.
+func (c Command) SaveFor(home string, uid int) error {
+	if err := c.Save(home); err != nil || uid == os.Geteuid() {
+		return err
+	}
+	return os.Lchown(filepath.Join(home, commandFile), uid, -1)
+}
+
 // LoadCommand returns the command stored by [Command.Save]. The error matches [fs.ErrNotExist] if
 // none was stored.
 func LoadCommand(home string) (c Command, err error) {

@@ -53,8 +53,8 @@ func (n *localNode) checkOpen(ctx context.Context, java string) error {
 	if !c.RequiresLogin(ctx) {
 		return nil // other checks report a node that does not respond
 	}
-	return errors.New("the Java nodes require authentication, but conf/application.properties does not turn it on. Perhaps a flag " +
-		"in their start command does: add nacos.core.auth.enabled=true to that file on all machines")
+	return errors.New("the Java nodes require authentication, but the settings of this home do not turn it on: " +
+		"add nacos.core.auth.enabled=true to conf/application.properties on all machines")
 }
 
 // checkAuth returns an error if a Java node rejects tokens signed with this home's key. Clients

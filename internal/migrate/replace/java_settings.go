@@ -123,10 +123,10 @@ func (n *localNode) carrySettings() error {
 	} else if err := javahome.CarrySettings(n.home, s.Changes, s.java.UID); err != nil {
 		return fmt.Errorf("carry over Java's settings; to do without, put its values into the file yourself: %w", err)
 	}
-	if s.java.UID != os.Geteuid() || c.Standalone() { // a rollback runs as the owner of this file, and in a cluster
+	if c.Standalone() { // it has no rollback, and the file would suggest a cluster
 		return nil
 	}
-	return c.Save(n.home)
+	return c.SaveFor(n.home, s.java.UID)
 }
 
 // unwritten returns the settings that the file could not take, as variables.
