@@ -96,7 +96,8 @@ func (r *request) rejectPeer() error {
 // shows the response to nobody.
 func (r *request) rejectUnlisted() error {
 	why := "this is a Nacos server-to-server request, and " + r.remoteIP().String() + " is not the address of a Java node in the member list. " +
-		"If it is another address of one, make that machine send from its listed address: ip route replace ROUTE src ADDRESS, and no NAT"
+		"If it is another address of one, and double write is still on, " +
+		"make that machine send from its listed address: ip route replace ROUTE src ADDRESS, and no NAT"
 	r.logRefusal(why)
 	r.springError(fasthttp.StatusNotImplemented, why)
 	return nil

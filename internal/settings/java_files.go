@@ -223,5 +223,8 @@ func (l *springLoader) text(path string) (name, text string, err error) {
 		name = mainFile
 	}
 	text, err = readText(path, name)
+	if name == mainFile && l.reverted {
+		text = RevertChanges(text)
+	}
 	return name, text, err
 }

@@ -12,6 +12,7 @@ import (
 type javaSettings struct {
 	command     JavaCommand
 	home        string
+	reverted    bool     // read the main file without the changes of a [Takeover]
 	sources     []source // highest precedence first
 	system, env source
 	unread      []string        // the sources that cannot be read, with the reason
@@ -28,11 +29,11 @@ const (
 	mainFile          = "conf/application.properties"
 )
 
-func readJava(home string, c JavaCommand) *javaSettings {
+func readJava(home string, c JavaCommand, reverted bool) *javaSettings {
 	c.Dir = cmp.Or(c.Dir, home)
 	l := c.parse()
 	j := &javaSettings{
-		command: c, home: home, used: map[string]bool{}, variables: map[string]bool{},
+		command: c, home: home, reverted: reverted, used: map[string]bool{}, variables: map[string]bool{},
 		system: source{systemSource, l.system}, env: source{environmentSource, map[string]string{}},
 	}
 	for _, file := range l.unread {
@@ -150,6 +151,13 @@ func (j *javaSettings) expand(raw string) (value string, references []string, er
 	r := &javaReferences{java: j}
 	value, err = (&expander{p: r}).expand(raw, nil)
 	return strings.TrimSpace(value), r.names, err
+}
+
+// value returns a property with its references expanded, or "" if one is broken.
+func (j *javaSettings) value(key string) string {
+	raw, _ := j.lookup(key)
+	value, _, _ := j.expand(raw)
+	return value
 }
 
 // list returns the items of a setting of Spring itself.

@@ -44,7 +44,7 @@ func PlanTakeover(home string, c JavaCommand, lasting []string) (*Takeover, erro
 	if err != nil {
 		return nil, err
 	}
-	t := &Takeover{java: readJava(home, c), file: file}
+	t := &Takeover{java: readJava(home, c, false), file: file}
 	for _, key := range carriedKeys() {
 		t.carry(key)
 	}
@@ -53,6 +53,14 @@ func PlanTakeover(home string, c JavaCommand, lasting []string) (*Takeover, erro
 	t.checkUnsupported()
 	t.Resolved = slices.Sorted(maps.Keys(t.java.variables))
 	return t, nil
+}
+
+// NeedsChanges reports whether the Java server would have other settings after [RevertChanges], as
+// it does once it has been started without its earlier flags.
+func (c JavaCommand) NeedsChanges(home string) bool {
+	with := readJava(home, c, false)
+	without := readJava(home, c, true)
+	return slices.ContainsFunc(carriedKeys(), func(key string) bool { return !sameSetting(key, with.value(key), without.value(key)) })
 }
 
 // undeclaredKeys are read by rules, and have no [Key].

@@ -10,7 +10,8 @@ import (
 // criticalPrefixes begin the settings that decide data, addresses or security.
 var criticalPrefixes = []string{
 	keyDBNum, keyDBURL, keyDBUser, keyDBPassword, keyEmbedded, keyPlatform22, keyPlatform, "spring.datasource.url", "jasypt.",
-	"db.pool.config.catalog", "db.pool.config.schema", "db.pool.config.dataSource", "db.pool.config.readOnly",
+	"db.pool.config.catalog", "db.pool.config.schema", "db.pool.config.readOnly",
+	"db.pool.config.dataSourceProperties.ssl", "db.pool.config.dataSourceProperties.useSSL", "db.pool.config.dataSourceProperties.requireSSL",
 	keyPort, keyAddress, keyContextPath, keyMembers, keyLookup, "nacos.server.", "nacos.inetutils.", "address.server.",
 	"spring.mvc.servlet.path", "nacos.core.member.meta.raftPort",
 	"nacos.core.auth.", "nacos.security.", "spring.security.", "server.ssl.", "tls.", "nacos.remote.server.rpc.tls.",
@@ -22,6 +23,7 @@ var launchPrefixes = []string{
 	"java.", "jdk.", "sun.", "com.sun.", "file.", "user.", "log4j", "io.netty.", "networkaddress.", "loader.", "logging.config",
 	"spring.config.", "spring.profiles", "nacos.home", keyStandalone,
 	"nacos.naming.data.warmup", "nacos.naming.empty-service.clean.initial-delay-ms",
+	"nacos.naming.use-new-raft.first", "nacos.naming.distro.loadDataRetryDelayMillis",
 }
 
 // stockExemptions are in the files of some releases of Nacos. This server is stricter without them.
@@ -97,15 +99,14 @@ var scriptVariables = []string{"FUNCTION_MODE", "MEMBER_LIST", "EMBEDDED_STORAGE
 func (t *Takeover) checkVariables(lasting environment) {
 	plain := t.properties()
 	names := slices.Concat(carriedKeys(), []string{keyContextPath}, indexedDBNames(keyDBURL), indexedDBNames(keyDBUser), indexedDBNames(keyDBPassword))
-	inherited := newEnvironment(t.java.command.Env)
-	env := maps.Clone(inherited)
+	env := newEnvironment(t.java.command.Env)
 	maps.Copy(env, lasting)
 	maps.DeleteFunc(env, func(name, _ string) bool { return strings.HasPrefix(name, "NACTOR_") }) // those are meant to override
 	for _, key := range names {
 		for _, variable := range plain.overriders(key, env) {
 			t.java.variables[variable] = true
 			if !slices.Contains(scriptVariables, variable) {
-				comesBack := inherited[variable] != "" && lasting[variable] != ""
+				comesBack := lasting[variable] != ""
 				t.report(Problem{fmt.Sprintf("the variable %s would give %s another value than it has in Java", variable, key),
 					"unset it wherever Nactor is started", comesBack && isCritical(key)})
 			}

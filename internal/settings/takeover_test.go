@@ -102,6 +102,7 @@ func TestTakeoverNamesWhatItCannotCarry(t *testing.T) {
 		critical bool
 	}{
 		{installation{flags: "-Dserver.tomcat.max-threads=hush"}, "server.tomcat.max-threads", false},
+		{installation{flags: "-Ddb.pool.config.dataSourceProperties.cachePrepStmts=true"}, "cachePrepStmts", false},
 		{installation{flags: "-DmaxContent=hush"}, "maxContent", false},
 		{installation{file: "nacos.core.auth.enable.userAgentAuthWhite=true"}, "userAgentAuthWhite", false},
 		{installation{flags: "-Dtls.server.keyPassword=hush"}, "tls.server.keyPassword", true},
@@ -123,6 +124,9 @@ func TestTakeoverNamesWhatItCannotCarry(t *testing.T) {
 
 // Variables override the file in this server, also those that Java ignores.
 func TestTakeoverWithholdsOverridingVariables(t *testing.T) {
+	if got := (installation{}).plan(t, "SERVER_PORT=2").Problems; len(got) != 1 || !got[0].Critical {
+		t.Errorf("a variable of the operator's shell: got %v, want a critical problem", got)
+	}
 	for _, variable := range []string{"SERVER_PORT=2", "NACOS_SERVER_PORT=2", "JAVA_OPT_EXT=-D" + keyAuth + "=true"} {
 		in := installation{flags: "-Dserver.port=1", env: variable}
 		name, _, _ := strings.Cut(variable, "=")

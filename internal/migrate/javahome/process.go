@@ -33,6 +33,8 @@ type Command struct {
 	Dir  string   `json:"dir"`
 	// Resolved names the variables that Nactor does not inherit, because the settings file stands for them.
 	Resolved []string `json:"resolved,omitempty"`
+	// Logged is the command in logs/start.out when this one was saved. Another one there is newer.
+	Logged string `json:"logged,omitempty"`
 }
 
 // Find returns the Java node that is running in home, or nil if there is none or the system has no
@@ -156,6 +158,7 @@ const commandFile = "data/java-node.json"
 
 // Save stores the command in home, for a rollback.
 func (c Command) Save(home string) error {
+	c.Logged = loggedCommand(home)
 	data, err := json.MarshalIndent(c, "", "  ")
 	if err != nil {
 		return err
@@ -192,21 +195,30 @@ func LoadCommand(home string) (c Command, err error) {
 	return c, nil
 }
 
-// LastCommand returns the command of a Java node that has stopped: the stored one, or else the one that
-// Nacos's startup.sh has logged, with the environment of this process.
+// LastCommand returns the command of a Java node that has stopped: the stored one, unless Nacos's
+// startup.sh has logged another since. The log has no environment.
 func LastCommand(home string) (c Command, known bool) {
-	if c, err := LoadCommand(home); err == nil {
-		return c, true
+	c, err := LoadCommand(home)
+	if err != nil {
+		c = Command{Env: os.Environ(), Dir: home}
 	}
+	line := loggedCommand(home)
+	args := append(strings.Fields(line), "nacos.nacos") // Nacos's shutdown.sh looks for it
+	if path, ok := homeOf(args, home); ok && sameFile(path, home) && line != c.Logged {
+		c.Args = args
+	}
+	return c, c.Args != nil
+}
+
+// loggedCommand returns the first line of logs/start.out.
+func loggedCommand(home string) string {
 	f, err := os.Open(outputFile(home))
 	if err != nil {
-		return c, false
+		return ""
 	}
 	defer f.Close()
 	line, _, _ := bufio.NewReaderSize(f, 64<<10).ReadLine()
-	args := append(strings.Fields(string(line)), "nacos.nacos") // Nacos's shutdown.sh looks for it
-	path, ok := homeOf(args, home)
-	return Command{Args: args, Env: os.Environ(), Dir: home}, ok && sameFile(path, home)
+	return string(line)
 }
 
 // DefaultCommand returns the command that Nacos's startup.sh would run, for a home without a stored

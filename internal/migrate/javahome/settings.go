@@ -117,9 +117,16 @@ func HasCarriedSettings(home string) bool {
 	return err == nil && header.MatchString(f.text)
 }
 
-// restoreSettings undoes [CarrySettings]. Without its saved command, Java needs the carried settings.
+// restoreSettings undoes [CarrySettings], unless Java needs the carried settings.
 func restoreSettings(home string) error {
-	if !HasCarriedSettings(home) || !exists(filepath.Join(home, commandFile)) {
+	if !HasCarriedSettings(home) {
+		return nil
+	}
+	c, _ := LoadCommand(home) // without one, Java starts without flags
+	if running, _ := Find(home); running != nil {
+		c = running.Command
+	}
+	if c.Java().NeedsChanges(home) {
 		return nil
 	}
 	f, err := openSettings(home)

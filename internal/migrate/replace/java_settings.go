@@ -102,9 +102,33 @@ func (n *localNode) checkJavaSettings(force bool) error {
 	_ = n.env.PrintFindings(n.out, findings) // the command survives a closed output
 	if !force && hasBlocker(findings) {
 		return errors.New("a setting of Java that decides data, addresses or security cannot be carried over, so nothing was changed: " +
-			"fix it as shown after the arrow, or add --force to go on without it")
+			"fix it as shown after the arrow. --force goes on without it, and also if the other nodes may lack data")
 	}
 	return nil
+}
+
+// checkEdits returns an error if a rollback would undo an edit that matters, such as a new database password.
+func (n *localNode) checkEdits() error {
+	c, err := javahome.LoadCommand(n.home)
+	if err != nil || n.force || n.javaProc != nil || !javahome.HasCarriedSettings(n.home) {
+		return nil
+	}
+	t, err := settings.PlanTakeover(n.home, c.Java(), nil)
+	if err != nil {
+		return err
+	}
+	var edited []string
+	for _, change := range t.Changes {
+		if change.Source != "" && (change.Critical() || change.Secret()) {
+			edited = append(edited, change.Key+" (from "+change.Source+")")
+		}
+	}
+	if edited == nil {
+		return nil
+	}
+	return fmt.Errorf("conf/application.properties was edited, but Java would start with its old %s: "+
+		"change or remove that in data/java-node.json and in Java's scripts. "+
+		"--force discards the edit, and also goes on if the other nodes may lack data", strings.Join(edited, ", "))
 }
 
 func hasBlocker(findings []finding.Finding) bool {

@@ -90,18 +90,30 @@ func TestSettingsThereAndBack(t *testing.T) {
 	h.must(os.Chmod(h.file, 0o664))
 	h.must(h.expect("beside Java", 2002, "old").carrySettings())
 	h.java = nil
+	h.must(h.expect("replaced", 2002, "old").checkEdits())
 	text, mode := h.read()
 	if mode != 0o600 {
 		t.Errorf("the file with the password has mode %o, want 600", mode)
 	}
 	h.write("conf/application.properties", strings.NewReplacer("=2002", "=2003", "=old", "=new").Replace(text))
-	h.expect("after an edit", 2003, "new")
+	if err := h.expect("after an edit", 2003, "new").checkEdits(); err == nil || !strings.Contains(err.Error(), "db.password") {
+		t.Errorf("got %v, want a rollback to name the edited password", err)
+	}
 
 	h.must(javahome.Uninstall(h.Home))
 	if text, mode := h.read(); text != javaFile || mode != 0o664 {
 		t.Errorf("a rollback leaves %q with mode %o, want %q with 664", text, mode, javaFile)
 	}
 	h.expect("during a rollback", 2002, "old")
+}
+
+func TestRollbackKeepsLinesThatJavaNeeds(t *testing.T) {
+	h := newFlaggedHome(t, "-Dserver.port=2002")
+	h.must(h.expect("with flags", 2002, "old").carrySettings())
+	h.java.Command = javahome.DefaultCommand(h.Home, true)
+	h.must(h.expect("after a downgrade with stock scripts", 2002, "old").carrySettings())
+	h.must(javahome.Uninstall(h.Home))
+	h.expect("after a rollback", 2002, "old")
 }
 
 func TestReplacedHomeKeepsItsSettings(t *testing.T) {
@@ -114,6 +126,7 @@ func TestReplacedHomeKeepsItsSettings(t *testing.T) {
 
 func TestFlagsOfStoppedNodeComeFromItsLog(t *testing.T) {
 	h := newFlaggedHome(t)
+	h.must(h.java.Command.Save(h.Home)) // by an earlier upgrade
 	h.write("logs/start.out", "java -Dserver.port=2002 -Ddb.password=old -Dnacos.home=. -jar nacos.jar\nNacos is starting")
 	h.java = nil
 	h.expect("after a crash", 2002, "old")

@@ -56,6 +56,9 @@ func (r *rollback) run(ctx context.Context) error {
 			return &UsageError{fmt.Errorf("systemd manages this Nactor node and would restart it: add --stop 'systemctl stop %s'", unit)}
 		}
 	}
+	if err := r.checkEdits(); err != nil {
+		return err
+	}
 	fmt.Fprintf(r.out, "Rolling back %s, in %s, to Java\n", r.self, r.home)
 	err := runSteps(ctx, r.out, []step{
 		{"check the other nodes", r.check},
