@@ -97,6 +97,13 @@ func (r *request) explainUpgrade() error {
 	if err != nil {
 		return err
 	}
+	if e.Lead != nil && e.Lead.Handover != nil && len(e.Lead.Handover.Discarded) > 0 { // it names configs and users
+		r.authenticateOptionally()
+		if !r.caller.Admin() {
+			e.Lead.Handover = new(*e.Lead.Handover)
+			e.Lead.Handover.Discarded = nil
+		}
+	}
 	if len(e.Loss.Twins) > 0 {
 		r.authenticateOptionally()
 		e.Loss.Twins = slices.DeleteFunc(e.Loss.Twins, func(t switchover.LostTwins) bool { return !r.canRead(t.Key) })

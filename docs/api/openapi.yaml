@@ -1410,6 +1410,7 @@ paths:
       description: >-
         It responds once the other side has been made equal to that one, also if the Java nodes lead already.
         If filling the Java nodes takes over 30 s, it responds with 503 and goes on copying: repeat the request at the same node.
+        If Nactor leads already, `by=nactor` merges its configs with the embedded storage of a Java node that has returned.
       parameters:
       - name: by
         in: query
@@ -9947,6 +9948,7 @@ components:
                 done: {type: integer}
                 total: {type: integer, description: Omitted if unknown.}
                 pauseMillis: {type: integer, description: 'Once it has ended, the longest time for which writes waited.'}
+                discarded: {type: array, items: {type: string}, description: 'The writes of configs, namespaces and accounts that it has discarded. Only for administrators.'}
         phase: {type: string}
         waitsFor:
           type: array

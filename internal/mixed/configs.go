@@ -28,10 +28,16 @@ func (s guardedConfigs) Change(
 			"or confirm as an administrator that it will not come back: "+
 			"curl -X PUT 'localhost:%d/nacos/v1/ns/upgrade/ops/lead?by=nactor'", address, s.java.Settings.Port)
 	}
+	javaLed := s.java.Lead()
 	if s.java.Observed.Frozen() {
 		return errdefs.Unavailable("the Java nodes are about to take the lead and would miss this change; try again in a second")
 	}
-	return s.Store.Change(ctx, names, change)
+	err := s.Store.Change(ctx, names, change)
+	overtaken := s.java.Observed.Frozen() || (s.java.Lead() && !javaLed) // a slow write may be too late for the last copy
+	if err == nil && overtaken {
+		return errdefs.Unavailable("the Java nodes are taking the lead and may miss this change; try again in a second")
+	}
+	return err
 }
 
 // awaitedNode returns the address of a Java node that went down without being replaced and may come

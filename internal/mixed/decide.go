@@ -117,7 +117,7 @@ type Action string
 
 // The actions.
 const (
-	Nothing  Action = "nothing"
+	Merge    Action = "merge"     // exchange configs with a Java node that has returned; Nactor keeps the lead
 	Sync     Action = "sync"      // copy the latest writes of the Java nodes, which keep the lead
 	TakeOver Action = "take over" // try the same, then store [TakenOver]
 	HandOver Action = "hand over" // run a handover, which stores [HandedOver]
@@ -135,7 +135,7 @@ func DecideRequest(lead Lead, toJava bool) Action {
 	case len(lead.Awaited) > 0: // the operator confirms that they will not come back
 		return TakeOver
 	}
-	return Nothing
+	return Merge
 }
 
 // TakenOver returns the lead that an operator has given to Nactor. It awaits no Java node.

@@ -188,9 +188,9 @@ func TestDecideRequest(t *testing.T) {
 		lead             Lead
 		toJava, toNactor Action
 	}{
-		{"there never was a Java node", Lead{}, HandOver, Nothing},
+		{"there never was a Java node", Lead{}, HandOver, Merge},
 		{"Java leads", Lead{Version: 1, Java: true}, Sync, TakeOver},
-		{"Nactor leads", Lead{Version: 2}, HandOver, Nothing},
+		{"Nactor leads", Lead{Version: 2}, HandOver, Merge},
 		{"a Java node is awaited", Lead{Version: 2, Awaited: []string{"a"}}, HandOver, TakeOver},
 	} {
 		if got := DecideRequest(tt.lead, true); got != tt.toJava {

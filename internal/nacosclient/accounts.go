@@ -18,11 +18,15 @@ const statementsPath = "/v1/cs/ops/data/removal"
 
 // ReplaceAccounts replaces all users, roles and permissions of a Nacos that uses embedded storage.
 // Nacos often loses the uploaded statements before reading them and reports an error; the call is
-// idempotent, so retry it.
-func (c *Client) ReplaceAccounts(ctx context.Context, users []*backup.User, permissions []*auth.Permission) error {
+// idempotent, so retry it. secures means that this ends the default password; see [Client.Clock].
+func (c *Client) ReplaceAccounts(ctx context.Context, users []*backup.User, permissions []*auth.Permission, secures bool) error {
 	statements, err := accountsSQL(users, permissions)
 	if err != nil {
 		return err
+	}
+	if secures {
+		statements = append(statements, "insert into his_config_info (id, data_id, group_id, gmt_modified) values (0, "+
+			quote(securedMarker)+", 'nactor', current_timestamp)")
 	}
 	var body bytes.Buffer
 	form := multipart.NewWriter(&body)

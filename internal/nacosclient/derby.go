@@ -39,6 +39,14 @@ type row struct {
 
 	GrayName string `json:"GRAY_NAME"`
 	GrayRule string `json:"GRAY_RULE"`
+
+	NID      int64
+	Op       string    `json:"OP_TYPE"`
+	SourceIP string    `json:"SRC_IP"`
+	Modified derbyTime `json:"GMT_MODIFIED"`
+
+	TenantName string `json:"TENANT_NAME"`
+	TenantDesc string `json:"TENANT_DESC"`
 }
 
 func (r *row) name() configName { return configName{r.Tenant, r.Group, r.DataID} }
@@ -132,16 +140,28 @@ func (c *Client) tablesUnavailable(ctx context.Context) (reason string, unavaila
 	return "", false // any other error recurs in the next query and is reported there
 }
 
-// byNamespace orders rows with the public namespace first.
-const byNamespace = "tenant_id, id"
+// rowOrder is a total order of the rows of a table.
+type rowOrder struct {
+	columns string
+	after   func(*row) string // the condition for the rows that follow one
+}
 
-// rows yields the rows of a table. The order must be total, or pages would overlap.
-func (c *Client) rows(ctx context.Context, table, order string) iter.Seq2[*row, error] {
+var (
+	// byNamespace has the public namespace first.
+	byNamespace = rowOrder{"tenant_id, id", func(r *row) string {
+		return fmt.Sprintf("tenant_id > %s OR (tenant_id = %[1]s AND id > %d)", quote(r.Tenant), r.ID)
+	}}
+	byNID = rowOrder{"nid", func(r *row) string { return fmt.Sprintf("nid > %d", r.NID) }}
+)
+
+// rows yields the rows of a table. A page begins after the last row, and not at an offset, so that
+// concurrent writes make it skip no other row.
+func (c *Client) rows(ctx context.Context, table string, order rowOrder) iter.Seq2[*row, error] {
 	return func(yield func(*row, error) bool) {
 		size := 200
-		for offset := 0; ; {
-			list, err := query[[]*row](ctx, c, fmt.Sprintf("SELECT * FROM %s ORDER BY %s OFFSET %d ROWS FETCH NEXT %d ROWS ONLY",
-				table, order, offset, size))
+		for where := ""; ; {
+			list, err := query[[]*row](ctx, c, fmt.Sprintf("SELECT * FROM %s%s ORDER BY %s OFFSET 0 ROWS FETCH NEXT %d ROWS ONLY",
+				table, where, order.columns, size))
 			if errors.Is(err, errTooLarge) && size > 10 {
 				size = 10 // 10 configs of the maximum size fit in a response
 				continue
@@ -158,7 +178,7 @@ func (c *Client) rows(ctx context.Context, table, order string) iter.Seq2[*row, 
 			if len(list) < size {
 				return
 			}
-			offset += size
+			where = " WHERE " + order.after(list[len(list)-1])
 		}
 	}
 }
@@ -168,7 +188,7 @@ func (c *Client) rows(ctx context.Context, table, order string) iter.Seq2[*row, 
 func (c *Client) yieldFromTables(ctx context.Context, yield func(*backup.Object, error) bool) {
 	known := tenantIndex{}
 	tags := map[int64][]string{}
-	for r, err := range c.rows(ctx, "config_tags_relation", "nid") {
+	for r, err := range c.rows(ctx, "config_tags_relation", byNID) {
 		if err != nil {
 			yield(nil, err)
 			return

@@ -53,8 +53,7 @@ func (s *Auth) login(w http.ResponseWriter, r *http.Request) {
 	writeJSON(w, map[string]any{"accessToken": session.Token, "tokenTtl": int(session.TTL.Seconds()), "globalAdmin": session.Admin})
 }
 
-func (s *Auth) routes(handle func(pattern string, h http.HandlerFunc)) {
-	tables := func() auth.Tables { return auth.Tables{} }
+func (s *Auth) routes(handle func(pattern string, h http.HandlerFunc), tables func() auth.Tables) {
 	if s != nil {
 		handle("POST /auth/users/login", s.login)
 		tables = func() auth.Tables { return s.Control.Accounts().Tables() }

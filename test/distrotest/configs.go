@@ -45,52 +45,31 @@ func (n *Node) handleStatements(w http.ResponseWriter, r *http.Request) {
 		writeJSON(w, map[string]any{"code": 500, "message": "File '/tmp/file1.tmp' does not exist", "data": nil})
 		return
 	}
-	n.statements = append(n.statements, strings.Split(string(script), "\n")...)
+	statements := strings.Split(string(script), "\n")
+	n.statements = append(n.statements, statements...)
+	n.Raft.derby.execute(statements)
 	writeJSON(w, envelope(nil))
 }
 
-// Publish replaces all configs of the group. contents is keyed by data ID.
+// Publish replaces all configs of the group, as if long ago. contents is keyed by data ID.
 func (g *Raft) Publish(contents map[string]string) {
-	g.mu.Lock()
-	defer g.mu.Unlock()
-	g.configs = maps.Clone(contents)
-	g.configVersion++
-}
-
-// writeConfig publishes or deletes a config in the public namespace.
-func (g *Raft) writeConfig(w http.ResponseWriter, r *http.Request) {
-	g.mu.Lock()
-	defer g.mu.Unlock()
-	if g.configs == nil {
-		g.configs = map[string]string{}
+	d := &g.derby
+	d.mu.Lock()
+	defer d.mu.Unlock()
+	d.writes++
+	delete(d.tables, configTable)
+	for _, name := range slices.Sorted(maps.Keys(contents)) {
+		d.write(configTable, row{rowKey: rowKey{Group: "DEFAULT_GROUP", DataID: name}, Content: contents[name], Modified: 1}, false)
 	}
-	g.configs[r.FormValue("dataId")] = r.FormValue("content")
-	if r.Method == http.MethodDelete {
-		delete(g.configs, r.FormValue("dataId"))
-	}
-	g.configVersion++
-	writeJSON(w, true)
 }
 
 // Configs returns the contents of all configs by data ID.
 func (g *Raft) Configs() map[string]string {
-	g.mu.Lock()
-	defer g.mu.Unlock()
-	return maps.Clone(g.configs)
-}
-
-// query responds to the SQL queries that are used to read all configs.
-func (g *Raft) query(w http.ResponseWriter, r *http.Request) {
-	g.mu.Lock()
-	defer g.mu.Unlock()
-	rows := []any{}
-	switch sql := r.FormValue("sql"); {
-	case strings.Contains(sql, "MAX(nid)"):
-		rows = append(rows, map[string]any{"HISTORY": g.configVersion})
-	case strings.Contains(sql, "FROM config_info ") && strings.Contains(sql, "OFFSET 0 "):
-		for _, name := range slices.Sorted(maps.Keys(g.configs)) {
-			rows = append(rows, map[string]any{"ID": len(rows) + 1, "DATA_ID": name, "GROUP_ID": "DEFAULT_GROUP", "TENANT_ID": "", "CONTENT": g.configs[name]})
-		}
+	g.derby.mu.Lock()
+	defer g.derby.mu.Unlock()
+	contents := map[string]string{}
+	for _, r := range g.derby.tables[configTable] {
+		contents[r.DataID] = r.Content
 	}
-	writeJSON(w, envelope(rows))
+	return contents
 }

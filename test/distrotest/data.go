@@ -89,6 +89,7 @@ func (n *Node) handlePutDatums(w http.ResponseWriter, r *http.Request) {
 		http.Error(w, "receive empty entity!", http.StatusBadRequest)
 		return
 	}
+	n.create(d)
 	n.mu.Lock()
 	for k, list := range d {
 		n.put(k, list)

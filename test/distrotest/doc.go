@@ -22,6 +22,7 @@
 //   - A node deletes a service that it owns and lists as empty, whatever the other nodes list.
 //   - A node that lacks a service acknowledges a deregistration without effect, and resets the
 //     service's settings on a registration.
+//   - A paused node accepts writes of configs, namespaces and users.
 //
 // Everything happens much faster than on real nodes; see [Timing]. A test can turn on more
 // [Quirks].

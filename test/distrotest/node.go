@@ -319,16 +319,11 @@ func (n *Node) routes() http.Handler {
 		writeJSON(w, map[string]any{"version": distro.Version, "standalone_mode": "cluster", "function_mode": nil})
 	})
 
-	n.auth.routes(handle)
+	n.auth.routes(handle, n.Raft.derby.accountTables)
 
 	handle("GET /cs/communication/dataChange", n.handleDataChange)
 	handle("POST /cs/ops/data/removal", n.handleStatements)
-	handle("POST /cs/configs", n.Raft.writeConfig)
-	handle("DELETE /cs/configs", n.Raft.writeConfig)
-	handle("GET /cs/ops/derby", n.Raft.query)
-	handle("GET /console/namespaces", func(w http.ResponseWriter, _ *http.Request) {
-		writeJSON(w, envelope([]any{map[string]any{"namespace": "", "type": 0}}))
-	})
+	n.Raft.derby.routes(handle)
 
 	handle("PUT /ns/distro/datum", n.handlePutDatums)
 	handle("GET /ns/distro/datum", n.handleGetDatum)

@@ -8,6 +8,7 @@ import (
 	"strings"
 	"time"
 
+	"nactor/internal/migrate/distro"
 	"nactor/internal/sys/wake"
 )
 
@@ -16,6 +17,8 @@ import (
 type Quirks struct {
 	// RequestTime is how long each HTTP request occupies one of the four cores of the node.
 	RequestTime time.Duration
+	// CreateTime is how long a request with instance lists takes for each service that is new to the node.
+	CreateTime time.Duration
 	// SlowReads is how long a GET of services or instances takes. The response is half that old.
 	SlowReads time.Duration
 	// ListLag is the time from the acknowledgment of a persistent write until the node lists it. Writes
@@ -58,6 +61,21 @@ func (n *Node) work(ctx context.Context) {
 		n.cores <- struct{}{}
 		_ = wake.Sleep(ctx, d) // if the client has gone, nobody reads the response
 		<-n.cores
+	}
+}
+
+// create applies [Quirks.CreateTime].
+func (n *Node) create(lists distro.Datums) {
+	var delay time.Duration
+	n.mu.Lock()
+	for k := range lists {
+		if _, known := n.services[k]; !known {
+			delay += n.quirks.CreateTime
+		}
+	}
+	n.mu.Unlock()
+	if delay > 0 {
+		_ = wake.Sleep(n.ctx, delay) // if the node stops, nobody reads the response
 	}
 }
 

@@ -19,20 +19,20 @@ import (
 
 // Raft is an in-memory fake of the raft group for persistent services.
 type Raft struct {
-	mu            sync.Mutex
-	peers         []string // HTTP addresses; the first one that is alive leads
-	alive         map[string]bool
-	unreported    map[string]bool // nodes that reloaded their member list since the last election
-	written       []time.Time     // when each entry was written; sequence numbers start at 1
-	snapshotSeq   int             // the last entry in the snapshot
-	droppedSeq    int             // the last entry that is no longer in the log
-	following     map[*Node]bool  // the running members
-	services      map[naming.Key]logged
-	acknowledged  map[string]time.Time // by members that are no simulated nodes
-	switches      map[string]any
-	configs       map[string]string // content by data ID, in the public namespace
-	configVersion int               // incremented by Publish
-	busyUntil     time.Time         // membership changes are rejected until then
+	mu           sync.Mutex
+	peers        []string // HTTP addresses; the first one that is alive leads
+	alive        map[string]bool
+	unreported   map[string]bool // nodes that reloaded their member list since the last election
+	written      []time.Time     // when each entry was written; sequence numbers start at 1
+	snapshotSeq  int             // the last entry in the snapshot
+	droppedSeq   int             // the last entry that is no longer in the log
+	following    map[*Node]bool  // the running members
+	services     map[naming.Key]logged
+	acknowledged map[string]time.Time // by members that are no simulated nodes
+	switches     map[string]any
+	busyUntil    time.Time // membership changes are rejected until then
+
+	derby derby
 }
 
 // NewRaft returns an empty group. peers are its initial members, as in cluster.conf. Others join

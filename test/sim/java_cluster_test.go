@@ -221,7 +221,7 @@ func (c *javaCluster) awaitSwitch() {
 	})
 }
 
-// smallPlan has no configs, because simulated Java nodes do not serve them.
+// smallPlan has no configs: see [javaCluster.checkEmbedded].
 var smallPlan = loadtest.Plan{Services: 10, Permanent: 30, Beat: [2]loadtest.Seconds{5, 5}, PersistentServices: 1, PersistentInstances: 1, Lists: 10}
 
 // startLoad starts a load, and returns when all nodes list all of it.

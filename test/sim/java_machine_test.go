@@ -257,6 +257,7 @@ func (c *command) env() *replace.Env {
 		}
 		return nil, nil
 	}
+	env.CheckJava = func(javahome.Command) error { return nil }
 	env.Install = func(string) (string, error) { return "nothing", nil }
 	env.Start = func(_ string, command javahome.Command) (int, <-chan error, error) {
 		c.exitIfKilled()

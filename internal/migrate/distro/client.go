@@ -6,14 +6,17 @@ import (
 	"encoding/json"
 	"errors"
 	"fmt"
+	"maps"
 	"net/http"
 	"net/url"
+	"slices"
 	"strings"
 	"time"
 
 	"nactor/internal/nacosclient"
 	"nactor/internal/naming"
 	"nactor/internal/nodestate"
+	"nactor/internal/progress"
 )
 
 // Version is the Nacos version that Nactor reports to Java nodes. It must have three components.
@@ -128,20 +131,20 @@ func (n *Node) parse(b []byte, path string) (Datums, error) {
 
 // Counts returns the number of instances of each of the node's services.
 func (n *Node) Counts(ctx context.Context) (map[naming.Key]int, error) {
-	return n.shared().Counts(ctx)
+	return n.API().Counts(ctx)
 }
 
 // Lists returns the instances of all of the node's services.
-func (n *Node) Lists(ctx context.Context) (nacosclient.Lists, error) { return n.shared().Lists(ctx) }
+func (n *Node) Lists(ctx context.Context) (nacosclient.Lists, error) { return n.API().Lists(ctx) }
 
 // Service returns the persistent part of a service, or nil if the node does not have it.
 func (n *Node) Service(ctx context.Context, k naming.Key) (*nacosclient.Service, error) {
-	return n.shared().Service(ctx, k)
+	return n.API().Service(ctx, k)
 }
 
 // Settings is like [Node.Service], but does not read the instances.
 func (n *Node) Settings(ctx context.Context, k naming.Key) (*nacosclient.Service, error) {
-	return n.shared().Settings(ctx, k)
+	return n.API().Settings(ctx, k)
 }
 
 // MaxBatch is the number of services that Java nodes send in one request.
@@ -152,26 +155,25 @@ const MaxBatch = 1000
 // for the next one.
 func (n *Node) Send(ctx context.Context, d Datums) error { return n.Put(ctx, d.WithLastBeat(0)) }
 
+// A node may need a raft read for each service that is new to it, and half a second for that under
+// overload. So lists are sent in small requests, a few at a time.
+const (
+	putBatch       = 40
+	putConcurrency = 4
+)
+
 // Put is like [Node.Send], but keeps the heartbeat times in d.
 func (n *Node) Put(ctx context.Context, d Datums) error {
-	batch := make(Datums, min(len(d), MaxBatch))
-	send := func() error {
-		if len(batch) == 0 {
-			return nil // Java rejects an empty map
+	batches := slices.Collect(slices.Chunk(slices.Collect(maps.Keys(d)), putBatch))
+	task := fmt.Sprintf("sending up to %d services to %s, in batches", len(batches)*putBatch, n.Address)
+	return progress.ForEach(ctx, task, batches, putConcurrency, func(ctx context.Context, keys []naming.Key) error {
+		batch := make(Datums, len(keys))
+		for _, k := range keys {
+			batch[k] = d[k]
 		}
 		_, err := n.call(ctx, http.MethodPut, "/v1/ns/distro/datum", nil, batch)
-		clear(batch)
 		return err
-	}
-	for k, list := range d {
-		batch[k] = list
-		if len(batch) == MaxBatch {
-			if err := send(); err != nil {
-				return err
-			}
-		}
-	}
-	return send()
+	})
 }
 
 // Statuses returns the health of all instances of a service, including persistent ones, keyed by
@@ -285,15 +287,15 @@ func (n *Node) call(ctx context.Context, method, path string, query url.Values, 
 	// The timeout covers the whole request, including a slow response body.
 	ctx, cancel := context.WithTimeout(ctx, n.client.timeout())
 	defer cancel()
-	response, err := n.shared().Do(ctx, method, path, query, contentType, body)
+	response, err := n.API().Do(ctx, method, path, query, contentType, body)
 	if err != nil {
 		return nil, fmt.Errorf("%s %s: %w", method, path, err)
 	}
 	return response, nil
 }
 
-// shared returns a client that uses the shared connections. It must not be closed.
-func (n *Node) shared() *nacosclient.Client {
+// API returns a client that uses the shared connections. It must not be closed.
+func (n *Node) API() *nacosclient.Client {
 	c := n.client
 	return nacosclient.New(n.Address, nacosclient.Options{
 		Header:      c.header(),

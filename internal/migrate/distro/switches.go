@@ -107,6 +107,11 @@ func (c *Client) RejectsQueries(s *naming.Switches) bool {
 	return s.LimitedURLMap[c.pathPrefix()+RejectQueries[0]]+s.LimitedURLMap[c.pathPrefix()+RejectInstances[0]] != 0
 }
 
+// RejectsInstances reports whether s belongs to a node that is paused with [RejectInstances].
+func (c *Client) RejectsInstances(s *naming.Switches) bool {
+	return s.LimitedURLMap[c.pathPrefix()+RejectInstances[0]] != 0
+}
+
 // RejectsWrites reports whether s belongs to a node that is paused with [RejectWrites].
 func (c *Client) RejectsWrites(s *naming.Switches) bool {
 	return s.LimitedURLMap[c.pathPrefix()+RejectWrites[0]] != 0

@@ -12,6 +12,7 @@ import (
 	"time"
 
 	"nactor/internal/migrate/distro"
+	"nactor/internal/migrate/javahome"
 	"nactor/internal/mixed"
 	"nactor/internal/naming"
 	"nactor/internal/progress"
@@ -30,8 +31,15 @@ const (
 	noticeFile = "data/downgrade-notice"
 	// joinNotice names JRaft's snapshot interval. After two snapshots, the leader can no longer send the
 	// entries that the node has missed, and a node does not list what it gets by a snapshot.
-	joinNotice = "To downgrade this node, start Java within 30 minutes. " +
+	joinNotice = "In any case, start Java within 30 minutes. " +
 		"If it starts later, restart it once it serves, and run nactor upgrade return."
+	// leaseNotice names [startupLease].
+	leaseNotice = "To downgrade this node, Java must serve within 3 minutes: live instances are protected only that long. " +
+		"If it needs longer, use nactor upgrade return."
+	// firstNotice is for the first Java node, which gets its instances from Nactor nodes.
+	firstNotice = "If you start Java here, live instances are protected for as long as the other Nactor nodes serve."
+	// lockedNotice follows [javahome.DisableDefaultAdmin].
+	lockedNotice = "Java would get its users from the other Nactor nodes. To start it without those, enable its administrator in conf/schema.sql."
 	// seatsFile lists the peers that stops of this node have added to the raft group.
 	seatsFile = "data/downgrade-seats"
 )
@@ -124,6 +132,7 @@ func (dg *Downgrade) prepareHome(ctx context.Context, d *distro.Departure) error
 		log.Warn("a Java node could not store these services, because of their names", "services", skipped)
 	}
 	if !dg.View.Lead() {
+		dg.prepareFirst()
 		if err := distro.PrepareHome(ctx, home, store, nil); err != nil || !dg.View.EmbeddedStorage() || !dg.HasConfigs() {
 			return err
 		}
@@ -153,6 +162,7 @@ func (dg *Downgrade) prepareHome(ctx context.Context, d *distro.Departure) error
 	case err != nil:
 		return err
 	case d.Seated:
+		dg.notify(leaseNotice)
 		dg.notify(joinNotice)
 		return distro.PrepareJoin(home)
 	case len(dg.View.MemberAddresses()) == 2: // nothing is wrong, and it is so at every restart
@@ -161,6 +171,21 @@ func (dg *Downgrade) prepareHome(ctx context.Context, d *distro.Departure) error
 	}
 	return errors.New("too few members that can vote in its place run to keep this one in the raft group, " +
 		"so Java would miss the persistent writes until its start")
+}
+
+// prepareFirst locks the first Java node, and says what to expect of it.
+func (dg *Downgrade) prepareFirst() {
+	if dg.View.EmbeddedStorage() && dg.View.Settings.Access.Required {
+		if err := javahome.DisableDefaultAdmin(dg.View.Settings.Home); err != nil {
+			dg.warn("Java would start here with its default password", err)
+		} else {
+			dg.notify(lockedNotice)
+		}
+	}
+	if err := javahome.DefaultCommand(dg.View.Settings.Home, true).CheckStartsEmpty(); err != nil && dg.View.EmbeddedStorage() {
+		dg.notify("Before a downgrade, note that " + err.Error())
+	}
+	dg.notify(firstNotice)
 }
 
 func (dg *Downgrade) raftAddress() string { return distro.MemberAt(dg.Self).RaftAddress() }
@@ -189,7 +214,7 @@ func (dg *Downgrade) withLeader(ctx context.Context, verb string, try func(ctx c
 func (dg *Downgrade) Cancel(ctx context.Context) {
 	log, home := dg.Logger, dg.View.Settings.Home
 	_ = os.Remove(filepath.Join(home, noticeFile)) // bin/shutdown.sh removes it too
-	if err := distro.CancelJoin(home); err != nil {
+	if err := errors.Join(distro.CancelJoin(home), javahome.EnableDefaultAdmin(home)); err != nil {
 		log.Warn("cannot delete the outdated files for a manual downgrade; to downgrade, use nactor upgrade return", "err", err)
 	}
 	name := filepath.Join(home, seatsFile)

@@ -11,6 +11,8 @@ import (
 	"sync/atomic"
 	"time"
 
+	"golang.org/x/sync/semaphore"
+
 	"nactor/internal/errdefs"
 	"nactor/internal/migrate/distro"
 	"nactor/internal/migrate/reconcile"
@@ -54,7 +56,7 @@ type FailbackConfig struct {
 
 	Reader         naming.Reader
 	Switches       func() *naming.Switches
-	Embedded       reconcile.Target // the local configs and users; nil if they are in a database
+	Embedded       *reconcile.Local // the local configs and users; nil if they are in a database
 	SharesAccounts bool             // users are copied from the Java nodes while those lead
 }
 
@@ -65,11 +67,15 @@ type Failback struct {
 	restarted wake.Signal // restarted Java nodes should get the lead
 	due       atomic.Bool // restarted Java nodes do not lead yet
 	base      atomic.Pointer[Services]
+
+	embeddedLock *semaphore.Weighted // held across requests to the Java node
+	embedded     *embeddedFill
+	discarded    discardList
 }
 
 // NewFailback returns a Failback that does nothing until it is run.
 func NewFailback(cfg FailbackConfig) *Failback {
-	return &Failback{FailbackConfig: cfg, requests: make(chan *handoverRequest), restarted: wake.New()}
+	return &Failback{FailbackConfig: cfg, requests: make(chan *handoverRequest), restarted: wake.New(), embeddedLock: semaphore.NewWeighted(1)}
 }
 
 // Apply executes what a decision says about the handover. It does not block.
@@ -214,11 +220,9 @@ const (
 // run copies everything, then what has changed meanwhile, and holds writes only for the last changes.
 func (t *transfer) run(parent context.Context) error {
 	fb := t.fb
-	defer func() { fb.SetHandover(&switchover.Handover{PauseMillis: t.pause.Milliseconds()}) }()
-	fb.SetHandover(nil)
-	ctx, stop := t.watch(progress.Watch(parent, func(s progress.Status) {
-		fb.SetHandover(&switchover.Handover{Task: s.Task, Done: s.Done, Total: s.Total})
-	}))
+	defer func() { fb.publish(switchover.Handover{PauseMillis: t.pause.Milliseconds()}) }()
+	fb.publish(switchover.Handover{})
+	ctx, stop := t.watch(fb.publishProgress(parent))
 	defer stop()
 	// The nodes that led until they stopped have their own switches, and configs were read-only since.
 	ownData := !slices.ContainsFunc(t.java.Nodes, func(address string) bool { return !slices.Contains(t.old.Last, address) })
@@ -329,6 +333,7 @@ func (t *transfer) finish(parent, ctx context.Context, f *filler) error {
 	}
 	f.open(parent)
 	t.pause = max(t.pause, time.Since(start))
+	fb.endEmbedded(parent)
 	return nil
 }
 

@@ -6,13 +6,12 @@ import (
 	"errors"
 	"fmt"
 	"maps"
-	"reflect"
 	"slices"
 	"time"
 
-	"nactor/internal/backup"
+	"golang.org/x/sync/errgroup"
+
 	"nactor/internal/migrate/distro"
-	"nactor/internal/migrate/reconcile"
 	"nactor/internal/naming"
 	"nactor/internal/naming/fsm"
 	"nactor/internal/progress"
@@ -28,8 +27,6 @@ type filler struct {
 
 	byCommand bool // nactor upgrade return has paused the nodes, and resumes them
 	switches  *naming.Switches
-	accounts  []*backup.Object
-	configs   *reconcile.ConfigCopier
 	restorer  *Restorer
 	views     map[naming.Key]*naming.View // as they were copied
 	sent      distro.Datums
@@ -41,7 +38,7 @@ type filler struct {
 const fillLease = 15 * time.Second
 
 // copyAll pauses the nodes, and copies the persistent data.
-func (f *filler) copyAll(ctx context.Context) (err error) {
+func (f *filler) copyAll(ctx context.Context) error {
 	fb := f.fb
 	for _, address := range f.java.Nodes {
 		s, err := fb.Client.Node(address).Switches(ctx)
@@ -59,6 +56,12 @@ func (f *filler) copyAll(ctx context.Context) (err error) {
 	if err := cmp.Or(fb.CheckHandover(), f.java.CheckWritable(ctx)); err != nil {
 		return err
 	}
+	return f.whileMerging(ctx, f.copyServices)
+}
+
+// copyServices copies all persistent services.
+func (f *filler) copyServices(ctx context.Context) (err error) {
+	fb := f.fb
 	if f.restorer, err = f.java.NewRestorer(ctx); err != nil {
 		return err
 	}
@@ -78,12 +81,15 @@ func (f *filler) copyAll(ctx context.Context) (err error) {
 
 // catchUp returns when the nodes have listed everything, and few changes are left to copy.
 func (f *filler) catchUp(ctx context.Context) error {
-	for _, step := range []func(context.Context) error{f.copyChanges, f.renewLease, f.verify, f.keepUp} {
-		if err := step(ctx); err != nil {
+	for _, step := range []func(context.Context) error{f.awaitAccounts, f.copyChanges, f.renewLease, f.verify} {
+		if err := f.whileMerging(ctx, step); err != nil {
 			return err
 		}
 	}
-	return nil
+	if err := f.copyEmbedded(ctx); err != nil {
+		return err
+	}
+	return f.keepUp(ctx)
 }
 
 // keepUp returns when few changes are left to copy, and the lease has not ended.
@@ -93,7 +99,7 @@ func (f *filler) keepUp(ctx context.Context) error {
 	}
 	for last := handoverTimeout; ; {
 		start := time.Now()
-		if err := f.copyChanges(ctx); err != nil {
+		if err := cmp.Or(f.copyChanges(ctx), f.copyEmbedded(ctx)); err != nil {
 			return err
 		}
 		took := time.Since(start)
@@ -110,7 +116,9 @@ func (f *filler) copyLast(ctx context.Context) error {
 	if err := cmp.Or(wake.Sleep(ctx, freezeDelay), f.fb.SyncStore(ctx)); err != nil {
 		return err
 	}
-	if err := f.copyChanges(ctx); err != nil {
+	var embedded errgroup.Group
+	embedded.Go(func() error { return f.finishEmbedded(ctx) })
+	if err := cmp.Or(f.copyChanges(ctx), embedded.Wait()); err != nil {
 		return err
 	}
 	return f.pause(ctx, f.rejection().ExceptHeartbeats())
@@ -151,13 +159,13 @@ func (f *filler) pause(ctx context.Context, rejected distro.Rejection) error {
 	return errors.Join(errs...)
 }
 
-// copyChanges copies what has changed since the last pass.
+// copyChanges copies the services that have changed since the last pass.
 func (f *filler) copyChanges(ctx context.Context) error {
 	changed := f.takeChanges()
 	if err := f.restorer.Update(ctx, f.persistent(changed)); err != nil {
 		return err
 	}
-	return cmp.Or(f.send(ctx, f.unsent(changed)), f.copyEmbedded(ctx))
+	return f.send(ctx, f.unsent(changed))
 }
 
 // takeChanges updates f.views, and returns the services that have changed. Views are immutable.
@@ -282,57 +290,4 @@ func (f *filler) sendLateChanges(ctx context.Context) error {
 		late[k] = distro.Merge(f.sent[k], list, remote[k])
 	}
 	return f.send(ctx, late)
-}
-
-// copyEmbedded fills the embedded storage of the nodes. Users come first, because until then the
-// administrator has the default password.
-func (f *filler) copyEmbedded(ctx context.Context) error {
-	if f.fb.Embedded == nil {
-		return nil
-	}
-	if !f.ownData || f.fb.SharesAccounts {
-		if err := f.copyAccounts(ctx); err != nil {
-			return err
-		}
-	}
-	if f.ownData {
-		return nil
-	}
-	java := f.fb.Client.Catalog(f.java.Nodes[0])
-	defer java.Close()
-	first := f.configs == nil
-	if first {
-		f.configs = &reconcile.ConfigCopier{}
-	}
-	f.configs.To = reconcile.Java{Client: java}
-	outcome, err := f.configs.Copy(ctx, f.fb.Embedded)
-	if err == nil && len(outcome.Skipped) > 0 {
-		err = fmt.Errorf("the Java node cannot store %d configs or namespaces: %w", len(outcome.Skipped), outcome.Skipped[0])
-	}
-	if first && outcome.Changed > 0 {
-		f.configs = &reconcile.ConfigCopier{} // the next pass reads them back
-	}
-	return err
-}
-
-func (f *filler) copyAccounts(ctx context.Context) error {
-	current := []*backup.Object{}
-	for _, kind := range []backup.Kind{backup.Users, backup.Permissions} {
-		for object, err := range f.fb.Embedded.Contents(ctx, kind) {
-			if err != nil {
-				return err
-			}
-			current = append(current, object)
-		}
-	}
-	if reflect.DeepEqual(current, f.accounts) {
-		return nil
-	}
-	f.accounts = current
-	password, err := f.java.RestoreAccounts(ctx, f.fb.Embedded)
-	if password != "" {
-		f.fb.Logger.Warn("the default administrator of the Java nodes has a random password, because this cluster has no such user",
-			"user", "nacos")
-	}
-	return err
 }

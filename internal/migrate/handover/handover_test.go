@@ -479,7 +479,7 @@ func TestRestoreAccounts(t *testing.T) {
 			java := t.Cluster(1, distrotest.Options{})[0]
 			password := ""
 			proctest.Eventually(t, time.Minute, "the Java node accepts the users", func() (err error) {
-				password, err = (&handover.Cluster{Client: t.Client(), Nodes: []string{java.Address}}).RestoreAccounts(t.Context(), from)
+				password, err = (&handover.AccountCopier{From: from, Java: t.Client().Node(java.Address).API()}).Copy(t.Context())
 				return err
 			})
 			var got []string

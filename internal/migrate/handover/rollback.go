@@ -103,7 +103,7 @@ func (c *Cluster) Join(ctx context.Context, address string) (accepting time.Time
 	if err := c.relayChanges(ctx, address, relayed); err != nil {
 		return accepting, err
 	}
-	return accepting, c.sendRest(ctx, address)
+	return accepting, retry(ctx, "send "+address+" the other services", func() error { return c.sendRest(ctx, address) })
 }
 
 // sendRest sends a node that has joined the services that it lacks, and the lists of the other owners.

@@ -1,7 +1,6 @@
 package mirror
 
 import (
-	"cmp"
 	"context"
 	"errors"
 	"fmt"
@@ -50,7 +49,6 @@ func (r *Reconciler) CopyConfigs(ctx context.Context) error {
 	if unchanged && time.Since(r.lastConfigSync.at) < fullCompareInterval {
 		return nil
 	}
-	from.revision = current
 	outcome, err := reconcile.Configs(ctx, from, r.Embedded)
 	if err != nil {
 		return fmt.Errorf("copy the configurations of the Java nodes: %w", err)
@@ -63,11 +61,10 @@ func (r *Reconciler) CopyConfigs(ctx context.Context) error {
 }
 
 // leadingSource reads from a Java node. It fails once the Java nodes no longer lead, because the
-// local data is newer from then on, and if the configs change, because the listing may have gaps then.
+// local data is newer from then on.
 type leadingSource struct {
 	*nacosclient.Client
-	state    *mixed.State
-	revision string // from before the listing
+	state *mixed.State
 }
 
 func (l *leadingSource) Contents(ctx context.Context, kind backup.Kind) iter.Seq2[*backup.Object, error] {
@@ -79,12 +76,6 @@ func (l *leadingSource) Contents(ctx context.Context, kind backup.Kind) iter.Seq
 			if !yield(o, err) {
 				return
 			}
-		}
-		if kind != backup.Configs {
-			return
-		}
-		if now, err := l.Revision(ctx); err != nil || now != l.revision {
-			yield(nil, cmp.Or(err, errors.New("they changed while they were being read")))
 		}
 	}
 }

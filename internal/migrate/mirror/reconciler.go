@@ -31,7 +31,7 @@ type Config struct {
 	Registry naming.Registry
 	Reader   naming.Reader
 	Owns     func(naming.Key) bool // whether this node owns the service
-	Embedded reconcile.Target      // the local configs and users; nil if they are in a database
+	Embedded *reconcile.Local      // the local configs and users; nil if they are in a database
 }
 
 // Reconciler runs a [Syncer] while the Java nodes lead, and makes the registry equal to its mirror.

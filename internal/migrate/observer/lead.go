@@ -85,6 +85,8 @@ func (o *Observer) SetLead(ctx context.Context, java bool) error {
 		if err := o.SyncAll(ctx, true); err != nil {
 			return errdefs.Unavailable("sync from the Java nodes: %w", err)
 		}
+	case mixed.Merge:
+		return o.failback.MergeEmbedded(ctx)
 	case mixed.HandOver:
 		return o.failback.Request(ctx)
 	case mixed.TakeOver:

@@ -55,7 +55,7 @@ func NewNode(view *mixed.View, sockets network.Network, local *server.Server, cf
 	}
 	cfg.SharesAccounts = s.Access.Required
 	if view.EmbeddedStorage() {
-		cfg.Embedded = reconcile.Local{Server: local}
+		cfg.Embedded = &reconcile.Local{Server: local}
 	}
 	o, err := New(cfg)
 	downgrade := &handover.Downgrade{

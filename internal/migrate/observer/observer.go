@@ -52,7 +52,7 @@ type Config struct {
 	Owns     func(naming.Key) bool // whether this node owns the service
 	Switches func() *naming.Switches
 
-	Embedded       reconcile.Target // the local configs and users; nil if they are in a database
+	Embedded       *reconcile.Local // the local configs and users; nil if they are in a database
 	SharesAccounts bool             // users are copied from the Java nodes while those lead
 }
 

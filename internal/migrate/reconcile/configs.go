@@ -7,7 +7,6 @@ import (
 	"errors"
 	"fmt"
 	"iter"
-	"maps"
 	"slices"
 	"sync"
 
@@ -23,6 +22,8 @@ import (
 type Source interface {
 	Contents(context.Context, backup.Kind) iter.Seq2[*backup.Object, error]
 }
+
+type listing = iter.Seq2[*backup.Object, error]
 
 // Target is a server whose namespaces and configs can be written.
 type Target interface {
@@ -47,47 +48,14 @@ const writeConcurrency = 16
 // Configs makes the namespaces and configs of a target equal to those of a source. It removes
 // nothing unless it has read the whole source, so a source must end its listing with an error if it
 // may have skipped objects.
-func Configs(ctx context.Context, from Source, to Target) (Outcome, error) {
-	return (&ConfigCopier{To: to}).Copy(ctx, from)
-}
-
-// ConfigCopier runs [Configs] repeatedly. It lists the target only once, so nobody else may write to
-// it. From a [Local] source it reads only the configs that have changed.
-type ConfigCopier struct {
-	To Target
-
-	// Both are nil unless the last copy was complete.
-	have    map[backup.Kind]map[string]existing
-	entries map[configs.Key]*configs.Entry // of a Local source
-}
-
-// Copy writes what has changed since the last call.
-func (c *ConfigCopier) Copy(ctx context.Context, from Source) (_ Outcome, err error) {
-	p := pass{to: c.To}
-	extra, copied := map[backup.Kind]map[string]existing{}, map[backup.Kind]map[string]existing{}
-	maps.Copy(extra, c.have)
-	known, entries := c.entries, c.entries
-	c.have, c.entries = nil, nil
+func Configs(ctx context.Context, from Source, to Target) (_ Outcome, err error) {
+	p := pass{to: to}
+	extra := map[backup.Kind]map[string]existing{}
 	for _, kind := range []backup.Kind{backup.Namespaces, backup.Configs} {
-		if extra[kind] == nil {
-			if extra[kind], err = list(ctx, c.To, kind); err != nil {
-				return p.Outcome, err
-			}
+		if extra[kind], err = list(ctx, to, kind); err != nil {
+			return p.Outcome, err
 		}
-		copied[kind] = map[string]existing{}
-		objects := from.Contents(ctx, kind)
-		if local, ok := from.(Local); ok && kind == backup.Configs {
-			if entries, objects, err = local.changedConfigs(ctx, known); err != nil {
-				return p.Outcome, err
-			}
-			for id, e := range extra[kind] {
-				if k := e.name.Config.Name().Key; known[k] != nil && known[k] == entries[k] {
-					copied[kind][id] = e
-					delete(extra[kind], id)
-				}
-			}
-		}
-		if err := p.copy(ctx, kind, objects, extra[kind], copied[kind]); err != nil {
+		if err := p.copy(ctx, kind, from.Contents(ctx, kind), extra[kind]); err != nil {
 			return p.Outcome, err
 		}
 	}
@@ -97,7 +65,7 @@ func (c *ConfigCopier) Copy(ctx context.Context, from Source) (_ Outcome, err er
 	for _, kind := range []backup.Kind{backup.Configs, backup.Namespaces} {
 		done := 0
 		for id, e := range extra[kind] {
-			if err := c.To.Remove(ctx, e.name); err != nil {
+			if err := to.Remove(ctx, e.name); err != nil {
 				return p.Outcome, fmt.Errorf("remove %s: %w", id, err)
 			}
 			p.Changed++
@@ -105,16 +73,13 @@ func (c *ConfigCopier) Copy(ctx context.Context, from Source) (_ Outcome, err er
 			progress.Report(ctx, "removing "+string(kind), done, len(extra[kind]))
 		}
 	}
-	if len(p.Skipped) == 0 {
-		c.have, c.entries = copied, entries
-	}
 	return p.Outcome, nil
 }
 
 // existing is an object of the target, without its content.
 type existing struct {
 	name *backup.Object
-	sum  [sha256.Size]byte
+	sum  digest
 }
 
 func list(ctx context.Context, s Source, kind backup.Kind) (map[string]existing, error) {
@@ -126,24 +91,22 @@ func list(ctx context.Context, s Source, kind backup.Kind) (map[string]existing,
 		if err != nil {
 			return nil, err
 		}
-		all[o.ID()] = existingOf(o)
+		all[o.ID()] = existing{idOf(o).name(), checksum(o)}
 		progress.Report(ctx, "listing "+string(kind), len(all), 0)
 	}
 	return all, nil
 }
 
-func existingOf(o *backup.Object) existing {
-	name := o
-	if c := o.Config; c != nil {
-		name = &backup.Object{
-			Config: &backup.Config{Namespace: c.Namespace, Group: c.Group, DataID: c.DataID, GrayRelease: c.GrayRelease},
-		}
-	}
-	return existing{name, checksum(o)}
-}
+// digest identifies what both Nactor and Nacos 1.4 keep of an object.
+type digest [sha256.Size]byte
 
-// checksum identifies what both Nactor and Nacos 1.4 keep of an object.
-func checksum(o *backup.Object) [sha256.Size]byte {
+// absent is the digest of no object.
+var absent digest
+
+func checksum(o *backup.Object) digest {
+	if o == nil {
+		return absent
+	}
 	var value any = o.Namespace
 	if o.Config != nil {
 		c := *o.Config
@@ -167,8 +130,9 @@ type pass struct {
 	Outcome
 }
 
-// copy writes the objects that differ from have, and moves all of them from have to all.
-func (p *pass) copy(ctx context.Context, kind backup.Kind, objects iter.Seq2[*backup.Object, error], have, all map[string]existing) error {
+// copy writes the objects that differ from have, and deletes all of them from it.
+func (p *pass) copy(ctx context.Context, kind backup.Kind, objects listing, have map[string]existing) error {
+	done := 0
 	var writes errgroup.Group
 	writes.SetLimit(writeConcurrency)
 	for o, err := range objects {
@@ -183,14 +147,14 @@ func (p *pass) copy(ctx context.Context, kind backup.Kind, objects iter.Seq2[*ba
 		id := o.ID()
 		old, exists := have[id]
 		delete(have, id)
-		all[id] = existingOf(o)
-		if !exists || old.sum != all[id].sum {
+		done++
+		if !exists || old.sum != checksum(o) {
 			if o.Config != nil && o.Config.GrayRelease != "" { // written before its config, it would count as outdated
 				_ = writes.Wait() // the last call returns the error
 			}
 			writes.Go(func() error { return p.put(ctx, o, exists) })
 		}
-		progress.Report(ctx, "copying "+string(kind), len(all), 0)
+		progress.Report(ctx, "copying "+string(kind), done, 0)
 	}
 	return writes.Wait()
 }
@@ -199,12 +163,18 @@ func (p *pass) put(ctx context.Context, o *backup.Object, exists bool) error {
 	err := p.to.Put(ctx, o, exists)
 	if err != nil {
 		err = fmt.Errorf("copy %s: %w", o.ID(), err)
-		if kind := errdefs.KindOf(err); kind != errdefs.KindInvalid && kind != errdefs.KindRejected {
+		if !isPermanent(err) {
 			return err
 		}
 	}
 	p.record(err)
 	return nil
+}
+
+// isPermanent reports whether an error of [Target.Put] means that the target can never store the object.
+func isPermanent(err error) bool {
+	kind := errdefs.KindOf(err)
+	return kind == errdefs.KindInvalid || kind == errdefs.KindRejected
 }
 
 // record counts a change, or notes why an object was skipped.

@@ -6,7 +6,6 @@ import (
 	"iter"
 	"slices"
 	"strings"
-	"sync/atomic"
 	"testing"
 
 	"nactor/internal/backup"
@@ -93,58 +92,4 @@ func TestConfigs(t *testing.T) {
 			t.Errorf("%s: got namespaces %q, want %q", c.name, namespaces, c.want)
 		}
 	}
-}
-
-// countingTarget counts the listings of a target.
-type countingTarget struct {
-	Target
-	listings int
-}
-
-func (c *countingTarget) Contents(ctx context.Context, kind backup.Kind) iter.Seq2[*backup.Object, error] {
-	c.listings++
-	return c.Target.Contents(ctx, kind)
-}
-
-// countingStore counts the reads of configs.
-type countingStore struct {
-	configstest.Memory
-	reads atomic.Int64
-}
-
-func (s *countingStore) Get(name configs.Name) (*configs.Config, error) {
-	s.reads.Add(1)
-	return s.Memory.Get(name)
-}
-
-// A ConfigCopier reads and writes only what has changed, and lists the target again only after a failure.
-func TestConfigCopier(t *testing.T) {
-	local := func(store configs.Store) Local {
-		service, err := center.New(center.Config{Store: store})
-		if err != nil {
-			t.Fatal(err)
-		}
-		return Local{&server.Server{Settings: namingtest.NewOracle(namingtest.V1).Settings(), Configs: service}}
-	}
-	store := &countingStore{}
-	from, to := local(store), &countingTarget{Target: local(&configstest.Memory{})}
-	copier := &ConfigCopier{To: to}
-	check := func(changed, listings int, reads int64, contents ...string) {
-		t.Helper()
-		if _, err := Configs(t.Context(), &fakeSource{contents: contents}, from); err != nil {
-			t.Fatal(err)
-		}
-		store.reads.Store(0)
-		outcome, err := copier.Copy(t.Context(), from)
-		if err != nil || outcome.Changed != changed || to.listings != listings || store.reads.Load() != reads {
-			t.Errorf("%v: %d changes, %d listings, %d reads: %v", contents, outcome.Changed, to.listings, store.reads.Load(), err)
-		}
-	}
-	check(4, 2, 2, "a", "b") // a namespace and a config each
-	check(0, 2, 0, "a", "b")
-	check(4, 2, 1, "a", "c")
-	if _, err := copier.Copy(t.Context(), &fakeSource{contents: []string{"a", "c"}, err: errors.New("it has stopped")}); err == nil {
-		t.Error("a source that fails was copied")
-	}
-	check(0, 4, 2, "a", "c")
 }

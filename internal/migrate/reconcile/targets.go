@@ -50,6 +50,19 @@ func (l Local) changedConfigs(
 	}, nil
 }
 
+// get returns nil if the object does not exist.
+func (l Local) get(id itemID) (*backup.Object, error) {
+	if id.kind() != namespaceItem {
+		return l.Server.Config(id.config)
+	}
+	for o, err := range l.Server.Contents(backup.Namespaces) {
+		if err != nil || idOf(o) == id {
+			return o, err
+		}
+	}
+	return nil, nil
+}
+
 // Put implements [Target].
 func (l Local) Put(ctx context.Context, o *backup.Object, _ bool) error {
 	_, err := l.Server.Put(ctx, o, server.PutOptions{Overwrite: true})

@@ -42,6 +42,9 @@ type Env struct {
 	Start    func(home string, c javahome.Command) (pid int, exited <-chan error, err error)
 	Signal   func(pid int, s syscall.Signal) error
 
+	// CheckJava is [javahome.Command.CheckFiles].
+	CheckJava func(javahome.Command) error
+
 	// RunningServer returns the PID and address of the Nactor server. pid is 0 if none is running.
 	RunningServer func(dir string) (pid int, address string, err error)
 	// ServerAddress returns the server's address, or an error if it is not listening.

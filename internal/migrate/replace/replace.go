@@ -225,6 +225,7 @@ func (r *replacement) abortRollback(ctx context.Context) error {
 		if java.CheckJoined(ctx, r.self) == nil {
 			return nil
 		}
+		r.warn(r.drainJava(ctx, java))
 		leave, cancel := context.WithTimeout(ctx, raftTimeout)
 		defer cancel()
 		r.warn(java.LeaveRaft(leave, r.self)) // continue anyway: a group without a leader stores nothing
@@ -239,6 +240,7 @@ func (r *replacement) abortRollback(ctx context.Context) error {
 		if e.Lead != nil && e.Lead.By == "java" && javahome.StartedFirst(r.home) {
 			return nil
 		}
+		r.rescueConfigs(ctx)
 	}
 	return r.killJava(ctx)
 }

@@ -31,10 +31,12 @@ type rollback struct {
 	nactor          []string // other Nactor nodes
 	unreachable     []string // members that do not respond
 	inProgress      bool     // the local Nactor node is being or has been decommissioned
-	defaultPassword bool     // the Java node's administrator has the default password
+	defaultPassword bool     // the Java node may accept logins with the default password
 	javaLeads       bool     // an earlier run made it lead, so its data is newer than Nactor's
 	javaServes      bool     // the Java node serves clients
 	pid             int      // of the Java node; 0 until it is started
+
+	discarded []string // the writes that this run itself has undone
 }
 
 func (r *rollback) run(ctx context.Context) error {
@@ -69,7 +71,9 @@ func (r *rollback) run(ctx context.Context) error {
 		{"wait until it lists everything", r.monitored(r.awaitSync)},
 		{"wait for heartbeats", r.monitored(r.awaitHeartbeats)},
 	})
+	r.printDiscarded(ctx)
 	if err == nil {
+		r.warn(javahome.EnableDefaultAdmin(r.home))
 		err = javahome.EndRollback(r.home)
 	}
 	if err != nil {
@@ -111,7 +115,7 @@ func (r *rollback) cleanUp(ctx context.Context) {
 	} else {
 		fmt.Fprintln(r.out, "\nCleaning up. This may take a minute; do not interrupt it.")
 		if !r.javaServes && (len(r.others) > 0 || r.defaultPassword) {
-			if err := r.abandon(ctx, java.PID); err != nil { // leave the nodes paused: the new one owns services but lacks heartbeats
+			if err := r.withdraw(ctx, java.PID); err != nil { // leave the nodes paused: the new one owns services but lacks heartbeats
 				fmt.Fprintln(r.out, err)
 				return
 			}

@@ -17,6 +17,7 @@ import (
 	"nactor/internal/naming"
 	"nactor/internal/naming/switchover"
 	"nactor/internal/progress"
+	"nactor/internal/settings"
 	"nactor/internal/sys/errno"
 	"nactor/internal/sys/network"
 	"nactor/internal/sys/wake"
@@ -37,6 +38,9 @@ func (r *rollback) check(ctx context.Context) (string, error) {
 	if err := wake.Retry(wait, time.Second, func() error { return r.checkMembers(ctx) }); err != nil {
 		return "", err
 	}
+	if err := r.checkJavaStarts(); err != nil {
+		return "", err
+	}
 	if len(r.others) > 0 {
 		err = r.prepareJoin(ctx)
 	} else {
@@ -46,6 +50,26 @@ func (r *rollback) check(ctx context.Context) (string, error) {
 		err = r.checkJavaHasAll(ctx)
 	}
 	return fmt.Sprintf("%d Java nodes, %d Nactor nodes", len(r.others), len(r.nactor)), err
+}
+
+// checkJavaStarts returns an error if the Java node is known not to start.
+func (r *rollback) checkJavaStarts() error {
+	if r.javaProc != nil || r.force {
+		return nil
+	}
+	c, err := r.javaCommand()
+	if err != nil {
+		return err
+	}
+	err = r.env.CheckJava(c)
+	if len(r.others) == 0 && r.cfg.Storage == settings.Embedded { // later nodes load the storage of the first
+		err = cmp.Or(err, c.CheckStartsEmpty())
+	}
+	if err != nil {
+		return fmt.Errorf("the Java node would not start: %w\n"+
+			"To try it regardless, add --force, which also skips the verification of data", err)
+	}
+	return nil
 }
 
 // checkMembers returns an error unless the local node can be rolled back now. A rollback that has
@@ -123,7 +147,7 @@ func (r *rollback) prepareJoin(ctx context.Context) error {
 	if r.inProgress && handover.CheckLeader(ctx, r.others[0]) != nil { // their quorum is waiting for this node
 		return nil
 	}
-	wait, cancel := progress.WithTimeout(ctx, raftTimeout)
+	wait, cancel := progress.WithTimeout(ctx, stallTimeout)
 	defer cancel()
 	return r.otherNodes().ReplicateInstances(wait)
 }
@@ -153,7 +177,12 @@ func (r *rollback) prepareFirst(ctx context.Context) error {
 	}
 	javaLeads := e.Lead != nil && e.Lead.By == "java"
 	r.javaLeads = r.javaProc != nil && javaLeads
-	if !javaLeads || r.javaLeads {
+	switch {
+	case r.javaLeads:
+		return nil
+	case !javaLeads && r.javaProc == nil: // it starts empty, so Nactor must not expect it back with its data
+		return nactor.setLead(ctx, "nactor")
+	case !javaLeads:
 		return nil
 	}
 	// The Java nodes that led are gone and this one starts empty, so Nactor must lead until its

@@ -22,12 +22,21 @@ import (
 
 // The steps of [rollback] that start and monitor the Java process.
 
-// javaStartTimeout is how long a Java node may take to start listening.
+// javaStartTimeout is how long the start of a Java node may make no progress.
 const javaStartTimeout = 10 * time.Minute
 
 // delayCleaning keeps a Java node from deleting empty services in its first hour. It lists some as
 // empty until the copy reaches them, and would delete them in the whole cluster after two minutes.
 const delayCleaning = "-Dnacos.naming.empty-service.clean.initial-delay-ms=3600000"
+
+// javaCommand returns the command with which Java last ran in the home.
+func (r *rollback) javaCommand() (javahome.Command, error) {
+	c, err := javahome.LoadCommand(r.home)
+	if errors.Is(err, fs.ErrNotExist) {
+		return javahome.DefaultCommand(r.home, r.cfg.Storage == settings.Embedded), nil
+	}
+	return c, err
+}
 
 // startJava starts the Java node and returns when it listens.
 func (r *rollback) startJava(ctx context.Context) (string, error) {
@@ -35,10 +44,7 @@ func (r *rollback) startJava(ctx context.Context) (string, error) {
 	if r.javaProc != nil {
 		pid = r.javaProc.PID
 	} else {
-		c, err := javahome.LoadCommand(r.home)
-		if errors.Is(err, fs.ErrNotExist) {
-			c, err = javahome.DefaultCommand(r.home, r.cfg.Storage == settings.Embedded), nil
-		}
+		c, err := r.javaCommand()
 		if err != nil {
 			return "", err
 		}
@@ -55,7 +61,12 @@ func (r *rollback) startJava(ctx context.Context) (string, error) {
 		if err := javahome.BeginRollback(r.home, r.allNodes().Nodes, members); err != nil {
 			return "", err
 		}
-		r.defaultPassword = len(r.others) == 0 && r.cfg.Storage == settings.Embedded
+		r.defaultPassword = len(r.others) == 0 && r.cfg.Storage == settings.Embedded && r.cfg.Access.Required
+		if r.defaultPassword {
+			r.warn(javahome.DisableDefaultAdmin(r.home))
+		} else { // an earlier attempt may have been the first node
+			r.warn(javahome.EnableDefaultAdmin(r.home))
+		}
 		if len(r.others) > 0 {
 			// Start it paused. Otherwise it would serve clients before it has all data, and delete
 			// instances whose heartbeats it missed during startup.
@@ -70,11 +81,12 @@ func (r *rollback) startJava(ctx context.Context) (string, error) {
 		}
 	}
 	r.pid = pid
-	wait, cancel := context.WithTimeout(ctx, javaStartTimeout)
+	wait, cancel := progress.WithTimeout(ctx, javaStartTimeout)
 	defer cancel()
 	joinCtx, cancelJoin := context.WithCancel(wait)
 	var joinWG sync.WaitGroup
 	var joinErr error // why it has not joined the raft groups
+	joinWG.Go(func() { r.watchStart(joinCtx) })
 	joinedAll := make(chan struct{})
 	if len(r.others) > 0 {
 		// A node that is missing from a raft group waits for it before it listens. Once it listens,
@@ -98,7 +110,8 @@ func (r *rollback) startJava(ctx context.Context) (string, error) {
 				if len(r.others) > 0 && raftSince.IsZero() && r.hasRaftGroup(wait) {
 					raftSince = time.Now()
 				}
-				failed = failed || !raftSince.IsZero() && time.Since(raftSince) > 2*raftTimeout
+				overdue := !raftSince.IsZero() && time.Since(raftSince) > 2*raftTimeout
+				failed = failed || (overdue && r.lacksQuorum(wait))
 			}
 		}
 		if failed {
@@ -121,6 +134,18 @@ func (r *rollback) startJava(ctx context.Context) (string, error) {
 		err = errors.Join(err, joinErr, r.abandon(ctx, pid))
 	}
 	return "listening", err
+}
+
+// watchStart reports the progress of the starting Java node until ctx is done.
+func (r *rollback) watchStart(ctx context.Context) {
+	for since := time.Now(); wake.Sleep(ctx, javaStartTimeout/10) == nil; {
+		progress.Report(ctx, "files that Java has written", javahome.StartProgress(r.home, since), 0)
+	}
+}
+
+// lacksQuorum reports whether the other Java nodes cannot admit this one, because members are down.
+func (r *rollback) lacksQuorum(ctx context.Context) bool {
+	return len(r.unreachable) > 0 && errors.Is(handover.CheckLeader(ctx, r.others[0]), handover.ErrNoLeader)
 }
 
 // hasRaftGroup reports whether the Java node has started a raft group. Its raft port opens earlier, and

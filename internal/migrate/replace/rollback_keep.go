@@ -39,6 +39,7 @@ func (r *rollback) keepJava(ctx context.Context) error {
 		}},
 		{"compare the lists of all nodes", r.compareNodes},
 		{"restore Java's scripts", func(ctx context.Context) (string, error) {
+			r.warn(javahome.EnableDefaultAdmin(r.home))
 			archived, err := r.archiveStore(ctx)
 			return "bin" + archived, errors.Join(err, javahome.Uninstall(r.home))
 		}},

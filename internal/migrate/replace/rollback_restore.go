@@ -16,7 +16,6 @@ import (
 	"nactor/internal/migrate/distro"
 	"nactor/internal/migrate/handover"
 	"nactor/internal/migrate/javahome"
-	"nactor/internal/migrate/reconcile"
 	"nactor/internal/naming/switchover"
 	"nactor/internal/progress"
 	"nactor/internal/settings"
@@ -28,40 +27,6 @@ import (
 // restoreTimeout is how long a copy may make no progress. An overloaded Java node lists a write more
 // than a minute after it has acknowledged it.
 const restoreTimeout = 150 * time.Second
-
-// restoreEmbedded fills the embedded storage of the first Java node. Later nodes replicate it from
-// there. Users come first, because until then the administrator has the default password.
-func (r *rollback) restoreEmbedded(ctx context.Context) (string, error) {
-	if r.cfg.Storage != settings.Embedded {
-		return "they are in the shared database", nil
-	}
-	if len(r.others) > 0 {
-		return "from the other Java nodes", nil
-	}
-	if r.javaLeads {
-		return "already copied", nil
-	}
-	ctx, cancel := progress.WithTimeout(ctx, restoreTimeout)
-	defer cancel()
-	nactor, result := r.adminClient(r.nactor[0]), ""
-	if err := wake.Retry(ctx, 50*time.Millisecond, func() error {
-		password, err := r.allNodes().RestoreAccounts(ctx, nactor.Client)
-		if password != "" {
-			result = "; Java's default administrator nacos has the new password " + password
-		}
-		return err
-	}); err != nil {
-		return "", err
-	}
-	r.defaultPassword = false
-	java := r.client.Catalog(r.self)
-	defer java.Close()
-	err := wake.Retry(ctx, 500*time.Millisecond, func() error { // the handover copies later changes
-		_, err := reconcile.Configs(ctx, nactor.Client, reconcile.Java{Client: java})
-		return err
-	})
-	return "all" + result, err
-}
 
 // handOver gives the Java node the services of the other nodes.
 func (r *rollback) handOver(ctx context.Context) (string, error) {
@@ -84,14 +49,14 @@ func (r *rollback) giveLeadToJava(ctx context.Context) (result string, err error
 		return "Java already leads", r.serve(ctx)
 	}
 	single := r.allNodes()
-	switches, err := r.client.Node(r.nactor[0]).Switches(ctx)
-	if err != nil {
-		return "", err
-	}
 	if err := wake.Retry(ctx, 500*time.Millisecond, func() error {
+		switches, err := r.client.Node(r.nactor[0]).Switches(ctx)
+		if err != nil {
+			return err
+		}
 		pauseErr := r.java().PauseWith(ctx, switches, distro.RejectInstances)
 		introduceErr := single.Introduce(ctx, r.self, single.Nodes)
-		if err := errors.Join(pauseErr, introduceErr); err != nil {
+		if err := errors.Join(pauseErr, introduceErr, r.mergeConfigs(ctx)); err != nil {
 			return err
 		}
 		return r.checkUsesRaft(ctx) // with the other members in its list, it never would
@@ -119,10 +84,13 @@ func (r *rollback) giveLeadToJava(ctx context.Context) (result string, err error
 			return err
 		}
 		if err := r.java().CheckUp(ctx); err != nil {
+			if !requested {
+				err = errors.Join(err, r.mergeConfigs(ctx))
+			}
 			return err
 		}
 		requested = true
-		return r.requestHandover(ctx)
+		return r.requestLead(ctx, "java")
 	}); err != nil {
 		return "", err
 	}
@@ -133,9 +101,9 @@ func (r *rollback) giveLeadToJava(ctx context.Context) (result string, err error
 	return result, r.serve(ctx)
 }
 
-// requestHandover requests that a Nactor node fill the Java node and give it the lead, and reports
-// the progress meanwhile. The node goes on if the request times out, and the next one waits for it.
-func (r *rollback) requestHandover(ctx context.Context) error {
+// requestLead requests that a Nactor node fill the Java node and give a side the lead, and reports
+// the progress meanwhile. If the request times out, the next one continues its work.
+func (r *rollback) requestLead(ctx context.Context, side string) error {
 	nactor := r.adminClient(r.nactor[0])
 	ctx, cancel := context.WithCancel(ctx)
 	var watch sync.WaitGroup
@@ -148,7 +116,7 @@ func (r *rollback) requestHandover(ctx context.Context) error {
 			}
 		})
 	})
-	return nactor.setLead(ctx, "java")
+	return nactor.setLead(ctx, side)
 }
 
 // handoverState returns the zero value if the Nactor node does not report one.
@@ -208,15 +176,20 @@ func (r *rollback) writeConfigFiles(ctx context.Context) error {
 // joinJava makes the Java node join the other Java nodes.
 func (r *rollback) joinJava(ctx context.Context) (string, error) {
 	all := r.allNodes()
+	repair := func() error { _, err := all.RepairAll(ctx); return err }
 	if r.javaServes {
-		_, err := all.RepairAll(ctx)
-		return "already copied", err
+		return "already copied", wake.Retry(ctx, time.Second, repair)
+	}
+	if r.javaProc != nil { // an earlier run may have let it accept writes
+		if err := all.Drain(ctx, r.self); err != nil {
+			return "", err
+		}
 	}
 	rejected, err := r.enterRing(ctx)
 	if err != nil {
 		return "", err
 	}
-	if err := r.writeConfigFiles(ctx); err != nil {
+	if err := wake.Retry(ctx, time.Second, func() error { return r.writeConfigFiles(ctx) }); err != nil {
 		return "", err
 	}
 	if err := javahome.RestoreMembers(r.home); err != nil {
@@ -225,7 +198,6 @@ func (r *rollback) joinJava(ctx context.Context) (string, error) {
 	// Reloading the member list erases the node's record of its own version. Report it again, or no
 	// node would recognize it as 1.x.
 	settle := func() error { return cmp.Or(all.Introduce(ctx, r.self, []string{r.self}), all.CheckSettled(ctx)) }
-	repair := func() error { _, err := all.RepairAll(ctx); return err }
 	compare := func() error {
 		_, err := handover.AwaitEqual(ctx, r.client, r.others[0], []string{r.self}, all.RepairServices)
 		return err
@@ -242,6 +214,8 @@ func (r *rollback) joinJava(ctx context.Context) (string, error) {
 // about to forward to it. The result says for how long it has rejected that.
 func (r *rollback) enterRing(ctx context.Context) (string, error) {
 	all, listening := r.allNodes(), time.Now()
+	all.Client = new(*r.client)
+	all.Client.Timeout = restoreTimeout // most of these requests cannot be repeated
 	if err := all.Introduce(ctx, r.self, r.others); err != nil {
 		return "", err
 	}

@@ -124,13 +124,13 @@ func (n *localNode) isMember() bool {
 	return exists
 }
 
-// abortDowngrade kills the local Java node if it was started by hand and has not got the lead, and so
-// has nothing that Nactor lacks. It reports whether it did.
+// abortDowngrade kills the local Java node if it was started by hand and has not got the lead. It
+// reports whether it did.
 func (n *localNode) abortDowngrade(ctx context.Context) (bool, error) {
 	if n.javaProc == nil || !n.isMember() || n.survey(ctx) != nil {
 		return false, nil
 	}
-	if leads, _ := n.nactorLeads(ctx); !leads {
+	if nactorLeads := n.rescueConfigs(ctx); !nactorLeads {
 		return false, nil
 	}
 	if unit := n.javaProc.Unit; unit != "" {

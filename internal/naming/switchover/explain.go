@@ -34,6 +34,8 @@ type Handover struct {
 	Total int    `json:"total,omitempty"` // 0 if unknown
 
 	PauseMillis int64 `json:"pauseMillis,omitempty"` // once it has ended, the longest time for which writes waited
+
+	Discarded []string `json:"discarded,omitempty"` // a sentence for each acknowledged write that has not survived
 }
 
 // MemberExplanation is one member's part of an [Explanation].

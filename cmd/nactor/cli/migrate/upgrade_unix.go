@@ -142,7 +142,7 @@ It is safe to interrupt; run it again to resume.`,
 	f.StringVar(&o.Home, "home", "", "home `directory` of the node (default: the one that contains target/nactor)")
 	f.StringVarP(&o.Storage, "storage", "p", "", "storage `type` of the Java node: embedded or external (default: as before)")
 	f.StringVar(&stop, "stop", "", "`command` that stops Nactor, if systemd manages it")
-	addForceFlag(c, &o)
+	f.BoolVar(&o.Force, "force", false, "stop Nactor even if the other nodes may lack some of its data, or Java may not start")
 	identity.addFlag(c)
 	return c
 }
@@ -182,10 +182,11 @@ var ReplaceEnv = &replace.Env{
 	},
 	OperatorKey: operatorKey,
 
-	FindJava: javahome.Find,
-	Install:  javahome.Install,
-	Start:    javahome.Start,
-	Signal:   syscall.Kill,
+	CheckJava: javahome.Command.CheckFiles,
+	FindJava:  javahome.Find,
+	Install:   javahome.Install,
+	Start:     javahome.Start,
+	Signal:    syscall.Kill,
 
 	RunningServer: homedir.RunningServer,
 	ServerAddress: homedir.ServerAddress,

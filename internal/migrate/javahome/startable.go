@@ -1,0 +1,87 @@
+package javahome
+
+import (
+	"archive/zip"
+	"fmt"
+	"io/fs"
+	"os"
+	"os/exec"
+	"path/filepath"
+	"slices"
+	"strings"
+	"time"
+
+	"nactor/internal/naming"
+)
+
+// CheckFiles returns an error if the program or the jar of a Java node's command is gone.
+func (c Command) CheckFiles() error {
+	program := c.Args[0]
+	if filepath.Base(program) != program {
+		program = c.inDir(program)
+	}
+	if _, err := exec.LookPath(program); err != nil {
+		return fmt.Errorf("install Java again: %w", err)
+	}
+	if jar := c.jarFile(); jar != "" {
+		if _, err := os.Stat(jar); err != nil {
+			return fmt.Errorf("put the jar of Nacos back: %w", err)
+		}
+	}
+	return nil
+}
+
+// CheckStartsEmpty returns an error if the jar of a command is a release that does not start with
+// empty embedded storage.
+func (c Command) CheckStartsEmpty() error {
+	jar, err := zip.OpenReader(c.jarFile())
+	if err != nil {
+		return nil // its release is unknown
+	}
+	defer jar.Close()
+	for _, f := range jar.File {
+		name, found := strings.CutPrefix(f.Name, "BOOT-INF/lib/nacos-config-")
+		version := strings.TrimSuffix(name, ".jar")
+		if v := naming.ParseNacosVersion(version); found && v.Major == 1 && v.Minor == 4 && v.Patch >= 6 {
+			return fmt.Errorf("release %s of Nacos does not start with empty embedded storage: replace %s with that of Nacos 1.4.5",
+				version, c.jarFile())
+		}
+	}
+	return nil
+}
+
+// jarFile returns "" if the command has no -jar.
+func (c Command) jarFile() string {
+	if i := slices.Index(c.Args, "-jar"); i >= 0 {
+		for _, arg := range c.Args[i+1:] {
+			if !strings.HasPrefix(arg, "-") && strings.HasSuffix(arg, ".jar") { // options may come first
+				return c.inDir(arg)
+			}
+		}
+	}
+	return ""
+}
+
+func (c Command) inDir(name string) string {
+	if filepath.IsAbs(name) {
+		return name
+	}
+	return filepath.Join(c.Dir, name)
+}
+
+// StartProgress returns a number that grows while a Java node starts: that of the files which it has
+// begun to write. Their sizes tell nothing, because a node that hangs keeps logging.
+func StartProgress(home string, since time.Time) (files int) {
+	for _, dir := range []string{"data", "logs"} {
+		_ = fs.WalkDir(os.DirFS(filepath.Join(home, dir)), ".", func(_ string, entry fs.DirEntry, err error) error {
+			if err != nil {
+				return nil // the node deletes files too
+			}
+			if info, err := entry.Info(); err == nil && info.Size() > 0 && info.ModTime().After(since) {
+				files++
+			}
+			return nil
+		})
+	}
+	return files
+}

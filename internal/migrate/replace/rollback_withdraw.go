@@ -1,0 +1,63 @@
+package replace
+
+import (
+	"context"
+	"fmt"
+
+	"nactor/internal/migrate/handover"
+	"nactor/internal/progress"
+	"nactor/internal/settings"
+)
+
+// A Java node whose rollback is given up may have acknowledged writes that no other node has.
+
+// withdraw is [rollback.abandon] for such a node. If its writes cannot be passed on, it keeps running.
+func (r *rollback) withdraw(ctx context.Context, pid int) error {
+	if err := r.drainJava(ctx, r.allNodes()); err != nil {
+		return fmt.Errorf("the Java node was not stopped, because it may have the only copy of some writes: "+
+			"run this command again soon: %w", err)
+	}
+	if r.defaultPassword && !isDown(ctx, r.self) {
+		fmt.Fprintf(r.out, "The Java node may still have its default password, so what was written there is discarded: "+
+			"%s/logs/config-trace.log names the configs.\n", r.home)
+	}
+	return r.abandon(ctx, pid)
+}
+
+// drainJava passes the instances that the local Java node has accepted on to the other Java nodes.
+func (n *localNode) drainJava(ctx context.Context, all *handover.Cluster) error {
+	if len(all.Nodes) == 1 || isDown(ctx, n.self) {
+		return nil
+	}
+	wait, cancel := progress.WithTimeout(ctx, stallTimeout)
+	defer cancel()
+	if err := all.Drain(wait, n.self); err != nil && !isDown(ctx, n.self) {
+		return err
+	}
+	return nil
+}
+
+// rescueConfigs makes Nactor adopt the configs that clients have written to the local Java node, and
+// reports whether Nactor still leads. It only warns, because killing the node is the remedy if Nactor
+// cannot use it.
+func (n *localNode) rescueConfigs(ctx context.Context) (nactorLeads bool) {
+	var err error
+	nactorLeads, _ = n.nactorLeads(ctx)
+	if !nactorLeads || n.cfg.Storage != settings.Embedded {
+		return nactorLeads
+	}
+	nactor := n.otherNactorNodes()[0]
+	for range 2 { // the second pass is short, and so leaves little time for more writes
+		err = n.adminClient(nactor).setLead(ctx, "nactor")
+		if nactorLeads, _ = n.nactorLeads(ctx); !nactorLeads {
+			return false
+		}
+	}
+	if err != nil {
+		n.warn(fmt.Errorf("configs that were written to the Java node may be lost; %s/logs/config-trace.log names them: %w", n.home, err))
+	}
+	if e, _ := n.upgradeStatus(ctx, nactor); e.Lead != nil && e.Lead.Handover != nil {
+		n.printWrites(e.Lead.Handover.Discarded)
+	}
+	return true
+}
