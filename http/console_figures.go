@@ -6,6 +6,8 @@ import (
 	"slices"
 	"sort"
 	"time"
+
+	"nactor/internal/sys/overlap"
 )
 
 // The overview's figures are the sum of all nodes' samples.
@@ -14,11 +16,17 @@ import (
 type nodeSamples struct {
 	Address string   `json:"address"`
 	Samples []sample `json:"samples"` // oldest first; the last one is current
+
+	UDP *overlap.Sketch `json:"udp"` // the current subscriptions of 1.x clients
+}
+
+func (s *Server) localSamples() nodeSamples {
+	return nodeSamples{s.cfg.Members.Self().Address(), s.recentSamples(), s.udpSubscriptions()}
 }
 
 // Samples returns this node's samples for [Config].PeerSamples of another node.
 func (s *Server) Samples() []byte {
-	b, _ := json.Marshal(nodeSamples{s.cfg.Members.Self().Address(), s.recentSamples()}) // on an error, the node is reported as missing
+	b, _ := json.Marshal(s.localSamples()) // on an error, the node is reported as missing
 	return b
 }
 
@@ -39,13 +47,13 @@ func (r *request) clusterFigures() error {
 	ctx, cancel := context.WithTimeout(context.Background(), loadTimeout)
 	defer cancel()
 	counted := map[string]bool{r.s.cfg.Members.Self().Address(): true}
-	var peers [][]sample
+	var peers []nodeSamples
 	for _, response := range r.s.cfg.PeerSamples(ctx) {
 		var n nodeSamples
 		err := json.Unmarshal(response, &n)
 		if err == nil && len(n.Samples) > 0 {
 			counted[n.Address] = true
-			peers = append(peers, n.Samples)
+			peers = append(peers, n)
 		}
 	}
 	missing := []string{}
@@ -54,18 +62,26 @@ func (r *request) clusterFigures() error {
 			missing = append(missing, m.Address())
 		}
 	}
-	list := sumSamples(r.s.recentSamples(), peers)
-	if !r.readsAll() {
+	local := r.s.localSamples()
+	list := sumSamples(local.Samples, mapSlice(peers, func(n nodeSamples) []sample { return n.Samples }))
+	now := &list[len(list)-1]
+	estimated := false
+	if r.readsAll() {
+		var repeats int
+		repeats, estimated = r.s.repeatedSubscriptions(append(peers, local))
+		now.Subscribers = max(0, now.Subscribers-float64(repeats))
+	} else {
 		for i := range list {
 			list[i].totals = totals{}
 		}
-		list[len(list)-1].totals = r.readableTotals()
+		now.totals = r.readableTotals()
 	}
 	return r.result(struct {
-		Figures  []figures `json:"figures"`
-		Missing  []string  `json:"missingNodes"`
-		Filtered bool      `json:"filtered,omitempty"`
-	}{list, missing, !r.readsAll()})
+		Figures   []figures `json:"figures"`
+		Missing   []string  `json:"missingNodes"`
+		Filtered  bool      `json:"filtered,omitempty"`
+		Estimated bool      `json:"subscribersEstimated,omitempty"`
+	}{list, missing, !r.readsAll(), estimated})
 }
 
 func (r *request) readsAll() bool { return !r.authRequired() || r.caller.ReadsAll() }
@@ -97,6 +113,12 @@ func sumSamples(local []sample, peers [][]sample) []figures {
 	now := local[len(local)-1].At
 	return mapSlice(nodes[0], func(s sample) figures {
 		f := figures{At: s.At, totals: s.totals}
+		for _, node := range nodes { // the local one is first
+			if i, ran := sampleAt(node, now-s.At); ran && !node[i].Starting {
+				f.totals = node[i].totals
+				break
+			}
+		}
 		f.Subscribers = 0 // every node has all of the others
 		for _, node := range nodes {
 			f.add(node, now-s.At)
@@ -117,13 +139,24 @@ func withoutShortInterval(list []sample) []sample {
 	return slices.Concat(list[:n-2], list[n-1:])
 }
 
-// add adds a node's share as of age milliseconds ago.
-func (f *figures) add(node []sample, age int64) {
+// sampleAt returns the index of a node's sample from age milliseconds ago, if it was running then.
+func sampleAt(node []sample, age int64) (i int, ran bool) {
 	at := node[len(node)-1].At - age
 	if at < node[0].At-SampleInterval.Milliseconds() { // the nodes do not record their samples in step
-		return // it had not started yet
+		return 0, false
 	}
-	i := sort.Search(len(node)-1, func(i int) bool { return node[i].At >= at })
+	if age == 0 { // two samples can be from the same millisecond
+		return len(node) - 1, true
+	}
+	return sort.Search(len(node)-1, func(i int) bool { return node[i].At >= at }), true
+}
+
+// add adds a node's share as of age milliseconds ago.
+func (f *figures) add(node []sample, age int64) {
+	i, ran := sampleAt(node, age)
+	if !ran {
+		return
+	}
 	f.Subscribers += node[i].Subscribers
 	f.Connections += node[i].Connections
 	if i == 0 && len(node) > 1 {

@@ -1,8 +1,14 @@
 package http
 
 import (
+	"context"
+	"encoding/json"
+	"net/netip"
 	"slices"
 	"testing"
+
+	"nactor/internal/naming"
+	"nactor/internal/sys/overlap"
 )
 
 // The peer's clock is a minute ahead, it started later, and it has just recorded a sample.
@@ -27,5 +33,55 @@ func TestSumSamples(t *testing.T) {
 	}
 	if got := sumSamples(local[:1], nil); !slices.Equal(got, []figures{{totals: totals{Instances: 5, Subscribers: 1}}}) {
 		t.Errorf("a single sample gives %+v", got)
+	}
+}
+
+func TestStartingNodeChartsTotalsOfPeer(t *testing.T) {
+	local := []sample{{At: 0, Starting: true}, {At: 20_000, totals: totals{Instances: 65}}}
+	starting := []sample{{At: 0, Starting: true}, {At: 20_000, Starting: true}}
+	ready := []sample{{At: 0, totals: totals{Instances: 64}}, {At: 20_000, totals: totals{Instances: 64}}}
+	got := mapSlice(sumSamples(local, [][]sample{starting, ready}), func(f figures) float64 { return f.Instances })
+	if want := []float64{64, 65}; !slices.Equal(got, want) {
+		t.Errorf("got %v instances, want %v", got, want)
+	}
+}
+
+// onTwoNodes lists each local subscription for another node too.
+type onTwoNodes struct{ naming.SubscriberFinder }
+
+func (f onTwoNodes) SubscribersLike(ctx context.Context, like naming.Key, _ bool) []naming.Subscription {
+	return slices.Repeat(f.SubscriberFinder.SubscribersLike(ctx, like, false), 2)
+}
+
+func TestSubscriptionOnTwoNodesCountsOnce(t *testing.T) {
+	key := naming.Key{Namespace: "public", Group: "DEFAULT_GROUP", Name: "s"}
+	addr := netip.MustParseAddrPort("127.0.0.1:5555")
+	for release, sketch := range map[string]*overlap.Sketch{"current": new(overlap.New([]uint32{hashSubscription(key, addr)}, 1)), "0.5.0": nil} {
+		t.Run(release, func(t *testing.T) {
+			peer, _ := json.Marshal(nodeSamples{Samples: []sample{{totals: totals{Subscribers: 5}}}, UDP: sketch})
+			r := start(t, func(c *Config) {
+				c.PeerSamples = func(context.Context) [][]byte { return [][]byte{peer} }
+				if sketch == nil {
+					c.Audience = onTwoNodes{c.Audience}
+				}
+			})
+			r.Subscribe(key, naming.Subscriber{Addr: addr})
+			r.rows([]endpointCase{
+				{"POST", inst + "?serviceName=s&ip=127.0.0.1&port=80", "", 200, "ok"},
+				{"GET", "/v1/console/figures/cluster", "", 200, `…"subscribers":5,`},
+			})
+		})
+	}
+}
+
+func TestBeatsOfAllAPIsAreCounted(t *testing.T) {
+	r := start(t)
+	const instance = "?serviceName=s&ip=127.0.0.1&port=80"
+	r.send("POST", "/v3/client/ns/instance"+instance, "")
+	r.send("POST", "/v3/client/ns/instance"+instance+"&heartBeat=true", "")
+	r.send("PUT", "/v2/ns/instance/beat"+instance, "")
+	r.send("PUT", "/v1/ns/instance/beat"+instance, "")
+	if got := r.server.takeSample().Beats; got != 3 {
+		t.Errorf("got %v heartbeats, want 3", got)
 	}
 }

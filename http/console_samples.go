@@ -3,9 +3,12 @@ package http
 import (
 	"slices"
 	"sync"
+	"sync/atomic"
 	"time"
 
 	dto "github.com/prometheus/client_model/go"
+
+	"nactor/internal/nodestate"
 )
 
 // A node keeps samples of a few metrics for the last hour, for the console's charts.
@@ -18,7 +21,8 @@ const (
 // sample is a snapshot of a node's metrics. Counters are cumulative; a chart plots the difference
 // between samples.
 type sample struct {
-	At int64 `json:"at"` // Unix ms
+	At       int64 `json:"at"`                 // Unix ms
+	Starting bool  `json:"starting,omitempty"` // the node may not have all data yet, so its totals may be too low
 	totals
 	Connections float64 `json:"connections"` // of 2.x clients
 	Requests    float64 `json:"requests"`    // this and the following fields are counters
@@ -39,6 +43,8 @@ type totals struct {
 type sampleHistory struct {
 	mu   sync.Mutex
 	list []sample
+
+	beats atomic.Int64 // the metrics cannot tell those of the v3 API from registrations
 }
 
 // RecordSample adds the current metrics to the history.
@@ -54,7 +60,11 @@ func (s *Server) RecordSample() {
 
 // takeSample reads a sample from the metrics registry.
 func (s *Server) takeSample() sample {
-	f := sample{At: time.Now().UnixMilli()}
+	f := sample{
+		At:       time.Now().UnixMilli(),
+		Starting: s.cfg.Members.Status().State == nodestate.Starting,
+		Beats:    float64(s.samples.beats.Load()),
+	}
 	families, _ := s.cfg.Metrics.Gather() // an error only leaves a gap in one point of a chart
 	for _, family := range families {
 		for _, m := range family.Metric {
@@ -73,11 +83,7 @@ func (s *Server) takeSample() sample {
 					f.Connections = m.Gauge.GetValue()
 				}
 			case "http_server_requests_seconds", "grpc_server_requests_seconds":
-				n := float64(m.Summary.GetSampleCount())
-				f.Requests += n
-				if labelValue(m, "uri") == "/v1/ns/instance/beat" {
-					f.Beats += n
-				}
+				f.Requests += float64(m.Summary.GetSampleCount())
 			case "nactor_push_seconds":
 				f.Pushes, f.PushSeconds = float64(m.Summary.GetSampleCount()), m.Summary.GetSampleSum()
 			case "process_cpu_seconds_total":

@@ -101,6 +101,9 @@ func (r *request) finish(rt *endpoint) {
 		r.SetStatusCode(fasthttp.StatusInternalServerError)
 	}
 	r.endTurn()
+	if r.op.is(heartbeat) {
+		r.s.samples.beats.Add(1)
+	}
 	took := time.Since(r.Time()).Seconds()
 	if code := r.Response.StatusCode(); code == fasthttp.StatusOK {
 		rt.ok.Observe(took)

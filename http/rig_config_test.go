@@ -4,6 +4,7 @@ import (
 	"cmp"
 	"context"
 	"log/slog"
+	"net/netip"
 	"net/url"
 
 	"github.com/prometheus/client_golang/prometheus"
@@ -73,6 +74,13 @@ func complete(c Config) Config {
 	}
 	if c.FailedChecks == nil {
 		c.FailedChecks = func(context.Context, naming.Key) []naming.CheckResult { return nil }
+	}
+	c.EachUDPSubscription = func(visit func(naming.Key, netip.AddrPort)) {
+		for key := range c.Reader.Services("") {
+			for _, sub := range c.Subscriptions.Subscribers(key) {
+				visit(key, sub.Addr)
+			}
+		}
 	}
 	if c.PeerSamples == nil {
 		c.PeerSamples = func(context.Context) [][]byte { return nil }

@@ -83,6 +83,8 @@ type Config struct {
 
 	// FailedChecks returns the latest health checks of a service that did not pass.
 	FailedChecks func(context.Context, naming.Key) []naming.CheckResult
+	// EachUDPSubscription visits this node's subscriptions of 1.x clients.
+	EachUDPSubscription func(visit func(naming.Key, netip.AddrPort))
 	// PeerSamples returns [Server.Samples] of the other nodes that respond in time.
 	PeerSamples func(context.Context) [][]byte
 	// Changes returns the recent changes by node address, and the nodes that did not respond.

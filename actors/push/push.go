@@ -253,7 +253,7 @@ func (p *pusher) acknowledged(a ack) {
 		return // late, replaced, or not ours
 	}
 	p.finish(pkt)
-	p.cfg.Events.Confirm(events.Service(pkt.key), pkt.addr, pkt.sent)
+	p.cfg.Events.Confirm(events.Service(pkt.key), events.UDPSubscriber{AddrPort: pkt.addr}, pkt.sent)
 	cost := int64(time.Since(pkt.sent))
 	p.stats.acked.Add(1)
 	p.stats.totalCost.Add(cost)

@@ -4,11 +4,13 @@ import (
 	"fmt"
 	"iter"
 	"maps"
+	"net/netip"
 	"slices"
 	"sync"
 	"sync/atomic"
 	"time"
 
+	"nactor/internal/events"
 	"nactor/internal/naming"
 	"nactor/internal/sys/wake"
 )
@@ -236,7 +238,8 @@ func (s *Views) Subscribers(key naming.Key) []naming.Subscriber {
 	return slices.AppendSeq(e.subs.All(), maps.Values(e.connSubs))
 }
 
-// SubscriberAddresses returns the address of each subscriber that is pushed a service, as a [netip.AddrPort].
+// SubscriberAddresses returns the address of each subscriber that is pushed a service: an
+// [events.UDPSubscriber], or the [netip.AddrPort] of a connection.
 func (s *Views) SubscriberAddresses(key naming.Key) []fmt.Stringer {
 	sh := s.shard(key)
 	sh.RLock()
@@ -248,13 +251,27 @@ func (s *Views) SubscriberAddresses(key naming.Key) []fmt.Stringer {
 	out := make([]fmt.Stringer, 0, e.subs.Len()+len(e.connSubs))
 	for id := range e.subs.byID {
 		if !id.polling {
-			out = append(out, id.addr)
+			out = append(out, events.UDPSubscriber{AddrPort: id.addr})
 		}
 	}
 	for _, sub := range e.connSubs {
 		out = append(out, sub.Addr)
 	}
 	return out
+}
+
+// EachUDPSubscription visits the local subscriptions of 1.x clients. visit must not block or call s.
+func (s *Views) EachUDPSubscription(visit func(naming.Key, netip.AddrPort)) {
+	for i := range s.shards {
+		sh := &s.shards[i]
+		sh.RLock()
+		for key, e := range sh.entries {
+			for id := range e.subs.byID {
+				visit(key, id.addr)
+			}
+		}
+		sh.RUnlock()
+	}
 }
 
 // SubscribersLike returns the local subscriptions to services that match a key; see

@@ -266,7 +266,7 @@ func TestPollingSubscriber(t *testing.T) {
 		polling.Polling = true
 		r.Subscribe(key, polling)
 	}
-	if pushed := r.SubscriberAddresses(key); r.takeNotices() != 0 || len(r.SubscribersLike(key)) != 3 || len(pushed) != 1 || pushed[0] != subscriber(1).Addr {
+	if pushed := r.SubscriberAddresses(key); r.takeNotices() != 0 || len(r.SubscribersLike(key)) != 3 || len(pushed) != 1 || pushed[0].String() != subscriber(1).Addr.String() {
 		t.Errorf("listed %v, pushed %v", r.SubscribersLike(key), pushed)
 	}
 }

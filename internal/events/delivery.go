@@ -171,6 +171,7 @@ func (d *delivery) event() Event {
 		}
 	}
 	slices.Sort(details.Undelivered)
+	details.UDP = d.udpAudience()
 	if d.State != nil {
 		d.ID = d.State.ID()
 	}

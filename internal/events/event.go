@@ -57,6 +57,8 @@ type Details struct {
 	SlowestMs   int64    `json:"slowestMs,omitempty"`
 	Undelivered []string `json:"undelivered,omitempty"` // at most maxUndelivered
 
+	UDP *UDPAudience `json:"udp,omitempty"` // only in the store and between nodes
+
 	Member    string `json:"member,omitempty"` // host:port of the node concerned
 	Version   string `json:"version,omitempty"`
 	DataModel string `json:"dataModel,omitempty"`

@@ -43,6 +43,12 @@ func merge(copies []Event, at time.Time) Event {
 			e = o
 		}
 	}
+	if e.Kind == ServiceDelivery {
+		e.Details = countOnce(*e.Details, copies)
+	}
+	if len(e.Undelivered) > maxUndelivered { // only a sum has that many, and its details are a copy
+		e.Undelivered = e.Undelivered[:maxUndelivered]
+	}
 	e.Time = at
 	return e
 }
@@ -56,7 +62,6 @@ func addDeliveries(sum Details, part *Details) *Details {
 	if sum.Slowest == "" || part.SlowestMs > sum.SlowestMs {
 		sum.Slowest, sum.SlowestMs = part.Slowest, part.SlowestMs
 	}
-	all := slices.Sorted(slices.Values(slices.Concat(sum.Undelivered, part.Undelivered)))
-	sum.Undelivered = all[:min(len(all), maxUndelivered)]
+	sum.Undelivered = slices.Sorted(slices.Values(slices.Concat(sum.Undelivered, part.Undelivered)))
 	return &sum
 }

@@ -182,7 +182,7 @@ func (r *Recorder) drain(c class, now time.Time, batch []Event) []Event {
 		e := &queued[i]
 		r.complete(e)
 		for _, f := range r.subscribers {
-			(*f)(*e)
+			(*f)(e.withoutAudience())
 		}
 		if r.throttle.admit(e, now) {
 			admitted = append(admitted, *e)

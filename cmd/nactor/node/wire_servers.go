@@ -154,6 +154,8 @@ func (n *Node) httpConfig(changes backend.Changes) http.Config {
 		Pushes:        func() http.PushStats { return backend.PushStats(n.push.Stats(), n.grpcPushes()) },
 		Owner:         func(key naming.Key) string { return nodes.Address(n.services.Owner(key)) },
 
+		EachUDPSubscription: n.views.EachUDPSubscription,
+
 		Access:      n.access,
 		OIDC:        n.oidc,
 		Configs:     n.configs,
