@@ -35,6 +35,7 @@ type ActorQuery struct {
 	Sort              string // one of [ActorSorts], the greatest first; by identity if it is empty
 	Page              int    // from 1
 	Size              int    // 0 to 1000
+	Summary           bool   // also fill in [ActorList].Nodes
 }
 
 // ActorSorts returns what actors can be sorted by.
@@ -46,6 +47,18 @@ type ActorList struct {
 	Sort       string           `json:"sort,omitempty"` // as requested; 0.4.0 ignores the parameter
 	Actors     []Actor          `json:"actors"`
 	Incomplete []IncompleteNode `json:"incomplete,omitempty"`
+	Nodes      []ActorNode      `json:"nodes,omitempty"`
+}
+
+// ActorNode sums up all actors of a node, whatever a query selects.
+type ActorNode struct {
+	Node        string `json:"node"`
+	Grains      int    `json:"grains"`
+	Active      int    `json:"activeGrains"`
+	Clients     int    `json:"clients"`
+	Rate        uint64 `json:"rate"`
+	PartialRate bool   `json:"partialRate,omitempty"` // of its busiest actors only
+	Coordinator bool   `json:"coordinator"`
 }
 
 // IncompleteNode is a node whose actors are missing from a list, or from its order.
@@ -169,6 +182,7 @@ func (r *request) listActors() error {
 		Sort:  r.name("sort", ""),
 	}
 	q.Page, q.Size = r.page(1, 50)
+	q.Summary = r.springBool("summary", false)
 	if r.err != nil {
 		return r.err
 	}

@@ -2937,6 +2937,7 @@ type ActorsAnswer struct {
 	Id            uint64                 `protobuf:"varint,1,opt,name=id,proto3" json:"id,omitempty"`
 	Total         uint64                 `protobuf:"varint,2,opt,name=total,proto3" json:"total,omitempty"`
 	Actors        []*Activation          `protobuf:"bytes,3,rep,name=actors,proto3" json:"actors,omitempty"`
+	Rate          *uint64                `protobuf:"varint,5,opt,name=rate,proto3,oneof" json:"rate,omitempty"` // per second, of all that match; 0.5.0 does not set it
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -2990,6 +2991,13 @@ func (x *ActorsAnswer) GetActors() []*Activation {
 		return x.Actors
 	}
 	return nil
+}
+
+func (x *ActorsAnswer) GetRate() uint64 {
+	if x != nil && x.Rate != nil {
+		return *x.Rate
+	}
+	return 0
 }
 
 type Activation struct {
@@ -4121,6 +4129,7 @@ type ClientsAnswer struct {
 	Release       string                 `protobuf:"bytes,9,opt,name=release,proto3" json:"release,omitempty"`                     // Nactor version; empty if unknown
 	DiskFree      int64                  `protobuf:"varint,10,opt,name=disk_free,json=diskFree,proto3" json:"disk_free,omitempty"` // bytes available for data; 0 if unknown
 	Client        *ClientState           `protobuf:"bytes,11,opt,name=client,proto3" json:"client,omitempty"`                      // for inspect; unset if it is not on this node, or its actor did not respond
+	Rate          *uint64                `protobuf:"varint,12,opt,name=rate,proto3,oneof" json:"rate,omitempty"`                   // as in ActorsAnswer
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -4230,6 +4239,13 @@ func (x *ClientsAnswer) GetClient() *ClientState {
 		return x.Client
 	}
 	return nil
+}
+
+func (x *ClientsAnswer) GetRate() uint64 {
+	if x != nil && x.Rate != nil {
+		return *x.Rate
+	}
+	return 0
 }
 
 type ClientState struct {
@@ -5707,11 +5723,13 @@ const file_actors_actorpb_actorpb_proto_rawDesc = "" +
 	"\x05limit\x18\x03 \x01(\rR\x05limit\x12\x1b\n" +
 	"\x06active\x18\x04 \x01(\bH\x00R\x06active\x88\x01\x01\x12\x12\n" +
 	"\x04sort\x18\x05 \x01(\tR\x04sortB\t\n" +
-	"\a_active\"m\n" +
+	"\a_active\"\x8f\x01\n" +
 	"\fActorsAnswer\x12\x0e\n" +
 	"\x02id\x18\x01 \x01(\x04R\x02id\x12\x14\n" +
 	"\x05total\x18\x02 \x01(\x04R\x05total\x121\n" +
-	"\x06actors\x18\x03 \x03(\v2\x19.nactor.actors.ActivationR\x06actorsJ\x04\b\x04\x10\x05\"k\n" +
+	"\x06actors\x18\x03 \x03(\v2\x19.nactor.actors.ActivationR\x06actors\x12\x17\n" +
+	"\x04rate\x18\x05 \x01(\x04H\x00R\x04rate\x88\x01\x01B\a\n" +
+	"\x05_rateJ\x04\b\x04\x10\x05\"k\n" +
 	"\n" +
 	"Activation\x12\x1a\n" +
 	"\bidentity\x18\x01 \x01(\tR\bidentity\x12\x10\n" +
@@ -5797,7 +5815,7 @@ const file_actors_actorpb_actorpb_proto_rawDesc = "" +
 	"\x04name\x18\x05 \x01(\tR\x04name\x12\x14\n" +
 	"\x05limit\x18\x06 \x01(\rR\x05limit\x12\x18\n" +
 	"\ainspect\x18\a \x01(\bR\ainspect\x12\x12\n" +
-	"\x04sort\x18\b \x01(\tR\x04sort\"\xbb\x02\n" +
+	"\x04sort\x18\b \x01(\tR\x04sort\"\xdd\x02\n" +
 	"\rClientsAnswer\x12\x0e\n" +
 	"\x02id\x18\x01 \x01(\x04R\x02id\x12\x16\n" +
 	"\x06serves\x18\x02 \x01(\bR\x06serves\x12\x10\n" +
@@ -5810,7 +5828,9 @@ const file_actors_actorpb_actorpb_proto_rawDesc = "" +
 	"\arelease\x18\t \x01(\tR\arelease\x12\x1b\n" +
 	"\tdisk_free\x18\n" +
 	" \x01(\x03R\bdiskFree\x122\n" +
-	"\x06client\x18\v \x01(\v2\x1a.nactor.actors.ClientStateR\x06client\"\xc3\x01\n" +
+	"\x06client\x18\v \x01(\v2\x1a.nactor.actors.ClientStateR\x06client\x12\x17\n" +
+	"\x04rate\x18\f \x01(\x04H\x00R\x04rate\x88\x01\x01B\a\n" +
+	"\x05_rate\"\xc3\x01\n" +
 	"\vClientState\x12\x12\n" +
 	"\x04addr\x18\x01 \x01(\tR\x04addr\x12\x14\n" +
 	"\x05agent\x18\x02 \x01(\tR\x05agent\x12\x10\n" +
@@ -6106,6 +6126,8 @@ func file_actors_actorpb_actorpb_proto_init() {
 	}
 	file_actors_actorpb_actorpb_proto_msgTypes[27].OneofWrappers = []any{}
 	file_actors_actorpb_actorpb_proto_msgTypes[37].OneofWrappers = []any{}
+	file_actors_actorpb_actorpb_proto_msgTypes[38].OneofWrappers = []any{}
+	file_actors_actorpb_actorpb_proto_msgTypes[53].OneofWrappers = []any{}
 	type x struct{}
 	out := protoimpl.TypeBuilder{
 		File: protoimpl.DescBuilder{

@@ -26,7 +26,7 @@ func (c *Clients) Actors(ctx context.Context, f query.Filter) (l query.Listing) 
 	limit := min(max(f.Limit, 1), maxResults) // a limit of 0 would also skip the total
 	l.Silent = query.Everywhere(ctx, c.cfg.Querier, f.Node, func(id uint64) proto.Message {
 		return &actorpb.ClientsQuery{Id: id, Name: f.Name, Limit: uint32(limit), Sort: f.Sort}
-	}, func(node string, a *actorpb.ClientsAnswer) { l.Add(ClientKind, node, a.Total, a.Actors) })
+	}, func(node string, a *actorpb.ClientsAnswer) { l.Add(ClientKind, node, a.Total, a.Rate, a.Actors) })
 	return l
 }
 
@@ -61,6 +61,7 @@ func (c *Clients) list(q *actorpb.ClientsQuery, out *actorpb.ClientsAnswer) {
 		list[i].Measured, list[i].Rate = true, list[i].Handled-before[list[i].PID]
 	}
 	out.Total, out.Actors = uint64(len(list)), query.First(list, q.Sort, q.Limit)
+	out.Rate = new(query.TotalRate(list))
 }
 
 // matching returns the actors of this node whose identity contains substr.

@@ -34,15 +34,42 @@ type Filter struct {
 type Listing struct {
 	Total  int // matches, which may be more than are listed
 	Actors []Actor
-	Silent []string // ids of the nodes that did not respond
+	Silent []string         // ids of the nodes that did not respond
+	Nodes  map[string]Share // by id; only for services and clients
+}
+
+// Share is one node's part of a [Listing].
+type Share struct {
+	Total   int
+	Rate    uint64 // of all matches, if the list is sorted by rate
+	Partial bool   // Rate lacks the actors that are not listed, because the node runs 0.5.0
 }
 
 // Add adds the response of a node.
-func (l *Listing) Add(kind, node string, total uint64, actors []*actorpb.Activation) {
-	l.Total += int(total)
+func (l *Listing) Add(kind, node string, total uint64, rate *uint64, actors []*actorpb.Activation) {
+	share := Share{Total: int(total)}
 	for _, m := range actors {
 		l.Actors = append(l.Actors, FromActivation(kind, node, m))
+		share.Rate += m.GetStats().GetRate()
 	}
+	if rate != nil {
+		share.Rate = *rate
+	} else if n := len(actors); n > 0 && n < share.Total {
+		share.Partial = actors[n-1].GetStats().GetRate() > 0
+	}
+	if l.Nodes == nil {
+		l.Nodes = map[string]Share{}
+	}
+	l.Nodes[node] = share
+	l.Total += share.Total
+}
+
+// TotalRate returns the sum of the actors' rates.
+func TotalRate(list []service.Activation) (sum uint64) {
+	for _, a := range list {
+		sum += a.Rate
+	}
+	return sum
 }
 
 // Single lists the only actor of a kind, if it is in the state that f selects. err is from the query
@@ -108,7 +135,7 @@ func (a *Querier) Actors(ctx context.Context, f Filter) Listing {
 	var l Listing
 	l.Silent = Everywhere(ctx, a, f.Node, func(id uint64) proto.Message {
 		return &actorpb.ActorsQuery{Id: id, Name: f.Name, Limit: uint32(min(f.Limit, maxResults)), Active: f.Active, Sort: f.Sort}
-	}, func(node string, m *actorpb.ActorsAnswer) { l.Add(service.Kind, node, m.Total, m.Actors) })
+	}, func(node string, m *actorpb.ActorsAnswer) { l.Add(service.Kind, node, m.Total, m.Rate, m.Actors) })
 	return l
 }
 
@@ -121,7 +148,7 @@ func (a *Querier) actors(_ context.Context, q *actorpb.ActorsQuery) *actorpb.Act
 	list := slices.DeleteFunc(a.cfg.Services.List(q.Name, rates), func(x service.Activation) bool {
 		return q.Active != nil && x.Active != *q.Active
 	})
-	return &actorpb.ActorsAnswer{Total: uint64(len(list)), Actors: First(list, q.Sort, q.Limit)}
+	return &actorpb.ActorsAnswer{Total: uint64(len(list)), Rate: new(TotalRate(list)), Actors: First(list, q.Sort, q.Limit)}
 }
 
 // maxInstances limits the instances of each data model in a detail view.

@@ -2,8 +2,10 @@ package query_test
 
 import (
 	"fmt"
+	"maps"
 	"net/netip"
 	"slices"
+	"sync"
 	"testing"
 	"testing/synctest"
 	"time"
@@ -200,6 +202,34 @@ func TestDataModelsOfOtherNodes(t *testing.T) {
 }
 
 // An actor is found on whichever node hosts it.
+// A node's rate includes the actors that it does not list, unless it runs 0.5.0.
+func TestRateOfNodes(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		n := startWithPeer(t, actors.Config{}, func(m proto.Message) proto.Message {
+			if q, ok := m.(*actorpb.ActorsQuery); ok {
+				return &actorpb.ActorsAnswer{Id: q.Id, Total: 5, Actors: []*actorpb.Activation{{Stats: &actorpb.ActorStats{Rate: 7}}}}
+			}
+			return nil
+		})
+		n.SetTopology(actorstest.OwnedBy("a", "b"))
+		var clients sync.WaitGroup
+		defer clients.Wait()
+		for s := range 3 {
+			clients.Go(func() {
+				time.Sleep(time.Second / 2)
+				if _, err := n.Do(t.Context(), service(s), naming.Register{Instance: instance(1)}); err != nil {
+					t.Error(err)
+				}
+			})
+		}
+		got := n.Querier.Actors(t.Context(), query.Filter{Sort: "rate", Limit: 1}).Nodes
+		want := map[string]query.Share{"a": {Total: 3, Rate: 3}, "b": {Total: 5, Rate: 7, Partial: true}}
+		if !maps.Equal(got, want) {
+			t.Errorf("got %+v, want %+v", got, want)
+		}
+	})
+}
+
 func TestActorsOfOtherNodes(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		n := startWithPeer(t, actors.Config{}, func(m proto.Message) proto.Message {

@@ -57,6 +57,9 @@ func (in *Inspector) Actors(ctx context.Context, q http.ActorQuery) (out http.Ac
 		all        []query.Actor
 		incomplete = map[string]string{} // reasons, by node
 	)
+	if q.Summary {
+		wg.Go(func() { out.Nodes = in.summary(ctx) }) // in the same second as the rows
+	}
 	for kind, list := range in.listers() {
 		if q.Kind != "" && q.Kind != kind {
 			continue
