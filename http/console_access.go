@@ -52,7 +52,7 @@ func (r *request) showAccess() error {
 		MCP         bool         `json:"mcp,omitempty"`
 
 		Installations map[string]switchover.Installation `json:"installations,omitempty"`
-	}{Permissions: []permission{}, Database: r.s.cfg.ReloadConfigs != nil, MCP: r.seesMCPServers()}
+	}{Permissions: []permission{}, Database: r.s.cfg.ReloadConfigs != nil, MCP: len(r.mcpNamespaces()) > 0}
 	out.Admin = r.isAdmin()
 	if out.Admin {
 		out.Home, out.Installations = r.s.cfg.Home, r.s.cfg.Upgrade.Installations()

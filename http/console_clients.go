@@ -87,6 +87,7 @@ func (r *request) showClient() error {
 			serviceRef
 			Port    int  `json:"port"`
 			Healthy bool `json:"healthy"`
+			Enabled bool `json:"enabled"`
 		}
 		config struct {
 			Tenant string `json:"tenant"`
@@ -102,7 +103,7 @@ func (r *request) showClient() error {
 	}{[]instance{}, []serviceRef{}, []config{}}
 	for _, p := range r.s.publishedInstances(r.canRead) {
 		if ipaddr.Equal(p.IP, ip) {
-			out.Registered = append(out.Registered, instance{serviceRefOf(p.Key), p.Port, p.Healthy})
+			out.Registered = append(out.Registered, instance{serviceRefOf(p.Key), p.Port, p.Healthy, p.Enabled})
 		}
 	}
 	for _, s := range r.subscriptions() {

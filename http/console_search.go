@@ -14,7 +14,7 @@ import (
 
 const maxSearchLimit = 500 // results of each kind
 
-// searchResult is a service, a config, or an instance of the named service.
+// searchResult is a service, a config, an MCP server, or an instance of the named service.
 type searchResult struct {
 	Kind      string `json:"kind"`
 	Namespace string `json:"namespace"`
@@ -44,8 +44,8 @@ func (k *ranking) add(found searchResult) {
 	}
 }
 
-// search finds the services, configs and instance addresses that contain a text, in any letter case.
-// It makes one pass over this node's copies, and so activates no grain.
+// search finds the services, configs, MCP servers and instance addresses that contain a text, in any
+// letter case. It makes one pass over this node's copies, and so activates no grain.
 func (r *request) search() error {
 	text, limit := strings.ToLower(strings.TrimSpace(r.filterParam("text"))), r.intOr("limit", 20)
 	if r.err == nil && (text == "" || limit < 1 || limit > maxSearchLimit) {
@@ -65,11 +65,30 @@ func (r *request) search() error {
 			}
 		}
 	}
+	servers := ranking{limit: limit}
+	if err := r.searchMCPServers(text, &servers); err != nil {
+		return err
+	}
 	results, more := []searchResult{}, false
-	for _, k := range []ranking{services, dataIDs, instances} {
+	for _, k := range []ranking{servers, services, dataIDs, instances} {
 		results, more = append(results, k.list[:min(len(k.list), limit)]...), more || len(k.list) > limit
 	}
 	return r.result(map[string]any{"results": results, "more": more})
+}
+
+func (r *request) searchMCPServers(text string, servers *ranking) error {
+	for _, ns := range r.mcpNamespaces() {
+		list, err := r.mcpSession(ns).List("*")
+		if err != nil {
+			return err
+		}
+		for _, s := range list {
+			if containsLower(s.Name, text) {
+				servers.add(searchResult{Kind: "mcp", Namespace: cmp.Or(ns, naming.DefaultNamespace), Name: s.Name})
+			}
+		}
+	}
+	return nil
 }
 
 func (r *request) searchRegistry(text string, services, instances *ranking) {

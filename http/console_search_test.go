@@ -5,6 +5,8 @@ import (
 	"fmt"
 	"strings"
 	"testing"
+
+	"nactor/internal/auth/access/accesstest"
 )
 
 func TestSearch(t *testing.T) {
@@ -42,6 +44,44 @@ func TestSearch(t *testing.T) {
 	}
 	if len(r.commands) != commands {
 		t.Errorf("a search sent commands: %v", r.commands[commands:])
+	}
+}
+
+func TestSearchContent(t *testing.T) {
+	r, token := secretRig(t)
+	r.publish(t, "tenant=dev&group=G&dataId=mine&content=a%0Akey:+"+secret, "Authorization: Bearer "+token(accesstest.Admin))
+	for user, want := range map[string]string{
+		accesstest.Admin: `"name":"app.yaml","gray":"tag/blue"`,
+		accesstest.Plain: `[{"namespace":"dev","group":"G","name":"mine","line":2,"text":"key: s3cret","lines":1}],"total":1,`,
+	} {
+		login := "Authorization: Bearer " + token(user)
+		if got := r.send("POST", contentSearchPath, "text=S3CRET", login); !strings.Contains(got.body, want) {
+			t.Errorf("%s: got %v, want %s", user, got, want)
+		}
+		if got := r.send("POST", contentSearchPath, "text=S3CRET%0Ax", login); got.code != 400 {
+			t.Errorf("two lines: got %v, want status 400", got)
+		}
+	}
+	if got := r.send("POST", contentSearchPath, "text=S3CRET"); got.code != 403 {
+		t.Errorf("without a login: got %v, want status 403", got)
+	}
+	if logged := fmt.Sprint(r.logs, r.server.cfg.Access.Audit().Changes()); strings.Contains(logged, "S3CRET") {
+		t.Errorf("the text was logged: %s", logged)
+	}
+}
+
+func TestConsoleFindsMCPServer(t *testing.T) {
+	r := start(t)
+	r.send("POST", "/v3/admin/ai/mcp", `serverSpecification={"name":"local","protocol":"stdio","version":"1"}`)
+	r.send("POST", "/v3/admin/ai/mcp", `serverSpecification={"name":"Calc","protocol":"mcp-sse","version":"1"}`+
+		`&endpointSpecification={"type":"REF","data":{"groupName":"G","serviceName":"s"}}`)
+	r.rows([]endpointCase{{"GET", "/v1/console/search?text=calc", "", 200, `…[{"kind":"mcp","namespace":"public","group":"","name":"Calc"}]`}})
+	for _, want := range []int{1, 0} {
+		list := r.send("GET", "/v3/console/ai/mcp/list?pageNo=1&pageSize=9", "", pageHeader+": console").body
+		if got := strings.Count(list, `"stopped":true`); got != want {
+			t.Errorf("got %d stopped servers, want %d: %s", got, want, list)
+		}
+		r.send("POST", inst+"?serviceName=G@@s&ip=127.0.0.1&port=80", "")
 	}
 }
 

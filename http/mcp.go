@@ -47,10 +47,15 @@ func (r *request) canListMCP(s mcp.Session) bool {
 	return !r.authRequired() || r.caller.CanList(s.Resource("*"))
 }
 
-// seesMCPServers reports whether a namespace in which the caller may list MCP servers has any.
-func (r *request) seesMCPServers() bool {
+// mcpNamespaces returns the namespaces that have MCP servers, and in which the caller may list them.
+func (r *request) mcpNamespaces() []string {
+	if r.s.cfg.Functions != "" {
+		return nil
+	}
 	keys := r.s.cfg.Configs.Keys(func(k configs.Key) bool { return k.Group == mcp.VersionsGroup })
-	return r.s.cfg.Functions == "" && slices.ContainsFunc(keys, func(k configs.Key) bool { return r.canListMCP(r.mcpSession(k.Namespace)) })
+	list := mapSlice(keys, func(k configs.Key) string { return k.Namespace })
+	slices.Sort(list)
+	return slices.DeleteFunc(slices.Compact(list), func(ns string) bool { return !r.canListMCP(r.mcpSession(ns)) })
 }
 
 // searchesMCPServers reports whether a request lists the configs of MCP servers. Higress takes a
@@ -75,7 +80,22 @@ func (r *request) listMCPServers(s mcp.Session, sel mcp.Selector) error {
 		return err
 	}
 	begin, end := naming.PageBounds(len(list), no, size)
+	if r.fromConsole() { // other clients get exactly Nacos's fields
+		return respondItems(r, list[begin:end], len(list), no, size, func(server mcp.Summary) mcpRow { return mcpRowOf(s, server) })
+	}
 	return respondItems(r, list[begin:end], len(list), no, size, mcp.Summary.WithNulls)
+}
+
+// mcpRow is a server in the console's list.
+type mcpRow struct {
+	mcp.Summary
+	Stopped bool `json:"stopped"` // it is remote, and the listed version has no endpoint
+}
+
+func mcpRowOf(s mcp.Session, server mcp.Summary) mcpRow {
+	d, err := s.Get(mcp.Selector{ID: server.ID, Version: server.Version}) // the server's own page shows an error
+	seesEndpoints := err == nil && d.Backends != nil && !strings.EqualFold(d.Protocol, "stdio")
+	return mcpRow{server, seesEndpoints && len(d.Backends) == 0}
 }
 
 func (r *request) showMCPServer(s mcp.Session, sel mcp.Selector) error {

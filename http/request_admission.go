@@ -104,10 +104,15 @@ func (r *request) admitListeners(n int) error {
 	return r.delayRejection(err)
 }
 
+// leaveSeat lets other requests go ahead of one that is about to take long.
+func (r *request) leaveSeat() {
+	r.seat.Leave()
+	r.seat = admission.Seat{}
+}
+
 func (r *request) delayRejection(err error) error {
 	if err != nil {
-		r.seat.Leave()
-		r.seat = admission.Seat{}
+		r.leaveSeat()
 		_ = wake.Sleep(r.s.stopping, admission.RejectionDelay) // a stop only ends it sooner
 	}
 	return err

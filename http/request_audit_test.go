@@ -79,8 +79,8 @@ func TestAudit(t *testing.T) {
 var unaudited = []string{
 	"/instance/beat",                        // an application's routine
 	"/login", "/user/admin", firstAdminPath, // package access logs them
-	"/oidc/token",           // likewise; see TestOIDCLoginsAreAudited
-	listenerPath, checkPath, // they only read
+	"/oidc/token",                                                 // likewise; see TestOIDCLoginsAreAudited
+	listenerPath, checkPath, "/console/search", contentSearchPath, // they only read
 }
 
 // Every route that writes must succeed with the examples of the OpenAPI document, and then leave an

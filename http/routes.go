@@ -85,6 +85,7 @@ func v1Rows() []row {
 		{get, "/v1/ns/catalog/rt/service", opCheckResponseTimes},
 		{get, "/v1/ns/catalog/health/services", opListServiceHealth},
 		{get, "/v1/ns/catalog/health/service", opShowServiceHealth},
+		{get, "/v1/ns/catalog/host", opShowHost},
 
 		{put, "/v1/ns/cluster", opUpdateCluster},
 		{put, "/v1/ns/health", opSetHealth},
@@ -131,6 +132,8 @@ func v1Rows() []row {
 		row{get, "/v1/console/figures/cluster", opClusterFigures},
 		row{get, "/v1/console/namespaces/usage", opNamespaceUsage},
 		row{get, "/v1/console/search", opSearch},
+		row{post, "/v1/console/search", opSearch}, // the console sends what is typed for a content search too
+		row{post, contentSearchPath, opSearchContent},
 		row{get, "/v1/console/clients", opShowClients},
 		row{get, "/v1/console/client", opShowClient},
 

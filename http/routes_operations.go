@@ -148,6 +148,8 @@ var (
 	opShowClients        = op(coreArea, authenticated, (*request).showClients).with(nactorOnly)
 	opShowClient         = op(coreArea, authenticated, (*request).showClient).with(nactorOnly)
 	opSearch             = op(coreArea, authenticated, (*request).search).with(nactorOnly)
+	opSearchContent      = op(coreArea, authenticated, (*request).searchContent).with(nactorOnly)
+	opShowHost           = op(namingArea, authenticated, (*request).showHost).with(nactorOnly)
 	opClusterFigures     = op(coreArea, authenticated, (*request).clusterFigures)
 	opNamespaceUsage     = op(coreArea, authenticated, (*request).listNamespaceUsage)
 	opClusterNodes       = op(coreArea, authenticated, (*request).clusterNodes).with(critical | servedIsolated)

@@ -34,11 +34,14 @@ type Server struct {
 	hosted       cached[map[string][]naming.Key]
 	metadata     metadataCache
 	samples      sampleHistory
-	refused      logging.Once
-	methods      map[string]string   // allowed methods by path, for 405
-	largeBodies  map[string][]*route // by path; see largeBodyRoute
-	longPolls    atomic.Int64        // number of waiting long polls
-	emulates142  bool                // responds as Nacos 1.4.2
+
+	contentSearch chan struct{} // semaphore: searches use one core at most
+
+	refused     logging.Once
+	methods     map[string]string   // allowed methods by path, for 405
+	largeBodies map[string][]*route // by path; see largeBodyRoute
+	longPolls   atomic.Int64        // number of waiting long polls
+	emulates142 bool                // responds as Nacos 1.4.2
 
 	released atomic.Pointer[longPolls]
 	stopping context.Context // ends with Shutdown
@@ -54,6 +57,7 @@ func New(cfg Config) *Server {
 	s.stopping, s.stop = context.WithCancel(context.Background())
 	s.ReleaseLongPolls()
 	s.metrics = newMetrics(s)
+	s.contentSearch = make(chan struct{}, 1)
 	s.upstream = &fasthttp.Client{
 		MaxConnsPerHost: s.cfg.Limits.Connections, MaxResponseBodySize: s.cfg.Limits.maxContentsBody(), NoDefaultUserAgentHeader: true,
 		Dial: func(address string) (net.Conn, error) {

@@ -3800,6 +3800,7 @@ paths:
                         pushes: {type: number}
                         pushSeconds: {type: number}
                         cpuSeconds: {type: number}
+                        starting: {type: boolean, description: The node may not have had all data yet.}
                       required: [at, services, instances, configurations, subscribers, connections, requests, beats, pushes, pushSeconds, cpuSeconds]
                       additionalProperties: false
                 required: [code, data]
@@ -3832,7 +3833,7 @@ paths:
                             services: {type: number}
                             instances: {type: number}
                             configurations: {type: number}
-                            subscribers: {type: number}
+                            subscribers: {type: number, description: Subscriptions. Only the last figures count that of a 1.x client once; the others count it on each node.}
                             connections: {type: number, description: Clients of 2.x that are connected.}
                             requestsPerSecond: {type: number}
                             beatsPerSecond: {type: number}
@@ -3842,6 +3843,7 @@ paths:
                           additionalProperties: false
                       missingNodes: {type: array, items: {type: string}, description: Nodes whose clients and load are not included.}
                       filtered: {type: boolean, description: 'The caller may not read everything. Services, instances and configurations then count what it may read, and are 0 in all but the last figures. Subscribers are 0.'}
+                      subscribersEstimated: {type: boolean, description: A node has too many subscriptions of 1.x clients to compare them all.}
                     required: [figures, missingNodes]
                 required: [code, data]
         '500': {$ref: '#/components/responses/Refused'}
@@ -3878,12 +3880,12 @@ paths:
     get:
       operationId: search
       tags: [console]
-      summary: Finds the services, configs and instances that the caller may read, in all namespaces. The shortest matches come first.
+      summary: Finds the MCP servers, services, configs and instances that the caller may read, in all namespaces. The shortest matches come first.
       parameters:
       - name: text
         in: query
         required: true
-        description: Part of a service name, a data ID or an instance's `ip:port`, in any letter case.
+        description: Part of a name, a data ID or an instance's `ip:port`, in any letter case.
         schema: {type: string}
         example: orders
       - name: limit
@@ -3891,34 +3893,19 @@ paths:
         description: The most results of each kind.
         schema: {type: integer, default: 20, minimum: 1, maximum: 500}
       responses:
-        '200':
-          description: Success.
-          content:
-            application/json:
-              schema:
-                type: object
-                properties:
-                  code: {type: integer}
-                  message: {type: 'null'}
-                  data:
-                    type: object
-                    properties:
-                      more: {type: boolean, description: The limit has cut off some results.}
-                      results:
-                        type: array
-                        items:
-                          type: object
-                          properties:
-                            kind: {type: string, enum: [service, config, instance]}
-                            namespace: {type: string}
-                            group: {type: string}
-                            name: {type: string, description: The service name or data ID.}
-                            address: {type: string, description: Only for an instance.}
-                          required: [kind, namespace, group, name]
-                          additionalProperties: false
-                    required: [more, results]
-                    additionalProperties: false
-                required: [code, data]
+        '200': {$ref: '#/components/responses/SearchResults'}
+        '400': {$ref: '#/components/responses/Invalid'}
+        '500': {$ref: '#/components/responses/Refused'}
+        '503': {$ref: '#/components/responses/Unavailable'}
+    post:
+      operationId: searchByForm
+      tags: [console]
+      summary: The same search, for a text in a form, which no proxy logs.
+      parameters:
+      - {name: text, in: query, required: true, description: As with GET., schema: {type: string}, example: orders}
+      - {name: limit, in: query, description: As with GET., schema: {type: integer, default: 20, minimum: 1, maximum: 500}}
+      responses:
+        '200': {$ref: '#/components/responses/SearchResults'}
         '400': {$ref: '#/components/responses/Invalid'}
         '500': {$ref: '#/components/responses/Refused'}
         '503': {$ref: '#/components/responses/Unavailable'}
@@ -3972,6 +3959,102 @@ paths:
         '400': {$ref: '#/components/responses/Invalid'}
         '500': {$ref: '#/components/responses/Refused'}
         '503': {$ref: '#/components/responses/Unavailable'}
+  /v1/console/search/content:
+    post:
+      operationId: searchContent
+      tags: [console]
+      summary: Finds a text in the configs and gray releases that the caller may read, in all namespaces. Stores nothing.
+      parameters:
+      - name: text
+        in: query
+        required: true
+        description: Part of a line; A to Z match in either case. Send it as a form, so that no proxy logs it.
+        schema: {type: string}
+        example: redis-01
+      - {name: limit, in: query, description: The most results., schema: {type: integer, default: 100, minimum: 1, maximum: 500}}
+      responses:
+        '200':
+          description: Success.
+          content:
+            application/json:
+              schema:
+                type: object
+                properties:
+                  code: {type: integer}
+                  message: {type: 'null'}
+                  data:
+                    type: object
+                    properties:
+                      results:
+                        type: array
+                        items:
+                          type: object
+                          properties:
+                            namespace: {type: string}
+                            group: {type: string}
+                            name: {type: string, description: The data ID.}
+                            gray: {type: string, description: '`beta` or `tag/NAME`, for a gray release.'}
+                            line: {type: integer, description: The number of the first matching line.}
+                            text: {type: string, description: That line with up to 80 bytes on each side of the match.}
+                            lines: {type: integer, description: How many lines match.}
+                          required: [namespace, group, name, line, text, lines]
+                          additionalProperties: false
+                      total: {type: integer, description: Configs and gray releases that the caller may read.}
+                      searched: {type: integer}
+                      encrypted: {type: integer, description: Skipped.}
+                      unreadable: {type: integer, description: Skipped.}
+                      stopped: {type: string, enum: [limit, time], description: Why the search ended early. Omitted if it did not.}
+                    required: [results, total, searched, encrypted, unreadable]
+                    additionalProperties: false
+                required: [code, data]
+        '400': {$ref: '#/components/responses/Invalid'}
+        '500': {$ref: '#/components/responses/Refused'}
+        '503': {$ref: '#/components/responses/Unavailable'}
+  /v1/ns/catalog/host:
+    get:
+      operationId: showHost
+      tags: [console]
+      summary: Lists the instances of a host in the services that the caller may read. To drain it, patch each with `enabled=false`.
+      parameters:
+      - {name: address, in: query, required: true, description: 'An IP address, or `ip:port`.', schema: {type: string}, example: 10.0.0.5}
+      - {name: namespaceId, in: query, description: Only in this namespace. The default is all., schema: {type: string}}
+      responses:
+        '200':
+          description: Success.
+          content:
+            application/json:
+              schema:
+                type: object
+                properties:
+                  code: {type: integer}
+                  message: {type: 'null'}
+                  data:
+                    type: object
+                    properties:
+                      instances:
+                        type: array
+                        items:
+                          type: object
+                          properties:
+                            namespace: {type: string}
+                            group: {type: string}
+                            serviceName: {type: string}
+                            ip: {type: string}
+                            port: {type: integer}
+                            clusterName: {type: string}
+                            ephemeral: {type: boolean}
+                            enabled: {type: boolean}
+                            writable: {type: boolean, description: The caller may change it.}
+                            last: {type: boolean, description: Without the host its service would have no available instance.}
+                          additionalProperties: false
+                      in1xMode: {type: boolean, description: Registering again undoes an override.}
+                      filtered: {type: boolean, description: The caller may not read everything.}
+                    required: [instances, in1xMode, filtered]
+                    additionalProperties: false
+                required: [code, data]
+        '400': {$ref: '#/components/responses/Invalid'}
+        '500': {$ref: '#/components/responses/Refused'}
+        '503': {$ref: '#/components/responses/Unavailable'}
   /v1/console/client:
     get:
       operationId: showClient
@@ -4007,7 +4090,8 @@ paths:
                             serviceName: {type: string}
                             port: {type: integer}
                             healthy: {type: boolean}
-                          required: [namespace, group, serviceName, port, healthy]
+                            enabled: {type: boolean}
+                          required: [namespace, group, serviceName, port, healthy, enabled]
                           additionalProperties: false
                       subscribed:
                         type: array
@@ -4200,6 +4284,7 @@ paths:
         in: query
         description: The greatest first, instead of by identity. It adds `rate` and `instances`, and takes a second.
         schema: {type: string, enum: [rate, mailbox, restarts, instances]}
+      - {name: summary, in: query, description: Adds `nodes` and takes a second., schema: {type: boolean, default: false}}
       - name: pageNo
         in: query
         description: Page number, starting at 1.
@@ -4234,6 +4319,19 @@ paths:
                           properties:
                             node: {type: string}
                             reason: {type: string}
+                      nodes:
+                        type: array
+                        description: All actors of each node that responds, whatever the filters select.
+                        items:
+                          type: object
+                          properties:
+                            node: {type: string}
+                            grains: {type: integer}
+                            activeGrains: {type: integer}
+                            clients: {type: integer}
+                            rate: {type: integer, description: Messages per second.}
+                            partialRate: {type: boolean, description: The node is too old to report more than the rates of its busiest actors.}
+                            coordinator: {type: boolean}
                     required: [count, actors]
                     additionalProperties: false
                 required: [code, message, data]
@@ -8740,6 +8838,34 @@ components:
         application/json:
           schema: {$ref: '#/components/schemas/StringResult'}
           example: {code: 21008, message: service not exist, data: 'service not found, namespace: public, serviceName: DEFAULT_GROUP@@orders'}
+    SearchResults:
+      description: Success.
+      content:
+        application/json:
+          schema:
+            type: object
+            properties:
+              code: {type: integer}
+              message: {type: 'null'}
+              data:
+                type: object
+                properties:
+                  more: {type: boolean, description: The limit has cut off some results.}
+                  results:
+                    type: array
+                    items:
+                      type: object
+                      properties:
+                        kind: {type: string, enum: [mcp, service, config, instance]}
+                        namespace: {type: string}
+                        group: {type: string}
+                        name: {type: string, description: The service name or data ID.}
+                        address: {type: string, description: Only for an instance.}
+                      required: [kind, namespace, group, name]
+                      additionalProperties: false
+                required: [more, results]
+                additionalProperties: false
+            required: [code, data]
     McpServers:
       description: A page of MCP servers, each with its versions in `versionDetails`.
       content:

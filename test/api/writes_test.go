@@ -81,7 +81,9 @@ var writes = []write{
 }
 
 // nodeLocalWrites affect only the node that receives them.
-var nodeLocalWrites = []string{"POST /v1/cs/configs/listener", "POST /v1/cs/configs/check", "PUT /v1/ns/operator/log", "PUT /v1/ns/ops/log", "PUT /v1/core/ops/log",
+var nodeLocalWrites = []string{"POST /v1/cs/configs/listener", "POST /v1/cs/configs/check",
+	"POST /v1/console/search", "POST /v1/console/search/content",
+	"PUT /v1/ns/operator/log", "PUT /v1/ns/ops/log", "PUT /v1/core/ops/log",
 	"PUT /v1/cs/ops/log", "POST /v1/cs/ops/localCache", "POST /v1/core/ops/webhooks/test"}
 
 // testedElsewhere are the writes that need a fault or affect permissions. The system tests cover

@@ -1,0 +1,33 @@
+package http
+
+import (
+	"strings"
+	"testing"
+
+	"nactor/internal/auth/access/accesstest"
+)
+
+func TestHostMarksLastInstances(t *testing.T) {
+	const host, register = "/v1/ns/catalog/host?address=", inst + "?serviceName=s"
+	start(t).rows([]endpointCase{
+		{"POST", register + "&ip=::1&port=80", "", 200, "ok"},
+		{"POST", register + "&ip=::1&port=81", "", 200, "ok"},
+		{"POST", register + "&ip=127.0.0.2&port=80&weight=0", "", 200, "ok"},
+		{"GET", host + "0::1", "", 200, `…"last":true`},
+		{"GET", host + "[::1]:80", "", 200, `…"last":false`},
+		{"GET", host + "127.0.0.2", "", 200, `…"last":false`},
+		{"GET", host + "::1&namespaceId=prod", "", 200, `…"instances":[]`},
+		{"PATCH", register + "&ip=::1&port=81&enabled=false", "", 200, "ok"},
+		{"GET", host + "[::1]:80", "", 200, `…"last":true`},
+		{"GET", "/v1/console/client?ip=::1", "", 200, `…"port":81,"healthy":true,"enabled":false`},
+	})
+}
+
+func TestHostShowsPermissions(t *testing.T) {
+	r, token := secretRig(t)
+	r.send("POST", inst+"?namespaceId=dev&serviceName=s&ip=10.0.0.5&port=80", "", "Authorization: Bearer "+token(accesstest.Admin))
+	got := r.send("GET", "/v1/ns/catalog/host?address=10.0.0.5", "", "Authorization: Bearer "+token(accesstest.Plain)).body
+	if strings.Count(got, `"ip"`) != 1 || !strings.Contains(got, `"writable":false`) || !strings.Contains(got, `"filtered":true`) {
+		t.Errorf("a reader of dev got %s, want a filtered list with one instance that is not writable", got)
+	}
+}
