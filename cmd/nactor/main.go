@@ -2,7 +2,9 @@
 package main
 
 import (
+	"fmt"
 	"os"
+	"strings"
 
 	"github.com/spf13/cobra"
 
@@ -46,16 +48,12 @@ Environment variables:
   NACTOR_PASSWORD  password for nactor login and nactor user
 
 ` + exit.Help,
-		Example: `  # Start a standalone server on port 8848
-  nactor server -m standalone
-
-  # Check it for common misconfigurations
-  nactor doctor
-
-  # Watch a local cluster upgrade from 1.x to 2.0
-  nactor demo`,
+		Example: `  nactor server -m standalone   # start a standalone server on port 8848
+  nactor doctor                 # check it for common misconfigurations
+  nactor demo                   # watch a local cluster upgrade from 1.x to 2.0`,
 	}
-	addVersionFlag(root)
+	listCommandsFirst(root)
+	addVersionFlag(root) // wraps that help
 	root.CompletionOptions.HiddenDefaultCmd = true
 	addGroup(root, "Server", server.Command(server.Program{Version: version, Commit: commit, BeforeStart: migrate.SucceedJava}),
 		inspect.ReadyCommand(), inspect.PIDCommand(), inspect.DoctorCommand(), inspect.DebugCommand(versionLine()), timeline.WebhookCommand())
@@ -66,7 +64,22 @@ Environment variables:
 	addGroup(root, "Backup and Recovery", data.BackupCommand(), data.RestoreCommand(), data.RecoverCommand())
 	addGroup(root, "Migration", data.ImportCommand(), migrate.BridgeCommand(), migrate.UpgradeCommand(), migrate.DemoCommand())
 	root.AddCommand(versionCommand(), tool.BenchCommand(), tool.ManualCommand())
+	completeFlagValues(root)
 	return root
+}
+
+// listCommandsFirst moves all but the first paragraph of root's description to the end of its help.
+func listCommandsFirst(root *cobra.Command) {
+	standard := root.HelpFunc()
+	root.SetHelpFunc(func(c *cobra.Command, args []string) {
+		if c != root {
+			standard(c, args)
+			return
+		}
+		intro, details, _ := strings.Cut(c.Long, "\n\n")
+		usage := c.UsageString()
+		fmt.Fprintf(c.OutOrStdout(), "%s\n\n%s\n%s\n", intro, usage, details)
+	})
 }
 
 // addGroup adds commands to root, under a heading of their own in its help.

@@ -3,6 +3,7 @@ package main
 import (
 	"bytes"
 	"os"
+	"slices"
 	"strings"
 	"testing"
 
@@ -58,6 +59,7 @@ func TestUsageErrors(t *testing.T) {
 		{"server -m standalone --join x:1 --home " + home, "names nodes of a cluster"},
 		{"server -m cluster -p embedded --join 127.0.0.1 --home " + home, "has no port: write 127.0.0.1:8848"},
 		{"user bogus", `unknown command "bogus" for "nactor user"`},
+		{"config set", "\"nactor config\"\nnactor: did you mean nactor config put?\nnactor: see"},
 		{"config lst", "did you mean nactor config list?"},
 		{"config rollout strat x --wait", "did you mean nactor config rollout start?"},
 		{"namespace create a.b", "may contain only letters"},
@@ -120,6 +122,26 @@ func TestStartupErrors(t *testing.T) {
 	} {
 		if code, _, stderr := runCLI(tt.args...); code != tt.code || !strings.Contains(stderr, tt.text) || strings.Contains(stderr, "server.port") {
 			t.Errorf("%s: exit %d, %s", tt.name, code, stderr)
+		}
+	}
+}
+
+func TestHelpBeginsWithCommands(t *testing.T) {
+	_, stdout, _ := runCLI("--help")
+	before, _, _ := strings.Cut(stdout, "Server Commands:")
+	if n := strings.Count(before, "\n"); n > 12 {
+		t.Errorf("got %d lines before the commands, want at most half a screen:\n%s", n, stdout)
+	}
+}
+
+func TestFlagsCompleteValues(t *testing.T) {
+	for flag, want := range map[string]string{
+		"server -m": "standalone", "server -p": "embedded", "upgrade status --wait": "v2",
+		"actors --sort": "rate", "actors --kind": "client", "actors --state": "active", "events --kind": "config",
+	} {
+		_, stdout, _ := runCLI(append(strings.Fields("__complete "+flag), "")...)
+		if !slices.Contains(strings.Fields(stdout), want) {
+			t.Errorf("%s: got %q, want %s among them", flag, stdout, want)
 		}
 	}
 }

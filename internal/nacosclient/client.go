@@ -20,8 +20,6 @@ import (
 	"sync"
 	"sync/atomic"
 	"time"
-
-	"nactor/internal/sys/network"
 )
 
 // UserAgent is sent unless [Options.Header] has another. The program adds its version at startup.
@@ -108,7 +106,7 @@ func New(server string, o Options) *Client {
 	o.Timeout = cmp.Or(o.Timeout, 30*time.Second)
 	o.MaxResponse = cmp.Or(o.MaxResponse, 64<<20)
 	if o.HTTP == nil {
-		transport := &http.Transport{DialContext: network.DialContext, MaxIdleConnsPerHost: writeConcurrency, IdleConnTimeout: 30 * time.Second}
+		transport := &http.Transport{DialContext: dialHTTP, MaxIdleConnsPerHost: writeConcurrency, IdleConnTimeout: 30 * time.Second}
 		o.HTTP = &http.Client{Transport: transport}
 	}
 	// Following a redirect would turn a write into a GET, whose success would pass for the write's.
@@ -370,6 +368,9 @@ func (c *Client) transportError(err error) error {
 	if urlErr, ok := errors.AsType[*url.Error](err); ok {
 		err = urlErr.Err // drop the request URL
 	}
+	if errors.Is(err, errGRPCPort) {
+		err = errGRPCPort // drop the internals of net/http
+	}
 	if _, ok := errors.AsType[x509.UnknownAuthorityError](err); ok {
 		err = fmt.Errorf("%w; set SSL_CERT_FILE to the file with its CA certificate", err)
 	}
@@ -377,7 +378,7 @@ func (c *Client) transportError(err error) error {
 }
 
 func (e *TransportError) Error() string {
-	if IsTLS(e) {
+	if IsTLS(e) || errors.Is(e.err, errGRPCPort) {
 		return "cannot connect to the server at " + e.Server + ": " + e.err.Error()
 	}
 	return "no response from the server at " + e.Server + ": " + e.err.Error() + portHint(e.Server)

@@ -10,7 +10,6 @@ import (
 	"os"
 	"strconv"
 	"strings"
-	"text/tabwriter"
 	"time"
 	"unicode"
 
@@ -101,7 +100,7 @@ func Sanitize(s string) string {
 
 // PrintFindings prints the results of checks, each with its advice.
 func PrintFindings(w io.Writer, findings []finding.Finding) error {
-	tw := tabwriter.NewWriter(w, 0, 0, 2, ' ', 0)
+	tw := NewTable(w)
 	for _, f := range findings {
 		fmt.Fprintf(tw, "%s\t%s\t%s\n", f.Level, f.Check, Sanitize(f.Found))
 		if f.Advice != "" {

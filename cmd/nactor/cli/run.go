@@ -10,6 +10,7 @@ import (
 	"io"
 	"os"
 	"os/signal"
+	"slices"
 	"syscall"
 
 	"github.com/spf13/cobra"
@@ -45,8 +46,7 @@ func Run(root *cobra.Command, args []string, stdout, stderr io.Writer) int {
 	if !running {
 		failed, _, _ := root.Find(args)                                         // the root, if no command matches
 		if rest := failed.Flags().Args(); len(rest) > 0 && failed.HasParent() { // cobra makes suggestions only for the root
-			failed.SuggestionsMinimumDistance = 1 + len(rest[0])/4
-			for _, name := range failed.SuggestionsFor(rest[0]) {
+			for _, name := range suggestions(failed, rest[0]) {
 				fmt.Fprintf(stderr, "nactor: did you mean %s %s?\n", failed.CommandPath(), name)
 			}
 		}
@@ -54,6 +54,17 @@ func Run(root *cobra.Command, args []string, stdout, stderr io.Writer) int {
 		return exit.Usage
 	}
 	return exit.Code(err)
+}
+
+// suggestions returns the subcommands that a user may have meant. A synonym wins over a similar spelling.
+func suggestions(c *cobra.Command, typed string) []string {
+	for _, sub := range c.Commands() {
+		if slices.Contains(sub.SuggestFor, typed) {
+			return []string{sub.Name()}
+		}
+	}
+	c.SuggestionsMinimumDistance = 1 + len(typed)/4
+	return c.SuggestionsFor(typed)
 }
 
 // execute runs root, and rejects unknown subcommands at every level. By itself, cobra does that

@@ -5,7 +5,6 @@ import (
 	"context"
 	"io"
 	"strings"
-	"text/tabwriter"
 	"time"
 
 	"github.com/spf13/cobra"
@@ -34,6 +33,22 @@ func (s *Scope) Command(c *cobra.Command) *cobra.Command {
 	_ = c.RegisterFlagCompletionFunc("namespace", completeNames(s.namespaces)) // the flag exists
 	c.PreRunE = func(cmd *cobra.Command, _ []string) (err error) {
 		s.Namespace, err = s.ResolveNamespace(cmd, s.Namespace)
+		return err
+	}
+	return c
+}
+
+// AllNamespaces returns a command that works in all namespaces, unless --namespace names one. When it
+// runs, s.Namespace is an ID or "".
+func (s *Scope) AllNamespaces(c *cobra.Command) *cobra.Command {
+	s.Unscoped(c).Flags().StringVarP(&s.Namespace, "namespace", "n", "", "`namespace`, by ID or name (default: all)")
+	s.Resolver.AddFlag(c)
+	_ = c.RegisterFlagCompletionFunc("namespace", completeNames(s.namespaces)) // the flag exists
+	c.PreRunE = func(cmd *cobra.Command, _ []string) (err error) {
+		if cmd.Flags().Changed("namespace") { // a shell variable that was not set must not select all
+			s.Namespace, err = s.ResolveNamespace(cmd, s.Namespace)
+			s.Namespace = cmp.Or(s.Namespace, naming.DefaultNamespace)
+		}
 		return err
 	}
 	return c
@@ -83,7 +98,7 @@ func (s *Scope) Print(cmd *cobra.Command, value any, text func(w io.Writer)) err
 	}
 	var b strings.Builder
 	text(&b)
-	w := tabwriter.NewWriter(cmd.OutOrStdout(), 0, 0, 2, ' ', 0)
+	w := NewTable(cmd.OutOrStdout())
 	return cmp.Or(PrintText(w, b.String()), w.Flush())
 }
 

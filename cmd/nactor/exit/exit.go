@@ -35,7 +35,7 @@ const Help = `Exit codes:
   3  cannot listen: the port is in use, or the address is not local
   4  cannot use the data directory: in use, corrupt, copied, or wrong mode or version
   5  a disk write failed
-  6  import, backup, restore or config apply did only part of its work, or a comparison found differences
+  6  import, backup, restore, config apply or a drain did only part of its work, or a comparison found differences
   7  the namespace, config, change, service or instance does not exist
   8  nothing was written, because of a newer change or a safety check
   9  a rollout or proposal ended without reaching everyone

@@ -9,6 +9,7 @@ import (
 	"slices"
 	"strconv"
 
+	"nactor/internal/configs/grep"
 	"nactor/internal/nacosclient"
 	"nactor/internal/naming"
 )
@@ -60,7 +61,7 @@ func (c *Client) DeleteNamespace(ctx context.Context, id string) error {
 	return c.WithLoginHint(err)
 }
 
-// SearchResult is a service, a config or an instance, as the API returns it and --json prints it.
+// SearchResult is a service, a config, an MCP server or an instance, as the API returns it and --json prints it.
 type SearchResult struct {
 	Kind      string `json:"kind"`
 	Namespace string `json:"namespace"`
@@ -76,10 +77,16 @@ func (c *Client) Search(ctx context.Context, text string, limit int) (list []Sea
 	return list, more, needsRelease(err, "search all namespaces")
 }
 
+// SearchContent returns up to limit configs of all namespaces that contain text.
+func (c *Client) SearchContent(ctx context.Context, text string, limit int) (found grep.Result, err error) {
+	err = c.postForData(ctx, "/v1/console/search/content", url.Values{"text": {text}, "limit": {strconv.Itoa(limit)}}, &found)
+	return found, needsRelease(err, "search the content of configs")
+}
+
 // needsRelease explains the error of a server that lacks an API.
 func needsRelease(err error, what string) error {
 	if nacosclient.NoSuchAPI(err) {
-		return fmt.Errorf("to %s, the server must run this release of Nactor or a later one: %w", what, err)
+		return fmt.Errorf("to %s, the server must run this release of Nactor or a later one (choose an upgraded node with --server): %w", what, err)
 	}
 	return err
 }

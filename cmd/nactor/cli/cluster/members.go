@@ -6,7 +6,6 @@ import (
 	"fmt"
 	"io"
 	"strings"
-	"text/tabwriter"
 	"time"
 
 	"github.com/spf13/cobra"
@@ -55,7 +54,7 @@ func printMembers(w io.Writer, list admin.MemberList, now time.Time) error {
 	if err != nil {
 		return err
 	}
-	tw := tabwriter.NewWriter(w, 0, 0, 2, ' ', 0)
+	tw := cli.NewTable(w)
 	fmt.Fprintln(tw, "ADDRESS\tSTATE\tVERSION\tREADY TO UPGRADE\tSTORE\tHEARD\tNACTOR")
 	for _, m := range members {
 		e := m.ExtendInfo

@@ -6,7 +6,6 @@ import (
 	"io"
 	"slices"
 	"strings"
-	"text/tabwriter"
 
 	"github.com/valyala/fastjson"
 
@@ -24,7 +23,7 @@ func printTable(w io.Writer, body []byte, omitColumns ...string) error {
 	if data := v.Get("data"); data != nil && (data.Type() == fastjson.TypeObject || data.Type() == fastjson.TypeArray) {
 		v = data // {"code":200,"data":…}
 	}
-	tw := tabwriter.NewWriter(w, 0, 0, 2, ' ', 0)
+	tw := cli.NewTable(w)
 	switch v.Type() {
 	case fastjson.TypeArray:
 		printRows(tw, v.GetArray())

@@ -151,6 +151,9 @@ func configListCommand() *cobra.Command {
 			if err != nil {
 				return err
 			}
+			if len(list) == 0 && len(args) > 0 {
+				defer fmt.Fprintf(cmd.ErrOrStderr(), "nactor: no data ID matches %q as a whole: use * as a wildcard, or nactor search for a part of a name\n", args[0])
+			}
 			return s.Print(cmd, list, func(w io.Writer) {
 				fmt.Fprintln(w, "DATA ID\tGROUP\tTYPE\tMD5")
 				for _, c := range list {
@@ -192,8 +195,9 @@ func configPutCommand() *cobra.Command {
 	var cas, configType string
 	var force bool
 	c := s.Command(&cobra.Command{
-		Use:   "put DATA_ID [FILE]",
-		Short: "Publish a config from a file or standard input",
+		Use:        "put DATA_ID [FILE]",
+		SuggestFor: []string{"set", "publish"},
+		Short:      "Publish a config from a file or standard input",
 		Long: `Publishes FILE, or standard input if FILE is missing or "-". Content with a syntax
 error is rejected unless --force is given, and so is a change to a config that only
 clients can decrypt. Exits with 8 if --cas does not match.`,

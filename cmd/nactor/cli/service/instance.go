@@ -16,16 +16,21 @@ import (
 // InstanceCommand returns nactor instance.
 func InstanceCommand() *cobra.Command {
 	c := &cobra.Command{
-		Use:     "instance",
-		Short:   "Take instances offline, and bring them back online",
-		Example: `  nactor instance offline orders 10.0.0.5:8080 -g SHOP`,
+		Use:   "instance",
+		Short: "Take instances offline, and bring them back online",
+		Example: `  # In one service
+  nactor instance offline orders 10.0.0.5:8080 -g SHOP
+
+  # In all services of a host
+  nactor instance drain 10.0.0.5`,
 	}
 	c.AddCommand(
 		setEnabledCommand(false, &cobra.Command{
 			Use:   "offline SERVICE ADDRESS...",
 			Short: "Hide instances from clients",
 			Long: `Hides instances from clients. They stay registered. An ADDRESS is ip:port,
-[ipv6]:port, or an IP address for all of its ports.
+[ipv6]:port, or an IP address for all of its ports. For all services of a host,
+see nactor instance drain.
 
 Exits with 7 if an address has no instance, and with 8 if clients would be left
 without a healthy one, unless --force is given.`,
@@ -36,6 +41,8 @@ without a healthy one, unless --force is given.`,
 			Short:   "Show offline instances to clients again",
 			Example: `  nactor instance online orders 10.0.0.5:8080 -g SHOP`,
 		}),
+		drainCommand(),
+		undrainCommand(),
 	)
 	return c
 }

@@ -5,7 +5,6 @@ import (
 	"errors"
 	"fmt"
 	"io"
-	"text/tabwriter"
 
 	"github.com/spf13/cobra"
 
@@ -54,7 +53,7 @@ func printWebhookResults(w io.Writer, results []webhook.TestResult) error {
 		return errors.New("the server has no webhooks: set nactor.webhook.url and restart it")
 	}
 	var failed error
-	tw := tabwriter.NewWriter(w, 0, 0, 2, ' ', 0)
+	tw := cli.NewTable(w)
 	fmt.Fprintln(tw, "TARGET\tFORMAT\tRESULT")
 	for _, r := range results {
 		fmt.Fprintf(tw, "%s\t%s\t%s\n", cli.Sanitize(r.Target), cli.Sanitize(string(r.Format)), cli.Sanitize(cmp.Or(r.Error, "sent")))

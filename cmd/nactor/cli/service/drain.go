@@ -1,0 +1,225 @@
+package service
+
+import (
+	"bufio"
+	"cmp"
+	"context"
+	"errors"
+	"fmt"
+	"io"
+	"slices"
+	"strings"
+
+	"github.com/spf13/cobra"
+
+	"nactor/cmd/nactor/cli"
+	"nactor/cmd/nactor/exit"
+	api "nactor/internal/nacosclient"
+	"nactor/internal/nacosclient/admin"
+)
+
+const drainLimits = `Services that the host registers later are not covered. An instance is online again
+if it returns after its override has expired, by default 60 s after it has gone.`
+
+func drainCommand() *cobra.Command {
+	d := &drain{state: "offline"}
+	c := d.command(&cobra.Command{
+		Use:   "drain ADDRESS",
+		Short: "Take a host offline in all its services",
+		Long: `Lists the instances at an IP address or ip:port, and takes those offline that you
+may write. On a terminal it asks first.
+
+` + drainLimits + `
+In 1.x mode, it is online as soon as it registers again.
+
+Exits with 6 if some instances are left: run it again. Exits with 7 if the address
+has no instance, and with 8 if a service would have no available one, unless
+--force is given.`,
+		Example: `  nactor instance drain 10.0.0.5 --dry-run
+  nactor instance drain 10.0.0.5 --namespace prod`,
+	})
+	c.Flags().BoolVar(&d.force, "force", false, "also take the last available instances of a service offline")
+	return c
+}
+
+func undrainCommand() *cobra.Command {
+	d := &drain{state: "online", enable: true}
+	return d.command(&cobra.Command{
+		Use:   "undrain ADDRESS",
+		Short: "Bring a host back online in all its services",
+		Long: `Lists the instances at an IP address or ip:port, and brings those online that you
+may write, even if they were offline before the drain. On a terminal it asks first.
+
+Exits with 6 if some instances are left, and with 7 if the address has none.`,
+		Example: `  nactor instance undrain 10.0.0.5`,
+	})
+}
+
+// drain takes a host offline, or brings it back.
+type drain struct {
+	cli.Scope
+	enable             bool
+	state              string // enable, in words
+	dryRun, force, yes bool
+}
+
+// drainStep is an instance with what has become of it.
+type drainStep struct {
+	admin.HostInstance
+	Changed bool   `json:"changed"`
+	Error   string `json:"error,omitempty"`
+}
+
+func (d *drain) command(c *cobra.Command) *cobra.Command {
+	c.Args = cli.OneArg("ADDRESS")
+	c.ValidArgsFunction = cobra.NoFileCompletions
+	c.RunE = func(cmd *cobra.Command, args []string) error {
+		steps, err := d.run(cmd, args[0])
+		if d.JSON && steps != nil {
+			return cmp.Or(cli.EncodeJSON(cmd.OutOrStdout(), steps), err)
+		}
+		return err
+	}
+	c.Flags().BoolVar(&d.dryRun, "dry-run", false, "only list what would change")
+	c.Flags().BoolVar(&d.yes, "yes", false, "skip the confirmation prompt")
+	return d.AllNamespaces(c)
+}
+
+// changes reports whether the command is to change an instance.
+func (d *drain) changes(in admin.HostInstance) bool { return in.Writable && in.Enabled != d.enable }
+
+func (d *drain) run(cmd *cobra.Command, address string) (steps []drainStep, err error) {
+	host, err := d.Client().Host(cmd.Context(), address, d.Namespace)
+	if err != nil {
+		return nil, err
+	}
+	if len(host.Instances) == 0 {
+		return nil, exit.NotFoundf("no service that you may read has an instance at %s: check the address and --namespace", address)
+	}
+	for _, in := range host.Instances {
+		steps = append(steps, drainStep{HostInstance: in})
+	}
+	out := cmd.OutOrStdout()
+	if d.JSON {
+		out = cmd.ErrOrStderr()
+	}
+	if err := cmp.Or(d.printPlan(out, host), d.check(host)); err != nil {
+		return steps, err
+	}
+	if d.dryRun || !slices.ContainsFunc(host.Instances, d.changes) {
+		fmt.Fprintln(out, "Nothing was changed.")
+		return steps, nil
+	}
+	if !d.yes && cli.Terminal(cmd) != nil {
+		if err := d.confirm(cmd, address, host); err != nil {
+			return steps, err
+		}
+	}
+	d.apply(cmd.Context(), steps)
+	return steps, d.report(out, steps)
+}
+
+func (d *drain) printPlan(w io.Writer, host admin.Host) error {
+	table := cli.NewTable(w)
+	fmt.Fprintln(table, "SERVICE\tGROUP\tNAMESPACE\tADDRESS\tCLUSTER\tCHANGE")
+	for _, in := range host.Instances {
+		fmt.Fprintf(table, "%s\t%s\n", hostCells(in), d.describe(in))
+	}
+	fmt.Fprintln(table)
+	if host.Filtered {
+		fmt.Fprintln(table, "Services that you may not read are neither listed nor changed.")
+	}
+	if d.enable {
+		fmt.Fprintln(table, "This includes instances that were offline before the drain.")
+	} else {
+		fmt.Fprintln(table, drainLimits)
+	}
+	if host.In1XMode && !d.enable {
+		fmt.Fprintln(table, "The cluster is in 1.x mode: an instance is online as soon as it registers again.")
+	}
+	return table.Flush()
+}
+
+func hostCells(in admin.HostInstance) string {
+	return strings.Join([]string{cli.Cell(in.Service), cli.Cell(in.Group), cli.Cell(in.Namespace), cli.Cell(in.Address()), cli.Cell(in.Cluster)}, "\t")
+}
+
+func (d *drain) describe(in admin.HostInstance) string {
+	switch {
+	case in.Enabled == d.enable:
+		return "none: already " + d.state
+	case !in.Writable:
+		return "none: no write permission"
+	case d.enable:
+		return "bring online"
+	case in.Last:
+		return "take offline: LAST available instance"
+	}
+	return "take offline"
+}
+
+// check returns why the plan must not be applied.
+func (d *drain) check(host admin.Host) error {
+	if !slices.ContainsFunc(host.Instances, func(in admin.HostInstance) bool { return in.Writable }) {
+		return errors.New("you may write none of these services, so nothing was changed: see nactor login")
+	}
+	takesLast := slices.ContainsFunc(host.Instances, func(in admin.HostInstance) bool { return d.changes(in) && in.Last })
+	if takesLast && !d.force {
+		return exit.Conflictf("the services marked LAST would have no available instance, so nothing was changed: add --force to continue")
+	}
+	return nil
+}
+
+// confirm asks the user, and then checks that the plan has not become stale meanwhile.
+func (d *drain) confirm(cmd *cobra.Command, address string, shown admin.Host) error {
+	fmt.Fprint(cmd.ErrOrStderr(), "Continue? [y/N] ")
+	answer, _ := bufio.NewReader(cmd.InOrStdin()).ReadString('\n') // the end of the input means no
+	if !slices.Contains([]string{"y", "yes"}, strings.ToLower(strings.TrimSpace(answer))) {
+		return errors.New("canceled: nothing was changed")
+	}
+	current, err := d.Client().Host(cmd.Context(), address, d.Namespace)
+	if err == nil && !slices.Equal(current.Instances, shown.Instances) {
+		return exit.Conflictf("the list above is out of date, so nothing was changed: run the command again")
+	}
+	return err
+}
+
+// apply goes on after a failure, unless the server is gone or the user interrupts it.
+func (d *drain) apply(ctx context.Context, steps []drainStep) {
+	ctx, stop := cli.Interruptible(ctx)
+	defer stop()
+	gone := false
+	for i := range steps {
+		s := &steps[i]
+		if !d.changes(s.HostInstance) {
+			continue
+		}
+		if gone {
+			s.Error = "not tried"
+			continue
+		}
+		in := admin.Instance{IP: s.IP, Port: s.Port, Cluster: s.Cluster, Ephemeral: s.Ephemeral}
+		if err := d.Client().SetEnabled(ctx, s.Namespace, s.Group+"@@"+s.Service, in, d.enable); err != nil {
+			s.Error = err.Error()
+			_, gone = errors.AsType[*api.TransportError](err)
+			continue
+		}
+		s.Enabled = d.enable
+		s.Changed = true
+	}
+}
+
+// report prints the outcome, and names each instance that is left.
+func (d *drain) report(w io.Writer, steps []drainStep) error {
+	left := slices.DeleteFunc(slices.Clone(steps), func(s drainStep) bool { return s.Enabled == d.enable })
+	table := cli.NewTable(w)
+	fmt.Fprintf(table, "\nNow %s: %d of %d instances.\n", d.state, len(steps)-len(left), len(steps))
+	for _, s := range left {
+		fmt.Fprintf(table, "Left:\t%s\t%s\n", hostCells(s.HostInstance), cli.Cell(cmp.Or(s.Error, "no write permission")))
+	}
+	err := table.Flush()
+	if slices.ContainsFunc(left, func(s drainStep) bool { return s.Error != "" }) {
+		return exit.With(exit.Partial, fmt.Errorf("not all instances are %s: run the command again for those that are left", d.state))
+	}
+	return err
+}
