@@ -67,7 +67,7 @@ func TestClusterFigures(t *testing.T) {
 		subscribe(t, n.Addr, "orders")
 	}
 	p := b.open(nodes[0].Addr, "#/")
-	p.waitUntil("there are two subscribers", `/Subscribers\s+2/.test(document.body.innerText)`)
+	p.waitUntil("there are two subscribers", `/Subscriptions\s+2/.test(document.body.innerText)`)
 	p.eval(`document.querySelector('.plot').dispatchEvent(new KeyboardEvent('keydown', { key: 'ArrowLeft' }))`)
 	p.waitUntil("a chart shows the time at its cursor", `/\d\d:\d\d:\d\d/.test(document.querySelector('figcaption').innerText)`)
 	nodes[1].Stop(proctest.Timeout)

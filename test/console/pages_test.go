@@ -61,7 +61,7 @@ var configPages = []pageCase{
 	{"deleted", "#/deleted", "No deleted configurations found."},
 	{"rollouts", "#/rollouts", "Open proposals"},
 	{"mcp", "#/mcp", "order-tracking"},
-	{"mcp-server", "#/mcp?name=order-tracking", "track_shipment"},
+	{"mcp-server", "#/mcp?name=order-tracking", "postal_code"},
 	{"timeline", "#/timeline", "was published"},
 }
 

@@ -36,4 +36,21 @@ func TestSearch(t *testing.T) {
 	p.press("Enter") // before the response
 	p.waitForText("Protect threshold")
 	p.waitUntil("only that instance is listed", `document.querySelector('main table').innerText.match(/127[.\d]+/g).join() === '127.0.1.2'`)
+
+	p.eval("performance.clearResourceTimings()")
+	p.press("/")
+	p.insert("SIZE")
+	p.waitForText("No name or address matches.")
+	requested := func(part string) bool {
+		return p.eval("performance.getEntriesByType('resource').some(r => r.name.includes("+quoted(part)+"))") == true
+	}
+	if requested("search/content") {
+		t.Error("typing has searched the content")
+	}
+	p.press("Enter")
+	p.waitForText("1: size: 5")
+	p.checkFits("search-content")
+	if requested("SIZE") {
+		t.Error("the text was sent in a URL")
+	}
 }

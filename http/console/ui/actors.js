@@ -12,8 +12,8 @@ export const title = () => t('Actors')
 export const adminOnly = true
 export const pollInterval = 2000 // a sorted list takes another second
 
-export const load = async ({ q, kind, state, sort, page = 1 }, signal) =>
-  (await get('v1/core/ops/actors', { name: q, kind, state, sort, pageNo: page, pageSize: size }, signal)).data
+export const load = async ({ q, kind, state, sort = 'rate', page = 1 }, signal) =>
+  (await get('v1/core/ops/actors', { name: q, kind, state, sort: sort === 'name' ? null : sort, summary: true, pageNo: page, pageSize: size }, signal)).data
 
 const kinds = () => ({ service: t('Service'), client: t('Client'), upgrade: t('Upgrade coordinator') })
 const states = () => ({ active: t('active'), passivated: t('passivated') })
@@ -37,13 +37,12 @@ const status = a => html`<${Badge} kind=${a.state === 'active' ? 'ok' : ''}>${st
 // commonColumns returns the fields that all actors have.
 export const commonColumns = () => [
   { head: t('Type'), cell: kindOf }, { head: t('Namespace'), cell: namespaceOf }, { head: t('Status'), cell: status },
-  ...counters(), { head: t('Last activity'), cell: a => ago(a.idleMillis) },
+  ...counters(), { head: t('Messages processed'), cell: a => number(a.handled) }, { head: t('Last activity'), cell: a => ago(a.idleMillis) },
 ]
 
 const counters = () => [
   { head: t('Node'), cell: a => code(a.node) },
   { head: t('Mailbox'), number: true, cell: a => number(a.mailbox) },
-  { head: t('Messages processed'), number: true, cell: a => number(a.handled) },
   { head: t('Restarts'), number: true, cell: a => a.restarts ? html`<${Badge} kind="warn">${number(a.restarts)}<//>` : number(a.restarts) },
 ]
 
@@ -54,17 +53,34 @@ function identity(a) {
   return html`<span class="identity"><a href=${link('actor', { name: a.identity })}>${group}@@<wbr />${name.join('@@')}</a><br /><small>${kindOf(a)} · ${namespaceOf(a)}</small></span>`
 }
 
-const measured = field => ({ head: sorts()[field], number: true, cell: a => a[field] == null ? '–' : number(a[field]) })
+// activity is the status in a list, where it must agree with the rate: heartbeats bypass a grain.
+function activity(a) {
+  if (!a.rate) return html`<span>${status(a)}${a.idleMillis != null && html`<br /><small title=${t('Last activity')}>${ago(a.idleMillis)}</small>`}</span>`
+  if (a.state === 'active') return status(a)
+  const justPassivated = a.idleMillis != null && a.idleMillis < 2000
+  return html`<${Badge}>${justPassivated ? t('just passivated') : t('heartbeats only')}<//>`
+}
 
-export const view = ({ count, sort, actors, incomplete }) => html`
-  <p>${t('Each service is an actor on one node, and is passivated while idle. Each 2.x client has an actor too, and a cluster has one upgrade coordinator.')}</p>
+const Rate = ({ of: { rate, partialRate }, among }) => rate == null ? '–' : html`<span class="rate"><b>${partialRate && '≥'}${number(rate)}</b>
+  <span><i style=${{ width: `${100 * rate / Math.max(1, ...among.map(a => a.rate ?? 0))}%` }}></i></span></span>`
+
+const Nodes = ({ nodes }) => html`<ul class="actor-nodes" aria-label=${t('Nodes')}>${nodes.map(n => html`<li key=${n.node}>
+  <p class="actions"><b>${code(n.node)}</b>${n.coordinator && html`<a class="badge ok" href=${link('actor', { name: 'cluster' })}>${t('coordinator')}</a>`}</p>
+  <dl>${[[t('Grains'), n.grains], [t('Active grains'), n.activeGrains], [t('2.x clients'), n.clients]].map(([name, count]) => html`<div><dt>${name}</dt><dd>${number(count)}</dd></div>`)}
+    <div><dt>${t('Messages and heartbeats per second')}</dt><dd><${Rate} of=${n} among=${nodes} /></dd></div></dl></li>`)}</ul>`
+
+export const view = ({ count, sort, actors, incomplete, nodes }) => html`
+  <p>${t('Each service is a grain: an actor on one node that is passivated while idle. Each 2.x client has an actor too, and a cluster has one upgrade coordinator.')}</p>
+  ${nodes && html`<${Nodes} nodes=${nodes} />`}
   <div class="filters"><${Filter} name="q" label=${t('Name')} />
     <${SelectFilter} name="kind" label=${t('Type')} options=${[['', t('any')], ...Object.entries(kinds())]} />
     <${SelectFilter} name="state" label=${t('Status')} options=${[['', t('any')], ...Object.entries(states())]} />
-    <${SelectFilter} name="sort" label=${t('Sort by')} options=${[['', t('Name')], ...Object.entries(sorts())]} /></div>
+    <${SelectFilter} name="sort" label=${t('Sort by')} options=${[...Object.entries(sorts()), ['name', t('Name')]]} /></div>
   ${incomplete && html`<div class="note" role="status">${incomplete.map(n => html`<p>${code(n.node)} ${translateMessage(n.reason)}</p>`)}</div>`}
   ${count ? html`<${Table} label=${t('Actors')} rows=${actors} name=${a => a.identity + a.node} columns=${[
-    { head: t('Identity'), cell: identity }, sort && measured('rate'), sort && measured('instances'),
-    { head: t('Status'), cell: a => html`<span>${status(a)}<br /><small title=${t('Last activity')}>${ago(a.idleMillis)}</small></span>` }, ...counters(),
+    { head: t('Identity'), cell: identity },
+    sort && { head: sorts().rate, cell: a => html`<${Rate} of=${a} among=${actors} />` },
+    sort && { head: sorts().instances, number: true, cell: a => a.instances == null ? '–' : number(a.instances) },
+    { head: t('Status'), cell: activity }, ...counters(),
   ]} /><p class="muted">${t('Total: {count}', { count: number(count) })}${sort && html` · ${t('Messages per second include heartbeats, which need no activation, and no queries.')}`}</p>
   <${Pagination} count=${count} size=${size} />` : html`<p class="muted">${t('No actors found.')}</p>`}`

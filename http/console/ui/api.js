@@ -59,6 +59,13 @@ export const nullIfUnavailable = response => response.catch(error => {
   return null
 })
 
+// lacksAPI reports whether an error comes from a node of an older release, which a load balancer may choose.
+export const lacksAPI = error => [404, 405, 501].includes(error.status)
+
+export const needsRelease = response => response.catch(error => {
+  throw lacksAPI(error) ? new UserError(t('This node runs an older release. Open the console of an upgraded node.')) : error
+})
+
 // send makes a request and returns the response body: parsed JSON, a Blob for a file, or else text.
 // Null and undefined parameters are omitted. An array is sent as JSON, and FormData unchanged.
 export async function send(method, path, params = {}, signal, headers = {}) {

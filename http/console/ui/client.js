@@ -1,10 +1,13 @@
 // Client details: its registered instances, subscriptions and watched configs.
 import { html, Table, Badge } from './ui.js'
 import { link } from './router.js'
-import { t } from './i18n.js'
+import { t, number } from './i18n.js'
 import { get } from './api.js'
 import { namespaceId, Namespace } from './namespace.js'
 import { RecentEvents } from './events.js'
+import { ActionButton } from './form.js'
+import { mayWriteService } from './access.js'
+import { reviewHost } from './drain.js'
 
 export const title = ({ name }) => name ?? t('Client')
 export const parentPage = 'clients'
@@ -19,12 +22,27 @@ const namespace = { head: t('Namespace'), cell: s => html`<${Namespace} id=${s.n
 export const Section = ({ head, rows, none, name, columns }) => html`<h2>${head}</h2>${rows.length
   ? html`<${Table} label=${head} rows=${rows} name=${name} columns=${columns} />` : html`<p class="muted">${none}</p>`}`
 
+const isOffline = i => i.enabled === false // a node of 0.5.0 does not say
+
+const status = i => html`<span>${isOffline(i) && html`<${Badge} kind="warn">${t('offline')}<//>`}
+  ${i.healthy ? !isOffline(i) && html`<${Badge} kind="ok">${t('healthy')}<//>` : html`<${Badge} kind="bad">${t('unhealthy')}<//>`}</span>`
+
+function HostActions({ ip, instances }) {
+  const writable = instances.filter(i => mayWriteService({ namespaceId: i.namespace, groupName: i.group, serviceName: i.serviceName }))
+  const offline = instances.filter(isOffline).length
+  return writable.length + offline > 0 && html`<div class="actions">
+    ${!writable.every(isOffline) && html`<${ActionButton} run=${() => reviewHost(ip, false)}>${t('Drain host…')}<//>`}
+    ${writable.some(isOffline) && html`<${ActionButton} run=${() => reviewHost(ip, true)}>${t('Bring host online…')}<//>`}
+    ${offline > 0 && html`<${Badge} kind="warn">${t('{n} of {all} offline', { n: number(offline), all: number(instances.length) })}<//>`}</div>`
+}
+
 export const view = ({ registered, subscribed, listens }, { name }) => html`
+  <${HostActions} ip=${name} instances=${registered} />
+  <${Section} head=${t('Registered instances')} rows=${registered} name=${s => s.namespace + s.group + s.serviceName + s.port} none=${t('No instances that you have permission to view.')} columns=${[
+    service, group, namespace, { head: t('Port'), number: true, cell: s => s.port },
+    { head: t('Status'), cell: status }]} />
   <${Section} head=${t('Watched configurations')} rows=${listens} name=${c => c.tenant + c.group + c.dataId} none=${t('No watched configurations that you have permission to view.')} columns=${[
     { head: t('Data ID'), cell: c => html`<a href=${link('config', { ns: c.tenant, group: c.group, name: c.dataId })}>${c.dataId}</a>` }, group, namespace,
     { head: t('Status'), cell: c => c.latest ? html`<${Badge} kind="ok">${t('up to date')}<//>` : html`<${Badge} kind="warn">${t('out of date')}<//>` }]} />
   <${Section} head=${t('Subscriptions')} rows=${subscribed} name=${s => s.namespace + s.group + s.serviceName} none=${t('No subscriptions that you have permission to view.')} columns=${[service, group, namespace]} />
-  <${Section} head=${t('Registered instances')} rows=${registered} name=${s => s.namespace + s.group + s.serviceName + s.port} none=${t('No instances that you have permission to view.')} columns=${[
-    service, group, namespace, { head: t('Port'), number: true, cell: s => s.port },
-    { head: t('Status'), cell: s => s.healthy ? html`<${Badge} kind="ok">${t('healthy')}<//>` : html`<${Badge} kind="bad">${t('unhealthy')}<//>` }]} />
   <${RecentEvents} filter=${{ ip: name }} />`

@@ -116,36 +116,46 @@ export const History = ({ of: key, config, changes, count }) => html`<h2>${t('Hi
   ]} /><${Pagination} count=${count} size=${size} />` : html`<p class="muted">${t('No history yet.')}</p>`}
   <p><a href=${link('compare', { group: key.group, name: key.dataId })}>${t('Compare versions or namespaces')}</a></p>`
 
-const showChange = (key, config, c, form) => openDialog({
+const showChange = (key, config, c) => openDialog({
   title: `${key.dataId}: ${c.rollout ? t('Rollout') : kindOf(c.entry)}`, ns: key.tenant, text: [time(c.time), c.by].filter(Boolean).join(', '), wide: true,
   body: html`${c.rollout && html`<${Outcome} of=${c.rollout} />`}<${Diff} before=${c.from?.content} after=${c.to?.content} format=${formatOf(config, key.dataId)}
     labels=${c.rollout && [t('Before'), t('New version')]} />`,
-  ...form,
 })
 
-// undoForm returns the part of a dialog that offers to roll back a change, or says why it does not.
-async function undoForm(key, config, releases, change) {
-  if (!mayWriteConfig(key) || grayName(change.entry) || operation(change.entry) !== 'U') return {}
-  const refuse = text => ({ summary: () => html`<p class="note">${text}</p>` })
+const keyOf = event => ({ dataId: event.dataId, group: event.group, tenant: namespaceId(event.namespace) })
+
+// showChangeOf shows the diff of a config event.
+export async function showChangeOf(event) {
+  const { key, config, change } = await findChange(event)
+  showChange(key, config, change)
+}
+
+// mayUndo reports whether an event is an update of a config's main content that the user may write.
+export const mayUndo = event => Boolean(event.md5 && event.previousMd5) && event.md5 !== event.previousMd5 && !event.gray && mayWriteConfig(keyOf(event))
+
+// undoChangeOf offers to roll back such an update, or says why it does not.
+export async function undoChangeOf(event) {
+  const { key, config, releases, change } = await findChange(event)
+  const refuse = text => openDialog({ title: key.dataId, ns: key.tenant, text })
   if (change.laterCount > 0) return refuse(t('This configuration has changed again since. To roll it back, use its history.'))
   const rollouts = await listRollouts(key).catch(error => error.status ? [] : Promise.reject(error)) // there are none while Java nodes store the configs
   if (releases.some(r => r.rollout) || rollouts.some(r => isOpen(r) && r.state !== 'proposed')) return refuse(t('A rollout of this configuration is under way. Abort it first, or let it finish.'))
   const reviewed = `${config.modifyTime},${releases.find(r => !r.tag)?.lastModified ?? 0}`
   const done = () => openDialog({ title: t('{what} was rolled back', { what: key.dataId }), ns: key.tenant })
-  return { action: t('Roll back…'), run: () => rollBack(key, config, change, { reviewed, done }) }
+  return rollBack(key, config, change, { reviewed, done })
 }
 
-// showChangeOf shows the diff of a config event. Events do not name their history entry, so it looks
-// among those nearest in time for one with the same checksums. With undo, it can roll the change back.
-export async function showChangeOf(event, undo) {
-  const key = { dataId: event.dataId, group: event.group, tenant: namespaceId(event.namespace) }
+// findChange returns the change of a config event. Events do not name their history entry, so it looks
+// among those nearest in time for one with the same checksums.
+async function findChange(event) {
+  const key = keyOf(event)
   const [config, releases, { items }] = await Promise.all([getConfig(key), getReleases(key), listNewest(key, 2000)])
   const distance = entry => Math.abs(new Date(entry.lastModifiedTime) - new Date(event.time))
   const candidates = items.filter(e => grayName(e) === (event.gray ?? '').replace('/', '_')).sort((a, b) => distance(a) - distance(b))
   for (const item of candidates.slice(0, 20)) {
     const change = await loadChange(key, config, releases, items, item)
     const found = change && change.before?.md5 === event.previousMd5 && change.after?.md5 === event.md5
-    if (found) return showChange(key, config, change, undo && await undoForm(key, config, releases, change))
+    if (found) return { key, config, releases, change }
   }
   throw new UserError(t('The history no longer has this change.'))
 }
@@ -180,7 +190,7 @@ function rollBack(key, config, { entry, before, current, laterCount }, more) {
   const values = { what: gray ? `${key.dataId} (${t('gray release')} ${gray})` : key.dataId, time: time(entry.lastModifiedTime) }
   return reviewPublish({
     key, base: current ?? config, version: before, appName: before.appName ?? '', action: deleted ? t('Restore') : t('Roll back'),
-    headers: { 'Nactor-Cause': 'rollback' }, ...more,
+    headers: { 'Nactor-Cause': 'rollback' }, newLabel: deleted ? t('Restored version') : t('After the rollback'), ...more,
     ...gray ? { to: grayTarget(entry, info), chooseTarget: true } : { format: info.type || null, attributes: attributesOf(entry, info) },
     title: deleted ? t('Restore {what}?', values) : t('Roll back {what} to before {time}?', values),
     note: laterCount > 0 && t('Later changes that are also undone: {n}', { n: number(laterCount) }),

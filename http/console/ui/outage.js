@@ -4,7 +4,7 @@ import { link } from './router.js'
 import { ActionButton } from './form.js'
 import { t, time } from './i18n.js'
 import { namespaceId, namespaceLabel } from './namespace.js'
-import { showChangeOf } from './history.js'
+import { showChangeOf, mayUndo, undoChangeOf } from './history.js'
 import { describe } from './sentences.js'
 import { Client } from './clients.js'
 
@@ -46,7 +46,8 @@ export function Outage({ of: s }) {
         ${moreConsumers && html`<small>${t('There are more.')}</small>`}</dd>
       <dt>${t('Changed just before')}</dt><dd>${configs.length ? configs.map(c => html`<div class="actions">${resourceLink('config', c.namespace, c.group, c.dataId)}
         <small>${time(c.time)}${c.gray && ` · ${t('gray release')}`}</small>
-        ${c.md5 !== c.previousMd5 && html`<${ActionButton} run=${() => showChangeOf(c, true)}>${t('Show diff')}<//>`}</div>`)
+        ${c.md5 !== c.previousMd5 && html`<${ActionButton} run=${() => showChangeOf(c)}>${t('Show diff')}<//>`}
+        ${mayUndo(c) && html`<${ActionButton} run=${() => undoChangeOf(c)}>${t('Roll back…')}<//>`}</div>`)
         : html`<span class="muted">${t('No change to its configurations was found.')}</span>`}</dd>
     </dl></article>`
 }

@@ -15,7 +15,7 @@ export async function load(_, signal) {
   return { ...data, alerts: { ...alerts, upgrade }, upgrade }
 }
 
-export function view({ figures, filtered, missingNodes, alerts, upgrade }) {
+export function view({ figures, filtered, subscribersEstimated, missingNodes, alerts, upgrade }) {
   const now = figures.at(-1), unavailable = alerts.nodes.filter(n => n.state !== 'UP').length
   const times = figures.map(f => f.at)
   const chart = (title, value, unit) => html`<${Chart} title=${title} times=${times} values=${figures.map(value)} unit=${unit} />`
@@ -27,7 +27,7 @@ export function view({ figures, filtered, missingNodes, alerts, upgrade }) {
       <${Tile} name=${t('Services')} value=${now.services} to="services">${alerts.outageCount > 0 && html`<${Badge} kind="bad">${t('{n} unavailable', { n: number(alerts.outageCount) })}<//>`}<//>
       <${Tile} name=${t('Instances')} value=${now.instances} to="services">${alerts.unhealthyInstanceCount > 0 && html`<${Badge} kind="warn">${t('{n} unhealthy', { n: number(alerts.unhealthyInstanceCount) })}<//>`}<//>
       <${Tile} name=${t('Configurations')} value=${now.configurations} to="configs" />
-      ${!filtered && html`<${Tile} name=${t('Subscribers')} value=${now.subscribers} />`}
+      ${!filtered && html`<${Tile} name=${t('Subscriptions')} value=${now.subscribers}>${subscribersEstimated && html`<${Badge}>${t('estimated')}<//>`}<//>`}
       <${Tile} name=${t('Nodes')} value=${alerts.nodes.length - unavailable} to="nodes">${unavailable > 0 && html`<${Badge} kind="bad">${t('{n} unavailable', { n: unavailable })}<//>`}<//>
     </dl>
     ${missingNodes.length > 0 && html`<p class="note">${t('Subscribers, clients and load do not include these nodes, which sent no figures: {nodes}', { nodes: missingNodes.join(', ') })}</p>`}
@@ -36,7 +36,7 @@ export function view({ figures, filtered, missingNodes, alerts, upgrade }) {
       ${!filtered && chart(t('Instances'), f => f.instances)}
       ${chart(t('Heartbeats per second'), f => f.beatsPerSecond)}
       ${chart(t('Requests per second'), f => f.requestsPerSecond)}
-      ${chart(t('Connected clients'), f => f.connections)}
+      ${chart(t('Connections of 2.x clients'), f => f.connections)}
       ${chart(t('Push latency'), f => f.pushesPerSecond > 0 ? f.pushMillis : null, ' ms')}
       ${chart(t('CPU usage (% of one core)'), f => f.cpuCores * 100, ' %')}
     </div>

@@ -35,14 +35,14 @@ const GrayAudience = ({ releases }) => html`<p>${t('Only the clients of this gra
   ${releases.some(r => r.rollout) && html`<p class="note">${t('A beta release replaces that of the rollout under way, and stops it.')}</p>`}`
 
 // Changes shows how content differs from current, and in a conflict also how that differs from base.
-export function Changes({ note, base, current, conflict, content, format, label = t('Current version') }) {
+export function Changes({ note, base, current, conflict, content, format, label = t('Current version'), newLabel = t('Your version') }) {
   const theirs = () => !current ? t('Someone else deleted this configuration in the meantime.')
     : t('{who} published another version at {time}. Publishing overwrites it.', {
       who: current.createUser || current.createIp || t('Someone else'), time: time(current.modifyTime ?? current.lastModified) })
   return html`${note && html`<p class="note" role="alert">${note}</p>`}
     ${conflict && html`<p class="note" role="alert">${theirs()}</p>
       <${Diff} before=${base?.content} after=${current?.content} format=${format} labels=${[t('When you started'), t('Their version')]} />`}
-    <${Diff} before=${current?.content} after=${content} format=${format} labels=${[conflict ? t('Their version') : label, t('Your version')]} />`
+    <${Diff} before=${current?.content} after=${content} format=${format} labels=${[conflict ? t('Their version') : label, newLabel]} />`
 }
 
 const targetFields = to => [
@@ -66,7 +66,7 @@ export async function reviewPublish(spec) {
   openDialog({
     title, ns: key.tenant, danger: conflict, wide: true, fields: chooseTarget ? [modes, ...planFields(key), ...targetFields(to)] : [],
     body: html`<${SyntaxNote} of=${syntaxError} /><${Changes} note=${note} base=${base} current=${current} conflict=${conflict} content=${version.content} format=${format}
-      label=${current === config ? undefined : t('Current gray release')} />`,
+      label=${current === config ? undefined : t('Current gray release')} newLabel=${spec.newLabel} />`,
     summary: ({ mode }) => mode !== 'steps' && html`<${mode === 'gray' ? GrayAudience : Audience} releases=${releases} />`,
     action: ({ mode }) => mode === 'steps' ? t('Preview') : conflict ? t('Overwrite') : syntaxError ? t('Publish anyway') : action,
     run: async values => {

@@ -1,48 +1,84 @@
 // The search across all namespaces: a dialog that / and Ctrl+K open. It follows ARIA's combobox pattern.
+import { createRef } from './vendor/preact.js'
 import { html, Component, Badge, ErrorMessage } from './ui.js'
 import { link } from './router.js'
 import { openDialog } from './form.js'
 import { t, number } from './i18n.js'
-import { get, reported } from './api.js'
+import { send, lacksAPI, needsRelease, reported } from './api.js'
 import { namespaceId, namespaceLabel } from './namespace.js'
 
 const typingPause = 150 // ms
 
-const linkTo = r => link(r.kind === 'config' ? 'config' : 'service', { ns: namespaceId(r.namespace), group: r.group, name: r.name, q: r.address })
-const kindName = kind => ({ service: t('Service'), config: t('Configuration'), instance: t('Instance') })[kind]
+const linkTo = r => link(r.kind === 'instance' ? 'service' : r.kind, { ns: namespaceId(r.namespace), group: r.group, name: r.name, q: r.address })
+const kindName = kind => ({ service: t('Service'), config: t('Configuration'), instance: t('Instance'), mcp: t('MCP server') })[kind]
+
+// A search returns its results, a status, and a warning if it is incomplete. The text may be a secret, even
+// while it is typed, so it stays out of URLs, which proxies log.
+async function searchNames(text, signal) {
+  await new Promise(resolve => setTimeout(resolve, typingPause))
+  const request = method => send(method, 'v1/console/search', { text }, signal)
+  const { results, more } = (await request('POST').catch(error => lacksAPI(error) ? request('GET') : Promise.reject(error))).data
+  if (results.length === 0) return { status: t('No name or address matches. Press Enter to search the content of configurations.') }
+  return { results, status: more ? t('There are more results. Type more of the name.') : t('Results: {n}', { n: number(results.length) }) }
+}
+
+async function searchContent(text, signal) {
+  const { results, total, searched, encrypted, unreadable, stopped } = (await needsRelease(send('POST', 'v1/console/search/content', { text, limit: 500 }, signal))).data
+  const status = [
+    t('Results: {n}', { n: number(results.length) }), t('Searched: {n} of {all}', { n: number(searched), all: number(total) }),
+    encrypted && t('Encrypted, and skipped: {n}', { n: number(encrypted) }), unreadable && t('Unreadable: {n}', { n: number(unreadable) }),
+  ].filter(Boolean).join(' · ')
+  const warning = { limit: t('The search stopped early: there are too many results. Type a longer text.'), time: t('The search stopped early: it took too long. Try a less busy node.') }[stopped]
+  return { results: results.map(r => ({ ...r, kind: 'config' })), status, warning }
+}
+
+const fold = text => text.replace(/[A-Z]/g, letter => letter.toLowerCase()) // as the server does
+
+function Line({ of: { line, text }, match }) {
+  const from = fold(text).indexOf(fold(match)), to = from + match.length
+  return html`<code><span class="muted">${line}: </span>${text.slice(0, from)}<mark>${text.slice(from, to)}</mark>${text.slice(to)}</code>`
+}
+
+const details = r => [
+  namespaceLabel(r.namespace), r.group, r.address && r.name, r.gray && `${t('gray release')} ${r.gray}`, r.lines > 1 && t('{n} matching lines', { n: number(r.lines) }),
+].filter(Boolean).join(' · ')
 
 class Search extends Component {
   state = { results: [], at: 0 }
   componentWillUnmount() { this.request?.abort() }
   componentDidUpdate() { document.getElementById(`result-${this.state.at}`)?.scrollIntoView({ block: 'nearest' }) }
-  find = async text => {
+  input = createRef()
+  find = async search => {
     this.request?.abort()
-    const { signal } = this.request = new AbortController()
-    let found = { results: [] }, error
-    if (text) {
-      await new Promise(resolve => setTimeout(resolve, typingPause))
-      await get('v1/console/search', { text }, signal).then(response => { found = response.data }, failure => { error = reported(failure) })
-    }
+    const { signal } = this.request = new AbortController(), text = this.input.current.value.trim()
+    const { results = [], status, warning, error } = text ? await search(text, signal).catch(failure => ({ error: reported(failure) })) : {}
     if (signal.aborted) return false
-    return new Promise(resolve => this.setState({ text, results: found.results, more: found.more, error, at: 0 }, () => resolve(true)))
+    return new Promise(resolve => this.setState({ text, results, status, warning, error, at: 0 }, () => resolve(true)))
   }
+  findContent = () => {
+    this.setState({ status: t('Searching…') })
+    this.found = this.find(searchContent)
+    this.input.current.focus()
+  }
+  open = () => this.state.results.length ? document.getElementById(`result-${this.state.at}`).click() : this.findContent()
   onKeyDown = async event => {
     const step = { ArrowDown: 1, ArrowUp: -1 }[event.key], count = this.state.results.length
     if (event.isComposing || !step && event.key !== 'Enter') return
     event.preventDefault()
     if (step) this.setState(({ at }) => ({ at: count && (at + step + count) % count }))
-    else if (await this.found) document.getElementById(`result-${this.state.at}`)?.click() // not a result for an earlier text
+    else if (event.shiftKey) this.findContent()
+    else if (await this.found) this.open() // not a result for an earlier text
   }
-  render(_, { text, results, more, error, at }) {
-    const status = more ? t('There are more results. Type more of the name.') : results.length ? t('Results: {n}', { n: number(results.length) })
-      : text && !error ? t('Nothing found.') : t('Finds services, configurations and instance addresses in all namespaces.')
-    return html`<input autofocus autocomplete="off" spellcheck="false" role="combobox" aria-label=${t('Name or address')} placeholder=${t('Name or address')}
+  render(_, { text, results, status = t('Finds services, configurations, MCP servers and instance addresses in all namespaces.'), warning, error, at }) {
+    const label = t('Name, address or content')
+    return html`<div class="actions query"><input ref=${this.input} autofocus autocomplete="off" spellcheck="false" role="combobox" aria-label=${label} placeholder=${label}
         aria-autocomplete="list" aria-controls="results" aria-expanded=${results.length > 0} aria-activedescendant=${results.length ? `result-${at}` : null}
-        onInput=${e => { this.found = this.find(e.target.value.trim()) }} onKeyDown=${this.onKeyDown} />
+        onInput=${() => { this.found = this.find(searchNames) }} onKeyDown=${this.onKeyDown} />
+        <button aria-keyshortcuts="Shift+Enter" title="Shift+Enter" onClick=${this.findContent}>${t('Search content')}</button></div>
       <div id="results" role="listbox" aria-label=${t('Search')} tabindex="-1" hidden=${!results.length}>${results.map((r, i) => html`
         <a id="result-${i}" role="option" tabindex="-1" aria-selected=${i === at} href=${linkTo(r)} onClick=${e => e.ctrlKey || e.metaKey || e.target.closest('dialog').close()}>
-          <${Badge}>${kindName(r.kind)}<//><b>${r.address ?? r.name}</b><small>${[namespaceLabel(r.namespace), r.group, r.address && r.name].filter(Boolean).join(' · ')}</small></a>`)}</div>
-      ${error && html`<${ErrorMessage} error=${error} />`}<p class="muted" role="status">${status}</p>`
+          ${!r.line && html`<${Badge}>${kindName(r.kind)}<//>`}<b>${r.address ?? r.name}</b><small>${details(r)}</small>${r.line && html`<${Line} of=${r} match=${text} />`}</a>`)}</div>
+      ${error && html`<${ErrorMessage} error=${error} />`}${warning && html`<p class="note" role="alert">${warning}</p>`}<p class="muted" role="status">${status}</p>`
   }
 }
 

@@ -7,6 +7,9 @@ const chinese = {
   // Actors
   'did not respond: its actors may be missing': '没有响应：列表中可能缺少它的 actor',
   'runs an older release, which cannot sort: its busiest actors may be missing': '运行的是不支持排序的旧版本：列表中可能缺少它最繁忙的 actor',
+  // Search
+  'content cannot be searched while Java nodes store the configs: replace them first': '配置由 Java 节点存储期间无法搜索内容：请先替换这些节点',
+  'this server is busy with other searches: try again': '本服务器正忙于其他搜索：请重试',
   // Events
   'the client stopped responding': '客户端不再响应',
   // Rollouts and proposals
