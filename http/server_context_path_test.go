@@ -26,7 +26,7 @@ func TestCustomContextPath(t *testing.T) {
 			want("POST", prefix+inst+"?serviceName=s", "ip=10.0.0.1&port=80", "200 ok")
 			want("GET", prefix+inst+"/list?serviceName=s", "", `"10.0.0.1"`)
 			want("GET", prefix+"/", "", "console/main.js")
-			want("GET", prefix+"/console/main.js", "", "200 //")
+			want("GET", prefix+"/console/main.js", "", "import { html")
 			if prefix != "" {
 				var req fasthttp.Request
 				req.SetRequestURI("http://127.0.0.1" + prefix)
