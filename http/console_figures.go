@@ -68,7 +68,7 @@ func (r *request) clusterFigures() error {
 	estimated := false
 	if r.readsAll() {
 		var repeats int
-		repeats, estimated = r.s.repeatedSubscriptions(append(peers, local))
+		repeats, estimated = r.s.repeatedSubscriptions(append(peers, local), int(now.Subscribers))
 		now.Subscribers = max(0, now.Subscribers-float64(repeats))
 	} else {
 		for i := range list {

@@ -74,6 +74,12 @@ func TestSubscriptionOnTwoNodesCountsOnce(t *testing.T) {
 	}
 }
 
+func TestManySubscriptionsBesideOldNodeAreEstimated(t *testing.T) {
+	if _, estimated := start(t).server.repeatedSubscriptions([]nodeSamples{{}}, maxListed+1); !estimated {
+		t.Error("got an exact count, want an estimate")
+	}
+}
+
 func TestBeatsOfAllAPIsAreCounted(t *testing.T) {
 	r := start(t)
 	const instance = "?serviceName=s&ip=127.0.0.1&port=80"

@@ -55,7 +55,7 @@ func (r *request) hostInstances(v *naming.View, address string) (list []hostInst
 		return nil
 	}
 	writable := !r.authRequired() || r.caller.Allows(auth.Write, resource(v.Key))
-	servedElsewhere := slices.ContainsFunc(v.Instances, func(in *naming.Instance) bool { return in.Available() && !atHost(in) })
+	servedElsewhere := slices.ContainsFunc(v.Registered(), func(in *naming.Instance) bool { return in.Available() && !atHost(in) })
 	for _, in := range v.All() { // a hidden one could be listed at any time
 		if atHost(in) {
 			list = append(list, hostInstance{

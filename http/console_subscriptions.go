@@ -12,8 +12,10 @@ import (
 
 // A 1.x client is subscribed on each node that it has queried, but the overview counts it once.
 
-// maxSketched is how many subscriptions of 1.x clients a node names to another, in a sketch or in a list.
-const maxSketched = 10_000
+const (
+	maxSketched = 10_000 // subscriptions of 1.x clients in a node's sketch
+	maxListed   = 2000   // subscriptions that are cheap enough to list for each poll of the overview
+)
 
 func hashSubscription(key naming.Key, addr netip.AddrPort) uint32 {
 	return uint32(events.Identify(key.Namespace, key.Group, key.Name, addr.String()))
@@ -26,23 +28,33 @@ func (s *Server) udpSubscriptions() *overlap.Sketch {
 }
 
 // repeatedSubscriptions returns by how much the sum of the nodes' subscriptions is too high.
-func (s *Server) repeatedSubscriptions(nodes []nodeSamples) (n int, estimated bool) {
-	if !slices.ContainsFunc(nodes, func(n nodeSamples) bool { return n.UDP == nil }) {
-		return overlap.Repeats(mapSlice(nodes, func(n nodeSamples) overlap.Sketch { return *n.UDP }))
+func (s *Server) repeatedSubscriptions(nodes []nodeSamples, sum int) (n int, estimated bool) {
+	var sketches []overlap.Sketch
+	for _, node := range nodes {
+		if node.UDP != nil { // 0.5.0 sends none
+			sketches = append(sketches, *node.UDP)
+		}
 	}
-	// 0.5.0 sends no sketch, but lists its subscribers.
+	incomplete := len(sketches) < len(nodes)
+	if incomplete && sum <= maxListed {
+		return s.repeatsInLists()
+	}
+	n, estimated = overlap.Repeats(sketches)
+	return n, estimated || incomplete
+}
+
+// repeatsInLists counts the repeats in the lists of subscribers, which nodes of any release return.
+func (s *Server) repeatsInLists() (n int, estimated bool) {
 	ctx, cancel := context.WithTimeout(context.Background(), inspectTimeout)
 	defer cancel()
 	var hashes []uint32
 	for _, ns := range s.namespaces() {
-		list := s.cfg.Audience.SubscribersLike(ctx, naming.Key{Namespace: ns}, true)
-		estimated = estimated || len(list) >= maxSketched || ctx.Err() != nil
-		for _, sub := range list {
+		for _, sub := range s.cfg.Audience.SubscribersLike(ctx, naming.Key{Namespace: ns}, true) {
 			if sub.Connection == "" {
 				hashes = append(hashes, hashSubscription(sub.Key, sub.Addr))
 			}
 		}
 	}
 	slices.Sort(hashes)
-	return len(hashes) - len(slices.Compact(hashes)), estimated
+	return len(hashes) - len(slices.Compact(hashes)), ctx.Err() != nil
 }

@@ -59,11 +59,9 @@ export const nullIfUnavailable = response => response.catch(error => {
   return null
 })
 
-// lacksAPI reports whether an error comes from a node of an older release, which a load balancer may choose.
-export const lacksAPI = error => [404, 405, 501].includes(error.status)
-
+// needsRelease explains the response of a node that lacks an API, which a load balancer may choose.
 export const needsRelease = response => response.catch(error => {
-  throw lacksAPI(error) ? new UserError(t('This node runs an older release. Open the console of an upgraded node.')) : error
+  throw [404, 405, 501].includes(error.status) ? new UserError(t('This node runs an older release. Open the console of an upgraded node.')) : error
 })
 
 // send makes a request and returns the response body: parsed JSON, a Blob for a file, or else text.

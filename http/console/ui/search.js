@@ -4,7 +4,7 @@ import { html, Component, Badge, ErrorMessage } from './ui.js'
 import { link } from './router.js'
 import { openDialog } from './form.js'
 import { t, number } from './i18n.js'
-import { send, lacksAPI, needsRelease, reported } from './api.js'
+import { send, needsRelease, reported } from './api.js'
 import { namespaceId, namespaceLabel } from './namespace.js'
 
 const typingPause = 150 // ms
@@ -16,8 +16,7 @@ const kindName = kind => ({ service: t('Service'), config: t('Configuration'), i
 // while it is typed, so it stays out of URLs, which proxies log.
 async function searchNames(text, signal) {
   await new Promise(resolve => setTimeout(resolve, typingPause))
-  const request = method => send(method, 'v1/console/search', { text }, signal)
-  const { results, more } = (await request('POST').catch(error => lacksAPI(error) ? request('GET') : Promise.reject(error))).data
+  const { results, more } = (await needsRelease(send('POST', 'v1/console/search', { text }, signal))).data
   if (results.length === 0) return { status: t('No name or address matches. Press Enter to search the content of configurations.') }
   return { results, status: more ? t('There are more results. Type more of the name.') : t('Results: {n}', { n: number(results.length) }) }
 }

@@ -106,11 +106,11 @@ func (d *drain) run(cmd *cobra.Command, address string) (steps []drainStep, err 
 	if err := cmp.Or(d.printPlan(out, host), d.check(host)); err != nil {
 		return steps, err
 	}
-	if d.dryRun || !slices.ContainsFunc(host.Instances, d.changes) {
+	if d.dryRun {
 		fmt.Fprintln(out, "Nothing was changed.")
 		return steps, nil
 	}
-	if !d.yes && cli.Terminal(cmd) != nil {
+	if !d.yes && cli.Terminal(cmd) != nil && slices.ContainsFunc(host.Instances, d.changes) {
 		if err := d.confirm(cmd, address, host); err != nil {
 			return steps, err
 		}
@@ -220,6 +220,9 @@ func (d *drain) report(w io.Writer, steps []drainStep) error {
 	err := table.Flush()
 	if slices.ContainsFunc(left, func(s drainStep) bool { return s.Error != "" }) {
 		return exit.With(exit.Partial, fmt.Errorf("not all instances are %s: run the command again for those that are left", d.state))
+	}
+	if len(left) > 0 { // a script must not go on to stop a host that still serves
+		return exit.With(exit.Partial, errors.New("you may not write the instances that are left: ask an administrator, or select yours with --namespace"))
 	}
 	return err
 }
