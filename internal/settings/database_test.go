@@ -2,7 +2,6 @@ package settings
 
 import (
 	"fmt"
-	"net/url"
 	"reflect"
 	"strings"
 	"testing"
@@ -23,7 +22,7 @@ func TestDatabase(t *testing.T) {
 		{"as shipped with Nacos", login + "db.num=1\ndb.url.0=jdbc:mysql://127.0.0.1:3306/nacos?characterEncoding=utf8&connectTimeout=1000&socketTimeout=3000&autoReconnect=true&useUnicode=true&useSSL=false&serverTimezone=UTC\n", nil,
 			[]string{"nacos:s@c/r:e?t@tcp(127.0.0.1:3306)/nacos?tls=false"}},
 		{"no parameters", login + "db.url=jdbc:mysql://db.example/nacos", nil,
-			[]string{"nacos:s@c/r:e?t@tcp(db.example:3306)/nacos?loc=" + url.QueryEscape(time.Local.String()) + "&tls=preferred"}},
+			[]string{"nacos:s@c/r:e?t@tcp(db.example:3306)/nacos?loc=Local&tls=preferred"}},
 		{"IPv6, MariaDB, a zone", login + "db.url.0=jdbc:mariadb://[fd00::7]:3307/n?serverTimezone=GMT%2B8&requireSSL=true", nil,
 			[]string{"nacos:s@c/r:e?t@tcp([fd00::7]:3307)/n?loc=Etc%2FGMT-8&tls=skip-verify"}},
 		{"two, one user", "db.num=2\ndb.user.0=u\ndb.password.0=p\ndb.password.1=q\ndb.url.0=jdbc:mysql://a/n?serverTimezone=UTC\ndb.url.1=jdbc:mysql://b/n?serverTimezone=UTC", nil,

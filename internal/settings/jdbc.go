@@ -217,6 +217,9 @@ func (u *jdbcURL) mysql(host jdbcHost) (name, problem string) {
 	if u.isTrue("forceConnectionTimeZoneToSession") && c.Loc != time.Local {
 		c.Params["time_zone"] = "'" + cmp.Or(zone.offset, zone.String()) + "'"
 	}
+	if c.Loc == time.Local { // its own name is $TZ, which may be a path that the driver cannot load
+		c.Loc = time.FixedZone("Local", 0)
+	}
 	c.TLSConfig, problem = u.mysqlTLS(c.Params)
 	if problem != "" {
 		return "", problem
