@@ -44,7 +44,7 @@ func (v *View) Rendering(key RenderingKey) (_ Rendering, found bool) {
 }
 
 // CacheRendering caches a serialized form, so that it is built once per revision rather than once
-// per read. It does nothing if the cache is full, or another goroutine has just added to it.
+// per read. It does nothing if the cache is full.
 func (v *View) CacheRendering(key RenderingKey, r Rendering) {
 	head, filtered := v.renderings.Load(), 0
 	for c := head; c != nil; c = c.next {
@@ -60,7 +60,9 @@ func (v *View) CacheRendering(key RenderingKey, r Rendering) {
 	}
 	// The caller's string may point into a request buffer.
 	owned := RenderingKey{key.Format, strings.Clone(key.Clusters), key.HealthyOnly}
-	v.renderings.CompareAndSwap(head, &cachedRendering{r, owned, head})
+	if !v.renderings.CompareAndSwap(head, &cachedRendering{r, owned, head}) {
+		v.CacheRendering(key, r) // ends, because the cache only grows, and is bounded
+	}
 }
 
 // ShareRenderings reuses the cache of another view that looks the same to readers.
