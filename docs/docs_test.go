@@ -107,7 +107,8 @@ func TestExamplesCanBePasted(t *testing.T) {
 			if strings.Contains(line, "…") {
 				t.Errorf("%s: the reader has to fill in %q", page, line)
 			}
-			if page == "README.md" && strings.Contains(line, " # ") {
+			// commands.md is generated from the help texts.
+			if filepath.Base(page) != "commands.md" && strings.Contains(line, " # ") {
 				t.Errorf("%s: interactive zsh takes the comment in %q for arguments", page, line)
 			}
 		}
