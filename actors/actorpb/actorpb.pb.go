@@ -6127,7 +6127,7 @@ func file_actors_actorpb_actorpb_proto_init() {
 	file_actors_actorpb_actorpb_proto_msgTypes[27].OneofWrappers = []any{}
 	file_actors_actorpb_actorpb_proto_msgTypes[37].OneofWrappers = []any{}
 	file_actors_actorpb_actorpb_proto_msgTypes[38].OneofWrappers = []any{}
-	file_actors_actorpb_actorpb_proto_msgTypes[53].OneofWrappers = []any{}
+	file_actors_actorpb_actorpb_proto_msgTypes[55].OneofWrappers = []any{}
 	type x struct{}
 	out := protoimpl.TypeBuilder{
 		File: protoimpl.DescBuilder{
