@@ -12,6 +12,10 @@ import (
 func TestActors(t *testing.T) {
 	var requested string
 	s := httptest.NewServer(http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
+		if !strings.HasPrefix(r.URL.Path, "/nacos/") { // after a 404, the client looks for the API at the root
+			http.NotFound(w, r)
+			return
+		}
 		requested = r.URL.String()
 		switch r.URL.Query().Get("identity") {
 		case "none":
