@@ -142,7 +142,8 @@ It is safe to interrupt; run it again to resume.`,
 	f.StringVar(&o.Home, "home", "", "home `directory` of the node (default: the one that contains target/nactor)")
 	f.StringVarP(&o.Storage, "storage", "p", "", "storage `type` of the Java node: embedded or external (default: as before)")
 	f.StringVar(&stop, "stop", "", "`command` that stops Nactor, if systemd manages it")
-	f.BoolVar(&o.Force, "force", false, "stop Nactor even if the other nodes may lack some of its data, or Java may not start")
+	f.BoolVar(&o.Force, "force", false, "stop Nactor even if the other nodes may lack some of its data, or Java may not start;\n"+
+		"also discards your edits of the addresses and secrets that were carried over from Java")
 	identity.addFlag(c)
 	return c
 }
