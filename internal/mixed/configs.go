@@ -35,10 +35,18 @@ func (s guardedConfigs) Change(
 	err := s.Store.Change(ctx, names, change)
 	overtaken := s.java.Observed.Frozen() || (s.java.Lead() && !javaLed) // a slow write may be too late for the last copy
 	if err == nil && overtaken {
-		return errdefs.Unavailable("the Java nodes are taking the lead and may miss this change; try again in a second")
+		return overtakenError{errdefs.Unavailable("the Java nodes are taking the lead and may miss this change; try again in a second")}
 	}
 	return err
 }
+
+// overtakenError fails a request whose change is stored.
+type overtakenError struct{ error }
+
+func (e overtakenError) Unwrap() error { return e.error }
+
+// Committed tells the config service to serve and record the change regardless.
+func (overtakenError) Committed() {}
 
 // awaitedNode returns the address of a Java node that went down without being replaced and may come
 // back, or "" if there is none.

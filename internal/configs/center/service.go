@@ -3,6 +3,7 @@ package center
 import (
 	"cmp"
 	"context"
+	"errors"
 	"fmt"
 	"log/slog"
 	"maps"
@@ -483,7 +484,7 @@ func (s *Service) Import(ctx context.Context, list []*configs.Publish, policy co
 			return c, err
 		})
 	})
-	if err != nil {
+	if !committed(err) {
 		return configs.ImportResult{}, err
 	}
 	defer s.recordWrite(ctx, at, replaced, written)
@@ -493,7 +494,12 @@ func (s *Service) Import(ctx context.Context, list []*configs.Publish, policy co
 			return result, fmt.Errorf("reload the imported configs: %w", err)
 		}
 	}
-	return result, nil
+	return result, err
+}
+
+// committed reports whether a change is stored. A store may fail the request all the same, to have it repeated.
+func committed(err error) bool {
+	return err == nil || errors.As(err, new(interface{ Committed() }))
 }
 
 // SearchResult is a config that matches a search.
@@ -541,7 +547,7 @@ func (s *Service) change(ctx context.Context, names []configs.Name, compute comp
 		written, err = compute(current, at.UnixMilli())
 		return written, err
 	})
-	if err != nil {
+	if !committed(err) {
 		return err
 	}
 	defer s.recordWrite(ctx, at, replaced, written)
