@@ -83,6 +83,34 @@ func TestLossIsFiltered(t *testing.T) {
 	}
 }
 
+// returningUpgrade has discarded a write. Like the real one, it shares that state between its responses.
+type returningUpgrade struct {
+	fakeUpgrade
+	handover *switchover.Handover
+}
+
+func (u returningUpgrade) Explain(context.Context) (switchover.Explanation, error) {
+	return switchover.Explanation{State: switchover.Initial(), Lead: &switchover.Lead{Handover: u.handover}}, nil
+}
+
+func TestOnlyAdministratorsSeeDiscardedWrites(t *testing.T) {
+	control, token := accesstest.Control(t, nil)
+	r := handlerRig(t, func(c *Config) {
+		c.Access = control
+		c.Upgrade = returningUpgrade{handover: &switchover.Handover{Task: "copying", Discarded: []string{"config payroll"}}}
+	})
+	admin := "Authorization: Bearer " + token(accesstest.Admin)
+	if a := r.send("POST", "/v1/auth/users?username=dev&password=secret", "", admin); a.code != 200 {
+		t.Fatal(a)
+	}
+	for _, header := range []string{"Accept: */*", "Authorization: Bearer " + token("dev"), admin} {
+		a := r.send("GET", "/v1/ns/upgrade/ops/explain", "", header)
+		if !strings.Contains(a.body, "copying") || strings.Contains(a.body, "payroll") != (header == admin) {
+			t.Errorf("%.30s: got %v, want the task, and the config only for the administrator", header, a)
+		}
+	}
+}
+
 // A typo in the switch that closes double write gets Nacos's response, and a warning.
 func TestUnknownSwitchIsLogged(t *testing.T) {
 	r := start(t)

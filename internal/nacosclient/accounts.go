@@ -9,6 +9,7 @@ import (
 	"mime/multipart"
 	"net/http"
 	"strings"
+	"time"
 
 	"nactor/internal/auth"
 	"nactor/internal/backup"
@@ -18,15 +19,17 @@ const statementsPath = "/v1/cs/ops/data/removal"
 
 // ReplaceAccounts replaces all users, roles and permissions of a Nacos that uses embedded storage.
 // Nacos often loses the uploaded statements before reading them and reports an error; the call is
-// idempotent, so retry it. secures means that this ends the default password; see [Client.Clock].
-func (c *Client) ReplaceAccounts(ctx context.Context, users []*backup.User, permissions []*auth.Permission, secures bool) error {
+// idempotent, so retry it. secures means that this ends the default password, after lag; see [Client.Clock].
+func (c *Client) ReplaceAccounts(
+	ctx context.Context, users []*backup.User, permissions []*auth.Permission, secures bool, lag time.Duration,
+) error {
 	statements, err := accountsSQL(users, permissions)
 	if err != nil {
 		return err
 	}
 	if secures {
-		statements = append(statements, "insert into his_config_info (id, data_id, group_id, gmt_modified) values (0, "+
-			quote(securedMarker)+", 'nactor', current_timestamp)")
+		statements = append(statements, fmt.Sprintf("insert into his_config_info (id, data_id, group_id, gmt_modified) values "+
+			"(0, %s, 'nactor', {fn timestampadd(SQL_TSI_SECOND, %d, current_timestamp)})", quote(securedMarker), int(lag.Seconds())))
 	}
 	var body bytes.Buffer
 	form := multipart.NewWriter(&body)

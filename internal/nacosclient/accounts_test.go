@@ -29,7 +29,7 @@ func TestReplaceAccounts(t *testing.T) {
 		{Name: "o'); delete from users; --", Hash: "$2a$10$def"},
 	}
 	permissions := []*auth.Permission{{Role: "it's", Resource: "INSERT INTO $9 VALUES", Action: "rw"}}
-	if err := c.ReplaceAccounts(t.Context(), users, permissions, false); err != nil {
+	if err := c.ReplaceAccounts(t.Context(), users, permissions, false, 0); err != nil {
 		t.Fatal(err)
 	}
 	want := `delete from users
@@ -45,12 +45,12 @@ insert into permissions (role, resource, action) values ('it''s', 'INSERT'||' IN
 	}
 
 	resp = `{"code":500,"message":"StatementCallback; SQL [delete from users; $2a$10$abc]; the name is too long","data":null}`
-	if err := c.ReplaceAccounts(t.Context(), users, nil, false); err == nil || !strings.Contains(err.Error(), "too long") || strings.Contains(err.Error(), "$2a") {
+	if err := c.ReplaceAccounts(t.Context(), users, nil, false, 0); err == nil || !strings.Contains(err.Error(), "too long") || strings.Contains(err.Error(), "$2a") {
 		t.Errorf("the rejection is reported as: %v", err)
 	}
 	got = ""
 	for _, name := range []string{"a\ndelete from users", "a\rb"} {
-		if err := c.ReplaceAccounts(t.Context(), []*backup.User{{Name: name}}, nil, false); err == nil || got != "" {
+		if err := c.ReplaceAccounts(t.Context(), []*backup.User{{Name: name}}, nil, false, 0); err == nil || got != "" {
 			t.Errorf("a name with a line break was sent as %q: %v", got, err)
 		}
 	}

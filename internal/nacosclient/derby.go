@@ -201,6 +201,9 @@ func (c *Client) yieldFromTables(ctx context.Context, yield func(*backup.Object,
 			yield(nil, err)
 			return
 		}
+		if r.name().key() == aggregatedIDs { // a copy would make the next Nacos reject configs
+			continue
+		}
 		if err := known.add(r.name()); err != nil {
 			if !yield(nil, err) {
 				return

@@ -42,7 +42,7 @@ func (t *derbyTime) UnmarshalJSON(b []byte) error {
 // config can have this name.
 const securedMarker = "default password replaced"
 
-// Clock returns the server's time, and when [Client.ReplaceAccounts] secured it, if it has.
+// Clock returns the server's time, and from when [Client.ReplaceAccounts] has secured it, if it has.
 func (c *Client) Clock(ctx context.Context) (now, secured time.Time, err error) {
 	rows, err := query[[]struct{ Clock, Secured derbyTime }](ctx, c, "SELECT CURRENT_TIMESTAMP AS clock,"+
 		" (SELECT MIN(gmt_modified) FROM his_config_info WHERE data_id = "+quote(securedMarker)+") AS secured FROM sysibm.sysdummy1")

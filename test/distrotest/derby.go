@@ -4,6 +4,7 @@ import (
 	"cmp"
 	"io"
 	"net/http"
+	"path"
 	"regexp"
 	"slices"
 	"strconv"
@@ -21,6 +22,8 @@ type derby struct {
 	writes   int // also the last row ID
 	accounts auth.Tables
 	secured  int64 // the time of the history entry that an upload has inserted
+
+	aggregated []string // patterns of the data IDs that cannot be published
 }
 
 // The tables.
@@ -77,6 +80,8 @@ func (d *derby) routes(handle func(pattern string, h http.HandlerFunc)) {
 			switch response := response.(type) {
 			case nil:
 				http.Error(w, "config data not exist", http.StatusNotFound)
+			case int:
+				w.WriteHeader(response)
 			case string:
 				io.WriteString(w, response)
 			default:
@@ -132,6 +137,14 @@ func configOf(r *http.Request) (table string, key rowKey) {
 
 func (d *derby) writeConfig(r *http.Request) any {
 	table, key := configOf(r)
+	if r.Method == http.MethodPost {
+		if slices.ContainsFunc(d.aggregated, func(p string) bool { matches, _ := path.Match(p, key.DataID); return matches }) {
+			return http.StatusInternalServerError
+		}
+		if key.DataID == "com.alibaba.nacos.metadata.aggrIDs" {
+			d.aggregated = strings.Fields(r.FormValue("content"))
+		}
+	}
 	d.write(table, row{
 		rowKey: key, Content: r.FormValue("content"), Type: cmp.Or(r.FormValue("type"), "text"), BetaIPs: r.Header.Get("betaIps"),
 		Source: cmp.Or(r.Header.Get("X-Forwarded-For"), r.RemoteAddr), Modified: time.Now().UnixMilli(),
@@ -208,12 +221,14 @@ func (d *derby) execute(statements []string) {
 		case "insert into permissions":
 			a.Permissions = append(a.Permissions, auth.Permission{Role: v[1], Resource: v[3], Action: v[5]})
 		case "insert into " + historyTable:
-			d.secured = cmp.Or(d.secured, time.Now().UnixMilli())
+			lag, _ := time.ParseDuration(addedSeconds.FindStringSubmatch(s)[1] + "s")
+			d.secured = cmp.Or(d.secured, time.Now().Add(lag).UnixMilli())
 		}
 	}
 }
 
 var (
+	addedSeconds = regexp.MustCompile(`SQL_TSI_SECOND, (\d+)`)
 	fromClause   = regexp.MustCompile(`FROM (\w+)`)
 	afterTenant  = regexp.MustCompile(`tenant_id > '(.*?)'`)
 	afterID      = regexp.MustCompile(` n?id > (\d+)`)

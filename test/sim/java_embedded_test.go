@@ -154,6 +154,39 @@ func TestRollbackKeepsEmbeddedWrites(t *testing.T) {
 	}
 }
 
+// The last Java node is replaced although clients never stop publishing, and none of their configs is lost.
+func TestLastNodeUnderSteadyWrites(t *testing.T) {
+	tier.CI(t)
+	amongJava(t, *firstSeed, threeNodes, func(c *javaCluster) {
+		c.change(c.machines[0], upgradeByHand)
+		c.change(c.machines[1], upgradeByHand)
+		c.machines[2].simulated().SetQuirks(distrotest.Quirks{RequestTime: 20 * time.Millisecond})
+		ctx, stop := context.WithCancel(c.t.Context())
+		var acknowledged []embeddedObject
+		var writer sync.WaitGroup
+		writer.Go(func() {
+			for n := 0; wake.Sleep(ctx, 100*time.Millisecond) == nil; n++ {
+				o := embeddedObject{name: fmt.Sprint("o", n)}
+				if o.write(c.endpoints[n%len(c.endpoints)], "", "written") == nil {
+					acknowledged = append(acknowledged, o)
+				}
+			}
+		})
+		cmd := c.machines[2].launch(byReplace)
+		err := cmd.wait()
+		stop()
+		writer.Wait()
+		if err != nil || !strings.Contains(cmd.printed(), "Java rejects") {
+			c.t.Fatalf("got %v, want success after Java was made to reject configs:\n%s", err, cmd.printed())
+		}
+		for _, o := range acknowledged {
+			if got, err := o.read(c.endpoints[0]); got != "written" {
+				c.t.Errorf("%s is %q, want what was written: %v", o.name, got, err)
+			}
+		}
+	})
+}
+
 // Nactor gets what was written to a Java node whose rollback is given up.
 func TestAbandonedRollbackKeepsConfigs(t *testing.T) {
 	tier.CI(t)

@@ -6,6 +6,7 @@ import (
 	"fmt"
 	"maps"
 	"slices"
+	"time"
 
 	"nactor/internal/auth"
 	"nactor/internal/auth/access"
@@ -93,8 +94,12 @@ func (c *AccountCopier) upload(ctx context.Context, want, have accounts) (err er
 	defer c.reportChanges(want.rows(), have, c.copied) // afterwards: the default password must end first
 	c.copied = nil
 	secures := !want.hasDefaultPassword()
+	var lag time.Duration
+	if len(have.users) > 0 { // its cache still accepts their passwords
+		lag = accountsLag
+	}
 	for range uploadAttempts {
-		if err = c.Java.ReplaceAccounts(ctx, want.users, want.permissions, secures); err == nil {
+		if err = c.Java.ReplaceAccounts(ctx, want.users, want.permissions, secures, lag); err == nil {
 			break
 		}
 	}

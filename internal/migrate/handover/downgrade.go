@@ -40,6 +40,8 @@ const (
 	firstNotice = "If you start Java here, live instances are protected for as long as the other Nactor nodes serve."
 	// lockedNotice follows [javahome.DisableDefaultAdmin].
 	lockedNotice = "Java would get its users from the other Nactor nodes. To start it without those, enable its administrator in conf/schema.sql."
+	// deletionsNotice refers to [javahome.EarlyDeletions].
+	deletionsNotice = "Java would ignore the deletion of a config that it does not have yet. Once it leads, nactor upgrade return names those."
 	// seatsFile lists the peers that stops of this node have added to the raft group.
 	seatsFile = "data/downgrade-seats"
 )
@@ -136,6 +138,7 @@ func (dg *Downgrade) prepareHome(ctx context.Context, d *distro.Departure) error
 		if err := distro.PrepareHome(ctx, home, store, nil); err != nil || !dg.View.EmbeddedStorage() || !dg.HasConfigs() {
 			return err
 		}
+		dg.notify(deletionsNotice)
 		return distro.ExpectConfigs(home)
 	}
 	// Make this node look like a Java node that is stopping: a peer of the raft group, with its current state.

@@ -40,7 +40,7 @@ type embeddedFill struct {
 	configs  *reconcile.Merger // nil before the first merge
 
 	locked  bool      // it had no accounts at the last merge
-	opensAt time.Time // when it will accept clients, if it was locked
+	opensAt time.Time // when it will use the copied accounts
 }
 
 // withEmbedded calls do with exclusive use of the copy to a Java node, if the storage is embedded.
@@ -113,6 +113,9 @@ func (fb *Failback) merge(ctx context.Context, e *embeddedFill) (err error) {
 		e.configs = &reconcile.Merger{Local: *fb.Embedded, Java: e.accounts.Java, Started: now.Add(-uptime), Discarded: fb.discard}
 		if fb.SharesAccounts { // otherwise no write needs a password
 			e.configs.Secured = secured
+			if secured.After(now) {
+				e.opensAt = time.Now().Add(secured.Sub(now))
+			}
 		}
 	}
 	return e.configs.Merge(ctx)
@@ -146,7 +149,7 @@ func (f *filler) copyEmbedded(ctx context.Context) error {
 	})
 }
 
-// awaitAccounts waits until a node that was locked accepts clients.
+// awaitAccounts waits until the node accepts clients, and no longer its default password.
 func (f *filler) awaitAccounts(ctx context.Context) error {
 	var opensAt time.Time
 	err := f.fb.withEmbedded(ctx, f.java.Nodes[0], func(e *embeddedFill) error {

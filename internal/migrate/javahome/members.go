@@ -7,6 +7,7 @@ import (
 	"path/filepath"
 	"slices"
 	"strings"
+	"time"
 	"unicode"
 
 	"nactor/internal/migrate/distro"
@@ -67,6 +68,15 @@ func BeginRollback(home string, java, members []string) error {
 // node, with raft groups of its own.
 func StartedFirst(home string) bool { return exists(filepath.Join(home, firstNodeMarker)) }
 
+// StartedFirstAt returns when it did so, or the zero time.
+func StartedFirstAt(home string) time.Time {
+	info, err := os.Stat(filepath.Join(home, firstNodeMarker))
+	if err != nil {
+		return time.Time{}
+	}
+	return info.ModTime()
+}
+
 // stopMarker exists while nactor upgrade stop may have other Java nodes paused.
 const stopMarker = "data/java-stopping"
 
@@ -78,6 +88,18 @@ func InStop(home string) bool { return exists(filepath.Join(home, stopMarker)) }
 
 // EndStop undoes [BeginStop].
 func EndStop(home string) error { return remove(home, stopMarker) }
+
+// holdMarker exists while the home's Java node may have been made to reject configs.
+const holdMarker = "data/java-rejecting-configs"
+
+// BeginHold marks the home until [EndHold].
+func BeginHold(home string) error { return os.WriteFile(filepath.Join(home, holdMarker), nil, 0o644) }
+
+// InHold reports whether the Java node may reject configs.
+func InHold(home string) bool { return exists(filepath.Join(home, holdMarker)) }
+
+// EndHold undoes [BeginHold].
+func EndHold(home string) error { return remove(home, holdMarker) }
 
 func remove(home, name string) error {
 	if err := os.Remove(filepath.Join(home, name)); err != nil && !errors.Is(err, fs.ErrNotExist) {

@@ -2,9 +2,11 @@ package javahome
 
 import (
 	"bufio"
+	"io"
 	"maps"
 	"os"
 	"path/filepath"
+	"slices"
 	"strconv"
 	"strings"
 	"time"
@@ -12,7 +14,10 @@ import (
 	"nactor/internal/configs"
 )
 
-// The columns of logs/config-trace.log.
+// traceFile gets a line for each write of a config, after Java has stored it and before it responds.
+const traceFile = "logs/config-trace.log"
+
+// Its columns.
 const (
 	traceDataID = 2
 	traceGroup  = 3
@@ -22,38 +27,78 @@ const (
 	traceEvent  = 9
 )
 
-// EarlyDeletions returns when the first Java node of a rollback was asked to delete configs that it did
-// not have yet, and has now. It acknowledges such a request, and records it only in its trace log.
-func EarlyDeletions(home string) map[configs.Key]time.Time {
-	started, err := os.Stat(filepath.Join(home, firstNodeMarker))
+// Trace is the trace log of a home from some position on. It is empty if the operator has turned the log off.
+type Trace struct {
+	home   string
+	offset int64
+}
+
+// TraceEnd returns the trace of the writes from now on.
+func TraceEnd(home string) Trace {
+	info, err := os.Stat(filepath.Join(home, traceFile))
 	if err != nil {
-		return nil
+		return Trace{home: home}
 	}
-	log, err := os.Open(filepath.Join(home, "logs/config-trace.log"))
+	return Trace{home, info.Size()}
+}
+
+// Written returns the configs that were published or deleted.
+func (t Trace) Written() (keys []configs.Key) {
+	for w := range t.writes {
+		keys = append(keys, w.key)
+	}
+	slices.SortFunc(keys, configs.Key.Compare)
+	return slices.Compact(keys)
+}
+
+type tracedWrite struct {
+	key     configs.Key
+	millis  int64
+	deleted bool
+}
+
+func (t Trace) writes(yield func(tracedWrite) bool) {
+	log, err := os.Open(filepath.Join(t.home, traceFile))
 	if err != nil {
-		return nil // the operator may have turned it off
+		return
 	}
 	defer log.Close()
-	deletions := map[configs.Key]time.Time{}
-	exists := map[configs.Key]bool{}
+	if rotated := TraceEnd(t.home).offset < t.offset; !rotated {
+		_, _ = log.Seek(t.offset, io.SeekStart) // otherwise it reports too much
+	}
 	for lines := bufio.NewScanner(log); lines.Scan(); {
 		columns := strings.Split(lines.Text(), "|")
 		if len(columns) <= traceEvent || columns[traceType] != "persist" {
-			continue
-		}
-		millis, err := strconv.ParseInt(columns[traceMillis], 10, 64)
-		if err != nil || millis < started.ModTime().UnixMilli() {
 			continue
 		}
 		if columns[traceTenant] == "null" {
 			columns[traceTenant] = ""
 		}
 		key := configs.NewKey(columns[traceTenant], columns[traceGroup], columns[traceDataID])
-		_, seen := exists[key]
-		exists[key] = columns[traceEvent] != "remove"
-		if !seen && !exists[key] {
-			deletions[key] = time.UnixMilli(millis)
+		millis, err := strconv.ParseInt(columns[traceMillis], 10, 64)
+		if err == nil && !yield(tracedWrite{key, millis, columns[traceEvent] == "remove"}) {
+			return
 		}
+	}
+}
+
+// EarlyDeletions returns when a Java node that has started empty was asked to delete configs that it did
+// not have yet, and has now. It acknowledges such a request, and records it only in its trace log.
+// Without a time of the start, there are none.
+func EarlyDeletions(home string, started time.Time) map[configs.Key]time.Time {
+	if started.IsZero() {
+		return nil
+	}
+	deletions := map[configs.Key]time.Time{}
+	exists := map[configs.Key]bool{}
+	for w := range (Trace{home: home}).writes {
+		if w.millis < started.UnixMilli() {
+			continue
+		}
+		if _, seen := exists[w.key]; !seen && w.deleted {
+			deletions[w.key] = time.UnixMilli(w.millis)
+		}
+		exists[w.key] = !w.deleted
 	}
 	maps.DeleteFunc(deletions, func(k configs.Key, _ time.Time) bool { return !exists[k] })
 	return deletions

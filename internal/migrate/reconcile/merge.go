@@ -34,6 +34,7 @@ type Merger struct {
 	items   map[itemID]*item
 	entries map[configs.Key]*configs.Entry // the local configs as last read
 	cursor  int64                          // the last entry that was read from the node's history
+	readAt  time.Time                      // precedes the last reading of the tables; advances only until it is past Secured
 	begun   bool                           // both sides have been read once
 }
 

@@ -39,7 +39,13 @@ func (m *Merger) discardIfUnsecured(it *item, w nacosclient.Origin) bool {
 }
 
 // readTables finds the changes of namespaces and gray releases, by comparing them with the last reading.
-func (m *Merger) readTables(ctx context.Context) error {
+func (m *Merger) readTables(ctx context.Context) (err error) {
+	now := m.readAt
+	if !now.After(m.Secured) {
+		if now, _, err = m.Java.Clock(ctx); err != nil {
+			return err
+		}
+	}
 	rows, err := m.Java.WithoutHistory(ctx)
 	if err != nil {
 		return err
@@ -57,10 +63,13 @@ func (m *Merger) readTables(ctx context.Context) error {
 	}
 	for id, it := range m.items {
 		if id.kind() != configItem && !listed[id] && it.java != absent {
-			it.incoming = &javaChange{}
+			if !m.discardIfUnsecured(it, nacosclient.Origin{At: m.readAt}) { // a deletion leaves no date
+				it.incoming = &javaChange{}
+			}
 			it.java = absent
 		}
 	}
+	m.readAt = now
 	return nil
 }
 

@@ -87,6 +87,8 @@ func TestMerger(t *testing.T) {
 		{"overwritten by a change", "N:a=1 merge N:a=3 race:a=2", "a=3", "both sides"},
 		{"a config with the default password", "N:a=1 J:a=2 secure J:b=1", "a=1 b=1", "default password"},
 		{"a namespace with the default password", "J:ns=1 secure", "", "default password"},
+		{"a deletion with the cached password", "N:ns=1 expiring merge J:ns=", "ns=1", "default password"},
+		{"a deletion after that", "N:ns=1 expiring merge merge merge J:ns=", "", ""},
 		{"another node continues", "J:a=1 merge N:a=2 merge N:a=3 J:b=1 anew", "a=3 b=1", ""},
 		{"the last copy", "N:a=1 merge merge J:a=2 J:ns=1 N:b=1 finish", "a=2 b=1 ns=1", ""},
 		{"a config in the last copy", "N:a=1 merge merge J:a=2 N:a=3 finish", "a=3", "both sides"},
@@ -120,6 +122,8 @@ func TestMerger(t *testing.T) {
 						m.Started = time.Now()
 					case "secure":
 						m.Secured = time.Now()
+					case "expiring":
+						m.Secured = time.Now().Add(2500 * time.Millisecond)
 					case "anew":
 						m = fresh
 					case "merge":

@@ -76,7 +76,7 @@ func (n *localNode) prepare() (err error) {
 	return invalidSettings(n.env.CheckSettings(n.cfg))
 }
 
-// thawJava undoes [replacement.freezeIfUnchanged], which a killed command cannot.
+// thawJava undoes [replacement.freezeIfUnchanged] and [localNode.rescueConfigs], which a killed command cannot.
 func (n *localNode) thawJava() {
 	if n.javaProc != nil {
 		_ = n.env.Signal(n.javaProc.PID, javahome.Continue) // it may have exited

@@ -38,9 +38,11 @@ type replacement struct {
 	sync           *finalSync // nil unless this is the last Java node, and leads
 	pausedAt       time.Time  // when it last began to reject writes
 	longestPause   time.Duration
-	copiedRevision string // revision of the configs that Nactor has copied
-	leftRaft       bool   // the Java node may have left the raft groups
-	javaStopped    bool   // the Java node has exited or is about to
+	copiedRevision string    // revision of the configs that Nactor has copied
+	configsBusyAt  time.Time // when they first changed during the copy
+	configsHeldAt  time.Time // when the Java node began to reject them
+	leftRaft       bool      // the Java node may have left the raft groups
+	javaStopped    bool      // the Java node has exited or is about to
 
 	exited  <-chan error // the new server's exit status, if this run started it
 	exitErr error        // set once a status was received from exited
@@ -51,6 +53,7 @@ func (r *replacement) run(ctx context.Context) (err error) {
 	if err := cmp.Or(r.checkJavaSettings(r.force), err); err != nil { // the findings explain invalid settings
 		return err
 	}
+	r.releaseConfigs(ctx)
 	if r.javaProc != nil && javahome.InRollback(r.home) {
 		if err := r.abortRollback(ctx); err != nil {
 			return fmt.Errorf("abort the interrupted nactor upgrade return: %w", err)
@@ -100,6 +103,7 @@ func (r *replacement) cleanUp(ctx context.Context) {
 	if r.members == nil {
 		return // it has not contacted any node
 	}
+	r.releaseConfigs(ctx)
 	java, err := r.env.FindJava(r.home)
 	gone := r.javaStopped || err == nil && java == nil // if it crashed, the new server has taken over
 	if pid, _, err := r.env.RunningServer(r.cfg.DataDir()); err == nil && pid != 0 && r.exited != nil && !gone {
@@ -233,6 +237,8 @@ func (r *replacement) abortRollback(ctx context.Context) error {
 		if nactor == "" {
 			return nil
 		}
+		defer r.thawJava()
+		r.rescueConfigs(ctx)
 		e, err := r.upgradeStatus(ctx, nactor)
 		if err != nil {
 			return err
@@ -240,7 +246,6 @@ func (r *replacement) abortRollback(ctx context.Context) error {
 		if e.Lead != nil && e.Lead.By == "java" && javahome.StartedFirst(r.home) {
 			return nil
 		}
-		r.rescueConfigs(ctx)
 	}
 	return r.killJava(ctx)
 }

@@ -1,13 +1,13 @@
 package replace
 
 import (
-	"cmp"
 	"context"
 	"fmt"
 	"time"
 
 	"nactor/internal/backup"
 	api "nactor/internal/nacosclient"
+	"nactor/internal/naming"
 	"nactor/internal/progress"
 	"nactor/internal/settings"
 	"nactor/internal/sys/wake"
@@ -67,9 +67,11 @@ const retryTimeout = 20 * time.Second
 // configChurnTimeout is how long configs are copied again because they keep changing.
 const configChurnTimeout = 10 * time.Minute
 
+func (r *replacement) verifiesConfigs() bool { return r.copiedRevision != "" && !r.skipCopy }
+
 // checkConfigsCopied returns [errConfigsChanged] if clients have published configs since the copy.
 func (r *replacement) checkConfigsCopied(ctx context.Context) error {
-	if r.copiedRevision == "" || r.skipCopy {
+	if !r.verifiesConfigs() {
 		return nil
 	}
 	revision, err := r.clientFor(r.self).Revision(ctx)
@@ -83,7 +85,7 @@ func (r *replacement) checkConfigsCopied(ctx context.Context) error {
 // stores any.
 const configsStallTimeout = 5 * time.Minute
 
-// awaitConfigs waits until Nactor's configs match those of the Java node.
+// awaitConfigs waits until Nactor's configs and namespaces match those of the Java node.
 func (r *replacement) awaitConfigs(ctx context.Context, java, nactor *api.Client) error {
 	ctx, cancel := progress.WithTimeout(ctx, configsStallTimeout)
 	defer cancel()
@@ -102,16 +104,55 @@ func (r *replacement) awaitConfigs(ctx context.Context, java, nactor *api.Client
 			progress.Report(ctx, "comparing configs", done, totals.Configurations)
 		}
 	}
-	var readErr error
-	err := wake.Retry(ctx, 500*time.Millisecond, func() error {
-		var stale string
-		if r.copiedRevision, readErr = java.Revision(ctx); readErr == nil {
-			stale, readErr = backup.FindDifference(nactor.Contents(ctx, backup.Configs), counted)
+	compare := func() (stale string, err error) {
+		last := r.copiedRevision
+		if r.copiedRevision, err = java.Revision(ctx); err != nil {
+			return "", err
 		}
+		if last != "" && last != r.copiedRevision {
+			r.warn(r.holdBusyConfigs(ctx))
+		}
+		if stale, err = backup.FindDifference(nactor.Contents(ctx, backup.Configs), counted); stale != "" {
+			return "config " + stale, nil
+		}
+		if err != nil {
+			return "", err
+		}
+		return findStaleNamespace(ctx, java, nactor)
+	}
+	for {
+		stale, err := compare()
 		if stale == "" {
-			return nil
+			return err
 		}
-		return fmt.Errorf("config %s was not copied; see logs/nacos.log on the Nactor nodes", stale)
-	})
-	return cmp.Or(readErr, err)
+		if r.configHoldExpired() || wake.Sleep(ctx, 500*time.Millisecond) != nil {
+			return fmt.Errorf("%s was not copied; see logs/nacos.log on the Nactor nodes", stale)
+		}
+	}
+}
+
+// findStaleNamespace names a namespace that differs, or returns "". It ignores those that Nactor cannot store.
+func findStaleNamespace(ctx context.Context, java, nactor *api.Client) (string, error) {
+	copies := map[string]backup.Namespace{}
+	for o, err := range nactor.Contents(ctx, backup.Namespaces) {
+		if err != nil {
+			return "", err
+		}
+		copies[o.Namespace.ID] = *o.Namespace
+	}
+	for o, err := range java.Contents(ctx, backup.Namespaces) {
+		if err != nil {
+			return "", err
+		}
+		ns := naming.Namespace(*o.Namespace)
+		storable := ns.Check() == nil && ns.ID != naming.DefaultNamespace
+		if storable && copies[ns.ID] != *o.Namespace {
+			return "namespace " + ns.ID, nil
+		}
+		delete(copies, ns.ID)
+	}
+	for id := range copies {
+		return "namespace " + id, nil
+	}
+	return "", nil
 }

@@ -131,7 +131,7 @@ const (
 )
 
 // errConfigsChanged means that configs have changed since they were copied.
-var errConfigsChanged = errors.New("clients keep publishing configs: " +
+var errConfigsChanged = errors.New("clients keep changing configs or namespaces: " +
 	"pause them for a few seconds, or add --skip-copy and lose the latest changes")
 
 // stopLast stops the last Java node, in a pause in which the Nactor nodes were verified to have all of
@@ -151,7 +151,7 @@ func (r *replacement) stopLast(ctx context.Context, cluster *handover.Cluster) e
 		switch {
 		case resumeErr != nil, ctx.Err() != nil, errors.Is(err, errRestartFailed):
 			return errors.Join(err, resumeErr)
-		case errors.Is(err, errConfigsChanged) && time.Since(start) < configChurnTimeout:
+		case errors.Is(err, errConfigsChanged) && time.Since(start) < configChurnTimeout && !r.configHoldExpired():
 		default:
 			if failures++; failures == pauseAttempts {
 				return fmt.Errorf("the Nactor nodes did not get the last writes within %v, in %d attempts: %w",
@@ -191,23 +191,27 @@ func (r *replacement) stopIfVerified(ctx context.Context) error {
 			return err
 		}
 	}
+	trace := javahome.TraceEnd(r.home)
 	if err := r.checkConfigsCopied(paused); err != nil {
 		return err
 	}
-	if err := r.freezeIfUnchanged(); err != nil {
+	if err := r.freezeIfUnchanged(trace); err != nil {
 		return err
 	}
 	return r.stopJava(ctx)
 }
 
 // freezeIfUnchanged returns an error if a write that began before the pause has completed since the
-// final sync. Otherwise it leaves the Java node suspended, so that none can.
-func (r *replacement) freezeIfUnchanged() error {
+// final sync, or the trace has a write of a config. Otherwise it leaves the Java node suspended, so that none can.
+func (r *replacement) freezeIfUnchanged(trace javahome.Trace) error {
 	if r.sync == nil {
 		return nil
 	}
 	_ = r.env.Signal(r.javaProc.PID, javahome.Suspend) // it may have exited
 	err := r.sync.checkUnchanged()
+	if err == nil && r.verifiesConfigs() && len(trace.Written()) > 0 {
+		err = errConfigsChanged
+	}
 	if err != nil || r.restart != "" { // the restart command expects it to handle signals
 		r.thawJava()
 	}

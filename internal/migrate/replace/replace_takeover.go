@@ -13,6 +13,7 @@ import (
 	"time"
 
 	"nactor/internal/migrate/distro"
+	"nactor/internal/migrate/javahome"
 	api "nactor/internal/nacosclient"
 	"nactor/internal/sys/wake"
 )
@@ -68,6 +69,7 @@ func (r *replacement) handOver(ctx context.Context) (result string, err error) {
 		r.warn(r.awaitRing(ctx))
 	}
 	r.endPause()
+	r.warn(javahome.EndHold(r.home))
 	if err := cluster.FixHealth(ctx, wrongHealth); err != nil {
 		fmt.Fprintf(r.out, "(%v; correct it with PUT /nacos/v1/ns/health/instance) ", err)
 	}

@@ -43,6 +43,7 @@ func (r *rollback) run(ctx context.Context) error {
 	if err := r.prepare(); err != nil {
 		return err
 	}
+	r.releaseConfigs(ctx)
 	if r.javaProc != nil && !javahome.InRollback(r.home) {
 		aborted, err := r.abortDowngrade(ctx)
 		if err != nil {

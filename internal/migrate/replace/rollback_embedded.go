@@ -80,7 +80,7 @@ func (r *rollback) copyConfigs(ctx context.Context) error {
 // repeatDeletions deletes the configs that clients have deleted at the Java node before it had them.
 // With authentication, that took the default password.
 func (r *rollback) repeatDeletions(ctx context.Context) error {
-	deletions := javahome.EarlyDeletions(r.home)
+	deletions := javahome.EarlyDeletions(r.home, javahome.StartedFirstAt(r.home))
 	if len(deletions) == 0 || r.cfg.Access.Required {
 		return nil
 	}
@@ -118,10 +118,21 @@ func (r *rollback) printDiscarded(ctx context.Context) {
 		return
 	}
 	lines := slices.Concat(r.discarded, r.handoverState(context.WithoutCancel(ctx)).Discarded)
-	for key := range javahome.EarlyDeletions(r.home) {
+	r.printWrites(append(lines, r.lostDeletions(javahome.StartedFirstAt(r.home))...))
+}
+
+// printLostDeletions is for the first Java node of a manual downgrade, whose log no Nactor node can read.
+func (n *localNode) printLostDeletions() {
+	if stopped, isMember := n.env.StoreWritten(n.cfg.DataDir()); isMember && distro.ExpectsConfigs(n.home) {
+		n.printWrites(n.lostDeletions(stopped))
+	}
+}
+
+func (n *localNode) lostDeletions(since time.Time) (lines []string) {
+	for key := range javahome.EarlyDeletions(n.home, since) {
 		lines = append(lines, fmt.Sprintf("config %s was deleted at the Java node before it had a copy, and still exists", key))
 	}
-	r.printWrites(lines)
+	return lines
 }
 
 func (n *localNode) printWrites(lines []string) {

@@ -4,7 +4,9 @@ import (
 	"context"
 	"fmt"
 
+	"nactor/internal/configs"
 	"nactor/internal/migrate/handover"
+	"nactor/internal/migrate/javahome"
 	"nactor/internal/progress"
 	"nactor/internal/settings"
 )
@@ -37,27 +39,43 @@ func (n *localNode) drainJava(ctx context.Context, all *handover.Cluster) error 
 	return nil
 }
 
+// rescuePasses limits the merges that are repeated because clients have written during the last one.
+const rescuePasses = 50
+
 // rescueConfigs makes Nactor adopt the configs that clients have written to the local Java node, and
 // reports whether Nactor still leads. It only warns, because killing the node is the remedy if Nactor
-// cannot use it.
+// cannot use it. It may leave the node suspended, so that it acknowledges nothing more: kill or thaw it.
 func (n *localNode) rescueConfigs(ctx context.Context) (nactorLeads bool) {
-	var err error
 	nactorLeads, _ = n.nactorLeads(ctx)
 	if !nactorLeads || n.cfg.Storage != settings.Embedded {
 		return nactorLeads
 	}
 	nactor := n.otherNactorNodes()[0]
-	for range 2 { // the second pass is short, and so leaves little time for more writes
+	var late []configs.Key
+	var err error
+	for pass := range rescuePasses {
+		n.thawJava()
+		trace := javahome.TraceEnd(n.home)
 		err = n.adminClient(nactor).setLead(ctx, "nactor")
+		_ = n.env.Signal(n.javaProc.PID, javahome.Suspend) // it may have exited
 		if nactorLeads, _ = n.nactorLeads(ctx); !nactorLeads {
 			return false
+		}
+		late = trace.Written()
+		if pass > 0 && (err != nil || len(late) == 0) { // the first pass is long, and namespaces leave no trace
+			break
 		}
 	}
 	if err != nil {
 		n.warn(fmt.Errorf("configs that were written to the Java node may be lost; %s/logs/config-trace.log names them: %w", n.home, err))
 	}
+	var lines []string
 	if e, _ := n.upgradeStatus(ctx, nactor); e.Lead != nil && e.Lead.Handover != nil {
-		n.printWrites(e.Lead.Handover.Discarded)
+		lines = e.Lead.Handover.Discarded
 	}
+	for _, key := range late {
+		lines = append(lines, fmt.Sprintf("config %s was written at the Java node during the last copy, which may have missed it", key))
+	}
+	n.printWrites(lines)
 	return true
 }

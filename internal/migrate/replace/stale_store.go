@@ -130,6 +130,8 @@ func (n *localNode) abortDowngrade(ctx context.Context) (bool, error) {
 	if n.javaProc == nil || !n.isMember() || n.survey(ctx) != nil {
 		return false, nil
 	}
+	defer n.printLostDeletions()
+	defer n.thawJava()
 	if nactorLeads := n.rescueConfigs(ctx); !nactorLeads {
 		return false, nil
 	}

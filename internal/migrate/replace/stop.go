@@ -129,6 +129,7 @@ func (r *replacement) stopPrepared(ctx context.Context) error {
 	if err := r.loadSettings(); err != nil {
 		return err
 	}
+	r.releaseConfigs(ctx)
 	return runSteps(ctx, r.out, []step{
 		{"check the cluster", r.checkBeforeStop},
 		{"compare the Java nodes", r.repair},

@@ -1,0 +1,59 @@
+package replace
+
+import (
+	"context"
+	"fmt"
+	"time"
+
+	"nactor/internal/migrate/javahome"
+)
+
+// The last Java node stops only at a moment at which Nactor has all configs of its embedded storage. If
+// clients leave no such moment, it is made to reject them.
+
+const (
+	// quietWait is how long a quiet moment is awaited, because clients may not repeat a rejected config.
+	quietWait = 20 * time.Second
+	// configHoldLimit is how long configs are compared again while they are rejected.
+	configHoldLimit = time.Minute
+)
+
+// holdBusyConfigs is called whenever configs have changed during their copy.
+func (r *replacement) holdBusyConfigs(ctx context.Context) error {
+	if r.configsBusyAt.IsZero() {
+		r.configsBusyAt = time.Now()
+	}
+	if time.Since(r.configsBusyAt) < quietWait || !r.configsHeldAt.IsZero() {
+		return nil
+	}
+	if err := javahome.BeginHold(r.home); err != nil {
+		return err
+	}
+	r.configsHeldAt = time.Now()
+	fmt.Fprint(r.out, "(clients keep publishing configs, so Java rejects that until it stops) ")
+	// Not canceled: the node could apply an abandoned request after the release.
+	if err := r.java().API().RejectConfigs(context.WithoutCancel(ctx)); err != nil {
+		return fmt.Errorf("make the Java node reject configs: %w", err)
+	}
+	return nil
+}
+
+func (r *replacement) configHoldExpired() bool {
+	return !r.configsHeldAt.IsZero() && time.Since(r.configsHeldAt) > configHoldLimit
+}
+
+// releaseConfigs undoes [replacement.holdBusyConfigs], also for a command that was killed.
+func (n *localNode) releaseConfigs(ctx context.Context) {
+	if !javahome.InHold(n.home) {
+		return
+	}
+	java, err := n.env.FindJava(n.home)
+	if java != nil {
+		err = n.java().API().AcceptConfigs(context.WithoutCancel(ctx))
+	}
+	if err != nil {
+		n.warn(fmt.Errorf("the Java node may reject configs until you continue or roll back: %w", err))
+		return
+	}
+	n.warn(javahome.EndHold(n.home))
+}
