@@ -190,7 +190,11 @@ func TestHoldBusyConfigs(t *testing.T) {
 		expect("at first", http.StatusOK)
 		time.Sleep(quietWait)
 		g.check(r.holdBusyConfigs(t.Context()))
-		expect("after the wait", http.StatusInternalServerError)
+		expect("after two changes", http.StatusOK)
+		for range busyChanges {
+			g.check(r.holdBusyConfigs(t.Context()))
+		}
+		expect("after many", http.StatusInternalServerError)
 		g.node.releaseConfigs(t.Context())
 		expect("after the release", http.StatusOK)
 	})

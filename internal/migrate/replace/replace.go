@@ -40,6 +40,7 @@ type replacement struct {
 	longestPause   time.Duration
 	copiedRevision string    // revision of the configs that Nactor has copied
 	configsBusyAt  time.Time // when they first changed during the copy
+	configChanges  int       // how often they have since
 	configsHeldAt  time.Time // when the Java node began to reject them
 	leftRaft       bool      // the Java node may have left the raft groups
 	javaStopped    bool      // the Java node has exited or is about to

@@ -14,8 +14,10 @@ import (
 const (
 	// quietWait is how long a quiet moment is awaited, because clients may not repeat a rejected config.
 	quietWait = 20 * time.Second
+	// busyChanges is how many changes make clients busy. A few far apart do not.
+	busyChanges = 4
 	// configHoldLimit is how long configs are compared again while they are rejected.
-	configHoldLimit = time.Minute
+	configHoldLimit = configsStallTimeout
 )
 
 // holdBusyConfigs is called whenever configs have changed during their copy.
@@ -23,7 +25,9 @@ func (r *replacement) holdBusyConfigs(ctx context.Context) error {
 	if r.configsBusyAt.IsZero() {
 		r.configsBusyAt = time.Now()
 	}
-	if time.Since(r.configsBusyAt) < quietWait || !r.configsHeldAt.IsZero() {
+	r.configChanges++
+	busy := r.configChanges >= busyChanges && time.Since(r.configsBusyAt) >= quietWait
+	if !busy || !r.configsHeldAt.IsZero() {
 		return nil
 	}
 	if err := javahome.BeginHold(r.home); err != nil {

@@ -59,7 +59,9 @@ func (r *rollback) run(ctx context.Context) error {
 			return &UsageError{fmt.Errorf("systemd manages this Nactor node and would restart it: add --stop 'systemctl stop %s'", unit)}
 		}
 	}
-	if err := r.checkEdits(); err != nil {
+	if err := r.checkEdits(); r.inProgress { // a refusal would leave the node stopped
+		r.warn(err)
+	} else if err != nil {
 		return err
 	}
 	fmt.Fprintf(r.out, "Rolling back %s, in %s, to Java\n", r.self, r.home)
