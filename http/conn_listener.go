@@ -5,6 +5,7 @@ import (
 	"log/slog"
 	"net"
 	"strings"
+	"sync"
 	"syscall"
 	"time"
 
@@ -19,10 +20,21 @@ type listener struct {
 	net.Listener
 	s        *Server
 	logLimit logging.Limiter // of rejections
+	closed   sync.Once
+}
+
+// Close implements [net.Listener]. Both Accept and fasthttp may call it.
+func (l *listener) Close() (err error) {
+	l.closed.Do(func() { err = l.Listener.Close() })
+	return err
 }
 
 // Accept implements [net.Listener].
 func (l *listener) Accept() (net.Conn, error) {
+	if l.s.stopping.Err() != nil { // fasthttp forgets a shutdown that precedes Serve
+		l.Close()
+		return nil, net.ErrClosed
+	}
 	for {
 		raw, err := l.accept()
 		if err != nil {
