@@ -23,7 +23,7 @@ func TestSearch(t *testing.T) {
 	p.fill("Name", "a")
 	p.press("/")
 	p.waitUntil("a field takes the slash", "document.activeElement.value === 'a/' && !document.querySelector('dialog')")
-	p.waitForText("No matching services.") // the change of the URL would close the dialog
+	p.waitForText("No matching services.")                                                                 // the change of the URL would close the dialog
 	call(p, input.DispatchKeyEvent, input.DispatchKeyEventParams{Type: "keyDown", Key: "k", Modifiers: 2}) // Ctrl
 	p.insert("CART")
 	p.waitForText("Results: 2")
