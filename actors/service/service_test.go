@@ -412,6 +412,7 @@ func TestRelease(t *testing.T) {
 		if at, ok := r.forwarded[instance(1, true).Addr()]; !ok || at != lastBeat {
 			t.Errorf("the forwarded last heartbeat is %v, want %v", at, lastBeat)
 		}
+		synctest.Wait() // the grain stops after its last reply
 		if n := r.Stats().Grains; n != 0 {
 			t.Errorf("%d grains are active", n)
 		}
