@@ -28,7 +28,7 @@ func TestPartsDependInOneDirection(t *testing.T) {
 		t.Fatal(err)
 	}
 
-	all := reflect.ValueOf(n.parts)
+	all := reflect.ValueOf(&n.parts).Elem()
 	position := map[pointer]int{{reflect.TypeOf(n), reflect.ValueOf(n).Pointer()}: all.NumField()}
 	for i := range all.NumField() {
 		for _, p := range pointersIn(all.Field(i)) {
