@@ -93,7 +93,7 @@ func (l *link) serveDigest() bool {
 	if m == nil {
 		return false
 	}
-	out := &actorpb.Known{Id: m.Id, Sure: !l.r.exchanging(l.r.cfg.Clock.Now()), Time: l.r.cfg.Time.Now()}
+	out := &actorpb.Known{Id: m.Id, Sure: l.sure(), Time: l.r.cfg.Time.Now()}
 	size, total, peerMayHaveMore := 0, 0, false
 	var compared []uint32
 	for i, p := range m.Partitions {
@@ -179,6 +179,15 @@ func (l *link) receiveKnown(m *actorpb.Known) {
 	l.pull.done, l.pull.until = true, 0
 	l.mu.Unlock()
 	l.r.exchanged(awaited)
+}
+
+// sure reports whether the peer may trust this node's health states. A suspect peer may be back from a
+// partition, with heartbeats that this node has missed.
+func (l *link) sure() bool {
+	l.r.mu.Lock()
+	suspect := l.peer.Suspect
+	l.r.mu.Unlock()
+	return !suspect && !l.r.exchanging(l.r.cfg.Clock.Now())
 }
 
 // syncing reports whether this node still waits for the peer's state, and so must not time out

@@ -8,6 +8,7 @@ import (
 	"google.golang.org/protobuf/proto"
 
 	"nactor/actors/actorpb"
+	"nactor/actors/replica"
 	"nactor/internal/naming"
 )
 
@@ -54,6 +55,30 @@ func TestAckForEarlierProcessIsIgnored(t *testing.T) {
 			}
 		}
 	})
+}
+
+// After a partition, b can take a for the owner again while a still suspects b, and so has not synced with it.
+func TestTimeoutsDoNotSpreadToSuspect(t *testing.T) {
+	for suspect, want := range map[bool]naming.Health{true: naming.Healthy, false: naming.Unhealthy} {
+		synctest.Test(t, func(t *testing.T) {
+			n := connect(t, 1, "a", "b")
+			a, b := n.nodes["a"], n.nodes["b"]
+			key := a.owned()
+			r := a.publish(key, 1, naming.Healthy, nil)
+			time.Sleep(time.Minute)
+
+			a.SetPeers([]Peer{{ID: "b", Process: "b1", Suspect: suspect}}, false)
+			r.Health = naming.Unhealthy
+			r.HealthTime = a.time.Timestamp()
+			merged := a.views.Merge(key, []naming.Registration{r}, replica.FromOwner, a.time.Timestamp)
+			a.Publish(key, merged.Applied, false, "")
+			b.Exchange()
+			time.Sleep(time.Second)
+			if got, _ := b.views.Lookup(key, r.Addr); got.Health != want {
+				t.Errorf("b is suspect: %t; its instance has the health %v, want %v", suspect, got.Health, want)
+			}
+		})
+	}
 }
 
 func TestSuspensionIsNeverShortened(t *testing.T) {

@@ -214,7 +214,7 @@ func (l *link) canSendLocked() bool {
 
 // message returns an empty message for a range of sequence numbers.
 func (l *link) message(from, to uint64) *actorpb.Changes {
-	return &actorpb.Changes{Process: l.r.process, From: from, To: to, Sure: !l.r.exchanging(l.r.cfg.Clock.Now()), Time: l.r.cfg.Time.Now()}
+	return &actorpb.Changes{Process: l.r.process, From: from, To: to, Sure: l.sure(), Time: l.r.cfg.Time.Now()}
 }
 
 // transmit sends a message and starts the timeout for its acknowledgement.
