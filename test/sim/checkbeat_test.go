@@ -99,10 +99,10 @@ func (s *sighting) missedLastBeat(state instanceState) bool {
 
 // deregistrationHolds reports whether a deregistration must remove the instance. It need not if an
 // earlier request may have been applied after it, if that side of a partition had nothing to
-// deregister, if a paused node may mistake its last known heartbeat for a later one, or if only the last
-// node to stop knew of it.
+// deregister, if a paused node may mistake its last known heartbeat for a later one, or if the node that
+// accepted it has discarded it.
 func (s *sighting) deregistrationHolds(state instanceState) bool {
-	undone := s.faults.during(state.dereg.at, paused, stoppingAll)
+	undone := s.faults.during(state.dereg.at, paused) || s.faults.discarded(state.dereg.node, state.dereg.at)
 	return !undone && !state.inDoubtUntil.After(earliest(state.dereg.at, state.lastSent)) && !state.deregMissed
 }
 
