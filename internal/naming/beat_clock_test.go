@@ -17,6 +17,7 @@ func TestSlowClientsAreNoBacklog(t *testing.T) {
 		"a second backlog":         {[]time.Duration{20, 20, 20, 5, 20}, 2},
 	} {
 		var clock BeatClock
+		clock.RecordBeat(1) // the registration
 		queued := 0
 		for _, gap := range tt.gaps {
 			if clock.Receive(clock.LastBeat().Add(gap*time.Second), DefaultBeatTimeout) {
@@ -25,6 +26,17 @@ func TestSlowClientsAreNoBacklog(t *testing.T) {
 		}
 		if queued != tt.queued {
 			t.Errorf("%s: %d heartbeats count as queued, want %d", name, queued, tt.queued)
+		}
+	}
+}
+
+func TestBacklogAfterTakeover(t *testing.T) {
+	var clock BeatClock
+	clock.ResetTimeout(1)
+	for i := range 20 {
+		queued := clock.Receive(clock.TimeoutStart().Add(25*time.Second), DefaultBeatTimeout)
+		if want := i <= takeoverCredit; queued != want {
+			t.Errorf("overdue heartbeat %d counts as queued: %t, want %t", i, queued, want)
 		}
 	}
 }

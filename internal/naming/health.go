@@ -26,8 +26,11 @@ type BeatClock struct {
 	credit   atomic.Int32 // timely heartbeats less overdue ones, from -1 to maxCredit
 }
 
-// maxCredit is for how many overdue heartbeats in a row a punctual client is believed.
-const maxCredit = 40
+// For how many overdue heartbeats in a row a client is believed.
+const (
+	maxCredit      = 40 // a punctual one
+	takeoverCredit = 10 // one whose earlier heartbeats went to another owner, or came before a restart
+)
 
 // Receive records a heartbeat, and reports whether it seems to have been queued: it is overdue, and
 // its client is not known to be slow. A client that is always late says nothing about a backlog.
@@ -35,6 +38,9 @@ func (c *BeatClock) Receive(at Instant, timeout time.Duration) (queued bool) {
 	silence := at.Since(c.TimeoutStart())
 	overdue := silence >= max(timeout, DefaultBeatTimeout)
 	repeated := silence < minBeatInterval/2
+	if c.LastBeat() == 0 {
+		c.credit.Store(takeoverCredit)
+	}
 	c.RecordBeat(at)
 	switch credit := c.credit.Load(); {
 	case overdue && credit >= 0:
