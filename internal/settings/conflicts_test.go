@@ -38,3 +38,13 @@ func TestVariablesThatDisagreeWithTheFile(t *testing.T) {
 		}
 	}
 }
+
+func TestEmptyVariableTurnsOffNoProtection(t *testing.T) {
+	for _, key := range []string{keyAuth, keyAddress, keyClusterKey, keySSL, keyTLS} {
+		_, err := Load(Options{Home: homeWithProperties(t, key+"=${LOST}"), Environ: []string{"LOST="}})
+		if err == nil || !strings.Contains(err.Error(), "empty variable LOST") {
+			t.Errorf("%s: the error is %v, want one that names the variable", key, err)
+		}
+		mustLoad(t, Options{Home: homeWithProperties(t, key+"=${OPTIONAL:}"), Environ: []string{"OPTIONAL="}})
+	}
+}

@@ -28,6 +28,8 @@ type expander struct {
 	steps int
 	// defaulted has the empty variables in whose place a default was used. Spring would use nothing.
 	defaulted []string
+	// blank is an empty variable whose placeholder has no default.
+	blank string
 }
 
 func (x *expander) expand(s string, path []string) (string, error) {
@@ -76,7 +78,11 @@ func (x *expander) reference(ref string, path []string) (string, error) {
 		return x.expand(value, subpath)
 	}
 	variable := x.p.emptyVariable(name)
-	if hasDefault || variable != "" {
+	if variable != "" && !hasDefault {
+		x.blank = variable
+		return "", nil
+	}
+	if hasDefault {
 		value, err := x.expand(def, subpath)
 		if variable != "" && value != "" {
 			x.defaulted = append(x.defaulted, variable)

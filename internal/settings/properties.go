@@ -165,10 +165,20 @@ func (p *Properties) value(key string) (string, error) {
 	if err != nil {
 		return "", p.invalid(key, err.Error())
 	}
-	if strings.TrimSpace(value) == "" {
-		return "", nil
+	if strings.TrimSpace(value) != "" {
+		return value, nil
 	}
-	return value, nil
+	if x.blank != "" && slices.Contains(protections, key) {
+		return "", p.invalid(key, "refers to the empty variable "+x.blank+", which could leave the server unprotected: "+
+			"set the variable, or give its placeholder a default")
+	}
+	return "", nil
+}
+
+// protections are the settings that a variable must not unset by being empty, as after a failed lookup of a secret.
+var protections = []string{
+	keyAddress, keyClusterKey, keyAuth, keyAdminAuth, keyConsoleAuth, keyLDAPStartTLS,
+	keySSL, keySSLClientAuth, keySSLPlain, keyTLS, keyTLSMutual, keyTLSPlain,
 }
 
 // invalid returns the error for a problem with the value of key.
