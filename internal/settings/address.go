@@ -155,7 +155,7 @@ func (c *Config) SetPeers(peers []Peer) []string {
 		if listed := f.findSelf(peers, c.Port); listed != "" {
 			c.IP = listed
 		} else if r.selectedAddress() == "" && !allLoopback(seeds) {
-			noRoute = c.followJoinRoute(f, r.candidateAddresses(), RouteSource)
+			noRoute = c.followJoinRoute(f, r.candidateAddresses(), joinSource)
 		}
 	}
 	return slices.Concat(noRoute, warnIfUnlisted(c), warnIfLoopback(c))

@@ -49,6 +49,32 @@ func (c *Config) hasDataFile(name string) bool {
 	return err == nil
 }
 
+// joinSource is [RouteSource] for an address that may float between the nodes.
+func joinSource(to netip.Addr) netip.Addr {
+	if source := RouteSource(to); source != to {
+		return source
+	}
+	local, _ := net.InterfaceAddrs() // without them, there are no candidates either
+	return fixedAddress(to, local)
+}
+
+// fixedAddress returns the local address whose subnet contains a, if a has no subnet of its own, as with
+// keepalived's virtual IP. Otherwise it returns a.
+func fixedAddress(a netip.Addr, local []net.Addr) netip.Addr {
+	fixed := a
+	for _, l := range slices.Backward(local) {
+		subnet, err := netip.ParsePrefix(l.String())
+		if err != nil || subnet.IsSingleIP() || !subnet.Contains(a) {
+			continue
+		}
+		if subnet.Addr() == a {
+			return a
+		}
+		fixed = subnet.Addr()
+	}
+	return fixed
+}
+
 // RouteSource returns this machine's address on the route to another, or the zero value if there is none.
 func RouteSource(to netip.Addr) netip.Addr {
 	if !to.IsValid() {

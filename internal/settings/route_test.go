@@ -2,6 +2,7 @@ package settings
 
 import (
 	"fmt"
+	"net"
 	"net/netip"
 	"os"
 	"path/filepath"
@@ -47,6 +48,18 @@ func TestNoRouteToJoin(t *testing.T) {
 		c := &Config{Home: t.TempDir(), IP: "192.0.2.1", Join: []Peer{{"127.0.1.1", 8848}}}
 		if got := c.followJoinRoute(selfFinder{}, candidates[:count], func(to netip.Addr) netip.Addr { return to }); len(got) != want {
 			t.Errorf("with %d addresses, the warnings are %q, want %d", count, got, want)
+		}
+	}
+}
+
+func TestFloatingAddressIsNotAdvertised(t *testing.T) {
+	own := func(last byte, bits int) net.Addr {
+		return &net.IPNet{IP: net.IP{192, 0, 2, last}, Mask: net.CIDRMask(bits, 32)}
+	}
+	local := []net.Addr{own(1, 25), own(2, 25), own(100, 32), own(200, 32)}
+	for join, want := range map[string]string{"192.0.2.100": "192.0.2.1", "192.0.2.2": "192.0.2.2", "192.0.2.200": "192.0.2.200"} {
+		if got := fixedAddress(netip.MustParseAddr(join), local); got.String() != want {
+			t.Errorf("with --join %s, the node advertises %s, want %s", join, got, want)
 		}
 	}
 }
