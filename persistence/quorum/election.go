@@ -118,10 +118,19 @@ func (t *campaigner) RequestVote(
 		return err
 	}
 	// Raft ignores the response if it has left this election.
-	if t.voting.Load() == 0 && !t.HeartbeatWithin(r.opt.Heartbeat/2) {
+	if t.voting.Load() == 0 && !t.heardOfWinner() {
 		resp.Term++
 	}
 	return nil
+}
+
+// heardOfWinner reports whether a leader has sent a heartbeat, or its first entries, which can come earlier.
+func (t *campaigner) heardOfWinner() bool {
+	var leader raft.ServerID
+	if node := t.store.ready.Load(); node != nil {
+		_, leader = node.LeaderWithID()
+	}
+	return leader != "" || t.HeartbeatWithin(t.store.opt.Heartbeat/2)
 }
 
 // sendHeartbeats adds to a leader's heartbeats, so that they are frequent enough for a member with a

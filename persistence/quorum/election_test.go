@@ -2,6 +2,7 @@ package quorum
 
 import (
 	"slices"
+	"strings"
 	"testing"
 	"time"
 
@@ -43,6 +44,17 @@ func TestElectionTimeout(t *testing.T) {
 				t.Errorf("a silent leader was replaced after %v, want at most %v", took, limit)
 			}
 			net.isolate(name, false)
+		}
+	})
+}
+
+func TestSilentLeaderIsNoLostQuorum(t *testing.T) {
+	t.Parallel()
+	inVirtualTime(t, func(t *testing.T) {
+		c := newTestCluster(t, 5, func(o *Options) { o.ElectionTimeout = 5 * time.Second })
+		time.Sleep(10 * time.Second) // the followers last heard of each other in the election
+		if err := c.follower().timeoutError(nil); strings.Contains(err.Error(), "no quorum") {
+			t.Errorf("a follower that has not campaigned says: %v", err)
 		}
 	})
 }

@@ -410,7 +410,9 @@ func (r *Store) timeoutError(last error) error {
 	case !r.isMember(raft.ServerID(r.id.Store)):
 		return errdefs.Unavailable("this node is no longer a member of the cluster")
 	}
-	if err := r.checkQuorum("it may still take effect"); err != nil {
+	leader, known := r.Leader()
+	following := known && leader.ID != r.id.Store // followers hear nothing of each other
+	if err := r.checkQuorum("it may still take effect"); err != nil && !following {
 		return err
 	}
 	if last == nil {
