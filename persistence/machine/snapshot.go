@@ -11,10 +11,12 @@ import (
 	"io"
 	"os"
 	"path/filepath"
+	"syscall"
 
 	"github.com/hashicorp/raft"
 	"go.etcd.io/bbolt"
 
+	"nactor/internal/sys/errno"
 	"nactor/internal/sys/files"
 	"nactor/persistence/entries"
 	"nactor/persistence/file"
@@ -197,6 +199,9 @@ func (m *Machine) buildFromSnapshot(from io.Reader) (path string, err error) {
 	}
 	if err = errors.Join(err, db.Close()); err == nil {
 		_, err = file.Verify(path)
+	}
+	if errno.Is(err, syscall.ENOSPC, syscall.EDQUOT) { // another program was faster than CheckSpace
+		err = fmt.Errorf("%w: %w", ErrNoRoom, err)
 	}
 	if err != nil {
 		return "", errors.Join(err, os.Remove(path))

@@ -15,7 +15,7 @@ import (
 	"nactor/internal/sys/files"
 )
 
-// ErrNoRoom means that a restore was given up before it filled the disk. The database is unchanged.
+// ErrNoRoom means that a restore was given up for lack of disk space. The database is unchanged.
 var ErrNoRoom = errors.New("no room for the new database")
 
 // StoredSnapshot is a complete snapshot on disk.
