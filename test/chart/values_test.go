@@ -170,3 +170,12 @@ func TestBadValues(t *testing.T) {
 		}
 	}
 }
+
+// Server-side apply rejects a variable that is listed twice.
+func TestShutdownDelayCanBeSet(t *testing.T) {
+	const name = "NACTOR_SHUTDOWN_DELAY"
+	statefulSet := render(t, "nactor", "mode=standalone,extraEnv[0].name="+name+",extraEnv[0].value=${DELAY}")["StatefulSet nactor"]
+	if env := fmt.Sprint(field(statefulSet, container+"env")); strings.Count(env, name) != 1 {
+		t.Errorf("the variables are %s, want %s once", env, name)
+	}
+}
