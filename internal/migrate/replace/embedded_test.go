@@ -1,6 +1,7 @@
 package replace
 
 import (
+	"context"
 	"errors"
 	"fmt"
 	"net/http"
@@ -19,6 +20,7 @@ import (
 	"nactor/internal/migrate/javahome"
 	api "nactor/internal/nacosclient"
 	"nactor/internal/settings"
+	"nactor/internal/sys/wake"
 	"nactor/test/distrosim"
 	"nactor/test/distrotest"
 	"nactor/test/proctest"
@@ -198,6 +200,38 @@ func TestHoldBusyConfigs(t *testing.T) {
 		g.node.releaseConfigs(t.Context())
 		expect("after the release", http.StatusOK)
 	})
+}
+
+func TestHoldEndsWithoutProgress(t *testing.T) {
+	for _, advancing := range []time.Duration{0, 2 * holdStallTimeout} {
+		distrosim.Run(t, func(t *distrosim.T) {
+			g := newEmbeddedRig(t, nil)
+			r := &replacement{localNode: g.node}
+			publish := func(at *distrotest.Node, n int) error {
+				return proctest.OK(t.Send(at.Address, "POST", fmt.Sprintf("/nacos/v1/cs/configs?group=G&content=1&dataId=a%03d", n)))
+			}
+			g.check(publish(g.java, 0))
+			ctx, cancel := context.WithTimeout(t.Context(), 5*quietWait)
+			defer cancel()
+			var command sync.WaitGroup
+			command.Go(func() { _ = r.awaitConfigs(ctx, r.java().API(), r.client.Node(g.copied.Address).API()) })
+			const interval = 2 * time.Second
+			var rejected time.Duration
+			for n := 1; wake.Sleep(ctx, interval) == nil; n++ {
+				if publish(g.java, n) == nil {
+					continue
+				}
+				if rejected < advancing {
+					g.check(publish(g.copied, int(rejected/(2*interval))))
+				}
+				rejected += interval
+			}
+			command.Wait()
+			if want := advancing + holdStallTimeout; (rejected - want).Abs() > interval {
+				t.Errorf("with %v of progress, configs were rejected for %v, want about %v", advancing, rejected, want)
+			}
+		})
+	}
 }
 
 func TestLateConfigKeepsLastNodeRunning(t *testing.T) {

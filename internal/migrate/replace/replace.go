@@ -42,8 +42,9 @@ type replacement struct {
 	configsBusyAt  time.Time // when they first changed during the copy
 	configChanges  int       // how often they have since
 	configsHeldAt  time.Time // when the Java node began to reject them
-	leftRaft       bool      // the Java node may have left the raft groups
-	javaStopped    bool      // the Java node has exited or is about to
+	holdProgress   holdProgress
+	leftRaft       bool // the Java node may have left the raft groups
+	javaStopped    bool // the Java node has exited or is about to
 
 	exited  <-chan error // the new server's exit status, if this run started it
 	exitErr error        // set once a status was received from exited

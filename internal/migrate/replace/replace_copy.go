@@ -94,8 +94,9 @@ func (r *replacement) awaitConfigs(ctx context.Context, java, nactor *api.Client
 		defer cancel()
 	}
 	totals, _ := java.Totals(ctx) // only for the progress
+	done := 0                     // how far the last comparison got
 	counted := func(yield func(*backup.Object, error) bool) {
-		done := 0
+		done = 0
 		for o, err := range java.Contents(ctx, backup.Configs) {
 			if !yield(o, err) {
 				return
@@ -125,6 +126,7 @@ func (r *replacement) awaitConfigs(ctx context.Context, java, nactor *api.Client
 		if stale == "" {
 			return err
 		}
+		r.releaseIfStalled(ctx, done)
 		if r.configHoldExpired() || wake.Sleep(ctx, 500*time.Millisecond) != nil {
 			return fmt.Errorf("%s was not copied; see logs/nacos.log on the Nactor nodes", stale)
 		}

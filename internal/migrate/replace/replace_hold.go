@@ -16,8 +16,12 @@ const (
 	quietWait = 20 * time.Second
 	// busyChanges is how many changes make clients busy. A few far apart do not.
 	busyChanges = 4
-	// configHoldLimit is how long configs are compared again while they are rejected.
+	// configHoldLimit is how long configs are compared again after the rejection began.
 	configHoldLimit = configsStallTimeout
+	// The rejection ends when both this time and this many comparisons have passed without progress. The
+	// latter allows for large installations, whose copy takes about as long as a comparison.
+	holdStallTimeout     = 15 * time.Second
+	holdStallComparisons = 3
 )
 
 // holdBusyConfigs is called whenever configs have changed during their copy.
@@ -40,6 +44,31 @@ func (r *replacement) holdBusyConfigs(ctx context.Context) error {
 		return fmt.Errorf("make the Java node reject configs: %w", err)
 	}
 	return nil
+}
+
+// holdProgress is the furthest that a comparison has got while configs are rejected.
+type holdProgress struct {
+	matched  int
+	at       time.Time
+	failures int // comparisons since then
+}
+
+// releaseIfStalled is called with the number of equal configs before a difference. It ends a rejection
+// that does not help, for the rest of this run.
+func (r *replacement) releaseIfStalled(ctx context.Context, matched int) {
+	if !javahome.InHold(r.home) {
+		return
+	}
+	p := &r.holdProgress
+	if p.at.IsZero() || matched > p.matched {
+		*p = holdProgress{matched: matched, at: time.Now()}
+		return
+	}
+	p.failures++
+	if p.failures >= holdStallComparisons && time.Since(p.at) >= holdStallTimeout {
+		fmt.Fprint(r.out, "(the copy makes no progress, so Java accepts configs again) ")
+		r.releaseConfigs(ctx)
+	}
 }
 
 func (r *replacement) configHoldExpired() bool {
