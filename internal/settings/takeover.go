@@ -18,6 +18,10 @@ type Takeover struct {
 	Problems []Problem
 	// Resolved names the variables of Java that this server must not inherit: they would override the file.
 	Resolved []string
+	// Misread names those of them that would give this server other values than Java has.
+	Misread []string
+	// Lost has the settings, without values, that later starts would lack if the file stayed unchanged.
+	Lost []Change
 
 	java    *javaSettings
 	file    map[string]string // without the changes
@@ -51,6 +55,7 @@ func PlanTakeover(home string, c JavaCommand, lasting []string) (*Takeover, erro
 	t.dropInvalid()
 	t.checkVariables(newEnvironment(lasting))
 	t.checkUnsupported()
+	t.findLost(lasting)
 	t.Resolved = slices.Sorted(maps.Keys(t.java.variables))
 	return t, nil
 }
@@ -61,6 +66,12 @@ func (c JavaCommand) NeedsChanges(home string) bool {
 	with := readJava(home, c, false)
 	without := readJava(home, c, true)
 	return slices.ContainsFunc(carriedKeys(), func(key string) bool { return !sameSetting(key, with.value(key), without.value(key)) })
+}
+
+// SourceOf names what gives the Java server of a home a setting, or returns "" if it is unset.
+func (c JavaCommand) SourceOf(home, key string) string {
+	_, from := readJava(home, c, false).lookup(key)
+	return from
 }
 
 // undeclaredKeys are read by rules, and have no [Key].

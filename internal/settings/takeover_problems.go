@@ -29,8 +29,13 @@ var launchPrefixes = []string{
 // stockExemptions are in the files of some releases of Nacos. This server is stricter without them.
 var stockExemptions = []string{"nacos.security.ignore.urls", "nacos.core.auth.enable.userAgentAuthWhite"}
 
-func isCritical(name string) bool {
-	return slices.ContainsFunc(criticalPrefixes, func(prefix string) bool { return strings.HasPrefix(normalizeKey(name), normalizeKey(prefix)) })
+// clientPrefixes begin variables that a machine has for its applications, such as NACOS_SERVER_ADDR.
+var clientPrefixes = []string{"nacos.server.", "address.server.", "spring.datasource.", "spring.security."}
+
+func isCritical(name string) bool { return hasKeyPrefix(name, criticalPrefixes) }
+
+func hasKeyPrefix(name string, prefixes []string) bool {
+	return slices.ContainsFunc(prefixes, func(prefix string) bool { return strings.HasPrefix(normalizeKey(name), normalizeKey(prefix)) })
 }
 
 func (t *Takeover) report(p Problem) {
@@ -54,7 +59,9 @@ func (t *Takeover) checkUnsupported() {
 		byCritical := map[bool][]string{}
 		for _, name := range slices.Sorted(maps.Keys(s.values)) {
 			if !seen[normalizeKey(name)] && t.isUnsupported(s, name) {
-				critical := isCritical(name) && !(isFile && slices.Contains(stockExemptions, name))
+				isStock := isFile && slices.Contains(stockExemptions, name)
+				forClients := s.name == environmentSource && hasKeyPrefix(name, clientPrefixes)
+				critical := isCritical(name) && !isStock && !forClients
 				byCritical[critical] = append(byCritical[critical], name)
 			}
 			seen[normalizeKey(name)] = true
@@ -105,6 +112,7 @@ func (t *Takeover) checkVariables(lasting environment) {
 	for _, key := range names {
 		for _, variable := range plain.overriders(key, env) {
 			t.java.variables[variable] = true
+			t.Misread = append(t.Misread, variable)
 			if !slices.Contains(scriptVariables, variable) {
 				comesBack := lasting[variable] != ""
 				t.report(Problem{fmt.Sprintf("the variable %s would give %s another value than it has in Java", variable, key),
@@ -112,6 +120,39 @@ func (t *Takeover) checkVariables(lasting environment) {
 			}
 		}
 	}
+}
+
+// findLost sets t.Lost. It compares expanded values, so a placeholder counts as the setting that it fills.
+func (t *Takeover) findLost(lasting []string) {
+	unchanged := Properties{home: t.java.home, file: normalizeDBKeys(t.file), fileName: mainFile}
+	restarted := unchanged
+	restarted.env = newEnvironment(lasting)
+	restarted.emptyEnv = emptyVariables(lasting)
+	for _, name := range scriptVariables {
+		delete(restarted.env, name)
+	}
+	for _, key := range carriedKeys() {
+		if !t.properties().agrees(&unchanged, key) && !t.properties().agrees(&restarted, key) {
+			_, from := t.java.lookup(key)
+			t.Lost = append(t.Lost, Change{Key: key, Source: from})
+		}
+	}
+}
+
+// agrees reports whether other has the same value of a setting, for all databases of p.
+func (p *Properties) agrees(other *Properties, key string) bool {
+	if !isIndexedDBKey(key + ".0") {
+		return sameSetting(key, p.effective(key), other.effective(key))
+	}
+	for i := range read(&reader{p: p}, keyDBNum, integer(1, 16)) {
+		ours := &reader{p: p}
+		theirs := &reader{p: other}
+		_, want := ours.indexed(key, i)
+		if _, got := theirs.indexed(key, i); got != want || len(theirs.errs) > len(ours.errs) {
+			return false
+		}
+	}
+	return true
 }
 
 // overriders returns the variables that change the value of a setting.

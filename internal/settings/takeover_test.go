@@ -155,3 +155,39 @@ func TestChangesAreReversible(t *testing.T) {
 		t.Errorf("reverted to %q, want %q", got, original+edit)
 	}
 }
+
+func TestTakeoverPassesVariablesOfClients(t *testing.T) {
+	for name := range strings.FieldsSeq(`NACOS_SERVER_ADDR NACOS_SERVERADDR NACOS_SERVER_HOST NACOS_SERVER NACOS_USERNAME NACOS_PASSWORD
+		NACOS_NAMESPACE NACOS_AUTH_USERNAME SPRING_CLOUD_NACOS_SERVER_ADDR SPRING_DATASOURCE_URL SPRING_DATASOURCE_PASSWORD
+		SPRING_SECURITY_USER_NAME ADDRESS_SERVER_HOST TLS_ENABLE JASYPT_ENCRYPTOR_PASSWORD DB_USERNAME`) {
+		for _, p := range (installation{env: name + "=x"}).plan(t, name+"=x").Problems {
+			if p.Critical {
+				t.Errorf("got the critical problem %q, want a warning at most", p.Found)
+			}
+		}
+	}
+}
+
+func TestTakeoverKnowsWhatAnUnchangedFileLoses(t *testing.T) {
+	const placeholder = keyAuth + "=${AUTH_ON:false}"
+	for _, tt := range []struct {
+		installation
+		lasting  string
+		critical bool
+	}{
+		{installation{env: "DB_PASSWORD_0=a"}, "", true},
+		{installation{env: "DB_PASSWORD_0=a"}, "DB_PASSWORD_0=a", false},
+		{installation{file: "db.num=2", env: "DB_USER_0=a DB_USER_1=b"}, "DB_USER_0=a", true},
+		{installation{file: "db.password=${PW}", env: "PW="}, "", true},
+		{installation{file: placeholder, env: "AUTH_ON=true"}, "", true},
+		{installation{file: placeholder, env: "AUTH_ON=true"}, "AUTH_ON=false", true},
+		{installation{file: placeholder, env: "AUTH_ON=true"}, "AUTH_ON=true", false},
+		{installation{file: placeholder, env: "AUTH_ON=false"}, "", false},
+		{installation{flags: "-Dserver.servlet.context-path=/a"}, "", true},
+		{installation{flags: "-DembeddedStorage=true"}, "", false},
+	} {
+		if got := tt.plan(t, tt.lasting).Lost; slices.ContainsFunc(got, Change.Critical) != tt.critical {
+			t.Errorf("%v with the lasting %q loses %v, want a critical setting: %t", tt.installation, tt.lasting, got, tt.critical)
+		}
+	}
+}

@@ -24,6 +24,7 @@ type Process struct {
 	UID     int
 	Unit    string // its systemd service, if any
 	Command Command
+	Partial bool // its environment or working directory could not be read
 }
 
 // Command is the command that started a Java node.
@@ -33,12 +34,14 @@ type Command struct {
 	Dir  string   `json:"dir"`
 	// Resolved names the variables that Nactor does not inherit, because the settings file stands for them.
 	Resolved []string `json:"resolved,omitempty"`
+	// Misread names those of them that it never inherits, because they would give it other values than Java had.
+	Misread []string `json:"misread,omitempty"`
 	// Logged is the command in logs/start.out when this one was saved. Another one there is newer.
 	Logged string `json:"logged,omitempty"`
 }
 
 // Find returns the Java node that is running in home, or nil if there is none or the system has no
-// /proc.
+// /proc. An error may come with a partial process.
 func Find(home string) (*Process, error) {
 	want, err := filepath.EvalSymlinks(home)
 	if err != nil {
@@ -97,16 +100,17 @@ func readProcess(dir string, args []string) (*Process, error) {
 	if err != nil {
 		return nil, err
 	}
-	p := &Process{PID: pid, UID: ownerOf(info), Unit: Unit(pid), Command: Command{Args: args}}
+	p := &Process{PID: pid, UID: ownerOf(info), Unit: Unit(pid), Command: Command{Args: args}, Partial: true}
 	if p.UID != os.Geteuid() && os.Geteuid() != 0 {
 		return p, nil // another user's environment is not readable
 	}
 	env, err := os.ReadFile(filepath.Join(dir, "environ"))
 	if err != nil {
-		return nil, err
+		return p, err
 	}
 	p.Command.Env = splitNUL(env)
 	p.Command.Dir, err = os.Readlink(filepath.Join(dir, "cwd"))
+	p.Partial = err != nil
 	return p, err
 }
 

@@ -50,6 +50,17 @@ func (c Command) CheckStartsEmpty() error {
 	return nil
 }
 
+// CheckDateFormat returns an error if the node would report the times in its embedded storage in a custom
+// format. A rollback tells the writes of clients from old data by those times.
+func (c Command) CheckDateFormat(home string) error {
+	const key = "spring.jackson.date-format"
+	if from := c.Java().SourceOf(home, key); from != "" {
+		return fmt.Errorf("configs cannot be copied to it with %s, from %s: remove that until the rollback is done; "+
+			"Java's flags and environment are in %s", key, from, commandFile)
+	}
+	return nil
+}
+
 // jarFile returns "" if the command has no -jar.
 func (c Command) jarFile() string {
 	if i := slices.Index(c.Args, "-jar"); i >= 0 {

@@ -32,7 +32,7 @@ func ResolveSettings(home string, java *javahome.Process, hasStore bool) (*JavaS
 		java = &javahome.Process{UID: os.Geteuid(), Command: c}
 	}
 	lasting := os.Environ()
-	if java.Unit != "" {
+	if java.Unit != "" || java.Partial { // this shell's variables cannot be compared with unknown ones
 		lasting = java.Command.Env
 	}
 	t, err := settings.PlanTakeover(home, java.Command.Java(), lasting)
@@ -44,6 +44,7 @@ func ResolveSettings(home string, java *javahome.Process, hasStore bool) (*JavaS
 		s.unwritable = javahome.CheckSettingsWritable(home)
 	}
 	s.java.Command.Resolved = t.Resolved
+	s.java.Command.Misread = t.Misread
 	return s, nil
 }
 
@@ -61,22 +62,16 @@ func (s *JavaSettings) Findings() (all []finding.Finding) {
 		}
 		all = append(all, f)
 	}
-	var names []string
-	for _, c := range s.Changes {
-		if c.Source == "" {
-			names = append(names, c.Key+" (unset in Java)")
-		} else {
-			names = append(names, c.Key+" (from "+c.Source+")")
-		}
-	}
-	list := strings.Join(names, ", ")
+	list := listChanges(s.Changes)
 	switch {
-	case s.java.UID != os.Geteuid() && os.Geteuid() != 0:
-		add(false, "Java's environment was not checked", "run this as user "+userName(s.java.UID))
-	case s.unwritable != nil:
-		add(slices.ContainsFunc(s.Changes, settings.Change.Critical),
-			fmt.Sprintf("conf/application.properties cannot be changed (%v), so a restart would lose %s", s.unwritable, list),
+	case s.java.Partial:
+		add(false, "Java's environment was not checked, because it cannot be read", "run this as user "+userName(s.java.UID)+", with Java's group")
+	case s.unwritable != nil && slices.ContainsFunc(s.Lost, settings.Change.Critical):
+		add(true, fmt.Sprintf("conf/application.properties cannot be changed (%v), so a restart would lose %s", s.unwritable, listChanges(s.Lost)),
 			"put Java's values into that file, or make it a file of this home that this user can replace")
+	case s.unwritable != nil:
+		add(false, fmt.Sprintf("conf/application.properties cannot be changed (%v), so it does not get %s", s.unwritable, list),
+			"supply that at every start, from outside bin/startup.sh, which is replaced; or put Java's values into the file")
 	case list != "":
 		all = append(all, finding.Finding{Check: "settings", Level: finding.OK, Found: "conf/application.properties gets " + list})
 	}
@@ -84,6 +79,18 @@ func (s *JavaSettings) Findings() (all []finding.Finding) {
 		add(p.Critical, p.Found, p.Advice)
 	}
 	return all
+}
+
+func listChanges(changes []settings.Change) string {
+	var names []string
+	for _, c := range changes {
+		if c.Source == "" {
+			names = append(names, c.Key+" (unset in Java)")
+		} else {
+			names = append(names, c.Key+" (from "+c.Source+")")
+		}
+	}
+	return strings.Join(names, ", ")
 }
 
 // resolveSettings sets n.javaSettings.

@@ -150,3 +150,36 @@ func TestLostSettingStopsUnlessForced(t *testing.T) {
 		}
 	}
 }
+
+func TestUnitSuppliesWhatTheFileCannotTake(t *testing.T) {
+	h := newFlaggedHome(t)
+	h.must(os.Remove(h.file))
+	h.must(os.Symlink(newFlaggedHome(t).file, h.file))
+	h.java.Unit = "nacos.service"
+	h.must(h.expect("under systemd", 2001, "old").checkJavaSettings(false))
+}
+
+func TestRewrittenFileFallsBackToVariables(t *testing.T) {
+	h := newFlaggedHome(t)
+	h.java.Command.Env = append(h.java.Command.Env, "NACOS_SERVER_PORT=2002") // Java ignores it
+	h.must(h.expect("beside Java", 2001, "old").carrySettings())
+	h.java = nil
+	h.hasStore = true
+	h.write("conf/application.properties", javaFile)
+	h.expect("after a rewrite", 2001, "old")
+}
+
+func TestDateFormatStopsFirstEmbeddedRollback(t *testing.T) {
+	h := newFlaggedHome(t)
+	h.Env.CheckJava = func(javahome.Command) error { return nil }
+	h.must(h.java.Command.Save(h.Home))
+	h.java = nil
+	r := &rollback{localNode: *h.expect("replaced", 2001, "old")}
+	h.must(r.checkJavaStarts())
+	h.write("conf/application.properties", javaFile+"spring.jackson.dateFormat=yyyy-MM-dd HH:mm:ss")
+	if err := r.checkJavaStarts(); err == nil || !strings.Contains(err.Error(), "spring.jackson.date-format") {
+		t.Errorf("got %v, want a refusal that names the setting", err)
+	}
+	r.others = []string{"127.0.0.1:2002"}
+	h.must(r.checkJavaStarts())
+}

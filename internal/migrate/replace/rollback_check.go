@@ -52,7 +52,7 @@ func (r *rollback) check(ctx context.Context) (string, error) {
 	return fmt.Sprintf("%d Java nodes, %d Nactor nodes", len(r.others), len(r.nactor)), err
 }
 
-// checkJavaStarts returns an error if the Java node is known not to start.
+// checkJavaStarts returns an error if the Java node is known not to start, or not to get its data.
 func (r *rollback) checkJavaStarts() error {
 	if r.javaProc != nil || r.force {
 		return nil
@@ -63,10 +63,10 @@ func (r *rollback) checkJavaStarts() error {
 	}
 	err = r.env.CheckJava(c)
 	if len(r.others) == 0 && r.cfg.Storage == settings.Embedded { // later nodes load the storage of the first
-		err = cmp.Or(err, c.CheckStartsEmpty())
+		err = cmp.Or(err, c.CheckStartsEmpty(), c.CheckDateFormat(r.home))
 	}
 	if err != nil {
-		return fmt.Errorf("the Java node would not start: %w\n"+
+		return fmt.Errorf("the Java node would not start serving: %w\n"+
 			"To try it regardless, add --force, which also skips the verification of data", err)
 	}
 	return nil

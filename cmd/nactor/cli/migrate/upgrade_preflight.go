@@ -6,6 +6,7 @@ import (
 	"encoding/json"
 	"errors"
 	"fmt"
+	"io/fs"
 	"net/url"
 	"slices"
 	"strings"
@@ -51,13 +52,14 @@ Exits with 1 if any finding has the level "stop", and with 0 otherwise.`,
 			if err != nil {
 				return err
 			}
-			local, err := inspectHome(home)
+			local, err := inspectHome(home, javahome.Find)
 			if err != nil {
 				return err
 			}
-			if local.cfg != nil && !cmd.Flags().Changed("server") {
+			if local.cfg != nil && server == "" {
 				server = local.cfg.Self().String()
 			}
+			server = cmp.Or(server, cli.DefaultServer)
 			if u, err := url.Parse("http://" + strings.TrimPrefix(server, "http://")); err == nil && !strings.HasPrefix(server, "https:") {
 				server = u.Host
 				client.ContextPath = u.Path
@@ -65,7 +67,7 @@ Exits with 1 if any finding has the level "stop", and with 0 otherwise.`,
 			if client.ContextPath == "" {
 				client.ContextPath = local.contextPath(cmd.Context(), server)
 			}
-			client.Token = cmp.Or(cli.TokenFor(api.ServerName(server+client.ContextPath)), cli.TokenFor(api.ServerName(server)))
+			client.Token = local.token(server, client.ContextPath)
 			members, err := handover.Survey(cmd.Context(), client, server)
 			if err != nil {
 				_ = cli.PrintFindings(cmd.ErrOrStderr(), local.findings) // they may explain it
@@ -88,7 +90,8 @@ Exits with 1 if any finding has the level "stop", and with 0 otherwise.`,
 		},
 	}
 	f := c.Flags()
-	f.StringVar(&server, "server", cli.DefaultServer, "`host:port` of any Java node, followed by its context path unless that is /nacos")
+	f.StringVar(&server, "server", "", "`host:port` of any Java node, followed by its context path unless that is /nacos\n"+
+		"(default: the one running in --home, else "+cli.DefaultServer+")")
 	f.StringVar(&home, "home", "", "home `directory` of the Nacos on this machine, to check its settings, plugins, limit rules and database")
 	f.BoolVar(&asJSON, "json", false, "print the findings as JSON")
 	identity.addFlag(c)
@@ -102,15 +105,16 @@ type inspectedHome struct {
 	findings   []finding.Finding
 }
 
-func inspectHome(home string) (h inspectedHome, err error) {
+func inspectHome(home string, findJava func(home string) (*javahome.Process, error)) (h inspectedHome, err error) {
 	if home == "" {
 		return h, nil
 	}
 	if home, err = homedir.Find(home); err != nil {
 		return h, err
 	}
-	java, err := javahome.Find(home)
-	if err != nil {
+	java, err := findJava(home)
+	unreadable := java != nil && errors.Is(err, fs.ErrPermission) // a finding says so
+	if err != nil && !unreadable {
 		return h, err
 	}
 	resolved, err := replace.ResolveSettings(home, java, quorum.IsMember(homedir.DataDir(home)))
@@ -128,6 +132,17 @@ func inspectHome(home string) (h inspectedHome, err error) {
 		h.cfg, _ = settings.Load(o)
 	}
 	return h, err
+}
+
+// token returns the token for a server. That of the home's node may have been saved for the loopback address.
+func (h inspectedHome) token(server, contextPath string) string {
+	savedFor := func(address string) string {
+		return cmp.Or(cli.TokenFor(api.ServerName(address+contextPath)), cli.TokenFor(api.ServerName(address)))
+	}
+	if h.cfg == nil || server != h.cfg.Self().String() {
+		return savedFor(server)
+	}
+	return cmp.Or(savedFor(server), savedFor(settings.Peer{Host: "127.0.0.1", Port: h.cfg.Port}.String()))
 }
 
 // contextPath returns that of the home, or else the one at which a server responds.

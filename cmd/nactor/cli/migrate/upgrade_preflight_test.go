@@ -9,6 +9,10 @@ import (
 	"regexp"
 	"strings"
 	"testing"
+
+	"nactor/cmd/nactor/cli"
+	"nactor/internal/migrate/javahome"
+	"nactor/internal/settings"
 )
 
 func TestPreflightFindsRootPathAndLostSetting(t *testing.T) {
@@ -30,5 +34,31 @@ func TestPreflightFindsRootPathAndLostSetting(t *testing.T) {
 	err := c.Execute()
 	if !regexp.MustCompile(`stop +settings .*tls\.enable`).MatchString(out.String()) {
 		t.Errorf("got %v and %q, want a stop for tls.enable", err, &out)
+	}
+}
+
+func TestPreflightGoesOnWithoutJavasEnvironment(t *testing.T) {
+	t.Setenv("DB_PASSWORD", "a") // Java may have it too
+	h, err := inspectHome(t.TempDir(), func(string) (*javahome.Process, error) {
+		return &javahome.Process{UID: os.Geteuid(), Partial: true}, os.ErrPermission
+	})
+	if err != nil || len(h.findings) != 1 || !strings.Contains(h.findings[0].Found, "not checked") || blockerError(h.findings) != nil {
+		t.Errorf("got %v and %v, want only a warning that the environment was not checked", err, h.findings)
+	}
+}
+
+func TestPreflightUsesLoopbackTokenForItsHome(t *testing.T) {
+	for _, name := range []string{"HOME", "XDG_CONFIG_HOME", "AppData"} {
+		t.Setenv(name, t.TempDir())
+	}
+	t.Setenv("NACTOR_TOKEN", "")
+	if err := cli.SaveToken("saved", cli.DefaultServer); err != nil {
+		t.Fatal(err)
+	}
+	h := inspectedHome{cfg: &settings.Config{IP: "127.0.0.2", Port: 8848}}
+	for server, want := range map[string]string{"127.0.0.2:8848": "saved", "127.0.0.3:8848": ""} {
+		if got := h.token(server, "/nacos"); got != want {
+			t.Errorf("%s gets the token %q, want %q", server, got, want)
+		}
 	}
 }
