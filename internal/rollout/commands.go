@@ -50,7 +50,7 @@ func (r *Record) apply(c Command, by Account, comment string) error {
 		r.enter(Paused, reason)
 	case c == Continue && r.State == Paused:
 		r.Confirmed = r.Confirmed || r.Reason.Code == ManualStep
-		if r.Reason.Code.acceptable() {
+		if r.Reason.Code.acceptable() || len(r.Suspended) > 0 {
 			r.Accepted = r.Reason.Code
 		}
 		r.Owner, r.User = by, by.Name

@@ -39,6 +39,7 @@ type world struct {
 	aroundWrite func(write func() error) error
 	health      func(ip string) (failure string, err error)
 	unhealthy   map[string]bool
+	offline     string            // an IP address
 	services    map[string]string // by IP address: "app" if absent, and "" for none
 	metadata    naming.Metadata
 	lingering   []string // addresses that have an instance even while they do not listen
@@ -99,7 +100,7 @@ func (r registry) View(k naming.Key) *naming.View {
 	for _, ip := range slices.Compact(slices.Sorted(slices.Values(slices.Concat(r.w.Clients, r.w.lingering)))) {
 		if r.w.serviceAt(ip) == k.Name {
 			v.Instances = append(v.Instances, &naming.Instance{
-				IP: ip, Port: 80, Weight: 1, Enabled: true, Healthy: !r.w.unhealthy[ip], Metadata: r.w.metadata,
+				IP: ip, Port: 80, Weight: 1, Enabled: ip != r.w.offline, Healthy: !r.w.unhealthy[ip], Metadata: r.w.metadata,
 			})
 		}
 	}

@@ -28,12 +28,19 @@ func (n *census) suspendFailed() {
 	for i := range n.e.Clients {
 		c := &n.e.Clients[i]
 		quiet := n.m.now-c.FailedAt > quietTime
-		staysDown := c.down() && quiet
+		staysDown := c.broken() && quiet
 		loops := c.repeats() >= 2 && !quiet && n.m.now-c.FirstAt > quietTime && n.waitsForPerson()
 		if c.Canary && (staysDown || loops) {
 			n.Suspended = addNew(slices.Clip(n.Suspended), c.IP)
 		}
 	}
+}
+
+// broken reports whether a process is gone, fails its health URL, or has not registered since its restart.
+// One that only gets no traffic is not: an operator may have taken it offline.
+func (c *client) broken() bool {
+	stuckStarting := c.Exits > 0 && c.down() && len(c.sample.Instances) < c.Instances
+	return c.Running < c.Processes || c.Sick || stuckStarting
 }
 
 func (n *census) suspended(c *client) bool { return slices.Contains(n.Suspended, c.IP) }
@@ -61,7 +68,8 @@ func (n *census) controlsFailedWith(a *application, canary *client) bool {
 	})
 }
 
-// comeback returns a reason for doubt if a suspended canary has recovered, or nil.
+// comeback returns a reason for doubt if a suspended canary has recovered, or nil. A second try
+// would not tell a slow restart from content that only prevents a start: a running process survives both.
 func (n *census) comeback() *Reason {
 	back := n.canaries(func(c *client) bool { return n.suspended(c) && !c.down() })
 	if len(back) == 0 {

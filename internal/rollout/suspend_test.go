@@ -15,6 +15,8 @@ func TestPauseLetsCrashedCanariesStart(t *testing.T) {
 		outcome State
 	}{
 		"no canary is left":    {2, "1", false, Continue, Finished},
+		"the only instance":    {1, "1", false, Continue, Finished},
+		"an operator's pause":  {10, "4", true, Continue, Finished},
 		"others are well":      {10, "4", true, Finish, Finished},
 		"a person aborts then": {3, "1", false, Abort, Aborted},
 	} {
@@ -44,4 +46,41 @@ func TestPauseLetsCrashedCanariesStart(t *testing.T) {
 			})
 		})
 	}
+}
+
+func TestDrainedCanaryKeepsTheChange(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		w := newWorld(t, 10)
+		canary := w.start("steps", "4:manual", "bake", "30s").IPs[0]
+		w.pass(40)
+		w.offline = canary
+		w.pass(90)
+		if !w.hasNew(canary) {
+			t.Error("the offline canary got the old content, want the new one")
+		}
+		w.offline = ""
+		w.pass(10)
+		if s := w.status(); s.State != Paused || s.Reason.Code != ManualStep {
+			t.Fatalf("it is %s (%v), want it still at its manual step", s.State, s.Reason)
+		}
+		w.do(Continue)
+		w.pass(90)
+		if s := w.status(); s.State != Finished {
+			t.Errorf("it is %s (%v), want it finished", s.State, s.Reason)
+		}
+	})
+}
+
+func TestCanaryThatCannotRegisterAfterACrashIsSuspended(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		w := newWorld(t, 10)
+		canary := w.start("steps", "4:manual", "bake", "30s").IPs[0]
+		w.pass(40)
+		w.restart(canary)
+		w.services[canary] = ""
+		w.pass(65)
+		if got := w.status().Suspended; !slices.Equal(got, []string{canary}) {
+			t.Errorf("%v are suspended, want %s", got, canary)
+		}
+	})
 }

@@ -90,8 +90,10 @@ func (d *decision) absorb() (n *census, changed, interrupted bool) {
 		e.forgive()
 		w.spent = 0
 	}
-	if accepted != "" {
+	if accepted.acceptable() {
 		e.WrittenOff = e.Clock
+	}
+	if accepted != "" {
 		d.Suspended = nil
 	}
 	n = takeCensus(&d.Record, e, m)

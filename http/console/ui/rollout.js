@@ -54,6 +54,7 @@ function Rollout({ of: r }) {
     <div role="status">${r.reason && html`<p class=${r.state === 'rejected' ? '' : 'note'}>${reasonText(r.reason)}</p>`}</div>
     ${r.plan && !underWay && r.step && r.state !== 'finished' && html`<p>${t('It ended at step {step} of {steps}.', { step: r.step, steps: r.plan.steps.length + 1 })}</p>`}
     ${canaries}
+    ${underWay && r.suspended && html`<p class="note">${t('Canaries that failed get the old content: {ips}', { ips: r.suspended.join(', ') })}</p>`}
     ${underWay && html`<details><summary>${t('What rolls it back')}</summary><${Signals} plan=${r.plan} /><${Warnings} list=${r.warnings} /></details>`}
     <${Commands} of=${r} /></section>`
 }

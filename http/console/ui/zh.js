@@ -99,6 +99,7 @@ export default {
   'Beta release IPs': 'Beta 发布 IP',
   'Bind a role to {user}': '为 {user} 授予角色',
   'Canaries keep exiting or going offline, unlike the other clients of their application. This misses a process that keeps running but fails.': '金丝雀客户端反复退出或下线，而同一应用的其他客户端没有。这无法发现仍在运行但已出错的进程。',
+  'Canaries that failed get the old content: {ips}': '失败过的金丝雀客户端获取旧内容：{ips}',
   'Canaries that failed now run with the old content ({ips})': '失败过的金丝雀客户端现在以旧内容运行（{ips}）',
   'Canaries: {n}': '金丝雀客户端：{n} 个',
   'Cause': '原因',
