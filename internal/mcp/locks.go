@@ -2,6 +2,7 @@ package mcp
 
 import (
 	"context"
+	"crypto/rand"
 	"errors"
 	"fmt"
 	"hash/crc32"
@@ -12,23 +13,24 @@ import (
 
 	"nactor/internal/document"
 	"nactor/internal/sys/wake"
-	"nactor/internal/timeouts"
 )
 
 const (
 	lockCount    = 4096 // documents cannot be deleted, so names share them
 	lockDocument = "mcp-lock/"
-	locked       = "locked"
-	unlocked     = "free"
+	unlocked     = "free" // otherwise the document names its holder
 
-	// leaseTime is how long a lock outlives a dead holder: that of a change, and of its last write.
-	leaseTime = 2 * timeouts.Request
+	// leaseTime is how long a lock outlives a dead holder, and how long a write of it may take. A
+	// request that has waited for either must still have time for its change.
+	leaseTime     = 2 * time.Second
+	renewInterval = leaseTime / 4
 )
 
 // Locks order the changes of an MCP server across the nodes. A change writes both configs and
 // instances, which no transaction spans.
 type Locks struct {
 	store  document.Store
+	holder string   // random
 	byName sync.Map // of *lock
 }
 
@@ -45,7 +47,7 @@ type lock struct {
 
 // NewLocks returns the locks in a store.
 func NewLocks(store document.Store) *Locks {
-	ls := &Locks{store: store}
+	ls := &Locks{store: store, holder: rand.Text()}
 	store.OnDocument(func(name string, _ []byte, version uint64) {
 		if strings.HasPrefix(name, lockDocument) {
 			l := ls.named(name)
@@ -88,6 +90,11 @@ func (ls *Locks) with(ctx context.Context, names []string, f func(notHeld error)
 	if len(names) == 0 {
 		return f(nil)
 	}
+	for _, name := range names[1:] { // so that the leases of a dead holder run out together
+		if _, version, err := ls.store.Document(name); err == nil {
+			ls.named(name).observe(version)
+		}
+	}
 	l := ls.named(names[0])
 	select {
 	case l.local <- struct{}{}:
@@ -95,28 +102,48 @@ func (ls *Locks) with(ctx context.Context, names []string, f func(notHeld error)
 	case <-ctx.Done():
 		return f(ctx.Err())
 	}
-	version, err := ls.acquire(ctx, l)
-	if err != nil {
+	if err := ls.acquire(ctx, l); err != nil {
 		return f(err)
 	}
-	defer ls.put(ctx, l, version, unlocked) // if that fails, the lease ends
+	done := make(chan struct{})
+	var holding sync.WaitGroup
+	holding.Go(func() { ls.hold(ctx, l, done) })
+	defer holding.Wait()
+	defer close(done)
 	return ls.with(ctx, names[1:], f)
 }
 
-// put stores the state of a lock. It outlasts ctx: an abandoned write could take a lock that nobody releases.
-func (ls *Locks) put(ctx context.Context, l *lock, version uint64, state string) (uint64, error) {
-	ctx, cancel := context.WithTimeout(context.WithoutCancel(ctx), timeouts.Request)
-	defer cancel()
-	return ls.store.PutDocument(ctx, l.name, version, []byte(state))
+// hold renews a lease until done is closed, and then releases it.
+func (ls *Locks) hold(ctx context.Context, l *lock, done <-chan struct{}) {
+	for state := ls.holder; state != unlocked; {
+		select {
+		case <-time.After(renewInterval):
+		case <-done:
+			state = unlocked
+		}
+		if value, version, err := ls.store.Document(l.name); err == nil && string(value) == ls.holder {
+			_ = ls.put(ctx, l, version, state) // if that fails, the lease ends
+		}
+	}
 }
 
-func (ls *Locks) acquire(ctx context.Context, l *lock) (version uint64, err error) {
+// put stores the state of a lock. It outlasts ctx: an abandoned write could take a lock that nobody releases.
+func (ls *Locks) put(ctx context.Context, l *lock, version uint64, state string) error {
+	ctx, cancel := context.WithTimeout(context.WithoutCancel(ctx), leaseTime)
+	defer cancel()
+	_, err := ls.store.PutDocument(ctx, l.name, version, []byte(state))
+	return err
+}
+
+// acquire takes a lock. The caller has its semaphore, so a lease of this holder is left over.
+func (ls *Locks) acquire(ctx context.Context, l *lock) error {
 	for ctx.Err() == nil {
 		value, version, err := ls.store.Document(l.name)
 		if err != nil {
-			return 0, err
+			return err
 		}
-		if left := l.observe(version); string(value) == locked && left > 0 {
+		free := slices.Contains([]string{"", unlocked, ls.holder}, string(value))
+		if left := l.observe(version); !free && left > 0 {
 			select {
 			case <-l.changed:
 			case <-time.After(left):
@@ -124,10 +151,9 @@ func (ls *Locks) acquire(ctx context.Context, l *lock) (version uint64, err erro
 			}
 			continue
 		}
-		version, err = ls.put(ctx, l, version, locked)
-		if !errors.Is(err, document.ErrConflict) {
-			return version, err
+		if err := ls.put(ctx, l, version, ls.holder); !errors.Is(err, document.ErrConflict) {
+			return err
 		}
 	}
-	return 0, ctx.Err()
+	return ctx.Err()
 }
