@@ -43,6 +43,16 @@ func TestDrain(t *testing.T) {
 		proxy.ServeHTTP(w, r)
 	}))
 	defer failsCart.Close()
+	drainsOtherHost := httptest.NewServer(http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
+		if r.Method == http.MethodPatch {
+			const other = "/nacos/v1/ns/instance?serviceName=cart&ip=127.0.0.50&port=80&enabled=false"
+			if err := proctest.OK(proctest.Send(addr, "", r.Method, other, "")); err != nil {
+				t.Error(err)
+			}
+		}
+		proxy.ServeHTTP(w, r)
+	}))
+	defer drainsOtherHost.Close()
 
 	for _, step := range []struct {
 		server, line string
@@ -58,6 +68,8 @@ func TestDrain(t *testing.T) {
 		{addr, "drain 127.0.0.5:80 --force --json", exit.OK, `"last":true,"changed":true`, ""},
 		{addr, "undrain 127.0.0.5 --dry-run", exit.OK, "solo DEFAULT_GROUP prod 127.0.0.5:80 DEFAULT bring online", ""},
 		{addr, "undrain 127.0.0.5", exit.OK, "Now online: 3 of 3", "cart orders solo"},
+		{addr, "drain 127.0.0.5:81 --json", exit.NotFound, `{"instances":[],"in1xMode":false,"filtered":false}`, "cart orders solo"},
+		{drainsOtherHost.URL, "drain 127.0.0.5 -n public", exit.Failure, "no instance of public/DEFAULT_GROUP@@cart is available", "solo"},
 	} {
 		code, stdout, stderr := runCLI(strings.Fields("instance " + step.line + " --yes --server " + step.server)...)
 		if code != step.code || !strings.Contains(clitest.Squeeze(stdout+stderr), step.text) {

@@ -21,6 +21,9 @@ import (
 const drainLimits = `Services that the host registers later are not covered. An instance is online again
 if it returns after its override has expired, by default 60 s after it has gone.`
 
+const drainJSON = `--json prints an object with "instances", "in1xMode" and "filtered". If "filtered" is
+true, the host may have more instances, in services that you may not read.`
+
 func drainCommand() *cobra.Command {
 	d := &drain{state: "offline"}
 	c := d.command(&cobra.Command{
@@ -31,6 +34,11 @@ may write. On a terminal it asks first.
 
 ` + drainLimits + `
 In 1.x mode, it is online as soon as it registers again.
+
+Drain one host at a time. Two drains at once can take the last instances of a
+service offline, which is noticed only afterwards: exit code 1, and nothing is undone.
+
+` + drainJSON + `
 
 Exits with 6 if some instances are left: run it again. Exits with 7 if the address
 has no instance, and with 8 if a service would have no available one, unless
@@ -50,6 +58,8 @@ func undrainCommand() *cobra.Command {
 		Long: `Lists the instances at an IP address or ip:port, and brings those online that you
 may write, even if they were offline before the drain. On a terminal it asks first.
 
+` + drainJSON + `
+
 Exits with 6 if some instances are left, and with 7 if the address has none.`,
 		Example: `  nactor instance undrain 10.0.0.5`,
 	})
@@ -63,6 +73,13 @@ type drain struct {
 	dryRun, force, yes bool
 }
 
+// drainResult is what --json prints.
+type drainResult struct {
+	Instances []drainStep `json:"instances"`
+	In1XMode  bool        `json:"in1xMode"`
+	Filtered  bool        `json:"filtered"`
+}
+
 // drainStep is an instance with what has become of it.
 type drainStep struct {
 	admin.HostInstance
@@ -74,9 +91,18 @@ func (d *drain) command(c *cobra.Command) *cobra.Command {
 	c.Args = cli.OneArg("ADDRESS")
 	c.ValidArgsFunction = cobra.NoFileCompletions
 	c.RunE = func(cmd *cobra.Command, args []string) error {
-		steps, err := d.run(cmd, args[0])
-		if d.JSON && steps != nil {
-			return cmp.Or(cli.EncodeJSON(cmd.OutOrStdout(), steps), err)
+		host, err := d.Client().Host(cmd.Context(), args[0], d.Namespace)
+		if err != nil {
+			return err
+		}
+		steps := make([]drainStep, len(host.Instances))
+		for i, in := range host.Instances {
+			steps[i].HostInstance = in
+		}
+		err = d.run(cmd, args[0], host, steps)
+		if d.JSON {
+			result := drainResult{Instances: steps, In1XMode: host.In1XMode, Filtered: host.Filtered}
+			return cmp.Or(cli.EncodeJSON(cmd.OutOrStdout(), result), err)
 		}
 		return err
 	}
@@ -88,35 +114,29 @@ func (d *drain) command(c *cobra.Command) *cobra.Command {
 // changes reports whether the command is to change an instance.
 func (d *drain) changes(in admin.HostInstance) bool { return in.Writable && in.Enabled != d.enable }
 
-func (d *drain) run(cmd *cobra.Command, address string) (steps []drainStep, err error) {
-	host, err := d.Client().Host(cmd.Context(), address, d.Namespace)
-	if err != nil {
-		return nil, err
-	}
+// run changes the instances of a host, and notes the outcome in their steps.
+func (d *drain) run(cmd *cobra.Command, address string, host admin.Host, steps []drainStep) error {
 	if len(host.Instances) == 0 {
-		return nil, exit.NotFoundf("no service that you may read has an instance at %s: check the address and --namespace", address)
-	}
-	for _, in := range host.Instances {
-		steps = append(steps, drainStep{HostInstance: in})
+		return exit.NotFoundf("no service that you may read has an instance at %s: check the address and --namespace", address)
 	}
 	out := cmd.OutOrStdout()
 	if d.JSON {
 		out = cmd.ErrOrStderr()
 	}
 	if err := cmp.Or(d.printPlan(out, host), d.check(host)); err != nil {
-		return steps, err
+		return err
 	}
 	if d.dryRun {
 		fmt.Fprintln(out, "Nothing was changed.")
-		return steps, nil
+		return nil
 	}
 	if !d.yes && cli.Terminal(cmd) != nil && slices.ContainsFunc(host.Instances, d.changes) {
 		if err := d.confirm(cmd, address, host); err != nil {
-			return steps, err
+			return err
 		}
 	}
 	d.apply(cmd.Context(), steps)
-	return steps, d.report(out, steps)
+	return errors.Join(d.report(out, steps), d.recheck(cmd.Context(), address, steps))
 }
 
 func (d *drain) printPlan(w io.Writer, host admin.Host) error {
@@ -207,6 +227,36 @@ func (d *drain) apply(ctx context.Context, steps []drainStep) {
 		s.Enabled = d.enable
 		s.Changed = true
 	}
+}
+
+// recheck returns an error if the drain has taken a service's last available instance after all, as
+// when another host was drained at the same time.
+func (d *drain) recheck(ctx context.Context, address string, steps []drainStep) error {
+	changed := slices.DeleteFunc(slices.Clone(steps), func(s drainStep) bool { return !s.Changed })
+	if d.enable || d.force || len(changed) == 0 {
+		return nil
+	}
+	const failed = "check that the drained services are still available: %w"
+	if _, err := d.Client().Host(ctx, address, d.Namespace); err != nil { // makes the node catch up with the others
+		return fmt.Errorf(failed, err)
+	}
+	var emptied []string
+	for _, s := range changed {
+		service := s.Group + "@@" + s.Service
+		list, err := d.Client().Instances(ctx, s.Namespace, service)
+		if err != nil && !errors.Is(err, admin.ErrNoService) {
+			return fmt.Errorf(failed, err)
+		}
+		wouldServe := func(in admin.Instance) bool { return in.Address() == s.Address() && in.Healthy && in.Weight > 0 }
+		if slices.ContainsFunc(list, wouldServe) && !slices.ContainsFunc(list, admin.Instance.Serving) {
+			emptied = append(emptied, cli.Cell(s.Namespace+"/"+service))
+		}
+	}
+	if len(emptied) == 0 {
+		return nil
+	}
+	return fmt.Errorf("no instance of %s is available now, because others went offline during the drain: undo it with nactor instance undrain %s",
+		strings.Join(slices.Compact(emptied), ", "), address)
 }
 
 // report prints the outcome, and names each instance that is left.
