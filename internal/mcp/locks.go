@@ -2,7 +2,6 @@ package mcp
 
 import (
 	"context"
-	"crypto/rand"
 	"errors"
 	"fmt"
 	"hash/crc32"
@@ -13,24 +12,23 @@ import (
 
 	"nactor/internal/document"
 	"nactor/internal/sys/wake"
+	"nactor/internal/timeouts"
 )
 
 const (
 	lockCount    = 4096 // documents cannot be deleted, so names share them
 	lockDocument = "mcp-lock/"
-	unlocked     = "free" // otherwise the document names its holder
+	locked       = "locked"
+	unlocked     = "free"
 
-	// leaseTime is how long a lock outlives a dead holder, and how long a write of it may take. A
-	// request that has waited for either must still have time for its change.
-	leaseTime     = 2 * time.Second
-	renewInterval = leaseTime / 4
+	// leaseTime is how long a lock outlives a dead holder: that of a change, and of its last write.
+	leaseTime = 2 * timeouts.Request
 )
 
 // Locks order the changes of an MCP server across the nodes. A change writes both configs and
 // instances, which no transaction spans.
 type Locks struct {
 	store  document.Store
-	holder string   // random
 	byName sync.Map // of *lock
 }
 
@@ -47,7 +45,7 @@ type lock struct {
 
 // NewLocks returns the locks in a store.
 func NewLocks(store document.Store) *Locks {
-	ls := &Locks{store: store, holder: rand.Text()}
+	ls := &Locks{store: store}
 	store.OnDocument(func(name string, _ []byte, version uint64) {
 		if strings.HasPrefix(name, lockDocument) {
 			l := ls.named(name)
@@ -90,11 +88,6 @@ func (ls *Locks) with(ctx context.Context, names []string, f func(notHeld error)
 	if len(names) == 0 {
 		return f(nil)
 	}
-	for _, name := range names[1:] { // so that the leases of a dead holder run out together
-		if _, version, err := ls.store.Document(name); err == nil {
-			ls.named(name).observe(version)
-		}
-	}
 	l := ls.named(names[0])
 	select {
 	case l.local <- struct{}{}:
@@ -102,48 +95,28 @@ func (ls *Locks) with(ctx context.Context, names []string, f func(notHeld error)
 	case <-ctx.Done():
 		return f(ctx.Err())
 	}
-	if err := ls.acquire(ctx, l); err != nil {
+	version, err := ls.acquire(ctx, l)
+	if err != nil {
 		return f(err)
 	}
-	done := make(chan struct{})
-	var holding sync.WaitGroup
-	holding.Go(func() { ls.hold(ctx, l, done) })
-	defer holding.Wait()
-	defer close(done)
+	defer ls.put(ctx, l, version, unlocked) // if that fails, the lease ends
 	return ls.with(ctx, names[1:], f)
 }
 
-// hold renews a lease until done is closed, and then releases it.
-func (ls *Locks) hold(ctx context.Context, l *lock, done <-chan struct{}) {
-	for state := ls.holder; state != unlocked; {
-		select {
-		case <-time.After(renewInterval):
-		case <-done:
-			state = unlocked
-		}
-		if value, version, err := ls.store.Document(l.name); err == nil && string(value) == ls.holder {
-			_ = ls.put(ctx, l, version, state) // if that fails, the lease ends
-		}
-	}
-}
-
 // put stores the state of a lock. It outlasts ctx: an abandoned write could take a lock that nobody releases.
-func (ls *Locks) put(ctx context.Context, l *lock, version uint64, state string) error {
-	ctx, cancel := context.WithTimeout(context.WithoutCancel(ctx), leaseTime)
+func (ls *Locks) put(ctx context.Context, l *lock, version uint64, state string) (uint64, error) {
+	ctx, cancel := context.WithTimeout(context.WithoutCancel(ctx), timeouts.Request)
 	defer cancel()
-	_, err := ls.store.PutDocument(ctx, l.name, version, []byte(state))
-	return err
+	return ls.store.PutDocument(ctx, l.name, version, []byte(state))
 }
 
-// acquire takes a lock. The caller has its semaphore, so a lease of this holder is left over.
-func (ls *Locks) acquire(ctx context.Context, l *lock) error {
+func (ls *Locks) acquire(ctx context.Context, l *lock) (version uint64, err error) {
 	for ctx.Err() == nil {
 		value, version, err := ls.store.Document(l.name)
 		if err != nil {
-			return err
+			return 0, err
 		}
-		free := slices.Contains([]string{"", unlocked, ls.holder}, string(value))
-		if left := l.observe(version); !free && left > 0 {
+		if left := l.observe(version); string(value) == locked && left > 0 {
 			select {
 			case <-l.changed:
 			case <-time.After(left):
@@ -151,9 +124,10 @@ func (ls *Locks) acquire(ctx context.Context, l *lock) error {
 			}
 			continue
 		}
-		if err := ls.put(ctx, l, version, ls.holder); !errors.Is(err, document.ErrConflict) {
-			return err
+		version, err = ls.put(ctx, l, version, locked)
+		if !errors.Is(err, document.ErrConflict) {
+			return version, err
 		}
 	}
-	return ctx.Err()
+	return 0, ctx.Err()
 }

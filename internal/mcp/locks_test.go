@@ -1,7 +1,6 @@
 package mcp
 
 import (
-	"context"
 	"testing"
 	"testing/synctest"
 	"time"
@@ -48,7 +47,7 @@ func TestConcurrentChangesTakeTurns(t *testing.T) {
 				second := make(chan error, 1)
 				r.store.beforeChange = func() {
 					go func() { second <- tt.second(t, other) }()
-					time.Sleep(2 * leaseTime) // so the lease must be renewed
+					synctest.Wait()
 				}
 				r.must(tt.first(t, r.Session))
 				if err := <-second; status(err) != tt.status {
@@ -60,56 +59,18 @@ func TestConcurrentChangesTakeTurns(t *testing.T) {
 	}
 }
 
-func TestWriteOutlastsTheLocksOfADeadProcess(t *testing.T) {
+func TestLockOfADeadNodeExpires(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		var documents rollouttest.Documents
 		r := newRig(t)
-		renamed := draft("b", "2", "82")
-		renamed.Server.ID = r.release(draft("a", "1", "81"))
-		for _, name := range lockNames([]string{"a", "b", renamed.Server.ID}) {
-			_, err := documents.PutDocument(t.Context(), name, 0, []byte("a dead process"))
-			r.must(err)
-		}
 		r.Locks = NewLocks(&documents)
-		r.release(renamed)
+		_, err := documents.PutDocument(t.Context(), lockNames([]string{"a"})[0], 0, []byte(locked))
+		r.must(err)
+		r.release(draft("b", "1", "81"))
+		if _, err := r.Write(t.Context(), Release, draft("a", "1", "")); err == nil {
+			t.Error("a locked server was written")
+		}
+		time.Sleep(leaseTime)
+		r.release(draft("a", "1", "81"))
 	})
-}
-
-// leaderless is a store whose writes take effect, but are not acknowledged before an election.
-type leaderless struct {
-	rollouttest.Documents
-	elected time.Time
-}
-
-func (s *leaderless) PutDocument(ctx context.Context, name string, version uint64, value []byte) (uint64, error) {
-	version, err := s.Documents.PutDocument(ctx, name, version, value)
-	select {
-	case <-time.After(time.Until(s.elected)):
-		return version, err
-	case <-ctx.Done():
-		return 0, ctx.Err()
-	}
-}
-
-func TestWriteWithoutARaftLeader(t *testing.T) {
-	for name, tt := range map[string]struct {
-		outage     time.Duration
-		port, want string
-	}{
-		"configs need none":          {time.Hour, "", "1 of 1*"},
-		"a fixed address awaits one": {3 * time.Second, "81", "1 of 1* :81"},
-		"but not forever":            {time.Hour, "81", "404"},
-	} {
-		t.Run(name, func(t *testing.T) {
-			synctest.Test(t, func(t *testing.T) {
-				r := newRig(t)
-				r.Locks = NewLocks(&leaderless{elected: time.Now().Add(tt.outage)})
-				_, err := r.Write(t.Context(), Release, draft("a", "1", tt.port))
-				if fails := tt.want == "404"; (err != nil) != fails {
-					t.Errorf("got the error %v, want one: %t", err, fails)
-				}
-				r.expect("a", "", tt.want)
-			})
-		})
-	}
 }

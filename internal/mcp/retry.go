@@ -32,7 +32,7 @@ func (s Session) retry(ctx context.Context, change func(context.Context, Session
 	defer cancel()
 	attempt := func(notHeld error) error {
 		if ctx.Err() != nil {
-			return errdefs.Unavailable("timed out waiting for the store, or for other changes of this MCP server; try again")
+			return errdefs.Unavailable("timed out behind other changes of this MCP server; try again")
 		}
 		s := s
 		if notHeld != nil { // a database accepts configs even while raft has no quorum
@@ -41,11 +41,7 @@ func (s Session) retry(ctx context.Context, change func(context.Context, Session
 		if err := s.Configs.Sync(ctx); err != nil {
 			return err
 		}
-		err := change(ctx, s)
-		if errors.Is(notHeld, context.DeadlineExceeded) && errors.Is(err, notHeld) { // raft may have a leader again in time
-			return needsLocks(s.held)
-		}
-		return err
+		return change(ctx, s)
 	}
 	for {
 		err := s.Locks.with(ctx, s.held, attempt)
