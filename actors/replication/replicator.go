@@ -139,6 +139,7 @@ func (r *Replicator) UnderReplicated() uint64 {
 func (r *Replicator) SetPeers(peers []Peer, gained bool) {
 	present := map[string]Peer{}
 	var ended, toSync []*link
+	until := r.cfg.Clock.Now().Add(timeouts.MaxStall + timeouts.HandoverGrace)
 	r.mu.Lock()
 	if !r.stopped {
 		for _, p := range peers {
@@ -163,6 +164,9 @@ func (r *Replicator) SetPeers(peers []Peer, gained bool) {
 		l.peer.Suspect = p.Suspect
 		if joined || gained && !p.Suspect {
 			toSync = append(toSync, l)
+			l.mu.Lock()
+			l.pull.until = until // or the link would be sure of itself until its exchange starts
+			l.mu.Unlock()
 		}
 	}
 	r.order = slices.SortedFunc(maps.Values(r.links), r.compareLinks)
@@ -179,7 +183,6 @@ func (r *Replicator) SetPeers(peers []Peer, gained bool) {
 		// compare again afterwards.
 		r.recompareAt.Store(int64(r.cfg.Clock.Now().Add(timeouts.HandoverGrace)))
 	}
-	until := r.cfg.Clock.Now().Add(timeouts.MaxStall + timeouts.HandoverGrace)
 	for _, l := range toSync {
 		l.exchange(until, false)
 	}
