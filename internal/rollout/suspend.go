@@ -36,10 +36,10 @@ func (n *census) suspendFailed() {
 	}
 }
 
-// broken reports whether a process is gone, fails its health URL, or has not registered since its restart.
+// broken reports whether a process is gone, fails its health URL, or does not serve after a restart.
 // One that only gets no traffic is not: an operator may have taken it offline.
 func (c *client) broken() bool {
-	stuckStarting := c.Exits > 0 && c.down() && len(c.sample.Instances) < c.Instances
+	stuckStarting := c.Exits > 0 && c.down()
 	return c.Running < c.Processes || c.Sick || stuckStarting
 }
 
