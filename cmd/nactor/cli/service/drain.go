@@ -255,8 +255,12 @@ func (d *drain) recheck(ctx context.Context, address string, steps []drainStep) 
 	if len(emptied) == 0 {
 		return nil
 	}
-	return fmt.Errorf("no instance of %s is available now, because others went offline during the drain: undo it with nactor instance undrain %s",
-		strings.Join(slices.Compact(emptied), ", "), address)
+	undo := "nactor instance undrain " + address
+	if d.Namespace != "" {
+		undo += " --namespace " + d.Namespace
+	}
+	return fmt.Errorf("no instance of %s is available now, because others went offline during the drain: undo it with %s",
+		strings.Join(slices.Compact(emptied), ", "), undo)
 }
 
 // report prints the outcome, and names each instance that is left.
