@@ -3,6 +3,9 @@ package settings
 import (
 	"fmt"
 	"maps"
+	"os"
+	"path/filepath"
+	"regexp"
 	"slices"
 	"strings"
 )
@@ -128,7 +131,7 @@ func (t *Takeover) findLost(lasting []string) {
 	restarted := unchanged
 	restarted.env = newEnvironment(lasting)
 	restarted.emptyEnv = emptyVariables(lasting)
-	for _, name := range scriptVariables {
+	for _, name := range slices.Concat(scriptVariables, assignedByScript(t.java.home)) {
 		delete(restarted.env, name)
 	}
 	for _, key := range carriedKeys() {
@@ -137,6 +140,17 @@ func (t *Takeover) findLost(lasting []string) {
 			t.Lost = append(t.Lost, Change{Key: key, Source: from})
 		}
 	}
+}
+
+var shellAssignment = regexp.MustCompile(`(?m)^\s*(?:export\s+)?(\w+)=`)
+
+// assignedByScript returns the variables that Java's startup.sh sets. That script is replaced.
+func assignedByScript(home string) (names []string) {
+	script, _ := os.ReadFile(filepath.Join(home, "bin", "startup.sh")) // a home may have none
+	for _, m := range shellAssignment.FindAllStringSubmatch(string(script), -1) {
+		names = append(names, m[1])
+	}
+	return names
 }
 
 // agrees reports whether other has the same value of a setting, for all databases of p.

@@ -149,6 +149,9 @@ func (n *localNode) carrySettings() error {
 		return nil
 	}
 	c := s.java.Command
+	if len(s.Changes) == 0 { // the file never needs them, and they would override its later edits
+		c.Misread = c.Resolved
+	}
 	if s.unwritable != nil {
 		c.Resolved = nil // later commands still need them
 	} else if err := javahome.CarrySettings(n.home, s.Changes, s.java.UID); err != nil {

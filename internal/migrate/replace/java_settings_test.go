@@ -157,6 +157,11 @@ func TestUnitSuppliesWhatTheFileCannotTake(t *testing.T) {
 	h.must(os.Symlink(newFlaggedHome(t).file, h.file))
 	h.java.Unit = "nacos.service"
 	h.must(h.expect("under systemd", 2001, "old").checkJavaSettings(false))
+
+	h.write("bin/startup.sh", "export DB_PASSWORD=old")
+	if h.expect("with an edited script", 2001, "old").checkJavaSettings(false) == nil {
+		t.Error("a variable of the script that is replaced counts as the unit's")
+	}
 }
 
 func TestRewrittenFileFallsBackToVariables(t *testing.T) {
