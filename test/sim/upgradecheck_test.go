@@ -297,7 +297,7 @@ func (r *upgradeChecker) unsettled(keys []naming.Key) string {
 	}
 	coordinators := 0
 	for _, n := range r.w.all() {
-		if !n.serving() {
+		if !n.serving() || n.Services.Stalled() {
 			return n.name + " is not serving"
 		}
 		if state := n.Upgrade.Applied(); !state.Same(last.State) {
