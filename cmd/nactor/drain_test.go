@@ -44,6 +44,10 @@ func TestDrain(t *testing.T) {
 	}))
 	defer failsCart.Close()
 	drainsOtherHost := httptest.NewServer(http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
+		if strings.HasSuffix(r.URL.Query().Get("serviceName"), "orders") { // the outage outranks a partial result
+			http.Error(w, "busy", http.StatusServiceUnavailable)
+			return
+		}
 		if r.Method == http.MethodPatch {
 			const other = "/nacos/v1/ns/instance?serviceName=cart&ip=127.0.0.50&port=80&enabled=false"
 			if err := proctest.OK(proctest.Send(addr, "", r.Method, other, "")); err != nil {
@@ -69,7 +73,7 @@ func TestDrain(t *testing.T) {
 		{addr, "undrain 127.0.0.5 --dry-run", exit.OK, "solo DEFAULT_GROUP prod 127.0.0.5:80 DEFAULT bring online", ""},
 		{addr, "undrain 127.0.0.5", exit.OK, "Now online: 3 of 3", "cart orders solo"},
 		{addr, "drain 127.0.0.5:81 --json", exit.NotFound, `{"instances":[],"in1xMode":false,"filtered":false}`, "cart orders solo"},
-		{drainsOtherHost.URL, "drain 127.0.0.5 -n public", exit.Failure, "no instance of public/DEFAULT_GROUP@@cart is available", "solo"},
+		{drainsOtherHost.URL, "drain 127.0.0.5 -n public", exit.Failure, "no instance of public/DEFAULT_GROUP@@cart is available", "orders solo"},
 	} {
 		code, stdout, stderr := runCLI(strings.Fields("instance " + step.line + " --yes --server " + step.server)...)
 		if code != step.code || !strings.Contains(clitest.Squeeze(stdout+stderr), step.text) {

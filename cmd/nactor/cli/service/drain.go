@@ -136,7 +136,8 @@ func (d *drain) run(cmd *cobra.Command, address string, host admin.Host, steps [
 		}
 	}
 	d.apply(cmd.Context(), steps)
-	return errors.Join(d.report(out, steps), d.recheck(cmd.Context(), address, steps))
+	partial := d.report(out, steps)
+	return errors.Join(d.recheck(cmd.Context(), address, steps), partial) // the first exit code counts
 }
 
 func (d *drain) printPlan(w io.Writer, host admin.Host) error {
@@ -259,8 +260,8 @@ func (d *drain) recheck(ctx context.Context, address string, steps []drainStep) 
 	if d.Namespace != "" {
 		undo += " --namespace " + d.Namespace
 	}
-	return fmt.Errorf("no instance of %s is available now, because others went offline during the drain: undo it with %s",
-		strings.Join(slices.Compact(emptied), ", "), undo)
+	return exit.With(exit.Failure, fmt.Errorf("no instance of %s is available now, because others went offline during the drain: undo it with %s",
+		strings.Join(slices.Compact(emptied), ", "), undo))
 }
 
 // report prints the outcome, and names each instance that is left.
