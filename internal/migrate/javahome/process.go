@@ -25,6 +25,8 @@ type Process struct {
 	Unit    string // its systemd service, if any
 	Command Command
 	Partial bool // its environment or working directory could not be read
+	// InitEnv is the environment of process 1, if it is readable. In a container, every start has it.
+	InitEnv []string
 }
 
 // Command is the command that started a Java node.
@@ -34,8 +36,9 @@ type Command struct {
 	Dir  string   `json:"dir"`
 	// Resolved names the variables that Nactor does not inherit, because the settings file stands for them.
 	Resolved []string `json:"resolved,omitempty"`
-	// Misread names those of them that it never inherits, because they would give it other values than Java had.
-	Misread []string `json:"misread,omitempty"`
+	// Dropped names those of them that it does not inherit even if the file is rewritten: Java ignored
+	// them, or the file never needed them.
+	Dropped []string `json:"dropped,omitempty"`
 	// Logged is the command in logs/start.out when this one was saved. Another one there is newer.
 	Logged string `json:"logged,omitempty"`
 }
@@ -109,6 +112,9 @@ func readProcess(dir string, args []string) (*Process, error) {
 		return p, err
 	}
 	p.Command.Env = splitNUL(env)
+	if env, err := os.ReadFile(filepath.Join(dir, "..", "1", "environ")); err == nil {
+		p.InitEnv = splitNUL(env)
+	}
 	p.Command.Dir, err = os.Readlink(filepath.Join(dir, "cwd"))
 	p.Partial = err != nil
 	return p, err

@@ -24,6 +24,7 @@ type JavaSettings struct {
 // if it has stopped. The result is nil if its command is unknown, or if Nactor has taken over: then
 // the file has the settings, with the operator's later edits.
 func ResolveSettings(home string, java *javahome.Process, hasStore bool) (*JavaSettings, error) {
+	runsWithoutUnit := java != nil && java.Unit == ""
 	if java == nil {
 		c, known := javahome.LastCommand(home)
 		if !known || hasStore || javahome.HasCarriedSettings(home) {
@@ -43,8 +44,15 @@ func ResolveSettings(home string, java *javahome.Process, hasStore bool) (*JavaS
 	if len(t.Changes) > 0 {
 		s.unwritable = javahome.CheckSettingsWritable(home)
 	}
+	if s.unwritable != nil && runsWithoutUnit { // a restart has the container's variables, but not this shell's
+		restarted, err := settings.PlanTakeover(home, java.Command.Java(), java.InitEnv)
+		if err != nil {
+			return nil, err
+		}
+		s.Lost = restarted.Lost
+	}
 	s.java.Command.Resolved = t.Resolved
-	s.java.Command.Misread = t.Misread
+	s.java.Command.Dropped = t.Misread
 	return s, nil
 }
 
@@ -150,7 +158,7 @@ func (n *localNode) carrySettings() error {
 	}
 	c := s.java.Command
 	if len(s.Changes) == 0 { // the file never needs them, and they would override its later edits
-		c.Misread = c.Resolved
+		c.Dropped = c.Resolved
 	}
 	if s.unwritable != nil {
 		c.Resolved = nil // later commands still need them

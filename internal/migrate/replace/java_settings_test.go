@@ -164,6 +164,18 @@ func TestUnitSuppliesWhatTheFileCannotTake(t *testing.T) {
 	}
 }
 
+func TestOnlyContainerSuppliesVariablesWithoutUnit(t *testing.T) {
+	h := newFlaggedHome(t)
+	h.must(os.Remove(h.file))
+	h.must(os.Symlink(newFlaggedHome(t).file, h.file))
+	t.Setenv("DB_PASSWORD", "old")
+	if h.expect("from a shell", 2001, "old").checkJavaSettings(false) == nil {
+		t.Error("a variable of the operator's shell counts as lasting")
+	}
+	h.java.InitEnv = h.java.Command.Env
+	h.must(h.expect("in a container", 2001, "old").checkJavaSettings(false))
+}
+
 func TestRewrittenFileFallsBackToVariables(t *testing.T) {
 	h := newFlaggedHome(t)
 	h.java.Command.Env = append(h.java.Command.Env, "NACOS_SERVER_PORT=2002") // Java ignores it

@@ -114,7 +114,7 @@ func (n *localNode) options() (o settings.Options) {
 	} else {
 		c, _ := javahome.LoadCommand(n.home) // without a saved command, the home's settings apply
 		if !javahome.HasCarriedSettings(n.home) {
-			c.Resolved = c.Misread // the file may have been rewritten, and no longer stand for the others
+			c.Resolved = c.Dropped // the file may have been rewritten, and no longer stand for the others
 		}
 		o = serverOptions(n.home, c, nil)
 	}
