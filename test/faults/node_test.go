@@ -43,6 +43,7 @@ func (n *node) launch(extraArgs ...string) {
 	if n.old.Load() {
 		spec.Args = append(spec.Args, "--as-version", oldVersion)
 	}
+	n.api.CloseIdleConnections()
 	n.server = spec.Launch(n.c.owner)
 }
 

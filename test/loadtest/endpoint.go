@@ -44,6 +44,10 @@ func NewEndpoint(id int, addr string, dial func(string) (net.Conn, error)) *Endp
 	}}
 }
 
+// CloseIdleConnections empties the pool. After a restart, its dead connections could use up the
+// attempts of a request.
+func (e *Endpoint) CloseIdleConnections() { e.host.CloseIdleConnections() }
+
 // Do sends a request and passes the body of a 200 response to use, which must not retain it.
 func (e *Endpoint) Do(method, path string, body []byte, timeout time.Duration, use func(body []byte) error) error {
 	_, err := e.do(method, path, body, timeout, use)
