@@ -35,6 +35,10 @@ type javaCluster struct {
 
 // amongJava runs script once Java nodes serve on the named hosts.
 func amongJava(t *testing.T, seed uint64, names []string, script func(*javaCluster)) {
+	amongJavaWithTiming(t, seed, names, distrotest.Real, script)
+}
+
+func amongJavaWithTiming(t *testing.T, seed uint64, names []string, timing distrotest.Timing, script func(*javaCluster)) {
 	inWorld(t, seed, names, func(w *world) {
 		clients := w.net.Boot("application")
 		defer clients.Kill()
@@ -43,7 +47,7 @@ func amongJava(t *testing.T, seed uint64, names []string, script func(*javaClust
 		w.homes = map[string]string{}
 		c := &javaCluster{world: w, network: clients.Network(), history: loadtest.NewExactHistory()}
 		c.history.Java = true
-		processes := distrotest.NewProcesses(w.t, distrotest.Real)
+		processes := distrotest.NewProcesses(w.t, timing)
 		for i, name := range names {
 			c.machines = append(c.machines, w.newMachine(processes, name))
 			c.endpoints = append(c.endpoints, loadtest.NewEndpoint(i, w.address(name), c.dial))

@@ -24,17 +24,32 @@ type stepWaits struct {
 	write, heartbeat time.Duration
 }
 
-// TestWaits measures each step of the upgrade and the rollback, by the commands and by hand. No client waits for
-// longer than the manual says, and ten times as many services make no step much worse.
+// waysThereAndBack are the upgrade and the rollback, by the commands and by hand.
+var waysThereAndBack = [][]string{{byReplace, byReturn}, {upgradeByHand, downgradeByHand}}
+
+// In no step does a client wait for longer than the manual says.
 func TestWaits(t *testing.T) {
 	tier.Full(t)
-	slack := distrotest.Real.Report // Java notices a change at its next member report, whenever that is
-	for _, ways := range [][]string{{byReplace, byReturn}, {upgradeByHand, downgradeByHand}} {
+	for _, ways := range waysThereAndBack {
+		for _, services := range []int{500, 5000} {
+			t.Run(fmt.Sprint(ways[0], "/", services), func(t *testing.T) { measureWaits(t, distrotest.Real, services, ways) })
+		}
+	}
+}
+
+// Ten times as many services make no step much worse.
+func TestWaitsDoNotGrow(t *testing.T) {
+	tier.Full(t)
+	const slack = 2 * time.Second
+	// Java notices a stopped node at its next report to it. At the real interval, that adds 0 to 4 s by chance.
+	timing := distrotest.Real
+	timing.Report = 250 * time.Millisecond
+	for _, ways := range waysThereAndBack {
 		t.Run(ways[0], func(t *testing.T) {
 			var small []stepWaits
-			t.Run("500", func(t *testing.T) { small = measureWaits(t, 500, ways) })
+			t.Run("500", func(t *testing.T) { small = measureWaits(t, timing, 500, ways) })
 			t.Run("5000", func(t *testing.T) {
-				large := measureWaits(t, 5000, ways)
+				large := measureWaits(t, timing, 5000, ways)
 				for i := range min(len(small), len(large)) {
 					if s, l := small[i], large[i]; l.write > s.write+slack || l.heartbeat > s.heartbeat+slack {
 						t.Errorf("clients wait %+v at 5,000 services, and %+v at 500", l, s)
@@ -45,8 +60,8 @@ func TestWaits(t *testing.T) {
 	}
 }
 
-func measureWaits(t *testing.T, services int, ways []string) (all []stepWaits) {
-	amongJava(t, *firstSeed, threeNodes, func(c *javaCluster) {
+func measureWaits(t *testing.T, timing distrotest.Timing, services int, ways []string) (all []stepWaits) {
+	amongJavaWithTiming(t, *firstSeed, threeNodes, timing, func(c *javaCluster) {
 		c.startLoad(smallPlan)
 		c.fill(loadtest.Bulk{Services: services, WriteEvery: 100 * time.Millisecond, Lists: 10})
 		for _, m := range c.machines {
