@@ -143,10 +143,14 @@ func deprioritizeInBackground(t *testing.T, n *javatest.Node) (stop func()) {
 	}
 }
 
+// lowPriorityLimit keeps busy nodes from starving a start, which a manual downgrade allows 3 minutes.
+const lowPriorityLimit = 45 * time.Second
+
 // deprioritizeStartup lowers the CPU priority of a starting Java node until it listens. In
 // production it would not compete with the other nodes, which have their own machines.
 func deprioritizeStartup(ctx context.Context, n *javatest.Node) {
 	var java *javahome.Process
+	var lowUntil time.Time
 	outputSize := javahome.OutputSize(n.Home)
 	setNice := func(nice string) {
 		_ = os.WriteFile(fmt.Sprintf("/proc/%d/autogroup", java.PID), []byte(nice), 0) // the kernel may lack autogroups
@@ -162,14 +166,18 @@ func deprioritizeStartup(ctx context.Context, n *javatest.Node) {
 		if java == nil {
 			if java, _ = javahome.Find(n.Home); java != nil {
 				setNice("10")
+				lowUntil = time.Now().Add(lowPriorityLimit)
 			}
 			continue
 		}
 		if javahome.StartFailed(n.Home, outputSize) {
 			return
 		}
-		if conn, err := net.Dial("tcp", n.Addr); err == nil {
+		conn, err := net.Dial("tcp", n.Addr)
+		if err == nil {
 			conn.Close()
+		}
+		if err == nil || time.Now().After(lowUntil) {
 			setNice("0")
 			return
 		}
