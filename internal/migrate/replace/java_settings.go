@@ -24,7 +24,7 @@ type JavaSettings struct {
 // if it has stopped. The result is nil if its command is unknown, or if Nactor has taken over: then
 // the file has the settings, with the operator's later edits.
 func ResolveSettings(home string, java *javahome.Process, hasStore bool) (*JavaSettings, error) {
-	runsWithoutUnit := java != nil && java.Unit == ""
+	runsWithoutUnit := java != nil && java.Unit == "" // once Java has stopped, its unit may be what runs this command
 	if java == nil {
 		c, known := javahome.LastCommand(home)
 		if !known || hasStore || javahome.HasCarriedSettings(home) {
@@ -75,7 +75,7 @@ func (s *JavaSettings) Findings() (all []finding.Finding) {
 	case s.java.Partial:
 		add(false, "Java's environment was not checked, because it cannot be read", "run this as user "+userName(s.java.UID)+", with Java's group")
 	case s.unwritable != nil && slices.ContainsFunc(s.Lost, settings.Change.Critical):
-		add(true, fmt.Sprintf("conf/application.properties cannot be changed (%v), so a restart would lose %s", s.unwritable, listChanges(s.Lost)),
+		add(true, fmt.Sprintf("conf/application.properties cannot be changed (%v), so a restart could lose %s", s.unwritable, listChanges(s.Lost)),
 			"put Java's values into that file, or make it a file of this home that this user can replace")
 	case s.unwritable != nil:
 		add(false, fmt.Sprintf("conf/application.properties cannot be changed (%v), so it does not get %s", s.unwritable, list),
