@@ -41,6 +41,13 @@ func (n *Node) SetQuirks(q Quirks) {
 	n.quirks = q
 }
 
+// MissServices makes the node behave as if it had not seen the creation of the current persistent services.
+func (n *Node) MissServices() {
+	n.mu.Lock()
+	defer n.mu.Unlock()
+	n.missedUpTo = n.Raft.currentSeq()
+}
+
 func (n *Node) currentQuirks() Quirks {
 	n.mu.Lock()
 	defer n.mu.Unlock()

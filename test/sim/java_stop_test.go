@@ -192,3 +192,25 @@ func TestKilledStopIsFinished(t *testing.T) {
 		}
 	})
 }
+
+// A Java node misses a service that is created during the leader change of a takeover.
+func TestRemainingJavaNodesAreRepaired(t *testing.T) {
+	for _, command := range []string{byReplace, "stop"} {
+		t.Run(command, func(t *testing.T) {
+			amongJava(t, *firstSeed, threeNodes, func(c *javaCluster) {
+				java := c.machines[2]
+				listed := func() bool { return c.shows(java, "instance/list?serviceName=db", `"port":8080`) }
+				c.mustSend(java, "POST instance?serviceName=db&ip=127.0.0.1&port=8080&ephemeral=false")
+				cmd := c.machines[0].launch(command)
+				c.eventually("Java has stopped", func() bool { return !c.machines[0].runsJava() })
+				java.simulated().MissServices()
+				if listed() {
+					c.t.Error("the node has not missed the service")
+				}
+				if err := cmd.wait(); err != nil || !listed() {
+					c.t.Errorf("the node still lacks the service (%v):\n%s", err, cmd.printed())
+				}
+			})
+		})
+	}
+}

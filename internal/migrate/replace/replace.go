@@ -302,7 +302,22 @@ func (r *replacement) awaitHeartbeats(ctx context.Context) (string, error) {
 	if err == nil {
 		err = resume(ctx, r.others())
 	}
+	if err == nil {
+		r.warn(r.repairOthers(ctx))
+	}
 	return result, err
+}
+
+// repairOthers makes the remaining Java nodes agree. A persistent service that a client has created
+// while their raft leader changed is listed only by its owner, even after a successful retry.
+func (r *replacement) repairOthers(ctx context.Context) error {
+	ctx, cancel := progress.WithTimeout(ctx, stallTimeout)
+	defer cancel()
+	java := r.others()
+	if _, err := handover.AwaitEqual(ctx, r.client, java.Nodes[0], java.Nodes, java.RepairServices); err != nil {
+		return fmt.Errorf("repair the remaining Java nodes, which replacing the next one tries again: %w", err)
+	}
+	return nil
 }
 
 // repair makes the Java nodes list the same services, so that none is lost with this node.
