@@ -300,10 +300,8 @@ func (r *replacement) awaitHeartbeats(ctx context.Context) (string, error) {
 	}
 	result, err := awaitHeartbeats(ctx, r.others())
 	if err == nil {
+		r.warn(r.repairOthers(ctx)) // before resume, because it may leave a node paused
 		err = resume(ctx, r.others())
-	}
-	if err == nil {
-		r.warn(r.repairOthers(ctx))
 	}
 	return result, err
 }
