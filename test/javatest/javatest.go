@@ -216,7 +216,7 @@ func install(from, home, addr, members string) error {
 }
 
 // jvmOptions keep the heap small and speed up the start on two shared cores.
-var jvmOptions = []string{"-Xms256m", "-Xmx512m", "-XX:+UseSerialGC", "-XX:TieredStopAtLevel=1"}
+var jvmOptions = []string{"-Xms256m", "-Xmx512m", "-XX:+UseSerialGC", "-XX:TieredStopAtLevel=1", "-Xverify:none"}
 
 // javaEnv returns the environment that lets Nacos, which was built for Java 8, start on a later
 // JDK.

@@ -310,14 +310,20 @@ func (l *Load) endInstance(in *Instance, crash bool) bool {
 }
 
 func (l *Load) writeUntilAcked(in *Instance, op Operation) bool {
+	backoff := javaRetry
 	for l.untilAcked(func() bool { return l.write(in, op) }) {
 		if in.lastOutcome() == Acked { // see AllowOverwrites
 			return true
 		}
-		l.Sleep(javaRetry)
+		l.Sleep(backoff)
+		backoff = min(2*backoff, maxRepeatBackoff)
 	}
 	return false
 }
+
+// maxRepeatBackoff limits the pause between repeats of an acknowledged write. They go on while a Java node
+// starts, and must leave it enough CPU.
+const maxRepeatBackoff = 2 * time.Second
 
 // javaRetry is the pause before a retry among Java nodes. It is short, to measure how long writes wait.
 const javaRetry = 100 * time.Millisecond
