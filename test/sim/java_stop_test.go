@@ -6,6 +6,7 @@ import (
 	"errors"
 	"fmt"
 	"net/url"
+	"slices"
 	"strings"
 	"testing"
 	"time"
@@ -189,6 +190,27 @@ func TestKilledStopIsFinished(t *testing.T) {
 		}
 		for _, other := range c.machines[1:] {
 			c.mustSend(other, register)
+		}
+	})
+}
+
+// A persistent service that is created during the leader change would be listed only by its owner.
+func TestWritesAreRejectedWhileLeaderChanges(t *testing.T) {
+	tier.CI(t)
+	amongJava(t, *firstSeed, threeNodes, func(c *javaCluster) {
+		leader, other := c.machines[0], c.machines[1]
+		raft := other.simulated().Raft
+		service := movingService(c.machines, other, nil)
+		cmd := leader.launch("stop")
+		c.eventually("the leader changes", func() bool { return raft.Peers()[0] != leader.address })
+		if !slices.Contains(raft.Peers(), leader.address) {
+			c.t.Error("the change is already over")
+		}
+		if _, err := c.send(other, "POST /instance?ip=127.0.0.1&port=80&ephemeral=false&serviceName="+service.Name); err == nil {
+			c.t.Error("a remaining node accepts writes")
+		}
+		if err := cmd.wait(); err != nil {
+			c.t.Error(err)
 		}
 	})
 }

@@ -306,8 +306,8 @@ func (r *replacement) awaitHeartbeats(ctx context.Context) (string, error) {
 	return result, err
 }
 
-// repairOthers makes the remaining Java nodes agree. A persistent service that a client has created
-// while their raft leader changed is listed only by its owner, even after a successful retry.
+// repairOthers makes the remaining Java nodes agree. A persistent service whose creation was still in
+// flight when their raft leader changed is listed only by its owner, even after a successful retry.
 func (r *replacement) repairOthers(ctx context.Context) error {
 	ctx, cancel := progress.WithTimeout(ctx, stallTimeout)
 	defer cancel()

@@ -38,7 +38,7 @@ const (
 	// holdLimit is how long after the stop the other nodes may reject writes. In a cluster of three, all
 	// have noticed the stop by then.
 	holdLimit = 4500 * time.Millisecond
-	// longestHold is how long they may do so in total, however slow the restart command or a node is.
+	// longestHold is how long they may do so once the node has left raft, however slow the restart command or a node is.
 	longestHold = 10 * time.Second
 )
 
@@ -56,6 +56,8 @@ func (r *replacement) stopOneOfSeveral(ctx context.Context, cluster *handover.Cl
 		return err
 	}
 	r.beginPause(ctx)
+	hold := r.holdOthers(ctx)
+	defer r.endHold(ctx, hold)
 	// A list may have changed and changed back, and a node may have got only the first change.
 	var current map[string]distro.Datums
 	var reread sync.WaitGroup
@@ -79,9 +81,7 @@ func (r *replacement) stopOneOfSeveral(ctx context.Context, cluster *handover.Cl
 		}
 		known[node] = lists
 	}
-	if len(r.others().Nodes) > 1 {
-		defer r.holdOthers(ctx)()
-	}
+	hold.releaseAfter(longestHold)
 	owned, err := cluster.Stop(ctx, r.self, func() error { return r.stopJava(ctx) })
 	if err := r.stopIfForced(ctx, err); err != nil {
 		return err
@@ -95,24 +95,46 @@ func (r *replacement) stopOneOfSeveral(ctx context.Context, cluster *handover.Cl
 	return nil
 }
 
-// holdOthers makes the remaining Java nodes reject writes. Services move between them too, and an old and a
-// new owner would overwrite each other's lists. end waits until each has one owner, with the latest list.
-func (r *replacement) holdOthers(ctx context.Context) (end func()) {
-	release, err := r.others().Hold(ctx, distro.RejectWrites)
-	released := make(chan error, 1)
-	timer := time.AfterFunc(longestHold, func() { released <- release() })
-	pushed := time.Now().Add(pushDelay)
-	return func() {
-		if r.javaStopped {
-			ctx, cancel := context.WithTimeout(context.WithoutCancel(ctx), holdLimit)
-			defer cancel()
-			err = cmp.Or(err, wake.Sleep(ctx, time.Until(pushed)), r.awaitRing(ctx))
-		}
-		if timer.Stop() {
-			released <- release()
-		}
-		r.warn(errors.Join(err, <-released))
+// writeHold is a period in which the remaining Java nodes reject writes. A nil writeHold holds nothing.
+type writeHold struct {
+	pushed   time.Time   // when the last writes before the hold have reached all nodes
+	timer    *time.Timer // releases the nodes
+	released chan error
+}
+
+// holdOthers makes the remaining Java nodes reject writes, if there are several. Services move between them
+// too, and an old and a new owner would overwrite each other's lists. The hold must precede a change of the
+// raft leader: a persistent service that is created during one is listed only by its owner.
+func (r *replacement) holdOthers(ctx context.Context) *writeHold {
+	if len(r.others().Nodes) < 2 {
+		return nil
 	}
+	release, err := r.others().Hold(ctx, distro.RejectWrites)
+	h := &writeHold{pushed: time.Now().Add(pushDelay), released: make(chan error, 1)}
+	h.timer = time.AfterFunc(leaveTimeout+longestHold, func() { h.released <- errors.Join(err, release()) })
+	return h
+}
+
+// releaseAfter reschedules the release, unless it has begun.
+func (h *writeHold) releaseAfter(d time.Duration) {
+	if h != nil && h.timer.Stop() {
+		h.timer.Reset(d)
+	}
+}
+
+// endHold releases the nodes once each service has one owner, with the latest list.
+func (r *replacement) endHold(ctx context.Context, h *writeHold) {
+	if h == nil {
+		return
+	}
+	var err error
+	if r.javaStopped {
+		ctx, cancel := context.WithTimeout(context.WithoutCancel(ctx), holdLimit)
+		defer cancel()
+		err = cmp.Or(wake.Sleep(ctx, time.Until(h.pushed)), r.awaitRing(ctx))
+	}
+	h.releaseAfter(0)
+	r.warn(errors.Join(err, <-h.released))
 }
 
 func (r *replacement) awaitRing(ctx context.Context) error {
