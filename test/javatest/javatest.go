@@ -363,6 +363,9 @@ func checkFormed(ctx context.Context, nodes []*Node) error {
 		if err != nil {
 			return err
 		}
+		if uses, err := Client().Node(n.Addr).UsesRaftGroup(ctx); !uses {
+			return errors.Join(err, fmt.Errorf("%s does not use its raft group yet", n.Addr))
+		}
 		if len(members) != len(nodes) {
 			return fmt.Errorf("%s sees %d members", n.Addr, len(members))
 		}
