@@ -8,6 +8,7 @@ import (
 	"io"
 	"net/http"
 	"net/url"
+	"slices"
 	"strconv"
 	"strings"
 	"sync"
@@ -160,7 +161,8 @@ func TestDatabaseSharedWithJava(t *testing.T) {
 	a := startJavaCluster(t, 2)
 	a.stopJava(1)
 	a.specs[1].Args = append(a.specs[1].Args, databasetest.Start(t, databasetest.MySQL).Create(t, "nacos").ServerArgs()...)
-	c := newClient(t, a.start(1).Addr)
+	node := a.start(1)
+	c := newClient(t, node.Addr)
 	const main, gray = "dataId=a&group=G", "dataId=a&group=G&tag=blue"
 	awaitNotified := func(what string, times int) {
 		t.Helper()
@@ -177,6 +179,24 @@ func TestDatabaseSharedWithJava(t *testing.T) {
 	c.must(http.MethodDelete, configs, config("a", "")) // also deletes its gray releases
 	awaitNotified(main, 2)
 	awaitNotified(gray, 2)
+
+	// That includes the writes that a node accepts while it stops.
+	node.Terminate()
+	var acked []string
+	for {
+		id := fmt.Sprint("late-", len(acked))
+		if code, _, err := c.do(http.MethodPost, configs, config(id, "x")); err != nil || code != http.StatusOK {
+			break
+		}
+		acked = append(acked, id)
+	}
+	node.Wait(proctest.Timeout)
+	notified := a.java[0].DataChanges()
+	for _, id := range acked {
+		if !slices.Contains(notified, "dataId="+id+"&group=G") {
+			t.Fatalf("the Java node was not notified of %s, of %d", id, len(acked))
+		}
+	}
 }
 
 // writers generate load on some nodes. Each writer publishes successive versions of its own config

@@ -82,7 +82,7 @@ func (n *Node) openPlatform(ctx context.Context) (err error) {
 	if n.configs, err = center.New(c); err != nil {
 		return err
 	}
-	n.background(n.configs.Run)
+	n.run(n.configs.Run)
 	return nil
 }
 
@@ -111,7 +111,7 @@ func (n *Node) openDatabase(ctx context.Context) (_ platformData, err error) {
 		ContextPath: n.cfg.ContextPath,
 	})
 	toNactor := dbnotify.Notifier{Peers: n.directory.LivePeers, Send: n.send}
-	n.background(n.database.Run, toJava.Run)
+	n.run(n.database.Run, toJava.Run) // a stopping node still serves reads and writes
 	shared := database.Shared{
 		Store:           n.database,
 		AccountsChanged: toNactor.AccountsChanged,

@@ -55,6 +55,7 @@ func New(cfg Config) *Notifier {
 const (
 	requestTimeout  = 8 * time.Second // as between Java nodes
 	refreshInterval = 2 * time.Second
+	flushTimeout    = 3 * time.Second
 	minBackoff      = 500 * time.Millisecond
 	maxBackoff      = 30 * time.Second
 
@@ -62,6 +63,8 @@ const (
 	// all configs early in its startup, which may have begun that long ago.
 	replayWindow = 10 * time.Minute
 )
+
+const missedChanges = "a Java node is unresponsive and has missed config changes: restart it, or it will serve stale configs"
 
 // node is a Java node with its pending notifications.
 type node struct {
@@ -85,8 +88,7 @@ func (n *Notifier) Changed(names ...configs.Name) {
 	}
 	for _, to := range n.nodes {
 		if to.add(n.cfg.MaxPending, names) {
-			n.cfg.Logger.Warn("a Java node is unresponsive and has missed config changes: "+
-				"restart it, or it will serve stale configs", "node", to.address)
+			n.cfg.Logger.Warn(missedChanges, "node", to.address)
 		}
 	}
 }
@@ -106,10 +108,11 @@ func (t *node) add(limit int, names []configs.Name) (full bool) {
 	return full
 }
 
-// Run sends notifications until ctx is done.
+// Run sends notifications until ctx is done, and then flushes those that are pending.
 func (n *Notifier) Run(ctx context.Context) {
 	var wg sync.WaitGroup
 	defer n.client.CloseIdleConnections()
+	defer n.flush(context.WithoutCancel(ctx))
 	defer wg.Wait()
 	t := time.NewTicker(refreshInterval)
 	defer t.Stop()
@@ -118,9 +121,32 @@ func (n *Notifier) Run(ctx context.Context) {
 		select {
 		case <-t.C:
 		case <-ctx.Done():
+			n.refreshNodes(ctx, &wg) // a new node lacks the recent changes
 			return
 		}
 	}
+}
+
+// flush makes a last attempt to send the pending notifications. No other node will send them, and Java
+// rereads its database only every six hours.
+func (n *Notifier) flush(ctx context.Context) {
+	ctx, cancel := context.WithTimeout(ctx, flushTimeout)
+	defer cancel()
+	n.mu.Lock()
+	nodes := maps.Clone(n.nodes)
+	n.mu.Unlock()
+	var wg sync.WaitGroup
+	for _, t := range nodes {
+		wg.Go(func() {
+			for name, ok := t.take(); ok; name, ok = t.take() {
+				if err := n.notify(ctx, t.address, name); err != nil {
+					n.cfg.Logger.Warn(missedChanges, "node", t.address, "err", err)
+					return
+				}
+			}
+		})
+	}
+	wg.Wait()
 }
 
 // refreshNodes starts a sender for each new node and stops those of nodes that have left.
@@ -168,13 +194,13 @@ func (n *Notifier) serve(ctx context.Context, t *node) {
 			backoff = minBackoff
 			continue
 		}
+		t.add(n.cfg.MaxPending, []configs.Name{name})
 		if ctx.Err() != nil {
 			return
 		}
 		if backoff == minBackoff {
 			n.cfg.Logger.Info("cannot notify a Java node of config changes; retrying", "node", t.address, "err", err)
 		}
-		t.add(n.cfg.MaxPending, []configs.Name{name})
 		select {
 		case <-time.After(backoff):
 		case <-ctx.Done():

@@ -77,7 +77,6 @@ func TestRequestFormat(t *testing.T) {
 	}
 }
 
-// Failed notifications are retried, once per config; those beyond MaxPending are dropped.
 // The default transport would send the server identity to HTTP_PROXY. It never does so for loopback
 // addresses, so only the transport can be checked here.
 func TestNoProxy(t *testing.T) {
@@ -86,6 +85,21 @@ func TestNoProxy(t *testing.T) {
 	}
 }
 
+func TestFlushAtStop(t *testing.T) {
+	var received atomic.Int32
+	java := httptest.NewServer(http.HandlerFunc(func(http.ResponseWriter, *http.Request) { received.Add(1) }))
+	defer java.Close()
+	n := New(Config{Nodes: func() []string { return []string{java.Listener.Addr().String()} }, Logger: slog.New(slog.DiscardHandler)})
+	n.Changed(configs.Name{Key: configs.Key{DataID: "a"}}, configs.Name{Key: configs.Key{DataID: "b"}})
+	stopped, cancel := context.WithCancel(t.Context())
+	cancel()
+	n.Run(stopped)
+	if got := received.Load(); got != 2 {
+		t.Errorf("the node received %d of 2 notifications", got)
+	}
+}
+
+// Failed notifications are retried, once per config; those beyond MaxPending are dropped.
 func TestRetry(t *testing.T) {
 	reject := make(chan struct{})
 	n, requests := start(t, 2, reject)
