@@ -113,6 +113,22 @@ func TestOwnWriteAtNewOwner(t *testing.T) {
 	})
 }
 
+// A joining node creates a persistent service, and the other Java node does not learn of it.
+func TestOwnWriteOnlyAtNewOwner(t *testing.T) {
+	tier.CI(t)
+	besideJava(t, func(c *javaCluster, java, second, nactor *machine) {
+		second.must(byReturn)
+		java.setQuirks(distrotest.Quirks{ListLag: time.Minute, SlowReads: 400 * time.Millisecond})
+		service := "serviceName=" + movingService(c.machines[:2], second, nil).Name
+		register := "POST instance?ephemeral=false&ip=127.0.0.1&" + service
+		c.mustSend(nactor, register+"&port=80")
+		time.AfterFunc(10*time.Millisecond, func() { c.mustSend(nactor, register+"&port=81") }) // keeps it suspect
+		if !c.shows(nactor, "instance/list?"+service, `"port":80`) {
+			c.t.Error("the node does not list its registration")
+		}
+	})
+}
+
 // The only Java node with data dies while another joins, which lists the services as empty.
 func TestJoiningNodeIsLeftAlone(t *testing.T) {
 	tier.CI(t)

@@ -20,7 +20,7 @@ func (r *Reconciler) watchListings(ctx context.Context) {
 		start, nodes, services := time.Now(), r.JavaNodes(), 0
 		for _, address := range nodes {
 			if counts, err := r.Client.Node(address).Counts(ctx); err == nil { // a starting node may fail
-				r.listings.Update(address, maps.Keys(counts))
+				r.listings.Update(address, start, maps.Keys(counts))
 				services = len(counts)
 			}
 		}

@@ -4,6 +4,7 @@ import (
 	"iter"
 	"slices"
 	"sync"
+	"time"
 
 	"nactor/internal/naming"
 )
@@ -14,19 +15,25 @@ import (
 // ready.
 type Listings struct {
 	mu     sync.Mutex
-	byNode map[string]map[naming.Key]bool
+	byNode map[string]map[naming.Key]time.Time // when a fetch found the service; zero if a listing did
 }
 
-// Update records a node's services, and returns those that it has stopped listing.
-func (l *Listings) Update(node string, services iter.Seq[naming.Key]) (deleted []naming.Key) {
-	next := map[naming.Key]bool{}
+// Update records a node's listing, and returns the services that it has stopped listing. It keeps those
+// that were found after the listing was requested.
+func (l *Listings) Update(node string, requested time.Time, services iter.Seq[naming.Key]) (deleted []naming.Key) {
+	next := map[naming.Key]time.Time{}
 	for k := range services {
-		next[k] = true
+		next[k] = time.Time{}
 	}
 	l.mu.Lock()
 	defer l.mu.Unlock()
-	for k := range l.of(node) {
-		if !next[k] {
+	for k, found := range l.of(node) {
+		if _, listed := next[k]; listed {
+			continue
+		}
+		if found.After(requested) {
+			next[k] = found
+		} else {
 			deleted = append(deleted, k)
 		}
 	}
@@ -34,12 +41,12 @@ func (l *Listings) Update(node string, services iter.Seq[naming.Key]) (deleted [
 	return deleted
 }
 
-func (l *Listings) of(node string) map[naming.Key]bool {
+func (l *Listings) of(node string) map[naming.Key]time.Time {
 	if l.byNode == nil {
-		l.byNode = map[string]map[naming.Key]bool{}
+		l.byNode = map[string]map[naming.Key]time.Time{}
 	}
 	if l.byNode[node] == nil {
-		l.byNode[node] = map[naming.Key]bool{}
+		l.byNode[node] = map[naming.Key]time.Time{}
 	}
 	return l.byNode[node]
 }
@@ -48,13 +55,16 @@ func (l *Listings) of(node string) map[naming.Key]bool {
 func (l *Listings) add(node string, k naming.Key) {
 	l.mu.Lock()
 	defer l.mu.Unlock()
-	l.of(node)[k] = true
+	if _, ok := l.of(node)[k]; !ok {
+		l.of(node)[k] = time.Now()
+	}
 }
 
 func (l *Listings) has(node string, k naming.Key) bool {
 	l.mu.Lock()
 	defer l.mu.Unlock()
-	return l.byNode[node][k]
+	_, ok := l.byNode[node][k]
+	return ok
 }
 
 // Retain drops the listings of all nodes but the running ones. It returns the services that only the
@@ -78,7 +88,7 @@ func (l *Listings) Retain(running []string) (lost []naming.Key) {
 
 func (l *Listings) listed(k naming.Key) bool {
 	for _, other := range l.byNode {
-		if other[k] {
+		if _, ok := other[k]; ok {
 			return true
 		}
 	}

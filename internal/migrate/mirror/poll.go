@@ -102,6 +102,7 @@ func (f *Syncer) poll(ctx context.Context, thorough bool) (time.Duration, error)
 // listNodes returns the listings of the nodes that respond, and queues the services that they have
 // deleted to be fetched.
 func (f *Syncer) listNodes(ctx context.Context, nodes []string) (map[string]nacosclient.Lists, error) {
+	start := time.Now()
 	lists, errs := make([]nacosclient.Lists, len(nodes)), make([]error, len(nodes))
 	var wg sync.WaitGroup
 	for i, node := range nodes {
@@ -114,7 +115,7 @@ func (f *Syncer) listNodes(ctx context.Context, nodes []string) (map[string]naco
 			continue
 		}
 		byNode[node] = lists[i]
-		for _, k := range f.Listings.Update(node, maps.Keys(lists[i])) {
+		for _, k := range f.Listings.Update(node, start, maps.Keys(lists[i])) {
 			f.Mirror.MarkDeleted(k)
 			f.Suspect(k)
 		}

@@ -142,7 +142,7 @@ func (r *Reconciler) Run(ctx context.Context) {
 func (r *Reconciler) newSyncer() (syncer *Syncer) {
 	return NewSyncer(SyncerConfig{
 		Client: r.Client, Listings: &r.listings, Logger: r.Logger,
-		Nodes: r.sources, Settled: r.settledNode, Owns: r.Owns, Unpushed: r.hasUnpushed,
+		Nodes: r.sources, Settled: r.settledNode, Owns: r.Owns, Unpushed: r.hasUnpushed, Expected: r.writes.creates,
 		Local: func(key naming.Key) *naming.View {
 			if !r.CaughtUp() {
 				return nil // its settings may be old

@@ -49,10 +49,19 @@ func (r *Reconciler) FresherNodes(key naming.Key) []string {
 	if syncer != nil && len(nodes) > 0 && r.settledNode(nodes[0]) != nodes[0] && len(distro.InstancesOf(r.Reader.View(key))) > 0 {
 		return nil // another node than the owner lacks the latest ephemeral instances
 	}
+	unshared := slices.ContainsFunc(nodes, func(address string) bool { return r.standInLacks(address, key) })
 	for i, address := range nodes {
 		nodes[i] = r.settledNode(address)
 	}
-	return slices.DeleteFunc(slices.Compact(nodes), func(address string) bool { return address == "" })
+	return slices.DeleteFunc(slices.Compact(nodes), func(address string) bool {
+		return address == "" || unshared && !r.listings.has(address, key)
+	})
+}
+
+// standInLacks reports whether a node that has just joined has a service, and the node that is read
+// in its place has not got it.
+func (r *Reconciler) standInLacks(address string, key naming.Key) bool {
+	return r.listings.has(address, key) && !r.listings.has(r.settledNode(address), key) && !removes(r.writes.of(key))
 }
 
 func (r *Reconciler) stale(syncer *Syncer, key naming.Key) bool {
@@ -126,6 +135,19 @@ func (p *pendingWrites) add(key naming.Key, cmd naming.Command) {
 // of returns the pending writes of a service, and forgets those that have timed out.
 func (p *pendingWrites) of(key naming.Key) []*write {
 	return p.filter(key, func(w *write) bool { return time.Since(w.at) > writeTimeout })
+}
+
+// creates reports whether the pending writes of a service create it, unless it exists.
+func (p *pendingWrites) creates(key naming.Key) bool {
+	for _, w := range slices.Backward(p.of(key)) {
+		switch w.cmd.(type) {
+		case naming.Register, naming.CreateService:
+			return true
+		case naming.RemoveService:
+			return false
+		}
+	}
+	return false
 }
 
 func (p *pendingWrites) remove(key naming.Key, shown []*write) {

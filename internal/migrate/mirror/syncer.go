@@ -34,6 +34,8 @@ type SyncerConfig struct {
 	Owns func(naming.Key) bool
 	// Unpushed reports whether the mirror's list of a service is newer than that of the Java nodes.
 	Unpushed func(naming.Key) bool
+	// Expected reports whether a service must exist, because of a write that this node has just forwarded.
+	Expected func(naming.Key) bool
 	// Fetched is called when a suspect service has been fetched. If it returns false, the service is
 	// fetched again later.
 	Fetched func(context.Context, naming.Key) bool
@@ -330,13 +332,15 @@ func (f *Syncer) Fetch(ctx context.Context, k naming.Key) error {
 
 // fetchPersistent copies the settings and persistent instances of a service. If node lacks it, the
 // others that have listed it are asked, because a Java node can lose services that others still have.
+// If it is expected, all are asked: a service that a joining node creates may never reach the others.
 func (f *Syncer) fetchPersistent(ctx context.Context, node string, k naming.Key) error {
 	mark, first := f.Mirror.mark(), f.Settled(node)
 	if first == "" {
 		return errNoJavaNodes
 	}
 	listed := f.Listings.has(first, k)
-	others := slices.DeleteFunc(f.Nodes(k), func(other string) bool { return other == first || !f.Listings.has(other, k) })
+	mayHave := func(address string) bool { return f.Listings.has(address, k) || f.Expected(k) }
+	others := slices.DeleteFunc(f.Nodes(k), func(other string) bool { return other == first || !mayHave(other) })
 	for _, address := range append([]string{first}, others...) {
 		s, err := f.Client.Node(address).Service(ctx, k)
 		if err != nil {

@@ -56,6 +56,7 @@ func syncerConfig(t *distrosim.T, java ...string) SyncerConfig {
 		Client: t.Client(), Listings: &Listings{}, Logger: slog.New(slog.DiscardHandler),
 		Nodes: func(naming.Key) []string { return slices.Clone(java) }, Settled: func(address string) string { return address },
 		Local: func(naming.Key) *naming.View { return nil }, Owns: func(naming.Key) bool { return true },
+		Expected: func(naming.Key) bool { return false },
 		Unpushed: func(naming.Key) bool { return false }, Fetched: func(context.Context, naming.Key) bool { return true },
 	}
 }
