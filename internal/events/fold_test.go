@@ -4,10 +4,14 @@ import (
 	"fmt"
 	"slices"
 	"testing"
+	"testing/synctest"
 	"time"
 )
 
-func TestImportIsOneRow(t *testing.T) {
+// In virtual time, because a search stops folding after fillTime.
+func TestImportIsOneRow(t *testing.T) { synctest.Test(t, testImportIsOneRow) }
+
+func testImportIsOneRow(t *testing.T) {
 	nodes, tl := cluster(t, 2)
 	at := time.Now().Add(-time.Hour)
 	record := func(after time.Duration, e Event) {
