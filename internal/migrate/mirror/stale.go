@@ -54,7 +54,8 @@ func (r *Reconciler) FresherNodes(key naming.Key) []string {
 		nodes[i] = r.settledNode(address)
 	}
 	return slices.DeleteFunc(slices.Compact(nodes), func(address string) bool {
-		return address == "" || unshared && !r.listings.has(address, key)
+		lacksService := unshared && !r.listings.has(address, key)
+		return address == "" || lacksService
 	})
 }
 
