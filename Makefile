@@ -123,9 +123,10 @@ vulncheck: ## check the binaries for known vulnerabilities (queries the Go vulne
 SEQUENTIAL := bench|cmd/nactor|http/console|internal/(settings|rollout|naming/.*|migrate/bridge/services)|persistence/(file|records)
 SLOW_WITH_RACE := SwitchModel|BadInputEverywhere|OpenAPI|ArchiveBombs|Access|EveryWriteIsAudited|NamespaceIsolation|PostgreSQL|MySQLSettings|MySQLWithoutCommonCipher|ClusterLargestConfig|MassOutageIsBounded|InboundTrackerFollowsEveryStream
 
+# The full tier runs one package per CPU: its longest are CPU-bound, and would spend their timeout waiting for one.
 .PHONY: race
 race: linux ## run the unit tests with the race detector (needs gcc)
-	CGO_ENABLED=1 $(GOTEST) -race -tags $(TIER),$(TAGS) $(if $(SHORT),-skip '^Test($(SLOW_WITH_RACE))$$') -p 4 -timeout 20m \
+	CGO_ENABLED=1 $(GOTEST) -race -tags $(TIER),$(TAGS) $(if $(SHORT),-skip '^Test($(SLOW_WITH_RACE))$$' -p 4) -timeout 20m \
 		$$(echo "$(UNITS)" $(if $(SHORT),| grep -vE '^nactor/($(SEQUENTIAL))$$'))
 
 .PHONY: sim
