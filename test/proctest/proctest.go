@@ -40,7 +40,7 @@ var build = sync.OnceValues(func() (string, error) {
 	}
 	bin := filepath.Join(dir, "nactor")
 	args := []string{"build", "-o", bin}
-	if raceEnabled {
+	if tier.Race {
 		args = append(args, "-race")
 	}
 	out, err := exec.Command("go", append(args, "nactor/cmd/nactor")...).CombinedOutput()
