@@ -190,6 +190,9 @@ func TestDatabaseSharedWithJava(t *testing.T) {
 		}
 		acked = append(acked, id)
 	}
+	if len(acked) == 0 {
+		t.Fatal("the node accepted no write while it stopped")
+	}
 	node.Wait(proctest.Timeout)
 	notified := a.java[0].DataChanges()
 	for _, id := range acked {
