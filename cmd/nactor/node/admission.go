@@ -59,6 +59,9 @@ func (n *Node) admissionMetrics(r registry) {
 
 // reportEpisode logs and records that an overload has begun or ended.
 func (n *Node) reportEpisode(e admission.Episode) {
+	if e.Resource == admission.CPU && n.opts.ShortOfCPU != nil {
+		n.opts.ShortOfCPU(!e.Ended)
+	}
 	kind, log, message := events.NodeOverloaded, n.logs.Main.Warn, "this node is overloaded; run nactor doctor"
 	if e.Ended {
 		kind, log, message = events.NodeOverloadEnded, n.logs.Main.Info, "this node is no longer overloaded"

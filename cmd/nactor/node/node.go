@@ -31,6 +31,8 @@ type Options struct {
 	Serving func(addr string) error
 	// Print, if set, shows the operator a line that is also logged.
 	Print func(text string)
+	// ShortOfCPU, if set, is called when a CPU overload begins and when it has ended. It must not block.
+	ShortOfCPU func(bool)
 	// Version and Commit identify this binary.
 	Version, Commit string
 	Environment     Environment

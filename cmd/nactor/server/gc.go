@@ -7,6 +7,7 @@ import (
 	runtimemetrics "runtime/metrics"
 	"time"
 
+	"nactor/internal/admission"
 	"nactor/internal/sys/wake"
 )
 
@@ -18,8 +19,18 @@ const (
 	gcTuneInterval = 250 * time.Millisecond
 )
 
+// A node that is short of CPU can be collecting for a third of the time, which delays all clients. So its
+// heap may grow to overloadGrowth times the live size, up to maxOverloadHeap and half of the memory limit.
+const (
+	overloadGrowth  = 5
+	maxOverloadHeap = 512 << 20
+)
+
+// minHeap is the runtime's minimum heap size.
+const minHeap = 4 << 20
+
 // tuneGC adjusts the GC percentage until ctx is done. It does nothing if GOGC is set.
-func tuneGC(ctx context.Context) {
+func tuneGC(ctx context.Context, shortOfCPU func() bool) {
 	if os.Getenv("GOGC") != "" {
 		return
 	}
@@ -30,7 +41,11 @@ func tuneGC(ctx context.Context) {
 		runtimemetrics.Read(heap)
 		allocated := heap[0].Value.Uint64()
 		live := heap[1].Value.Uint64() + heap[2].Value.Uint64() + heap[3].Value.Uint64() // GOGC applies to the sum of all three
-		if next := gcPercent(live, (allocated-before)*uint64(time.Second/gcTuneInterval)); next != percent {
+		next := gcPercent(live, (allocated-before)*uint64(time.Second/gcTuneInterval))
+		if shortOfCPU() {
+			next = max(next, overloadGCPercent(live, uint64(admission.MemoryLimit())))
+		}
+		if next != percent {
 			debug.SetGCPercent(next) // briefly stops the world
 			percent = next
 		}
@@ -46,6 +61,12 @@ func tuneGC(ctx context.Context) {
 // gcPercent returns the GC percentage for a heap of live bytes that allocates the given number of
 // bytes per second.
 func gcPercent(live, allocated uint64) int {
-	const minHeap = 4 << 20 // the runtime's minimum heap size
 	return 100 * max(1, int(min(allocated, maxGCHeadroom)/max(live, minHeap)))
+}
+
+// overloadGCPercent returns the GC percentage for a heap of live bytes on a node that is short of CPU.
+func overloadGCPercent(live, memoryLimit uint64) int {
+	largestHeap := min(maxOverloadHeap, memoryLimit/2)
+	growth := int(min(overloadGrowth, largestHeap/max(live, minHeap)))
+	return 100 * max(1, growth-1)
 }

@@ -18,3 +18,21 @@ func TestGCPercent(t *testing.T) {
 		}
 	}
 }
+
+func TestOverloadGCPercent(t *testing.T) {
+	for name, tt := range map[string]struct {
+		live, limit uint64 // MiB
+		want        int
+	}{
+		"plenty of memory":            {80, 8192, 400},
+		"half of the limit":           {80, 512, 200},
+		"short of memory too":         {150, 256, 100},
+		"large":                       {500, 8192, 100},
+		"unknown limit":               {80, 0, 100},
+		"before the first collection": {0, 8192, 400},
+	} {
+		if got := overloadGCPercent(tt.live<<20, tt.limit<<20); got != tt.want {
+			t.Errorf("%s: %d %%, want %d", name, got, tt.want)
+		}
+	}
+}

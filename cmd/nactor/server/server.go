@@ -13,6 +13,7 @@ import (
 	"runtime/debug"
 	"strings"
 	"sync"
+	"sync/atomic"
 
 	"github.com/spf13/cobra"
 	"github.com/spf13/pflag"
@@ -173,7 +174,8 @@ func runServer(ctx context.Context, program Program, o settings.Options, replace
 	if err := setMemoryLimit(gcCtx); err != nil {
 		logs.Main.Warn("cannot detect the memory limit; set GOMEMLIMIT if there is one", "err", err)
 	}
-	gcTuner.Go(func() { tuneGC(gcCtx) })
+	var shortOfCPU atomic.Bool
+	gcTuner.Go(func() { tuneGC(gcCtx, shortOfCPU.Load) })
 
 	printBanner(stdout, cfg, program.Version, os.Getpid())
 	for _, w := range cfg.Warnings {
@@ -196,7 +198,7 @@ func runServer(ctx context.Context, program Program, o settings.Options, replace
 				return nil, err
 			}
 			return startNode(ctx, node.Options{
-				Config: cfg, Logs: logs, Replace: replacement, Serving: home.WriteAddr,
+				Config: cfg, Logs: logs, Replace: replacement, Serving: home.WriteAddr, ShortOfCPU: shortOfCPU.Store,
 				Version: program.Version, Commit: program.Commit,
 				Print: func(text string) { fmt.Fprintln(stdout, text) },
 			})
