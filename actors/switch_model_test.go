@@ -31,7 +31,7 @@ import (
 //   - A heartbeat changes no persistent instance.
 //   - All nodes show the same, also after one has lost its ephemeral instances, and under a new owner.
 func TestSwitchModel(t *testing.T) {
-	if tier.Race { // it crashes if two threads fire timers of one bubble at once: go.dev/issue/78156
+	if tier.Race { // the detector crashes if two threads fire timers of one bubble at once: go.dev/issue/78156
 		defer runtime.GOMAXPROCS(runtime.GOMAXPROCS(1))
 	}
 	runs := tier.Pick(15, 40, 200)

@@ -194,6 +194,7 @@ func runServer(ctx context.Context, program Program, o settings.Options, replace
 	}
 	p := process{
 		start: func(ctx context.Context) (runner, error) {
+			shortOfCPU.Store(false) // a replaced node does not report the end of its overload
 			if err := program.BeforeStart(ctx, cfg, log); err != nil {
 				return nil, err
 			}
