@@ -31,6 +31,8 @@ func (all outages) begin(loss event, due time.Time, report func(event)) bool {
 	case old == nil:
 	case !loss.Time.After(old.loss.Time): // two owners can overlap
 		return true
+	case old.reported && loss.Time.Sub(old.loss.Time) <= events.MergeWindow: // or the second can lag behind
+		return true
 	case old.reported: // it was available between two checks
 		report(old.recovery(loss.Time))
 	}

@@ -274,6 +274,25 @@ func TestOutages(t *testing.T) {
 	})
 }
 
+func TestSecondLossOfAReportedOutage(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		r := newRig(t, Target{Format: JSON})
+		r.nodes[0].Observe(lost("s"))
+		r.expect(delay+minInterval, "0: service.unavailable s")
+		r.nodes[1].Observe(lost("s")) // it has taken over with an outdated replica
+		r.expect(settle)
+
+		r.nodes[1].Observe(lost("s")) // too late for a copy
+		r.expect(delay+minInterval, "0: service.recovered s", "0: service.unavailable s")
+
+		r.set(r.available, "s", true)
+		r.expect(minInterval, "0: service.recovered s")
+		r.set(r.available, "s", false)
+		r.nodes[1].Observe(lost("s")) // as early as a copy, but after a recovery
+		r.expect(settle, "0: service.unavailable s")
+	})
+}
+
 func TestFilters(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		r := newRig(t, Target{Format: JSON, Kinds: []Kind{ConfigPublished, NodeLost}, Namespaces: []string{"public"}})
