@@ -60,9 +60,9 @@ func (r *receiver) await(t *testing.T, kind string, want int) {
 }
 
 // A config is published, 10,000 instances expire at once, a node is killed, and a service recovers.
+// It runs alone: starved nodes take over each other's services, and that postpones their timeouts.
 func TestWebhooksOfACluster(t *testing.T) {
 	tier.Full(t)
-	t.Parallel()
 	const services, instances = 1000, 10_000
 	hook := &receiver{}
 	server := httptest.NewServer(hook)
