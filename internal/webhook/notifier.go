@@ -176,7 +176,7 @@ func (n *Notifier) nextBatch() batch {
 	n.mu.Lock()
 	defer n.mu.Unlock()
 	if ready {
-		n.outages.check(time.Now(), n.available, n.refresh, n.report)
+		n.outages.check(time.Now(), n.cfg.Delay, n.available, n.refresh, n.report)
 	}
 	b := batch{Losses: n.losses.take(math.MaxInt), Events: n.outbox.take(math.MaxInt), Dropped: n.dropped}
 	n.dropped = 0
@@ -221,6 +221,7 @@ func (n *Notifier) acceptLocked(b batch) {
 	}
 	var fresh []event
 	for _, x := range b.Events {
+		n.outages.endIfRecovery(x, now.Add(n.cfg.Delay))
 		if !n.seen.add(x, now) {
 			continue
 		}

@@ -20,6 +20,9 @@ type outage struct {
 	loss     event
 	due      time.Time // by this node's clock
 	reported bool
+	// next is a loss soon after the reported one. It counts only after a recovery, because a new owner
+	// with an outdated replica finds the same outage again.
+	next *event
 }
 
 // begin starts to watch a service. It reports false if there is no room.
@@ -31,18 +34,40 @@ func (all outages) begin(loss event, due time.Time, report func(event)) bool {
 	case old == nil:
 	case !loss.Time.After(old.loss.Time): // two owners can overlap
 		return true
-	case old.reported && loss.Time.Sub(old.loss.Time) <= events.MergeWindow: // or the second can lag behind
+	case old.reported && loss.Time.Sub(old.loss.Time) <= events.MergeWindow:
+		old.next = &loss
 		return true
 	case old.reported: // it was available between two checks
 		report(old.recovery(loss.Time))
 	}
-	loss.Since = loss.Time
-	all[loss.Resource] = &outage{loss: loss, due: due}
+	all.watch(loss, due)
 	return true
 }
 
+func (all outages) watch(loss event, due time.Time) {
+	loss.Since = loss.Time
+	all[loss.Resource] = &outage{loss: loss, due: due}
+}
+
+// end forgets an outage, and watches its next loss, if it has one.
+func (all outages) end(o *outage, nextDue time.Time) {
+	delete(all, o.loss.Resource)
+	if o.next != nil {
+		all.watch(*o.next, nextDue)
+	}
+}
+
+// endIfRecovery ends the outage whose recovery x is. This node's checks may have missed it.
+func (all outages) endIfRecovery(x event, nextDue time.Time) {
+	if o := all[x.Resource]; o != nil && x.ID == o.recovery(x.Time).ID {
+		all.end(o, nextDue)
+	}
+}
+
 // check reports the outages that have lasted until they were due, and their ends.
-func (all outages) check(now time.Time, available func(events.Resource) bool, refresh func(events.Resource, *facts), report func(event)) {
+func (all outages) check(
+	now time.Time, delay time.Duration, available func(events.Resource) bool, refresh func(events.Resource, *facts), report func(event),
+) {
 	for service, o := range all {
 		switch {
 		case now.Before(o.due):
@@ -50,7 +75,7 @@ func (all outages) check(now time.Time, available func(events.Resource) bool, re
 			if o.reported {
 				report(o.recovery(now))
 			}
-			delete(all, service)
+			all.end(o, now.Add(delay))
 		case !o.reported:
 			o.reported = true
 			refresh(service, &o.loss.facts)

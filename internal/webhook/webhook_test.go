@@ -293,6 +293,37 @@ func TestSecondLossOfAReportedOutage(t *testing.T) {
 	})
 }
 
+// Only one node sees a brief recovery, or infers it as 0.5.0 does, and then stops.
+func TestSecondLossAfterAnotherNodesRecovery(t *testing.T) {
+	for name, lossFirst := range map[string]bool{"loss first": true, "recovery first": false} {
+		t.Run(name, func(t *testing.T) {
+			synctest.Test(t, func(t *testing.T) {
+				r := newRig(t, Target{Format: JSON})
+				first := lost("s")
+				r.nodes[0].Observe(first)
+				r.expect(delay+minInterval, "0: service.unavailable s")
+				loseAgain := func() {
+					r.nodes[1].Observe(lost("s"))
+					r.expect(2 * passEvery)
+				}
+				if lossFirst {
+					loseAgain()
+				}
+				ended := outage{loss: eventOf(ServiceUnavailable, &first)}
+				r.nodes[2].passBatch(t.Context(), batchMark, batch{Events: []event{ended.recovery(time.Now())}})
+				r.stops[2]()
+				r.expect(minInterval, "0: service.recovered s")
+				if !lossFirst {
+					loseAgain()
+				}
+				r.expect(settle, "0: service.unavailable s")
+				r.set(r.available, "s", true)
+				r.expect(settle, "0: service.recovered s")
+			})
+		})
+	}
+}
+
 func TestFilters(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		r := newRig(t, Target{Format: JSON, Kinds: []Kind{ConfigPublished, NodeLost}, Namespaces: []string{"public"}})
