@@ -23,7 +23,7 @@ FUZZTIME ?= 20000x
 SEEDS ?= 10
 SEED ?= 1
 DURATION ?= 1h
-# The build tag that selects how much of a suite runs: ci or full (see test/tier).
+# The build tag that selects how much of a suite runs: ci or full (see test/harness/tier).
 TIER ?= full
 SHORT = $(filter ci,$(TIER))
 # All packages except those that have their own targets.
@@ -96,7 +96,7 @@ vet: ## run gofmt and go vet
 lint: vet ## lint Go, the manual, shell scripts, workflows and the console's JavaScript (needs ShellCheck and npm)
 	go tool staticcheck -tags full,$(TAGS) ./...
 	$(GOTEST) -tags ci,$(TAGS) -count=1 ./docs ./test
-	for module in test/clienttest/go*/; do go vet -C "$$module" ./...; done
+	for module in test/harness/clienttest/go*/; do go vet -C "$$module" ./...; done
 	shellcheck bin/*.sh deploy/packaging/*.sh deploy/packaging/files/*.sh test/deploy/*.sh .ci/*
 	go run github.com/rhysd/actionlint/cmd/actionlint@v1.7.12 .github/workflows/*.yaml
 	@mkdir -p target/.lint && cp http/console/lint/* target/.lint

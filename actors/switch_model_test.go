@@ -19,8 +19,8 @@ import (
 	"nactor/actors/actorstest"
 	"nactor/internal/naming"
 	"nactor/internal/naming/wire"
-	"nactor/test/randtest"
-	"nactor/test/tier"
+	"nactor/test/harness/randtest"
+	"nactor/test/harness/tier"
 )
 
 // Three nodes get random requests in 1.x mode, switch, go on, and downgrade, twice. The oracle is

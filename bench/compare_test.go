@@ -12,7 +12,7 @@ import (
 	"testing"
 	"time"
 
-	"nactor/test/proctest"
+	"nactor/test/harness/proctest"
 )
 
 func TestPairedRatio(t *testing.T) {

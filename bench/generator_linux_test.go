@@ -9,7 +9,7 @@ import (
 	"testing"
 	"time"
 
-	"nactor/test/tier"
+	"nactor/test/harness/tier"
 )
 
 // generatorFor returns a generator with one connection to a handler.

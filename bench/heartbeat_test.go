@@ -12,7 +12,7 @@ import (
 	"testing/synctest"
 	"time"
 
-	"nactor/cluster/simnet"
+	"nactor/test/harness/simnet"
 )
 
 const (

@@ -12,9 +12,9 @@ import (
 	"nactor/cmd/nactor/node"
 	"nactor/internal/logging"
 	"nactor/internal/settings"
-	"nactor/test/leaktest"
-	"nactor/test/proctest"
-	"nactor/test/tier"
+	"nactor/test/harness/leaktest"
+	"nactor/test/harness/proctest"
+	"nactor/test/harness/tier"
 )
 
 // Neither a node nor its 2.x clients leak goroutines, even if some clients are still connected when

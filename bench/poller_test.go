@@ -8,8 +8,8 @@ import (
 	"testing"
 	"time"
 
-	"nactor/cluster/simnet"
 	"nactor/internal/sys/network"
+	"nactor/test/harness/simnet"
 )
 
 // generateFrom puts the load generator on a simulated machine, and returns the context to run it with.

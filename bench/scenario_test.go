@@ -9,7 +9,7 @@ import (
 	"testing"
 	"time"
 
-	"nactor/test/proctest"
+	"nactor/test/harness/proctest"
 )
 
 func TestServers(t *testing.T) {

@@ -12,7 +12,7 @@ import (
 	"nactor/cluster/protocol"
 	"nactor/internal/naming"
 	"nactor/internal/nodestate"
-	"nactor/test/randtest"
+	"nactor/test/harness/randtest"
 )
 
 func nodeIDs(n int) []string {

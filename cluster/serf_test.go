@@ -10,7 +10,7 @@ import (
 	"time"
 
 	"nactor/cluster/gossipport"
-	"nactor/cluster/simnet"
+	"nactor/test/harness/simnet"
 )
 
 // gossipTest runs a test in virtual time.

@@ -17,7 +17,7 @@ import (
 
 	"nactor/internal/naming"
 	"nactor/internal/nodestate"
-	"nactor/test/tier"
+	"nactor/test/harness/tier"
 )
 
 // Raw requests that fasthttp rejects, and those that it accepts but we reject. An upgrade of

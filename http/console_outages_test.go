@@ -13,7 +13,7 @@ import (
 	"nactor/internal/events"
 	"nactor/internal/naming"
 	"nactor/internal/outage"
-	"nactor/test/proctest"
+	"nactor/test/harness/proctest"
 )
 
 // A service that was removed for being empty is listed first while a client asks for it, and a reader

@@ -11,8 +11,8 @@ import (
 	"github.com/valyala/fasthttp"
 
 	"nactor/internal/admission"
-	"nactor/test/proctest"
-	"nactor/test/tier"
+	"nactor/test/harness/proctest"
+	"nactor/test/harness/tier"
 )
 
 const admittedInstance = "?serviceName=s&ip=127.0.0.1&port=1"

@@ -15,7 +15,7 @@ import (
 	"github.com/valyala/fasthttp"
 
 	"nactor/internal/naming"
-	"nactor/test/tier"
+	"nactor/test/harness/tier"
 )
 
 // hostile returns unusual and invalid parameter values.

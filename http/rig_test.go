@@ -27,7 +27,7 @@ import (
 	"nactor/internal/naming/fsm"
 	"nactor/internal/naming/namingtest"
 	"nactor/internal/nodestate"
-	"nactor/test/leaktest"
+	"nactor/test/harness/leaktest"
 )
 
 func TestMain(m *testing.M) { leaktest.Main(m) }

@@ -16,7 +16,7 @@ import (
 	"nactor/internal/auth"
 	"nactor/internal/auth/authtest"
 	"nactor/internal/naming"
-	"nactor/test/tier"
+	"nactor/test/harness/tier"
 )
 
 // document is docs/api/openapi.yaml.

@@ -13,7 +13,7 @@ import (
 	"nactor/internal/naming"
 	"nactor/internal/naming/fsm"
 	"nactor/internal/naming/namingtest"
-	"nactor/test/randtest"
+	"nactor/test/harness/randtest"
 )
 
 // roundTrip marshals and unmarshals a message.

@@ -11,7 +11,7 @@ import (
 
 	"nactor/actors/replica"
 	"nactor/internal/naming"
-	"nactor/test/randtest"
+	"nactor/test/harness/randtest"
 )
 
 // generated encodes registrations with the generated types, as earlier releases do.

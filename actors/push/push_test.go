@@ -19,12 +19,12 @@ import (
 	"nactor/actors/actorstest"
 	"nactor/actors/push"
 	"nactor/actors/replica"
-	"nactor/cluster/simnet"
 	"nactor/internal/events"
 	"nactor/internal/events/eventstest"
 	"nactor/internal/naming"
 	"nactor/internal/sys/network"
-	"nactor/test/proctest"
+	"nactor/test/harness/proctest"
+	"nactor/test/harness/simnet"
 )
 
 var key = naming.Key{Namespace: "public", Group: "g", Name: "s"}

@@ -9,7 +9,7 @@ import (
 
 	"nactor/internal/naming"
 	"nactor/internal/naming/namingtest"
-	"nactor/test/randtest"
+	"nactor/test/harness/randtest"
 )
 
 // drawRecords generates store records for one service. No two persistent instances share an ip and

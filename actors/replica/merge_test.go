@@ -11,7 +11,7 @@ import (
 
 	"nactor/internal/naming"
 	"nactor/internal/naming/namingtest"
-	"nactor/test/randtest"
+	"nactor/test/harness/randtest"
 )
 
 // stored are persistent instances that all replicas have. Only their health is merged.

@@ -18,8 +18,8 @@ import (
 
 	"github.com/hashicorp/raft"
 
-	"nactor/test/proctest"
-	"nactor/test/tier"
+	"nactor/test/harness/proctest"
+	"nactor/test/harness/tier"
 )
 
 func listen(t testing.TB, key Key, filter Filter) *Listener {

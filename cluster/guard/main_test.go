@@ -4,8 +4,8 @@ import (
 	"testing"
 	"time"
 
-	"nactor/test/leaktest"
-	"nactor/test/proctest"
+	"nactor/test/harness/leaktest"
+	"nactor/test/harness/proctest"
 )
 
 func TestMain(m *testing.M) {

@@ -18,8 +18,8 @@ import (
 	"google.golang.org/protobuf/proto"
 	"google.golang.org/protobuf/types/known/wrapperspb"
 
-	"nactor/test/randtest"
-	"nactor/test/tier"
+	"nactor/test/harness/randtest"
+	"nactor/test/harness/tier"
 )
 
 // fakeStream is a stream whose messages come from a slice.

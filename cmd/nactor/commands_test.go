@@ -10,7 +10,7 @@ import (
 	"nactor/cmd/nactor/node"
 	"nactor/internal/logging"
 	"nactor/internal/settings"
-	"nactor/test/proctest"
+	"nactor/test/harness/proctest"
 )
 
 // startServer runs a server in this process until the test ends, and returns its address.

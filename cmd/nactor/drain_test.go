@@ -11,7 +11,7 @@ import (
 	"nactor/cmd/nactor/cli/clitest"
 	"nactor/cmd/nactor/exit"
 	"nactor/internal/settings"
-	"nactor/test/proctest"
+	"nactor/test/harness/proctest"
 )
 
 func TestDrain(t *testing.T) {

@@ -8,7 +8,7 @@ import (
 	"testing"
 
 	"nactor/internal/settings"
-	"nactor/test/proctest"
+	"nactor/test/harness/proctest"
 )
 
 // The alerts and the dashboard use only metrics that a cluster node exports.

@@ -22,8 +22,8 @@ import (
 
 	"nactor/cmd/nactor/exit"
 	"nactor/cmd/nactor/homedir"
-	"nactor/test/proctest"
-	"nactor/test/tier"
+	"nactor/test/harness/proctest"
+	"nactor/test/harness/tier"
 )
 
 // scriptHome is a home laid out like a make dist archive. Its nactor binary is this test binary.

@@ -10,7 +10,7 @@ import (
 	"strings"
 	"testing"
 
-	"nactor/test/tier"
+	"nactor/test/harness/tier"
 )
 
 // The console is small, loads nothing from other origins, and never parses strings as markup.

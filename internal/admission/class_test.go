@@ -12,7 +12,7 @@ import (
 	"testing/synctest"
 	"time"
 
-	"nactor/test/tier"
+	"nactor/test/harness/tier"
 )
 
 var heavy, light = netip.MustParseAddr("127.0.0.2"), netip.MustParseAddr("127.0.0.3")

@@ -7,7 +7,7 @@ import (
 
 	"pgregory.net/rapid"
 
-	"nactor/test/randtest"
+	"nactor/test/harness/randtest"
 )
 
 func TestKey(t *testing.T) {

@@ -3,7 +3,7 @@ package grpc
 import (
 	"testing"
 
-	"nactor/test/leaktest"
+	"nactor/test/harness/leaktest"
 )
 
 // TestMain checks that the server leaks no goroutines.

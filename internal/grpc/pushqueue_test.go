@@ -10,7 +10,7 @@ import (
 	"nactor/internal/auth"
 	"nactor/internal/errdefs"
 	"nactor/internal/naming"
-	"nactor/test/randtest"
+	"nactor/test/harness/randtest"
 )
 
 // subscriber returns a client without a connection, subscribed to count services.

@@ -24,7 +24,7 @@ import (
 	"nactor/internal/mcp"
 	"nactor/internal/naming"
 	"nactor/internal/naming/namingtest"
-	"nactor/test/proctest"
+	"nactor/test/harness/proctest"
 )
 
 // rig is a server backed by an in-memory registry.

@@ -17,7 +17,7 @@ import (
 	"time"
 
 	"nactor/internal/naming"
-	"nactor/test/proctest"
+	"nactor/test/harness/proctest"
 )
 
 // networkProber returns a prober that uses the real network. Tests run its checks directly.

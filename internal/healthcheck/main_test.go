@@ -11,7 +11,7 @@ import (
 	"time"
 
 	"nactor/internal/naming"
-	"nactor/test/leaktest"
+	"nactor/test/harness/leaktest"
 )
 
 func TestMain(m *testing.M) { leaktest.Main(m) }

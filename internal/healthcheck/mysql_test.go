@@ -26,8 +26,8 @@ import (
 
 	"nactor/internal/healthcheck/mysqltest"
 	"nactor/internal/naming"
-	"nactor/test/proctest"
-	"nactor/test/tier"
+	"nactor/test/harness/proctest"
+	"nactor/test/harness/tier"
 )
 
 func mysqlPlan(user, password, command string) *plan {

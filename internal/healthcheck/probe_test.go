@@ -15,7 +15,7 @@ import (
 	"pgregory.net/rapid"
 
 	"nactor/internal/naming"
-	"nactor/test/randtest"
+	"nactor/test/harness/randtest"
 )
 
 // advance advances virtual time in a synctest bubble.

@@ -6,7 +6,7 @@ import (
 	"strings"
 	"testing"
 
-	"nactor/test/proctest"
+	"nactor/test/harness/proctest"
 )
 
 // TestMain lets the test binary act as a server that fails at startup.

@@ -12,7 +12,7 @@ import (
 	"testing/synctest"
 	"time"
 
-	"nactor/test/proctest"
+	"nactor/test/harness/proctest"
 )
 
 func must(t *testing.T, err error) {

@@ -9,7 +9,7 @@ import (
 	"testing"
 
 	"nactor/internal/naming"
-	"nactor/test/replaytest"
+	"nactor/test/harness/replaytest"
 )
 
 // recorded returns a client of a server that replays the recorded responses of a real Nacos.

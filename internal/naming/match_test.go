@@ -7,7 +7,7 @@ import (
 
 	"pgregory.net/rapid"
 
-	"nactor/test/randtest"
+	"nactor/test/harness/randtest"
 )
 
 // Match agrees with the regular expression in which each * is replaced by .*.

@@ -5,7 +5,7 @@ import (
 	"testing"
 	"time"
 
-	"nactor/test/randtest"
+	"nactor/test/harness/randtest"
 )
 
 // Metadata behaves like a map.

@@ -17,7 +17,7 @@ import (
 
 	"nactor/internal/events"
 	"nactor/internal/naming"
-	"nactor/test/tier"
+	"nactor/test/harness/tier"
 )
 
 var orders = naming.Key{Namespace: "prod", Group: "G", Name: "orders"}

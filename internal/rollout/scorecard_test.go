@@ -18,7 +18,7 @@ import (
 	"time"
 
 	"nactor/internal/configs"
-	"nactor/test/tier"
+	"nactor/test/harness/tier"
 )
 
 var (

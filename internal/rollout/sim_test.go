@@ -17,8 +17,8 @@ import (
 	"nactor/internal/errdefs"
 	"nactor/internal/naming"
 	"nactor/internal/rollout/rollouttest"
-	"nactor/test/randtest"
-	"nactor/test/tier"
+	"nactor/test/harness/randtest"
+	"nactor/test/harness/tier"
 )
 
 var key = configs.Key{Group: "G", DataID: "app.properties"}

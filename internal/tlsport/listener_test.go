@@ -16,7 +16,7 @@ import (
 	"software.sslmate.com/src/go-pkcs12"
 
 	"nactor/internal/tlsport/tlsporttest"
-	"nactor/test/leaktest"
+	"nactor/test/harness/leaktest"
 )
 
 func TestMain(m *testing.M) { leaktest.Main(m) }

@@ -8,7 +8,7 @@ import (
 	"nactor/internal/configs"
 	"nactor/persistence/database"
 	"nactor/persistence/database/databasetest"
-	"nactor/test/proctest"
+	"nactor/test/harness/proctest"
 )
 
 // testGray checks a Nacos 2.5.1 or 3.x database: gray releases have their own table, the public

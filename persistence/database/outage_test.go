@@ -20,7 +20,7 @@ import (
 	"nactor/persistence"
 	"nactor/persistence/database"
 	"nactor/persistence/database/databasetest"
-	"nactor/test/proctest"
+	"nactor/test/harness/proctest"
 )
 
 // testOutage kills the server during publishing. Acknowledged writes survive, reads keep working,

@@ -13,7 +13,7 @@ import (
 	"nactor/internal/naming"
 	"nactor/persistence/database"
 	"nactor/persistence/database/databasetest"
-	"nactor/test/proctest"
+	"nactor/test/harness/proctest"
 )
 
 const nacosMarker = "nacos_namespace_migrate"

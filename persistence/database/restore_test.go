@@ -14,8 +14,8 @@ import (
 	"nactor/internal/errdefs"
 	"nactor/persistence/database"
 	"nactor/persistence/database/databasetest"
-	"nactor/test/proctest"
-	"nactor/test/tier"
+	"nactor/test/harness/proctest"
+	"nactor/test/harness/tier"
 )
 
 // publishMany publishes the configs prefix0, prefix1 and so on, some minutes ago.

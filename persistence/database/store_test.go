@@ -14,9 +14,9 @@ import (
 	"nactor/persistence/database"
 	"nactor/persistence/database/databasetest"
 	"nactor/persistence/file"
-	"nactor/test/leaktest"
-	"nactor/test/proctest"
-	"nactor/test/tier"
+	"nactor/test/harness/leaktest"
+	"nactor/test/harness/proctest"
+	"nactor/test/harness/tier"
 )
 
 func TestMain(m *testing.M) {

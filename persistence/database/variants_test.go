@@ -16,8 +16,8 @@ import (
 	"nactor/internal/errdefs"
 	"nactor/persistence/database"
 	"nactor/persistence/database/databasetest"
-	"nactor/test/proctest"
-	"nactor/test/tier"
+	"nactor/test/harness/proctest"
+	"nactor/test/harness/tier"
 )
 
 // createTables creates a database with the tables, and no rows.

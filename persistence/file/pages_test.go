@@ -9,7 +9,7 @@ import (
 
 	"go.etcd.io/bbolt"
 
-	"nactor/test/randtest"
+	"nactor/test/harness/randtest"
 )
 
 const pageSize = 4096

@@ -19,7 +19,7 @@ import (
 	"nactor/persistence/file"
 	"nactor/persistence/records"
 	"nactor/persistence/storetest"
-	"nactor/test/randtest"
+	"nactor/test/harness/randtest"
 )
 
 // newMachine creates a state machine without raft and without fsync.

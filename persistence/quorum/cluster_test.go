@@ -17,7 +17,7 @@ import (
 	"nactor/persistence"
 	"nactor/persistence/records"
 	"nactor/persistence/storetest"
-	"nactor/test/proctest"
+	"nactor/test/harness/proctest"
 )
 
 func (c *testCluster) follower() *testNode {

@@ -16,8 +16,8 @@ import (
 	"nactor/persistence/file"
 	"nactor/persistence/records"
 	"nactor/persistence/storetest"
-	"nactor/test/proctest"
-	"nactor/test/tier"
+	"nactor/test/harness/proctest"
+	"nactor/test/harness/tier"
 )
 
 func TestBeforeBootstrap(t *testing.T) {

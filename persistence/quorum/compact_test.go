@@ -7,7 +7,7 @@ import (
 	"testing"
 
 	"nactor/persistence/file"
-	"nactor/test/proctest"
+	"nactor/test/harness/proctest"
 )
 
 // A few large entries are far below raft's thresholds, which count entries.

@@ -13,8 +13,8 @@ import (
 	"nactor/persistence/entries"
 	"nactor/persistence/records"
 	"nactor/persistence/storetest"
-	"nactor/test/proctest"
-	"nactor/test/tier"
+	"nactor/test/harness/proctest"
+	"nactor/test/harness/tier"
 )
 
 // A config published on any node is visible on all nodes, and their watchers are notified.

@@ -23,9 +23,9 @@ import (
 	"nactor/persistence/raftlog"
 	"nactor/persistence/standalone"
 	"nactor/persistence/storetest"
-	"nactor/test/proctest"
-	"nactor/test/randtest"
-	"nactor/test/tier"
+	"nactor/test/harness/proctest"
+	"nactor/test/harness/randtest"
+	"nactor/test/harness/tier"
 )
 
 // raftSample creates a stopped single-node cluster with a log of several pages.

@@ -10,7 +10,7 @@ import (
 	"time"
 
 	"nactor/persistence/storetest"
-	"nactor/test/proctest"
+	"nactor/test/harness/proctest"
 )
 
 // storeIDs stands in for gossip, which reports the store of each node.

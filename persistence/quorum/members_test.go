@@ -7,7 +7,7 @@ import (
 	"time"
 
 	"nactor/persistence/storetest"
-	"nactor/test/proctest"
+	"nactor/test/harness/proctest"
 )
 
 // The second node stalls before it learns that it was added. The first loses its lease, and can be

@@ -12,8 +12,8 @@ import (
 
 	"nactor/internal/naming"
 	"nactor/persistence/storetest"
-	"nactor/test/proctest"
-	"nactor/test/tier"
+	"nactor/test/harness/proctest"
+	"nactor/test/harness/tier"
 )
 
 // frequentSnapshots takes snapshots constantly, so that a kill is likely to interrupt one.

@@ -18,10 +18,10 @@ import (
 	"nactor/persistence"
 	"nactor/persistence/machine"
 	"nactor/persistence/storetest"
-	"nactor/test/proctest"
+	"nactor/test/harness/proctest"
 )
 
-// Home directories of released members can be opened. test/proctest/released/README.md describes
+// Home directories of released members can be opened. test/harness/proctest/released/README.md describes
 // them.
 func TestReleasedMembers(t *testing.T) {
 	for fixture, want := range map[string]int{

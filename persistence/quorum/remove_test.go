@@ -5,7 +5,7 @@ import (
 
 	"github.com/hashicorp/raft"
 
-	"nactor/test/proctest"
+	"nactor/test/harness/proctest"
 )
 
 func TestLeaderIsRemovedByItsSuccessor(t *testing.T) {

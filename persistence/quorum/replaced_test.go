@@ -8,7 +8,7 @@ import (
 
 	"nactor/internal/errdefs"
 	"nactor/persistence/storetest"
-	"nactor/test/proctest"
+	"nactor/test/harness/proctest"
 )
 
 // An empty node at a dead member's address neither votes nor responds to pings on that member's

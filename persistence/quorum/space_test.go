@@ -14,7 +14,7 @@ import (
 
 	"nactor/persistence/file"
 	"nactor/persistence/machine"
-	"nactor/test/proctest"
+	"nactor/test/harness/proctest"
 )
 
 func diskUsage(dir string) (n int64) {

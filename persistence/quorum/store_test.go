@@ -12,7 +12,7 @@ import (
 
 	"nactor/internal/naming"
 	"nactor/persistence/storetest"
-	"nactor/test/proctest"
+	"nactor/test/harness/proctest"
 )
 
 // testCluster is a cluster of nodes in this process.

@@ -11,7 +11,7 @@ import (
 	"nactor/persistence/file/filetest"
 	"nactor/persistence/raftlog"
 	"nactor/persistence/storetest"
-	"nactor/test/proctest"
+	"nactor/test/harness/proctest"
 )
 
 // tear undoes the last write to the log of a stopped node by zeroing its meta page.

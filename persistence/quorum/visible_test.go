@@ -6,7 +6,7 @@ import (
 
 	"nactor/internal/naming"
 	"nactor/persistence/storetest"
-	"nactor/test/proctest"
+	"nactor/test/harness/proctest"
 )
 
 // Readers get a change after the database has it, and much later if it is a large snapshot. A node that

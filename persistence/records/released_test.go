@@ -12,11 +12,11 @@ import (
 	"go.etcd.io/bbolt"
 
 	"nactor/persistence/file"
-	"nactor/test/proctest"
+	"nactor/test/harness/proctest"
 )
 
 // Every record that a released version has stored survives decoding and encoding by this release.
-// test/proctest/released/README.md describes the fixtures.
+// test/harness/proctest/released/README.md describes the fixtures.
 func TestReleasedRecords(t *testing.T) {
 	// The settings bucket also holds configs, documents, accounts and revisions.
 	counts := func(services, instances, overrides, settings int) map[string]int {

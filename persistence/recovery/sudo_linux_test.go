@@ -9,7 +9,7 @@ import (
 	"testing"
 
 	"nactor/internal/document"
-	"nactor/test/proctest"
+	"nactor/test/harness/proctest"
 )
 
 // The server's user can clean up what root leaves behind after an interruption at the prompt.

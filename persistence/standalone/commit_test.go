@@ -21,7 +21,7 @@ import (
 	"nactor/internal/naming"
 	"nactor/persistence/file"
 	"nactor/persistence/storetest"
-	"nactor/test/proctest"
+	"nactor/test/harness/proctest"
 )
 
 // lastTx returns the number of the last transaction.

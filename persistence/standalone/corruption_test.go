@@ -17,8 +17,8 @@ import (
 	"nactor/persistence/file"
 	"nactor/persistence/file/filetest"
 	"nactor/persistence/storetest"
-	"nactor/test/randtest"
-	"nactor/test/tier"
+	"nactor/test/harness/randtest"
+	"nactor/test/harness/tier"
 )
 
 // sample creates a store with enough records for a tree of several levels. It returns the final

@@ -9,7 +9,7 @@ import (
 
 	"nactor/internal/naming"
 	"nactor/persistence/storetest"
-	"nactor/test/randtest"
+	"nactor/test/harness/randtest"
 )
 
 // After random batches and restarts, the store has the same content as a map.

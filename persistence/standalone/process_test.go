@@ -14,7 +14,7 @@ import (
 	"nactor/persistence"
 	"nactor/persistence/file"
 	"nactor/persistence/storetest"
-	"nactor/test/tier"
+	"nactor/test/harness/tier"
 )
 
 // children are the roles that this test binary can run as a subprocess.

@@ -5,10 +5,10 @@ import (
 	"testing"
 
 	"nactor/persistence/storetest"
-	"nactor/test/proctest"
+	"nactor/test/harness/proctest"
 )
 
-// Home directories of released versions can be opened. test/proctest/released/README.md describes
+// Home directories of released versions can be opened. test/harness/proctest/released/README.md describes
 // them.
 func TestReleasedHomes(t *testing.T) {
 	for fixture, want := range map[string]int{

@@ -14,7 +14,7 @@ import (
 	"nactor/persistence"
 	"nactor/persistence/file"
 	"nactor/persistence/storetest"
-	"nactor/test/proctest"
+	"nactor/test/harness/proctest"
 )
 
 func TestRoundTrip(t *testing.T) {

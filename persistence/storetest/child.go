@@ -7,7 +7,7 @@ import (
 	"os/exec"
 	"testing"
 
-	"nactor/test/leaktest"
+	"nactor/test/harness/leaktest"
 )
 
 const (

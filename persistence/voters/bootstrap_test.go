@@ -8,7 +8,7 @@ import (
 	"strings"
 	"testing"
 
-	"nactor/test/randtest"
+	"nactor/test/harness/randtest"
 )
 
 // founder is a node of the model: a first start under gossip that is late, partial and wrong about

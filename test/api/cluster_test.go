@@ -5,7 +5,7 @@ package api
 import (
 	"testing"
 
-	"nactor/test/proctest"
+	"nactor/test/harness/proctest"
 )
 
 // Every node of a 2.0 cluster with double write responds as in the specification's examples,

@@ -12,7 +12,7 @@ import (
 	"strings"
 	"testing"
 
-	"nactor/test/proctest"
+	"nactor/test/harness/proctest"
 )
 
 var update = flag.Bool("update", false, "rewrite the expected responses in testdata/endpoints; review the diff")

@@ -16,7 +16,7 @@ import (
 
 	"go.yaml.in/yaml/v3"
 
-	"nactor/test/proctest"
+	"nactor/test/harness/proctest"
 )
 
 // example is an entry of testdata/examples.txt.

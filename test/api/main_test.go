@@ -7,7 +7,7 @@ import (
 	"strings"
 	"testing"
 
-	"nactor/test/proctest"
+	"nactor/test/harness/proctest"
 )
 
 func TestMain(m *testing.M) { os.Exit(proctest.Run(m)) }

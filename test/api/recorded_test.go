@@ -16,7 +16,7 @@ import (
 	"strings"
 	"testing"
 
-	"nactor/test/proctest"
+	"nactor/test/harness/proctest"
 )
 
 // recorded is a request to a real Nacos server, and its response. testdata/recorded/README says how

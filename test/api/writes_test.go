@@ -11,7 +11,7 @@ import (
 	"testing"
 	"time"
 
-	"nactor/test/proctest"
+	"nactor/test/harness/proctest"
 )
 
 // write is a request to one node, and a read that must reflect it on the other nodes.

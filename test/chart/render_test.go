@@ -13,7 +13,7 @@ import (
 
 	"go.yaml.in/yaml/v3"
 
-	"nactor/test/proctest"
+	"nactor/test/harness/proctest"
 )
 
 const chartDir = "../../deploy/helm/nactor"

@@ -13,9 +13,9 @@ import (
 	"time"
 
 	"nactor/internal/naming"
-	"nactor/test/clienttest"
-	"nactor/test/proctest"
-	"nactor/test/tier"
+	"nactor/test/harness/clienttest"
+	"nactor/test/harness/proctest"
+	"nactor/test/harness/tier"
 )
 
 // as1X makes a node run as 1.X.

@@ -10,9 +10,9 @@ import (
 	"time"
 
 	"nactor/persistence/database/databasetest"
-	"nactor/test/clienttest"
-	"nactor/test/proctest"
-	"nactor/test/tier"
+	"nactor/test/harness/clienttest"
+	"nactor/test/harness/proctest"
+	"nactor/test/harness/tier"
 )
 
 // hasConfigs reports whether a client's runner has operations on configs.

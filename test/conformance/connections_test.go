@@ -13,9 +13,9 @@ import (
 	"testing"
 	"time"
 
-	"nactor/test/clienttest"
-	"nactor/test/proctest"
-	"nactor/test/tier"
+	"nactor/test/harness/clienttest"
+	"nactor/test/harness/proctest"
+	"nactor/test/harness/tier"
 )
 
 // getJSON decodes a node's response. A nil target accepts any response.

@@ -15,8 +15,8 @@ import (
 	"time"
 
 	"nactor/internal/tlsport/tlsporttest"
-	"nactor/test/proctest"
-	"nactor/test/tier"
+	"nactor/test/harness/proctest"
+	"nactor/test/harness/tier"
 )
 
 // Passwords on a server with authentication enabled.

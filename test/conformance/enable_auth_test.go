@@ -12,8 +12,8 @@ import (
 	"strings"
 	"testing"
 
-	"nactor/test/clienttest"
-	"nactor/test/proctest"
+	"nactor/test/harness/clienttest"
+	"nactor/test/harness/proctest"
 )
 
 // Applications that run while an operator follows the guide are never denied a request.

@@ -10,8 +10,8 @@ import (
 	"testing"
 	"time"
 
-	"nactor/test/clienttest"
-	"nactor/test/proctest"
+	"nactor/test/harness/clienttest"
+	"nactor/test/harness/proctest"
 )
 
 // Covers the whole naming API of the 2.x Go SDK: every exported method, and the behavior that

@@ -10,8 +10,8 @@ import (
 	"time"
 
 	"nactor/internal/tlsport/tlsporttest"
-	"nactor/test/proctest"
-	"nactor/test/tier"
+	"nactor/test/harness/proctest"
+	"nactor/test/harness/tier"
 )
 
 // Every client follows a service of 500 instances, and those that accept gzip get it.

@@ -10,8 +10,8 @@ import (
 	"strings"
 	"testing"
 
-	"nactor/test/clienttest"
-	"nactor/test/proctest"
+	"nactor/test/harness/clienttest"
+	"nactor/test/harness/proctest"
 )
 
 func TestMain(m *testing.M) { os.Exit(proctest.Run(m)) }

@@ -12,9 +12,9 @@ import (
 	"time"
 
 	"nactor/internal/naming"
-	"nactor/test/clienttest"
-	"nactor/test/proctest"
-	"nactor/test/tier"
+	"nactor/test/harness/clienttest"
+	"nactor/test/harness/proctest"
+	"nactor/test/harness/tier"
 )
 
 // mcpTeam is the clients of one namespace, each with only the permissions that it needs on Nacos.

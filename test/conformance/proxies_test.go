@@ -16,7 +16,7 @@ import (
 	"sync/atomic"
 	"testing"
 
-	"nactor/test/proctest"
+	"nactor/test/harness/proctest"
 )
 
 func freeAddr(t *testing.T) string { return fmt.Sprint("127.0.0.1:", proctest.FreePort(t)) }

@@ -10,8 +10,8 @@ import (
 	"testing"
 	"time"
 
-	"nactor/test/clienttest"
-	"nactor/test/proctest"
+	"nactor/test/harness/clienttest"
+	"nactor/test/harness/proctest"
 )
 
 func register(service, ip string) args {

@@ -9,8 +9,8 @@ import (
 	"testing"
 	"time"
 
-	"nactor/test/proctest"
-	"nactor/test/tier"
+	"nactor/test/harness/proctest"
+	"nactor/test/harness/tier"
 )
 
 func hasFuzzyWatch(s sdk) bool { return strings.HasPrefix(s.Name, "java-3.") }

@@ -5,7 +5,7 @@ package console
 import (
 	"testing"
 
-	"nactor/test/proctest"
+	"nactor/test/harness/proctest"
 )
 
 func TestActorsOpenOnTheBusiest(t *testing.T) {

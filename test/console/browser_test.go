@@ -22,7 +22,7 @@ import (
 	"github.com/chromedp/chromedp"
 	"github.com/chromedp/chromedp/kb"
 
-	"nactor/test/proctest"
+	"nactor/test/harness/proctest"
 )
 
 // browser is a headless Chromium.

@@ -8,8 +8,8 @@ import (
 	"strings"
 	"testing"
 
-	"nactor/test/proctest"
-	"nactor/test/tier"
+	"nactor/test/harness/proctest"
+	"nactor/test/harness/tier"
 )
 
 // An operator publishes a config, reviews the diff and publishes new content, also as a gray

@@ -10,8 +10,8 @@ import (
 	"strings"
 	"testing"
 
-	"nactor/test/proctest"
-	"nactor/test/tier"
+	"nactor/test/harness/proctest"
+	"nactor/test/harness/tier"
 )
 
 func TestMain(m *testing.M) { os.Exit(proctest.Run(m)) }

@@ -6,7 +6,7 @@ import (
 	"strings"
 	"testing"
 
-	"nactor/test/proctest"
+	"nactor/test/harness/proctest"
 )
 
 // The writer of one namespace drains a host there, in spite of a stale list and a failed request.

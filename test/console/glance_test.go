@@ -5,8 +5,8 @@ package console
 import (
 	"testing"
 
-	"nactor/test/proctest"
-	"nactor/test/tier"
+	"nactor/test/harness/proctest"
+	"nactor/test/harness/tier"
 )
 
 // An operator who starts in an empty public finds the service in trouble and the latest change, and

@@ -9,8 +9,8 @@ import (
 	"strings"
 	"testing"
 
-	"nactor/test/proctest"
-	"nactor/test/tier"
+	"nactor/test/harness/proctest"
+	"nactor/test/harness/tier"
 )
 
 const ordersConfig = "/v1/cs/configs?group=SHOP&dataId=orders.yaml"

@@ -12,8 +12,8 @@ import (
 	"testing"
 	"time"
 
-	"nactor/test/proctest"
-	"nactor/test/tier"
+	"nactor/test/harness/proctest"
+	"nactor/test/harness/tier"
 )
 
 // lasting is the metadata of an instance that needs no heartbeats.

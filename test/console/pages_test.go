@@ -14,8 +14,8 @@ import (
 	"testing"
 	"time"
 
-	"nactor/test/proctest"
-	"nactor/test/tier"
+	"nactor/test/harness/proctest"
+	"nactor/test/harness/tier"
 )
 
 var screenshots = flag.String("screenshots", "", "write pictures of all pages to this `directory`")

@@ -7,8 +7,8 @@ import (
 	"sync"
 	"testing"
 
-	"nactor/test/proctest"
-	"nactor/test/tier"
+	"nactor/test/harness/proctest"
+	"nactor/test/harness/tier"
 )
 
 // Measures page load times with 10,000 services of 10 instances each and 10,000 configs. The times

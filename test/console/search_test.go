@@ -7,7 +7,7 @@ import (
 
 	"github.com/chromedp/cdproto/input"
 
-	"nactor/test/proctest"
+	"nactor/test/harness/proctest"
 )
 
 // The keyboard alone leads to a config and to an instance in another namespace.

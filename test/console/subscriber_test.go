@@ -12,7 +12,7 @@ import (
 	"sync/atomic"
 	"testing"
 
-	"nactor/test/proctest"
+	"nactor/test/harness/proctest"
 )
 
 const subscriberAgent = "Nacos-Java-Client:v1.4.2"

@@ -5,8 +5,8 @@ package console
 import (
 	"testing"
 
-	"nactor/test/proctest"
-	"nactor/test/tier"
+	"nactor/test/harness/proctest"
+	"nactor/test/harness/tier"
 )
 
 // The author and the reviewer of a proposal see its syntax error, also in a config without a type.

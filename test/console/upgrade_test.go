@@ -10,9 +10,9 @@ import (
 	"strings"
 	"testing"
 
-	"nactor/test/distrotest"
-	"nactor/test/proctest"
-	"nactor/test/tier"
+	"nactor/test/harness/distrotest"
+	"nactor/test/harness/proctest"
+	"nactor/test/harness/tier"
 )
 
 // An operator watches three nodes upgrade from 1.X to 2.0, downgrade and upgrade again, and then

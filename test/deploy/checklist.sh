@@ -13,16 +13,16 @@ span() { grep -oP "\`\K\Q$1\E[^\`]*" "$source/docs/clients.md"; }
 if [ $$ != 1 ]; then
     step "build the clients"
     mkdir -p "$sdks/go"
-    cp -r test/clienttest/gorunner "$sdks"
-    cp test/clienttest/gosdk2/go.{mod,sum} "$sdks/go"
+    cp -r test/harness/clienttest/gorunner "$sdks"
+    cp test/harness/clienttest/gosdk2/go.{mod,sum} "$sdks/go"
     program go | sed "s|NewClientConfig(|&$(span constant.WithUsername), $(span constant.WithTLS), |
         s|\"localhost\", 8848|\"nacos.example.com\", 8848, $(span constant.WithScheme)|" >"$sdks/go/main.go"
     go build -C "$sdks/go" -o client .
     program python | sed "s|\"localhost:8848\")|\"https://nacos.example.com:8848\")$(span .username)$(span .tls_config)|" >"$sdks/client.py"
     [ -d "$sdks/python" ] || python3 -m venv "$sdks/python"
-    "$sdks/python/bin/pip" install -q --disable-pip-version-check "$(grep -o 'nacos-sdk-python==.*' docs/clients.md)" -c test/clienttest/python/constraints.txt
+    "$sdks/python/bin/pip" install -q --disable-pip-version-check "$(grep -o 'nacos-sdk-python==.*' docs/clients.md)" -c test/harness/clienttest/python/constraints.txt
     for version in "${java_versions[@]}"; do
-        mvn -q -B -f test/clienttest/java "-Dnacos.client.version=$version" "-DoutputDirectory=$sdks/java-$version" dependency:copy-dependencies
+        mvn -q -B -f test/harness/clienttest/java "-Dnacos.client.version=$version" "-DoutputDirectory=$sdks/java-$version" dependency:copy-dependencies
     done
 fi
 isolate

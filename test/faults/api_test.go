@@ -10,7 +10,7 @@ import (
 	"net/http"
 	"net/url"
 
-	"nactor/test/loadtest"
+	"nactor/test/harness/loadtest"
 )
 
 // api extends the load's endpoint with the operator API.

@@ -12,9 +12,9 @@ import (
 	"testing"
 	"time"
 
-	"nactor/test/clienttest"
-	"nactor/test/proctest"
-	"nactor/test/pushtest"
+	"nactor/test/harness/clienttest"
+	"nactor/test/harness/proctest"
+	"nactor/test/harness/pushtest"
 )
 
 var (

@@ -13,7 +13,7 @@ import (
 
 	"go.etcd.io/bbolt"
 
-	"nactor/test/proctest"
+	"nactor/test/harness/proctest"
 )
 
 // corruptions lists the ways in which a database file is corrupted.

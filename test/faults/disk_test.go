@@ -12,7 +12,7 @@ import (
 	"testing"
 	"time"
 
-	"nactor/test/loadtest"
+	"nactor/test/harness/loadtest"
 )
 
 // F7: an fsync fails on one node. It exits at once, acknowledges nothing after the fault, and

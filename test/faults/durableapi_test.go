@@ -13,8 +13,8 @@ import (
 	"syscall"
 
 	"nactor/internal/configs"
-	"nactor/test/historytest"
-	"nactor/test/loadtest"
+	"nactor/test/harness/historytest"
+	"nactor/test/harness/loadtest"
 )
 
 // durableAPI implements [historytest.Cluster] over HTTP. It does not use [loadtest.Endpoint], which

@@ -8,8 +8,8 @@ import (
 	"testing"
 	"time"
 
-	"nactor/test/loadtest"
-	"nactor/test/proctest"
+	"nactor/test/harness/loadtest"
+	"nactor/test/harness/proctest"
 )
 
 // F20: a node runs out of file descriptors. It survives, and responds again once some are free.

@@ -6,7 +6,7 @@ import (
 	"testing"
 	"time"
 
-	"nactor/test/tier"
+	"nactor/test/harness/tier"
 )
 
 const (

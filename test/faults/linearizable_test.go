@@ -10,8 +10,8 @@ import (
 	"testing"
 	"time"
 
-	"nactor/test/historytest"
-	"nactor/test/proctest"
+	"nactor/test/harness/historytest"
+	"nactor/test/harness/proctest"
 )
 
 var (

@@ -6,8 +6,8 @@ import (
 	"os"
 	"testing"
 
-	"nactor/test/proctest"
-	"nactor/test/tier"
+	"nactor/test/harness/proctest"
+	"nactor/test/harness/tier"
 )
 
 func TestMain(m *testing.M) {

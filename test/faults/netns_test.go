@@ -16,7 +16,7 @@ import (
 	"testing"
 
 	"nactor/internal/sys/egress"
-	"nactor/test/proctest"
+	"nactor/test/harness/proctest"
 
 	"golang.org/x/sys/unix"
 )

@@ -6,7 +6,7 @@ import (
 	"net"
 	"testing"
 
-	"nactor/test/proctest"
+	"nactor/test/harness/proctest"
 )
 
 // testNetwork is the network that nodes run on: loopback, or network namespaces that can be

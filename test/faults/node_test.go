@@ -12,8 +12,8 @@ import (
 	"testing"
 	"time"
 
-	"nactor/test/loadtest"
-	"nactor/test/proctest"
+	"nactor/test/harness/loadtest"
+	"nactor/test/harness/proctest"
 )
 
 // node is one member of a cluster: a home directory, an address and, while it runs, a process.

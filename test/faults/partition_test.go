@@ -6,7 +6,7 @@ import (
 	"testing"
 	"time"
 
-	"nactor/test/loadtest"
+	"nactor/test/harness/loadtest"
 )
 
 // healLimit is how soon after a partition heals all nodes must have converged.

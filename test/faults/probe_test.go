@@ -7,8 +7,8 @@ import (
 	"sync/atomic"
 	"time"
 
-	"nactor/test/loadtest"
-	"nactor/test/proctest"
+	"nactor/test/harness/loadtest"
+	"nactor/test/harness/proctest"
 )
 
 // probes measures write recovery. Each probe writes to one service through one node and never fails

@@ -8,8 +8,8 @@ import (
 	"testing"
 	"time"
 
-	"nactor/test/loadtest"
-	"nactor/test/proctest"
+	"nactor/test/harness/loadtest"
+	"nactor/test/harness/proctest"
 )
 
 // run is one scenario: a cluster under load.

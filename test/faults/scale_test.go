@@ -14,9 +14,9 @@ import (
 	"time"
 
 	"nactor/bench"
-	"nactor/test/loadtest"
-	"nactor/test/proctest"
-	"nactor/test/tier"
+	"nactor/test/harness/loadtest"
+	"nactor/test/harness/proctest"
+	"nactor/test/harness/tier"
 )
 
 // fleet is a large set of instances that rarely need a heartbeat.

@@ -11,8 +11,8 @@ import (
 	"testing"
 	"time"
 
-	"nactor/test/loadtest"
-	"nactor/test/proctest"
+	"nactor/test/harness/loadtest"
+	"nactor/test/harness/proctest"
 )
 
 // yieldLimit is the time from the stall of a disk until its node is unready and another one leads.

@@ -8,8 +8,8 @@ import (
 	"strconv"
 
 	"nactor/internal/rollout"
-	"nactor/test/clienttest"
-	"nactor/test/proctest"
+	"nactor/test/harness/clienttest"
+	"nactor/test/harness/proctest"
 )
 
 // appName is the service and the config of the applications.

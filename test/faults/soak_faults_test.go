@@ -8,8 +8,8 @@ import (
 	"time"
 
 	"nactor/internal/naming"
-	"nactor/test/loadtest"
-	"nactor/test/pushtest"
+	"nactor/test/harness/loadtest"
+	"nactor/test/harness/pushtest"
 )
 
 // soakOutage is the length of a fault. A node that is paused for 30 s discards its ephemeral

@@ -15,7 +15,7 @@ import (
 
 	"nactor/internal/events"
 	"nactor/internal/sys/wake"
-	"nactor/test/loadtest"
+	"nactor/test/harness/loadtest"
 )
 
 const (

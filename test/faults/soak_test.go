@@ -14,10 +14,10 @@ import (
 	"testing"
 	"time"
 
-	"nactor/test/clienttest"
-	"nactor/test/loadtest"
-	"nactor/test/proctest"
-	"nactor/test/pushtest"
+	"nactor/test/harness/clienttest"
+	"nactor/test/harness/loadtest"
+	"nactor/test/harness/proctest"
+	"nactor/test/harness/pushtest"
 )
 
 var (

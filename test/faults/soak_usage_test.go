@@ -16,7 +16,7 @@ import (
 	"text/tabwriter"
 	"time"
 
-	"nactor/test/loadtest"
+	"nactor/test/harness/loadtest"
 )
 
 const (

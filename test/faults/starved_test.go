@@ -13,8 +13,8 @@ import (
 	"time"
 
 	"nactor/bench"
-	"nactor/test/loadtest"
-	"nactor/test/proctest"
+	"nactor/test/harness/loadtest"
+	"nactor/test/harness/proctest"
 )
 
 // All nodes run only 3% of the time while clients register and die without deregistering. Members

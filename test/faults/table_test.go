@@ -11,7 +11,7 @@ import (
 	"text/tabwriter"
 	"time"
 
-	"nactor/test/loadtest"
+	"nactor/test/harness/loadtest"
 )
 
 // results is the table printed at the end of the output.

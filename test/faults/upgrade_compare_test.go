@@ -9,8 +9,8 @@ import (
 
 	"github.com/valyala/fastjson"
 
-	"nactor/test/loadtest"
-	"nactor/test/proctest"
+	"nactor/test/harness/loadtest"
+	"nactor/test/harness/proctest"
 )
 
 // tally holds the counts that clients expect.

@@ -13,8 +13,8 @@ import (
 
 	"nactor/bench"
 	"nactor/internal/naming"
-	"nactor/test/loadtest"
-	"nactor/test/tier"
+	"nactor/test/harness/loadtest"
+	"nactor/test/harness/tier"
 )
 
 // beatingFleet is a fleet that sends heartbeats every five seconds, as real clients do, while its

@@ -7,7 +7,7 @@ import (
 	"strings"
 	"time"
 
-	"nactor/test/proctest"
+	"nactor/test/harness/proctest"
 )
 
 // The lines that operators look for in naming-server.log and nacos.log.

@@ -9,7 +9,7 @@ import (
 	"strconv"
 	"strings"
 
-	"nactor/test/loadtest"
+	"nactor/test/harness/loadtest"
 )
 
 // explanation is a node's report on the state of the upgrade.

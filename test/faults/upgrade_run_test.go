@@ -8,8 +8,8 @@ import (
 	"testing"
 	"time"
 
-	"nactor/test/loadtest"
-	"nactor/test/proctest"
+	"nactor/test/harness/loadtest"
+	"nactor/test/harness/proctest"
 )
 
 // upgrade is a run in which 1.X and 2.X nodes replace each other.

@@ -8,9 +8,9 @@ import (
 	"testing"
 	"time"
 
-	"nactor/test/loadtest"
-	"nactor/test/proctest"
-	"nactor/test/tier"
+	"nactor/test/harness/loadtest"
+	"nactor/test/harness/proctest"
+	"nactor/test/harness/tier"
 )
 
 // Under load, a 1.X cluster is upgraded node by node as the upgrade guide describes, downgraded the

@@ -12,8 +12,8 @@ import (
 	"time"
 
 	"nactor/internal/naming"
-	"nactor/test/clienttest"
-	"nactor/test/proctest"
+	"nactor/test/harness/clienttest"
+	"nactor/test/harness/proctest"
 )
 
 // A node is killed while all hold 80% of what they admit. Its clients must not bring down the others, or

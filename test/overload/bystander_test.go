@@ -21,7 +21,7 @@ import (
 	"golang.org/x/sync/errgroup"
 
 	"nactor/internal/sys/wake"
-	"nactor/test/proctest"
+	"nactor/test/harness/proctest"
 )
 
 const (

@@ -13,8 +13,8 @@ import (
 	"testing"
 	"time"
 
-	"nactor/test/proctest"
-	"nactor/test/tier"
+	"nactor/test/harness/proctest"
+	"nactor/test/harness/tier"
 )
 
 var (

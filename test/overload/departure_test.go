@@ -12,7 +12,7 @@ import (
 	"testing"
 
 	"nactor/bench"
-	"nactor/test/proctest"
+	"nactor/test/harness/proctest"
 )
 
 // Applications with many services fill the nodes, and all end at once.

@@ -16,7 +16,7 @@ import (
 	"github.com/valyala/fasthttp"
 
 	"nactor/bench"
-	"nactor/test/proctest"
+	"nactor/test/harness/proctest"
 )
 
 // load is the clients that cause an overload, all from 127.0.0.1.

@@ -13,8 +13,8 @@ import (
 
 	"github.com/valyala/fasthttp"
 
-	"nactor/test/clienttest"
-	"nactor/test/proctest"
+	"nactor/test/harness/clienttest"
+	"nactor/test/harness/proctest"
 )
 
 // What the table "What clients do" in docs/limits.md says an application must retry itself. All other SDKs recover.

@@ -11,7 +11,7 @@ import (
 	"testing"
 
 	"nactor/bench"
-	"nactor/test/proctest"
+	"nactor/test/harness/proctest"
 )
 
 // The first row of docs/sizing.md.

@@ -16,8 +16,8 @@ import (
 	"testing"
 	"time"
 
-	"nactor/test/javatest"
-	"nactor/test/proctest"
+	"nactor/test/harness/javatest"
+	"nactor/test/harness/proctest"
 )
 
 // upgrade runs nactor upgrade for a node, as an operator does.

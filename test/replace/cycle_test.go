@@ -17,11 +17,11 @@ import (
 
 	"nactor/internal/migrate/javahome"
 	"nactor/internal/naming/switchover"
-	"nactor/test/clienttest"
-	"nactor/test/javatest"
-	"nactor/test/loadtest"
-	"nactor/test/proctest"
-	"nactor/test/tier"
+	"nactor/test/harness/clienttest"
+	"nactor/test/harness/javatest"
+	"nactor/test/harness/loadtest"
+	"nactor/test/harness/proctest"
+	"nactor/test/harness/tier"
 )
 
 // The flags of TestThereAndBack.

@@ -13,10 +13,10 @@ import (
 
 	"nactor/internal/migrate/distro"
 	"nactor/internal/migrate/javahome"
-	"nactor/test/javatest"
-	"nactor/test/loadtest"
-	"nactor/test/proctest"
-	"nactor/test/tier"
+	"nactor/test/harness/javatest"
+	"nactor/test/harness/loadtest"
+	"nactor/test/harness/proctest"
+	"nactor/test/harness/tier"
 )
 
 // cluster is a cluster of Java nodes under a small load, without official clients.

@@ -9,9 +9,9 @@ import (
 	"testing"
 
 	"nactor/internal/migrate/handover"
-	"nactor/test/javatest"
-	"nactor/test/loadtest"
-	"nactor/test/proctest"
+	"nactor/test/harness/javatest"
+	"nactor/test/harness/loadtest"
+	"nactor/test/harness/proctest"
 )
 
 // load is a loadtest.Load that runs against a cluster with Java nodes.

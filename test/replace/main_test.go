@@ -6,8 +6,8 @@ import (
 	"os"
 	"testing"
 
-	"nactor/test/javatest"
-	"nactor/test/proctest"
+	"nactor/test/harness/javatest"
+	"nactor/test/harness/proctest"
 )
 
 func TestMain(m *testing.M) {

@@ -16,10 +16,10 @@ import (
 
 	"nactor/internal/migrate/javahome"
 	"nactor/persistence/database/databasetest"
-	"nactor/test/javatest"
-	"nactor/test/loadtest"
-	"nactor/test/proctest"
-	"nactor/test/tier"
+	"nactor/test/harness/javatest"
+	"nactor/test/harness/loadtest"
+	"nactor/test/harness/proctest"
+	"nactor/test/harness/tier"
 )
 
 // unpack copies Nactor's scripts and binary over a home, as unpacking the archive does.

@@ -18,11 +18,11 @@ import (
 
 	"nactor/internal/migrate/distro"
 	"nactor/internal/migrate/javahome"
-	"nactor/test/clienttest"
-	"nactor/test/javatest"
-	"nactor/test/loadtest"
-	"nactor/test/proctest"
-	"nactor/test/tier"
+	"nactor/test/harness/clienttest"
+	"nactor/test/harness/javatest"
+	"nactor/test/harness/loadtest"
+	"nactor/test/harness/proctest"
+	"nactor/test/harness/tier"
 )
 
 var (

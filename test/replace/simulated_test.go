@@ -10,9 +10,9 @@ import (
 	"testing"
 
 	"nactor/internal/migrate/javahome"
-	"nactor/test/javatest"
-	"nactor/test/loadtest"
-	"nactor/test/proctest"
+	"nactor/test/harness/javatest"
+	"nactor/test/harness/loadtest"
+	"nactor/test/harness/proctest"
 )
 
 // The commands find, signal and start real processes, and the new server takes over their ports.

@@ -8,7 +8,7 @@ import (
 	"text/tabwriter"
 	"time"
 
-	"nactor/test/loadtest"
+	"nactor/test/harness/loadtest"
 )
 
 // table has a row for each step of a [cycle].

@@ -5,9 +5,9 @@ import (
 	"testing"
 	"time"
 
-	"nactor/cluster/simnet"
 	"nactor/internal/naming"
 	"nactor/persistence/records"
+	"nactor/test/harness/simnet"
 )
 
 // frequentSnapshots makes a node need a snapshot after it has missed a few writes.

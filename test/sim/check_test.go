@@ -9,7 +9,7 @@ import (
 	"time"
 
 	"nactor/internal/naming"
-	"nactor/test/listcheck"
+	"nactor/test/harness/listcheck"
 )
 
 // The checker passes every push, and every list of a ready node, to package listcheck.

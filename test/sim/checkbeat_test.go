@@ -6,7 +6,7 @@ import (
 	"time"
 
 	"nactor/internal/naming"
-	"nactor/test/listcheck"
+	"nactor/test/harness/listcheck"
 )
 
 // This file has the limits for clients that send heartbeats.

@@ -7,7 +7,7 @@ import (
 	"time"
 
 	"nactor/internal/naming"
-	"nactor/test/listcheck"
+	"nactor/test/harness/listcheck"
 )
 
 // This file has the limits for 2.x clients.

@@ -10,7 +10,7 @@ import (
 	"time"
 
 	"nactor/internal/naming"
-	"nactor/test/listcheck"
+	"nactor/test/harness/listcheck"
 )
 
 // client simulates a 1.x SDK with one instance: it registers, sends heartbeats and deregisters,

@@ -8,7 +8,7 @@ import (
 
 	"nactor/cluster"
 	"nactor/persistence/records"
-	"nactor/test/tier"
+	"nactor/test/harness/tier"
 )
 
 // yieldLimit is the time from the stall of a disk until its node is unready and another one leads.

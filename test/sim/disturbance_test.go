@@ -5,7 +5,7 @@ import (
 	"time"
 
 	"nactor/internal/naming"
-	"nactor/test/listcheck"
+	"nactor/test/harness/listcheck"
 )
 
 // This file records the faults of a run. All exemptions from the checker's rules derive from them.

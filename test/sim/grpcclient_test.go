@@ -9,7 +9,7 @@ import (
 	"time"
 
 	"nactor/internal/naming"
-	"nactor/test/listcheck"
+	"nactor/test/harness/listcheck"
 )
 
 const (

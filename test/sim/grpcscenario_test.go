@@ -5,9 +5,9 @@ import (
 	"testing"
 	"time"
 
-	"nactor/cluster/simnet"
 	"nactor/internal/naming"
-	"nactor/test/tier"
+	"nactor/test/harness/simnet"
+	"nactor/test/harness/tier"
 )
 
 // stage is a cluster whose clients follow a script, under the checker of the random runs. It has

@@ -13,8 +13,8 @@ import (
 	"nactor/internal/configs"
 	"nactor/internal/errdefs"
 	"nactor/internal/naming"
-	"nactor/test/historytest"
-	"nactor/test/tier"
+	"nactor/test/harness/historytest"
+	"nactor/test/harness/tier"
 )
 
 const (

@@ -13,13 +13,13 @@ import (
 	"testing"
 	"time"
 
-	"nactor/cluster/simnet"
 	"nactor/internal/migrate/distro"
 	"nactor/internal/naming/switchover"
 	"nactor/internal/sys/network"
-	"nactor/test/distrotest"
-	"nactor/test/loadtest"
-	"nactor/test/proctest"
+	"nactor/test/harness/distrotest"
+	"nactor/test/harness/loadtest"
+	"nactor/test/harness/proctest"
+	"nactor/test/harness/simnet"
 )
 
 // javaCluster began as a cluster of Nacos 1.4. Its clients enter through HTTP.

@@ -8,9 +8,9 @@ import (
 	"testing"
 	"time"
 
-	"nactor/test/distrotest"
-	"nactor/test/loadtest"
-	"nactor/test/tier"
+	"nactor/test/harness/distrotest"
+	"nactor/test/harness/loadtest"
+	"nactor/test/harness/tier"
 )
 
 // busyJava is as slow as a real node on a busy machine, and has its other quirks.

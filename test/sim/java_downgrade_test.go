@@ -15,9 +15,9 @@ import (
 	"time"
 
 	"nactor/internal/sys/wake"
-	"nactor/test/distrotest"
-	"nactor/test/loadtest"
-	"nactor/test/tier"
+	"nactor/test/harness/distrotest"
+	"nactor/test/harness/loadtest"
+	"nactor/test/harness/tier"
 )
 
 // Clients register without a pause through both Nactor nodes while a Java node takes the lead. The raft

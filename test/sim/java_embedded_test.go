@@ -11,11 +11,11 @@ import (
 	"testing"
 	"time"
 
-	"nactor/cluster/simnet"
 	"nactor/internal/sys/wake"
-	"nactor/test/distrotest"
-	"nactor/test/loadtest"
-	"nactor/test/tier"
+	"nactor/test/harness/distrotest"
+	"nactor/test/harness/loadtest"
+	"nactor/test/harness/simnet"
+	"nactor/test/harness/tier"
 )
 
 // embeddedObject is a config or a namespace. Its state is a word, or "" if it does not exist.

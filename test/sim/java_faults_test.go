@@ -10,8 +10,8 @@ import (
 
 	"nactor/internal/migrate/distro"
 	"nactor/internal/migrate/javahome"
-	"nactor/test/loadtest"
-	"nactor/test/tier"
+	"nactor/test/harness/loadtest"
+	"nactor/test/harness/tier"
 )
 
 // returnFault is a failure while a node is rolled back to Java.

@@ -17,7 +17,6 @@ import (
 	"syscall"
 	"time"
 
-	"nactor/cluster/simnet"
 	"nactor/cmd/nactor/cli/migrate"
 	"nactor/internal/migrate/distro"
 	"nactor/internal/migrate/javahome"
@@ -27,7 +26,8 @@ import (
 	"nactor/internal/settings"
 	"nactor/internal/sys/network"
 	"nactor/internal/sys/wake"
-	"nactor/test/distrotest"
+	"nactor/test/harness/distrotest"
+	"nactor/test/harness/simnet"
 )
 
 // machine has a Nacos home, in which Java, Nactor and the commands of nactor upgrade run.

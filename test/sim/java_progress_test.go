@@ -10,7 +10,7 @@ import (
 	"nactor/internal/migrate/distro"
 	"nactor/internal/naming/switchover"
 	"nactor/internal/sys/network"
-	"nactor/test/tier"
+	"nactor/test/harness/tier"
 )
 
 // awaitProgress waits until the first node reports a progress.

@@ -14,8 +14,8 @@ import (
 	"nactor/internal/migrate/distro"
 	"nactor/internal/migrate/replace"
 	"nactor/internal/naming"
-	"nactor/test/distrotest"
-	"nactor/test/tier"
+	"nactor/test/harness/distrotest"
+	"nactor/test/harness/tier"
 )
 
 // The last writes of a Java node that stops.

@@ -11,11 +11,11 @@ import (
 	"testing"
 	"time"
 
-	"nactor/cluster/simnet"
 	"nactor/internal/sys/wake"
-	"nactor/test/distrotest"
-	"nactor/test/loadtest"
-	"nactor/test/tier"
+	"nactor/test/harness/distrotest"
+	"nactor/test/harness/loadtest"
+	"nactor/test/harness/simnet"
+	"nactor/test/harness/tier"
 )
 
 // stepWaits are the longest waits in one step, with the clients' retries.

@@ -4,7 +4,7 @@ import (
 	"fmt"
 	"time"
 
-	"nactor/cluster/simnet"
+	"nactor/test/harness/simnet"
 )
 
 // portFaults and longFaults outlast the timeouts of ephemeral instances and of their tombstones.

@@ -10,7 +10,7 @@ import (
 
 	"github.com/valyala/fasthttp"
 
-	"nactor/test/tier"
+	"nactor/test/harness/tier"
 )
 
 func TestMain(m *testing.M) {

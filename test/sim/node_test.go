@@ -15,7 +15,6 @@ import (
 
 	"nactor/actors/clock"
 	"nactor/cluster"
-	"nactor/cluster/simnet"
 	server "nactor/cmd/nactor/node"
 	"nactor/internal/logging"
 	"nactor/internal/nodestate"
@@ -23,6 +22,7 @@ import (
 	"nactor/internal/sys/network"
 	"nactor/persistence/file"
 	"nactor/persistence/quorum"
+	"nactor/test/harness/simnet"
 )
 
 // node is one incarnation of a server process: the node of nactor server, on a simulated machine.

@@ -10,9 +10,9 @@ import (
 	"testing"
 	"time"
 
-	"nactor/cluster/simnet"
 	"nactor/internal/naming"
-	"nactor/test/tier"
+	"nactor/test/harness/simnet"
+	"nactor/test/harness/tier"
 )
 
 // stopAll stops nodes at once, and begins an outage.

@@ -7,9 +7,9 @@ import (
 	"testing"
 	"time"
 
-	"nactor/cluster/simnet"
 	"nactor/internal/naming"
-	"nactor/test/tier"
+	"nactor/test/harness/simnet"
+	"nactor/test/harness/tier"
 )
 
 var threeNodes = []string{"a", "b", "c"}

@@ -18,8 +18,8 @@ import (
 	"nactor/internal/naming"
 	"nactor/internal/sys/network"
 	"nactor/internal/sys/wake"
-	"nactor/test/distrotest"
-	"nactor/test/tier"
+	"nactor/test/harness/distrotest"
+	"nactor/test/harness/tier"
 )
 
 // The other tests enter below the servers, which is cheaper and lets the checker see inside.

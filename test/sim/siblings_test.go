@@ -5,7 +5,7 @@ import (
 	"testing"
 	"time"
 
-	"nactor/test/tier"
+	"nactor/test/harness/tier"
 )
 
 // Registrations acknowledged on both sides of a partition survive, even if one side's owner stops

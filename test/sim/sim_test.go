@@ -12,7 +12,7 @@ import (
 
 	"nactor/internal/naming"
 	"nactor/internal/naming/switchover"
-	"nactor/test/tier"
+	"nactor/test/harness/tier"
 )
 
 var (

@@ -6,9 +6,9 @@ import (
 	"testing"
 	"time"
 
-	"nactor/cluster/simnet"
 	"nactor/internal/naming"
-	"nactor/test/tier"
+	"nactor/test/harness/simnet"
+	"nactor/test/harness/tier"
 )
 
 // TestSizes measures traffic, replication latency and failover time with 3 to 25 nodes.

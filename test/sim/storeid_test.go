@@ -14,7 +14,7 @@ import (
 	"nactor/cmd/nactor/cli/data"
 	server "nactor/cmd/nactor/node"
 	"nactor/persistence/quorum"
-	"nactor/test/tier"
+	"nactor/test/harness/tier"
 )
 
 // startReplacing starts a node with --replace-node, and waits until it serves. It reports whether the

@@ -9,7 +9,7 @@ import (
 	"testing"
 	"time"
 
-	"nactor/test/tier"
+	"nactor/test/harness/tier"
 )
 
 // edgeServices block the switch of a Nacos cluster forever.

@@ -13,7 +13,7 @@ import (
 	"nactor/internal/nacosclient"
 	"nactor/internal/naming"
 	"nactor/internal/naming/switchover"
-	"nactor/test/tier"
+	"nactor/test/harness/tier"
 )
 
 // matrix is a scripted upgrade under load. The upgrade checker judges each decision, and the script

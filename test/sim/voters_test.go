@@ -10,7 +10,7 @@ import (
 
 	"nactor/cmd/nactor/exit"
 	"nactor/persistence/quorum"
-	"nactor/test/tier"
+	"nactor/test/harness/tier"
 )
 
 // deadServerTimeout replaces the default of ten minutes.

@@ -16,9 +16,9 @@ import (
 	"testing/synctest"
 	"time"
 
-	"nactor/cluster/simnet"
 	"nactor/internal/naming"
 	"nactor/internal/sys/wake"
+	"nactor/test/harness/simnet"
 )
 
 // world is a cluster in virtual time.

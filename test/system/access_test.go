@@ -15,7 +15,7 @@ import (
 
 	"nactor/bench"
 	"nactor/persistence/database/databasetest"
-	"nactor/test/proctest"
+	"nactor/test/harness/proctest"
 )
 
 const (

@@ -12,8 +12,8 @@ import (
 	"sync/atomic"
 	"testing"
 
-	"nactor/test/proctest"
-	"nactor/test/tier"
+	"nactor/test/harness/proctest"
+	"nactor/test/harness/tier"
 )
 
 // A cluster under a context path forms from an address server that is late, follows its list, and

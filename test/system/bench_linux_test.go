@@ -16,8 +16,8 @@ import (
 	"syscall"
 	"testing"
 
-	"nactor/test/proctest"
-	"nactor/test/tier"
+	"nactor/test/harness/proctest"
+	"nactor/test/harness/tier"
 )
 
 // The benchmarks run against real servers without a failed request. Their figures are not judged.

@@ -8,7 +8,7 @@ import (
 	"strings"
 	"testing"
 
-	"nactor/test/proctest"
+	"nactor/test/harness/proctest"
 )
 
 // Templates call methods by name, so the linker must keep all of them, which adds 8 MB.

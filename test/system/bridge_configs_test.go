@@ -11,8 +11,8 @@ import (
 	"testing"
 	"time"
 
-	"nactor/test/nacostest"
-	"nactor/test/proctest"
+	"nactor/test/harness/nacostest"
+	"nactor/test/harness/proctest"
 )
 
 // config returns a config as the local server serves it to clients.

@@ -10,8 +10,8 @@ import (
 	"testing"
 	"time"
 
-	"nactor/test/nacostest"
-	"nactor/test/proctest"
+	"nactor/test/harness/nacostest"
+	"nactor/test/harness/proctest"
 )
 
 // The node that leads the bridge is killed. Clients of both sides are unaffected.

@@ -9,9 +9,9 @@ import (
 	"testing"
 	"time"
 
-	"nactor/test/nacostest"
-	"nactor/test/proctest"
-	"nactor/test/tier"
+	"nactor/test/harness/nacostest"
+	"nactor/test/harness/proctest"
+	"nactor/test/harness/tier"
 )
 
 // testPersistent registers and deregisters a persistent instance on both sides, in every order.

@@ -17,9 +17,9 @@ import (
 
 	"nactor/internal/backup"
 	"nactor/internal/migrate/bridge"
-	"nactor/test/nacostest"
-	"nactor/test/proctest"
-	"nactor/test/tier"
+	"nactor/test/harness/nacostest"
+	"nactor/test/harness/proctest"
+	"nactor/test/harness/tier"
 )
 
 // These tests cover the objects that the bridge merges: configs, namespaces and persistent

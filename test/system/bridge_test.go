@@ -12,9 +12,9 @@ import (
 	"testing"
 	"time"
 
-	"nactor/test/nacostest"
-	"nactor/test/proctest"
-	"nactor/test/tier"
+	"nactor/test/harness/nacostest"
+	"nactor/test/harness/proctest"
+	"nactor/test/harness/tier"
 )
 
 // bridgeTest is a local Nactor server or cluster and a remote Nacos, connected by a bridge.

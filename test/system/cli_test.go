@@ -16,7 +16,7 @@ import (
 	"testing"
 
 	"nactor/cmd/nactor/cli/clitest"
-	"nactor/test/proctest"
+	"nactor/test/harness/proctest"
 )
 
 // cliFor returns a function that runs a command line against a server. It checks the exit code, and

@@ -10,7 +10,7 @@ import (
 	"strings"
 	"testing"
 
-	"nactor/test/proctest"
+	"nactor/test/harness/proctest"
 )
 
 // The log and each command of a migration name what works only in Nacos.

@@ -14,7 +14,7 @@ import (
 	"google.golang.org/grpc/status"
 	"google.golang.org/protobuf/types/known/wrapperspb"
 
-	"nactor/test/proctest"
+	"nactor/test/harness/proctest"
 )
 
 // Memory limits count a request as it is sent, so no port may inflate one. One import of grpc-go's

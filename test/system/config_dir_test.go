@@ -16,7 +16,7 @@ import (
 	"strings"
 	"testing"
 
-	"nactor/test/proctest"
+	"nactor/test/harness/proctest"
 )
 
 // configDir is a directory and a namespace of their own.

@@ -5,7 +5,7 @@ package system
 import (
 	"testing"
 
-	"nactor/test/proctest"
+	"nactor/test/harness/proctest"
 )
 
 func TestPruneLeavesGeneratedConfigs(t *testing.T) {

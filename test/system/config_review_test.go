@@ -6,7 +6,7 @@ import (
 	"regexp"
 	"testing"
 
-	"nactor/test/proctest"
+	"nactor/test/harness/proctest"
 )
 
 // The commands stop broken text in a config without a type, and show a reviewer all that was forced.

@@ -12,8 +12,8 @@ import (
 	"time"
 
 	"nactor/bench"
-	"nactor/test/proctest"
-	"nactor/test/tier"
+	"nactor/test/harness/proctest"
+	"nactor/test/harness/tier"
 )
 
 // grpcAddr returns the address that 2.x clients connect to.

@@ -16,8 +16,8 @@ import (
 	"time"
 
 	"nactor/persistence/database/databasetest"
-	"nactor/test/proctest"
-	"nactor/test/tier"
+	"nactor/test/harness/proctest"
+	"nactor/test/harness/tier"
 )
 
 const configs, namespaces = "/nacos/v1/cs/configs", "/nacos/v1/console/namespaces"

@@ -11,7 +11,7 @@ import (
 	"testing"
 
 	"nactor/internal/auth/firstadmin"
-	"nactor/test/proctest"
+	"nactor/test/harness/proctest"
 )
 
 // debugArchive runs nactor debug, and returns the files by their base names.

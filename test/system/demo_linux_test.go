@@ -15,7 +15,7 @@ import (
 	"testing"
 	"time"
 
-	"nactor/test/proctest"
+	"nactor/test/harness/proctest"
 )
 
 // The demo ends without a wrong response, and prints the lines that the README shows.

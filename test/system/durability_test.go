@@ -10,8 +10,8 @@ import (
 	"testing"
 	"time"
 
-	"nactor/test/proctest"
-	"nactor/test/tier"
+	"nactor/test/harness/proctest"
+	"nactor/test/harness/tier"
 )
 
 // Every persistent registration that was acknowledged before kill -9 survives it.

@@ -10,7 +10,7 @@ import (
 	"strings"
 	"testing"
 
-	"nactor/test/proctest"
+	"nactor/test/harness/proctest"
 )
 
 // The commands work with the plain text of a cipher-aes- config, and the server stores none of it.

@@ -12,7 +12,7 @@ import (
 	"syscall"
 	"testing"
 
-	"nactor/test/proctest"
+	"nactor/test/harness/proctest"
 )
 
 // The user has no passwd entry, and can write only to data/ and logs/, which belong to root.

@@ -14,7 +14,7 @@ import (
 	"testing"
 
 	"nactor/internal/nacosclient"
-	"nactor/test/proctest"
+	"nactor/test/harness/proctest"
 )
 
 // Someone who may only read finds on any node what happened on the others, also after all were killed.

@@ -13,7 +13,7 @@ import (
 	"testing"
 
 	"nactor/internal/healthcheck/mysqltest"
-	"nactor/test/proctest"
+	"nactor/test/harness/proctest"
 )
 
 // fastChecks sets the health check intervals to the minimum that Nacos allows.

@@ -14,7 +14,7 @@ import (
 	"testing"
 	"time"
 
-	"nactor/test/proctest"
+	"nactor/test/harness/proctest"
 )
 
 // checkTarget is a health check target that records when it is checked.

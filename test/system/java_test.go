@@ -24,8 +24,8 @@ import (
 	"nactor/internal/migrate/distro"
 	"nactor/internal/migrate/handover"
 	"nactor/internal/nodestate"
-	"nactor/test/distrotest"
-	"nactor/test/proctest"
+	"nactor/test/harness/distrotest"
+	"nactor/test/harness/proctest"
 )
 
 // mixedCluster is a cluster of Nactor nodes and simulated Java nodes.

@@ -10,8 +10,8 @@ import (
 	"strings"
 	"testing"
 
-	"nactor/test/proctest"
-	"nactor/test/tier"
+	"nactor/test/harness/proctest"
+	"nactor/test/harness/tier"
 )
 
 // Three nodes two ports apart get the same command line. They form one store, and two of them have

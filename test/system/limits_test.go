@@ -10,7 +10,7 @@ import (
 	"testing"
 	"time"
 
-	"nactor/test/proctest"
+	"nactor/test/harness/proctest"
 )
 
 // The connection limit per IP address is configurable, because behind a load balancer all clients

@@ -10,7 +10,7 @@ import (
 	"os"
 	"testing"
 
-	"nactor/test/proctest"
+	"nactor/test/harness/proctest"
 )
 
 func TestMain(m *testing.M) { os.Exit(proctest.Run(m)) }

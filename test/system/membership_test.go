@@ -8,8 +8,8 @@ import (
 	"strings"
 	"testing"
 
-	"nactor/test/proctest"
-	"nactor/test/tier"
+	"nactor/test/harness/proctest"
+	"nactor/test/harness/tier"
 )
 
 // listing returns a node's spec with another member list.

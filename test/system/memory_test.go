@@ -19,8 +19,8 @@ import (
 	"time"
 
 	"nactor/internal/grpc/grpctest"
-	"nactor/test/proctest"
-	"nactor/test/tier"
+	"nactor/test/harness/proctest"
+	"nactor/test/harness/tier"
 )
 
 // A flood of large requests does not push the server over its memory limit, and heartbeats keep

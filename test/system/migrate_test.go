@@ -18,8 +18,8 @@ import (
 	"time"
 
 	"nactor/internal/backup"
-	"nactor/test/proctest"
-	"nactor/test/replaytest"
+	"nactor/test/harness/proctest"
+	"nactor/test/harness/replaytest"
 )
 
 // fill creates one object of every kind that is migrated, on Nacos or Nactor. token is an

@@ -10,7 +10,7 @@ import (
 	"strings"
 	"testing"
 
-	"nactor/test/proctest"
+	"nactor/test/harness/proctest"
 )
 
 // nactor runs the binary and returns its output.

@@ -10,7 +10,7 @@ import (
 	"strings"
 	"testing"
 
-	"nactor/test/proctest"
+	"nactor/test/harness/proctest"
 )
 
 // An application fills a node's memory. The webhook, the timeline, the log and doctor all name it.

@@ -9,7 +9,7 @@ import (
 	"testing"
 
 	"nactor/internal/naming"
-	"nactor/test/proctest"
+	"nactor/test/harness/proctest"
 )
 
 // A pod is taken offline and ends. With short lifetimes, its successor at that address is online.

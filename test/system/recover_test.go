@@ -14,7 +14,7 @@ import (
 
 	"nactor/internal/backup"
 	"nactor/internal/nodestate"
-	"nactor/test/proctest"
+	"nactor/test/harness/proctest"
 )
 
 // One set of data goes from a standalone server to a cluster, through the loss of its quorum, to a

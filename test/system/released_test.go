@@ -14,7 +14,7 @@ import (
 	"strings"
 	"testing"
 
-	"nactor/test/proctest"
+	"nactor/test/harness/proctest"
 )
 
 // Data stored by earlier releases is served exactly as those releases served it.

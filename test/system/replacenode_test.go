@@ -10,8 +10,8 @@ import (
 	"testing"
 
 	"nactor/internal/backup"
-	"nactor/test/proctest"
-	"nactor/test/tier"
+	"nactor/test/harness/proctest"
+	"nactor/test/harness/tier"
 )
 
 // wantArchives checks how often each node has been replaced.

@@ -11,7 +11,7 @@ import (
 	"time"
 
 	"nactor/internal/backup"
-	"nactor/test/proctest"
+	"nactor/test/harness/proctest"
 )
 
 // After a restore, a gray release is outdated if and only if it was before the backup.

@@ -19,8 +19,8 @@ import (
 
 	"nactor/internal/rollout"
 	"nactor/persistence/database/databasetest"
-	"nactor/test/proctest"
-	"nactor/test/tier"
+	"nactor/test/harness/proctest"
+	"nactor/test/harness/tier"
 )
 
 // poller is a 1.x client of app.txt. It exits when it gets the content "crash".
@@ -138,7 +138,7 @@ func TestRolloutInCluster(t *testing.T) {
 	tier.Full(t)
 	t.Parallel()
 	f := &fleet{t: t, binary: filepath.Join(t.TempDir(), "app"), got: map[string][]string{}}
-	proctest.Require(t, exec.Command("go", "build", "-C", "../clienttest/gosdk2", "-o", f.binary, "./app").Run())
+	proctest.Require(t, exec.Command("go", "build", "-C", "../harness/clienttest/gosdk2", "-o", f.binary, "./app").Run())
 	nodes := proctest.StartCluster(t, 3, "--set", "nactor.check.this-host=true")
 	f.servers = nodes[0].Addr + "," + nodes[1].Addr + "," + nodes[2].Addr
 	run := cliFor(t, f.servers)

@@ -15,8 +15,8 @@ import (
 	"github.com/valyala/fasthttp"
 
 	"nactor/bench"
-	"nactor/test/proctest"
-	"nactor/test/tier"
+	"nactor/test/harness/proctest"
+	"nactor/test/harness/tier"
 )
 
 // load runs l against a server and returns the outcome. It fails the test if a request fails.

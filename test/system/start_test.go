@@ -13,7 +13,7 @@ import (
 	"testing"
 	"time"
 
-	"nactor/test/proctest"
+	"nactor/test/harness/proctest"
 )
 
 // A startup failure is reported by exit code and message.

@@ -13,7 +13,7 @@ import (
 	"testing"
 	"time"
 
-	"nactor/test/proctest"
+	"nactor/test/harness/proctest"
 )
 
 // cutLine cuts s, which is in the Prometheus text format, at prefix. It returns the text before

@@ -12,7 +12,7 @@ import (
 	"testing"
 
 	"nactor/internal/tlsport/tlsporttest"
-	"nactor/test/proctest"
+	"nactor/test/harness/proctest"
 )
 
 // The HTTP port accepts TLS from anywhere and plain HTTP from this machine. It accepts plain HTTP

@@ -6,7 +6,7 @@ import (
 	"strings"
 	"testing"
 
-	"nactor/test/proctest"
+	"nactor/test/harness/proctest"
 )
 
 func TestMembersShowTheirVersion(t *testing.T) {

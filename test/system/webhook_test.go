@@ -16,8 +16,8 @@ import (
 
 	"golang.org/x/sync/errgroup"
 
-	"nactor/test/proctest"
-	"nactor/test/tier"
+	"nactor/test/harness/proctest"
+	"nactor/test/harness/tier"
 )
 
 // receiver is a webhook in the JSON format.

@@ -6,7 +6,7 @@ import (
 	"fmt"
 	"time"
 
-	"nactor/test/pushtest"
+	"nactor/test/harness/pushtest"
 )
 
 const (

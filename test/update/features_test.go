@@ -13,9 +13,9 @@ import (
 
 	"nactor/internal/auth/oidc/oidctest"
 	"nactor/internal/rollout"
-	"nactor/test/clienttest"
-	"nactor/test/proctest"
-	"nactor/test/tier"
+	"nactor/test/harness/clienttest"
+	"nactor/test/harness/proctest"
+	"nactor/test/harness/tier"
 )
 
 const rolledOut = "rolled-out" // the data ID

@@ -14,7 +14,7 @@ import (
 	"sync"
 	"testing"
 
-	"nactor/test/proctest"
+	"nactor/test/harness/proctest"
 )
 
 var (

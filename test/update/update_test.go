@@ -12,10 +12,10 @@ import (
 	"time"
 
 	"nactor/internal/naming"
-	"nactor/test/clienttest"
-	"nactor/test/loadtest"
-	"nactor/test/proctest"
-	"nactor/test/tier"
+	"nactor/test/harness/clienttest"
+	"nactor/test/harness/loadtest"
+	"nactor/test/harness/proctest"
+	"nactor/test/harness/tier"
 )
 
 const (

@@ -10,7 +10,7 @@ import (
 	"golang.org/x/sys/unix"
 
 	"nactor/cmd/nactor/exit"
-	"nactor/test/proctest"
+	"nactor/test/harness/proctest"
 )
 
 func TestNewPasswordIsConfirmed(t *testing.T) {

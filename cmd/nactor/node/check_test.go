@@ -10,8 +10,8 @@ import (
 	"nactor/cluster/guard"
 	"nactor/internal/settings"
 	"nactor/persistence/standalone"
-	"nactor/test/proctest"
-	"nactor/test/tier"
+	"nactor/test/harness/proctest"
+	"nactor/test/harness/tier"
 )
 
 // fakePeer listens on the cluster ports of a Nactor node, except for the one named by closed.

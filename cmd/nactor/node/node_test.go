@@ -10,7 +10,7 @@ import (
 
 	"nactor/internal/logging"
 	"nactor/internal/settings"
-	"nactor/test/proctest"
+	"nactor/test/harness/proctest"
 )
 
 // A start that fails at any step releases the ports and the store, so the next one works.

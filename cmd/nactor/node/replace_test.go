@@ -14,8 +14,8 @@ import (
 	"nactor/internal/settings"
 	"nactor/persistence/quorum"
 	"nactor/persistence/raftlog"
-	"nactor/test/proctest"
-	"nactor/test/tier"
+	"nactor/test/harness/proctest"
+	"nactor/test/harness/tier"
 )
 
 // The only member of a cluster keeps its data with --replace-node. Once it has been replaced, it does

@@ -12,7 +12,7 @@ import (
 	"nactor/internal/configs"
 	"nactor/internal/logging"
 	"nactor/internal/settings"
-	"nactor/test/proctest"
+	"nactor/test/harness/proctest"
 )
 
 // A rollout writes in its owner's name, so the node must give it the accounts.

@@ -7,7 +7,7 @@ import (
 
 	"nactor/internal/logging"
 	"nactor/internal/settings"
-	"nactor/test/proctest"
+	"nactor/test/harness/proctest"
 )
 
 // No part refers to a later one, so no two refer to each other. The compiler rejects most such pairs

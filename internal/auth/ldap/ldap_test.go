@@ -11,7 +11,7 @@ import (
 	"nactor/internal/auth"
 	"nactor/internal/auth/ldap/ldaptest"
 	"nactor/internal/tlsport/tlsporttest"
-	"nactor/test/proctest"
+	"nactor/test/harness/proctest"
 )
 
 func TestAuthenticate(t *testing.T) {

@@ -15,7 +15,7 @@ import (
 	"nactor/internal/configs"
 	"nactor/internal/configs/configstest"
 	"nactor/internal/errdefs"
-	"nactor/test/leaktest"
+	"nactor/test/harness/leaktest"
 )
 
 func TestMain(m *testing.M) { leaktest.Main(m) }

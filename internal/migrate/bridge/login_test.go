@@ -9,8 +9,8 @@ import (
 	"testing"
 	"time"
 
-	"nactor/test/distrosim"
-	"nactor/test/proctest"
+	"nactor/test/harness/distrosim"
+	"nactor/test/harness/proctest"
 )
 
 // The remote's key changes, which invalidates all tokens that it has issued.

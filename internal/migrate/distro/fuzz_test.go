@@ -11,7 +11,7 @@ import (
 	"nactor/internal/migrate/mirror"
 	"nactor/internal/naming"
 	"nactor/internal/naming/namingtest"
-	"nactor/test/randtest"
+	"nactor/test/harness/randtest"
 )
 
 // Any request body is either parsed or rejected; none causes a panic.

@@ -7,9 +7,9 @@ import (
 	"time"
 
 	"nactor/internal/migrate/distro"
-	"nactor/test/distrosim"
-	"nactor/test/distrotest"
-	"nactor/test/proctest"
+	"nactor/test/harness/distrosim"
+	"nactor/test/harness/distrotest"
+	"nactor/test/harness/proctest"
 )
 
 func TestRaft(t *testing.T) {

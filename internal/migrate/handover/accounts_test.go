@@ -8,9 +8,9 @@ import (
 	"testing"
 
 	"nactor/internal/backup"
-	"nactor/test/distrosim"
-	"nactor/test/distrotest"
-	"nactor/test/proctest"
+	"nactor/test/harness/distrosim"
+	"nactor/test/harness/distrotest"
+	"nactor/test/harness/proctest"
 )
 
 type noAccounts struct{}

@@ -9,8 +9,8 @@ import (
 	"nactor/internal/finding"
 	"nactor/internal/migrate/distro"
 	"nactor/internal/migrate/handover"
-	"nactor/test/distrosim"
-	"nactor/test/distrotest"
+	"nactor/test/harness/distrosim"
+	"nactor/test/harness/distrotest"
 )
 
 // With authentication enabled, Preflight needs credentials too, and it detects the default secret

@@ -9,9 +9,9 @@ import (
 
 	"nactor/internal/migrate/handover"
 	"nactor/internal/naming"
-	"nactor/test/distrosim"
-	"nactor/test/distrotest"
-	"nactor/test/proctest"
+	"nactor/test/harness/distrosim"
+	"nactor/test/harness/distrotest"
+	"nactor/test/harness/proctest"
 )
 
 // Equal counts are not enough: the weight of a persistent instance and the cluster of an ephemeral one differ.

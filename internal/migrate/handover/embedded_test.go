@@ -13,9 +13,9 @@ import (
 	"nactor/internal/migrate/reconcile"
 	"nactor/internal/mixed"
 	"nactor/internal/naming/namingtest"
-	"nactor/test/distrosim"
-	"nactor/test/distrotest"
-	"nactor/test/proctest"
+	"nactor/test/harness/distrosim"
+	"nactor/test/harness/distrotest"
+	"nactor/test/harness/proctest"
 )
 
 // A node without accounts gets them only after the configs, and leads only once it has loaded them.

@@ -13,9 +13,9 @@ import (
 	"nactor/internal/migrate/distro"
 	"nactor/internal/naming"
 	"nactor/internal/naming/namingtest"
-	"nactor/test/distrosim"
-	"nactor/test/distrotest"
-	"nactor/test/proctest"
+	"nactor/test/harness/distrosim"
+	"nactor/test/harness/distrotest"
+	"nactor/test/harness/proctest"
 )
 
 // While writes are held, only the changes are copied, and nothing else is read.

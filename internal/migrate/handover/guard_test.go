@@ -8,9 +8,9 @@ import (
 
 	"nactor/internal/migrate/distro"
 	"nactor/internal/mixed"
-	"nactor/test/distrosim"
-	"nactor/test/distrotest"
-	"nactor/test/proctest"
+	"nactor/test/harness/distrosim"
+	"nactor/test/harness/distrotest"
+	"nactor/test/harness/proctest"
 )
 
 func newGuard(client *distro.Client, lead mixed.Lead) *Guard {

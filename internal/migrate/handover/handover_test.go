@@ -19,10 +19,10 @@ import (
 	"nactor/internal/naming"
 	"nactor/internal/nodestate"
 	"nactor/internal/sys/wake"
-	"nactor/test/distrosim"
-	"nactor/test/distrotest"
-	"nactor/test/proctest"
-	"nactor/test/replaytest"
+	"nactor/test/harness/distrosim"
+	"nactor/test/harness/distrotest"
+	"nactor/test/harness/proctest"
+	"nactor/test/harness/replaytest"
 )
 
 // cluster returns three simulated Java nodes.

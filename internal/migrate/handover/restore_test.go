@@ -13,9 +13,9 @@ import (
 	"nactor/internal/migrate/distro"
 	"nactor/internal/migrate/handover"
 	"nactor/internal/naming"
-	"nactor/test/distrosim"
-	"nactor/test/distrotest"
-	"nactor/test/proctest"
+	"nactor/test/harness/distrosim"
+	"nactor/test/harness/distrotest"
+	"nactor/test/harness/proctest"
 )
 
 func key(name string) naming.Key {

@@ -8,8 +8,8 @@ import (
 	"strings"
 	"testing"
 
-	"nactor/test/proctest"
-	"nactor/test/tier"
+	"nactor/test/harness/proctest"
+	"nactor/test/harness/tier"
 )
 
 // startFakeJava starts a process with the command line of a Java node. It exits when the test ends.

@@ -8,8 +8,8 @@ import (
 	"nactor/internal/auth/authtest"
 	"nactor/internal/migrate/distro"
 	"nactor/internal/mixed"
-	"nactor/test/distrosim"
-	"nactor/test/distrotest"
+	"nactor/test/harness/distrosim"
+	"nactor/test/harness/distrotest"
 )
 
 // Users are copied from the Java nodes while those lead.

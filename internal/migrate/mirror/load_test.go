@@ -12,9 +12,9 @@ import (
 	"time"
 
 	"nactor/internal/naming"
-	"nactor/test/distrosim"
-	"nactor/test/distrotest"
-	"nactor/test/proctest"
+	"nactor/test/harness/distrosim"
+	"nactor/test/harness/distrotest"
+	"nactor/test/harness/proctest"
 )
 
 // tap counts requests by their path below /v1/ns, and fails those that reject selects.

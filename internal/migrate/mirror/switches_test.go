@@ -7,8 +7,8 @@ import (
 	"nactor/internal/migrate/distro"
 	"nactor/internal/mixed"
 	"nactor/internal/naming/namingtest"
-	"nactor/test/distrosim"
-	"nactor/test/distrotest"
+	"nactor/test/harness/distrosim"
+	"nactor/test/harness/distrotest"
 )
 
 func TestCopySwitches(t *testing.T) {

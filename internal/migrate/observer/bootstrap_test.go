@@ -10,9 +10,9 @@ import (
 	"time"
 
 	"nactor/internal/mixed"
-	"nactor/test/distrosim"
-	"nactor/test/distrotest"
-	"nactor/test/randtest"
+	"nactor/test/harness/distrosim"
+	"nactor/test/harness/distrotest"
+	"nactor/test/harness/randtest"
 )
 
 // newNode is a Nactor node that has just started and has no store yet.

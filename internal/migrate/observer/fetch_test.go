@@ -5,8 +5,8 @@ import (
 
 	"nactor/internal/errdefs"
 	"nactor/internal/naming"
-	"nactor/test/distrosim"
-	"nactor/test/distrotest"
+	"nactor/test/harness/distrosim"
+	"nactor/test/harness/distrotest"
 )
 
 // Only the given services are synced, whichever node owns them.

@@ -7,8 +7,8 @@ import (
 
 	"nactor/internal/migrate/distro"
 	"nactor/internal/mixed"
-	"nactor/test/distrosim"
-	"nactor/test/distrotest"
+	"nactor/test/harness/distrosim"
+	"nactor/test/harness/distrotest"
 )
 
 // startGuarded starts two Java nodes with some services, and an observer that mirrors them.

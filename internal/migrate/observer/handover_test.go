@@ -13,8 +13,8 @@ import (
 	"nactor/internal/errdefs"
 	"nactor/internal/migrate/distro"
 	"nactor/internal/naming"
-	"nactor/test/distrosim"
-	"nactor/test/distrotest"
+	"nactor/test/harness/distrosim"
+	"nactor/test/harness/distrotest"
 )
 
 // startBeforeHandover starts an observer that leads, and a Java node as nactor upgrade return does.

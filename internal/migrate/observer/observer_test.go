@@ -20,9 +20,9 @@ import (
 	"nactor/internal/mixed"
 	"nactor/internal/naming"
 	"nactor/internal/naming/namingtest"
-	"nactor/test/distrosim"
-	"nactor/test/distrotest"
-	"nactor/test/proctest"
+	"nactor/test/harness/distrosim"
+	"nactor/test/harness/distrotest"
+	"nactor/test/harness/proctest"
 )
 
 // fakeStore is an in-memory document store. value holds the lead document.

@@ -9,8 +9,8 @@ import (
 
 	"nactor/internal/migrate/distro"
 	"nactor/internal/mixed"
-	"nactor/test/distrosim"
-	"nactor/test/distrotest"
+	"nactor/test/harness/distrosim"
+	"nactor/test/harness/distrotest"
 )
 
 // Nactor nodes respond like Java nodes. Builds before the first release lack the store endpoint,

@@ -9,9 +9,9 @@ import (
 	"time"
 
 	"nactor/internal/naming"
-	"nactor/test/distrosim"
-	"nactor/test/distrotest"
-	"nactor/test/proctest"
+	"nactor/test/harness/distrosim"
+	"nactor/test/harness/distrotest"
+	"nactor/test/harness/proctest"
 )
 
 func persistentAt(ip string, weight float64) *naming.Instance {

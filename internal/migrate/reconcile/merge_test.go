@@ -14,8 +14,8 @@ import (
 	"nactor/internal/configs/configstest"
 	"nactor/internal/migrate/reconcile"
 	"nactor/internal/naming/namingtest"
-	"nactor/test/distrosim"
-	"nactor/test/distrotest"
+	"nactor/test/harness/distrosim"
+	"nactor/test/harness/distrotest"
 )
 
 func newLocal(t *distrosim.T) reconcile.Local {

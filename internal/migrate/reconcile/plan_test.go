@@ -8,7 +8,7 @@ import (
 
 	"nactor/internal/naming"
 	"nactor/internal/naming/fsm"
-	"nactor/test/randtest"
+	"nactor/test/harness/randtest"
 )
 
 // From any pair of states, the plan makes the local service match Java's, and a second plan is

@@ -21,9 +21,9 @@ import (
 	api "nactor/internal/nacosclient"
 	"nactor/internal/settings"
 	"nactor/internal/sys/wake"
-	"nactor/test/distrosim"
-	"nactor/test/distrotest"
-	"nactor/test/proctest"
+	"nactor/test/harness/distrosim"
+	"nactor/test/harness/distrotest"
+	"nactor/test/harness/proctest"
 )
 
 // embeddedRig is a home whose Java node runs with embedded storage, beside a stub of a Nactor 0.5.0 node.

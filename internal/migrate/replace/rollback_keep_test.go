@@ -7,9 +7,9 @@ import (
 
 	"nactor/internal/migrate/distro"
 	"nactor/internal/naming"
-	"nactor/test/distrosim"
-	"nactor/test/distrotest"
-	"nactor/test/proctest"
+	"nactor/test/harness/distrosim"
+	"nactor/test/harness/distrotest"
+	"nactor/test/harness/proctest"
 )
 
 // A Java node that is kept gets the ephemeral instances that it lacks. A difference that stays is an error.

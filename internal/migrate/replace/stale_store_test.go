@@ -14,8 +14,8 @@ import (
 	"nactor/internal/migrate/distro"
 	"nactor/internal/migrate/observer"
 	"nactor/internal/settings"
-	"nactor/test/distrosim"
-	"nactor/test/distrotest"
+	"nactor/test/harness/distrosim"
+	"nactor/test/harness/distrotest"
 )
 
 // A store is archived only if Java has run since it was written, and other members have its data.

@@ -16,9 +16,9 @@ import (
 	api "nactor/internal/nacosclient"
 	"nactor/internal/naming"
 	"nactor/internal/settings"
-	"nactor/test/distrosim"
-	"nactor/test/distrotest"
-	"nactor/test/proctest"
+	"nactor/test/harness/distrosim"
+	"nactor/test/harness/distrotest"
+	"nactor/test/harness/proctest"
 )
 
 // A Nactor node may stop beside Java nodes only if they lead and list all that it does.

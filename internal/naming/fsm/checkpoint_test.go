@@ -8,7 +8,7 @@ import (
 	"pgregory.net/rapid"
 
 	"nactor/internal/naming"
-	"nactor/test/randtest"
+	"nactor/test/harness/randtest"
 )
 
 // A service that is passivated between all its steps, and ticked only when its checkpoint says so,

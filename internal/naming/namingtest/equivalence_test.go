@@ -8,7 +8,7 @@ import (
 	"pgregory.net/rapid"
 
 	"nactor/internal/naming"
-	"nactor/test/randtest"
+	"nactor/test/harness/randtest"
 )
 
 // Readers get the same results from both data models, for the commands that mean the same in both.

@@ -11,8 +11,8 @@ import (
 	"pgregory.net/rapid"
 
 	"nactor/internal/naming"
-	"nactor/test/randtest"
-	"nactor/test/tier"
+	"nactor/test/harness/randtest"
+	"nactor/test/harness/tier"
 )
 
 // Each property is checked 1,000 times unless -rapid.checks is given. rapid's own default is 100.

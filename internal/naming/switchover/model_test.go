@@ -11,7 +11,7 @@ import (
 	"pgregory.net/rapid"
 
 	"nactor/internal/naming/switchover"
-	"nactor/test/randtest"
+	"nactor/test/harness/randtest"
 )
 
 var pauses = []time.Duration{time.Millisecond, 200 * time.Millisecond, time.Second, 2 * time.Second, 2500 * time.Millisecond, 5 * time.Second, 13 * time.Second}

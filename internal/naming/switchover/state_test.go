@@ -9,7 +9,7 @@ import (
 	"pgregory.net/rapid"
 
 	"nactor/internal/naming/switchover"
-	"nactor/test/randtest"
+	"nactor/test/harness/randtest"
 )
 
 func TestIs1X(t *testing.T) {

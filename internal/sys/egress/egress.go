@@ -15,7 +15,7 @@ import (
 	"testing"
 )
 
-// LogEnv is the environment variable in which test/proctest names a file for the rejected addresses.
+// LogEnv is the environment variable in which test/harness/proctest names a file for the rejected addresses.
 const LogEnv = "PROCTEST_EGRESS_LOG"
 
 var (

@@ -13,7 +13,7 @@ import (
 // Network opens sockets. The zero value opens the operating system's.
 type Network struct{ Simulated Simulated }
 
-// Simulated is a machine on a simulated network. Package cluster/simnet implements it.
+// Simulated is a machine on a simulated network. Package test/harness/simnet implements it.
 type Simulated interface {
 	Listen(addr string) (net.Listener, error)
 	ListenUDP(addr string) (UDPConn, error)

@@ -17,7 +17,7 @@ import (
 	"testing"
 	"time"
 
-	"nactor/test/proctest"
+	"nactor/test/harness/proctest"
 )
 
 // The platforms, as spring.datasource.platform names them.

@@ -15,7 +15,7 @@ import (
 	"nactor/cmd/nactor/cli/clitest"
 	"nactor/cmd/nactor/exit"
 	"nactor/internal/backup"
-	"nactor/test/proctest"
+	"nactor/test/harness/proctest"
 )
 
 func TestMain(m *testing.M) { clitest.Main(m) }

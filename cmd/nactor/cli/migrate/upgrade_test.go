@@ -13,12 +13,12 @@ import (
 
 	"github.com/spf13/cobra"
 
-	"nactor/cluster/simnet"
 	"nactor/cmd/nactor/cli"
 	"nactor/cmd/nactor/cli/clitest"
 	"nactor/cmd/nactor/exit"
 	"nactor/internal/naming/switchover"
 	"nactor/internal/sys/network"
+	"nactor/test/harness/simnet"
 )
 
 func TestMain(m *testing.M) { clitest.Main(m) }

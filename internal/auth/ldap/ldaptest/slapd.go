@@ -10,7 +10,7 @@ import (
 	"testing"
 
 	"nactor/internal/tlsport/tlsporttest"
-	"nactor/test/proctest"
+	"nactor/test/harness/proctest"
 )
 
 // The directory's layout. Every user below BaseDN has Password.

@@ -5,9 +5,9 @@ import (
 	"time"
 
 	"nactor/internal/naming"
-	"nactor/test/nacostest"
-	"nactor/test/proctest"
-	"nactor/test/tier"
+	"nactor/test/harness/nacostest"
+	"nactor/test/harness/proctest"
+	"nactor/test/harness/tier"
 )
 
 // A copy on Nacos 1.x tracks the instance's local health, although registering again cannot change

@@ -6,8 +6,8 @@ import (
 	"time"
 
 	"nactor/internal/migrate/bridge/nacos"
-	"nactor/test/nacostest"
-	"nactor/test/tier"
+	"nactor/test/harness/nacostest"
+	"nactor/test/harness/tier"
 )
 
 // A server may stall for seconds, in a GC pause for example. The registrations must survive that.

@@ -9,7 +9,7 @@ import (
 
 	"nactor/internal/migrate/bridge/nacos"
 	"nactor/internal/tlsport/tlsporttest"
-	"nactor/test/nacostest"
+	"nactor/test/harness/nacostest"
 )
 
 // The remote's gRPC port may require TLS while its HTTP port does not.

@@ -9,7 +9,7 @@ import (
 
 	"nactor/internal/naming"
 	"nactor/internal/naming/fsm"
-	"nactor/test/tier"
+	"nactor/test/harness/tier"
 )
 
 var seeds = flag.Int("seeds", tier.Pick(3, 10, 10), "how many random histories to simulate")
