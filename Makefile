@@ -8,7 +8,8 @@ SHELL := /bin/bash
 TAGS := grpcnotrace
 # No VCS stamping: in a container, the checkout may belong to another user. LDFLAGS sets the
 # commit instead. Binaries and tests share these flags, so that nothing is compiled twice.
-export GOFLAGS := -buildvcs=false -trimpath -tags=$(TAGS) $(GOFLAGS)
+# No DWARF: the linker would discard it.
+export GOFLAGS := -buildvcs=false -trimpath -gcflags=all=-dwarf=false -tags=$(TAGS) $(GOFLAGS)
 export CGO_ENABLED ?= 0
 
 # A source archive has no .git, and may be unpacked inside another repository. Its commit is
