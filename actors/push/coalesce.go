@@ -2,6 +2,8 @@ package push
 
 import (
 	"net/netip"
+	"slices"
+	"sort"
 	"sync"
 	"time"
 
@@ -21,7 +23,7 @@ type coalescer struct {
 	out   func([]replica.Notice)
 
 	mu     sync.Mutex
-	queue  []*pending // in due order, because the delay is fixed
+	queue  []*pending // in due order
 	byKey  map[noticeKey]*pending
 	timer  *time.Timer
 	closed bool
@@ -31,8 +33,9 @@ type coalescer struct {
 // a notice has arrived that was not sent yet.
 type pending struct {
 	replica.Notice
-	due   time.Time
-	dirty bool
+	due       time.Time
+	dirty     bool
+	changedAt time.Time // when the last notice arrived
 }
 
 type noticeKey struct {
@@ -63,23 +66,49 @@ func (c *coalescer) Add(n replica.Notice) {
 	if c.closed {
 		return
 	}
+	now := time.Now()
 	if p := c.byKey[keyOf(n)]; p != nil {
 		p.dirty = true
+		p.changedAt = now
 		return
 	}
-	c.startDelay(n, n.New != nil, time.Now())
+	c.enqueue(&pending{Notice: n, due: now.Add(c.delay), dirty: n.New != nil, changedAt: now})
 	if n.New == nil {
 		c.out([]replica.Notice{n})
 	}
 }
 
-// startDelay starts the delay of a notice.
-func (c *coalescer) startDelay(n replica.Notice, dirty bool, now time.Time) {
-	p := &pending{n, now.Add(c.delay), dirty}
-	c.byKey[keyOf(n)] = p
-	c.queue = append(c.queue, p)
-	if len(c.queue) == 1 {
-		c.arm(c.delay)
+// ChangedAt returns when the last notice for a service arrived, or now if its delay is over.
+func (c *coalescer) ChangedAt(key naming.Key, now time.Time) time.Time {
+	c.mu.Lock()
+	defer c.mu.Unlock()
+	if p := c.byKey[noticeKey{key: key}]; p != nil {
+		return p.changedAt
+	}
+	return now
+}
+
+// Repeat sends a notice for a service at due, or when its running delay ends, if that is sooner.
+func (c *coalescer) Repeat(key naming.Key, due time.Time) {
+	c.mu.Lock()
+	defer c.mu.Unlock()
+	if c.closed {
+		return
+	}
+	if p := c.byKey[noticeKey{key: key}]; p != nil && !p.due.After(due) {
+		p.dirty = true
+		return
+	}
+	c.enqueue(&pending{Notice: replica.Notice{Key: key}, due: due, dirty: true, changedAt: time.Now()})
+}
+
+// enqueue starts the delay of a notice, in place of any that is running.
+func (c *coalescer) enqueue(p *pending) {
+	c.byKey[keyOf(p.Notice)] = p
+	i := sort.Search(len(c.queue), func(i int) bool { return c.queue[i].due.After(p.due) })
+	c.queue = slices.Insert(c.queue, i, p)
+	if i == 0 {
+		c.arm(time.Until(p.due))
 	}
 }
 
@@ -113,13 +142,16 @@ func (c *coalescer) fire() {
 		p := c.queue[0]
 		c.queue[0] = nil
 		c.queue = c.queue[1:]
+		if c.byKey[keyOf(p.Notice)] != p {
+			continue // replaced
+		}
 		delete(c.byKey, keyOf(p.Notice))
 		if !p.dirty {
 			continue // no further change during the delay
 		}
 		due = append(due, p.Notice)
 		if p.New == nil {
-			c.startDelay(p.Notice, false, now)
+			c.enqueue(&pending{Notice: p.Notice, due: now.Add(c.delay), changedAt: p.changedAt})
 		}
 	}
 	if len(c.queue) > 0 {

@@ -17,6 +17,7 @@ import (
 	"nactor/actors/replica"
 	"nactor/internal/events"
 	"nactor/internal/naming"
+	"nactor/internal/naming/pushhold"
 	"nactor/internal/sys/network"
 )
 
@@ -145,6 +146,9 @@ type pusher struct {
 	unacked  []*packet // in the order in which their acknowledgements are due
 	timer    *time.Timer
 	armed    bool
+
+	holds     map[list]pushhold.Hold
+	holdsKept int // by the last pruning
 }
 
 type target struct {
@@ -165,7 +169,7 @@ type packet struct {
 
 func newPusher(p *Push) actor.Actor {
 	// ref increases across restarts, and stays exact as a JavaScript number.
-	return &pusher{Push: p, ref: time.Now().UnixMicro(), byAck: map[ack]*packet{}, byTarget: map[target]*packet{}}
+	return &pusher{Push: p, ref: time.Now().UnixMicro(), byAck: map[ack]*packet{}, byTarget: map[target]*packet{}, holds: map[list]pushhold.Hold{}}
 }
 
 // Receive implements actor.Actor.
@@ -175,6 +179,7 @@ func (p *pusher) Receive(ctx actor.Context) {
 		for _, n := range m.notices {
 			p.push(n)
 		}
+		p.pruneHolds()
 	case *wakeForAcks:
 		p.socket.drain(p.acknowledged)
 	case *ackTimer:
@@ -204,12 +209,15 @@ func (p *pusher) push(n replica.Notice) {
 	now := time.Now()
 	byClusters := map[string]*packet{}
 	for _, sub := range subs {
-		pkt := byClusters[sub.Clusters]
-		if pkt == nil {
+		pkt, seen := byClusters[sub.Clusters]
+		if !seen && !p.postpone(view, sub.Clusters, now) {
 			p.ref++
 			pkt = &packet{ref: p.ref}
 			pkt.data = compress(p.cfg.Packet(nil, view, sub.Clusters, switches.DefaultPushCacheMillis, now, p.ref))
-			byClusters[sub.Clusters] = pkt
+		}
+		byClusters[sub.Clusters] = pkt
+		if pkt == nil {
+			continue // postponed
 		}
 		if len(pkt.data) > maxDatagram {
 			p.stats.oversized.Add(1)

@@ -282,6 +282,49 @@ func TestBurstIsCoalesced(t *testing.T) {
 	})
 }
 
+// A list without an available instance is pushed one delay after the gap began, unless it recovers.
+func TestGapIsHeld(t *testing.T) {
+	for name, tt := range map[string]struct {
+		quiet    time.Duration // from the last push to the gap
+		recovers bool
+	}{
+		"lasting":                    {time.Second, false},
+		"short":                      {time.Second, true},
+		"lasting, soon after a push": {pushDelay / 2, false},
+		"short, soon after a push":   {pushDelay / 2, true},
+	} {
+		synctest.Test(t, func(t *testing.T) {
+			r := startPush(t)
+			provide := func(cluster string, enabled bool) {
+				in := &naming.Instance{IP: "127.0.0.1", Port: int(cluster[0]), Cluster: cluster, Weight: 1, Healthy: true, Enabled: enabled}
+				r.views.Apply([]naming.Record{in.Record(key)})
+				synctest.Wait()
+			}
+			c := r.newClient(t)
+			provide("a", true)
+			r.views.Subscribe(key, c.subscriber("a"))
+			time.Sleep(time.Second)
+			provide("b", true)
+			time.Sleep(tt.quiet)
+			before := r.push.Stats().Sent
+			provide("a", false)
+			time.Sleep(pushDelay - 1)
+			if r.push.Stats().Sent != before {
+				t.Errorf("%s: the gap was pushed", name)
+			}
+			if tt.recovers {
+				provide("a", true)
+			}
+			for _, wait := range []time.Duration{2, time.Second} {
+				time.Sleep(wait)
+				if sent := r.push.Stats().Sent - before; sent != 1 {
+					t.Errorf("%s: %d pushes after the delay and %v, want 1", name, sent, wait)
+				}
+			}
+		})
+	}
+}
+
 func TestManySubscribersAreAllPushed(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		r := startPush(t)

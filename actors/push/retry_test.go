@@ -27,7 +27,7 @@ func TestWhichPacketsAreRetried(t *testing.T) {
 		"replaced and acknowledged": {2, true, []string{"1", "2"}},
 	} {
 		views, out := replica.New(func() naming.Instant { return 1 }, func(replica.Notice) {}), make(chan datagram, 10)
-		p := newPusher(&Push{socket: &socket{out: out}, cfg: Config{
+		p := newPusher(&Push{coalescer: newCoalescer(0, nil), socket: &socket{out: out}, cfg: Config{
 			Logger: slog.New(slog.DiscardHandler), Views: views, Subscribers: views, Switches: naming.DefaultSwitches, AckTimeout: time.Hour,
 			Packet: func(dst []byte, v *naming.View, _ string, _ int64, _ time.Time, _ int64) []byte {
 				return fmt.Append(dst, v.Revision)

@@ -15,6 +15,7 @@ import (
 	"nactor/internal/errdefs"
 	"nactor/internal/events"
 	"nactor/internal/naming"
+	"nactor/internal/naming/pushhold"
 	"nactor/internal/naming/wire"
 )
 
@@ -112,9 +113,11 @@ func (c *client) close() {
 // had time to reconnect as well.
 func (c *client) addSubscription(key naming.Key, clusters string, user auth.Identity) error {
 	delay := c.server.cfg.PushWindow
-	if c.server.cfg.Reader.View(key) == nil {
+	view := c.server.cfg.Reader.View(key)
+	if view == nil {
 		delay = naming.ConnectionGrace
 	}
+	available := pushhold.Available(view, clusters)
 	c.mu.Lock()
 	sub := c.subs[key]
 	if sub == nil {
@@ -130,7 +133,9 @@ func (c *client) addSubscription(key naming.Key, clusters string, user auth.Iden
 		c.subs[key] = sub
 	}
 	sub.clusters, sub.user = clusters, user
-	sub.forceAt = time.Now().Add(delay)
+	now := time.Now()
+	sub.forceAt = now.Add(delay)
+	sub.hold.Delay(available, now, now, c.server.cfg.PushWindow) // losses count from the list in the response
 	c.schedule(sub)
 	c.mu.Unlock()
 	c.connection.Subscribe(key, clusters)
@@ -219,7 +224,34 @@ func (c *client) wakeAfter(delay time.Duration) {
 
 // nextPush returns the next push that is due, or nil and the delay that it has set the timer to.
 func (c *client) nextPush(now time.Time) (*message, time.Duration) {
+	for {
+		p, delay := c.startPush(now)
+		if p.sub == nil {
+			return nil, delay
+		}
+		if p.config != nil {
+			return p.config.notification(p.id), 0
+		}
+		if push := c.servicePush(p, now); push != nil {
+			return push, 0
+		}
+	}
+}
+
+// startedPush is what a push needs of its subscription, copied under the client's lock.
+type startedPush struct {
+	sub      *subscription
+	id       string
+	config   *listenedConfig
+	clusters string
+	fanOut   int
+}
+
+// startPush assigns a request ID to the first subscription that is due. If there is none, it returns
+// only the delay that it has set the timer to.
+func (c *client) startPush(now time.Time) (startedPush, time.Duration) {
 	c.mu.Lock()
+	defer c.mu.Unlock()
 	sub, delay := c.firstDue(&c.configQueue, now)
 	if sub == nil && !c.server.pushing() {
 		c.held.Store(true) // monitor wakes the client
@@ -230,34 +262,54 @@ func (c *client) nextPush(now time.Time) (*message, time.Duration) {
 	}
 	if sub == nil {
 		c.wakeAfter(delay)
-		c.mu.Unlock()
-		return nil, delay
+		return startedPush{}, delay
 	}
 	id := strconv.FormatUint(c.server.lastRequestID.Add(1), 10)
 	sub.dirty, sub.forceAt, sub.pendingID, sub.ackDeadline = false, time.Time{}, id, now.Add(ackTimeout)
 	sub.sentAt = time.Now() // now may precede the change that this push delivers
 	c.queueOf(sub).update(sub)
 	c.acks[id] = sub
-	clusters, config, fanOut := sub.clusters, sub.config, sub.fanOut
-	c.mu.Unlock()
-	if config != nil {
-		return config.notification(id), 0
-	}
-	if c.awaitPushTurn(sub.key, fanOut) {
+	return startedPush{sub, id, sub.config, sub.clusters, sub.fanOut}, 0
+}
+
+// servicePush returns the push of a service's current list, or nil if that list must wait.
+func (c *client) servicePush(p startedPush, now time.Time) *message {
+	sub := p.sub
+	if c.awaitPushTurn(sub.key, p.fanOut) {
 		c.mu.Lock()
 		now = time.Now()
 		sub.dirty, sub.sentAt, sub.ackDeadline = false, now, now.Add(ackTimeout) // this push has the changes since
 		c.mu.Unlock()
 	}
+	info := c.serviceInfo(sub.key, wire.Query{Clusters: p.clusters})
+	if c.postpone(sub, pushhold.Available(info.view, p.clusters), now) {
+		return nil
+	}
 	c.server.stats.sent.Add(1)
-	push := newPush(typeNotify, id, "naming")
-	c.serviceInfo(sub.key, wire.Query{Clusters: clusters}).appendTo(push)
+	push := newPush(typeNotify, p.id, "naming")
+	info.appendTo(push)
 	push.body = append(push.body, '}')
 	c.mu.Lock()
 	sub.notBefore = now.Add(coalesceDelay(push.size(), sub.fanOut, c.server.cfg.PushWindow))
 	c.serviceQueue.update(sub) // it may have been requeued meanwhile with the old notBefore
 	c.mu.Unlock()
-	return push, 0
+	return push
+}
+
+// postpone reports whether the list of a started push must wait. If so, it cancels the push, and
+// schedules another for the end of the wait or the next change.
+func (c *client) postpone(sub *subscription, available int, now time.Time) bool {
+	c.mu.Lock()
+	defer c.mu.Unlock()
+	delay := sub.hold.Delay(available, now, now, c.server.cfg.PushWindow)
+	if subscribed := c.subs[sub.key] == sub; subscribed && delay > 0 {
+		delete(c.acks, sub.pendingID)
+		sub.pendingID = ""
+		sub.forceAt = now.Add(delay)
+		sub.notBefore = now.Add(coalesceDelay(0, sub.fanOut, delay))
+		c.serviceQueue.update(sub)
+	}
+	return delay > 0
 }
 
 // newPush returns a server-to-client request whose JSON object is still open.

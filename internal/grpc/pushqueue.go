@@ -6,6 +6,7 @@ import (
 
 	"nactor/internal/auth"
 	"nactor/internal/naming"
+	"nactor/internal/naming/pushhold"
 )
 
 const (
@@ -16,7 +17,8 @@ const (
 	// coalesced for as long as that push would take at pushRate, or all those of its service at
 	// fanOutRate, but at least minCoalesceDelay and at most the push window. (Nacos always waits for the
 	// whole window.) Small services are thus pushed quickly, and a large or popular one that changes
-	// constantly saturates neither the network nor the CPU.
+	// constantly saturates neither the network nor the CPU. Package pushhold has the lists that
+	// wait for the whole window.
 	minCoalesceDelay  = 10 * time.Millisecond
 	pushRate          = 1 << 20  // bytes per second, per subscription
 	fanOutRate        = 64 << 20 // bytes per second, per service
@@ -44,6 +46,7 @@ type subscription struct {
 	ackDeadline time.Time     // when that push times out
 	notBefore   time.Time     // earliest time of the next push
 	forceAt     time.Time     // when to push even without a change; zero if not scheduled
+	hold        pushhold.Hold // delays a list that has lost most of its instances
 	backoff     time.Duration // delay before a config change is notified again
 	lastRefTime int64         // last lastRefTime sent to the client, in ms
 	index       int           // in the pushQueue; -1 if not queued

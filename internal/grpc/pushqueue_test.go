@@ -36,10 +36,63 @@ func (c *client) acknowledge(key naming.Key) {
 	c.handleAck(id, time.Now())
 }
 
+// provide registers the only instance of a cluster, without notifying subscribers.
+func (r *rig) provide(key naming.Key, cluster string, enabled bool) {
+	r.t.Helper()
+	in := &naming.Instance{IP: "127.0.0.1", Port: int(cluster[0]), Cluster: cluster, Weight: 1, Enabled: enabled, Healthy: true, Ephemeral: true}
+	if _, err := r.Do(r.t.Context(), key, naming.Register{Instance: in}); err != nil {
+		r.t.Fatal(err)
+	}
+}
+
+// A list without an available instance waits for the window, whatever made its push due.
+func TestGapIsHeld(t *testing.T) {
+	key := naming.Key{Namespace: "public", Group: "g", Name: "s"}
+	causes := map[string]func(*client, time.Time){
+		"a subscription": func(*client, time.Time) {},
+		"a change":       func(c *client, _ time.Time) { c.serviceChanged(key, 1) },
+		"a retry": func(c *client, now time.Time) {
+			c.nextPush(now)
+			c.nextPush(now.Add(ackTimeout))
+		},
+	}
+	for name, makeDue := range causes {
+		for _, recovers := range []bool{false, true} {
+			r := newRig(t, nil)
+			r.provide(key, "a", true)
+			r.provide(key, "b", true)
+			c, _ := subscriber(t, r, 0)
+			c.addSubscription(key, "a", auth.Identity{})
+			makeDue(c, time.Now().Add(time.Second))
+			r.provide(key, "a", false)
+			now := time.Now().Add(time.Minute)
+			push, delay := c.nextPush(now)
+			if push != nil || delay != defaultPushWindow || len(c.acks) != 0 {
+				t.Fatalf("%s: pushed %v, next check in %v, %d pending acks", name, push != nil, delay, len(c.acks))
+			}
+			if recovers {
+				r.provide(key, "a", true)
+				c.serviceChanged(key, 1)
+				delay = minCoalesceDelay
+			}
+			push, _ = c.nextPush(now.Add(delay))
+			if push == nil || strings.Contains(string(push.payload().GetBody().GetValue()), `"ip"`) != recovers {
+				t.Fatalf("%s, recovery %v: the current list is not pushed after %v", name, recovers, delay)
+			}
+			c.acknowledge(key)
+			if push, _ := c.nextPush(now.Add(time.Hour)); push != nil {
+				t.Errorf("%s, recovery %v: pushed twice", name, recovers)
+			}
+		}
+	}
+}
+
 // The first change is pushed immediately, changes soon after it are coalesced into one push, and a
 // change after a quiet period is pushed immediately again.
 func TestPushWindow(t *testing.T) {
-	c, keys := subscriber(t, newRig(t, nil), 1)
+	r := newRig(t, nil)
+	c, keys := subscriber(t, r, 1)
+	r.provide(keys[0], "a", true)
 	now := time.Now()
 	c.serviceChanged(keys[0], 1)
 	if push, _ := c.nextPush(now); push == nil {

@@ -287,6 +287,7 @@ func TestPushRetry(t *testing.T) {
 	c := newClient(r.server, &transport{id: "x"}, identity{})
 	defer c.close()
 	key := naming.Key{Namespace: "public", Group: "g", Name: "orders"}
+	r.provide(key, "a", true)
 	c.addSubscription(key, "", auth.Identity{})
 	now := time.Now()
 	c.serviceChanged(key, 1)

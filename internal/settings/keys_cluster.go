@@ -41,7 +41,7 @@ func namingKeys(c *Config) []Key {
 		{
 			Name: "nacos.naming.push.pushTaskDelay", Default: "500",
 			field:       into(&c.PushDelay, millis),
-			Description: "Minimum interval between pushes of a service, in ms. Changes within it are batched.",
+			Description: "How long changes of a service are batched after a push, and how long a list that has lost most of its instances waits, in ms.",
 		},
 		{
 			Name:  "nactor.push.trusted-networks",
