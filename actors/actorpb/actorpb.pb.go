@@ -287,13 +287,15 @@ func (x *Instance) GetPrecedence() int32 {
 }
 
 type Overlay struct {
-	state         protoimpl.MessageState `protogen:"open.v1"`
-	Addr          *Addr                  `protobuf:"bytes,1,opt,name=addr,proto3" json:"addr,omitempty"`
-	Weight        float64                `protobuf:"fixed64,2,opt,name=weight,proto3" json:"weight,omitempty"`
-	Enabled       bool                   `protobuf:"varint,3,opt,name=enabled,proto3" json:"enabled,omitempty"`
-	Metadata      []string               `protobuf:"bytes,4,rep,name=metadata,proto3" json:"metadata,omitempty"`
-	unknownFields protoimpl.UnknownFields
-	sizeCache     protoimpl.SizeCache
+	state           protoimpl.MessageState `protogen:"open.v1"`
+	Addr            *Addr                  `protobuf:"bytes,1,opt,name=addr,proto3" json:"addr,omitempty"`
+	Weight          float64                `protobuf:"fixed64,2,opt,name=weight,proto3" json:"weight,omitempty"`
+	Enabled         bool                   `protobuf:"varint,3,opt,name=enabled,proto3" json:"enabled,omitempty"`
+	Metadata        []string               `protobuf:"bytes,4,rep,name=metadata,proto3" json:"metadata,omitempty"`
+	InheritsWeight  bool                   `protobuf:"varint,5,opt,name=inherits_weight,json=inheritsWeight,proto3" json:"inherits_weight,omitempty"`
+	InheritsEnabled bool                   `protobuf:"varint,6,opt,name=inherits_enabled,json=inheritsEnabled,proto3" json:"inherits_enabled,omitempty"`
+	unknownFields   protoimpl.UnknownFields
+	sizeCache       protoimpl.SizeCache
 }
 
 func (x *Overlay) Reset() {
@@ -352,6 +354,20 @@ func (x *Overlay) GetMetadata() []string {
 		return x.Metadata
 	}
 	return nil
+}
+
+func (x *Overlay) GetInheritsWeight() bool {
+	if x != nil {
+		return x.InheritsWeight
+	}
+	return false
+}
+
+func (x *Overlay) GetInheritsEnabled() bool {
+	if x != nil {
+		return x.InheritsEnabled
+	}
+	return false
 }
 
 type Checker struct {
@@ -1375,6 +1391,7 @@ type Command struct {
 	//	*Command_In
 	//	*Command_Show
 	//	*Command_Publish
+	//	*Command_ResetOverride
 	Command       isCommand_Command `protobuf_oneof:"command"`
 	Version       *Version          `protobuf:"bytes,16,opt,name=version,proto3" json:"version,omitempty"` // assigned by the node that received the request
 	Origin        *Origin           `protobuf:"bytes,18,opt,name=origin,proto3" json:"origin,omitempty"`
@@ -1559,6 +1576,15 @@ func (x *Command) GetPublish() *Publish {
 	return nil
 }
 
+func (x *Command) GetResetOverride() *ResetOverride {
+	if x != nil {
+		if x, ok := x.Command.(*Command_ResetOverride); ok {
+			return x.ResetOverride
+		}
+	}
+	return nil
+}
+
 func (x *Command) GetVersion() *Version {
 	if x != nil {
 		return x.Version
@@ -1633,6 +1659,10 @@ type Command_Publish struct {
 	Publish *Publish `protobuf:"bytes,17,opt,name=publish,proto3,oneof"`
 }
 
+type Command_ResetOverride struct {
+	ResetOverride *ResetOverride `protobuf:"bytes,19,opt,name=reset_override,json=resetOverride,proto3,oneof"` // 0.6.0 responds that it must be upgraded
+}
+
 func (*Command_Register) isCommand_Command() {}
 
 func (*Command_Deregister) isCommand_Command() {}
@@ -1660,6 +1690,8 @@ func (*Command_In) isCommand_Command() {}
 func (*Command_Show) isCommand_Command() {}
 
 func (*Command_Publish) isCommand_Command() {}
+
+func (*Command_ResetOverride) isCommand_Command() {}
 
 // Origin says why a command is sent, for the events that it causes.
 type Origin struct {
@@ -2232,6 +2264,58 @@ func (x *Patch) GetHealthy() bool {
 	return false
 }
 
+type ResetOverride struct {
+	state         protoimpl.MessageState `protogen:"open.v1"`
+	Addr          *Addr                  `protobuf:"bytes,1,opt,name=addr,proto3" json:"addr,omitempty"`
+	OfflineOnly   bool                   `protobuf:"varint,2,opt,name=offline_only,json=offlineOnly,proto3" json:"offline_only,omitempty"`
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
+}
+
+func (x *ResetOverride) Reset() {
+	*x = ResetOverride{}
+	mi := &file_actors_actorpb_actorpb_proto_msgTypes[28]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *ResetOverride) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*ResetOverride) ProtoMessage() {}
+
+func (x *ResetOverride) ProtoReflect() protoreflect.Message {
+	mi := &file_actors_actorpb_actorpb_proto_msgTypes[28]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use ResetOverride.ProtoReflect.Descriptor instead.
+func (*ResetOverride) Descriptor() ([]byte, []int) {
+	return file_actors_actorpb_actorpb_proto_rawDescGZIP(), []int{28}
+}
+
+func (x *ResetOverride) GetAddr() *Addr {
+	if x != nil {
+		return x.Addr
+	}
+	return nil
+}
+
+func (x *ResetOverride) GetOfflineOnly() bool {
+	if x != nil {
+		return x.OfflineOnly
+	}
+	return false
+}
+
 type EditMetadata struct {
 	state         protoimpl.MessageState `protogen:"open.v1"`
 	Remove        bool                   `protobuf:"varint,1,opt,name=remove,proto3" json:"remove,omitempty"`
@@ -2243,7 +2327,7 @@ type EditMetadata struct {
 
 func (x *EditMetadata) Reset() {
 	*x = EditMetadata{}
-	mi := &file_actors_actorpb_actorpb_proto_msgTypes[28]
+	mi := &file_actors_actorpb_actorpb_proto_msgTypes[29]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2255,7 +2339,7 @@ func (x *EditMetadata) String() string {
 func (*EditMetadata) ProtoMessage() {}
 
 func (x *EditMetadata) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_actorpb_actorpb_proto_msgTypes[28]
+	mi := &file_actors_actorpb_actorpb_proto_msgTypes[29]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2268,7 +2352,7 @@ func (x *EditMetadata) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use EditMetadata.ProtoReflect.Descriptor instead.
 func (*EditMetadata) Descriptor() ([]byte, []int) {
-	return file_actors_actorpb_actorpb_proto_rawDescGZIP(), []int{28}
+	return file_actors_actorpb_actorpb_proto_rawDescGZIP(), []int{29}
 }
 
 func (x *EditMetadata) GetRemove() bool {
@@ -2303,7 +2387,7 @@ type SetHealth struct {
 
 func (x *SetHealth) Reset() {
 	*x = SetHealth{}
-	mi := &file_actors_actorpb_actorpb_proto_msgTypes[29]
+	mi := &file_actors_actorpb_actorpb_proto_msgTypes[30]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2315,7 +2399,7 @@ func (x *SetHealth) String() string {
 func (*SetHealth) ProtoMessage() {}
 
 func (x *SetHealth) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_actorpb_actorpb_proto_msgTypes[29]
+	mi := &file_actors_actorpb_actorpb_proto_msgTypes[30]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2328,7 +2412,7 @@ func (x *SetHealth) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use SetHealth.ProtoReflect.Descriptor instead.
 func (*SetHealth) Descriptor() ([]byte, []int) {
-	return file_actors_actorpb_actorpb_proto_rawDescGZIP(), []int{29}
+	return file_actors_actorpb_actorpb_proto_rawDescGZIP(), []int{30}
 }
 
 func (x *SetHealth) GetAddr() *Addr {
@@ -2362,7 +2446,7 @@ type Replies struct {
 
 func (x *Replies) Reset() {
 	*x = Replies{}
-	mi := &file_actors_actorpb_actorpb_proto_msgTypes[30]
+	mi := &file_actors_actorpb_actorpb_proto_msgTypes[31]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2374,7 +2458,7 @@ func (x *Replies) String() string {
 func (*Replies) ProtoMessage() {}
 
 func (x *Replies) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_actorpb_actorpb_proto_msgTypes[30]
+	mi := &file_actors_actorpb_actorpb_proto_msgTypes[31]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2387,7 +2471,7 @@ func (x *Replies) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Replies.ProtoReflect.Descriptor instead.
 func (*Replies) Descriptor() ([]byte, []int) {
-	return file_actors_actorpb_actorpb_proto_rawDescGZIP(), []int{30}
+	return file_actors_actorpb_actorpb_proto_rawDescGZIP(), []int{31}
 }
 
 func (x *Replies) GetReplies() []*Reply {
@@ -2423,7 +2507,7 @@ type Reply struct {
 
 func (x *Reply) Reset() {
 	*x = Reply{}
-	mi := &file_actors_actorpb_actorpb_proto_msgTypes[31]
+	mi := &file_actors_actorpb_actorpb_proto_msgTypes[32]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2435,7 +2519,7 @@ func (x *Reply) String() string {
 func (*Reply) ProtoMessage() {}
 
 func (x *Reply) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_actorpb_actorpb_proto_msgTypes[31]
+	mi := &file_actors_actorpb_actorpb_proto_msgTypes[32]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2448,7 +2532,7 @@ func (x *Reply) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Reply.ProtoReflect.Descriptor instead.
 func (*Reply) Descriptor() ([]byte, []int) {
-	return file_actors_actorpb_actorpb_proto_rawDescGZIP(), []int{31}
+	return file_actors_actorpb_actorpb_proto_rawDescGZIP(), []int{32}
 }
 
 func (x *Reply) GetId() uint64 {
@@ -2539,7 +2623,7 @@ type Beats struct {
 
 func (x *Beats) Reset() {
 	*x = Beats{}
-	mi := &file_actors_actorpb_actorpb_proto_msgTypes[32]
+	mi := &file_actors_actorpb_actorpb_proto_msgTypes[33]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2551,7 +2635,7 @@ func (x *Beats) String() string {
 func (*Beats) ProtoMessage() {}
 
 func (x *Beats) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_actorpb_actorpb_proto_msgTypes[32]
+	mi := &file_actors_actorpb_actorpb_proto_msgTypes[33]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2564,7 +2648,7 @@ func (x *Beats) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Beats.ProtoReflect.Descriptor instead.
 func (*Beats) Descriptor() ([]byte, []int) {
-	return file_actors_actorpb_actorpb_proto_rawDescGZIP(), []int{32}
+	return file_actors_actorpb_actorpb_proto_rawDescGZIP(), []int{33}
 }
 
 func (x *Beats) GetId() uint64 {
@@ -2592,7 +2676,7 @@ type ServiceBeats struct {
 
 func (x *ServiceBeats) Reset() {
 	*x = ServiceBeats{}
-	mi := &file_actors_actorpb_actorpb_proto_msgTypes[33]
+	mi := &file_actors_actorpb_actorpb_proto_msgTypes[34]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2604,7 +2688,7 @@ func (x *ServiceBeats) String() string {
 func (*ServiceBeats) ProtoMessage() {}
 
 func (x *ServiceBeats) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_actorpb_actorpb_proto_msgTypes[33]
+	mi := &file_actors_actorpb_actorpb_proto_msgTypes[34]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2617,7 +2701,7 @@ func (x *ServiceBeats) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ServiceBeats.ProtoReflect.Descriptor instead.
 func (*ServiceBeats) Descriptor() ([]byte, []int) {
-	return file_actors_actorpb_actorpb_proto_rawDescGZIP(), []int{33}
+	return file_actors_actorpb_actorpb_proto_rawDescGZIP(), []int{34}
 }
 
 func (x *ServiceBeats) GetKey() *Key {
@@ -2650,7 +2734,7 @@ type BeatsTaken struct {
 
 func (x *BeatsTaken) Reset() {
 	*x = BeatsTaken{}
-	mi := &file_actors_actorpb_actorpb_proto_msgTypes[34]
+	mi := &file_actors_actorpb_actorpb_proto_msgTypes[35]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2662,7 +2746,7 @@ func (x *BeatsTaken) String() string {
 func (*BeatsTaken) ProtoMessage() {}
 
 func (x *BeatsTaken) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_actorpb_actorpb_proto_msgTypes[34]
+	mi := &file_actors_actorpb_actorpb_proto_msgTypes[35]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2675,7 +2759,7 @@ func (x *BeatsTaken) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use BeatsTaken.ProtoReflect.Descriptor instead.
 func (*BeatsTaken) Descriptor() ([]byte, []int) {
-	return file_actors_actorpb_actorpb_proto_rawDescGZIP(), []int{34}
+	return file_actors_actorpb_actorpb_proto_rawDescGZIP(), []int{35}
 }
 
 func (x *BeatsTaken) GetId() uint64 {
@@ -2701,7 +2785,7 @@ type Probe struct {
 
 func (x *Probe) Reset() {
 	*x = Probe{}
-	mi := &file_actors_actorpb_actorpb_proto_msgTypes[35]
+	mi := &file_actors_actorpb_actorpb_proto_msgTypes[36]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2713,7 +2797,7 @@ func (x *Probe) String() string {
 func (*Probe) ProtoMessage() {}
 
 func (x *Probe) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_actorpb_actorpb_proto_msgTypes[35]
+	mi := &file_actors_actorpb_actorpb_proto_msgTypes[36]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2726,7 +2810,7 @@ func (x *Probe) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Probe.ProtoReflect.Descriptor instead.
 func (*Probe) Descriptor() ([]byte, []int) {
-	return file_actors_actorpb_actorpb_proto_rawDescGZIP(), []int{35}
+	return file_actors_actorpb_actorpb_proto_rawDescGZIP(), []int{36}
 }
 
 func (x *Probe) GetHeard() bool {
@@ -2792,7 +2876,7 @@ type Relayed struct {
 
 func (x *Relayed) Reset() {
 	*x = Relayed{}
-	mi := &file_actors_actorpb_actorpb_proto_msgTypes[36]
+	mi := &file_actors_actorpb_actorpb_proto_msgTypes[37]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2804,7 +2888,7 @@ func (x *Relayed) String() string {
 func (*Relayed) ProtoMessage() {}
 
 func (x *Relayed) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_actorpb_actorpb_proto_msgTypes[36]
+	mi := &file_actors_actorpb_actorpb_proto_msgTypes[37]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2817,7 +2901,7 @@ func (x *Relayed) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Relayed.ProtoReflect.Descriptor instead.
 func (*Relayed) Descriptor() ([]byte, []int) {
-	return file_actors_actorpb_actorpb_proto_rawDescGZIP(), []int{36}
+	return file_actors_actorpb_actorpb_proto_rawDescGZIP(), []int{37}
 }
 
 func (x *Relayed) GetFrom() string {
@@ -2869,7 +2953,7 @@ type ActorsQuery struct {
 
 func (x *ActorsQuery) Reset() {
 	*x = ActorsQuery{}
-	mi := &file_actors_actorpb_actorpb_proto_msgTypes[37]
+	mi := &file_actors_actorpb_actorpb_proto_msgTypes[38]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2881,7 +2965,7 @@ func (x *ActorsQuery) String() string {
 func (*ActorsQuery) ProtoMessage() {}
 
 func (x *ActorsQuery) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_actorpb_actorpb_proto_msgTypes[37]
+	mi := &file_actors_actorpb_actorpb_proto_msgTypes[38]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2894,7 +2978,7 @@ func (x *ActorsQuery) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ActorsQuery.ProtoReflect.Descriptor instead.
 func (*ActorsQuery) Descriptor() ([]byte, []int) {
-	return file_actors_actorpb_actorpb_proto_rawDescGZIP(), []int{37}
+	return file_actors_actorpb_actorpb_proto_rawDescGZIP(), []int{38}
 }
 
 func (x *ActorsQuery) GetId() uint64 {
@@ -2944,7 +3028,7 @@ type ActorsAnswer struct {
 
 func (x *ActorsAnswer) Reset() {
 	*x = ActorsAnswer{}
-	mi := &file_actors_actorpb_actorpb_proto_msgTypes[38]
+	mi := &file_actors_actorpb_actorpb_proto_msgTypes[39]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2956,7 +3040,7 @@ func (x *ActorsAnswer) String() string {
 func (*ActorsAnswer) ProtoMessage() {}
 
 func (x *ActorsAnswer) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_actorpb_actorpb_proto_msgTypes[38]
+	mi := &file_actors_actorpb_actorpb_proto_msgTypes[39]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2969,7 +3053,7 @@ func (x *ActorsAnswer) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ActorsAnswer.ProtoReflect.Descriptor instead.
 func (*ActorsAnswer) Descriptor() ([]byte, []int) {
-	return file_actors_actorpb_actorpb_proto_rawDescGZIP(), []int{38}
+	return file_actors_actorpb_actorpb_proto_rawDescGZIP(), []int{39}
 }
 
 func (x *ActorsAnswer) GetId() uint64 {
@@ -3011,7 +3095,7 @@ type Activation struct {
 
 func (x *Activation) Reset() {
 	*x = Activation{}
-	mi := &file_actors_actorpb_actorpb_proto_msgTypes[39]
+	mi := &file_actors_actorpb_actorpb_proto_msgTypes[40]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3023,7 +3107,7 @@ func (x *Activation) String() string {
 func (*Activation) ProtoMessage() {}
 
 func (x *Activation) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_actorpb_actorpb_proto_msgTypes[39]
+	mi := &file_actors_actorpb_actorpb_proto_msgTypes[40]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3036,7 +3120,7 @@ func (x *Activation) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Activation.ProtoReflect.Descriptor instead.
 func (*Activation) Descriptor() ([]byte, []int) {
-	return file_actors_actorpb_actorpb_proto_rawDescGZIP(), []int{39}
+	return file_actors_actorpb_actorpb_proto_rawDescGZIP(), []int{40}
 }
 
 func (x *Activation) GetIdentity() string {
@@ -3076,7 +3160,7 @@ type ActorStats struct {
 
 func (x *ActorStats) Reset() {
 	*x = ActorStats{}
-	mi := &file_actors_actorpb_actorpb_proto_msgTypes[40]
+	mi := &file_actors_actorpb_actorpb_proto_msgTypes[41]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3088,7 +3172,7 @@ func (x *ActorStats) String() string {
 func (*ActorStats) ProtoMessage() {}
 
 func (x *ActorStats) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_actorpb_actorpb_proto_msgTypes[40]
+	mi := &file_actors_actorpb_actorpb_proto_msgTypes[41]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3101,7 +3185,7 @@ func (x *ActorStats) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ActorStats.ProtoReflect.Descriptor instead.
 func (*ActorStats) Descriptor() ([]byte, []int) {
-	return file_actors_actorpb_actorpb_proto_rawDescGZIP(), []int{40}
+	return file_actors_actorpb_actorpb_proto_rawDescGZIP(), []int{41}
 }
 
 func (x *ActorStats) GetActive() bool {
@@ -3173,7 +3257,7 @@ type ConfigListenersQuery struct {
 
 func (x *ConfigListenersQuery) Reset() {
 	*x = ConfigListenersQuery{}
-	mi := &file_actors_actorpb_actorpb_proto_msgTypes[41]
+	mi := &file_actors_actorpb_actorpb_proto_msgTypes[42]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3185,7 +3269,7 @@ func (x *ConfigListenersQuery) String() string {
 func (*ConfigListenersQuery) ProtoMessage() {}
 
 func (x *ConfigListenersQuery) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_actorpb_actorpb_proto_msgTypes[41]
+	mi := &file_actors_actorpb_actorpb_proto_msgTypes[42]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3198,7 +3282,7 @@ func (x *ConfigListenersQuery) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ConfigListenersQuery.ProtoReflect.Descriptor instead.
 func (*ConfigListenersQuery) Descriptor() ([]byte, []int) {
-	return file_actors_actorpb_actorpb_proto_rawDescGZIP(), []int{41}
+	return file_actors_actorpb_actorpb_proto_rawDescGZIP(), []int{42}
 }
 
 func (x *ConfigListenersQuery) GetId() uint64 {
@@ -3234,7 +3318,7 @@ type ConfigListenersAnswer struct {
 
 func (x *ConfigListenersAnswer) Reset() {
 	*x = ConfigListenersAnswer{}
-	mi := &file_actors_actorpb_actorpb_proto_msgTypes[42]
+	mi := &file_actors_actorpb_actorpb_proto_msgTypes[43]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3246,7 +3330,7 @@ func (x *ConfigListenersAnswer) String() string {
 func (*ConfigListenersAnswer) ProtoMessage() {}
 
 func (x *ConfigListenersAnswer) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_actorpb_actorpb_proto_msgTypes[42]
+	mi := &file_actors_actorpb_actorpb_proto_msgTypes[43]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3259,7 +3343,7 @@ func (x *ConfigListenersAnswer) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ConfigListenersAnswer.ProtoReflect.Descriptor instead.
 func (*ConfigListenersAnswer) Descriptor() ([]byte, []int) {
-	return file_actors_actorpb_actorpb_proto_rawDescGZIP(), []int{42}
+	return file_actors_actorpb_actorpb_proto_rawDescGZIP(), []int{43}
 }
 
 func (x *ConfigListenersAnswer) GetId() uint64 {
@@ -3303,7 +3387,7 @@ type ConfigExit struct {
 
 func (x *ConfigExit) Reset() {
 	*x = ConfigExit{}
-	mi := &file_actors_actorpb_actorpb_proto_msgTypes[43]
+	mi := &file_actors_actorpb_actorpb_proto_msgTypes[44]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3315,7 +3399,7 @@ func (x *ConfigExit) String() string {
 func (*ConfigExit) ProtoMessage() {}
 
 func (x *ConfigExit) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_actorpb_actorpb_proto_msgTypes[43]
+	mi := &file_actors_actorpb_actorpb_proto_msgTypes[44]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3328,7 +3412,7 @@ func (x *ConfigExit) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ConfigExit.ProtoReflect.Descriptor instead.
 func (*ConfigExit) Descriptor() ([]byte, []int) {
-	return file_actors_actorpb_actorpb_proto_rawDescGZIP(), []int{43}
+	return file_actors_actorpb_actorpb_proto_rawDescGZIP(), []int{44}
 }
 
 func (x *ConfigExit) GetIp() string {
@@ -3373,7 +3457,7 @@ type ConfigListener struct {
 
 func (x *ConfigListener) Reset() {
 	*x = ConfigListener{}
-	mi := &file_actors_actorpb_actorpb_proto_msgTypes[44]
+	mi := &file_actors_actorpb_actorpb_proto_msgTypes[45]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3385,7 +3469,7 @@ func (x *ConfigListener) String() string {
 func (*ConfigListener) ProtoMessage() {}
 
 func (x *ConfigListener) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_actorpb_actorpb_proto_msgTypes[44]
+	mi := &file_actors_actorpb_actorpb_proto_msgTypes[45]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3398,7 +3482,7 @@ func (x *ConfigListener) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ConfigListener.ProtoReflect.Descriptor instead.
 func (*ConfigListener) Descriptor() ([]byte, []int) {
-	return file_actors_actorpb_actorpb_proto_rawDescGZIP(), []int{44}
+	return file_actors_actorpb_actorpb_proto_rawDescGZIP(), []int{45}
 }
 
 func (x *ConfigListener) GetIp() string {
@@ -3458,7 +3542,7 @@ type DiagnosticsQuery struct {
 
 func (x *DiagnosticsQuery) Reset() {
 	*x = DiagnosticsQuery{}
-	mi := &file_actors_actorpb_actorpb_proto_msgTypes[45]
+	mi := &file_actors_actorpb_actorpb_proto_msgTypes[46]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3470,7 +3554,7 @@ func (x *DiagnosticsQuery) String() string {
 func (*DiagnosticsQuery) ProtoMessage() {}
 
 func (x *DiagnosticsQuery) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_actorpb_actorpb_proto_msgTypes[45]
+	mi := &file_actors_actorpb_actorpb_proto_msgTypes[46]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3483,7 +3567,7 @@ func (x *DiagnosticsQuery) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use DiagnosticsQuery.ProtoReflect.Descriptor instead.
 func (*DiagnosticsQuery) Descriptor() ([]byte, []int) {
-	return file_actors_actorpb_actorpb_proto_rawDescGZIP(), []int{45}
+	return file_actors_actorpb_actorpb_proto_rawDescGZIP(), []int{46}
 }
 
 func (x *DiagnosticsQuery) GetId() uint64 {
@@ -3542,7 +3626,7 @@ type DiagnosticsAnswer struct {
 
 func (x *DiagnosticsAnswer) Reset() {
 	*x = DiagnosticsAnswer{}
-	mi := &file_actors_actorpb_actorpb_proto_msgTypes[46]
+	mi := &file_actors_actorpb_actorpb_proto_msgTypes[47]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3554,7 +3638,7 @@ func (x *DiagnosticsAnswer) String() string {
 func (*DiagnosticsAnswer) ProtoMessage() {}
 
 func (x *DiagnosticsAnswer) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_actorpb_actorpb_proto_msgTypes[46]
+	mi := &file_actors_actorpb_actorpb_proto_msgTypes[47]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3567,7 +3651,7 @@ func (x *DiagnosticsAnswer) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use DiagnosticsAnswer.ProtoReflect.Descriptor instead.
 func (*DiagnosticsAnswer) Descriptor() ([]byte, []int) {
-	return file_actors_actorpb_actorpb_proto_rawDescGZIP(), []int{46}
+	return file_actors_actorpb_actorpb_proto_rawDescGZIP(), []int{47}
 }
 
 func (x *DiagnosticsAnswer) GetId() uint64 {
@@ -3623,7 +3707,7 @@ type CheckResult struct {
 
 func (x *CheckResult) Reset() {
 	*x = CheckResult{}
-	mi := &file_actors_actorpb_actorpb_proto_msgTypes[47]
+	mi := &file_actors_actorpb_actorpb_proto_msgTypes[48]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3635,7 +3719,7 @@ func (x *CheckResult) String() string {
 func (*CheckResult) ProtoMessage() {}
 
 func (x *CheckResult) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_actorpb_actorpb_proto_msgTypes[47]
+	mi := &file_actors_actorpb_actorpb_proto_msgTypes[48]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3648,7 +3732,7 @@ func (x *CheckResult) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use CheckResult.ProtoReflect.Descriptor instead.
 func (*CheckResult) Descriptor() ([]byte, []int) {
-	return file_actors_actorpb_actorpb_proto_rawDescGZIP(), []int{47}
+	return file_actors_actorpb_actorpb_proto_rawDescGZIP(), []int{48}
 }
 
 func (x *CheckResult) GetAddr() *Addr {
@@ -3687,7 +3771,7 @@ type AuditEntry struct {
 
 func (x *AuditEntry) Reset() {
 	*x = AuditEntry{}
-	mi := &file_actors_actorpb_actorpb_proto_msgTypes[48]
+	mi := &file_actors_actorpb_actorpb_proto_msgTypes[49]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3699,7 +3783,7 @@ func (x *AuditEntry) String() string {
 func (*AuditEntry) ProtoMessage() {}
 
 func (x *AuditEntry) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_actorpb_actorpb_proto_msgTypes[48]
+	mi := &file_actors_actorpb_actorpb_proto_msgTypes[49]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3712,7 +3796,7 @@ func (x *AuditEntry) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use AuditEntry.ProtoReflect.Descriptor instead.
 func (*AuditEntry) Descriptor() ([]byte, []int) {
-	return file_actors_actorpb_actorpb_proto_rawDescGZIP(), []int{48}
+	return file_actors_actorpb_actorpb_proto_rawDescGZIP(), []int{49}
 }
 
 func (x *AuditEntry) GetTime() int64 {
@@ -3776,7 +3860,7 @@ type WebhookEvents struct {
 
 func (x *WebhookEvents) Reset() {
 	*x = WebhookEvents{}
-	mi := &file_actors_actorpb_actorpb_proto_msgTypes[49]
+	mi := &file_actors_actorpb_actorpb_proto_msgTypes[50]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3788,7 +3872,7 @@ func (x *WebhookEvents) String() string {
 func (*WebhookEvents) ProtoMessage() {}
 
 func (x *WebhookEvents) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_actorpb_actorpb_proto_msgTypes[49]
+	mi := &file_actors_actorpb_actorpb_proto_msgTypes[50]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3801,7 +3885,7 @@ func (x *WebhookEvents) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use WebhookEvents.ProtoReflect.Descriptor instead.
 func (*WebhookEvents) Descriptor() ([]byte, []int) {
-	return file_actors_actorpb_actorpb_proto_rawDescGZIP(), []int{49}
+	return file_actors_actorpb_actorpb_proto_rawDescGZIP(), []int{50}
 }
 
 func (x *WebhookEvents) GetId() uint64 {
@@ -3828,7 +3912,7 @@ type WebhookEventsAnswer struct {
 
 func (x *WebhookEventsAnswer) Reset() {
 	*x = WebhookEventsAnswer{}
-	mi := &file_actors_actorpb_actorpb_proto_msgTypes[50]
+	mi := &file_actors_actorpb_actorpb_proto_msgTypes[51]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3840,7 +3924,7 @@ func (x *WebhookEventsAnswer) String() string {
 func (*WebhookEventsAnswer) ProtoMessage() {}
 
 func (x *WebhookEventsAnswer) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_actorpb_actorpb_proto_msgTypes[50]
+	mi := &file_actors_actorpb_actorpb_proto_msgTypes[51]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3853,7 +3937,7 @@ func (x *WebhookEventsAnswer) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use WebhookEventsAnswer.ProtoReflect.Descriptor instead.
 func (*WebhookEventsAnswer) Descriptor() ([]byte, []int) {
-	return file_actors_actorpb_actorpb_proto_rawDescGZIP(), []int{50}
+	return file_actors_actorpb_actorpb_proto_rawDescGZIP(), []int{51}
 }
 
 func (x *WebhookEventsAnswer) GetId() uint64 {
@@ -3882,7 +3966,7 @@ type DatabaseChanged struct {
 
 func (x *DatabaseChanged) Reset() {
 	*x = DatabaseChanged{}
-	mi := &file_actors_actorpb_actorpb_proto_msgTypes[51]
+	mi := &file_actors_actorpb_actorpb_proto_msgTypes[52]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3894,7 +3978,7 @@ func (x *DatabaseChanged) String() string {
 func (*DatabaseChanged) ProtoMessage() {}
 
 func (x *DatabaseChanged) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_actorpb_actorpb_proto_msgTypes[51]
+	mi := &file_actors_actorpb_actorpb_proto_msgTypes[52]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3907,7 +3991,7 @@ func (x *DatabaseChanged) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use DatabaseChanged.ProtoReflect.Descriptor instead.
 func (*DatabaseChanged) Descriptor() ([]byte, []int) {
-	return file_actors_actorpb_actorpb_proto_rawDescGZIP(), []int{51}
+	return file_actors_actorpb_actorpb_proto_rawDescGZIP(), []int{52}
 }
 
 func (x *DatabaseChanged) GetConfigurations() []*Key {
@@ -3935,7 +4019,7 @@ type ConfigsVisibleQuery struct {
 
 func (x *ConfigsVisibleQuery) Reset() {
 	*x = ConfigsVisibleQuery{}
-	mi := &file_actors_actorpb_actorpb_proto_msgTypes[52]
+	mi := &file_actors_actorpb_actorpb_proto_msgTypes[53]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3947,7 +4031,7 @@ func (x *ConfigsVisibleQuery) String() string {
 func (*ConfigsVisibleQuery) ProtoMessage() {}
 
 func (x *ConfigsVisibleQuery) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_actorpb_actorpb_proto_msgTypes[52]
+	mi := &file_actors_actorpb_actorpb_proto_msgTypes[53]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3960,7 +4044,7 @@ func (x *ConfigsVisibleQuery) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ConfigsVisibleQuery.ProtoReflect.Descriptor instead.
 func (*ConfigsVisibleQuery) Descriptor() ([]byte, []int) {
-	return file_actors_actorpb_actorpb_proto_rawDescGZIP(), []int{52}
+	return file_actors_actorpb_actorpb_proto_rawDescGZIP(), []int{53}
 }
 
 func (x *ConfigsVisibleQuery) GetPosition() uint64 {
@@ -3979,7 +4063,7 @@ type ConfigsVisibleAnswer struct {
 
 func (x *ConfigsVisibleAnswer) Reset() {
 	*x = ConfigsVisibleAnswer{}
-	mi := &file_actors_actorpb_actorpb_proto_msgTypes[53]
+	mi := &file_actors_actorpb_actorpb_proto_msgTypes[54]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3991,7 +4075,7 @@ func (x *ConfigsVisibleAnswer) String() string {
 func (*ConfigsVisibleAnswer) ProtoMessage() {}
 
 func (x *ConfigsVisibleAnswer) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_actorpb_actorpb_proto_msgTypes[53]
+	mi := &file_actors_actorpb_actorpb_proto_msgTypes[54]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -4004,7 +4088,7 @@ func (x *ConfigsVisibleAnswer) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ConfigsVisibleAnswer.ProtoReflect.Descriptor instead.
 func (*ConfigsVisibleAnswer) Descriptor() ([]byte, []int) {
-	return file_actors_actorpb_actorpb_proto_rawDescGZIP(), []int{53}
+	return file_actors_actorpb_actorpb_proto_rawDescGZIP(), []int{54}
 }
 
 func (x *ConfigsVisibleAnswer) GetPosition() uint64 {
@@ -4032,7 +4116,7 @@ type ClientsQuery struct {
 
 func (x *ClientsQuery) Reset() {
 	*x = ClientsQuery{}
-	mi := &file_actors_actorpb_actorpb_proto_msgTypes[54]
+	mi := &file_actors_actorpb_actorpb_proto_msgTypes[55]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -4044,7 +4128,7 @@ func (x *ClientsQuery) String() string {
 func (*ClientsQuery) ProtoMessage() {}
 
 func (x *ClientsQuery) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_actorpb_actorpb_proto_msgTypes[54]
+	mi := &file_actors_actorpb_actorpb_proto_msgTypes[55]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -4057,7 +4141,7 @@ func (x *ClientsQuery) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ClientsQuery.ProtoReflect.Descriptor instead.
 func (*ClientsQuery) Descriptor() ([]byte, []int) {
-	return file_actors_actorpb_actorpb_proto_rawDescGZIP(), []int{54}
+	return file_actors_actorpb_actorpb_proto_rawDescGZIP(), []int{55}
 }
 
 func (x *ClientsQuery) GetId() uint64 {
@@ -4136,7 +4220,7 @@ type ClientsAnswer struct {
 
 func (x *ClientsAnswer) Reset() {
 	*x = ClientsAnswer{}
-	mi := &file_actors_actorpb_actorpb_proto_msgTypes[55]
+	mi := &file_actors_actorpb_actorpb_proto_msgTypes[56]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -4148,7 +4232,7 @@ func (x *ClientsAnswer) String() string {
 func (*ClientsAnswer) ProtoMessage() {}
 
 func (x *ClientsAnswer) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_actorpb_actorpb_proto_msgTypes[55]
+	mi := &file_actors_actorpb_actorpb_proto_msgTypes[56]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -4161,7 +4245,7 @@ func (x *ClientsAnswer) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ClientsAnswer.ProtoReflect.Descriptor instead.
 func (*ClientsAnswer) Descriptor() ([]byte, []int) {
-	return file_actors_actorpb_actorpb_proto_rawDescGZIP(), []int{55}
+	return file_actors_actorpb_actorpb_proto_rawDescGZIP(), []int{56}
 }
 
 func (x *ClientsAnswer) GetId() uint64 {
@@ -4261,7 +4345,7 @@ type ClientState struct {
 
 func (x *ClientState) Reset() {
 	*x = ClientState{}
-	mi := &file_actors_actorpb_actorpb_proto_msgTypes[56]
+	mi := &file_actors_actorpb_actorpb_proto_msgTypes[57]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -4273,7 +4357,7 @@ func (x *ClientState) String() string {
 func (*ClientState) ProtoMessage() {}
 
 func (x *ClientState) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_actorpb_actorpb_proto_msgTypes[56]
+	mi := &file_actors_actorpb_actorpb_proto_msgTypes[57]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -4286,7 +4370,7 @@ func (x *ClientState) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ClientState.ProtoReflect.Descriptor instead.
 func (*ClientState) Descriptor() ([]byte, []int) {
-	return file_actors_actorpb_actorpb_proto_rawDescGZIP(), []int{56}
+	return file_actors_actorpb_actorpb_proto_rawDescGZIP(), []int{57}
 }
 
 func (x *ClientState) GetAddr() string {
@@ -4334,7 +4418,7 @@ type Publication struct {
 
 func (x *Publication) Reset() {
 	*x = Publication{}
-	mi := &file_actors_actorpb_actorpb_proto_msgTypes[57]
+	mi := &file_actors_actorpb_actorpb_proto_msgTypes[58]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -4346,7 +4430,7 @@ func (x *Publication) String() string {
 func (*Publication) ProtoMessage() {}
 
 func (x *Publication) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_actorpb_actorpb_proto_msgTypes[57]
+	mi := &file_actors_actorpb_actorpb_proto_msgTypes[58]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -4359,7 +4443,7 @@ func (x *Publication) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Publication.ProtoReflect.Descriptor instead.
 func (*Publication) Descriptor() ([]byte, []int) {
-	return file_actors_actorpb_actorpb_proto_rawDescGZIP(), []int{57}
+	return file_actors_actorpb_actorpb_proto_rawDescGZIP(), []int{58}
 }
 
 func (x *Publication) GetKey() *Key {
@@ -4388,7 +4472,7 @@ type StructureQuery struct {
 
 func (x *StructureQuery) Reset() {
 	*x = StructureQuery{}
-	mi := &file_actors_actorpb_actorpb_proto_msgTypes[58]
+	mi := &file_actors_actorpb_actorpb_proto_msgTypes[59]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -4400,7 +4484,7 @@ func (x *StructureQuery) String() string {
 func (*StructureQuery) ProtoMessage() {}
 
 func (x *StructureQuery) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_actorpb_actorpb_proto_msgTypes[58]
+	mi := &file_actors_actorpb_actorpb_proto_msgTypes[59]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -4413,7 +4497,7 @@ func (x *StructureQuery) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use StructureQuery.ProtoReflect.Descriptor instead.
 func (*StructureQuery) Descriptor() ([]byte, []int) {
-	return file_actors_actorpb_actorpb_proto_rawDescGZIP(), []int{58}
+	return file_actors_actorpb_actorpb_proto_rawDescGZIP(), []int{59}
 }
 
 func (x *StructureQuery) GetId() uint64 {
@@ -4441,7 +4525,7 @@ type StructureAnswer struct {
 
 func (x *StructureAnswer) Reset() {
 	*x = StructureAnswer{}
-	mi := &file_actors_actorpb_actorpb_proto_msgTypes[59]
+	mi := &file_actors_actorpb_actorpb_proto_msgTypes[60]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -4453,7 +4537,7 @@ func (x *StructureAnswer) String() string {
 func (*StructureAnswer) ProtoMessage() {}
 
 func (x *StructureAnswer) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_actorpb_actorpb_proto_msgTypes[59]
+	mi := &file_actors_actorpb_actorpb_proto_msgTypes[60]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -4466,7 +4550,7 @@ func (x *StructureAnswer) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use StructureAnswer.ProtoReflect.Descriptor instead.
 func (*StructureAnswer) Descriptor() ([]byte, []int) {
-	return file_actors_actorpb_actorpb_proto_rawDescGZIP(), []int{59}
+	return file_actors_actorpb_actorpb_proto_rawDescGZIP(), []int{60}
 }
 
 func (x *StructureAnswer) GetId() uint64 {
@@ -4502,7 +4586,7 @@ type SubscribersQuery struct {
 
 func (x *SubscribersQuery) Reset() {
 	*x = SubscribersQuery{}
-	mi := &file_actors_actorpb_actorpb_proto_msgTypes[60]
+	mi := &file_actors_actorpb_actorpb_proto_msgTypes[61]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -4514,7 +4598,7 @@ func (x *SubscribersQuery) String() string {
 func (*SubscribersQuery) ProtoMessage() {}
 
 func (x *SubscribersQuery) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_actorpb_actorpb_proto_msgTypes[60]
+	mi := &file_actors_actorpb_actorpb_proto_msgTypes[61]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -4527,7 +4611,7 @@ func (x *SubscribersQuery) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use SubscribersQuery.ProtoReflect.Descriptor instead.
 func (*SubscribersQuery) Descriptor() ([]byte, []int) {
-	return file_actors_actorpb_actorpb_proto_rawDescGZIP(), []int{60}
+	return file_actors_actorpb_actorpb_proto_rawDescGZIP(), []int{61}
 }
 
 func (x *SubscribersQuery) GetId() uint64 {
@@ -4554,7 +4638,7 @@ type SubscribersAnswer struct {
 
 func (x *SubscribersAnswer) Reset() {
 	*x = SubscribersAnswer{}
-	mi := &file_actors_actorpb_actorpb_proto_msgTypes[61]
+	mi := &file_actors_actorpb_actorpb_proto_msgTypes[62]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -4566,7 +4650,7 @@ func (x *SubscribersAnswer) String() string {
 func (*SubscribersAnswer) ProtoMessage() {}
 
 func (x *SubscribersAnswer) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_actorpb_actorpb_proto_msgTypes[61]
+	mi := &file_actors_actorpb_actorpb_proto_msgTypes[62]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -4579,7 +4663,7 @@ func (x *SubscribersAnswer) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use SubscribersAnswer.ProtoReflect.Descriptor instead.
 func (*SubscribersAnswer) Descriptor() ([]byte, []int) {
-	return file_actors_actorpb_actorpb_proto_rawDescGZIP(), []int{61}
+	return file_actors_actorpb_actorpb_proto_rawDescGZIP(), []int{62}
 }
 
 func (x *SubscribersAnswer) GetId() uint64 {
@@ -4610,7 +4694,7 @@ type Subscription struct {
 
 func (x *Subscription) Reset() {
 	*x = Subscription{}
-	mi := &file_actors_actorpb_actorpb_proto_msgTypes[62]
+	mi := &file_actors_actorpb_actorpb_proto_msgTypes[63]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -4622,7 +4706,7 @@ func (x *Subscription) String() string {
 func (*Subscription) ProtoMessage() {}
 
 func (x *Subscription) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_actorpb_actorpb_proto_msgTypes[62]
+	mi := &file_actors_actorpb_actorpb_proto_msgTypes[63]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -4635,7 +4719,7 @@ func (x *Subscription) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Subscription.ProtoReflect.Descriptor instead.
 func (*Subscription) Descriptor() ([]byte, []int) {
-	return file_actors_actorpb_actorpb_proto_rawDescGZIP(), []int{62}
+	return file_actors_actorpb_actorpb_proto_rawDescGZIP(), []int{63}
 }
 
 func (x *Subscription) GetKey() *Key {
@@ -4691,7 +4775,7 @@ type ActorQuery struct {
 
 func (x *ActorQuery) Reset() {
 	*x = ActorQuery{}
-	mi := &file_actors_actorpb_actorpb_proto_msgTypes[63]
+	mi := &file_actors_actorpb_actorpb_proto_msgTypes[64]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -4703,7 +4787,7 @@ func (x *ActorQuery) String() string {
 func (*ActorQuery) ProtoMessage() {}
 
 func (x *ActorQuery) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_actorpb_actorpb_proto_msgTypes[63]
+	mi := &file_actors_actorpb_actorpb_proto_msgTypes[64]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -4716,7 +4800,7 @@ func (x *ActorQuery) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ActorQuery.ProtoReflect.Descriptor instead.
 func (*ActorQuery) Descriptor() ([]byte, []int) {
-	return file_actors_actorpb_actorpb_proto_rawDescGZIP(), []int{63}
+	return file_actors_actorpb_actorpb_proto_rawDescGZIP(), []int{64}
 }
 
 func (x *ActorQuery) GetId() uint64 {
@@ -4756,7 +4840,7 @@ type ActorAnswer struct {
 
 func (x *ActorAnswer) Reset() {
 	*x = ActorAnswer{}
-	mi := &file_actors_actorpb_actorpb_proto_msgTypes[64]
+	mi := &file_actors_actorpb_actorpb_proto_msgTypes[65]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -4768,7 +4852,7 @@ func (x *ActorAnswer) String() string {
 func (*ActorAnswer) ProtoMessage() {}
 
 func (x *ActorAnswer) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_actorpb_actorpb_proto_msgTypes[64]
+	mi := &file_actors_actorpb_actorpb_proto_msgTypes[65]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -4781,7 +4865,7 @@ func (x *ActorAnswer) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ActorAnswer.ProtoReflect.Descriptor instead.
 func (*ActorAnswer) Descriptor() ([]byte, []int) {
-	return file_actors_actorpb_actorpb_proto_rawDescGZIP(), []int{64}
+	return file_actors_actorpb_actorpb_proto_rawDescGZIP(), []int{65}
 }
 
 func (x *ActorAnswer) GetId() uint64 {
@@ -4908,7 +4992,7 @@ type UpgradeReport struct {
 
 func (x *UpgradeReport) Reset() {
 	*x = UpgradeReport{}
-	mi := &file_actors_actorpb_actorpb_proto_msgTypes[65]
+	mi := &file_actors_actorpb_actorpb_proto_msgTypes[66]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -4920,7 +5004,7 @@ func (x *UpgradeReport) String() string {
 func (*UpgradeReport) ProtoMessage() {}
 
 func (x *UpgradeReport) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_actorpb_actorpb_proto_msgTypes[65]
+	mi := &file_actors_actorpb_actorpb_proto_msgTypes[66]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -4933,7 +5017,7 @@ func (x *UpgradeReport) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use UpgradeReport.ProtoReflect.Descriptor instead.
 func (*UpgradeReport) Descriptor() ([]byte, []int) {
-	return file_actors_actorpb_actorpb_proto_rawDescGZIP(), []int{65}
+	return file_actors_actorpb_actorpb_proto_rawDescGZIP(), []int{66}
 }
 
 func (x *UpgradeReport) GetProcess() string {
@@ -5016,7 +5100,7 @@ type UpgradeDiffering struct {
 
 func (x *UpgradeDiffering) Reset() {
 	*x = UpgradeDiffering{}
-	mi := &file_actors_actorpb_actorpb_proto_msgTypes[66]
+	mi := &file_actors_actorpb_actorpb_proto_msgTypes[67]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -5028,7 +5112,7 @@ func (x *UpgradeDiffering) String() string {
 func (*UpgradeDiffering) ProtoMessage() {}
 
 func (x *UpgradeDiffering) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_actorpb_actorpb_proto_msgTypes[66]
+	mi := &file_actors_actorpb_actorpb_proto_msgTypes[67]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -5041,7 +5125,7 @@ func (x *UpgradeDiffering) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use UpgradeDiffering.ProtoReflect.Descriptor instead.
 func (*UpgradeDiffering) Descriptor() ([]byte, []int) {
-	return file_actors_actorpb_actorpb_proto_rawDescGZIP(), []int{66}
+	return file_actors_actorpb_actorpb_proto_rawDescGZIP(), []int{67}
 }
 
 func (x *UpgradeDiffering) GetService() string {
@@ -5070,7 +5154,7 @@ type UpgradeAsk struct {
 
 func (x *UpgradeAsk) Reset() {
 	*x = UpgradeAsk{}
-	mi := &file_actors_actorpb_actorpb_proto_msgTypes[67]
+	mi := &file_actors_actorpb_actorpb_proto_msgTypes[68]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -5082,7 +5166,7 @@ func (x *UpgradeAsk) String() string {
 func (*UpgradeAsk) ProtoMessage() {}
 
 func (x *UpgradeAsk) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_actorpb_actorpb_proto_msgTypes[67]
+	mi := &file_actors_actorpb_actorpb_proto_msgTypes[68]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -5095,7 +5179,7 @@ func (x *UpgradeAsk) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use UpgradeAsk.ProtoReflect.Descriptor instead.
 func (*UpgradeAsk) Descriptor() ([]byte, []int) {
-	return file_actors_actorpb_actorpb_proto_rawDescGZIP(), []int{67}
+	return file_actors_actorpb_actorpb_proto_rawDescGZIP(), []int{68}
 }
 
 func (x *UpgradeAsk) GetRound() uint64 {
@@ -5124,7 +5208,7 @@ type UpgradeDecided struct {
 
 func (x *UpgradeDecided) Reset() {
 	*x = UpgradeDecided{}
-	mi := &file_actors_actorpb_actorpb_proto_msgTypes[68]
+	mi := &file_actors_actorpb_actorpb_proto_msgTypes[69]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -5136,7 +5220,7 @@ func (x *UpgradeDecided) String() string {
 func (*UpgradeDecided) ProtoMessage() {}
 
 func (x *UpgradeDecided) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_actorpb_actorpb_proto_msgTypes[68]
+	mi := &file_actors_actorpb_actorpb_proto_msgTypes[69]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -5149,7 +5233,7 @@ func (x *UpgradeDecided) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use UpgradeDecided.ProtoReflect.Descriptor instead.
 func (*UpgradeDecided) Descriptor() ([]byte, []int) {
-	return file_actors_actorpb_actorpb_proto_rawDescGZIP(), []int{68}
+	return file_actors_actorpb_actorpb_proto_rawDescGZIP(), []int{69}
 }
 
 func (x *UpgradeDecided) GetVersion() uint64 {
@@ -5178,7 +5262,7 @@ type UpgradeExplain struct {
 
 func (x *UpgradeExplain) Reset() {
 	*x = UpgradeExplain{}
-	mi := &file_actors_actorpb_actorpb_proto_msgTypes[69]
+	mi := &file_actors_actorpb_actorpb_proto_msgTypes[70]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -5190,7 +5274,7 @@ func (x *UpgradeExplain) String() string {
 func (*UpgradeExplain) ProtoMessage() {}
 
 func (x *UpgradeExplain) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_actorpb_actorpb_proto_msgTypes[69]
+	mi := &file_actors_actorpb_actorpb_proto_msgTypes[70]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -5203,7 +5287,7 @@ func (x *UpgradeExplain) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use UpgradeExplain.ProtoReflect.Descriptor instead.
 func (*UpgradeExplain) Descriptor() ([]byte, []int) {
-	return file_actors_actorpb_actorpb_proto_rawDescGZIP(), []int{69}
+	return file_actors_actorpb_actorpb_proto_rawDescGZIP(), []int{70}
 }
 
 func (x *UpgradeExplain) GetId() uint64 {
@@ -5232,7 +5316,7 @@ type UpgradeInstallation struct {
 
 func (x *UpgradeInstallation) Reset() {
 	*x = UpgradeInstallation{}
-	mi := &file_actors_actorpb_actorpb_proto_msgTypes[70]
+	mi := &file_actors_actorpb_actorpb_proto_msgTypes[71]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -5244,7 +5328,7 @@ func (x *UpgradeInstallation) String() string {
 func (*UpgradeInstallation) ProtoMessage() {}
 
 func (x *UpgradeInstallation) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_actorpb_actorpb_proto_msgTypes[70]
+	mi := &file_actors_actorpb_actorpb_proto_msgTypes[71]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -5257,7 +5341,7 @@ func (x *UpgradeInstallation) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use UpgradeInstallation.ProtoReflect.Descriptor instead.
 func (*UpgradeInstallation) Descriptor() ([]byte, []int) {
-	return file_actors_actorpb_actorpb_proto_rawDescGZIP(), []int{70}
+	return file_actors_actorpb_actorpb_proto_rawDescGZIP(), []int{71}
 }
 
 func (x *UpgradeInstallation) GetHome() string {
@@ -5295,7 +5379,7 @@ type UpgradeStanding struct {
 
 func (x *UpgradeStanding) Reset() {
 	*x = UpgradeStanding{}
-	mi := &file_actors_actorpb_actorpb_proto_msgTypes[71]
+	mi := &file_actors_actorpb_actorpb_proto_msgTypes[72]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -5307,7 +5391,7 @@ func (x *UpgradeStanding) String() string {
 func (*UpgradeStanding) ProtoMessage() {}
 
 func (x *UpgradeStanding) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_actorpb_actorpb_proto_msgTypes[71]
+	mi := &file_actors_actorpb_actorpb_proto_msgTypes[72]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -5320,7 +5404,7 @@ func (x *UpgradeStanding) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use UpgradeStanding.ProtoReflect.Descriptor instead.
 func (*UpgradeStanding) Descriptor() ([]byte, []int) {
-	return file_actors_actorpb_actorpb_proto_rawDescGZIP(), []int{71}
+	return file_actors_actorpb_actorpb_proto_rawDescGZIP(), []int{72}
 }
 
 func (x *UpgradeStanding) GetComplete() bool {
@@ -5367,7 +5451,7 @@ type UpgradeClose struct {
 
 func (x *UpgradeClose) Reset() {
 	*x = UpgradeClose{}
-	mi := &file_actors_actorpb_actorpb_proto_msgTypes[72]
+	mi := &file_actors_actorpb_actorpb_proto_msgTypes[73]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -5379,7 +5463,7 @@ func (x *UpgradeClose) String() string {
 func (*UpgradeClose) ProtoMessage() {}
 
 func (x *UpgradeClose) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_actorpb_actorpb_proto_msgTypes[72]
+	mi := &file_actors_actorpb_actorpb_proto_msgTypes[73]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -5392,7 +5476,7 @@ func (x *UpgradeClose) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use UpgradeClose.ProtoReflect.Descriptor instead.
 func (*UpgradeClose) Descriptor() ([]byte, []int) {
-	return file_actors_actorpb_actorpb_proto_rawDescGZIP(), []int{72}
+	return file_actors_actorpb_actorpb_proto_rawDescGZIP(), []int{73}
 }
 
 func (x *UpgradeClose) GetId() uint64 {
@@ -5415,7 +5499,7 @@ type UpgradeAnswer struct {
 
 func (x *UpgradeAnswer) Reset() {
 	*x = UpgradeAnswer{}
-	mi := &file_actors_actorpb_actorpb_proto_msgTypes[73]
+	mi := &file_actors_actorpb_actorpb_proto_msgTypes[74]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -5427,7 +5511,7 @@ func (x *UpgradeAnswer) String() string {
 func (*UpgradeAnswer) ProtoMessage() {}
 
 func (x *UpgradeAnswer) ProtoReflect() protoreflect.Message {
-	mi := &file_actors_actorpb_actorpb_proto_msgTypes[73]
+	mi := &file_actors_actorpb_actorpb_proto_msgTypes[74]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -5440,7 +5524,7 @@ func (x *UpgradeAnswer) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use UpgradeAnswer.ProtoReflect.Descriptor instead.
 func (*UpgradeAnswer) Descriptor() ([]byte, []int) {
-	return file_actors_actorpb_actorpb_proto_rawDescGZIP(), []int{73}
+	return file_actors_actorpb_actorpb_proto_rawDescGZIP(), []int{74}
 }
 
 func (x *UpgradeAnswer) GetId() uint64 {
@@ -5510,12 +5594,14 @@ const file_actors_actorpb_actorpb_proto_rawDesc = "" +
 	"\x02id\x18\f \x01(\tR\x02id\x12\x1e\n" +
 	"\n" +
 	"precedence\x18\r \x01(\x11R\n" +
-	"precedence\"\x80\x01\n" +
+	"precedence\"\xd4\x01\n" +
 	"\aOverlay\x12'\n" +
 	"\x04addr\x18\x01 \x01(\v2\x13.nactor.actors.AddrR\x04addr\x12\x16\n" +
 	"\x06weight\x18\x02 \x01(\x01R\x06weight\x12\x18\n" +
 	"\aenabled\x18\x03 \x01(\bR\aenabled\x12\x1a\n" +
-	"\bmetadata\x18\x04 \x03(\tR\bmetadata\"\xba\x01\n" +
+	"\bmetadata\x18\x04 \x03(\tR\bmetadata\x12'\n" +
+	"\x0finherits_weight\x18\x05 \x01(\bR\x0einheritsWeight\x12)\n" +
+	"\x10inherits_enabled\x18\x06 \x01(\bR\x0finheritsEnabled\"\xba\x01\n" +
 	"\aChecker\x12\x12\n" +
 	"\x04type\x18\x01 \x01(\tR\x04type\x12\x12\n" +
 	"\x04path\x18\x02 \x01(\tR\x04path\x12\x18\n" +
@@ -5601,7 +5687,7 @@ const file_actors_actorpb_actorpb_proto_rawDesc = "" +
 	"\x04time\x18\a \x01(\x06R\x04time\"R\n" +
 	"\bCommands\x122\n" +
 	"\bcommands\x18\x01 \x03(\v2\x16.nactor.actors.CommandR\bcommands\x12\x12\n" +
-	"\x04time\x18\x02 \x01(\x06R\x04time\"\xac\a\n" +
+	"\x04time\x18\x02 \x01(\x06R\x04time\"\xf3\a\n" +
 	"\aCommand\x12\x0e\n" +
 	"\x02id\x18\x01 \x01(\x04R\x02id\x12$\n" +
 	"\x03key\x18\x02 \x01(\v2\x12.nactor.actors.KeyR\x03key\x125\n" +
@@ -5622,7 +5708,8 @@ const file_actors_actorpb_actorpb_proto_rawDesc = "" +
 	"set_health\x18\r \x01(\v2\x18.nactor.actors.SetHealthH\x00R\tsetHealth\x12#\n" +
 	"\x02in\x18\x0e \x01(\v2\x11.nactor.actors.InH\x00R\x02in\x12)\n" +
 	"\x04show\x18\x0f \x01(\v2\x13.nactor.actors.ShowH\x00R\x04show\x122\n" +
-	"\apublish\x18\x11 \x01(\v2\x16.nactor.actors.PublishH\x00R\apublish\x120\n" +
+	"\apublish\x18\x11 \x01(\v2\x16.nactor.actors.PublishH\x00R\apublish\x12E\n" +
+	"\x0ereset_override\x18\x13 \x01(\v2\x1c.nactor.actors.ResetOverrideH\x00R\rresetOverride\x120\n" +
 	"\aversion\x18\x10 \x01(\v2\x16.nactor.actors.VersionR\aversion\x12-\n" +
 	"\x06origin\x18\x12 \x01(\v2\x15.nactor.actors.OriginR\x06originB\t\n" +
 	"\acommand\"\x80\x01\n" +
@@ -5667,7 +5754,10 @@ const file_actors_actorpb_actorpb_proto_rawDesc = "" +
 	"\n" +
 	"\b_enabledB\n" +
 	"\n" +
-	"\b_healthy\"q\n" +
+	"\b_healthy\"[\n" +
+	"\rResetOverride\x12'\n" +
+	"\x04addr\x18\x01 \x01(\v2\x13.nactor.actors.AddrR\x04addr\x12!\n" +
+	"\foffline_only\x18\x02 \x01(\bR\vofflineOnly\"q\n" +
 	"\fEditMetadata\x12\x16\n" +
 	"\x06remove\x18\x01 \x01(\bR\x06remove\x12\x1a\n" +
 	"\bmetadata\x18\x02 \x03(\tR\bmetadata\x12-\n" +
@@ -5940,7 +6030,7 @@ func file_actors_actorpb_actorpb_proto_rawDescGZIP() []byte {
 	return file_actors_actorpb_actorpb_proto_rawDescData
 }
 
-var file_actors_actorpb_actorpb_proto_msgTypes = make([]protoimpl.MessageInfo, 74)
+var file_actors_actorpb_actorpb_proto_msgTypes = make([]protoimpl.MessageInfo, 75)
 var file_actors_actorpb_actorpb_proto_goTypes = []any{
 	(*Key)(nil),                   // 0: nactor.actors.Key
 	(*Addr)(nil),                  // 1: nactor.actors.Addr
@@ -5970,52 +6060,53 @@ var file_actors_actorpb_actorpb_proto_goTypes = []any{
 	(*Beat)(nil),                  // 25: nactor.actors.Beat
 	(*Update)(nil),                // 26: nactor.actors.Update
 	(*Patch)(nil),                 // 27: nactor.actors.Patch
-	(*EditMetadata)(nil),          // 28: nactor.actors.EditMetadata
-	(*SetHealth)(nil),             // 29: nactor.actors.SetHealth
-	(*Replies)(nil),               // 30: nactor.actors.Replies
-	(*Reply)(nil),                 // 31: nactor.actors.Reply
-	(*Beats)(nil),                 // 32: nactor.actors.Beats
-	(*ServiceBeats)(nil),          // 33: nactor.actors.ServiceBeats
-	(*BeatsTaken)(nil),            // 34: nactor.actors.BeatsTaken
-	(*Probe)(nil),                 // 35: nactor.actors.Probe
-	(*Relayed)(nil),               // 36: nactor.actors.Relayed
-	(*ActorsQuery)(nil),           // 37: nactor.actors.ActorsQuery
-	(*ActorsAnswer)(nil),          // 38: nactor.actors.ActorsAnswer
-	(*Activation)(nil),            // 39: nactor.actors.Activation
-	(*ActorStats)(nil),            // 40: nactor.actors.ActorStats
-	(*ConfigListenersQuery)(nil),  // 41: nactor.actors.ConfigListenersQuery
-	(*ConfigListenersAnswer)(nil), // 42: nactor.actors.ConfigListenersAnswer
-	(*ConfigExit)(nil),            // 43: nactor.actors.ConfigExit
-	(*ConfigListener)(nil),        // 44: nactor.actors.ConfigListener
-	(*DiagnosticsQuery)(nil),      // 45: nactor.actors.DiagnosticsQuery
-	(*DiagnosticsAnswer)(nil),     // 46: nactor.actors.DiagnosticsAnswer
-	(*CheckResult)(nil),           // 47: nactor.actors.CheckResult
-	(*AuditEntry)(nil),            // 48: nactor.actors.AuditEntry
-	(*WebhookEvents)(nil),         // 49: nactor.actors.WebhookEvents
-	(*WebhookEventsAnswer)(nil),   // 50: nactor.actors.WebhookEventsAnswer
-	(*DatabaseChanged)(nil),       // 51: nactor.actors.DatabaseChanged
-	(*ConfigsVisibleQuery)(nil),   // 52: nactor.actors.ConfigsVisibleQuery
-	(*ConfigsVisibleAnswer)(nil),  // 53: nactor.actors.ConfigsVisibleAnswer
-	(*ClientsQuery)(nil),          // 54: nactor.actors.ClientsQuery
-	(*ClientsAnswer)(nil),         // 55: nactor.actors.ClientsAnswer
-	(*ClientState)(nil),           // 56: nactor.actors.ClientState
-	(*Publication)(nil),           // 57: nactor.actors.Publication
-	(*StructureQuery)(nil),        // 58: nactor.actors.StructureQuery
-	(*StructureAnswer)(nil),       // 59: nactor.actors.StructureAnswer
-	(*SubscribersQuery)(nil),      // 60: nactor.actors.SubscribersQuery
-	(*SubscribersAnswer)(nil),     // 61: nactor.actors.SubscribersAnswer
-	(*Subscription)(nil),          // 62: nactor.actors.Subscription
-	(*ActorQuery)(nil),            // 63: nactor.actors.ActorQuery
-	(*ActorAnswer)(nil),           // 64: nactor.actors.ActorAnswer
-	(*UpgradeReport)(nil),         // 65: nactor.actors.UpgradeReport
-	(*UpgradeDiffering)(nil),      // 66: nactor.actors.UpgradeDiffering
-	(*UpgradeAsk)(nil),            // 67: nactor.actors.UpgradeAsk
-	(*UpgradeDecided)(nil),        // 68: nactor.actors.UpgradeDecided
-	(*UpgradeExplain)(nil),        // 69: nactor.actors.UpgradeExplain
-	(*UpgradeInstallation)(nil),   // 70: nactor.actors.UpgradeInstallation
-	(*UpgradeStanding)(nil),       // 71: nactor.actors.UpgradeStanding
-	(*UpgradeClose)(nil),          // 72: nactor.actors.UpgradeClose
-	(*UpgradeAnswer)(nil),         // 73: nactor.actors.UpgradeAnswer
+	(*ResetOverride)(nil),         // 28: nactor.actors.ResetOverride
+	(*EditMetadata)(nil),          // 29: nactor.actors.EditMetadata
+	(*SetHealth)(nil),             // 30: nactor.actors.SetHealth
+	(*Replies)(nil),               // 31: nactor.actors.Replies
+	(*Reply)(nil),                 // 32: nactor.actors.Reply
+	(*Beats)(nil),                 // 33: nactor.actors.Beats
+	(*ServiceBeats)(nil),          // 34: nactor.actors.ServiceBeats
+	(*BeatsTaken)(nil),            // 35: nactor.actors.BeatsTaken
+	(*Probe)(nil),                 // 36: nactor.actors.Probe
+	(*Relayed)(nil),               // 37: nactor.actors.Relayed
+	(*ActorsQuery)(nil),           // 38: nactor.actors.ActorsQuery
+	(*ActorsAnswer)(nil),          // 39: nactor.actors.ActorsAnswer
+	(*Activation)(nil),            // 40: nactor.actors.Activation
+	(*ActorStats)(nil),            // 41: nactor.actors.ActorStats
+	(*ConfigListenersQuery)(nil),  // 42: nactor.actors.ConfigListenersQuery
+	(*ConfigListenersAnswer)(nil), // 43: nactor.actors.ConfigListenersAnswer
+	(*ConfigExit)(nil),            // 44: nactor.actors.ConfigExit
+	(*ConfigListener)(nil),        // 45: nactor.actors.ConfigListener
+	(*DiagnosticsQuery)(nil),      // 46: nactor.actors.DiagnosticsQuery
+	(*DiagnosticsAnswer)(nil),     // 47: nactor.actors.DiagnosticsAnswer
+	(*CheckResult)(nil),           // 48: nactor.actors.CheckResult
+	(*AuditEntry)(nil),            // 49: nactor.actors.AuditEntry
+	(*WebhookEvents)(nil),         // 50: nactor.actors.WebhookEvents
+	(*WebhookEventsAnswer)(nil),   // 51: nactor.actors.WebhookEventsAnswer
+	(*DatabaseChanged)(nil),       // 52: nactor.actors.DatabaseChanged
+	(*ConfigsVisibleQuery)(nil),   // 53: nactor.actors.ConfigsVisibleQuery
+	(*ConfigsVisibleAnswer)(nil),  // 54: nactor.actors.ConfigsVisibleAnswer
+	(*ClientsQuery)(nil),          // 55: nactor.actors.ClientsQuery
+	(*ClientsAnswer)(nil),         // 56: nactor.actors.ClientsAnswer
+	(*ClientState)(nil),           // 57: nactor.actors.ClientState
+	(*Publication)(nil),           // 58: nactor.actors.Publication
+	(*StructureQuery)(nil),        // 59: nactor.actors.StructureQuery
+	(*StructureAnswer)(nil),       // 60: nactor.actors.StructureAnswer
+	(*SubscribersQuery)(nil),      // 61: nactor.actors.SubscribersQuery
+	(*SubscribersAnswer)(nil),     // 62: nactor.actors.SubscribersAnswer
+	(*Subscription)(nil),          // 63: nactor.actors.Subscription
+	(*ActorQuery)(nil),            // 64: nactor.actors.ActorQuery
+	(*ActorAnswer)(nil),           // 65: nactor.actors.ActorAnswer
+	(*UpgradeReport)(nil),         // 66: nactor.actors.UpgradeReport
+	(*UpgradeDiffering)(nil),      // 67: nactor.actors.UpgradeDiffering
+	(*UpgradeAsk)(nil),            // 68: nactor.actors.UpgradeAsk
+	(*UpgradeDecided)(nil),        // 69: nactor.actors.UpgradeDecided
+	(*UpgradeExplain)(nil),        // 70: nactor.actors.UpgradeExplain
+	(*UpgradeInstallation)(nil),   // 71: nactor.actors.UpgradeInstallation
+	(*UpgradeStanding)(nil),       // 72: nactor.actors.UpgradeStanding
+	(*UpgradeClose)(nil),          // 73: nactor.actors.UpgradeClose
+	(*UpgradeAnswer)(nil),         // 74: nactor.actors.UpgradeAnswer
 }
 var file_actors_actorpb_actorpb_proto_depIdxs = []int32{
 	2,  // 0: nactor.actors.Instance.registered:type_name -> nactor.actors.Instance
@@ -6039,67 +6130,69 @@ var file_actors_actorpb_actorpb_proto_depIdxs = []int32{
 	25, // 18: nactor.actors.Command.beat:type_name -> nactor.actors.Beat
 	26, // 19: nactor.actors.Command.update:type_name -> nactor.actors.Update
 	27, // 20: nactor.actors.Command.patch:type_name -> nactor.actors.Patch
-	28, // 21: nactor.actors.Command.edit_metadata:type_name -> nactor.actors.EditMetadata
+	29, // 21: nactor.actors.Command.edit_metadata:type_name -> nactor.actors.EditMetadata
 	6,  // 22: nactor.actors.Command.create_service:type_name -> nactor.actors.Meta
 	6,  // 23: nactor.actors.Command.update_service:type_name -> nactor.actors.Meta
 	19, // 24: nactor.actors.Command.remove_service:type_name -> nactor.actors.Empty
 	5,  // 25: nactor.actors.Command.update_cluster:type_name -> nactor.actors.ClusterMeta
-	29, // 26: nactor.actors.Command.set_health:type_name -> nactor.actors.SetHealth
+	30, // 26: nactor.actors.Command.set_health:type_name -> nactor.actors.SetHealth
 	20, // 27: nactor.actors.Command.in:type_name -> nactor.actors.In
 	21, // 28: nactor.actors.Command.show:type_name -> nactor.actors.Show
 	23, // 29: nactor.actors.Command.publish:type_name -> nactor.actors.Publish
-	8,  // 30: nactor.actors.Command.version:type_name -> nactor.actors.Version
-	18, // 31: nactor.actors.Command.origin:type_name -> nactor.actors.Origin
-	17, // 32: nactor.actors.In.command:type_name -> nactor.actors.Command
-	2,  // 33: nactor.actors.Register.instance:type_name -> nactor.actors.Instance
-	1,  // 34: nactor.actors.Publish.named:type_name -> nactor.actors.Addr
-	1,  // 35: nactor.actors.Deregister.addr:type_name -> nactor.actors.Addr
-	1,  // 36: nactor.actors.Beat.addr:type_name -> nactor.actors.Addr
-	2,  // 37: nactor.actors.Beat.instance:type_name -> nactor.actors.Instance
-	1,  // 38: nactor.actors.Update.addr:type_name -> nactor.actors.Addr
-	3,  // 39: nactor.actors.Update.overlay:type_name -> nactor.actors.Overlay
-	1,  // 40: nactor.actors.Patch.addr:type_name -> nactor.actors.Addr
-	1,  // 41: nactor.actors.EditMetadata.targets:type_name -> nactor.actors.Addr
-	1,  // 42: nactor.actors.SetHealth.addr:type_name -> nactor.actors.Addr
-	31, // 43: nactor.actors.Replies.replies:type_name -> nactor.actors.Reply
-	2,  // 44: nactor.actors.Reply.updated:type_name -> nactor.actors.Instance
-	7,  // 45: nactor.actors.Reply.shown:type_name -> nactor.actors.View
-	33, // 46: nactor.actors.Beats.services:type_name -> nactor.actors.ServiceBeats
-	0,  // 47: nactor.actors.ServiceBeats.key:type_name -> nactor.actors.Key
-	1,  // 48: nactor.actors.ServiceBeats.addrs:type_name -> nactor.actors.Addr
-	39, // 49: nactor.actors.ActorsAnswer.actors:type_name -> nactor.actors.Activation
-	40, // 50: nactor.actors.Activation.stats:type_name -> nactor.actors.ActorStats
-	44, // 51: nactor.actors.ConfigListenersQuery.like:type_name -> nactor.actors.ConfigListener
-	44, // 52: nactor.actors.ConfigListenersAnswer.listeners:type_name -> nactor.actors.ConfigListener
-	43, // 53: nactor.actors.ConfigListenersAnswer.exits:type_name -> nactor.actors.ConfigExit
-	0,  // 54: nactor.actors.DiagnosticsQuery.checks:type_name -> nactor.actors.Key
-	47, // 55: nactor.actors.DiagnosticsAnswer.checks:type_name -> nactor.actors.CheckResult
-	48, // 56: nactor.actors.DiagnosticsAnswer.changes:type_name -> nactor.actors.AuditEntry
-	1,  // 57: nactor.actors.CheckResult.addr:type_name -> nactor.actors.Addr
-	0,  // 58: nactor.actors.AuditEntry.target:type_name -> nactor.actors.Key
-	0,  // 59: nactor.actors.DatabaseChanged.configurations:type_name -> nactor.actors.Key
-	39, // 60: nactor.actors.ClientsAnswer.actors:type_name -> nactor.actors.Activation
-	56, // 61: nactor.actors.ClientsAnswer.client:type_name -> nactor.actors.ClientState
-	57, // 62: nactor.actors.ClientState.publications:type_name -> nactor.actors.Publication
-	0,  // 63: nactor.actors.ClientState.subscriptions:type_name -> nactor.actors.Key
-	0,  // 64: nactor.actors.Publication.key:type_name -> nactor.actors.Key
-	1,  // 65: nactor.actors.Publication.addr:type_name -> nactor.actors.Addr
-	0,  // 66: nactor.actors.StructureAnswer.missing:type_name -> nactor.actors.Key
-	7,  // 67: nactor.actors.StructureAnswer.repaired:type_name -> nactor.actors.View
-	0,  // 68: nactor.actors.SubscribersQuery.like:type_name -> nactor.actors.Key
-	62, // 69: nactor.actors.SubscribersAnswer.subscriptions:type_name -> nactor.actors.Subscription
-	0,  // 70: nactor.actors.Subscription.key:type_name -> nactor.actors.Key
-	40, // 71: nactor.actors.ActorAnswer.stats:type_name -> nactor.actors.ActorStats
-	7,  // 72: nactor.actors.ActorAnswer.v1_state:type_name -> nactor.actors.View
-	7,  // 73: nactor.actors.ActorAnswer.v2_state:type_name -> nactor.actors.View
-	66, // 74: nactor.actors.UpgradeReport.differing:type_name -> nactor.actors.UpgradeDiffering
-	71, // 75: nactor.actors.UpgradeInstallation.standing:type_name -> nactor.actors.UpgradeStanding
-	39, // 76: nactor.actors.UpgradeAnswer.actor:type_name -> nactor.actors.Activation
-	77, // [77:77] is the sub-list for method output_type
-	77, // [77:77] is the sub-list for method input_type
-	77, // [77:77] is the sub-list for extension type_name
-	77, // [77:77] is the sub-list for extension extendee
-	0,  // [0:77] is the sub-list for field type_name
+	28, // 30: nactor.actors.Command.reset_override:type_name -> nactor.actors.ResetOverride
+	8,  // 31: nactor.actors.Command.version:type_name -> nactor.actors.Version
+	18, // 32: nactor.actors.Command.origin:type_name -> nactor.actors.Origin
+	17, // 33: nactor.actors.In.command:type_name -> nactor.actors.Command
+	2,  // 34: nactor.actors.Register.instance:type_name -> nactor.actors.Instance
+	1,  // 35: nactor.actors.Publish.named:type_name -> nactor.actors.Addr
+	1,  // 36: nactor.actors.Deregister.addr:type_name -> nactor.actors.Addr
+	1,  // 37: nactor.actors.Beat.addr:type_name -> nactor.actors.Addr
+	2,  // 38: nactor.actors.Beat.instance:type_name -> nactor.actors.Instance
+	1,  // 39: nactor.actors.Update.addr:type_name -> nactor.actors.Addr
+	3,  // 40: nactor.actors.Update.overlay:type_name -> nactor.actors.Overlay
+	1,  // 41: nactor.actors.Patch.addr:type_name -> nactor.actors.Addr
+	1,  // 42: nactor.actors.ResetOverride.addr:type_name -> nactor.actors.Addr
+	1,  // 43: nactor.actors.EditMetadata.targets:type_name -> nactor.actors.Addr
+	1,  // 44: nactor.actors.SetHealth.addr:type_name -> nactor.actors.Addr
+	32, // 45: nactor.actors.Replies.replies:type_name -> nactor.actors.Reply
+	2,  // 46: nactor.actors.Reply.updated:type_name -> nactor.actors.Instance
+	7,  // 47: nactor.actors.Reply.shown:type_name -> nactor.actors.View
+	34, // 48: nactor.actors.Beats.services:type_name -> nactor.actors.ServiceBeats
+	0,  // 49: nactor.actors.ServiceBeats.key:type_name -> nactor.actors.Key
+	1,  // 50: nactor.actors.ServiceBeats.addrs:type_name -> nactor.actors.Addr
+	40, // 51: nactor.actors.ActorsAnswer.actors:type_name -> nactor.actors.Activation
+	41, // 52: nactor.actors.Activation.stats:type_name -> nactor.actors.ActorStats
+	45, // 53: nactor.actors.ConfigListenersQuery.like:type_name -> nactor.actors.ConfigListener
+	45, // 54: nactor.actors.ConfigListenersAnswer.listeners:type_name -> nactor.actors.ConfigListener
+	44, // 55: nactor.actors.ConfigListenersAnswer.exits:type_name -> nactor.actors.ConfigExit
+	0,  // 56: nactor.actors.DiagnosticsQuery.checks:type_name -> nactor.actors.Key
+	48, // 57: nactor.actors.DiagnosticsAnswer.checks:type_name -> nactor.actors.CheckResult
+	49, // 58: nactor.actors.DiagnosticsAnswer.changes:type_name -> nactor.actors.AuditEntry
+	1,  // 59: nactor.actors.CheckResult.addr:type_name -> nactor.actors.Addr
+	0,  // 60: nactor.actors.AuditEntry.target:type_name -> nactor.actors.Key
+	0,  // 61: nactor.actors.DatabaseChanged.configurations:type_name -> nactor.actors.Key
+	40, // 62: nactor.actors.ClientsAnswer.actors:type_name -> nactor.actors.Activation
+	57, // 63: nactor.actors.ClientsAnswer.client:type_name -> nactor.actors.ClientState
+	58, // 64: nactor.actors.ClientState.publications:type_name -> nactor.actors.Publication
+	0,  // 65: nactor.actors.ClientState.subscriptions:type_name -> nactor.actors.Key
+	0,  // 66: nactor.actors.Publication.key:type_name -> nactor.actors.Key
+	1,  // 67: nactor.actors.Publication.addr:type_name -> nactor.actors.Addr
+	0,  // 68: nactor.actors.StructureAnswer.missing:type_name -> nactor.actors.Key
+	7,  // 69: nactor.actors.StructureAnswer.repaired:type_name -> nactor.actors.View
+	0,  // 70: nactor.actors.SubscribersQuery.like:type_name -> nactor.actors.Key
+	63, // 71: nactor.actors.SubscribersAnswer.subscriptions:type_name -> nactor.actors.Subscription
+	0,  // 72: nactor.actors.Subscription.key:type_name -> nactor.actors.Key
+	41, // 73: nactor.actors.ActorAnswer.stats:type_name -> nactor.actors.ActorStats
+	7,  // 74: nactor.actors.ActorAnswer.v1_state:type_name -> nactor.actors.View
+	7,  // 75: nactor.actors.ActorAnswer.v2_state:type_name -> nactor.actors.View
+	67, // 76: nactor.actors.UpgradeReport.differing:type_name -> nactor.actors.UpgradeDiffering
+	72, // 77: nactor.actors.UpgradeInstallation.standing:type_name -> nactor.actors.UpgradeStanding
+	40, // 78: nactor.actors.UpgradeAnswer.actor:type_name -> nactor.actors.Activation
+	79, // [79:79] is the sub-list for method output_type
+	79, // [79:79] is the sub-list for method input_type
+	79, // [79:79] is the sub-list for extension type_name
+	79, // [79:79] is the sub-list for extension extendee
+	0,  // [0:79] is the sub-list for field type_name
 }
 
 func init() { file_actors_actorpb_actorpb_proto_init() }
@@ -6123,18 +6216,19 @@ func file_actors_actorpb_actorpb_proto_init() {
 		(*Command_In)(nil),
 		(*Command_Show)(nil),
 		(*Command_Publish)(nil),
+		(*Command_ResetOverride)(nil),
 	}
 	file_actors_actorpb_actorpb_proto_msgTypes[27].OneofWrappers = []any{}
-	file_actors_actorpb_actorpb_proto_msgTypes[37].OneofWrappers = []any{}
 	file_actors_actorpb_actorpb_proto_msgTypes[38].OneofWrappers = []any{}
-	file_actors_actorpb_actorpb_proto_msgTypes[55].OneofWrappers = []any{}
+	file_actors_actorpb_actorpb_proto_msgTypes[39].OneofWrappers = []any{}
+	file_actors_actorpb_actorpb_proto_msgTypes[56].OneofWrappers = []any{}
 	type x struct{}
 	out := protoimpl.TypeBuilder{
 		File: protoimpl.DescBuilder{
 			GoPackagePath: reflect.TypeOf(x{}).PkgPath(),
 			RawDescriptor: unsafe.Slice(unsafe.StringData(file_actors_actorpb_actorpb_proto_rawDesc), len(file_actors_actorpb_actorpb_proto_rawDesc)),
 			NumEnums:      0,
-			NumMessages:   74,
+			NumMessages:   75,
 			NumExtensions: 0,
 			NumServices:   0,
 		},

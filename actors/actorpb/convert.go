@@ -109,11 +109,17 @@ func toInstances(list []*Instance) []*naming.Instance {
 }
 
 func fromOverride(a naming.Addr, o *naming.Override) *Overlay {
-	return &Overlay{Addr: FromAddr(a), Weight: o.Weight, Enabled: o.Enabled, Metadata: fromMetadata(o.Metadata)}
+	return &Overlay{
+		Addr: FromAddr(a), Weight: o.Weight, Enabled: o.Enabled, Metadata: fromMetadata(o.Metadata),
+		InheritsWeight: o.InheritsWeight, InheritsEnabled: o.InheritsEnabled,
+	}
 }
 
 func (o *Overlay) naming() *naming.Override {
-	return &naming.Override{Weight: o.GetWeight(), Enabled: o.GetEnabled(), Metadata: toMetadata(o.GetMetadata())}
+	return &naming.Override{
+		Weight: o.GetWeight(), Enabled: o.GetEnabled(), Metadata: toMetadata(o.GetMetadata()),
+		InheritsWeight: o.GetInheritsWeight(), InheritsEnabled: o.GetInheritsEnabled(),
+	}
 }
 
 func fromOverrides(m map[naming.Addr]*naming.Override) []*Overlay {
@@ -241,6 +247,8 @@ func FromCommand(id uint64, key naming.Key, cmd naming.Command, version naming.V
 			p.Metadata = fromMetadata(*c.Metadata)
 		}
 		out.Command = &Command_Patch{p}
+	case naming.Reset:
+		out.Command = &Command_ResetOverride{&ResetOverride{Addr: FromAddr(c.Addr), OfflineOnly: c.OfflineOnly}}
 	case naming.EditMetadata:
 		e := &EditMetadata{Remove: c.Remove, Metadata: fromMetadata(c.Metadata)}
 		for _, a := range c.Targets {
@@ -317,6 +325,8 @@ func (c *Command) unwrapped() naming.Command {
 			p.Metadata = &md
 		}
 		return p
+	case *Command_ResetOverride:
+		return naming.Reset{Addr: m.ResetOverride.GetAddr().Naming(), OfflineOnly: m.ResetOverride.GetOfflineOnly()}
 	case *Command_EditMetadata:
 		e := naming.EditMetadata{Remove: m.EditMetadata.GetRemove(), Metadata: toMetadata(m.EditMetadata.GetMetadata())}
 		for _, a := range m.EditMetadata.GetTargets() {

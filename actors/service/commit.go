@@ -24,7 +24,7 @@ type batch struct {
 	base              *naming.Revision        // the revision it was computed from
 	deferred          []naming.Registration   // changes that are published only if the store accepts it
 
-	removesOverride bool // a record removes an override that a published change replaces
+	removesOverride bool // a record removes an override that a published change replaces, as in 1.x
 	savesHealth     bool // the records are results of health checks
 }
 
@@ -68,7 +68,7 @@ func Durable(cmd naming.Command) bool {
 		return !c.Probe
 	case naming.InDataModel:
 		return Durable(c.Command)
-	case naming.Update, naming.Patch, naming.EditMetadata, naming.CreateService, naming.UpdateService,
+	case naming.Update, naming.Patch, naming.Reset, naming.EditMetadata, naming.CreateService, naming.UpdateService,
 		naming.RemoveService, naming.UpdateCluster:
 		return true
 	}

@@ -30,6 +30,7 @@ func (g *ServiceGrain) step(c *call, cmd naming.Command) {
 	g.convert() // the command may have overtaken the switch
 	env := g.host.env(now)
 	env.Events = g.events
+	env.WritePending = g.hasPendingWrite()
 	if c != nil {
 		env.Version = c.version
 		if known, ok := g.outdated(c); ok {

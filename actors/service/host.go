@@ -231,7 +231,7 @@ func (h *Host) noop(key naming.Key, cmd naming.Command) bool {
 	switch c := cmd.(type) {
 	case naming.Beat:
 		noEffect = c.Instance == nil
-	case naming.Deregister, naming.EditMetadata:
+	case naming.Deregister, naming.Reset, naming.EditMetadata:
 		noEffect = h.cfg.Standalone // in a cluster this node may not know of the service yet
 	case naming.RemoveService:
 		noEffect = h.cfg.Standalone && h.cfg.Views.DataModel() != naming.V1 // 1.x rejects it

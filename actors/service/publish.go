@@ -52,7 +52,7 @@ func (g *ServiceGrain) publish() {
 		g.awaitingPublish = g.awaitingPublish[:0]
 		return
 	}
-	g.removesOverride = slices.ContainsFunc(g.records, isOverrideRemoval)
+	g.removesOverride = g.state.DataModel() == naming.V1 && slices.ContainsFunc(g.records, isOverrideRemoval)
 	// A node that forwarded a command merges the changes in the response, so it counts as a copy.
 	// A light heartbeat needs no copy, because the next one repairs a loss. Waiting for one would hold
 	// up the heartbeats behind it.

@@ -66,6 +66,8 @@ func Command(key naming.Key, cmd naming.Command) Action {
 		return service("instance.update").withInstance(patch).WithBool("ephemeral", c.Ephemeral)
 	case naming.Patch:
 		return service("instance.update").withInstance(c)
+	case naming.Reset:
+		return service("instance.reset").withInstance(naming.Patch{Addr: c.Addr}).WithBool("offlineOnly", c.OfflineOnly)
 	case naming.SetHealth:
 		return service("instance.update").withInstance(naming.Patch{Addr: c.Addr, Healthy: &c.Healthy})
 	case naming.EditMetadata:

@@ -49,12 +49,19 @@ type Update struct {
 
 // Patch changes some fields of an instance's override (PATCH /instance); nil fields are left
 // unchanged. Metadata replaces the override's metadata as a whole. Healthy applies in v1 only.
+// Enabling an instance whose registration is enabled leaves that field to the registration.
 type Patch struct {
 	Addr
 	Weight   *float64
 	Enabled  *bool
 	Healthy  *bool
 	Metadata *Metadata
+}
+
+// Reset removes the override of an address (DELETE /instance/override). Neither need exist.
+type Reset struct {
+	Addr
+	OfflineOnly bool // only undo that an operator took it offline
 }
 
 // EditMetadata sets or removes metadata keys in the overrides of the target instances, or of all
@@ -97,6 +104,7 @@ func (Publish) isCommand()       {}
 func (Beat) isCommand()          {}
 func (Update) isCommand()        {}
 func (Patch) isCommand()         {}
+func (Reset) isCommand()         {}
 func (EditMetadata) isCommand()  {}
 func (CreateService) isCommand() {}
 func (UpdateService) isCommand() {}
@@ -127,6 +135,8 @@ type Env struct {
 	LastUnreachable Instant
 	// DoubleWrite allows inspecting and repairing the data model that is not serving.
 	DoubleWrite bool
+	// WritePending means that records of an earlier step are not committed yet.
+	WritePending bool
 	// Events is an optional buffer for the events of the step.
 	Events []Event
 }

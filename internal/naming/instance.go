@@ -74,27 +74,6 @@ func (i *Instance) Base() *Instance {
 	return i
 }
 
-// Override is an operator's change to one instance (PUT and PATCH /instance, metadata/batch). Like
-// Nacos 2.0's InstanceMetadata, it leaves the registration untouched and survives a
-// re-registration. Immutable.
-type Override struct {
-	Weight   float64
-	Enabled  bool
-	Metadata Metadata
-}
-
-// Apply returns a copy of base with o applied, or base itself if o is nil.
-func (o *Override) Apply(base *Instance) *Instance {
-	if o == nil {
-		return base
-	}
-	out := *base
-	out.Weight, out.Enabled = o.Weight, o.Enabled
-	out.Metadata = base.Metadata.Merge(o.Metadata)
-	out.Registered = base
-	return &out
-}
-
 // ServiceMeta is the operator's metadata for a service (POST and PUT /service, PUT /cluster). A
 // service that was created implicitly by a registration has none. Immutable.
 type ServiceMeta struct {

@@ -17,14 +17,6 @@ func (i *Instance) sameFields(o *Instance) bool {
 	return sameIdentity && i.Precedence == o.Precedence && i.Weight == o.Weight && i.Enabled == o.Enabled && i.Metadata.Equal(o.Metadata)
 }
 
-// Same reports whether two overrides are equal. Either may be nil.
-func (o *Override) Same(p *Override) bool {
-	if o == nil || p == nil {
-		return o == p
-	}
-	return o.Weight == p.Weight && o.Enabled == p.Enabled && o.Metadata.Equal(p.Metadata)
-}
-
 // Same reports whether two sets of service metadata are equal. Either may be nil.
 func (m *ServiceMeta) Same(o *ServiceMeta) bool {
 	if m == nil || o == nil {

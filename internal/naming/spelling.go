@@ -25,6 +25,11 @@ func Respell(r Reader, key Key, cmd Command) Command {
 	case Patch:
 		c.Addr = r.View(key).Respell(c.Addr)
 		return c
+	case Reset:
+		if v := r.View(key); v != nil && v.Overrides[c.Addr] == nil {
+			c.Addr = v.Respell(c.Addr)
+		}
+		return c
 	case SetHealth:
 		c.Addr = r.View(key).RespellClient(c.Addr, false)
 		return c

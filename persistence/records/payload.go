@@ -2,6 +2,8 @@ package records
 
 import (
 	"encoding/json"
+	"fmt"
+	"hash/crc32"
 	"unicode/utf8"
 
 	"nactor/internal/errdefs"
@@ -52,6 +54,14 @@ type (
 		Weight   float64           `json:"weight"`
 		Enabled  bool              `json:"enabled"`
 		Metadata map[string]string `json:"metadata,omitempty"`
+		Inherits inheritsRecord    `json:"inherits,omitzero"`
+	}
+	// 0.6.0 preserves an inheritsRecord when it rewrites the override, although it then sets all
+	// fields. So the record counts only while Checksum matches them.
+	inheritsRecord struct {
+		Weight   bool   `json:"weight"`
+		Enabled  bool   `json:"enabled"`
+		Checksum uint32 `json:"checksum"`
 	}
 	namespaceRecord struct {
 		Name        string `json:"name"`
@@ -70,7 +80,7 @@ func encode(r naming.Record) ([]byte, error) {
 		in := r.Instance
 		v = instanceRecord{in.Weight, in.Enabled, in.Healthy, fromMetadata(in.Metadata), in.ID, in.Precedence}
 	case r.Kind == naming.RecordOverride && r.Override != nil:
-		v = overrideRecord{r.Override.Weight, r.Override.Enabled, fromMetadata(r.Override.Metadata)}
+		v = fromOverride(r.Override)
 	default:
 		return nil, errdefs.Invalid("service %s: a record of kind %d without a value cannot be stored", r.Key, r.Kind)
 	}
@@ -174,8 +184,30 @@ func (r instanceRecord) instance(a naming.Addr) *naming.Instance {
 	}
 }
 
+func fromOverride(o *naming.Override) overrideRecord {
+	r := overrideRecord{Weight: o.Weight, Enabled: o.Enabled, Metadata: fromMetadata(o.Metadata)}
+	if o.InheritsWeight || o.InheritsEnabled {
+		r.Inherits = inheritsRecord{Weight: o.InheritsWeight, Enabled: o.InheritsEnabled, Checksum: overrideChecksum(o)}
+	}
+	return r
+}
+
 func (r overrideRecord) override() *naming.Override {
-	return &naming.Override{Weight: r.Weight, Enabled: r.Enabled, Metadata: naming.MetadataOf(r.Metadata)}
+	o := &naming.Override{Weight: r.Weight, Enabled: r.Enabled, Metadata: naming.MetadataOf(r.Metadata)}
+	if r.Inherits.Checksum == overrideChecksum(o) {
+		o.InheritsWeight = r.Inherits.Weight
+		o.InheritsEnabled = r.Inherits.Enabled
+	}
+	return o
+}
+
+// overrideChecksum covers the fields that 0.6.0 writes. It is part of the storage format.
+func overrideChecksum(o *naming.Override) uint32 {
+	text := fmt.Appendf(nil, "%g %t", o.Weight, o.Enabled)
+	for _, p := range o.Metadata {
+		text = fmt.Appendf(text, " %x=%x", p.Key, p.Value)
+	}
+	return crc32.ChecksumIEEE(text)
 }
 
 // decode unseals a value and decodes its JSON payload into v. Errors: [persistence.ErrCorrupt].

@@ -1,6 +1,7 @@
 package fsm
 
 import (
+	"slices"
 	"strconv"
 	"strings"
 
@@ -54,9 +55,11 @@ func (t *step) patch(c naming.Patch) {
 		o, healthy := t.editBase(in), in.Healthy
 		if c.Weight != nil {
 			o.Weight = *c.Weight
+			o.InheritsWeight = false
 		}
 		if c.Enabled != nil {
 			o.Enabled = *c.Enabled
+			o.InheritsEnabled = o.Enabled && !slices.ContainsFunc(at, registeredOffline) && !onlyMirrored(at)
 		}
 		if c.Metadata != nil {
 			o.Metadata = *c.Metadata
@@ -65,6 +68,25 @@ func (t *step) patch(c naming.Patch) {
 			healthy = *c.Healthy
 		}
 		t.edit(t.search(c.Addr)+i, o, healthy)
+	}
+}
+
+func registeredOffline(in *naming.Instance) bool { return !in.Base().Enabled }
+
+// onlyMirrored reports whether the instance at an address is a bridge's copy. The bridge takes its
+// original offline with it, and brings that back only for an override that says so.
+func onlyMirrored(at []*naming.Instance) bool { return len(at) == 1 && at[0].Client.IsMirror() }
+
+// reset hands an address back to its application.
+func (t *step) reset(c naming.Reset) {
+	switch old := t.overrides[c.Addr]; {
+	case !c.OfflineOnly:
+		t.removeOverride(c.Addr)
+	case old.Offline():
+		o := *old.Override
+		o.Enabled = true
+		o.InheritsEnabled = !onlyMirrored(t.at(c.Addr))
+		t.setOverride(c.Addr, o)
 	}
 }
 
@@ -104,7 +126,7 @@ func (t *step) editBase(in *naming.Instance) naming.Override {
 	if o, ok := t.overrides[in.Addr()]; ok {
 		return *o.Override
 	}
-	return naming.Override{Weight: in.Weight, Enabled: in.Enabled}
+	return naming.Override{InheritsWeight: true, InheritsEnabled: true}
 }
 
 // edit applies an operator's change to instance i. healthy is used only in 1.x.
@@ -157,58 +179,6 @@ func (t *step) flattenOverride(addr naming.Addr) {
 			t.replace(t.search(addr)+i, &flat)
 			t.emitRenewed(&flat)
 		}
-	}
-}
-
-// setOverride stores o for an address and applies it to the instances there.
-func (t *step) setOverride(addr naming.Addr, o naming.Override) {
-	if t.overrides[addr].Same(&o) {
-		return
-	}
-	at := t.at(addr)
-	if t.overrides == nil {
-		t.overrides = map[naming.Addr]override{}
-	}
-	t.overrides[addr] = override{Override: &o, orphaned: len(at) == 0, since: t.env.Now}
-	t.viewOverrides = nil
-	t.persist(naming.Record{Kind: naming.RecordOverride, Addr: addr, Override: &o})
-	if len(at) == 0 {
-		t.scheduleTick(t.env.Now.Add(t.env.Rules.OverrideTTL))
-		t.emit(naming.InstanceMetadataChanged, nil)
-	}
-	for i, in := range at {
-		visible := o.Apply(in.Base())
-		visible.Healthy, visible.Late, visible.HealthTime, visible.Clock = in.Healthy, in.Late, in.HealthTime, in.Clock
-		at[i] = visible
-		if in.Ephemeral && !in.Published() {
-			t.scheduleCheck(visible, in.Clock.TimeoutStart())
-		}
-		t.emitChange(naming.InstanceMetadataChanged, in, visible)
-	}
-}
-
-// deleteOverride deletes an override. The caller emits the event.
-func (t *step) deleteOverride(addr naming.Addr) {
-	delete(t.overrides, addr)
-	t.viewOverrides = nil
-	t.persist(naming.Record{Kind: naming.RecordOverride, Addr: addr, Delete: true})
-}
-
-// orphanOverride starts the TTL of a removed instance's override, unless the ephemeral or
-// persistent counterpart still uses it.
-func (t *step) orphanOverride(addr naming.Addr) {
-	if o, ok := t.overrides[addr]; ok && len(t.at(addr)) == 0 {
-		o.orphaned, o.loaded, o.since = true, false, t.env.Now
-		t.overrides[addr] = o
-		t.scheduleTick(t.env.Now.Add(t.env.Rules.OverrideTTL))
-	}
-}
-
-// adoptOverride cancels the TTL of an override whose address is registered again.
-func (t *step) adoptOverride(addr naming.Addr) {
-	if o, ok := t.overrides[addr]; ok && o.orphaned {
-		o.orphaned = false
-		t.overrides[addr] = o
 	}
 }
 

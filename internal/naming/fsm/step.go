@@ -37,6 +37,8 @@ func (s *State) Step(env naming.Env, cmd naming.Command) naming.Effects {
 		t.update(c)
 	case naming.Patch:
 		t.patch(c)
+	case naming.Reset:
+		t.reset(c)
 	case naming.EditMetadata:
 		t.editMetadata(c)
 	case naming.CreateService:
@@ -56,6 +58,7 @@ func (s *State) Step(env naming.Env, cmd naming.Command) naming.Effects {
 func (t *step) end() naming.Effects {
 	if t.Changed {
 		t.lastChange = t.env.Now
+		t.scheduleRefresh()
 		switch {
 		case t.exists && len(t.instances) == 0:
 			t.scheduleTick(t.env.Now.Add(t.env.Rules.EmptyServiceTTL))

@@ -35,6 +35,8 @@ func (t *step) tick() {
 		if t.overrideExpired(o) {
 			t.deleteOverride(addr)
 			t.emit(naming.InstanceMetadataChanged, nil)
+		} else if t.needsRefresh(addr) {
+			t.refreshOverride(addr)
 		}
 	}
 	if !t.Changed && t.serviceExpired() {
@@ -49,8 +51,8 @@ func (t *step) tickWouldChange() bool {
 			return true
 		}
 	}
-	for _, o := range t.overrides {
-		if t.overrideExpired(o) {
+	for addr, o := range t.overrides {
+		if t.overrideExpired(o) || t.needsRefresh(addr) {
 			return true
 		}
 	}

@@ -147,6 +147,8 @@ func (c *commonSubset) adapt(cmd naming.Command) []naming.Command {
 		}
 		c.edited[x.Addr] = true
 		return []naming.Command{x}
+	case naming.Reset: // 1.x has edited the registration
+		return nil
 	case naming.EditMetadata:
 		return c.adaptEdit(x)
 	case naming.CreateService:

@@ -180,6 +180,9 @@ func Commands(addrs *rapid.Generator[naming.Addr]) *rapid.Generator[naming.Comma
 			return c
 		}),
 		command(func(t *rapid.T) naming.Command {
+			return naming.Reset{Addr: addrs.Draw(t, "addr"), OfflineOnly: rapid.Bool().Draw(t, "offline only")}
+		}),
+		command(func(t *rapid.T) naming.Command {
 			return naming.EditMetadata{
 				Remove: rapid.Bool().Draw(t, "remove"), Metadata: OperatorMetadata().Draw(t, "metadata"),
 				Targets: rapid.SliceOfNDistinct(addrs, 0, 2, rapid.ID).Draw(t, "targets"),

@@ -1,6 +1,7 @@
 package historytest
 
 import (
+	"cmp"
 	"math"
 	"slices"
 
@@ -13,7 +14,7 @@ const Nodes = 3
 // state is the sequential specification of one key.
 type state struct {
 	value    Value
-	override Value      // the operator's override of an instance; zero if none
+	override Value      // the operator's override of an instance; a zero field is not overridden
 	visible  [Nodes]int // per node, how many mustBeVisible operations have been applied
 }
 
@@ -21,10 +22,10 @@ func (s state) exists() bool { return s.value != Value{} }
 
 // current returns what a read returns.
 func (s state) current() Value {
-	if s.exists() && s.override != (Value{}) {
-		return s.override
+	if !s.exists() {
+		return Value{}
 	}
-	return s.value
+	return Value{cmp.Or(s.override.N, s.value.N), s.override.Offline || s.value.Offline}
 }
 
 // allows reports whether the precondition of a write holds.
@@ -53,9 +54,9 @@ func (s state) apply(r Request) state {
 	case Override:
 		s.override = r.Value
 	case PatchWeight:
-		s.override = Value{r.Value.N, s.current().Offline}
+		s.override.N = r.Value.N
 	case PatchEnabled:
-		s.override = Value{s.current().N, r.Value.Offline}
+		s.override.Offline = r.Value.Offline
 	}
 	return s
 }

@@ -284,7 +284,8 @@ func (s *Server) syncCopy(ctx context.Context, task copyTask) (owned bool, err e
 // keepOfflineState returns what may overwrite a record, which may be nil. A record that an operator
 // has edited looks like an orphan, and the bridge merges operators' offline states separately.
 func keepOfflineState(in, record *naming.Instance) *naming.Instance {
-	if record == nil || record.Enabled && in.Registered == nil { // at most the application has changed it
+	asRegistered := in.Enabled == in.Base().Enabled
+	if record == nil || record.Enabled && asRegistered { // at most the application has changed it
 		return in
 	}
 	out := *in

@@ -24,6 +24,7 @@ type Offline struct{ seen map[naming.Addr]observation }
 type observation struct {
 	offline  bool // both sides last agreed that it is offline
 	mirrored bool // its application is registered on the remote only
+	drained  bool // an override has taken it offline, and it has not been online on both sides since
 
 	differs                     bool
 	since                       naming.Instant
@@ -58,7 +59,7 @@ func (o *Offline) Compare(now naming.Instant, view *naming.View, all []*naming.I
 	for addr, remotes := range byAddr(all) {
 		seen := before[addr]
 		if len(locals[addr]) == 0 { // its mirrored instance may be about to return
-			o.seen[addr] = observation{offline: seen.offline, mirrored: seen.mirrored}
+			o.seen[addr] = observation{offline: seen.offline, mirrored: seen.mirrored, drained: seen.drained}
 			continue
 		}
 		local, remote := closestPair(locals[addr], remotes)
@@ -72,6 +73,9 @@ func (o *Offline) Compare(now naming.Instant, view *naming.View, all []*naming.I
 		if local.Enabled == remote.Enabled {
 			seen.offline = !local.Enabled
 		}
+		override := view.Overrides[addr]
+		bothOnline := local.Enabled && remote.Enabled
+		seen.drained = override.Offline() || seen.drained && !bothOnline
 		if !seen.differs || seen.localEnabled != local.Enabled || seen.remoteEnabled != remote.Enabled {
 			seen.since, seen.localEnabled, seen.remoteEnabled = now, local.Enabled, remote.Enabled
 		}
@@ -80,7 +84,7 @@ func (o *Offline) Compare(now naming.Instant, view *naming.View, all []*naming.I
 		if seen.differs && now.Since(seen.since) < SettleTime {
 			settling = true
 		} else if seen.differs {
-			out = append(out, Mismatch{local, remote, seen.fix(local, remote)})
+			out = append(out, Mismatch{local, remote, seen.fix(local, remote, override.SetsEnabled())})
 		}
 	}
 	return out, settling
@@ -100,7 +104,7 @@ func (o *Offline) Resolved(m Mismatch) {
 
 // Agreed records the state that both sides have now. Their lists get [SettleTime] to show it.
 func (o *Offline) Agreed(addr naming.Addr, offline bool) {
-	o.seen[addr] = observation{offline: offline, mirrored: o.seen[addr].mirrored}
+	o.seen[addr] = observation{offline: offline, mirrored: o.seen[addr].mirrored, drained: offline}
 }
 
 // Mirrorable selects the remote's offline instances for [Service.Offline], after a Compare. It leaves
@@ -114,7 +118,7 @@ func (o *Offline) Mirrorable(view *naming.View, all []*naming.Instance) (offline
 		override := view.Overrides[in.Addr()]
 		switch {
 		case in.Enabled:
-		case override == nil || !override.Enabled || o.seen[in.Addr()].offline:
+		case !override.SetsEnabled() || !override.Enabled || o.seen[in.Addr()].offline:
 			offline = append(offline, in)
 		case view.FindClient(in.IP, in.Port, true) == nil && view.FindClient(in.IP, in.Port, false) == nil:
 			update := naming.Update{Addr: in.Addr(), Ephemeral: true, Override: *override}
@@ -128,14 +132,15 @@ func (o *Offline) Mirrorable(view *naming.View, all []*naming.Instance) (offline
 // fix returns the write that copies the state of the side that has changed. There is none if the
 // ordinary sync of the instance will copy it, because an override would outlast the application's next
 // registration.
-func (seen observation) fix(local, remote *naming.Instance) Fix {
-	remoteWins, overridden := remote.Enabled == seen.offline, local.Registered != nil
+func (seen observation) fix(local, remote *naming.Instance, overridden bool) Fix {
+	remoteWins := remote.Enabled == seen.offline
+	undrained := seen.drained && local.Enabled // the remote still has its override
 	switch {
 	case local.Enabled == remote.Enabled:
 		return NoFix
 	case remoteWins && (overridden || !local.Client.IsMirror()):
 		return Pull
-	case !remoteWins && overridden:
+	case !remoteWins && (overridden || undrained):
 		return Push
 	}
 	return NoFix

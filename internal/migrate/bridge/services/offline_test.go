@@ -8,9 +8,10 @@ import (
 )
 
 // lines returns the registrations of one address, a letter each: "+" is online, "-" offline and "w"
-// has another weight. A prefix applies to all: "m" for mirrored, "o" for an operator's override.
+// has another weight. A prefix applies to all: "m" for mirrored, "o" for an operator's override,
+// "i" for one that inherits the online state.
 func lines(spec string) (out []*naming.Instance) {
-	for _, c := range strings.TrimLeft(spec, "mo") {
+	for _, c := range strings.TrimLeft(spec, "moi") {
 		in := &naming.Instance{IP: "127.0.0.1", Port: 80, Cluster: "DEFAULT", Weight: 1, Enabled: c != '-', Ephemeral: true}
 		if c == 'w' {
 			in.Weight = 0
@@ -18,12 +19,18 @@ func lines(spec string) (out []*naming.Instance) {
 		if strings.Contains(spec, "m") {
 			in.Client = naming.MirrorClient("here")
 		}
-		if strings.Contains(spec, "o") {
-			in.Registered = &naming.Instance{}
-		}
 		out = append(out, in)
 	}
 	return out
+}
+
+func viewOfLines(spec string) *naming.View {
+	v := &naming.View{Instances: lines(spec)}
+	if strings.ContainsAny(spec, "oi") {
+		in := v.Instances[0]
+		v.Overrides = map[naming.Addr]*naming.Override{in.Addr(): {Enabled: in.Enabled, InheritsEnabled: strings.Contains(spec, "i")}}
+	}
+	return v
 }
 
 func TestOffline(t *testing.T) {
@@ -37,6 +44,9 @@ func TestOffline(t *testing.T) {
 		{"and back online", "+/+ +/- o-/- o-/+", Pull},
 		{"and offline again", "o-/- o-/+ o+/+ o+/-", Pull},
 		{"or back online locally", "o-/- o+/-", Push},
+		{"or undrained", "o-/- +/-", Push},
+		{"or undrained while it warms up", "o-/- -/- +/-", Push},
+		{"an application with an operator's weight goes offline", "i+/+ i-/+", NoFix},
 		{"a mirrored instance is taken offline", "m+/+ mo-/+", Push},
 		{"and back online after it was briefly not mirrored", "mo-/- /- mo+/-", Push},
 		{"offline remotely wins without a past", "o+/-", Pull},
@@ -69,7 +79,7 @@ func TestOffline(t *testing.T) {
 				continue
 			}
 			l, r, _ := strings.Cut(state, "/")
-			now, view, remote = now.Add(SettleTime), &naming.View{Instances: lines(l)}, lines(r)
+			now, view, remote = now.Add(SettleTime), viewOfLines(l), lines(r)
 			if early, _ := o.Compare(now, view, remote); len(early) > 0 {
 				t.Errorf("%s: %s does not wait for lagging lists", c.name, state)
 			}
@@ -93,6 +103,7 @@ func TestMirrorable(t *testing.T) {
 	}{
 		{"no override", "m+/+", "", nil, 1, 0},
 		{"an offline override", "mo-/+", "", &naming.Override{}, 1, 0},
+		{"an override of the weight", "mi+/+", "", &naming.Override{Enabled: true, InheritsEnabled: true}, 1, 0},
 		{"an old override", "mo+/+", "", &naming.Override{Weight: 3, Enabled: true}, 0, 1},
 		{"an old override of an instance that is still mirrored", "mo+/+", "mo+", &naming.Override{Enabled: true}, 0, 0},
 		{"brought online locally", "m-/-", "mo+", &naming.Override{Enabled: true}, 1, 0},
@@ -100,7 +111,7 @@ func TestMirrorable(t *testing.T) {
 	} {
 		var o Offline
 		l, r, _ := strings.Cut(c.before, "/")
-		o.Compare(0, &naming.View{Instances: lines(l)}, lines(r))
+		o.Compare(0, viewOfLines(l), lines(r))
 		view := &naming.View{Instances: lines(c.local), Overrides: map[naming.Addr]*naming.Override{remote[0].Addr(): c.override}}
 		o.Compare(1, view, remote)
 		mirrored, updates := o.Mirrorable(view, remote)

@@ -1,0 +1,60 @@
+package naming
+
+// Override is an operator's change to one instance (PUT and PATCH /instance, metadata/batch). Like
+// Nacos 2.0's InstanceMetadata, it leaves the registration untouched and survives a
+// re-registration. Immutable.
+type Override struct {
+	Weight  float64
+	Enabled bool
+
+	// An inherited field is one that the operator has not set, so the registration decides it. Its
+	// value above is a copy of the registration's, for 0.6.0, which applies both fields.
+	InheritsWeight  bool
+	InheritsEnabled bool
+
+	Metadata Metadata
+}
+
+// Apply returns a copy of base with o applied, or base itself if o is nil.
+func (o *Override) Apply(base *Instance) *Instance {
+	if o == nil {
+		return base
+	}
+	resolved := o.Inherit(base.Weight, base.Enabled)
+	out := *base
+	out.Weight = resolved.Weight
+	out.Enabled = resolved.Enabled
+	out.Metadata = base.Metadata.Merge(o.Metadata)
+	out.Registered = base
+	return &out
+}
+
+// Inherit returns a copy of o with the given values in its inherited fields.
+func (o *Override) Inherit(weight float64, enabled bool) Override {
+	out := *o
+	if o.InheritsWeight {
+		out.Weight = weight
+	}
+	if o.InheritsEnabled {
+		out.Enabled = enabled
+	}
+	return out
+}
+
+// Empty reports whether the override sets nothing.
+func (o *Override) Empty() bool { return o.InheritsWeight && o.InheritsEnabled && len(o.Metadata) == 0 }
+
+// SetsEnabled reports whether the operator decides if the instance is online. o may be nil.
+func (o *Override) SetsEnabled() bool { return o != nil && !o.InheritsEnabled }
+
+// Offline reports whether the operator has taken the instance offline. o may be nil.
+func (o *Override) Offline() bool { return o.SetsEnabled() && !o.Enabled }
+
+// Same reports whether two overrides are equal. Either may be nil.
+func (o *Override) Same(p *Override) bool {
+	if o == nil || p == nil {
+		return o == p
+	}
+	sameFields := o.InheritsWeight == p.InheritsWeight && o.InheritsEnabled == p.InheritsEnabled
+	return sameFields && o.Weight == p.Weight && o.Enabled == p.Enabled && o.Metadata.Equal(p.Metadata)
+}
