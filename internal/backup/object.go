@@ -282,7 +282,7 @@ type Checker struct {
 	Command  string `json:"cmd,omitempty"`
 }
 
-// Instance is a persistent instance.
+// Instance is a persistent instance, or an override.
 type Instance struct {
 	ID       string            `json:"instanceId,omitempty"` // the client's own
 	IP       string            `json:"ip"`
@@ -292,6 +292,37 @@ type Instance struct {
 	Enabled  bool              `json:"enabled"`
 	Healthy  bool              `json:"healthy"`
 	Metadata map[string]string `json:"metadata,omitempty"`
+
+	// Of an override: the fields that the registration decides.
+	InheritsWeight  bool `json:"inheritsWeight,omitempty"`
+	InheritsEnabled bool `json:"inheritsEnabled,omitempty"`
+
+	// Of a persistent instance with an override: the two parts that make up the values above.
+	Registered *Instance `json:"registered,omitempty"`
+	Override   *Instance `json:"override,omitempty"`
+}
+
+func instanceOf(in *naming.Instance) Instance {
+	return Instance{
+		ID: in.ID, IP: in.IP, Port: in.Port, Cluster: in.Cluster,
+		Weight: in.Weight, Enabled: in.Enabled, Healthy: in.Healthy, Metadata: metadataMap(in.Metadata),
+	}
+}
+
+func overrideOf(a naming.Addr, o *naming.Override) Instance {
+	return Instance{
+		IP: a.IP, Port: a.Port, Cluster: a.Cluster,
+		Weight: o.Weight, Enabled: o.Enabled, Metadata: metadataMap(o.Metadata),
+		InheritsWeight: o.InheritsWeight, InheritsEnabled: o.InheritsEnabled,
+	}
+}
+
+// AsOverride converts i to a [naming.Override].
+func (i Instance) AsOverride() naming.Override {
+	return naming.Override{
+		Weight: i.Weight, Enabled: i.Enabled, Metadata: naming.MetadataOf(i.Metadata),
+		InheritsWeight: i.InheritsWeight, InheritsEnabled: i.InheritsEnabled,
+	}
 }
 
 // ServiceOf converts a service to its backup form. Ephemeral instances and those mirrored by a
@@ -317,27 +348,25 @@ func ServiceOf(key naming.Key, meta naming.ServiceMeta, instances []*naming.Inst
 			s.Ephemeral++
 			continue
 		}
-		s.Instances = append(s.Instances, Instance{
-			ID: in.ID, IP: in.IP, Port: in.Port, Cluster: in.Cluster,
-			Weight: in.Weight, Enabled: in.Enabled, Healthy: in.Healthy, Metadata: metadataMap(in.Metadata),
-		})
+		s.Instances = append(s.Instances, instanceOf(in))
 	}
 	slices.SortFunc(s.Instances, Instance.compare)
 	return s
 }
 
-// AddOverrides adds the overrides of the ephemeral instances in instances.
+// AddOverrides adds the overrides of instances.
 func (s *Service) AddOverrides(instances []*naming.Instance, overrides map[naming.Addr]*naming.Override) {
 	for _, in := range instances {
-		if o := overrides[in.Addr()]; o != nil && in.Ephemeral {
-			s.Overrides = append(s.Overrides, Instance{
-				IP:       in.IP,
-				Port:     in.Port,
-				Cluster:  in.Cluster,
-				Weight:   o.Weight,
-				Enabled:  o.Enabled,
-				Metadata: metadataMap(o.Metadata),
-			})
+		o := overrides[in.Addr()]
+		if o == nil {
+			continue
+		}
+		override := overrideOf(in.Addr(), o)
+		if in.Ephemeral {
+			s.Overrides = append(s.Overrides, override)
+		} else if i, found := slices.BinarySearchFunc(s.Instances, override, Instance.compare); found {
+			s.Instances[i].Registered = new(instanceOf(in.Record(s.Key()).Instance))
+			s.Instances[i].Override = &override
 		}
 	}
 	slices.SortFunc(s.Overrides, Instance.compare)

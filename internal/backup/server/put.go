@@ -246,7 +246,13 @@ func (p *restorer) limits(want *backup.Limits) error {
 
 func (p *restorer) service(s *backup.Service) error {
 	key, meta := s.Key(), s.Meta()
-	if err := validateService(key, meta, slices.Concat(s.Instances, s.Overrides)); err != nil {
+	all := slices.Concat(s.Instances, s.Overrides)
+	for _, in := range s.Instances {
+		if in.Registered != nil && in.Override != nil {
+			all = append(all, *in.Registered, *in.Override)
+		}
+	}
+	if err := validateService(key, meta, all); err != nil {
 		return err
 	}
 	v := p.Reader.View(key)
@@ -283,11 +289,29 @@ func (p *restorer) service(s *backup.Service) error {
 		case !p.conflict("instance %s:%d has a different weight, state or metadata", want.IP, want.Port):
 			continue
 		}
-		if err := do(outcome, naming.Register{Instance: want}); err != nil {
+		if err := p.register(key, in, func(cmd naming.Command) error { return do(outcome, cmd) }); err != nil {
 			return fmt.Errorf("register instance %s:%d: %w", want.IP, want.Port, err)
 		}
 	}
 	return p.overrides(v, s.Overrides, outcome, do)
+}
+
+// register restores a persistent instance with its override, in an order that never lists the
+// values beneath the override.
+func (p *restorer) register(key naming.Key, in backup.Instance, do func(naming.Command) error) error {
+	addr := in.Instance().Addr()
+	if err := do(naming.Register{Instance: in.Instance()}); err != nil {
+		return err
+	}
+	v := p.Reader.View(key)
+	keepsOverrides := v != nil && v.DataModel != naming.V1
+	if !keepsOverrides || in.Registered == nil || in.Override == nil {
+		return nil
+	}
+	if err := do(naming.Update{Addr: addr, Override: in.Override.AsOverride()}); err != nil {
+		return err
+	}
+	return do(naming.Register{Instance: in.Registered.Instance()})
 }
 
 // overrides restores operators' overrides of ephemeral instances.
@@ -296,14 +320,14 @@ func (p *restorer) overrides(
 ) error {
 	for _, o := range list {
 		in := o.Instance()
-		want, addr := &naming.Override{Weight: in.Weight, Enabled: in.Enabled, Metadata: in.Metadata}, in.Addr()
-		if v != nil {
-			have := v.Overrides[addr]
-			if have.Same(want) || have != nil && !p.conflict("ephemeral instance %s:%d has a different override", in.IP, in.Port) {
+		want, addr := o.AsOverride(), in.Addr()
+		if v != nil && v.Overrides[addr] != nil {
+			have := v.Overrides[addr].Inherit(want.Weight, want.Enabled)
+			if have.Same(&want) || !p.conflict("ephemeral instance %s:%d has a different override", in.IP, in.Port) {
 				continue
 			}
 		}
-		err := do(outcome, naming.Update{Addr: addr, Ephemeral: true, Override: *want})
+		err := do(outcome, naming.Update{Addr: addr, Ephemeral: true, Override: want})
 		if errdefs.KindOf(err) == errdefs.KindNotFound { // in 1.X mode an override needs a registered instance
 			p.result.Differs = append(p.result.Differs,
 				fmt.Sprintf("ephemeral instance %s:%d is not registered: try again when it is", in.IP, in.Port))
