@@ -68,9 +68,6 @@ var files = sync.OnceValue(func() map[string]*File {
 			if err != nil {
 				return err
 			}
-			if path.Dir(name) == "." && path.Ext(name) == ".js" {
-				body = withoutComments(body)
-			}
 			sum := sha256.Sum256(body)
 			all[name] = &File{Type: contentType, Tag: `"` + hex.EncodeToString(sum[:8]) + `"`, Body: body, Gzip: compress(body)}
 			return nil
@@ -81,20 +78,6 @@ var files = sync.OnceValue(func() map[string]*File {
 	}
 	return all
 })
-
-// withoutComments empties the top-level comment lines of a script, which no browser needs. Line
-// numbers stay the same, and so do code samples in template literals.
-func withoutComments(script []byte) (out []byte) {
-	backticks := 0
-	for line := range bytes.Lines(script) {
-		if backticks%2 == 0 && bytes.HasPrefix(line, []byte("// ")) {
-			line = []byte("\n")
-		}
-		backticks += bytes.Count(line, []byte("`"))
-		out = append(out, line...)
-	}
-	return out
-}
 
 func compress(b []byte) []byte {
 	var out bytes.Buffer

@@ -13,6 +13,11 @@ import (
 	"nactor/test/harness/tier"
 )
 
+// maxSize limits the compressed size of all files. Operators open the console during incidents, often
+// through a VPN, and this much loads in about two seconds at 2 Mbit/s. It is meant to keep out large
+// libraries: never shorten code or comments to fit.
+const maxSize = 500 << 10
+
 // The console is small, loads nothing from other origins, and never parses strings as markup.
 func TestFiles(t *testing.T) {
 	size := 0
@@ -26,17 +31,10 @@ func TestFiles(t *testing.T) {
 			t.Errorf("%s has %s", name, bad)
 		}
 	}
-	if size > 300<<10 {
-		t.Errorf("the compressed size is %d bytes, want at most 300 KiB", size)
+	if size > maxSize {
+		t.Errorf("the compressed size is %d bytes, want at most %d", size, maxSize)
 	}
 	t.Logf("compressed size: %d bytes", size)
-}
-
-func TestWithoutComments(t *testing.T) {
-	const code = "\nconst sample = `\n// kept\n`\n"
-	if got := string(withoutComments([]byte("// a ` in a comment" + code + "// dropped\n"))); got != code+"\n" {
-		t.Errorf("got %q, want %q", got, code+"\n")
-	}
 }
 
 // Every UI string has a Chinese translation with the same placeholders, and no translation is
