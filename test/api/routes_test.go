@@ -20,6 +20,9 @@ func readRoutes(t *testing.T) []string {
 	}
 	var list []string
 	for line := range strings.Lines(string(b)) {
+		if strings.Contains(line, "?") { // a variant of the route before it
+			continue
+		}
 		f := strings.Fields(line)
 		if len(f) >= 2 && (!strings.HasPrefix(f[1], "/v2/") || strings.HasPrefix(f[1], "/v2/core/loader/")) &&
 			!strings.HasPrefix(f[1], "/debug/pprof/") &&
