@@ -240,17 +240,6 @@ func (r *request) credentials() access.Credentials {
 	return c
 }
 
-// remoteIP returns the peer address of the connection.
-func (r *request) remoteIP() netip.Addr {
-	if c, ok := r.Conn().(*clientConn); ok {
-		return c.ip
-	}
-	if tcp, ok := r.RemoteAddr().(*net.TCPAddr); ok {
-		return tcp.AddrPort().Addr().Unmap()
-	}
-	return netip.Addr{}
-}
-
 // HealthCheckHeader marks the server's own health check requests, so that they are not trusted as
 // local: anyone can register an instance at this server's address and choose the path to probe.
 const HealthCheckHeader = "Nactor-Health-Check"

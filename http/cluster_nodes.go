@@ -9,6 +9,7 @@ import (
 
 	"nactor/internal/audit"
 	"nactor/internal/errdefs"
+	"nactor/internal/naming/wire"
 	"nactor/internal/nodestate"
 )
 
@@ -72,4 +73,12 @@ func (r *request) removeMembers() error {
 // idInfo lists the ID generators; there are none.
 func (r *request) idInfo() error { return r.result(struct{}{}) }
 
-func (r *request) clusterHealth() error { return r.result(r.s.cfg.Members.Self().State) }
+// storeState reports this node's progress in creating the store to other Nactor nodes.
+func (r *request) storeState() error {
+	state := "made"
+	if java := r.s.cfg.JavaNodes; java != nil {
+		state = java.Store()
+	}
+	r.json(append(wire.AppendString(append(r.begin(), `{"code":200,"message":null,"data":{"store":`...), state), "}}"...))
+	return nil
+}

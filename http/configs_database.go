@@ -4,7 +4,9 @@ import (
 	"context"
 	"time"
 
+	"nactor/internal/audit"
 	"nactor/internal/configs"
+	"nactor/internal/errdefs"
 )
 
 // refreshTimeout is how long the details of a config wait for the database.
@@ -27,4 +29,37 @@ func (s *Server) reloadConfigs() error {
 		return awaitSync(s.cfg.ReloadDatabase)
 	}
 	return awaitSync(s.cfg.SyncConfigs)
+}
+
+// syncConfigs responds once this node's cache has every acknowledged change, and those by SQL.
+func (r *request) syncConfigs() error {
+	r.note(audit.New("config.sync"))
+	if err := r.s.reloadConfigs(); err != nil {
+		return err
+	}
+	return r.marshal("Local cache updated from store successfully!")
+}
+
+// syncConfigsV1 is like [request.syncConfigs], with the response of the v1 API.
+func (r *request) syncConfigsV1() error {
+	r.note(audit.New("config.sync"))
+	if err := r.s.reloadConfigs(); err != nil {
+		return err
+	}
+	r.text("200")
+	return nil
+}
+
+// configChanged handles the notification that Java nodes send each other after each change. They
+// wait for the response.
+func (r *request) configChanged() error {
+	key := r.configKey()
+	if r.err != nil {
+		return r.err
+	}
+	if r.s.cfg.ReloadConfigs == nil {
+		return errdefs.Rejected("this server does not share your database: it stores configs itself")
+	}
+	r.s.cfg.ReloadConfigs(key)
+	return r.respondBool(true)
 }

@@ -2,7 +2,6 @@ package http
 
 import (
 	"bytes"
-	"cmp"
 	"errors"
 	"slices"
 	"strconv"
@@ -10,7 +9,6 @@ import (
 
 	"github.com/valyala/fasthttp"
 
-	"nactor/internal/audit"
 	"nactor/internal/auth"
 	"nactor/internal/configs"
 	"nactor/internal/configs/center"
@@ -269,28 +267,6 @@ func (r *request) filterByContent(list []center.SearchResult, pattern string) ([
 	return out, nil
 }
 
-// restResult responds with a code, a message and data in Nacos's RestResult envelope, or with
-// their equivalents in the API's own envelope.
-func (r *request) restResult(code int, message string, data any) error {
-	switch {
-	case !r.enveloped:
-		return r.respondCode(code, message, data)
-	case code == fasthttp.StatusOK:
-		return r.marshal(data)
-	}
-	return r.respondCode(cmp.Or(r.api.codes[code], code), cmp.Or(codeMessages[code], message), data)
-}
-
-// respondCode responds with an envelope that has the given code.
-func (r *request) respondCode(code int, message string, data any) error {
-	r.enveloped = false
-	return r.marshal(struct {
-		Code    int    `json:"code"`
-		Message string `json:"message"`
-		Data    any    `json:"data"`
-	}{code, message, data})
-}
-
 const betaMessage = "stop beta ok" // Nacos also sends it for a query of the beta release
 
 func (r *request) showBeta() error {
@@ -341,38 +317,4 @@ func (r *request) removeConfigs() error {
 		return err
 	}
 	return r.result(true)
-}
-
-// syncConfigsV1 is like [request.syncConfigs], with the response of the v1 API.
-func (r *request) syncConfigsV1() error {
-	r.note(audit.New("config.sync"))
-	if err := r.s.reloadConfigs(); err != nil {
-		return err
-	}
-	r.text("200")
-	return nil
-}
-
-// configHealth reports the health of the database in Nacos's format.
-func (r *request) configHealth() error {
-	if r.s.cfg.Database() != nil { // the reason is only logged, since this endpoint is public
-		r.text("DOWN:master db down. ")
-		return nil
-	}
-	r.text("UP")
-	return nil
-}
-
-// configChanged handles the notification that Java nodes send each other after each change. They
-// wait for the response.
-func (r *request) configChanged() error {
-	key := r.configKey()
-	if r.err != nil {
-		return r.err
-	}
-	if r.s.cfg.ReloadConfigs == nil {
-		return errdefs.Rejected("this server does not share your database: it stores configs itself")
-	}
-	r.s.cfg.ReloadConfigs(key)
-	return r.respondBool(true)
 }

@@ -12,55 +12,7 @@ import (
 	"nactor/http/console"
 	"nactor/internal/auth/access"
 	"nactor/internal/naming/wire"
-	"nactor/internal/nodestate"
 )
-
-func (r *request) liveness() error {
-	r.text("OK")
-	return nil
-}
-
-// readiness reports whether this node can serve. As in Nacos, an operator's status override is
-// ignored: a cluster that was made read-only must still get reads.
-func (r *request) readiness() error {
-	if st := r.s.probeStatus(); st.State != nodestate.Up {
-		r.SetStatusCode(fasthttp.StatusServiceUnavailable) // Nacos returns 500, which looks like a server error
-		text := "Naming is not in readiness"
-		if st.Reason != "" {
-			text += ": " + st.Reason
-		}
-		r.text(text)
-		return nil
-	}
-	r.text("OK")
-	return nil
-}
-
-// probeStatus returns the status for readiness probes. After a pause, a probe can arrive before
-// the node has changed its state to rejoin the cluster.
-func (s *Server) probeStatus() nodestate.Status {
-	stalled := s.cfg.Stalled() // first, because a stall is cleared after the state has changed
-	st := s.cfg.Members.Status()
-	if stalled && st.State == nodestate.Up {
-		return nodestate.Status{State: nodestate.Starting, Reason: "this node stalled"}
-	}
-	return st
-}
-
-// health is readiness in Spring Boot's format, which load balancers and compose files probe.
-func (r *request) health() error {
-	if r.s.probeStatus().State != nodestate.Up {
-		r.SetStatusCode(fasthttp.StatusServiceUnavailable)
-		r.json(append(r.begin(), `{"status":"DOWN"}`...))
-		return nil
-	}
-	if r.s.cfg.Database() != nil { // still UP: naming and config reads do not need the database
-		r.json(append(r.begin(), `{"status":"UP","components":{"db":{"status":"DOWN"}}}`...))
-		return nil
-	}
-	r.json(append(r.begin(), `{"status":"UP"}`...))
-	return nil
-}
 
 // consolePath is the prefix of the web console's files. The page itself is served at the context
 // path, and at index.html for bookmarks from Nacos.

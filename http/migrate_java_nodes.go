@@ -3,19 +3,14 @@ package http
 import (
 	"bytes"
 	"context"
-	"encoding/json"
 	"net/netip"
 	"time"
 
 	"github.com/valyala/fasthttp"
 
-	"nactor/internal/audit"
 	"nactor/internal/auth"
 	"nactor/internal/errdefs"
 	"nactor/internal/naming"
-	"nactor/internal/naming/wire"
-	"nactor/internal/nodestate"
-	"nactor/internal/progress"
 	"nactor/internal/timeouts"
 )
 
@@ -328,155 +323,4 @@ func (r *request) fromServerAgent() bool { return bytes.HasPrefix(r.agent(), []b
 // authorized itself. If a server identity is configured, the request must carry it.
 func (r *request) authorizedByJava() bool {
 	return r.forwardedByJava() && len(r.s.cfg.JavaNodes.NodesFor(naming.Key{})) > 0 && r.s.cfg.JavaNodes.CanServe() && (r.s.cfg.Identity.Value == "" || r.hasServerIdentity())
-}
-
-// peerRows returns the routes that Java nodes call on each other. Other callers are rejected.
-func peerRows() []row {
-	peerRow := func(method, path string, handle func(*request) error) row {
-		return row{method, path, op(namingArea, unsupported, func(r *request) error {
-			if r.fromNode() {
-				return handle(r)
-			}
-			if r.s.cfg.JavaNodes != nil && !r.proxied() {
-				return r.rejectUnlisted()
-			}
-			return r.rejectPeer()
-		}).with(peerBody)}
-	}
-	status := func(r *request) error { r.text("ok"); return nil }
-	return []row{
-		peerRow(put, datumPath, (*request).receiveDatums),
-		peerRow(get, datumPath, (*request).serveDatum),
-		peerRow(get, "/v1/ns/distro/datums", (*request).serveDatums),
-		peerRow(put, "/v1/ns/distro/checksum", (*request).receiveChecksums),
-		peerRow(post, "/v1/ns/service/status", (*request).receiveStatus),
-		peerRow(get, "/v1/ns/operator/server/status", status),
-		peerRow(get, "/v1/ns/ops/server/status", status),
-		{post, "/v1/core/cluster/report", op(coreArea, unsupported, (*request).memberReport)},
-	}
-}
-
-const datumPath = "/v1/ns/distro/datum"
-
-func (r *request) receiveDatums() error {
-	return r.acknowledge(r.s.cfg.JavaNodes.ReceiveDatums(r.Request.Body()))
-}
-
-func (r *request) receiveChecksums() error {
-	return r.acknowledge(r.s.cfg.JavaNodes.ReceiveChecksums(string(r.QueryArgs().Peek("source")), r.Request.Body()))
-}
-
-func (r *request) receiveStatus() error {
-	return r.acknowledge(r.s.cfg.JavaNodes.ReceiveStatus(r.Request.Body()))
-}
-
-func (r *request) acknowledge(err error) error {
-	if err != nil {
-		return errdefs.Invalid("%w", err)
-	}
-	r.text("ok")
-	return nil
-}
-
-func (r *request) serveDatum() error {
-	return r.serveLists(func() ([]byte, error) { return r.s.cfg.JavaNodes.Datum(r.Request.Body()) })
-}
-
-func (r *request) serveDatums() error { return r.serveLists(r.s.cfg.JavaNodes.Datums) }
-
-// serveLists responds with instance lists. A starting node has none yet and returns an error, since
-// the peer would treat an empty response as the removal of all instances.
-func (r *request) serveLists(lists func() ([]byte, error)) error {
-	if state := r.s.status().State; state == nodestate.Starting {
-		return errdefs.Unavailable("this node is %s; use another one", state)
-	}
-	b, err := lists()
-	if err != nil {
-		return errdefs.Invalid("%w", err)
-	}
-	r.json(b)
-	return nil
-}
-
-// memberReport rejects a Java node's member report, from any address, to keep this node out of the
-// Distro ring. Any other response would make it responsible for services.
-func (r *request) memberReport() error {
-	if r.s.cfg.JavaNodes == nil {
-		return r.unknownMember()
-	}
-	status, header, value, body := r.s.cfg.JavaNodes.ReportRejection()
-	r.Response.Header.Set(header, value)
-	r.SetStatusCode(status)
-	r.SetContentType(plainText)
-	r.SetBodyString(body)
-	return nil
-}
-
-// storeState reports this node's progress in creating the store to other Nactor nodes.
-func (r *request) storeState() error {
-	state := "made"
-	if java := r.s.cfg.JavaNodes; java != nil {
-		state = java.Store()
-	}
-	r.json(append(wire.AppendString(append(r.begin(), `{"code":200,"message":null,"data":{"store":`...), state), "}}"...))
-	return nil
-}
-
-// leadTimeout is how long the sync of the two sides may make no progress.
-const leadTimeout = 30 * time.Second
-
-// setLead makes either the Java nodes or this cluster authoritative for naming data.
-func (r *request) setLead() error {
-	by, services := r.springString("by"), r.servicesToSync()
-	if r.err != nil {
-		return r.err
-	}
-	if by != "java" && by != "nactor" {
-		return errdefs.Invalid("by is %q, want java or nactor", echo([]byte(by)))
-	}
-	if services != nil && by != "java" {
-		return errdefs.Invalid("services can be given only with by=java")
-	}
-	r.note(audit.New("lead.set").With("by", by))
-	java := r.s.cfg.JavaNodes
-	switch {
-	case java == nil && by == "java":
-		return errdefs.Invalid("a standalone server has no Java nodes")
-	case java == nil:
-		r.text("ok")
-		return nil
-	}
-	ctx, cancel := progress.WithTimeout(context.Background(), leadTimeout)
-	defer cancel()
-	var err error
-	if services != nil {
-		err = java.SyncServices(ctx, services)
-	} else {
-		err = java.SetLead(ctx, by == "java")
-	}
-	if err == nil {
-		r.text("ok")
-	}
-	return err
-}
-
-// servicesToSync parses the services parameter. It returns nil only if that is absent or invalid.
-func (r *request) servicesToSync() []naming.Key {
-	if !r.has("services") {
-		return nil
-	}
-	var identities []string
-	if err := json.Unmarshal(r.raw("services"), &identities); err != nil {
-		r.setErr(errdefs.Invalid("services is %q, want a JSON array of namespace@@group@@name", echo(r.raw("services"))))
-		return nil
-	}
-	keys := make([]naming.Key, len(identities))
-	for i, identity := range identities {
-		var ok bool
-		if keys[i], ok = naming.ParseIdentity(identity); !ok {
-			r.setErr(errdefs.Invalid("services has %q, want namespace@@group@@name", echo([]byte(identity))))
-			return nil
-		}
-	}
-	return keys
 }

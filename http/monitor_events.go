@@ -9,25 +9,6 @@ import (
 	"nactor/internal/events"
 )
 
-// context returns the context for a change, which attributes its events to the caller. It is never
-// modified, because the timer of a derived context may use it after the handler has returned.
-func (r *request) context(cause events.Cause) context.Context {
-	origin := events.Origin{Cause: cause, User: r.caller.Name, Source: r.remoteIP(), Operator: len(r.actions) > 0}
-	if origin.Operator || r.op.area == configArea {
-		if caller := r.identify(); caller.Name != "" || caller.Admin() {
-			origin.User = caller.String()
-		}
-	}
-	conn, ok := r.Conn().(*clientConn)
-	if !ok {
-		return events.WithOrigin(context.Background(), origin)
-	}
-	if conn.origin == nil || conn.origin.Origin != origin {
-		conn.origin = &events.OriginContext{Context: context.Background(), Origin: origin}
-	}
-	return conn.origin
-}
-
 // publishCause returns why a request publishes a config. Only the client knows a rollback.
 func (r *request) publishCause() events.Cause {
 	if string(r.Request.Header.Peek(events.CauseHeader)) == string(events.Rollback) {

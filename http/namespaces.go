@@ -91,12 +91,6 @@ func findNamespace(list []naming.Namespace, id string) (naming.Namespace, bool) 
 	return naming.Namespace{}, false
 }
 
-// respondBool responds with a JSON boolean.
-func (r *request) respondBool(ok bool) error {
-	r.json(fmt.Append(r.begin(), ok))
-	return nil
-}
-
 func (r *request) createNamespace() error {
 	ns := naming.Namespace{
 		ID:          strings.TrimSpace(r.springString("customNamespaceId")),

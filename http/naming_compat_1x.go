@@ -91,16 +91,3 @@ func since2(handle func(*request) error) func(*request) error {
 		return nil
 	}
 }
-
-// distroStatus lists the members for action=view, the default.
-func (r *request) distroStatus() error {
-	action := r.stringOr("action", "view")
-	if r.err != nil {
-		return r.err
-	}
-	if action != "view" {
-		r.json(append(r.begin(), "{}"...))
-		return nil
-	}
-	return r.marshal(map[string]any{"status": r.memberResponses(r.s.members())})
-}

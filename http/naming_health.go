@@ -52,15 +52,6 @@ func (r *request) setHealth() error {
 	return r.doOK(key, naming.SetHealth{Addr: addr, Healthy: healthy})
 }
 
-func (r *request) healthServer() error {
-	b := append(r.begin(), `{"msg":"Hello! I am Nacos-Naming and healthy! total services: `...)
-	b = append(b, itoa(r.s.cfg.Reader.Counts().Services)...)
-	b = append(b, `, local port:`...)
-	b = append(b, itoa(r.s.cfg.Members.Self().Port)...)
-	r.json(append(b, `"}`...))
-	return nil
-}
-
 func (r *request) healthCheckers() error {
 	const checkers = `{"TCP":{"type":"TCP"},` +
 		`"HTTP":{"type":"HTTP","path":"","headers":"","expectedResponseCode":200},` +

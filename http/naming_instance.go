@@ -5,43 +5,9 @@ import (
 	"slices"
 
 	"nactor/internal/errdefs"
-	"nactor/internal/events"
 	"nactor/internal/naming"
 	"nactor/internal/naming/wire"
 )
-
-// do executes a command. The registry enforces the timeout.
-func (r *request) do(key naming.Key, cmd naming.Command) (naming.Result, error) {
-	cmd = naming.Respell(r.s.cfg.Reader, key, cmd)
-	if r.s.emulates142 && r.dataModel == naming.V2 {
-		return naming.Result{}, errdefs.Invalid("there is no v2 data model on a 1.X node; write with ver=v1, or use a 2.X node")
-	}
-	if r.selectsDataModel() {
-		cmd = naming.InDataModel{DataModel: r.dataModel, Command: cmd}
-	}
-	r.noteCommand(key, cmd)
-	if r.forwarded {
-		r.command = cmd
-		return naming.Result{}, errForwarded
-	}
-	if err := r.admitGrowth(key, cmd); err != nil {
-		return naming.Result{}, err
-	}
-	registry := r.s.cfg.Registry
-	if r.registry != nil {
-		registry = r.registry
-	}
-	return registry.Do(r.context(events.Request), key, cmd)
-}
-
-// doOK executes a command and responds with "ok".
-func (r *request) doOK(key naming.Key, cmd naming.Command) error {
-	if _, err := r.do(key, cmd); err != nil {
-		return err
-	}
-	r.text("ok")
-	return nil
-}
 
 func (r *request) registerInstance() error {
 	key, in := r.instance()

@@ -3,7 +3,6 @@ package http
 import (
 	"bytes"
 	"cmp"
-	"iter"
 	"maps"
 	"net/url"
 	"slices"
@@ -171,17 +170,6 @@ func (r *request) servicePage(ns, group string, keep func(*naming.View) bool, no
 	return keys, total, nil
 }
 
-// filterSeq yields the elements for which keep returns true.
-func filterSeq[T any](list iter.Seq[T], keep func(T) bool) iter.Seq[T] {
-	return func(yield func(T) bool) {
-		for x := range list {
-			if keep(x) && !yield(x) {
-				return
-			}
-		}
-	}
-}
-
 // serviceFilter parses the selector of a service list, or returns nil for no filter. Nacos 2.0
 // ignores the selector. So do the upgrade operations, where it would cost a remote call per
 // service.
@@ -196,12 +184,6 @@ func (r *request) serviceFilter() func(*naming.View) bool {
 	keep, err := wire.ParseFilter(s)
 	r.setErrIf(err)
 	return keep
-}
-
-// pageOf returns page no (from 1) of list.
-func pageOf[T any](list []T, no, size int) []T {
-	begin, end := naming.PageBounds(len(list), no, size)
-	return list[begin:end]
 }
 
 func (r *request) serviceNames() error {
@@ -265,4 +247,13 @@ func (r *request) namePattern(param, expr string) func(naming.Key) bool {
 		}
 		return true
 	}
+}
+
+// searchResultName returns a service's name for the results of a name search. For the v1 data model
+// Nacos omits the group.
+func (r *request) searchResultName(k naming.Key) string {
+	if r.usesV1Model() {
+		return k.Name
+	}
+	return k.Grouped()
 }

@@ -2,23 +2,20 @@ package http
 
 import (
 	"context"
+	"net"
+	"net/netip"
 	"strconv"
 	"sync"
+	"time"
 
 	"github.com/valyala/fasthttp"
 
 	"nactor/internal/admission"
 	"nactor/internal/audit"
 	"nactor/internal/auth/access"
+	"nactor/internal/events"
 	"nactor/internal/naming"
-	"nactor/internal/naming/wire"
 	"nactor/internal/timeouts"
-)
-
-const (
-	plainText = "text/plain;charset=UTF-8"
-	htmlText  = "text/html;charset=UTF-8"
-	jsonText  = "application/json;charset=UTF-8"
 )
 
 // request wraps one HTTP request with helpers that read parameters and write responses as Nacos
@@ -88,42 +85,6 @@ func awaitSync(sync func(context.Context) error) error {
 	return sync(ctx)
 }
 
-// begin returns a buffer to render a response into; json sends it.
-func (r *request) begin() []byte {
-	b := r.Response.SwapBody(nil)[:0]
-	if r.enveloped {
-		b = append(b, envelope...)
-	}
-	return b
-}
-
-// json responds with the JSON in b. The status is 200 unless another was set.
-func (r *request) json(b []byte) {
-	r.Response.Header.SetContentType(jsonText)
-	if r.enveloped {
-		b = append(b, '}')
-	}
-	if cap(b) > maxPooledBody {
-		r.Response.SetBodyRaw(b)
-		return
-	}
-	r.Response.SwapBody(b)
-}
-
-// text responds with a fixed message such as "ok", in the content type that the client prefers.
-func (r *request) text(s string) {
-	if r.enveloped {
-		r.json(wire.AppendString(r.begin(), s))
-		return
-	}
-	if r.prefersHTML() {
-		r.SetContentType(htmlText)
-	} else {
-		r.SetContentType(plainText)
-	}
-	r.SetBodyString(s)
-}
-
 // header returns the value of a header. name must be in canonical form, such as "Content-Type".
 func (r *request) header(name string) []byte { return r.Request.Header.PeekCanonical([]byte(name)) }
 
@@ -136,3 +97,36 @@ func (r *request) agent() []byte {
 }
 
 func itoa(n int) string { return strconv.Itoa(n) }
+
+// inspectTimeout limits the wait for other actors and nodes.
+const inspectTimeout = 2 * time.Second
+
+// context returns the context for a change, which attributes its events to the caller. It is never
+// modified, because the timer of a derived context may use it after the handler has returned.
+func (r *request) context(cause events.Cause) context.Context {
+	origin := events.Origin{Cause: cause, User: r.caller.Name, Source: r.remoteIP(), Operator: len(r.actions) > 0}
+	if origin.Operator || r.op.area == configArea {
+		if caller := r.identify(); caller.Name != "" || caller.Admin() {
+			origin.User = caller.String()
+		}
+	}
+	conn, ok := r.Conn().(*clientConn)
+	if !ok {
+		return events.WithOrigin(context.Background(), origin)
+	}
+	if conn.origin == nil || conn.origin.Origin != origin {
+		conn.origin = &events.OriginContext{Context: context.Background(), Origin: origin}
+	}
+	return conn.origin
+}
+
+// remoteIP returns the peer address of the connection.
+func (r *request) remoteIP() netip.Addr {
+	if c, ok := r.Conn().(*clientConn); ok {
+		return c.ip
+	}
+	if tcp, ok := r.RemoteAddr().(*net.TCPAddr); ok {
+		return tcp.AddrPort().Addr().Unmap()
+	}
+	return netip.Addr{}
+}

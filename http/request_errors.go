@@ -150,3 +150,19 @@ func (s *Server) notFound(r *request) {
 	}
 	r.springError(fasthttp.StatusNotFound, "No message available")
 }
+
+// codedError is an error with a v2 error code.
+type codedError struct {
+	code int
+	error
+}
+
+func (c codedError) Unwrap() error { return c.error }
+
+// withCode attaches a code to err. It returns nil if err is nil.
+func withCode(code int, err error) error {
+	if err == nil {
+		return nil
+	}
+	return codedError{code, err}
+}

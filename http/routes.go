@@ -169,3 +169,11 @@ func v1Rows() []row {
 		row{get, metricsPath, opPrometheus},
 	)
 }
+
+// below prefixes the paths of rows.
+func below(prefix string, rows []row) []row {
+	for i := range rows {
+		rows[i].path = prefix + rows[i].path
+	}
+	return rows
+}

@@ -160,22 +160,6 @@ var codeMessages = map[int]string{
 	codeNoneSelected: "no configuration selected",
 }
 
-// codedError is an error with a v2 error code.
-type codedError struct {
-	code int
-	error
-}
-
-func (c codedError) Unwrap() error { return c.error }
-
-// withCode attaches a code to err. It returns nil if err is nil.
-func withCode(code int, err error) error {
-	if err == nil {
-		return nil
-	}
-	return codedError{code, err}
-}
-
 // rejecting returns the operation with a code attached to the errors with which it rejects a
 // well-formed request.
 func (o operation) rejecting(code int) operation {

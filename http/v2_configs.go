@@ -156,27 +156,3 @@ func (r *request) nextHistoryEntry(p *configs.HistoryEntry) (next *configs.Histo
 		}
 	}
 }
-
-// listConfigs lists the configs of a namespace without their contents.
-func (r *request) listConfigs() error {
-	ns := r.springString("tenant")
-	if r.err == nil {
-		r.setErrIf(configs.CheckNamespace(configs.Namespace(ns)))
-	}
-	if r.err != nil {
-		return r.err
-	}
-	type item struct {
-		configResponse
-		Content  *string `json:"content"`
-		Type     string  `json:"type"`
-		Modified int64   `json:"lastModified"`
-		DataKey  *string `json:"encryptedDataKey"`
-	}
-	out := []item{}
-	for _, f := range r.findReadable(configs.Search{Namespace: configs.Namespace(ns)}) {
-		resp := configResponse{ID: "0", DataID: f.DataID, Group: f.Group, Tenant: f.Namespace, AppName: f.AppName}
-		out = append(out, item{resp, nil, f.Type, f.Modified, nil})
-	}
-	return r.marshal(out)
-}

@@ -58,14 +58,6 @@ func v3Routes() []route {
 	)
 }
 
-// below prefixes the paths of rows.
-func below(prefix string, rows []row) []row {
-	for i := range rows {
-		rows[i].path = prefix + rows[i].path
-	}
-	return rows
-}
-
 func v3ClientRows() []row {
 	return []row{
 		{get, "/cs/config", opGetConfig.by((*request).getConfigV3)},
@@ -283,13 +275,4 @@ func respondItems[T, R any](r *request, items []T, total, no, size int, render f
 		Pages int `json:"pagesAvailable"`
 		Items []R `json:"pageItems"`
 	}{total, no, (total + size - 1) / size, mapSlice(items, render)})
-}
-
-// mapSlice maps list through f. The result is never nil, which JSON would render as null.
-func mapSlice[T, R any](list []T, f func(T) R) []R {
-	out := make([]R, len(list))
-	for i, x := range list {
-		out[i] = f(x)
-	}
-	return out
 }

@@ -7,7 +7,6 @@ import (
 	"strconv"
 	"strings"
 
-	"nactor/internal/audit"
 	"nactor/internal/configs"
 	"nactor/internal/configs/center"
 	"nactor/internal/errdefs"
@@ -256,13 +255,4 @@ func (r *request) listenedConfigsV3() error {
 		return err
 	}
 	return r.marshal(listenersV3{"ip", status})
-}
-
-// syncConfigs responds once this node's cache has every acknowledged change, and those by SQL.
-func (r *request) syncConfigs() error {
-	r.note(audit.New("config.sync"))
-	if err := r.s.reloadConfigs(); err != nil {
-		return err
-	}
-	return r.marshal("Local cache updated from store successfully!")
 }

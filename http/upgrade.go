@@ -2,16 +2,20 @@ package http
 
 import (
 	"context"
+	"encoding/json"
 	"fmt"
 	"slices"
 	"strconv"
 	"strings"
+	"time"
 
 	"nactor/internal/audit"
 	"nactor/internal/errdefs"
 	"nactor/internal/events"
+	"nactor/internal/naming"
 	"nactor/internal/naming/switchover"
 	"nactor/internal/naming/wire"
+	"nactor/internal/progress"
 	"nactor/internal/timeouts"
 )
 
@@ -136,4 +140,63 @@ func (r *request) acceptLoss() error {
 	}
 	loss.Twins = loss.Twins[:min(limit, len(loss.Twins))]
 	return r.marshal(loss)
+}
+
+// leadTimeout is how long the sync of the two sides may make no progress.
+const leadTimeout = 30 * time.Second
+
+// setLead makes either the Java nodes or this cluster authoritative for naming data.
+func (r *request) setLead() error {
+	by, services := r.springString("by"), r.servicesToSync()
+	if r.err != nil {
+		return r.err
+	}
+	if by != "java" && by != "nactor" {
+		return errdefs.Invalid("by is %q, want java or nactor", echo([]byte(by)))
+	}
+	if services != nil && by != "java" {
+		return errdefs.Invalid("services can be given only with by=java")
+	}
+	r.note(audit.New("lead.set").With("by", by))
+	java := r.s.cfg.JavaNodes
+	switch {
+	case java == nil && by == "java":
+		return errdefs.Invalid("a standalone server has no Java nodes")
+	case java == nil:
+		r.text("ok")
+		return nil
+	}
+	ctx, cancel := progress.WithTimeout(context.Background(), leadTimeout)
+	defer cancel()
+	var err error
+	if services != nil {
+		err = java.SyncServices(ctx, services)
+	} else {
+		err = java.SetLead(ctx, by == "java")
+	}
+	if err == nil {
+		r.text("ok")
+	}
+	return err
+}
+
+// servicesToSync parses the services parameter. It returns nil only if that is absent or invalid.
+func (r *request) servicesToSync() []naming.Key {
+	if !r.has("services") {
+		return nil
+	}
+	var identities []string
+	if err := json.Unmarshal(r.raw("services"), &identities); err != nil {
+		r.setErr(errdefs.Invalid("services is %q, want a JSON array of namespace@@group@@name", echo(r.raw("services"))))
+		return nil
+	}
+	keys := make([]naming.Key, len(identities))
+	for i, identity := range identities {
+		var ok bool
+		if keys[i], ok = naming.ParseIdentity(identity); !ok {
+			r.setErr(errdefs.Invalid("services has %q, want namespace@@group@@name", echo([]byte(identity))))
+			return nil
+		}
+	}
+	return keys
 }

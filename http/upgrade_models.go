@@ -1,9 +1,6 @@
 package http
 
 import (
-	"context"
-	"iter"
-	"slices"
 	"time"
 
 	"nactor/internal/naming"
@@ -46,48 +43,6 @@ func withDataModel(handle func(*request) error) func(*request) error {
 		}
 		return handle(r)
 	}
-}
-
-// view returns the published view of a service, or its view in the selected data model. It returns
-// nil if the service does not exist there.
-func (r *request) view(key naming.Key) (*naming.View, error) {
-	if !r.selectsDataModel() {
-		return r.s.cfg.Reader.View(key), nil
-	}
-	ctx, cancel := context.WithTimeout(context.Background(), inspectTimeout)
-	defer cancel()
-	return r.s.cfg.DataModels.ViewIn(ctx, key, r.dataModel)
-}
-
-// viewOrNotFound is like view, but a service that is missing from the v1 data model is an error, as
-// in Nacos. err142 is the error of Nacos 1.4.2.
-func (r *request) viewOrNotFound(key naming.Key, err142 error) (*naming.View, error) {
-	v, err := r.view(key)
-	if err == nil && v == nil && r.usesV1Model() {
-		err = r.serviceNotFound(key, err142)
-	}
-	return v, err
-}
-
-// services yields, in order, the services of a namespace ("" for all) that the caller may read: the
-// published ones, or those in the selected data model.
-func (r *request) services(ns string) (iter.Seq[naming.Key], error) {
-	if r.selectsDataModel() {
-		ctx, cancel := context.WithTimeout(context.Background(), inspectTimeout)
-		defer cancel()
-		list, err := r.s.cfg.DataModels.ServicesIn(ctx, ns, r.dataModel)
-		return r.readable(slices.Values(list)), err
-	}
-	return r.readable(r.s.cfg.Reader.Services(ns)), nil
-}
-
-// searchResultName returns a service's name for the results of a name search. For the v1 data model
-// Nacos omits the group.
-func (r *request) searchResultName(k naming.Key) string {
-	if r.usesV1Model() {
-		return k.Name
-	}
-	return k.Grouped()
 }
 
 // listInstancesInModel lists the instances in the selected data model. It never subscribes the

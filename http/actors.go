@@ -2,11 +2,8 @@ package http
 
 import (
 	"context"
-	"encoding/json"
-	"fmt"
 	"slices"
 	"strings"
-	"time"
 
 	"nactor/internal/errdefs"
 	"nactor/internal/naming/switchover"
@@ -170,9 +167,6 @@ type Vote struct {
 	Reasons []string `json:"reasons"` // why it is not ready
 }
 
-// inspectTimeout limits the wait for other actors and nodes.
-const inspectTimeout = 2 * time.Second
-
 func (r *request) listActors() error {
 	q := ActorQuery{
 		Kind:  r.name("kind", ""),
@@ -217,26 +211,4 @@ func (r *request) actorDetail() error {
 		return err
 	}
 	return r.result(a)
-}
-
-// result responds with v in the envelope of the core API.
-func (r *request) result(v any) error {
-	if r.enveloped {
-		return r.marshal(v)
-	}
-	return r.marshal(struct {
-		Code    int     `json:"code"`
-		Message *string `json:"message"`
-		Data    any     `json:"data"`
-	}{200, nil, v})
-}
-
-// marshal responds with v as JSON. It uses reflection, so hot paths avoid it.
-func (r *request) marshal(v any) error {
-	b, err := json.Marshal(v)
-	if err != nil {
-		return fmt.Errorf("encode the response: %w", err)
-	}
-	r.json(append(r.begin(), b...))
-	return nil
 }

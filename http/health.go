@@ -1,0 +1,75 @@
+package http
+
+import (
+	"github.com/valyala/fasthttp"
+
+	"nactor/internal/nodestate"
+)
+
+func (r *request) liveness() error {
+	r.text("OK")
+	return nil
+}
+
+// readiness reports whether this node can serve. As in Nacos, an operator's status override is
+// ignored: a cluster that was made read-only must still get reads.
+func (r *request) readiness() error {
+	if st := r.s.probeStatus(); st.State != nodestate.Up {
+		r.SetStatusCode(fasthttp.StatusServiceUnavailable) // Nacos returns 500, which looks like a server error
+		text := "Naming is not in readiness"
+		if st.Reason != "" {
+			text += ": " + st.Reason
+		}
+		r.text(text)
+		return nil
+	}
+	r.text("OK")
+	return nil
+}
+
+// probeStatus returns the status for readiness probes. After a pause, a probe can arrive before
+// the node has changed its state to rejoin the cluster.
+func (s *Server) probeStatus() nodestate.Status {
+	stalled := s.cfg.Stalled() // first, because a stall is cleared after the state has changed
+	st := s.cfg.Members.Status()
+	if stalled && st.State == nodestate.Up {
+		return nodestate.Status{State: nodestate.Starting, Reason: "this node stalled"}
+	}
+	return st
+}
+
+// health is readiness in Spring Boot's format, which load balancers and compose files probe.
+func (r *request) health() error {
+	if r.s.probeStatus().State != nodestate.Up {
+		r.SetStatusCode(fasthttp.StatusServiceUnavailable)
+		r.json(append(r.begin(), `{"status":"DOWN"}`...))
+		return nil
+	}
+	if r.s.cfg.Database() != nil { // still UP: naming and config reads do not need the database
+		r.json(append(r.begin(), `{"status":"UP","components":{"db":{"status":"DOWN"}}}`...))
+		return nil
+	}
+	r.json(append(r.begin(), `{"status":"UP"}`...))
+	return nil
+}
+
+func (r *request) healthServer() error {
+	b := append(r.begin(), `{"msg":"Hello! I am Nacos-Naming and healthy! total services: `...)
+	b = append(b, itoa(r.s.cfg.Reader.Counts().Services)...)
+	b = append(b, `, local port:`...)
+	b = append(b, itoa(r.s.cfg.Members.Self().Port)...)
+	r.json(append(b, `"}`...))
+	return nil
+}
+
+// configHealth reports the health of the database in Nacos's format.
+func (r *request) configHealth() error {
+	if r.s.cfg.Database() != nil { // the reason is only logged, since this endpoint is public
+		r.text("DOWN:master db down. ")
+		return nil
+	}
+	r.text("UP")
+	return nil
+}
+
+func (r *request) clusterHealth() error { return r.result(r.s.cfg.Members.Self().State) }

@@ -1,0 +1,33 @@
+package http
+
+import (
+	"iter"
+
+	"nactor/internal/naming"
+)
+
+// pageOf returns page no (from 1) of list.
+func pageOf[T any](list []T, no, size int) []T {
+	begin, end := naming.PageBounds(len(list), no, size)
+	return list[begin:end]
+}
+
+// filterSeq yields the elements for which keep returns true.
+func filterSeq[T any](list iter.Seq[T], keep func(T) bool) iter.Seq[T] {
+	return func(yield func(T) bool) {
+		for x := range list {
+			if keep(x) && !yield(x) {
+				return
+			}
+		}
+	}
+}
+
+// mapSlice maps list through f. The result is never nil, which JSON would render as null.
+func mapSlice[T, R any](list []T, f func(T) R) []R {
+	out := make([]R, len(list))
+	for i, x := range list {
+		out[i] = f(x)
+	}
+	return out
+}
