@@ -9,6 +9,13 @@ import (
 	"nactor/internal/naming/switchover"
 )
 
+func actorRows() []row {
+	return []row{
+		{get, "/v1/core/ops/actors", op(coreArea, admin, (*request).listActors).with(nactorOnly)},
+		{get, "/v1/core/ops/actors/detail", op(coreArea, admin, (*request).actorDetail).with(nactorOnly)},
+	}
+}
+
 // Inspector gives access to the state of the cluster's actors.
 type Inspector interface {
 	// Actors returns a page of the matching actors.

@@ -18,6 +18,28 @@ import (
 	"nactor/internal/timeouts"
 )
 
+const (
+	usersPath      = "/v1/auth/users"
+	firstAdminPath = usersPath + "/admin"
+)
+
+var (
+	opLogin            = op(accountArea, public, (*request).login).with(critical)
+	opListUsers        = op(accountArea, admin, (*request).listUsers)
+	opSearchUsers      = op(accountArea, admin, (*request).searchUsers)
+	opCreateUser       = op(accountArea, admin, (*request).createUser)
+	opUpdateUser       = op(accountArea, account, (*request).updateUser)
+	opRemoveUser       = op(accountArea, admin, (*request).removeUser)
+	opListRoles        = op(accountArea, admin, (*request).listRoles)
+	opSearchRoles      = op(accountArea, admin, (*request).searchRoles)
+	opAddRole          = op(accountArea, admin, (*request).addRole)
+	opRemoveRole       = op(accountArea, admin, (*request).removeRole)
+	opListPermissions  = op(accountArea, admin, (*request).listPermissions)
+	opAddPermission    = op(accountArea, admin, (*request).addPermission)
+	opRemovePermission = op(accountArea, admin, (*request).removePermission)
+	opCreateFirstAdmin = op(coreArea, public, (*request).createFirstAdmin)
+)
+
 // accountRows returns the routes for users, roles and permissions. Nacos also serves the user
 // routes directly under /v1/auth; see [aliasOf].
 func accountRows() []row {
@@ -30,8 +52,8 @@ func accountRows() []row {
 		{post, users, opCreateUser},
 		{put, users, opUpdateUser},
 		{deleteAny, users, opRemoveUser},
-		{post, "/v1/auth/accounts", opCreateAccount},
-		{deleteAny, "/v1/auth/tokens", opRevokeTokens},
+		{post, "/v1/auth/accounts", op(accountArea, admin, (*request).createAccount).with(unknownToJava | nactorOnly)},
+		{deleteAny, "/v1/auth/tokens", op(accountArea, admin, (*request).revokeTokens).with(unknownToJava | nactorOnly)},
 		{get, roles, opListRoles},
 		{get, roles + "/search", opSearchRoles},
 		{post, roles, opAddRole},
@@ -39,14 +61,9 @@ func accountRows() []row {
 		{get, permissions, opListPermissions},
 		{post, permissions, opAddPermission},
 		{deleteAny, permissions, opRemovePermission},
-		{get, "/v1/auth/refusals", opListDenials},
+		{get, "/v1/auth/refusals", op(coreArea, admin, (*request).listDenials)},
 	}
 }
-
-const (
-	usersPath      = "/v1/auth/users"
-	firstAdminPath = usersPath + "/admin"
-)
 
 // aliasOf returns the second path under which Nacos serves a route, or "" if there is none.
 func aliasOf(path string) string {

@@ -17,6 +17,14 @@ import (
 // gray releases, and a dry run that compares before writing.
 const contentsPath = "/v1/core/ops/contents"
 
+func backupRows() []row {
+	return []row{
+		{get, contentsPath, op(coreArea, admin, (*request).listContents).with(audited)},
+		{get, contentsPath + "/age", op(coreArea, admin, (*request).contentsAge)},
+		{post, contentsPath, op(coreArea, admin, (*request).putContent).with(backupBody)},
+	}
+}
+
 func (r *request) backupServer() *server.Server {
 	c := &r.s.cfg
 	return &server.Server{Registry: c.Registry, Reader: c.Reader, Settings: c.Settings, Configs: c.Configs, Access: c.Access}

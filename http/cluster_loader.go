@@ -15,6 +15,24 @@ import (
 	"nactor/internal/nodestate"
 )
 
+var (
+	opListClients      = op(coreArea, admin, (*request).listClients)
+	opClusterLoad      = op(coreArea, admin, (*request).clusterLoad)
+	opReloadClients    = op(coreArea, admin, (*request).reloadClients).with(audited)
+	opReloadClient     = op(coreArea, admin, (*request).reloadClient).with(audited)
+	opRebalanceClients = op(coreArea, admin, (*request).rebalanceClients).with(audited)
+)
+
+func loaderRows() []row {
+	return []row{
+		{get, "/v2/core/loader/current", opListClients},
+		{get, "/v2/core/loader/cluster", opClusterLoad},
+		{get, "/v2/core/loader/reloadCurrent", opReloadClients},
+		{get, "/v2/core/loader/reloadClient", opReloadClient},
+		{get, "/v2/core/loader/smartReloadCluster", opRebalanceClients},
+	}
+}
+
 // Loader lists the connections of 2.x clients and rebalances them. A redirect is the "ip:port" of
 // the server to reconnect to; any other value lets the client choose.
 type Loader interface {

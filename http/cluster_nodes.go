@@ -13,6 +13,23 @@ import (
 	"nactor/internal/nodestate"
 )
 
+var (
+	opClusterNodes = op(coreArea, authenticated, (*request).clusterNodes).with(critical | servedIsolated)
+	opClusterSelf  = op(coreArea, authenticated, (*request).clusterSelf)
+	opIDInfo       = op(coreArea, authenticated, (*request).idInfo)
+)
+
+func nodeRows() []row {
+	return []row{
+		{get, "/v1/core/cluster/nodes", opClusterNodes},
+		{get, "/v1/core/cluster/simple/nodes", op(coreArea, authenticated, (*request).clusterSimpleNodes)},
+		{get, "/v1/core/cluster/self", opClusterSelf},
+		{get, "/v1/core/cluster/store", op(coreArea, public, (*request).storeState)},
+		{post, "/v1/core/cluster/server/leave", op(coreArea, admin, (*request).removeMembers)},
+		{get, "/v1/core/ops/idInfo", opIDInfo},
+	}
+}
+
 // members returns all nodes, in Nacos's order.
 func (s *Server) members() []Member {
 	list := slices.Clone(s.cfg.Members.Members())

@@ -19,15 +19,14 @@ import (
 	"nactor/internal/nodestate"
 )
 
-const (
-	configsPath  = "/v1/cs/configs"
-	listenerPath = configsPath + "/listener"
-	checkPath    = configsPath + "/check"
-	historyPath  = "/v1/cs/history"
-	capacityPath = "/v1/cs/capacity"
+const configsPath = "/v1/cs/configs"
+
+var (
+	opGetConfig     = op(configArea, configRead, (*request).getConfig).with(critical)
+	opPublishConfig = op(configArea, configWrite, (*request).publishConfig).with(contentBody)
+	opRemoveConfig  = op(configArea, configWrite, (*request).removeConfig)
 )
 
-// configRows returns the routes of the config API.
 func configRows() []row {
 	return []row{
 		{get, configsPath, opGetConfig.or(
@@ -40,22 +39,6 @@ func configRows() []row {
 		)},
 		{post, configsPath, opPublishConfig.or(variant{"import", "true", opImportConfigs}, variant{"clone", "true", opCloneConfigs})},
 		{deleteAny, configsPath, opRemoveConfig.or(variant{"delType", "ids", opRemoveConfigs}, variant{"beta", "true", opStopBeta})},
-		{get, configsPath + "/catalog", opDescribeConfig},
-		{post, checkPath, opCheckSyntax},
-		{get, configsPath + "/releases", opListGrayReleases},
-		{post, listenerPath, opListenToConfigs},
-		{get, listenerPath, opConfigListeners},
-		{get, "/v1/cs/listener", opListenedConfigs},
-		{get, historyPath, opShowHistoryEntry.or(variant{"search", "accurate", opListHistory})},
-		{get, historyPath + "/previous", opShowPrevious},
-		{get, historyPath + "/configs", opListConfigs.with(absentIn142)},
-		{get, historyPath + "/deleted", opListDeleted},
-		{get, capacityPath, opShowCapacity},
-		{post, capacityPath, opSetCapacity},
-		{post, "/v1/cs/ops/localCache", opSyncConfigs.by((*request).syncConfigsV1).with(absentIn142)},
-		{put, "/v1/cs/ops/log", opSetCoreLogLevel.with(absentIn142)},
-		{get, "/v1/cs/health", opConfigHealth},
-		{get, "/v1/cs/communication/dataChange", opConfigChanged},
 	}
 }
 

@@ -18,6 +18,12 @@ import (
 	"nactor/internal/events"
 )
 
+var (
+	opExportConfigs = op(configArea, configRead, (*request).exportConfigs).with(filtered).onConfigs((*request).selectedConfigs)
+	opImportConfigs = op(configArea, configWrite, (*request).importConfigs).with(contentBody).onConfigs(namespaceIn("namespace"))
+	opCloneConfigs  = op(configArea, configWrite, (*request).cloneConfigs).with(contentBody).onConfigs(namespaceIn("tenant"))
+)
+
 // maxExport limits the total size of the contents in one archive.
 const maxExport = 256 << 20
 

@@ -12,6 +12,20 @@ import (
 	"nactor/internal/errdefs"
 )
 
+const capacityPath = "/v1/cs/capacity"
+
+var (
+	opShowCapacity = op(configArea, configRead, (*request).showCapacity).onConfigs((*request).countedConfigs)
+	opSetCapacity  = op(configArea, admin, (*request).setCapacity)
+)
+
+func capacityRows() []row {
+	return []row{
+		{get, capacityPath, opShowCapacity},
+		{post, capacityPath, opSetCapacity},
+	}
+}
+
 // capacityResponse holds the limits of a group or namespace. Limits that are not set show Nacos's
 // defaults, although neither Nacos nor this server enforces those.
 type capacityResponse struct {

@@ -16,6 +16,18 @@ import (
 
 // Config endpoints that only Nactor's console uses.
 
+const checkPath = configsPath + "/check"
+
+var opListDeleted = op(configArea, configRead, (*request).listDeleted).with(filtered | nactorOnly).onConfigs((*request).searchedConfigs)
+
+func configConsoleRows() []row {
+	return []row{
+		{post, checkPath, op(configArea, authenticated, (*request).checkSyntax).with(contentBody | nactorOnly)},
+		{get, configsPath + "/releases", op(configArea, configRead, (*request).listGrayReleases).with(nactorOnly)},
+		{get, historyPath + "/deleted", opListDeleted},
+	}
+}
+
 // configStatus is what a search adds to each config on request.
 type configStatus struct {
 	Modified       int64  `json:"lastModified"`

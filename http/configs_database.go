@@ -9,6 +9,15 @@ import (
 	"nactor/internal/errdefs"
 )
 
+var opSyncConfigs = op(configArea, admin, (*request).syncConfigs)
+
+func databaseRows() []row {
+	return []row{
+		{post, "/v1/cs/ops/localCache", opSyncConfigs.by((*request).syncConfigsV1).with(absentIn142)},
+		{get, "/v1/cs/communication/dataChange", op(configArea, clusterOnly, (*request).configChanged)},
+	}
+}
+
 // refreshTimeout is how long the details of a config wait for the database.
 const refreshTimeout = time.Second
 

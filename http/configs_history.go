@@ -9,6 +9,23 @@ import (
 	"nactor/internal/configs"
 )
 
+const historyPath = "/v1/cs/history"
+
+var (
+	opShowPrevious     = op(configArea, configRead, (*request).showPrevious)
+	opShowHistoryEntry = op(configArea, configRead, (*request).showHistoryEntry)
+	opListHistory      = op(configArea, configRead, (*request).listHistory).onConfigs((*request).searchedConfigs)
+	opListConfigs      = op(configArea, configRead, (*request).listConfigs).with(filtered).onConfigs((*request).searchedConfigs)
+)
+
+func historyRows() []row {
+	return []row{
+		{get, historyPath, opShowHistoryEntry.or(variant{"search", "accurate", opListHistory})},
+		{get, historyPath + "/previous", opShowPrevious},
+		{get, historyPath + "/configs", opListConfigs.with(absentIn142)},
+	}
+}
+
 // historyResponse is a history entry.
 type historyResponse struct {
 	ID       string  `json:"id"`

@@ -16,6 +16,21 @@ import (
 	"nactor/internal/errdefs"
 )
 
+const listenerPath = configsPath + "/listener"
+
+var (
+	opConfigListeners = op(configArea, configRead, (*request).configListeners)
+	opListenedConfigs = op(configArea, authenticated, (*request).listenedConfigs)
+)
+
+func listenerRows() []row {
+	return []row{
+		{post, listenerPath, op(configArea, configRead, (*request).listenToConfigs).onConfigs((*request).probedConfigs)},
+		{get, listenerPath, opConfigListeners},
+		{get, "/v1/cs/listener", opListenedConfigs},
+	}
+}
+
 // probes parses the configs that a 1.x client listens to.
 func (r *request) probes() []configs.Probe {
 	list := string(r.raw("Listening-Configs"))

@@ -17,6 +17,20 @@ import (
 	"nactor/internal/naming"
 )
 
+var (
+	opShowConfig    = op(configArea, configRead, (*request).showConfig)
+	opSearchConfigs = op(configArea, configRead, (*request).searchConfigs).with(filtered | configSearch).onConfigs((*request).searchedConfigs)
+	opShowBeta      = op(configArea, configRead, (*request).showBeta)
+	opRemoveConfigs = op(configArea, configWrite, (*request).removeConfigs).onConfigs((*request).selectedConfigs)
+	opStopBeta      = op(configArea, configWrite, (*request).stopBeta)
+)
+
+func configCatalogRows() []row {
+	return []row{
+		{get, configsPath + "/catalog", op(configArea, configRead, (*request).describeConfig)},
+	}
+}
+
 // namespaceIn returns a function that selects all configs of the namespace in a parameter.
 func namespaceIn(param string) func(*request) []configs.Key {
 	return func(r *request) []configs.Key { return keyPattern(r.stringOr(param, ""), "", "") }

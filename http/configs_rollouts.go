@@ -16,21 +16,25 @@ import (
 
 const rolloutsPath = "/v1/cs/rollouts"
 
+const rolloutTraits = unknownToJava | nactorOnly
+
+var opReject = op(configArea, configRead, (*request).rejectProposal).with(rolloutTraits) // also for its author
+
 // rolloutRows returns the routes for rollouts, proposals and promotions. A request names the config
 // even if it has an ID, so that it is authorized like any other.
 func rolloutRows() []row {
 	return []row{
-		{get, rolloutsPath, opListRollouts},
-		{post, rolloutsPath, opStartRollout},
-		{get, rolloutsPath + "/detail", opShowRollout},
-		{post, rolloutsPath + "/propose", opPropose},
-		{post, rolloutsPath + "/approve", opApprove},
+		{get, rolloutsPath, op(configArea, authenticated, (*request).listRollouts).with(rolloutTraits)},
+		{post, rolloutsPath, op(configArea, configWrite, (*request).startRollout).with(rolloutTraits | contentBody)},
+		{get, rolloutsPath + "/detail", op(configArea, configRead, (*request).showRollout).with(rolloutTraits)},
+		{post, rolloutsPath + "/propose", op(configArea, configRead, (*request).propose).with(rolloutTraits | contentBody)},
+		{post, rolloutsPath + "/approve", op(configArea, configWrite, (*request).approveProposal).with(rolloutTraits)},
 		{post, rolloutsPath + "/reject", opReject},
 		{post, rolloutsPath + "/pause", rolloutCommand(rollout.Pause)},
 		{post, rolloutsPath + "/continue", rolloutCommand(rollout.Continue)},
 		{post, rolloutsPath + "/finish", rolloutCommand(rollout.Finish)},
 		{post, rolloutsPath + "/abort", rolloutCommand(rollout.Abort)},
-		{post, configsPath + "/releases/promote", opPromote},
+		{post, configsPath + "/releases/promote", op(configArea, configWrite, (*request).promoteGrayRelease).with(rolloutTraits)},
 	}
 }
 

@@ -14,6 +14,20 @@ import (
 	"nactor/internal/naming/wire"
 )
 
+var (
+	opConsoleNotice = op(coreArea, public, (*request).consoleNotice).with(absentIn142)
+	opServerState   = op(coreArea, public, (*request).serverState).with(critical)
+)
+
+func consoleRows() []row {
+	return []row{
+		{get, "/v1/console/server/state", opServerState},
+		{get, "/v1/console/server/announcement", opConsoleNotice},
+		{get, "/v1/console/server/guide", opConsoleNotice},
+		{get, "/v1/openapi.yaml", op(coreArea, public, (*request).openAPI)},
+	}
+}
+
 // consolePath is the prefix of the web console's files. The page itself is served at the context
 // path, and at index.html for bookmarks from Nacos.
 const consolePath = contextPath + "/console/"

@@ -8,6 +8,12 @@ import (
 	"nactor/internal/naming/switchover"
 )
 
+func accessRows() []row {
+	return []row{
+		{get, "/v1/console/access", op(coreArea, authenticated, (*request).showAccess)},
+	}
+}
+
 // fromConsole reports whether the web console sent the request.
 func (r *request) fromConsole() bool { return len(r.Request.Header.Peek(pageHeader)) > 0 }
 

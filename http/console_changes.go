@@ -9,6 +9,12 @@ import (
 	"nactor/internal/auth"
 )
 
+func changeRows() []row {
+	return []row{
+		{get, "/v1/console/changes", op(coreArea, admin, (*request).listChanges)},
+	}
+}
+
 // listChanges lists the recent changes on all nodes, newest first.
 func (r *request) listChanges() error {
 	text := strings.ToLower(r.stringOr("search", ""))

@@ -10,10 +10,16 @@ import (
 	"nactor/internal/sys/ipaddr"
 )
 
+func clientRows() []row {
+	return []row{
+		{get, "/v1/console/clients", op(coreArea, authenticated, (*request).showClients).with(nactorOnly)},
+		{get, "/v1/console/client", op(coreArea, authenticated, (*request).showClient).with(nactorOnly)},
+	}
+}
+
 // clientSummary describes a client for the console. Here a client is an IP address that registers
 // instances, subscribes to services or listens to configs, over any number of connections to any
 // node.
-
 type clientSummary struct {
 	IP         string `json:"ip"`
 	Registered int    `json:"registered"` // instances

@@ -12,6 +12,12 @@ import (
 
 // The overview's figures are the sum of all nodes' samples.
 
+func figureRows() []row {
+	return []row{
+		{get, "/v1/console/figures/cluster", op(coreArea, authenticated, (*request).clusterFigures)},
+	}
+}
+
 // nodeSamples is what a node sends to the node that adds them up.
 type nodeSamples struct {
 	Address string   `json:"address"`

@@ -12,6 +12,12 @@ import (
 // To drain a host, the console and the CLI list its instances here, and then patch each. So a drain
 // is authorized, audited and forwarded like any other update, and nodes of any release execute it.
 
+func hostRows() []row {
+	return []row{
+		{get, "/v1/ns/catalog/host", op(namingArea, authenticated, (*request).showHost).with(nactorOnly)},
+	}
+}
+
 // hostInstance is what one override applies to: the instances at an ip, port and cluster of a service.
 type hostInstance struct {
 	serviceRef

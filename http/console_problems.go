@@ -7,6 +7,12 @@ import (
 	"nactor/internal/rollout"
 )
 
+func problemRows() []row {
+	return []row{
+		{get, "/v1/console/troubles", op(coreArea, authenticated, (*request).showProblems)},
+	}
+}
+
 // problems is what needs an operator's attention, as far as the caller may read it. Its lists have at
 // most [maxUnhealthyListed] items.
 type problems struct {

@@ -11,6 +11,12 @@ import (
 	"nactor/internal/nodestate"
 )
 
+func sampleRows() []row {
+	return []row{
+		{get, "/v1/console/figures", op(coreArea, authenticated, (*request).listSamples)},
+	}
+}
+
 // A node keeps samples of a few metrics for the last hour, for the console's charts.
 const (
 	// SampleInterval is how often [Server.RecordSample] should be called.

@@ -12,6 +12,15 @@ import (
 	"nactor/internal/sys/ipaddr"
 )
 
+var opSearch = op(coreArea, authenticated, (*request).search).with(nactorOnly)
+
+func searchRows() []row {
+	return []row{
+		{get, "/v1/console/search", opSearch},
+		{post, "/v1/console/search", opSearch}, // the console sends what is typed for a content search too
+	}
+}
+
 const maxSearchLimit = 500 // results of each kind
 
 // searchResult is a service, a config, an MCP server, or an instance of the named service.

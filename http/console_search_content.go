@@ -19,6 +19,12 @@ const (
 	contentSearchTimeout = 5 * time.Second
 )
 
+func contentSearchRows() []row {
+	return []row{
+		{post, contentSearchPath, op(coreArea, authenticated, (*request).searchContent).with(nactorOnly)},
+	}
+}
+
 // searchContent finds a text in this node's copy of the configs that the caller may read. No error
 // may quote the text.
 func (r *request) searchContent() error {

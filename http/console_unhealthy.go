@@ -12,6 +12,13 @@ import (
 	"nactor/internal/naming"
 )
 
+func unhealthyRows() []row {
+	return []row{
+		{get, "/v1/ns/catalog/health/services", op(namingArea, clientList, (*request).listServiceHealth)},
+		{get, "/v1/ns/catalog/health/service", op(namingArea, clientRead, (*request).showServiceHealth)},
+	}
+}
+
 // serviceHealth counts the instances of a service.
 type serviceHealth struct {
 	key                         naming.Key

@@ -3,8 +3,8 @@
 // metrics and the routes that Java nodes call in a mixed cluster.
 //
 // It is a transport layer: a handler parses a request, checks permissions, calls a dependency in
-// [Config], and renders the response as Nacos does. The rules are in those dependencies. routes.go
-// lists the routes.
+// [Config], and renders the response as Nacos does. The rules are in those dependencies.
+// testdata/routes.txt lists all routes with their permissions.
 //
 // Anything that outlives a request is copied out of it first, because fasthttp reuses its buffers.
 // No *fasthttp.RequestCtx leaves this package, not even as a context.
@@ -16,24 +16,29 @@
 //
 //	server    settings, ports and the context path
 //	conn      connections, and reading requests from them
-//	routes    the route tables, and the operations that they bind
-//	request   the pipeline around a handler: admission, parameters, errors, audit
+//	routes    what routes and operations are; the routes that are rejected
+//	request   the pipeline around a handler: admission, parameters, responses, errors, audit
 //	auth      authentication, authorization and accounts
 //	naming    services and instances
 //	configs   configs and their rollouts
 //	mcp       the MCP registry
-//	cluster   members, connections of 2.x clients, actors, and the upgrade from 1.X
+//	cluster   members, and the connections of 2.x clients
+//	upgrade   the upgrade from 1.X, and both data models
+//	actors    the inspection of actors
+//	health    liveness and readiness
 //	migrate   the bridge, and Java nodes in a mixed cluster
 //	console   the web console and its endpoints
-//	monitor   metrics, profiles, events and webhooks
+//	monitor   metrics, profiles, log levels, events and webhooks
+//	v1        the list of the route tables
 //	v2, v3    what differs in those API versions
 //
 // # Operations
 //
-// An operation is declared once (routes_operations.go), with its area, access level and traits,
-// such as a higher body limit. An API version is a table that binds operations to paths, plus its
-// parameter names and envelope. The pipeline in request_serve.go decides by the operation and never
-// by the path, so a new route cannot miss a check that its siblings get.
+// A file with handlers starts with their operations and v1 routes. An operation is declared once,
+// with its area, access level and traits, such as a higher body limit. An API version is a table
+// that binds operations to paths, plus its parameter names and envelope. The pipeline in
+// request_serve.go decides by the operation and never by the path, so a new route cannot miss a
+// check that its siblings get.
 //
 // Config routes have several operations (variant). Nacos serves up to six under one method and
 // path, selected by a parameter: a list, an archive, a beta release. Each declares the configs that

@@ -6,6 +6,24 @@ import (
 	"nactor/internal/nodestate"
 )
 
+var (
+	opLiveness      = op(coreArea, public, (*request).liveness).with(probe)
+	opReadiness     = op(coreArea, public, (*request).readiness).with(probe)
+	opClusterHealth = op(coreArea, public, (*request).clusterHealth)
+	opHealth        = op(coreArea, public, (*request).health).with(probe)
+)
+
+func healthRows() []row {
+	return []row{
+		{get, "/v1/ns/health/server", op(namingArea, public, (*request).healthServer)},
+		{get, "/v1/console/health/liveness", opLiveness},
+		{get, "/v1/console/health/readiness", opReadiness},
+		{get, "/v1/core/cluster/health", opClusterHealth},
+		{get, "/actuator/health", opHealth},
+		{get, "/v1/cs/health", op(configArea, public, (*request).configHealth)},
+	}
+}
+
 func (r *request) liveness() error {
 	r.text("OK")
 	return nil

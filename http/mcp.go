@@ -15,6 +15,13 @@ import (
 	"nactor/internal/naming"
 )
 
+var (
+	opListMCPServers  = mcpOp(configRead, (*request).listMCPServers)
+	opShowMCPServer   = mcpOp(configRead, (*request).showMCPServer)
+	opWriteMCPServer  = mcpOp(configWrite, (*request).writeMCPServer).with(contentBody)
+	opRemoveMCPServer = mcpOp(configWrite, (*request).removeMCPServer)
+)
+
 // mcpOp declares an operation of the MCP registry. The pipeline treats it as one on configs, but only
 // authenticates: the registry checks the permission, once it knows which server is meant.
 func mcpOp(level accessLevel, handle func(*request, mcp.Session, mcp.Selector) error) operation {

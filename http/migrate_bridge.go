@@ -8,6 +8,24 @@ import (
 	"nactor/internal/configs"
 )
 
+const (
+	bridgePath    = "/v1/core/ops/bridge"
+	bridgeTimeout = 2 * time.Minute // to log in to a busy remote side and persist the settings
+	// previewTimeout allows for listing everything on a large server.
+	previewTimeout = 5 * time.Minute
+	// compareTimeout allows for reading everything on a large server, twice.
+	compareTimeout = 20 * time.Minute
+)
+
+func bridgeRows() []row {
+	return []row{
+		{get, bridgePath, op(coreArea, admin, (*request).showBridge).with(nactorOnly)},
+		{put, bridgePath, op(coreArea, admin, (*request).setBridge).with(nactorOnly)},
+		{post, bridgePath + "/verify", op(coreArea, admin, (*request).verifyBridge).with(nactorOnly)},
+		{deleteAny, bridgePath, op(coreArea, admin, (*request).stopBridge).with(nactorOnly)},
+	}
+}
+
 // Bridge keeps this registry and a remote one in sync; see package bridge.
 type Bridge interface {
 	// BridgeID returns the ID of the bridge, which is not secret, or "" if there is no bridge.
@@ -24,15 +42,6 @@ type Bridge interface {
 	// it may refuse instead. The result is to be encoded as JSON.
 	StopBridge(ctx context.Context, force bool, namespaces []string) (result any, refusal, err error)
 }
-
-const (
-	bridgePath    = "/v1/core/ops/bridge"
-	bridgeTimeout = 2 * time.Minute // to log in to a busy remote side and persist the settings
-	// previewTimeout allows for listing everything on a large server.
-	previewTimeout = 5 * time.Minute
-	// compareTimeout allows for reading everything on a large server, twice.
-	compareTimeout = 20 * time.Minute
-)
 
 func (r *request) showBridge() error {
 	status, err := r.s.cfg.Bridge.BridgeStatus()

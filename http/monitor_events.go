@@ -9,6 +9,12 @@ import (
 	"nactor/internal/events"
 )
 
+func eventRows() []row {
+	return []row{
+		{get, "/v1/console/events", op(coreArea, authenticated, (*request).listEvents)},
+	}
+}
+
 // publishCause returns why a request publishes a config. Only the client knows a rollback.
 func (r *request) publishCause() events.Cause {
 	if string(r.Request.Header.Peek(events.CauseHeader)) == string(events.Rollback) {

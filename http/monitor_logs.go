@@ -8,6 +8,21 @@ import (
 	"nactor/internal/errdefs"
 )
 
+var (
+	opSetLogLevel     = op(namingArea, admin, (*request).setLogLevel)
+	opSetCoreLogLevel = op(coreArea, admin, (*request).setCoreLogLevel)
+)
+
+func logRows() []row {
+	list := belowOperator([]row{
+		{put, "/log", opSetLogLevel},
+	})
+	return append(list,
+		row{put, "/v1/core/ops/log", opSetCoreLogLevel},
+		row{put, "/v1/cs/ops/log", opSetCoreLogLevel.with(absentIn142)},
+	)
+}
+
 // setLogLevel sets the level of one log until the node restarts. Logs that exist only in Nacos are
 // ignored, just as Nacos ignores unknown names.
 func (r *request) setLogLevel() error {

@@ -14,6 +14,14 @@ import (
 	"github.com/valyala/fasthttp/fasthttpadaptor"
 )
 
+const metricsPath = "/actuator/prometheus"
+
+func metricRows() []row {
+	return []row{
+		{get, metricsPath, op(coreArea, public, (*request).prometheus).with(exportsMetrics)},
+	}
+}
+
 // metrics holds the server's request metrics and serves the Prometheus registry, including the
 // metrics that Nacos's dashboards read.
 type metrics struct {

@@ -15,6 +15,13 @@ import (
 // pprofPath is also served outside the context path, where go tool pprof expects it.
 const pprofPath = "/debug/pprof"
 
+func profileRows() []row {
+	return []row{
+		{get, "/v1/core/ops/debug", op(coreArea, admin, (*request).showDebugReport).with(audited | nactorOnly)},
+		{get, pprofPath + "/{profile}", op(coreArea, admin, (*request).showProfile).with(nactorOnly)},
+	}
+}
+
 const maxProfileSeconds = 120
 
 // snapshotProfiles lacks the command line, which net/http/pprof serves: --set can hold secrets.

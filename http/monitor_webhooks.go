@@ -6,6 +6,12 @@ import (
 	"nactor/internal/audit"
 )
 
+func webhookRows() []row {
+	return []row{
+		{post, "/v1/core/ops/webhooks/test", op(coreArea, admin, (*request).testWebhooks).with(nactorOnly)},
+	}
+}
+
 // testWebhooks sends a test message to each target, and responds with the results.
 func (r *request) testWebhooks() error {
 	r.note(audit.New("webhook.test"))

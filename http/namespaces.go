@@ -15,6 +15,23 @@ import (
 	"nactor/internal/timeouts"
 )
 
+var (
+	opListNamespaces  = op(namespaceArea, authenticated, (*request).listNamespaces)
+	opCreateNamespace = op(namespaceArea, admin, (*request).createNamespace)
+	opUpdateNamespace = op(namespaceArea, admin, (*request).updateNamespace)
+	opRemoveNamespace = op(namespaceArea, admin, (*request).removeNamespace)
+)
+
+func namespaceRows() []row {
+	return []row{
+		{get, "/v1/console/namespaces", opListNamespaces},
+		{post, "/v1/console/namespaces", opCreateNamespace},
+		{put, "/v1/console/namespaces", opUpdateNamespace},
+		{deleteAny, "/v1/console/namespaces", opRemoveNamespace},
+		{get, "/v1/console/namespaces/usage", op(coreArea, authenticated, (*request).listNamespaceUsage)},
+	}
+}
+
 // listNamespaces serves three operations: check whether an ID is taken, get one namespace, or list
 // all. An exact parameter value selects one, as with the params of a Spring mapping.
 func (r *request) listNamespaces() error {

@@ -8,6 +8,18 @@ import (
 	"nactor/internal/naming/wire"
 )
 
+var (
+	opPutMetadata    = op(namingArea, clientWrite, (*request).putMetadata)
+	opRemoveMetadata = op(namingArea, clientWrite, (*request).removeMetadata)
+)
+
+func batchRows() []row {
+	return []row{
+		{put, "/v1/ns/instance/metadata/batch", opPutMetadata},
+		{deleteAny, "/v1/ns/instance/metadata/batch", opRemoveMetadata},
+	}
+}
+
 func (r *request) putMetadata() error    { return r.editMetadata(false) }
 func (r *request) removeMetadata() error { return r.editMetadata(true) }
 

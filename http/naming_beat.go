@@ -10,6 +10,14 @@ import (
 	"nactor/internal/naming/wire"
 )
 
+var opBeat = op(namingArea, clientWrite, (*request).beat).with(heartbeat | critical | servedIsolated)
+
+func beatRows() []row {
+	return []row{
+		{put, "/v1/ns/instance/beat", opBeat},
+	}
+}
+
 var beatParsers fastjson.ParserPool
 
 // beat handles a heartbeat, either light or full (with the instance in it). This is the hot path.

@@ -12,6 +12,20 @@ import (
 
 // The catalog endpoints serve the console's service pages.
 
+var (
+	opCatalogServices  = op(namingArea, clientList, (*request).catalogServices).with(listsAll | mirrored)
+	opCatalogInstances = op(namingArea, clientRead, (*request).catalogInstances).with(listsAll | mirrored)
+)
+
+func catalogRows() []row {
+	return []row{
+		{get, "/v1/ns/catalog/service", op(namingArea, clientRead, (*request).catalogService).with(listsAll | mirrored)},
+		{get, "/v1/ns/catalog/services", opCatalogServices},
+		{get, "/v1/ns/catalog/instances", opCatalogInstances},
+		{get, "/v1/ns/catalog/rt/service", op(namingArea, clientRead, (*request).checkResponseTimes).with(listsAll)},
+	}
+}
+
 func (r *request) catalogService() error {
 	key := r.springKey()
 	if r.err != nil {

@@ -6,6 +6,21 @@ import (
 	"nactor/internal/naming/wire"
 )
 
+var (
+	opUpdateCluster  = op(namingArea, clientWrite, (*request).updateCluster)
+	opSetHealth      = op(namingArea, clientWrite, (*request).setHealth)
+	opHealthCheckers = op(namingArea, public, (*request).healthCheckers)
+)
+
+func healthCheckRows() []row {
+	return []row{
+		{put, "/v1/ns/cluster", opUpdateCluster},
+		{put, "/v1/ns/health", opSetHealth},
+		{put, "/v1/ns/health/instance", opSetHealth},
+		{get, "/v1/ns/health/checkers", opHealthCheckers},
+	}
+}
+
 // updateCluster creates or replaces the settings of one cluster of a service.
 func (r *request) updateCluster() error {
 	cluster := naming.ClusterMeta{Name: r.requiredName("clusterName")}

@@ -9,6 +9,24 @@ import (
 	"nactor/internal/naming/wire"
 )
 
+var (
+	opRegisterInstance   = op(namingArea, clientWrite, (*request).registerInstance).with(registration)
+	opDeregisterInstance = op(namingArea, clientWrite, (*request).deregisterInstance).with(registration | critical)
+	opUpdateInstance     = op(namingArea, clientWrite, (*request).updateInstance)
+	opPatchInstance      = op(namingArea, clientWrite, (*request).patchInstance)
+	opShowInstance       = op(namingArea, clientRead, (*request).showInstance).with(mirrored)
+)
+
+func instanceRows() []row {
+	return []row{
+		{post, "/v1/ns/instance", opRegisterInstance},
+		{deleteAny, "/v1/ns/instance", opDeregisterInstance},
+		{put, "/v1/ns/instance", opUpdateInstance},
+		{patch, "/v1/ns/instance", opPatchInstance},
+		{get, "/v1/ns/instance", opShowInstance},
+	}
+}
+
 func (r *request) registerInstance() error {
 	key, in := r.instance()
 	if r.err != nil {

@@ -9,6 +9,20 @@ import (
 	"nactor/internal/naming/wire"
 )
 
+const statusesPath = "/v1/ns/instance/statuses"
+
+var (
+	opListInstances    = op(namingArea, clientRead, (*request).listInstances).with(mirrored)
+	opInstanceStatuses = op(namingArea, clientRead, (*request).instanceStatuses).with(calledByNodes).onService((*request).statusesKey)
+)
+
+func instanceListRows() []row {
+	return []row{
+		{get, "/v1/ns/instance/list", opListInstances},
+		{get, statusesPath, opInstanceStatuses},
+	}
+}
+
 func (r *request) listInstances() error {
 	key := r.key()
 	clusters := r.name("clusters", "")
@@ -48,8 +62,6 @@ func (r *request) instanceStatuses() error {
 	r.json(wire.AppendStatuses(r.begin(), v))
 	return nil
 }
-
-const statusesPath = "/v1/ns/instance/statuses"
 
 // statusesKey parses a service key of the form "namespace##group@@service".
 func (r *request) statusesKey() (key naming.Key) {

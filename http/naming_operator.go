@@ -17,6 +17,23 @@ import (
 	"nactor/internal/timeouts"
 )
 
+var (
+	opShowSwitches    = op(namingArea, authenticated, (*request).showSwitches).with(neverBlocked)
+	opSetSwitch       = op(namingArea, admin, (*request).setSwitch).with(neverBlocked)
+	opOperatorMetrics = op(namingArea, public, (*request).operatorMetrics)
+)
+
+func operatorRows() []row {
+	return belowOperator([]row{
+		{get, "/switches", opShowSwitches},
+		{put, "/switches", opSetSwitch},
+		{get, "/metrics", opOperatorMetrics},
+		{get, "/servers", op(namingArea, public, (*request).operatorServers)},
+		{get, "/cluster/state", op(namingArea, authenticated, (*request).clusterState)},
+		{get, "/push/state", op(namingArea, authenticated, (*request).pushState)},
+	})
+}
+
 func (r *request) showSwitches() error {
 	return r.marshal(r.s.cfg.Settings.Switches())
 }

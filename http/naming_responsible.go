@@ -5,6 +5,16 @@ import (
 	"nactor/internal/naming/wire"
 )
 
+var opResponsibleForClient = op(namingArea, authenticated, since2((*request).responsibleForClient))
+
+func responsibleRows() []row {
+	return belowOperator([]row{
+		{get, "/distro/server", op(namingArea, clientRead, (*request).responsibleForService)},
+		{get, "/distro/client", opResponsibleForClient},
+		{get, "/distro/status", op(namingArea, authenticated, only142((*request).distroStatus))},
+	})
+}
+
 // responsibleForService responds with the node that owns a service.
 func (r *request) responsibleForService() error {
 	key := r.springKey()

@@ -14,6 +14,28 @@ import (
 	"nactor/internal/naming/wire"
 )
 
+var (
+	opCreateService = op(namingArea, clientWrite, (*request).createService)
+	opRemoveService = op(namingArea, clientWrite, (*request).removeService)
+	opUpdateService = op(namingArea, clientWrite, (*request).updateService)
+	opShowService   = op(namingArea, clientRead, (*request).showService).with(mirrored)
+	opListServices  = op(namingArea, clientList, (*request).listServices).with(mirrored)
+	opSelectorTypes = op(namingArea, authenticated, (*request).selectorTypes)
+	opServiceNames  = op(namingArea, clientList, (*request).serviceNames).with(listsAll)
+)
+
+func serviceRows() []row {
+	return []row{
+		{post, "/v1/ns/service", opCreateService},
+		{deleteAny, "/v1/ns/service", opRemoveService},
+		{put, "/v1/ns/service", opUpdateService},
+		{get, "/v1/ns/service", opShowService},
+		{get, "/v1/ns/service/list", opListServices},
+		{get, "/v1/ns/service/names", opServiceNames},
+		{get, "/v1/ns/service/selector/types", opSelectorTypes.with(absentIn142)},
+	}
+}
+
 func (r *request) createService() error {
 	key, meta := r.springKey(), r.serviceMeta()
 	if r.err != nil {

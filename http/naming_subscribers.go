@@ -10,6 +10,14 @@ import (
 	"nactor/internal/naming/wire"
 )
 
+var opListSubscribers = op(namingArea, clientRead, (*request).listSubscribers)
+
+func subscriberRows() []row {
+	return []row{
+		{get, "/v1/ns/service/subscribers", opListSubscribers},
+	}
+}
+
 // listSubscribers lists the subscribers of the services whose name and group contain the given
 // strings: on all nodes, or with aggregation=false on this one.
 func (r *request) listSubscribers() error {

@@ -14,8 +14,9 @@ import (
 )
 
 // targetsPath serves Prometheus's HTTP service discovery (http_sd). Each instance is a target.
-
 const targetsPath = "/prometheus"
+
+var opListTargets = op(namingArea, authenticated, (*request).listTargets).with(basicAuth)
 
 func targetRows() []row {
 	const ofNamespace = targetsPath + "/namespaceId/{namespaceId}"

@@ -19,6 +19,15 @@ import (
 	"nactor/internal/timeouts"
 )
 
+func upgradeRows() []row {
+	return []row{
+		{get, "/v1/ns/upgrade/ops/metrics", op(namingArea, public, (*request).upgradeMetrics).with(ungated)},
+		{get, "/v1/ns/upgrade/ops/explain", op(namingArea, public, (*request).explainUpgrade).with(ungated)},
+		{put, "/v1/ns/upgrade/ops/accept-loss", op(namingArea, admin, (*request).acceptLoss).with(ungated | nactorOnly)},
+		{put, "/v1/ns/upgrade/ops/lead", op(namingArea, admin, (*request).setLead)},
+	}
+}
+
 // Upgrade reports the progress of the cluster's upgrade from 1.X to 2.0.
 type Upgrade interface {
 	// Metrics returns this node's counts. It scans all services.

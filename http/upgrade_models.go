@@ -10,8 +10,8 @@ import (
 // The upgrade/ops endpoints mirror the service and instance endpoints, but act on the data model
 // that the request selects, so that an operator can compare the two models and repair one.
 
-// upgradeOpsRows returns the routes that take ver=v1 or ver=v2.
-func upgradeOpsRows() []row {
+// dataModelRows returns the routes that take ver=v1 or ver=v2.
+func dataModelRows() []row {
 	const ops = "/v1/ns/upgrade/ops"
 	list := []row{
 		{post, ops + "/service", opCreateService},

@@ -17,6 +17,14 @@ import (
 // In this file a client is a publisher or subscriber as the v2 data model identifies it: by its
 // connection, or by the address of the instance or subscriber.
 
+var (
+	opListClientIDs    = op(namingArea, authenticated, (*request).listClientIDs)
+	opShowNamingClient = op(namingArea, authenticated, (*request).showClientV2)
+	opListPublished    = op(namingArea, authenticated, (*request).listPublished)
+	opListSubscribed   = op(namingArea, authenticated, (*request).listSubscribed)
+	opListPublishers   = op(namingArea, clientRead, (*request).listPublishers)
+)
+
 // publisherID returns the ID of the client that publishes an instance.
 func publisherID(in *naming.Instance) string {
 	if in.Client != nil {

@@ -6,6 +6,8 @@ import (
 	"nactor/internal/configs"
 )
 
+var opShowChange = op(configArea, configRead, (*request).showChange)
+
 // historyResponseV2 is a history entry with the fields of Nacos 2.5.
 type historyResponseV2 struct {
 	historyResponse
