@@ -61,7 +61,7 @@ func (h *Host) beatTarget(key naming.Key, addr naming.Addr, want *naming.Instanc
 }
 
 // mergeBeats merges the heartbeats that were recorded without the grain into its state.
-func (g *ServiceGrain) mergeBeats() { g.state.MergeClocks(g.host.cfg.Views.View(g.key)) }
+func (g *ServiceGrain) mergeBeats() { g.state.MergeClocks(g.host.cfg.Views.View(g.entry.key)) }
 
 // beats are heartbeats that other nodes have responded to.
 type beats struct{ list []Heartbeat }
@@ -69,12 +69,12 @@ type beats struct{ list []Heartbeat }
 func (*beats) fail(*ServiceGrain, error) {}
 
 func (g *ServiceGrain) applyBeats(list []Heartbeat) {
-	if g.moved {
-		g.host.cfg.Forward(g.key, list)
+	if g.activation.moved {
+		g.host.cfg.Forward(g.entry.key, list)
 		return
 	}
 	now := g.host.cfg.Clock.Now()
-	g.countMessage(now)
+	g.entry.countMessage(now)
 	for _, beat := range list {
 		g.step(nil, naming.Beat{Addr: beat.Addr, Ago: max(0, now.Since(beat.At))})
 	}

@@ -51,7 +51,7 @@ func (c *commit) fail(g *ServiceGrain, _ error) { g.failCalls(g.takeWaiters(c)) 
 func (g *ServiceGrain) takeWaiters(c *commit) []*call {
 	calls := c.calls
 	c.calls = nil
-	g.committing -= len(calls)
+	g.activation.committing -= len(calls)
 	return calls
 }
 
@@ -100,7 +100,7 @@ func (g *ServiceGrain) admit(c *call) bool {
 	if time.Now().After(c.expires) {
 		// The caller has timed out, and may have written something else since.
 		c.err = errdefs.Unavailable("service %s could not be written within %v; nothing was written, try again",
-			g.key.Grouped(), timeouts.Request)
+			g.entry.key.Grouped(), timeouts.Request)
 		return false
 	}
 	return true
@@ -112,7 +112,7 @@ func (g *ServiceGrain) checkReceipt(c *call) bool {
 	receipt, found := g.revision.Receipt(c.version)
 	switch {
 	case found && !receipt.OK:
-		c.err = errdefs.Unavailable("service %s executed the request, but its response was lost; try again", g.key.Grouped())
+		c.err = errdefs.Unavailable("service %s executed the request, but its response was lost; try again", g.entry.key.Grouped())
 	case found:
 	case g.revision.MayHaveDropped(c.version):
 		// Only the sender knows whether an earlier attempt may have been executed. If none was, it
@@ -213,14 +213,14 @@ func (g *ServiceGrain) deferChanges(first int) {
 func (g *ServiceGrain) write() {
 	b := g.batch
 	g.batch, g.commit = batch{}, &commit{calls: b.writers, deferred: b.deferred, savesHealth: b.savesHealth}
-	g.committing += len(b.writers)
+	g.activation.committing += len(b.writers)
 	if g.host.cfg.Standalone {
 		now := g.host.newVersion().Time
 		for i := range b.records {
 			b.records[i].Time = now
 		}
 	} else {
-		r := b.revisionRecord(g.key, g.host.newVersion())
+		r := b.revisionRecord(g.entry.key, g.host.newVersion())
 		b.records = append(b.records, r)
 		if !g.reloaded {
 			g.revision = r.Revision
@@ -282,7 +282,7 @@ func (g *ServiceGrain) replicated(m *replicated) {
 // failure the state is reloaded from the replica. That mirrors the store, even if a write that
 // timed out is applied later.
 func (g *ServiceGrain) committed(m *committed) {
-	if m.err == nil && !g.moved {
+	if m.err == nil && !g.activation.moved {
 		if changes := g.appendHealthSetBy(m.deferred, m.records); len(changes) > 0 {
 			g.changes = append(g.changes, changes...)
 			g.publish()
@@ -305,7 +305,7 @@ func (g *ServiceGrain) committed(m *committed) {
 		g.queue = append(calls, g.queue...)
 	}
 	if g.commit != m.commit { // submitted before a restart
-		if !g.moved {
+		if !g.activation.moved {
 			g.reload()
 		}
 		return
@@ -315,7 +315,7 @@ func (g *ServiceGrain) committed(m *committed) {
 	if m.err != nil || g.reloaded {
 		g.reload()
 	}
-	g.updateHealthChecks(g.host.cfg.Views.View(g.key))
+	g.updateHealthChecks(g.host.cfg.Views.View(g.entry.key))
 	if g.leaving != nil {
 		g.handOver()
 	}

@@ -25,7 +25,7 @@ func (g *ServiceGrain) recordStep(c *call, cmd naming.Command, e naming.Effects,
 	for _, event := range e.Events {
 		touches = appendTouches(touches, event)
 	}
-	list := g.host.appendEvents(make([]events.Event, 0, 1), g.key, touches, g.state.Instances(), cmd, origin)
+	list := g.host.appendEvents(make([]events.Event, 0, 1), g.entry.key, touches, g.state.Instances(), cmd, origin)
 	if held {
 		c.uncommitted = append(c.uncommitted, list...)
 		return

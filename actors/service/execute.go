@@ -11,7 +11,7 @@ import (
 func (g *ServiceGrain) dispatch(c *call) {
 	g.call = c
 	switch {
-	case g.moved:
+	case g.activation.moved:
 		c.err = ErrMoved
 		g.reply(c)
 	case (g.commit != nil || g.reloaded || g.forwardedVersions[c.version]) && Durable(c.cmd):
@@ -97,7 +97,7 @@ func (g *ServiceGrain) outdated(c *call) (naming.Registration, bool) {
 	if !ok || c.version == (naming.Version{}) {
 		return naming.Registration{}, false
 	}
-	known, ok := g.host.cfg.Views.Lookup(g.key, addr)
+	known, ok := g.host.cfg.Views.Lookup(g.entry.key, addr)
 	return known, ok && known.Health == naming.Expired && known.Version.Compare(c.version) >= 0
 }
 
@@ -108,7 +108,7 @@ func (g *ServiceGrain) withdrawn(p *naming.Publication) (naming.Registration, bo
 			return r, true
 		}
 	}
-	r, ok := g.host.cfg.Views.Withdrawal(g.key, p.Client.ID)
+	r, ok := g.host.cfg.Views.Withdrawal(g.entry.key, p.Client.ID)
 	return r, ok && r.Publication.Supersedes(p)
 }
 
@@ -126,7 +126,7 @@ func (g *ServiceGrain) staleBeat(b naming.Beat, env naming.Env) bool {
 	if env.Now.Since(g.lastRemoval) >= maxBeatDelay {
 		return false
 	}
-	known, ok := g.host.cfg.Views.Lookup(g.key, b.Addr)
+	known, ok := g.host.cfg.Views.Lookup(g.entry.key, b.Addr)
 	if mirrored(known) {
 		return time.Duration(g.host.cfg.Time.Now()-known.Version.Time) < maxBeatDelay
 	}

@@ -15,6 +15,12 @@ import (
 // other nodes, then to the caller (publish.go). When it has been idle for a while it passivates,
 // and leaves a checkpoint and a reminder. After a panic its supervisor restarts it (supervisor.go).
 type ServiceGrain struct {
+	host       *Host
+	entry      *entry      // the identity: it survives passivation, and other goroutines share it
+	activation *activation // from spawn to stop: it survives a restart
+
+	// The other fields belong to this instance of the actor. A restart resets them.
+
 	// state has the service in both data models. Only the serving model is stored; the other is
 	// derived from it. See [ServiceGrain.V1] and [ServiceGrain.V2].
 	state    fsm.Service
@@ -27,10 +33,6 @@ type ServiceGrain struct {
 
 	work // in progress
 	healthWriter
-
-	host        *Host
-	*entry      // the identity, and state that survives passivation
-	*activation // state that survives a restart
 }
 
 // V1 returns the service in the data model of Nacos 1.x, or nil if that model does not have it.
@@ -72,7 +74,7 @@ func (g *ServiceGrain) Receive(ctx actor.Context) {
 	case *inspect: // nactor actors
 		m.reply <- g.describe()
 	case keepActive: // the cluster's identity lookup has handed out the PID
-		g.idleTime = IdleTime
+		g.activation.idleTime = IdleTime
 		g.touch(true)
 	}
 	g.task = nil
@@ -131,7 +133,7 @@ func (g *ServiceGrain) begin(message any) bool {
 		_, beat := m.cmd.(naming.Beat)
 		g.touch(!beat)
 	case task:
-		g.pending.Add(-1)
+		g.entry.pending.Add(-1)
 		g.task = m
 	case *actor.Restarting:
 		g.restarting()
@@ -147,13 +149,14 @@ func (g *ServiceGrain) begin(message any) bool {
 // for actor.Started, so that a panic here causes one restart for each message instead of a crash
 // loop.
 func (g *ServiceGrain) load() {
-	if g.loaded || g.moved {
+	if g.loaded || g.activation.moved {
 		return
 	}
-	g.state, g.loaded = g.checkpoint.Restore(g.key), true
+	g.state = g.entry.checkpoint.Restore(g.entry.key)
+	g.loaded = true
 	g.reload()
-	g.checkpoint = fsm.Checkpoint{}
-	g.idleAt = g.host.cfg.Clock.Now().Add(g.idleTime)
+	g.entry.checkpoint = fsm.Checkpoint{}
+	g.activation.idleAt = g.host.cfg.Clock.Now().Add(g.activation.idleTime)
 	g.flush()
 }
 
@@ -164,8 +167,8 @@ func (g *ServiceGrain) reload() {
 		g.publish()
 	}
 	g.reloaded = g.hasPendingWrite()
-	g.revision = g.host.cfg.Views.StoredRevision(g.key) // read first: the view must not be older than the revision
-	view := g.host.cfg.Views.View(g.key)
+	g.revision = g.host.cfg.Views.StoredRevision(g.entry.key) // read first: the view must not be older than the revision
+	view := g.host.cfg.Views.View(g.entry.key)
 	now := g.host.cfg.Clock.Now()
 	g.lastRemoval = now // another node may have removed an instance
 	g.state.Sync(now, g.host.servingModel(g.entry), view)
@@ -174,8 +177,8 @@ func (g *ServiceGrain) reload() {
 
 // updateHealthChecks starts or updates the health checks of a view's persistent instances.
 func (g *ServiceGrain) updateHealthChecks(v *naming.View) {
-	if !g.moved {
-		g.host.updateHealthChecks(g.key, v)
+	if !g.activation.moved {
+		g.host.updateHealthChecks(g.entry.key, v)
 		g.unsaved = hasUnsavedHealth(v)
 	}
 }
@@ -183,25 +186,27 @@ func (g *ServiceGrain) updateHealthChecks(v *naming.View) {
 // touch counts a message. If keep is set, it also postpones passivation.
 func (g *ServiceGrain) touch(keep bool) {
 	now := g.host.cfg.Clock.Now()
-	g.countMessage(now)
+	g.entry.countMessage(now)
 	if keep {
-		g.idleAt = now.Add(g.idleTime)
+		g.activation.idleAt = now.Add(g.activation.idleTime)
 	}
 }
 
 // schedule sets the reminder for the next timeout, or for passivation if that comes first.
 func (g *ServiceGrain) schedule() {
 	due, ok := g.state.Deadline()
-	if !g.idle() && (!ok || g.idleAt < due) {
-		due, ok = g.idleAt, true
+	if !g.idle() && (!ok || g.activation.idleAt < due) {
+		due, ok = g.activation.idleAt, true
 	}
-	if ok && !g.moved {
+	if ok && !g.activation.moved {
 		g.host.reminders(g.entry).set(g.entry, max(due, g.lastReminder.Add(reminderGap)))
 	}
 }
 
 // idle reports whether the grain has waited long enough for another command.
-func (g *ServiceGrain) idle() bool { return g.idleTime == 0 || g.lastReminder >= g.idleAt }
+func (g *ServiceGrain) idle() bool {
+	return g.activation.idleTime == 0 || g.lastReminder >= g.activation.idleAt
+}
 
 // reminder is the message for a deadline that has passed: an instance may have timed out.
 type reminder struct{}
@@ -211,35 +216,37 @@ func (reminder) fail(*ServiceGrain, error) {}
 func (g *ServiceGrain) checkTimeouts() {
 	now := g.host.cfg.Clock.Now()
 	g.lastReminder = now
-	if deadline, ok := g.state.Deadline(); !ok || deadline > now || g.moved || !g.host.cfg.CanCheckHealth(g.key) {
+	deadline, ok := g.state.Deadline()
+	due := ok && deadline <= now
+	if !due || g.activation.moved || !g.host.cfg.CanCheckHealth(g.entry.key) {
 		return
 	}
-	if !g.hasPendingWrite() && g.host.cfg.Views.StoredRevision(g.key).Version() != g.revision.Version() {
+	if !g.hasPendingWrite() && g.host.cfg.Views.StoredRevision(g.entry.key).Version() != g.revision.Version() {
 		g.reload() // a service that shares the revision was written, so the tick's removals would conflict
 	}
 	g.mergeBeats()
 	before := len(g.changes) + len(g.records)
 	g.step(nil, naming.Tick{})
 	if len(g.changes)+len(g.records) > before {
-		g.countMessage(now)
+		g.entry.countMessage(now)
 	}
 }
 
 // passivate saves a checkpoint and deactivates the grain if it is idle. If it returns true, the
 // grain must stop.
 func (g *ServiceGrain) passivate() bool {
-	if !g.idle() || g.moved || !g.done() || g.unsaved || g.state.Repairs() > 0 {
+	if !g.idle() || g.activation.moved || !g.done() || g.unsaved || g.state.Repairs() > 0 {
 		return false
 	}
 	now := g.host.cfg.Clock.Now()
-	g.mu.Lock()
-	defer g.mu.Unlock()
-	if g.pending.Load() > 0 {
+	g.entry.mu.Lock()
+	defer g.entry.mu.Unlock()
+	if g.entry.pending.Load() > 0 {
 		return false
 	}
-	view := g.host.cfg.Views.View(g.key)
+	view := g.host.cfg.Views.View(g.entry.key)
 	g.updateHealthChecks(view) // it may be newer than the state
-	g.checkpoint = g.state.Checkpoint(now, view)
+	g.entry.checkpoint = g.state.Checkpoint(now, view)
 	g.host.deactivate(g.entry)
 	if !g.host.checkPassivated(g.entry) {
 		g.host.reminders(g.entry).set(g.entry, now.Add(reminderGap))
@@ -251,18 +258,23 @@ func (g *ServiceGrain) passivate() bool {
 // pending deadline. If it returns true, the grain must stop.
 func (g *ServiceGrain) retire() bool {
 	_, hasDeadline := g.state.Deadline()
-	unused := g.state.Len() == 0 && g.state.Repairs() == 0 && len(g.changes) == 0 && !g.hasPendingWrite() &&
-		(!hasDeadline || !g.state.Exists())
-	if !g.moved && !unused || !g.entry.close() {
+	empty := g.state.Len() == 0 && g.state.Repairs() == 0
+	writing := len(g.changes) > 0 || g.hasPendingWrite()
+	awaitsDeadline := hasDeadline && g.state.Exists()
+	inUse := !empty || writing || awaitsDeadline
+	if inUse && !g.activation.moved {
+		return false
+	}
+	if !g.entry.close() { // a message is in flight
 		return false
 	}
 	g.work = work{}
-	g.mu.Lock()
+	g.entry.mu.Lock()
 	g.host.deactivate(g.entry)
-	g.mu.Unlock()
+	g.entry.mu.Unlock()
 	g.host.remove(g.entry)
-	if g.movedBack {
-		g.host.Changed(g.key)
+	if g.activation.movedBack {
+		g.host.Changed(g.entry.key)
 	}
 	return true
 }

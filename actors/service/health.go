@@ -37,13 +37,13 @@ func hasUnsavedHealth(v *naming.View) bool {
 // other write, because only then the replica has what is stored: a record computed from anything older
 // could undo an update or a deregistration.
 func (g *ServiceGrain) saveHealth() {
-	if !g.unsaved || g.moved || g.leaving != nil || g.hasPendingWrite() || g.committing > 0 {
+	if !g.unsaved || g.activation.moved || g.leaving != nil || g.hasPendingWrite() || g.activation.committing > 0 {
 		return
 	}
 	h := g.host
 	switch now := h.cfg.Clock.Now(); {
 	case now < g.saveAt:
-	case !h.cfg.CanCheckHealth(g.key) || h.healthWrites.Load() >= maxHealthWrites:
+	case !h.cfg.CanCheckHealth(g.entry.key) || h.healthWrites.Load() >= maxHealthWrites:
 		g.saveAt = now.Add(reminderGap)
 	case h.cfg.HasMajority != nil && !h.cfg.HasMajority():
 		g.saveAt = now.Add(healthRetry)
@@ -58,14 +58,14 @@ func (g *ServiceGrain) writeHealth() {
 	if len(g.changes) > 0 { // or the records would overwrite results that are older than the write
 		g.publish()
 	}
-	if g.host.cfg.Views.StoredRevision(g.key).Version() != g.revision.Version() {
+	if g.host.cfg.Views.StoredRevision(g.entry.key).Version() != g.revision.Version() {
 		g.reload()
 	}
 	var records []naming.Record
-	if v := g.host.cfg.Views.View(g.key); v != nil {
+	if v := g.host.cfg.Views.View(g.entry.key); v != nil {
 		for _, in := range v.All() {
 			if in.Unsaved && len(records) < maxHealthRecords {
-				records = append(records, in.Record(g.key))
+				records = append(records, in.Record(g.entry.key))
 			}
 		}
 	}
@@ -82,7 +82,7 @@ func (g *ServiceGrain) appendHealthSetBy(changes []naming.Registration, records 
 	if g.host.cfg.Standalone {
 		return changes
 	}
-	v, written := g.host.cfg.Views.View(g.key), records[len(records)-1].Revision.ID.Time
+	v, written := g.host.cfg.Views.View(g.entry.key), records[len(records)-1].Revision.ID.Time
 	for _, r := range records {
 		if r.Instance == nil || v == nil {
 			continue

@@ -88,8 +88,8 @@ func (m *inspect) fail(*ServiceGrain, error) { m.reply <- nil }
 func (g *ServiceGrain) describe() *Info {
 	g.convert()
 	g.mergeBeats()
-	g.mu.Lock()
-	defer g.mu.Unlock()
+	g.entry.mu.Lock()
+	defer g.entry.mu.Unlock()
 	info := g.host.describe(g.entry, g.V1(), g.V2())
 	info.Pending = g.state.Repairs() > 0
 	return info

@@ -41,14 +41,14 @@ func (closeDoubleWrite) fail(*ServiceGrain, error) {}
 
 // convert puts the state under the rules of the serving data model.
 func (g *ServiceGrain) convert() {
-	if g.state.DataModel() != g.host.servingModel(g.entry) && !g.moved {
+	if g.state.DataModel() != g.host.servingModel(g.entry) && !g.activation.moved {
 		g.reload()
 	}
 }
 
 // dropOtherModel discards the data model that does not serve. It is stored only during a [Repair].
 func (g *ServiceGrain) dropOtherModel() {
-	if g.state.Repairs() > 0 && !g.moved {
+	if g.state.Repairs() > 0 && !g.activation.moved {
 		g.reload()
 	}
 }
@@ -78,8 +78,8 @@ func (h *Host) read(key naming.Key, m read) {
 // viewIn returns what a read gets.
 func (g *ServiceGrain) viewIn(x naming.DataModel) *naming.View {
 	switch g.convert(); {
-	case g.moved, g.hasPendingWrite() && g.state.Repairs() == 0: // the state may have what the store will reject
-		return g.host.derive(g.key, x)
+	case g.activation.moved, g.hasPendingWrite() && g.state.Repairs() == 0: // the state may have what the store will reject
+		return g.host.derive(g.entry.key, x)
 	case x == naming.V1:
 		return g.V1()
 	}

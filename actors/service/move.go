@@ -21,8 +21,8 @@ type changed struct{}
 func (changed) fail(*ServiceGrain, error) {}
 
 func (g *ServiceGrain) changed() {
-	if g.moved || g.leaving != nil {
-		g.movedBack = true
+	if g.activation.moved || g.leaving != nil {
+		g.activation.movedBack = true
 		return
 	}
 	g.touch(false)
@@ -106,7 +106,7 @@ func (h *Host) forwardBeats(key naming.Key, instances []*naming.Instance) {
 type leave struct{ done func() }
 
 func (g *ServiceGrain) leave(m *leave) {
-	if g.moved || g.leaving != nil {
+	if g.activation.moved || g.leaving != nil {
 		m.done()
 		return
 	}
@@ -116,7 +116,7 @@ func (g *ServiceGrain) leave(m *leave) {
 }
 
 func (m *leave) fail(g *ServiceGrain, _ error) {
-	g.moved = true
+	g.activation.moved = true
 	m.done()
 }
 
@@ -126,14 +126,14 @@ func (g *ServiceGrain) handOver() {
 	if len(g.changes) > 0 {
 		g.publish()
 	}
-	g.moved = true
+	g.activation.moved = true
 	for _, c := range append(g.writers, g.queue...) {
 		c.result, c.err = naming.Result{}, ErrMoved
 		g.reply(c)
 	}
 	g.batch, g.queue = batch{}, nil
 	g.mergeBeats()
-	g.host.forwardBeats(g.key, g.state.Instances())
+	g.host.forwardBeats(g.entry.key, g.state.Instances())
 	g.leaving.done()
 	g.leaving = nil
 }

@@ -18,8 +18,8 @@ func (g *ServiceGrain) flush() {
 		return
 	}
 	g.sinceFlush++
-	blocked := len(g.awaitingPublish) + len(g.writers) + len(g.queue) + g.committing
-	if int(g.pending.Load()) > blocked && len(g.awaitingPublish)+len(g.writers) < maxBatch && g.sinceFlush < maxBatch {
+	blocked := len(g.awaitingPublish) + len(g.writers) + len(g.queue) + g.activation.committing
+	if int(g.entry.pending.Load()) > blocked && len(g.awaitingPublish)+len(g.writers) < maxBatch && g.sinceFlush < maxBatch {
 		return
 	}
 	g.sinceFlush = 0
@@ -37,10 +37,10 @@ func (g *ServiceGrain) publish() {
 	cfg := &g.host.cfg
 	changes := g.changes
 	persistent := slices.ContainsFunc(changes, func(r naming.Registration) bool { return !r.Ephemeral })
-	merged := cfg.Views.Merge(g.key, changes, replica.FromOwner, cfg.Time.Timestamp)
+	merged := cfg.Views.Merge(g.entry.key, changes, replica.FromOwner, cfg.Time.Timestamp)
 	g.changes = nil
 	if persistent {
-		g.updateHealthChecks(cfg.Views.View(g.key))
+		g.updateHealthChecks(cfg.Views.View(g.entry.key))
 	}
 	if cfg.Standalone {
 		clear(changes)
@@ -69,9 +69,9 @@ func (g *ServiceGrain) publish() {
 	}
 	// Replicate even what this node already had: the previous owner may have died before it reached
 	// all nodes.
-	seq := cfg.Replicas.Publish(g.key, changes, len(local) > 0, nodeWithAllChanges(g.awaitingPublish, len(changes)))
+	seq := cfg.Replicas.Publish(g.entry.key, changes, len(local) > 0, nodeWithAllChanges(g.awaitingPublish, len(changes)))
 	// From here on the calls wait for the replicas, not for the grain. Until here a panic fails them.
-	g.pending.Add(-int64(len(g.awaitingPublish)))
+	g.entry.pending.Add(-int64(len(g.awaitingPublish)))
 	g.awaitingPublish = nil
 	for _, c := range beats {
 		c.complete()
@@ -109,5 +109,5 @@ func nodeWithAllChanges(calls []*call, n int) string {
 
 func (g *ServiceGrain) reply(c *call) {
 	c.complete()
-	g.pending.Add(-1)
+	g.entry.pending.Add(-1)
 }

@@ -59,13 +59,13 @@ func (g *ServiceGrain) reportRepairs() {
 	}
 	g.repairs = n
 	if n == 0 {
-		g.host.endRepair(g.key)
+		g.host.endRepair(g.entry.key)
 		return
 	}
 	differs, other := g.state.Differences(), g.state.DataModel().Other()
 	r := Repair{Writes: n, View: g.state.ViewIn(other, true), Differences: differs[:min(maxDifferences, len(differs))]}
-	g.host.repairs.set(g.key, r)
-	g.host.cfg.Logger.Warn(discardNotice(other), "service", switchover.ServiceName(g.key), "differences", strings.Join(r.Differences, "; "))
+	g.host.repairs.set(g.entry.key, r)
+	g.host.cfg.Logger.Warn(discardNotice(other), "service", switchover.ServiceName(g.entry.key), "differences", strings.Join(r.Differences, "; "))
 }
 
 // endRepair forgets the repair of a service, if it has one.

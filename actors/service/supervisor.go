@@ -34,11 +34,11 @@ func (s supervisor) HandleFailure(
 // progress, which are not retried, and saves a checkpoint for the restarted grain. If it panics
 // itself it is called again, so each step first clears what it uses.
 func (g *ServiceGrain) restarting() {
-	g.restarts.Add(1)
+	g.entry.restarts.Add(1)
 	lost, state, loaded := g.work, g.state, g.loaded
 	g.work, g.loaded = work{}, false
 
-	err := fmt.Errorf("service %s failed on this request and was restarted; see the log of its node for the cause", g.key)
+	err := fmt.Errorf("service %s failed on this request and was restarted; see the log of its node for the cause", g.entry.key)
 	if c := lost.call; c != nil {
 		c.err = err
 		g.reply(c)
@@ -50,22 +50,22 @@ func (g *ServiceGrain) restarting() {
 	if lost.leaving != nil {
 		lost.leaving.fail(g, err)
 	}
-	if g.stopping {
-		g.host.system.Root.Stop(g.pid)
+	if g.activation.stopping {
+		g.host.system.Root.Stop(g.activation.pid)
 		return
 	}
 	now := g.host.cfg.Clock.Now()
-	g.host.repairs.set(g.key, Repair{})
+	g.host.repairs.set(g.entry.key, Repair{})
 	g.host.reminders(g.entry).set(g.entry, now.Add(restartBackoff))
 	if loaded {
-		g.checkpoint = state.Checkpoint(now, g.host.cfg.Views.View(g.key))
+		g.entry.checkpoint = state.Checkpoint(now, g.host.cfg.Views.View(g.entry.key))
 	}
 }
 
 // failCalls responds to calls whose outcome was lost in a restart.
 func (g *ServiceGrain) failCalls(calls []*call) {
 	for _, c := range calls {
-		c.err = errdefs.Unavailable("service %s was restarted before it could respond; try again", g.key)
+		c.err = errdefs.Unavailable("service %s was restarted before it could respond; try again", g.entry.key)
 		g.reply(c)
 	}
 }
