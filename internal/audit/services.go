@@ -41,7 +41,7 @@ func RoutineRegistration(services naming.Reader, key naming.Key, in *naming.Inst
 			continue
 		}
 		exists = true
-		same := old.Cluster == in.Cluster && old.Enabled == in.Enabled && old.Weight == in.Weight && old.Metadata.Equal(in.Metadata)
+		same := old.Cluster == in.Cluster && old.SameAttributes(in)
 		if same && old.ID == in.ID && (in.Healthy || !old.Healthy) { // clients register as healthy, whatever the health check has found
 			return true
 		}

@@ -14,7 +14,12 @@ func (i *Instance) sameFields(o *Instance) bool {
 		return true
 	}
 	sameIdentity := i.Addr() == o.Addr() && i.ID == o.ID && i.Ephemeral == o.Ephemeral && i.Client.Same(o.Client)
-	return sameIdentity && i.Precedence == o.Precedence && i.Weight == o.Weight && i.Enabled == o.Enabled && i.Metadata.Equal(o.Metadata)
+	return sameIdentity && i.Precedence == o.Precedence && i.SameAttributes(o)
+}
+
+// SameAttributes reports whether two instances agree in all that an operator can override.
+func (i *Instance) SameAttributes(o *Instance) bool {
+	return i.Weight == o.Weight && i.Enabled == o.Enabled && i.Metadata.Equal(o.Metadata)
 }
 
 // Same reports whether two sets of service metadata are equal. Either may be nil.

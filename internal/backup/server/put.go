@@ -279,7 +279,7 @@ func (p *restorer) service(s *backup.Service) error {
 		want := in.Instance()
 		have, listed := find(p.Reader.View(key), want) // read again: the object may have the ip:port twice
 		switch {
-		case have != nil && have.Weight == want.Weight && have.Enabled == want.Enabled && slices.Equal(have.Metadata, want.Metadata):
+		case have != nil && have.SameAttributes(want):
 			continue
 		case listed != have: // registering it would displace the listed one
 			p.result.Differs = append(p.result.Differs, fmt.Sprintf(

@@ -128,9 +128,9 @@ func sameCopy(a, b *naming.Instance) bool {
 		return true
 	}
 	sameAddr := a.IP == b.IP && a.Port == b.Port && a.Cluster == b.Cluster
-	sameState := a.Weight == b.Weight && a.Enabled == b.Enabled && a.Healthy == b.Healthy
+	sameState := a.SameAttributes(b) && a.Healthy == b.Healthy
 	sameProtocol := (a.Client == nil) == (b.Client == nil)
-	return a.ID == b.ID && sameAddr && sameState && sameProtocol && a.Metadata.Equal(b.Metadata)
+	return a.ID == b.ID && sameAddr && sameState && sameProtocol
 }
 
 // executePlan executes commands on a local service, then schedules the service again.

@@ -81,7 +81,7 @@ func DiffInstance(a, b *naming.Instance, ignore Fields) Fields {
 	if a.Addr() != b.Addr() {
 		return Addresses
 	}
-	attributes := a.Weight != b.Weight || a.Enabled != b.Enabled || !a.Metadata.Equal(b.Metadata)
+	attributes := !a.SameAttributes(b)
 	return (Kind.when(a.Compare(b) != 0) | Attributes.when(attributes) | Health.when(a.Healthy != b.Healthy)) &^ ignore
 }
 

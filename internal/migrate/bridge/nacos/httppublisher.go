@@ -142,7 +142,7 @@ func (b *httpPublisher) Publish(key naming.Key, all []*naming.Instance) {
 }
 
 func sameRecord(a, b *naming.Instance) bool {
-	return a.Weight == b.Weight && a.Enabled == b.Enabled && a.Healthy == b.Healthy && a.Metadata.Equal(b.Metadata)
+	return a.SameAttributes(b) && a.Healthy == b.Healthy
 }
 
 // run syncs each copy when it is due, until ctx is done.

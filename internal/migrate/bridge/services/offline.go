@@ -79,7 +79,7 @@ func (o *Offline) Compare(now naming.Instant, view *naming.View, all []*naming.I
 		if !seen.differs || seen.localEnabled != local.Enabled || seen.remoteEnabled != remote.Enabled {
 			seen.since, seen.localEnabled, seen.remoteEnabled = now, local.Enabled, remote.Enabled
 		}
-		seen.differs = !sameSettings(local, remote)
+		seen.differs = !local.SameAttributes(remote)
 		o.seen[addr] = seen
 		if seen.differs && now.Since(seen.since) < SettleTime {
 			settling = true
@@ -172,15 +172,10 @@ func closestPair(locals, remotes []*naming.Instance) (local, remote *naming.Inst
 	locals, remotes = online(locals), online(remotes)
 	for _, local := range locals {
 		for _, remote := range remotes {
-			if sameSettings(local, remote) {
+			if local.SameAttributes(remote) {
 				return local, remote
 			}
 		}
 	}
 	return locals[0], remotes[0]
-}
-
-// sameSettings reports whether two instances agree in all that an operator can change.
-func sameSettings(a, b *naming.Instance) bool {
-	return a.Enabled == b.Enabled && a.Weight == b.Weight && a.Metadata.Equal(b.Metadata)
 }

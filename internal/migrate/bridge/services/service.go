@@ -304,5 +304,5 @@ func register(in *naming.Instance, mirror *naming.Client) naming.Command {
 
 // sameInstance reports whether two instances look the same to clients.
 func sameInstance(a, b *naming.Instance) bool {
-	return b != nil && a.Cluster == b.Cluster && a.Healthy == b.Healthy && sameSettings(a, b)
+	return b != nil && a.Cluster == b.Cluster && a.Healthy == b.Healthy && a.SameAttributes(b)
 }
