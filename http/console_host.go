@@ -4,6 +4,7 @@ import (
 	"context"
 	"slices"
 
+	"nactor/internal/adminapi"
 	"nactor/internal/auth"
 	"nactor/internal/naming"
 	"nactor/internal/sys/ipaddr"
@@ -18,18 +19,6 @@ func hostRows() []row {
 	}
 }
 
-// hostInstance is what one override applies to: the instances at an ip, port and cluster of a service.
-type hostInstance struct {
-	serviceRef
-	IP        string `json:"ip"`
-	Port      int    `json:"port"`
-	Cluster   string `json:"clusterName"`
-	Ephemeral bool   `json:"ephemeral"`
-	Enabled   bool   `json:"enabled"`
-	Writable  bool   `json:"writable"`
-	Last      bool   `json:"last"` // it is available, and no instance outside the address is
-}
-
 // showHost lists the instances at an ip or ip:port, in the services that the caller may read.
 func (r *request) showHost() error {
 	address := r.requiredName("address")
@@ -42,20 +31,20 @@ func (r *request) showHost() error {
 	ctx, cancel := context.WithTimeout(r.s.stopping, inspectTimeout)
 	defer cancel()
 	_ = r.s.cfg.SyncStore(ctx)
-	list := []hostInstance{}
+	list := []adminapi.HostInstance{}
 	for key := range r.readable(r.s.cfg.Reader.Services(namespace)) {
 		if v := r.s.cfg.Reader.View(key); v != nil {
 			list = append(list, r.hostInstances(v, address)...)
 		}
 	}
 	return r.result(struct {
-		Instances []hostInstance `json:"instances"`
-		In1XMode  bool           `json:"in1xMode"`
-		Filtered  bool           `json:"filtered"`
+		Instances []adminapi.HostInstance `json:"instances"`
+		In1XMode  bool                    `json:"in1xMode"`
+		Filtered  bool                    `json:"filtered"`
 	}{list, r.s.cfg.In1XMode(), !r.readsAll()})
 }
 
-func (r *request) hostInstances(v *naming.View, address string) (list []hostInstance) {
+func (r *request) hostInstances(v *naming.View, address string) (list []adminapi.HostInstance) {
 	atHost := func(in *naming.Instance) bool { return ipaddr.Names(address, in.IP, in.Port) }
 	if !slices.ContainsFunc(v.Instances, atHost) {
 		return nil
@@ -64,8 +53,9 @@ func (r *request) hostInstances(v *naming.View, address string) (list []hostInst
 	servedElsewhere := slices.ContainsFunc(v.Registered(), func(in *naming.Instance) bool { return in.Available() && !atHost(in) })
 	for _, in := range v.All() { // a hidden one could be listed at any time
 		if atHost(in) {
-			list = append(list, hostInstance{
-				serviceRef: serviceRefOf(v.Key), IP: in.IP, Port: in.Port, Cluster: in.Cluster, Ephemeral: in.Ephemeral,
+			list = append(list, adminapi.HostInstance{
+				Namespace: v.Key.Namespace, Group: v.Key.Group, Service: v.Key.Name,
+				IP: in.IP, Port: in.Port, Cluster: in.Cluster, Ephemeral: in.Ephemeral,
 				Enabled: in.Enabled, Writable: writable, Last: in.Available() && !servedElsewhere,
 			})
 		}

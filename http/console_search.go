@@ -5,6 +5,7 @@ import (
 	"slices"
 	"strings"
 
+	"nactor/internal/adminapi"
 	"nactor/internal/auth"
 	"nactor/internal/configs"
 	"nactor/internal/errdefs"
@@ -23,17 +24,8 @@ func searchRows() []row {
 
 const maxSearchLimit = 500 // results of each kind
 
-// searchResult is a service, a config, an MCP server, or an instance of the named service.
-type searchResult struct {
-	Kind      string `json:"kind"`
-	Namespace string `json:"namespace"`
-	Group     string `json:"group"`
-	Name      string `json:"name"`
-	Address   string `json:"address,omitempty"`
-}
-
 // compareResults puts short matches first, so that an exact one is never cut off by longer ones.
-func compareResults(a, b searchResult) int {
+func compareResults(a, b adminapi.SearchResult) int {
 	x, y := cmp.Or(a.Address, a.Name), cmp.Or(b.Address, b.Name)
 	if order := cmp.Or(cmp.Compare(len(x), len(y)), strings.Compare(x, y)); order != 0 {
 		return order
@@ -44,10 +36,10 @@ func compareResults(a, b searchResult) int {
 // ranking keeps the first distinct results, and one beyond its limit to show that there are more.
 type ranking struct {
 	limit int
-	list  []searchResult
+	list  []adminapi.SearchResult
 }
 
-func (k *ranking) add(found searchResult) {
+func (k *ranking) add(found adminapi.SearchResult) {
 	if i, known := slices.BinarySearchFunc(k.list, found, compareResults); !known && i <= k.limit {
 		k.list = slices.Insert(k.list[:min(len(k.list), k.limit)], i, found)
 	}
@@ -70,7 +62,7 @@ func (r *request) search() error {
 	if r.s.cfg.Functions != "naming" {
 		for _, k := range r.s.cfg.Configs.Keys(func(k configs.Key) bool { return containsLower(k.DataID, text) }) {
 			if r.allowsConfig(auth.Read, k) {
-				dataIDs.add(searchResult{"config", cmp.Or(k.Namespace, naming.DefaultNamespace), k.Group, k.DataID, ""})
+				dataIDs.add(adminapi.SearchResult{Kind: "config", Namespace: cmp.Or(k.Namespace, naming.DefaultNamespace), Group: k.Group, Name: k.DataID})
 			}
 		}
 	}
@@ -78,7 +70,7 @@ func (r *request) search() error {
 	if err := r.searchMCPServers(text, &servers); err != nil {
 		return err
 	}
-	results, more := []searchResult{}, false
+	results, more := []adminapi.SearchResult{}, false
 	for _, k := range []ranking{servers, services, dataIDs, instances} {
 		results, more = append(results, k.list[:min(len(k.list), limit)]...), more || len(k.list) > limit
 	}
@@ -93,7 +85,7 @@ func (r *request) searchMCPServers(text string, servers *ranking) error {
 		}
 		for _, s := range list {
 			if containsLower(s.Name, text) {
-				servers.add(searchResult{Kind: "mcp", Namespace: cmp.Or(ns, naming.DefaultNamespace), Name: s.Name})
+				servers.add(adminapi.SearchResult{Kind: "mcp", Namespace: cmp.Or(ns, naming.DefaultNamespace), Name: s.Name})
 			}
 		}
 	}
@@ -106,11 +98,11 @@ func (r *request) searchRegistry(text string, services, instances *ranking) {
 			return
 		}
 		if containsLower(v.Key.Name, text) {
-			services.add(searchResult{"service", v.Key.Namespace, v.Key.Group, v.Key.Name, ""})
+			services.add(adminapi.SearchResult{Kind: "service", Namespace: v.Key.Namespace, Group: v.Key.Group, Name: v.Key.Name})
 		}
 		for _, in := range v.Instances {
 			if address := ipaddr.JoinHostPort(in.IP, in.Port); containsLower(address, text) {
-				instances.add(searchResult{"instance", v.Key.Namespace, v.Key.Group, v.Key.Name, address})
+				instances.add(adminapi.SearchResult{Kind: "instance", Namespace: v.Key.Namespace, Group: v.Key.Group, Name: v.Key.Name, Address: address})
 			}
 		}
 	}

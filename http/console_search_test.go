@@ -6,6 +6,7 @@ import (
 	"strings"
 	"testing"
 
+	"nactor/internal/adminapi"
 	"nactor/internal/auth/access/accesstest"
 )
 
@@ -29,7 +30,7 @@ func TestSearch(t *testing.T) {
 	} {
 		var resp struct {
 			Data struct {
-				Results []searchResult
+				Results []adminapi.SearchResult
 				More    bool
 			}
 		}
@@ -37,7 +38,7 @@ func TestSearch(t *testing.T) {
 		if err := json.Unmarshal([]byte(a.body), &resp); err != nil {
 			t.Fatal(a, err)
 		}
-		found := mapSlice(resp.Data.Results, func(f searchResult) string { return f.Namespace + "/" + f.Name + f.Address })
+		found := mapSlice(resp.Data.Results, func(f adminapi.SearchResult) string { return f.Namespace + "/" + f.Name + f.Address })
 		if got := strings.Join(append(found, fmt.Sprint(resp.Data.More)), " "); got != want {
 			t.Errorf("%s: got %s, want %s", query, got, want)
 		}

@@ -7,6 +7,7 @@ import (
 	"strings"
 	"testing"
 
+	"nactor/internal/adminapi"
 	"nactor/internal/errdefs"
 	"nactor/internal/naming"
 )
@@ -269,7 +270,7 @@ func TestPanic(t *testing.T) {
 func TestInspectionTimesOut(t *testing.T) {
 	t.Parallel()
 	r := start(t)
-	r.actors = []ActorDetail{{Actor: Actor{Identity: "x"}, ServiceDetail: &ServiceDetail{Mode: "hung"}}}
+	r.actors = []adminapi.ActorDetail{{Actor: adminapi.Actor{Identity: "x"}, ServiceDetail: &adminapi.ServiceDetail{Mode: "hung"}}}
 	if a := r.send("GET", "/v1/core/ops/actors/detail?identity=x", ""); a.code != 503 || !strings.Contains(a.body, "did not respond") {
 		t.Errorf("hung actor: %v", a)
 	}

@@ -7,6 +7,7 @@ import (
 	"strings"
 	"time"
 
+	"nactor/internal/adminapi"
 	"nactor/internal/errdefs"
 	"nactor/internal/naming"
 	"nactor/internal/nodestate"
@@ -123,42 +124,42 @@ func (n node) Status() nodestate.Status {
 }
 
 // someActors returns a passivated service, and an active one.
-func someActors() []ActorDetail {
-	state := &ServiceState{Serves: true, Instances: []ActorInstance{{IP: "10.0.0.5", Port: 80, Cluster: "DEFAULT", Weight: 1, Healthy: true, Client: "c"}}}
-	return []ActorDetail{{
-		Actor: Actor{
-			Identity: "public@@g@@s", Kind: "service", Node: "10.0.0.1:8848", State: ActorPassivated,
+func someActors() []adminapi.ActorDetail {
+	state := &adminapi.ServiceState{Serves: true, Instances: []adminapi.ActorInstance{{IP: "10.0.0.5", Port: 80, Cluster: "DEFAULT", Weight: 1, Healthy: true, Client: "c"}}}
+	return []adminapi.ActorDetail{{
+		Actor: adminapi.Actor{
+			Identity: "public@@g@@s", Kind: "service", Node: "10.0.0.1:8848", State: adminapi.ActorPassivated,
 			Handled: 7, Restarts: 1, IdleMillis: new(int64(9000)),
 		},
-		ServiceDetail: &ServiceDetail{Mode: "v2", Revision: 4, V2Instances: 1, PendingDoubleWrite: 1, V2: state},
+		ServiceDetail: &adminapi.ServiceDetail{Mode: "v2", Revision: 4, V2Instances: 1, PendingDoubleWrite: 1, V2: state},
 	}, {
-		Actor:         Actor{Identity: "public@@g@@t", Kind: "service", Node: "10.0.0.2:8848", PID: "pid2", State: ActorActive},
-		ServiceDetail: &ServiceDetail{Mode: "v2", V2Instances: 2, LastBeatMillisAgo: new(int64(1))},
+		Actor:         adminapi.Actor{Identity: "public@@g@@t", Kind: "service", Node: "10.0.0.2:8848", PID: "pid2", State: adminapi.ActorActive},
+		ServiceDetail: &adminapi.ServiceDetail{Mode: "v2", V2Instances: 2, LastBeatMillisAgo: new(int64(1))},
 	}}
 }
 
-func (n node) Actors(_ context.Context, q ActorQuery) ActorList {
-	var out []Actor
+func (n node) Actors(_ context.Context, q adminapi.ActorQuery) adminapi.ActorList {
+	var out []adminapi.Actor
 	for _, a := range n.f.actors {
 		if (q.Kind == "" || q.Kind == a.Kind) && (q.State == "" || q.State == a.State) && (q.Node == "" || q.Node == a.Node) && strings.Contains(a.Identity, q.Name) {
 			out = append(out, a.Actor)
 		}
 	}
-	return ActorList{Count: len(out), Actors: pageOf(out, q.Page, q.Size)}
+	return adminapi.ActorList{Count: len(out), Actors: pageOf(out, q.Page, q.Size)}
 }
 
-func (n node) Actor(ctx context.Context, identity string) (ActorDetail, error) {
+func (n node) Actor(ctx context.Context, identity string) (adminapi.ActorDetail, error) {
 	for _, a := range n.f.actors {
 		if a.Identity != identity {
 			continue
 		}
 		if a.ServiceDetail != nil && a.Mode == "hung" {
 			<-ctx.Done()
-			return ActorDetail{}, errdefs.Unavailable("service %s did not respond in time", identity)
+			return adminapi.ActorDetail{}, errdefs.Unavailable("service %s did not respond in time", identity)
 		}
 		return a, nil
 	}
-	return ActorDetail{}, errdefs.NotFound("service %s is not active", identity)
+	return adminapi.ActorDetail{}, errdefs.NotFound("service %s is not active", identity)
 }
 
 // fakeBridge is a bridge with canned responses.

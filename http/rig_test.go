@@ -20,6 +20,7 @@ import (
 	"github.com/valyala/fasthttp"
 	"github.com/valyala/fasthttp/fasthttputil"
 
+	"nactor/internal/adminapi"
 	"nactor/internal/configs"
 	"nactor/internal/configs/center"
 	"nactor/internal/configs/configstest"
@@ -54,7 +55,7 @@ type registry struct {
 	switchesSet []string
 	namespaces  []naming.Namespace
 	status      nodestate.Status
-	actors      []ActorDetail
+	actors      []adminapi.ActorDetail
 }
 
 func newRegistry() *registry {

@@ -6,8 +6,7 @@ import (
 
 	"github.com/spf13/cobra"
 
-	"nactor/http"
-	"nactor/http/backend"
+	"nactor/internal/adminapi"
 	"nactor/internal/events"
 )
 
@@ -20,9 +19,9 @@ func completeFlagValues(root *cobra.Command) {
 		"upgrade replace --storage": storages,
 		"upgrade return --storage":  storages,
 		"upgrade status --wait":     {"v1", "v2"},
-		"actors --kind":             backend.ActorKinds(),
-		"actors --sort":             http.ActorSorts(),
-		"actors --state":            {http.ActorActive, http.ActorPassivated},
+		"actors --kind":             adminapi.ActorKinds(),
+		"actors --sort":             adminapi.ActorSorts(),
+		"actors --state":            {adminapi.ActorActive, adminapi.ActorPassivated},
 		"events --kind":             eventKinds(),
 	} {
 		path, flag, _ := strings.Cut(name, " --")

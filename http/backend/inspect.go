@@ -13,7 +13,7 @@ import (
 	"nactor/actors/service"
 	"nactor/actors/upgrade"
 	"nactor/cluster/members"
-	"nactor/http"
+	"nactor/internal/adminapi"
 	"nactor/internal/errdefs"
 	"nactor/internal/naming"
 )
@@ -37,14 +37,11 @@ func (in *Inspector) listers() map[string]func(context.Context, query.Filter) qu
 	}
 }
 
-// ActorKinds returns the kinds of actors that an [Inspector] lists, sorted.
-func ActorKinds() []string { return slices.Sorted(maps.Keys(new(Inspector).listers())) }
-
 // Actors implements http.Inspector.
-func (in *Inspector) Actors(ctx context.Context, q http.ActorQuery) (out http.ActorList) {
+func (in *Inspector) Actors(ctx context.Context, q adminapi.ActorQuery) (out adminapi.ActorList) {
 	f := query.Filter{Name: q.Name, Sort: q.Sort, Limit: q.Page * q.Size}
 	if q.State != "" {
-		f.Active = new(q.State == http.ActorActive)
+		f.Active = new(q.State == adminapi.ActorActive)
 	}
 	if q.Node != "" {
 		if f.Node = in.Directory.IDOf(q.Node); f.Node == "" {
@@ -70,7 +67,7 @@ func (in *Inspector) Actors(ctx context.Context, q http.ActorQuery) (out http.Ac
 			defer mu.Unlock()
 			out.Count, all = out.Count+l.Total, append(all, l.Actors...)
 			for _, node := range l.Silent {
-				incomplete[in.Directory.AddrOf(node)] = http.NodeSilent
+				incomplete[in.Directory.AddrOf(node)] = adminapi.NodeSilent
 			}
 		})
 	}
@@ -79,24 +76,24 @@ func (in *Inspector) Actors(ctx context.Context, q http.ActorQuery) (out http.Ac
 	slices.SortFunc(all, func(a, b query.Actor) int { return order(a.Activation, b.Activation) })
 	for i, a := range all {
 		if q.Sort != "" && !a.Measured && (a.Kind == service.Kind || a.Kind == connections.ClientKind) {
-			incomplete[in.Directory.AddrOf(a.Node)] = http.NodeTooOld
+			incomplete[in.Directory.AddrOf(a.Node)] = adminapi.NodeTooOld
 		}
 		if i >= f.Limit-q.Size && i < f.Limit {
 			out.Actors = append(out.Actors, in.row(a))
 		}
 	}
 	for _, node := range slices.Sorted(maps.Keys(incomplete)) {
-		out.Incomplete = append(out.Incomplete, http.IncompleteNode{Node: node, Reason: incomplete[node]})
+		out.Incomplete = append(out.Incomplete, adminapi.IncompleteNode{Node: node, Reason: incomplete[node]})
 	}
 	return out
 }
 
-func (in *Inspector) row(a query.Actor) http.Actor {
-	state := http.ActorPassivated
+func (in *Inspector) row(a query.Actor) adminapi.Actor {
+	state := adminapi.ActorPassivated
 	if a.Active {
-		state = http.ActorActive
+		state = adminapi.ActorActive
 	}
-	row := http.Actor{
+	row := adminapi.Actor{
 		Identity: a.Identity, Kind: a.Kind, Node: in.Directory.AddrOf(a.Node), PID: a.PID, State: state,
 		Mailbox: a.Mailbox, Handled: a.Handled, Restarts: a.Restarts, IdleMillis: millis(a.Idle),
 	}
@@ -126,7 +123,7 @@ func (in *Inspector) silent(node string, err error) error {
 }
 
 // Actor implements http.Inspector. The format of the identity determines the kind.
-func (in *Inspector) Actor(ctx context.Context, identity string) (http.ActorDetail, error) {
+func (in *Inspector) Actor(ctx context.Context, identity string) (adminapi.ActorDetail, error) {
 	if _, ok := naming.ParseIdentity(identity); ok {
 		return in.service(ctx, identity)
 	}
@@ -136,36 +133,36 @@ func (in *Inspector) Actor(ctx context.Context, identity string) (http.ActorDeta
 	if identity == driver.Identity {
 		list := in.rolloutActors(ctx, query.Filter{}).Actors
 		if len(list) == 0 {
-			return http.ActorDetail{}, errdefs.NotFound("no rollout is active, or the node that drives them does not respond")
+			return adminapi.ActorDetail{}, errdefs.NotFound("no rollout is active, or the node that drives them does not respond")
 		}
-		return http.ActorDetail{Actor: in.row(list[0])}, nil
+		return adminapi.ActorDetail{Actor: in.row(list[0])}, nil
 	}
 	return in.client(ctx, identity)
 }
 
-func (in *Inspector) service(ctx context.Context, identity string) (http.ActorDetail, error) {
+func (in *Inspector) service(ctx context.Context, identity string) (adminapi.ActorDetail, error) {
 	s, err := in.Querier.Inspect(ctx, identity)
 	if err != nil {
-		return http.ActorDetail{}, in.silent(s.Node, err)
+		return adminapi.ActorDetail{}, in.silent(s.Node, err)
 	}
 	row := in.row(query.Actor{Activation: s.Activation, Kind: service.Kind})
-	d := &http.ServiceDetail{
+	d := &adminapi.ServiceDetail{
 		Mode: s.Serves.String(), Revision: s.Revision, V1Instances: s.V1, V2Instances: s.V2, LastBeatMillisAgo: millis(s.LastBeat),
 		V1: serviceState(s.V1State, s.Serves == naming.V1), V2: serviceState(s.V2State, s.Serves == naming.V2),
 	}
 	if s.Pending {
 		d.PendingDoubleWrite = 1
 	}
-	return http.ActorDetail{Actor: row, ServiceDetail: d}, nil
+	return adminapi.ActorDetail{Actor: row, ServiceDetail: d}, nil
 }
 
-func serviceState(v *naming.View, serves bool) *http.ServiceState {
+func serviceState(v *naming.View, serves bool) *adminapi.ServiceState {
 	if v == nil {
 		return nil
 	}
-	s := &http.ServiceState{Serves: serves, Instances: make([]http.ActorInstance, len(v.Instances))}
+	s := &adminapi.ServiceState{Serves: serves, Instances: make([]adminapi.ActorInstance, len(v.Instances))}
 	for i, x := range v.Instances {
-		s.Instances[i] = http.ActorInstance{
+		s.Instances[i] = adminapi.ActorInstance{
 			IP: x.IP, Port: x.Port, Cluster: x.Cluster, Weight: x.Weight, Healthy: x.Healthy, Enabled: x.Enabled, Ephemeral: x.Ephemeral,
 		}
 		if x.Client != nil && !x.Client.IsMirror() { // a mirrored instance has no actor
@@ -175,54 +172,54 @@ func serviceState(v *naming.View, serves bool) *http.ServiceState {
 	return s
 }
 
-func (in *Inspector) coordinator(ctx context.Context) (http.ActorDetail, error) {
+func (in *Inspector) coordinator(ctx context.Context) (adminapi.ActorDetail, error) {
 	if !in.Directory.Clustered() {
-		return http.ActorDetail{}, errdefs.NotFound("a standalone server has no upgrade coordinator")
+		return adminapi.ActorDetail{}, errdefs.NotFound("a standalone server has no upgrade coordinator")
 	}
 	a, err := in.Upgrade.Actor(ctx)
 	if err != nil {
-		return http.ActorDetail{}, in.silent(a.Node, err)
+		return adminapi.ActorDetail{}, in.silent(a.Node, err)
 	}
 	if !a.Active { // querying the votes would activate it
-		return http.ActorDetail{Actor: in.row(a)}, nil
+		return adminapi.ActorDetail{Actor: in.row(a)}, nil
 	}
 	e, err := in.Upgrade.Explain(ctx)
 	if err != nil {
-		return http.ActorDetail{}, err
+		return adminapi.ActorDetail{}, err
 	}
-	d := &http.CoordinatorDetail{Phase: e.Phase, WaitsFor: e.WaitsFor, Votes: make([]http.Vote, len(e.Members))}
+	d := &adminapi.CoordinatorDetail{Phase: e.Phase, WaitsFor: e.WaitsFor, Votes: make([]adminapi.Vote, len(e.Members))}
 	if e.Epoch > 0 {
 		d.LastDecision = &e.State
 	}
 	for i, m := range e.Members {
-		d.Votes[i] = http.Vote{Node: m.Address, Version: m.Version, Status: m.Status, Ready: m.Ready, Reasons: m.Reasons}
+		d.Votes[i] = adminapi.Vote{Node: m.Address, Version: m.Version, Status: m.Status, Ready: m.Ready, Reasons: m.Reasons}
 		if m.Ready != nil {
 			d.Votes[i].Epoch, d.Votes[i].Age = &m.Epoch, &m.ReportAge
 		}
 	}
-	return http.ActorDetail{Actor: in.row(a), CoordinatorDetail: d}, nil
+	return adminapi.ActorDetail{Actor: in.row(a), CoordinatorDetail: d}, nil
 }
 
-func (in *Inspector) client(ctx context.Context, identity string) (http.ActorDetail, error) {
+func (in *Inspector) client(ctx context.Context, identity string) (adminapi.ActorDetail, error) {
 	a, state, found := in.Clients.Inspect(ctx, identity)
 	if !found {
-		return http.ActorDetail{}, errdefs.Invalid("identity %q is not of the form namespace@@group@@service, "+
+		return adminapi.ActorDetail{}, errdefs.Invalid("identity %q is not of the form namespace@@group@@service, "+
 			"and no connected client has it", identity)
 	}
 	if state == nil {
-		return http.ActorDetail{Actor: in.row(a)}, nil
+		return adminapi.ActorDetail{Actor: in.row(a)}, nil
 	}
-	d := &http.ClientDetail{
+	d := &adminapi.ClientDetail{
 		Address: state.Addr, Agent: state.Agent, App: state.App,
-		Publications:  make([]http.ClientInstance, len(state.Publications)),
-		Subscriptions: make([]http.ClientSubscription, len(state.Subscriptions)),
+		Publications:  make([]adminapi.ClientInstance, len(state.Publications)),
+		Subscriptions: make([]adminapi.ClientSubscription, len(state.Subscriptions)),
 	}
 	for i, p := range state.Publications {
 		addr := p.Addr.Naming()
-		d.Publications[i] = http.ClientInstance{Service: p.Key.Naming().String(), IP: addr.IP, Port: addr.Port, Cluster: addr.Cluster}
+		d.Publications[i] = adminapi.ClientInstance{Service: p.Key.Naming().String(), IP: addr.IP, Port: addr.Port, Cluster: addr.Cluster}
 	}
 	for i, key := range state.Subscriptions {
 		d.Subscriptions[i].Service = key.Naming().String()
 	}
-	return http.ActorDetail{Actor: in.row(a), ClientDetail: d}, nil
+	return adminapi.ActorDetail{Actor: in.row(a), ClientDetail: d}, nil
 }

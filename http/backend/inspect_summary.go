@@ -7,14 +7,14 @@ import (
 	"sync"
 
 	"nactor/actors/query"
-	"nactor/http"
+	"nactor/internal/adminapi"
 )
 
 // summedActors is how many actors of a kind make up the rate of a node that reports no total.
 const summedActors = 200
 
 // summary sums up the actors of each node that responds.
-func (in *Inspector) summary(ctx context.Context) (nodes []http.ActorNode) {
+func (in *Inspector) summary(ctx context.Context) (nodes []adminapi.ActorNode) {
 	var grains, active, clients, coordinator query.Listing
 	var wg sync.WaitGroup
 	busiest := query.Filter{Sort: "rate", Limit: summedActors}
@@ -28,7 +28,7 @@ func (in *Inspector) summary(ctx context.Context) (nodes []http.ActorNode) {
 			continue
 		}
 		c := clients.Nodes[id]
-		nodes = append(nodes, http.ActorNode{
+		nodes = append(nodes, adminapi.ActorNode{
 			Node:        in.Directory.AddrOf(id),
 			Grains:      g.Total,
 			Active:      min(active.Nodes[id].Total, g.Total), // counted a second earlier
@@ -38,6 +38,6 @@ func (in *Inspector) summary(ctx context.Context) (nodes []http.ActorNode) {
 			Coordinator: slices.ContainsFunc(coordinator.Actors, func(a query.Actor) bool { return a.Node == id }),
 		})
 	}
-	slices.SortFunc(nodes, func(a, b http.ActorNode) int { return strings.Compare(a.Node, b.Node) })
+	slices.SortFunc(nodes, func(a, b adminapi.ActorNode) int { return strings.Compare(a.Node, b.Node) })
 	return nodes
 }

@@ -9,6 +9,7 @@ import (
 	"slices"
 	"strconv"
 
+	"nactor/internal/adminapi"
 	"nactor/internal/configs/grep"
 	"nactor/internal/nacosclient"
 	"nactor/internal/naming"
@@ -61,17 +62,8 @@ func (c *Client) DeleteNamespace(ctx context.Context, id string) error {
 	return c.WithLoginHint(err)
 }
 
-// SearchResult is a service, a config, an MCP server or an instance, as the API returns it and --json prints it.
-type SearchResult struct {
-	Kind      string `json:"kind"`
-	Namespace string `json:"namespace"`
-	Group     string `json:"group"`
-	Name      string `json:"name"`
-	Address   string `json:"address,omitempty"`
-}
-
 // Search returns up to limit results of each kind from all namespaces, and whether there are more.
-func (c *Client) Search(ctx context.Context, text string, limit int) (list []SearchResult, more bool, err error) {
+func (c *Client) Search(ctx context.Context, text string, limit int) (list []adminapi.SearchResult, more bool, err error) {
 	data := struct{ Results, More any }{&list, &more}
 	err = c.getJSON(ctx, "/v1/console/search", url.Values{"text": {text}, "limit": {strconv.Itoa(limit)}}, &struct{ Data any }{&data})
 	return list, more, needsRelease(err, "search all namespaces")

@@ -15,8 +15,7 @@ import (
 
 	"nactor/cmd/nactor/cli"
 	"nactor/cmd/nactor/exit"
-	"nactor/http"
-	"nactor/http/backend"
+	"nactor/internal/adminapi"
 	"nactor/internal/nacosclient/admin"
 )
 
@@ -32,7 +31,7 @@ type actorsOptions struct {
 // ActorsCommand returns nactor actors.
 func ActorsCommand() *cobra.Command {
 	var o actorsOptions
-	kinds, sorts := backend.ActorKinds(), http.ActorSorts()
+	kinds, sorts := adminapi.ActorKinds(), adminapi.ActorSorts()
 	c := &cobra.Command{
 		Use:   "actors [identity]",
 		Short: "List or inspect the actors of a cluster",

@@ -14,6 +14,7 @@ import (
 
 	"nactor/cmd/nactor/cli"
 	"nactor/cmd/nactor/exit"
+	"nactor/internal/adminapi"
 	api "nactor/internal/nacosclient"
 	"nactor/internal/nacosclient/admin"
 )
@@ -82,7 +83,7 @@ type drainResult struct {
 
 // drainStep is an instance with what has become of it.
 type drainStep struct {
-	admin.HostInstance
+	adminapi.HostInstance
 	Changed bool   `json:"changed"`
 	Error   string `json:"error,omitempty"`
 }
@@ -112,7 +113,7 @@ func (d *drain) command(c *cobra.Command) *cobra.Command {
 }
 
 // changes reports whether the command is to change an instance.
-func (d *drain) changes(in admin.HostInstance) bool { return in.Writable && in.Enabled != d.enable }
+func (d *drain) changes(in adminapi.HostInstance) bool { return in.Writable && in.Enabled != d.enable }
 
 // run changes the instances of a host, and notes the outcome in their steps.
 func (d *drain) run(cmd *cobra.Command, address string, host admin.Host, steps []drainStep) error {
@@ -161,11 +162,11 @@ func (d *drain) printPlan(w io.Writer, host admin.Host) error {
 	return table.Flush()
 }
 
-func hostCells(in admin.HostInstance) string {
+func hostCells(in adminapi.HostInstance) string {
 	return strings.Join([]string{cli.Cell(in.Service), cli.Cell(in.Group), cli.Cell(in.Namespace), cli.Cell(in.Address()), cli.Cell(in.Cluster)}, "\t")
 }
 
-func (d *drain) describe(in admin.HostInstance) string {
+func (d *drain) describe(in adminapi.HostInstance) string {
 	switch {
 	case in.Enabled == d.enable:
 		return "none: already " + d.state
@@ -181,10 +182,10 @@ func (d *drain) describe(in admin.HostInstance) string {
 
 // check returns why the plan must not be applied.
 func (d *drain) check(host admin.Host) error {
-	if !slices.ContainsFunc(host.Instances, func(in admin.HostInstance) bool { return in.Writable }) {
+	if !slices.ContainsFunc(host.Instances, func(in adminapi.HostInstance) bool { return in.Writable }) {
 		return errors.New("you may write none of these services, so nothing was changed: see nactor login")
 	}
-	takesLast := slices.ContainsFunc(host.Instances, func(in admin.HostInstance) bool { return d.changes(in) && in.Last })
+	takesLast := slices.ContainsFunc(host.Instances, func(in adminapi.HostInstance) bool { return d.changes(in) && in.Last })
 	if takesLast && !d.force {
 		return exit.Conflictf("the services marked LAST would have no available instance, so nothing was changed: add --force to continue")
 	}

@@ -5,11 +5,11 @@ import (
 	"testing"
 
 	"nactor/cmd/nactor/exit"
-	"nactor/internal/nacosclient/admin"
+	"nactor/internal/adminapi"
 )
 
 func TestDrainWithoutAllPermissionsIsPartial(t *testing.T) {
-	drained, readOnly := admin.HostInstance{Writable: true}, admin.HostInstance{Enabled: true}
+	drained, readOnly := adminapi.HostInstance{Writable: true}, adminapi.HostInstance{Enabled: true}
 	err := new(drain).report(io.Discard, []drainStep{{HostInstance: drained}, {HostInstance: readOnly}})
 	if got := exit.Code(err); got != exit.Partial {
 		t.Errorf("got exit code %d, want %d", got, exit.Partial)

@@ -1,0 +1,20 @@
+package adminapi
+
+import "nactor/internal/sys/ipaddr"
+
+// HostInstance is what one override applies to: the instances at an ip, port and cluster of a service.
+type HostInstance struct {
+	Namespace string `json:"namespace"`
+	Group     string `json:"group"`
+	Service   string `json:"serviceName"`
+	IP        string `json:"ip"`
+	Port      int    `json:"port"`
+	Cluster   string `json:"clusterName"`
+	Ephemeral bool   `json:"ephemeral"`
+	Enabled   bool   `json:"enabled"`
+	Writable  bool   `json:"writable"`
+	Last      bool   `json:"last"` // without the host, its service has no available instance
+}
+
+// Address returns the instance's ip:port.
+func (in HostInstance) Address() string { return ipaddr.JoinHostPort(in.IP, in.Port) }
