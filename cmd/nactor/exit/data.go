@@ -30,3 +30,10 @@ func IsDataError(err error) bool {
 	}
 	return false
 }
+
+// DiskError reports a failed disk write. The process must exit immediately.
+type DiskError struct{ Err error }
+
+func (e *DiskError) Error() string { return e.Err.Error() }
+
+func (e *DiskError) Unwrap() error { return e.Err }

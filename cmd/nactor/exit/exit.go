@@ -7,7 +7,6 @@ import (
 	"net"
 	"syscall"
 
-	"nactor/cmd/nactor/node"
 	"nactor/internal/sys/errno"
 )
 
@@ -59,19 +58,16 @@ var ErrSilent = errors.New("")
 // Code returns the process exit code for err.
 func Code(err error) int {
 	var c *codedError
-	var settings *node.SettingsError
 	switch {
 	case err == nil:
 		return OK
 	case errors.As(err, &c):
 		return c.code
-	case errors.As(err, &settings):
-		return Usage
 	case isBindError(err):
 		return Bind
 	case IsDataError(err):
 		return Data
-	case errors.As(err, new(*node.DiskError)):
+	case errors.As(err, new(*DiskError)):
 		return Storage
 	}
 	return Failure

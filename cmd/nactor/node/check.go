@@ -8,6 +8,7 @@ import (
 
 	"nactor/cluster/guard"
 	"nactor/cluster/members"
+	"nactor/cmd/nactor/exit"
 	"nactor/internal/settings"
 	"nactor/internal/sys/files"
 	"nactor/persistence/database"
@@ -25,7 +26,7 @@ func CheckKey(cfg *settings.Config) error {
 func clusterKey(cfg *settings.Config) (guard.Key, error) {
 	key, err := members.Key(cfg)
 	if err != nil {
-		return key, &SettingsError{err}
+		return key, exit.With(exit.Usage, err)
 	}
 	return key, nil
 }

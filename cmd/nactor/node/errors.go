@@ -4,27 +4,16 @@ import (
 	"errors"
 
 	"nactor/cluster/raftpeers"
+	"nactor/cmd/nactor/exit"
 	"nactor/persistence"
 	"nactor/persistence/quorum"
 )
-
-// SettingsError reports an invalid setting and how to fix it.
-type SettingsError struct{ err error }
-
-func (e *SettingsError) Error() string { return e.err.Error() }
-func (e *SettingsError) Unwrap() error { return e.err }
-
-// DiskError reports a failed disk write. The process must exit immediately.
-type DiskError struct{ err error }
-
-func (e *DiskError) Error() string { return e.err.Error() }
-func (e *DiskError) Unwrap() error { return e.err }
 
 // Replaceable reports whether a node with [Options.Replace] that failed with err should continue as
 // a new node. wasReady is true if [Start] had succeeded.
 func Replaceable(err error, wasReady bool) bool {
 	switch {
-	case errors.As(err, new(*DiskError)): // a new store would be on the same disk
+	case errors.As(err, new(*exit.DiskError)): // a new store would be on the same disk
 		return false
 	case errors.Is(err, raftpeers.ErrForeign):
 		return true

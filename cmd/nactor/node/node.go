@@ -11,6 +11,7 @@ import (
 
 	"nactor/cluster/guard"
 	"nactor/cluster/raftpeers"
+	"nactor/cmd/nactor/exit"
 	"nactor/internal/logging"
 	"nactor/internal/nodestate"
 	"nactor/internal/settings"
@@ -60,7 +61,7 @@ type Node struct {
 }
 
 // Start starts a node and returns when it is ready. On error nothing is left running, except after
-// a [DiskError].
+// a [exit.DiskError].
 func Start(ctx context.Context, o Options) (*Node, error) {
 	key, err := clusterKey(o.Config)
 	if err != nil {
@@ -74,7 +75,7 @@ func Start(ctx context.Context, o Options) (*Node, error) {
 	n.hooks.votersOutdated, n.hooks.stallChanged = wake.New(), wake.New()
 	n.stopping, n.beginStop = context.WithCancel(n.onNetwork(context.Background()))
 	if err := n.start(n.onNetwork(ctx)); err != nil {
-		if disk, failed := errors.AsType[*DiskError](n.Err()); failed {
+		if disk, failed := errors.AsType[*exit.DiskError](n.Err()); failed {
 			return nil, disk
 		}
 		return nil, errors.Join(err, n.Stop(context.WithoutCancel(ctx)))
@@ -166,7 +167,7 @@ func (n *Node) failOn(err error) {
 	}
 }
 
-func (n *Node) diskFailed(err error) { n.state.Fail(&DiskError{err}) }
+func (n *Node) diskFailed(err error) { n.state.Fail(&exit.DiskError{Err: err}) }
 
 // raftFailed stops the node after a fatal error of the raft store.
 func (n *Node) raftFailed(err error) {

@@ -11,6 +11,7 @@ import (
 	"time"
 
 	"nactor/cluster/gossipport"
+	"nactor/cmd/nactor/exit"
 	"nactor/internal/settings"
 	"nactor/internal/sys/errno"
 	"nactor/internal/sys/socket"
@@ -62,7 +63,7 @@ func (n *Node) listen(purpose, setting string, port int, t settings.TLS) (net.Li
 	if t.Enabled {
 		var err error
 		if certificates, err = tlsport.Load(t.Files, n.logs.Main); err != nil {
-			return nil, &SettingsError{fmt.Errorf("TLS for %s: %w", purpose, err)}
+			return nil, exit.With(exit.Usage, fmt.Errorf("TLS for %s: %w", purpose, err))
 		}
 	}
 	ln, err := n.bind(purpose, setting, port)
