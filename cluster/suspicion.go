@@ -1,0 +1,99 @@
+package cluster
+
+import (
+	"net"
+	"slices"
+	"time"
+
+	"github.com/hashicorp/serf/serf"
+)
+
+const (
+	redialInterval  = 100 * time.Millisecond
+	clearAfterDials = 10
+)
+
+// Suspect reports that a connection to a member broke. Its port is then probed, and if it refuses
+// connections, the member leaves the ring before gossip detects the failure.
+func (m *Membership) Suspect(id string) {
+	member := m.Members().Find(id)
+	if member == nil || !member.Up() || m.cfg.Refused == nil || id == m.cfg.Self.ID {
+		return
+	}
+	m.mu.Lock()
+	defer m.mu.Unlock()
+	if _, probing := m.suspects[member.Process]; !probing {
+		m.suspects[member.Process] = false
+		m.wg.Go(func() { m.probeSuspect(member) })
+	}
+}
+
+// SetUnresponsive records that a member has stopped, or resumed, acknowledging messages. An
+// unresponsive member leaves the ring without waiting for gossip, which takes several times as long
+// on a node that is partitioned from all others.
+func (m *Membership) SetUnresponsive(id string, unresponsive bool) {
+	member := m.Members().Find(id)
+	if member == nil {
+		return
+	}
+	m.mu.Lock()
+	defer m.mu.Unlock()
+	if unresponsive {
+		m.unresponsive[member.Process] = true
+	} else {
+		delete(m.unresponsive, member.Process)
+	}
+	m.wake.Send()
+}
+
+// probeSuspect dials a suspect until clearAfterDials dials in a row were not refused, or gossip
+// declares it dead. One dial is not enough: a dying process may close its connections before its
+// listener.
+func (m *Membership) probeSuspect(member *Member) {
+	t := time.NewTicker(redialInterval)
+	defer t.Stop()
+	for successes := 0; ; {
+		refused := m.cfg.Refused(member) && (m.cfg.Relayed == nil || !m.cfg.Relayed(member.ID))
+		successes++
+		if refused {
+			successes = 0
+		}
+		done := successes >= clearAfterDials || refused && !m.aliveInGossip(member.Process)
+		m.mu.Lock()
+		wasRefused := m.suspects[member.Process]
+		m.suspects[member.Process] = refused
+		if done {
+			delete(m.suspects, member.Process)
+		}
+		m.mu.Unlock()
+		if refused != wasRefused {
+			m.wake.Send()
+		}
+		if done {
+			return
+		}
+		select {
+		case <-t.C:
+		case <-m.ctx.Done():
+			return
+		}
+	}
+}
+
+// aliveInGossip reports whether gossip considers a process alive.
+func (m *Membership) aliveInGossip(process string) bool {
+	return slices.ContainsFunc(m.serf.Members(), func(s serf.Member) bool {
+		return s.Name == process && s.Status == serf.StatusAlive
+	})
+}
+
+// Ping probes a member directly and reports whether it responded within probeTimeout.
+func (m *Membership) Ping(member *Member) bool {
+	for _, s := range m.serf.Members() {
+		if s.Name == member.Process {
+			_, err := m.serf.Memberlist().Ping(s.Name, &net.UDPAddr{IP: s.Addr, Port: int(s.Port)})
+			return err == nil
+		}
+	}
+	return false
+}
