@@ -143,7 +143,7 @@ func (m *Membership) isLive(seed Seed) bool {
 	m.mu.Lock()
 	defer m.mu.Unlock()
 	for _, s := range all {
-		_, suspect := m.suspects[s.Name]
+		suspect := m.suspects[s.Name] != unsuspected
 		if s.Status == serf.StatusAlive && !suspect && seed.has(s.Addr.String(), s.Tags[tagHost], int(s.Port)) {
 			delete(m.responded, seed[0])
 			return true

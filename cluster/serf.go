@@ -65,9 +65,9 @@ type Membership struct {
 
 	mu           sync.Mutex // guards the fields of this block
 	self         Member
-	suspects     map[string]bool // processes being probed; true if the port refuses connections
-	unresponsive map[string]bool // processes that do not acknowledge messages
-	responded    map[string]bool // seeds that responded to the latest attempt to join them
+	suspects     map[string]suspicion // by process
+	unresponsive map[string]bool      // processes that do not acknowledge messages
+	responded    map[string]bool      // seeds that responded to the latest attempt to join them
 
 	current  atomic.Pointer[Members]
 	conflict atomic.Pointer[Member] // another live process with this node's id
@@ -98,7 +98,7 @@ func Join(cfg Gossip) (*Membership, error) {
 	}
 	m := &Membership{
 		cfg: cfg, events: make(chan serf.Event, 256), wake: wake.New(), announcing: make(chan struct{}, 1),
-		self: cfg.Self, suspects: map[string]bool{}, unresponsive: map[string]bool{}, responded: map[string]bool{},
+		self: cfg.Self, suspects: map[string]suspicion{}, unresponsive: map[string]bool{}, responded: map[string]bool{},
 	}
 	startID, err := nextStartID(cfg.Snapshot, time.Now())
 	if err != nil {

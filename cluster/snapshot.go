@@ -74,7 +74,7 @@ func (m *Membership) rebuild() {
 		case s.Status == serf.StatusFailed, s.Status == serf.StatusNone:
 			member.Status = Failed
 			delete(m.unresponsive, s.Name) // if it comes back, it gets a new link
-		case m.suspects[s.Name], m.unresponsive[s.Name]:
+		case m.suspects[s.Name] == refusing, m.unresponsive[s.Name]:
 			member.Status = Suspect
 		default:
 			member.Status = Alive // includes a leaving member, which still responds

@@ -13,6 +13,15 @@ const (
 	clearAfterDials = 10
 )
 
+// suspicion is what this node knows of a process after a connection to it broke.
+type suspicion uint8
+
+const (
+	unsuspected suspicion = iota
+	probing               // its port is being dialed; it stays in the ring
+	refusing              // its port refused the last dial; it is out of the ring
+)
+
 // Suspect reports that a connection to a member broke. Its port is then probed, and if it refuses
 // connections, the member leaves the ring before gossip detects the failure.
 func (m *Membership) Suspect(id string) {
@@ -22,8 +31,8 @@ func (m *Membership) Suspect(id string) {
 	}
 	m.mu.Lock()
 	defer m.mu.Unlock()
-	if _, probing := m.suspects[member.Process]; !probing {
-		m.suspects[member.Process] = false
+	if m.suspects[member.Process] == unsuspected {
+		m.suspects[member.Process] = probing
 		m.wg.Go(func() { m.probeSuspect(member) })
 	}
 }
@@ -54,19 +63,21 @@ func (m *Membership) probeSuspect(member *Member) {
 	defer t.Stop()
 	for successes := 0; ; {
 		refused := m.cfg.Refused(member) && (m.cfg.Relayed == nil || !m.cfg.Relayed(member.ID))
+		state := probing
 		successes++
 		if refused {
+			state = refusing
 			successes = 0
 		}
-		done := successes >= clearAfterDials || refused && !m.aliveInGossip(member.Process)
+		done := successes >= clearAfterDials || (refused && !m.aliveInGossip(member.Process))
 		m.mu.Lock()
-		wasRefused := m.suspects[member.Process]
-		m.suspects[member.Process] = refused
+		changed := m.suspects[member.Process] != state
+		m.suspects[member.Process] = state
 		if done {
 			delete(m.suspects, member.Process)
 		}
 		m.mu.Unlock()
-		if refused != wasRefused {
+		if changed {
 			m.wake.Send()
 		}
 		if done {
