@@ -52,7 +52,7 @@ func TestChinese(t *testing.T) {
 				chinese[string(m[1])] = string(m[2])
 			}
 		} else if !strings.HasPrefix(name, "vendor/") {
-			for _, m := range regexp.MustCompile(`\bt\(`+text).FindAllSubmatch(f.Body, -1) {
+			for _, m := range regexp.MustCompile(`\bt\(\s*`+text).FindAllSubmatch(f.Body, -1) {
 				used[string(m[1])] = true
 			}
 		}

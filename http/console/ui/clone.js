@@ -17,11 +17,15 @@ async function request(query, list) {
     const part = list.slice(from, from + size).map(c => ({ cfgId: c.id, dataId: c.dataId, group: c.group }))
     try {
       const { data } = await send('POST', `${path}?${new URLSearchParams({ clone: true, ...query })}`, part)
-      for (const [name, value] of Object.entries(data)) sum[name] = Array.isArray(value) ? [...sum[name] ?? [], ...value] : (sum[name] ?? 0) + value
+      for (const [name, value] of Object.entries(data)) {
+        sum[name] = Array.isArray(value) ? [...(sum[name] ?? []), ...value] : (sum[name] ?? 0) + value
+      }
       from += size
-      if (data.failData) return { ...sum, skipData: [...sum.skipData ?? [], ...list.slice(from)] } // aborted
+      if (data.failData) return { ...sum, skipData: [...(sum.skipData ?? []), ...list.slice(from)] } // aborted
     } catch (error) {
-      if (!error.tooMuch || part.length === 1) throw Object.assign(error, { details: sum.succCount > 0 && html`<p>${t('{n} cloned', { n: sum.succCount })}</p>` })
+      if (!error.tooMuch || part.length === 1) {
+        throw Object.assign(error, { details: sum.succCount > 0 && html`<p>${t('{n} cloned', { n: sum.succCount })}</p>` })
+      }
       size = Math.ceil(part.length / 2)
     }
   }
@@ -32,8 +36,12 @@ async function request(query, list) {
 export function clone(list, from, done) {
   const others = namespaces().filter(n => n.namespace !== from && mayCreate('config', n.namespace))
   openDialog({
-    title: t('Clone to another namespace'), ns: from, action: t('Continue'),
-    text: others.length ? t('The next step previews conflicts with existing configurations. Nothing is changed yet.') : t('There is no other namespace that you may write to.'),
+    title: t('Clone to another namespace'),
+    ns: from,
+    action: t('Continue'),
+    text: others.length
+      ? t('The next step previews conflicts with existing configurations. Nothing is changed yet.')
+      : t('There is no other namespace that you may write to.'),
     fields: others.length ? [{ name: 'to', label: t('Target namespace'), options: namespaceOptions(others) }] : [],
     run: async ({ to }) => {
       if (to !== undefined) await preview(list, from, to, done)
@@ -42,17 +50,45 @@ export function clone(list, from, done) {
 }
 
 async function preview(list, from, namespace, done) {
-  const { items } = await request({ preview: true, tenant: namespace }, list), differs = i => i.exists && !i.same
+  const { items } = await request({ preview: true, tenant: namespace }, list)
+  const differs = i => i.exists && !i.same
   const conflicts = items.filter(differs).length
   items.sort((a, b) => differs(b) - differs(a))
   openDialog({
-    title: t('Clone to {what}?', { what: namespaceLabel(namespace) }), ns: namespace, action: t('Clone'), wide: true,
-    text: conflicts ? t('Configurations that already exist with different content: {n}. Overwriting them publishes the new content immediately.', { n: conflicts }) : t('No existing content will change.'),
-    body: html`<${Table} label=${t('Configurations')} rows=${items} name=${i => i.group + i.dataId} columns=${[
-      { head: t('Data ID'), cell: i => i.dataId }, { head: t('Group'), cell: i => i.group },
-      { head: t('In target namespace'), cell: i => !i.exists ? html`<${Badge} kind="ok">${t('new')}<//>` : i.same ? html`<${Badge}>${t('identical')}<//>`
-        : html`<${Badge} kind="warn">${t('different content')}<//> <${Compare} of=${i} from=${from} to=${namespace} />` }]} />
-      <${GrayNote} list=${withGrayRelease(items)} />`,
+    title: t('Clone to {what}?', { what: namespaceLabel(namespace) }),
+    ns: namespace,
+    action: t('Clone'),
+    wide: true,
+    text: conflicts
+      ? t(
+          'Configurations that already exist with different content: {n}. Overwriting them publishes the new content immediately.',
+          { n: conflicts },
+        )
+      : t('No existing content will change.'),
+    body: html`
+      <${Table}
+        label=${t('Configurations')}
+        rows=${items}
+        name=${i => i.group + i.dataId}
+        columns=${[
+          { head: t('Data ID'), cell: i => i.dataId },
+          { head: t('Group'), cell: i => i.group },
+          {
+            head: t('In target namespace'),
+            cell: i =>
+              !i.exists ? html`
+                <${Badge} kind="ok">${t('new')}<//>
+              ` : i.same ? html`
+                <${Badge}>${t('identical')}<//>
+              ` : html`
+                <${Badge} kind="warn">${t('different content')}<//>${' '}
+                <${Compare} of=${i} from=${from} to=${namespace} />
+              `,
+          },
+        ]}
+      />
+      <${GrayNote} list=${withGrayRelease(items)} />
+    `,
     fields: conflicts ? [policyField()] : [],
     run: async ({ policy = 'SKIP' }) => {
       const data = await request({ policy, tenant: namespace }, list)
@@ -67,15 +103,24 @@ class Compare extends Component {
   state = {}
   open = async event => {
     if (!event.target.open || this.state.texts) return
-    const { of: { dataId, group }, from, to } = this.props
+    const { from, to } = this.props
+    const { dataId, group } = this.props.of
     try {
-      const [after, before] = await Promise.all([from, to].map(tenant => get(path, { dataId, group, tenant, show: 'all' })))
+      const [after, before] = await Promise.all(
+        [from, to].map(tenant => get(path, { dataId, group, tenant, show: 'all' })),
+      )
       this.setState({ texts: { before: before.content ?? '', after: after.content ?? '' } })
     } catch (error) {
       this.setState({ error })
     }
   }
   render(_, { texts, error }) {
-    return html`<details onToggle=${this.open}><summary>${t('Show diff')}</summary>${error && html`<${ErrorMessage} error=${error} />`}${texts && html`<${Diff} ...${texts} />`}</details>`
+    return html`
+      <details onToggle=${this.open}>
+        <summary>${t('Show diff')}</summary>
+        ${error && html`<${ErrorMessage} error=${error} />`}
+        ${texts && html`<${Diff} ...${texts} />`}
+      </details>
+    `
   }
 }

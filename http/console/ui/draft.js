@@ -17,9 +17,15 @@ const maxLiveCheck = 2 << 20 // larger content is sent only for the review
 export class Draft extends Component {
   storageKey = `nactor-draft ${JSON.stringify([session()?.user, this.props.of])}`
   state = { draft: JSON.parse(sessionStorage.getItem(this.storageKey)) }
-  componentDidMount() { this.validate() }
-  componentDidUpdate() { this.validate() }
-  componentWillUnmount() { clearTimeout(this.timer) }
+  componentDidMount() {
+    this.validate()
+  }
+  componentDidUpdate() {
+    this.validate()
+  }
+  componentWillUnmount() {
+    clearTimeout(this.timer)
+  }
 
   format = () => this.state.draft?.type ?? formatOf(this.props.config, this.props.of.dataId)
   text = () => this.state.draft?.text ?? this.props.config?.content ?? ''
@@ -35,16 +41,22 @@ export class Draft extends Component {
     this.setState({ draft, unsaved })
   }
   edit = change => this.save({ text: this.text(), base: this.props.config, ...this.state.draft, ...change })
-  editGray = release => this.save({ text: release.content, base: release, to: { tag: release.tag, betaIps: release.betaIps } })
+  editGray = release =>
+    this.save({ text: release.content, base: release, to: { tag: release.tag, betaIps: release.betaIps } })
 
   // validate has the server check the syntax, debounced while the user types.
   validate() {
-    const text = this.text(), format = this.format(), input = `${format} ${text}`
+    const text = this.text()
+    const format = this.format()
+    const input = `${format} ${text}`
     if (input === this.validated) return
     this.validated = input
     clearTimeout(this.timer)
     this.timer = setTimeout(async () => {
-      const syntaxError = text.length > maxLiveCheck || isCiphertext(this.props.config) ? null : await syntaxErrorOf(this.props.of.dataId, format, text)
+      const syntaxError =
+        text.length > maxLiveCheck || isCiphertext(this.props.config)
+          ? null
+          : await syntaxErrorOf(this.props.of.dataId, format, text)
       if (input === this.validated) this.setState({ syntaxError: syntaxError?.unchecked ? null : syntaxError })
     }, 400)
   }
@@ -53,34 +65,98 @@ export class Draft extends Component {
     if (formatted !== undefined) this.edit({ text: formatted })
   }
   review = async () => {
-    const { of: key } = this.props, { text, base, to } = this.state.draft, format = this.format()
+    const { of: key } = this.props
+    const { text, base, to } = this.state.draft
+    const format = this.format()
     await reviewPublish({
-      key, base, to, format, chooseTarget: true, version: text === base?.content ? base : { content: text }, done: () => this.save(null),
-      title: t('Publish {what}?', { what: key.dataId }), action: t('Publish'),
+      key,
+      base,
+      to,
+      format,
+      chooseTarget: true,
+      version: text === base?.content ? base : { content: text },
+      done: () => this.save(null),
+      title: t('Publish {what}?', { what: key.dataId }),
+      action: t('Publish'),
     })
   }
   propose = async () => {
-    const { text, base } = this.state.draft, syntaxError = await syntaxErrorOf(this.props.of.dataId, this.format(), text)
+    const { text, base } = this.state.draft
+    const syntaxError = await syntaxErrorOf(this.props.of.dataId, this.format(), text)
     await propose({ key: this.props.of, base, content: text, syntaxError, done: () => this.save(null) })
   }
   render({ of: key, config, releases }, { draft, unsaved, syntaxError }) {
-    const format = this.format(), writable = mayWriteConfig(key), mayPropose = Boolean(config) && !isCiphertext(config) && !draft?.to
-    const editable = writable || mayPropose, grayReleases = releases.filter(r => !r.rollout) // a rollout shows its own
-    return html`<div class="draft">
-      ${grayReleases.length > 0 && html`<${GrayReleases} of=${key} config=${config} list=${grayReleases} edit=${!draft && this.editGray} />`}
-      ${isCiphertext(config) && html`<p class="note">${t('This is ciphertext that the server does not decrypt. Change it with a client that has the encryption plugin.')}</p>`}
-      <${Editor} label=${t('Content')} format=${format} value=${this.text()} readOnly=${!editable} error=${syntaxError}
-        change=${text => this.edit({ text })} ready=${editor => { this.editor = editor }} />
-      <div role="status">${syntaxError && html`<p class="note">${syntaxError.message}
-          ${syntaxError.line && html`<button onClick=${() => this.editor?.goTo(syntaxError.line)}>${t('Go to line {line}', { line: syntaxError.line })}</button>`}</p>`}
-        ${unsaved && html`<p class="note">${t('The browser cannot store these edits. They are lost if you leave this page.')}</p>`}</div>
-      <div class="actions">${writable && html`<${ActionButton} class="primary" disabled=${!draft} run=${this.review}>${t('Publish…')}<//>`}
-        ${mayPropose && html`<${ActionButton} class=${writable ? '' : 'primary'} disabled=${!draft} run=${this.propose}>${t('Propose…')}<//>`}
-        ${draft && html`<button onClick=${() => this.save(null)}>${t('Discard changes')}</button><${Badge} kind="warn">${draft.to ? t('unpublished changes to a gray release') : t('unpublished changes')}<//>`}
-        <button onClick=${() => this.editor?.search()}>${editable ? t('Find and replace') : t('Find')}</button>
-        ${writable && html`<label class="filter">${t('Format')}<select onChange=${e => this.edit({ type: e.target.value })}>${formats.map(f =>
-          html`<option value=${f} selected=${f === format}>${f}</option>`)}</select></label>`}
-        ${editable && format === 'json' && html`<${ActionButton} run=${this.reformat}>${t('Format JSON')}<//>`}
-        <small>${t('Press Esc and then Tab to leave the editor.')}</small></div></div>`
+    const format = this.format()
+    const writable = mayWriteConfig(key)
+    const mayPropose = Boolean(config) && !isCiphertext(config) && !draft?.to
+    const editable = writable || mayPropose
+    const grayReleases = releases.filter(r => !r.rollout) // a rollout shows its own
+    return html`
+      <div class="draft">
+        ${grayReleases.length > 0 && html`
+          <${GrayReleases} of=${key} config=${config} list=${grayReleases} edit=${!draft && this.editGray} />
+        `}
+        ${isCiphertext(config) && html`
+          <p class="note">
+            ${t('This is ciphertext that the server does not decrypt. Change it with a client that has the encryption plugin.')}
+          </p>
+        `}
+        <${Editor}
+          label=${t('Content')}
+          format=${format}
+          value=${this.text()}
+          readOnly=${!editable}
+          error=${syntaxError}
+          change=${text => this.edit({ text })}
+          ready=${editor => {
+            this.editor = editor
+          }}
+        />
+        <div role="status">
+          ${syntaxError && html`
+            <p class="note">
+              ${syntaxError.message}
+              ${syntaxError.line && html`
+                <button onClick=${() => this.editor?.goTo(syntaxError.line)}>
+                  ${t('Go to line {line}', { line: syntaxError.line })}
+                </button>
+              `}
+            </p>
+          `}
+          ${unsaved && html`
+            <p class="note">${t('The browser cannot store these edits. They are lost if you leave this page.')}</p>
+          `}
+        </div>
+        <div class="actions">
+          ${writable && html`
+            <${ActionButton} class="primary" disabled=${!draft} run=${this.review}>${t('Publish…')}<//>
+          `}
+          ${mayPropose && html`
+            <${ActionButton} class=${writable ? '' : 'primary'} disabled=${!draft} run=${this.propose}>
+              ${t('Propose…')}
+            <//>
+          `}
+          ${draft && html`
+            <button onClick=${() => this.save(null)}>${t('Discard changes')}</button>
+            <${Badge} kind="warn">
+              ${draft.to ? t('unpublished changes to a gray release') : t('unpublished changes')}
+            <//>
+          `}
+          <button onClick=${() => this.editor?.search()}>${editable ? t('Find and replace') : t('Find')}</button>
+          ${writable && html`
+            <label class="filter">
+              ${t('Format')}
+              <select onChange=${e => this.edit({ type: e.target.value })}>
+                ${formats.map(f => html`
+                  <option value=${f} selected=${f === format}>${f}</option>
+                `)}
+              </select>
+            </label>
+          `}
+          ${editable && format === 'json' && html`<${ActionButton} run=${this.reformat}>${t('Format JSON')}<//>`}
+          <small>${t('Press Esc and then Tab to leave the editor.')}</small>
+        </div>
+      </div>
+    `
   }
 }

@@ -12,23 +12,35 @@ export function formatOf(config, name) {
   return config?.type || { yml: 'yaml' }[extension] || (formats.includes(extension) ? extension : 'text')
 }
 
-export const loadCodeMirror = () => import('./codemirror.js').catch(() => { throw new UserError(t('The editor could not be loaded. Reload the page.')) })
+export const loadCodeMirror = () =>
+  import('./codemirror.js').catch(() => {
+    throw new UserError(t('The editor could not be loaded. Reload the page.'))
+  })
 
 // View hosts the view that the function named by create returns, and passes it to ready.
 class View extends Component {
   state = {}
   host = createRef()
   componentDidMount() {
-    loadCodeMirror().then(codeMirror => {
-      if (!this.host.current) return
-      this.view = codeMirror[this.props.create](this.host.current.attachShadow({ mode: 'open' }), this.props)
-      this.view.update(this.props)
-      this.props.ready?.(this.view)
-    }, error => this.setState({ error }))
+    loadCodeMirror().then(
+      codeMirror => {
+        if (!this.host.current) return
+        this.view = codeMirror[this.props.create](this.host.current.attachShadow({ mode: 'open' }), this.props)
+        this.view.update(this.props)
+        this.props.ready?.(this.view)
+      },
+      error => this.setState({ error }),
+    )
   }
-  componentDidUpdate() { this.view?.update(this.props) }
-  componentWillUnmount() { this.view?.destroy() }
-  render(props, { error }) { return error ? html`<${ErrorMessage} error=${error} />` : html`<div class=${props.class} ref=${this.host}></div>` }
+  componentDidUpdate() {
+    this.view?.update(this.props)
+  }
+  componentWillUnmount() {
+    this.view?.destroy()
+  }
+  render(props, { error }) {
+    return error ? html`<${ErrorMessage} error=${error} />` : html`<div class=${props.class} ref=${this.host}></div>`
+  }
 }
 
 // Editor takes {label, value, format, readOnly, error: {line, message}, change(text), ready(editor)}.
@@ -37,7 +49,14 @@ export const Editor = props => html`<${View} class="editor" create="createEditor
 // Diff shows the changes between two texts. labels names them.
 export function Diff({ before = '', after = '', format, labels = [t('Before'), t('After')] }) {
   if (before === after) return html`<p>${t('The content is the same.')}</p>`
-  if (before.replaceAll('\r\n', '\n') === after.replaceAll('\r\n', '\n')) return html`<p>${t('Only the line endings differ.')}</p>`
-  return html`<div class="diff"><span>${labels[0]}</span><span>${labels[1]}</span>
-    <${View} create="createDiff" before=${before} after=${after} format=${format} labels=${labels} /></div>`
+  if (before.replaceAll('\r\n', '\n') === after.replaceAll('\r\n', '\n')) {
+    return html`<p>${t('Only the line endings differ.')}</p>`
+  }
+  return html`
+    <div class="diff">
+      <span>${labels[0]}</span>
+      <span>${labels[1]}</span>
+      <${View} create="createDiff" before=${before} after=${after} format=${format} labels=${labels} />
+    </div>
+  `
 }

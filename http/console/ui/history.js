@@ -11,7 +11,8 @@ import { namespaceId } from './namespace.js'
 import { foldRollouts, mergeRows, getVersions } from './history-rollouts.js'
 import { State, reasonText, listRollouts, isOpen } from './rollout.js'
 
-const path = 'v1/cs/history', size = 10
+const path = 'v1/cs/history'
+const size = 10
 
 const cache = new Map() // entries never change, and the page is polled
 async function cached(key, load) {
@@ -23,18 +24,20 @@ async function cached(key, load) {
   return value
 }
 
-export const listHistory = (key, pageNo, pageSize, signal) => get(path, { ...key, search: 'accurate', pageNo, pageSize }, signal)
+export const listHistory = (key, pageNo, pageSize, signal) =>
+  get(path, { ...key, search: 'accurate', pageNo, pageSize }, signal)
 export const getEntry = (key, id, signal) => cached([key, id], () => get(path, { ...key, nid: id }, signal))
 export const operation = entry => entry.opType?.trim()
 export const author = entry => [entry.srcUser, entry.srcIp].filter(Boolean).join(', ')
 
 // grayName returns 'beta' or 'tag_NAME' for an entry of a gray release, and '' for one of the config.
-export const grayName = entry => entry.publishType === 'gray' ? entry.grayName || '?' : ''
+export const grayName = entry => (entry.publishType === 'gray' ? entry.grayName || '?' : '')
 const releaseOf = (entry, releases) => releases.find(r => (r.tag ? `tag_${r.tag}` : 'beta') === grayName(entry))
 
 // listNewest lists the newest n entries.
 async function listNewest(key, n, signal) {
-  const pageSize = Math.min(n, 500), items = []
+  const pageSize = Math.min(n, 500)
+  const items = []
   for (let pageNo = 1; ; pageNo++) {
     const { pageItems, totalCount } = await listHistory(key, pageNo, pageSize, signal)
     items.push(...pageItems)
@@ -55,72 +58,174 @@ async function loadChange(key, config, releases, items, item, signal) {
   if (!entry) return null
   const later = items.slice(0, items.indexOf(item)).filter(e => grayName(e) === grayName(entry))
   const current = grayName(entry) ? releaseOf(entry, releases) : config
-  const result = () => later.length ? getEntry(key, later.at(-1).id, signal) : current
+  const result = () => (later.length ? getEntry(key, later.at(-1).id, signal) : current)
   const [before, after] = { I: [null, entry], D: [entry, null] }[operation(entry)] ?? [entry, await result()]
   const main = grayName(entry) && !(before && after) ? await mainAfter(key, config, items, item, signal) : null
-  return { id: entry.id, entry, before, after, from: before ?? main, to: after ?? main, current, laterCount: later.length, time: entry.lastModifiedTime, by: author(entry) }
+  return {
+    id: entry.id,
+    entry,
+    before,
+    after,
+    from: before ?? main,
+    to: after ?? main,
+    current,
+    laterCount: later.length,
+    time: entry.lastModifiedTime,
+    by: author(entry),
+  }
 }
 
 // loadRollout is loadChange for the row of a rollout. Only one that was promoted can be rolled back.
 async function loadRollout(key, config, releases, items, { item, time, record, release, promotion }, signal) {
-  const promoted = promotion ? await loadChange(key, config, releases, items, promotion, signal) : null, first = release?.at(-1)
-  const [from, to] = promoted ? [promoted.from, promoted.to]
-    : release ? await Promise.all([mainAfter(key, config, items, first, signal), getEntry(key, first.id, signal)])
+  const promoted = promotion ? await loadChange(key, config, releases, items, promotion, signal) : null
+  const first = release?.at(-1)
+  const [from, to] = promoted
+    ? [promoted.from, promoted.to]
+    : release
+      ? await Promise.all([mainAfter(key, config, items, first, signal), getEntry(key, first.id, signal)])
       : await cached([record.id, record.state], () => getVersions(key, record, signal))
-  const by = first && operation(first) === 'I' ? author(first) : record?.user ?? promoted?.by ?? ''
-  return { ...promoted, id: item?.id ?? record.id, rollout: record ?? { state: promoted && 'finished' }, from, to, time, by }
+  const by = first && operation(first) === 'I' ? author(first) : (record?.user ?? promoted?.by ?? '')
+  return {
+    ...promoted,
+    id: item?.id ?? record.id,
+    rollout: record ?? { state: promoted && 'finished' },
+    from,
+    to,
+    time,
+    by,
+  }
 }
 
 // loadRows returns at least n rows if there are that many, and the number of all, which may be too high.
 async function loadRows(key, config, rollouts, n, signal) {
   for (let limit = 3 * n; ; limit *= 3) {
-    const { items, count } = await listNewest(key, limit, signal), complete = items.length < limit
-    const rows = mergeRows(items, await foldRollouts(items, complete, rollouts, e => getEntry(key, e.id, signal), e => mainAfter(key, config, items, e, signal)))
+    const { items, count } = await listNewest(key, limit, signal)
+    const complete = items.length < limit
+    const rows = mergeRows(
+      items,
+      await foldRollouts(
+        items,
+        complete,
+        rollouts,
+        e => getEntry(key, e.id, signal),
+        e => mainAfter(key, config, items, e, signal),
+      ),
+    )
     if (complete || rows.length > n) return { items, rows, count: rows.length + Math.max(count - items.length, 0) }
   }
 }
 
 // loadHistory returns a page of changes, each with its count of changed lines.
 export async function loadHistory(key, config, releases, rollouts, page, signal) {
-  const [{ items, rows, count }, { countLines }] = await Promise.all([loadRows(key, config, rollouts, page * size, signal), loadCodeMirror()])
+  const [{ items, rows, count }, { countLines }] = await Promise.all([
+    loadRows(key, config, rollouts, page * size, signal),
+    loadCodeMirror(),
+  ])
   const shown = rows.slice((page - 1) * size, page * size)
   await Promise.all(shown.map(({ item }) => item && getEntry(key, item.id, signal))) // fills the cache
   const changes = []
   for (const row of shown) {
-    const change = await (row.record || row.release ? loadRollout(key, config, releases, items, row, signal) : loadChange(key, config, releases, items, row.item, signal))
+    const change = await (row.record || row.release
+      ? loadRollout(key, config, releases, items, row, signal)
+      : loadChange(key, config, releases, items, row.item, signal))
     if (!change) continue
-    const { from, to, rollout } = change, known = !rollout || from && to
-    changes.push({ ...change, lines: known && await cached([from?.md5, to?.md5], () => countLines(from?.content ?? '', to?.content ?? '')) })
+    const { from, to, rollout } = change
+    const known = !rollout || (from && to)
+    changes.push({
+      ...change,
+      lines:
+        known && (await cached([from?.md5, to?.md5], () => countLines(from?.content ?? '', to?.content ?? ''))),
+    })
   }
   return { changes, count }
 }
 
 function kindOf(entry) {
   const name = grayName(entry)
-  const kinds = name ? { I: t('gray release {name} started', { name }), U: t('gray release {name} updated', { name }), D: t('gray release {name} stopped', { name }) }
+  const kinds = name
+    ? {
+        I: t('gray release {name} started', { name }),
+        U: t('gray release {name} updated', { name }),
+        D: t('gray release {name} stopped', { name }),
+      }
     : { I: t('created'), U: t('updated'), D: t('deleted') }
   return kinds[operation(entry)] ?? entry.opType
 }
 
-const Outcome = ({ of: r }) => html`<div><span>${t('Rollout')} </span>${r.state ? html`<${State} of=${r} />` : html`<${Badge} kind="warn">${t('not published')}<//>`}
-  ${r.reason && html`<br /><small>${reasonText(r.reason)}</small>`}</div>`
+const Outcome = ({ of: r }) => html`
+  <div>
+    <span>${t('Rollout')} </span>
+    ${r.state ? html`<${State} of=${r} />` : html`<${Badge} kind="warn">${t('not published')}<//>`}
+    ${r.reason && html`
+      <br />
+      <small>${reasonText(r.reason)}</small>
+    `}
+  </div>
+`
 
-export const History = ({ of: key, config, changes, count }) => html`<h2>${t('History')}</h2>
-  ${count ? html`<${Table} label=${t('History')} rows=${changes} name=${c => c.id} columns=${[
-    { head: t('Time'), cell: c => time(c.time) },
-    { head: t('Change'), cell: c => c.rollout ? html`<${Outcome} of=${c.rollout} />` : kindOf(c.entry) },
-    { head: t('Lines'), cell: ({ lines }) => lines ? html`<span><span class="added">+${number(lines.added)}</span> <span class="removed">−${number(lines.removed)}</span></span>` : '–' },
-    { head: t('Operator'), cell: c => c.by },
-    { head: t('Actions'), cell: c => html`<div class="actions">${c.lines && html`<button onClick=${() => showChange(key, config, c)}>${t('Show diff')}</button>`}
-      ${c.before && mayWriteConfig(key) && html`<${ActionButton} run=${() => rollBack(key, config, c)}>${operation(c.entry) === 'D' ? t('Restore…') : t('Roll back…')}<//>`}</div>` },
-  ]} /><${Pagination} count=${count} size=${size} />` : html`<p class="muted">${t('No history yet.')}</p>`}
-  <p><a href=${link('compare', { group: key.group, name: key.dataId })}>${t('Compare versions or namespaces')}</a></p>`
+export const History = ({ of: key, config, changes, count }) => html`
+  <h2>${t('History')}</h2>
+  ${count ? html`
+    <${Table}
+      label=${t('History')}
+      rows=${changes}
+      name=${c => c.id}
+      columns=${[
+        { head: t('Time'), cell: c => time(c.time) },
+        { head: t('Change'), cell: c => (c.rollout ? html`<${Outcome} of=${c.rollout} />` : kindOf(c.entry)) },
+        {
+          head: t('Lines'),
+          cell: ({ lines }) =>
+            lines ? html`
+              <span>
+                <span class="added">+${number(lines.added)}</span>${' '}
+                <span class="removed">−${number(lines.removed)}</span>
+              </span>
+            ` : (
+              '–'
+            ),
+        },
+        { head: t('Operator'), cell: c => c.by },
+        {
+          head: t('Actions'),
+          cell: c => html`
+            <div class="actions">
+              ${c.lines && html`<button onClick=${() => showChange(key, config, c)}>${t('Show diff')}</button>`}
+              ${c.before && mayWriteConfig(key) && html`
+                <${ActionButton} run=${() => rollBack(key, config, c)}>
+                  ${operation(c.entry) === 'D' ? t('Restore…') : t('Roll back…')}
+                <//>
+              `}
+            </div>
+          `,
+        },
+      ]}
+    />
+    <${Pagination} count=${count} size=${size} />
+  ` : html`
+    <p class="muted">${t('No history yet.')}</p>
+  `}
+  <p>
+    <a href=${link('compare', { group: key.group, name: key.dataId })}>${t('Compare versions or namespaces')}</a>
+  </p>
+`
 
-const showChange = (key, config, c) => openDialog({
-  title: `${key.dataId}: ${c.rollout ? t('Rollout') : kindOf(c.entry)}`, ns: key.tenant, text: [time(c.time), c.by].filter(Boolean).join(', '), wide: true,
-  body: html`${c.rollout && html`<${Outcome} of=${c.rollout} />`}<${Diff} before=${c.from?.content} after=${c.to?.content} format=${formatOf(config, key.dataId)}
-    labels=${c.rollout && [t('Before'), t('New version')]} />`,
-})
+const showChange = (key, config, c) =>
+  openDialog({
+    title: `${key.dataId}: ${c.rollout ? t('Rollout') : kindOf(c.entry)}`,
+    ns: key.tenant,
+    text: [time(c.time), c.by].filter(Boolean).join(', '),
+    wide: true,
+    body: html`
+      ${c.rollout && html`<${Outcome} of=${c.rollout} />`}
+      <${Diff}
+        before=${c.from?.content}
+        after=${c.to?.content}
+        format=${formatOf(config, key.dataId)}
+        labels=${c.rollout && [t('Before'), t('New version')]}
+      />
+    `,
+  })
 
 const keyOf = event => ({ dataId: event.dataId, group: event.group, tenant: namespaceId(event.namespace) })
 
@@ -131,15 +236,23 @@ export async function showChangeOf(event) {
 }
 
 // mayUndo reports whether an event is an update of a config's main content that the user may write.
-export const mayUndo = event => Boolean(event.md5 && event.previousMd5) && event.md5 !== event.previousMd5 && !event.gray && mayWriteConfig(keyOf(event))
+export const mayUndo = event =>
+  Boolean(event.md5 && event.previousMd5) &&
+  event.md5 !== event.previousMd5 &&
+  !event.gray &&
+  mayWriteConfig(keyOf(event))
 
 // undoChangeOf offers to roll back such an update, or says why it does not.
 export async function undoChangeOf(event) {
   const { key, config, releases, change } = await findChange(event)
   const refuse = text => openDialog({ title: key.dataId, ns: key.tenant, text })
-  if (change.laterCount > 0) return refuse(t('This configuration has changed again since. To roll it back, use its history.'))
-  const rollouts = await listRollouts(key).catch(error => error.status ? [] : Promise.reject(error)) // there are none while Java nodes store the configs
-  if (releases.some(r => r.rollout) || rollouts.some(r => isOpen(r) && r.state !== 'proposed')) return refuse(t('A rollout of this configuration is under way. Abort it first, or let it finish.'))
+  if (change.laterCount > 0) {
+    return refuse(t('This configuration has changed again since. To roll it back, use its history.'))
+  }
+  const rollouts = await listRollouts(key).catch(error => (error.status ? [] : Promise.reject(error))) // there are none while Java nodes store the configs
+  if (releases.some(r => r.rollout) || rollouts.some(r => isOpen(r) && r.state !== 'proposed')) {
+    return refuse(t('A rollout of this configuration is under way. Abort it first, or let it finish.'))
+  }
   const reviewed = `${config.modifyTime},${releases.find(r => !r.tag)?.lastModified ?? 0}`
   const done = () => openDialog({ title: t('{what} was rolled back', { what: key.dataId }), ns: key.tenant })
   return rollBack(key, config, change, { reviewed, done })
@@ -151,7 +264,9 @@ async function findChange(event) {
   const key = keyOf(event)
   const [config, releases, { items }] = await Promise.all([getConfig(key), getReleases(key), listNewest(key, 2000)])
   const distance = entry => Math.abs(new Date(entry.lastModifiedTime) - new Date(event.time))
-  const candidates = items.filter(e => grayName(e) === (event.gray ?? '').replace('/', '_')).sort((a, b) => distance(a) - distance(b))
+  const candidates = items
+    .filter(e => grayName(e) === (event.gray ?? '').replace('/', '_'))
+    .sort((a, b) => distance(a) - distance(b))
   for (const item of candidates.slice(0, 20)) {
     const change = await loadChange(key, config, releases, items, item)
     const found = change && change.before?.md5 === event.previousMd5 && change.after?.md5 === event.md5
@@ -178,7 +293,8 @@ function attributesOf(entry, info) {
 
 // grayTarget returns the clients that got the gray release of an entry.
 function grayTarget(entry, info) {
-  const name = grayName(entry), betaIps = parseJSON(info.gray_rule).expr
+  const name = grayName(entry)
+  const betaIps = parseJSON(info.gray_rule).expr
   if (name === 'beta' && betaIps) return { betaIps, tag: '' }
   if (/^tag_./.test(name)) return { tag: name.slice('tag_'.length) }
   throw new UserError(t('The history does not say which clients got this gray release.'))
@@ -186,12 +302,25 @@ function grayTarget(entry, info) {
 
 // rollBack publishes the version from before a change: that of a gray release, for its clients only.
 function rollBack(key, config, { entry, before, current, laterCount }, more) {
-  const info = parseJSON(entry.extInfo), gray = grayName(entry), deleted = operation(entry) === 'D'
-  const values = { what: gray ? `${key.dataId} (${t('gray release')} ${gray})` : key.dataId, time: time(entry.lastModifiedTime) }
+  const info = parseJSON(entry.extInfo)
+  const gray = grayName(entry)
+  const deleted = operation(entry) === 'D'
+  const values = {
+    what: gray ? `${key.dataId} (${t('gray release')} ${gray})` : key.dataId,
+    time: time(entry.lastModifiedTime),
+  }
   return reviewPublish({
-    key, base: current ?? config, version: before, appName: before.appName ?? '', action: deleted ? t('Restore') : t('Roll back'),
-    headers: { 'Nactor-Cause': 'rollback' }, newLabel: deleted ? t('Restored version') : t('After the rollback'), ...more,
-    ...gray ? { to: grayTarget(entry, info), chooseTarget: true } : { format: info.type || null, attributes: attributesOf(entry, info) },
+    key,
+    base: current ?? config,
+    version: before,
+    appName: before.appName ?? '',
+    action: deleted ? t('Restore') : t('Roll back'),
+    headers: { 'Nactor-Cause': 'rollback' },
+    newLabel: deleted ? t('Restored version') : t('After the rollback'),
+    ...more,
+    ...(gray
+      ? { to: grayTarget(entry, info), chooseTarget: true }
+      : { format: info.type || null, attributes: attributesOf(entry, info) }),
     title: deleted ? t('Restore {what}?', values) : t('Roll back {what} to before {time}?', values),
     note: laterCount > 0 && t('Later changes that are also undone: {n}', { n: number(laterCount) }),
   })

@@ -10,50 +10,126 @@ export const title = () => t('Nodes')
 
 export async function load(_, signal) {
   const [{ data: nodes }, store, loads] = await Promise.all([
-    get('v1/core/cluster/nodes', {}, signal), nullIfUnavailable(get('v1/ns/operator/cluster/state', {}, signal)), getAsAdmin('v2/core/loader/cluster', signal, { detail: [] })])
+    get('v1/core/cluster/nodes', {}, signal),
+    nullIfUnavailable(get('v1/ns/operator/cluster/state', {}, signal)),
+    getAsAdmin('v2/core/loader/cluster', signal, { detail: [] }),
+  ])
   const metrics = Object.fromEntries(loads.detail.map(d => [d.address, d.metric]))
   return nodes.map(n => ({ ...n, leads: store?.voteFor === n.address, ...metrics[n.address] }))
 }
 
 const up = n => n.state === 'UP'
-const lastSeen = at => at ? time(at) : '–'
-const versionCell = ({ nactorVersion, version }) => nactorVersion
-  ? html`<span>Nactor ${nactorVersion}<br /><small>${t('compatible with Nacos {version}', { version })}</small></span>`
-  : version ? `Nacos ${version}` : '–'
-const size = bytes => bytes >= 1 << 30 ? `${number(bytes / (1 << 30))} GiB` : `${number(bytes / (1 << 20))} MiB`
+const lastSeen = at => (at ? time(at) : '–')
+const versionCell = ({ nactorVersion, version }) =>
+  nactorVersion ? html`
+    <span>
+      Nactor ${nactorVersion}
+      <br />
+      <small>${t('compatible with Nacos {version}', { version })}</small>
+    </span>
+  ` : version ? (
+    `Nacos ${version}`
+  ) : (
+    '–'
+  )
+const size = bytes => (bytes >= 1 << 30 ? `${number(bytes / (1 << 30))} GiB` : `${number(bytes / (1 << 20))} MiB`)
 
 export const view = nodes => html`
-  <${Table} label=${t('Nodes')} rows=${nodes} name=${n => n.address} columns=${[
-    { head: t('Address'), cell: n => html`<span><span class="code">${n.address}</span> ${n.leads && html`<${Badge}>${t('leader')}<//>`}</span>` },
-    { head: t('Status'), cell: n => html`<${Badge} kind=${up(n) && !n.extendInfo.problem ? 'ok' : 'bad'}>${n.state}<//>
-      ${'readyToUpgrade' in n.extendInfo && html`<p class="muted nowrap">readyToUpgrade: ${String(n.extendInfo.readyToUpgrade)}</p>`}
-      ${n.extendInfo.problem && html`<p>${translateMessage(n.extendInfo.problem)}</p>`}` },
-    { head: t('Version'), cell: n => versionCell(n.extendInfo) },
-    ...isAdmin() ? [
-      { head: t('Load'), number: true, cell: n => n.load >= 0 ? number(n.load) : '–' },
-      { head: t('Free disk space'), number: true, cell: n => n.diskFree > 0 ? size(n.diskFree) : '–' },
-      { head: t('Connected clients'), number: true, cell: n => n.sdkConCount ? number(n.sdkConCount) : '–' },
-    ] : [],
-    { head: t('Last seen'), cell: n => lastSeen(n.extendInfo.lastRefreshTime) },
-    { head: t('Actions'), cell: n => html`<div class="actions wrap"><button onClick=${() => showMetadata(n)}>${t('Metadata')}</button>
-      ${isAdmin() && nodes.length > 1 && (up(n) ? html`<button disabled=${!(n.sdkConCount > 0)} onClick=${() => move(n, nodes)}>${t('Move clients…')}</button>`
-        : html`<button onClick=${() => remove(n)}>${t('Remove')}</button>`)}</div>` },
-  ]} />
-  ${nodes.some(n => n.sdkConCount > 0) && html`<p class="actions"><${ActionButton} run=${() => get('v2/core/loader/smartReloadCluster')}>${t('Rebalance clients')}<//>
-    <span class="muted">${t('Applies to connected 2.x clients. They reconnect to other nodes automatically, without data loss.')}</span></p>`}`
+  <${Table}
+    label=${t('Nodes')}
+    rows=${nodes}
+    name=${n => n.address}
+    columns=${[
+      {
+        head: t('Address'),
+        cell: n => html`
+          <span>
+            <span class="code">${n.address}</span> ${n.leads && html`<${Badge}>${t('leader')}<//>`}
+          </span>
+        `,
+      },
+      {
+        head: t('Status'),
+        cell: n => html`
+          <${Badge} kind=${up(n) && !n.extendInfo.problem ? 'ok' : 'bad'}>${n.state}<//>
+          ${'readyToUpgrade' in n.extendInfo && html`
+            <p class="muted nowrap">readyToUpgrade: ${String(n.extendInfo.readyToUpgrade)}</p>
+          `}
+          ${n.extendInfo.problem && html`<p>${translateMessage(n.extendInfo.problem)}</p>`}
+        `,
+      },
+      { head: t('Version'), cell: n => versionCell(n.extendInfo) },
+      ...(isAdmin()
+        ? [
+            { head: t('Load'), number: true, cell: n => (n.load >= 0 ? number(n.load) : '–') },
+            { head: t('Free disk space'), number: true, cell: n => (n.diskFree > 0 ? size(n.diskFree) : '–') },
+            {
+              head: t('Connected clients'),
+              number: true,
+              cell: n => (n.sdkConCount ? number(n.sdkConCount) : '–'),
+            },
+          ]
+        : []),
+      { head: t('Last seen'), cell: n => lastSeen(n.extendInfo.lastRefreshTime) },
+      {
+        head: t('Actions'),
+        cell: n => html`
+          <div class="actions wrap">
+            <button onClick=${() => showMetadata(n)}>${t('Metadata')}</button>
+            ${isAdmin() &&
+              nodes.length > 1 &&
+              (up(n) ? html`
+                <button disabled=${!(n.sdkConCount > 0)} onClick=${() => move(n, nodes)}>
+                  ${t('Move clients…')}
+                </button>
+              ` : html`
+                <button onClick=${() => remove(n)}>${t('Remove')}</button>
+              `)}
+          </div>
+        `,
+      },
+    ]}
+  />
+  ${nodes.some(n => n.sdkConCount > 0) && html`
+    <p class="actions">
+      <${ActionButton} run=${() => get('v2/core/loader/smartReloadCluster')}>${t('Rebalance clients')}<//>
+      <span class="muted">
+        ${t('Applies to connected 2.x clients. They reconnect to other nodes automatically, without data loss.')}
+      </span>
+    </p>
+  `}
+`
 
-const showMetadata = n => openDialog({ title: n.address, body: html`<pre>${JSON.stringify({ ...n.extendInfo, abilities: n.abilities }, null, 2)}</pre>` })
+const showMetadata = n =>
+  openDialog({
+    title: n.address,
+    body: html`<pre>${JSON.stringify({ ...n.extendInfo, abilities: n.abilities }, null, 2)}</pre>`,
+  })
 
-const move = (n, nodes) => openDialog({
-  title: t('Move clients off {node}', { node: n.address }), action: t('Move'),
-  text: t('Move all clients before you stop a node. They reconnect to other nodes automatically, without data loss.'),
-  fields: [{ name: 'count', label: t('Clients to keep'), type: 'number', min: 0, value: 0 },
-    { name: 'redirectAddress', label: t('Target node'), options: [{ value: '', label: t('any other node') }, ...nodes.filter(o => up(o) && o !== n).map(o => ({ value: o.address, label: o.address }))] }],
-  run: values => get('v2/core/loader/reloadCurrent', { address: n.address, ...values }),
-})
+const move = (n, nodes) =>
+  openDialog({
+    title: t('Move clients off {node}', { node: n.address }),
+    action: t('Move'),
+    text: t('Move all clients before you stop a node. They reconnect to other nodes automatically, without data loss.'),
+    fields: [
+      { name: 'count', label: t('Clients to keep'), type: 'number', min: 0, value: 0 },
+      {
+        name: 'redirectAddress',
+        label: t('Target node'),
+        options: [
+          { value: '', label: t('any other node') },
+          ...nodes.filter(o => up(o) && o !== n).map(o => ({ value: o.address, label: o.address })),
+        ],
+      },
+    ],
+    run: values => get('v2/core/loader/reloadCurrent', { address: n.address, ...values }),
+  })
 
-const remove = n => openDialog({
-  title: t('Remove {what}?', { what: n.address }), danger: true, action: t('Remove'),
-  text: t('Remove a node only if it has failed permanently: the cluster stops waiting for it. If it is down temporarily, restart it instead.'),
-  run: () => send('POST', 'v1/core/cluster/server/leave', [n.address]),
-})
+const remove = n =>
+  openDialog({
+    title: t('Remove {what}?', { what: n.address }),
+    danger: true,
+    action: t('Remove'),
+    text: t('Remove a node only if it has failed permanently: the cluster stops waiting for it. If it is down temporarily, restart it instead.'),
+    run: () => send('POST', 'v1/core/cluster/server/leave', [n.address]),
+  })

@@ -10,9 +10,10 @@ import { syntaxErrorOf, forces, SyntaxNote } from './syntax.js'
 export const path = 'v1/cs/configs'
 
 // getConfig returns a config with its metadata, or null if it does not exist.
-export const getConfig = async (key, signal) => await get(path, { ...key, show: 'all' }, signal) || null
+export const getConfig = async (key, signal) => (await get(path, { ...key, show: 'all' }, signal)) || null
 export const getReleases = async (key, signal) => (await get(`${path}/releases`, key, signal)).data
-export const getListeners = async (key, signal) => Object.entries((await get(`${path}/listener`, key, signal)).lisentersGroupkeyStatus ?? {})
+export const getListeners = async (key, signal) =>
+  Object.entries((await get(`${path}/listener`, key, signal)).lisentersGroupkeyStatus ?? {})
 
 // ifUnchanged returns the header that makes a write fail unless version is still current. No content
 // has the MD5 'none', so for a missing version the write may only create.
@@ -21,34 +22,96 @@ export const ifUnchanged = version => ({ casMd5: version?.md5 ?? 'none' })
 // isCiphertext reports whether a config is encrypted in a way that the server does not decrypt.
 export const isCiphertext = config => Boolean(config?.encryptedDataKey) && !config.decrypted
 
-export const targetOf = release => release.tag ? t('clients with tag {tag}', { tag: release.tag }) : release.betaIps.replaceAll(',', ', ')
+export const targetOf = release =>
+  release.tag ? t('clients with tag {tag}', { tag: release.tag }) : release.betaIps.replaceAll(',', ', ')
 
 // Audience says who gets a change of the regular content, given the config's gray releases.
 export function Audience({ releases }) {
   const kept = releases.filter(r => !r.rollout)
-  return html`${releases.some(r => r.rollout) && html`<p class="note">${t('This stops the rollout that is under way. Its canaries get this content too.')}</p>`}
-    ${kept.length ? html`<div class="note"><p>${t('These clients keep their gray release and do not get this change. Other listening clients receive it immediately.')}</p>
-      <ul>${kept.map(r => html`<li>${targetOf(r)}</li>`)}</ul></div>` : html`<p>${t('Listening clients receive the new content immediately.')}</p>`}`
+  return html`
+    ${releases.some(r => r.rollout) && html`
+      <p class="note">${t('This stops the rollout that is under way. Its canaries get this content too.')}</p>
+    `}
+    ${kept.length ? html`
+      <div class="note">
+        <p>
+          ${t('These clients keep their gray release and do not get this change. Other listening clients receive it immediately.')}
+        </p>
+        <ul>
+          ${kept.map(r => html`
+            <li>${targetOf(r)}</li>
+          `)}
+        </ul>
+      </div>
+    ` : html`
+      <p>${t('Listening clients receive the new content immediately.')}</p>
+    `}
+  `
 }
 
-const GrayAudience = ({ releases }) => html`<p>${t('Only the clients of this gray release receive the new content.')}</p>
-  ${releases.some(r => r.rollout) && html`<p class="note">${t('A beta release replaces that of the rollout under way, and stops it.')}</p>`}`
+const GrayAudience = ({ releases }) => html`
+  <p>${t('Only the clients of this gray release receive the new content.')}</p>
+  ${releases.some(r => r.rollout) && html`
+    <p class="note">${t('A beta release replaces that of the rollout under way, and stops it.')}</p>
+  `}
+`
 
 // Changes shows how content differs from current, and in a conflict also how that differs from base.
-export function Changes({ note, base, current, conflict, content, format, label = t('Current version'), newLabel = t('Your version') }) {
-  const theirs = () => !current ? t('Someone else deleted this configuration in the meantime.')
-    : t('{who} published another version at {time}. Publishing overwrites it.', {
-      who: current.createUser || current.createIp || t('Someone else'), time: time(current.modifyTime ?? current.lastModified) })
-  return html`${note && html`<p class="note" role="alert">${note}</p>`}
-    ${conflict && html`<p class="note" role="alert">${theirs()}</p>
-      <${Diff} before=${base?.content} after=${current?.content} format=${format} labels=${[t('When you started'), t('Their version')]} />`}
-    <${Diff} before=${current?.content} after=${content} format=${format} labels=${[conflict ? t('Their version') : label, newLabel]} />`
+export function Changes({
+  note,
+  base,
+  current,
+  conflict,
+  content,
+  format,
+  label = t('Current version'),
+  newLabel = t('Your version'),
+}) {
+  const theirs = () =>
+    !current
+      ? t('Someone else deleted this configuration in the meantime.')
+      : t('{who} published another version at {time}. Publishing overwrites it.', {
+          who: current.createUser || current.createIp || t('Someone else'),
+          time: time(current.modifyTime ?? current.lastModified),
+        })
+  return html`
+    ${note && html`
+      <p class="note" role="alert">${note}</p>
+    `}
+    ${conflict && html`
+      <p class="note" role="alert">${theirs()}</p>
+      <${Diff}
+        before=${base?.content}
+        after=${current?.content}
+        format=${format}
+        labels=${[t('When you started'), t('Their version')]}
+      />
+    `}
+    <${Diff}
+      before=${current?.content}
+      after=${content}
+      format=${format}
+      labels=${[conflict ? t('Their version') : label, newLabel]}
+    />
+  `
 }
 
-const targetFields = to => [
-  { name: 'betaIps', label: t('Beta release IPs'), value: to?.betaIps, hint: t('Example: {example}', { example: '10.0.0.5,10.0.0.6' }) },
-  { name: 'tag', label: t('Gray release tag'), value: to?.tag, maxlength: 16, hint: t('Clients send the tag in the Vipserver-Tag header.') },
-].map(field => ({ ...field, optional: true, when: v => v.mode === 'gray' }))
+const targetFields = to =>
+  [
+    {
+      name: 'betaIps',
+      label: t('Beta release IPs'),
+      value: to?.betaIps,
+      hint: t('Example: {example}', { example: '10.0.0.5,10.0.0.6' }),
+    },
+    {
+      name: 'tag',
+      label: t('Gray release tag'),
+      value: to?.tag,
+      maxlength: 16,
+      hint: t('Clients send the tag in the Vipserver-Tag header.'),
+    },
+  ].map(field => ({ ...field, optional: true, when: v => v.mode === 'gray' }))
 
 // reviewPublish shows what publishing changes, and publishes on confirmation. base is the version
 // that the user started from: the config, or the gray release in to. If it is no longer current, the
@@ -58,27 +121,82 @@ export async function reviewPublish(spec) {
   const { key, base, version, to, title, action, note, chooseTarget, done, reviewed } = spec
   const [config, releases] = await Promise.all([getConfig(key), getReleases(key)])
   const releaseFor = tag => releases.find(r => r.tag === tag)
-  const current = to && releaseFor(to.tag) || config, format = spec.format ?? formatOf(config, key.dataId), conflict = current?.md5 !== base?.md5
+  const current = (to && releaseFor(to.tag)) || config
+  const format = spec.format ?? formatOf(config, key.dataId)
+  const conflict = current?.md5 !== base?.md5
   if (conflict && reviewed) throw staleError()
-  const syntaxError = version.encryptedDataKey && !config?.decrypted ? null : await syntaxErrorOf(key.dataId, format, version.content)
-  const mayRollOut = config && (config.decrypted || !config.encryptedDataKey && !version.encryptedDataKey)
-  const modes = modeField(mayRollOut ? ['all', 'steps', 'gray'] : ['all', 'gray'], spec.mode ?? (to ? 'gray' : 'all'))
+  const syntaxError =
+    version.encryptedDataKey && !config?.decrypted ? null : await syntaxErrorOf(key.dataId, format, version.content)
+  const mayRollOut = config && (config.decrypted || (!config.encryptedDataKey && !version.encryptedDataKey))
+  const modes = modeField(
+    mayRollOut ? ['all', 'steps', 'gray'] : ['all', 'gray'],
+    spec.mode ?? (to ? 'gray' : 'all'),
+  )
   openDialog({
-    title, ns: key.tenant, danger: conflict, wide: true, fields: chooseTarget ? [modes, ...planFields(key), ...targetFields(to)] : [],
-    body: html`<${SyntaxNote} of=${syntaxError} /><${Changes} note=${note} base=${base} current=${current} conflict=${conflict} content=${version.content} format=${format}
-      label=${current === config ? undefined : t('Current gray release')} newLabel=${spec.newLabel} />`,
-    summary: ({ mode }) => mode !== 'steps' && html`<${mode === 'gray' ? GrayAudience : Audience} releases=${releases} />`,
-    action: ({ mode }) => mode === 'steps' ? t('Preview') : conflict ? t('Overwrite') : syntaxError ? t('Publish anyway') : action,
+    title,
+    ns: key.tenant,
+    danger: conflict,
+    wide: true,
+    fields: chooseTarget ? [modes, ...planFields(key), ...targetFields(to)] : [],
+    body: html`
+      <${SyntaxNote} of=${syntaxError} />
+      <${Changes}
+        note=${note}
+        base=${base}
+        current=${current}
+        conflict=${conflict}
+        content=${version.content}
+        format=${format}
+        label=${current === config ? undefined : t('Current gray release')}
+        newLabel=${spec.newLabel}
+      />
+    `,
+    summary: ({ mode }) => {
+      const Recipients = mode === 'gray' ? GrayAudience : Audience
+      return mode !== 'steps' && html`<${Recipients} releases=${releases} />`
+    },
+    action: ({ mode }) =>
+      mode === 'steps' ? t('Preview') : conflict ? t('Overwrite') : syntaxError ? t('Publish anyway') : action,
     run: async values => {
-      const { mode, betaIps, tag } = values, gray = mode === 'gray'
-      if (gray && !betaIps === !tag) throw new UserError(t('Enter either beta IPs or a tag. To target both, publish twice.'))
-      const target = gray ? releaseFor(tag) : config, headers = { ...ifUnchanged(target), ...spec.headers, ...reviewed && { 'Nactor-Cas-Modified': reviewed } }
+      const { mode, betaIps, tag } = values
+      const gray = mode === 'gray'
+      if (gray && !betaIps === !tag) {
+        throw new UserError(t('Enter either beta IPs or a tag. To target both, publish twice.'))
+      }
+      const target = gray ? releaseFor(tag) : config
+      const headers = {
+        ...ifUnchanged(target),
+        ...spec.headers,
+        ...(reviewed && { 'Nactor-Cas-Modified': reviewed }),
+      }
       const reviewAgain = () => reviewPublish({ ...spec, mode, base: target, to: gray && { betaIps, tag } })
       if (target && target !== current) return reviewAgain() // the diff was for another target
-      if (mode === 'steps') return reviewRollout(key, '', { content: version.content, baseMd5: config.md5, force: forces(syntaxError) }, values, done)
+      if (mode === 'steps') {
+        return reviewRollout(
+          key,
+          '',
+          { content: version.content, baseMd5: config.md5, force: forces(syntaxError) },
+          values,
+          done,
+        )
+      }
       if (betaIps) headers.betaIps = betaIps.replace(/[\s,;，；、]+/g, ',') // Chinese punctuation is not valid in a header
       try {
-        await send('POST', path, { ...key, ...spec.attributes, content: version.content, encryptedDataKey: version.encryptedDataKey, type: format, appName: spec.appName, tag: tag || null }, undefined, headers)
+        await send(
+          'POST',
+          path,
+          {
+            ...key,
+            ...spec.attributes,
+            content: version.content,
+            encryptedDataKey: version.encryptedDataKey,
+            type: format,
+            appName: spec.appName,
+            tag: tag || null,
+          },
+          undefined,
+          headers,
+        )
       } catch (error) {
         if (error.stale && !reviewed) return reviewAgain()
         throw error
@@ -91,20 +209,49 @@ export async function reviewPublish(spec) {
 // reviewDelete lists configs and their listeners, and deletes the configs on confirmation. shown is
 // the version on the page, if any. An unreadable config, status 500, has no version to compare.
 export async function reviewDelete(keys, done, shown) {
-  const ifReadable = response => response.catch(error => error.status === 500 ? null : Promise.reject(error))
+  const ifReadable = response => response.catch(error => (error.status === 500 ? null : Promise.reject(error)))
   const list = await mapConcurrently(keys, async key => ({
-    key, config: shown ?? await ifReadable(getConfig(key)), listeners: await getListeners(key), releases: await ifReadable(getReleases(key)) }))
+    key,
+    config: shown ?? (await ifReadable(getConfig(key))),
+    listeners: await getListeners(key),
+    releases: await ifReadable(getReleases(key)),
+  }))
   const gray = list.filter(c => c.releases?.length).map(c => c.key.dataId)
   const clients = new Set(list.flatMap(c => c.listeners.map(([ip]) => ip)))
   openDialog({
-    title: keys.length === 1 ? t('Delete {what}?', { what: keys[0].dataId }) : t('Delete {n} configurations?', { n: keys.length }), ns: keys[0].tenant, danger: true, action: t('Delete'),
+    title:
+      keys.length === 1
+        ? t('Delete {what}?', { what: keys[0].dataId })
+        : t('Delete {n} configurations?', { n: keys.length }),
+    ns: keys[0].tenant,
+    danger: true,
+    action: t('Delete'),
     text: t('Clients can no longer read a deleted configuration. You can restore it from the history.'),
-    body: html`${clients.size > 0 && html`<p class="note" role="alert">${t('Listening clients that lose their configuration: {n}', { n: number(clients.size) })}</p>`}
-      ${gray.length > 0 && html`<p class="note">${t('This also deletes the gray releases, and stops any rollout, of: {names}', { names: gray.join(', ') })}</p>`}
-      <ul class="names" tabindex="0" aria-label=${t('Configurations')}>${list.map(({ key, listeners }) =>
-        html`<li>${key.group} / ${key.dataId} <span class="muted code">${listeners.map(([ip]) => ip).join(', ')}</span></li>`)}</ul>`,
+    body: html`
+      ${clients.size > 0 && html`
+        <p class="note" role="alert">
+          ${t('Listening clients that lose their configuration: {n}', { n: number(clients.size) })}
+        </p>
+      `}
+      ${gray.length > 0 && html`
+        <p class="note">
+          ${t('This also deletes the gray releases, and stops any rollout, of: {names}', {
+            names: gray.join(', '),
+          })}
+        </p>
+      `}
+      <ul class="names" tabindex="0" aria-label=${t('Configurations')}>
+        ${list.map(({ key, listeners }) => html`
+          <li>
+            ${key.group} / ${key.dataId} <span class="muted code">${listeners.map(([ip]) => ip).join(', ')}</span>
+          </li>
+        `)}
+      </ul>
+    `,
     run: async () => {
-      await mapConcurrently(list, ({ key, config }) => send('DELETE', path, key, undefined, config ? ifUnchanged(config) : {}))
+      await mapConcurrently(list, ({ key, config }) =>
+        send('DELETE', path, key, undefined, config ? ifUnchanged(config) : {}),
+      )
       done()
     },
   })

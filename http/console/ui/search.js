@@ -9,85 +9,179 @@ import { namespaceId, namespaceLabel } from './namespace.js'
 
 const typingPause = 150 // ms
 
-const linkTo = r => link(r.kind === 'instance' ? 'service' : r.kind, { ns: namespaceId(r.namespace), group: r.group, name: r.name, q: r.address })
-const kindName = kind => ({ service: t('Service'), config: t('Configuration'), instance: t('Instance'), mcp: t('MCP server') })[kind]
+const linkTo = r =>
+  link(r.kind === 'instance' ? 'service' : r.kind, {
+    ns: namespaceId(r.namespace),
+    group: r.group,
+    name: r.name,
+    q: r.address,
+  })
+const kindName = kind =>
+  ({ service: t('Service'), config: t('Configuration'), instance: t('Instance'), mcp: t('MCP server') })[kind]
 
 // A search returns its results, a status, and a warning if it is incomplete. The text may be a secret, even
 // while it is typed, so it stays out of URLs, which proxies log.
 async function searchNames(text, signal) {
   await new Promise(resolve => setTimeout(resolve, typingPause))
   const { results, more } = (await needsRelease(send('POST', 'v1/console/search', { text }, signal))).data
-  if (results.length === 0) return { status: t('No name or address matches. Press Enter to search the content of configurations.') }
-  return { results, status: more ? t('There are more results. Type more of the name.') : t('Results: {n}', { n: number(results.length) }) }
+  if (results.length === 0) {
+    return { status: t('No name or address matches. Press Enter to search the content of configurations.') }
+  }
+  return {
+    results,
+    status: more
+      ? t('There are more results. Type more of the name.')
+      : t('Results: {n}', { n: number(results.length) }),
+  }
 }
 
 async function searchContent(text, signal) {
-  const { results, total, searched, encrypted, unreadable, stopped } = (await needsRelease(send('POST', 'v1/console/search/content', { text, limit: 500 }, signal))).data
+  const { results, total, searched, encrypted, unreadable, stopped } = (
+    await needsRelease(send('POST', 'v1/console/search/content', { text, limit: 500 }, signal))
+  ).data
   const status = [
-    t('Results: {n}', { n: number(results.length) }), t('Searched: {n} of {all}', { n: number(searched), all: number(total) }),
-    encrypted && t('Encrypted, and skipped: {n}', { n: number(encrypted) }), unreadable && t('Unreadable: {n}', { n: number(unreadable) }),
-  ].filter(Boolean).join(' · ')
-  const warning = { limit: t('The search stopped early: there are too many results. Type a longer text.'), time: t('The search stopped early: it took too long. Try a less busy node.') }[stopped]
+    t('Results: {n}', { n: number(results.length) }),
+    t('Searched: {n} of {all}', { n: number(searched), all: number(total) }),
+    encrypted && t('Encrypted, and skipped: {n}', { n: number(encrypted) }),
+    unreadable && t('Unreadable: {n}', { n: number(unreadable) }),
+  ]
+    .filter(Boolean)
+    .join(' · ')
+  const warning = {
+    limit: t('The search stopped early: there are too many results. Type a longer text.'),
+    time: t('The search stopped early: it took too long. Try a less busy node.'),
+  }[stopped]
   return { results: results.map(r => ({ ...r, kind: 'config' })), status, warning }
 }
 
 const fold = text => text.replace(/[A-Z]/g, letter => letter.toLowerCase()) // as the server does
 
 function Line({ of: { line, text }, match }) {
-  const from = fold(text).indexOf(fold(match)), to = from + match.length
-  return html`<code><span class="muted">${line}: </span>${text.slice(0, from)}<mark>${text.slice(from, to)}</mark>${text.slice(to)}</code>`
+  const from = fold(text).indexOf(fold(match))
+  const to = from + match.length
+  return html`
+    <code>
+      <span class="muted">${line}: </span>
+      ${text.slice(0, from)}
+      <mark>${text.slice(from, to)}</mark>${text.slice(to)}</code>
+  `
 }
 
-const details = r => [
-  namespaceLabel(r.namespace), r.group, r.address && r.name, r.gray && `${t('gray release')} ${r.gray}`, r.lines > 1 && t('{n} matching lines', { n: number(r.lines) }),
-].filter(Boolean).join(' · ')
+const details = r =>
+  [
+    namespaceLabel(r.namespace),
+    r.group,
+    r.address && r.name,
+    r.gray && `${t('gray release')} ${r.gray}`,
+    r.lines > 1 && t('{n} matching lines', { n: number(r.lines) }),
+  ]
+    .filter(Boolean)
+    .join(' · ')
 
 class Search extends Component {
   state = { results: [], at: 0 }
-  componentWillUnmount() { this.request?.abort() }
-  componentDidUpdate() { document.getElementById(`result-${this.state.at}`)?.scrollIntoView({ block: 'nearest' }) }
+  componentWillUnmount() {
+    this.request?.abort()
+  }
+  componentDidUpdate() {
+    document.getElementById(`result-${this.state.at}`)?.scrollIntoView({ block: 'nearest' })
+  }
   input = createRef()
   find = async search => {
     this.request?.abort()
-    const { signal } = this.request = new AbortController(), text = this.input.current.value.trim()
-    const { results = [], status, warning, error } = text ? await search(text, signal).catch(failure => ({ error: reported(failure) })) : {}
+    const { signal } = (this.request = new AbortController())
+    const text = this.input.current.value.trim()
+    const response = text ? await search(text, signal).catch(failure => ({ error: reported(failure) })) : {}
+    const { results = [], status, warning, error } = response
     if (signal.aborted) return false
-    return new Promise(resolve => this.setState({ text, results, status, warning, error, at: 0 }, () => resolve(true)))
+    return new Promise(resolve =>
+      this.setState({ text, results, status, warning, error, at: 0 }, () => resolve(true)),
+    )
   }
   findContent = () => {
     this.setState({ status: t('Searching…') })
     this.found = this.find(searchContent)
     this.input.current.focus()
   }
-  open = () => this.state.results.length ? document.getElementById(`result-${this.state.at}`).click() : this.findContent()
+  open = () =>
+    this.state.results.length ? document.getElementById(`result-${this.state.at}`).click() : this.findContent()
   onKeyDown = async event => {
-    const step = { ArrowDown: 1, ArrowUp: -1 }[event.key], count = this.state.results.length
-    if (event.isComposing || !step && event.key !== 'Enter') return
+    const step = { ArrowDown: 1, ArrowUp: -1 }[event.key]
+    const count = this.state.results.length
+    if (event.isComposing || (!step && event.key !== 'Enter')) return
     event.preventDefault()
     if (step) this.setState(({ at }) => ({ at: count && (at + step + count) % count }))
     else if (event.shiftKey) this.findContent()
     else if (await this.found) this.open() // not a result for an earlier text
   }
-  render(_, { text, results, status = t('Finds services, configurations, MCP servers and instance addresses in all namespaces.'), warning, error, at }) {
+  render(_, { text, results, status, warning, error, at }) {
+    const hint = t('Finds services, configurations, MCP servers and instance addresses in all namespaces.')
     const label = t('Name, address or content')
-    return html`<div class="actions query"><input ref=${this.input} autofocus autocomplete="off" spellcheck="false" role="combobox" aria-label=${label} placeholder=${label}
-        aria-autocomplete="list" aria-controls="results" aria-expanded=${results.length > 0} aria-activedescendant=${results.length ? `result-${at}` : null}
-        onInput=${() => { this.found = this.find(searchNames) }} onKeyDown=${this.onKeyDown} />
-        <button aria-keyshortcuts="Shift+Enter" title="Shift+Enter" onClick=${this.findContent}>${t('Search content')}</button></div>
-      <div id="results" role="listbox" aria-label=${t('Search')} tabindex="-1" hidden=${!results.length}>${results.map((r, i) => html`
-        <a id="result-${i}" role="option" tabindex="-1" aria-selected=${i === at} href=${linkTo(r)} onClick=${e => e.ctrlKey || e.metaKey || e.target.closest('dialog').close()}>
-          ${!r.line && html`<${Badge}>${kindName(r.kind)}<//>`}<b>${r.address ?? r.name}</b><small>${details(r)}</small>${r.line && html`<${Line} of=${r} match=${text} />`}</a>`)}</div>
-      ${error && html`<${ErrorMessage} error=${error} />`}${warning && html`<p class="note" role="alert">${warning}</p>`}<p class="muted" role="status">${status}</p>`
+    return html`
+      <div class="actions query">
+        <input
+          ref=${this.input}
+          autofocus
+          autocomplete="off"
+          spellcheck="false"
+          role="combobox"
+          aria-label=${label}
+          placeholder=${label}
+          aria-autocomplete="list"
+          aria-controls="results"
+          aria-expanded=${results.length > 0}
+          aria-activedescendant=${results.length ? `result-${at}` : null}
+          onInput=${() => {
+            this.found = this.find(searchNames)
+          }}
+          onKeyDown=${this.onKeyDown}
+        />
+        <button aria-keyshortcuts="Shift+Enter" title="Shift+Enter" onClick=${this.findContent}>
+          ${t('Search content')}
+        </button>
+      </div>
+      <div id="results" role="listbox" aria-label=${t('Search')} tabindex="-1" hidden=${!results.length}>
+        ${results.map((r, i) => html`
+          <a
+            id="result-${i}"
+            role="option"
+            tabindex="-1"
+            aria-selected=${i === at}
+            href=${linkTo(r)}
+            onClick=${e => e.ctrlKey || e.metaKey || e.target.closest('dialog').close()}
+          >
+            ${!r.line && html`<${Badge}>${kindName(r.kind)}<//>`}
+            <b>${r.address ?? r.name}</b>
+            <small>${details(r)}</small>${r.line && html`<${Line} of=${r} match=${text} />`}</a>
+        `)}
+      </div>
+      ${error && html`<${ErrorMessage} error=${error} />`}
+      ${warning && html`
+        <p class="note" role="alert">${warning}</p>
+      `}
+      <p class="muted" role="status">${status ?? hint}</p>
+    `
   }
 }
 
-export const SearchButton = () => html`<button class="search" aria-keyshortcuts="/ Control+K Meta+K"
-  onClick=${() => openDialog({ title: t('Search'), body: html`<${Search} />` })}>${t('Search')}<kbd aria-hidden="true">/</kbd></button>`
+export const SearchButton = () => html`
+  <button
+    class="search"
+    aria-keyshortcuts="/ Control+K Meta+K"
+    onClick=${() => openDialog({ title: t('Search'), body: html`<${Search} />` })}
+  >
+    ${t('Search')}
+    <kbd aria-hidden="true">/</kbd>
+  </button>
+`
 
 addEventListener('keydown', event => {
-  const command = event.ctrlKey || event.metaKey, target = event.composedPath()[0] // the editor is in a shadow tree
+  const command = event.ctrlKey || event.metaKey
+  const target = event.composedPath()[0] // the editor is in a shadow tree
   const typing = target.isContentEditable || target.matches('input:not([type=checkbox]), textarea, select')
-  const wanted = command ? event.key?.toLowerCase() === 'k' && !event.shiftKey && !event.altKey : event.key === '/' && !typing
+  const wanted = command
+    ? event.key?.toLowerCase() === 'k' && !event.shiftKey && !event.altKey
+    : event.key === '/' && !typing
   const button = document.querySelector('button.search')
   if (!wanted || !button || event.defaultPrevented || document.querySelector('dialog')) return
   event.preventDefault()
