@@ -15,6 +15,7 @@ import (
 	"golang.org/x/net/http2"
 	"golang.org/x/net/http2/hpack"
 	"google.golang.org/protobuf/proto"
+	"google.golang.org/protobuf/types/known/anypb"
 
 	"nactor/internal/grpc/grpcpb"
 	"nactor/internal/localcluster"
@@ -265,4 +266,8 @@ func (s *grpcSession) handlePushes(data []byte) error {
 	}
 	s.pushes = append(s.pushes[:0], rest...)
 	return nil
+}
+
+func newPayload(kind, body string) *grpcpb.Payload {
+	return &grpcpb.Payload{Metadata: &grpcpb.Metadata{Type: kind}, Body: &anypb.Any{Value: []byte(body)}}
 }

@@ -8,10 +8,10 @@ import (
 	"sync"
 	"testing"
 
-	"nactor/bench"
 	"nactor/cmd/nactor/node"
 	"nactor/internal/logging"
 	"nactor/internal/settings"
+	"nactor/test/harness/grpctest"
 	"nactor/test/harness/leaktest"
 	"nactor/test/harness/proctest"
 	"nactor/test/harness/tier"
@@ -35,13 +35,13 @@ func TestNoGoroutineLeaks(t *testing.T) {
 	}
 	addr := net.JoinHostPort("127.0.0.1", strconv.Itoa(port+1000))
 	var wg sync.WaitGroup
-	stay := make([]*bench.Client, tier.Pick(30, 300, 300))
+	stay := make([]*grpctest.Client, tier.Pick(30, 300, 300))
 	sem := make(chan struct{}, 32) // limits concurrent connects
 	for i := range stay {
 		sem <- struct{}{}
 		wg.Go(func() {
 			defer func() { <-sem }()
-			c, err := bench.Connect(t.Context(), addr, nil)
+			c, err := grpctest.Connect(t.Context(), addr, nil)
 			if err != nil {
 				t.Error(err)
 				return

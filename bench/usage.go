@@ -35,12 +35,6 @@ const (
 // settleGCs is how many GC cycles it takes to free all garbage, including objects in a sync.Pool.
 const settleGCs = 3
 
-// ReadUsage returns the current usage of the node at addr. Heap is as of its last GC.
-func ReadUsage(ctx context.Context, addr string) (Usage, error) {
-	m, err := readMetrics(ctx, addr)
-	return usageOf(m), err
-}
-
 // SettledUsage polls the node at addr until it has run a few GC cycles, and returns its usage.
 // Serving the polls creates the garbage that triggers them.
 func SettledUsage(ctx context.Context, addr string) (Usage, error) {

@@ -13,6 +13,7 @@ import (
 	"time"
 
 	"nactor/bench"
+	"nactor/test/harness/grpctest"
 	"nactor/test/harness/loadtest"
 	"nactor/test/harness/proctest"
 )
@@ -53,11 +54,7 @@ func TestStarved(t *testing.T) {
 	for i, n := range c.nodes {
 		// Instances expire after 30 s, and their services a minute later.
 		proctest.Eventually(t, 4*time.Minute, fmt.Sprint(n, " has nothing left of dead clients"), func() error {
-			u, err := bench.ReadUsage(t.Context(), n.addr)
-			if err != nil || u.Services > 0 || u.Connections > 0 {
-				return fmt.Errorf("%+v, %v", u, err)
-			}
-			return nil
+			return proctest.CheckEmpty(n.addr)
 		})
 		proctest.Eventually(t, 2*time.Minute, fmt.Sprint(n, " has released its memory"), func() error {
 			u, err := bench.SettledUsage(t.Context(), n.addr)
@@ -121,7 +118,7 @@ func connectAndDie(ctx context.Context, n *node, id int) error {
 	ctx, cancel := context.WithTimeout(ctx, loadtest.WriteTimeout)
 	defer cancel()
 	host, _, _ := net.SplitHostPort(n.addr)
-	client, err := bench.Connect(ctx, net.JoinHostPort(host, strconv.Itoa(httpPort+1000)), nil)
+	client, err := grpctest.Connect(ctx, net.JoinHostPort(host, strconv.Itoa(httpPort+1000)), nil)
 	if err != nil {
 		return err
 	}

@@ -13,8 +13,8 @@ import (
 
 	"github.com/valyala/fasthttp"
 
-	"nactor/bench"
 	"nactor/internal/sys/wake"
+	"nactor/test/harness/grpctest"
 )
 
 // As in the official SDKs.
@@ -32,7 +32,7 @@ type leanClient struct {
 	minBackoff time.Duration
 	onPush     func(serviceInfo []byte)
 	// work runs on each connection, until that is lost or the client stops.
-	work func(context.Context, *bench.Client)
+	work func(context.Context, *grpctest.Client)
 
 	node atomic.Int64 // that of its latest connection
 	lost atomic.Int64 // connections
@@ -41,9 +41,9 @@ type leanClient struct {
 // run connects to the given node first, and to the next after each failure.
 func (l *leanClient) run(ctx context.Context, addrs []string, first int) {
 	for i, failures := first, 0; ctx.Err() == nil; i++ {
-		var conn *bench.Client
+		var conn *grpctest.Client
 		err := call(ctx, func(ctx context.Context) (err error) {
-			conn, err = bench.ConnectFrom(ctx, l.source, addrs[i%len(addrs)], l.onPush)
+			conn, err = grpctest.ConnectFrom(ctx, l.source, addrs[i%len(addrs)], l.onPush)
 			return err
 		})
 		if err != nil {
@@ -60,7 +60,7 @@ func (l *leanClient) run(ctx context.Context, addrs []string, first int) {
 }
 
 // serve returns when the connection is lost, or fails its check three times.
-func (l *leanClient) serve(ctx context.Context, conn *bench.Client) {
+func (l *leanClient) serve(ctx context.Context, conn *grpctest.Client) {
 	defer conn.Close()
 	var working sync.WaitGroup
 	defer working.Wait()
@@ -99,15 +99,15 @@ func redo(ctx context.Context, request func(context.Context) error) bool {
 }
 
 // register returns the request that registers instance id of a service.
-func register(conn *bench.Client, service string, id, version int) func(context.Context) error {
+func register(conn *grpctest.Client, service string, id, version int) func(context.Context) error {
 	return func(ctx context.Context) error {
 		return conn.Register(ctx, service, "127.0.0.9", 1+id, "version", fmt.Sprint("v", version))
 	}
 }
 
 // stayRegistered returns the work of an ordinary application. It counts itself while it is registered.
-func stayRegistered(id int, registered *atomic.Int64) func(context.Context, *bench.Client) {
-	return func(ctx context.Context, conn *bench.Client) {
+func stayRegistered(id int, registered *atomic.Int64) func(context.Context, *grpctest.Client) {
+	return func(ctx context.Context, conn *grpctest.Client) {
 		if redo(ctx, register(conn, fmt.Sprint("fleet-", id/10), id, 0)) {
 			registered.Add(1)
 			<-ctx.Done()

@@ -73,14 +73,9 @@ const (
 
 func (c *cluster) metrics(node int) map[string]float64 {
 	c.t.Helper()
-	r, err := proctest.Send(c.http[node], "", "GET", "/nacos/actuator/prometheus", "")
-	if err := proctest.OK(r, err); err != nil {
-		c.t.Fatalf("read the metrics of node %d: %v", node, err)
-	}
-	all := map[string]float64{}
-	for line := range strings.Lines(r.Body) {
-		name, value, _ := strings.Cut(strings.TrimSpace(line), " ")
-		all[name], _ = strconv.ParseFloat(value, 64) // 0 for a comment
+	all, err := proctest.Metrics(c.http[node])
+	if err != nil {
+		c.t.Fatal(err)
 	}
 	return all
 }

@@ -11,7 +11,7 @@ import (
 	"sync/atomic"
 	"testing"
 
-	"nactor/bench"
+	"nactor/test/harness/grpctest"
 	"nactor/test/harness/proctest"
 )
 
@@ -26,11 +26,11 @@ func TestDeparture(t *testing.T) {
 		if app == 1000 {
 			t.Fatal("nothing is rejected")
 		}
-		conn, err := bench.ConnectFrom(ctx, netip.AddrFrom4([4]byte{127, 3, byte(app / 250), byte(1 + app%250)}), c.grpc[app%3], nil)
+		conn, err := grpctest.ConnectFrom(ctx, netip.AddrFrom4([4]byte{127, 3, byte(app / 250), byte(1 + app%250)}), c.grpc[app%3], nil)
 		if err != nil {
 			break // the node is full
 		}
-		running.Go(func() { (&leanClient{work: func(context.Context, *bench.Client) {}}).serve(ctx, conn) })
+		running.Go(func() { (&leanClient{work: func(context.Context, *grpctest.Client) {}}).serve(ctx, conn) })
 		var registering sync.WaitGroup
 		for i := range 200 {
 			registering.Go(func() {

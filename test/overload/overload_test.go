@@ -15,7 +15,7 @@ import (
 
 	"github.com/valyala/fasthttp"
 
-	"nactor/bench"
+	"nactor/test/harness/grpctest"
 	"nactor/test/harness/proctest"
 )
 
@@ -38,12 +38,12 @@ func TestOverload(t *testing.T) {
 	}{
 		{"none", 256, func(*load) { time.Sleep(*duration / 2) }, 0, ""}, // if this fails, the machine is too busy
 		{"register loop", 1024, func(l *load) {
-			l.loopOverGRPC(loopers, func(ctx context.Context, conn *bench.Client, id, n int) error {
+			l.loopOverGRPC(loopers, func(ctx context.Context, conn *grpctest.Client, id, n int) error {
 				return register(conn, fmt.Sprint("loop-", id/10), id, n)(ctx)
 			})
 		}, loopers, waited},
 		{"publish loop", 1024, func(l *load) {
-			l.loopOverGRPC(loopers, func(ctx context.Context, conn *bench.Client, id, n int) error {
+			l.loopOverGRPC(loopers, func(ctx context.Context, conn *grpctest.Client, id, n int) error {
 				return conn.Publish(ctx, fmt.Sprint("state-", id), fmt.Sprint(n))
 			})
 		}, loopers / 3, waited},
@@ -108,9 +108,9 @@ func (l *load) start(id int, client *leanClient) {
 }
 
 // loopOverGRPC has 2.x clients send requests without a pause, and counts those that succeed.
-func (l *load) loopOverGRPC(clients int, request func(ctx context.Context, conn *bench.Client, id, n int) error) {
+func (l *load) loopOverGRPC(clients int, request func(ctx context.Context, conn *grpctest.Client, id, n int) error) {
 	for id := range clients {
-		l.start(id, &leanClient{work: func(ctx context.Context, conn *bench.Client) {
+		l.start(id, &leanClient{work: func(ctx context.Context, conn *grpctest.Client) {
 			for n := 0; ctx.Err() == nil; n++ {
 				if call(ctx, func(ctx context.Context) error { return request(ctx, conn, id, n) }) == nil {
 					l.done.Add(1)
@@ -155,7 +155,7 @@ func (l *load) fanOut() {
 					gotLast()
 				}
 			},
-			work: func(ctx context.Context, conn *bench.Client) {
+			work: func(ctx context.Context, conn *grpctest.Client) {
 				if redo(ctx, func(ctx context.Context) error { return conn.Subscribe(ctx, service) }) {
 					subscribed.Add(1)
 				}
@@ -165,7 +165,7 @@ func (l *load) fanOut() {
 	proctest.Eventually(l.t, proctest.Timeout, "all have subscribed", func() bool { return subscribed.Load() >= subscribers })
 	changes := int(*duration / time.Second)
 	for id := range providers {
-		l.start(id, &leanClient{work: func(ctx context.Context, conn *bench.Client) {
+		l.start(id, &leanClient{work: func(ctx context.Context, conn *grpctest.Client) {
 			for version := changes; version >= lastVersion; version-- {
 				if err := call(ctx, register(conn, service, id, version)); err != nil && l.ctx.Err() == nil {
 					l.t.Errorf("provider %d: %v", id, err)

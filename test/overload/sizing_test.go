@@ -10,7 +10,7 @@ import (
 	"sync/atomic"
 	"testing"
 
-	"nactor/bench"
+	"nactor/test/harness/grpctest"
 	"nactor/test/harness/proctest"
 )
 
@@ -79,7 +79,7 @@ func (c *cluster) deploy(firstID int, source func(id int) netip.Addr) *applicati
 	a := &applications{t: c.t, stop: func() { cancel(); running.Wait() }}
 	c.t.Cleanup(a.stop)
 	for i := range sizedClients {
-		client := &leanClient{source: source(firstID + i), work: func(ctx context.Context, conn *bench.Client) {
+		client := &leanClient{source: source(firstID + i), work: func(ctx context.Context, conn *grpctest.Client) {
 			if (i >= sizedInstances || redo(ctx, register(conn, fmt.Sprint("app-", i/10), firstID+i, 0))) &&
 				redo(ctx, func(ctx context.Context) error { return conn.Subscribe(ctx, fmt.Sprint("app-", i%100)) }) {
 				a.serving.Add(1)

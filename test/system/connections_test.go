@@ -12,6 +12,7 @@ import (
 	"time"
 
 	"nactor/bench"
+	"nactor/test/harness/grpctest"
 	"nactor/test/harness/proctest"
 	"nactor/test/harness/tier"
 )
@@ -45,9 +46,9 @@ func TestClientsDoNotLeak(t *testing.T) {
 	addr := grpcAddr(t, server.Addr)
 	ctx, cancel := context.WithTimeout(context.Background(), 2*time.Minute)
 	defer cancel()
-	usage := func(read func(context.Context, string) (bench.Usage, error)) bench.Usage {
+	usage := func() bench.Usage {
 		t.Helper()
-		u, err := read(ctx, server.Addr)
+		u, err := bench.SettledUsage(ctx, server.Addr)
 		if err != nil {
 			t.Fatal(err)
 		}
@@ -57,9 +58,9 @@ func TestClientsDoNotLeak(t *testing.T) {
 	// vary by over 2 MB. The lowest of several is compared.
 	settled := func() bench.Usage {
 		t.Helper()
-		u := usage(bench.SettledUsage)
+		u := usage()
 		for range 7 {
-			u.Heap = min(u.Heap, usage(bench.SettledUsage).Heap)
+			u.Heap = min(u.Heap, usage().Heap)
 		}
 		return u
 	}
@@ -69,12 +70,12 @@ func TestClientsDoNotLeak(t *testing.T) {
 		pushed := map[string]bool{}
 		var wg sync.WaitGroup
 		sem := make(chan struct{}, 32) // limits concurrent connects
-		all := make([]*bench.Client, clients)
+		all := make([]*grpctest.Client, clients)
 		for i := range all {
 			sem <- struct{}{}
 			wg.Go(func() {
 				defer func() { <-sem }()
-				c, err := bench.Connect(ctx, addr, func([]byte) {
+				c, err := grpctest.Connect(ctx, addr, func([]byte) {
 					mu.Lock()
 					defer mu.Unlock()
 					pushed[strconv.Itoa(i)] = true
@@ -119,9 +120,8 @@ func TestClientsDoNotLeak(t *testing.T) {
 			})
 		}
 		wg.Wait()
-		proctest.Eventually(t, proctest.Timeout, "connections and services are gone", func() bool {
-			u := usage(bench.ReadUsage)
-			return u.Connections == 0 && u.Services == 0
+		proctest.Eventually(t, proctest.Timeout, "connections and services are gone", func() error {
+			return proctest.CheckEmpty(server.Addr)
 		})
 	}
 	round() // warm up one-time allocations

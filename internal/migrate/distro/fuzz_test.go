@@ -36,7 +36,6 @@ func FuzzRequests(f *testing.F) {
 		distro.ParseChecksums(body)
 		distro.ParseKeys(body)
 		distro.ParseStatus(body)
-		distro.ParseReport(body)
 		distro.ParseResponse(body)
 	})
 }

@@ -106,7 +106,8 @@ func TestRecordedStatus(t *testing.T) {
 }
 
 func TestRecordedReport(t *testing.T) {
-	m, err := ParseReport([]byte(recording(t)["report"].Body))
+	var m Member
+	err := json.Unmarshal([]byte(recording(t)["report"].Body), &m)
 	if err != nil || m.Address != "127.0.0.1:28858" || m.State != nodestate.Up || m.ExtendInfo.Version != "1.4.2" || m.RaftAddress() != "127.0.0.1:27858" ||
 		m.ExtendInfo.Raft.Groups[PersistentGroup].Leader != "127.0.0.1:27848" {
 		t.Errorf("read %+v, %v", m, err)

@@ -96,15 +96,3 @@ func ParseStatus(body []byte) (from string, sums map[naming.Key]string, err erro
 	}
 	return in.ClientIP, sums, nil
 }
-
-// ParseReport parses the body of POST /v1/core/cluster/report, in which a member describes itself.
-func ParseReport(body []byte) (Member, error) {
-	var m Member
-	if err := json.Unmarshal(body, &m); err != nil {
-		return Member{}, fmt.Errorf("read member report: %w", err)
-	}
-	if strings.TrimSpace(m.IP) == "" || strings.TrimSpace(m.Address) == "" || m.Port <= 0 {
-		return Member{}, fmt.Errorf("read member report: ip, port or address is missing")
-	}
-	return m, nil
-}

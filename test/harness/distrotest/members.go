@@ -1,8 +1,11 @@
 package distrotest
 
 import (
+	"encoding/json"
 	"errors"
+	"fmt"
 	"net/http"
+	"strings"
 	"syscall"
 
 	"nactor/internal/migrate/distro"
@@ -13,7 +16,7 @@ import (
 
 // handleReport marks a member as UP, whoever sends the report.
 func (n *Node) handleReport(w http.ResponseWriter, r *http.Request) {
-	m, err := distro.ParseReport(bodyOf(r))
+	m, err := parseReport(bodyOf(r))
 	if err != nil {
 		writeJSON(w, map[string]any{"code": 400, "message": "Node information is illegal", "data": nil})
 		return
@@ -109,4 +112,16 @@ func (n *Node) PersistentReady() bool {
 	n.mu.Lock()
 	defer n.mu.Unlock()
 	return n.persistentReady
+}
+
+// parseReport parses the body of POST /v1/core/cluster/report, in which a member describes itself.
+func parseReport(body []byte) (distro.Member, error) {
+	var m distro.Member
+	if err := json.Unmarshal(body, &m); err != nil {
+		return distro.Member{}, fmt.Errorf("read member report: %w", err)
+	}
+	if strings.TrimSpace(m.IP) == "" || strings.TrimSpace(m.Address) == "" || m.Port <= 0 {
+		return distro.Member{}, fmt.Errorf("read member report: ip, port or address is missing")
+	}
+	return m, nil
 }

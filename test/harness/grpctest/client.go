@@ -1,4 +1,5 @@
-package bench
+// Package grpctest has a 2.x client for tests that need many connections.
+package grpctest
 
 import (
 	"bytes"
@@ -28,7 +29,7 @@ type Client struct {
 }
 
 // bufferSize is the size of each connection's buffers. SDKs use more, which here would only cost
-// the benchmark memory.
+// the test memory.
 const bufferSize = 2 << 10
 
 // Connect connects to the gRPC port at addr and sends the setup request. If onPush is not nil, it
