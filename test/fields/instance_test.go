@@ -87,7 +87,22 @@ func TestInstanceFields(t *testing.T) {
 			return wire.AppendDetail(nil, "service", key, in)
 		}, "Enabled", "Ephemeral", "Precedence", "Client")
 	})
+	t.Run("instance list of 1.4.2", func(t *testing.T) {
+		fieldtest.Encodes(t, func(in *naming.Instance) any {
+			healthy := &naming.Instance{Cluster: "other", Enabled: true, Healthy: true} // keeps the service unprotected
+			var list struct{ Hosts json.RawMessage }
+			must(t, json.Unmarshal(wire.AppendList142(nil, key, viewOf(healthy, in), wire.Query142{}), &list))
+			return list.Hosts
+		}, "Precedence", "Client")
+	})
+	t.Run("catalog", func(t *testing.T) {
+		fieldtest.Encodes(t, func(in *naming.Instance) any {
+			return wire.AppendCatalogDetails(nil, []*naming.View{viewOf(in)}, false)
+		}, "ID", "Ephemeral", "Precedence", "Client")
+	})
 }
+
+func viewOf(list ...*naming.Instance) *naming.View { return &naming.View{Key: key, Instances: list} }
 
 func replicate(t *testing.T, r naming.Registration) naming.Registration {
 	_, list, err := actorpb.DecodeService(actorpb.EncodeService(key, []naming.Registration{r}, 0), 0)
