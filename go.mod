@@ -36,7 +36,7 @@ require (
 	github.com/prometheus/client_golang v1.25.0
 	github.com/prometheus/client_model v0.6.3
 	github.com/spf13/cobra v1.10.2
-	github.com/spf13/pflag v1.1.0
+	github.com/spf13/pflag v1.0.10 // 1.1.0 shows every boolean flag as --yes[=true|false]
 	github.com/tidwall/btree v1.8.2
 	github.com/valyala/fasthttp v1.81.0
 	github.com/valyala/fastjson v1.6.10

@@ -43,7 +43,8 @@ func TestUsageErrors(t *testing.T) {
 		{"actors --page x", "invalid argument"},
 		{"actors --page 0", "--page and --size must be at least 1"},
 		{"server -m alone --home " + home, `-m: "alone" is not a mode: standalone or cluster`},
-		{"server --home " + home, "no database is configured: set db.url, db.user and db.password in conf/application.properties, or start with -p embedded"},
+		{"server --home " + home, "nactor: for a single server, add -m standalone"},
+		{"server -c 127.0.0.1:8848 --home " + home, "no database is configured: set db.url, db.user and db.password in conf/application.properties, or start with -p embedded"},
 		{"server -m cluster -p embedded --home " + home, "cluster mode requires a member list"},
 		{"server -m standalone -p external --home " + home, "no database is configured: set db.url"},
 		{"server -m standalone --set nacos.core.auth.enabled=true --home " + home, "nacos.core.auth.plugin.nacos.token.secret.key: \"\" is missing: set it to the base64 of at least 32 random bytes"},
@@ -51,7 +52,7 @@ func TestUsageErrors(t *testing.T) {
 		{"server -m standalone --set nactor.auth.admin-password=nacos --home " + home, "nactor.auth.admin-password: \"******\" is rejected"},
 		{"server -m standalone --set server.port=abc --home " + home, `server.port: "abc" is not a port number (--set)`},
 		{"server -m standalone --home " + home + "/none", "does not exist"},
-		{"server -m cluster --set spring.datasource.platform=mysql -c 127.0.0.1:8848 --home " + home, "or remove spring.datasource.platform and start with -p embedded"},
+		{"server -m cluster --set spring.datasource.platform=mysql -c 127.0.0.1:8848 --home " + home, "or remove spring.datasource.platform and spring.sql.init.platform, and start with -p embedded"},
 		{"server --port 8858", "use --set server.port=VALUE\nnactor: see nactor server --help"},
 		{"server --server.address=::1", "use --set server.address=VALUE"},
 		{"server -m standalone --bootstrap-expect 3 --home " + home, "starts a cluster, but this server is standalone"},
@@ -151,6 +152,15 @@ func TestHelpListsExitCodes(t *testing.T) {
 		code, stdout, _ := runCLI(strings.Fields(args)...)
 		if code != 0 || !strings.Contains(stdout, "4  cannot use the data directory") {
 			t.Errorf("%q: exit %d\n%s", args, code, stdout)
+		}
+	}
+}
+
+func TestServerHelpHasNoClutter(t *testing.T) {
+	_, stdout, _ := runCLI("server", "--help")
+	for _, clutter := range []string{"[=true", "rollout"} {
+		if strings.Contains(stdout, clutter) {
+			t.Errorf("the help has %q:\n%s", clutter, stdout)
 		}
 	}
 }

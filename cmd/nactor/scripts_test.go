@@ -210,7 +210,7 @@ func TestStartupReportsErrors(t *testing.T) {
 	h.run("sh", "/", start, "-x").want(t, 1, "Unknown parameter")
 	h.run("sh", "/", start, "-m").want(t, 1, "Unknown parameter")
 	h.run("sh", "/", start, "-s", "other").want(t, 1, "/target/other not found")
-	h.run("sh", "/", start).want(t, exit.Usage, "nacos is starting with cluster", "start with -p embedded", "exit code 2")
+	h.run("sh", "/", start).want(t, exit.Usage, "nacos is starting with cluster", "add -m standalone", "exit code 2")
 	h.run("sh", "/", start, "-m", "standalone", "--", "--set", "server.port=x").want(t, exit.Usage, `server.port: "x" is not a port number (--set)`)
 
 	ln, err := net.Listen("tcp", "127.0.0.1:"+strconv.Itoa(h.port))

@@ -22,8 +22,8 @@ func TestVersion(t *testing.T) {
 	if version != want {
 		t.Fatalf("version.go has %s and VERSION has %s: change both", version, want)
 	}
-	for _, args := range []string{"version", "--version", "-v"} {
-		if code, stdout, _ := runCLI(args); code != 0 || !strings.HasPrefix(stdout, "nactor "+want+" (speaks as Nacos 2.") {
+	for _, args := range []string{"version", "--version", "-v", "-v members", "--version server"} {
+		if code, stdout, _ := runCLI(strings.Fields(args)...); code != 0 || !strings.HasPrefix(stdout, "nactor "+want+" (speaks as Nacos 2.") {
 			t.Errorf("%s: exit %d: %s", args, code, stdout)
 		}
 	}

@@ -11,6 +11,7 @@ import (
 	"os"
 	"os/signal"
 	"slices"
+	"strings"
 	"syscall"
 
 	"github.com/spf13/cobra"
@@ -23,7 +24,7 @@ import (
 // Run executes a command line and returns the exit code.
 func Run(root *cobra.Command, args []string, stdout, stderr io.Writer) int {
 	root.SilenceUsage, root.SilenceErrors = true, true
-	root.SetArgs(args)
+	root.SetArgs(versionFirst(args))
 	root.SetOut(stdout)
 	root.SetErr(stderr)
 	// An error before the command starts running is a usage error.
@@ -54,6 +55,15 @@ func Run(root *cobra.Command, args []string, stdout, stderr io.Writer) int {
 		return exit.Usage
 	}
 	return exit.Code(err)
+}
+
+// versionFirst drops a command that follows --version. Cobra would pass the flag to that command.
+func versionFirst(args []string) []string {
+	asksVersion := len(args) > 1 && (args[0] == "-v" || args[0] == "--version")
+	if asksVersion && !strings.HasPrefix(args[1], "-") {
+		return args[:1]
+	}
+	return args
 }
 
 // suggestions returns the subcommands that a user may have meant. A synonym wins over a similar spelling.

@@ -26,14 +26,17 @@ const (
 	StillOpen    = 10
 )
 
-// Help lists the codes for --help.
-const Help = `Exit codes:
+// ServerHelp lists the codes of a server for --help.
+const ServerHelp = `Exit codes:
   0  success
   1  failure; for a server, see logs/nacos.log
   2  invalid flag or setting
   3  cannot listen: the port is in use, or the address is not local
   4  cannot use the data directory: in use, corrupt, copied, or wrong mode or version
-  5  a disk write failed
+  5  a disk write failed`
+
+// Help lists all codes.
+const Help = ServerHelp + `
   6  import, backup, restore, config apply or a drain did only part of its work, or a comparison found differences
   7  the namespace, config, change, service or instance does not exist
   8  nothing was written, because of a newer change or a safety check

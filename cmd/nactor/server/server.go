@@ -62,7 +62,7 @@ A new cluster needs the same member list on every node, or the same --join and
 --replace-node acts only on data that is damaged, is that of a removed member, or
 belongs to another cluster. A healthy member keeps its data, so the flag can stay.
 
-` + exit.Help,
+` + exit.ServerHelp,
 		Example: `  # Start a standalone server
   nactor server -m standalone
 
@@ -238,17 +238,22 @@ func withOwnerHint(err error, dir string) error {
 
 // CheckRequired returns an error if the storage or cluster mode lacks a required setting.
 func CheckRequired(cfg *settings.Config) error {
+	lacksDatabase := cfg.Storage == settings.External && len(cfg.Database.Servers) == 0
+	lacksMembers := cfg.Mode == settings.Cluster && !cfg.HasMembers()
 	switch {
-	case cfg.Storage == settings.External && len(cfg.Database.Servers) == 0:
+	case lacksDatabase && lacksMembers && cfg.Database.Platform == "":
+		return errors.New("for a single server, add -m standalone (in a container, set MODE=standalone).\n" +
+			"The default mode is cluster, which needs a member list, and -p embedded or a database: see docs/clustering.md")
+	case lacksDatabase:
 		instead := "start with -p embedded"
 		if cfg.Database.Platform != "" {
-			instead = "remove spring.datasource.platform and " + instead
+			instead = "remove spring.datasource.platform and spring.sql.init.platform, and " + instead
 		}
 		return errors.New("external storage is selected but no database is configured: " +
 			"set db.url, db.user and db.password in conf/application.properties, or " + instead +
 			" to store configs, users and namespaces on the nodes. " +
 			"In a container, set MYSQL_SERVICE_HOST and MYSQL_SERVICE_DB_NAME, EMBEDDED_STORAGE=embedded, or MODE=standalone")
-	case cfg.Mode == settings.Cluster && !cfg.HasMembers():
+	case lacksMembers:
 		why := ""
 		if cfg.ClusterHint != "" {
 			why = " (" + cfg.ClusterHint + ")"

@@ -51,6 +51,9 @@ func searchNames(cmd *cobra.Command, s *cli.Scope, text string, limit int) error
 	if err != nil {
 		return err
 	}
+	if len(list) == 0 {
+		defer fmt.Fprintln(cmd.ErrOrStderr(), "nactor: no name or address matches: to search the content of configs, add --content")
+	}
 	if more {
 		defer fmt.Fprintln(cmd.ErrOrStderr(), "nactor: there are more results: give a longer text, or raise --limit")
 	}
