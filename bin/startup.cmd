@@ -35,6 +35,8 @@ if not errorlevel 1 (
 if exist "%START_CODE%" for /f "usebackq" %%C in ("%START_CODE%") do set "CODE=%%C"
 if defined CODE goto exited
 set /a WAITED+=1
+rem Say early what the server waits for.
+if %WAITED% EQU 2 "%PROGRAM%" ready --home "%BASE_DIR%"
 if %WAITED% LSS %STARTUP_TIMEOUT% goto wait
 echo nacos is not ready after %STARTUP_TIMEOUT% s: see "%START_LOG%" and "%BASE_DIR%\logs\nacos.log".
 "%PROGRAM%" ready --home "%BASE_DIR%"

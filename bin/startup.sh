@@ -94,14 +94,15 @@ pid=$!
 echo "nacos is starting，you can check the $LOG"
 
 # Succeeds if the home directory's server is ready and is the process started here,
-# not another one that won a race for the directory.
+# not another one that won a race for the directory. Sets reason otherwise.
 is_ready() {
-    "$PROGRAM" ready --home "$BASE_DIR" --timeout 1s >/dev/null 2>&1 &&
+    reason=$("$PROGRAM" ready --home "$BASE_DIR" --timeout 1s 2>&1) &&
         [ "$("$PROGRAM" pid --home "$BASE_DIR")" = "$pid" ]
 }
 
 # Wait until the server is ready, has exited, or the timeout expires.
 deadline=$(($(date +%s) + ${STARTUP_TIMEOUT:-60}))
+reported=
 until is_ready; do
     if ! kill -0 "$pid" 2>/dev/null; then
         wait "$pid"
@@ -110,6 +111,11 @@ until is_ready; do
         tail -n "+$begin" "$LOG" | tail -n 20 >&2
         [ "$code" -ne 0 ] || code=1
         exit "$code"
+    fi
+    if [ -n "$reason" ] && [ "$reason" != "$reported" ]; then
+        reported=$reason
+        reason=${reason#nactor: not ready: }
+        echo "nacos is not ready yet: ${reason#*is not in readiness: }"
     fi
     if [ "$(date +%s)" -ge "$deadline" ]; then
         echo "nacos($pid) is not ready after ${STARTUP_TIMEOUT:-60} s and is still starting:" >&2

@@ -3,6 +3,7 @@
 package main
 
 import (
+	"bufio"
 	"bytes"
 	"errors"
 	"fmt"
@@ -223,6 +224,27 @@ func TestStartupReportsErrors(t *testing.T) {
 		t.Error("lines of an earlier start are shown:", r.errors)
 	}
 	ln.Close()
+}
+
+func TestStartupSaysWhatItWaitsFor(t *testing.T) {
+	t.Parallel()
+	h := newScriptHome(t)
+	missing := fmt.Sprintf("127.0.0.1:%d", proctest.FreePort(t))
+	h.write("conf/cluster.conf", fmt.Sprintf("127.0.0.1:%d\n%s\n", h.port, missing))
+	cmd := exec.Command("sh", filepath.Join(h.dir, "bin", "startup.sh"), "-p", "embedded")
+	cmd.Env = []string{"PATH=" + os.Getenv("PATH"), "NACTOR_TEST_RUN_MAIN=1"}
+	out, err := cmd.StdoutPipe() // the report of a timeout goes to standard error
+	if err := errors.Join(err, cmd.Start()); err != nil {
+		t.Fatal(err)
+	}
+	defer cmd.Wait()
+	defer cmd.Process.Kill()
+	for lines := bufio.NewScanner(out); lines.Scan(); {
+		if strings.Contains(lines.Text(), missing) {
+			return
+		}
+	}
+	t.Errorf("the script did not name %s while it waited", missing)
 }
 
 // A killed server leaves its pid file behind. Neither script may mistake it for a running server,
