@@ -111,7 +111,7 @@ func clusterKeys(c *Config) []Key {
 		},
 		{
 			Name: "nacos.core.protocol.raft.data.election_timeout_ms", Default: "2500",
-			field: into(&c.ElectionTimeout, lifetime),
+			field: into(&c.ElectionTimeout, lifetime), lenient: true,
 			Description: "How long the raft leader may be silent before it is [replaced](clustering.md#election-timeout), in ms. " +
 				"Less than 1000 counts as 1000.",
 		},

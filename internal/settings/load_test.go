@@ -418,3 +418,13 @@ func TestLifetimeForever(t *testing.T) {
 		t.Errorf("TTL %v, interval %v", c.OverrideTTL, c.OverrideSweep)
 	}
 }
+
+func TestFormerlyIgnoredSettingsOnlyWarn(t *testing.T) {
+	const election = "nacos.core.protocol.raft.data.election_timeout_ms"
+	for _, line := range []string{election + "=5000 # ms", election + "=${UNSET}", "server.compression.enabled=true # gzip"} {
+		c := mustLoad(t, Options{Home: homeWithProperties(t, line), Mode: "standalone"})
+		if len(c.Warnings) != 1 || c.ElectionTimeout.Milliseconds() != 2500 {
+			t.Errorf("%s: got the timeout %v and the warnings %q", line, c.ElectionTimeout, c.Warnings)
+		}
+	}
+}

@@ -175,6 +175,14 @@ func (p *Properties) value(key string) (string, error) {
 	return "", nil
 }
 
+// blankVariable returns an empty variable that key refers to without a default, or that is its own.
+func (p *Properties) blankVariable(key string) string {
+	raw, _, _ := p.Lookup(key)
+	x := expander{p: p}
+	_, _ = x.expand(raw, nil) // whoever reads the setting reports its error
+	return cmp.Or(x.blank, p.emptyVariable(key))
+}
+
 // protections are the settings that a variable must not unset by being empty, as after a failed lookup of a secret.
 var protections = []string{
 	keyAddress, keyClusterKey, keyAuth, keyAdminAuth, keyConsoleAuth, keyLDAPStartTLS,

@@ -53,6 +53,9 @@ func (r *reader) webhooks() (targets []webhook.Target) {
 		if (t.Format == webhook.Slack || t.Format == webhook.WeCom) && t.Secret != "" {
 			r.warn(keyWebhookSecret+suffix, "has no effect: the webhooks of Slack and WeCom have no signature")
 		}
+		if variable := r.p.blankVariable(keyWebhookSecret + suffix); variable != "" && t.Secret == "" {
+			r.warn(keyWebhookSecret+suffix, "comes from the empty variable "+variable+", so messages are not signed")
+		}
 		targets = append(targets, t)
 	}
 	return targets

@@ -70,3 +70,15 @@ func TestDescribeHidesSecrets(t *testing.T) {
 		t.Error(text)
 	}
 }
+
+func TestEmptyWebhookSecretWarns(t *testing.T) {
+	for variable, properties := range map[string]string{
+		"HOOK":                  "nactor.webhook.url.1=http://localhost\nnactor.webhook.secret.1=${HOOK}",
+		"NACTOR_WEBHOOK_SECRET": "nactor.webhook.url=http://localhost",
+	} {
+		c := mustLoad(t, Options{Home: homeWithProperties(t, properties), Mode: "standalone", Environ: []string{variable + "="}})
+		if len(c.Warnings) != 1 || !strings.Contains(c.Warnings[0], variable+", so messages are not signed") {
+			t.Errorf("%s: got the warnings %q", variable, c.Warnings)
+		}
+	}
+}
