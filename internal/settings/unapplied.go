@@ -7,6 +7,11 @@ import (
 	"strings"
 )
 
+// EnableAuthAdvice says how to turn authentication on. The switch alone stops a server that has no
+// token key, and locks out applications that have no credentials.
+const EnableAuthAdvice = "follow docs/authentication.md#enable-authentication: " +
+	"set a token key, create users, give applications their credentials, and turn it on last"
+
 // Unapplied is a reason why Nacos would require a login where this server does not.
 type Unapplied struct{ Found, Advice string }
 

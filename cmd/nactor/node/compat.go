@@ -45,7 +45,7 @@ func (n *Node) checkHome(context.Context) error {
 	return nil
 }
 
-// checkContents logs the services and configs that work only in Nacos, once the node has them.
+// checkContents logs the data that works only in Nacos, once the node has it.
 func (n *Node) checkContents(context.Context) error {
 	n.background(func(ctx context.Context) {
 		for !n.state.Up() {
@@ -71,6 +71,9 @@ func (n *Node) contentFindings() []compat.Finding {
 		if name.Variant == configs.Main {
 			c.AddConfig(name.Key)
 		}
+	}
+	for _, p := range n.access.Accounts().Stored().Permissions {
+		c.Permissions.Add(p)
 	}
 	return c.Findings(n.cfg.EncryptAES)
 }

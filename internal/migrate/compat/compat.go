@@ -1,5 +1,5 @@
 // Package compat names what a Nacos installation uses that does not work in Nactor. [Home] looks at
-// its files, and [Contents] at its services and configs. The server's log, doctor, preflight, import
+// its files, and [Contents] at its data. The server's log, doctor, preflight, import
 // and bridge all report these findings. None of them stops a migration.
 package compat
 
@@ -48,8 +48,9 @@ type sample struct {
 	names []string
 }
 
-func (s *sample) add(name string) {
-	const maxNames = 5
+func (s *sample) add(name string) { s.addUpTo(5, name) }
+
+func (s *sample) addUpTo(maxNames int, name string) {
 	s.count++
 	i, _ := slices.BinarySearch(s.names, name)
 	s.names = slices.Insert(s.names, i, name)

@@ -11,6 +11,7 @@ import (
 	"strings"
 	"testing"
 
+	"nactor/internal/auth"
 	"nactor/internal/backup"
 	"nactor/internal/configs"
 	"nactor/internal/nacosclient"
@@ -124,7 +125,22 @@ func TestUnreadableRemote(t *testing.T) {
 	defer s.Close()
 	c := nacosclient.New(s.URL, nacosclient.Options{})
 	defer c.Close()
-	expect(t, "contents", Remote(t.Context(), c, false), "selectors could not be checked", "AI registry could not be checked")
+	expect(t, "contents", Remote(t.Context(), c, false), "selectors could not be checked", "AI registry could not be checked",
+		"permissions could not be checked")
 	expect(t, "login", LostLogin(t.Context(), c), "requires a login")
 	expect(t, "home", UnseenHome(t.Context(), c), "preflight --home")
+}
+
+func TestRegularExpressionsInPermissions(t *testing.T) {
+	findings := func(resource string) []Finding {
+		var c Contents
+		c.Add(&backup.Object{Permission: &auth.Permission{Role: "shop", Resource: resource, Action: "r"}})
+		return c.Findings(false)
+	}
+	for _, resource := range []string{"prod:(A|B):*", "prod:*:config/orders.*", "dev[12]:*:*", `dev\d:*:*`, "prod:.+:*", ":*:config/a.ya?ml"} {
+		expect(t, resource, findings(resource), resource+"=r of role shop")
+	}
+	for _, resource := range []string{":*:*", "prod-1:A_B:config/*.yaml", "prod:*:naming/providers:a.B::"} {
+		expect(t, resource, findings(resource))
+	}
 }

@@ -13,14 +13,20 @@ import (
 // "agent", which is too common a name to go by. So is the prefix "skill_" alone.
 var aiConfigGroups = regexp.MustCompile(`^(agent-version|nacos-ai-prompt|(prompt|agentspec|skill_.*)__.+)$`)
 
-// Contents collects the services and configs that depend on features of Nacos. The zero value is empty.
-type Contents struct{ selectors, ai, aes, otherCiphers sample }
+// Contents collects the data that depends on features of Nacos. The zero value is empty.
+type Contents struct {
+	Permissions Permissions
+
+	selectors, ai, aes, otherCiphers sample
+}
 
 // Add adds an object of any kind.
 func (c *Contents) Add(o *backup.Object) {
 	switch {
 	case o.Config != nil && o.Config.GrayRelease == "":
 		c.AddConfig(o.Config.Name().Key)
+	case o.Permission != nil:
+		c.Permissions.Add(*o.Permission)
 	case o.Service != nil:
 		c.AddService(o.Service.Key(), &naming.ServiceMeta{Selector: naming.Selector{Expression: o.Service.Selector}})
 	}
@@ -64,5 +70,5 @@ func (c *Contents) Findings(decrypts bool) (out []Finding) {
 	}
 	add(c.otherCiphers, "encryption", "configs are named for an encryption plugin that is not supported",
 		"they are served as stored, so every client needs the plugin")
-	return out
+	return append(out, c.Permissions.Findings()...)
 }

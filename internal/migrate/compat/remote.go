@@ -6,9 +6,11 @@ import (
 	"slices"
 	"time"
 
+	"nactor/internal/backup"
 	"nactor/internal/configs"
 	"nactor/internal/migrate/distro"
 	"nactor/internal/nacosclient"
+	"nactor/internal/settings"
 )
 
 // QuickTimeout limits [Remote] for commands whose main purpose is another.
@@ -25,7 +27,9 @@ func Remote(ctx context.Context, c *nacosclient.Client, decrypts bool) []Finding
 	var contents Contents
 	var failures []Finding
 	failed := func(what string, err error) {
-		if err != nil {
+		if nacosclient.Denied(err) {
+			failures = append(failures, NotChecked(what, err, "log in to that server as an administrator with nactor login, and run this again"))
+		} else if err != nil {
 			failures = append(failures, NotChecked(what, err,
 				"fix the cause; on a large server, run nactor upgrade preflight, which has no time limit"))
 		}
@@ -45,6 +49,13 @@ func Remote(ctx context.Context, c *nacosclient.Client, decrypts bool) []Finding
 		namespaces[configs.Namespace(s.Key.Namespace)] = true
 	}
 	failed("encrypted configs and entries of the AI registry", contents.readConfigs(ctx, api, namespaces))
+	for o, err := range c.Contents(ctx, backup.Permissions) {
+		if err != nil {
+			failed("permissions", err)
+			break
+		}
+		contents.Add(o)
+	}
 	return append(contents.Findings(decrypts), failures...)
 }
 
@@ -87,5 +98,5 @@ func LostLogin(ctx context.Context, c *nacosclient.Client) []Finding {
 		return nil
 	}
 	return []Finding{note("sign-in", "the old server requires a login, but authentication is OFF for Nactor",
-		"set nacos.core.auth.enabled=true; see docs/authentication.md")}
+		settings.EnableAuthAdvice)}
 }

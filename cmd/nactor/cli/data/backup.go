@@ -15,6 +15,7 @@ import (
 	"nactor/cmd/nactor/exit"
 	"nactor/cmd/nactor/homedir"
 	"nactor/internal/backup"
+	"nactor/internal/migrate/compat"
 	api "nactor/internal/nacosclient"
 	"nactor/internal/sys/files"
 	"nactor/persistence/recovery"
@@ -265,12 +266,17 @@ Exits with 6 if some objects were skipped or rejected; the output lists them.`,
 			}
 			defer f.Close()
 			var dates backup.GrayDates
+			var permissions compat.Permissions
+			m.unsupported = func(context.Context) []compat.Finding { return permissions.Findings() }
 			for o, err := range backup.Read(f) {
 				if err != nil {
 					return fmt.Errorf("nothing was restored from %s: %w", args[0], err)
 				}
 				m.putOptions.WithHistory = m.putOptions.WithHistory || o.History != nil
 				dates.Add(o)
+				if o.Permission != nil {
+					permissions.Add(*o.Permission)
+				}
 			}
 			return m.run(cmd, func(ctx context.Context, kind backup.Kind) iter.Seq2[*backup.Object, error] {
 				return readKind(f, kind, &dates)

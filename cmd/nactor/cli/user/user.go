@@ -20,6 +20,7 @@ import (
 	"nactor/internal/auth"
 	"nactor/internal/auth/access"
 	"nactor/internal/auth/firstadmin"
+	"nactor/internal/migrate/compat"
 	"nactor/internal/nacosclient/admin"
 	"nactor/internal/sys/files"
 )
@@ -102,6 +103,7 @@ the same command in its home directory, and start the node again.`,
 			}
 			text, err := createUser(cmd.Context(), server, home, args[0], password, isAdmin, permissions)
 			if err == nil {
+				warnOfExpressions(cmd.ErrOrStderr(), permissions)
 				_, err = fmt.Fprintln(cmd.OutOrStdout(), text)
 			}
 			return err
@@ -115,6 +117,16 @@ the same command in its home directory, and start the node again.`,
 	f.BoolVar(&isAdmin, "admin", false, "create an administrator")
 	f.StringArrayVar(&grants, "grant", nil, "grant a permission, as `RESOURCE=ACTION` with the action r, w or rw; repeatable")
 	return c
+}
+
+func warnOfExpressions(w io.Writer, permissions []auth.Permission) {
+	var check compat.Permissions
+	for _, p := range permissions {
+		check.Add(p)
+	}
+	for _, f := range check.Findings() {
+		fmt.Fprintf(w, "nactor: %s\n", cli.Sanitize(compat.Line(f)))
+	}
 }
 
 func parseGrants(grants []string, isAdmin bool) (permissions []auth.Permission, err error) {
