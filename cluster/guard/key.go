@@ -213,8 +213,8 @@ func CheckKey(key Key, hosts []string) error {
 			unique = append(unique, h)
 		}
 	}
-	return fmt.Errorf("members are not all on loopback: set %s to the same secret of at least %d characters on every node "+
-		"(members: %s)", Property, MinKeyLen, strings.Join(unique, ", "))
+	return fmt.Errorf("members are not all on loopback: set %s to the same secret of at least %d characters on every node; generate it "+
+		"with nactor secret (members: %s)", Property, MinKeyLen, strings.Join(unique, ", "))
 }
 
 // Loopback reports whether all hosts, with or without a port, are loopback addresses or

@@ -65,13 +65,14 @@ func conflicts(c *Config, o Options) (out []string) {
 	_, source, _ := p.Lookup(keyPort)
 	named := slices.ContainsFunc(out, func(w string) bool { return strings.HasPrefix(w, leftover) })
 	if source == leftover && !named && c.Port != defaultOf(keyPort, portNumber) {
-		out = append(out, leftover+" sets the port, although Nacos's images ignore it: remove it, or use NACOS_APPLICATION_PORT")
+		out = append(out, leftover+" sets the port, although Nacos's images ignore it: to keep that port, rename it to NACOS_APPLICATION_PORT")
 	}
 	return out
 }
 
 func disagreement(variable, setting, winner string) []string {
-	return []string{fmt.Sprintf("%s differs from %s, and the %s takes precedence: remove one of them, or make them equal", variable, setting, winner)}
+	return []string{fmt.Sprintf("%s differs from %s, and the %s takes precedence: "+
+		"to keep the value in use, remove or correct the other one", variable, setting, winner)}
 }
 
 // conflict compares the variable for a setting with the file.

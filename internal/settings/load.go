@@ -89,6 +89,9 @@ func (c *Config) warn(format string, args ...any) {
 	c.Warnings = append(c.Warnings, fmt.Sprintf(format, args...))
 }
 
+// storageCaution follows advice that changes the storage.
+const storageCaution = ". Configs and users do not move along: see docs/database.md"
+
 // deployment reads the mode and the storage.
 func (r *reader) deployment(c *Config, o Options) {
 	c.Mode = r.mode(o)
@@ -108,7 +111,7 @@ func (r *reader) deployment(c *Config, o Options) {
 		c.Warnings = slices.Concat(c.Warnings, ignored, r.embeddedOverridden(o.Storage, platform))
 	} else if probe := (&reader{p: r.p}); !probe.embedded(o.Storage) {
 		if name, url := probe.oldValue(keyDBURL); url != "" {
-			r.warn(name, "has no effect with embedded storage: to use that database, set "+keyPlatform22)
+			r.warn(name, "has no effect with embedded storage: to use that database, set "+keyPlatform22+storageCaution)
 		}
 	}
 }
@@ -227,7 +230,7 @@ func (r *reader) embeddedOverridden(flag, platform string) []string {
 	_, source, _ := r.p.Lookup(key)
 	return []string{
 		fmt.Sprintf("embedded storage was requested, but as in Nacos %s=%s takes precedence (%s): configs, "+
-			"users and namespaces are stored in the database; remove that setting to use embedded storage", key, platform, source),
+			"users and namespaces are stored in the database; remove that setting to use embedded storage"+storageCaution, key, platform, source),
 	}
 }
 

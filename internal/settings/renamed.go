@@ -67,7 +67,7 @@ type ignored struct{ database, auth string }
 func (r *reader) applyNewNames(why ignored, storageFlag string) {
 	probe := &reader{p: r.p} // its errors are reported when the setting is read
 	if probe.embedded(storageFlag) && probe.platform() == "" && !strings.EqualFold(r.p.Value(keyPlatform33), "derby") {
-		why.database = "embedded storage was requested. To use the database, remove -p embedded and " + keyEmbedded + " on all nodes"
+		why.database = "embedded storage was requested. To use the database, remove -p embedded and " + keyEmbedded + " on all nodes" + storageCaution
 	}
 	renamed, skipped := map[string]string{}, map[string][]string{}
 	for _, key := range slices.Sorted(maps.Keys(newNames)) {
@@ -89,7 +89,7 @@ func (r *reader) applyNewNames(why ignored, storageFlag string) {
 		case oldValue == "":
 			skipped[reason] = append(skipped[reason], name)
 		case oldValue != value:
-			r.warn(name, "is ignored: it differs from "+old+", which takes precedence. Remove one of them")
+			r.warn(name, "is ignored: it differs from "+old+", which takes precedence. Remove the ignored one")
 		}
 	}
 	for _, reason := range slices.Sorted(maps.Keys(skipped)) {

@@ -58,7 +58,8 @@ func (r *reader) httpTLS() TLS {
 		return TLS{}
 	}
 	if !r.isSet(keySSLPlain) {
-		r.warnings = append(r.warnings, "HTTPS is on, but plain HTTP is still accepted from any address: set "+keySSL+"=true to close it")
+		r.warnings = append(r.warnings, "HTTPS is on, but plain HTTP is still accepted from any address: "+
+			"once all clients use HTTPS, set "+keySSL+"=true to close it")
 	}
 	return t
 }
@@ -156,7 +157,7 @@ func (r *reader) grpcTLS() TLS {
 			r.problem(keyTLSMutual, "needs trusted CA certificates: set "+keyTLSClientCA)
 		}
 		if t.AllowPlain {
-			r.warn(keyTLSMutual, "does not stop clients without TLS: set "+keyTLSPlain+"=false")
+			r.warn(keyTLSMutual, "does not stop clients without TLS: once all have their certificates, set "+keyTLSPlain+"=false")
 		}
 	}
 	return t

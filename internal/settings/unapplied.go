@@ -12,6 +12,9 @@ import (
 const EnableAuthAdvice = "follow docs/authentication.md#enable-authentication: " +
 	"set a token key, create users, give applications their credentials, and turn it on last"
 
+// ifPrepared precedes advice that turns authentication on.
+const ifPrepared = "once the token key, the users and the clients' credentials are in place (docs/authentication.md#enable-authentication), "
+
 // Unapplied is a reason why Nacos would require a login where this server does not.
 type Unapplied struct{ Found, Advice string }
 
@@ -34,7 +37,7 @@ func (p *Properties) UnappliedAuth() (out []Unapplied) {
 		}
 		if now.isOn(now.Value(s.key)) {
 			out = append(out, Unapplied{fmt.Sprintf("%s, although %s now sets %s", s.off, p.fileName, s.key),
-				"restart the server: unlike Nacos, it reads that file only at startup"})
+				ifPrepared + "restart the server: unlike Nacos, it reads that file only at startup"})
 			continue
 		}
 		advice := "set it in " + p.fileName + " and restart the server"
@@ -43,7 +46,7 @@ func (p *Properties) UnappliedAuth() (out []Unapplied) {
 		}
 		for _, source := range sources {
 			if value, _ := findKey(source.values, s.key); p.isOn(value) {
-				out = append(out, Unapplied{fmt.Sprintf("%s, although %s sets %s", s.off, source.name, s.key), advice})
+				out = append(out, Unapplied{fmt.Sprintf("%s, although %s sets %s", s.off, source.name, s.key), ifPrepared + advice})
 			}
 		}
 	}
@@ -76,6 +79,6 @@ func (p *Properties) nacos3Defaults() []Unapplied {
 	}
 	return []Unapplied{{
 		"authentication is OFF. " + signs[i] + " suggests " + suggests + " by default",
-		"set " + keyAuth + "=true. To keep them open without this warning, set " + strings.Join(unset, " and ") + " to false",
+		EnableAuthAdvice + ". To keep them open without this warning, set " + strings.Join(unset, " and ") + " to false",
 	}}
 }

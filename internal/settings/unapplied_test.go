@@ -69,7 +69,7 @@ func TestAuthTurnedOnAfterStartup(t *testing.T) {
 	dir := homeWithProperties(t, keyAuth+"=false")
 	c := mustLoad(t, Options{Home: dir})
 	writeInHome(t, dir, "conf/application.properties", keyAuth+"=true")
-	if got := c.Raw.UnappliedAuth(); len(got) != 1 || !strings.HasPrefix(got[0].Advice, "restart") {
+	if got := c.Raw.UnappliedAuth(); len(got) != 1 || !strings.Contains(got[0].Advice, "restart") {
 		t.Errorf("%q", got)
 	}
 }

@@ -12,6 +12,7 @@ import (
 	"nactor/internal/nacosclient"
 	"nactor/internal/naming/switchover"
 	"nactor/internal/nodestate"
+	"nactor/internal/settings"
 )
 
 // Finding is the result of one check. The upgrade preflight uses the same type.
@@ -89,7 +90,7 @@ func checkMembers(all []member) (out []Finding) {
 	}
 	if count == 2 {
 		out = append(out, newFinding("members", Note, "there are two nodes: if one is down, the other rejects persistent writes",
-			"add a third node"))
+			"add a third node; see docs/clustering.md"))
 	}
 	return out
 }
@@ -189,17 +190,22 @@ func checkReleases(all []member) []Finding {
 }
 
 func checkSettings(all []member) []Finding {
-	const same = "make conf/application.properties the same on all nodes, and restart them one by one"
+	const (
+		sameAuth = "once the nodes with true deny no application (see their logs/audit.log), " +
+			"give the others the same token key and value, and restart them one by one"
+		sameFunctions = "give all nodes the function mode that your clients need (-f of startup.sh, or this setting), and restart them one by one"
+	)
 	return slices.Concat(
-		reportMismatch(all, "settings", Wrong, same, func(m member) string { return labeled("nacos.core.auth.enabled=", m.AuthEnabled) }),
-		reportMismatch(all, "settings", Wrong, same, func(m member) string {
+		reportMismatch(all, "settings", Wrong, sameAuth, func(m member) string { return labeled("nacos.core.auth.enabled=", m.AuthEnabled) }),
+		reportMismatch(all, "settings", Wrong, sameFunctions, func(m member) string {
 			if !m.hasState {
 				return ""
 			}
 			return "nacos.functionMode=" + cmp.Or(m.Functions, "all")
 		}),
 		reportMismatch(all, "settings", Wrong, "a token issued by one node is rejected by another: "+
-			"give all nodes the same nacos.core.auth.plugin.nacos.token.secret.key",
+			"copy nacos.core.auth.plugin.nacos.token.secret.key from the majority to the other nodes, and restart those. "+
+			"Then restart the applications that are denied, so that they log in again",
 			func(m member) string {
 				switch {
 				case m.notReady != "":
@@ -273,7 +279,7 @@ func checkLimits(all []member) (out []Finding) {
 		}
 		if n := m.metrics["nactor_database_vanished_rows"]; n > 0 {
 			add(m, "database", Wrong, fmt.Sprintf("still serves %.0f configs or users that have vanished from the database", n),
-				"restore them within ten minutes, or accept the loss: POST /nacos/v1/cs/ops/localCache")
+				"restore them within ten minutes, or accept the loss as an administrator: POST /nacos/v1/cs/ops/localCache")
 		}
 	}
 	return out
@@ -304,7 +310,7 @@ func checkBalance(all []member) []Finding {
 		return nil
 	}
 	return []Finding{newFinding("connections", Note, "2.x clients are spread unevenly: "+strings.Join(found, ", "),
-		"rebalance them in the console, or on a node's machine: curl localhost:8848/nacos/v2/core/loader/smartReloadCluster")}
+		"as an administrator, click Rebalance clients on the console's Nodes page, or send GET /nacos/v2/core/loader/smartReloadCluster")}
 }
 
 // checkAuth checks authentication. It takes the settings from the first member that reports them.
@@ -314,19 +320,21 @@ func checkAuth(all []member) (out []Finding) {
 	if first.AuthEnabled == "false" {
 		out = append(out, newFinding("sign-in", Note,
 			"authentication is off: anyone who can reach the server can read and change configs and services",
-			"set nacos.core.auth.enabled=true unless the network is trusted"))
+			"unless the network is trusted, "+settings.EnableAuthAdvice))
 	}
 	if first.NeedsAdmin == "true" {
 		out = append(out, newFinding("sign-in", Wrong, "there is no administrator",
-			"run nactor user create nacos --admin on one of the nodes"))
+			"run nactor user create nacos --admin in the home directory of a node"))
 	}
 	if slices.ContainsFunc(all, func(m member) bool { return m.DefaultPassword == "true" }) {
 		out = append(out, newFinding("sign-in", Wrong, "the user nacos has the Nacos default password",
-			"change it: nactor user password nacos"))
+			"first give the applications that log in as nacos users of their own, or they lose access. "+
+				"Then run nactor login and nactor user password nacos"))
 	}
 	if slices.ContainsFunc(all, func(m member) bool { return m.AuthEnabled == "true" && m.DefaultKey == "true" }) {
 		out = append(out, newFinding("sign-in", Wrong, "anyone can forge tokens: the Nacos default token key is accepted",
-			"close double write when the upgrade is done, or replace nacos.core.auth.default.token.secret.key"))
+			"keep it while clients and Java nodes have its tokens. Finish the upgrade and turn off double write: "+
+				"Nactor drops the key once those tokens have expired"))
 	}
 	if len(out) == 0 && first.AuthEnabled == "true" {
 		out = append(out, newFinding("sign-in", OK, "authentication is on and no default credentials are in use", ""))

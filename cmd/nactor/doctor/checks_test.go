@@ -167,3 +167,11 @@ func TestGRPCAddress(t *testing.T) {
 		}
 	}
 }
+
+// The switch alone stops a server without a token key, and locks out applications.
+func TestAuthAdviceStartsWithTheKey(t *testing.T) {
+	advice := checkAuth([]member{{serverState: serverState{AuthEnabled: "false"}}})[0].Advice
+	if !strings.Contains(advice, "token key") || strings.Contains(advice, "enabled=true") {
+		t.Errorf("got the advice %q", advice)
+	}
+}

@@ -73,7 +73,7 @@ func Connectivity(ctx context.Context, cfg *settings.Config, others []string) (o
 	for _, other := range others {
 		if err := node.Check(ctx, cfg, []string{other}); err != nil {
 			out = append(out, newFinding("ports", Wrong, fmt.Sprintf("this node cannot connect to %s: %v", other, err),
-				"open all ports between the nodes, and use the same nactor.cluster.key on all of them"))
+				"open all ports between the nodes. If nactor.cluster.key differs, copy it from the majority"))
 		}
 	}
 	if len(others) > 0 && len(out) == 0 {

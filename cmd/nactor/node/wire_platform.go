@@ -176,7 +176,7 @@ func (n *Node) openAccess() {
 	if n.database != nil {
 		n.background(func(context.Context) { // bcrypt is slow
 			if n.access.HasDefaultPassword() {
-				n.logs.Main.Warn("the administrator nacos in the database still has the Nacos default password; change it")
+				n.logs.Main.Warn("the administrator nacos in the database still has the Nacos default password; see nactor doctor")
 			}
 		})
 	}

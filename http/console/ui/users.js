@@ -20,7 +20,7 @@ export async function load(_, signal) {
 
 export function view({ userList, bindings, grants }) {
   const create = html`<p><button onClick=${createUser}>${t('Create user')}</button></p>`
-  if (!userList.length) return html`<${Empty} title=${t('No users yet')}><p>${t('Create an administrator first, then set nacos.core.auth.enabled=true to enable authentication.')}</p>${create}<//>`
+  if (!userList.length) return html`<${Empty} title=${t('No users yet')}><p>${t('To enable authentication, follow docs/authentication.md: set a token key, create users, give applications their credentials, and turn it on last.')}</p>${create}<//>`
   return html`${create}
     <${Table} label=${t('Users')} rows=${userList} name=${u => u.username} columns=${[
       { head: t('Username'), cell: u => u.username },
@@ -88,6 +88,7 @@ const createUser = () => openDialog({
 
 export const changePassword = username => openDialog({
   title: t('New password for {user}', { user: username }), action: t('Save'), fields: [password],
+  text: t('Applications that log in as this user need the new password: at once for an administrator, otherwise before their token expires.'),
   run: ({ password }) => send('PUT', users, { username, newPassword: password }),
 })
 
@@ -118,7 +119,7 @@ const unbindRole = ({ username, role }) => openDialog({
 const addPermission = () => openDialog({
   title: t('Add permission'), action: t('Save'),
   fields: [{ name: 'role', label: t('Role') }, namespaceField(),
-    { name: 'group', label: t('Group'), value: '*' }, { name: 'name', label: t('Service name or Data ID'), value: '*', hint: t('* is a wildcard.') }, ...actionFields()],
+    { name: 'group', label: t('Group'), value: '*' }, { name: 'name', label: t('Service name or Data ID'), value: '*', hint: t('* is the only wildcard. Regular expressions do not work.') }, ...actionFields()],
   run: async ({ role, ...values }) => {
     for (const p of permissionsOf(values)) await send('POST', permissions, { role, ...p })
   },

@@ -1,7 +1,6 @@
 // Chinese translations, keyed by the English text. TestChinese checks that none is missing or unused.
 export default {
   '$ unchanged lines': '$ 行未变更',
-  '* is a wildcard.': '* 为通配符。',
   '2.0 lists an ip:port in only one cluster of a service. Hidden instances are not deleted: a rollback to 1.X lists them again.': '2.0 只在服务的一个集群中列出同一个 ip:port。被隐藏的实例不会被删除：降级到 1.X 后会重新列出。',
   '2.x clients': '2.x 客户端',
   'A beta release replaces that of the rollout under way, and stops it.': 'Beta 发布将取代并停止进行中的分批发布。',
@@ -84,6 +83,7 @@ export default {
   'any other node': '任意其他节点',
   'Application': '应用',
   'Applications that log in as this user lose access immediately.': '以此用户登录的应用会立即无法访问。',
+  'Applications that log in as this user need the new password: at once for an administrator, otherwise before their token expires.': '以此用户登录的应用需要改用新密码：管理员须立即更换，其他用户须在令牌过期前更换。',
   'Applied epoch': '已应用的纪元',
   'Applies to connected 2.x clients. They reconnect to other nodes automatically, without data loss.': '指已连接的 2.x 客户端。它们会自动连接到其他节点，不会丢失数据。',
   'Around': '某时刻前后',
@@ -315,7 +315,6 @@ export default {
   'Count': '数量',
   'CPU usage (% of one core)': 'CPU 使用率（占一个核心）',
   'Create': '创建',
-  'Create an administrator first, then set nacos.core.auth.enabled=true to enable authentication.': '请先创建一个管理员，然后设置 nacos.core.auth.enabled=true 开启鉴权。',
   'Create configuration': '创建配置',
   'Create namespace': '创建命名空间',
   'Create service': '创建服务',
@@ -501,6 +500,7 @@ export default {
   'This stops the rollout that is under way. Its canaries get this content too.': '这将停止进行中的分批发布，其金丝雀客户端也会收到此内容。',
   'Timeline': '时间线',
   'Times are in the time zone {zone}.': '时间按 {zone} 时区显示。',
+  'To enable authentication, follow docs/authentication.md: set a token key, create users, give applications their credentials, and turn it on last.': '如需开启鉴权，请按 docs/authentication.md 操作：先设置令牌密钥，再创建用户并为应用配置凭据，最后开启鉴权。',
   'To': '到',
   'Under way': '进行中',
   'Wait for a person': '等待人工确认',
@@ -858,4 +858,5 @@ export default {
   '{what} will have no available instance, and calls to it will fail. Subscribers: {n}': '{what} 将没有可用实例，对它的调用都会失败。订阅者：{n} 个',
   '{who} published another version at {time}, after this gray release began. Promoting it undoes that publication.': '此灰度发布开始之后，{who} 于 {time} 发布了另一个版本。转为正式发布将撤销那次发布。',
   '{who} published another version at {time}. Publishing overwrites it.': '{who} 于 {time} 发布了另一个版本，继续发布将覆盖它。',
+  '* is the only wildcard. Regular expressions do not work.': '* 是唯一的通配符，不支持正则表达式。',
 }

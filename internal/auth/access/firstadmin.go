@@ -39,5 +39,5 @@ func (c *Control) FirstAdmin(ctx context.Context, cred Credentials, code string)
 }
 
 // errNoAdmin starts with the usual message, because clients match on that prefix.
-var errNoAdmin = fmt.Errorf("%w This server has no administrator yet. To create one, run this on its machine: "+
+var errNoAdmin = fmt.Errorf("%w This server has no administrator yet. To create one, run this in its home directory: "+
 	"nactor user create nacos --admin, or start it with nactor.auth.admin-password", auth.ErrUnknownUser)

@@ -75,7 +75,7 @@ func (p *preflight) checkMembers() {
 	}
 	if len(unreachable) > 0 {
 		p.add("members", finding.Blocker, strings.Join(unreachable, ", ")+" does not respond or is not ready",
-			"start it, wait for it, or remove it from conf/cluster.conf on all nodes: "+
+			"start it, wait for it or, if it is permanently lost, remove it from conf/cluster.conf on all nodes: "+
 				"if another node stops now, the cluster loses its quorum")
 		return
 	}
@@ -297,7 +297,8 @@ func (p *preflight) checkConfigs() {
 	anonymous := nacosclient.New(p.java[0], nacosclient.Options{Timeout: requestTimeout, ContextPath: p.client.ContextPath})
 	defer anonymous.Close()
 	if anonymous.HasDefaultPassword(p.ctx) {
-		p.add("administrator", finding.Warning, "the user nacos has Nacos's default password", "change it: Nactor migrates all users unchanged")
+		p.add("administrator", finding.Warning, "the user nacos has Nacos's default password",
+			"give the applications that log in as nacos users of their own, then change it: Nactor migrates all users unchanged")
 	}
 	const found = "authentication is enabled"
 	token := auth.DecodeSecret(auth.DefaultNacosSecret).Sign(auth.Claims{User: "nacos", Expires: time.Now().Add(time.Minute)})

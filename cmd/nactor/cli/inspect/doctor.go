@@ -7,6 +7,7 @@ import (
 	"encoding/json"
 	"errors"
 	"slices"
+	"strconv"
 	"strings"
 
 	"github.com/spf13/cobra"
@@ -89,7 +90,8 @@ with 0 otherwise.`,
 // checkCluster checks a cluster over the network from this machine.
 func checkCluster(ctx context.Context, server string) []doctor.Finding {
 	name := cli.NewClient(server).Name()
-	return doctor.Cluster(ctx, server, api.Options{Token: func() string { return cli.TokenFor(name) }})
+	findings := doctor.Cluster(ctx, server, api.Options{Token: func() string { return cli.TokenFor(name) }})
+	return cli.NameServer(findings, server)
 }
 
 // checkHome checks a home directory and, if a server is running in it, its cluster.
@@ -134,14 +136,14 @@ func checkHome(ctx context.Context, home string) ([]doctor.Finding, error) {
 		findings = append(findings, doctor.Finding{
 			Check: "server", Level: doctor.Note,
 			Found:  "the server is starting and does not respond yet",
-			Advice: "wait for it with nactor ready --timeout 60s",
+			Advice: "wait for it with nactor ready --timeout 60s --home " + strconv.Quote(home),
 		})
 	default:
 		if homedir.ChangedSinceStart(cfg) {
 			findings = append(findings, doctor.Finding{
 				Check: "settings", Level: doctor.Note,
 				Found:  "the configuration files have changed since the server was started",
-				Advice: "restart it to apply them",
+				Advice: "restart it to apply them; in a cluster, only while the other nodes are ready",
 			})
 		}
 		cluster := checkCluster(ctx, homedir.Dialable(addr))

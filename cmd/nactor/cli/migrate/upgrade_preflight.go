@@ -41,8 +41,9 @@ func upgradePreflightCommand() *cobra.Command {
 		Long: `Checks whether Nactor can replace the nodes of a running Java Nacos cluster one by
 one. It reports what would not be migrated and what to do about it, and changes
 nothing. For Nacos 1.4 to 3 it also names what will stop working: selectors, the AI
-registry and, with --home, plugins, limit rules and rows of the database. With --home it
-also checks the settings that Java runs with, so run it on each machine.
+registry, regular expressions in permissions and, with --home, plugins, limit rules
+and rows of the database. With --home it also checks the settings that Java runs with,
+so run it on each machine.
 
 Exits with 1 if any finding has the level "stop", and with 0 otherwise.`,
 		Example: `  nactor upgrade preflight --server 10.0.0.1:8848 --home /opt/nacos`,
@@ -79,6 +80,7 @@ Exits with 1 if any finding has the level "stop", and with 0 otherwise.`,
 			ctx := progress.Sample(cmd.Context(), 3*time.Second, func(s progress.Status) { fmt.Fprintln(cmd.ErrOrStderr(), s) })
 			findings := slices.Concat(handover.Preflight(ctx, client, members), handover.CheckSource(ctx, client, members, local.cfg != nil),
 				local.findings, checkUnsupported(ctx, client.Catalog(server), local.properties))
+			findings = cli.NameServer(findings, api.ServerName(server+client.ContextPath))
 			if asJSON {
 				body, err := json.Marshal(findings)
 				if err == nil {
