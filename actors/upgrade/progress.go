@@ -43,6 +43,7 @@ func (n *Node) standing() switchover.Standing {
 // assess sets the progress of an explanation.
 func (n *Node) assess(e *switchover.Explanation) {
 	evidence := switchover.Evidence{Coordinator: n.Upgrade.owner(), Standings: map[string]switchover.Standing{}}
+	evidence.Never1X = n.Upgrade.never1X()
 	if since := n.Upgrade.switchDue.Load(); since != nil {
 		evidence.Waited = time.Since(*since)
 	}

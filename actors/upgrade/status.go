@@ -60,7 +60,8 @@ func (n *Node) explainStandalone() switchover.Explanation {
 		State: state, Phase: switchover.Closed, WaitsFor: []string{}, Members: []switchover.MemberExplanation{self},
 		Loss: switchover.LossOf(nil, nil),
 	}
-	e.Progress = e.Assess(switchover.Evidence{Standings: map[string]switchover.Standing{self.ID: {Registry: switchover.RegistryComplete}}})
+	standings := map[string]switchover.Standing{self.ID: {Registry: switchover.RegistryComplete}}
+	e.Progress = e.Assess(switchover.Evidence{Standings: standings, Never1X: true})
 	return e
 }
 

@@ -96,6 +96,21 @@ func (u *Upgrade) AcceptLoss(ctx context.Context, all bool, by events.Origin) (s
 	return loss, nil
 }
 
+// never1X returns [switchover.Consent].Never1X or, in a cluster that has yet to store it, what this
+// node would store.
+func (u *Upgrade) never1X() bool {
+	select {
+	case <-u.started:
+	default:
+		return false
+	}
+	c, version, _ := u.consent() // a store that cannot be read has no version
+	if version == 0 && u.Stored().Epoch == 0 {
+		return u.startedEmpty && !u.saw1X.Load()
+	}
+	return c.Never1X
+}
+
 // observe1X notes whether the cluster has a 1.x node.
 func (u *Upgrade) observe1X(t *Topology) {
 	if switchover.Is1X(u.Version) || t.HadJava || slices.ContainsFunc(t.Members, func(m Member) bool { return switchover.Is1X(m.Version) }) {

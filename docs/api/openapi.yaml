@@ -10045,6 +10045,7 @@ components:
           additionalProperties: false
         cause: {type: string, enum: [old-nodes, node-down, hidden-instances, settings-differ, votes-missing], description: Why the cluster is in 1.x mode.}
         reason: {type: string}
+        never1x: {type: boolean, description: 'There was no upgrade: the cluster began with 2.x nodes only. Omitted if false.'}
         blocked: {type: boolean, description: 'No old node is left, and the switch is overdue.'}
         rejectedClients: {type: integer, description: 2.x clients that 1.x mode has rejected in the last minute.}
       required: [step, replaced, votes, nodes, blocked, rejectedClients]

@@ -108,7 +108,7 @@ func TestIncident(t *testing.T) {
 	p.waitForNoDialog()
 
 	p.click("Upgrade")
-	p.waitForText("Next: turn off double write")
+	p.waitForText("Nothing to upgrade")
 }
 
 // Two users edit one config. Edits survive a reload, and line endings survive the editor.

@@ -57,6 +57,10 @@ func checkUpgrade(all []member) []Finding {
 	switch {
 	case p.Cause == switchover.HiddenInstances:
 		return []Finding{newFinding("upgrade", Note, p.Warning(), "nactor upgrade status names them: "+switchover.Remedy)}
+	case p.Never1X && p.Warning() != "":
+		return []Finding{newFinding("upgrade", Note, p.Warning(), "nactor upgrade status shows what the new cluster waits for")}
+	case p.Never1X:
+		return []Finding{newFinding("upgrade", OK, "none is needed; 2.x clients get service discovery once the new cluster has left 1.x mode", "")}
 	case p.Warning() != "":
 		return []Finding{newFinding("upgrade", Note, p.Warning(), finish)}
 	}

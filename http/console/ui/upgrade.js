@@ -57,6 +57,7 @@ export function view({ upgrade, counts }) {
   if (!progress) {
     return html`<p class="note">${t('A node of an earlier release has responded. Reload the page, or open it on another node.')}</p>`
   }
+  if (progress.never1x) return html`<${NoUpgrade} upgrade=${upgrade} />`
   const picture = progress.coordinator && html`<${Steps} progress=${progress} /><${Diagram} upgrade=${upgrade} />`
   if (progress.step === 'complete') {
     return html`${picture}<section class="empty">
@@ -66,7 +67,7 @@ export function view({ upgrade, counts }) {
     </section>`
   }
   return html`
-    ${upgradeAlerts(upgrade).map(alert => html`<p class="note">${alert.text}</p>`)}
+    <${Warnings} upgrade=${upgrade} />
     ${picture}
     <section class="empty next-step"><${NextStep} upgrade=${upgrade} /></section>
     ${
@@ -77,6 +78,24 @@ export function view({ upgrade, counts }) {
     <${Differences} members=${members} />
     ${counts && html`<${Counts} key="counts" counts=${counts} />`}`
 }
+
+const Warnings = ({ upgrade }) => upgradeAlerts(upgrade).map(alert => html`<p class="note">${alert.text}</p>`)
+
+// NoUpgrade is the page of a cluster that never had a 1.X node. It too starts in 1.X mode, with double write.
+const NoUpgrade = ({ upgrade }) => html`
+  <${Warnings} upgrade=${upgrade} />
+  <section class="empty">
+    <h2>${t('Nothing to upgrade')}</h2>
+    <p>${t('All nodes have run as 2.X from the start.')}</p>
+    ${
+      upgrade.progress.step === 'close' &&
+      html`<p>${t('Double write is on, so that 1.X nodes could still join. If none ever will, you can turn it off.')}</p>
+        <${TurnOffDoubleWrite} />`
+    }
+  </section>
+  ${upgrade.mode === 'v1' && html`<section class="empty next-step"><${NextStep} upgrade=${upgrade} /></section>`}
+  <${Loss} upgrade=${upgrade} />
+  <${Differences} members=${upgrade.members} />`
 
 function Counts({ counts }) {
   const heading = t('Data models on this node')

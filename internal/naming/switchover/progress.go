@@ -19,6 +19,10 @@ type Progress struct {
 	Nodes       []NodeProgress `json:"nodes"`                 // in the order of the members
 	Next        *Next          `json:"next,omitempty"`        // nil if no node is left to replace
 
+	// Never1X means that there was no upgrade: the cluster began with 2.x nodes only. It takes the
+	// same steps, but has replaced nothing.
+	Never1X bool `json:"never1x,omitempty"`
+
 	// The rest is set only in 1.x mode.
 
 	Cause           Cause  `json:"cause,omitempty"`
@@ -114,6 +118,7 @@ type Evidence struct {
 	Coordinator string              // its node's ID
 	Standings   map[string]Standing // by node ID
 	Waited      time.Duration       // in 1.x mode, without a node that is known to be old
+	Never1X     bool                // see [Consent]; it covers the time up to the first switch
 }
 
 // How long the switch may take after the last old node has gone, before it counts as blocked.
@@ -162,6 +167,7 @@ func (e *Explanation) Assess(evidence Evidence) *Progress {
 			p.Coordinator = m.Address
 		}
 	}
+	p.Never1X = evidence.Never1X && !e.shows1X()
 	p.Step = e.step(p, len(voters))
 	if p.Step == StepComplete {
 		return p
@@ -175,6 +181,15 @@ func (e *Explanation) Assess(evidence Evidence) *Progress {
 		}
 	}
 	return p
+}
+
+// shows1X reports whether the cluster has an old node, or has decisions that only one can have caused.
+func (e *Explanation) shows1X() bool {
+	decisions := uint64(1) // the first switch
+	if e.Closed() {
+		decisions++
+	}
+	return e.Epoch > decisions || e.Lead != nil || slices.ContainsFunc(e.Members, MemberExplanation.Old)
 }
 
 func (e *Explanation) assessNode(m MemberExplanation, s Standing) NodeProgress {

@@ -131,3 +131,25 @@ func TestWarnings(t *testing.T) {
 		})
 	}
 }
+
+func TestNever1X(t *testing.T) {
+	for name, tt := range map[string]struct {
+		Explanation
+		want bool
+	}{
+		"starting":          {Explanation{State: Initial()}, true},
+		"switched":          {Explanation{State: State{Epoch: 1, Mode: V2, DoubleWrite: true}}, true},
+		"double write off":  {Explanation{State: State{Epoch: 2, Mode: V2}}, true},
+		"downgraded":        {Explanation{State: State{Epoch: 2, Mode: V1, DoubleWrite: true}}, false},
+		"upgraded again":    {Explanation{State: State{Epoch: 4, Mode: V2}}, false},
+		"had Java nodes":    {Explanation{State: Initial(), Lead: &Lead{}}, false},
+		"an old node joins": {Explanation{State: Initial(), Members: []MemberExplanation{{Version: "1.4.2"}}}, false},
+	} {
+		if got := tt.Assess(Evidence{Never1X: true}).Never1X; got != tt.want {
+			t.Errorf("%s: got %v, want %v", name, got, tt.want)
+		}
+		if tt.Assess(Evidence{}).Never1X {
+			t.Errorf("%s: got true without evidence", name)
+		}
+	}
+}

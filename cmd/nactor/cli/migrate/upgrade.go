@@ -50,7 +50,7 @@ func upgradeStatusCommand() *cobra.Command {
 		Long: `Shows the steps of the upgrade, whether the next node may be replaced, and what the
 switch to 2.0 is waiting for. Then a row per node:
 
-  REPLACED  whether it runs Nactor as 2.x
+  REPLACED  whether it runs Nactor as 2.x; - if there never was a 1.x node
   REGISTRY  complete, syncing or unknown; source for a Java node that others copy
   VOTE      on the switch: yes, no, none, or waiting (only for the other nodes)
   MODE      the data model that it serves: v1 (1.x) or v2 (2.0)
@@ -173,7 +173,9 @@ func printUpgrade(w io.Writer, status admin.UpgradeStatus) error {
 	if err != nil {
 		return err
 	}
-	if e.Progress.Step != switchover.StepComplete {
+	if e.Progress.Never1X {
+		printNoUpgrade(w, e.Progress)
+	} else if e.Progress.Step != switchover.StepComplete {
 		printProgress(w, e.Progress)
 	}
 	tw := tabwriter.NewWriter(w, 0, 0, 2, ' ', 0)

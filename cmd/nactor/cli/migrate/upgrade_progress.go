@@ -47,6 +47,15 @@ func printProgress(w io.Writer, p *switchover.Progress) {
 	fmt.Fprintln(w)
 }
 
+// printNoUpgrade is printProgress for a cluster that never had a 1.x node.
+func printNoUpgrade(w io.Writer, p *switchover.Progress) {
+	fmt.Fprintln(w, "There is nothing to upgrade: all nodes have run as 2.x from the start.")
+	if warning := p.Warning(); warning != "" {
+		fmt.Fprintf(w, "\nWarning: %s\n", cli.Sanitize(warning))
+	}
+	fmt.Fprintln(w)
+}
+
 func printList(w io.Writer, heading string, lines []string) {
 	if len(lines) > 0 {
 		fmt.Fprintf(w, "\n%s\n", heading)
@@ -72,7 +81,9 @@ func printNodes(w io.Writer, e *switchover.Explanation) error {
 	cell := func(text string) string { return cli.Sanitize(cmp.Or(text, "-")) }
 	for i, m := range e.Members {
 		n, replaced := e.Progress.Nodes[i], "no"
-		if n.Replaced {
+		if e.Progress.Never1X {
+			replaced = "-"
+		} else if n.Replaced {
 			replaced = "yes"
 		}
 		report := "-\t-\t-\t-\t-"

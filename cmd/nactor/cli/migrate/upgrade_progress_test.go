@@ -30,3 +30,13 @@ func TestStatusSaysWhetherToGoOn(t *testing.T) {
 		}
 	}
 }
+
+func TestStatusOfANewCluster(t *testing.T) {
+	e := upgradeStatus(switchover.Done, switchover.V2, member("a:1", "alive", true))
+	e.Epoch = 1
+	e.Progress = e.Assess(switchover.Evidence{Never1X: true})
+	_, stdout, stderr := runCLI("upgrade", "status", "--server", startStatusServer(t, e).addr())
+	if !strings.Contains(stdout, "nothing to upgrade") || strings.Contains(stdout, "replace") || strings.Contains(stdout, "no return") {
+		t.Errorf("got\n%s%s\nwant no steps of an upgrade", stdout, stderr)
+	}
+}
