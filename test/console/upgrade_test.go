@@ -39,9 +39,12 @@ func TestUpgrade(t *testing.T) {
 	p := b.open(specs[0].Addr, "#/upgrade")
 	p.waitForText("0 of 3 nodes")
 	p.waitForText("Next: replace ")
-	for i := range nodes {
-		replace(i, specs[i].Args)
-	}
+	nodes[0].Stop(proctest.Timeout)
+	p.waitForText("This node is not responding")
+	p.waitUntil("no stale advice is left", "!document.querySelector('.next-step, .node.next')")
+	nodes[0] = nodes[0].RestartAs(specs[0].Args...)
+	replace(1, specs[1].Args)
+	replace(2, specs[2].Args)
 	p.waitForText("3 of 3 nodes")
 	p.reload() // the last step stays open for someone who has not seen the others
 	p.waitForText("Next: turn off double write")

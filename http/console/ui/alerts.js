@@ -91,6 +91,6 @@ export function Alerts({ of }) {
     ${list.length ? html`<ul>${list.map(x => html`<li key=${x.text}><${Badge} kind=${x.kind}>${kinds()[x.kind]}<//>
       <span>${x.text} ${x.names?.map((n, i) => html`${i > 0 && ', '}<a href=${n.to}>${n.text}</a>`)}</span>
       ${x.to && html`<a class="button" href=${x.to} aria-label="${t('Details')}: ${x.text}">${t('Details')}</a>`}</li>`)}</ul>`
-      : !of.outageCount && html`<p><${Badge} kind="ok">${t('OK')}<//> ${t('All nodes are up and all instances are healthy.')}</p>`}
+      : !of.outageCount && html`<p class="all-clear"><${Badge} kind="ok">${t('OK')}<//> ${t('All nodes are up and all instances are healthy.')}</p>`}
     ${of.missingNodes.length > 0 && html`<p class="muted">${t('An outage can be missed if its only consumers use these nodes, which did not respond or run an earlier release: {nodes}', { nodes: of.missingNodes.join(', ') })}</p>`}</section>`
 }

@@ -12,6 +12,9 @@ export class UserError extends Error {
 
 export const staleError = () => Object.assign(new UserError(t('Someone else changed this configuration in the meantime. Cancel, review it and try again.')), { stale: true })
 
+export const notResponding = () =>
+  new UserError(t('This node is not responding. Check that it is running and reachable. The page retries automatically.'))
+
 // reported returns an error that is to be shown. If it is a bug, it also goes to the browser's console.
 export function reported(error) {
   if (!(error instanceof UserError) && error.name !== 'AbortError') reportError(error)
@@ -89,7 +92,7 @@ export async function send(method, path, params = {}, signal, headers = {}) {
     text = await response.text()
   } catch (error) {
     if (error.name === 'AbortError') throw error
-    throw new UserError(t('This node is not responding. Check that it is running and reachable. The page retries automatically.'))
+    throw notResponding()
   }
   const json = response.headers.get('Content-Type')?.startsWith('application/json') && text ? JSON.parse(text) : null
   if (response.ok && [0, 200].includes(json?.code ?? 200)) return json ?? text

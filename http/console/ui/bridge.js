@@ -9,6 +9,7 @@ import { translateMessage } from './server-texts.js'
 
 const path = 'v1/core/ops/bridge'
 
+export const givesAdvice = true
 export const title = () => t('Bridge')
 export const adminOnly = true
 

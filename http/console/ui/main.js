@@ -2,7 +2,7 @@
 import { html, render, ErrorMessage } from './ui.js'
 import { currentRoute, link, updateQuery, loginLink } from './router.js'
 import { t, language, setLanguage } from './i18n.js'
-import { get, session, logOut, reported } from './api.js'
+import { get, session, logOut, reported, notResponding } from './api.js'
 import { loadAccess, isAdmin, mayUse } from './access.js'
 import { loginPage, firstAdminPage } from './login.js'
 import { resumeSSO, endSSO } from './sso.js'
@@ -19,6 +19,10 @@ let server // as last reported
 let rendered = {} // the rendered page, query, data and failure; may lag behind the URL
 let loading, timer
 
+// A page that exports givesAdvice says what is safe to do now. Unlike the others, it drops its data
+// when a poll fails, or takes longer than this many milliseconds.
+const adviceLifetime = 4000
+
 async function load() {
   clearTimeout(timer)
   loading?.abort()
@@ -28,6 +32,12 @@ async function load() {
     rendered = { page, query }
     renderPage()
   }
+  const { givesAdvice } = pageAt(page)
+  const overdue = setTimeout(() => {
+    if (!givesAdvice || controller !== loading) return
+    rendered = { page, query, failure: notResponding() }
+    renderPage()
+  }, adviceLifetime)
   let data, failure
   try {
     server = await get('v1/console/server/state', {}, controller.signal)
@@ -44,7 +54,9 @@ async function load() {
       return updateQuery({ ns: namespaces()[1].namespace }) // the user may lack access to the first one, public
     }
     failure = reported(error)
-    data = rendered.data
+    if (!givesAdvice) data = rendered.data
+  } finally {
+    clearTimeout(overdue)
   }
   if (controller !== loading) return
   if (!document.hidden) timer = setTimeout(load, pageAt(page).pollInterval ?? 3000)
@@ -100,7 +112,7 @@ function renderPage() {
         <button class="plain" lang=${language === 'zh' ? 'en' : 'zh'} onClick=${() => setLanguage(language === 'zh' ? 'en' : 'zh')}>${language === 'zh' ? 'English' : '中文'}</button>
       </div>
     </header>
-    <main class=${authPage ? 'auth-page' : ''}>
+    <main class=${authPage ? 'auth-page' : ''} data-stale=${Boolean(failure)}>
       <div class="title"><h1 tabindex="-1">${title}</h1>${current.namespaced && html`<${NamespaceSelector} ns=${namespaceId(query.ns)} />`}</div>
       ${failure && html`<${ErrorMessage} error=${failure} />`}
       ${data || !current.load ? current.view(data, query, server) : !failure && html`<p class="muted">${t('Loading…')}</p>`}

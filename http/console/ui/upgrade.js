@@ -11,6 +11,7 @@ import { translateMessage } from './server-texts.js'
 
 export const title = () => t('Upgrade')
 export const functionMode = 'naming'
+export const givesAdvice = true
 export const pollInterval = 1000
 
 let counts // fetched rarely, because the server scans all services for it
