@@ -7,6 +7,7 @@ import (
 
 	"nactor/actors/actorpb"
 	"nactor/internal/naming/switchover"
+	"nactor/internal/settings"
 )
 
 // share tells the other nodes how this one is installed and how it stands, if that is due. Gossip has
@@ -36,7 +37,7 @@ func (u *Upgrade) Installations() map[string]switchover.Installation {
 	return all
 }
 
-func installationIn(home string) switchover.Installation {
-	_, err := os.Stat(filepath.Join(home, "bin", "startup.sh"))
-	return switchover.Installation{Home: home, Scripts: err == nil}
+func installationOf(cfg *settings.Config) switchover.Installation {
+	_, err := os.Stat(filepath.Join(cfg.Home, "bin", "startup.sh"))
+	return switchover.Installation{Home: cfg.Home, Scripts: err == nil && cfg.SelfContained}
 }

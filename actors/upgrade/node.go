@@ -69,7 +69,7 @@ func (n *Node) Configure(log *slog.Logger, clock clock.Clock, faultPoint func(st
 		Process:      gossip.Self().Process,
 		Version:      n.Settings.AsVersion,
 		Rules:        rules,
-		Installation: installationIn(n.Settings.Home),
+		Installation: installationOf(n.Settings),
 		Without1X:    !n.Settings.UpgradeFrom1X,
 		Store:        n.Directory.Raft,
 		Services:     n.Services.Host,

@@ -3561,7 +3561,7 @@ paths:
                           type: object
                           properties:
                             home: {type: string}
-                            scripts: {type: boolean, description: The home has bin/startup.sh.}
+                            scripts: {type: boolean, description: The home has a bin/startup.sh that needs no options to restart the node.}
                     required: [admin, permissions, database]
                     additionalProperties: false
                 required: [code, data]

@@ -111,6 +111,9 @@ type Config struct {
 
 	ElectionTimeout time.Duration // of raft
 
+	// SelfContained means that the home has all settings but the mode and the storage.
+	SelfContained bool
+
 	PrometheusURL        *url.URL // for the queries of rollouts; nil if there is none
 	PrometheusForWriters bool
 

@@ -80,9 +80,23 @@ func load(o Options, why ignored) (*Config, error) {
 	r.warnIfNoCandidate(c.IP)
 	c.Warnings = slices.Concat(c.Warnings, r.warnings, p.unsupported())
 	p.read = nil // Raw is read-only from here on
+	c.SelfContained = selfContained(c, o)
 	c.Conflicts = conflicts(c, o)
 	c.Warnings = append(c.Warnings, c.Conflicts...)
 	return c, nil
+}
+
+// selfContained reports whether the files would give the same settings without flags and variables.
+func selfContained(c *Config, o Options) bool {
+	p := c.Raw
+	members, _ := p.env.imageMembers(c.Port)
+	if members != "" || o.Members != "" || len(o.Join) > 0 || o.AsVersion != "" {
+		return false
+	}
+	files := Properties{file: p.file}
+	return !slices.ContainsFunc(slices.Concat(settingNames()...), func(name string) bool {
+		return p.renamed[name] == "" && p.Value(name) != files.Value(name)
+	})
 }
 
 func (c *Config) warn(format string, args ...any) {
@@ -90,7 +104,7 @@ func (c *Config) warn(format string, args ...any) {
 }
 
 // storageCaution follows advice that changes the storage.
-const storageCaution = ". Configs and users do not move along: see docs/database.md"
+const storageCaution = ". Configs and users do not move along: run nactor backup before, and nactor restore after"
 
 // deployment reads the mode and the storage.
 func (r *reader) deployment(c *Config, o Options) {

@@ -428,3 +428,24 @@ func TestFormerlyIgnoredSettingsOnlyWarn(t *testing.T) {
 		}
 	}
 }
+
+func TestSelfContained(t *testing.T) {
+	home := homeWithProperties(t, "server.port=${PORT:8858}")
+	for _, tt := range []struct {
+		Options
+		want bool
+	}{
+		{Options{}, true},
+		{Options{Set: []string{"server.port=8858"}}, true},
+		{Options{Set: []string{"server.port=8868"}}, false},
+		{Options{Environ: []string{"PORT=8868"}}, false},
+		{Options{AsVersion: "1.4.2"}, false},
+		{Options{Members: "127.0.0.1:8858"}, false},
+	} {
+		tt.Home = home
+		tt.Mode = "standalone"
+		if got := mustLoad(t, tt.Options).SelfContained; got != tt.want {
+			t.Errorf("%+v: got %v", tt, got)
+		}
+	}
+}

@@ -3,12 +3,11 @@
 package console
 
 import (
-	"errors"
 	"os"
-	"path/filepath"
 	"slices"
 	"strings"
 	"testing"
+	"testing/fstest"
 
 	"nactor/test/harness/distrotest"
 	"nactor/test/harness/proctest"
@@ -104,10 +103,18 @@ func TestUpgradeCommands(t *testing.T) {
 	}
 	slices.SortFunc(specs, func(a, b proctest.Spec) int { return strings.Compare(a.Addr, b.Addr) }) // as the page does
 	// Node 0 has no scripts, node 1 acts as 1.4.2, and node 2 is Java.
-	upgraded := slices.Clone(specs[1].Args)
-	specs[1].Args = append(specs[1].Args, "--as-version", "1.4.2")
-	scripts := filepath.Join(specs[1].Home, "bin")
-	if err := errors.Join(os.Mkdir(scripts, 0o755), os.WriteFile(filepath.Join(scripts, "startup.sh"), nil, 0o755)); err != nil {
+	upgraded := append(specs[1].Args, "--as-version", "2.0.3")
+	specs[1].Args = []string{"-p", "embedded"} // the scripts are offered only if the home has all settings
+	host, port, _ := strings.Cut(specs[1].Addr, ":")
+	properties := []string{
+		"server.address=" + host, "server.port=" + port, "nacos.inetutils.ip-address=" + host,
+		"nactor.check.this-host=true", "nactor.as-version=1.4.2",
+	}
+	if err := os.CopyFS(specs[1].Home, fstest.MapFS{
+		"bin/startup.sh":              {},
+		"conf/application.properties": {Data: []byte(strings.Join(properties, "\n"))},
+		"conf/cluster.conf":           {Data: []byte(specs[0].Addr + "\n" + specs[1].Addr + "\n" + specs[2].Addr)},
+	}); err != nil {
 		t.Fatal(err)
 	}
 	distrotest.Start(t, specs[2].Addr, []string{specs[0].Addr, specs[1].Addr, specs[2].Addr}, distrotest.Options{})

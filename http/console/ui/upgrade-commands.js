@@ -11,7 +11,7 @@ export const Start = ({ node }) => lacksScripts(node)
 // Remove is for a node that will not come back. Only Nactor nodes are in the raft cluster.
 export const Remove = ({ node }) => node.java || node.status === 'absent'
   ? html`<p>${t('If it has failed permanently, remove its address from conf/cluster.conf on all nodes, and restart them in turn.')}</p>`
-  : html`<p>${t('If it has failed permanently, remove it from the cluster. Run this on another node:')}</p>
+  : html`<p>${t('If it has failed permanently, remove it from the cluster. Run this in the home directory of another node:')}</p>
     <${Command}>${`nactor members remove ${node.address} --yes`}<//>`
 
 // Replace turns a 1.X node into a 2.X node. One that is not Java is Nactor with nactor.as-version.
@@ -25,7 +25,7 @@ export function Replace({ node }) {
 export function Downgrade({ node, hadJava }) {
   if (hadJava) return html`<${RunOn} node=${node} commands=${`nactor upgrade return --home ${home(node)}`} />`
   if (lacksScripts(node)) return html`<p>${t('Restart {node} with --as-version 1.4.2. Its home is {home}.', names(node))}</p>`
-  return html`<${RunOn} node=${node} commands=${restart(node, 'echo nactor.as-version=1.4.2 >>')} />`
+  return html`<${RunOn} node=${node} commands=${restart(node, "printf '\\nnactor.as-version=1.4.2\\n' >>")} />`
 }
 
 const RunOn = ({ node, commands }) => html`<p>${where(node)}</p><${Command}>${commands}<//>`

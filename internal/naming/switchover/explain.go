@@ -60,7 +60,7 @@ type MemberExplanation struct {
 // [Explanation], which anyone may read.
 type Installation struct {
 	Home    string `json:"home"`
-	Scripts bool   `json:"scripts"` // the home has bin/startup.sh, unlike that of a package
+	Scripts bool   `json:"scripts"` // the home has a bin/startup.sh, which needs no options to restart the node
 }
 
 // Explain returns the status of the upgrade.
