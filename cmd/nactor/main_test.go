@@ -2,6 +2,8 @@ package main
 
 import (
 	"bytes"
+	"net/http"
+	"net/http/httptest"
 	"os"
 	"slices"
 	"strings"
@@ -10,6 +12,7 @@ import (
 	"nactor/cmd/nactor/cli"
 	"nactor/cmd/nactor/cli/clitest"
 	"nactor/cmd/nactor/exit"
+	"nactor/internal/auth"
 )
 
 // TestMain lets the test binary act as nactor, so that tests can run it as a subprocess without
@@ -161,6 +164,29 @@ func TestServerHelpHasNoClutter(t *testing.T) {
 	for _, clutter := range []string{"[=true", "rollout"} {
 		if strings.Contains(stdout, clutter) {
 			t.Errorf("the help has %q:\n%s", clutter, stdout)
+		}
+	}
+}
+
+func TestDenialSaysWhatToTry(t *testing.T) {
+	t.Setenv("NACTOR_TOKEN", "stale")
+	for _, tt := range []struct {
+		denial auth.Denial
+		want   string
+	}{
+		{auth.Denial{User: "ann", Needs: "public:*:naming/*=r"}, `"ann" lacks the permission "public:*:naming/*=r"`},
+		{auth.Denial{User: "ann", Needs: auth.AdminRole}, "only administrators"},
+		{auth.Denial{Namespaces: []string{"dev", "prod"}}, "use -n dev or -n prod"},
+		{auth.Denial{}, "NACTOR_TOKEN is set"},
+	} {
+		server := httptest.NewServer(http.HandlerFunc(func(w http.ResponseWriter, _ *http.Request) {
+			w.Header().Set(auth.DenialHeader, tt.denial.Encode())
+			http.Error(w, auth.ErrNotAllowed.Error(), http.StatusForbidden)
+		}))
+		code, _, stderr := runCLI("service", "list", "--server", server.URL)
+		server.Close()
+		if code != exit.Failure || !strings.Contains(stderr, tt.want) {
+			t.Errorf("exit %d, stderr %q, want %q", code, stderr, tt.want)
 		}
 	}
 }

@@ -28,7 +28,11 @@ func (l *Log) Deny(user string, from netip.Addr, what string, reason error) {
 	d := Denial{clip(user, maxField), from, clip(what, maxField), clip(reason.Error(), maxField), 1, l.now()}
 	l.keepDenial(d)
 	if l.failures.admit(failure{d.User, from, d.What, d.Reason}, d.Last) {
-		l.failures.logger.Warn("refused", "user", d.User, "from", from, "what", d.What, "reason", d.Reason)
+		attrs := []any{"user", d.User, "from", from, "what", d.What, "reason", d.Reason}
+		if missing, ok := reason.(interface{ Grant() string }); ok {
+			attrs = append(attrs, "needs", clip(missing.Grant(), maxField))
+		}
+		l.failures.logger.Warn("refused", attrs...)
 		l.events.Record(events.Event{
 			Kind: events.RequestDenied, Origin: events.Origin{Cause: events.Request, User: d.User, Source: from},
 			Details: &events.Details{Request: d.What, Reason: d.Reason},

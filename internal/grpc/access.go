@@ -68,15 +68,16 @@ func (r *request) permitted(caller access.Caller, action auth.Action, kind strin
 	}
 	if kind == typeList { // the list is filtered
 		if !caller.CanList(r.listed()) {
-			return auth.ErrNotAllowed
+			return &auth.MissingPermission{Action: auth.Read, Resource: r.listed()}
 		}
 		return nil
 	}
 	objects, err := r.resources(kind)
 	count := len(objects)
-	if allowed := slices.DeleteFunc(objects, func(o auth.Resource) bool { return !caller.Allows(action, o) }); err == nil && len(allowed) < count {
-		r.partlyDenied = len(allowed) > 0 // only a batch of listeners has several
-		return auth.ErrNotAllowed
+	denied := slices.DeleteFunc(objects, func(o auth.Resource) bool { return caller.Allows(action, o) })
+	if err == nil && len(denied) > 0 {
+		r.partlyDenied = len(denied) < count // only a batch of listeners has several
+		return &auth.MissingPermission{Action: action, Resource: denied[0]}
 	}
 	return err
 }

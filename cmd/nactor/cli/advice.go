@@ -1,10 +1,17 @@
 package cli
 
 import (
+	"errors"
+	"fmt"
+	"io"
+	"os"
 	"regexp"
 	"strings"
 
+	"github.com/spf13/cobra"
+
 	"nactor/internal/finding"
+	"nactor/internal/nacosclient/admin"
 )
 
 // serverCommand matches the commands in advice that talk to a server, with any --server that they have.
@@ -23,4 +30,23 @@ func NameServer(findings []finding.Finding, server string) []finding.Finding {
 		})
 	}
 	return findings
+}
+
+// adviseOnDenial adds to a denial what only the command line knows.
+func adviseOnDenial(w io.Writer, c *cobra.Command, err error) {
+	denied, ok := errors.AsType[*admin.DeniedError](err)
+	if !ok {
+		return
+	}
+	WarnOfTokenVariable(w)
+	if len(denied.Namespaces) > 0 && c.Flags().ShorthandLookup("n") != nil {
+		fmt.Fprintf(w, "nactor: if you meant another namespace, use -n %s\n", Sanitize(strings.Join(denied.Namespaces, " or -n ")))
+	}
+}
+
+// WarnOfTokenVariable says so if a login has no effect.
+func WarnOfTokenVariable(w io.Writer) {
+	if os.Getenv("NACTOR_TOKEN") != "" {
+		fmt.Fprintln(w, "nactor: NACTOR_TOKEN is set: unset it to use the token of nactor login")
+	}
 }

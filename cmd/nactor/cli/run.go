@@ -44,8 +44,9 @@ func Run(root *cobra.Command, args []string, stdout, stderr io.Writer) int {
 	if !errors.Is(err, exit.ErrSilent) {
 		fmt.Fprintf(stderr, "nactor: %s\n", textfile.Printable(err.Error()))
 	}
+	failed, _, _ := root.Find(args) // the root, if no command matches
+	adviseOnDenial(stderr, failed, err)
 	if !running {
-		failed, _, _ := root.Find(args)                                         // the root, if no command matches
 		if rest := failed.Flags().Args(); len(rest) > 0 && failed.HasParent() { // cobra makes suggestions only for the root
 			for _, name := range suggestions(failed, rest[0]) {
 				fmt.Fprintf(stderr, "nactor: did you mean %s %s?\n", failed.CommandPath(), name)

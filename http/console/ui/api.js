@@ -105,6 +105,7 @@ export async function send(method, path, params = {}, signal, headers = {}) {
   }
   if (message.includes('server md5 may have changed')) throw staleError()
   const error = new UserError(translateMessage(message) || t('The server returned status {status}.', { status: response.status }), response.status)
+  error.needs = new URLSearchParams(response.headers.get('Nactor-Denial') ?? '').get('needs')
   error.tooMuch = / at once\b/.test(message) // for one request, which has changed nothing
   throw Object.assign(error, { notFound: /\bservice (.+ is )?not found/.test(message) }) // its status varies, as in Nacos
 }

@@ -84,7 +84,8 @@ export class Command extends Component {
 export function ErrorMessage({ error }) {
   if (error.status !== 403 || session()) {
     return html`<div class="error" role="alert"><p>${error.message}</p>${error.details}
-      ${error.status === 403 && html`<p>${t('You are logged in as {user}, who does not have permission to do this.', { user: session().user })}</p>`}</div>`
+      ${error.status === 403 && html`<p>${t('You are logged in as {user}, who does not have permission to do this.', { user: session().user })}</p>`}
+      ${error.needs && html`<p>${t('Ask an administrator for {permission}.', { permission: error.needs })}</p>`}</div>`
   }
   return html`<div class="error" role="alert"><${AdminLogin} /></div>`
 }

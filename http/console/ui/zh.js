@@ -90,6 +90,7 @@ export default {
   'Applies to connected 2.x clients. They reconnect to other nodes automatically, without data loss.': '指已连接的 2.x 客户端。它们会自动连接到其他节点，不会丢失数据。',
   'Around': '某时刻前后',
   'assumed healthy': '视为健康',
+  'Ask an administrator for {permission}.': '请向管理员申请 {permission}。',
   'Audited requests': '已审计的请求',
   'Authentication is off: anyone who can reach this port can read and change services and configurations.': '未开启鉴权：任何能访问此端口的人都可以查看和修改服务与配置。',
   'Available': '可用实例',

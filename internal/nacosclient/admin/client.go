@@ -12,6 +12,7 @@ import (
 	"net/http"
 	"net/url"
 
+	"nactor/internal/auth"
 	"nactor/internal/nacosclient"
 )
 
@@ -23,7 +24,7 @@ type Client struct {
 	Address string
 }
 
-// WithLoginHint rewrites a 403 from this server so that it says how to log in. The methods of this
+// WithLoginHint turns a 403 from this server into a [DeniedError]. The methods of this
 // package call it themselves.
 func (c *Client) WithLoginHint(err error) error {
 	statusErr, ok := errors.AsType[*nacosclient.StatusError](err)
@@ -31,8 +32,10 @@ func (c *Client) WithLoginHint(err error) error {
 	if !deniedHere || c.Address == "" {
 		return err
 	}
-	return fmt.Errorf("the server at %s denied the request (%.500s): log in as an administrator with nactor login --server %s",
-		c.Name(), statusErr.Reason, c.Address)
+	return &DeniedError{
+		Denial: auth.DecodeDenial(statusErr.Header.Get(auth.DenialHeader)),
+		server: c.Name(), address: c.Address, reason: statusErr.Reason,
+	}
 }
 
 // get returns the body of a successful response.

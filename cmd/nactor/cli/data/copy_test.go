@@ -150,7 +150,7 @@ func TestCopyErrorMessages(t *testing.T) {
 		args, err string
 		code      int
 	}{
-		{"import --from " + src + " --server " + dst, "log in as an administrator with nactor login --server " + src, exit.Failure},
+		{"import --from " + src + " --server " + dst, "with nactor login --server " + src, exit.Failure},
 		{"import --from 127.0.0.1:1 --server " + dst, "no response from the server at 127.0.0.1:1", exit.Failure},
 		{"import --from " + src + " --only everything", "is not one of", exit.Usage},
 		{"import", "--from is required", exit.Usage},

@@ -34,6 +34,7 @@ this or another machine.`,
   nactor login --server https://nacos.example.org --oidc`,
 		Args: cobra.NoArgs,
 		RunE: func(cmd *cobra.Command, _ []string) error {
+			cli.WarnOfTokenVariable(cmd.ErrOrStderr())
 			if sso {
 				return login(cmd.Context(), server.Address(), cmd.OutOrStdout(), func(c *api.Client) (api.Session, error) {
 					return loginInBrowser(cmd.Context(), c, cmd.InOrStdin(), cmd.ErrOrStderr())

@@ -1,0 +1,62 @@
+package auth
+
+import (
+	"net/url"
+	"slices"
+	"strings"
+)
+
+// MissingPermission is [ErrNotAllowed] with its cause. It has the same message, which clients match.
+type MissingPermission struct {
+	Action   Action
+	Resource Resource
+}
+
+func (e *MissingPermission) Error() string { return ErrNotAllowed.Error() }
+func (e *MissingPermission) Unwrap() error { return ErrNotAllowed }
+
+// Grant returns the permission as --grant takes it.
+func (e *MissingPermission) Grant() string {
+	r := e.Resource
+	return r.Namespace + ":" + r.Group + ":" + r.path() + "=" + string(rune(e.Action))
+}
+
+// GrantedIn returns the first few namespaces in which permissions grant what is missing. Those with
+// a wildcard are left out.
+func (e *MissingPermission) GrantedIn(permissions []Permission) (namespaces []string) {
+	const maxNamespaces = 5
+	for _, p := range permissions {
+		g := newGrant(p)
+		r := e.Resource
+		r.Namespace = g.namespace
+		isOther := g.namespace != e.Resource.Namespace && !strings.Contains(g.namespace, "*")
+		listable := e.Action == Read && g.read && g.overlaps(r)
+		if isOther && (listable || g.covers(e.Action, r)) {
+			namespaces = append(namespaces, g.namespace)
+		}
+	}
+	slices.Sort(namespaces)
+	namespaces = slices.Compact(namespaces)
+	return namespaces[:min(len(namespaces), maxNamespaces)]
+}
+
+// DenialHeader has the [Denial] of a response with 403, whose body is that of Nacos.
+const DenialHeader = "Nactor-Denial"
+
+// Denial says why a user who has logged in was denied.
+type Denial struct {
+	User       string
+	Needs      string   // a permission, or [AdminRole]; "" if it is not known
+	Namespaces []string // where the user has that permission
+}
+
+// Encode returns the value of [DenialHeader].
+func (d Denial) Encode() string {
+	return url.Values{"user": {d.User}, "needs": {d.Needs}, "namespace": d.Namespaces}.Encode()
+}
+
+// DecodeDenial is the inverse of [Denial.Encode].
+func DecodeDenial(header string) Denial {
+	v, _ := url.ParseQuery(header) // what is malformed is left out
+	return Denial{User: v.Get("user"), Needs: v.Get("needs"), Namespaces: v["namespace"]}
+}
