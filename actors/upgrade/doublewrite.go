@@ -76,7 +76,7 @@ func (d *doubleWriteSettings) setDoubleWrite(ctx context.Context, value string, 
 	case !on:
 		return d.upgrade.CloseDoubleWrite(ctx)
 	case state.Closed():
-		return errdefs.Invalid("double write was closed permanently at %s: the cluster cannot be downgraded to 1.x",
+		return errdefs.Invalid("double write was turned off permanently at %s: the cluster cannot be downgraded to 1.x",
 			state.DecidedAt.Format(time.RFC3339))
 	}
 	return nil

@@ -116,7 +116,7 @@ func (n *Node) CheckCanJoin() error {
 	if !closed {
 		return nil
 	}
-	return fmt.Errorf("this node runs as Nacos %s, but the cluster has closed double write%s "+
+	return fmt.Errorf("this node runs as Nacos %s, but the cluster has turned off double write%s "+
 		"and can no longer be downgraded to 1.x. Start this node without --as-version and nactor.as-version",
 		n.Settings.AsVersion, by)
 }

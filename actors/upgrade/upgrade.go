@@ -327,7 +327,7 @@ func (u *Upgrade) logRejected(s switchover.State) {
 	for _, m := range u.topology.Load().Members {
 		if m.Up && switchover.Is1X(m.Version) && !u.rejected[m.Process] {
 			u.rejected[m.Process] = true
-			u.Logger.Warn("a 1.X node is rejected: double write is closed, a downgrade is no longer possible",
+			u.Logger.Warn("a 1.X node is rejected: double write is turned off, a downgrade is no longer possible",
 				"node", m.Address, "version", m.Version, "closed", s.DecidedAt, "cause", s.Cause)
 		}
 	}
@@ -428,7 +428,7 @@ func (u *Upgrade) CloseDoubleWrite(ctx context.Context) error {
 		return err
 	}
 	if err := u.appliedChanged.WaitUntil(ctx, func() bool { return u.Applied().Closed() }); err != nil {
-		return errdefs.Unavailable("double write has been closed, but this node has not applied the decision yet: %w", err)
+		return errdefs.Unavailable("double write has been turned off, but this node has not applied the decision yet: %w", err)
 	}
 	return nil
 }

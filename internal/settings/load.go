@@ -53,7 +53,7 @@ func load(o Options, why ignored) (*Config, error) {
 	c.ContextPath, c.Console, c.Metrics = r.contextPath(), r.console(), r.metrics(c.Port)
 	c.Access = r.access()
 	if _, err := auth.ParseSecret(r.string(keyTokenSecret20)); err != nil && c.Access.JavaSecret != nil {
-		c.warn("%s %v. Until double write is closed this server accepts tokens signed with it, as the Java nodes do", keyTokenSecret20, err)
+		c.warn("%s %v. Until double write is turned off this server accepts tokens signed with it, as the Java nodes do", keyTokenSecret20, err)
 	}
 	c.HTTP, c.GRPC = r.httpTLS(), r.grpcTLS()
 	c.AsVersion = r.version(o.AsVersion)

@@ -23,7 +23,7 @@ var steps = []struct {
 	{"Read a service in both data models", (*demo).inspect},
 	{"Put 1.4.2 back on node 2: the cluster downgrades", (*demo).downgrade},
 	{"Replace node 2 again: the cluster switches again", (*demo).upgradeAgain},
-	{"Close double write", (*demo).closeDoubleWrite},
+	{"Turn off double write", (*demo).closeDoubleWrite},
 }
 
 const as142 = "--as-version=1.4.2"

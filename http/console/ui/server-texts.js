@@ -226,7 +226,7 @@ const chinese = {
   ' is missing in v1': ' 在 v1 中缺失',
   ' is missing in v2': ' 在 v2 中缺失',
   '%s, %s: v1 has %s, v2 has %s': '$1，$2：v1 为 $3，v2 为 $4',
-  'double write cannot be closed while %s runs %s (%s): replace it by 2.X first': '$1 运行的是 $2（$3），不能关闭双写：请先将其替换为 2.X',
+  'double write cannot be turned off while %s runs %s (%s): replace it by 2.X first': '$1 运行的是 $2（$3），不能关闭双写：请先将其替换为 2.X',
 }
 
 // Messages that Nacos returns in Chinese.

@@ -47,7 +47,7 @@ var verbs = map[events.Kind]string{
 	events.NodeOverloadEnded:  "is no longer overloaded",
 	events.DatabaseRestoring:  "serves its local copy: the database is being restored",
 	events.DatabaseSettled:    "follows the database again",
-	events.DoubleWriteClosed:  "double write was closed",
+	events.DoubleWriteClosed:  "double write was turned off",
 }
 
 var causes = map[events.Cause]string{

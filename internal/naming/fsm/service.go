@@ -85,7 +85,7 @@ func (s *Service) ViewIn(model naming.DataModel, doubleWrite bool) *naming.View 
 func (s *Service) checkRepair(env naming.Env, c naming.InDataModel) error {
 	switch {
 	case c.DataModel != s.DataModel() && !env.DoubleWrite && c.DataModel == naming.V1:
-		return errdefs.Invalid("there is no v1 data model: double write is closed, or was never open; write with ver=v2")
+		return errdefs.Invalid("there is no v1 data model: double write is off; write with ver=v2")
 	case c.DataModel != s.DataModel() && !env.DoubleWrite:
 		return errdefs.Invalid("there is no v2 data model on a 1.X node; write with ver=v1, or use a 2.X node")
 	case c.DataModel != naming.V1 || s.ViewIn(naming.V1, env.DoubleWrite) != nil:

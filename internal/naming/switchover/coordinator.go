@@ -147,28 +147,28 @@ func (c *Coordinator) Close(now naming.Instant, at time.Time) (*State, error) {
 	c.now = now
 	switch {
 	case !c.loaded:
-		return nil, errdefs.Unavailable("double write cannot be closed yet: " +
+		return nil, errdefs.Unavailable("double write cannot be turned off yet: " +
 			"the upgrade state has not been loaded from the store; try again later")
 	case len(c.members) == 0:
-		return nil, errdefs.Unavailable("double write cannot be closed yet: no member is known; try again later")
+		return nil, errdefs.Unavailable("double write cannot be turned off yet: no member is known; try again later")
 	case c.state.Closed():
 		return nil, nil
 	case c.committing:
-		return nil, errdefs.Unavailable("double write cannot be closed while another decision is being committed (%s); "+
+		return nil, errdefs.Unavailable("double write cannot be turned off while another decision is being committed (%s); "+
 			"try again later", c.cause)
 	}
 	for _, s := range c.sorted() {
 		switch {
 		case Is1X(s.Version):
-			return nil, errdefs.Invalid("double write cannot be closed while %s runs %s (%s): replace it by 2.X first",
+			return nil, errdefs.Invalid("double write cannot be turned off while %s runs %s (%s): replace it by 2.X first",
 				s.Address, s.Version, s.status())
 		case s.Up && !versionKnown(s.Version):
-			return nil, errdefs.Unavailable("double write cannot be closed yet: %s %s; try again later", s.Address, noVersion)
+			return nil, errdefs.Unavailable("double write cannot be turned off yet: %s %s; try again later", s.Address, noVersion)
 		}
 	}
 	if c.state.Mode != V2 {
 		why := cmp.Or(strings.Join(c.blockers(now), "; "), "all members are ready, and the decision is about to be made")
-		return nil, errdefs.Invalid("double write cannot be closed before the cluster has switched to 2.0: %s; "+
+		return nil, errdefs.Invalid("double write cannot be turned off before the cluster has switched to 2.0: %s; "+
 			"see nactor upgrade status", why)
 	}
 	s := c.state.next(V2, false, at, "double write was closed by an operator")

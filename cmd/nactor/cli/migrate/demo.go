@@ -19,7 +19,7 @@ func DemoCommand() *cobra.Command {
 		Short: "Watch a local cluster upgrade from 1.x to 2.0, and back",
 		Long: `Starts three nodes that act as Nacos 1.4.2, and replaces them one by one while
 clients send heartbeats and queries. The cluster switches to 2.0, downgrades,
-switches again and closes double write. This takes about a minute.
+switches again and turns off double write. This takes about a minute.
 
 The demo uses free loopback ports and a temporary directory, and leaves nothing
 behind. It checks every response, and exits with 1 if any was wrong.`,

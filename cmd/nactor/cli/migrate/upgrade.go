@@ -30,7 +30,7 @@ func UpgradeCommand() *cobra.Command {
 		Long: `Upgrades a running cluster of Java Nacos 1.x nodes to Nactor and 2.0, node by node.
 
 Run "preflight" once, then "replace" on each machine in turn, and follow the switch
-to 2.0 with "status". Until double write is closed, "return" rolls a node back to
+to 2.0 with "status". Until double write is turned off, "return" rolls a node back to
 Java. See docs/upgrade-1x-to-2.md for the procedure.`,
 	}
 	c.AddCommand(upgradeStatusCommand(), upgradePreflightCommand(), upgradeReplaceCommand(), upgradeStopCommand(), upgradeReturnCommand(),

@@ -122,7 +122,7 @@ func upgradeReturnCommand() *cobra.Command {
 		Short: "Roll a node back to Java Nacos",
 		Long: `Stops Nactor and restarts the Java node that it replaced. The Java node receives all
 ephemeral and persistent instances and, with embedded storage, the configs and users.
-Roll back one node at a time. This is possible until double write is closed.
+Roll back one node at a time. This is possible until double write is turned off.
 
 As soon as one Java node is back, the Java nodes lead the cluster again and 2.x
 clients are rejected.
