@@ -172,7 +172,7 @@ func (r *request) checkPermission() error {
 	}
 	listable := r.op.access == clientList && r.caller.CanList(resource(key))
 	if !listable && !r.caller.Allows(action, resource(key)) {
-		return auth.ErrNotAllowed
+		return &auth.MissingPermission{Action: action, Resource: resource(key)}
 	}
 	return nil
 }
@@ -321,5 +321,6 @@ func (r *request) sameOrigin() bool {
 func (r *request) deny(err error) bool {
 	r.s.cfg.Access.AuditDenial(r.caller.Name, r.remoteIP(), string(r.Method())+" "+errdefs.Excerpt(string(r.Path())), err)
 	r.springError(fasthttp.StatusForbidden, r.explainDenial(err))
+	r.setDenialHeader(err)
 	return false
 }

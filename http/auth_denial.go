@@ -1,8 +1,10 @@
 package http
 
 import (
+	"errors"
 	"strings"
 
+	"nactor/internal/auth"
 	"nactor/internal/errdefs"
 )
 
@@ -11,12 +13,14 @@ import (
 // another machine, so the console offers a login instead.
 func (r *request) explainDenial(err error) string {
 	text := err.Error()
+	if r.reliesOnServerIdentity() {
+		text = asSentence(text) + " The server identity header does not count here, unlike in Nacos: " +
+			"log in with POST /nacos/v1/auth/login, and send its accessToken"
+	}
 	if r.s.cfg.Access.Required() || err == errCrossSite || r.fromConsole() {
 		return text
 	}
-	if !strings.HasSuffix(text, "!") {
-		text += "."
-	}
+	text = asSentence(text)
 	switch {
 	case !r.authRequired():
 	case r.api.group == adminGroup:
@@ -30,7 +34,7 @@ func (r *request) explainDenial(err error) string {
 	var steps []string
 	caution := ""
 	if _, trusted := r.s.cfg.Access.Trusted(r.remoteIP()); !trusted {
-		caution = ". That trusts all who share the address, as behind NAT"
+		caution = ". That trusts all who share the address, as behind NAT. Keep the other entries of the list, by default 127.0.0.1,::1"
 		steps = append(steps, r.remoteIP().String()+" to nactor.auth.trusted-networks")
 	}
 	if !r.hostTrusted() {
@@ -40,4 +44,36 @@ func (r *request) explainDenial(err error) string {
 		return text
 	}
 	return text + " To allow this request without a login, add " + strings.Join(steps, ", and ") + caution
+}
+
+func asSentence(text string) string {
+	if strings.HasSuffix(text, "!") {
+		return text
+	}
+	return text + "."
+}
+
+// reliesOnServerIdentity reports whether a script sends the server identity instead of logging in:
+// this server's, or the one that Nacos used to ship.
+func (r *request) reliesOnServerIdentity() bool {
+	sendsDefault := string(r.Request.Header.Peek("serverIdentity")) == "security"
+	return r.op.access != clusterOnly && r.caller.Name == "" && (sendsDefault || r.hasServerIdentity())
+}
+
+// maxGrant keeps the header within the buffers of proxies.
+const maxGrant = 512
+
+// setDenialHeader tells a user who has logged in what the request needs.
+func (r *request) setDenialHeader(err error) {
+	if r.caller.Name == "" || r.caller.Admin() {
+		return
+	}
+	d := auth.Denial{User: r.caller.Name}
+	if missing, ok := errors.AsType[*auth.MissingPermission](err); ok {
+		d.Needs = errdefs.Truncate(missing.Grant(), maxGrant)
+		d.Namespaces = missing.GrantedIn(r.permissions())
+	} else if r.op.access == admin || err == errFiltered {
+		d.Needs = auth.AdminRole
+	}
+	r.Response.Header.Set(auth.DenialHeader, d.Encode())
 }

@@ -65,3 +65,23 @@ func TestUnsupportedFeaturesNeedAdministrator(t *testing.T) {
 		}
 	}
 }
+
+func TestDenialSaysWhatIsMissing(t *testing.T) {
+	control, token := accesstest.Control(t, nil)
+	r := handlerRig(t, func(c *Config) { c.Access, c.Identity = control, Identity{"Who", "we"} })
+	for target, want := range map[string]string{
+		"/v1/ns/instance/list?namespaceId=x&serviceName=s": "x:DEFAULT_GROUP:naming/s=r",
+		"/v1/cs/configs?tenant=x&group=G&dataId=d":         "x:G:config/d=r",
+		"/v1/auth/users?pageNo=1&pageSize=9":               auth.AdminRole,
+	} {
+		a := r.send("GET", target, "", "accessToken: "+token(accesstest.Plain))
+		if got := auth.DecodeDenial(string(a.head.Peek(auth.DenialHeader))); got.Needs != want {
+			t.Errorf("%s: got %+v, want %s", target, got, want)
+		}
+		for _, identity := range []string{"Who: we", "serverIdentity: security"} {
+			if a := r.send("GET", target, "", identity); a.code != 403 || !strings.Contains(a.body, "identity header does not count") {
+				t.Errorf("%s with %s: %v", target, identity, a)
+			}
+		}
+	}
+}

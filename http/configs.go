@@ -135,7 +135,7 @@ func (r *request) checkConfigPermission(action auth.Action) error {
 	for _, k := range keys {
 		listable := r.op.is(filtered) && r.caller.CanList(auth.ConfigResource(k))
 		if !listable && !r.allowsConfig(action, k) {
-			return auth.ErrNotAllowed
+			return &auth.MissingPermission{Action: action, Resource: auth.ConfigResource(k)}
 		}
 	}
 	return nil

@@ -185,7 +185,7 @@ func (r *request) commandRollout(c rollout.Command) error {
 	}
 	withdrawsOwn := c == rollout.Reject && r.s.cfg.Rollouts.ProposedBy(s.ID, by)
 	if !withdrawsOwn && !r.allowsConfig(auth.Write, s.Key()) {
-		r.deny(auth.ErrNotAllowed)
+		r.deny(&auth.MissingPermission{Action: auth.Write, Resource: auth.ConfigResource(s.Key())})
 		return nil
 	}
 	r.note(audit.Rollout(string(c), s.Key()).With("id", s.ID))
