@@ -34,8 +34,8 @@ func Available(v *naming.View, clusters string) int {
 // Hold tracks the successive lists of a subscription. The zero value is ready to use.
 type Hold struct {
 	pushed   int       // available instances in the last list that passed
-	peak     int       // the most since peakAt, so that a loss in quick steps counts as one
-	peakAt   time.Time // zero before the first list
+	peak     int       // those before the current loss, whose steps within a window count as one
+	peakAt   time.Time // when that loss began; zero before the first list
 	until    time.Time // end of the current wait; zero if there is none
 	wasEmpty bool      // a list of that wait had no available instance
 }
@@ -47,7 +47,8 @@ func (h *Hold) Delay(available int, changedAt, now time.Time, window time.Durati
 		h.pushed = 1 // a new subscriber may have cached instances
 	}
 	waiting := !h.until.IsZero()
-	if !waiting && now.Sub(h.peakAt) >= window {
+	losing := h.pushed < h.peak && now.Sub(h.peakAt) < window
+	if !waiting && !losing {
 		h.peak = h.pushed
 		h.peakAt = now
 	}

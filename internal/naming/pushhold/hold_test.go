@@ -17,6 +17,7 @@ func TestDelay(t *testing.T) {
 		"one of two leaves":             {{0, 2, 0}, {1000, 1, 0}},
 		"two of three leave":            {{0, 3, 0}, {1000, 1, 500}, {1500, 1, 0}},
 		"they leave in quick steps":     {{0, 3, 0}, {1000, 2, 0}, {1010, 1, 500}, {1020, 2, 0}},
+		"soon after another change":     {{0, 3, 0}, {400, 2, 0}, {600, 1, 500}},
 		"they leave in slow steps":      {{0, 3, 0}, {1000, 2, 0}, {2000, 1, 0}},
 		"a small part recovers":         {{0, 9, 0}, {1000, 0, 500}, {1100, 1, 400}, {1200, 5, 0}},
 		"flapping extends a wait, once": {{0, 3, 0}, {1000, 1, 500}, {1400, 0, 500}, {1600, 1, 300}, {1800, 0, 100}, {1900, 0, 0}},
