@@ -28,7 +28,7 @@ DURATION ?= 1h
 TIER ?= full
 SHORT = $(filter ci,$(TIER))
 # All packages except those that have their own targets.
-UNITS = $$(go list -tags full ./... | grep -vE '^nactor/(docs|test|test/(api|chart|conformance|console|faults|overload|replace|sim|system|update))$$')
+UNITS = $$(go list -tags full ./... | grep -vE '^nactor/(docs|test|test/(api|apps|chart|conformance|console|faults|overload|replace|sim|system|update))$$')
 # These start first, so that they do not end up running alone.
 SLOWEST := ./test/sim ./http ./persistence/quorum
 # .ci/stages sets RESULTS, the directory from which it counts the tests of each target.
@@ -86,7 +86,7 @@ ci: linux ## run the checks that every change must pass (called by .ci/run)
 .PHONY: ci-full
 ci-full: linux ## run the checks that every release must pass, including the long tests (needs root)
 	@TIER=full SEEDS=100 SEED=2 .ci/stages test units lint+chart race system faults update console+sim \
-		conformance replace overload fuzz systems packages-try deploy
+		conformance apps replace overload fuzz systems packages-try deploy
 
 .PHONY: vet
 vet: ## run gofmt and go vet
@@ -161,6 +161,10 @@ replace: linux ## test replacing and rolling back simulated Java nodes, and real
 .PHONY: conformance
 conformance: linux ## test the HTTP API request by request, then with the official clients
 	$(SUITE) -p 1 -parallel 8 ./test/api ./test/conformance
+
+.PHONY: apps
+apps: linux ## count the failed calls of real Spring and Dubbo applications (needs a JDK and Maven); takes FLAGS
+	$(SUITE) -v ./test/apps -args $(FLAGS)
 
 .PHONY: console
 console: linux ## test the web console in Chromium: workflows and accessibility

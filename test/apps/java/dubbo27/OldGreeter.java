@@ -1,0 +1,6 @@
+package demo;
+
+public interface OldGreeter {
+  /** Returns the name of the provider. */
+  String hello();
+}

@@ -1,0 +1,6 @@
+package demo;
+
+public interface Greeter {
+  /** Returns the name of the provider. */
+  String hello();
+}

@@ -1,0 +1,28 @@
+//go:build full && linux
+
+package apps
+
+import (
+	"flag"
+	"fmt"
+	"os"
+	"testing"
+
+	"nactor/test/harness/proctest"
+)
+
+var (
+	binaryFlag = flag.String("apps.binary", "", "test this nactor binary instead of the working tree")
+	nacosFlag  = flag.String("apps.nacos", "", "measure the Nacos 2.x release in this directory, standalone")
+	serverFlag = flag.String("apps.server", "", "measure the running nodes host:port,..., without server faults")
+	roundsFlag = flag.Int("apps.rounds", 1, "multiplies the rounds of the scenes that change providers")
+	logsFlag   = flag.String("apps.logs", "", "keep the output of the applications in this directory")
+)
+
+func TestMain(m *testing.M) {
+	code := proctest.Run(m)
+	for _, r := range results {
+		fmt.Println(r)
+	}
+	os.Exit(code)
+}
