@@ -259,7 +259,7 @@ func Open(o Options) (*Store, error) {
 func withAdvice(err error, path, dir string) error {
 	if errors.Is(err, persistence.ErrCorrupt) || errors.Is(err, persistence.ErrLost) {
 		err = fmt.Errorf("%w; if the other cluster members are healthy, start this one with --replace-node, "+
-			"which moves %s aside and rejoins as a new node; otherwise run nactor recover on it, or restore it from a backup", err, dir)
+			"which moves %s aside and rejoins as a new node; otherwise run nactor recover on it, or restore a backup to a new cluster", err, dir)
 	}
 	return fmt.Errorf("%s: %w", path, err)
 }

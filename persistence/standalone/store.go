@@ -107,7 +107,7 @@ func Open(o Options) (*Store, error) {
 // withAdvice adds recovery advice to an error from opening the store.
 func withAdvice(err error, dir string) error {
 	if errors.Is(err, persistence.ErrCorrupt) || errors.Is(err, persistence.ErrLost) {
-		return fmt.Errorf("%w; restore it from a backup, or move %s away to start empty", err, dir)
+		return fmt.Errorf("%w; move %s away to start empty, and then run nactor restore if you have a backup", err, dir)
 	}
 	return err
 }

@@ -117,7 +117,7 @@ func TestLostDatabase(t *testing.T) {
 			if err := damage(filepath.Join(dir, file.DatabaseFile)); err != nil {
 				t.Fatal(err)
 			}
-			if text := mustFailToOpen(t, dir, persistence.ErrLost); !strings.Contains(text, "restore it from a backup, or move "+dir+" away") {
+			if text := mustFailToOpen(t, dir, persistence.ErrLost); !strings.Contains(text, "move "+dir+" away") {
 				t.Error(text)
 			}
 		})

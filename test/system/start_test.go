@@ -50,8 +50,8 @@ func TestStartupErrors(t *testing.T) {
 			proctest.Start(t, home)
 			return nil
 		}, 4, "already serving"},
-		"database emptied": {damage(func(p string) error { return os.Truncate(p, 0) }), 4, "restore it from a backup"},
-		"database removed": {damage(os.Remove), 4, "restore it from a backup"},
+		"database emptied": {damage(func(p string) error { return os.Truncate(p, 0) }), 4, "then run nactor restore"},
+		"database removed": {damage(os.Remove), 4, "then run nactor restore"},
 		"database damaged": {damage(func(p string) error {
 			f, err := os.OpenFile(p, os.O_RDWR, 0)
 			if err != nil {
