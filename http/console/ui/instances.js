@@ -13,30 +13,50 @@ import { getHealth, getSubscribers } from './service-health.js'
 export const size = 50
 
 // address returns ip:port, with an IPv6 address in brackets however it was registered.
-export const address = ({ ip, port }) => ip.includes(':') && !ip.startsWith('[') ? `[${ip}]:${port}` : `${ip}:${port}`
+export const address = ({ ip, port }) => (ip.includes(':') && !ip.startsWith('[') ? `[${ip}]:${port}` : `${ip}:${port}`)
 const id = i => `${i.ip} ${i.port} ${i.clusterName} ${i.ephemeral}`
 
 // Instances shows one page of instances. health explains their status. If clusters is true, it adds a
 // cluster column.
 export function Instances({ of: key, list, count, health, clusters }) {
-  const writable = mayWriteService(key), byId = instances => new Map(instances?.map(i => [id(i), i]))
-  const failures = byId(health.unhealthyInstances), skipped = byId(health.uncheckedInstances)
+  const writable = mayWriteService(key),
+    byId = instances => new Map(instances?.map(i => [id(i), i]))
+  const failures = byId(health.unhealthyInstances),
+    skipped = byId(health.uncheckedInstances)
   const columns = [
     { head: t('Address'), cell: i => html`<${Client} ip=${i.ip}>${address(i)}<//>` },
-    { head: t('Status'), cell: i => html`<${Status} of=${i} failure=${failures.get(id(i))} skipped=${skipped.get(id(i))} />` },
+    {
+      head: t('Status'),
+      cell: i => html`<${Status} of=${i} failure=${failures.get(id(i))} skipped=${skipped.get(id(i))} />`,
+    },
     clusters && { head: t('Cluster'), cell: i => i.clusterName },
     { head: t('Weight'), number: true, cell: i => i.weight },
-    { head: t('Type'), cell: i => i.ephemeral ? t('ephemeral') : t('persistent') },
+    { head: t('Type'), cell: i => (i.ephemeral ? t('ephemeral') : t('persistent')) },
     { head: t('Metadata'), cell: i => html`<${Metadata} of=${i.metadata} />` },
-    writable && { head: t('Actions'), cell: i => html`<div class="actions"><button onClick=${() => edit(key, i)}>${t('Edit')}</button>
-      <${ActionButton} run=${() => setEnabled(key, [i], !i.enabled)}>${i.enabled ? t('Take offline') : t('Bring online')}<//>
-      ${!i.ephemeral && html`<${ActionButton} run=${() => remove(key, i)}>${t('Remove')}<//>`}</div>` },
+    writable && {
+      head: t('Actions'),
+      cell: i => html`<div class="actions"><button onClick=${() => edit(key, i)}>${t('Edit')}</button>
+      <${ActionButton} run=${() => setEnabled(key, [i], !i.enabled)}>
+        ${i.enabled ? t('Take offline') : t('Bring online')}<//>
+      ${!i.ephemeral && html`<${ActionButton} run=${() => remove(key, i)}>${t('Remove')}<//>`}</div>`,
+    },
   ]
-  const actions = (selected, clear) => [[false, t('Take offline')], [true, t('Bring online')]].map(([enabled, text]) =>
-    html`<${ActionButton} run=${() => setEnabled(key, selected, enabled, clear)}>${text}<//>`)
-  return html`<div class="filters"><${Filter} name="q" label=${t('Address or metadata')} /><${CheckboxFilter} name="sick" label=${t('Unhealthy only')} /></div>
-    ${count ? html`<${writable ? Selection : Table} key=${JSON.stringify(key)} label=${t('Instances')} rows=${list} name=${id} rowLabel=${address} columns=${columns} actions=${actions} />
-      <${Pagination} count=${count} size=${size} />` : html`<p class="muted">${t('No instances found.')}</p>`}`
+  const actions = (selected, clear) =>
+    [
+      [false, t('Take offline')],
+      [true, t('Bring online')],
+    ].map(
+      ([enabled, text]) => html`<${ActionButton} run=${() => setEnabled(key, selected, enabled, clear)}>${text}<//>`,
+    )
+  return html`<div class="filters"><${Filter} name="q" label=${t('Address or metadata')} />
+    <${CheckboxFilter} name="sick" label=${t('Unhealthy only')} /></div>
+    ${
+      count
+        ? html`<${writable ? Selection : Table} key=${JSON.stringify(key)} label=${t('Instances')} rows=${list}
+          name=${id} rowLabel=${address} columns=${columns} actions=${actions} />
+      <${Pagination} count=${count} size=${size} />`
+        : html`<p class="muted">${t('No instances found.')}</p>`
+    }`
 }
 
 const skipReasons = () => ({
@@ -50,37 +70,72 @@ const skipReasons = () => ({
 const Status = ({ of: i, failure, skipped }) => html`<div>
   ${!i.enabled && html`<${Badge} kind="warn">${t('offline')}<//>`}
   ${!i.healthy && html`<${Badge} kind="bad">${t('unhealthy')}<//>`}
-  ${i.enabled && i.healthy && html`<${Badge} kind=${skipped ? '' : 'ok'}>${skipped ? t('assumed healthy') : t('healthy')}<//>`}
+  ${
+    i.enabled &&
+    i.healthy &&
+    html`<${Badge} kind=${skipped ? '' : 'ok'}>${skipped ? t('assumed healthy') : t('healthy')}<//>`
+  }
   ${skipped && html`<${Badge} kind="warn">${t('not checked')}<//>`}
-  ${(skipped || !i.healthy) && html`<ul class="muted">
+  ${
+    (skipped || !i.healthy) &&
+    html`<ul class="muted">
     ${failure?.since && html`<li>${t('since {time}', { time: time(failure.since) })}</li>`}
-    <li>${skipped ? skipReasons()[skipped.reason] : html`<${Failure} ...${failure} ephemeral=${i.ephemeral} />`}</li></ul>`}</div>`
+    <li>${
+      skipped ? skipReasons()[skipped.reason] : html`<${Failure} ...${failure} ephemeral=${i.ephemeral} />`
+    }</li></ul>`
+  }</div>`
 
-const Failure = ({ ephemeral, checkedAt, checkOutput }) => checkOutput
-  ? html`${t('last check at {time}:', { time: time(checkedAt) })} <span class="code">${checkOutput}</span>`
-  : ephemeral ? t('no heartbeat, or its client reported it') : t('no failed check: it was registered or marked as unhealthy')
+const Failure = ({ ephemeral, checkedAt, checkOutput }) =>
+  checkOutput
+    ? html`${t('last check at {time}:', { time: time(checkedAt) })} <span class="code">${checkOutput}</span>`
+    : ephemeral
+      ? t('no heartbeat, or its client reported it')
+      : t('no failed check: it was registered or marked as unhealthy')
 
-const change = (key, i, changes) => send('PATCH', 'v1/ns/instance', { ...key, ip: i.ip, port: i.port, clusterName: i.clusterName, ...changes })
+const change = (key, i, changes) =>
+  send('PATCH', 'v1/ns/instance', { ...key, ip: i.ip, port: i.port, clusterName: i.clusterName, ...changes })
 
 // currentOf returns the current state of instances.
 async function currentOf(key, instances) {
-  const { list } = await get('v1/ns/catalog/instances', { ...key, clusterName: '', pageNo: 1, pageSize: 100_000 }), ids = new Set(instances.map(id))
+  const { list } = await get('v1/ns/catalog/instances', { ...key, clusterName: '', pageNo: 1, pageSize: 100_000 }),
+    ids = new Set(instances.map(id))
   return list.filter(i => ids.has(id(i)))
 }
 
 // outageWarning returns a warning if the service has no available instance besides these, or null.
 async function outageWarning(key, instances) {
-  const [health, current, { subscribers }] = await Promise.all([getHealth(key), currentOf(key, instances), getSubscribers(key, undefined, 100_000)])
+  const [health, current, { subscribers }] = await Promise.all([
+    getHealth(key),
+    currentOf(key, instances),
+    getSubscribers(key, undefined, 100_000),
+  ])
   const available = current.filter(i => i.enabled && i.healthy && i.weight > 0).length
   if (available === 0 || available < health.availableInstanceCount) return null
-  return html`<p class="note" role="alert">${t('{what} will have no available instance, and calls to it will fail. Subscribers: {n}', { what: key.serviceName, n: number(subscribers.length) })}</p>
-    ${subscribers.length > 0 && html`<ul class="names" tabindex="0" aria-label=${t('Subscribers')}>${subscribers.map(s => html`<li><span class="code">${s.addrStr}</span> ${s.app}</li>`)}</ul>`}`
+  return html`<p class="note" role="alert">${t(
+    '{what} will have no available instance, and calls to it will fail. Subscribers: {n}',
+    { what: key.serviceName, n: number(subscribers.length) },
+  )}</p>
+    ${
+      subscribers.length > 0 &&
+      html`<ul class="names" tabindex="0" aria-label=${t('Subscribers')}>${subscribers.map(
+        s => html`<li><span class="code">${s.addrStr}</span> ${s.app}</li>`,
+      )}</ul>`
+    }`
 }
 
 // confirmOutage calls run, after a confirmation if it ends the traffic to the last available instances.
 async function confirmOutage(key, instances, action, run) {
   const body = await outageWarning(key, instances)
-  return body ? openDialog({ title: t('Stop all traffic to {what}?', { what: key.serviceName }), ns: key.namespaceId, body, action, danger: true, run }) : run()
+  return body
+    ? openDialog({
+        title: t('Stop all traffic to {what}?', { what: key.serviceName }),
+        ns: key.namespaceId,
+        body,
+        action,
+        danger: true,
+        run,
+      })
+    : run()
 }
 
 function setEnabled(key, instances, enabled, done) {
@@ -93,18 +148,51 @@ const settings = i => i && { weight: i.weight, metadata: i.metadata }
 // closest returns which of the instances at an address is i.
 const closest = (all, i) => all.find(o => JSON.stringify(o.metadata) === JSON.stringify(i.metadata)) ?? all[0]
 
-const edit = (key, i) => openDialog({
-  title: address(i), ns: key.namespaceId, action: t('Save'),
-  fields: [{ name: 'weight', label: t('Weight'), type: 'number', min: 0, max: 10000, step: 'any', value: i.weight, hint: t('Relative share of requests that clients send to this instance. 0 means no traffic.') }, metadataField(i.metadata)],
-  run: unlessChanged(settings(i), async () => settings(closest(await currentOf(key, [i]), i)), values => {
-    // An override applies to all instances at the address, so metadata that was not edited is not sent.
-    const edited = values.metadata !== metadataField(i.metadata).value
-    const changes = { weight: values.weight, ...edited && { metadata: readMetadata(values.metadata) } }, run = () => change(key, i, changes)
-    return Number(values.weight) > 0 ? run() : confirmOutage(key, [i], t('Save'), run)
-  }),
-})
+const edit = (key, i) =>
+  openDialog({
+    title: address(i),
+    ns: key.namespaceId,
+    action: t('Save'),
+    fields: [
+      {
+        name: 'weight',
+        label: t('Weight'),
+        type: 'number',
+        min: 0,
+        max: 10000,
+        step: 'any',
+        value: i.weight,
+        hint: t('Relative share of requests that clients send to this instance. 0 means no traffic.'),
+      },
+      metadataField(i.metadata),
+    ],
+    run: unlessChanged(
+      settings(i),
+      async () => settings(closest(await currentOf(key, [i]), i)),
+      values => {
+        // An override applies to all instances at the address, so metadata that was not edited is not sent.
+        const edited = values.metadata !== metadataField(i.metadata).value
+        const changes = { weight: values.weight, ...(edited && { metadata: readMetadata(values.metadata) }) },
+          run = () => change(key, i, changes)
+        return Number(values.weight) > 0 ? run() : confirmOutage(key, [i], t('Save'), run)
+      },
+    ),
+  })
 
-const remove = async (key, i) => openDialog({
-  title: t('Remove {what}?', { what: address(i) }), ns: key.namespaceId, text: t('Clients stop using this instance until it is registered again.'), body: await outageWarning(key, [i]), action: t('Remove'), danger: true,
-  run: () => send('DELETE', 'v1/ns/instance', { ...key, ip: i.ip, port: i.port, clusterName: i.clusterName, ephemeral: false }),
-})
+const remove = async (key, i) =>
+  openDialog({
+    title: t('Remove {what}?', { what: address(i) }),
+    ns: key.namespaceId,
+    text: t('Clients stop using this instance until it is registered again.'),
+    body: await outageWarning(key, [i]),
+    action: t('Remove'),
+    danger: true,
+    run: () =>
+      send('DELETE', 'v1/ns/instance', {
+        ...key,
+        ip: i.ip,
+        port: i.port,
+        clusterName: i.clusterName,
+        ephemeral: false,
+      }),
+  })

@@ -23,61 +23,129 @@ const keyOf = ({ ns = '', group, name }) => ({ namespaceId: ns, groupName: group
 
 // An unknown service is no error: an empty one is removed, and its events say why. It can still have an outage.
 export async function load(query, signal) {
-  const unlessUnknown = promise => promise.catch(error => error.notFound ? null : Promise.reject(error))
-  const [service, health] = await Promise.all([loadService(query, signal), getHealth(keyOf(query), signal)].map(unlessUnknown))
-  return { ...health && service, health }
+  const unlessUnknown = promise => promise.catch(error => (error.notFound ? null : Promise.reject(error)))
+  const [service, health] = await Promise.all(
+    [loadService(query, signal), getHealth(keyOf(query), signal)].map(unlessUnknown),
+  )
+  return { ...(health && service), health }
 }
 
 async function loadService(query, signal) {
   const key = keyOf(query)
   const [{ service, clusters }, { list, count }, subscribers] = await Promise.all([
     get('v1/ns/catalog/service', key, signal),
-    get('v1/ns/catalog/instances', { ...key, clusterName: query.cluster ?? '', health: query.sick ? 'unhealthy' : null, contains: query.q, pageNo: query.page ?? 1, pageSize: size }, signal),
-    getSubscribers(key, signal)])
+    get(
+      'v1/ns/catalog/instances',
+      {
+        ...key,
+        clusterName: query.cluster ?? '',
+        health: query.sick ? 'unhealthy' : null,
+        contains: query.q,
+        pageNo: query.page ?? 1,
+        pageSize: size,
+      },
+      signal,
+    ),
+    getSubscribers(key, signal),
+  ])
   return { service, clusters, list, count, ...subscribers }
 }
 
 export function view({ service, clusters, list, count, health, subscribers, more }, query) {
-  const key = keyOf(query), { cluster = '' } = query, several = clusters?.length > 1
-  const events = html`<${RecentEvents} filter=${{ namespace: query.ns || 'public', group: query.group, service: query.name }} />`
+  const key = keyOf(query),
+    { cluster = '' } = query,
+    several = clusters?.length > 1
+  const events = html`<${RecentEvents}
+    filter=${{ namespace: query.ns || 'public', group: query.group, service: query.name }} />`
   const outage = health?.outage && html`<${Outage} of=${health} />`
-  if (!service && outage) return html`${outage}${mayWriteService(key) && html`<p class="actions"><button onClick=${() => remove(key)}>${t('Delete service')}</button></p>`}${events}`
-  if (!service) return html`<${NamespaceLine} id=${query.ns} /><p class="note">${t('This service does not exist, or no longer does.')}</p>${events}`
-  const tab = (name, text) => html`<a href=${link('service', { ...query, cluster: name, page: '' })} aria-current=${name === cluster && 'true'}>${text}</a>`
+  if (!service && outage)
+    return html`${outage}${
+      mayWriteService(key) &&
+      html`<p class="actions"><button onClick=${() => remove(key)}>${t('Delete service')}</button></p>`
+    }${events}`
+  if (!service)
+    return html`<${NamespaceLine} id=${query.ns} />
+      <p class="note">${t('This service does not exist, or no longer does.')}</p>${events}`
+  const tab = (name, text) =>
+    html`<a href=${link('service', { ...query, cluster: name, page: '' })}
+      aria-current=${name === cluster && 'true'}>${text}</a>`
   return html`${outage}
     <dl class="properties"><div><dt>${t('Health')}</dt><dd><${Health} ...${health} /></dd></div>
       <div><dt>${t('Group')}</dt><dd>${service.groupName}</dd></div>
       <div><dt>${t('Namespace')}</dt><dd><${Namespace} id=${query.ns} /></dd></div>
       <div><dt>${t('Protect threshold')}</dt><dd>${service.protectThreshold}</dd></div>
       <div><dt>${t('Metadata')}</dt><dd><${Metadata} of=${service.metadata} /></dd></div></dl>
-    ${mayWriteService(key) && html`<p class="actions"><button onClick=${() => edit(key, service)}>${t('Edit service')}</button>
-      <button onClick=${() => remove(key)}>${t('Delete service')}</button></p>`}
+    ${
+      mayWriteService(key) &&
+      html`<p class="actions"><button onClick=${() => edit(key, service)}>${t('Edit service')}</button>
+      <button onClick=${() => remove(key)}>${t('Delete service')}</button></p>`
+    }
     <${Examples} key=${JSON.stringify(key)} of=${serviceExamples(query.ns ?? '', query.group, query.name)} />
     <h2>${t('Instances')}</h2>
-    ${several && html`<nav class="tabs" aria-label=${t('Clusters')}>${tab('', t('All clusters'))}${clusters.map(c => tab(c.name, c.name))}</nav>`}
+    ${
+      several &&
+      html`<nav class="tabs" aria-label=${t('Clusters')}>
+      ${tab('', t('All clusters'))}${clusters.map(c => tab(c.name, c.name))}</nav>`
+    }
     <${Instances} of=${key} list=${list} count=${count} health=${health} clusters=${several && !cluster} />
     ${clusters.length > 0 && html`<${Clusters} of=${key} list=${clusters} />`}
     <h2>${t('Subscribers')}</h2>
-    ${subscribers.length ? html`<${Table} label=${t('Subscribers')} rows=${subscribers} name=${s => s.addrStr + s.agent + s.app} columns=${[
-      { head: t('Address'), cell: s => html`<${Client} ip=${s.addrStr.replace(/:\d+$/, '')}>${s.addrStr}<//>` },
-      { head: t('Client'), cell: s => s.agent }, { head: t('Application'), cell: s => s.app }]} />`
-      : html`<p class="muted">${t('This service has no subscribers.')}</p>`}
+    ${
+      subscribers.length
+        ? html`<${Table} label=${t('Subscribers')} rows=${subscribers}
+          name=${s => s.addrStr + s.agent + s.app} columns=${[
+            { head: t('Address'), cell: s => html`<${Client} ip=${s.addrStr.replace(/:\d+$/, '')}>${s.addrStr}<//>` },
+            { head: t('Client'), cell: s => s.agent },
+            { head: t('Application'), cell: s => s.app },
+          ]} />`
+        : html`<p class="muted">${t('This service has no subscribers.')}</p>`
+    }
     ${more && html`<p class="muted">${t('Only the first subscribers are listed.')}</p>`}
     ${events}`
 }
 
-const edit = (key, s) => openDialog({
-  title: s.name, ns: key.namespaceId, action: t('Save'),
-  fields: [{ name: 'protectThreshold', label: t('Protect threshold'), type: 'number', min: 0, max: 1, step: 'any', value: s.protectThreshold,
-    hint: t('When the ratio of healthy instances drops to this value, clients receive all instances so that the healthy ones are not overloaded. At 0, that happens only if none is healthy.') }, metadataField(s.metadata)],
-  run: unlessChanged(s, async () => (await get('v1/ns/catalog/service', key)).service,
-    ({ protectThreshold, metadata }) => send('PUT', 'v1/ns/service', { ...key, protectThreshold, metadata: readMetadata(metadata), selector: JSON.stringify(s.selector) })),
-})
+const edit = (key, s) =>
+  openDialog({
+    title: s.name,
+    ns: key.namespaceId,
+    action: t('Save'),
+    fields: [
+      {
+        name: 'protectThreshold',
+        label: t('Protect threshold'),
+        type: 'number',
+        min: 0,
+        max: 1,
+        step: 'any',
+        value: s.protectThreshold,
+        hint: t(
+          'When the ratio of healthy instances drops to this value, clients receive all instances so that the healthy ones are not overloaded. At 0, that happens only if none is healthy.',
+        ),
+      },
+      metadataField(s.metadata),
+    ],
+    run: unlessChanged(
+      s,
+      async () => (await get('v1/ns/catalog/service', key)).service,
+      ({ protectThreshold, metadata }) =>
+        send('PUT', 'v1/ns/service', {
+          ...key,
+          protectThreshold,
+          metadata: readMetadata(metadata),
+          selector: JSON.stringify(s.selector),
+        }),
+    ),
+  })
 
-const remove = key => openDialog({
-  title: t('Delete {what}?', { what: key.serviceName }), ns: key.namespaceId, text: t('Only a service with no instances can be deleted. Its metadata and settings are deleted with it.'), action: t('Delete'), danger: true,
-  run: async () => {
-    await send('DELETE', 'v1/ns/service', key)
-    location.hash = link('services')
-  },
-})
+const remove = key =>
+  openDialog({
+    title: t('Delete {what}?', { what: key.serviceName }),
+    ns: key.namespaceId,
+    text: t('Only a service with no instances can be deleted. Its metadata and settings are deleted with it.'),
+    action: t('Delete'),
+    danger: true,
+    run: async () => {
+      await send('DELETE', 'v1/ns/service', key)
+      location.hash = link('services')
+    },
+  })
