@@ -58,6 +58,29 @@ func TestPutContentOverwriteAndDryRun(t *testing.T) {
 	}
 }
 
+func TestRestoredDrainCanBeUndone(t *testing.T) {
+	const list = "/v1/ns/catalog/instances?serviceName=s&clusterName=&pageNo=1&pageSize=9&withOverrides=true"
+	for _, ephemeral := range []string{"true", "false"} {
+		instance := "?serviceName=s&ip=127.0.0.9&port=80&ephemeral=" + ephemeral
+		from, to := handlerRig(t), handlerRig(t)
+		from.send("POST", inst+instance, "")
+		from.send("PATCH", inst+instance+"&enabled=false", "")
+		var page struct{ Data []json.RawMessage }
+		if err := json.Unmarshal([]byte(from.send("GET", contentsPath+"?kind=services", "").body), &page); err != nil || len(page.Data) != 1 {
+			t.Fatal(err, page.Data)
+		}
+		to.send("POST", contentsPath, string(page.Data[0]))
+		if ephemeral == "true" {
+			to.send("POST", inst+instance, "")
+		}
+		to.rows([]endpointCase{
+			{"GET", list, "", 200, `…"override":{"enabled":false,"metadata":{}},"registered":{"enabled":true,`},
+			{"DELETE", inst + "/override" + instance + "&offlineOnly=true", "", 200, "ok"},
+			{"GET", list, "", 200, `…"enabled":true,"ephemeral":` + ephemeral + `,"weight":1,"metadata":{}}]`},
+		})
+	}
+}
+
 // An operator's override of an ephemeral instance survives a restore, whether the instance
 // registers before or after the restore.
 func TestOverridesAreRestored(t *testing.T) {

@@ -26,11 +26,13 @@ type clientSummary struct {
 	Subscribed int    `json:"subscribed"` // services
 	Agent      string `json:"agent"`      // as sent when subscribing
 	App        string `json:"app"`
+	Offline    int    `json:"offline,omitempty"` // instances
 }
 
 // showClients lists, by IP address, the clients of the services that the caller may read.
 func (r *request) showClients() error {
 	ipFilter := r.stringOr("ip", "")
+	offlineOnly := r.springBool("offline", false)
 	no, size := r.page(1, 50)
 	if r.err != nil {
 		return r.err
@@ -47,6 +49,11 @@ func (r *request) showClients() error {
 			summaryOf(ipaddr.Canonical(p.IP)).Registered++
 		}
 	}
+	for _, in := range r.s.offlineInstances() {
+		if r.canRead(in.key) && ipaddr.HostMatches(in.ip, ipFilter) {
+			summaryOf(in.ip).Offline++
+		}
+	}
 	for _, s := range r.subscriptions() {
 		ip := s.Addr.Addr().WithZone("").String()
 		if ipaddr.HostMatches(ip, ipFilter) {
@@ -56,7 +63,9 @@ func (r *request) showClients() error {
 	}
 	list := make([]*clientSummary, 0, len(seen))
 	for _, c := range seen {
-		list = append(list, c)
+		if !offlineOnly || c.Offline > 0 {
+			list = append(list, c)
+		}
 	}
 	slices.SortFunc(list, func(a, b *clientSummary) int { return cmp.Compare(a.IP, b.IP) })
 	return r.result(struct {
@@ -91,9 +100,11 @@ func (r *request) showClient() error {
 	type (
 		instance struct {
 			serviceRef
-			Port    int  `json:"port"`
-			Healthy bool `json:"healthy"`
-			Enabled bool `json:"enabled"`
+			Port       int  `json:"port"`
+			Healthy    bool `json:"healthy"`
+			Enabled    bool `json:"enabled"`
+			Overridden bool `json:"overridden,omitempty"`
+			Drained    bool `json:"drained,omitempty"`
 		}
 		config struct {
 			Tenant string `json:"tenant"`
@@ -106,10 +117,18 @@ func (r *request) showClient() error {
 		Registered []instance   `json:"registered"`
 		Subscribed []serviceRef `json:"subscribed"`
 		Listens    []config     `json:"listens"`
-	}{[]instance{}, []serviceRef{}, []config{}}
+		Absent     []instance   `json:"absent,omitempty"` // drained, and not running
+	}{[]instance{}, []serviceRef{}, []config{}, nil}
 	for _, p := range r.s.publishedInstances(r.canRead) {
 		if ipaddr.Equal(p.IP, ip) {
-			out.Registered = append(out.Registered, instance{serviceRefOf(p.Key), p.Port, p.Healthy, p.Enabled})
+			v := r.s.cfg.Reader.View(p.Key)
+			drained := !p.Enabled && v != nil && (v.DataModel == naming.V1 || v.Overrides[p.Addr()].Offline())
+			out.Registered = append(out.Registered, instance{serviceRefOf(p.Key), p.Port, p.Healthy, p.Enabled, p.Registered != nil, drained})
+		}
+	}
+	for _, in := range r.s.offlineInstances() {
+		if in.absent && in.ip == ip && r.canRead(in.key) {
+			out.Absent = append(out.Absent, instance{serviceRef: serviceRefOf(in.key), Port: in.port, Overridden: true, Drained: true})
 		}
 	}
 	for _, s := range r.subscriptions() {

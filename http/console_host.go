@@ -1,6 +1,7 @@
 package http
 
 import (
+	"cmp"
 	"context"
 	"slices"
 
@@ -32,16 +33,19 @@ func (r *request) showHost() error {
 	defer cancel()
 	_ = r.s.cfg.SyncStore(ctx)
 	list := []adminapi.HostInstance{}
+	absent := []adminapi.HostInstance{}
 	for key := range r.readable(r.s.cfg.Reader.Services(namespace)) {
 		if v := r.s.cfg.Reader.View(key); v != nil {
 			list = append(list, r.hostInstances(v, address)...)
+			absent = append(absent, r.absentInstances(v, address)...)
 		}
 	}
 	return r.result(struct {
 		Instances []adminapi.HostInstance `json:"instances"`
+		Absent    []adminapi.HostInstance `json:"absent"`
 		In1XMode  bool                    `json:"in1xMode"`
 		Filtered  bool                    `json:"filtered"`
-	}{list, r.s.cfg.In1XMode(), !r.readsAll()})
+	}{list, absent, r.s.cfg.In1XMode(), !r.readsAll()})
 }
 
 func (r *request) hostInstances(v *naming.View, address string) (list []adminapi.HostInstance) {
@@ -49,16 +53,102 @@ func (r *request) hostInstances(v *naming.View, address string) (list []adminapi
 	if !slices.ContainsFunc(v.Instances, atHost) {
 		return nil
 	}
-	writable := !r.authRequired() || r.caller.Allows(auth.Write, resource(v.Key))
 	servedElsewhere := slices.ContainsFunc(v.Registered(), func(in *naming.Instance) bool { return in.Available() && !atHost(in) })
 	for _, in := range v.All() { // a hidden one could be listed at any time
-		if atHost(in) {
-			list = append(list, adminapi.HostInstance{
-				Namespace: v.Key.Namespace, Group: v.Key.Group, Service: v.Key.Name,
-				IP: in.IP, Port: in.Port, Cluster: in.Cluster, Ephemeral: in.Ephemeral,
-				Enabled: in.Enabled, Writable: writable, Last: in.Available() && !servedElsewhere,
-			})
+		if !atHost(in) {
+			continue
 		}
+		base := in.Base()
+		x := r.hostInstance(v, in.Addr())
+		// In 1.x a drain edits the registration, and a bridge copies a drain into its mirrored one.
+		mayBeEdited := v.DataModel == naming.V1 && !x.Overridden || in.Client.IsMirror()
+		x.Ephemeral = in.Ephemeral
+		x.Enabled = in.Enabled
+		x.RegisteredOffline = !base.Enabled && !mayBeEdited
+		x.NeedsOverride = in.Available() && (!base.Enabled || base.Weight == 0)
+		x.Last = in.Available() && !servedElsewhere
+		list = append(list, x)
 	}
 	return slices.Compact(list) // the protocols of a batch
+}
+
+func (r *request) absentInstances(v *naming.View, address string) (list []adminapi.HostInstance) {
+	for _, a := range absentOverrides(v) {
+		if ipaddr.Names(address, a.IP, a.Port) {
+			x := r.hostInstance(v, a)
+			x.Absent = true
+			list = append(list, x)
+		}
+	}
+	return list
+}
+
+// hostInstance returns what is known about an address without its registration.
+func (r *request) hostInstance(v *naming.View, a naming.Addr) adminapi.HostInstance {
+	o := v.Overrides[a]
+	return adminapi.HostInstance{
+		Namespace: v.Key.Namespace, Group: v.Key.Group, Service: v.Key.Name, IP: a.IP, Port: a.Port, Cluster: a.Cluster,
+		Writable:   !r.authRequired() || r.caller.Allows(auth.Write, resource(v.Key)),
+		Overridden: o != nil, Drained: o.Offline(),
+	}
+}
+
+// absentOverrides returns the addresses that have an override but no instance, sorted.
+func absentOverrides(v *naming.View) (list []naming.Addr) {
+	for a := range v.Overrides {
+		inCluster := func(in *naming.Instance) bool { return in.Cluster == a.Cluster }
+		if !slices.ContainsFunc(naming.AtHost(v.All(), a.IP, a.Port), inCluster) {
+			list = append(list, a)
+		}
+	}
+	slices.SortFunc(list, func(a, b naming.Addr) int {
+		return cmp.Or(cmp.Compare(a.IP, b.IP), cmp.Compare(a.Port, b.Port), cmp.Compare(a.Cluster, b.Cluster))
+	})
+	return list
+}
+
+// offlineInstance is an instance that is offline or, if it is absent, would return offline.
+type offlineInstance struct {
+	key    naming.Key
+	ip     string // canonical
+	port   int
+	absent bool
+}
+
+func (s *Server) offlineInstances() (list []offlineInstance) {
+	for key := range s.cfg.Reader.Services("") {
+		v := s.cfg.Reader.View(key)
+		if v == nil {
+			continue
+		}
+		for _, in := range v.Instances {
+			if !in.Enabled {
+				list = append(list, offlineInstance{key: key, ip: ipaddr.Canonical(in.IP), port: in.Port})
+			}
+		}
+		for _, a := range absentOverrides(v) {
+			if v.Overrides[a].Offline() {
+				list = append(list, offlineInstance{key: key, ip: ipaddr.Canonical(a.IP), port: a.Port, absent: true})
+			}
+		}
+	}
+	return list
+}
+
+// offlineHosts are the hosts with an offline instance.
+type offlineHosts struct {
+	Count int      `json:"count"`
+	IPs   []string `json:"ips"`
+}
+
+func (r *request) offlineHosts() offlineHosts {
+	ips := []string{}
+	for _, in := range r.s.offline.get(unhealthyTTL, r.s.offlineInstances) {
+		if r.canRead(in.key) {
+			ips = append(ips, in.ip)
+		}
+	}
+	slices.Sort(ips)
+	ips = slices.Compact(ips)
+	return offlineHosts{Count: len(ips), IPs: ips[:min(len(ips), maxUnhealthyListed)]}
 }

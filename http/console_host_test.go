@@ -31,3 +31,23 @@ func TestHostShowsPermissions(t *testing.T) {
 		t.Errorf("a reader of dev got %s, want a filtered list with one instance that is not writable", got)
 	}
 }
+
+func TestStoppedHostIsShownOfflineToItsReaders(t *testing.T) {
+	r, token := secretRig(t)
+	as := func(user string) string { return "Authorization: Bearer " + token(user) }
+	for _, method := range []string{"POST", "PATCH", "DELETE"} {
+		r.send(method, inst+"?namespaceId=prod&serviceName=s&ip=127.0.0.9&port=80&enabled=false", "", as(accesstest.Admin))
+	}
+	for path, want := range map[string]string{
+		"/v1/console/troubles":                  `"ips":["127.0.0.9"]`,
+		"/v1/console/clients?offline=true":      `"count":1,"clients":[{"ip":"127.0.0.9"`,
+		"/v1/console/client?ip=127.0.0.9":       `"drained":true`,
+		"/v1/ns/catalog/host?address=127.0.0.9": `"absent":true`,
+	} {
+		for _, user := range []string{accesstest.Admin, accesstest.Plain} {
+			if got := r.send("GET", path, "", as(user)).body; strings.Contains(got, want) != (user == accesstest.Admin) {
+				t.Errorf("%s as %s: got %s, want %s only for the administrator", path, user, got, want)
+			}
+		}
+	}
+}

@@ -31,6 +31,7 @@ type problems struct {
 	Proposals waitingRollouts    `json:"proposals"`
 	Nodes     []outage.Condition `json:"nodeConditions"`
 	Missing   []string           `json:"missingNodes"`
+	Offline   offlineHosts       `json:"offlineHosts"`
 }
 
 type waitingRollouts struct {
@@ -51,6 +52,7 @@ func (r *request) showProblems() error {
 		Worst: []serviceHealthResponse{}, Outages: []serviceHealthResponse{}, ByNamespace: map[string]int{},
 		Paused: r.waitingRollouts(rollout.Paused), Proposals: r.waitingRollouts(rollout.Proposed),
 		Nodes: append([]outage.Condition{}, status.Conditions...), Missing: append([]string{}, status.Missing...),
+		Offline: r.offlineHosts(),
 	}
 	lost := outages(status.Outages)
 	for _, key := range status.Services {

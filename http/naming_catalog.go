@@ -44,6 +44,7 @@ func (r *request) catalogInstances() error {
 	cluster := r.springString("clusterName")
 	no, size := r.springInt("pageNo"), r.springInt("pageSize")
 	health, words := r.healthFilter(), strings.Fields(strings.ToLower(r.filterParam("contains")))
+	withOverrides := r.springBool("withOverrides", false)
 	if len(words) > maxFilterWords {
 		r.setErr(errdefs.Invalid("contains has more than %d words", maxFilterWords))
 	}
@@ -62,6 +63,9 @@ func (r *request) catalogInstances() error {
 		if (cluster == "" || in.Cluster == cluster) && (health == "" || !in.Healthy) && hasWords(in, words) {
 			list = append(list, in)
 		}
+	}
+	if withOverrides {
+		return r.listWithOverrides(v, pageOf(list, no, size), len(list))
 	}
 	r.json(wire.AppendCatalogInstances(r.begin(), "list", key, pageOf(list, no, size), len(list), r.usesV1Model()))
 	return nil

@@ -31,6 +31,7 @@ type Server struct {
 	ownedCounts  cached[ownedCounts]
 	clientCounts cached[clientCounts]
 	unhealthy    cached[[]serviceHealth]
+	offline      cached[[]offlineInstance]
 	hosted       cached[map[string][]naming.Key]
 	metadata     metadataCache
 	samples      sampleHistory

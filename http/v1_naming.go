@@ -10,6 +10,7 @@ func v1NamingRows() []row {
 		instanceListRows(), // /v1/ns/instance/list
 		beatRows(),         // /v1/ns/instance/beat
 		batchRows(),        // /v1/ns/instance/metadata/batch
+		overrideRows(),     // /v1/ns/instance/override
 		serviceRows(),      // /v1/ns/service
 		subscriberRows(),   // /v1/ns/service/subscribers
 		catalogRows(),      // /v1/ns/catalog

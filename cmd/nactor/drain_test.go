@@ -90,3 +90,55 @@ func TestDrain(t *testing.T) {
 		}
 	}
 }
+
+func TestMaintenance(t *testing.T) {
+	addr := startServer(t, settings.Options{Mode: "standalone", Set: []string{
+		"server.port=0", "server.address=127.0.0.1", "nactor.admission.enabled=false",
+	}})
+	const instance = "/nacos/v1/ns/instance?serviceName=cart&ip=127.0.0.5&port=80&ephemeral=false&"
+	proxy := httputil.NewSingleHostReverseProxy(&url.URL{Scheme: "http", Host: addr})
+	oldOwner := httptest.NewServer(http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
+		if r.Method == http.MethodDelete {
+			http.Error(w, "upgrade it", http.StatusBadRequest)
+			return
+		}
+		if r.URL.Query().Get("enabled") == "false" {
+			return // it sees no change
+		}
+		proxy.ServeHTTP(w, r)
+	}))
+	defer oldOwner.Close()
+	for _, step := range []struct {
+		request, server, line string
+		code                  int
+		text                  string
+	}{
+		{"POST enabled=false", addr, "instance drain 127.0.0.5", exit.OK, "keep offline"},
+		{"", oldOwner.URL, "instance undrain 127.0.0.5", exit.Partial, "upgrade it"},
+		{"POST weight=2", addr, "service show cart", exit.OK, "offline DEFAULT 2 persistent"},
+		{"PATCH weight=7", addr, "service show cart", exit.OK, "offline (registered: online), weight 7 (registered: 2)"},
+		{"", oldOwner.URL, "instance undrain 127.0.0.5", exit.OK, "run: nactor instance reset 127.0.0.5"},
+		{"", addr, "instance drain 127.0.0.5 --force", exit.OK, "take offline"},
+		{"DELETE", addr, "instance undrain 127.0.0.5", exit.OK, "end the drain: not running"},
+		{"POST", addr, "service show cart", exit.OK, "healthy DEFAULT 7"},
+		{"POST enabled=false", addr, "instance undrain 127.0.0.5", exit.OK, "Now online: 0 of 1"},
+		{"", oldOwner.URL, "instance drain 127.0.0.5", exit.Partial, "can still go online"},
+		{"", addr, "instance undrain 127.0.0.5 --force", exit.OK, "Now online: 1 of 1"},
+		{"", addr, "instance reset 127.0.0.5", exit.Conflict, "ends its traffic: LAST"},
+		{"POST", addr, "instance reset cart 127.0.0.5 -g OTHER", exit.NotFound, "OTHER@@cart"},
+		{"", addr, "instance reset cart 127.0.0.5:80", exit.OK, "Now as registered: 1 of 1"},
+		{"", addr, "service show cart", exit.OK, "METADATA\n127.0.0.5:80 healthy DEFAULT 1"},
+		{"DELETE", addr, "instance undrain 127.0.0.5", exit.OK, "Nothing to change"},
+		{"", addr, "instance undrain 127.0.0.5:81", exit.NotFound, "check the address"},
+	} {
+		if method, params, _ := strings.Cut(step.request, " "); method != "" {
+			if err := proctest.OK(proctest.Send(addr, "", method, instance+params, "")); err != nil {
+				t.Fatal(err)
+			}
+		}
+		code, stdout, stderr := runCLI(strings.Fields(step.line + " --server " + step.server)...)
+		if code != step.code || !strings.Contains(clitest.Squeeze(stdout+stderr), step.text) {
+			t.Fatalf("%s, %s: got exit code %d, want %d and %q in:\n%s%s", step.request, step.line, code, step.code, step.text, stdout, stderr)
+		}
+	}
+}

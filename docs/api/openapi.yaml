@@ -134,6 +134,7 @@ paths:
       operationId: patchInstance
       tags: [instances]
       summary: Updates the overrides of an instance; omitted fields are unchanged.
+      description: If the instance is registered as online, `enabled=true` leaves the online state to its application.
       parameters:
       - {$ref: '#/components/parameters/serviceName'}
       - {$ref: '#/components/parameters/groupName'}
@@ -178,6 +179,32 @@ paths:
               schema: {$ref: '#/components/schemas/InstanceDetail'}
         '400': {$ref: '#/components/responses/Invalid'}
         '404': {$ref: '#/components/responses/NotFound'}
+        '500': {$ref: '#/components/responses/Refused'}
+        '503': {$ref: '#/components/responses/Unavailable'}
+  /v1/ns/instance/override:
+    delete:
+      operationId: resetInstance
+      tags: [instances]
+      summary: Removes the override of an instance, if it has one. The instance need not be registered. Nactor only.
+      parameters:
+      - {$ref: '#/components/parameters/serviceName'}
+      - {$ref: '#/components/parameters/groupName'}
+      - {$ref: '#/components/parameters/namespaceId'}
+      - {$ref: '#/components/parameters/ip'}
+      - {$ref: '#/components/parameters/port'}
+      - {$ref: '#/components/parameters/clusterName'}
+      - name: offlineOnly
+        in: query
+        description: Only undoes that an operator took the instance offline, as `nactor instance undrain` does.
+        schema: {type: boolean, default: false}
+      responses:
+        '200':
+          description: Success.
+          content:
+            text/plain:
+              schema: {type: string}
+              example: ok
+        '400': {$ref: '#/components/responses/Invalid'}
         '500': {$ref: '#/components/responses/Refused'}
         '503': {$ref: '#/components/responses/Unavailable'}
   /v1/ns/instance/list:
@@ -600,6 +627,10 @@ paths:
         in: query
         description: 'Nactor only. Up to 16 words that must each occur in the `ip:port` or in a `key=value` of the metadata, in any letter case.'
         schema: {type: string}
+      - name: withOverrides
+        in: query
+        description: Nactor only. Lists each instance with its override.
+        schema: {type: boolean, default: false}
       responses:
         '200':
           description: Success.
@@ -614,7 +645,9 @@ paths:
                       oneOf:
                       - {$ref: '#/components/schemas/Instance'}
                       - {$ref: '#/components/schemas/InstanceBy1X'}
+                      - {$ref: '#/components/schemas/InstanceWithOverride'}
                   count: {type: integer}
+                  in1xMode: {type: boolean, description: With `withOverrides`. An edit changes the registration itself.}
                 required: [list, count]
                 additionalProperties: false
         '400': {$ref: '#/components/responses/Invalid'}
@@ -3510,6 +3543,12 @@ paths:
                       outagesByNamespace: {type: object, additionalProperties: {type: integer}}
                       pausedRollouts: {$ref: '#/components/schemas/WaitingRollouts'}
                       proposals: {$ref: '#/components/schemas/WaitingRollouts'}
+                      offlineHosts:
+                        type: object
+                        description: Hosts with an offline instance.
+                        properties:
+                          count: {type: integer}
+                          ips: {type: array, items: {type: string}, description: The first 20.}
                       nodeConditions:
                         type: array
                         items:
@@ -3919,6 +3958,10 @@ paths:
         in: query
         description: Part of the address.
         schema: {type: string}
+      - name: offline
+        in: query
+        description: Only clients with an offline instance.
+        schema: {type: boolean, default: false}
       - name: pageNo
         in: query
         description: Page number, starting at 1.
@@ -3948,6 +3991,7 @@ paths:
                           properties:
                             ip: {type: string}
                             registered: {type: integer, description: Instances.}
+                            offline: {type: integer, description: 'Offline instances, including drained ones that are not running.'}
                             subscribed: {type: integer, description: Services.}
                             agent: {type: string}
                             app: {type: string}
@@ -4033,20 +4077,11 @@ paths:
                     properties:
                       instances:
                         type: array
-                        items:
-                          type: object
-                          properties:
-                            namespace: {type: string}
-                            group: {type: string}
-                            serviceName: {type: string}
-                            ip: {type: string}
-                            port: {type: integer}
-                            clusterName: {type: string}
-                            ephemeral: {type: boolean}
-                            enabled: {type: boolean}
-                            writable: {type: boolean, description: The caller may change it.}
-                            last: {type: boolean, description: Without the host its service would have no available instance.}
-                          additionalProperties: false
+                        items: {$ref: '#/components/schemas/HostInstance'}
+                      absent:
+                        type: array
+                        description: Overrides whose instances have gone.
+                        items: {$ref: '#/components/schemas/HostInstance'}
                       in1xMode: {type: boolean, description: Registering again undoes an override.}
                       filtered: {type: boolean, description: The caller may not read everything.}
                     required: [instances, in1xMode, filtered]
@@ -4082,17 +4117,11 @@ paths:
                     properties:
                       registered:
                         type: array
-                        items:
-                          type: object
-                          properties:
-                            namespace: {type: string}
-                            group: {type: string}
-                            serviceName: {type: string}
-                            port: {type: integer}
-                            healthy: {type: boolean}
-                            enabled: {type: boolean}
-                          required: [namespace, group, serviceName, port, healthy, enabled]
-                          additionalProperties: false
+                        items: {$ref: '#/components/schemas/ClientInstance'}
+                      absent:
+                        type: array
+                        description: Offline overrides whose instances have gone.
+                        items: {$ref: '#/components/schemas/ClientInstance'}
                       subscribed:
                         type: array
                         items:
@@ -9032,6 +9061,60 @@ components:
         checkOutput: {type: string}
         reason: {type: string, description: Why a persistent instance is not checked., enum: [type-none, switched-off, server-host, forbidden-address]}
       required: [ip, port, clusterName, ephemeral]
+      additionalProperties: false
+    HostInstance:
+      type: object
+      properties:
+        namespace: {type: string}
+        group: {type: string}
+        serviceName: {type: string}
+        ip: {type: string}
+        port: {type: integer}
+        clusterName: {type: string}
+        ephemeral: {type: boolean}
+        enabled: {type: boolean}
+        overridden: {type: boolean, description: It has an override.}
+        drained: {type: boolean, description: Its override keeps it offline.}
+        absent: {type: boolean, description: Only its override is left.}
+        registeredOffline: {type: boolean, description: Its application has registered it as offline.}
+        needsOverride: {type: boolean, description: It would be unavailable without its override.}
+        writable: {type: boolean, description: The caller may change it.}
+        last: {type: boolean, description: Without the host its service would have no available instance.}
+      additionalProperties: false
+    ClientInstance:
+      type: object
+      properties:
+        namespace: {type: string}
+        group: {type: string}
+        serviceName: {type: string}
+        port: {type: integer}
+        healthy: {type: boolean}
+        enabled: {type: boolean}
+        overridden: {type: boolean, description: It has an override.}
+        drained: {type: boolean, description: Its override keeps it offline.}
+      required: [namespace, group, serviceName, port, healthy, enabled]
+      additionalProperties: false
+    InstanceWithOverride:
+      type: object
+      description: '`override` has only what an operator has set, and `registered` what the application has. Both are absent without an override.'
+      properties:
+        ip: {type: string}
+        port: {type: integer}
+        clusterName: {type: string}
+        healthy: {type: boolean}
+        ephemeral: {type: boolean}
+        enabled: {type: boolean}
+        weight: {type: number}
+        metadata: {type: object, additionalProperties: {type: string}}
+        override: {$ref: '#/components/schemas/InstanceValues'}
+        registered: {$ref: '#/components/schemas/InstanceValues'}
+      additionalProperties: false
+    InstanceValues:
+      type: object
+      properties:
+        enabled: {type: boolean}
+        weight: {type: number}
+        metadata: {type: object, additionalProperties: {type: string}}
       additionalProperties: false
     ServiceHealth:
       type: object

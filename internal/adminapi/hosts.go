@@ -13,8 +13,18 @@ type HostInstance struct {
 	Ephemeral bool   `json:"ephemeral"`
 	Enabled   bool   `json:"enabled"`
 	Writable  bool   `json:"writable"`
-	Last      bool   `json:"last"` // without the host, its service has no available instance
+
+	Absent            bool `json:"absent"`
+	Overridden        bool `json:"overridden"`
+	Drained           bool `json:"drained"`           // its override keeps it offline
+	RegisteredOffline bool `json:"registeredOffline"` // by its application
+	NeedsOverride     bool `json:"needsOverride"`     // it would be unavailable without its override
+
+	Last bool `json:"last"` // without the host, its service has no available instance
 }
 
 // Address returns the instance's ip:port.
 func (in HostInstance) Address() string { return ipaddr.JoinHostPort(in.IP, in.Port) }
+
+// Grouped returns group@@name of the instance's service.
+func (in HostInstance) Grouped() string { return in.Group + "@@" + in.Service }

@@ -33,6 +33,7 @@ var writes = []write{
 	{do: "POST /ns/instance?serviceName=KIND&ip=127.1.1.1&port=80&metadata=a=c&weight=2&ephemeral=EPHEMERAL", read: "/ns/instance/list?serviceName=KIND", has: `"metadata":{"a":"c"}`},
 	{do: "PUT /ns/instance?serviceName=KIND&ip=127.1.1.1&port=80&weight=7&metadata=k=v&ephemeral=EPHEMERAL", read: "/ns/instance?serviceName=KIND&ip=127.1.1.1&port=80", has: `"weight":7.0`},
 	{do: "PATCH /ns/instance?serviceName=KIND&ip=127.1.1.1&port=80&enabled=false", read: "/ns/instance/list?serviceName=KIND", has: `"hosts":[]`},
+	{do: "DELETE /ns/instance/override?serviceName=KIND&ip=127.1.1.1&port=80", read: "/ns/instance/list?serviceName=KIND", has: `"weight":2.0`, edition: "2.X"},
 	{do: "PATCH /ns/instance?serviceName=KIND&ip=127.1.1.1&port=80&enabled=true", read: "/ns/instance/list?serviceName=KIND", has: `"ip":"127.1.1.1"`},
 	{do: "PUT /ns/instance/metadata/batch?serviceName=KIND&metadata=x=y&consistencyType=TYPE&instances=[{%22ip%22:%22127.1.1.1%22,%22port%22:80,%22ephemeral%22:EPHEMERAL}]", read: "/ns/instance?serviceName=KIND&ip=127.1.1.1&port=80", has: `"x":"y"`},
 	{do: "DELETE /ns/instance/metadata/batch?serviceName=KIND&metadata=x=y&consistencyType=TYPE&instances=[{%22ip%22:%22127.1.1.1%22,%22port%22:80,%22ephemeral%22:EPHEMERAL}]", read: "/ns/instance?serviceName=KIND&ip=127.1.1.1&port=80", has: `!"x":"y"`},

@@ -32,7 +32,14 @@ func TestDrainHost(t *testing.T) {
 	p.click("Cancel")
 
 	p.click("Drain host…")
-	p.waitUntil("the last instance needs consent", "document.querySelector('dialog form:invalid .consent')")
+	p.waitForText("Instances to skip: 1")
+	p.checkFits("drain-skip")
+	p.click("Take offline")
+	p.waitForText("1 of 2 offline")
+
+	admin.send("POST", instance+lasting+"&enabled=false", "prod", "stock", "127.0.1.1") // it warms up
+	p.click("Drain host…")
+	p.waitForText("Instances to skip: 1")
 	p.eval(`document.querySelector('.consent').click(), window.realFetch = fetch, window.fetch = (url, options) =>
 		String(options.body).includes('cart') ? Promise.reject(new Error()) : realFetch(url, options), true`)
 	p.click("Take offline")
@@ -40,15 +47,61 @@ func TestDrainHost(t *testing.T) {
 	p.checkFits("drain-partial")
 	p.eval("window.fetch = realFetch, true")
 	p.click("Take offline")
-	p.waitForText("2 of 2 offline")
+	p.waitForText("3 of 3 offline")
 	for ns, want := range map[string]bool{"prod": false, "dev": true} {
 		if got := strings.Contains(admin.send("GET", "/v1/ns/instance/list?serviceName=orders&namespaceId=%s", ns), "127.0.1.1"); got != want {
 			t.Errorf("clients in %s get the host: %t, want %t", ns, got, want)
 		}
 	}
 
+	admin.send("DELETE", instance, "prod", "orders", "127.0.1.1")
+	p.eval("location.hash = '#/', true")
+	p.waitForText("Hosts with offline instances: 1")
+	p.checkFits("drain-overview")
+	p.eval("location.hash = '#/clients?offline=true', true")
+	p.waitForText("3 offline")
+	p.checkFits("drain-clients")
+	p.click("127.0.1.1")
+	p.waitForText("not running")
 	p.click("Bring host online…")
-	p.waitForText("Instances to bring online: 2")
+	p.waitForText("Instances to bring online: 3")
+	p.checkFits("drain-undo")
 	p.click("Bring online")
-	p.waitForNoText("of 2 offline")
+	p.waitForText("1 of 2 offline")
+	p.waitForNoText("overridden")
+
+	admin.send("PUT", instance, "prod", "stock", "127.0.1.1")
+	admin.send("PUT", instance, "prod", "cart", "127.0.1.1")
+	p.eval("location.hash += '&reload=1', true")
+	p.click("Remove overrides…")
+	p.waitForText("Instances to skip: 1")
+	p.click("Remove overrides")
+	p.waitUntil("only stock has an override", `document.querySelector('main').innerText.match(/overridden/g).length === 1`)
+}
+
+func TestOverrideIsShownAndRemoved(t *testing.T) {
+	t.Parallel()
+	b := startBrowser(t)
+	s := proctest.Start(t, t.TempDir(), withAuth...)
+	admin := logIn(t, s.Addr, "nacos")
+	const instance = "/v1/ns/instance?port=80&serviceName=cart&ip=127.0.1.1&ephemeral=false"
+	admin.send("POST", instance+"&metadata=version=1,zone=a")
+	p := b.open(s.Addr, "#/service?name=cart&group=DEFAULT_GROUP")
+	p.logIn("nacos")
+	p.waitForText("127.0.1.1:80")
+	p.eval(`document.querySelector('td .actions button').click(), true`)
+	p.waitUntil("the dialog is open", `document.querySelector('dialog textarea')`)
+	p.eval(`document.querySelector('dialog textarea').value = '{"version": "1", "zone": "b"}', true`)
+	p.click("Save")
+	p.waitUntil("only the zone is set", `document.querySelector('.override')?.innerText === 'zone=b (registered: a)'`)
+	p.checkFits("override")
+	p.click("中文")
+	p.waitForText("注册值")
+	p.checkFits("override-zh")
+	p.click("English")
+	p.click("Remove override…")
+	p.waitForText("Remove the override of")
+	p.checkFits("override-remove")
+	p.click("Remove override")
+	p.waitForNoText("(registered: a)")
 }

@@ -86,6 +86,13 @@ const waiting = ({ count, configs }, text) =>
       ]
     : []
 
+function offlineAlerts(hosts) {
+  if (!hosts?.count) return []
+  const text = t('Hosts with offline instances: {n}', { n: number(hosts.count) })
+  const names = hosts.ips.slice(0, maxNamed).map(ip => ({ text: ip, to: link('client', { name: ip }) }))
+  return [{ kind: 'warn', text, names, to: link('clients', { offline: 'true' }) }]
+}
+
 // alertsOf returns a list of {kind, text, names, to}. names links to the affected services, and to
 // links to the full list.
 export function alertsOf({
@@ -99,6 +106,7 @@ export function alertsOf({
   nodeConditions,
   pausedRollouts,
   proposals,
+  offlineHosts,
   upgrade,
 }) {
   const down = services.filter(s => !s.availableInstanceCount && !s.outage),
@@ -154,6 +162,7 @@ export function alertsOf({
           },
         ]
       : []),
+    ...offlineAlerts(offlineHosts),
     ...waiting(proposals, t('Proposals that wait for a review: {n}', { n: number(proposals.count) })),
     ...rejections.slice(0, maxNamed).map(r => ({
       kind: 'warn',

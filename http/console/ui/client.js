@@ -7,13 +7,17 @@ import { namespaceId, Namespace } from './namespace.js'
 import { RecentEvents } from './events.js'
 import { ActionButton } from './form.js'
 import { mayWriteService } from './access.js'
-import { reviewHost } from './drain.js'
+import { reviewHost, drain, undrain, reset } from './drain.js'
 
 export const title = ({ name }) => name ?? t('Client')
 export const parentPage = 'clients'
 export const pollInterval = 10_000
 
-export const load = async ({ name }, signal) => (await get('v1/console/client', { ip: name }, signal)).data
+export async function load({ name }, signal) {
+  const { data } = await get('v1/console/client', { ip: name }, signal)
+  const absent = (data.absent ?? []).map(i => ({ ...i, absent: true }))
+  return { ...data, registered: [...data.registered, ...absent] }
+}
 
 const service = {
   head: t('Service'),
@@ -33,32 +37,26 @@ export const Section = ({ head, rows, none, name, columns }) =>
 
 const isOffline = i => i.enabled === false // a node of 0.5.0 does not say
 
-const status = i => html`<span>${isOffline(i) && html`<${Badge} kind="warn">${t('offline')}<//>`}
-  ${
-    i.healthy
-      ? !isOffline(i) && html`<${Badge} kind="ok">${t('healthy')}<//>`
-      : html`<${Badge} kind="bad">${t('unhealthy')}<//>`
-  }</span>`
+const status = i => html`<span>
+  ${isOffline(i) && html`<${Badge} kind="warn">${t('offline')}<//>`}
+  ${i.healthy && !isOffline(i) && html`<${Badge} kind="ok">${t('healthy')}<//>`}
+  ${!i.healthy && !i.absent && html`<${Badge} kind="bad">${t('unhealthy')}<//>`}
+  ${i.absent && html`<${Badge}>${t('not running')}<//>`}
+  ${i.overridden && html`<${Badge}>${t('overridden')}<//>`}</span>`
 
 function HostActions({ ip, instances }) {
   const writable = instances.filter(i =>
     mayWriteService({ namespaceId: i.namespace, groupName: i.group, serviceName: i.serviceName }),
   )
   const offline = instances.filter(isOffline).length
-  return (
-    writable.length + offline > 0 &&
-    html`<div class="actions">
-    ${!writable.every(isOffline) && html`<${ActionButton} run=${() => reviewHost(ip, false)}>${t('Drain host…')}<//>`}
-    ${
-      writable.some(isOffline) &&
-      html`<${ActionButton} run=${() => reviewHost(ip, true)}>${t('Bring host online…')}<//>`
-    }
-    ${
-      offline > 0 &&
-      html`<${Badge} kind="warn">
-  ${t('{n} of {all} offline', { n: number(offline), all: number(instances.length) })}<//>`
-    }</div>`
-  )
+  if (writable.length + offline === 0) return null
+  const button = (action, text) => html`<${ActionButton} run=${() => reviewHost(ip, action())}>${text}<//>`
+  const count = t('{n} of {all} offline', { n: number(offline), all: number(instances.length) })
+  return html`<div class="actions">
+    ${writable.some(i => !i.drained) && button(drain, t('Drain host…'))}
+    ${writable.some(isOffline) && button(undrain, t('Bring host online…'))}
+    ${writable.some(i => i.overridden) && button(reset, t('Remove overrides…'))}
+    ${offline > 0 && html`<${Badge} kind="warn">${count}<//>`}</div>`
 }
 
 export const view = ({ registered, subscribed, listens }, { name }) => html`

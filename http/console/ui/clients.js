@@ -1,5 +1,5 @@
 // The naming clients of all nodes, listed by IP address.
-import { html, Table, Pagination, Filter } from './ui.js'
+import { html, Table, Pagination, Filter, CheckboxFilter, Badge } from './ui.js'
 import { link } from './router.js'
 import { t, number } from './i18n.js'
 import { get } from './api.js'
@@ -9,20 +9,24 @@ const size = 50
 export const title = () => t('Clients')
 export const pollInterval = 10_000
 
-export const load = async ({ q, page = 1 }, signal) =>
-  (await get('v1/console/clients', { ip: q, pageNo: page, pageSize: size }, signal)).data
+export const load = async ({ q, offline, page = 1 }, signal) =>
+  (await get('v1/console/clients', { ip: q, offline, pageNo: page, pageSize: size }, signal)).data
 
 // Client links to the details of the client at an IP address.
 export const Client = ({ ip, children }) =>
   html`<a class="code" href=${link('client', { name: ip })}>${children ?? ip}</a>`
 
+const address = ({ ip, offline }) => html`<span><${Client} ip=${ip} />${' '}
+  ${offline > 0 && html`<${Badge} kind="warn">${t('{n} offline', { n: number(offline) })}<//>`}</span>`
+
 export const view = ({ count, clients }, { q = '' }) => html`
   <p>${t('Clients that register instances or subscribe to services. To find a client that only reads configurations, enter its full IP address.')}</p>
-  <div class="filters"><${Filter} name="q" label=${t('Address')} /></div>
+  <div class="filters"><${Filter} name="q" label=${t('Address')} />
+    <${CheckboxFilter} name="offline" label=${t('Offline only')} /></div>
   ${
     count
       ? html`<${Table} label=${t('Clients')} rows=${clients} name=${c => c.ip} columns=${[
-          { head: t('Address'), cell: c => html`<${Client} ip=${c.ip} />` },
+          { head: t('Address'), cell: address },
           { head: t('Client'), cell: c => c.agent || '–' },
           { head: t('Application'), cell: c => c.app || '–' },
           { head: t('Instances'), number: true, cell: c => number(c.registered) },

@@ -1,9 +1,10 @@
-// Taking a host offline in all its services, and bringing it back.
+// Changing all instances of a host: drain, undrain, and the removal of overrides.
 import { html, Badge } from './ui.js'
 import { openDialog } from './form.js'
 import { t, number } from './i18n.js'
 import { get, send, mapConcurrently, needsRelease, reported, UserError } from './api.js'
 import { namespaceLabel } from './namespace.js'
+import { removeOverride } from './override.js'
 
 const getHost = async address => (await needsRelease(get('v1/ns/catalog/host', { address }))).data
 const paramsOf = i => ({
@@ -16,99 +17,153 @@ const paramsOf = i => ({
   ephemeral: i.ephemeral,
 })
 const id = i => JSON.stringify(paramsOf(i))
-const isLast = i => i.writable && i.last
+const setEnabled = (i, enabled) => send('PATCH', 'v1/ns/instance', { ...paramsOf(i), enabled })
+const withAbsent = host => [...host.instances, ...(host.absent ?? [])]
 
-const List = ({ label, instances }) =>
-  html`<ul class="names drain" tabindex="0" aria-label=${label}>${instances.map(
-    i => html`<li>
-  ${i.serviceName} ${isLast(i) && html`<${Badge} kind="bad">${t('last available instance')}<//>`}<br />
-  <small>${[
-    namespaceLabel(i.namespace),
-    i.group,
-    i.clusterName !== 'DEFAULT' && i.clusterName,
-    `${t('Port')} ${i.port}`,
-    i.failure,
-  ]
-    .filter(Boolean)
-    .join(' · ')}</small></li>`,
-  )}</ul>`
+// An action changes its targets. If one is risky, the dialog has a checkbox, whose value is force.
+// Without it, the action leaves out the instances that it skips.
 
-function Plan({ host, instances, enabled }) {
-  const changing = instances.filter(i => i.writable).sort((a, b) => b.last - a.last)
-  const denied = instances.filter(i => !i.writable)
-  const head = enabled
-    ? t('Instances to bring online: {n}', { n: number(changing.length) })
-    : t('Instances to take offline: {n}', { n: number(changing.length) })
-  const deniedHead = t('Unchanged, because you may not write them: {n}', { n: number(denied.length) })
-  return html`<h3>${head}</h3>${changing.length > 0 && html`<${List} label=${head} instances=${changing} />`}
-    ${denied.length > 0 && html`<h3>${deniedHead}</h3><${List} label=${deniedHead} instances=${denied} />`}
-    <p class="muted">${
-      enabled
-        ? t('This includes instances that were offline before the drain.')
-        : t(
-            'Services that the host registers later are not covered. An instance is online again if it returns after its override has expired, by default 60 s after it has gone.',
-          )
-    }
-      ${' '}${host.filtered && t('Services that you may not read are neither listed nor changed.')}</p>
-    ${
-      host.in1xMode &&
-      !enabled &&
-      html`<p class="note">${t('The cluster is in 1.X mode: an instance is online as soon as it registers again.')}</p>`
-    }
-    ${
-      changing.some(isLast) &&
-      html`<label class="note consent"><input type="checkbox" required />
-      ${t('Also take the last available instances offline. Calls to their services will fail.')}</label>`
-    }`
+export const drain = () => ({
+  title: what => t('Drain {what}?', { what }),
+  head: n => t('Instances to take offline: {n}', { n }),
+  note: t(
+    'Services that the host registers later are not covered. An instance that is stopped for over 60 s (by default) comes back online.',
+  ),
+  noteIn1xMode: t('The cluster is in 1.X mode: an instance is online as soon as it registers again.'),
+  consent: t('Also take the last available instances offline. Calls to their services will fail.'),
+  risk: t('last available instance'),
+  button: t('Take offline'),
+  danger: true,
+  // One that is registered as offline may be warming up.
+  targets: host => host.instances.filter(i => i.enabled || (!i.drained && !host.in1xMode)),
+  risky: i => i.last,
+  skips: i => i.last,
+  change: i => setEnabled(i, false),
+})
+
+export const undrain = () => ({
+  title: what => t('Bring {what} online?', { what }),
+  head: n => t('Instances to bring online: {n}', { n }),
+  note: t(
+    'Each goes online once its application has registered it as online. This includes instances that an operator took offline before the drain.',
+  ),
+  consent: t('Also force instances online that are registered as offline.'),
+  risk: t('registered as offline'),
+  button: t('Bring online'),
+  targets: host => withAbsent(host).filter(i => i.drained || (!i.enabled && !i.absent)),
+  risky: i => i.registeredOffline,
+  skips: i => i.registeredOffline && !i.drained,
+  change: (i, force) => (!i.drained || (force && i.registeredOffline) ? setEnabled(i, true) : endDrain(i)),
+})
+
+async function endDrain(i) {
+  try {
+    await removeOverride({ ...paramsOf(i), offlineOnly: true })
+  } catch (error) {
+    const olderNode = error instanceof UserError || error.status === 400 // it can only force an instance online
+    if (!olderNode || i.absent || i.registeredOffline) throw error
+    await setEnabled(i, true)
+  }
+}
+
+export const reset = () => ({
+  title: what => t('Remove the overrides of {what}?', { what }),
+  head: n => t('Overrides to remove: {n}', { n }),
+  note: t('Clients will get the online state, weight and metadata that the application has registered.'),
+  consent: t('Also take the last available instances offline. Calls to their services will fail.'),
+  risk: t('last available instance'),
+  button: t('Remove overrides'),
+  danger: true,
+  targets: host => withAbsent(host).filter(i => i.overridden),
+  risky: i => i.last && i.needsOverride,
+  skips: i => i.last && i.needsOverride,
+  change: i => removeOverride(paramsOf(i)),
+})
+
+// The checkbox counts only for the choice of namespace that it was ticked with.
+const choiceOf = ({ ns = '', consent }) => ({ ns, force: consent === `ns:${ns}` })
+
+function planOf(action, host, { ns, force }) {
+  const targets = action.targets(host).filter(i => !ns || i.namespace === ns)
+  const writable = targets.filter(i => i.writable).sort((a, b) => action.risky(b) - action.risky(a))
+  const skipped = force ? [] : writable.filter(action.skips)
+  const skippedIds = new Set(skipped.map(id)) // the instances of a batch share an override
+  return {
+    changing: writable.filter(i => !skippedIds.has(id(i))),
+    skipped,
+    denied: targets.filter(i => !i.writable),
+    risky: writable.some(action.risky),
+  }
+}
+
+function Item({ of: i, action }) {
+  const cluster = i.clusterName !== 'DEFAULT' && i.clusterName
+  const details = [namespaceLabel(i.namespace), i.group, cluster, `${t('Port')} ${i.port}`, i.failure]
+  return html`<li>
+    ${i.serviceName} ${i.absent && html`<${Badge}>${t('not running')}<//>`}
+    ${i.writable && action.risky(i) && html`<${Badge} kind=${action.danger ? 'bad' : 'warn'}>${action.risk}<//>`}
+    <br /><small>${details.filter(Boolean).join(' · ')}</small></li>`
+}
+
+const List = ({ label, instances, action }) => html`<ul class="names drain" tabindex="0" aria-label=${label}>
+  ${instances.map(i => html`<${Item} of=${i} action=${action} />`)}</ul>`
+
+function Plan({ action, host, choice }) {
+  const { changing, skipped, denied, risky } = planOf(action, host, choice)
+  const section = (instances, head) => {
+    const label = head(number(instances.length))
+    return html`<h3>${label}</h3>
+      ${instances.length > 0 && html`<${List} label=${label} instances=${instances} action=${action} />`}`
+  }
+  const checkbox = html`<input type="checkbox" name="consent" value=${`ns:${choice.ns}`} checked=${choice.force} />`
+  return html`${section(changing, action.head)}
+    ${skipped.length > 0 && section(skipped, n => t('Instances to skip: {n}', { n }))}
+    ${denied.length > 0 && section(denied, n => t('Unchanged, because you may not write them: {n}', { n }))}
+    <p class="muted">${action.note}${' '}
+      ${host.filtered && t('Services that you may not read are neither listed nor changed.')}</p>
+    ${host.in1xMode && action.noteIn1xMode && html`<p class="note">${action.noteIn1xMode}</p>`}
+    ${risky && html`<label class="note consent">${checkbox}${action.consent}</label>`}`
 }
 
 // apply goes on after a failure, and then throws an error that names what is left.
-async function apply(instances, enabled) {
+async function apply(action, instances, force) {
   const left = []
   await mapConcurrently(instances, i =>
-    send('PATCH', 'v1/ns/instance', { ...paramsOf(i), enabled }).catch(error =>
-      left.push({ ...i, failure: reported(error).message }),
-    ),
+    action.change(i, force).catch(error => left.push({ ...i, failure: reported(error).message })),
   )
   if (left.length === 0) return
   const message = t('Instances that are left: {n} of {all}. Try again to change them.', {
     n: number(left.length),
     all: number(instances.length),
   })
-  throw Object.assign(new UserError(message), { details: html`<${List} label=${message} instances=${left} />` })
+  const details = html`<${List} label=${message} instances=${left} action=${action} />`
+  throw Object.assign(new UserError(message), { details })
 }
 
-// reviewHost lists the instances of a host that would become enabled or not, and changes them on confirmation.
-export async function reviewHost(ip, enabled) {
+// reviewHost lists the instances of a host that an action would change, and changes them on confirmation.
+export async function reviewHost(ip, action) {
   const shown = await getHost(ip)
-  const pending = (host, ns) => host.instances.filter(i => i.enabled !== enabled && (!ns || i.namespace === ns))
-  const changing = (host, ns) => pending(host, ns).filter(i => i.writable)
-  const namespaces = [...new Set(changing(shown).map(i => i.namespace))].map(ns => ({
-    value: ns,
-    label: namespaceLabel(ns),
-  }))
+  const candidates = (host, ns) => planOf(action, host, { ns, force: true }).changing
+  const namespaces = [...new Set(candidates(shown).map(i => i.namespace))].sort()
+  const options = [
+    { value: '', label: t('All namespaces') },
+    ...namespaces.map(ns => ({ value: ns, label: namespaceLabel(ns) })),
+  ]
   openDialog({
-    title: enabled ? t('Bring {what} online?', { what: ip }) : t('Drain {what}?', { what: ip }),
-    fields:
-      namespaces.length > 1
-        ? [
-            {
-              name: 'ns',
-              label: t('Namespace'),
-              value: '',
-              options: [{ value: '', label: t('All namespaces') }, ...namespaces],
-            },
-          ]
-        : [],
-    summary: ({ ns }) => html`<${Plan} key=${ns} host=${shown} instances=${pending(shown, ns)} enabled=${enabled} />`,
-    action: namespaces.length > 0 && (enabled ? t('Bring online') : t('Take offline')),
-    danger: !enabled,
-    run: async ({ ns }) => {
-      const reviewed = new Map(changing(shown, ns).map(i => [id(i), i]))
-      const wasReviewed = i => reviewed.has(id(i)) && (!i.last || reviewed.get(id(i)).last)
-      const current = changing(await getHost(ip), ns)
-      if (!current.every(wasReviewed)) throw new UserError(t('This list is out of date. Cancel, and review it again.'))
-      await apply(current, enabled)
+    title: action.title(ip),
+    fields: namespaces.length > 1 ? [{ name: 'ns', label: t('Namespace'), value: '', options }] : [],
+    summary: values => html`<${Plan} action=${action} host=${shown} choice=${choiceOf(values)} />`,
+    action: values => planOf(action, shown, choiceOf(values)).changing.length > 0 && action.button,
+    danger: action.danger,
+    run: async values => {
+      const choice = choiceOf(values)
+      const host = await getHost(ip)
+      const state = i => `${id(i)} ${action.risky(i)}`
+      const reviewed = new Set(candidates(shown, choice.ns).map(state))
+      if (!candidates(host, choice.ns).every(i => reviewed.has(state(i)))) {
+        throw new UserError(t('This list is out of date. Cancel, and review it again.'))
+      }
+      await apply(action, planOf(action, host, choice).changing, choice.force)
     },
   })
 }

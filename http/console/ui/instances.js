@@ -9,6 +9,7 @@ import { get, send, mapConcurrently } from './api.js'
 import { mayWriteService } from './access.js'
 import { unlessChanged } from './conflict.js'
 import { getHealth, getSubscribers } from './service-health.js'
+import { Override, operatorMetadata, removeOverride } from './override.js'
 
 export const size = 50
 
@@ -18,7 +19,7 @@ const id = i => `${i.ip} ${i.port} ${i.clusterName} ${i.ephemeral}`
 
 // Instances shows one page of instances. health explains their status. If clusters is true, it adds a
 // cluster column.
-export function Instances({ of: key, list, count, health, clusters }) {
+export function Instances({ of: key, list, count, health, clusters, in1xMode }) {
   const writable = mayWriteService(key),
     byId = instances => new Map(instances?.map(i => [id(i), i]))
   const failures = byId(health.unhealthyInstances),
@@ -33,9 +34,17 @@ export function Instances({ of: key, list, count, health, clusters }) {
     { head: t('Weight'), number: true, cell: i => i.weight },
     { head: t('Type'), cell: i => (i.ephemeral ? t('ephemeral') : t('persistent')) },
     { head: t('Metadata'), cell: i => html`<${Metadata} of=${i.metadata} />` },
+    list.some(i => i.override) && {
+      head: t('Override'),
+      cell: i =>
+        i.override
+          ? html`<div><${Override} of=${i} />
+              ${writable && html`<${ActionButton} run=${() => reset(key, i)}>${t('Remove override…')}<//>`}</div>`
+          : html`<span class="muted">–</span>`,
+    },
     writable && {
       head: t('Actions'),
-      cell: i => html`<div class="actions"><button onClick=${() => edit(key, i)}>${t('Edit')}</button>
+      cell: i => html`<div class="actions"><button onClick=${() => edit(key, i, in1xMode)}>${t('Edit')}</button>
       <${ActionButton} run=${() => setEnabled(key, [i], !i.enabled)}>
         ${i.enabled ? t('Take offline') : t('Bring online')}<//>
       ${!i.ephemeral && html`<${ActionButton} run=${() => remove(key, i)}>${t('Remove')}<//>`}</div>`,
@@ -148,7 +157,19 @@ const settings = i => i && { weight: i.weight, metadata: i.metadata }
 // closest returns which of the instances at an address is i.
 const closest = (all, i) => all.find(o => JSON.stringify(o.metadata) === JSON.stringify(i.metadata)) ?? all[0]
 
-const edit = (key, i) =>
+// changesOf returns only what was edited, so that the application still decides the rest. In 1.x mode the
+// metadata replaces the registered one. A node of 0.6.0 does not say the mode.
+function changesOf(i, values, in1xMode = true) {
+  const changes = {}
+  if (Number(values.weight) !== i.weight) changes.weight = values.weight
+  if (values.metadata !== metadataField(i.metadata).value) {
+    const all = readMetadata(values.metadata)
+    changes.metadata = in1xMode ? all : operatorMetadata(i, all)
+  }
+  return changes
+}
+
+const edit = (key, i, in1xMode) =>
   openDialog({
     title: address(i),
     ns: key.namespaceId,
@@ -170,14 +191,26 @@ const edit = (key, i) =>
       settings(i),
       async () => settings(closest(await currentOf(key, [i]), i)),
       values => {
-        // An override applies to all instances at the address, so metadata that was not edited is not sent.
-        const edited = values.metadata !== metadataField(i.metadata).value
-        const changes = { weight: values.weight, ...(edited && { metadata: readMetadata(values.metadata) }) },
-          run = () => change(key, i, changes)
+        const changes = changesOf(i, values, in1xMode)
+        const run = () => change(key, i, changes)
         return Number(values.weight) > 0 ? run() : confirmOutage(key, [i], t('Save'), run)
       },
     ),
   })
+
+async function reset(key, i) {
+  const staysAvailable = i.registered.enabled && i.registered.weight > 0
+  const warning = staysAvailable ? null : await outageWarning(key, [i])
+  openDialog({
+    title: t('Remove the override of {what}?', { what: address(i) }),
+    ns: key.namespaceId,
+    text: t('Clients will get the online state, weight and metadata that the application has registered.'),
+    body: html`<${Override} of=${i} />${warning}`,
+    action: t('Remove override'),
+    danger: Boolean(warning),
+    run: () => removeOverride({ ...key, ip: i.ip, port: i.port, clusterName: i.clusterName }),
+  })
+}
 
 const remove = async (key, i) =>
   openDialog({

@@ -32,7 +32,7 @@ export async function load(query, signal) {
 
 async function loadService(query, signal) {
   const key = keyOf(query)
-  const [{ service, clusters }, { list, count }, subscribers] = await Promise.all([
+  const [{ service, clusters }, { list, count, in1xMode }, subscribers] = await Promise.all([
     get('v1/ns/catalog/service', key, signal),
     get(
       'v1/ns/catalog/instances',
@@ -43,15 +43,16 @@ async function loadService(query, signal) {
         contains: query.q,
         pageNo: query.page ?? 1,
         pageSize: size,
+        withOverrides: true,
       },
       signal,
     ),
     getSubscribers(key, signal),
   ])
-  return { service, clusters, list, count, ...subscribers }
+  return { service, clusters, list, count, in1xMode, ...subscribers }
 }
 
-export function view({ service, clusters, list, count, health, subscribers, more }, query) {
+export function view({ service, clusters, list, count, in1xMode, health, subscribers, more }, query) {
   const key = keyOf(query),
     { cluster = '' } = query,
     several = clusters?.length > 1
@@ -87,7 +88,7 @@ export function view({ service, clusters, list, count, health, subscribers, more
       html`<nav class="tabs" aria-label=${t('Clusters')}>
       ${tab('', t('All clusters'))}${clusters.map(c => tab(c.name, c.name))}</nav>`
     }
-    <${Instances} of=${key} list=${list} count=${count} health=${health} clusters=${several && !cluster} />
+    <${Instances} of=${key} list=${list} count=${count} in1xMode=${in1xMode} health=${health} clusters=${several && !cluster} />
     ${clusters.length > 0 && html`<${Clusters} of=${key} list=${clusters} />`}
     <h2>${t('Subscribers')}</h2>
     ${

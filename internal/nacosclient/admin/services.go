@@ -9,9 +9,9 @@ import (
 	"strconv"
 	"strings"
 
+	"nactor/internal/adminapi"
 	"nactor/internal/nacosclient"
 	"nactor/internal/outage"
-	"nactor/internal/sys/ipaddr"
 )
 
 const servicePageSize = 1000 // the largest that earlier releases return
@@ -84,22 +84,7 @@ func (c *Client) SearchOutages(ctx context.Context, f ServiceFilter) ([]ServiceS
 }
 
 // Instance is an instance as the API returns it and --json prints it.
-type Instance struct {
-	IP        string            `json:"ip"`
-	Port      int               `json:"port"`
-	Cluster   string            `json:"clusterName"`
-	Healthy   bool              `json:"healthy"`
-	Enabled   bool              `json:"enabled"`
-	Ephemeral bool              `json:"ephemeral"`
-	Weight    float64           `json:"weight"`
-	Metadata  map[string]string `json:"metadata"`
-}
-
-// Address returns the instance's ip:port.
-func (in Instance) Address() string { return ipaddr.JoinHostPort(in.IP, in.Port) }
-
-// Serving reports whether clients send requests to the instance.
-func (in Instance) Serving() bool { return in.Enabled && in.Healthy && in.Weight > 0 }
+type Instance = adminapi.Instance
 
 // ErrNoService means that a service does not exist.
 var ErrNoService = errors.New("there is no such service")
@@ -107,9 +92,21 @@ var ErrNoService = errors.New("there is no such service")
 // Instances returns all instances of the service group@@name, including offline ones, or
 // [ErrNoService].
 func (c *Client) Instances(ctx context.Context, namespace, service string) ([]Instance, error) {
+	return c.instances(ctx, namespace, service, false)
+}
+
+// InstancesWithOverrides is like [Client.Instances], and adds their overrides if the server reports them.
+func (c *Client) InstancesWithOverrides(ctx context.Context, namespace, service string) ([]Instance, error) {
+	return c.instances(ctx, namespace, service, true)
+}
+
+func (c *Client) instances(ctx context.Context, namespace, service string, withOverrides bool) ([]Instance, error) {
 	all := []Instance{}
 	query := url.Values{
 		"namespaceId": {namespace}, "serviceName": {service}, "clusterName": {""}, "pageSize": {strconv.Itoa(servicePageSize)},
+	}
+	if withOverrides {
+		query.Set("withOverrides", "true")
 	}
 	for no := 1; ; no++ {
 		var page struct{ List []Instance }

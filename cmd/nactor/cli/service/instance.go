@@ -17,7 +17,7 @@ import (
 func InstanceCommand() *cobra.Command {
 	c := &cobra.Command{
 		Use:   "instance",
-		Short: "Take instances offline, and bring them back online",
+		Short: "Take instances offline, bring them back, and remove overrides",
 		Example: `  # In one service
   nactor instance offline orders 10.0.0.5:8080 -g SHOP
 
@@ -37,12 +37,16 @@ without a healthy one, unless --force is given.`,
 			Example: `  nactor instance offline orders 10.0.0.5:8080 -g SHOP`,
 		}),
 		setEnabledCommand(true, &cobra.Command{
-			Use:     "online SERVICE ADDRESS...",
-			Short:   "Show offline instances to clients again",
+			Use:   "online SERVICE ADDRESS...",
+			Short: "Show offline instances to clients again",
+			Long: `Shows offline instances to clients again. One that is registered as online is handed
+back to its application, which can then take it offline itself. One that is registered
+as offline is forced online, until nactor instance reset.`,
 			Example: `  nactor instance online orders 10.0.0.5:8080 -g SHOP`,
 		}),
 		drainCommand(),
 		undrainCommand(),
+		resetCommand(),
 	)
 	return c
 }

@@ -17,6 +17,7 @@ import (
 
 	"nactor/cmd/nactor/cli"
 	"nactor/cmd/nactor/exit"
+	"nactor/internal/adminapi"
 	"nactor/internal/nacosclient/admin"
 )
 
@@ -82,10 +83,14 @@ func (s *serviceScope) grouped(name string) string {
 // instances returns all instances of a service, including offline ones.
 func (s *serviceScope) instances(ctx context.Context, name string) ([]admin.Instance, error) {
 	list, err := s.Client().Instances(ctx, s.Namespace, s.grouped(name))
+	return list, s.explainUnknown(name, err)
+}
+
+func (s *serviceScope) explainUnknown(name string, err error) error {
 	if errors.Is(err, admin.ErrNoService) {
-		err = exit.NotFoundf("there is no service %s in namespace %s: check --namespace and --group", s.grouped(name), s.Namespace)
+		return exit.NotFoundf("there is no service %s in namespace %s: check --namespace and --group", s.grouped(name), s.Namespace)
 	}
-	return list, err
+	return err
 }
 
 func serviceListCommand() *cobra.Command {
@@ -126,26 +131,56 @@ func serviceListCommand() *cobra.Command {
 func serviceShowCommand() *cobra.Command {
 	var s serviceScope
 	return s.Command(&cobra.Command{
-		Use:     "show SERVICE",
-		Short:   "List the instances of a service",
-		Long:    "Lists all instances of a service, including offline ones. Exits with 7 if it does not exist.",
+		Use:   "show SERVICE",
+		Short: "List the instances of a service",
+		Long: `Lists all instances of a service, including offline ones. The column OVERRIDE shows
+what operators have set, and what the application has registered instead.
+Exits with 7 if the service does not exist.`,
 		Example: `  nactor service show orders -g SHOP`,
 		Args:    cobra.ExactArgs(1),
 		RunE: func(cmd *cobra.Command, args []string) error {
-			list, err := s.instances(cmd.Context(), args[0])
+			list, err := s.Client().InstancesWithOverrides(cmd.Context(), s.Namespace, s.grouped(args[0]))
 			if err != nil {
-				return err
+				return s.explainUnknown(args[0], err)
 			}
-			return s.Print(cmd, list, func(w io.Writer) {
-				fmt.Fprintln(w, "ADDRESS\tSTATUS\tCLUSTER\tWEIGHT\tTYPE\tMETADATA")
-				for _, in := range list {
-					kind := map[bool]string{true: "ephemeral", false: "persistent"}[in.Ephemeral]
-					fmt.Fprintf(w, "%s\t%s\t%s\t%g\t%s\t%s\n",
-						cli.Cell(in.Address()), statusOf(in), cli.Cell(in.Cluster), in.Weight, kind, metadataOf(in))
-				}
-			})
+			return s.Print(cmd, list, func(w io.Writer) { printInstances(w, list) })
 		},
 	})
+}
+
+func printInstances(w io.Writer, list []admin.Instance) {
+	overrides := slices.ContainsFunc(list, func(in admin.Instance) bool { return in.Override != nil })
+	endRow := func(override string) {
+		if overrides {
+			fmt.Fprint(w, "\t", override)
+		}
+		fmt.Fprintln(w)
+	}
+	fmt.Fprint(w, "ADDRESS\tSTATUS\tCLUSTER\tWEIGHT\tTYPE\tMETADATA")
+	endRow("OVERRIDE")
+	for _, in := range list {
+		kind := map[bool]string{true: "ephemeral", false: "persistent"}[in.Ephemeral]
+		fmt.Fprintf(w, "%s\t%s\t%s\t%g\t%s\t%s", cli.Cell(in.Address()), statusOf(in), cli.Cell(in.Cluster), in.Weight, kind, metadataOf(in))
+		endRow(cli.Cell(describeOverride(in.Override, in.Registered)))
+	}
+}
+
+func describeOverride(set, registered *adminapi.InstanceValues) string {
+	if set == nil || registered == nil {
+		return ""
+	}
+	var parts []string
+	if set.Enabled != nil && registered.Enabled != nil {
+		state := map[bool]string{true: "online", false: "offline"}
+		parts = append(parts, fmt.Sprintf("%s (registered: %s)", state[*set.Enabled], state[*registered.Enabled]))
+	}
+	if set.Weight != nil && registered.Weight != nil {
+		parts = append(parts, fmt.Sprintf("weight %g (registered: %g)", *set.Weight, *registered.Weight))
+	}
+	for _, k := range slices.Sorted(maps.Keys(set.Metadata)) {
+		parts = append(parts, fmt.Sprintf("%s=%s (registered: %s)", k, set.Metadata[k], cmp.Or(registered.Metadata[k], "none")))
+	}
+	return strings.Join(parts, ", ")
 }
 
 // instanceEvent is a change that nactor service watch has seen.

@@ -1,0 +1,247 @@
+package service
+
+import (
+	"bufio"
+	"cmp"
+	"context"
+	"errors"
+	"fmt"
+	"io"
+	"slices"
+	"strings"
+
+	"github.com/spf13/cobra"
+
+	"nactor/cmd/nactor/cli"
+	"nactor/cmd/nactor/exit"
+	"nactor/internal/adminapi"
+	api "nactor/internal/nacosclient"
+	"nactor/internal/nacosclient/admin"
+)
+
+const hostJSON = `--json prints an object with "instances", "in1xMode" and "filtered". If "filtered" is
+true, the host may have more instances, in services that you may not read.`
+
+// hostCommand lists the instances at an address, asks for confirmation, and applies an action to each.
+type hostCommand struct {
+	cli.Scope
+	action             hostAction
+	state              string // what the action achieves
+	address            string
+	dryRun, force, yes bool
+}
+
+// hostAction is what differs between drain, undrain and reset.
+type hostAction interface {
+	// targets selects the instances to list.
+	targets(context.Context, admin.Host) ([]adminapi.HostInstance, error)
+	plan(in adminapi.HostInstance, in1XMode bool) hostPlan
+	// notes follow the list.
+	notes(admin.Host) []string
+	apply(context.Context, adminapi.HostInstance) error
+	// finish checks or explains the outcome.
+	finish(context.Context, io.Writer, []hostStep) error
+}
+
+// hostPlan is what an action will do with an instance.
+type hostPlan struct {
+	text         string
+	needed       bool
+	enables      bool // it is online after the change
+	takesLast    bool // its service would have no available instance
+	staysOffline bool // although the action brings others online
+}
+
+// hostResult is what --json prints.
+type hostResult struct {
+	Instances []hostStep `json:"instances"`
+	In1XMode  bool       `json:"in1xMode"`
+	Filtered  bool       `json:"filtered"`
+}
+
+// hostStep is an instance with what has become of it.
+type hostStep struct {
+	adminapi.HostInstance
+	Changed bool   `json:"changed"`
+	Error   string `json:"error,omitempty"`
+
+	hostPlan
+	wasEnabled bool
+}
+
+func (s hostStep) changes() bool { return s.needed && s.Writable }
+
+// command completes c, whose last argument is the address.
+func (h *hostCommand) command(action hostAction, state string, c *cobra.Command) *cobra.Command {
+	h.action = action
+	h.state = state
+	c.ValidArgsFunction = cobra.NoFileCompletions
+	c.RunE = func(cmd *cobra.Command, args []string) error {
+		h.address = args[len(args)-1]
+		host, err := h.list(cmd.Context())
+		if err != nil && exit.Code(err) != exit.NotFound {
+			return err
+		}
+		steps := make([]hostStep, len(host.Instances))
+		for i, in := range host.Instances {
+			steps[i] = hostStep{HostInstance: in, hostPlan: action.plan(in, host.In1XMode), wasEnabled: in.Enabled}
+		}
+		if err == nil {
+			err = h.run(cmd, host, steps)
+		}
+		if h.JSON {
+			result := hostResult{Instances: steps, In1XMode: host.In1XMode, Filtered: host.Filtered}
+			return cmp.Or(cli.EncodeJSON(cmd.OutOrStdout(), result), err)
+		}
+		return err
+	}
+	c.Flags().BoolVar(&h.dryRun, "dry-run", false, "only list what would change")
+	c.Flags().BoolVar(&h.yes, "yes", false, "skip the confirmation prompt")
+	return h.AllNamespaces(c)
+}
+
+// list returns the host, with the action's targets as its instances.
+func (h *hostCommand) list(ctx context.Context) (admin.Host, error) {
+	host, err := h.Client().Host(ctx, h.address, h.Namespace)
+	if err == nil {
+		host.Instances, err = h.action.targets(ctx, host)
+	}
+	return host, err
+}
+
+func (h *hostCommand) errNoInstance() error {
+	return exit.NotFoundf("no service that you may read has an instance at %s: check the address and --namespace", h.address)
+}
+
+// run changes the instances of a host, and notes the outcome in their steps.
+func (h *hostCommand) run(cmd *cobra.Command, host admin.Host, steps []hostStep) error {
+	out := cmd.OutOrStdout()
+	if h.JSON {
+		out = cmd.ErrOrStderr()
+	}
+	if len(steps) == 0 {
+		fmt.Fprintf(out, "Nothing to change: %s has no instance and no override now, in the services that you may read.\n", h.address)
+		return nil
+	}
+	if err := cmp.Or(h.printPlan(out, host, steps), h.check(steps)); err != nil {
+		return err
+	}
+	if h.dryRun {
+		fmt.Fprintln(out, "Nothing was changed.")
+		return nil
+	}
+	if !h.yes && cli.Terminal(cmd) != nil && slices.ContainsFunc(steps, hostStep.changes) {
+		if err := h.confirm(cmd, host); err != nil {
+			return err
+		}
+	}
+	h.applyAll(cmd.Context(), steps)
+	partial := h.report(out, steps)
+	return errors.Join(h.action.finish(cmd.Context(), out, steps), partial) // the first exit code counts
+}
+
+func (h *hostCommand) printPlan(w io.Writer, host admin.Host, steps []hostStep) error {
+	table := cli.NewTable(w)
+	fmt.Fprintln(table, "SERVICE\tGROUP\tNAMESPACE\tADDRESS\tCLUSTER\tCHANGE")
+	for _, s := range steps {
+		text := s.text
+		if s.needed && !s.Writable {
+			text = "none: no write permission"
+		} else if s.takesLast {
+			text += ": LAST available instance"
+		}
+		fmt.Fprintf(table, "%s\t%s\n", hostCells(s.HostInstance), text)
+	}
+	fmt.Fprintln(table)
+	if host.Filtered {
+		fmt.Fprintln(table, "Services that you may not read are neither listed nor changed.")
+	}
+	for _, note := range h.action.notes(host) {
+		fmt.Fprintln(table, note)
+	}
+	return table.Flush()
+}
+
+func hostCells(in adminapi.HostInstance) string {
+	return strings.Join([]string{cli.Cell(in.Service), cli.Cell(in.Group), cli.Cell(in.Namespace), cli.Cell(in.Address()), cli.Cell(in.Cluster)}, "\t")
+}
+
+// check returns why the plan must not be applied.
+func (h *hostCommand) check(steps []hostStep) error {
+	if !slices.ContainsFunc(steps, func(s hostStep) bool { return s.Writable }) {
+		return errors.New("you may write none of these services, so nothing was changed: see nactor login")
+	}
+	takesLast := slices.ContainsFunc(steps, func(s hostStep) bool { return s.changes() && s.takesLast })
+	if takesLast && !h.force {
+		return exit.Conflictf("the services marked LAST would have no available instance, so nothing was changed: add --force to continue")
+	}
+	return nil
+}
+
+// confirm asks the user, and then checks that the plan has not become stale meanwhile.
+func (h *hostCommand) confirm(cmd *cobra.Command, shown admin.Host) error {
+	fmt.Fprint(cmd.ErrOrStderr(), "Continue? [y/N] ")
+	answer, _ := bufio.NewReader(cmd.InOrStdin()).ReadString('\n') // the end of the input means no
+	if !slices.Contains([]string{"y", "yes"}, strings.ToLower(strings.TrimSpace(answer))) {
+		return errors.New("canceled: nothing was changed")
+	}
+	current, err := h.list(cmd.Context())
+	if err == nil && !slices.Equal(current.Instances, shown.Instances) {
+		return exit.Conflictf("the list above is out of date, so nothing was changed: run the command again")
+	}
+	return err
+}
+
+// applyAll goes on after a failure, unless the server is gone or the user interrupts it.
+func (h *hostCommand) applyAll(ctx context.Context, steps []hostStep) {
+	ctx, stop := cli.Interruptible(ctx)
+	defer stop()
+	gone := false
+	for i, s := range steps {
+		if !s.changes() {
+			continue
+		}
+		if gone {
+			steps[i].Error = "not tried"
+			continue
+		}
+		if err := h.action.apply(ctx, s.HostInstance); err != nil {
+			steps[i].Error = err.Error()
+			_, gone = errors.AsType[*api.TransportError](err)
+			continue
+		}
+		steps[i].Enabled = s.enables
+		steps[i].Changed = true
+	}
+}
+
+func (h *hostCommand) setEnabled(ctx context.Context, in adminapi.HostInstance, enabled bool) error {
+	instance := admin.Instance{IP: in.IP, Port: in.Port, Cluster: in.Cluster, Ephemeral: in.Ephemeral}
+	return h.Client().SetEnabled(ctx, in.Namespace, in.Grouped(), instance, enabled)
+}
+
+// report prints the outcome, and names each instance that is left.
+func (h *hostCommand) report(w io.Writer, steps []hostStep) error {
+	var left []hostStep
+	done := 0
+	for _, s := range steps {
+		if s.needed && !s.Changed {
+			left = append(left, s)
+		} else if !s.staysOffline {
+			done++
+		}
+	}
+	table := cli.NewTable(w)
+	fmt.Fprintf(table, "\nNow %s: %d of %d instances.\n", h.state, done, len(steps))
+	for _, s := range left {
+		fmt.Fprintf(table, "Left:\t%s\t%s\n", hostCells(s.HostInstance), cli.Cell(cmp.Or(s.Error, "no write permission")))
+	}
+	err := table.Flush()
+	if slices.ContainsFunc(left, func(s hostStep) bool { return s.Error != "" }) {
+		return exit.With(exit.Partial, fmt.Errorf("not all instances are %s: run the command again for those that are left", h.state))
+	}
+	if len(left) > 0 { // a script must not go on to stop a host that still serves
+		return exit.With(exit.Partial, errors.New("you may not write the instances that are left: ask an administrator, or select yours with --namespace"))
+	}
+	return err
+}

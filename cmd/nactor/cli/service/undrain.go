@@ -1,0 +1,118 @@
+package service
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"io"
+	"net"
+	"net/http"
+	"slices"
+
+	"github.com/spf13/cobra"
+
+	"nactor/cmd/nactor/cli"
+	"nactor/internal/adminapi"
+	"nactor/internal/events"
+	api "nactor/internal/nacosclient"
+	"nactor/internal/nacosclient/admin"
+	"nactor/internal/sys/ipaddr"
+)
+
+// undrain gives the online state of a host's instances back to their applications.
+type undrain struct {
+	hostCommand
+	pinned bool // a node of 0.6.0 may have left an override that keeps an instance online
+}
+
+func undrainCommand() *cobra.Command {
+	u := &undrain{}
+	c := u.command(u, "online", &cobra.Command{
+		Use:   "undrain ADDRESS",
+		Short: "Bring a host back online in all its services",
+		Long: `Lists the instances at an IP address or ip:port, and lets their applications decide
+again whether they are online. That also works while an application is stopped. A
+weight or metadata that an operator has set stays. On a terminal it asks first.
+
+` + hostJSON + `
+
+Exits with 6 if some instances are left, and with 7 if the address has none and the
+timeline knows of none.`,
+		Example: `  nactor instance undrain 10.0.0.5`,
+		Args:    cli.OneArg("ADDRESS"),
+	})
+	c.Flags().BoolVar(&u.force, "force", false, "also force instances online that are registered as offline")
+	return c
+}
+
+func (u *undrain) targets(ctx context.Context, host admin.Host) ([]adminapi.HostInstance, error) {
+	all := slices.Concat(host.Instances, host.Absent)
+	if len(all) == 0 && !u.wasRegistered(ctx) {
+		return nil, u.errNoInstance()
+	}
+	return all, nil
+}
+
+// wasRegistered tells a host whose overrides have expired from a mistyped address.
+func (u *undrain) wasRegistered(ctx context.Context) bool {
+	const limit = 200
+	filter := admin.EventFilter{Namespace: u.Namespace, IP: u.address, Kinds: "instance"}
+	if ip, _, err := net.SplitHostPort(u.address); err == nil {
+		filter.IP = ip
+	}
+	page, err := u.Client().LatestEvents(ctx, filter, "", limit)
+	return err == nil && slices.ContainsFunc(page.Events, func(e events.Event) bool { return ipaddr.Names(u.address, e.IP, e.Port) })
+}
+
+func (u *undrain) plan(in adminapi.HostInstance, _ bool) hostPlan {
+	switch {
+	case in.Absent && in.Drained:
+		return hostPlan{text: "end the drain: not running", needed: true, staysOffline: true}
+	case in.Absent:
+		return hostPlan{text: "none: not running", staysOffline: true}
+	case in.Enabled:
+		return hostPlan{text: "none: already online"}
+	case !in.RegisteredOffline:
+		return hostPlan{text: "bring online", needed: true, enables: true}
+	case u.force:
+		return hostPlan{text: "force online", needed: true, enables: true}
+	case in.Drained:
+		return hostPlan{text: "end the drain: registered as offline", needed: true, staysOffline: true}
+	}
+	return hostPlan{text: "none: registered as offline", staysOffline: true}
+}
+
+func (*undrain) notes(admin.Host) []string {
+	return []string{"This includes instances that an operator took offline before the drain."}
+}
+
+func (u *undrain) apply(ctx context.Context, in adminapi.HostInstance) error {
+	if !in.Drained || in.RegisteredOffline && u.force {
+		return u.setEnabled(ctx, in, true)
+	}
+	err := u.Client().ResetOverride(ctx, in, true)
+	if !fromOlderNode(err) || in.Absent || in.RegisteredOffline {
+		return err
+	}
+	u.pinned = true
+	return u.setEnabled(ctx, in, true)
+}
+
+// fromOlderNode reports whether a valid request was unknown to its node, or to the service's owner.
+func fromOlderNode(err error) bool {
+	status, ok := errors.AsType[*api.StatusError](err)
+	return api.NoSuchAPI(err) || ok && status.Status == http.StatusBadRequest
+}
+
+func (u *undrain) finish(_ context.Context, w io.Writer, steps []hostStep) error {
+	if slices.ContainsFunc(steps, func(s hostStep) bool { return s.Absent && s.Changed }) {
+		fmt.Fprintln(w, "Those that are not running go online when their applications start.")
+	}
+	if slices.ContainsFunc(steps, func(s hostStep) bool { return s.staysOffline && !s.Absent }) {
+		fmt.Fprintln(w, "Those that are registered as offline wait for their applications. To force them online, add --force.")
+	}
+	if u.pinned {
+		fmt.Fprintf(w, "A node of an older release keeps some overrides. After its upgrade, run: nactor instance reset %s\n", u.address)
+	}
+	return nil
+}

@@ -1,0 +1,24 @@
+// An operator's override of an instance.
+import { html } from './ui.js'
+import { t } from './i18n.js'
+import { send, needsRelease } from './api.js'
+
+export const removeOverride = params => needsRelease(send('DELETE', 'v1/ns/instance/override', params))
+
+const state = enabled => (enabled ? t('online') : t('offline'))
+
+// Override lists what an operator has set, and what the application has registered instead.
+export function Override({ of: { override, registered } }) {
+  const item = (set, value) => html`<li>${set} <small>${t('(registered: {value})', { value })}</small></li>`
+  return html`<ul class="override">
+    ${'enabled' in override && item(state(override.enabled), state(registered.enabled))}
+    ${'weight' in override && item(`${t('Weight')} ${override.weight}`, registered.weight)}
+    ${Object.entries(override.metadata).map(([k, v]) => item(`${k}=${v}`, registered.metadata[k] ?? '–'))}</ul>`
+}
+
+// operatorMetadata returns the part of an instance's edited metadata that belongs in its override, as JSON.
+export function operatorMetadata(i, json) {
+  const registered = (i.registered ?? i).metadata
+  const isSet = ([k, v]) => v !== registered[k] || v === i.override?.metadata[k]
+  return JSON.stringify(Object.fromEntries(Object.entries(JSON.parse(json)).filter(isSet)))
+}
