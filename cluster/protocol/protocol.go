@@ -7,6 +7,7 @@
 //	1-4  releases before 0.4.0; no longer supported
 //	5    0.4.0: the switch to 2.0 hides twins instead of deleting them; every store has an id
 //	6    0.6.0: a node confirms that it serves a config; each one that supports this is asked
+//	7    after 0.6.0: an owner resets overrides, and refreshes the values that they inherit
 //
 // # Adding or changing a message
 //
@@ -36,11 +37,14 @@ import (
 )
 
 // spoken is the range of versions that this binary supports. Tests simulate a later release by
-// overriding it: go build -ldflags '-X nactor/cluster/protocol.spoken=7-8'.
-var spoken = "5-6"
+// overriding it: go build -ldflags '-X nactor/cluster/protocol.spoken=8-9'.
+var spoken = "5-7"
 
 // ConfirmsConfigs is the version from which a node answers ConfigsVisibleQuery.
 const ConfirmsConfigs = 6
+
+// RefreshesOverrides is the version from which an owner keeps the inherited values of overrides current.
+const RefreshesOverrides = 7
 
 // OldestRelease is the oldest release that has a version in common with this binary.
 const OldestRelease = "0.4.0"

@@ -13,6 +13,8 @@ import (
 	"nactor/actors/replica"
 	"nactor/actors/service"
 	"nactor/actors/upgrade"
+	"nactor/cluster"
+	"nactor/cluster/protocol"
 	"nactor/internal/admission"
 	"nactor/internal/healthcheck"
 	"nactor/internal/naming"
@@ -51,9 +53,25 @@ func (n *Node) buildRegistry(context.Context) error {
 	if n.clustered {
 		c.Log, c.Members, c.MinAcks = n.raft, n.directory.VoterIDs, n.cfg.MinAcks
 		c.Peers, c.OnUnresponsive, c.OnStall = n.cluster, n.cluster.SetUnresponsive, n.stalled
+		c.OldOwners = n.oldOwners
 	}
 	n.services = actors.NewServices(c)
 	return nil
+}
+
+func (n *Node) oldOwners() (ids []string) {
+	if n.directory.Gossip() == nil {
+		return nil
+	}
+	for _, m := range n.directory.Members().All() {
+		if m.ID == n.directory.ID && m.State != cluster.Ready {
+			return nil
+		}
+		if m.Up() && m.Protocols.Last < protocol.RefreshesOverrides {
+			ids = append(ids, m.ID)
+		}
+	}
+	return ids
 }
 
 // rules returns the naming rules for the switches and the settings.

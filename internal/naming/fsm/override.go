@@ -89,8 +89,8 @@ func (t *step) adoptOverride(addr naming.Addr) {
 const refreshRetry = 100 * time.Millisecond
 
 // inherit returns o with the values of the latest registration at an address, if there is one.
-func (t *step) inherit(addr naming.Addr, o *naming.Override) naming.Override {
-	at := t.at(addr)
+func (s *State) inherit(addr naming.Addr, o *naming.Override) naming.Override {
+	at := s.at(addr)
 	if len(at) == 0 {
 		return *o
 	}
@@ -126,4 +126,15 @@ func (t *step) refreshOverride(addr naming.Addr) {
 	}
 	t.storeOverride(addr, new(t.inherit(addr, t.overrides[addr].Override)))
 	t.emit(naming.InstanceMetadataChanged, nil)
+}
+
+// RefreshedOverrides returns the records that bring the inherited values of a view's overrides up to date.
+func RefreshedOverrides(v *naming.View) (records []naming.Record) {
+	s := State{instances: v.All()}
+	for addr, o := range v.Overrides {
+		if current := s.inherit(addr, o); !o.Same(&current) {
+			records = append(records, naming.Record{Kind: naming.RecordOverride, Key: v.Key, Addr: addr, Override: new(current)})
+		}
+	}
+	return records
 }
