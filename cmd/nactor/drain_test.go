@@ -95,7 +95,7 @@ func TestMaintenance(t *testing.T) {
 	addr := startServer(t, settings.Options{Mode: "standalone", Set: []string{
 		"server.port=0", "server.address=127.0.0.1", "nactor.admission.enabled=false",
 	}})
-	const instance = "/nacos/v1/ns/instance?serviceName=cart&ip=127.0.0.5&port=80&ephemeral=false&"
+	const instance = "/nacos/v1/ns/instance?serviceName=cart&ip=127.0.0.5&port=80&"
 	proxy := httputil.NewSingleHostReverseProxy(&url.URL{Scheme: "http", Host: addr})
 	oldOwner := httptest.NewServer(http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
 		if r.Method == http.MethodDelete {
@@ -115,7 +115,7 @@ func TestMaintenance(t *testing.T) {
 	}{
 		{"POST enabled=false", addr, "instance drain 127.0.0.5", exit.OK, "keep offline"},
 		{"", oldOwner.URL, "instance undrain 127.0.0.5", exit.Partial, "upgrade it"},
-		{"POST weight=2", addr, "service show cart", exit.OK, "offline DEFAULT 2 persistent"},
+		{"POST weight=2", addr, "service show cart", exit.OK, "offline DEFAULT 2 ephemeral"},
 		{"PATCH weight=7", addr, "service show cart", exit.OK, "offline (registered: online), weight 7 (registered: 2)"},
 		{"", oldOwner.URL, "instance undrain 127.0.0.5", exit.OK, "run: nactor instance reset 127.0.0.5"},
 		{"", addr, "instance drain 127.0.0.5 --force", exit.OK, "take offline"},

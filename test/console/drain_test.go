@@ -56,7 +56,7 @@ func TestDrainHost(t *testing.T) {
 
 	admin.send("DELETE", instance, "prod", "orders", "127.0.1.1")
 	p.eval("location.hash = '#/', true")
-	p.waitForText("Hosts with offline instances: 1")
+	p.waitForText("Hosts with offline instances (1): 127.0.1.1")
 	p.checkFits("drain-overview")
 	p.eval("location.hash = '#/clients?offline=true', true")
 	p.waitForText("3 offline")
@@ -84,14 +84,14 @@ func TestOverrideIsShownAndRemoved(t *testing.T) {
 	b := startBrowser(t)
 	s := proctest.Start(t, t.TempDir(), withAuth...)
 	admin := logIn(t, s.Addr, "nacos")
-	const instance = "/v1/ns/instance?port=80&serviceName=cart&ip=127.0.1.1&ephemeral=false"
-	admin.send("POST", instance+"&metadata=version=1,zone=a")
+	const instance = "/v1/ns/instance?port=80&serviceName=cart&ip=127.0.1.1"
+	admin.send("POST", instance+"&metadata=zone=a,preserved.ip.delete.timeout=3600000")
 	p := b.open(s.Addr, "#/service?name=cart&group=DEFAULT_GROUP")
 	p.logIn("nacos")
 	p.waitForText("127.0.1.1:80")
 	p.eval(`document.querySelector('td .actions button').click(), true`)
 	p.waitUntil("the dialog is open", `document.querySelector('dialog textarea')`)
-	p.eval(`document.querySelector('dialog textarea').value = '{"version": "1", "zone": "b"}', true`)
+	p.eval(`document.querySelector('dialog textarea').value = '{"preserved.ip.delete.timeout": "3600000", "zone": "b"}', true`)
 	p.click("Save")
 	p.waitUntil("only the zone is set", `document.querySelector('.override')?.innerText === 'zone=b (registered: a)'`)
 	p.checkFits("override")

@@ -88,7 +88,7 @@ const waiting = ({ count, configs }, text) =>
 
 function offlineAlerts(hosts) {
   if (!hosts?.count) return []
-  const text = t('Hosts with offline instances: {n}', { n: number(hosts.count) })
+  const text = t('Hosts with offline instances ({n}):', { n: number(hosts.count) })
   const names = hosts.ips.slice(0, maxNamed).map(ip => ({ text: ip, to: link('client', { name: ip }) }))
   return [{ kind: 'warn', text, names, to: link('clients', { offline: 'true' }) }]
 }

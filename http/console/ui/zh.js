@@ -154,7 +154,7 @@ export default {
   'Instance {instance} of {what} was taken offline.': '{what} 的实例 {instance} 已下线。',
   'Instances that went out of service': '停止服务的实例',
   'Instances to bring online: {n}': '将上线 {n} 个实例',
-  'Hosts with offline instances: {n}': '{n} 台主机有已下线的实例',
+  'Hosts with offline instances ({n}):': '{n} 台主机有已下线的实例：',
   'Instances to skip: {n}': '将跳过 {n} 个实例',
   'Instances to take offline: {n}': '将下线 {n} 个实例',
   'It ended at step {step} of {steps}.': '结束于第 {step} 批，共 {steps} 批。',
