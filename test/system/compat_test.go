@@ -33,6 +33,16 @@ func TestUnsupportedFeaturesAreNamed(t *testing.T) {
 	c.must(http.MethodPost, "/nacos/v1/ns/service", url.Values{
 		"serviceName": {"zoned"}, "selector": {`{"type":"label","expression":"CONSUMER.label.site = PROVIDER.label.site"}`},
 	})
+	const expression = "public:(A|B):*=r"
+	file := filepath.Join(t.TempDir(), "backup.gz")
+	for _, args := range [][]string{
+		{"user", "create", "shop", "--password", "Some-pass-1234", "--grant", expression}, {"backup", file}, {"restore", file},
+	} {
+		out := runCLI(t, 0, "", append(args, "--server", old.Addr)...)
+		if args[0] != "backup" && !strings.Contains(out, expression) {
+			t.Errorf("%s does not name the permission:\n%s", args, out)
+		}
+	}
 	write("conf/application.properties", "nacos.core.auth.enabled=true\nnacos.core.auth.plugin.nacos.token.secret.key="+runCLI(t, 0, "", "secret"))
 	const plugin, restart = "plugins/nacos-aes-encryption-plugin.jar is not loaded", "now sets nacos.core.auth.enabled"
 	proctest.Eventually(t, proctest.Timeout, "the log names the plugin and the edit", func() bool {
@@ -51,7 +61,7 @@ func TestUnsupportedFeaturesAreNamed(t *testing.T) {
 		{"bridge start --to " + old.Addr + " --server " + target.Addr, nil},
 	} {
 		out, _ := nactor(t, strings.Fields(tt.args)...) // a standalone server fails the preflight
-		for _, want := range append(tt.more, "(public/agent-version/weather)", "(public@@DEFAULT_GROUP@@zoned)") {
+		for _, want := range append(tt.more, expression+" of role shop-role", "(public/agent-version/weather)", "(public@@DEFAULT_GROUP@@zoned)") {
 			if strings.Count(out, want) != 1 {
 				t.Errorf("%s does not name %q once:\n%s", tt.args, want, out)
 			}
