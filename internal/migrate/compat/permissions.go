@@ -32,12 +32,12 @@ func (c *Permissions) Findings() (out []Finding) {
 	if c.expressions.count > 0 {
 		out = append(out, note("permissions",
 			"permissions are regular expressions, which Nactor takes literally, so their users are denied ("+c.expressions.String()+")",
-			"on the console, add one permission for each alternative, with * as the only wildcard, and then remove these"))
+			"on Nactor's Users page, add one permission for each alternative, with * as the only wildcard, and then remove these"))
 	}
 	if c.dotStars.count > 0 {
 		out = append(out, note("permissions",
 			"permissions have .*, which in Nactor is no regular expression, and matches only at a dot ("+c.dotStars.String()+")",
-			"unless a dot is meant, add them on the console with * in place of .*, and then remove these"))
+			"unless a dot is meant, add them on Nactor's Users page with * in place of .*, and then remove these"))
 	}
 	return out
 }

@@ -74,6 +74,9 @@ Exits with 1 if any finding has the level "stop", and with 0 otherwise.`,
 				_ = cli.PrintFindings(cmd.ErrOrStderr(), local.findings) // they may explain it
 				if api.NoSuchAPI(err) {
 					err = fmt.Errorf("%w; add its context path to --server, or give --home", err)
+				} else if api.Denied(err) {
+					err = fmt.Errorf("%w\nLog in as an administrator with nactor login --server %s, or give --identity",
+						err, api.ServerName(server+client.ContextPath))
 				}
 				return fmt.Errorf("cannot get the member list from a Java node: %w", err)
 			}

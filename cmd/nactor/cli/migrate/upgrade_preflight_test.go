@@ -62,3 +62,14 @@ func TestPreflightUsesLoopbackTokenForItsHome(t *testing.T) {
 		}
 	}
 }
+
+func TestDeniedPreflightSaysHowToLogIn(t *testing.T) {
+	s := httptest.NewServer(http.HandlerFunc(func(w http.ResponseWriter, _ *http.Request) {
+		http.Error(w, "user not found!", http.StatusForbidden)
+	}))
+	defer s.Close()
+	address := s.Listener.Addr().String()
+	if _, _, stderr := runCLI("upgrade", "preflight", "--server", address); !strings.Contains(stderr, "nactor login --server "+address+",") {
+		t.Errorf("got %q, want the command to log in", stderr)
+	}
+}
