@@ -74,7 +74,7 @@ func (l *lab) launch(t *testing.T, p *project, class, name string, calls io.Writ
 	must(t, err)
 	cmd := exec.Command("java", "-Xms128m", "-Xmx300m", "-XX:+UseSerialGC", "-XX:TieredStopAtLevel=1", "-Xverify:none",
 		"--add-opens=java.base/java.lang=ALL-UNNAMED", "--add-opens=java.base/java.math=ALL-UNNAMED", // for Dubbo 2.7
-		"-Duser.home="+home, "-Djava.io.tmpdir="+home, "-Dme="+name, "-Dip="+l.ip,
+		"-Duser.home="+home, "-Djava.io.tmpdir="+home, "-Dme="+name, "-Dip="+l.ip, "-Dtenant="+namespace,
 		"-Dservers="+l.servers.list(), "-Dregistry="+l.servers.registryURL(),
 		fmt.Sprint("-DwebPort=", j.webPort), fmt.Sprint("-DrpcPort=", j.rpcPort), fmt.Sprint("-DqosPort=", j.qosPort),
 		"-cp", l.classPaths[p], class)

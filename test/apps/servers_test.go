@@ -19,6 +19,9 @@ import (
 	"nactor/test/harness/proctest"
 )
 
+// namespace is not the default one, in which the 3.x client misses config changes of Nacos 2.x.
+const namespace = "nactor-apps"
+
 // servers is what the applications connect to.
 type servers struct {
 	addrs  []string
@@ -84,7 +87,11 @@ func stop(t *testing.T, nodes []node, signal syscall.Signal) {
 func (s *servers) list() string { return strings.Join(s.addrs, ",") }
 
 func (s *servers) registryURL() string {
-	return "nacos://" + strings.Replace(s.list(), ",", "?backup=", 1)
+	registry := "nacos://" + s.addrs[0] + "?namespace=" + namespace
+	if len(s.addrs) > 1 {
+		registry += "&backup=" + strings.Join(s.addrs[1:], ",")
+	}
+	return registry
 }
 
 // nactor runs a command against the nodes.
@@ -94,6 +101,8 @@ func (s *servers) nactor(args ...string) error {
 
 // request returns the body of the first successful response of a node.
 func (s *servers) request(method, path string, params url.Values) (string, error) {
+	params.Set("namespaceId", namespace)
+	params.Set("tenant", namespace)
 	var errs []error
 	for _, addr := range s.addrs {
 		body, err := send(method, "http://"+addr+"/nacos/v1"+path+"?"+params.Encode())

@@ -2,6 +2,7 @@ package demo;
 
 import com.alibaba.nacos.api.NacosFactory;
 import com.alibaba.nacos.api.config.listener.AbstractListener;
+import java.util.Properties;
 import org.apache.dubbo.config.ApplicationConfig;
 import org.apache.dubbo.config.ReferenceConfig;
 import org.apache.dubbo.config.RegistryConfig;
@@ -27,8 +28,10 @@ public class Consumer extends AbstractListener {
         .registry(new RegistryConfig(System.getProperty("registry")))
         .reference(reference)
         .start();
-    NacosFactory.createConfigService(System.getProperty("servers"))
-        .addListener("shop.yaml", "DEFAULT_GROUP", new Consumer());
+    Properties nacos = new Properties();
+    nacos.put("serverAddr", System.getProperty("servers"));
+    nacos.put("namespace", System.getProperty("tenant"));
+    NacosFactory.createConfigService(nacos).addListener("shop.yaml", "DEFAULT_GROUP", new Consumer());
     Calls.repeat("dubbo27", 10, reference.get()::hello);
     Calls.repeat("dubbo27-config", 10, () -> counter);
   }

@@ -1,11 +1,13 @@
-# The test sets servers, registry, ip and the ports as system properties.
+# The test sets servers, registry, tenant, ip and the ports as system properties.
 spring:
   config.import: optional:nacos:${spring.application.name}.yaml
   mvc.servlet.load-on-startup: 1
   cloud:
     nacos:
       server-addr: ${servers}
+      config.namespace: ${tenant}
       discovery:
+        namespace: ${tenant}
         ip: ${ip}
         graceful-shutdown-wait-time: 2000
     loadbalancer.cache.enabled: false # its 35 s would hide what the server does
