@@ -114,7 +114,7 @@ spec:
                   matchLabels: {app: nactor}
       containers:
         - name: nactor
-          image: "nactor:0.6.0"
+          image: "nactor:0.7.0"
           imagePullPolicy: IfNotPresent
           env:
             - {name: MODE, value: cluster}

@@ -28,6 +28,7 @@ func TestReleasedMembers(t *testing.T) {
 		"old-cluster": 34, "old-cluster-1x": 34, "old-cluster-closed": 34, "new-cluster": 34,
 		"04ea347-cluster": 11, "2dae55d-cluster": 11, "aeae40a-cluster": 11, "386d214-cluster": 11,
 		"a713ab3-cluster": 13,
+		"7681234-cluster": 13,
 	} {
 		t.Run(fixture, func(t *testing.T) {
 			dirs, err := filepath.Glob(filepath.Join(proctest.Unpack(t, fixture), "*", "data"))

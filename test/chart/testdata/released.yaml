@@ -77,7 +77,7 @@ metadata:
     app.kubernetes.io/name: nactor
     app.kubernetes.io/instance: "nactor"
   annotations:
-    checksum/pod: "bd6fe77c4feccd4aa0396619fdbe739d90f5eaa85c1b1e9bad9bcb0b97855e0a"
+    checksum/pod: "9afbc46708ccc8e837e7de752c4a76e9c7a9c859af0a1d68e7e722b2c2592805"
 spec:
   serviceName: nactor-nodes
   replicas: 3
@@ -114,7 +114,7 @@ spec:
                   matchLabels: {app: nactor}
       containers:
         - name: nactor
-          image: "nactor:0.5.0"
+          image: "nactor:0.6.0"
           imagePullPolicy: IfNotPresent
           env:
             - {name: MODE, value: cluster}
@@ -131,6 +131,7 @@ spec:
             - name: NACTOR_CLUSTER_KEY
               valueFrom:
                 secretKeyRef: {name: "nactor", key: "cluster-key"}
+            - {name: NACTOR_SHUTDOWN_DELAY, value: "5000"}
           ports:
             - {name: http, containerPort: 8848}
             - {name: grpc, containerPort: 9848}
@@ -166,7 +167,9 @@ spec:
         - name: logs # used with a small data volume
           emptyDir: {sizeLimit: 3Gi}
   volumeClaimTemplates:
-    - metadata:
+    - apiVersion: v1
+      kind: PersistentVolumeClaim
+      metadata:
         name: data
       spec:
         accessModes: [ReadWriteOnce]
