@@ -59,6 +59,8 @@ type facts struct {
 	BestCopy bool     // the store once had all data, and no ready node does better
 	Java     string   // the data of the Java nodes is incomplete
 	Storage  string   // the cluster uses another kind
+
+	LaterNacos string // one runs at a member's address
 }
 
 // state is what a node reports, and all that [decide] remembers.
@@ -147,6 +149,10 @@ func awaitTurn(now time.Time, s state, f facts, unfit nodestate.Status) (state, 
 		reason = cmp.Or(reason, "waiting for other nodes: none of "+strings.Join(f.Missing, ", ")+" responds")
 	} else if !f.Synced {
 		reason = cmp.Or(reason, "waiting for the initial sync from the other nodes")
+	}
+
+	if s.phase == started && reason != "" && f.LaterNacos != "" {
+		reason += "; " + f.LaterNacos
 	}
 
 	if f.Twin == nil {

@@ -62,6 +62,10 @@ func TestDecide(t *testing.T) {
 		{"a start alone names the missing nodes", started, []step{
 			{edit: func(f *facts) { f.Synced, f.Alone, f.Missing = false, true, []string{"b", "c"} }, state: starting, reason: "none of b, c"},
 		}},
+		{"a later Nacos is named, but holds no node back", started, []step{
+			{edit: func(f *facts) { f.Store, f.LaterNacos = "waiting", "b is 2.3.2" }, state: starting, reason: "waiting; b is 2.3.2"},
+			{edit: func(f *facts) { f.Store = "" }, phase: entering, state: starting, reason: "waiting", do: enter},
+		}},
 		{"a restart without a quorum settles for its data", started, []step{
 			{edit: noLeader, state: starting, reason: "no leader"},
 			{after: quorumTimeout - 1, state: starting, reason: "no leader"},

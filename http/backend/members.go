@@ -62,6 +62,11 @@ func (b *Members) Members() []http.Member {
 			added[m.Address()] = true
 		}
 	}
+	for _, addr := range dir.List.Addresses() {
+		if version := dir.Java.LaterNacosAt(addr); version != "" {
+			add(laterNacosMember(addr, version))
+		}
+	}
 	ms, voters := dir.Members(), dir.VoterIDs()
 	// Live nodes first: they hide a dead node with the same address.
 	for _, status := range []cluster.Status{cluster.Alive, cluster.Incompatible, cluster.Suspect, cluster.Failed, cluster.Left} {
@@ -208,5 +213,13 @@ func javaMember(peer *mixed.Peer) http.Member {
 	for name, g := range peer.RaftGroups {
 		m.RaftGroups = append(m.RaftGroups, http.RaftGroup{Name: name, Leader: g.Leader, Members: g.Members, Term: g.Term})
 	}
+	return m
+}
+
+// laterNacosMember returns a member that is down, because a later Nacos has its address.
+func laterNacosMember(addr, version string) http.Member {
+	m := memberAt(addr, nodestate.Down)
+	m.Version = version
+	m.Problem = mixed.LaterNacosProblem(addr, version)
 	return m
 }

@@ -9,11 +9,12 @@ import (
 // This file has the rules for which side leads. docs/adr/0010-java-leads.md gives the reasons.
 // Each node probes the other members every [ProbeInterval], which is one round.
 //
-// The Java nodes lead from the start if a new Nactor cluster finds any.
+// The Java nodes lead from the start if a new Nactor cluster finds any. A later Nacos is none.
 //
 // Nactor takes the lead
 //   - when two rounds of probes in a row show that no Java node runs, and a Nactor node is ready, and
-//     so has all their data. A member that times out may still serve clients, and counts as running;
+//     so has all their data. A member that times out may still serve clients, and counts as running.
+//     Once Nactor runs at every address, none needs to be ready: no copy is left to wait for;
 //   - or when an operator requests it, as nactor upgrade replace does for the last Java node.
 //
 // Nactor gives the lead back
@@ -87,6 +88,7 @@ func nextLead(f Facts, h History) *Lead {
 	lead := f.Lead
 	java := javaNodes(f.Peers)
 	stillLast := notReplaced(f.Peers, lead.Last)
+	nothingToCopy := f.AnyReady || allReplaced(f.Peers)
 	switch {
 	case !lead.Decided() && f.NewCluster && len(java) > 0:
 		return &Lead{Java: true, Cause: "this cluster started among the Java nodes " + strings.Join(java, ", ")}
@@ -98,7 +100,7 @@ func nextLead(f Facts, h History) *Lead {
 	case len(stillLast) < len(lead.Last):
 		return &Lead{Cause: lead.Cause, Awaited: lead.Awaited, Last: stillLast}
 
-	case lead.Java && h.AbsentRounds >= roundsToTakeOver && f.AnyReady:
+	case lead.Java && h.AbsentRounds >= roundsToTakeOver && nothingToCopy:
 		return &Lead{Cause: "no Java node is left", Awaited: javaSeenSince(f.Peers, time.Time{}), Last: lastJavaNodes(f.Peers)}
 	}
 	return nil

@@ -83,7 +83,12 @@ func TestDecide(t *testing.T) {
 			lead: javaLeads, rounds: []round{{Java}, {Unresponsive}, {Unresponsive}},
 		},
 		{
-			rule: "a node with an incomplete copy never leads",
+			rule: "a cluster without a ready node does not wait for Java nodes that are all replaced",
+			lead: javaLeads, given: func(f *Facts) { f.AnyReady = false }, rounds: []round{{Nactor}, {}},
+			want: Decision{Next: &Lead{Cause: noneLeft}},
+		},
+		{
+			rule: "a node with an incomplete copy does not lead while a Java node can return",
 			lead: javaLeads, given: func(f *Facts) { f.AnyReady = false }, rounds: []round{{Java}, {Down}, {Down}},
 		},
 		{

@@ -18,7 +18,7 @@ type Kind uint8
 // Probe results.
 const (
 	Unresponsive Kind = iota // timeout or unexpected response; a node may be running
-	Down                     // connection refused; no node is running
+	Down                     // connection refused, or a later Nacos; no member is running
 	Java                     // a Java node
 	Nactor                   // a Nactor node
 )
@@ -44,7 +44,8 @@ type Peer struct {
 	UnknownVersions []string             // the members whose version it does not know
 	RaftGroups      map[string]RaftGroup // by name
 
-	Store StoreState // Nactor nodes only
+	Store      StoreState // Nactor nodes only
+	LaterNacos string     // its version, if that is why the member is Down
 }
 
 // MayRunJava reports whether a Java node may be running. One that times out may still serve clients.
@@ -106,6 +107,11 @@ func merge(old, peer Peer) Peer {
 
 // AllGone reports whether it is certain that no Java node is running.
 func AllGone(peers []Peer) bool { return !slices.ContainsFunc(peers, Peer.MayRunJava) }
+
+// allReplaced reports whether Nactor runs at every member's address.
+func allReplaced(peers []Peer) bool {
+	return !slices.ContainsFunc(peers, func(p Peer) bool { return p.Kind != Nactor })
+}
 
 func javaNodes(peers []Peer) (addresses []string) {
 	for _, peer := range peers {

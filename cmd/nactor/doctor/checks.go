@@ -41,6 +41,9 @@ const lowFileLimit = 10_000
 
 // runChecks evaluates the collected state of a cluster. One of the members may be a load balancer.
 func runChecks(all []member) (out []Finding) {
+	if out = checkLaterNacos(all); len(out) > 0 {
+		return out // the other checks would take both for one cluster, and advise finishing its upgrade
+	}
 	checks := []func([]member) []Finding{
 		checkMembers, checkViews, checkLinks, checkPorts, checkCertificates, checkClocks, checkReleases, checkSettings, checkUpgrade,
 		checkLimits, checkBalance, checkMemory, checkFailover, checkOverloads, checkWebhooks, checkAuth, checkUnsupported,

@@ -15,6 +15,7 @@ import (
 	"nactor/internal/finding"
 	"nactor/internal/migrate/distro"
 	"nactor/internal/migrate/reconcile"
+	"nactor/internal/mixed"
 	"nactor/internal/nacosclient"
 	"nactor/internal/naming"
 	"nactor/internal/nodestate"
@@ -117,36 +118,19 @@ func (p *preflight) checkVersions() bool {
 			continue
 		}
 		versions[m.Version] = true
-		switch v := naming.ParseNacosVersion(m.Version); {
-		case v.Major == 1 && v.Minor == 4:
-		case v.Major == 2 && v.Minor == 0 && !p.upgraded(m.Address):
-		case v.Major == 1:
-			p.add("version", finding.Blocker, m.Address+" is Nacos "+m.Version, "upgrade the Java nodes to 1.4.2 first")
+		switch later, err := p.client.Node(m.Address).Runs2X(p.ctx, m.Version); {
+		case err != nil:
+			p.add("version", finding.Blocker, "cannot tell whether "+m.Address+" has switched to 2.0: "+err.Error(), "try again when it is ready")
 			return false
-		default:
-			p.add("version", finding.Blocker, m.Address+" is Nacos "+m.Version+", which already runs the 2.0 logic",
-				"such nodes cannot be replaced one by one: start a Nactor cluster next to them, connect the two with nactor bridge start, "+
-					"and move the applications one by one; see docs/migration.md")
+		case later:
+			p.add("version", finding.Blocker, mixed.DescribeLaterNacos(m.Address, m.Version), mixed.LaterNacosAdvice)
+			return false
+		case naming.ParseNacosVersion(m.Version).Less(naming.NacosVersion{Major: 1, Minor: 4}):
+			p.add("version", finding.Blocker, m.Address+" is Nacos "+m.Version, "upgrade the Java nodes to 1.4.2 first")
 			return false
 		}
 	}
 	p.add("version", finding.OK, "Nacos "+strings.Join(slices.Sorted(maps.Keys(versions)), " and "), "")
-	return true
-}
-
-// upgraded reports whether a Nacos 2.0 node has switched to the 2.0 logic.
-func (p *preflight) upgraded(address string) bool {
-	c := p.client.Catalog(address)
-	defer c.Close()
-	body, err := c.Get(p.ctx, "/v1/ns/upgrade/ops/metrics", nil)
-	if err != nil {
-		return true
-	}
-	for line := range strings.Lines(string(body)) {
-		if name, value, _ := strings.Cut(line, "="); strings.TrimSpace(name) == "upgraded" {
-			return strings.TrimSpace(value) == "true"
-		}
-	}
 	return true
 }
 

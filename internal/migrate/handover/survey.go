@@ -9,6 +9,7 @@ import (
 	"time"
 
 	"nactor/internal/migrate/distro"
+	"nactor/internal/mixed"
 	"nactor/internal/nacosclient"
 	"nactor/internal/naming"
 )
@@ -72,6 +73,22 @@ func probe(ctx context.Context, c *distro.Client, address string) Member {
 		m.Problem = err.Error()
 	}
 	return m
+}
+
+// CheckVersion returns an error if a later Nacos is known to run at an address.
+func CheckVersion(ctx context.Context, c *distro.Client, address string) error {
+	ctx, cancel := context.WithTimeout(ctx, requestTimeout)
+	defer cancel()
+	if isNactor, err := c.Node(address).IsNactor(ctx); isNactor || err != nil {
+		return nil // other checks report a node that does not respond
+	}
+	catalog := c.Catalog(address)
+	defer catalog.Close()
+	state, _ := catalog.State(ctx)
+	if later, _ := c.Node(address).Runs2X(ctx, state.Version); later {
+		return errors.New(mixed.LaterNacosProblem(address, state.Version))
+	}
+	return nil
 }
 
 func getJSON(ctx context.Context, c *nacosclient.Client, path string, v any) error {

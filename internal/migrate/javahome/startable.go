@@ -34,20 +34,36 @@ func (c Command) CheckFiles() error {
 // CheckStartsEmpty returns an error if the jar of a command is a release that does not start with
 // empty embedded storage.
 func (c Command) CheckStartsEmpty() error {
+	version := c.jarVersion()
+	if v := naming.ParseNacosVersion(version); v.Major == 1 && v.Minor == 4 && v.Patch >= 6 {
+		return fmt.Errorf("release %s of Nacos does not start with empty embedded storage: replace %s with that of Nacos 1.4.5",
+			version, c.jarFile())
+	}
+	return nil
+}
+
+// CheckCanLead returns an error if the jar of a command is a release that cannot run beside Nactor.
+func (c Command) CheckCanLead() error {
+	if version := c.jarVersion(); naming.ParseNacosVersion(version).AtLeast(2, 1) {
+		return fmt.Errorf("%s is Nacos %s, which cannot return node by node: see docs/migration.md#go-back-to-nacos", c.jarFile(), version)
+	}
+	return nil
+}
+
+// jarVersion returns the release of Nacos in the jar of a command, or "" if it is unknown.
+func (c Command) jarVersion() string {
 	jar, err := zip.OpenReader(c.jarFile())
 	if err != nil {
-		return nil // its release is unknown
+		return ""
 	}
 	defer jar.Close()
 	for _, f := range jar.File {
 		name, found := strings.CutPrefix(f.Name, "BOOT-INF/lib/nacos-config-")
-		version := strings.TrimSuffix(name, ".jar")
-		if v := naming.ParseNacosVersion(version); found && v.Major == 1 && v.Minor == 4 && v.Patch >= 6 {
-			return fmt.Errorf("release %s of Nacos does not start with empty embedded storage: replace %s with that of Nacos 1.4.5",
-				version, c.jarFile())
+		if found && naming.ParseNacosVersion(name).Major > 0 { // not nacos-config-plugin
+			return strings.TrimSuffix(name, ".jar")
 		}
 	}
-	return nil
+	return ""
 }
 
 // CheckDateFormat returns an error if the node would report the times in its embedded storage in a custom

@@ -14,6 +14,7 @@ import (
 	"nactor/internal/migrate/distro"
 	"nactor/internal/mixed"
 	"nactor/internal/nacosclient"
+	"nactor/internal/naming"
 	"nactor/internal/settings"
 	"nactor/internal/sys/errno"
 )
@@ -60,28 +61,55 @@ func (o *Observer) probe(ctx context.Context, address string) mixed.Peer {
 		peer.Kind, peer.Store = mixed.Nactor, mixed.StoreCreated // assume that it has a store
 		return peer
 	}
-	members, err := o.Client.Node(address).Nodes(ctx)
-	var statusErr *nacosclient.StatusError
-	switch {
-	case err == nil, errors.As(err, &statusErr) && statusErr.Status == http.StatusForbidden:
-		peer.Kind = mixed.Java
-		peer.LastSeen = time.Now()
-		peer.UpSince, peer.Filled = peer.LastSeen, o.isFilled(ctx, address)
-	case errno.Is(err, syscall.ECONNREFUSED):
-		peer.Kind = mixed.Down
+	return o.probeJava(ctx, address)
+}
+
+// probeJava probes a server that is not Nactor. It counts as a Java node only once it is known to run
+// the 1.x logic.
+func (o *Observer) probeJava(ctx context.Context, address string) mixed.Peer {
+	unknown := mixed.Peer{Address: address}
+	members, listErr := o.Client.Node(address).Nodes(ctx)
+	if errno.Is(listErr, syscall.ECONNREFUSED) {
+		return mixed.Peer{Address: address, Kind: mixed.Down}
 	}
+	peer := mixed.Peer{Address: address, Kind: mixed.Java, LastSeen: time.Now()}
 	addMembers(&peer, members)
+
 	// A node that has just started has not recorded its own version, and a report in its name
-	// overwrites that with ours. A 2.0 node keeps ours, because it then runs the 1.x logic.
-	if peer.Kind == mixed.Java && (peer.Version == "" || peer.Version == distro.Version) {
+	// overwrites that with ours. Nacos 3 has no such member list.
+	version := peer.Version
+	if version == "" || version == distro.Version {
 		catalog := o.Client.Catalog(address)
 		defer catalog.Close()
 		state, _ := catalog.State(ctx)
-		if peer.Version == "" || strings.HasPrefix(state.Version, "1.") {
-			peer.Version = state.Version
-		}
+		version = state.Version
 	}
+	switch later, err := o.isLaterNacos(ctx, address, version); {
+	case later:
+		return mixed.Peer{Address: address, Kind: mixed.Down, LaterNacos: version}
+	case err != nil, listErr != nil && !nacosclient.Denied(listErr):
+		return unknown
+	}
+	if peer.Version == "" || strings.HasPrefix(version, "1.") { // a 2.0 node keeps ours, as it runs the 1.x logic
+		peer.Version = version
+	}
+	peer.UpSince = peer.LastSeen
+	peer.Filled = o.isFilled(ctx, address)
 	return peer
+}
+
+var errUnknownVersion = errors.New("the node has not reported its version")
+
+// isLaterNacos reports whether a Java node of a version, which may be empty, cannot lead.
+func (o *Observer) isLaterNacos(ctx context.Context, address, version string) (bool, error) {
+	if o.Lead().Decided() {
+		// A 2.0 node of this cluster can switch while it starts alone. Nactor's reports switch it back.
+		return naming.ParseNacosVersion(version).AtLeast(2, 1), nil
+	}
+	if version == "" {
+		return false, errUnknownVersion
+	}
+	return o.Client.Node(address).Runs2X(ctx, version)
 }
 
 // addMembers records what a Java node's member list says.

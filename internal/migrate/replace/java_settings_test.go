@@ -77,7 +77,7 @@ func (h *flaggedHome) read() (string, os.FileMode) {
 func (h *flaggedHome) expect(when string, port int, password string) *localNode {
 	h.t.Helper()
 	n := newLocalNode(h.Options)
-	h.must(n.prepare())
+	h.must(n.prepare(h.t.Context()))
 	got := cmp.Or(n.cfg.Raw.Value("db.password"), n.cfg.Raw.Value("db.password.0"))
 	if n.cfg.Port != port || got != password {
 		h.t.Errorf("%s: port %d and password %q, want %d and %q", when, n.cfg.Port, got, port, password)

@@ -49,7 +49,7 @@ func newLocalNode(o Options) localNode {
 }
 
 // prepare loads the home's settings and finds its Java process.
-func (n *localNode) prepare() (err error) {
+func (n *localNode) prepare(ctx context.Context) (err error) {
 	if n.home, err = settings.FindHome(n.home); err != nil {
 		return &UsageError{err}
 	}
@@ -67,7 +67,8 @@ func (n *localNode) prepare() (err error) {
 		}
 	}
 	n.thawJava()
-	if err := n.resolveSettings(); err != nil {
+	settingsErr := n.resolveSettings()
+	if err := cmp.Or(n.checkVersion(ctx), settingsErr); err != nil {
 		return err
 	}
 	if err := n.loadSettings(); err != nil {

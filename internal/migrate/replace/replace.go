@@ -51,7 +51,10 @@ type replacement struct {
 }
 
 func (r *replacement) run(ctx context.Context) (err error) {
-	err = r.prepare()
+	err = r.prepare(ctx)
+	if errors.As(err, new(*versionError)) {
+		return err
+	}
 	if err := cmp.Or(r.checkJavaSettings(r.force), err); err != nil { // the findings explain invalid settings
 		return err
 	}

@@ -40,7 +40,7 @@ type rollback struct {
 }
 
 func (r *rollback) run(ctx context.Context) error {
-	if err := r.prepare(); err != nil {
+	if err := r.prepare(ctx); err != nil {
 		return err
 	}
 	r.releaseConfigs(ctx)

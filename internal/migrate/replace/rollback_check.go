@@ -61,6 +61,9 @@ func (r *rollback) checkJavaStarts() error {
 	if err != nil {
 		return err
 	}
+	if err := c.CheckCanLead(); err != nil {
+		return err
+	}
 	err = r.env.CheckJava(c)
 	if len(r.others) == 0 && r.cfg.Storage == settings.Embedded { // later nodes load the storage of the first
 		err = cmp.Or(err, c.CheckStartsEmpty(), c.CheckDateFormat(r.home))

@@ -37,13 +37,18 @@ func Stop(ctx context.Context, o Options) error {
 	}
 
 	settingsErr := r.resolveSettings()
+	versionErr := r.checkVersion(ctx)
+	if versionErr != nil && !r.force && !isExecStop() {
+		return fmt.Errorf("%w. The node was not stopped; to stop it for that restart, add --force", versionErr)
+	}
+	canHandOver := versionErr == nil && !r.javaProc.Command.Standalone()
 	if r.stoppedByReplace(ctx) {
 		if err := r.stopJava(ctx); err != nil {
 			return err
 		}
 	} else if err := r.carryBeforeStop(settingsErr); err != nil {
 		return err
-	} else if !r.javaProc.Command.Standalone() {
+	} else if canHandOver {
 		if err := r.stopPrepared(ctx); err != nil {
 			switch {
 			case ctx.Err() != nil || r.javaStopped:
