@@ -32,10 +32,7 @@ func (d *Directory) SaveHosts(ctx context.Context) {
 		if sameNames && next.Routed == saved.Routed && next.Joining == saved.Joining {
 			return
 		}
-		text, err := json.Marshal(next)
-		if err == nil {
-			err = files.WriteAtomic(cfg.KnownHostsFile(), text, 0o600)
-		}
+		err := writeHosts(cfg, next)
 		if err == nil {
 			saved = next
 		} else if !failing {
@@ -45,6 +42,20 @@ func (d *Directory) SaveHosts(ctx context.Context) {
 	}
 	save()
 	wake.Every(ctx, saveHostsInterval, save)
+}
+
+// Move makes a stopped member advertise another address of its machine, from now on.
+func Move(cfg *settings.Config, to netip.Addr) error {
+	cfg.MoveTo(to)
+	return writeHosts(cfg, settings.KnownHosts{Self: cfg.IP, IPs: cfg.KnownHosts().IPs, Routed: to})
+}
+
+func writeHosts(cfg *settings.Config, known settings.KnownHosts) error {
+	text, err := json.Marshal(known)
+	if err != nil {
+		return err
+	}
+	return files.WriteAtomic(cfg.KnownHostsFile(), text, 0o600)
 }
 
 // hostIPs returns the addresses of the named members that are up, and the last ones of other seeds.

@@ -15,6 +15,7 @@ import (
 	"nactor/cluster/members"
 	"nactor/internal/logging"
 	"nactor/internal/naming/switchover"
+	"nactor/internal/settings"
 	"nactor/internal/sys/wake"
 	"nactor/persistence/quorum"
 	"nactor/persistence/voters"
@@ -23,6 +24,7 @@ import (
 // Config holds the dependencies of a [Manager].
 type Config struct {
 	Logs              *logging.Logs
+	Settings          *settings.Config
 	DataDir           string
 	DeadServerTimeout time.Duration
 	Expect            int          // --bootstrap-expect, or 0

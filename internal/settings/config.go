@@ -65,7 +65,8 @@ type Config struct {
 	BootstrapExpect int    // how many nodes bootstrap a new cluster; 0 if the member list decides
 	MinVoters       int    // that must remain when one stops; 0 means BootstrapExpect
 
-	RoutedIP netip.Addr // IP, if it was chosen because it leads to Join
+	RoutedIP  netip.Addr   // IP, if it was chosen because it leads to Join, or by [Config.MoveTo]
+	IPChoices []netip.Addr // the addresses that it may advertise; empty if the settings name one
 
 	Console, Metrics bool // whether the HTTP port serves them
 

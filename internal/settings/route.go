@@ -18,11 +18,11 @@ const (
 // followJoinRoute makes a new node advertise the candidate that leads to --join. A member of a
 // cluster keeps its address, which the others and their firewalls know.
 func (c *Config) followJoinRoute(f selfFinder, candidates []netip.Addr, source func(to netip.Addr) netip.Addr) (warnings []string) {
+	c.IPChoices = slices.DeleteFunc(slices.Clone(candidates), func(a netip.Addr) bool { return !a.IsGlobalUnicast() })
 	use := func(a netip.Addr) bool {
-		usable := a.IsGlobalUnicast() && slices.Contains(candidates, a)
+		usable := slices.Contains(c.IPChoices, a)
 		if usable {
-			c.RoutedIP = a
-			c.IP = a.String()
+			c.MoveTo(a)
 		}
 		return usable
 	}
@@ -42,6 +42,22 @@ func (c *Config) followJoinRoute(f selfFinder, candidates []netip.Addr, source f
 	}
 	return []string{"found no route to --join among this machine's addresses, so it advertises the first, " + c.IP +
 		": if the other nodes cannot reach that, set " + keyIP}
+}
+
+// MoveTo makes the node advertise another of its [Config.IPChoices]. The node must not be running.
+func (c *Config) MoveTo(a netip.Addr) {
+	c.RoutedIP = a
+	c.IP = a.String()
+}
+
+// ListensAt reports whether the node's ports are open at an address that other machines can reach.
+func (c *Config) ListensAt(a netip.Addr) bool {
+	if slices.Contains(c.IPChoices, a) {
+		return true
+	}
+	bind, _ := netip.ParseAddr(c.BindAddress)
+	onAll := c.BindAddress == "" || bind.IsUnspecified()
+	return onAll && a.IsGlobalUnicast() && RouteSource(a) == a
 }
 
 func (c *Config) hasDataFile(name string) bool {

@@ -3,6 +3,7 @@ package node
 import (
 	"context"
 	"errors"
+	"fmt"
 	"net/netip"
 	"slices"
 	"sync"
@@ -10,6 +11,7 @@ import (
 	"github.com/prometheus/client_golang/prometheus"
 
 	"nactor/cluster/guard"
+	"nactor/cluster/members"
 	"nactor/cluster/raftpeers"
 	"nactor/cmd/nactor/exit"
 	"nactor/internal/logging"
@@ -27,7 +29,7 @@ type Options struct {
 	// Replace is set for --replace-node: after a [Replaceable] error, the caller archives the data
 	// and calls Start again with the same value.
 	Replace *raftpeers.Replacement
-	// Serving, if set, is called once when the HTTP server is up, which may be before the node is
+	// Serving, if set, is called when the HTTP server is up, which may be before the node is
 	// ready. An error aborts the start.
 	Serving func(addr string) error
 	// Print, if set, shows the operator a line that is also logged.
@@ -63,12 +65,29 @@ type Node struct {
 // Start starts a node and returns when it is ready. On error nothing is left running, except after
 // a [exit.DiskError].
 func Start(ctx context.Context, o Options) (*Node, error) {
+	if o.Print == nil {
+		o.Print = func(string) {}
+	}
+	n, err := startOnce(ctx, o)
+	if errors.Is(err, raftpeers.ErrAmbiguousAddress) {
+		return nil, exit.With(exit.Usage, err)
+	}
+	move, mustMove := errors.AsType[*raftpeers.MoveError](err)
+	if !mustMove {
+		return n, err
+	}
+	o.Logs.Main.Info(move.Error())
+	o.Print("Nacos is restarting: " + move.Error())
+	if err := members.Move(o.Config, move.To); err != nil {
+		return nil, fmt.Errorf("save this node's address: %w", err)
+	}
+	return startOnce(ctx, o)
+}
+
+func startOnce(ctx context.Context, o Options) (*Node, error) {
 	key, err := clusterKey(o.Config)
 	if err != nil {
 		return nil, err
-	}
-	if o.Print == nil {
-		o.Print = func(string) {}
 	}
 	n := &Node{opts: o, env: o.Environment, cfg: o.Config, logs: o.Logs, key: key, clustered: o.Config.Mode == settings.Cluster}
 	n.state = nodestate.NewTracker()

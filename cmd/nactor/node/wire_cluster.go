@@ -117,6 +117,7 @@ func (n *Node) buildReadiness(context.Context) (err error) {
 	if n.clustered {
 		n.peers, err = raftpeers.New(raftpeers.Config{
 			Logs:              n.logs,
+			Settings:          n.cfg,
 			DataDir:           n.cfg.DataDir(),
 			DeadServerTimeout: n.cfg.DeadServerTimeout,
 			Expect:            n.cfg.BootstrapExpect,

@@ -1,0 +1,79 @@
+package raftpeers
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"net/netip"
+	"slices"
+	"time"
+
+	"nactor/cluster"
+)
+
+// A machine with several addresses can lose its home, and return under another of them. Its
+// predecessor would stay a dead voter beside it, and the next failure would cost the quorum. Only the
+// raft configuration shows that, so the node checks it once it has caught up, before it first serves.
+
+// MoveError means that the node must start again at the address of its predecessor.
+type MoveError struct{ To netip.Addr }
+
+func (e *MoveError) Error() string {
+	return "the cluster knows this machine as " + e.To.String() + ", so this node takes over that address"
+}
+
+// ErrAmbiguousAddress means that the node has several predecessors.
+var ErrAmbiguousAddress = errors.New("this machine has the addresses of several members that are down")
+
+// predecessor is a voter whose raft port this node has opened, and which therefore cannot be running.
+type predecessor struct {
+	id string
+	ip netip.Addr
+}
+
+const removeTimeout = 5 * time.Second
+
+// ReplacePredecessor removes this node's predecessor from the voters, and returns what that waits for.
+// Unless the settings name the node's address, it then fails with a [MoveError].
+func (rp *Manager) ReplacePredecessor(ctx context.Context) (waitsFor string, err error) {
+	if rp.NotReadyReason() != "" { // it starts without a quorum, and its voters may be outdated
+		return "", nil
+	}
+	ctx, cancel := context.WithTimeout(ctx, removeTimeout)
+	defer cancel()
+	found, choices := rp.predecessors(), rp.cfg.Settings.IPChoices
+	switch {
+	case len(found) == 1:
+		old := found[0]
+		rp.cfg.Logs.Main.Info("removing the voter that this machine was before", "id", old.id, "ip", old.ip)
+		if err := rp.raft.Remove(ctx, old.id); err != nil {
+			return fmt.Sprintf("replacing the former node at %s: %v", old.ip, err), nil
+		}
+		if slices.Contains(choices, old.ip) {
+			return "", &MoveError{old.ip}
+		}
+	case len(found) > 1 && len(choices) > 0:
+		rp.dir.Gossip().Announce(func(self *cluster.Member) { self.State = cluster.Leaving }) // or the leader adds it again
+		err := fmt.Errorf("%w, %s and %s: set nacos.inetutils.ip-address to the one that this node replaces",
+			ErrAmbiguousAddress, found[0].ip, found[1].ip)
+		return "", errors.Join(err, rp.raft.Remove(ctx, rp.dir.ID))
+	}
+	return "", nil
+}
+
+func (rp *Manager) predecessors() (found []predecessor) {
+	cfg := rp.cfg.Settings
+	for _, v := range rp.raft.Peers() {
+		if m := rp.dir.Members().Find(v.ID); m != nil {
+			v.Addr = m.RaftAddr() // it may have moved
+		}
+		addr, err := netip.ParseAddrPort(v.Addr)
+		if err != nil || v.ID == rp.dir.ID || addr.Addr().String() == cfg.IP { // the leader handles an equal address
+			continue
+		}
+		if int(addr.Port()) == cfg.RaftPort() && cfg.ListensAt(addr.Addr()) {
+			found = append(found, predecessor{v.ID, addr.Addr()})
+		}
+	}
+	return found
+}
