@@ -61,7 +61,8 @@ func checkMembers(all []member) (out []Finding) {
 			count++
 		}
 		switch {
-		case m.unreachable != nil && m.state != "" && m.state != nodestate.Up:
+		case m.unreachable != nil && m.state != "" && m.state != nodestate.Up,
+			m.peerStates[m.address] == nodestate.Down: // another node responds at its address
 			out = append(out, newFinding("members", Wrong, m.address+" is "+string(m.state),
 				"start it. If it is permanently lost and the others have a quorum, run nactor members remove "+m.address+
 					", and delete it from the member lists. Unless a new node replaces it, restart the others one by one"))

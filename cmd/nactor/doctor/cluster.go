@@ -155,9 +155,11 @@ func probe(ctx context.Context, server string, o nacosclient.Options) member {
 	m.nodes, m.peerStates = list, map[string]nodestate.State{}
 	for _, n := range list {
 		m.peerStates[n.Address] = n.State
-		if n.Address == m.address || len(list) == 1 { // a node reports its current time for itself
-			m.clockOffset = time.UnixMilli(n.ExtendInfo.LastRefreshTime).Sub(midpoint)
-		}
+	}
+	if now, ok := clockOf(m.address, list); ok {
+		m.clockOffset = now.Sub(midpoint)
+	} else {
+		m.noClock = true
 	}
 	if len(list) > 1 { // a request of its own, because the probes would distort the clock offset
 		checked, _ := c.ProbeMembers(ctx)
@@ -168,6 +170,18 @@ func probe(ctx context.Context, server string, o nacosclient.Options) member {
 		}
 	}
 	return m
+}
+
+// clockOf returns the time that a node reports in its own entry of its member list. If that entry is
+// down, another node has responded at its address.
+func clockOf(address string, list []admin.Member) (now time.Time, ok bool) {
+	for _, n := range list {
+		running := n.State != nodestate.Down && n.State != nodestate.Suspicious
+		if n.Address == address && running {
+			return time.UnixMilli(n.ExtendInfo.LastRefreshTime), true
+		}
+	}
+	return time.Time{}, false
 }
 
 // dialGRPC checks that the server's port for 2.x clients accepts connections.

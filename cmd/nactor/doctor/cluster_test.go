@@ -26,3 +26,17 @@ func TestJavaMemberIsProbedAtItsContextPath(t *testing.T) {
 		}
 	}
 }
+
+// A node that listens on all interfaces also responds at the address that its machine had before.
+func TestDownMemberHasNoClock(t *testing.T) {
+	other := httptest.NewServer(http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
+		fmt.Fprintf(w, `{"default_password":"false","code":200,"data":[{"address":%q,"state":"DOWN"}]}`, r.Host)
+	}))
+	defer other.Close()
+	down := probe(t.Context(), other.Listener.Addr().String(), nacosclient.Options{})
+	down.listed = true
+	down.state = "DOWN"
+	if got := fmt.Sprint(runChecks(append(healthy(2), down))); strings.Contains(got, "ahead of") || !strings.Contains(got, "is DOWN") {
+		t.Errorf("got %s, want a member that is down, and no clock skew", got)
+	}
+}
