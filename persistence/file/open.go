@@ -29,7 +29,6 @@ func OpenWith(path string, o *bbolt.Options) (db *bbolt.DB, err error) {
 		}
 	}()
 	o.Timeout, o.NoFreelistSync, o.FreelistType = lockTimeout, true, bbolt.FreelistMapType
-	o.NoStatistics = true // they take a lock in every transaction
 	db, err = bbolt.Open(path, 0o600, o)
 	switch {
 	case errors.Is(err, berrors.ErrTimeout):

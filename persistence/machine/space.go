@@ -51,7 +51,9 @@ func (s StoredSnapshot) Remove() error {
 // UsedBytes returns an upper bound for the size of a snapshot. The file may be far larger: it never shrinks.
 func (m *Machine) UsedBytes() (n int64, err error) {
 	err = m.View(func(tx *bbolt.Tx) error {
-		n = tx.Size() - int64(tx.DB().Stats().FreeAlloc)
+		stats := tx.DB().Stats() // its FreeAlloc is zero until the first write
+		freePages := int64(stats.FreePageN + stats.PendingPageN)
+		n = tx.Size() - freePages*int64(tx.DB().Info().PageSize)
 		return nil
 	})
 	return n, err
