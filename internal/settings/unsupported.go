@@ -6,6 +6,7 @@ import (
 	"maps"
 	"slices"
 	"strings"
+	"sync"
 )
 
 // guard covers the settings of Spring Boot and Nacos that begin with a prefix. They concern TLS,
@@ -102,17 +103,32 @@ var guards = []guard{
 	{"nacos.ai.ard.enabled", "false", ""},
 }
 
+// guardPrefix is the prefix of a guard in the forms that names are compared with.
+type guardPrefix struct {
+	relaxed string
+	// Variables have no dots. This is empty for a prefix of one word, which would match those of other programs.
+	variable string
+}
+
+// guardPrefixes has an entry for each of guards.
+var guardPrefixes = sync.OnceValue(func() []guardPrefix {
+	prefixes := make([]guardPrefix, len(guards))
+	for i, g := range guards {
+		prefixes[i].relaxed = relaxed(g.prefix)
+		if strings.Contains(strings.TrimSuffix(g.prefix, "."), ".") {
+			prefixes[i].variable = normalizeKey(g.prefix)
+		}
+	}
+	return prefixes
+})
+
 // guardOf returns the guard of a key or environment variable, or nil.
 func guardOf(name string) *guard {
 	words := relaxed(name)
-	for i, g := range guards {
-		if strings.HasPrefix(words, relaxed(g.prefix)) {
-			return &guards[i]
-		}
-		// Variables have no dots. A prefix of one word would match those of other programs.
-		isVariable := !strings.Contains(name, ".")
-		severalWords := strings.Contains(strings.TrimSuffix(g.prefix, "."), ".")
-		if isVariable && severalWords && strings.HasPrefix(words, normalizeKey(g.prefix)) {
+	isVariable := !strings.Contains(name, ".")
+	for i, prefix := range guardPrefixes() {
+		matchesVariable := isVariable && prefix.variable != "" && strings.HasPrefix(words, prefix.variable)
+		if matchesVariable || strings.HasPrefix(words, prefix.relaxed) {
 			return &guards[i]
 		}
 	}
