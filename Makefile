@@ -68,9 +68,10 @@ define compile
 go build -ldflags '$(LDFLAGS)' -o target/ $(1)
 endef
 
+# make ci leaves the unit tests to its stage units, which runs them all.
 .PHONY: test
 test: ## run the quick tests, as go test ./... does (before each commit)
-	$(GOTEST) -p 4 $(SLOWEST) ./...
+	$(GOTEST) -p 4 $(if $(SHORT),./test/...,$(SLOWEST) ./...)
 
 .PHONY: units
 units: linux ## run the unit tests, with the slow ones and those that need databases and other programs

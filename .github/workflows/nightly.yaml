@@ -30,6 +30,10 @@ jobs:
       - uses: azure/setup-helm@v4
         with:
           version: v4.2.0
+      - uses: mamba-org/setup-micromamba@v2 # .ci/run installs Kubernetes with it
+        with:
+          micromamba-binary-path: /usr/local/bin/micromamba
+          init-shell: none
       - run: .ci/run ci-full # installs what is missing, then make ci-full
       - run: make vulncheck
         if: ${{ !cancelled() }}

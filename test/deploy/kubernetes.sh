@@ -5,7 +5,7 @@
 # shellcheck source=test/deploy/lib.sh
 . "$(dirname "$0")/lib.sh"
 PATH=$PATH:$PWD/target/.helm/bin:$PWD/target/.kubernetes/bin
-command -v kube-apiserver >/dev/null || CI='' skip "kube-apiserver is not installed; .ci/run installs it with micromamba"
+command -v kube-apiserver >/dev/null || skip "kube-apiserver is not installed; .ci/run installs it with micromamba"
 need helm kubectl kube-controller-manager etcd git python3 openssl setpriv
 isolate
 lan
