@@ -199,6 +199,9 @@ func TestDisconnectRemovesConfigListeners(t *testing.T) {
 	p := r.dial()
 	p.setup()
 	p.call(typeConfigListen, `{"listen":true,"configListenContexts":[{"dataId":"a","group":"G","md5":""}]}`)
+	if n := r.server.cfg.Configs.ListenCount(); n != 1 {
+		t.Fatalf("%d listeners before the disconnect, want 1", n)
+	}
 	p.conn.Close()
 	eventually(t, "no listeners are left", func() bool { return r.server.cfg.Configs.ListenCount() == 0 })
 }

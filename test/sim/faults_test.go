@@ -1,6 +1,7 @@
 package sim
 
 import (
+	"cmp"
 	"fmt"
 	"slices"
 	"time"
@@ -29,6 +30,21 @@ var networkFaults = []fault{
 	{"reset connections", (*world).reset},
 	{"slow network", (*world).slow},
 }
+
+// repeatedFaults find what a recovery has forgotten to reset.
+var repeatedFaults = []fault{{"the same fault twice", (*world).twice}}
+
+func (w *world) twice() string {
+	f := w.anyFault(faults)
+	w.victim = w.anyNode()
+	defer func() { w.victim = "" }()
+	first := f.run(w)
+	time.Sleep(w.randDuration(5*time.Second, 45*time.Second))
+	return fmt.Sprintf("%s: %s, then %s", f.name, first, f.run(w))
+}
+
+// anyVictim returns the node that a fault hits.
+func (w *world) anyVictim() string { return cmp.Or(w.victim, w.anyNode()) }
 
 func (w *world) anyFault(of []fault) fault { return of[w.rand.IntN(len(of))] }
 
@@ -65,7 +81,7 @@ func (w *world) restart(name string) {
 }
 
 func (w *world) killRestart() string {
-	name, down := w.anyNode(), w.randDuration(10*time.Millisecond, 30*time.Second)
+	name, down := w.anyVictim(), w.randDuration(10*time.Millisecond, 30*time.Second)
 	if w.rand.IntN(3) == 0 {
 		down = w.randDuration(time.Millisecond, time.Second)
 	}
@@ -81,7 +97,7 @@ func (w *world) killRestart() string {
 }
 
 func (w *world) isolate() string {
-	name, d := w.anyNode(), w.randDuration(5*time.Second, time.Minute)
+	name, d := w.anyVictim(), w.randDuration(5*time.Second, time.Minute)
 	buffered := w.chooseBuffering()
 	w.trace("isolate %s for %v, messages buffered: %v", name, d, buffered)
 	w.net.Partition([]string{name}, w.others(name))
@@ -98,7 +114,7 @@ func (w *world) chooseBuffering() bool {
 }
 
 func (w *world) flap() string {
-	a := w.anyNode()
+	a := w.anyVictim()
 	b := w.others(a)[w.rand.IntN(len(w.names)-1)]
 	times := 3 + w.rand.IntN(10)
 	w.trace("link %s-%s flaps, messages buffered: %v", a, b, w.chooseBuffering())
@@ -115,7 +131,7 @@ func (w *world) flap() string {
 }
 
 func (w *world) leaveJoin() string {
-	name, away := w.anyNode(), w.randDuration(time.Second, 30*time.Second)
+	name, away := w.anyVictim(), w.randDuration(time.Second, 30*time.Second)
 	w.trace("%s leaves", name)
 	w.recordEvent()
 	w.node(name).leave()
@@ -126,7 +142,7 @@ func (w *world) leaveJoin() string {
 }
 
 func (w *world) pause() string {
-	name, d := w.anyNode(), w.randDuration(500*time.Millisecond, 40*time.Second)
+	name, d := w.anyVictim(), w.randDuration(500*time.Millisecond, 40*time.Second)
 	w.trace("pause %s for %v", name, d)
 	w.pauseNode(w.node(name))
 	time.Sleep(d)
@@ -145,7 +161,7 @@ func (w *world) loss() string {
 }
 
 func (w *world) oneWay() string {
-	from := w.anyNode()
+	from := w.anyVictim()
 	to := w.others(from)[w.rand.IntN(len(w.names)-1)]
 	d := w.randDuration(5*time.Second, 40*time.Second)
 	w.trace("block messages from %s to %s for %v, messages buffered: %v", from, to, d, w.chooseBuffering())
@@ -156,7 +172,7 @@ func (w *world) oneWay() string {
 }
 
 func (w *world) reset() string {
-	a := w.anyNode()
+	a := w.anyVictim()
 	b := w.others(a)[w.rand.IntN(len(w.names)-1)]
 	times := 1 + w.rand.IntN(5)
 	w.trace("reset connections between %s and %s", a, b)

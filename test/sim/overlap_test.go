@@ -38,7 +38,7 @@ func (w *world) overlap(ofNetwork []fault) string {
 
 // killTwo takes the quorum away. The nodes return in either order, so the first may lack more than the second.
 func (w *world) killTwo() string {
-	victims := w.others(w.anyNode())
+	victims := w.others(w.anyNode())[:2]
 	for _, name := range victims {
 		w.recordEvent()
 		w.kill(name)

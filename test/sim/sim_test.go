@@ -30,7 +30,8 @@ const (
 	simClients     = 24
 	simGRPCClients = 18 // in half of the services
 
-	maxGoroutines = 400 // three idle nodes have about 300; each client and checker adds one
+	maxGoroutines          = 400 // three idle nodes have about 300; each client and checker adds one
+	goroutinesOfFourthNode = 150 // with the links of the others to it
 )
 
 // TestSim runs clients against a cluster while injecting random faults.
@@ -40,13 +41,21 @@ func TestSim(t *testing.T) {
 		seed := *firstSeed + uint64(i)
 		t.Run(fmt.Sprintf("seed=%d", seed), func(t *testing.T) {
 			begun := time.Now()
-			inWorld(t, seed, threeNodes, func(w *world) { w.sim(*simTime) })
+			inWorld(t, seed, nodesFor(seed), func(w *world) { w.sim(*simTime) })
 			if t.Failed() {
 				t.Logf("to reproduce: go test -tags ci ./test/sim -run 'TestSim$' -sim.seeds 1 -sim.seed %d -sim.time %v", seed, *simTime)
 			}
 			t.Logf("%v of virtual time took %v", *simTime, time.Since(begun).Round(time.Millisecond))
 		})
 	}
+}
+
+// nodesFor returns the nodes of a random run. Some runs have an even number, so that there are ties.
+func nodesFor(seed uint64) []string {
+	if seed%5 == 0 {
+		return []string{"a", "b", "c", "d"}
+	}
+	return threeNodes
 }
 
 // sim performs one random run.
@@ -91,7 +100,7 @@ func (w *world) sim(d time.Duration) {
 	w.wg.Go(func() { check.run(stop) })
 	defer close(stop)
 
-	all := slices.Concat(faults, portFaults, longFaults, diskFaults, overlappingFaults)
+	all := slices.Concat(faults, portFaults, longFaults, diskFaults, overlappingFaults, repeatedFaults)
 	candidates := slices.DeleteFunc(all, func(f fault) bool { return !strings.Contains(f.name, *simFault) })
 	end := time.Now().Add(d)
 	for n := 0; time.Now().Before(end); n++ {
@@ -116,7 +125,8 @@ func (w *world) sim(d time.Duration) {
 }
 
 func (w *world) expectNoLeak() {
-	if n := runtime.NumGoroutine(); n > maxGoroutines {
-		w.violation("goroutines leak: %d are left, want at most %d", n, maxGoroutines)
+	limit := maxGoroutines + goroutinesOfFourthNode*(len(w.names)-len(threeNodes))
+	if n := runtime.NumGoroutine(); n > limit {
+		w.violation("goroutines leak: %d are left, want at most %d", n, limit)
 	}
 }

@@ -28,6 +28,7 @@ type world struct {
 	rand     *rand.Rand // for the script and its faults; clients have their own
 	clocks   *rand.Rand // for the nodes' clock skew
 	net      *simnet.Network
+	victim   string // if set, the node that faults hit
 	names    []string
 	flags    map[string]flags // by node
 	settings []string         // of every node, as key=value
