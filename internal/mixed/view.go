@@ -218,7 +218,7 @@ func (v *View) CheckHandover() error {
 	case decision.Mode == switchover.V1:
 		return nil
 	case decision.Closed():
-		return errdefs.Invalid("double write has been closed: this cluster cannot be downgraded to 1.x")
+		return errdefs.Invalid("double write is turned off: this cluster cannot be downgraded to 1.x")
 	}
 	return errdefs.Unavailable("the cluster is in 2.0 mode; " +
 		"it downgrades a few seconds after a Java 1.x node starts at a listed address")

@@ -168,7 +168,7 @@ func (r *rollback) prepareFirst(ctx context.Context) error {
 		return err
 	}
 	if e.Phase == switchover.Closed {
-		return errors.New("double write is closed: services are no longer stored in the 1.x data model, so a rollback is not possible")
+		return errors.New("double write is turned off: services are no longer stored in the 1.x data model, so a rollback is not possible")
 	}
 	if err := r.checkNames(ctx); err != nil {
 		return err
