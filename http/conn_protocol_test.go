@@ -372,14 +372,22 @@ func eventually(t *testing.T, what string, ok func() bool) {
 	}
 }
 
-func TestStalledNodeIsNotReady(t *testing.T) {
-	r := start(t, func(c *Config) { c.Stalled = func() bool { return true } })
+func TestStalledOrLeavingNodeIsNotReady(t *testing.T) {
+	stalled := start(t, func(c *Config) { c.Stalled = func() bool { return true } })
+	leaving := start(t)
+	leaving.server.FailReadiness()
 	for path, want := range map[string]int{
 		"/v1/console/health/readiness": 503, "/v2/console/health/readiness": 503, "/v3/console/health/readiness": 503,
 		"/actuator/health": 503, "/v1/console/health/liveness": 200,
 	} {
-		if a := r.send("GET", path, ""); a.code != want {
-			t.Errorf("%s: %v, want %d", path, a, want)
+		if a := stalled.send("GET", path, ""); a.code != want {
+			t.Errorf("%s of a stalled node: %v, want %d", path, a, want)
 		}
+		if a := leaving.send("GET", path, ""); a.code != want {
+			t.Errorf("%s of a leaving node: %v, want %d", path, a, want)
+		}
+	}
+	if a := leaving.send("GET", "/v1/ns/instance/list?serviceName=a", ""); a.code != 200 {
+		t.Errorf("a query to a leaving node: %v, want 200", a)
 	}
 }

@@ -45,9 +45,15 @@ func (r *request) readiness() error {
 	return nil
 }
 
+// FailReadiness makes the readiness probes fail from now on. All other requests are served as before.
+func (s *Server) FailReadiness() { s.leaving.Store(true) }
+
 // probeStatus returns the status for readiness probes. After a pause, a probe can arrive before
 // the node has changed its state to rejoin the cluster.
 func (s *Server) probeStatus() nodestate.Status {
+	if s.leaving.Load() {
+		return nodestate.Status{State: nodestate.Down, Reason: "this node is shutting down"}
+	}
 	stalled := s.cfg.Stalled() // first, because a stall is cleared after the state has changed
 	st := s.cfg.Members.Status()
 	if stalled && st.State == nodestate.Up {

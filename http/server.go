@@ -42,6 +42,7 @@ type Server struct {
 	methods     map[string]string   // allowed methods by path, for 405
 	largeBodies map[string][]*route // by path; see largeBodyRoute
 	longPolls   atomic.Int64        // number of waiting long polls
+	leaving     atomic.Bool         // see FailReadiness
 	emulates142 bool                // responds as Nacos 1.4.2
 
 	released atomic.Pointer[longPolls]

@@ -155,7 +155,7 @@ spec:
               memory: 1Gi
             requests:
               cpu: 500m
-              memory: 256Mi
+              memory: 512Mi
           securityContext:
             allowPrivilegeEscalation: false
             readOnlyRootFilesystem: true

@@ -117,7 +117,7 @@ func networkKeys(c *Config) []Key {
 		{
 			Name: "nactor.shutdown.delay", Default: "0",
 			field:       into(&c.ShutdownDelay, millis),
-			Description: "How long the server goes on serving after SIGTERM, in ms, while Kubernetes stops routing to it.",
+			Description: "How long the server goes on serving after SIGTERM, in ms. Its readiness probe fails meanwhile, so that load balancers stop routing to it.",
 		},
 		{
 			Name: "nactor.admission.enabled", Default: "true",

@@ -174,8 +174,15 @@ func TestBadValues(t *testing.T) {
 // Server-side apply rejects a variable that is listed twice.
 func TestShutdownDelayCanBeSet(t *testing.T) {
 	const name = "NACTOR_SHUTDOWN_DELAY"
-	statefulSet := render(t, "nactor", "mode=standalone,extraEnv[0].name="+name+",extraEnv[0].value=${DELAY}")["StatefulSet nactor"]
+	statefulSet := render(t, "nactor", "clusterKey.existingSecret=keys,extraEnv[0].name="+name+",extraEnv[0].value=${DELAY}")["StatefulSet nactor"]
 	if env := fmt.Sprint(field(statefulSet, container+"env")); strings.Count(env, name) != 1 {
 		t.Errorf("the variables are %s, want %s once", env, name)
+	}
+}
+
+// No other pod takes over, so a delay would only prolong the outage.
+func TestStandaloneHasNoShutdownDelay(t *testing.T) {
+	if cfg, _ := load(t); cfg.ShutdownDelay != 0 {
+		t.Errorf("the delay is %v, want none", cfg.ShutdownDelay)
 	}
 }

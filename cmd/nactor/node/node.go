@@ -102,6 +102,9 @@ func startOnce(ctx context.Context, o Options) (*Node, error) {
 	return n, nil
 }
 
+// FailReadiness tells load balancers that the node is about to stop. It goes on serving.
+func (n *Node) FailReadiness() { n.http.FailReadiness() }
+
 // Stop shuts the node down gracefully: it finishes accepted requests and flushes pending writes. It
 // returns when that is complete or ctx is done.
 func (n *Node) Stop(ctx context.Context) (err error) {

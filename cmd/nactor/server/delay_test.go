@@ -25,6 +25,9 @@ func TestShutdownDelay(t *testing.T) {
 			if err := p.run(t.Context()); err != nil || served != want {
 				t.Errorf("after %v it served for %v (%v), want %v", sig, served, err, want)
 			}
+			if want > 0 && !node.unreadyAt.Equal(begun) {
+				t.Errorf("its probes failed at %v, want %v, when the delay began", node.unreadyAt, begun)
+			}
 		})
 	}
 }

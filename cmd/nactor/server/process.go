@@ -21,6 +21,7 @@ const duplicateSignalWindow = 100 * time.Millisecond
 
 // runner is a started node.
 type runner interface {
+	FailReadiness()
 	Stop(ctx context.Context) error
 	Done() <-chan struct{} // closed when the node has failed
 	Err() error            // the cause of the failure
@@ -101,6 +102,7 @@ func (p *process) run(ctx context.Context) error {
 			p.signaledAt = time.Now()
 			p.log(fmt.Sprintf("Nacos received %s, stopping", signalName(sig)))
 			if sig == syscall.SIGTERM && p.delay > 0 {
+				node.FailReadiness()
 				p.linger(node)
 			}
 		}

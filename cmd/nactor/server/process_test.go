@@ -14,10 +14,11 @@ import (
 )
 
 type fakeNode struct {
-	done  chan struct{}
-	err   error
-	stops int
-	stop  func(ctx context.Context) error
+	unreadyAt time.Time
+	done      chan struct{}
+	err       error
+	stops     int
+	stop      func(ctx context.Context) error
 }
 
 func (n *fakeNode) Stop(ctx context.Context) error {
@@ -27,6 +28,7 @@ func (n *fakeNode) Stop(ctx context.Context) error {
 	}
 	return nil
 }
+func (n *fakeNode) FailReadiness()        { n.unreadyAt = time.Now() }
 func (n *fakeNode) Done() <-chan struct{} { return n.done }
 func (n *fakeNode) Err() error            { return n.err }
 

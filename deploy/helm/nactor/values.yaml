@@ -48,7 +48,7 @@ serviceMonitor:
   tlsConfig: {}
 
 resources:
-  requests: {cpu: 500m, memory: 256Mi}
+  requests: {cpu: 500m, memory: 512Mi}
   limits: {memory: 1Gi}
 # Empty: user, group and fsGroup 10001. OpenShift assigns its own: set {runAsNonRoot: true}.
 podSecurityContext: {}

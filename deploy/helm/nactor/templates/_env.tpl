@@ -40,7 +40,7 @@
 - {name: NACOS_REMOTE_SERVER_RPC_TLS_COMPATIBILITY, value: {{ quote .Values.tls.allowPlaintext }}}
 {{- end }}
 {{- /* Requests arrive for some seconds after SIGTERM. A preStop hook would need a shell, or Kubernetes 1.30. */}}
-{{- if not (contains `"name":"NACTOR_SHUTDOWN_DELAY"` (toJson .Values.extraEnv)) }}
+{{- if and (eq .Values.mode "cluster") (not (contains `"name":"NACTOR_SHUTDOWN_DELAY"` (toJson .Values.extraEnv))) }}
 - {name: NACTOR_SHUTDOWN_DELAY, value: "5000"}
 {{- end }}
 {{- with .Values.extraEnv }}
