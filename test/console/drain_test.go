@@ -77,6 +77,15 @@ func TestDrainHost(t *testing.T) {
 	p.waitForText("Instances to skip: 1")
 	p.click("Remove overrides")
 	p.waitUntil("only stock has an override", `document.querySelector('main').innerText.match(/overridden/g).length === 1`)
+
+	admin.send("POST", instance+lasting+"&enabled=false", "prod", "search", "127.0.1.1")
+	admin.send("PATCH", instance+"&weight=7", "prod", "search", "127.0.1.1")
+	p.eval(`window.fetch = (url, options) => // an owner of 0.6.0 sees no change
+		options.method === 'PATCH' ? Promise.resolve(new Response('ok')) : realFetch(url, options), true`)
+	p.click("Drain host…")
+	p.waitForText("Instances to take offline: 1")
+	p.click("Take offline")
+	p.waitUntil("search is left", `/can still go online[^]*search/.test(document.querySelector('dialog .error')?.innerText)`)
 }
 
 func TestOverrideIsShownAndRemoved(t *testing.T) {

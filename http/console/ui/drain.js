@@ -39,7 +39,19 @@ export const drain = () => ({
   risky: i => i.last,
   skips: i => i.last,
   change: i => setEnabled(i, false),
+  check: checkKeptOffline,
 })
+
+// An owner of 0.6.0 ignores the drain of an instance that is registered as offline and has another override.
+async function checkKeptOffline(ip, changed) {
+  const undrained = i => i.overridden && !i.drained
+  const suspects = new Set(changed.filter(i => i.registeredOffline && undrained(i)).map(id))
+  if (suspects.size === 0) return
+  const left = (await getHost(ip)).instances.filter(i => suspects.has(id(i)) && undrained(i))
+  if (left.length === 0) return
+  const message = t('These instances can still go online. Upgrade all nodes, or drain them again once they are online.')
+  throw errorWithList(message, left, drain())
+}
 
 export const undrain = () => ({
   title: what => t('Bring {what} online?', { what }),
@@ -136,8 +148,12 @@ async function apply(action, instances, force) {
     n: number(left.length),
     all: number(instances.length),
   })
-  const details = html`<${List} label=${message} instances=${left} action=${action} />`
-  throw Object.assign(new UserError(message), { details })
+  throw errorWithList(message, left, action)
+}
+
+function errorWithList(message, instances, action) {
+  const details = html`<${List} label=${message} instances=${instances} action=${action} />`
+  return Object.assign(new UserError(message), { details })
 }
 
 // reviewHost lists the instances of a host that an action would change, and changes them on confirmation.
@@ -163,7 +179,9 @@ export async function reviewHost(ip, action) {
       if (!candidates(host, choice.ns).every(i => reviewed.has(state(i)))) {
         throw new UserError(t('This list is out of date. Cancel, and review it again.'))
       }
-      await apply(action, planOf(action, host, choice).changing, choice.force)
+      const { changing } = planOf(action, host, choice)
+      await apply(action, changing, choice.force)
+      await action.check?.(ip, changing)
     },
   })
 }

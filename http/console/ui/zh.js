@@ -155,6 +155,7 @@ export default {
   'Instances that went out of service': '停止服务的实例',
   'Instances to bring online: {n}': '将上线 {n} 个实例',
   'Hosts with offline instances ({n}):': '{n} 台主机有已下线的实例：',
+  'These instances can still go online. Upgrade all nodes, or drain them again once they are online.': '这些实例仍可能上线。请升级所有节点，或在它们上线后再次下线。',
   'Instances to skip: {n}': '将跳过 {n} 个实例',
   'Instances to take offline: {n}': '将下线 {n} 个实例',
   'It ended at step {step} of {steps}.': '结束于第 {step} 批，共 {steps} 批。',
