@@ -260,7 +260,7 @@ func (m *switchModel) command() naming.Command {
 }
 
 // noise matches the fields of an instance that a request does not set.
-var noise = regexp.MustCompile(`"(ID|Unsaved|Late|Precedence|Ordinal)":[^,]*,|,"Registered":.*`)
+var noise = regexp.MustCompile(`"(ID|Unsaved|Late|Precedence|Ordinal|EditedOffline)":[^,]*,|,"Registered":.*`)
 
 // request sends a command through any node, and checks what it may change.
 func (m *switchModel) request(cmd naming.Command) {

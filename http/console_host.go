@@ -58,14 +58,13 @@ func (r *request) hostInstances(v *naming.View, address string) (list []adminapi
 		if !atHost(in) {
 			continue
 		}
-		base := in.Base()
 		x := r.hostInstance(v, in.Addr())
 		// In 1.x a drain edits the registration, and a bridge copies a drain into its mirrored one.
 		mayBeEdited := v.DataModel == naming.V1 && !x.Overridden || in.Client.IsMirror()
 		x.Ephemeral = in.Ephemeral
 		x.Enabled = in.Enabled
-		x.RegisteredOffline = !base.Enabled && !mayBeEdited
-		x.NeedsOverride = in.Available() && (!base.Enabled || base.Weight == 0)
+		x.RegisteredOffline = in.RegisteredOffline() && !mayBeEdited
+		x.NeedsOverride = in.Available() && (in.RegisteredOffline() || in.Base().Weight == 0)
 		x.Last = in.Available() && !servedElsewhere
 		list = append(list, x)
 	}

@@ -155,12 +155,13 @@ type Instance struct {
 	Enabled       bool                   `protobuf:"varint,5,opt,name=enabled,proto3" json:"enabled,omitempty"`
 	Healthy       bool                   `protobuf:"varint,6,opt,name=healthy,proto3" json:"healthy,omitempty"`
 	Ephemeral     bool                   `protobuf:"varint,7,opt,name=ephemeral,proto3" json:"ephemeral,omitempty"`
-	Metadata      []string               `protobuf:"bytes,8,rep,name=metadata,proto3" json:"metadata,omitempty"`                        // key, value, key, value; sorted by key
-	Registered    *Instance              `protobuf:"bytes,9,opt,name=registered,proto3" json:"registered,omitempty"`                    // as registered, if an override applies
-	Client        string                 `protobuf:"bytes,10,opt,name=client,proto3" json:"client,omitempty"`                           // id of the connection that published it
-	ClientNode    string                 `protobuf:"bytes,11,opt,name=client_node,json=clientNode,proto3" json:"client_node,omitempty"` // the process that holds the connection
-	Id            string                 `protobuf:"bytes,12,opt,name=id,proto3" json:"id,omitempty"`                                   // chosen by the client
-	Precedence    int32                  `protobuf:"zigzag32,13,opt,name=precedence,proto3" json:"precedence,omitempty"`                // see naming.Precedence
+	Metadata      []string               `protobuf:"bytes,8,rep,name=metadata,proto3" json:"metadata,omitempty"`                                  // key, value, key, value; sorted by key
+	Registered    *Instance              `protobuf:"bytes,9,opt,name=registered,proto3" json:"registered,omitempty"`                              // as registered, if an override applies
+	Client        string                 `protobuf:"bytes,10,opt,name=client,proto3" json:"client,omitempty"`                                     // id of the connection that published it
+	ClientNode    string                 `protobuf:"bytes,11,opt,name=client_node,json=clientNode,proto3" json:"client_node,omitempty"`           // the process that holds the connection
+	Id            string                 `protobuf:"bytes,12,opt,name=id,proto3" json:"id,omitempty"`                                             // chosen by the client
+	Precedence    int32                  `protobuf:"zigzag32,13,opt,name=precedence,proto3" json:"precedence,omitempty"`                          // see naming.Precedence
+	EditedOffline bool                   `protobuf:"varint,14,opt,name=edited_offline,json=editedOffline,proto3" json:"edited_offline,omitempty"` // by an operator in 1.x
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -284,6 +285,13 @@ func (x *Instance) GetPrecedence() int32 {
 		return x.Precedence
 	}
 	return 0
+}
+
+func (x *Instance) GetEditedOffline() bool {
+	if x != nil {
+		return x.EditedOffline
+	}
+	return false
 }
 
 type Overlay struct {
@@ -5574,7 +5582,7 @@ const file_actors_actorpb_actorpb_proto_rawDesc = "" +
 	"\x04Addr\x12\x0e\n" +
 	"\x02ip\x18\x01 \x01(\tR\x02ip\x12\x12\n" +
 	"\x04port\x18\x02 \x01(\rR\x04port\x12\x18\n" +
-	"\acluster\x18\x03 \x01(\tR\acluster\"\xf0\x02\n" +
+	"\acluster\x18\x03 \x01(\tR\acluster\"\x97\x03\n" +
 	"\bInstance\x12\x0e\n" +
 	"\x02ip\x18\x01 \x01(\tR\x02ip\x12\x12\n" +
 	"\x04port\x18\x02 \x01(\rR\x04port\x12\x18\n" +
@@ -5594,7 +5602,8 @@ const file_actors_actorpb_actorpb_proto_rawDesc = "" +
 	"\x02id\x18\f \x01(\tR\x02id\x12\x1e\n" +
 	"\n" +
 	"precedence\x18\r \x01(\x11R\n" +
-	"precedence\"\xd4\x01\n" +
+	"precedence\x12%\n" +
+	"\x0eedited_offline\x18\x0e \x01(\bR\reditedOffline\"\xd4\x01\n" +
 	"\aOverlay\x12'\n" +
 	"\x04addr\x18\x01 \x01(\v2\x13.nactor.actors.AddrR\x04addr\x12\x16\n" +
 	"\x06weight\x18\x02 \x01(\x01R\x06weight\x12\x18\n" +

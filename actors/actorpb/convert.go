@@ -68,7 +68,7 @@ func FromInstance(in *naming.Instance) *Instance {
 	out := &Instance{
 		Id: in.ID, Ip: in.IP, Port: uint32(in.Port), Cluster: in.Cluster, Weight: in.Weight, Enabled: in.Enabled, Healthy: in.Healthy,
 		Ephemeral: in.Ephemeral, Metadata: fromMetadata(in.Metadata), Registered: FromInstance(in.Registered),
-		Precedence: int32(in.Precedence),
+		Precedence: int32(in.Precedence), EditedOffline: in.EditedOffline,
 	}
 	if c := in.Client; c != nil {
 		out.Client, out.ClientNode = c.ID, c.Node
@@ -84,7 +84,7 @@ func (in *Instance) Naming() *naming.Instance {
 	out := &naming.Instance{
 		ID: in.Id, IP: in.Ip, Port: int(in.Port), Cluster: in.Cluster, Weight: in.Weight, Enabled: in.Enabled, Healthy: in.Healthy,
 		Ephemeral: in.Ephemeral, Metadata: toMetadata(in.Metadata), Registered: in.Registered.Naming(),
-		Precedence: naming.Precedence(in.Precedence),
+		Precedence: naming.Precedence(in.Precedence), EditedOffline: in.EditedOffline,
 	}
 	if in.Client != "" {
 		out.Client = &naming.Client{ID: in.Client, Node: in.ClientNode}

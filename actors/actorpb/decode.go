@@ -172,6 +172,8 @@ func decodeInstance(b []byte) (in naming.Instance, err error) {
 		case 13:
 			precedence, _ := f.Sint32()
 			in.Precedence = naming.Precedence(precedence)
+		case 14:
+			in.EditedOffline, _ = f.Bool()
 		}
 	}
 	if in.Metadata = toMetadata(metadata); client.ID != "" {

@@ -130,4 +130,7 @@ func encodeInstance(m *easyproto.MessageMarshaler, in *naming.Instance, c *namin
 	if in.Precedence != 0 {
 		m.AppendSint32(13, int32(in.Precedence))
 	}
+	if in.EditedOffline {
+		m.AppendBool(14, true)
+	}
 }

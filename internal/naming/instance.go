@@ -30,6 +30,10 @@ type Instance struct {
 	Ordinal    uint16 // 1-based position in its [Publication]; 0 if it was registered by address
 	Metadata   Metadata
 
+	// EditedOffline marks a registration that was enabled until an operator edited it in 1.x, so
+	// that 2.0 can undo the edit.
+	EditedOffline bool
+
 	// Registered is the client's original registration if an override is applied, and nil
 	// otherwise. Its Healthy field is meaningless.
 	Registered *Instance
@@ -73,6 +77,9 @@ func (i *Instance) Base() *Instance {
 	}
 	return i
 }
+
+// RegisteredOffline reports whether the application itself has disabled the instance.
+func (i *Instance) RegisteredOffline() bool { return !i.Base().Enabled && !i.Base().EditedOffline }
 
 // ServiceMeta is the operator's metadata for a service (POST and PUT /service, PUT /cluster). A
 // service that was created implicitly by a registration has none. Immutable.

@@ -14,7 +14,8 @@ func (i *Instance) sameFields(o *Instance) bool {
 		return true
 	}
 	sameIdentity := i.Addr() == o.Addr() && i.ID == o.ID && i.Ephemeral == o.Ephemeral && i.Client.Same(o.Client)
-	return sameIdentity && i.Precedence == o.Precedence && i.SameAttributes(o)
+	sameMarks := i.Precedence == o.Precedence && i.EditedOffline == o.EditedOffline
+	return sameIdentity && sameMarks && i.SameAttributes(o)
 }
 
 // SameAttributes reports whether two instances agree in all that an operator can override.

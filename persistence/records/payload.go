@@ -48,7 +48,8 @@ type (
 		Metadata map[string]string `json:"metadata,omitempty"`
 		ID       string            `json:"instanceId,omitempty"`
 
-		Precedence naming.Precedence `json:"precedence,omitempty"`
+		Precedence    naming.Precedence `json:"precedence,omitempty"`
+		EditedOffline bool              `json:"editedOffline,omitempty"`
 	}
 	overrideRecord struct {
 		Weight   float64           `json:"weight"`
@@ -78,7 +79,7 @@ func encode(r naming.Record) ([]byte, error) {
 		v = fromMeta(r.Service)
 	case r.Kind == naming.RecordInstance && r.Instance != nil:
 		in := r.Instance
-		v = instanceRecord{in.Weight, in.Enabled, in.Healthy, fromMetadata(in.Metadata), in.ID, in.Precedence}
+		v = instanceRecord{in.Weight, in.Enabled, in.Healthy, fromMetadata(in.Metadata), in.ID, in.Precedence, in.EditedOffline}
 	case r.Kind == naming.RecordOverride && r.Override != nil:
 		v = fromOverride(r.Override)
 	default:
@@ -181,6 +182,7 @@ func (r instanceRecord) instance(a naming.Addr) *naming.Instance {
 	return &naming.Instance{
 		ID: r.ID, IP: a.IP, Port: a.Port, Cluster: a.Cluster,
 		Weight: r.Weight, Enabled: r.Enabled, Healthy: r.Healthy, Metadata: naming.MetadataOf(r.Metadata), Precedence: r.Precedence,
+		EditedOffline: r.EditedOffline && !r.Enabled, // 0.6.0 preserves the mark when it enables the instance
 	}
 }
 

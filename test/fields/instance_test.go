@@ -104,6 +104,24 @@ func TestInstanceFields(t *testing.T) {
 
 func viewOf(list ...*naming.Instance) *naming.View { return &naming.View{Key: key, Instances: list} }
 
+func TestOfflineEditReachesOtherNodesAndStore(t *testing.T) {
+	in := &naming.Instance{IP: "127.0.0.1", Port: 80, Cluster: "c", EditedOffline: true}
+	changes, err := records.Plan([]naming.Record{in.Record(key)})
+	must(t, err)
+	record, _, err := records.RecordOf(changes[0])
+	must(t, err)
+	in.Ephemeral = true
+	for name, got := range map[string]*naming.Instance{
+		"stored":     record.Instance,
+		"forwarded":  actorpb.FromInstance(in).Naming(),
+		"replicated": replicate(t, naming.Registration{Instance: in, Health: naming.Healthy}).Instance,
+	} {
+		if !got.EditedOffline {
+			t.Errorf("the %s instance has lost its mark", name)
+		}
+	}
+}
+
 func replicate(t *testing.T, r naming.Registration) naming.Registration {
 	_, list, err := actorpb.DecodeService(actorpb.EncodeService(key, []naming.Registration{r}, 0), 0)
 	must(t, err)

@@ -50,6 +50,8 @@ func (t *step) patch(c naming.Patch) {
 		t.Err = errdefs.NotFound("no matched ip found!")
 	case t.model != naming.V1 && c.Weight == nil && c.Enabled == nil && c.Metadata == nil:
 		return // 2.0 ignores Healthy
+	case t.model != naming.V1 && c.Enabled != nil && *c.Enabled:
+		t.undoOfflineEdit(c.Addr)
 	}
 	for i, in := range at {
 		o, healthy := t.editBase(in), in.Healthy
@@ -59,7 +61,7 @@ func (t *step) patch(c naming.Patch) {
 		}
 		if c.Enabled != nil {
 			o.Enabled = *c.Enabled
-			o.InheritsEnabled = o.Enabled && !slices.ContainsFunc(at, registeredOffline) && !onlyMirrored(at)
+			o.InheritsEnabled = o.Enabled && !slices.ContainsFunc(at, (*naming.Instance).RegisteredOffline) && !onlyMirrored(at)
 		}
 		if c.Metadata != nil {
 			o.Metadata = *c.Metadata
@@ -71,7 +73,29 @@ func (t *step) patch(c naming.Patch) {
 	}
 }
 
-func registeredOffline(in *naming.Instance) bool { return !in.Base().Enabled }
+// undoOfflineEdit enables the registrations at an address that an operator disabled in 1.x.
+func (t *step) undoOfflineEdit(addr naming.Addr) {
+	for i, old := range t.at(addr) {
+		if !old.Base().EditedOffline {
+			continue
+		}
+		in := *old.Base()
+		in.Enabled = true
+		in.EditedOffline = false
+		in.Healthy = old.Healthy
+		in.HealthTime = old.HealthTime
+		in.Clock = old.Clock
+		t.replace(t.search(addr)+i, &in)
+		visible := t.overrides[addr].Apply(&in)
+		t.instances[t.search(addr)+i] = visible
+		t.emitChange(naming.InstanceMetadataChanged, old, visible)
+	}
+}
+
+// editedOffline reports whether a 1.x edit of old overrules its application. A bridge's copy follows its original.
+func editedOffline(old *naming.Instance, enabled bool) bool {
+	return !enabled && !old.RegisteredOffline() && !old.Client.IsMirror()
+}
 
 // onlyMirrored reports whether the instance at an address is a bridge's copy. The bridge takes its
 // original offline with it, and brings that back only for an override that says so.
@@ -79,6 +103,7 @@ func onlyMirrored(at []*naming.Instance) bool { return len(at) == 1 && at[0].Cli
 
 // reset hands an address back to its application.
 func (t *step) reset(c naming.Reset) {
+	t.undoOfflineEdit(c.Addr)
 	switch old := t.overrides[c.Addr]; {
 	case !c.OfflineOnly:
 		t.removeOverride(c.Addr)
@@ -138,6 +163,7 @@ func (t *step) edit(i int, o naming.Override, healthy bool) {
 	}
 	in := *old
 	in.Weight, in.Enabled, in.Metadata, in.Healthy, in.Registered = Weight1X(o.Weight), o.Enabled, o.Metadata, healthy, nil
+	in.EditedOffline = editedOffline(old, in.Enabled)
 	if in.Precedence == naming.LatestTwin && !in.Enabled {
 		in.Precedence = 0 // the next switch must list an online twin
 	}
@@ -176,6 +202,7 @@ func (t *step) flattenOverride(addr naming.Addr) {
 		} else if in.Registered != nil {
 			flat := *in
 			flat.Registered = nil
+			flat.EditedOffline = editedOffline(in, flat.Enabled)
 			t.replace(t.search(addr)+i, &flat)
 			t.emitRenewed(&flat)
 		}

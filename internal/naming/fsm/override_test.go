@@ -92,6 +92,50 @@ func TestOverrideHoldsOnlyWhatWasSet(t *testing.T) {
 	}
 }
 
+func TestUndrainAcrossSwitch(t *testing.T) {
+	addr := inst("1", true).Addr()
+	var (
+		offline = naming.Patch{Addr: addr, Enabled: new(false)}
+		online  = naming.Patch{Addr: addr, Enabled: new(true)}
+		weigh   = naming.Patch{Addr: addr, Weight: new(7.0)}
+		undrain = naming.Reset{Addr: addr, OfflineOnly: true}
+	)
+	for _, tt := range []struct {
+		name  string
+		steps []any // from 1.x; a bool registers the instance as enabled or not
+		want  bool
+	}{
+		{"to 2.0", []any{true, offline, naming.V2, online}, true},
+		{"drained in both", []any{true, offline, naming.V2, offline, undrain}, true},
+		{"with a weight", []any{true, offline, weigh, naming.V2, weigh, online}, true},
+		{"to 1.x", []any{true, naming.V2, offline, naming.V1, undrain}, true},
+		{"edited in between", []any{true, naming.V2, offline, naming.V1, weigh, naming.V2, undrain}, true},
+		{"registered as offline before", []any{false, offline, naming.V2, undrain}, false},
+		{"registered as offline since", []any{true, offline, naming.V2, false, undrain}, false},
+	} {
+		for _, ephemeral := range []bool{true, false} {
+			var s Service
+			s.State = *New(naming.V1, key)
+			for _, step := range tt.steps {
+				switch step := step.(type) {
+				case bool:
+					in := inst("1", ephemeral)
+					in.Enabled = step
+					s.Step(at(0), naming.Register{Instance: in})
+				case naming.DataModel:
+					s.Sync(at(0).Now, step, s.View())
+				case naming.Command:
+					s.Step(at(0), step)
+				}
+			}
+			o := s.View().Overrides[addr]
+			if got := s.Instances()[0].Enabled; got != tt.want || o.SetsEnabled() {
+				t.Errorf("%s, ephemeral %t: got enabled %t and the override %+v, want %t as registered", tt.name, ephemeral, got, o, tt.want)
+			}
+		}
+	}
+}
+
 func TestRefreshDelaysNoRegistrationAndUndoesNoWrite(t *testing.T) {
 	s := New(naming.V2, key)
 	s.Step(at(0), register("1"))

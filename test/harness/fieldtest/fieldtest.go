@@ -12,7 +12,7 @@ import (
 )
 
 // derived are the fields that the registry computes or keeps beside a registration. No check covers them.
-var derived = []string{"Unsaved", "Late", "Ordinal", "Registered", "Clock", "Version", "HealthTime"}
+var derived = []string{"Unsaved", "Late", "Ordinal", "EditedOffline", "Registered", "Clock", "Version", "HealthTime"}
 
 // Copies checks that a copy or a round trip keeps all fields but the exempt ones, which it leaves zero.
 func Copies(t *testing.T, roundTrip func(*naming.Instance) *naming.Instance, exempt ...string) {
