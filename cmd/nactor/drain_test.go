@@ -114,6 +114,8 @@ func TestMaintenance(t *testing.T) {
 		text                  string
 	}{
 		{"POST enabled=false", addr, "instance drain 127.0.0.5", exit.OK, "keep offline"},
+		{"", addr, "instance undrain 127.0.0.5", exit.OK, "Now online: 0 of 1"},
+		{"", addr, "instance drain 127.0.0.5", exit.OK, "keep offline"},
 		{"", oldOwner.URL, "instance undrain 127.0.0.5", exit.Partial, "upgrade it"},
 		{"POST weight=2", addr, "service show cart", exit.OK, "offline DEFAULT 2 ephemeral"},
 		{"PATCH weight=7", addr, "service show cart", exit.OK, "offline (registered: online), weight 7 (registered: 2)"},
@@ -121,7 +123,7 @@ func TestMaintenance(t *testing.T) {
 		{"", addr, "instance drain 127.0.0.5 --force", exit.OK, "take offline"},
 		{"DELETE", addr, "instance undrain 127.0.0.5", exit.OK, "end the drain: not running"},
 		{"POST", addr, "service show cart", exit.OK, "healthy DEFAULT 7"},
-		{"POST enabled=false", addr, "instance undrain 127.0.0.5", exit.OK, "Now online: 0 of 1"},
+		{"POST enabled=false", addr, "instance undrain 127.0.0.5", exit.Partial, "no drain to end"},
 		{"", oldOwner.URL, "instance drain 127.0.0.5", exit.Partial, "can still go online"},
 		{"", addr, "instance undrain 127.0.0.5 --force", exit.OK, "Now online: 1 of 1"},
 		{"", addr, "instance reset 127.0.0.5", exit.Conflict, "ends its traffic: LAST"},

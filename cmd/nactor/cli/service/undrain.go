@@ -12,6 +12,7 @@ import (
 	"github.com/spf13/cobra"
 
 	"nactor/cmd/nactor/cli"
+	"nactor/cmd/nactor/exit"
 	"nactor/internal/adminapi"
 	"nactor/internal/events"
 	api "nactor/internal/nacosclient"
@@ -36,8 +37,8 @@ weight or metadata that an operator has set stays. On a terminal it asks first.
 
 ` + hostJSON + `
 
-Exits with 6 if some instances are left, and with 7 if the address has none and the
-timeline knows of none.`,
+Exits with 6 if some instances are left, or are offline without a drain to end, and
+with 7 if the address has none and the timeline knows of none.`,
 		Example: `  nactor instance undrain 10.0.0.5`,
 		Args:    cli.OneArg("ADDRESS"),
 	})
@@ -113,6 +114,10 @@ func (u *undrain) finish(_ context.Context, w io.Writer, steps []hostStep) error
 	}
 	if u.pinned {
 		fmt.Fprintf(w, "A node of an older release keeps some overrides. After its upgrade, run: nactor instance reset %s\n", u.address)
+	}
+	// An edit by Nacos 1.x, or by 0.6.0 in 1.x mode, looks like the application's own registration.
+	if slices.ContainsFunc(steps, func(s hostStep) bool { return s.staysOffline && !s.Absent && !s.Drained }) {
+		return exit.With(exit.Partial, errors.New("some instances are still offline, and have no drain to end: enable them in their applications, or add --force"))
 	}
 	return nil
 }
