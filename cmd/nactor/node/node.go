@@ -49,6 +49,7 @@ type Node struct {
 	logs      *logging.Logs
 	key       guard.Key
 	clustered bool
+	started   bool // Start has succeeded
 	ports     ports
 	ip        netip.Addr // at which other nodes reach this one; cfg.IP may be a name
 
@@ -99,6 +100,7 @@ func startOnce(ctx context.Context, o Options) (*Node, error) {
 		}
 		return nil, errors.Join(err, n.Stop(context.WithoutCancel(ctx)))
 	}
+	n.started = true
 	return n, nil
 }
 
@@ -128,7 +130,7 @@ func (n *Node) Stop(ctx context.Context) (err error) {
 	if n.Err() == nil && n.readiness != nil && n.directory.Gossip() != nil {
 		n.readiness.Leave(ctx)
 		n.peers.StopVoting(ctx)
-		if text := n.peers.Stays(n.directory.Gossip().Self()); text != "" {
+		if text := n.peers.Stays(n.directory.Gossip().Self()); text != "" && n.started {
 			n.logs.Main.Info(text)
 			n.opts.Print(text)
 		}
