@@ -49,6 +49,7 @@ type Manager struct {
 	lineage      string                 // likewise; see refreshMembership
 	waiting      atomic.Pointer[string] // why this node has no store yet
 	started      time.Time
+	startedEmpty bool         // without a store
 	selfRemovals atomic.Int32 // requests in flight that may remove this node; it responds to them before exiting
 	warnFlagUsed sync.Once
 }
@@ -60,6 +61,7 @@ func New(cfg Config) (*Manager, error) {
 	if rp.raft.HasState() {
 		return rp, nil
 	}
+	rp.startedEmpty = true
 	return rp, rp.loadPromises()
 }
 

@@ -9,6 +9,8 @@ import (
 	"time"
 
 	"nactor/cluster"
+	"nactor/internal/errdefs"
+	"nactor/persistence/quorum"
 )
 
 // A machine with several addresses can lose its home, and return under another of them. Its
@@ -25,7 +27,7 @@ func (e *MoveError) Error() string {
 // ErrAmbiguousAddress means that the node has several predecessors.
 var ErrAmbiguousAddress = errors.New("this machine has the addresses of several members that are down")
 
-// predecessor is a voter whose raft port this node has opened, and which therefore cannot be running.
+// predecessor is a voter that does not respond, and whose raft port this node has opened.
 type predecessor struct {
 	id string
 	ip netip.Addr
@@ -39,9 +41,10 @@ func (rp *Manager) ReplacePredecessor(ctx context.Context) (waitsFor string, err
 	if rp.NotReadyReason() != "" { // it starts without a quorum, and its voters may be outdated
 		return "", nil
 	}
+	found := rp.predecessors(ctx)
+	choices := rp.cfg.Settings.IPChoices
 	ctx, cancel := context.WithTimeout(ctx, removeTimeout)
 	defer cancel()
-	found, choices := rp.predecessors(), rp.cfg.Settings.IPChoices
 	switch {
 	case len(found) == 1:
 		old := found[0]
@@ -54,16 +57,25 @@ func (rp *Manager) ReplacePredecessor(ctx context.Context) (waitsFor string, err
 		}
 	case len(found) > 1 && len(choices) > 0:
 		rp.dir.Gossip().Announce(func(self *cluster.Member) { self.State = cluster.Leaving }) // or the leader adds it again
-		err := fmt.Errorf("%w, %s and %s: set nacos.inetutils.ip-address to the one that this node replaces",
+		if err := rp.raft.Remove(ctx, rp.dir.ID); err != nil {
+			rp.cfg.Logs.Main.Warn("this node may count toward the quorum until it runs again", "err", err)
+		}
+		return "", fmt.Errorf("%w, %s and %s: set nacos.inetutils.ip-address to the one that this node replaces",
 			ErrAmbiguousAddress, found[0].ip, found[1].ip)
-		return "", errors.Join(err, rp.raft.Remove(ctx, rp.dir.ID))
 	}
 	return "", nil
 }
 
-func (rp *Manager) predecessors() (found []predecessor) {
+func (rp *Manager) predecessors(ctx context.Context) (found []predecessor) {
 	cfg := rp.cfg.Settings
-	for _, v := range rp.raft.Peers() {
+	var voters []quorum.Server
+	switch {
+	case rp.startedEmpty: // the leader drops a voter that has left as soon as it has added another
+		voters = rp.raft.PeersAtJoin()
+	case len(cfg.IPChoices) > 0: // its first start may have ended before it had chosen
+		voters = rp.raft.Peers()
+	}
+	for _, v := range voters {
 		if m := rp.dir.Members().Find(v.ID); m != nil {
 			v.Addr = m.RaftAddr() // it may have moved
 		}
@@ -71,7 +83,12 @@ func (rp *Manager) predecessors() (found []predecessor) {
 		if err != nil || v.ID == rp.dir.ID || addr.Addr().String() == cfg.IP { // the leader handles an equal address
 			continue
 		}
-		if int(addr.Port()) == cfg.RaftPort() && cfg.ListensAt(addr.Addr()) {
+		if int(addr.Port()) != cfg.RaftPort() || !cfg.ListensAt(addr.Addr()) {
+			continue
+		}
+		// A virtual IP can be local, and still lead to another machine.
+		err = rp.raft.CheckRemovable(ctx, v.ID)
+		if responds := err != nil && errdefs.KindOf(err) == errdefs.KindInvalid; !responds {
 			found = append(found, predecessor{v.ID, addr.Addr()})
 		}
 	}

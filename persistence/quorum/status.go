@@ -1,6 +1,7 @@
 package quorum
 
 import (
+	"slices"
 	"sync"
 	"sync/atomic"
 	"time"
@@ -160,3 +161,24 @@ func (r *Store) lastFSMEntry(index uint64) uint64 {
 
 // Index returns the index of the last log entry that changed this replica.
 func (r *Store) Index() uint64 { return r.machine.AppliedIndex() }
+
+// PeersAtJoin returns the members at the time when this node was added, or the earliest ones since
+// that the log still has.
+func (r *Store) PeersAtJoin() []Server {
+	peers := r.Peers()
+	var e raft.Log
+	for index := r.raft.LastIndex(); index > 0 && r.entry(index, &e) == nil; index-- {
+		if e.Type != raft.LogConfiguration {
+			continue
+		}
+		var earlier []Server
+		for _, m := range raft.DecodeConfiguration(e.Data).Servers {
+			earlier = append(earlier, Server{string(m.ID), string(m.Address)})
+		}
+		if !slices.ContainsFunc(earlier, func(s Server) bool { return s.ID == r.id.Store }) {
+			break
+		}
+		peers = earlier
+	}
+	return peers
+}

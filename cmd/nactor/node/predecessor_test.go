@@ -13,6 +13,7 @@ import (
 	"nactor/cluster/raftpeers"
 	"nactor/internal/logging"
 	"nactor/internal/settings"
+	"nactor/persistence/quorum"
 	"nactor/test/harness/proctest"
 	"nactor/test/harness/tier"
 )
@@ -38,6 +39,7 @@ func TestEmptyHomeTakesItsOldPlace(t *testing.T) {
 			Set: []string{"server.address=" + ip, fmt.Sprint("server.port=", port), "nacos.core.support.upgrade.from.1x=false"},
 		})
 		must(err)
+		cfg.MinVoters = 6 // stopped nodes stay voters, as crashed ones do
 		for _, choice := range choices {
 			cfg.BindAddress = ""
 			cfg.IPChoices = append(cfg.IPChoices, netip.MustParseAddr(choice))
@@ -61,20 +63,15 @@ func TestEmptyHomeTakesItsOldPlace(t *testing.T) {
 		defer stop(i)
 	}
 	must(starts.Wait())
-	voters := nodes[0].raft.Peers()
-	expectVoters := func(when string) {
+	expectVoters := func(what string, check func(voters []quorum.Server) bool) {
 		t.Helper()
-		proctest.Eventually(t, proctest.Timeout, when, func() error {
-			got := nodes[0].raft.Peers()
-			for _, v := range voters {
-				if len(got) != len(voters) || !slices.Contains(got, v) {
-					return fmt.Errorf("the voters are %v, want %v", got, voters)
-				}
+		proctest.Eventually(t, proctest.Timeout, what, func() error {
+			if voters := nodes[0].raft.Peers(); !check(voters) {
+				return fmt.Errorf("the voters are %v", voters)
 			}
 			return nil
 		})
 	}
-	lost := nodes[4].directory.ID
 	stop(3)
 	stop(4)
 
@@ -83,18 +80,19 @@ func TestEmptyHomeTakesItsOldPlace(t *testing.T) {
 	if !errors.Is(err, raftpeers.ErrAmbiguousAddress) {
 		t.Fatalf("with two old places: got %v, want %v", err, raftpeers.ErrAmbiguousAddress)
 	}
-	expectVoters("a node that cannot choose leaves the voters as they were")
+	expectVoters("a node that cannot choose has no vote", func(voters []quorum.Server) bool { return len(voters) == 5 })
 
 	o := options("127.0.0.9", shared, "127.0.0.5")
 	nodes[4], err = Start(ctx, o)
 	must(err)
-	for i := range voters {
-		if voters[i].ID == lost {
-			voters[i].ID = nodes[4].directory.ID
-		}
-	}
-	expectVoters("the new node has the address and the vote of the old one")
+	successor := quorum.Server{ID: nodes[4].directory.ID, Addr: fmt.Sprint("127.0.0.5:", o.Config.RaftPort())}
+	expectVoters("the new node has the address and the vote of the old one", func(voters []quorum.Server) bool {
+		return len(voters) == 5 && slices.Contains(voters, successor)
+	})
 	if got := o.Config.KnownHosts().Routed.String(); got != "127.0.0.5" {
 		t.Errorf("the address for the next start is %s, want 127.0.0.5", got)
+	}
+	if got := nodes[4].raft.PeersAtJoin(); len(got) != 6 {
+		t.Errorf("it joined %v, want six voters: the leader may drop a predecessor before the node has seen it", got)
 	}
 }
