@@ -88,7 +88,7 @@ func nextLead(f Facts, h History) *Lead {
 	lead := f.Lead
 	java := javaNodes(f.Peers)
 	stillLast := notReplaced(f.Peers, lead.Last)
-	nothingToCopy := f.AnyReady || allReplaced(f.Peers)
+	javaGone := lead.Java && h.AbsentRounds >= roundsToTakeOver
 	switch {
 	case !lead.Decided() && f.NewCluster && len(java) > 0:
 		return &Lead{Java: true, Cause: "this cluster started among the Java nodes " + strings.Join(java, ", ")}
@@ -100,8 +100,10 @@ func nextLead(f Facts, h History) *Lead {
 	case len(stillLast) < len(lead.Last):
 		return &Lead{Cause: lead.Cause, Awaited: lead.Awaited, Last: stillLast}
 
-	case lead.Java && h.AbsentRounds >= roundsToTakeOver && nothingToCopy:
+	case javaGone && f.AnyReady:
 		return &Lead{Cause: "no Java node is left", Awaited: javaSeenSince(f.Peers, time.Time{}), Last: lastJavaNodes(f.Peers)}
+	case javaGone && allReplaced(f.Peers):
+		return &Lead{Cause: causeUncopied}
 	}
 	return nil
 }

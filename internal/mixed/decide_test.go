@@ -85,7 +85,7 @@ func TestDecide(t *testing.T) {
 		{
 			rule: "a cluster without a ready node does not wait for Java nodes that are all replaced",
 			lead: javaLeads, given: func(f *Facts) { f.AnyReady = false }, rounds: []round{{Nactor}, {}},
-			want: Decision{Next: &Lead{Cause: noneLeft}},
+			want: Decision{Next: &Lead{Cause: causeUncopied}},
 		},
 		{
 			rule: "a node with an incomplete copy does not lead while a Java node can return",

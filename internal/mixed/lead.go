@@ -32,6 +32,8 @@ func (l Lead) Nactor() bool { return l.Decided() && !l.Java }
 // decision, and nodes of other releases read and write it.
 const causeOperator = "an operator has decided"
 
+const causeUncopied = "all Java nodes were replaced while no Nactor node was ready: check the data, and restore what is missing"
+
 func (l Lead) byOperator() bool { return l.Cause == causeOperator }
 
 // DecodeLead decodes a version of the store document.

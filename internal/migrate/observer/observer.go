@@ -136,7 +136,7 @@ func (o *Observer) NotReadyReason() string {
 	case !lead.Decided() && (o.Peers() == nil || len(o.JavaNodes()) > 0) && !o.CaughtUp():
 		return "joining the Nactor nodes, which know whether the Java nodes lead"
 	case lead.Java && o.Gone() && o.Missing() != "":
-		return "the Java nodes stopped before this node had copied their data: start one of them again, " +
+		return "no Nacos in 1.x mode runs, and this node has not copied all its data: start one again if the cluster had any, " +
 			"or start Nactor on all members to go on without the rest of that data"
 	case lead.Java:
 		return o.Missing()
@@ -238,8 +238,6 @@ func (o *Observer) decide(ctx context.Context, history mixed.History) mixed.Hist
 	if d.Next != nil {
 		if err := o.putLead(ctx, facts.Lead, *d.Next); err != nil {
 			o.Logger.Warn("the lead may not have been saved; will retry if still needed", "err", err)
-		} else if facts.Lead.Java && !facts.AnyReady {
-			o.Logger.Warn("Nactor has replaced all Java nodes without a complete copy; restore missing data from a backup")
 		}
 	}
 	if o.Lead().Version != facts.Lead.Version { // the rest of the decision is outdated

@@ -114,7 +114,7 @@ func (r *rollback) checkMembers(ctx context.Context) error {
 	case len(r.unreachable) > 0 && !r.inProgress:
 		return fmt.Errorf("%s does not respond or is not ready: "+
 			"restart it, or run nactor upgrade return on its machine if a rollback was interrupted there. "+
-			"If it is permanently gone, run nactor members remove, and remove it from conf/cluster.conf on all nodes",
+			"If it is permanently gone, run nactor members remove with its address, and remove it from conf/cluster.conf on all nodes",
 			strings.Join(r.unreachable, ", "))
 	case pausedErr != nil && !r.inProgress:
 		return pausedErr
