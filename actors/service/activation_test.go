@@ -52,7 +52,7 @@ func (r *rig) replicate(i int) {
 func TestIdleGrainPassivates(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		r := start(t, false)
-		r.SetLayout(naming.Layout{Serves: naming.V2, DoubleWrite: true})
+		r.useLayout(naming.Layout{Serves: naming.V2, DoubleWrite: true})
 		r.do(naming.Register{Instance: instance(1, true)})
 		time.Sleep(service.IdleTime - time.Second)
 		first := r.inspect() // does not count as activity
@@ -81,7 +81,7 @@ func TestIdleGrainPassivates(t *testing.T) {
 func TestHeartbeatsAndQueriesActivateNothing(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		r := start(t, true)
-		r.SetLayout(naming.Layout{Serves: naming.V2, DoubleWrite: true})
+		r.useLayout(naming.Layout{Serves: naming.V2, DoubleWrite: true})
 		connected := instance(2, true)
 		connected.Client = &naming.Client{ID: "c", Node: "b"}
 		r.do(naming.Register{Instance: instance(1, true)})

@@ -160,7 +160,7 @@ func TestRepeatedCommandFailsWithTheFirst(t *testing.T) {
 func TestRetryInDataModelV1(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		r := start(t, false)
-		r.SetLayout(naming.Layout{Serves: naming.V1})
+		r.useLayout(naming.Layout{Serves: naming.V1})
 		r.do(naming.Register{Instance: instance(2, true)})
 		r.writeRemotely(nil)
 		if r.do(naming.RemoveService{}); r.listed() != -1 {

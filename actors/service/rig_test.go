@@ -7,6 +7,7 @@ import (
 	"sync"
 	"sync/atomic"
 	"testing"
+	"testing/synctest"
 	"time"
 
 	"github.com/asynkron/protoactor-go/actor"
@@ -222,6 +223,13 @@ func (h health) Watch(v *naming.View) {
 	h.r.watched.Store(v)
 }
 func (h health) Forget(naming.Key) {}
+
+// useLayout sets the layout, and waits until the grains have it. Until then a background goroutine may
+// run a grain, and do would return before the work that follows a response.
+func (r *rig) useLayout(layout naming.Layout) {
+	r.SetLayout(layout)
+	synctest.Wait()
+}
 
 // do executes a command, which must succeed.
 func (r *rig) do(cmd naming.Command) naming.Result {

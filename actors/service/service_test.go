@@ -475,7 +475,7 @@ func TestOverrideRemovalIsLeftToTheNextGrain(t *testing.T) {
 func TestDeregisteredDuringASwitch(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		r := start(t, false)
-		r.SetLayout(naming.Layout{Serves: naming.V1, DoubleWrite: true})
+		r.useLayout(naming.Layout{Serves: naming.V1, DoubleWrite: true})
 		one, two := instance(1, true), instance(1, true)
 		one.Cluster, two.Cluster = "one", "two"
 		r.do(naming.Register{Instance: one})

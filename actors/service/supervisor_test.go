@@ -211,7 +211,7 @@ func TestPanicDuringRelease(t *testing.T) {
 func TestRepairEndsWithItsGrain(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		r := start(t, false)
-		r.SetLayout(naming.Layout{Serves: naming.V1, DoubleWrite: true})
+		r.useLayout(naming.Layout{Serves: naming.V1, DoubleWrite: true})
 		r.do(naming.Register{Instance: instance(1, true)})
 		r.do(naming.InDataModel{DataModel: naming.V2, Command: naming.Deregister{Addr: instance(1, true).Addr(), Ephemeral: true}})
 		if n, _ := r.Differing(); n != 1 {
