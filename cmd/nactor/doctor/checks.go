@@ -41,25 +41,30 @@ const lowFileLimit = 10_000
 
 // runChecks evaluates the collected state of a cluster. One of the members may be a load balancer.
 func runChecks(all []member) (out []Finding) {
-	if out = checkLaterNacos(all); len(out) > 0 {
-		return out // the other checks would take both for one cluster, and advise finishing its upgrade
+	out, all = splitLaterNacos(all)
+	if len(all) == 0 {
+		return out
 	}
+	// Beside a later Nacos, some checks would take both for one cluster, and advise finishing its upgrade.
+	besideLaterNacos := len(out) > 0
 	checks := []func([]member) []Finding{
 		checkMembers, checkViews, checkLinks, checkPorts, checkCertificates, checkClocks, checkReleases, checkSettings, checkUpgrade,
-		checkLimits, checkBalance, checkMemory, checkFailover, checkOverloads, checkWebhooks, checkAuth, checkUnsupported,
 	}
+	if besideLaterNacos {
+		checks = []func([]member) []Finding{checkEachMember, checkLinks, checkCertificates, checkClocks}
+	}
+	checks = append(checks,
+		checkLimits, checkBalance, checkMemory, checkFailover, checkOverloads, checkWebhooks, checkAuth, checkUnsupported,
+	)
 	for _, check := range checks {
 		out = append(out, check(all)...)
 	}
 	return out
 }
 
-func checkMembers(all []member) (out []Finding) {
-	count := 0
+// checkEachMember reports the members that are down, not ready, or hidden from this caller.
+func checkEachMember(all []member) (out []Finding) {
 	for _, m := range all {
-		if m.listed {
-			count++
-		}
 		switch {
 		case m.unreachable != nil && m.state != "" && m.state != nodestate.Up,
 			m.peerStates[m.address] == nodestate.Down: // another node responds at its address
@@ -78,11 +83,24 @@ func checkMembers(all []member) (out []Finding) {
 			out = append(out, reported(m.problem, "see logs/nacos.log on that node"))
 		}
 	}
-	switch {
-	case count == 0 && all[0].denied:
+	if !all[0].listed && all[0].denied {
 		out = append(out, newFinding("members", Note,
 			"only administrators can list the members, so only "+all[0].address+" was checked",
 			"log in with nactor login and run this again"))
+	}
+	return out
+}
+
+// checkMembers is [checkEachMember], and also judges their number.
+func checkMembers(all []member) []Finding {
+	out := checkEachMember(all)
+	count := 0
+	for _, m := range all {
+		if m.listed {
+			count++
+		}
+	}
+	switch {
 	case len(out) > 0:
 	case count == 0:
 		out = append(out, newFinding("members", Wrong, all[0].address+" responds but does not list its members",
@@ -195,8 +213,8 @@ func checkReleases(all []member) []Finding {
 
 func checkSettings(all []member) []Finding {
 	const (
-		sameAuth = "once the nodes with true deny no application (see their logs/audit.log), " +
-			"give the others the same token key and value, and restart them one by one"
+		sameAuth = "once the nodes with authentication on deny no application (see their logs/audit.log), " +
+			"copy their token key to the others, set nacos.core.auth.enabled=true there, and restart those one by one"
 		sameFunctions = "give all nodes the function mode that your clients need (-f of startup.sh, or this setting), and restart them one by one"
 	)
 	return slices.Concat(
@@ -208,7 +226,7 @@ func checkSettings(all []member) []Finding {
 			return "nacos.functionMode=" + cmp.Or(m.Functions, "all")
 		}),
 		reportMismatch(all, "settings", Wrong, "a token issued by one node is rejected by another: "+
-			"copy nacos.core.auth.plugin.nacos.token.secret.key from the majority to the other nodes, and restart those. "+
+			"copy nacos.core.auth.plugin.nacos.token.secret.key from the majority to the other nodes, and restart those one by one. "+
 			"Then restart the applications that are denied, so that they log in again",
 			func(m member) string {
 				switch {

@@ -4,9 +4,7 @@ import (
 	"context"
 	"fmt"
 	"slices"
-	"strings"
 
-	"nactor/internal/mixed"
 	"nactor/internal/nacosclient/admin"
 	"nactor/internal/naming/switchover"
 )
@@ -68,16 +66,4 @@ func checkUpgrade(all []member) []Finding {
 	}
 	return []Finding{newFinding("upgrade", OK, fmt.Sprintf("under way, in 1.x mode: %d of %d nodes are replaced. "+
 		"2.x clients get service discovery after the switch", p.Replaced, len(p.Nodes)), "")}
-}
-
-// checkLaterNacos reports Nactor nodes that share a member list with a Nacos that they cannot join.
-func checkLaterNacos(all []member) (out []Finding) {
-	for _, m := range all {
-		for _, problem := range []string{m.problem, m.address + " is not ready: " + m.notReady} {
-			if found, ok := strings.CutSuffix(problem, ". "+mixed.LaterNacosAdvice); ok {
-				out = append(out, newFinding("version", Wrong, found, mixed.LaterNacosAdvice))
-			}
-		}
-	}
-	return out
 }

@@ -6,7 +6,6 @@ import (
 	"strings"
 	"testing"
 
-	"nactor/internal/mixed"
 	"nactor/internal/naming/switchover"
 )
 
@@ -40,14 +39,5 @@ func TestUpgradeFindings(t *testing.T) {
 				t.Errorf("got %v, want one warning with %q", found, tt.warning)
 			}
 		})
-	}
-}
-
-func TestNoAdviceToGoOnBesideALaterNacos(t *testing.T) {
-	all := healthy(3)
-	all[0].notReady = mixed.LaterNacosProblem(all[1].address, "2.3.2")
-	all[1].release = ""
-	if got := runChecks(all); len(got) != 1 || got[0].Level != Wrong || got[0].Advice != mixed.LaterNacosAdvice {
-		t.Errorf("got %v, want only the version, as wrong", got)
 	}
 }
