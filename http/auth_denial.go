@@ -54,10 +54,10 @@ func asSentence(text string) string {
 }
 
 // reliesOnServerIdentity reports whether a script sends the server identity instead of logging in:
-// this server's, or the one that Nacos used to ship.
+// this server's, or the one that Nacos used to ship. It ignores the value, so as to confirm no guess.
 func (r *request) reliesOnServerIdentity() bool {
-	sendsDefault := string(r.Request.Header.Peek("serverIdentity")) == "security"
-	return r.op.access != clusterOnly && r.caller.Name == "" && (sendsDefault || r.hasServerIdentity())
+	sends := func(header string) bool { return len(r.Request.Header.Peek(header)) > 0 }
+	return r.op.access != clusterOnly && r.caller.Name == "" && (sends("serverIdentity") || sends(r.s.cfg.Identity.Header))
 }
 
 // maxGrant keeps the header within the buffers of proxies.
@@ -70,9 +70,9 @@ func (r *request) setDenialHeader(err error) {
 	}
 	d := auth.Denial{User: r.caller.Name}
 	if missing, ok := errors.AsType[*auth.MissingPermission](err); ok {
-		d.Needs = errdefs.Truncate(missing.Grant(), maxGrant)
-		d.Namespaces = missing.GrantedIn(r.permissions())
-	} else if r.op.access == admin || err == errFiltered {
+		d = missing.Denial(r.caller.Name, r.permissions())
+		d.Needs = errdefs.Truncate(d.Needs, maxGrant)
+	} else if err == auth.ErrNotAllowed || err == errFiltered { // no permission would do
 		d.Needs = auth.AdminRole
 	}
 	r.Response.Header.Set(auth.DenialHeader, d.Encode())

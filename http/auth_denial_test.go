@@ -1,6 +1,7 @@
 package http
 
 import (
+	"slices"
 	"strings"
 	"testing"
 
@@ -78,10 +79,42 @@ func TestDenialSaysWhatIsMissing(t *testing.T) {
 		if got := auth.DecodeDenial(string(a.head.Peek(auth.DenialHeader))); got.Needs != want {
 			t.Errorf("%s: got %+v, want %s", target, got, want)
 		}
-		for _, identity := range []string{"Who: we", "serverIdentity: security"} {
+		for _, identity := range []string{"Who: we", "Who: a guess", "serverIdentity: security"} {
 			if a := r.send("GET", target, "", identity); a.code != 403 || !strings.Contains(a.body, "identity header does not count") {
 				t.Errorf("%s with %s: %v", target, identity, a)
 			}
+		}
+	}
+}
+
+func TestDenialNamesOnlyWhatWasRequested(t *testing.T) {
+	r, token := secretRig(t)
+	writer := auth.AddPermission{Permission: auth.Permission{Role: "DEV", Resource: "dev:*:*", Action: "w"}}
+	if err := r.server.cfg.Access.Change(t.Context(), writer); err != nil {
+		t.Fatal(err)
+	}
+	const someConfig = "<namespace>:<group>:config/<name>"
+	id := r.secretID()
+	dev := []string{"dev"}
+	for _, tt := range []struct {
+		method, target, body, needs string
+		namespaces                  []string
+	}{
+		{"GET", configsPath + "?export=true&ids=" + id, "", someConfig + "=r", nil},
+		{"DELETE", configsPath + "?delType=ids&ids=" + id, "", someConfig + "=w", nil},
+		{"POST", configsPath + "?clone=true&tenant=dev", `[{"cfgId":` + id + `}]`, someConfig + "=r", nil},
+		{"GET", "/v3/admin/ai/mcp?mcpId=x", "", "<namespace>:<group>:ai/<name>=r", nil},
+		{"GET", "/v3/admin/ai/mcp?mcpName=x", "", "public:DEFAULT_GROUP:ai/x=r", dev},
+		{"GET", "/v3/admin/ai/mcp/list?pageNo=1&pageSize=9", "", "public:DEFAULT_GROUP:ai/*=r", dev},
+		{"GET", targetsPath, "", "*:*:naming/*=r", dev},
+		{"GET", targetsPath + "/namespaceId/public/service/orders", "", "public:*:naming/orders=r", dev},
+		{"GET", "/v1/ns/operator/push/state?reset=true", "", auth.AdminRole, nil},
+		{"PUT", "/v1/auth/users?username=other&newPassword=x", "", auth.AdminRole, nil},
+	} {
+		a := r.send(tt.method, tt.target, tt.body, "Authorization: Bearer "+token(accesstest.Plain))
+		got := auth.DecodeDenial(string(a.head.Peek(auth.DenialHeader)))
+		if got.Needs != tt.needs || !slices.Equal(got.Namespaces, tt.namespaces) {
+			t.Errorf("%s %s: %v with %+v, want %s in %v", tt.method, tt.target, a, got, tt.needs, tt.namespaces)
 		}
 	}
 }

@@ -12,6 +12,7 @@ import (
 	"nactor/internal/auth"
 	"nactor/internal/auth/access"
 	"nactor/internal/auth/access/accesstest"
+	"nactor/internal/configs"
 	"nactor/internal/naming"
 )
 
@@ -24,6 +25,7 @@ const secret = "s3cret"
 func TestNamespaceIsolation(t *testing.T) {
 	d := readDocument(t)
 	r, token := secretRig(t)
+	ids := r.secretID() + ",1"
 	walk := func(user string, visit func(what string, a response)) {
 		headers := caller{user: user}.withToken(token)
 		for _, rt := range routes() {
@@ -31,6 +33,7 @@ func TestNamespaceIsolation(t *testing.T) {
 				continue
 			}
 			for _, args := range d.argumentsFor(rt) {
+				args.Set("ids", ids)
 				target := expandPath(rt.path, args)
 				visit(rt.method+" "+target, r.send(rt.method, target, d.paths[rt.path][rt.method].body, headers...))
 			}
@@ -40,7 +43,7 @@ func TestNamespaceIsolation(t *testing.T) {
 		before := state()
 		walk(user, func(what string, a response) {
 			if reveals(a) {
-				t.Errorf("%q learns from %s: %.300v", user, what, a)
+				t.Errorf("%q learns from %s: %.300v\n%s", user, what, a, a.head)
 			}
 			if after := state(); after != before {
 				t.Fatalf("%q changes something with %s: %v", user, what, a)
@@ -97,6 +100,11 @@ func secretRig(t *testing.T) (*rig, func(string) string) {
 	return r, token
 }
 
+// secretID returns the ID of the config of [secretRig] whose name is the secret.
+func (r *rig) secretID() string {
+	return fmt.Sprint(r.server.cfg.Configs.Entry(configs.NewKey("", "DEFAULT_GROUP", secret)).Main.ID)
+}
+
 // argumentsFor returns the example arguments of a route, for each of its variants, and each with
 // the namespace dev under none, one or all of the parameter names.
 func (d *document) argumentsFor(rt route) (list []url.Values) {
@@ -124,10 +132,10 @@ func (d *document) argumentsFor(rt route) (list []url.Values) {
 	return list
 }
 
-// reveals reports whether a response, which may be an archive, contains the secret.
+// reveals reports whether a response has the secret in its headers or its body, which may be an archive.
 func reveals(a response) bool {
-	text := a.body
-	if archive, err := zip.NewReader(strings.NewReader(text), int64(len(text))); err == nil {
+	text := a.head.String() + a.body
+	if archive, err := zip.NewReader(strings.NewReader(a.body), int64(len(a.body))); err == nil {
 		for _, f := range archive.File {
 			content, _ := f.Open()
 			b, _ := io.ReadAll(content)

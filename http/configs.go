@@ -135,10 +135,21 @@ func (r *request) checkConfigPermission(action auth.Action) error {
 	for _, k := range keys {
 		listable := r.op.is(filtered) && r.caller.CanList(auth.ConfigResource(k))
 		if !listable && !r.allowsConfig(action, k) {
-			return &auth.MissingPermission{Action: action, Resource: auth.ConfigResource(k)}
+			return &auth.MissingPermission{Action: action, Resource: auth.ConfigResource(k), Hidden: len(r.raw("ids")) > 0}
 		}
 	}
 	return nil
+}
+
+// admitByID checks the caller's permission on configs that the request gave by ID. If one is
+// missing it writes the error response and returns false.
+func (r *request) admitByID(action auth.Action, keys ...configs.Key) bool {
+	for _, k := range keys {
+		if !r.allowsConfig(action, k) {
+			return r.deny(&auth.MissingPermission{Action: action, Resource: auth.ConfigResource(k), Hidden: true})
+		}
+	}
+	return true
 }
 
 // getConfig responds with the content that applies to the caller.

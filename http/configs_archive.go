@@ -5,7 +5,6 @@ import (
 	"cmp"
 	"encoding/json"
 	"errors"
-	"slices"
 	"strings"
 	"time"
 
@@ -35,8 +34,7 @@ func (r *request) exportConfigs() error {
 	if len(bytes.TrimSpace(r.raw("ids"))) > 0 {
 		keys = r.keysByID()
 		// Authorize again: the IDs may resolve to more configs now than when the request was admitted.
-		if slices.ContainsFunc(keys, func(k configs.Key) bool { return !r.allowsConfig(auth.Read, k) }) {
-			r.deny(auth.ErrNotAllowed)
+		if !r.admitByID(auth.Read, keys...) {
 			return nil
 		}
 	} else {
@@ -246,8 +244,7 @@ func (r *request) cloneConfigs() error {
 		if !ok {
 			continue
 		}
-		if !r.allowsConfig(auth.Read, k) {
-			r.deny(auth.ErrNotAllowed)
+		if !r.admitByID(auth.Read, k) {
 			return nil
 		}
 		c, err := r.s.cfg.Configs.ReadDecrypted(configs.Name{Key: k})

@@ -323,8 +323,7 @@ func (r *request) removeConfigs() error {
 		return r.err
 	}
 	// Authorize again: the IDs may resolve to more configs now than when the request was admitted.
-	if slices.ContainsFunc(keys, func(k configs.Key) bool { return !r.allowsConfig(auth.Write, k) }) {
-		r.deny(auth.ErrNotAllowed)
+	if !r.admitByID(auth.Write, keys...) {
 		return nil
 	}
 	if err := editor.RemoveAll(r.context(events.Request), keys); err != nil {

@@ -75,7 +75,7 @@ func (r *request) listMCPServers(s mcp.Session, sel mcp.Selector) error {
 	pattern, search := cmp.Or(sel.Name, "*"), strings.ToLower(r.name("search", "accurate"))
 	switch {
 	case !r.canListMCP(s):
-		return auth.ErrNotAllowed
+		return &auth.MissingPermission{Action: auth.Read, Resource: s.Resource("*")}
 	case search == "blur":
 		pattern = "*" + pattern + "*"
 	case search != "accurate":

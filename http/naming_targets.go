@@ -2,6 +2,7 @@ package http
 
 import (
 	"bytes"
+	"cmp"
 	"encoding/base64"
 	"strings"
 
@@ -57,7 +58,8 @@ func (r *request) listTargets() error {
 		}
 	}
 	if matched > 0 && readable == 0 { // on an error, Prometheus keeps its current targets
-		r.deny(auth.ErrNotAllowed)
+		requested := auth.Resource{Namespace: cmp.Or(ns, "*"), Group: "*", Name: cmp.Or(name, "*")}
+		r.deny(&auth.MissingPermission{Action: auth.Read, Resource: requested})
 		return nil
 	}
 	return r.marshal(out)

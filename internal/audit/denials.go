@@ -1,6 +1,7 @@
 package audit
 
 import (
+	"errors"
 	"net/netip"
 	"slices"
 	"time"
@@ -29,7 +30,8 @@ func (l *Log) Deny(user string, from netip.Addr, what string, reason error) {
 	l.keepDenial(d)
 	if l.failures.admit(failure{d.User, from, d.What, d.Reason}, d.Last) {
 		attrs := []any{"user", d.User, "from", from, "what", d.What, "reason", d.Reason}
-		if missing, ok := reason.(interface{ Grant() string }); ok {
+		var missing interface{ Grant() string }
+		if errors.As(reason, &missing) {
 			attrs = append(attrs, "needs", clip(missing.Grant(), maxField))
 		}
 		l.failures.logger.Warn("refused", attrs...)

@@ -10,6 +10,9 @@ import (
 type MissingPermission struct {
 	Action   Action
 	Resource Resource
+	// Hidden means that the request did not name the resource: the server has looked it up, as by
+	// its ID. Then only the audit log may name it.
+	Hidden bool
 }
 
 func (e *MissingPermission) Error() string { return ErrNotAllowed.Error() }
@@ -19,6 +22,16 @@ func (e *MissingPermission) Unwrap() error { return ErrNotAllowed }
 func (e *MissingPermission) Grant() string {
 	r := e.Resource
 	return r.Namespace + ":" + r.Group + ":" + r.path() + "=" + string(rune(e.Action))
+}
+
+// Denial returns what the denied user, who has these permissions, may be told.
+func (e *MissingPermission) Denial(user string, permissions []Permission) Denial {
+	if e.Hidden {
+		placeholder := *e
+		placeholder.Resource = Resource{Namespace: "<namespace>", Group: "<group>", Name: "<name>", Kind: e.Resource.Kind}
+		return Denial{User: user, Needs: placeholder.Grant()}
+	}
+	return Denial{User: user, Needs: e.Grant(), Namespaces: e.GrantedIn(permissions)}
 }
 
 // GrantedIn returns the first few namespaces in which permissions grant what is missing. Those with

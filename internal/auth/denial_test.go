@@ -11,9 +11,9 @@ func TestGrantedIn(t *testing.T) {
 		{Resource: "configs:*:config/*", Action: "rw"}, {Resource: "team-*:*:*", Action: "rw"},
 	}
 	for missing, want := range map[MissingPermission]string{
-		{Read, Resource{Namespace: "public", Group: "*", Name: "*"}}:  "dev prod",
-		{Read, Resource{Namespace: "public", Group: "G", Name: "b"}}:  "prod",
-		{Write, Resource{Namespace: "public", Group: "G", Name: "a"}}: "prod",
+		{Action: Read, Resource: Resource{Namespace: "public", Group: "*", Name: "*"}}:  "dev prod",
+		{Action: Read, Resource: Resource{Namespace: "public", Group: "G", Name: "b"}}:  "prod",
+		{Action: Write, Resource: Resource{Namespace: "public", Group: "G", Name: "a"}}: "prod",
 	} {
 		if got := strings.Join(missing.GrantedIn(permissions), " "); got != want {
 			t.Errorf("%s: got %q, want %q", missing.Grant(), got, want)

@@ -76,7 +76,8 @@ func (s Session) checkService(action auth.Action, name string, k naming.Key) err
 	if owner == name || owner != "" && s.allows(action, s.Resource(owner)) || s.allows(action, service) {
 		return nil
 	}
-	return fmt.Errorf("%w The endpoints of this MCP server need the permission %s:%s:naming/%s=%c", auth.ErrNotAllowed, k.Namespace, k.Group, k.Name, action)
+	return fmt.Errorf("%w The endpoints of this MCP server need a permission on their service, which logs/audit.log names",
+		&auth.MissingPermission{Action: action, Resource: service, Hidden: true})
 }
 
 // resolve sets the service of a version, and returns the fixed address to register there, if any.

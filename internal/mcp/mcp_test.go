@@ -324,8 +324,19 @@ func TestPermissions(t *testing.T) {
 		{all + "=w", register("alias"), ok},
 		{all + "=w", register("split"), "403"},
 	} {
-		if err := tt.do(r.as(tt.grants)); status(err) != tt.want {
+		err := tt.do(r.as(tt.grants))
+		if status(err) != tt.want {
 			t.Errorf("%d, %s: %v, want %s", i, tt.grants, err, tt.want)
+		}
+		if tt.want != "403" {
+			continue
+		}
+		missing, ok := errors.AsType[*auth.MissingPermission](err)
+		if !ok {
+			t.Fatalf("%d: %v names no permission", i, err)
+		}
+		if told := fmt.Sprint(err, missing.Denial("u", nil)); strings.Contains(told, "secret") || strings.Contains(told, "orders") {
+			t.Errorf("%d: the denial reveals what the request did not name: %s", i, told)
 		}
 	}
 	if d, err := r.as(own + "ref=rw public:G:naming/orders=w").Get(Selector{Name: "ref"}); err != nil || d.Backends != nil {

@@ -192,9 +192,9 @@ func (s Session) get(action auth.Action, sel Selector) (e *entry, v *spec, err e
 	if e != nil {
 		sel.Name, err = e.Name, e.err
 	}
-	switch {
-	case !s.allows(action, s.Resource(cmp.Or(sel.Name, "*"))):
-		return nil, nil, auth.ErrNotAllowed
+	switch server := s.Resource(cmp.Or(sel.Name, "*")); {
+	case !s.allows(action, server):
+		return nil, nil, &auth.MissingPermission{Action: action, Resource: server, Hidden: sel.ID != ""}
 	case e == nil || err != nil:
 		return nil, nil, cmp.Or(err, noServer.with("MCP server `%s` not found in namespaceId: `%s`", errdefs.Excerpt(cmp.Or(sel.ID, sel.Name)), s.namespace))
 	}
