@@ -94,10 +94,11 @@ pid=$!
 echo "nacos is starting，you can check the $LOG"
 
 # Succeeds if the home directory's server is ready and is the process started here,
-# not another one that won a race for the directory. Sets reason otherwise.
+# not another one that won a race for the directory. Sets reason if no server is ready.
 is_ready() {
-    reason=$("$PROGRAM" ready --home "$BASE_DIR" --timeout 1s 2>&1) &&
-        [ "$("$PROGRAM" pid --home "$BASE_DIR")" = "$pid" ]
+    reason=$("$PROGRAM" ready --home "$BASE_DIR" --timeout 1s 2>&1) || return
+    reason=
+    [ "$("$PROGRAM" pid --home "$BASE_DIR")" = "$pid" ]
 }
 
 # Wait until the server is ready, has exited, or the timeout expires.

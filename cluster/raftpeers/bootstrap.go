@@ -37,7 +37,8 @@ func (rp *Manager) loadPromises() error {
 		err = json.Unmarshal(data, &rp.promised)
 	}
 	if err != nil {
-		return fmt.Errorf("read the initial voters from %s: %w; this node has no data yet, so empty that directory", rp.promisesPath(), err)
+		return fmt.Errorf("read the initial voters from %s: %w; this node has stored nothing yet, so move %s away and start it again",
+			rp.promisesPath(), err, rp.cfg.DataDir)
 	}
 	rp.promised = slices.DeleteFunc(rp.promised, func(set []voters.Voter) bool {
 		return !slices.ContainsFunc(set, func(v voters.Voter) bool { return v.ID == rp.dir.ID })

@@ -26,7 +26,8 @@ func (s guardedConfigs) Change(
 		return errdefs.Unavailable("the Java node %s is down and may come back with its old configs, "+
 			"so configs are read-only: start it, or run nactor upgrade replace on its machine, "+
 			"or confirm as an administrator that it will not come back: "+
-			"curl -X PUT 'localhost:%d/nacos/v1/ns/upgrade/ops/lead?by=nactor'", address, s.java.Settings.Port)
+			"curl -X PUT 'localhost:%d/nacos/v1/ns/upgrade/ops/lead?by=nactor'. "+
+			"With authentication on, add &accessToken= with the token from POST /nacos/v1/auth/login", address, s.java.Settings.Port)
 	}
 	javaLed := s.java.Lead()
 	if s.java.Observed.Frozen() {

@@ -227,11 +227,11 @@ func (c *Cluster) disagreement(s Start, set []Voter) string {
 		case v.ID == s.Self:
 		case n == nil || !n.up():
 			return fmt.Sprintf("%s stopped while the cluster was bootstrapping: start it again, "+
-				"or empty the data directories of all nodes", c.Address(v.Addr))
+				"or stop all nodes, move their data directories away, and start them", c.Address(v.Addr))
 		case n.Intent.Set == digest:
 		case n.Intent.Done:
 			return fmt.Sprintf("%s has bootstrapped with other nodes: waiting to be added; "+
-				"if those are gone, empty its data directory", n.Address)
+				"if those are gone, stop it, move its data directory away, and start it", n.Address)
 		default:
 			others = append(others, n.Address)
 		}

@@ -547,8 +547,9 @@ func TestMigrationWithAuthentication(t *testing.T) {
 	local.login("nacos", "the new password")
 
 	old.must("PUT", "/nacos/v1/auth/users", url.Values{"username": {"ann"}, "newPassword": {"battery staple"}, "accessToken": {oldToken}})
-	s.run("bridge verify", 6, "user ann", "nactor import --only users --overwrite")
-	s.run("import --only users --overwrite --from "+old.addr, 0)
+	advised := "import --only users --from " + old.addr + " --overwrite"
+	s.run("bridge verify", 6, "user ann", "nactor "+advised)
+	s.run(advised, 0)
 	s.run("bridge verify", 0)
 	s.run("bridge stop", 0)
 }

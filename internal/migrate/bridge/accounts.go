@@ -50,20 +50,21 @@ func (c *comparer) inspectAccounts(kind backup.Kind, remote iter.Seq2[*backup.Ob
 		}
 	}
 	for _, o := range objects {
-		o.blocked = "the bridge does not sync it" + importAdvice(o.State)
+		o.blocked = "the bridge does not sync it" + c.importAdvice(o.State)
 	}
 	return slices.Collect(maps.Values(objects)), nil
 }
 
 // importAdvice names the command that copies what differs in an account, if there is one.
-func importAdvice(s merge.State) string {
+func (c *comparer) importAdvice(s merge.State) string {
 	switch {
 	case s.Remote == nil:
 		return ""
 	case s.Local != nil && s.Local[fieldPassword] != s.Remote[fieldPassword]:
-		return "; nactor import --only users --overwrite copies it from the remote server"
+		return "; " + c.settings.importCommand("users") + " --overwrite copies it, but also overwrites " +
+			"all other users that differ: try it with --dry-run first"
 	}
-	return "; nactor import copies it from the remote server"
+	return "; " + c.settings.importCommand("users,permissions") + " copies all that are missing"
 }
 
 // exemptAdministrators leaves this server's own administrators out of a comparison of users: it

@@ -176,7 +176,7 @@ func (w *instanceWriter) classify(o *object, agreed entry, imported bool) {
 		importDeletedHere := !registeredHere && !claimed &&
 			merge.Merge(agreed.Base, o.State).Action == merge.DeleteRemote
 		if !importDeletedHere {
-			o.blocked = "it is listed here only while the bridge runs: nactor import copies it"
+			o.blocked = "it is listed here only while the bridge runs: " + w.settings.importCommand("services") + " copies all that are missing"
 			o.writer = nil
 		}
 	}

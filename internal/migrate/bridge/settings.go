@@ -37,6 +37,11 @@ func readSettings(document []byte) (s Settings, err error) {
 // On reports whether a bridge is configured.
 func (s Settings) On() bool { return s.To != "" }
 
+// importCommand returns the command that copies some kinds of objects from the remote.
+func (s Settings) importCommand(kinds string) string {
+	return "nactor import --only " + kinds + " --from " + s.addresses()[0]
+}
+
 // sameRemote reports whether two settings have a remote server in common.
 func (s Settings) sameRemote(o Settings) bool {
 	return s.On() && slices.ContainsFunc(s.addresses(), func(a string) bool {

@@ -32,7 +32,8 @@ func (c *Permissions) Findings() (out []Finding) {
 	if c.expressions.count > 0 {
 		out = append(out, note("permissions",
 			"permissions are regular expressions, which Nactor takes literally, so their users are denied ("+c.expressions.String()+")",
-			"on Nactor's Users page, add one permission for each alternative, with * as the only wildcard, and then remove these"))
+			"unless they are meant literally, add one permission for each alternative on Nactor's Users page, "+
+				"with * as the only wildcard, and then remove these"))
 	}
 	if c.dotStars.count > 0 {
 		out = append(out, note("permissions",

@@ -28,7 +28,8 @@ func Remote(ctx context.Context, c *nacosclient.Client, decrypts bool) []Finding
 	var failures []Finding
 	failed := func(what string, err error) {
 		if nacosclient.Denied(err) {
-			failures = append(failures, NotChecked(what, err, "log in to that server as an administrator with nactor login, and run this again"))
+			failures = append(failures, NotChecked(what, err,
+				"run this again as an administrator of that server: after nactor login, or for a bridge with --user"))
 		} else if err != nil {
 			failures = append(failures, NotChecked(what, err,
 				"fix the cause; on a large server, run nactor upgrade preflight, which has no time limit"))

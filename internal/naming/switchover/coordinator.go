@@ -248,7 +248,7 @@ func (c *Coordinator) from1XConflict() string {
 		}
 	}
 	return fmt.Sprintf("%s is false on %s, but not on all: "+
-		"set the same value on all members, and restart those that you changed", from1X, strings.Join(addresses, ", "))
+		"set the same value on all members, and restart those that you changed one at a time", from1X, strings.Join(addresses, ", "))
 }
 
 func (c *Coordinator) decide(s State) *State {
@@ -352,7 +352,7 @@ func (c *Coordinator) blocker(now naming.Instant, s *memberState) string {
 	case Is1X(s.Version):
 		return fmt.Sprintf("acts as %s: restart it without nactor.as-version or --as-version", s.Version)
 	case s.Status == Absent:
-		return "is in the member list, but no node runs there: start one, or remove it from conf/cluster.conf and restart each node"
+		return "is in the member list, but no node runs there: start one, or remove it from conf/cluster.conf and restart the nodes one at a time"
 	case !s.Up:
 		return "is " + s.status() + ": start it, or a new node in its place, " +
 			"or remove it permanently (nactor members remove " + s.Address + ")"
