@@ -60,6 +60,8 @@ var authDifferences = map[int]int{
 	121: 200, 122: 200, 123: 404,
 	// No header grants administrator access.
 	127: 403, 130: 403,
+	// The message says so, whatever the value of the header.
+	128: 403,
 	// HEAD is authorized like GET.
 	132: 403, 149: 403,
 	// Paths must match exactly.
