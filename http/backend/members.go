@@ -220,6 +220,6 @@ func javaMember(peer *mixed.Peer) http.Member {
 func laterNacosMember(addr, version string) http.Member {
 	m := memberAt(addr, nodestate.Down)
 	m.Version = version
-	m.Problem = mixed.LaterNacosProblem(addr, version)
+	m.Problem = mixed.DescribeLaterNacos(addr, version) + ": nactor doctor says what to do"
 	return m
 }

@@ -3,7 +3,7 @@ package mixed
 // A "later Nacos" runs the 2.x logic: it is a 2.0 that has switched, or any newer release. Nactor cannot
 // copy its data, so it never gets the lead, and counts as a missing member.
 
-// LaterNacosAdvice ends every message about a later Nacos.
+// LaterNacosAdvice is for a cluster in which no Nactor node serves yet.
 const LaterNacosAdvice = "Such a cluster cannot be replaced node by node: " +
 	"follow docs/migration.md to restart all its nodes as Nactor at once, or to use a bridge"
 
