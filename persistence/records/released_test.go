@@ -39,9 +39,9 @@ func TestReleasedRecords(t *testing.T) {
 		"386d214-standalone":    counts(9, 33, 18, 72),
 		"386d214-cluster":       counts(9, 33, 18, 87),
 		"a713ab3-standalone":    counts(11, 35, 18, 83),
-		"7681234-standalone":    counts(11, 35, 18, 83),
 		"a713ab3-cluster":       counts(11, 35, 18, 100),
-		"7681234-cluster":       counts(11, 35, 18, 100),
+		"7681234-standalone":    counts(11, 35, 18, 84),
+		"7681234-cluster":       counts(11, 35, 18, 101),
 	} {
 		t.Run(fixture, func(t *testing.T) {
 			dirs, err := filepath.Glob(filepath.Join(proctest.Unpack(t, fixture), "*", "data"))
