@@ -2,13 +2,10 @@
 
 package chart
 
-import (
-	"testing"
-	"time"
-)
+import "testing"
 
 func TestPodValues(t *testing.T) {
-	cfg, statefulSet := load(t, "image.tag=20261231,podAnnotations.scrape=true,priorityClassName=high",
+	_, statefulSet := load(t, "image.tag=20261231,podAnnotations.scrape=true,priorityClassName=high",
 		"topologySpreadConstraints[0].maxSkew=1,topologySpreadConstraints[0].topologyKey=zone")
 	expect(t, statefulSet, map[string]string{
 		container + "image":                                               "nactor:20261231",
@@ -17,7 +14,4 @@ func TestPodValues(t *testing.T) {
 		pod + "topologySpreadConstraints.0.topologyKey":                   "zone",
 		pod + "topologySpreadConstraints.0.labelSelector.matchLabels.app": "nactor",
 	})
-	if cfg.ShutdownDelay != 5*time.Second {
-		t.Errorf("a stopping pod serves for %v, want 5s", cfg.ShutdownDelay)
-	}
 }

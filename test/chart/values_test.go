@@ -180,9 +180,13 @@ func TestShutdownDelayCanBeSet(t *testing.T) {
 	}
 }
 
-// No other pod takes over, so a delay would only prolong the outage.
-func TestStandaloneHasNoShutdownDelay(t *testing.T) {
+// No other pod takes over from a standalone one, so a delay would only prolong the outage.
+func TestOnlyAClusterHasAShutdownDelay(t *testing.T) {
+	env := fmt.Sprint(field(render(t, "nactor")["StatefulSet nactor"], container+"env"))
+	if !strings.Contains(env, "name:NACTOR_SHUTDOWN_DELAY value:5000") {
+		t.Errorf("a cluster's variables are %s, want a delay of 5000 ms", env)
+	}
 	if cfg, _ := load(t); cfg.ShutdownDelay != 0 {
-		t.Errorf("the delay is %v, want none", cfg.ShutdownDelay)
+		t.Errorf("a standalone pod's delay is %v, want none", cfg.ShutdownDelay)
 	}
 }
