@@ -1,3 +1,7 @@
+// Proto.Actor sets gRPC's global logger at each start, which races with other nodes in the process.
+
+//go:build !race
+
 package node
 
 import (
