@@ -22,6 +22,8 @@ let loading, timer
 // A page that exports givesAdvice says what is safe to do now. Unlike the others, it drops its data
 // when a poll fails, or takes longer than this many milliseconds.
 const adviceLifetime = 4000
+// That time is counted in ticks, so that a busy browser is not taken for a node that hangs.
+const adviceTick = 250
 
 async function load() {
   clearTimeout(timer)
@@ -33,11 +35,14 @@ async function load() {
     renderPage()
   }
   const { givesAdvice } = pageAt(page)
-  const overdue = setTimeout(() => {
-    if (!givesAdvice || controller !== loading) return
+  let waited = 0
+  const overdue = setInterval(() => {
+    waited += adviceTick
+    if (waited < adviceLifetime || !givesAdvice || controller !== loading) return
+    clearInterval(overdue)
     rendered = { page, query, failure: notResponding() }
     renderPage()
-  }, adviceLifetime)
+  }, adviceTick)
   let data, failure
   try {
     server = await get('v1/console/server/state', {}, controller.signal)
@@ -56,7 +61,7 @@ async function load() {
     failure = reported(error)
     if (!givesAdvice) data = rendered.data
   } finally {
-    clearTimeout(overdue)
+    clearInterval(overdue)
   }
   if (controller !== loading) return
   if (!document.hidden) timer = setTimeout(load, pageAt(page).pollInterval ?? 3000)
