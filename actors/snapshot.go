@@ -81,6 +81,11 @@ func (s *Services) writeSnapshot(w io.Writer, full bool) error {
 	return nil
 }
 
+// SnapshotEntry encodes the registrations of one service. A snapshot is a sequence of such entries.
+func SnapshotEntry(key naming.Key, all []naming.Registration) []byte {
+	return protowire.AppendBytes(nil, actorpb.AppendService(nil, key, all, 0))
+}
+
 // ReadSnapshot restores what [Services.WriteSnapshot] wrote, and returns the number of services.
 // Their instances do not time out before [Services.Resume] or, in a cluster, before a node serves.
 // Call it before the first [Services.SetTopology].

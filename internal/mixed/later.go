@@ -5,7 +5,7 @@ package mixed
 
 // LaterNacosAdvice is for a cluster in which no Nactor node serves yet.
 const LaterNacosAdvice = "Such a cluster cannot be replaced node by node: " +
-	"follow docs/migration.md to restart all its nodes as Nactor at once, or to move applications with nactor bridge start"
+	"with Java running on all machines, run nactor upgrade replace on each, or move applications with nactor bridge start; see docs/migration.md"
 
 // DescribeLaterNacos says that a later Nacos runs at an address.
 func DescribeLaterNacos(address, version string) string {

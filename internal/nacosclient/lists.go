@@ -5,6 +5,7 @@ import (
 	"cmp"
 	"context"
 	"fmt"
+	"iter"
 	"maps"
 	"math"
 	"net/url"
@@ -45,8 +46,15 @@ func (c *Client) Lists(ctx context.Context) (Lists, error) {
 	if err != nil {
 		return nil, fmt.Errorf("list the namespaces that have services: %w", err)
 	}
+	return c.listsOf(ctx, "/v1/ns/catalog/services", maps.Keys(names))
+}
+
+func (c *Client) listsOf(ctx context.Context, path string, namespaces iter.Seq[string]) (Lists, error) {
 	all := Lists{}
-	for lists, err := range inOrder(ctx, listConcurrency, maps.Keys(names), c.namespaceLists) {
+	read := func(ctx context.Context, namespace string) (Lists, error) {
+		return c.namespaceLists(ctx, path, namespace)
+	}
+	for lists, err := range inOrder(ctx, listConcurrency, namespaces, read) {
 		if err != nil {
 			return nil, err
 		}
@@ -55,8 +63,20 @@ func (c *Client) Lists(ctx context.Context) (Lists, error) {
 	return all, nil
 }
 
-func (c *Client) namespaceLists(ctx context.Context, namespace string) (Lists, error) {
-	const path = "/v1/ns/catalog/services"
+// listedService is a service in the response to a listing.
+type listedService struct {
+	Name, ServiceName, GroupName string
+	IPCount                      int
+	Metadata                     map[string]string
+	ClusterMap                   map[string]struct {
+		Hosts []struct {
+			wire.Instance
+			Valid bool // stands for Healthy before Nacos 3
+		}
+	}
+}
+
+func (c *Client) namespaceLists(ctx context.Context, path, namespace string) (Lists, error) {
 	// One page: versions number these pages differently, and several could skip services.
 	query := url.Values{"namespaceId": {namespace}, "withInstances": {"true"}, "pageNo": {"1"}, "pageSize": {strconv.Itoa(math.MaxInt32)}}
 	body, err := c.Get(ctx, path, query)
@@ -64,17 +84,8 @@ func (c *Client) namespaceLists(ctx context.Context, namespace string) (Lists, e
 		return nil, fmt.Errorf("list the services of namespace %q: %w", namespace, err)
 	}
 	var page struct {
-		ServiceList []struct {
-			Name, ServiceName, GroupName string
-			IPCount                      int
-			Metadata                     map[string]string
-			ClusterMap                   map[string]struct {
-				Hosts []struct {
-					wire.Instance
-					Valid bool
-				}
-			}
-		}
+		ServiceList []listedService
+		Data        struct{ PageItems []listedService } // Nacos 3
 	}
 	target := any(&page.ServiceList)
 	if bytes.HasPrefix(body, []byte("{")) {
@@ -84,11 +95,12 @@ func (c *Client) namespaceLists(ctx context.Context, namespace string) (Lists, e
 		return nil, err
 	}
 	lists := make(Lists, len(page.ServiceList))
-	for _, s := range page.ServiceList {
+	for _, s := range append(page.ServiceList, page.Data.PageItems...) {
 		list := List{Metadata: naming.MetadataOf(s.Metadata)}
 		for name, cluster := range s.ClusterMap {
 			for _, host := range cluster.Hosts {
-				host.Cluster, host.Healthy = name, host.Valid
+				host.Cluster = name
+				host.Healthy = host.Healthy || host.Valid
 				list.Instances = append(list.Instances, host.ToNaming())
 			}
 		}

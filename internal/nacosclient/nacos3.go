@@ -96,15 +96,18 @@ func (n nacos3) tenants(ctx context.Context) ([]string, error) {
 	return out, err
 }
 
-// implicitNamespaces returns the namespaces that were never created but have persistent instances.
-// Nacos treats each address of such an instance as a client, whose services can be listed.
-func (n nacos3) implicitNamespaces(ctx context.Context, known []string) ([]string, error) {
-	const path, persistent = "/v3/admin/ns/client", "#false"
+// persistentClient ends the ID of the client that Nacos derives from a persistent instance's address.
+const persistentClient = "#false"
+
+// implicitNamespaces returns the namespaces, beside the known ones, in which the clients with an ID
+// suffix have instances.
+func (n nacos3) implicitNamespaces(ctx context.Context, known []string, suffix string) ([]string, error) {
+	const path = "/v3/admin/ns/client"
 	var clients []string
 	if err := n.getJSON(ctx, path+"/list", nil, &clients); err != nil {
 		return nil, err
 	}
-	clients = slices.DeleteFunc(clients, func(id string) bool { return !strings.HasSuffix(id, persistent) })
+	clients = slices.DeleteFunc(clients, func(id string) bool { return !strings.HasSuffix(id, suffix) })
 	type service struct{ NamespaceID string }
 	var out []string
 	published := func(ctx context.Context, id string) (list []service, err error) {
@@ -136,7 +139,7 @@ func (n nacos3) listServices(ctx context.Context) (out []serviceSummary, total i
 	if err != nil {
 		return nil, 0, err
 	}
-	implicit, err := n.implicitNamespaces(ctx, namespaces)
+	implicit, err := n.implicitNamespaces(ctx, namespaces, persistentClient)
 	if err != nil {
 		return nil, 0, fmt.Errorf("find namespaces that are used but were never created: %w", err)
 	}

@@ -23,6 +23,15 @@ type Service struct {
 	Meta      naming.ServiceMeta // includes only clusters that differ from Nacos's defaults
 	Instances []*naming.Instance // persistent only, sorted by cluster, IP and port
 	Ephemeral int                // number of ephemeral instances
+
+	ephemeral []*naming.Instance // as far as they were read
+}
+
+// List returns the service with its instances of both kinds.
+func (s *Service) List() List {
+	all := slices.Concat(s.Instances, s.ephemeral)
+	slices.SortFunc(all, compareListed)
+	return List{Metadata: s.Meta.Metadata, Instances: all, Count: len(all)}
 }
 
 // Content returns the service as a backup object.
@@ -276,11 +285,12 @@ func (s *Service) addCluster(c naming.ClusterMeta) {
 }
 
 func (s *Service) addInstance(cluster string, in wire.Instance) {
+	in.Cluster = cluster
 	if in.Ephemeral {
 		s.Ephemeral++
+		s.ephemeral = append(s.ephemeral, in.ToNaming())
 		return
 	}
-	in.Cluster = cluster
 	s.Instances = append(s.Instances, in.ToNaming())
 }
 

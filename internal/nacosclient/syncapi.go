@@ -295,12 +295,7 @@ func (s *SyncAPI) AllKeys(ctx context.Context) ([]naming.Key, error) {
 
 // WriteInstance registers (POST), updates (PUT) or deregisters (DELETE) an instance.
 func (s *SyncAPI) WriteInstance(ctx context.Context, method string, key naming.Key, in *naming.Instance) error {
-	path, query := "/v1/ns/instance", InstanceParams(key, in, method != http.MethodDelete)
-	if s.v3 {
-		path = "/v3/admin/ns/instance"
-		maps.Copy(query, keyParams3(key.Namespace, key.Group, "serviceName", key.Name))
-	}
-	return s.acknowledged(s.c.Send(ctx, method, path, query))
+	return s.writeNaming(ctx, method, "instance", key, InstanceParams(key, in, method != http.MethodDelete))
 }
 
 // InstanceParams returns the v1 parameters that identify an instance, and optionally its state.

@@ -45,16 +45,23 @@ func (r *reader) access() Access {
 	}
 	ttl, secret := r.either(keyTokenTTL, keyTokenTTL20), r.either(keyTokenSecret, keyTokenSecret20)
 	a.TokenTTL = read(r, ttl, seconds(10, maxCount))
+	javaSecret := keyTokenSecret20
+	if r.string(keyOwnTokenSecret) != "" {
+		javaSecret = secret
+		secret = keyOwnTokenSecret
+	}
 	key, err := auth.ParseSecret(r.string(secret))
 	switch {
 	case err == nil:
 		a.Secret = key
 	case a.Required && secret == keyTokenSecret20:
 		r.problem(secret, err.Error()+". While Java nodes run with this key, keep it for them and add the new one as "+keyTokenSecret)
+	case a.Required && secret == keyTokenSecret && r.string(secret) != "":
+		r.problem(secret, err.Error()+". While Java nodes run with this key, keep it for them and add the new one as "+keyOwnTokenSecret)
 	case a.Required: // otherwise the key is needed only for optional logins
 		r.problem(secret, err.Error())
 	}
-	if java := auth.DecodeSecret(r.string(keyTokenSecret20)); a.Required && len(java) > 0 && !bytes.Equal(java, a.Secret) {
+	if java := auth.DecodeSecret(r.string(javaSecret)); a.Required && len(java) > 0 && !bytes.Equal(java, a.Secret) {
 		a.JavaSecret = java
 	}
 	if a.AdminPassword != "" {

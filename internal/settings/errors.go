@@ -29,7 +29,7 @@ func (e *Error) Error() string {
 }
 
 // secretKey matches keys whose values are never printed.
-var secretKey = regexp.MustCompile(`(?i)password|secret|token$|credential|identity\.value|cluster\.(encrypt-)?key|webhook\.url`)
+var secretKey = regexp.MustCompile(`(?i)password|secret|token$|token.?key|credential|identity\.value|cluster\.(encrypt-)?key|webhook\.url`)
 
 // These match a password in a URL, such as a JDBC URL.
 var (

@@ -9,6 +9,7 @@ const (
 	keyAuthType        = "nacos.core.auth.system.type"
 	keyTokenSecret     = "nacos.core.auth.plugin.nacos.token.secret.key"
 	keyTokenSecret20   = "nacos.core.auth.default.token.secret.key"
+	keyOwnTokenSecret  = "nactor.auth.token-key"
 	keyTokenTTL        = "nacos.core.auth.plugin.nacos.token.expire.seconds"
 	keyTokenTTL20      = "nacos.core.auth.default.token.expire.seconds"
 	keyIdentityHeader  = "nacos.core.auth.server.identity.key"
@@ -63,6 +64,11 @@ func authKeys(c *Config) []Key {
 			Name: keyTokenSecret20,
 			Description: "Name of the token key before Nacos 2.1. If both are set, this one is the key of the cluster's " +
 				"Java nodes.",
+		},
+		{
+			Name: keyOwnTokenSecret,
+			Description: "Token key that takes precedence over both. Java ignores it, so it can be added while Nacos 2.1 or later " +
+				"still runs with a public key.",
 		},
 		{Name: keyTokenTTL, Default: defaultTokenTTL, Description: "Token lifetime, in seconds."},
 		{

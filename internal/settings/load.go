@@ -52,7 +52,8 @@ func load(o Options, why ignored) (*Config, error) {
 	c.Port = r.port(c.Mode)
 	c.ContextPath, c.Console, c.Metrics = r.contextPath(), r.console(), r.metrics(c.Port)
 	c.Access = r.access()
-	if _, err := auth.ParseSecret(r.string(keyTokenSecret20)); err != nil && c.Access.JavaSecret != nil {
+	acceptsOldName := c.Access.JavaSecret != nil && r.string(keyTokenSecret20) != ""
+	if _, err := auth.ParseSecret(r.string(keyTokenSecret20)); err != nil && acceptsOldName {
 		c.warn("%s %v. Until double write is turned off this server accepts tokens signed with it, as the Java nodes do", keyTokenSecret20, err)
 	}
 	c.HTTP, c.GRPC = r.httpTLS(), r.grpcTLS()

@@ -288,3 +288,10 @@ func Touch(dir string) {
 		}
 	}
 }
+
+// Install makes a snapshot all that the next start of the stopped server in dir restores.
+func Install(dir string, clustered bool, snapshot []byte) error {
+	s := Files{Dir: dir, Clustered: clustered}
+	s.remove(s.names()...)
+	return files.WriteAtomic(filepath.Join(dir, s.names()[0]), snapshot, 0o600)
+}

@@ -107,13 +107,20 @@ func stage(dir string, o Options) error {
 }
 
 // seed makes the standalone store in dir the only member of a new cluster.
-func seed(dir string, id *file.Identity, old *Found) (err error) {
+func seed(dir string, id *file.Identity, old *Found) error {
+	// The node corrects its address before it adds a second member.
+	self := raft.Server{ID: raft.ServerID(id.Store), Address: raft.ServerAddress(cmp.Or(old.Members[old.ID], "unknown"))}
+	index := old.Index + indexGap + rand.Uint64N(indexGap) // random, so that two recoveries' logs differ too
+	return seedCluster(dir, id, index, max(old.Term, old.currentTerm)+termGap, []raft.Server{self})
+}
+
+// seedCluster makes the standalone store in dir a member of a cluster whose log starts at an index.
+func seedCluster(dir string, id *file.Identity, index, term uint64, voters []raft.Server) (err error) {
 	log, err := raftlog.Open(dir, id, nil, func(error) {})
 	if err != nil {
 		return err
 	}
 	defer func() { err = errors.Join(err, log.Close()) }()
-	term := max(old.Term, old.currentTerm) + termGap
 	if err := log.SetTerm(term); err != nil {
 		return err
 	}
@@ -121,8 +128,5 @@ func seed(dir string, id *file.Identity, old *Found) (err error) {
 	if err != nil {
 		return err
 	}
-	// The node corrects its address before it adds a second member.
-	self := raft.Server{ID: raft.ServerID(id.Store), Address: raft.ServerAddress(cmp.Or(old.Members[old.ID], "unknown"))}
-	index := old.Index + indexGap + rand.Uint64N(indexGap) // random, so that two recoveries' logs differ too
-	return errors.Join(m.Seed(index, term, raft.Configuration{Servers: []raft.Server{self}}), m.Close())
+	return errors.Join(m.Seed(index, term, raft.Configuration{Servers: voters}), m.Close())
 }

@@ -355,8 +355,8 @@ func checkAuth(all []member) (out []Finding) {
 	}
 	if slices.ContainsFunc(all, func(m member) bool { return m.AuthEnabled == "true" && m.DefaultKey == "true" }) {
 		out = append(out, newFinding("sign-in", Wrong, "anyone can forge tokens: the Nacos default token key is accepted",
-			"keep it while clients and Java nodes have its tokens. Finish the upgrade and turn off double write: "+
-				"Nactor drops the key once those tokens have expired"))
+			"keep it while clients and Java nodes have its tokens. Nactor drops the key one token lifetime after it has replaced "+
+				"Nacos 2.x, or, coming from 1.x, after you turn off double write"))
 	}
 	if len(out) == 0 && first.AuthEnabled == "true" {
 		out = append(out, newFinding("sign-in", OK, "authentication is on and no default credentials are in use", ""))

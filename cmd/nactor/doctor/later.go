@@ -38,7 +38,8 @@ func splitLaterNacos(all []member) (out []Finding, rest []member) {
 	for _, address := range slices.Sorted(maps.Keys(versions)) {
 		advice := mixed.LaterNacosAdvice
 		if serving {
-			advice = "the Nactor nodes serve without it, so leave them running: stop Nacos at " + address + ", and start Nactor there"
+			advice = "the Nactor nodes serve without it, so leave them running: stop Nacos at " + address + ", and start Nactor there. " +
+				"If nactor upgrade replace was interrupted there, run it again instead"
 		}
 		out = append(out, newFinding("version", Wrong, mixed.DescribeLaterNacos(address, versions[address]), advice))
 		for i, m := range rest { // a node's own advice would repeat or contradict this one

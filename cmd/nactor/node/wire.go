@@ -29,6 +29,7 @@ import (
 	"nactor/internal/grpc"
 	"nactor/internal/healthcheck"
 	"nactor/internal/migrate/bridge"
+	"nactor/internal/migrate/copies"
 	"nactor/internal/migrate/observer"
 	"nactor/internal/mixed"
 	"nactor/internal/naming"
@@ -87,6 +88,7 @@ type parts struct {
 	remote    *guard.Remote // nil if standalone
 	push      *push.Push
 	clients   *connections.Clients
+	adopter   *copies.Adopter   // nil unless Nacos 2.x was just replaced
 	driver    *driver.Host      // of the rollouts
 	webhooks  *webhook.Notifier // nil if none are configured
 	admission *admission.Controller
@@ -120,6 +122,7 @@ func (n *Node) start(ctx context.Context) error {
 		n.startAdmission,
 		n.startClientActors,
 		n.restoreStandalone,
+		n.adoptCopies,
 		n.watchHealth,
 		n.trackOutages,
 		n.startWebhooks,

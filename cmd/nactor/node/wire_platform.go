@@ -98,7 +98,7 @@ func (n *Node) openEmbedded() (platformData, error) {
 
 func (n *Node) openDatabase(ctx context.Context) (_ platformData, err error) {
 	o := databaseOptions(n.cfg.Database)
-	o.CopyDir, o.Logger, o.Fatal = filepath.Join(n.cfg.DataDir(), "database"), n.logs.Main, n.diskFailed
+	o.CopyDir, o.Logger, o.Fatal = DatabaseCopyDir(n.cfg), n.logs.Main, n.diskFailed
 	o.OnStatus = n.databaseStatusChanged
 	if n.database, err = database.Open(ctx, o); err != nil {
 		return platformData{}, err
@@ -158,7 +158,7 @@ func (n *Node) openAccess() {
 		c.Secret = func() (auth.Secret, error) { return a.Secret, nil }
 	}
 	if a.JavaSecret != nil {
-		c.JavaKey = n.java.TokenKey
+		c.JavaKey = n.javaTokenKey
 	}
 	if a.LDAP != nil {
 		c.Directory = ldap.New(*a.LDAP, n.logs.Main)

@@ -11,7 +11,6 @@ import (
 
 	"nactor/internal/nacosclient"
 	"nactor/internal/naming"
-	"nactor/internal/naming/wire"
 )
 
 // Do implements [naming.Registry] for the commands that change persistent data. The node must own
@@ -25,12 +24,12 @@ func (n *Node) Do(ctx context.Context, k naming.Key, cmd naming.Command) (naming
 		in := &naming.Instance{IP: c.IP, Port: c.Port, Cluster: c.Cluster, Ephemeral: c.Ephemeral}
 		err = n.write(ctx, http.MethodDelete, "instance", nacosclient.InstanceParams(k, in, false))
 	case naming.CreateService:
-		err = n.write(ctx, http.MethodPost, "service", serviceParams(k, c.Meta))
+		err = n.write(ctx, http.MethodPost, "service", nacosclient.ServiceParams(k, c.Meta))
 		for _, cluster := range c.Meta.Clusters {
 			err = errors.Join(err, n.write(ctx, http.MethodPut, "cluster", nacosclient.ClusterParams(k, cluster)))
 		}
 	case naming.UpdateService:
-		err = n.write(ctx, http.MethodPut, "service", serviceParams(k, c.Meta))
+		err = n.write(ctx, http.MethodPut, "service", nacosclient.ServiceParams(k, c.Meta))
 	case naming.UpdateCluster:
 		err = n.write(ctx, http.MethodPut, "cluster", nacosclient.ClusterParams(k, c.Cluster))
 	case naming.RemoveService:
@@ -60,15 +59,6 @@ func (n *Node) write(ctx context.Context, method, resource string, params url.Va
 		_, err = n.call(ctx, method, fmt.Sprintf("/v1/ns/%%%X%s", resource[0], resource[1:]), params, nil)
 	}
 	return err
-}
-
-func serviceParams(k naming.Key, m naming.ServiceMeta) url.Values {
-	return url.Values{
-		"namespaceId": {k.Namespace}, "serviceName": {k.Grouped()}, "groupName": {k.Group},
-		"protectThreshold": {strconv.FormatFloat(m.ProtectThreshold, 'f', -1, 32)},
-		"metadata":         {string(wire.AppendMetadata(nil, m.Metadata))},
-		"selector":         {string(wire.AppendSelector(nil, m.Selector))},
-	}
 }
 
 // UsesRaftGroup reports whether the node keeps persistent data in its raft group. It starts to, for

@@ -8,6 +8,7 @@ import (
 	"io/fs"
 	"os"
 	"path/filepath"
+	"slices"
 
 	"nactor/internal/sys/files"
 )
@@ -29,21 +30,52 @@ func Install(home string) (string, error) {
 	return install(binary, home)
 }
 
-func install(binary, home string) (string, error) {
-	target, scriptsDir := filepath.Join(home, "target", "nactor"), filepath.Join(home, nactorScripts)
-	if !sameFile(binary, target) {
-		if err := copyFile(binary, target); err != nil {
-			return "", err
-		}
-		for _, name := range []string{"startup.sh", "shutdown.sh"} {
-			err := copyFile(filepath.Join(filepath.Dir(binary), "..", "bin", name), filepath.Join(scriptsDir, name))
-			if err != nil && !errors.Is(err, fs.ErrNotExist) {
-				return "", err
-			}
+// Stage is the slow half of [Install]. The home still starts Java, and undo removes the files that
+// it did not have before. withScripts reports whether it will start Nactor after [Activate].
+func Stage(home string) (withScripts bool, undo func(), err error) {
+	added := slices.DeleteFunc([]string{
+		filepath.Join(home, "target", "nactor"), filepath.Join(home, nactorScripts), filepath.Join(home, commandFile),
+	}, exists)
+	undo = func() {
+		for _, name := range added {
+			_ = os.RemoveAll(name) // Java ignores it
 		}
 	}
+	binary, err := os.Executable()
+	if err == nil {
+		err = stage(binary, home)
+	}
+	return StartsNactor(home) || exists(filepath.Join(home, nactorScripts, "startup.sh")), undo, err
+}
+
+func install(binary, home string) (string, error) {
+	if err := stage(binary, home); err != nil {
+		return "", err
+	}
+	return Activate(home)
+}
+
+func stage(binary, home string) error {
+	target := filepath.Join(home, "target", "nactor")
+	if sameFile(binary, target) {
+		return nil
+	}
+	if err := copyFile(binary, target); err != nil {
+		return err
+	}
+	for _, name := range []string{"startup.sh", "shutdown.sh"} {
+		err := copyFile(filepath.Join(filepath.Dir(binary), "..", "bin", name), filepath.Join(home, nactorScripts, name))
+		if err != nil && !errors.Is(err, fs.ErrNotExist) {
+			return err
+		}
+	}
+	return nil
+}
+
+// Activate is the other half of [Install]: it swaps the scripts. It is idempotent.
+func Activate(home string) (string, error) {
 	summary := "target/nactor"
-	if exists(filepath.Join(scriptsDir, "startup.sh")) {
+	if exists(filepath.Join(home, nactorScripts, "startup.sh")) {
 		if err := swap(home, nactorScripts, javaScripts, !StartsNactor(home)); err != nil {
 			return "", err
 		}

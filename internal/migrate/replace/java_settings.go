@@ -165,7 +165,7 @@ func (n *localNode) carrySettings() error {
 	} else if err := javahome.CarrySettings(n.home, s.Changes, s.java.UID); err != nil {
 		return fmt.Errorf("carry over Java's settings; to do without, put its values into the file yourself: %w", err)
 	}
-	if c.Standalone() { // it has no rollback, and the file would suggest a cluster
+	if c.Standalone() && !n.standalone { // only a cutover has a rollback, and the file would suggest a cluster
 		return nil
 	}
 	return c.SaveFor(n.home, s.java.UID)

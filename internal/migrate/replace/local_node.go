@@ -10,6 +10,7 @@ import (
 	"os"
 	"os/exec"
 	"os/user"
+	"path/filepath"
 	"strconv"
 	"strings"
 	"syscall"
@@ -42,6 +43,7 @@ type localNode struct {
 	members  []handover.Member
 
 	javaSettings *JavaSettings // nil once Nactor has taken over
+	standalone   bool          // a cutover replaces a standalone server
 }
 
 func newLocalNode(o Options) localNode {
@@ -49,7 +51,23 @@ func newLocalNode(o Options) localNode {
 }
 
 // prepare loads the home's settings and finds its Java process.
-func (n *localNode) prepare(ctx context.Context) (err error) {
+func (n *localNode) prepare(ctx context.Context) error {
+	if err := n.findJava(); err != nil {
+		return err
+	}
+	n.thawJava()
+	settingsErr := n.resolveSettings()
+	if err := cmp.Or(n.checkVersion(ctx), settingsErr); err != nil {
+		return err
+	}
+	if err := n.loadSettings(); err != nil {
+		return err
+	}
+	return invalidSettings(n.env.CheckSettings(n.cfg))
+}
+
+// findJava finds the home and its Java process, which must belong to this user.
+func (n *localNode) findJava() (err error) {
 	if n.home, err = settings.FindHome(n.home); err != nil {
 		return &UsageError{err}
 	}
@@ -66,15 +84,7 @@ func (n *localNode) prepare(ctx context.Context) (err error) {
 				"run this command as that user, because the new node must write to them", userName(owner)),
 		}
 	}
-	n.thawJava()
-	settingsErr := n.resolveSettings()
-	if err := cmp.Or(n.checkVersion(ctx), settingsErr); err != nil {
-		return err
-	}
-	if err := n.loadSettings(); err != nil {
-		return err
-	}
-	return invalidSettings(n.env.CheckSettings(n.cfg))
+	return nil
 }
 
 // thawJava undoes [replacement.freezeIfUnchanged] and [localNode.rescueConfigs], which a killed command cannot.
@@ -120,7 +130,23 @@ func (n *localNode) options() (o settings.Options) {
 		o = serverOptions(n.home, c, nil)
 	}
 	o.Storage = cmp.Or(o.Storage, n.storage)
+	if n.standalone {
+		o.Mode = string(settings.Standalone)
+	}
 	return o
+}
+
+// serverCommand returns the command that starts the new server.
+func (n *localNode) serverCommand() javahome.Command {
+	o := n.options()
+	args := []string{filepath.Join(n.home, "target", "nactor"), "server", "--home", n.home, "-m", o.Mode}
+	if o.Storage != "" {
+		args = append(args, "-p", o.Storage)
+	}
+	for _, s := range o.Set {
+		args = append(args, "--set", s)
+	}
+	return javahome.Command{Args: args, Env: append(o.Environ, n.javaSettings.unwritten()...), Dir: n.home}
 }
 
 // stopTimeout limits the graceful shutdown of a server.
@@ -187,8 +213,8 @@ func (n *localNode) commandLine(verb, flag, value string) string {
 	return strings.Join(args, " ")
 }
 
-// runCommand runs a shell command given by the operator.
-func runCommand(ctx context.Context, line string) error {
+// RunCommand runs a shell command given by the operator.
+func RunCommand(ctx context.Context, line string) error {
 	if output, err := exec.CommandContext(ctx, "sh", "-c", line).CombinedOutput(); err != nil {
 		return fmt.Errorf("%s: %w: %s", line, err, output)
 	}

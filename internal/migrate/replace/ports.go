@@ -29,6 +29,13 @@ func AwaitPorts(ctx context.Context, cfg *settings.Config, check func(*settings.
 	if err := check(cfg); err != nil {
 		return err // fail while the Java node is still serving
 	}
+	return AwaitFreePorts(ctx, cfg, func() {
+		notify(fmt.Sprintf("A Java node is running in this home, process %d: this server takes over as soon as it stops", java.PID))
+	})
+}
+
+// AwaitFreePorts waits until the ports of a Java node are free. It calls waiting once if they are not yet.
+func AwaitFreePorts(ctx context.Context, cfg *settings.Config, waiting func()) error {
 	ports := []int{cfg.Port, cfg.GRPCPort(), cfg.RemotePort()}
 	if cfg.Mode == settings.Cluster {
 		ports = append(ports, cfg.RaftPort())
@@ -41,7 +48,7 @@ func AwaitPorts(ctx context.Context, cfg *settings.Config, check func(*settings.
 		}
 		if !notified {
 			notified = true
-			notify(fmt.Sprintf("A Java node is running in this home, process %d: this server takes over as soon as it stops", java.PID))
+			waiting()
 		}
 		select {
 		case <-t.C:

@@ -6,7 +6,6 @@ import (
 	"errors"
 	"fmt"
 	"net"
-	"path/filepath"
 	"regexp"
 	"slices"
 	"strconv"
@@ -17,7 +16,6 @@ import (
 	"nactor/internal/migrate/handover"
 	"nactor/internal/migrate/javahome"
 	"nactor/internal/progress"
-	"nactor/internal/settings"
 	"nactor/internal/sys/network"
 	"nactor/internal/sys/wake"
 )
@@ -82,16 +80,16 @@ func (r *replacement) run(ctx context.Context) (err error) {
 		}
 	}
 	fmt.Fprintf(r.out, "Replacing the Java node %s, process %d, in %s\n", r.self, r.javaProc.PID, r.home)
-	err = runSteps(ctx, r.out, []step{
-		{"check the cluster", r.check},
-		{"install the binary", r.install},
-		{"compare the Java nodes", r.repair},
-		{"start the new server", r.start},
-		{"check the raft groups", r.prepareRaft},
-		{"copy services, configs and users", r.copyAhead},
-		{"take over", r.takeOver},
-		{"wait until it is ready", r.awaitReady},
-		{"wait for heartbeats", r.awaitHeartbeats},
+	err = progress.RunSteps(ctx, r.out, []progress.Step{
+		{Name: "check the cluster", Run: r.check},
+		{Name: "install the binary", Run: r.install},
+		{Name: "compare the Java nodes", Run: r.repair},
+		{Name: "start the new server", Run: r.start},
+		{Name: "check the raft groups", Run: r.prepareRaft},
+		{Name: "copy services, configs and users", Run: r.copyAhead},
+		{Name: "take over", Run: r.takeOver},
+		{Name: "wait until it is ready", Run: r.awaitReady},
+		{Name: "wait for heartbeats", Run: r.awaitHeartbeats},
 	})
 	if err != nil {
 		r.cleanUp(context.WithoutCancel(ctx))
@@ -391,7 +389,7 @@ func (r *replacement) start(ctx context.Context) (string, error) {
 		return fmt.Sprintf("process %d is already running", old), nil
 	}
 	if r.restart != "" {
-		return r.restart, runCommand(ctx, r.restart)
+		return r.restart, RunCommand(ctx, r.restart)
 	}
 	if old != 0 {
 		if unit := javahome.Unit(old); unit != "" {
@@ -404,16 +402,7 @@ func (r *replacement) start(ctx context.Context) (string, error) {
 			return "", err
 		}
 	}
-	args := []string{filepath.Join(r.home, "target", "nactor"), "server", "--home", r.home, "-m", string(settings.Cluster)}
-	o := r.options()
-	if o.Storage != "" {
-		args = append(args, "-p", o.Storage)
-	}
-	for _, s := range o.Set {
-		args = append(args, "--set", s)
-	}
-	env := append(o.Environ, r.javaSettings.unwritten()...)
-	pid, exited, err := r.env.Start(r.home, javahome.Command{Args: args, Env: env, Dir: r.home})
+	pid, exited, err := r.env.Start(r.home, r.serverCommand())
 	if err != nil {
 		return "", err
 	}
@@ -526,17 +515,17 @@ func (r *replacement) awaitReady(ctx context.Context) (string, error) {
 // replaceStopped replaces a Java node that has already stopped, in an earlier run or by itself.
 func (r *replacement) replaceStopped(ctx context.Context) error {
 	fmt.Fprintf(r.out, "No Java node is running at %s, in %s: Nactor takes over\n", r.self, r.home)
-	err := runSteps(ctx, r.out, []step{
-		{"check the other nodes", func(ctx context.Context) (string, error) {
+	err := progress.RunSteps(ctx, r.out, []progress.Step{
+		{Name: "check the other nodes", Run: func(ctx context.Context) (string, error) {
 			if err := r.survey(ctx); err != nil {
 				return "", err
 			}
 			r.resumeOthers(ctx)
 			return fmt.Sprintf("%d Java nodes respond", len(handover.JavaNodes(r.members))), nil
 		}},
-		{"install the binary", r.install},
-		{"start the new server", r.start},
-		{"wait until it is ready", r.awaitReady},
+		{Name: "install the binary", Run: r.install},
+		{Name: "start the new server", Run: r.start},
+		{Name: "wait until it is ready", Run: r.awaitReady},
 	})
 	if err != nil {
 		return r.printRecovery(err)

@@ -13,6 +13,7 @@ import (
 	"nactor/internal/migrate/handover"
 	"nactor/internal/migrate/javahome"
 	api "nactor/internal/nacosclient"
+	"nactor/internal/progress"
 	"nactor/internal/sys/wake"
 )
 
@@ -65,14 +66,14 @@ func (r *rollback) run(ctx context.Context) error {
 		return err
 	}
 	fmt.Fprintf(r.out, "Rolling back %s, in %s, to Java\n", r.self, r.home)
-	err := runSteps(ctx, r.out, []step{
-		{"check the other nodes", r.check},
-		{"stop Nactor", r.stop},
-		{"start Java, which takes a minute or two", r.monitored(r.startJava)},
-		{"copy configs and users", r.monitored(r.restoreEmbedded)},
-		{"hand over services", r.monitored(r.handOver)},
-		{"wait until it lists everything", r.monitored(r.awaitSync)},
-		{"wait for heartbeats", r.monitored(r.awaitHeartbeats)},
+	err := progress.RunSteps(ctx, r.out, []progress.Step{
+		{Name: "check the other nodes", Run: r.check},
+		{Name: "stop Nactor", Run: r.stop},
+		{Name: "start Java, which takes a minute or two", Run: r.monitored(r.startJava)},
+		{Name: "copy configs and users", Run: r.monitored(r.restoreEmbedded)},
+		{Name: "hand over services", Run: r.monitored(r.handOver)},
+		{Name: "wait until it lists everything", Run: r.monitored(r.awaitSync)},
+		{Name: "wait for heartbeats", Run: r.monitored(r.awaitHeartbeats)},
 	})
 	r.printDiscarded(ctx)
 	if err == nil {
@@ -201,7 +202,7 @@ func (r *rollback) removeMember(ctx context.Context, address string) error {
 // stopNactor stops the Nactor server and waits for it to exit.
 func (r *rollback) stopNactor(ctx context.Context) (string, error) {
 	if r.stopCommand != "" { // even if none is running: systemd may be about to restart it
-		if err := runCommand(ctx, r.stopCommand); err != nil {
+		if err := RunCommand(ctx, r.stopCommand); err != nil {
 			return "", err
 		}
 	}

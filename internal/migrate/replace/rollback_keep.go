@@ -16,9 +16,9 @@ import (
 func (r *rollback) keepJava(ctx context.Context) error {
 	r.stopCommand = "" // it would stop the Java node
 	fmt.Fprintf(r.out, "The Java node %s is still running and keeps its data\n", r.self)
-	return runSteps(ctx, r.out, []step{
-		{"stop the waiting server", r.stopNactor},
-		{"rejoin the raft groups", func(ctx context.Context) (string, error) {
+	return progress.RunSteps(ctx, r.out, []progress.Step{
+		{Name: "stop the waiting server", Run: r.stopNactor},
+		{Name: "rejoin the raft groups", Run: func(ctx context.Context) (string, error) {
 			if err := r.survey(ctx); err != nil {
 				return "", err
 			}
@@ -26,10 +26,10 @@ func (r *rollback) keepJava(ctx context.Context) error {
 			defer cancel()
 			return "joined", r.javaCluster().JoinRaft(ctx, r.self)
 		}},
-		{"resume serving clients", func(ctx context.Context) (string, error) {
+		{Name: "resume serving clients", Run: func(ctx context.Context) (string, error) {
 			return "resumed", r.javaCluster().Resume(ctx)
 		}},
-		{"repair what it has missed", func(ctx context.Context) (string, error) {
+		{Name: "repair what it has missed", Run: func(ctx context.Context) (string, error) {
 			r.others = slices.DeleteFunc(r.javaCluster().Nodes, func(a string) bool { return a == r.self })
 			n, err := r.allNodes().RepairAll(ctx)
 			if err == nil && len(r.others) > 0 {
@@ -37,8 +37,8 @@ func (r *rollback) keepJava(ctx context.Context) error {
 			}
 			return fmt.Sprintf("%d persistent services", n), err
 		}},
-		{"compare the lists of all nodes", r.compareNodes},
-		{"restore Java's scripts", func(ctx context.Context) (string, error) {
+		{Name: "compare the lists of all nodes", Run: r.compareNodes},
+		{Name: "restore Java's scripts", Run: func(ctx context.Context) (string, error) {
 			r.warn(javahome.EnableDefaultAdmin(r.home))
 			archived, err := r.archiveStore(ctx)
 			return "bin" + archived, errors.Join(err, javahome.Uninstall(r.home))

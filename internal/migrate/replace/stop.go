@@ -11,6 +11,7 @@ import (
 
 	"nactor/internal/migrate/handover"
 	"nactor/internal/migrate/javahome"
+	"nactor/internal/progress"
 	"nactor/internal/settings"
 )
 
@@ -135,16 +136,16 @@ func (r *replacement) stopPrepared(ctx context.Context) error {
 		return err
 	}
 	r.releaseConfigs(ctx)
-	return runSteps(ctx, r.out, []step{
-		{"check the cluster", r.checkBeforeStop},
-		{"compare the Java nodes", r.repair},
-		{"check the raft groups", r.prepareRaft},
-		{"copy services, configs and users", r.copyAhead},
-		{"stop Java", func(ctx context.Context) (string, error) {
+	return progress.RunSteps(ctx, r.out, []progress.Step{
+		{Name: "check the cluster", Run: r.checkBeforeStop},
+		{Name: "compare the Java nodes", Run: r.repair},
+		{Name: "check the raft groups", Run: r.prepareRaft},
+		{Name: "copy services, configs and users", Run: r.copyAhead},
+		{Name: "stop Java", Run: func(ctx context.Context) (string, error) {
 			r.warn(javahome.BeginStop(r.home))
 			return r.handOver(ctx)
 		}},
-		{"wait for heartbeats", func(ctx context.Context) (string, error) {
+		{Name: "wait for heartbeats", Run: func(ctx context.Context) (string, error) {
 			result, err := r.awaitHeartbeats(ctx)
 			if err == nil {
 				r.warn(javahome.EndStop(r.home))

@@ -11,8 +11,8 @@ import (
 // checkVersion returns an error if the home belongs to a cluster of a later Nacos. It precedes the
 // other checks, whose advice would be wrong for one, and so needs no valid keys.
 func (n *localNode) checkVersion(ctx context.Context) error {
-	standalone := n.javaProc != nil && n.javaProc.Command.Standalone()
-	if standalone || javahome.InRollback(n.home) { // a returning 2.0 can switch while it starts alone
+	plainStop := n.javaProc != nil && n.javaProc.Command.Standalone() && !n.standalone
+	if plainStop || javahome.InRollback(n.home) { // a returning 2.0 can switch while it starts alone
 		return nil
 	}
 	o := n.options()

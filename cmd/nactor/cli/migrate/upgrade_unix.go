@@ -17,6 +17,7 @@ import (
 	"nactor/cluster/guard"
 	"nactor/cmd/nactor/cli"
 	"nactor/cmd/nactor/cli/data"
+	"nactor/cmd/nactor/cutover"
 	"nactor/cmd/nactor/exit"
 	"nactor/cmd/nactor/homedir"
 	"nactor/cmd/nactor/node"
@@ -34,16 +35,21 @@ import (
 func upgradeReplaceCommand() *cobra.Command {
 	var o replace.Options
 	var identity identityFlag
-	var restart string
+	var together cutover.Options
 	var skipCopy bool
 	c := &cobra.Command{
 		Use:   "replace",
 		Short: "Replace a Java Nacos node with Nactor",
-		Long: `Replaces the Java Nacos 1.4 node running in a home directory on this machine with
-Nactor, at the same address. The node is unreachable for about a second, and all
-instances stay registered. Run it as the user that runs the Java node, on one machine
-at a time. The settings that Java has from flags, variables and other files are written
-to conf/application.properties.
+		Long: `Replaces the Java Nacos running in a home directory on this machine with Nactor, at the
+same address. All instances stay registered. Run it as the user that runs Java. The
+settings that Java has from flags, variables and other files are written to
+conf/application.properties.
+
+Nacos 2.x or 3.x with an external database: run it on all machines. They wait for each
+other, and switch together once you confirm, with a pause of a few seconds.
+
+Nacos 1.4, or 2.0 in 1.x mode: run it on one machine at a time. Each node is
+unreachable for about a second, while the others serve.
 
 It is safe to interrupt. Run it again to resume, or run "nactor upgrade return" to
 roll back.`,
@@ -51,16 +57,17 @@ roll back.`,
 		Args:    cobra.NoArgs,
 		RunE: func(cmd *cobra.Command, _ []string) error {
 			return runProcedure(cmd, &identity, o, func(ctx context.Context, o replace.Options) error {
-				return replace.Replace(ctx, o, restart, skipCopy)
+				return byVersion(ctx, cmd, o, together, cutover.Replace, func() error { return replace.Replace(ctx, o, together.Restart, skipCopy) })
 			})
 		},
 	}
 	f := c.Flags()
 	f.StringVar(&o.Home, "home", "", "home `directory` of the Java node (default: the one that contains target/nactor)")
 	f.StringVarP(&o.Storage, "storage", "p", "", "storage `type`: embedded or external (default: same as the Java node)")
-	f.StringVar(&restart, "restart", "", "`command` that restarts the node, if systemd manages it")
+	f.StringVar(&together.Restart, "restart", "", "`command` that restarts the node, if systemd manages it")
 	f.BoolVar(&skipCopy, "skip-copy", false, "continue even if configs and users cannot be read from the last Java node")
-	addForceFlag(c, &o)
+	f.BoolVar(&o.Force, "force", false, "stop the node even if the other nodes may lack some of its data,\nor a setting or feature cannot be carried over")
+	addYesFlag(c, &together)
 	identity.addFlag(c)
 	return c
 }
@@ -116,14 +123,18 @@ func upgradeCheckStopCommand() *cobra.Command {
 func upgradeReturnCommand() *cobra.Command {
 	var o replace.Options
 	var identity identityFlag
-	var stop string
+	var together cutover.Options
 	c := &cobra.Command{
 		Use:   "return",
 		Short: "Roll a node back to Java Nacos",
-		Long: `Stops Nactor and restarts the Java node that it replaced. The Java node receives all
-ephemeral and persistent instances and, with embedded storage, the configs and users.
-Roll back one node at a time. This is possible until double write is turned off.
+		Long: `Stops Nactor and restarts the Java node that it replaced.
 
+Nacos 2.x or 3.x: run it on all machines. They switch together once you confirm, and
+no server responds until Java has started. Java then receives the persistent
+instances, overrides, service settings and switches.
+
+Nacos 1.4: roll back one node at a time, until double write is turned off. Java
+receives all instances and, with embedded storage, the configs and users.
 As soon as one Java node is back, the Java nodes lead the cluster again and 2.x
 clients are rejected.
 
@@ -134,14 +145,21 @@ It is safe to interrupt; run it again to resume.`,
 		Args:    cobra.NoArgs,
 		RunE: func(cmd *cobra.Command, _ []string) error {
 			return runProcedure(cmd, &identity, o, func(ctx context.Context, o replace.Options) error {
-				return replace.Rollback(ctx, o, stop)
+				return byVersion(ctx, cmd, o, together, cutover.Return, func() error {
+					if together.Restart != "" {
+						return exit.With(exit.Usage, errors.New("--restart is for Nacos 2.x and 3.x: to return a node of 1.x, use --stop"))
+					}
+					return replace.Rollback(ctx, o, together.Stop)
+				})
 			})
 		},
 	}
 	f := c.Flags()
 	f.StringVar(&o.Home, "home", "", "home `directory` of the node (default: the one that contains target/nactor)")
 	f.StringVarP(&o.Storage, "storage", "p", "", "storage `type` of the Java node: embedded or external (default: as before)")
-	f.StringVar(&stop, "stop", "", "`command` that stops Nactor, if systemd manages it")
+	f.StringVar(&together.Stop, "stop", "", "`command` that stops Nactor, if systemd manages it")
+	f.StringVar(&together.Restart, "restart", "", "`command` that restarts the node, if systemd manages it (Nacos 2.x and 3.x)")
+	addYesFlag(c, &together)
 	f.BoolVar(&o.Force, "force", false, "stop Nactor even if the other nodes may lack some of its data, or Java may not start;\n"+
 		"also discards your edits of the addresses and secrets that were carried over from Java")
 	identity.addFlag(c)
@@ -150,6 +168,28 @@ It is safe to interrupt; run it again to resume.`,
 
 func addForceFlag(c *cobra.Command, o *replace.Options) {
 	c.Flags().BoolVar(&o.Force, "force", false, "stop the node even if the other nodes may lack some of its data,\nor a setting cannot be carried over")
+}
+
+func addYesFlag(c *cobra.Command, o *cutover.Options) {
+	c.Flags().BoolVarP(&o.Yes, "yes", "y", false, "switch all machines of a Nacos 2.x or 3.x without asking")
+}
+
+// byVersion runs a cutover for a later Nacos, and otherwise nodeByNode.
+func byVersion(
+	ctx context.Context, cmd *cobra.Command, common replace.Options, o cutover.Options,
+	together func(context.Context, cutover.Options) error, nodeByNode func() error,
+) (err error) {
+	if o.Machine, err = replace.OpenMachine(common); err != nil {
+		return err
+	}
+	if !cutover.Applies(ctx, o.Machine) {
+		return nodeByNode()
+	}
+	o.Options = common
+	o.In = cmd.InOrStdin()
+	o.Release = api.UserAgent
+	o.Unsupported = checkUnsupported
+	return together(ctx, o)
 }
 
 // runProcedure fills in the remaining options and runs a replacement or rollback.
@@ -225,10 +265,13 @@ func removeMember(ctx context.Context, via *api.Client, member string) (retry bo
 	return ok && strings.Contains(rejected.Reason, voters.StopFirst), err
 }
 
-// SucceedJava waits until a Java node running in the same home has released its ports, and archives
-// the store that a Nactor node had before it.
+// SucceedJava waits until a Java node running in the same home has released its ports. It then installs
+// the store of a cutover, or archives the one that a Nactor node had before Java.
 func SucceedJava(ctx context.Context, cfg *settings.Config, log func(text string)) error {
-	if err := replace.AwaitPorts(ctx, cfg, node.CheckKey, log); err != nil || cfg.Mode != settings.Cluster {
+	if err := replace.AwaitPorts(ctx, cfg, node.CheckKey, log); err != nil {
+		return err
+	}
+	if err := cutover.Install(ctx, cfg); err != nil || cfg.Mode != settings.Cluster {
 		return err
 	}
 	return replace.ArchiveStaleStore(ctx, cfg, ReplaceEnv, log)

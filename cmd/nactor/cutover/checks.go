@@ -1,0 +1,115 @@
+package cutover
+
+import (
+	"bytes"
+	"context"
+	"crypto/sha256"
+	"errors"
+	"fmt"
+	"net/url"
+	"os"
+	"os/exec"
+	"slices"
+	"strings"
+	"time"
+
+	"nactor/internal/auth"
+	"nactor/internal/migrate/javahome"
+	"nactor/internal/migrate/replace"
+	"nactor/internal/nacosclient"
+	"nactor/internal/settings"
+)
+
+const bridgeAdvice = "start Nactor beside it, and move the applications with nactor bridge start; see docs/migration.md"
+
+func usageError(format string, args ...any) error {
+	return &replace.UsageError{Err: fmt.Errorf(format, args...)}
+}
+
+var errEmbedded = usageError("this Nacos has embedded storage, and can be replaced in place only with an external database: %s", bridgeAdvice)
+
+// CheckProcess returns an error if Nactor cannot take the place of a Java process, whatever its settings.
+func CheckProcess(java *javahome.Process) error {
+	entrypoint, _ := os.ReadFile("/proc/1/cmdline") // it may be hidden
+	inPod := slices.ContainsFunc(java.Command.Env, func(v string) bool { return strings.HasPrefix(v, "KUBERNETES_SERVICE_HOST=") })
+	switch {
+	case java.PID == 1, inPod, bytes.Contains(entrypoint, []byte("docker-startup.sh")):
+		return usageError("this Nacos runs in a container, which would end with Java, or come back with it: %s", bridgeAdvice)
+	case java.Command.Embedded():
+		return errEmbedded
+	}
+	return nil
+}
+
+// checkUnit returns an error unless the operator's command makes a systemd unit run the home's scripts.
+func (c *command) checkUnit(ctx context.Context, unit string) error {
+	if unit == "" {
+		return nil
+	}
+	if c.Restart == "" {
+		return usageError("systemd manages this node: add --restart 'systemctl restart %s'", unit)
+	}
+	start, err := exec.CommandContext(ctx, "systemctl", "show", "--property=ExecStart", unit).Output()
+	if err == nil && !bytes.Contains(start, []byte("startup.sh")) && !c.Force {
+		return usageError("%s does not run bin/startup.sh, so it would start the same server again: give it Type=forking and that script, "+
+			"and restart it. If its command runs the script, add --force", unit)
+	}
+	return nil
+}
+
+// checkMembers returns an error if the running server has more members than vote.
+func (c *command) checkMembers(ctx context.Context) error {
+	nodes, _ := c.client.Node(c.cfg.Self().String()).Nodes(ctx) // Nacos 3 lacks that route, and Nactor may be down
+	if len(nodes) <= len(c.peers.members) {
+		return nil
+	}
+	var addresses []string
+	for _, n := range nodes {
+		addresses = append(addresses, n.Address)
+	}
+	return fmt.Errorf("the cluster has the members %v, but this home lists %v: correct conf/cluster.conf, or remove the other nodes", addresses, c.peers.members)
+}
+
+// findTokenKey reports whether Java signs tokens with the old key that is beside Nactor's.
+func (c *command) findTokenKey(ctx context.Context) (old bool, err error) {
+	a := c.cfg.Access
+	switch {
+	case !a.Required:
+		return false, nil
+	case c.javaAccepts(ctx, a.Secret):
+		if a.JavaSecret != nil { // a leftover of Nacos 2.0
+			c.client.Token = adminToken(a.Secret)
+		}
+		return false, nil
+	case a.JavaSecret != nil && c.javaAccepts(ctx, a.JavaSecret):
+		return true, nil
+	}
+	return false, errors.New("the applications would lose their tokens, because Java has another token key than conf/application.properties: " +
+		"put Java's key into nacos.core.auth.plugin.nacos.token.secret.key, and a new one, if you need it, into nactor.auth.token-key. " +
+		"If Java was given none, its key is " + auth.DefaultNacosSecret)
+}
+
+func adminToken(key auth.Secret) string {
+	return key.Sign(auth.Claims{User: settings.FirstAdmin, Expires: time.Now().Add(2 * voteTimeout)})
+}
+
+// javaAccepts reports whether Java accepts the signature of a key. The user need not exist.
+func (c *command) javaAccepts(ctx context.Context, key auth.Secret) bool {
+	java := nacosclient.New(c.cfg.Self().String(), nacosclient.Options{ContextPath: c.cfg.ContextPath, Token: func() string { return adminToken(key) }})
+	defer java.Close()
+	_, err := java.Get(ctx, "/v1/ns/service/list", url.Values{"pageNo": {"1"}, "pageSize": {"1"}})
+	if nacosclient.NoSuchAPI(err) {
+		_, err = java.Get(ctx, "/v3/client/ns/instance/list", url.Values{"serviceName": {"nactor"}})
+	}
+	status, responded := errors.AsType[*nacosclient.StatusError](err)
+	return err == nil || (responded && !strings.Contains(strings.ToLower(status.Reason), "invalid"))
+}
+
+// tokenKeyDigest lets machines compare their token keys without showing them.
+func tokenKeyDigest(cfg *settings.Config) string {
+	if !cfg.Access.Required {
+		return ""
+	}
+	sum := sha256.Sum256(cfg.Access.Secret)
+	return fmt.Sprintf(" and token key %x", sum[:2])
+}

@@ -1,0 +1,218 @@
+package cutover
+
+import (
+	"cmp"
+	"context"
+	"errors"
+	"fmt"
+	"io"
+	"net/http"
+	"os"
+	"slices"
+	"strings"
+	"sync"
+	"sync/atomic"
+
+	"nactor/cluster/members"
+	"nactor/internal/finding"
+	"nactor/internal/migrate/distro"
+	"nactor/internal/migrate/replace"
+	"nactor/internal/nacosclient"
+	"nactor/internal/progress"
+	"nactor/internal/settings"
+	"nactor/internal/sys/files"
+)
+
+// Options are common to [Replace] and [Return].
+type Options struct {
+	replace.Options
+	Machine *replace.Machine
+	Release string    // of this binary
+	In      io.Reader // for the confirmation
+	Yes     bool      // the operator has confirmed
+	Restart string    // shell command that makes systemd start what is installed in the home
+	Stop    string    // shell command that makes systemd stop Nactor
+	// Unsupported returns what Java uses and Nactor lacks. It closes the client.
+	Unsupported func(context.Context, *nacosclient.Client, *settings.Properties) []finding.Finding
+}
+
+// Applies reports whether a machine needs a cutover, and not the procedures for Nacos 1.x.
+func Applies(ctx context.Context, m *replace.Machine) bool {
+	_, err := os.Stat(path(m.Home(), planFile))
+	return err == nil || m.RunsLaterNacos(ctx)
+}
+
+// command is what both directions have in common.
+type command struct {
+	Options
+	home   string
+	cfg    *settings.Config
+	client *distro.Client
+	task   string
+
+	peers      *peers
+	closePeers func()
+	staged     atomic.Bool // this machine can follow a decision
+	inDoubt    atomic.Bool // an earlier run has staged that, and missed its outcome
+
+	staging sync.Mutex // held while a batch is staged
+	sealed  bool       // no further batch is
+	plan    plan
+}
+
+// open locks the home, and loads its settings and plan.
+func (c *command) open(ctx context.Context, o Options) (unlock func(), err error) {
+	c.Options = o
+	c.home = o.Machine.Home()
+	if c.cfg, c.client, err = o.Machine.Load(); err != nil {
+		return nil, err
+	}
+	if c.clustered() && c.cfg.AddressServer != "" {
+		listed, err := c.cfg.FetchMembers(ctx)
+		if err != nil {
+			return nil, fmt.Errorf("get the member list from the address server: %w", err)
+		}
+		c.cfg.SetPeers(listed)
+	}
+	lock, locked, err := files.LockDir(c.home)
+	if !locked {
+		return nil, cmp.Or(err, fmt.Errorf("another nactor upgrade command is running in %s: wait for it, or interrupt it", c.home))
+	}
+	if c.plan, err = loadPlan(c.home); err != nil {
+		return nil, errors.Join(err, lock.Close())
+	}
+	return func() { lock.Close() }, nil
+}
+
+func (c *command) clustered() bool { return c.cfg.Mode == settings.Cluster }
+
+func (c *command) members() []settings.Peer {
+	all := []settings.Peer{c.cfg.Self()}
+	if c.clustered() {
+		all = append(all, c.cfg.Peers...)
+	}
+	slices.SortFunc(all, func(a, b settings.Peer) int { return strings.Compare(a.String(), b.String()) })
+	return slices.Compact(all)
+}
+
+// direction is what the vote needs to know of a replacement or a return.
+type direction struct {
+	verb     string
+	toNactor bool
+	staged   phase // of a machine that can follow a decision
+	stage    func(*batch) error
+	undo     func() error
+	before   []progress.Step // they end with the decision
+	after    []progress.Step // idempotent
+}
+
+// run holds the vote, unless the switch is decided, and then switches this machine.
+func (c *command) run(ctx context.Context, d direction, decided bool) error {
+	c.staged.Store(c.plan.Phase == d.staged)
+	c.inDoubt.Store(c.plan.Phase == d.staged)
+	if err := c.connect(ctx, d, decided); err != nil {
+		return err
+	}
+	defer c.closePeers()
+	if !decided {
+		if err := c.vote(ctx, d); err != nil {
+			return err
+		}
+	}
+	c.seal()
+	c.peers.take(ctx, switched)
+	fmt.Fprintln(c.Out, "The switch is decided.")
+	if err := progress.RunSteps(ctx, c.Out, d.after); err != nil {
+		fmt.Fprintln(c.Out, "\nThe switch is not finished. Fix the cause below, and run this command again wherever it has failed.")
+		return err
+	}
+	return nil
+}
+
+// vote returns nil if the switch is decided. Otherwise it undoes what it can.
+func (c *command) vote(ctx context.Context, d direction) error {
+	if c.inDoubt.Load() {
+		for _, i := range c.peers.others() {
+			c.peers.poll(ctx, i)
+		}
+		if do, _ := c.next(c.peers.all()); do == follow {
+			return nil
+		}
+	}
+	err := progress.RunSteps(ctx, c.Out, d.before)
+	if err == nil {
+		return nil
+	}
+	c.seal()
+	off := c.withdraw(ctx, err)
+	if do, _ := c.next(c.peers.all()); do == follow && c.othersDecided() {
+		return nil // it was too late to withdraw
+	}
+	if !off {
+		fmt.Fprintln(c.Out, "\nThis machine has not switched, and cannot tell whether the others have. Run this command again on all that have not.")
+		return err
+	}
+	fmt.Fprintln(c.Out, "\nNothing was switched. Fix the cause below, and run this command again on all machines.")
+	return errors.Join(err, d.undo())
+}
+
+func (c *command) connect(ctx context.Context, d direction, decided bool) error {
+	key, err := members.Key(c.cfg)
+	if err != nil {
+		return err
+	}
+	all := c.members()
+	c.task = fmt.Sprintf("%s %v with %s%s", d.verb, all, c.Release, tokenKeyDigest(c.cfg))
+	c.peers = &peers{
+		members: all,
+		self:    slices.Index(all, c.cfg.Self()),
+		key:     key,
+		hasSwitched: func(ctx context.Context, member string) bool {
+			isNactor, err := c.client.Node(member).IsNactor(ctx)
+			return err == nil && isNactor == d.toNactor
+		},
+		stage: func(b *batch) error { return c.stage(d, b) },
+	}
+	own := vote{Task: c.task, Stance: preparing, Confirmed: c.Yes}
+	if decided {
+		own.Stance = switched
+	}
+	c.closePeers, err = c.peers.open(ctx, c.cfg.BindAddress, own)
+	return err
+}
+
+// stage runs on each machine for each batch of the coordinator.
+func (c *command) stage(d direction, b *batch) error {
+	c.staging.Lock()
+	defer c.staging.Unlock()
+	if c.sealed || c.peers.all()[c.peers.self].Stance != ready {
+		return errors.New("its command was interrupted")
+	}
+	c.inDoubt.Store(false) // all machines have voted, so none has switched
+	if err := d.stage(b); err != nil {
+		return err
+	}
+	c.staged.Store(true)
+	return c.plan.save(c.home, d.staged)
+}
+
+func (c *command) seal() {
+	c.staging.Lock()
+	defer c.staging.Unlock()
+	c.sealed = true
+}
+
+// maxListing limits the response with all instances of a namespace.
+const maxListing = 1 << 30
+
+// localClient returns a client of this machine's server. Unlike those of package distro, it does not
+// pose as a server, whose writes Java would not forward to the responsible node.
+func (c *command) localClient() *nacosclient.Client {
+	header := http.Header{}
+	if c.client.IdentityKey != "" {
+		header.Set(c.client.IdentityKey, c.client.IdentityValue)
+	}
+	return nacosclient.New(c.cfg.Self().String(), nacosclient.Options{
+		Header: header, Token: func() string { return c.client.Token }, ContextPath: c.cfg.ContextPath, MaxResponse: maxListing,
+	})
+}

@@ -1,0 +1,243 @@
+package cutover
+
+import (
+	"cmp"
+	"context"
+	"errors"
+	"fmt"
+	"net"
+	"os"
+	"strconv"
+	"time"
+
+	"github.com/hashicorp/raft"
+
+	"nactor/cmd/nactor/node"
+	"nactor/internal/migrate/javahome"
+	"nactor/internal/nacosclient"
+	"nactor/internal/progress"
+	"nactor/internal/settings"
+	"nactor/internal/sys/network"
+	"nactor/persistence/file"
+	"nactor/persistence/voters"
+)
+
+// replacement is one run of nactor upgrade replace.
+type replacement struct {
+	command
+	java        *nacosclient.Client
+	version     string
+	oldTokenKey bool
+	store       stagedStore
+	unstage     func() // nil until the binary is in the home
+	killedAt    time.Time
+	server      launch
+}
+
+// Replace replaces the Java node of a home with Nactor, together with all other members.
+func Replace(ctx context.Context, o Options) error {
+	java := o.Machine.Java()
+	if java != nil {
+		if err := cmp.Or(CheckProcess(java), o.Machine.CheckJavaSettings()); err != nil {
+			return err
+		}
+	}
+	r := &replacement{}
+	unlock, err := r.open(ctx, o)
+	if err != nil {
+		return err
+	}
+	defer unlock()
+	if java != nil {
+		if err := r.checkUnit(ctx, java.Unit); err != nil {
+			return err
+		}
+	}
+	r.java = r.localClient()
+	defer r.java.Close()
+	r.store = stagedStore{home: r.home, clustered: r.clustered()}
+	defer r.store.close()
+	decided, err := r.isDecided(ctx)
+	if err != nil {
+		return err
+	}
+	fmt.Fprintf(r.Out, "Replacing Nacos at %s, in %s. All of %v switch together, with a pause of a few seconds.\n", r.cfg.Self(), r.home, r.members())
+	err = r.run(ctx, direction{
+		verb: "replace", toNactor: true, staged: replaceStaged, undo: r.undo,
+		stage: func(b *batch) error { return r.stageBatch(ctx, b) },
+		before: []progress.Step{
+			{Name: "check this machine", Run: r.check},
+			{Name: "copy the binary and the configs", Run: r.prepare},
+			{Name: "wait for all machines", Run: r.awaitVotes},
+			{Name: "copy the services", Run: r.copy},
+		},
+		after: []progress.Step{
+			{Name: "stop Java", Run: r.stopJava},
+			{Name: "start Nactor", Run: r.startNactor},
+		},
+	}, decided)
+	if err == nil {
+		r.printSummary()
+	}
+	return cmp.Or(err, r.server.unitErr)
+}
+
+// isDecided reports whether the home is to run Nactor without a vote.
+func (r *replacement) isDecided(ctx context.Context) (bool, error) {
+	switch r.plan.Phase {
+	case replacing:
+		return true, nil
+	case replaced, returnStaged:
+		return r.Machine.Java() == nil, nil // otherwise the operator has gone back by hand
+	case returning: // the way out if Java does not start
+		if _, err := r.java.State(ctx); err == nil && r.Machine.Java() != nil {
+			return false, usageError("nactor upgrade return has not finished in this home: run it again first")
+		}
+		return true, nil
+	}
+	return false, nil
+}
+
+func (r *replacement) check(ctx context.Context) (_ string, err error) {
+	switch {
+	case r.cfg.Storage != settings.External:
+		return "", errEmbedded
+	case r.Machine.Java() == nil:
+		return "", errors.New("no other machine has switched, and Java does not run here: start it with bin/startup.sh")
+	case r.nactorPID() != 0:
+		return "", fmt.Errorf("a Nactor server is already waiting in this home: end process %d", r.nactorPID())
+	}
+	state, err := r.java.State(ctx)
+	if err != nil {
+		return "", fmt.Errorf("ask the Java node for its version: %w", err)
+	}
+	r.version = state.Version
+	if r.oldTokenKey, err = r.findTokenKey(ctx); err != nil {
+		return "", err
+	}
+	if err := cmp.Or(r.checkMembers(ctx), r.checkGossipPort(ctx), r.Env.CanJoin(ctx, r.cfg, nil)); err != nil {
+		return "", err
+	}
+	if findings := r.Unsupported(ctx, r.localClient(), r.cfg.Raw); len(findings) > 0 && ctx.Err() == nil {
+		fmt.Fprintln(r.Out)
+		_ = r.Env.PrintFindings(r.Out, findings) // the command survives a closed output
+		if !r.Force {
+			return "", errors.New("this Nacos uses features that Nactor lacks: fix them as shown after the arrows, " +
+				"add --force to do without, or " + bridgeAdvice)
+		}
+	}
+	return "Nacos " + r.version, context.Cause(ctx)
+}
+
+func (r *replacement) checkGossipPort(ctx context.Context) error {
+	if !r.clustered() {
+		return nil
+	}
+	gossip, err := network.Of(ctx).ListenUDP(net.JoinHostPort(r.cfg.BindAddress, strconv.Itoa(r.cfg.SerfPort())))
+	if err != nil {
+		return fmt.Errorf("the new server needs UDP port %d; stop the process that uses it: %w", r.cfg.SerfPort(), err)
+	}
+	return gossip.Close()
+}
+
+// prepare does the slow work. The home still starts Java afterwards.
+func (r *replacement) prepare(ctx context.Context) (string, error) {
+	withScripts, unstage, err := javahome.Stage(r.home)
+	r.unstage = unstage
+	if err != nil {
+		return "", err
+	}
+	if r.Restart != "" && !withScripts {
+		return "", errors.New("bin/startup.sh would start Java again: run the nactor binary from an unpacked release archive, which has its own scripts")
+	}
+	// An earlier copy would go on serving configs that were deleted in bulk since.
+	if err := errors.Join(r.Machine.JavaCommand().Save(r.home), os.RemoveAll(node.DatabaseCopyDir(r.cfg))); err != nil {
+		return "", err
+	}
+	return "Java serves undisturbed", node.CopyDatabase(ctx, r.cfg)
+}
+
+func (r *replacement) undo() error {
+	if r.unstage == nil {
+		return nil
+	}
+	r.unstage()
+	return errors.Join(r.store.close(), discard(r.home), os.RemoveAll(node.DatabaseCopyDir(r.cfg)))
+}
+
+func (r *replacement) copy(ctx context.Context) (string, error) {
+	return "from " + r.peers.members[coordinator].String(), r.agree(ctx, func(ctx context.Context) error {
+		p := plan{StoreID: voters.NewID(time.Now())}
+		p.Origin.OldTokenKey = r.oldTokenKey
+		for _, m := range r.peers.members {
+			address := settings.Peer{Host: m.Host, Port: (&settings.Config{Port: m.Port}).RaftPort()}
+			p.Voters = append(p.Voters, raft.Server{ID: raft.ServerID(file.NewIdentity().Store), Address: raft.ServerAddress(address.String())})
+		}
+		return copyServices(ctx, r.java.SyncAPI(r.version), p, r.peers.stageOnAll)
+	})
+}
+
+func (r *replacement) stageBatch(ctx context.Context, b *batch) error {
+	if r.javaPID() != r.Machine.Java().PID {
+		return errors.New("its Java node has stopped since the check: start it, and wait until it is ready")
+	}
+	r.plan = b.Plan
+	return r.store.apply(ctx, b, r.peers.self)
+}
+
+// stopJava first makes the home start Nactor, in case systemd restarts it or the machine reboots.
+func (r *replacement) stopJava(context.Context) (string, error) {
+	r.closePeers() // the server needs the port
+	if err := r.store.close(); err != nil {
+		return "", err
+	}
+	var err error
+	switch r.plan.Phase {
+	case replaceStaged:
+		err = r.plan.save(r.home, replacing)
+	case returnStaged, returning:
+		err = r.plan.save(r.home, replaced)
+	}
+	if err := cmp.Or(err, r.Machine.CarrySettings()); err != nil {
+		return "", err
+	}
+	installed, err := javahome.Activate(r.home)
+	if pid := r.javaPID(); err == nil && pid != 0 {
+		r.killedAt = time.Now()
+		err = r.kill(pid)
+	}
+	return "installed " + installed, err
+}
+
+const readyTimeout = 2 * time.Minute
+
+func (r *replacement) startNactor(ctx context.Context) (_ string, err error) {
+	runs := func() bool { return r.nactorPID() != 0 }
+	if !runs() {
+		if r.server, err = r.start(ctx, r.Machine.ServerCommand(), runs); err != nil {
+			return "", err
+		}
+	}
+	ctx, cancel := context.WithTimeout(ctx, readyTimeout)
+	defer cancel()
+	err = r.server.await(ctx, 50*time.Millisecond, func() error { return r.Env.Ready(ctx, r.cfg.DataDir()) })
+	return fmt.Sprintf("process %d is ready", r.nactorPID()), err
+}
+
+// listLag is how long Java takes to list a change that it has acknowledged.
+const listLag = time.Second
+
+func (r *replacement) printSummary() {
+	fmt.Fprintf(r.Out, "\nDone. Check all nodes: nactor doctor --server %s\n", r.cfg.Self())
+	if !r.killedAt.IsZero() {
+		clock := func(t time.Time) string { return t.Local().Format(time.TimeOnly) }
+		fmt.Fprintf(r.Out, "The pause was %.1f s. Repeat these changes if any were made before %s:\n"+
+			"  since %s, of persistent instances, and offline states, weights or metadata set by an operator\n"+
+			"  since %s, of switches, protection thresholds and health checks\n",
+			time.Since(r.killedAt).Seconds(), clock(r.killedAt.Add(time.Second)), clock(r.plan.Origin.At.Add(-listLag)), clock(r.plan.Began))
+	}
+	if r.plan.Origin.OldTokenKey {
+		fmt.Fprintf(r.Out, "Tokens of Java's key are accepted until %s. Applications get new ones by themselves.\n",
+			r.plan.Origin.At.Add(r.cfg.Access.TokenTTL).Local().Format(time.DateTime))
+	}
+}

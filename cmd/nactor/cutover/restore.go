@@ -1,0 +1,215 @@
+package cutover
+
+import (
+	"cmp"
+	"context"
+	"errors"
+	"fmt"
+	"maps"
+	"net/http"
+	"os"
+	"slices"
+	"strings"
+	"sync/atomic"
+	"time"
+
+	"golang.org/x/sync/errgroup"
+
+	"nactor/internal/backup"
+	"nactor/internal/nacosclient"
+	"nactor/internal/naming"
+	"nactor/internal/progress"
+	"nactor/internal/settings"
+	"nactor/internal/sys/wake"
+	"nactor/persistence/recovery"
+)
+
+// contents is the persistent naming data of a store.
+type contents struct {
+	services map[naming.Key]naming.Saved
+	switches *naming.Switches
+}
+
+// readStores returns what Java had when it was replaced, and what the stopped Nactor server has.
+func readStores(cfg *settings.Config) (before, after contents, err error) {
+	export := path(cfg.Home, exportDir)
+	if err := errors.Join(os.RemoveAll(export), os.Mkdir(export, 0o700)); err != nil {
+		return before, after, err
+	}
+	if _, err := recovery.Export(cfg.DataDir(), export); err != nil {
+		return before, after, fmt.Errorf("read Nactor's store: %w", err)
+	}
+	before, beforeErr := readStore(path(cfg.Home, storeDir))
+	after, afterErr := readStore(export)
+	return before, after, errors.Join(beforeErr, afterErr)
+}
+
+func readStore(dir string) (c contents, err error) {
+	store, err := openStore(dir)
+	if err != nil {
+		return c, err
+	}
+	defer func() { err = errors.Join(err, store.Close()) }()
+	switches, err := store.Settings()
+	if err != nil {
+		return c, err
+	}
+	c = contents{map[naming.Key]naming.Saved{}, switches.Switches()}
+	for saved, err := range store.Services() {
+		if err != nil {
+			return c, err
+		}
+		c.services[saved.Key] = saved
+	}
+	return c, nil
+}
+
+// job is a sequence of requests to Java, each of which is retried until it succeeds.
+type job struct {
+	name     string
+	requests []func(context.Context) error
+	err      error // of the first request
+}
+
+const (
+	restoreConcurrency = 16
+	restoreRetry       = 250 * time.Millisecond
+	restoreStall       = time.Minute // without progress; it covers the start of the other Java nodes
+	maxReported        = 10
+)
+
+// giveBack makes a Java server that has the persistent instances and switches of before equal to
+// after. It leaves alone the instances that clients have added since its start.
+func giveBack(ctx context.Context, java *nacosclient.SyncAPI, before, after contents) error {
+	jobs := switchJobs(java, before.switches, after.switches)
+	keys := maps.Clone(before.services)
+	maps.Copy(keys, after.services)
+	for key := range keys {
+		s := serviceJob{job{name: "service " + key.String()}, java, key}
+		s.restore(after.services[key])
+		s.remove(before.services[key].Instances, after.services[key].Instances)
+		jobs = append(jobs, &s.job)
+	}
+	total := len(jobs)
+	ctx, cancel := progress.WithTimeout(ctx, restoreStall)
+	defer cancel()
+	return wake.Retry(ctx, restoreRetry, func() error {
+		runJobs(ctx, jobs, total)
+		jobs = slices.DeleteFunc(jobs, func(j *job) bool { return len(j.requests) == 0 })
+		if len(jobs) == 0 {
+			return nil
+		}
+		errs := []error{fmt.Errorf("%d services or switches could not be written", len(jobs))}
+		for _, j := range jobs[:min(len(jobs), maxReported)] {
+			errs = append(errs, fmt.Errorf("%s: %w", j.name, j.err))
+		}
+		return errors.Join(errs...)
+	})
+}
+
+// runJobs runs each job up to its first failure.
+func runJobs(ctx context.Context, jobs []*job, total int) {
+	var group errgroup.Group
+	group.SetLimit(restoreConcurrency)
+	var done atomic.Int64
+	for _, j := range jobs {
+		group.Go(func() error {
+			for ; len(j.requests) > 0; j.requests = j.requests[1:] {
+				if j.err = j.requests[0](ctx); j.err != nil {
+					return nil
+				}
+			}
+			progress.Report(ctx, "writing to Java", total-len(jobs)+int(done.Add(1)), total)
+			return nil
+		})
+	}
+	_ = group.Wait() // each job keeps its error
+}
+
+func switchJobs(java *nacosclient.SyncAPI, before, after *naming.Switches) (jobs []*job) {
+	changed := map[string]string{}
+	for _, sw := range slices.Concat(backup.SwitchesOf(before), backup.SwitchesOf(after)) {
+		old, _ := backup.SwitchValue(before, sw.Entry)
+		if value, _ := backup.SwitchValue(after, sw.Entry); value != old {
+			changed[sw.Entry] = value
+		}
+	}
+	if len(changed) == 0 {
+		return nil
+	}
+	j := &job{name: "the switches"} // one at a time, because Java writes them as a whole
+	for entry, value := range changed {
+		values := []string{value}
+		if entry == "pushVersion" { // Java takes one language at a time
+			values = strings.Split(value, ",")
+		}
+		for _, value := range values {
+			j.add(func(ctx context.Context) error { return java.SetSwitch(ctx, entry, value) })
+		}
+	}
+	return []*job{j}
+}
+
+func (j *job) add(request func(context.Context) error) { j.requests = append(j.requests, request) }
+
+type serviceJob struct {
+	job
+	java *nacosclient.SyncAPI
+	key  naming.Key
+}
+
+func (s *serviceJob) write(method string, in *naming.Instance) {
+	s.add(func(ctx context.Context) error { return s.java.WriteInstance(ctx, method, s.key, in) })
+}
+
+// placeholder creates an ephemeral service, which the v1 API cannot do otherwise. It is offline.
+var placeholder = &naming.Instance{IP: "127.0.0.1", Port: 1, Cluster: naming.DefaultCluster, Weight: 1, Ephemeral: true}
+
+func (s *serviceJob) restore(saved naming.Saved) {
+	ephemeral := len(saved.Instances) == 0
+	if ephemeral && (saved.Meta != nil || len(saved.Overrides) > 0) {
+		s.write(http.MethodPost, placeholder)
+		defer s.write(http.MethodDelete, placeholder)
+	}
+	for _, in := range saved.Instances {
+		s.write(http.MethodPost, in)
+	}
+	for addr, o := range saved.Overrides {
+		s.write(http.MethodPut, &naming.Instance{
+			IP: addr.IP, Port: addr.Port, Cluster: addr.Cluster, Healthy: true, Ephemeral: ephemeral,
+			Weight: o.Weight, Enabled: o.Enabled, Metadata: o.Metadata,
+		})
+	}
+	if saved.Meta != nil {
+		s.add(func(ctx context.Context) error { return s.java.UpdateService(ctx, s.key, *saved.Meta) })
+	}
+	for _, in := range saved.Instances {
+		if saved.Meta.Unchecked(in.Cluster) { // Java's default check may have changed its health meanwhile
+			s.write(http.MethodPost, in)
+		}
+	}
+}
+
+// remove deregisters the instances that are gone. Java ignores that until it has loaded them, so they
+// are first registered as offline, and removed once that shows.
+func (s *serviceJob) remove(before, after []*naming.Instance) {
+	var gone []*naming.Instance
+	for _, in := range before {
+		if !slices.ContainsFunc(after, func(kept *naming.Instance) bool { return kept.CompareHost(in) == 0 }) {
+			offline := *in
+			offline.Enabled = false
+			gone = append(gone, &offline)
+			s.write(http.MethodPost, &offline)
+		}
+	}
+	for _, in := range gone {
+		s.add(func(ctx context.Context) error {
+			listed, err := s.java.PersistentInstances(ctx, s.key, in.Cluster)
+			if slices.ContainsFunc(listed, func(l *naming.Instance) bool { return l.Addr() == in.Addr() && !l.Enabled }) {
+				return nil
+			}
+			return cmp.Or(err, fmt.Errorf("%s:%d is not listed as offline", in.IP, in.Port))
+		})
+		s.write(http.MethodDelete, in)
+	}
+}

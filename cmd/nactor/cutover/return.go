@@ -1,0 +1,253 @@
+package cutover
+
+import (
+	"cmp"
+	"context"
+	"errors"
+	"fmt"
+	"io/fs"
+	"os"
+	"path/filepath"
+	"time"
+
+	"nactor/internal/migrate/javahome"
+	"nactor/internal/migrate/replace"
+	"nactor/internal/nacosclient"
+	"nactor/internal/progress"
+	"nactor/internal/sys/wake"
+)
+
+// rollback is one run of nactor upgrade return.
+type rollback struct {
+	command
+	java    *nacosclient.Client
+	version string
+	server  launch
+}
+
+// Return brings back the Java node that [Replace] has replaced, together with all other members.
+func Return(ctx context.Context, o Options) error {
+	p, err := loadPlan(o.Machine.Home())
+	switch {
+	case err != nil:
+		return err
+	case p.Phase == "":
+		fmt.Fprintln(o.Out, "Java runs in this home: there is nothing to return.")
+		return nil
+	case p.Phase == replaceStaged:
+		return usageError("this machine has not switched. If others have, finish with nactor upgrade replace first; "+
+			"if none has, delete %s", path(o.Machine.Home(), ""))
+	}
+	r := &rollback{}
+	unlock, err := r.open(ctx, o)
+	if err != nil {
+		return err
+	}
+	defer unlock()
+	if r.Stop == "" {
+		if err := r.checkUnit(ctx, javahome.Unit(r.nactorPID())); err != nil {
+			return err
+		}
+	}
+	r.java = r.localClient()
+	defer r.java.Close()
+	fmt.Fprintf(r.Out, "Returning %s, in %s, to Java. All of %v switch together.\n"+
+		"No server responds until Java has started, which takes a minute or two. For some seconds after that, lists can be\n"+
+		"incomplete or old, and include offline instances.\n", r.cfg.Self(), r.home, r.members())
+	err = r.run(ctx, direction{
+		verb: "return", staged: returnStaged, undo: r.undo,
+		stage: func(*batch) error { return nil }, // each machine already has the data
+		before: []progress.Step{
+			{Name: "check this machine", Run: r.check},
+			{Name: "wait for all machines", Run: r.awaitVotes},
+			{Name: "agree on the switch", Run: r.decide},
+		},
+		after: []progress.Step{
+			{Name: "stop Nactor", Run: r.stopNactor},
+			{Name: "start Java", Run: r.startJava},
+			{Name: "give Java the services", Run: r.restore},
+			{Name: "archive Nactor's data", Run: r.archive},
+		},
+	}, r.plan.Phase == returning)
+	if err == nil {
+		fmt.Fprintln(r.Out, "\nDone. Java serves.")
+	}
+	return cmp.Or(err, r.server.unitErr)
+}
+
+func (r *rollback) check(ctx context.Context) (string, error) {
+	java, err := javahome.LoadCommand(r.home)
+	if err != nil {
+		return "", fmt.Errorf("read the command that starts Java: %w", err)
+	}
+	if r.nactorPID() == 0 { // it may never have started
+		if err := Install(ctx, r.cfg); err != nil {
+			return "", err
+		}
+	}
+	err = cmp.Or(r.Env.CheckJava(java), r.Machine.CheckEdits(), r.checkMembers(ctx), r.checkCurrent(ctx), r.checkTokens())
+	if err != nil && r.Force {
+		return "continuing because of --force: " + err.Error(), nil
+	}
+	return "Java can start", err
+}
+
+// checkCurrent returns an error if Java would get the services from a store that may lag.
+func (r *rollback) checkCurrent(ctx context.Context) error {
+	if r.peers.self != coordinator || !r.clustered() {
+		return nil
+	}
+	if err := r.Env.Ready(ctx, r.cfg.DataDir()); err != nil {
+		return fmt.Errorf("this node gives Java the services, and may lack recent changes (%w): make it ready, or add --force", err)
+	}
+	return nil
+}
+
+// checkTokens returns an error if Java would reject the tokens of all applications.
+func (r *rollback) checkTokens() error {
+	if !r.plan.Origin.OldTokenKey || r.cfg.Access.JavaSecret == nil {
+		return nil
+	}
+	if time.Since(r.plan.Origin.At) > r.cfg.Access.TokenTTL/2 {
+		return errors.New("most applications have tokens of the new key by now, which Java would reject: " +
+			"put that key in the place of the old one in Java's settings on all machines, or add --force and restart the applications")
+	}
+	fmt.Fprint(r.Out, "\n      Java has the old token key: restart the applications that have logged in since the replacement.  ")
+	return nil
+}
+
+func (r *rollback) decide(ctx context.Context) (string, error) {
+	return "agreed", r.agree(ctx, func(ctx context.Context) error { return r.peers.stageOnAll(ctx, &batch{}) })
+}
+
+func (r *rollback) undo() error {
+	if r.plan.Phase != returnStaged {
+		return nil
+	}
+	return r.plan.save(r.home, replaced)
+}
+
+// stopNactor first makes the home start Java, in case systemd restarts it or the machine reboots.
+func (r *rollback) stopNactor(ctx context.Context) (string, error) {
+	ctx = context.WithoutCancel(ctx)
+	if r.plan.Phase != returning {
+		if err := r.setMetadataAside(); err != nil {
+			return "", err
+		}
+		if err := r.plan.save(r.home, returning); err != nil {
+			return "", err
+		}
+	}
+	if r.Stop != "" && r.nactorPID() != 0 {
+		if err := replace.RunCommand(ctx, r.Stop); err != nil {
+			return "", err
+		}
+	}
+	if err := javahome.Uninstall(r.home); err != nil {
+		return "", err
+	}
+	ctx, cancel := context.WithTimeout(ctx, exitTimeout)
+	defer cancel()
+	return "Java's scripts and settings are back", wake.Retry(ctx, 20*time.Millisecond, func() error {
+		if pid := r.nactorPID(); pid != 0 {
+			return cmp.Or(r.kill(pid), fmt.Errorf("process %d has not exited", pid))
+		}
+		return nil
+	})
+}
+
+// setMetadataAside makes Java start without its old overrides and service settings. Its API cannot
+// remove an override, and replaying either can turn a persistent service into an ephemeral one.
+func (r *rollback) setMetadataAside() error {
+	for _, group := range []string{"naming_instance_metadata", "naming_service_metadata"} {
+		dir := filepath.Join(r.home, "data", "protocol", "raft", group)
+		if _, err := os.Stat(dir); errors.Is(err, fs.ErrNotExist) {
+			continue
+		}
+		if err := errors.Join(os.RemoveAll(dir+".old"), os.Rename(dir, dir+".old")); err != nil {
+			return err
+		}
+	}
+	return nil
+}
+
+const javaStartTimeout = 10 * time.Minute
+
+func (r *rollback) startJava(ctx context.Context) (string, error) {
+	java, err := javahome.LoadCommand(r.home)
+	if err != nil {
+		return "", err
+	}
+	logged := javahome.OutputSize(r.home)
+	runs := func() bool { return r.javaPID() != 0 }
+	if !runs() {
+		if r.server, err = r.start(ctx, java, runs); err != nil {
+			return "", err
+		}
+	}
+	ctx, cancel := context.WithTimeout(ctx, javaStartTimeout)
+	defer cancel()
+	var failure error
+	err = r.server.await(ctx, 250*time.Millisecond, func() error {
+		if pid := r.javaPID(); pid != 0 && javahome.StartFailed(r.home, logged) {
+			failure = errors.Join(errors.New("it has failed to start: see logs/start.out"), r.kill(pid))
+			return nil
+		}
+		return r.checkJavaServes(ctx)
+	})
+	if err := cmp.Or(failure, err); err != nil {
+		return "", fmt.Errorf("%w. If Java starts on no machine, nactor upgrade replace on all starts Nactor again", err)
+	}
+	return fmt.Sprintf("process %d is ready", r.javaPID()), nil
+}
+
+func (r *rollback) checkJavaServes(ctx context.Context) error {
+	state, err := r.java.State(ctx)
+	if err != nil {
+		return err
+	}
+	r.version = state.Version
+	if later, err := r.client.Node(r.cfg.Self().String()).Runs2X(ctx, r.version); !later {
+		return cmp.Or(err, errors.New("it is still in 1.x mode"))
+	}
+	_, _ = r.findTokenKey(ctx) // the next request tells
+	_, err = r.java.SyncAPI(r.version).Switches(ctx)
+	return err
+}
+
+func (r *rollback) restore(ctx context.Context) (string, error) {
+	if r.peers.self != coordinator {
+		return r.awaitRestore(ctx)
+	}
+	before, after, err := readStores(r.cfg)
+	if err == nil {
+		err = giveBack(ctx, r.java.SyncAPI(r.version), before, after)
+	}
+	result := fmt.Sprintf("%d with persistent instances, overrides or settings", len(after.services))
+	switch {
+	case err == nil:
+	case r.Force && ctx.Err() == nil:
+		result = "continuing because of --force: " + err.Error()
+	default:
+		return "", fmt.Errorf("%w\nTo finish without that data, add --force", err)
+	}
+	r.peers.take(ctx, finished)
+	return result, nil
+}
+
+func (r *rollback) awaitRestore(ctx context.Context) (string, error) {
+	done := func() bool { return r.peers.all()[coordinator].Stance == finished }
+	err := r.peers.changed.WaitUntil(ctx, func() bool { return done() || !r.peers.runs(coordinator) })
+	if done() {
+		return fmt.Sprintf("%s has done that", r.peers.members[coordinator]), nil
+	}
+	return fmt.Sprintf("left to %s: unless its command has succeeded, run it again there", r.peers.members[coordinator]), err
+}
+
+func (r *rollback) archive(context.Context) (string, error) {
+	if err := discard(r.home); err != nil {
+		return "", err
+	}
+	dir, err := r.Env.ArchiveData(r.cfg.DataDir())
+	return "in " + dir, err
+}

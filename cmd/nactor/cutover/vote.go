@@ -1,0 +1,81 @@
+package cutover
+
+import (
+	"errors"
+	"fmt"
+	"slices"
+	"strings"
+)
+
+// stance is how far the command on a machine has come.
+type stance string
+
+const (
+	absent    stance = ""
+	preparing stance = "preparing"
+	ready     stance = "ready"
+	failed    stance = "failed"
+	lost      stance = "lost"     // it has ended without a word
+	switched  stance = "switched" // the switch is decided
+	finished  stance = "finished"
+)
+
+// vote is what a machine tells the others.
+type vote struct {
+	Member    string
+	Serial    int64  // a later vote of the member has a higher one
+	Task      string // all machines must have the same
+	Stance    stance
+	Reason    string // why it has failed, or is absent
+	Confirmed bool   // the operator has agreed to the switch
+	Mute      bool   // its command has no input to ask for that
+}
+
+func (v vote) decided() bool { return v.Stance == switched || v.Stance == finished }
+
+// action is what a machine does next.
+type action uint8
+
+const (
+	wait    action = iota
+	ask            // all are ready; the operator has not confirmed
+	proceed        // the coordinator may stage and decide
+	follow         // the switch is decided
+	abort
+)
+
+// decide returns the next action for the votes of all members, with the reason to wait or to abort.
+// staged says that this machine has what it needs to follow a decision.
+func decide(task string, staged bool, votes []vote) (action, error) {
+	if i := slices.IndexFunc(votes, func(v vote) bool { return v.decided() && v.Task == task }); i >= 0 {
+		if staged {
+			return follow, nil
+		}
+		return abort, fmt.Errorf("%s already runs the other server, and this machine has no part in that switch: "+
+			"finish the earlier nactor upgrade command on all machines, or start the same server on all; see docs/migration.md", votes[i].Member)
+	}
+	var missing []string
+	for _, v := range votes {
+		switch {
+		case v.Stance == absent:
+			missing = append(missing, v.Member+" ("+v.Reason+")")
+		case v.Task != task:
+			return abort, fmt.Errorf("%s runs %q, and this machine %q: use the same command, release, member list and token key on all", v.Member, v.Task, task)
+		case v.Stance == failed:
+			return abort, fmt.Errorf("%s has given up: %s", v.Member, v.Reason)
+		case v.Stance == lost:
+			return abort, fmt.Errorf("the command on %s has ended, or no longer responds", v.Member)
+		case v.Stance == preparing:
+			missing = append(missing, v.Member+" (preparing)")
+		}
+	}
+	switch {
+	case missing != nil:
+		return wait, errors.New("waiting for " + strings.Join(missing, ", "))
+	case slices.ContainsFunc(votes, func(v vote) bool { return v.Confirmed }):
+		return proceed, nil
+	case slices.ContainsFunc(votes, func(v vote) bool { return !v.Mute }):
+		return ask, nil
+	}
+	return abort, errors.New("all machines are ready, but none has a terminal to confirm the switch: add --yes")
+}
