@@ -70,12 +70,15 @@ func TestServices(t *testing.T) {
 	for _, file := range []string{"nacos-1.4.2.json", "nacos-2.0.3.json"} {
 		t.Run(file, func(t *testing.T) {
 			got := services(t, recorded(t, file))
-			if !reflect.DeepEqual(got, want) {
-				g, _ := json.MarshalIndent(got, "", " ")
-				w, _ := json.MarshalIndent(want, "", " ")
+			g, _ := json.Marshal(got)
+			w, _ := json.Marshal(want)
+			if !reflect.DeepEqual(g, w) {
 				t.Errorf("got %s\nwant %s", g, w)
 			}
 			for _, s := range got {
+				if n := s.List().Count; n != len(s.Instances)+s.Ephemeral {
+					t.Errorf("%s lists %d instances of both kinds", s.Key, n)
+				}
 				if s.Persistent() != (s.Key.Name != "walkin") {
 					t.Errorf("%s is persistent: %v", s.Key, s.Persistent())
 				}

@@ -24,7 +24,7 @@ var criticalPrefixes = []string{
 // that startup.sh and a rollback add.
 var launchPrefixes = []string{
 	"java.", "jdk.", "sun.", "com.sun.", "file.", "user.", "log4j", "io.netty.", "networkaddress.", "loader.", "logging.config",
-	"spring.config.", "spring.profiles", "nacos.home", keyStandalone,
+	"spring.config.", "spring.profiles", "nacos.home", keyStandalone, "server.max-http-request-header-size",
 	"nacos.naming.data.warmup", "nacos.naming.empty-service.clean.initial-delay-ms",
 	"nacos.naming.use-new-raft.first", "nacos.naming.distro.loadDataRetryDelayMillis",
 }

@@ -56,7 +56,7 @@ func loadPlan(home string) (p plan, err error) {
 		err = json.Unmarshal(data, &p)
 	}
 	if err != nil {
-		return p, fmt.Errorf("read %s: %w; without it, only the manual steps of docs/migration.md are possible", path(home, planFile), err)
+		return p, fmt.Errorf("read %s: %w; all machines have the same file, so copy it from one in the same state", path(home, planFile), err)
 	}
 	return p, nil
 }

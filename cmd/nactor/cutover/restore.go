@@ -86,8 +86,7 @@ func giveBack(ctx context.Context, java *nacosclient.SyncAPI, before, after cont
 	maps.Copy(keys, after.services)
 	for key := range keys {
 		s := serviceJob{job{name: "service " + key.String()}, java, key}
-		s.restore(after.services[key])
-		s.remove(before.services[key].Instances, after.services[key].Instances)
+		s.restore(after.services[key], before.services[key].Instances)
 		jobs = append(jobs, &s.job)
 	}
 	total := len(jobs)
@@ -165,8 +164,8 @@ func (s *serviceJob) write(method string, in *naming.Instance) {
 // placeholder creates an ephemeral service, which the v1 API cannot do otherwise. It is offline.
 var placeholder = &naming.Instance{IP: "127.0.0.1", Port: 1, Cluster: naming.DefaultCluster, Weight: 1, Ephemeral: true}
 
-func (s *serviceJob) restore(saved naming.Saved) {
-	ephemeral := len(saved.Instances) == 0
+func (s *serviceJob) restore(saved naming.Saved, old []*naming.Instance) {
+	ephemeral := len(saved.Instances)+len(old) == 0
 	if ephemeral && (saved.Meta != nil || len(saved.Overrides) > 0) {
 		s.write(http.MethodPost, placeholder)
 		defer s.write(http.MethodDelete, placeholder)
@@ -174,6 +173,7 @@ func (s *serviceJob) restore(saved naming.Saved) {
 	for _, in := range saved.Instances {
 		s.write(http.MethodPost, in)
 	}
+	s.remove(old, saved.Instances) // before the overrides, which could keep one online
 	for addr, o := range saved.Overrides {
 		s.write(http.MethodPut, &naming.Instance{
 			IP: addr.IP, Port: addr.Port, Cluster: addr.Cluster, Healthy: true, Ephemeral: ephemeral,
@@ -204,8 +204,9 @@ func (s *serviceJob) remove(before, after []*naming.Instance) {
 	}
 	for _, in := range gone {
 		s.add(func(ctx context.Context) error {
-			listed, err := s.java.PersistentInstances(ctx, s.key, in.Cluster)
-			if slices.ContainsFunc(listed, func(l *naming.Instance) bool { return l.Addr() == in.Addr() && !l.Enabled }) {
+			listed, err := s.java.Service(ctx, s.key)
+			isOffline := func(l *naming.Instance) bool { return l.Addr() == in.Addr() && !l.Enabled }
+			if listed != nil && slices.ContainsFunc(listed.List().Instances, isOffline) {
 				return nil
 			}
 			return cmp.Or(err, fmt.Errorf("%s:%d is not listed as offline", in.IP, in.Port))

@@ -81,6 +81,13 @@ func readChanges(ctx context.Context, java *nacosclient.SyncAPI, listed, copied 
 			keys = append(keys, key)
 		}
 	}
+	if len(keys) == 0 {
+		return nil, nil
+	}
+	kinds, err := java.Kinds(ctx)
+	if err != nil {
+		return nil, err
+	}
 	for _, key := range keys {
 		delete(copied, key)
 	}
@@ -89,6 +96,9 @@ func readChanges(ctx context.Context, java *nacosclient.SyncAPI, listed, copied 
 			return nil, err
 		}
 		list := s.List()
+		if err := kinds.Correct(ctx, s.Key, list.Instances); err != nil {
+			return nil, err
+		}
 		copied[s.Key] = list
 		next := service{Key: s.Key, Instances: list.Instances}
 		if s.Content().Configured() || list.Count == 0 { // otherwise it ends with its instances

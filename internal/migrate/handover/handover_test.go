@@ -442,7 +442,7 @@ func TestPreflightOfLaterNacos(t *testing.T) {
 		for _, f := range handover.Preflight(t.Context(), c, members) {
 			found[f.Check] = f
 		}
-		if f := found["version"]; f.Level != finding.Blocker || !strings.Contains(f.Found, version) || !strings.Contains(f.Advice, "nactor bridge start") {
+		if f := found["version"]; f.Level != finding.Warning || !strings.Contains(f.Found, version) || !strings.Contains(f.Advice, "nactor bridge start") {
 			t.Errorf("%s: the version finding is %+v", version, f)
 		}
 		if f := found["contents"]; f.Level != finding.OK || f.Found != contents {

@@ -66,7 +66,7 @@ func (p *preflight) checkMembers() {
 		if m.Problem != "" {
 			unreachable = append(unreachable, m.Address)
 		}
-		if m.standalone {
+		if m.standalone && naming.ParseNacosVersion(m.Version).Major < 2 {
 			p.standalone = true
 			p.add("members", finding.Blocker, m.Address+" runs standalone",
 				"no other node could serve during the replacement: "+
@@ -109,7 +109,7 @@ func (p *preflight) authAdvice(err error) string {
 		"nacos.core.auth.server.identity.key and .value: --identity KEY=VALUE"
 }
 
-// checkVersions reports whether the Java nodes can be replaced: they run Nacos 1.4, or 2.0 with the
+// checkVersions reports whether the Java nodes can be replaced one by one: they run Nacos 1.4, or 2.0 with the
 // 1.x logic.
 func (p *preflight) checkVersions() bool {
 	versions := map[string]bool{}
@@ -123,7 +123,9 @@ func (p *preflight) checkVersions() bool {
 			p.add("version", finding.Blocker, "cannot tell whether "+m.Address+" has switched to 2.0: "+err.Error(), "try again when it is ready")
 			return false
 		case later:
-			p.add("version", finding.Blocker, mixed.DescribeLaterNacos(m.Address, m.Version), mixed.LaterNacosAdvice)
+			p.add("version", finding.Warning, mixed.DescribeLaterNacos(m.Address, m.Version),
+				"with an external database, run nactor upgrade replace on all machines, which then switch together. "+
+					"With embedded storage or in containers, use nactor bridge start; see docs/migration.md")
 			return false
 		case naming.ParseNacosVersion(m.Version).Less(naming.NacosVersion{Major: 1, Minor: 4}):
 			p.add("version", finding.Blocker, m.Address+" is Nacos "+m.Version, "upgrade the Java nodes to 1.4.2 first")

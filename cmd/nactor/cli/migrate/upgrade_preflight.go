@@ -37,9 +37,9 @@ func upgradePreflightCommand() *cobra.Command {
 	var identity identityFlag
 	c := &cobra.Command{
 		Use:   "preflight",
-		Short: "Check whether a Java Nacos 1.x cluster can be replaced in place",
-		Long: `Checks whether Nactor can replace the nodes of a running Java Nacos cluster one by
-one. It reports what would not be migrated and what to do about it, and changes
+		Short: "Check whether a Java Nacos can be replaced in place",
+		Long: `Checks whether Nactor can replace the nodes of a running Java Nacos cluster, and
+how. It reports what would not be migrated and what to do about it, and changes
 nothing. For Nacos 1.4 to 3 it also names what will stop working: selectors, the AI
 registry, regular expressions in permissions and, with --home, plugins, limit rules
 and rows of the database. With --home it also checks the settings that Java runs with,

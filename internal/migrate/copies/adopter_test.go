@@ -1,0 +1,146 @@
+package copies
+
+import (
+	"context"
+	"fmt"
+	"iter"
+	"log/slog"
+	"slices"
+	"testing"
+	"testing/synctest"
+	"time"
+
+	"nactor/internal/naming"
+)
+
+var key = naming.Key{Namespace: "public", Group: "DEFAULT_GROUP", Name: "orders"}
+
+// recorder serves a fixed view, and describes the commands that it gets.
+type recorder struct {
+	naming.Reader
+	naming.Connection
+	view     *naming.View
+	commands []string
+}
+
+func (r *recorder) View(naming.Key) *naming.View { return r.view }
+
+func (r *recorder) Services(string) iter.Seq[naming.Key] { return slices.Values([]naming.Key{key}) }
+
+func (r *recorder) Connect(naming.ConnectionInfo) naming.Connection { return r }
+
+func (r *recorder) Publish(context.Context, naming.Key, []*naming.Instance) error {
+	r.commands = append(r.commands, "publish")
+	return nil
+}
+
+func (r *recorder) Do(_ context.Context, _ naming.Key, cmd naming.Command) (naming.Result, error) {
+	text := fmt.Sprintf("%T", cmd)
+	switch c := cmd.(type) {
+	case naming.Register:
+		text = fmt.Sprint("register ", c.Instance.Weight)
+	case naming.Patch:
+		text = "override"
+		if c.Weight != nil {
+			text += fmt.Sprint(" ", *c.Weight)
+		}
+		if c.Metadata != nil {
+			text += fmt.Sprint(" ", *c.Metadata)
+		}
+	}
+	r.commands = append(r.commands, text)
+	return naming.Result{Known: true}, nil
+}
+
+func (r *recorder) expect(t *testing.T, want ...string) {
+	t.Helper()
+	if !slices.Equal(r.commands, want) {
+		t.Errorf("got the commands %q, want %q", r.commands, want)
+	}
+	r.commands = nil
+}
+
+// adopterOf returns the adopter of a node that has started with copies of what Java listed.
+func adopterOf(listed ...*naming.Instance) (*Adopter, *recorder) {
+	records, registrations := Of(key, listed, time.Now())
+	saved := naming.Saved{Key: key, Overrides: map[naming.Addr]*naming.Override{}}
+	for _, r := range records {
+		if r.Kind == naming.RecordOverride {
+			saved.Overrides[r.Addr] = r.Override
+		} else {
+			saved.Instances = append(saved.Instances, r.Instance)
+		}
+	}
+	for _, r := range registrations {
+		saved.Instances = append(saved.Instances, r.Publication.Instances...)
+	}
+	r := &recorder{view: saved.View(naming.V2)}
+	return NewAdopter(slog.New(slog.DiscardHandler), Origin{At: time.Now()}, r, r), r
+}
+
+func instance(weight float64, metadata ...string) *naming.Instance {
+	in := &naming.Instance{IP: "127.0.0.1", Port: 80, Cluster: "DEFAULT", Weight: weight, Enabled: true, Healthy: true, Ephemeral: true}
+	for pair := range slices.Chunk(metadata, 2) {
+		in.Metadata = append(in.Metadata, naming.Pair{Key: pair[0], Value: pair[1]})
+	}
+	return in
+}
+
+func TestFirstRegistrationRevealsTheOverride(t *testing.T) {
+	type list = []*naming.Instance
+	disabled := instance(1)
+	disabled.Enabled = false
+	twins := list{instance(1, "version", "1"), instance(2, "version", "2")}
+	for name, c := range map[string]struct {
+		listed, registered list
+		want               []string
+	}{
+		"unedited":            {list{instance(2, "a", "1")}, list{instance(2, "a", "1")}, []string{"publish"}},
+		"weight":              {list{instance(5, "a", "1")}, list{instance(2, "a", "1")}, []string{"override 5", "publish"}},
+		"metadata":            {list{instance(1, "a", "1", "b", "2")}, list{instance(1, "a", "1")}, []string{"override [{b 2}]", "publish"}},
+		"drained":             {list{disabled}, list{instance(1)}, []string{"publish"}},
+		"offline by itself":   {list{disabled}, list{disabled}, []string{"publish", "naming.Reset"}},
+		"going offline":       {list{instance(1)}, list{disabled}, []string{"publish"}},
+		"batch at an address": {twins, twins, []string{"publish"}},
+		"restarted Dubbo":     {list{instance(1, "a", "1", "timestamp", "1")}, list{instance(1, "a", "2", "timestamp", "2")}, []string{"publish"}},
+	} {
+		t.Run(name, func(t *testing.T) {
+			a, r := adopterOf(c.listed...)
+			conn := a.Connections(r).Connect(naming.ConnectionInfo{})
+			conn.Publish(t.Context(), key, c.registered)
+			r.expect(t, c.want...)
+			conn.Publish(t.Context(), key, list{instance(9)})
+			r.expect(t, "publish")
+		})
+	}
+}
+
+func TestHeartbeatKeepsACopyAndAsksForARegistration(t *testing.T) {
+	a, r := adopterOf(instance(5))
+	if result, err := a.HTTP(r).Do(t.Context(), key, naming.Beat{Addr: instance(1).Addr()}); result.Known || err != nil {
+		t.Errorf("got %+v, %v, want an unknown instance", result, err)
+	}
+	r.expect(t, "register 5")
+}
+
+func TestOnlyAnSDKRepeatsAPersistentRegistration(t *testing.T) {
+	persistent := func(weight float64) *naming.Instance {
+		in := instance(weight)
+		in.Ephemeral = false
+		return in
+	}
+	a, r := adopterOf(persistent(5))
+	a.HTTP(r).Do(t.Context(), key, naming.Register{Instance: persistent(1)})
+	r.expect(t, "register 1")
+	a.GRPC(r).Do(t.Context(), key, naming.Register{Instance: persistent(1)})
+	r.expect(t, "override 5", "register 1")
+}
+
+func TestAdoptionEnds(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		a, r := adopterOf(instance(5))
+		a.Run(t.Context())
+		a.HTTP(r).Do(t.Context(), key, naming.Register{Instance: instance(1)})
+		r.expect(t, "register 1")
+	})
+}
