@@ -1472,7 +1472,7 @@ paths:
       operationId: createServiceIn
       tags: [upgrade]
       summary: Creates a service.
-      description: Acts on the data model that `ver` selects; see docs/upgrade-1x-to-2.md.
+      description: Acts on the data model that `ver` selects; see docs/upgrade-reference.md.
       parameters:
       - {$ref: '#/components/parameters/ver'}
       - name: serviceName
@@ -1500,7 +1500,7 @@ paths:
       operationId: removeServiceIn
       tags: [upgrade]
       summary: Deletes a service without instances.
-      description: Acts on the data model that `ver` selects; see docs/upgrade-1x-to-2.md.
+      description: Acts on the data model that `ver` selects; see docs/upgrade-reference.md.
       parameters:
       - {$ref: '#/components/parameters/ver'}
       - name: serviceName
@@ -1525,7 +1525,7 @@ paths:
       operationId: updateServiceIn
       tags: [upgrade]
       summary: Replaces threshold, metadata and selector of a service.
-      description: Acts on the data model that `ver` selects; see docs/upgrade-1x-to-2.md.
+      description: Acts on the data model that `ver` selects; see docs/upgrade-reference.md.
       parameters:
       - {$ref: '#/components/parameters/ver'}
       - {$ref: '#/components/parameters/serviceName'}
@@ -1548,7 +1548,7 @@ paths:
       operationId: showServiceIn
       tags: [upgrade]
       summary: Returns a service.
-      description: Acts on the data model that `ver` selects; see docs/upgrade-1x-to-2.md.
+      description: Acts on the data model that `ver` selects; see docs/upgrade-reference.md.
       parameters:
       - {$ref: '#/components/parameters/ver'}
       - {$ref: '#/components/parameters/serviceName'}
@@ -1568,7 +1568,7 @@ paths:
       operationId: listServicesIn
       tags: [upgrade]
       summary: Lists the services of a group.
-      description: Acts on the data model that `ver` selects; see docs/upgrade-1x-to-2.md.
+      description: Acts on the data model that `ver` selects; see docs/upgrade-reference.md.
       parameters:
       - {$ref: '#/components/parameters/ver'}
       - {$ref: '#/components/parameters/pageNo'}
@@ -1589,7 +1589,7 @@ paths:
       operationId: searchServicesIn
       tags: [upgrade]
       summary: Searches services by name. The v1 data model returns names without groups.
-      description: Acts on the data model that `ver` selects; see docs/upgrade-1x-to-2.md.
+      description: Acts on the data model that `ver` selects; see docs/upgrade-reference.md.
       parameters:
       - {$ref: '#/components/parameters/ver'}
       - name: namespaceId
@@ -1612,7 +1612,7 @@ paths:
       operationId: registerInstanceIn
       tags: [upgrade]
       summary: Registers an instance.
-      description: Acts on the data model that `ver` selects; see docs/upgrade-1x-to-2.md.
+      description: Acts on the data model that `ver` selects; see docs/upgrade-reference.md.
       parameters:
       - {$ref: '#/components/parameters/ver'}
       - {$ref: '#/components/parameters/serviceName'}
@@ -1640,7 +1640,7 @@ paths:
       operationId: deregisterInstanceIn
       tags: [upgrade]
       summary: Removes an instance.
-      description: Acts on the data model that `ver` selects; see docs/upgrade-1x-to-2.md.
+      description: Acts on the data model that `ver` selects; see docs/upgrade-reference.md.
       parameters:
       - {$ref: '#/components/parameters/ver'}
       - {$ref: '#/components/parameters/serviceName'}
@@ -1664,7 +1664,7 @@ paths:
       operationId: updateInstanceIn
       tags: [upgrade]
       summary: Changes weight, enabled and metadata of an instance.
-      description: Acts on the data model that `ver` selects; see docs/upgrade-1x-to-2.md.
+      description: Acts on the data model that `ver` selects; see docs/upgrade-reference.md.
       parameters:
       - {$ref: '#/components/parameters/ver'}
       - {$ref: '#/components/parameters/serviceName'}
@@ -1692,7 +1692,7 @@ paths:
       operationId: showInstanceIn
       tags: [upgrade]
       summary: Returns an instance.
-      description: Acts on the data model that `ver` selects; see docs/upgrade-1x-to-2.md.
+      description: Acts on the data model that `ver` selects; see docs/upgrade-reference.md.
       parameters:
       - {$ref: '#/components/parameters/ver'}
       - {$ref: '#/components/parameters/serviceName'}
@@ -1715,7 +1715,7 @@ paths:
       operationId: listInstancesIn
       tags: [upgrade]
       summary: Lists the instances of a service.
-      description: Acts on the data model that `ver` selects; see docs/upgrade-1x-to-2.md.
+      description: Acts on the data model that `ver` selects; see docs/upgrade-reference.md.
       parameters:
       - {$ref: '#/components/parameters/ver'}
       - {$ref: '#/components/parameters/serviceName'}

@@ -24,7 +24,7 @@ type WrongLists struct {
 	Age   time.Duration // the longest time for which an instance is known to have been listed wrongly
 }
 
-// JavaFault is a wrong list that only Java can prevent, as docs/upgrade-1x-to-2.md promises. It never
+// JavaFault is a wrong list that only Java can prevent, as docs/upgrade-reference.md says. It never
 // excuses a Nactor node, or a push.
 type JavaFault struct {
 	name    string
