@@ -92,7 +92,7 @@ func playFleet(f *fleet, seed uint64) score {
 	return s
 }
 
-// Each fleet gets a good config and a bad one, and one in five one with a faint defect. docs/safe-config-changes.md has the result.
+// Each fleet gets a good config and a bad one, and one in five one with a faint defect. ADR 21 has the result.
 func TestScorecard(t *testing.T) {
 	tier.CI(t)
 	defer debug.SetGCPercent(debug.SetGCPercent(1000)) // the heap is tiny, so it would be collected all the time
