@@ -84,8 +84,8 @@ func (c *command) findTokenKey(ctx context.Context) (old bool, err error) {
 	case a.JavaSecret != nil && c.javaAccepts(ctx, a.JavaSecret):
 		return true, nil
 	}
-	return false, errors.New("the applications would lose their tokens, because Java has another token key than conf/application.properties: " +
-		"put Java's key into nacos.core.auth.plugin.nacos.token.secret.key, and a new one, if you need it, into nactor.auth.token-key. " +
+	return false, errors.New("the applications would lose their tokens, because Java does not accept the token key of conf/application.properties. " +
+		"If it is ready, put Java's key into nacos.core.auth.plugin.nacos.token.secret.key, and a new one, if you need it, into nactor.auth.token-key. " +
 		"If Java was given none, its key is " + auth.DefaultNacosSecret)
 }
 
@@ -97,12 +97,17 @@ func adminToken(key auth.Secret) string {
 func (c *command) javaAccepts(ctx context.Context, key auth.Secret) bool {
 	java := nacosclient.New(c.cfg.Self().String(), nacosclient.Options{ContextPath: c.cfg.ContextPath, Token: func() string { return adminToken(key) }})
 	defer java.Close()
-	_, err := java.Get(ctx, "/v1/ns/service/list", url.Values{"pageNo": {"1"}, "pageSize": {"1"}})
-	if nacosclient.NoSuchAPI(err) {
-		_, err = java.Get(ctx, "/v3/client/ns/instance/list", url.Values{"serviceName": {"nactor"}})
+	v1, v3 := "/v1/ns/service/list", "/v3/client/ns/instance/list"
+	if !c.hasServices() {
+		v1, v3 = "/v1/cs/history", "/v3/client/cs/config"
 	}
-	status, responded := errors.AsType[*nacosclient.StatusError](err)
-	return err == nil || (responded && !strings.Contains(strings.ToLower(status.Reason), "invalid"))
+	query, _ := url.ParseQuery("pageNo=1&pageSize=1&serviceName=nactor&search=accurate&dataId=nactor&group=nactor&groupName=nactor")
+	_, err := java.Get(ctx, v1, query)
+	if nacosclient.NoSuchAPI(err) {
+		_, err = java.Get(ctx, v3, query)
+	}
+	lacksPermission := nacosclient.Denied(err) && !strings.Contains(strings.ToLower(err.Error()), "invalid")
+	return err == nil || lacksPermission
 }
 
 // tokenKeyDigest lets machines compare their token keys without showing them.

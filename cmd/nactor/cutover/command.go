@@ -6,7 +6,6 @@ import (
 	"errors"
 	"fmt"
 	"io"
-	"net/http"
 	"os"
 	"slices"
 	"strings"
@@ -97,13 +96,13 @@ func (c *command) members() []settings.Peer {
 
 // direction is what the vote needs to know of a replacement or a return.
 type direction struct {
-	verb     string
-	toNactor bool
-	staged   phase // of a machine that can follow a decision
-	stage    func(*batch) error
-	undo     func() error
-	before   []progress.Step // they end with the decision
-	after    []progress.Step // idempotent
+	verb       string
+	runsTarget func(context.Context, settings.Peer) bool
+	staged     phase // of a machine that can follow a decision
+	stage      func(*batch) error
+	undo       func() error
+	before     []progress.Step // they end with the decision
+	after      []progress.Step // idempotent
 }
 
 // run holds the vote, unless the switch is decided, and then switches this machine.
@@ -164,14 +163,11 @@ func (c *command) connect(ctx context.Context, d direction, decided bool) error 
 	all := c.members()
 	c.task = fmt.Sprintf("%s %v with %s%s", d.verb, all, c.Release, tokenKeyDigest(c.cfg))
 	c.peers = &peers{
-		members: all,
-		self:    slices.Index(all, c.cfg.Self()),
-		key:     key,
-		hasSwitched: func(ctx context.Context, member string) bool {
-			isNactor, err := c.client.Node(member).IsNactor(ctx)
-			return err == nil && isNactor == d.toNactor
-		},
-		stage: func(b *batch) error { return c.stage(d, b) },
+		members:     all,
+		self:        slices.Index(all, c.cfg.Self()),
+		key:         key,
+		hasSwitched: d.runsTarget,
+		stage:       func(b *batch) error { return c.stage(d, b) },
 	}
 	own := vote{Task: c.task, Stance: preparing, Confirmed: c.Yes}
 	if decided {
@@ -200,19 +196,4 @@ func (c *command) seal() {
 	c.staging.Lock()
 	defer c.staging.Unlock()
 	c.sealed = true
-}
-
-// maxListing limits the response with all instances of a namespace.
-const maxListing = 1 << 30
-
-// localClient returns a client of this machine's server. Unlike those of package distro, it does not
-// pose as a server, whose writes Java would not forward to the responsible node.
-func (c *command) localClient() *nacosclient.Client {
-	header := http.Header{}
-	if c.client.IdentityKey != "" {
-		header.Set(c.client.IdentityKey, c.client.IdentityValue)
-	}
-	return nacosclient.New(c.cfg.Self().String(), nacosclient.Options{
-		Header: header, Token: func() string { return c.client.Token }, ContextPath: c.cfg.ContextPath, MaxResponse: maxListing,
-	})
 }

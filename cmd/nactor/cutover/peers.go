@@ -36,7 +36,7 @@ type peers struct {
 	self    int
 	key     guard.Key
 	// hasSwitched reports whether the wanted server runs at a member's address.
-	hasSwitched func(ctx context.Context, member string) bool
+	hasSwitched func(context.Context, settings.Peer) bool
 	stage       func(*batch) error
 
 	client  *http.Client
@@ -211,7 +211,7 @@ func (p *peers) poll(ctx context.Context, i int) {
 	}
 	probe, cancel := context.WithTimeout(ctx, exchangeTimeout)
 	defer cancel()
-	hasSwitched := p.hasSwitched(probe, p.members[i].String())
+	hasSwitched := p.hasSwitched(probe, p.members[i])
 	refused := errno.Is(err, syscall.ECONNREFUSED)
 
 	defer p.changed.Notify()

@@ -9,7 +9,6 @@ import (
 	"time"
 
 	"nactor/internal/migrate/javahome"
-	"nactor/internal/migrate/replace"
 	"nactor/internal/sys/wake"
 )
 
@@ -30,9 +29,9 @@ type launch struct {
 
 // start starts a server through systemd if the operator has said how, and otherwise directly. It also
 // does so if systemd fails, because no server at all would be worse.
-func (c *command) start(ctx context.Context, server javahome.Command, runs func() bool) (l launch, err error) {
+func (c *command) start(server javahome.Command, runs func() bool) (l launch, err error) {
 	if c.Restart != "" {
-		err := replace.RunCommand(context.WithoutCancel(ctx), c.Restart)
+		err := c.restartUnit()
 		if err == nil || runs() {
 			return l, nil
 		}
@@ -40,6 +39,24 @@ func (c *command) start(ctx context.Context, server javahome.Command, runs func(
 	}
 	_, l.exited, err = c.Env.Start(c.home, server)
 	return l, err
+}
+
+const restartTimeout = 90 * time.Second
+
+// restartUnit runs the operator's command without a terminal, so that no password prompt extends the pause.
+func (c *command) restartUnit() error {
+	_, exited, err := c.Env.Start(c.home, javahome.Command{Args: []string{"sh", "-c", c.Restart}})
+	if err == nil {
+		select {
+		case err = <-exited:
+		case <-time.After(restartTimeout):
+			err = context.DeadlineExceeded
+		}
+	}
+	if err != nil {
+		return fmt.Errorf("%s: %w; its output is in logs/start.out", c.Restart, err)
+	}
+	return nil
 }
 
 // await polls until a server is ready or has exited.

@@ -63,7 +63,7 @@ func Replace(ctx context.Context, o Options) error {
 	}
 	fmt.Fprintf(r.Out, "Replacing Nacos at %s, in %s. All of %v switch together, with a pause of a few seconds.\n", r.cfg.Self(), r.home, r.members())
 	err = r.run(ctx, direction{
-		verb: "replace", toNactor: true, staged: replaceStaged, undo: r.undo,
+		verb: "replace", runsTarget: r.runsNactor, staged: replaceStaged, undo: r.undo,
 		stage: func(b *batch) error { return r.stageBatch(ctx, b) },
 		before: []progress.Step{
 			{Name: "check this machine", Run: r.check},
@@ -84,14 +84,18 @@ func Replace(ctx context.Context, o Options) error {
 
 // isDecided reports whether the home is to run Nactor without a vote.
 func (r *replacement) isDecided(ctx context.Context) (bool, error) {
+	javaRuns := r.Machine.Java() != nil
 	switch r.plan.Phase {
 	case replacing:
+		if javaRuns { // the copy has grown old, so it is used only if another machine depends on it
+			return false, r.plan.save(r.home, replaceStaged)
+		}
 		return true, nil
-	case replaced, returnStaged:
-		return r.Machine.Java() == nil, nil // otherwise the operator has gone back by hand
-	case returning: // the way out if Java does not start
-		if _, err := r.java.State(ctx); err == nil && r.Machine.Java() != nil {
-			return false, usageError("nactor upgrade return has not finished in this home: run it again first")
+	case replaced: // if Java runs on all machines, the operator has gone back by hand
+		return !javaRuns || r.findMember(ctx, r.runsNactor) != "", nil
+	case returnStaged, returning: // the way out if Java does not start
+		if member := r.findMember(ctx, r.runsJava); member != "" {
+			return false, usageError("nactor upgrade return has not finished in this home, and Java serves at %s: run that again first", member)
 		}
 		return true, nil
 	}
@@ -161,8 +165,12 @@ func (r *replacement) undo() error {
 	if r.unstage == nil {
 		return nil
 	}
+	if r.plan.Phase == replaced { // a return needs the files of that cutover
+		return nil
+	}
+	err := javahome.Uninstall(r.home) // after an earlier run that failed to stop Java
 	r.unstage()
-	return errors.Join(r.store.close(), discard(r.home), os.RemoveAll(node.DatabaseCopyDir(r.cfg)))
+	return errors.Join(err, r.store.close(), discard(r.home), os.RemoveAll(node.DatabaseCopyDir(r.cfg)))
 }
 
 func (r *replacement) copy(ctx context.Context) (string, error) {
@@ -173,7 +181,20 @@ func (r *replacement) copy(ctx context.Context) (string, error) {
 			address := settings.Peer{Host: m.Host, Port: (&settings.Config{Port: m.Port}).RaftPort()}
 			p.Voters = append(p.Voters, raft.Server{ID: raft.ServerID(file.NewIdentity().Store), Address: raft.ServerAddress(address.String())})
 		}
-		return copyServices(ctx, r.java.SyncAPI(r.version), p, r.peers.stageOnAll)
+		if !r.hasServices() {
+			p.Began = time.Now()
+			p.Origin.At = p.Began
+			return r.peers.stageOnAll(ctx, &batch{Plan: p})
+		}
+		from := source{java: r.java.SyncAPI(r.version), others: map[settings.Peer]*nacosclient.SyncAPI{}}
+		if !r.Force {
+			for _, member := range r.peers.members[1:] {
+				client := r.clientOf(member)
+				defer client.Close()
+				from.others[member] = client.SyncAPI(r.version)
+			}
+		}
+		return from.copy(ctx, p, r.peers.stageOnAll)
 	})
 }
 
@@ -214,7 +235,7 @@ const readyTimeout = 2 * time.Minute
 func (r *replacement) startNactor(ctx context.Context) (_ string, err error) {
 	runs := func() bool { return r.nactorPID() != 0 }
 	if !runs() {
-		if r.server, err = r.start(ctx, r.Machine.ServerCommand(), runs); err != nil {
+		if r.server, err = r.start(r.Machine.ServerCommand(), runs); err != nil {
 			return "", err
 		}
 	}

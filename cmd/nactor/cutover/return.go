@@ -8,6 +8,7 @@ import (
 	"io/fs"
 	"os"
 	"path/filepath"
+	"slices"
 	"time"
 
 	"nactor/internal/migrate/javahome"
@@ -44,6 +45,9 @@ func Return(ctx context.Context, o Options) error {
 		return err
 	}
 	defer unlock()
+	if o.Machine.Java() != nil && r.plan.Phase != returning {
+		return r.keepJava(ctx)
+	}
 	if r.Stop == "" {
 		if err := r.checkUnit(ctx, javahome.Unit(r.nactorPID())); err != nil {
 			return err
@@ -55,7 +59,7 @@ func Return(ctx context.Context, o Options) error {
 		"No server responds until Java has started, which takes a minute or two. For some seconds after that, lists can be\n"+
 		"incomplete or old, and include offline instances.\n", r.cfg.Self(), r.home, r.members())
 	err = r.run(ctx, direction{
-		verb: "return", staged: returnStaged, undo: r.undo,
+		verb: "return", runsTarget: r.runsJava, staged: returnStaged, undo: r.undo,
 		stage: func(*batch) error { return nil }, // each machine already has the data
 		before: []progress.Step{
 			{Name: "check this machine", Run: r.check},
@@ -73,6 +77,21 @@ func Return(ctx context.Context, o Options) error {
 		fmt.Fprintln(r.Out, "\nDone. Java serves.")
 	}
 	return cmp.Or(err, r.server.unitErr)
+}
+
+// keepJava cleans up a home in which Java was never stopped, or was started by hand. Its data is the newer.
+func (r *rollback) keepJava(ctx context.Context) error {
+	if member := r.findMember(ctx, r.runsNactor); member != "" {
+		return usageError("Java runs in this home, but Nactor at %s: run nactor upgrade replace here first", member)
+	}
+	if err := javahome.Uninstall(r.home); err != nil {
+		return err
+	}
+	where, err := r.archive(ctx)
+	if err == nil {
+		fmt.Fprintf(r.Out, "Java already runs in this home, and keeps its own services. Nactor's data is %s\n", where)
+	}
+	return err
 }
 
 func (r *rollback) check(ctx context.Context) (string, error) {
@@ -181,7 +200,7 @@ func (r *rollback) startJava(ctx context.Context) (string, error) {
 	logged := javahome.OutputSize(r.home)
 	runs := func() bool { return r.javaPID() != 0 }
 	if !runs() {
-		if r.server, err = r.start(ctx, java, runs); err != nil {
+		if r.server, err = r.start(java, runs); err != nil {
 			return "", err
 		}
 	}
@@ -210,14 +229,17 @@ func (r *rollback) checkJavaServes(ctx context.Context) error {
 	if later, err := r.client.Node(r.cfg.Self().String()).Runs2X(ctx, r.version); !later {
 		return cmp.Or(err, errors.New("it is still in 1.x mode"))
 	}
+	if !r.hasServices() {
+		return nil
+	}
 	_, _ = r.findTokenKey(ctx) // the next request tells
 	_, err = r.java.SyncAPI(r.version).Switches(ctx)
 	return err
 }
 
 func (r *rollback) restore(ctx context.Context) (string, error) {
-	if r.peers.self != coordinator {
-		return r.awaitRestore(ctx)
+	if skipped, err := r.awaitTurn(ctx); skipped != "" || err != nil {
+		return skipped, err
 	}
 	before, after, err := readStores(r.cfg)
 	if err == nil {
@@ -235,13 +257,22 @@ func (r *rollback) restore(ctx context.Context) (string, error) {
 	return result, nil
 }
 
-func (r *rollback) awaitRestore(ctx context.Context) (string, error) {
-	done := func() bool { return r.peers.all()[coordinator].Stance == finished }
-	err := r.peers.changed.WaitUntil(ctx, func() bool { return done() || !r.peers.runs(coordinator) })
-	if done() {
-		return fmt.Sprintf("%s has done that", r.peers.members[coordinator]), nil
+// awaitTurn waits for the machines with lower addresses, and returns why this one need not give Java
+// the services, or "". One that has missed the vote leaves that to them: Java's data may be newer by now.
+func (r *rollback) awaitTurn(ctx context.Context) (skipped string, err error) {
+	done := func() bool {
+		return slices.ContainsFunc(r.peers.all(), func(v vote) bool { return v.Stance == finished })
 	}
-	return fmt.Sprintf("left to %s: unless its command has succeeded, run it again there", r.peers.members[coordinator]), err
+	earlier := r.peers.others()[:r.peers.self]
+	err = r.peers.changed.WaitUntil(ctx, func() bool { return done() || !slices.ContainsFunc(earlier, r.peers.runs) })
+	voted := r.staged.Load() && !r.inDoubt.Load()
+	switch {
+	case done():
+		return "another machine has done that", nil
+	case voted, r.peers.self == coordinator:
+		return "", err
+	}
+	return fmt.Sprintf("left to %s: unless another command has succeeded, run it again there", r.peers.members[coordinator]), err
 }
 
 func (r *rollback) archive(context.Context) (string, error) {

@@ -3,12 +3,16 @@ package cutover
 import (
 	"context"
 	"fmt"
+	"maps"
+	"slices"
 	"time"
 
 	"nactor/internal/backup"
 	"nactor/internal/migrate/reconcile"
 	"nactor/internal/nacosclient"
 	"nactor/internal/naming"
+	"nactor/internal/settings"
+	"nactor/internal/sys/wake"
 )
 
 // batch is what has changed in Java since the previous one. The first has everything.
@@ -33,8 +37,15 @@ const (
 	maxBatches = 8
 )
 
-// copyServices stages batches until the last one is recent.
-func copyServices(ctx context.Context, java *nacosclient.SyncAPI, p plan, stage func(context.Context, *batch) error) error {
+// source is the Java node that is copied, and those that it must not lag behind.
+type source struct {
+	java   *nacosclient.SyncAPI
+	others map[settings.Peer]*nacosclient.SyncAPI
+}
+
+// copy stages batches until the last one is recent.
+func (s source) copy(ctx context.Context, p plan, stage func(context.Context, *batch) error) error {
+	java := s.java
 	p.Began = time.Now()
 	switches, err := java.Switches(ctx)
 	if err != nil {
@@ -48,12 +59,15 @@ func copyServices(ctx context.Context, java *nacosclient.SyncAPI, p plan, stage 
 	for number := range maxBatches {
 		p.Origin.At = time.Now()
 		b := &batch{Number: number, Plan: p}
-		if number == 0 {
-			b.Switches = backup.SwitchesOf(switches)
-		}
 		listed, err := list(ctx)
 		if err != nil {
 			return err
+		}
+		if number == 0 {
+			b.Switches = backup.SwitchesOf(switches)
+			if err := s.checkComplete(ctx, listed, list); err != nil {
+				return err
+			}
 		}
 		if b.Services, err = readChanges(ctx, java, listed, copied); err != nil {
 			return err
@@ -66,6 +80,60 @@ func copyServices(ctx context.Context, java *nacosclient.SyncAPI, p plan, stage 
 		}
 	}
 	return nil
+}
+
+type lister = func(context.Context) (nacosclient.Lists, error)
+
+// checkComplete returns an error if another Java node has instances that the source lacks, as after
+// its restart.
+func (s source) checkComplete(ctx context.Context, listed nacosclient.Lists, list lister) error {
+	for member, other := range s.others {
+		listOther, err := other.Lister(ctx)
+		if err == nil {
+			err = awaitSubset(ctx, listOther, list, listed)
+		}
+		if err != nil {
+			return fmt.Errorf("compare with the Java node %s: %w; restart the node that is wrong, or add --force to copy this one as it is", member, err)
+		}
+	}
+	return nil
+}
+
+// comparisons is how often an instance must be missing, a second apart, to be more than in transit.
+const comparisons = 10
+
+// awaitSubset returns nil once each instance of theirs has been among ours, or gone. listed is our latest listing.
+func awaitSubset(ctx context.Context, theirs, ours lister, listed nacosclient.Lists) error {
+	var missing []string
+	for round := range comparisons {
+		other, err := theirs(ctx)
+		if err != nil {
+			return err
+		}
+		have, want := instanceSet(listed), instanceSet(other)
+		if round == 0 {
+			missing = slices.Collect(maps.Keys(want))
+		}
+		missing = slices.DeleteFunc(missing, func(name string) bool { return have[name] || !want[name] })
+		if len(missing) == 0 {
+			return nil
+		}
+		_ = wake.Sleep(ctx, time.Second) // the listing fails then
+		if listed, err = ours(ctx); err != nil {
+			return err
+		}
+	}
+	return fmt.Errorf("it lists %d instances that this one lacks, such as %s", len(missing), slices.Min(missing))
+}
+
+func instanceSet(lists nacosclient.Lists) map[string]bool {
+	set := map[string]bool{}
+	for key, list := range lists {
+		for _, in := range list.Instances {
+			set[fmt.Sprintf("%s:%d of %s", in.IP, in.Port, key)] = true
+		}
+	}
+	return set
 }
 
 // readChanges reads the services in which a listing differs from copied, which it updates.

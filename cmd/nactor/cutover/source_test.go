@@ -1,10 +1,13 @@
 package cutover
 
 import (
+	"context"
 	"fmt"
 	"net/http"
 	"net/http/httptest"
 	"testing"
+	"testing/synctest"
+	"time"
 
 	"nactor/internal/nacosclient"
 	"nactor/internal/naming"
@@ -33,4 +36,24 @@ func TestPersistentInstanceThatJavaListsAsEphemeral(t *testing.T) {
 			t.Errorf("%s: ephemeral is %v", name, got)
 		}
 	}
+}
+
+func TestSourceMustNotLackInstancesForLong(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		listsAfter := func(delay time.Duration) lister {
+			at := time.Now().Add(delay)
+			return func(context.Context) (nacosclient.Lists, error) {
+				if time.Now().Before(at) {
+					return nil, nil
+				}
+				return nacosclient.Lists{{Name: "orders"}: {Instances: []*naming.Instance{{IP: "127.0.0.1"}}}}, nil
+			}
+		}
+		if err := awaitSubset(t.Context(), listsAfter(0), listsAfter(3*time.Second), nil); err != nil {
+			t.Errorf("an instance in transit: %v", err)
+		}
+		if awaitSubset(t.Context(), listsAfter(0), listsAfter(time.Hour), nil) == nil {
+			t.Error("a missing instance was accepted")
+		}
+	})
 }
