@@ -58,7 +58,8 @@ func (c *Clients) list(q *actorpb.ClientsQuery, out *actorpb.ClientsAnswer) {
 	}
 	list := c.matching(q.Name)
 	for i := 0; q.Sort != "" && i < len(list); i++ {
-		list[i].Measured, list[i].Rate = true, list[i].Handled-before[list[i].PID]
+		list[i].Measured = true
+		list[i].Rate = float64(list[i].Handled - before[list[i].PID])
 	}
 	out.Total, out.Actors = uint64(len(list)), query.First(list, q.Sort, q.Limit)
 	out.Rate = new(query.TotalRate(list))

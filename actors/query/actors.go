@@ -65,11 +65,12 @@ func (l *Listing) Add(kind, node string, total uint64, rate *uint64, actors []*a
 }
 
 // TotalRate returns the sum of the actors' rates.
-func TotalRate(list []service.Activation) (sum uint64) {
+func TotalRate(list []service.Activation) uint64 {
+	sum := 0.0
 	for _, a := range list {
 		sum += a.Rate
 	}
-	return sum
+	return service.RoundRate(sum)
 }
 
 // Single lists the only actor of a kind, if it is in the state that f selects. err is from the query
@@ -88,7 +89,7 @@ func Single(f Filter, a Actor, err error) Listing {
 func ToActivation(a service.Activation) *actorpb.Activation {
 	return &actorpb.Activation{Identity: a.Identity, Pid: a.PID, Stats: &actorpb.ActorStats{
 		Active: a.Active, Mailbox: a.Mailbox, Handled: a.Handled, Restarts: a.Restarts, Idle: int64(a.Idle),
-		Measured: a.Measured, Rate: a.Rate, Instances: a.Instances,
+		Measured: a.Measured, Rate: service.RoundRate(a.Rate), Instances: a.Instances,
 	}}
 }
 
@@ -98,7 +99,7 @@ func FromActivation(kind, node string, m *actorpb.Activation) Actor {
 	return Actor{Kind: kind, Activation: service.Activation{
 		Identity: m.GetIdentity(), Node: node, PID: m.GetPid(), Active: s.GetActive(),
 		Mailbox: s.GetMailbox(), Handled: s.GetHandled(), Restarts: s.GetRestarts(), Idle: time.Duration(s.GetIdle()),
-		Measured: s.GetMeasured(), Rate: s.GetRate(), Instances: s.GetInstances(),
+		Measured: s.GetMeasured(), Rate: float64(s.GetRate()), Instances: s.GetInstances(),
 	}}
 }
 
@@ -109,7 +110,7 @@ func Compare(sort string) func(a, b service.Activation) int {
 		c := 0
 		switch sort {
 		case "rate":
-			c = cmp.Compare(b.Rate, a.Rate)
+			c = cmp.Compare(service.RoundRate(b.Rate), service.RoundRate(a.Rate)) // as other nodes get it
 		case "mailbox":
 			c = cmp.Compare(b.Mailbox, a.Mailbox)
 		case "restarts":

@@ -214,7 +214,7 @@ func TestRateOfNodes(t *testing.T) {
 		n.SetTopology(actorstest.OwnedBy("a", "b"))
 		var clients sync.WaitGroup
 		defer clients.Wait()
-		for s := range 3 {
+		for s := range 15 { // each counts as one heartbeat in 5 s
 			clients.Go(func() {
 				time.Sleep(time.Second / 2)
 				if _, err := n.Do(t.Context(), service(s), naming.Register{Instance: instance(1)}); err != nil {
@@ -223,7 +223,7 @@ func TestRateOfNodes(t *testing.T) {
 			})
 		}
 		got := n.Querier.Actors(t.Context(), query.Filter{Sort: "rate", Limit: 1}).Nodes
-		want := map[string]query.Share{"a": {Total: 3, Rate: 3}, "b": {Total: 5, Rate: 7, Partial: true}}
+		want := map[string]query.Share{"a": {Total: 15, Rate: 3}, "b": {Total: 5, Rate: 7, Partial: true}}
 		if !maps.Equal(got, want) {
 			t.Errorf("got %+v, want %+v", got, want)
 		}
@@ -293,7 +293,11 @@ func TestSortedActors(t *testing.T) {
 			}
 		}
 		for sort, first := range map[string]int{"": 0, "instances": 1, "rate": 2} {
-			time.AfterFunc(time.Second/2, func() { register(2, 0) })
+			time.AfterFunc(time.Second/2, func() {
+				for range 3 {
+					register(2, 0)
+				}
+			})
 			began := time.Now()
 			l := n.Querier.Actors(t.Context(), query.Filter{Sort: sort, Limit: 1})
 			if l.Total != 3 || len(l.Actors) != 1 || l.Actors[0].Identity != service(first).String() || l.Actors[0].Measured != (sort != "") ||

@@ -22,8 +22,8 @@ type Activation struct {
 
 	// Only in a sorted list.
 	Measured  bool
-	Rate      uint64 // per second; see [Host.Rates]
-	Instances uint64 // of a service
+	Rate      float64 // per second; see [Host.Rates] and [smoothRate]
+	Instances uint64  // of a service
 }
 
 // Info is the detail view of a service.
@@ -135,7 +135,9 @@ func (h *Host) List(substr string, rates map[naming.Key]uint64) (out []Activatio
 			continue
 		}
 		if a.Measured = rates != nil; a.Measured {
-			a.Rate, a.Instances = rates[e.key], uint64(countOf(h.cfg.Views.View(e.key)).instances())
+			v := h.cfg.Views.View(e.key)
+			a.Rate = smoothRate(rates[e.key], v, now)
+			a.Instances = uint64(countOf(v).instances())
 		}
 		out = append(out, a)
 	}

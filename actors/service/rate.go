@@ -1,6 +1,8 @@
 package service
 
 import (
+	"cmp"
+	"math"
 	"sync"
 	"sync/atomic"
 	"time"
@@ -48,4 +50,37 @@ func (h *Host) Rates() map[naming.Key]uint64 {
 		return h.sample.swap(false), nil
 	})
 	return rates.(map[naming.Key]uint64)
+}
+
+// smoothRate returns a service's rate from a sample that has just ended. Instances that started together
+// send their heartbeats in bursts, which most samples miss. So the latest heartbeat of each instance is
+// spread over its interval, whether or not the sample has counted it.
+func smoothRate(sampled uint64, v *naming.View, now naming.Instant) float64 {
+	if v == nil {
+		return float64(sampled)
+	}
+	heartbeats := 0.0
+	for _, in := range v.Instances {
+		sendsHeartbeats := in.Client == nil && in.Clock != nil && in.Clock.LastBeat() != 0
+		if !sendsHeartbeats {
+			continue
+		}
+		interval := cmp.Or(naming.BeatInterval(in.Metadata), naming.DefaultBeatInterval)
+		age := now.Since(in.Clock.LastBeat())
+		if age < interval+interval/2 { // the next one may be a little late
+			heartbeats += 1 / interval.Seconds()
+		}
+		if age < SampleTime && sampled > 0 {
+			sampled--
+		}
+	}
+	return float64(sampled) + heartbeats
+}
+
+// RoundRate returns a rate as a whole number, which is 0 only if there are no messages.
+func RoundRate(rate float64) uint64 {
+	if rate == 0 {
+		return 0
+	}
+	return max(1, uint64(math.Round(rate)))
 }

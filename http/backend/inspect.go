@@ -98,7 +98,7 @@ func (in *Inspector) row(a query.Actor) adminapi.Actor {
 		Mailbox: a.Mailbox, Handled: a.Handled, Restarts: a.Restarts, IdleMillis: millis(a.Idle),
 	}
 	if a.Measured {
-		row.Rate = &a.Rate
+		row.Rate = new(service.RoundRate(a.Rate))
 	}
 	if a.Measured && a.Kind == service.Kind {
 		row.Instances = &a.Instances
