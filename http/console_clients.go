@@ -67,7 +67,7 @@ func (r *request) showClients() error {
 			list = append(list, c)
 		}
 	}
-	slices.SortFunc(list, func(a, b *clientSummary) int { return cmp.Compare(a.IP, b.IP) })
+	slices.SortFunc(list, func(a, b *clientSummary) int { return ipaddr.Compare(a.IP, b.IP) })
 	return r.result(struct {
 		Count   int              `json:"count"`
 		Clients []*clientSummary `json:"clients"`

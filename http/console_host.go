@@ -101,7 +101,7 @@ func absentOverrides(v *naming.View) (list []naming.Addr) {
 		}
 	}
 	slices.SortFunc(list, func(a, b naming.Addr) int {
-		return cmp.Or(cmp.Compare(a.IP, b.IP), cmp.Compare(a.Port, b.Port), cmp.Compare(a.Cluster, b.Cluster))
+		return cmp.Or(ipaddr.Compare(a.IP, b.IP), cmp.Compare(a.Port, b.Port), cmp.Compare(a.Cluster, b.Cluster))
 	})
 	return list
 }
@@ -147,7 +147,7 @@ func (r *request) offlineHosts() offlineHosts {
 			ips = append(ips, in.ip)
 		}
 	}
-	slices.Sort(ips)
+	slices.SortFunc(ips, ipaddr.Compare)
 	ips = slices.Compact(ips)
 	return offlineHosts{Count: len(ips), IPs: ips[:min(len(ips), maxUnhealthyListed)]}
 }

@@ -35,11 +35,15 @@ func compareResults(a, b adminapi.SearchResult) int {
 
 // ranking keeps the first distinct results, and one beyond its limit to show that there are more.
 type ranking struct {
-	limit int
-	list  []adminapi.SearchResult
+	limit     int
+	namespace string // "" for all
+	list      []adminapi.SearchResult
 }
 
 func (k *ranking) add(found adminapi.SearchResult) {
+	if k.namespace != "" && found.Namespace != k.namespace {
+		return
+	}
 	if i, known := slices.BinarySearchFunc(k.list, found, compareResults); !known && i <= k.limit {
 		k.list = slices.Insert(k.list[:min(len(k.list), k.limit)], i, found)
 	}
@@ -49,13 +53,14 @@ func (k *ranking) add(found adminapi.SearchResult) {
 // letter case. It makes one pass over this node's copies, and so activates no grain.
 func (r *request) search() error {
 	text, limit := strings.ToLower(strings.TrimSpace(r.filterParam("text"))), r.intOr("limit", 20)
+	empty := ranking{limit: limit, namespace: r.filterParam("namespaceId")}
 	if r.err == nil && (text == "" || limit < 1 || limit > maxSearchLimit) {
 		return errdefs.Invalid("a search needs a text, and a limit from 1 to %d", maxSearchLimit)
 	}
 	if err := cmp.Or(r.err, r.checkConfigsReady()); err != nil { // without all configs, it may lack services too
 		return err
 	}
-	services, dataIDs, instances := ranking{limit: limit}, ranking{limit: limit}, ranking{limit: limit}
+	services, dataIDs, instances := empty, empty, empty
 	if r.s.cfg.Functions != "config" {
 		r.searchRegistry(text, &services, &instances)
 	}
@@ -66,7 +71,7 @@ func (r *request) search() error {
 			}
 		}
 	}
-	servers := ranking{limit: limit}
+	servers := empty
 	if err := r.searchMCPServers(text, &servers); err != nil {
 		return err
 	}

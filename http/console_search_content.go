@@ -30,6 +30,7 @@ func contentSearchRows() []row {
 func (r *request) searchContent() error {
 	text := strings.TrimSpace(r.filterParam("text"))
 	limit := r.intOr("limit", 100)
+	namespace := r.filterParam("namespaceId")
 	if err := cmp.Or(r.err, r.checkConfigsReady()); err != nil {
 		return err
 	}
@@ -50,6 +51,9 @@ func (r *request) searchContent() error {
 	case <-ctx.Done():
 		return errdefs.Unavailable("this server is busy with other searches: try again")
 	}
-	names := slices.DeleteFunc(r.s.cfg.Configs.Names(), func(n configs.Name) bool { return !r.allowsConfig(auth.Read, n.Key) })
+	names := slices.DeleteFunc(r.s.cfg.Configs.Names(), func(n configs.Name) bool {
+		elsewhere := namespace != "" && n.Namespace != configs.Namespace(namespace)
+		return elsewhere || !r.allowsConfig(auth.Read, n.Key)
+	})
 	return r.result(grep.Search(ctx, names, r.s.cfg.Configs.Read, text, limit))
 }

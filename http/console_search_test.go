@@ -21,12 +21,14 @@ func TestSearch(t *testing.T) {
 	r.publish(t, "dataId=CART.yaml&group=G&content=a&tenant=dev")
 	commands := len(r.commands)
 	for query, want := range map[string]string{
-		"cArT":         "prod/Cart public/a-cart public/b-cart dev/CART.yaml false",
-		"cart&limit=3": "prod/Cart public/a-cart public/b-cart dev/CART.yaml false",
-		"cart&limit=1": "prod/Cart dev/CART.yaml true",
-		"+0.0.1+":      "prod/Cart127.0.0.1:80 public/a-cart127.0.0.10:80 false",
-		"1]:80":        "public/b-cart[::1]:80 false",
-		"c*t":          "false",
+		"cArT":                            "prod/Cart public/a-cart public/b-cart dev/CART.yaml false",
+		"cart&limit=3":                    "prod/Cart public/a-cart public/b-cart dev/CART.yaml false",
+		"cart&limit=1":                    "prod/Cart dev/CART.yaml true",
+		"+0.0.1+":                         "prod/Cart127.0.0.1:80 public/a-cart127.0.0.10:80 false",
+		"1]:80":                           "public/b-cart[::1]:80 false",
+		"cart&limit=1&namespaceId=public": "public/a-cart true",
+		"cart&namespaceId=dev":            "dev/CART.yaml false",
+		"c*t":                             "false",
 	} {
 		var resp struct {
 			Data struct {
@@ -63,6 +65,10 @@ func TestSearchContent(t *testing.T) {
 			t.Errorf("two lines: got %v, want status 400", got)
 		}
 	}
+	inDev := r.send("POST", contentSearchPath, "text=S3CRET&namespaceId=dev", "Authorization: Bearer "+token(accesstest.Admin))
+	if !strings.Contains(inDev.body, `"lines":1}],"total":1,`) {
+		t.Errorf("in one namespace: got %v, want its only config", inDev)
+	}
 	if got := r.send("POST", contentSearchPath, "text=S3CRET"); got.code != 403 {
 		t.Errorf("without a login: got %v, want status 403", got)
 	}
@@ -95,5 +101,15 @@ func TestInstanceFilter(t *testing.T) {
 		{"GET", list + "zone=a", "", 200, `…"count":1`},
 		{"GET", list + "zone+.2:80", "", 200, `…"ip":"127.0.0.2"`},
 		{"GET", list + "zone=a+.2:80", "", 200, `…"count":0`},
+	})
+}
+
+func TestAddressesSortByNumber(t *testing.T) {
+	const firstPage = "pageNo=1&pageSize=1"
+	start(t).rows([]endpointCase{
+		{"POST", inst + "?serviceName=s&ip=127.0.0.10&port=80", "", 200, "ok"},
+		{"POST", inst + "?serviceName=s&ip=127.0.0.2&port=80", "", 200, "ok"},
+		{"GET", "/v1/console/clients?ip=127.0.0.&" + firstPage, "", 200, `…"ip":"127.0.0.2"`},
+		{"GET", "/v1/ns/catalog/instances?serviceName=s&clusterName=&withOverrides=true&" + firstPage, "", 200, `…"ip":"127.0.0.2"`},
 	})
 }

@@ -64,7 +64,8 @@ func (r *request) catalogInstances() error {
 			list = append(list, in)
 		}
 	}
-	if withOverrides {
+	if withOverrides { // for the console and the commands
+		slices.SortStableFunc(list, func(a, b *naming.Instance) int { return ipaddr.Compare(a.IP, b.IP) })
 		return r.listWithOverrides(v, pageOf(list, no, size), len(list))
 	}
 	r.json(wire.AppendCatalogInstances(r.begin(), "list", key, pageOf(list, no, size), len(list), r.usesV1Model()))

@@ -14,6 +14,7 @@ import (
 
 	"nactor/internal/events"
 	"nactor/internal/naming"
+	"nactor/internal/sys/ipaddr"
 )
 
 const (
@@ -65,7 +66,7 @@ func appName(app string) string {
 // more. It takes one of each application in turn, so that a large one hides no other. It modifies all.
 func selectConsumers(all []Consumer, limit int) (list []Consumer, more bool) {
 	slices.SortFunc(all, func(a, b Consumer) int {
-		return cmp.Or(cmp.Compare(a.App, b.App), cmp.Compare(a.IP, b.IP))
+		return cmp.Or(cmp.Compare(a.App, b.App), ipaddr.Compare(a.IP, b.IP))
 	})
 	all = slices.Compact(all)
 	for turn := 0; len(list) < min(limit, len(all)); turn++ {

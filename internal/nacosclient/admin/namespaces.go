@@ -62,17 +62,28 @@ func (c *Client) DeleteNamespace(ctx context.Context, id string) error {
 	return c.WithLoginHint(err)
 }
 
-// Search returns up to limit results of each kind from all namespaces, and whether there are more.
-func (c *Client) Search(ctx context.Context, text string, limit int) (list []adminapi.SearchResult, more bool, err error) {
+// Search returns up to limit results of each kind whose name or address contains text, and whether
+// there are more. An empty namespace means all.
+func (c *Client) Search(ctx context.Context, namespace, text string, limit int) (list []adminapi.SearchResult, more bool, err error) {
 	data := struct{ Results, More any }{&list, &more}
-	err = c.getJSON(ctx, "/v1/console/search", url.Values{"text": {text}, "limit": {strconv.Itoa(limit)}}, &struct{ Data any }{&data})
+	err = c.getJSON(ctx, "/v1/console/search", searchParams(namespace, text, limit), &struct{ Data any }{&data})
+	if namespace != "" { // 0.6.0 ignores it
+		list = slices.DeleteFunc(list, func(r adminapi.SearchResult) bool { return r.Namespace != namespace })
+	}
 	return list, more, needsRelease(err, "search all namespaces")
 }
 
-// SearchContent returns up to limit configs of all namespaces that contain text.
-func (c *Client) SearchContent(ctx context.Context, text string, limit int) (found grep.Result, err error) {
-	err = c.postForData(ctx, "/v1/console/search/content", url.Values{"text": {text}, "limit": {strconv.Itoa(limit)}}, &found)
+// SearchContent returns up to limit configs that contain text. An empty namespace means all.
+func (c *Client) SearchContent(ctx context.Context, namespace, text string, limit int) (found grep.Result, err error) {
+	err = c.postForData(ctx, "/v1/console/search/content", searchParams(namespace, text, limit), &found)
+	if namespace != "" { // 0.6.0 ignores it
+		found.Matches = slices.DeleteFunc(found.Matches, func(m grep.Match) bool { return m.Namespace != namespace })
+	}
 	return found, needsRelease(err, "search the content of configs")
+}
+
+func searchParams(namespace, text string, limit int) url.Values {
+	return url.Values{"namespaceId": {namespace}, "text": {text}, "limit": {strconv.Itoa(limit)}}
 }
 
 // needsRelease explains the error of a server that lacks an API.

@@ -35,6 +35,21 @@ func Canonical(host string) string {
 // Equal reports whether a and b are spellings of the same host.
 func Equal(a, b string) bool { return a == b || Canonical(a) == Canonical(b) }
 
+// Compare orders hosts for display: IPv4 and then IPv6 addresses by number, and then names.
+func Compare(a, b string) int {
+	x, aIsIP := Parse(a)
+	y, bIsIP := Parse(b)
+	switch {
+	case aIsIP && bIsIP:
+		return x.Compare(y)
+	case aIsIP:
+		return -1
+	case bIsIP:
+		return 1
+	}
+	return strings.Compare(a, b)
+}
+
 // Unbracket removes the brackets around an IPv6 address, and changes nothing else.
 func Unbracket(host string) string {
 	bracketed := strings.HasPrefix(host, "[") && strings.HasSuffix(host, "]")

@@ -72,3 +72,14 @@ func TestNames(t *testing.T) {
 		}
 	}
 }
+
+func TestCompare(t *testing.T) {
+	sorted := []string{"9.0.0.1", "10.0.0.2", "10.0.0.10", "[::a]", "::10", "1.example", "db"}
+	for i, a := range sorted {
+		for _, b := range sorted[i+1:] {
+			if Compare(a, b) >= 0 || Compare(b, a) <= 0 {
+				t.Errorf("%s does not sort before %s", a, b)
+			}
+		}
+	}
+}

@@ -19,7 +19,7 @@ func SearchCommand() *cobra.Command {
 	var s cli.Scope
 	var limit int
 	var content bool
-	c := s.Unscoped(&cobra.Command{
+	c := s.AllNamespaces(&cobra.Command{
 		Use:   "search TEXT",
 		Short: "Find names, addresses or config content in all namespaces",
 		Long: `Lists the services, configs, MCP servers and instances whose name or address contains
@@ -29,7 +29,7 @@ With --content, it lists the configs and gray releases that contain TEXT, each w
 first matching line and the number of such lines. It skips encrypted configs. Standard
 error says what was not searched.`,
 		Example: `  nactor search cart
-  nactor search --content redis-01`,
+  nactor search --content redis-01 -n prod`,
 		Args: cli.OneArg("TEXT"),
 		RunE: func(cmd *cobra.Command, args []string) error {
 			if !content {
@@ -47,7 +47,7 @@ error says what was not searched.`,
 }
 
 func searchNames(cmd *cobra.Command, s *cli.Scope, text string, limit int) error {
-	list, more, err := s.Client().Search(cmd.Context(), text, limit)
+	list, more, err := s.Client().Search(cmd.Context(), s.Namespace, text, limit)
 	if err != nil {
 		return err
 	}
@@ -66,7 +66,7 @@ func searchNames(cmd *cobra.Command, s *cli.Scope, text string, limit int) error
 }
 
 func searchContent(cmd *cobra.Command, s *cli.Scope, text string, limit int) error {
-	found, err := s.Client().SearchContent(cmd.Context(), text, limit)
+	found, err := s.Client().SearchContent(cmd.Context(), s.Namespace, text, limit)
 	if err != nil {
 		return err
 	}
