@@ -74,6 +74,9 @@ func TestDailyCommands(t *testing.T) {
 	run("config rollback orders.yaml -n prod", "")
 	run("config get orders.yaml -n prod", "pool: 1")
 	run("search orders", "orders.yaml")
+	run("search orders -n public --json", "[]")
+	run("search --content POOL -n prod", "1: pool: 1")
+	run("search --content POOL -n public --json", "[]")
 	run("search --content POOL", "1: pool: 1")
 	if code, _, stderr := runCLI("config", "list", "orders", "-n", "prod", "--server", addr); code != 0 || !strings.Contains(stderr, "nactor search") {
 		t.Errorf("config list without a match: got exit code %d and %q, want 0 and a hint at nactor search", code, stderr)

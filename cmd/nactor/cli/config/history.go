@@ -31,6 +31,8 @@ type change struct {
 	IP      string `json:"ip"`
 	Added   int    `json:"linesAdded"`
 	Removed int    `json:"linesRemoved"`
+	// Rollback is known only while the timeline has the change.
+	Rollback bool `json:"rollback,omitempty"`
 
 	before, after admin.Config // Content is empty if the config did not exist
 	entry         *admin.HistoryEntry
@@ -38,10 +40,17 @@ type change struct {
 
 // description returns the kind of the change for a table.
 func (c *change) description() string {
-	if c.Gray == "" {
-		return c.Kind
+	kind := c.Kind
+	switch {
+	case c.Rollback && kind == "created":
+		kind = "restored"
+	case c.Rollback:
+		kind = "rolled back"
 	}
-	return "gray " + cli.Cell(c.Gray) + " " + c.Kind
+	if c.Gray == "" {
+		return kind
+	}
+	return "gray " + cli.Cell(c.Gray) + " " + kind
 }
 
 // changes yields the changes to a config, newest first.
@@ -160,6 +169,7 @@ func configHistoryCommand() *cobra.Command {
 			if len(list) == 0 {
 				return errNoHistory(s.key(args[0]))
 			}
+			s.markRollbacks(cmd.Context(), s.key(args[0]), list)
 			return s.Print(cmd, list, func(w io.Writer) {
 				fmt.Fprintln(w, "ID\tTIME\tCHANGE\tLINES\tUSER\tIP")
 				for _, c := range list {
