@@ -145,7 +145,7 @@ func configNames(keys []configs.Key) (out []configName) {
 // importAll imports configs and responds with the outcome, including the ignored entries.
 func (r *request) importAll(list []*configs.Publish, ignored []archive.Skipped, cause events.Cause, message string) error {
 	if r.springBool("preview", false) {
-		return r.previewImport(list, ignored)
+		return r.previewImport(list, ignored, cause)
 	}
 	policy, ok := configs.ParsePolicy(r.stringOr("policy", ""))
 	if !ok {

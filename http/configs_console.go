@@ -11,7 +11,9 @@ import (
 	"nactor/internal/configs/center"
 	"nactor/internal/configs/syntax"
 	"nactor/internal/errdefs"
+	"nactor/internal/events"
 	"nactor/internal/naming"
+	"nactor/internal/sys/ipaddr"
 )
 
 // Config endpoints that only Nactor's console uses.
@@ -41,7 +43,7 @@ var configOrders = map[string]func(a, b center.SearchResult) int{
 	"dataId":   func(a, b center.SearchResult) int { return cmp.Compare(a.DataID, b.DataID) },
 	"modified": func(a, b center.SearchResult) int { return cmp.Compare(a.Modified, b.Modified) },
 	"author": func(a, b center.SearchResult) int {
-		return cmp.Or(cmp.Compare(a.User, b.User), cmp.Compare(a.IP, b.IP))
+		return cmp.Or(cmp.Compare(a.User, b.User), ipaddr.Compare(a.IP, b.IP))
 	},
 }
 
@@ -134,20 +136,28 @@ func (r *request) listGrayReleases() error {
 }
 
 // previewImport is a dry run of an import: it reports what would happen to each config.
-func (r *request) previewImport(list []*configs.Publish, ignored []archive.Skipped) error {
+func (r *request) previewImport(list []*configs.Publish, ignored []archive.Skipped, cause events.Cause) error {
 	type item struct {
 		configName
 		Exists bool `json:"exists"`
 		Same   bool `json:"same"` // the existing content is identical
 		Gray   bool `json:"hasGrayRelease,omitempty"`
+		// Content is for a diff. A clone has none: its sources can be read, and have no limit in total.
+		Content string `json:"content,omitempty"`
 	}
 	items := []item{}
 	for _, p := range list {
+		if err := r.s.cfg.Configs.Check(p); err != nil {
+			return errdefs.Rejected("%s/%s: %w", errdefs.Excerpt(p.Group), errdefs.Excerpt(p.DataID), err)
+		}
 		i := item{configName: configName{p.DataID, p.Group}}
 		if e := r.s.cfg.Configs.Entry(p.Key); e != nil && e.Main != nil {
 			md5 := r.s.cfg.Configs.StoredMD5(p.Key, configs.Caller{}, configs.MD5(p.Content))
 			i.Exists, i.Same = true, e.Main.MD5 == md5 && r.allowsConfig(auth.Read, p.Key)
 			i.Gray = e.HasGrayRelease() && r.allowsConfig(auth.Read, p.Key)
+		}
+		if cause == events.Import && i.Exists && !i.Same {
+			i.Content = p.Content
 		}
 		items = append(items, i)
 	}

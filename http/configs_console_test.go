@@ -41,6 +41,10 @@ func TestConsoleConfigEndpoints(t *testing.T) {
 			t.Errorf("%s %s: %.500v, want %s", tt.method, tt.target, a, tt.want)
 		}
 	}
+	badName := strings.Replace(cloneBody, "{", `{"dataId":"a b",`, 1)
+	if a := r.send("POST", "/v1/cs/configs?clone=true&preview=true&tenant=prod", badName); !strings.Contains(a.body, "invalid dataId") {
+		t.Errorf("the preview of a copy with an invalid name: %v", a)
+	}
 }
 
 // A search is sorted before it is paged, and on request shows each config's latest change.

@@ -2601,7 +2601,7 @@ paths:
         schema: {type: string, default: ABORT}
       - name: preview
         in: query
-        description: 'Dry run for `import` or `clone`: `data.items` reports whether each config exists, has the same content, and has a gray release.'
+        description: 'Dry run for `import` or `clone`: `data.items` reports whether each config exists, has the same content, and has a gray release. For an import, an item that differs has the archive''s `content`.'
         schema: {type: boolean, default: false}
       - name: namespace
         in: query
@@ -3931,6 +3931,7 @@ paths:
         in: query
         description: The most results of each kind.
         schema: {type: integer, default: 20, minimum: 1, maximum: 500}
+      - {name: namespaceId, in: query, description: 'Only this namespace, such as `public`.', schema: {type: string}}
       responses:
         '200': {$ref: '#/components/responses/SearchResults'}
         '400': {$ref: '#/components/responses/Invalid'}
@@ -3943,6 +3944,7 @@ paths:
       parameters:
       - {name: text, in: query, required: true, description: As with GET., schema: {type: string}, example: orders}
       - {name: limit, in: query, description: As with GET., schema: {type: integer, default: 20, minimum: 1, maximum: 500}}
+      - {name: namespaceId, in: query, description: 'Only this namespace, such as `public`.', schema: {type: string}}
       responses:
         '200': {$ref: '#/components/responses/SearchResults'}
         '400': {$ref: '#/components/responses/Invalid'}
@@ -4016,6 +4018,7 @@ paths:
         schema: {type: string}
         example: redis-01
       - {name: limit, in: query, description: The most results., schema: {type: integer, default: 100, minimum: 1, maximum: 500}}
+      - {name: namespaceId, in: query, description: 'Only this namespace, such as `public`.', schema: {type: string}}
       responses:
         '200':
           description: Success.
@@ -10279,7 +10282,7 @@ components:
         restarts: {type: integer, description: Restarts by its supervisor.}
         idleMillis: {type: integer, description: Time since its last activity. Omitted before the first message.}
         instances: {type: integer, description: 'With `sort`, of a service.'}
-        rate: {type: integer, description: "With `sort`: the requests that reached a service's owner in a second, with heartbeats, or the messages of a client."}
+        rate: {type: integer, description: "With `sort`: the requests that reached a service's owner in a second, with heartbeats averaged over their interval, or the messages of a client."}
       required: [identity, kind, node]
       additionalProperties: false
     ActorDetail:
