@@ -8,7 +8,7 @@
 // A page module exports title(query) and view(data, query), and optionally:
 //
 //	load(query, signal)  fetches the data for view; polled while the tab is visible
-//	pollInterval         the polling interval in ms (default 3000)
+//	pollInterval         the polling interval in ms (default 3000); Infinity only retries a failure
 //	namespaced           the page has a namespace selector
 //	parentPage           for a page that is not in the menu, the page that links to it
 //	adminOnly            the menu shows the page to administrators only

@@ -45,6 +45,7 @@ func TestConfigs(t *testing.T) {
 	p.click("Publish")
 	clientsRead("pool: 20\nttl: 30")
 	p.waitForText("created")
+	p.waitForText("Published. No clients are listening")
 	p.setEditor("pool: 40\nttl: 30")
 	p.click("Publish…")
 	p.waitForDiff("pool: 20", "pool: 40")
@@ -58,6 +59,7 @@ func TestConfigs(t *testing.T) {
 	p.choose("Method", "gray")
 	p.fill("Beta release IPs", "10.0.0.5")
 	p.click("Publish")
+	p.waitForText("The gray release is published.")
 	p.waitForText("Gray release target")
 	clientsRead("pool: 40\nttl: 30")
 
@@ -107,33 +109,40 @@ func TestConfigs(t *testing.T) {
 	p.waitUntil("the gray release has ended", "!document.body.innerText.includes('Gray release target')")
 	clientsRead("pool: 60")
 
-	// An export can be imported, and existing configs are skipped.
+	// An import changes nothing before its preview is confirmed.
 	p.click("Configurations")
 	p.eval(`URL.createObjectURL = file => { window.archive = file; return '#/configs' }`)
 	p.click("Export")
 	p.waitUntil("there is an archive", "window.archive")
-	importArchive := func(policy string) {
+	previewImport := func(data string) {
+		p.waitForNoDialog()
 		p.click("Import…")
 		p.eval(`(() => {
 			const files = new DataTransfer()
-			files.items.add(new File([window.archive], 'a.zip'))
+			files.items.add(new File([` + data + `], 'a.zip'))
 			document.querySelector('dialog [type=file]').files = files.files
-			document.querySelector('dialog [name=policy]').value = '` + policy + `'
 		})()`)
-		p.click("Import")
+		p.click("Preview")
 	}
-	importArchive("SKIP")
-	p.waitForText("0 imported")
-	p.waitForText("Not imported: orders.yaml")
+	previewImport("window.archive")
+	p.waitForText("1 unchanged")
 	p.click("Close")
 
-	// Overwriting a config that has a gray release needs a confirmation.
 	mustSend(t, s.Addr, "POST", ordersConfig+"&content=pool:+70")
 	mustSend(t, s.Addr, "POST", ordersConfig+"&content=pool:+80&tag=green")
-	importArchive("OVERWRITE")
+	previewImport("window.archive.slice(0, -30)")
+	p.waitForText("the file is damaged")
+	p.click("Cancel")
+	previewImport("window.archive")
+	p.waitForText("skipped exists with different content")
+	p.choose("If a configuration already exists", "OVERWRITE")
 	p.waitForText("These configurations have a gray release.")
+	p.eval("document.querySelector('dialog summary').click()")
+	p.waitForDiff("pool: 70", "pool: 60")
 	clientsRead("pool: 70")
-	p.click("Overwrite")
+	p.click("Import")
+	p.waitForText("1 imported")
+	p.waitForText("1 changed")
 	clientsRead("pool: 60")
 }
 
@@ -157,13 +166,14 @@ func TestCloneAndDeleteConfigs(t *testing.T) {
 	p.eval("document.querySelector('th input').click()")
 	p.waitForText("2 selected")
 	p.click("Clone…")
-	p.click("Continue")
-	p.waitForText("already exist with different content: 1.")
+	p.choose("Target namespace", "prod")
+	p.click("Preview")
+	p.choose("If a configuration already exists", "OVERWRITE")
+	p.waitForText("1 changed")
 	p.waitForText("These configurations have a gray release.")
 	p.eval("document.querySelector('dialog summary').click()")
 	p.waitForDiff("b: 0", "b: 1")
 	p.checkFits("clone")
-	p.eval(`document.querySelector('dialog [name=policy]').value = 'OVERWRITE'`)
 	p.click("Clone")
 	p.waitForText("2 cloned")
 	p.click("Close")
@@ -181,6 +191,20 @@ func TestCloneAndDeleteConfigs(t *testing.T) {
 	}
 	p.fill("Tag", "")
 	p.waitForText("Total: 1")
+
+	// Within its namespace, a copy needs another name.
+	p.eval("document.querySelector('th input').click()")
+	p.click("Clone…")
+	p.click("Preview")
+	p.waitForText("Give the copy of c.yaml another Data ID or group")
+	p.eval(`document.querySelector('[aria-label="Target Data ID: c.yaml"]').value = 'd.yaml'`)
+	p.eval(`document.querySelector('[aria-label="Target group: c.yaml"]').value = 'BANK'`)
+	p.click("Preview")
+	p.click("Clone")
+	p.waitForText("1 cloned")
+	if text := mustSend(t, s.Addr, "GET", "/v1/cs/configs?group=BANK&dataId=d.yaml"); text != "c: 1" {
+		t.Errorf("the renamed copy is %q", text)
+	}
 }
 
 // All pages of a filter are cloned, although they are too large for one request.
@@ -202,7 +226,8 @@ func TestSelectAllConfigs(t *testing.T) {
 	p.click("Select all 21")
 	p.waitForText("21 selected")
 	p.click("Clone…")
-	p.click("Continue")
+	p.choose("Target namespace", "prod")
+	p.click("Preview")
 	p.click("Clone")
 	p.waitForText("21 cloned")
 }

@@ -86,6 +86,9 @@ func TestIncident(t *testing.T) {
 	p.click("Overwrite")
 	awaitContent(t, addr, ordersYAML(20))
 	p.waitForText("Configuration orders.yaml was rolled back.")
+	p.waitUntil("the history names the rollback", `[...document.querySelectorAll('td[data-head=Change]')]
+		.slice(0, 2).map(cell => cell.innerText).join() === 'rolled back,updated'`)
+	p.waitUntil("the confirmation is in view", "document.querySelector('.published p')?.getBoundingClientRect().bottom < innerHeight")
 
 	mustSend(t, addr, "POST", "/v1/console/namespaces?customNamespaceId=prod&namespaceName=Production")
 	mustSend(t, addr, "POST", ordersConfig+"&tenant=prod&content=%s", url.QueryEscape(ordersYAML(99)))

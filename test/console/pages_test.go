@@ -58,6 +58,7 @@ var configPages = []pageCase{
 	{"config", "#/config?group=SHOP&name=orders.yaml", "created"},
 	{"gray", "#/config?ns=" + stagingID + "&group=" + longGroup + "&name=" + longService, "Gray release target"},
 	{"compare", "#/compare?group=SHOP&name=orders.yaml&left=in:prod", "jdbc:mysql"},
+	{"content-search", "#/search?q=pool", "Results: 3"},
 	{"deleted", "#/deleted", "No deleted configurations found."},
 	{"rollouts", "#/rollouts", "Open proposals"},
 	{"mcp", "#/mcp", "order-tracking"},
@@ -177,7 +178,24 @@ const cutOff = `(async () => {
 		.slice(-3).map(e => e.cloneNode().outerHTML + ' ' + e.innerText.slice(0, 60)).join('\n')
 })()`
 
-var viewports = map[string][2]int64{"phone": {390, 844}, "tablet": {820, 1180}, "desktop": {1440, 900}}
+// squeezed lists the table cells whose text takes more than three lines. An actor's identity has
+// a fourth for its kind, and metadata is a list of any length.
+const squeezed = `[...document.querySelectorAll('th, td:not(:has(.metadata))')].filter(cell => {
+	const texts = document.createTreeWalker(cell, NodeFilter.SHOW_TEXT)
+	const range = new Range()
+	let lines = 0
+	let bottom = -Infinity
+	while (texts.nextNode()) {
+		range.selectNode(texts.currentNode)
+		for (const box of range.getClientRects()) {
+			if (box.top + box.height / 2 > bottom) lines++
+			bottom = box.bottom
+		}
+	}
+	return lines > (cell.querySelector('.identity') ? 4 : 3)
+}).map(cell => cell.innerText).join('\n')`
+
+var viewports = map[string][2]int64{"phone": {390, 844}, "tablet": {820, 1180}, "desktop": {1280, 800}}
 
 // checkFits checks that nothing is cut off on a phone or a desktop, and saves screenshots if they are wanted.
 func (p *page) checkFits(name string) {
@@ -249,6 +267,9 @@ func TestPages(t *testing.T) {
 			p.eval(script + "; true")
 			p.checkAccessible(tc.name)
 			p.checkFits(tc.name)
+			if found := p.eval(squeezed); found != "" {
+				t.Errorf("these cells have too many lines on a desktop:\n%v", found)
+			}
 			if tc.name == "empty" {
 				p.press("/")
 				p.insert("customers")

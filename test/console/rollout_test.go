@@ -169,6 +169,8 @@ func TestRollout(t *testing.T) {
 	writer.click("Publish")
 	clients.await(10, "pool: 20\nttl: 5")
 	writer.waitForHistory("Rollout published", "created")
+	writer.waitForText("Published. Clients that have it: 10 of 10.")
+	writer.waitUntil("the listeners are sorted by number", "document.querySelector('[aria-label=Listeners] tr:last-child a').innerText === '127.0.1.10'")
 }
 
 // waitForHistory waits until the history's rows describe these changes.

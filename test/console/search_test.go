@@ -51,6 +51,10 @@ func TestSearch(t *testing.T) {
 	p.press("Enter")
 	p.waitForText("1: size: 5")
 	p.checkFits("search-content")
+	p.click("cart.yaml")
+	p.waitUntil("the match is marked", inEditors(".cm-searchMatch")+".some(match => match.textContent === 'size')")
+	p.eval("history.back()")
+	p.waitUntil("Back returns to the result", "location.hash.endsWith('q=SIZE') && document.activeElement.innerText === 'cart.yaml'")
 	if requested("SIZE") {
 		t.Error("the text was sent in a URL")
 	}

@@ -5,6 +5,7 @@ import { get } from './api.js'
 import { translateMessage } from './server-texts.js'
 import { commonColumns, code, ago, actorLink } from './actors.js'
 import { address as addressOf } from './instances.js'
+import { sortedByAddress } from './addresses.js'
 
 export const title = ({ name }) => (name === 'cluster' ? t('Upgrade coordinator') : (name ?? t('Actors')))
 export const parentPage = 'actors'
@@ -67,7 +68,7 @@ const Model = ({ name, serving, state, count }) => html`
     ${state.instances.length > 0 && html`
       <${Table}
         label=${name}
-        rows=${state.instances}
+        rows=${sortedByAddress(state.instances, addressOf)}
         name=${instanceKey}
         columns=${[
           address,
@@ -129,7 +130,7 @@ const Coordinator = ({ phase, lastDecision: last, votes, waitsFor }) => html`
   <h2>${t('Votes')}</h2>
   <${Rows}
     label=${t('Votes')}
-    rows=${votes}
+    rows=${sortedByAddress(votes, v => v.node)}
     name=${v => v.node}
     columns=${[
       {

@@ -5,6 +5,7 @@ import { t, number } from './i18n.js'
 import { get } from './api.js'
 import { namespaceLabel } from './namespace.js'
 import { translateMessage } from './server-texts.js'
+import { sortedByAddress } from './addresses.js'
 
 const size = 50
 
@@ -127,7 +128,7 @@ const Rate = ({ of: { rate, partialRate }, among }) =>
 
 const Nodes = ({ nodes }) => html`
   <ul class="actor-nodes" aria-label=${t('Nodes')}>
-    ${nodes.map(n => html`
+    ${sortedByAddress(nodes, n => n.node).map(n => html`
       <li key=${n.node}>
         <p class="actions">
           <b>${code(n.node)}</b>
@@ -184,7 +185,7 @@ export const view = ({ count, sort, actors, incomplete, nodes }) => html`
       rows=${actors}
       name=${a => a.identity + a.node}
       columns=${[
-        { head: t('Identity'), cell: identity },
+        { head: t('Identity'), wide: true, cell: identity },
         sort && { head: sorts().rate, cell: a => html`<${Rate} of=${a} among=${actors} />` },
         sort && {
           head: sorts().instances,

@@ -1,10 +1,8 @@
 // Config export and import, as ZIP archives that are compatible with Nacos.
-import { html } from './ui.js'
-import { refresh } from './router.js'
 import { openDialog } from './form.js'
-import { t, number } from './i18n.js'
+import { t } from './i18n.js'
 import { get, send } from './api.js'
-import { translateMessage } from './server-texts.js'
+import { reviewImport } from './import-review.js'
 
 const path = 'v1/cs/configs'
 
@@ -18,76 +16,34 @@ export async function exportConfigs(ns, search, ids = '') {
   setTimeout(() => URL.revokeObjectURL(file), 60_000) // some browsers read it only after the user picks a location
 }
 
-// policyField is the form field that selects how to handle configs that already exist.
-export const policyField = () => ({
-  name: 'policy',
-  label: t('If a configuration already exists'),
-  options: [
-    { value: 'SKIP', label: t('Skip') },
-    { value: 'OVERWRITE', label: t('Overwrite') },
-    { value: 'ABORT', label: t('Abort') },
-  ],
-})
-
-// showImportResult reports the outcome of an import or clone.
-export function showImportResult({ succCount, failData = [], skipData = [], unrecognizedData = [] }, title) {
-  const notImported = [...failData, ...skipData]
-    .map(c => c.dataId)
-    .concat(unrecognizedData.map(u => translateMessage(u.reason ? `${u.itemName}: ${u.reason}` : u.itemName)))
-  refresh()
-  openDialog({
-    title: title(number(succCount)),
-    body: notImported.length > 0 && html`
-      <p class="names" tabindex="0">${t('Not imported: {names}', { names: notImported.join(', ') })}</p>
-    `,
-  })
-}
-
-// withGrayRelease returns the items of a preview that would be overwritten while they have a gray release.
-export const withGrayRelease = items => items.filter(i => i.hasGrayRelease && !i.same)
-
-export const GrayNote = ({ list }) =>
-  list.length > 0 && html`
-    <div class="note">
-      <p>
-        ${t('These configurations have a gray release. Its clients keep it and do not get the new content; a rollout is stopped.')}
-      </p>
-      <ul class="names" tabindex="0" aria-label=${t('Configurations')}>
-        ${list.map(i => html`
-          <li>${i.group} / ${i.dataId}</li>
-        `)}
-      </ul>
-    </div>
-  `
-
 export const importConfigs = (ns = '') =>
   openDialog({
     title: t('Import configurations'),
     ns,
-    action: t('Import'),
+    action: t('Preview'),
     text: t('Import a ZIP file exported from Nactor or Nacos.'),
-    fields: [{ name: 'file', label: t('ZIP file'), type: 'file', accept: '.zip' }, policyField()],
-    run: async ({ file, policy }) => {
-      const form = new FormData()
-      form.set('file', file)
-      const request = async more =>
-        (
-          await send(
-            'POST',
-            `${path}?${new URLSearchParams({ import: true, namespace: ns, policy, ...more })}`,
-            form,
-          )
-        ).data
-      const run = async () => showImportResult(await request(), n => t('{n} imported', { n }))
-      const gray = policy === 'OVERWRITE' ? withGrayRelease((await request({ preview: true })).items) : []
-      if (!gray.length) return run()
-      openDialog({
-        title: t('Import configurations'),
-        ns,
-        action: t('Overwrite'),
-        danger: true,
-        body: html`<${GrayNote} list=${gray} />`,
-        run,
-      })
-    },
+    fields: [{ name: 'file', label: t('ZIP file'), type: 'file', accept: '.zip' }],
+    run: ({ file }) => review(ns, file),
   })
+
+function review(ns, file) {
+  const form = new FormData()
+  form.set('file', file)
+  const request = async params => {
+    const query = new URLSearchParams({ import: true, namespace: ns, ...params })
+    return (await send('POST', `${path}?${query}`, form)).data
+  }
+  // A node of 0.6.0 sends no content.
+  const withContent = item => (item.content ? { ...item, loadContent: () => item.content } : item)
+  return reviewImport({
+    ns,
+    title: t('Import {what}?', { what: file.name }),
+    action: t('Import'),
+    resultTitle: n => t('{n} imported', { n }),
+    preview: async () => {
+      const plan = await request({ preview: true })
+      return { ...plan, items: plan.items.map(withContent) }
+    },
+    write: policy => request({ policy }),
+  })
+}

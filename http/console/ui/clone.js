@@ -1,27 +1,24 @@
-// Cloning configs to another namespace, with a preview of what would be overwritten.
-import { html, Component, Table, Badge, ErrorMessage } from './ui.js'
+// Cloning configs to another namespace, or under other names.
+import { html, Table } from './ui.js'
 import { openDialog } from './form.js'
 import { t } from './i18n.js'
-import { get, send } from './api.js'
-import { Diff } from './editor.js'
+import { send, UserError } from './api.js'
 import { mayCreate } from './access.js'
-import { namespaces, namespaceLabel, namespaceOptions } from './namespace.js'
-import { policyField, showImportResult, GrayNote, withGrayRelease } from './archive.js'
+import { namespaces, namespaceId, namespaceLabel, namespaceOptions } from './namespace.js'
+import { path, getConfig } from './publish.js'
+import { reviewImport, nameOf } from './import-review.js'
 
-const path = 'v1/cs/configs'
-
-// request sends a list in parts that the server accepts, and adds up the counts and lists in the responses.
+// request sends a list of copies in parts that the server accepts, and adds up the counts and lists in the responses.
 async function request(query, list) {
   const sum = {}
   for (let from = 0, size = 1000; from < list.length;) {
-    const part = list.slice(from, from + size).map(c => ({ cfgId: c.id, dataId: c.dataId, group: c.group }))
+    const part = list.slice(from, from + size).map(c => ({ cfgId: c.source.id, dataId: c.dataId, group: c.group }))
     try {
       const { data } = await send('POST', `${path}?${new URLSearchParams({ clone: true, ...query })}`, part)
       for (const [name, value] of Object.entries(data)) {
         sum[name] = Array.isArray(value) ? [...(sum[name] ?? []), ...value] : (sum[name] ?? 0) + value
       }
       from += size
-      if (data.failData) return { ...sum, skipData: [...(sum.skipData ?? []), ...list.slice(from)] } // aborted
     } catch (error) {
       if (!error.tooMuch || part.length === 1) {
         throw Object.assign(error, { details: sum.succCount > 0 && html`<p>${t('{n} cloned', { n: sum.succCount })}</p>` })
@@ -32,95 +29,93 @@ async function request(query, list) {
   return sum
 }
 
-// clone prompts for the target namespace, previews conflicts, and then copies the configs.
-export function clone(list, from, done) {
-  const others = namespaces().filter(n => n.namespace !== from && mayCreate('config', n.namespace))
-  openDialog({
-    title: t('Clone to another namespace'),
-    ns: from,
-    action: t('Continue'),
-    text: others.length
-      ? t('The next step previews conflicts with existing configurations. Nothing is changed yet.')
-      : t('There is no other namespace that you may write to.'),
-    fields: others.length ? [{ name: 'to', label: t('Target namespace'), options: namespaceOptions(others) }] : [],
-    run: async ({ to }) => {
-      if (to !== undefined) await preview(list, from, to, done)
-    },
+function Names({ sources }) {
+  const column = (field, head) => ({
+    head,
+    cell: c => html`<input name="${field}-${c.id}" aria-label="${head}: ${c.dataId}" defaultValue=${c[field]} required />`,
   })
-}
-
-async function preview(list, from, namespace, done) {
-  const { items } = await request({ preview: true, tenant: namespace }, list)
-  const differs = i => i.exists && !i.same
-  const conflicts = items.filter(differs).length
-  items.sort((a, b) => differs(b) - differs(a))
-  openDialog({
-    title: t('Clone to {what}?', { what: namespaceLabel(namespace) }),
-    ns: namespace,
-    action: t('Clone'),
-    wide: true,
-    text: conflicts
-      ? t(
-          'Configurations that already exist with different content: {n}. Overwriting them publishes the new content immediately.',
-          { n: conflicts },
-        )
-      : t('No existing content will change.'),
-    body: html`
+  return html`
+    <div class="copies">
       <${Table}
         label=${t('Configurations')}
-        rows=${items}
-        name=${i => i.group + i.dataId}
+        rows=${sources}
+        name=${c => c.id}
         columns=${[
-          { head: t('Data ID'), cell: i => i.dataId },
-          { head: t('Group'), cell: i => i.group },
-          {
-            head: t('In target namespace'),
-            cell: i =>
-              !i.exists ? html`
-                <${Badge} kind="ok">${t('new')}<//>
-              ` : i.same ? html`
-                <${Badge}>${t('identical')}<//>
-              ` : html`
-                <${Badge} kind="warn">${t('different content')}<//>${' '}
-                <${Compare} of=${i} from=${from} to=${namespace} />
-              `,
-          },
+          { head: t('Configuration'), cell: c => html`<span>${c.dataId}<br /><small>${c.group}</small></span>` },
+          column('dataId', t('Target Data ID')),
+          column('group', t('Target group')),
         ]}
       />
-      <${GrayNote} list=${withGrayRelease(items)} />
-    `,
-    fields: conflicts ? [policyField()] : [],
-    run: async ({ policy = 'SKIP' }) => {
-      const data = await request({ policy, tenant: namespace }, list)
-      done()
-      showImportResult(data, n => t('{n} cloned', { n }))
+    </div>
+  `
+}
+
+// checkNames rejects the names that the server would accept, but that the user cannot have meant.
+function checkNames(copies, sameNamespace) {
+  const taken = new Set()
+  for (const copy of copies) {
+    const what = copy.source.dataId
+    const name = nameOf(copy)
+    const [prefix] = /^cipher-(aes-)?/i.exec(what) ?? ['']
+    if (!copy.dataId || !copy.group) {
+      throw new UserError(t('Enter a Data ID and a group for the copy of {what}.', { what }))
+    }
+    if (sameNamespace && name === nameOf(copy.source)) {
+      throw new UserError(t('Give the copy of {what} another Data ID or group, or choose another namespace.', { what }))
+    }
+    if (!copy.dataId.startsWith(prefix)) {
+      throw new UserError(t('Keep the prefix {prefix} in the copy of {what}: its encryption depends on it.', { prefix, what }))
+    }
+    if (taken.has(name)) throw new UserError(t('Two copies are named {name}. Rename one of them.', { name }))
+    taken.add(name)
+  }
+}
+
+// clone prompts for the namespace and the names of the copies, previews them, and then writes them.
+export function clone(sources, ns, done) {
+  const from = namespaceId(ns)
+  const title = t('Clone configurations')
+  const targets = namespaces().filter(n => mayCreate('config', n.namespace))
+  if (targets.length === 0) return openDialog({ title, text: t('There is no namespace that you may write to.') })
+  const names = html`<${Names} sources=${sources} />`
+  openDialog({
+    title,
+    ns: from,
+    wide: true,
+    action: t('Preview'),
+    fields: [{ name: 'to', label: t('Target namespace'), options: namespaceOptions(targets), value: from }],
+    summary: () => names,
+    run: values => {
+      const copies = sources.map(source => ({
+        source,
+        dataId: values[`dataId-${source.id}`].trim(),
+        group: values[`group-${source.id}`].trim(),
+      }))
+      checkNames(copies, values.to === from)
+      return review(copies, from, values.to, done)
     },
   })
 }
 
-// Compare loads and shows the diff when it is expanded.
-class Compare extends Component {
-  state = {}
-  open = async event => {
-    if (!event.target.open || this.state.texts) return
-    const { from, to } = this.props
-    const { dataId, group } = this.props.of
-    try {
-      const [after, before] = await Promise.all(
-        [from, to].map(tenant => get(path, { dataId, group, tenant, show: 'all' })),
-      )
-      this.setState({ texts: { before: before.content ?? '', after: after.content ?? '' } })
-    } catch (error) {
-      this.setState({ error })
-    }
+function review(copies, from, to, done) {
+  const sources = new Map(copies.map(copy => [nameOf(copy), copy.source]))
+  const contentOf = async item => {
+    const { dataId, group } = sources.get(nameOf(item))
+    return (await getConfig({ dataId, group, tenant: from }))?.content
   }
-  render(_, { texts, error }) {
-    return html`
-      <details onToggle=${this.open}>
-        <summary>${t('Show diff')}</summary>
-        ${error && html`<${ErrorMessage} error=${error} />`}
-        ${texts && html`<${Diff} ...${texts} />`}
-      </details>
-    `
-  }
+  return reviewImport({
+    ns: to,
+    title: t('Clone to {what}?', { what: namespaceLabel(to) }),
+    action: t('Clone'),
+    resultTitle: n => t('{n} cloned', { n }),
+    preview: async () => {
+      const { items } = await request({ preview: true, tenant: to }, copies)
+      return { items: items.map(item => ({ ...item, loadContent: () => contentOf(item) })) }
+    },
+    write: async policy => {
+      const result = await request({ policy, tenant: to }, copies)
+      done()
+      return result
+    },
+  })
 }

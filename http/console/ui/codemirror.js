@@ -2,6 +2,7 @@
 // uses constructed style sheets; the Content-Security-Policy would block its <style> element.
 import * as cm from './vendor/codemirror.js'
 import { t } from './i18n.js'
+import { indexOfMatch } from './content-search.js'
 
 const { EditorState, EditorView, tags } = cm
 
@@ -30,6 +31,7 @@ const theme = EditorView.theme({
   '.cm-activeLineGutter': { background: 'var(--line)', color: 'var(--text)' },
   '.cm-selectionBackground, &.cm-focused > .cm-scroller > .cm-selectionLayer .cm-selectionBackground': tint('--accent'),
   '.cm-searchMatch': tint('--warn'),
+  '.cm-searchMatch-selected': { background: 'var(--warn-bg)', outline: '2px solid var(--warn)' },
   '.cm-lint-marker-error': { content: 'normal', background: 'var(--bad)', borderRadius: '50%' }, // the defaults are data: URLs, which the policy blocks
   '.cm-lintRange-error': { backgroundImage: 'none', borderBottom: '2px dotted var(--bad)' },
   '.cm-button, .cm-textfield': { font: 'inherit', background: 'var(--card)', color: 'var(--text)', border: '1px solid var(--muted)', borderRadius: 'var(--radius)' },
@@ -82,6 +84,14 @@ export function createEditor(root, { label }) {
       const { from, to } = lineAt(number)
       view.dispatch({ selection: { anchor: from, head: to }, effects: EditorView.scrollIntoView(from, { y: 'center' }) })
       view.focus()
+    },
+    // mark selects the first match of a search. The search panel adopts the selection, and marks the others.
+    mark(searched) {
+      const from = indexOfMatch(view.state.doc.toString(), searched)
+      if (from < 0) return
+      view.dispatch({ selection: { anchor: from, head: from + searched.length } })
+      cm.openSearchPanel(view)
+      view.dispatch({ effects: EditorView.scrollIntoView(view.state.selection.main, { y: 'center' }) })
     },
     search: () => cm.openSearchPanel(view),
     destroy: () => view.destroy(),

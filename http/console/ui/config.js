@@ -15,6 +15,8 @@ import { Client } from './clients.js'
 import { RecentEvents } from './events.js'
 import { Rollouts, listRollouts } from './rollout.js'
 import { Examples, configExamples } from './examples.js'
+import { GrayMatch } from './gray.js'
+import { Published } from './published.js'
 
 export const title = ({ name }) => name ?? t('Configuration')
 export const parentPage = 'configs'
@@ -84,7 +86,10 @@ export function view({ config, releases, listeners, rollouts, history }, query) 
       </p>
     `}
     <${Rollouts} list=${rollouts} config=${config} />
-    <${Draft} key=${JSON.stringify(key)} of=${key} config=${config} releases=${releases} />
+    ${query.find && html`
+      <${GrayMatch} releases=${releases} variant=${query.gray} find=${query.find} format=${formatOf(config, key.dataId)} />
+    `}
+    <${Draft} key=${JSON.stringify(key)} of=${key} config=${config} releases=${releases} find=${!query.gray && query.find} />
     <${Examples} key=${`examples ${JSON.stringify(key)}`} of=${configExamples(key.tenant, key.group, key.dataId)} />
     <${History} of=${key} config=${config} ...${history} />
     <h2>${t('Listeners')}</h2>
@@ -102,6 +107,7 @@ export function view({ config, releases, listeners, rollouts, history }, query) 
       <p class="muted">${t('No clients are listening to this configuration.')}</p>
     `}
     <${RecentEvents} filter=${{ namespace: key.tenant || 'public', group: key.group, config: key.dataId }} />
+    <${Published} config=${config} releases=${releases} listeners=${listeners} />
   `
 }
 

@@ -47,9 +47,9 @@ export function view({ totalCount, pageItems, order, elsewhere }, query) {
   return html`<div class="filters"><${Filter} name="q" label=${t('Data ID')} /><${Filter} name="group" label=${t('Group')} /><${Filter} name="tag" label=${t('Tag')} />
       <${Filter} name="app" label=${t('Application')} /><${Filter} name="text" label=${t('Content')} />${add}</div>
     ${totalCount ? html`<${Selection} key=${ns} label=${t('Configurations')} rows=${pageItems} name=${c => c.id} rowLabel=${c => c.dataId} order=${order} all=${all} columns=${[
-      { head: t('Data ID'), sort: 'dataId', cell: c => html`<span><a href=${link('config', { group: c.group, name: c.dataId })}>${c.dataId}</a>
+      { head: t('Data ID'), sort: 'dataId', cell: c => html`<span><a href=${link('config', { group: c.group, name: c.dataId, find: query.text })}>${c.dataId}</a>
         ${c.hasGrayRelease && html` <${Badge} kind="warn">${t('gray release')}<//>`}</span>` },
-      { head: t('Group'), cell: c => c.group },
+      { head: t('Group'), cell: c => html`<span class="group">${c.group}</span>` },
       { head: t('Format'), cell: c => c.type || '–' },
       { head: t('Application'), cell: c => c.appName || '–' },
       { head: t('Last modified'), sort: '-modified', cell: c => c.lastModified ? time(c.lastModified) : '–' },

@@ -7,13 +7,14 @@ import { mayWriteConfig } from './access.js'
 import { Editor, formats, formatOf } from './editor.js'
 import { isCiphertext, reviewPublish } from './publish.js'
 import { GrayReleases } from './gray.js'
+import { dismissPublished } from './published.js'
 import { propose } from './rollout.js'
 import { check, syntaxErrorOf } from './syntax.js'
 
 const maxLiveCheck = 2 << 20 // larger content is sent only for the review
 
 // Draft shows the published content until the user edits it. A draft is {text, type, base, to}: base is
-// the version that it started from, and to is the gray release that it is meant for.
+// the version that it started from, and to is the gray release that it is meant for. find is a text to mark.
 export class Draft extends Component {
   storageKey = `nactor-draft ${JSON.stringify([session()?.user, this.props.of])}`
   state = { draft: JSON.parse(sessionStorage.getItem(this.storageKey)) }
@@ -31,6 +32,7 @@ export class Draft extends Component {
   text = () => this.state.draft?.text ?? this.props.config?.content ?? ''
 
   save(draft) {
+    if (draft) dismissPublished()
     let unsaved = false
     sessionStorage.removeItem(this.storageKey)
     try {
@@ -85,7 +87,7 @@ export class Draft extends Component {
     const syntaxError = await syntaxErrorOf(this.props.of.dataId, this.format(), text)
     await propose({ key: this.props.of, base, content: text, syntaxError, done: () => this.save(null) })
   }
-  render({ of: key, config, releases }, { draft, unsaved, syntaxError }) {
+  render({ of: key, config, releases, find }, { draft, unsaved, syntaxError }) {
     const format = this.format()
     const writable = mayWriteConfig(key)
     const mayPropose = Boolean(config) && !isCiphertext(config) && !draft?.to
@@ -110,6 +112,7 @@ export class Draft extends Component {
           change=${text => this.edit({ text })}
           ready=${editor => {
             this.editor = editor
+            if (find) editor.mark(find)
           }}
         />
         <div role="status">

@@ -4,9 +4,10 @@ import { openDialog, ActionButton } from './form.js'
 import { t, time } from './i18n.js'
 import { send, UserError } from './api.js'
 import { mayWriteConfig } from './access.js'
-import { Diff, formatOf } from './editor.js'
+import { Diff, Editor, formatOf } from './editor.js'
 import { path, getConfig, getReleases, ifUnchanged, targetOf, Audience } from './publish.js'
 import { syntaxErrorOf, SyntaxNote } from './syntax.js'
+import { confirmPublished } from './published.js'
 
 export const GrayReleases = ({ of: key, config, list, edit }) => html`<${Table} label=${t('Gray releases')} rows=${list} name=${r => r.tag} columns=${[
   { head: t('Gray release target'), cell: targetOf },
@@ -14,6 +15,18 @@ export const GrayReleases = ({ of: key, config, list, edit }) => html`<${Table} 
   { head: t('Actions'), cell: r => html`<div class="actions wrap"><button onClick=${() => show(key, config, r)}>${t('Show diff')}</button>
     ${mayWriteConfig(key) && html`<button disabled=${!edit} onClick=${() => edit(r)}>${t('Edit')}</button>
       <${ActionButton} run=${() => promote(key, r.tag)}>${t('Promote…')}<//><button onClick=${() => stop(key, r)}>${t('Stop…')}</button>`}</div>` }]} />`
+
+// GrayMatch shows the gray release in which a search has found a text. variant is "beta" or "tag/NAME".
+export function GrayMatch({ releases, variant, find, format }) {
+  const release = releases.find(r => variant === (r.tag ? `tag/${r.tag}` : 'beta'))
+  if (!release) return null
+  const label = t('Gray release for {target}', { target: targetOf(release) })
+  return html`
+    <h2>${label}</h2>
+    <${Editor} label=${label} format=${format} value=${release.content} readOnly ready=${editor => editor.mark(find)} />
+    <h2>${t('Current version')}</h2>
+  `
+}
 
 const diff = (key, config, release) => html`<${Diff} before=${config?.content} after=${release.content} format=${formatOf(config, key.dataId)}
   labels=${[t('Current version'), t('Current gray release')]} />`
@@ -36,6 +49,9 @@ async function promote(key, tag) {
     title: t('Make this gray release the regular content?'), ns: key.tenant, wide: true, danger: release.outdated,
     action: release.outdated ? t('Overwrite') : syntaxError ? t('Publish anyway') : t('Publish'),
     body: html`<${SyntaxNote} of=${syntaxError} />${release.outdated && html`<p class="note" role="alert">${newer()}</p>`}${diff(key, config, release)}<${Audience} releases=${releases.filter(r => r !== release)} />`,
-    run: () => send('POST', `${path}/releases/promote`, { ...key, tag: tag || null, md5: release.md5, baseMd5: config?.md5 }),
+    run: async () => {
+      await send('POST', `${path}/releases/promote`, { ...key, tag: tag || null, md5: release.md5, baseMd5: config?.md5 })
+      confirmPublished({ content: release.content })
+    },
   })
 }

@@ -10,6 +10,7 @@ import { getConfig, getReleases, reviewPublish } from './publish.js'
 import { namespaceId } from './namespace.js'
 import { foldRollouts, mergeRows, getVersions } from './history-rollouts.js'
 import { State, reasonText, listRollouts, isOpen } from './rollout.js'
+import { WithRollbacks, isEventOf } from './history-rollbacks.js'
 
 const path = 'v1/cs/history'
 const size = 10
@@ -64,6 +65,7 @@ async function loadChange(key, config, releases, items, item, signal) {
   return {
     id: entry.id,
     entry,
+    gray: grayName(entry),
     before,
     after,
     from: before ?? main,
@@ -140,8 +142,9 @@ export async function loadHistory(key, config, releases, rollouts, page, signal)
   return { changes, count }
 }
 
-function kindOf(entry) {
-  const name = grayName(entry)
+function kindOf({ entry, gray: name, before, rollback }) {
+  if (rollback && before) return name ? t('gray release {name} rolled back', { name }) : t('rolled back')
+  if (rollback) return name ? t('gray release {name} restored', { name }) : t('restored')
   const kinds = name
     ? {
         I: t('gray release {name} started', { name }),
@@ -163,44 +166,48 @@ const Outcome = ({ of: r }) => html`
   </div>
 `
 
+const changeTable = (key, config, changes) => html`
+  <${Table}
+    label=${t('History')}
+    rows=${changes}
+    name=${c => c.id}
+    columns=${[
+      { head: t('Time'), cell: c => time(c.time) },
+      { head: t('Change'), cell: c => (c.rollout ? html`<${Outcome} of=${c.rollout} />` : kindOf(c)) },
+      {
+        head: t('Lines'),
+        cell: ({ lines }) =>
+          lines ? html`
+            <span>
+              <span class="added">+${number(lines.added)}</span>${' '}
+              <span class="removed">−${number(lines.removed)}</span>
+            </span>
+          ` : (
+            '–'
+          ),
+      },
+      { head: t('Operator'), cell: c => c.by },
+      {
+        head: t('Actions'),
+        cell: c => html`
+          <div class="actions">
+            ${c.lines && html`<button onClick=${() => showChange(key, config, c)}>${t('Show diff')}</button>`}
+            ${c.before && mayWriteConfig(key) && html`
+              <${ActionButton} run=${() => rollBack(key, config, c)}>
+                ${operation(c.entry) === 'D' ? t('Restore…') : t('Roll back…')}
+              <//>
+            `}
+          </div>
+        `,
+      },
+    ]}
+  />
+`
+
 export const History = ({ of: key, config, changes, count }) => html`
   <h2>${t('History')}</h2>
   ${count ? html`
-    <${Table}
-      label=${t('History')}
-      rows=${changes}
-      name=${c => c.id}
-      columns=${[
-        { head: t('Time'), cell: c => time(c.time) },
-        { head: t('Change'), cell: c => (c.rollout ? html`<${Outcome} of=${c.rollout} />` : kindOf(c.entry)) },
-        {
-          head: t('Lines'),
-          cell: ({ lines }) =>
-            lines ? html`
-              <span>
-                <span class="added">+${number(lines.added)}</span>${' '}
-                <span class="removed">−${number(lines.removed)}</span>
-              </span>
-            ` : (
-              '–'
-            ),
-        },
-        { head: t('Operator'), cell: c => c.by },
-        {
-          head: t('Actions'),
-          cell: c => html`
-            <div class="actions">
-              ${c.lines && html`<button onClick=${() => showChange(key, config, c)}>${t('Show diff')}</button>`}
-              ${c.before && mayWriteConfig(key) && html`
-                <${ActionButton} run=${() => rollBack(key, config, c)}>
-                  ${operation(c.entry) === 'D' ? t('Restore…') : t('Roll back…')}
-                <//>
-              `}
-            </div>
-          `,
-        },
-      ]}
-    />
+    <${WithRollbacks} of=${key} changes=${changes} view=${marked => changeTable(key, config, marked)} />
     <${Pagination} count=${count} size=${size} />
   ` : html`
     <p class="muted">${t('No history yet.')}</p>
@@ -212,7 +219,7 @@ export const History = ({ of: key, config, changes, count }) => html`
 
 const showChange = (key, config, c) =>
   openDialog({
-    title: `${key.dataId}: ${c.rollout ? t('Rollout') : kindOf(c.entry)}`,
+    title: `${key.dataId}: ${c.rollout ? t('Rollout') : kindOf(c)}`,
     ns: key.tenant,
     text: [time(c.time), c.by].filter(Boolean).join(', '),
     wide: true,
@@ -232,7 +239,7 @@ const keyOf = event => ({ dataId: event.dataId, group: event.group, tenant: name
 // showChangeOf shows the diff of a config event.
 export async function showChangeOf(event) {
   const { key, config, change } = await findChange(event)
-  showChange(key, config, change)
+  showChange(key, config, { ...change, rollback: event.cause === 'rollback' })
 }
 
 // mayUndo reports whether an event is an update of a config's main content that the user may write.
@@ -269,8 +276,7 @@ async function findChange(event) {
     .sort((a, b) => distance(a) - distance(b))
   for (const item of candidates.slice(0, 20)) {
     const change = await loadChange(key, config, releases, items, item)
-    const found = change && change.before?.md5 === event.previousMd5 && change.after?.md5 === event.md5
-    if (found) return { key, config, releases, change }
+    if (change && isEventOf(change, event)) return { key, config, releases, change }
   }
   throw new UserError(t('The history no longer has this change.'))
 }

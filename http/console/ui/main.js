@@ -19,6 +19,8 @@ let server // as last reported
 let rendered = {} // the rendered page, query, data and failure; may lag behind the URL
 let loading, timer
 
+const defaultInterval = 3000 // ms between polls
+
 // A page that exports givesAdvice says what is safe to do now. Unlike the others, it drops its data
 // when a poll fails, or takes longer than this many milliseconds.
 const adviceLifetime = 4000
@@ -64,7 +66,9 @@ async function load() {
     clearInterval(overdue)
   }
   if (controller !== loading) return
-  if (!document.hidden) timer = setTimeout(load, pageAt(page).pollInterval ?? 3000)
+  const { pollInterval = defaultInterval } = pageAt(page)
+  const delay = failure && pollInterval === Infinity ? defaultInterval : pollInterval
+  if (!document.hidden && delay < Infinity) timer = setTimeout(load, delay)
   rendered = { page, query, data, failure }
   renderPage()
 }

@@ -3,6 +3,7 @@ import { link } from './router.js'
 import { t, time } from './i18n.js'
 import { get } from './api.js'
 import { Section } from './client.js'
+import { sortedByAddress } from './addresses.js'
 
 const path = 'v3/console/ai/mcp', size = 20
 
@@ -43,7 +44,7 @@ function server(s, { name }) {
       <div><dt>${t('Version')}</dt><dd>${s.version}${state(s.enabled)}${s.protocol !== 'stdio' && s.backendEndpoints?.length === 0 && stopped()}</dd></div>
       <div><dt>${t('Protocol')}</dt><dd>${s.protocol ?? '–'}</dd></div>
       ${s.frontProtocol && s.frontProtocol !== s.protocol && html`<div><dt>${t('Protocol for clients')}</dt><dd>${s.frontProtocol}</dd></div>`}</dl>
-    ${s.protocol !== 'stdio' && html`<${Section} name=${JSON.stringify} head=${t('Endpoints')} rows=${s.backendEndpoints ?? []}
+    ${s.protocol !== 'stdio' && html`<${Section} name=${JSON.stringify} head=${t('Endpoints')} rows=${sortedByAddress(s.backendEndpoints ?? [], e => `${e.address}:${e.port}`)}
       none=${s.backendEndpoints ? t('none') : t('no access')} columns=${[
       { head: t('Address'), cell: e => html`<span class="code">${e.address}:${e.port}${e.path}</span>` },
     ]} />`}

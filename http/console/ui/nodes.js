@@ -5,6 +5,7 @@ import { t, number, time } from './i18n.js'
 import { get, send, nullIfUnavailable } from './api.js'
 import { isAdmin, getAsAdmin } from './access.js'
 import { translateMessage } from './server-texts.js'
+import { sortedByAddress } from './addresses.js'
 
 export const title = () => t('Nodes')
 
@@ -22,7 +23,7 @@ const up = n => n.state === 'UP'
 const lastSeen = at => (at ? time(at) : '–')
 const versionCell = ({ nactorVersion, version }) =>
   nactorVersion ? html`
-    <span>
+    <span class="node-version">
       Nactor ${nactorVersion}
       <br />
       <small>${t('compatible with Nacos {version}', { version })}</small>
@@ -37,7 +38,7 @@ const size = bytes => (bytes >= 1 << 30 ? `${number(bytes / (1 << 30))} GiB` : `
 export const view = nodes => html`
   <${Table}
     label=${t('Nodes')}
-    rows=${nodes}
+    rows=${sortedByAddress(nodes, n => n.address)}
     name=${n => n.address}
     columns=${[
       {

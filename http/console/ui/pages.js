@@ -6,6 +6,7 @@ import * as configs from './configs.js'
 import * as config from './config.js'
 import * as compare from './compare.js'
 import * as deleted from './deleted.js'
+import * as search from './content-search.js'
 import * as rollouts from './rollouts.js'
 import * as mcp from './mcp.js'
 import * as timeline from './timeline.js'
@@ -22,7 +23,7 @@ import * as actor from './actor.js'
 
 export const pages = {
   __proto__: null, // the URL may contain any key, such as "constructor"
-  '': overview, services, service, configs, config, compare, deleted, rollouts, mcp, timeline, clients, client, upgrade, bridge, nodes, namespaces, users, switches, actors, actor,
+  '': overview, services, service, configs, config, compare, deleted, search, rollouts, mcp, timeline, clients, client, upgrade, bridge, nodes, namespaces, users, switches, actors, actor,
 }
 
 export const menu = [

@@ -6,14 +6,18 @@ import { get, send, mapConcurrently, UserError, staleError } from './api.js'
 import { Diff, formatOf } from './editor.js'
 import { modeField, planFields, reviewRollout } from './plan.js'
 import { syntaxErrorOf, forces, SyntaxNote } from './syntax.js'
+import { confirmPublished } from './published.js'
+import { sortedByAddress } from './addresses.js'
 
 export const path = 'v1/cs/configs'
 
 // getConfig returns a config with its metadata, or null if it does not exist.
 export const getConfig = async (key, signal) => (await get(path, { ...key, show: 'all' }, signal)) || null
 export const getReleases = async (key, signal) => (await get(`${path}/releases`, key, signal)).data
-export const getListeners = async (key, signal) =>
-  Object.entries((await get(`${path}/listener`, key, signal)).lisentersGroupkeyStatus ?? {})
+export const getListeners = async (key, signal) => {
+  const { lisentersGroupkeyStatus: md5s } = await get(`${path}/listener`, key, signal)
+  return sortedByAddress(Object.entries(md5s ?? {}), ([ip]) => ip)
+}
 
 // ifUnchanged returns the header that makes a write fail unless version is still current. No content
 // has the MD5 'none', so for a missing version the write may only create.
@@ -201,6 +205,7 @@ export async function reviewPublish(spec) {
         if (error.stale && !reviewed) return reviewAgain()
         throw error
       }
+      confirmPublished({ content: version.content, gray, tag: tag?.trim() })
       await done?.()
     },
   })

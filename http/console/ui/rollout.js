@@ -9,6 +9,8 @@ import { Client } from './clients.js'
 import { syntaxErrorOf, forces, SyntaxNote } from './syntax.js'
 import { getConfig, getReleases, Audience, Changes } from './publish.js'
 import { rolloutsPath, modeField, planFields, reviewRollout, sentence, duration, Steps, Signals, Warnings } from './plan.js'
+import { confirmPublished } from './published.js'
+import { sortedByAddress } from './addresses.js'
 
 export const listRollouts = async (params, signal) => (await get(rolloutsPath, params, signal)).data
 
@@ -43,7 +45,7 @@ export function Rollouts({ list, config }) {
 
 function Rollout({ of: r }) {
   const canaries = r.ips?.length > 0 && r.state !== 'finished' && html`<details open=${r.ips.length <= 10}><summary>${t('Canaries: {n}', { n: number(r.ips.length) })}</summary>
-    <p>${r.ips.map((ip, i) => [i > 0 && ', ', html`<${Client} ip=${ip} />`])}</p></details>`
+    <p>${sortedByAddress(r.ips).map((ip, i) => [i > 0 && ', ', html`<${Client} ip=${ip} />`])}</p></details>`
   const underWay = r.plan && isOpen(r)
   return html`<section class="rollout">
     <div class="actions"><h2>${!r.plan ? t('Proposal') : underWay ? t('Rollout') : t('Last rollout')}</h2><${State} of=${r} />
@@ -90,7 +92,7 @@ async function loadChange(r) {
   const diff = html`<${SyntaxNote} of=${syntaxError} />
     ${outdated && html`<p class="note" role="alert">${t('The configuration has changed since this was proposed. Publishing it undoes those changes; the diff includes them.')}</p>`}
     <${Diff} before=${config?.content} after=${content} format=${formatOf(config, r.dataId)} labels=${[t('Current version'), t('New version')]} />`
-  return { key, config, releases, outdated, diff, force: forces(syntaxError) }
+  return { key, config, content, releases, outdated, diff, force: forces(syntaxError) }
 }
 
 async function showDiff(r) {
@@ -99,14 +101,18 @@ async function showDiff(r) {
 }
 
 async function review(r) {
-  const { key, config, releases, outdated, diff, force } = await loadChange(r), params = { id: r.id, baseMd5: config?.md5, force }
+  const { key, config, content, releases, outdated, diff, force } = await loadChange(r), params = { id: r.id, baseMd5: config?.md5, force }
   openDialog({
     title: t('Publish {what}?', { what: r.dataId }), ns: key.tenant, wide: true, danger: outdated || force, body: diff,
     text: t('{user} proposed this at {time}: {reason}', { user: r.proposer ?? t('Someone else'), time: time(r.created), reason: r.comment }),
     fields: [modeField(['all', 'steps'], 'all'), ...planFields(key)],
     summary: ({ mode }) => mode === 'all' && html`<${Audience} releases=${releases} />`,
     action: ({ mode }) => mode === 'steps' ? t('Preview') : force ? t('Publish anyway') : outdated ? t('Overwrite') : t('Publish'),
-    run: values => values.mode === 'steps' ? reviewRollout(key, '/approve', params, values) : command(r, 'approve', params),
+    run: async values => {
+      if (values.mode === 'steps') return reviewRollout(key, '/approve', params, values)
+      await command(r, 'approve', params)
+      confirmPublished({ content })
+    },
   })
 }
 
@@ -117,10 +123,14 @@ const reject = (r, own) => openDialog({
 })
 
 async function finish(r) {
-  const { key, releases, diff } = await loadChange(r)
+  const { key, content, releases, diff } = await loadChange(r)
   openDialog({
     title: t('Skip the remaining steps and publish {what}?', { what: r.dataId }), ns: key.tenant, action: t('Publish'), wide: true,
-    body: html`${diff}<${Audience} releases=${releases.filter(release => !release.rollout)} />`, run: () => command(r, 'finish'),
+    body: html`${diff}<${Audience} releases=${releases.filter(release => !release.rollout)} />`,
+    run: async () => {
+      await command(r, 'finish')
+      confirmPublished({ content })
+    },
   })
 }
 

@@ -11,7 +11,7 @@ export const functionMode = 'config'
 export const load = (_, signal) => listRollouts({}, signal)
 
 const List = ({ head, rows, open }) => rows.length > 0 && html`<h2>${head}</h2><${Table} label=${head} rows=${rows} name=${r => r.id} columns=${[
-  { head: t('Data ID'), cell: r => html`<div><a href=${link('config', { ns: namespaceId(r.tenant), group: r.group, name: r.dataId })}>${r.dataId}</a><br />
+  { head: t('Data ID'), wide: true, cell: r => html`<div><a href=${link('config', { ns: namespaceId(r.tenant), group: r.group, name: r.dataId })}>${r.dataId}</a><br />
     <small>${namespaceLabel(r.tenant)} · ${r.group}</small></div>` },
   { head: t('Status'), cell: r => html`<div><${State} of=${r} />
     ${open && r.step && html`<br /><small>${t('step {step} of {steps}', { step: r.step, steps: r.plan.steps.length + 1 })}</small>`}</div>` },

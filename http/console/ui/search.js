@@ -19,8 +19,8 @@ const linkTo = r =>
 const kindName = kind =>
   ({ service: t('Service'), config: t('Configuration'), instance: t('Instance'), mcp: t('MCP server') })[kind]
 
-// A search returns its results, a status, and a warning if it is incomplete. The text may be a secret, even
-// while it is typed, so it stays out of URLs, which proxies log.
+// searchNames returns the results and a status. The text may be a secret that is typed for a content
+// search, so it stays out of the request's URL, which proxies log.
 async function searchNames(text, signal) {
   await new Promise(resolve => setTimeout(resolve, typingPause))
   const { results, more } = (await needsRelease(send('POST', 'v1/console/search', { text }, signal))).data
@@ -35,48 +35,7 @@ async function searchNames(text, signal) {
   }
 }
 
-async function searchContent(text, signal) {
-  const { results, total, searched, encrypted, unreadable, stopped } = (
-    await needsRelease(send('POST', 'v1/console/search/content', { text, limit: 500 }, signal))
-  ).data
-  const status = [
-    t('Results: {n}', { n: number(results.length) }),
-    t('Searched: {n} of {all}', { n: number(searched), all: number(total) }),
-    encrypted && t('Encrypted, and skipped: {n}', { n: number(encrypted) }),
-    unreadable && t('Unreadable: {n}', { n: number(unreadable) }),
-  ]
-    .filter(Boolean)
-    .join(' · ')
-  const warning = {
-    limit: t('The search stopped early: there are too many results. Type a longer text.'),
-    time: t('The search stopped early: it took too long. Try a less busy node.'),
-  }[stopped]
-  return { results: results.map(r => ({ ...r, kind: 'config' })), status, warning }
-}
-
-const fold = text => text.replace(/[A-Z]/g, letter => letter.toLowerCase()) // as the server does
-
-function Line({ of: { line, text }, match }) {
-  const from = fold(text).indexOf(fold(match))
-  const to = from + match.length
-  return html`
-    <code>
-      <span class="muted">${line}: </span>
-      ${text.slice(0, from)}
-      <mark>${text.slice(from, to)}</mark>${text.slice(to)}</code>
-  `
-}
-
-const details = r =>
-  [
-    namespaceLabel(r.namespace),
-    r.group,
-    r.address && r.name,
-    r.gray && `${t('gray release')} ${r.gray}`,
-    r.lines > 1 && t('{n} matching lines', { n: number(r.lines) }),
-  ]
-    .filter(Boolean)
-    .join(' · ')
+const details = r => [namespaceLabel(r.namespace), r.group, r.address && r.name].filter(Boolean).join(' · ')
 
 class Search extends Component {
   state = { results: [], at: 0 }
@@ -87,21 +46,19 @@ class Search extends Component {
     document.getElementById(`result-${this.state.at}`)?.scrollIntoView({ block: 'nearest' })
   }
   input = createRef()
-  find = async search => {
+  find = async () => {
     this.request?.abort()
     const { signal } = (this.request = new AbortController())
     const text = this.input.current.value.trim()
-    const response = text ? await search(text, signal).catch(failure => ({ error: reported(failure) })) : {}
-    const { results = [], status, warning, error } = response
+    const response = text ? await searchNames(text, signal).catch(failure => ({ error: reported(failure) })) : {}
+    const { results = [], status, error } = response
     if (signal.aborted) return false
-    return new Promise(resolve =>
-      this.setState({ text, results, status, warning, error, at: 0 }, () => resolve(true)),
-    )
+    return new Promise(resolve => this.setState({ results, status, error, at: 0 }, () => resolve(true)))
   }
   findContent = () => {
-    this.setState({ status: t('Searching…') })
-    this.found = this.find(searchContent)
-    this.input.current.focus()
+    const input = this.input.current
+    input.closest('dialog').close()
+    location.hash = link('search', { q: input.value.trim() })
   }
   open = () =>
     this.state.results.length ? document.getElementById(`result-${this.state.at}`).click() : this.findContent()
@@ -114,7 +71,7 @@ class Search extends Component {
     else if (event.shiftKey) this.findContent()
     else if (await this.found) this.open() // not a result for an earlier text
   }
-  render(_, { text, results, status, warning, error, at }) {
+  render(_, { results, status, error, at }) {
     const hint = t('Finds services, configurations, MCP servers and instance addresses in all namespaces.')
     const label = t('Name, address or content')
     return html`
@@ -132,7 +89,7 @@ class Search extends Component {
           aria-expanded=${results.length > 0}
           aria-activedescendant=${results.length ? `result-${at}` : null}
           onInput=${() => {
-            this.found = this.find(searchNames)
+            this.found = this.find()
           }}
           onKeyDown=${this.onKeyDown}
         />
@@ -150,15 +107,13 @@ class Search extends Component {
             href=${linkTo(r)}
             onClick=${e => e.ctrlKey || e.metaKey || e.target.closest('dialog').close()}
           >
-            ${!r.line && html`<${Badge}>${kindName(r.kind)}<//>`}
+            <${Badge}>${kindName(r.kind)}<//>
             <b>${r.address ?? r.name}</b>
-            <small>${details(r)}</small>${r.line && html`<${Line} of=${r} match=${text} />`}</a>
+            <small>${details(r)}</small>
+          </a>
         `)}
       </div>
       ${error && html`<${ErrorMessage} error=${error} />`}
-      ${warning && html`
-        <p class="note" role="alert">${warning}</p>
-      `}
       <p class="muted" role="status">${status ?? hint}</p>
     `
   }

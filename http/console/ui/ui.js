@@ -9,9 +9,9 @@ import { currentRoute, link, updateQuery, loginLink } from './router.js'
 export { render, Component }
 export const html = htm.bind(h)
 
-const kind = column => column.number ? 'number' : column.narrow ? 'narrow' : ''
+const kind = column => ['number', 'narrow', 'wide'].find(name => column[name]) ?? ''
 
-// Table renders rows, as cards on a phone. A column is {head, cell, number, narrow, sort}, or false.
+// Table renders rows, as cards on a phone. A column is {head, cell, number, narrow, wide, sort}, or false.
 // sort is the column's first value for the query parameter sort, in which a leading minus means
 // descending. order is the value in effect.
 // The wrapper takes the focus, so that a table wider than the page scrolls with the keyboard.

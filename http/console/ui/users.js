@@ -38,8 +38,8 @@ export function view({ userList, bindings, grants }) {
     ${grants.length > 0 && html`<${Table} label=${t('Permissions')} rows=${grants} name=${p => p.role + p.resource + p.action} columns=${[
       { head: t('Role'), cell: p => p.role },
       { head: t('Namespace'), cell: p => namespaceOf(p) === '*' ? t('all namespaces') : namespaceLabel(namespaceOf(p)) },
-      { head: t('Resource'), cell: p => html`<small class="code">${p.resource}</small>` },
-      { head: t('Allows'), cell: p => html`<ul>${Object.entries(kinds()).filter(([kind]) => covers(p.resource, kind)).map(([, { label, actions }]) =>
+      { head: t('Resource'), cell: p => html`<small class="code resource">${p.resource}</small>` },
+      { head: t('Allows'), wide: true, cell: p => html`<ul>${Object.entries(kinds()).filter(([kind]) => covers(p.resource, kind)).map(([, { label, actions }]) =>
         html`<li>${label}: ${actions[p.action] ?? p.action}</li>`)}</ul>` },
       { head: t('Actions'), cell: p => html`<button onClick=${() => removePermission(p)}>${t('Remove')}</button>` },
     ]} />`}`
