@@ -31,6 +31,7 @@ type heartbeatBench struct {
 	interval   time.Duration
 	ramp, kill bool
 	step       int
+	pause      time.Duration
 }
 
 func heartbeatCommand() *cobra.Command {
@@ -41,10 +42,12 @@ func heartbeatCommand() *cobra.Command {
 		Long: "Registers instances that send a heartbeat every 5 s, as the 1.x Java client does, with the server's own timeouts.\n" +
 			"Subscribes to all their services on every node, and counts the instances that were ever unhealthy or removed.\n" +
 			"Prints that, the latency of heartbeats from their scheduled time, and the CPU and memory of each node.\n" +
+			"With --pause it prints how long the instances take to recover from a mass timeout, and exits with 1 if that exceeds --time.\n" +
 			"Without --server or --cluster it starts a temporary standalone server.\n\n" + workspaceHelp + "\n\n" +
 			"Exit codes: 0 if the server held the instances, or --ramp found its capacity; 1 if an instance was wrong, a heartbeat\n" +
 			"failed or took over 5 s, or after another error; 3 if the load generator fell behind, or a check was incomplete.",
 		Example: "  nactor-bench heartbeat --instances 100000 --cluster --kill\n" +
+			"  nactor-bench heartbeat --instances 100000 --cluster --pause 17s\n" +
 			"  nactor-bench heartbeat --instances 50000 --ramp --server 127.0.0.1:8848,127.0.0.1:8858,127.0.0.1:8868",
 		SilenceUsage: true, Args: cobra.NoArgs,
 		RunE: func(cmd *cobra.Command, _ []string) error {
@@ -66,6 +69,7 @@ func heartbeatCommand() *cobra.Command {
 	f.BoolVar(&b.ramp, "ramp", false, "add instances after each --time, until one is wrongly unhealthy or removed")
 	f.IntVar(&b.step, "step", 0, "instances that --ramp adds each time (default: half of those running)")
 	f.BoolVar(&b.kill, "kill", false, "start three nodes, and kill the raft leader (SIGKILL) after a quarter of --time")
+	f.DurationVar(&b.pause, "pause", 0, "stop all heartbeats for this long, and measure how soon afterwards all instances are healthy")
 	return c
 }
 
@@ -85,6 +89,10 @@ func (b *heartbeatBench) validate() error {
 		return errors.New("--kill cannot be combined with --server: the benchmark kills only a node that it has started")
 	case b.kill && b.ramp:
 		return errors.New("--kill cannot be combined with --ramp: find the capacity first, then try a number of --instances")
+	case b.pause < 0:
+		return errors.New("--pause must not be negative")
+	case b.pause > 0 && (b.kill || b.ramp):
+		return errors.New("--pause cannot be combined with --kill or --ramp: run them one after the other")
 	}
 	b.Cluster = b.Cluster || b.kill
 	return nil
@@ -100,6 +108,10 @@ func (b *heartbeatBench) run(ctx context.Context, s target, out, progress io.Wri
 	defer r.stop(cancel)
 	if err := r.start(ctx, cancel); err != nil {
 		return err
+	}
+	if b.pause > 0 {
+		err := r.measureRecovery(ctx)
+		return firstError(context.Cause(ctx), err)
 	}
 	if !b.ramp {
 		return r.hold(ctx, b.Instances)

@@ -9,6 +9,7 @@ import (
 	"net"
 	"runtime"
 	"sync"
+	"sync/atomic"
 	"syscall"
 	"time"
 
@@ -67,7 +68,8 @@ type beatClients struct {
 	nodes    []*beatNode
 	links    []beatLink // one for each of the generator's connections
 
-	request []byte // see encode
+	request []byte      // see encode
+	paused  atomic.Bool // heartbeats that are due are left out
 
 	clients     []beatClient
 	registering int // first registrations that are pending
@@ -223,6 +225,9 @@ func (b *beatClients) schedule(tick int, due time.Time) {
 	slot := tick % slots
 	waited := b.idle - b.idleAt[slot]
 	b.idleAt[slot] = b.idle
+	if b.paused.Load() {
+		return
+	}
 	for i := slot * slotStride % slots; i < len(b.clients); i += slots {
 		switch c := b.clients[i]; {
 		case !c.pending:

@@ -85,11 +85,7 @@ func (r *heartbeatRun) hold(ctx context.Context, count int) error {
 	if ctx.Err() != nil || err != nil && t.first == "" {
 		return firstError(context.Cause(ctx), err)
 	}
-	gaps := slices.Clone(r.gaps)
-	for _, w := range r.watchers {
-		gaps = append(gaps, w.incomplete())
-	}
-	err = r.verdict(t, whole, steady, errors.Join(gaps...))
+	err = r.verdict(t, whole, steady, r.incomplete())
 	if errors.Is(err, errInconclusive) {
 		r.row("instances", "inconclusive; %d seen unhealthy, %d seen removed", t.unhealthy, t.removed)
 	} else {
@@ -101,34 +97,58 @@ func (r *heartbeatRun) hold(ctx context.Context, count int) error {
 	return err
 }
 
+// incomplete returns why a wrong state may have gone unnoticed, or nil.
+func (r *heartbeatRun) incomplete() error {
+	gaps := slices.Clone(r.gaps)
+	for _, w := range r.watchers {
+		gaps = append(gaps, w.incomplete())
+	}
+	return errors.Join(gaps...)
+}
+
 // grow subscribes to the new services, and then registers their instances. It returns a probe that
 // sends no heartbeats.
 func (r *heartbeatRun) grow(ctx context.Context, count int, stats *beatStats) (silent int, err error) {
 	defer func() { stats.add(r.clients.takeStats()) }()
-	services := r.ledger.addServices(count)
-	for _, w := range r.watchers {
-		if err := w.extend(ctx, services); err != nil {
-			return 0, err
-		}
+	if err := r.watch(ctx, r.ledger.addServices(count)); err != nil {
+		return 0, err
 	}
 	if silent, err = r.probe(ctx); err != nil {
 		return 0, err
 	}
+	if err := r.register(ctx, count, stats); err != nil {
+		return 0, err
+	}
+	return silent, wake.Sleep(ctx, r.interval) // until each has sent its first, full heartbeat
+}
+
+// watch subscribes to the first services on every node.
+func (r *heartbeatRun) watch(ctx context.Context, services int) error {
+	for _, w := range r.watchers {
+		if err := w.extend(ctx, services); err != nil {
+			return err
+		}
+	}
+	return nil
+}
+
+// register starts clients until count instances are registered.
+func (r *heartbeatRun) register(ctx context.Context, count int, stats *beatStats) error {
 	begin, before := time.Now(), r.ledger.tally().registered
 	r.ledger.planned.Store(int64(count))
 	for done, advanced, reported := before, begin, begin; done < count; {
 		if err := wake.Sleep(ctx, r.interval/100); err != nil {
-			return 0, err
+			return err
 		}
 		t := r.ledger.tally()
 		if r.ramp && t.first != "" {
-			return 0, &wrongInstancesError{t}
+			return &wrongInstancesError{t}
 		}
 		if t.registered > done {
 			done, advanced = t.registered, time.Now()
 		} else if time.Since(advanced) > 6*r.interval {
 			stats.add(r.clients.takeStats())
-			return 0, fmt.Errorf("registered only %d of %d instances: %w", done, count, firstError(stats.firstErr, errors.New("no response")))
+			return fmt.Errorf("registered only %d of %d instances: %w", done, count, firstError(stats.firstErr, errors.New("no response")))
 		}
 		if time.Since(reported) > r.interval {
 			reported = time.Now()
@@ -136,7 +156,7 @@ func (r *heartbeatRun) grow(ctx context.Context, count int, stats *beatStats) (s
 		}
 	}
 	fmt.Fprintf(r.progress, "registered %d instances in %v\n", count-before, time.Since(begin).Round(100*time.Millisecond))
-	return silent, wake.Sleep(ctx, r.interval) // until each has sent its first, full heartbeat
+	return nil
 }
 
 // probe registers an instance, and waits until every node has pushed it. That shows that the
@@ -237,11 +257,15 @@ func (r *heartbeatRun) row(name, format string, args ...any) {
 	fmt.Fprintf(r.out, "  %-20s %s\n", name, fmt.Sprintf(format, args...))
 }
 
+func (r *heartbeatRun) printLatency(s beatStats) {
+	r.row("latency", "p50 %s, p99 %s, worst %s", millis(s.latency, 50), millis(s.latency, 99), millis(s.latency, 100))
+}
+
 func (r *heartbeatRun) printFigures(count int, elapsed time.Duration, s beatStats, meters []*meter) {
 	fmt.Fprintf(r.out, "%d instances for %.0f s\n", count, elapsed.Seconds())
 	r.row("heartbeats", "%.0f/s; %d failed, %d skipped, %d retried", float64(s.latency.TotalCount())/elapsed.Seconds(),
 		s.failed, s.late+s.behind, s.failovers)
-	r.row("latency", "p50 %s, p99 %s, worst %s", millis(s.latency, 50), millis(s.latency, 99), millis(s.latency, 100))
+	r.printLatency(s)
 	for _, m := range meters {
 		r.row(m.name, "%s", m)
 	}

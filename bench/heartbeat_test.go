@@ -183,3 +183,44 @@ func TestRamp(t *testing.T) {
 		}
 	}
 }
+
+func TestPause(t *testing.T) {
+	for want, beats := range map[string]int{ // that the victim needs to recover
+		`1 seen unhealthy, 0 seen removed.*all healthy 0\.[4-6] s after.*exit 0`: 3,
+		`exit 1: .*1 services still had unhealthy`:                               100,
+	} {
+		synctest.Test(t, func(t *testing.T) {
+			sim := simnet.New(1)
+			servers := sim.Boot("servers")
+			c := newFakeCluster(t, servers.Network(), servers.IP())
+			ctx := generateFrom(t, sim.Boot("generator"))
+			var last time.Time
+			c.mu.Lock()
+			c.intercept = func(_ int, _ http.ResponseWriter, r *http.Request) bool {
+				if r.Method != http.MethodPut || !strings.Contains(r.FormValue("ip")+r.FormValue("beat"), victim) {
+					return false
+				}
+				service := r.FormValue("serviceName")
+				health := c.services[service]
+				if paused := !last.IsZero() && time.Since(last) > 3*testInterval; paused || !health[victim] {
+					beats--
+					health[victim] = beats == 0
+					c.push(1, service, health)
+				}
+				last = time.Now()
+				return false
+			}
+			c.mu.Unlock()
+			b := heartbeatBench{
+				Options:    Options{Servers: []string{strings.Join(c.addrs, ",")}, Instances: 25, Connections: 4, Time: 6 * testInterval},
+				perService: 10, interval: testInterval, pause: 4 * testInterval,
+			}
+			var out strings.Builder
+			err := b.onTarget(ctx, &out, io.Discard, func(ctx context.Context, s target) error { return b.run(ctx, s, &out, io.Discard) })
+			fmt.Fprintf(&out, "exit %d: %v", ExitCode(err), err)
+			if !regexp.MustCompile("(?s)" + want).MatchString(out.String()) {
+				t.Errorf("want %s:\n%s", want, &out)
+			}
+		})
+	}
+}

@@ -43,6 +43,8 @@ type watcher struct {
 	watched []watchedService // the probes' service, then the ledger's
 	probed  map[int]bool     // the health of each probe, as last pushed
 	gap     error            // the first reason why a wrong state may have gone unnoticed
+
+	allowRepeats bool // a push without a change is no gap
 }
 
 type watchedService struct {
@@ -300,11 +302,35 @@ func (w *watcher) receive(list *fastjson.Value, ref int64) {
 		return
 	}
 	complete, healthy := w.check(service, list, s.complete, "a push")
-	if s.clean && complete && healthy && w.settled(service, time.Now(), 2) && w.gap == nil {
+	if !w.allowRepeats && s.clean && complete && healthy && w.settled(service, time.Now(), 2) && w.gap == nil {
 		// Servers merge the changes of some 500 ms into one push.
 		w.gap = fmt.Errorf("%s was pushed unchanged, so an instance may have been wrong for less than the push delay", name)
 	}
 	s.complete, s.clean = s.complete || complete, complete && healthy
+}
+
+// assumeClean stands in for the first push of services that were registered before their subscription.
+// Not every server sends one.
+func (w *watcher) assumeClean() {
+	w.mu.Lock()
+	defer w.mu.Unlock()
+	for i := range w.watched {
+		w.watched[i].complete = true
+		w.watched[i].clean = true
+	}
+	w.allowRepeats = true
+}
+
+// wrongServices counts the services whose last push had an unhealthy or missing instance.
+func (w *watcher) wrongServices() (count int) {
+	w.mu.Lock()
+	defer w.mu.Unlock()
+	for _, s := range w.watched[1:] {
+		if !s.clean {
+			count++
+		}
+	}
+	return count
 }
 
 func (w *watcher) noteGap(err error) {
