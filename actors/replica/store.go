@@ -106,10 +106,25 @@ func (s *Views) Watch(f func(naming.Key)) {
 // must not block or read the replica.
 func (s *Views) OnPresence(f func(naming.Key)) { s.onPresence.Store(&f) }
 
-// OnUnavailable sets a callback for each change after which a service has no available instance.
-// Either view may be nil. Set it before the replica is used. f must not block or read the replica.
+// OnUnavailable sets a callback for each change of a service, or of its subscribers, before or after
+// which it has no available instance. Either view may be nil.
+// Set it before the replica is used. f must not block or read the replica.
 func (s *Views) OnUnavailable(f func(key naming.Key, before, after *naming.View)) {
 	s.onUnavailable = f
+}
+
+func (s *Views) reportUnavailable(key naming.Key, before, after *naming.View) {
+	if s.onUnavailable != nil && (before == nil || before.Unavailable || after == nil || after.Unavailable) {
+		s.onUnavailable(key, before, after)
+	}
+}
+
+// countSubscribers accounts for subscribers that a service has gained or lost. The shard is locked.
+func (s *Views) countSubscribers(key naming.Key, e *entry, gained int) {
+	if gained != 0 {
+		s.subscribers.Add(int64(gained))
+		s.reportUnavailable(key, e.view, e.view)
+	}
 }
 
 // DataModel returns the serving data model.
@@ -179,9 +194,7 @@ func (s *Views) publish(key naming.Key, sh *shard, e *entry, next *naming.View, 
 	if f := s.onPresence.Load(); f != nil && (before == 0) != (after == 0) {
 		(*f)(key)
 	}
-	if s.onUnavailable != nil && (next == nil || next.Unavailable) {
-		s.onUnavailable(key, old, next)
-	}
+	s.reportUnavailable(key, old, next)
 	notify := (next != nil && (visibleChange || old == nil) || next == nil && before > 0) && (e.subs.Len() > 0 || len(e.connSubs) > 0)
 	if notify && s.stale.Load() {
 		e.unnotified, notify = true, false
@@ -216,7 +229,7 @@ func (s *Views) Subscribe(key naming.Key, sub naming.Subscriber) {
 	e := sh.entry(key)
 	before := e.subs.Len()
 	isNew := e.subs.Subscribe(s.now(), sub)
-	s.subscribers.Add(int64(e.subs.Len() - before))
+	s.countSubscribers(key, e, e.subs.Len()-before)
 	if before == 0 {
 		sh.reindex(key, e)
 	}
@@ -306,7 +319,7 @@ func (s *Views) SubscribeConn(key naming.Key, sub naming.Subscriber) {
 	}
 	before := len(e.connSubs)
 	e.connSubs[sub.Connection] = sub
-	s.subscribers.Add(int64(len(e.connSubs) - before))
+	s.countSubscribers(key, e, len(e.connSubs)-before)
 }
 
 // UnsubscribeConn ends the subscription of a connection.
@@ -317,7 +330,7 @@ func (s *Views) UnsubscribeConn(key naming.Key, connection string) {
 	if e := sh.entries[key]; e != nil {
 		before := len(e.connSubs)
 		delete(e.connSubs, connection)
-		s.subscribers.Add(int64(len(e.connSubs) - before))
+		s.countSubscribers(key, e, len(e.connSubs)-before)
 		sh.reindex(key, e)
 	}
 }
@@ -342,7 +355,7 @@ func (s *Views) ExpireSubscribers(ttl time.Duration) {
 		sh.Lock()
 		for key, e := range sh.expiring {
 			if e.subs.Len() > 0 {
-				s.subscribers.Add(-int64(e.subs.Expire(now, ttl)))
+				s.countSubscribers(key, e, -e.subs.Expire(now, ttl))
 				sh.reindex(key, e)
 			}
 		}

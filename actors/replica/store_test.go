@@ -280,3 +280,30 @@ func TestSubscriberIsListedByDeclaredAddress(t *testing.T) {
 		t.Errorf("listed %v, pushed %v", listed, pushed)
 	}
 }
+
+func TestOnUnavailable(t *testing.T) {
+	r, called := newRig(naming.V2), false
+	r.OnUnavailable(func(naming.Key, *naming.View, *naming.View) { called = true })
+	connect := func() { r.SubscribeConn(key, naming.Subscriber{Connection: "c"}) }
+	for _, step := range []struct {
+		name string
+		do   func()
+		want bool
+	}{
+		{"a UDP subscriber", func() { r.Subscribe(key, subscriber(1)) }, true},
+		{"its renewal", func() { r.Subscribe(key, subscriber(1)) }, false},
+		{"its expiry", func() { r.clock++; r.ExpireSubscribers(0) }, true},
+		{"a connection", connect, true},
+		{"its end", func() { r.UnsubscribeConn(key, "c") }, true},
+		{"the first instance", func() { r.merge(FromOwner, ephemeral("a", "", 1).Registration()) }, true},
+		{"the second", func() { r.merge(FromOwner, ephemeral("b", "", 1).Registration()) }, false},
+		{"a subscriber to them", connect, false},
+		{"their loss", func() { r.merge(FromOwner, r.tombstone("a", "", 2), r.tombstone("b", "", 2)) }, true},
+		{"a recovery", func() { r.merge(FromOwner, ephemeral("a", "", 3).Registration()) }, true},
+	} {
+		called = false
+		if step.do(); called != step.want {
+			t.Errorf("%s: called is %v", step.name, called)
+		}
+	}
+}

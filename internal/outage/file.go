@@ -64,11 +64,10 @@ func (t *Tracker) keepSaved(ctx context.Context) {
 }
 
 func (t *Tracker) save() error {
-	r := t.report.Load()
-	switch {
-	case r == nil:
+	if !t.ready.Load() {
 		return nil
-	case string(r.Records) != "[]":
+	}
+	if r := t.journal.report(request{}); string(r.Records) != "[]" {
 		return files.WriteAtomic(t.cfg.File, r.Records, 0o600)
 	}
 	return files.Remove(t.cfg.File)

@@ -28,6 +28,7 @@ type inbox struct {
 	changes []func(now time.Time)
 	causes  []func(now time.Time) // applied last, because an event can precede the change of the replica
 	queries map[query]struct{}
+	marked  []naming.Key // changed in the replica; may have duplicates
 }
 
 type query struct {
@@ -51,7 +52,23 @@ func (in *inbox) add(queue *[]func(time.Time), f func(now time.Time)) {
 	}
 }
 
-// take empties the inbox. It returns the queries by the hash of their service.
+func (in *inbox) mark(key naming.Key) {
+	in.mu.Lock()
+	defer in.mu.Unlock()
+	if len(in.marked) < maxQueued {
+		in.marked = append(in.marked, key)
+	}
+}
+
+func (in *inbox) takeMarked() []naming.Key {
+	in.mu.Lock()
+	defer in.mu.Unlock()
+	marked := in.marked
+	in.marked = nil
+	return marked
+}
+
+// take removes the changes and the queries. It returns the queries by the hash of their service.
 func (in *inbox) take() (changes []func(time.Time), queries map[uint64][]client) {
 	in.mu.Lock()
 	changes, causes, set := in.changes, in.causes, in.queries
@@ -82,9 +99,14 @@ func (t *Tracker) Asked(key naming.Key, c Consumer, connection string) {
 	}
 }
 
-// Unavailable takes a change of the replica that leaves a service without an available instance.
-// Either view may be nil.
+// Unavailable takes a change of a service, or of its subscribers, before or after which it has no
+// available instance. Either view may be nil.
 func (t *Tracker) Unavailable(key naming.Key, before, after *naming.View) {
+	t.inbox.mark(key)
+	t.notify(key)
+	if after != nil && !after.Unavailable {
+		return
+	}
 	at := time.Now().UTC()
 	wasAvailable, wasEmpty := before != nil && !before.Unavailable, before == nil || len(before.Instances) == 0
 	switch {
@@ -96,6 +118,7 @@ func (t *Tracker) Unavailable(key naming.Key, before, after *naming.View) {
 				t.begin(key, at, now)
 			}
 			t.losses[key].addInstances(after)
+			t.dirty.add(key)
 		})
 	}
 }
@@ -114,6 +137,7 @@ func (t *Tracker) Observe(e events.Event) {
 		t.inbox.add(&t.inbox.changes, func(now time.Time) {
 			if l := t.losses[key]; l != nil {
 				l.end(e.Time, now)
+				t.dirty.add(key)
 			}
 		})
 		return
@@ -130,6 +154,7 @@ func (t *Tracker) Observe(e events.Event) {
 			l = t.begin(key, e.Time, now)
 		}
 		l.explain(&e, t.gone.appendTo(nil, key.Hash()), now)
+		t.dirty.add(key)
 	})
 }
 

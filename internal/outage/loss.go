@@ -2,6 +2,7 @@ package outage
 
 import (
 	"cmp"
+	"reflect"
 	"slices"
 	"time"
 
@@ -21,6 +22,9 @@ type record struct {
 
 func (r *record) explained() bool { return r.Kind != "" || r.Deleted }
 
+// equal accepts nil. It may take equal times for different, which only repeats a record.
+func (r *record) equal(o *record) bool { return reflect.DeepEqual(r, o) }
+
 // supersedes orders records, so that all nodes end up with the same. A node sees a loss later than
 // the owner, so its own time counts only until it has the owner's.
 func (r *record) supersedes(o *record) bool {
@@ -39,6 +43,10 @@ type loss struct {
 	touched time.Time // when it last changed or had a consumer
 
 	publishers []string // the connections of the lost instances
+
+	local     []Consumer // of this node
+	moreLocal bool
+	rank      rank // as of its last update
 }
 
 // merge takes over another node's facts.

@@ -5,6 +5,9 @@
 // knows only its own consumers and config listeners, so the nodes exchange reports (peers.go). Each
 // node keeps the merged facts (loss.go), which therefore outlive the node that found them. Its
 // report is also on disk (file.go), for a restart of all nodes.
+//
+// A round visits only the services that an input, a report or their age (ranking.go) has marked, and
+// nodes send each other only the records that have changed (journal.go).
 package outage
 
 import (

@@ -27,6 +27,7 @@ type cluster struct {
 	t     *testing.T
 	views map[naming.Key]*naming.View
 	nodes []*node
+	reads int // of views
 }
 
 type node struct {
@@ -56,7 +57,7 @@ func (c *cluster) start(n *node) {
 	n.Tracker = New(Config{
 		Logger: slog.New(slog.DiscardHandler), File: n.file,
 		Ready:       func() bool { return !n.unready },
-		View:        func(k naming.Key) *naming.View { return c.views[k] },
+		View:        func(k naming.Key) *naming.View { c.reads++; return c.views[k] },
 		Subscribers: func(naming.Key) []naming.Subscriber { return n.subscribers },
 		Conditions:  func() []Condition { return n.conditions },
 		Peers: func() (peers []Peer) {
@@ -106,9 +107,7 @@ func (c *cluster) set(key naming.Key, healthy bool, ips ...string) {
 	}
 	c.views[key] = after
 	for _, n := range c.running() {
-		if after == nil || after.Unavailable {
-			n.Unavailable(key, before, after)
-		}
+		n.Unavailable(key, before, after)
 	}
 }
 

@@ -4,6 +4,7 @@ import (
 	"cmp"
 	"context"
 	"encoding/json"
+	"maps"
 	"slices"
 	"sync"
 	"time"
@@ -24,6 +25,7 @@ const conditionTTL = 30 * time.Second // an overloaded node may miss a few round
 // because they take a while to move to another node.
 type peer struct {
 	synced     bool
+	current    bool // it sent a report in the latest round
 	version    uint64
 	records    map[naming.Key]*record
 	reportedAt time.Time
@@ -43,8 +45,8 @@ func (t *Tracker) askPeers(ctx context.Context, all bool) map[string][]byte {
 		p := cmp.Or(t.peers[node.Address], &peer{})
 		t.peers[node.Address] = p
 		wg.Go(func() {
-			query, _ := json.Marshal(request{p.version, all}) // cannot fail
-			responses[i], _ = node.Ask(ctx, query)            // the node is reported as missing
+			query, _ := json.Marshal(request{Version: p.version, All: all, Delta: true}) // cannot fail
+			responses[i], _ = node.Ask(ctx, query)                                       // the node is reported as missing
 		})
 	}
 	wg.Wait()
@@ -71,7 +73,7 @@ func (t *Tracker) receive(responses map[string][]byte, status *Status, now time.
 		if live && now.Sub(p.respondedAt) < conditionTTL {
 			status.Conditions = append(status.Conditions, p.conditions...)
 		}
-		if r.Report != nil && p.store(r.Report, now) {
+		if p.receive(r.Report, t.dirty, now); p.current {
 			reports = append(reports, p)
 		}
 	}
@@ -80,22 +82,43 @@ func (t *Tracker) receive(responses map[string][]byte, status *Status, now time.
 	return reports
 }
 
+// receive takes the report of a round, which may be nil, and marks the services that it affects.
+func (p *peer) receive(r *report, dirty keySet, now time.Time) {
+	wasCurrent := p.current
+	p.current = r != nil && p.store(r, dirty, now)
+	expired := now.Sub(p.reportedAt) > queryTTL
+	if returned := p.current && !wasCurrent; returned || expired {
+		dirty.addAll(maps.Keys(p.records))
+	}
+	if expired {
+		p.records = nil
+		p.version = 0
+	}
+}
+
 // store returns false for a report that it cannot decode.
-func (p *peer) store(r *report, now time.Time) bool {
+func (p *peer) store(r *report, dirty keySet, now time.Time) bool {
 	if r.Records != nil {
 		var list []record
 		if json.Unmarshal(r.Records, &list) != nil {
 			return false
 		}
-		records := make(map[naming.Key]*record, len(list))
-		for i := range list {
-			next := &list[i]
-			if last := p.records[next.Service]; last != nil && r.Version == 0 { // a report of all losses has no consumers
+		previous := p.records
+		if !r.Delta || previous == nil {
+			dirty.addAll(maps.Keys(previous))
+			p.records = make(map[naming.Key]*record, len(list))
+		}
+		for _, next := range list {
+			if last := previous[next.Service]; last != nil && r.Version == 0 { // a report of all losses has no consumers
 				next.Consumers, next.MoreConsumers = last.Consumers, last.MoreConsumers
 			}
-			records[next.Service] = next
+			p.records[next.Service] = &next
+			dirty.add(next.Service)
 		}
-		p.records = records
+	}
+	for _, key := range r.Removed {
+		delete(p.records, key)
+		dirty.add(key)
 	}
 	p.version, p.reportedAt = r.Version, now
 	return true
@@ -104,9 +127,6 @@ func (p *peer) store(r *report, now time.Time) bool {
 // remoteConsumers returns the consumers that the other nodes have reported, and whether they have more.
 func (t *Tracker) remoteConsumers(l *loss) (list []Consumer, more bool) {
 	for _, p := range t.peers {
-		if time.Since(p.reportedAt) > queryTTL {
-			continue
-		}
 		if r := p.records[l.Service]; r != nil {
 			list, more = append(list, r.Consumers...), more || r.MoreConsumers
 		}

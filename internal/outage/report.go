@@ -3,8 +3,9 @@ package outage
 import (
 	"cmp"
 	"encoding/json"
-	"hash/fnv"
 	"slices"
+
+	"nactor/internal/naming"
 )
 
 // Limits on a report.
@@ -17,12 +18,17 @@ const (
 type report struct {
 	Version uint64          `json:"version,omitempty"`
 	Records json.RawMessage `json:"records,omitempty"` // absent if the requester has this version
+
+	// A delta has only the records that have changed since the requester's version.
+	Delta   bool         `json:"delta,omitempty"`
+	Removed []naming.Key `json:"removed,omitempty"`
 }
 
 // request asks for another node's report.
 type request struct {
 	Version uint64 `json:"version"` // that the requester has
 	All     bool   `json:"all"`     // include the losses that are no longer reported
+	Delta   bool   `json:"delta"`   // the requester accepts one; 0.6.0 neither accepts nor sends any
 }
 
 // response is the answer to a [request].
@@ -33,19 +39,19 @@ type response struct {
 }
 
 // detailLimit returns how many items each list in one of n records may have.
-func detailLimit(n int) int { return max(1, maxDetails/max(1, n)) }
+func detailLimit(n int) int {
+	return min(max(1, maxDetails/max(1, n)), max(maxConsumers, maxConfigs, maxHosts))
+}
 
-// encode returns the same bytes for the same records. If there are too many, it prefers those with
-// consumers.
-func (t *Tracker) encode(records []record) []byte {
-	slices.SortFunc(records, func(a, b record) int {
-		return cmp.Or(cmp.Compare(len(b.Consumers), len(a.Consumers)), a.Service.Compare(b.Service))
-	})
-	records = append([]record{}, first(records, t.cfg.MaxLosses)...)
-	limit := detailLimit(len(records))
-	for i := range records {
-		r := &records[i]
-		r.Configs, r.Hosts = first(r.Configs, limit), first(r.Hosts, limit)
+// encode encodes some of a report's total records. If they are too large, it prefers those with consumers.
+func encode(list []*record, total int) []byte {
+	slices.SortFunc(list, func(a, b *record) int { return cmp.Compare(len(b.Consumers), len(a.Consumers)) })
+	limit := detailLimit(total)
+	records := make([]record, len(list))
+	for i, r := range list {
+		records[i] = *r
+		records[i].Configs = first(r.Configs, limit)
+		records[i].Hosts = first(r.Hosts, limit)
 	}
 	for {
 		encoded, _ := json.Marshal(records) // cannot fail for strings, numbers and current times
@@ -56,15 +62,9 @@ func (t *Tracker) encode(records []record) []byte {
 	}
 }
 
-func (t *Tracker) publish(own []record, ready bool) {
-	if !ready {
-		t.report.Store(nil)
-		return
-	}
-	next, sum := &report{Records: t.encode(own)}, fnv.New64a()
-	sum.Write(next.Records)
-	next.Version = sum.Sum64()
-	if last := t.report.Swap(next); last == nil || last.Version != next.Version {
+func (t *Tracker) publish(own map[naming.Key]*record, ready bool) {
+	changed := t.journal.apply(own)
+	if wasReady := t.ready.Swap(ready); ready && (changed || !wasReady) {
 		t.unsaved.Send()
 	}
 }
@@ -73,28 +73,27 @@ func (t *Tracker) publish(own []record, ready bool) {
 func (t *Tracker) Answer(query []byte) []byte {
 	var q request
 	_ = json.Unmarshal(query, &q) // the zero request gets the report
-	out := response{Report: t.report.Load(), Synced: t.synced.Load(), Conditions: t.cfg.Conditions()}
+	out := response{Synced: t.synced.Load(), Conditions: t.cfg.Conditions()}
 	switch {
-	case out.Report == nil:
-	case !t.cfg.Ready():
-		out.Report = nil
+	case !t.ready.Load() || !t.cfg.Ready():
 	case q.All:
-		out.Report = &report{Records: t.encode(t.allRecords())}
-	case q.Version == out.Report.Version:
-		out.Report = &report{Version: q.Version}
+		all := t.allRecords()
+		out.Report = &report{Records: encode(all, len(all))}
+	default:
+		out.Report = t.journal.report(q)
 	}
 	encoded, _ := json.Marshal(out) // as in encode
 	return encoded
 }
 
 // allRecords returns the records of all losses, without their consumers.
-func (t *Tracker) allRecords() (all []record) {
+func (t *Tracker) allRecords() (all []*record) {
 	t.mu.Lock()
 	defer t.mu.Unlock()
 	for _, l := range t.losses {
 		r := l.record
 		r.Consumers, r.MoreConsumers = nil, false
-		all = append(all, r)
+		all = append(all, &r)
 	}
 	return all
 }

@@ -3,12 +3,15 @@ package outage
 import (
 	"cmp"
 	"context"
+	"iter"
 	"log/slog"
 	"maps"
 	"slices"
 	"sync"
 	"sync/atomic"
 	"time"
+
+	"github.com/tidwall/btree"
 
 	"nactor/internal/naming"
 	"nactor/internal/sys/wake"
@@ -53,15 +56,34 @@ type Tracker struct {
 	named recent[uint64, *ConfigChange] // by the hash of a namespace and a name
 
 	status  atomic.Pointer[Status]
-	report  atomic.Pointer[report] // nil while this node is not ready
-	synced  atomic.Bool            // it has had another node's report since it became ready
+	journal *journal
+	ready   atomic.Bool // in the latest round; otherwise it has no report
+	synced  atomic.Bool // it has had another node's report since it became ready
 	unsaved wake.Signal
 
-	peers map[string]*peer // by address; used only by Run
+	onChange atomic.Pointer[func(naming.Key)]
+
+	// Used only by Run.
+	peers         map[string]*peer // by address
+	dirty         keySet           // the services that this round updates; it visits no others
+	lastRound     time.Time
+	consumerLimit int // for each record of the report
 
 	mu      sync.Mutex // held while a round computes
 	losses  map[naming.Key]*loss
 	queries map[naming.Key]map[client]time.Time // the latest of each client; they outlast a brief recovery
+	byHash  map[uint64]*loss
+	ranking *btree.BTreeG[*rank] // of the losses that a round has updated
+}
+
+type keySet map[naming.Key]struct{}
+
+func (s keySet) add(key naming.Key) { s[key] = struct{}{} }
+
+func (s keySet) addAll(keys iter.Seq[naming.Key]) {
+	for key := range keys {
+		s.add(key)
+	}
 }
 
 // New returns a tracker. Connect the methods in inputs.go, and call [Tracker.Run].
@@ -70,8 +92,9 @@ func New(cfg Config) *Tracker {
 	t := &Tracker{
 		cfg: cfg, inbox: inbox{batch: cfg.MaxLosses, due: wake.New()}, unsaved: wake.New(), peers: map[string]*peer{},
 		losses: map[naming.Key]*loss{}, queries: map[naming.Key]map[client]time.Time{},
+		byHash: map[uint64]*loss{}, ranking: newRanking(), dirty: keySet{}, journal: newJournal(),
 	}
-	t.status.Store(&Status{})
+	t.status.Store(&Status{Outages: map[naming.Key]*Outage{}})
 	return t
 }
 
@@ -92,6 +115,16 @@ func (t *Tracker) Facts(key naming.Key) *Outage {
 		return new(l.Outage)
 	}
 	return nil
+}
+
+// OnChange sets a callback for each service whose availability or facts may have changed. f must not
+// block or read the replica.
+func (t *Tracker) OnChange(f func(naming.Key)) { t.onChange.Store(&f) }
+
+func (t *Tracker) notify(key naming.Key) {
+	if f := t.onChange.Load(); f != nil {
+		(*f)(key)
+	}
 }
 
 // Run keeps the status and the file up to date until ctx ends.
@@ -116,7 +149,7 @@ func (t *Tracker) round(ctx context.Context) time.Duration {
 	rejoins := ready && !t.synced.Load()
 	responses := t.askPeers(ctx, rejoins)
 	now := time.Now()
-	status := &Status{Outages: map[naming.Key]*Outage{}, Conditions: t.cfg.Conditions()}
+	status := &Status{Conditions: t.cfg.Conditions()}
 	reports := t.receive(responses, status, now)
 
 	t.mu.Lock()
@@ -127,19 +160,25 @@ func (t *Tracker) round(ctx context.Context) time.Duration {
 	if rejoins && slices.ContainsFunc(reports, func(p *peer) bool { return p.synced }) {
 		t.forgetOutdated(reports)
 	}
-	for _, p := range reports {
-		t.adopt(p.records, now)
-	}
+	t.markDirty(now)
+	t.adopt(reports, now)
 	t.noteQueries(queries, now)
-	own := t.update(status, now)
+	for key := range t.dirty {
+		t.update(key, now)
+	}
+	t.evict()
+	t.listOutages(status)
+	own := t.ownRecords(now)
+	t.dirty = keySet{}
+	t.lastRound = now
 	t.mu.Unlock()
-	t.synced.Store(ready && (!rejoins || len(reports) > 0))
 
-	slices.SortFunc(status.Services, func(a, b naming.Key) int {
-		return cmp.Or(status.Outages[b].Since.Compare(status.Outages[a].Since), a.Compare(b))
-	})
 	t.status.Store(status)
 	t.publish(own, ready)
+	t.synced.Store(ready && (!rejoins || len(reports) > 0))
+	for key := range own {
+		t.notify(key)
+	}
 	t.gone.expire(now)
 	t.heard.expire(now)
 	t.named.expire(now)
@@ -148,9 +187,40 @@ func (t *Tracker) round(ctx context.Context) time.Duration {
 
 // begin replaces what is known about an earlier loss of a service.
 func (t *Tracker) begin(key naming.Key, at, now time.Time) *loss {
+	t.forget(key)
 	l := &loss{record: record{Service: key, Outage: Outage{Since: at}}, seen: at, touched: now}
 	t.losses[key] = l
+	t.byHash[key.Hash()] = l
 	return l
+}
+
+// forget removes the loss of a service, if it has one, and marks the service.
+func (t *Tracker) forget(key naming.Key) {
+	t.dirty.add(key)
+	if l := t.losses[key]; l != nil {
+		t.ranking.Delete(&l.rank)
+		delete(t.byHash, key.Hash())
+		delete(t.losses, key)
+	}
+}
+
+// markDirty marks the services that the replica has changed, and those that time or a limit affects.
+func (t *Tracker) markDirty(now time.Time) {
+	marked := t.inbox.takeMarked()
+	t.dirty.addAll(slices.Values(marked))
+	if overflowed := len(marked) == maxQueued; overflowed {
+		t.dirty.addAll(maps.Keys(t.losses))
+		for _, p := range t.peers {
+			t.dirty.addAll(maps.Keys(p.records))
+		}
+	}
+	t.markAged(spreadTime, now)
+	t.markAged(keepTime, now)
+	outages := t.Status().Services
+	if limit := min(detailLimit(len(outages)), maxConsumers); limit != t.consumerLimit {
+		t.consumerLimit = limit
+		t.dirty.addAll(slices.Values(outages))
+	}
 }
 
 // state reports whether a service has an available instance, and whether it has any.
@@ -166,66 +236,109 @@ func (t *Tracker) forgetOutdated(reports []*peer) {
 		known := slices.ContainsFunc(reports, func(p *peer) bool { return p.records[key] != nil })
 		if _, occupied := t.state(key); known {
 			l.record, l.seen = record{Service: key}, time.Time{}
+			t.dirty.add(key)
 		} else if !occupied {
-			delete(t.losses, l.Service)
+			t.forget(key)
 		}
 	}
 }
 
-func (t *Tracker) adopt(records map[naming.Key]*record, now time.Time) {
-	for key, r := range records {
-		l := t.losses[key]
-		if l == nil {
-			l = t.begin(key, time.Time{}, now)
-		}
-		l.merge(r, now)
-		if l.seen.IsZero() {
-			l.seen = l.Since
-		}
-	}
-}
-
-// update ends the losses that are over, finds the configs and consumers of the others, and adds the
-// outages to status. It returns the records of this node's report.
-func (t *Tracker) update(status *Status, now time.Time) (own []record) {
-	limit := detailLimit(len(t.status.Load().Services))
-	for key, l := range t.losses {
-		switch available, occupied := t.state(key); {
-		case available, !occupied && now.Sub(l.touched) > keepTime:
-			delete(t.losses, l.Service)
-			continue
-		case occupied && l.Deleted: // it exists again
-			l = t.begin(key, now.UTC(), now)
-		}
-		if now.Sub(l.seen) < spreadTime { // until the owner's hosts have arrived
-			l.addConfigs(t.changesBefore(l))
-		}
-		var local []Consumer
-		more := false
-		l.Consumers, l.MoreConsumers = nil, false
-		if !l.Deleted {
-			local = l.consumersAmong(t.cfg.Subscribers(key))
-			for c := range t.queries[key] {
-				if !l.isProvider(c) {
-					local = append(local, c.Consumer)
-				}
+// adopt merges what the other nodes report about the marked services.
+func (t *Tracker) adopt(reports []*peer, now time.Time) {
+	crowded := t.crowded(now) // nodes would keep passing each other what they have evicted
+	for key := range t.dirty {
+		for _, p := range reports {
+			l, r := t.losses[key], p.records[key]
+			if r == nil || l == nil && crowded && len(r.Consumers) == 0 {
+				continue
 			}
-			local, more = selectConsumers(local, min(limit, maxConsumers))
-			remote, moreRemote := t.remoteConsumers(l)
-			l.Consumers, l.MoreConsumers = selectConsumers(append(remote, local...), maxConsumers)
-			l.MoreConsumers = l.MoreConsumers || more || moreRemote
-		}
-		if len(l.Consumers) > 0 {
-			l.touched = now
-			status.Services, status.Outages[key] = append(status.Services, key), new(l.Outage)
-		}
-		if now.Sub(l.touched) < spreadTime {
-			r := l.record
-			r.Consumers, r.MoreConsumers = local, more
-			own = append(own, r)
+			if l == nil {
+				l = t.begin(key, time.Time{}, now)
+			}
+			l.merge(r, now)
+			if l.seen.IsZero() {
+				l.seen = l.Since
+			}
 		}
 	}
-	t.evict()
+}
+
+// update ends the loss of a service if it is over, and otherwise finds its configs and consumers.
+func (t *Tracker) update(key naming.Key, now time.Time) {
+	l := t.losses[key]
+	if l == nil {
+		return
+	}
+	if hadConsumers := l.rank.consumers > 0; hadConsumers {
+		l.touched = now
+	}
+	switch available, occupied := t.state(key); {
+	case available, !occupied && now.Sub(l.touched) >= keepTime:
+		t.forget(key)
+		return
+	case occupied && l.Deleted: // it exists again
+		l = t.begin(key, now.UTC(), now)
+	}
+	if now.Sub(l.seen) < spreadTime { // until the owner's hosts have arrived
+		l.addConfigs(t.changesBefore(l))
+	}
+	t.findConsumers(l)
+	t.rerank(l)
+}
+
+func (t *Tracker) findConsumers(l *loss) {
+	var local, remote []Consumer
+	moreRemote := false
+	if !l.Deleted {
+		local = l.consumersAmong(t.cfg.Subscribers(l.Service))
+		for c := range t.queries[l.Service] {
+			if !l.isProvider(c) {
+				local = append(local, c.Consumer)
+			}
+		}
+		remote, moreRemote = t.remoteConsumers(l)
+	}
+	l.local, l.moreLocal = selectConsumers(local, t.consumerLimit)
+	l.Consumers, l.MoreConsumers = selectConsumers(append(remote, l.local...), maxConsumers)
+	l.MoreConsumers = l.MoreConsumers || l.moreLocal || moreRemote
+}
+
+// listOutages adds the outages to status. It shares those of the last round unless one was marked.
+func (t *Tracker) listOutages(status *Status) {
+	last := t.Status()
+	status.Outages = last.Outages
+	status.Services = last.Services
+	changed := map[naming.Key]*Outage{}
+	for key := range t.dirty {
+		if l := t.losses[key]; l != nil && len(l.Consumers) > 0 {
+			changed[key] = new(l.Outage)
+		} else if last.Outages[key] != nil {
+			changed[key] = nil
+		}
+	}
+	if len(changed) == 0 {
+		return
+	}
+	status.Outages = maps.Clone(last.Outages)
+	maps.Copy(status.Outages, changed)
+	maps.DeleteFunc(status.Outages, func(_ naming.Key, o *Outage) bool { return o == nil })
+	status.Services = slices.SortedFunc(maps.Keys(status.Outages), func(a, b naming.Key) int {
+		return cmp.Or(status.Outages[b].Since.Compare(status.Outages[a].Since), a.Compare(b))
+	})
+}
+
+// ownRecords returns what this node reports about each marked service, which may be nil.
+func (t *Tracker) ownRecords(now time.Time) map[naming.Key]*record {
+	own := make(map[naming.Key]*record, len(t.dirty))
+	for key := range t.dirty {
+		var r *record
+		if l := t.losses[key]; l != nil && (len(l.Consumers) > 0 || now.Sub(l.touched) < spreadTime) {
+			r = new(l.record)
+			r.Consumers = l.local
+			r.MoreConsumers = l.moreLocal
+		}
+		own[key] = r
+	}
 	return own
 }
 
@@ -233,36 +346,34 @@ func (t *Tracker) update(status *Status, now time.Time) (own []record) {
 func (t *Tracker) noteQueries(made map[uint64][]client, now time.Time) {
 	total := 0
 	for key, kept := range t.queries {
+		before := len(kept)
 		maps.DeleteFunc(kept, func(_ client, at time.Time) bool { return now.Sub(at) > queryTTL })
+		if len(kept) < before {
+			t.dirty.add(key)
+		}
 		if total += len(kept); len(kept) == 0 {
 			delete(t.queries, key)
 		}
 	}
-	for key := range t.losses {
-		for _, c := range made[key.Hash()] {
-			kept := t.queries[key]
-			_, known := kept[c]
-			switch {
-			case known:
+	for hash, clients := range made {
+		l := t.byHash[hash]
+		if l == nil {
+			continue
+		}
+		kept := t.queries[l.Service]
+		if kept == nil {
+			kept = map[client]time.Time{}
+			t.queries[l.Service] = kept
+		}
+		for _, c := range clients {
+			hasRoom := len(kept) == 0 || len(kept) < maxServiceQueries && total < maxQueries // the first makes it an outage
+			if _, known := kept[c]; known {
 				kept[c] = now
-			case kept == nil: // the first makes it an outage
-				t.queries[key], total = map[client]time.Time{c: now}, total+1
-			case len(kept) < maxServiceQueries && total < maxQueries:
-				kept[c], total = now, total+1
+			} else if hasRoom {
+				kept[c] = now
+				total++
+				t.dirty.add(l.Service)
 			}
 		}
-	}
-}
-
-// evict removes the losses beyond the limit that have been without a consumer for longest.
-func (t *Tracker) evict() {
-	if len(t.losses) <= t.cfg.MaxLosses {
-		return
-	}
-	all := slices.SortedFunc(maps.Values(t.losses), func(a, b *loss) int {
-		return cmp.Or(b.touched.Compare(a.touched), cmp.Compare(len(b.Consumers), len(a.Consumers)), a.Service.Compare(b.Service))
-	})
-	for _, l := range all[t.cfg.MaxLosses:] {
-		delete(t.losses, l.Service)
 	}
 }
