@@ -31,7 +31,7 @@ func TestOutageAndRecoveryHaveFacts(t *testing.T) {
 			loss.Time, loss.Cause = loss.Time.UTC(), events.HeartbeatsMissed
 			r.nodes[0].Observe(loss)
 			bodies := r.after(settle)
-			r.set(r.available, "orders", true)
+			r.setAvailable("orders", true)
 			if bodies = append(bodies, r.after(settle)...); len(bodies) != 2 {
 				t.Fatalf("messages: %q", bodies)
 			}

@@ -77,9 +77,12 @@ type batch struct {
 	Taken   bool // an earlier node sends the events
 }
 
-// New returns a notifier. Subscribe [Notifier.Observe] to the events, and call [Notifier.Run].
+// New returns a notifier. Subscribe [Notifier.Observe] to the events, connect [Notifier.Changed],
+// and call [Notifier.Run].
 func New(cfg Config) *Notifier {
-	n := &Notifier{cfg: cfg, client: newClient(), outages: outages{}}
+	n := &Notifier{cfg: cfg, client: newClient()}
+	n.outages.watched = map[events.Resource]*outage{}
+	n.outages.pending = map[events.Resource]*outage{}
 	for _, t := range cfg.Targets {
 		n.senders = append(n.senders, &sender{Target: t, cfg: &n.cfg, client: n.client, queued: wake.New()})
 	}
@@ -105,6 +108,9 @@ func (n *Notifier) Observe(e events.Event) {
 		n.dropped++
 	}
 }
+
+// Changed notes that an unavailable service has recovered, or may have new facts. It does not block.
+func (n *Notifier) Changed(key naming.Key) { n.outages.changed.add(events.Service(key)) }
 
 // report queues an event. n.mu is held.
 func (n *Notifier) report(x event) {

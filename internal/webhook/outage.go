@@ -1,6 +1,7 @@
 package webhook
 
 import (
+	"sync"
 	"time"
 
 	"nactor/internal/events"
@@ -10,11 +11,39 @@ import (
 const (
 	maxOutages   = 100_000
 	maxOutageAge = 7 * 24 * time.Hour
+	sweepEvery   = time.Hour // for those of that age
 )
 
 // outages holds the services that have lost their last available instance. All nodes derive the same
 // events from the same losses, whichever of them owns the service by then.
-type outages map[events.Resource]*outage
+type outages struct {
+	watched map[events.Resource]*outage
+	pending map[events.Resource]*outage // those that are not reported yet, or may have changed
+	sweptAt time.Time
+	changed changeList
+}
+
+// changeList has its own lock, because the replica adds to it while a check reads the replica.
+type changeList struct {
+	mu       sync.Mutex
+	services []events.Resource
+}
+
+func (c *changeList) add(service events.Resource) {
+	c.mu.Lock()
+	defer c.mu.Unlock()
+	if len(c.services) < maxQueued {
+		c.services = append(c.services, service)
+	}
+}
+
+func (c *changeList) take() (services []events.Resource, complete bool) {
+	c.mu.Lock()
+	defer c.mu.Unlock()
+	services = c.services
+	c.services = nil
+	return services, len(services) < maxQueued
+}
 
 type outage struct {
 	loss     event
@@ -26,10 +55,10 @@ type outage struct {
 }
 
 // begin starts to watch a service. It reports false if there is no room.
-func (all outages) begin(loss event, due time.Time, report func(event)) bool {
-	old := all[loss.Resource]
+func (all *outages) begin(loss event, due time.Time, report func(event)) bool {
+	old := all.watched[loss.Resource]
 	switch {
-	case old == nil && len(all) >= maxOutages:
+	case old == nil && len(all.watched) >= maxOutages:
 		return false
 	case old == nil:
 	case !loss.Time.After(old.loss.Time): // two owners can overlap
@@ -44,33 +73,53 @@ func (all outages) begin(loss event, due time.Time, report func(event)) bool {
 	return true
 }
 
-func (all outages) watch(loss event, due time.Time) {
+func (all *outages) watch(loss event, due time.Time) {
 	loss.Since = loss.Time
-	all[loss.Resource] = &outage{loss: loss, due: due}
+	all.watched[loss.Resource] = &outage{loss: loss, due: due}
+	all.pending[loss.Resource] = all.watched[loss.Resource]
 }
 
 // end forgets an outage, and watches its next loss, if it has one.
-func (all outages) end(o *outage, nextDue time.Time) {
-	delete(all, o.loss.Resource)
+func (all *outages) end(o *outage, nextDue time.Time) {
+	delete(all.watched, o.loss.Resource)
+	delete(all.pending, o.loss.Resource)
 	if o.next != nil {
 		all.watch(*o.next, nextDue)
 	}
 }
 
 // endIfRecovery ends the outage whose recovery x is. This node's checks may have missed it.
-func (all outages) endIfRecovery(x event, nextDue time.Time) {
-	if o := all[x.Resource]; o != nil && x.ID == o.recovery(x.Time).ID {
+func (all *outages) endIfRecovery(x event, nextDue time.Time) {
+	if o := all.watched[x.Resource]; o != nil && x.ID == o.recovery(x.Time).ID {
 		all.end(o, nextDue)
 	}
 }
 
+// takePending returns the outages that a check must visit.
+func (all *outages) takePending(now time.Time) map[events.Resource]*outage {
+	pending := all.pending
+	all.pending = map[events.Resource]*outage{}
+	changed, complete := all.changed.take()
+	if !complete || now.Sub(all.sweptAt) >= sweepEvery {
+		all.sweptAt = now
+		return all.watched
+	}
+	for _, service := range changed {
+		if o := all.watched[service]; o != nil {
+			pending[service] = o
+		}
+	}
+	return pending
+}
+
 // check reports the outages that have lasted until they were due, and their ends.
-func (all outages) check(
+func (all *outages) check(
 	now time.Time, delay time.Duration, available func(events.Resource) bool, refresh func(events.Resource, *facts), report func(event),
 ) {
-	for service, o := range all {
+	for service, o := range all.takePending(now) {
 		switch {
 		case now.Before(o.due):
+			all.pending[service] = o
 		case available(service):
 			if o.reported {
 				report(o.recovery(now))
@@ -81,7 +130,7 @@ func (all outages) check(
 			refresh(service, &o.loss.facts)
 			report(o.loss)
 		case now.Sub(o.due) > maxOutageAge:
-			delete(all, service)
+			delete(all.watched, service)
 		default: // for the recovery, after which they are gone
 			refresh(service, &o.loss.facts)
 		}

@@ -68,7 +68,7 @@ func TestRecoveryDoesNotOvertakeItsOutage(t *testing.T) {
 		r.nodes[0].Observe(lost("b"))
 		r.after(2 * settle)
 		r.reject("")
-		r.set(r.available, "a", true)
+		r.setAvailable("a", true)
 		r.expect(settle, "0: service.unavailable a, service.recovered a", "0: service.unavailable b")
 	})
 }

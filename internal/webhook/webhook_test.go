@@ -78,6 +78,14 @@ func (r *rig) set(m map[string]bool, key string, value bool) {
 	m[key] = value
 }
 
+func (r *rig) setAvailable(service string, available bool) {
+	r.set(r.available, service, available)
+	e := lost(service)
+	for _, n := range r.nodes {
+		n.Changed(naming.Key{Namespace: e.Namespace, Group: e.Group, Name: service})
+	}
+}
+
 func (r *rig) namespaces(node string) []naming.Namespace {
 	r.mu.Lock()
 	defer r.mu.Unlock()
@@ -265,11 +273,11 @@ func TestOutages(t *testing.T) {
 		r.nodes[0].Observe(lost("restarts"))
 		r.nodes[0].Observe(lost("down"))
 		r.expect(delay / 2)
-		r.set(r.available, "restarts", true)
+		r.setAvailable("restarts", true)
 		r.expect(settle, "0: service.unavailable down")
 
 		r.stops[0]() // it was both the owner and the sender
-		r.set(r.available, "down", true)
+		r.setAvailable("down", true)
 		r.expect(settle, "1: service.recovered down")
 	})
 }
@@ -285,9 +293,9 @@ func TestSecondLossOfAReportedOutage(t *testing.T) {
 		r.nodes[1].Observe(lost("s")) // too late for a copy
 		r.expect(delay+minInterval, "0: service.recovered s", "0: service.unavailable s")
 
-		r.set(r.available, "s", true)
+		r.setAvailable("s", true)
 		r.expect(minInterval, "0: service.recovered s")
-		r.set(r.available, "s", false)
+		r.setAvailable("s", false)
 		r.nodes[1].Observe(lost("s")) // as early as a copy, but after a recovery
 		r.expect(settle, "0: service.unavailable s")
 	})
@@ -317,7 +325,7 @@ func TestSecondLossAfterAnotherNodesRecovery(t *testing.T) {
 					loseAgain()
 				}
 				r.expect(settle, "0: service.unavailable s")
-				r.set(r.available, "s", true)
+				r.setAvailable("s", true)
 				r.expect(settle, "0: service.recovered s")
 			})
 		})
@@ -505,5 +513,28 @@ func TestResponses(t *testing.T) {
 		if leaks || !strings.Contains(got.reason, tt.want) || (got.reason == "") != (tt.want == "") || got.permanent != tt.permanent {
 			t.Errorf("%+v: %+v", tt, got)
 		}
+	}
+}
+
+func TestReportedOutageIsCheckedOnlyAfterAChange(t *testing.T) {
+	all, now := &New(Config{}).outages, time.Now()
+	loss := eventOf(ServiceUnavailable, new(lost("s")))
+	expect := func(when string, want bool) {
+		checked := false
+		available := func(events.Resource) bool { checked = true; return false }
+		if all.check(now, delay, available, func(events.Resource, *facts) {}, func(event) {}); checked != want {
+			t.Errorf("%s: checked is %v", when, checked)
+		}
+	}
+	all.watch(loss, now)
+	expect("when it is due", true)
+	expect("afterwards", false)
+	for range maxQueued {
+		all.changed.add(events.Resource{})
+	}
+	expect("after too many changes", true)
+	now = now.Add(maxOutageAge + time.Second)
+	if expect("when it is old", true); len(all.watched) > 0 {
+		t.Error("it is still watched")
 	}
 }

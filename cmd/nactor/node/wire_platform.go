@@ -233,6 +233,7 @@ func (n *Node) startWebhooks(context.Context) error {
 	})
 	n.services.Querier.HandleWebhookEvents(n.webhooks.Receive)
 	n.cleanup(n.events.Subscribe(n.webhooks.Observe))
+	n.outages.OnChange(n.webhooks.Changed)
 	n.run(n.webhooks.Run)
 	n.cleanup(n.events.Flush)
 	return nil
