@@ -85,6 +85,7 @@ type target struct {
 	plan                *plan
 	healthy             bool // as of the latest view
 	removed             bool // no longer watched
+	suspended           bool // not queued, because the switches forbid its check
 	successes, failures int  // consecutive results that contradict healthy
 
 	last *naming.CheckResult // nil unless the latest check failed

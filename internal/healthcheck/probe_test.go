@@ -168,9 +168,13 @@ func TestSwitchedOff(t *testing.T) {
 		if d, r := w.drain(); len(d)+len(r) != 0 {
 			t.Errorf("switched off: %v %v", d, r)
 		}
+		if _, _, wait := w.next(); wait != idleWait {
+			t.Errorf("switched off, but a check is due in %v", wait)
+		}
 		whitelisted := off
 		whitelisted.HealthCheckWhiteList = []string{"DEFAULT_GROUP@@s"}
 		w.switches.Store(&whitelisted)
+		w.Retune()
 		advance(firstCheckBy)
 		if _, r := w.drain(); len(r) != 1 {
 			t.Errorf("on the whitelist: %v", r)

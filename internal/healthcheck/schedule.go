@@ -62,9 +62,9 @@ func (p *Prober) schedule() {
 // next dequeues the next target that is due, or returns nil and how long to wait. If isMySQL is
 // true, the caller must call mysqlDone after the check.
 func (p *Prober) next() (_ *target, isMySQL bool, wait time.Duration) {
-	switches := p.cfg.Switches()
 	p.mu.Lock()
 	defer p.mu.Unlock()
+	switches := p.cfg.Switches() // under the lock, or Retune could miss a target that is being suspended
 	now := time.Since(p.started)
 	for {
 		t := p.due.first()
@@ -78,18 +78,15 @@ func (p *Prober) next() (_ *target, isMySQL bool, wait time.Duration) {
 		isMySQL := t.plan.kind == kindMySQL
 		switch {
 		case !enabled(switches, t.key):
+			t.suspended = true
 		case isMySQL && p.mysqlRunning >= p.cfg.MySQLConcurrency:
 			p.mysqlWaiting = append(p.mysqlWaiting, t)
-			continue
 		case isMySQL:
 			p.mysqlRunning++
 			return t, true, 0
 		default:
 			return t, false, 0
 		}
-		// As in Nacos, skip this check but reschedule, so that checks resume when they are
-		// re-enabled.
-		p.enqueue(t, now+p.nextDelay(t, t.plan.params(switches)))
 	}
 }
 
@@ -121,12 +118,13 @@ func intervalParamsOf(s *naming.Switches) intervalParams {
 	return intervalParams{s.TCPHealthParams, s.HTTPHealthParams, s.MySQLHealthParams}
 }
 
-// Retune must be called when the switches change. It moves up the checks that are scheduled later
-// than the new maximum interval allows; without it they would keep their old schedule.
+// Retune must be called when the switches change. It resumes the checks that they allow again, and
+// moves up those that are scheduled later than the new maximum interval allows.
 func (p *Prober) Retune() {
 	switches := p.cfg.Switches()
 	p.mu.Lock()
 	defer p.mu.Unlock()
+	p.resume(switches)
 	if b := intervalParamsOf(switches); b == p.params {
 		return
 	} else {
@@ -142,6 +140,19 @@ func (p *Prober) Retune() {
 	}
 	heap.Init(&p.due.heap)
 	p.wake.Send()
+}
+
+// resume spreads the suspended checks that the switches allow over their interval. p.mu must be held.
+func (p *Prober) resume(switches *naming.Switches) {
+	now := time.Since(p.started)
+	for key, s := range p.services {
+		for _, t := range s.targets {
+			if t.suspended && enabled(switches, key) {
+				t.suspended = false
+				p.enqueue(t, now+rand.N(p.nextDelay(t, t.plan.params(switches))))
+			}
+		}
+	}
 }
 
 // enabled reports whether the switches allow health checks for a service (Nacos: SwitchDomain).
