@@ -49,6 +49,7 @@ type series struct {
 	budget   int64
 	segments []*segment // oldest first
 	used     int64      // by the sealed segments
+	bytes    int64      // in all segments
 	file     *os.File   // of the last segment, or nil if that is sealed
 	openedAt time.Time
 }
@@ -101,6 +102,7 @@ func (l *series) load() (err error) {
 			seg.rename()
 		}
 		l.segments, l.used = append(l.segments, seg), l.used+max(seg.size, blockSize)
+		l.bytes += seg.size
 	}
 	slices.SortFunc(l.segments, func(a, b *segment) int { return cmp.Compare(a.lastSeq, b.lastSeq) })
 	return err
@@ -193,6 +195,7 @@ func (l *series) write(list []*Event, now time.Time) (rest []*Event, err error) 
 		}
 		written, err := l.file.Write(lines.Bytes())
 		seg.size += int64(written)
+		l.bytes += int64(written)
 		if err != nil || seg.size >= l.segmentSize() {
 			l.seal()
 		}
@@ -245,6 +248,7 @@ func (l *series) prune(now time.Time, maxAge time.Duration) {
 		}
 		os.Remove(seg.path) // if that fails, the next start finds it again
 		l.segments, l.used = l.segments[1:], l.used-max(seg.size, blockSize)
+		l.bytes -= seg.size
 	}
 }
 
@@ -258,9 +262,10 @@ func (s *store) close() {
 }
 
 func (s *store) size() (n int64) {
-	list, _ := s.snapshot()
-	for _, seg := range list {
-		n += seg.size
+	s.mu.RLock()
+	defer s.mu.RUnlock()
+	for c := range s.series {
+		n += s.series[c].bytes
 	}
 	return n
 }
