@@ -16,11 +16,12 @@ const refreshEvery = 500 * time.Millisecond
 func (s *Services) refreshForOldOwners(ctx context.Context) {
 	tick := wake.NewTicker(refreshEvery)
 	defer tick.Stop()
+	var refreshed [naming.Partitions]uint64
 	for {
 		select {
 		case <-tick.C:
 			if old := s.cfg.OldOwners(); len(old) > 0 && s.hasMajority() {
-				s.refreshOverrides(ctx, old)
+				s.refreshOverrides(ctx, old, &refreshed)
 			}
 		case <-ctx.Done():
 			return
@@ -28,13 +29,20 @@ func (s *Services) refreshForOldOwners(ctx context.Context) {
 	}
 }
 
-func (s *Services) refreshOverrides(ctx context.Context, owners []string) {
+// refreshOverrides skips the partitions that have not changed since they were refreshed.
+func (s *Services) refreshOverrides(ctx context.Context, owners []string, refreshed *[naming.Partitions]uint64) {
 	for p := 0; p < naming.Partitions && ctx.Err() == nil; p++ {
+		changes := s.cfg.Views.Changes(p)
+		if changes == refreshed[p] || !slices.Contains(owners, s.Table.Owner(p)) {
+			continue
+		}
+		refreshed[p] = changes
 		for _, v := range s.cfg.Views.Partition(p) {
-			if len(v.Overrides) == 0 || !slices.Contains(owners, s.Owner(v.Key)) {
+			if len(v.Overrides) == 0 {
 				continue
 			}
 			if err := s.Host.RefreshOverrides(ctx, v.Key); err != nil {
+				refreshed[p] = 0
 				s.cfg.Logger.Debug("cannot refresh overrides for an older node yet", "service", v.Key.String(), "err", err)
 			}
 		}
