@@ -25,6 +25,7 @@ type View struct {
 
 	renderings atomic.Pointer[cachedRendering] // nil until the view is first rendered
 	hosts      hostIndex
+	available  atomic.Pointer[[]clusterCount] // nil until they are first counted
 }
 
 // Ephemeral reports whether the service counts as ephemeral: all its instances are ephemeral or, if
@@ -115,6 +116,38 @@ func (v *View) HasAvailable() bool {
 		}
 	}
 	return false
+}
+
+type clusterCount struct {
+	cluster string
+	count   int
+}
+
+// CountAvailable counts the available ones of [View.Registered] in the given clusters, or in all if none
+// is given. Only the first call visits the instances, because each push needs the count.
+func (v *View) CountAvailable(clusters []string) (count int) {
+	if v.available.Load() == nil {
+		v.available.Store(new(v.availableByCluster()))
+	}
+	for _, c := range *v.available.Load() {
+		if inClusters(c.cluster, clusters) {
+			count += c.count
+		}
+	}
+	return count
+}
+
+func (v *View) availableByCluster() (list []clusterCount) {
+	counts := map[string]int{}
+	for i, in := range v.Instances {
+		if in.Available() && !v.superseded(i) {
+			counts[in.Cluster]++
+		}
+	}
+	for cluster, count := range counts {
+		list = append(list, clusterCount{cluster, count})
+	}
+	return list
 }
 
 // implicit reports whether an ephemeral instance was not registered by a client of this cluster, but

@@ -9,7 +9,6 @@
 package pushhold
 
 import (
-	"slices"
 	"time"
 
 	"nactor/internal/naming"
@@ -21,14 +20,7 @@ func Available(v *naming.View, clusters string) int {
 	if v == nil {
 		return 0
 	}
-	names := wire.SplitClusters(clusters)
-	count := 0
-	for _, in := range v.Registered() {
-		if in.Available() && (names == nil || slices.Contains(names, in.Cluster)) {
-			count++
-		}
-	}
-	return count
+	return v.CountAvailable(wire.SplitClusters(clusters))
 }
 
 // Hold tracks the successive lists of a subscription. The zero value is ready to use.
