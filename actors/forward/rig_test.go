@@ -40,6 +40,7 @@ type node struct {
 	time    *clock.Cluster
 	views   *replica.Views
 	stalled bool
+	backlog bool
 	log     log
 
 	mu          sync.Mutex
@@ -160,6 +161,9 @@ func (n *node) Beats(_ naming.Key, beats []service.Heartbeat) {
 	defer n.mu.Unlock()
 	n.beats = append(n.beats, beats...)
 }
+
+// Backlog implements forward.Services.
+func (n *node) Backlog() bool { return n.backlog }
 
 // Changed implements forward.Services.
 func (n *node) Changed(naming.Key) {

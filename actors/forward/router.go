@@ -28,6 +28,8 @@ type Services interface {
 	Do(ctx context.Context, key naming.Key, cmd naming.Command, version naming.Version) (naming.Result, error)
 	DoAll([]service.Request)
 	Beats(naming.Key, []service.Heartbeat)
+	// Backlog reports whether many overdue heartbeats are arriving.
+	Backlog() bool
 	// Changed reports that another node has changed a service that this node owns.
 	Changed(naming.Key)
 }
@@ -185,12 +187,12 @@ func idempotent(cmd naming.Command) bool {
 // must wait for the owner's response.
 //
 // That of an instance which has missed heartbeats normally waits, so that its client sees it healthy
-// afterwards. But not behind other commands: after a mass timeout, those waits would occupy all
+// afterwards. But not after a mass timeout, or behind other commands: those waits would occupy all
 // connections, and the heartbeats behind them would time out too.
 func (r *Router) acceptBeat(owner string, key naming.Key, b naming.Beat) (naming.Result, bool) {
 	view, now := r.cfg.Views.View(key), r.cfg.Clock.Now()
 	in := view.BeatTarget(b.Addr)
-	if in == nil && view != nil && r.congested(owner) {
+	if in == nil && view != nil && (r.cfg.Services.Backlog() || r.congested(owner)) {
 		in = revivable(view, b.Addr, now)
 	}
 	if in == nil {

@@ -243,6 +243,18 @@ func TestHeartbeatsOnACongestedLink(t *testing.T) {
 	}
 }
 
+func TestHeartbeatDoesNotWaitDuringABacklog(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		a, in := startNodes(t, "unreachable", "a").nodes["a"], instance()
+		in.Clock = &naming.BeatClock{}
+		a.addInstance(in, naming.Unhealthy)
+		a.backlog = true
+		if res, err := a.router.Do(t.Context(), key, naming.Beat{Addr: in.Addr()}); !res.Known || a.router.Idle() {
+			t.Errorf("got %+v, %v; want it accepted and queued", res, err)
+		}
+	})
+}
+
 // An owner that is behind gets no copies of what it has yet to read, but it does of what was lost.
 func TestHeartbeatsForAnOwnerThatIsBehind(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {

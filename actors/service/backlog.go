@@ -1,7 +1,6 @@
 package service
 
 import (
-	"sync/atomic"
 	"time"
 
 	"nactor/internal/naming"
@@ -10,9 +9,7 @@ import (
 // backlog detects that heartbeats are queued on their way to this node. Queues in clients, proxies and
 // kernels cannot be measured, so it counts what comes out of any queue: heartbeats that arrive after their
 // instance's timeout. Dead clients and unreachable nodes send none, and so delay nothing.
-type backlog struct {
-	until atomic.Int64 // a leaky bucket: the naming.Instant at which it is empty
-}
+type backlog struct{ bucket leakyBucket }
 
 // A backlog begins with 100 overdue heartbeats, and lasts while there are 50 a second, plus 3 s.
 const (
@@ -22,16 +19,9 @@ const (
 )
 
 // add counts an overdue heartbeat.
-func (b *backlog) add(now naming.Instant) {
-	for {
-		old := b.until.Load()
-		next := min(max(naming.Instant(old), now).Add(overdueCost), now.Add(backlogCapacity))
-		if b.until.CompareAndSwap(old, int64(next)) {
-			return
-		}
-	}
-}
+func (b *backlog) add(now naming.Instant) { b.bucket.add(now, overdueCost, backlogCapacity) }
 
-func (b *backlog) exists(now naming.Instant) bool {
-	return naming.Instant(b.until.Load()).Since(now) >= backlogThreshold
-}
+func (b *backlog) exists(now naming.Instant) bool { return b.bucket.level(now) >= backlogThreshold }
+
+// Backlog reports whether many overdue heartbeats are arriving, as after a mass timeout.
+func (h *Host) Backlog() bool { return h.backlog.exists(h.cfg.Clock.Now()) }

@@ -1,6 +1,10 @@
 package service
 
-import "nactor/internal/naming"
+import (
+	"time"
+
+	"nactor/internal/naming"
+)
 
 // Heartbeat is a heartbeat that was received earlier, possibly by another node.
 type Heartbeat struct {
@@ -8,12 +12,12 @@ type Heartbeat struct {
 	At naming.Instant
 }
 
-// tryWithoutGrain executes the commands that need no activation: the heartbeat of a healthy
-// instance, and on a standalone node a registration that changes nothing. It returns false for any other.
+// tryWithoutGrain executes the commands that need no activation: most heartbeats,
+// and on a standalone node a registration that changes nothing. It returns false for any other.
 func (h *Host) tryWithoutGrain(key naming.Key, cmd naming.Command) (naming.Result, bool) {
 	switch c := cmd.(type) {
 	case naming.Beat:
-		return h.recordBeat(key, Heartbeat{c.Addr, h.cfg.Clock.Now()}, nil)
+		return h.tryBeat(key, Heartbeat{c.Addr, h.cfg.Clock.Now()})
 	case naming.Register:
 		if h.cfg.Standalone && c.Instance != nil { // in a cluster its version must be replicated
 			_, ok := h.recordBeat(key, Heartbeat{c.Instance.Addr(), h.cfg.Clock.Now()}, c.Instance)
@@ -21,6 +25,14 @@ func (h *Host) tryWithoutGrain(key naming.Key, cmd naming.Command) (naming.Resul
 		}
 	}
 	return naming.Result{}, false
+}
+
+// tryBeat returns false if a heartbeat needs the grain now.
+func (h *Host) tryBeat(key naming.Key, beat Heartbeat) (naming.Result, bool) {
+	if result, ok := h.recordBeat(key, beat, nil); ok {
+		return result, true
+	}
+	return h.batchRecovery(key, beat)
 }
 
 // recordBeat records the heartbeat of a healthy instance on its clock in the replica, which the
@@ -45,10 +57,15 @@ func (h *Host) recordBeat(key naming.Key, beat Heartbeat, want *naming.Instance)
 			return naming.Result{}, false
 		}
 	}
-	if queued := in.Clock.Receive(beat.At, timeout); queued {
+	return h.receiveBeat(in, beat.At, timeout), true
+}
+
+// receiveBeat sets the clock of an instance, and returns the response to its heartbeat.
+func (h *Host) receiveBeat(in *naming.Instance, at naming.Instant, timeout time.Duration) naming.Result {
+	if queued := in.Clock.Receive(at, timeout); queued {
 		h.backlog.add(h.cfg.Clock.Now())
 	}
-	return naming.Result{Known: true, Interval: naming.BeatInterval(in.Metadata)}, true
+	return naming.Result{Known: true, Interval: naming.BeatInterval(in.Metadata)}
 }
 
 // beatTarget returns the healthy instance that a heartbeat is for, or nil.
@@ -63,7 +80,7 @@ func (h *Host) beatTarget(key naming.Key, addr naming.Addr, want *naming.Instanc
 // mergeBeats merges the heartbeats that were recorded without the grain into its state.
 func (g *ServiceGrain) mergeBeats() { g.state.MergeClocks(g.host.cfg.Views.View(g.entry.key)) }
 
-// beats are heartbeats that other nodes have responded to.
+// beats are heartbeats that have had their response.
 type beats struct{ list []Heartbeat }
 
 func (*beats) fail(*ServiceGrain, error) {}
@@ -90,7 +107,7 @@ func (h *Host) Beats(key naming.Key, list []Heartbeat) {
 	}
 	var rest []Heartbeat
 	for _, beat := range list {
-		if _, ok := h.recordBeat(key, beat, nil); !ok {
+		if _, ok := h.tryBeat(key, beat); !ok {
 			rest = append(rest, beat)
 		}
 	}

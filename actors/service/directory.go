@@ -22,10 +22,12 @@ type entry struct {
 	// entry is closed.
 	pending  atomic.Int64
 	reminder atomic.Int64 // when it is due, or 0; written by [reminders]
+	nextTurn atomic.Int64 // no reminder is delivered before; see pacing.go
 
-	mu     sync.Mutex
-	owned  bool        // an ownership check has succeeded
-	active *activation // nil while passivated
+	mu         sync.Mutex
+	owned      bool        // an ownership check has succeeded
+	active     *activation // nil while passivated
+	recovering *beats      // of unhealthy instances, until their turn; usually nil
 	// checkpoint belongs to the grain while it is active, and is guarded by mu otherwise.
 	checkpoint fsm.Checkpoint
 

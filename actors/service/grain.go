@@ -50,7 +50,7 @@ func (g *ServiceGrain) Receive(ctx actor.Context) {
 	switch m := message.(type) {
 	case *call: // a client's command: register, deregister, update, ...
 		g.dispatch(m)
-	case *beats: // heartbeats that other nodes have responded to
+	case *beats: // heartbeats that have had their response
 		g.applyBeats(m.list)
 	case reminder: // an instance may have timed out
 		g.checkTimeouts()
@@ -229,6 +229,7 @@ func (g *ServiceGrain) checkTimeouts() {
 	g.step(nil, naming.Tick{})
 	if len(g.changes)+len(g.records) > before {
 		g.entry.countMessage(now)
+		g.entry.nextTurn.Store(int64(now.Add(g.host.takeTurn(now))))
 	}
 }
 

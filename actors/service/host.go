@@ -93,6 +93,7 @@ type Host struct {
 	processLost     func(string) naming.Instant
 	repairs         repairs
 	backlog         backlog
+	turns           leakyBucket  // see pacing.go
 	healthWrites    atomic.Int64 // in flight; see maxHealthWrites
 	activations     atomic.Int64
 	restarts        atomic.Uint64
@@ -204,6 +205,12 @@ func (h *Host) DoAll(requests []Request) {
 			c.reply = r.Reply
 			h.read(r.Key, read{c, q})
 			continue
+		}
+		if beat, ok := r.Command.(naming.Beat); ok {
+			if result, ok := h.batchRecovery(r.Key, Heartbeat{beat.Addr, h.cfg.Clock.Now()}); ok {
+				r.Reply(result, nil, nil)
+				continue
+			}
 		}
 		var err error
 		if !h.noop(r.Key, r.Command) {

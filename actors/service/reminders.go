@@ -96,7 +96,9 @@ func (h *Host) reminders(e *entry) *reminders { return h.directory.shard(int(e.p
 
 // remind is called when the reminder of a service is due.
 func (h *Host) remind(e *entry) {
-	if _, ok := e.reserveSlot(); ok {
+	if turn := naming.Instant(e.nextTurn.Load()); turn > h.cfg.Clock.Now() {
+		h.reminders(e).set(e, turn)
+	} else if _, ok := e.reserveSlot(); ok {
 		h.notify(e, reminder{})
 	}
 }
