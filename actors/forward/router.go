@@ -192,7 +192,11 @@ func idempotent(cmd naming.Command) bool {
 func (r *Router) acceptBeat(owner string, key naming.Key, b naming.Beat) (naming.Result, bool) {
 	view, now := r.cfg.Views.View(key), r.cfg.Clock.Now()
 	in := view.BeatTarget(b.Addr)
-	if in == nil && view != nil && (r.cfg.Services.Backlog() || r.congested(owner)) {
+	switch {
+	case in != nil, view == nil:
+	case r.cfg.Services.Backlog(): // services are spread evenly, so the owner has one too
+		in = revivable(view, b.Addr, now.Add(-naming.BacklogGrace))
+	case r.congested(owner):
 		in = revivable(view, b.Addr, now)
 	}
 	if in == nil {

@@ -249,6 +249,7 @@ func TestHeartbeatDoesNotWaitDuringABacklog(t *testing.T) {
 		in.Clock = &naming.BeatClock{}
 		a.addInstance(in, naming.Unhealthy)
 		a.backlog = true
+		time.Sleep(naming.DefaultDeleteTimeout)
 		if res, err := a.router.Do(t.Context(), key, naming.Beat{Addr: in.Addr()}); !res.Known || a.router.Idle() {
 			t.Errorf("got %+v, %v; want it accepted and queued", res, err)
 		}
