@@ -105,9 +105,8 @@ func TestRoundsDuringChurn(t *testing.T) {
 			}
 			n.mu.Unlock()
 			for range maxCompareGap/time.Second + 1 {
-				for range perSecond {
-					a.publish(key, 0, naming.Healthy, nil)
-				}
+				r := a.publish(key, 0, naming.Healthy, nil)
+				a.Publish(key, slices.Repeat([]naming.Registration{r}, perSecond-1), false, "") // a batch counts by its size
 				time.Sleep(time.Second)
 			}
 			n.mu.Lock()

@@ -17,6 +17,7 @@ type feed struct {
 	changes         []change // the last one has sequence number head
 	size            int      // registrations in changes
 	head            uint64
+	churn           atomic.Uint64 // registrations in all changes so far
 	urgent          atomic.Uint64 // all nodes must acknowledge changes up to this one without delay
 	readers         map[*link]*progress
 	minAcks         int
@@ -66,6 +67,7 @@ func (f *feed) append(c change) uint64 {
 	f.mu.Lock()
 	defer f.mu.Unlock()
 	f.head++
+	f.churn.Add(uint64(len(c.registrations)))
 	if len(f.readers) > 0 {
 		f.changes = append(f.changes, c)
 		f.size += len(c.registrations)

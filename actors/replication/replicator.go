@@ -401,7 +401,7 @@ func (r *Replicator) Run(ctx context.Context) {
 			r.checkPeers()
 			recompareAt := r.recompareAt.Load()
 			due := recompareAt != 0 && int64(r.cfg.Clock.Now()) >= recompareAt && r.recompareAt.CompareAndSwap(recompareAt, 0)
-			if rounds.next(now, r.feed.last(), due) {
+			if rounds.next(now, r.feed.churn.Load(), due) {
 				r.compare(due)
 			}
 		case <-ctx.Done():
@@ -421,23 +421,23 @@ func (r *Replicator) Run(ctx context.Context) {
 const (
 	compareEvery  = 5 * time.Second
 	maxCompareGap = 30 * time.Second
-	heavyChurn    = 400 // changes per second to this node's services
+	heavyChurn    = 400 // changed registrations per second in this node's services, batched or not
 )
 
 // schedule times the rounds of anti-entropy.
 type schedule struct {
 	compared, checked time.Time
-	head              uint64 // of the feed, when it was checked
+	churn             uint64 // of the feed, when it was checked
 }
 
 // next reports whether to run a round now.
-func (s *schedule) next(now time.Time, head uint64, force bool) bool {
+func (s *schedule) next(now time.Time, churn uint64, force bool) bool {
 	elapsed := now.Sub(s.checked)
 	if !force && elapsed <= compareEvery {
 		return false
 	}
-	churning := float64(head-s.head) >= heavyChurn*elapsed.Seconds()
-	s.checked, s.head = now, head
+	churning := float64(churn-s.churn) >= heavyChurn*elapsed.Seconds()
+	s.checked, s.churn = now, churn
 	if !force && churning && now.Sub(s.compared) < maxCompareGap {
 		return false
 	}
