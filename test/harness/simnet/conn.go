@@ -119,7 +119,7 @@ func (c *conn) post(s segment) {
 	if c.closed {
 		return
 	}
-	s.due = time.Now().Add(n.latency())
+	s.due = time.Now().Add(n.latency(c.peer.host.name, c.host.name))
 	for wait := retransmitTimeout; wait < time.Minute && n.loses(c.peer.host.name, c.host.name); wait *= 2 {
 		s.due = s.due.Add(wait)
 	}

@@ -87,7 +87,7 @@ func (h *Host) end(crash bool) {
 			delete(n.links, key)
 		}
 		if key.to == h && n.reachable(h.name, key.from.name) {
-			time.AfterFunc(n.latency(), func() { key.from.notifyLost(h) })
+			time.AfterFunc(n.latency(h.name, key.from.name), func() { key.from.notifyLost(h) })
 		}
 	}
 }

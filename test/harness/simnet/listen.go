@@ -73,7 +73,11 @@ func (l *listener) close() {
 func (h *Host) DialContext(ctx context.Context, _, addr string) (net.Conn, error) {
 	to, err := netip.ParseAddrPort(addr)
 	h.net.mu.Lock()
-	wait := 2 * h.net.latency()
+	target := h.name
+	if host := h.net.hostAt(to.Addr()); host != nil {
+		target = host.name
+	}
+	wait := 2 * h.net.latency(h.name, target)
 	h.net.mu.Unlock()
 	for retry := synTimeout; err == nil; wait, retry = retry, 2*retry {
 		select {

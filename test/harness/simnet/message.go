@@ -55,7 +55,7 @@ func (h *Host) send(ip netip.Addr, m envelope) {
 		n.stats.Lost++
 		if n.reachable(h.name, to) && n.reachable(to, h.name) && time.Since(h.notifiedAt[to]) >= lostInterval {
 			h.notifiedAt[to] = time.Now()
-			time.AfterFunc(2*n.latency(), func() { h.notifyLost(target) })
+			time.AfterFunc(2*n.latency(h.name, to), func() { h.notifyLost(target) })
 		}
 		return
 	}
@@ -70,7 +70,7 @@ func (h *Host) send(ip netip.Addr, m envelope) {
 		l = &link{net: n, from: h, to: target}
 		n.links[key] = l
 	}
-	l.last = later(l.last, time.Now().Add(n.latency()))
+	l.last = later(l.last, time.Now().Add(n.latency(h.name, to)))
 	m.due = l.last
 	l.queue = append(l.queue, m)
 	l.arm()

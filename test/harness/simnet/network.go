@@ -23,6 +23,7 @@ type Network struct {
 	links      map[linkKey]*link
 	delay      time.Duration
 	jitter     time.Duration
+	distance   map[route]time.Duration // added to delay
 	drop       float64
 	stats      Stats
 }
@@ -42,6 +43,7 @@ func New(seed uint64) *Network {
 		firewall: map[rule]Action{},
 		paused:   map[string]chan struct{}{},
 		links:    map[linkKey]*link{},
+		distance: map[route]time.Duration{},
 		delay:    200 * time.Microsecond,
 	}
 }
@@ -267,14 +269,22 @@ func (n *Network) shouldDrop(from, to string) bool {
 	return false
 }
 
+// Distance adds to the round trip between two hosts.
+func (n *Network) Distance(a, b string, roundTrip time.Duration) {
+	n.mu.Lock()
+	defer n.mu.Unlock()
+	n.distance[route{a, b}] = roundTrip / 2
+	n.distance[route{b, a}] = roundTrip / 2
+}
+
 // loses draws for Drop, which spares what a host sends to itself. The caller holds the lock.
 func (n *Network) loses(from, to string) bool {
 	return from != to && n.drop > 0 && n.rand.Float64() < n.drop
 }
 
 // latency returns the delay of one packet or message. The caller holds the lock.
-func (n *Network) latency() time.Duration {
-	d := n.delay
+func (n *Network) latency(from, to string) time.Duration {
+	d := n.delay + n.distance[route{from, to}]
 	if n.jitter > 0 {
 		d += time.Duration(n.rand.Int64N(int64(n.jitter)))
 	}
