@@ -2,25 +2,34 @@ package visibility
 
 import "time"
 
+// timely is how soon a confirmation must come to show that a node is worth waiting for.
+const timely = MaxWait / 2
+
 // peer is what a writer knows about another node.
 type peer struct {
 	asked, confirmed uint64 // the highest positions
 	lagging          bool
+	misses           int // waits that it has missed since its last timely confirmation
 
-	// Under continuous writes a node never has them all. So a lagging one catches up in rounds, each to
-	// the position at its start, until one takes at most half as long as a writer would wait.
-	target     uint64
-	roundBegan time.Time // zero for the round that it has missed
+	// One query at a time is timed.
+	timed   uint64
+	askedAt time.Time
+}
+
+func (p *peer) ask(position uint64, now time.Time) {
+	p.asked = position
+	if p.confirmed >= p.timed {
+		p.timed = position
+		p.askedAt = now
+	}
 }
 
 // expire ends the wait for a position.
 func (p *peer) expire(position uint64) {
-	if p.confirmed >= position || p.lagging {
-		return
+	if p.confirmed < position && !p.lagging {
+		p.lagging = true
+		p.misses++
 	}
-	p.lagging = true
-	p.target = position
-	p.roundBegan = time.Time{}
 }
 
 func (p *peer) confirm(position uint64, now time.Time) {
@@ -28,10 +37,13 @@ func (p *peer) confirm(position uint64, now time.Time) {
 		return
 	}
 	p.confirmed = max(p.confirmed, position)
-	if !p.lagging || p.confirmed < p.target {
-		return
+	inTime := p.confirmed >= p.timed && now.Sub(p.askedAt) <= timely
+	if inTime {
+		p.misses = 0
 	}
-	p.lagging = p.confirmed < p.asked && now.Sub(p.roundBegan) > MaxWait/2
-	p.target = p.asked
-	p.roundBegan = now
+	// One miss is taken for a hiccup, or the next write would skip a healthy node, however much later.
+	recovered := p.misses == 1 && p.confirmed == p.asked
+	if inTime || recovered {
+		p.lagging = false
+	}
 }

@@ -6,7 +6,8 @@
 // concurrent writers share messages.
 //
 // The wait is bounded and never fails. A node that misses it is lagging: it is still asked, but not
-// awaited until it has caught up, so a dead node delays only the first writes.
+// awaited until it has caught up, so a dead node delays only the first writes. One that misses it again
+// is too far or too slow, and is not awaited until it confirms a write in time.
 package visibility
 
 import (
@@ -98,7 +99,7 @@ func (b *Barrier) begin(ids []string, position uint64) (unasked []string, awaite
 			b.peers[id] = p
 		}
 		if p.asked < position {
-			p.asked = position
+			p.ask(position, time.Now())
 			unasked = append(unasked, id)
 		}
 		if !p.lagging {

@@ -21,6 +21,7 @@ type pair struct {
 	position       atomic.Uint64
 	queries        atomic.Int64
 	cut, failing   atomic.Bool
+	slow           atomic.Bool
 }
 
 func withPair(t *testing.T, test func(*pair)) {
@@ -42,6 +43,9 @@ func withPair(t *testing.T, test func(*pair)) {
 			CatchUp: func(context.Context, uint64) error {
 				if p.failing.Load() {
 					return errors.New("the store is unavailable")
+				}
+				if p.slow.Load() {
+					time.Sleep(MaxWait)
 				}
 				time.Sleep(applyTime)
 				return nil
@@ -107,24 +111,40 @@ func TestCanceledWriteBlamesNobody(t *testing.T) {
 	})
 }
 
+func TestSlowNodeIsAwaitedOnlyOnceItIsTimely(t *testing.T) {
+	withPair(t, func(p *pair) {
+		p.slow.Store(true)
+		for _, want := range []time.Duration{MaxWait, MaxWait, 0, 0} {
+			p.write("a write beside a slow node", want)
+			time.Sleep(time.Minute)
+		}
+		p.slow.Store(false)
+		p.write("the first write that it confirms in time", 0)
+		time.Sleep(time.Minute)
+		p.write("the next write", applyTime)
+	})
+}
+
 func TestCatchingUpUnderContinuousWrites(t *testing.T) {
-	p := peer{asked: 10}
-	p.expire(10)
+	var p peer
 	now := time.Now()
+	p.ask(10, now)
+	p.expire(10)
 	for _, step := range []struct {
 		what             string
 		after            time.Duration
 		asked, confirmed uint64
 		lagging          bool
 	}{
-		{"an answer to another process", 0, 10, 99, true},
+		{"an answer to another process", MaxWait, 15, 99, true},
 		{"the missed write", 0, 20, 10, true},
-		{"a slow round", 2 * MaxWait, 30, 20, true},
-		{"part of a round", applyTime, 35, 25, true},
-		{"a fast round", applyTime, 40, 30, false},
+		{"a slow confirmation", 2 * MaxWait, 30, 30, true},
+		{"that of an earlier write", applyTime, 40, 31, true},
+		{"a fast confirmation", applyTime, 50, 40, false},
 	} {
+		p.ask(step.asked, now)
+		p.ask(step.asked+1, now)
 		now = now.Add(step.after)
-		p.asked = step.asked
 		p.confirm(step.confirmed, now)
 		if p.lagging != step.lagging {
 			t.Errorf("after %s, lagging is %t, want %t", step.what, p.lagging, step.lagging)
