@@ -44,11 +44,16 @@ func (s *Stream) Addr() net.Addr { return s.advertised }
 // Dial implements [raft.StreamLayer] with the listener's key. A zero timeout means none, as in
 // raft; the limit of [Dial] still applies.
 func (s *Stream) Dial(to raft.ServerAddress, timeout time.Duration) (net.Conn, error) {
-	ctx := network.With(context.Background(), s.Network)
+	ctx := context.Background()
 	if timeout > 0 {
 		var cancel context.CancelFunc
 		ctx, cancel = context.WithTimeout(ctx, timeout)
 		defer cancel()
 	}
-	return Dial(ctx, string(to), s.key)
+	return s.DialContext(ctx, string(to))
+}
+
+// DialContext is like [Stream.Dial], but can be canceled.
+func (s *Stream) DialContext(ctx context.Context, addr string) (net.Conn, error) {
+	return Dial(network.With(ctx, s.Network), addr, s.key)
 }

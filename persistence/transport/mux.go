@@ -17,6 +17,7 @@ import (
 const (
 	kindRaft    = 'R'
 	kindForward = 'F'
+	kindRelay   = 'V' // see relay.go
 	KindGossip  = 'G' // see [Node.Gossip]
 )
 
@@ -34,6 +35,7 @@ type mux struct {
 	raft.StreamLayer
 	serve  func(request []byte) []byte
 	gossip func(net.Conn) // may be nil
+	router *router        // may be nil
 	log    func(string, ...any)
 
 	accepted chan net.Conn
@@ -55,14 +57,15 @@ type muxConn struct {
 	peeked   []byte       // consumed by route, returned by the next Read
 	lastRead atomic.Int64 // Unix nanoseconds
 
-	to   raft.ServerAddress // of an outbound connection
-	idle atomic.Bool        // nothing was written since the last read
+	to      raft.ServerAddress // of an outbound connection
+	idle    atomic.Bool        // nothing was written since the last read
+	retired atomic.Bool        // it takes an old route, and is closed instead of being reused
 }
 
 func newMux(stream raft.StreamLayer, serve func([]byte) []byte, log func(string, ...any)) *mux {
 	return &mux{
 		StreamLayer: stream, serve: serve, log: log, accepted: make(chan net.Conn), closed: make(chan struct{}),
-		open: map[byte]map[*muxConn]bool{0: {}, kindRaft: {}, kindForward: {}, KindGossip: {}},
+		open: map[byte]map[*muxConn]bool{0: {}, kindRaft: {}, kindForward: {}, kindRelay: {}, KindGossip: {}},
 	}
 }
 
@@ -155,6 +158,10 @@ func (m *mux) route(s *muxConn) error {
 		m.serveForward(s)
 		s.Close()
 		return nil
+	case s.kind == kindRelay && m.router == nil:
+		return errors.New("this node does not relay")
+	case s.kind == kindRelay:
+		return m.router.serveRelay(s)
 	case s.kind == KindGossip && m.gossip == nil:
 		return errors.New("this node does not gossip")
 	case s.kind == KindGossip:
@@ -229,7 +236,9 @@ func (c *muxConn) Read(p []byte) (int, error) {
 
 // Write implements [net.Conn].
 func (c *muxConn) Write(p []byte) (int, error) {
-	c.idle.Store(false)
+	if c.idle.Swap(false) && c.retired.Load() {
+		return 0, net.ErrClosed
+	}
 	return c.Conn.Write(p)
 }
 
@@ -237,17 +246,38 @@ func (c *muxConn) Write(p []byte) (int, error) {
 // them would take a full timeout to fail, and after it TCP's retransmission backoff would keep them
 // stalled.
 func (m *mux) closeIdle(to raft.ServerAddress) {
-	var idle []*muxConn
-	m.mu.Lock()
-	for c := range m.open[0] {
-		if c.to == to && c.idle.Load() {
-			idle = append(idle, c)
+	for _, c := range m.outbound(to) {
+		if c.idle.Load() {
+			abort(c)
 		}
 	}
-	m.mu.Unlock()
-	for _, c := range idle {
-		abort(c)
+}
+
+// rerouted ends the connections of a peer's previous route. A relay that is no longer needed may finish
+// the requests in progress, such as a snapshot.
+func (m *mux) rerouted(to, via string) {
+	if via != "" {
+		m.log("a raft link is broken: relaying through another node", "to", to, "through", via)
 	}
+	for _, c := range m.outbound(raft.ServerAddress(to)) {
+		if via == "" {
+			c.retired.Store(true)
+		} else {
+			abort(c)
+		}
+	}
+}
+
+// outbound returns the connections that this node has opened to a peer.
+func (m *mux) outbound(to raft.ServerAddress) (all []*muxConn) {
+	m.mu.Lock()
+	defer m.mu.Unlock()
+	for c := range m.open[0] {
+		if c.to == to {
+			all = append(all, c)
+		}
+	}
+	return all
 }
 
 // Close implements [net.Conn].
@@ -284,15 +314,10 @@ func (m *mux) Dial(to raft.ServerAddress, timeout time.Duration) (net.Conn, erro
 }
 
 func (m *mux) dial(to raft.ServerAddress, timeout time.Duration, kind byte) (net.Conn, error) {
-	c, err := m.StreamLayer.Dial(to, timeout)
+	c, err := m.connect(to, timeout, kind)
 	if err != nil {
 		return nil, err
 	}
-	_ = c.SetWriteDeadline(time.Now().Add(timeout)) // the write reports any error
-	if _, err := c.Write([]byte{kind}); err != nil {
-		return nil, errors.Join(err, c.Close())
-	}
-	_ = c.SetWriteDeadline(time.Time{})
 	s := &muxConn{Conn: c, m: m, to: to}
 	m.mu.Lock()
 	defer m.mu.Unlock()
@@ -303,10 +328,35 @@ func (m *mux) dial(to raft.ServerAddress, timeout time.Duration, kind byte) (net
 	return s, nil
 }
 
+func (m *mux) connect(to raft.ServerAddress, timeout time.Duration, kind byte) (net.Conn, error) {
+	if m.router != nil {
+		return m.router.dial(string(to), timeout, kind)
+	}
+	c, err := m.StreamLayer.Dial(to, timeout)
+	if err != nil {
+		return nil, err
+	}
+	return c, writeKind(c, kind)
+}
+
+// writeKind begins a connection, and closes it if that fails.
+func writeKind(c net.Conn, kind byte) error {
+	_ = c.SetWriteDeadline(time.Now().Add(handshakeTimeout)) // the write reports any error
+	if _, err := c.Write([]byte{kind}); err != nil {
+		return errors.Join(err, c.Close())
+	}
+	_ = c.SetWriteDeadline(time.Time{})
+	return nil
+}
+
 // Close closes the listener and every connection, and waits for the handlers of inbound ones.
 func (m *mux) Close() error {
 	m.once.Do(func() {
 		close(m.closed)
+		if m.router != nil {
+			m.router.stop()
+			defer m.router.running.Wait()
+		}
 		m.closeErr = m.StreamLayer.Close()
 		m.mu.Lock()
 		for _, s := range m.pending {

@@ -40,7 +40,8 @@ type Transport struct {
 	node    Node
 	inner   raft.Transport
 	preVote raft.WithPreVote
-	mux     *mux // nil in a simulation
+	mux     *mux    // nil in a simulation
+	router  *router // nil without [Node.Relays]
 
 	responses  responses
 	progress   progress
@@ -81,6 +82,7 @@ type Node struct {
 	CheckLog    func(*raft.AppendEntriesRequest) error // optional: fails if the entries must not be stored
 	Serve       func(request []byte) []byte
 	Gossip      func(net.Conn)                    // optional: takes over a connection of [KindGossip], and may block
+	Relays      *Relays                           // optional
 	Warn        func(message string, args ...any) // for events that any peer can trigger
 }
 
@@ -100,11 +102,15 @@ const maxPool = 3
 func Open(stream raft.StreamLayer, n Node, logger hclog.Logger) (*Transport, error) {
 	m := newMux(stream, n.Serve, n.Warn)
 	m.gossip = n.Gossip
+	if n.Relays != nil {
+		m.router = newRouter(n.Relays, m.rerouted)
+	}
 	t, err := Wrap(raft.NewNetworkTransportWithConfig(&raft.NetworkTransportConfig{
 		Stream: m, MaxPool: maxPool, MaxRPCsInFlight: 1, Timeout: rpcTimeout, Logger: logger,
 	}), &streamForwarder{m: m}, n)
 	if err == nil {
 		t.mux = m
+		t.router = m.router
 	}
 	return t, err
 }
@@ -353,7 +359,7 @@ func (t *Transport) send(
 	if current, ok := t.node.AddressOf(id); ok {
 		at = raft.ServerAddress(current)
 	}
-	if err := call(at); err != nil {
+	if err := t.router.watch(context.Background(), string(at), func() error { return call(at) }); err != nil {
 		return err
 	}
 	if len(header.ID) > 0 && raft.ServerID(header.ID) != id { // raft's response to TimeoutNow has no id
@@ -373,11 +379,15 @@ func (t *Transport) send(
 }
 
 // Call implements [Forwarder]. It calls a node at its current address.
-func (t *Transport) Call(ctx context.Context, id, address string, request []byte) ([]byte, error) {
+func (t *Transport) Call(ctx context.Context, id, address string, request []byte) (response []byte, err error) {
 	if current, ok := t.node.AddressOf(raft.ServerID(id)); ok {
 		address = current
 	}
-	return t.Forwarder.Call(ctx, id, address, request)
+	err = t.router.watch(ctx, address, func() (err error) {
+		response, err = t.Forwarder.Call(ctx, id, address, request)
+		return err
+	})
+	return response, err
 }
 
 // begin registers an outgoing RPC, or returns false after Close. Raft does not wait for all its
