@@ -136,9 +136,9 @@ func (r *request) authenticateOptionally() {
 }
 
 // staleAccounts rejects authentication on an isolated node: the user may have been deleted, and
-// other nodes would know. A node that has to stay ready still serves discovery to the users that it knows.
+// other nodes would know. A node that still serves discovery does so for the users that it knows.
 func (r *request) staleAccounts() error {
-	if st := r.s.cfg.Members.Status(); st.Isolated && (st.State != nodestate.Up || r.op.area != namingArea) {
+	if st := r.s.cfg.Members.Status(); st.Isolated && (!st.ServesDiscovery() || r.op.area != namingArea) {
 		return errdefs.Unavailable("this server cannot verify users now, use another one: %s", st.Reason)
 	}
 	return nil

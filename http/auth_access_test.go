@@ -259,9 +259,17 @@ func TestIsolatedNodeTrustsNoAccount(t *testing.T) {
 
 // Only a minority may become unready, so an isolated node can be up. It then serves only discovery.
 func TestIsolatedNodeThatIsUp(t *testing.T) {
+	expectOnlyDiscovery(t, nodestate.Status{State: "UP", Reason: "no database", Isolated: true})
+}
+
+func TestUnreadyNodeThatServesDiscovery(t *testing.T) {
+	expectOnlyDiscovery(t, nodestate.Status{State: "WRITE_ONLY", Reason: "no leader", Isolated: true, Discovery: true})
+}
+
+func expectOnlyDiscovery(t *testing.T, status nodestate.Status) {
 	d := readDocument(t)
 	r, token := authRig(t, func(c *access.Config) { c.Required = true })
-	r.status = nodestate.Status{State: "UP", Reason: "no database", Isolated: true}
+	r.status = status
 	bearer := "Authorization: Bearer " + token(accesstest.Admin)
 	for _, rt := range routes() {
 		if rt.area != configArea && rt.area != accountArea || rt.access == unsupported {

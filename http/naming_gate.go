@@ -32,7 +32,7 @@ func (r *request) gate() bool {
 		}
 	}
 	st := r.s.status()
-	if st.State == nodestate.Up || exempt && overridden(sw) {
+	if st.ServesDiscovery() || exempt && overridden(sw) {
 		return true
 	}
 	switch {

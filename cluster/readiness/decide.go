@@ -38,6 +38,7 @@ const (
 type facts struct {
 	Self         cluster.Member
 	Stalled      bool // the process was paused since the last decision
+	Stale        bool // its replica has yet to sync after a pause or a cutoff
 	CutOff       string
 	Health       cluster.Health // compared with the other nodes, now
 	Lasting      cluster.Health // the part of it that has outlasted its grace period
@@ -90,6 +91,14 @@ const (
 
 // decide returns a node's next state, and what it must do.
 func decide(now time.Time, s state, f facts) (state, actions) {
+	s, do := nextPhase(now, s, f)
+	replicating := !f.Stale && !f.Stalled && !f.Incompatible
+	storeWorks := f.Self.Stall == nodestate.NoStall || f.Self.Stall == nodestate.NoLeader
+	s.Discovery = s.State == nodestate.WriteOnly && replicating && storeWorks
+	return s, do
+}
+
+func nextPhase(now time.Time, s state, f facts) (state, actions) {
 	yield, isolated := f.Health.Yield, f.Health.Isolated
 	if s.phase >= entering {
 		yield, isolated = yield && f.Lasting.Yield, isolated && f.Lasting.Isolated

@@ -172,3 +172,28 @@ func TestDecide(t *testing.T) {
 		})
 	}
 }
+
+func TestWhichYieldingNodesServeDiscovery(t *testing.T) {
+	noLeader := cluster.Member{Stall: nodestate.NoLeader}
+	for name, tt := range map[string]struct {
+		facts
+		want bool
+	}{
+		"no leader":         {facts{Self: noLeader}, true},
+		"no database":       {facts{Self: cluster.Member{Database: cluster.DatabaseDown}}, true},
+		"a slow disk":       {facts{Self: cluster.Member{Stall: nodestate.SlowDisk}}, false},
+		"no actor port":     {facts{Self: noLeader, CutOff: "port"}, false},
+		"a pause":           {facts{Self: noLeader, Stalled: true}, false},
+		"no sync after one": {facts{Self: noLeader, Stale: true}, false},
+		"another protocol":  {facts{Self: noLeader, Incompatible: true}, false},
+	} {
+		tt.Problem = name
+		tt.Health.Yield = true
+		tt.Lasting.Yield = true
+		for _, from := range []phase{serving, yielded} {
+			if s, _ := decide(time.Unix(1, 0), state{phase: from}, tt.facts); s.State == nodestate.Up || s.Discovery != tt.want {
+				t.Errorf("%s, from phase %d: %+v, want an unready node with Discovery %t", name, from, s.Status, tt.want)
+			}
+		}
+	}
+}

@@ -17,7 +17,7 @@ type Readiness uint8
 // The values of Readiness.
 const (
 	Ready Readiness = iota
-	// NamingOnly is a ready node that may lack configs that other nodes have.
+	// NamingOnly is a node that serves discovery, but may lack configs that other nodes have.
 	NamingOnly
 	// Forwarding is an unready node that still reaches the others. It accepts only registrations of
 	// ephemeral instances, for the sake of clients that know no other node.
@@ -118,7 +118,7 @@ func (r *redirects) prune(now time.Time, maxAge time.Duration) {
 // ReadinessOf returns the readiness of a node with a status.
 func ReadinessOf(s nodestate.Status) Readiness {
 	switch {
-	case s.State == nodestate.Up && s.Isolated:
+	case s.State == nodestate.Up && s.Isolated, s.Discovery:
 		return NamingOnly
 	case s.State == nodestate.Up:
 		return Ready

@@ -32,7 +32,13 @@ type Status struct {
 	// Isolated is set if the node may lack configs and accounts that other nodes have. It can still be
 	// Up, since only a minority of the nodes may become unready.
 	Isolated bool
+	// Discovery is set if the node is WriteOnly, but lacks only the raft leader or the database. Its ephemeral
+	// instances are current, and some clients may reach no other node.
+	Discovery bool
 }
+
+// ServesDiscovery reports whether the node serves all requests of the naming API.
+func (s Status) ServesDiscovery() bool { return s.State == Up || s.Discovery }
 
 // Tracker holds this node's status, and the error that ends the node. Package cluster/readiness
 // decides the status; any part may read it or fail the node.

@@ -398,7 +398,7 @@ func (r *clientRun) cutRaftPort() {
 	awaitMoves := r.expectMoves(1, r.a)
 
 	r.beginFault()
-	healed := r.Delay(reconnectLimit, subscriberAt(r.a)) // an unready node need not serve queries
+	healed := r.Delay(reconnectLimit, subscriberAt(r.a)) // the node resets its connection
 	r.cutPort(r.a, raftPort)
 	r.awaitUnready(r.a, "no contact with the raft leader")
 	awaitMoves()
