@@ -2787,6 +2787,8 @@ type Probe struct {
 	MemoryPercent      uint32                 `protobuf:"varint,5,opt,name=memory_percent,json=memoryPercent,proto3" json:"memory_percent,omitempty"`                // of the sender's limit that is in use; 0 if that is little
 	ConnectionsPercent uint32                 `protobuf:"varint,6,opt,name=connections_percent,json=connectionsPercent,proto3" json:"connections_percent,omitempty"` // the part of memory_percent that its clients' connections hold; 0 from 0.4.0
 	Room               uint32                 `protobuf:"varint,7,opt,name=room,proto3" json:"room,omitempty"`                                                       // how many more 2.x clients the sender accepts; 0 from 0.4.0
+	Sent               int64                  `protobuf:"varint,8,opt,name=sent,proto3" json:"sent,omitempty"`                                                       // on the sender's monotonic clock; 0 from 0.6.0
+	Echo               int64                  `protobuf:"varint,9,opt,name=echo,proto3" json:"echo,omitempty"`                                                       // sent of the receiver's latest probe, plus the time since that arrived; or 0
 	unknownFields      protoimpl.UnknownFields
 	sizeCache          protoimpl.SizeCache
 }
@@ -2866,6 +2868,20 @@ func (x *Probe) GetConnectionsPercent() uint32 {
 func (x *Probe) GetRoom() uint32 {
 	if x != nil {
 		return x.Room
+	}
+	return 0
+}
+
+func (x *Probe) GetSent() int64 {
+	if x != nil {
+		return x.Sent
+	}
+	return 0
+}
+
+func (x *Probe) GetEcho() int64 {
+	if x != nil {
+		return x.Echo
 	}
 	return 0
 }
@@ -5801,7 +5817,7 @@ const file_actors_actorpb_actorpb_proto_rawDesc = "" +
 	"millis_ago\x18\x03 \x03(\rR\tmillisAgo\"\x1c\n" +
 	"\n" +
 	"BeatsTaken\x12\x0e\n" +
-	"\x02id\x18\x01 \x01(\x04R\x02id\"\xcf\x01\n" +
+	"\x02id\x18\x01 \x01(\x04R\x02id\"\xf7\x01\n" +
 	"\x05Probe\x12\x14\n" +
 	"\x05heard\x18\x01 \x01(\bR\x05heard\x12\x14\n" +
 	"\x05links\x18\x02 \x03(\tR\x05links\x12\x18\n" +
@@ -5809,7 +5825,9 @@ const file_actors_actorpb_actorpb_proto_rawDesc = "" +
 	"\x05reach\x18\x03 \x01(\rR\x05reach\x12%\n" +
 	"\x0ememory_percent\x18\x05 \x01(\rR\rmemoryPercent\x12/\n" +
 	"\x13connections_percent\x18\x06 \x01(\rR\x12connectionsPercent\x12\x12\n" +
-	"\x04room\x18\a \x01(\rR\x04room\"q\n" +
+	"\x04room\x18\a \x01(\rR\x04room\x12\x12\n" +
+	"\x04sent\x18\b \x01(\x03R\x04sent\x12\x12\n" +
+	"\x04echo\x18\t \x01(\x03R\x04echo\"q\n" +
 	"\aRelayed\x12\x12\n" +
 	"\x04from\x18\x01 \x01(\tR\x04from\x12\x0e\n" +
 	"\x02to\x18\x02 \x01(\tR\x02to\x12\x14\n" +

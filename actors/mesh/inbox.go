@@ -46,6 +46,7 @@ func (m *Mesh) receive(from string, message proto.Message) {
 		old := m.heard(from)
 		l := m.link(from)
 		l.probe, l.heardAt = msg, m.now()
+		l.measure(msg, l.heardAt)
 		if old.GetHeard() != msg.Heard || !slices.Equal(old.GetLinks(), msg.Links) {
 			m.route()
 		}

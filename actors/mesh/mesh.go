@@ -51,6 +51,9 @@ type link struct {
 	probe     *actorpb.Probe // the latest, or nil
 	heardAt   naming.Instant // when a message last came directly
 	relayedAt naming.Instant // when a message last came through a relay
+
+	probedAt   naming.Instant  // when probe came
+	roundTrips []time.Duration // the latest samples
 }
 
 // New returns a mesh without peers. send sends a message over the direct link.
@@ -220,7 +223,7 @@ func (m *Mesh) probes() map[string]*actorpb.Probe {
 	for _, id := range slices.AppendSeq(slices.Clone(m.peers), maps.Keys(m.links)) {
 		if _, peer := slices.BinarySearch(m.peers, id); peer || m.heard(id) != nil {
 			out[id] = &actorpb.Probe{
-				Heard: m.heard(id) != nil, Links: working, Reach: reach, Resumed: resumed,
+				Heard: m.heard(id) != nil, Links: working, Reach: reach, Resumed: resumed, Sent: int64(now), Echo: m.echo(id, now),
 				MemoryPercent: uint32(100 * m.memory.Usage), ConnectionsPercent: uint32(100 * m.memory.Connections), Room: uint32(m.memory.Room),
 			}
 		}
