@@ -183,7 +183,7 @@ func (s *Services) recoverFromStall() {
 	if long && now.Since(s.resumedAt) < timeouts.LinkTimeout {
 		return // until the other nodes' probes say whether they were running
 	}
-	if s.rejoining && (s.Table.Owned() > 0 || s.Table.Leaving()) {
+	if s.rejoining && (s.Table.InService() || s.Table.Leaving()) {
 		return
 	}
 	if long && !s.Mesh.AllResumed() {
@@ -239,9 +239,9 @@ func (s *Services) AwaitSync(ctx context.Context, owners func() ([]string, bool)
 	return err
 }
 
-// AwaitOwnership waits until this node owns partitions.
+// AwaitOwnership waits until this node owns its share of the partitions. That of a remote node may be empty.
 func (s *Services) AwaitOwnership(ctx context.Context) error {
-	return s.Table.Await(ctx, func() bool { return s.Table.Owned() > 0 })
+	return s.Table.Await(ctx, s.Table.InService)
 }
 
 // AwaitReleased waits until this node has handed over all its services, and the other nodes have
@@ -251,7 +251,7 @@ func (s *Services) AwaitReleased(ctx context.Context) error {
 	defer t.Stop()
 	for {
 		noOwner := s.Table.Owner(0) == "" // all nodes are leaving
-		if s.Table.Owned() == 0 && !s.Table.Leaving() && (noOwner || s.Router.Idle() && s.replicator.Idle()) {
+		if !s.Table.InService() && !s.Table.Leaving() && (noOwner || s.Router.Idle() && s.replicator.Idle()) {
 			return nil
 		}
 		select {

@@ -13,8 +13,9 @@ func TopologyOf(ms *cluster.Members, self string) partitions.Topology {
 		switch {
 		case m.ID == self:
 			t.Process = m.Process
+			t.Standby = m.Serving() && ms.Standby(m)
 		case m.Up() || m.Status == cluster.Suspect:
-			t.Peers = append(t.Peers, replication.Peer{ID: m.ID, Process: m.Process, Suspect: !m.Up()})
+			t.Peers = append(t.Peers, replication.Peer{ID: m.ID, Process: m.Process, Suspect: !m.Up(), Remote: m.Remote})
 		}
 	}
 	return t

@@ -56,6 +56,7 @@ type Member struct {
 	Bootstrapped      bool            // its store has been in a cluster that had a leader
 	Intent            string          // until then, how it means to bootstrap; see package persistence/voters
 	Tunneled          bool            // it accepts gossip streams on its raft port instead of its gossip port
+	Remote            bool            // it is marked as far from the others; see [Members.Standby]
 	DoubleWriteClosed bool            // it knows that double write is closed, so 1.X nodes are rejected
 	Removed           string          // id of a node that is still running although it was permanently removed
 	Cluster           string          // [OriginalCluster], or the id of its store after a recovery; "" if it has no data yet
@@ -91,6 +92,9 @@ func (m *Member) Endpoint(port int) string {
 // Up reports whether the member is alive and reachable.
 func (m *Member) Up() bool { return m.Status == Alive }
 
+// Serving reports whether the member is up and ready.
+func (m *Member) Serving() bool { return m.Up() && m.State == Ready }
+
 // The serf tags of a member. They are short because serf allows 512 bytes in total.
 const (
 	tagID                = "id"
@@ -108,6 +112,7 @@ const (
 	tagBootstrapped      = "rs"
 	tagIntent            = "b"
 	tagTunneled          = "u" // without a value
+	tagFar               = "f" // Member.Remote; without a value
 	tagDoubleWriteClosed = "dwc"
 	tagRemoved           = "rm"
 	tagCluster           = "cl"
@@ -123,7 +128,7 @@ const (
 // The release tag is cut to these lengths, so that all tags fit even with the longest host name.
 const (
 	maxRelease        = 24
-	maxHostAndRelease = 262
+	maxHostAndRelease = 259
 )
 
 // tags is the inverse of parseMember.
@@ -144,6 +149,9 @@ func (m *Member) tags() map[string]string {
 	}
 	if m.Tunneled {
 		t[tagTunneled] = ""
+	}
+	if m.Remote {
+		t[tagFar] = ""
 	}
 	if m.DoubleWriteClosed {
 		t[tagDoubleWriteClosed] = "1"
@@ -205,6 +213,7 @@ func parseMember(process string, t map[string]string) (*Member, bool) {
 	startID, err := strconv.ParseUint(t[tagStartID], 36, 64)
 	m.startID = startID
 	_, m.Tunneled = t[tagTunneled]
+	_, m.Remote = t[tagFar]
 	m.Reach, _ = strconv.Atoi(t[tagReach]) // 0 if it is not set
 	if ready, err := strconv.ParseBool(t[tagReadyToUpgrade]); err == nil {
 		m.ReadyToUpgrade = &ready
@@ -250,7 +259,6 @@ func newMembers(all []*Member, self string, lineage *Lineage) *Members {
 		}
 	}
 	ms.protocol, ms.incompatible = protocol.Negotiate(present)
-	var ready []string
 	for id, m := range ms.byID {
 		// A node that yields leaves the empty ones to the other store.
 		otherStore := ms.foreign[id] || ms.preferred != nil && id != self && !m.hasData()
@@ -261,14 +269,11 @@ func newMembers(all []*Member, self string, lineage *Lineage) *Members {
 			ms.byID[id] = m
 		}
 		ms.list = append(ms.list, m)
-		if m.Up() && m.State == Ready {
-			ready = append(ready, m.ID)
-		}
 	}
 	slices.SortFunc(ms.list, func(a, b *Member) int {
 		return cmp.Or(strings.Compare(a.Host, b.Host), cmp.Compare(a.HTTPPort, b.HTTPPort), strings.Compare(a.ID, b.ID))
 	})
-	ms.ring = newRing(ready)
+	ms.ring = newRing(ms.owners())
 	return ms
 }
 

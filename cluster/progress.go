@@ -108,6 +108,12 @@ func (ms *Members) Outdone(m *Member) bool {
 	return len(store)+len(database) > 0
 }
 
+// ServesStale reports whether m may serve discovery without the persistent changes that other nodes have.
+func (ms *Members) ServesStale(m *Member) bool {
+	mayServe := m.Up() && (m.State == Ready || m.Stall == nodestate.NoLeader)
+	return mayServe && m.Stall.MayLackChanges() && ms.Outdone(m)
+}
+
 // Compare returns the health of self, relative to the other members.
 func (ms *Members) Compare(self *Member, voters []string) (v Health) {
 	// All nodes choose the same minority: those that are unready already, and then by id.

@@ -109,7 +109,7 @@ func TestLargestTagsFit(t *testing.T) {
 	m := &Member{
 		ID: id, Host: strings.Repeat("h", 253), HTTPPort: 65535, RemotePort: 65535, RaftPort: 65535, SerfPort: 65535,
 		Version: "2.0.3", Release: strings.Repeat("1", 100), Protocols: protocol.Supported(), State: Joining, ReadyToUpgrade: &no,
-		Bootstrapped: true, Tunneled: true, DoubleWriteClosed: true, Removed: id, Cluster: OriginalCluster, Store: id[:16],
+		Bootstrapped: true, Tunneled: true, Remote: true, DoubleWriteClosed: true, Removed: id, Cluster: OriginalCluster, Store: id[:16],
 		Stall: nodestate.FullAndBehind, Database: DatabaseUp,
 		startID: uint64(time.Now().UnixMilli()),
 	}

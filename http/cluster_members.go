@@ -12,8 +12,8 @@ import (
 	"nactor/internal/nodestate"
 )
 
-// Members reports the cluster's membership and whether this node may serve. Only RemoveMembers
-// blocks; Status is called for every request of the naming API.
+// Members reports the cluster's membership and whether this node may serve. Only the methods
+// with a context block; Status is called for every request of the naming API.
 type Members interface {
 	Self() Member
 	// Members returns all members, this node included, in any order.
@@ -25,6 +25,8 @@ type Members interface {
 	// errdefs.KindInvalid if one is alive or unknown, and errdefs.KindUnavailable if too few other
 	// nodes respond or ctx ends.
 	RemoveMembers(ctx context.Context, names []string) error
+	// TransferLeader makes a member the raft leader. name is its HTTP or raft address, or its ID.
+	TransferLeader(ctx context.Context, name string) error
 }
 
 // StoreState is this node's raft state in the replicated store.
@@ -49,6 +51,9 @@ type Member struct {
 	RaftGroups     []RaftGroup // sorted by name; may be empty
 	Problem        string      // "" if there is none
 	BrokenLinks    []string    // see [Config]; only on request
+	Remote         bool
+	RoundTrip      time.Duration // from this node; 0 if unknown
+	Stale          bool          // it may serve discovery without the latest persistent changes
 }
 
 // RaftGroup is a member's view of one raft group.
@@ -79,6 +84,8 @@ func (m Member) response(a *api) any {
 			Release     string   `json:"nactorVersion,omitempty"`
 			Problem     string   `json:"problem,omitempty"`
 			BrokenLinks []string `json:"brokenLinks,omitempty"`
+			Remote      bool     `json:"remote,omitempty"`
+			RoundTrip   float64  `json:"roundTripMillis,omitempty"`
 		}
 	)
 	out := struct {
@@ -94,6 +101,7 @@ func (m Member) response(a *api) any {
 	out.Extend = extend{
 		RaftPort: itoa(m.RaftPort), Ready: m.ReadyToUpgrade, Version: m.Version,
 		Release: m.Release, Problem: m.Problem, BrokenLinks: m.BrokenLinks,
+		Remote: m.Remote, RoundTrip: float64(m.RoundTrip.Microseconds()) / 1000,
 	}
 	if !m.LastRefresh.IsZero() {
 		out.Extend.LastRefresh = m.LastRefresh.UnixMilli()

@@ -27,6 +27,7 @@ func nodeRows() []row {
 		{get, "/v1/core/cluster/store", op(coreArea, public, (*request).storeState)},
 		{post, "/v1/core/cluster/server/leave", op(coreArea, admin, (*request).removeMembers)},
 		{get, "/v1/core/ops/idInfo", opIDInfo},
+		{post, "/v1/core/ops/raft", opRaftCommand},
 	}
 }
 

@@ -41,11 +41,22 @@ func (r *request) showHost() error {
 		}
 	}
 	return r.result(struct {
-		Instances []adminapi.HostInstance `json:"instances"`
-		Absent    []adminapi.HostInstance `json:"absent"`
-		In1XMode  bool                    `json:"in1xMode"`
-		Filtered  bool                    `json:"filtered"`
-	}{list, absent, r.s.cfg.In1XMode(), !r.readsAll()})
+		Instances  []adminapi.HostInstance `json:"instances"`
+		Absent     []adminapi.HostInstance `json:"absent"`
+		In1XMode   bool                    `json:"in1xMode"`
+		Filtered   bool                    `json:"filtered"`
+		StaleNodes []string                `json:"staleNodes,omitempty"`
+	}{list, absent, r.s.cfg.In1XMode(), !r.readsAll(), r.s.staleNodes()})
+}
+
+// staleNodes returns the addresses of the nodes that may serve discovery without seeing a drain.
+func (s *Server) staleNodes() (list []string) {
+	for _, m := range s.members() {
+		if m.Stale {
+			list = append(list, m.Address())
+		}
+	}
+	return list
 }
 
 func (r *request) hostInstances(v *naming.View, address string) (list []adminapi.HostInstance) {

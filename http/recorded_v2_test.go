@@ -395,7 +395,6 @@ var v2Differences = map[string][]string{
 		"cluster.list.put: normal (itself)", "cluster.list.put: empty list", "cluster.list.put: missing body", "cluster.list.put: bad body",
 		"cluster.list.put: form", "cluster.list.put: address of no member", "cluster.lookup: missing", "cluster.lookup: bad type",
 		"cluster.lookup: normal (file)", "cluster.nodes.delete: normal", "cluster.nodes.delete: missing", "ops.raft: doSnapshot", "ops.raft: missing body",
-		"ops.raft: transferLeader to itself",
 	},
 	"permissions follow the v1 API: Nacos's open routes need a login, and reads need no administrator": {
 		"signin: prometheus with a token", "signin: prometheus by namespace without anything (open)", "signin: prometheus by service without anything (open)",

@@ -117,6 +117,13 @@ func (n node) RemoveMembers(ctx context.Context, names []string) error {
 	return nil
 }
 
+func (n node) TransferLeader(_ context.Context, name string) error {
+	if name == "10.0.0.2:7848" {
+		return errdefs.Invalid("cannot transfer leadership to 10.0.0.2:8848: it is not up; choose another node")
+	}
+	return nil
+}
+
 func (n node) Status() nodestate.Status {
 	n.f.mu.Lock()
 	defer n.f.mu.Unlock()

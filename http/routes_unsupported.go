@@ -19,7 +19,6 @@ const (
 	noMemberUpdates = "not supported: nodes exchange their member information by gossip"
 	noPlugins       = "not supported: Java plugins cannot be loaded; see docs/migration.md for what replaces them"
 	noFetching      = "not supported: this server fetches no URL that a user supplies; send the tools in toolSpecification"
-	noCommands      = "not supported: raft membership follows the node list, and the leader is elected automatically"
 )
 
 // unsupportedRows returns the routes that are rejected.
@@ -44,7 +43,6 @@ func unsupportedRows() []row {
 
 	add(op(namingArea, unsupported, (*request).rejectPeer).with(peerBody), "/v1/ns/service/checksum", put)
 	add(unsupportedOp(noLookup), "/v1/core/cluster/switch/lookup", post)
-	add(unsupportedOp(noCommands), "/v1/core/ops/raft", post)
 	return append(list, peerRows()...)
 }
 

@@ -88,7 +88,7 @@ func v2Routes() []route {
 
 		{get, core + "/ops/ids", opIDInfo.by((*request).listIDs)},
 		{put, core + "/ops/log", opSetCoreLogLevel.by((*request).setLogLevelV2)},
-		{post, core + "/ops/raft", unsupportedOp(noCommands)},
+		{post, core + "/ops/raft", opRaftCommand},
 		{put, core + "/cluster/lookup", unsupportedOp(noLookup)},
 		{put, core + "/cluster/node/list", unsupportedOp(noMemberUpdates)},
 		{deleteAny, core + "/cluster/nodes", unsupportedOp("not supported: live nodes cannot be removed; POST /v1/core/cluster/server/leave removes dead ones")},

@@ -189,7 +189,7 @@ func v3AdminRows() []row {
 		{post, "/core/loader/smartReloadCluster", opRebalanceClients},
 		{get, "/core/ops/ids", opIDInfo.by((*request).listIDs)},
 		{put, "/core/ops/log", opSetCoreLogLevel.by((*request).setLogLevelV2)},
-		{post, "/core/ops/raft", notServed(noCommands)},
+		{post, "/core/ops/raft", opRaftCommand},
 		{get, "/core/plugin/list", notServed(noPlugins)},
 		{get, "/core/plugin/detail", notServed(noPlugins)},
 		{put, "/core/plugin/status", notServed(noPlugins)},

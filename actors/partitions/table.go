@@ -15,6 +15,7 @@ type Topology struct {
 	Process string // identifies the current run of this node
 	Owner   func(partition int) string
 	Peers   []replication.Peer // the other nodes that are believed to be alive
+	Standby bool               // this node is ready, but leaves the partitions to nearer ones
 }
 
 // Services hosts the services that this node owns. Package service implements it.
@@ -162,8 +163,11 @@ func (t *Table) Topology() Topology { return t.current.Load().Topology }
 // Process identifies the current run of this node.
 func (t *Table) Process() string { return t.current.Load().Process }
 
-// Owned returns how many partitions this node owns.
-func (t *Table) Owned() int { return t.current.Load().owned }
+// InService reports whether this node owns partitions, or would if it were not remote.
+func (t *Table) InService() bool {
+	a := t.current.Load()
+	return a.owned > 0 || a.Standby
+}
 
 // Leaving reports whether services are still being handed over to another node.
 func (t *Table) Leaving() bool {

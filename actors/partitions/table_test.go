@@ -42,13 +42,13 @@ func TestAdoptAndRelease(t *testing.T) {
 			t.Error("an empty table has an owner")
 		}
 		owning := make(chan error, 1)
-		go func() { owning <- table.Await(t.Context(), func() bool { return table.Owned() > 0 }) }()
+		go func() { owning <- table.Await(t.Context(), table.InService) }()
 		if !table.SetTopology(ownedBy("a")) || table.SetTopology(ownedBy("a")) {
 			t.Error("want a gain reported for the first topology only")
 		}
 		synctest.Wait()
-		if len(s.active) != naming.Partitions || table.Owned() != naming.Partitions || len(owning) == 0 {
-			t.Errorf("%d partitions are active, %d owned; %d waiters woke up", len(s.active), table.Owned(), len(owning))
+		if len(s.active) != naming.Partitions || !table.InService() || len(owning) == 0 {
+			t.Errorf("%d partitions are active, in service: %t; %d waiters woke up", len(s.active), table.InService(), len(owning))
 		}
 		if table.Owner(7) != "a" {
 			t.Error("wrong owner")
@@ -58,7 +58,7 @@ func TestAdoptAndRelease(t *testing.T) {
 			t.Error("a gain is reported after losing all partitions")
 		}
 		synctest.Wait()
-		if len(s.active) != 0 || len(s.done) != naming.Partitions || table.Owned() != 0 || !table.Leaving() {
+		if len(s.active) != 0 || len(s.done) != naming.Partitions || table.InService() || !table.Leaving() {
 			t.Errorf("%d partitions are active, %d are being released", len(s.active), len(s.done))
 		}
 		left := make(chan error, 1)

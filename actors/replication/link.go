@@ -19,6 +19,7 @@ type Peer struct {
 	ID      string // of the node
 	Process string // identifies its current run
 	Suspect bool   // possibly dead or partitioned: it is not waited for, and owns nothing
+	Remote  bool   // far away: the last choice for a copy that a caller waits for
 }
 
 // link is the replication state between this node and one process of another node.

@@ -188,12 +188,14 @@ func (r *Replicator) SetPeers(peers []Peer, gained bool) {
 	}
 }
 
-// compareLinks orders links with responsive peers first, rotated so that each node prefers a
+// compareLinks orders links with responsive, near peers first, rotated so that each node prefers a
 // different one.
 func (r *Replicator) compareLinks(a, b *link) int {
 	rank := func(l *link) int {
 		switch {
 		case l.peer.Suspect:
+			return 3
+		case l.peer.Remote:
 			return 2
 		case l.peer.ID < r.cfg.Self:
 			return 1

@@ -7,6 +7,7 @@ import (
 	"strings"
 
 	"nactor/cluster"
+	"nactor/cluster/protocol"
 	"nactor/internal/mixed"
 	"nactor/internal/nodestate"
 	"nactor/internal/settings"
@@ -57,14 +58,16 @@ func (d *Directory) others(match func(*cluster.Member) bool) (ids []string) {
 // LivePeers returns the IDs of the other nodes that are up. A standalone server has none.
 func (d *Directory) LivePeers() []string { return d.others((*cluster.Member).Up) }
 
-// OtherOwners returns the IDs of the other nodes that own services.
+// OtherOwners returns the IDs of the other nodes that own services, or would if they were not remote.
 func (d *Directory) OtherOwners() []string {
-	return d.others(func(m *cluster.Member) bool { return m.Up() && m.State == cluster.Ready })
+	return d.others((*cluster.Member).Serving)
 }
 
-// ReadyPeers returns the IDs of the other ready nodes that support a protocol version, or a later one.
-func (d *Directory) ReadyPeers(version int) []string {
-	return d.others(func(m *cluster.Member) bool { return m.Up() && m.State == cluster.Ready && m.Protocols.Last >= version })
+// AwaitedPeers returns the IDs of the other nodes that config writes wait for.
+func (d *Directory) AwaitedPeers() []string {
+	return d.others(func(m *cluster.Member) bool {
+		return m.Serving() && m.Protocols.Last >= protocol.ConfirmsConfigs && !d.Members().Standby(m)
+	})
 }
 
 // HasSuccessors reports whether another node that is not leaving could take over this node's
@@ -98,8 +101,8 @@ func (d *Directory) AnyOtherInRing() bool {
 	return slices.ContainsFunc(d.Members().Ring().Owners(), func(id string) bool { return id != d.ID })
 }
 
-// Owners returns the sorted IDs of the ready nodes. For a standalone server, that is its own. Do not
-// modify.
+// Owners returns the sorted IDs of the nodes that own services. For a standalone server, that is its
+// own. Do not modify.
 func (d *Directory) Owners() []string {
 	if !d.Clustered() {
 		return []string{d.ID}

@@ -7,7 +7,8 @@
 //	1-4  releases before 0.4.0; no longer supported
 //	5    0.4.0: the switch to 2.0 hides twins instead of deleting them; every store has an id
 //	6    0.6.0: a node confirms that it serves a config; each one that supports this is asked
-//	7    after 0.6.0: an owner resets overrides, and refreshes the values that they inherit
+//	7    after 0.6.0: an owner resets overrides, and refreshes the values that they inherit;
+//	     remote nodes own no services; a node relays raft connections, and transfers leadership on request
 //
 // # Adding or changing a message
 //
@@ -45,6 +46,10 @@ const ConfirmsConfigs = 6
 
 // RefreshesOverrides is the version from which an owner keeps the inherited values of overrides current.
 const RefreshesOverrides = 7
+
+// Zones is the version from which a node knows remote nodes, relays raft connections, and transfers
+// leadership on request.
+const Zones = 7
 
 // OldestRelease is the oldest release that has a version in common with this binary.
 const OldestRelease = "0.4.0"

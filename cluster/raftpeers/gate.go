@@ -3,9 +3,11 @@ package raftpeers
 import (
 	"cmp"
 	"errors"
+	"slices"
 
 	"nactor/cluster"
 	"nactor/cluster/members"
+	"nactor/cluster/protocol"
 )
 
 // Gate tells the store where the other nodes are, and with which it may exchange messages. The store
@@ -43,6 +45,43 @@ func (g Gate) find(id string) *cluster.Member {
 		return m
 	}
 	return nil
+}
+
+// RelaysTo returns the endpoints of the nodes that may relay to the one at an endpoint, if that is alive.
+func (g Gate) RelaysTo(endpoint string) (relays []string) {
+	if !g.IsAlive(endpoint) {
+		return nil
+	}
+	for _, m := range g.others() {
+		if via := m.Endpoint(m.RaftPort); via != endpoint && m.Protocols.Last >= protocol.Zones {
+			relays = append(relays, via)
+		}
+	}
+	return relays
+}
+
+// IsAlive reports whether another live node of this cluster has a raft endpoint.
+func (g Gate) IsAlive(endpoint string) bool {
+	return slices.ContainsFunc(g.others(), func(m *cluster.Member) bool { return m.Endpoint(m.RaftPort) == endpoint })
+}
+
+// others returns the other nodes of this cluster that gossip believes to be alive.
+func (g Gate) others() []*cluster.Member {
+	gossip := g.Cluster.Membership()
+	if gossip == nil {
+		return nil
+	}
+	self := gossip.Self().ID
+	return slices.DeleteFunc(slices.Clone(gossip.Members().All()), func(m *cluster.Member) bool {
+		return m.ID == self || !m.Present() || m.Status == cluster.Incompatible || g.Removals.Has(m.ID)
+	})
+}
+
+// IsRemote reports whether a node is the last choice as a leader. All nodes must agree on the order
+// of their campaigns, so none is while an older release runs.
+func (g Gate) IsRemote(id string) bool {
+	m := g.find(id)
+	return m != nil && m.Remote && g.Cluster.Membership().Members().Protocol() >= protocol.Zones
 }
 
 // MayCampaign reports whether this node may ask for votes. Raft knows nodes by their ids, so a node

@@ -1896,14 +1896,20 @@ paths:
   /v1/core/ops/raft:
     post:
       operationId: commandRaft
-      tags: [refused]
-      summary: Raft commands are not supported.
+      tags: [core]
+      summary: Moves the raft leader. Other raft commands are not supported.
+      requestBody:
+        required: true
+        content:
+          application/json:
+            schema: {$ref: '#/components/schemas/RaftCommand'}
+            example: {command: transferLeader, value: '10.0.0.1:7848'}
       responses:
         '200':
-          description: HTTP 200 with code 500 and a message that names the alternative.
+          description: Code 200 once the node leads, or code 500 with the reason.
           content:
             application/json:
-              schema: {$ref: '#/components/schemas/Failure'}
+              schema: {type: object, required: [code, message, data], properties: {data: {type: 'null'}}}
   /v1/auth/users/login:
     post:
       operationId: signIn
@@ -4087,6 +4093,7 @@ paths:
                         items: {$ref: '#/components/schemas/HostInstance'}
                       in1xMode: {type: boolean, description: Registering again undoes an override.}
                       filtered: {type: boolean, description: The caller may not read everything.}
+                      staleNodes: {type: array, items: {type: string}, description: Nodes that may serve discovery without seeing a drain. Omitted if there are none.}
                     required: [instances, in1xMode, filtered]
                     additionalProperties: false
                 required: [code, data]
@@ -6395,14 +6402,20 @@ paths:
   /v2/core/ops/raft:
     post:
       operationId: raftCommandV2
-      tags: [refused]
-      summary: Raft commands are not supported.
+      tags: [v2]
+      summary: Moves the raft leader. Other raft commands are not supported.
+      requestBody:
+        required: true
+        content:
+          application/json:
+            schema: {$ref: '#/components/schemas/RaftCommand'}
+            example: {command: transferLeader, value: '10.0.0.1:7848'}
       responses:
         '200':
-          description: HTTP 200 with code 500 and a message that names the alternative.
+          description: Code 200 once the node leads, or code 500 with the reason.
           content:
             application/json:
-              schema: {$ref: '#/components/schemas/Failure'}
+              schema: {type: object, required: [code, message, data], properties: {data: {type: 'null'}}}
   /v2/core/cluster/lookup:
     put:
       operationId: switchLookupV2
@@ -7897,10 +7910,21 @@ paths:
   /v3/admin/core/ops/raft:
     post:
       operationId: v3PostAdminCoreOpsRaft
-      tags: [refused]
-      summary: Not supported; the response gives the reason.
+      tags: [v3]
+      summary: Moves the raft leader. Other raft commands are not supported.
+      requestBody:
+        required: true
+        content:
+          application/json:
+            schema: {$ref: '#/components/schemas/RaftCommand'}
+            example: {command: transferLeader, value: '10.0.0.1:7848'}
       responses:
-        '501': {$ref: '#/components/responses/FaultV3'}
+        '200':
+          description: The node leads.
+          content:
+            application/json:
+              schema: {type: object, required: [code, message, data], properties: {data: {type: 'null'}}}
+        default: {$ref: '#/components/responses/FaultV3'}
   /v3/admin/core/plugin/list:
     get:
       operationId: v3GetAdminCorePluginList
@@ -10006,6 +10030,8 @@ components:
             version: {type: string, description: The Nacos version that the node reports.}
             nactorVersion: {type: string, description: 'The version of Nactor. Absent for a Java node, and for a node that has not been seen yet.'}
             problem: {type: string, description: Why the node cannot take part in the cluster. Omitted if it can.}
+            remote: {type: boolean, description: It has `nactor.cluster.remote`. Omitted if not.}
+            roundTripMillis: {type: number, description: From the node that responds. Omitted if it is not known.}
           required: [raftPort]
           additionalProperties: false
         address: {type: string}
@@ -10231,6 +10257,12 @@ components:
         data: {type: string}
       required: [code, message, data]
       additionalProperties: false
+    RaftCommand:
+      type: object
+      properties:
+        command: {type: string, description: Only `transferLeader`.}
+        value: {type: string, description: 'The node''s raft or HTTP address, or its id.'}
+        groupId: {type: string, description: 'Ignored, because there is one raft group.'}
     Failure:
       type: object
       properties:

@@ -17,6 +17,7 @@ import (
 	"nactor/internal/mixed"
 	"nactor/internal/naming/switchover"
 	"nactor/internal/nodestate"
+	"nactor/internal/sys/ipaddr"
 )
 
 // Members implements [http.Members].
@@ -26,6 +27,7 @@ type Members struct {
 	Peers     *raftpeers.Manager // nil if standalone
 	Version   string             // the Nacos version that this node reports
 	Release   string             // its Nactor version
+	RoundTrip func(id string) time.Duration
 }
 
 // Status implements [http.Members].
@@ -113,6 +115,18 @@ func (b *Members) RemoveMembers(ctx context.Context, names []string) error {
 	return b.Peers.Remove(ctx, names)
 }
 
+// TransferLeader implements [http.Members].
+func (b *Members) TransferLeader(ctx context.Context, name string) error {
+	if b.Directory.Clustered() {
+		return b.Peers.TransferLeader(ctx, name)
+	}
+	self := b.Self()
+	if ipaddr.SameHostPort(name, self.Address()) || ipaddr.SameHostPort(name, ipaddr.JoinHostPort(self.IP, self.RaftPort)) {
+		return nil
+	}
+	return errdefs.Invalid("a standalone server has no other node to transfer leadership to")
+}
+
 // Address returns the address of the node with an ID, or "" if it is unknown.
 func (b *Members) Address(id string) string {
 	if addr := b.Directory.AddrOf(id); addr != id {
@@ -134,6 +148,8 @@ var raftGroups = []string{
 func (b *Members) describe(ms *cluster.Members, of *cluster.Member) http.Member {
 	m, raft := nactorMember(of), b.Directory.Raft
 	m.Problem = b.Directory.Problem(ms, of)
+	m.RoundTrip = b.RoundTrip(of.ID)
+	m.Stale = ms.ServesStale(of)
 	switch {
 	case of.Status == cluster.Left:
 		m.Problem = b.Peers.Stays(of)
@@ -196,6 +212,7 @@ func nactorMember(m *cluster.Member) http.Member {
 		RaftPort:       m.RaftPort,
 		LastRefresh:    seen,
 		ReadyToUpgrade: m.ReadyToUpgrade,
+		Remote:         m.Remote,
 		GRPC:           !switchover.Is1X(m.Version),
 	}
 }

@@ -76,6 +76,7 @@ type Config struct {
 	Access            Access
 	HTTP, GRPC        TLS    // of the client ports
 	AsVersion         string // Nacos version that this node reports
+	Remote            bool   // this node is far from the others
 	MinAcks           int    // other replicas that must acknowledge a registration
 	ExpireInstance    bool
 	EmptyServiceTTL   time.Duration

@@ -104,6 +104,12 @@ func clusterKeys(c *Config) []Key {
 				"0: the value of `--bootstrap-expect`.",
 		},
 		{
+			Name: "nactor.cluster.remote", Default: "false",
+			field: into(&c.Remote, boolean),
+			Description: "Marks this node as [remote](zones.md#mark-a-far-node-as-remote): it votes and serves its clients, " +
+				"but the clients of other nodes do not wait for it.",
+		},
+		{
 			Name: "nactor.replication.min-acks", Default: "1",
 			field: into(&c.MinAcks, integer(0, 100)),
 			Description: "Other nodes that must acknowledge a registration before the client gets a response. The response " +

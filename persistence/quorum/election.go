@@ -24,8 +24,13 @@ func (r *Store) stagger() time.Duration { return r.opt.Heartbeat / 4 }
 
 // rank returns this node's turn among the possible successors of a leader, or -1.
 func (r *Store) rank(leader Server) int {
-	others := slices.DeleteFunc(r.Peers(), func(s Server) bool { return s.ID == leader.ID })
-	return slices.IndexFunc(others, func(s Server) bool { return s.ID == r.id.Store })
+	var others []raft.ServerID
+	for _, s := range r.Peers() {
+		if s.ID != leader.ID {
+			others = append(others, raft.ServerID(s.ID))
+		}
+	}
+	return slices.Index(r.nearFirst(others), raft.ServerID(r.id.Store))
 }
 
 // replaceSilentLeader makes a follower campaign, in its turn, as soon as the election timeout has passed.

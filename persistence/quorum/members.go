@@ -223,13 +223,15 @@ func (r *Store) Bootstrap(servers []Server) error {
 // new node must respond to a ping first, and no other member may have its address. Errors have kind
 // [errdefs.KindInvalid] or [errdefs.KindUnavailable].
 func (r *Store) AddVoter(ctx context.Context, id, addr string) error {
-	return r.changeMember(ctx, encodeRequest(opAddVoter, id, addr),
+	return r.requestChange(ctx, "membership change", encodeRequest(opAddVoter, id, addr),
 		func(ctx context.Context, _ []byte) error { return r.addVoterAsLeader(ctx, id, addr) },
 		func() bool { return r.hasVoter(id, addr) })
 }
 
-// changeMember sends a membership change to the leader, and retries until it is done or times out.
-func (r *Store) changeMember(ctx context.Context, body []byte, local func(context.Context, []byte) error, done func() bool) error {
+// requestChange sends a request to the leader, and retries until it is done or times out.
+func (r *Store) requestChange(
+	ctx context.Context, what string, body []byte, local func(context.Context, []byte) error, done func() bool,
+) error {
 	ctx, cancel := context.WithTimeout(ctx, r.opt.Timeout)
 	defer cancel()
 	stop := context.AfterFunc(r.ctx, cancel)
@@ -258,7 +260,7 @@ func (r *Store) changeMember(ctx context.Context, body []byte, local func(contex
 			if err == nil { // the leader applied it, and this node will too
 				return nil
 			}
-			return errdefs.Unavailable("the membership change did not complete: %w; it may still take effect", last)
+			return errdefs.Unavailable("the %s did not complete: %w; it may still take effect", what, last)
 		}
 		retry.Stop()
 	}
@@ -332,32 +334,6 @@ func (r *Store) awaitMembers(ctx context.Context, change func() raft.Future) err
 		return *r.failure.Load()
 	case <-ctx.Done():
 		return errdefs.Unavailable("the membership change was canceled: %w", ctx.Err())
-	}
-}
-
-// TransferLeadership makes another member the leader, if this node is the leader and there are
-// others. Raft would choose by the length of their logs alone, so in an idle cluster a dead one too.
-func (r *Store) TransferLeadership() {
-	for _, id := range r.transport.Followers() {
-		if r.raft.State() != raft.Leader || r.transport.Disconnected() {
-			return
-		}
-		servers := r.configuration().Servers
-		i := slices.IndexFunc(servers, func(s raft.Server) bool { return s.ID == id })
-		if i < 0 || !r.recentlySeen(string(id)) {
-			continue
-		}
-		// After a transfer to a dead node, raft would reject the next one for seconds.
-		ctx, cancel := context.WithTimeout(context.Background(), 2*r.opt.Heartbeat)
-		err := r.ping(ctx, Server{string(id), string(servers[i].Address)})
-		cancel()
-		if err == nil {
-			err = r.await(func() raft.Future { return r.raft.LeadershipTransferToServer(id, servers[i].Address) })
-		}
-		if err == nil {
-			return
-		}
-		r.opt.Logger.Warn("leadership transfer failed", "to", id, "err", err)
 	}
 }
 

@@ -136,7 +136,7 @@ func (r *Store) HandOver(successors []string) error {
 		return nil
 	}
 	var err error
-	for _, id := range r.transport.Followers() {
+	for _, id := range r.nearFirst(r.transport.Followers()) {
 		peers := r.Peers()
 		i := slices.IndexFunc(peers, func(s Server) bool { return s.ID == string(id) })
 		if i < 0 || !slices.Contains(successors, string(id)) || !r.recentlySeen(string(id)) {

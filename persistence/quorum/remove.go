@@ -15,7 +15,7 @@ import (
 // member sees the change. It fails if too few of the remaining members respond. Errors have kind
 // [errdefs.KindInvalid] or [errdefs.KindUnavailable].
 func (r *Store) Remove(ctx context.Context, id string) error {
-	return r.changeMember(ctx, encodeRequest(opRemove, id),
+	return r.requestChange(ctx, "membership change", encodeRequest(opRemove, id),
 		func(ctx context.Context, _ []byte) error { return r.removeAsLeader(ctx, id) },
 		func() bool { return !r.isMember(raft.ServerID(id)) })
 }

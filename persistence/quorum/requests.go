@@ -21,6 +21,7 @@ const (
 	opRemove   = 3 // id
 	opPing     = 4 // id; id of the sender; optionally pingInvites
 	opList     = 5 // id; a response continues with addresses, separated by spaces
+	opTransfer = 6 // id
 
 	statusOK          = 0
 	statusNotLeader   = 1
@@ -99,6 +100,8 @@ func (r *Store) Serve(ctx context.Context, body []byte) []byte {
 			return encodeResponse(errdefs.Invalid("malformed request: %w", rest.Err))
 		}
 		return encodeResponse(r.removeAsLeader(ctx, id))
+	case opTransfer:
+		return encodeResponse(r.transferAsLeader(ctx, string(rest.Bytes(entries.MaxNodeID))))
 	case opList:
 		return r.serveList(string(rest.Bytes(entries.MaxNodeID)))
 	case opPing:

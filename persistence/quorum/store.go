@@ -62,6 +62,10 @@ type Options struct {
 	MemberList func() []string
 	// MayCampaign, if set, reports whether this node may ask others for votes. It must not block.
 	MayCampaign func() bool
+	// IsRemote, if set, reports whether a member is the last choice as a leader. It must not block.
+	IsRemote func(id string) bool
+	// Relays, if set, lets messages on Stream take a route around a broken link.
+	Relays *transport.Relays
 
 	// OnApply is called with the service records of each command, in log order, after this node has
 	// applied the command and before its callbacks run. unsolicited is true if no caller on this
@@ -135,6 +139,9 @@ func (o *Options) setDefaults() {
 	}
 	if o.CheckPeer == nil {
 		o.CheckPeer = func(string) error { return nil }
+	}
+	if o.IsRemote == nil {
+		o.IsRemote = func(string) bool { return false }
 	}
 	if o.OnApply == nil {
 		o.OnApply = func([]naming.Record, bool) {}
@@ -352,6 +359,7 @@ func (r *Store) transportNode(logger *raftLogger) transport.Node {
 		Abstains:    r.Abstains,
 		MayCampaign: r.opt.MayCampaign,
 		Gossip:      r.opt.Gossip,
+		Relays:      r.opt.Relays,
 		AddressOf:   func(id raft.ServerID) (string, bool) { return r.opt.EndpointOf(string(id)) },
 		CheckPeer:   func(id raft.ServerID) error { return r.admit(string(id)) },
 		CheckLog:    r.checkHistory,

@@ -89,7 +89,7 @@ var nodeLocalWrites = []string{"POST /v1/cs/configs/listener", "POST /v1/cs/conf
 
 // testedElsewhere are the writes that need a fault or affect permissions. The system tests cover
 // them.
-var testedElsewhere = []string{"POST /v1/core/ops/contents", "PUT /v1/ns/upgrade/ops/lead", "PUT /v1/ns/upgrade/ops/accept-loss", "POST /v1/core/cluster/server/leave", "POST /v1/auth/users/login", "POST /v1/auth/users/admin", "PUT /v1/auth/users",
+var testedElsewhere = []string{"POST /v1/core/ops/contents", "PUT /v1/ns/upgrade/ops/lead", "PUT /v1/ns/upgrade/ops/accept-loss", "POST /v1/core/cluster/server/leave", "POST /v1/core/ops/raft", "POST /v1/auth/users/login", "POST /v1/auth/users/admin", "PUT /v1/auth/users",
 	"DELETE /v1/auth/tokens", "POST /v1/auth/oidc/login", "POST /v1/auth/oidc/token",
 	"PUT /v1/core/ops/bridge", "DELETE /v1/core/ops/bridge", "POST /v1/core/ops/bridge/verify",
 	"POST /v1/cs/rollouts", "POST /v1/cs/rollouts/propose", "POST /v1/cs/rollouts/approve", "POST /v1/cs/rollouts/reject",

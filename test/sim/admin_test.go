@@ -20,7 +20,8 @@ type flags struct {
 	expect  string
 	replace *raftpeers.Replacement
 	home    string // of its first process; by default a new one
-	mayFail bool   // it may log errors, and exit with one
+	remote  bool
+	mayFail bool // it may log errors, and exit with one
 }
 
 func (w *world) memberList(f flags) []string {

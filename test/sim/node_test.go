@@ -125,6 +125,7 @@ func (n *node) settings() *settings.Config {
 		Set: append([]string{
 			"nacos.inetutils.ip-address=" + n.host.IP(),
 			fmt.Sprint("nactor.store.snapshot-threshold=", snapshotThreshold),
+			fmt.Sprint("nactor.cluster.remote=", n.flags.remote),
 			"nactor.auth.trusted-networks=" + n.w.net.IP("application").String(),
 		}, n.w.settings...),
 	})

@@ -41,7 +41,10 @@ func TestSim(t *testing.T) {
 		seed := *firstSeed + uint64(i)
 		t.Run(fmt.Sprintf("seed=%d", seed), func(t *testing.T) {
 			begun := time.Now()
-			inWorld(t, seed, nodesFor(seed), func(w *world) { w.sim(*simTime) })
+			inWorld(t, seed, nodesFor(seed), func(w *world) {
+				w.drawLayout()
+				w.sim(*simTime)
+			})
 			if t.Failed() {
 				t.Logf("to reproduce: go test -tags ci ./test/sim -run 'TestSim$' -sim.seeds 1 -sim.seed %d -sim.time %v", seed, *simTime)
 			}
@@ -52,8 +55,11 @@ func TestSim(t *testing.T) {
 
 // nodesFor returns the nodes of a random run. Some runs have an even number, so that there are ties.
 func nodesFor(seed uint64) []string {
-	if seed%5 == 0 {
+	switch seed % 5 {
+	case 0:
 		return []string{"a", "b", "c", "d"}
+	case 4:
+		return fiveNodes
 	}
 	return threeNodes
 }
@@ -100,7 +106,7 @@ func (w *world) sim(d time.Duration) {
 	w.wg.Go(func() { check.run(stop) })
 	defer close(stop)
 
-	all := slices.Concat(faults, portFaults, longFaults, diskFaults, overlappingFaults, repeatedFaults)
+	all := slices.Concat(faults, portFaults, longFaults, zoneFaults, diskFaults, overlappingFaults, repeatedFaults)
 	candidates := slices.DeleteFunc(all, func(f fault) bool { return !strings.Contains(f.name, *simFault) })
 	end := time.Now().Add(d)
 	for n := 0; time.Now().Before(end); n++ {

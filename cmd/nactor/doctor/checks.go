@@ -54,7 +54,7 @@ func runChecks(all []member) (out []Finding) {
 		checks = []func([]member) []Finding{checkEachMember, checkLinks, checkCertificates, checkClocks}
 	}
 	checks = append(checks,
-		checkLimits, checkBalance, checkMemory, checkFailover, checkOverloads, checkWebhooks, checkAuth, checkUnsupported,
+		checkDistances, checkLimits, checkBalance, checkMemory, checkFailover, checkOverloads, checkWebhooks, checkAuth, checkUnsupported,
 	)
 	for _, check := range checks {
 		out = append(out, check(all)...)

@@ -79,6 +79,7 @@ func (n *Node) registryMetrics(r registry) {
 	r.counter("nactor_beats_dropped_total", "Heartbeats not forwarded to other nodes because a queue was full.",
 		func() float64 { return float64(stats().BeatsDropped) })
 	if n.clustered {
+		r.MustRegister(roundTrips{n})
 		r.counter("nactor_unknown_messages_total", "Messages of unknown type, received from nodes of a newer release.",
 			func() float64 { return float64(n.remote.Rejected()[guard.ReasonUnknown]) })
 	}

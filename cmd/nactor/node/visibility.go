@@ -9,7 +9,6 @@ import (
 
 	"nactor/actors/dbnotify"
 	"nactor/actors/visibility"
-	"nactor/cluster/protocol"
 )
 
 // newVisibility returns the barrier at which config writes wait for the other nodes.
@@ -26,7 +25,7 @@ func (n *Node) newVisibility() *visibility.Barrier {
 		awaitStore = func(ctx context.Context, _ uint64) error { return n.database.AwaitRereads(ctx) }
 	}
 	return visibility.New(visibility.Config{
-		Peers:    func() []string { return n.directory.ReadyPeers(protocol.ConfirmsConfigs) },
+		Peers:    n.directory.AwaitedPeers,
 		Send:     func(to string, message proto.Message) { n.send(to, dbnotify.Inbox, message) },
 		Position: position,
 		CatchUp: func(ctx context.Context, position uint64) error {

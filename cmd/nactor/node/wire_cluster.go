@@ -185,6 +185,9 @@ func (n *Node) joinCluster(ctx context.Context) (err error) {
 	n.run(n.upgrade.Run, causedBy(events.Java, n.mirror.Run))
 	n.background(causedBy(events.Java, n.mirror.Sync))
 	n.run(func(ctx context.Context) { n.failOn(n.peers.Run(ctx)) })
+	if n.cfg.Remote {
+		n.background(n.peers.AvoidLeadership)
+	}
 	return nil
 }
 
@@ -210,6 +213,7 @@ func (n *Node) startGossip(ctx context.Context, c cluster.Config) (err error) {
 		Bootstrapped: intent == "",
 		Intent:       intent,
 		Tunneled:     n.gossip.Tunneled(),
+		Remote:       n.cfg.Remote,
 	}
 	n.remote, err = guard.NewRemote(n.key, guard.Policy{
 		Self:     self.RemoteAddr(),

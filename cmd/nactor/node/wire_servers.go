@@ -111,6 +111,7 @@ func (n *Node) httpConfig(changes backend.Changes) http.Config {
 	querier := n.services.Querier
 	nodes := &backend.Members{
 		Directory: n.directory, State: n.state, Peers: n.peers, Version: n.cfg.AsVersion, Release: n.opts.Version,
+		RoundTrip: n.services.Mesh.RoundTrip,
 	}
 	var switches naming.Settings = n.switches
 	if n.clustered {

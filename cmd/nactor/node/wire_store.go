@@ -13,6 +13,7 @@ import (
 	"nactor/persistence/quorum"
 	"nactor/persistence/records"
 	"nactor/persistence/standalone"
+	"nactor/persistence/transport"
 )
 
 // openStore opens the durable store: bbolt when standalone, raft in a cluster.
@@ -93,6 +94,8 @@ func (n *Node) openRaft() error {
 		StoreOf:         gate.StoreOf,
 		MemberList:      n.list.Addresses,
 		MayCampaign:     gate.MayCampaign,
+		IsRemote:        gate.IsRemote,
+		Relays:          &transport.Relays{Dial: stream.DialContext, Candidates: gate.RelaysTo, IsMember: gate.IsAlive},
 		ElectionTimeout: n.cfg.ElectionTimeout,
 		SnapshotEntries: n.cfg.SnapshotThreshold,
 		TrailingEntries: min(n.cfg.SnapshotThreshold, trailingEntries),

@@ -134,6 +134,8 @@ function Plan({ action, host, choice }) {
     <p class="muted">${action.note}${' '}
       ${host.filtered && t('Services that you may not read are neither listed nor changed.')}</p>
     ${host.in1xMode && action.noteIn1xMode && html`<p class="note">${action.noteIn1xMode}</p>`}
+    ${host.staleNodes && html`<p class="note">
+      ${t('The clients of {nodes} may not see this change until those nodes catch up with the raft leader.', { nodes: host.staleNodes.join(', ') })}</p>`}
     ${risky && html`<label class="note consent">${checkbox}${action.consent}</label>`}`
 }
 

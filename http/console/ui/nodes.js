@@ -21,6 +21,7 @@ export async function load(_, signal) {
 
 const up = n => n.state === 'UP'
 const lastSeen = at => (at ? time(at) : '–')
+const roundTrip = ms => (ms ? `${number(ms)} ms` : '–')
 const versionCell = ({ nactorVersion, version }) =>
   nactorVersion ? html`
     <span class="node-version">
@@ -46,6 +47,7 @@ export const view = nodes => html`
         cell: n => html`
           <span>
             <span class="code">${n.address}</span> ${n.leads && html`<${Badge}>${t('leader')}<//>`}
+            ${n.extendInfo.remote && html`<${Badge}>${t('remote')}<//>`}
           </span>
         `,
       },
@@ -71,6 +73,7 @@ export const view = nodes => html`
             },
           ]
         : []),
+      ...(nodes.length > 1 ? [{ head: t('Round trip'), number: true, cell: n => roundTrip(n.extendInfo.roundTripMillis) }] : []),
       { head: t('Last seen'), cell: n => lastSeen(n.extendInfo.lastRefreshTime) },
       {
         head: t('Actions'),

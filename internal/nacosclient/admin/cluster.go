@@ -2,7 +2,10 @@ package admin
 
 import (
 	"context"
+	"encoding/json"
 	"errors"
+	"fmt"
+	"net/http"
 	"net/url"
 	"strconv"
 	"strings"
@@ -21,6 +24,8 @@ type Member struct {
 		RaftPort        string
 		LastRefreshTime int64
 		ReadyToUpgrade  *bool
+		Remote          bool
+		RoundTripMillis float64 // from the queried node; 0 if unknown
 		Problem         string
 		BrokenLinks     []string // only from [Client.ProbeMembers]
 		RaftMetaData    struct {
@@ -69,6 +74,25 @@ func (c *Client) Self(ctx context.Context) (Member, error) {
 func (c *Client) RemoveMember(ctx context.Context, member string) error {
 	_, err := c.Post(ctx, "/v1/core/cluster/server/leave", []string{member})
 	return c.WithLoginHint(err)
+}
+
+// TransferLeader makes the node with an address or an ID the raft leader.
+func (c *Client) TransferLeader(ctx context.Context, member string) error {
+	body, err := c.Post(ctx, "/v1/core/ops/raft", map[string]string{"command": "transferLeader", "value": member})
+	if err != nil {
+		return c.WithLoginHint(err)
+	}
+	var result struct {
+		Code    int
+		Message string
+	}
+	if err := json.Unmarshal(body, &result); err != nil {
+		return fmt.Errorf("read the response to transferLeader: %w", err)
+	}
+	if result.Code != http.StatusOK {
+		return errors.New(result.Message)
+	}
+	return nil
 }
 
 const actorsPath = "/v1/core/ops/actors"

@@ -11,10 +11,11 @@ import (
 
 // Host is what is registered at an address.
 type Host struct {
-	Instances []adminapi.HostInstance
-	Absent    []adminapi.HostInstance // overrides whose instances have gone; nil from 0.6.0
-	In1XMode  bool
-	Filtered  bool // there may be more, in services that the caller may not read
+	Instances  []adminapi.HostInstance
+	Absent     []adminapi.HostInstance // overrides whose instances have gone; nil from 0.6.0
+	In1XMode   bool
+	Filtered   bool     // there may be more, in services that the caller may not read
+	StaleNodes []string // they serve discovery, but get no persistent changes
 }
 
 // Host returns the instances at an ip or ip:port, in one namespace or, for "", in all.

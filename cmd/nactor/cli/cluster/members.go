@@ -27,7 +27,9 @@ func MembersCommand() *cobra.Command {
   READY TO UPGRADE  whether it is ready to switch to 2.0; - if not applicable
   STORE             its raft role: leader or follower
   HEARD             when it was last known to be alive
-  NACTOR            its Nactor version; - for a Java node or one not seen yet`,
+  NACTOR            its Nactor version; - for a Java node or one not seen yet
+  REMOTE            whether it is marked with nactor.cluster.remote
+  RTT               the round trip from the queried node; - if it is not known`,
 		Example: `  nactor members --server 10.0.0.1:8848`,
 		Args:    cobra.NoArgs,
 		RunE: func(cmd *cobra.Command, _ []string) error {
@@ -44,7 +46,7 @@ func MembersCommand() *cobra.Command {
 	f := c.Flags()
 	server.AddFlag(c)
 	f.BoolVar(&asJSON, "json", false, "print the response as JSON")
-	c.AddCommand(removeMemberCommand())
+	c.AddCommand(removeMemberCommand(), transferLeaderCommand())
 	return c
 }
 
@@ -55,7 +57,7 @@ func printMembers(w io.Writer, list admin.MemberList, now time.Time) error {
 		return err
 	}
 	tw := cli.NewTable(w)
-	fmt.Fprintln(tw, "ADDRESS\tSTATE\tVERSION\tREADY TO UPGRADE\tSTORE\tHEARD\tNACTOR")
+	fmt.Fprintln(tw, "ADDRESS\tSTATE\tVERSION\tREADY TO UPGRADE\tSTORE\tHEARD\tNACTOR\tREMOTE\tRTT")
 	for _, m := range members {
 		e := m.ExtendInfo
 		ready, store, lastSeen := "-", "-", "-"
@@ -72,8 +74,12 @@ func printMembers(w io.Writer, list admin.MemberList, now time.Time) error {
 		if e.LastRefreshTime > 0 {
 			lastSeen = now.Sub(time.UnixMilli(e.LastRefreshTime)).Round(time.Second).String() + " ago"
 		}
-		fmt.Fprintf(tw, "%s\t%s\t%s\t%s\t%s\t%s\t%s\n", cli.Sanitize(m.Address), cli.Sanitize(string(m.State)),
-			cmp.Or(cli.Sanitize(e.Version), "-"), ready, store, lastSeen, cmp.Or(cli.Sanitize(e.NactorVersion), "-"))
+		roundTrip := "-"
+		if e.RoundTripMillis > 0 {
+			roundTrip = fmt.Sprintf("%.1fms", e.RoundTripMillis)
+		}
+		fmt.Fprintf(tw, "%s\t%s\t%s\t%s\t%s\t%s\t%s\t%t\t%s\n", cli.Sanitize(m.Address), cli.Sanitize(string(m.State)),
+			cmp.Or(cli.Sanitize(e.Version), "-"), ready, store, lastSeen, cmp.Or(cli.Sanitize(e.NactorVersion), "-"), e.Remote, roundTrip)
 	}
 	if err := tw.Flush(); err != nil {
 		return err

@@ -18,16 +18,16 @@ var runCLI = clitest.Runner(MembersCommand, ActorsCommand)
 
 func TestPrintMembers(t *testing.T) {
 	const body = `{"code":200,"message":null,"data":[
-{"ip":"10.0.0.1","port":8848,"state":"UP","extendInfo":{"lastRefreshTime":1617892880000,"raftMetaData":{"metaDataMap":{"naming_persistent_service":{"leader":"10.0.0.1:7848","raftGroupMember":["10.0.0.1:7848"],"term":1}}},"raftPort":"7848","readyToUpgrade":true,"version":"2.0.3","nactorVersion":"0.2.0"},"address":"10.0.0.1:8848","failAccessCnt":0},
+{"ip":"10.0.0.1","port":8848,"state":"UP","extendInfo":{"lastRefreshTime":1617892880000,"raftMetaData":{"metaDataMap":{"naming_persistent_service":{"leader":"10.0.0.1:7848","raftGroupMember":["10.0.0.1:7848"],"term":1}}},"raftPort":"7848","readyToUpgrade":true,"version":"2.0.3","nactorVersion":"0.2.0","remote":true,"roundTripMillis":35.24},"address":"10.0.0.1:8848","failAccessCnt":0},
 {"ip":"10.0.0.2","port":8848,"state":"DOWN","extendInfo":{"raftPort":"7848","problem":"10.0.0.2:8848 speaks another protocol"},"address":"10.0.0.2:8848","failAccessCnt":4}]}`
 	var b strings.Builder
 	if err := printMembers(&b, []byte(body), time.UnixMilli(1617892883000)); err != nil {
 		t.Fatal(err)
 	}
 	want := strings.TrimLeft(`
-ADDRESS        STATE  VERSION  READY TO UPGRADE  STORE   HEARD   NACTOR
-10.0.0.1:8848  UP     2.0.3    true              leader  3s ago  0.2.0
-10.0.0.2:8848  DOWN   -        -                 -       -       -
+ADDRESS        STATE  VERSION  READY TO UPGRADE  STORE   HEARD   NACTOR  REMOTE  RTT
+10.0.0.1:8848  UP     2.0.3    true              leader  3s ago  0.2.0   true    35.2ms
+10.0.0.2:8848  DOWN   -        -                 -       -       -       false   -
 
 10.0.0.2:8848 speaks another protocol
 `, "\n")

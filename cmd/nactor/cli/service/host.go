@@ -137,7 +137,15 @@ func (h *hostCommand) run(cmd *cobra.Command, host admin.Host, steps []hostStep)
 	}
 	h.applyAll(cmd.Context(), steps)
 	partial := h.report(out, steps)
-	return errors.Join(h.action.finish(cmd.Context(), out, steps), partial) // the first exit code counts
+	return errors.Join(h.action.finish(cmd.Context(), out, steps), partial, errStaleNodes(host)) // the first exit code counts
+}
+
+func errStaleNodes(host admin.Host) error {
+	if len(host.StaleNodes) == 0 {
+		return nil
+	}
+	return exit.With(exit.Partial, fmt.Errorf("the clients of %s may not see this change until those nodes catch up with the raft leader: "+
+		"see nactor members", cli.Sanitize(strings.Join(host.StaleNodes, ", "))))
 }
 
 func (h *hostCommand) printPlan(w io.Writer, host admin.Host, steps []hostStep) error {
