@@ -72,7 +72,7 @@ func clusterKeys(c *Config) []Key {
 		},
 		{
 			Name: keyLookup,
-			Description: "`address-server`: get the member list from the [address server](clustering.md#address-server). " +
+			Description: "`address-server`: get the member list from the [address server](cluster-reference.md#address-server). " +
 				"`file`: do not. Empty: use it if there is no other member list.",
 		},
 		{Name: keyAddressDomain, Description: "Host of the address server. There is no default."},
@@ -118,7 +118,7 @@ func clusterKeys(c *Config) []Key {
 		{
 			Name: "nacos.core.protocol.raft.data.election_timeout_ms", Default: "2500",
 			field: into(&c.ElectionTimeout, lifetime), lenient: true,
-			Description: "How long the raft leader may be silent before it is [replaced](clustering.md#election-timeout), in ms. " +
+			Description: "How long the raft leader may be silent before it is [replaced](cluster-reference.md#election-timeout), in ms. " +
 				"Less than 1000 counts as 1000.",
 		},
 		{
