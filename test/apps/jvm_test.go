@@ -10,6 +10,7 @@ import (
 	"os"
 	"os/exec"
 	"path/filepath"
+	"slices"
 	"testing"
 
 	"nactor/test/harness/proctest"
@@ -78,6 +79,9 @@ func (l *lab) launch(t *testing.T, p *project, class, name string, calls io.Writ
 		"-Dservers="+l.servers.list(), "-Dregistry="+l.servers.registryURL(),
 		fmt.Sprint("-DwebPort=", j.webPort), fmt.Sprint("-DrpcPort=", j.rpcPort), fmt.Sprint("-DqosPort=", j.qosPort),
 		"-cp", l.classPaths[p], class)
+	if l.servers.token != "" {
+		cmd.Args = slices.Insert(cmd.Args, 1, "-DnacosUser="+user, "-DnacosPassword="+password)
+	}
 	cmd.Dir = home
 	cmd.Env = append(os.Environ(), "DUBBO_IP_TO_BIND="+l.ip)
 	cmd.Stdout = log

@@ -28,7 +28,7 @@ type result struct {
 	slowestConfig        time.Duration
 }
 
-var results []*result
+var results []fmt.Stringer
 
 func (r *result) String() string {
 	var failed []string

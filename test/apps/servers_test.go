@@ -22,11 +22,18 @@ import (
 // namespace is not the default one, in which the 3.x client misses config changes of Nacos 2.x.
 const namespace = "nactor-apps"
 
+// The administrator of servers with authentication.
+const (
+	user     = "nacos"
+	password = "only-for-tests"
+)
+
 // servers is what the applications connect to.
 type servers struct {
 	addrs  []string
 	nodes  []node // empty unless the test has started them
 	binary string // empty unless they are Nactor nodes
+	token  string // empty without authentication
 }
 
 // node is a server process that can be started again.
@@ -52,10 +59,7 @@ func startServers(t *testing.T, args ...string) *servers {
 		s.addrs = []string{n.Addr}
 		s.nodes = []node{nacosNode{n}}
 	default:
-		s.binary = *binaryFlag
-		if s.binary == "" {
-			s.binary = proctest.Binary(t)
-		}
+		s.binary = testedBinary(t)
 		for _, spec := range proctest.Cluster(t, 3) {
 			spec.Binary = s.binary
 			s.addrs = append(s.addrs, spec.Addr)
@@ -64,6 +68,13 @@ func startServers(t *testing.T, args ...string) *servers {
 	}
 	start(t, s.nodes, args...)
 	return s
+}
+
+func testedBinary(t *testing.T) string {
+	if *binaryFlag != "" {
+		return *binaryFlag
+	}
+	return proctest.Binary(t)
 }
 
 func start(t *testing.T, nodes []node, args ...string) {
@@ -91,6 +102,9 @@ func (s *servers) registryURL() string {
 	if len(s.addrs) > 1 {
 		registry += "&backup=" + strings.Join(s.addrs[1:], ",")
 	}
+	if s.token != "" {
+		registry += "&username=" + user + "&password=" + password
+	}
 	return registry
 }
 
@@ -105,13 +119,20 @@ func (s *servers) request(method, path string, params url.Values) (string, error
 	params.Set("tenant", namespace)
 	var errs []error
 	for _, addr := range s.addrs {
-		body, err := send(method, "http://"+addr+"/nacos/v1"+path+"?"+params.Encode())
+		body, err := s.requestAt(addr, method, path, params)
 		if err == nil {
 			return body, nil
 		}
 		errs = append(errs, err)
 	}
 	return "", errors.Join(errs...)
+}
+
+func (s *servers) requestAt(addr, method, path string, params url.Values) (string, error) {
+	if s.token != "" {
+		params.Set("accessToken", s.token)
+	}
+	return send(method, "http://"+addr+"/nacos/v1"+path+"?"+params.Encode())
 }
 
 // httpClient gives up on a paused node as soon as the SDKs do.

@@ -6,9 +6,7 @@ import (
 	"context"
 	"errors"
 	"io"
-	"os"
 	"os/exec"
-	"path/filepath"
 	"slices"
 	"strings"
 	"sync"
@@ -44,13 +42,7 @@ type command struct {
 // unpackedBinary returns a binary that has the scripts next to it, as in the archive.
 func unpackedBinary(t testing.TB) string {
 	t.Helper()
-	dir := t.TempDir()
-	binary := filepath.Join(dir, "target", "nactor")
-	if err := errors.Join(os.CopyFS(filepath.Join(dir, "bin"), os.DirFS("../../bin")),
-		os.Mkdir(filepath.Dir(binary), 0o755), os.Link(proctest.Binary(t), binary)); err != nil {
-		t.Fatal(err)
-	}
-	return binary
+	return proctest.Install(t, proctest.Binary(t))
 }
 
 // launch starts nactor upgrade for a node and captures its output, unless stdout is set. When the

@@ -69,7 +69,7 @@ func TestThereAndBack(t *testing.T) {
 		t.Run(storage, func(t *testing.T) {
 			nodes := javatest.Cluster(t, slices.Repeat([]string{javatest.Nacos1}, 3)...)
 			if storage == "database" {
-				useDatabase(t, nodes)
+				javatest.UseDatabase(t, nodes)
 			}
 			for _, n := range nodes {
 				n.Configure("nactor.check.this-host=true\n" + authentication)

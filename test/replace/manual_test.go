@@ -3,19 +3,16 @@
 package replace
 
 import (
-	"fmt"
 	"net/url"
 	"os"
 	"os/exec"
 	"path/filepath"
-	"regexp"
 	"slices"
 	"strings"
 	"testing"
 	"time"
 
 	"nactor/internal/migrate/javahome"
-	"nactor/persistence/database/databasetest"
 	"nactor/test/harness/javatest"
 	"nactor/test/harness/loadtest"
 	"nactor/test/harness/proctest"
@@ -97,28 +94,12 @@ func copyScripts(t *testing.T, n *javatest.Node, from, to string) {
 	}
 }
 
-// useDatabase makes real nodes share a new database.
-func useDatabase(t *testing.T, nodes []*javatest.Node) {
-	db := databasetest.Start(t, databasetest.MySQL).Create(t, "nacos")
-	schema, err := os.ReadFile(filepath.Join(nodes[0].Home, "conf/nacos-mysql.sql"))
-	if err != nil {
-		t.Fatal(err)
-	}
-	statements := regexp.MustCompile(`(?s)/\*.*?\*/`).ReplaceAllString(string(schema), "")
-	db.Exec(t, strings.Split(strings.TrimSuffix(strings.TrimSpace(statements), ";"), ";\n")...)
-	for _, n := range nodes {
-		n.External = true
-		n.Configure(fmt.Sprintf("spring.datasource.platform=mysql\ndb.num=1\ndb.url.0=jdbc:mysql://%s/nacos?useSSL=false&allowPublicKeyRetrieval=true&serverTimezone=UTC\ndb.user.0=%s\ndb.password.0=%s\nnactor.check.this-host=true",
-			db.Addr, db.User, db.Password))
-	}
-}
-
 // TestManual follows the upgrade and downgrade steps of the Nacos manual.
 func TestManual(t *testing.T) {
 	tier.Full(t)
 	proctest.Binary(t)
 	nodes := javatest.Cluster(t, slices.Repeat([]string{javatest.Nacos1}, 3)...)
-	useDatabase(t, nodes)
+	javatest.UseDatabase(t, nodes)
 	javatest.StartNodes(t, nodes)
 	c := &cluster{t: t, load: startLoad(t, nodes, loadtest.Plan{
 		Services: *services, Permanent: *services * *perService, Beat: [2]loadtest.Seconds{5, 5},

@@ -81,7 +81,7 @@ func Start(t testing.TB, h *History, p Plan, nodes []*Endpoint) *Load {
 	l := &Load{Plan: p, t: t, history: h, frozen: make(chan struct{}), stop: make(chan struct{})}
 	l.targets.Store(&nodes)
 	if p.Probed {
-		h.probePort = acceptProbes(t)
+		h.probePort = AcceptProbes(t)
 	}
 	t.Cleanup(l.Halt)
 	for s := range p.AllServices() {
@@ -123,8 +123,8 @@ func (l *Load) spawn(client func(started func())) {
 	})
 }
 
-// acceptProbes accepts the health checks of persistent instances, and returns the port.
-func acceptProbes(t testing.TB) int {
+// AcceptProbes accepts the health checks of persistent instances, and returns the port.
+func AcceptProbes(t testing.TB) int {
 	ln, err := net.Listen("tcp4", ":0") // each instance has its own loopback address
 	if err != nil {
 		t.Fatal(err)

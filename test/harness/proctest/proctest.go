@@ -61,6 +61,24 @@ func Binary(t testing.TB) string {
 	return bin
 }
 
+// Install links a binary into a directory with the scripts, as in the archive, and returns its new path.
+// The test must be in a directory of test/.
+func Install(t testing.TB, binary string) string {
+	t.Helper()
+	dir := t.TempDir()
+	unpacked := filepath.Join(dir, "target", "nactor")
+	if err := errors.Join(os.CopyFS(filepath.Join(dir, "bin"), os.DirFS("../../bin")), os.Mkdir(filepath.Dir(unpacked), 0o755)); err != nil {
+		t.Fatal(err)
+	}
+	if os.Link(binary, unpacked) == nil {
+		return unpacked
+	}
+	if out, err := exec.Command("cp", binary, unpacked).CombinedOutput(); err != nil { // from another file system
+		t.Fatalf("copy %s: %v\n%s", binary, err, out)
+	}
+	return unpacked
+}
+
 // Run runs a package's tests and removes the binaries that they built. Call it from TestMain.
 // The run fails if a server that a script or a command started tried to contact another machine.
 func Run(m *testing.M) int {

@@ -31,6 +31,8 @@ public class Consumer extends AbstractListener {
     Properties nacos = new Properties();
     nacos.put("serverAddr", System.getProperty("servers"));
     nacos.put("namespace", System.getProperty("tenant"));
+    nacos.put("username", System.getProperty("nacosUser", ""));
+    nacos.put("password", System.getProperty("nacosPassword", ""));
     NacosFactory.createConfigService(nacos).addListener("shop.yaml", "DEFAULT_GROUP", new Consumer());
     Calls.repeat("dubbo27", 10, reference.get()::hello);
     Calls.repeat("dubbo27-config", 10, () -> counter);

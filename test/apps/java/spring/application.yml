@@ -1,10 +1,12 @@
-# The test sets servers, registry, tenant, ip and the ports as system properties.
+# The test sets servers, registry, tenant, ip, the ports and any credentials as system properties.
 spring:
   config.import: optional:nacos:${spring.application.name}.yaml
   mvc.servlet.load-on-startup: 1
   cloud:
     nacos:
       server-addr: ${servers}
+      username: ${nacosUser:}
+      password: ${nacosPassword:}
       config.namespace: ${tenant}
       discovery:
         namespace: ${tenant}

@@ -1,0 +1,179 @@
+//go:build full && linux
+
+package apps
+
+import (
+	"fmt"
+	"maps"
+	"slices"
+	"sync"
+	"testing"
+	"time"
+)
+
+// lastMoments is how long before the pause a change of an instance may miss the copy: the copy may be
+// 2 s old, and Java takes a second to replicate.
+const lastMoments = 3 * time.Second
+
+// journal is what the fleet has seen in a phase.
+type journal struct {
+	mu      sync.Mutex
+	lists   []observed
+	outages map[string]span          // the longest of each node
+	waits   map[string]time.Duration // the longest of each kind of write
+	writes  int
+}
+
+// observed is a list that a query returned or a listener got.
+type observed struct {
+	subscription // zero for a query
+	at           time.Time
+	wrong        []mismatch
+}
+
+type subscription struct {
+	subscriber *subscriber
+	service    *service
+}
+
+type span struct{ from, to time.Time }
+
+func (s span) length() time.Duration { return max(0, s.to.Sub(s.from)) }
+
+func (j *journal) reset() {
+	j.mu.Lock()
+	defer j.mu.Unlock()
+	j.lists = nil
+	j.outages = map[string]span{}
+	j.waits = map[string]time.Duration{}
+	j.writes = 0
+}
+
+func (j *journal) addList(o observed) {
+	j.mu.Lock()
+	defer j.mu.Unlock()
+	j.lists = append(j.lists, o)
+}
+
+func (j *journal) addOutage(addr string, s span) {
+	j.mu.Lock()
+	defer j.mu.Unlock()
+	if s.length() > j.outages[addr].length() {
+		j.outages[addr] = s
+	}
+}
+
+func (j *journal) addWrite(kind string, wait time.Duration) {
+	j.mu.Lock()
+	defer j.mu.Unlock()
+	j.writes++
+	j.waits[kind] = max(j.waits[kind], wait.Round(100*time.Millisecond))
+}
+
+// damage is what a phase did to the fleet.
+type damage struct {
+	phase                 string
+	pause                 span // in which no node responded
+	longestOutage         time.Duration
+	waits                 map[string]time.Duration
+	queries, wrongQueries int
+	wrongSubscriptions    int
+	wrongFor              time.Duration // from the end of the pause
+	writes, lost          int
+	missed, missedAndLost int // changes of the last moments, which the other counts leave out
+}
+
+func (d *damage) String() string {
+	return fmt.Sprintf("%s: pause %.1f s, on one node %.1f s; wrong lists: %d of %d queries and %d subscriptions, until %.1f s after the pause; "+
+		"%d writes, %d lost; changes of the last %v: %d missed, of which %d lost; longest waits: %v",
+		d.phase, d.pause.length().Seconds(), d.longestOutage.Seconds(), d.wrongQueries, d.queries, d.wrongSubscriptions, d.wrongFor.Seconds(),
+		d.writes, d.lost, lastMoments, d.missed, d.missedAndLost, d.waits)
+}
+
+func (d *damage) check(t *testing.T) {
+	if d.wrongQueries+d.wrongSubscriptions > 0 {
+		t.Errorf("%d queries and %d subscriptions got a wrong list", d.wrongQueries, d.wrongSubscriptions)
+	}
+	if d.lost > 0 {
+		t.Errorf("%d writes are lost", d.lost)
+	}
+}
+
+// assess sums up a phase that ended with the given audit. copied says that the new servers started from a copy.
+func (j *journal) assess(t *testing.T, audit []mismatch, copied bool) *damage {
+	j.mu.Lock()
+	defer j.mu.Unlock()
+	d := &damage{phase: t.Name(), writes: j.writes, waits: maps.Clone(j.waits)}
+	for addr, outage := range j.outages {
+		t.Logf("%s did not respond from %s to %s", addr, outage.from.Format(clock), outage.to.Format(clock))
+		d.addOutage(outage)
+	}
+	missed := map[*entry]mismatch{}
+	excuse := func(m mismatch) bool {
+		justBefore := m.want.acked.After(d.pause.from.Add(-lastMoments)) && m.want.acked.Before(d.pause.to)
+		excused := copied && justBefore && m.entry.kind != config
+		if excused {
+			missed[m.entry] = m
+		}
+		return excused
+	}
+	logExamples(t, "wrong", d.countLists(j.lists, excuse))
+	lost := slices.DeleteFunc(slices.Clone(audit), excuse)
+	logExamples(t, "lost", lost)
+	logExamples(t, "missed", slices.Collect(maps.Values(missed)))
+	d.lost = len(lost)
+	d.missed = len(missed)
+	d.missedAndLost = len(audit) - len(lost)
+	return d
+}
+
+// addOutage narrows the pause to a node's outage.
+func (d *damage) addOutage(outage span) {
+	d.longestOutage = max(d.longestOutage, outage.length())
+	if outage.from.After(d.pause.from) {
+		d.pause.from = outage.from
+	}
+	if d.pause.to.IsZero() || outage.to.Before(d.pause.to) {
+		d.pause.to = outage.to
+	}
+}
+
+// countLists returns the mismatches that it has counted. A subscriber's list is wrong until it gets the next.
+func (d *damage) countLists(lists []observed, excuse func(mismatch) bool) (all []mismatch) {
+	stillWrong := map[subscription]bool{}
+	for _, o := range lists {
+		mismatches := slices.DeleteFunc(slices.Clone(o.wrong), excuse)
+		all = append(all, mismatches...)
+		wrong := len(mismatches) > 0
+		if o.subscriber == nil {
+			d.queries++
+		}
+		if !wrong && !stillWrong[o.subscription] {
+			continue
+		}
+		d.wrongFor = max(d.wrongFor, o.at.Sub(d.pause.to))
+		if o.subscriber == nil {
+			d.wrongQueries++
+		} else {
+			stillWrong[o.subscription] = wrong
+		}
+	}
+	d.wrongSubscriptions = len(stillWrong)
+	return all
+}
+
+// logExamples logs the first and the last of the mismatches that are alike.
+func logExamples(t *testing.T, label string, all []mismatch) {
+	groups := map[string][]mismatch{}
+	for _, m := range all {
+		key := m.entry.kind + m.want.state + m.got
+		groups[key] = append(groups[key], m)
+	}
+	for _, key := range slices.Sorted(maps.Keys(groups)) {
+		group := groups[key]
+		t.Logf("%s: %v", label, group[0])
+		if more := len(group) - 1; more > 0 {
+			t.Logf("  and %d more, the last %v", more, group[more])
+		}
+	}
+}

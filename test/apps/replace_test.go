@@ -1,0 +1,184 @@
+//go:build full && linux
+
+package apps
+
+import (
+	"context"
+	"crypto/rand"
+	"encoding/base64"
+	"encoding/json"
+	"fmt"
+	"net/url"
+	"os/exec"
+	"strings"
+	"sync"
+	"testing"
+	"time"
+
+	"golang.org/x/crypto/bcrypt"
+
+	"nactor/test/harness/javatest"
+	"nactor/test/harness/proctest"
+)
+
+// settleTime is how long a phase goes on after its commands. By then, a copied instance has expired
+// unless its client is back.
+const settleTime = 40 * time.Second
+
+// TestReplace replaces three real Nacos nodes, returns to them, and replaces them again.
+func TestReplace(t *testing.T) {
+	m := newMigration(t)
+	m.phase("replace", m.replace, true)
+	m.phase("return", m.rollBack, m.is1x) // a later Nacos serves before it has any instances
+	m.phase("replace-again", m.replace, true)
+}
+
+// migration is a Nacos cluster with a database and authentication, under applications and a fleet.
+type migration struct {
+	*lab
+	fleet   *fleet
+	binary  string
+	homes   []*javatest.Node
+	is1x    bool // it is replaced node by node, and serves no gRPC clients
+	aborted bool // a phase did not reach its end, so the next cannot begin
+}
+
+func newMigration(t *testing.T) *migration {
+	if *replaceFlag == "" {
+		t.Skip("needs a real Nacos: set -apps.replace to an unpacked release")
+	}
+	t.Setenv(javatest.Nacos2, *replaceFlag)
+	m := &migration{binary: testedBinary(t), homes: javatest.Cluster(t, javatest.Nacos2, javatest.Nacos2, javatest.Nacos2)}
+	s := startNacosCluster(t, m.homes)
+	var state struct{ Version string }
+	awaitJSON(t, s, "GET", "/console/server/state", url.Values{}, &state)
+	t.Log("Nacos", state.Version, "is ready")
+	m.is1x = strings.HasPrefix(state.Version, "1.")
+	if m.is1x {
+		m.lab = newLab(t, s, 1, dubbo27)
+		m.fleet = startFleet(t, s, oldSDK)
+	} else {
+		m.lab = newLab(t, s, 1, spring, dubbo27)
+		m.fleet = startFleet(t, s, newSDK)
+	}
+	return m
+}
+
+// startNacosCluster starts the nodes and logs in. That token has to last through all phases.
+func startNacosCluster(t *testing.T, homes []*javatest.Node) *servers {
+	hash, err := bcrypt.GenerateFromPassword([]byte(password), bcrypt.MinCost)
+	must(t, err)
+	javatest.UseDatabase(t, homes).Exec(t,
+		fmt.Sprintf("REPLACE INTO users (username, password, enabled) VALUES ('%s', '%s', TRUE)", user, hash),
+		fmt.Sprintf("REPLACE INTO roles (username, role) VALUES ('%s', 'ROLE_ADMIN')", user))
+	tokenKey := newKey()
+	settings := []string{
+		"nacos.core.auth.enabled=true",
+		"nacos.core.auth.enable.userAgentAuthWhite=false",
+		"nacos.core.auth.server.identity.key=" + javatest.IdentityKey,
+		"nacos.core.auth.server.identity.value=" + javatest.IdentityValue,
+		"nacos.core.auth.default.token.secret.key=" + tokenKey,
+		"nacos.core.auth.plugin.nacos.token.secret.key=" + tokenKey,
+		"nactor.cluster.key=" + newKey(),
+	}
+	s := &servers{}
+	for _, n := range homes {
+		s.addrs = append(s.addrs, n.Addr)
+		n.Configure(strings.Join(settings, "\n"))
+		n.Launch("-Duser.home=" + n.Home)
+	}
+	for _, n := range homes {
+		nacosNode{n}.awaitReady(t)
+	}
+	var login struct{ AccessToken string }
+	awaitJSON(t, s, "POST", "/auth/login", url.Values{"username": {user}, "password": {password}}, &login)
+	s.token = login.AccessToken
+	return s
+}
+
+func newKey() string { return base64.StdEncoding.EncodeToString([]byte(rand.Text() + rand.Text())) }
+
+func awaitJSON(t *testing.T, s *servers, method, path string, params url.Values, response any) {
+	proctest.Eventually(t, proctest.Timeout, "Nacos responds to "+path, func() error {
+		body, err := s.request(method, path, params)
+		if err != nil {
+			return err
+		}
+		return json.Unmarshal([]byte(body), response)
+	})
+}
+
+// phase runs an action as a subtest, and reports what clients saw. If it is seamless, they must see nothing wrong.
+func (m *migration) phase(name string, action func(*testing.T), seamless bool) {
+	if m.aborted {
+		return
+	}
+	m.owner.Run(name, func(t *testing.T) {
+		m.aborted = true
+		m.fleet.repair(t)
+		m.awaitTraffic(t, startTimeout)
+		m.fleet.journal.reset()
+		began := time.Now()
+		action(t)
+		time.Sleep(settleTime)
+
+		damage := m.fleet.journal.assess(t, m.fleet.audit(t), !m.is1x)
+		calls := &result{scene: t.Name(), callers: m.callers(), failed: map[string]int{}}
+		results = append(results, damage, calls)
+		t.Log(damage)
+		m.countCalls(t, calls, began)
+		m.countConfigs(t, calls, began)
+		m.awaitTraffic(t, proctest.Timeout)
+		t.Log(calls)
+		if seamless {
+			damage.check(t)
+			scene{serverFault: true}.check(t, calls)
+		}
+		m.aborted = false
+	})
+}
+
+func (m *migration) replace(t *testing.T) {
+	if !m.is1x {
+		m.upgrade(t, m.homes, "replace", "--yes")
+		return
+	}
+	for i := range m.homes {
+		m.upgrade(t, m.homes[i:i+1], "replace")
+	}
+}
+
+func (m *migration) rollBack(t *testing.T) {
+	if !m.is1x {
+		m.upgrade(t, m.homes, "return", "--yes")
+		return
+	}
+	for i := len(m.homes); i > 0; i-- {
+		m.upgrade(t, m.homes[i-1:i], "return")
+	}
+}
+
+// upgrade runs a subcommand of nactor upgrade in several homes at once.
+func (m *migration) upgrade(t *testing.T, homes []*javatest.Node, command string, flags ...string) {
+	binary := proctest.Install(m.owner, m.binary)
+	ctx, cancel := context.WithTimeout(t.Context(), startTimeout)
+	defer cancel()
+	began := time.Now()
+	var commands sync.WaitGroup
+	for _, n := range homes {
+		commands.Go(func() {
+			cmd := exec.CommandContext(ctx, binary, append([]string{"upgrade", command, "--home", n.Home}, flags...)...)
+			cmd.Env = n.Env
+			out, err := cmd.CombinedOutput()
+			t.Logf("%s on %s, from %s, took %.1f s:\n%s", command, n.Addr, began.Format(clock), time.Since(began).Seconds(), out)
+			if err != nil {
+				t.Error(err)
+				cancel() // the others would wait for it
+			}
+		})
+	}
+	commands.Wait()
+	if t.Failed() {
+		t.FailNow()
+	}
+}
