@@ -106,13 +106,22 @@ func (sub *subscriber) store(s *service, list []clienttest.Host) {
 	sub.lists[s] = list
 }
 
-// audit allows for a lost UDP push, which the 1.4 client makes up for with its next query.
+// queryInterval returns how old a list may be. A new server pushes to a 1.4 client only after its next query.
+func (sub *subscriber) queryInterval(list []clienttest.Host) time.Duration {
+	switch {
+	case sub.SDK.GRPC:
+		return 0
+	case len(list) == 0: // the client takes that for a failure, and backs off
+		return time.Minute
+	}
+	return 10 * time.Second
+}
+
 func (sub *subscriber) audit() (wrong []mismatch) {
-	const queryInterval = 10 * time.Second
 	sub.mu.Lock()
 	defer sub.mu.Unlock()
 	for s, list := range sub.lists {
-		wrong = append(wrong, s.compare(sub.SDK.Name, list, time.Now().Add(-queryInterval))...)
+		wrong = append(wrong, s.compare(sub.SDK.Name, list, time.Now().Add(-sub.queryInterval(list)))...)
 	}
 	return wrong
 }
