@@ -56,8 +56,10 @@ func Return(ctx context.Context, o Options) error {
 	r.java = r.localClient()
 	defer r.java.Close()
 	fmt.Fprintf(r.Out, "Returning %s, in %s, to Java. All of %v switch together.\n"+
-		"No server responds until Java has started, which takes a minute or two. For some seconds after that, lists can be\n"+
-		"incomplete or old, and include offline instances.\n", r.cfg.Self(), r.home, r.members())
+		"No server responds until Java has started, which takes a minute or two. For about a minute after that, lists can be\n"+
+		"incomplete or old, and include offline instances, so calls between applications can fail.\n"+
+		"Change no persistent instances, offline states or weights until this command ends: it may overwrite them.\n",
+		r.cfg.Self(), r.home, r.members())
 	err = r.run(ctx, direction{
 		verb: "return", runsTarget: r.runsJava, staged: returnStaged, undo: r.undo,
 		stage: func(*batch) error { return nil }, // each machine already has the data
