@@ -33,7 +33,9 @@ func (t *Tracker) load() {
 	now := time.Now()
 	queries := map[uint64][]client{}
 	for _, r := range records {
-		t.begin(r.Service, r.Since, now).record = r
+		l := t.begin(r.Service, r.Since, now)
+		l.record = r
+		l.firstHand = true
 		for _, c := range r.Consumers {
 			queries[r.Service.Hash()] = append(queries[r.Service.Hash()], client{Consumer: c})
 		}

@@ -42,11 +42,19 @@ type loss struct {
 	seen    time.Time // when it began, by this node's clock
 	touched time.Time // when it last changed or had a consumer
 
+	firstHand bool // this node has found its cause or a config change, or has had it as an outage
+
 	publishers []string // the connections of the lost instances
 
 	local     []Consumer // of this node
 	moreLocal bool
 	rank      rank // as of its last update
+}
+
+// reported says whether the loss belongs in this node's report. Without consumers it is not passed on,
+// so that a mass departure costs one record for each service, and not one from every node.
+func (l *loss) reported(now time.Time) bool {
+	return len(l.Consumers) > 0 || (l.firstHand && now.Sub(l.touched) < spreadTime)
 }
 
 // merge takes over another node's facts.
@@ -72,6 +80,7 @@ func (l *loss) explain(e *events.Event, hosts []string, now time.Time) {
 	}
 	l.Since, l.Kind, l.IP, l.Port, l.Reason, l.touched = e.Time, e.Kind, e.IP, e.Port, e.Reason, now
 	l.Origin = events.Origin{Cause: e.Cause, User: e.Username(), Source: e.Source}
+	l.firstHand = true
 	l.addHosts(hosts)
 }
 
@@ -81,6 +90,7 @@ func (l *loss) end(at, now time.Time) {
 		at = l.Since.Add(time.Microsecond)
 	}
 	l.record, l.touched = record{Service: l.Service, Outage: Outage{Since: at}, Deleted: true}, now
+	l.firstHand = true
 }
 
 func (l *loss) addHosts(hosts []string) {

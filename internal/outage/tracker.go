@@ -271,6 +271,7 @@ func (t *Tracker) update(key naming.Key, now time.Time) {
 	}
 	if hadConsumers := l.rank.consumers > 0; hadConsumers {
 		l.touched = now
+		l.firstHand = true
 	}
 	switch available, occupied := t.state(key); {
 	case available, !occupied && now.Sub(l.touched) >= keepTime:
@@ -280,7 +281,9 @@ func (t *Tracker) update(key naming.Key, now time.Time) {
 		l = t.begin(key, now.UTC(), now)
 	}
 	if now.Sub(l.seen) < spreadTime { // until the owner's hosts have arrived
-		l.addConfigs(t.changesBefore(l))
+		changes := t.changesBefore(l)
+		l.firstHand = l.firstHand || len(changes) > 0
+		l.addConfigs(changes)
 	}
 	t.findConsumers(l)
 	t.rerank(l)
@@ -332,7 +335,7 @@ func (t *Tracker) ownRecords(now time.Time) map[naming.Key]*record {
 	own := make(map[naming.Key]*record, len(t.dirty))
 	for key := range t.dirty {
 		var r *record
-		if l := t.losses[key]; l != nil && (len(l.Consumers) > 0 || now.Sub(l.touched) < spreadTime) {
+		if l := t.losses[key]; l != nil && l.reported(now) {
 			r = new(l.record)
 			r.Consumers = l.local
 			r.MoreConsumers = l.moreLocal
