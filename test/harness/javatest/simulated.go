@@ -28,6 +28,32 @@ func Simulate(t testing.TB, n int) []*Node {
 	timing := distrotest.Fast
 	timing.Unhealthy, timing.Delete, timing.Clean = 15*time.Second, 30*time.Second, 10*time.Second
 	timing.Load = 3 * timing.Push // a real node loads long after the writes before its start were pushed
+	nodes, l := simulatedHomes(t, n, socketEnv)
+	s := distrotest.NewProcesses(t, timing)
+	var work sync.WaitGroup
+	work.Go(func() {
+		for {
+			process, err := l.Accept()
+			if err != nil {
+				return
+			}
+			work.Go(func() { serve(s, process) })
+		}
+	})
+	t.Cleanup(func() { // before the homes are removed, which the nodes write to
+		for _, node := range nodes {
+			node.Kill()
+		}
+		l.Close()
+		work.Wait()
+	})
+	return StartNodes(t, nodes)
+}
+
+// simulatedHomes creates n nodes whose java is the test binary, and the socket that it finds in an
+// environment variable.
+func simulatedHomes(t testing.TB, n int, variable string) ([]*Node, net.Listener) {
+	t.Helper()
 	dir := t.TempDir()
 	for name, text := range map[string]string{"bin/startup.sh": "#!/bin/sh\n", "conf/application.properties": "", "target/nacos-server.jar": ""} {
 		if err := os.MkdirAll(filepath.Dir(filepath.Join(dir, name)), 0o755); err != nil {
@@ -48,17 +74,6 @@ func Simulate(t testing.TB, n int) []*Node {
 	if err != nil {
 		t.Fatal(err)
 	}
-	s := distrotest.NewProcesses(t, timing)
-	var work sync.WaitGroup
-	work.Go(func() {
-		for {
-			process, err := l.Accept()
-			if err != nil {
-				return
-			}
-			work.Go(func() { serve(s, process) })
-		}
-	})
 	var addrs []string
 	for range n {
 		addrs = append(addrs, net.JoinHostPort(proctest.Host(), proctest.Port))
@@ -67,17 +82,10 @@ func Simulate(t testing.TB, n int) []*Node {
 	for _, addr := range addrs {
 		node := newNode(t, dir, addr, addrs)
 		node.Timeout = 3 * proctest.Timeout
-		node.Env = append(node.Env, socketEnv+"="+l.Addr().String(), "PATH="+dir+string(os.PathListSeparator)+os.Getenv("PATH"))
+		node.Env = append(node.Env, variable+"="+l.Addr().String(), "PATH="+dir+string(os.PathListSeparator)+os.Getenv("PATH"))
 		nodes = append(nodes, node)
 	}
-	t.Cleanup(func() { // before the homes are removed, which the nodes write to
-		for _, node := range nodes {
-			node.Kill()
-		}
-		l.Close()
-		work.Wait()
-	})
-	return StartNodes(t, nodes)
+	return nodes, l
 }
 
 // BeJava runs the process of a simulated node and never returns in one. In any other process it
@@ -85,6 +93,10 @@ func Simulate(t testing.TB, n int) []*Node {
 func BeJava() {
 	if filepath.Base(os.Args[0]) != "java" {
 		return
+	}
+	if socket := os.Getenv(proxyEnv); socket != "" {
+		fmt.Fprintln(os.Stderr, runProxy(socket))
+		os.Exit(1)
 	}
 	test, err := net.Dial("unix", os.Getenv(socketEnv))
 	if err != nil {

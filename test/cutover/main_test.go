@@ -1,0 +1,16 @@
+//go:build (ci || full) && linux
+
+package cutover
+
+import (
+	"os"
+	"testing"
+
+	"nactor/test/harness/javatest"
+	"nactor/test/harness/proctest"
+)
+
+func TestMain(m *testing.M) {
+	javatest.BeJava()
+	os.Exit(proctest.Run(m))
+}
