@@ -138,7 +138,12 @@ func (r *rollback) checkTokens() error {
 }
 
 func (r *rollback) decide(ctx context.Context) (string, error) {
-	return "agreed", r.agree(ctx, func(ctx context.Context) error { return r.peers.stageOnAll(ctx, &batch{}) })
+	return "agreed", r.agree(ctx, func(ctx context.Context) error {
+		if err := r.checkCurrent(ctx); err != nil && !r.Force { // again, because the wait may have been long
+			return err
+		}
+		return r.peers.stageOnAll(ctx, &batch{})
+	})
 }
 
 func (r *rollback) undo() error {
