@@ -63,6 +63,9 @@ type command struct {
 func (c *command) open(ctx context.Context, o Options) (unlock func(), err error) {
 	c.Options = o
 	c.home = o.Machine.Home()
+	if p, _ := loadPlan(c.home); p.Phase == returning { // the read under the lock reports an error
+		o.Machine.ResolveRestoredSettings()
+	}
 	if c.cfg, c.client, err = o.Machine.Load(); err != nil {
 		return nil, err
 	}

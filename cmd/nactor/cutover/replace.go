@@ -209,7 +209,7 @@ func (r *replacement) stageBatch(ctx context.Context, b *batch) error {
 // stopJava first makes the home start Nactor, in case systemd restarts it or the machine reboots.
 func (r *replacement) stopJava(context.Context) (string, error) {
 	r.closePeers() // the server needs the port
-	if err := r.store.close(); err != nil {
+	if err := cmp.Or(r.store.close(), r.Machine.CarrySettings()); err != nil {
 		return "", err
 	}
 	var err error
@@ -219,7 +219,7 @@ func (r *replacement) stopJava(context.Context) (string, error) {
 	case returnStaged, returning:
 		err = r.plan.save(r.home, replaced)
 	}
-	if err := cmp.Or(err, r.Machine.CarrySettings()); err != nil {
+	if err != nil {
 		return "", err
 	}
 	installed, err := javahome.Activate(r.home)

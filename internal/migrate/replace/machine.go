@@ -28,6 +28,14 @@ func OpenMachine(o Options) (*Machine, error) {
 	return m, nil
 }
 
+// ResolveRestoredSettings resolves Java's settings although Nactor has a store, because a return has
+// taken them out of the file.
+func (m *Machine) ResolveRestoredSettings() {
+	var err error
+	m.node.javaSettings, err = ResolveSettings(m.Home(), m.Java(), false)
+	m.settingsErr = invalidSettings(err)
+}
+
 // Home returns the absolute path of the home.
 func (m *Machine) Home() string { return m.node.home }
 
