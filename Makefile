@@ -28,7 +28,7 @@ DURATION ?= 1h
 TIER ?= full
 SHORT = $(filter ci,$(TIER))
 # All packages except those that have their own targets.
-UNITS = $$(go list -tags full ./... | grep -vE '^nactor/(docs|test|test/(api|apps|chart|conformance|console|faults|overload|replace|sim|system|update))$$')
+UNITS = $$(go list -tags full ./... | grep -vE '^nactor/(docs|test|test/(api|apps|chart|conformance|console|cutover|faults|overload|replace|sim|system|update))$$')
 # These start first, so that they do not end up running alone.
 SLOWEST := ./test/sim ./http ./persistence/quorum
 # .ci/stages sets RESULTS, the directory from which it counts the tests of each target.
@@ -82,12 +82,12 @@ units: linux ## run the unit tests, with the slow ones and those that need datab
 
 .PHONY: ci
 ci: linux ## run the checks that every change must pass (called by .ci/run)
-	@TIER=ci SEEDS=12 SEED=2 .ci/stages test '~sim' units lint+chart race system faults update+replace console+conformance
+	@TIER=ci SEEDS=12 SEED=2 .ci/stages test '~sim' units lint+chart race system faults update+replace cutover console+conformance
 
 .PHONY: ci-full
 ci-full: linux ## run the checks that every release must pass, including the long tests (needs root)
 	@TIER=full SEEDS=100 SEED=2 .ci/stages test units lint+chart race system faults update console+sim \
-		conformance apps replace overload fuzz systems packages-try deploy
+		conformance apps replace cutover overload fuzz systems packages-try deploy
 
 .PHONY: vet
 vet: ## run gofmt and go vet
@@ -158,6 +158,10 @@ update: linux ## test a rolling upgrade from the last release and its rollback, 
 .PHONY: replace
 replace: linux ## test replacing and rolling back simulated Java nodes, and real ones if NACOS_1X_HOME is set
 	$(SUITE) -parallel 4 $(if $(NACOS_1X_HOME),-timeout 150m) ./test/replace
+
+.PHONY: cutover
+cutover: linux ## test replacing a simulated Nacos 2.x on all machines at once, and the way back (needs MariaDB)
+	$(SUITE) -parallel 6 ./test/cutover
 
 .PHONY: conformance
 conformance: linux ## test the HTTP API request by request, then with the official clients
