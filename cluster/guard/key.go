@@ -15,6 +15,7 @@ import (
 	"net/netip"
 	"slices"
 	"strings"
+	"sync/atomic"
 	"time"
 )
 
@@ -71,7 +72,7 @@ func ParseKey(text string) (Key, error) {
 		return Key{}, fmt.Errorf("%s is easy to guess (repeated or sequential characters): "+
 			"use a random string, for example from `openssl rand -hex 32`", Property)
 	}
-	stretched, err := pbkdf2.Key(sha256.New, text, []byte(salt), iterations, sha256.Size)
+	stretched, err := stretch(text)
 	if err != nil {
 		return Key{}, fmt.Errorf("derive the cluster key: %w", err)
 	}
@@ -93,6 +94,25 @@ func ParseKey(text string) (Key, error) {
 		return Key{}, fmt.Errorf("create the certificate: %w", err)
 	}
 	return Key{&secrets{public: private.Public().(ed25519.PublicKey), cert: cert, gossip: gossip, tokens: tokens}}, nil
+}
+
+type stretchedSecret struct {
+	text string
+	key  []byte
+}
+
+// lastStretched saves the time of a second derivation: commands and servers check their key before they use it.
+var lastStretched atomic.Pointer[stretchedSecret]
+
+func stretch(text string) ([]byte, error) {
+	if last := lastStretched.Load(); last != nil && last.text == text {
+		return last.key, nil
+	}
+	key, err := pbkdf2.Key(sha256.New, text, []byte(salt), iterations, sha256.Size)
+	if err == nil {
+		lastStretched.Store(&stretchedSecret{text, key})
+	}
+	return key, err
 }
 
 // guessable reports whether a secret has few distinct characters, repeats a substring, or is mostly
