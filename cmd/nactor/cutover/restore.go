@@ -173,8 +173,11 @@ func (s *serviceJob) restore(saved naming.Saved, old []*naming.Instance) {
 	for _, in := range saved.Instances {
 		s.write(http.MethodPost, in)
 	}
-	s.remove(old, saved.Instances) // before the overrides, which could keep one online
+	gone := s.remove(old, saved.Instances)
 	for addr, o := range saved.Overrides {
+		if slices.ContainsFunc(gone, func(in *naming.Instance) bool { return in.Addr() == addr }) {
+			continue // it would keep the instance online when a rerun removes it
+		}
 		s.write(http.MethodPut, &naming.Instance{
 			IP: addr.IP, Port: addr.Port, Cluster: addr.Cluster, Healthy: true, Ephemeral: ephemeral,
 			Weight: o.Weight, Enabled: o.Enabled, Metadata: o.Metadata,
@@ -192,8 +195,7 @@ func (s *serviceJob) restore(saved naming.Saved, old []*naming.Instance) {
 
 // remove deregisters the instances that are gone. Java ignores that until it has loaded them, so they
 // are first registered as offline, and removed once that shows.
-func (s *serviceJob) remove(before, after []*naming.Instance) {
-	var gone []*naming.Instance
+func (s *serviceJob) remove(before, after []*naming.Instance) (gone []*naming.Instance) {
 	for _, in := range before {
 		if !slices.ContainsFunc(after, func(kept *naming.Instance) bool { return kept.CompareHost(in) == 0 }) {
 			offline := *in
@@ -213,4 +215,5 @@ func (s *serviceJob) remove(before, after []*naming.Instance) {
 		})
 		s.write(http.MethodDelete, in)
 	}
+	return gone
 }
