@@ -138,7 +138,8 @@ func (r *request) authenticateOptionally() {
 // staleAccounts rejects authentication on an isolated node: the user may have been deleted, and
 // other nodes would know. A node that still serves discovery does so for the users that it knows.
 func (r *request) staleAccounts() error {
-	if st := r.s.cfg.Members.Status(); st.Isolated && (!st.ServesDiscovery() || r.op.area != namingArea) {
+	discovery := r.op.area == namingArea && r.op.access != admin
+	if st := r.s.cfg.Members.Status(); st.Isolated && !(discovery && st.ServesDiscovery()) {
 		return errdefs.Unavailable("this server cannot verify users now, use another one: %s", st.Reason)
 	}
 	return nil

@@ -272,7 +272,9 @@ func expectOnlyDiscovery(t *testing.T, status nodestate.Status) {
 	r.status = status
 	bearer := "Authorization: Bearer " + token(accesstest.Admin)
 	for _, rt := range routes() {
-		if rt.area != configArea && rt.area != accountArea || rt.access == unsupported {
+		administration := rt.area == namingArea && rt.access == admin
+		rejected := rt.area == configArea || rt.area == accountArea || administration
+		if !rejected || rt.access == unsupported {
 			continue
 		}
 		if a := r.example(d, rt, bearer); a.code != 503 && (rt.area == configArea || rt.access != public) {
