@@ -9,7 +9,7 @@ const timely = MaxWait / 2
 type peer struct {
 	asked, confirmed uint64 // the highest positions
 	lagging          bool
-	misses           int // waits that it has missed since its last timely confirmation
+	misses           int // waits that it has missed in a row
 
 	// One query at a time is timed.
 	timed   uint64
@@ -38,7 +38,7 @@ func (p *peer) confirm(position uint64, now time.Time) {
 	}
 	p.confirmed = max(p.confirmed, position)
 	inTime := p.confirmed >= p.timed && now.Sub(p.askedAt) <= timely
-	if inTime {
+	if inTime || !p.lagging {
 		p.misses = 0
 	}
 	// One miss is taken for a hiccup, or the next write would skip a healthy node, however much later.

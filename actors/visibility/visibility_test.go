@@ -151,3 +151,18 @@ func TestCatchingUpUnderContinuousWrites(t *testing.T) {
 		}
 	}
 }
+
+func TestHiccupsDoNotAddUp(t *testing.T) {
+	var p peer
+	now := time.Now()
+	for position := uint64(1); position <= 4; position++ {
+		p.ask(position, now)
+		if position%2 == 1 {
+			p.expire(position)
+		}
+		p.confirm(position, now.Add(MaxWait*2/3))
+	}
+	if p.lagging {
+		t.Error("a node that confirms within the wait is no longer awaited")
+	}
+}

@@ -29,6 +29,8 @@ func (rp *Manager) AvoidLeadership(ctx context.Context) {
 			return
 		}
 		near := rp.dir.Members().NearLeaders(rp.dir.VoterIDs())
+		// A node of 0.6.0 cannot relay, so it may reach fewer members than this one.
+		near = slices.DeleteFunc(near, func(m *cluster.Member) bool { return m.Protocols.Last < protocol.Zones })
 		if len(near) == 0 {
 			return
 		}

@@ -237,7 +237,7 @@ func (r *Store) requestChange(
 	stop := context.AfterFunc(r.ctx, cancel)
 	defer stop()
 	var last error
-	for {
+	for applied := false; ; {
 		changed, members := r.leader.Next(), r.members.Next()
 		err := r.callLeader(ctx, body, local)
 		if err == nil && done() {
@@ -263,6 +263,10 @@ func (r *Store) requestChange(
 			return errdefs.Unavailable("the %s did not complete: %w; it may still take effect", what, last)
 		}
 		retry.Stop()
+		applied = applied || err == nil
+		if applied && done() { // a new leader may not know the request
+			return nil
+		}
 	}
 }
 

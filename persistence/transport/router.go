@@ -14,6 +14,8 @@ const (
 	overdueAfter  = 500 * time.Millisecond // how long a request may take before its link is probed
 	probeTimeout  = time.Second            // for each hop
 	probeInterval = time.Second
+	// stableProbes must succeed in a row before a relay is left, because each change aborts connections.
+	stableProbes = 3
 )
 
 // router finds a way to a member whose direct link is broken, through a third member. Raft would
@@ -89,9 +91,15 @@ func (r *router) suspect(to string) {
 
 // maintain keeps a route up to date, until the direct link works or the member is dead.
 func (r *router) maintain(to string, route *route) {
+	succeeded := 0
 	for settled := false; !settled && r.ctx.Err() == nil; {
 		candidates := r.Candidates(to)
-		settled = len(candidates) == 0 || r.probe("", to)
+		succeeded++
+		if len(candidates) > 0 && !r.probe("", to) {
+			succeeded = 0
+		}
+		direct := succeeded >= stableProbes || (succeeded > 0 && route.via == "")
+		settled = len(candidates) == 0 || direct
 		switch {
 		case settled:
 			r.reroute(to, route, "")

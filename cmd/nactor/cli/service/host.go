@@ -136,6 +136,9 @@ func (h *hostCommand) run(cmd *cobra.Command, host admin.Host, steps []hostStep)
 		}
 	}
 	h.applyAll(cmd.Context(), steps)
+	if after, err := h.Client().Host(cmd.Context(), h.address, h.Namespace); err == nil { // the prompt may have been long
+		host.StaleNodes = after.StaleNodes
+	}
 	partial := h.report(out, steps)
 	return errors.Join(h.action.finish(cmd.Context(), out, steps), partial, errStaleNodes(host)) // the first exit code counts
 }
