@@ -234,6 +234,10 @@ func (r *request) proxyToJava(key naming.Key, timeout time.Duration) bool {
 		r.fail(errdefs.Unavailable("Java nodes lead this cluster, and they support only the v1 API: use /nacos/v1"))
 		return true
 	}
+	if r.op.area == configArea && r.QueryArgs().GetBool("preview") { // Java would write
+		r.fail(errdefs.Rejected("no preview while Java nodes write the configs: import or clone without one"))
+		return true
+	}
 	java := r.s.cfg.JavaNodes
 	retry := time.NewTicker(forwardRetryDelay)
 	defer retry.Stop()

@@ -3,7 +3,7 @@ import { html, Component, Table, Badge, ErrorMessage } from './ui.js'
 import { link } from './router.js'
 import { openDialog } from './form.js'
 import { t, number } from './i18n.js'
-import { reported } from './api.js'
+import { reported, staleError } from './api.js'
 import { Diff, formatOf } from './editor.js'
 import { getConfig } from './publish.js'
 import { translateMessage } from './server-texts.js'
@@ -113,11 +113,30 @@ const policyField = {
   ],
 }
 
+// confirmBlindly is for a cluster whose Java nodes write the configs.
+const confirmBlindly = ({ ns, title, action, resultTitle, write }) =>
+  openDialog({
+    title,
+    ns,
+    action,
+    text: t('There is no preview while Java nodes write the configurations.'),
+    fields: [policyField],
+    run: async ({ policy }) => {
+      const { succCount } = await write(policy)
+      openDialog({ title: resultTitle(number(succCount)), ns })
+    },
+  })
+
+const effectsOf = plan => JSON.stringify(plan.items.map(item => [item.exists, item.same, item.hasGrayRelease]))
+
 // reviewImport shows what would be written to the namespace ns, and writes it on confirmation.
 // preview() and write(policy) return the server's responses. An item of a preview has a diff if its
 // loadContent() returns the new content.
 export async function reviewImport({ ns, title, action, resultTitle, preview, write }) {
-  const plan = await preview()
+  const plan = await preview().catch(error => {
+    if (!error.message.includes('no preview while Java nodes')) throw error
+  })
+  if (!plan) return confirmBlindly({ ns, title, action, resultTitle, write })
   const skippedBy = policy => item => item.exists && policy !== 'OVERWRITE'
   const writesNothing = policy => plan.items.every(skippedBy(policy))
   openDialog({
@@ -141,6 +160,7 @@ export async function reviewImport({ ns, title, action, resultTitle, preview, wr
     action: ({ policy }) => !writesNothing(policy) && action,
     run: async ({ policy = 'SKIP' }) => {
       const before = await preview() // configs may have changed during the review
+      if (policy === 'OVERWRITE' && effectsOf(before) !== effectsOf(plan)) throw staleError()
       const { succCount, skipData = [] } = await write(policy)
       const skipped = new Set(skipData.map(nameOf))
       const rows = rowsOf(before, item => skipped.has(nameOf(item)))

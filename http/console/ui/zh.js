@@ -504,6 +504,7 @@ export default {
   'The weight of its last instance was set to 0.': '最后一个实例的权重被设为 0。',
   'There are more.': '还有更多。',
   'There is no namespace that you may write to.': '没有你可写入的命名空间。',
+  'There is no preview while Java nodes write the configurations.': '配置由 Java 节点写入期间无法预览。',
   'There is nothing to write.': '没有需要写入的配置。',
   'There were too many.': '事件过多。',
   'These clients keep their gray release and do not get this change. Other listening clients receive it immediately.': '以下客户端保留各自的灰度版本，不会收到此变更。其他监听中的客户端会立即收到。',
