@@ -123,3 +123,13 @@ func TestJavaDenialIsConfirmed(t *testing.T) {
 		}
 	}
 }
+
+// Java ignores the parameter, and would write.
+func TestPreviewIsNotForwardedToJava(t *testing.T) {
+	java, seen := javaNode(t, 200, "written")
+	r := handlerRig(t, func(c *Config) { c.JavaNodes = sharedDatabase{&fakeJavaNodes{nodes: []string{java}, canServe: true}} })
+	r.status = nodestate.Status{State: nodestate.Starting}
+	if a := r.send("POST", configsPath+"?import=true&preview=true", ""); a.code == 200 || len(seen()) > 0 {
+		t.Errorf("%v; Java got %q", a, seen())
+	}
+}
