@@ -116,3 +116,20 @@ func TestFullNodesComeToRest(t *testing.T) {
 		c.expectRest()
 	})
 }
+
+func TestLossWithoutConsumersIsReportedByOneNode(t *testing.T) {
+	inCluster(t, 3, func(c *cluster) {
+		c.kill(orders)
+		c.pass(5 * time.Second)
+		reports := 0
+		for i, n := range c.nodes {
+			reports += len(n.journal.records)
+			if facts := n.Facts(orders); facts == nil || facts.Kind == "" {
+				t.Errorf("node %d lacks the cause: %+v", i, facts)
+			}
+		}
+		if reports != 1 {
+			t.Errorf("%d nodes report the loss", reports)
+		}
+	})
+}

@@ -73,7 +73,8 @@ func (t *Tracker) receive(responses map[string][]byte, status *Status, now time.
 		if live && now.Sub(p.respondedAt) < conditionTTL {
 			status.Conditions = append(status.Conditions, p.conditions...)
 		}
-		if p.receive(r.Report, t.dirty, now); p.current {
+		p.receive(r.Report, t.dirty, now)
+		if p.current {
 			reports = append(reports, p)
 		}
 	}
