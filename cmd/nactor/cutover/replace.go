@@ -13,6 +13,7 @@ import (
 	"github.com/hashicorp/raft"
 
 	"nactor/cmd/nactor/node"
+	"nactor/internal/migrate/compat"
 	"nactor/internal/migrate/javahome"
 	"nactor/internal/nacosclient"
 	"nactor/internal/progress"
@@ -122,7 +123,7 @@ func (r *replacement) check(ctx context.Context) (_ string, err error) {
 	if err := cmp.Or(r.checkMembers(ctx), r.checkGossipPort(ctx), r.Env.CanJoin(ctx, r.cfg, nil)); err != nil {
 		return "", err
 	}
-	if findings := r.Unsupported(ctx, r.localClient(), r.cfg.Raw); len(findings) > 0 && ctx.Err() == nil {
+	if findings := r.findUnsupported(ctx); len(findings) > 0 && ctx.Err() == nil {
 		fmt.Fprintln(r.Out)
 		_ = r.Env.PrintFindings(r.Out, findings) // the command survives a closed output
 		if !r.Force {
@@ -131,6 +132,14 @@ func (r *replacement) check(ctx context.Context) (_ string, err error) {
 		}
 	}
 	return "Nacos " + r.version, context.Cause(ctx)
+}
+
+// findUnsupported leaves the cluster's data to the coordinator, because that takes a request for each service.
+func (r *replacement) findUnsupported(ctx context.Context) []compat.Finding {
+	if r.peers.self == coordinator {
+		return r.Unsupported(ctx, r.localClient(), r.cfg.Raw)
+	}
+	return compat.Home(r.cfg.Raw)
 }
 
 func (r *replacement) checkGossipPort(ctx context.Context) error {
