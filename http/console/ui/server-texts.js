@@ -187,7 +187,7 @@ const chinese = {
   'a new cluster starts in 1.X mode': '新集群从 1.X 的逻辑开始',
   'all %d members are ready': '全部 $1 个成员已就绪',
   '%s joined with version %s': '$1 以版本 $2 加入',
-  'double write was turned off by an operator': '双写已由管理员关闭',
+  'double write was closed by an operator': '双写已由管理员关闭',
   'runs Java Nacos %s: run nactor upgrade replace there': '运行的是 Java 版 Nacos $1：请在该节点执行 nactor upgrade replace',
   'acts as %s: restart it without nactor.as-version or --as-version': '正在模拟 $1：请去掉 nactor.as-version 或 --as-version 后重启',
   'is in the member list, but no node runs there: start one, or remove it from conf/cluster.conf and restart the nodes one at a time': '在成员列表中，但没有节点运行：请启动节点，或从 conf/cluster.conf 中删除该地址并逐个重启节点',

@@ -171,7 +171,7 @@ func (c *Coordinator) Close(now naming.Instant, at time.Time) (*State, error) {
 		return nil, errdefs.Invalid("double write cannot be turned off before the cluster has switched to 2.0: %s; "+
 			"see nactor upgrade status", why)
 	}
-	s := c.state.next(V2, false, at, "double write was turned off by an operator")
+	s := c.state.next(V2, false, at, "double write was closed by an operator")
 	return c.decide(s), nil
 }
 
