@@ -103,7 +103,9 @@ func testEarlyFailures(c *cluster, victim int) {
 	c.start()
 	for _, f := range []fault{interrupted, serverDies, killed} { // the last leaves files behind
 		for _, step := range []string{checkStep, prepareStep, waitStep, copyStep} {
-			c.run(fmt.Sprint(f, " at ", step), func(c *cluster) { c.failEarly(victim, f, step) })
+			if tier.IsFull || f == interrupted || step == copyStep {
+				c.run(fmt.Sprint(f, " at ", step), func(c *cluster) { c.failEarly(victim, f, step) })
+			}
 		}
 	}
 	c.replace()
