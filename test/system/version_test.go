@@ -12,7 +12,7 @@ import (
 func TestMembersShowTheirVersion(t *testing.T) {
 	version := strings.Fields(runCLI(t, 0, "", "version"))[1]
 	nodes := proctest.StartCluster(t, 2)
-	if out := runCLI(t, 0, "", "members", "--server", nodes[0].Addr); strings.Count(out, " "+version+"\n") != len(nodes) {
+	if out := runCLI(t, 0, "", "members", "--server", nodes[0].Addr); strings.Count(out, " "+version+" ") != len(nodes) {
 		t.Errorf("want version %s for each node:\n%s", version, out)
 	}
 }
