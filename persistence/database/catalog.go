@@ -2,12 +2,49 @@ package database
 
 import (
 	"context"
+	"fmt"
 	"maps"
 	"time"
 )
 
 // MySQL's information_schema can take seconds, so clients wait for it only if rows are missing that a
 // restore would explain. Otherwise the tables are checked in the background. PostgreSQL's check is cheap.
+
+// maxCatalogReads limits how often readCatalog tries.
+const maxCatalogReads = 3
+
+// readCatalog reads m's tables and columns. While ALTER TABLE or OPTIMIZE TABLE swaps a table, MariaDB's
+// catalog omits it, which would look like a restore.
+func (m *primary) readCatalog(q session, known tableVersions) (err error) {
+	for range maxCatalogReads {
+		if m.tableVersions, err = q.readTableVersions(); err != nil {
+			return fmt.Errorf("list the tables: %w", err)
+		}
+		if m.columns, err = q.readColumns(); err != nil {
+			return err
+		}
+		if m.platform == PostgreSQL || !q.catalogOmits(known) {
+			break
+		}
+	}
+	return nil
+}
+
+// catalogOmits reports whether one of the tables exists although the catalog lacked it.
+func (q session) catalogOmits(tables tableVersions) bool {
+	for _, table := range tableNames() {
+		_, expected := tables[table]
+		_, listed := q.tableVersions[table]
+		complete := listed && q.columns.has(table)
+		if !expected || complete {
+			continue
+		}
+		if _, err := q.queryInt("SELECT 1 FROM " + table + " LIMIT 0"); err == nil { // it waits for the swap
+			return true
+		}
+	}
+	return false
+}
 
 // checkTablesIf is checkTables for queries that a client may wait for.
 func (q session) checkTablesIf(suspect bool) error {

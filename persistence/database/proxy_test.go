@@ -103,6 +103,39 @@ func testSplitReads(t *testing.T, server *databasetest.Server) {
 	}
 }
 
+// testAlteredTable checks that a table is not taken for dropped if the catalog omits it for a moment, as
+// MariaDB's does during an ALTER TABLE.
+func testAlteredTable(t *testing.T, server *databasetest.Server) {
+	d := server.Create(t, "altered_table")
+	var armed, hidden, shown atomic.Bool
+	behindProxy := d
+	behindProxy.Addr = proxy(t, func() (string, io.Writer) {
+		return d.Addr, observer(func(message string) {
+			if strings.Contains(message, "information_schema.tables") && armed.Swap(false) {
+				d.Exec(t, "ALTER TABLE users RENAME TO altering")
+				hidden.Store(true)
+			}
+			if strings.Contains(message, "information_schema.columns") && hidden.Swap(false) {
+				d.Exec(t, "ALTER TABLE altering RENAME TO users")
+				shown.Store(true)
+			}
+		})
+	})
+	o := options(t, behindProxy)
+	o.QueryTimeout = time.Hour // a poll waits for the catalog
+	o.SettleTime = time.Hour
+	s, stop := open(t, o)
+	defer stop()
+	armed.Store(true)
+	if err := s.Configurations().Sync(t.Context()); err != nil {
+		t.Fatal(err)
+	}
+	if !shown.Load() {
+		t.Fatal("the store has not read the catalog")
+	}
+	createUser(t, s, "ann", false)
+}
+
 // testSlowCatalog checks that writes, polls and comparisons go on while information_schema hangs, and
 // that a write still notices a restore.
 func testSlowCatalog(t *testing.T, server *databasetest.Server) {

@@ -85,17 +85,14 @@ func (s *Store) inspect(ctx context.Context, server *server, why trigger) (*prim
 				return err
 			}
 		}
-		if m.tableVersions, err = q.readTableVersions(); err != nil {
-			return fmt.Errorf("list the tables: %w", err)
+		if err := m.readCatalog(q, s.watch.schema.Tables); err != nil {
+			return err
 		}
 		m.versions = s.watch.versions
 		for _, version := range []*string{server.unknownTables.Swap(nil), new(m.tableVersions.String())} {
 			if version != nil && !slices.Contains(m.versions, *version) {
 				m.versions = appendLimited(m.versions, *version, maxMachines) // each machine behind a proxy has its own
 			}
-		}
-		if m.columns, err = q.readColumns(); err != nil {
-			return err
 		}
 		if missing := slices.DeleteFunc(missingTables(m.columns), isOptional); len(missing) > 0 {
 			return &dbError{restoring, fmt.Errorf("the database is incomplete: the tables %s are missing, or the user has no privileges "+

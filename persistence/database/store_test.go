@@ -53,6 +53,9 @@ func testPlatform(t *testing.T, platform string) {
 				test(t, server)
 			})
 		}
+		if platform == databasetest.MySQL {
+			t.Run("altered table", func(t *testing.T) { t.Parallel(); testAlteredTable(t, server) })
+		}
 	})
 	t.Run("switchover", func(t *testing.T) { tier.Full(t); testSwitchover(t, server) })
 	t.Run("outage", func(t *testing.T) { testOutage(t, server) })
