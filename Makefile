@@ -160,7 +160,7 @@ replace: linux ## test replacing and rolling back simulated Java nodes, and real
 	$(SUITE) -parallel 4 $(if $(NACOS_1X_HOME),-timeout 150m) ./test/replace
 
 .PHONY: cutover
-cutover: linux ## test replacing a simulated Nacos 2.x on all machines at once, and the way back (needs MariaDB)
+cutover: linux ## test replacing a simulated Nacos 2.x on all machines at once, and its rollback (needs MariaDB)
 	$(SUITE) -parallel 6 ./test/cutover
 
 .PHONY: conformance

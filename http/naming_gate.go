@@ -32,7 +32,7 @@ func (r *request) gate() bool {
 		}
 	}
 	st := r.s.status()
-	if st.ServesDiscovery() || exempt && overridden(sw) {
+	if st.ServesDiscovery() || (exempt && overridden(sw)) {
 		return true
 	}
 	switch {

@@ -5,7 +5,7 @@ import (
 	"testing"
 )
 
-// The other data model has all that the serving one has, also after the way back.
+// The other data model has all that the serving one has, also after a downgrade.
 func TestConversionKeepsEverything(t *testing.T) {
 	east := &Instance{IP: "127.0.0.1", Port: 80, Cluster: "east", Enabled: true}
 	twin := &Instance{IP: "127.0.0.1", Port: 80, Cluster: "west", Enabled: true}

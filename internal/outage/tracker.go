@@ -249,7 +249,11 @@ func (t *Tracker) adopt(reports []*peer, now time.Time) {
 	for key := range t.dirty {
 		for _, p := range reports {
 			l, r := t.losses[key], p.records[key]
-			if r == nil || l == nil && crowded && len(r.Consumers) == 0 {
+			if r == nil {
+				continue
+			}
+			evictable := crowded && len(r.Consumers) == 0
+			if l == nil && evictable {
 				continue
 			}
 			if l == nil {

@@ -164,7 +164,7 @@ type lateStep struct {
 	serverStops   bool
 }
 
-// testLateFailures fails one machine after the decision, on the way there and on the way back.
+// testLateFailures fails one machine after the decision, in the replacement and in the rollback.
 func testLateFailures(c *cluster, victim int) {
 	c.start()
 	faults := []fault{killed, machineDies, interrupted}
