@@ -234,7 +234,7 @@ func (r *request) proxyToJava(key naming.Key, timeout time.Duration) bool {
 		r.fail(errdefs.Unavailable("Java nodes lead this cluster, and they support only the v1 API: use /nacos/v1"))
 		return true
 	}
-	if r.op.area == configArea && r.QueryArgs().GetBool("preview") { // Java would write
+	if r.op.area == configArea && r.springBool("preview", false) { // Java would write
 		r.fail(errdefs.Rejected("no preview while Java nodes write the configs: import or clone without one"))
 		return true
 	}

@@ -129,7 +129,7 @@ func TestPreviewIsNotForwardedToJava(t *testing.T) {
 	java, seen := javaNode(t, 200, "written")
 	r := handlerRig(t, func(c *Config) { c.JavaNodes = sharedDatabase{&fakeJavaNodes{nodes: []string{java}, canServe: true}} })
 	r.status = nodestate.Status{State: nodestate.Starting}
-	if a := r.send("POST", configsPath+"?import=true&preview=true", ""); a.code == 200 || len(seen()) > 0 {
+	if a := r.send("POST", configsPath+"?import=true&preview=on", ""); a.code == 200 || len(seen()) > 0 {
 		t.Errorf("%v; Java got %q", a, seen())
 	}
 }
