@@ -29,8 +29,8 @@ func CopyDatabase(ctx context.Context, cfg *settings.Config) error {
 	return db.Close()
 }
 
-// adoptCopies follows the restore of the ephemeral instances, and precedes the servers.
-func (n *Node) adoptCopies(context.Context) error {
+// adoptCopies follows the restore of the ephemeral instances, and precedes the join, which may discard them.
+func (n *Node) adoptCopies() error {
 	origin, err := copies.ReadOrigin(n.store)
 	if err != nil {
 		return fmt.Errorf("read the record of the replacement of Nacos: %w", err)

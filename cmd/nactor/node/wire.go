@@ -122,7 +122,6 @@ func (n *Node) start(ctx context.Context) error {
 		n.startAdmission,
 		n.startClientActors,
 		n.restoreStandalone,
-		n.adoptCopies,
 		n.watchHealth,
 		n.trackOutages,
 		n.startWebhooks,

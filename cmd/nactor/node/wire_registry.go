@@ -91,13 +91,20 @@ func (n *Node) startRegistry(ctx context.Context) error {
 	n.services.Host.SetRules(n.rules(n.switches.Switches())) // they may have changed since buildRegistry
 	if n.clustered {
 		// Before any other node can request them.
-		if err := n.loadServices(ctx); err != nil {
+		if err := n.restoreServices(ctx); err != nil {
 			return err
 		}
-		n.keepInstances()
 	}
 	n.run(n.services.Run)
 	return nil
+}
+
+func (n *Node) restoreServices(ctx context.Context) error {
+	if err := n.loadServices(ctx); err != nil {
+		return err
+	}
+	n.keepInstances()
+	return n.adoptCopies()
 }
 
 func (n *Node) loadServices(ctx context.Context) error {
@@ -151,9 +158,5 @@ func (n *Node) restoreStandalone(ctx context.Context) error {
 	if n.clustered {
 		return nil
 	}
-	if err := n.loadServices(ctx); err != nil {
-		return err
-	}
-	n.keepInstances()
-	return nil
+	return n.restoreServices(ctx)
 }

@@ -136,6 +136,18 @@ func TestOnlyAnSDKRepeatsAPersistentRegistration(t *testing.T) {
 	r.expect(t, "override 5", "register 1")
 }
 
+func TestAdoptionEndsSoonAfterTheFirstClient(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		a, r := adopterOf(instance(5))
+		began := time.Now()
+		a.HTTP(r).Do(t.Context(), key, naming.Register{Instance: instance(1)})
+		a.Run(t.Context())
+		if took := time.Since(began); took != 2*naming.ConnectionGrace {
+			t.Errorf("it took %v", took)
+		}
+	})
+}
+
 func TestAdoptionEnds(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		a, r := adopterOf(instance(5))
