@@ -54,7 +54,8 @@ func load(o Options, why ignored) (*Config, error) {
 	c.Access = r.access()
 	acceptsOldName := c.Access.JavaSecret != nil && r.string(keyTokenSecret20) != ""
 	if _, err := auth.ParseSecret(r.string(keyTokenSecret20)); err != nil && acceptsOldName {
-		c.warn("%s %v. Until double write is turned off this server accepts tokens signed with it, as the Java nodes do", keyTokenSecret20, err)
+		c.warn("%s %v. This server accepts tokens signed with it until double write is turned off or, "+
+			"in place of Nacos 2.x, for one token lifetime", keyTokenSecret20, err)
 	}
 	c.HTTP, c.GRPC = r.httpTLS(), r.grpcTLS()
 	c.AsVersion = r.version(o.AsVersion)
