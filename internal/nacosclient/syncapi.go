@@ -172,6 +172,12 @@ func (s *SyncAPI) Config(ctx context.Context, k configs.Key, tags []string) (*Co
 	return configReader{Client: s.c, api: s.dialect, version: s.version}.read(ctx, nameOf(k), tags)
 }
 
+// HasConfig reports whether a config exists.
+func (s *SyncAPI) HasConfig(ctx context.Context, k configs.Key) (bool, error) {
+	main, err := s.mainConfig(ctx, nameOf(k))
+	return main != nil, err
+}
+
 // Changed reports whether a config, apart from its gray releases, has changed since state was read.
 func (s *SyncAPI) Changed(ctx context.Context, k configs.Key, state *ConfigState) (bool, error) {
 	main, err := s.mainConfig(ctx, nameOf(k))

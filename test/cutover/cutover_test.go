@@ -35,6 +35,7 @@ func TestCutover(t *testing.T) {
 		{"disagreements", 3, testDisagreements},
 		{"Java does not start", 1, testJavaDoesNotStart},
 		{"outdated store", 3, testOutdatedStore},
+		{"manual rollback", 3, testManualRollback},
 	} {
 		t.Run(test.name, func(t *testing.T) {
 			t.Parallel()

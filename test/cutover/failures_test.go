@@ -196,6 +196,9 @@ func (c *cluster) failLate(verb string, victim int, f fault, title string, serve
 	if serverStops {
 		c.awaitNoServer(c.nodes[victim])
 	}
+	if f == machineDies && title == "start Nactor" { // Kill needs the PID file
+		proctest.Eventually(c.t, proctest.Timeout, "Nactor runs", func() bool { return c.nodes[victim].Successor() != 0 })
+	}
 	c.inject(f, cmd, c.nodes[victim])
 	<-cmd.done
 	succeed(without(commands, victim)...)
@@ -215,6 +218,7 @@ func (c *cluster) failReplace(victim int, f fault, step lateStep) {
 		}
 	}
 	succeed(c.launch(n, "replace"))
+	c.send(witness, registrations...) // in place of heartbeats
 	c.awaitData(c.data(witness), c.nodes...)
 }
 
@@ -225,6 +229,11 @@ func (c *cluster) failReturn(victim int, f fault, step lateStep) {
 		`DELETE /instance serviceName=mysql&ephemeral=false&ip=127.0.0.1&port=8`)
 	want := c.data(witness)
 	c.failLate("return", victim, f, step.back, step.serverStops)
+	c.send(witness, registrations...)
+	c.checkData(want, witness)
+
+	c.send(witness, `POST /instance serviceName=mysql&ephemeral=false&ip=127.0.0.1&port=9&metadata={"at":"after"}`) // the rerun must keep it
+	want = c.data(witness)
 	succeed(c.launch(c.nodes[victim], "return"))
 	c.send(witness, registrations...)
 	c.checkJava(want)
@@ -255,4 +264,16 @@ func testOutdatedStore(c *cluster) {
 	commands[1].answer("y")
 	fail("may lack recent changes", commands...)
 	succeed(c.launch(c.nodes[first], "replace")) // it rejoins nodes that had lent their gossip ports
+}
+
+// After a manual rollback, a machine whose Java is down must not bring back the old store.
+func testManualRollback(c *cluster) {
+	c.start().replace()
+	for _, n := range c.nodes {
+		n.Kill()
+		c.awaitNoServer(n)
+		must(c.t, javahome.Uninstall(n.Home))
+	}
+	c.startJava(c.nodes[first])
+	fail("Java serves at "+c.nodes[first].Addr, c.launch(c.nodes[last], "replace", "--yes"))
 }

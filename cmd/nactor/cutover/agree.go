@@ -121,5 +121,6 @@ func (c *command) withdraw(ctx context.Context, cause error) bool {
 	})
 	votes := c.peers.all()
 	willNotDecide := acknowledged[coordinator] || votes[coordinator].Stance == failed
-	return !c.staged.Load() || (willNotDecide && !c.inDoubt.Load() && !slices.ContainsFunc(votes, vote.decided))
+	undecided := !c.inDoubt.Load() && !slices.ContainsFunc(votes, vote.decided)
+	return !c.staged.Load() || (undecided && willNotDecide)
 }

@@ -92,8 +92,15 @@ func (r *replacement) isDecided(ctx context.Context) (bool, error) {
 			return false, r.plan.save(r.home, replaceStaged)
 		}
 		return true, nil
-	case replaced: // if Java runs on all machines, the operator has gone back by hand
-		return !javaRuns || r.findMember(ctx, r.runsNactor) != "", nil
+	case replaced:
+		if r.findMember(ctx, r.runsNactor) != "" {
+			return true, nil
+		}
+		// Java may be back after a manual rollback. If Nactor started here, the others would follow with their old stores.
+		if member := r.findMember(ctx, r.runsJava); member != "" && !javaRuns {
+			return false, usageError("Java serves at %s, and no server here: start the one that ran here last, then run this command on all machines", member)
+		}
+		return !javaRuns, nil
 	case returnStaged, returning: // the way out if Java does not start
 		if member := r.findMember(ctx, r.runsJava); member != "" {
 			return false, usageError("nactor upgrade return has not finished in this home, and Java serves at %s: run that again first", member)
@@ -196,12 +203,10 @@ func (r *replacement) copy(ctx context.Context) (string, error) {
 			return r.peers.stageOnAll(ctx, &batch{Plan: p})
 		}
 		from := source{java: r.java.SyncAPI(r.version), others: map[settings.Peer]*nacosclient.SyncAPI{}}
-		if !r.Force {
-			for _, member := range r.peers.members[1:] {
-				client := r.clientOf(member)
-				defer client.Close()
-				from.others[member] = client.SyncAPI(r.version)
-			}
+		for _, member := range r.peers.members[1:] {
+			client := r.clientOf(member)
+			defer client.Close()
+			from.others[member] = client.SyncAPI(r.version)
 		}
 		return from.copy(ctx, p, r.peers.stageOnAll)
 	})

@@ -68,7 +68,7 @@ func readStore(dir string) (c contents, err error) {
 type job struct {
 	name     string
 	requests []func(context.Context) error
-	err      error // of the first request
+	err      error // of the last failed request
 }
 
 const (

@@ -24,6 +24,7 @@ type rollback struct {
 	java    *nacosclient.Client
 	version string
 	server  launch
+	current bool // this run has voted, and the node's store did not lag then
 }
 
 // Return brings back the Java node that [Replace] has replaced, together with all other members.
@@ -62,7 +63,10 @@ func Return(ctx context.Context, o Options) error {
 		r.cfg.Self(), r.home, r.members())
 	err = r.run(ctx, direction{
 		verb: "return", runsTarget: r.runsJava, staged: returnStaged, undo: r.undo,
-		stage: func(*batch) error { return nil }, // each machine already has the data
+		stage: func(*batch) error { // each machine already has the data
+			r.current = r.Env.Ready(ctx, r.cfg.DataDir()) == nil
+			return nil
+		},
 		before: []progress.Step{
 			{Name: "check this machine", Run: r.check},
 			{Name: "wait for all machines", Run: r.awaitVotes},
@@ -106,7 +110,7 @@ func (r *rollback) check(ctx context.Context) (string, error) {
 			return "", err
 		}
 	}
-	err = cmp.Or(r.Env.CheckJava(java), r.Machine.CheckEdits(), r.checkMembers(ctx), r.checkCurrent(ctx), r.checkTokens())
+	err = errors.Join(r.Env.CheckJava(java), r.Machine.CheckEdits(), r.checkMembers(ctx), r.checkCurrent(ctx), r.checkTokens())
 	if err != nil && r.Force {
 		return "continuing because of --force: " + err.Error(), nil
 	}
@@ -239,7 +243,7 @@ func (r *rollback) checkJavaServes(ctx context.Context) error {
 	if !r.hasServices() {
 		return nil
 	}
-	_, _ = r.findTokenKey(ctx) // the next request tells
+	_, _ = r.findTokenKey(ctx) // the next request reports the error
 	_, err = r.java.SyncAPI(r.version).Switches(ctx)
 	return err
 }
@@ -260,23 +264,34 @@ func (r *rollback) restore(ctx context.Context) (string, error) {
 	default:
 		return "", fmt.Errorf("%w\nTo finish without that data, add --force", err)
 	}
+	if r.peers.self != coordinator {
+		if err := r.leaveMarker(ctx); err != nil {
+			result += fmt.Sprintf("; run this command on %s before you change any, because it will write them again (%v)",
+				r.peers.members[coordinator], err)
+		}
+	}
 	r.peers.take(ctx, finished)
 	return result, nil
 }
 
 // awaitTurn waits for the machines with lower addresses, and returns why this one need not give Java
-// the services, or "". One that has missed the vote leaves that to them: Java's data may be newer by now.
+// the services, or "". One that has missed the vote, or whose store lagged, leaves that to the others.
 func (r *rollback) awaitTurn(ctx context.Context) (skipped string, err error) {
 	done := func() bool {
 		return slices.ContainsFunc(r.peers.all(), func(v vote) bool { return v.Stance == finished })
 	}
 	earlier := r.peers.others()[:r.peers.self]
 	err = r.peers.changed.WaitUntil(ctx, func() bool { return done() || !slices.ContainsFunc(earlier, r.peers.runs) })
-	voted := r.staged.Load() && !r.inDoubt.Load()
+	restored := done()
+	if err == nil && r.peers.self == coordinator && !r.current {
+		var marked bool
+		marked, err = r.takeMarker(ctx)
+		restored = restored || marked
+	}
 	switch {
-	case done():
+	case restored:
 		return "another machine has done that", nil
-	case voted, r.peers.self == coordinator:
+	case r.current, r.peers.self == coordinator:
 		return "", err
 	}
 	return fmt.Sprintf("left to %s: unless another command has succeeded, run it again there", r.peers.members[coordinator]), err

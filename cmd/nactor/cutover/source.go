@@ -93,7 +93,7 @@ func (s source) checkComplete(ctx context.Context, listed nacosclient.Lists, lis
 			err = awaitSubset(ctx, listOther, list, listed)
 		}
 		if err != nil {
-			return fmt.Errorf("compare with the Java node %s: %w; restart the node that is wrong, or add --force to copy this one as it is", member, err)
+			return fmt.Errorf("compare with the Java node %s: %w; wait until they agree, or restart the node that is wrong", member, err)
 		}
 	}
 	return nil

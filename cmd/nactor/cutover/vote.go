@@ -15,7 +15,7 @@ const (
 	preparing stance = "preparing"
 	ready     stance = "ready"
 	failed    stance = "failed"
-	lost      stance = "lost"     // it has ended without a word
+	lost      stance = "lost"     // it has ended without a final vote
 	switched  stance = "switched" // the switch is decided
 	finished  stance = "finished"
 )

@@ -45,7 +45,7 @@ func (c Command) CheckStartsEmpty() error {
 // CheckCanLead returns an error if the jar of a command is a release that cannot run beside Nactor.
 func (c Command) CheckCanLead() error {
 	if version := c.jarVersion(); naming.ParseNacosVersion(version).AtLeast(2, 1) {
-		return fmt.Errorf("%s is Nacos %s, which cannot return node by node: see docs/migration.md#go-back-to-nacos", c.jarFile(), version)
+		return fmt.Errorf("%s is Nacos %s, which cannot return node by node: see docs/migration.md#roll-back-to-nacos", c.jarFile(), version)
 	}
 	return nil
 }

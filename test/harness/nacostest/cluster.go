@@ -23,7 +23,7 @@ import (
 
 // Cluster is the HTTP API of a Nacos 2.5 cluster, as far as replacing it needs: a backend for
 // javatest.Proxied. Tests use it through that API, as they use Nactor.
-//   - All nodes have the same data, without delay. Nothing expires, and there are no configs.
+//   - All nodes have the same data, without delay. Nothing expires, and configs have only a data ID.
 //   - Ephemeral instances are lost when the last node exits. Everything else is in raft: it stays,
 //     and only a majority can change it.
 //   - Services have quirks of their own; see cluster_services.go.
@@ -41,6 +41,7 @@ type Cluster struct {
 	processes map[string]int // by the address of each member that has ever started
 	services  map[Service]*service
 	switches  *naming.Switches
+	configs   map[string]bool
 }
 
 // ClusterVersion is the release that a [Cluster] simulates.
@@ -49,6 +50,7 @@ const ClusterVersion = "2.5.1"
 // NewCluster returns a cluster without data.
 func NewCluster() *Cluster {
 	c := &Cluster{routes: http.NewServeMux(), processes: map[string]int{}, services: map[Service]*service{}, switches: naming.DefaultSwitches()}
+	c.configs = map[string]bool{}
 	fixed := func(v any) handler { return func(*http.Request) any { return v } }
 	emptyPage := fixed(object{"totalCount": 0, "pageItems": []any{}})
 	for pattern, h := range map[string]handler{
@@ -59,7 +61,9 @@ func NewCluster() *Cluster {
 		"GET /v1/ns/operator/switches":     func(*http.Request) any { return c.switches },
 		"PUT /v1/ns/operator/switches":     c.secured(c.inRaft(c.setSwitch)),
 		"GET /v1/core/cluster/nodes":       c.secured(c.members),
-		"GET /v1/cs/configs":               c.secured(emptyPage),
+		"GET /v1/cs/configs":               c.secured(c.getConfig(emptyPage)),
+		"POST /v1/cs/configs":              c.secured(c.writeConfig),
+		"DELETE /v1/cs/configs":            c.secured(c.writeConfig),
 		"GET /v1/auth/users":               c.secured(emptyPage),
 		"GET /v1/auth/roles":               c.secured(emptyPage),
 		"GET /v1/auth/permissions":         c.secured(emptyPage),
@@ -98,6 +102,23 @@ func (c *Cluster) execute(h handler, r *http.Request) (status int, body []byte) 
 		body, _ = json.Marshal(v)
 		return http.StatusOK, body
 	}
+}
+
+func (c *Cluster) getConfig(search handler) handler {
+	return func(r *http.Request) any {
+		if r.FormValue("show") != "all" {
+			return search(r)
+		}
+		if id := r.FormValue("dataId"); c.configs[id] {
+			return object{"dataId": id}
+		}
+		return ""
+	}
+}
+
+func (c *Cluster) writeConfig(r *http.Request) any {
+	c.configs[r.FormValue("dataId")] = r.Method == http.MethodPost
+	return true
 }
 
 func failure(status int, format string, args ...any) apiError {
