@@ -35,7 +35,12 @@ func (n *Node) adoptCopies() error {
 	if err != nil {
 		return fmt.Errorf("read the record of the replacement of Nacos: %w", err)
 	}
-	n.adopter = copies.NewAdopter(n.logs.Naming, origin, n.services.Router, n.views)
+	awaitPeers := func(context.Context) {}
+	if n.clustered {
+		n.adoptions = n.newAdoptionBarrier()
+		awaitPeers = n.adoptions.Await
+	}
+	n.adopter = copies.NewAdopter(n.logs.Naming, origin, n.services.Router, n.views, awaitPeers)
 	n.background(n.adopter.Run)
 	return nil
 }

@@ -48,3 +48,16 @@ func (n *Node) configInbox() func(from string, message proto.Message) {
 		n.visibility.Receive(from, message)
 	}
 }
+
+// adoptionInbox is used only after a cutover, so only between nodes that have it.
+const adoptionInbox = "adoption"
+
+// newAdoptionBarrier returns the barrier at which the overrides of copied instances wait for the other nodes.
+func (n *Node) newAdoptionBarrier() *visibility.Barrier {
+	return visibility.New(visibility.Config{
+		Peers:    n.directory.AwaitedPeers,
+		Send:     func(to string, message proto.Message) { n.send(to, adoptionInbox, message) },
+		Position: n.raft.Index,
+		CatchUp:  n.raft.AwaitIndex,
+	})
+}

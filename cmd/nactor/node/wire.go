@@ -68,6 +68,7 @@ type parts struct {
 	configs  *center.Service
 
 	visibility *visibility.Barrier // nil if standalone
+	adoptions  *visibility.Barrier // likewise
 
 	clock    *clock.Steady
 	views    *replica.Views

@@ -177,6 +177,9 @@ func (n *Node) joinCluster(ctx context.Context) (err error) {
 	}
 	n.cluster.OnLost(n.services.ConnectionLost)
 	n.run(n.visibility.Run)
+	if n.adopter != nil {
+		n.run(n.adoptions.Run)
+	}
 	n.background(func(ctx context.Context) { n.list.ResolveAliases(ctx, n.directory.Members) }, n.directory.SaveHosts)
 	if n.cfg.AddressServer != "" {
 		n.background(func(ctx context.Context) { n.list.Poll(ctx, n.key) })
@@ -228,6 +231,7 @@ func (n *Node) startGossip(ctx context.Context, c cluster.Config) (err error) {
 	}
 	inboxes := n.upgrade.Inboxes()
 	inboxes[dbnotify.Inbox] = n.configInbox()
+	inboxes[adoptionInbox] = n.adoptions.Receive
 	c.Inboxes = n.services.Inboxes(inboxes) // last, so that all of them get relayed messages
 	c.Kinds, c.Remote = n.upgrade.Kinds(), n.remote.Options()
 	c.Gossip = cluster.Gossip{

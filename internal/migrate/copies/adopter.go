@@ -16,12 +16,13 @@ import (
 // set, so those in which a copy differs from its client's first registration become an override.
 // A nil Adopter does nothing.
 type Adopter struct {
-	log      *slog.Logger
-	registry naming.Registry
-	reader   naming.Reader
-	copied   atomic.Pointer[map[naming.Key]*naming.View] // as the node started; nil once the window is over
-	adopted  sync.Map                                    // of target
-	used     wake.Signal
+	log        *slog.Logger
+	registry   naming.Registry
+	reader     naming.Reader
+	awaitPeers func(context.Context)
+	copied     atomic.Pointer[map[naming.Key]*naming.View] // as the node started; nil once the window is over
+	adopted    sync.Map                                    // of target
+	used       wake.Signal
 }
 
 type target struct {
@@ -37,7 +38,8 @@ const (
 )
 
 // NewAdopter returns nil unless the cutover is recent. Call it before the node serves.
-func NewAdopter(log *slog.Logger, origin Origin, registry naming.Registry, reader naming.Reader) *Adopter {
+// awaitPeers waits, for a limited time, until the other nodes serve this node's durable writes.
+func NewAdopter(log *slog.Logger, origin Origin, registry naming.Registry, reader naming.Reader, awaitPeers func(context.Context)) *Adopter {
 	if time.Since(origin.At) > maxAge {
 		return nil
 	}
@@ -45,7 +47,7 @@ func NewAdopter(log *slog.Logger, origin Origin, registry naming.Registry, reade
 	for key := range reader.Services("") {
 		copied[key] = reader.View(key)
 	}
-	a := &Adopter{log: log, registry: registry, reader: reader, used: wake.New()}
+	a := &Adopter{log: log, registry: registry, reader: reader, awaitPeers: awaitPeers, used: wake.New()}
 	a.copied.Store(&copied)
 	return a
 }
@@ -108,6 +110,7 @@ func (a *Adopter) adopt(ctx context.Context, key naming.Key, instances []*naming
 		}
 		if patch := edits(listed, registered); patch.Weight != nil || patch.Metadata != nil {
 			a.write(ctx, t, patch)
+			a.awaitPeers(ctx) // the registration bypasses raft, and would overtake the override
 		}
 		selfDisabled[t] = wasOffline && offline(registered)
 	}

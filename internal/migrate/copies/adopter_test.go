@@ -52,6 +52,8 @@ func (r *recorder) Do(_ context.Context, _ naming.Key, cmd naming.Command) (nami
 	return naming.Result{Known: true}, nil
 }
 
+func (r *recorder) awaitPeers(context.Context) { r.commands = append(r.commands, "await peers") }
+
 func (r *recorder) expect(t *testing.T, want ...string) {
 	t.Helper()
 	if !slices.Equal(r.commands, want) {
@@ -75,7 +77,7 @@ func adopterOf(listed ...*naming.Instance) (*Adopter, *recorder) {
 		saved.Instances = append(saved.Instances, r.Publication.Instances...)
 	}
 	r := &recorder{view: saved.View(naming.V2)}
-	return NewAdopter(slog.New(slog.DiscardHandler), Origin{At: time.Now()}, r, r), r
+	return NewAdopter(slog.New(slog.DiscardHandler), Origin{At: time.Now()}, r, r, r.awaitPeers), r
 }
 
 func instance(weight float64, metadata ...string) *naming.Instance {
@@ -96,8 +98,8 @@ func TestFirstRegistrationRevealsTheOverride(t *testing.T) {
 		want               []string
 	}{
 		"unedited":            {list{instance(2, "a", "1")}, list{instance(2, "a", "1")}, []string{"publish"}},
-		"weight":              {list{instance(5, "a", "1")}, list{instance(2, "a", "1")}, []string{"override 5", "publish"}},
-		"metadata":            {list{instance(1, "a", "1", "b", "2")}, list{instance(1, "a", "1")}, []string{"override [{b 2}]", "publish"}},
+		"weight":              {list{instance(5, "a", "1")}, list{instance(2, "a", "1")}, []string{"override 5", "await peers", "publish"}},
+		"metadata":            {list{instance(1, "a", "1", "b", "2")}, list{instance(1, "a", "1")}, []string{"override [{b 2}]", "await peers", "publish"}},
 		"drained":             {list{disabled}, list{instance(1)}, []string{"publish"}},
 		"offline by itself":   {list{disabled}, list{disabled}, []string{"publish", "naming.Reset"}},
 		"going offline":       {list{instance(1)}, list{disabled}, []string{"publish"}},
@@ -133,7 +135,7 @@ func TestOnlyAnSDKRepeatsAPersistentRegistration(t *testing.T) {
 	a.HTTP(r).Do(t.Context(), key, naming.Register{Instance: persistent(1)})
 	r.expect(t, "register 1")
 	a.GRPC(r).Do(t.Context(), key, naming.Register{Instance: persistent(1)})
-	r.expect(t, "override 5", "register 1")
+	r.expect(t, "override 5", "await peers", "register 1")
 }
 
 func TestAdoptionEndsSoonAfterTheFirstClient(t *testing.T) {
