@@ -2,6 +2,7 @@ package cutover
 
 import (
 	"context"
+	"errors"
 	"fmt"
 
 	"nactor/internal/backup"
@@ -16,22 +17,27 @@ func (r *rollback) marker() configs.Key {
 }
 
 func (r *rollback) leaveMarker(ctx context.Context) error {
+	if !r.hasConfigs() {
+		return errors.New("this Nacos serves no configs, which could record that")
+	}
 	content := fmt.Sprintf("The services are restored. Run nactor upgrade return on %s, which removes this config.", r.peers.members[coordinator])
 	return r.java.SyncAPI(r.version).PutConfig(ctx, r.marker(), &backup.Config{Type: configs.DefaultType, Content: content}, "")
 }
 
-// takeMarker removes the marker, and reports whether there was one.
-func (r *rollback) takeMarker(ctx context.Context) (bool, error) {
-	if r.cfg.Functions == "naming" {
+func (r *rollback) findMarker(ctx context.Context) (bool, error) {
+	if !r.hasConfigs() {
 		return false, nil
 	}
-	java := r.java.SyncAPI(r.version)
-	found, err := java.HasConfig(ctx, r.marker())
-	if found {
-		err = java.RemoveConfig(ctx, configs.Name{Key: r.marker()})
-	}
+	found, err := r.java.SyncAPI(r.version).HasConfig(ctx, r.marker())
 	if err != nil && !r.Force {
 		return false, fmt.Errorf("check whether another machine has given Java the services: %w; add --force to write them anyway", err)
 	}
 	return found, nil
+}
+
+// removeMarker must wait until no rerun can follow.
+func (r *rollback) removeMarker(ctx context.Context) {
+	if r.marked {
+		_ = r.java.SyncAPI(r.version).RemoveConfig(ctx, configs.Name{Key: r.marker()}) // a leftover does no harm
+	}
 }

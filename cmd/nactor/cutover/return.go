@@ -25,6 +25,7 @@ type rollback struct {
 	version string
 	server  launch
 	current bool // this run has voted, and the node's store did not lag then
+	marked  bool // it has found the marker
 }
 
 // Return brings back the Java node that [Replace] has replaced, together with all other members.
@@ -80,7 +81,8 @@ func Return(ctx context.Context, o Options) error {
 		},
 	}, r.plan.Phase == returning)
 	if err == nil {
-		fmt.Fprintln(r.Out, "\nDone. Java serves.")
+		r.removeMarker(ctx)
+		fmt.Fprintln(r.Out, "\nDone. Java serves. If an application is still not listed in a minute, restart it.")
 	}
 	return cmp.Or(err, r.server.unitErr)
 }
@@ -266,7 +268,7 @@ func (r *rollback) restore(ctx context.Context) (string, error) {
 	}
 	if r.peers.self != coordinator {
 		if err := r.leaveMarker(ctx); err != nil {
-			result += fmt.Sprintf("; run this command on %s before you change any, because it will write them again (%v)",
+			result += fmt.Sprintf("; run this command on %s before you change a service, because it will write them again (%v)",
 				r.peers.members[coordinator], err)
 		}
 	}
@@ -282,14 +284,11 @@ func (r *rollback) awaitTurn(ctx context.Context) (skipped string, err error) {
 	}
 	earlier := r.peers.others()[:r.peers.self]
 	err = r.peers.changed.WaitUntil(ctx, func() bool { return done() || !slices.ContainsFunc(earlier, r.peers.runs) })
-	restored := done()
 	if err == nil && r.peers.self == coordinator && !r.current {
-		var marked bool
-		marked, err = r.takeMarker(ctx)
-		restored = restored || marked
+		r.marked, err = r.findMarker(ctx)
 	}
 	switch {
-	case restored:
+	case done(), r.marked:
 		return "another machine has done that", nil
 	case r.current, r.peers.self == coordinator:
 		return "", err

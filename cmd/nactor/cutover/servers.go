@@ -27,6 +27,8 @@ func (c *command) localClient() *nacosclient.Client { return c.clientOf(c.cfg.Se
 
 func (c *command) hasServices() bool { return c.cfg.Functions != "config" }
 
+func (c *command) hasConfigs() bool { return c.cfg.Functions != "naming" }
+
 func (c *command) runsNactor(ctx context.Context, member settings.Peer) bool {
 	isNactor, _ := c.client.Node(member.String()).IsNactor(ctx) // false without a response
 	return isNactor
