@@ -12,7 +12,6 @@ import (
 )
 
 // TestSizes measures traffic, replication latency and failover time with 3 to 25 nodes.
-// docs/sizing.md has the table.
 func TestSizes(t *testing.T) {
 	tier.Full(t)
 	const registrations = 200
