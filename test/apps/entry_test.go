@@ -26,6 +26,7 @@ type entry struct {
 	kind, name string
 	send       func(state string) error
 	states     []string // the two between which a writer switches it, if one does
+	overridden *entry   // the registration that an override changes
 
 	writing sync.Mutex // keeps a repair from overtaking the writer
 	mu      sync.Mutex
@@ -56,6 +57,16 @@ func (e *entry) update(ctx context.Context, next func(state string) string) erro
 	defer e.mu.Unlock()
 	e.writes[len(e.writes)-1].acked = time.Now()
 	return nil
+}
+
+// repeat writes the current state again. An override shows only while its instance is registered.
+func (e *entry) repeat(ctx context.Context) error {
+	if e.overridden != nil {
+		if err := e.overridden.repeat(ctx); err != nil {
+			return err
+		}
+	}
+	return e.update(ctx, func(state string) string { return state })
 }
 
 func (e *entry) mustSet(t *testing.T, state string) {

@@ -182,9 +182,12 @@ func (f *fleet) addPersistent(s *service, ip string) *entry {
 
 // addOverride hands a registered instance to the operator, who edits it as Nacos's console does.
 func (f *fleet) addOverride(s *service, ip string) *entry {
-	return s.add(override, ip, func(state string) error {
+	registered := s.instances[ip]
+	e := s.add(override, ip, func(state string) error {
 		return f.writeInstance("PUT", s, ip, url.Values{"enabled": {fmt.Sprint(state != unlisted)}, "weight": {"5"}, "metadata": {`{"zone":"b"}`}})
 	})
+	e.overridden = registered
+	return e
 }
 
 func (f *fleet) writeInstance(method string, s *service, ip string, params url.Values) error {
@@ -216,7 +219,7 @@ func (f *fleet) repair(t *testing.T) {
 	for lost := f.audit(t); len(lost) > 0; lost = f.audit(t) {
 		t.Logf("repeating %d writes; %v", len(lost), lost[0])
 		for _, m := range lost {
-			must(t, m.entry.update(ctx, func(state string) string { return state }))
+			must(t, m.entry.repeat(ctx))
 		}
 		if !sleep(ctx, visible) {
 			t.Fatal("the lists stay wrong")
