@@ -3,15 +3,18 @@
 package cutover
 
 import (
+	"bytes"
 	"context"
 	"fmt"
 	"net/http"
 	"os"
+	"path/filepath"
 	"slices"
 	"strings"
 	"sync/atomic"
 	"time"
 
+	"nactor/cmd/nactor/homedir"
 	"nactor/internal/migrate/javahome"
 	"nactor/test/harness/javatest"
 	"nactor/test/harness/proctest"
@@ -237,6 +240,32 @@ func (c *cluster) failReturn(victim int, f fault, step lateStep) {
 	succeed(c.launch(c.nodes[victim], "return"))
 	c.send(witness, registrations...)
 	c.checkJava(want)
+}
+
+// A run that failed to kill Java has swapped the scripts. Once its copy is in doubt, a reboot must start Java.
+func testJavaDoesNotStop(c *cluster) {
+	n := c.start().nodes[0]
+	want := c.data(n)
+	cmd := c.launch(n, "replace")
+	cmd.hold(copyStep)
+	cmd.answer("y")
+	plan := filepath.Join(homedir.DataDir(n.Home), "cutover", "plan.json")
+	var staged []byte
+	proctest.Eventually(c.t, proctest.Timeout, "the copy is staged", func() (err error) {
+		staged, err = os.ReadFile(plan)
+		return err
+	})
+	c.inject(killed, cmd, n)
+	<-cmd.done
+	must(c.t, os.WriteFile(plan, bytes.Replace(staged, []byte("replace-staged"), []byte("replacing"), 1), 0o600))
+	_, err := javahome.Activate(n.Home)
+	must(c.t, err)
+
+	rerun := c.launch(n, "replace")
+	rerun.answer("n")
+	fail(inDoubt, rerun)
+	c.checkJava(want)
+	c.replace()
 }
 
 // If Java does not start, a replacement brings Nactor back, with Java's settings.

@@ -89,6 +89,9 @@ func (r *replacement) isDecided(ctx context.Context) (bool, error) {
 	switch r.plan.Phase {
 	case replacing:
 		if javaRuns { // the copy has grown old, so it is used only if another machine depends on it
+			if err := javahome.Deactivate(r.home); err != nil { // a reboot would start Nactor without it
+				return false, err
+			}
 			return false, r.plan.save(r.home, replaceStaged)
 		}
 		return true, nil

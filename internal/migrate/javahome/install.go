@@ -102,6 +102,11 @@ func Uninstall(home string) error {
 	if err := restoreSettings(home); err != nil {
 		return fmt.Errorf("restore Java's settings: %w", err)
 	}
+	return Deactivate(home)
+}
+
+// Deactivate undoes [Activate].
+func Deactivate(home string) error {
 	restored := exists(filepath.Join(home, "bin", "startup.sh")) && !StartsNactor(home)
 	if restored || !exists(filepath.Join(home, javaScripts)) {
 		return nil
