@@ -144,6 +144,9 @@ func (r *request) previewImport(list []*configs.Publish, ignored []archive.Skipp
 		Gray   bool `json:"hasGrayRelease,omitempty"`
 		// Content is for a diff. A clone has none: its sources can be read, and have no limit in total.
 		Content string `json:"content,omitempty"`
+		// The checksums of both sides show whether a reviewed diff is still current.
+		OldMD5 string `json:"oldMd5,omitempty"`
+		NewMD5 string `json:"newMd5,omitempty"`
 	}
 	items := []item{}
 	for _, p := range list {
@@ -151,10 +154,16 @@ func (r *request) previewImport(list []*configs.Publish, ignored []archive.Skipp
 			return errdefs.Rejected("%s/%s: %w", errdefs.Excerpt(p.Group), errdefs.Excerpt(p.DataID), err)
 		}
 		i := item{configName: configName{p.DataID, p.Group}}
-		if e := r.s.cfg.Configs.Entry(p.Key); e != nil && e.Main != nil {
+		e := r.s.cfg.Configs.Entry(p.Key)
+		i.Exists = e != nil && e.Main != nil
+		if i.Exists && r.allowsConfig(auth.Read, p.Key) {
 			md5 := r.s.cfg.Configs.StoredMD5(p.Key, configs.Caller{}, configs.MD5(p.Content))
-			i.Exists, i.Same = true, e.Main.MD5 == md5 && r.allowsConfig(auth.Read, p.Key)
-			i.Gray = e.HasGrayRelease() && r.allowsConfig(auth.Read, p.Key)
+			i.Same = e.Main.MD5 == md5
+			i.Gray = e.HasGrayRelease()
+			if !i.Same {
+				i.OldMD5 = e.Main.MD5
+				i.NewMD5 = md5
+			}
 		}
 		if cause == events.Import && i.Exists && !i.Same {
 			i.Content = p.Content

@@ -28,7 +28,8 @@ func TestConsoleConfigEndpoints(t *testing.T) {
 	cloneBody = strings.TrimSuffix(cloneBody, ",") + "]"
 	for _, tt := range []struct{ method, target, body, want string }{
 		{"POST", "/v1/cs/configs?clone=true&preview=true&tenant=prod", cloneBody,
-			`"items":[{"dataId":"new.txt","group":"G","exists":false,"same":false},{"dataId":"same.txt","group":"G","exists":true,"same":true},{"dataId":"other.txt","group":"G","exists":true,"same":false}]`},
+			`"items":[{"dataId":"new.txt","group":"G","exists":false,"same":false},{"dataId":"same.txt","group":"G","exists":true,"same":true},{"dataId":"other.txt","group":"G","exists":true,"same":false,` +
+				fmt.Sprintf(`"oldMd5":%q,"newMd5":%q}]`, configs.MD5("b"), configs.MD5("a"))},
 		{"GET", "/v1/cs/configs?dataId=other.txt&group=G&tenant=prod", "", "b"}, // a preview changes nothing
 		{"GET", "/v1/cs/configs/releases?dataId=same.txt&group=G", "", `"data":[{"tag":"","betaIps":"10.0.0.5","type":"text",`},
 		{"GET", "/v1/cs/configs/releases?dataId=same.txt&group=G", "", `{"tag":"green","betaIps":"","type":"text",`},

@@ -26,9 +26,12 @@ function configRow(item, skipped) {
   return { ...item, outcome: outcomes.skipped, reason }
 }
 
+const existingRow = config => ({ ...config, outcome: outcomes.skipped, reason: t('already exists') })
+
 // fileRow is the row of a file that is not a valid config. Nacos's own messages have the form "reason: path".
 function fileRow({ itemName, reason }) {
   const [why, file] = reason ? [reason, itemName] : itemName.split(/: (.*)/s)
+  if (!file) return { file: itemName, outcome: outcomes.skipped }
   return { file, outcome: outcomes.skipped, reason: why === 'is empty' ? t('is empty') : translateMessage(why) }
 }
 
@@ -122,12 +125,15 @@ const confirmBlindly = ({ ns, title, action, resultTitle, write }) =>
     text: t('There is no preview while Java nodes write the configurations.'),
     fields: [policyField],
     run: async ({ policy }) => {
-      const { succCount } = await write(policy)
-      openDialog({ title: resultTitle(number(succCount)), ns })
+      const { succCount, skipData, unrecognizedData } = await write(policy)
+      const rows = [...(unrecognizedData ?? []).map(fileRow), ...(skipData ?? []).map(existingRow)]
+      const body = rows.length > 0 && html`<${Outcomes} rows=${rows} ns=${ns} done />`
+      openDialog({ title: resultTitle(number(succCount)), ns, body })
     },
   })
 
-const effectsOf = plan => JSON.stringify(plan.items.map(item => [item.exists, item.same, item.hasGrayRelease]))
+const effectsOf = plan =>
+  JSON.stringify(plan.items.map(item => [item.exists, item.same, item.hasGrayRelease, item.oldMd5, item.newMd5]))
 
 // reviewImport shows what would be written to the namespace ns, and writes it on confirmation.
 // preview() and write(policy) return the server's responses. An item of a preview has a diff if its
