@@ -8,6 +8,7 @@ import (
 	"nactor/internal/adminapi"
 	"nactor/internal/auth"
 	"nactor/internal/naming"
+	"nactor/internal/nodestate"
 	"nactor/internal/sys/ipaddr"
 )
 
@@ -40,23 +41,29 @@ func (r *request) showHost() error {
 			absent = append(absent, r.absentInstances(v, address)...)
 		}
 	}
+	stale, down := r.s.laggingNodes()
 	return r.result(struct {
 		Instances  []adminapi.HostInstance `json:"instances"`
 		Absent     []adminapi.HostInstance `json:"absent"`
 		In1XMode   bool                    `json:"in1xMode"`
 		Filtered   bool                    `json:"filtered"`
 		StaleNodes []string                `json:"staleNodes,omitempty"`
-	}{list, absent, r.s.cfg.In1XMode(), !r.readsAll(), r.s.staleNodes()})
+		DownNodes  []string                `json:"downNodes,omitempty"`
+	}{list, absent, r.s.cfg.In1XMode(), !r.readsAll(), stale, down})
 }
 
-// staleNodes returns the addresses of the nodes that may serve discovery without seeing a drain.
-func (s *Server) staleNodes() (list []string) {
+// laggingNodes returns the addresses of the nodes that may serve discovery without seeing a drain.
+// One that is down may be dead, or behind a partition.
+func (s *Server) laggingNodes() (stale, down []string) {
 	for _, m := range s.members() {
-		if m.Stale {
-			list = append(list, m.Address())
+		switch {
+		case m.Stale:
+			stale = append(stale, m.Address())
+		case m.State == nodestate.Down, m.State == nodestate.Suspicious:
+			down = append(down, m.Address())
 		}
 	}
-	return list
+	return stale, down
 }
 
 func (r *request) hostInstances(v *naming.View, address string) (list []adminapi.HostInstance) {

@@ -5,6 +5,7 @@ import (
 	"net/http/httptest"
 	"net/http/httputil"
 	"net/url"
+	"regexp"
 	"strings"
 	"testing"
 
@@ -57,12 +58,18 @@ func TestDrain(t *testing.T) {
 		proxy.ServeHTTP(w, r)
 	}))
 	defer drainsOtherHost.Close()
-	hasStaleNode := httptest.NewServer(http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
-		resp := httptest.NewRecorder()
-		proxy.ServeHTTP(resp, r)
-		w.Write([]byte(strings.Replace(resp.Body.String(), `"filtered"`, `"staleNodes":["127.0.0.9:8848"],"filtered"`, 1)))
-	}))
-	defer hasStaleNode.Close()
+	rewriting := func(from, to string) string {
+		server := httptest.NewServer(http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
+			resp := httptest.NewRecorder()
+			proxy.ServeHTTP(resp, r)
+			w.Write(regexp.MustCompile(from).ReplaceAll(resp.Body.Bytes(), []byte(to)))
+		}))
+		t.Cleanup(server.Close)
+		return server.URL
+	}
+	hasStaleNode := rewriting(`"filtered"`, `"staleNodes":["127.0.0.9:8848"],$0`)
+	hasDownNode := rewriting(`"filtered"`, `"downNodes":["127.0.0.9:8848"],$0`)
+	hidesOverrides := rewriting(`"(absent|drained)"`, `"unknown"`) // as 0.6.0 does
 
 	for _, step := range []struct {
 		server, line string
@@ -74,7 +81,9 @@ func TestDrain(t *testing.T) {
 		{addr, "drain 127.0.0.5 --force --dry-run", exit.OK, "registers later are not covered", "cart orders solo"},
 		{failsCart.URL, "drain 127.0.0.5 -n public", exit.Partial, "1 of 2 instances.\nLeft: cart", "cart solo"},
 		{addr, "drain 127.0.0.5 --namespace=", exit.OK, "already offline", "solo"},
-		{hasStaleNode.URL, "drain 127.0.0.5 -n public", exit.Partial, "the clients of 127.0.0.9:8848 may not see", "solo"},
+		{hidesOverrides, "undrain 127.0.0.5 -n public", exit.OK, "run: nactor instance reset", "cart orders solo"},
+		{hasDownNode, "drain 127.0.0.5 -n public", exit.OK, "Unreachable nodes: 127.0.0.9:8848", "solo"},
+		{hasStaleNode, "drain 127.0.0.5 -n public", exit.Partial, "the clients of 127.0.0.9:8848 may not see", "solo"},
 		{addr, "drain 127.0.0.50", exit.Conflict, "add --force", "solo"},
 		{addr, "drain 127.0.0.5:80 --force --json", exit.OK, `"last":true,"changed":true`, ""},
 		{addr, "undrain 127.0.0.5 --dry-run", exit.OK, "solo DEFAULT_GROUP prod 127.0.0.5:80 DEFAULT bring online", ""},

@@ -2607,7 +2607,7 @@ paths:
         schema: {type: string, default: ABORT}
       - name: preview
         in: query
-        description: 'Dry run for `import` or `clone`: `data.items` reports whether each config exists, has the same content, and has a gray release. For an import, an item that differs has the archive''s `content`.'
+        description: 'Dry run for `import` or `clone`: `data.items` reports whether each config exists, has the same content, and has a gray release. An item that differs has `oldMd5` and `newMd5` and, for an import, the archive''s `content`.'
         schema: {type: boolean, default: false}
       - name: namespace
         in: query
@@ -4094,6 +4094,7 @@ paths:
                       in1xMode: {type: boolean, description: Registering again undoes an override.}
                       filtered: {type: boolean, description: The caller may not read everything.}
                       staleNodes: {type: array, items: {type: string}, description: Nodes that may serve discovery without seeing a drain. Omitted if there are none.}
+                      downNodes: {type: array, items: {type: string}, description: Nodes that are dead or behind a partition. Omitted if there are none.}
                     required: [instances, in1xMode, filtered]
                     additionalProperties: false
                 required: [code, data]

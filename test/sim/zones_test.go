@@ -117,6 +117,14 @@ func (w *world) restartFromSnapshot(app application, name string) {
 	}
 }
 
+func TestDrainNamesUnreachableNode(t *testing.T) {
+	inWorld(t, *firstSeed, threeNodes, func(w *world) {
+		app := w.startZones()
+		w.kill("b")
+		app.await(yieldLimit, "a", "/v1/ns/catalog/host?address=10.1.0.1", fmt.Sprintf(`"downNodes":[%q]`, w.address("b")))
+	})
+}
+
 // No relay helps a node whose raft port is cut from all others.
 func TestDiscoveryWithoutLeader(t *testing.T) {
 	inWorld(t, *firstSeed, threeNodes, func(w *world) {

@@ -136,6 +136,8 @@ function Plan({ action, host, choice }) {
     ${host.in1xMode && action.noteIn1xMode && html`<p class="note">${action.noteIn1xMode}</p>`}
     ${host.staleNodes && html`<p class="note">
       ${t('The clients of {nodes} may not see this change until those nodes catch up with the raft leader.', { nodes: host.staleNodes.join(', ') })}</p>`}
+    ${host.downNodes && html`<p class="note">
+      ${t('Unreachable nodes: {nodes}. If they still serve clients, those will not see this change.', { nodes: host.downNodes.join(', ') })}</p>`}
     ${risky && html`<label class="note consent">${checkbox}${action.consent}</label>`}`
 }
 

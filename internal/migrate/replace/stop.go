@@ -40,7 +40,7 @@ func Stop(ctx context.Context, o Options) error {
 	settingsErr := r.resolveSettings()
 	versionErr := r.checkVersion(ctx)
 	if versionErr != nil && !r.force && !isExecStop() {
-		return fmt.Errorf("%w. The node was not stopped; to stop it for that restart, add --force", versionErr)
+		return fmt.Errorf("%w. The node was not stopped; to stop it anyway, add --force", versionErr)
 	}
 	canHandOver := versionErr == nil && !r.javaProc.Command.Standalone()
 	if r.stoppedByReplace(ctx) {

@@ -16,6 +16,7 @@ type Host struct {
 	In1XMode   bool
 	Filtered   bool     // there may be more, in services that the caller may not read
 	StaleNodes []string // they serve discovery, but get no persistent changes
+	DownNodes  []string // dead, or behind a partition
 }
 
 // Host returns the instances at an ip or ip:port, in one namespace or, for "", in all.

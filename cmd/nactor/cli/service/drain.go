@@ -38,7 +38,7 @@ service offline, which is noticed only afterwards: exit code 1, and nothing is u
 
 ` + hostJSON + `
 
-Exits with 6 if some instances are left, or some nodes lack the change: run it again.
+Exits with 6 if some instances are left, or a reachable node lags: run it again.
 Exits with 7 if the address has no instance, and with 8 if a service would have no
 available one, unless --force is given.`,
 		Example: `  nactor instance drain 10.0.0.5 --dry-run

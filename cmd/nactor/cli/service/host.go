@@ -138,8 +138,13 @@ func (h *hostCommand) run(cmd *cobra.Command, host admin.Host, steps []hostStep)
 	h.applyAll(cmd.Context(), steps)
 	if after, err := h.Client().Host(cmd.Context(), h.address, h.Namespace); err == nil { // the prompt may have been long
 		host.StaleNodes = after.StaleNodes
+		host.DownNodes = after.DownNodes
 	}
 	partial := h.report(out, steps)
+	if len(host.DownNodes) > 0 { // no error: a dead node must not block deployments
+		fmt.Fprintf(out, "Unreachable nodes: %s. If they still serve clients, those will not see this change.\n",
+			cli.Sanitize(strings.Join(host.DownNodes, ", ")))
+	}
 	return errors.Join(h.action.finish(cmd.Context(), out, steps), partial, errStaleNodes(host)) // the first exit code counts
 }
 

@@ -74,7 +74,7 @@ func (r *reset) targets(_ context.Context, host admin.Host) ([]adminapi.HostInst
 	case len(all) > 0:
 		return all, nil
 	case r.service != "":
-		return nil, exit.NotFoundf("service %s in namespace %s has no instance at %s: see nactor service show", r.service, r.Namespace, r.address)
+		return nil, exit.NotFoundf("service %s in namespace %s has no instance at %s, or you may not read it: see nactor service show", r.service, r.Namespace, r.address)
 	}
 	return nil, r.errNoInstance()
 }

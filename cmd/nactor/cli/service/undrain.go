@@ -23,7 +23,8 @@ import (
 // undrain gives the online state of a host's instances back to their applications.
 type undrain struct {
 	hostCommand
-	pinned bool // a node of 0.6.0 may have left an override that keeps an instance online
+	oldServer bool // it runs 0.6.0 in 2.0 mode, and does not report its overrides
+	pinned    bool // a node of 0.6.0 may have left an override that keeps an instance online
 }
 
 func undrainCommand() *cobra.Command {
@@ -47,6 +48,7 @@ with 7 if the address has none and the timeline knows of none.`,
 }
 
 func (u *undrain) targets(ctx context.Context, host admin.Host) ([]adminapi.HostInstance, error) {
+	u.oldServer = host.Absent == nil && !host.In1XMode
 	all := slices.Concat(host.Instances, host.Absent)
 	if len(all) == 0 && !u.wasRegistered(ctx) {
 		return nil, u.errNoInstance()
@@ -89,6 +91,7 @@ func (*undrain) notes(admin.Host) []string {
 
 func (u *undrain) apply(ctx context.Context, in adminapi.HostInstance) error {
 	if !in.Drained || in.RegisteredOffline && u.force {
+		u.pinned = u.pinned || u.oldServer
 		return u.setEnabled(ctx, in, true)
 	}
 	err := u.Client().ResetOverride(ctx, in, true)
