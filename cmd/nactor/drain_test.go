@@ -83,6 +83,7 @@ func TestDrain(t *testing.T) {
 		{addr, "drain 127.0.0.5 --namespace=", exit.OK, "already offline", "solo"},
 		{hidesOverrides, "undrain 127.0.0.5 -n public", exit.OK, "run: nactor instance reset", "cart orders solo"},
 		{hasDownNode, "drain 127.0.0.5 -n public", exit.OK, "Unreachable nodes: 127.0.0.9:8848", "solo"},
+		{hasDownNode, "drain 127.0.0.5 -n public --json", exit.OK, `"downNodes":["127.0.0.9:8848"]`, "solo"},
 		{hasStaleNode, "drain 127.0.0.5 -n public", exit.Partial, "the clients of 127.0.0.9:8848 may not see", "solo"},
 		{addr, "drain 127.0.0.50", exit.Conflict, "add --force", "solo"},
 		{addr, "drain 127.0.0.5:80 --force --json", exit.OK, `"last":true,"changed":true`, ""},

@@ -2607,7 +2607,7 @@ paths:
         schema: {type: string, default: ABORT}
       - name: preview
         in: query
-        description: 'Dry run for `import` or `clone`: `data.items` reports whether each config exists, has the same content, and has a gray release. An item that differs has `oldMd5` and `newMd5` and, for an import, the archive''s `content`.'
+        description: 'Dry run for `import` or `clone`: `data.items` reports whether each config exists, has the same content, and has a gray release. An item that differs has `oldMd5` and `newMd5` if the caller may read it and, for an import, the archive''s `content`.'
         schema: {type: boolean, default: false}
       - name: namespace
         in: query

@@ -57,6 +57,7 @@ type hostResult struct {
 	Instances []hostStep `json:"instances"`
 	In1XMode  bool       `json:"in1xMode"`
 	Filtered  bool       `json:"filtered"`
+	DownNodes []string   `json:"downNodes,omitempty"`
 }
 
 // hostStep is an instance with what has become of it.
@@ -90,7 +91,7 @@ func (h *hostCommand) command(action hostAction, state string, c *cobra.Command)
 			err = h.run(cmd, host, steps)
 		}
 		if h.JSON {
-			result := hostResult{Instances: steps, In1XMode: host.In1XMode, Filtered: host.Filtered}
+			result := hostResult{Instances: steps, In1XMode: host.In1XMode, Filtered: host.Filtered, DownNodes: host.DownNodes}
 			return cmp.Or(cli.EncodeJSON(cmd.OutOrStdout(), result), err)
 		}
 		return err
@@ -138,13 +139,8 @@ func (h *hostCommand) run(cmd *cobra.Command, host admin.Host, steps []hostStep)
 	h.applyAll(cmd.Context(), steps)
 	if after, err := h.Client().Host(cmd.Context(), h.address, h.Namespace); err == nil { // the prompt may have been long
 		host.StaleNodes = after.StaleNodes
-		host.DownNodes = after.DownNodes
 	}
 	partial := h.report(out, steps)
-	if len(host.DownNodes) > 0 { // no error: a dead node must not block deployments
-		fmt.Fprintf(out, "Unreachable nodes: %s. If they still serve clients, those will not see this change.\n",
-			cli.Sanitize(strings.Join(host.DownNodes, ", ")))
-	}
 	return errors.Join(h.action.finish(cmd.Context(), out, steps), partial, errStaleNodes(host)) // the first exit code counts
 }
 
@@ -174,6 +170,10 @@ func (h *hostCommand) printPlan(w io.Writer, host admin.Host, steps []hostStep) 
 	}
 	for _, note := range h.action.notes(host) {
 		fmt.Fprintln(table, note)
+	}
+	if len(host.DownNodes) > 0 { // no error: a dead node must not block deployments
+		fmt.Fprintf(table, "Unreachable nodes: %s. If they still serve clients, those will not see this change.\n",
+			cli.Sanitize(strings.Join(host.DownNodes, ", ")))
 	}
 	return table.Flush()
 }
