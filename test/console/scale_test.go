@@ -62,7 +62,7 @@ func TestManyServices(t *testing.T) {
 		{"config", "#/config?group=G&name=config-00001.yaml", "created"},
 		{"clients", "#/clients", "10.0.0.1"},
 		{"client", "#/client?name=10.0.0.1", "service-00000"},
-		{"upgrade", "#/upgrade", "complete"},
+		{"upgrade", "#/upgrade", "Nothing to upgrade"},
 		{"nodes", "#/nodes", "Last seen"},
 		{"actors", "#/actors", "service-00019"},
 	} {
