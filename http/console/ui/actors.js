@@ -68,7 +68,7 @@ const counters = () => [
   },
 ]
 
-// A service's namespace goes on the second line, and its name wraps after the group.
+// A service's namespace goes on the second line.
 function identity(a) {
   if (a.kind !== 'service') {
     return html`
@@ -79,14 +79,10 @@ function identity(a) {
       </span>
     `
   }
-  const [, group, ...name] = a.identity.split('@@')
+  const [, ...name] = a.identity.split('@@')
   return html`
     <span class="identity">
-      <a href=${link('actor', { name: a.identity })}>
-        ${group}@@
-        <wbr />
-        ${name.join('@@')}
-      </a>
+      <a href=${link('actor', { name: a.identity })}>${name.join('@@')}</a>
       <br />
       <small>${kindOf(a)} · ${namespaceOf(a)}</small>
     </span>
