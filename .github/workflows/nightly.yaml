@@ -11,7 +11,7 @@ permissions:
 jobs:
   ci-full:
     runs-on: ubuntu-latest
-    timeout-minutes: 180
+    timeout-minutes: 330 # two slow cores need about 220
     container:
       image: rust:1-bookworm # Debian, with the toolchain for the Rust client
       options: --init --privileged # network and mount namespaces
@@ -41,15 +41,21 @@ jobs:
   fresh-seeds:
     runs-on: ubuntu-latest
     timeout-minutes: 90
+    strategy:
+      fail-fast: false
+      matrix:
+        offset: [0, 100, 200] # 100 seeds take almost an hour on two cores
     steps:
       - uses: actions/checkout@v5
       - uses: actions/setup-go@v6
         with:
           go-version: "1.26"
           check-latest: true
-      - run: make sim SEEDS=300 SEED=$((1000000 + 300 * GITHUB_RUN_NUMBER)) # a rerun repeats them
+      - run: make sim SEEDS=100 SEED=$((1000000 + 300 * GITHUB_RUN_NUMBER + OFFSET)) # a rerun repeats them
+        env:
+          OFFSET: ${{ matrix.offset }}
       - uses: actions/upload-artifact@v4
         if: ${{ failure() }}
         with:
-          name: traces
+          name: traces-${{ matrix.offset }}
           path: /tmp/nactor-*.trace
