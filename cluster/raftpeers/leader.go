@@ -48,7 +48,7 @@ func (rp *Manager) TransferLeader(ctx context.Context, name string) error {
 	ms := rp.dir.Members()
 	to := findTarget(ms, name)
 	if to == nil {
-		return errdefs.Invalid("cannot transfer leadership to %q: this node has seen no Nactor node at that address; see nactor members",
+		return errdefs.Invalid("cannot transfer leadership to %q: this node has seen no Nactor node with that ip:port or ID; see nactor members",
 			errdefs.Excerpt(name))
 	}
 	if reason := whyUnfit(ms, to, rp.dir.VoterIDs()); reason != "" {
