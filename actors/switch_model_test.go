@@ -292,6 +292,9 @@ func (m *switchModel) request(cmd naming.Command) {
 	case naming.Update:
 		m.edited(c.Addr)
 	case naming.Patch:
+		if *c.Enabled {
+			m.broughtOnline(c.Addr, catalog)
+		}
 		m.edited(c.Addr)
 	case naming.SetHealth:
 		m.edited(c.Addr)
@@ -316,6 +319,19 @@ func (m *switchModel) checkRegistration(registered instanceID, enabled bool, cat
 	}
 	if _, hidden := m.hidden[registered]; m.catalog[registered] == "" && (enabled || !hidden || m.mode == naming.V1) {
 		m.fail("%v is not listed", registered)
+	}
+}
+
+// broughtOnline records a hidden instance that has taken the place of its twin, which a downgrade
+// must then list unchanged.
+func (m *switchModel) broughtOnline(addr naming.Addr, catalog shown) {
+	for twin, fields := range catalog {
+		online := instanceID{addr, twin.ephemeral}
+		_, wasHidden := m.hidden[online]
+		if wasHidden && twin.sameIn2(online) && m.catalog[online] != "" {
+			delete(m.hidden, online)
+			m.hidden[twin] = fields
+		}
 	}
 }
 

@@ -7,10 +7,14 @@ import (
 )
 
 // The twin that was last registered in 2.0 is listed, until an operator takes it offline in 1.x.
+// Of two such twins, the one that comes online again is listed.
 func TestLatestTwin(t *testing.T) {
 	rules, s := naming.DefaultRules(), &Service{State: *New(naming.V1, naming.Key{Namespace: "n", Group: "g", Name: "s"})}
 	register := func(cluster string) naming.Command {
 		return naming.Register{Instance: &naming.Instance{IP: "127.0.0.9", Port: 80, Cluster: cluster, Weight: 1, Enabled: true}}
+	}
+	enable := func(cluster string, enabled bool) naming.Command {
+		return naming.Patch{Addr: naming.Addr{IP: "127.0.0.9", Port: 80, Cluster: cluster}, Enabled: &enabled}
 	}
 	for i, step := range []struct {
 		model  naming.DataModel
@@ -22,7 +26,9 @@ func TestLatestTwin(t *testing.T) {
 		{naming.V2, register("B"), "B"},
 		{naming.V2, register("A"), "A"},
 		{naming.V2, register("B"), "B"},
-		{naming.V1, naming.Patch{Addr: naming.Addr{IP: "127.0.0.9", Port: 80, Cluster: "B"}, Enabled: new(false)}, "A"},
+		{naming.V1, enable("B", false), "A"},
+		{naming.V1, enable("A", false), "A"},
+		{naming.V2, enable("B", true), "B"},
 	} {
 		s.Sync(1, step.model, s.View())
 		err := s.Step(naming.Env{Now: 1, Rules: &rules}, step.cmd).Err
