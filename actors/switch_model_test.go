@@ -39,7 +39,7 @@ func TestSwitchModel(t *testing.T) {
 	for run := 0; run < runs && !t.Failed(); run++ {
 		random := rand.New(rand.NewPCG(seeds.Uint64(), 0))
 		synctest.Test(t, func(t *testing.T) {
-			m := &switchModel{t: t, rand: random, coverage: coverage, explicit: map[naming.Addr]bool{}, hidden: shown{}}
+			m := &switchModel{t: t, rand: random, coverage: coverage, explicit: map[naming.Addr]bool{}, disabled: map[naming.Addr]bool{}, hidden: shown{}}
 			m.all = startNodes(t, func(string, string, proto.Message) bool { return false }, modelNodes...)
 			m.setMode(naming.V1)
 			m.changeOwner()
@@ -95,6 +95,7 @@ type switchModel struct {
 	catalog, list shown                // what operators and clients were shown last
 	hidden        shown                // what the switch has taken from the catalog; "" if edited since
 	explicit      map[naming.Addr]bool // addresses at which a client has registered an ephemeral instance
+	disabled      map[naming.Addr]bool // addresses that an operator has ever taken offline
 }
 
 func (m *switchModel) fail(format string, args ...any) {
@@ -290,11 +291,13 @@ func (m *switchModel) request(cmd naming.Command) {
 	case naming.Beat:
 		m.checkHeartbeat(c.Addr, catalog, list)
 	case naming.Update:
+		m.disabled[c.Addr] = m.disabled[c.Addr] || !c.Override.Enabled
 		m.edited(c.Addr)
 	case naming.Patch:
-		if *c.Enabled {
+		if *c.Enabled && m.disabled[c.Addr] {
 			m.broughtOnline(c.Addr, catalog)
 		}
+		m.disabled[c.Addr] = m.disabled[c.Addr] || !*c.Enabled
 		m.edited(c.Addr)
 	case naming.SetHealth:
 		m.edited(c.Addr)
@@ -322,8 +325,8 @@ func (m *switchModel) checkRegistration(registered instanceID, enabled bool, cat
 	}
 }
 
-// broughtOnline records a hidden instance that has taken the place of its twin, which a downgrade
-// must then list unchanged.
+// broughtOnline records the twin that an instance displaces when its offline edit from 1.x is undone.
+// A downgrade must list that twin unchanged.
 func (m *switchModel) broughtOnline(addr naming.Addr, catalog shown) {
 	for twin, fields := range catalog {
 		online := instanceID{addr, twin.ephemeral}
