@@ -40,7 +40,7 @@ jobs:
 
   fresh-seeds:
     runs-on: ubuntu-latest
-    timeout-minutes: 90
+    timeout-minutes: 100 # above the timeout of make sim, which prints the stacks
     strategy:
       fail-fast: false
       matrix:
