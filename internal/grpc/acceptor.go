@@ -129,7 +129,7 @@ func (s *Server) accept(ctx context.Context, in *grpcpb.Payload, turn *admission
 	}
 	h, known := handlers[kind]
 	if f := s.cfg.Functions; !known || h.action != 0 && f != "" && (h.isConfig != (f == "config") || isMCP(kind)) {
-		return s.refuse(t, kind)
+		return s.refuse(ctx, t, kind)
 	}
 	c := t.awaitClient(ctx)
 	if c == nil {

@@ -1,6 +1,7 @@
 package grpc
 
 import (
+	"context"
 	"regexp"
 	"strings"
 
@@ -11,7 +12,7 @@ var unsupportedRequest = regexp.MustCompile(`^[A-Za-z]{0,40}(Mcp|Agent|Prompt|Sk
 
 // refuse rejects a request that has no handler. For a module that is lacking it uses the response type
 // that the SDK expects: after an ErrorResponse the Java SDK drops its connection, and blames that.
-func (s *Server) refuse(t *transport, kind string) *message {
+func (s *Server) refuse(ctx context.Context, t *transport, kind string) *message {
 	if !unsupportedRequest.MatchString(kind) {
 		return errorReply("", codeNoHandler, "RequestHandler Not Found")
 	}
@@ -21,7 +22,7 @@ func (s *Server) refuse(t *transport, kind string) *message {
 	} else if isMCP(kind) {
 		why = errdefs.NoMCPInFunctionMode
 	}
-	if c := t.client.Load(); c != nil {
+	if c := t.awaitClient(ctx); c != nil { // a request can overtake the setup
 		c.logUnsupported(why)
 	}
 	responseType := strings.TrimSuffix(strings.TrimPrefix(kind, "Batch"), "Request") + "Response"
