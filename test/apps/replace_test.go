@@ -12,6 +12,7 @@ import (
 	"os/exec"
 	"strings"
 	"sync"
+	"syscall"
 	"testing"
 	"time"
 
@@ -25,12 +26,25 @@ import (
 // unless its client is back.
 const settleTime = 40 * time.Second
 
+// The baseline keeps about the pace of a return to Nacos 1.x.
+const (
+	steadyTime      = 160 * time.Second
+	restartInterval = 30 * time.Second // from a node's readiness to the stop of the next
+)
+
 // TestReplace replaces three real Nacos nodes, returns to them, and replaces them again.
 func TestReplace(t *testing.T) {
 	m := newMigration(t)
 	m.phase("replace", m.replace, true)
 	m.phase("return", m.rollBack, m.is1x) // a later Nacos serves before it has any instances
 	m.phase("replace-again", m.replace, true)
+}
+
+// TestNacosBaseline measures what the same clients see of Nacos without Nactor.
+func TestNacosBaseline(t *testing.T) {
+	m := newMigration(t)
+	m.phase("steady", func(*testing.T) { time.Sleep(steadyTime) }, false)
+	m.phase("rolling-restart", m.restartNacos, false)
 }
 
 // migration is a Nacos cluster with a database and authentication, under applications and a fleet.
@@ -85,7 +99,7 @@ func startNacosCluster(t *testing.T, homes []*javatest.Node) *servers {
 	for _, n := range homes {
 		s.addrs = append(s.addrs, n.Addr)
 		n.Configure(strings.Join(settings, "\n"))
-		n.Launch("-Duser.home=" + n.Home)
+		launchMember(n)
 	}
 	for _, n := range homes {
 		nacosNode{n}.awaitReady(t)
@@ -95,6 +109,8 @@ func startNacosCluster(t *testing.T, homes []*javatest.Node) *servers {
 	s.token = login.AccessToken
 	return s
 }
+
+func launchMember(n *javatest.Node) { n.Launch("-Duser.home=" + n.Home) }
 
 func newKey() string { return base64.StdEncoding.EncodeToString([]byte(rand.Text() + rand.Text())) }
 
@@ -155,6 +171,15 @@ func (m *migration) rollBack(t *testing.T) {
 	}
 	for i := len(m.homes); i > 0; i-- {
 		m.upgrade(t, m.homes[i-1:i], "return")
+	}
+}
+
+func (m *migration) restartNacos(t *testing.T) {
+	for _, n := range m.homes {
+		stop(t, []node{nacosNode{n}}, syscall.SIGTERM)
+		launchMember(n)
+		nacosNode{n}.awaitReady(t)
+		time.Sleep(restartInterval)
 	}
 }
 
