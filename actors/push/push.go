@@ -18,6 +18,7 @@ import (
 	"nactor/internal/events"
 	"nactor/internal/naming"
 	"nactor/internal/naming/pushhold"
+	"nactor/internal/naming/wire"
 	"nactor/internal/sys/network"
 )
 
@@ -40,6 +41,9 @@ type Config struct {
 	Network     network.Network
 	Bind        string        // local address of the socket; "" for all
 	AckTimeout  time.Duration // 10 s if zero, as in Nacos
+
+	// JavaMayServe reports whether a client's next poll may reach a Nacos 1.x node. It must not block.
+	JavaMayServe func() bool
 
 	// Packet appends the JSON of a push packet to dst. The packet has the state of a service,
 	// filtered by the subscriber's clusters, and ref as its lastRefTime.
@@ -204,6 +208,9 @@ func (p *pusher) push(n replica.Notice) {
 	}
 	subs := slices.DeleteFunc(p.cfg.Subscribers.Subscribers(n.Key), func(s naming.Subscriber) bool { return s.Connection != "" || s.Polling })
 	if n.New != nil {
+		if p.skipsInitialPush(view, n.New.Clusters) {
+			return
+		}
 		subs = []naming.Subscriber{*n.New}
 	}
 	now := time.Now()
@@ -227,6 +234,13 @@ func (p *pusher) push(n replica.Notice) {
 		}
 		p.start(&packet{target: target{sub.Addr, n.Key, sub.Clusters}, ref: pkt.ref, data: pkt.data, sent: now})
 	}
+}
+
+// skipsInitialPush reports whether a push could delay a new subscriber. The Java client ignores the
+// response to its first poll after a push, and polls an empty list only once a minute. Nactor would
+// make up for that with another initial push, but Nacos 1.x sends none.
+func (p *pusher) skipsInitialPush(view *naming.View, clusters string) bool {
+	return p.cfg.JavaMayServe() && len(view.Select(wire.SplitClusters(clusters), false).Instances) == 0
 }
 
 func (p *pusher) start(pkt *packet) {

@@ -35,6 +35,7 @@ type pushRig struct {
 	views    *replica.Views
 	push     *push.Push
 	switches atomic.Pointer[naming.Switches]
+	java     atomic.Bool // Java nodes may serve
 	events   *events.Recorder
 	padding  string // makes packets large
 }
@@ -57,7 +58,7 @@ func startPushWith(t *testing.T, ackTimeout time.Duration) *pushRig {
 	r.views = replica.New(func() naming.Instant { return 1 }, func(n replica.Notice) { r.push.Notify(n) })
 	var err error
 	r.push, err = push.Start(system, push.Config{
-		Logger: quiet, Views: r.views, Subscribers: r.views, Switches: r.switches.Load,
+		Logger: quiet, Views: r.views, Subscribers: r.views, Switches: r.switches.Load, JavaMayServe: r.java.Load,
 		Delay: pushDelay, AckTimeout: ackTimeout, Network: sim.Boot("server").Network(), Events: r.events,
 		Packet: func(dst []byte, v *naming.View, clusters string, _ int64, _ time.Time, ref int64) []byte {
 			return fmt.Appendf(dst, `{"type":"dom","data":"%d %s%s","lastRefTime":%d}`, v.Revision, clusters, r.padding, ref)
@@ -404,6 +405,36 @@ func TestUnknownServiceIsNotPushedAsEmpty(t *testing.T) {
 			t.Error("a service that is known to be empty was not pushed")
 		}
 	})
+}
+
+func TestInitialPush(t *testing.T) {
+	for name, tt := range map[string]struct {
+		java, enabled bool
+		clusters      string
+		want          bool
+	}{
+		"empty":                        {want: true},
+		"empty, beside Java":           {java: true},
+		"another cluster, beside Java": {java: true, enabled: true, clusters: "b"},
+		"not empty, beside Java":       {java: true, enabled: true, want: true},
+	} {
+		synctest.Test(t, func(t *testing.T) {
+			r := startPush(t)
+			r.java.Store(tt.java)
+			in := &naming.Instance{IP: "127.0.0.1", Port: 80, Cluster: "a", Weight: 1, Enabled: tt.enabled}
+			r.views.Apply([]naming.Record{in.Record(key)})
+			synctest.Wait()
+			c := r.newClient(t)
+			r.views.Subscribe(key, c.subscriber(tt.clusters))
+			if _, got := c.receive(time.Second); got != tt.want {
+				t.Errorf("%s: pushed %v, want %v", name, got, tt.want)
+			}
+			r.change()
+			if _, ok := c.receive(time.Second); !ok {
+				t.Errorf("%s: a change was not pushed", name)
+			}
+		})
+	}
 }
 
 func TestPushSwitchedOff(t *testing.T) {

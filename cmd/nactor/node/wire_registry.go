@@ -117,14 +117,15 @@ func (n *Node) loadServices(ctx context.Context) error {
 // startClientActors starts the actors for UDP push and for 2.x clients.
 func (n *Node) startClientActors(context.Context) (err error) {
 	n.push, err = push.Start(n.cluster.System(), push.Config{
-		Logger:      n.logs.Push,
-		Events:      n.events,
-		Views:       n.views,
-		Subscribers: n.views,
-		Switches:    n.switches.Switches,
-		Delay:       n.cfg.PushDelay,
-		Network:     n.env.Network,
-		Bind:        n.cfg.BindAddress,
+		Logger:       n.logs.Push,
+		Events:       n.events,
+		Views:        n.views,
+		Subscribers:  n.views,
+		Switches:     n.switches.Switches,
+		Delay:        n.cfg.PushDelay,
+		Network:      n.env.Network,
+		Bind:         n.cfg.BindAddress,
+		JavaMayServe: n.java.MayReturn,
 		Packet: func(dst []byte, v *naming.View, clusters string, cacheMillis int64, now time.Time, ref int64) []byte {
 			return wire.AppendPush(dst, v, wire.Query{Clusters: clusters, CacheMillis: cacheMillis, Now: now}, ref)
 		},

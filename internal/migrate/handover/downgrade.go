@@ -66,7 +66,7 @@ type Downgrade struct {
 // downgrade steps of the Nacos manual. That needs complete data. In any case, it lets the Java nodes do
 // without the server's vote.
 func (dg *Downgrade) Prepare(ctx context.Context, complete bool) {
-	if !dg.View.Existed() || dg.View.Decision().Closed() {
+	if !dg.View.MayReturn() {
 		return
 	}
 	ctx, cancel := context.WithTimeout(ctx, prepareTimeout)
