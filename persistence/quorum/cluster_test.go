@@ -109,7 +109,8 @@ func TestMinorityRejectsWrites(t *testing.T) {
 		}
 		begin := time.Now()
 		err := storetest.Commit(last, storetest.Instance(storetest.Key, 1))
-		if errdefs.KindOf(err) != errdefs.KindUnavailable || !strings.Contains(err.Error(), "no quorum: this node sees 1 of 3 nodes") {
+		want := "no quorum: " + last.addr + " (raft address) sees 1 of 3 nodes"
+		if errdefs.KindOf(err) != errdefs.KindUnavailable || !strings.Contains(err.Error(), want) {
 			t.Errorf("%v", err)
 		}
 		if d := time.Since(begin); d > waitTimeout/2 {

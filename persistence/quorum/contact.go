@@ -41,8 +41,9 @@ func (r *Store) checkQuorum(outcome string) error {
 	if seen > len(members)/2 {
 		return nil
 	}
-	return errdefs.Unavailable("no quorum: this node sees %d of %d nodes of the cluster, and needs %d; %s. %s",
-		seen, len(members), len(members)/2+1, outcome, nodestate.QuorumAdvice)
+	// Name this node: the client may get the error through another, which has a quorum.
+	return errdefs.Unavailable("no quorum: %s (raft address) sees %d of %d nodes of the cluster, and needs %d; %s. %s",
+		r.opt.Stream.Addr(), seen, len(members), len(members)/2+1, outcome, nodestate.QuorumAdvice)
 }
 
 // countSeen returns how many of the members this node has had contact with, including itself.
