@@ -5,14 +5,16 @@ import (
 	"log/slog"
 	"strings"
 	"testing"
+	"testing/synctest"
+	"time"
 )
 
 func TestUnsupportedModules(t *testing.T) {
 	var log bytes.Buffer
-	t.Run("requests", func(t *testing.T) { // the server has stopped when this returns
-		r := newRig(t, func(c *Config) { c.Logger = slog.New(slog.NewTextHandler(&log, nil)) })
+	synctest.Test(t, func(t *testing.T) { // the server has stopped when this returns
+		r := newMemRig(t, func(c *Config) { c.Logger = slog.New(slog.NewTextHandler(&log, nil)) })
 		p := r.dial()
-		p.setup()
+		time.AfterFunc(setupTimeout/2, p.setup) // the first request overtakes it
 		for request, want := range map[string]string{
 			"QueryPromptRequest": "QueryPromptResponse", "BatchAgentEndpointRequest": "AgentEndpointResponse",
 		} {
