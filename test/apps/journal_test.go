@@ -151,7 +151,9 @@ func (d *damage) countLists(lists []observed, excuse func(mismatch) bool) (all [
 		if !wrong && !stillWrong[o.subscription] {
 			continue
 		}
-		d.wrongFor = max(d.wrongFor, o.at.Sub(d.pause.to))
+		if d.longestOutage > 0 {
+			d.wrongFor = max(d.wrongFor, o.at.Sub(d.pause.to))
+		}
 		if o.subscriber == nil {
 			d.wrongQueries++
 		} else {
