@@ -43,7 +43,7 @@ func (r *Store) checkQuorum(outcome string) error {
 	}
 	// Name this node: the client may get the error through another, which has a quorum.
 	return errdefs.Unavailable("no quorum: %s (raft address) sees %d of %d nodes of the cluster, and needs %d; %s. %s",
-		r.opt.Stream.Addr(), seen, len(members), len(members)/2+1, outcome, nodestate.QuorumAdvice)
+		r.transport.LocalAddr(), seen, len(members), len(members)/2+1, outcome, nodestate.QuorumAdvice)
 }
 
 // countSeen returns how many of the members this node has had contact with, including itself.
