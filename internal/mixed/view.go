@@ -39,7 +39,7 @@ func (v *View) Lead() bool { return v.Observed.Lead().Java }
 // Existed reports whether Java nodes lead this cluster or once did.
 func (v *View) Existed() bool { return v.Observed.Lead().Decided() }
 
-// MayReturn reports whether the cluster comes from Java nodes, and can still be rolled back to them.
+// MayReturn reports whether the cluster comes from Nacos 1.x, and can still be rolled back to it.
 func (v *View) MayReturn() bool { return v.Existed() && !v.Decision().Closed() }
 
 // JavaNodes returns the addresses of the Java nodes that responded to the last probe.
