@@ -10,6 +10,7 @@ import (
 	"fmt"
 	"net/url"
 	"os/exec"
+	"slices"
 	"strings"
 	"sync"
 	"syscall"
@@ -175,11 +176,13 @@ func (m *migration) rollBack(t *testing.T) {
 }
 
 func (m *migration) restartNacos(t *testing.T) {
-	for _, n := range m.homes {
+	for i, n := range slices.Backward(m.homes) {
 		stop(t, []node{nacosNode{n}}, syscall.SIGTERM)
 		launchMember(n)
 		nacosNode{n}.awaitReady(t)
-		time.Sleep(restartInterval)
+		if i > 0 {
+			time.Sleep(restartInterval)
+		}
 	}
 }
 
