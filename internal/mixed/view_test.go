@@ -4,6 +4,7 @@ import (
 	"testing"
 	"time"
 
+	"nactor/internal/naming/switchover"
 	"nactor/internal/settings"
 )
 
@@ -36,5 +37,21 @@ func TestTokenKeyUnknown(t *testing.T) {
 	v.Settings.Access.JavaSecret = make([]byte, 32)
 	if !v.TokenKeyUnknown() {
 		t.Error("known before the first probe")
+	}
+}
+
+func TestMayReturn(t *testing.T) {
+	decision := switchover.Initial()
+	v := &View{Decision: func() switchover.State { return decision }}
+	if v.MayReturn() {
+		t.Error("true although the cluster never had Java nodes")
+	}
+	v.Observed.UpdateLead(Lead{Version: 1})
+	if !v.MayReturn() {
+		t.Error("false after Nactor has taken the lead")
+	}
+	decision.DoubleWrite = false
+	if v.MayReturn() {
+		t.Error("true after double write is closed")
 	}
 }
