@@ -18,8 +18,8 @@ var (
 	roundsFlag = flag.Int("apps.rounds", 1, "multiplies the rounds of the scenes that change providers")
 	logsFlag   = flag.String("apps.logs", "", "keep the output of the applications in this directory")
 
-	replaceFlag  = flag.String("apps.replace", "", "run TestReplace on three nodes of the Nacos 1.4 or 2.x release in this directory")
-	servicesFlag = flag.Int("apps.services", 1000, "services in TestReplace, at least 200")
+	replaceFlag  = flag.String("apps.replace", "", "run TestReplace and TestNacosBaseline on three nodes of the Nacos 1.4 or 2.x release in this directory")
+	servicesFlag = flag.Int("apps.services", 1000, "services in those tests, at least 200")
 )
 
 func TestMain(m *testing.M) {
