@@ -34,6 +34,7 @@ type Config struct {
 	Configs     *center.Service
 	MCP         *mcp.Registry
 	Functions   string // "naming" or "config" to serve only that; empty for both
+	Standalone  bool   // there is no other node for its clients
 	Switches    func() *naming.Switches
 	Access      *access.Control
 	Events      *events.Recorder // may be nil
@@ -167,7 +168,7 @@ func (s *Server) Serve(l net.Listener) error {
 	return nil
 }
 
-// Shutdown asks clients to reconnect elsewhere, waits briefly for them, and closes all connections.
+// Shutdown closes all connections. In a cluster, it redirects their clients first.
 func (s *Server) Shutdown(ctx context.Context) error {
 	s.mu.Lock()
 	already := s.closing
@@ -176,22 +177,10 @@ func (s *Server) Shutdown(ctx context.Context) error {
 	if already {
 		return nil
 	}
-	for _, c := range s.allClients() {
-		c.reset("", "")
-	}
-	grace := time.NewTimer(shutdownGrace)
-	defer grace.Stop()
-	poll := time.NewTicker(20 * time.Millisecond)
-	defer poll.Stop()
-wait:
-	for s.Len() > 0 {
-		select {
-		case <-poll.C:
-		case <-grace.C:
-			break wait
-		case <-ctx.Done():
-			break wait
-		}
+	// A Java client that is redirected but finds no other node reconnects twice when this one is back.
+	// The second time can cost it its config listeners for minutes.
+	if !s.cfg.Standalone {
+		s.redirectClients(ctx)
 	}
 	s.stop()
 	s.grpc.Stop()
@@ -200,6 +189,26 @@ wait:
 	}
 	s.wg.Wait()
 	return nil
+}
+
+// redirectClients asks all clients to reconnect elsewhere, and waits briefly for them.
+func (s *Server) redirectClients(ctx context.Context) {
+	for _, c := range s.allClients() {
+		c.reset("", "")
+	}
+	grace := time.NewTimer(shutdownGrace)
+	defer grace.Stop()
+	poll := time.NewTicker(20 * time.Millisecond)
+	defer poll.Stop()
+	for s.Len() > 0 {
+		select {
+		case <-poll.C:
+		case <-grace.C:
+			return
+		case <-ctx.Done():
+			return
+		}
+	}
 }
 
 func (s *Server) stopping() bool {

@@ -382,6 +382,21 @@ func TestShutdown(t *testing.T) {
 	})
 }
 
+func TestStandaloneShutdownRedirectsNobody(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		r := newMemRig(t, func(c *Config) { c.Standalone = true })
+		p := r.dial()
+		p.setup()
+		p.call(typeHealthCheck, `{}`)
+		if err := r.server.Shutdown(t.Context()); err != nil {
+			t.Error(err)
+		}
+		for push := range p.pushes {
+			t.Errorf("pushed %s", push.GetMetadata().GetType())
+		}
+	})
+}
+
 func TestOwnIDAndOtherSpelling(t *testing.T) {
 	p := newRig(t, nil).dial()
 	p.setup()

@@ -60,6 +60,7 @@ func (n *Node) serveGRPC(context.Context) error {
 		In1XMode:       n.upgrading.In1XMode,
 		Rejections:     &n.rejections,
 		Functions:      n.cfg.Functions,
+		Standalone:     !n.clustered,
 		MaxMessage:     n.cfg.GRPCMaxMessage,
 		Compress:       n.cfg.GRPCCompression,
 		PushWindow:     n.cfg.PushDelay,
