@@ -62,7 +62,7 @@ type Config struct {
 }
 
 const (
-	// shutdownGrace is how long clients have to reconnect elsewhere when the server stops.
+	// shutdownGrace is how long clients have to finish requests and reconnect elsewhere when the server stops.
 	shutdownGrace = time.Second
 
 	// readBuffer is the size of a connection's read buffer. Where [socket.Direct] is not available,
@@ -168,7 +168,7 @@ func (s *Server) Serve(l net.Listener) error {
 	return nil
 }
 
-// Shutdown closes all connections. In a cluster, it redirects their clients first.
+// Shutdown closes all connections after a brief wait. In a cluster, it redirects their clients first.
 func (s *Server) Shutdown(ctx context.Context) error {
 	s.mu.Lock()
 	already := s.closing
@@ -180,8 +180,11 @@ func (s *Server) Shutdown(ctx context.Context) error {
 	// A Java client that is redirected but finds no other node reconnects twice when this one is back.
 	// The second time can cost it its config listeners for minutes.
 	if !s.cfg.Standalone {
-		s.redirectClients(ctx)
+		for _, c := range s.allClients() {
+			c.reset("", "")
+		}
 	}
+	s.awaitDisconnects(ctx)
 	s.stop()
 	s.grpc.Stop()
 	for _, c := range s.allClients() {
@@ -191,11 +194,8 @@ func (s *Server) Shutdown(ctx context.Context) error {
 	return nil
 }
 
-// redirectClients asks all clients to reconnect elsewhere, and waits briefly for them.
-func (s *Server) redirectClients(ctx context.Context) {
-	for _, c := range s.allClients() {
-		c.reset("", "")
-	}
+// awaitDisconnects waits until no client is left, for at most shutdownGrace.
+func (s *Server) awaitDisconnects(ctx context.Context) {
 	grace := time.NewTimer(shutdownGrace)
 	defer grace.Stop()
 	poll := time.NewTicker(20 * time.Millisecond)

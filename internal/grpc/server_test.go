@@ -388,7 +388,11 @@ func TestStandaloneShutdownRedirectsNobody(t *testing.T) {
 		p := r.dial()
 		p.setup()
 		p.call(typeHealthCheck, `{}`)
-		if err := r.server.Shutdown(t.Context()); err != nil {
+		done := make(chan error, 1)
+		go func() { done <- r.server.Shutdown(t.Context()) }()
+		synctest.Wait()
+		p.call(typeHealthCheck, `{}`) // requests still finish
+		if err := <-done; err != nil {
 			t.Error(err)
 		}
 		for push := range p.pushes {
