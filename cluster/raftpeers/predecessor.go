@@ -10,6 +10,7 @@ import (
 
 	"nactor/cluster"
 	"nactor/internal/errdefs"
+	"nactor/internal/sys/wake"
 	"nactor/persistence/quorum"
 )
 
@@ -33,7 +34,10 @@ type predecessor struct {
 	ip netip.Addr
 }
 
-const removeTimeout = 5 * time.Second
+const (
+	removeTimeout = 5 * time.Second
+	giveUpTimeout = 20 * time.Second
+)
 
 // ReplacePredecessor removes this node's predecessor from the voters, and returns what that waits for.
 // Unless the settings name the node's address, it then fails with a [MoveError].
@@ -43,10 +47,10 @@ func (rp *Manager) ReplacePredecessor(ctx context.Context) (waitsFor string, err
 	}
 	found := rp.predecessors(ctx)
 	choices := rp.cfg.Settings.IPChoices
-	ctx, cancel := context.WithTimeout(ctx, removeTimeout)
-	defer cancel()
 	switch {
 	case len(found) == 1:
+		ctx, cancel := context.WithTimeout(ctx, removeTimeout)
+		defer cancel()
 		old := found[0]
 		rp.cfg.Logs.Main.Info("removing the voter that this machine was before", "id", old.id, "ip", old.ip)
 		if err := rp.raft.Remove(ctx, old.id); err != nil {
@@ -56,14 +60,31 @@ func (rp *Manager) ReplacePredecessor(ctx context.Context) (waitsFor string, err
 			return "", &MoveError{old.ip}
 		}
 	case len(found) > 1 && len(choices) > 0:
-		rp.dir.Gossip().Announce(func(self *cluster.Member) { self.State = cluster.Leaving }) // or the leader adds it again
-		if err := rp.raft.Remove(ctx, rp.dir.ID); err != nil {
+		if err := rp.giveUpVote(ctx); err != nil {
 			rp.cfg.Logs.Main.Warn("this node may count toward the quorum until it runs again", "err", err)
 		}
 		return "", fmt.Errorf("%w, %s and %s: set nacos.inetutils.ip-address to the one that this node replaces",
 			ErrAmbiguousAddress, found[0].ip, found[1].ip)
 	}
 	return "", nil
+}
+
+// giveUpVote removes this node from the voters until that lasts. The leader adds it again as long as
+// gossip has not told it that the node is leaving.
+func (rp *Manager) giveUpVote(ctx context.Context) error {
+	rp.dir.Gossip().Announce(func(self *cluster.Member) { self.State = cluster.Leaving })
+	ctx, cancel := context.WithTimeout(ctx, giveUpTimeout)
+	defer cancel()
+	isSelf := func(s quorum.Server) bool { return s.ID == rp.dir.ID }
+	for {
+		err := rp.raft.Remove(ctx, rp.dir.ID)
+		if expired := wake.Sleep(ctx, 2*reconcileInterval); expired != nil {
+			return errors.Join(err, expired)
+		}
+		if !slices.ContainsFunc(rp.raft.Peers(), isSelf) {
+			return nil
+		}
+	}
 }
 
 func (rp *Manager) predecessors(ctx context.Context) (found []predecessor) {
