@@ -56,7 +56,9 @@ func (rp *Manager) leaveIfUnlisted(ctx context.Context) {
 	if self < 0 {
 		return
 	}
-	for _, v := range slices.Concat(unlisted[:self], unlisted[self+1:], unlisted[self:self+1]) {
+	for _, v := range slices.Concat(unlisted[:self], unlisted[self+1:]) {
 		rp.removeVoter(ctx, v, voters.NotListed)
 	}
+	rp.cfg.Logs.Main.Info("removing this node from the raft voters", "reason", voters.NotListed)
+	rp.leave(ctx)
 }

@@ -157,7 +157,11 @@ func (rp *Manager) StopVoting(ctx context.Context) {
 	}
 	ctx, cancel := context.WithTimeout(ctx, 3*time.Second)
 	defer cancel()
-	if err := rp.raft.Remove(ctx, rp.dir.ID); err != nil {
+	rp.leave(ctx)
+}
+
+func (rp *Manager) leave(ctx context.Context) {
+	if err := rp.raft.Leave(ctx); err != nil {
 		rp.cfg.Logs.Main.Warn("this node still counts toward the quorum of the other Nactor nodes", "err", err)
 	}
 }

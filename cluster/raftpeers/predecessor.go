@@ -69,20 +69,15 @@ func (rp *Manager) ReplacePredecessor(ctx context.Context) (waitsFor string, err
 	return "", nil
 }
 
-// giveUpVote removes this node from the voters until that lasts. The leader adds it again as long as
-// gossip has not told it that the node is leaving.
+// giveUpVote removes this node from the voters with retries: two of them are down already, so one
+// more dead voter can cost the quorum.
 func (rp *Manager) giveUpVote(ctx context.Context) error {
 	rp.dir.Gossip().Announce(func(self *cluster.Member) { self.State = cluster.Leaving })
 	ctx, cancel := context.WithTimeout(ctx, giveUpTimeout)
 	defer cancel()
-	isSelf := func(s quorum.Server) bool { return s.ID == rp.dir.ID }
 	for {
-		err := rp.raft.Remove(ctx, rp.dir.ID)
-		if expired := wake.Sleep(ctx, 2*reconcileInterval); expired != nil {
-			return errors.Join(err, expired)
-		}
-		if !slices.ContainsFunc(rp.raft.Peers(), isSelf) {
-			return nil
+		if err := rp.raft.Leave(ctx); err == nil || wake.Sleep(ctx, reconcileInterval) != nil {
+			return err
 		}
 	}
 }

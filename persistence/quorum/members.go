@@ -220,7 +220,7 @@ func (r *Store) Bootstrap(servers []Server) error {
 
 // AddVoter adds a node to the cluster, or updates a member's address unless AddressOf knows a
 // different one. It may be called on any member, and returns once that member sees the change. A
-// new node must respond to a ping first, and no other member may have its address. Errors have kind
+// new node must accept a ping first, and no other member may have its address. Errors have kind
 // [errdefs.KindInvalid] or [errdefs.KindUnavailable].
 func (r *Store) AddVoter(ctx context.Context, id, addr string) error {
 	return r.requestChange(ctx, "membership change", encodeRequest(opAddVoter, id, addr),
@@ -304,12 +304,12 @@ func (r *Store) addVoterAsLeader(ctx context.Context, id, addr string) error {
 	}
 	if !r.isMember(raft.ServerID(id)) {
 		alone := len(r.Peers()) == 1
-		var flags []string
+		flag := pingAdds
 		if alone {
-			flags = []string{pingInvites}
+			flag = pingInvites
 		}
-		if err := r.ping(ctx, Server{id, addr}, flags...); err != nil {
-			return errdefs.Unavailable("cannot add node %s: it does not respond at %s: %w", id, addr, err)
+		if err := r.ping(ctx, Server{id, addr}, flag); err != nil {
+			return errdefs.Unavailable("cannot add node %s: the ping to %s failed: %w", id, addr, err)
 		}
 		// An offline recovery cannot know the address of its only member, which the new node needs.
 		if alone {

@@ -20,6 +20,13 @@ func (r *Store) Remove(ctx context.Context, id string) error {
 		func() bool { return !r.isMember(raft.ServerID(id)) })
 }
 
+// Leave removes this node like [Store.Remove], and refuses to be added again until it restarts.
+// Otherwise a leader that has not yet heard that it is leaving would end up with a dead voter.
+func (r *Store) Leave(ctx context.Context) error {
+	r.leaving.Store(true)
+	return r.Remove(ctx, r.id.Store)
+}
+
 func (r *Store) removeAsLeader(ctx context.Context, id string) error {
 	if r.raft.State() != raft.Leader {
 		return errNotLeader

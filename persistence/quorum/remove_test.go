@@ -1,6 +1,8 @@
 package quorum
 
 import (
+	"fmt"
+	"strings"
 	"testing"
 
 	"github.com/hashicorp/raft"
@@ -33,4 +35,25 @@ func TestLeaderIsRemovedByItsSuccessor(t *testing.T) {
 			}
 		}
 	})
+}
+
+func TestLeavingNodeRefusesToBeAdded(t *testing.T) {
+	t.Parallel()
+	for _, size := range []int{2, 3} { // a sole voter sends another ping
+		t.Run(fmt.Sprint(size), func(t *testing.T) {
+			inVirtualTime(t, func(t *testing.T) {
+				c := newTestCluster(t, size, nil)
+				leader := c.leader()
+				leaving := c.follower()
+				if err := leaving.Leave(t.Context()); err != nil {
+					t.Fatal(err)
+				}
+				err := leader.AddVoter(t.Context(), leaving.NodeID(), leaving.addr)
+				refused := err != nil && strings.Contains(err.Error(), "it is leaving")
+				if !refused || len(leader.Peers()) != size-1 {
+					t.Errorf("AddVoter: %v; members %v", err, leader.Peers())
+				}
+			})
+		})
+	}
 }

@@ -19,7 +19,7 @@ const (
 	opApply    = 1 // a command
 	opAddVoter = 2 // id, address
 	opRemove   = 3 // id
-	opPing     = 4 // id; id of the sender; optionally pingInvites
+	opPing     = 4 // id; id of the sender; optionally pingAdds or pingInvites
 	opList     = 5 // id; a response continues with addresses, separated by spaces
 	opTransfer = 6 // id
 
@@ -28,7 +28,9 @@ const (
 	statusUnavailable = 2
 	statusInvalid     = 3
 
-	// pingInvites says that the sender is the only voter, and is about to add the node. 0.5.0 ignores it.
+	// pingAdds says that the sender is about to add the node. 0.6.0 ignores it.
+	pingAdds = "adds"
+	// pingInvites is pingAdds from the only voter. 0.5.0 ignores it.
 	pingInvites = "invites"
 
 	forwardVersion = 1
@@ -109,8 +111,12 @@ func (r *Store) Serve(ctx context.Context, body []byte) []byte {
 			return encodeResponse(errdefs.Unavailable("another node, %s, is at that address", r.id.Store))
 		}
 		from := string(rest.Bytes(entries.MaxNodeID))
+		flag := string(rest.Bytes(entries.MaxNodeID))
+		if adds := flag == pingAdds || flag == pingInvites; adds && r.leaving.Load() {
+			return encodeResponse(errdefs.Unavailable("it is leaving the cluster"))
+		}
 		err := r.servePing(from)
-		if err == nil && string(rest.Bytes(entries.MaxNodeID)) == pingInvites {
+		if err == nil && flag == pingInvites {
 			r.inviter.Store(&from)
 		}
 		return encodeResponse(err)

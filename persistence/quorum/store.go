@@ -219,6 +219,7 @@ type Store struct {
 	lastContact    atomic.Pointer[time.Time] // when the leader last responded
 	missedPings    atomic.Int32              // ticks of [Store.pingLeader] since then
 	abstains       atomic.Bool               // stays out of elections until a torn log is repaired
+	leaving        atomic.Bool               // see [Store.Leave]
 	failure        atomic.Pointer[error]
 	failed         chan struct{} // closed when failure is set
 	compact        wake.Signal
