@@ -72,6 +72,7 @@ func startFleet(t *testing.T, s *servers, sdk string) *fleet {
 	consumer := f.startClient(t, sdk)
 	old := f.startClient(t, oldSDK)
 	f.populate(t, provider, consumer, old)
+	f.repair(t) // Nacos 1.4 can lose its first persistent writes, and a subscriber would keep the empty list
 	t.Log(len(f.services), "services are registered")
 
 	var running sync.WaitGroup

@@ -100,13 +100,16 @@ func (d *damage) check(t *testing.T) {
 }
 
 // assess sums up a phase that ended with the given audit. copied says that the new servers started from a copy.
-func (j *journal) assess(t *testing.T, audit []mismatch, copied bool) *damage {
+func (j *journal) assess(t *testing.T, nodes int, audit []mismatch, copied bool) *damage {
 	j.mu.Lock()
 	defer j.mu.Unlock()
 	d := &damage{phase: t.Name(), writes: j.writes, waits: maps.Clone(j.waits)}
 	for addr, outage := range j.outages {
 		t.Logf("%s did not respond from %s to %s", addr, outage.from.Format(clock), outage.to.Format(clock))
 		d.addOutage(outage)
+	}
+	if len(j.outages) < nodes { // one of them always responded
+		d.pause.from = d.pause.to
 	}
 	missed := map[*entry]mismatch{}
 	excuse := func(m mismatch) bool {
