@@ -29,6 +29,7 @@ func TestReleasedMembers(t *testing.T) {
 		"04ea347-cluster": 11, "2dae55d-cluster": 11, "aeae40a-cluster": 11, "386d214-cluster": 11,
 		"a713ab3-cluster": 13,
 		"7681234-cluster": 13,
+		"b5bace6-cluster": 13,
 	} {
 		t.Run(fixture, func(t *testing.T) {
 			dirs, err := filepath.Glob(filepath.Join(proctest.Unpack(t, fixture), "*", "data"))

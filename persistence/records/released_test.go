@@ -41,7 +41,9 @@ func TestReleasedRecords(t *testing.T) {
 		"a713ab3-standalone":    counts(11, 35, 18, 83),
 		"a713ab3-cluster":       counts(11, 35, 18, 100),
 		"7681234-standalone":    counts(11, 35, 18, 84),
+		"b5bace6-standalone":    counts(11, 35, 18, 84),
 		"7681234-cluster":       counts(11, 35, 18, 101),
+		"b5bace6-cluster":       counts(11, 35, 18, 101),
 	} {
 		t.Run(fixture, func(t *testing.T) {
 			dirs, err := filepath.Glob(filepath.Join(proctest.Unpack(t, fixture), "*", "data"))

@@ -16,6 +16,7 @@ func TestReleasedHomes(t *testing.T) {
 		"04ea347-standalone": 11, "2dae55d-standalone": 11, "aeae40a-standalone": 11, "386d214-standalone": 11,
 		"a713ab3-standalone": 13,
 		"7681234-standalone": 13,
+		"b5bace6-standalone": 13,
 	} {
 		t.Run(fixture, func(t *testing.T) {
 			dirs, err := filepath.Glob(filepath.Join(proctest.Unpack(t, fixture), "*", "data"))

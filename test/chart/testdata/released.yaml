@@ -77,7 +77,7 @@ metadata:
     app.kubernetes.io/name: nactor
     app.kubernetes.io/instance: "nactor"
   annotations:
-    checksum/pod: "9afbc46708ccc8e837e7de752c4a76e9c7a9c859af0a1d68e7e722b2c2592805"
+    checksum/pod: "00d1c0bf7d24e15a8f902a8c71c8b72e1e6f24e26fb58fa2e0a3a9277b687f85"
 spec:
   serviceName: nactor-nodes
   replicas: 3
@@ -114,7 +114,7 @@ spec:
                   matchLabels: {app: nactor}
       containers:
         - name: nactor
-          image: "nactor:0.6.0"
+          image: "nactor:0.7.0"
           imagePullPolicy: IfNotPresent
           env:
             - {name: MODE, value: cluster}
@@ -155,7 +155,7 @@ spec:
               memory: 1Gi
             requests:
               cpu: 500m
-              memory: 256Mi
+              memory: 512Mi
           securityContext:
             allowPrivilegeEscalation: false
             readOnlyRootFilesystem: true
