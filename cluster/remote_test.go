@@ -18,3 +18,13 @@ func TestRemoteNodeOwnsServicesBesideOlderRelease(t *testing.T) {
 		}
 	}
 }
+
+func TestRemoteNodeOwnsServicesWhileNearOnesAreUnready(t *testing.T) {
+	ms := newMembers([]*Member{
+		{ID: "near", Status: Alive, State: Joining, Protocols: protocol.Supported()},
+		{ID: "far", Status: Alive, State: Ready, Protocols: protocol.Supported(), Remote: true},
+	}, "far", nil)
+	if got := ms.Ring().Owners(); len(got) != 1 {
+		t.Errorf("the owners are %q, want far", got)
+	}
+}
