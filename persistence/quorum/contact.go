@@ -1,6 +1,7 @@
 package quorum
 
 import (
+	"sync/atomic"
 	"time"
 
 	"github.com/hashicorp/raft"
@@ -62,10 +63,17 @@ func (r *Store) countSeen(members []Server, within time.Duration) int {
 func (r *Store) pingLeader() {
 	t := time.NewTicker(r.opt.Heartbeat / 2)
 	defer t.Stop()
+	var responded atomic.Pointer[time.Time]
 	for {
 		changed := r.leader.Next()
-		if leader, ok := r.Leader(); ok && r.ping(r.ctx, leader) == nil && r.hearsLeader() {
-			r.lastContact.Store(new(time.Now()))
+		if leader, ok := r.Leader(); ok {
+			select {
+			case <-r.startPing(leader, &responded):
+			case <-time.After(r.pingTimeout()):
+			}
+		}
+		if at := responded.Load(); at != nil && at != r.lastContact.Load() && r.hearsLeader() {
+			r.lastContact.Store(at)
 			r.missedPings.Store(0)
 		}
 		select {
@@ -76,6 +84,19 @@ func (r *Store) pingLeader() {
 			return
 		}
 	}
+}
+
+// startPing pings the leader, and returns a channel that is closed afterwards. The next ping need not
+// wait for it. A late response is contact too, and keeps a connection that would take longer to replace.
+func (r *Store) startPing(leader Server, responded *atomic.Pointer[time.Time]) <-chan struct{} {
+	done := make(chan struct{})
+	r.calls.Go(func() {
+		defer close(done)
+		if r.pingWithin(r.ctx, r.opt.Timeout, leader) == nil {
+			responded.Store(new(time.Now()))
+		}
+	})
+	return done
 }
 
 // hearsLeader reports whether this node receives heartbeats, or leads and gets a quorum's responses. A

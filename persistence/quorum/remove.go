@@ -5,6 +5,7 @@ import (
 	"slices"
 	"sync"
 	"sync/atomic"
+	"time"
 
 	"github.com/hashicorp/raft"
 
@@ -75,10 +76,16 @@ func (r *Store) CheckRemovable(ctx context.Context, id string) error {
 
 // ping checks that a node is alive. It fails if a different node is at its address.
 func (r *Store) ping(ctx context.Context, s Server, flags ...string) error {
+	return r.pingWithin(ctx, r.pingTimeout(), s, flags...)
+}
+
+func (r *Store) pingTimeout() time.Duration { return r.opt.Timeout / 3 }
+
+func (r *Store) pingWithin(ctx context.Context, timeout time.Duration, s Server, flags ...string) error {
 	if s.ID == r.id.Store {
 		return nil
 	}
-	ctx, cancel := context.WithTimeout(ctx, r.opt.Timeout/3)
+	ctx, cancel := context.WithTimeout(ctx, timeout)
 	defer cancel()
 	b, err := r.transport.Call(ctx, s.ID, s.Addr, encodeRequest(opPing, append([]string{s.ID, r.id.Store}, flags...)...))
 	if err != nil {

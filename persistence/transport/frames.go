@@ -68,12 +68,13 @@ func readFrame(r io.Reader, limit int) ([]byte, error) {
 	return body, nil
 }
 
-// streamForwarder is a [Forwarder] over raft's stream layer. It keeps one connection open.
+// streamForwarder is a [Forwarder] over raft's stream layer. It keeps up to maxPool connections to
+// one member open, because writes and pings overlap, and a handshake takes long on busy nodes.
 type streamForwarder struct {
 	m *mux
 
 	mu   sync.Mutex
-	idle net.Conn
+	idle []net.Conn
 	to   string
 }
 
@@ -133,15 +134,7 @@ func abort(c net.Conn) {
 }
 
 func (s *streamForwarder) connect(ctx context.Context, address string) (c net.Conn, reused bool, err error) {
-	s.mu.Lock()
-	c, to := s.idle, s.to
-	s.idle = nil
-	if c != nil && to != address {
-		c.Close()
-		c = nil
-	}
-	s.mu.Unlock()
-	if c != nil {
+	if c := s.take(address); c != nil {
 		return c, true, nil
 	}
 	timeout := 5 * time.Second
@@ -152,14 +145,30 @@ func (s *streamForwarder) connect(ctx context.Context, address string) (c net.Co
 	return c, false, err
 }
 
+// take returns the idle connection to an address that was used last, or nil. It closes those to another.
+func (s *streamForwarder) take(address string) (c net.Conn) {
+	s.mu.Lock()
+	defer s.mu.Unlock()
+	if s.to != address {
+		for _, other := range s.idle {
+			other.Close()
+		}
+		s.idle, s.to = nil, address
+	}
+	if last := len(s.idle) - 1; last >= 0 {
+		c, s.idle = s.idle[last], s.idle[:last]
+	}
+	return c
+}
+
 func (s *streamForwarder) keep(c net.Conn, address string) {
 	s.mu.Lock()
 	defer s.mu.Unlock()
-	if s.idle != nil || s.m.isClosed() {
+	if s.to != address || len(s.idle) == maxPool || s.m.isClosed() {
 		c.Close()
 		return
 	}
-	s.idle, s.to = c, address
+	s.idle = append(s.idle, c)
 }
 
 // serveForward serves the requests of one connection.
