@@ -7,8 +7,9 @@
 //	1-4  releases before 0.4.0; no longer supported
 //	5    0.4.0: the switch to 2.0 hides twins instead of deleting them; every store has an id
 //	6    0.6.0: a node confirms that it serves a config; each one that supports this is asked
-//	7    after 0.6.0: an owner resets overrides, and refreshes the values that they inherit;
+//	7    0.7.0: an owner resets overrides, and refreshes the values that they inherit;
 //	     remote nodes own no services; a node relays raft connections, and transfers leadership on request
+//	8    0.8.0: a node acknowledges a raft request while it arrives
 //
 // # Adding or changing a message
 //
@@ -38,8 +39,8 @@ import (
 )
 
 // spoken is the range of versions that this binary supports. Tests simulate a later release by
-// overriding it: go build -ldflags '-X nactor/cluster/protocol.spoken=8-9'.
-var spoken = "5-7"
+// overriding it: go build -ldflags '-X nactor/cluster/protocol.spoken=9-10'.
+var spoken = "5-8"
 
 // ConfirmsConfigs is the version from which a node answers ConfigsVisibleQuery.
 const ConfirmsConfigs = 6
@@ -50,6 +51,9 @@ const RefreshesOverrides = 7
 // Zones is the version from which a node knows remote nodes, relays raft connections, and transfers
 // leadership on request.
 const Zones = 7
+
+// RaftAcks is the version from which a node acknowledges a raft request while it arrives.
+const RaftAcks = 8
 
 // OldestRelease is the oldest release that has a version in common with this binary.
 const OldestRelease = "0.4.0"

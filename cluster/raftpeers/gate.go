@@ -84,6 +84,12 @@ func (g Gate) IsRemote(id string) bool {
 	return m != nil && m.Remote && g.Cluster.Membership().Members().Protocol() >= protocol.Zones
 }
 
+// AllSendAcks reports whether all nodes acknowledge a raft request while it arrives.
+func (g Gate) AllSendAcks() bool {
+	gossip := g.Cluster.Membership()
+	return gossip != nil && gossip.Members().Protocol() >= protocol.RaftAcks
+}
+
 // MayCampaign reports whether this node may ask for votes. Raft knows nodes by their ids, so a node
 // that runs on a copy of the leader's home would be elected in its place.
 func (g Gate) MayCampaign() bool {

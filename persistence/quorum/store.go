@@ -64,6 +64,9 @@ type Options struct {
 	MayCampaign func() bool
 	// IsRemote, if set, reports whether a member is the last choice as a leader. It must not block.
 	IsRemote func(id string) bool
+	// AllSendAcks, if set, reports whether all members acknowledge a raft request while it arrives. It
+	// must not block.
+	AllSendAcks func() bool
 	// Relays, if set, lets messages on Stream take a route around a broken link.
 	Relays *transport.Relays
 
@@ -360,6 +363,7 @@ func (r *Store) transportNode(logger *raftLogger) transport.Node {
 		Abstains:    r.Abstains,
 		MayCampaign: r.opt.MayCampaign,
 		Gossip:      r.opt.Gossip,
+		AllSendAcks: r.opt.AllSendAcks,
 		Relays:      r.opt.Relays,
 		AddressOf:   func(id raft.ServerID) (string, bool) { return r.opt.EndpointOf(string(id)) },
 		CheckPeer:   func(id raft.ServerID) error { return r.admit(string(id)) },

@@ -15,10 +15,11 @@ import (
 
 // The first byte of a connection between members identifies its kind.
 const (
-	kindRaft    = 'R'
-	kindForward = 'F'
-	kindRelay   = 'V' // see relay.go
-	KindGossip  = 'G' // see [Node.Gossip]
+	kindRaft      = 'R'
+	kindAckedRaft = 'A' // see acks.go
+	kindForward   = 'F'
+	kindRelay     = 'V' // see relay.go
+	KindGossip    = 'G' // see [Node.Gossip]
 )
 
 // Limits on what unauthenticated peers can hold open.
@@ -36,6 +37,7 @@ type mux struct {
 	serve  func(request []byte) []byte
 	gossip func(net.Conn) // may be nil
 	router *router        // may be nil
+	acks   func() bool    // may be nil
 	log    func(string, ...any)
 
 	accepted chan net.Conn
@@ -57,9 +59,10 @@ type muxConn struct {
 	peeked   []byte       // consumed by route, returned by the next Read
 	lastRead atomic.Int64 // Unix nanoseconds
 
-	to      raft.ServerAddress // of an outbound connection
-	idle    atomic.Bool        // nothing was written since the last read
-	retired atomic.Bool        // it takes an old route, and is closed instead of being reused
+	to          raft.ServerAddress // of an outbound connection
+	requestedAt atomic.Int64       // when the last request began, in Unix nanoseconds
+	idle        atomic.Bool        // nothing was written since the last read
+	retired     atomic.Bool        // it takes an old route, and is closed instead of being reused
 }
 
 func newMux(stream raft.StreamLayer, serve func([]byte) []byte, log func(string, ...any)) *mux {
@@ -148,8 +151,12 @@ func (m *mux) route(s *muxConn) error {
 		}
 	}
 	_ = s.Conn.SetReadDeadline(time.Time{})
-	s.lastRead.Store(time.Now().UnixNano())
+	s.touch()
 	s.kind, s.peeked = b[0], b[1:]
+	acked := s.kind == kindAckedRaft
+	if acked {
+		s.kind = kindRaft // they share a limit
+	}
 	if err := m.admit(s); err != nil {
 		return err
 	}
@@ -169,7 +176,7 @@ func (m *mux) route(s *muxConn) error {
 		return nil
 	}
 	select {
-	case m.accepted <- s:
+	case m.accepted <- &receiverConn{Conn: s, sendsAcks: acked}:
 		return nil
 	case <-m.closed:
 		return s.Close()
@@ -216,6 +223,9 @@ func (m *mux) removePending(s *muxConn) {
 	}
 }
 
+// touch records that data has arrived.
+func (c *muxConn) touch() { c.lastRead.Store(time.Now().UnixNano()) }
+
 // Read implements [net.Conn].
 func (c *muxConn) Read(p []byte) (int, error) {
 	if len(c.peeked) > 0 && len(p) > 0 {
@@ -225,59 +235,25 @@ func (c *muxConn) Read(p []byte) (int, error) {
 	}
 	n, err := c.Conn.Read(p)
 	if n > 0 {
-		c.lastRead.Store(time.Now().UnixNano())
+		c.touch()
 		c.idle.Store(true)
 	}
 	if c.to != "" && errors.Is(err, os.ErrDeadlineExceeded) {
-		c.m.closeIdle(c.to)
+		c.m.closeIdle(c.to, time.Unix(0, c.requestedAt.Load()))
 	}
 	return n, err
 }
 
 // Write implements [net.Conn].
 func (c *muxConn) Write(p []byte) (int, error) {
-	if c.idle.Swap(false) && c.retired.Load() {
-		return 0, net.ErrClosed
+	if c.idle.Load() {
+		if c.retired.Load() {
+			return 0, net.ErrClosed
+		}
+		c.requestedAt.Store(time.Now().UnixNano())
+		c.idle.Store(false)
 	}
 	return c.Conn.Write(p)
-}
-
-// closeIdle closes the pooled connections to a peer that has timed out. During a partition each of
-// them would take a full timeout to fail, and after it TCP's retransmission backoff would keep them
-// stalled.
-func (m *mux) closeIdle(to raft.ServerAddress) {
-	for _, c := range m.outbound(to) {
-		if c.idle.Load() {
-			abort(c)
-		}
-	}
-}
-
-// rerouted ends the connections of a peer's previous route. A relay that is no longer needed may finish
-// the requests in progress, such as a snapshot.
-func (m *mux) rerouted(to, via string) {
-	if via != "" {
-		m.log("a raft link is broken: relaying through another node", "to", to, "through", via)
-	}
-	for _, c := range m.outbound(raft.ServerAddress(to)) {
-		if via == "" {
-			c.retired.Store(true)
-		} else {
-			abort(c)
-		}
-	}
-}
-
-// outbound returns the connections that this node has opened to a peer.
-func (m *mux) outbound(to raft.ServerAddress) (all []*muxConn) {
-	m.mu.Lock()
-	defer m.mu.Unlock()
-	for c := range m.open[0] {
-		if c.to == to {
-			all = append(all, c)
-		}
-	}
-	return all
 }
 
 // Close implements [net.Conn].
@@ -310,6 +286,9 @@ func (m *mux) Accept() (net.Conn, error) {
 
 // Dial implements [raft.StreamLayer] for raft.
 func (m *mux) Dial(to raft.ServerAddress, timeout time.Duration) (net.Conn, error) {
+	if m.acks != nil && m.acks() {
+		return m.dial(to, timeout, kindAckedRaft)
+	}
 	return m.dial(to, timeout, kindRaft)
 }
 
@@ -319,6 +298,11 @@ func (m *mux) dial(to raft.ServerAddress, timeout time.Duration, kind byte) (net
 		return nil, err
 	}
 	s := &muxConn{Conn: c, m: m, to: to}
+	s.touch() // by the handshake
+	s.idle.Store(true)
+	if kind == kindAckedRaft {
+		s.Conn = &senderConn{Conn: c, onAck: s.touch}
+	}
 	m.mu.Lock()
 	defer m.mu.Unlock()
 	if m.isClosed() {

@@ -77,13 +77,13 @@ func (r *router) serveRelay(from net.Conn) error {
 	_ = from.SetReadDeadline(time.Time{})
 	kind := header[0]
 	addr := string(header[1:])
-	if kind != kindProbe && kind != kindRaft && kind != kindForward {
+	if kind != kindProbe && kind != kindRaft && kind != kindAckedRaft && kind != kindForward {
 		return errors.New("this kind of connection is not relayed")
 	}
 	if !r.IsMember(addr) {
 		return fmt.Errorf("cannot relay to %.64q: no member has that address", addr)
 	}
-	ctx, cancel := context.WithTimeout(r.ctx, probeTimeout)
+	ctx, cancel := context.WithTimeout(r.ctx, handshakeTimeout)
 	defer cancel()
 	to, err := r.connectDirectly(ctx, addr, kind)
 	if err != nil {
@@ -103,7 +103,7 @@ func (r *router) serveRelay(from net.Conn) error {
 
 // relayRequests copies what the sender writes, until it stops. The sender reports errors.
 func relayRequests(to, from net.Conn, kind byte) {
-	if kind == kindRaft {
+	if kind != kindForward {
 		_, _ = io.Copy(to, from)
 		return
 	}

@@ -3,19 +3,22 @@ package transport
 import (
 	"context"
 	"net"
+	"slices"
 	"sync"
+	"sync/atomic"
 	"time"
 
 	"nactor/internal/sys/wake"
 )
 
-// A relay is in use after overdueAfter and one probeTimeout, which is within the default election timeout.
+// A relay is in use after overdueAfter and twice the headStart, which is within the default election timeout.
 const (
 	overdueAfter  = 500 * time.Millisecond // how long a request may take before its link is probed
-	probeTimeout  = time.Second            // for each hop
 	probeInterval = time.Second
-	// stableProbes must succeed in a row before a relay is left, because each change aborts connections.
+	// stableProbes must succeed in a row, each within probeTimeout, before a relay that works is left.
+	// Each change replaces all connections.
 	stableProbes = 3
+	probeTimeout = time.Second
 )
 
 // router finds a way to a member whose direct link is broken, through a third member. Raft would
@@ -23,8 +26,7 @@ const (
 // time, the router sends nothing.
 type router struct {
 	*Relays
-	// changed is called after the route to an address has changed. via is empty for the direct link.
-	changed func(to, via string)
+	conns connections
 
 	ctx     context.Context
 	cancel  context.CancelFunc
@@ -34,15 +36,27 @@ type router struct {
 	routes map[string]*route // by address
 }
 
+// connections are those that this node has opened to other members, by address.
+type connections interface {
+	// flowing reports whether the current route has delivered data since an instant, and has done so
+	// for each request that was waiting then. A link may drop only large packets.
+	flowing(to string, since time.Time) bool
+	// rerouted retires the connections of the previous route. They finish their requests, such as a snapshot.
+	rerouted(to, via string)
+	// abortSilent aborts the retired connections that have received nothing since an instant.
+	abortSilent(to string, since time.Time)
+}
+
 type route struct {
-	via     string
+	via     string       // the relay; empty for the direct link
+	dials   atomic.Int32 // in progress; a firewall may drop only new connections
 	probing bool
 	current context.Context // ends when via changes
 	replace context.CancelFunc
 }
 
-func newRouter(relays *Relays, changed func(to, via string)) *router {
-	r := &router{Relays: relays, changed: changed, routes: map[string]*route{}}
+func newRouter(relays *Relays, conns connections) *router {
+	r := &router{Relays: relays, conns: conns, routes: map[string]*route{}}
 	r.ctx, r.cancel = context.WithCancel(context.Background())
 	return r
 }
@@ -60,11 +74,14 @@ func (r *router) routeTo(to string) *route {
 // dial connects by the current route. It fails as soon as that changes.
 func (r *router) dial(to string, timeout time.Duration, kind byte) (net.Conn, error) {
 	r.mu.Lock()
-	route := *r.routeTo(to)
+	route := r.routeTo(to)
+	via, current := route.via, route.current
 	r.mu.Unlock()
-	ctx, cancel := context.WithTimeout(route.current, timeout)
+	route.dials.Add(1)
+	defer route.dials.Add(-1)
+	ctx, cancel := context.WithTimeout(current, timeout)
 	defer cancel()
-	return r.connect(ctx, route.via, to, kind)
+	return r.connect(ctx, via, to, kind)
 }
 
 // watch makes a request, and probes its link if it is overdue, or fails before ctx ends. r may be nil.
@@ -91,26 +108,50 @@ func (r *router) suspect(to string) {
 
 // maintain keeps a route up to date, until the direct link works or the member is dead.
 func (r *router) maintain(to string, route *route) {
-	succeeded := 0
+	directProbes := 0 // that have succeeded in a row, while a relay is in use
 	for settled := false; !settled && r.ctx.Err() == nil; {
-		candidates := r.Candidates(to)
-		succeeded++
-		if len(candidates) > 0 && !r.probe("", to) {
-			succeeded = 0
+		relays := r.Candidates(to)
+		if route.via != "" && len(relays) > 0 && r.probeWithin(probeTimeout, "", to) {
+			directProbes++
+		} else {
+			directProbes = 0
 		}
-		direct := succeeded >= stableProbes || (succeeded > 0 && route.via == "")
-		settled = len(candidates) == 0 || direct
-		switch {
-		case settled:
+		if len(relays) == 0 || directProbes >= stableProbes {
 			r.reroute(to, route, "")
-		case route.via == "" || !r.probe(route.via, to):
-			r.reroute(to, route, r.fastest(candidates, to))
+			settled = true
+		} else {
+			works := r.check(to, route, relays)
+			settled = works && route.via == ""
 		}
 		_ = wake.Sleep(r.ctx, probeInterval) // also once it is settled, which limits the rate of probes
 	}
 	r.mu.Lock()
 	defer r.mu.Unlock()
 	route.probing = false
+}
+
+// check reports whether a probe gets through on the current route. If it loses the race against
+// another route, that one takes over, unless the probe is merely late and all requests make progress.
+func (r *router) check(to string, route *route, relays []string) (works bool) {
+	began := time.Now()
+	rivals := slices.DeleteFunc(append([]string{""}, relays...), func(via string) bool { return via == route.via })
+	outcome, winner := r.race(to, route.via, rivals)
+	switch {
+	case outcome == won:
+		return true
+	case outcome == undecided:
+		return false
+	case outcome == late && route.dials.Load() == 0 && r.conns.flowing(to, began):
+		return false
+	}
+	r.reroute(to, route, winner)
+	// A refusal ends the race before an open connection has had time to show that it works.
+	if early := overdueAfter - time.Since(began); early > 0 {
+		r.conns.abortSilent(to, began.Add(-early))
+		_ = wake.Sleep(r.ctx, early)
+	}
+	r.conns.abortSilent(to, began)
+	return false
 }
 
 // reroute sets the relay of a route. Only the goroutine that maintains the route calls it.
@@ -123,42 +164,7 @@ func (r *router) reroute(to string, route *route, via string) {
 	route.replace()
 	route.current, route.replace = context.WithCancel(r.ctx)
 	r.mu.Unlock()
-	r.changed(to, via)
-}
-
-// probe reports whether a member accepts connections, through a relay unless via is empty.
-func (r *router) probe(via, to string) bool {
-	timeout := probeTimeout
-	if via != "" {
-		timeout *= 2
-	}
-	ctx, cancel := context.WithTimeout(r.ctx, timeout)
-	defer cancel()
-	c, err := r.connect(ctx, via, to, kindProbe)
-	if err == nil {
-		c.Close()
-	}
-	return err == nil
-}
-
-// fastest returns the relay that reaches a member first, or "" if none does.
-func (r *router) fastest(candidates []string, to string) string {
-	results := make(chan string, len(candidates))
-	for _, via := range candidates {
-		r.running.Go(func() {
-			if r.probe(via, to) {
-				results <- via
-			} else {
-				results <- ""
-			}
-		})
-	}
-	for range candidates {
-		if via := <-results; via != "" {
-			return via
-		}
-	}
-	return ""
+	r.conns.rerouted(to, via)
 }
 
 // stop ends all probes, dials and relayed connections, without waiting for them.

@@ -82,6 +82,7 @@ type Node struct {
 	CheckLog    func(*raft.AppendEntriesRequest) error // optional: fails if the entries must not be stored
 	Serve       func(request []byte) []byte
 	Gossip      func(net.Conn)                    // optional: takes over a connection of [KindGossip], and may block
+	AllSendAcks func() bool                       // optional: all members accept and relay connections of kindAckedRaft
 	Relays      *Relays                           // optional
 	Warn        func(message string, args ...any) // for events that any peer can trigger
 }
@@ -92,18 +93,19 @@ var (
 	_ raft.WithClose   = (*Transport)(nil)
 )
 
-// rpcTimeout limits an RPC, including the peer's fsync.
+// rpcTimeout is how long an RPC may make no progress, as during the peer's fsync.
 const rpcTimeout = 5 * time.Second
 
-// maxPool is the number of idle connections that raft keeps to each member.
+// maxPool is the number of idle connections that raft, or the forwarder, keeps to a member.
 const maxPool = 3
 
 // Open returns a transport over stream. It accepts connections after [Transport.Start].
 func Open(stream raft.StreamLayer, n Node, logger hclog.Logger) (*Transport, error) {
 	m := newMux(stream, n.Serve, n.Warn)
 	m.gossip = n.Gossip
+	m.acks = n.AllSendAcks
 	if n.Relays != nil {
-		m.router = newRouter(n.Relays, m.rerouted)
+		m.router = newRouter(n.Relays, m)
 	}
 	t, err := Wrap(raft.NewNetworkTransportWithConfig(&raft.NetworkTransportConfig{
 		Stream: m, MaxPool: maxPool, MaxRPCsInFlight: 1, Timeout: rpcTimeout, Logger: logger,
@@ -402,8 +404,7 @@ func (t *Transport) begin() bool {
 }
 
 // maxSendBytes limits the entries in an outgoing message, unless a single one is larger. A member
-// that was down gets many at a time, and must receive them within rpcTimeout even over a slow
-// network.
+// that was down gets many at a time. It holds them in memory, and must store them within rpcTimeout.
 const maxSendBytes = entries.MaxSize
 
 // limitEntries drops the entries that exceed maxSendBytes. Raft looks at what was sent and sends

@@ -60,7 +60,7 @@ func (p *snapshotPeer) InstallSnapshot(raft.ServerID, raft.ServerAddress, *raft.
 	return nil
 }
 
-// A lagging member is sent no more at a time than a slow network can deliver before the timeout.
+// A lagging member is sent no more at a time than it can store before the timeout.
 func TestLimitEntries(t *testing.T) {
 	entries := func(sizes ...int) *raft.AppendEntriesRequest {
 		m := &raft.AppendEntriesRequest{}
@@ -149,7 +149,8 @@ func (listenOnly) Dial(raft.ServerAddress, time.Duration) (net.Conn, error) {
 	return nil, errors.New("dialing is disabled")
 }
 
-// After a timeout the pooled connections to a peer are closed, but not one that is in use.
+// After a timeout the pooled connections to a peer are closed, but not one that is in use, or that
+// has worked meanwhile.
 func TestTimeoutClosesIdleConnections(t *testing.T) {
 	m := newMux(nil, nil, nil)
 	conn := func(idle bool) *muxConn {
@@ -160,9 +161,11 @@ func TestTimeoutClosesIdleConnections(t *testing.T) {
 		return c
 	}
 	stalled, pooled, busy := conn(false), conn(true), conn(false)
+	working := conn(true)
+	working.touch()
 	_ = stalled.SetDeadline(time.Now())
 	_, _ = stalled.Read(make([]byte, 1))
-	if m.open[0][pooled] || !m.open[0][busy] {
-		t.Errorf("open: the pooled connection %v, the busy one %v", m.open[0][pooled], m.open[0][busy])
+	if m.open[0][pooled] || !m.open[0][busy] || !m.open[0][working] {
+		t.Errorf("open: the pooled connection %v, the busy one %v, the working one %v", m.open[0][pooled], m.open[0][busy], m.open[0][working])
 	}
 }
