@@ -58,9 +58,11 @@ type Config struct {
 
 	// The remaining fields are for cluster mode.
 
-	Peers   Peers // nil if standalone
-	MinAcks int   // other nodes that must have a change before it is acknowledged
-	Log     Log
+	Peers Peers // nil if standalone
+	// Arriving reports whether a message from a node is arriving slowly. It may be nil.
+	Arriving func(from string) bool
+	MinAcks  int // other nodes that must have a change before it is acknowledged
+	Log      Log
 	// Members returns the ids of all cluster members, reachable or not. If it is nil, the current
 	// peers are taken to be all.
 	Members func() []string
@@ -111,7 +113,7 @@ func NewServices(cfg Config) *Services {
 	if !standalone {
 		send = cfg.Peers.Send
 	}
-	s.Mesh = mesh.New(send, cfg.Clock.Now)
+	s.Mesh = mesh.New(send, cfg.Arriving, cfg.Clock.Now)
 	send = s.Mesh.Send
 	s.time = clock.NewCluster(cfg.Self+cfg.Wall.String(), cfg.Wall)
 
@@ -120,7 +122,7 @@ func NewServices(cfg Config) *Services {
 	s.replicator = replication.New(replication.Config{
 		Logger: cfg.Logger, Clock: cfg.Clock, Time: s.time, Views: cfg.Views, MinAcks: cfg.MinAcks, Send: send,
 		Owner: s.Table.Owner, Self: cfg.Self,
-		Changed: s.Host.Changed, OnUnresponsive: cfg.OnUnresponsive, Stalled: s.Stalled,
+		Changed: s.Host.Changed, OnUnresponsive: cfg.OnUnresponsive, Stalled: s.Stalled, Arriving: cfg.Arriving,
 	}, s.Table.Notify)
 	s.Host.Configure(service.Config{
 		Logger: cfg.Logger, Clock: cfg.Clock, Time: s.time, Store: cfg.Store, Views: cfg.Views, Rules: cfg.Rules,

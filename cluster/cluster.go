@@ -35,6 +35,8 @@ type Config struct {
 	// Remote holds the options of Proto.Actor's remote: which peers may connect and which messages
 	// are accepted.
 	Remote []remote.ConfigOption
+	// Arriving reports whether a message from an actor address is arriving slowly.
+	Arriving func(addr string) bool
 	// StartRemote, if set, replaces Proto.Actor's remote in a simulation.
 	StartRemote func(*actor.ActorSystem)
 	// Inboxes are the handlers for messages from other nodes, by inbox name. Each runs on its own
@@ -58,6 +60,7 @@ type Cluster struct {
 	membership atomic.Pointer[Membership] // nil in standalone mode, and before joining
 	started    chan struct{}              // closed when Proto.Actor's StartMember has returned
 	self       string
+	arriving   func(addr string) bool
 	onLost     atomic.Pointer[func(string)]
 }
 
@@ -106,6 +109,7 @@ func (c *Cluster) Start(cfg Config) (err error) {
 	}, cfg.Remote...)...)
 	rc.MaxRetryCount = 1 // the writer sleeps between attempts, which blocks its mailbox
 	c.self = self.ID
+	c.arriving = cfg.Arriving
 	owned := func(identity string) bool {
 		m := c.Membership()
 		return m != nil && m.Members().Ring().Owner(naming.PartitionOf(identity)) == self.ID

@@ -73,6 +73,17 @@ func (c *Cluster) Send(to, name string, message proto.Message) {
 	c.System().Root.RequestWithCustomSender(actor.NewPID(m.RemoteAddr(), InboxPrefix+name), message, sender)
 }
 
+// Arriving reports whether a message from a node is arriving slowly, as a large one does on a thin link.
+// Later messages wait behind it.
+func (c *Cluster) Arriving(from string) bool {
+	ms := c.Membership()
+	if ms == nil || c.arriving == nil {
+		return false
+	}
+	m := ms.Members().Find(from)
+	return m != nil && c.arriving(m.RemoteAddr())
+}
+
 // RemoteEndpoint returns the address to dial for an actor address; see [Members.RemoteEndpoint].
 func (c *Cluster) RemoteEndpoint(addr string) string {
 	if ms := c.Membership(); ms != nil {

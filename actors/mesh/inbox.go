@@ -16,10 +16,9 @@ func (m *Mesh) Inboxes(handlers map[string]func(from string, message proto.Messa
 	out := map[string]func(string, proto.Message){Inbox: m.receive}
 	for name, receive := range handlers {
 		out[name] = func(from string, message proto.Message) {
+			m.touch(from)
 			if r, relayed := message.(*actorpb.Relayed); relayed {
 				from, message = r.From, m.unwrap(r)
-			} else {
-				m.touch(from)
 			}
 			if message != nil {
 				receive(from, message)
@@ -51,6 +50,7 @@ func (m *Mesh) receive(from string, message proto.Message) {
 			m.route()
 		}
 	case *actorpb.Relayed:
+		m.touch(from)
 		if msg.Inbox != Inbox { // one hop only
 			m.send(msg.To, msg.Inbox, &actorpb.Relayed{From: from, Type: msg.Type, Message: msg.Message})
 		}

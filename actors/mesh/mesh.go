@@ -34,9 +34,10 @@ const (
 
 // Mesh is this node's view of the links between the nodes.
 type Mesh struct {
-	send   func(to, inbox string, message proto.Message)
-	now    func() naming.Instant
-	routes atomic.Pointer[map[string]string] // for each peer without a working link: the relay, or ""
+	send     func(to, inbox string, message proto.Message)
+	arriving func(from string) bool
+	now      func() naming.Instant
+	routes   atomic.Pointer[map[string]string] // for each peer without a working link: the relay, or ""
 
 	mu        sync.Mutex
 	peers     []string // sorted
@@ -49,16 +50,28 @@ type Mesh struct {
 // link is what this node has heard from another.
 type link struct {
 	probe     *actorpb.Probe // the latest, or nil
-	heardAt   naming.Instant // when a message last came directly
+	heardAt   naming.Instant // when a message, or a part of one, last came directly
 	relayedAt naming.Instant // when a message last came through a relay
 
 	probedAt   naming.Instant  // when probe came
 	roundTrips []time.Duration // the latest samples
 }
 
-// New returns a mesh without peers. send sends a message over the direct link.
-func New(send func(to, inbox string, message proto.Message), now func() naming.Instant) *Mesh {
-	m := &Mesh{send: send, now: now, links: map[string]*link{}}
+// assumeWorking is called while a message is arriving slowly. The peer's probes wait behind it, so the
+// last one may be from before the peer had heard this node.
+func (l *link) assumeWorking(now naming.Instant) {
+	l.heardAt = now
+	if !l.probe.GetHeard() {
+		assumed := &actorpb.Probe{Heard: true}
+		proto.Merge(assumed, l.probe)
+		l.probe = assumed
+	}
+}
+
+// New returns a mesh without peers. send sends a message over the direct link. arriving, which may
+// be nil, reports whether one is arriving slowly on it.
+func New(send func(to, inbox string, message proto.Message), arriving func(from string) bool, now func() naming.Instant) *Mesh {
+	m := &Mesh{send: send, arriving: arriving, now: now, links: map[string]*link{}}
 	m.routes.Store(new(map[string]string))
 	return m
 }
@@ -205,6 +218,11 @@ func (m *Mesh) probes() map[string]*actorpb.Probe {
 	m.mu.Lock()
 	defer m.mu.Unlock()
 	now := m.now()
+	for _, id := range m.peers {
+		if m.arriving != nil && m.arriving(id) {
+			m.link(id).assumeWorking(now)
+		}
+	}
 	maps.DeleteFunc(m.links, func(_ string, l *link) bool { return now.Since(max(l.heardAt, l.relayedAt)) > 2*timeouts.LinkTimeout })
 	working, reach := m.route(), uint32(1)
 	for _, id := range m.peers {

@@ -37,7 +37,7 @@ func TestRoutes(t *testing.T) {
 					if !slices.Contains(tt.cut, id+to) {
 						inboxes[to][inbox](id, m)
 					}
-				}, now)
+				}, nil, now)
 				meshes[id].SetPeers(slices.DeleteFunc(slices.Clone(ids), func(o string) bool { return o == id }))
 				inboxes[id] = meshes[id].Inboxes(map[string]func(string, proto.Message){"test": func(from string, m proto.Message) {
 					if m.(*actorpb.BeatsTaken).Id == 7 {
@@ -67,9 +67,9 @@ func TestRoutes(t *testing.T) {
 func TestMemoryUsageIsShared(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		now := clock.New().Now
-		b := New(func(string, string, proto.Message) {}, now)
+		b := New(func(string, string, proto.Message) {}, nil, now)
 		inboxes := b.Inboxes(map[string]func(string, proto.Message){})
-		a := New(func(_, inbox string, m proto.Message) { inboxes[inbox]("a", m) }, now)
+		a := New(func(_, inbox string, m proto.Message) { inboxes[inbox]("a", m) }, nil, now)
 		a.SetPeers([]string{"b"})
 		b.SetPeers([]string{"a"})
 		for _, want := range []nodestate.Memory{{Usage: 0.75, Connections: 0.5}, {Room: 7}} {

@@ -15,8 +15,8 @@ type pull struct {
 	id        uint64
 	remaining []uint32       // partitions not yet compared; empty if no exchange is running
 	part      uint32         // the next expected part of the response
-	sent      naming.Instant // when the digest was sent, or the last part arrived
-	received  naming.Instant // when the last part arrived
+	sent      naming.Instant // when the digest was sent, or data last arrived
+	received  naming.Instant // when data last arrived
 	until     naming.Instant // health checks are suspended until the response or this deadline
 	slack     time.Duration  // added to the wait before a resend, once responses have come too late
 	done      bool           // the peer has sent everything that it had when asked
@@ -141,14 +141,25 @@ func (l *link) compare(reverse bool) {
 	}
 }
 
+// awaits reports whether m is the next part of the response to the current digest.
+func (p *pull) awaits(m *actorpb.Known) bool {
+	return m.Id == p.id && m.Part == p.part && len(p.remaining) > 0
+}
+
+func (l *link) awaits(m *actorpb.Known) bool {
+	l.mu.Lock()
+	defer l.mu.Unlock()
+	return l.pull.awaits(m)
+}
+
 // receiveKnown records one part of a response, whose registrations have been merged already.
 func (l *link) receiveKnown(m *actorpb.Known) {
 	l.mu.Lock()
 	if m.Id != l.pull.id && m.Part == 0 {
 		// The peer is slow. Resending at the same pace would make each of its responses stale.
-		l.pull.slack = min(l.pull.slack+timeouts.RetryInterval, timeouts.MaxStall)
+		l.pull.slack = min(l.pull.slack+timeouts.RetryInterval, timeouts.Request)
 	}
-	if m.Id != l.pull.id || m.Part != l.pull.part || len(l.pull.remaining) == 0 {
+	if !l.pull.awaits(m) {
 		l.mu.Unlock()
 		return // stale, or a part is missing; the digest will be resent
 	}

@@ -285,6 +285,19 @@ func (l *link) receiveAck(m *actorpb.Merged) {
 	}
 }
 
+// restartTimeouts is called while a message is arriving, behind which the peer's responses wait. A
+// resend would only lengthen that queue.
+func (l *link) restartTimeouts(now naming.Instant) {
+	l.mu.Lock()
+	defer l.mu.Unlock()
+	if l.unackedSince != 0 && !l.reported { // only an acknowledgement ends that
+		l.unackedSince = now
+	}
+	l.pull.sent = now
+	l.pull.received = now
+	l.pull.slack = timeouts.Request // a full link loses packets, and retransmits them late
+}
+
 // unresponsive reports whether an acknowledgement is overdue by more than a stall could explain.
 func (l *link) unresponsive(now naming.Instant) bool {
 	l.mu.Lock()

@@ -48,6 +48,8 @@ type Config struct {
 	// OnUnresponsive is called when a node stops responding, and when it responds again. It must
 	// not block, and may be nil.
 	OnUnresponsive func(id string, unresponsive bool)
+	// Arriving reports whether a message from a node is arriving slowly. It may be nil.
+	Arriving func(from string) bool
 	// Stalled reports whether this node has stalled and not yet rejoined. It may be nil.
 	Stalled func() bool
 }
@@ -283,12 +285,29 @@ func (r *Replicator) Idle() bool {
 // stale reports whether this node's replica may have instances that the others have long removed. It
 // then passes nothing on.
 func (r *Replicator) stale() bool {
-	return r.cfg.Views.Stale() || r.cfg.Stalled != nil && r.cfg.Stalled()
+	return r.cfg.Views.Stale() || r.stalled()
 }
+
+func (r *Replicator) stalled() bool { return r.cfg.Stalled != nil && r.cfg.Stalled() }
 
 // maxTransit is the age at which a message is ignored. A connection can deliver it after a
 // partition, when what it says is long over.
 const maxTransit = timeouts.Request
+
+// outdated reports whether a message must be ignored. The response to the current digest never is: it
+// may take long on a thin link, and a partition would have replaced that digest.
+func (r *Replicator) outdated(l *link, message proto.Message) bool {
+	m, ok := message.(interface {
+		GetServices() [][]byte
+		GetTime() uint64
+	})
+	if !ok || len(m.GetServices()) == 0 || m.GetTime() == 0 || m.GetTime()+uint64(maxTransit) >= r.cfg.Time.Now() {
+		return false
+	}
+	known, isResponse := message.(*actorpb.Known)
+	awaited := isResponse && l != nil && l.awaits(known)
+	return !awaited || r.stalled()
+}
 
 func (r *Replicator) link(id string) *link {
 	r.mu.Lock()
@@ -298,13 +317,10 @@ func (r *Replicator) link(id string) *link {
 
 // Receive handles the messages to [InboxReplica] and [InboxMerged], one at a time for each inbox.
 func (r *Replicator) Receive(from string, message proto.Message) {
-	if m, ok := message.(interface {
-		GetServices() [][]byte
-		GetTime() uint64
-	}); ok && len(m.GetServices()) > 0 && m.GetTime()+uint64(maxTransit) < r.cfg.Time.Now() && m.GetTime() != 0 {
+	l := r.link(from)
+	if r.outdated(l, message) {
 		return // what still matters is sent again
 	}
-	l := r.link(from)
 	switch m := message.(type) {
 	case *actorpb.Changes:
 		r.cfg.Time.Observe(m.Time)
@@ -488,6 +504,9 @@ func (r *Replicator) checkPeers() {
 		if l.awaited {
 			l.awaited = false
 			l.ping.Send()
+		}
+		if r.cfg.Arriving != nil && r.cfg.Arriving(id) {
+			l.restartTimeouts(now)
 		}
 		if unresponsive := l.unresponsive(now); unresponsive != l.reported {
 			l.reported = unresponsive

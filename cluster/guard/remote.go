@@ -79,7 +79,8 @@ type Remote struct {
 	policy Policy
 	types  map[string]bool
 	*rejections
-	gate gate
+	gate     gate
+	arrivals arrivals
 }
 
 // NewRemote validates a policy and returns a Remote that enforces it.
@@ -184,12 +185,16 @@ func (c *gatedCredentials) ServerHandshake(raw net.Conn) (net.Conn, credentials.
 	if v == nil {
 		return nil, nil, errors.New("refused")
 	}
-	conn, info, err := c.TransportCredentials.ServerHandshake(socket.Direct(raw))
+	tracked := c.remote.arrivals.track(socket.Direct(raw))
+	conn, info, err := c.TransportCredentials.ServerHandshake(tracked)
 	if err != nil {
 		d.failed(v, err)
 	}
 	if !d.leave(v) && err == nil {
 		err = net.ErrClosed
+	}
+	if err != nil {
+		tracked.Close() // gRPC closes only raw
 	}
 	return conn, info, err
 }
@@ -242,7 +247,8 @@ func (r *Remote) stream(srv any, ss grpc.ServerStream, _ *grpc.StreamServerInfo,
 type stream struct {
 	grpc.ServerStream
 	remote *Remote
-	peer   string // the advertised address from the connect request
+	peer   string       // the advertised address from the connect request
+	conn   *inboundConn // known from then on; may be nil
 }
 
 // RecvMsg implements [grpc.ServerStream].
@@ -252,6 +258,9 @@ func (s *stream) RecvMsg(m any) error {
 			s.remote.record(ReasonSize, peerAddr(s.Context()), err)
 		}
 		return err
+	}
+	if s.conn != nil {
+		s.conn.began.Store(0)
 	}
 	reason, detail := ReasonKind, any(nil)
 	if msg, ok := m.(*remote.RemoteMessage); ok {
@@ -280,6 +289,7 @@ func (s *stream) check(m *remote.RemoteMessage) (reason string, detail any) {
 			return ReasonPeer, addr
 		}
 		s.peer = addr
+		s.conn = s.remote.arrivals.identify(s.Context(), addr)
 		return "", nil
 	case *remote.RemoteMessage_MessageBatch:
 		if s.peer == "" || t.MessageBatch == nil {

@@ -24,9 +24,10 @@ type Environment struct {
 	// StartRemote connects the actor system to those of other nodes. Proto.Actor's own remote always
 	// opens a socket.
 	StartRemote func(*actor.ActorSystem)
-	Clock       clock.Clock // monotonic
-	Wall        time.Time   // the wall clock at the start, which may be skewed
-	Fsync       func()      // takes as long as a write of the store does
+	Arriving    func(addr string) bool // belongs to StartRemote; see [cluster.Config]
+	Clock       clock.Clock            // monotonic
+	Wall        time.Time              // the wall clock at the start, which may be skewed
+	Fsync       func()                 // takes as long as a write of the store does
 	// Heap and Yield are what admission control sees of the memory and the CPU.
 	Heap  func(collect bool) (held int64, cycles uint64)
 	Yield func()

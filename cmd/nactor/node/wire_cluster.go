@@ -234,6 +234,10 @@ func (n *Node) startGossip(ctx context.Context, c cluster.Config) (err error) {
 	inboxes[adoptionInbox] = n.adoptions.Receive
 	c.Inboxes = n.services.Inboxes(inboxes) // last, so that all of them get relayed messages
 	c.Kinds, c.Remote = n.upgrade.Kinds(), n.remote.Options()
+	c.Arriving = n.remote.Arriving
+	if n.env.Arriving != nil {
+		c.Arriving = n.env.Arriving
+	}
 	c.Gossip = cluster.Gossip{
 		Self:      self,
 		Logger:    n.logs.Main,
