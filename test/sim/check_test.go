@@ -138,7 +138,7 @@ func (k *checker) checkList(n *node, key naming.Key, v *naming.View, how string)
 		return
 	}
 	s := &sighting{node: n, key: key, view: v, how: how, now: time.Now(), faults: k.w.disturbances()}
-	s.lossy = s.faults.merging(s.now, lossy, overlapping)
+	s.lossy = s.faults.merging(s.now, lossy, starved, overlapping)
 	for _, c := range k.clients[key] {
 		if m.beating[c] == nil {
 			m.beating[c] = &beatMemory{}

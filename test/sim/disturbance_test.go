@@ -37,6 +37,7 @@ const (
 	paused       disturbanceKind = "pause"
 	portCut      disturbanceKind = "actor port cut"
 	lossy        disturbanceKind = "message loss"
+	starved      disturbanceKind = "lack of CPU time"
 	overlapping  disturbanceKind = "overlap" // of a fault of a node and one of the network
 	slowed       disturbanceKind = "latency"
 	stoppingAll  disturbanceKind = "full stop"
@@ -157,7 +158,7 @@ func (ds disturbances) dueAfter(origin, n string, t, since time.Time) time.Time 
 	}
 	for _, d := range ds {
 		switch {
-		case d.kind == lossy, d.kind == overlapping, d.separates(origin, n), d.kind == paused && d.node == n, d.kind == portCut && d.node == origin:
+		case d.kind == lossy, d.kind == starved, d.kind == overlapping, d.separates(origin, n), d.kind == paused && d.node == n, d.kind == portCut && d.node == origin:
 			delay(d.from, d.to.Add(mergeLimit))
 		case d.kind == portCut && d.node == n:
 			delay(d.from, d.from.Add(unreadyLimit))
@@ -186,7 +187,7 @@ func (ds disturbances) expiry(n string, t time.Time, limit time.Duration) time.T
 	for _, d := range ds {
 		switch {
 		case d.from.After(due) || d.to.Before(t):
-		case d.kind == lossy, d.kind == overlapping, d.kind == outage:
+		case d.kind == lossy, d.kind == starved, d.kind == overlapping, d.kind == outage:
 			due = latest(due, d.to.Add(limit))
 		case d.node == n && d.kind != portCut:
 			due = latest(due, d.to.Add(mergeLimit))
@@ -234,7 +235,7 @@ func (ds disturbances) lastChange() (last time.Time) {
 
 // settled reports whether the cluster has recovered from all faults.
 func (ds disturbances) settled(now time.Time) bool {
-	return now.Sub(ds.lastChange()) > takeoverLimit && !ds.merging(now, linkCut, partitioned, paused, portCut, lossy, overlapping)
+	return now.Sub(ds.lastChange()) > takeoverLimit && !ds.merging(now, linkCut, partitioned, paused, portCut, lossy, starved, overlapping)
 }
 
 func latest(times ...time.Time) time.Time   { return slices.MaxFunc(times, time.Time.Compare) }

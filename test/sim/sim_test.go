@@ -77,6 +77,9 @@ func (w *world) sim(d time.Duration) {
 	if w.seed%2 == 0 {
 		w.settings = nil // the default, with double write
 	}
+	if w.seed%4 >= 2 {
+		w.settings = append(w.settings, withKey())
+	}
 	if w.seed%3 == 0 {
 		w.settings = append(w.settings, frequentSnapshots)
 	}
@@ -106,7 +109,7 @@ func (w *world) sim(d time.Duration) {
 	w.wg.Go(func() { check.run(stop) })
 	defer close(stop)
 
-	all := slices.Concat(faults, portFaults, longFaults, zoneFaults, diskFaults, overlappingFaults, repeatedFaults)
+	all := slices.Concat(faults, portFaults, longFaults, zoneFaults, diskFaults, scarcityFaults, overlappingFaults, repeatedFaults)
 	candidates := slices.DeleteFunc(all, func(f fault) bool { return !strings.Contains(f.name, *simFault) })
 	end := time.Now().Add(d)
 	for n := 0; time.Now().Before(end); n++ {

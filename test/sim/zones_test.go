@@ -2,7 +2,6 @@ package sim
 
 import (
 	"bytes"
-	"crypto/rand"
 	"fmt"
 	"slices"
 	"sync/atomic"
@@ -82,7 +81,7 @@ func TestCutBetweenZones(t *testing.T) {
 				tier.Full(t)
 			}
 			inWorld(t, *firstSeed, tt.nodes, func(w *world) {
-				w.settings = append(w.settings, frequentSnapshots, "nactor.cluster.key="+rand.Text()+rand.Text())
+				w.settings = append(w.settings, frequentSnapshots, withKey())
 				app := w.startZones()
 				zoneA, zoneB, _ := w.zones()
 				behind := zoneB[0]

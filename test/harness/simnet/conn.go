@@ -13,6 +13,9 @@ import (
 // retransmitTimeout is the delay of a segment that was lost. It doubles with each further loss.
 const retransmitTimeout = 200 * time.Millisecond
 
+// maxSegment splits a large write, so that it arrives gradually over a thin link.
+const maxSegment = 32 << 10
+
 // conn is one end of a TCP connection. Its window is unlimited, so Write never blocks: a writer may
 // hold a mutex, and virtual time stands still while another goroutine waits for that.
 type conn struct {
@@ -106,11 +109,20 @@ func (c *conn) Write(b []byte) (int, error) {
 	case action == Refuse, !n.bufferCuts && (action == Discard || n.cut[route{from, to}]):
 		c.reset()
 		c.peer.reset()
-	case len(b) > 0:
+	default:
 		n.stats.Bytes += len(b)
-		c.peer.post(segment{data: bytes.Clone(b)})
+		for data := range slices.Chunk(bytes.Clone(b), maxSegment) {
+			c.send(segment{data: data})
+		}
 	}
 	return len(b), nil
+}
+
+// send queues a segment for the peer. The caller holds the lock.
+func (c *conn) send(s segment) {
+	if !c.peer.closed {
+		c.host.net.transmit(c.host.name, c.peer.host.name, c.peer, len(s.data), func() { c.peer.post(s) })
+	}
 }
 
 // post puts a segment on its way to c. The caller holds the lock.
@@ -131,6 +143,7 @@ func (c *conn) post(s segment) {
 // reset discards what is on its way to c, and sends it a reset. The caller holds the lock.
 func (c *conn) reset() {
 	c.incoming = nil
+	c.host.net.discard(c)
 	c.post(segment{end: c.opError("read", syscall.ECONNRESET)})
 }
 
@@ -147,12 +160,13 @@ func (c *conn) close(abort bool) {
 		return
 	}
 	c.closed, c.incoming = true, nil
+	c.host.net.discard(c)
 	delete(c.host.conns, c)
 	c.rearm()
 	if abort {
 		c.peer.reset()
 	} else {
-		c.peer.post(segment{end: io.EOF})
+		c.send(segment{end: io.EOF})
 	}
 }
 

@@ -84,6 +84,7 @@ func (h *Host) end(crash bool) {
 		if key.to == h || key.from == h && crash {
 			n.stats.Lost += len(l.queue)
 			l.queue = nil
+			n.discard(l)
 			delete(n.links, key)
 		}
 		if key.to == h && n.reachable(h.name, key.from.name) {

@@ -1,6 +1,7 @@
 package simnet
 
 import (
+	"cmp"
 	"fmt"
 	"net/netip"
 	"time"
@@ -11,12 +12,13 @@ import (
 
 // link carries messages from one process to another, in order.
 type link struct {
-	net   *Network
-	from  *Host
-	to    *Host
-	queue []envelope
-	last  time.Time // when the last message is due
-	armed bool
+	net    *Network
+	from   *Host
+	to     *Host
+	queue  []envelope
+	last   time.Time // when the last message is due
+	armed  bool
+	slowAt time.Time // when a part of a slow message last arrived
 }
 
 // linkKey identifies a link.
@@ -70,10 +72,36 @@ func (h *Host) send(ip netip.Addr, m envelope) {
 		l = &link{net: n, from: h, to: target}
 		n.links[key] = l
 	}
-	l.last = later(l.last, time.Now().Add(n.latency(h.name, to)))
-	m.due = l.last
-	l.queue = append(l.queue, m)
-	l.arm()
+	left := len(m.body)
+	var began time.Time
+	for ; left > quantum; left -= quantum {
+		n.transmit(h.name, to, l, quantum, func() {
+			if began = cmp.Or(began, time.Now()); time.Since(began) >= slowMessage {
+				l.slowAt = time.Now()
+			}
+		})
+	}
+	n.transmit(h.name, to, l, left, func() {
+		l.last = later(l.last, time.Now().Add(n.latency(h.name, to)))
+		m.due = l.last
+		l.queue = append(l.queue, m)
+		l.arm()
+	})
+}
+
+// As in package cluster/guard.
+const (
+	slowMessage  = 250 * time.Millisecond
+	arrivingTime = 500 * time.Millisecond
+)
+
+// Arriving reports whether a message from an actor address is arriving slowly.
+func (h *Host) Arriving(addr string) bool {
+	n := h.net
+	n.mu.Lock()
+	defer n.mu.Unlock()
+	l := n.links[linkKey{n.hostAt(netip.MustParseAddrPort(addr).Addr()), h}]
+	return l != nil && time.Since(l.slowAt) < arrivingTime
 }
 
 func later(a, b time.Time) time.Time {

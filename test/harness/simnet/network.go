@@ -24,6 +24,8 @@ type Network struct {
 	delay      time.Duration
 	jitter     time.Duration
 	distance   map[route]time.Duration // added to delay
+	uplinks    map[string]*pipe        // of the hosts whose bandwidth was set
+	downlinks  map[string]*pipe
 	drop       float64
 	stats      Stats
 }
@@ -37,14 +39,16 @@ type Stats struct{ Packets, Streams, Messages, Bytes, Lost int }
 // New returns an empty network whose random faults are determined by seed.
 func New(seed uint64) *Network {
 	return &Network{
-		rand:     rand.New(rand.NewPCG(seed, 0)),
-		hosts:    map[string]*Host{},
-		cut:      map[route]bool{},
-		firewall: map[rule]Action{},
-		paused:   map[string]chan struct{}{},
-		links:    map[linkKey]*link{},
-		distance: map[route]time.Duration{},
-		delay:    200 * time.Microsecond,
+		rand:      rand.New(rand.NewPCG(seed, 0)),
+		hosts:     map[string]*Host{},
+		cut:       map[route]bool{},
+		firewall:  map[rule]Action{},
+		paused:    map[string]chan struct{}{},
+		links:     map[linkKey]*link{},
+		distance:  map[route]time.Duration{},
+		uplinks:   map[string]*pipe{},
+		downlinks: map[string]*pipe{},
+		delay:     200 * time.Microsecond,
 	}
 }
 
@@ -203,6 +207,7 @@ func (n *Network) Break(a, b string) {
 		if key.from == x && key.to == y || key.from == y && key.to == x {
 			n.stats.Lost += len(l.queue)
 			l.queue = nil
+			n.discard(l)
 		}
 	}
 	for c := range x.conns {

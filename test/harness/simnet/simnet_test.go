@@ -189,3 +189,32 @@ func TestConnections(t *testing.T) {
 }
 
 func healSoon(n *Network, _ *Host) { time.AfterFunc(time.Second, n.Heal) }
+
+func TestBandwidth(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		n := New(1)
+		a, b := listen(t, n, "a"), listen(t, n, "b")
+		l, err := b.Listen(b.address("b", RaftPort).String())
+		if err != nil {
+			t.Fatal(err)
+		}
+		n.SetBandwidth("b", 0)
+		near, err := a.dial("b", RaftPort)
+		if err != nil {
+			t.Fatal(err)
+		}
+		far, _ := l.Accept()
+		near.Write(make([]byte, 10*Megabit))
+		near.Close()
+		a.sendRange("b", 0, 2)
+		b.expect(t, "no bandwidth")
+
+		n.SetBandwidth("b", Megabit)
+		began := time.Now()
+		b.expect(t, "beside a large transfer", 0, 1)
+		size, err := io.Copy(io.Discard, far)
+		if took := time.Since(began).Round(time.Second); size != 10*Megabit || err != nil || took != 10*time.Second {
+			t.Errorf("%d bytes took %v, want 10 Mbit in 10 s: %v", size, took, err)
+		}
+	})
+}

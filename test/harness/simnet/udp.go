@@ -53,7 +53,9 @@ func (u *udpConn) WriteToUDPAddrPort(b []byte, addr netip.AddrPort) (int, error)
 	if to := n.hostAt(addr.Addr()); to != nil && from.udp[u.port] == u && !n.shouldDrop(from.name, to.name) {
 		n.stats.Packets++
 		p := packet{from.addr(u.port), bytes.Clone(b)}
-		time.AfterFunc(n.latency(from.name, to.name), func() { to.receivePacket(from.name, Port(addr.Port()), p) })
+		n.transmit(from.name, to.name, u, len(b), func() {
+			time.AfterFunc(n.latency(from.name, to.name), func() { to.receivePacket(from.name, Port(addr.Port()), p) })
+		})
 	}
 	return len(b), nil
 }
