@@ -120,7 +120,7 @@ func TestPeerTimeoutStartsWithAWaitingCommand(t *testing.T) {
 			if _, err := a.Do(t.Context(), key, naming.UpdateService{}); err == nil {
 				t.Error("an unresponsive owner responded")
 			}
-			if d := (<-unresponsive).Sub(started); d > timeouts.MaxStall+5*timeouts.AckDelay/2 {
+			if d := (<-unresponsive).Sub(started); d > timeouts.MaxPause+5*timeouts.AckDelay/2 {
 				t.Errorf("noticed after %v", d)
 			}
 		})

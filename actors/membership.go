@@ -55,7 +55,7 @@ func (s *Services) ConnectionLost(id string) {
 	}
 }
 
-// How often this node checks whether it has stalled, and how often it prunes tombstones.
+// How often this node checks whether it was paused, and how often it prunes tombstones.
 const (
 	tickEvery  = 100 * time.Millisecond
 	pruneEvery = 5 * time.Second
@@ -79,7 +79,7 @@ func (s *Services) Run(ctx context.Context) {
 	for {
 		select {
 		case <-tick.C:
-			s.recoverFromStall()
+			s.recoverFromPause()
 		case <-prune.C:
 			rules := s.Host.Rules()
 			s.cfg.Views.Prune(rules.EmptyServiceTTL + rules.EmptyServiceSweep)
@@ -156,21 +156,21 @@ func (s *Services) countMembers() (unreachable, all int) {
 	return unreachable, len(members)
 }
 
-// A stalled node (one that was paused by an operator or by its host) may have lost ownership
+// A node that an operator or its host has paused may have lost ownership
 // without knowing it. Requests that queued up in its sockets must not be executed: their senders
 // have timed out, and may have sent newer ones through another node.
 
-// Stalled reports whether this node has stalled and not yet rejoined.
-func (s *Services) Stalled() bool { return s.steady != nil && s.steady.Stalled() > 0 }
+// Paused reports whether this node was paused and has not yet rejoined.
+func (s *Services) Paused() bool { return s.steady != nil && s.steady.Paused() > 0 }
 
-// recoverFromStall makes a node that has stalled rejoin the cluster.
-func (s *Services) recoverFromStall() {
-	if !s.Stalled() {
+// recoverFromPause makes a node that was paused rejoin the cluster.
+func (s *Services) recoverFromPause() {
+	if !s.Paused() {
 		return
 	}
-	d := s.steady.Stalled()
+	d := s.steady.Paused()
 	if !s.rejoining {
-		if s.rejoining = s.cfg.OnStall != nil && s.cfg.OnStall(d); s.rejoining {
+		if s.rejoining = s.cfg.OnPause != nil && s.cfg.OnPause(d); s.rejoining {
 			s.cfg.Views.Suspend()
 			s.cfg.Views.AgeLosses(d)
 		}
@@ -191,7 +191,7 @@ func (s *Services) recoverFromStall() {
 	}
 	s.rejoining, s.resumedAt = false, 0
 	s.replicator.Exchange()
-	s.steady.ClearStall()
+	s.steady.ClearPause()
 	s.Table.Notify()
 }
 
@@ -216,10 +216,10 @@ func (s *Services) SetCutOff(cutOff, othersServe bool) {
 
 // AwaitSync waits until this node has synced with every node that owners returns. owners is called
 // on each membership change, and returns false while the owners are unknown. A node that has
-// stalled must release its partitions first. Subscribers are then notified of what they missed.
+// paused must release its partitions first. Subscribers are then notified of what they missed.
 func (s *Services) AwaitSync(ctx context.Context, owners func() ([]string, bool)) error {
 	err := s.Table.Await(ctx, func() bool {
-		if s.Stalled() || s.cutOff.Load() {
+		if s.Paused() || s.cutOff.Load() {
 			return false
 		}
 		ids, known := owners()

@@ -72,10 +72,10 @@ type Config struct {
 	// OldOwners returns the peers that do not refresh overrides, or none while this node's replica may
 	// be behind. It may be nil.
 	OldOwners func() []string
-	// OnStall is called when this node has stalled (see [clock.Steady]) for so long that others may
+	// OnPause is called when this node was paused (see [clock.Steady]) for so long that others may
 	// have taken over. It returns true if the node will release its partitions, through a prompt
 	// membership change, and rejoin. It must not block, and may be nil.
-	OnStall func(time.Duration) bool
+	OnPause func(time.Duration) bool
 }
 
 // Services wires together a node's components for service discovery. It gives access to all
@@ -94,8 +94,8 @@ type Services struct {
 	storeMu   sync.Mutex // serializes updates of the replica from the store
 	stale     staleKeys
 	steady    *clock.Steady  // nil if cfg.Clock is of another type
-	resumedAt naming.Instant // when the stall in hand was noticed, or 0; used only by Run
-	rejoining bool           // after a stall; used only by Run
+	resumedAt naming.Instant // when the pause in hand was noticed, or 0; used only by Run
+	rejoining bool           // after a pause; used only by Run
 	cutOff    atomic.Bool
 	restart   restart
 }
@@ -122,7 +122,7 @@ func NewServices(cfg Config) *Services {
 	s.replicator = replication.New(replication.Config{
 		Logger: cfg.Logger, Clock: cfg.Clock, Time: s.time, Views: cfg.Views, MinAcks: cfg.MinAcks, Send: send,
 		Owner: s.Table.Owner, Self: cfg.Self,
-		Changed: s.Host.Changed, OnUnresponsive: cfg.OnUnresponsive, Stalled: s.Stalled, Arriving: cfg.Arriving,
+		Changed: s.Host.Changed, OnUnresponsive: cfg.OnUnresponsive, Paused: s.Paused, Arriving: cfg.Arriving,
 	}, s.Table.Notify)
 	s.Host.Configure(service.Config{
 		Logger: cfg.Logger, Clock: cfg.Clock, Time: s.time, Store: cfg.Store, Views: cfg.Views, Rules: cfg.Rules,
@@ -132,7 +132,7 @@ func NewServices(cfg Config) *Services {
 	s.Host.SetLayout(cfg.InitialLayout)
 	s.Router = forward.NewRouter(forward.Config{
 		Self: cfg.Self, Clock: cfg.Clock, Time: s.time, Views: cfg.Views, Services: s.Host, Owners: s.Table, Send: send,
-		Log: cfg.Log, Awaiting: s.replicator.Awaiting, Stalled: s.Stalled,
+		Log: cfg.Log, Awaiting: s.replicator.Awaiting, Paused: s.Paused,
 	})
 	s.Querier = query.New(query.Config{
 		Self: cfg.Self, Services: s.Host, Views: cfg.Views, Registry: s.Router, Nodes: s.nodes, Owner: s.Owner, Send: send,
@@ -156,13 +156,13 @@ func (s *Services) owns(partition int) bool { return s.Table.Owner(partition) ==
 // canCheckHealth reports whether this node may time out a service's instances. Services are handed
 // over one by one, so some are still hosted here when their heartbeats already go to another node.
 func (s *Services) canCheckHealth(key naming.Key) bool {
-	return s.Owner(key) == s.cfg.Self && s.replicator.Synced() && !s.Stalled()
+	return s.Owner(key) == s.cfg.Self && s.replicator.Synced() && !s.Paused()
 }
 
 // forward sends heartbeats to the next owner of a service that leaves this node. Heartbeats
-// received before a stall are stale, and are dropped.
+// received before a pause are stale, and are dropped.
 func (s *Services) forward(key naming.Key, beats []service.Heartbeat) {
-	if !s.Stalled() {
+	if !s.Paused() {
 		s.Router.Forward(key, beats)
 	}
 }

@@ -32,13 +32,12 @@ type Config struct {
 
 	Gossip  Gossip
 	Network network.Network
-	// Remote holds the options of Proto.Actor's remote: which peers may connect and which messages
-	// are accepted.
-	Remote []remote.ConfigOption
+	// ActorPortOptions say which peers may connect, and which messages are accepted.
+	ActorPortOptions []remote.ConfigOption
 	// Arriving reports whether a message from an actor address is arriving slowly.
 	Arriving func(addr string) bool
-	// StartRemote, if set, replaces Proto.Actor's remote in a simulation.
-	StartRemote func(*actor.ActorSystem)
+	// StartActorPort, if set, replaces Proto.Actor's remote in a simulation.
+	StartActorPort func(*actor.ActorSystem)
 	// Inboxes are the handlers for messages from other nodes, by inbox name. Each runs on its own
 	// goroutine, one message at a time, and must not block. from is the sender's node id.
 	Inboxes map[string]func(from string, message proto.Message)
@@ -100,13 +99,13 @@ func (c *Cluster) Start(cfg Config) (err error) {
 	if strings.Contains(bind, ":") {
 		bind = "[" + bind + "]" // Proto.Actor appends ":port" without adding brackets
 	}
-	rc := remote.Configure(bind, self.RemotePort, append([]remote.ConfigOption{
-		remote.WithAdvertisedHost(self.RemoteAddr()),
+	rc := remote.Configure(bind, self.ActorPort, append([]remote.ConfigOption{
+		remote.WithAdvertisedHost(self.ActorAddr()),
 		// The writer's queue is preallocated for each peer. Keep it small: our senders wait for
 		// acknowledgments long before it fills. A batch must fit the 64 MiB that nodes accept, and
 		// a message with a publication can be as large as a client's request, 10 MiB.
 		remote.WithEndpointWriterQueueSize(1024), remote.WithEndpointWriterBatchSize(6),
-	}, cfg.Remote...)...)
+	}, cfg.ActorPortOptions...)...)
 	rc.MaxRetryCount = 1 // the writer sleeps between attempts, which blocks its mailbox
 	c.self = self.ID
 	c.arriving = cfg.Arriving
@@ -170,8 +169,8 @@ func (c *Cluster) start(cfg Config, rc *remote.Config, owned func(string) bool) 
 		c.lookup.hosts[h.Kind().Kind] = h
 	}
 	c.pa = pacluster.New(system, pacluster.Configure("nactor", p, c.lookup, rc, opts...))
-	if cfg.StartRemote != nil {
-		cfg.StartRemote(system)
+	if cfg.StartActorPort != nil {
+		cfg.StartActorPort(system)
 		c.pa.IdentityLookup = c.lookup // as StartMember does
 		return nil
 	}
@@ -225,7 +224,7 @@ func (c *Cluster) stopActors() error {
 	if c.pa == nil {
 		return nil
 	}
-	if c.pa.Remote == nil { // see Config.StartRemote
+	if c.pa.Remote == nil { // see Config.StartActorPort
 		c.System().Shutdown()
 		return nil
 	}

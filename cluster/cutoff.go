@@ -56,7 +56,7 @@ func (c *Cutoff) Update(m *Membership, routes Routes) string {
 		m.Announce(func(self *Member) { self.Reach = announced })
 	}
 	for _, o := range unreachable {
-		theirs, port, wait := o.Reach, o.RemotePort, yieldAfter
+		theirs, port, wait := o.Reach, o.ActorPort, yieldAfter
 		if o.Status == Failed {
 			theirs, port, wait = routes.Reach(o.ID), o.SerfPort, rejoinTime
 		}

@@ -46,16 +46,38 @@
 // streams to its raft port (package gossipport). It still takes the TCP port when that is free,
 // because a node that joins tries it first, and releases it when a neighbor asks.
 //
-// # Three failure detectors
+// # Failure detectors
 //
-// Gossip needs 2.2 to 4 s to declare a node dead, and more than 10 s on a node that is partitioned
-// from all others, because that node first suspects itself. Two faster signals supplement it. When
-// a connection breaks, we dial the peer's port: only a dead process causes "connection refused".
-// And a peer that acknowledges nothing for 2.5 s leaves the ring until it responds again. Both
-// signals are local to the node and end once gossip has decided. Two nodes may briefly disagree
+// Each watches another port, or another failure:
+//
+//	Detector      Port    Fires when                         Effect                     Code
+//	gossip        gossip  probes fail for 2.2 to 4 s         the member is Failed       serf.go
+//	refusal       actor   a connection breaks, and the next  the member is Suspect      suspicion.go
+//	                      is refused
+//	unresponsive  actor   nothing is acknowledged for 2.5 s  the member is Suspect      actors/replication
+//	actor link    actor   no data arrives for 1 s            messages take a relay;     actors/mesh
+//	                                                         without one, see Cutoff
+//	raft link     raft    a request takes 0.5 s, and a       connections take a relay   persistence/transport
+//	                      relay connects twice as fast
+//
+// Only an Alive member is in the ring. Gossip needs more than 10 s on a node that is partitioned
+// from all others, because that node first suspects itself. So the next two detectors supplement
+// it. They are local to the node, and end once gossip has decided. Two nodes may briefly disagree
 // about an owner; the grains on both sides are then merged (package actors/replica). Neither fires
-// for a node that another can relay to (package actors/mesh): with only one link cut, that
-// disagreement would last as long as the cut.
+// for a node that another can relay to: with only one link cut, that disagreement would last as long
+// as the cut.
+//
+// Received data is evidence that a link works, however late a probe is: nodes may be short of CPU, and
+// a large message takes seconds on a thin link.
+//
+// # Terms
+//
+//	remote      a node that is marked as far from the others
+//	actor port  where the actors of other nodes connect; Proto.Actor's package remote serves it
+//	paused      the process did not run for a while
+//	stall       the raft store makes no progress
+//	isolated    a node may lack configs and accounts that others have
+//	duplicate   another process with this node's id
 //
 // # Why a shared key instead of certificates
 //

@@ -21,7 +21,7 @@ func storeView(nodes string) (*Members, []*Member) {
 	for i, text := range strings.Fields(nodes) {
 		store := strings.ToLower(text[:1])
 		m := &Member{
-			ID: string(rune('0' + i)), Host: "h", HTTPPort: 1 + i, RemotePort: 2, RaftPort: 3, SerfPort: 4,
+			ID: string(rune('0' + i)), Host: "h", HTTPPort: 1 + i, ActorPort: 2, RaftPort: 3, SerfPort: 4,
 			Protocols: protocol.Supported(), State: Joining, Cluster: OriginalCluster,
 		}
 		switch store {

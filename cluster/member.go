@@ -46,7 +46,7 @@ type Member struct {
 	IP       netip.Addr // at which gossip reaches it
 	HTTPPort int
 
-	RemotePort, RaftPort, SerfPort int
+	ActorPort, RaftPort, SerfPort int
 
 	Version           string // the Nacos version that it reports
 	Release           string // the Nactor release; "" before 0.2.0, which began to report it
@@ -74,8 +74,8 @@ type Member struct {
 // Addr returns the member's HTTP address, host:port, by which operators know it.
 func (m *Member) Addr() string { return net.JoinHostPort(m.Host, strconv.Itoa(m.HTTPPort)) }
 
-// RemoteAddr returns the address of the member's actor port.
-func (m *Member) RemoteAddr() string { return net.JoinHostPort(m.Host, strconv.Itoa(m.RemotePort)) }
+// ActorAddr returns the address of the member's actor port.
+func (m *Member) ActorAddr() string { return net.JoinHostPort(m.Host, strconv.Itoa(m.ActorPort)) }
 
 // RaftAddr returns the address of the member's raft port.
 func (m *Member) RaftAddr() string { return net.JoinHostPort(m.Host, strconv.Itoa(m.RaftPort)) }
@@ -104,7 +104,7 @@ const (
 	tagProtocols         = "p"
 	tagHost              = "h"
 	tagHTTP              = "http"
-	tagRemote            = "act"
+	tagActor             = "act"
 	tagRaft              = "raft"
 	tagSerf              = "serf"
 	tagState             = "st"
@@ -112,7 +112,7 @@ const (
 	tagBootstrapped      = "rs"
 	tagIntent            = "b"
 	tagTunneled          = "u" // without a value
-	tagFar               = "f" // Member.Remote; without a value
+	tagRemote            = "f" // without a value
 	tagDoubleWriteClosed = "dwc"
 	tagRemoved           = "rm"
 	tagCluster           = "cl"
@@ -135,7 +135,7 @@ const (
 func (m *Member) tags() map[string]string {
 	t := map[string]string{
 		tagID: m.ID, tagStartID: strconv.FormatUint(m.startID, 36), tagVersion: m.Version, tagHost: m.Host,
-		tagHTTP: strconv.Itoa(m.HTTPPort), tagRemote: strconv.Itoa(m.RemotePort), tagRaft: strconv.Itoa(m.RaftPort),
+		tagHTTP: strconv.Itoa(m.HTTPPort), tagActor: strconv.Itoa(m.ActorPort), tagRaft: strconv.Itoa(m.RaftPort),
 		tagSerf: strconv.Itoa(m.SerfPort), tagState: string(m.State), tagProtocols: m.Protocols.String(),
 	}
 	if m.Release != "" {
@@ -151,7 +151,7 @@ func (m *Member) tags() map[string]string {
 		t[tagTunneled] = ""
 	}
 	if m.Remote {
-		t[tagFar] = ""
+		t[tagRemote] = ""
 	}
 	if m.DoubleWriteClosed {
 		t[tagDoubleWriteClosed] = "1"
@@ -209,11 +209,11 @@ func parseMember(process string, t map[string]string) (*Member, bool) {
 		ok = ok && err == nil && p > 0
 		return int(p)
 	}
-	m.HTTPPort, m.RemotePort, m.RaftPort, m.SerfPort = port(tagHTTP), port(tagRemote), port(tagRaft), port(tagSerf)
+	m.HTTPPort, m.ActorPort, m.RaftPort, m.SerfPort = port(tagHTTP), port(tagActor), port(tagRaft), port(tagSerf)
 	startID, err := strconv.ParseUint(t[tagStartID], 36, 64)
 	m.startID = startID
 	_, m.Tunneled = t[tagTunneled]
-	_, m.Remote = t[tagFar]
+	_, m.Remote = t[tagRemote]
 	m.Reach, _ = strconv.Atoi(t[tagReach]) // 0 if it is not set
 	if ready, err := strconv.ParseBool(t[tagReadyToUpgrade]); err == nil {
 		m.ReadyToUpgrade = &ready
@@ -314,12 +314,12 @@ func (ms *Members) At(addr string) *Member {
 	return found
 }
 
-// RemoteEndpoint returns the [Member.Endpoint] for an actor address. Of several nodes that have had
+// ActorEndpoint returns the [Member.Endpoint] for an actor address. Of several nodes that have had
 // the address it prefers a present one, and then the one that started last.
-func (ms *Members) RemoteEndpoint(addr string) string {
+func (ms *Members) ActorEndpoint(addr string) string {
 	var found *Member
 	for _, m := range ms.list {
-		if m.RemoteAddr() != addr {
+		if m.ActorAddr() != addr {
 			continue
 		}
 		if found == nil || m.Present() && !found.Present() || m.Present() == found.Present() && m.startID > found.startID {
@@ -329,7 +329,7 @@ func (ms *Members) RemoteEndpoint(addr string) string {
 	if found == nil {
 		return addr
 	}
-	return found.Endpoint(found.RemotePort)
+	return found.Endpoint(found.ActorPort)
 }
 
 // Duplicate returns the live process that has this node's id and takes precedence because it

@@ -103,14 +103,14 @@ func TestIncompatibleProtocols(t *testing.T) {
 // A pod that lost its volume has a new id and IP address, and its old name.
 func TestRemoteEndpoint(t *testing.T) {
 	pod := func(id, ip string, status Status, start uint64) *Member {
-		return &Member{ID: id, Host: "pod", IP: netip.MustParseAddr(ip), RemotePort: 9849, Status: status, startID: start}
+		return &Member{ID: id, Host: "pod", IP: netip.MustParseAddr(ip), ActorPort: 9849, Status: status, startID: start}
 	}
 	for want, all := range map[string][]*Member{
 		"10.0.0.2:9849":  {pod("a", "10.0.0.1", Failed, 3), pod("b", "10.0.0.2", Suspect, 2), pod("c", "10.0.0.3", Left, 4)},
 		"[fd00::2]:9849": {pod("a", "fd00::1", Alive, 1), pod("b", "fd00::2", Alive, 3), pod("c", "fd00::3", Alive, 2)},
 		"pod:9849":       nil,
 	} {
-		if got := newMembers(all, "", nil).RemoteEndpoint("pod:9849"); got != want {
+		if got := newMembers(all, "", nil).ActorEndpoint("pod:9849"); got != want {
 			t.Errorf("got %s, want %s", got, want)
 		}
 	}

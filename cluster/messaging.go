@@ -67,10 +67,10 @@ func (c *Cluster) Send(to, name string, message proto.Message) {
 	if m == nil || m.Status == Left || m.Status == Incompatible {
 		return
 	}
-	// Send even to a member that is believed dead: it may only have stalled, and be waiting for a
+	// Send even to a member that is believed dead: it may only have been paused, and be waiting for a
 	// response.
 	sender := actor.NewPID(c.System().Address(), senderPrefix+c.self)
-	c.System().Root.RequestWithCustomSender(actor.NewPID(m.RemoteAddr(), InboxPrefix+name), message, sender)
+	c.System().Root.RequestWithCustomSender(actor.NewPID(m.ActorAddr(), InboxPrefix+name), message, sender)
 }
 
 // Arriving reports whether a message from a node is arriving slowly, as a large one does on a thin link.
@@ -81,13 +81,13 @@ func (c *Cluster) Arriving(from string) bool {
 		return false
 	}
 	m := ms.Members().Find(from)
-	return m != nil && c.arriving(m.RemoteAddr())
+	return m != nil && c.arriving(m.ActorAddr())
 }
 
-// RemoteEndpoint returns the address to dial for an actor address; see [Members.RemoteEndpoint].
-func (c *Cluster) RemoteEndpoint(addr string) string {
+// ActorEndpoint returns the address to dial for an actor address; see [Members.ActorEndpoint].
+func (c *Cluster) ActorEndpoint(addr string) string {
 	if ms := c.Membership(); ms != nil {
-		return ms.Members().RemoteEndpoint(addr)
+		return ms.Members().ActorEndpoint(addr)
 	}
 	return addr
 }
@@ -110,7 +110,7 @@ func (c *Cluster) connectionLost(addr string) {
 		return
 	}
 	for _, m := range ms.Members().All() {
-		if m.RemoteAddr() != addr {
+		if m.ActorAddr() != addr {
 			continue
 		}
 		ms.Suspect(m.ID)
@@ -125,7 +125,7 @@ const dialTimeout = 500 * time.Millisecond
 // refusesConnections reports whether nothing listens on a member's actor port. Only ECONNREFUSED
 // counts: a timeout may be a slow network or a paused process.
 func refusesConnections(n network.Network, m *Member) bool {
-	conn, err := n.Dial(context.Background(), m.Endpoint(m.RemotePort), dialTimeout)
+	conn, err := n.Dial(context.Background(), m.Endpoint(m.ActorPort), dialTimeout)
 	if err != nil {
 		return errno.Is(err, syscall.ECONNREFUSED)
 	}

@@ -107,7 +107,7 @@ func TestMembersKeepCurrentProcess(t *testing.T) {
 func TestLargestTagsFit(t *testing.T) {
 	no, id := false, "8f0c9f3e-1d7a-4d38-9a3c-1a2b3c4d5e6f"
 	m := &Member{
-		ID: id, Host: strings.Repeat("h", 253), HTTPPort: 65535, RemotePort: 65535, RaftPort: 65535, SerfPort: 65535,
+		ID: id, Host: strings.Repeat("h", 253), HTTPPort: 65535, ActorPort: 65535, RaftPort: 65535, SerfPort: 65535,
 		Version: "2.0.3", Release: strings.Repeat("1", 100), Protocols: protocol.Supported(), State: Joining, ReadyToUpgrade: &no,
 		Bootstrapped: true, Tunneled: true, Remote: true, DoubleWriteClosed: true, Removed: id, Cluster: OriginalCluster, Store: id[:16],
 		Stall: nodestate.FullAndBehind, Database: DatabaseUp,
@@ -128,7 +128,7 @@ func TestLargestTagsFit(t *testing.T) {
 func TestTagsRoundTrip(t *testing.T) {
 	yes := true
 	m := &Member{
-		ID: "8f0c9f3e-1d7a-4d38-9a3c-1a2b3c4d5e6f", Process: "p", Host: "fe80::1", HTTPPort: 65535, RemotePort: 1, RaftPort: 2, SerfPort: 3,
+		ID: "8f0c9f3e-1d7a-4d38-9a3c-1a2b3c4d5e6f", Process: "p", Host: "fe80::1", HTTPPort: 65535, ActorPort: 1, RaftPort: 2, SerfPort: 3,
 		Version: "2.0.3", Release: "0.2.0", State: Ready, ReadyToUpgrade: &yes, Bootstrapped: true, Intent: "3,,false", Cluster: OriginalCluster, Store: "s", Tunneled: true, Stall: nodestate.SlowDisk, Database: DatabaseDown, startID: uint64(time.Now().UnixMilli()),
 	}
 	got, ok := parseMember("p", m.tags())

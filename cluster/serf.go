@@ -73,7 +73,7 @@ type Membership struct {
 	conflict atomic.Pointer[Member] // another live process with this node's id
 }
 
-// With these settings a killed node is detected in 2.2 to 4 s. A stall of 2 s is tolerated, because the
+// With these settings a killed node is detected in 2.2 to 4 s. A pause of 2 s is tolerated, because the
 // node then refutes the suspicion within a gossip interval.
 const (
 	probeInterval = 550 * time.Millisecond

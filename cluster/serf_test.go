@@ -31,7 +31,7 @@ func joinAs(t *testing.T, network *simnet.Network, name string, edit func(*Gossi
 		t.Fatal(err)
 	}
 	cfg := Gossip{
-		Self:   Member{ID: name, Host: name, HTTPPort: 8848, RemotePort: 9849, RaftPort: 7848, SerfPort: 9850},
+		Self:   Member{ID: name, Host: name, HTTPPort: 8848, ActorPort: 9849, RaftPort: 7848, SerfPort: 9850},
 		Logger: logger, Bind: host.IP(), Advertise: host.IP(), Transport: port,
 		Seeds: func() []Seed { return []Seed{{network.IP("a").String() + ":9850"}} },
 	}

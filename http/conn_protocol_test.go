@@ -373,7 +373,7 @@ func eventually(t *testing.T, what string, ok func() bool) {
 }
 
 func TestStalledOrLeavingNodeIsNotReady(t *testing.T) {
-	stalled := start(t, func(c *Config) { c.Stalled = func() bool { return true } })
+	stalled := start(t, func(c *Config) { c.Paused = func() bool { return true } })
 	leaving := start(t)
 	leaving.server.FailReadiness()
 	for path, want := range map[string]int{

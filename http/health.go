@@ -54,9 +54,9 @@ func (s *Server) probeStatus() nodestate.Status {
 	if s.leaving.Load() {
 		return nodestate.Status{State: nodestate.Down, Reason: "this node is shutting down"}
 	}
-	stalled := s.cfg.Stalled() // first, because a stall is cleared after the state has changed
+	paused := s.cfg.Paused() // first, because a pause is cleared after the state has changed
 	st := s.cfg.Members.Status()
-	if stalled && st.State == nodestate.Up {
+	if paused && st.State == nodestate.Up {
 		return nodestate.Status{State: nodestate.Starting, Reason: "this node stalled"}
 	}
 	return st

@@ -57,8 +57,8 @@ func complete(c Config) Config {
 	if c.SyncConfigs == nil {
 		c.SyncConfigs = func(context.Context) error { return nil }
 	}
-	if c.Stalled == nil {
-		c.Stalled = func() bool { return false }
+	if c.Paused == nil {
+		c.Paused = func() bool { return false }
 	}
 	if c.Database == nil {
 		c.Database = func() error { return nil }

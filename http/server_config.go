@@ -61,8 +61,8 @@ type Config struct {
 	SyncStore, SyncConfigs func(context.Context) error
 	// Database returns the reason why configs cannot be changed now, or nil if they can.
 	Database func() error
-	// Stalled reports whether the process was paused and has not yet recovered.
-	Stalled func() bool
+	// Paused reports whether the process was paused and has not yet recovered.
+	Paused func() bool
 	// Age returns how stale this node's data may be. If Age is nil, the data is current.
 	Age      func() backup.Age
 	Identity Identity

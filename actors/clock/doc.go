@@ -1,3 +1,3 @@
 // Package clock provides a node's clocks: a monotonic clock that excludes the time during which the
-// process was stalled, and a hybrid logical clock that orders events across nodes.
+// process was paused, and a hybrid logical clock that orders events across nodes.
 package clock

@@ -31,8 +31,8 @@ type Steady struct {
 	mu           sync.Mutex
 	lastObserved atomic.Int64 // reading of base at the last observation
 	skipped      atomic.Int64 // total time excluded
-	stall        atomic.Int64 // length of a stall that has not been handled yet
-	resumed      atomic.Int64 // reading of base at the end of the last stall, or 0
+	pause        atomic.Int64 // length of a pause that has not been handled yet
+	resumed      atomic.Int64 // reading of base at the end of the last pause, or 0
 }
 
 // ObserveEvery is how often a [Steady] must be observed. A gap of more than a second is excluded.
@@ -51,8 +51,8 @@ func NewSteady(base Clock) *Steady {
 	return c
 }
 
-// WithStalls returns a clock like c that excludes no time.
-func WithStalls(c Clock) Clock {
+// WithPauses returns a clock like c that excludes no time.
+func WithPauses(c Clock) Clock {
 	if steady, ok := c.(*Steady); ok {
 		return steady.base
 	}
@@ -80,8 +80,8 @@ func (c *Steady) skip() {
 	defer c.mu.Unlock()
 	now := int64(c.base.Now())
 	if gap := now - c.lastObserved.Load(); gap > int64(maxGap) {
-		if gap > int64(timeouts.MaxStall) {
-			c.stall.Store(gap) // first, so that whoever reads the adjusted clock sees the stall
+		if gap > int64(timeouts.MaxPause) {
+			c.pause.Store(gap) // first, so that whoever reads the adjusted clock sees the pause
 			c.resumed.Store(now)
 		}
 		c.skipped.Add(gap - int64(ObserveEvery))
@@ -89,19 +89,19 @@ func (c *Steady) skip() {
 	}
 }
 
-// Stalled returns the length of a stall long enough for other nodes to have taken over, or 0. It
-// keeps doing so until ClearStall is called.
-func (c *Steady) Stalled() time.Duration {
-	c.Now() // the caller may be the first goroutine to run after the stall
-	return time.Duration(c.stall.Load())
+// Paused returns the length of a pause long enough for other nodes to have taken over, or 0. It
+// keeps doing so until ClearPause is called.
+func (c *Steady) Paused() time.Duration {
+	c.Now() // the caller may be the first goroutine to run after the pause
+	return time.Duration(c.pause.Load())
 }
 
-// StalledWithin reports whether a stall has ended within the last d.
-func (c *Steady) StalledWithin(d time.Duration) bool {
+// PausedWithin reports whether a pause has ended within the last d.
+func (c *Steady) PausedWithin(d time.Duration) bool {
 	c.Now()
 	at := naming.Instant(c.resumed.Load())
 	return at != 0 && c.base.Now().Since(at) < d
 }
 
-// ClearStall marks the stall as handled: the node has rejoined as a new member.
-func (c *Steady) ClearStall() { c.stall.Store(0) }
+// ClearPause marks the pause as handled: the node has rejoined as a new member.
+func (c *Steady) ClearPause() { c.pause.Store(0) }

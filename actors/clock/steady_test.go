@@ -29,7 +29,7 @@ func TestSteadyClock(t *testing.T) {
 			t.Errorf("10 s count as %v", got)
 		}
 		begin = c.Now()
-		time.Sleep(900 * time.Millisecond) // a short delay is not a stall
+		time.Sleep(900 * time.Millisecond) // a short delay is not a pause
 		if got := c.Now().Since(begin); got != 900*time.Millisecond {
 			t.Errorf("0.9 s count as %v", got)
 		}

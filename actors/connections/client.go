@@ -225,7 +225,7 @@ func (c *client) listed(key naming.Key) *naming.Publication {
 }
 
 // inSync reports whether the registry has the desired state. It may have lost it if the node that
-// had it died, this node was stalled, or an operator removed the service.
+// had it died, this node was paused, or an operator removed the service.
 func (c *client) inSync(key naming.Key, p *publication) bool {
 	if !p.settled {
 		return false

@@ -11,7 +11,7 @@ import (
 // A close normally means that the client has exited. But an SDK that reconnects closes its old
 // connection before it registers again, and it may do so twice in a row: the Java SDK switches
 // servers once for a reset request, and once more if the stream ends before it has connected. So a
-// connection that closes within reconnectWindow of a reconnect, or of a stall that causes one, keeps
+// connection that closes within reconnectWindow of a reconnect, or of a pause that causes one, keeps
 // its instances for as long again, or longer with [naming.ConnectionInfo.SlowRedo].
 const reconnectWindow = 10 * time.Second
 
@@ -46,10 +46,10 @@ func (c *Clients) reconnecting(t takeover) bool {
 	return c.justResumed() || t.at != 0 && c.cfg.Clock.Now().Since(t.at) < reconnectWindow && !c.connected(t.key, t.from)
 }
 
-// justResumed reports whether clients may still be reconnecting after a stall of this node.
+// justResumed reports whether clients may still be reconnecting after a pause of this node.
 func (c *Clients) justResumed() bool {
 	steady, ok := c.cfg.Clock.(*clock.Steady)
-	return ok && steady.StalledWithin(reconnectWindow)
+	return ok && steady.PausedWithin(reconnectWindow)
 }
 
 // connected reports whether a connection is still open and publishes in a service. Whoever took
@@ -63,15 +63,15 @@ func (c *Clients) connected(key naming.Key, connection string) bool {
 	return p != nil && !p.Detached && c.cfg.Views.ProcessAlive(p.Client.Node)
 }
 
-// deadline is the end of a grace period, without this node's stalls and with them.
+// deadline is the end of a grace period, without this node's pauses and with them.
 type deadline struct{ running, elapsed naming.Instant }
 
 func (c *Clients) after(d time.Duration) deadline {
-	return deadline{c.cfg.Clock.Now().Add(d), clock.WithStalls(c.cfg.Clock).Now().Add(d)}
+	return deadline{c.cfg.Clock.Now().Add(d), clock.WithPauses(c.cfg.Clock).Now().Add(d)}
 }
 
 // endGrace forgets the detached connections whose time is over, and reports whether there were any.
-// A stall counts, because their clients could use another node, but not right after it: they may have none.
+// A pause counts, because their clients could use another node, but not right after it: they may have none.
 func (c *Clients) endGrace() bool {
 	c.mu.Lock()
 	defer c.mu.Unlock()

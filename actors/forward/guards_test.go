@@ -13,12 +13,12 @@ import (
 	"nactor/internal/naming"
 )
 
-// A stalled node may have lost its services, so it takes neither commands nor heartbeats.
-func TestStalledOwnerExecutesNothing(t *testing.T) {
+// A paused node may have lost its services, so it takes neither commands nor heartbeats.
+func TestPausedOwnerExecutesNothing(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		w := startNodes(t, "b", "a", "b", "c")
 		a, b, c := w.nodes["a"], w.nodes["b"], w.nodes["c"]
-		b.stalled = true
+		b.paused = true
 		if _, err := b.router.Do(t.Context(), key, naming.CreateService{}); errdefs.KindOf(err) != errdefs.KindUnavailable {
 			t.Errorf("its own command returns %v, want unavailable", err)
 		}

@@ -39,7 +39,7 @@ type node struct {
 	clock   clock.Clock
 	time    *clock.Cluster
 	views   *replica.Views
-	stalled bool
+	paused  bool
 	backlog bool
 	log     log
 
@@ -75,7 +75,7 @@ func startNodes(t *testing.T, owner string, ids ...string) *network {
 		n.views = replica.New(n.clock.Now, nil)
 		n.router = forward.NewRouter(forward.Config{
 			Self: id, Clock: n.clock, Time: n.time, Views: n.views, Services: n, Owners: w,
-			Send: n.send, Log: &n.log, Stalled: func() bool { return n.stalled },
+			Send: n.send, Log: &n.log, Paused: func() bool { return n.paused },
 		})
 		w.nodes[id] = n
 		ctx, cancel := context.WithCancel(context.Background())

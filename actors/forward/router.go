@@ -60,8 +60,8 @@ type Config struct {
 	Log      Log // nil if this node is always up to date
 	// Awaiting is called when a node has not responded to a command at once. It may be nil.
 	Awaiting func(id string)
-	// Stalled reports whether this node has stalled and not yet rejoined. It may be nil.
-	Stalled func() bool
+	// Paused reports whether this node was paused and has not yet rejoined. It may be nil.
+	Paused func() bool
 }
 
 // Router forwards commands and heartbeats. It implements [naming.Registry].
@@ -84,8 +84,8 @@ var _ naming.Registry = (*Router)(nil)
 
 // NewRouter returns a router without peers.
 func NewRouter(cfg Config) *Router {
-	if cfg.Stalled == nil {
-		cfg.Stalled = func() bool { return false }
+	if cfg.Paused == nil {
+		cfg.Paused = func() bool { return false }
 	}
 	r := &Router{cfg: cfg, links: map[string]*link{}, jobs: make(chan func()), done: make(chan struct{})}
 	r.ids.Store(cfg.Time.Timestamp()) // so that a reply from before a restart matches no new request
@@ -100,16 +100,16 @@ const retryDelay = 50 * time.Millisecond
 // renewTime is how long a rejected command is retried with a new version.
 const renewTime = time.Second
 
-// errLost stays inside this package; errStalled is returned to callers.
+// errLost stays inside this package; errPaused is returned to callers.
 var (
-	errLost    = errors.New("lost the node that owns the service")
-	errStalled = errdefs.Unavailable("this node was stalled and is catching up with the cluster; try again")
+	errLost   = errors.New("lost the node that owns the service")
+	errPaused = errdefs.Unavailable("this node was stalled and is catching up with the cluster; try again")
 )
 
 // Do implements [naming.Registry].
 func (r *Router) Do(ctx context.Context, key naming.Key, cmd naming.Command) (naming.Result, error) {
-	if r.cfg.Stalled() {
-		return naming.Result{}, errStalled
+	if r.cfg.Paused() {
+		return naming.Result{}, errPaused
 	}
 	partition := key.Partition()
 	owner := r.cfg.Owners.Owner(partition)
@@ -211,7 +211,7 @@ func (r *Router) acceptBeat(owner string, key naming.Key, b naming.Beat) (naming
 func revivable(v *naming.View, addr naming.Addr, now naming.Instant) *naming.Instance {
 	in := v.DataModel.Lookup(v.All(), addr, true)
 	if in == nil || in.Client != nil || in.Clock == nil ||
-		now.Since(in.Clock.TimeoutStart())+timeouts.MaxStall > naming.DeleteTimeout(in.Metadata) {
+		now.Since(in.Clock.TimeoutStart())+timeouts.MaxPause > naming.DeleteTimeout(in.Metadata) {
 		return nil
 	}
 	return in
@@ -256,7 +256,7 @@ func (r *Router) Receive(from string, message proto.Message) {
 		r.cfg.Time.Observe(m.Time)
 		r.link(from).deliver(m.Replies)
 	case *actorpb.Beats:
-		if !r.cfg.Stalled() { // heartbeats from during the stall would keep dead instances alive
+		if !r.cfg.Paused() { // heartbeats from during the pause would keep dead instances alive
 			r.receiveBeats(m)
 		}
 		r.cfg.Send(from, Inbox, &actorpb.BeatsTaken{Id: m.Id})
@@ -288,7 +288,7 @@ func (r *Router) execute(from string, commands []*actorpb.Command) {
 			// newer one since, and durable data has no version to order the two.
 			reply(actorpb.FromResult(id, naming.Result{}, errdefs.Unavailable("the request expired in transit; try again")))
 			continue
-		case r.cfg.Stalled(), r.cfg.Owners.Owner(key.Partition()) != r.cfg.Self:
+		case r.cfg.Paused(), r.cfg.Owners.Owner(key.Partition()) != r.cfg.Self:
 			reply(&actorpb.Reply{Id: id, Moved: true}) // the sender retries, possibly on another node
 			continue
 		}

@@ -143,8 +143,8 @@ func TestNoResponse(t *testing.T) {
 		"the command is not idempotent": {naming.CreateService{}, func(w *network) {
 			time.AfterFunc(time.Second, func() { w.nodes["a"].router.ConnectionLost("b") })
 		}, time.Second},
-		"this node has stalled":                  {naming.Register{Instance: instance()}, func(w *network) { w.nodes["a"].stalled = true }, 0},
-		"this node has stalled and is the owner": {naming.RemoveService{}, func(w *network) { w.setOwner("a"); w.nodes["a"].stalled = true }, 0},
+		"this node has stalled":                  {naming.Register{Instance: instance()}, func(w *network) { w.nodes["a"].paused = true }, 0},
+		"this node has stalled and is the owner": {naming.RemoveService{}, func(w *network) { w.setOwner("a"); w.nodes["a"].paused = true }, 0},
 	} {
 		t.Run(name, func(t *testing.T) {
 			synctest.Test(t, func(t *testing.T) {

@@ -126,17 +126,17 @@ func (m *Mesh) Reach(id string) int {
 	return int(m.heard(id).GetReach())
 }
 
-// resumedTime is how long the end of a stall is announced.
+// resumedTime is how long the end of a pause is announced.
 const resumedTime = 10 * time.Second
 
-// AnnounceResumed makes the next probes say that this node has come out of a long stall.
+// AnnounceResumed makes the next probes say that this node has come out of a long pause.
 func (m *Mesh) AnnounceResumed() {
 	m.mu.Lock()
 	defer m.mu.Unlock()
 	m.resumedAt = m.now()
 }
 
-// AllResumed reports whether some nodes' probes arrive, and all say that they were stalled too.
+// AllResumed reports whether some nodes' probes arrive, and all say that they were paused too.
 func (m *Mesh) AllResumed() (all bool) {
 	m.mu.Lock()
 	defer m.mu.Unlock()

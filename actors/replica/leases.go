@@ -61,13 +61,13 @@ func (s *Views) SetProcesses(alive map[string]bool) {
 	}
 }
 
-// AgeLosses counts a stall of this node, which its clock excludes, toward the leases that were
+// AgeLosses counts a pause of this node, which its clock excludes, toward the leases that were
 // running out then. The other nodes have counted that time.
-func (s *Views) AgeLosses(stall time.Duration) {
+func (s *Views) AgeLosses(pause time.Duration) {
 	s.leases.mu.Lock()
 	defer s.leases.mu.Unlock()
 	for _, x := range s.leases.lost {
-		x.since = x.since.Add(-min(stall, naming.ConnectionGrace))
+		x.since = x.since.Add(-min(pause, naming.ConnectionGrace))
 	}
 }
 

@@ -298,11 +298,11 @@ func (l *link) restartTimeouts(now naming.Instant) {
 	l.pull.slack = timeouts.Request // a full link loses packets, and retransmits them late
 }
 
-// unresponsive reports whether an acknowledgement is overdue by more than a stall could explain.
+// unresponsive reports whether an acknowledgement is overdue by more than a pause could explain.
 func (l *link) unresponsive(now naming.Instant) bool {
 	l.mu.Lock()
 	defer l.mu.Unlock()
-	return l.unackedSince != 0 && now.Since(l.unackedSince) > timeouts.MaxStall
+	return l.unackedSince != 0 && now.Since(l.unackedSince) > timeouts.MaxPause
 }
 
 // idle reports whether the peer has merged everything.

@@ -50,8 +50,8 @@ type Config struct {
 	OnUnresponsive func(id string, unresponsive bool)
 	// Arriving reports whether a message from a node is arriving slowly. It may be nil.
 	Arriving func(from string) bool
-	// Stalled reports whether this node has stalled and not yet rejoined. It may be nil.
-	Stalled func() bool
+	// Paused reports whether this node was paused and has not yet rejoined. It may be nil.
+	Paused func() bool
 }
 
 // Replicator replicates registrations between this node and its peers.
@@ -141,7 +141,7 @@ func (r *Replicator) UnderReplicated() uint64 {
 func (r *Replicator) SetPeers(peers []Peer, gained bool) {
 	present := map[string]Peer{}
 	var ended, toSync []*link
-	until := r.cfg.Clock.Now().Add(timeouts.MaxStall + timeouts.HandoverGrace)
+	until := r.cfg.Clock.Now().Add(timeouts.MaxPause + timeouts.HandoverGrace)
 	r.mu.Lock()
 	if !r.stopped {
 		for _, p := range peers {
@@ -212,7 +212,7 @@ func (r *Replicator) Exchange() {
 	r.mu.Lock()
 	all := slices.Collect(maps.Values(r.links))
 	r.mu.Unlock()
-	until := r.cfg.Clock.Now().Add(timeouts.MaxStall + timeouts.HandoverGrace)
+	until := r.cfg.Clock.Now().Add(timeouts.MaxPause + timeouts.HandoverGrace)
 	for _, l := range all {
 		l.exchange(until, false)
 	}
@@ -285,10 +285,10 @@ func (r *Replicator) Idle() bool {
 // stale reports whether this node's replica may have instances that the others have long removed. It
 // then passes nothing on.
 func (r *Replicator) stale() bool {
-	return r.cfg.Views.Stale() || r.stalled()
+	return r.cfg.Views.Stale() || r.paused()
 }
 
-func (r *Replicator) stalled() bool { return r.cfg.Stalled != nil && r.cfg.Stalled() }
+func (r *Replicator) paused() bool { return r.cfg.Paused != nil && r.cfg.Paused() }
 
 // maxTransit is the age at which a message is ignored. A connection can deliver it after a
 // partition, when what it says is long over.
@@ -306,7 +306,7 @@ func (r *Replicator) outdated(l *link, message proto.Message) bool {
 	}
 	known, isResponse := message.(*actorpb.Known)
 	awaited := isResponse && l != nil && l.awaits(known)
-	return !awaited || r.stalled()
+	return !awaited || r.paused()
 }
 
 func (r *Replicator) link(id string) *link {

@@ -171,7 +171,7 @@ func TestHealthStateOfANewOwner(t *testing.T) {
 		if healthy(a) || !healthy(b) {
 			t.Fatalf("healthy at a: %v, at b: %v", healthy(a), healthy(b))
 		}
-		time.Sleep(timeouts.MaxStall + 3*timeouts.HandoverGrace)
+		time.Sleep(timeouts.MaxPause + 3*timeouts.HandoverGrace)
 		if healthy(b) {
 			t.Error("b lacks the owner's health check result")
 		}
@@ -212,7 +212,7 @@ func TestUnresponsiveNode(t *testing.T) {
 		n := connect(t, 0, "a")
 		a := n.nodes["a"]
 		a.setPeers("a", "b")
-		time.Sleep(timeouts.MaxStall)
+		time.Sleep(timeouts.MaxPause)
 		synctest.Wait()
 		if a.unresponsive["b"] || a.Synced() {
 			t.Error("reported unresponsive or synced before the timeout")

@@ -374,7 +374,7 @@ func TestSwitchBlockers(t *testing.T) {
 	})
 }
 
-// A node that has stalled rejoins with its previous state, and others see that it is ready.
+// A node that was paused rejoins with its previous state, and others see that it is ready.
 func TestRejoin(t *testing.T) {
 	inRig(t, func(t *testing.T, r *rig) {
 		r.startAll()

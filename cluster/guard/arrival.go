@@ -16,14 +16,14 @@ const (
 )
 
 // Arriving reports whether a batch from the node with an advertised address is arriving slowly.
-func (r *Remote) Arriving(address string) bool {
+func (r *ActorPort) Arriving(address string) bool {
 	c, ok := r.arrivals.byPeer.Load(address)
 	return ok && time.Since(time.Unix(0, c.(*inboundConn).slowAt.Load())) < arrivingTime
 }
 
 // arrivals has the open inbound connections.
 type arrivals struct {
-	bySource sync.Map // its remote address → *inboundConn
+	bySource sync.Map // its source address → *inboundConn
 	byPeer   sync.Map // the advertised address of its node → the latest *inboundConn
 }
 

@@ -41,7 +41,7 @@ func dialTCP(ctx context.Context, addr string, key Key) (net.Conn, error) {
 	if err != nil {
 		return nil, fmt.Errorf("connect to node %s: %w", addr, err)
 	}
-	if key.IsZero() && !remoteIP(c).IsLoopback() {
+	if key.IsZero() && !peerIP(c).IsLoopback() {
 		c.Close()
 		return nil, fmt.Errorf("connect to node %s: %w", addr, ErrNoKey)
 	}

@@ -15,7 +15,7 @@ func (l *Listener) divert(v *pendingConn) net.Conn {
 	if l.plainGRPC == nil {
 		return v.conn
 	}
-	handle := l.plainGRPC(remoteIP(v.conn))
+	handle := l.plainGRPC(peerIP(v.conn))
 	if handle == nil {
 		return v.conn
 	}

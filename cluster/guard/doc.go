@@ -8,7 +8,7 @@
 // and accept only loopback peers.
 //
 //   - [Key] is the secret; [CheckKey] checks whether the members need one.
-//   - [Remote] provides the options of Proto.Actor's remote.
+//   - [ActorPort] provides the options of Proto.Actor's remote.
 //   - [Listener], [Dial] and [Stream] carry all other traffic, mainly raft.
 //
 // Rejections are counted by reason and logged at most once a minute.

@@ -56,7 +56,7 @@ type pendingConn struct {
 // enter starts tracking a connection. If its address is not allowed, enter closes it and returns
 // nil. It does not block.
 func (d *gate) enter(c net.Conn) *pendingConn {
-	addr := remoteIP(c)
+	addr := peerIP(c)
 	switch {
 	case d.key.IsZero() && !addr.IsLoopback():
 		d.rejections.record(ReasonAddress, addr.String(), ErrNoKey)
@@ -79,7 +79,7 @@ func (d *gate) enter(c net.Conn) *pendingConn {
 	if oldest != nil {
 		close(oldest.evicted)
 		oldest.conn.Close()
-		d.rejections.record(ReasonEvicted, remoteIP(oldest.conn).String(), "too many pending handshakes")
+		d.rejections.record(ReasonEvicted, peerIP(oldest.conn).String(), "too many pending handshakes")
 	}
 	return v
 }
@@ -116,7 +116,7 @@ func (d *gate) failed(v *pendingConn, err error) {
 	case ReasonKey:
 		detail = ErrKeyMismatch
 	}
-	d.rejections.record(reason, remoteIP(v.conn).String(), detail)
+	d.rejections.record(reason, peerIP(v.conn).String(), detail)
 }
 
 // closeAll closes all pending connections.
@@ -149,8 +149,8 @@ func handshakeReason(err error) string {
 	return ReasonHandshake
 }
 
-// remoteIP returns the peer's IP address, or the zero Addr if it has none.
-func remoteIP(c net.Conn) netip.Addr {
+// peerIP returns the peer's IP address, or the zero Addr if it has none.
+func peerIP(c net.Conn) netip.Addr {
 	if a, ok := c.RemoteAddr().(*net.TCPAddr); ok {
 		return a.AddrPort().Addr().Unmap()
 	}

@@ -20,7 +20,7 @@ const locateTimeout = 2 * time.Minute
 // as a name. bind is the listen address, and is invalid if the node listens on all.
 func Locate(ctx context.Context, cfg *settings.Config, bind netip.Addr, log *slog.Logger) (ip netip.Addr, err error) {
 	err = await(ctx, log, "this node's name to resolve to it", func() (err error) {
-		ip, err = cfg.ResolveSelf(ctx, bind, func(a netip.Addr) bool { return leadsHere(a, bind, cfg.RemotePort()) })
+		ip, err = cfg.ResolveSelf(ctx, bind, func(a netip.Addr) bool { return leadsHere(a, bind, cfg.ActorPort()) })
 		return err
 	})
 	return ip, err

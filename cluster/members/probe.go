@@ -50,7 +50,7 @@ func CheckPorts(ctx context.Context, cfg *settings.Config, key guard.Key, addres
 		return err
 	}
 	conn.Close()
-	for _, localPort := range []int{cfg.RemotePort(), cfg.SerfPort()} {
+	for _, localPort := range []int{cfg.ActorPort(), cfg.SerfPort()} {
 		addr := portOf(cfg, peer, localPort)
 		conn, err := network.DialContext(ctx, "tcp", addr)
 		if err != nil && localPort == cfg.SerfPort() {
@@ -87,7 +87,7 @@ func (d *Directory) BrokenLinks(links Links) []string {
 	var wg sync.WaitGroup
 	for i, m := range others {
 		if links.Broken(m.ID) {
-			broken[i].actors = m.RemoteAddr()
+			broken[i].actors = m.ActorAddr()
 		}
 		wg.Go(func() {
 			for range 3 { // UDP may lose a packet

@@ -37,7 +37,7 @@ const (
 // facts is what a node knows at one instant. A string is a reason, and empty if there is none.
 type facts struct {
 	Self         cluster.Member
-	Stalled      bool // the process was paused since the last decision
+	Paused       bool // the process was paused since the last decision
 	Stale        bool // its replica has yet to sync after a pause or a cutoff
 	CutOff       string
 	Health       cluster.Health // compared with the other nodes, now
@@ -48,18 +48,18 @@ type facts struct {
 
 	// The rest matters only while the node does not serve.
 
-	Progress progress
-	Pending  string          // what keeps Progress from advancing
-	Excluded error           // it can never join
-	Twin     *cluster.Member // another process with its ID
-	DataDir  string
-	Alone    bool
-	Missing  []string // listed nodes that are not up
-	Synced   bool     // with all owners of services
-	Store    string   // the store has not caught up
-	BestCopy bool     // the store once had all data, and no ready node does better
-	Java     string   // the data of the Java nodes is incomplete
-	Storage  string   // the cluster uses another kind
+	Progress  progress
+	Pending   string          // what keeps Progress from advancing
+	Excluded  error           // it can never join
+	Duplicate *cluster.Member // another process with its ID
+	DataDir   string
+	Alone     bool
+	Missing   []string // listed nodes that are not up
+	Synced    bool     // with all owners of services
+	Store     string   // the store has not caught up
+	BestCopy  bool     // the store once had all data, and no ready node does better
+	Java      string   // the data of the Java nodes is incomplete
+	Storage   string   // the cluster uses another kind
 
 	LaterNacos string // one runs at a member's address
 }
@@ -67,9 +67,9 @@ type facts struct {
 // state is what a node reports, and all that [decide] remembers.
 type state struct {
 	nodestate.Status
-	phase       phase
-	quorumDue   time.Time // until when a started node waits for its store
-	twinExpires time.Time // when a twin can no longer be a previous incarnation; zero without one
+	phase            phase
+	quorumDue        time.Time // until when a started node waits for its store
+	duplicateExpires time.Time // when a duplicate can no longer be a previous incarnation; zero without one
 }
 
 // actions are executed in this order, once the state is reported.
@@ -92,7 +92,7 @@ const (
 // decide returns a node's next state, and what it must do.
 func decide(now time.Time, s state, f facts) (state, actions) {
 	s, do := nextPhase(now, s, f)
-	replicating := !f.Stale && !f.Stalled && !f.Incompatible
+	replicating := !f.Stale && !f.Paused && !f.Incompatible
 	storeWorks := f.Self.Stall == nodestate.NoStall || f.Self.Stall == nodestate.NoLeader
 	s.Discovery = s.State == nodestate.WriteOnly && replicating && storeWorks
 	return s, do
@@ -121,7 +121,7 @@ func nextPhase(now time.Time, s state, f facts) (state, actions) {
 		return s, actions{Fail: f.Excluded}
 	case s.phase < entering:
 		return awaitTurn(now, s, f, unfit)
-	case f.Stalled:
+	case f.Paused:
 		return s.to(paused, nodestate.Starting, "this node stalled and is resyncing with the cluster"), actions{Withdraw: true}
 	case s.phase == entering && f.Progress < entered:
 		if f.Pending != "" {
@@ -145,8 +145,8 @@ func awaitTurn(now time.Time, s state, f facts, unfit nodestate.Status) (state, 
 	stuck := f.Self.Stall == nodestate.NoLeader || f.Self.Stall == nodestate.Full || f.Self.Stall == nodestate.FullAndBehind
 	settles := stuck && f.BestCopy && !now.Before(s.quorumDue)
 	switch {
-	case s.phase == yielded: // it has been a member all along, so a twin is the copy
-		accepts, f.Twin = cmp.Or(unfit.State, nodestate.WriteOnly), nil
+	case s.phase == yielded: // it has been a member all along, so a duplicate is the copy
+		accepts, f.Duplicate = cmp.Or(unfit.State, nodestate.WriteOnly), nil
 	case f.Store != "" && !settles && !f.Incompatible:
 		accepts, reason = nodestate.Starting, f.Store
 	case s.phase == started && f.Storage != "":
@@ -154,7 +154,7 @@ func awaitTurn(now time.Time, s state, f facts, unfit nodestate.Status) (state, 
 	default:
 		reason = cmp.Or(reason, f.Java)
 	}
-	if f.Synced = f.Synced && !f.Stalled; !f.Synced && f.Alone {
+	if f.Synced = f.Synced && !f.Paused; !f.Synced && f.Alone {
 		reason = cmp.Or(reason, "waiting for other nodes: none of "+strings.Join(f.Missing, ", ")+" responds")
 	} else if !f.Synced {
 		reason = cmp.Or(reason, "waiting for the initial sync from the other nodes")
@@ -164,13 +164,13 @@ func awaitTurn(now time.Time, s state, f facts, unfit nodestate.Status) (state, 
 		reason += "; " + f.LaterNacos
 	}
 
-	if f.Twin == nil {
-		s.twinExpires = time.Time{}
-	} else if s.twinExpires = cmp.Or(s.twinExpires, now.Add(idConflictTimeout)); now.After(s.twinExpires) {
+	if f.Duplicate == nil {
+		s.duplicateExpires = time.Time{}
+	} else if s.duplicateExpires = cmp.Or(s.duplicateExpires, now.Add(idConflictTimeout)); now.After(s.duplicateExpires) {
 		return s, actions{Fail: fmt.Errorf("node %s at %s has the same id %s as this one: %w; move %s away on one of them and start it again",
-			f.Twin.Process, f.Twin.Addr(), f.Twin.ID, ErrCopied, f.DataDir)}
+			f.Duplicate.Process, f.Duplicate.Addr(), f.Duplicate.ID, ErrCopied, f.DataDir)}
 	} else {
-		reason = "the node at " + f.Twin.Addr() + " has the same id: waiting to see whether it is a previous incarnation of this node"
+		reason = "the node at " + f.Duplicate.Addr() + " has the same id: waiting to see whether it is a previous incarnation of this node"
 	}
 
 	switch {

@@ -30,15 +30,15 @@ func TestDecide(t *testing.T) {
 
 		unsynced   = func(f *facts) { f.Synced = false }
 		hasEntered = func(f *facts) { f.Progress = entered }
-		stall      = func(f *facts) { f.Stalled = true }
+		pause      = func(f *facts) { f.Paused = true }
 		outdone    = func(f *facts) { f.Health.Yield, f.Problem = true, "disk full" }
 		lasting    = func(f *facts) { outdone(f); f.Lasting = f.Health }
 		isolated   = func(f *facts) {
 			f.Health.Isolated, f.Lasting.Isolated, f.Self.Stall = true, true, nodestate.Behind
 		}
-		noLeader = func(f *facts) { f.Store, f.Self.Stall, f.BestCopy = "no leader", nodestate.NoLeader, true }
-		twin     = func(f *facts) { f.Twin = &cluster.Member{ID: "a"} }
-		all      = func(edits ...func(*facts)) func(*facts) {
+		noLeader  = func(f *facts) { f.Store, f.Self.Stall, f.BestCopy = "no leader", nodestate.NoLeader, true }
+		duplicate = func(f *facts) { f.Duplicate = &cluster.Member{ID: "a"} }
+		all       = func(edits ...func(*facts)) func(*facts) {
 			return func(f *facts) {
 				for _, edit := range edits {
 					edit(f)
@@ -96,10 +96,10 @@ func TestDecide(t *testing.T) {
 			{edit: all(outdone, func(f *facts) { f.Storage = "embedded" }), state: starting, reason: "embedded"},
 		}},
 		{"a previous incarnation is awaited", started, []step{
-			{edit: twin, state: starting, reason: "same id"},
+			{edit: duplicate, state: starting, reason: "same id"},
 			{after: idConflictTimeout, state: starting, reason: "same id"},
-			{edit: func(f *facts) { f.Twin, f.Synced = nil, false }, state: starting, reason: "initial sync"},
-			{edit: twin, after: idConflictTimeout, state: starting, reason: "same id"},
+			{edit: func(f *facts) { f.Duplicate, f.Synced = nil, false }, state: starting, reason: "initial sync"},
+			{edit: duplicate, after: idConflictTimeout, state: starting, reason: "same id"},
 			{after: idConflictTimeout + 1, state: starting, reason: "same id", do: actions{Fail: ErrCopied}},
 		}},
 		{"an excluded node fails while it waits for a downgrade", entering, []step{
@@ -107,12 +107,12 @@ func TestDecide(t *testing.T) {
 		}},
 
 		{"a stall", serving, []step{
-			{edit: stall, phase: paused, state: starting, reason: "stalled", do: actions{Withdraw: true}},
-			{phase: paused, state: starting, reason: "initial sync"}, // another stall voids the sync
-			{edit: func(f *facts) { f.Stalled = false }, phase: entering, state: starting, reason: "initial sync", do: enter},
+			{edit: pause, phase: paused, state: starting, reason: "stalled", do: actions{Withdraw: true}},
+			{phase: paused, state: starting, reason: "initial sync"}, // another pause voids the sync
+			{edit: func(f *facts) { f.Paused = false }, phase: entering, state: starting, reason: "initial sync", do: enter},
 		}},
 		{"a stall on the way into service", entering, []step{
-			{edit: all(stall, hasEntered), phase: paused, state: starting, reason: "stalled", do: actions{Withdraw: true}},
+			{edit: all(pause, hasEntered), phase: paused, state: starting, reason: "stalled", do: actions{Withdraw: true}},
 		}},
 		{"after a stall, a node does not wait for a quorum", paused, []step{
 			{edit: noLeader, phase: entering, state: starting, do: enter},
@@ -131,8 +131,8 @@ func TestDecide(t *testing.T) {
 			{edit: func(f *facts) { f.Health.Yield, f.Lasting.Yield = false, true }, phase: entering, state: writeOnly, reason: "disk full", do: enter},
 			{edit: hasEntered, phase: serving, state: up}, // the lasting verdict is outdated
 		}},
-		{"a node that has yielded ignores its store, the Java nodes and a twin", yielded, []step{
-			{edit: all(twin, func(f *facts) { f.Store, f.Java = "catching up", "loading" }), phase: entering, state: starting, do: enter},
+		{"a node that has yielded ignores its store, the Java nodes and a duplicate", yielded, []step{
+			{edit: all(duplicate, func(f *facts) { f.Store, f.Java = "catching up", "loading" }), phase: entering, state: starting, do: enter},
 		}},
 		{"an incompatible node yields", serving, []step{
 			{edit: func(f *facts) { f.Incompatible, f.Problem = true, "protocol" }, phase: yielded, state: writeOnly, reason: "protocol", do: yield},
@@ -183,7 +183,7 @@ func TestWhichYieldingNodesServeDiscovery(t *testing.T) {
 		"no database":       {facts{Self: cluster.Member{Database: cluster.DatabaseDown}}, true},
 		"a slow disk":       {facts{Self: cluster.Member{Stall: nodestate.SlowDisk}}, false},
 		"no actor port":     {facts{Self: noLeader, CutOff: "port"}, false},
-		"a pause":           {facts{Self: noLeader, Stalled: true}, false},
+		"a pause":           {facts{Self: noLeader, Paused: true}, false},
 		"no sync after one": {facts{Self: noLeader, Stale: true}, false},
 		"another protocol":  {facts{Self: noLeader, Incompatible: true}, false},
 	} {

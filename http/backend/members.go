@@ -193,7 +193,7 @@ func nactorMember(m *cluster.Member) http.Member {
 	case m.Status == cluster.Suspect:
 		state = nodestate.Suspicious
 	case m.Status == cluster.Incompatible:
-		state = nodestate.Isolation
+		state = nodestate.Incompatible
 	case m.Status == cluster.Alive && m.State == cluster.Joining:
 		state = nodestate.Starting
 	case m.Status == cluster.Alive:

@@ -12,14 +12,14 @@ type State string
 
 // The states. Only a node that is Up serves all requests.
 const (
-	Up         State = "UP"
-	Starting   State = "STARTING"
-	Down       State = "DOWN"
-	WriteOnly  State = "WRITE_ONLY" // its data may be stale, but it forwards writes
-	ReadOnly   State = "READ_ONLY"  // set only by an operator
-	Paused     State = "PAUSED"     // likewise
-	Suspicious State = "SUSPICIOUS" // it has failed to respond, and is not yet considered dead
-	Isolation  State = "ISOLATION"  // it is alive, but incompatible with the node that reports it
+	Up           State = "UP"
+	Starting     State = "STARTING"
+	Down         State = "DOWN"
+	WriteOnly    State = "WRITE_ONLY" // its data may be stale, but it forwards writes
+	ReadOnly     State = "READ_ONLY"  // set only by an operator
+	Paused       State = "PAUSED"     // likewise
+	Suspicious   State = "SUSPICIOUS" // it has failed to respond, and is not yet considered dead
+	Incompatible State = "ISOLATION"  // it is alive, but incompatible with the node that reports it
 )
 
 // PollInterval is how often a node that is not up rechecks what it is waiting for.

@@ -158,18 +158,18 @@ func (c *Config) LogDir() string { return filepath.Join(c.Home, "logs") }
 
 // Offsets of the other ports from the HTTP port. Nacos clients and nodes rely on them.
 const (
-	grpcOffset   = 1000
-	remoteOffset = 1001
-	raftOffset   = -1000
-	serfOffset   = 1002
+	grpcOffset  = 1000
+	actorOffset = 1001
+	raftOffset  = -1000
+	serfOffset  = 1002
 )
 
 // GRPCPort returns the port for 2.x clients. Like the other derived ports, it is 0 (any free port)
 // if the HTTP port is.
 func (c *Config) GRPCPort() int { return c.derived(grpcOffset) }
 
-// RemotePort returns the port for actor messages between nodes.
-func (c *Config) RemotePort() int { return c.derived(remoteOffset) }
+// ActorPort returns the port for actor messages between nodes.
+func (c *Config) ActorPort() int { return c.derived(actorOffset) }
 
 // RaftPort returns the port for raft.
 func (c *Config) RaftPort() int { return c.derived(raftOffset) }

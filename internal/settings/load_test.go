@@ -55,8 +55,8 @@ func TestDefaults(t *testing.T) {
 		c.ContextPath != "/nacos" || c.Logging.Level != slog.LevelInfo || c.Logging.MaxFiles != 10 || c.Logging.MaxSizeMB != 50 {
 		t.Errorf("defaults: %+v", c)
 	}
-	if c.GRPCPort() != 9848 || c.RemotePort() != 9849 || c.RaftPort() != 7848 || c.SerfPort() != 9850 {
-		t.Error("derived ports:", c.GRPCPort(), c.RemotePort(), c.RaftPort(), c.SerfPort())
+	if c.GRPCPort() != 9848 || c.ActorPort() != 9849 || c.RaftPort() != 7848 || c.SerfPort() != 9850 {
+		t.Error("derived ports:", c.GRPCPort(), c.ActorPort(), c.RaftPort(), c.SerfPort())
 	}
 	if len(c.Warnings) != 0 {
 		t.Error("warnings:", c.Warnings)

@@ -33,7 +33,7 @@ func (r *reader) probePort(c *Config) int {
 	if err != nil {
 		port = defaultConsolePort
 	}
-	if slices.Contains([]int{c.Port, c.GRPCPort(), c.RemotePort(), c.RaftPort(), c.SerfPort()}, port) {
+	if slices.Contains([]int{c.Port, c.GRPCPort(), c.ActorPort(), c.RaftPort(), c.SerfPort()}, port) {
 		return 0
 	}
 	return port

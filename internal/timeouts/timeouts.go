@@ -13,15 +13,15 @@ const (
 	// RetryInterval is how long a node waits for a response before it resends a message.
 	RetryInterval = 500 * time.Millisecond
 	// LinkTimeout is how long a link may be silent before messages take a route around it. It
-	// leaves time for a retry within MaxStall.
+	// leaves time for a retry within MaxPause.
 	LinkTimeout = time.Second
 	// HandoverGrace is how long a new owner suspends heartbeat timeouts after it has synced.
 	// Heartbeats that the previous owner received may still be in flight.
 	HandoverGrace = time.Second
-	// MaxStall is the longest pause after which a process may continue without rejoining the
+	// MaxPause is the longest pause after which a process may continue without rejoining the
 	// cluster. It is also how long a peer may leave messages unacknowledged before it is reported
 	// as unresponsive.
-	MaxStall = 2500 * time.Millisecond
+	MaxPause = 2500 * time.Millisecond
 	// AckTimeout is how long a write waits for a second node to acknowledge it.
 	AckTimeout = 3 * time.Second
 	// Request is the timeout of every command and every write. After it, the caller gets an error of

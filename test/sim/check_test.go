@@ -120,7 +120,7 @@ func (k *checker) checkAll() {
 
 // memory returns nil for a node that is not judged, because it is unready, paused or about to resync.
 func (k *checker) memory(n *node) *memory {
-	if !n.serving() || k.w.net.Paused(n.name) || n.Services.Stalled() {
+	if !n.serving() || k.w.net.Paused(n.name) || n.Services.Paused() {
 		delete(k.memories, n)
 		return nil
 	}

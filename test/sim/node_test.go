@@ -74,7 +74,7 @@ func (w *world) start(name string) *node {
 		Config: n.settings(), Replace: n.flags.replace,
 		Logs: &logging.Logs{Main: log, Naming: log, Raft: log, Push: log, Audit: log, AuditFailures: log},
 		Environment: server.Environment{
-			Network: network.Network{Simulated: sockets{n.host, n}}, StartRemote: n.host.StartRemote, Arriving: n.host.Arriving,
+			Network: network.Network{Simulated: sockets{n.host, n}}, StartActorPort: n.host.StartActorPort, Arriving: n.host.Arriving,
 			Clock: &n.clock, Wall: w.wallClock(), Fsync: n.fsync,
 			Heap: func(bool) (int64, uint64) { return 0, 0 }, Yield: func() {},
 			OnUnready: n.resetConnections, FaultPoint: n.onFaultPoint,

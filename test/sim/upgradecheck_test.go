@@ -297,7 +297,7 @@ func (r *upgradeChecker) unsettled(keys []naming.Key) string {
 	}
 	coordinators := 0
 	for _, n := range r.w.all() {
-		if !n.serving() || n.Services.Stalled() {
+		if !n.serving() || n.Services.Paused() {
 			return n.name + " is not serving"
 		}
 		if state := n.Upgrade.Applied(); !state.Same(last.State) {

@@ -182,7 +182,7 @@ func (s *upgradeScenario) awaitMode(mode switchover.Mode, limit time.Duration) {
 	inMode := func() bool {
 		last := s.upgradeCheck.latest()
 		return last.Mode == mode && len(s.serving()) == len(s.names) && !slices.ContainsFunc(s.all(), func(n *node) bool {
-			return n.Services.Stalled() || !n.Upgrade.Applied().Same(last.State)
+			return n.Services.Paused() || !n.Upgrade.Applied().Same(last.State)
 		})
 	}
 	var t *trap

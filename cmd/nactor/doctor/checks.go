@@ -77,7 +77,7 @@ func checkEachMember(all []member) (out []Finding) {
 			out = append(out, newFinding("members", Wrong,
 				fmt.Sprintf("%s is up for the other nodes but unreachable from this machine: %v", m.address, m.unreachable),
 				"make sure that clients can reach this address"))
-		case m.notReady != "" && (m.state != nodestate.Isolation || m.problem == ""): // an old release knows less about why it is excluded
+		case m.notReady != "" && (m.state != nodestate.Incompatible || m.problem == ""): // an old release knows less about why it is excluded
 			out = append(out, reported(m.address+" is not ready: "+m.notReady, "if this persists, see logs/nacos.log on that node"))
 		case m.problem != "":
 			out = append(out, reported(m.problem, "see logs/nacos.log on that node"))
@@ -134,7 +134,7 @@ func checkViews(all []member) (out []Finding) {
 			case m.unreachable != nil || len(m.peerStates) == 0 || m.address == subject.address:
 			case state == nodestate.Up:
 				up = m.address
-			case known && state != nodestate.Isolation: // the network is not the cause of that
+			case known && state != nodestate.Incompatible: // the network is not the cause of that
 				down = m.address
 			}
 		}
@@ -198,7 +198,7 @@ func checkClocks(all []member) []Finding {
 
 // checkReleases detects an unfinished rolling upgrade.
 func checkReleases(all []member) []Finding {
-	if slices.ContainsFunc(all, func(m member) bool { return m.state == nodestate.Isolation }) {
+	if slices.ContainsFunc(all, func(m member) bool { return m.state == nodestate.Incompatible }) {
 		return nil // this mixed cluster does not work, as checkMembers reports
 	}
 	return reportMismatch(all, "release", Note, "finish the rolling upgrade: "+

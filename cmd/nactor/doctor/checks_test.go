@@ -68,9 +68,9 @@ func TestRunChecks(t *testing.T) {
 			all[1].peerStates = map[string]nodestate.State{"10.0.0.1:8848": "UP", "10.0.0.2:8848": "UP", "10.0.0.3:8848": "DOWN"}
 		}, "wrong members 10.0.0.1:8848 sees 10.0.0.3:8848 as up, but 10.0.0.2:8848 does not"},
 		{"a node of an incompatible release", 3, func(all []member) {
-			all[0].peerStates["10.0.0.3:8848"] = nodestate.Isolation
-			all[2].peerStates = map[string]nodestate.State{"10.0.0.1:8848": nodestate.Isolation, "10.0.0.2:8848": nodestate.Isolation}
-			all[2].state, all[2].release, all[2].notReady, all[2].problem = nodestate.Isolation, "0.2.0 (abc)", "no common version", "upgrade through 0.3.0"
+			all[0].peerStates["10.0.0.3:8848"] = nodestate.Incompatible
+			all[2].peerStates = map[string]nodestate.State{"10.0.0.1:8848": nodestate.Incompatible, "10.0.0.2:8848": nodestate.Incompatible}
+			all[2].state, all[2].release, all[2].notReady, all[2].problem = nodestate.Incompatible, "0.2.0 (abc)", "no common version", "upgrade through 0.3.0"
 		}, "wrong members upgrade through 0.3.0"},
 		{"a broken link", 3, func(all []member) { all[1].brokenLinks = []string{"10.0.0.3:9849"} }, "wrong links 10.0.0.2:8848 cannot reach 10.0.0.3:9849"},
 		{"gRPC is closed", 3, func(all []member) { all[0].grpcErr = refused }, "wrong ports 2.x clients cannot reach 10.0.0.1:9848: connection refused"},

@@ -21,13 +21,13 @@ import (
 // zero value is the real machine.
 type Environment struct {
 	Network network.Network
-	// StartRemote connects the actor system to those of other nodes. Proto.Actor's own remote always
+	// StartActorPort connects the actor system to those of other nodes. Proto.Actor's own remote always
 	// opens a socket.
-	StartRemote func(*actor.ActorSystem)
-	Arriving    func(addr string) bool // belongs to StartRemote; see [cluster.Config]
-	Clock       clock.Clock            // monotonic
-	Wall        time.Time              // the wall clock at the start, which may be skewed
-	Fsync       func()                 // takes as long as a write of the store does
+	StartActorPort func(*actor.ActorSystem)
+	Arriving       func(addr string) bool // belongs to StartActorPort; see [cluster.Config]
+	Clock          clock.Clock            // monotonic
+	Wall           time.Time              // the wall clock at the start, which may be skewed
+	Fsync          func()                 // takes as long as a write of the store does
 	// Heap and Yield are what admission control sees of the memory and the CPU.
 	Heap  func(collect bool) (held int64, cycles uint64)
 	Yield func()

@@ -79,7 +79,7 @@ func (n *Node) healthChecked(ctx context.Context, key naming.Key, cmd naming.Set
 	return err
 }
 
-func (n *Node) stalled(d time.Duration) (rejoins bool) { return n.readiness.OnStall(d) }
+func (n *Node) paused(d time.Duration) (rejoins bool) { return n.readiness.OnPause(d) }
 
 // From gossip, the Java nodes and readiness.
 

@@ -81,7 +81,7 @@ func (n *Node) registryMetrics(r registry) {
 	if n.clustered {
 		r.MustRegister(roundTrips{n})
 		r.counter("nactor_unknown_messages_total", "Messages of unknown type, received from nodes of a newer release.",
-			func() float64 { return float64(n.remote.Rejected()[guard.ReasonUnknown]) })
+			func() float64 { return float64(n.actorPort.Rejected()[guard.ReasonUnknown]) })
 	}
 }
 

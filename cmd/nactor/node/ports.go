@@ -147,7 +147,7 @@ func (n *Node) requestRelease(port int) {
 // openGossipPort opens the gossip port. It also checks the actor port, because Proto.Actor panics
 // if it cannot open that.
 func (n *Node) openGossipPort() error {
-	probe, err := n.bind("other nodes (actors)", "server.port", n.cfg.RemotePort())
+	probe, err := n.bind("other nodes (actors)", "server.port", n.cfg.ActorPort())
 	if err != nil {
 		return err
 	}

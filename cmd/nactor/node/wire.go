@@ -86,7 +86,7 @@ type parts struct {
 
 	rejections grpc.Rejections // of 2.x clients in 1.x mode
 
-	remote    *guard.Remote // nil if standalone
+	actorPort *guard.ActorPort // nil if standalone
 	push      *push.Push
 	clients   *connections.Clients
 	adopter   *copies.Adopter   // nil unless Nacos 2.x was just replaced

@@ -161,7 +161,7 @@ func (n *Node) firstAdmin() firstadmin.Setup {
 // joinCluster starts the actor system and, in a cluster, gossip and the parts that need it. It does
 // not make the node ready.
 func (n *Node) joinCluster(ctx context.Context) (err error) {
-	c := cluster.Config{Logger: n.logs.Main, Network: n.env.Network, StartRemote: n.env.StartRemote, Hosts: []cluster.Host{n.services.Host}}
+	c := cluster.Config{Logger: n.logs.Main, Network: n.env.Network, StartActorPort: n.env.StartActorPort, Hosts: []cluster.Host{n.services.Host}}
 	if n.clustered {
 		err = n.startGossip(ctx, c)
 	} else {
@@ -200,17 +200,17 @@ func (n *Node) startGossip(ctx context.Context, c cluster.Config) (err error) {
 	}
 	intent := n.peers.Intent()
 	self := cluster.Member{
-		ID:         n.directory.ID,
-		Host:       n.cfg.IP,
-		HTTPPort:   n.ports.httpPort(),
-		RemotePort: n.cfg.RemotePort(),
-		RaftPort:   n.cfg.RaftPort(),
-		SerfPort:   n.cfg.SerfPort(),
-		Version:    n.cfg.AsVersion,
-		Release:    n.opts.Version,
-		Cluster:    n.directory.ClusterID(),
-		Store:      n.raft.StoreID(),
-		Database:   n.databaseProgress(),
+		ID:        n.directory.ID,
+		Host:      n.cfg.IP,
+		HTTPPort:  n.ports.httpPort(),
+		ActorPort: n.cfg.ActorPort(),
+		RaftPort:  n.cfg.RaftPort(),
+		SerfPort:  n.cfg.SerfPort(),
+		Version:   n.cfg.AsVersion,
+		Release:   n.opts.Version,
+		Cluster:   n.directory.ClusterID(),
+		Store:     n.raft.StoreID(),
+		Database:  n.databaseProgress(),
 		// This must be in the first gossip message, or a new node could bootstrap a second cluster
 		// with restarting nodes.
 		Bootstrapped: intent == "",
@@ -218,12 +218,12 @@ func (n *Node) startGossip(ctx context.Context, c cluster.Config) (err error) {
 		Tunneled:     n.gossip.Tunneled(),
 		Remote:       n.cfg.Remote,
 	}
-	n.remote, err = guard.NewRemote(n.key, guard.Policy{
-		Self:     self.RemoteAddr(),
+	n.actorPort, err = guard.NewActorPort(n.key, guard.Policy{
+		Self:     self.ActorAddr(),
 		Types:    actorpb.MessageNames(),
 		MaxBytes: 64 << 20,
 		Target:   func(id string) bool { return strings.HasPrefix(id, cluster.InboxPrefix) },
-		Endpoint: n.cluster.RemoteEndpoint,
+		Endpoint: n.cluster.ActorEndpoint,
 		Filter:   guard.Filter{Logger: n.logs.Main},
 	})
 	if err != nil {
@@ -233,8 +233,8 @@ func (n *Node) startGossip(ctx context.Context, c cluster.Config) (err error) {
 	inboxes[dbnotify.Inbox] = n.configInbox()
 	inboxes[adoptionInbox] = n.adoptions.Receive
 	c.Inboxes = n.services.Inboxes(inboxes) // last, so that all of them get relayed messages
-	c.Kinds, c.Remote = n.upgrade.Kinds(), n.remote.Options()
-	c.Arriving = n.remote.Arriving
+	c.Kinds, c.ActorPortOptions = n.upgrade.Kinds(), n.actorPort.Options()
+	c.Arriving = n.actorPort.Arriving
 	if n.env.Arriving != nil {
 		c.Arriving = n.env.Arriving
 	}
@@ -262,7 +262,7 @@ func (n *Node) startGossip(ctx context.Context, c cluster.Config) (err error) {
 	if err := n.cluster.Start(c); err != nil {
 		return err
 	}
-	return members.CheckReachable(ctx, hostPort(n.ip.String(), self.RemotePort))
+	return members.CheckReachable(ctx, hostPort(n.ip.String(), self.ActorPort))
 }
 
 func (n *Node) watchHealth(ctx context.Context) error {

@@ -52,7 +52,7 @@ func (n *Node) buildRegistry(context.Context) error {
 	}
 	if n.clustered {
 		c.Log, c.Members, c.MinAcks = n.raft, n.directory.VoterIDs, n.cfg.MinAcks
-		c.Peers, c.OnUnresponsive, c.OnStall = n.cluster, n.cluster.SetUnresponsive, n.stalled
+		c.Peers, c.OnUnresponsive, c.OnPause = n.cluster, n.cluster.SetUnresponsive, n.paused
 		c.Arriving = n.cluster.Arriving
 		c.OldOwners = n.oldOwners
 	}

@@ -168,7 +168,7 @@ func (n *Node) httpConfig(changes backend.Changes) http.Config {
 		SyncStore:   n.syncStore,
 		SyncConfigs: n.syncConfigs,
 		Database:    n.store.Writable,
-		Stalled:     n.services.Stalled,
+		Paused:      n.services.Paused,
 		Age:         n.readiness.Age,
 		Changes:     changes.All,
 		Timeline:    backend.Timeline(n.events, querier, n.directory),

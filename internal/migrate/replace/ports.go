@@ -36,7 +36,7 @@ func AwaitPorts(ctx context.Context, cfg *settings.Config, check func(*settings.
 
 // AwaitFreePorts waits until the ports of a Java node are free. It calls waiting once if they are not yet.
 func AwaitFreePorts(ctx context.Context, cfg *settings.Config, waiting func()) error {
-	ports := []int{cfg.Port, cfg.GRPCPort(), cfg.RemotePort()}
+	ports := []int{cfg.Port, cfg.GRPCPort(), cfg.ActorPort()}
 	if cfg.Mode == settings.Cluster {
 		ports = append(ports, cfg.RaftPort())
 	}

@@ -205,7 +205,7 @@ func (r *replacement) checkPorts(ctx context.Context) error {
 	var ports []int
 	for _, m := range r.members {
 		if m.Address == r.self && strings.HasPrefix(m.Version, "1.") {
-			ports = append(ports, r.cfg.GRPCPort(), r.cfg.RemotePort())
+			ports = append(ports, r.cfg.GRPCPort(), r.cfg.ActorPort())
 		}
 	}
 	port, err := portInUse(ctx, r.cfg.BindAddress, ports)

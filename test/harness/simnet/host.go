@@ -25,7 +25,7 @@ type Host struct {
 	udp        map[Port]*udpConn
 	conns      map[*conn]bool
 	lastPort   Port               // of the ephemeral ones
-	system     *actor.ActorSystem // nil before StartRemote
+	system     *actor.ActorSystem // nil before StartActorPort
 	notifiedAt map[string]time.Time
 	held       []func() // packets delayed by a pause
 }

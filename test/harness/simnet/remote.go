@@ -8,9 +8,9 @@ import (
 	"google.golang.org/protobuf/proto"
 )
 
-// StartRemote connects an actor system to those of the other hosts, as Proto.Actor's remote does. Its
+// StartActorPort connects an actor system to those of the other hosts, as Proto.Actor's remote does. Its
 // port accepts connections, which shows that the process is alive.
-func (h *Host) StartRemote(system *actor.ActorSystem) {
+func (h *Host) StartActorPort(system *actor.ActorSystem) {
 	system.ProcessRegistry.Address = h.addr(ActorPort).String()
 	system.ProcessRegistry.RegisterAddressResolver(func(*actor.PID) (actor.Process, bool) { return remoteProcess{h}, true })
 	h.net.mu.Lock()

@@ -28,7 +28,7 @@ type process struct {
 func listen(t *testing.T, n *Network, name string) *process {
 	l, system := &process{Host: n.Boot(name)}, actor.NewActorSystem()
 	t.Cleanup(l.Kill)
-	l.StartRemote(system)
+	l.StartActorPort(system)
 	system.Root.SpawnNamed(actor.PropsFromFunc(func(ctx actor.Context) {
 		if m, ok := ctx.Message().(*wrapperspb.Int64Value); ok {
 			l.got = append(l.got, m.Value)

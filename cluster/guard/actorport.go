@@ -54,7 +54,7 @@ const (
 
 // Policy defines what other nodes may send to this node's actors. A violation closes the stream.
 type Policy struct {
-	// Self is the address that this node's remote advertises, "host:port".
+	// Self is the address that this node advertises for its actor port, "host:port".
 	Self string
 	// Types lists the allowed messages by full name, "package.Message". They must be linked in.
 	// Proto.Actor's system messages, which stop or watch actors, cannot be allowed.
@@ -73,8 +73,8 @@ type Policy struct {
 	Filter
 }
 
-// Remote guards the port between the actor systems of two nodes.
-type Remote struct {
+// ActorPort guards the port between the actor systems of two nodes.
+type ActorPort struct {
 	key    Key
 	policy Policy
 	types  map[string]bool
@@ -83,36 +83,36 @@ type Remote struct {
 	arrivals arrivals
 }
 
-// NewRemote validates a policy and returns a Remote that enforces it.
-func NewRemote(key Key, policy Policy) (*Remote, error) {
+// NewActorPort validates a policy and returns an ActorPort that enforces it.
+func NewActorPort(key Key, policy Policy) (*ActorPort, error) {
 	if policy.Target == nil {
-		return nil, errors.New("guard the remote: the policy has no Target function")
+		return nil, errors.New("guard the actor port: the policy has no Target function")
 	}
 	if _, _, err := net.SplitHostPort(policy.Self); err != nil {
-		return nil, fmt.Errorf("guard the remote: own address: %w", err)
+		return nil, fmt.Errorf("guard the actor port: own address: %w", err)
 	}
 	if policy.MaxBytes == 0 {
 		policy.MaxBytes = DefaultMaxBytes
 	}
-	r := &Remote{key: key, policy: policy, types: map[string]bool{}, rejections: newRejections(policy.Logger, policy.Self)}
+	r := &ActorPort{key: key, policy: policy, types: map[string]bool{}, rejections: newRejections(policy.Logger, policy.Self)}
 	r.gate.key, r.gate.allowed, r.gate.rejections = key, policy.Allowed, r.rejections
 	for _, name := range policy.Types {
 		mt, err := protoregistry.GlobalTypes.FindMessageByName(protoreflect.FullName(name))
 		if err != nil {
-			return nil, fmt.Errorf("guard the remote: message %q: %w", name, err)
+			return nil, fmt.Errorf("guard the actor port: message %q: %w", name, err)
 		}
 		switch mt.New().Interface().(type) {
 		case actor.SystemMessage, actor.AutoReceiveMessage, actor.AutoRespond:
-			return nil, fmt.Errorf("guard the remote: message %q is a system message and cannot be allowed", name)
+			return nil, fmt.Errorf("guard the actor port: message %q is a system message and cannot be allowed", name)
 		}
 		r.types[name] = true
 	}
 	return r, nil
 }
 
-// Options returns the remote's options, to be given to remote.Configure. They set the server
+// Options returns the options of the port, to be given to remote.Configure. They set the server
 // and the dial options; later options of these kinds would replace them.
-func (r *Remote) Options() []remote.ConfigOption {
+func (r *ActorPort) Options() []remote.ConfigOption {
 	return []remote.ConfigOption{
 		remote.WithServerOptions(r.serverOptions()...),
 		remote.WithDialOptions(r.dialOptions()...),
@@ -131,7 +131,7 @@ const (
 // sends a keepalive every [keepaliveTime].
 const windowSize = 4 << 20
 
-func (r *Remote) serverOptions() []grpc.ServerOption {
+func (r *ActorPort) serverOptions() []grpc.ServerOption {
 	return []grpc.ServerOption{
 		grpc.Creds(&gatedCredentials{r.credentials(), r}),
 		grpc.UnaryInterceptor(r.unary),
@@ -148,7 +148,7 @@ func (r *Remote) serverOptions() []grpc.ServerOption {
 	}
 }
 
-func (r *Remote) dialOptions() []grpc.DialOption {
+func (r *ActorPort) dialOptions() []grpc.DialOption {
 	return []grpc.DialOption{
 		grpc.WithTransportCredentials(&gatedCredentials{r.credentials(), r}),
 		// A custom dialer also keeps proxy settings in the environment from applying between nodes.
@@ -164,7 +164,7 @@ func (r *Remote) dialOptions() []grpc.DialOption {
 	}
 }
 
-func (r *Remote) credentials() credentials.TransportCredentials {
+func (r *ActorPort) credentials() credentials.TransportCredentials {
 	if r.key.IsZero() {
 		return insecure.NewCredentials()
 	}
@@ -174,18 +174,18 @@ func (r *Remote) credentials() credentials.TransportCredentials {
 // gatedCredentials adds the gate to gRPC's handshake.
 type gatedCredentials struct {
 	credentials.TransportCredentials
-	remote *Remote
+	port *ActorPort
 }
 
 // ServerHandshake implements [credentials.TransportCredentials]. gRPC calls it on the connection's
 // goroutine, with the deadline set.
 func (c *gatedCredentials) ServerHandshake(raw net.Conn) (net.Conn, credentials.AuthInfo, error) {
-	d := &c.remote.gate
+	d := &c.port.gate
 	v := d.enter(raw)
 	if v == nil {
 		return nil, nil, errors.New("refused")
 	}
-	tracked := c.remote.arrivals.track(socket.Direct(raw))
+	tracked := c.port.arrivals.track(socket.Direct(raw))
 	conn, info, err := c.TransportCredentials.ServerHandshake(tracked)
 	if err != nil {
 		d.failed(v, err)
@@ -211,11 +211,11 @@ func (c *gatedCredentials) ClientHandshake(ctx context.Context, authority string
 
 // Clone implements [credentials.TransportCredentials].
 func (c *gatedCredentials) Clone() credentials.TransportCredentials {
-	return &gatedCredentials{c.TransportCredentials.Clone(), c.remote}
+	return &gatedCredentials{c.TransportCredentials.Clone(), c.port}
 }
 
 // unary rejects all unary calls: Proto.Actor does not implement them, and panics.
-func (r *Remote) unary(ctx context.Context, _ any, info *grpc.UnaryServerInfo, _ grpc.UnaryHandler) (any, error) {
+func (r *ActorPort) unary(ctx context.Context, _ any, info *grpc.UnaryServerInfo, _ grpc.UnaryHandler) (any, error) {
 	r.record(ReasonMethod, peerAddr(ctx), info.FullMethod)
 	return nil, status.Error(codes.PermissionDenied, "this method is disabled")
 }
@@ -223,8 +223,8 @@ func (r *Remote) unary(ctx context.Context, _ any, info *grpc.UnaryServerInfo, _
 // stream guards a message stream. Proto.Actor processes each message within handler, on this
 // goroutine, until it reaches an actor's mailbox; from there on the supervisor handles panics. So
 // the recover here catches all others.
-func (r *Remote) stream(srv any, ss grpc.ServerStream, _ *grpc.StreamServerInfo, handler grpc.StreamHandler) (err error) {
-	s := &stream{ServerStream: ss, remote: r}
+func (r *ActorPort) stream(srv any, ss grpc.ServerStream, _ *grpc.StreamServerInfo, handler grpc.StreamHandler) (err error) {
+	s := &stream{ServerStream: ss, port: r}
 	defer func() {
 		if p := recover(); p != nil {
 			r.record(ReasonPanic, peerAddr(ss.Context()), fmt.Sprintf("%v\n%s", p, debug.Stack()))
@@ -246,16 +246,16 @@ func (r *Remote) stream(srv any, ss grpc.ServerStream, _ *grpc.StreamServerInfo,
 // stream validates messages before Proto.Actor sees them.
 type stream struct {
 	grpc.ServerStream
-	remote *Remote
-	peer   string       // the advertised address from the connect request
-	conn   *inboundConn // known from then on; may be nil
+	port *ActorPort
+	peer string       // the advertised address from the connect request
+	conn *inboundConn // known from then on; may be nil
 }
 
 // RecvMsg implements [grpc.ServerStream].
 func (s *stream) RecvMsg(m any) error {
 	if err := s.ServerStream.RecvMsg(m); err != nil {
 		if status.Code(err) == codes.ResourceExhausted {
-			s.remote.record(ReasonSize, peerAddr(s.Context()), err)
+			s.port.record(ReasonSize, peerAddr(s.Context()), err)
 		}
 		return err
 	}
@@ -269,7 +269,7 @@ func (s *stream) RecvMsg(m any) error {
 	if reason == "" {
 		return nil
 	}
-	s.remote.record(reason, peerAddr(s.Context()), detail)
+	s.port.record(reason, peerAddr(s.Context()), detail)
 	return status.Error(codes.PermissionDenied, "refused: "+reason)
 }
 
@@ -285,17 +285,17 @@ func (s *stream) check(m *remote.RemoteMessage) (reason string, detail any) {
 		if s.peer != "" || addr == "" {
 			return ReasonOrder, addr
 		}
-		if p := s.remote.policy.Peer; p != nil && !p(addr) {
+		if p := s.port.policy.Peer; p != nil && !p(addr) {
 			return ReasonPeer, addr
 		}
 		s.peer = addr
-		s.conn = s.remote.arrivals.identify(s.Context(), addr)
+		s.conn = s.port.arrivals.identify(s.Context(), addr)
 		return "", nil
 	case *remote.RemoteMessage_MessageBatch:
 		if s.peer == "" || t.MessageBatch == nil {
 			return ReasonOrder, nil
 		}
-		return s.remote.checkBatch(t.MessageBatch, s.peer)
+		return s.port.checkBatch(t.MessageBatch, s.peer)
 	}
 	return ReasonKind, nil
 }
@@ -309,7 +309,7 @@ const deadLetter = "actor.DeadLetterResponse"
 //
 // Only the table entries that envelopes refer to are validated, since no others are ever read. A
 // batch has few targets and types, so the last validated index of each table is cached.
-func (r *Remote) checkBatch(b *remote.MessageBatch, from string) (reason string, detail any) {
+func (r *ActorPort) checkBatch(b *remote.MessageBatch, from string) (reason string, detail any) {
 	if len(b.Envelopes) > maxEnvelopes {
 		return ReasonCount, len(b.Envelopes)
 	}

@@ -12,7 +12,7 @@ import (
 
 // BenchmarkRemote measures the guard's cost per 100-byte message between two actor systems:
 // unguarded, guarded, and guarded with a key.
-func BenchmarkRemote(b *testing.B) {
+func BenchmarkActorPort(b *testing.B) {
 	for _, c := range []struct {
 		name    string
 		key     Key
@@ -49,7 +49,7 @@ func BenchmarkRemote(b *testing.B) {
 func BenchmarkCheck(b *testing.B) {
 	for _, types := range []int{1, 2} {
 		b.Run(fmt.Sprintf("%d types", types), func(b *testing.B) {
-			r, err := NewRemote(Key{}, Policy{
+			r, err := NewActorPort(Key{}, Policy{
 				Self: "127.0.0.1:9000", Types: []string{bytesValue, stringValue},
 				Target: func(id string) bool { return strings.HasPrefix(id, "inbox-") },
 			})

@@ -62,7 +62,7 @@ func capturing(t testing.TB) *node {
 // A panic in Proto.Actor ends the stream, not the process.
 func TestPanicIsContained(t *testing.T) {
 	var log logBuffer
-	r, err := NewRemote(Key{}, Policy{Self: "127.0.0.1:1", Target: func(string) bool { return true }, Filter: Filter{Logger: slog.New(slog.NewTextHandler(&log, nil))}})
+	r, err := NewActorPort(Key{}, Policy{Self: "127.0.0.1:1", Target: func(string) bool { return true }, Filter: Filter{Logger: slog.New(slog.NewTextHandler(&log, nil))}})
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -201,7 +201,7 @@ func TestFuzzedBatches(t *testing.T) {
 
 // FuzzRemoteBatch passes any batch that decodes through the guard to Proto.Actor's handler, which
 // must neither panic nor reach a protected actor.
-func FuzzRemoteBatch(f *testing.F) {
+func FuzzActorPortBatch(f *testing.F) {
 	n := capturing(f)
 	seed := &node{addr: "127.0.0.1:9000", grain: n.grain} // inputs outlive the port of one run
 	f.Add(encode(seed.validBatch(2)))

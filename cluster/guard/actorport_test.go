@@ -32,7 +32,7 @@ const (
 type node struct {
 	system *actor.ActorSystem
 	remote *remote.Remote
-	guard  *Remote
+	guard  *ActorPort
 	addr   string
 	got    atomic.Int64 // messages in the inbox
 	bad    atomic.Int64 // messages to the grain, and stops or restarts
@@ -114,7 +114,7 @@ func start(key Key, guarded bool) *node {
 	must(err)
 	n.addr = l.Addr().String()
 	must(l.Close())
-	n.guard, err = NewRemote(key, Policy{
+	n.guard, err = NewActorPort(key, Policy{
 		Self: n.addr, Types: []string{bytesValue, stringValue},
 		Target: func(id string) bool { return strings.HasPrefix(id, "inbox-") },
 		Peer:   func(address string) bool { return address != notMember },
@@ -259,7 +259,7 @@ func (n *node) checkHealthy(t testing.TB, key Key) {
 
 func TestDialsTheEndpointOfAName(t *testing.T) {
 	to, _ := resetNodes(t, keyA())
-	r, err := NewRemote(keyA(), Policy{
+	r, err := NewActorPort(keyA(), Policy{
 		Self: "127.0.0.1:1", Target: func(string) bool { return false }, Endpoint: func(string) string { return to.addr },
 	})
 	if err != nil {

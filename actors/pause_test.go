@@ -18,9 +18,9 @@ import (
 	"nactor/internal/timeouts"
 )
 
-// A node that has stalled executes no queued command and accepts no heartbeat from that time, until
+// A node that was paused executes no queued command and accepts no heartbeat from that time, until
 // it has released its partitions and rejoined.
-func TestStall(t *testing.T) {
+func TestPause(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		base := &offsetClock{Clock: clock.New()}
 		steady := clock.NewSteady(base)
@@ -38,10 +38,10 @@ func TestStall(t *testing.T) {
 				}
 			}
 		}()
-		stalls := make(chan time.Duration, 1)
+		pauses := make(chan time.Duration, 1)
 		var acked, forwarded atomic.Int64
-		n := actorstest.Start(t, actors.Config{Clock: steady, OnStall: func(d time.Duration) bool {
-			stalls <- d
+		n := actorstest.Start(t, actors.Config{Clock: steady, OnPause: func(d time.Duration) bool {
+			pauses <- d
 			return true
 		}}, func(_, _ string, m proto.Message) {
 			switch m := m.(type) {
@@ -58,8 +58,8 @@ func TestStall(t *testing.T) {
 			t.Fatal(err)
 		}
 
-		const stall = 10 * time.Second
-		base.ahead.Add(int64(stall))
+		const pause = 10 * time.Second
+		base.ahead.Add(int64(pause))
 		if _, err := n.Do(t.Context(), key, naming.Register{Instance: instance(2, true)}); errdefs.KindOf(err) != errdefs.KindUnavailable {
 			t.Errorf("a queued request returned %v", err)
 		}
@@ -70,8 +70,8 @@ func TestStall(t *testing.T) {
 		if acked.Load() != 1 {
 			t.Error("heartbeats are not acknowledged, so they would be resent")
 		}
-		if d := <-stalls; d < stall || d > stall+time.Second {
-			t.Errorf("stalled for %v, want %v", d, stall)
+		if d := <-pauses; d < pause || d > pause+time.Second {
+			t.Errorf("stalled for %v, want %v", d, pause)
 		}
 		time.Sleep(time.Second)
 		if _, err := n.Do(t.Context(), key, naming.Beat{Addr: in.Addr()}); err == nil {
@@ -97,15 +97,15 @@ func TestStall(t *testing.T) {
 }
 
 // A short pause has no effect.
-func TestShortStall(t *testing.T) {
+func TestShortPause(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		base := &offsetClock{Clock: clock.New()}
-		n := actorstest.Start(t, actors.Config{Clock: clock.NewSteady(base), OnStall: func(time.Duration) bool {
+		n := actorstest.Start(t, actors.Config{Clock: clock.NewSteady(base), OnPause: func(time.Duration) bool {
 			t.Error("rejoins after a short pause")
 			return false
 		}}, func(string, string, proto.Message) {})
 		n.SetTopology(actorstest.OwnedBy("a"))
-		base.ahead.Add(int64(timeouts.MaxStall - clock.ObserveEvery))
+		base.ahead.Add(int64(timeouts.MaxPause - clock.ObserveEvery))
 		if _, err := n.Do(t.Context(), key, naming.Register{Instance: instance(1, true)}); err != nil {
 			t.Error(err)
 		}

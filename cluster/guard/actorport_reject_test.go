@@ -246,7 +246,7 @@ func TestWrongKeyIsExplained(t *testing.T) {
 		{keyed, keyB(), "the cluster key differs: set nactor.cluster.key to the same secret on every node"},
 		{plain, keyA(), "set nactor.cluster.key on that node too"},
 	} {
-		r, err := NewRemote(c.key, Policy{Self: "127.0.0.1:1", Target: func(string) bool { return false }})
+		r, err := NewActorPort(c.key, Policy{Self: "127.0.0.1:1", Target: func(string) bool { return false }})
 		if err != nil {
 			t.Fatal(err)
 		}
@@ -286,7 +286,7 @@ func TestInvalidPolicy(t *testing.T) {
 		"touch":       {Self: "127.0.0.1:1", Target: any, Types: []string{"actor.Touch"}},
 		"not message": {Self: "127.0.0.1:1", Target: any, Types: []string{"google.protobuf"}},
 	} {
-		if _, err := NewRemote(Key{}, p); err == nil {
+		if _, err := NewActorPort(Key{}, p); err == nil {
 			t.Errorf("%s: accepted", what)
 		}
 	}
