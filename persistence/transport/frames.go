@@ -117,20 +117,25 @@ func (s *streamForwarder) exchange(ctx context.Context, c net.Conn, address stri
 // abort closes a connection and discards its unsent data. Otherwise the kernel would keep an
 // abandoned request during a network partition and deliver it afterwards, undoing later changes.
 func abort(c net.Conn) {
-	for inner := c; inner != nil; {
-		switch x := inner.(type) {
+	socket := innermost(c)
+	if tcp, ok := socket.(interface{ SetLinger(sec int) error }); ok {
+		_ = tcp.SetLinger(0)
+	}
+	socket.Close() // first, or TLS would wait up to 5 s for room to send its alert
+	c.Close()
+}
+
+func innermost(c net.Conn) net.Conn {
+	for {
+		switch wrapper := c.(type) {
 		case *muxConn:
-			inner = x.Conn
+			c = wrapper.Conn
 		case interface{ NetConn() net.Conn }:
-			inner = x.NetConn()
-		case interface{ SetLinger(sec int) error }:
-			_ = x.SetLinger(0)
-			inner = nil
+			c = wrapper.NetConn()
 		default:
-			inner = nil
+			return c
 		}
 	}
-	c.Close()
 }
 
 func (s *streamForwarder) connect(ctx context.Context, address string) (c net.Conn, reused bool, err error) {

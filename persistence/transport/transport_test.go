@@ -169,3 +169,25 @@ func TestTimeoutClosesIdleConnections(t *testing.T) {
 		t.Errorf("open: the pooled connection %v, the busy one %v, the working one %v", m.open[0][pooled], m.open[0][busy], m.open[0][working])
 	}
 }
+
+// alertingConn writes before it closes, as TLS does.
+type alertingConn struct{ net.Conn }
+
+func (c alertingConn) NetConn() net.Conn { return c.Conn }
+
+func (c alertingConn) Close() error {
+	_ = c.SetWriteDeadline(time.Now().Add(5 * time.Second))
+	_, _ = c.Write([]byte("alert"))
+	return c.Conn.Close()
+}
+
+func TestAbortDoesNotWaitForAFullBuffer(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		full, _ := net.Pipe()
+		began := time.Now()
+		abort(alertingConn{full})
+		if took := time.Since(began); took > 0 {
+			t.Errorf("abort took %v", took)
+		}
+	})
+}
