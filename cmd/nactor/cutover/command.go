@@ -99,19 +99,29 @@ func (c *command) members() []settings.Peer {
 
 // direction is what the vote needs to know of a replacement or a return.
 type direction struct {
-	verb       string
+	verb       verb
 	runsTarget func(context.Context, settings.Peer) bool
-	staged     phase // of a machine that can follow a decision
+	staged     event
 	stage      func(*batch) error
 	undo       func() error
 	before     []progress.Step // they end with the decision
 	after      []progress.Step // idempotent
 }
 
+// resume finds out where this machine stands, and returns what the command does. A refusal is an error.
+func (c *command) resume(ctx context.Context, v verb) (course, error) {
+	s := situation{verb: v, home: c.home, phase: c.plan.Phase, javaHere: c.Machine.Java() != nil}
+	findNactor := func() string { return c.findMember(ctx, c.runsNactor) }
+	findJava := func() string { return c.findMember(ctx, c.runsJava) }
+	return resume(s.probed(findNactor, findJava))
+}
+
 // run holds the vote, unless the switch is decided, and then switches this machine.
-func (c *command) run(ctx context.Context, d direction, decided bool) error {
-	c.staged.Store(c.plan.Phase == d.staged)
-	c.inDoubt.Store(c.plan.Phase == d.staged)
+func (c *command) run(ctx context.Context, d direction, do course) error {
+	decided := do == finish
+	inDoubt := do == rejoin || do == stepBack
+	c.staged.Store(inDoubt)
+	c.inDoubt.Store(inDoubt)
 	if err := c.connect(ctx, d, decided); err != nil {
 		return err
 	}
@@ -192,7 +202,7 @@ func (c *command) stage(d direction, b *batch) error {
 		return err
 	}
 	c.staged.Store(true)
-	return c.plan.save(c.home, d.staged)
+	return c.plan.record(c.home, d.staged)
 }
 
 func (c *command) seal() {

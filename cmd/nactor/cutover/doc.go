@@ -8,5 +8,6 @@
 //     installs the staged store. All stores are equal, so any majority serves.
 //
 // A machine that misses the decision keeps what it has staged. Its next run learns the outcome from
-// the other machines. docs/adr/0023-cutover.md has the reasons.
+// the other machines. plan.go has the phases that a home goes through, and resume.go what a command
+// does in each. docs/adr/0023-cutover.md shows both tables, and has the reasons.
 package cutover

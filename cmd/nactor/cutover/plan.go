@@ -7,6 +7,7 @@ import (
 	"io/fs"
 	"os"
 	"path/filepath"
+	"slices"
 	"time"
 
 	"github.com/hashicorp/raft"
@@ -26,16 +27,66 @@ const (
 
 func path(home, name string) string { return filepath.Join(homedir.DataDir(home), "cutover", name) }
 
-// phase is where a home stands.
+// phase is where a home stands. The values are stored in the plan.
 type phase string
 
 const (
-	replaceStaged phase = "replace-staged"
-	replacing     phase = "replacing" // the next server installs the staged store
-	replaced      phase = "replaced"
-	returnStaged  phase = "return-staged"
-	returning     phase = "returning"
+	noPlan        phase = ""               // Java has the home
+	replaceStaged phase = "replace-staged" // a copy of Java's services is staged, and the outcome of the vote is unknown
+	replacing     phase = "replacing"      // Java is to stop, and the next server installs the staged store
+	replaced      phase = "replaced"       // Nactor has the home
+	returnStaged  phase = "return-staged"  // the machine has agreed to return, and the outcome of the vote is unknown
+	returning     phase = "returning"      // Nactor is to stop, and Java is to get the services
 )
+
+// event is a moment at which the phase can change. Its value is its description in ADR 23.
+type event string
+
+const (
+	copyStaged       event = "`replace` has staged a copy, in the step *copy the services*"
+	replaceWithdrawn event = "`replace` fails, and the switch is certainly off"
+	stoppingJava     event = "`replace` begins the step *stop Java*"
+	javaSurvived     event = "a rerun of `replace` steps back"
+	storeInstalled   event = "Nactor has installed the copy, in the step *start Nactor* or at any other start"
+	returnAgreed     event = "`return` has agreed, in the step *agree on the switch*"
+	returnWithdrawn  event = "`return` fails, and the switch is certainly off"
+	stoppingNactor   event = "`return` begins the step *stop Nactor*"
+	archiving        event = "`return` begins the step *archive Nactor's data*, or keeps Java"
+)
+
+// transitions lists every change of phase. In other phases, an event changes nothing.
+var transitions = []struct {
+	on   event
+	from []phase
+	to   phase
+}{
+	{copyStaged, []phase{noPlan, replaceStaged, replaced}, replaceStaged},
+	{replaceWithdrawn, []phase{noPlan, replaceStaged}, noPlan},
+	{stoppingJava, []phase{replaceStaged}, replacing},
+	{stoppingJava, []phase{returnStaged, returning}, replaced}, // Nactor still has its store
+	{javaSurvived, []phase{replacing}, replaceStaged},
+	{storeInstalled, []phase{replacing}, replaced},
+	{returnAgreed, []phase{replacing, replaced, returnStaged}, returnStaged},
+	{returnWithdrawn, []phase{returnStaged}, replaced},
+	{stoppingNactor, []phase{returnStaged}, returning},
+	{archiving, []phase{replacing, replaced, returnStaged, returning}, noPlan},
+}
+
+// after returns the phase after an event, and whether the event applies to p.
+func (p phase) after(e event) (next phase, applies bool) {
+	for _, t := range transitions {
+		if t.on == e && slices.Contains(t.from, p) {
+			return t.to, true
+		}
+	}
+	return p, false
+}
+
+// awaits reports whether an event applies to p.
+func (p phase) awaits(e event) bool {
+	_, applies := p.after(e)
+	return applies
+}
 
 // plan is the durable state of a cutover. Apart from its phase, all machines have the same.
 type plan struct {
@@ -61,8 +112,16 @@ func loadPlan(home string) (p plan, err error) {
 	return p, nil
 }
 
-func (p *plan) save(home string, next phase) error {
+// record stores the phase after an event. If that is [noPlan], it removes all files of the cutover.
+func (p *plan) record(home string, e event) error {
+	next, applies := p.Phase.after(e)
+	if !applies {
+		return nil
+	}
 	p.Phase = next
+	if next == noPlan {
+		return discard(home)
+	}
 	data, err := json.MarshalIndent(p, "", "  ")
 	if err != nil {
 		return err

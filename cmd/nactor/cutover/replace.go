@@ -58,13 +58,16 @@ func Replace(ctx context.Context, o Options) error {
 	defer r.java.Close()
 	r.store = stagedStore{home: r.home, clustered: r.clustered()}
 	defer r.store.close()
-	decided, err := r.isDecided(ctx)
+	do, err := r.resume(ctx, replaceVerb)
+	if do == stepBack {
+		err = r.stepBack()
+	}
 	if err != nil {
 		return err
 	}
 	fmt.Fprintf(r.Out, "Replacing Nacos at %s, in %s. All of %v switch together, with a pause of a few seconds.\n", r.cfg.Self(), r.home, r.members())
 	err = r.run(ctx, direction{
-		verb: "replace", runsTarget: r.runsNactor, staged: replaceStaged, undo: r.undo,
+		verb: replaceVerb, runsTarget: r.runsNactor, staged: copyStaged, undo: r.undo,
 		stage: func(b *batch) error { return r.stageBatch(ctx, b) },
 		before: []progress.Step{
 			{Name: "check this machine", Run: r.check},
@@ -76,41 +79,19 @@ func Replace(ctx context.Context, o Options) error {
 			{Name: "stop Java", Run: r.stopJava},
 			{Name: "start Nactor", Run: r.startNactor},
 		},
-	}, decided)
+	}, do)
 	if err == nil {
 		r.printSummary()
 	}
 	return cmp.Or(err, r.server.unitErr)
 }
 
-// isDecided reports whether the home is to run Nactor without a vote.
-func (r *replacement) isDecided(ctx context.Context) (bool, error) {
-	javaRuns := r.Machine.Java() != nil
-	switch r.plan.Phase {
-	case replacing:
-		if javaRuns { // the copy has grown old, so it is used only if another machine depends on it
-			if err := javahome.Deactivate(r.home); err != nil { // a reboot would start Nactor without it
-				return false, err
-			}
-			return false, r.plan.save(r.home, replaceStaged)
-		}
-		return true, nil
-	case replaced:
-		if r.findMember(ctx, r.runsNactor) != "" {
-			return true, nil
-		}
-		// Java may be back after a manual rollback. If Nactor started here, the others would follow with their old stores.
-		if member := r.findMember(ctx, r.runsJava); member != "" && !javaRuns {
-			return false, usageError("Java serves at %s, and no server here: start the one that ran here last, then run this command on all machines", member)
-		}
-		return !javaRuns, nil
-	case returnStaged, returning: // the way out if Java does not start
-		if member := r.findMember(ctx, r.runsJava); member != "" {
-			return false, usageError("nactor upgrade return has not finished in this home, and Java serves at %s: run that again first", member)
-		}
-		return true, nil
+// stepBack undoes a stopJava that Java has survived. A reboot would otherwise start Nactor without the copy.
+func (r *replacement) stepBack() error {
+	if err := javahome.Deactivate(r.home); err != nil {
+		return err
 	}
-	return false, nil
+	return r.plan.record(r.home, javaSurvived)
 }
 
 func (r *replacement) check(ctx context.Context) (_ string, err error) {
@@ -184,12 +165,12 @@ func (r *replacement) undo() error {
 	if r.unstage == nil {
 		return nil
 	}
-	if r.plan.Phase == replaced { // a return needs the files of that cutover
+	if !r.plan.Phase.awaits(replaceWithdrawn) { // a return needs the files of the earlier cutover
 		return nil
 	}
 	err := javahome.Uninstall(r.home) // after an earlier run that failed to stop Java
 	r.unstage()
-	return errors.Join(err, r.store.close(), discard(r.home), os.RemoveAll(node.DatabaseCopyDir(r.cfg)))
+	return errors.Join(err, r.store.close(), r.plan.record(r.home, replaceWithdrawn), os.RemoveAll(node.DatabaseCopyDir(r.cfg)))
 }
 
 func (r *replacement) copy(ctx context.Context) (string, error) {
@@ -229,14 +210,7 @@ func (r *replacement) stopJava(context.Context) (string, error) {
 	if err := cmp.Or(r.store.close(), r.Machine.CarrySettings()); err != nil {
 		return "", err
 	}
-	var err error
-	switch r.plan.Phase {
-	case replaceStaged:
-		err = r.plan.save(r.home, replacing)
-	case returnStaged, returning:
-		err = r.plan.save(r.home, replaced)
-	}
-	if err != nil {
+	if err := r.plan.record(r.home, stoppingJava); err != nil {
 		return "", err
 	}
 	installed, err := javahome.Activate(r.home)

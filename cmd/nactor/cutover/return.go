@@ -31,23 +31,27 @@ type rollback struct {
 // Return brings back the Java node that [Replace] has replaced, together with all other members.
 func Return(ctx context.Context, o Options) error {
 	p, err := loadPlan(o.Machine.Home())
-	switch {
-	case err != nil:
-		return err
-	case p.Phase == "":
-		fmt.Fprintln(o.Out, "Java runs in this home: there is nothing to return.")
-		return nil
-	case p.Phase == replaceStaged:
-		return usageError("this machine has not switched. If others have, finish with nactor upgrade replace first; "+
-			"if none has, delete %s", path(o.Machine.Home(), ""))
-	}
-	r := &rollback{}
-	unlock, err := r.open(ctx, o)
 	if err != nil {
 		return err
 	}
-	defer unlock()
-	if o.Machine.Java() != nil && r.plan.Phase != returning {
+	r := &rollback{}
+	// A home that has not switched gets its answer without the lock, and without valid settings.
+	do, err := resume(situation{verb: returnVerb, home: o.Machine.Home(), phase: p.Phase})
+	if do != refuse && do != doNothing {
+		var unlock func()
+		if unlock, err = r.open(ctx, o); err != nil {
+			return err
+		}
+		defer unlock()
+		do, err = r.resume(ctx, returnVerb)
+	}
+	switch do {
+	case refuse:
+		return err
+	case doNothing:
+		fmt.Fprintln(o.Out, "Java runs in this home: there is nothing to return.")
+		return nil
+	case keepJava:
 		return r.keepJava(ctx)
 	}
 	if r.Stop == "" {
@@ -63,7 +67,7 @@ func Return(ctx context.Context, o Options) error {
 		"Change no persistent instances, offline states or weights until this command ends: it may overwrite them.\n",
 		r.cfg.Self(), r.home, r.members())
 	err = r.run(ctx, direction{
-		verb: "return", runsTarget: r.runsJava, staged: returnStaged, undo: r.undo,
+		verb: returnVerb, runsTarget: r.runsJava, staged: returnAgreed, undo: r.undo,
 		stage: func(*batch) error { // each machine already has the data
 			r.current = r.Env.Ready(ctx, r.cfg.DataDir()) == nil
 			return nil
@@ -79,7 +83,7 @@ func Return(ctx context.Context, o Options) error {
 			{Name: "give Java the services", Run: r.restore},
 			{Name: "archive Nactor's data", Run: r.archive},
 		},
-	}, r.plan.Phase == returning)
+	}, do)
 	if err == nil {
 		r.removeMarker(ctx)
 		fmt.Fprintln(r.Out, "\nDone. Java serves. If an application is still not listed in a minute, restart it.")
@@ -89,9 +93,6 @@ func Return(ctx context.Context, o Options) error {
 
 // keepJava cleans up a home in which Java was never stopped, or was started by hand. Its data is the newer.
 func (r *rollback) keepJava(ctx context.Context) error {
-	if member := r.findMember(ctx, r.runsNactor); member != "" {
-		return usageError("Java runs in this home, but Nactor at %s: run nactor upgrade replace here first", member)
-	}
 	if err := javahome.Uninstall(r.home); err != nil {
 		return err
 	}
@@ -152,21 +153,16 @@ func (r *rollback) decide(ctx context.Context) (string, error) {
 	})
 }
 
-func (r *rollback) undo() error {
-	if r.plan.Phase != returnStaged {
-		return nil
-	}
-	return r.plan.save(r.home, replaced)
-}
+func (r *rollback) undo() error { return r.plan.record(r.home, returnWithdrawn) }
 
 // stopNactor first makes the home start Java, in case systemd restarts it or the machine reboots.
 func (r *rollback) stopNactor(ctx context.Context) (string, error) {
 	ctx = context.WithoutCancel(ctx)
-	if r.plan.Phase != returning {
+	if r.plan.Phase.awaits(stoppingNactor) {
 		if err := r.setMetadataAside(); err != nil {
 			return "", err
 		}
-		if err := r.plan.save(r.home, returning); err != nil {
+		if err := r.plan.record(r.home, stoppingNactor); err != nil {
 			return "", err
 		}
 	}
@@ -297,7 +293,7 @@ func (r *rollback) awaitTurn(ctx context.Context) (skipped string, err error) {
 }
 
 func (r *rollback) archive(context.Context) (string, error) {
-	if err := discard(r.home); err != nil {
+	if err := r.plan.record(r.home, archiving); err != nil {
 		return "", err
 	}
 	dir, err := r.Env.ArchiveData(r.cfg.DataDir())

@@ -142,7 +142,7 @@ const exitTimeout = 10 * time.Second
 // and not the command, because systemd may start it at any moment.
 func Install(ctx context.Context, cfg *settings.Config) error {
 	p, err := loadPlan(cfg.Home)
-	if err != nil || p.Phase != replacing {
+	if err != nil || !p.Phase.awaits(storeInstalled) {
 		return err
 	}
 	clustered := cfg.Mode == settings.Cluster
@@ -164,5 +164,5 @@ func Install(ctx context.Context, cfg *settings.Config) error {
 	ctx, cancel := context.WithTimeout(ctx, exitTimeout)
 	defer cancel()
 	_ = replace.AwaitFreePorts(ctx, cfg, func() {}) // the node names a port that stays in use
-	return p.save(cfg.Home, replaced)
+	return p.record(cfg.Home, storeInstalled)
 }
