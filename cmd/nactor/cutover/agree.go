@@ -119,8 +119,10 @@ func (c *command) withdraw(ctx context.Context, cause error) bool {
 			own.Reason = cause.Error()
 		}
 	})
-	votes := c.peers.all()
-	willNotDecide := acknowledged[coordinator] || votes[coordinator].Stance == failed
-	undecided := !c.inDoubt.Load() && !slices.ContainsFunc(votes, vote.decided)
-	return !c.staged.Load() || (undecided && willNotDecide)
+	return withdrawal{
+		staged:           c.staged.Load(),
+		inDoubt:          c.inDoubt.Load(),
+		coordinatorHeard: acknowledged[coordinator],
+		votes:            c.peers.all(),
+	}.certain()
 }

@@ -273,23 +273,38 @@ func (r *rollback) restore(ctx context.Context) (string, error) {
 }
 
 // awaitTurn waits for the machines with lower addresses, and returns why this one need not give Java
-// the services, or "". One that has missed the vote, or whose store lagged, leaves that to the others.
+// the services, or "".
 func (r *rollback) awaitTurn(ctx context.Context) (skipped string, err error) {
-	done := func() bool {
-		return slices.ContainsFunc(r.peers.all(), func(v vote) bool { return v.Stance == finished })
-	}
-	earlier := r.peers.others()[:r.peers.self]
-	err = r.peers.changed.WaitUntil(ctx, func() bool { return done() || !slices.ContainsFunc(earlier, r.peers.runs) })
-	if err == nil && r.peers.self == coordinator && !r.current {
+	if r.restorer().mayBeLate() {
 		r.marked, err = r.findMarker(ctx)
+		if err != nil && !r.restorer().restored {
+			return "", err
+		}
 	}
-	switch {
-	case done(), r.marked:
-		return "another machine has done that", nil
-	case r.current, r.peers.self == coordinator:
-		return "", err
+	var next turn
+	err = r.peers.changed.WaitUntil(ctx, func() bool {
+		next = r.restorer().turn()
+		return next != awaitEarlier
+	})
+	switch next {
+	case alreadyRestored:
+		skipped = "another machine has done that"
+	case leaveToCoordinator:
+		skipped = fmt.Sprintf("left to %s: unless another command has succeeded, run it again there", r.peers.members[coordinator])
 	}
-	return fmt.Sprintf("left to %s: unless another command has succeeded, run it again there", r.peers.members[coordinator]), err
+	return skipped, err
+}
+
+func (r *rollback) restorer() restorer {
+	// Read before the votes, because a command announces that it has finished before it ends.
+	earlierRuns := slices.ContainsFunc(r.peers.others()[:r.peers.self], r.peers.runs)
+	announced := slices.ContainsFunc(r.peers.all(), func(v vote) bool { return v.Stance == finished })
+	return restorer{
+		isCoordinator: r.peers.self == coordinator,
+		current:       r.current,
+		earlierRuns:   earlierRuns,
+		restored:      announced || r.marked,
+	}
 }
 
 func (r *rollback) archive(context.Context) (string, error) {

@@ -2,6 +2,7 @@ package cutover
 
 import (
 	"fmt"
+	"slices"
 	"strings"
 	"testing"
 )
@@ -30,6 +31,52 @@ func TestDecide(t *testing.T) {
 	} {
 		if got, why := decide(task, c.staged, c.votes); got != c.want || !strings.Contains(fmt.Sprint(why), c.reason) {
 			t.Errorf("%s: got %d, %v, want %d, %q", name, got, why, c.want, c.reason)
+		}
+	}
+}
+
+func TestWithdrawal(t *testing.T) {
+	undecided := []stance{absent, preparing, ready, failed, lost}
+	stances := append([]stance{switched, finished}, undecided...)
+	for _, first := range stances {
+		for _, other := range stances {
+			votes := []vote{{Stance: first}, {Stance: other}, {Stance: failed}}
+			noneSwitched := slices.Contains(undecided, first) && slices.Contains(undecided, other)
+			for w, want := range map[*withdrawal]bool{
+				{}:                                     true,
+				{coordinatorHeard: true}:               true,
+				{staged: true}:                         noneSwitched && first == failed,
+				{staged: true, coordinatorHeard: true}: noneSwitched,
+				{staged: true, inDoubt: true}:          false,
+				{staged: true, inDoubt: true, coordinatorHeard: true}: false,
+			} {
+				w.votes = votes
+				if got := w.certain(); got != want {
+					t.Errorf("%+v: certain is %t, want %t", *w, got, want)
+				}
+			}
+		}
+	}
+}
+
+func TestTurn(t *testing.T) {
+	for r, want := range map[restorer]turn{
+		{isCoordinator: true, current: true}: restoreHere,
+		{isCoordinator: true}:                restoreHere,
+		{current: true, earlierRuns: true}:   awaitEarlier,
+		{earlierRuns: true}:                  awaitEarlier,
+		{current: true}:                      restoreHere,
+		{}:                                   leaveToCoordinator,
+	} {
+		if got := r.turn(); got != want {
+			t.Errorf("%+v: got %d, want %d", r, got, want)
+		}
+		if got, want := r.mayBeLate(), r == (restorer{isCoordinator: true}); got != want {
+			t.Errorf("%+v: looks for the marker: %t, want %t", r, got, want)
+		}
+		r.restored = true
+		if got := r.turn(); got != alreadyRestored {
+			t.Errorf("%+v: got %d, want %d", r, got, alreadyRestored)
 		}
 	}
 }
