@@ -47,16 +47,35 @@ type command struct {
 	home   string
 	cfg    *settings.Config
 	client *distro.Client
-	task   string
 
+	// task names the command, the members, the release and the token key. Machines vote together
+	// only if theirs are equal.
+	task string
+
+	// peers has the votes of all machines. closePeers ends their exchange and frees its port; it is
+	// idempotent.
 	peers      *peers
 	closePeers func()
-	staged     atomic.Bool // this machine can follow a decision
-	inDoubt    atomic.Bool // an earlier run has staged that, and missed its outcome
 
-	staging sync.Mutex // held while a batch is staged
-	sealed  bool       // no further batch is
-	plan    plan
+	// staged says that the home has what it needs to follow a decision, from this run or an earlier
+	// one. From then on the coordinator may decide, so this machine cannot simply give up.
+	staged atomic.Bool
+
+	// inDoubt says that an earlier run has staged, and has missed the outcome. A machine that is
+	// unreachable now may have switched then, whatever the others vote today. The doubt ends with
+	// the next batch, which proves that all machines are voting again.
+	inDoubt atomic.Bool
+
+	// staging is held while a batch is staged, which the coordinator requests from another
+	// goroutine. It guards sealed, and plan until sealed is set.
+	staging sync.Mutex
+
+	// sealed rejects further batches. It is set before the command undoes or uses what is staged,
+	// so that a late batch cannot change that.
+	sealed bool
+
+	// plan is the home's stored plan, as this command has last read or written it.
+	plan plan
 }
 
 // open locks the home, and loads its settings and plan.
@@ -99,13 +118,22 @@ func (c *command) members() []settings.Peer {
 
 // direction is what the vote needs to know of a replacement or a return.
 type direction struct {
-	verb       verb
+	verb verb
+
+	// runsTarget reports whether a member runs the server that the switch starts. That shows the
+	// decision if its command has ended.
 	runsTarget func(context.Context, settings.Peer) bool
-	staged     event
-	stage      func(*batch) error
-	undo       func() error
-	before     []progress.Step // they end with the decision
-	after      []progress.Step // idempotent
+
+	// stage makes this machine able to follow a decision, and staged is the event that records that.
+	stage  func(*batch) error
+	staged event
+
+	// undo reverts the steps before the decision. It runs only if the switch is certainly off.
+	undo func() error
+
+	// before are the steps up to the decision; the old server serves throughout. after are those
+	// that switch this machine; they are idempotent, because a rerun repeats them all.
+	before, after []progress.Step
 }
 
 // resume finds out where this machine stands, and returns what the command does. A refusal is an error.
@@ -168,6 +196,7 @@ func (c *command) vote(ctx context.Context, d direction) error {
 	return errors.Join(err, d.undo())
 }
 
+// connect begins to exchange votes. If the switch is decided, this machine says so from the start.
 func (c *command) connect(ctx context.Context, d direction, decided bool) error {
 	key, err := members.Key(c.cfg)
 	if err != nil {
@@ -205,6 +234,7 @@ func (c *command) stage(d direction, b *batch) error {
 	return c.plan.record(c.home, d.staged)
 }
 
+// seal waits for a batch that is being staged, and rejects later ones.
 func (c *command) seal() {
 	c.staging.Lock()
 	defer c.staging.Unlock()

@@ -32,21 +32,37 @@ const (
 
 // peers exchanges votes and batches with the commands on the other machines.
 type peers struct {
-	members []settings.Peer // sorted; the first is the coordinator
+	// members are sorted, so that all machines agree on the coordinator. self is this one's index.
+	members []settings.Peer
 	self    int
-	key     guard.Key
+
+	// key is the cluster key, which authenticates the connections.
+	key guard.Key
+
 	// hasSwitched reports whether the wanted server runs at a member's address.
 	hasSwitched func(context.Context, settings.Peer) bool
-	stage       func(*batch) error
 
-	client  *http.Client
+	// stage applies a batch of the coordinator on this machine.
+	stage func(*batch) error
+
+	// client is nil if there is no other member.
+	client *http.Client
+
+	// changed is notified whenever votes or heard may have changed.
 	changed wake.Broadcast
 
-	mu    sync.Mutex
+	// mu guards votes and heard. The coordinator holds it while it decides, so a withdrawal either
+	// prevents the decision or gets it as the response.
+	mu sync.Mutex
+
+	// votes has the latest vote of each member, or what poll has concluded from its silence.
 	votes []vote
-	heard []time.Time // when each command last responded; zero if it does not run
+
+	// heard has the time at which each member's command last responded. It is zero if that does not run.
+	heard []time.Time
 }
 
+// coordinator is the index of the member that sends the batches, and alone decides the switch.
 const coordinator = 0
 
 // port returns the port of a member's command: its gossip port, unless that is the gRPC port of a

@@ -90,11 +90,20 @@ func (p phase) awaits(e event) bool {
 
 // plan is the durable state of a cutover. Apart from its phase, all machines have the same.
 type plan struct {
-	Phase   phase         `json:"phase"`
-	StoreID string        `json:"storeId"`
-	Voters  []raft.Server `json:"voters"` // in the order of the members
-	Began   time.Time     `json:"began"`  // when the first read of Java began; Origin has the last
-	Origin  copies.Origin `json:"origin"`
+	// Phase is where this home stands. Only [plan.record] changes it.
+	Phase phase `json:"phase"`
+
+	// StoreID identifies the new cluster. The coordinator draws it anew for each vote.
+	StoreID string `json:"storeId"`
+
+	// Voters are the raft members of the new cluster, in the order of [peers.members].
+	Voters []raft.Server `json:"voters"`
+
+	// Began is when the first read of Java began. It also names the marker of a return.
+	Began time.Time `json:"began"`
+
+	// Origin says when the last read began, and which key has signed Java's tokens.
+	Origin copies.Origin `json:"origin"`
 }
 
 // loadPlan returns the zero value if a home has none.

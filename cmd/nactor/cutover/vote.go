@@ -11,24 +11,36 @@ import (
 type stance string
 
 const (
-	absent    stance = ""
-	preparing stance = "preparing"
-	ready     stance = "ready"
-	failed    stance = "failed"
-	lost      stance = "lost"     // it has ended without a final vote
-	switched  stance = "switched" // the switch is decided
-	finished  stance = "finished"
+	absent    stance = ""          // no command has responded there yet
+	preparing stance = "preparing" // it checks and prepares its machine
+	ready     stance = "ready"     // it agrees to the switch, and accepts batches
+	failed    stance = "failed"    // it has given up; the coordinator no longer decides once it knows
+	lost      stance = "lost"      // it has ended without a final vote; only the others record that
+	switched  stance = "switched"  // the switch is decided, for good
+	finished  stance = "finished"  // in a return, it has given Java the services
 )
 
 // vote is what a machine tells the others.
 type vote struct {
-	Member    string
-	Serial    int64  // a later vote of the member has a higher one
-	Task      string // all machines must have the same
-	Stance    stance
-	Reason    string // why it has failed, or is absent
-	Confirmed bool   // the operator has agreed to the switch
-	Mute      bool   // its command has no input to ask for that
+	// Member is the address of the machine's server, as in the member list.
+	Member string
+
+	// Serial orders the votes of a member, which may overtake each other. It starts at the clock,
+	// so that the votes of a rerun replace those of the earlier run.
+	Serial int64
+
+	// Task is [command.task]. A vote for another task aborts this one.
+	Task string
+
+	// Stance is how far the command has come, and Reason why it has failed or is absent.
+	Stance stance
+	Reason string
+
+	// Confirmed says that the operator has agreed to the switch there. One machine's is enough.
+	Confirmed bool
+
+	// Mute says that its command has no input to ask for that. If all are mute, nobody can confirm.
+	Mute bool
 }
 
 func (v vote) decided() bool { return v.Stance == switched || v.Stance == finished }
@@ -37,11 +49,11 @@ func (v vote) decided() bool { return v.Stance == switched || v.Stance == finish
 type action uint8
 
 const (
-	wait    action = iota
-	ask            // all are ready; the operator has not confirmed
-	proceed        // the coordinator may stage and decide
-	follow         // the switch is decided
-	abort
+	wait    action = iota // some machine is not ready yet
+	ask                   // all are ready; the operator has not confirmed
+	proceed               // the coordinator may stage and decide
+	follow                // the switch is decided
+	abort                 // this machine gives up
 )
 
 // decide returns the next action for the votes of all members, with the reason to wait or to abort.
@@ -82,8 +94,8 @@ func decide(task string, staged bool, votes []vote) (action, error) {
 
 // withdrawal is what a machine knows once it has told the others that it gives up.
 type withdrawal struct {
-	staged           bool   // see [command]
-	inDoubt          bool   // see [command]
+	staged           bool   // [command.staged]
+	inDoubt          bool   // [command.inDoubt]
 	coordinatorHeard bool   // the coordinator has acknowledged the withdrawal
 	votes            []vote // of all members, since then
 }
