@@ -14,7 +14,7 @@ import (
 	"testing"
 	"time"
 
-	"nactor/internal/migrate/javahome"
+	"nactor/internal/migrate/machine"
 	"nactor/test/harness/javatest"
 	"nactor/test/harness/proctest"
 )
@@ -199,7 +199,7 @@ func (n nacosNode) awaitReady(t *testing.T) {
 }
 
 func (n nacosNode) pid(t *testing.T) int {
-	java, err := javahome.Find(n.Home)
+	java, err := machine.FindJava(n.Home)
 	if java == nil {
 		t.Fatalf("Nacos is not running: %v", err)
 	}
@@ -208,7 +208,7 @@ func (n nacosNode) pid(t *testing.T) int {
 
 func (n nacosNode) awaitExit(t *testing.T) {
 	proctest.Eventually(t, startTimeout, "Nacos exits", func() bool {
-		java, err := javahome.Find(n.Home)
+		java, err := machine.FindJava(n.Home)
 		return java == nil && err == nil
 	})
 }

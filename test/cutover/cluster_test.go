@@ -14,7 +14,7 @@ import (
 	"testing"
 	"time"
 
-	"nactor/internal/migrate/javahome"
+	"nactor/internal/migrate/machine"
 	"nactor/persistence/database/databasetest"
 	"nactor/test/harness/javatest"
 	"nactor/test/harness/nacostest"
@@ -136,7 +136,7 @@ func (c *cluster) goBack() {
 func (c *cluster) checkJava(want string) {
 	c.t.Helper()
 	for _, n := range c.nodes {
-		if _, byJava, err := c.query(c.t.Context(), n); !byJava || n.Successor() != 0 || javahome.StartsNactor(n.Home) {
+		if _, byJava, err := c.query(c.t.Context(), n); !byJava || n.Successor() != 0 || machine.StartsNactor(n.Home) {
 			c.t.Fatalf("%s does not belong to Java: %v", n.Addr, err)
 		}
 	}

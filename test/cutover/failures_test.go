@@ -15,7 +15,7 @@ import (
 	"time"
 
 	"nactor/cmd/nactor/homedir"
-	"nactor/internal/migrate/javahome"
+	"nactor/internal/migrate/machine"
 	"nactor/test/harness/javatest"
 	"nactor/test/harness/proctest"
 	"nactor/test/harness/tier"
@@ -63,7 +63,7 @@ func (c *cluster) inject(f fault, cmd *command, n *javatest.Node) {
 func (c *cluster) awaitNoServer(n *javatest.Node) {
 	c.t.Helper()
 	proctest.Eventually(c.t, proctest.Timeout, "the server has exited", func() bool {
-		java, _ := javahome.Find(n.Home)
+		java, _ := machine.FindJava(n.Home)
 		return java == nil && n.Successor() == 0
 	})
 }
@@ -258,7 +258,7 @@ func testJavaDoesNotStop(c *cluster) {
 	c.inject(killed, cmd, n)
 	<-cmd.done
 	must(c.t, os.WriteFile(plan, bytes.Replace(staged, []byte("replace-staged"), []byte("replacing"), 1), 0o600))
-	_, err := javahome.Activate(n.Home)
+	_, err := machine.Activate(n.Home)
 	must(c.t, err)
 
 	rerun := c.launch(n, "replace")
@@ -301,7 +301,7 @@ func testManualRollback(c *cluster) {
 	for _, n := range c.nodes {
 		n.Kill()
 		c.awaitNoServer(n)
-		must(c.t, javahome.Uninstall(n.Home))
+		must(c.t, machine.Uninstall(n.Home))
 	}
 	c.startJava(c.nodes[first])
 	fail("Java serves at "+c.nodes[first].Addr, c.launch(c.nodes[last], "replace", "--yes"))

@@ -15,7 +15,7 @@ import (
 	"testing"
 	"time"
 
-	"nactor/internal/migrate/javahome"
+	"nactor/internal/migrate/machine"
 	"nactor/internal/naming/switchover"
 	"nactor/test/harness/clienttest"
 	"nactor/test/harness/javatest"
@@ -228,7 +228,7 @@ func (c *cycle) step(n *javatest.Node, way string) {
 }
 
 func javaListens(n *javatest.Node) bool {
-	if java, _ := javahome.Find(n.Home); java == nil {
+	if java, _ := machine.FindJava(n.Home); java == nil {
 		return false
 	}
 	conn, err := net.Dial("tcp", n.Addr)

@@ -13,6 +13,7 @@ import (
 
 	"nactor/internal/migrate/distro"
 	"nactor/internal/migrate/javahome"
+	"nactor/internal/migrate/machine"
 	"nactor/test/harness/javatest"
 	"nactor/test/harness/loadtest"
 	"nactor/test/harness/proctest"
@@ -97,7 +98,7 @@ func (c *cluster) inject(cmd *command, target *javatest.Node, kind fault, other 
 		other.Kill()
 	case javaKilled:
 		proctest.Eventually(c.t, proctest.Timeout, "Java runs", func() bool {
-			java, _ := javahome.Find(target.Home)
+			java, _ := machine.FindJava(target.Home)
 			return java != nil && proctest.Signal(java.PID, syscall.SIGKILL) == nil
 		})
 	}
@@ -110,7 +111,7 @@ func (c *cluster) resume(nodes ...*javatest.Node) {
 	for range 3 {
 		failed := false
 		for _, n := range nodes {
-			if java, _ := javahome.Find(n.Home); java == nil || javahome.InRollback(n.Home) {
+			if java, _ := machine.FindJava(n.Home); java == nil || javahome.InRollback(n.Home) {
 				failed = upgrade(c.t, n, "return") != nil || failed
 			}
 		}

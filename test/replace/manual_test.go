@@ -12,7 +12,7 @@ import (
 	"testing"
 	"time"
 
-	"nactor/internal/migrate/javahome"
+	"nactor/internal/migrate/machine"
 	"nactor/test/harness/javatest"
 	"nactor/test/harness/loadtest"
 	"nactor/test/harness/proctest"
@@ -56,7 +56,7 @@ func (c *cluster) upgradeManually(n *javatest.Node, unpackFirst bool, args ...st
 		script(c.t, n, "shutdown.sh")
 	} else {
 		n.Terminate()
-		proctest.Eventually(c.t, n.Timeout, "Java exits", func() bool { java, _ := javahome.Find(n.Home); return java == nil })
+		proctest.Eventually(c.t, n.Timeout, "Java exits", func() bool { java, _ := machine.FindJava(n.Home); return java == nil })
 		unpack(c.t, n)
 	}
 	script(c.t, n, "startup.sh", args...)

@@ -17,7 +17,7 @@ import (
 	"time"
 
 	"nactor/internal/migrate/distro"
-	"nactor/internal/migrate/javahome"
+	"nactor/internal/migrate/machine"
 	"nactor/test/harness/clienttest"
 	"nactor/test/harness/javatest"
 	"nactor/test/harness/loadtest"
@@ -149,9 +149,9 @@ const lowPriorityLimit = 45 * time.Second
 // deprioritizeStartup lowers the CPU priority of a starting Java node until it listens. In
 // production it would not compete with the other nodes, which have their own machines.
 func deprioritizeStartup(ctx context.Context, n *javatest.Node) {
-	var java *javahome.Process
+	var java *machine.Process
 	var lowUntil time.Time
-	outputSize := javahome.OutputSize(n.Home)
+	outputSize := machine.OutputSize(n.Home)
 	setNice := func(nice string) {
 		_ = os.WriteFile(fmt.Sprintf("/proc/%d/autogroup", java.PID), []byte(nice), 0) // the kernel may lack autogroups
 	}
@@ -164,13 +164,13 @@ func deprioritizeStartup(ctx context.Context, n *javatest.Node) {
 			return
 		}
 		if java == nil {
-			if java, _ = javahome.Find(n.Home); java != nil {
+			if java, _ = machine.FindJava(n.Home); java != nil {
 				setNice("10")
 				lowUntil = time.Now().Add(lowPriorityLimit)
 			}
 			continue
 		}
-		if javahome.StartFailed(n.Home, outputSize) {
+		if machine.StartFailed(n.Home, outputSize) {
 			return
 		}
 		conn, err := net.Dial("tcp", n.Addr)
@@ -263,7 +263,7 @@ func TestInterruptedRollback(t *testing.T) {
 	l.markChanging(target)
 	cmd := launch(t, target, nil, "return")
 	proctest.Eventually(t, target.Timeout, "Java listens", func() bool {
-		if java, _ := javahome.Find(target.Home); java == nil {
+		if java, _ := machine.FindJava(target.Home); java == nil {
 			return false
 		}
 		conn, err := net.Dial("tcp", target.Addr)

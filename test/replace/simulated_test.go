@@ -9,7 +9,7 @@ import (
 	"strings"
 	"testing"
 
-	"nactor/internal/migrate/javahome"
+	"nactor/internal/migrate/machine"
 	"nactor/test/harness/javatest"
 	"nactor/test/harness/loadtest"
 	"nactor/test/harness/proctest"
@@ -57,7 +57,7 @@ func TestScripts(t *testing.T) {
 	for _, n := range nodes[1:] {
 		unpack(t, n)
 		script(t, n, "shutdown.sh")
-		if java, err := javahome.Find(n.Home); java != nil || err != nil {
+		if java, err := machine.FindJava(n.Home); java != nil || err != nil {
 			t.Fatalf("Java is still running: %v", err)
 		}
 		script(t, n, "startup.sh") // shutdown.sh has carried over the storage

@@ -19,7 +19,7 @@ import (
 
 	"nactor/cmd/nactor/cli/migrate"
 	"nactor/internal/migrate/distro"
-	"nactor/internal/migrate/javahome"
+	local "nactor/internal/migrate/machine"
 	"nactor/internal/migrate/replace"
 	"nactor/internal/nacosclient"
 	"nactor/internal/nacosclient/admin"
@@ -45,7 +45,7 @@ type machine struct {
 // process is a Java node, or a Nactor server.
 type process struct {
 	pid     int
-	command javahome.Command
+	command local.Command
 	ctx     context.Context // canceled by a signal
 	signal  context.CancelFunc
 	exited  chan error // closed
@@ -124,7 +124,7 @@ func (m *machine) simulated() *distrotest.Node { return m.cluster.Node(m.address
 func (m *machine) setQuirks(q distrotest.Quirks) { m.cluster.SetQuirks(m.address, q) }
 
 // start starts a Java node or a Nactor server.
-func (m *machine) start(c javahome.Command) *process {
+func (m *machine) start(c local.Command) *process {
 	m.mu.Lock()
 	defer m.mu.Unlock()
 	m.processes++
@@ -143,8 +143,8 @@ func (m *machine) start(c javahome.Command) *process {
 	return p
 }
 
-func (m *machine) startJava()   { m.start(javahome.DefaultCommand(m.home, true)) }
-func (m *machine) startNactor() { m.start(javahome.Command{Args: []string{"nactor"}}) }
+func (m *machine) startJava()   { m.start(local.DefaultCommand(m.home, true)) }
+func (m *machine) startNactor() { m.start(local.Command{Args: []string{"nactor"}}) }
 
 func (m *machine) runJava(p *process) {
 	m.w.trace("start Java on %s", m.name)
@@ -251,15 +251,15 @@ func (m *machine) launch(line string) *command {
 // env replaces what the command knows of the processes on its machine.
 func (c *command) env() *replace.Env {
 	m, env := c.m, *migrate.ReplaceEnv
-	env.FindJava = func(string) (*javahome.Process, error) {
+	env.FindJava = func(string) (*local.Process, error) {
 		if java, _ := m.running(); java != nil {
-			return &javahome.Process{PID: java.pid, UID: os.Geteuid(), Command: java.command}, nil
+			return &local.Process{PID: java.pid, UID: os.Geteuid(), Command: java.command}, nil
 		}
 		return nil, nil
 	}
-	env.CheckJava = func(javahome.Command) error { return nil }
+	env.CheckJava = func(local.Command) error { return nil }
 	env.Install = func(string) (string, error) { return "nothing", nil }
-	env.Start = func(_ string, command javahome.Command) (int, <-chan error, error) {
+	env.Start = func(_ string, command local.Command) (int, <-chan error, error) {
 		c.exitIfKilled()
 		p := m.start(command)
 		return p.pid, p.exited, nil

@@ -14,7 +14,7 @@ import (
 	"time"
 
 	"nactor/internal/auth"
-	"nactor/internal/migrate/javahome"
+	"nactor/internal/migrate/machine"
 	"nactor/internal/migrate/replace"
 	"nactor/internal/nacosclient"
 	"nactor/internal/settings"
@@ -29,7 +29,7 @@ func usageError(format string, args ...any) error {
 var errEmbedded = usageError("this Nacos has embedded storage, and can be replaced in place only with an external database: %s", bridgeAdvice)
 
 // CheckProcess returns an error if Nactor cannot take the place of a Java process, whatever its settings.
-func CheckProcess(java *javahome.Process) error {
+func CheckProcess(java *machine.Process) error {
 	entrypoint, _ := os.ReadFile("/proc/1/cmdline") // it may be hidden
 	inPod := slices.ContainsFunc(java.Command.Env, func(v string) bool { return strings.HasPrefix(v, "KUBERNETES_SERVICE_HOST=") })
 	switch {

@@ -8,7 +8,7 @@ import (
 	"syscall"
 	"time"
 
-	"nactor/internal/migrate/javahome"
+	"nactor/internal/migrate/machine"
 	"nactor/internal/sys/wake"
 )
 
@@ -29,7 +29,7 @@ type launch struct {
 
 // start starts a server through systemd if the operator has said how, and otherwise directly. It also
 // does so if systemd fails, because no server at all would be worse.
-func (c *command) start(server javahome.Command, runs func() bool) (l launch, err error) {
+func (c *command) start(server machine.Command, runs func() bool) (l launch, err error) {
 	if c.Restart != "" {
 		err := c.restartUnit()
 		if err == nil || runs() {
@@ -45,7 +45,7 @@ const restartTimeout = 90 * time.Second
 
 // restartUnit runs the operator's command without a terminal, so that no password prompt extends the pause.
 func (c *command) restartUnit() error {
-	_, exited, err := c.Env.Start(c.home, javahome.Command{Args: []string{"sh", "-c", c.Restart}})
+	_, exited, err := c.Env.Start(c.home, machine.Command{Args: []string{"sh", "-c", c.Restart}})
 	if err == nil {
 		select {
 		case err = <-exited:

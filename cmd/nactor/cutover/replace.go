@@ -14,7 +14,7 @@ import (
 
 	"nactor/cmd/nactor/node"
 	"nactor/internal/migrate/compat"
-	"nactor/internal/migrate/javahome"
+	"nactor/internal/migrate/machine"
 	"nactor/internal/nacosclient"
 	"nactor/internal/progress"
 	"nactor/internal/settings"
@@ -88,7 +88,7 @@ func Replace(ctx context.Context, o Options) error {
 
 // stepBack undoes a stopJava that Java has survived. A reboot would otherwise start Nactor without the copy.
 func (r *replacement) stepBack() error {
-	if err := javahome.Deactivate(r.home); err != nil {
+	if err := machine.Deactivate(r.home); err != nil {
 		return err
 	}
 	return r.plan.record(r.home, javaSurvived)
@@ -146,7 +146,7 @@ func (r *replacement) checkGossipPort(ctx context.Context) error {
 
 // prepare does the slow work. The home still starts Java afterwards.
 func (r *replacement) prepare(ctx context.Context) (string, error) {
-	withScripts, unstage, err := javahome.Stage(r.home)
+	withScripts, unstage, err := machine.Stage(r.home)
 	r.unstage = unstage
 	if err != nil {
 		return "", err
@@ -168,7 +168,7 @@ func (r *replacement) undo() error {
 	if !r.plan.Phase.awaits(replaceWithdrawn) { // a return needs the files of the earlier cutover
 		return nil
 	}
-	err := javahome.Uninstall(r.home) // after an earlier run that failed to stop Java
+	err := machine.Uninstall(r.home) // after an earlier run that failed to stop Java
 	r.unstage()
 	return errors.Join(err, r.store.close(), r.plan.record(r.home, replaceWithdrawn), os.RemoveAll(node.DatabaseCopyDir(r.cfg)))
 }
@@ -213,7 +213,7 @@ func (r *replacement) stopJava(context.Context) (string, error) {
 	if err := r.plan.record(r.home, stoppingJava); err != nil {
 		return "", err
 	}
-	installed, err := javahome.Activate(r.home)
+	installed, err := machine.Activate(r.home)
 	if pid := r.javaPID(); err == nil && pid != 0 {
 		r.killedAt = time.Now()
 		err = r.kill(pid)

@@ -11,7 +11,7 @@ import (
 	"slices"
 	"time"
 
-	"nactor/internal/migrate/javahome"
+	"nactor/internal/migrate/machine"
 	"nactor/internal/migrate/replace"
 	"nactor/internal/nacosclient"
 	"nactor/internal/progress"
@@ -55,7 +55,7 @@ func Return(ctx context.Context, o Options) error {
 		return r.keepJava(ctx)
 	}
 	if r.Stop == "" {
-		if err := r.checkUnit(ctx, javahome.Unit(r.nactorPID())); err != nil {
+		if err := r.checkUnit(ctx, machine.Unit(r.nactorPID())); err != nil {
 			return err
 		}
 	}
@@ -93,7 +93,7 @@ func Return(ctx context.Context, o Options) error {
 
 // keepJava cleans up a home in which Java was never stopped, or was started by hand. Its data is the newer.
 func (r *rollback) keepJava(ctx context.Context) error {
-	if err := javahome.Uninstall(r.home); err != nil {
+	if err := machine.Uninstall(r.home); err != nil {
 		return err
 	}
 	where, err := r.archive(ctx)
@@ -104,7 +104,7 @@ func (r *rollback) keepJava(ctx context.Context) error {
 }
 
 func (r *rollback) check(ctx context.Context) (string, error) {
-	java, err := javahome.LoadCommand(r.home)
+	java, err := machine.LoadCommand(r.home)
 	if err != nil {
 		return "", fmt.Errorf("read the command that starts Java: %w", err)
 	}
@@ -171,7 +171,7 @@ func (r *rollback) stopNactor(ctx context.Context) (string, error) {
 			return "", err
 		}
 	}
-	if err := javahome.Uninstall(r.home); err != nil {
+	if err := machine.Uninstall(r.home); err != nil {
 		return "", err
 	}
 	ctx, cancel := context.WithTimeout(ctx, exitTimeout)
@@ -202,11 +202,11 @@ func (r *rollback) setMetadataAside() error {
 const javaStartTimeout = 10 * time.Minute
 
 func (r *rollback) startJava(ctx context.Context) (string, error) {
-	java, err := javahome.LoadCommand(r.home)
+	java, err := machine.LoadCommand(r.home)
 	if err != nil {
 		return "", err
 	}
-	logged := javahome.OutputSize(r.home)
+	logged := machine.OutputSize(r.home)
 	runs := func() bool { return r.javaPID() != 0 }
 	if !runs() {
 		if r.server, err = r.start(java, runs); err != nil {
@@ -217,7 +217,7 @@ func (r *rollback) startJava(ctx context.Context) (string, error) {
 	defer cancel()
 	var failure error
 	err = r.server.await(ctx, 250*time.Millisecond, func() error {
-		if pid := r.javaPID(); pid != 0 && javahome.StartFailed(r.home, logged) {
+		if pid := r.javaPID(); pid != 0 && machine.StartFailed(r.home, logged) {
 			failure = errors.Join(errors.New("it has failed to start: see logs/start.out"), r.kill(pid))
 			return nil
 		}

@@ -13,6 +13,7 @@ import (
 
 	"nactor/internal/migrate/distro"
 	"nactor/internal/migrate/javahome"
+	"nactor/internal/migrate/machine"
 	"nactor/internal/mixed"
 	"nactor/internal/naming"
 	"nactor/internal/progress"
@@ -185,7 +186,7 @@ func (dg *Downgrade) prepareFirst() {
 			dg.notify(lockedNotice)
 		}
 	}
-	if err := javahome.DefaultCommand(dg.View.Settings.Home, true).CheckStartsEmpty(); err != nil && dg.View.EmbeddedStorage() {
+	if err := machine.DefaultCommand(dg.View.Settings.Home, true).CheckStartsEmpty(); err != nil && dg.View.EmbeddedStorage() {
 		dg.notify("Before a downgrade, note that " + err.Error())
 	}
 	dg.notify(firstNotice)

@@ -1,3 +1,3 @@
-// Package javahome manages the local installation (the Nacos home) of a Nacos 1.x Java node: its
-// files, its process, and how to start it.
+// Package javahome reads and writes the data files in the home of a Nacos 1.x Java node, and the markers
+// that an unfinished replacement or rollback leaves there. Package machine has its process and scripts.
 package javahome

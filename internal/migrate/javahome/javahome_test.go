@@ -1,81 +1,15 @@
 package javahome
 
 import (
+	"errors"
 	"os"
-	"os/exec"
 	"path/filepath"
-	"slices"
 	"strings"
 	"testing"
+	"time"
 
-	"nactor/test/harness/proctest"
-	"nactor/test/harness/tier"
+	"nactor/internal/configs"
 )
-
-// startFakeJava starts a process with the command line of a Java node. It exits when the test ends.
-func startFakeJava(t *testing.T, home string, args ...string) {
-	t.Helper()
-	cmd := exec.Command("/bin/sh", append([]string{"-c", "echo; read x", "sh", "-Dnacos.home=" + home}, args...)...)
-	cmd.Args[0] = "/usr/bin/java"
-	in, err := cmd.StdinPipe()
-	if err != nil {
-		t.Fatal(err)
-	}
-	out, err := cmd.StdoutPipe()
-	if err != nil {
-		t.Fatal(err)
-	}
-	if err := cmd.Start(); err != nil {
-		t.Fatal(err)
-	}
-	if _, err := out.Read(make([]byte, 1)); err != nil { // the command line in /proc is empty at first
-		t.Fatal(err)
-	}
-	t.Cleanup(func() { in.Close(); _ = cmd.Wait() })
-}
-
-func TestFind(t *testing.T) {
-	tier.CI(t) // needs /bin/sh and Linux's /proc
-	_, err := os.Stat("/proc/self/cmdline")
-	proctest.Require(t, err)
-	home, other := t.TempDir(), t.TempDir()
-	link := filepath.Join(t.TempDir(), "nacos")
-	if err := os.Symlink(home, link); err != nil {
-		t.Fatal(err)
-	}
-	startFakeJava(t, link, "-DembeddedStorage=true", "-Dnacos.functionMode=naming")
-	p, err := Find(home)
-	if err != nil || p == nil {
-		t.Fatalf("the node was not found: %v", err)
-	}
-	if c := p.Command; !c.Embedded() || c.Standalone() || c.FunctionMode() != "naming" || len(c.Env) == 0 || c.Dir == "" {
-		t.Errorf("it was started as %+v", c)
-	}
-	if p, err := Find(other); p != nil || err != nil {
-		t.Errorf("Find in an idle home = %+v, %v", p, err)
-	}
-
-	if err := p.Command.Save(other); err != nil {
-		t.Fatal(err)
-	}
-	if c, err := LoadCommand(other); err != nil || !slices.Equal(c.Args, p.Command.Args) {
-		t.Errorf("loaded %+v, %v", c, err)
-	}
-}
-
-func TestUnit(t *testing.T) {
-	for cgroups, want := range map[string]string{
-		"0::/system.slice/nacos.service\n":                               "nacos.service",
-		"1:name=systemd:/system.slice/nacos.service\n0::/\n":             "nacos.service",
-		"0::/user.slice/user-0.slice/session-3.scope\n":                  "",
-		"0::/user.slice/user-0.slice/user@0.service/app.slice/x.scope\n": "",
-		"0::/\n": "",
-	} {
-		if got := unitOf(cgroups); got != want {
-			t.Errorf("%q belongs to %q, want %q", cgroups, got, want)
-		}
-	}
-}
 
 // A rollback restores the full member list, even if steps are repeated or the home had no list.
 func TestMembers(t *testing.T) {
@@ -115,81 +49,6 @@ func TestMembers(t *testing.T) {
 	}
 }
 
-// Uninstall restores Java's scripts unchanged.
-func TestInstall(t *testing.T) {
-	home := t.TempDir()
-	script := filepath.Join(home, "bin/startup.sh")
-	if err := os.MkdirAll(filepath.Dir(script), 0o755); err != nil {
-		t.Fatal(err)
-	}
-	if err := os.WriteFile(script, []byte("java"), 0o755); err != nil {
-		t.Fatal(err)
-	}
-	from := t.TempDir()
-	for _, name := range []string{"target/nactor", "bin/startup.sh", "bin/shutdown.sh"} {
-		if err := os.MkdirAll(filepath.Dir(filepath.Join(from, name)), 0o755); err != nil {
-			t.Fatal(err)
-		}
-		if err := os.WriteFile(filepath.Join(from, name), []byte("server=nactor"), 0o755); err != nil {
-			t.Fatal(err)
-		}
-	}
-	outside, inside := filepath.Join(from, "target/nactor"), filepath.Join(home, "target/nactor")
-	for _, binary := range []string{outside, outside, inside, inside} { // a second run changes nothing
-		if _, err := install(binary, home); err != nil {
-			t.Fatal(err)
-		}
-		if content, _ := os.ReadFile(script); string(content) != "server=nactor" || !StartsNactor(home) {
-			t.Errorf("%s: after install, bin/startup.sh contains %q", binary, content)
-		}
-		if binary == inside {
-			continue
-		}
-		for range 2 {
-			if err := Uninstall(home); err != nil {
-				t.Fatal(err)
-			}
-			if content, _ := os.ReadFile(script); string(content) != "java" || StartsNactor(home) {
-				t.Errorf("%s: after Uninstall, bin/startup.sh contains %q", binary, content)
-			}
-		}
-	}
-}
-
-// Scripts that were unpacked by hand, without a backup, are never taken for Java's.
-func TestInstallOverManualUpgrade(t *testing.T) {
-	home, from := t.TempDir(), t.TempDir()
-	for _, name := range []string{home + "/bin/startup.sh", from + "/bin/startup.sh", from + "/target/nactor"} {
-		if err := copyFile("../../../bin/startup.sh", name); err != nil {
-			t.Fatal(err)
-		}
-	}
-	if _, err := install(from+"/target/nactor", home); err != nil {
-		t.Fatal(err)
-	}
-	if err := Uninstall(home); err != nil || !StartsNactor(home) || exists(filepath.Join(home, javaScripts)) {
-		t.Errorf("Java's scripts have appeared, or Nactor's are gone: %v", err)
-	}
-}
-
-// A Java node that fails to start logs that, but may keep running.
-func TestStartFailed(t *testing.T) {
-	tier.CI(t) // needs /bin/echo
-	home := t.TempDir()
-	before := OutputSize(home)
-	_, exited, err := Start(home, Command{Args: []string{"/bin/echo", "ERROR Nacos failed to start, please see nacos.log"}})
-	if err != nil {
-		t.Fatal(err)
-	}
-	<-exited
-	if !StartFailed(home, before) {
-		t.Error("StartFailed missed the failure")
-	}
-	if StartFailed(home, OutputSize(home)) {
-		t.Error("StartFailed reported a failure from before the offset")
-	}
-}
-
 // Java reads its cluster's switches from a file with this name and format.
 func TestWriteSwitches(t *testing.T) {
 	home, paused := t.TempDir(), []byte(`{"healthCheckEnabled":false}`)
@@ -213,4 +72,51 @@ func TestWriteSwitches(t *testing.T) {
 			t.Errorf("after %q was written, the file exists: %t, %v", written, e == nil, err)
 		}
 	}
+}
+
+func TestEarlyDeletions(t *testing.T) {
+	const log = `date|127.0.0.1|undone|G|null|null|1000|127.0.0.1|persist|pub|-1|md5
+date|127.0.0.1|undone|G|null|null|3000|127.0.0.1|persist|remove|-1|null
+date|127.0.0.1|absent|G|null|null|3000|127.0.0.1|persist|remove|-1|null
+date|127.0.0.1|undone|G|null|null|3001|127.0.0.1|persist|pub|-1|md5
+date|127.0.0.1|again|G|dev|null|3001|127.0.0.1|persist|pub|-1|md5
+date|127.0.0.1|again|G|dev|null|3002|127.0.0.1|persist|remove|-1|null
+date|127.0.0.1|again|G|dev|null|3003|127.0.0.1|persist|pub|-1|md5
+date|cut off`
+	home := homeWithFiles(t, map[string]string{"logs/config-trace.log": log, firstNodeMarker: ""})
+	if err := os.Chtimes(filepath.Join(home, firstNodeMarker), time.Time{}, time.UnixMilli(2000)); err != nil {
+		t.Fatal(err)
+	}
+	if got := EarlyDeletions(home, StartedFirstAt(home)); len(got) != 1 || got[configs.NewKey("", "G", "undone")].UnixMilli() != 3000 {
+		t.Errorf("got %v, want only undone in the public namespace", got)
+	}
+}
+
+func TestDisableDefaultAdmin(t *testing.T) {
+	const schema = "CREATE TABLE users (a int);\nINSERT INTO users (a) VALUES ('$2a$10');\r\nINSERT INTO roles (a) VALUES (1);\n"
+	home := homeWithFiles(t, map[string]string{schemaFile: schema})
+	after := func(errs ...error) string {
+		text, err := os.ReadFile(filepath.Join(home, schemaFile))
+		if err := errors.Join(append(errs, err)...); err != nil {
+			t.Fatal(err)
+		}
+		return string(text)
+	}
+	if got := after(DisableDefaultAdmin(home), DisableDefaultAdmin(home)); strings.Count(got, "--") != 2 || strings.Contains(got, "\nINSERT") {
+		t.Errorf("got %q, want both inserts as comments", got)
+	}
+	if got := after(EnableDefaultAdmin(home)); got != schema {
+		t.Errorf("got %q, want the original", got)
+	}
+}
+
+func homeWithFiles(t *testing.T, contents map[string]string) string {
+	home := t.TempDir()
+	for name, content := range contents {
+		name = filepath.Join(home, name)
+		if err := errors.Join(os.MkdirAll(filepath.Dir(name), 0o755), os.WriteFile(name, []byte(content), 0o644)); err != nil {
+			t.Fatal(err)
+		}
+	}
+	return home
 }

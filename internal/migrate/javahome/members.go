@@ -163,3 +163,8 @@ func EndRollback(home string) error {
 	}
 	return errors.Join(remove(home, firstNodeMarker), remove(home, membersBackup))
 }
+
+func exists(name string) bool {
+	_, err := os.Stat(name)
+	return err == nil
+}

@@ -18,6 +18,7 @@ import (
 
 	"nactor/internal/migrate/distro"
 	"nactor/internal/migrate/javahome"
+	"nactor/internal/migrate/machine"
 	api "nactor/internal/nacosclient"
 	"nactor/internal/settings"
 	"nactor/internal/sys/wake"
@@ -61,7 +62,7 @@ func newEmbeddedRig(t *distrosim.T, during func(g *embeddedRig, merge int32)) *e
 		}
 	}))
 	host, _, _ := strings.Cut(g.nactor, ":")
-	process := &javahome.Process{PID: 1}
+	process := &machine.Process{PID: 1}
 	stopped := time.Now()
 	g.node = localNode{
 		self: g.java.Address, home: t.TempDir(), client: t.Client(), out: &g.output, javaProc: process,
@@ -70,7 +71,7 @@ func newEmbeddedRig(t *distrosim.T, during func(g *embeddedRig, merge int32)) *e
 			SavedToken:   func(string) string { return "" },
 			Explain:      func(_ *api.Client, err error) error { return err },
 			StoreWritten: func(string) (time.Time, bool) { return stopped, true },
-			FindJava:     func(string) (*javahome.Process, error) { return process, nil },
+			FindJava:     func(string) (*machine.Process, error) { return process, nil },
 			Signal: func(_ int, s syscall.Signal) error {
 				if g.signal = s; s == syscall.SIGKILL {
 					process = nil
@@ -110,8 +111,8 @@ func TestAbortKeepsLateWrites(t *testing.T) {
 	}{
 		{"writes that end", 3, 0, 4, syscall.SIGKILL, false},
 		{"endless writes", rescuePasses, 0, rescuePasses, syscall.SIGKILL, true},
-		{"the lead moves in the first merge", 0, 1, 1, javahome.Continue, false},
-		{"the lead moves in the last merge", 0, 2, 2, javahome.Continue, false},
+		{"the lead moves in the first merge", 0, 1, 1, machine.Continue, false},
+		{"the lead moves in the last merge", 0, 2, 2, machine.Continue, false},
 	} {
 		for _, way := range []string{"return", "by hand"} {
 			t.Run(way+"/"+c.name, func(t *testing.T) {
@@ -240,7 +241,7 @@ func TestLateConfigKeepsLastNodeRunning(t *testing.T) {
 		r := &replacement{localNode: g.node, sync: &finalSync{home: g.node.home}, copiedRevision: "1"}
 		trace := javahome.TraceEnd(r.home)
 		g.trace("pub", "a")
-		if err := r.freezeIfUnchanged(trace); !errors.Is(err, errConfigsChanged) || g.signal != javahome.Continue {
+		if err := r.freezeIfUnchanged(trace); !errors.Is(err, errConfigsChanged) || g.signal != machine.Continue {
 			t.Errorf("got %v, and Java is %v; want changed configs, and Java continued", err, g.signal)
 		}
 	})
@@ -268,7 +269,7 @@ func TestStartTimesOutWithoutProgress(t *testing.T) {
 	const busy = 2 * javaStartTimeout
 	distrosim.Run(t, func(t *distrosim.T) {
 		r := &rollback{localNode: localNode{
-			self: t.Addresses(1)[0], home: t.TempDir(), javaProc: &javahome.Process{PID: 1},
+			self: t.Addresses(1)[0], home: t.TempDir(), javaProc: &machine.Process{PID: 1},
 			env: &Env{Signal: func(int, syscall.Signal) error { return nil }},
 			client: &distro.Client{HTTP: t.Intercept(func(*http.Request) error {
 				time.Sleep(time.Second)

@@ -9,6 +9,7 @@ import (
 
 	"nactor/internal/finding"
 	"nactor/internal/migrate/javahome"
+	"nactor/internal/migrate/machine"
 	"nactor/internal/settings"
 )
 
@@ -16,21 +17,21 @@ import (
 type JavaSettings struct {
 	*settings.Takeover
 	home       string
-	java       javahome.Process
+	java       machine.Process
 	unwritable error // why the file cannot be changed
 }
 
 // ResolveSettings resolves the settings of the Java node of a home, and changes nothing. java is nil
 // if it has stopped. The result is nil if its command is unknown, or if Nactor has taken over: then
 // the file has the settings, with the operator's later edits.
-func ResolveSettings(home string, java *javahome.Process, hasStore bool) (*JavaSettings, error) {
+func ResolveSettings(home string, java *machine.Process, hasStore bool) (*JavaSettings, error) {
 	runsWithoutUnit := java != nil && java.Unit == "" // once Java has stopped, its unit may be what runs this command
 	if java == nil {
-		c, known := javahome.LastCommand(home)
-		if !known || hasStore || javahome.HasCarriedSettings(home) {
+		c, known := machine.LastCommand(home)
+		if !known || hasStore || machine.HasCarriedSettings(home) {
 			return nil, nil
 		}
-		java = &javahome.Process{UID: os.Geteuid(), Command: c}
+		java = &machine.Process{UID: os.Geteuid(), Command: c}
 	}
 	lasting := os.Environ()
 	if java.Unit != "" || java.Partial { // this shell's variables cannot be compared with unknown ones
@@ -42,7 +43,7 @@ func ResolveSettings(home string, java *javahome.Process, hasStore bool) (*JavaS
 	}
 	s := &JavaSettings{Takeover: t, home: home, java: *java}
 	if len(t.Changes) > 0 {
-		s.unwritable = javahome.CheckSettingsWritable(home)
+		s.unwritable = machine.CheckSettingsWritable(home)
 	}
 	if s.unwritable != nil && runsWithoutUnit { // a restart has the container's variables, but not this shell's
 		restarted, err := settings.PlanTakeover(home, java.Command.Java(), java.InitEnv)
@@ -124,8 +125,8 @@ func (n *localNode) checkJavaSettings(force bool) error {
 
 // checkEdits returns an error if a rollback would undo an edit that matters, such as a new database password.
 func (n *localNode) checkEdits() error {
-	c, err := javahome.LoadCommand(n.home)
-	if err != nil || n.force || n.javaProc != nil || !javahome.HasCarriedSettings(n.home) {
+	c, err := machine.LoadCommand(n.home)
+	if err != nil || n.force || n.javaProc != nil || !machine.HasCarriedSettings(n.home) {
 		return nil
 	}
 	t, err := settings.PlanTakeover(n.home, c.Java(), nil)
@@ -162,7 +163,7 @@ func (n *localNode) carrySettings() error {
 	}
 	if s.unwritable != nil {
 		c.Resolved = nil // later commands still need them
-	} else if err := javahome.CarrySettings(n.home, s.Changes, s.java.UID); err != nil {
+	} else if err := machine.CarrySettings(n.home, s.Changes, s.java.UID); err != nil {
 		return fmt.Errorf("carry over Java's settings; to do without, put its values into the file yourself: %w", err)
 	}
 	if c.Standalone() && !n.standalone { // only a cutover has a rollback, and the file would suggest a cluster
@@ -185,7 +186,7 @@ func (s *JavaSettings) unwritten() (env []string) {
 }
 
 // serverOptions returns the options of the server that succeeds a Java node.
-func serverOptions(home string, c javahome.Command, pending []settings.Change) settings.Options {
+func serverOptions(home string, c machine.Command, pending []settings.Change) settings.Options {
 	inherited := slices.DeleteFunc(slices.Clone(c.Env), func(variable string) bool {
 		name, _, _ := strings.Cut(variable, "=")
 		return slices.Contains(c.Resolved, name)
@@ -197,7 +198,7 @@ func serverOptions(home string, c javahome.Command, pending []settings.Change) s
 		Environ: slices.Concat(inherited, os.Environ()),
 		Changes: pending,
 	}
-	if len(pending) == 0 && javahome.HasCarriedSettings(home) {
+	if len(pending) == 0 && machine.HasCarriedSettings(home) {
 		return o
 	}
 	if c.Embedded() {

@@ -15,7 +15,7 @@ import (
 	"nactor/internal/auth"
 	"nactor/internal/finding"
 	"nactor/internal/migrate/distro"
-	"nactor/internal/migrate/javahome"
+	"nactor/internal/migrate/machine"
 	"nactor/internal/settings"
 )
 
@@ -26,7 +26,7 @@ type flaggedHome struct {
 	Options
 	t        *testing.T
 	file     string
-	java     *javahome.Process
+	java     *machine.Process
 	hasStore bool
 }
 
@@ -34,10 +34,10 @@ func newFlaggedHome(t *testing.T, flags ...string) *flaggedHome {
 	dir := t.TempDir()
 	h := &flaggedHome{t: t, file: filepath.Join(dir, "conf/application.properties")}
 	h.write("conf/application.properties", javaFile)
-	h.java = &javahome.Process{UID: os.Geteuid(), Command: javahome.DefaultCommand(dir, true).With(flags...)}
+	h.java = &machine.Process{UID: os.Geteuid(), Command: machine.DefaultCommand(dir, true).With(flags...)}
 	h.java.Command.Env = []string{"DB_PASSWORD=old"}
 	h.Options = Options{Home: dir, Java: &distro.Client{}, Out: io.Discard, Env: &Env{
-		FindJava:      func(string) (*javahome.Process, error) { return h.java, nil },
+		FindJava:      func(string) (*machine.Process, error) { return h.java, nil },
 		StoreWritten:  func(string) (time.Time, bool) { return time.Time{}, h.hasStore },
 		CheckSettings: func(*settings.Config) error { return nil },
 		OperatorKey:   func(*settings.Config) (auth.Secret, error) { return nil, nil },
@@ -100,7 +100,7 @@ func TestSettingsThereAndBack(t *testing.T) {
 		t.Errorf("got %v, want a rollback to name the edited password", err)
 	}
 
-	h.must(javahome.Uninstall(h.Home))
+	h.must(machine.Uninstall(h.Home))
 	if text, mode := h.read(); text != javaFile || mode != 0o664 {
 		t.Errorf("a rollback leaves %q with mode %o, want %q with 664", text, mode, javaFile)
 	}
@@ -110,9 +110,9 @@ func TestSettingsThereAndBack(t *testing.T) {
 func TestRollbackKeepsLinesThatJavaNeeds(t *testing.T) {
 	h := newFlaggedHome(t, "-Dserver.port=2002")
 	h.must(h.expect("with flags", 2002, "old").carrySettings())
-	h.java.Command = javahome.DefaultCommand(h.Home, true)
+	h.java.Command = machine.DefaultCommand(h.Home, true)
 	h.must(h.expect("after a downgrade with stock scripts", 2002, "old").carrySettings())
-	h.must(javahome.Uninstall(h.Home))
+	h.must(machine.Uninstall(h.Home))
 	h.expect("after a rollback", 2002, "old")
 }
 
@@ -145,7 +145,7 @@ func TestLostSettingStopsUnlessForced(t *testing.T) {
 		}
 		h.Force = true
 		h.must(Stop(t.Context(), h.Options))
-		if got, want := javahome.HasCarriedSettings(h.Home), h != shared; got != want {
+		if got, want := machine.HasCarriedSettings(h.Home), h != shared; got != want {
 			t.Errorf("a forced stop has changed the file: %t, want %t", got, want)
 		}
 	}
@@ -188,7 +188,7 @@ func TestRewrittenFileFallsBackToVariables(t *testing.T) {
 
 func TestDateFormatStopsFirstEmbeddedRollback(t *testing.T) {
 	h := newFlaggedHome(t)
-	h.Env.CheckJava = func(javahome.Command) error { return nil }
+	h.Env.CheckJava = func(machine.Command) error { return nil }
 	h.must(h.java.Command.Save(h.Home))
 	h.java = nil
 	r := &rollback{localNode: *h.expect("replaced", 2001, "old")}

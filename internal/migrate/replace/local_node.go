@@ -19,6 +19,7 @@ import (
 	"nactor/internal/migrate/distro"
 	"nactor/internal/migrate/handover"
 	"nactor/internal/migrate/javahome"
+	"nactor/internal/migrate/machine"
 	"nactor/internal/settings"
 	"nactor/internal/sys/wake"
 )
@@ -38,8 +39,8 @@ type localNode struct {
 	clients              map[clientKey]*client
 
 	cfg      *settings.Config
-	self     string            // ip:port, as in the member list
-	javaProc *javahome.Process // nil if the Java node is not running
+	self     string           // ip:port, as in the member list
+	javaProc *machine.Process // nil if the Java node is not running
 	members  []handover.Member
 
 	javaSettings *JavaSettings // nil once Nactor has taken over
@@ -74,7 +75,7 @@ func (n *localNode) findJava() (err error) {
 	if n.javaProc, err = n.env.FindJava(n.home); err != nil {
 		return err
 	}
-	owner, known := javahome.StartedBy(n.home)
+	owner, known := machine.StartedBy(n.home)
 	if n.javaProc != nil {
 		owner, known = n.javaProc.UID, true
 	}
@@ -90,7 +91,7 @@ func (n *localNode) findJava() (err error) {
 // thawJava undoes [replacement.freezeIfUnchanged] and [localNode.rescueConfigs], which a killed command cannot.
 func (n *localNode) thawJava() {
 	if n.javaProc != nil {
-		_ = n.env.Signal(n.javaProc.PID, javahome.Continue) // it may have exited
+		_ = n.env.Signal(n.javaProc.PID, machine.Continue) // it may have exited
 	}
 }
 
@@ -123,8 +124,8 @@ func (n *localNode) options() (o settings.Options) {
 	if n.javaSettings != nil {
 		o = n.javaSettings.Options()
 	} else {
-		c, _ := javahome.LoadCommand(n.home) // without a saved command, the home's settings apply
-		if !javahome.HasCarriedSettings(n.home) {
+		c, _ := machine.LoadCommand(n.home) // without a saved command, the home's settings apply
+		if !machine.HasCarriedSettings(n.home) {
 			c.Resolved = c.Dropped // the file may have been rewritten, and no longer stand for the others
 		}
 		o = serverOptions(n.home, c, nil)
@@ -137,7 +138,7 @@ func (n *localNode) options() (o settings.Options) {
 }
 
 // serverCommand returns the command that starts the new server.
-func (n *localNode) serverCommand() javahome.Command {
+func (n *localNode) serverCommand() machine.Command {
 	o := n.options()
 	args := []string{filepath.Join(n.home, "target", "nactor"), "server", "--home", n.home, "-m", o.Mode}
 	if o.Storage != "" {
@@ -146,7 +147,7 @@ func (n *localNode) serverCommand() javahome.Command {
 	for _, s := range o.Set {
 		args = append(args, "--set", s)
 	}
-	return javahome.Command{Args: args, Env: append(o.Environ, n.javaSettings.unwritten()...), Dir: n.home}
+	return machine.Command{Args: args, Env: append(o.Environ, n.javaSettings.unwritten()...), Dir: n.home}
 }
 
 // stopTimeout limits the graceful shutdown of a server.

@@ -5,7 +5,7 @@ import (
 	"context"
 
 	"nactor/internal/migrate/distro"
-	"nactor/internal/migrate/javahome"
+	"nactor/internal/migrate/machine"
 	"nactor/internal/settings"
 )
 
@@ -40,14 +40,14 @@ func (m *Machine) ResolveRestoredSettings() {
 func (m *Machine) Home() string { return m.node.home }
 
 // Java returns the process that ran when the machine was opened, or nil.
-func (m *Machine) Java() *javahome.Process { return m.node.javaProc }
+func (m *Machine) Java() *machine.Process { return m.node.javaProc }
 
 // JavaCommand returns the command of the running or the replaced Java node, or the zero value.
-func (m *Machine) JavaCommand() javahome.Command {
+func (m *Machine) JavaCommand() machine.Command {
 	if java := m.Java(); java != nil {
 		return java.Command
 	}
-	c, _ := javahome.LoadCommand(m.Home())
+	c, _ := machine.LoadCommand(m.Home())
 	return c
 }
 
@@ -78,4 +78,4 @@ func (m *Machine) CheckEdits() error { return m.node.checkEdits() }
 func (m *Machine) CarrySettings() error { return m.node.carrySettings() }
 
 // ServerCommand returns the command that starts the new server.
-func (m *Machine) ServerCommand() javahome.Command { return m.node.serverCommand() }
+func (m *Machine) ServerCommand() machine.Command { return m.node.serverCommand() }

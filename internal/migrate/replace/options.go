@@ -9,7 +9,7 @@ import (
 	"nactor/internal/auth"
 	"nactor/internal/finding"
 	"nactor/internal/migrate/distro"
-	"nactor/internal/migrate/javahome"
+	"nactor/internal/migrate/machine"
 	api "nactor/internal/nacosclient"
 	"nactor/internal/settings"
 )
@@ -36,14 +36,14 @@ type Env struct {
 	// key.
 	OperatorKey func(*settings.Config) (auth.Secret, error)
 
-	// The processes of this machine: [javahome.Find], [javahome.Install], [javahome.Start] and [syscall.Kill].
-	FindJava func(home string) (*javahome.Process, error)
+	// The processes of this machine: [machine.FindJava], [machine.Install], [machine.Start] and [syscall.Kill].
+	FindJava func(home string) (*machine.Process, error)
 	Install  func(home string) (summary string, err error)
-	Start    func(home string, c javahome.Command) (pid int, exited <-chan error, err error)
+	Start    func(home string, c machine.Command) (pid int, exited <-chan error, err error)
 	Signal   func(pid int, s syscall.Signal) error
 
-	// CheckJava is [javahome.Command.CheckFiles].
-	CheckJava func(javahome.Command) error
+	// CheckJava is [machine.Command.CheckFiles].
+	CheckJava func(machine.Command) error
 
 	// RunningServer returns the PID and address of the Nactor server. pid is 0 if none is running.
 	RunningServer func(dir string) (pid int, address string, err error)

@@ -8,7 +8,7 @@ import (
 	"syscall"
 	"time"
 
-	"nactor/internal/migrate/javahome"
+	"nactor/internal/migrate/machine"
 	"nactor/internal/settings"
 	"nactor/internal/sys/errno"
 	"nactor/internal/sys/network"
@@ -22,7 +22,7 @@ const portPollInterval = 5 * time.Millisecond
 // started in that home can replace it. It returns immediately if there is no Java node, or if check
 // rejects the settings.
 func AwaitPorts(ctx context.Context, cfg *settings.Config, check func(*settings.Config) error, notify func(msg string)) error {
-	java, err := javahome.Find(cfg.Home)
+	java, err := machine.FindJava(cfg.Home)
 	if err != nil || java == nil {
 		return err
 	}

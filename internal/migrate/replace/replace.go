@@ -15,6 +15,7 @@ import (
 	"nactor/internal/backup"
 	"nactor/internal/migrate/handover"
 	"nactor/internal/migrate/javahome"
+	"nactor/internal/migrate/machine"
 	"nactor/internal/progress"
 	"nactor/internal/sys/network"
 	"nactor/internal/sys/wake"
@@ -274,7 +275,7 @@ func (r *replacement) install(ctx context.Context) (string, error) {
 		}
 	}
 	result, err := r.env.Install(r.home)
-	if err == nil && r.restart != "" && !javahome.StartsNactor(r.home) {
+	if err == nil && r.restart != "" && !machine.StartsNactor(r.home) {
 		err = errors.New("bin/startup.sh of the home would start Java again: " +
 			"run the nactor binary from an unpacked release archive, which includes its own scripts")
 	}
@@ -392,7 +393,7 @@ func (r *replacement) start(ctx context.Context) (string, error) {
 		return r.restart, RunCommand(ctx, r.restart)
 	}
 	if old != 0 {
-		if unit := javahome.Unit(old); unit != "" {
+		if unit := machine.Unit(old); unit != "" {
 			return "", &UsageError{
 				fmt.Errorf("systemd manages the new server, process %d, which is not ready: add --restart 'systemctl restart %s'",
 					old, unit),

@@ -11,6 +11,7 @@ import (
 	"nactor/internal/migrate/distro"
 	"nactor/internal/migrate/handover"
 	"nactor/internal/migrate/javahome"
+	"nactor/internal/migrate/machine"
 	"nactor/internal/sys/wake"
 )
 
@@ -229,7 +230,7 @@ func (r *replacement) freezeIfUnchanged(trace javahome.Trace) error {
 	if r.sync == nil {
 		return nil
 	}
-	_ = r.env.Signal(r.javaProc.PID, javahome.Suspend) // it may have exited
+	_ = r.env.Signal(r.javaProc.PID, machine.Suspend) // it may have exited
 	err := r.sync.checkUnchanged()
 	if err == nil && r.verifiesConfigs() && len(trace.Written()) > 0 {
 		err = errConfigsChanged

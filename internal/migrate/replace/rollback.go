@@ -12,6 +12,7 @@ import (
 
 	"nactor/internal/migrate/handover"
 	"nactor/internal/migrate/javahome"
+	"nactor/internal/migrate/machine"
 	api "nactor/internal/nacosclient"
 	"nactor/internal/progress"
 	"nactor/internal/sys/wake"
@@ -56,7 +57,7 @@ func (r *rollback) run(ctx context.Context) error {
 		r.inProgress = true
 	}
 	if pid, _, err := r.env.RunningServer(r.cfg.DataDir()); err == nil && pid != 0 && r.stopCommand == "" {
-		if unit := javahome.Unit(pid); unit != "" {
+		if unit := machine.Unit(pid); unit != "" {
 			return &UsageError{fmt.Errorf("systemd manages this Nactor node and would restart it: add --stop 'systemctl stop %s'", unit)}
 		}
 	}
@@ -91,7 +92,7 @@ func (r *rollback) run(ctx context.Context) error {
 		fmt.Fprintf(r.out, "  to run Nactor here: %s\n", r.commandLine("replace", "", ""))
 		return err
 	}
-	if javahome.StartsNactor(r.home) {
+	if machine.StartsNactor(r.home) {
 		fmt.Fprintf(r.out, "\nbin/startup.sh still starts Nactor, because Java's scripts were not kept: "+
 			"copy bin of the Nacos release to %s.\n", r.home)
 	}

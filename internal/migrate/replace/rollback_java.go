@@ -15,6 +15,7 @@ import (
 	"nactor/internal/migrate/distro"
 	"nactor/internal/migrate/handover"
 	"nactor/internal/migrate/javahome"
+	"nactor/internal/migrate/machine"
 	"nactor/internal/progress"
 	"nactor/internal/settings"
 	"nactor/internal/sys/wake"
@@ -30,17 +31,17 @@ const javaStartTimeout = 10 * time.Minute
 const delayCleaning = "-Dnacos.naming.empty-service.clean.initial-delay-ms=3600000"
 
 // javaCommand returns the command with which Java last ran in the home.
-func (r *rollback) javaCommand() (javahome.Command, error) {
-	c, err := javahome.LoadCommand(r.home)
+func (r *rollback) javaCommand() (machine.Command, error) {
+	c, err := machine.LoadCommand(r.home)
 	if errors.Is(err, fs.ErrNotExist) {
-		return javahome.DefaultCommand(r.home, r.cfg.Storage == settings.Embedded), nil
+		return machine.DefaultCommand(r.home, r.cfg.Storage == settings.Embedded), nil
 	}
 	return c, err
 }
 
 // startJava starts the Java node and returns when it listens.
 func (r *rollback) startJava(ctx context.Context) (string, error) {
-	pid, logOffset := 0, javahome.OutputSize(r.home)
+	pid, logOffset := 0, machine.OutputSize(r.home)
 	if r.javaProc != nil {
 		pid = r.javaProc.PID
 	} else {
@@ -48,7 +49,7 @@ func (r *rollback) startJava(ctx context.Context) (string, error) {
 		if err != nil {
 			return "", err
 		}
-		if err := javahome.Uninstall(r.home); err != nil {
+		if err := machine.Uninstall(r.home); err != nil {
 			return "", err
 		}
 		if err := r.prepareHome(ctx); err != nil {
@@ -103,7 +104,7 @@ func (r *rollback) startJava(ctx context.Context) (string, error) {
 	err := wake.Retry(wait, 50*time.Millisecond, func() error {
 		failed = errors.Is(r.env.Signal(pid, 0), syscall.ESRCH)
 		if !failed && time.Since(lastCheck) > time.Second {
-			lastCheck, failed = time.Now(), javahome.StartFailed(r.home, logOffset)
+			lastCheck, failed = time.Now(), machine.StartFailed(r.home, logOffset)
 			select {
 			case <-joinedAll:
 			default:
@@ -139,7 +140,7 @@ func (r *rollback) startJava(ctx context.Context) (string, error) {
 // watchStart reports the progress of the starting Java node until ctx is done.
 func (r *rollback) watchStart(ctx context.Context) {
 	for since := time.Now(); wake.Sleep(ctx, javaStartTimeout/10) == nil; {
-		progress.Report(ctx, "files that Java has written", javahome.StartProgress(r.home, since), 0)
+		progress.Report(ctx, "files that Java has written", machine.StartProgress(r.home, since), 0)
 	}
 }
 

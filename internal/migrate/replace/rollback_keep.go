@@ -8,6 +8,7 @@ import (
 
 	"nactor/internal/migrate/handover"
 	"nactor/internal/migrate/javahome"
+	"nactor/internal/migrate/machine"
 	"nactor/internal/progress"
 )
 
@@ -41,7 +42,7 @@ func (r *rollback) keepJava(ctx context.Context) error {
 		{Name: "restore Java's scripts", Run: func(ctx context.Context) (string, error) {
 			r.warn(javahome.EnableDefaultAdmin(r.home))
 			archived, err := r.archiveStore(ctx)
-			return "bin" + archived, errors.Join(err, javahome.Uninstall(r.home))
+			return "bin" + archived, errors.Join(err, machine.Uninstall(r.home))
 		}},
 	})
 }

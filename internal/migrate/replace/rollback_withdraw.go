@@ -7,6 +7,7 @@ import (
 	"nactor/internal/configs"
 	"nactor/internal/migrate/handover"
 	"nactor/internal/migrate/javahome"
+	"nactor/internal/migrate/machine"
 	"nactor/internal/progress"
 	"nactor/internal/settings"
 )
@@ -57,7 +58,7 @@ func (n *localNode) rescueConfigs(ctx context.Context) (nactorLeads bool) {
 		n.thawJava()
 		trace := javahome.TraceEnd(n.home)
 		err = n.adminClient(nactor).setLead(ctx, "nactor")
-		_ = n.env.Signal(n.javaProc.PID, javahome.Suspend) // it may have exited
+		_ = n.env.Signal(n.javaProc.PID, machine.Suspend) // it may have exited
 		if nactorLeads, _ = n.nactorLeads(ctx); !nactorLeads {
 			return false
 		}

@@ -26,7 +26,7 @@ import (
 	"time"
 
 	"nactor/internal/migrate/distro"
-	"nactor/internal/migrate/javahome"
+	"nactor/internal/migrate/machine"
 	"nactor/test/harness/proctest"
 )
 
@@ -241,7 +241,7 @@ func (n *Node) Launch(options ...string) {
 	if err := os.MkdirAll(filepath.Join(n.Home, "logs"), 0o755); err != nil {
 		n.t.Fatal(err)
 	}
-	n.options, n.outputSize = options, javahome.OutputSize(n.Home)
+	n.options, n.outputSize = options, machine.OutputSize(n.Home)
 	out, err := os.OpenFile(n.outputFile(), os.O_CREATE|os.O_WRONLY|os.O_APPEND, 0o644)
 	if err != nil {
 		n.t.Fatal(err)
@@ -294,7 +294,7 @@ const maxRelaunches = 5
 
 func (n *Node) checkReady() error {
 	n.t.Helper()
-	if n.done != nil && javahome.StartFailed(n.Home, n.outputSize) && n.relaunches < maxRelaunches {
+	if n.done != nil && machine.StartFailed(n.Home, n.outputSize) && n.relaunches < maxRelaunches {
 		n.t.Logf("the Java node on %s has failed to start, and is started again", n.Addr)
 		n.relaunches++
 		n.Kill()
@@ -323,7 +323,7 @@ func (n *Node) Kill() {
 func (n *Node) signal(s syscall.Signal) {
 	n.t.Helper()
 	var errs []error
-	java, err := javahome.Find(n.Home)
+	java, err := machine.FindJava(n.Home)
 	if errs = append(errs, err); java != nil {
 		errs = append(errs, proctest.Signal(java.PID, s))
 	}

@@ -17,7 +17,7 @@ import (
 
 	"github.com/magiconair/properties"
 
-	"nactor/internal/migrate/javahome"
+	"nactor/internal/migrate/machine"
 )
 
 // proxyEnv is the environment variable with the socket of a [Backend].
@@ -69,7 +69,7 @@ func writeJar(name, version string) error {
 
 // runProxy runs the process of a node until the test ends.
 func runProxy(socket string) error {
-	home := javahome.Command{Args: os.Args}.Java().SystemProperty("nacos.home")
+	home := machine.Command{Args: os.Args}.Java().SystemProperty("nacos.home")
 	settings, err := properties.LoadFile(filepath.Join(home, "conf/application.properties"), properties.ISO_8859_1)
 	if err != nil {
 		return err

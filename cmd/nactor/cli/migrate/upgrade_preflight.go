@@ -22,7 +22,7 @@ import (
 	"nactor/internal/migrate/compat"
 	"nactor/internal/migrate/distro"
 	"nactor/internal/migrate/handover"
-	"nactor/internal/migrate/javahome"
+	"nactor/internal/migrate/machine"
 	"nactor/internal/migrate/replace"
 	api "nactor/internal/nacosclient"
 	"nactor/internal/nacosclient/admin"
@@ -53,7 +53,7 @@ Exits with 1 if any finding has the level "stop", and with 0 otherwise.`,
 			if err != nil {
 				return err
 			}
-			local, err := inspectHome(home, javahome.Find)
+			local, err := inspectHome(home, machine.FindJava)
 			if err != nil {
 				return err
 			}
@@ -110,7 +110,7 @@ type inspectedHome struct {
 	findings   []finding.Finding
 }
 
-func inspectHome(home string, findJava func(home string) (*javahome.Process, error)) (h inspectedHome, err error) {
+func inspectHome(home string, findJava func(home string) (*machine.Process, error)) (h inspectedHome, err error) {
 	if home == "" {
 		return h, nil
 	}

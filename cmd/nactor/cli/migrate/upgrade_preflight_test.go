@@ -11,7 +11,7 @@ import (
 	"testing"
 
 	"nactor/cmd/nactor/cli"
-	"nactor/internal/migrate/javahome"
+	"nactor/internal/migrate/machine"
 	"nactor/internal/settings"
 )
 
@@ -39,8 +39,8 @@ func TestPreflightFindsRootPathAndLostSetting(t *testing.T) {
 
 func TestPreflightGoesOnWithoutJavasEnvironment(t *testing.T) {
 	t.Setenv("DB_PASSWORD", "a") // Java may have it too
-	h, err := inspectHome(t.TempDir(), func(string) (*javahome.Process, error) {
-		return &javahome.Process{UID: os.Geteuid(), Partial: true}, os.ErrPermission
+	h, err := inspectHome(t.TempDir(), func(string) (*machine.Process, error) {
+		return &machine.Process{UID: os.Geteuid(), Partial: true}, os.ErrPermission
 	})
 	if err != nil || len(h.findings) != 1 || !strings.Contains(h.findings[0].Found, "not checked") || blockerError(h.findings) != nil {
 		t.Errorf("got %v and %v, want only a warning that the environment was not checked", err, h.findings)

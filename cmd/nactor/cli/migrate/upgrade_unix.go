@@ -23,7 +23,7 @@ import (
 	"nactor/cmd/nactor/node"
 	"nactor/cmd/nactor/server"
 	"nactor/internal/auth"
-	"nactor/internal/migrate/javahome"
+	"nactor/internal/migrate/machine"
 	"nactor/internal/migrate/replace"
 	api "nactor/internal/nacosclient"
 	"nactor/internal/nacosclient/admin"
@@ -223,10 +223,10 @@ var ReplaceEnv = &replace.Env{
 	},
 	OperatorKey: operatorKey,
 
-	CheckJava: javahome.Command.CheckFiles,
-	FindJava:  javahome.Find,
-	Install:   javahome.Install,
-	Start:     javahome.Start,
+	CheckJava: machine.Command.CheckFiles,
+	FindJava:  machine.FindJava,
+	Install:   machine.Install,
+	Start:     machine.Start,
 	Signal:    syscall.Kill,
 
 	RunningServer: homedir.RunningServer,

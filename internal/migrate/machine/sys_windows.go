@@ -1,4 +1,4 @@
-package javahome
+package machine
 
 import (
 	"io/fs"

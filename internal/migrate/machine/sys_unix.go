@@ -1,6 +1,6 @@
 //go:build !windows
 
-package javahome
+package machine
 
 import (
 	"io/fs"

@@ -1,4 +1,4 @@
-package javahome
+package machine
 
 import (
 	"errors"
@@ -123,7 +123,7 @@ func restoreSettings(home string) error {
 		return nil
 	}
 	c, _ := LoadCommand(home) // without one, Java starts without flags
-	if running, _ := Find(home); running != nil {
+	if running, _ := FindJava(home); running != nil {
 		c = running.Command
 	}
 	if c.Java().NeedsChanges(home) {
