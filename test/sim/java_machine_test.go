@@ -224,9 +224,9 @@ type command struct {
 }
 
 // procedures are the commands of nactor upgrade.
-var procedures = map[string]func(context.Context, replace.Options) error{
-	"replace":    func(ctx context.Context, o replace.Options) error { return replace.Replace(ctx, o, "", false) },
-	"return":     func(ctx context.Context, o replace.Options) error { return replace.Rollback(ctx, o, "") },
+var procedures = map[string]func(context.Context, local.Options) error{
+	"replace":    func(ctx context.Context, o local.Options) error { return replace.Replace(ctx, o, false) },
+	"return":     replace.Rollback,
 	"stop":       replace.Stop,
 	"check-stop": replace.CheckStop,
 }
@@ -242,14 +242,14 @@ func (m *machine) launch(line string) *command {
 	m.w.processes.Go(func() {
 		defer close(c.done)
 		defer c.kill()
-		c.err = procedures[verb](ctx, replace.Options{Home: m.home, Storage: "embedded", Java: java, Out: c, Env: c.env(), Force: force})
+		c.err = procedures[verb](ctx, local.Options{Home: m.home, Storage: "embedded", Client: java, Out: c, Env: c.env(), Force: force})
 		m.w.trace("%s: nactor upgrade %s has ended: %v", m.name, line, c.err)
 	})
 	return c
 }
 
 // env replaces what the command knows of the processes on its machine.
-func (c *command) env() *replace.Env {
+func (c *command) env() *local.Env {
 	m, env := c.m, *migrate.ReplaceEnv
 	env.FindJava = func(string) (*local.Process, error) {
 		if java, _ := m.running(); java != nil {

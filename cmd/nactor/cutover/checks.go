@@ -15,18 +15,13 @@ import (
 
 	"nactor/internal/auth"
 	"nactor/internal/migrate/machine"
-	"nactor/internal/migrate/replace"
 	"nactor/internal/nacosclient"
 	"nactor/internal/settings"
 )
 
 const bridgeAdvice = "start Nactor beside it, and move the applications with nactor bridge start; see docs/migration.md"
 
-func usageError(format string, args ...any) error {
-	return &replace.UsageError{Err: fmt.Errorf(format, args...)}
-}
-
-var errEmbedded = usageError("this Nacos has embedded storage, and can be replaced in place only with an external database: %s", bridgeAdvice)
+var errEmbedded = machine.Usagef("this Nacos has embedded storage, and can be replaced in place only with an external database: %s", bridgeAdvice)
 
 // CheckProcess returns an error if Nactor cannot take the place of a Java process, whatever its settings.
 func CheckProcess(java *machine.Process) error {
@@ -34,7 +29,7 @@ func CheckProcess(java *machine.Process) error {
 	inPod := slices.ContainsFunc(java.Command.Env, func(v string) bool { return strings.HasPrefix(v, "KUBERNETES_SERVICE_HOST=") })
 	switch {
 	case java.PID == 1, inPod, bytes.Contains(entrypoint, []byte("docker-startup.sh")):
-		return usageError("this Nacos runs in a container, which would end with Java, or come back with it: %s", bridgeAdvice)
+		return machine.Usagef("this Nacos runs in a container, which would end with Java, or come back with it: %s", bridgeAdvice)
 	case java.Command.Embedded():
 		return errEmbedded
 	}
@@ -46,12 +41,12 @@ func (c *command) checkUnit(ctx context.Context, unit string) error {
 	if unit == "" {
 		return nil
 	}
-	if c.Restart == "" {
-		return usageError("systemd manages this node: add --restart 'systemctl restart %s'", unit)
+	if c.RestartCommand == "" {
+		return machine.Usagef("systemd manages this node: add --restart 'systemctl restart %s'", unit)
 	}
 	start, err := exec.CommandContext(ctx, "systemctl", "show", "--property=ExecStart", unit).Output()
 	if err == nil && !bytes.Contains(start, []byte("startup.sh")) && !c.Force {
-		return usageError("%s does not run bin/startup.sh, so it would start the same server again: give it Type=forking and that script, "+
+		return machine.Usagef("%s does not run bin/startup.sh, so it would start the same server again: give it Type=forking and that script, "+
 			"and restart it. If its command runs the script, add --force", unit)
 	}
 	return nil
@@ -59,7 +54,7 @@ func (c *command) checkUnit(ctx context.Context, unit string) error {
 
 // checkMembers returns an error if the running server has more members than vote.
 func (c *command) checkMembers(ctx context.Context) error {
-	nodes, _ := c.client.Node(c.cfg.Self().String()).Nodes(ctx) // Nacos 3 lacks that route, and Nactor may be down
+	nodes, _ := c.Client.Node(c.Config.Self().String()).Nodes(ctx) // Nacos 3 lacks that route, and Nactor may be down
 	if len(nodes) <= len(c.peers.members) {
 		return nil
 	}
@@ -72,13 +67,13 @@ func (c *command) checkMembers(ctx context.Context) error {
 
 // findTokenKey reports whether Java signs tokens with the old key that is beside Nactor's.
 func (c *command) findTokenKey(ctx context.Context) (old bool, err error) {
-	a := c.cfg.Access
+	a := c.Config.Access
 	switch {
 	case !a.Required:
 		return false, nil
 	case c.javaAccepts(ctx, a.Secret):
 		if a.JavaSecret != nil { // a leftover of Nacos 2.0
-			c.client.Token = adminToken(a.Secret)
+			c.Client.Token = adminToken(a.Secret)
 		}
 		return false, nil
 	case a.JavaSecret != nil && c.javaAccepts(ctx, a.JavaSecret):
@@ -95,7 +90,7 @@ func adminToken(key auth.Secret) string {
 
 // javaAccepts reports whether Java accepts the signature of a key. The user need not exist.
 func (c *command) javaAccepts(ctx context.Context, key auth.Secret) bool {
-	java := nacosclient.New(c.cfg.Self().String(), nacosclient.Options{ContextPath: c.cfg.ContextPath, Token: func() string { return adminToken(key) }})
+	java := nacosclient.New(c.Config.Self().String(), nacosclient.Options{ContextPath: c.Config.ContextPath, Token: func() string { return adminToken(key) }})
 	defer java.Close()
 	v1, v3 := "/v1/ns/service/list", "/v3/client/ns/instance/list"
 	if !c.hasServices() {

@@ -14,8 +14,7 @@ import (
 
 	"nactor/cluster/members"
 	"nactor/internal/finding"
-	"nactor/internal/migrate/distro"
-	"nactor/internal/migrate/replace"
+	"nactor/internal/migrate/machine"
 	"nactor/internal/nacosclient"
 	"nactor/internal/progress"
 	"nactor/internal/settings"
@@ -24,29 +23,23 @@ import (
 
 // Options are common to [Replace] and [Return].
 type Options struct {
-	replace.Options
-	Machine *replace.Machine
+	*machine.Machine
 	Release string    // of this binary
 	In      io.Reader // for the confirmation
 	Yes     bool      // the operator has confirmed
-	Restart string    // shell command that makes systemd start what is installed in the home
-	Stop    string    // shell command that makes systemd stop Nactor
 	// Unsupported returns what Java uses and Nactor lacks. It closes the client.
 	Unsupported func(context.Context, *nacosclient.Client, *settings.Properties) []finding.Finding
 }
 
-// Applies reports whether a machine needs a cutover, and not the procedures for Nacos 1.x.
-func Applies(ctx context.Context, m *replace.Machine) bool {
-	_, err := os.Stat(path(m.Home(), planFile))
-	return err == nil || m.RunsLaterNacos(ctx)
+// Begun reports whether a home has a cutover that is not rolled back.
+func Begun(home string) bool {
+	_, err := os.Stat(path(home, planFile))
+	return err == nil
 }
 
 // command is what both directions have in common.
 type command struct {
 	Options
-	home   string
-	cfg    *settings.Config
-	client *distro.Client
 
 	// task names the command, the members, the release and the token key. Machines vote together
 	// only if theirs are equal.
@@ -81,36 +74,35 @@ type command struct {
 // open locks the home, and loads its settings and plan.
 func (c *command) open(ctx context.Context, o Options) (unlock func(), err error) {
 	c.Options = o
-	c.home = o.Machine.Home()
-	if p, _ := loadPlan(c.home); p.Phase == returning { // the read under the lock reports an error
-		o.Machine.ResolveRestoredSettings()
+	if p, _ := loadPlan(c.Home); p.Phase == returning { // the read under the lock reports an error
+		o.ResolveRestoredSettings()
 	}
-	if c.cfg, c.client, err = o.Machine.Load(); err != nil {
+	if err := c.Load(); err != nil {
 		return nil, err
 	}
-	if c.clustered() && c.cfg.AddressServer != "" {
-		listed, err := c.cfg.FetchMembers(ctx)
+	if c.clustered() && c.Config.AddressServer != "" {
+		listed, err := c.Config.FetchMembers(ctx)
 		if err != nil {
 			return nil, fmt.Errorf("get the member list from the address server: %w", err)
 		}
-		c.cfg.SetPeers(listed)
+		c.Config.SetPeers(listed)
 	}
-	lock, locked, err := files.LockDir(c.home)
+	lock, locked, err := files.LockDir(c.Home)
 	if !locked {
-		return nil, cmp.Or(err, fmt.Errorf("another nactor upgrade command is running in %s: wait for it, or interrupt it", c.home))
+		return nil, cmp.Or(err, fmt.Errorf("another nactor upgrade command is running in %s: wait for it, or interrupt it", c.Home))
 	}
-	if c.plan, err = loadPlan(c.home); err != nil {
+	if c.plan, err = loadPlan(c.Home); err != nil {
 		return nil, errors.Join(err, lock.Close())
 	}
 	return func() { lock.Close() }, nil
 }
 
-func (c *command) clustered() bool { return c.cfg.Mode == settings.Cluster }
+func (c *command) clustered() bool { return c.Config.Mode == settings.Cluster }
 
 func (c *command) members() []settings.Peer {
-	all := []settings.Peer{c.cfg.Self()}
+	all := []settings.Peer{c.Config.Self()}
 	if c.clustered() {
-		all = append(all, c.cfg.Peers...)
+		all = append(all, c.Config.Peers...)
 	}
 	slices.SortFunc(all, func(a, b settings.Peer) int { return strings.Compare(a.String(), b.String()) })
 	return slices.Compact(all)
@@ -138,7 +130,7 @@ type direction struct {
 
 // resume finds out where this machine stands, and returns what the command does. A refusal is an error.
 func (c *command) resume(ctx context.Context, v verb) (course, error) {
-	s := situation{verb: v, home: c.home, phase: c.plan.Phase, javaHere: c.Machine.Java() != nil}
+	s := situation{verb: v, home: c.Home, phase: c.plan.Phase, javaHere: c.JavaProc != nil}
 	findNactor := func() string { return c.findMember(ctx, c.runsNactor) }
 	findJava := func() string { return c.findMember(ctx, c.runsJava) }
 	return resume(s.probed(findNactor, findJava))
@@ -198,15 +190,15 @@ func (c *command) vote(ctx context.Context, d direction) error {
 
 // connect begins to exchange votes. If the switch is decided, this machine says so from the start.
 func (c *command) connect(ctx context.Context, d direction, decided bool) error {
-	key, err := members.Key(c.cfg)
+	key, err := members.Key(c.Config)
 	if err != nil {
 		return err
 	}
 	all := c.members()
-	c.task = fmt.Sprintf("%s %v with %s%s", d.verb, all, c.Release, tokenKeyDigest(c.cfg))
+	c.task = fmt.Sprintf("%s %v with %s%s", d.verb, all, c.Release, tokenKeyDigest(c.Config))
 	c.peers = &peers{
 		members:     all,
-		self:        slices.Index(all, c.cfg.Self()),
+		self:        slices.Index(all, c.Config.Self()),
 		key:         key,
 		hasSwitched: d.runsTarget,
 		stage:       func(b *batch) error { return c.stage(d, b) },
@@ -215,7 +207,7 @@ func (c *command) connect(ctx context.Context, d direction, decided bool) error 
 	if decided {
 		own.Stance = switched
 	}
-	c.closePeers, err = c.peers.open(ctx, c.cfg.BindAddress, own)
+	c.closePeers, err = c.peers.open(ctx, c.Config.BindAddress, own)
 	return err
 }
 
@@ -231,7 +223,7 @@ func (c *command) stage(d direction, b *batch) error {
 		return err
 	}
 	c.staged.Store(true)
-	return c.plan.record(c.home, d.staged)
+	return c.plan.record(c.Home, d.staged)
 }
 
 // seal waits for a batch that is being staged, and rejects later ones.

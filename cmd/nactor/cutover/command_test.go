@@ -7,6 +7,7 @@ import (
 	"os"
 	"testing"
 
+	"nactor/internal/migrate/machine"
 	"nactor/internal/progress"
 	"nactor/internal/settings"
 )
@@ -24,9 +25,12 @@ func TestFailedVoteUndoesOnlyIfCertain(t *testing.T) {
 		{do: stepBack},
 		{do: stepBack, stages: true, wantUndone: true},
 	} {
-		c := &command{home: t.TempDir(), cfg: &settings.Config{Mode: settings.Standalone}}
-		c.Out = io.Discard
-		must(t, os.MkdirAll(path(c.home, ""), 0o700))
+		c := &command{}
+		c.Machine = &machine.Machine{
+			Options: machine.Options{Home: t.TempDir(), Out: io.Discard},
+			Config:  &settings.Config{Mode: settings.Standalone},
+		}
+		must(t, os.MkdirAll(path(c.Home, ""), 0o700))
 		errStep := errors.New("the step has failed")
 		failingStep := func(ctx context.Context) (string, error) {
 			if tt.stages {

@@ -30,14 +30,14 @@ type launch struct {
 // start starts a server through systemd if the operator has said how, and otherwise directly. It also
 // does so if systemd fails, because no server at all would be worse.
 func (c *command) start(server machine.Command, runs func() bool) (l launch, err error) {
-	if c.Restart != "" {
+	if c.RestartCommand != "" {
 		err := c.restartUnit()
 		if err == nil || runs() {
 			return l, nil
 		}
 		l.unitErr = fmt.Errorf("the server is ready, but outside its unit: stop it with bin/shutdown.sh, and start the unit. %w", err)
 	}
-	_, l.exited, err = c.Env.Start(c.home, server)
+	_, l.exited, err = c.Env.Start(c.Home, server)
 	return l, err
 }
 
@@ -45,7 +45,7 @@ const restartTimeout = 90 * time.Second
 
 // restartUnit runs the operator's command without a terminal, so that no password prompt extends the pause.
 func (c *command) restartUnit() error {
-	_, exited, err := c.Env.Start(c.home, machine.Command{Args: []string{"sh", "-c", c.Restart}})
+	_, exited, err := c.Env.Start(c.Home, machine.Command{Args: []string{"sh", "-c", c.RestartCommand}})
 	if err == nil {
 		select {
 		case err = <-exited:
@@ -54,7 +54,7 @@ func (c *command) restartUnit() error {
 		}
 	}
 	if err != nil {
-		return fmt.Errorf("%s: %w; its output is in logs/start.out", c.Restart, err)
+		return fmt.Errorf("%s: %w; its output is in logs/start.out", c.RestartCommand, err)
 	}
 	return nil
 }
@@ -76,13 +76,13 @@ func (l launch) await(ctx context.Context, interval time.Duration, ready func() 
 
 // nactorPID returns 0 if no Nactor server runs in the home.
 func (c *command) nactorPID() int {
-	pid, _, _ := c.Env.RunningServer(c.cfg.DataDir()) // a second server would not get the lock
+	pid, _, _ := c.Env.RunningServer(c.Config.DataDir()) // a second server would not get the lock
 	return pid
 }
 
 // javaPID returns 0 if no Java node runs in the home.
 func (c *command) javaPID() int {
-	if java, _ := c.Env.FindJava(c.home); java != nil { // an error concerns only its details
+	if java, _ := c.Env.FindJava(c.Home); java != nil { // an error concerns only its details
 		return java.PID
 	}
 	return 0

@@ -37,9 +37,9 @@ type replacement struct {
 
 // Replace replaces the Java node of a home with Nactor, together with all other members.
 func Replace(ctx context.Context, o Options) error {
-	java := o.Machine.Java()
+	java := o.JavaProc
 	if java != nil {
-		if err := cmp.Or(CheckProcess(java), o.Machine.CheckJavaSettings()); err != nil {
+		if err := cmp.Or(CheckProcess(java), o.CheckJavaSettings(o.Force)); err != nil {
 			return err
 		}
 	}
@@ -56,7 +56,7 @@ func Replace(ctx context.Context, o Options) error {
 	}
 	r.java = r.localClient()
 	defer r.java.Close()
-	r.store = stagedStore{home: r.home, clustered: r.clustered()}
+	r.store = stagedStore{home: r.Home, clustered: r.clustered()}
 	defer r.store.close()
 	do, err := r.resume(ctx, replaceVerb)
 	if do == stepBack {
@@ -65,7 +65,7 @@ func Replace(ctx context.Context, o Options) error {
 	if err != nil {
 		return err
 	}
-	fmt.Fprintf(r.Out, "Replacing Nacos at %s, in %s. All of %v switch together, with a pause of a few seconds.\n", r.cfg.Self(), r.home, r.members())
+	fmt.Fprintf(r.Out, "Replacing Nacos at %s, in %s. All of %v switch together, with a pause of a few seconds.\n", r.Config.Self(), r.Home, r.members())
 	err = r.run(ctx, direction{
 		verb: replaceVerb, runsTarget: r.runsNactor, staged: copyStaged, undo: r.undo,
 		stage: func(b *batch) error { return r.stageBatch(ctx, b) },
@@ -88,17 +88,17 @@ func Replace(ctx context.Context, o Options) error {
 
 // stepBack undoes a stopJava that Java has survived. A reboot would otherwise start Nactor without the copy.
 func (r *replacement) stepBack() error {
-	if err := machine.Deactivate(r.home); err != nil {
+	if err := machine.Deactivate(r.Home); err != nil {
 		return err
 	}
-	return r.plan.record(r.home, javaSurvived)
+	return r.plan.record(r.Home, javaSurvived)
 }
 
 func (r *replacement) check(ctx context.Context) (_ string, err error) {
 	switch {
-	case r.cfg.Storage != settings.External:
+	case r.Config.Storage != settings.External:
 		return "", errEmbedded
-	case r.Machine.Java() == nil:
+	case r.JavaProc == nil:
 		return "", errors.New("no other machine has switched, and Java does not run here: start it with bin/startup.sh")
 	case r.nactorPID() != 0:
 		return "", fmt.Errorf("a Nactor server is already waiting in this home: end process %d", r.nactorPID())
@@ -111,7 +111,7 @@ func (r *replacement) check(ctx context.Context) (_ string, err error) {
 	if r.oldTokenKey, err = r.findTokenKey(ctx); err != nil {
 		return "", err
 	}
-	if err := cmp.Or(r.checkMembers(ctx), r.checkGossipPort(ctx), r.Env.CanJoin(ctx, r.cfg, nil)); err != nil {
+	if err := cmp.Or(r.checkMembers(ctx), r.checkGossipPort(ctx), r.Env.CanJoin(ctx, r.Config, nil)); err != nil {
 		return "", err
 	}
 	if findings := r.findUnsupported(ctx); len(findings) > 0 && ctx.Err() == nil {
@@ -128,37 +128,37 @@ func (r *replacement) check(ctx context.Context) (_ string, err error) {
 // findUnsupported leaves the cluster's data to the coordinator, because that takes a request for each service.
 func (r *replacement) findUnsupported(ctx context.Context) []compat.Finding {
 	if r.peers.self == coordinator {
-		return r.Unsupported(ctx, r.localClient(), r.cfg.Raw)
+		return r.Unsupported(ctx, r.localClient(), r.Config.Raw)
 	}
-	return compat.Home(r.cfg.Raw)
+	return compat.Home(r.Config.Raw)
 }
 
 func (r *replacement) checkGossipPort(ctx context.Context) error {
 	if !r.clustered() {
 		return nil
 	}
-	gossip, err := network.Of(ctx).ListenUDP(net.JoinHostPort(r.cfg.BindAddress, strconv.Itoa(r.cfg.SerfPort())))
+	gossip, err := network.Of(ctx).ListenUDP(net.JoinHostPort(r.Config.BindAddress, strconv.Itoa(r.Config.SerfPort())))
 	if err != nil {
-		return fmt.Errorf("the new server needs UDP port %d; stop the process that uses it: %w", r.cfg.SerfPort(), err)
+		return fmt.Errorf("the new server needs UDP port %d; stop the process that uses it: %w", r.Config.SerfPort(), err)
 	}
 	return gossip.Close()
 }
 
 // prepare does the slow work. The home still starts Java afterwards.
 func (r *replacement) prepare(ctx context.Context) (string, error) {
-	withScripts, unstage, err := machine.Stage(r.home)
+	withScripts, unstage, err := machine.Stage(r.Home)
 	r.unstage = unstage
 	if err != nil {
 		return "", err
 	}
-	if r.Restart != "" && !withScripts {
+	if r.RestartCommand != "" && !withScripts {
 		return "", errors.New("bin/startup.sh would start Java again: run the nactor binary from an unpacked release archive, which has its own scripts")
 	}
 	// An earlier copy would go on serving configs that were deleted in bulk since.
-	if err := errors.Join(r.Machine.JavaCommand().Save(r.home), os.RemoveAll(node.DatabaseCopyDir(r.cfg))); err != nil {
+	if err := errors.Join(r.JavaCommand().Save(r.Home), os.RemoveAll(node.DatabaseCopyDir(r.Config))); err != nil {
 		return "", err
 	}
-	return "Java serves undisturbed", node.CopyDatabase(ctx, r.cfg)
+	return "Java serves undisturbed", node.CopyDatabase(ctx, r.Config)
 }
 
 func (r *replacement) undo() error {
@@ -168,9 +168,9 @@ func (r *replacement) undo() error {
 	if !r.plan.Phase.awaits(replaceWithdrawn) { // a return needs the files of the earlier cutover
 		return nil
 	}
-	err := machine.Uninstall(r.home) // after an earlier run that failed to stop Java
+	err := machine.Uninstall(r.Home) // after an earlier run that failed to stop Java
 	r.unstage()
-	return errors.Join(err, r.store.close(), r.plan.record(r.home, replaceWithdrawn), os.RemoveAll(node.DatabaseCopyDir(r.cfg)))
+	return errors.Join(err, r.store.close(), r.plan.record(r.Home, replaceWithdrawn), os.RemoveAll(node.DatabaseCopyDir(r.Config)))
 }
 
 func (r *replacement) copy(ctx context.Context) (string, error) {
@@ -197,7 +197,7 @@ func (r *replacement) copy(ctx context.Context) (string, error) {
 }
 
 func (r *replacement) stageBatch(ctx context.Context, b *batch) error {
-	if r.javaPID() != r.Machine.Java().PID {
+	if r.javaPID() != r.JavaProc.PID {
 		return errors.New("its Java node has stopped since the check: start it, and wait until it is ready")
 	}
 	r.plan = b.Plan
@@ -207,13 +207,13 @@ func (r *replacement) stageBatch(ctx context.Context, b *batch) error {
 // stopJava first makes the home start Nactor, in case systemd restarts it or the machine reboots.
 func (r *replacement) stopJava(context.Context) (string, error) {
 	r.closePeers() // the server needs the port
-	if err := cmp.Or(r.store.close(), r.Machine.CarrySettings()); err != nil {
+	if err := cmp.Or(r.store.close(), r.CarrySettings()); err != nil {
 		return "", err
 	}
-	if err := r.plan.record(r.home, stoppingJava); err != nil {
+	if err := r.plan.record(r.Home, stoppingJava); err != nil {
 		return "", err
 	}
-	installed, err := machine.Activate(r.home)
+	installed, err := machine.Activate(r.Home)
 	if pid := r.javaPID(); err == nil && pid != 0 {
 		r.killedAt = time.Now()
 		err = r.kill(pid)
@@ -226,13 +226,13 @@ const readyTimeout = 2 * time.Minute
 func (r *replacement) startNactor(ctx context.Context) (_ string, err error) {
 	runs := func() bool { return r.nactorPID() != 0 }
 	if !runs() {
-		if r.server, err = r.start(r.Machine.ServerCommand(), runs); err != nil {
+		if r.server, err = r.start(r.ServerCommand(), runs); err != nil {
 			return "", err
 		}
 	}
 	ctx, cancel := context.WithTimeout(ctx, readyTimeout)
 	defer cancel()
-	err = r.server.await(ctx, 50*time.Millisecond, func() error { return r.Env.Ready(ctx, r.cfg.DataDir()) })
+	err = r.server.await(ctx, 50*time.Millisecond, func() error { return r.Env.Ready(ctx, r.Config.DataDir()) })
 	return fmt.Sprintf("process %d is ready", r.nactorPID()), err
 }
 
@@ -240,7 +240,7 @@ func (r *replacement) startNactor(ctx context.Context) (_ string, err error) {
 const listLag = time.Second
 
 func (r *replacement) printSummary() {
-	fmt.Fprintf(r.Out, "\nDone. Check all nodes: nactor doctor --server %s\n", r.cfg.Self())
+	fmt.Fprintf(r.Out, "\nDone. Check all nodes: nactor doctor --server %s\n", r.Config.Self())
 	if !r.killedAt.IsZero() {
 		clock := func(t time.Time) string { return t.Local().Format(time.TimeOnly) }
 		fmt.Fprintf(r.Out, "The pause was %.1f s. Repeat these changes if any were made before %s:\n"+
@@ -250,6 +250,6 @@ func (r *replacement) printSummary() {
 	}
 	if r.plan.Origin.OldTokenKey {
 		fmt.Fprintf(r.Out, "Tokens of Java's key are accepted until %s. Applications get new ones by themselves.\n",
-			r.plan.Origin.At.Add(r.cfg.Access.TokenTTL).Local().Format(time.DateTime))
+			r.plan.Origin.At.Add(r.Config.Access.TokenTTL).Local().Format(time.DateTime))
 	}
 }

@@ -3,6 +3,8 @@ package cutover
 import (
 	"fmt"
 	"slices"
+
+	"nactor/internal/migrate/machine"
 )
 
 // This file decides what a command does, whether it is the first run or a rerun. It is pure.
@@ -135,18 +137,18 @@ func (s situation) dependsOn(fact servers) bool {
 }
 
 func errNoServerHere(s situation) error {
-	return usageError("Java serves at %s, and no server here: start the one that ran here last, then run this command on all machines", s.javaAt)
+	return machine.Usagef("Java serves at %s, and no server here: start the one that ran here last, then run this command on all machines", s.javaAt)
 }
 
 func errReturnUnfinished(s situation) error {
-	return usageError("nactor upgrade return has not finished in this home, and Java serves at %s: run that again first", s.javaAt)
+	return machine.Usagef("nactor upgrade return has not finished in this home, and Java serves at %s: run that again first", s.javaAt)
 }
 
 func errNotSwitched(s situation) error {
-	return usageError("this machine has not switched. If others have, finish with nactor upgrade replace first; "+
+	return machine.Usagef("this machine has not switched. If others have, finish with nactor upgrade replace first; "+
 		"if none has, delete %s", path(s.home, ""))
 }
 
 func errNactorElsewhere(s situation) error {
-	return usageError("Java runs in this home, but Nactor at %s: run nactor upgrade replace here first", s.nactorAt)
+	return machine.Usagef("Java runs in this home, but Nactor at %s: run nactor upgrade replace here first", s.nactorAt)
 }

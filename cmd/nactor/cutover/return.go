@@ -12,7 +12,6 @@ import (
 	"time"
 
 	"nactor/internal/migrate/machine"
-	"nactor/internal/migrate/replace"
 	"nactor/internal/nacosclient"
 	"nactor/internal/progress"
 	"nactor/internal/sys/wake"
@@ -30,13 +29,13 @@ type rollback struct {
 
 // Return brings back the Java node that [Replace] has replaced, together with all other members.
 func Return(ctx context.Context, o Options) error {
-	p, err := loadPlan(o.Machine.Home())
+	p, err := loadPlan(o.Home)
 	if err != nil {
 		return err
 	}
 	r := &rollback{}
 	// A home that has not switched gets its answer without the lock, and without valid settings.
-	do, err := resume(situation{verb: returnVerb, home: o.Machine.Home(), phase: p.Phase})
+	do, err := resume(situation{verb: returnVerb, home: o.Home, phase: p.Phase})
 	if do != refuse && do != doNothing {
 		var unlock func()
 		if unlock, err = r.open(ctx, o); err != nil {
@@ -54,7 +53,7 @@ func Return(ctx context.Context, o Options) error {
 	case keepJava:
 		return r.keepJava(ctx)
 	}
-	if r.Stop == "" {
+	if r.StopCommand == "" {
 		if err := r.checkUnit(ctx, machine.Unit(r.nactorPID())); err != nil {
 			return err
 		}
@@ -65,11 +64,11 @@ func Return(ctx context.Context, o Options) error {
 		"No server responds until Java has started, which takes a minute or two. For about a minute after that, lists can be\n"+
 		"incomplete or old, and include offline instances, so calls between applications can fail.\n"+
 		"Change no persistent instances, offline states or weights until this command ends: it may overwrite them.\n",
-		r.cfg.Self(), r.home, r.members())
+		r.Config.Self(), r.Home, r.members())
 	err = r.run(ctx, direction{
 		verb: returnVerb, runsTarget: r.runsJava, staged: returnAgreed, undo: r.undo,
 		stage: func(*batch) error { // each machine already has the data
-			r.current = r.Env.Ready(ctx, r.cfg.DataDir()) == nil
+			r.current = r.Env.Ready(ctx, r.Config.DataDir()) == nil
 			return nil
 		},
 		before: []progress.Step{
@@ -93,7 +92,7 @@ func Return(ctx context.Context, o Options) error {
 
 // keepJava cleans up a home in which Java was never stopped, or was started by hand. Its data is the newer.
 func (r *rollback) keepJava(ctx context.Context) error {
-	if err := machine.Uninstall(r.home); err != nil {
+	if err := machine.Uninstall(r.Home); err != nil {
 		return err
 	}
 	where, err := r.archive(ctx)
@@ -104,16 +103,16 @@ func (r *rollback) keepJava(ctx context.Context) error {
 }
 
 func (r *rollback) check(ctx context.Context) (string, error) {
-	java, err := machine.LoadCommand(r.home)
+	java, err := machine.LoadCommand(r.Home)
 	if err != nil {
 		return "", fmt.Errorf("read the command that starts Java: %w", err)
 	}
 	if r.nactorPID() == 0 { // it may never have started
-		if err := Install(ctx, r.cfg); err != nil {
+		if err := Install(ctx, r.Config); err != nil {
 			return "", err
 		}
 	}
-	err = errors.Join(r.Env.CheckJava(java), r.Machine.CheckEdits(), r.checkMembers(ctx), r.checkCurrent(ctx), r.checkTokens())
+	err = errors.Join(r.Env.CheckJava(java), r.CheckEdits(), r.checkMembers(ctx), r.checkCurrent(ctx), r.checkTokens())
 	if err != nil && r.Force {
 		return "continuing because of --force: " + err.Error(), nil
 	}
@@ -125,7 +124,7 @@ func (r *rollback) checkCurrent(ctx context.Context) error {
 	if r.peers.self != coordinator || !r.clustered() {
 		return nil
 	}
-	if err := r.Env.Ready(ctx, r.cfg.DataDir()); err != nil {
+	if err := r.Env.Ready(ctx, r.Config.DataDir()); err != nil {
 		return fmt.Errorf("this node gives Java the services, and may lack recent changes (%w): make it ready, or add --force", err)
 	}
 	return nil
@@ -133,10 +132,10 @@ func (r *rollback) checkCurrent(ctx context.Context) error {
 
 // checkTokens returns an error if Java would reject the tokens of all applications.
 func (r *rollback) checkTokens() error {
-	if !r.plan.Origin.OldTokenKey || r.cfg.Access.JavaSecret == nil {
+	if !r.plan.Origin.OldTokenKey || r.Config.Access.JavaSecret == nil {
 		return nil
 	}
-	if time.Since(r.plan.Origin.At) > r.cfg.Access.TokenTTL/2 {
+	if time.Since(r.plan.Origin.At) > r.Config.Access.TokenTTL/2 {
 		return errors.New("most applications have tokens of the new key by now, which Java would reject: " +
 			"put that key in the place of the old one in Java's settings on all machines, or add --force and restart the applications")
 	}
@@ -153,7 +152,7 @@ func (r *rollback) decide(ctx context.Context) (string, error) {
 	})
 }
 
-func (r *rollback) undo() error { return r.plan.record(r.home, returnWithdrawn) }
+func (r *rollback) undo() error { return r.plan.record(r.Home, returnWithdrawn) }
 
 // stopNactor first makes the home start Java, in case systemd restarts it or the machine reboots.
 func (r *rollback) stopNactor(ctx context.Context) (string, error) {
@@ -162,16 +161,16 @@ func (r *rollback) stopNactor(ctx context.Context) (string, error) {
 		if err := r.setMetadataAside(); err != nil {
 			return "", err
 		}
-		if err := r.plan.record(r.home, stoppingNactor); err != nil {
+		if err := r.plan.record(r.Home, stoppingNactor); err != nil {
 			return "", err
 		}
 	}
-	if r.Stop != "" && r.nactorPID() != 0 {
-		if err := replace.RunCommand(ctx, r.Stop); err != nil {
+	if r.StopCommand != "" && r.nactorPID() != 0 {
+		if err := machine.RunCommand(ctx, r.StopCommand); err != nil {
 			return "", err
 		}
 	}
-	if err := machine.Uninstall(r.home); err != nil {
+	if err := machine.Uninstall(r.Home); err != nil {
 		return "", err
 	}
 	ctx, cancel := context.WithTimeout(ctx, exitTimeout)
@@ -188,7 +187,7 @@ func (r *rollback) stopNactor(ctx context.Context) (string, error) {
 // remove an override, and replaying either can turn a persistent service into an ephemeral one.
 func (r *rollback) setMetadataAside() error {
 	for _, group := range []string{"naming_instance_metadata", "naming_service_metadata"} {
-		dir := filepath.Join(r.home, "data", "protocol", "raft", group)
+		dir := filepath.Join(r.Home, "data", "protocol", "raft", group)
 		if _, err := os.Stat(dir); errors.Is(err, fs.ErrNotExist) {
 			continue
 		}
@@ -202,11 +201,11 @@ func (r *rollback) setMetadataAside() error {
 const javaStartTimeout = 10 * time.Minute
 
 func (r *rollback) startJava(ctx context.Context) (string, error) {
-	java, err := machine.LoadCommand(r.home)
+	java, err := machine.LoadCommand(r.Home)
 	if err != nil {
 		return "", err
 	}
-	logged := machine.OutputSize(r.home)
+	logged := machine.OutputSize(r.Home)
 	runs := func() bool { return r.javaPID() != 0 }
 	if !runs() {
 		if r.server, err = r.start(java, runs); err != nil {
@@ -217,7 +216,7 @@ func (r *rollback) startJava(ctx context.Context) (string, error) {
 	defer cancel()
 	var failure error
 	err = r.server.await(ctx, 250*time.Millisecond, func() error {
-		if pid := r.javaPID(); pid != 0 && machine.StartFailed(r.home, logged) {
+		if pid := r.javaPID(); pid != 0 && machine.StartFailed(r.Home, logged) {
 			failure = errors.Join(errors.New("it has failed to start: see logs/start.out"), r.kill(pid))
 			return nil
 		}
@@ -235,7 +234,7 @@ func (r *rollback) checkJavaServes(ctx context.Context) error {
 		return err
 	}
 	r.version = state.Version
-	if later, err := r.client.Node(r.cfg.Self().String()).Runs2X(ctx, r.version); !later {
+	if later, err := r.Client.Node(r.Config.Self().String()).Runs2X(ctx, r.version); !later {
 		return cmp.Or(err, errors.New("it is still in 1.x mode"))
 	}
 	if !r.hasServices() {
@@ -250,7 +249,7 @@ func (r *rollback) restore(ctx context.Context) (string, error) {
 	if skipped, err := r.awaitTurn(ctx); skipped != "" || err != nil {
 		return skipped, err
 	}
-	before, after, err := readStores(r.cfg)
+	before, after, err := readStores(r.Config)
 	if err == nil {
 		err = giveBack(ctx, r.java.SyncAPI(r.version), before, after)
 	}
@@ -308,9 +307,9 @@ func (r *rollback) restorer() restorer {
 }
 
 func (r *rollback) archive(context.Context) (string, error) {
-	if err := r.plan.record(r.home, archiving); err != nil {
+	if err := r.plan.record(r.Home, archiving); err != nil {
 		return "", err
 	}
-	dir, err := r.Env.ArchiveData(r.cfg.DataDir())
+	dir, err := r.Env.ArchiveData(r.Config.DataDir())
 	return "in " + dir, err
 }

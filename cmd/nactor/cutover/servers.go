@@ -15,27 +15,27 @@ const maxListing = 1 << 30
 // pose as a server, whose writes Java would not forward to the responsible node.
 func (c *command) clientOf(member settings.Peer) *nacosclient.Client {
 	header := http.Header{}
-	if c.client.IdentityKey != "" {
-		header.Set(c.client.IdentityKey, c.client.IdentityValue)
+	if c.Client.IdentityKey != "" {
+		header.Set(c.Client.IdentityKey, c.Client.IdentityValue)
 	}
 	return nacosclient.New(member.String(), nacosclient.Options{
-		Header: header, Token: func() string { return c.client.Token }, ContextPath: c.cfg.ContextPath, MaxResponse: maxListing,
+		Header: header, Token: func() string { return c.Client.Token }, ContextPath: c.Config.ContextPath, MaxResponse: maxListing,
 	})
 }
 
-func (c *command) localClient() *nacosclient.Client { return c.clientOf(c.cfg.Self()) }
+func (c *command) localClient() *nacosclient.Client { return c.clientOf(c.Config.Self()) }
 
-func (c *command) hasServices() bool { return c.cfg.Functions != "config" }
+func (c *command) hasServices() bool { return c.Config.Functions != "config" }
 
-func (c *command) hasConfigs() bool { return c.cfg.Functions != "naming" }
+func (c *command) hasConfigs() bool { return c.Config.Functions != "naming" }
 
 func (c *command) runsNactor(ctx context.Context, member settings.Peer) bool {
-	isNactor, _ := c.client.Node(member.String()).IsNactor(ctx) // false without a response
+	isNactor, _ := c.Client.Node(member.String()).IsNactor(ctx) // false without a response
 	return isNactor
 }
 
 func (c *command) runsJava(ctx context.Context, member settings.Peer) bool {
-	if isNactor, err := c.client.Node(member.String()).IsNactor(ctx); isNactor || err != nil {
+	if isNactor, err := c.Client.Node(member.String()).IsNactor(ctx); isNactor || err != nil {
 		return false
 	}
 	client := c.clientOf(member)

@@ -16,7 +16,7 @@ import (
 	"nactor/actors"
 	"nactor/actors/upgrade"
 	"nactor/internal/migrate/copies"
-	"nactor/internal/migrate/replace"
+	"nactor/internal/migrate/machine"
 	"nactor/internal/naming"
 	"nactor/internal/naming/switchover"
 	"nactor/internal/settings"
@@ -163,6 +163,6 @@ func Install(ctx context.Context, cfg *settings.Config) error {
 	}
 	ctx, cancel := context.WithTimeout(ctx, exitTimeout)
 	defer cancel()
-	_ = replace.AwaitFreePorts(ctx, cfg, func() {}) // the node names a port that stays in use
+	_ = machine.AwaitFreePorts(ctx, cfg, func() {}) // the node names a port that stays in use
 	return p.record(cfg.Home, storeInstalled)
 }

@@ -3,7 +3,6 @@ package machine
 import (
 	"bytes"
 	"errors"
-	"fmt"
 	"io/fs"
 	"os"
 	"path/filepath"
@@ -98,23 +97,4 @@ func readProcess(dir string, args []string) (*Process, error) {
 	p.Command.Dir, err = os.Readlink(filepath.Join(dir, "cwd"))
 	p.Partial = err != nil
 	return p, err
-}
-
-// Unit returns the systemd service that a process belongs to, or "" if there is none.
-func Unit(pid int) string {
-	cgroups, err := os.ReadFile(fmt.Sprintf("/proc/%d/cgroup", pid))
-	if err != nil {
-		return "" // it has exited, or this is not Linux
-	}
-	return unitOf(string(cgroups))
-}
-
-func unitOf(cgroups string) string {
-	for line := range strings.Lines(cgroups) {
-		name := filepath.Base(strings.TrimSpace(line))
-		if strings.HasSuffix(name, ".service") && strings.Contains(line, "/system.slice/") {
-			return name
-		}
-	}
-	return ""
 }

@@ -12,40 +12,10 @@ import (
 	"nactor/internal/settings"
 )
 
-// authenticate gets administrator credentials for this command, if it needs them. It can sign its
-// own tokens, because whoever can read a home's settings has the keys.
-func (n *localNode) authenticate() error {
-	a := n.cfg.Access
-	if n.client.IdentityKey == "" {
-		n.client.IdentityKey, n.client.IdentityValue = a.Identity.Header, a.Identity.Value
-	}
-	if !a.Required { // Java nodes need no token, but Nactor nodes on other machines do
-		key, err := n.env.OperatorKey(n.cfg)
-		if err != nil || key == nil {
-			return err
-		}
-		n.operatorToken = func() string { // allow for a minute of clock skew
-			return key.Sign(auth.Claims{User: "operator", Expires: time.Now().Add(3 * time.Minute)})
-		}
-		return nil
-	}
-	key := a.Secret
-	if a.JavaSecret != nil {
-		key = a.JavaSecret
-	}
-	token := n.savedToken(n.self)
-	if _, err := key.Verify(token, time.Now()); err != nil {
-		token = key.Sign(auth.Claims{User: settings.FirstAdmin, Expires: time.Now().Add(a.TokenTTL)})
-	}
-	n.client.Token, n.token = token, func() string { return token }
-	n.operatorToken = n.token
-	return nil
-}
-
 // checkOpen returns an error if a Java node requires a login although this home's settings do not.
 // Its replacement would be open to everyone.
 func (n *localNode) checkOpen(ctx context.Context, java string) error {
-	if n.cfg.Access.Required {
+	if n.Config.Access.Required {
 		return nil
 	}
 	c := n.newClient(java, api.Options{Timeout: requestTimeout})
@@ -60,7 +30,7 @@ func (n *localNode) checkOpen(ctx context.Context, java string) error {
 // checkAuth returns an error if a Java node rejects tokens signed with this home's key. Clients
 // would then get tokens that only some nodes accept.
 func (n *localNode) checkAuth(ctx context.Context, java string) error {
-	if !n.cfg.Access.Required {
+	if !n.Config.Access.Required {
 		return nil
 	}
 	_, err := n.clientFor(java).Get(ctx, "/v1/auth/users", url.Values{"pageNo": {"1"}, "pageSize": {"1"}})

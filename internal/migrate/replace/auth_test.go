@@ -9,6 +9,7 @@ import (
 
 	"nactor/internal/auth"
 	"nactor/internal/migrate/distro"
+	"nactor/internal/migrate/machine"
 	api "nactor/internal/nacosclient"
 	"nactor/internal/settings"
 )
@@ -16,7 +17,7 @@ import (
 // Java nodes that reject the home's tokens use either a key that has since been replaced or Nacos's
 // built-in key.
 func TestForeignKey(t *testing.T) {
-	env := &Env{SavedToken: func(string) string { return "" }, Explain: func(_ *api.Client, err error) error { return err }}
+	env := &machine.Env{SavedToken: func(string) string { return "" }, Explain: func(_ *api.Client, err error) error { return err }}
 	own, other := auth.DecodeSecret(strings.Repeat("own-key.", 8)), auth.DecodeSecret(strings.Repeat("another.", 8))
 	for _, tt := range []struct {
 		java auth.Secret
@@ -32,8 +33,9 @@ func TestForeignKey(t *testing.T) {
 			}
 		}))
 		defer s.Close()
-		n := &localNode{env: env, client: &distro.Client{}, cfg: &settings.Config{Access: settings.Access{Required: true, Secret: own, TokenTTL: time.Hour}}}
-		if err := n.authenticate(); err != nil {
+		n := newLocalNode(machine.Options{Env: env, Client: &distro.Client{}})
+		n.Config = &settings.Config{Access: settings.Access{Required: true, Secret: own, TokenTTL: time.Hour}}
+		if err := n.Authenticate(); err != nil {
 			t.Fatal(err)
 		}
 		err := n.checkAuth(t.Context(), s.Listener.Addr().String())
@@ -47,7 +49,8 @@ func TestJavaNodeRequiresLoginButSettingsDoNot(t *testing.T) {
 	for _, status := range []int{http.StatusOK, http.StatusForbidden} {
 		s := httptest.NewServer(http.HandlerFunc(func(w http.ResponseWriter, _ *http.Request) { w.WriteHeader(status) }))
 		defer s.Close()
-		n := &localNode{env: &Env{SavedToken: func(string) string { return "" }}, client: &distro.Client{}, cfg: &settings.Config{}}
+		n := newLocalNode(machine.Options{Env: &machine.Env{SavedToken: func(string) string { return "" }}, Client: &distro.Client{}})
+		n.Config = &settings.Config{}
 		if err := n.checkOpen(t.Context(), s.Listener.Addr().String()); (err != nil) != (status == http.StatusForbidden) {
 			t.Errorf("status %d: %v", status, err)
 		}

@@ -1,13 +1,13 @@
 package replace
 
 import (
-	"cmp"
 	"context"
 	"encoding/json"
 	"fmt"
 	"net/url"
 	"time"
 
+	"nactor/internal/migrate/machine"
 	api "nactor/internal/nacosclient"
 	"nactor/internal/naming"
 	"nactor/internal/naming/switchover"
@@ -16,21 +16,16 @@ import (
 // client is a client of one node, Java or Nactor.
 type client struct {
 	*api.Client
-	env *Env
+	env *machine.Env
 }
 
 // newClient uses the token of nactor login, unless the options have one.
 func (n *localNode) newClient(address string, o api.Options) *client {
 	if o.Token == nil {
-		o.Token = func() string { return n.savedToken(address) }
+		o.Token = func() string { return n.SavedToken(address) }
 	}
-	o.ContextPath = n.cfg.ContextPath
-	return &client{api.New(address, o), n.env}
-}
-
-// savedToken returns the token of a login at a node, with or without its context path.
-func (n *localNode) savedToken(address string) string {
-	return cmp.Or(n.env.SavedToken(api.ServerName(address+n.cfg.ContextPath)), n.env.SavedToken(address))
+	o.ContextPath = n.Config.ContextPath
+	return &client{api.New(address, o), n.Env}
 }
 
 func (c *client) explain(err error) error { return c.env.Explain(c.Client, err) }
@@ -85,7 +80,7 @@ func (n *localNode) nactorLeads(ctx context.Context) (bool, error) {
 // otherNactorNodes returns the addresses of the other Nactor nodes that are ready.
 func (n *localNode) otherNactorNodes() (addresses []string) {
 	for _, m := range n.members {
-		if m.Nactor && m.Problem == "" && m.Address != n.self {
+		if m.Nactor && m.Problem == "" && m.Address != n.Self {
 			addresses = append(addresses, m.Address)
 		}
 	}
@@ -99,12 +94,12 @@ type clientKey struct {
 
 // clientFor returns a client for a Java or Nactor node.
 func (n *localNode) clientFor(address string) *client {
-	return n.cachedClient(clientKey{address, false}, n.token)
+	return n.cachedClient(clientKey{address, false}, n.Token)
 }
 
 // adminClient returns a client for a Nactor node, with administrator permissions.
 func (n *localNode) adminClient(address string) *client {
-	return n.cachedClient(clientKey{address, true}, n.operatorToken)
+	return n.cachedClient(clientKey{address, true}, n.OperatorToken)
 }
 
 func (n *localNode) cachedClient(key clientKey, token func() string) *client {

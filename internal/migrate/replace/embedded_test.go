@@ -64,10 +64,9 @@ func newEmbeddedRig(t *distrosim.T, during func(g *embeddedRig, merge int32)) *e
 	host, _, _ := strings.Cut(g.nactor, ":")
 	process := &machine.Process{PID: 1}
 	stopped := time.Now()
-	g.node = localNode{
-		self: g.java.Address, home: t.TempDir(), client: t.Client(), out: &g.output, javaProc: process,
-		cfg: &settings.Config{Storage: settings.Embedded, IP: host, Port: 8848, Peers: []settings.Peer{{Host: host, Port: 8848}}},
-		env: &Env{
+	g.node = newLocalNode(machine.Options{
+		Home: t.TempDir(), Client: t.Client(), Out: &g.output,
+		Env: &machine.Env{
 			SavedToken:   func(string) string { return "" },
 			Explain:      func(_ *api.Client, err error) error { return err },
 			StoreWritten: func(string) (time.Time, bool) { return stopped, true },
@@ -79,9 +78,12 @@ func newEmbeddedRig(t *distrosim.T, during func(g *embeddedRig, merge int32)) *e
 				return nil
 			},
 		},
-	}
+	})
+	g.node.Self = g.java.Address
+	g.node.JavaProc = process
+	g.node.Config = &settings.Config{Storage: settings.Embedded, IP: host, Port: 8848, Peers: []settings.Peer{{Host: host, Port: 8848}}}
 	for _, dir := range []string{"conf", "logs", "data/naming"} {
-		g.check(os.MkdirAll(filepath.Join(g.node.home, dir), 0o755))
+		g.check(os.MkdirAll(filepath.Join(g.node.Home, dir), 0o755))
 	}
 	return g
 }
@@ -95,7 +97,7 @@ func (g *embeddedRig) check(err error) {
 
 // trace logs a write as Java does. The event is pub or remove.
 func (g *embeddedRig) trace(event, dataID string) {
-	log, err := os.OpenFile(filepath.Join(g.node.home, "logs/config-trace.log"), os.O_WRONLY|os.O_CREATE|os.O_APPEND, 0o644)
+	log, err := os.OpenFile(filepath.Join(g.node.Home, "logs/config-trace.log"), os.O_WRONLY|os.O_CREATE|os.O_APPEND, 0o644)
 	g.check(err)
 	fmt.Fprintf(log, "date|127.0.0.1|%s|G|null|null|%d|127.0.0.1|persist|%s|-1|md5\n", dataID, time.Now().UnixMilli(), event)
 	g.check(log.Close())
@@ -125,7 +127,7 @@ func TestAbortKeepsLateWrites(t *testing.T) {
 					})
 					r := &replacement{localNode: g.node}
 					if way == "return" {
-						g.check(javahome.BeginRollback(r.home, []string{r.self}, nil))
+						g.check(javahome.BeginRollback(r.Home, []string{r.Self}, nil))
 						g.check(r.abortRollback(t.Context()))
 					} else {
 						_, err := r.abortDowngrade(t.Context())
@@ -151,7 +153,7 @@ func TestManualDowngradeNamesLostDeletions(t *testing.T) {
 		g.trace("pub", "orders")
 		for _, first := range []bool{false, true} { // a later node does not log the configs that it gets
 			if first {
-				g.check(distro.ExpectConfigs(g.node.home))
+				g.check(distro.ExpectConfigs(g.node.Home))
 			}
 			if _, err := g.node.abortDowngrade(t.Context()); err != nil || strings.Contains(g.output.String(), "orders") != first {
 				t.Errorf("got the output %q, want the config named: %t: %v", &g.output, first, err)
@@ -215,7 +217,7 @@ func TestHoldEndsWithoutProgress(t *testing.T) {
 			ctx, cancel := context.WithTimeout(t.Context(), 5*quietWait)
 			defer cancel()
 			var command sync.WaitGroup
-			command.Go(func() { _ = r.awaitConfigs(ctx, r.java().API(), r.client.Node(g.copied.Address).API()) })
+			command.Go(func() { _ = r.awaitConfigs(ctx, r.java().API(), r.Client.Node(g.copied.Address).API()) })
 			const interval = 2 * time.Second
 			var rejected time.Duration
 			for n := 1; wake.Sleep(ctx, interval) == nil; n++ {
@@ -238,8 +240,8 @@ func TestHoldEndsWithoutProgress(t *testing.T) {
 func TestLateConfigKeepsLastNodeRunning(t *testing.T) {
 	distrosim.Run(t, func(t *distrosim.T) {
 		g := newEmbeddedRig(t, nil)
-		r := &replacement{localNode: g.node, sync: &finalSync{home: g.node.home}, copiedRevision: "1"}
-		trace := javahome.TraceEnd(r.home)
+		r := &replacement{localNode: g.node, sync: &finalSync{home: g.node.Home}, copiedRevision: "1"}
+		trace := javahome.TraceEnd(r.Home)
 		g.trace("pub", "a")
 		if err := r.freezeIfUnchanged(trace); !errors.Is(err, errConfigsChanged) || g.signal != machine.Continue {
 			t.Errorf("got %v, and Java is %v; want changed configs, and Java continued", err, g.signal)
@@ -255,7 +257,7 @@ func TestLastNodeWaitsForNamespaces(t *testing.T) {
 			method, query, _ := strings.Cut(request, " ")
 			for _, at := range []*distrotest.Node{g.java, g.copied} {
 				g.check(proctest.OK(t.Send(at.Address, method, "/nacos/v1/console/namespaces?"+query)))
-				err := r.awaitConfigs(t.Context(), r.java().API(), r.client.Node(g.copied.Address).API())
+				err := r.awaitConfigs(t.Context(), r.java().API(), r.Client.Node(g.copied.Address).API())
 				if copied := at == g.copied; (err == nil) != copied {
 					t.Errorf("%s: got %v, want success: %t", request, err, copied)
 				}
@@ -268,21 +270,23 @@ func TestLastNodeWaitsForNamespaces(t *testing.T) {
 func TestStartTimesOutWithoutProgress(t *testing.T) {
 	const busy = 2 * javaStartTimeout
 	distrosim.Run(t, func(t *distrosim.T) {
-		r := &rollback{localNode: localNode{
-			self: t.Addresses(1)[0], home: t.TempDir(), javaProc: &machine.Process{PID: 1},
-			env: &Env{Signal: func(int, syscall.Signal) error { return nil }},
-			client: &distro.Client{HTTP: t.Intercept(func(*http.Request) error {
+		r := &rollback{localNode: newLocalNode(machine.Options{
+			Home: t.TempDir(),
+			Env:  &machine.Env{Signal: func(int, syscall.Signal) error { return nil }},
+			Client: &distro.Client{HTTP: t.Intercept(func(*http.Request) error {
 				time.Sleep(time.Second)
 				return syscall.ECONNREFUSED
 			})},
-		}}
+		})}
+		r.Self = t.Addresses(1)[0]
+		r.JavaProc = &machine.Process{PID: 1}
 		start := time.Now()
 		var java sync.WaitGroup
 		defer java.Wait()
 		java.Go(func() {
 			for i := range 4 {
 				time.Sleep(busy / 4)
-				name := filepath.Join(r.home, "data", fmt.Sprint(i))
+				name := filepath.Join(r.Home, "data", fmt.Sprint(i))
 				if err := errors.Join(os.MkdirAll(filepath.Dir(name), 0o755), os.WriteFile(name, []byte("x"), 0o644)); err != nil {
 					t.Error(err)
 				}

@@ -23,7 +23,7 @@ const javaFile = "\uFEFFserver.port=2001\nserver.address=127.0.0.1\n"
 
 // flaggedHome is a home whose Java node exists only as a command line.
 type flaggedHome struct {
-	Options
+	machine.Options
 	t        *testing.T
 	file     string
 	java     *machine.Process
@@ -36,7 +36,7 @@ func newFlaggedHome(t *testing.T, flags ...string) *flaggedHome {
 	h.write("conf/application.properties", javaFile)
 	h.java = &machine.Process{UID: os.Geteuid(), Command: machine.DefaultCommand(dir, true).With(flags...)}
 	h.java.Command.Env = []string{"DB_PASSWORD=old"}
-	h.Options = Options{Home: dir, Java: &distro.Client{}, Out: io.Discard, Env: &Env{
+	h.Options = machine.Options{Home: dir, Client: &distro.Client{}, Out: io.Discard, Env: &machine.Env{
 		FindJava:      func(string) (*machine.Process, error) { return h.java, nil },
 		StoreWritten:  func(string) (time.Time, bool) { return time.Time{}, h.hasStore },
 		CheckSettings: func(*settings.Config) error { return nil },
@@ -78,9 +78,9 @@ func (h *flaggedHome) expect(when string, port int, password string) *localNode 
 	h.t.Helper()
 	n := newLocalNode(h.Options)
 	h.must(n.prepare(h.t.Context()))
-	got := cmp.Or(n.cfg.Raw.Value("db.password"), n.cfg.Raw.Value("db.password.0"))
-	if n.cfg.Port != port || got != password {
-		h.t.Errorf("%s: port %d and password %q, want %d and %q", when, n.cfg.Port, got, port, password)
+	got := cmp.Or(n.Config.Raw.Value("db.password"), n.Config.Raw.Value("db.password.0"))
+	if n.Config.Port != port || got != password {
+		h.t.Errorf("%s: port %d and password %q, want %d and %q", when, n.Config.Port, got, port, password)
 	}
 	return &n
 }
@@ -88,15 +88,15 @@ func (h *flaggedHome) expect(when string, port int, password string) *localNode 
 func TestSettingsThereAndBack(t *testing.T) {
 	h := newFlaggedHome(t, "-Dserver.port=2002")
 	h.must(os.Chmod(h.file, 0o664))
-	h.must(h.expect("beside Java", 2002, "old").carrySettings())
+	h.must(h.expect("beside Java", 2002, "old").CarrySettings())
 	h.java = nil
-	h.must(h.expect("replaced", 2002, "old").checkEdits())
+	h.must(h.expect("replaced", 2002, "old").CheckEdits())
 	text, mode := h.read()
 	if mode != 0o600 {
 		t.Errorf("the file with the password has mode %o, want 600", mode)
 	}
 	h.write("conf/application.properties", strings.NewReplacer("=2002", "=2003", "=old", "=new").Replace(text))
-	if err := h.expect("after an edit", 2003, "new").checkEdits(); err == nil || !strings.Contains(err.Error(), "db.password") {
+	if err := h.expect("after an edit", 2003, "new").CheckEdits(); err == nil || !strings.Contains(err.Error(), "db.password") {
 		t.Errorf("got %v, want a rollback to name the edited password", err)
 	}
 
@@ -109,9 +109,9 @@ func TestSettingsThereAndBack(t *testing.T) {
 
 func TestRollbackKeepsLinesThatJavaNeeds(t *testing.T) {
 	h := newFlaggedHome(t, "-Dserver.port=2002")
-	h.must(h.expect("with flags", 2002, "old").carrySettings())
+	h.must(h.expect("with flags", 2002, "old").CarrySettings())
 	h.java.Command = machine.DefaultCommand(h.Home, true)
-	h.must(h.expect("after a downgrade with stock scripts", 2002, "old").carrySettings())
+	h.must(h.expect("after a downgrade with stock scripts", 2002, "old").CarrySettings())
 	h.must(machine.Uninstall(h.Home))
 	h.expect("after a rollback", 2002, "old")
 }
@@ -138,7 +138,7 @@ func TestLostSettingStopsUnlessForced(t *testing.T) {
 	shared.must(os.Remove(shared.file))
 	shared.must(os.Symlink(newFlaggedHome(t).file, shared.file))
 	for _, h := range []*flaggedHome{unsupported, shared} {
-		for _, err := range []error{Replace(t.Context(), h.Options, "", false), Stop(t.Context(), h.Options)} {
+		for _, err := range []error{Replace(t.Context(), h.Options, false), Stop(t.Context(), h.Options)} {
 			if text, _ := h.read(); err == nil || !strings.Contains(err.Error(), "cannot be carried") || text != javaFile || h.java == nil {
 				t.Errorf("got %v and the file %q, want a refusal that changes nothing", err, text)
 			}
@@ -156,10 +156,10 @@ func TestUnitSuppliesWhatTheFileCannotTake(t *testing.T) {
 	h.must(os.Remove(h.file))
 	h.must(os.Symlink(newFlaggedHome(t).file, h.file))
 	h.java.Unit = "nacos.service"
-	h.must(h.expect("under systemd", 2001, "old").checkJavaSettings(false))
+	h.must(h.expect("under systemd", 2001, "old").CheckJavaSettings(false))
 
 	h.write("bin/startup.sh", "export DB_PASSWORD=old")
-	if h.expect("with an edited script", 2001, "old").checkJavaSettings(false) == nil {
+	if h.expect("with an edited script", 2001, "old").CheckJavaSettings(false) == nil {
 		t.Error("a variable of the script that is replaced counts as the unit's")
 	}
 }
@@ -169,17 +169,17 @@ func TestOnlyContainerSuppliesVariablesWithoutUnit(t *testing.T) {
 	h.must(os.Remove(h.file))
 	h.must(os.Symlink(newFlaggedHome(t).file, h.file))
 	t.Setenv("DB_PASSWORD", "old")
-	if h.expect("from a shell", 2001, "old").checkJavaSettings(false) == nil {
+	if h.expect("from a shell", 2001, "old").CheckJavaSettings(false) == nil {
 		t.Error("a variable of the operator's shell counts as lasting")
 	}
 	h.java.InitEnv = h.java.Command.Env
-	h.must(h.expect("in a container", 2001, "old").checkJavaSettings(false))
+	h.must(h.expect("in a container", 2001, "old").CheckJavaSettings(false))
 }
 
 func TestRewrittenFileFallsBackToVariables(t *testing.T) {
 	h := newFlaggedHome(t)
 	h.java.Command.Env = append(h.java.Command.Env, "NACOS_SERVER_PORT=2002") // Java ignores it
-	h.must(h.expect("beside Java", 2001, "old").carrySettings())
+	h.must(h.expect("beside Java", 2001, "old").CarrySettings())
 	h.java = nil
 	h.hasStore = true
 	h.write("conf/application.properties", javaFile)

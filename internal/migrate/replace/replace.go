@@ -13,6 +13,7 @@ import (
 	"time"
 
 	"nactor/internal/backup"
+	"nactor/internal/finding"
 	"nactor/internal/migrate/handover"
 	"nactor/internal/migrate/javahome"
 	"nactor/internal/migrate/machine"
@@ -21,18 +22,16 @@ import (
 	"nactor/internal/sys/wake"
 )
 
-// Replace replaces the Java node of a home with Nactor. If restart is not empty, it is the shell
-// command that stops Java and starts whatever is installed in the home. With skipCopy, Replace
-// continues even if the configs and users of the last Java node cannot be copied.
-func Replace(ctx context.Context, o Options, restart string, skipCopy bool) error {
-	r := replacement{localNode: newLocalNode(o), restart: restart, skipCopy: skipCopy}
+// Replace replaces the Java node of a home with Nactor. With skipCopy, it continues even if the configs
+// and users of the last Java node cannot be copied.
+func Replace(ctx context.Context, o machine.Options, skipCopy bool) error {
+	r := replacement{localNode: newLocalNode(o), skipCopy: skipCopy}
 	return r.run(ctx)
 }
 
 // replacement is one run of nactor upgrade replace.
 type replacement struct {
 	localNode
-	restart        string
 	skipCopy       bool
 	sync           *finalSync // nil unless this is the last Java node, and leads
 	pausedAt       time.Time  // when it last began to reject writes
@@ -54,11 +53,11 @@ func (r *replacement) run(ctx context.Context) (err error) {
 	if errors.As(err, new(*versionError)) {
 		return err
 	}
-	if err := cmp.Or(r.checkJavaSettings(r.force), err); err != nil { // the findings explain invalid settings
+	if err := cmp.Or(r.CheckJavaSettings(r.Force), err); err != nil { // the findings explain invalid settings
 		return err
 	}
 	r.releaseConfigs(ctx)
-	if r.javaProc != nil && javahome.InRollback(r.home) {
+	if r.JavaProc != nil && javahome.InRollback(r.Home) {
 		if err := r.abortRollback(ctx); err != nil {
 			return fmt.Errorf("abort the interrupted nactor upgrade return: %w", err)
 		}
@@ -66,22 +65,18 @@ func (r *replacement) run(ctx context.Context) (err error) {
 	if _, err := r.abortDowngrade(ctx); err != nil {
 		return err
 	}
-	if r.javaProc == nil {
+	if r.JavaProc == nil {
 		return r.replaceStopped(ctx)
 	}
-	if r.javaProc.Unit != "" && r.restart == "" {
-		return &UsageError{
-			fmt.Errorf("systemd manages the Java node and would restart it: add --restart 'systemctl restart %s'", r.javaProc.Unit),
-		}
+	if r.JavaProc.Unit != "" && r.RestartCommand == "" {
+		return machine.Usagef("systemd manages the Java node and would restart it: add --restart 'systemctl restart %s'", r.JavaProc.Unit)
 	}
-	if r.javaProc.Command.Standalone() {
-		return &UsageError{
-			errors.New("the Java node runs standalone, so no other node could serve during the replacement: " +
-				"start Nactor next to it, start a bridge, and move the applications one by one; see docs/migration.md"),
-		}
+	if r.JavaProc.Command.Standalone() {
+		return machine.Usagef("the Java node runs standalone, so no other node could serve during the replacement: " +
+			"start Nactor next to it, start a bridge, and move the applications one by one; see docs/migration.md")
 	}
-	fmt.Fprintf(r.out, "Replacing the Java node %s, process %d, in %s\n", r.self, r.javaProc.PID, r.home)
-	err = progress.RunSteps(ctx, r.out, []progress.Step{
+	fmt.Fprintf(r.Out, "Replacing the Java node %s, process %d, in %s\n", r.Self, r.JavaProc.PID, r.Home)
+	err = progress.RunSteps(ctx, r.Out, []progress.Step{
 		{Name: "check the cluster", Run: r.check},
 		{Name: "install the binary", Run: r.install},
 		{Name: "compare the Java nodes", Run: r.repair},
@@ -108,31 +103,31 @@ func (r *replacement) cleanUp(ctx context.Context) {
 		return // it has not contacted any node
 	}
 	r.releaseConfigs(ctx)
-	java, err := r.env.FindJava(r.home)
+	java, err := r.Env.FindJava(r.Home)
 	gone := r.javaStopped || err == nil && java == nil // if it crashed, the new server has taken over
-	if pid, _, err := r.env.RunningServer(r.cfg.DataDir()); err == nil && pid != 0 && r.exited != nil && !gone {
-		if err := r.stopServer(ctx, pid); err != nil {
-			fmt.Fprintln(r.out, err)
+	if pid, _, err := r.Env.RunningServer(r.Config.DataDir()); err == nil && pid != 0 && r.exited != nil && !gone {
+		if err := r.StopNactor(ctx, pid); err != nil {
+			fmt.Fprintln(r.Out, err)
 		}
 	}
 	if len(r.others().Nodes) == 0 {
 		return
 	}
 	if gone || r.leftRaft {
-		fmt.Fprintln(r.out, "\nCleaning up. This may take a minute; do not interrupt it.")
+		fmt.Fprintln(r.Out, "\nCleaning up. This may take a minute; do not interrupt it.")
 	}
 	if gone {
 		if _, err := awaitHeartbeats(ctx, r.others()); err != nil {
-			fmt.Fprintln(r.out, err)
+			fmt.Fprintln(r.Out, err)
 		}
 	} else if r.leftRaft {
 		join, cancel := context.WithTimeout(ctx, raftTimeout)
 		defer cancel()
-		if err := r.javaCluster().JoinRaft(join, r.self); err != nil {
-			fmt.Fprintf(r.out, "The Java node will miss some changes until you continue or roll back: %v\n", err)
+		if err := r.javaCluster().JoinRaft(join, r.Self); err != nil {
+			fmt.Fprintf(r.Out, "The Java node will miss some changes until you continue or roll back: %v\n", err)
 		}
 		if _, err := r.java().Resume(ctx); err != nil {
-			fmt.Fprintf(r.out, "The Java node rejects writes until you continue or roll back: %v\n", err)
+			fmt.Fprintf(r.Out, "The Java node rejects writes until you continue or roll back: %v\n", err)
 		}
 	}
 	r.resumeOthers(ctx)
@@ -143,21 +138,21 @@ func (r *replacement) check(ctx context.Context) (string, error) {
 		return "", err
 	}
 	members := r.members
-	if !slices.ContainsFunc(members, func(m handover.Member) bool { return m.Address == r.self }) {
+	if !slices.ContainsFunc(members, func(m handover.Member) bool { return m.Address == r.Self }) {
 		var list []string
 		for _, m := range members {
 			list = append(list, m.Address)
 		}
 		return "", fmt.Errorf("the cluster does not know this node as %s: set nacos.inetutils.ip-address to its address among %s",
-			r.self, strings.Join(list, ", "))
+			r.Self, strings.Join(list, ", "))
 	}
-	if err := cmp.Or(r.checkOpen(ctx, r.address()), r.checkAuth(ctx, r.address())); err != nil {
+	if err := cmp.Or(r.checkOpen(ctx, r.Address()), r.checkAuth(ctx, r.Address())); err != nil {
 		return "", err
 	}
-	findings := handover.Preflight(ctx, r.client, members)
+	findings := handover.Preflight(ctx, r.Client, members)
 	if hasBlocker(findings) {
-		fmt.Fprintln(r.out)
-		if err := r.env.PrintFindings(r.out, findings); err != nil {
+		fmt.Fprintln(r.Out)
+		if err := r.Env.PrintFindings(r.Out, findings); err != nil {
 			return "", err
 		}
 		return "", errors.New("first fix the problems above, as shown after the arrows")
@@ -169,7 +164,7 @@ func (r *replacement) check(ctx context.Context) (string, error) {
 	if err := cmp.Or(r.checkOldStore(ctx), r.checkStore(ctx, nactor)); err != nil {
 		return "", err
 	}
-	if err := cmp.Or(r.checkPorts(ctx), r.env.CanJoin(ctx, r.cfg, nactor)); err != nil {
+	if err := cmp.Or(r.checkPorts(ctx), r.Env.CanJoin(ctx, r.Config, nactor)); err != nil {
 		return "", fmt.Errorf("the new server could not run on this machine: %w", err)
 	}
 	java := len(handover.JavaNodes(members))
@@ -198,18 +193,18 @@ func (r *replacement) checkStore(ctx context.Context, nactor []string) error {
 // checkPorts returns an error if another process uses a port that the new server needs and that the
 // Java node does not hold.
 func (r *replacement) checkPorts(ctx context.Context) error {
-	gossip, err := network.Of(ctx).ListenUDP(net.JoinHostPort(r.cfg.BindAddress, strconv.Itoa(r.cfg.SerfPort())))
+	gossip, err := network.Of(ctx).ListenUDP(net.JoinHostPort(r.Config.BindAddress, strconv.Itoa(r.Config.SerfPort())))
 	if err != nil { // the server can do without this port for TCP, which a Java node two ports up has
-		return fmt.Errorf("the new server needs UDP port %d; stop the process that uses it: %w", r.cfg.SerfPort(), err)
+		return fmt.Errorf("the new server needs UDP port %d; stop the process that uses it: %w", r.Config.SerfPort(), err)
 	}
 	gossip.Close()
 	var ports []int
 	for _, m := range r.members {
-		if m.Address == r.self && strings.HasPrefix(m.Version, "1.") {
-			ports = append(ports, r.cfg.GRPCPort(), r.cfg.ActorPort())
+		if m.Address == r.Self && strings.HasPrefix(m.Version, "1.") {
+			ports = append(ports, r.Config.GRPCPort(), r.Config.ActorPort())
 		}
 	}
-	port, err := portInUse(ctx, r.cfg.BindAddress, ports)
+	port, err := machine.PortInUse(ctx, r.Config.BindAddress, ports)
 	if err == nil && port != 0 {
 		err = fmt.Errorf("another process is using port %d: stop it or move it to another port", port)
 	}
@@ -224,58 +219,58 @@ func (r *replacement) abortRollback(ctx context.Context) error {
 	}
 	nactor := ""
 	for _, m := range r.members {
-		if m.Address != r.self && m.Problem == "" && m.Nactor {
+		if m.Address != r.Self && m.Problem == "" && m.Nactor {
 			nactor = m.Address
 		}
 	}
-	java := &handover.Cluster{Client: r.client, Nodes: append(r.others().Nodes, r.self)}
+	java := &handover.Cluster{Client: r.Client, Nodes: append(r.others().Nodes, r.Self)}
 	if len(java.Nodes) > 1 {
-		if java.CheckJoined(ctx, r.self) == nil {
+		if java.CheckJoined(ctx, r.Self) == nil {
 			return nil
 		}
 		r.warn(r.drainJava(ctx, java))
 		leave, cancel := context.WithTimeout(ctx, raftTimeout)
 		defer cancel()
-		r.warn(java.LeaveRaft(leave, r.self)) // continue anyway: a group without a leader stores nothing
+		r.warn(java.LeaveRaft(leave, r.Self)) // continue anyway: a group without a leader stores nothing
 	} else {
 		if nactor == "" {
 			return nil
 		}
-		defer r.thawJava()
+		defer r.ThawJava()
 		r.rescueConfigs(ctx)
 		e, err := r.upgradeStatus(ctx, nactor)
 		if err != nil {
 			return err
 		}
-		if e.Lead != nil && e.Lead.By == "java" && javahome.StartedFirst(r.home) {
+		if e.Lead != nil && e.Lead.By == "java" && javahome.StartedFirst(r.Home) {
 			return nil
 		}
 	}
-	return r.killJava(ctx)
+	return r.KillJava(ctx)
 }
 
 // install installs this binary in the home. Java's files are kept.
 func (r *replacement) install(ctx context.Context) (string, error) {
-	if err := r.carrySettings(); err != nil {
+	if err := r.CarrySettings(); err != nil {
 		return "", err
 	}
-	if r.javaProc != nil {
-		if err := javahome.ResetMetadataImported(r.home); err != nil {
+	if r.JavaProc != nil {
+		if err := javahome.ResetMetadataImported(r.Home); err != nil {
 			return "", err
 		}
 	}
-	if err := javahome.EndRollback(r.home); err != nil { // after an interrupted nactor upgrade return
+	if err := javahome.EndRollback(r.Home); err != nil { // after an interrupted nactor upgrade return
 		return "", err
 	}
 	archived := ""
-	if r.javaProc != nil {
+	if r.JavaProc != nil {
 		var err error
 		if archived, err = r.archiveStore(ctx); err != nil {
 			return "", err
 		}
 	}
-	result, err := r.env.Install(r.home)
-	if err == nil && r.restart != "" && !machine.StartsNactor(r.home) {
+	result, err := r.Env.Install(r.Home)
+	if err == nil && r.RestartCommand != "" && !machine.StartsNactor(r.Home) {
 		err = errors.New("bin/startup.sh of the home would start Java again: " +
 			"run the nactor binary from an unpacked release archive, which includes its own scripts")
 	}
@@ -285,7 +280,7 @@ func (r *replacement) install(ctx context.Context) (string, error) {
 // others returns the remaining Java nodes.
 func (r *replacement) others() *handover.Cluster {
 	c := r.javaCluster()
-	c.Nodes = slices.DeleteFunc(c.Nodes, func(a string) bool { return a == r.self })
+	c.Nodes = slices.DeleteFunc(c.Nodes, func(a string) bool { return a == r.Self })
 	return c
 }
 
@@ -314,7 +309,7 @@ func (r *replacement) repairOthers(ctx context.Context) error {
 	ctx, cancel := progress.WithTimeout(ctx, stallTimeout)
 	defer cancel()
 	java := r.others()
-	if _, err := handover.AwaitEqual(ctx, r.client, java.Nodes[0], java.Nodes, java.RepairServices); err != nil {
+	if _, err := handover.AwaitEqual(ctx, r.Client, java.Nodes[0], java.Nodes, java.RepairServices); err != nil {
 		return fmt.Errorf("repair the remaining Java nodes, which replacing the next one tries again: %w", err)
 	}
 	return nil
@@ -326,7 +321,7 @@ func (r *replacement) repair(ctx context.Context) (string, error) {
 	java := r.javaCluster()
 	join, cancel := context.WithTimeout(ctx, raftTimeout)
 	defer cancel()
-	if err := r.unlessForced(ctx, java.JoinRaft(join, r.self)); err != nil { // an interrupted run may have removed it
+	if err := r.unlessForced(ctx, java.JoinRaft(join, r.Self)); err != nil { // an interrupted run may have removed it
 		return "", err
 	}
 	_, _ = r.java().Resume(ctx) // it may have no quorum, and is about to stop
@@ -338,7 +333,7 @@ func (r *replacement) repair(ctx context.Context) (string, error) {
 	repaired, err := java.RepairAll(wait)
 	services := 0
 	if err == nil {
-		services, err = handover.AwaitEqual(wait, r.client, r.self, java.Nodes, java.RepairServices)
+		services, err = handover.AwaitEqual(wait, r.Client, r.Self, java.Nodes, java.RepairServices)
 	}
 	if err != nil {
 		return "not verified", r.unlessForced(ctx, cannotVerify(err))
@@ -367,54 +362,52 @@ func cannotVerify(err error) error {
 
 // unlessForced returns err, or with --force prints it as a warning.
 func (r *replacement) unlessForced(ctx context.Context, err error) error {
-	if err == nil || !r.force || ctx.Err() != nil {
+	if err == nil || !r.Force || ctx.Err() != nil {
 		return err
 	}
 	if unverified, ok := errors.AsType[*unverifiedError](err); ok {
 		err = unverified.err
 	}
-	fmt.Fprintf(r.out, "(continuing because of --force; data may be lost: %v) ", err)
+	fmt.Fprintf(r.Out, "(continuing because of --force; data may be lost: %v) ", err)
 	return nil
 }
 
 // start starts the new server. It restarts one that is not ready and has outdated settings.
 func (r *replacement) start(ctx context.Context) (string, error) {
-	if r.restart != "" && r.javaProc != nil {
-		return "left to " + r.restart, nil
+	if r.RestartCommand != "" && r.JavaProc != nil {
+		return "left to " + r.RestartCommand, nil
 	}
-	old, _, err := r.env.RunningServer(r.cfg.DataDir())
+	old, _, err := r.Env.RunningServer(r.Config.DataDir())
 	if err != nil {
 		return "", err
 	}
-	if old != 0 && r.javaProc == nil && (r.checkReady(ctx) == nil || !r.env.SettingsChanged(r.cfg)) {
+	if old != 0 && r.JavaProc == nil && (r.checkReady(ctx) == nil || !r.Env.SettingsChanged(r.Config)) {
 		return fmt.Sprintf("process %d is already running", old), nil
 	}
-	if r.restart != "" {
-		return r.restart, RunCommand(ctx, r.restart)
+	if r.RestartCommand != "" {
+		return r.RestartCommand, machine.RunCommand(ctx, r.RestartCommand)
 	}
 	if old != 0 {
 		if unit := machine.Unit(old); unit != "" {
-			return "", &UsageError{
-				fmt.Errorf("systemd manages the new server, process %d, which is not ready: add --restart 'systemctl restart %s'",
-					old, unit),
-			}
+			return "", machine.Usagef("systemd manages the new server, process %d, which is not ready: add --restart 'systemctl restart %s'",
+				old, unit)
 		}
-		if err := r.stopServer(ctx, old); err != nil {
+		if err := r.StopNactor(ctx, old); err != nil {
 			return "", err
 		}
 	}
-	pid, exited, err := r.env.Start(r.home, r.serverCommand())
+	pid, exited, err := r.Env.Start(r.Home, r.ServerCommand())
 	if err != nil {
 		return "", err
 	}
 	r.exited, r.exitErr = exited, nil
 	err = r.pollServer(ctx, 20*time.Millisecond, func() error {
-		if running, _, err := r.env.RunningServer(r.cfg.DataDir()); err != nil || running != pid {
+		if running, _, err := r.Env.RunningServer(r.Config.DataDir()); err != nil || running != pid {
 			return errors.Join(err, errors.New("the new server has not started"))
 		}
 		return nil
 	})
-	if r.javaProc == nil {
+	if r.JavaProc == nil {
 		return fmt.Sprintf("process %d", pid), err
 	}
 	return fmt.Sprintf("process %d is waiting for the ports", pid), err
@@ -436,7 +429,7 @@ func (r *replacement) pollServer(ctx context.Context, interval time.Duration, co
 func (r *replacement) serverExited() error {
 	select {
 	case err := <-r.exited:
-		r.exitErr = fmt.Errorf("the new server has exited (%v): see the end of %s/logs/start.out", err, r.home)
+		r.exitErr = fmt.Errorf("the new server has exited (%v): see the end of %s/logs/start.out", err, r.Home)
 	default:
 	}
 	return r.exitErr
@@ -444,7 +437,7 @@ func (r *replacement) serverExited() error {
 
 // checkReady returns an error until the new server is ready.
 func (r *replacement) checkReady(ctx context.Context) error {
-	return r.env.Ready(ctx, r.cfg.DataDir())
+	return r.Env.Ready(ctx, r.Config.DataDir())
 }
 
 const raftTimeout = 30 * time.Second
@@ -456,7 +449,7 @@ func (r *replacement) prepareRaft(ctx context.Context) (string, error) {
 	defer cancel()
 	switch {
 	case len(r.others().Nodes) > 0:
-		return "they keep their quorum without this node", r.javaCluster().PrepareLeave(ctx, r.self)
+		return "they keep their quorum without this node", r.javaCluster().PrepareLeave(ctx, r.Self)
 	case len(r.otherNactorNodes()) > 0:
 		return "this is the last Java node", nil
 	}
@@ -500,7 +493,7 @@ func (r *replacement) awaitReady(ctx context.Context) (string, error) {
 		if len(r.otherNactorNodes()) == 0 {
 			fix = r.others().RepairServices
 		}
-		services, err := handover.AwaitEqual(ctx, r.client, others[0], []string{r.self}, fix)
+		services, err := handover.AwaitEqual(ctx, r.Client, others[0], []string{r.Self}, fix)
 		if err != nil {
 			return "", err
 		}
@@ -515,8 +508,8 @@ func (r *replacement) awaitReady(ctx context.Context) (string, error) {
 
 // replaceStopped replaces a Java node that has already stopped, in an earlier run or by itself.
 func (r *replacement) replaceStopped(ctx context.Context) error {
-	fmt.Fprintf(r.out, "No Java node is running at %s, in %s: Nactor takes over\n", r.self, r.home)
-	err := progress.RunSteps(ctx, r.out, []progress.Step{
+	fmt.Fprintf(r.Out, "No Java node is running at %s, in %s: Nactor takes over\n", r.Self, r.Home)
+	err := progress.RunSteps(ctx, r.Out, []progress.Step{
 		{Name: "check the other nodes", Run: func(ctx context.Context) (string, error) {
 			if err := r.survey(ctx); err != nil {
 				return "", err
@@ -538,28 +531,32 @@ func (r *replacement) replaceStopped(ctx context.Context) error {
 // printRecovery prints the current state and how to continue or roll back. It returns err.
 func (r *replacement) printRecovery(err error) error {
 	state := "The Java node is still serving"
-	if java, e := r.env.FindJava(r.home); e == nil && java == nil {
+	if java, e := r.Env.FindJava(r.Home); e == nil && java == nil {
 		state = "The Java node has stopped; the other nodes are serving"
 	}
-	fmt.Fprintf(r.out, "\n%s. Fix the cause below, then run one of these:\n", state)
-	fmt.Fprintf(r.out, "  to continue:  %s\n", r.commandLine("replace", "--restart", r.restart))
+	fmt.Fprintf(r.Out, "\n%s. Fix the cause below, then run one of these:\n", state)
+	fmt.Fprintf(r.Out, "  to continue:  %s\n", r.commandLine("replace", "--restart", r.RestartCommand))
 	stop := ""
-	if r.restart != "" {
-		stop = strings.Replace(r.restart, "restart", "stop", 1)
+	if r.RestartCommand != "" {
+		stop = strings.Replace(r.RestartCommand, "restart", "stop", 1)
 	}
-	fmt.Fprintf(r.out, "  to roll back: %s\n", r.commandLine("return", "--stop", stop))
+	fmt.Fprintf(r.Out, "  to roll back: %s\n", r.commandLine("return", "--stop", stop))
 	return err
 }
 
 // printNextSteps prints what to do after this node is replaced.
 func (r *replacement) printNextSteps(ctx context.Context) {
 	if err := r.survey(ctx); err != nil {
-		fmt.Fprintf(r.out, "\nDone. nactor upgrade status --server %s shows what is next.\n", r.self)
+		fmt.Fprintf(r.Out, "\nDone. nactor upgrade status --server %s shows what is next.\n", r.Self)
 		return
 	}
 	if remaining := handover.JavaNodes(r.members); len(remaining) > 0 {
-		fmt.Fprintf(r.out, "\nDone. Remaining Java nodes: %s. Run this on their machines too.\n", strings.Join(remaining, ", "))
+		fmt.Fprintf(r.Out, "\nDone. Remaining Java nodes: %s. Run this on their machines too.\n", strings.Join(remaining, ", "))
 		return
 	}
-	fmt.Fprintf(r.out, "\nDone. No Java node is left. Follow the switch to 2.0, and what it waits for: nactor upgrade status --wait v2 --server %s\n", r.self)
+	fmt.Fprintf(r.Out, "\nDone. No Java node is left. Follow the switch to 2.0, and what it waits for: nactor upgrade status --wait v2 --server %s\n", r.Self)
+}
+
+func hasBlocker(findings []finding.Finding) bool {
+	return slices.ContainsFunc(findings, func(f finding.Finding) bool { return f.Level == finding.Blocker })
 }

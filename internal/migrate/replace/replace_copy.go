@@ -23,9 +23,9 @@ func (r *replacement) copyAhead(ctx context.Context) (string, error) {
 	if leads, err := r.nactorLeads(ctx); err != nil || leads {
 		return "Nactor leads, and has its own", r.unlessForced(ctx, err)
 	}
-	s := &finalSync{home: r.home, java: r.java()}
+	s := &finalSync{home: r.Home, java: r.java()}
 	for _, address := range r.otherNactorNodes() {
-		s.nactor, s.clients = append(s.nactor, r.client.Node(address)), append(s.clients, r.adminClient(address))
+		s.nactor, s.clients = append(s.nactor, r.Client.Node(address)), append(s.clients, r.adminClient(address))
 	}
 	if err := r.unlessForced(ctx, cannotVerify(retryWhileProgressing(ctx, s.begin))); err != nil {
 		return "", err
@@ -38,18 +38,18 @@ func (r *replacement) copyAhead(ctx context.Context) (string, error) {
 // copyEmbedded ensures that Nactor has the configs and users in the last Java node's embedded
 // storage.
 func (r *replacement) copyEmbedded(ctx context.Context) (string, error) {
-	if r.cfg.Storage != settings.Embedded {
+	if r.Config.Storage != settings.Embedded {
 		return "the configs and users are in the shared database", nil
 	}
 	nactor := r.otherNactorNodes()[0]
-	java := r.newClient(r.self, api.Options{RetryTimeout: retryTimeout, Token: r.token}).Client
+	java := r.newClient(r.Self, api.Options{RetryTimeout: retryTimeout, Token: r.Token}).Client
 	defer java.Close()
 	err := r.awaitConfigs(ctx, java, r.adminClient(nactor).Client)
 	if err != nil {
 		r.copiedRevision = ""
 	}
-	if err == nil && !r.cfg.Access.Required { // with authentication they are copied continuously
-		err = r.env.CopyUsers(ctx, java, nactor, r.operatorToken)
+	if err == nil && !r.Config.Access.Required { // with authentication they are copied continuously
+		err = r.Env.CopyUsers(ctx, java, nactor, r.OperatorToken)
 	}
 	if err != nil && r.skipCopy {
 		return fmt.Sprintf("using the earlier copy (%v)", err), nil
@@ -74,7 +74,7 @@ func (r *replacement) checkConfigsCopied(ctx context.Context) error {
 	if !r.verifiesConfigs() {
 		return nil
 	}
-	revision, err := r.clientFor(r.self).Revision(ctx)
+	revision, err := r.clientFor(r.Self).Revision(ctx)
 	if err == nil && revision != r.copiedRevision {
 		return errConfigsChanged
 	}

@@ -34,11 +34,11 @@ func (r *replacement) holdBusyConfigs(ctx context.Context) error {
 	if !busy || !r.configsHeldAt.IsZero() {
 		return nil
 	}
-	if err := javahome.BeginHold(r.home); err != nil {
+	if err := javahome.BeginHold(r.Home); err != nil {
 		return err
 	}
 	r.configsHeldAt = time.Now()
-	fmt.Fprint(r.out, "(clients keep publishing configs, so Java rejects that until it stops) ")
+	fmt.Fprint(r.Out, "(clients keep publishing configs, so Java rejects that until it stops) ")
 	// Not canceled: the node could apply an abandoned request after the release.
 	if err := r.java().API().RejectConfigs(context.WithoutCancel(ctx)); err != nil {
 		return fmt.Errorf("make the Java node reject configs: %w", err)
@@ -56,7 +56,7 @@ type holdProgress struct {
 // releaseIfStalled is called with the number of equal configs before a difference. It ends a rejection
 // that does not help, for the rest of this run.
 func (r *replacement) releaseIfStalled(ctx context.Context, matched int) {
-	if !javahome.InHold(r.home) {
+	if !javahome.InHold(r.Home) {
 		return
 	}
 	p := &r.holdProgress
@@ -66,7 +66,7 @@ func (r *replacement) releaseIfStalled(ctx context.Context, matched int) {
 	}
 	p.failures++
 	if p.failures >= holdStallComparisons && time.Since(p.at) >= holdStallTimeout {
-		fmt.Fprint(r.out, "(the copy makes no progress, so Java accepts configs again) ")
+		fmt.Fprint(r.Out, "(the copy makes no progress, so Java accepts configs again) ")
 		r.releaseConfigs(ctx)
 	}
 }
@@ -77,10 +77,10 @@ func (r *replacement) configHoldExpired() bool {
 
 // releaseConfigs undoes [replacement.holdBusyConfigs], also for a command that was killed.
 func (n *localNode) releaseConfigs(ctx context.Context) {
-	if !javahome.InHold(n.home) {
+	if !javahome.InHold(n.Home) {
 		return
 	}
-	java, err := n.env.FindJava(n.home)
+	java, err := n.Env.FindJava(n.Home)
 	if java != nil {
 		err = n.java().API().AcceptConfigs(context.WithoutCancel(ctx))
 	}
@@ -88,5 +88,5 @@ func (n *localNode) releaseConfigs(ctx context.Context) {
 		n.warn(fmt.Errorf("the Java node may reject configs until you continue or roll back: %w", err))
 		return
 	}
-	n.warn(javahome.EndHold(n.home))
+	n.warn(javahome.EndHold(n.Home))
 }

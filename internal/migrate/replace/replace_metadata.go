@@ -20,16 +20,16 @@ import (
 // importMetadata imports the metadata of service clusters, which is only available from the last
 // Java node's disk, and returns how many clusters it updated. Existing metadata is kept.
 func (r *replacement) importMetadata(ctx context.Context) (int, error) {
-	otherJavaNode := func(m handover.Member) bool { return m.Address != r.self && !m.Nactor && m.Problem == "" }
-	if javahome.MetadataImported(r.home) || slices.ContainsFunc(r.members, otherJavaNode) {
+	otherJavaNode := func(m handover.Member) bool { return m.Address != r.Self && !m.Nactor && m.Problem == "" }
+	if javahome.MetadataImported(r.Home) || slices.ContainsFunc(r.members, otherJavaNode) {
 		return 0, nil // already imported, or the remaining Java nodes have it too
 	}
-	all, err := javahome.ClusterMetadata(r.home)
+	all, err := javahome.ClusterMetadata(r.Home)
 	if err != nil || len(all) == 0 {
 		return 0, err
 	}
 	if err := wake.Retry(ctx, readyInterval, func() error {
-		e, err := r.upgradeStatus(ctx, r.self)
+		e, err := r.upgradeStatus(ctx, r.Self)
 		if err == nil && e.Lead != nil && e.Lead.By == "java" {
 			err = errors.New("the Nactor nodes have not taken the lead yet")
 		}
@@ -37,7 +37,7 @@ func (r *replacement) importMetadata(ctx context.Context) (int, error) {
 	}); err != nil {
 		return 0, err
 	}
-	nactor := r.adminClient(r.self)
+	nactor := r.adminClient(r.Self)
 	var imported atomic.Int64
 	var group errgroup.Group
 	group.SetLimit(metadataConcurrency)
@@ -62,7 +62,7 @@ func (r *replacement) importMetadata(ctx context.Context) (int, error) {
 	if err := group.Wait(); err != nil {
 		return int(imported.Load()), err
 	}
-	return int(imported.Load()), javahome.MarkMetadataImported(r.home)
+	return int(imported.Load()), javahome.MarkMetadataImported(r.Home)
 }
 
 const metadataConcurrency = 16

@@ -46,14 +46,14 @@ const (
 // stopOneOfSeveral stops a Java node while others remain, and sends them the lists that it owned. They
 // may not have all of them yet.
 func (r *replacement) stopOneOfSeveral(ctx context.Context, cluster *handover.Cluster) error {
-	copyUnshared := func(ctx context.Context) error { return cluster.CopyUnsharedServices(ctx, r.self) }
+	copyUnshared := func(ctx context.Context) error { return cluster.CopyUnsharedServices(ctx, r.Self) }
 	if err := r.unlessForced(ctx, retryWhileProgressing(ctx, copyUnshared)); err != nil {
 		return err
 	}
 	start, others := time.Now(), append(r.others().Nodes, r.otherNactorNodes()...)
 	known := cluster.Snapshots(ctx, others)
 	readTime := time.Since(start)
-	if err := r.unlessForced(ctx, cluster.AwaitReports(ctx, r.self, leaveTime+readTime)); err != nil {
+	if err := r.unlessForced(ctx, cluster.AwaitReports(ctx, r.Self, leaveTime+readTime)); err != nil {
 		return err
 	}
 	r.beginPause(ctx)
@@ -70,27 +70,27 @@ func (r *replacement) stopOneOfSeveral(ctx context.Context, cluster *handover.Cl
 	r.leftRaft = true
 	leave, cancel := context.WithTimeout(ctx, leaveTimeout)
 	defer cancel()
-	err := cluster.LeaveRaft(leave, r.self)
+	err := cluster.LeaveRaft(leave, r.Self)
 	reread.Wait()
 	if err := r.unlessForced(ctx, err); err != nil {
 		return err
 	}
 	for node, lists := range current {
 		if lists == nil {
-			fmt.Fprintf(r.out, "(%s did not send its instances, and may miss a write of the last two seconds) ", node)
+			fmt.Fprintf(r.Out, "(%s did not send its instances, and may miss a write of the last two seconds) ", node)
 			continue
 		}
 		known[node] = lists
 	}
 	hold.releaseAfter(longestHold)
-	owned, err := cluster.Stop(ctx, r.self, func() error { return r.stopJava(ctx) })
+	owned, err := cluster.Stop(ctx, r.Self, func() error { return r.stopJava(ctx) })
 	if err := r.stopIfForced(ctx, err); err != nil {
 		return err
 	}
 	ctx, cancel = context.WithTimeout(context.WithoutCancel(ctx), time.Minute) // an interrupt now would lose the owned lists
 	defer cancel()
 	if err := cluster.SendChanged(ctx, owned, known); err != nil {
-		fmt.Fprintf(r.out, "(client writes of the last two seconds may be lost for half a minute: %v) ", err)
+		fmt.Fprintf(r.Out, "(client writes of the last two seconds may be lost for half a minute: %v) ", err)
 	}
 	r.warn(r.announceDowngrade(ctx))
 	return nil
@@ -204,7 +204,7 @@ func (r *replacement) catchUp(ctx context.Context) error {
 // stopIfVerified runs the final sync and stops the last Java node, which is paused.
 func (r *replacement) stopIfVerified(ctx context.Context) error {
 	budget := pauseBudget
-	if r.force {
+	if r.Force {
 		budget = forcedPauseBudget
 	}
 	paused, cancel := context.WithTimeout(ctx, budget)
@@ -214,7 +214,7 @@ func (r *replacement) stopIfVerified(ctx context.Context) error {
 			return err
 		}
 	}
-	trace := javahome.TraceEnd(r.home)
+	trace := javahome.TraceEnd(r.Home)
 	if err := r.checkConfigsCopied(paused); err != nil {
 		return err
 	}
@@ -230,13 +230,13 @@ func (r *replacement) freezeIfUnchanged(trace javahome.Trace) error {
 	if r.sync == nil {
 		return nil
 	}
-	_ = r.env.Signal(r.javaProc.PID, machine.Suspend) // it may have exited
+	_ = r.Env.Signal(r.JavaProc.PID, machine.Suspend) // it may have exited
 	err := r.sync.checkUnchanged()
 	if err == nil && r.verifiesConfigs() && len(trace.Written()) > 0 {
 		err = errConfigsChanged
 	}
-	if err != nil || r.restart != "" { // the restart command expects it to handle signals
-		r.thawJava()
+	if err != nil || r.RestartCommand != "" { // the restart command expects it to handle signals
+		r.ThawJava()
 	}
 	return err
 }

@@ -26,13 +26,13 @@ func (r *replacement) takeOver(ctx context.Context) (result string, err error) {
 	if err := r.serverExited(); err != nil {
 		return "", err
 	}
-	downtime := watchDowntime(ctx, r.newClient(r.address(), api.Options{Timeout: time.Second, Token: r.token}))
+	downtime := watchDowntime(ctx, r.newClient(r.Address(), api.Options{Timeout: time.Second, Token: r.Token}))
 	defer func() { result += fmt.Sprintf("; this node was unavailable for %.1f s", downtime().Seconds()) }()
 	if result, err = r.handOver(ctx); err != nil {
 		return "", err
 	}
 	return result, r.awaitServer(context.WithoutCancel(ctx), 10*time.Millisecond, func(ctx context.Context) error {
-		address, err := r.env.ServerAddress(r.cfg.DataDir())
+		address, err := r.Env.ServerAddress(r.Config.DataDir())
 		if err == nil {
 			_, err = r.clientFor(address).Get(ctx, "/v1/ns/instance/list", url.Values{"serviceName": {"any"}})
 		}
@@ -43,13 +43,13 @@ func (r *replacement) takeOver(ctx context.Context) (result string, err error) {
 // handOver pauses the other Java nodes, stops this one, and gives its services to the others.
 func (r *replacement) handOver(ctx context.Context) (result string, err error) {
 	cluster := r.javaCluster()
-	r.warn(cluster.PauseOthers(ctx, r.self)) // may fail if a Java node has lost its quorum
+	r.warn(cluster.PauseOthers(ctx, r.Self)) // may fail if a Java node has lost its quorum
 	ring := distro.NewRing(cluster.Nodes...)
-	wrongHealth, err := cluster.WrongHealth(ctx, ring.Without(r.self))
+	wrongHealth, err := cluster.WrongHealth(ctx, ring.Without(r.Self))
 	if err := r.unlessForced(ctx, err); err != nil {
 		return "", err
 	}
-	moved, err := cluster.RefreshMoving(ctx, ring, ring.Without(r.self))
+	moved, err := cluster.RefreshMoving(ctx, ring, ring.Without(r.Self))
 	if err := r.unlessForced(ctx, err); err != nil {
 		return "", err
 	}
@@ -69,9 +69,9 @@ func (r *replacement) handOver(ctx context.Context) (result string, err error) {
 		r.warn(r.awaitRing(ctx))
 	}
 	r.endPause()
-	r.warn(javahome.EndHold(r.home))
+	r.warn(javahome.EndHold(r.Home))
 	if err := cluster.FixHealth(ctx, wrongHealth); err != nil {
-		fmt.Fprintf(r.out, "(%v; correct it with PUT /nacos/v1/ns/health/instance) ", err)
+		fmt.Fprintf(r.Out, "(%v; correct it with PUT /nacos/v1/ns/health/instance) ", err)
 	}
 	return fmt.Sprintf("writes waited up to %.1f s; %d services changed owners", r.longestPause.Seconds(), moved), nil
 }
@@ -84,8 +84,8 @@ func (r *replacement) announceDowngrade(ctx context.Context) error {
 	defer cancel()
 	var errs []error
 	for _, m := range r.members {
-		if m.Address != r.self && !m.Nactor && strings.HasPrefix(m.Version, "2.") {
-			_, err := r.client.Node(m.Address).Report(ctx, r.self)
+		if m.Address != r.Self && !m.Nactor && strings.HasPrefix(m.Version, "2.") {
+			_, err := r.Client.Node(m.Address).Report(ctx, r.Self)
 			errs = append(errs, err)
 		}
 	}
@@ -99,13 +99,13 @@ var errRestartFailed = errors.New("the restart failed")
 // stopJava kills the Java node. In a graceful shutdown it would return errors for a while and then
 // hold its raft port for another 20 s. Everything that it needs to keep is already on disk.
 func (r *replacement) stopJava(ctx context.Context) error {
-	if r.restart != "" {
+	if r.RestartCommand != "" {
 		if err := r.restartUnit(ctx); err != nil {
 			return fmt.Errorf("%w: %w", errRestartFailed, err)
 		}
 	}
 	r.javaStopped = true
-	err := r.env.Signal(r.javaProc.PID, syscall.SIGKILL)
+	err := r.Env.Signal(r.JavaProc.PID, syscall.SIGKILL)
 	if errors.Is(err, syscall.ESRCH) {
 		return nil
 	}
@@ -117,8 +117,8 @@ func (r *replacement) stopJava(ctx context.Context) error {
 func (r *replacement) restartUnit(ctx context.Context) error {
 	ctx, cancel := context.WithTimeout(ctx, 2*stopTimeout)
 	defer cancel()
-	cmd := exec.Command("sh", "-c", r.restart)
-	cmd.Stdout, cmd.Stderr = r.out, r.out
+	cmd := exec.Command("sh", "-c", r.RestartCommand)
+	cmd.Stdout, cmd.Stderr = r.Out, r.Out
 	if err := cmd.Start(); err != nil {
 		return err
 	}
@@ -131,17 +131,17 @@ func (r *replacement) restartUnit(ctx context.Context) error {
 		case err := <-exited:
 			if err != nil {
 				r.javaStopped = false
-				cmdErr = fmt.Errorf("%s: %w", r.restart, err)
+				cmdErr = fmt.Errorf("%s: %w", r.RestartCommand, err)
 				return nil
 			}
 		default:
 		}
-		conn, err := net.Dial("tcp", r.address())
+		conn, err := net.Dial("tcp", r.Address())
 		if err != nil {
 			return nil
 		}
 		conn.Close()
-		return fmt.Errorf("the Java node is still serving after %s", r.restart)
+		return fmt.Errorf("the Java node is still serving after %s", r.RestartCommand)
 	})
 	return cmp.Or(cmdErr, err)
 }

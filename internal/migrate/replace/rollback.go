@@ -18,17 +18,15 @@ import (
 	"nactor/internal/sys/wake"
 )
 
-// Rollback starts the Java node of a home again, in place of the Nactor node that replaced it. If
-// stop is not empty, it is the shell command that stops Nactor.
-func Rollback(ctx context.Context, o Options, stop string) error {
-	r := rollback{localNode: newLocalNode(o), stopCommand: stop}
+// Rollback starts the Java node of a home again, in place of the Nactor node that replaced it.
+func Rollback(ctx context.Context, o machine.Options) error {
+	r := rollback{localNode: newLocalNode(o)}
 	return r.run(ctx)
 }
 
 // rollback is one run of nactor upgrade return.
 type rollback struct {
 	localNode
-	stopCommand     string   // shell command that makes systemd stop the Nactor node
 	others          []string // other Java nodes that have fully joined
 	nactor          []string // other Nactor nodes
 	unreachable     []string // members that do not respond
@@ -46,7 +44,7 @@ func (r *rollback) run(ctx context.Context) error {
 		return err
 	}
 	r.releaseConfigs(ctx)
-	if r.javaProc != nil && !javahome.InRollback(r.home) {
+	if r.JavaProc != nil && !javahome.InRollback(r.Home) {
 		aborted, err := r.abortDowngrade(ctx)
 		if err != nil {
 			return err
@@ -56,18 +54,18 @@ func (r *rollback) run(ctx context.Context) error {
 		}
 		r.inProgress = true
 	}
-	if pid, _, err := r.env.RunningServer(r.cfg.DataDir()); err == nil && pid != 0 && r.stopCommand == "" {
+	if pid, _, err := r.Env.RunningServer(r.Config.DataDir()); err == nil && pid != 0 && r.StopCommand == "" {
 		if unit := machine.Unit(pid); unit != "" {
-			return &UsageError{fmt.Errorf("systemd manages this Nactor node and would restart it: add --stop 'systemctl stop %s'", unit)}
+			return machine.Usagef("systemd manages this Nactor node and would restart it: add --stop 'systemctl stop %s'", unit)
 		}
 	}
-	if err := r.checkEdits(); r.inProgress { // a refusal would leave the node stopped
+	if err := r.CheckEdits(); r.inProgress { // a refusal would leave the node stopped
 		r.warn(err)
 	} else if err != nil {
 		return err
 	}
-	fmt.Fprintf(r.out, "Rolling back %s, in %s, to Java\n", r.self, r.home)
-	err := progress.RunSteps(ctx, r.out, []progress.Step{
+	fmt.Fprintf(r.Out, "Rolling back %s, in %s, to Java\n", r.Self, r.Home)
+	err := progress.RunSteps(ctx, r.Out, []progress.Step{
 		{Name: "check the other nodes", Run: r.check},
 		{Name: "stop Nactor", Run: r.stop},
 		{Name: "start Java, which takes a minute or two", Run: r.monitored(r.startJava)},
@@ -78,33 +76,33 @@ func (r *rollback) run(ctx context.Context) error {
 	})
 	r.printDiscarded(ctx)
 	if err == nil {
-		r.warn(javahome.EnableDefaultAdmin(r.home))
-		err = javahome.EndRollback(r.home)
+		r.warn(javahome.EnableDefaultAdmin(r.Home))
+		err = javahome.EndRollback(r.Home)
 	}
 	if err != nil {
 		r.cleanUp(ctx)
 		if !r.inProgress {
-			fmt.Fprintln(r.out, "\nNothing was changed.")
+			fmt.Fprintln(r.Out, "\nNothing was changed.")
 			return err
 		}
-		fmt.Fprintln(r.out, "\nThe rollback of this node is incomplete. Fix the cause below, then run one of these:")
-		fmt.Fprintf(r.out, "  to continue:        %s\n", r.commandLine("return", "--stop", r.stopCommand))
-		fmt.Fprintf(r.out, "  to run Nactor here: %s\n", r.commandLine("replace", "", ""))
+		fmt.Fprintln(r.Out, "\nThe rollback of this node is incomplete. Fix the cause below, then run one of these:")
+		fmt.Fprintf(r.Out, "  to continue:        %s\n", r.commandLine("return", "--stop", r.StopCommand))
+		fmt.Fprintf(r.Out, "  to run Nactor here: %s\n", r.commandLine("replace", "", ""))
 		return err
 	}
-	if machine.StartsNactor(r.home) {
-		fmt.Fprintf(r.out, "\nbin/startup.sh still starts Nactor, because Java's scripts were not kept: "+
-			"copy bin of the Nacos release to %s.\n", r.home)
+	if machine.StartsNactor(r.Home) {
+		fmt.Fprintf(r.Out, "\nbin/startup.sh still starts Nactor, because Java's scripts were not kept: "+
+			"copy bin of the Nacos release to %s.\n", r.Home)
 	}
 	switch {
 	case len(r.unreachable) > 0:
-		fmt.Fprintf(r.out, "\nThis node runs Java. %s did not respond when the command began: restart it, or run this on its machine too.\n",
+		fmt.Fprintf(r.Out, "\nThis node runs Java. %s did not respond when the command began: restart it, or run this on its machine too.\n",
 			strings.Join(r.unreachable, ", "))
 	case len(r.nactor) > 0:
-		fmt.Fprintf(r.out, "\nDone. Remaining Nactor nodes: %s. Run this on their machines too, or upgrade again.\n",
+		fmt.Fprintf(r.Out, "\nDone. Remaining Nactor nodes: %s. Run this on their machines too, or upgrade again.\n",
 			strings.Join(r.nactor, ", "))
 	default:
-		fmt.Fprintln(r.out, "\nDone. All nodes run Java.")
+		fmt.Fprintln(r.Out, "\nDone. All nodes run Java.")
 	}
 	return nil
 }
@@ -115,22 +113,22 @@ func (r *rollback) run(ctx context.Context) error {
 func (r *rollback) cleanUp(ctx context.Context) {
 	ctx = context.WithoutCancel(ctx)
 	r.dropDeadNodes(ctx)
-	if java, _ := r.env.FindJava(r.home); java == nil {
+	if java, _ := r.Env.FindJava(r.Home); java == nil {
 		r.javaServes, r.javaLeads = false, false
 	} else {
-		fmt.Fprintln(r.out, "\nCleaning up. This may take a minute; do not interrupt it.")
+		fmt.Fprintln(r.Out, "\nCleaning up. This may take a minute; do not interrupt it.")
 		if !r.javaServes && (len(r.others) > 0 || r.defaultPassword) {
 			if err := r.withdraw(ctx, java.PID); err != nil { // leave the nodes paused: the new one owns services but lacks heartbeats
-				fmt.Fprintln(r.out, err)
+				fmt.Fprintln(r.Out, err)
 				return
 			}
 		}
 		if _, err := awaitHeartbeats(ctx, r.serving()); err != nil { // some heartbeats went to another node
-			fmt.Fprintln(r.out, err)
+			fmt.Fprintln(r.Out, err)
 		}
 	}
 	if err := resume(ctx, r.serving()); err != nil {
-		fmt.Fprintln(r.out, err)
+		fmt.Fprintln(r.Out, err)
 	}
 }
 
@@ -138,18 +136,18 @@ func (r *rollback) cleanUp(ctx context.Context) {
 // archived.
 func (r *rollback) stop(ctx context.Context) (string, error) {
 	r.inProgress = true
-	if r.javaProc != nil {
+	if r.JavaProc != nil {
 		return "already stopped", nil
 	}
 	if len(r.nactor) == 1 && r.isMember() {
 		// In a cluster of two, the remaining Nactor node would lose its quorum, and no node could
 		// join it again. So this node is removed while it is still running. It exits either on
 		// learning of its removal or when it is stopped below.
-		pid, _, err := r.env.RunningServer(r.cfg.DataDir())
+		pid, _, err := r.Env.RunningServer(r.Config.DataDir())
 		if err != nil {
 			return "", err
 		}
-		address := r.address()
+		address := r.Address()
 		if pid == 0 { // an earlier run may have removed it
 			address = r.nactor[0]
 		}
@@ -175,7 +173,7 @@ func (r *rollback) stop(ctx context.Context) (string, error) {
 	wait, cancel := context.WithTimeout(ctx, stopTimeout)
 	defer cancel()
 	return result, wake.Retry(wait, 50*time.Millisecond, func() error { // the process may still be exiting
-		_, err := r.env.ArchiveData(r.cfg.DataDir())
+		_, err := r.Env.ArchiveData(r.Config.DataDir())
 		if errors.Is(err, fs.ErrNotExist) {
 			return nil
 		}
@@ -192,7 +190,7 @@ func (r *rollback) removeMember(ctx context.Context, address string) error {
 	var err error
 	timeoutErr := wake.Retry(wait, time.Second, func() error {
 		var retry bool
-		if retry, err = r.env.RemoveMember(wait, via.Client, r.self); retry {
+		if retry, err = r.Env.RemoveMember(wait, via.Client, r.Self); retry {
 			return err // it has just exited, and the others have not noticed yet
 		}
 		return nil
@@ -202,25 +200,25 @@ func (r *rollback) removeMember(ctx context.Context, address string) error {
 
 // stopNactor stops the Nactor server and waits for it to exit.
 func (r *rollback) stopNactor(ctx context.Context) (string, error) {
-	if r.stopCommand != "" { // even if none is running: systemd may be about to restart it
-		if err := RunCommand(ctx, r.stopCommand); err != nil {
+	if r.StopCommand != "" { // even if none is running: systemd may be about to restart it
+		if err := machine.RunCommand(ctx, r.StopCommand); err != nil {
 			return "", err
 		}
 	}
-	pid, _, err := r.env.RunningServer(r.cfg.DataDir())
+	pid, _, err := r.Env.RunningServer(r.Config.DataDir())
 	if err != nil || pid == 0 {
 		return "not running", err
 	}
-	return fmt.Sprintf("process %d", pid), r.stopServer(ctx, pid)
+	return fmt.Sprintf("process %d", pid), r.StopNactor(ctx, pid)
 }
 
 func (r *rollback) otherNodes() *handover.Cluster {
-	return &handover.Cluster{Client: r.client, Nodes: r.others}
+	return &handover.Cluster{Client: r.Client, Nodes: r.others}
 }
 
 // allNodes returns all Java nodes, including the local one.
 func (r *rollback) allNodes() *handover.Cluster {
-	return &handover.Cluster{Client: r.client, Nodes: append(slices.Clone(r.others), r.self)}
+	return &handover.Cluster{Client: r.Client, Nodes: append(slices.Clone(r.others), r.Self)}
 }
 
 // serving returns the Java nodes that clients use.

@@ -28,11 +28,11 @@ const settleTimeout = 5 * time.Second
 
 // check identifies the other members and verifies that a rollback is possible.
 func (r *rollback) check(ctx context.Context) (string, error) {
-	pid, _, err := r.env.RunningServer(r.cfg.DataDir())
+	pid, _, err := r.Env.RunningServer(r.Config.DataDir())
 	if err != nil {
 		return "", err
 	}
-	r.inProgress = r.inProgress || javahome.InRollback(r.home) || pid == 0 && !r.isMember()
+	r.inProgress = r.inProgress || javahome.InRollback(r.Home) || pid == 0 && !r.isMember()
 	wait, cancel := context.WithTimeout(ctx, settleTimeout)
 	defer cancel()
 	if err := wake.Retry(wait, time.Second, func() error { return r.checkMembers(ctx) }); err != nil {
@@ -54,7 +54,7 @@ func (r *rollback) check(ctx context.Context) (string, error) {
 
 // checkJavaStarts returns an error if the Java node is known not to start, or not to get its data.
 func (r *rollback) checkJavaStarts() error {
-	if r.javaProc != nil || r.force {
+	if r.JavaProc != nil || r.Force {
 		return nil
 	}
 	c, err := r.javaCommand()
@@ -64,9 +64,9 @@ func (r *rollback) checkJavaStarts() error {
 	if err := c.CheckCanLead(); err != nil {
 		return err
 	}
-	err = r.env.CheckJava(c)
-	if len(r.others) == 0 && r.cfg.Storage == settings.Embedded { // later nodes load the storage of the first
-		err = cmp.Or(err, c.CheckStartsEmpty(), c.CheckDateFormat(r.home))
+	err = r.Env.CheckJava(c)
+	if len(r.others) == 0 && r.Config.Storage == settings.Embedded { // later nodes load the storage of the first
+		err = cmp.Or(err, c.CheckStartsEmpty(), c.CheckDateFormat(r.Home))
 	}
 	if err != nil {
 		return fmt.Errorf("the Java node would not start serving: %w\n"+
@@ -82,9 +82,9 @@ func (r *rollback) checkMembers(ctx context.Context) error {
 	if err := r.survey(ctx); err != nil {
 		return err
 	}
-	r.members = slices.DeleteFunc(r.members, func(m handover.Member) bool { return m.Address == r.self })
+	r.members = slices.DeleteFunc(r.members, func(m handover.Member) bool { return m.Address == r.Self })
 	r.others, r.nactor, r.unreachable = nil, nil, nil
-	java := &handover.Cluster{Client: r.client, Nodes: append(handover.JavaNodes(r.members), r.self)}
+	java := &handover.Cluster{Client: r.Client, Nodes: append(handover.JavaNodes(r.members), r.Self)}
 	incomplete, pausedErr, hasLeader := "", error(nil), true
 	for _, m := range r.members {
 		switch {
@@ -127,7 +127,7 @@ func (r *rollback) checkMembers(ctx context.Context) error {
 
 // checkNotPaused returns an error while another command has paused a Java node.
 func (r *rollback) checkNotPaused(ctx context.Context, address string) error {
-	switches, err := r.client.Node(address).Switches(ctx)
+	switches, err := r.Client.Node(address).Switches(ctx)
 	if err == nil && distro.Paused(switches) {
 		err = errors.New("another nactor upgrade command is working on the Java nodes: wait for it. If it was killed, run it again")
 	}
@@ -136,15 +136,15 @@ func (r *rollback) checkNotPaused(ctx context.Context, address string) error {
 
 // prepareJoin prepares the local node to join other Java nodes.
 func (r *rollback) prepareJoin(ctx context.Context) error {
-	if r.javaProc != nil {
-		r.javaServes = r.allNodes().CheckJoined(ctx, r.self) == nil // true after an earlier run
-		if !r.javaServes && javahome.StartedFirst(r.home) {
+	if r.JavaProc != nil {
+		r.javaServes = r.allNodes().CheckJoined(ctx, r.Self) == nil // true after an earlier run
+		if !r.javaServes && javahome.StartedFirst(r.Home) {
 			if err := r.discardJava(ctx); err != nil { // it has raft groups of its own
 				return err
 			}
 		}
 	}
-	if err := r.checkAuth(ctx, r.others[0]); err != nil || r.javaProc != nil {
+	if err := r.checkAuth(ctx, r.others[0]); err != nil || r.JavaProc != nil {
 		return err
 	}
 	if r.inProgress && handover.CheckLeader(ctx, r.others[0]) != nil { // their quorum is waiting for this node
@@ -173,17 +173,17 @@ func (r *rollback) prepareFirst(ctx context.Context) error {
 	if err := r.checkNames(ctx); err != nil {
 		return err
 	}
-	if r.javaProc != nil && !javahome.StartedFirst(r.home) {
+	if r.JavaProc != nil && !javahome.StartedFirst(r.Home) {
 		if err := r.discardJava(ctx); err != nil { // it is waiting for Java nodes that are gone
 			return err
 		}
 	}
 	javaLeads := e.Lead != nil && e.Lead.By == "java"
-	r.javaLeads = r.javaProc != nil && javaLeads
+	r.javaLeads = r.JavaProc != nil && javaLeads
 	switch {
 	case r.javaLeads:
 		return nil
-	case !javaLeads && r.javaProc == nil: // it starts empty, so Nactor must not expect it back with its data
+	case !javaLeads && r.JavaProc == nil: // it starts empty, so Nactor must not expect it back with its data
 		return nactor.setLead(ctx, "nactor")
 	case !javaLeads:
 		return nil

@@ -23,7 +23,7 @@ import (
 // restoreEmbedded fills the embedded storage of the first Java node. Later nodes replicate it from there.
 func (r *rollback) restoreEmbedded(ctx context.Context) (string, error) {
 	switch {
-	case r.cfg.Storage != settings.Embedded:
+	case r.Config.Storage != settings.Embedded:
 		return "they are in the shared database", nil
 	case len(r.others) > 0:
 		return "from the other Java nodes", nil
@@ -44,7 +44,7 @@ func (r *rollback) restoreEmbedded(ctx context.Context) (string, error) {
 	// A locked node gets its users last, so that it rejects clients until it has the configs.
 	secure := func(ctx context.Context) error {
 		locked, err := accounts.Locked(ctx)
-		if err == nil && (!locked || !r.cfg.Access.Required) {
+		if err == nil && (!locked || !r.Config.Access.Required) {
 			err = copyAccounts(ctx)
 		}
 		r.defaultPassword = r.defaultPassword && err != nil
@@ -80,8 +80,8 @@ func (r *rollback) copyConfigs(ctx context.Context) error {
 // repeatDeletions deletes the configs that clients have deleted at the Java node before it had them.
 // With authentication, that took the default password.
 func (r *rollback) repeatDeletions(ctx context.Context) error {
-	deletions := javahome.EarlyDeletions(r.home, javahome.StartedFirstAt(r.home))
-	if len(deletions) == 0 || r.cfg.Access.Required {
+	deletions := javahome.EarlyDeletions(r.Home, javahome.StartedFirstAt(r.Home))
+	if len(deletions) == 0 || r.Config.Access.Required {
 		return nil
 	}
 	nactor := r.adminClient(r.nactor[0])
@@ -104,7 +104,7 @@ func (r *rollback) repeatDeletions(ctx context.Context) error {
 // mergeConfigs makes the Nactor node that will run the handover exchange configs with the first Java
 // node. Call it only while Nactor leads.
 func (r *rollback) mergeConfigs(ctx context.Context) error {
-	if r.cfg.Storage != settings.Embedded {
+	if r.Config.Storage != settings.Embedded {
 		return nil
 	}
 	return r.requestLead(ctx, "nactor")
@@ -114,22 +114,22 @@ func (r *rollback) noteDiscarded(what string) { r.discarded = append(r.discarded
 
 // printDiscarded names the writes to embedded storage that the first Java node's return has not kept.
 func (r *rollback) printDiscarded(ctx context.Context) {
-	if r.cfg.Storage != settings.Embedded || r.pid == 0 || !javahome.StartedFirst(r.home) || len(r.nactor) == 0 {
+	if r.Config.Storage != settings.Embedded || r.pid == 0 || !javahome.StartedFirst(r.Home) || len(r.nactor) == 0 {
 		return
 	}
 	lines := slices.Concat(r.discarded, r.handoverState(context.WithoutCancel(ctx)).Discarded)
-	r.printWrites(append(lines, r.lostDeletions(javahome.StartedFirstAt(r.home))...))
+	r.printWrites(append(lines, r.lostDeletions(javahome.StartedFirstAt(r.Home))...))
 }
 
 // printLostDeletions is for the first Java node of a manual downgrade, whose log no Nactor node can read.
 func (n *localNode) printLostDeletions() {
-	if stopped, isMember := n.env.StoreWritten(n.cfg.DataDir()); isMember && distro.ExpectsConfigs(n.home) {
+	if stopped, isMember := n.Env.StoreWritten(n.Config.DataDir()); isMember && distro.ExpectsConfigs(n.Home) {
 		n.printWrites(n.lostDeletions(stopped))
 	}
 }
 
 func (n *localNode) lostDeletions(since time.Time) (lines []string) {
-	for key := range javahome.EarlyDeletions(n.home, since) {
+	for key := range javahome.EarlyDeletions(n.Home, since) {
 		lines = append(lines, fmt.Sprintf("config %s was deleted at the Java node before it had a copy, and still exists", key))
 	}
 	return lines
@@ -138,6 +138,6 @@ func (n *localNode) lostDeletions(since time.Time) (lines []string) {
 func (n *localNode) printWrites(lines []string) {
 	if len(lines) > 0 {
 		slices.Sort(lines)
-		fmt.Fprintf(n.out, "\nCheck these writes, and repeat those that you need:\n  %s\n", strings.Join(slices.Compact(lines), "\n  "))
+		fmt.Fprintf(n.Out, "\nCheck these writes, and repeat those that you need:\n  %s\n", strings.Join(slices.Compact(lines), "\n  "))
 	}
 }

@@ -32,53 +32,53 @@ const delayCleaning = "-Dnacos.naming.empty-service.clean.initial-delay-ms=36000
 
 // javaCommand returns the command with which Java last ran in the home.
 func (r *rollback) javaCommand() (machine.Command, error) {
-	c, err := machine.LoadCommand(r.home)
+	c, err := machine.LoadCommand(r.Home)
 	if errors.Is(err, fs.ErrNotExist) {
-		return machine.DefaultCommand(r.home, r.cfg.Storage == settings.Embedded), nil
+		return machine.DefaultCommand(r.Home, r.Config.Storage == settings.Embedded), nil
 	}
 	return c, err
 }
 
 // startJava starts the Java node and returns when it listens.
 func (r *rollback) startJava(ctx context.Context) (string, error) {
-	pid, logOffset := 0, machine.OutputSize(r.home)
-	if r.javaProc != nil {
-		pid = r.javaProc.PID
+	pid, logOffset := 0, machine.OutputSize(r.Home)
+	if r.JavaProc != nil {
+		pid = r.JavaProc.PID
 	} else {
 		c, err := r.javaCommand()
 		if err != nil {
 			return "", err
 		}
-		if err := machine.Uninstall(r.home); err != nil {
+		if err := machine.Uninstall(r.Home); err != nil {
 			return "", err
 		}
 		if err := r.prepareHome(ctx); err != nil {
 			return "", err
 		}
 		var members []string
-		for _, peer := range r.cfg.Peers {
+		for _, peer := range r.Config.Peers {
 			members = append(members, peer.String())
 		}
-		if err := javahome.BeginRollback(r.home, r.allNodes().Nodes, members); err != nil {
+		if err := javahome.BeginRollback(r.Home, r.allNodes().Nodes, members); err != nil {
 			return "", err
 		}
-		r.defaultPassword = len(r.others) == 0 && r.cfg.Storage == settings.Embedded && r.cfg.Access.Required
+		r.defaultPassword = len(r.others) == 0 && r.Config.Storage == settings.Embedded && r.Config.Access.Required
 		if r.defaultPassword {
-			r.warn(javahome.DisableDefaultAdmin(r.home))
+			r.warn(javahome.DisableDefaultAdmin(r.Home))
 		} else { // an earlier attempt may have been the first node
-			r.warn(javahome.EnableDefaultAdmin(r.home))
+			r.warn(javahome.EnableDefaultAdmin(r.Home))
 		}
 		if len(r.others) > 0 {
 			// Start it paused. Otherwise it would serve clients before it has all data, and delete
 			// instances whose heartbeats it missed during startup.
-			if err := javahome.WriteSwitches(r.home, r.client.PausedSwitches()); err != nil {
+			if err := javahome.WriteSwitches(r.Home, r.Client.PausedSwitches()); err != nil {
 				return "", err
 			}
 		}
 		// Without file.encoding, Java would decode the restored user names with the system's
 		// charset.
-		if pid, _, err = r.env.Start(r.home, c.With("-Dnacos.naming.data.warmup=true", "-Dfile.encoding=UTF-8", delayCleaning)); err != nil {
-			return "", errors.Join(err, javahome.RemoveSwitches(r.home, r.client.PausedSwitches()))
+		if pid, _, err = r.Env.Start(r.Home, c.With("-Dnacos.naming.data.warmup=true", "-Dfile.encoding=UTF-8", delayCleaning)); err != nil {
+			return "", errors.Join(err, javahome.RemoveSwitches(r.Home, r.Client.PausedSwitches()))
 		}
 	}
 	r.pid = pid
@@ -93,18 +93,18 @@ func (r *rollback) startJava(ctx context.Context) (string, error) {
 		// A node that is missing from a raft group waits for it before it listens. Once it listens,
 		// the others may see it as UP.
 		joinWG.Go(func() {
-			if joinErr = r.allNodes().JoinRaft(joinCtx, r.self); joinErr == nil {
+			if joinErr = r.allNodes().JoinRaft(joinCtx, r.Self); joinErr == nil {
 				close(joinedAll)
-				_ = r.allNodes().PauseOthers(joinCtx, r.self) // repeated in the next step
+				_ = r.allNodes().PauseOthers(joinCtx, r.Self) // repeated in the next step
 			}
 		})
 	}
 	lastCheck, failed := time.Now(), false
 	var raftSince time.Time // when it started a raft group
 	err := wake.Retry(wait, 50*time.Millisecond, func() error {
-		failed = errors.Is(r.env.Signal(pid, 0), syscall.ESRCH)
+		failed = errors.Is(r.Env.Signal(pid, 0), syscall.ESRCH)
 		if !failed && time.Since(lastCheck) > time.Second {
-			lastCheck, failed = time.Now(), machine.StartFailed(r.home, logOffset)
+			lastCheck, failed = time.Now(), machine.StartFailed(r.Home, logOffset)
 			select {
 			case <-joinedAll:
 			default:
@@ -124,10 +124,10 @@ func (r *rollback) startJava(ctx context.Context) (string, error) {
 	cancelJoin()
 	joinWG.Wait()
 	if err == nil {
-		err = javahome.RemoveSwitches(r.home, r.client.PausedSwitches())
+		err = javahome.RemoveSwitches(r.Home, r.Client.PausedSwitches())
 	}
 	if failed || err != nil && ctx.Err() == nil {
-		err = cmp.Or(err, fmt.Errorf("the Java node has failed to start: see %s/logs/start.out", r.home))
+		err = cmp.Or(err, fmt.Errorf("the Java node has failed to start: see %s/logs/start.out", r.Home))
 		if errors.Is(joinErr, handover.ErrNoLeader) && len(r.unreachable) > 0 {
 			joinErr = fmt.Errorf("%w. Start %s again, or run nactor upgrade return on its machine",
 				joinErr, strings.Join(r.unreachable, ", "))
@@ -140,7 +140,7 @@ func (r *rollback) startJava(ctx context.Context) (string, error) {
 // watchStart reports the progress of the starting Java node until ctx is done.
 func (r *rollback) watchStart(ctx context.Context) {
 	for since := time.Now(); wake.Sleep(ctx, javaStartTimeout/10) == nil; {
-		progress.Report(ctx, "files that Java has written", machine.StartProgress(r.home, since), 0)
+		progress.Report(ctx, "files that Java has written", machine.StartProgress(r.Home, since), 0)
 	}
 }
 
@@ -155,7 +155,7 @@ func (r *rollback) hasRaftGroup(ctx context.Context) bool {
 	ctx, cancel := context.WithTimeout(ctx, time.Second)
 	defer cancel()
 	return slices.ContainsFunc([]string{distro.PersistentGroup, distro.ConfigGroup}, func(group string) bool {
-		_, started, _ := distro.RaftLeader(ctx, distro.MemberAt(r.self).RaftAddress(), group)
+		_, started, _ := distro.RaftLeader(ctx, distro.MemberAt(r.Self).RaftAddress(), group)
 		return started
 	})
 }
@@ -172,20 +172,20 @@ func (r *rollback) prepareHome(ctx context.Context) error {
 			defer cancel()
 			// The leader remembers a peer's position in the log, and never gets past a later snapshot there.
 			// So the node leaves the group, and joins it again when it starts.
-			self := distro.MemberAt(r.self).RaftAddress()
+			self := distro.MemberAt(r.Self).RaftAddress()
 			peers, err := distro.RaftPeers(attempt, leader, distro.PersistentGroup)
 			if err == nil && slices.Contains(peers, self) {
 				err = distro.RemoveRaftPeer(attempt, leader, distro.PersistentGroup, self)
 			}
 			if err == nil {
-				snapshot, err = distro.CopyLog(attempt, leader, self, r.cfg.BindAddress)
+				snapshot, err = distro.CopyLog(attempt, leader, self, r.Config.BindAddress)
 			}
 			return err
 		}); err != nil {
 			return err
 		}
 	}
-	return distro.PrepareHome(ctx, r.home, nil, snapshot)
+	return distro.PrepareHome(ctx, r.Home, nil, snapshot)
 }
 
 // abandon kills a Java node that has failed to start. The node first leaves the raft groups, or the
@@ -197,13 +197,13 @@ func (r *rollback) abandon(ctx context.Context, pid int) error {
 	r.dropDeadNodes(ctx)
 	if len(r.others) > 0 {
 		// Without a leader, keeping it would not help.
-		if err := r.otherNodes().LeaveRaft(ctx, r.self); err != nil && !errors.Is(err, handover.ErrNoLeader) {
+		if err := r.otherNodes().LeaveRaft(ctx, r.Self); err != nil && !errors.Is(err, handover.ErrNoLeader) {
 			return fmt.Errorf("the Java node was not stopped, because the others may need it for their quorum: "+
 				"run this command again soon: %w", err)
 		}
 	}
-	_ = r.env.Signal(pid, syscall.SIGKILL) // it may have exited already
-	r.warn(javahome.RemoveSwitches(r.home, r.client.PausedSwitches()))
+	_ = r.Env.Signal(pid, syscall.SIGKILL) // it may have exited already
+	r.warn(javahome.RemoveSwitches(r.Home, r.Client.PausedSwitches()))
 	return nil
 }
 
@@ -216,7 +216,7 @@ func (r *rollback) dropDeadNodes(ctx context.Context) {
 // discardJava kills a Java node that has to start from scratch.
 func (r *rollback) discardJava(ctx context.Context) error {
 	r.inProgress = true
-	return r.killJava(ctx)
+	return r.KillJava(ctx)
 }
 
 // monitored wraps a step so that it fails as soon as a Java node dies, instead of waiting for that
@@ -246,8 +246,8 @@ func (r *rollback) monitored(do func(context.Context) (string, error)) func(cont
 
 // checkAlive returns an error if the local Java node has exited.
 func (r *rollback) checkAlive(pid int) error {
-	if pid != 0 && errors.Is(r.env.Signal(pid, 0), syscall.ESRCH) {
-		return fmt.Errorf("the Java node has exited: see %s/logs/start.out", r.home)
+	if pid != 0 && errors.Is(r.Env.Signal(pid, 0), syscall.ESRCH) {
+		return fmt.Errorf("the Java node has exited: see %s/logs/start.out", r.Home)
 	}
 	return nil
 }

@@ -15,9 +15,9 @@ import (
 // keepJava completes a rollback around a running Java node: one that a replacement has not stopped
 // yet, or that was started by hand.
 func (r *rollback) keepJava(ctx context.Context) error {
-	r.stopCommand = "" // it would stop the Java node
-	fmt.Fprintf(r.out, "The Java node %s is still running and keeps its data\n", r.self)
-	return progress.RunSteps(ctx, r.out, []progress.Step{
+	r.StopCommand = "" // it would stop the Java node
+	fmt.Fprintf(r.Out, "The Java node %s is still running and keeps its data\n", r.Self)
+	return progress.RunSteps(ctx, r.Out, []progress.Step{
 		{Name: "stop the waiting server", Run: r.stopNactor},
 		{Name: "rejoin the raft groups", Run: func(ctx context.Context) (string, error) {
 			if err := r.survey(ctx); err != nil {
@@ -25,13 +25,13 @@ func (r *rollback) keepJava(ctx context.Context) error {
 			}
 			ctx, cancel := context.WithTimeout(ctx, raftTimeout)
 			defer cancel()
-			return "joined", r.javaCluster().JoinRaft(ctx, r.self)
+			return "joined", r.javaCluster().JoinRaft(ctx, r.Self)
 		}},
 		{Name: "resume serving clients", Run: func(ctx context.Context) (string, error) {
 			return "resumed", r.javaCluster().Resume(ctx)
 		}},
 		{Name: "repair what it has missed", Run: func(ctx context.Context) (string, error) {
-			r.others = slices.DeleteFunc(r.javaCluster().Nodes, func(a string) bool { return a == r.self })
+			r.others = slices.DeleteFunc(r.javaCluster().Nodes, func(a string) bool { return a == r.Self })
 			n, err := r.allNodes().RepairAll(ctx)
 			if err == nil && len(r.others) > 0 {
 				err = r.writeConfigFiles(ctx)
@@ -40,9 +40,9 @@ func (r *rollback) keepJava(ctx context.Context) error {
 		}},
 		{Name: "compare the lists of all nodes", Run: r.compareNodes},
 		{Name: "restore Java's scripts", Run: func(ctx context.Context) (string, error) {
-			r.warn(javahome.EnableDefaultAdmin(r.home))
+			r.warn(javahome.EnableDefaultAdmin(r.Home))
 			archived, err := r.archiveStore(ctx)
-			return "bin" + archived, errors.Join(err, machine.Uninstall(r.home))
+			return "bin" + archived, errors.Join(err, machine.Uninstall(r.Home))
 		}},
 	})
 }
@@ -56,11 +56,11 @@ func (r *rollback) compareNodes(ctx context.Context) (string, error) {
 	}
 	wait, cancel := progress.WithTimeout(ctx, verifyTimeout)
 	defer cancel()
-	services, err := handover.AwaitEqual(wait, r.client, r.self, nodes, java.RepairServices)
+	services, err := handover.AwaitEqual(wait, r.Client, r.Self, nodes, java.RepairServices)
 	switch {
 	case err == nil:
 		return fmt.Sprintf("%d services on %d nodes", services, len(nodes)), nil
-	case r.force && ctx.Err() == nil:
+	case r.Force && ctx.Err() == nil:
 		return "warning: " + err.Error(), nil
 	}
 	return "", fmt.Errorf("%w\nRestart the Java node that lists too much, which reloads its data, "+

@@ -6,6 +6,7 @@ import (
 	"time"
 
 	"nactor/internal/migrate/distro"
+	"nactor/internal/migrate/machine"
 	"nactor/internal/naming"
 	"nactor/test/harness/distrosim"
 	"nactor/test/harness/distrotest"
@@ -30,7 +31,8 @@ func TestCompareNodes(t *testing.T) {
 			in := distro.Instance{IP: "127.0.0.9", Port: 80, Cluster: naming.DefaultCluster, Ephemeral: ephemeral}
 			distrotest.Seed([]*distrotest.Node{owner}, map[naming.Key]distrotest.Service{key: {Instances: []distro.Instance{in}}})
 		}
-		r := &rollback{localNode: localNode{self: kept.Address, client: t.Client()}, others: []string{owner.Address}}
+		r := &rollback{localNode: newLocalNode(machine.Options{Client: t.Client()}), others: []string{owner.Address}}
+		r.Self = kept.Address
 
 		seed(true)
 		if _, err := r.compareNodes(t.Context()); err != nil || len(kept.Datums()[key]) != 1 {

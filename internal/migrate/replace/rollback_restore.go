@@ -43,19 +43,19 @@ func (r *rollback) handOver(ctx context.Context) (string, error) {
 // accepts before it leads, and expire the instances whose heartbeats go to other nodes.
 func (r *rollback) giveLeadToJava(ctx context.Context) (result string, err error) {
 	if r.javaLeads {
-		if err := javahome.RestoreMembers(r.home); err != nil {
+		if err := javahome.RestoreMembers(r.Home); err != nil {
 			return "", err
 		}
 		return "Java already leads", r.serve(ctx)
 	}
 	single := r.allNodes()
 	if err := wake.Retry(ctx, 500*time.Millisecond, func() error {
-		switches, err := r.client.Node(r.nactor[0]).Switches(ctx)
+		switches, err := r.Client.Node(r.nactor[0]).Switches(ctx)
 		if err != nil {
 			return err
 		}
 		pauseErr := r.java().PauseWith(ctx, switches, distro.RejectInstances)
-		introduceErr := single.Introduce(ctx, r.self, single.Nodes)
+		introduceErr := single.Introduce(ctx, r.Self, single.Nodes)
 		if err := errors.Join(pauseErr, introduceErr, r.mergeConfigs(ctx)); err != nil {
 			return err
 		}
@@ -63,7 +63,7 @@ func (r *rollback) giveLeadToJava(ctx context.Context) (result string, err error
 	}); err != nil {
 		return "", err
 	}
-	if err := javahome.RestoreMembers(r.home); err != nil {
+	if err := javahome.RestoreMembers(r.Home); err != nil {
 		return "", err
 	}
 	requested := false
@@ -80,7 +80,7 @@ func (r *rollback) giveLeadToJava(ctx context.Context) (result string, err error
 		}
 		// Reloading the member list erased the node's record of its own version. Report it again,
 		// or no node would recognize it as 1.x.
-		if err := single.Introduce(ctx, r.self, single.Nodes); err != nil {
+		if err := single.Introduce(ctx, r.Self, single.Nodes); err != nil {
 			return err
 		}
 		if err := r.java().CheckUp(ctx); err != nil {
@@ -138,12 +138,12 @@ func (r *rollback) serve(ctx context.Context) error {
 	return wake.Retry(ctx, 100*time.Millisecond, func() error {
 		var err error
 		if len(r.others) > 0 {
-			err = r.java().CopySwitchesFrom(ctx, r.client.Node(r.others[0])) // that node is paused too
+			err = r.java().CopySwitchesFrom(ctx, r.Client.Node(r.others[0])) // that node is paused too
 		} else {
 			err = r.java().Pause(ctx, distro.RejectNothing)
 		}
 		if err == nil {
-			_, err = r.clientFor(r.address()).Get(ctx, "/v1/ns/instance/list", url.Values{"serviceName": {"any"}})
+			_, err = r.clientFor(r.Address()).Get(ctx, "/v1/ns/instance/list", url.Values{"serviceName": {"any"}})
 		}
 		r.javaServes = err == nil
 		return err
@@ -153,7 +153,7 @@ func (r *rollback) serve(ctx context.Context) error {
 // writeConfigFiles ensures that the Java node has the content files of the configs that it
 // replicated from the others.
 func (r *rollback) writeConfigFiles(ctx context.Context) error {
-	if r.cfg.Storage != settings.Embedded {
+	if r.Config.Storage != settings.Embedded {
 		return nil // it reads them from the database
 	}
 	done := 0
@@ -164,7 +164,7 @@ func (r *rollback) writeConfigFiles(ctx context.Context) error {
 		if err != nil {
 			return err
 		}
-		if err := javahome.EnsureConfigFile(r.home, o.Config); err != nil {
+		if err := javahome.EnsureConfigFile(r.Home, o.Config); err != nil {
 			return err
 		}
 		done++
@@ -180,8 +180,8 @@ func (r *rollback) joinJava(ctx context.Context) (string, error) {
 	if r.javaServes {
 		return "already copied", wake.Retry(ctx, time.Second, repair)
 	}
-	if r.javaProc != nil { // an earlier run may have let it accept writes
-		if err := all.Drain(ctx, r.self); err != nil {
+	if r.JavaProc != nil { // an earlier run may have let it accept writes
+		if err := all.Drain(ctx, r.Self); err != nil {
 			return "", err
 		}
 	}
@@ -192,14 +192,14 @@ func (r *rollback) joinJava(ctx context.Context) (string, error) {
 	if err := wake.Retry(ctx, time.Second, func() error { return r.writeConfigFiles(ctx) }); err != nil {
 		return "", err
 	}
-	if err := javahome.RestoreMembers(r.home); err != nil {
+	if err := javahome.RestoreMembers(r.Home); err != nil {
 		return "", err
 	}
 	// Reloading the member list erases the node's record of its own version. Report it again, or no
 	// node would recognize it as 1.x.
-	settle := func() error { return cmp.Or(all.Introduce(ctx, r.self, []string{r.self}), all.CheckSettled(ctx)) }
+	settle := func() error { return cmp.Or(all.Introduce(ctx, r.Self, []string{r.Self}), all.CheckSettled(ctx)) }
 	compare := func() error {
-		_, err := handover.AwaitEqual(ctx, r.client, r.others[0], []string{r.self}, all.RepairServices)
+		_, err := handover.AwaitEqual(ctx, r.Client, r.others[0], []string{r.Self}, all.RepairServices)
 		return err
 	}
 	for _, step := range []func() error{settle, repair, compare, settle} {
@@ -214,18 +214,18 @@ func (r *rollback) joinJava(ctx context.Context) (string, error) {
 // about to forward to it. The result says for how long it has rejected that.
 func (r *rollback) enterRing(ctx context.Context) (string, error) {
 	all, listening := r.allNodes(), time.Now()
-	all.Client = new(*r.client)
+	all.Client = new(*r.Client)
 	all.Client.Timeout = restoreTimeout // most of these requests cannot be repeated
-	if err := all.Introduce(ctx, r.self, r.others); err != nil {
+	if err := all.Introduce(ctx, r.Self, r.others); err != nil {
 		return "", err
 	}
-	if err := all.JoinRaft(ctx, r.self); err != nil {
+	if err := all.JoinRaft(ctx, r.Self); err != nil {
 		return "", err
 	}
 	var accepting, storing time.Time
 	group, ctx := errgroup.WithContext(ctx)
 	group.Go(func() (err error) {
-		accepting, err = all.Join(ctx, r.self)
+		accepting, err = all.Join(ctx, r.Self)
 		return err
 	})
 	group.Go(func() error {
@@ -257,7 +257,7 @@ func (r *rollback) awaitSync(ctx context.Context) (string, error) {
 	if len(others) == 0 {
 		others = r.nactor
 	}
-	count, err := handover.AwaitEqual(ctx, r.client, r.self, others, r.allNodes().RepairServices)
+	count, err := handover.AwaitEqual(ctx, r.Client, r.Self, others, r.allNodes().RepairServices)
 	return fmt.Sprintf("%d services, the same as on %s", count, strings.Join(others, ", ")), err
 }
 

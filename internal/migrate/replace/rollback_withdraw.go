@@ -20,21 +20,21 @@ func (r *rollback) withdraw(ctx context.Context, pid int) error {
 		return fmt.Errorf("the Java node was not stopped, because it may have the only copy of some writes: "+
 			"run this command again soon: %w", err)
 	}
-	if r.defaultPassword && !isDown(ctx, r.self) {
-		fmt.Fprintf(r.out, "The Java node may still have its default password, so what was written there is discarded: "+
-			"%s/logs/config-trace.log names the configs.\n", r.home)
+	if r.defaultPassword && !isDown(ctx, r.Self) {
+		fmt.Fprintf(r.Out, "The Java node may still have its default password, so what was written there is discarded: "+
+			"%s/logs/config-trace.log names the configs.\n", r.Home)
 	}
 	return r.abandon(ctx, pid)
 }
 
 // drainJava passes the instances that the local Java node has accepted on to the other Java nodes.
 func (n *localNode) drainJava(ctx context.Context, all *handover.Cluster) error {
-	if len(all.Nodes) == 1 || isDown(ctx, n.self) {
+	if len(all.Nodes) == 1 || isDown(ctx, n.Self) {
 		return nil
 	}
 	wait, cancel := progress.WithTimeout(ctx, stallTimeout)
 	defer cancel()
-	if err := all.Drain(wait, n.self); err != nil && !isDown(ctx, n.self) {
+	if err := all.Drain(wait, n.Self); err != nil && !isDown(ctx, n.Self) {
 		return err
 	}
 	return nil
@@ -48,17 +48,17 @@ const rescuePasses = 50
 // cannot use it. It may leave the node suspended, so that it acknowledges nothing more: kill or thaw it.
 func (n *localNode) rescueConfigs(ctx context.Context) (nactorLeads bool) {
 	nactorLeads, _ = n.nactorLeads(ctx)
-	if !nactorLeads || n.cfg.Storage != settings.Embedded {
+	if !nactorLeads || n.Config.Storage != settings.Embedded {
 		return nactorLeads
 	}
 	nactor := n.otherNactorNodes()[0]
 	var late []configs.Key
 	var err error
 	for pass := range rescuePasses {
-		n.thawJava()
-		trace := javahome.TraceEnd(n.home)
+		n.ThawJava()
+		trace := javahome.TraceEnd(n.Home)
 		err = n.adminClient(nactor).setLead(ctx, "nactor")
-		_ = n.env.Signal(n.javaProc.PID, machine.Suspend) // it may have exited
+		_ = n.Env.Signal(n.JavaProc.PID, machine.Suspend) // it may have exited
 		if nactorLeads, _ = n.nactorLeads(ctx); !nactorLeads {
 			return false
 		}
@@ -68,7 +68,7 @@ func (n *localNode) rescueConfigs(ctx context.Context) (nactorLeads bool) {
 		}
 	}
 	if err != nil {
-		n.warn(fmt.Errorf("configs that were written to the Java node may be lost; %s/logs/config-trace.log names them: %w", n.home, err))
+		n.warn(fmt.Errorf("configs that were written to the Java node may be lost; %s/logs/config-trace.log names them: %w", n.Home, err))
 	}
 	var lines []string
 	if e, _ := n.upgradeStatus(ctx, nactor); e.Lead != nil && e.Lead.Handover != nil {

@@ -13,7 +13,7 @@ import (
 // useListedSource sends the command's server-to-server requests from this node's listed address, if
 // the machine would choose one that Nactor nodes reject. Java cannot be made to, so it warns.
 func (n *localNode) useListedSource(ctx context.Context) {
-	if n.client.HTTP != nil {
+	if n.Client.HTTP != nil {
 		return
 	}
 	s := handover.FindSource(ctx, n.members)
@@ -21,7 +21,7 @@ func (n *localNode) useListedSource(ctx context.Context) {
 		return
 	}
 	f := s.Finding()
-	fmt.Fprintf(n.out, "\nWarning: %s: %s\n", f.Found, f.Advice)
+	fmt.Fprintf(n.Out, "\nWarning: %s: %s\n", f.Found, f.Advice)
 	dialer := &net.Dialer{LocalAddr: &net.TCPAddr{IP: s.Listed.AsSlice()}}
-	n.client.HTTP = &http.Client{Transport: &http.Transport{DialContext: dialer.DialContext, MaxIdleConnsPerHost: 8, IdleConnTimeout: 30 * time.Second}}
+	n.Client.HTTP = &http.Client{Transport: &http.Transport{DialContext: dialer.DialContext, MaxIdleConnsPerHost: 8, IdleConnTimeout: 30 * time.Second}}
 }

@@ -10,6 +10,7 @@ import (
 
 	"nactor/internal/backup"
 	"nactor/internal/migrate/distro"
+	"nactor/internal/migrate/machine"
 	"nactor/internal/migrate/observer"
 	"nactor/internal/mixed"
 	"nactor/internal/settings"
@@ -22,7 +23,7 @@ import (
 
 // ArchiveStaleStore moves a member's store aside if Java has run in the home since, unless it is
 // still needed.
-func ArchiveStaleStore(ctx context.Context, cfg *settings.Config, env *Env, notify func(msg string)) error {
+func ArchiveStaleStore(ctx context.Context, cfg *settings.Config, env *machine.Env, notify func(msg string)) error {
 	written, isMember := env.StoreWritten(cfg.DataDir())
 	if !isMember || !distro.LastRan(cfg.Home).After(written) {
 		return nil
@@ -102,7 +103,7 @@ func (n *localNode) checkOldStore(ctx context.Context) error {
 	if !n.isMember() {
 		return nil
 	}
-	if err := checkStale(ctx, n.cfg, n.client); err != nil {
+	if err := checkStale(ctx, n.Config, n.Client); err != nil {
 		return fmt.Errorf("this home has the data of an earlier Nactor node, which is still needed (%w). To go on with that data, "+
 			"stop Java and run: %s", err, n.commandLine("replace", "", ""))
 	}
@@ -114,33 +115,31 @@ func (n *localNode) archiveStore(ctx context.Context) (result string, err error)
 	if err := n.checkOldStore(ctx); err != nil || !n.isMember() {
 		return "", err
 	}
-	dir, err := n.env.ArchiveData(n.cfg.DataDir())
+	dir, err := n.Env.ArchiveData(n.Config.DataDir())
 	return "; Nactor's earlier data is in " + dir, err
 }
 
 // isMember reports whether the home has the store of a cluster member.
 func (n *localNode) isMember() bool {
-	_, exists := n.env.StoreWritten(n.cfg.DataDir())
+	_, exists := n.Env.StoreWritten(n.Config.DataDir())
 	return exists
 }
 
 // abortDowngrade kills the local Java node if it was started by hand and has not got the lead. It
 // reports whether it did.
 func (n *localNode) abortDowngrade(ctx context.Context) (bool, error) {
-	if n.javaProc == nil || !n.isMember() || n.survey(ctx) != nil {
+	if n.JavaProc == nil || !n.isMember() || n.survey(ctx) != nil {
 		return false, nil
 	}
 	defer n.printLostDeletions()
-	defer n.thawJava()
+	defer n.ThawJava()
 	if nactorLeads := n.rescueConfigs(ctx); !nactorLeads {
 		return false, nil
 	}
-	if unit := n.javaProc.Unit; unit != "" {
-		return false, &UsageError{
-			fmt.Errorf("the Java node has not got the lead, and must start over: run systemctl stop %s, then this command again", unit),
-		}
+	if unit := n.JavaProc.Unit; unit != "" {
+		return false, machine.Usagef("the Java node has not got the lead, and must start over: run systemctl stop %s, then this command again", unit)
 	}
-	if err := errors.Join(n.javaProc.Command.Save(n.home), n.killJava(ctx)); err != nil {
+	if err := errors.Join(n.JavaProc.Command.Save(n.Home), n.KillJava(ctx)); err != nil {
 		return false, fmt.Errorf("abort the manual downgrade: %w", err)
 	}
 	return true, nil

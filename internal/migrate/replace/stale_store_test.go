@@ -12,6 +12,7 @@ import (
 	"time"
 
 	"nactor/internal/migrate/distro"
+	"nactor/internal/migrate/machine"
 	"nactor/internal/migrate/observer"
 	"nactor/internal/settings"
 	"nactor/test/harness/distrosim"
@@ -69,7 +70,7 @@ func TestArchiveStaleStore(t *testing.T) {
 				t.Fatal(err)
 			}
 			archived := false
-			env := &Env{
+			env := &machine.Env{
 				StoreWritten: func(string) (time.Time, bool) { return javaRan.Add(tt.written), true },
 				ArchiveData:  func(string) (string, error) { archived = true; return "", nil },
 			}

@@ -18,3 +18,6 @@ func retryWhileProgressing(ctx context.Context, try func(context.Context) error)
 	defer cancel()
 	return wake.Retry(ctx, time.Second, func() error { return try(ctx) })
 }
+
+// stopTimeout limits the graceful shutdown of a server.
+const stopTimeout = 30 * time.Second

@@ -11,6 +11,7 @@ import (
 	"nactor/internal/migrate/distro"
 	"nactor/internal/migrate/handover"
 	"nactor/internal/migrate/javahome"
+	"nactor/internal/migrate/machine"
 	"nactor/internal/naming/switchover"
 	"nactor/internal/progress"
 	"nactor/internal/settings"
@@ -18,10 +19,10 @@ import (
 
 // CheckStop returns an error if the Nactor node of a home must keep running, because the Java nodes of
 // its cluster need it.
-func CheckStop(ctx context.Context, o Options) error {
+func CheckStop(ctx context.Context, o machine.Options) error {
 	o.Storage = string(settings.Embedded) // it does not matter here, and needs no settings
 	n := newLocalNode(o)
-	if n.force {
+	if n.Force {
 		return nil
 	}
 	if found, err := n.seesJava(ctx); err != nil {
@@ -29,7 +30,7 @@ func CheckStop(ctx context.Context, o Options) error {
 	} else if !found {
 		return nil
 	}
-	ctx = progress.Sample(ctx, 5*time.Second, func(s progress.Status) { fmt.Fprintln(n.out, s) })
+	ctx = progress.Sample(ctx, 5*time.Second, func(s progress.Status) { fmt.Fprintln(n.Out, s) })
 	if err := n.checkJavaHasAll(ctx); err != nil {
 		return err
 	}
@@ -43,14 +44,14 @@ func CheckStop(ctx context.Context, o Options) error {
 // the server does not tell, it returns an error only if a Java node runs. A server that does not listen
 // serves nobody, and may be stopped.
 func (n *localNode) seesJava(ctx context.Context) (_ bool, err error) {
-	if n.home, err = settings.FindHome(n.home); err != nil {
+	if n.Home, err = settings.FindHome(n.Home); err != nil {
 		return false, nil
 	}
-	address, err := n.env.ServerAddress((&settings.Config{Home: n.home}).DataDir())
+	address, err := n.Env.ServerAddress((&settings.Config{Home: n.Home}).DataDir())
 	if err != nil {
 		return false, nil
 	}
-	if err := n.loadSettings(); err != nil {
+	if err := n.LoadSettings(); err != nil {
 		if n.findsJava(ctx) {
 			return true, err
 		}
@@ -69,12 +70,12 @@ func (n *localNode) seesJava(ctx context.Context) (_ bool, err error) {
 // findsJava reports whether Java has run in the home, and runs at a listed address. It asks the raft
 // ports, which needs neither settings nor a login.
 func (n *localNode) findsJava(ctx context.Context) bool {
-	if !distro.HasStore(n.home) {
+	if !distro.HasStore(n.Home) {
 		return false
 	}
-	members := javahome.Members(n.home)
-	if n.cfg != nil {
-		for _, peer := range n.cfg.Peers {
+	members := javahome.Members(n.Home)
+	if n.Config != nil {
+		for _, peer := range n.Config.Peers {
 			members = append(members, peer.String())
 		}
 	}
@@ -89,5 +90,5 @@ func (n *localNode) checkJavaQuorum(ctx context.Context) error {
 	}
 	ctx, cancel := context.WithTimeout(ctx, 2*settleTimeout) // enough for an election
 	defer cancel()
-	return n.javaCluster().CheckQuorumWithout(ctx, n.self, slices.Concat(java, n.otherNactorNodes()))
+	return n.javaCluster().CheckQuorumWithout(ctx, n.Self, slices.Concat(java, n.otherNactorNodes()))
 }

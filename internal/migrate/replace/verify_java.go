@@ -24,8 +24,8 @@ func (n *localNode) checkJavaHasAll(ctx context.Context) error {
 	switch {
 	case err == nil || ctx.Err() != nil:
 		return err
-	case n.force:
-		fmt.Fprintf(n.out, "\nWarning: the Java nodes may lack data of this node: %v\n", err)
+	case n.Force:
+		fmt.Fprintf(n.Out, "\nWarning: the Java nodes may lack data of this node: %v\n", err)
 		return nil
 	}
 	return fmt.Errorf("the Java nodes may lack data of this node, so it keeps running: %w\nTo stop it regardless, add --force", err)
@@ -37,8 +37,8 @@ func (n *localNode) compareWithJava(ctx context.Context) error {
 	}
 	java := handover.JavaNodes(n.members)
 	// A node that is not ready has nothing that a ready one lacks.
-	reference := n.self
-	ready := slices.ContainsFunc(n.members, func(m handover.Member) bool { return m.Address == n.self && m.Problem == "" })
+	reference := n.Self
+	ready := slices.ContainsFunc(n.members, func(m handover.Member) bool { return m.Address == n.Self && m.Problem == "" })
 	if others := n.otherNactorNodes(); !ready && len(others) > 0 {
 		reference = others[0]
 	}
@@ -64,7 +64,7 @@ func (n *localNode) compareWithJava(ctx context.Context) error {
 	}
 	wait, cancel = progress.WithTimeout(ctx, verifyTimeout)
 	defer cancel()
-	if _, err := handover.AwaitEqual(wait, n.client, reference, java, nil); err != nil {
+	if _, err := handover.AwaitEqual(wait, n.Client, reference, java, nil); err != nil {
 		return fmt.Errorf("%w. Run nactor upgrade return on the machine of that Java node, "+
 			"and register again or delete what it still lacks", err)
 	}

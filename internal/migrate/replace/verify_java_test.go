@@ -13,6 +13,7 @@ import (
 	"time"
 
 	"nactor/internal/migrate/distro"
+	"nactor/internal/migrate/machine"
 	api "nactor/internal/nacosclient"
 	"nactor/internal/naming"
 	"nactor/internal/settings"
@@ -59,13 +60,15 @@ func TestCheckJavaHasAll(t *testing.T) {
 				fmt.Fprintf(w, `{"lead":{"by":%q}}`, tt.lead)
 			})
 			nactor := t.Serve(mux)
-			n := &localNode{
-				self: nactor, home: t.TempDir(), client: t.Client(), cfg: &settings.Config{}, out: io.Discard, force: tt.force,
-				env: &Env{SavedToken: func(string) string { return "" }, Explain: func(_ *api.Client, err error) error { return err }},
-			}
-			ip, port, _ := net.SplitHostPort(n.self)
-			n.cfg.IP = ip
-			n.cfg.Port, _ = strconv.Atoi(port)
+			n := newLocalNode(machine.Options{
+				Home: t.TempDir(), Client: t.Client(), Out: io.Discard, Force: tt.force,
+				Env: &machine.Env{SavedToken: func(string) string { return "" }, Explain: func(_ *api.Client, err error) error { return err }},
+			})
+			n.Self = nactor
+			n.Config = &settings.Config{}
+			ip, port, _ := net.SplitHostPort(n.Self)
+			n.Config.IP = ip
+			n.Config.Port, _ = strconv.Atoi(port)
 			err := n.checkJavaHasAll(t.Context())
 			if tt.want == "" && err != nil || tt.want != "" && (err == nil || !strings.Contains(err.Error(), tt.want)) {
 				t.Errorf("%+v: got %v", tt, err)

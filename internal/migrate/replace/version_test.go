@@ -33,8 +33,8 @@ func TestCommandsCheckTheVersionFirst(t *testing.T) {
 			t.Errorf("%s: got %v, want %s", command, err, want)
 		}
 	}
-	expectRefusal("replace", Replace(t.Context(), h.Options, "", false))
-	expectRefusal("return", Rollback(t.Context(), h.Options, ""))
+	expectRefusal("replace", Replace(t.Context(), h.Options, false))
+	expectRefusal("return", Rollback(t.Context(), h.Options))
 	expectRefusal("stop", Stop(t.Context(), h.Options))
 	if h.java == nil {
 		t.Fatal("a command has stopped Java")
@@ -44,5 +44,5 @@ func TestCommandsCheckTheVersionFirst(t *testing.T) {
 	if err := Stop(t.Context(), h.Options); err != nil || h.java != nil {
 		t.Fatalf("stop --force: got %v, want Java to stop", err)
 	}
-	expectRefusal("replace, while a member still runs", Replace(t.Context(), h.Options, "", false))
+	expectRefusal("replace, while a member still runs", Replace(t.Context(), h.Options, false))
 }

@@ -23,7 +23,6 @@ import (
 	"nactor/internal/migrate/distro"
 	"nactor/internal/migrate/handover"
 	"nactor/internal/migrate/machine"
-	"nactor/internal/migrate/replace"
 	api "nactor/internal/nacosclient"
 	"nactor/internal/nacosclient/admin"
 	"nactor/internal/progress"
@@ -122,7 +121,7 @@ func inspectHome(home string, findJava func(home string) (*machine.Process, erro
 	if err != nil && !unreadable {
 		return h, err
 	}
-	resolved, err := replace.ResolveSettings(home, java, quorum.IsMember(homedir.DataDir(home)))
+	resolved, err := machine.ResolveSettings(home, java, quorum.IsMember(homedir.DataDir(home)))
 	if err != nil {
 		return h, err
 	}

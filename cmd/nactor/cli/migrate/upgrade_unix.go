@@ -33,7 +33,7 @@ import (
 )
 
 func upgradeReplaceCommand() *cobra.Command {
-	var o replace.Options
+	var o machine.Options
 	var identity identityFlag
 	var together cutover.Options
 	var skipCopy bool
@@ -56,15 +56,15 @@ roll back.`,
 		Example: `  nactor upgrade replace --home /opt/nacos`,
 		Args:    cobra.NoArgs,
 		RunE: func(cmd *cobra.Command, _ []string) error {
-			return runProcedure(cmd, &identity, o, func(ctx context.Context, o replace.Options) error {
-				return byVersion(ctx, cmd, o, together, cutover.Replace, func() error { return replace.Replace(ctx, o, together.Restart, skipCopy) })
+			return runProcedure(cmd, &identity, o, func(ctx context.Context, o machine.Options) error {
+				return byVersion(ctx, cmd, o, together, cutover.Replace, func() error { return replace.Replace(ctx, o, skipCopy) })
 			})
 		},
 	}
 	f := c.Flags()
 	f.StringVar(&o.Home, "home", "", "home `directory` of the Java node (default: the one that contains target/nactor)")
 	f.StringVarP(&o.Storage, "storage", "p", "", "storage `type`: embedded or external (default: same as the Java node)")
-	f.StringVar(&together.Restart, "restart", "", "`command` that restarts the node, if systemd manages it")
+	f.StringVar(&o.RestartCommand, "restart", "", "`command` that restarts the node, if systemd manages it")
 	f.BoolVar(&skipCopy, "skip-copy", false, "continue even if configs and users cannot be read from the last Java node")
 	f.BoolVar(&o.Force, "force", false, "stop the node even if the other nodes may lack some of its data,\nor a setting or feature cannot be carried over")
 	addYesFlag(c, &together)
@@ -76,7 +76,7 @@ roll back.`,
 const exitNotRunning = 255
 
 func upgradeStopCommand() *cobra.Command {
-	var o replace.Options
+	var o machine.Options
 	var identity identityFlag
 	c := &cobra.Command{
 		Use:   "stop",
@@ -106,7 +106,7 @@ Exits with 255 if no Java node is running there.`,
 
 // upgradeCheckStopCommand is run by bin/shutdown.sh before it stops a Nactor node.
 func upgradeCheckStopCommand() *cobra.Command {
-	var o replace.Options
+	var o machine.Options
 	var identity identityFlag
 	c := &cobra.Command{
 		Use:    "check-stop",
@@ -121,7 +121,7 @@ func upgradeCheckStopCommand() *cobra.Command {
 }
 
 func upgradeReturnCommand() *cobra.Command {
-	var o replace.Options
+	var o machine.Options
 	var identity identityFlag
 	var together cutover.Options
 	c := &cobra.Command{
@@ -144,12 +144,12 @@ It is safe to interrupt; run it again to resume.`,
 		Example: `  nactor upgrade return --home /opt/nacos`,
 		Args:    cobra.NoArgs,
 		RunE: func(cmd *cobra.Command, _ []string) error {
-			return runProcedure(cmd, &identity, o, func(ctx context.Context, o replace.Options) error {
+			return runProcedure(cmd, &identity, o, func(ctx context.Context, o machine.Options) error {
 				return byVersion(ctx, cmd, o, together, cutover.Return, func() error {
-					if together.Restart != "" {
+					if o.RestartCommand != "" {
 						return exit.With(exit.Usage, errors.New("--restart is for Nacos 2.x and 3.x: to return a node of 1.x, use --stop"))
 					}
-					return replace.Rollback(ctx, o, together.Stop)
+					return replace.Rollback(ctx, o)
 				})
 			})
 		},
@@ -157,8 +157,8 @@ It is safe to interrupt; run it again to resume.`,
 	f := c.Flags()
 	f.StringVar(&o.Home, "home", "", "home `directory` of the node (default: the one that contains target/nactor)")
 	f.StringVarP(&o.Storage, "storage", "p", "", "storage `type` of the Java node: embedded or external (default: as before)")
-	f.StringVar(&together.Stop, "stop", "", "`command` that stops Nactor, if systemd manages it")
-	f.StringVar(&together.Restart, "restart", "", "`command` that restarts the node, if systemd manages it (Nacos 2.x and 3.x)")
+	f.StringVar(&o.StopCommand, "stop", "", "`command` that stops Nactor, if systemd manages it")
+	f.StringVar(&o.RestartCommand, "restart", "", "`command` that restarts the node, if systemd manages it (Nacos 2.x and 3.x)")
 	addYesFlag(c, &together)
 	f.BoolVar(&o.Force, "force", false, "stop Nactor even if the other nodes may lack some of its data, or Java may not start;\n"+
 		"also discards your edits of the addresses and secrets that were carried over from Java")
@@ -166,7 +166,7 @@ It is safe to interrupt; run it again to resume.`,
 	return c
 }
 
-func addForceFlag(c *cobra.Command, o *replace.Options) {
+func addForceFlag(c *cobra.Command, o *machine.Options) {
 	c.Flags().BoolVar(&o.Force, "force", false, "stop the node even if the other nodes may lack some of its data,\nor a setting cannot be carried over")
 }
 
@@ -176,16 +176,15 @@ func addYesFlag(c *cobra.Command, o *cutover.Options) {
 
 // byVersion runs a cutover for a later Nacos, and otherwise nodeByNode.
 func byVersion(
-	ctx context.Context, cmd *cobra.Command, common replace.Options, o cutover.Options,
+	ctx context.Context, cmd *cobra.Command, common machine.Options, o cutover.Options,
 	together func(context.Context, cutover.Options) error, nodeByNode func() error,
 ) (err error) {
-	if o.Machine, err = replace.OpenMachine(common); err != nil {
+	if o.Machine, err = machine.Open(common); err != nil {
 		return err
 	}
-	if !cutover.Applies(ctx, o.Machine) {
+	if !cutover.Begun(o.Home) && !replace.RunsLaterNacos(ctx, o.Machine) {
 		return nodeByNode()
 	}
-	o.Options = common
 	o.In = cmd.InOrStdin()
 	o.Release = api.UserAgent
 	o.Unsupported = checkUnsupported
@@ -196,10 +195,10 @@ func byVersion(
 func runProcedure(
 	cmd *cobra.Command,
 	identity *identityFlag,
-	o replace.Options,
-	run func(context.Context, replace.Options) error,
+	o machine.Options,
+	run func(context.Context, machine.Options) error,
 ) (err error) {
-	if o.Java, err = identity.client(); err != nil {
+	if o.Client, err = identity.client(); err != nil {
 		return err
 	}
 	o.Out, o.Env = cmd.OutOrStdout(), ReplaceEnv
@@ -209,14 +208,14 @@ func runProcedure(
 	ctx, stop := cli.Interruptible(cmd.Context())
 	defer stop()
 	err = run(ctx, o)
-	if _, ok := errors.AsType[*replace.UsageError](err); ok {
+	if _, ok := errors.AsType[*machine.UsageError](err); ok {
 		return exit.With(exit.Usage, err)
 	}
 	return err
 }
 
 // ReplaceEnv is what the procedures get on a real machine.
-var ReplaceEnv = &replace.Env{
+var ReplaceEnv = &machine.Env{
 	CheckSettings: func(cfg *settings.Config) error { return cmp.Or(server.CheckRequired(cfg), node.CheckKey(cfg)) },
 	CanJoin: func(ctx context.Context, cfg *settings.Config, nodes []string) error {
 		return cmp.Or(node.CheckDataDir(cfg), node.Check(ctx, cfg, nodes))
@@ -268,7 +267,7 @@ func removeMember(ctx context.Context, via *api.Client, member string) (retry bo
 // SucceedJava waits until a Java node running in the same home has released its ports. It then installs
 // the store of a cutover, or archives the one that a Nactor node had before Java.
 func SucceedJava(ctx context.Context, cfg *settings.Config, log func(text string)) error {
-	if err := replace.AwaitPorts(ctx, cfg, node.CheckKey, log); err != nil {
+	if err := machine.AwaitPorts(ctx, cfg, node.CheckKey, log); err != nil {
 		return err
 	}
 	if err := cutover.Install(ctx, cfg); err != nil || cfg.Mode != settings.Cluster {

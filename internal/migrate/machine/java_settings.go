@@ -1,4 +1,4 @@
-package replace
+package machine
 
 import (
 	"errors"
@@ -9,7 +9,6 @@ import (
 
 	"nactor/internal/finding"
 	"nactor/internal/migrate/javahome"
-	"nactor/internal/migrate/machine"
 	"nactor/internal/settings"
 )
 
@@ -17,21 +16,21 @@ import (
 type JavaSettings struct {
 	*settings.Takeover
 	home       string
-	java       machine.Process
+	java       Process
 	unwritable error // why the file cannot be changed
 }
 
 // ResolveSettings resolves the settings of the Java node of a home, and changes nothing. java is nil
 // if it has stopped. The result is nil if its command is unknown, or if Nactor has taken over: then
 // the file has the settings, with the operator's later edits.
-func ResolveSettings(home string, java *machine.Process, hasStore bool) (*JavaSettings, error) {
+func ResolveSettings(home string, java *Process, hasStore bool) (*JavaSettings, error) {
 	runsWithoutUnit := java != nil && java.Unit == "" // once Java has stopped, its unit may be what runs this command
 	if java == nil {
-		c, known := machine.LastCommand(home)
-		if !known || hasStore || machine.HasCarriedSettings(home) {
+		c, known := LastCommand(home)
+		if !known || hasStore || HasCarriedSettings(home) {
 			return nil, nil
 		}
-		java = &machine.Process{UID: os.Geteuid(), Command: c}
+		java = &Process{UID: os.Geteuid(), Command: c}
 	}
 	lasting := os.Environ()
 	if java.Unit != "" || java.Partial { // this shell's variables cannot be compared with unknown ones
@@ -43,7 +42,7 @@ func ResolveSettings(home string, java *machine.Process, hasStore bool) (*JavaSe
 	}
 	s := &JavaSettings{Takeover: t, home: home, java: *java}
 	if len(t.Changes) > 0 {
-		s.unwritable = machine.CheckSettingsWritable(home)
+		s.unwritable = CheckSettingsWritable(home)
 	}
 	if s.unwritable != nil && runsWithoutUnit { // a restart has the container's variables, but not this shell's
 		restarted, err := settings.PlanTakeover(home, java.Command.Java(), java.InitEnv)
@@ -74,7 +73,7 @@ func (s *JavaSettings) Findings() (all []finding.Finding) {
 	list := listChanges(s.Changes)
 	switch {
 	case s.java.Partial:
-		add(false, "Java's environment was not checked, because it cannot be read", "run this as user "+userName(s.java.UID)+", with Java's group")
+		add(false, "Java's environment was not checked, because it cannot be read", "run this as user "+UserName(s.java.UID)+", with Java's group")
 	case s.unwritable != nil && slices.ContainsFunc(s.Lost, settings.Change.Critical):
 		add(true, fmt.Sprintf("conf/application.properties cannot be changed (%v), so a restart could lose %s", s.unwritable, listChanges(s.Lost)),
 			"put Java's values into that file, or make it a file of this home that this user can replace")
@@ -102,34 +101,35 @@ func listChanges(changes []settings.Change) string {
 	return strings.Join(names, ", ")
 }
 
-// resolveSettings sets n.javaSettings.
-func (n *localNode) resolveSettings() (err error) {
-	_, hasStore := n.env.StoreWritten((&settings.Config{Home: n.home}).DataDir())
-	n.javaSettings, err = ResolveSettings(n.home, n.javaProc, hasStore)
+// ResolveSettings resolves the settings of the Java node, for the new server to inherit.
+func (m *Machine) ResolveSettings() (err error) {
+	_, hasStore := m.Env.StoreWritten((&settings.Config{Home: m.Home}).DataDir())
+	m.javaSettings, err = ResolveSettings(m.Home, m.JavaProc, hasStore)
 	return invalidSettings(err)
 }
 
-// checkJavaSettings prints the findings, and returns an error if one of them stops the replacement.
-func (n *localNode) checkJavaSettings(force bool) error {
-	if n.javaSettings == nil {
+// CheckJavaSettings prints the findings, and returns an error if one of them stops the replacement.
+func (m *Machine) CheckJavaSettings(force bool) error {
+	if m.javaSettings == nil {
 		return nil
 	}
-	findings := n.javaSettings.Findings()
-	_ = n.env.PrintFindings(n.out, findings) // the command survives a closed output
-	if !force && hasBlocker(findings) {
+	findings := m.javaSettings.Findings()
+	isBlocker := func(f finding.Finding) bool { return f.Level == finding.Blocker }
+	_ = m.Env.PrintFindings(m.Out, findings) // the command survives a closed output
+	if !force && slices.ContainsFunc(findings, isBlocker) {
 		return errors.New("a setting of Java that decides data, addresses or security cannot be carried over, so nothing was changed: " +
 			"fix it as shown after the arrow. --force goes on without it, and also if the other nodes may lack data")
 	}
 	return nil
 }
 
-// checkEdits returns an error if a rollback would undo an edit that matters, such as a new database password.
-func (n *localNode) checkEdits() error {
-	c, err := machine.LoadCommand(n.home)
-	if err != nil || n.force || n.javaProc != nil || !machine.HasCarriedSettings(n.home) {
+// CheckEdits returns an error if a rollback would undo an edit that matters, such as a new database password.
+func (m *Machine) CheckEdits() error {
+	c, err := LoadCommand(m.Home)
+	if err != nil || m.Force || m.JavaProc != nil || !HasCarriedSettings(m.Home) {
 		return nil
 	}
-	t, err := settings.PlanTakeover(n.home, c.Java(), nil)
+	t, err := settings.PlanTakeover(m.Home, c.Java(), nil)
 	if err != nil {
 		return err
 	}
@@ -147,13 +147,9 @@ func (n *localNode) checkEdits() error {
 		"--force discards the edit, and also goes on if the other nodes may lack data", strings.Join(edited, ", "))
 }
 
-func hasBlocker(findings []finding.Finding) bool {
-	return slices.ContainsFunc(findings, func(f finding.Finding) bool { return f.Level == finding.Blocker })
-}
-
-// carrySettings writes Java's settings to the file, and saves its command for a rollback. It is idempotent.
-func (n *localNode) carrySettings() error {
-	s := n.javaSettings
+// CarrySettings writes Java's settings to the file, and saves its command for a rollback. It is idempotent.
+func (m *Machine) CarrySettings() error {
+	s := m.javaSettings
 	if s == nil {
 		return nil
 	}
@@ -163,13 +159,13 @@ func (n *localNode) carrySettings() error {
 	}
 	if s.unwritable != nil {
 		c.Resolved = nil // later commands still need them
-	} else if err := machine.CarrySettings(n.home, s.Changes, s.java.UID); err != nil {
+	} else if err := CarrySettings(m.Home, s.Changes, s.java.UID); err != nil {
 		return fmt.Errorf("carry over Java's settings; to do without, put its values into the file yourself: %w", err)
 	}
-	if c.Standalone() && !n.standalone { // only a cutover has a rollback, and the file would suggest a cluster
+	if c.Standalone() && !m.Standalone { // only a cutover has a rollback, and the file would suggest a cluster
 		return nil
 	}
-	return c.SaveFor(n.home, s.java.UID)
+	return c.SaveFor(m.Home, s.java.UID)
 }
 
 // unwritten returns the settings that the file could not take, as variables.
@@ -186,7 +182,7 @@ func (s *JavaSettings) unwritten() (env []string) {
 }
 
 // serverOptions returns the options of the server that succeeds a Java node.
-func serverOptions(home string, c machine.Command, pending []settings.Change) settings.Options {
+func serverOptions(home string, c Command, pending []settings.Change) settings.Options {
 	inherited := slices.DeleteFunc(slices.Clone(c.Env), func(variable string) bool {
 		name, _, _ := strings.Cut(variable, "=")
 		return slices.Contains(c.Resolved, name)
@@ -198,7 +194,7 @@ func serverOptions(home string, c machine.Command, pending []settings.Change) se
 		Environ: slices.Concat(inherited, os.Environ()),
 		Changes: pending,
 	}
-	if len(pending) == 0 && machine.HasCarriedSettings(home) {
+	if len(pending) == 0 && HasCarriedSettings(home) {
 		return o
 	}
 	if c.Embedded() {
@@ -208,4 +204,12 @@ func serverOptions(home string, c machine.Command, pending []settings.Change) se
 		o.Set = append(o.Set, "nacos.functionMode="+f)
 	}
 	return o
+}
+
+// ResolveRestoredSettings resolves Java's settings although Nactor has a store, because a return has
+// taken them out of the file.
+func (m *Machine) ResolveRestoredSettings() {
+	var err error
+	m.javaSettings, err = ResolveSettings(m.Home, m.JavaProc, false)
+	m.settingsErr = invalidSettings(err)
 }

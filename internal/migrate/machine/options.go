@@ -1,7 +1,8 @@
-package replace
+package machine
 
 import (
 	"context"
+	"fmt"
 	"io"
 	"syscall"
 	"time"
@@ -9,19 +10,22 @@ import (
 	"nactor/internal/auth"
 	"nactor/internal/finding"
 	"nactor/internal/migrate/distro"
-	"nactor/internal/migrate/machine"
 	api "nactor/internal/nacosclient"
 	"nactor/internal/settings"
 )
 
-// Options are common to [Replace] and [Rollback].
+// Options are what the operator has told a command of nactor upgrade.
 type Options struct {
-	Home    string         // defaults to the home of this binary
+	Home    string         // defaults to the home of this binary; a [Machine] has its absolute path
 	Storage string         // defaults to the Java node's storage mode
-	Java    *distro.Client // its identity and token are set from the home
+	Client  *distro.Client // its identity and token are set from the home
 	Out     io.Writer      // progress output for the operator
 	Env     *Env
-	Force   bool // stop a node even if the other nodes cannot be verified to have its data
+	Force   bool // go on although a check has failed
+
+	// Shell commands for a home that systemd manages, or "".
+	RestartCommand string // stops the server, and starts whatever is installed in the home
+	StopCommand    string // stops Nactor
 }
 
 // Env provides what the procedures need from the server and the other commands. All fields are
@@ -36,14 +40,14 @@ type Env struct {
 	// key.
 	OperatorKey func(*settings.Config) (auth.Secret, error)
 
-	// The processes of this machine: [machine.FindJava], [machine.Install], [machine.Start] and [syscall.Kill].
-	FindJava func(home string) (*machine.Process, error)
+	// The processes of this machine: [FindJava], [Install], [Start] and [syscall.Kill].
+	FindJava func(home string) (*Process, error)
 	Install  func(home string) (summary string, err error)
-	Start    func(home string, c machine.Command) (pid int, exited <-chan error, err error)
+	Start    func(home string, c Command) (pid int, exited <-chan error, err error)
 	Signal   func(pid int, s syscall.Signal) error
 
-	// CheckJava is [machine.Command.CheckFiles].
-	CheckJava func(machine.Command) error
+	// CheckJava is [Command.CheckFiles].
+	CheckJava func(Command) error
 
 	// RunningServer returns the PID and address of the Nactor server. pid is 0 if none is running.
 	RunningServer func(dir string) (pid int, address string, err error)
@@ -78,3 +82,6 @@ type UsageError struct{ Err error }
 
 func (e *UsageError) Error() string { return e.Err.Error() }
 func (e *UsageError) Unwrap() error { return e.Err }
+
+// Usagef formats a [UsageError].
+func Usagef(format string, args ...any) error { return &UsageError{fmt.Errorf(format, args...)} }

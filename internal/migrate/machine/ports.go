@@ -1,4 +1,4 @@
-package replace
+package machine
 
 import (
 	"context"
@@ -8,7 +8,6 @@ import (
 	"syscall"
 	"time"
 
-	"nactor/internal/migrate/machine"
 	"nactor/internal/settings"
 	"nactor/internal/sys/errno"
 	"nactor/internal/sys/network"
@@ -22,7 +21,7 @@ const portPollInterval = 5 * time.Millisecond
 // started in that home can replace it. It returns immediately if there is no Java node, or if check
 // rejects the settings.
 func AwaitPorts(ctx context.Context, cfg *settings.Config, check func(*settings.Config) error, notify func(msg string)) error {
-	java, err := machine.FindJava(cfg.Home)
+	java, err := FindJava(cfg.Home)
 	if err != nil || java == nil {
 		return err
 	}
@@ -42,7 +41,7 @@ func AwaitFreePorts(ctx context.Context, cfg *settings.Config, waiting func()) e
 	}
 	notified := false
 	for t := time.NewTicker(portPollInterval); ; {
-		busyPort, err := portInUse(ctx, cfg.BindAddress, ports)
+		busyPort, err := PortInUse(ctx, cfg.BindAddress, ports)
 		if err != nil || busyPort == 0 {
 			return err
 		}
@@ -59,8 +58,8 @@ func AwaitFreePorts(ctx context.Context, cfg *settings.Config, waiting func()) e
 	}
 }
 
-// portInUse returns the first of ports that is in use, or 0 if all are free.
-func portInUse(ctx context.Context, host string, ports []int) (int, error) {
+// PortInUse returns the first of ports that is in use, or 0 if all are free.
+func PortInUse(ctx context.Context, host string, ports []int) (int, error) {
 	for _, port := range ports {
 		l, err := network.Of(ctx).Listen(net.JoinHostPort(host, strconv.Itoa(port)))
 		if errno.Is(err, syscall.EADDRINUSE) {

@@ -1,0 +1,61 @@
+package machine
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"syscall"
+	"time"
+
+	"nactor/internal/sys/wake"
+)
+
+// stopTimeout limits the wait for a server to exit. It is twice what a graceful shutdown may take.
+const stopTimeout = time.Minute
+
+// ThawJava lets a suspended Java node continue. A killed command may have left it so.
+func (m *Machine) ThawJava() {
+	if m.JavaProc != nil {
+		_ = m.Env.Signal(m.JavaProc.PID, Continue) // it may have exited
+	}
+}
+
+// KillJava kills the Java node and waits for it to exit.
+func (m *Machine) KillJava(ctx context.Context) error { return m.SignalJava(ctx, syscall.SIGKILL) }
+
+// SignalJava sends a signal to the Java node and waits for it to exit.
+func (m *Machine) SignalJava(ctx context.Context, signal syscall.Signal) error {
+	if err := m.Env.Signal(m.JavaProc.PID, signal); err != nil && !errors.Is(err, syscall.ESRCH) {
+		return err
+	}
+	return m.AwaitJavaExit(ctx)
+}
+
+// AwaitJavaExit waits until no Java node runs in the home.
+func (m *Machine) AwaitJavaExit(ctx context.Context) error {
+	m.JavaProc = nil
+	wait, cancel := context.WithTimeout(ctx, stopTimeout)
+	defer cancel()
+	return wake.Retry(wait, 50*time.Millisecond, func() error {
+		java, err := m.Env.FindJava(m.Home)
+		if java != nil {
+			err = fmt.Errorf("process %d has not exited", java.PID)
+		}
+		return err
+	})
+}
+
+// StopNactor sends SIGTERM to the Nactor server and waits for it to exit.
+func (m *Machine) StopNactor(ctx context.Context, pid int) error {
+	if err := m.Env.Signal(pid, syscall.SIGTERM); err != nil && !errors.Is(err, syscall.ESRCH) {
+		return err
+	}
+	wait, cancel := context.WithTimeout(ctx, stopTimeout)
+	defer cancel()
+	return wake.Retry(wait, 20*time.Millisecond, func() error {
+		if running, _, err := m.Env.RunningServer(m.Config.DataDir()); err != nil || running == pid {
+			return errors.Join(err, fmt.Errorf("process %d is still running", pid))
+		}
+		return nil
+	})
+}
