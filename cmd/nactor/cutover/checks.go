@@ -8,7 +8,6 @@ import (
 	"fmt"
 	"net/url"
 	"os"
-	"os/exec"
 	"slices"
 	"strings"
 	"time"
@@ -32,22 +31,6 @@ func CheckProcess(java *machine.Process) error {
 		return machine.Usagef("this Nacos runs in a container, which would end with Java, or come back with it: %s", bridgeAdvice)
 	case java.Command.Embedded():
 		return errEmbedded
-	}
-	return nil
-}
-
-// checkUnit returns an error unless the operator's command makes a systemd unit run the home's scripts.
-func (c *command) checkUnit(ctx context.Context, unit string) error {
-	if unit == "" {
-		return nil
-	}
-	if c.RestartCommand == "" {
-		return machine.Usagef("systemd manages this node: add --restart 'systemctl restart %s'", unit)
-	}
-	start, err := exec.CommandContext(ctx, "systemctl", "show", "--property=ExecStart", unit).Output()
-	if err == nil && !bytes.Contains(start, []byte("startup.sh")) && !c.Force {
-		return machine.Usagef("%s does not run bin/startup.sh, so it would start the same server again: give it Type=forking and that script, "+
-			"and restart it. If its command runs the script, add --force", unit)
 	}
 	return nil
 }

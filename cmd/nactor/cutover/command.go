@@ -69,6 +69,9 @@ type command struct {
 
 	// plan is the home's stored plan, as this command has last read or written it.
 	plan plan
+
+	// unitErr says why the new server runs outside its systemd unit. It does not stop the switch.
+	unitErr error
 }
 
 // open locks the home, and loads its settings and plan.

@@ -5,9 +5,7 @@ import (
 	"context"
 	"errors"
 	"fmt"
-	"net"
 	"os"
-	"strconv"
 	"time"
 
 	"github.com/hashicorp/raft"
@@ -18,7 +16,6 @@ import (
 	"nactor/internal/nacosclient"
 	"nactor/internal/progress"
 	"nactor/internal/settings"
-	"nactor/internal/sys/network"
 	"nactor/persistence/file"
 	"nactor/persistence/voters"
 )
@@ -32,7 +29,6 @@ type replacement struct {
 	store       stagedStore
 	unstage     func() // nil until the binary is in the home
 	killedAt    time.Time
-	server      launch
 }
 
 // Replace replaces the Java node of a home with Nactor, together with all other members.
@@ -50,7 +46,7 @@ func Replace(ctx context.Context, o Options) error {
 	}
 	defer unlock()
 	if java != nil {
-		if err := r.checkUnit(ctx, java.Unit); err != nil {
+		if err := r.CheckUnit(ctx, java.Unit); err != nil {
 			return err
 		}
 	}
@@ -83,7 +79,7 @@ func Replace(ctx context.Context, o Options) error {
 	if err == nil {
 		r.printSummary()
 	}
-	return cmp.Or(err, r.server.unitErr)
+	return cmp.Or(err, r.unitErr)
 }
 
 // stepBack undoes a stopJava that Java has survived. A reboot would otherwise start Nactor without the copy.
@@ -100,8 +96,8 @@ func (r *replacement) check(ctx context.Context) (_ string, err error) {
 		return "", errEmbedded
 	case r.JavaProc == nil:
 		return "", errors.New("no other machine has switched, and Java does not run here: start it with bin/startup.sh")
-	case r.nactorPID() != 0:
-		return "", fmt.Errorf("a Nactor server is already waiting in this home: end process %d", r.nactorPID())
+	case r.NactorPID() != 0:
+		return "", fmt.Errorf("a Nactor server is already waiting in this home: end process %d", r.NactorPID())
 	}
 	state, err := r.java.State(ctx)
 	if err != nil {
@@ -137,11 +133,7 @@ func (r *replacement) checkGossipPort(ctx context.Context) error {
 	if !r.clustered() {
 		return nil
 	}
-	gossip, err := network.Of(ctx).ListenUDP(net.JoinHostPort(r.Config.BindAddress, strconv.Itoa(r.Config.SerfPort())))
-	if err != nil {
-		return fmt.Errorf("the new server needs UDP port %d; stop the process that uses it: %w", r.Config.SerfPort(), err)
-	}
-	return gossip.Close()
+	return r.CheckGossipPort(ctx)
 }
 
 // prepare does the slow work. The home still starts Java afterwards.
@@ -197,14 +189,15 @@ func (r *replacement) copy(ctx context.Context) (string, error) {
 }
 
 func (r *replacement) stageBatch(ctx context.Context, b *batch) error {
-	if r.javaPID() != r.JavaProc.PID {
+	if r.JavaPID() != r.JavaProc.PID {
 		return errors.New("its Java node has stopped since the check: start it, and wait until it is ready")
 	}
 	r.plan = b.Plan
 	return r.store.apply(ctx, b, r.peers.self)
 }
 
-// stopJava first makes the home start Nactor, in case systemd restarts it or the machine reboots.
+// stopJava first makes the home start Nactor, in case systemd restarts it or the machine reboots. It
+// kills Java, because a graceful stop would push lists without the clients that it has disconnected.
 func (r *replacement) stopJava(context.Context) (string, error) {
 	r.closePeers() // the server needs the port
 	if err := cmp.Or(r.store.close(), r.CarrySettings()); err != nil {
@@ -214,9 +207,9 @@ func (r *replacement) stopJava(context.Context) (string, error) {
 		return "", err
 	}
 	installed, err := machine.Activate(r.Home)
-	if pid := r.javaPID(); err == nil && pid != 0 {
+	if pid := r.JavaPID(); err == nil && pid != 0 {
 		r.killedAt = time.Now()
-		err = r.kill(pid)
+		err = r.Kill(pid)
 	}
 	return "installed " + installed, err
 }
@@ -224,16 +217,16 @@ func (r *replacement) stopJava(context.Context) (string, error) {
 const readyTimeout = 2 * time.Minute
 
 func (r *replacement) startNactor(ctx context.Context) (_ string, err error) {
-	runs := func() bool { return r.nactorPID() != 0 }
+	runs := func() bool { return r.NactorPID() != 0 }
 	if !runs() {
-		if r.server, err = r.start(r.ServerCommand(), runs); err != nil {
+		if r.unitErr, err = r.RestartOrLaunch(r.ServerCommand(), runs); err != nil {
 			return "", err
 		}
 	}
 	ctx, cancel := context.WithTimeout(ctx, readyTimeout)
 	defer cancel()
-	err = r.server.await(ctx, 50*time.Millisecond, func() error { return r.Env.Ready(ctx, r.Config.DataDir()) })
-	return fmt.Sprintf("process %d is ready", r.nactorPID()), err
+	err = r.Poll(ctx, 50*time.Millisecond, func() error { return r.CheckReady(ctx) })
+	return fmt.Sprintf("process %d is ready", r.NactorPID()), err
 }
 
 // listLag is how long Java takes to list a change that it has acknowledged.

@@ -14,7 +14,6 @@ import (
 	"nactor/internal/migrate/machine"
 	"nactor/internal/nacosclient"
 	"nactor/internal/progress"
-	"nactor/internal/sys/wake"
 )
 
 // rollback is one run of nactor upgrade return.
@@ -22,7 +21,6 @@ type rollback struct {
 	command
 	java    *nacosclient.Client
 	version string
-	server  launch
 	current bool // this run has voted, and the node's store did not lag then
 	marked  bool // it has found the marker
 }
@@ -54,7 +52,7 @@ func Return(ctx context.Context, o Options) error {
 		return r.keepJava(ctx)
 	}
 	if r.StopCommand == "" {
-		if err := r.checkUnit(ctx, machine.Unit(r.nactorPID())); err != nil {
+		if err := r.CheckUnit(ctx, machine.Unit(r.NactorPID())); err != nil {
 			return err
 		}
 	}
@@ -68,7 +66,7 @@ func Return(ctx context.Context, o Options) error {
 	err = r.run(ctx, direction{
 		verb: returnVerb, runsTarget: r.runsJava, staged: returnAgreed, undo: r.undo,
 		stage: func(*batch) error { // each machine already has the data
-			r.current = r.Env.Ready(ctx, r.Config.DataDir()) == nil
+			r.current = r.CheckReady(ctx) == nil
 			return nil
 		},
 		before: []progress.Step{
@@ -87,7 +85,7 @@ func Return(ctx context.Context, o Options) error {
 		r.removeMarker(ctx)
 		fmt.Fprintln(r.Out, "\nDone. Java serves. If an application is still not listed in a minute, restart it.")
 	}
-	return cmp.Or(err, r.server.unitErr)
+	return cmp.Or(err, r.unitErr)
 }
 
 // keepJava cleans up a home in which Java was never stopped, or was started by hand. Its data is the newer.
@@ -107,7 +105,7 @@ func (r *rollback) check(ctx context.Context) (string, error) {
 	if err != nil {
 		return "", fmt.Errorf("read the command that starts Java: %w", err)
 	}
-	if r.nactorPID() == 0 { // it may never have started
+	if r.NactorPID() == 0 { // it may never have started
 		if err := Install(ctx, r.Config); err != nil {
 			return "", err
 		}
@@ -124,7 +122,7 @@ func (r *rollback) checkCurrent(ctx context.Context) error {
 	if r.peers.self != coordinator || !r.clustered() {
 		return nil
 	}
-	if err := r.Env.Ready(ctx, r.Config.DataDir()); err != nil {
+	if err := r.CheckReady(ctx); err != nil {
 		return fmt.Errorf("this node gives Java the services, and may lack recent changes (%w): make it ready, or add --force", err)
 	}
 	return nil
@@ -165,7 +163,7 @@ func (r *rollback) stopNactor(ctx context.Context) (string, error) {
 			return "", err
 		}
 	}
-	if r.StopCommand != "" && r.nactorPID() != 0 {
+	if r.StopCommand != "" && r.NactorPID() != 0 {
 		if err := machine.RunCommand(ctx, r.StopCommand); err != nil {
 			return "", err
 		}
@@ -173,14 +171,7 @@ func (r *rollback) stopNactor(ctx context.Context) (string, error) {
 	if err := machine.Uninstall(r.Home); err != nil {
 		return "", err
 	}
-	ctx, cancel := context.WithTimeout(ctx, exitTimeout)
-	defer cancel()
-	return "Java's scripts and settings are back", wake.Retry(ctx, 20*time.Millisecond, func() error {
-		if pid := r.nactorPID(); pid != 0 {
-			return cmp.Or(r.kill(pid), fmt.Errorf("process %d has not exited", pid))
-		}
-		return nil
-	})
+	return "Java's scripts and settings are back", r.KillNactor(ctx) // what it has acknowledged is in its store
 }
 
 // setMetadataAside makes Java start without its old overrides and service settings. Its API cannot
@@ -206,18 +197,18 @@ func (r *rollback) startJava(ctx context.Context) (string, error) {
 		return "", err
 	}
 	logged := machine.OutputSize(r.Home)
-	runs := func() bool { return r.javaPID() != 0 }
+	runs := func() bool { return r.JavaPID() != 0 }
 	if !runs() {
-		if r.server, err = r.start(java, runs); err != nil {
+		if r.unitErr, err = r.RestartOrLaunch(java, runs); err != nil {
 			return "", err
 		}
 	}
 	ctx, cancel := context.WithTimeout(ctx, javaStartTimeout)
 	defer cancel()
 	var failure error
-	err = r.server.await(ctx, 250*time.Millisecond, func() error {
-		if pid := r.javaPID(); pid != 0 && machine.StartFailed(r.Home, logged) {
-			failure = errors.Join(errors.New("it has failed to start: see logs/start.out"), r.kill(pid))
+	err = r.Poll(ctx, 250*time.Millisecond, func() error {
+		if pid := r.JavaPID(); pid != 0 && machine.StartFailed(r.Home, logged) {
+			failure = errors.Join(errors.New("it has failed to start: see logs/start.out"), r.Kill(pid))
 			return nil
 		}
 		return r.checkJavaServes(ctx)
@@ -225,7 +216,7 @@ func (r *rollback) startJava(ctx context.Context) (string, error) {
 	if err := cmp.Or(failure, err); err != nil {
 		return "", fmt.Errorf("%w. If Java starts on no machine, nactor upgrade replace on all starts Nactor again", err)
 	}
-	return fmt.Sprintf("process %d is ready", r.javaPID()), nil
+	return fmt.Sprintf("process %d is ready", r.JavaPID()), nil
 }
 
 func (r *rollback) checkJavaServes(ctx context.Context) error {

@@ -11,7 +11,6 @@ import (
 	"os"
 	"path/filepath"
 	"slices"
-	"time"
 
 	"nactor/actors"
 	"nactor/actors/upgrade"
@@ -135,9 +134,6 @@ func (s *stagedStore) close() (err error) {
 	return err
 }
 
-// exitTimeout is how long a killed process may keep its ports.
-const exitTimeout = 10 * time.Second
-
 // Install gives a starting server the staged data, if a replacement is decided. The server does that,
 // and not the command, because systemd may start it at any moment.
 func Install(ctx context.Context, cfg *settings.Config) error {
@@ -161,7 +157,7 @@ func Install(ctx context.Context, cfg *settings.Config) error {
 	if err != nil {
 		return fmt.Errorf("install the data that nactor upgrade replace has copied from Java: %w", err)
 	}
-	ctx, cancel := context.WithTimeout(ctx, exitTimeout)
+	ctx, cancel := context.WithTimeout(ctx, machine.ExitTimeout)
 	defer cancel()
 	_ = machine.AwaitFreePorts(ctx, cfg, func() {}) // the node names a port that stays in use
 	return p.record(cfg.Home, storeInstalled)

@@ -28,6 +28,9 @@ type Machine struct {
 
 	javaSettings *JavaSettings // nil once Nactor has taken over
 	settingsErr  error         // why they could not be resolved; [Machine.Load] reports it
+
+	exited  <-chan error // the server's exit status, if [Machine.Launch] has started it
+	exitErr error        // set once a status was received from exited
 }
 
 // Open finds the home and its Java process. It changes nothing, not even the client of the options.

@@ -72,3 +72,14 @@ func PortInUse(ctx context.Context, host string, ports []int) (int, error) {
 	}
 	return 0, nil
 }
+
+// CheckGossipPort returns an error if another process has the UDP port of the new server's gossip.
+// The server can do without that port for TCP, which a Java node two ports up has.
+func (m *Machine) CheckGossipPort(ctx context.Context) error {
+	port := m.Config.SerfPort()
+	gossip, err := network.Of(ctx).ListenUDP(net.JoinHostPort(m.Config.BindAddress, strconv.Itoa(port)))
+	if err != nil {
+		return fmt.Errorf("the new server needs UDP port %d; stop the process that uses it: %w", port, err)
+	}
+	return gossip.Close()
+}

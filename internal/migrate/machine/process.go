@@ -98,3 +98,17 @@ func readProcess(dir string, args []string) (*Process, error) {
 	p.Partial = err != nil
 	return p, err
 }
+
+// JavaPID returns 0 if no Java node runs in the home now.
+func (m *Machine) JavaPID() int {
+	if java, _ := m.Env.FindJava(m.Home); java != nil { // an error concerns only its details
+		return java.PID
+	}
+	return 0
+}
+
+// NactorPID returns 0 if no Nactor server runs in the home now.
+func (m *Machine) NactorPID() int {
+	pid, _, _ := m.Env.RunningServer(m.Config.DataDir()) // a second server would not get the lock
+	return pid
+}

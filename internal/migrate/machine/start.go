@@ -32,6 +32,16 @@ func Start(home string, c Command) (pid int, exited <-chan error, err error) {
 	return cmd.Process.Pid, done, nil
 }
 
+// Launch starts a server directly, outside any unit. [Machine.Poll] then notices if it exits.
+func (m *Machine) Launch(server Command) (pid int, err error) {
+	pid, m.exited, err = m.Env.Start(m.Home, server)
+	m.exitErr = nil
+	return pid, err
+}
+
+// Launched reports whether this run has started a server directly.
+func (m *Machine) Launched() bool { return m.exited != nil }
+
 func outputFile(home string) string { return filepath.Join(home, "logs", "start.out") }
 
 // StartedBy returns the user who last started a node in home, if known.

@@ -3,13 +3,11 @@ package machine
 import (
 	"archive/zip"
 	"fmt"
-	"io/fs"
 	"os"
 	"os/exec"
 	"path/filepath"
 	"slices"
 	"strings"
-	"time"
 
 	"nactor/internal/naming"
 )
@@ -94,21 +92,4 @@ func (c Command) inDir(name string) string {
 		return name
 	}
 	return filepath.Join(c.Dir, name)
-}
-
-// StartProgress returns a number that grows while a Java node starts: that of the files which it has
-// begun to write. Their sizes tell nothing, because a node that hangs keeps logging.
-func StartProgress(home string, since time.Time) (files int) {
-	for _, dir := range []string{"data", "logs"} {
-		_ = fs.WalkDir(os.DirFS(filepath.Join(home, dir)), ".", func(_ string, entry fs.DirEntry, err error) error {
-			if err != nil {
-				return nil // the node deletes files too
-			}
-			if info, err := entry.Info(); err == nil && info.Size() > 0 && info.ModTime().After(since) {
-				files++
-			}
-			return nil
-		})
-	}
-	return files
 }

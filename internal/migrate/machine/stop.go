@@ -1,6 +1,7 @@
 package machine
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"fmt"
@@ -13,6 +14,9 @@ import (
 // stopTimeout limits the wait for a server to exit. It is twice what a graceful shutdown may take.
 const stopTimeout = time.Minute
 
+// ExitTimeout is how long a killed process may keep its ports.
+const ExitTimeout = 10 * time.Second
+
 // ThawJava lets a suspended Java node continue. A killed command may have left it so.
 func (m *Machine) ThawJava() {
 	if m.JavaProc != nil {
@@ -20,12 +24,27 @@ func (m *Machine) ThawJava() {
 	}
 }
 
+// Kill sends SIGKILL to a process, and does not wait for it. One that has exited is no error.
+func (m *Machine) Kill(pid int) error {
+	if err := m.signal(pid, syscall.SIGKILL); err != nil {
+		return fmt.Errorf("kill process %d: %w", pid, err)
+	}
+	return nil
+}
+
+func (m *Machine) signal(pid int, s syscall.Signal) error {
+	if err := m.Env.Signal(pid, s); !errors.Is(err, syscall.ESRCH) {
+		return err
+	}
+	return nil
+}
+
 // KillJava kills the Java node and waits for it to exit.
 func (m *Machine) KillJava(ctx context.Context) error { return m.SignalJava(ctx, syscall.SIGKILL) }
 
 // SignalJava sends a signal to the Java node and waits for it to exit.
 func (m *Machine) SignalJava(ctx context.Context, signal syscall.Signal) error {
-	if err := m.Env.Signal(m.JavaProc.PID, signal); err != nil && !errors.Is(err, syscall.ESRCH) {
+	if err := m.signal(m.JavaProc.PID, signal); err != nil {
 		return err
 	}
 	return m.AwaitJavaExit(ctx)
@@ -47,7 +66,7 @@ func (m *Machine) AwaitJavaExit(ctx context.Context) error {
 
 // StopNactor sends SIGTERM to the Nactor server and waits for it to exit.
 func (m *Machine) StopNactor(ctx context.Context, pid int) error {
-	if err := m.Env.Signal(pid, syscall.SIGTERM); err != nil && !errors.Is(err, syscall.ESRCH) {
+	if err := m.signal(pid, syscall.SIGTERM); err != nil {
 		return err
 	}
 	wait, cancel := context.WithTimeout(ctx, stopTimeout)
@@ -55,6 +74,18 @@ func (m *Machine) StopNactor(ctx context.Context, pid int) error {
 	return wake.Retry(wait, 20*time.Millisecond, func() error {
 		if running, _, err := m.Env.RunningServer(m.Config.DataDir()); err != nil || running == pid {
 			return errors.Join(err, fmt.Errorf("process %d is still running", pid))
+		}
+		return nil
+	})
+}
+
+// KillNactor kills the Nactor server, and any that systemd starts meanwhile, until none runs.
+func (m *Machine) KillNactor(ctx context.Context) error {
+	ctx, cancel := context.WithTimeout(ctx, ExitTimeout)
+	defer cancel()
+	return wake.Retry(ctx, 20*time.Millisecond, func() error {
+		if pid := m.NactorPID(); pid != 0 {
+			return cmp.Or(m.Kill(pid), fmt.Errorf("process %d has not exited", pid))
 		}
 		return nil
 	})

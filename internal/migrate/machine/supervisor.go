@@ -1,12 +1,17 @@
 package machine
 
 import (
+	"bytes"
 	"context"
 	"fmt"
+	"net"
 	"os"
 	"os/exec"
 	"path/filepath"
 	"strings"
+	"time"
+
+	"nactor/internal/sys/wake"
 )
 
 // Unit returns the systemd service that a process belongs to, or "" if there is none.
@@ -34,4 +39,87 @@ func RunCommand(ctx context.Context, line string) error {
 		return fmt.Errorf("%s: %w: %s", line, err, output)
 	}
 	return nil
+}
+
+// CheckUnit returns an error unless the operator's command makes a systemd unit run the home's scripts.
+func (m *Machine) CheckUnit(ctx context.Context, unit string) error {
+	if unit == "" {
+		return nil
+	}
+	if m.RestartCommand == "" {
+		return Usagef("systemd manages this node: add --restart 'systemctl restart %s'", unit)
+	}
+	start, err := exec.CommandContext(ctx, "systemctl", "show", "--property=ExecStart", unit).Output()
+	if err == nil && !bytes.Contains(start, []byte("startup.sh")) && !m.Force {
+		return Usagef("%s does not run bin/startup.sh, so it would start the same server again: give it Type=forking and that script, "+
+			"and restart it. If its command runs the script, add --force", unit)
+	}
+	return nil
+}
+
+// RestartOrLaunch starts a server by the restart command if there is one, and otherwise directly. It
+// also does so if that command leaves none running, because no server at all would be worse; unitErr
+// then says so. The command gets no terminal, so that no password prompt extends the pause.
+func (m *Machine) RestartOrLaunch(server Command, runs func() bool) (unitErr, err error) {
+	if m.RestartCommand != "" {
+		err := m.restartDetached()
+		if err == nil || runs() {
+			return nil, nil
+		}
+		unitErr = fmt.Errorf("the server is ready, but outside its unit: stop it with bin/shutdown.sh, and start the unit. %w", err)
+	}
+	_, err = m.Launch(server)
+	return unitErr, err
+}
+
+const restartTimeout = 90 * time.Second
+
+func (m *Machine) restartDetached() error {
+	_, exited, err := m.Env.Start(m.Home, Command{Args: []string{"sh", "-c", m.RestartCommand}})
+	if err == nil {
+		select {
+		case err = <-exited:
+		case <-time.After(restartTimeout):
+			err = context.DeadlineExceeded
+		}
+	}
+	if err != nil {
+		return fmt.Errorf("%s: %w; its output is in logs/start.out", m.RestartCommand, err)
+	}
+	return nil
+}
+
+// RestartJava has systemd stop the Java node and start what is now installed in the home. It returns
+// once the Java node no longer listens. stops reports whether Java stops, or may yet do so: systemd
+// continues even if this process fails.
+func (m *Machine) RestartJava(ctx context.Context) (stops bool, err error) {
+	ctx, cancel := context.WithTimeout(ctx, stopTimeout)
+	defer cancel()
+	cmd := exec.Command("sh", "-c", m.RestartCommand)
+	cmd.Stdout, cmd.Stderr = m.Out, m.Out
+	if err := cmd.Start(); err != nil {
+		return false, err
+	}
+	exited := make(chan error, 1)
+	go func() { exited <- cmd.Wait() }() // once Java has stopped, the new server's readiness is checked instead
+	var cmdErr error
+	err = wake.Retry(ctx, 10*time.Millisecond, func() error {
+		select {
+		case cmdErr = <-exited:
+			if cmdErr != nil {
+				return nil
+			}
+		default:
+		}
+		conn, err := net.Dial("tcp", m.Address())
+		if err != nil {
+			return nil
+		}
+		conn.Close()
+		return fmt.Errorf("the Java node is still serving after %s", m.RestartCommand)
+	})
+	if cmdErr != nil {
+		return false, fmt.Errorf("%s: %w", m.RestartCommand, cmdErr)
+	}
+	return true, err
 }

@@ -268,7 +268,7 @@ func TestLastNodeWaitsForNamespaces(t *testing.T) {
 
 // A Java node that does not listen is given up only once it has stopped writing files.
 func TestStartTimesOutWithoutProgress(t *testing.T) {
-	const busy = 2 * javaStartTimeout
+	const busy = 2 * machine.JavaStartTimeout
 	distrosim.Run(t, func(t *distrosim.T) {
 		r := &rollback{localNode: newLocalNode(machine.Options{
 			Home: t.TempDir(),
@@ -293,8 +293,8 @@ func TestStartTimesOutWithoutProgress(t *testing.T) {
 			}
 		})
 		_, err := r.startJava(t.Context())
-		if idle := time.Since(start) - busy; err == nil || idle < javaStartTimeout || idle > 2*javaStartTimeout {
-			t.Errorf("got %v, %v after the last file, want an error after about %v", err, idle, javaStartTimeout)
+		if idle := time.Since(start) - busy; err == nil || idle < machine.JavaStartTimeout || idle > 2*machine.JavaStartTimeout {
+			t.Errorf("got %v, %v after the last file, want an error after about %v", err, idle, machine.JavaStartTimeout)
 		}
 	})
 }

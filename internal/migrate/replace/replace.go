@@ -5,10 +5,7 @@ import (
 	"context"
 	"errors"
 	"fmt"
-	"net"
-	"regexp"
 	"slices"
-	"strconv"
 	"strings"
 	"time"
 
@@ -18,8 +15,6 @@ import (
 	"nactor/internal/migrate/javahome"
 	"nactor/internal/migrate/machine"
 	"nactor/internal/progress"
-	"nactor/internal/sys/network"
-	"nactor/internal/sys/wake"
 )
 
 // Replace replaces the Java node of a home with Nactor. With skipCopy, it continues even if the configs
@@ -43,9 +38,6 @@ type replacement struct {
 	holdProgress   holdProgress
 	leftRaft       bool // the Java node may have left the raft groups
 	javaStopped    bool // the Java node has exited or is about to
-
-	exited  <-chan error // the new server's exit status, if this run started it
-	exitErr error        // set once a status was received from exited
 }
 
 func (r *replacement) run(ctx context.Context) (err error) {
@@ -105,7 +97,7 @@ func (r *replacement) cleanUp(ctx context.Context) {
 	r.releaseConfigs(ctx)
 	java, err := r.Env.FindJava(r.Home)
 	gone := r.javaStopped || err == nil && java == nil // if it crashed, the new server has taken over
-	if pid, _, err := r.Env.RunningServer(r.Config.DataDir()); err == nil && pid != 0 && r.exited != nil && !gone {
+	if pid, _, err := r.Env.RunningServer(r.Config.DataDir()); err == nil && pid != 0 && r.Launched() && !gone {
 		if err := r.StopNactor(ctx, pid); err != nil {
 			fmt.Fprintln(r.Out, err)
 		}
@@ -193,11 +185,9 @@ func (r *replacement) checkStore(ctx context.Context, nactor []string) error {
 // checkPorts returns an error if another process uses a port that the new server needs and that the
 // Java node does not hold.
 func (r *replacement) checkPorts(ctx context.Context) error {
-	gossip, err := network.Of(ctx).ListenUDP(net.JoinHostPort(r.Config.BindAddress, strconv.Itoa(r.Config.SerfPort())))
-	if err != nil { // the server can do without this port for TCP, which a Java node two ports up has
-		return fmt.Errorf("the new server needs UDP port %d; stop the process that uses it: %w", r.Config.SerfPort(), err)
+	if err := r.CheckGossipPort(ctx); err != nil {
+		return err
 	}
-	gossip.Close()
 	var ports []int
 	for _, m := range r.members {
 		if m.Address == r.Self && strings.HasPrefix(m.Version, "1.") {
@@ -381,7 +371,7 @@ func (r *replacement) start(ctx context.Context) (string, error) {
 	if err != nil {
 		return "", err
 	}
-	if old != 0 && r.JavaProc == nil && (r.checkReady(ctx) == nil || !r.Env.SettingsChanged(r.Config)) {
+	if old != 0 && r.JavaProc == nil && (r.CheckReady(ctx) == nil || !r.Env.SettingsChanged(r.Config)) {
 		return fmt.Sprintf("process %d is already running", old), nil
 	}
 	if r.RestartCommand != "" {
@@ -396,12 +386,11 @@ func (r *replacement) start(ctx context.Context) (string, error) {
 			return "", err
 		}
 	}
-	pid, exited, err := r.Env.Start(r.Home, r.ServerCommand())
+	pid, err := r.Launch(r.ServerCommand())
 	if err != nil {
 		return "", err
 	}
-	r.exited, r.exitErr = exited, nil
-	err = r.pollServer(ctx, 20*time.Millisecond, func() error {
+	err = r.Poll(ctx, 20*time.Millisecond, func() error {
 		if running, _, err := r.Env.RunningServer(r.Config.DataDir()); err != nil || running != pid {
 			return errors.Join(err, errors.New("the new server has not started"))
 		}
@@ -411,33 +400,6 @@ func (r *replacement) start(ctx context.Context) (string, error) {
 		return fmt.Sprintf("process %d", pid), err
 	}
 	return fmt.Sprintf("process %d is waiting for the ports", pid), err
-}
-
-// pollServer polls until cond succeeds or the new server exits.
-func (r *replacement) pollServer(ctx context.Context, interval time.Duration, cond func() error) error {
-	err := wake.Retry(ctx, interval, func() error {
-		if r.serverExited() != nil {
-			return nil
-		}
-		return cond()
-	})
-	return cmp.Or(r.exitErr, err)
-}
-
-// serverExited returns an error if the new server has exited. It returns nil if the server is
-// running or was started by another run.
-func (r *replacement) serverExited() error {
-	select {
-	case err := <-r.exited:
-		r.exitErr = fmt.Errorf("the new server has exited (%v): see the end of %s/logs/start.out", err, r.Home)
-	default:
-	}
-	return r.exitErr
-}
-
-// checkReady returns an error until the new server is ready.
-func (r *replacement) checkReady(ctx context.Context) error {
-	return r.Env.Ready(ctx, r.Config.DataDir())
 }
 
 const raftTimeout = 30 * time.Second
@@ -461,27 +423,9 @@ const (
 	readyInterval = 100 * time.Millisecond
 )
 
-// startupProgress finds the count in the reason why a server is not ready.
-var startupProgress = regexp.MustCompile(`(\d+) of (\d+)`)
-
-// awaitServer polls until cond succeeds, or the new server exits or makes no progress in starting.
-func (r *replacement) awaitServer(ctx context.Context, interval time.Duration, cond func(context.Context) error) error {
-	ctx, cancel := progress.WithTimeout(ctx, readyTimeout)
-	defer cancel()
-	return r.pollServer(ctx, interval, func() error {
-		err := cond(ctx)
-		if count := startupProgress.FindStringSubmatch(fmt.Sprint(err)); count != nil {
-			done, _ := strconv.Atoi(count[1])
-			total, _ := strconv.Atoi(count[2])
-			progress.Report(ctx, "the new server is loading services", done, total)
-		}
-		return err
-	})
-}
-
 // awaitReady waits until the new server is ready, and lists what the other nodes list.
 func (r *replacement) awaitReady(ctx context.Context) (string, error) {
-	if err := r.awaitServer(ctx, readyInterval, r.checkReady); err != nil {
+	if err := r.AwaitNactor(ctx, readyInterval, r.CheckReady); err != nil {
 		return "", err
 	}
 	ctx, cancel := progress.WithTimeout(ctx, readyTimeout)

@@ -1,21 +1,16 @@
 package replace
 
 import (
-	"cmp"
 	"context"
 	"errors"
 	"fmt"
-	"net"
 	"net/url"
-	"os/exec"
 	"strings"
-	"syscall"
 	"time"
 
 	"nactor/internal/migrate/distro"
 	"nactor/internal/migrate/javahome"
 	api "nactor/internal/nacosclient"
-	"nactor/internal/sys/wake"
 )
 
 // The steps of [replacement] that stop the Java node and let Nactor take over.
@@ -23,7 +18,7 @@ import (
 // takeOver stops Java, and the new server binds its ports immediately. From here on, only nactor
 // upgrade return can undo the replacement.
 func (r *replacement) takeOver(ctx context.Context) (result string, err error) {
-	if err := r.serverExited(); err != nil {
+	if err := r.Exited(); err != nil {
 		return "", err
 	}
 	downtime := watchDowntime(ctx, r.newClient(r.Address(), api.Options{Timeout: time.Second, Token: r.Token}))
@@ -31,7 +26,7 @@ func (r *replacement) takeOver(ctx context.Context) (result string, err error) {
 	if result, err = r.handOver(ctx); err != nil {
 		return "", err
 	}
-	return result, r.awaitServer(context.WithoutCancel(ctx), 10*time.Millisecond, func(ctx context.Context) error {
+	return result, r.AwaitNactor(context.WithoutCancel(ctx), 10*time.Millisecond, func(ctx context.Context) error {
 		address, err := r.Env.ServerAddress(r.Config.DataDir())
 		if err == nil {
 			_, err = r.clientFor(address).Get(ctx, "/v1/ns/instance/list", url.Values{"serviceName": {"any"}})
@@ -100,48 +95,11 @@ var errRestartFailed = errors.New("the restart failed")
 // hold its raft port for another 20 s. Everything that it needs to keep is already on disk.
 func (r *replacement) stopJava(ctx context.Context) error {
 	if r.RestartCommand != "" {
-		if err := r.restartUnit(ctx); err != nil {
+		var err error
+		if r.javaStopped, err = r.RestartJava(ctx); err != nil {
 			return fmt.Errorf("%w: %w", errRestartFailed, err)
 		}
 	}
 	r.javaStopped = true
-	err := r.Env.Signal(r.JavaProc.PID, syscall.SIGKILL)
-	if errors.Is(err, syscall.ESRCH) {
-		return nil
-	}
-	return err
-}
-
-// restartUnit has systemd stop the Java node and start what is now installed in the home. It
-// returns once the Java node no longer listens.
-func (r *replacement) restartUnit(ctx context.Context) error {
-	ctx, cancel := context.WithTimeout(ctx, 2*stopTimeout)
-	defer cancel()
-	cmd := exec.Command("sh", "-c", r.RestartCommand)
-	cmd.Stdout, cmd.Stderr = r.Out, r.Out
-	if err := cmd.Start(); err != nil {
-		return err
-	}
-	r.javaStopped = true // systemd continues even if this process fails
-	exited := make(chan error, 1)
-	go func() { exited <- cmd.Wait() }() // once Java has stopped, the new server's readiness is checked instead
-	var cmdErr error
-	err := wake.Retry(ctx, 10*time.Millisecond, func() error {
-		select {
-		case err := <-exited:
-			if err != nil {
-				r.javaStopped = false
-				cmdErr = fmt.Errorf("%s: %w", r.RestartCommand, err)
-				return nil
-			}
-		default:
-		}
-		conn, err := net.Dial("tcp", r.Address())
-		if err != nil {
-			return nil
-		}
-		conn.Close()
-		return fmt.Errorf("the Java node is still serving after %s", r.RestartCommand)
-	})
-	return cmp.Or(cmdErr, err)
+	return r.Kill(r.JavaProc.PID)
 }

@@ -23,9 +23,6 @@ import (
 
 // The steps of [rollback] that start and monitor the Java process.
 
-// javaStartTimeout is how long the start of a Java node may make no progress.
-const javaStartTimeout = 10 * time.Minute
-
 // delayCleaning keeps a Java node from deleting empty services in its first hour. It lists some as
 // empty until the copy reaches them, and would delete them in the whole cluster after two minutes.
 const delayCleaning = "-Dnacos.naming.empty-service.clean.initial-delay-ms=3600000"
@@ -77,25 +74,22 @@ func (r *rollback) startJava(ctx context.Context) (string, error) {
 		}
 		// Without file.encoding, Java would decode the restored user names with the system's
 		// charset.
-		if pid, _, err = r.Env.Start(r.Home, c.With("-Dnacos.naming.data.warmup=true", "-Dfile.encoding=UTF-8", delayCleaning)); err != nil {
+		if pid, err = r.Launch(c.With("-Dnacos.naming.data.warmup=true", "-Dfile.encoding=UTF-8", delayCleaning)); err != nil {
 			return "", errors.Join(err, javahome.RemoveSwitches(r.Home, r.Client.PausedSwitches()))
 		}
 	}
 	r.pid = pid
-	wait, cancel := progress.WithTimeout(ctx, javaStartTimeout)
-	defer cancel()
-	joinCtx, cancelJoin := context.WithCancel(wait)
+	wait, stopWaiting := r.WatchJavaStart(ctx)
 	var joinWG sync.WaitGroup
 	var joinErr error // why it has not joined the raft groups
-	joinWG.Go(func() { r.watchStart(joinCtx) })
 	joinedAll := make(chan struct{})
 	if len(r.others) > 0 {
 		// A node that is missing from a raft group waits for it before it listens. Once it listens,
 		// the others may see it as UP.
 		joinWG.Go(func() {
-			if joinErr = r.allNodes().JoinRaft(joinCtx, r.Self); joinErr == nil {
+			if joinErr = r.allNodes().JoinRaft(wait, r.Self); joinErr == nil {
 				close(joinedAll)
-				_ = r.allNodes().PauseOthers(joinCtx, r.Self) // repeated in the next step
+				_ = r.allNodes().PauseOthers(wait, r.Self) // repeated in the next step
 			}
 		})
 	}
@@ -121,7 +115,7 @@ func (r *rollback) startJava(ctx context.Context) (string, error) {
 		_, err := r.java().Nodes(wait)
 		return err
 	})
-	cancelJoin()
+	stopWaiting()
 	joinWG.Wait()
 	if err == nil {
 		err = javahome.RemoveSwitches(r.Home, r.Client.PausedSwitches())
@@ -135,13 +129,6 @@ func (r *rollback) startJava(ctx context.Context) (string, error) {
 		err = errors.Join(err, joinErr, r.abandon(ctx, pid))
 	}
 	return "listening", err
-}
-
-// watchStart reports the progress of the starting Java node until ctx is done.
-func (r *rollback) watchStart(ctx context.Context) {
-	for since := time.Now(); wake.Sleep(ctx, javaStartTimeout/10) == nil; {
-		progress.Report(ctx, "files that Java has written", machine.StartProgress(r.Home, since), 0)
-	}
 }
 
 // lacksQuorum reports whether the other Java nodes cannot admit this one, because members are down.
