@@ -214,8 +214,6 @@ func (r *replacement) stopJava(context.Context) (string, error) {
 	return "installed " + installed, err
 }
 
-const readyTimeout = 2 * time.Minute
-
 func (r *replacement) startNactor(ctx context.Context) (_ string, err error) {
 	runs := func() bool { return r.NactorPID() != 0 }
 	if !runs() {
@@ -223,9 +221,7 @@ func (r *replacement) startNactor(ctx context.Context) (_ string, err error) {
 			return "", err
 		}
 	}
-	ctx, cancel := context.WithTimeout(ctx, readyTimeout)
-	defer cancel()
-	err = r.Poll(ctx, 50*time.Millisecond, func() error { return r.CheckReady(ctx) })
+	err = r.AwaitNactor(ctx, 50*time.Millisecond, r.CheckReady)
 	return fmt.Sprintf("process %d is ready", r.NactorPID()), err
 }
 

@@ -189,8 +189,6 @@ func (r *rollback) setMetadataAside() error {
 	return nil
 }
 
-const javaStartTimeout = 10 * time.Minute
-
 func (r *rollback) startJava(ctx context.Context) (string, error) {
 	java, err := machine.LoadCommand(r.Home)
 	if err != nil {
@@ -203,8 +201,8 @@ func (r *rollback) startJava(ctx context.Context) (string, error) {
 			return "", err
 		}
 	}
-	ctx, cancel := context.WithTimeout(ctx, javaStartTimeout)
-	defer cancel()
+	ctx, stop := r.WatchJavaStart(ctx)
+	defer stop()
 	var failure error
 	err = r.Poll(ctx, 250*time.Millisecond, func() error {
 		if pid := r.JavaPID(); pid != 0 && machine.StartFailed(r.Home, logged) {

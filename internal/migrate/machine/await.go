@@ -47,7 +47,7 @@ const (
 	JavaStartTimeout   = 10 * time.Minute
 )
 
-// startupProgress finds the count in the reason why a server is not ready.
+// startupProgress finds the count, such as of services or of nodes, in the reason why a server is not ready.
 var startupProgress = regexp.MustCompile(`(\d+) of (\d+)`)
 
 // AwaitNactor polls until cond succeeds, or the new server exits or makes no progress in starting.
@@ -59,7 +59,7 @@ func (m *Machine) AwaitNactor(ctx context.Context, interval time.Duration, cond 
 		if count := startupProgress.FindStringSubmatch(fmt.Sprint(err)); count != nil {
 			done, _ := strconv.Atoi(count[1])
 			total, _ := strconv.Atoi(count[2])
-			progress.Report(ctx, "the new server is loading services", done, total)
+			progress.Report(ctx, "the new server is starting", done, total)
 		}
 		return err
 	})
