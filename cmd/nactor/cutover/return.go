@@ -164,7 +164,7 @@ func (r *rollback) stopNactor(ctx context.Context) (string, error) {
 		}
 	}
 	if r.StopCommand != "" && r.NactorPID() != 0 {
-		if err := machine.RunCommand(ctx, r.StopCommand); err != nil {
+		if err := r.RunStopCommand(ctx); err != nil {
 			return "", err
 		}
 	}

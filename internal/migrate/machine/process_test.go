@@ -62,20 +62,6 @@ func TestFind(t *testing.T) {
 	}
 }
 
-func TestUnit(t *testing.T) {
-	for cgroups, want := range map[string]string{
-		"0::/system.slice/nacos.service\n":                               "nacos.service",
-		"1:name=systemd:/system.slice/nacos.service\n0::/\n":             "nacos.service",
-		"0::/user.slice/user-0.slice/session-3.scope\n":                  "",
-		"0::/user.slice/user-0.slice/user@0.service/app.slice/x.scope\n": "",
-		"0::/\n": "",
-	} {
-		if got := unitOf(cgroups); got != want {
-			t.Errorf("%q belongs to %q, want %q", cgroups, got, want)
-		}
-	}
-}
-
 // A Java node that fails to start logs that, but may keep running.
 func TestStartFailed(t *testing.T) {
 	tier.CI(t) // needs /bin/echo

@@ -4,6 +4,7 @@ import (
 	"bytes"
 	"context"
 	"fmt"
+	"io"
 	"net"
 	"os"
 	"os/exec"
@@ -33,10 +34,10 @@ func unitOf(cgroups string) string {
 	return ""
 }
 
-// RunCommand runs a shell command given by the operator.
-func RunCommand(ctx context.Context, line string) error {
-	if output, err := exec.CommandContext(ctx, "sh", "-c", line).CombinedOutput(); err != nil {
-		return fmt.Errorf("%s: %w: %s", line, err, output)
+// RunStopCommand runs the command that stops Nactor.
+func (m *Machine) RunStopCommand(ctx context.Context) error {
+	if output, err := exec.CommandContext(ctx, "sh", "-c", m.StopCommand).CombinedOutput(); err != nil {
+		return fmt.Errorf("%s: %w: %s", m.StopCommand, err, output)
 	}
 	return nil
 }
@@ -72,21 +73,64 @@ func (m *Machine) RestartOrLaunch(server Command, runs func() bool) (unitErr, er
 	return unitErr, err
 }
 
-const restartTimeout = 90 * time.Second
-
 func (m *Machine) restartDetached() error {
 	_, exited, err := m.Env.Start(m.Home, Command{Args: []string{"sh", "-c", m.RestartCommand}})
 	if err == nil {
-		select {
-		case err = <-exited:
-		case <-time.After(restartTimeout):
-			err = context.DeadlineExceeded
-		}
+		err = awaitRestart(context.Background(), exited) // after an interrupt too, a server must run
 	}
 	if err != nil {
 		return fmt.Errorf("%s: %w; its output is in logs/start.out", m.RestartCommand, err)
 	}
 	return nil
+}
+
+// Restart runs the restart command, which may ask for a password on the terminal.
+func (m *Machine) Restart(ctx context.Context) error {
+	output, err := os.CreateTemp("", "nactor-restart") // a pipe would break a command that outlives this one
+	if err != nil {
+		return fmt.Errorf("create a file for the output of %s: %w", m.RestartCommand, err)
+	}
+	defer os.Remove(output.Name())
+	defer output.Close()
+	exited, err := m.beginRestart(output)
+	if err == nil {
+		err = awaitRestart(ctx, exited)
+	}
+	if err != nil {
+		printed, _ := os.ReadFile(output.Name()) // it only adds to the error
+		return fmt.Errorf("%s: %w: %s", m.RestartCommand, err, printed)
+	}
+	return nil
+}
+
+// beginRestart starts the restart command with this one's terminal.
+func (m *Machine) beginRestart(output io.Writer) (exited <-chan error, err error) {
+	cmd := exec.Command("sh", "-c", m.RestartCommand)
+	cmd.Stdout = output
+	cmd.Stderr = output
+	if err := cmd.Start(); err != nil {
+		return nil, err
+	}
+	status := make(chan error, 1)
+	go func() { status <- cmd.Wait() }()
+	return status, nil
+}
+
+const restartTimeout = 90 * time.Second
+
+// ErrRestartPending means that the restart command is still running. It is never killed, because it
+// may only be waiting for a server that starts slowly.
+var ErrRestartPending = fmt.Errorf("it has not ended within %v", restartTimeout)
+
+func awaitRestart(ctx context.Context, exited <-chan error) error {
+	select {
+	case err := <-exited:
+		return err
+	case <-time.After(restartTimeout):
+		return ErrRestartPending
+	case <-ctx.Done():
+		return context.Cause(ctx)
+	}
 }
 
 // RestartJava has systemd stop the Java node and start what is now installed in the home. It returns
@@ -95,13 +139,10 @@ func (m *Machine) restartDetached() error {
 func (m *Machine) RestartJava(ctx context.Context) (stops bool, err error) {
 	ctx, cancel := context.WithTimeout(ctx, stopTimeout)
 	defer cancel()
-	cmd := exec.Command("sh", "-c", m.RestartCommand)
-	cmd.Stdout, cmd.Stderr = m.Out, m.Out
-	if err := cmd.Start(); err != nil {
+	exited, err := m.beginRestart(m.Out) // once Java has stopped, the new server's readiness is checked instead
+	if err != nil {
 		return false, err
 	}
-	exited := make(chan error, 1)
-	go func() { exited <- cmd.Wait() }() // once Java has stopped, the new server's readiness is checked instead
 	var cmdErr error
 	err = wake.Retry(ctx, 10*time.Millisecond, func() error {
 		select {

@@ -375,7 +375,11 @@ func (r *replacement) start(ctx context.Context) (string, error) {
 		return fmt.Sprintf("process %d is already running", old), nil
 	}
 	if r.RestartCommand != "" {
-		return r.RestartCommand, machine.RunCommand(ctx, r.RestartCommand)
+		err := r.Restart(ctx)
+		if errors.Is(err, machine.ErrRestartPending) { // the next step waits while the server makes progress
+			return r.RestartCommand + " is still running", nil
+		}
+		return r.RestartCommand, err
 	}
 	if old != 0 {
 		if unit := machine.Unit(old); unit != "" {

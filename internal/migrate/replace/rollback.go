@@ -201,7 +201,7 @@ func (r *rollback) removeMember(ctx context.Context, address string) error {
 // stopNactor stops the Nactor server and waits for it to exit.
 func (r *rollback) stopNactor(ctx context.Context) (string, error) {
 	if r.StopCommand != "" { // even if none is running: systemd may be about to restart it
-		if err := machine.RunCommand(ctx, r.StopCommand); err != nil {
+		if err := r.RunStopCommand(ctx); err != nil {
 			return "", err
 		}
 	}
