@@ -6,15 +6,12 @@ import (
 	"crypto/sha256"
 	"errors"
 	"fmt"
-	"net/url"
 	"os"
 	"slices"
 	"strings"
-	"time"
 
 	"nactor/internal/auth"
 	"nactor/internal/migrate/machine"
-	"nactor/internal/nacosclient"
 	"nactor/internal/settings"
 )
 
@@ -56,7 +53,7 @@ func (c *command) findTokenKey(ctx context.Context) (old bool, err error) {
 		return false, nil
 	case c.javaAccepts(ctx, a.Secret):
 		if a.JavaSecret != nil { // a leftover of Nacos 2.0
-			c.Client.Token = adminToken(a.Secret)
+			c.Client.Token = machine.AdminToken(a.Secret, 2*voteTimeout)
 		}
 		return false, nil
 	case a.JavaSecret != nil && c.javaAccepts(ctx, a.JavaSecret):
@@ -67,25 +64,11 @@ func (c *command) findTokenKey(ctx context.Context) (old bool, err error) {
 		"If Java was given none, its key is " + auth.DefaultNacosSecret)
 }
 
-func adminToken(key auth.Secret) string {
-	return key.Sign(auth.Claims{User: settings.FirstAdmin, Expires: time.Now().Add(2 * voteTimeout)})
-}
-
-// javaAccepts reports whether Java accepts the signature of a key. The user need not exist.
 func (c *command) javaAccepts(ctx context.Context, key auth.Secret) bool {
-	java := nacosclient.New(c.Config.Self().String(), nacosclient.Options{ContextPath: c.Config.ContextPath, Token: func() string { return adminToken(key) }})
-	defer java.Close()
-	v1, v3 := "/v1/ns/service/list", "/v3/client/ns/instance/list"
 	if !c.hasServices() {
-		v1, v3 = "/v1/cs/history", "/v3/client/cs/config"
+		return c.JavaAccepts(ctx, c.Self, key, "/v1/cs/history", "/v3/client/cs/config")
 	}
-	query, _ := url.ParseQuery("pageNo=1&pageSize=1&serviceName=nactor&search=accurate&dataId=nactor&group=nactor&groupName=nactor")
-	_, err := java.Get(ctx, v1, query)
-	if nacosclient.NoSuchAPI(err) {
-		_, err = java.Get(ctx, v3, query)
-	}
-	lacksPermission := nacosclient.Denied(err) && !strings.Contains(strings.ToLower(err.Error()), "invalid")
-	return err == nil || lacksPermission
+	return c.JavaAccepts(ctx, c.Self, key, "/v1/ns/service/list", "/v3/client/ns/instance/list")
 }
 
 // tokenKeyDigest lets machines compare their token keys without showing them.

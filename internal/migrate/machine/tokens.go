@@ -2,6 +2,10 @@ package machine
 
 import (
 	"cmp"
+	"context"
+	"errors"
+	"net/url"
+	"strings"
 	"time"
 
 	"nactor/internal/auth"
@@ -32,7 +36,7 @@ func (m *Machine) Authenticate() error {
 	}
 	token := m.SavedToken(m.Self)
 	if _, err := key.Verify(token, time.Now()); err != nil {
-		token = key.Sign(auth.Claims{User: settings.FirstAdmin, Expires: time.Now().Add(a.TokenTTL)})
+		token = AdminToken(key, a.TokenTTL)
 	}
 	m.Client.Token, m.Token = token, func() string { return token }
 	m.OperatorToken = m.Token
@@ -42,4 +46,36 @@ func (m *Machine) Authenticate() error {
 // SavedToken returns the token of a login at a node, with or without its context path.
 func (m *Machine) SavedToken(address string) string {
 	return cmp.Or(m.Env.SavedToken(api.ServerName(address+m.Config.ContextPath)), m.Env.SavedToken(address))
+}
+
+// AdminToken signs a token of the first administrator.
+func AdminToken(key auth.Secret, lifetime time.Duration) string {
+	return key.Sign(auth.Claims{User: settings.FirstAdmin, Expires: time.Now().Add(lifetime)})
+}
+
+// probeQuery has the parameters that any path of [Machine.JavaAccepts] requires.
+var probeQuery = url.Values{
+	"pageNo": {"1"}, "pageSize": {"1"}, "search": {"accurate"},
+	"serviceName": {"nactor"}, "groupName": {"nactor"}, "dataId": {"nactor"}, "group": {"nactor"},
+}
+
+// JavaAccepts reports whether a Java node accepts the tokens that a key signs. Their user need not exist.
+// It reads the first of the paths that the node has; they must require a login in its version of Nacos.
+func (m *Machine) JavaAccepts(ctx context.Context, address string, key auth.Secret, paths ...string) bool {
+	java := api.New(address, api.Options{ContextPath: m.Config.ContextPath, Token: func() string { return AdminToken(key, time.Hour) }})
+	defer java.Close()
+	for _, path := range paths {
+		if _, err := java.Get(ctx, path, probeQuery); !api.NoSuchAPI(err) {
+			lacksPermission := api.Denied(err) && !IsKeyRejected(err)
+			return err == nil || lacksPermission
+		}
+	}
+	return false
+}
+
+// IsKeyRejected reports whether a server has rejected the signature of a token. The wording differs
+// between versions of Nacos.
+func IsKeyRejected(err error) bool {
+	rejection, ok := errors.AsType[*api.StatusError](err)
+	return ok && api.Denied(err) && strings.Contains(strings.ToLower(rejection.Reason), "invalid")
 }

@@ -4,12 +4,10 @@ import (
 	"context"
 	"errors"
 	"net/url"
-	"strings"
-	"time"
 
 	"nactor/internal/auth"
+	"nactor/internal/migrate/machine"
 	api "nactor/internal/nacosclient"
-	"nactor/internal/settings"
 )
 
 // checkOpen returns an error if a Java node requires a login although this home's settings do not.
@@ -33,31 +31,17 @@ func (n *localNode) checkAuth(ctx context.Context, java string) error {
 	if !n.Config.Access.Required {
 		return nil
 	}
-	_, err := n.clientFor(java).Get(ctx, "/v1/auth/users", url.Values{"pageNo": {"1"}, "pageSize": {"1"}})
-	if invalidToken(err) && n.acceptsDefaultKey(ctx, java) {
+	const users = "/v1/auth/users"
+	_, err := n.clientFor(java).Get(ctx, users, url.Values{"pageNo": {"1"}, "pageSize": {"1"}})
+	if !machine.IsKeyRejected(err) {
+		return n.clientFor(java).explain(err)
+	}
+	if n.JavaAccepts(ctx, java, auth.DecodeSecret(auth.DefaultNacosSecret), users) {
 		return errors.New("the Java nodes use Nacos's built-in token secret key, " +
 			"because conf/application.properties did not set another one. Add it to that file on all machines: " +
 			"nacos.core.auth.default.token.secret.key=" + auth.DefaultNacosSecret +
 			". Set the new key as nacos.core.auth.plugin.nacos.token.secret.key")
 	}
-	if invalidToken(err) {
-		return errors.New("the Java nodes use a different token secret key than conf/application.properties has: restore the old " +
-			"nacos.core.auth.default.token.secret.key in that file, and add the new one as nacos.core.auth.plugin.nacos.token.secret.key")
-	}
-	return n.clientFor(java).explain(err)
-}
-
-func invalidToken(err error) bool {
-	statusErr, ok := errors.AsType[*api.StatusError](err)
-	return ok && strings.Contains(statusErr.Reason, string(auth.ErrTokenInvalid))
-}
-
-// acceptsDefaultKey reports whether a Java node accepts tokens signed with Nacos's default key.
-func (n *localNode) acceptsDefaultKey(ctx context.Context, java string) bool {
-	token := auth.DecodeSecret(auth.DefaultNacosSecret).Sign(auth.Claims{User: settings.FirstAdmin, Expires: time.Now().Add(time.Minute)})
-	c := n.newClient(java, api.Options{Timeout: requestTimeout, Token: func() string { return token }})
-	defer c.Close()
-	_, err := c.Get(ctx, "/v1/auth/users", url.Values{"search": {"accurate"}, "pageNo": {"1"}, "pageSize": {"1"}})
-	_, responded := errors.AsType[*api.StatusError](err)
-	return err == nil || responded && !invalidToken(err)
+	return errors.New("the Java nodes use a different token secret key than conf/application.properties has: restore the old " +
+		"nacos.core.auth.default.token.secret.key in that file, and add the new one as nacos.core.auth.plugin.nacos.token.secret.key")
 }
