@@ -35,7 +35,10 @@ type replacement struct {
 func Replace(ctx context.Context, o Options) error {
 	java := o.JavaProc
 	if java != nil {
-		if err := cmp.Or(CheckProcess(java), o.CheckJavaSettings(o.Force)); err != nil {
+		if err := CheckProcess(java); err != nil {
+			return err
+		}
+		if err := o.CheckJavaSettings(o.Force); err != nil {
 			return err
 		}
 	}
@@ -107,7 +110,13 @@ func (r *replacement) check(ctx context.Context) (_ string, err error) {
 	if r.oldTokenKey, err = r.findTokenKey(ctx); err != nil {
 		return "", err
 	}
-	if err := cmp.Or(r.checkMembers(ctx), r.checkGossipPort(ctx), r.Env.CanJoin(ctx, r.Config, nil)); err != nil {
+	if err := r.checkMembers(ctx); err != nil {
+		return "", err
+	}
+	if err := r.checkGossipPort(ctx); err != nil {
+		return "", err
+	}
+	if err := r.Env.CanJoin(ctx, r.Config, nil); err != nil {
 		return "", err
 	}
 	if findings := r.findUnsupported(ctx); len(findings) > 0 && ctx.Err() == nil {
@@ -200,7 +209,10 @@ func (r *replacement) stageBatch(ctx context.Context, b *batch) error {
 // kills Java, because a graceful stop would push lists without the clients that it has disconnected.
 func (r *replacement) stopJava(context.Context) (string, error) {
 	r.closePeers() // the server needs the port
-	if err := cmp.Or(r.store.close(), r.CarrySettings()); err != nil {
+	if err := r.store.close(); err != nil {
+		return "", err
+	}
+	if err := r.CarrySettings(); err != nil {
 		return "", err
 	}
 	if err := r.plan.record(r.Home, stoppingJava); err != nil {

@@ -83,7 +83,10 @@ func (m *Machine) JavaCommand() Command {
 
 // Load loads the settings of an opened machine, and returns an error if a server would not start with them.
 func (m *Machine) Load() error {
-	if err := cmp.Or(m.settingsErr, m.LoadSettings()); err != nil {
+	if m.settingsErr != nil {
+		return m.settingsErr
+	}
+	if err := m.LoadSettings(); err != nil {
 		return err
 	}
 	return m.CheckSettings()

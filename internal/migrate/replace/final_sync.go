@@ -124,7 +124,10 @@ func (s *finalSync) finish(ctx context.Context) error {
 	both.Go(func() (err error) { changed, _, err = s.changedLists(ctx); return err })
 	both.Go(func() error {
 		if !distro.HasStore(s.home) {
-			return cmp.Or(wake.Sleep(ctx, usualListingLag), s.syncLists(ctx))
+			if err := wake.Sleep(ctx, usualListingLag); err != nil {
+				return err
+			}
+			return s.syncLists(ctx)
 		}
 		return wake.Retry(ctx, 20*time.Millisecond, func() error {
 			keys, err := s.scanFiles()

@@ -153,10 +153,17 @@ func (r *replacement) check(ctx context.Context) (string, error) {
 	if len(nactor) == 0 && len(r.others().Nodes) == 0 {
 		return "", errOnlyNode
 	}
-	if err := cmp.Or(r.checkOldStore(ctx), r.checkStore(ctx, nactor)); err != nil {
+	if err := r.checkOldStore(ctx); err != nil {
 		return "", err
 	}
-	if err := cmp.Or(r.checkPorts(ctx), r.Env.CanJoin(ctx, r.Config, nactor)); err != nil {
+	if err := r.checkStore(ctx, nactor); err != nil {
+		return "", err
+	}
+	err := r.checkPorts(ctx)
+	if err == nil {
+		err = r.Env.CanJoin(ctx, r.Config, nactor)
+	}
+	if err != nil {
 		return "", fmt.Errorf("the new server could not run on this machine: %w", err)
 	}
 	java := len(handover.JavaNodes(members))

@@ -263,5 +263,8 @@ func (r *rollback) awaitSync(ctx context.Context) (string, error) {
 
 func (r *rollback) awaitHeartbeats(ctx context.Context) (string, error) {
 	result, err := awaitHeartbeats(ctx, r.allNodes())
-	return result, cmp.Or(err, resume(ctx, r.serving()))
+	if err != nil {
+		return result, err
+	}
+	return result, resume(ctx, r.serving())
 }
