@@ -10,4 +10,5 @@
 // A machine that misses the decision keeps what it has staged. Its next run learns the outcome from
 // the other machines. plan.go has the phases that a home goes through, and resume.go what a command
 // does in each. docs/adr/0023-cutover.md shows both tables, and has the reasons.
+// Package machine manages the local server and its installation.
 package cutover

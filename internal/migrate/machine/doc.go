@@ -1,2 +1,13 @@
-// Package machine manages the Java process of a Nacos home, and the files that decide what starts there.
+// Package machine knows the machine on which a Nacos home changes between Java and Nactor. Both
+// replacements use it: package replace for Nacos 1.4, and the cutover for later versions. They decide
+// when to do what; it does not depend on the version, and knows no other member.
+//
+//   - Which server runs in the home, and with which command: process.go, command.go, startable.go.
+//   - What has started it, and the operator's commands for that: supervisor.go.
+//   - How it is started, awaited and stopped: start.go, await.go, stop.go, ports.go.
+//   - Which files are swapped: install.go for the binary and the scripts, settings_file.go for the settings.
+//   - What the new server inherits: java_settings.go, tokens.go.
+//
+// Functions that take a home read or change its files, or the system's processes. A [Machine] is one
+// run's view of a home. It reaches processes only through its [Env], which the simulator replaces.
 package machine

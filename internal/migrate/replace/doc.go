@@ -5,6 +5,6 @@
 //
 // Each procedure is a list of steps in its run method. It may be interrupted at any point: the next
 // run determines from the home and the cluster where to resume. Package handover prepares the other
-// Java nodes, and package javahome manages the files and the process of the local one. The
-// commands are not available on Windows.
+// Java nodes. Package machine manages the local server and its installation, and package javahome
+// Java's data files. The commands are not available on Windows.
 package replace
