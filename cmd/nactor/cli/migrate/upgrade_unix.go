@@ -218,7 +218,10 @@ func runProcedure(
 var ReplaceEnv = &machine.Env{
 	CheckSettings: func(cfg *settings.Config) error { return cmp.Or(server.CheckRequired(cfg), node.CheckKey(cfg)) },
 	CanJoin: func(ctx context.Context, cfg *settings.Config, nodes []string) error {
-		return cmp.Or(node.CheckDataDir(cfg), node.Check(ctx, cfg, nodes))
+		if err := node.CheckDataDir(cfg); err != nil {
+			return err
+		}
+		return node.Check(ctx, cfg, nodes)
 	},
 	OperatorKey: operatorKey,
 
