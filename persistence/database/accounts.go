@@ -3,6 +3,8 @@ package database
 import (
 	"context"
 	"database/sql"
+	"fmt"
+	"slices"
 
 	"nactor/internal/auth"
 	"nactor/internal/errdefs"
@@ -51,10 +53,29 @@ func (a accounts) Change(ctx context.Context, c auth.Change) error {
 	return a.store.refreshAfterWrite(ctx, nil, true)
 }
 
+var accountColumns = []column{
+	{"users", "username"}, {"users", "password"},
+	{"roles", "username"}, {"roles", "role"},
+	{"permissions", "role"}, {"permissions", "resource"}, {"permissions", "action"},
+}
+
 func (q session) hasAccounts() bool {
-	return q.columns.has("users", "username", "password") &&
-		q.columns.has("roles", "username", "role") &&
-		q.columns.has("permissions", "role", "resource", "action")
+	return !slices.ContainsFunc(accountColumns, func(c column) bool { return !q.columns.has(c.table, c.name) })
+}
+
+// checkAccountColumns returns an error if an account table lacks a column. A start creates missing tables.
+func (q session) checkAccountColumns() error {
+	all, err := q.readColumns()
+	if err != nil {
+		return err
+	}
+	for _, c := range accountColumns {
+		if all.has(c.table) && !all.has(c.table, c.name) {
+			return fmt.Errorf("the table %s has no column %s, so nobody could log in: "+
+				"if your Nacos has another name for it, add it with a copy of that column's values", c.table, c.name)
+		}
+	}
+	return nil
 }
 
 // accounts reads users, roles and permissions. It skips rows that grant nothing because a column is

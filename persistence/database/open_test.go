@@ -55,6 +55,37 @@ func testOpenErrors(t *testing.T, server *databasetest.Server) {
 	wantOpenError(t, o, "is empty, but the local copy has 1 configs")
 }
 
+// A fork of Nacos has another name for a column. Only a node that needs accounts minds.
+func testAccountColumns(t *testing.T, server *databasetest.Server) {
+	d := server.Create(t, "forked")
+	o := options(t, d)
+	if err := database.Check(t.Context(), o, true); err != nil {
+		t.Errorf("an empty database: %v", err)
+	}
+	_, stop := open(t, o)
+	stop()
+	d.Exec(t, "ALTER TABLE permissions RENAME COLUMN resource TO resources")
+	if err := database.Check(t.Context(), o, false); err != nil {
+		t.Errorf("without authentication: %v", err)
+	}
+	const want = "permissions has no column resource"
+	if err := database.Check(t.Context(), o, true); !strings.Contains(fmt.Sprint(err), want) {
+		t.Errorf("got %v, want %q", err, want)
+	}
+}
+
+// With an empty history, only the indexes of PostgreSQL show that a restore has ended.
+func testNoPrimaryKey(t *testing.T, server *databasetest.Server) {
+	d := server.Create(t, "keyless")
+	_, stop := open(t, options(t, d))
+	stop()
+	d.Exec(t, "ALTER TABLE config_info DROP CONSTRAINT config_info_pkey")
+	_, stop = open(t, options(t, d))
+	stop()
+	d.Exec(t, "ALTER TABLE config_info DROP CONSTRAINT uk_configinfo_datagrouptenant")
+	wantOpenError(t, options(t, d), "incomplete: config_info has no primary key or unique index")
+}
+
 func wantOpenError(t *testing.T, o database.Options, want string) {
 	t.Helper()
 	s, err := database.Open(t.Context(), o)

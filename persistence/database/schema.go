@@ -108,11 +108,22 @@ func (s *Store) inspect(ctx context.Context, server *server, why trigger) (*prim
 			return err
 		}
 		_, hasKey := m.tableVersions[primaryKeyOf+mainTable.name]
-		if m.platform == PostgreSQL && !hasKey && len(s.watch.feed.seen) == 0 && !s.copyComplete() { // a dump adds the keys last
-			return &dbError{restoring, errors.New("the database is incomplete: config_info has no primary key; finish its restore, or add one")}
+		if m.platform == PostgreSQL && !hasKey && len(s.watch.feed.seen) == 0 && !s.copyComplete() {
+			return q.checkRestoreFinished()
 		}
 		return nil
 	})
+}
+
+// checkRestoreFinished looks for a unique index on PostgreSQL's config_info. A dump adds indexes and keys
+// after all rows, and some installations have no primary keys.
+func (q session) checkRestoreFinished() error {
+	indexes, err := q.queryInt("SELECT COUNT(*) FROM pg_index WHERE indrelid = 'config_info'::regclass AND indisunique")
+	if err == nil && indexes == 0 {
+		return &dbError{restoring, errors.New("the database is incomplete: config_info has no primary key or unique index; " +
+			"finish its restore, or add one")}
+	}
+	return err
 }
 
 // inspectRows is the part of inspect that does not read the catalog.

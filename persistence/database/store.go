@@ -150,14 +150,17 @@ func Open(ctx context.Context, o Options) (*Store, error) {
 }
 
 // Check returns an error if a node could not start with a database, because it is unreachable,
-// rejects the user, or is read-only.
-func Check(ctx context.Context, o Options) error {
+// rejects the user, or is read-only. If needsAccounts is set, the node must be able to read them.
+func Check(ctx context.Context, o Options, needsAccounts bool) error {
 	o.setDefaults()
 	s := &Store{opt: o}
 	if err := s.openServers(); err != nil {
 		return err
 	}
-	_, err := s.chooseServer(ctx)
+	server, err := s.chooseServer(ctx)
+	if err == nil && needsAccounts {
+		err = (&primary{server: server}).run(ctx, longTimeout, session.checkAccountColumns)
+	}
 	return errors.Join(err, s.closeServers())
 }
 

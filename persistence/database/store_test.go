@@ -36,7 +36,7 @@ func testPlatform(t *testing.T, platform string) {
 	server := databasetest.Start(t, platform)
 	t.Run("running", func(t *testing.T) {
 		for name, test := range map[string]func(*testing.T, *databasetest.Server){
-			"primary keys":   testPrimaryKeys,
+			"primary keys": testPrimaryKeys, "account columns": testAccountColumns,
 			"configurations": testConfigurations, "open errors": testOpenErrors, "nacos": testNacos, "gray": testGray, "recorded": testRecorded, "clock": testClock, "many rows": testManyRows,
 			"public rows": testPublicRows, "public writes": testPublicWrites, "stays hidden": testStaysHidden,
 			"republished": testRepublished, "half copied": testHalfCopied,
@@ -55,6 +55,8 @@ func testPlatform(t *testing.T, platform string) {
 		}
 		if platform == databasetest.MySQL {
 			t.Run("altered table", func(t *testing.T) { t.Parallel(); testAlteredTable(t, server) })
+		} else {
+			t.Run("no primary key", func(t *testing.T) { t.Parallel(); testNoPrimaryKey(t, server) })
 		}
 	})
 	t.Run("switchover", func(t *testing.T) { tier.Full(t); testSwitchover(t, server) })

@@ -186,7 +186,7 @@ func TestMySQLSettings(t *testing.T) {
 		}
 		d.Exec(t, "SET GLOBAL read_only = 1") // does not apply to this user
 	}
-	if err := database.Check(t.Context(), o); err != nil {
+	if err := database.Check(t.Context(), o, false); err != nil {
 		t.Error(err)
 	}
 	if err := s.Configurations().PruneHistory(t.Context(), time.Now().Add(time.Hour).UnixMilli()); err != nil {

@@ -37,7 +37,7 @@ func KeepEmbedded(cfg *settings.Config) (reason string) {
 	case len(cfg.Database.Servers) == 0:
 		return "this home has run on embedded storage, and they name no supported database"
 	}
-	if err := database.Check(context.Background(), databaseOptions(cfg.Database)); err != nil {
+	if err := database.Check(context.Background(), databaseOptions(cfg.Database), false); err != nil {
 		return fmt.Sprintf("this home has run on embedded storage, and the database cannot be used: %v", err)
 	}
 	return ""
