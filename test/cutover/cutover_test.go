@@ -34,6 +34,7 @@ func TestCutover(t *testing.T) {
 		{"refusals", 1, testRefusals},
 		{"disagreements", 3, testDisagreements},
 		{"Java does not start", 1, testJavaDoesNotStart},
+		{"the terminal is lost", 1, testLostTerminal},
 		{"Java does not stop", 1, testJavaDoesNotStop},
 		{"outdated store", 3, testOutdatedStore},
 		{"manual rollback", 3, testManualRollback},

@@ -12,6 +12,7 @@ import (
 	"slices"
 	"strings"
 	"sync/atomic"
+	"syscall"
 	"time"
 
 	"nactor/cmd/nactor/homedir"
@@ -281,6 +282,20 @@ func testJavaDoesNotStart(c *cluster) {
 	succeed(c.launch(n, "replace"))
 	must(c.t, proctest.OK(proctest.Send(n.Addr, "", http.MethodPost, "/nacos/v1/cs/configs", "dataId=a&group=G&content=b")))
 	c.goBack()
+}
+
+// A closed terminal sends two hangups. After the decision, the command finishes its job anyway.
+func testLostTerminal(c *cluster) {
+	c.start().replace()
+	n := c.nodes[0]
+	starting, resume := c.holdJava(n, func(*http.Request) bool { return true })
+	cmd := c.launch(n, "return", "--yes")
+	starting()
+	for range 2 {
+		must(c.t, cmd.Process.Signal(syscall.SIGHUP))
+	}
+	resume()
+	succeed(cmd)
 }
 
 // Java gets the services from the first machine's store, which must be current when the switch is decided.

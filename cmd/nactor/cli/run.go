@@ -123,14 +123,23 @@ func OneArg(name string) cobra.PositionalArgs {
 	})
 }
 
-// Interruptible returns a context that is canceled by SIGINT, SIGTERM or SIGHUP. A second signal
-// kills the process.
+// Interruptible returns a context that is canceled by SIGINT, SIGTERM or SIGHUP. A second SIGINT or
+// SIGTERM kills the process. A second SIGHUP does not, because a closed terminal sends two.
 func Interruptible(ctx context.Context) (context.Context, context.CancelFunc) {
-	signals := []os.Signal{os.Interrupt, syscall.SIGTERM}
-	if !signal.Ignored(syscall.SIGHUP) { // ignored under nohup
-		signals = append(signals, syscall.SIGHUP)
+	ctx, stop := Stoppable(ctx)
+	if signal.Ignored(syscall.SIGHUP) { // under nohup
+		return ctx, stop
 	}
-	ctx, stop := signal.NotifyContext(ctx, signals...)
+	ctx, stopHangups := signal.NotifyContext(ctx, syscall.SIGHUP)
+	return ctx, func() {
+		stopHangups()
+		stop()
+	}
+}
+
+// Stoppable is like [Interruptible], but only for SIGINT and SIGTERM, which somebody sends on purpose.
+func Stoppable(ctx context.Context) (context.Context, context.CancelFunc) {
+	ctx, stop := signal.NotifyContext(ctx, os.Interrupt, syscall.SIGTERM)
 	context.AfterFunc(ctx, stop)
 	return ctx, stop
 }

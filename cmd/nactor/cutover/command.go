@@ -27,6 +27,9 @@ type Options struct {
 	Release string    // of this binary
 	In      io.Reader // for the confirmation
 	Yes     bool      // the operator has confirmed
+	// Decided replaces the command's context once the switch is decided. A lost terminal does not end
+	// it, because the other machines go on, and nobody may be there to run the command again.
+	Decided context.Context
 	// Unsupported returns what Java uses and Nactor lacks. It closes the client.
 	Unsupported func(context.Context, *nacosclient.Client, *settings.Properties) []finding.Finding
 }
@@ -154,6 +157,7 @@ func (c *command) run(ctx context.Context, d direction, do course) error {
 			return err
 		}
 	}
+	ctx = c.Decided
 	c.seal()
 	c.peers.take(ctx, switched)
 	fmt.Fprintln(c.Out, "The switch is decided.")

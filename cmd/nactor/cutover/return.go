@@ -82,7 +82,7 @@ func Return(ctx context.Context, o Options) error {
 		},
 	}, do)
 	if err == nil {
-		r.removeMarker(ctx)
+		r.removeMarker(r.Decided)
 		fmt.Fprintln(r.Out, "\nDone. Java serves. If an application is still not listed in a minute, restart it.")
 	}
 	return cmp.Or(err, r.unitErr)

@@ -34,9 +34,12 @@ func unitOf(cgroups string) string {
 	return ""
 }
 
+// ignoreHangup lets an operator's command finish when its terminal is lost. Half of it may leave no server.
+const ignoreHangup = "trap '' HUP; "
+
 // RunStopCommand runs the command that stops Nactor.
 func (m *Machine) RunStopCommand(ctx context.Context) error {
-	if output, err := exec.CommandContext(ctx, "sh", "-c", m.StopCommand).CombinedOutput(); err != nil {
+	if output, err := exec.CommandContext(ctx, "sh", "-c", ignoreHangup+m.StopCommand).CombinedOutput(); err != nil {
 		return fmt.Errorf("%s: %w: %s", m.StopCommand, err, output)
 	}
 	return nil
@@ -105,7 +108,7 @@ func (m *Machine) Restart(ctx context.Context) error {
 
 // beginRestart starts the restart command with this one's terminal.
 func (m *Machine) beginRestart(output io.Writer) (exited <-chan error, err error) {
-	cmd := exec.Command("sh", "-c", m.RestartCommand)
+	cmd := exec.Command("sh", "-c", ignoreHangup+m.RestartCommand)
 	cmd.Stdout = output
 	cmd.Stderr = output
 	if err := cmd.Start(); err != nil {

@@ -188,6 +188,9 @@ func byVersion(
 	o.In = cmd.InOrStdin()
 	o.Release = api.UserAgent
 	o.Unsupported = checkUnsupported
+	decided, stop := cli.Stoppable(cmd.Context())
+	defer stop()
+	o.Decided = decided
 	return together(ctx, o)
 }
 
