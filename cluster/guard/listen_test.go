@@ -411,7 +411,10 @@ func TestRaftStream(t *testing.T) {
 			t.Fatal(err)
 		}
 		nt := raft.NewNetworkTransport(s, 1, time.Minute, io.Discard)
-		t.Cleanup(func() { nt.Close() })
+		t.Cleanup(func() {
+			nt.CloseStreams() // Close leaves the pooled connections to the garbage collector
+			nt.Close()
+		})
 		return s, nt
 	}
 	server, transport := stream(keyA())
