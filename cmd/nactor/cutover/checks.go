@@ -65,10 +65,11 @@ func (c *command) findTokenKey(ctx context.Context) (old bool, err error) {
 }
 
 func (c *command) javaAccepts(ctx context.Context, key auth.Secret) bool {
+	self := c.Config.Self().String() // the list of an address server may have changed it
 	if !c.hasServices() {
-		return c.JavaAccepts(ctx, c.Self, key, "/v1/cs/history", "/v3/client/cs/config")
+		return c.JavaAccepts(ctx, self, key, "/v1/cs/history", "/v3/client/cs/config")
 	}
-	return c.JavaAccepts(ctx, c.Self, key, "/v1/ns/service/list", "/v3/client/ns/instance/list")
+	return c.JavaAccepts(ctx, self, key, "/v1/ns/service/list", "/v3/client/ns/instance/list")
 }
 
 // tokenKeyDigest lets machines compare their token keys without showing them.

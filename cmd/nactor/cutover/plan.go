@@ -47,7 +47,7 @@ const (
 	replaceWithdrawn event = "`replace` fails, and the switch is certainly off"
 	stoppingJava     event = "`replace` begins the step *stop Java*"
 	javaSurvived     event = "a rerun of `replace` steps back"
-	storeInstalled   event = "Nactor has installed the copy, in the step *start Nactor* or at any other start"
+	storeInstalled   event = "Nactor has installed the copy, in the step *start Nactor*, at any other start, or in the check of `return`"
 	returnAgreed     event = "`return` has agreed, in the step *agree on the switch*"
 	returnWithdrawn  event = "`return` fails, and the switch is certainly off"
 	stoppingNactor   event = "`return` begins the step *stop Nactor*"
@@ -90,7 +90,7 @@ func (p phase) awaits(e event) bool {
 
 // plan is the durable state of a cutover. Apart from its phase, all machines have the same.
 type plan struct {
-	// Phase is where this home stands. Only [plan.record] changes it.
+	// Phase is where this home stands. [plan.record] changes it, and a new copy discards the whole plan.
 	Phase phase `json:"phase"`
 
 	// StoreID identifies the new cluster. The coordinator draws it anew for each vote.

@@ -4,7 +4,6 @@ import (
 	"bytes"
 	"context"
 	"fmt"
-	"io"
 	"net"
 	"os"
 	"os/exec"
@@ -89,28 +88,21 @@ func (m *Machine) restartDetached() error {
 
 // Restart runs the restart command, which may ask for a password on the terminal.
 func (m *Machine) Restart(ctx context.Context) error {
-	output, err := os.CreateTemp("", "nactor-restart") // a pipe would break a command that outlives this one
-	if err != nil {
-		return fmt.Errorf("create a file for the output of %s: %w", m.RestartCommand, err)
-	}
-	defer os.Remove(output.Name())
-	defer output.Close()
-	exited, err := m.beginRestart(output)
+	exited, err := m.beginRestart()
 	if err == nil {
 		err = awaitRestart(ctx, exited)
 	}
 	if err != nil {
-		printed, _ := os.ReadFile(output.Name()) // it only adds to the error
-		return fmt.Errorf("%s: %w: %s", m.RestartCommand, err, printed)
+		return fmt.Errorf("%s: %w", m.RestartCommand, err)
 	}
 	return nil
 }
 
-// beginRestart starts the restart command with this one's terminal.
-func (m *Machine) beginRestart(output io.Writer) (exited <-chan error, err error) {
+// beginRestart starts the restart command with this one's terminal and output, where a late failure shows too.
+func (m *Machine) beginRestart() (exited <-chan error, err error) {
 	cmd := exec.Command("sh", "-c", ignoreHangup+m.RestartCommand)
-	cmd.Stdout = output
-	cmd.Stderr = output
+	cmd.Stdout = m.Out
+	cmd.Stderr = m.Out
 	if err := cmd.Start(); err != nil {
 		return nil, err
 	}
@@ -142,7 +134,7 @@ func awaitRestart(ctx context.Context, exited <-chan error) error {
 func (m *Machine) RestartJava(ctx context.Context) (stops bool, err error) {
 	ctx, cancel := context.WithTimeout(ctx, stopTimeout)
 	defer cancel()
-	exited, err := m.beginRestart(m.Out) // once Java has stopped, the new server's readiness is checked instead
+	exited, err := m.beginRestart() // once Java has stopped, the new server's readiness is checked instead
 	if err != nil {
 		return false, err
 	}

@@ -69,9 +69,10 @@ func TestRestartOrLaunch(t *testing.T) {
 func TestRestart(t *testing.T) {
 	proctest.RequireLinux(t, "sh")
 	tier.CI(t)
-	m := &Machine{Options: Options{RestartCommand: "echo denied >&2; false"}}
-	if err := m.Restart(t.Context()); err == nil || !strings.HasSuffix(err.Error(), "exit status 1: denied\n") {
-		t.Errorf("got %v, want the status and the output", err)
+	var output strings.Builder
+	m := &Machine{Options: Options{RestartCommand: "echo denied >&2; false", Out: &output}}
+	if err := m.Restart(t.Context()); !strings.HasSuffix(fmt.Sprint(err), "exit status 1") || output.String() != "denied\n" {
+		t.Errorf("got %v and %q, want the status and the output", err, output.String())
 	}
 
 	// A command that is no longer awaited goes on, and can still print.
