@@ -84,10 +84,23 @@ func (g Gate) IsRemote(id string) bool {
 	return m != nil && m.Remote && g.Cluster.Membership().Members().Protocol() >= protocol.Zones
 }
 
-// AllSendAcks reports whether all nodes acknowledge a raft request while it arrives.
-func (g Gate) AllSendAcks() bool {
+// SendsAcks reports whether the node at an endpoint, and every relay, acknowledges a raft request while
+// it arrives. The negotiated version leaves out a node that raft reaches and gossip does not.
+func (g Gate) SendsAcks(endpoint string) (known bool) {
 	gossip := g.Cluster.Membership()
-	return gossip != nil && gossip.Members().Protocol() >= protocol.RaftAcks
+	if gossip == nil || gossip.Members().Protocol() < protocol.RaftAcks {
+		return false
+	}
+	for _, m := range gossip.Members().All() {
+		if m.Endpoint(m.RaftPort) != endpoint {
+			continue
+		}
+		if m.Present() { // others are its predecessors
+			return m.Protocols.Has(protocol.RaftAcks)
+		}
+		known = known || m.Protocols.Has(protocol.RaftAcks)
+	}
+	return known
 }
 
 // MayCampaign reports whether this node may ask for votes. Raft knows nodes by their ids, so a node

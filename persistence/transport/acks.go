@@ -31,9 +31,13 @@ func (c *receiverConn) Read(p []byte) (int, error) {
 		_ = c.SetReadDeadline(time.Now().Add(maxRequestSilence)) // the read reports any error
 	}
 	n, err := c.Conn.Read(p)
-	now := time.Now()
-	if err != nil || now.Before(c.ackDue) {
+	if err != nil {
+		abort(c.Conn) // raft would go on reading the rest of a snapshot
 		return n, err
+	}
+	now := time.Now()
+	if now.Before(c.ackDue) {
+		return n, nil
 	}
 	if c.sendsAcks && !c.ackDue.IsZero() {
 		_, _ = c.Conn.Write([]byte{ackByte}) // the next read reports any error

@@ -66,6 +66,7 @@ func TestReceiverEndsOnlyARequestThatHasStopped(t *testing.T) {
 		io.ReadFull(receiver, request)
 		receiver.Write([]byte{0})
 		_, err := io.ReadFull(receiver, request)
+		io.Copy(io.Discard, receiver) // as raft does
 		want := time.Second + time.Hour + maxRequestSilence
 		if took := time.Since(began); !errors.Is(err, os.ErrDeadlineExceeded) || took != want {
 			t.Errorf("the second request ended with %v after %v, want a timeout after %v", err, took, want)

@@ -35,9 +35,9 @@ const (
 type mux struct {
 	raft.StreamLayer
 	serve  func(request []byte) []byte
-	gossip func(net.Conn) // may be nil
-	router *router        // may be nil
-	acks   func() bool    // may be nil
+	gossip func(net.Conn)         // may be nil
+	router *router                // may be nil
+	acks   func(addr string) bool // may be nil
 	log    func(string, ...any)
 
 	accepted chan net.Conn
@@ -286,7 +286,7 @@ func (m *mux) Accept() (net.Conn, error) {
 
 // Dial implements [raft.StreamLayer] for raft.
 func (m *mux) Dial(to raft.ServerAddress, timeout time.Duration) (net.Conn, error) {
-	if m.acks != nil && m.acks() {
+	if m.acks != nil && m.acks(string(to)) {
 		return m.dial(to, timeout, kindAckedRaft)
 	}
 	return m.dial(to, timeout, kindRaft)

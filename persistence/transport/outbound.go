@@ -55,12 +55,17 @@ func (m *mux) rerouted(to, via string) {
 }
 
 // abortSilent implements [connections].
-func (m *mux) abortSilent(to string, since time.Time) {
+func (m *mux) abortSilent(to string, since time.Time) (busy bool) {
 	for _, c := range m.outbound(raft.ServerAddress(to)) {
-		if c.retired.Load() && !c.receivedSince(since) {
+		switch {
+		case !c.retired.Load():
+		case !c.receivedSince(since):
 			abort(c)
+		case !c.idle.Load():
+			busy = true
 		}
 	}
+	return busy
 }
 
 func (c *muxConn) receivedSince(t time.Time) bool { return c.lastRead.Load() > t.UnixNano() }

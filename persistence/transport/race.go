@@ -6,8 +6,8 @@ import (
 )
 
 // A fixed timeout cannot tell a broken link from nodes that are short of CPU, or from a link that is
-// full. So the current route races against the others, which those delay as much. It starts first, and
-// loses only if it takes more than twice as long.
+// full. So the current route races against the others, which those delay as much. It loses only if it takes
+// longer than its head start and twice their time, and at least two head starts.
 const (
 	headStart    = 500 * time.Millisecond
 	rivalTimeout = 2500 * time.Millisecond
@@ -25,7 +25,6 @@ const (
 
 // race probes a member by the current route, and then by its rivals. It returns the rival that came first.
 func (r *router) race(to, current string, rivals []string) (_ outcome, winner string) {
-	began := time.Now()
 	ctx, cancel := context.WithCancel(r.ctx)
 	defer cancel()
 	var reached bool
@@ -52,9 +51,11 @@ func (r *router) race(to, current string, rivals []string) (_ outcome, winner st
 	if await(headStart) == won {
 		return won, ""
 	}
+	rivalsBegan := time.Now()
 	winner, found := r.fastest(ctx, rivals, to)
 	if found {
-		return await(time.Since(began)), winner
+		took := time.Since(rivalsBegan)
+		return await(max(took, headStart-took)), winner
 	}
 	if await(headStart) == won {
 		return won, ""

@@ -19,6 +19,8 @@ const (
 	// Each change replaces all connections.
 	stableProbes = 3
 	probeTimeout = time.Second
+	// maxRetiredSilence ends a request on a previous route. Raft would give a large snapshot many minutes.
+	maxRetiredSilence = 30 * time.Second
 )
 
 // router finds a way to a member whose direct link is broken, through a third member. Raft would
@@ -43,8 +45,9 @@ type connections interface {
 	flowing(to string, since time.Time) bool
 	// rerouted retires the connections of the previous route. They finish their requests, such as a snapshot.
 	rerouted(to, via string)
-	// abortSilent aborts the retired connections that have received nothing since an instant.
-	abortSilent(to string, since time.Time)
+	// abortSilent aborts the retired connections that have received nothing since an instant. It reports
+	// whether another still has a request.
+	abortSilent(to string, since time.Time) (busy bool)
 }
 
 type route struct {
@@ -122,6 +125,9 @@ func (r *router) maintain(to string, route *route) {
 		} else {
 			works := r.check(to, route, relays)
 			settled = works && route.via == ""
+		}
+		if r.conns.abortSilent(to, time.Now().Add(-maxRetiredSilence)) {
+			settled = false
 		}
 		_ = wake.Sleep(r.ctx, probeInterval) // also once it is settled, which limits the rate of probes
 	}

@@ -95,7 +95,7 @@ func (n *Node) openRaft() error {
 		MemberList:      n.list.Addresses,
 		MayCampaign:     gate.MayCampaign,
 		IsRemote:        gate.IsRemote,
-		AllSendAcks:     gate.AllSendAcks,
+		SendsAcks:       gate.SendsAcks,
 		Relays:          &transport.Relays{Dial: stream.DialContext, Candidates: gate.RelaysTo, IsMember: gate.IsAlive},
 		ElectionTimeout: n.cfg.ElectionTimeout,
 		SnapshotEntries: n.cfg.SnapshotThreshold,
