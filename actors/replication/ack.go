@@ -21,6 +21,7 @@ func (l *link) acknowledge(m *actorpb.Changes, newer [][]byte) {
 	current := pendingAck{m.Process, m.From, m.To}
 	delay := m.Patient && len(newer) == 0
 	l.mu.Lock()
+	l.peerProcess = m.Process
 	before := l.merged
 	if before != (pendingAck{}) && current.join(before) {
 		before = pendingAck{}

@@ -43,10 +43,11 @@ type link struct {
 	lastProgress naming.Instant // time of the last resend, or of the last advance of acked
 	reported     bool           // the peer was reported as unresponsive
 
-	merged   pendingAck      // delayed acknowledgement for the peer
-	pull     pull            // this node's exchange with the peer
-	digest   *actorpb.Digest // the peer's digest that is still to be served, or nil
-	digestID uint64          // id of the peer's latest digest
+	peerProcess uint64          // of the peer's last changes, or 0
+	merged      pendingAck      // delayed acknowledgement for the peer
+	pull        pull            // this node's exchange with the peer
+	digest      *actorpb.Digest // the peer's digest that is still to be served, or nil
+	digestID    uint64          // id of the peer's latest digest
 }
 
 // Limits on what is in flight to one node.
@@ -286,8 +287,8 @@ func (l *link) receiveAck(m *actorpb.Merged) {
 }
 
 // restartTimeouts is called while a message is arriving, behind which the peer's responses wait. A
-// resend would only lengthen that queue.
-func (l *link) restartTimeouts(now naming.Instant) {
+// resend would only lengthen that queue. It returns the process that the peer's last changes came from.
+func (l *link) restartTimeouts(now naming.Instant) (process uint64) {
 	l.mu.Lock()
 	defer l.mu.Unlock()
 	if l.unackedSince != 0 && !l.reported { // only an acknowledgement ends that
@@ -296,6 +297,7 @@ func (l *link) restartTimeouts(now naming.Instant) {
 	l.pull.sent = now
 	l.pull.received = now
 	l.pull.slack = timeouts.Request // a full link loses packets, and retransmits them late
+	return l.peerProcess
 }
 
 // unresponsive reports whether an acknowledgement is overdue by more than a pause could explain.

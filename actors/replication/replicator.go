@@ -294,19 +294,24 @@ func (r *Replicator) paused() bool { return r.cfg.Paused != nil && r.cfg.Paused(
 // partition, when what it says is long over.
 const maxTransit = timeouts.Request
 
-// outdated reports whether a message must be ignored. The response to the current digest never is: it
-// may take long on a thin link, and a partition would have replaced that digest.
+// maxResponseTransit replaces maxTransit for the response to the current digest. That may take long on a
+// thin link, and a partition would have replaced the digest. It is less than the life of a tombstone.
+const maxResponseTransit = 2*naming.DefaultDeleteTimeout - 2*maxTransit
+
+// outdated reports whether a message must be ignored.
 func (r *Replicator) outdated(l *link, message proto.Message) bool {
 	m, ok := message.(interface {
 		GetServices() [][]byte
 		GetTime() uint64
 	})
-	if !ok || len(m.GetServices()) == 0 || m.GetTime() == 0 || m.GetTime()+uint64(maxTransit) >= r.cfg.Time.Now() {
+	if !ok || len(m.GetServices()) == 0 || m.GetTime() == 0 {
 		return false
 	}
-	known, isResponse := message.(*actorpb.Known)
-	awaited := isResponse && l != nil && l.awaits(known)
-	return !awaited || r.paused()
+	limit := maxTransit
+	if known, isResponse := message.(*actorpb.Known); isResponse && l != nil && l.awaits(known) && !r.paused() {
+		limit = maxResponseTransit
+	}
+	return m.GetTime()+uint64(limit) < r.cfg.Time.Now()
 }
 
 func (r *Replicator) link(id string) *link {
@@ -499,6 +504,7 @@ func (r *Replicator) checkPeers() {
 	}
 	now := r.cfg.Clock.Now()
 	changed := map[string]bool{}
+	arriving := map[string]uint64{} // to the peer's process
 	r.mu.Lock()
 	for id, l := range r.links {
 		if l.awaited {
@@ -506,7 +512,7 @@ func (r *Replicator) checkPeers() {
 			l.ping.Send()
 		}
 		if r.cfg.Arriving != nil && r.cfg.Arriving(id) {
-			l.restartTimeouts(now)
+			arriving[id] = l.restartTimeouts(now)
 		}
 		if unresponsive := l.unresponsive(now); unresponsive != l.reported {
 			l.reported = unresponsive
@@ -514,6 +520,9 @@ func (r *Replicator) checkPeers() {
 		}
 	}
 	r.mu.Unlock()
+	for id, process := range arriving { // an empty acknowledgement restarts the peer's timeouts too
+		r.acknowledge(id, pendingAck{process: process}, nil)
+	}
 	for id, unresponsive := range changed {
 		r.cfg.OnUnresponsive(id, unresponsive)
 	}

@@ -131,6 +131,10 @@ const (
 // sends a keepalive every [keepaliveTime].
 const windowSize = 4 << 20
 
+// connWindowSize makes a receiver send a window update for every 256 KiB. On a thin link, the sender's
+// keepalive waits behind its data, and nothing else shows it that the connection works.
+const connWindowSize = 1 << 20
+
 func (r *ActorPort) serverOptions() []grpc.ServerOption {
 	return []grpc.ServerOption{
 		grpc.Creds(&gatedCredentials{r.credentials(), r}),
@@ -140,7 +144,7 @@ func (r *ActorPort) serverOptions() []grpc.ServerOption {
 		grpc.MaxConcurrentStreams(8), // a peer uses one
 		grpc.MaxRecvMsgSize(r.policy.MaxBytes),
 		grpc.StaticStreamWindowSize(windowSize),
-		grpc.StaticConnWindowSize(windowSize),
+		grpc.StaticConnWindowSize(connWindowSize),
 		grpc.ForceServerCodecV2(newCodec(r.rejections)),
 		grpc.MaxHeaderListSize(8 << 10),
 		grpc.KeepaliveParams(keepalive.ServerParameters{MaxConnectionIdle: time.Minute, Time: keepaliveTime, Timeout: keepaliveTimeout}),
@@ -259,12 +263,12 @@ func (s *stream) RecvMsg(m any) error {
 		}
 		return err
 	}
-	if s.conn != nil {
-		s.conn.began.Store(0)
-	}
 	reason, detail := ReasonKind, any(nil)
 	if msg, ok := m.(*remote.RemoteMessage); ok {
 		reason, detail = s.check(msg)
+	}
+	if s.conn != nil {
+		s.conn.size.Store(0)
 	}
 	if reason == "" {
 		return nil

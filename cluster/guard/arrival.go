@@ -11,6 +11,7 @@ import (
 // On a thin link a large batch takes seconds, and no other message passes it. Its bytes show that the
 // link works meanwhile.
 const (
+	smallBatch   = 4 << 10                // bytes; more than pings and other control frames take
 	slowBatch    = 250 * time.Millisecond // a batch that takes less is not reported
 	arrivingTime = 500 * time.Millisecond // how long received bytes count
 )
@@ -31,7 +32,8 @@ type arrivals struct {
 type inboundConn struct {
 	net.Conn
 	all    *arrivals
-	began  atomic.Int64 // the first read since the last batch, or 0
+	size   atomic.Int64 // bytes since the last batch
+	began  atomic.Int64 // when it exceeded smallBatch
 	slowAt atomic.Int64 // the last read of a slow batch
 }
 
@@ -54,13 +56,15 @@ func (a *arrivals) identify(stream context.Context, address string) *inboundConn
 // Read implements [net.Conn].
 func (c *inboundConn) Read(p []byte) (int, error) {
 	n, err := c.Conn.Read(p)
-	if n > 0 {
-		now := time.Now().UnixNano()
-		if began := c.began.Load(); began == 0 {
-			c.began.Store(now)
-		} else if now-began >= int64(slowBatch) {
-			c.slowAt.Store(now)
-		}
+	size := c.size.Add(int64(n))
+	if n == 0 || size <= smallBatch {
+		return n, err
+	}
+	now := time.Now().UnixNano()
+	if size-int64(n) <= smallBatch {
+		c.began.Store(now)
+	} else if now-c.began.Load() >= int64(slowBatch) {
+		c.slowAt.Store(now)
 	}
 	return n, err
 }

@@ -129,6 +129,22 @@ func TestCatchUpBehindThinLink(t *testing.T) {
 	}
 }
 
+// A burst of changes takes seconds to reach a node behind a thin link. That node works, and stays in the ring.
+func TestBurstOverThinLink(t *testing.T) {
+	tier.CI(t)
+	inWorld(t, *firstSeed, threeNodes, func(w *world) {
+		w.flags["c"] = flags{remote: true}
+		w.startAll()
+		w.awaitNearLeader()
+		w.net.SetBandwidth("c", 2*simnet.Megabit)
+		w.registerLarge(10, 100)
+		w.holds(15*time.Second, "c serves, and the others know that", func() bool {
+			return w.node("c").serving() && w.node("a").members().Find("c").Up() && w.node("b").members().Find("c").Up()
+		})
+		w.awaitConvergence(mergeLimit, keys(10))
+	})
+}
+
 // writeSnapshot writes more entries than the log keeps, and returns their size.
 func (w *world) writeSnapshot() int {
 	size := w.writeLarge("a", 25, 40_000)
