@@ -25,7 +25,10 @@ type Object struct {
 }
 
 // OmittedError reports data that a server has but does not expose. Iteration continues after it.
-type OmittedError struct{ What string }
+type OmittedError struct {
+	What     string
+	Unlikely bool // such data rarely exists, so the copy counts as complete
+}
 
 func (e *OmittedError) Error() string { return e.What }
 

@@ -5,60 +5,161 @@ import (
 	"context"
 	"fmt"
 	"slices"
+	"sync"
+	"time"
 
 	"nactor/internal/naming"
 )
 
-// Kinds finds the persistent instances that Nacos 2 and 3 list as ephemeral. They list the kind of
-// the service, which turns ephemeral if its metadata is loaded first after a restart, and before
-// 2.1.1 with each edit of an instance.
-type Kinds struct {
-	api     *SyncAPI
-	clients map[string]bool // IDs
+// kindResolver finds the persistent instances that Nacos 2 and 3 list as ephemeral. Safe for
+// concurrent use.
+//
+// Nacos gives all instances in a list the kind of their service. That turns ephemeral if its metadata
+// is loaded first after a restart, and before 2.1.1 with each edit of an instance. Since 2.2, the
+// server's clients show the true kind: a persistent instance belongs to the client "ip:port#false".
+// Earlier versions list no clients, but have a request that rebuilds all lists with the right kind.
+//
+// Both are expensive, so they happen only for a list without persistent instances, and all services
+// share the result.
+type kindResolver struct {
+	api           dialect
+	latest        chan *clientSurvey // holds one, except while that is being replaced
+	wasPersistent sync.Map           // the naming.Keys whose last list had persistent instances
 }
 
-// Kinds prepares for the services that are read next.
-func (s *SyncAPI) Kinds(ctx context.Context) (*Kinds, error) {
-	k := &Kinds{api: s, clients: map[string]bool{}}
-	var ids []string
-	var err error
-	if s.version.Before(2, 2) { // it lists no clients, but this request rebuilds its lists
-		_, err = s.c.Get(ctx, "/v1/ns/upgrade/ops/metrics", nil)
-	} else {
-		err = nacos3{s.c}.getJSON(ctx, s.clientPath()+"/list", nil, &ids)
+// clientSurvey is what a server has reported about its persistent clients.
+type clientSurvey struct {
+	began, ended time.Time
+	rebuilt      bool            // the server has rebuilt its lists instead
+	err          error           // why ids is unknown; nil if the server lacks the API
+	ids          map[string]bool // of the persistent clients
+	published    sync.Map        // ID to []naming.Key, requested on demand
+}
+
+// maxSurveyAge is how long a survey is used. It may be old, because Nacos rejects new persistent
+// instances in a service that has turned ephemeral.
+const maxSurveyAge = time.Minute
+
+func newKindResolver(api dialect) *kindResolver {
+	k := &kindResolver{api: api, latest: make(chan *clientSurvey, 1)}
+	k.latest <- &clientSurvey{}
+	return k
+}
+
+// service is [dialect.service] with the true kind of each instance.
+func (k *kindResolver) service(ctx context.Context, summary serviceSummary) (*Service, error) {
+	return k.resolve(ctx, func() (*Service, error) { return k.api.service(ctx, summary) })
+}
+
+// resolve calls read, which may return nil, and corrects the kinds in its result.
+func (k *kindResolver) resolve(ctx context.Context, read func() (*Service, error)) (*Service, error) {
+	began := time.Now()
+	s, err := read()
+	if err != nil || s == nil {
+		return s, err
 	}
-	if err != nil && !NoSuchAPI(err) {
-		return nil, fmt.Errorf("find the persistent instances: %w", err)
+	key := s.Key
+	if !s.allEphemeral() {
+		k.noteListed(s)
+		return s, nil
+	}
+	notBefore := began.Add(-maxSurveyAge)
+	if _, hasTurned := k.wasPersistent.Load(key); hasTurned {
+		notBefore = began
+	}
+	survey, err := k.survey(ctx, notBefore)
+	if err != nil {
+		return nil, fmt.Errorf("find the persistent instances of service %s: %w", key, err)
+	}
+	if survey.rebuilt && !survey.ended.Before(began) {
+		if s, err = read(); err != nil || s == nil {
+			return s, err
+		}
+	}
+	k.noteListed(s)
+	if err := k.correct(ctx, s, survey); err != nil {
+		return nil, fmt.Errorf("find the persistent instances of service %s: %w", key, err)
+	}
+	return s, nil
+}
+
+func (k *kindResolver) noteListed(s *Service) {
+	if len(s.Instances) > 0 {
+		k.wasPersistent.Store(s.Key, true)
+	} else if s.allEphemeral() {
+		k.wasPersistent.Delete(s.Key)
+	}
+}
+
+// survey returns the latest survey, after making a new one if that is too old.
+func (k *kindResolver) survey(ctx context.Context, notBefore time.Time) (*clientSurvey, error) {
+	latest := <-k.latest
+	defer func() { k.latest <- latest }()
+	if latest.began.After(notBefore) {
+		return latest, nil
+	}
+	next := &clientSurvey{began: time.Now(), ids: map[string]bool{}}
+	ids, err := k.api.clients().ids(ctx, persistentClient)
+	if err != nil && !transient(ctx, err) {
+		_, rebuildErr := k.api.clients().Get(ctx, "/v1/ns/upgrade/ops/metrics", nil)
+		next.rebuilt = rebuildErr == nil
+		if NoSuchAPI(err) || transient(ctx, rebuildErr) {
+			err = rebuildErr
+		}
+	}
+	if transient(ctx, err) {
+		return nil, err
+	}
+	if !NoSuchAPI(err) {
+		next.err = err
 	}
 	for _, id := range ids {
-		k.clients[id] = true
+		next.ids[id] = true
 	}
-	return k, nil
+	next.ended = time.Now()
+	latest = next
+	return latest, nil
 }
 
-func (s *SyncAPI) clientPath() string {
-	if s.v3 {
-		return "/v3/admin/ns/client"
-	}
-	return "/v2/ns/client"
+// transient reports whether a request has failed for now. Any other failure, such as a missing
+// permission, must not keep the caller from the instances as they are listed.
+func transient(ctx context.Context, err error) bool {
+	return err != nil && (temporary(err) || ctx.Err() != nil)
 }
 
-// Correct marks the instances of a service that a persistent client has registered.
-func (k *Kinds) Correct(ctx context.Context, key naming.Key, instances []*naming.Instance) error {
-	type published struct{ Namespace, NamespaceID, Group, GroupName, ServiceName string }
-	for _, in := range instances {
-		query := clientIDParams(in.Addr())
-		if !in.Ephemeral || !k.clients[query.Get("clientId")] {
-			continue
+// correct makes the instances persistent that a persistent client has registered in the service.
+func (k *kindResolver) correct(ctx context.Context, s *Service, survey *clientSurvey) error {
+	s.KindsErr = survey.err
+	var ephemeral []*naming.Instance
+	for _, in := range s.ephemeral {
+		services, err := k.published(ctx, survey, persistentClientID(in.Addr()))
+		if transient(ctx, err) {
+			return err
 		}
-		var services []published
-		err := nacos3{k.api.c}.getJSON(ctx, k.api.clientPath()+"/publish/list", query, &services)
-		if ignoreNotFound(err) != nil {
-			return fmt.Errorf("find the persistent instances of service %s: %w", key, err)
+		s.KindsErr = cmp.Or(s.KindsErr, err)
+		if slices.Contains(services, s.Key) {
+			in.Ephemeral = false
+			s.Instances = append(s.Instances, in)
+		} else {
+			ephemeral = append(ephemeral, in)
 		}
-		in.Ephemeral = !slices.ContainsFunc(services, func(p published) bool {
-			return key == naming.Key{Namespace: cmp.Or(p.Namespace, p.NamespaceID), Group: cmp.Or(p.Group, p.GroupName), Name: p.ServiceName}
-		})
 	}
+	s.ephemeral, s.Ephemeral = ephemeral, len(ephemeral)
+	s.sort()
 	return nil
+}
+
+// published returns the services of a persistent client, if the survey has found it.
+func (k *kindResolver) published(ctx context.Context, survey *clientSurvey, id string) ([]naming.Key, error) {
+	if !survey.ids[id] {
+		return nil, nil
+	}
+	if known, ok := survey.published.Load(id); ok {
+		return known.([]naming.Key), nil
+	}
+	services, err := k.api.clients().published(ctx, id)
+	if err == nil {
+		survey.published.Store(id, services)
+	}
+	return services, err
 }

@@ -1,6 +1,7 @@
 package nacosclient
 
 import (
+	"cmp"
 	"context"
 	"encoding/json"
 	"errors"
@@ -22,14 +23,16 @@ import (
 type dialect interface {
 	Keys(context.Context) ([]naming.Key, error)
 	Accounts(context.Context) (auth.Tables, error)
-	PersistentInstances(ctx context.Context, key naming.Key, cluster string) ([]*naming.Instance, error)
 	LastModified(context.Context, naming.Addr) (int64, error)
 
 	getJSON(ctx context.Context, path string, query url.Values, v any) error
 	namespaces(context.Context) ([]*backup.Object, error)
 	switches(context.Context) (*naming.Switches, error)
 	listServices(context.Context) (list []serviceSummary, total int, err error)
+	// service and instances return the kinds that the server lists; see [kindResolver].
 	service(context.Context, serviceSummary) (*Service, error)
+	instances(ctx context.Context, s *Service, cluster string) error
+	clients() clientsAPI
 	yieldConfigs(ctx context.Context, yield func(*backup.Object, error) bool)
 	configCount(context.Context) (int, error)
 
@@ -75,27 +78,35 @@ func fromNacos(ctx context.Context, api dialect, kind backup.Kind) iter.Seq2[*ba
 	case backup.Configs:
 		return func(yield func(*backup.Object, error) bool) { api.yieldConfigs(ctx, yield) }
 	case backup.Services:
-		return func(yield func(*backup.Object, error) bool) {
-			list, total, err := api.listServices(ctx)
-			if err == nil && len(list) < total { // a concurrent deletion causes this too; a retry succeeds
-				err = fmt.Errorf("the server lists only %d of the %d services that it reports; try again", len(list), total)
-			}
-			if err != nil {
-				yield(nil, err)
-				return
-			}
-			for s, err := range readServices(ctx, "reading the services", list, api.service) {
-				if err != nil {
-					yield(nil, err)
-					return
-				}
-				if !yield(&backup.Object{Service: s.Content()}, nil) {
-					return
-				}
-			}
-		}
+		return func(yield func(*backup.Object, error) bool) { yieldServices(ctx, api, yield) }
 	}
 	return func(func(*backup.Object, error) bool) {}
+}
+
+func yieldServices(ctx context.Context, api dialect, yield func(*backup.Object, error) bool) {
+	list, total, err := api.listServices(ctx)
+	if err == nil && len(list) < total { // a concurrent deletion causes this too; a retry succeeds
+		err = fmt.Errorf("the server lists only %d of the %d services that it reports; try again", len(list), total)
+	}
+	if err != nil {
+		yield(nil, err)
+		return
+	}
+	var kindsErr error
+	for s, err := range readServices(ctx, "reading the services", list, newKindResolver(api).service) {
+		if err != nil {
+			yield(nil, err)
+			return
+		}
+		kindsErr = cmp.Or(kindsErr, s.KindsErr)
+		if !yield(&backup.Object{Service: s.Content()}, nil) {
+			return
+		}
+	}
+	if kindsErr != nil {
+		const note = "persistent instances that Nacos lists as ephemeral, if any: only an administrator can find them (%v)"
+		yield(nil, &backup.OmittedError{What: fmt.Sprintf(note, kindsErr), Unlikely: true})
+	}
 }
 
 func (c *Client) switches(ctx context.Context) (*naming.Switches, error) {

@@ -7,7 +7,6 @@ import (
 	"fmt"
 	"net/url"
 	"slices"
-	"strings"
 
 	"nactor/internal/auth"
 	"nactor/internal/backup"
@@ -96,33 +95,21 @@ func (n nacos3) tenants(ctx context.Context) ([]string, error) {
 	return out, err
 }
 
-// persistentClient ends the ID of the client that Nacos derives from a persistent instance's address.
-const persistentClient = "#false"
-
 // implicitNamespaces returns the namespaces, beside the known ones, in which the clients with an ID
 // suffix have instances.
 func (n nacos3) implicitNamespaces(ctx context.Context, known []string, suffix string) ([]string, error) {
-	const path = "/v3/admin/ns/client"
-	var clients []string
-	if err := n.getJSON(ctx, path+"/list", nil, &clients); err != nil {
+	clients, err := n.clients().ids(ctx, suffix)
+	if err != nil {
 		return nil, err
 	}
-	clients = slices.DeleteFunc(clients, func(id string) bool { return !strings.HasSuffix(id, suffix) })
-	type service struct{ NamespaceID string }
 	var out []string
-	published := func(ctx context.Context, id string) (list []service, err error) {
-		if err = n.getJSON(ctx, path+"/publish/list", url.Values{"clientId": {id}}, &list); resourceNotFound(err) {
-			err = nil // the client is gone
-		}
-		return list, err
-	}
-	for services, err := range inOrder(ctx, readConcurrency, slices.Values(clients), published) {
+	for services, err := range inOrder(ctx, readConcurrency, slices.Values(clients), n.clients().published) {
 		if err != nil {
 			return nil, err
 		}
 		for _, s := range services {
-			if !slices.Contains(known, s.NamespaceID) && !slices.Contains(out, s.NamespaceID) {
-				out = append(out, s.NamespaceID)
+			if !slices.Contains(known, s.Namespace) && !slices.Contains(out, s.Namespace) {
+				out = append(out, s.Namespace)
 			}
 		}
 	}

@@ -2,7 +2,6 @@ package nacosclient
 
 import (
 	"context"
-	"fmt"
 	"net/url"
 
 	"nactor/internal/naming"
@@ -11,17 +10,15 @@ import (
 
 // PersistentInstances returns the persistent instances in one cluster of a service, including
 // disabled ones.
-func (c *Client) PersistentInstances(ctx context.Context, key naming.Key, cluster string) ([]*naming.Instance, error) {
-	s := &Service{Key: key}
-	err := c.instances(ctx, s, cluster)
-	return s.Instances, err
-}
-
-// PersistentInstances implements [dialect].
-func (n nacos3) PersistentInstances(ctx context.Context, key naming.Key, cluster string) ([]*naming.Instance, error) {
-	s := &Service{Key: key}
-	err := n.instances(ctx, s, cluster)
-	return s.Instances, err
+func (s *SyncAPI) PersistentInstances(ctx context.Context, key naming.Key, cluster string) ([]*naming.Instance, error) {
+	service, err := s.kinds.resolve(ctx, func() (*Service, error) {
+		listed := &Service{Key: key}
+		return listed, s.instances(ctx, listed, cluster)
+	})
+	if err != nil {
+		return nil, err
+	}
+	return service.Instances, nil
 }
 
 // instances adds the instances of a cluster to a service.
@@ -58,7 +55,7 @@ func (n nacos3) LastModified(ctx context.Context, addr naming.Addr) (int64, erro
 
 // clientIDParams identifies the client that Nacos derives from a persistent instance's address.
 func clientIDParams(addr naming.Addr) url.Values {
-	return url.Values{"clientId": {fmt.Sprintf("%s:%d#false", addr.IP, addr.Port)}}
+	return url.Values{"clientId": {persistentClientID(addr)}}
 }
 
 // ignoreNotFound returns nil if err says that the client does not exist, and err otherwise.

@@ -23,9 +23,14 @@ type Service struct {
 	Meta      naming.ServiceMeta // includes only clusters that differ from Nacos's defaults
 	Instances []*naming.Instance // persistent only, sorted by cluster, IP and port
 	Ephemeral int                // number of ephemeral instances
+	// KindsErr is why it is not known whether the ephemeral instances really are; see [kindResolver].
+	KindsErr error
 
 	ephemeral []*naming.Instance // as far as they were read
 }
+
+// allEphemeral reports whether the service has instances, and only ephemeral ones.
+func (s *Service) allEphemeral() bool { return len(s.Instances) == 0 && len(s.ephemeral) > 0 }
 
 // List returns the service with its instances of both kinds.
 func (s *Service) List() List {

@@ -29,6 +29,7 @@ type SyncAPI struct {
 	c       *Client
 	version naming.NacosVersion
 	v3      bool
+	kinds   *kindResolver
 }
 
 // SyncAPI returns the API of a server with the given Nacos version. An unknown version counts as
@@ -39,6 +40,7 @@ func (c *Client) SyncAPI(version string) *SyncAPI {
 	if s.v3 {
 		s.dialect = nacos3{c}
 	}
+	s.kinds = newKindResolver(s.dialect)
 	return s
 }
 
@@ -273,7 +275,7 @@ func (s *SyncAPI) RemoveConfig(ctx context.Context, name configs.Name) error {
 
 // Service returns the definition of a service, or nil if it does not exist.
 func (s *SyncAPI) Service(ctx context.Context, key naming.Key) (*Service, error) {
-	return s.service(ctx, serviceSummary{key: key, instances: unknownCount})
+	return s.kinds.service(ctx, serviceSummary{key: key, instances: unknownCount})
 }
 
 // ServiceSettings yields all services without their instances, at one request each.

@@ -38,7 +38,7 @@ func (s *SyncAPI) Services(ctx context.Context, keys []naming.Key) iter.Seq2[*Se
 	for i, key := range keys {
 		list[i] = serviceSummary{key: key, instances: unknownCount}
 	}
-	return readServices(ctx, "reading the services of "+s.c.name, list, s.service)
+	return readServices(ctx, "reading the services of "+s.c.name, list, newKindResolver(s.dialect).service)
 }
 
 // Switches returns the switches of the naming service.

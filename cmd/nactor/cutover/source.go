@@ -149,13 +149,6 @@ func readChanges(ctx context.Context, java *nacosclient.SyncAPI, listed, copied 
 			keys = append(keys, key)
 		}
 	}
-	if len(keys) == 0 {
-		return nil, nil
-	}
-	kinds, err := java.Kinds(ctx)
-	if err != nil {
-		return nil, err
-	}
 	for _, key := range keys {
 		delete(copied, key)
 	}
@@ -163,10 +156,10 @@ func readChanges(ctx context.Context, java *nacosclient.SyncAPI, listed, copied 
 		if err != nil {
 			return nil, err
 		}
-		list := s.List()
-		if err := kinds.Correct(ctx, s.Key, list.Instances); err != nil {
-			return nil, err
+		if s.KindsErr != nil {
+			return nil, fmt.Errorf("find the persistent instances of service %s: %w", s.Key, s.KindsErr)
 		}
+		list := s.List()
 		copied[s.Key] = list
 		next := service{Key: s.Key, Instances: list.Instances}
 		if s.Content().Configured() || list.Count == 0 { // otherwise it ends with its instances

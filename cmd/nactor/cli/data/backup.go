@@ -203,8 +203,10 @@ func runBackup(
 			var omitted *backup.OmittedError
 			switch {
 			case errors.As(err, &omitted):
-				incomplete = true
-				b.NoteOmitted(omitted.What)
+				if !omitted.Unlikely {
+					incomplete = true
+					b.NoteOmitted(omitted.What)
+				}
 				fmt.Fprintf(cmd.OutOrStdout(), "not provided by the server: %s\n", cli.Sanitize(omitted.What))
 				continue
 			case err != nil:

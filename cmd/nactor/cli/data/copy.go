@@ -128,6 +128,8 @@ func (m *copier) copyKind(ctx context.Context, to *admin.Client, kind backup.Kin
 		for o, err := range from(ctx, kind) {
 			var omitted *backup.OmittedError
 			switch {
+			case errors.As(err, &omitted) && omitted.Unlikely:
+				r.notes = append(r.notes, "not provided by the source: "+cli.Sanitize(omitted.What))
 			case errors.As(err, &omitted):
 				r.omitted = append(r.omitted, cli.Sanitize(omitted.What))
 			case err != nil:

@@ -1,0 +1,135 @@
+package nacosclient
+
+import (
+	"errors"
+	"fmt"
+	"net/http"
+	"strings"
+	"sync/atomic"
+	"testing"
+
+	"nactor/internal/backup"
+	"nactor/internal/naming"
+)
+
+// confusedNacos has two services with an instance at one address. That of "db" is persistent.
+type confusedNacos struct {
+	version       string
+	clientsStatus int          // of the clients API, if it fails
+	confused      atomic.Bool  // db is listed as ephemeral
+	extra         atomic.Int32 // requests beyond the catalog
+}
+
+func (n *confusedNacos) serveHTTP(w http.ResponseWriter, r *http.Request) {
+	const clients = `{"data":["127.0.0.1:80#false","127.0.0.1:80#true"]}`
+	ephemeral := n.confused.Load() || !strings.HasSuffix(r.FormValue("serviceName"), "db")
+	instances := fmt.Sprintf(`[{"ip":"127.0.0.1","port":80,"ephemeral":%t}]`, ephemeral)
+	const services = `[{"name":"db","groupName":"g","ipCount":1},{"name":"web","groupName":"g","ipCount":1}]`
+	responses := map[string]string{
+		"/v1/ns/service/names":     `{"services":{"public":["g@@db","g@@web"]}}`,
+		"/v1/ns/catalog/services":  `{"count":2,"serviceList":` + services + `}`,
+		"/v1/ns/catalog/service":   `{"clusters":[{"name":"c","healthChecker":{"type":"TCP"}}]}`,
+		"/v1/ns/catalog/instances": `{"count":1,"list":` + instances + `}`,
+	}
+	switch n.version {
+	case "2.0.3":
+		responses["/v1/ns/upgrade/ops/metrics"] = "upgraded = true"
+	case "2.5.1":
+		responses["/v2/ns/client/list"] = clients
+		responses["/v2/ns/client/publish/list"] = `{"data":[{"namespace":"public","group":"g","serviceName":"db"}]}`
+	case "3.0.3":
+		responses = map[string]string{
+			"/v3/admin/core/state":             `{"data":{"version":"3.0.3"}}`,
+			"/v3/admin/core/namespace/list":    `{"data":[]}`,
+			"/v3/admin/ns/service/list":        `{"data":{"totalCount":2,"pageItems":` + services + `}}`,
+			"/v3/admin/ns/service":             `{"data":{"clusterMap":{"c":{"healthChecker":{"type":"TCP"}}}}}`,
+			"/v3/admin/ns/instance/list":       `{"data":` + instances + `}`,
+			"/v3/admin/ns/client/list":         clients,
+			"/v3/admin/ns/client/publish/list": `{"data":[{"namespaceId":"public","groupName":"g","serviceName":"db"}]}`,
+		}
+	}
+	path := strings.TrimPrefix(r.URL.Path, "/nacos")
+	asksClients, rebuilds := strings.Contains(path, "/client/"), strings.HasSuffix(path, "/metrics")
+	if asksClients || rebuilds {
+		n.extra.Add(1)
+	}
+	switch {
+	case asksClients && n.clientsStatus != 0:
+		w.WriteHeader(n.clientsStatus)
+	case responses[path] == "":
+		http.NotFound(w, r)
+	default:
+		if rebuilds {
+			n.confused.Store(false)
+		}
+		fmt.Fprint(w, responses[path])
+	}
+}
+
+// A backup or an import has the persistent instance, or says that it may lack some.
+func TestContentsHaveTrueKinds(t *testing.T) {
+	for _, tc := range []struct {
+		version       string
+		clientsStatus int
+		want          string
+	}{
+		{"1.4.2", 0, "[]"}, // its lists are always right
+		{"2.0.3", 0, "[db]"},
+		{"2.5.1", 0, "[db]"},
+		{"3.0.3", 0, "[db]"},
+		{"2.5.1", http.StatusForbidden, "[note]"},
+		{"2.5.1", http.StatusServiceUnavailable, "[failed]"},
+	} {
+		nacos := &confusedNacos{version: tc.version, clientsStatus: tc.clientsStatus}
+		nacos.confused.Store(true)
+		var got []string
+		for o, err := range serve(t, nacos.serveHTTP).Contents(t.Context(), backup.Services) {
+			switch omitted, ok := errors.AsType[*backup.OmittedError](err); {
+			case ok && omitted.Unlikely:
+				got = append(got, "note")
+			case err != nil:
+				got = append(got, "failed")
+			case len(o.Service.Instances) == 1 && o.Service.Ephemeral == 0:
+				got = append(got, o.Service.Name)
+			}
+		}
+		if fmt.Sprint(got) != tc.want {
+			t.Errorf("%+v: got %v", tc, got)
+		}
+	}
+}
+
+// A bridge reads the same services again and again. It must never miss the persistent instance,
+// which it would take for a deregistration, and pays only when a list has turned ephemeral.
+func TestRepeatedReadsHaveTrueKinds(t *testing.T) {
+	db, web := naming.Key{Namespace: "public", Group: "g", Name: "db"}, naming.Key{Namespace: "public", Group: "g", Name: "web"}
+	for _, version := range []string{"2.0.3", "2.5.1", "3.0.3"} {
+		nacos := &confusedNacos{version: version}
+		api := serve(t, nacos.serveHTTP).SyncAPI(version)
+		read := func(step string, key naming.Key, wantPersistent int, wantExtra int32) {
+			t.Helper()
+			for range 3 {
+				s, err := api.Service(t.Context(), key)
+				inCluster, clusterErr := api.PersistentInstances(t.Context(), key, "c")
+				if err := errors.Join(err, clusterErr); err != nil {
+					t.Fatal(err)
+				}
+				if len(s.Instances) != wantPersistent || len(inCluster) != wantPersistent {
+					t.Errorf("%s, %s: %d and %d persistent instances, want %d", version, step, len(s.Instances), len(inCluster), wantPersistent)
+				}
+			}
+			if got := nacos.extra.Swap(0); got != wantExtra {
+				t.Errorf("%s, %s: %d extra requests, want %d", version, step, got, wantExtra)
+			}
+		}
+		read("listed as persistent", db, 1, 0)
+		read("ephemeral", web, 0, 2)
+		nacos.confused.Store(true)
+		read("listed as ephemeral", db, 1, 2)
+		for s, err := range api.Services(t.Context(), []naming.Key{db}) {
+			if err != nil || len(s.Instances) != 1 {
+				t.Errorf("%s, as the cutover reads it: %+v, %v", version, s, err)
+			}
+		}
+	}
+}
