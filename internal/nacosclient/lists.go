@@ -37,6 +37,8 @@ func ListOf(v *naming.View) (l List) {
 // Lists are all services of a server.
 type Lists map[naming.Key]List
 
+const listsPath, listsPath3 = "/v1/ns/catalog/services", "/v3/admin/ns/service/list"
+
 // listConcurrency is the number of namespaces that are listed in parallel.
 const listConcurrency = 4
 
@@ -46,7 +48,15 @@ func (c *Client) Lists(ctx context.Context) (Lists, error) {
 	if err != nil {
 		return nil, fmt.Errorf("list the namespaces that have services: %w", err)
 	}
-	return c.listsOf(ctx, "/v1/ns/catalog/services", maps.Keys(names))
+	return c.listsOf(ctx, listsPath, maps.Keys(names))
+}
+
+// NamespaceLists returns the services of one namespace, in one request.
+func (s *SyncAPI) NamespaceLists(ctx context.Context, namespace string) (Lists, error) {
+	if s.v3 {
+		return s.c.namespaceLists(ctx, listsPath3, namespace)
+	}
+	return s.c.namespaceLists(ctx, listsPath, namespace)
 }
 
 func (c *Client) listsOf(ctx context.Context, path string, namespaces iter.Seq[string]) (Lists, error) {
@@ -84,6 +94,7 @@ func (c *Client) namespaceLists(ctx context.Context, path, namespace string) (Li
 		return nil, fmt.Errorf("list the services of namespace %q: %w", namespace, err)
 	}
 	var page struct {
+		Code        int
 		ServiceList []listedService
 		Data        struct{ PageItems []listedService } // Nacos 3
 	}
@@ -93,6 +104,9 @@ func (c *Client) namespaceLists(ctx context.Context, path, namespace string) (Li
 	}
 	if err := c.decode(path, body, target); err != nil {
 		return nil, err
+	}
+	if page.Code != 0 { // an error with status 200 must not pass for an empty namespace
+		return nil, &StatusError{Server: c.name, Path: path, Status: page.Code, Code: page.Code, Reason: reason(body)}
 	}
 	lists := make(Lists, len(page.ServiceList))
 	for _, s := range append(page.ServiceList, page.Data.PageItems...) {

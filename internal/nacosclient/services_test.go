@@ -120,3 +120,11 @@ func TestServicesErrorContext(t *testing.T) {
 		}
 	}
 }
+
+// A bridge would deregister all instances that it mirrors from the namespace.
+func TestErrorIsNoEmptyListing(t *testing.T) {
+	c := serve(t, func(w http.ResponseWriter, _ *http.Request) { w.Write([]byte(`{"code":403,"message":"no token"}`)) })
+	if lists, err := c.SyncAPI("2.5.1").NamespaceLists(t.Context(), "public"); err == nil {
+		t.Errorf("got %v, want an error", lists)
+	}
+}

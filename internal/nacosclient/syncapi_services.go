@@ -28,7 +28,7 @@ func (s *SyncAPI) Lister(ctx context.Context) (func(context.Context) (Lists, err
 		}
 		all := slices.Concat(created, used)
 		slices.Sort(all)
-		return s.c.listsOf(ctx, "/v3/admin/ns/service/list", slices.Values(slices.Compact(all)))
+		return s.c.listsOf(ctx, listsPath3, slices.Values(slices.Compact(all)))
 	}, err
 }
 

@@ -295,12 +295,13 @@ func keepOfflineState(in, record *naming.Instance) *naming.Instance {
 
 // lookupRecord returns the record of an address, or nil, and whether a bridge created it.
 func (s *Server) lookupRecord(ctx context.Context, key naming.Key, in *naming.Instance) (found *naming.Instance, owned bool, err error) {
+	const allInOnePage = "100000"
 	body, err := s.Get(ctx, "/v1/ns/catalog/instances", url.Values{
 		"namespaceId": {key.Namespace},
 		"serviceName": {key.Grouped()},
 		"clusterName": {in.Cluster},
 		"pageNo":      {"1"},
-		"pageSize":    {maxPageSize},
+		"pageSize":    {allInOnePage},
 	})
 	if api.ServiceNotFound(err, key) {
 		return nil, false, nil

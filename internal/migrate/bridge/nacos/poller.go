@@ -1,22 +1,16 @@
 package nacos
 
 import (
+	"cmp"
 	"context"
-	"encoding/json"
 	"fmt"
-	"net/url"
 	"sync"
 	"time"
 
 	"nactor/internal/naming"
-	"nactor/internal/naming/wire"
 )
 
-const (
-	pollInterval = time.Second
-	// maxPageSize is large enough for Nacos to return all services of a namespace in one page.
-	maxPageSize = "100000"
-)
+const pollInterval = time.Second
 
 // poller watches services on Nacos 1.x by polling. Once a second, it fetches all instances of a
 // namespace in one request.
@@ -115,46 +109,22 @@ func (r *poller) poll(namespace string) {
 	}
 }
 
-// Instances returns the instances of all services of a namespace.
+// Instances returns the instances of all services of a namespace. The listing does not say which are
+// persistent, so all count as ephemeral.
 func (s *Server) Instances(ctx context.Context, namespace string) (map[naming.Key][]*naming.Instance, error) {
-	type service struct {
-		ServiceName, GroupName string
-		ClusterMap             map[string]struct {
-			Hosts []struct {
-				wire.Instance
-				Valid bool // called Healthy in 3.x
-			}
-		}
-	}
-	var list []service
-	var page struct{ Data struct{ PageItems []service } }
-	path, target := "/v1/ns/catalog/services", any(&list)
-	if !naming.ParseNacosVersion(s.Version()).Before(3, 0) {
-		path, target = "/v3/admin/ns/service/list", &page
-	}
-	body, err := s.Get(ctx, path, url.Values{
-		"withInstances": {"true"},
-		"pageNo":        {"1"},
-		"pageSize":      {maxPageSize},
-		"namespaceId":   {namespace},
-	})
+	lists, err := s.SyncAPI(s.Version()).NamespaceLists(ctx, namespace)
 	if err != nil {
 		return nil, err
 	}
-	if err := json.Unmarshal(body, target); err != nil {
-		return nil, fmt.Errorf("read the services of namespace %s: %w", namespace, err)
-	}
-	list = append(list, page.Data.PageItems...)
-	out := make(map[naming.Key][]*naming.Instance, len(list))
-	for _, svc := range list {
-		var all []*naming.Instance
-		for cluster, watched := range svc.ClusterMap {
-			for _, host := range watched.Hosts {
-				host.Cluster, host.Healthy, host.Ephemeral = cluster, host.Valid || host.Healthy, true
-				all = append(all, toNaming(&host.Instance))
-			}
+	out := make(map[naming.Key][]*naming.Instance, len(lists))
+	for key, list := range lists {
+		if list.Count != len(list.Instances) {
+			return nil, fmt.Errorf("list the services of namespace %q: the server has only counted their instances", namespace)
 		}
-		out[naming.Key{Namespace: namespace, Group: svc.GroupName, Name: svc.ServiceName}] = all
+		for _, in := range list.Instances {
+			in.Cluster, in.Ephemeral = cmp.Or(in.Cluster, naming.DefaultCluster), true
+		}
+		out[key] = list.Instances
 	}
 	return out, nil
 }
