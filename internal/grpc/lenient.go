@@ -11,6 +11,8 @@ import (
 	"strings"
 
 	gojson "github.com/goccy/go-json"
+
+	"nactor/internal/sys/jsonlimit"
 )
 
 // maxPooledBody is the largest body that go-json decodes. It is several times faster than
@@ -24,7 +26,7 @@ func unmarshalLenient(body []byte, into any) error {
 	if len(body) <= maxPooledBody && gojson.Unmarshal(body, into) == nil {
 		return nil
 	}
-	err := json.Unmarshal(body, into)
+	err := jsonlimit.Unmarshal(body, into)
 	if _, mistyped := errors.AsType[*json.UnmarshalTypeError](err); !mistyped {
 		return err
 	}

@@ -9,6 +9,8 @@ import (
 	"testing"
 
 	gojson "github.com/goccy/go-json"
+
+	"nactor/internal/sys/jsonlimit"
 )
 
 func TestUnmarshalLenient(t *testing.T) {
@@ -37,6 +39,7 @@ func TestUnmarshalLenient(t *testing.T) {
 	for _, bad := range []string{
 		`[]`, `"x"`, `{"pageNo":"x"}`, `{"pageNo":true}`, `{"pageNo":"1e30"}`, `{"listen":"maybe"}`, `{"dataId":{}}`, `{"instance":""}`,
 		`{"instance":{"weight":"NaN"}}`, `{"instance":{"metadata":{"a":[1]}}}`,
+		`{"instances":[` + strings.Repeat("{},", jsonlimit.MaxValues) + `{}]}`,
 	} {
 		if err := unmarshalLenient([]byte(bad), &request{}); err == nil {
 			t.Errorf("%s was accepted", bad)
