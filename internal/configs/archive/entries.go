@@ -31,6 +31,9 @@ const (
 	// separators. Each value takes a few hundred bytes of memory, however short it is.
 	maxYAMLTokens = 400_000
 
+	// maxDecoded limits the memory of the decoded metadata, in which aliases count in full.
+	maxDecoded = 48 << 20
+
 	// MaxMemory is roughly the worst-case memory use of [Unpack], in bytes.
 	MaxMemory = 128 << 20
 )

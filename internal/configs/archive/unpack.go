@@ -4,15 +4,15 @@ import (
 	"cmp"
 	"errors"
 	"fmt"
+	"io"
 	"path"
 	"regexp"
 	"slices"
 	"strings"
 	"unicode/utf8"
 
-	"go.yaml.in/yaml/v3"
-
 	"nactor/internal/configs"
+	"nactor/internal/configs/syntax"
 	"nactor/internal/errdefs"
 	"nactor/internal/sys/textfile"
 )
@@ -167,9 +167,9 @@ func (u *unpacker) readNew(f *file) error {
 		return errdefs.Rejected("%s in the file is too large: split the file", newMetadata)
 	}
 	if err == nil {
-		err = yaml.Unmarshal([]byte(text), &m)
+		err = syntax.NewYAMLDecoder(text, maxDecoded).Decode(&m)
 	}
-	if err != nil {
+	if err != nil && err != io.EOF {
 		u.skipped = []Skipped{{newMetadata, err.Error()}}
 	}
 	if err != nil || len(m.Metadata) == 0 {
@@ -234,12 +234,18 @@ func (u *unpacker) readLegacy(f *file) error {
 	if err != nil {
 		return ErrBadMetadata
 	}
+	if countYAMLTokens(textfile.NormalizeNewlines(text)) > maxYAMLTokens {
+		return errdefs.Rejected("%s in the file is too large: split the file", oldMetadata)
+	}
 	apps, err := ParseAppNames(text)
 	if err == nil {
 		u.addAll(apps)
 	}
 	return err
 }
+
+// maxAppName is more bytes than any valid application name has.
+const maxAppName = 1024
 
 // ParseAppNames parses the legacy metadata. It fails with [ErrBadMetadata].
 func ParseAppNames(text string) (AppNames, error) {
@@ -254,7 +260,7 @@ func ParseAppNames(text string) (AppNames, error) {
 			apps[last] = m[2]
 		case last == "":
 			return nil, ErrBadMetadata
-		default:
+		case len(apps[last]) < maxAppName:
 			apps[last] = strings.TrimSpace(apps[last] + " " + line)
 		}
 	}

@@ -166,3 +166,16 @@ func TestInvalidFilesAreSkipped(t *testing.T) {
 		t.Errorf("two exports: %v", err)
 	}
 }
+
+// Metadata that would take far more memory than its size is rejected.
+func TestMetadataBombs(t *testing.T) {
+	for name, metadata := range map[string]entries{
+		"duplicate keys": {newMetadata, "metadata: [{group: G, dataId: a, " + strings.Repeat("x,", 1000) + "}]"},
+		"legacy lines":   {oldMetadata, strings.Repeat("G.a.app=\r", maxYAMLTokens+1)},
+	} {
+		_, skipped, err := Unpack(zipped(t, append(metadata, "G/a", "1"), nil), "")
+		if reason := fmt.Sprint(err, skipped); err == nil || len(reason) > 1000 {
+			t.Errorf("%s: got %.200s, want a short error", name, reason)
+		}
+	}
+}

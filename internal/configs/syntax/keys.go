@@ -9,7 +9,6 @@ import (
 	"strings"
 
 	"github.com/BurntSushi/toml"
-	"go.yaml.in/yaml/v3"
 
 	"nactor/internal/errdefs"
 )
@@ -50,7 +49,7 @@ func keysOf(kind, text string) map[string]bool {
 			keys[errdefs.Excerpt(match[1])] = true
 		}
 	case "yaml":
-		for documents := yaml.NewDecoder(strings.NewReader(text)); documents.Decode(&tree) == nil; tree = nil {
+		for documents := NewYAMLDecoder(text, maxKeysContent*MemoryPerByte); documents.Decode(&tree) == nil; tree = nil {
 			addKeys(keys, "", tree)
 		}
 	case "json":

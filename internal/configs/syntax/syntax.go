@@ -31,9 +31,6 @@ func (p *Problem) Error() string {
 	return fmt.Sprintf("invalid %s at line %d: %s", p.Kind, p.Line, p.Reason)
 }
 
-// MemoryPerByte is the most memory that [Check] takes for each byte of content.
-const MemoryPerByte = 100
-
 // maxDepth limits nesting, because some parsers recurse.
 const maxDepth = 1000
 
@@ -67,14 +64,16 @@ func Check(dataID, configType, text string) *Problem {
 	return p
 }
 
-// Format pretty-prints text. It returns false if text is invalid or not JSON, the only type whose
-// meaning does not depend on its layout.
+const indent = "  "
+
+// Format pretty-prints text. It returns false if text is invalid, nested too deeply, or not JSON, the
+// only type whose meaning does not depend on its layout.
 func Format(kind, text string) (string, bool) {
-	if kind != "json" {
+	if kind != "json" || indentation([]byte(text)) > maxExpansion(text) {
 		return text, false
 	}
 	var out bytes.Buffer
-	if err := json.Indent(&out, []byte(strings.TrimSpace(strings.TrimPrefix(text, "\ufeff"))), "", "  "); err != nil {
+	if err := json.Indent(&out, []byte(strings.TrimSpace(strings.TrimPrefix(text, "\ufeff"))), "", indent); err != nil {
 		return text, false
 	}
 	return out.String() + "\n", true
@@ -181,17 +180,11 @@ func checkProperties(text string) *Problem {
 var malformedEscape = regexp.MustCompile(`^(?:[^\\]|\\[^u]|\\u[[:xdigit:]]{4})*\\u[[:xdigit:]]{0,3}(?:[^[:xdigit:]]|$)`)
 
 func checkTOML(text string) *Problem {
-	depth := 0
-	for _, c := range []byte(text) {
-		switch c {
-		case '[', '{':
-			depth++
-		case ']', '}':
-			depth = max(0, depth-1) // brackets in comments may be unbalanced
-		}
-		if depth > maxDepth {
-			return &Problem{Reason: fmt.Sprintf("nested more than %d levels deep", maxDepth)}
-		}
+	switch depth, keys := measureTOML(text); {
+	case depth > maxDepth:
+		return &Problem{Reason: fmt.Sprintf("nested more than %d levels deep", maxDepth)}
+	case keys > maxExpansion(text):
+		return &Problem{Reason: "its keys are too long to check, together with the names of their tables"}
 	}
 	var all map[string]any
 	_, err := toml.Decode(text, &all)

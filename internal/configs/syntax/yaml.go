@@ -47,15 +47,15 @@ func withoutSnakeYAMLFeatures(text string) string {
 }
 
 func parseYAML(text string) *Problem {
-	for d := yaml.NewDecoder(strings.NewReader(text)); ; {
-		var document yaml.Node // a Node does not expand aliases, which could be of any size
-		switch err := d.Decode(&document); {
+	for d := NewYAMLDecoder(text, maxExpansion(text)); ; {
+		document, err := d.parse()
+		switch {
 		case err == io.EOF:
 			return nil
 		case err != nil:
 			return fixLine(problemOf(err), text)
 		}
-		if f := duplicateKey(&document); f != nil {
+		if f := duplicateKey(document); f != nil {
 			return f
 		}
 	}
