@@ -10,7 +10,7 @@ import (
 const maxCacheBytes = 32 << 20
 
 // contentCache holds recently read configs, so that one that many clients request is read from the
-// store once.
+// store once, and their responses share one copy.
 type contentCache struct {
 	mu      sync.RWMutex
 	entries map[configs.Name]cacheEntry
@@ -36,7 +36,7 @@ func (t *contentCache) get(n configs.Name, current *configs.Summary) *configs.Co
 
 // put caches a config and evicts random entries to stay within the limit.
 func (t *contentCache) put(n configs.Name, current *configs.Summary, c *configs.Config) {
-	if len(c.Content) > maxCacheBytes/16 || c.MD5 != current.MD5 || c.Modified != current.Modified { // too large, or republished meanwhile
+	if len(c.Content) > configs.MaxContent || c.MD5 != current.MD5 || c.Modified != current.Modified { // too large, or republished meanwhile
 		return
 	}
 	t.mu.Lock()

@@ -15,15 +15,18 @@ func TestContentIsCached(t *testing.T) {
 	local, remote := start(t, store), start(t, store)
 	for i, by := range []*Service{local, remote, local} {
 		content := fmt.Sprint("text ", i)
+		if i == 0 { // each of its listeners would get a copy of its own
+			content += strings.Repeat("x", configs.MaxContent-len(content))
+		}
 		publish(t, by, configs.Main, content)
 		before := store.reads
 		for range 3 {
 			if c, err := by.Get(key, configs.Caller{}); err != nil || c.Content != content {
-				t.Fatalf("%+v, %v: want %q", c, err, content)
+				t.Fatalf("got other content, or %v: want %.20q", err, content)
 			}
 		}
 		if n := store.reads - before; n != 1 {
-			t.Errorf("%d store reads for three requests of %q, want 1", n, content)
+			t.Errorf("%d store reads for three requests of %.20q, want 1", n, content)
 		}
 	}
 }
