@@ -5,6 +5,8 @@ import (
 	"cmp"
 	"encoding/json"
 	"errors"
+	"iter"
+	"net"
 	"strings"
 	"time"
 
@@ -15,6 +17,7 @@ import (
 	"nactor/internal/configs/archive"
 	"nactor/internal/errdefs"
 	"nactor/internal/events"
+	"nactor/internal/sys/jsonlimit"
 )
 
 var (
@@ -49,8 +52,8 @@ func (r *request) exportConfigs() error {
 	if r.err != nil {
 		return r.err
 	}
-	var b bytes.Buffer
-	p, size := archive.NewPacker(&b, string(r.raw("exportV2")) != "true" && !r.sinceV2()), 0
+	out := &archiveBuffer{r: r}
+	p, size := archive.NewPacker(out, string(r.raw("exportV2")) != "true" && !r.sinceV2()), 0
 	for _, k := range keys {
 		c, err := r.s.cfg.Configs.ReadDecrypted(configs.Name{Key: k})
 		if err != nil {
@@ -63,10 +66,11 @@ func (r *request) exportConfigs() error {
 		if size > maxExport {
 			return errdefs.Rejected("the configs exceed %d bytes in total: export fewer at once", maxExport)
 		}
-		if err := r.reserveMemory(2 * int64(len(c.Content))); err != nil { // the archive grows by doubling
+		before := p.Memory()
+		if err := p.Add(c); err != nil {
 			return err
 		}
-		if err := p.Add(c); err != nil {
+		if err := r.reserveItem(p.Memory() - before); err != nil {
 			return err
 		}
 	}
@@ -76,8 +80,26 @@ func (r *request) exportConfigs() error {
 	r.SetContentType("application/octet-stream;charset=UTF-8")
 	name := "nacos_config_export_" + time.Now().Format("20060102150405") + ".zip"
 	r.Response.Header.Set(fasthttp.HeaderContentDisposition, "attachment;filename="+name)
-	r.Response.SetBodyRaw(b.Bytes())
+	r.Response.SetBodyStream(&out.parts, out.size)
 	return nil
+}
+
+// archiveBuffer holds an export within the request's reservation. It keeps the parts as they are
+// written, because a growing slice would take up to three times their size.
+type archiveBuffer struct {
+	r     *request
+	parts net.Buffers
+	size  int
+}
+
+// Write implements [io.Writer].
+func (b *archiveBuffer) Write(part []byte) (int, error) {
+	if err := b.r.reserveItem(len(part)); err != nil {
+		return 0, err
+	}
+	b.parts = append(b.parts, bytes.Clone(part))
+	b.size += len(part)
+	return len(part), nil
 }
 
 // Import error codes, for which the console has messages.
@@ -142,10 +164,36 @@ func configNames(keys []configs.Key) (out []configName) {
 	return out
 }
 
+// importList yields the configs to import. A clone reads them one by one, so that its preview
+// holds only one.
+type importList = iter.Seq2[*configs.Publish, error]
+
+// collectImport returns the configs to import. It reserves memory for them, and for the existing ones,
+// which the store reads all at once.
+func (r *request) collectImport(from importList) (list []*configs.Publish, err error) {
+	for p, err := range from {
+		if err != nil {
+			return nil, err
+		}
+		size := p.Size()
+		if r.s.cfg.Configs.Encrypts(p.Key) {
+			size += 2 * len(p.Content)
+		}
+		if existing, _ := r.s.cfg.Configs.Read(p.Name); existing != nil { // an unreadable one may be replaced
+			size += existing.Size()
+		}
+		if err := r.reserveItem(size); err != nil {
+			return nil, err
+		}
+		list = append(list, p)
+	}
+	return list, nil
+}
+
 // importAll imports configs and responds with the outcome, including the ignored entries.
-func (r *request) importAll(list []*configs.Publish, ignored []archive.Skipped, cause events.Cause, message string) error {
+func (r *request) importAll(from importList, ignored []archive.Skipped, cause events.Cause, message string) error {
 	if r.springBool("preview", false) {
-		return r.previewImport(list, ignored, cause)
+		return r.previewImport(from, ignored, cause)
 	}
 	policy, ok := configs.ParsePolicy(r.stringOr("policy", ""))
 	if !ok {
@@ -154,6 +202,10 @@ func (r *request) importAll(list []*configs.Publish, ignored []archive.Skipped, 
 	editor := r.editor()
 	if r.err != nil {
 		return r.err
+	}
+	list, err := r.collectImport(from)
+	if err != nil {
+		return err
 	}
 	if len(list) == 0 {
 		return r.rejectImport(codeEmptyImport, ignored...)
@@ -196,6 +248,11 @@ func (r *request) importConfigs() error {
 		return err
 	}
 	list, ignored, err := archive.Unpack(r.file, namespace)
+	for _, s := range ignored {
+		if err := r.reserveText(s.String()); err != nil {
+			return err
+		}
+	}
 	switch {
 	case errors.Is(err, archive.ErrNoArchive):
 		return r.rejectImport(codeEmptyImport)
@@ -204,7 +261,14 @@ func (r *request) importConfigs() error {
 	case err != nil:
 		return err
 	}
-	return r.importAll(list, ignored, events.Import, "导入成功")
+	unpacked := func(yield func(*configs.Publish, error) bool) {
+		for _, p := range list {
+			if !yield(p, nil) {
+				return
+			}
+		}
+	}
+	return r.importAll(unpacked, ignored, events.Import, "导入成功")
 }
 
 // maxCloned limits the number of configs in one clone request.
@@ -223,7 +287,7 @@ func (r *request) cloneConfigs() error {
 		ConfigID                      json.Number
 		TargetDataID, TargetGroupName string
 	}
-	if err := json.Unmarshal(r.Request.Body(), &requested); err != nil {
+	if err := jsonlimit.Unmarshal(r.Request.Body(), &requested); err != nil {
 		return errdefs.Invalid(`the body must list the configs to clone, as in [{"cfgId":"1"}]`)
 	}
 	if err := awaitSync(r.s.cfg.SyncConfigs); err != nil {
@@ -237,7 +301,7 @@ func (r *request) cloneConfigs() error {
 	case !r.hasNamespace(namespace):
 		return r.rejectImport(codeNoNamespace)
 	}
-	var list []*configs.Publish
+	var clones []clone
 	for _, a := range requested {
 		id, _ := cmp.Or(a.ID, a.ConfigID).Int64() // an invalid ID is treated as unknown
 		k, ok := r.s.cfg.Configs.ByID(id)
@@ -247,13 +311,29 @@ func (r *request) cloneConfigs() error {
 		if !r.admitByID(auth.Read, k) {
 			return nil
 		}
-		c, err := r.s.cfg.Configs.ReadDecrypted(configs.Name{Key: k})
-		if err != nil {
-			return err
-		}
-		if c != nil {
-			list = append(list, c.Copy(namespace, cmp.Or(a.Group, a.TargetGroupName, c.Group), cmp.Or(a.DataID, a.TargetDataID, c.DataID)))
+		to := configs.NewKey(namespace, cmp.Or(a.Group, a.TargetGroupName, k.Group), cmp.Or(a.DataID, a.TargetDataID, k.DataID))
+		clones = append(clones, clone{from: k, to: to})
+	}
+	return r.importAll(r.readClones(clones), nil, events.Clone, "Clone Completed Successfully")
+}
+
+type clone struct{ from, to configs.Key }
+
+// readClones yields the copies of the sources that still exist.
+func (r *request) readClones(clones []clone) importList {
+	return func(yield func(*configs.Publish, error) bool) {
+		var source *configs.Config
+		for _, c := range clones {
+			if source == nil || source.Key != c.from {
+				var err error
+				if source, err = r.s.cfg.Configs.ReadDecrypted(configs.Name{Key: c.from}); err != nil {
+					yield(nil, err)
+					return
+				}
+			}
+			if source != nil && !yield(source.Copy(c.to.Namespace, c.to.Group, c.to.DataID), nil) {
+				return
+			}
 		}
 	}
-	return r.importAll(list, nil, events.Clone, "Clone Completed Successfully")
 }

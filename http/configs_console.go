@@ -112,7 +112,7 @@ func (r *request) listGrayReleases() error {
 	out, size := []grayRelease{}, 0
 	entry := r.s.cfg.Configs.Entry(key)
 	for _, name := range entry.GrayReleases(key) {
-		c, err := r.s.cfg.Configs.ReadDecrypted(name)
+		c, err := r.readConfig(name)
 		if err != nil {
 			return err
 		}
@@ -136,7 +136,7 @@ func (r *request) listGrayReleases() error {
 }
 
 // previewImport is a dry run of an import: it reports what would happen to each config.
-func (r *request) previewImport(list []*configs.Publish, ignored []archive.Skipped, cause events.Cause) error {
+func (r *request) previewImport(list importList, ignored []archive.Skipped, cause events.Cause) error {
 	type item struct {
 		configName
 		Exists bool `json:"exists"`
@@ -149,7 +149,10 @@ func (r *request) previewImport(list []*configs.Publish, ignored []archive.Skipp
 		NewMD5 string `json:"newMd5,omitempty"`
 	}
 	items := []item{}
-	for _, p := range list {
+	for p, err := range list {
+		if err != nil {
+			return err
+		}
 		if err := r.s.cfg.Configs.Check(p); err != nil {
 			return errdefs.Rejected("%s/%s: %w", errdefs.Excerpt(p.Group), errdefs.Excerpt(p.DataID), err)
 		}
@@ -166,6 +169,9 @@ func (r *request) previewImport(list []*configs.Publish, ignored []archive.Skipp
 			}
 		}
 		if cause == events.Import && i.Exists && !i.Same {
+			if err := r.reserveText(p.Content); err != nil {
+				return err
+			}
 			i.Content = p.Content
 		}
 		items = append(items, i)

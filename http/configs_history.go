@@ -101,6 +101,9 @@ func historyPage[T any](r *request, lister historyLister, render func(*configs.H
 	}
 	items := []T{}
 	for _, p := range list {
+		if err := r.reserveText(p.ExtInfo); err != nil {
+			return err
+		}
 		items = append(items, render(p))
 	}
 	return r.marshal(struct {
@@ -132,7 +135,8 @@ func (r *request) historyEntry(param string, find historyFinder) (*configs.Histo
 	if otherNamespace || !r.allowsConfig(auth.Read, p.Key) {
 		return nil, nil
 	}
-	return r.s.cfg.Configs.DecryptEntry(p), nil
+	p = r.s.cfg.Configs.DecryptEntry(p)
+	return p, r.reserveText(p.Content)
 }
 
 // fullHistoryResponseOf returns a history entry with its content.

@@ -51,15 +51,18 @@ func (r *request) searchedConfigs() []configs.Key {
 	return keyPattern(r.stringOr("tenant", ""), r.stringOr("group", ""), r.stringOr("dataId", ""))
 }
 
-// keysByID returns the configs named by the ids parameter. As in Nacos, unknown IDs are skipped.
+// keysByID returns the configs named by the ids parameter. As in Nacos, unknown IDs are skipped,
+// and repeated ones count once.
 func (r *request) keysByID() (keys []configs.Key) {
+	seen := map[int64]bool{}
 	for _, id := range configs.SplitList(string(r.raw("ids"))) {
 		n, err := strconv.ParseInt(id, 10, 64)
 		if err != nil {
 			r.setErr(errNotANumber("java.util.List", id))
 			return nil
 		}
-		if k, ok := r.s.cfg.Configs.ByID(n); ok {
+		if k, ok := r.s.cfg.Configs.ByID(n); ok && !seen[n] {
+			seen[n] = true
 			keys = append(keys, k)
 		}
 	}
@@ -144,7 +147,7 @@ func (r *request) mainConfig() (*configs.Config, error) {
 		return nil, r.err
 	}
 	r.s.refreshConfig(key)
-	return r.s.cfg.Configs.ReadDecrypted(configs.Name{Key: key})
+	return r.readConfig(configs.Name{Key: key})
 }
 
 // showConfig responds with a config and its metadata, for the console's editor.
@@ -213,7 +216,7 @@ func (r *request) searchConfigs() error {
 	for _, f := range page {
 		c := &configs.Config{Name: configs.Name{Key: f.Key}, Summary: *f.Summary}
 		if withContent {
-			if read, err := r.s.cfg.Configs.ReadDecrypted(c.Name); err == nil {
+			if read, err := r.readConfig(c.Name); err == nil {
 				c = read
 			} else if !errors.Is(err, configs.ErrUnreadable) { // such a config is listed, so that it can be deleted
 				return err
@@ -288,7 +291,7 @@ func (r *request) showBeta() error {
 	if r.err != nil {
 		return r.err
 	}
-	c, err := r.s.cfg.Configs.ReadDecrypted(configs.Name{Key: key, Variant: configs.Beta})
+	c, err := r.readConfig(configs.Name{Key: key, Variant: configs.Beta})
 	if err != nil {
 		return err
 	}

@@ -85,6 +85,9 @@ func (r *request) showRollout() error {
 		return err
 	}
 	base, content, err := r.s.cfg.Rollouts.Change(s.ID)
+	if err == nil {
+		err = r.reserveText(base + content)
+	}
 	return r.resultOrConflict(struct {
 		rollout.Status
 		Content     string `json:"content,omitempty"`
@@ -131,6 +134,7 @@ func (r *request) approveProposal() error {
 	}
 	req := r.rolloutRequest()
 	req.Proposal = s.ID
+	req.Content, _ = r.s.cfg.Rollouts.Content(s.ID) // only for the reservation: the service reads it again
 	// Any part of a plan asks for a rollout: ignoring it would publish to everyone.
 	for _, param := range rollout.PlanParams {
 		if len(r.optional(param)) > 0 {

@@ -12,7 +12,7 @@ import (
 	"nactor/internal/errdefs"
 	"nactor/internal/events"
 	"nactor/internal/mcp"
-	"nactor/internal/naming"
+	"nactor/internal/sys/jsonlimit"
 )
 
 var (
@@ -82,15 +82,35 @@ func (r *request) listMCPServers(s mcp.Session, sel mcp.Selector) error {
 		return errdefs.Invalid("Request parameter `search` should be `accurate` or `blur`.")
 	}
 	no, size := r.pageParams()
-	list, err := s.List(pattern)
-	if err := cmp.Or(r.err, err); err != nil {
-		return err
+	if r.err != nil {
+		return r.err
 	}
-	begin, end := naming.PageBounds(len(list), no, size)
-	if r.fromConsole() { // other clients get exactly Nacos's fields
-		return respondItems(r, list[begin:end], len(list), no, size, func(server mcp.Summary) mcpRow { return mcpRowOf(s, server) })
+	var page []json.RawMessage
+	total := 0
+	for server, err := range s.List(pattern) {
+		if err != nil {
+			return err
+		}
+		onPage := total/size == no-1
+		total++
+		if !onPage {
+			continue
+		}
+		item := r.mcpListItem(s, server)
+		if err := r.reserveText(string(item)); err != nil {
+			return err
+		}
+		page = append(page, item)
 	}
-	return respondItems(r, list[begin:end], len(list), no, size, mcp.Summary.WithNulls)
+	return respondItems(r, page, total, no, size, func(item json.RawMessage) json.RawMessage { return item })
+}
+
+func (r *request) mcpListItem(s mcp.Session, server mcp.Summary) json.RawMessage {
+	if !r.fromConsole() { // other clients get exactly Nacos's fields
+		return server.WithNulls()
+	}
+	item, _ := json.Marshal(mcpRowOf(s, server)) // all of it was decoded from JSON
+	return item
 }
 
 // mcpRow is a server in the console's list.
@@ -107,7 +127,14 @@ func mcpRowOf(s mcp.Session, server mcp.Summary) mcpRow {
 
 func (r *request) showMCPServer(s mcp.Session, sel mcp.Selector) error {
 	d, err := s.Get(sel)
-	return cmp.Or(err, r.marshal(d.WithNulls())) // the response for an error replaces it
+	if err != nil {
+		return err
+	}
+	detail := d.WithNulls()
+	if err := r.reserveText(string(detail)); err != nil {
+		return err
+	}
+	return r.marshal(detail)
 }
 
 func (r *request) removeMCPServer(s mcp.Session, sel mcp.Selector) error {
@@ -118,7 +145,7 @@ func (r *request) writeMCPServer(s mcp.Session, sel mcp.Selector) error {
 	d := mcp.Draft{Latest: r.springBool("latest", true), Override: r.springBool("overrideExisting", false)}
 	for name, into := range map[string]any{"server": &d.Server, "tool": &d.Tools, "resource": &d.Resources, "endpoint": &d.Endpoint} {
 		if text := r.optional(name + "Specification"); len(text) > 0 {
-			if err := json.Unmarshal(text, into); err != nil {
+			if err := jsonlimit.Unmarshal(text, into); err != nil {
 				r.setErr(errdefs.Invalid("parameter %sSpecification is invalid: %v", name, err))
 			}
 		}

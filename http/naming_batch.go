@@ -1,11 +1,13 @@
 package http
 
 import (
+	"cmp"
 	"encoding/json"
 
 	"nactor/internal/errdefs"
 	"nactor/internal/naming"
 	"nactor/internal/naming/wire"
+	"nactor/internal/sys/jsonlimit"
 )
 
 var (
@@ -60,11 +62,30 @@ func (r *request) editMetadata(remove bool) error {
 			return nil
 		}
 	}
+	if err := r.reserveEdit(key, cmd); err != nil {
+		return err
+	}
 	res, err := r.do(key, cmd)
 	if err != nil {
 		return err
 	}
 	r.json(wire.AppendUpdated(r.begin(), res.Updated))
+	return nil
+}
+
+// reserveEdit reserves memory for the copies of the metadata that each instance gets.
+func (r *request) reserveEdit(key naming.Key, cmd naming.EditMetadata) error {
+	const pairSize, copies = 32, 4 // in its override, in its view, in the store and in the response
+	v := r.s.cfg.Reader.View(key)
+	if cmd.Remove || v == nil {
+		return nil
+	}
+	size := copies * (cmd.Metadata.Size() + pairSize*len(cmd.Metadata))
+	for range cmp.Or(len(cmd.Targets), len(v.Instances)) {
+		if err := r.reserveItem(size); err != nil {
+			return err
+		}
+	}
 	return nil
 }
 
@@ -80,12 +101,12 @@ func (r *request) batchTargets() []naming.Addr {
 		Port        json.Number // Nacos's documentation writes it as a string
 		ClusterName string
 	}
-	if err := json.Unmarshal([]byte(s), &list); err != nil {
+	if err := jsonlimit.Unmarshal([]byte(s), &list); err != nil {
 		r.setErr(errdefs.Rejected("errCode: 101, errMsg: Nacos deserialize for class [java.util.List] failed.  " +
 			";caused: not a JSON array of instances"))
 		return nil
 	}
-	out := make([]naming.Addr, 0, len(list))
+	out, seen := make([]naming.Addr, 0, len(list)), map[naming.Addr]bool{}
 	for _, in := range list {
 		a := naming.Addr{IP: in.IP, Cluster: in.ClusterName}
 		if in.Port != "" {
@@ -95,7 +116,10 @@ func (r *request) batchTargets() []naming.Addr {
 			a.Cluster = naming.DefaultCluster
 		}
 		r.setErrIf(a.Check())
-		out = append(out, a)
+		if !seen[a] { // each repetition would keep its own copy of the metadata
+			seen[a] = true
+			out = append(out, a)
+		}
 	}
 	return out
 }

@@ -37,6 +37,8 @@ type request struct {
 	hadTurn bool // see [request.awaitTurn]
 	seat    admission.Seat
 
+	collected int64 // bytes; see [request.reserveItem]
+
 	registry naming.Registry // if set, replaces Config.Registry
 
 	enveloped bool // wrap the response in the API's envelope

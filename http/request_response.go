@@ -1,6 +1,7 @@
 package http
 
 import (
+	"bytes"
 	"cmp"
 	"encoding/json"
 	"fmt"
@@ -54,11 +55,11 @@ func (r *request) text(s string) {
 
 // marshal responds with v as JSON. It uses reflection, so hot paths avoid it.
 func (r *request) marshal(v any) error {
-	b, err := json.Marshal(v)
-	if err != nil {
+	b := bytes.NewBuffer(r.begin())
+	if err := json.NewEncoder(b).Encode(v); err != nil { // json.Marshal would make one more copy
 		return fmt.Errorf("encode the response: %w", err)
 	}
-	r.json(append(r.begin(), b...))
+	r.json(bytes.TrimSuffix(b.Bytes(), []byte("\n")))
 	return nil
 }
 

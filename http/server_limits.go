@@ -65,15 +65,6 @@ const (
 	maxPageSize = configs.MaxConfigs
 )
 
-// reservePage reserves memory for the response if a page has many items.
-func (r *request) reservePage(items int) error {
-	const smallPage, itemCost = 1000, 4 << 10
-	if items <= smallPage {
-		return nil
-	}
-	return r.reserveMemory(int64(items) * itemCost)
-}
-
 // checkUTF8 rejects invalid UTF-8, since any parameter may later be served to others as JSON.
 func checkUTF8(param string, b []byte) error {
 	if !utf8.Valid(b) {

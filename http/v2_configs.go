@@ -132,9 +132,10 @@ func (r *request) versionAfter(p *configs.HistoryEntry) (configVersion, error) {
 		if err != nil || next == nil {
 			return configVersion{}, err
 		}
-		return configVersionOf(r.s.cfg.Configs.DecryptEntry(next)), nil
+		next = r.s.cfg.Configs.DecryptEntry(next)
+		return configVersionOf(next), r.reserveText(next.Content)
 	}
-	c, err := r.s.cfg.Configs.ReadDecrypted(p.Name())
+	c, err := r.readConfig(p.Name())
 	if err != nil || c == nil {
 		return configVersion{}, err
 	}

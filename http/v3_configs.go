@@ -29,6 +29,9 @@ func (r *request) getConfigV3() error {
 	if c == nil {
 		return r.respondCode(codeResourceNotFound, codeMessages[codeResourceNotFound], nil)
 	}
+	if err := r.reserveText(c.Content); err != nil {
+		return err
+	}
 	return r.marshal(map[string]any{
 		"content": c.Content, "contentType": c.Type, "md5": c.MD5, "lastModified": c.Modified, "encryptedDataKey": c.EncryptedDataKey,
 		"beta": c.Variant == configs.Beta, "tag": nil, "resultCode": 200, "errorCode": 0, "success": true, "message": nil, "requestId": nil,
@@ -162,7 +165,7 @@ func (r *request) grayRelease(variant configs.Variant) (*configs.Config, error) 
 	if r.err != nil {
 		return nil, r.err
 	}
-	return r.s.cfg.Configs.ReadDecrypted(configs.Name{Key: key, Variant: variant})
+	return r.readConfig(configs.Name{Key: key, Variant: variant})
 }
 
 func (r *request) showGrayV3(variant configs.Variant) error {

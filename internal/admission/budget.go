@@ -1,9 +1,20 @@
 package admission
 
-import "sync/atomic"
+import (
+	"math"
+	"sync/atomic"
+)
 
 // budget is the memory that large requests have reserved. Small ones bypass it.
 type budget struct{ used, rejected atomic.Int64 }
+
+// Budget returns the most memory that large requests may share.
+func (c *Controller) Budget() int64 {
+	if c == nil || c.memory.limit.Load() <= 0 {
+		return math.MaxInt64
+	}
+	return c.memory.limit.Load() / 2
+}
 
 // TryAcquire reserves n bytes for a large request, or returns false if they do not fit. A request of any size
 // succeeds if nothing else is reserved.
@@ -16,7 +27,7 @@ func (c *Controller) TryGrow(held, n int64) bool {
 		return true
 	}
 	limit := c.memory.limit.Load()
-	size := min(limit/2, limit-c.memory.held())
+	size := min(c.Budget(), limit-c.memory.held())
 	for {
 		used := c.budget.used.Load()
 		if limit > 0 && used > held && used+n > size {

@@ -77,6 +77,15 @@ type Config struct {
 	Use, Effect, Schema string // [Main] only
 }
 
+// Size returns roughly how many bytes a config takes: its content, and the attributes that may be long.
+func (c *Config) Size() int {
+	size := len(c.Content) + len(c.Schema) + len(c.EncryptedDataKey)
+	for _, tag := range c.Tags {
+		size += len(tag)
+	}
+	return size
+}
+
 // MD5 returns the hex checksum that clients compare, computed over the bytes as published.
 func MD5(content string) string {
 	sum := md5.Sum([]byte(content))

@@ -39,7 +39,7 @@ const maxImportBytes = 5 << 20
 // PlanImport returns the store changes for importing list at time at. current[i] is the existing
 // config with the name of list[i], or nil.
 func PlanImport(list []*Publish, current []*Config, policy Policy, at int64) (c Changes, result ImportResult, err error) {
-	size := 0
+	size, attributes := 0, 0
 	for i, p := range list {
 		if current[i] != nil && policy != Overwrite {
 			if policy == Abort {
@@ -64,7 +64,13 @@ func PlanImport(list []*Publish, current []*Config, policy Policy, at int64) (c 
 		for _, h := range one.History {
 			if h.Op != Inserted { // an insert repeats the new content
 				size += h.Size()
+			} else {
+				attributes += len(h.ExtInfo)
 			}
+		}
+		if attributes > maxImportBytes {
+			const message = "the attributes of the new configs exceed %d bytes: nothing was imported, split it"
+			return Changes{}, ImportResult{}, errdefs.Rejected(message, maxImportBytes)
 		}
 		c.Write, c.History = append(c.Write, one.Write...), append(c.History, one.History...)
 		c.Repeated = append(c.Repeated, one.Repeated...)

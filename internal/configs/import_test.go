@@ -33,4 +33,9 @@ func TestPlanImport(t *testing.T) {
 	if c, _, err := PlanImport([]*Publish{item("a", large), item("b", large), item("c", large)}, make([]*Config, 3), Abort, 2); errdefs.KindOf(err) != errdefs.KindRejected || !c.Empty() {
 		t.Errorf("too much for one write: %v", err)
 	}
+	described := item("a", "1")
+	described.Schema = &large
+	if _, _, err := PlanImport([]*Publish{described, described, described}, make([]*Config, 3), Abort, 2); errdefs.KindOf(err) != errdefs.KindRejected {
+		t.Errorf("too much in the attributes: %v", err)
+	}
 }

@@ -40,7 +40,7 @@ func ParseProbes(list string) ([]Probe, error) {
 			return out, nil
 		}
 		list = rest
-		f := strings.Split(record, endField)
+		f := strings.SplitN(record, endField, 5) // one more than is valid
 		if len(f) != 3 && len(f) != 4 {
 			return nil, errProbe()
 		}

@@ -43,6 +43,16 @@ type Publish struct {
 	plaintext string // of Content, if the server has encrypted that
 }
 
+// Size is the [Config.Size] of what the request publishes.
+func (p *Publish) Size() int {
+	c := Config{Content: p.Content, EncryptedDataKey: p.EncryptedDataKey}
+	set(&c.Schema, p.Schema)
+	if p.Tags != nil {
+		c.Tags = *p.Tags
+	}
+	return c.Size()
+}
+
 // Author identifies who made a change.
 type Author struct{ User, IP string }
 

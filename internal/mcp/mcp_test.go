@@ -4,6 +4,7 @@ import (
 	"context"
 	"errors"
 	"fmt"
+	"iter"
 	"slices"
 	"strings"
 	"testing"
@@ -156,8 +157,8 @@ func TestConcurrentReleases(t *testing.T) {
 				t.Error(err)
 			}
 			r.expect("a", "", tt.want)
-			if list, _ := r.List("*"); len(list) != 1 {
-				t.Errorf("%d servers", len(list))
+			if n := countListed(t, r.List("*")); n != 1 {
+				t.Errorf("%d servers", n)
 			}
 		})
 	}
@@ -268,8 +269,8 @@ func TestMalformedConfigsFailOnlyTheirServer(t *testing.T) {
 		r.publish(keys[0].Group, dataID, tt.content)
 		r.expect("a", "", tt.want)
 		r.expect("b", "", "1 of 1*")
-		if list, err := r.List("b"); err != nil || len(list) != 1 {
-			t.Errorf("%s: %v %v", tt.content, list, err)
+		if n := countListed(t, r.List("b")); n != 1 {
+			t.Errorf("%s: %d servers", tt.content, n)
 		}
 		if tt.suffix != versionsSuffix {
 			r.must(r.Delete(t.Context(), Selector{Name: "a"}))
@@ -402,4 +403,15 @@ func TestFixedAddressesDoNotReturn(t *testing.T) {
 			r.expect("a", "1", "1 of 1*")
 		})
 	}
+}
+
+func countListed(t *testing.T, list iter.Seq2[Summary, error]) (n int) {
+	t.Helper()
+	for _, err := range list {
+		if err != nil {
+			t.Fatal(err)
+		}
+		n++
+	}
+	return n
 }

@@ -12,9 +12,9 @@ package mcp
 
 import (
 	"cmp"
-	"encoding/json"
 	"errors"
 	"fmt"
+	"iter"
 	"slices"
 	"strings"
 	"sync"
@@ -24,6 +24,7 @@ import (
 	"nactor/internal/configs/center"
 	"nactor/internal/errdefs"
 	"nactor/internal/naming"
+	"nactor/internal/sys/jsonlimit"
 )
 
 // VersionsGroup is the group that has one config for each server.
@@ -125,7 +126,7 @@ func (s Session) read(n configs.Name, into any) (*configs.Config, error) {
 	c, err := s.Configs.Read(n)
 	if c == nil || err != nil {
 		return nil, err
-	} else if err := json.Unmarshal([]byte(c.Content), into); err != nil {
+	} else if err := jsonlimit.Unmarshal([]byte(c.Content), into); err != nil {
 		return c, malformed.with("the config %s is malformed (%v): correct or delete it", n.Key, err)
 	}
 	return c, nil
@@ -146,20 +147,26 @@ func (s Session) load(id string) (*entry, error) {
 	return e, nil
 }
 
-// all returns the servers of the namespace, the oldest first.
-func (s Session) all() (list []*entry, err error) {
-	found := s.Configs.Search(configs.Search{Namespace: configs.Namespace(s.namespace), Group: VersionsGroup})
-	slices.SortStableFunc(found, func(a, b center.SearchResult) int { return cmp.Compare(a.ID, b.ID) })
-	for _, c := range found {
-		if id, ok := strings.CutSuffix(c.DataID, versionsSuffix); !ok || c.MD5 == configs.UnreadableMD5 {
-			continue
-		} else if e, err := s.load(id); err != nil {
-			return nil, err
-		} else if e != nil {
-			list = append(list, e)
+// all yields the servers of the namespace, the oldest first. It stops after an error.
+func (s Session) all() iter.Seq2[*entry, error] {
+	return func(yield func(*entry, error) bool) {
+		found := s.Configs.Search(configs.Search{Namespace: configs.Namespace(s.namespace), Group: VersionsGroup})
+		slices.SortStableFunc(found, func(a, b center.SearchResult) int { return cmp.Compare(a.ID, b.ID) })
+		for _, c := range found {
+			id, ok := strings.CutSuffix(c.DataID, versionsSuffix)
+			if !ok || c.MD5 == configs.UnreadableMD5 {
+				continue
+			}
+			e, err := s.load(id)
+			if err != nil {
+				yield(nil, err)
+				return
+			}
+			if e != nil && !yield(e, nil) {
+				return
+			}
 		}
 	}
-	return list, nil
 }
 
 // named returns the oldest server with a name, or nil.
@@ -170,13 +177,16 @@ func (s Session) named(name string) (*entry, error) {
 		}
 		s.hints.Delete(s.Resource(name))
 	}
-	list, err := s.all()
-	i := slices.IndexFunc(list, func(e *entry) bool { return e.Name == name })
-	if i < 0 {
-		return nil, err
+	for e, err := range s.all() {
+		if err != nil {
+			return nil, err
+		}
+		if e.Name == name {
+			s.hints.Store(s.Resource(name), e.ID)
+			return e, nil
+		}
 	}
-	s.hints.Store(s.Resource(name), list[i].ID)
-	return list[i], nil
+	return nil, nil
 }
 
 // get returns a version of a server on which the caller has a permission. If only the version is at
@@ -232,16 +242,23 @@ func (s Session) Get(sel Selector) (*Detail, error) {
 	return d, nil
 }
 
-// List returns the servers that the caller may read and whose names match. * is a wildcard.
-func (s Session) List(pattern string) (list []Summary, err error) {
-	entries, err := s.all()
-	for _, e := range entries {
-		if e.err == nil && naming.Match(pattern, e.Name) && s.allows(auth.Read, s.Resource(e.Name)) {
+// List yields the servers that the caller may read and whose names match. * is a wildcard.
+func (s Session) List(pattern string) iter.Seq2[Summary, error] {
+	return func(yield func(Summary, error) bool) {
+		for e, err := range s.all() {
+			if err != nil {
+				yield(Summary{}, err)
+				return
+			}
+			if e.err != nil || !naming.Match(pattern, e.Name) || !s.allows(auth.Read, s.Resource(e.Name)) {
+				continue
+			}
 			if i := e.index(e.Latest); i >= 0 {
 				e.Version, e.VersionDetail = e.Latest, &e.Versions[i]
 			}
-			list = append(list, e.Summary)
+			if !yield(e.Summary, nil) {
+				return
+			}
 		}
 	}
-	return list, err
 }

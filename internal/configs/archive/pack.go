@@ -4,6 +4,7 @@ package archive
 
 import (
 	"archive/zip"
+	"bytes"
 	"cmp"
 	"errors"
 	"fmt"
@@ -55,28 +56,52 @@ type metadata struct {
 
 // Packer writes configs to an archive, in the legacy or the new format.
 type Packer struct {
-	legacy bool
-	zip    *zip.Writer
-	meta   metadata
+	legacy  bool
+	entries int
+	zip     *zip.Writer
+	meta    strings.Builder // encoded entry by entry: the YAML encoder takes kilobytes for each
 }
 
 // NewPacker returns a packer that writes to w.
 func NewPacker(w io.Writer, legacy bool) *Packer {
-	return &Packer{legacy: legacy, zip: zip.NewWriter(w), meta: metadata{[]metadataEntry{}}}
+	return &Packer{legacy: legacy, zip: zip.NewWriter(w)}
+}
+
+// Memory returns how many bytes the packer needs to finish, for the metadata and the directory.
+func (p *Packer) Memory() int {
+	const entrySize, copies = 256, 3
+	return p.entries*entrySize + copies*p.meta.Len()
 }
 
 // Add adds a config.
 func (p *Packer) Add(c *configs.Config) error {
-	hasLegacyLine := c.AppName != "" && !strings.ContainsAny(c.AppName, "\r\n=|") // separators of that format
-	if !p.legacy || hasLegacyLine {
-		p.meta.Metadata = append(p.meta.Metadata, metadataEntry{
-			Group: c.Group, DataID: c.DataID,
-			AppName: freeText(c.AppName), Tags: freeText(strings.Join(c.Tags, ",")), Desc: freeText(c.Desc),
-			Type: cmp.Or(c.Type, configs.DefaultType), // Nacos rejects the whole archive if a type is missing
-			Use:  freeText(c.Use), Effect: freeText(c.Effect), Schema: freeText(c.Schema), Key: freeText(c.KeyOfContent()),
-		})
+	if err := p.describe(c); err != nil {
+		return fmt.Errorf("pack the metadata of %s: %w", c.Key, err)
 	}
 	return p.add(entryName(c.Group)+"/"+entryName(c.DataID), c.Content)
+}
+
+const metadataHead = "metadata:\n"
+
+// describe adds a config to the metadata.
+func (p *Packer) describe(c *configs.Config) error {
+	if p.legacy {
+		if c.AppName != "" && !strings.ContainsAny(c.AppName, "\r\n=|") { // separators of that format
+			p.meta.WriteString(legacyKey(c.Group, c.DataID) + "=" + c.AppName + "\r\n")
+		}
+		return nil
+	}
+	b, err := yaml.Marshal(metadata{[]metadataEntry{{
+		Group: c.Group, DataID: c.DataID,
+		AppName: freeText(c.AppName), Tags: freeText(strings.Join(c.Tags, ",")), Desc: freeText(c.Desc),
+		Type: cmp.Or(c.Type, configs.DefaultType), // Nacos rejects the whole archive if a type is missing
+		Use:  freeText(c.Use), Effect: freeText(c.Effect), Schema: freeText(c.Schema), Key: freeText(c.KeyOfContent()),
+	}}})
+	if p.meta.Len() > 0 {
+		b = bytes.TrimPrefix(b, []byte(metadataHead))
+	}
+	p.meta.Write(b)
+	return err
 }
 
 // entryName escapes a group or data ID for use as a path element: "." or ".." would be extracted
@@ -91,6 +116,7 @@ func entryName(name string) string {
 const escapedDot = "%2E"
 
 func (p *Packer) add(name, content string) error {
+	p.entries++
 	f, err := p.zip.Create(name)
 	if err == nil {
 		_, err = io.WriteString(f, content)
@@ -106,17 +132,9 @@ func (p *Packer) Close() error {
 	var err error
 	switch {
 	case !p.legacy:
-		var b []byte
-		b, err = yaml.Marshal(p.meta)
-		if err == nil {
-			err = p.add(newMetadata, string(b))
-		}
-	case len(p.meta.Metadata) > 0:
-		var lines strings.Builder
-		for _, d := range p.meta.Metadata {
-			lines.WriteString(legacyKey(d.Group, d.DataID) + "=" + string(d.AppName) + "\r\n")
-		}
-		err = p.add(oldMetadata, lines.String())
+		err = p.add(newMetadata, cmp.Or(p.meta.String(), "metadata: []\n"))
+	case p.meta.Len() > 0:
+		err = p.add(oldMetadata, p.meta.String())
 	}
 	return errors.Join(err, p.zip.Close())
 }

@@ -1,0 +1,135 @@
+package http
+
+import (
+	"archive/zip"
+	"fmt"
+	"math/rand/v2"
+	"net/url"
+	"strings"
+	"testing"
+
+	"nactor/internal/admission"
+	"nactor/internal/configs"
+	"nactor/internal/mcp"
+	"nactor/internal/sys/jsonlimit"
+)
+
+// smallNode returns a server whose request budget is no more than a small request may take, with the
+// configs c0 to c6 of 1 MiB each, and their IDs.
+func smallNode(t *testing.T) (r *rig, memory *admission.Controller, ids []string) {
+	memory = admission.New(admission.Options{Memory: 2 * smallRequest, Disabled: true})
+	r = start(t, func(c *Config) { c.Admission = memory })
+	noise := make([]byte, 1<<20)
+	for i := range noise {
+		noise[i] = byte('0' + rand.IntN(75)) // it hardly compresses
+	}
+	for i := range 7 {
+		key := configs.NewKey("", "G", fmt.Sprint("c", i))
+		r.putConfig(configs.Name{Key: key}, string(noise))
+		ids = append(ids, fmt.Sprint(r.server.cfg.Configs.Entry(key).Main.ID))
+	}
+	return r, memory, ids
+}
+
+func (r *rig) putConfig(name configs.Name, content string) {
+	r.t.Helper()
+	if err := r.server.cfg.Configs.Publish(r.t.Context(), &configs.Publish{Name: name, Content: content}); err != nil {
+		r.t.Fatal(err)
+	}
+}
+
+func numbered(format string, n int) string {
+	items := make([]string, n)
+	for i := range items {
+		items[i] = fmt.Sprintf(format, i)
+	}
+	return strings.Join(items, ",")
+}
+
+const multipartHeader = "Content-Type: multipart/form-data; boundary=B"
+
+// upload returns the body that imports the configs c0 to c6 with one content.
+func upload(t *testing.T, content string) string {
+	var b strings.Builder
+	z := zip.NewWriter(&b)
+	for i := range 7 {
+		w, err := z.Create(fmt.Sprint("G/c", i))
+		if err != nil {
+			t.Fatal(err)
+		}
+		fmt.Fprint(w, content)
+	}
+	if err := z.Close(); err != nil {
+		t.Fatal(err)
+	}
+	return "--B\r\nContent-Disposition: form-data; name=\"file\"; filename=\"a.zip\"\r\n\r\n" + b.String() + "\r\n--B--\r\n"
+}
+
+// A request stays within the budget even if it has that to itself: it is rejected, or needs no more.
+func TestRequestCannotOutgrowBudget(t *testing.T) {
+	r, _, ids := smallNode(t)
+	escaped := strings.Repeat("<", 100<<10) // six times as long in JSON
+	for i := range 7 {
+		r.putConfig(configs.NewKey("", "G", "c0").Tagged(fmt.Sprint("t", i)), escaped)
+		server := fmt.Sprintf(`{"name":"s%d","description":"%s","versionDetails":[{"version":"1"}]}`, i, escaped)
+		r.putConfig(configs.Name{Key: configs.NewKey("mcp", mcp.VersionsGroup, fmt.Sprint(i, "-mcp-versions.json"))}, server)
+		r.send(post, fmt.Sprint("/v1/ns/instance?serviceName=s&ip=127.0.0.1&port=", i+1), "")
+	}
+	copies := "[" + numbered(`{"cfgId":"`+ids[0]+`","dataId":"copy%d"}`, 20) + "]"
+	metadata := "serviceName=s&metadata=" + url.QueryEscape("{"+numbered(`"k%d":""`, 10_000)+"}")
+	oneTarget := "&instances=[" + strings.Repeat(`{"ip":"127.0.0.1","port":1},`, 20) + `{"ip":"127.0.0.1","port":1}]`
+	manyObjects := "[" + strings.Repeat("{},", jsonlimit.MaxValues) + "{}]"
+	const tooMuch, batch = "needs more memory", "/v1/ns/instance/metadata/batch"
+	for _, tc := range []struct{ name, method, target, body, want string }{
+		{"clone", post, "/v1/cs/configs?clone=true&tenant=", copies, tooMuch},
+		{"clone preview", post, "/v1/cs/configs?clone=true&preview=true&tenant=", copies, "copy19"},
+		{"clone of many objects", post, "/v1/cs/configs?clone=true&tenant=", manyObjects, "the body must list"},
+		{"import over large configs", post, "/v1/cs/configs?import=true&namespace=&policy=SKIP", upload(t, "a"), tooMuch},
+		{"import preview", post, "/v1/cs/configs?import=true&namespace=&preview=true", upload(t, escaped), tooMuch},
+		{"export", get, "/v1/cs/configs?exportV2=true&ids=", "", tooMuch},
+		{"export of one ID", get, "/v1/cs/configs?exportV2=true&ids=" + strings.Repeat(ids[0]+",", 20), "", ".metadata.yml"},
+		{"search", get, "/v1/cs/configs?search=blur&dataId=&group=&pageNo=1&pageSize=10", "", tooMuch},
+		{"short page", get, "/v1/cs/configs?search=blur&dataId=&group=&pageNo=1&pageSize=1", "", `"totalCount":7`},
+		{"gray releases", get, "/v1/cs/configs/releases?dataId=c0&group=G", "", tooMuch},
+		{"MCP servers", get, mcpPath + "/list?namespaceId=mcp", "", tooMuch},
+		{"one MCP server", get, mcpPath + "/list?namespaceId=mcp&pageNo=7&pageSize=1", "", `"name":"s6"`},
+		{"MCP server of many objects", post, mcpPath, `serverSpecification={"icons":` + manyObjects + "}", "objects and array elements"},
+		{"metadata of all instances", put, batch, metadata, tooMuch},
+		{"metadata of one instance", put, batch, metadata + oneTarget, `{"updated":["127.0.0.1:1:unknown:DEFAULT:ephemeral"]}`},
+	} {
+		var headers []string
+		if strings.HasPrefix(tc.body, "--B") {
+			headers = append(headers, multipartHeader)
+		}
+		if a := r.send(tc.method, tc.target, tc.body, headers...); !strings.Contains(a.body, tc.want) {
+			t.Errorf("%s: got %d %.200q, want %q", tc.name, a.code, a.body, tc.want)
+		}
+	}
+}
+
+// Responses with a large content share the budget, so that many at once do not add up.
+func TestLargeResponsesAreReserved(t *testing.T) {
+	r, memory, _ := smallNode(t)
+	key := configs.NewKey("", "G", "large")
+	r.putConfig(configs.Name{Key: key}, strings.Repeat("<", 300<<10))
+	history, _, err := r.server.cfg.Configs.History(key, 0, 1)
+	if err != nil {
+		t.Fatal(err)
+	}
+	const query = "dataId=large&group=G&groupName=G"
+	for _, target := range []string{
+		"/v1/cs/configs?show=all&" + query,
+		"/v3/client/cs/config?" + query,
+		fmt.Sprint("/v1/cs/history?nid=", history[0].ID, "&", query),
+	} {
+		if a := r.send(get, target, ""); a.code != 200 {
+			t.Errorf("%s with a free budget: %.200v", target, a)
+		}
+		awaitReserved(t, memory, false)
+		memory.TryAcquire(memory.Budget())
+		if a := r.send(get, target, ""); a.code != 503 {
+			t.Errorf("%s with an exhausted budget: status %d, want 503", target, a.code)
+		}
+		memory.Release(memory.Budget())
+	}
+}
