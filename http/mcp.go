@@ -138,7 +138,10 @@ func (r *request) showMCPServer(s mcp.Session, sel mcp.Selector) error {
 }
 
 func (r *request) removeMCPServer(s mcp.Session, sel mcp.Selector) error {
-	return cmp.Or(s.Delete(r.context(events.Request), sel), r.marshal("ok"))
+	if err := s.Delete(r.context(events.Request), sel); err != nil {
+		return err
+	}
+	return r.marshal("ok")
 }
 
 func (r *request) writeMCPServer(s mcp.Session, sel mcp.Selector) error {
@@ -156,9 +159,14 @@ func (r *request) writeMCPServer(s mcp.Session, sel mcp.Selector) error {
 		d.Server.Name = cmp.Or(d.Server.Name, sel.Name)
 	}
 	if r.IsPut() {
-		_, err := s.Write(r.context(events.Request), mcp.Update, d)
-		return cmp.Or(err, r.marshal("ok"))
+		if _, err := s.Write(r.context(events.Request), mcp.Update, d); err != nil {
+			return err
+		}
+		return r.marshal("ok")
 	}
 	id, err := s.Write(r.context(events.Request), mcp.Create, d)
-	return cmp.Or(err, r.marshal(id))
+	if err != nil {
+		return err
+	}
+	return r.marshal(id)
 }

@@ -136,7 +136,10 @@ func (s *Service) draft(ctx context.Context, req *Request) (r Record, main *conf
 		return r, nil, err
 	}
 	name := configs.Name{Key: req.Key}
-	err = cmp.Or(checkComment(req.Comment), s.cfg.Configs.Check(&configs.Publish{Name: name, Content: req.Content}), s.syncConfigs(ctx))
+	err = cmp.Or(checkComment(req.Comment), s.cfg.Configs.Check(&configs.Publish{Name: name, Content: req.Content}))
+	if err == nil {
+		err = s.syncConfigs(ctx)
+	}
 	if err != nil {
 		return r, nil, err
 	}
@@ -151,7 +154,9 @@ func (s *Service) draft(ctx context.Context, req *Request) (r Record, main *conf
 		err = configChanged(main.MD5)
 	default:
 		r.BaseMD5 = main.MD5
-		err = cmp.Or(s.encrypt(&r, req.Content, main), checkContent(&r, req, main))
+		if err = s.encrypt(&r, req.Content, main); err == nil {
+			err = checkContent(&r, req, main)
+		}
 	}
 	return r, main, err
 }

@@ -154,7 +154,10 @@ func (s Store) write(ctx context.Context, dir string) error {
 				return err
 			}
 		}
-		if err := cmp.Or(ctx.Err(), os.WriteFile(name, content, 0o600)); err != nil { // a health check may have a password
+		if err := ctx.Err(); err != nil {
+			return err
+		}
+		if err := os.WriteFile(name, content, 0o600); err != nil { // a health check may have a password
 			return err
 		}
 	}
@@ -177,7 +180,10 @@ func PrepareHome(ctx context.Context, home string, store Store, snapshot *Snapsh
 	if err != nil {
 		return err
 	}
-	err = cmp.Or(os.MkdirAll(filepath.Join(next, StoreDir), 0o755), store.write(ctx, filepath.Join(next, StoreDir)))
+	err = os.MkdirAll(filepath.Join(next, StoreDir), 0o755)
+	if err == nil {
+		err = store.write(ctx, filepath.Join(next, StoreDir))
+	}
 	if err == nil && snapshot != nil {
 		err = snapshot.write(filepath.Join(next, groupDir))
 	}

@@ -53,7 +53,10 @@ func (f *filler) copyAll(ctx context.Context) error {
 	if err := f.copyEmbedded(ctx); err != nil { // first: a pause does not cover configs and users
 		return err
 	}
-	if err := cmp.Or(fb.CheckHandover(), f.java.CheckWritable(ctx)); err != nil {
+	if err := fb.CheckHandover(); err != nil {
+		return err
+	}
+	if err := f.java.CheckWritable(ctx); err != nil {
 		return err
 	}
 	return f.whileMerging(ctx, f.copyServices)
@@ -99,7 +102,10 @@ func (f *filler) keepUp(ctx context.Context) error {
 	}
 	for last := handoverTimeout; ; {
 		start := time.Now()
-		if err := cmp.Or(f.copyChanges(ctx), f.copyEmbedded(ctx)); err != nil {
+		if err := f.copyChanges(ctx); err != nil {
+			return err
+		}
+		if err := f.copyEmbedded(ctx); err != nil {
 			return err
 		}
 		took := time.Since(start)
@@ -113,7 +119,10 @@ func (f *filler) keepUp(ctx context.Context) error {
 // copyLast copies the last changes once writes are held, and lets heartbeats pass, which
 // the Nactor nodes forward as soon as the lead changes.
 func (f *filler) copyLast(ctx context.Context) error {
-	if err := cmp.Or(wake.Sleep(ctx, freezeDelay), f.fb.SyncStore(ctx)); err != nil {
+	if err := wake.Sleep(ctx, freezeDelay); err != nil {
+		return err
+	}
+	if err := f.fb.SyncStore(ctx); err != nil {
 		return err
 	}
 	var embedded errgroup.Group
@@ -269,7 +278,10 @@ func (f *filler) verify(ctx context.Context) error {
 		}
 		lists := f.ephemeral(differing)
 		maps.DeleteFunc(lists, func(k naming.Key, _ []distro.Instance) bool { return !f.restorer.Has(k) && len(f.sent[k]) == 0 })
-		if err := cmp.Or(f.send(ctx, lists), wake.Sleep(ctx, delay)); err != nil {
+		if err = f.send(ctx, lists); err == nil {
+			err = wake.Sleep(ctx, delay)
+		}
+		if err != nil {
 			return fmt.Errorf("the Java node lists other instances in %d services, such as %s: %w", len(differing), differing[0], err)
 		}
 	}

@@ -219,11 +219,17 @@ const (
 func (c *Cluster) repairPersistent(ctx context.Context, suspects []naming.Key) (int, error) {
 	lost, err := c.findLost(ctx, suspects)
 	for i, batch := range slices.Collect(slices.Chunk(slices.Collect(maps.Keys(lost)), rewriteBatch)) {
-		if err = cmp.Or(err, wake.Sleep(ctx, rewriteGap)); err != nil {
+		if err == nil {
+			err = wake.Sleep(ctx, rewriteGap)
+		}
+		if err != nil {
 			break
 		}
 		release, holdErr := c.Hold(ctx, distro.RejectSettings)
-		if err = cmp.Or(holdErr, wake.Sleep(ctx, applyDelay)); err == nil { // writes that have begun go first
+		if err = holdErr; err == nil {
+			err = wake.Sleep(ctx, applyDelay) // writes that have begun go first
+		}
+		if err == nil {
 			_, err = c.selectCopies(ctx, fmt.Sprint("repairing batch ", i+1), batch, func(k naming.Key, copies []replica) (bool, error) {
 				if !isLost(lost[k], copies) {
 					return false, nil

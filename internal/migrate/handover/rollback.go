@@ -43,10 +43,13 @@ func (c *Cluster) CheckWritable(ctx context.Context) error {
 			return err
 		}
 		members, err := node.Nodes(ctx)
-		if err == nil && !slices.Equal(distro.RingOf(members), distro.NewRing(c.Nodes...)) {
-			err = fmt.Errorf("%s does not know yet which members are Java nodes", address)
+		if err != nil {
+			return err
 		}
-		return cmp.Or(err, node.CheckUp(ctx))
+		if !slices.Equal(distro.RingOf(members), distro.NewRing(c.Nodes...)) {
+			return fmt.Errorf("%s does not know yet which members are Java nodes", address)
+		}
+		return node.CheckUp(ctx)
 	})
 }
 
@@ -131,7 +134,8 @@ func (c *Cluster) sendRest(ctx context.Context, address string) error {
 		}
 	}
 	spreadErr := parallel(c.without(address), func(_ int, other string) error { return c.Client.Node(other).Send(ctx, extra) })
-	if err := cmp.Or(spreadErr, c.Client.Node(address).Send(ctx, missing)); err != nil {
+	sendErr := c.Client.Node(address).Send(ctx, missing) // also if another node is unreachable
+	if err := cmp.Or(spreadErr, sendErr); err != nil {
 		return err
 	}
 	maps.DeleteFunc(rest, func(k naming.Key, _ []distro.Instance) bool { return ring.Owner(k) == address })

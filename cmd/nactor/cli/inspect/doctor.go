@@ -75,7 +75,10 @@ with 0 otherwise.`,
 			}
 			if asJSON {
 				body, err := json.Marshal(findings)
-				return cmp.Or(err, cli.PrintJSON(cmd.OutOrStdout(), body), failed)
+				if err != nil {
+					return err
+				}
+				return cmp.Or(cli.PrintJSON(cmd.OutOrStdout(), body), failed)
 			}
 			return cmp.Or(cli.PrintFindings(cmd.OutOrStdout(), findings), failed)
 		},
