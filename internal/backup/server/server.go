@@ -33,7 +33,7 @@ type Server struct {
 // Page size limits.
 const (
 	maxObjects = 1000
-	maxBytes   = 4 << 20 // of content, not counting the last object
+	maxBytes   = 4 << 20 // of content and schemas, not counting the last object
 )
 
 // List returns a page of the objects of a kind with IDs greater than after, sorted by ID. The page
@@ -170,7 +170,7 @@ func (s *Server) listConfigs(after string) (out []*backup.Object, err error) {
 			continue
 		}
 		out = append(out, o)
-		bytes += len(o.Config.Content)
+		bytes += len(o.Config.Content) + len(o.Config.Schema)
 		if bytes > maxBytes || len(out) == maxObjects {
 			break
 		}
