@@ -110,6 +110,9 @@
 // an invalid token therefore costs nothing. The rest of the body is drained after the response, or
 // a client that is still sending would see only a broken connection.
 //
+// A small request can read or write much. A handler that collects such items reserves each of them
+// (request_memory.go), and decodes lists with package jsonlimit.
+//
 // Overload is rejected with 503 (request_admission.go). On 429, the Java client would repeat a long
 // poll without a pause. A request waits for its turn once its user is known. One that fails before
 // that waits before its response instead, so that a loop of bad requests is paced too.
