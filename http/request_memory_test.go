@@ -5,11 +5,17 @@ import (
 	"fmt"
 	"math/rand/v2"
 	"net/url"
+	"runtime"
+	"slices"
 	"strings"
 	"testing"
+	"unsafe"
+	"weak"
 
 	"nactor/internal/admission"
 	"nactor/internal/configs"
+	"nactor/internal/configs/center"
+	"nactor/internal/configs/configstest"
 	"nactor/internal/mcp"
 	"nactor/internal/sys/jsonlimit"
 )
@@ -67,7 +73,7 @@ func upload(t *testing.T, content string) string {
 
 // A request stays within the budget even if it has that to itself: it is rejected, or needs no more.
 func TestRequestCannotOutgrowBudget(t *testing.T) {
-	r, _, ids := smallNode(t)
+	r, memory, ids := smallNode(t)
 	escaped := strings.Repeat("<", 100<<10) // six times as long in JSON
 	for i := range 7 {
 		r.putConfig(configs.NewKey("", "G", "c0").Tagged(fmt.Sprint("t", i)), escaped)
@@ -82,7 +88,6 @@ func TestRequestCannotOutgrowBudget(t *testing.T) {
 	const tooMuch, batch = "needs more memory", "/v1/ns/instance/metadata/batch"
 	for _, tc := range []struct{ name, method, target, body, want string }{
 		{"clone", post, "/v1/cs/configs?clone=true&tenant=", copies, tooMuch},
-		{"clone preview", post, "/v1/cs/configs?clone=true&preview=true&tenant=", copies, "copy19"},
 		{"clone of many objects", post, "/v1/cs/configs?clone=true&tenant=", manyObjects, "the body must list"},
 		{"import over large configs", post, "/v1/cs/configs?import=true&namespace=&policy=SKIP", upload(t, "a"), tooMuch},
 		{"import preview", post, "/v1/cs/configs?import=true&namespace=&preview=true", upload(t, escaped), tooMuch},
@@ -97,6 +102,7 @@ func TestRequestCannotOutgrowBudget(t *testing.T) {
 		{"metadata of all instances", put, batch, metadata, tooMuch},
 		{"metadata of one instance", put, batch, metadata + oneTarget, `{"updated":["127.0.0.1:1:unknown:DEFAULT:ephemeral"]}`},
 	} {
+		awaitReserved(t, memory, false) // the previous request releases after its response
 		var headers []string
 		if strings.HasPrefix(tc.body, "--B") {
 			headers = append(headers, multipartHeader)
@@ -122,6 +128,7 @@ func TestLargeResponsesAreReserved(t *testing.T) {
 		"/v3/client/cs/config?" + query,
 		fmt.Sprint("/v1/cs/history?nid=", history[0].ID, "&", query),
 	} {
+		awaitReserved(t, memory, false)
 		if a := r.send(get, target, ""); a.code != 200 {
 			t.Errorf("%s with a free budget: %.200v", target, a)
 		}
@@ -131,5 +138,45 @@ func TestLargeResponsesAreReserved(t *testing.T) {
 			t.Errorf("%s with an exhausted budget: status %d, want 503", target, a.code)
 		}
 		memory.Release(memory.Budget())
+	}
+}
+
+// copyingStore returns a new copy of the content for each read, as the real stores do.
+type copyingStore struct {
+	configs.Store
+	copies   []weak.Pointer[byte]
+	mostLive int
+}
+
+func (s *copyingStore) Get(n configs.Name) (*configs.Config, error) {
+	c, err := s.Store.Get(n)
+	if c == nil {
+		return nil, err
+	}
+	runtime.GC()
+	s.copies = slices.DeleteFunc(s.copies, func(p weak.Pointer[byte]) bool { return p.Value() == nil })
+	s.mostLive = max(s.mostLive, len(s.copies))
+	own := *c
+	own.Content = strings.Clone(c.Content)
+	s.copies = append(s.copies, weak.Make(unsafe.StringData(own.Content)))
+	return &own, nil
+}
+
+func TestClonePreviewHoldsOneSource(t *testing.T) {
+	store := &copyingStore{Store: &configstest.Memory{}}
+	service, err := center.New(center.Config{Store: store})
+	if err != nil {
+		t.Fatal(err)
+	}
+	r := handlerRig(t, func(c *Config) { c.Configs = service })
+	var clones []string
+	for i := range 5 {
+		key := configs.NewKey("", "G", fmt.Sprint("c", i))
+		r.putConfig(configs.Name{Key: key}, strings.Repeat("x", 100))
+		clones = append(clones, fmt.Sprintf(`{"cfgId":"%d"}`, service.Entry(key).Main.ID))
+	}
+	a := r.send(post, "/v1/cs/configs?clone=true&preview=true&tenant=", "["+strings.Join(clones, ",")+"]")
+	if !strings.Contains(a.body, `"c4"`) || store.mostLive > 1 {
+		t.Errorf("the preview held %d sources, want 1: %v", store.mostLive, a)
 	}
 }
