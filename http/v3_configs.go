@@ -95,7 +95,7 @@ func (r *request) updateConfigMetadata() error {
 	}
 	p, editor := configs.Publish{Desc: r.paramOrNil("desc"), FromClient: true}, r.editor()
 	if tags := r.paramOrNil("config_tags"); tags != nil {
-		p.Tags = new(configs.SplitList(*tags))
+		p.Tags = new(configs.SplitTags(*tags))
 	}
 	c, err := r.mainConfig()
 	if err != nil || c == nil {

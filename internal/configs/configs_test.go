@@ -205,3 +205,15 @@ func TestProbesRoundTrip(t *testing.T) {
 		}
 	})
 }
+
+// A list takes eight times the memory of its text, so one that is too long is not split to its end.
+func TestLongListsAreRejectedEarly(t *testing.T) {
+	list := strings.Repeat("a,", 2*textColumn)
+	for _, param := range []string{"config_tags", "betaIps"} {
+		p := NewPublish(Key{Group: "G", DataID: "a"}, "x", func(name string) *string { return map[string]*string{param: &list}[name] })
+		p.FromClient = false
+		if err := p.Check(); err == nil || p.Size()+len(p.IPs) > textColumn+1 {
+			t.Errorf("%s: error %v, size %d and %d addresses", param, err, p.Size(), len(p.IPs))
+		}
+	}
+}

@@ -3,6 +3,8 @@ package configs
 import (
 	"cmp"
 	"errors"
+	"iter"
+	"math"
 	"slices"
 	"strings"
 	"unicode"
@@ -72,21 +74,31 @@ func TypeOf(name string) string {
 
 // SplitList splits a comma-separated list and trims its elements. Nacos does not trim, so an
 // address after ", " never matches there.
-func SplitList(list string) []string {
-	var out []string
-	for word := range strings.SplitSeq(list, ",") {
-		word = strings.TrimSpace(word)
-		if word != "" {
-			out = append(out, word)
-		}
-	}
-	return out
+func SplitList(list string) []string { return firstWords(strings.SplitSeq(list, ","), math.MaxInt) }
+
+// SplitTags is [SplitList] for a request's tags. It stops once there are too many to be valid.
+func SplitTags(list string) []string {
+	return firstWords(strings.SplitSeq(list, ","), columnLimits.tags+1)
 }
 
 // SplitAddresses splits a list of addresses as users type it: separated by white space, commas or
-// semicolons, including the Chinese ones.
+// semicolons, including the Chinese ones. It stops once there are too many to be valid.
 func SplitAddresses(list string) []string {
-	return strings.FieldsFunc(list, func(r rune) bool { return unicode.IsSpace(r) || strings.ContainsRune(",;，；、", r) })
+	isSeparator := func(r rune) bool { return unicode.IsSpace(r) || strings.ContainsRune(",;，；、", r) }
+	return firstWords(strings.FieldsFuncSeq(list, isSeparator), columnLimits.betaIPs)
+}
+
+// firstWords returns the first n words that are not blank, trimmed.
+func firstWords(words iter.Seq[string], n int) (out []string) {
+	for word := range words {
+		if word = strings.TrimSpace(word); word != "" {
+			out = append(out, word)
+		}
+		if len(out) == n {
+			break
+		}
+	}
+	return out
 }
 
 // Check validates the request, with Nacos's error messages. The service checks the content's size.

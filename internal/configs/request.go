@@ -23,7 +23,7 @@ func NewPublish(key Key, content string, params Params) *Publish {
 	p.AppName, p.Desc = params("appName"), params("desc")
 	p.Use, p.Effect, p.Schema = params("use"), params("effect"), params("schema")
 	if tags := params("config_tags"); tags != nil {
-		p.Tags = new(SplitList(*tags))
+		p.Tags = new(SplitTags(*tags))
 	}
 	// A list without addresses, such as ",", must not publish to everyone: Check rejects it.
 	if ips := strings.TrimSpace(params.text("betaIps")); ips != "" {

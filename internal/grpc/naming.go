@@ -150,6 +150,9 @@ func (c *client) do(ctx context.Context, r *request, key naming.Key, cmd naming.
 // query returns a service without subscribing to it.
 func (c *client) query(_ context.Context, r *request) (response, error) {
 	key, err := r.key()
+	if err == nil {
+		err = naming.CheckName("cluster", r.Cluster)
+	}
 	if err != nil {
 		return response{}, err
 	}

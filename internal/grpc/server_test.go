@@ -158,6 +158,7 @@ func TestAcceptor(t *testing.T) {
 			expect(p, typeSubscribe, `{`+name+`,"subscribe":true}`, 400, "parameter")
 		}
 		expect(p, typeSubscribe, `{"serviceName":"s","subscribe":true,"clusters":"`+long+`"}`, 400, "parameter clusters")
+		expect(p, typeQuery, `{"serviceName":"s","cluster":"`+long+`"}`, 400, "parameter cluster")
 		expect(p, typeInstance, `{"serviceName":"s","type":"registerInstance","instance":{"ip":"1\n1","port":1}}`, 400, "parameter ip")
 		if n := r.Counts().Instances; n != 0 {
 			t.Errorf("%d instances", n)
