@@ -100,10 +100,10 @@ func (k *kindResolver) survey(ctx context.Context, notBefore time.Time) (*client
 	}
 	next := &clientSurvey{began: time.Now(), ids: map[string]bool{}}
 	ids, err := k.api.clients().ids(ctx, persistentClient)
-	if err != nil && !transient(ctx, err) {
+	if err != nil && !transient(ctx, err) { // it may be a Nacos before 2.2
 		_, rebuildErr := k.api.clients().Get(ctx, "/v1/ns/upgrade/ops/metrics", nil)
 		next.rebuilt = rebuildErr == nil
-		if NoSuchAPI(err) || transient(ctx, rebuildErr) {
+		if next.rebuilt || NoSuchAPI(err) || transient(ctx, rebuildErr) {
 			err = rebuildErr
 		}
 	}

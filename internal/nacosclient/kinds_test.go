@@ -75,6 +75,7 @@ func TestContentsHaveTrueKinds(t *testing.T) {
 	}{
 		{"1.4.2", 0, "[]"}, // its lists are always right
 		{"2.0.3", 0, "[db]"},
+		{"2.0.3", http.StatusForbidden, "[db]"}, // by a proxy
 		{"2.5.1", 0, "[db]"},
 		{"3.0.3", 0, "[db]"},
 		{"2.5.1", http.StatusForbidden, "[note]"},
