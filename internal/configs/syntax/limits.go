@@ -123,7 +123,8 @@ func (d *YAMLDecoder) Decode(into any) error {
 	if err != nil {
 		return err
 	}
-	if d.charge(document, 0); d.room < 0 {
+	d.charge(document, 0)
+	if d.room < 0 {
 		return ErrExpands
 	}
 	return document.Decode(into)
@@ -146,7 +147,8 @@ func (d *YAMLDecoder) charge(n *yaml.Node, depth int) {
 			d.room -= keys[child.Value] * (nodeSize + len(child.Value))
 			keys[child.Value]++
 		}
-		if d.charge(child, depth+1); d.room < 0 {
+		d.charge(child, depth+1)
+		if d.room < 0 {
 			return
 		}
 	}
