@@ -96,7 +96,7 @@ func TestRejectedListenerHidesNoChange(t *testing.T) {
 	}
 }
 
-func changedConfigs(t *testing.T, body string) (ids []string) {
+func changedConfigs(t testing.TB, body string) (ids []string) {
 	t.Helper()
 	var r struct{ ChangedConfigs []configName }
 	if err := json.Unmarshal([]byte(body), &r); err != nil {

@@ -174,9 +174,9 @@ func (s *subscription) scheduleRenotify(now time.Time) {
 }
 
 // notification returns a ConfigChangeNotifyRequest, which carries only the config's name.
-func (l *listenedConfig) notification(id string) *message {
+func (n configName) notification(id string) *message {
 	m := newPush(typeConfigNotify, id, "config")
-	m.body = append(l.name.appendMembers(append(m.body, ',')), '}')
+	m.body = append(n.appendMembers(append(m.body, ',')), '}')
 	return m
 }
 
@@ -187,7 +187,7 @@ func (l *listenedConfig) notification(id string) *message {
 // a rejected config fails only if it has no change to report. When it succeeds, the SDK must not take that
 // config for accepted: the Python SDK would if it were reported as changed, and the others if it were not.
 func (c *client) batchListen(_ context.Context, r *request) (response, error) {
-	var changed, rejected configListenFields
+	var changed, unchanged, rejected configListenFields
 	var rejection error
 	caller := c.caller(r)
 	caller.ClientTag = boundedCopy(caller.ClientTag) // it stays in memory
@@ -212,12 +212,15 @@ func (c *client) batchListen(_ context.Context, r *request) (response, error) {
 			changed = append(changed, l.configName)
 		case err != nil:
 			rejected = append(rejected, l.configName)
+		default:
+			unchanged = append(unchanged, l.configName)
 		}
 	}
+	withheld := c.withholdConfirmations(changed, unchanged)
 	if len(changed) == 0 && rejection != nil {
 		return response{}, rejection
 	}
-	return response{fields: append(changed, rejected...)}, nil
+	return response{fields: slices.Concat(changed, rejected, withheld)}, nil
 }
 
 func (c *client) listen(caller configs.Caller, name configName, md5 string) (differs bool, err error) {
@@ -296,7 +299,7 @@ func (c *client) closeListener() {
 	c.mu.Unlock()
 	switch {
 	case l == nil:
-	case c.resetAt.Load() != 0 || c.rejected.Load() || c.server.stopping(): // the server sent it away
+	case c.sentAway():
 		l.Close()
 	default:
 		l.Abort()

@@ -62,6 +62,8 @@
 // Config notifications work the same way: one subscription per config, at most one unacknowledged
 // push. Only the config's name is pushed; the client then fetches the content and reports its new
 // MD5. Configs have their own queue, because the pushEnabled switch applies only to services.
+// Around a reconnect, unchanged configs can be reported too, so that the Java client keeps listening
+// to them (confirmations.go).
 //
 // # Memory
 //

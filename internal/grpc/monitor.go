@@ -97,7 +97,12 @@ func (c *client) eject(reason string, now time.Time) {
 // server it knows.
 func (c *client) reset(ip, port string) {
 	c.resetAt.CompareAndSwap(0, time.Now().UnixNano())
-	c.sendControl(c.server.resetMessage(ip, port))
+	c.sendControl(append(c.revokeConfirmations(), c.server.resetMessage(ip, port))...)
+}
+
+// sentAway reports whether the server has asked the client to reconnect, or is about to.
+func (c *client) sentAway() bool {
+	return c.resetAt.Load() != 0 || c.rejected.Load() || c.server.stopping()
 }
 
 func (s *Server) resetMessage(ip, port string) *message {

@@ -51,6 +51,7 @@ type client struct {
 	subs         map[naming.Key]*subscription
 	configs      map[configs.Key]*subscription
 	listener     *center.Listener         // nil until the client listens to a config
+	confirmed    []configName             // by the last listen response, next to a change
 	acks         map[string]*subscription // subscriptions with an unacknowledged push, by request ID
 	serviceQueue pushQueue
 	configQueue  pushQueue
@@ -230,7 +231,7 @@ func (c *client) nextPush(now time.Time) (*message, time.Duration) {
 			return nil, delay
 		}
 		if p.config != nil {
-			return p.config.notification(p.id), 0
+			return p.config.name.notification(p.id), 0
 		}
 		if push := c.servicePush(p, now); push != nil {
 			return push, 0

@@ -7,7 +7,7 @@ import (
 	"google.golang.org/grpc"
 )
 
-const maxControl = 8 // queued control messages per client
+const maxControl = 8 // control messages at which a client's queue is full
 
 // sender is the state of the goroutine that sends a client's messages. It runs only while there is
 // something to send, so that an idle client does not hold its stack.
@@ -38,12 +38,12 @@ func (c *client) stopSending() {
 	c.sender.wg.Wait()
 }
 
-// sendControl queues a connection-level message. If the queue is full the message is dropped: the
+// sendControl queues connection-level messages. If the queue is full they are dropped: the
 // client is not reading and will be ejected.
-func (c *client) sendControl(p *message) {
+func (c *client) sendControl(messages ...*message) {
 	c.sender.mu.Lock()
 	if len(c.sender.controls) < maxControl {
-		c.sender.controls = append(c.sender.controls, p)
+		c.sender.controls = append(c.sender.controls, messages...)
 	}
 	c.sender.mu.Unlock()
 	c.wake()

@@ -177,10 +177,10 @@ func (s *Server) Shutdown(ctx context.Context) error {
 	if already {
 		return nil
 	}
-	// A Java client that is redirected but finds no other node reconnects twice when this one is back.
-	// The second time can cost it its config listeners for minutes.
-	if !s.cfg.Standalone {
-		for _, c := range s.allClients() {
+	for _, c := range s.allClients() {
+		if s.cfg.Standalone {
+			c.sendControl(c.revokeConfirmations()...)
+		} else {
 			c.reset("", "")
 		}
 	}

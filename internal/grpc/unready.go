@@ -64,6 +64,7 @@ func (s *Server) canForward(readiness Readiness, kind string, r *request) bool {
 func (c *client) redirect(h handler, r *request, now time.Time) *message {
 	if c.server.redirects.first(c.application(), now) || c.resetAt.Load() != 0 {
 		c.resetAt.CompareAndSwap(0, now.UnixNano())
+		c.sendControl(c.revokeConfirmations()...)
 		return errorReply("", codeUnregistered, "This server is not ready. Use another one.")
 	}
 	c.rejected.Store(true)

@@ -92,6 +92,25 @@ func TestClusterConfigs(t *testing.T) {
 	round("when it is back")
 }
 
+// A Java client whose only node restarts reconnects twice. It keeps all its listeners, although one of them
+// is still applying a change from the first connection.
+func TestListenersSurviveARestart(t *testing.T) {
+	tier.Full(t)
+	t.Parallel()
+	eachOf(t, func(s sdk) bool { return s.Language == "java" && s.GRPC }, func(t *testing.T, s sdk) {
+		nodes := proctest.StartCluster(t, 3)
+		listener, publisher := s.Start(t, addrs{nodes[0].Addr}, ""), s.Start(t, addrs{nodes[1].Addr}, "")
+		listener.ListenConfig("during", publisher)
+		listener.ListenConfig("after", publisher)
+		nodes[0].Stop(proctest.Timeout)
+		publisher.PublishConfig("during", "slow") // the runner's listener takes 2 s for this content
+		nodes[0].Restart()
+		listener.MustReceive("slow", proctest.Timeout)
+		publisher.PublishConfig("after", "last")
+		listener.MustReceive("last", 20*time.Second) // long before the client's next full sync
+	})
+}
+
 // An application that sets its tag as a connection label reads and listens to that gray release.
 func TestGrayTagOfLabel(t *testing.T) {
 	t.Parallel()

@@ -35,6 +35,7 @@ import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.Executor;
 import java.util.concurrent.ExecutorService;
 import java.util.concurrent.Executors;
+import java.util.concurrent.locks.LockSupport;
 import java.util.concurrent.Future;
 
 /**
@@ -231,6 +232,9 @@ public class Runner {
 
                     @Override
                     public void receiveConfigInfo(String text) {
+                        if ("slow".equals(text)) { // as the refresh of a Spring context
+                            LockSupport.parkNanos(2_000_000_000L);
+                        }
                         ObjectNode event = JSON.createObjectNode();
                         event.put("event", "config").put("client", name).put("service", id).put("group", group);
                         say(event.put("text", text).put("at", System.currentTimeMillis()));

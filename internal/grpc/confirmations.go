@@ -1,0 +1,57 @@
+package grpc
+
+import (
+	"strconv"
+	"strings"
+	"time"
+)
+
+// A listen response confirms the configs of its batch that it does not report as changed. The Java
+// client first fetches the changed ones and runs the application's listeners, which can take
+// seconds. Only then does it mark the confirmed ones as listened to, even if it has switched to
+// another connection meanwhile. That connection then has no listener for them until the client's
+// next full sync, 3 to 5 minutes later.
+//
+// So a confirmation next to a change is unsafe around a reconnect. The server withholds it when a
+// reconnect is likely, and revokes it when it causes one. Both report an unchanged config as
+// changed: the client fetches it, calls no listener, and puts it into its next batch.
+//
+// Closing the connection instead of redirecting it would not end the race, and would fail calls.
+
+// confirmsLate reports whether the client's SDK has that race.
+func (c *client) confirmsLate() bool { return strings.HasPrefix(c.version, javaSDK) }
+
+// mayReconnectSoon reports whether the client was sent away, or has only just connected. One that
+// was redirected, and lost its connection before it found another, reconnects twice in a row.
+func (c *client) mayReconnectSoon() bool {
+	return c.sentAway() || time.Since(c.connectedAt) < reconnectTimeout
+}
+
+// withholdConfirmations returns the unchanged configs of a batch that its response must report as
+// changed too. If it can confirm them, it keeps them for [client.revokeConfirmations].
+func (c *client) withholdConfirmations(changed, unchanged []configName) []configName {
+	c.mu.Lock()
+	defer c.mu.Unlock()
+	c.confirmed = nil // a client sends a batch only when it has finished the previous one
+	if len(changed) == 0 || !c.confirmsLate() {
+		return nil
+	}
+	if c.mayReconnectSoon() {
+		return unchanged
+	}
+	c.confirmed = unchanged
+	return nil
+}
+
+// revokeConfirmations returns change notifications for the confirmed configs that the client may
+// not have marked yet. They must reach it before it reconnects.
+func (c *client) revokeConfirmations() []*message {
+	c.mu.Lock()
+	defer c.mu.Unlock()
+	var notifications []*message
+	for _, name := range c.confirmed {
+		notifications = append(notifications, name.notification(strconv.FormatUint(c.server.lastRequestID.Add(1), 10)))
+	}
+	c.confirmed = nil
+	return notifications
+}
