@@ -84,18 +84,11 @@ func (h *hostCommand) command(action hostAction, state string, c *cobra.Command)
 		if err != nil && exit.Code(err) != exit.NotFound {
 			return err
 		}
-		steps := make([]hostStep, len(host.Instances))
-		for i, in := range host.Instances {
-			steps[i] = hostStep{HostInstance: in, hostPlan: action.plan(in, host.In1XMode), wasEnabled: in.Enabled}
-		}
+		steps := h.planAll(host)
 		if err == nil {
 			err = h.run(cmd, host, steps)
 		}
-		if h.JSON {
-			result := hostResult{Instances: steps, In1XMode: host.In1XMode, Filtered: host.Filtered, DownNodes: host.DownNodes}
-			return cmp.Or(cli.EncodeJSON(cmd.OutOrStdout(), result), err)
-		}
-		return err
+		return cmp.Or(h.printJSON(cmd, host, steps), err)
 	}
 	c.Flags().BoolVar(&h.dryRun, "dry-run", false, "only list what would change")
 	c.Flags().BoolVar(&h.yes, "yes", false, "skip the confirmation prompt")
@@ -111,16 +104,38 @@ func (h *hostCommand) list(ctx context.Context) (admin.Host, error) {
 	return host, err
 }
 
+func (h *hostCommand) planAll(host admin.Host) []hostStep {
+	steps := make([]hostStep, len(host.Instances))
+	for i, in := range host.Instances {
+		steps[i] = hostStep{HostInstance: in, hostPlan: h.action.plan(in, host.In1XMode), wasEnabled: in.Enabled}
+	}
+	return steps
+}
+
+// printJSON prints the result, if --json asks for it.
+func (h *hostCommand) printJSON(cmd *cobra.Command, host admin.Host, steps []hostStep) error {
+	if !h.JSON {
+		return nil
+	}
+	result := hostResult{Instances: steps, In1XMode: host.In1XMode, Filtered: host.Filtered, DownNodes: host.DownNodes}
+	return cli.EncodeJSON(cmd.OutOrStdout(), result)
+}
+
+// textOutput returns where the text for people goes.
+func (h *hostCommand) textOutput(cmd *cobra.Command) io.Writer {
+	if h.JSON {
+		return cmd.ErrOrStderr()
+	}
+	return cmd.OutOrStdout()
+}
+
 func (h *hostCommand) errNoInstance() error {
 	return exit.NotFoundf("no service that you may read has an instance at %s: check the address and --namespace", h.address)
 }
 
 // run changes the instances of a host, and notes the outcome in their steps.
 func (h *hostCommand) run(cmd *cobra.Command, host admin.Host, steps []hostStep) error {
-	out := cmd.OutOrStdout()
-	if h.JSON {
-		out = cmd.ErrOrStderr()
-	}
+	out := h.textOutput(cmd)
 	if len(steps) == 0 {
 		fmt.Fprintf(out, "Nothing to change: %s has no instance and no override now, in the services that you may read.\n", h.address)
 		return nil

@@ -8,6 +8,7 @@ import (
 	"net"
 	"net/http"
 	"slices"
+	"time"
 
 	"github.com/spf13/cobra"
 
@@ -39,32 +40,66 @@ weight or metadata that an operator has set stays. On a terminal it asks first.
 ` + hostJSON + `
 
 Exits with 6 if some instances are left, or are offline without a drain to end, and
-with 7 if the address has none and the timeline knows of none.`,
-		Example: `  nactor instance undrain 10.0.0.5`,
-		Args:    cli.OneArg("ADDRESS"),
+with 7 if the address has none and the timeline knows of none. So 0 means that
+the drain has ended, not that the host serves.
+
+With --wait, it exits with 0 only once all instances at the address are available
+(online, healthy, weight above 0) on every node that it reaches, and those that were
+stopped during the last drain are back, at any port. Instances that start meanwhile
+are undrained too. When the time is up, it exits with 7 if none runs, otherwise with 6.`,
+		Example: `  nactor instance undrain 10.0.0.5
+  nactor instance undrain 10.0.0.5 --wait 2m`,
+		Args: cli.OneArg("ADDRESS"),
 	})
+	var timeout time.Duration
+	runOnce := c.RunE
+	c.RunE = func(cmd *cobra.Command, args []string) error {
+		switch {
+		case !cmd.Flags().Changed("wait"):
+			return runOnce(cmd, args)
+		case timeout < 0:
+			return exit.With(exit.Usage, fmt.Errorf("--wait %s is negative: give a duration such as 2m", timeout))
+		case u.dryRun:
+			return exit.With(exit.Usage, errors.New("--dry-run changes nothing to wait for: omit it or --wait"))
+		}
+		u.address = args[0]
+		return newUndrainWait(u).repeat(cmd, timeout)
+	}
+	c.Flags().DurationVar(&timeout, "wait", 0, "wait up to this `duration`, such as 2m, until the host's instances are available")
 	c.Flags().BoolVar(&u.force, "force", false, "also force instances online that are registered as offline")
 	return c
 }
 
 func (u *undrain) targets(ctx context.Context, host admin.Host) ([]adminapi.HostInstance, error) {
-	u.oldServer = host.Absent == nil && !host.In1XMode
-	all := slices.Concat(host.Instances, host.Absent)
+	all := u.allInstances(host)
 	if len(all) == 0 && !u.wasRegistered(ctx) {
 		return nil, u.errNoInstance()
 	}
 	return all, nil
 }
 
+// allInstances returns the host's instances, running or not, and notes whether the server knows the latter.
+func (u *undrain) allInstances(host admin.Host) []adminapi.HostInstance {
+	u.oldServer = host.Absent == nil && !host.In1XMode
+	return slices.Concat(host.Instances, host.Absent)
+}
+
 // wasRegistered tells a host whose overrides have expired from a mistyped address.
 func (u *undrain) wasRegistered(ctx context.Context) bool {
-	const limit = 200
-	filter := admin.EventFilter{Namespace: u.Namespace, IP: u.address, Kinds: "instance"}
+	return len(u.latestEvents(ctx, "instance", 200)) > 0
+}
+
+// latestEvents returns what the timeline has about the address, newest first. A server may have no timeline.
+func (u *undrain) latestEvents(ctx context.Context, kinds string, limit int) []events.Event {
+	filter := admin.EventFilter{Namespace: u.Namespace, IP: u.address, Kinds: kinds}
 	if ip, _, err := net.SplitHostPort(u.address); err == nil {
 		filter.IP = ip
 	}
 	page, err := u.Client().LatestEvents(ctx, filter, "", limit)
-	return err == nil && slices.ContainsFunc(page.Events, func(e events.Event) bool { return ipaddr.Names(u.address, e.IP, e.Port) })
+	if err != nil {
+		return nil
+	}
+	return slices.DeleteFunc(page.Events, func(e events.Event) bool { return !ipaddr.Names(u.address, e.IP, e.Port) })
 }
 
 func (u *undrain) plan(in adminapi.HostInstance, _ bool) hostPlan {
