@@ -261,6 +261,9 @@ func (c *client) fetched(key configs.Key, tag string, found *configs.Config) {
 	c.mu.Lock()
 	defer c.mu.Unlock()
 	sub := c.configs[key]
+	if sub == nil {
+		c.noteCall()
+	}
 	if sub == nil || sub.config.tag != tag || c.closed.Load() {
 		return
 	}

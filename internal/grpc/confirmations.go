@@ -16,7 +16,11 @@ import (
 // reconnect is likely, and revokes it when it causes one. Both report an unchanged config as
 // changed: the client fetches it, calls no listener, and puts it into its next batch.
 //
-// Closing the connection instead of redirecting it would not end the race, and would fail calls.
+// Without a change the race lasts only a moment, but a starved client that reconnects twice can hit
+// it. So a stopping node redirects a listening client only if that saves calls from failing.
+
+// callWindow is how long after a call a client is expected to make more.
+const callWindow = 30 * time.Second
 
 // confirmsLate reports whether the client's SDK has that race.
 func (c *client) confirmsLate() bool { return strings.HasPrefix(c.version, javaSDK) }
@@ -25,6 +29,21 @@ func (c *client) confirmsLate() bool { return strings.HasPrefix(c.version, javaS
 // was redirected, and lost its connection before it found another, reconnects twice in a row.
 func (c *client) mayReconnectSoon() bool {
 	return c.sentAway() || time.Since(c.connectedAt) < reconnectTimeout
+}
+
+// noteCall records a request that would fail without a connection. A query of a config that the client
+// listens to is none: its SDK has a current snapshot to fall back on.
+func (c *client) noteCall() { c.lastCall.Store(time.Now().UnixNano()) }
+
+// onlyListens reports whether a redirect could cost the client more than it gains.
+func (c *client) onlyListens() bool {
+	calls := time.Since(time.Unix(0, c.lastCall.Load())) < callWindow
+	if !c.confirmsLate() || calls || c.publishes() {
+		return false
+	}
+	c.mu.Lock()
+	defer c.mu.Unlock()
+	return len(c.configs) > 0
 }
 
 // withholdConfirmations returns the unchanged configs of a batch that its response must report as

@@ -62,6 +62,42 @@ func TestConfirmationsAreWithheldAroundAReconnect(t *testing.T) {
 	}
 }
 
+// A redirect at a stop keeps calls from failing, but can make a Java client reconnect twice.
+func TestStopRedirectsNoJavaClientThatOnlyListens(t *testing.T) {
+	const publish, query = `{"group":"g","dataId":"x","content":"c"}`, `{"group":"g","dataId":"x"}`
+	for name, tt := range map[string]struct {
+		version, listensTo, kind, body string
+		idle                           time.Duration
+		want                           bool
+	}{
+		"it only listens":           {javaClient, "d", typeHealthCheck, `{}`, 0, false},
+		"it fetches its config":     {javaClient, "x", typeConfigQuery, query, 0, false},
+		"it queries another":        {javaClient, "d", typeConfigQuery, query, 0, true},
+		"it publishes":              {javaClient, "d", typeConfigPublish, publish, 0, true},
+		"it has published long ago": {javaClient, "d", typeConfigPublish, publish, callWindow, false},
+		"it has instances":          {javaClient, "d", typeInstance, instanceRequest(opRegister, 1), callWindow, true},
+		"it has no listener":        {javaClient, "", typeHealthCheck, `{}`, 0, true},
+		"another SDK":               {goClient, "d", typeHealthCheck, `{}`, 0, true},
+	} {
+		synctest.Test(t, func(t *testing.T) {
+			r := newMemRig(t, nil)
+			p := r.dialAs(tt.version)
+			p.listenTo(strings.Fields(tt.listensTo)...)
+			p.call(tt.kind, tt.body)
+			for range 2 { // or it would be ejected
+				time.Sleep(tt.idle / 2)
+				p.call(typeHealthCheck, `{}`)
+			}
+			if err := r.server.Shutdown(t.Context()); err != nil {
+				t.Fatal(err)
+			}
+			if got := p.wasReset(); got != tt.want {
+				t.Errorf("%s: redirected: %t, want %t", name, got, tt.want)
+			}
+		})
+	}
+}
+
 func TestConfirmationsAreRevokedBeforeAReconnect(t *testing.T) {
 	redirect := func(r *rig, _ *peer) { r.server.Shrink(0, "") }
 	stop := func(r *rig, _ *peer) { go r.server.Shutdown(r.t.Context()) }
@@ -71,7 +107,7 @@ func TestConfirmationsAreRevokedBeforeAReconnect(t *testing.T) {
 		want       []string // the config of each notification, and the type of each other push
 	}{
 		"a redirect":                 {false, redirect, []string{"same", typeReset}},
-		"a stop":                     {false, stop, []string{"same", typeReset}},
+		"a stop":                     {false, stop, []string{"same"}},
 		"a standalone server's stop": {true, stop, []string{"same"}},
 		"a request to an unready node": {false, func(r *rig, p *peer) {
 			r.readiness.Store(uint32(Forwarding))

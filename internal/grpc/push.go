@@ -39,6 +39,7 @@ type client struct {
 	ejected        atomic.Bool  // the server has given up on it
 	held           atomic.Bool  // its service pushes wait for [Server.pushing]
 	resetAt        atomic.Int64 // when it was first asked to reconnect, in Unix ns; 0 if never
+	lastCall       atomic.Int64 // in Unix ns; see [client.noteCall]
 	detectingSince atomic.Int64 // when the pending liveness probe was sent, in Unix ns; 0 if none
 	sendingSince   atomic.Int64 // when the send in progress started, in Unix ns; 0 if none
 

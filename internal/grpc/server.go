@@ -168,7 +168,8 @@ func (s *Server) Serve(l net.Listener) error {
 	return nil
 }
 
-// Shutdown closes all connections after a brief wait. In a cluster, it redirects their clients first.
+// Shutdown closes all connections after a brief wait. In a cluster, it first redirects their
+// clients, except Java clients that only listen to configs.
 func (s *Server) Shutdown(ctx context.Context) error {
 	s.mu.Lock()
 	already := s.closing
@@ -178,7 +179,7 @@ func (s *Server) Shutdown(ctx context.Context) error {
 		return nil
 	}
 	for _, c := range s.allClients() {
-		if s.cfg.Standalone {
+		if s.cfg.Standalone || c.onlyListens() {
 			c.sendControl(c.revokeConfirmations()...)
 		} else {
 			c.reset("", "")
