@@ -107,6 +107,7 @@ func (c *client) queryConfig(_ context.Context, r *request) (response, error) {
 	if err != nil {
 		return response{}, err
 	}
+	c.noteQuery(r, key)
 	if caller.Tag == "" {
 		c.fetched(key, caller.ClientTag, found)
 	}
@@ -261,9 +262,6 @@ func (c *client) fetched(key configs.Key, tag string, found *configs.Config) {
 	c.mu.Lock()
 	defer c.mu.Unlock()
 	sub := c.configs[key]
-	if sub == nil {
-		c.noteCall()
-	}
 	if sub == nil || sub.config.tag != tag || c.closed.Load() {
 		return
 	}

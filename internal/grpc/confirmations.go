@@ -4,6 +4,8 @@ import (
 	"strconv"
 	"strings"
 	"time"
+
+	"nactor/internal/configs"
 )
 
 // A listen response confirms the configs of its batch that it does not report as changed. The Java
@@ -25,15 +27,24 @@ const callWindow = 30 * time.Second
 // confirmsLate reports whether the client's SDK has that race.
 func (c *client) confirmsLate() bool { return strings.HasPrefix(c.version, javaSDK) }
 
-// mayReconnectSoon reports whether the client was sent away, or has only just connected. One that
-// was redirected, and lost its connection before it found another, reconnects twice in a row.
-func (c *client) mayReconnectSoon() bool {
-	return c.sentAway() || time.Since(c.connectedAt) < reconnectTimeout
-}
+// justConnected reports whether the client may reconnect at once. One that was redirected, and lost its
+// connection before it found another, does so twice in a row.
+func (c *client) justConnected() bool { return time.Since(c.connectedAt) < reconnectTimeout }
 
-// noteCall records a request that would fail without a connection. A query of a config that the client
-// listens to is none: its SDK has a current snapshot to fall back on.
+// noteCall records a request that would fail without a connection.
 func (c *client) noteCall() { c.lastCall.Store(time.Now().UnixNano()) }
+
+// noteQuery records a query as a call, unless the SDK makes it for a listener. It marks those only after
+// a listener's first, which mostly follows the connection.
+func (c *client) noteQuery(r *request, key configs.Key) {
+	c.mu.Lock()
+	listens := c.configs[key] != nil
+	c.mu.Unlock()
+	forListener := listens && (c.justConnected() || r.header("notify") == "true")
+	if !forListener {
+		c.noteCall()
+	}
+}
 
 // onlyListens reports whether a redirect could cost the client more than it gains.
 func (c *client) onlyListens() bool {
@@ -47,19 +58,27 @@ func (c *client) onlyListens() bool {
 }
 
 // withholdConfirmations returns the unchanged configs of a batch that its response must report as
-// changed too. If it can confirm them, it keeps them for [client.revokeConfirmations].
-func (c *client) withholdConfirmations(changed, unchanged []configName) []configName {
+// changed too. It keeps the others for [client.revokeConfirmations].
+func (c *client) withholdConfirmations(changed, unchanged []configName) (withheld []configName) {
 	c.mu.Lock()
 	defer c.mu.Unlock()
 	c.confirmed = nil // a client sends a batch only when it has finished the previous one
 	if len(changed) == 0 || !c.confirmsLate() {
 		return nil
 	}
-	if c.mayReconnectSoon() {
+	if c.sentAway() {
 		return unchanged
 	}
-	c.confirmed = unchanged
-	return nil
+	for _, name := range unchanged {
+		// Only once: each batch of an application that adds its listeners one by one has a change.
+		if sub := c.configs[name.key()]; sub != nil && !sub.withheld && c.justConnected() {
+			sub.withheld = true
+			withheld = append(withheld, name)
+		} else {
+			c.confirmed = append(c.confirmed, name)
+		}
+	}
+	return withheld
 }
 
 // revokeConfirmations returns change notifications for the confirmed configs that the client may

@@ -62,6 +62,32 @@ func TestConfirmationsAreWithheldAroundAReconnect(t *testing.T) {
 	}
 }
 
+func TestConfirmationIsWithheldOnceOnANewConnection(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		p := rigWithChange(t, false).dialAs(javaClient)
+		p.listenTo("changed", "same")
+		if got, want := p.listenTo("changed", "same", "added"), []string{"changed", "added"}; !slices.Equal(got, want) {
+			t.Errorf("%q are reported as changed, want %q", got, want)
+		}
+	})
+}
+
+// Its SDK may have no snapshot to fall back on.
+func TestQueryOfAListenedConfigIsACall(t *testing.T) {
+	for notify, want := range map[string]bool{"false": true, "true": false} {
+		synctest.Test(t, func(t *testing.T) {
+			r := newMemRig(t, nil)
+			p := r.dialAs(javaClient)
+			p.listenTo("x")
+			time.Sleep(reconnectTimeout)
+			p.call(typeConfigQuery, `{"group":"g","dataId":"x","headers":{"notify":"`+notify+`"}}`)
+			if got := !r.server.allClients()[0].onlyListens(); got != want {
+				t.Errorf("with notify=%s it is a call: %t, want %t", notify, got, want)
+			}
+		})
+	}
+}
+
 // A redirect at a stop keeps calls from failing, but can make a Java client reconnect twice.
 func TestStopRedirectsNoJavaClientThatOnlyListens(t *testing.T) {
 	const publish, query = `{"group":"g","dataId":"x","content":"c"}`, `{"group":"g","dataId":"x"}`
