@@ -57,6 +57,9 @@ func TestUndrainWait(t *testing.T) {
 		"one service is back, and no override is left": {
 			before: []string{"POST a 80", "POST b 80", drain, "DELETE b 80", "undrain"}, code: exit.Partial, text: "b: 0 of 1 instances run",
 		},
+		"one service has crashed after its start": {
+			before: []string{"POST a 80", "POST b 80", drain, "DELETE b 80", "POST b 80", "DELETE b 80", "undrain"}, code: exit.Partial, text: "b: 0 of 1",
+		},
 		"a service was gone before the drain": {before: []string{"POST a 80", "POST b 80", drain, "DELETE b 80", "undrain", drain}, text: online},
 		"a service was removed afterwards":    {before: []string{"POST a 80", "POST b 80", drain, "undrain", "DELETE b 80"}, text: online},
 		"back at another port":                {before: []string{"POST a 80", drain, "DELETE a 80", "POST a 81"}, text: online},

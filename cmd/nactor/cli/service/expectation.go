@@ -64,7 +64,9 @@ func (e expectation) addStopped(newestFirst []events.Event) {
 		case events.InstanceOffline:
 			clear(stopped) // what was gone before this drain is gone for good
 		case events.InstanceRemoved:
-			stopped[s] = offline[s]
+			stopped[s] = stopped[s] || offline[s] // it may have come back in between, still drained
+		case events.InstanceOnline:
+			delete(stopped, s)
 		}
 		offline[s] = event.Kind == events.InstanceOffline
 	}
@@ -109,7 +111,7 @@ func problemOf(list []admin.Instance, drained int) string {
 		}
 	}
 	if want := max(drained, 1); len(list) < want {
-		return fmt.Sprintf("%d of %d instances run", len(list), want)
+		return fmt.Sprintf("%d of %d instances run (if that is intended, drain the host again and repeat this)", len(list), want)
 	}
 	return ""
 }

@@ -46,7 +46,8 @@ the drain has ended, not that the host serves.
 With --wait, it exits with 0 only once all instances at the address are available
 (online, healthy, weight above 0) on every node that it reaches, and those that were
 stopped during the last drain are back, at any port. Instances that start meanwhile
-are undrained too. When the time is up, it exits with 7 if none runs, otherwise with 6.`,
+are undrained too. When the time is up, it exits with 7 if none runs, otherwise with 6.
+An instance that was killed without deregistering is available until it turns unhealthy.`,
 		Example: `  nactor instance undrain 10.0.0.5
   nactor instance undrain 10.0.0.5 --wait 2m`,
 		Args: cli.OneArg("ADDRESS"),

@@ -40,6 +40,9 @@ func newUndrainWait(u *undrain) *undrainWait {
 
 // repeat makes attempts until one succeeds or the time is up, and at least one.
 func (w *undrainWait) repeat(cmd *cobra.Command, timeout time.Duration) error {
+	ctx, stop := cli.Interruptible(cmd.Context()) // or an interrupt would end only one attempt's changes
+	defer stop()
+	cmd.SetContext(ctx)
 	deadline := time.Now().Add(timeout)
 	err := w.attempt(cmd, deadline)
 	if mayPass(err) && time.Now().Before(deadline) {
