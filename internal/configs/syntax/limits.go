@@ -44,6 +44,7 @@ func measureTOML(text string) (depth, keys int) {
 		outer   []int // path, as it was before each open bracket
 		path    int   // size of the path of the current table
 		key     int   // size of the key so far
+		implied int   // size of the keys that its dots imply, unless it turns out to be a number
 		inValue bool  // of a key outside of all brackets; otherwise a bracket starts a header
 	)
 	masked := tomlStringOrComment.ReplaceAllStringFunc(text, func(s string) string { return strings.Repeat("x", len(s)) })
@@ -51,11 +52,11 @@ func measureTOML(text string) (depth, keys int) {
 		switch c {
 		case '.':
 			key += partSize
-			keys += path + key
+			implied += path + key
 		case '=':
 			key += partSize
-			keys += path + key
-			inValue = true
+			keys += implied + path + key
+			implied, inValue = 0, true
 		case '[', '{':
 			if !inValue {
 				path = 0
@@ -72,13 +73,14 @@ func measureTOML(text string) (depth, keys int) {
 				path = outer[len(outer)-1]
 			} else {
 				path += key
+				keys += implied
 			}
-			outer, key = outer[:len(outer)-1], 0
+			outer, key, implied = outer[:len(outer)-1], 0, 0
 		case ',':
-			key = 0
+			key, implied = 0, 0
 		case '\n':
 			if len(outer) == 0 {
-				key, inValue = 0, false
+				key, implied, inValue = 0, 0, false
 			}
 		case ' ', '\t':
 		default:

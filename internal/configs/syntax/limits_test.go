@@ -22,6 +22,9 @@ func TestSmallTextTakesLittleMemory(t *testing.T) {
 		"indentation":           {"json", repeat("[", 6000) + repeat("]", 6000)},
 		"dotted key":            {"toml", repeat("a.", 4000) + "a = 1"},
 		"dotted header":         {"toml", "[" + repeat("a.", 4000) + "a]"},
+		"dotted inline key":     {"toml", "a = [1.5, {" + repeat("a.", 4000) + "a = 1}]"},
+		"key without a value":   {"toml", repeat("a.", 4000) + "a\n= 1"},
+		"unclosed header":       {"toml", "[" + repeat("a.", 4000) + "a"},
 		"long table":            {"toml", "[[" + long + "]]\n" + numbered("k%d = 1\n", 2000)},
 		"long inline table":     {"toml", `"]` + long + `" = [{` + numbered("k%d = '}',", 2000) + "z = 1}]"},
 		"brackets in strings":   {"toml", "a = " + repeat(`{"}" = `, 4000) + "1" + repeat("}", 4000)},
@@ -55,5 +58,13 @@ func TestLargeTextIsWithinLimits(t *testing.T) {
 		if _, formatted := Format(kind, text); formatted != (kind == "json") {
 			t.Errorf("%s: formatted is %v", kind, formatted)
 		}
+	}
+}
+
+// The dot in a number implies no key.
+func TestTOMLNumbersAreNoKeys(t *testing.T) {
+	text := "[recommendation.ranking.model.layers]\nweights = [" + strings.Repeat("0.5,", 50_000) + "]\n"
+	if p := Check("", "toml", text); p != nil {
+		t.Error(p)
 	}
 }
