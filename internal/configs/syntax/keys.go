@@ -7,6 +7,7 @@ import (
 	"regexp"
 	"slices"
 	"strings"
+	"sync"
 
 	"github.com/BurntSushi/toml"
 
@@ -21,9 +22,18 @@ func TypeByName(dataID string) string {
 // maxKeysContent limits the content whose keys are listed: parsing takes up to 100 times its size.
 const maxKeysContent = 256 << 10
 
+// listing lets one call list keys at a time. No request's size tells how much memory that takes: the
+// old content is not part of it, and aliases expand.
+var listing sync.Mutex
+
 // AddedKeys returns the sorted keys that only the new content has, with dots between levels. It finds
 // none in content that is invalid, very large, or of a type without keys.
 func AddedKeys(kind, old, next string) []string {
+	if max(len(old), len(next)) > maxKeysContent {
+		return nil
+	}
+	listing.Lock()
+	defer listing.Unlock()
 	before, added := keysOf(kind, old), keysOf(kind, next)
 	if before == nil {
 		return nil
@@ -36,7 +46,7 @@ func AddedKeys(kind, old, next string) []string {
 var propertyKey = regexp.MustCompile(`(?m)^[ \t\f]*((?:[^\s=:#!\\]|\\.)(?:[^\s=:\\]|\\.)*)`)
 
 func keysOf(kind, text string) map[string]bool {
-	if len(text) > maxKeysContent || Check("", kind, text) != nil {
+	if Check("", kind, text) != nil {
 		return nil
 	}
 	text = strings.TrimPrefix(text, "\ufeff")

@@ -3,8 +3,11 @@ package syntax
 import (
 	"fmt"
 	"runtime"
+	"runtime/metrics"
 	"strings"
+	"sync/atomic"
 	"testing"
+	"time"
 )
 
 func numbered(format string, n int) string {
@@ -66,5 +69,32 @@ func TestTOMLNumbersAreNoKeys(t *testing.T) {
 	text := "[recommendation.ranking.model.layers]\nweights = [" + strings.Repeat("0.5,", 50_000) + "]\n"
 	if p := Check("", "toml", text); p != nil {
 		t.Error(p)
+	}
+}
+
+// No request reserves memory for listing keys, so concurrent listings must not add up.
+func TestConcurrentKeyListings(t *testing.T) {
+	text := "a: &a {" + numbered("k%060d: 1,", 50) + "}\n" + numbered("b%d: *a\n", 300) // about 2 MiB of keys
+	liveMiB := func() uint64 {
+		runtime.GC()
+		live := []metrics.Sample{{Name: "/gc/heap/live:bytes"}}
+		metrics.Read(live)
+		return live[0].Value.Uint64() >> 20
+	}
+	var running atomic.Int32
+	for range 20 {
+		running.Add(1)
+		go func() {
+			defer running.Add(-1)
+			AddedKeys("yaml", text, text)
+		}()
+	}
+	var most uint64
+	for running.Load() > 0 {
+		most = max(most, liveMiB())
+		time.Sleep(20 * time.Millisecond)
+	}
+	if most > 15 {
+		t.Errorf("the listings took %d MiB at once, want at most 15", most)
 	}
 }
