@@ -63,4 +63,4 @@ func (t *contentCache) evict(n configs.Name) {
 }
 
 // sizeOf estimates the memory of a config, including its names.
-func sizeOf(c *configs.Config) int { return len(c.Content) + 1<<10 }
+func sizeOf(c *configs.Config) int { return c.Size() + 1<<10 }

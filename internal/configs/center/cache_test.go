@@ -52,3 +52,15 @@ func TestCacheIsBounded(t *testing.T) {
 		t.Errorf("%d entries of %d bytes in all", len(cache.entries), cache.size)
 	}
 }
+
+func TestCacheCountsSchemas(t *testing.T) {
+	var cache contentCache
+	c := &configs.Config{Content: "x", Schema: strings.Repeat("x", 32<<10)}
+	fit := maxCacheBytes / len(c.Schema)
+	for i := range 2 * fit {
+		cache.put(configs.Name{Key: configs.Key{DataID: fmt.Sprint(i)}}, &c.Summary, c)
+	}
+	if len(cache.entries) > fit {
+		t.Errorf("%d entries, want at most %d", len(cache.entries), fit)
+	}
+}
