@@ -7,6 +7,7 @@ import (
 
 	"nactor/internal/auth"
 	"nactor/internal/configs"
+	"nactor/internal/configs/center"
 )
 
 const historyPath = "/v1/cs/history"
@@ -90,21 +91,26 @@ func historyPage[T any](r *request, lister historyLister, render func(*configs.H
 	if no < maxPageSize {
 		skip = (no - 1) * size
 	}
-	var list []*configs.HistoryEntry
-	total := 0
-	if key.Check() == nil { // the console sends the query before the user has entered a key
-		var err error
-		list, total, err = lister(key, skip, size)
+	items, total := []T{}, 0
+	seen := map[int64]bool{} // a concurrent change shifts the later batches
+	// The console sends the query before the user has entered a key.
+	for more := key.Check() == nil; more; {
+		batch, n, err := lister(key, skip, min(size-len(items), center.HistoryBatch))
 		if err != nil {
 			return err
 		}
-	}
-	items := []T{}
-	for _, p := range list {
-		if err := r.reserveText(p.ExtInfo); err != nil {
-			return err
+		for _, p := range batch {
+			if seen[p.ID] {
+				continue
+			}
+			if err := r.reserveText(p.ExtInfo); err != nil {
+				return err
+			}
+			seen[p.ID] = true
+			items = append(items, render(p))
 		}
-		items = append(items, render(p))
+		skip, total = skip+len(batch), n
+		more = len(batch) > 0 && skip < total && len(items) < size
 	}
 	return r.marshal(struct {
 		Total int `json:"totalCount"`

@@ -2,12 +2,14 @@ package http
 
 import (
 	"archive/zip"
+	"encoding/json"
 	"fmt"
 	"math/rand/v2"
 	"net/url"
 	"runtime"
 	"slices"
 	"strings"
+	"sync"
 	"testing"
 	"unsafe"
 	"weak"
@@ -178,5 +180,55 @@ func TestClonePreviewHoldsOneSource(t *testing.T) {
 	a := r.send(post, "/v1/cs/configs?clone=true&preview=true&tenant=", "["+strings.Join(clones, ",")+"]")
 	if !strings.Contains(a.body, `"c4"`) || store.mostLive > 1 {
 		t.Errorf("the preview held %d sources, want 1: %v", store.mostLive, a)
+	}
+}
+
+// historyStore notes the longest page of history that was read.
+type historyStore struct {
+	configs.Store
+	longest   int
+	afterRead func()
+}
+
+func (s *historyStore) History(k configs.Key, scope configs.HistoryScope, skip, limit int) ([]*configs.HistoryEntry, int, error) {
+	list, total, err := s.Store.History(k, scope, skip, limit)
+	s.longest = max(s.longest, len(list))
+	s.afterRead()
+	return list, total, err
+}
+
+// An entry's attributes may take 200 KB, and are not reserved until they have been read.
+func TestHistoryIsReadInBatches(t *testing.T) {
+	store := &historyStore{Store: &configstest.Memory{}}
+	service, err := center.New(center.Config{Store: store})
+	if err != nil {
+		t.Fatal(err)
+	}
+	r := handlerRig(t, func(c *Config) { c.Configs = service })
+	versions := 0
+	publish := func() {
+		versions++
+		r.putConfig(configs.Name{Key: configs.NewKey("", "G", "c")}, fmt.Sprint("v", versions))
+	}
+	for range 100 {
+		publish()
+	}
+	store.afterRead = sync.OnceFunc(publish) // which shifts the later batches
+
+	a := r.send(get, "/v1/cs/history?search=accurate&dataId=c&group=G&pageSize=90", "")
+	var page struct{ PageItems []struct{ ID string } }
+	if err := json.Unmarshal([]byte(a.body), &page); err != nil {
+		t.Fatal(err, a)
+	}
+	if n := len(slices.Compact(slices.Clone(page.PageItems))); n != 90 || len(page.PageItems) != 90 {
+		t.Fatalf("%d entries, %d different ones, want 90", len(page.PageItems), n)
+	}
+	a = r.send(get, "/v2/cs/history/detail?dataId=c&group=G&nid="+page.PageItems[89].ID, "")
+	if !strings.Contains(a.body, `"originalContent":"v10"`) || !strings.Contains(a.body, `"updatedContent":"v11"`) {
+		t.Errorf("got %v, want the change from v10 to v11", a)
+	}
+	r.send(post, "/v1/cs/configs", "dataId=c&group=G&content=x&desc="+strings.Repeat("x", 200)) // looks for an earlier version
+	if store.longest > 25 {
+		t.Errorf("%d entries were read at once, want at most 25", store.longest)
 	}
 }

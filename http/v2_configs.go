@@ -2,6 +2,7 @@ package http
 
 import (
 	"cmp"
+	"math"
 
 	"nactor/internal/configs"
 )
@@ -144,18 +145,15 @@ func (r *request) versionAfter(p *configs.HistoryEntry) (configVersion, error) {
 
 // nextHistoryEntry returns the entry after p for the same variant, or nil if p is the latest.
 func (r *request) nextHistoryEntry(p *configs.HistoryEntry) (next *configs.HistoryEntry, err error) {
-	for skip := 0; ; skip += maxHistoryPage {
-		list, _, err := r.s.cfg.Configs.FullHistory(p.Key, skip, maxHistoryPage) // newest first
-		if err != nil || len(list) == 0 {
+	for o, err := range r.s.cfg.Configs.RecentHistory(p.Key, math.MaxInt) {
+		switch {
+		case err != nil:
 			return nil, err
-		}
-		for _, o := range list {
-			if o.ID == p.ID {
-				return next, nil
-			}
-			if o.Variant == p.Variant {
-				next = o
-			}
+		case o.ID == p.ID:
+			return next, nil
+		case o.Variant == p.Variant:
+			next = o
 		}
 	}
+	return nil, nil
 }

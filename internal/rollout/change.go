@@ -2,9 +2,9 @@ package rollout
 
 import "nactor/internal/configs"
 
-// The history is searched in pages of historyPage entries, up to maxHistorySearch.
+// How many history entries are searched: for a version that was just replaced, and for any.
 const (
-	historyPage      = 100
+	recentHistory    = 100
 	maxHistorySearch = 2000
 )
 
@@ -27,18 +27,12 @@ func (s *Service) findVersion(k configs.Key, md5 string, entries int) string {
 	if main, _ := s.cfg.Configs.ReadDecrypted(configs.Name{Key: k}); main != nil && main.MD5 == md5 {
 		return main.Content
 	}
-	for skip := 0; skip < entries; skip += historyPage {
-		page, _, _ := s.cfg.Configs.FullHistory(k, skip, historyPage)
-		for _, listed := range page {
-			if listed.MD5 != md5 {
-				continue
-			}
-			if e, _ := s.cfg.Configs.HistoryEntry(k.Group, k.DataID, listed.ID); e != nil {
-				return s.cfg.Configs.DecryptEntry(e).Content
-			}
+	for listed, err := range s.cfg.Configs.RecentHistory(k, entries) {
+		if err != nil || listed.MD5 != md5 {
+			continue
 		}
-		if len(page) < historyPage {
-			break
+		if e, _ := s.cfg.Configs.HistoryEntry(k.Group, k.DataID, listed.ID); e != nil {
+			return s.cfg.Configs.DecryptEntry(e).Content
 		}
 	}
 	return ""
@@ -47,7 +41,7 @@ func (s *Service) findVersion(k configs.Key, md5 string, entries int) string {
 // keepContent puts the content into the record of a rollout that is being withdrawn, if it would be
 // lost otherwise: the tables of Nacos before 2.5 have no history of gray releases.
 func (s *Service) keepContent(r *Record) {
-	if s.findVersion(r.Key(), r.MD5, historyPage) != "" {
+	if s.findVersion(r.Key(), r.MD5, recentHistory) != "" {
 		return
 	}
 	beta, _ := s.cfg.Configs.Read(configs.Name{Key: r.Key(), Variant: configs.Beta})

@@ -2,7 +2,7 @@ package center
 
 import (
 	"context"
-	"slices"
+	"iter"
 	"time"
 
 	"nactor/internal/configs"
@@ -17,6 +17,31 @@ func (s *Service) History(k configs.Key, skip, limit int) ([]*configs.HistoryEnt
 // FullHistory is like [Service.History], with the changes to gray releases.
 func (s *Service) FullHistory(k configs.Key, skip, limit int) ([]*configs.HistoryEntry, int, error) {
 	return s.cfg.Store.History(k, configs.FullHistory, skip, limit)
+}
+
+// HistoryBatch is how many entries a request should read at once: the attributes of each may take 200 KB.
+const HistoryBatch = 25
+
+// RecentHistory yields about the n latest entries of [Service.FullHistory]. A concurrent change
+// repeats one. It stops after an error.
+func (s *Service) RecentHistory(k configs.Key, n int) iter.Seq2[*configs.HistoryEntry, error] {
+	return func(yield func(*configs.HistoryEntry, error) bool) {
+		for skip := 0; skip < n; skip += HistoryBatch {
+			batch, _, err := s.FullHistory(k, skip, HistoryBatch)
+			if err != nil {
+				yield(nil, err)
+				return
+			}
+			for _, e := range batch {
+				if !yield(e, nil) {
+					return
+				}
+			}
+			if len(batch) < HistoryBatch {
+				return
+			}
+		}
+	}
 }
 
 // HistoryKeys returns the configs that have a history, deleted ones too.
@@ -56,11 +81,15 @@ func (s *Service) repeatsEarlierVersion(p *configs.Publish) bool {
 	if current != nil && p.Repeats(current.ExtInfo()) {
 		return true
 	}
-	recent, _, _ := s.FullHistory(p.Key, 0, recentEntries)
-	return slices.ContainsFunc(recent, func(e *configs.HistoryEntry) bool {
-		info, ok := configs.ParseExtInfo(e.ExtInfo)
-		return ok && p.Repeats(info)
-	})
+	for e, err := range s.RecentHistory(p.Key, recentEntries) {
+		if err != nil {
+			break
+		}
+		if info, ok := configs.ParseExtInfo(e.ExtInfo); ok && p.Repeats(info) {
+			return true
+		}
+	}
+	return false
 }
 
 func (s *Service) pruneHistory(ctx context.Context) {
