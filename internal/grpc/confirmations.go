@@ -40,7 +40,7 @@ func (c *client) noteQuery(r *request, key configs.Key) {
 	c.mu.Lock()
 	listens := c.configs[key] != nil
 	c.mu.Unlock()
-	forListener := listens && (c.justConnected() || r.header("notify") == "true")
+	forListener := r.header("notify") == "true" || (listens && c.justConnected())
 	if !forListener {
 		c.noteCall()
 	}

@@ -23,7 +23,7 @@ func (p *peer) listenTo(dataIDs ...string) []string {
 
 // rigWithChange has the config "changed".
 func rigWithChange(t *testing.T, standalone bool) *rig {
-	r := newMemRig(t, func(c *Config) { c.Standalone = standalone })
+	r := newMemRig(t, func(c *Config) { c.Alone = func() bool { return standalone } })
 	change := &configs.Publish{Name: configs.Name{Key: configs.Key{Group: "g", DataID: "changed"}}, Content: "new"}
 	if err := r.server.cfg.Configs.Publish(t.Context(), change); err != nil {
 		t.Fatal(err)

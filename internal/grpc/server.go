@@ -33,8 +33,8 @@ type Config struct {
 	Connections naming.Connections
 	Configs     *center.Service
 	MCP         *mcp.Registry
-	Functions   string // "naming" or "config" to serve only that; empty for both
-	Standalone  bool   // there is no other node for its clients
+	Functions   string      // "naming" or "config" to serve only that; empty for both
+	Alone       func() bool // whether there is no other node for its clients; may be nil
 	Switches    func() *naming.Switches
 	Access      *access.Control
 	Events      *events.Recorder // may be nil
@@ -168,8 +168,8 @@ func (s *Server) Serve(l net.Listener) error {
 	return nil
 }
 
-// Shutdown closes all connections after a brief wait. In a cluster, it first redirects their
-// clients, except Java clients that only listen to configs.
+// Shutdown closes all connections after a brief wait. If another node runs, it first redirects
+// their clients, except Java clients that only listen to configs.
 func (s *Server) Shutdown(ctx context.Context) error {
 	s.mu.Lock()
 	already := s.closing
@@ -178,8 +178,9 @@ func (s *Server) Shutdown(ctx context.Context) error {
 	if already {
 		return nil
 	}
+	alone := s.cfg.Alone != nil && s.cfg.Alone()
 	for _, c := range s.allClients() {
-		if s.cfg.Standalone || c.onlyListens() {
+		if alone || c.onlyListens() {
 			c.sendControl(c.revokeConfirmations()...)
 		} else {
 			c.reset("", "")

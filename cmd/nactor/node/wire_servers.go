@@ -60,7 +60,7 @@ func (n *Node) serveGRPC(context.Context) error {
 		In1XMode:       n.upgrading.In1XMode,
 		Rejections:     &n.rejections,
 		Functions:      n.cfg.Functions,
-		Standalone:     !n.clustered,
+		Alone:          func() bool { return !n.directory.HasSuccessors() },
 		MaxMessage:     n.cfg.GRPCMaxMessage,
 		Compress:       n.cfg.GRPCCompression,
 		PushWindow:     n.cfg.PushDelay,
