@@ -213,7 +213,8 @@ func (l *link) syncing(now naming.Instant) bool {
 func (l *link) pulling(now naming.Instant) bool {
 	l.mu.Lock()
 	defer l.mu.Unlock()
-	return l.pull.until > now || l.pull.until > 0 && now.Since(l.pull.received) < timeouts.AckTimeout+l.pull.slack
+	arriving := l.pull.until > 0 && now.Since(l.pull.received) < timeouts.AckTimeout+l.pull.slack
+	return l.pull.until > now || arriving
 }
 
 // synced reports whether an exchange has completed since the link was created.
