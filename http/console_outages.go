@@ -46,12 +46,13 @@ func (r *request) noteConsumer(key naming.Key) {
 const maxAddress = 64
 
 // endOutage handles the removal of a service that is already gone for being empty, but still has an
-// outage. The audit entry ends that. It returns false for any other service.
+// outage. It returns false for any other service.
 func (r *request) endOutage(key naming.Key) bool {
 	if r.err != nil || r.forwarded || r.s.outages()[key] == nil || r.s.cfg.Reader.View(key) != nil {
 		return false
 	}
 	r.noteCommand(key, naming.RemoveService{})
+	r.s.cfg.Outages.Deleted(key)
 	r.text("ok")
 	return true
 }

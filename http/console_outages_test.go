@@ -73,6 +73,13 @@ func TestOutages(t *testing.T) {
 			}
 		}
 	}
-	must("DELETE", "/v1/ns/service?serviceName=SHOP@@orders")
-	must("DELETE", "/v2/ns/service?serviceName=orders&groupName=hidden")
+
+	// A deletion ends an outage at once, whether or not the service still exists.
+	must("POST", "/v1/ns/service?serviceName=SHOP@@orders")
+	for _, path := range []string{"/v1/ns/service?serviceName=SHOP@@orders", "/v2/ns/service?serviceName=orders&groupName=hidden"} {
+		must("DELETE", path)
+		if a := r.send("DELETE", path, "", admin); a.code == 200 {
+			t.Errorf("DELETE %s succeeds twice", path)
+		}
+	}
 }

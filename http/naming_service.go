@@ -73,7 +73,11 @@ func (r *request) removeService() error {
 			return err
 		}
 	}
-	return r.doOK(key, naming.RemoveService{})
+	err := r.doOK(key, naming.RemoveService{})
+	if err == nil && r.s.cfg.Reader.View(key) == nil { // with ver=, the serving data model may keep it
+		r.s.cfg.Outages.Deleted(key)
+	}
+	return err
 }
 
 // requireService rejects the removal of an unknown service. The v2 data model does not, because

@@ -134,12 +134,7 @@ func (t *Tracker) Observe(e events.Event) {
 	weightless := e.Weight != nil && *e.Weight == 0
 	switch {
 	case e.Op == "service.remove":
-		t.inbox.add(&t.inbox.changes, func(now time.Time) {
-			if l := t.losses[key]; l != nil {
-				l.end(e.Time, now)
-				t.dirty.add(key)
-			}
-		})
+		t.queueDeletion(key, e.Time)
 		return
 	case e.Kind == events.AdminChange, e.Kind == events.InstanceChanged && !weightless:
 		return
@@ -155,6 +150,15 @@ func (t *Tracker) Observe(e events.Event) {
 		}
 		l.explain(&e, t.gone.appendTo(nil, key.Hash()), now)
 		t.dirty.add(key)
+	})
+}
+
+func (t *Tracker) queueDeletion(key naming.Key, at time.Time) {
+	t.inbox.add(&t.inbox.changes, func(now time.Time) {
+		if l := t.losses[key]; l != nil {
+			l.end(at, now)
+			t.dirty.add(key)
+		}
 	})
 }
 

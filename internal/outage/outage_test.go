@@ -244,6 +244,24 @@ func TestEnds(t *testing.T) {
 	}
 }
 
+// In 1.x a deletion removes the instances too, and a round can see that before the deletion returns.
+func TestDeletionNeedsNoRound(t *testing.T) {
+	inCluster(t, 1, func(c *cluster) {
+		n := c.nodes[0]
+		n.Asked(orders, shop, "")
+		c.kill(orders)
+		c.pass(time.Second)
+		c.expect(askedByShop)
+		n.Deleted(orders)
+		c.expect("none")
+		if listed := n.Status().Services; len(listed) > 0 {
+			t.Errorf("%v are listed", listed)
+		}
+		c.pass(time.Second)
+		c.expect("none")
+	})
+}
+
 // The Java SDK asks once a minute for an empty service, whose instance here crashes in a loop.
 func TestRareQueriesKeepAnOutage(t *testing.T) {
 	inCluster(t, 2, func(c *cluster) {

@@ -106,6 +106,25 @@ func (t *Tracker) Status() *Status {
 	return t.status.Load()
 }
 
+// Deleted ends the outage of a service before its deletion is acknowledged. The deletion's event takes
+// until the next round, and the service would seem to exist meanwhile. t may be nil.
+func (t *Tracker) Deleted(key naming.Key) {
+	if t == nil {
+		return
+	}
+	t.queueDeletion(key, time.Now().UTC())
+	t.mu.Lock() // a round in progress may have seen the instances go
+	defer t.mu.Unlock()
+	status := *t.Status()
+	if status.Outages[key] == nil {
+		return
+	}
+	status.Outages = maps.Clone(status.Outages)
+	delete(status.Outages, key)
+	status.Services = slices.DeleteFunc(slices.Clone(status.Services), func(k naming.Key) bool { return k == key })
+	t.status.Store(&status)
+}
+
 // Facts returns what is known about a service without an available instance, whether or not it has
 // consumers, or nil.
 func (t *Tracker) Facts(key naming.Key) *Outage {
@@ -171,9 +190,9 @@ func (t *Tracker) round(ctx context.Context) time.Duration {
 	own := t.ownRecords(now)
 	t.dirty = keySet{}
 	t.lastRound = now
+	t.status.Store(status)
 	t.mu.Unlock()
 
-	t.status.Store(status)
 	t.publish(own, ready)
 	t.synced.Store(ready && (!rejoins || len(reports) > 0))
 	for key := range own {
