@@ -120,6 +120,20 @@ type Rebind struct {
 	Now   time.Time
 	TTL   time.Duration // of tokens
 	Nonce string        // random; new IDs are derived from it
+
+	firstEver bool // see [FirstEver]
+}
+
+// FirstEver marks a change as the first of a store that is known never to have had a user. If it
+// creates an administrator, the tokens that Nacos has issued for that name stay valid: they cannot be
+// those of a deleted namesake. An external database never knows that, because others write to it.
+func FirstEver(c Change) Change {
+	r, ok := c.(Rebind)
+	if !ok || byProvider(c) {
+		return c
+	}
+	r.firstEver = true
+	return r
 }
 
 // clockSkew, in seconds, lets a new user log in at once at a node that issues tokens without IDs.
@@ -153,7 +167,10 @@ func (c Rebind) apply(t *Tables) error {
 		if before.members[name] == nil && !copied { // the hash is no identity: a restore brings an old one back
 			b := created.binding
 			b.AccountID = digest(name, c.Nonce)
-			if create, _ := c.Change.(CreateUser); !create.Restored { // a namesake may have been deleted without a binding
+			switch create, _ := c.Change.(CreateUser); {
+			case c.firstEver && created.admin:
+				t.Users[t.user(name)].Since = 0
+			case !create.Restored: // a namesake may have been deleted without a binding
 				b.AccountCutoff = max(b.AccountCutoff, cutoff-clockSkew)
 			}
 			c.store(t, b)

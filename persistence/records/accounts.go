@@ -77,7 +77,11 @@ func (a *Accounts) Change(ctx context.Context, c auth.Change) error {
 		if err != nil {
 			return nil, err
 		}
-		next, err := auth.NewAccounts(t).Apply(c)
+		change := c // a retry may find a later version
+		if version == 0 {
+			change = auth.FirstEver(c)
+		}
+		next, err := auth.NewAccounts(t).Apply(change)
 		if err != nil {
 			return nil, err
 		}
