@@ -4,6 +4,7 @@ import (
 	"encoding/base64"
 	"errors"
 	"fmt"
+	"slices"
 	"strings"
 	"time"
 
@@ -35,8 +36,12 @@ const DefaultNacosSecret = "SecretKey0123456789012345678901234567890123456789012
 // publicSecrets are fragments of well-known keys: Nacos's default and those in its examples.
 var publicSecrets = []string{"SecretKey0123456789", "VGhpc0lzTXlDdXN0b21TZWNyZXRLZXkw", "ThisIsMyCustomSecretKey"}
 
+func isPublic(key string) bool {
+	return slices.ContainsFunc(publicSecrets, func(known string) bool { return strings.Contains(key, known) })
+}
+
 // DecodeSecret decodes a key as Nacos does, without checking its strength. The key is base64 with
-// optional padding; anything else is used verbatim, as in Nacos 2.2.1 and later.
+// optional padding; anything else is used verbatim. Some versions differ: see [Reading].
 func DecodeSecret(encoded string) Secret {
 	encoded = strings.TrimSpace(encoded)
 	unpadded := strings.TrimRight(encoded, "=")
@@ -56,10 +61,8 @@ func ParseSecret(encoded string) (Secret, error) {
 	if strings.TrimSpace(encoded) == "" {
 		return nil, errors.New("is missing: set it to the base64 of at least 32 random bytes, " + advice)
 	}
-	for _, known := range publicSecrets {
-		if strings.Contains(encoded, known) {
-			return nil, errors.New("is a publicly known default key of Nacos: set another one, " + advice)
-		}
+	if isPublic(encoded) {
+		return nil, errors.New("is a publicly known default key of Nacos: set another one, " + advice)
 	}
 	secret := DecodeSecret(encoded)
 	if len(secret) < minSecretLen {

@@ -25,6 +25,8 @@ type Access struct {
 	LDAP          *ldap.Config // nil if there is no directory
 	OIDC          *oidc.Config // nil if there is no OpenID Connect provider
 
+	Readings, JavaReadings auth.Readings // of Secret and of JavaSecret
+
 	AdminAPI, ConsoleAPI bool // authentication is required on /v3/admin, and on /v3/console
 }
 
@@ -54,6 +56,7 @@ func (r *reader) access() Access {
 	switch {
 	case err == nil:
 		a.Secret = key
+		a.Readings = auth.StrongReadings(r.string(secret))
 	case a.Required && secret == keyTokenSecret20:
 		r.problem(secret, err.Error()+". While Java nodes run with this key, keep it for them and add the new one as "+keyTokenSecret)
 	case a.Required && secret == keyTokenSecret && r.string(secret) != "":
@@ -63,6 +66,7 @@ func (r *reader) access() Access {
 	}
 	if java := auth.DecodeSecret(r.string(javaSecret)); a.Required && len(java) > 0 && !bytes.Equal(java, a.Secret) {
 		a.JavaSecret = java
+		a.JavaReadings = auth.OtherReadings(r.string(javaSecret))
 	}
 	if a.AdminPassword != "" {
 		if err := auth.CheckPassword(FirstAdmin, a.AdminPassword, true); err != nil {

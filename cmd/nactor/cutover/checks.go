@@ -9,8 +9,10 @@ import (
 	"os"
 	"slices"
 	"strings"
+	"time"
 
 	"nactor/internal/auth"
+	"nactor/internal/migrate/copies"
 	"nactor/internal/migrate/machine"
 	"nactor/internal/settings"
 )
@@ -45,23 +47,47 @@ func (c *command) checkMembers(ctx context.Context) error {
 	return fmt.Errorf("the cluster has the members %v, but this home lists %v: correct conf/cluster.conf, or remove the other nodes", addresses, c.peers.members)
 }
 
-// findTokenKey reports whether Java signs tokens with the old key that is beside Nactor's.
-func (c *command) findTokenKey(ctx context.Context) (old bool, err error) {
-	a := c.Config.Access
-	switch {
-	case !a.Required:
-		return false, nil
-	case c.javaAccepts(ctx, a.Secret):
-		if a.JavaSecret != nil { // a leftover of Nacos 2.0
-			c.Client.Token = machine.AdminToken(a.Secret, 2*voteTimeout)
-		}
-		return false, nil
-	case a.JavaSecret != nil && c.javaAccepts(ctx, a.JavaSecret):
-		return true, nil
+// findTokenKey finds out how Java signs tokens, and makes the command use such a token.
+func (c *command) findTokenKey(ctx context.Context) (found copies.JavaTokens, err error) {
+	if !c.Config.Access.Required {
+		return found, nil
 	}
-	return false, errors.New("the applications would lose their tokens, because Java does not accept the token key of conf/application.properties. " +
+	tried := map[string]bool{}
+	for _, old := range []bool{false, true} { // an old key may be a mere leftover of Nacos 2.0
+		for _, reading := range []auth.Reading{"", auth.Verbatim, auth.Lenient} {
+			candidate := copies.JavaTokens{OldTokenKey: old, KeyReading: reading}
+			key := c.javaKey(candidate)
+			if !tried[string(key)] && c.javaAccepts(ctx, key) {
+				c.useTokenOf(candidate)
+				return candidate, nil
+			}
+			tried[string(key)] = true
+		}
+	}
+	return found, errors.New("the applications would lose their tokens, because Java does not accept the token key of conf/application.properties. " +
 		"If it is ready, put Java's key into nacos.core.auth.plugin.nacos.token.secret.key, and a new one, if you need it, into nactor.auth.token-key. " +
 		"If Java was given none, its key is " + auth.DefaultNacosSecret)
+}
+
+// javaKey returns the secret that signs Java's tokens, or nil if the settings have none.
+func (c *command) javaKey(t copies.JavaTokens) auth.Secret {
+	a := c.Config.Access
+	if t.OldTokenKey && a.JavaSecret != nil {
+		return a.JavaReadings.Or(t.KeyReading, a.JavaSecret)
+	}
+	return a.Readings.Or(t.KeyReading, a.Secret)
+}
+
+// useTokenOf gives the command's client a token that Java accepts, preferably that of the operator's login.
+func (c *command) useTokenOf(t copies.JavaTokens) {
+	key := c.javaKey(t)
+	if key == nil || !c.Config.Access.Required {
+		return
+	}
+	c.Client.Token = c.SavedToken(c.Self)
+	if _, err := key.Verify(c.Client.Token, time.Now()); err != nil {
+		c.Client.Token = machine.AdminToken(key, max(c.Config.Access.TokenTTL, 2*voteTimeout))
+	}
 }
 
 func (c *command) javaAccepts(ctx context.Context, key auth.Secret) bool {

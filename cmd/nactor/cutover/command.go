@@ -100,6 +100,9 @@ func (c *command) open(ctx context.Context, o Options) (unlock func(), err error
 	if c.plan, err = loadPlan(c.Home); err != nil {
 		return nil, errors.Join(err, lock.Close())
 	}
+	if c.plan.Phase != noPlan {
+		c.useTokenOf(c.plan.Origin.JavaTokens)
+	}
 	return func() { lock.Close() }, nil
 }
 

@@ -12,6 +12,7 @@ import (
 
 	"nactor/cmd/nactor/node"
 	"nactor/internal/migrate/compat"
+	"nactor/internal/migrate/copies"
 	"nactor/internal/migrate/machine"
 	"nactor/internal/nacosclient"
 	"nactor/internal/progress"
@@ -23,12 +24,12 @@ import (
 // replacement is one run of nactor upgrade replace.
 type replacement struct {
 	command
-	java        *nacosclient.Client
-	version     string
-	oldTokenKey bool
-	store       stagedStore
-	unstage     func() // nil until the binary is in the home
-	killedAt    time.Time
+	java     *nacosclient.Client
+	version  string
+	tokens   copies.JavaTokens
+	store    stagedStore
+	unstage  func() // nil until the binary is in the home
+	killedAt time.Time
 }
 
 // Replace replaces the Java node of a home with Nactor, together with all other members.
@@ -107,7 +108,7 @@ func (r *replacement) check(ctx context.Context) (_ string, err error) {
 		return "", fmt.Errorf("ask the Java node for its version: %w", err)
 	}
 	r.version = state.Version
-	if r.oldTokenKey, err = r.findTokenKey(ctx); err != nil {
+	if r.tokens, err = r.findTokenKey(ctx); err != nil {
 		return "", err
 	}
 	if err := r.checkMembers(ctx); err != nil {
@@ -177,7 +178,7 @@ func (r *replacement) undo() error {
 func (r *replacement) copy(ctx context.Context) (string, error) {
 	return "from " + r.peers.members[coordinator].String(), r.agree(ctx, func(ctx context.Context) error {
 		p := plan{StoreID: voters.NewID(time.Now())}
-		p.Origin.OldTokenKey = r.oldTokenKey
+		p.Origin.JavaTokens = r.tokens
 		for _, m := range r.peers.members {
 			address := settings.Peer{Host: m.Host, Port: (&settings.Config{Port: m.Port}).RaftPort()}
 			p.Voters = append(p.Voters, raft.Server{ID: raft.ServerID(file.NewIdentity().Store), Address: raft.ServerAddress(address.String())})

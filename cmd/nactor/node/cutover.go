@@ -53,3 +53,9 @@ func (n *Node) javaTokenKey() (key auth.Secret, sign bool) {
 	}
 	return n.java.TokenKey()
 }
+
+// javaKeyReading implements [access.Config.SigningReading], so that tokens outlast a return to Java.
+func (n *Node) javaKeyReading() auth.Reading {
+	origin, _ := copies.ReadOrigin(n.store) // without it, the usual reading signs
+	return origin.KeyReading
+}

@@ -156,9 +156,12 @@ func (n *Node) openAccess() {
 	}
 	if a.Secret != nil {
 		c.Secret = func() (auth.Secret, error) { return a.Secret, nil }
+		c.Readings = a.Readings
+		c.SigningReading = n.javaKeyReading
 	}
 	if a.JavaSecret != nil {
 		c.JavaKey = n.javaTokenKey
+		c.JavaReadings = a.JavaReadings
 	}
 	if a.LDAP != nil {
 		c.Directory = ldap.New(*a.LDAP, n.logs.Main)

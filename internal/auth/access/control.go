@@ -40,7 +40,12 @@ type Config struct {
 	// and nil afterwards. If sign is true, new tokens are signed with it, so that the Java nodes
 	// accept them. JavaKey is nil if there are no Java nodes or they use the same key.
 	JavaKey func() (key auth.Secret, sign bool)
-	TTL     time.Duration // of tokens; default five hours, as in Nacos
+	// Readings and JavaReadings are accepted whenever Secret and JavaKey are, respectively.
+	Readings, JavaReadings auth.Readings
+	// SigningReading, if not nil, selects the one of Readings that signs in the place of Secret.
+	SigningReading func() auth.Reading
+
+	TTL time.Duration // of tokens; default five hours, as in Nacos
 	// ReplicationWait is how long a failed authentication waits for account changes from other
 	// nodes, so that a new user can log in on any node at once.
 	ReplicationWait time.Duration
@@ -178,10 +183,10 @@ func (c *Control) Authenticate(ctx context.Context, cred Credentials) (Caller, e
 }
 
 func (c *Control) byToken(ctx context.Context, token []byte) (Caller, error) {
-	claims, err := c.tokens.verify(token, c.cfg.Now(), c.cfg.Secret)
+	claims, err := c.tokens.verify(token, c.cfg.Now(), c.cfg.Secret, c.cfg.Readings)
 	if err == auth.ErrTokenInvalid && c.cfg.JavaKey != nil {
 		if key, _ := c.cfg.JavaKey(); key != nil {
-			claims, err = key.Verify(string(token), c.cfg.Now()) // not cached: it will soon be invalid
+			claims, err = c.cfg.JavaReadings.Verify(key, string(token), c.cfg.Now()) // not cached: it will soon be invalid
 		}
 	}
 	if err != nil && c.cfg.ClusterKey != nil {
@@ -262,6 +267,9 @@ func (c *Control) issue(caller Caller, from netip.Addr) (Session, error) {
 	secret, err := c.cfg.Secret()
 	if err != nil {
 		return Session{}, err
+	}
+	if c.cfg.SigningReading != nil {
+		secret = c.cfg.Readings.Or(c.cfg.SigningReading(), secret)
 	}
 	if c.cfg.JavaKey != nil {
 		if key, sign := c.cfg.JavaKey(); sign {

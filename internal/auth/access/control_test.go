@@ -170,6 +170,7 @@ func TestJavaKey(t *testing.T) {
 	java := auth.DecodeSecret(auth.DefaultNacosSecret)
 	accepted, sign := true, true
 	r := start(t, func(c *Config) {
+		c.JavaReadings = auth.OtherReadings(auth.DefaultNacosSecret)
 		c.JavaKey = func() (auth.Secret, bool) {
 			if accepted {
 				return java, sign
@@ -178,6 +179,7 @@ func TestJavaKey(t *testing.T) {
 		}
 	})
 	javaToken := []byte(java.Sign(auth.Claims{User: "ann", Expires: r.now.Add(r.cfg.TTL)}))
+	verbatimToken := []byte(auth.Secret(auth.DefaultNacosSecret).Sign(auth.Claims{User: "ann", Expires: r.now.Add(r.cfg.TTL)}))
 	sharedToken := r.token(t, "ann", "battery")
 	if _, err := java.Verify(string(sharedToken), r.now); err != nil {
 		t.Errorf("the Java nodes reject our token: %v", err)
@@ -192,9 +194,38 @@ func TestJavaKey(t *testing.T) {
 		for name, tt := range map[string]struct {
 			token       []byte
 			usesJavaKey bool
-		}{"issued by a Java node": {javaToken, true}, "signed with the Java key": {sharedToken, true}, "signed with our key": {ownToken, false}} {
+		}{
+			"issued by a Java node": {javaToken, true}, "issued by Nacos 2.2": {verbatimToken, true},
+			"signed with the Java key": {sharedToken, true}, "signed with our key": {ownToken, false},
+		} {
 			if _, err := r.authenticate(tt.token); (err == nil) == (retired && tt.usesJavaKey) {
 				t.Errorf("token %s, Java key retired %t: %v", name, retired, err)
+			}
+		}
+	}
+}
+
+func TestAllReadingsAreAcceptedAndOneSigns(t *testing.T) {
+	const key = "dGhlIHF1aWNrIGJyb3duIGZveCBqdW1wcyBvdmVyIGEgZG9nx"
+	usual, verbatim := auth.DecodeSecret(key), auth.Secret(key)
+	for reading, signer := range map[auth.Reading]auth.Secret{"": usual, auth.Verbatim: verbatim, auth.Lenient: usual} {
+		r := start(t, func(c *Config) {
+			c.Secret = func() (auth.Secret, error) { return usual, nil }
+			c.Readings = auth.StrongReadings(key)
+			c.SigningReading = func() auth.Reading { return reading }
+		})
+		if _, err := signer.Verify(string(r.token(t, "ann", "battery")), r.now); err != nil {
+			t.Errorf("reading %q: another one has signed: %v", reading, err)
+		}
+		valid := auth.Claims{User: "ann", Expires: r.now.Add(r.cfg.TTL)}
+		for token, want := range map[string]error{
+			usual.Sign(valid):    nil,
+			verbatim.Sign(valid): nil,
+			verbatim.Sign(auth.Claims{User: "ann", Expires: r.now}): auth.ErrTokenExpired,
+			auth.Secret{}.Sign(valid):                               auth.ErrTokenInvalid,
+		} {
+			if _, err := r.authenticate([]byte(token)); err != want {
+				t.Errorf("reading %q: got %v, want %v", reading, err, want)
 			}
 		}
 	}

@@ -1,10 +1,7 @@
 package access
 
 import (
-	"slices"
 	"sync"
-
-	"nactor/internal/auth"
 )
 
 // defaultPasswordCheck caches the result for one hash, because anyone may ask and bcrypt is slow.
@@ -29,12 +26,11 @@ func (c *Control) HasDefaultPassword() bool {
 
 // AcceptsDefaultKey reports whether tokens signed with Nacos's default key are accepted.
 func (c *Control) AcceptsDefaultKey() bool {
-	known := auth.DecodeSecret(auth.DefaultNacosSecret)
 	if c.cfg.JavaKey != nil {
-		if key, _ := c.cfg.JavaKey(); slices.Equal(key, known) {
+		if key, _ := c.cfg.JavaKey(); key.IsNacosDefault() {
 			return true
 		}
 	}
 	key, err := c.cfg.Secret()
-	return err == nil && slices.Equal(key, known)
+	return err == nil && key.IsNacosDefault()
 }

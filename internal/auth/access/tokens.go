@@ -15,7 +15,7 @@ type tokenCache struct {
 
 const maxCachedTokens = 50_000
 
-func (t *tokenCache) verify(token []byte, now time.Time, secret func() (auth.Secret, error)) (auth.Claims, error) {
+func (t *tokenCache) verify(token []byte, now time.Time, secret func() (auth.Secret, error), others auth.Readings) (auth.Claims, error) {
 	t.mu.RLock()
 	claims, ok := t.known[string(token)]
 	t.mu.RUnlock()
@@ -29,7 +29,7 @@ func (t *tokenCache) verify(token []byte, now time.Time, secret func() (auth.Sec
 	if err != nil {
 		return auth.Claims{}, err
 	}
-	claims, err = key.Verify(string(token), now)
+	claims, err = others.Verify(key, string(token), now)
 	if err != nil {
 		return auth.Claims{}, err
 	}

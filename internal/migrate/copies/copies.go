@@ -11,6 +11,7 @@ import (
 	"slices"
 	"time"
 
+	"nactor/internal/auth"
 	"nactor/internal/document"
 	"nactor/internal/naming"
 )
@@ -20,8 +21,14 @@ const Document = "cutover"
 
 // Origin describes the cutover that has created a store.
 type Origin struct {
-	At          time.Time `json:"at"`
-	OldTokenKey bool      `json:"oldTokenKey"` // Java signed tokens with another key than Nactor does
+	At time.Time `json:"at"`
+	JavaTokens
+}
+
+// JavaTokens says how Java has signed its tokens.
+type JavaTokens struct {
+	OldTokenKey bool         `json:"oldTokenKey"` // with another key than Nactor does
+	KeyReading  auth.Reading `json:"keyReading,omitempty"`
 }
 
 // ReadOrigin returns the zero value if no cutover has created the store.
