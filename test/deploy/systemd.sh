@@ -7,43 +7,19 @@
 need debootstrap dpkg-deb
 if [ $$ != 1 ]; then
     bootstrap
-    # systemd manages only a new cgroup below this process's own.
-    cgroup=$(findmnt -n -t cgroup2 -o TARGET | sed -n 1p)
-    [ -n "$cgroup" ] || skip "cgroup v2 is not mounted"
-    cgroup=$(mktemp -d "$cgroup$(sed -n 's/^0:://p' /proc/self/cgroup)/nactor-test-XXXXXX")
-    export cgroup
-    trap 'find "$cgroup" -depth -type d -delete' EXIT
+    delegate
     (isolate)
     exit
 fi
 isolate
 
 root=$work/root
-mkdir "$root" "$work/layers"
-mount -t tmpfs tmpfs "$work/layers"
-mkdir "$work/layers/upper" "$work/layers/work"
-mount -t overlay overlay -o "lowerdir=$debian,upperdir=$work/layers/upper,workdir=$work/layers/work" "$root"
+overlay "$root"
 # shellcheck disable=SC2012 # the names are ours
 cp "$(ls -t target/dist/nactor_*.deb | sed -n 1p)" "$root/nactor.deb"
 
-# boot gives systemd its own /dev, read-only kernel settings, and no capability that reaches the host.
-boot() {
-    cd "$root" || exit
-    mount -t proc proc proc
-    mount -o bind,ro proc/sys proc/sys
-    mount -t sysfs -o ro sysfs sys
-    mount -t cgroup2 cgroup2 sys/fs/cgroup
-    mount -t tmpfs -o mode=755 tmpfs dev
-    cp -a /dev/{null,zero,full,random,urandom} dev
-    pivot_root . mnt
-    umount --lazy /mnt
-    exec env -i container=other setpriv --bounding-set=-sys_module,-sys_time,-sys_rawio,-sys_boot,-syslog,-mknod,-audit_control,-audit_read \
-        /lib/systemd/systemd --unit=basic.target
-}
-export root
-export -f boot
 step boot
-(echo 0 >"$cgroup/cgroup.procs" && exec setsid unshare --mount --pid --cgroup --kill-child bash -ec boot) >"$work/systemd.out" 2>&1 &
+boot "$root" "$cgroup" basic.target >"$work/systemd.out" 2>&1 &
 eventually pgrep --parent $! --exact systemd
 init=$(pgrep --parent $!)
 guest() { nsenter --target "$init" --all env -i PATH=/usr/sbin:/usr/bin "$@"; }
