@@ -28,7 +28,7 @@ DURATION ?= 1h
 TIER ?= full
 SHORT = $(filter ci,$(TIER))
 # All packages except those that have their own targets.
-UNITS = $$(go list -tags full ./... | grep -vE '^nactor/(docs|test|test/(api|apps|chart|conformance|console|cutover|faults|overload|replace|sim|system|update))$$')
+UNITS = $$(go list -tags full ./... | grep -vE '^nactor/(docs|test|test/(api|apps|boot|chart|conformance|console|cutover|faults|overload|replace|sim|system|update))$$')
 # These start first, so that they do not end up running alone.
 SLOWEST := ./test/sim ./http ./persistence/quorum
 # .ci/stages sets RESULTS, the directory from which it counts the tests of each target.
@@ -87,7 +87,7 @@ ci: linux ## run the checks that every change must pass (called by .ci/run)
 .PHONY: ci-full
 ci-full: linux ## run the checks that every release must pass, including the long tests (needs root)
 	@TIER=full SEEDS=100 SEED=2 .ci/stages test units lint+chart race system faults update console+sim \
-		conformance apps replace cutover overload fuzz systems packages-try deploy
+		conformance apps replace cutover boot overload fuzz systems packages-try deploy
 
 .PHONY: vet
 vet: ## run gofmt and go vet
@@ -99,7 +99,7 @@ lint: vet ## lint Go, the manual, shell scripts, workflows and the console's Jav
 	go tool staticcheck -tags full,$(TAGS) ./...
 	$(GOTEST) -tags ci,$(TAGS) -count=1 ./docs ./test
 	for module in test/harness/clienttest/go*/; do go vet -C "$$module" ./...; done
-	shellcheck bin/*.sh deploy/packaging/*.sh deploy/packaging/files/*.sh test/deploy/*.sh .ci/*
+	shellcheck bin/*.sh deploy/packaging/*.sh deploy/packaging/files/*.sh test/deploy/*.sh test/boot/*.sh test/boot/testdata/*.sh .ci/*
 	go run github.com/rhysd/actionlint/cmd/actionlint@v1.7.12 .github/workflows/*.yaml
 	@mkdir -p target/.lint && cp http/console/lint/* target/.lint
 	@npm ci --prefix target/.lint --ignore-scripts --no-audit --no-fund --silent
@@ -162,6 +162,11 @@ replace: linux ## test replacing and rolling back simulated Java nodes, and real
 .PHONY: cutover
 cutover: linux ## test replacing a simulated Nacos 2.x on all machines at once, and its rollback (needs MariaDB)
 	$(SUITE) -parallel 6 ./test/cutover
+
+# The tests have no network, so the binary's modules are downloaded first.
+.PHONY: boot
+boot: linux target/nactor ## replace, reboot and roll back installations under systemd, cron and supervisord (needs root and MariaDB)
+	$(SUITE) -parallel 6 ./test/boot
 
 .PHONY: conformance
 conformance: linux ## test the HTTP API request by request, then with the official clients

@@ -59,6 +59,8 @@ type Node struct {
 	Addr string // HTTP host:port, also its name in the cluster
 	Home string
 	Env  []string // for commands that start Java in the home
+	// Socket connects a simulated Java to the test. Env has it in that variable.
+	Socket struct{ Variable, Path string }
 	// External makes the node use the database in its settings instead of embedded storage.
 	External bool
 	// Timeout detects a hang in the start of the node, or in a command that replaces or starts it.

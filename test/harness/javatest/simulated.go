@@ -82,6 +82,7 @@ func simulatedHomes(t testing.TB, n int, variable string) ([]*Node, net.Listener
 	for _, addr := range addrs {
 		node := newNode(t, dir, addr, addrs)
 		node.Timeout = 3 * proctest.Timeout
+		node.Socket.Variable, node.Socket.Path = variable, l.Addr().String()
 		node.Env = append(node.Env, variable+"="+l.Addr().String(), "PATH="+dir+string(os.PathListSeparator)+os.Getenv("PATH"))
 		nodes = append(nodes, node)
 	}
