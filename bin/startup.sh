@@ -4,7 +4,8 @@
 
 usage() {
     cat <<'EOF'
-Usage: startup.sh [-m standalone|cluster] [-p embedded] [-c ip:port,...] [-f all|naming|config] [-d merged|server] [-s name] [-- ARGUMENT...]
+Usage: startup.sh [-m standalone|cluster] [-p embedded] [-c ip:port,...] [-f all|naming|config] [-d merged|server] [-s name]
+                  [-F] [-P file] [-- ARGUMENT...]
   -m  mode; the default is cluster, or standalone with -p embedded if no cluster is configured:
       no member list, no cluster setting, and no cluster data in the home directory
   -p  embedded: store configs and users in the home directory; otherwise a cluster stores them
@@ -14,7 +15,10 @@ Usage: startup.sh [-m standalone|cluster] [-p embedded] [-c ip:port,...] [-f all
       microservice and ai are the same as all
   -d  deployment type: with the web console (merged), or without (server)
   -s  binary in target/ to run (default nactor)
+  -F  run the server in the foreground, for a unit of Type=simple or a supervisor
+  -P  write the server's process ID to a file
   --  pass the remaining arguments to "nactor server", such as --set server.port=8858
+Default options are read from bin/startup.options, if it exists.
 Environment: STARTUP_TIMEOUT  seconds to wait until the server is ready (default 60)
 EOF
 }
@@ -46,21 +50,49 @@ deployment=
 server=nactor
 storage=
 listed=
-while getopts ":m:f:d:s:c:p:h" opt; do
-    case $opt in
-        m) mode=$OPTARG ;;
-        f) functions=$OPTARG ;;
-        d) deployment=$OPTARG ;;
-        s) server=$OPTARG ;;
-        c) listed=yes; members=$OPTARG ;;
-        p) storage=$OPTARG ;;
-        h) usage; exit 0 ;;
-        *) echo "Unknown parameter" >&2; usage >&2; exit 1 ;;
-    esac
-done
-shift $((OPTIND - 1))
+foreground=
+pid_file=
+# Sets parsed to the number of words that are options.
+parse_options() {
+    OPTIND=1
+    parsed=0
+    while getopts ":m:f:d:s:c:p:FP:h" opt; do
+        case $opt in
+            m) mode=$OPTARG ;;
+            f) functions=$OPTARG ;;
+            d) deployment=$OPTARG ;;
+            s) server=$OPTARG ;;
+            c) listed=yes; members=$OPTARG ;;
+            p) storage=$OPTARG ;;
+            F) foreground=yes ;;
+            P) pid_file=$OPTARG ;;
+            h) usage; exit 0 ;;
+            *) return 1 ;;
+        esac
+        parsed=$((OPTIND - 1))
+    done
+}
+parse_defaults() { parse_options "$@" && [ "$parsed" = $# ]; }
 
-[ "$server" = nacos-server ] && server=nactor # the name of Nacos's jar
+defaults=$BASE_DIR/bin/startup.options
+if [ -e "$defaults" ]; then
+    [ -r "$defaults" ] || error_exit "cannot read $defaults"
+    set -f
+    # shellcheck disable=SC2046 # its words, without a byte order mark, comments, quotes and carriage returns
+    parse_defaults $(LC_ALL=C sed "s/^$(printf '\357\273\277')//; s/#.*//" "$defaults" | tr -d "\r\"'") ||
+        error_exit "$defaults may only have options of this script, such as -m standalone, in UTF-8"
+    set +f
+fi
+parse_options "$@" || { echo "Unknown parameter" >&2; usage >&2; exit 1; }
+shift "$parsed"
+if [ "${1:-}" = -- ]; then
+    shift
+elif [ $# -gt 0 ]; then # units have such words, like "&", because Nacos ignores them
+    echo "WARNING: ignoring the arguments from \"$1\" on, which is not an option" >&2
+    set --
+fi
+
+if [ "$server" = nacos-server ] || [ -e "$BASE_DIR/target/$server.jar" ]; then server=nactor; fi # the name of Nacos's jar
 PROGRAM=$BASE_DIR/target/$server
 LOG=$BASE_DIR/logs/start.out
 [ -x "$PROGRAM" ] || error_exit "$PROGRAM not found: in a checkout, run make build"
@@ -89,8 +121,14 @@ case $mode$storage in
     *) echo "nacos is starting with cluster" ;;
 esac
 echo "$PROGRAM $*" >>"$LOG"
+write_pid() { [ -z "$pid_file" ] || echo "$1" >"$pid_file"; }
+if [ -n "$foreground" ]; then
+    write_pid $$
+    exec "$PROGRAM" "$@" >>"$LOG" </dev/null # errors go to the supervisor's log
+fi
 nohup "$PROGRAM" "$@" >>"$LOG" 2>&1 </dev/null &
 pid=$!
+write_pid $pid
 echo "nacos is starting，you can check the $LOG"
 
 # Succeeds if the home directory's server is ready and is the process started here,
@@ -101,8 +139,49 @@ is_ready() {
     [ "$("$PROGRAM" pid --home "$BASE_DIR")" = "$pid" ]
 }
 
+unit=$(sed -n 's|.*/\([^/]*\.service\)$|\1|p' /proc/$$/cgroup 2>/dev/null | tail -n 1)
+unit_property() {
+    manager=--system
+    if grep -q /user@ /proc/$$/cgroup 2>/dev/null; then manager=--user; fi
+    [ -z "$unit" ] || systemctl show "$manager" --property="$1" "$unit" 2>/dev/null | sed -n "s/^$1=//p"
+}
+
+# Succeeds if this script is part of the start of a systemd unit, which would end the server if it failed.
+# A CI agent is a unit too, but one that has started long before it runs a job.
+starts_unit() {
+    [ -z "${CI:-}${JENKINS_URL:-}${TEAMCITY_VERSION:-}${TF_BUILD:-}" ] || return
+    case $unit:$(unit_property ActiveState) in
+        nacos* | nactor* | *:activating) ;;
+        *:) [ -n "${INVOCATION_ID:-}" ] && case ${SYSTEMD_EXEC_PID:-$$} in "$$" | "$PPID") ;; *) false ;; esac ;; # systemd does not respond
+        *) [ "$(unit_property MainPID)" = $$ ] ;;
+    esac
+}
+
+# Succeeds if the server needs nothing but other nodes to become ready.
+lacks_only_peers() {
+    case $reported in
+        *"waiting for a majority"* | *"waiting for other nodes"* | *"waiting for the initial sync"* | *"catching up with its leader"*) ;;
+        *"the first start of a cluster requires"* | *"waiting for more nodes"* | *"already has a store: waiting"*) ;;
+        *) false ;;
+    esac
+}
+
+timeout=${STARTUP_TIMEOUT:-60}
+# A unit has a timeout of its own, at which systemd ends the server.
+unit_timeout=$timeout
+in_unit=
+if starts_unit; then
+    in_unit=yes
+    limit=$(unit_property TimeoutStartUSec | sed 's/min/*60/; s/s$//; s/ /+/') # such as "1min 30s"
+    # shellcheck disable=SC2004 # it is an expression
+    case $limit in
+        "" | 0 | *[!0-9*+]*) ;;
+        *) unit_timeout=$((($limit) * 2 / 3)) ;;
+    esac
+fi
+
 # Wait until the server is ready, has exited, or the timeout expires.
-deadline=$(($(date +%s) + ${STARTUP_TIMEOUT:-60}))
+began=$(date +%s)
 reported=
 until is_ready; do
     if ! kill -0 "$pid" 2>/dev/null; then
@@ -118,8 +197,13 @@ until is_ready; do
         reason=${reason#nactor: not ready: }
         echo "nacos is not ready yet: ${reason#*is not in readiness: }"
     fi
-    if [ "$(date +%s)" -ge "$deadline" ]; then
-        echo "nacos($pid) is not ready after ${STARTUP_TIMEOUT:-60} s and is still starting:" >&2
+    waited=$(($(date +%s) - began))
+    if [ -n "$in_unit" ] && [ $((waited >= timeout || waited >= unit_timeout)) = 1 ] && lacks_only_peers; then
+        echo "nacos($pid) is still waiting for other nodes after $waited s, and keeps running"
+        exit 0
+    fi
+    if [ "$waited" -ge "$timeout" ]; then
+        echo "nacos($pid) is not ready after $timeout s and is still starting:" >&2
         "$PROGRAM" ready --home "$BASE_DIR" >&2
         echo "The last lines of $LOG:" >&2
         tail -n "+$begin" "$LOG" | tail -n 20 >&2

@@ -20,6 +20,7 @@ import (
 	"nactor/cmd/nactor/cli/migrate"
 	"nactor/internal/migrate/distro"
 	local "nactor/internal/migrate/machine"
+	"nactor/internal/migrate/machine/launcher"
 	"nactor/internal/migrate/replace"
 	"nactor/internal/nacosclient"
 	"nactor/internal/nacosclient/admin"
@@ -257,6 +258,7 @@ func (c *command) env() *local.Env {
 		}
 		return nil, nil
 	}
+	env.Launchers = func(string, int) launcher.Survey { return launcher.Survey{} }
 	env.CheckJava = func(local.Command) error { return nil }
 	env.Install = func(string) (string, error) { return "nothing", nil }
 	env.Start = func(_ string, command local.Command) (int, <-chan error, error) {

@@ -37,14 +37,14 @@ func CheckProcess(java *machine.Process) error {
 // checkMembers returns an error if the running server has more members than vote.
 func (c *command) checkMembers(ctx context.Context) error {
 	nodes, _ := c.Client.Node(c.Config.Self().String()).Nodes(ctx) // Nacos 3 lacks that route, and Nactor may be down
-	if len(nodes) <= len(c.peers.members) {
+	if len(nodes) <= len(c.members()) {
 		return nil
 	}
 	var addresses []string
 	for _, n := range nodes {
 		addresses = append(addresses, n.Address)
 	}
-	return fmt.Errorf("the cluster has the members %v, but this home lists %v: correct conf/cluster.conf, or remove the other nodes", addresses, c.peers.members)
+	return fmt.Errorf("the cluster has the members %v, but this home lists %v: correct conf/cluster.conf, or remove the other nodes", addresses, c.members())
 }
 
 // findTokenKey finds out how Java signs tokens, and makes the command use such a token.

@@ -72,9 +72,6 @@ type command struct {
 
 	// plan is the home's stored plan, as this command has last read or written it.
 	plan plan
-
-	// unitErr says why the new server runs outside its systemd unit. It does not stop the switch.
-	unitErr error
 }
 
 // open locks the home, and loads its settings and plan.
@@ -86,12 +83,8 @@ func (c *command) open(ctx context.Context, o Options) (unlock func(), err error
 	if err := c.Load(); err != nil {
 		return nil, err
 	}
-	if c.clustered() && c.Config.AddressServer != "" {
-		listed, err := c.Config.FetchMembers(ctx)
-		if err != nil {
-			return nil, fmt.Errorf("get the member list from the address server: %w", err)
-		}
-		c.Config.SetPeers(listed)
+	if err := c.fetchMembers(ctx); err != nil {
+		return nil, err
 	}
 	lock, locked, err := files.LockDir(c.Home)
 	if !locked {
@@ -104,6 +97,19 @@ func (c *command) open(ctx context.Context, o Options) (unlock func(), err error
 		c.useTokenOf(c.plan.Origin.JavaTokens)
 	}
 	return func() { lock.Close() }, nil
+}
+
+// fetchMembers asks the address server, if there is one.
+func (c *command) fetchMembers(ctx context.Context) error {
+	if !c.clustered() || c.Config.AddressServer == "" {
+		return nil
+	}
+	listed, err := c.Config.FetchMembers(ctx)
+	if err != nil {
+		return fmt.Errorf("get the member list from the address server: %w", err)
+	}
+	c.Config.SetPeers(listed)
+	return nil
 }
 
 func (c *command) clustered() bool { return c.Config.Mode == settings.Cluster }

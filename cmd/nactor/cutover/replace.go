@@ -1,7 +1,6 @@
 package cutover
 
 import (
-	"cmp"
 	"context"
 	"errors"
 	"fmt"
@@ -49,8 +48,8 @@ func Replace(ctx context.Context, o Options) error {
 		return err
 	}
 	defer unlock()
-	if java != nil {
-		if err := r.CheckUnit(ctx, java.Unit); err != nil {
+	if r.Config.Storage == settings.External { // otherwise the first step names another method
+		if err := r.CheckLaunchers(machine.Nactor); err != nil {
 			return err
 		}
 	}
@@ -80,10 +79,16 @@ func Replace(ctx context.Context, o Options) error {
 			{Name: "start Nactor", Run: r.startNactor},
 		},
 	}, do)
-	if err == nil {
-		r.printSummary()
+	if err != nil {
+		return err
 	}
-	return cmp.Or(err, r.unitErr)
+	pause := time.Since(r.killedAt)
+	nextBoot, err := r.Confirm(r.Decided, machine.Nactor)
+	if err == nil {
+		fmt.Fprintf(r.Out, "\nDone. Check all nodes: nactor doctor --server %s\n%s\n", r.Config.Self(), nextBoot)
+	}
+	r.printSummary(pause)
+	return err
 }
 
 // stepBack undoes a stopJava that Java has survived. A reboot would otherwise start Nactor without the copy.
@@ -94,30 +99,8 @@ func (r *replacement) stepBack() error {
 	return r.plan.record(r.Home, javaSurvived)
 }
 
-func (r *replacement) check(ctx context.Context) (_ string, err error) {
-	switch {
-	case r.Config.Storage != settings.External:
-		return "", errEmbedded
-	case r.JavaProc == nil:
-		return "", errors.New("no other machine has switched, and Java does not run here: start it with bin/startup.sh")
-	case r.NactorPID() != 0:
-		return "", fmt.Errorf("a Nactor server is already waiting in this home: end process %d", r.NactorPID())
-	}
-	state, err := r.java.State(ctx)
-	if err != nil {
-		return "", fmt.Errorf("ask the Java node for its version: %w", err)
-	}
-	r.version = state.Version
-	if r.tokens, err = r.findTokenKey(ctx); err != nil {
-		return "", err
-	}
-	if err := r.checkMembers(ctx); err != nil {
-		return "", err
-	}
-	if err := r.checkGossipPort(ctx); err != nil {
-		return "", err
-	}
-	if err := r.Env.CanJoin(ctx, r.Config, nil); err != nil {
+func (r *replacement) check(ctx context.Context) (string, error) {
+	if err := machine.RunChecks(ctx, r.checks()); err != nil {
 		return "", err
 	}
 	if findings := r.findUnsupported(ctx); len(findings) > 0 && ctx.Err() == nil {
@@ -139,22 +122,12 @@ func (r *replacement) findUnsupported(ctx context.Context) []compat.Finding {
 	return compat.Home(r.Config.Raw)
 }
 
-func (r *replacement) checkGossipPort(ctx context.Context) error {
-	if !r.clustered() {
-		return nil
-	}
-	return r.CheckGossipPort(ctx)
-}
-
 // prepare does the slow work. The home still starts Java afterwards.
 func (r *replacement) prepare(ctx context.Context) (string, error) {
-	withScripts, unstage, err := machine.Stage(r.Home)
+	unstage, err := machine.Stage(r.Home)
 	r.unstage = unstage
 	if err != nil {
 		return "", err
-	}
-	if r.RestartCommand != "" && !withScripts {
-		return "", errors.New("bin/startup.sh would start Java again: run the nactor binary from an unpacked release archive, which has its own scripts")
 	}
 	// An earlier copy would go on serving configs that were deleted in bulk since.
 	if err := errors.Join(r.JavaCommand().Save(r.Home), os.RemoveAll(node.DatabaseCopyDir(r.Config))); err != nil {
@@ -213,6 +186,9 @@ func (r *replacement) stopJava(context.Context) (string, error) {
 	if err := r.store.close(); err != nil {
 		return "", err
 	}
+	if err := r.CarryStartupOptions(); err != nil {
+		return "", err
+	}
 	if err := r.CarrySettings(); err != nil {
 		return "", err
 	}
@@ -227,28 +203,24 @@ func (r *replacement) stopJava(context.Context) (string, error) {
 	return "installed " + installed, err
 }
 
-func (r *replacement) startNactor(ctx context.Context) (_ string, err error) {
-	runs := func() bool { return r.NactorPID() != 0 }
-	if !runs() {
-		if r.unitErr, err = r.RestartOrLaunch(r.ServerCommand(), runs); err != nil {
-			return "", err
-		}
+func (r *replacement) startNactor(ctx context.Context) (string, error) {
+	if err := r.StartServer(machine.Nactor, r.ServerCommand()); err != nil {
+		return "", err
 	}
-	err = r.AwaitNactor(ctx, 50*time.Millisecond, r.CheckReady)
+	err := r.AwaitNactor(ctx, 50*time.Millisecond, r.CheckReady)
 	return fmt.Sprintf("process %d is ready", r.NactorPID()), err
 }
 
 // listLag is how long Java takes to list a change that it has acknowledged.
 const listLag = time.Second
 
-func (r *replacement) printSummary() {
-	fmt.Fprintf(r.Out, "\nDone. Check all nodes: nactor doctor --server %s\n", r.Config.Self())
+func (r *replacement) printSummary(pause time.Duration) {
 	if !r.killedAt.IsZero() {
 		clock := func(t time.Time) string { return t.Local().Format(time.TimeOnly) }
 		fmt.Fprintf(r.Out, "The pause was %.1f s. Repeat these changes if any were made before %s:\n"+
 			"  since %s, of persistent instances, and offline states, weights or metadata set by an operator\n"+
 			"  since %s, of switches, protection thresholds and health checks\n",
-			time.Since(r.killedAt).Seconds(), clock(r.killedAt.Add(time.Second)), clock(r.plan.Origin.At.Add(-listLag)), clock(r.plan.Began))
+			pause.Seconds(), clock(r.killedAt.Add(time.Second)), clock(r.plan.Origin.At.Add(-listLag)), clock(r.plan.Began))
 	}
 	if r.plan.Origin.OldTokenKey {
 		fmt.Fprintf(r.Out, "Tokens of Java's key are accepted until %s. Applications get new ones by themselves.\n",

@@ -51,10 +51,8 @@ func Return(ctx context.Context, o Options) error {
 	case keepJava:
 		return r.keepJava(ctx)
 	}
-	if r.StopCommand == "" {
-		if err := r.CheckUnit(ctx, machine.Unit(r.NactorPID())); err != nil {
-			return err
-		}
+	if err := r.CheckLaunchers(machine.Java); err != nil {
+		return err
 	}
 	r.java = r.localClient()
 	defer r.java.Close()
@@ -81,11 +79,15 @@ func Return(ctx context.Context, o Options) error {
 			{Name: "archive Nactor's data", Run: r.archive},
 		},
 	}, do)
-	if err == nil {
-		r.removeMarker(r.Decided)
-		fmt.Fprintln(r.Out, "\nDone. Java serves. If an application is still not listed in a minute, restart it.")
+	if err != nil {
+		return err
 	}
-	return cmp.Or(err, r.unitErr)
+	r.removeMarker(r.Decided)
+	nextBoot, err := r.Confirm(r.Decided, machine.Java)
+	if err == nil {
+		fmt.Fprintf(r.Out, "\nDone. Java serves. If an application is still not listed in a minute, restart it.\n%s\n", nextBoot)
+	}
+	return err
 }
 
 // keepJava cleans up a home in which Java was never stopped, or was started by hand. Its data is the newer.
@@ -195,12 +197,10 @@ func (r *rollback) startJava(ctx context.Context) (string, error) {
 		return "", err
 	}
 	logged := machine.OutputSize(r.Home)
-	runs := func() bool { return r.JavaPID() != 0 }
-	if !runs() {
-		if r.unitErr, err = r.RestartOrLaunch(java, runs); err != nil {
-			return "", err
-		}
+	if err := r.StartServer(machine.Java, java); err != nil {
+		return "", err
 	}
+	logged = min(logged, machine.OutputSize(r.Home)) // Java's startup.sh truncates it
 	ctx, stop := r.WatchJavaStart(ctx)
 	defer stop()
 	var failure error

@@ -7,6 +7,8 @@ import (
 	"strings"
 
 	"nactor/cmd/nactor/node"
+	"nactor/internal/finding"
+	"nactor/internal/migrate/machine"
 	"nactor/internal/settings"
 	"nactor/internal/sys/files"
 )
@@ -37,6 +39,17 @@ func Home(cfg *settings.Config, err error) (out []Finding) {
 		out = append(out, newFinding("disk", Note, text, ""))
 	}
 	return append(out, checkDisk(cfg)...)
+}
+
+// NextBoot checks that a home that was Java's would start Nactor again. pid is its server, or 0.
+func NextBoot(home string, pid int) []Finding {
+	all := machine.CheckReplacedHome(home, pid)
+	for i, f := range all {
+		if f.Level == finding.Blocker {
+			all[i].Level = Wrong
+		}
+	}
+	return all
 }
 
 // logFiles is the number of logs that grow and rotate.

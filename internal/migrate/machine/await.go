@@ -30,6 +30,9 @@ func (m *Machine) Exited() error {
 // Poll calls cond until it succeeds, or the launched server exits.
 func (m *Machine) Poll(ctx context.Context, interval time.Duration, cond func() error) error {
 	err := wake.Retry(ctx, interval, func() error {
+		if m.ensure != nil {
+			m.exitErr = m.ensure()
+		}
 		if m.Exited() != nil {
 			return nil
 		}

@@ -25,6 +25,8 @@ type Command struct {
 	Dropped []string `json:"dropped,omitempty"`
 	// Logged is the command in logs/start.out when this one was saved. Another one there is newer.
 	Logged string `json:"logged,omitempty"`
+	// Owner names the node's own unit or supervisor's program, if it had one.
+	Owner string `json:"owner,omitempty"`
 }
 
 // Java returns the command as a source of settings.

@@ -5,23 +5,16 @@ import (
 	"errors"
 	"fmt"
 	"io"
-	"io/fs"
 	"os"
 	"path/filepath"
 	"slices"
 
+	"nactor/bin"
 	"nactor/internal/sys/files"
 )
 
-// Directories for the inactive server's scripts. The active server's scripts are in bin.
-const (
-	javaScripts   = "bin-java"
-	nactorScripts = "bin-nactor"
-)
-
-// Install copies the running binary into a home as target/nactor and, if Nactor's scripts are next
-// to it, installs them in bin. Java's jar stays in place, and its scripts move to bin-java. It
-// returns a summary for the operator.
+// Install copies the running binary into a home as target/nactor, and Nactor's scripts into bin. Java's
+// jar stays in place, and its scripts move to bin-java. It returns a summary for the operator.
 func Install(home string) (string, error) {
 	binary, err := os.Executable()
 	if err != nil {
@@ -31,8 +24,8 @@ func Install(home string) (string, error) {
 }
 
 // Stage is the slow half of [Install]. The home still starts Java, and undo removes the files that
-// it did not have before. withScripts reports whether it will start Nactor after [Activate].
-func Stage(home string) (withScripts bool, undo func(), err error) {
+// it did not have before.
+func Stage(home string) (undo func(), err error) {
 	added := slices.DeleteFunc([]string{
 		filepath.Join(home, "target", "nactor"), filepath.Join(home, nactorScripts), filepath.Join(home, commandFile),
 	}, exists)
@@ -45,7 +38,7 @@ func Stage(home string) (withScripts bool, undo func(), err error) {
 	if err == nil {
 		err = stage(binary, home)
 	}
-	return StartsNactor(home) || exists(filepath.Join(home, nactorScripts, "startup.sh")), undo, err
+	return undo, err
 }
 
 func install(binary, home string) (string, error) {
@@ -57,44 +50,31 @@ func install(binary, home string) (string, error) {
 
 func stage(binary, home string) error {
 	target := filepath.Join(home, "target", "nactor")
-	if sameFile(binary, target) {
+	if !sameFile(binary, target) {
+		if err := copyFile(binary, target); err != nil {
+			return err
+		}
+	} else if StartsNactor(home) { // the operator may have edited them
 		return nil
 	}
-	if err := copyFile(binary, target); err != nil {
+	return stageScripts(home)
+}
+
+func stageScripts(home string) error {
+	dir := filepath.Join(home, nactorScripts)
+	if err := os.MkdirAll(dir, 0o755); err != nil {
 		return err
 	}
-	for _, name := range []string{"startup.sh", "shutdown.sh"} {
-		err := copyFile(filepath.Join(filepath.Dir(binary), "..", "bin", name), filepath.Join(home, nactorScripts, name))
-		if err != nil && !errors.Is(err, fs.ErrNotExist) {
+	for _, name := range swappedScripts {
+		text, err := bin.Scripts.ReadFile(name)
+		if staged, _ := os.ReadFile(filepath.Join(dir, name)); err == nil && !bytes.Equal(staged, text) {
+			err = files.WriteAtomic(filepath.Join(dir, name), text, 0o755)
+		}
+		if err != nil {
 			return err
 		}
 	}
 	return nil
-}
-
-// Activate is the other half of [Install]: it swaps the scripts. It is idempotent.
-func Activate(home string) (string, error) {
-	summary := "target/nactor"
-	if exists(filepath.Join(home, nactorScripts, "startup.sh")) {
-		if err := swap(home, nactorScripts, javaScripts, !StartsNactor(home)); err != nil {
-			return "", err
-		}
-		summary += " and bin"
-		if exists(filepath.Join(home, javaScripts)) {
-			summary += "; Java's scripts are in " + javaScripts
-		}
-	}
-	if !StartsNactor(home) {
-		summary += "; bin/startup.sh still starts Java, because Nactor's scripts were not found next to this binary"
-	}
-	return summary, nil
-}
-
-// StartsNactor reports whether the home's bin/startup.sh starts Nactor. It reads the script, because
-// operators also swap the scripts by hand.
-func StartsNactor(home string) bool {
-	script, _ := os.ReadFile(filepath.Join(home, "bin", "startup.sh"))
-	return bytes.Contains(script, []byte("server=nactor"))
 }
 
 // Uninstall restores Java's settings and, if they were kept, its scripts.
@@ -102,45 +82,10 @@ func Uninstall(home string) error {
 	if err := restoreSettings(home); err != nil {
 		return fmt.Errorf("restore Java's settings: %w", err)
 	}
-	return Deactivate(home)
-}
-
-// Deactivate undoes [Activate].
-func Deactivate(home string) error {
-	restored := exists(filepath.Join(home, "bin", "startup.sh")) && !StartsNactor(home)
-	if restored || !exists(filepath.Join(home, javaScripts)) {
-		return nil
-	}
-	return swap(home, javaScripts, nactorScripts, true)
-}
-
-// swap activates the scripts in a directory. If keep is set and backup does not exist yet, it moves
-// bin there first. Otherwise it moves the scripts into bin one by one, and keeps the other files.
-func swap(home, in, backup string, keep bool) error {
-	bin := filepath.Join(home, "bin")
-	in, backup = filepath.Join(home, in), filepath.Join(home, backup)
-	if keep && !exists(backup) {
-		if err := os.Rename(bin, backup); err != nil && !errors.Is(err, fs.ErrNotExist) {
-			return err
-		}
-	}
-	if !exists(bin) {
-		return os.Rename(in, bin)
-	}
-	scripts, err := os.ReadDir(in)
-	if err != nil {
+	if err := Deactivate(home); err != nil || StartsNactor(home) {
 		return err
 	}
-	for _, s := range scripts {
-		if s.IsDir() && exists(filepath.Join(bin, s.Name())) {
-			continue
-		}
-		if err := os.Rename(filepath.Join(in, s.Name()), filepath.Join(bin, s.Name())); err != nil {
-			return err
-		}
-	}
-	_ = os.Remove(in) // it stays if it has such a directory
-	return nil
+	return errors.Join(os.RemoveAll(filepath.Join(home, optionsFile)), setJavaFlags(home, nil))
 }
 
 func exists(name string) bool {

@@ -28,6 +28,14 @@ type Machine struct {
 
 	javaSettings *JavaSettings // nil once Nactor has taken over
 	settingsErr  error         // why they could not be resolved; [Machine.Load] reports it
+	assumed      []string      // keys that a preflight check has made up
+
+	installation installation // see [Machine.FindLaunchers]
+
+	restarting <-chan error // the exit status of the restart command, while that runs
+	restarted  bool         // it has ended, or is no longer awaited
+	restartErr error        // why it has brought no server
+	ensure     func() error // repeats [Machine.EnsureServer], while the server is its manager's
 
 	exited  <-chan error // the server's exit status, if [Machine.Launch] has started it
 	exitErr error        // set once a status was received from exited
@@ -126,6 +134,7 @@ func (m *Machine) ServerOptions() (o settings.Options) {
 		}
 		o = serverOptions(m.Home, c, nil)
 	}
+	o.Set = append(o.Set, m.assumed...)
 	o.Storage = cmp.Or(o.Storage, m.Storage)
 	if m.Standalone {
 		o.Mode = string(settings.Standalone)

@@ -10,6 +10,7 @@ import (
 	"nactor/internal/auth"
 	"nactor/internal/finding"
 	"nactor/internal/migrate/distro"
+	"nactor/internal/migrate/machine/launcher"
 	api "nactor/internal/nacosclient"
 	"nactor/internal/settings"
 )
@@ -23,7 +24,7 @@ type Options struct {
 	Env     *Env
 	Force   bool // go on although a check has failed
 
-	// Shell commands for a home that systemd manages, or "".
+	// Shell commands for a home that systemd or a supervisor manages, or "".
 	RestartCommand string // stops the server, and starts whatever is installed in the home
 	StopCommand    string // stops Nactor
 }
@@ -45,6 +46,9 @@ type Env struct {
 	Install  func(home string) (summary string, err error)
 	Start    func(home string, c Command) (pid int, exited <-chan error, err error)
 	Signal   func(pid int, s syscall.Signal) error
+
+	// Launchers is [launcher.Inspect].
+	Launchers func(home string, pid int) launcher.Survey
 
 	// CheckJava is [Command.CheckFiles].
 	CheckJava func(Command) error

@@ -39,8 +39,19 @@ func (m *Machine) signal(pid int, s syscall.Signal) error {
 	return nil
 }
 
-// KillJava kills the Java node and waits for it to exit.
-func (m *Machine) KillJava(ctx context.Context) error { return m.SignalJava(ctx, syscall.SIGKILL) }
+// KillJava kills the Java node, keeps its manager from restarting it, and waits for it to exit.
+func (m *Machine) KillJava(ctx context.Context) error {
+	m.KeepJavaStopped()
+	return m.SignalJava(ctx, syscall.SIGKILL)
+}
+
+// KeepJavaStopped kills a Java node that has a manager, and stops its unit or program.
+func (m *Machine) KeepJavaStopped() {
+	if m.Owner() != nil {
+		m.ensure = nil
+		m.evict(Java)
+	}
+}
 
 // SignalJava sends a signal to the Java node and waits for it to exit.
 func (m *Machine) SignalJava(ctx context.Context, signal syscall.Signal) error {

@@ -1,161 +1,223 @@
 package machine
 
 import (
-	"bytes"
+	"cmp"
 	"context"
+	"errors"
 	"fmt"
 	"net"
-	"os"
 	"os/exec"
-	"path/filepath"
+	"regexp"
 	"strings"
 	"time"
 
+	"nactor/internal/migrate/machine/launcher"
 	"nactor/internal/sys/wake"
 )
-
-// Unit returns the systemd service that a process belongs to, or "" if there is none.
-func Unit(pid int) string {
-	cgroups, err := os.ReadFile(fmt.Sprintf("/proc/%d/cgroup", pid))
-	if err != nil {
-		return "" // it has exited, or this is not Linux
-	}
-	return unitOf(string(cgroups))
-}
-
-func unitOf(cgroups string) string {
-	for line := range strings.Lines(cgroups) {
-		name := filepath.Base(strings.TrimSpace(line))
-		if strings.HasSuffix(name, ".service") && strings.Contains(line, "/system.slice/") {
-			return name
-		}
-	}
-	return ""
-}
 
 // ignoreHangup lets an operator's command finish when its terminal is lost. Half of it may leave no server.
 const ignoreHangup = "trap '' HUP; "
 
-// RunStopCommand runs the command that stops Nactor.
-func (m *Machine) RunStopCommand(ctx context.Context) error {
-	if output, err := exec.CommandContext(ctx, "sh", "-c", ignoreHangup+m.StopCommand).CombinedOutput(); err != nil {
-		return fmt.Errorf("%s: %w: %s", m.StopCommand, err, output)
+var restartOfOne = regexp.MustCompile(`^([\w ./-]+ )restart( [\w@:.-]+)$`)
+
+// OwnerStopCommand returns the command that keeps a manager from restarting the server, or "". Without
+// --stop, the restart command implies one, but only for the server's own unit or program.
+func (m *Machine) OwnerStopCommand() string {
+	if m.StopCommand != "" || m.RestartCommand == "" || m.Owner() == nil {
+		return m.StopCommand
 	}
-	return nil
+	stop := m.Owner().Command("stop")
+	// The operator knows better whether it needs sudo, and how sudoers spells it.
+	if p := restartOfOne.FindStringSubmatch(m.RestartCommand); p != nil && (strings.HasSuffix(stop, p[2]) || strings.HasSuffix(stop, p[2]+".service")) {
+		return p[1] + "stop" + p[2]
+	}
+	return stop
 }
 
-// CheckUnit returns an error unless the operator's command makes a systemd unit run the home's scripts.
-func (m *Machine) CheckUnit(ctx context.Context, unit string) error {
-	if unit == "" {
+// RunStopCommand runs [Machine.OwnerStopCommand], if there is one.
+func (m *Machine) RunStopCommand(ctx context.Context) error {
+	command := m.OwnerStopCommand()
+	if command == "" {
 		return nil
 	}
-	if m.RestartCommand == "" {
-		return Usagef("systemd manages this node: add --restart 'systemctl restart %s'", unit)
-	}
-	start, err := exec.CommandContext(ctx, "systemctl", "show", "--property=ExecStart", unit).Output()
-	if err == nil && !bytes.Contains(start, []byte("startup.sh")) && !m.Force {
-		return Usagef("%s does not run bin/startup.sh, so it would start the same server again: give it Type=forking and that script, "+
-			"and restart it. If its command runs the script, add --force", unit)
+	if output, err := exec.CommandContext(ctx, "sh", "-c", ignoreHangup+command).CombinedOutput(); err != nil {
+		return fmt.Errorf("%s: %w: %s", command, err, output)
 	}
 	return nil
 }
 
-// RestartOrLaunch starts a server by the restart command if there is one, and otherwise directly. It
-// also does so if that command leaves none running, because no server at all would be worse; unitErr
-// then says so. The command gets no terminal, so that no password prompt extends the pause.
-func (m *Machine) RestartOrLaunch(server Command, runs func() bool) (unitErr, err error) {
+// currentOwner returns the present state of [Machine.Owner], or the zero value.
+func (m *Machine) currentOwner() *launcher.Launcher {
+	if m.Owner() == nil {
+		return &launcher.Launcher{}
+	}
+	return cmp.Or(m.Env.Launchers(m.Home, 0).Find(m.Owner().Name), &launcher.Launcher{})
+}
+
+// StartServer starts a server unless it runs: by the restart command if there is one, and otherwise
+// directly. The command gets no terminal, so that no password prompt extends the pause.
+func (m *Machine) StartServer(s Server, direct Command) error {
 	if m.RestartCommand != "" {
-		err := m.restartDetached()
-		if err == nil || runs() {
-			return nil, nil
+		if s == Java && m.Owner() != nil {
+			// Its manager may be restarting it already. supervisord would then stop only the script, and start a second Java.
+			m.awaitProcess(s)
 		}
-		unitErr = fmt.Errorf("the server is ready, but outside its unit: stop it with bin/shutdown.sh, and start the unit. %w", err)
+		if m.pid(s) == 0 {
+			_, m.restarting, m.restartErr = m.Env.Start(m.Home, Command{Args: []string{"sh", "-c", m.RestartCommand}})
+		}
 	}
-	_, err = m.Launch(server)
-	return unitErr, err
+	return m.EnsureServer(s, direct)
 }
 
-func (m *Machine) restartDetached() error {
-	_, exited, err := m.Env.Start(m.Home, Command{Args: []string{"sh", "-c", m.RestartCommand}})
-	if err == nil {
-		err = awaitRestart(context.Background(), exited) // after an interrupt too, a server must run
+// StartJavaWith is [Machine.StartServer] with additional flags for this one start.
+func (m *Machine) StartJavaWith(java Command, flags ...string) (pid int, err error) {
+	if m.RestartCommand == "" {
+		return m.Launch(java.With(flags...))
 	}
-	if err != nil {
-		return fmt.Errorf("%s: %w; its output is in logs/start.out", m.RestartCommand, err)
+	if err := setJavaFlags(m.Home, flags); err != nil {
+		return 0, err
 	}
-	return nil
+	err = errors.Join(m.StartServer(Java, java.With(flags...)), setJavaFlags(m.Home, nil))
+	if pid = m.JavaPID(); pid == 0 {
+		return 0, cmp.Or(err, fmt.Errorf("the Java node has exited: see %s", outputFile(m.Home)))
+	}
+	return pid, err
 }
 
-// Restart runs the restart command, which may ask for a password on the terminal.
-func (m *Machine) Restart(ctx context.Context) error {
-	exited, err := m.beginRestart()
-	if err == nil {
-		err = awaitRestart(ctx, exited)
+// EnsureServer starts a server directly unless it runs, or the restart command brings it, because no
+// server at all would be worse. It ignores interrupts. [Machine.Poll] repeats it if that server vanishes.
+func (m *Machine) EnsureServer(s Server, direct Command) error {
+	m.ensure = nil
+	if m.RestartCommand != "" {
+		m.awaitRestart()
+		mayStillStart := m.restartErr == nil || m.Owner() != nil
+		if m.pid(s) != 0 || (mayStillStart && m.awaitProcess(s)) {
+			m.ensure = func() error { return m.EnsureServer(s, direct) }
+			return nil
+		}
+		m.restartErr = cmp.Or(m.restartErr, fmt.Errorf("%s has left no %s running", m.RestartCommand, s))
+		m.evict(s.other())
 	}
-	if err != nil {
-		return fmt.Errorf("%s: %w", m.RestartCommand, err)
+	if m.pid(s) != 0 {
+		return nil
 	}
-	return nil
+	_, err := m.Launch(direct)
+	return err
 }
 
-// beginRestart starts the restart command with this one's terminal and output, where a late failure shows too.
-func (m *Machine) beginRestart() (exited <-chan error, err error) {
+// evict kills a server, and keeps its manager from starting another.
+func (m *Machine) evict(s Server) {
+	ctx, cancel := context.WithTimeout(context.Background(), ExitTimeout)
+	defer cancel()
+	kill := func() {
+		if pid := m.pid(s); pid != 0 {
+			_ = m.Kill(pid) // the caller's next step notices a survivor
+		}
+	}
+	kill() // a graceful stop of Java takes long
+	if stop := m.OwnerStopCommand(); stop != "" {
+		if _, exited, err := m.Env.Start(m.Home, Command{Args: []string{"sh", "-c", stop}}); err == nil {
+			select {
+			case <-exited:
+			case <-ctx.Done():
+			}
+		}
+	}
+	kill()
+}
+
+// awaitProcess reports whether a server appears. It waits for longer while its launcher is at work, as
+// a script is that waits for the database.
+func (m *Machine) awaitProcess(s Server) bool {
+	for began := time.Now(); time.Since(began) < restartTimeout; {
+		wait, cancel := context.WithTimeout(context.Background(), settleTime)
+		err := wake.Retry(wait, 50*time.Millisecond, func() error {
+			if m.pid(s) == 0 {
+				return errors.New("no process")
+			}
+			return nil
+		})
+		cancel()
+		if err == nil {
+			return true
+		}
+		owner := m.currentOwner()
+		restarted := m.restarted && m.restartErr == nil // otherwise what runs is left from the old server
+		if atWork := owner.Starting || (owner.Running && restarted); !atWork || m.pid(s.other()) != 0 {
+			break
+		}
+	}
+	return m.pid(s) != 0
+}
+
+// BeginRestart starts the restart command with this one's terminal, on which it may ask for a password,
+// and with its output. [Machine.EnsureServer] waits for it.
+func (m *Machine) BeginRestart() error {
 	cmd := exec.Command("sh", "-c", ignoreHangup+m.RestartCommand)
 	cmd.Stdout = m.Out
 	cmd.Stderr = m.Out
 	if err := cmd.Start(); err != nil {
-		return nil, err
+		return fmt.Errorf("%s: %w", m.RestartCommand, err)
 	}
 	status := make(chan error, 1)
 	go func() { status <- cmd.Wait() }()
-	return status, nil
+	m.restarting = status
+	return nil
 }
 
 const restartTimeout = 90 * time.Second
 
-// ErrRestartPending means that the restart command is still running. It is never killed, because it
-// may only be waiting for a server that starts slowly.
-var ErrRestartPending = fmt.Errorf("it has not ended within %v", restartTimeout)
-
-func awaitRestart(ctx context.Context, exited <-chan error) error {
+// awaitRestart waits for a restart command that is running. It never kills it, because it may only be
+// waiting for a server that starts slowly.
+func (m *Machine) awaitRestart() {
+	if m.restarting == nil {
+		return
+	}
 	select {
-	case err := <-exited:
-		return err
+	case err := <-m.restarting:
+		m.restartEnded(err)
 	case <-time.After(restartTimeout):
-		return ErrRestartPending
-	case <-ctx.Done():
-		return context.Cause(ctx)
+		m.restartEnded(fmt.Errorf("it has not ended within %v", restartTimeout))
 	}
 }
 
-// RestartJava has systemd stop the Java node and start what is now installed in the home. It returns
-// once the Java node no longer listens. stops reports whether Java stops, or may yet do so: systemd
-// continues even if this process fails.
+func (m *Machine) restartEnded(err error) {
+	m.restarting = nil
+	m.restarted = true
+	if err != nil {
+		m.restartErr = fmt.Errorf("%s: %w; see its output above, or in logs/start.out", m.RestartCommand, err)
+	}
+}
+
+// RestartJava has its manager stop the Java node and start what is now installed in the home. It returns
+// once Java no longer listens, or the manager has left it behind, as supervisord does with the child of
+// a script. stops reports whether Java stops, or may yet do so: the manager continues even if this process fails.
 func (m *Machine) RestartJava(ctx context.Context) (stops bool, err error) {
 	ctx, cancel := context.WithTimeout(ctx, stopTimeout)
 	defer cancel()
-	exited, err := m.beginRestart() // once Java has stopped, the new server's readiness is checked instead
-	if err != nil {
+	waiting := m.NactorPID()
+	if err := m.BeginRestart(); err != nil {
 		return false, err
 	}
-	var cmdErr error
+	serves := true
 	err = wake.Retry(ctx, 10*time.Millisecond, func() error {
 		select {
-		case cmdErr = <-exited:
-			if cmdErr != nil {
-				return nil
-			}
+		case status := <-m.restarting:
+			m.restartEnded(status)
 		default:
 		}
 		conn, err := net.Dial("tcp", m.Address())
-		if err != nil {
+		if serves = err == nil; serves {
+			conn.Close()
+		}
+		pid := m.NactorPID()
+		if successorWaits := pid != 0 && pid != waiting; !serves || m.restarted || successorWaits {
 			return nil
 		}
-		conn.Close()
 		return fmt.Errorf("the Java node is still serving after %s", m.RestartCommand)
 	})
-	if cmdErr != nil {
-		return false, fmt.Errorf("%s: %w", m.RestartCommand, cmdErr)
+	if serves && m.restartErr != nil {
+		return false, m.restartErr
 	}
 	return true, err
 }

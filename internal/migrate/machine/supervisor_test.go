@@ -1,93 +1,129 @@
 package machine
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"fmt"
-	"os"
-	"path/filepath"
+	"slices"
 	"strings"
+	"syscall"
 	"testing"
 	"testing/synctest"
 	"time"
 
+	"nactor/internal/migrate/machine/launcher"
+	"nactor/internal/settings"
 	"nactor/test/harness/proctest"
 	"nactor/test/harness/tier"
 )
 
-func TestUnit(t *testing.T) {
-	for cgroups, want := range map[string]string{
-		"0::/system.slice/nacos.service\n":                               "nacos.service",
-		"1:name=systemd:/system.slice/nacos.service\n0::/\n":             "nacos.service",
-		"0::/user.slice/user-0.slice/session-3.scope\n":                  "",
-		"0::/user.slice/user-0.slice/user@0.service/app.slice/x.scope\n": "",
-		"0::/\n": "",
-	} {
-		if got := unitOf(cgroups); got != want {
-			t.Errorf("%q belongs to %q, want %q", cgroups, got, want)
-		}
-	}
+// restartCase is what a restart command does.
+type restartCase struct {
+	status      error
+	hangs       bool
+	from, until time.Duration // when its Nactor runs
+	startsJava  bool
+	unit        *launcher.Launcher
 }
 
-func TestRestartOrLaunch(t *testing.T) {
-	ends := func(status error) chan error {
-		exited := make(chan error, 1)
-		exited <- status
-		return exited
+// machine returns one in virtual time, and what it has started and killed.
+func (c restartCase) machine(t *testing.T) (_ *Machine, actions *[]string) {
+	const inUnit, direct, java = 1, 2, 3
+	actions = new([]string)
+	did := func(action string) bool { return slices.Contains(*actions, action) }
+	began := time.Now()
+	env := &Env{
+		Start: func(_ string, command Command) (int, <-chan error, error) {
+			action := command.Args[len(command.Args)-1]
+			*actions = append(*actions, action)
+			exited := make(chan error, 1)
+			if action != "server" && !c.hangs {
+				exited <- c.status
+			}
+			return direct, exited, nil
+		},
+		RunningServer: func(string) (pid int, _ string, _ error) {
+			if now := time.Since(began); did("server") {
+				pid = direct
+			} else if did("restart") && c.from <= now && now < c.until {
+				pid = inUnit
+			}
+			return pid, "", nil
+		},
+		FindJava: func(string) (*Process, error) {
+			if c.startsJava && !did("kill") {
+				return &Process{PID: java}, nil
+			}
+			return nil, nil
+		},
+		Signal: func(int, syscall.Signal) error {
+			*actions = append(*actions, "kill")
+			return nil
+		},
+		Ready: func(context.Context, string) error { return nil },
+		Launchers: func(_ string, pid int) (s launcher.Survey) {
+			if c.unit != nil {
+				s.Launchers = append(s.Launchers, c.unit)
+			}
+			if pid == inUnit {
+				s.Owner = c.unit
+			}
+			return s
+		},
 	}
+	m := &Machine{Options: Options{Home: t.TempDir(), RestartCommand: "restart", Env: env}, Config: &settings.Config{}}
+	m.installation.Owner = c.unit
+	return m, actions
+}
+
+func TestServerRunsWhateverTheRestartDoes(t *testing.T) {
+	failure := errors.New("exit status 1")
+	unit := &launcher.Launcher{Name: "nacos.service", AtBoot: true}
+	busy := &launcher.Launcher{Name: "nacos.service", AtBoot: true, Running: true}
+	const done, outside, direct = "At the next boot, nacos.service starts Nactor.", "outside nacos.service", "started directly"
 	for name, tt := range map[string]struct {
-		exited           chan error // of the restart command
-		runs, wantLaunch bool
-		wantWait         time.Duration
+		restartCase
+		wantActions, want string
+		wantWait          time.Duration
 	}{
-		"it succeeds":             {exited: ends(nil)},
-		"it fails":                {exited: ends(errors.New("exit status 1")), wantLaunch: true},
-		"it fails, a server runs": {exited: ends(errors.New("exit status 1")), runs: true},
-		"it hangs":                {wantLaunch: true, wantWait: restartTimeout},
-		"it waits for the server": {runs: true, wantWait: restartTimeout},
+		"it succeeds":               {restartCase{until: time.Hour, unit: unit}, "restart", done, 0},
+		"it fails":                  {restartCase{status: failure}, "restart server", direct, 0},
+		"it fails, a server runs":   {restartCase{status: failure, until: time.Hour, unit: unit}, "restart", done, 0},
+		"it hangs":                  {restartCase{hangs: true}, "restart server", direct, restartTimeout},
+		"it waits for the server":   {restartCase{hangs: true, until: time.Hour}, "restart", "could not tell", restartTimeout},
+		"it restarts another unit":  {restartCase{}, "restart server", direct, settleTime},
+		"it starts Java":            {restartCase{startsJava: true, unit: busy}, "restart kill server", outside, settleTime},
+		"the unit stops the server": {restartCase{until: 2 * time.Second, unit: unit}, "restart server", outside, 0},
+		"the unit's script waits":   {restartCase{from: 20 * time.Second, until: time.Hour, unit: busy}, "restart", done, 20 * time.Second},
 	} {
 		synctest.Test(t, func(t *testing.T) {
-			start := func(_ string, c Command) (int, <-chan error, error) {
-				if c.Args[0] == "server" {
-					return 2, make(chan error), nil
-				}
-				return 1, tt.exited, nil
-			}
-			m := &Machine{Options: Options{RestartCommand: "restart", Env: &Env{Start: start}}}
+			m, actions := tt.machine(t)
 			began := time.Now()
-			unitErr, err := m.RestartOrLaunch(Command{Args: []string{"server"}}, func() bool { return tt.runs })
-			if err != nil || m.Launched() != tt.wantLaunch || (unitErr != nil) != tt.wantLaunch {
-				t.Errorf("%s: got %v, %v, and launched is %t, want %t", name, unitErr, err, m.Launched(), tt.wantLaunch)
-			}
+			startErr := m.StartServer(Nactor, Command{Args: []string{"server"}})
 			if waited := time.Since(began); waited != tt.wantWait {
 				t.Errorf("%s: waited for %v, want %v", name, waited, tt.wantWait)
+			}
+			line, err := m.Confirm(t.Context(), Nactor)
+			if got := cmp.Or(line, fmt.Sprint(err)); startErr != nil || !strings.Contains(got, tt.want) {
+				t.Errorf("%s: got %v and %q, want %q", name, startErr, got, tt.want)
+			}
+			if got := strings.Join(*actions, " "); got != tt.wantActions || (err != nil) != m.Launched() {
+				t.Errorf("%s: did %q and returned %v, want %q, and an error after a direct start", name, got, err, tt.wantActions)
 			}
 		})
 	}
 }
 
-func TestRestart(t *testing.T) {
+func TestRestartShowsItsOutput(t *testing.T) {
 	proctest.RequireLinux(t, "sh")
 	tier.CI(t)
 	var output strings.Builder
 	m := &Machine{Options: Options{RestartCommand: "echo denied >&2; false", Out: &output}}
-	if err := m.Restart(t.Context()); !strings.HasSuffix(fmt.Sprint(err), "exit status 1") || output.String() != "denied\n" {
-		t.Errorf("got %v and %q, want the status and the output", err, output.String())
-	}
-
-	// A command that is no longer awaited goes on, and can still print.
-	dir := t.TempDir()
-	m.RestartCommand = fmt.Sprintf("cd %s; while [ -e hold ]; do sleep 0.01; done; echo started && touch done", dir)
-	if err := os.WriteFile(filepath.Join(dir, "hold"), nil, 0o600); err != nil {
+	if err := m.BeginRestart(); err != nil {
 		t.Fatal(err)
 	}
-	ctx, cancel := context.WithCancel(t.Context())
-	cancel()
-	if err := m.Restart(ctx); !errors.Is(err, context.Canceled) {
-		t.Errorf("got %v, want the wait to end", err)
+	if m.awaitRestart(); !strings.Contains(fmt.Sprint(m.restartErr), "exit status 1") || output.String() != "denied\n" {
+		t.Errorf("got %v and %q, want the status and the output", m.restartErr, output.String())
 	}
-	if err := os.Remove(filepath.Join(dir, "hold")); err != nil {
-		t.Fatal(err)
-	}
-	proctest.Eventually(t, proctest.Timeout, "the command has ended", func() bool { return exists(filepath.Join(dir, "done")) })
 }

@@ -16,6 +16,7 @@ import (
 	"nactor/internal/finding"
 	"nactor/internal/migrate/distro"
 	"nactor/internal/migrate/machine"
+	"nactor/internal/migrate/machine/launcher"
 	"nactor/internal/settings"
 )
 
@@ -38,6 +39,7 @@ func newFlaggedHome(t *testing.T, flags ...string) *flaggedHome {
 	h.java.Command.Env = []string{"DB_PASSWORD=old"}
 	h.Options = machine.Options{Home: dir, Client: &distro.Client{}, Out: io.Discard, Env: &machine.Env{
 		FindJava:      func(string) (*machine.Process, error) { return h.java, nil },
+		Launchers:     func(string, int) launcher.Survey { return launcher.Survey{} },
 		StoreWritten:  func(string) (time.Time, bool) { return time.Time{}, h.hasStore },
 		CheckSettings: func(*settings.Config) error { return nil },
 		OperatorKey:   func(*settings.Config) (auth.Secret, error) { return nil, nil },

@@ -6,6 +6,7 @@ import (
 	"errors"
 	"fmt"
 	"os"
+	"slices"
 	"strings"
 
 	"nactor/internal/migrate/distro"
@@ -41,9 +42,9 @@ func (n *localNode) prepare(ctx context.Context) error {
 	return n.CheckSettings()
 }
 
-// commandLine returns a nactor upgrade command for this home, for the operator to paste. The flag
-// is left out if its value is empty.
-func (n *localNode) commandLine(verb, flag, value string) string {
+// commandLine returns a nactor upgrade command for this home, for the operator to paste. Each flag
+// is followed by its value, and is left out if that is empty.
+func (n *localNode) commandLine(verb string, flags ...string) string {
 	binary, err := os.Executable()
 	if err != nil {
 		binary = "nactor"
@@ -52,8 +53,10 @@ func (n *localNode) commandLine(verb, flag, value string) string {
 	if n.Storage != "" {
 		args = append(args, "-p", n.Storage)
 	}
-	if value != "" {
-		args = append(args, flag, value)
+	for flag := range slices.Chunk(flags, 2) {
+		if flag[1] != "" {
+			args = append(args, flag...)
+		}
 	}
 	for i, arg := range args {
 		if strings.ContainsAny(arg, " \t'\"\\$&;|()<>*?`") {

@@ -45,10 +45,19 @@ func (r *replacement) run(ctx context.Context) (err error) {
 	if errors.As(err, new(*versionError)) {
 		return err
 	}
+	if r.JavaProc == nil {
+		err = r.explainMissingJava(err)
+	}
 	if err := cmp.Or(r.CheckJavaSettings(r.Force), err); err != nil { // the findings explain invalid settings
 		return err
 	}
 	r.releaseConfigs(ctx)
+	if r.JavaProc != nil && r.JavaProc.Command.Standalone() {
+		return errStandalone
+	}
+	if err := r.CheckLaunchers(machine.Nactor); err != nil {
+		return err
+	}
 	if r.JavaProc != nil && javahome.InRollback(r.Home) {
 		if err := r.abortRollback(ctx); err != nil {
 			return fmt.Errorf("abort the interrupted nactor upgrade return: %w", err)
@@ -59,13 +68,6 @@ func (r *replacement) run(ctx context.Context) (err error) {
 	}
 	if r.JavaProc == nil {
 		return r.replaceStopped(ctx)
-	}
-	if r.JavaProc.Unit != "" && r.RestartCommand == "" {
-		return machine.Usagef("systemd manages the Java node and would restart it: add --restart 'systemctl restart %s'", r.JavaProc.Unit)
-	}
-	if r.JavaProc.Command.Standalone() {
-		return machine.Usagef("the Java node runs standalone, so no other node could serve during the replacement: " +
-			"start Nactor next to it, start a bridge, and move the applications one by one; see docs/migration.md")
 	}
 	fmt.Fprintf(r.Out, "Replacing the Java node %s, process %d, in %s\n", r.Self, r.JavaProc.PID, r.Home)
 	err = progress.RunSteps(ctx, r.Out, []progress.Step{
@@ -80,10 +82,39 @@ func (r *replacement) run(ctx context.Context) (err error) {
 		{Name: "wait for heartbeats", Run: r.awaitHeartbeats},
 	})
 	if err != nil {
+		if r.javaStopped && !r.Launched() {
+			r.warn(r.ensureNactor())
+		}
 		r.cleanUp(context.WithoutCancel(ctx))
 		return r.printRecovery(err)
 	}
+	return r.finish(ctx)
+}
+
+var errStandalone = machine.Usagef("the Java node runs standalone, so no other node could serve during the replacement: " +
+	"start Nactor next to it, start a bridge, and move the applications one by one; see docs/migration.md")
+
+// explainMissingJava returns the likelier cause of an error in a home without a Java process.
+func (r *replacement) explainMissingJava(err error) error {
+	if r.Home == "" {
+		return err
+	}
+	if err != nil && r.NactorPID() == 0 {
+		err = fmt.Errorf("no Java node was found in %s, and %w", r.Home, err)
+	}
+	return cmp.Or(machine.CheckNoStrayJava(r.Home), err)
+}
+
+func (r *replacement) ensureNactor() error { return r.EnsureServer(machine.Nactor, r.ServerCommand()) }
+
+// finish says Done if the new server stays.
+func (r *replacement) finish(ctx context.Context) error {
+	nextBoot, err := r.Confirm(ctx, machine.Nactor)
+	if err != nil {
+		return err
+	}
 	r.printNextSteps(ctx)
+	fmt.Fprintln(r.Out, nextBoot)
 	return nil
 }
 
@@ -126,21 +157,10 @@ func (r *replacement) cleanUp(ctx context.Context) {
 }
 
 func (r *replacement) check(ctx context.Context) (string, error) {
-	if err := r.survey(ctx); err != nil {
+	if err := machine.RunChecks(ctx, r.accessChecks()); err != nil {
 		return "", err
 	}
 	members := r.members
-	if !slices.ContainsFunc(members, func(m handover.Member) bool { return m.Address == r.Self }) {
-		var list []string
-		for _, m := range members {
-			list = append(list, m.Address)
-		}
-		return "", fmt.Errorf("the cluster does not know this node as %s: set nacos.inetutils.ip-address to its address among %s",
-			r.Self, strings.Join(list, ", "))
-	}
-	if err := cmp.Or(r.checkOpen(ctx, r.Address()), r.checkAuth(ctx, r.Address())); err != nil {
-		return "", err
-	}
 	findings := handover.Preflight(ctx, r.Client, members)
 	if hasBlocker(findings) {
 		fmt.Fprintln(r.Out)
@@ -149,22 +169,8 @@ func (r *replacement) check(ctx context.Context) (string, error) {
 		}
 		return "", errors.New("first fix the problems above, as shown after the arrows")
 	}
-	nactor := r.otherNactorNodes()
-	if len(nactor) == 0 && len(r.others().Nodes) == 0 {
-		return "", errOnlyNode
-	}
-	if err := r.checkOldStore(ctx); err != nil {
+	if err := machine.RunChecks(ctx, r.successorChecks()); err != nil {
 		return "", err
-	}
-	if err := r.checkStore(ctx, nactor); err != nil {
-		return "", err
-	}
-	err := r.checkPorts(ctx)
-	if err == nil {
-		err = r.Env.CanJoin(ctx, r.Config, nactor)
-	}
-	if err != nil {
-		return "", fmt.Errorf("the new server could not run on this machine: %w", err)
 	}
 	java := len(handover.JavaNodes(members))
 	return fmt.Sprintf("%d Java nodes, %d Nactor nodes", java, len(members)-java), nil
@@ -248,6 +254,9 @@ func (r *replacement) abortRollback(ctx context.Context) error {
 
 // install installs this binary in the home. Java's files are kept.
 func (r *replacement) install(ctx context.Context) (string, error) {
+	if err := r.CarryStartupOptions(); err != nil {
+		return "", err
+	}
 	if err := r.CarrySettings(); err != nil {
 		return "", err
 	}
@@ -267,10 +276,6 @@ func (r *replacement) install(ctx context.Context) (string, error) {
 		}
 	}
 	result, err := r.Env.Install(r.Home)
-	if err == nil && r.RestartCommand != "" && !machine.StartsNactor(r.Home) {
-		err = errors.New("bin/startup.sh of the home would start Java again: " +
-			"run the nactor binary from an unpacked release archive, which includes its own scripts")
-	}
 	return result + archived, err
 }
 
@@ -382,16 +387,12 @@ func (r *replacement) start(ctx context.Context) (string, error) {
 		return fmt.Sprintf("process %d is already running", old), nil
 	}
 	if r.RestartCommand != "" {
-		err := r.Restart(ctx)
-		if errors.Is(err, machine.ErrRestartPending) { // the next step waits while the server makes progress
-			return r.RestartCommand + " is still running", nil
-		}
-		return r.RestartCommand, err
+		r.warn(r.BeginRestart())
+		return r.RestartCommand, r.ensureNactor()
 	}
 	if old != 0 {
-		if unit := machine.Unit(old); unit != "" {
-			return "", machine.Usagef("systemd manages the new server, process %d, which is not ready: add --restart 'systemctl restart %s'",
-				old, unit)
+		if err := r.CheckHasCommand(machine.Nactor); err != nil {
+			return "", fmt.Errorf("the new server, process %d, is not ready, and %w", old, err)
 		}
 		if err := r.StopNactor(ctx, old); err != nil {
 			return "", err
@@ -479,8 +480,7 @@ func (r *replacement) replaceStopped(ctx context.Context) error {
 	if err != nil {
 		return r.printRecovery(err)
 	}
-	r.printNextSteps(ctx)
-	return nil
+	return r.finish(ctx)
 }
 
 // printRecovery prints the current state and how to continue or roll back. It returns err.
@@ -491,11 +491,7 @@ func (r *replacement) printRecovery(err error) error {
 	}
 	fmt.Fprintf(r.Out, "\n%s. Fix the cause below, then run one of these:\n", state)
 	fmt.Fprintf(r.Out, "  to continue:  %s\n", r.commandLine("replace", "--restart", r.RestartCommand))
-	stop := ""
-	if r.RestartCommand != "" {
-		stop = strings.Replace(r.RestartCommand, "restart", "stop", 1)
-	}
-	fmt.Fprintf(r.Out, "  to roll back: %s\n", r.commandLine("return", "--stop", stop))
+	fmt.Fprintf(r.Out, "  to roll back: %s\n", r.commandLine("return", "--restart", r.RestartCommand))
 	return err
 }
 

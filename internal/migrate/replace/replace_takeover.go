@@ -26,6 +26,11 @@ func (r *replacement) takeOver(ctx context.Context) (result string, err error) {
 	if result, err = r.handOver(ctx); err != nil {
 		return "", err
 	}
+	if !r.Launched() {
+		if err := r.ensureNactor(); err != nil {
+			return "", err
+		}
+	}
 	return result, r.AwaitNactor(context.WithoutCancel(ctx), 10*time.Millisecond, func(ctx context.Context) error {
 		address, err := r.Env.ServerAddress(r.Config.DataDir())
 		if err == nil {

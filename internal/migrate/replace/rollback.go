@@ -44,6 +44,7 @@ func (r *rollback) run(ctx context.Context) error {
 		return err
 	}
 	r.releaseConfigs(ctx)
+	r.FindLaunchers(machine.Java)
 	if r.JavaProc != nil && !javahome.InRollback(r.Home) {
 		aborted, err := r.abortDowngrade(ctx)
 		if err != nil {
@@ -54,10 +55,8 @@ func (r *rollback) run(ctx context.Context) error {
 		}
 		r.inProgress = true
 	}
-	if pid, _, err := r.Env.RunningServer(r.Config.DataDir()); err == nil && pid != 0 && r.StopCommand == "" {
-		if unit := machine.Unit(pid); unit != "" {
-			return machine.Usagef("systemd manages this Nactor node and would restart it: add --stop 'systemctl stop %s'", unit)
-		}
+	if err := r.checkLaunchers(); err != nil {
+		return err
 	}
 	if err := r.CheckEdits(); r.inProgress { // a refusal would leave the node stopped
 		r.warn(err)
@@ -86,13 +85,13 @@ func (r *rollback) run(ctx context.Context) error {
 			return err
 		}
 		fmt.Fprintln(r.Out, "\nThe rollback of this node is incomplete. Fix the cause below, then run one of these:")
-		fmt.Fprintf(r.Out, "  to continue:        %s\n", r.commandLine("return", "--stop", r.StopCommand))
-		fmt.Fprintf(r.Out, "  to run Nactor here: %s\n", r.commandLine("replace", "", ""))
+		fmt.Fprintf(r.Out, "  to continue:        %s\n", r.commandLine("return", "--stop", r.StopCommand, "--restart", r.RestartCommand))
+		fmt.Fprintf(r.Out, "  to run Nactor here: %s\n", r.commandLine("replace", "--restart", r.RestartCommand))
 		return err
 	}
-	if machine.StartsNactor(r.Home) {
-		fmt.Fprintf(r.Out, "\nbin/startup.sh still starts Nactor, because Java's scripts were not kept: "+
-			"copy bin of the Nacos release to %s.\n", r.Home)
+	nextBoot, err := r.Confirm(ctx, machine.Java)
+	if err != nil {
+		return err
 	}
 	switch {
 	case len(r.unreachable) > 0:
@@ -104,7 +103,22 @@ func (r *rollback) run(ctx context.Context) error {
 	default:
 		fmt.Fprintln(r.Out, "\nDone. All nodes run Java.")
 	}
+	fmt.Fprintln(r.Out, nextBoot)
 	return nil
+}
+
+// checkLaunchers also requires a stop command, because no server may run while the home is prepared for Java.
+func (r *rollback) checkLaunchers() error {
+	if r.NactorPID() == 0 {
+		return nil
+	}
+	if err := r.CheckLaunchers(machine.Java); err != nil || r.Owner() == nil {
+		return err
+	}
+	if r.OwnerStopCommand() == "" {
+		return machine.Usagef("%s would restart Nactor: add --stop with the command that stops it", r.Owner().Manager)
+	}
+	return r.CheckSudo(r.OwnerStopCommand())
 }
 
 // cleanUp leaves the cluster serving after a failure. A Java node that does not serve clients yet
@@ -115,6 +129,9 @@ func (r *rollback) cleanUp(ctx context.Context) {
 	r.dropDeadNodes(ctx)
 	if java, _ := r.Env.FindJava(r.Home); java == nil {
 		r.javaServes, r.javaLeads = false, false
+		if r.pid != 0 { // after a restart, it would serve what little it has
+			r.KeepJavaStopped()
+		}
 	} else {
 		fmt.Fprintln(r.Out, "\nCleaning up. This may take a minute; do not interrupt it.")
 		if !r.javaServes && (len(r.others) > 0 || r.defaultPassword) {
@@ -200,10 +217,8 @@ func (r *rollback) removeMember(ctx context.Context, address string) error {
 
 // stopNactor stops the Nactor server and waits for it to exit.
 func (r *rollback) stopNactor(ctx context.Context) (string, error) {
-	if r.StopCommand != "" { // even if none is running: systemd may be about to restart it
-		if err := r.RunStopCommand(ctx); err != nil {
-			return "", err
-		}
+	if err := r.RunStopCommand(ctx); err != nil { // even if none is running: its manager may be about to restart it
+		return "", err
 	}
 	pid, _, err := r.Env.RunningServer(r.Config.DataDir())
 	if err != nil || pid == 0 {

@@ -74,11 +74,13 @@ func (r *rollback) startJava(ctx context.Context) (string, error) {
 		}
 		// Without file.encoding, Java would decode the restored user names with the system's
 		// charset.
-		if pid, err = r.Launch(c.With("-Dnacos.naming.data.warmup=true", "-Dfile.encoding=UTF-8", delayCleaning)); err != nil {
+		if pid, err = r.StartJavaWith(c, "-Dnacos.naming.data.warmup=true", "-Dfile.encoding=UTF-8", delayCleaning); err != nil {
+			r.KeepJavaStopped()
 			return "", errors.Join(err, javahome.RemoveSwitches(r.Home, r.Client.PausedSwitches()))
 		}
 	}
 	r.pid = pid
+	logOffset = min(logOffset, machine.OutputSize(r.Home)) // Java's startup.sh truncates it
 	wait, stopWaiting := r.WatchJavaStart(ctx)
 	var joinWG sync.WaitGroup
 	var joinErr error // why it has not joined the raft groups
@@ -190,6 +192,7 @@ func (r *rollback) abandon(ctx context.Context, pid int) error {
 		}
 	}
 	_ = r.Env.Signal(pid, syscall.SIGKILL) // it may have exited already
+	r.KeepJavaStopped()
 	r.warn(javahome.RemoveSwitches(r.Home, r.Client.PausedSwitches()))
 	return nil
 }

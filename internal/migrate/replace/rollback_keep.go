@@ -15,7 +15,7 @@ import (
 // keepJava completes a rollback around a running Java node: one that a replacement has not stopped
 // yet, or that was started by hand.
 func (r *rollback) keepJava(ctx context.Context) error {
-	r.StopCommand = "" // it would stop the Java node
+	r.StopCommand, r.RestartCommand = "", "" // they would stop the Java node
 	fmt.Fprintf(r.Out, "The Java node %s is still running and keeps its data\n", r.Self)
 	return progress.RunSteps(ctx, r.Out, []progress.Step{
 		{Name: "stop the waiting server", Run: r.stopNactor},
@@ -64,5 +64,5 @@ func (r *rollback) compareNodes(ctx context.Context) (string, error) {
 		return "warning: " + err.Error(), nil
 	}
 	return "", fmt.Errorf("%w\nRestart the Java node that lists too much, which reloads its data, "+
-		"or register the missing instances again. Then run: %s", err, r.commandLine("return", "", ""))
+		"or register the missing instances again. Then run: %s", err, r.commandLine("return"))
 }

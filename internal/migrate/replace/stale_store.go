@@ -105,7 +105,7 @@ func (n *localNode) checkOldStore(ctx context.Context) error {
 	}
 	if err := checkStale(ctx, n.Config, n.Client); err != nil {
 		return fmt.Errorf("this home has the data of an earlier Nactor node, which is still needed (%w). To go on with that data, "+
-			"stop Java and run: %s", err, n.commandLine("replace", "", ""))
+			"stop Java and run: %s", err, n.commandLine("replace"))
 	}
 	return nil
 }
@@ -136,8 +136,8 @@ func (n *localNode) abortDowngrade(ctx context.Context) (bool, error) {
 	if nactorLeads := n.rescueConfigs(ctx); !nactorLeads {
 		return false, nil
 	}
-	if unit := n.JavaProc.Unit; unit != "" {
-		return false, machine.Usagef("the Java node has not got the lead, and must start over: run systemctl stop %s, then this command again", unit)
+	if owner := n.Owner(); owner != nil && n.OwnerStopCommand() == "" {
+		return false, machine.Usagef("the Java node has not got the lead, and must start over: stop %s, then run this command again", owner.Name)
 	}
 	if err := errors.Join(n.JavaProc.Command.Save(n.Home), n.KillJava(ctx)); err != nil {
 		return false, fmt.Errorf("abort the manual downgrade: %w", err)

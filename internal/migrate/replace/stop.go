@@ -34,11 +34,12 @@ func Stop(ctx context.Context, o machine.Options) error {
 	r.ThawJava()
 	pid := r.JavaProc.PID
 	fmt.Fprintf(r.Out, "The nacosServer(%d) is running...\n", pid)
-	if unit := r.JavaProc.Unit; unit != "" {
-		fmt.Fprintf(r.Out, "systemd manages it, and may restart it: see systemctl status %s\n", unit)
+	settingsErr := r.ResolveSettings()
+	r.FindLaunchers(machine.Nactor)
+	if owner := r.Owner(); owner != nil {
+		fmt.Fprintf(r.Out, "%s manages it, and may restart it: see %s\n", owner.Manager, owner.Name)
 	}
 
-	settingsErr := r.ResolveSettings()
 	versionErr := r.checkVersion(ctx)
 	if versionErr != nil && !r.Force && !isExecStop() {
 		return fmt.Errorf("%w. The node was not stopped; to stop it anyway, add --force", versionErr)
@@ -80,6 +81,7 @@ func (r *replacement) carryBeforeStop(resolveErr error) error {
 	stopsAnyway := r.Force || isExecStop()
 	err := cmp.Or(resolveErr, r.CheckJavaSettings(stopsAnyway))
 	if err == nil {
+		r.warn(r.CarryStartupOptions()) // the operator can pass them
 		err = r.CarrySettings()
 	}
 	if err != nil && stopsAnyway {
@@ -90,7 +92,8 @@ func (r *replacement) carryBeforeStop(resolveErr error) error {
 }
 
 // isExecStop reports whether systemd runs this command, and will stop the node even if it fails.
-func isExecStop() bool { return os.Getenv("SERVICE_RESULT") != "" }
+// Before version 232, as in CentOS 7, it sets only MAINPID.
+func isExecStop() bool { return os.Getenv("SERVICE_RESULT")+os.Getenv("MAINPID") != "" }
 
 // findJavaToStop finds the home and its Java process, and checks that this user may signal it.
 func (r *replacement) findJavaToStop() (err error) {

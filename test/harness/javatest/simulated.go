@@ -7,6 +7,7 @@ import (
 	"net"
 	"os"
 	"path/filepath"
+	"strings"
 	"sync"
 	"testing"
 	"time"
@@ -104,7 +105,8 @@ func BeJava() {
 		fmt.Fprintln(os.Stderr, err)
 		os.Exit(1)
 	}
-	_ = json.NewEncoder(test).Encode(os.Args) // if the test has ended, so does the copy
+	args := append(os.Args, strings.Fields(os.Getenv("JAVA_TOOL_OPTIONS"))...)
+	_ = json.NewEncoder(test).Encode(args) // if the test has ended, so does the copy
 	_, _ = io.Copy(io.Discard, test)
 	os.Exit(0)
 }

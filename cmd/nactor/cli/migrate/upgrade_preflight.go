@@ -41,8 +41,8 @@ func upgradePreflightCommand() *cobra.Command {
 how. It reports what would not be migrated and what to do about it, and changes
 nothing. For Nacos 1.4 to 3 it also names what will stop working: selectors, the AI
 registry, regular expressions in permissions and, with --home, plugins, limit rules
-and rows of the database. With --home it also checks the settings that Java runs with,
-so run it on each machine.
+and rows of the database. With --home it also makes the checks of "nactor upgrade
+replace", such as of Java's settings and of what starts it, so run it on each machine.
 
 Exits with 1 if any finding has the level "stop", and with 0 otherwise.`,
 		Example: `  nactor upgrade preflight --server 10.0.0.1:8848 --home /opt/nacos`,
@@ -81,7 +81,7 @@ Exits with 1 if any finding has the level "stop", and with 0 otherwise.`,
 			}
 			ctx := progress.Sample(cmd.Context(), 3*time.Second, func(s progress.Status) { fmt.Fprintln(cmd.ErrOrStderr(), s) })
 			findings := slices.Concat(handover.Preflight(ctx, client, members), handover.CheckSource(ctx, client, members, local.cfg != nil),
-				local.findings, checkUnsupported(ctx, client.Catalog(server), local.properties))
+				local.findings, checkMachine(ctx, client, local), checkUnsupported(ctx, client.Catalog(server), local.properties))
 			findings = cli.NameServer(findings, api.ServerName(server+client.ContextPath))
 			if asJSON {
 				body, err := json.Marshal(findings)
@@ -104,6 +104,8 @@ Exits with 1 if any finding has the level "stop", and with 0 otherwise.`,
 
 // inspectedHome is what preflight knows of the Nacos on this machine. Without --home it is zero.
 type inspectedHome struct {
+	dir        string
+	java       *machine.Process // nil if none runs
 	properties *settings.Properties
 	cfg        *settings.Config // nil unless Java runs there, with valid settings
 	findings   []finding.Finding
@@ -121,6 +123,8 @@ func inspectHome(home string, findJava func(home string) (*machine.Process, erro
 	if err != nil && !unreadable {
 		return h, err
 	}
+	h.dir = home
+	h.java = java
 	resolved, err := machine.ResolveSettings(home, java, quorum.IsMember(homedir.DataDir(home)))
 	if err != nil {
 		return h, err

@@ -7,6 +7,7 @@ import (
 	"context"
 	"errors"
 	"fmt"
+	"io"
 	"os"
 	"os/signal"
 	"strings"
@@ -23,7 +24,10 @@ import (
 	"nactor/cmd/nactor/node"
 	"nactor/cmd/nactor/server"
 	"nactor/internal/auth"
+	"nactor/internal/finding"
+	"nactor/internal/migrate/distro"
 	"nactor/internal/migrate/machine"
+	"nactor/internal/migrate/machine/launcher"
 	"nactor/internal/migrate/replace"
 	api "nactor/internal/nacosclient"
 	"nactor/internal/nacosclient/admin"
@@ -43,7 +47,7 @@ func upgradeReplaceCommand() *cobra.Command {
 		Long: `Replaces the Java Nacos running in a home directory on this machine with Nactor, at the
 same address. All instances stay registered. Run it as the user that runs Java. The
 settings that Java has from flags, variables and other files are written to
-conf/application.properties.
+conf/application.properties. Whatever has started Java then starts Nactor.
 
 Nacos 2.x or 3.x with an external database: run it on all machines. They wait for each
 other, and switch together once you confirm, with a pause of a few seconds.
@@ -64,9 +68,9 @@ roll back.`,
 	f := c.Flags()
 	f.StringVar(&o.Home, "home", "", "home `directory` of the Java node (default: the one that contains target/nactor)")
 	f.StringVarP(&o.Storage, "storage", "p", "", "storage `type`: embedded or external (default: same as the Java node)")
-	f.StringVar(&o.RestartCommand, "restart", "", "`command` that restarts the node, if systemd manages it")
+	f.StringVar(&o.RestartCommand, "restart", "", "`command` that restarts the node, if systemd or a supervisor manages it")
 	f.BoolVar(&skipCopy, "skip-copy", false, "continue even if configs and users cannot be read from the last Java node")
-	f.BoolVar(&o.Force, "force", false, "stop the node even if the other nodes may lack some of its data,\nor a setting or feature cannot be carried over")
+	f.BoolVar(&o.Force, "force", false, "stop the node even if the other nodes may lack some of its data,\nor a setting, a feature or the way of starting cannot be carried over")
 	addYesFlag(c, &together)
 	identity.addFlag(c)
 	return c
@@ -145,20 +149,15 @@ It is safe to interrupt; run it again to resume.`,
 		Args:    cobra.NoArgs,
 		RunE: func(cmd *cobra.Command, _ []string) error {
 			return runProcedure(cmd, &identity, o, func(ctx context.Context, o machine.Options) error {
-				return byVersion(ctx, cmd, o, together, cutover.Return, func() error {
-					if o.RestartCommand != "" {
-						return exit.With(exit.Usage, errors.New("--restart is for Nacos 2.x and 3.x: to return a node of 1.x, use --stop"))
-					}
-					return replace.Rollback(ctx, o)
-				})
+				return byVersion(ctx, cmd, o, together, cutover.Return, func() error { return replace.Rollback(ctx, o) })
 			})
 		},
 	}
 	f := c.Flags()
 	f.StringVar(&o.Home, "home", "", "home `directory` of the node (default: the one that contains target/nactor)")
 	f.StringVarP(&o.Storage, "storage", "p", "", "storage `type` of the Java node: embedded or external (default: as before)")
-	f.StringVar(&o.StopCommand, "stop", "", "`command` that stops Nactor, if systemd manages it")
-	f.StringVar(&o.RestartCommand, "restart", "", "`command` that restarts the node, if systemd manages it (Nacos 2.x and 3.x)")
+	f.StringVar(&o.StopCommand, "stop", "", "`command` that stops such a node; without --restart, Java then runs outside its unit")
+	f.StringVar(&o.RestartCommand, "restart", "", "`command` that restarts the node, if systemd or a supervisor manages it")
 	addYesFlag(c, &together)
 	f.BoolVar(&o.Force, "force", false, "stop Nactor even if the other nodes may lack some of its data, or Java may not start;\n"+
 		"also discards your edits of the addresses and secrets that were carried over from Java")
@@ -192,6 +191,24 @@ func byVersion(
 	defer stop()
 	o.Decided = decided
 	return together(ctx, o)
+}
+
+// checkMachine makes the checks of nactor upgrade replace on a home.
+func checkMachine(ctx context.Context, client *distro.Client, h inspectedHome) []finding.Finding {
+	if h.dir == "" {
+		return nil
+	}
+	if h.java == nil {
+		if err := machine.CheckNoStrayJava(h.dir); err != nil {
+			return []finding.Finding{{Check: "boot", Level: finding.Blocker, Found: err.Error()}}
+		}
+		return []finding.Finding{{Check: "boot", Level: finding.Warning, Found: "no Java node runs in " + h.dir + ", so its start was not checked"}}
+	}
+	m := machine.OpenToInspect(machine.Options{Home: h.dir, Client: client, Out: io.Discard, Env: ReplaceEnv}, h.java)
+	if replace.RunsLaterNacos(ctx, m) {
+		return cutover.Preflight(ctx, m)
+	}
+	return replace.Preflight(ctx, m)
 }
 
 // runProcedure fills in the remaining options and runs a replacement or rollback.
@@ -229,6 +246,7 @@ var ReplaceEnv = &machine.Env{
 	OperatorKey: operatorKey,
 
 	CheckJava: machine.Command.CheckFiles,
+	Launchers: launcher.Inspect,
 	FindJava:  machine.FindJava,
 	Install:   machine.Install,
 	Start:     machine.Start,

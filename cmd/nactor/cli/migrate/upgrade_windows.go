@@ -6,6 +6,8 @@ import (
 
 	"github.com/spf13/cobra"
 
+	"nactor/internal/finding"
+	"nactor/internal/migrate/distro"
 	"nactor/internal/settings"
 )
 
@@ -40,6 +42,8 @@ func unsupportedCommand(use, short string) *cobra.Command {
 		RunE:               func(*cobra.Command, []string) error { return errUnsupported },
 	}
 }
+
+func checkMachine(context.Context, *distro.Client, inspectedHome) []finding.Finding { return nil }
 
 // SucceedJava does nothing, because Java nodes cannot be detected on Windows.
 func SucceedJava(context.Context, *settings.Config, func(string)) error { return nil }

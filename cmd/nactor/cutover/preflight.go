@@ -1,0 +1,67 @@
+package cutover
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"slices"
+
+	"nactor/internal/finding"
+	"nactor/internal/migrate/machine"
+	"nactor/internal/settings"
+)
+
+// Preflight makes the checks of [Replace] that concern a machine, and changes nothing.
+func Preflight(ctx context.Context, m *machine.Machine) []finding.Finding {
+	if err := CheckProcess(m.JavaProc); err != nil {
+		return []finding.Finding{{Check: "method", Level: finding.Blocker, Found: err.Error()}}
+	}
+	r := &replacement{}
+	r.Machine = m
+	return m.Preflight(ctx, slices.Insert(r.checks(), 0, machine.Check{Name: "members", Run: r.fetchMembers}))
+}
+
+// checks are the conditions of a replacement, apart from the features that Java uses.
+func (r *replacement) checks() []machine.Check {
+	return []machine.Check{
+		{Name: "method", Run: r.checkHome},
+		{Name: "version", Run: r.checkVersion},
+		{Name: "keys", Later: true, Run: func(ctx context.Context) (err error) {
+			r.tokens, err = r.findTokenKey(ctx)
+			return err
+		}},
+		{Name: "members", Run: r.checkMembers},
+		{Name: "ports", Run: r.checkGossipPort},
+		{Name: "storage", Run: func(ctx context.Context) error { return r.Env.CanJoin(ctx, r.Config, nil) }},
+	}
+}
+
+func (r *replacement) checkHome(context.Context) error {
+	switch {
+	case r.Config.Storage != settings.External:
+		return errEmbedded
+	case r.JavaProc == nil:
+		return errors.New("no other machine has switched, and Java does not run here: start it with bin/startup.sh")
+	case r.NactorPID() != 0:
+		return fmt.Errorf("a Nactor server is already waiting in this home: end process %d", r.NactorPID())
+	}
+	return nil
+}
+
+func (r *replacement) checkVersion(ctx context.Context) error {
+	java := r.localClient()
+	defer java.Close()
+	state, err := java.State(ctx)
+	if err != nil {
+		return fmt.Errorf("ask the Java node for its version: %w", err)
+	}
+	r.version = state.Version
+	return nil
+}
+
+func (r *replacement) checkGossipPort(ctx context.Context) error {
+	if !r.clustered() {
+		return nil
+	}
+	return r.CheckGossipPort(ctx)
+}

@@ -1,0 +1,71 @@
+package machine
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"time"
+)
+
+// settleTime is how long a managed server must keep its PID. A manager that takes a service for ended
+// stops it within that.
+const settleTime = 3 * time.Second
+
+// Confirm returns an error unless the new server still runs once its launcher has settled, in its own
+// unit or program if it has one. nextBoot is the line that says what will start it again.
+func (m *Machine) Confirm(ctx context.Context, s Server) (nextBoot string, err error) {
+	owner := m.Owner()
+	if owner != nil || m.RestartCommand != "" {
+		if err := m.awaitSettled(ctx, s); err != nil {
+			return "", fmt.Errorf("%s does not keep running: %w. Fix that, and start it", s, err)
+		}
+	}
+	pid := m.pid(s)
+	if pid == 0 {
+		return "", fmt.Errorf("%s has exited: see the end of %s, fix the cause, and start it", s, outputFile(m.Home))
+	}
+	now := installation{Survey: m.Env.Launchers(m.Home, pid), home: m.Home, startup: m.installation.startup}
+	nextBoot, bootErr := now.nextBoot(s)
+	if bootErr != nil {
+		return "", fmt.Errorf("%s serves, but at the next boot %w", s, bootErr)
+	}
+	nextBoot = "At the next boot, " + nextBoot + "."
+	if owner == nil || now.Owner != nil {
+		if m.restartErr != nil && m.Launched() {
+			return "", fmt.Errorf("%s serves, but was started directly: %w", s, m.restartErr)
+		}
+		return nextBoot, nil
+	}
+	move := "stop it with bin/shutdown.sh, and start it with " + owner.Manager
+	if restart := owner.Command("restart"); restart != "" {
+		move = "stop it with bin/shutdown.sh, and run " + restart
+	}
+	if m.StopCommand != "" && m.RestartCommand == "" { // the operator has asked for that
+		return fmt.Sprintf("%s Until then it runs outside %s, unless you %s.", nextBoot, owner.Name, move), nil
+	}
+	return "", errors.Join(fmt.Errorf("%s serves, but outside %s: %s", s, owner.Name, move), m.restartErr)
+}
+
+func (m *Machine) awaitSettled(ctx context.Context, s Server) error {
+	wait, cancel := context.WithTimeout(ctx, restartTimeout)
+	defer cancel()
+	first := m.pid(s)
+	pid, since := first, time.Now()
+	err := m.Poll(wait, 500*time.Millisecond, func() error {
+		owner := m.currentOwner()
+		if now := m.pid(s); now != pid || now == 0 || (owner.Starting && !m.Launched()) {
+			pid, since = now, time.Now()
+		}
+		if time.Since(since) < settleTime {
+			return fmt.Errorf("its launcher is still starting it, or restarts it; see %s", outputFile(m.Home))
+		}
+		return nil
+	})
+	switch {
+	case err != nil, pid == first:
+		return err
+	case s == Nactor:
+		return m.AwaitNactor(ctx, 100*time.Millisecond, m.CheckReady)
+	}
+	return errors.New("it was restarted after it had become ready")
+}

@@ -1,0 +1,126 @@
+package launcher
+
+import (
+	"cmp"
+	"os"
+	"os/user"
+	"path/filepath"
+	"regexp"
+	"slices"
+	"strconv"
+	"strings"
+)
+
+// unitID names a service of the system, or of this user's own systemd.
+type unitID struct {
+	name   string
+	ofUser bool
+}
+
+// Unit returns the systemd service that a process belongs to, or "". It need not be the process's own.
+func Unit(pid int) string { return system{root: "/"}.unitOf(pid).name }
+
+func (sys system) unitOf(pid int) unitID { return parseCgroups(sys.readProc(pid, "cgroup")) }
+
+func parseCgroups(cgroups string) unitID {
+	for line := range strings.Lines(cgroups) {
+		isSystemds := strings.HasPrefix(line, "0::") || strings.Contains(line, ":name=systemd:")
+		if name := filepath.Base(strings.TrimSpace(line)); isSystemds && strings.HasSuffix(name, ".service") {
+			return unitID{name, strings.Contains(line, "/user@")}
+		}
+	}
+	return unitID{}
+}
+
+// units returns the server's unit, and those whose files may concern the home.
+func (sys system) units(server *lineage) (all []*Launcher) {
+	ids := []unitID{sys.unitOf(server.server.pid)}
+	userHome, _ := os.UserHomeDir() // a service may have none
+	for _, file := range sys.glob("etc/systemd/system/*.service", "etc/systemd/system/*.wants/*.service",
+		"usr/lib/systemd/system/*nacos*.service", "run/systemd/generator.late/*.service", userHome+"/.config/systemd/user/*.service") {
+		id := unitID{filepath.Base(file), filepath.Base(filepath.Dir(file)) == "user"}
+		if !slices.Contains(ids, id) && sys.mayConcernHome(file) {
+			ids = append(ids, id)
+		}
+	}
+	for _, id := range ids {
+		if id.name != "" && !rcLocalUnit.MatchString(id.name) {
+			all = append(all, sys.unit(id, server))
+		}
+	}
+	return all
+}
+
+var (
+	// rcLocalUnit may run nothing but Nacos today, but a restart would repeat its other commands too.
+	rcLocalUnit   = regexp.MustCompile(`^(rc|after)[-.]local\.service$`)
+	execStartLine = regexp.MustCompile(`(?m)^\s*ExecStart\s*=[\s@+!:-]*(.*)`)
+	shownCommand  = regexp.MustCompile(`argv\[\]=(.*?) ; (?:ignore_errors|flags)=`)
+)
+
+func (sys system) mayConcernHome(unitFile string) bool {
+	text := readText(unitFile)
+	return sys.mentionsHome(filepath.Base(unitFile)+text) || slices.ContainsFunc(execStartLine.FindAllStringSubmatch(text, -1), func(m []string) bool {
+		return len(sys.trace(shell{file: unitFile}, m[1]).Calls) > 0
+	})
+}
+
+const unitProperties = "ExecStart,ExecStartPost,Type,PIDFile,MainPID,ActiveState,SubState,UnitFileState,WantedBy,RequiredBy," +
+	"FragmentPath,WorkingDirectory,Environment"
+
+func (sys system) unit(id unitID, server *lineage) *Launcher {
+	show := []string{"systemctl", "show", "--property=" + unitProperties, id.name}
+	control := asRoot() + "systemctl "
+	if id.ofUser {
+		show = append(show, "--user")
+		control = "systemctl --user "
+	}
+	p := map[string]string{}
+	for line := range strings.Lines(sys.output(show...)) {
+		key, value, _ := strings.Cut(strings.TrimSpace(line), "=")
+		p[key] += value // each command has a line
+	}
+	enabled := p["UnitFileState"] == "enabled" || p["WantedBy"]+p["RequiredBy"] != ""
+	l := &Launcher{
+		Name:     id.name,
+		Manager:  Systemd,
+		AtBoot:   enabled && (!id.ofUser || sys.lingers()),
+		Type:     p["Type"],
+		PIDFile:  p["PIDFile"],
+		Starting: strings.HasSuffix(p["ActiveState"], "activating") && !strings.HasPrefix(p["SubState"], "auto-restart"),
+		Running:  p["SubState"] == "running",
+		control:  control + verbPlaceholder + " " + id.name,
+	}
+	var commands []string
+	for _, m := range shownCommand.FindAllStringSubmatch(p["ExecStart"]+p["ExecStartPost"], -1) {
+		commands = append(commands, m[1])
+	}
+	sh := shell{file: cmp.Or(p["FragmentPath"], id.name), dir: strings.TrimLeft(p["WorkingDirectory"], "-!")}
+	sh.assignAll(strings.Fields(p["Environment"]))
+	l.Trace = sys.trace(sh, commands...)
+
+	mainPID, _ := strconv.Atoi(p["MainPID"])
+	endsWithServer := server.has(mainPID)
+	if endsWithServer && l.Type != "forking" {
+		server.supervised = true
+	}
+	l.owns = endsWithServer || (sys.unitOf(server.server.pid) == id && sys.isDedicated(id, l, server))
+	return l
+}
+
+// isDedicated reports whether the unit in which the server runs exists for it alone.
+func (sys system) isDedicated(id unitID, l *Launcher, server *lineage) bool {
+	if strings.HasPrefix(id.name, "nacos") || strings.HasPrefix(id.name, "nactor") {
+		return true
+	}
+	return len(l.Calls) > 0 && !slices.ContainsFunc(sys.processes(), func(p process) bool {
+		isServers := server.has(p.pid) || p.parent == server.server.pid || p.name == "nactor" || p.isAny(wrappers) || p.isAny(companions)
+		return !isServers && sys.unitOf(p.pid) == id
+	})
+}
+
+// lingers reports whether this user's systemd starts at boot, and not only at a login.
+func (sys system) lingers() bool {
+	u, err := user.Current()
+	return err == nil && len(sys.glob("var/lib/systemd/linger/"+u.Username)) > 0
+}

@@ -1,0 +1,117 @@
+package machine
+
+import (
+	"cmp"
+	"os"
+	"path/filepath"
+	"regexp"
+	"strings"
+
+	"nactor/internal/migrate/machine/launcher"
+	"nactor/internal/settings"
+	"nactor/internal/sys/files"
+)
+
+// optionsFile has the default options of Nactor's startup.sh. They are not in the script, which every
+// upgrade overwrites.
+const optionsFile = "bin/startup.options"
+
+// javaStartup reads Java's startup.sh, whether it is active or not.
+func javaStartup(home string) launcher.JavaStartup {
+	dir := "bin"
+	if StartsNactor(home) {
+		dir = javaScripts
+	}
+	return launcher.ReadJavaStartup(filepath.Join(home, dir, startupScript))
+}
+
+// startupOptions returns those with which Nactor's startup.sh behaves as Java's does.
+func (in installation) startupOptions(java Command) []string {
+	options := []string{"-m " + string(modeOf(java))}
+	if in.Foreground || in.startup.Foreground {
+		options = append(options, "-F")
+	}
+	if file := in.pidFile(); file != "" {
+		options = append(options, "-P "+file)
+	}
+	return options
+}
+
+func modeOf(java Command) settings.Mode {
+	if java.Standalone() {
+		return settings.Standalone
+	}
+	return settings.Cluster
+}
+
+// pidFile returns the file into which Java's startup.sh writes the PID, or "" if Nactor's cannot do that.
+func (in installation) pidFile() string {
+	file := in.startup.PIDFile
+	if in.startup.PIDLine != nil && in.Owner != nil {
+		file = cmp.Or(in.Owner.PIDFile, file)
+	}
+	if strings.ContainsAny(file, " \t#") {
+		return ""
+	}
+	return file
+}
+
+// CarryStartupOptions makes Nactor's startup.sh start the home as Java was started. It is idempotent.
+func (m *Machine) CarryStartupOptions() error {
+	name := filepath.Join(m.Home, optionsFile)
+	// Only the running process shows everything, so a rerun keeps what an earlier run has found.
+	if m.javaSettings == nil || (m.JavaProc == nil && exists(name)) {
+		return nil
+	}
+	java := m.javaSettings.java.Command
+	options := m.installation.startupOptions(java)
+	if m.javaSettings.unwritable != nil { // otherwise the settings file has these
+		if java.Embedded() {
+			options = append(options, "-p embedded")
+		}
+		for _, o := range [][2]string{{"-c", "nacos.member.list"}, {"-f", "nacos.functionMode"}, {"-d", "nacos.deployment.type"}} {
+			if value := java.Java().SystemProperty(o[1]); value != "" {
+				options = append(options, o[0]+" "+value)
+			}
+		}
+	}
+	if err := os.MkdirAll(filepath.Dir(name), 0o755); err != nil {
+		return err
+	}
+	text := "# Default options of startup.sh, carried over from Java. Its command line overrides them.\n" + strings.Join(options, "\n") + "\n"
+	return files.WriteAtomic(name, []byte(text), 0o644)
+}
+
+// hasStartupOption reports whether the options file has a flag, such as "-m".
+func hasStartupOption(home, flag string) bool {
+	text, _ := os.ReadFile(filepath.Join(home, optionsFile)) // most homes have none
+	return regexp.MustCompile(`(?m)^([^#\n]*[\s\x{FEFF}])?` + flag).Match(text)
+}
+
+// temporaryMark ends a line that is in Java's startup.sh for one start.
+const temporaryMark = " # nactor upgrade return removes this line\n"
+
+var temporaryLine = regexp.MustCompile(`.*` + temporaryMark)
+
+// setJavaFlags makes Java's startup.sh pass flags to the JVM, or no longer. A unit passes on neither
+// arguments nor variables of the command that starts it.
+func setJavaFlags(home string, flags []string) error {
+	name := filepath.Join(home, "bin", startupScript)
+	old, _ := os.ReadFile(name) // without the script, the launcher starts no Java
+	text := temporaryLine.ReplaceAllString(string(old), "")
+	if len(flags) > 0 && text != "" {
+		at := 0
+		if strings.HasPrefix(text, "#!") {
+			at = strings.Index(text, "\n") + 1
+		}
+		text = text[:at] + `export JAVA_TOOL_OPTIONS="${JAVA_TOOL_OPTIONS:-} ` + strings.Join(flags, " ") + `"` + temporaryMark + text[at:]
+	}
+	if text == string(old) {
+		return nil
+	}
+	info, err := os.Stat(name)
+	if err != nil {
+		return err
+	}
+	return files.WriteAtomic(name, []byte(text), info.Mode().Perm())
+}
