@@ -299,3 +299,61 @@ func TestStartsRace(t *testing.T) {
 	}
 	h.run("sh", "/", filepath.Join(h.dir, "bin", "shutdown.sh")).want(t, 0)
 }
+
+// mockServer makes the home's binary a server that logs its arguments, and is never ready.
+func (h *scriptHome) mockServer(reason string) {
+	h.t.Helper()
+	if err := os.Remove(filepath.Join(h.dir, "target", "nactor")); err != nil {
+		h.t.Fatal(err)
+	}
+	h.write("target/nactor", `#!/bin/sh
+case $1 in
+    server) shift 3; echo "$$ got $*."; while [ -e "$0.stays" ]; do sleep 0.1; done ;;
+    ready) echo "`+reason+`"; exit 1 ;;
+esac`)
+}
+
+func TestStartupOptionsFile(t *testing.T) {
+	h := newScriptHome(t)
+	h.mockServer("")
+	for _, shell := range []string{"sh", "bash"} {
+		h.write("bin/startup.options", "\uFEFF# 模式\r\n -m \"standalone\" # edited\r\n\r\n-F\t-P pid")
+		for args, want := range map[string]string{
+			"":                "-m standalone",
+			"-m cluster":      "-m cluster",
+			"-p embedded & x": "-m standalone -p embedded",
+			"-- --set a=b":    "-m standalone --set a=b",
+		} {
+			h.run(shell, h.dir, "bin/startup.sh", strings.Fields(args)...).want(t, 0)
+			if got, want := h.read("logs/start.out"), strings.TrimSpace(h.read("pid"))+" got "+want+".\n"; !strings.HasSuffix(got, want) {
+				t.Errorf("%s with %q: the log has %q, want %q at its end", shell, args, got, want)
+			}
+		}
+		for _, text := range []string{"MODE=standalone", "–m standalone", "-m", "\xff\xfe-\x00F\x00"} {
+			h.write("bin/startup.options", text)
+			h.run(shell, h.dir, "bin/startup.sh").want(t, 1, "startup.options may only have options")
+		}
+	}
+}
+
+// test/boot has the cases in which systemd responds.
+func TestStartupTimeoutUnderUnit(t *testing.T) {
+	const lacksPeers = "the store has no leader: waiting for a majority of its members"
+	for _, tt := range []struct {
+		env, reason string
+		want        int
+	}{
+		{"INVOCATION_ID=1", lacksPeers, 0},
+		{"INVOCATION_ID=1", "the disk is full", 1},
+		{"INVOCATION_ID=1 SYSTEMD_EXEC_PID=1", lacksPeers, 1},
+		{"INVOCATION_ID=1 CI=true", lacksPeers, 1},
+		{"", lacksPeers, 1},
+	} {
+		h := newScriptHome(t)
+		h.mockServer(tt.reason)
+		h.write("target/nactor.stays", "")
+		h.write("bin/systemctl", "#!/bin/sh\n")
+		args := append(strings.Fields(tt.env), "PATH="+h.dir+"/bin:"+os.Getenv("PATH"), "bin/startup.sh")
+		h.run("env", h.dir, "STARTUP_TIMEOUT=0", args...).want(t, tt.want, "after ")
+	}
+}

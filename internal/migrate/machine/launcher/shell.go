@@ -138,7 +138,7 @@ func (sh *shell) commands(text string) iter.Seq[[]string] {
 // path returns the absolute path that a word stands for, or "" if it is unknown.
 func (sh *shell) path(word string) string {
 	if path := inDir(sh.dir, word); filepath.IsAbs(path) && !strings.ContainsAny(word, "$%") {
-		return path
+		return filepath.Clean(path)
 	}
 	return ""
 }

@@ -1,0 +1,221 @@
+//go:build linux
+
+package launcher
+
+import (
+	"fmt"
+	"maps"
+	"os"
+	"path/filepath"
+	"strings"
+	"testing"
+)
+
+// files are those of a machine. In their texts, "@/" is its root. "units/NAME" is what systemctl shows.
+type files map[string]string
+
+func newSystem(t *testing.T, all ...files) system {
+	t.Helper()
+	root := t.TempDir()
+	merged := files{}
+	for _, home := range []string{"opt/nacos", "opt/second"} {
+		merged[home+"/bin/startup.sh"] = "java -Dnacos.home=$UNKNOWN -jar nacos-server.jar &"
+		merged[home+"/target/nacos-server.jar"] = ""
+		merged[home+"/conf/application.properties"] = ""
+	}
+	for _, f := range all {
+		maps.Copy(merged, f)
+	}
+	for name, text := range merged {
+		name = filepath.Join(root, name)
+		if err := os.MkdirAll(filepath.Dir(name), 0o755); err != nil {
+			t.Fatal(err)
+		}
+		if err := os.WriteFile(name, []byte(strings.ReplaceAll(text, "@/", root+"/")), 0o755); err != nil {
+			t.Fatal(err)
+		}
+	}
+	if err := os.Symlink("nacos", root+"/opt/current"); err != nil {
+		t.Fatal(err)
+	}
+	show := func(command ...string) string { return readText(root + "/units/" + command[len(command)-1]) }
+	return system{root: root, home: root + "/opt/nacos", output: show}
+}
+
+func running(pid, parent int, unit, command string, env ...string) files {
+	dir, args := fmt.Sprint("proc/", pid), strings.Fields(command)
+	return files{
+		dir + "/stat":    fmt.Sprintf("%d (%s) S %d %[1]d", pid, filepath.Base(args[0]), parent),
+		dir + "/cmdline": strings.Join(args, "\x00"),
+		dir + "/environ": strings.Join(append(env, "A=b"), "\x00"),
+		dir + "/cgroup":  "0::/system.slice/" + unit + ".service\n",
+	}
+}
+
+func unit(name, kind string, mainPID int, command string) files {
+	return files{
+		"units/" + name + ".service": fmt.Sprintf("Type=%s\nMainPID=%d\nUnitFileState=enabled\nExecStart={ argv[]=%s ; ignore_errors=no }\n", kind, mainPID, command),
+
+		"etc/systemd/system/" + name + ".service": "[Service]\nExecStart=" + command,
+	}
+}
+
+func TestInspect(t *testing.T) {
+	const server, script = 9, "@/opt/nacos/bin/startup.sh"
+	supervisord := []files{
+		running(5, 1, "supervisor", "/usr/bin/python3 /usr/bin/supervisord -n"), unit("supervisor", "simple", 5, "supervisord"),
+		{"etc/supervisord.conf": "[include]\nfiles = none/*\n  conf.d/*.ini ; all\n", "etc/conf.d/a.ini": "\uFEFF[program:registry]\r\ncommand = " + script + "\r\n"},
+	}
+	program := []string{"SUPERVISOR_GROUP_NAME=base", "SUPERVISOR_PROCESS_NAME=registry"}
+	for name, tt := range map[string]struct {
+		machine         []files
+		restart, atBoot string
+		foreground      bool
+	}{
+		"by hand": {machine: []files{running(server, 1, "ssh", "java")}},
+		"forking": {
+			[]files{running(server, 1, "registry", "java"), unit("registry", "forking", server, script)},
+			"systemctl restart registry.service", "registry.service", false,
+		},
+		"simple": {
+			[]files{running(server, 1, "registry", "java"), unit("registry", "simple", server, script)},
+			"systemctl restart registry.service", "registry.service", true,
+		},
+		"simple, but forked": {
+			[]files{running(server, 1, "registry", "java"), running(8, 1, "registry", "tail"), unit("registry", "simple", 8, "sh -c "+script+" && tail -f log")},
+			"systemctl restart registry.service", "registry.service", false,
+		},
+		"moved out of its unit by su": {
+			[]files{running(server, 8, "login", "java"), running(8, 1, "login", "su"), unit("registry", "simple", 8, "su -c "+script)},
+			"systemctl restart registry.service", "registry.service", true,
+		},
+		"a unit with other services": {
+			[]files{running(server, 1, "all", "java"), running(8, 1, "all", "redis"), unit("all", "forking", 0, "sh -c redis & "+script)},
+			"", "all.service", false,
+		},
+		"a unit that is not in use": {
+			[]files{running(server, 1, "ssh", "java"), unit("registry", "forking", 0, script)}, "", "registry.service", false,
+		},
+		"cron": {
+			[]files{running(server, 1, "cron", "java"), unit("cron", "simple", 5, "cron"), {"etc/cron.d/a": "D=@/opt/nacos\n@reboot root $D/bin/startup.sh\n"}},
+			"", "cron (/etc/cron.d/a)", false,
+		},
+		"a nightly restart": {machine: []files{{"etc/crontab": "0 3 * * * root " + script + "\n#@reboot root " + script}}},
+		"rc.local": {
+			[]files{running(server, 1, "rc-local", "java"), unit("rc-local", "forking", server, "@/etc/rc.local"), {"etc/rc.local": script}},
+			"", "/etc/rc.local", false,
+		},
+		"supervisord": {
+			append(supervisord, running(8, 5, "supervisor", "bash "+script), running(server, 8, "supervisor", "java", program...)),
+			"supervisorctl restart base:registry", "supervisord's program registry", true,
+		},
+		"lost by supervisord": {
+			append(supervisord, running(server, 1, "supervisor", "java", program...)), "", "supervisord's program registry", false,
+		},
+	} {
+		sys := newSystem(t, tt.machine...)
+		s := sys.inspect(server)
+		var restart, atBoot string
+		if s.Owner != nil {
+			restart = strings.TrimPrefix(s.Owner.Command("restart"), asRoot())
+		}
+		for _, l := range s.Launchers {
+			if l.AtBoot {
+				atBoot += strings.ReplaceAll(l.Name, sys.root, "")
+			}
+		}
+		if restart != tt.restart || atBoot != tt.atBoot || s.Foreground != tt.foreground {
+			t.Errorf("%s: got restart %q, at boot %q, foreground %t; want %q, %q, %t", name, restart, atBoot, s.Foreground, tt.restart, tt.atBoot, tt.foreground)
+		}
+	}
+}
+
+func TestParseCgroups(t *testing.T) {
+	for cgroups, want := range map[string]unitID{
+		"0::/system.slice/nacos.service\n":                                 {name: "nacos.service"},
+		"0::/apps.slice/nacos@1.service\n":                                 {name: "nacos@1.service"},
+		"1:name=systemd:/system.slice/nacos.service\n0::/\n":               {name: "nacos.service"},
+		"2:cpu:/system.slice/sshd.service\n1:name=systemd:/a.scope\n":      {},
+		"0::/user.slice/user-0.slice/session-3.scope\n":                    {},
+		"0::/user.slice/user-0.slice/user@0.service/app.slice/x.scope\n":   {},
+		"0::/user.slice/user-0.slice/user@0.service/app.slice/x.service\n": {"x.service", true},
+		"0::/\n": {},
+	} {
+		if got := parseCgroups(cgroups); got != want {
+			t.Errorf("%q belongs to %v, want %v", cgroups, got, want)
+		}
+	}
+}
+
+func TestTrace(t *testing.T) {
+	const starts, runsJar = "bin/startup.sh -m x", "the jar"
+	for script, want := range map[string]string{
+		"sh @/opt/current/bin/startup.sh -m x # at boot":                           starts,
+		"cd @/opt/nacos/bin && ./startup.sh \\\r\n -m x":                           starts,
+		"D=`cd $(dirname $0)/../opt; pwd`\n\"${D}/current/bin/startup.sh\" -m x":   starts,
+		"su - app -c 'cd @/opt/nacos; bin/startup.sh -m x'":                        starts,
+		". /etc/profile\n$NACOS_HOME/bin/startup.sh -m x":                          starts,
+		"M=x\n@/srv/inner.sh\n$0":                                                  starts,
+		"$CATALINA_HOME/bin/startup.sh":                                            "",
+		"@/opt/second/bin/startup.sh":                                              "",
+		"[ -x @/opt/nacos/bin/startup.sh ] || echo run @/opt/nacos/bin/startup.sh": "",
+
+		"nohup java -jar @/opt/nacos/target/nacos-server.jar &":                    runsJar,
+		"O=\"-Dnacos.home=@/opt/current\"\nO=\"$O -jar server.jar\"\njava $O":      runsJar,
+		"java -Dnacos.home=@/opt/second -jar @/opt/nacos/target/nacos-server.jar":  "",
+		"cp @/opt/nacos/target/nacos-server.jar /backup; java -jar nacos-demo.jar": "",
+		"pgrep -f nacos-server.jar && exit":                                        "search",
+		"ps ax | grep java | grep tomcat":                                          "",
+		"pgrep -f 'target/(nacos-server[.]jar|nactor[ ]server)'":                   "",
+
+		"@/opt/nacos/target/nactor server":  "the nactor binary",
+		"nactor server --home @/opt/second": "",
+	} {
+		sys := newSystem(t, files{"srv/run": "#!/bin/sh\n" + script, "srv/inner.sh": "@/opt/nacos/bin/startup.sh -m $M"})
+		trace := sys.trace(shell{}, sys.root+"/srv/run")
+		got := strings.Repeat("search", len(trace.Searches))
+		for _, c := range trace.Calls {
+			if got += string(c.Target); c.Target == Startup {
+				got += " " + strings.Join(c.Args, " ")
+			}
+		}
+		if got != want {
+			t.Errorf("%q: got %q, want %q", script, got, want)
+		}
+	}
+}
+
+func TestReadJavaStartup(t *testing.T) {
+	const launch = `"$JAVA" ${JAVA_OPT} nacos.nacos >>${BASE_DIR}/logs/start.out 2>&1`
+	for script, want := range map[string]string{
+		"nohup " + launch + " &":                                 "",
+		"# " + launch + "\n" + launch + " & echo started":        "",
+		"(\n" + launch + "\n) &":                                 "",
+		"if a; then\n" + launch + " &\nelse\n" + launch + "\nfi": "",
+		"exec " + launch:                                         "foreground",
+		launch + " &\ntail -f start.out":                         "foreground",
+		"export MODE=\"standalone\"\n" + launch + " &":           "standalone",
+		launch + " &\necho $! > \"$BASE_DIR/nacos.pid\"":         "/opt/nacos/nacos.pid",
+		"sudo -u nacos " + launch + " &":                         "unsupported",
+	} {
+		head := "export MODE=\"cluster\"\nexport BASE_DIR=`cd $(dirname $0)/..; pwd`\necho \"$JAVA ${JAVA_OPT}\" >start.out 2>&1 &\n"
+		sys := newSystem(t, files{"opt/nacos/bin/startup.sh": head + script})
+		s := ReadJavaStartup(sys.startup())
+		got := strings.TrimPrefix(s.PIDFile, sys.root)
+		for name, is := range map[string]bool{"foreground": s.Foreground, "standalone": s.Standalone, "unsupported": s.Unsupported != nil} {
+			if is {
+				got += name
+			}
+		}
+		if got != want {
+			t.Errorf("%q: got %q, want %q", script, got, want)
+		}
+	}
+}
+
+func TestLineHidesValues(t *testing.T) {
+	line := Line{Text: `DB_PWD=hidden java -Ddb.password.0="a hidden one" -jar a.jar --db.url[0]=hidden`}
+	if got := line.String(); strings.Contains(got, "hidden") || !strings.Contains(got, "-jar a.jar") {
+		t.Errorf("got %q, want the command without its values", got)
+	}
+}
