@@ -9,6 +9,7 @@ import (
 
 	"github.com/hashicorp/raft"
 
+	"nactor/bin"
 	"nactor/cmd/nactor/node"
 	"nactor/internal/migrate/compat"
 	"nactor/internal/migrate/copies"
@@ -124,7 +125,7 @@ func (r *replacement) findUnsupported(ctx context.Context) []compat.Finding {
 
 // prepare does the slow work. The home still starts Java afterwards.
 func (r *replacement) prepare(ctx context.Context) (string, error) {
-	unstage, err := machine.Stage(r.Home)
+	unstage, err := machine.Stage(r.Home, bin.Scripts)
 	r.unstage = unstage
 	if err != nil {
 		return "", err
@@ -195,7 +196,7 @@ func (r *replacement) stopJava(context.Context) (string, error) {
 	if err := r.plan.record(r.Home, stoppingJava); err != nil {
 		return "", err
 	}
-	installed, err := machine.Activate(r.Home)
+	installed, err := machine.Activate(r.Home, bin.Scripts)
 	if pid := r.JavaPID(); err == nil && pid != 0 {
 		r.killedAt = time.Now()
 		err = r.Kill(pid)

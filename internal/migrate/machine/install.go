@@ -5,27 +5,27 @@ import (
 	"errors"
 	"fmt"
 	"io"
+	"io/fs"
 	"os"
 	"path/filepath"
 	"slices"
 
-	"nactor/bin"
 	"nactor/internal/sys/files"
 )
 
 // Install copies the running binary into a home as target/nactor, and Nactor's scripts into bin. Java's
 // jar stays in place, and its scripts move to bin-java. It returns a summary for the operator.
-func Install(home string) (string, error) {
+func Install(home string, scripts fs.FS) (string, error) {
 	binary, err := os.Executable()
 	if err != nil {
 		return "", err
 	}
-	return install(binary, home)
+	return install(binary, home, scripts)
 }
 
 // Stage is the slow half of [Install]. The home still starts Java, and undo removes the files that
 // it did not have before.
-func Stage(home string) (undo func(), err error) {
+func Stage(home string, scripts fs.FS) (undo func(), err error) {
 	added := slices.DeleteFunc([]string{
 		filepath.Join(home, "target", "nactor"), filepath.Join(home, nactorScripts), filepath.Join(home, commandFile),
 	}, exists)
@@ -36,19 +36,19 @@ func Stage(home string) (undo func(), err error) {
 	}
 	binary, err := os.Executable()
 	if err == nil {
-		err = stage(binary, home)
+		err = stage(binary, home, scripts)
 	}
 	return undo, err
 }
 
-func install(binary, home string) (string, error) {
-	if err := stage(binary, home); err != nil {
+func install(binary, home string, scripts fs.FS) (string, error) {
+	if err := stage(binary, home, scripts); err != nil {
 		return "", err
 	}
-	return Activate(home)
+	return Activate(home, scripts)
 }
 
-func stage(binary, home string) error {
+func stage(binary, home string, scripts fs.FS) error {
 	target := filepath.Join(home, "target", "nactor")
 	if !sameFile(binary, target) {
 		if err := copyFile(binary, target); err != nil {
@@ -57,16 +57,16 @@ func stage(binary, home string) error {
 	} else if StartsNactor(home) { // the operator may have edited them
 		return nil
 	}
-	return stageScripts(home)
+	return stageScripts(home, scripts)
 }
 
-func stageScripts(home string) error {
+func stageScripts(home string, scripts fs.FS) error {
 	dir := filepath.Join(home, nactorScripts)
 	if err := os.MkdirAll(dir, 0o755); err != nil {
 		return err
 	}
 	for _, name := range swappedScripts {
-		text, err := bin.Scripts.ReadFile(name)
+		text, err := fs.ReadFile(scripts, name)
 		if staged, _ := os.ReadFile(filepath.Join(dir, name)); err == nil && !bytes.Equal(staged, text) {
 			err = files.WriteAtomic(filepath.Join(dir, name), text, 0o755)
 		}

@@ -23,7 +23,7 @@ func TestInstall(t *testing.T) {
 	embedded, _ := bin.Scripts.ReadFile(startupScript)
 	outside, inside := filepath.Join(from, "target/nactor"), filepath.Join(home, "target/nactor")
 	for _, binary := range []string{outside, outside, inside, inside} { // a second run changes nothing
-		if _, err := install(binary, home); err != nil {
+		if _, err := install(binary, home, bin.Scripts); err != nil {
 			t.Fatal(err)
 		}
 		if content, _ := os.ReadFile(script); string(content) != string(embedded) || !StartsNactor(home) {
@@ -51,7 +51,7 @@ func TestInstallOverManualUpgrade(t *testing.T) {
 			t.Fatal(err)
 		}
 	}
-	if _, err := install(from+"/target/nactor", home); err != nil {
+	if _, err := install(from+"/target/nactor", home, bin.Scripts); err != nil {
 		t.Fatal(err)
 	}
 	if err := Uninstall(home); err != nil || !StartsNactor(home) || exists(filepath.Join(home, javaScripts)) {
@@ -84,7 +84,7 @@ func checkFiles(t *testing.T, dir string, files map[string]string) {
 func TestOperatorsFilesStayInBin(t *testing.T) {
 	home := t.TempDir()
 	writeFiles(t, home, map[string]string{"bin/startup.sh": "edited", "bin/single.sh": "own", "bin-java/startup.sh": "outdated"})
-	if _, err := Activate(home); err != nil {
+	if _, err := Activate(home, bin.Scripts); err != nil {
 		t.Fatal(err)
 	}
 	checkFiles(t, home, map[string]string{"bin/single.sh": "own"})

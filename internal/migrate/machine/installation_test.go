@@ -9,6 +9,7 @@ import (
 	"strings"
 	"testing"
 
+	"nactor/bin"
 	"nactor/internal/finding"
 	"nactor/internal/migrate/machine/launcher"
 )
@@ -98,7 +99,7 @@ func TestCheckReplacedHome(t *testing.T) {
 		"no scripts":            {nil, map[string]string{"bin/startup.sh": stockStartup}, "stop .*would start Java"},
 	} {
 		home := t.TempDir()
-		if _, err := Activate(home); err != nil {
+		if _, err := Activate(home, bin.Scripts); err != nil {
 			t.Fatal(err)
 		}
 		writeFiles(t, home, tt.files)

@@ -44,9 +44,9 @@ func checkSwappable(home string) error {
 }
 
 // Activate is the other half of [Install]: it swaps the scripts. It is idempotent.
-func Activate(home string) (summary string, err error) {
+func Activate(home string, scripts fs.FS) (summary string, err error) {
 	if !StartsNactor(home) { // 0.7.0 may have staged its own, or none
-		if err := stageScripts(home); err != nil {
+		if err := stageScripts(home, scripts); err != nil {
 			return "", err
 		}
 	}

@@ -123,7 +123,8 @@ func TestRestartShowsItsOutput(t *testing.T) {
 	if err := m.BeginRestart(); err != nil {
 		t.Fatal(err)
 	}
-	if m.awaitRestart(); !strings.Contains(fmt.Sprint(m.restartErr), "exit status 1") || output.String() != "denied\n" {
+	m.awaitRestart()
+	if !strings.Contains(fmt.Sprint(m.restartErr), "exit status 1") || output.String() != "denied\n" {
 		t.Errorf("got %v and %q, want the status and the output", m.restartErr, output.String())
 	}
 }

@@ -15,6 +15,7 @@ import (
 
 	"github.com/spf13/cobra"
 
+	"nactor/bin"
 	"nactor/cluster/guard"
 	"nactor/cmd/nactor/cli"
 	"nactor/cmd/nactor/cli/data"
@@ -248,7 +249,7 @@ var ReplaceEnv = &machine.Env{
 	CheckJava: machine.Command.CheckFiles,
 	Launchers: launcher.Inspect,
 	FindJava:  machine.FindJava,
-	Install:   machine.Install,
+	Install:   func(home string) (string, error) { return machine.Install(home, bin.Scripts) },
 	Start:     machine.Start,
 	Signal:    syscall.Kill,
 

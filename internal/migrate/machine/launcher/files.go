@@ -52,7 +52,8 @@ func (sys system) scripts(files []string) (all []*Launcher) {
 		}
 		seen[file] = true
 		t := tracer{system: sys}
-		if t.follow(shell{}, file); len(t.Calls) > 0 {
+		t.follow(shell{}, file)
+		if len(t.Calls) > 0 {
 			all = append(all, &Launcher{Name: file, Trace: t.Trace})
 		}
 	}
