@@ -162,6 +162,8 @@ lacks_only_peers() {
     case $reported in
         *"waiting for a majority"* | *"waiting for other nodes"* | *"waiting for the initial sync"* | *"catching up with its leader"*) ;;
         *"the first start of a cluster requires"* | *"waiting for more nodes"* | *"already has a store: waiting"*) ;;
+        *"waiting to be added"* | *"to add this node"* | *"to announce the same initial voters") ;;
+        *"no Nacos in 1.x mode runs"* | *" the Java nodes"* | *"looking for Java nodes"*) ;;
         *) false ;;
     esac
 }

@@ -5,6 +5,8 @@ import (
 	"errors"
 	"fmt"
 	"time"
+
+	"nactor/internal/finding"
 )
 
 // settleTime is how long a managed server must keep its PID. A manager that takes a service for ended
@@ -25,9 +27,14 @@ func (m *Machine) Confirm(ctx context.Context, s Server) (nextBoot string, err e
 		return "", fmt.Errorf("%s has exited: see the end of %s, fix the cause, and start it", s, outputFile(m.Home))
 	}
 	now := installation{Survey: m.Env.Launchers(m.Home, pid), home: m.Home, startup: m.installation.startup}
-	nextBoot, bootErr := now.nextBoot(s)
-	if bootErr != nil {
-		return "", fmt.Errorf("%s serves, but at the next boot %w", s, bootErr)
+	if nextBoot, err = now.nextBoot(s); err == nil {
+		err = now.checkStartsAgain(s)
+		if err != nil && m.Force { // the operator may know better
+			nextBoot, err = err.Error(), nil
+		}
+	}
+	if err != nil {
+		return "", fmt.Errorf("%s serves, but at the next boot %w", s, err)
 	}
 	nextBoot = "At the next boot, " + nextBoot + "."
 	if owner == nil || now.Owner != nil {
@@ -46,7 +53,33 @@ func (m *Machine) Confirm(ctx context.Context, s Server) (nextBoot string, err e
 	return "", errors.Join(fmt.Errorf("%s serves, but outside %s: %s", s, owner.Name, move), m.restartErr)
 }
 
+// checkStartsAgain repeats the checks on the result, because a run without an old server skips them.
+func (in installation) checkStartsAgain(s Server) error {
+	all := in.findings(s)
+	if s == Nactor && StartsNactor(in.home) {
+		java, _ := LoadCommand(in.home) // a home may have none
+		all = in.checkReplaced(java)
+	}
+	for _, f := range all {
+		if f.Level == finding.Blocker {
+			return fmt.Errorf("the start may fail: %s; %s", f.Found, f.Advice)
+		}
+	}
+	return nil
+}
+
+// PrintNextBoot is for a Java node that a return has left running.
+func (m *Machine) PrintNextBoot() {
+	m.FindLaunchers(Java)
+	line, err := m.installation.nextBoot(Java)
+	if err != nil {
+		line = err.Error()
+	}
+	fmt.Fprintf(m.Out, "At the next boot, %s.\n", line)
+}
+
 func (m *Machine) awaitSettled(ctx context.Context, s Server) error {
+	m.awaitRestart()
 	wait, cancel := context.WithTimeout(ctx, restartTimeout)
 	defer cancel()
 	first := m.pid(s)

@@ -85,7 +85,7 @@ func Uninstall(home string) error {
 	if err := Deactivate(home); err != nil || StartsNactor(home) {
 		return err
 	}
-	return errors.Join(os.RemoveAll(filepath.Join(home, optionsFile)), setJavaFlags(home, nil))
+	return errors.Join(os.RemoveAll(filepath.Join(home, optionsFile)), SetJavaFlags(home))
 }
 
 func exists(name string) bool {

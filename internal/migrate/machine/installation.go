@@ -86,6 +86,11 @@ func (m *Machine) CheckLaunchers(next Server) error {
 		return Usagef("what starts %s on this machine would not work with %s, so nothing was changed: fix it as shown after the arrow. "+
 			"--force goes on regardless, and the next boot may then start %[1]s, or no server", next.other(), next)
 	}
+	lacksScript := next == Java && StartsNactor(m.Home) && !exists(filepath.Join(m.Home, javaScripts, startupScript))
+	if lacksScript && m.RestartCommand != "" {
+		return Usagef("a restart would start Nactor again, because Java's scripts were not kept: copy bin of the Nacos release to %s",
+			filepath.Join(m.Home, javaScripts))
+	}
 	return errors.Join(m.CheckHasCommand(next), m.CheckSudo(m.RestartCommand), checkSwappable(m.Home))
 }
 
@@ -129,7 +134,7 @@ func (m *Machine) CheckSudo(line string) error {
 	if command == nil || m.Force {
 		return nil
 	}
-	if err := exec.Command("sudo", append([]string{"-n", "-l"}, strings.Fields(command[1])...)...).Run(); err != nil {
+	if err := exec.Command("sudo", append([]string{"-k", "-n", "-l"}, strings.Fields(command[1])...)...).Run(); err != nil {
 		return Usagef("sudo does not let this user run %s (%v): add this line with visudo: %s ALL=(root) NOPASSWD: %s",
 			command[1], err, UserName(os.Geteuid()), withPath(command[1]))
 	}
@@ -147,7 +152,7 @@ func withPath(command string) string {
 // nextBoot says what will start a server then. It returns an error if that is the other one.
 func (in installation) nextBoot(s Server) (string, error) {
 	if StartsNactor(in.home) && s == Java {
-		return "", fmt.Errorf("bin/startup.sh starts Nactor, because Java's scripts were not kept: copy bin of the Nacos release to %s", in.home)
+		return "bin/startup.sh still starts Nactor, because Java's scripts were not kept: copy bin of the Nacos release to " + in.home, nil
 	}
 	atBoot := slices.DeleteFunc(slices.Clone(in.Launchers), func(l *launcher.Launcher) bool { return !l.AtBoot })
 	for _, l := range atBoot {

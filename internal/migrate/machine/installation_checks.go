@@ -39,8 +39,8 @@ func (in installation) findings(next Server) (all []finding.Finding) {
 			call := l.CallsOf(next.other().target())[0]
 			found := fmt.Sprintf("%s runs %s itself, and would start %s beside %s (%s)", l.Name, call.Target, next.other(), next, call.Line)
 			all = append(all, bootFinding(blockerIf(inUse || (byScript && isLoose)), found, in.useStartup(l, next)))
-		} else if next == Nactor {
-			all = append(all, checkCalls(l, inUse)...)
+		} else {
+			all = append(all, checkCalls(l, next, inUse)...)
 		}
 	}
 	if next == Java || in.java == nil {
@@ -117,7 +117,7 @@ func (in installation) checkOrigin() []finding.Finding {
 // checkJavaStartup reports what Java's script has done and Nactor's cannot do.
 func (in installation) checkJavaStartup() (all []finding.Finding) {
 	for _, line := range in.startup.Unsupported {
-		all = append(all, bootFinding(finding.Blocker, "Nactor's startup.sh would lack this line ("+line.String()+")",
+		all = append(all, bootFinding(finding.Blocker, "Nactor's startup.sh would neither change the user nor notify systemd ("+line.String()+")",
 			"move that out of the script: run it as the user of Nacos, and in a unit of Type=forking or Type=simple"))
 	}
 	if line := in.startup.PIDLine; line != nil && in.pidFile() == "" {
@@ -132,35 +132,42 @@ func (in installation) checkJavaStartup() (all []finding.Finding) {
 	return all
 }
 
-// checkCalls reports the lines of a launcher that work only with Java's script, or its process.
-func checkCalls(l *launcher.Launcher, inUse bool) (all []finding.Finding) {
+// checkCalls reports the lines of a launcher that work only with the other server's script, or its process.
+func checkCalls(l *launcher.Launcher, next Server, inUse bool) (all []finding.Finding) {
 	for _, call := range l.CallsOf(launcher.Startup) {
-		if option := unknownOption(call.Args); option != "" {
-			all = append(all, bootFinding(blockerIf(inUse), fmt.Sprintf("Nactor's startup.sh would reject the option %s (%s)", option, call.Line),
+		if option := rejectedOption(next, call.Args); option != "" {
+			all = append(all, bootFinding(blockerIf(inUse), fmt.Sprintf("%s's startup.sh would reject the option %s (%s)", next, option, call.Line),
 				"remove it there. If it sets something, such as the port, put that into conf/application.properties"))
 		}
+	}
+	if next == Java {
+		return all
 	}
 	// A script that only avoids a second start does no harm, because startup.sh avoids that too.
 	harmful := inUse && (l.Manager != "" || l.Stops)
 	for _, line := range l.Searches {
-		all = append(all, bootFinding(blockerIf(harmful), "this line looks for Java's process, and would not find Nactor ("+line.String()+")",
+		all = append(all, bootFinding(blockerIf(harmful), "a line looks for Java's process, and would not find Nactor ("+line.String()+")",
 			"make it find both: pgrep -f 'target/(nacos-server[.]jar|nactor[ ]server)'"))
 	}
 	return all
 }
 
-// knownOption matches an option of Nacos's startup.sh, joined with a value that Nactor's accepts.
-var knownOption = regexp.MustCompile(`^-(m(standalone|cluster)|p(embedded|external)|f(all|naming|config|microservice|ai)|d(merged|server)|[cs].*|[mpfd].*[$%].*)$`)
+// knownOption matches an option of Nactor's startup.sh, joined with a value that it accepts.
+var knownOption = regexp.MustCompile(`^-(m(standalone|cluster)|p(embedded|external)|f(all|naming|config|microservice|ai)|d(merged|server)|[csP].*|F|[mpfd].*[$%].*)$`)
 
-// unknownOption returns the first option that Nactor's startup.sh would reject, or "". Like Nacos's, it
-// ignores everything from the first operand on.
-func unknownOption(args []string) string {
-	for len(args) > 0 && len(args[0]) > 1 && args[0][0] == '-' {
+// rejectedOption returns the first option that a server's startup.sh would reject, or "". Both ignore
+// everything from the first operand on.
+func rejectedOption(s Server, args []string) string {
+	for len(args) > 0 && len(args[0]) > 1 && args[0][0] == '-' && args[0] != "--" {
 		n := 1
-		if len(args[0]) == 2 && len(args) > 1 {
+		if len(args[0]) == 2 && len(args) > 1 && args[0] != "-F" {
 			n = 2
 		}
-		if !knownOption.MatchString(strings.Join(args[:n], "")) {
+		rejected := !knownOption.MatchString(strings.Join(args[:n], ""))
+		if s == Java {
+			rejected = args[0] == "-F" || args[0] == "-P"
+		}
+		if rejected {
 			return strings.Join(args[:n], " ")
 		}
 		args = args[n:]

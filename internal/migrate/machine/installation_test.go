@@ -55,6 +55,7 @@ func TestLauncherFindings(t *testing.T) {
 	}{
 		"the usual unit":             {owned(calling(launcher.Systemd, launcher.Startup, "-m standalone -p $P . -x")), byStartup, ""},
 		"an option of its own":       {owned(calling(launcher.Systemd, launcher.Startup, "-p 3333")), byStartup, "stop .*-p 3333"},
+		"options of Nactor's script": {owned(calling(launcher.Systemd, launcher.Startup, "-F -P a -- --set a=b")), byStartup, ""},
 		"a unit runs the jar":        {owned(calling(launcher.Systemd, launcher.Jar, "")), otherwise, "stop .*Type=forking and ExecStart=/.*startup.sh -m cluster"},
 		"a program runs the jar":     {owned(calling(launcher.Supervisord, launcher.Jar, "")), otherwise, "stop .*exec.*command="},
 		"an unreadable wrapper":      {owned(calling(launcher.Systemd, "", "")), byStartup, ""},
@@ -71,7 +72,10 @@ func TestLauncherFindings(t *testing.T) {
 		checkFindings(t, name, in.findings(Nactor), tt.want)
 	}
 
-	in := installation{Survey: owned(calling(launcher.Systemd, launcher.Binary, "")), home: t.TempDir()}
+	in := installation{Survey: owned(calling(launcher.Systemd, launcher.Startup, "-F")), home: t.TempDir()}
+	checkFindings(t, "a return with an option of Nactor", in.findings(Java), "stop Java's startup.sh would reject the option -F")
+
+	in = installation{Survey: owned(calling(launcher.Systemd, launcher.Binary, "")), home: t.TempDir()}
 	checkFindings(t, "a return under a unit of Nactor", in.findings(Java), "stop .*would start Nactor beside Java")
 	if line, err := in.nextBoot(Java); err == nil {
 		t.Errorf("got %q, want an error, because the unit starts Nactor", line)
@@ -96,6 +100,7 @@ func TestCheckReplacedHome(t *testing.T) {
 		"an old script":         {nil, map[string]string{java: edited, optionsFile: "-m standalone", "bin/startup.sh": "server=nactor"}, "stop .*archive"},
 		"foreground":            {unit("simple", "-m standalone"), map[string]string{java: "exec $JAVA $JAVA_OPT"}, "stop .*echo '-F'"},
 		"a wrapper":             {nil, map[string]string{"bin-java/single.sh": "./startup.sh"}, "stop bin/single.sh is missing"},
+		"one JDK in front":      {unit("simple", "-m standalone"), map[string]string{java: "$JAVA $JAVA_OPT &\n$JAVA $JAVA_OPT"}, "stop .*echo '-F'"},
 		"no scripts":            {nil, map[string]string{"bin/startup.sh": stockStartup}, "stop .*would start Java"},
 	} {
 		home := t.TempDir()
@@ -111,7 +116,7 @@ func TestCheckReplacedHome(t *testing.T) {
 func TestJavaFlagsAreTemporary(t *testing.T) {
 	home, script := t.TempDir(), map[string]string{"bin/startup.sh": "#!/bin/sh\n" + stockStartup}
 	writeFiles(t, home, script)
-	if err := setJavaFlags(home, []string{"-Da=b"}); err != nil {
+	if err := SetJavaFlags(home, "-Da=b"); err != nil {
 		t.Fatal(err)
 	}
 	if text, _ := os.ReadFile(home + "/bin/startup.sh"); !regexp.MustCompile(`^#!/bin/sh\nexport .*-Da=b`).Match(text) {

@@ -56,19 +56,13 @@ func (in installation) checkReplaced(java Command) []finding.Finding {
 	if wasStandalone && (in.startup.Standalone || len(in.Launchers) > 0) {
 		needs("-m standalone", "would start in cluster mode")
 	}
-	// Java's script has a line for each JDK, and the operator may have edited only one.
-	isUnsupervised := in.Owner == nil && slices.ContainsFunc(in.Launchers, needsForeground)
-	if in.startup.MayBlock && isUnsupervised {
+	if in.idleLauncherNeedsForeground() {
 		needs("-F", "does not stay in the foreground, so its unit or supervisor would lose the server")
 	}
-	if file := in.pidFile(); file != "" {
+	if file := in.pidFile(); file != "" && in.startup.PIDLine != nil {
 		needs("-P "+file, "writes no PID file")
 	}
 	return all
-}
-
-func needsForeground(l *launcher.Launcher) bool {
-	return l.Manager != "" && l.Type != "forking" && l.Type != "oneshot"
 }
 
 // passes reports whether a launcher may give startup.sh a flag.

@@ -50,7 +50,7 @@ func Activate(home string, scripts fs.FS) (summary string, err error) {
 			return "", err
 		}
 	}
-	if err := swap(home, nactorScripts); err != nil {
+	if err := swap(home, nactorScripts, swappedScripts); err != nil {
 		return "", err
 	}
 	summary = "target/nactor and its scripts"
@@ -63,26 +63,26 @@ func Activate(home string, scripts fs.FS) (summary string, err error) {
 // Deactivate undoes [Activate].
 func Deactivate(home string) error {
 	restored := exists(filepath.Join(home, "bin", startupScript)) && !StartsNactor(home)
-	if restored || !exists(filepath.Join(home, javaScripts)) {
+	names := slices.Concat(displacedFiles(home), windowsScripts, swappedScripts)
+	if restored { // by hand, or a swap was interrupted
+		names = slices.DeleteFunc(names, func(name string) bool { return !isNactors(filepath.Join(home, "bin", name)) })
+	}
+	if len(names) == 0 || !exists(filepath.Join(home, javaScripts)) {
 		return nil
 	}
-	if err := swap(home, javaScripts); err != nil {
+	if err := swap(home, javaScripts, names); err != nil {
 		return err
 	}
 	_ = os.Remove(filepath.Join(home, javaScripts)) // it stays if it has other files
 	return nil
 }
 
-// swap moves the scripts of a directory into bin, and keeps those of the other server in its directory.
+// swap moves files of a directory into bin, and keeps those of the other server in its directory.
 // bin has a startup.sh at every instant, because the machine may reboot.
-func swap(home, from string) error {
+func swap(home, from string, names []string) error {
 	bin := filepath.Join(home, "bin")
 	if err := os.MkdirAll(bin, 0o755); err != nil {
 		return err
-	}
-	names := swappedScripts
-	if from == javaScripts {
-		names = slices.Concat(displacedFiles(home), windowsScripts, names)
 	}
 	for _, name := range names {
 		next, active := filepath.Join(home, from, name), filepath.Join(bin, name)

@@ -36,6 +36,9 @@ func Start(home string, c Command) (pid int, exited <-chan error, err error) {
 func (m *Machine) Launch(server Command) (pid int, err error) {
 	pid, m.exited, err = m.Env.Start(m.Home, server)
 	m.exitErr = nil
+	if file := m.installation.startup.PIDFile; file != "" && err == nil {
+		_ = os.WriteFile(file, fmt.Appendln(nil, pid), 0o644) // as startup.sh does, which ignores a failure too
+	}
 	return pid, err
 }
 

@@ -5,6 +5,7 @@ import (
 	"os"
 	"path/filepath"
 	"regexp"
+	"slices"
 	"strings"
 
 	"nactor/internal/migrate/machine/launcher"
@@ -28,13 +29,21 @@ func javaStartup(home string) launcher.JavaStartup {
 // startupOptions returns those with which Nactor's startup.sh behaves as Java's does.
 func (in installation) startupOptions(java Command) []string {
 	options := []string{"-m " + string(modeOf(java))}
-	if in.Foreground || in.startup.Foreground {
+	if in.Foreground || in.startup.Foreground || in.idleLauncherNeedsForeground() {
 		options = append(options, "-F")
 	}
 	if file := in.pidFile(); file != "" {
 		options = append(options, "-P "+file)
 	}
 	return options
+}
+
+// idleLauncherNeedsForeground decides for a server that runs outside its unit, and so shows nothing. Java's
+// script has a line for each JDK, and the operator may have edited only one.
+func (in installation) idleLauncherNeedsForeground() bool {
+	return in.Owner == nil && in.startup.MayBlock && slices.ContainsFunc(in.Launchers, func(l *launcher.Launcher) bool {
+		return l.Manager != "" && l.Type != "forking" && l.Type != "oneshot"
+	})
 }
 
 func modeOf(java Command) settings.Mode {
@@ -44,10 +53,10 @@ func modeOf(java Command) settings.Mode {
 	return settings.Cluster
 }
 
-// pidFile returns the file into which Java's startup.sh writes the PID, or "" if Nactor's cannot do that.
+// pidFile returns the PID file of Java's unit or script, or "" if Nactor's script cannot write it.
 func (in installation) pidFile() string {
 	file := in.startup.PIDFile
-	if in.startup.PIDLine != nil && in.Owner != nil {
+	if in.Owner != nil {
 		file = cmp.Or(in.Owner.PIDFile, file)
 	}
 	if strings.ContainsAny(file, " \t#") {
@@ -88,14 +97,14 @@ func hasStartupOption(home, flag string) bool {
 	return regexp.MustCompile(`(?m)^([^#\n]*[\s\x{FEFF}])?` + flag).Match(text)
 }
 
-// temporaryMark ends a line that is in Java's startup.sh for one start.
+// temporaryMark ends a line that is in Java's startup.sh during a return.
 const temporaryMark = " # nactor upgrade return removes this line\n"
 
 var temporaryLine = regexp.MustCompile(`.*` + temporaryMark)
 
-// setJavaFlags makes Java's startup.sh pass flags to the JVM, or no longer. A unit passes on neither
+// SetJavaFlags makes Java's startup.sh pass flags to the JVM, or no longer. A unit passes on neither
 // arguments nor variables of the command that starts it.
-func setJavaFlags(home string, flags []string) error {
+func SetJavaFlags(home string, flags ...string) error {
 	name := filepath.Join(home, "bin", startupScript)
 	old, _ := os.ReadFile(name) // without the script, the launcher starts no Java
 	text := temporaryLine.ReplaceAllString(string(old), "")

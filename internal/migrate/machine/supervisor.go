@@ -63,25 +63,33 @@ func (m *Machine) StartServer(s Server, direct Command) error {
 			m.awaitProcess(s)
 		}
 		if m.pid(s) == 0 {
-			_, m.restarting, m.restartErr = m.Env.Start(m.Home, Command{Args: []string{"sh", "-c", m.RestartCommand}})
+			m.beginDetachedRestart()
 		}
 	}
 	return m.EnsureServer(s, direct)
 }
 
-// StartJavaWith is [Machine.StartServer] with additional flags for this one start.
+// StartJavaWith starts Java with additional flags, once its unit or program is stopped. Restarts have them
+// too, until [SetJavaFlags] removes them. It does not wait for the restart command, which may wait for Java.
 func (m *Machine) StartJavaWith(java Command, flags ...string) (pid int, err error) {
-	if m.RestartCommand == "" {
+	if m.RestartCommand == "" || StartsNactor(m.Home) {
 		return m.Launch(java.With(flags...))
 	}
-	if err := setJavaFlags(m.Home, flags); err != nil {
+	if err := SetJavaFlags(m.Home, flags...); err != nil {
 		return 0, err
 	}
-	err = errors.Join(m.StartServer(Java, java.With(flags...)), setJavaFlags(m.Home, nil))
+	m.beginDetachedRestart()
+	if !m.awaitProcess(Java) {
+		err = m.EnsureServer(Java, java.With(flags...))
+	}
 	if pid = m.JavaPID(); pid == 0 {
 		return 0, cmp.Or(err, fmt.Errorf("the Java node has exited: see %s", outputFile(m.Home)))
 	}
 	return pid, err
+}
+
+func (m *Machine) beginDetachedRestart() {
+	_, m.restarting, m.restartErr = m.Env.Start(m.Home, Command{Args: []string{"sh", "-c", m.RestartCommand}})
 }
 
 // EnsureServer starts a server directly unless it runs, or the restart command brings it, because no
@@ -220,4 +228,11 @@ func (m *Machine) RestartJava(ctx context.Context) (stops bool, err error) {
 		return false, m.restartErr
 	}
 	return true, err
+}
+
+// JavaOutlivesRestart waits for the restart command, and reports whether it has left the Java node alone,
+// as after an interrupt at its password prompt.
+func (m *Machine) JavaOutlivesRestart() bool {
+	m.awaitRestart()
+	return !m.currentOwner().Starting && m.JavaPID() == m.JavaProc.PID
 }

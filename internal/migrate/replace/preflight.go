@@ -38,6 +38,14 @@ func (r *replacement) successorChecks() []machine.Check {
 		}
 		return nil
 	}
+	withNactorNodes := func(check func(context.Context, []string) error) func(context.Context) error {
+		return func(ctx context.Context) error {
+			if nodes := r.otherNactorNodes(); len(nodes) > 0 && !r.AssumesKeys() {
+				return check(ctx, nodes)
+			}
+			return nil
+		}
+	}
 	return []machine.Check{
 		{Name: "members", Run: func(context.Context) error {
 			if r.members != nil && len(r.otherNactorNodes())+len(r.others().Nodes) == 0 {
@@ -48,16 +56,10 @@ func (r *replacement) successorChecks() []machine.Check {
 		{Name: "data", Run: r.checkOldStore},
 		{Name: "ports", Run: func(ctx context.Context) error { return cannotRun(r.checkPorts(ctx)) }},
 		{Name: "storage", Run: func(ctx context.Context) error { return cannotRun(r.Env.CanJoin(ctx, r.Config, nil)) }},
-		{Name: "Nactor nodes", Later: true, Run: func(ctx context.Context) error {
-			nactor := r.otherNactorNodes()
-			if len(nactor) == 0 || r.AssumesKeys() {
-				return nil
-			}
-			if err := r.checkStore(ctx, nactor); err != nil {
-				return err
-			}
-			return cannotRun(r.Env.CanJoin(ctx, r.Config, nactor))
-		}},
+		{Name: "Nactor nodes", Run: withNactorNodes(r.checkStore)},
+		{Name: "Nactor nodes", Later: true, Run: withNactorNodes(func(ctx context.Context, nodes []string) error {
+			return cannotRun(r.Env.CanJoin(ctx, r.Config, nodes)) // the guide opens their ports later
+		})},
 	}
 }
 

@@ -82,6 +82,9 @@ func (r *replacement) run(ctx context.Context) (err error) {
 		{Name: "wait for heartbeats", Run: r.awaitHeartbeats},
 	})
 	if err != nil {
+		if errors.Is(err, errRestartFailed) && r.JavaOutlivesRestart() {
+			r.javaStopped = false
+		}
 		if r.javaStopped && !r.Launched() {
 			r.warn(r.ensureNactor())
 		}

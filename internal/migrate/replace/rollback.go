@@ -76,6 +76,7 @@ func (r *rollback) run(ctx context.Context) error {
 	r.printDiscarded(ctx)
 	if err == nil {
 		r.warn(javahome.EnableDefaultAdmin(r.Home))
+		r.warn(machine.SetJavaFlags(r.Home))
 		err = javahome.EndRollback(r.Home)
 	}
 	if err != nil {

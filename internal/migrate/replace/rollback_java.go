@@ -46,10 +46,10 @@ func (r *rollback) startJava(ctx context.Context) (string, error) {
 		if err != nil {
 			return "", err
 		}
-		if err := machine.Uninstall(r.Home); err != nil {
+		if err := r.prepareHome(ctx); err != nil {
 			return "", err
 		}
-		if err := r.prepareHome(ctx); err != nil {
+		if err := machine.Uninstall(r.Home); err != nil { // only now, because a reboot would start Java on its old data
 			return "", err
 		}
 		var members []string

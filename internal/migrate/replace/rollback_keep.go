@@ -17,7 +17,7 @@ import (
 func (r *rollback) keepJava(ctx context.Context) error {
 	r.StopCommand, r.RestartCommand = "", "" // they would stop the Java node
 	fmt.Fprintf(r.Out, "The Java node %s is still running and keeps its data\n", r.Self)
-	return progress.RunSteps(ctx, r.Out, []progress.Step{
+	err := progress.RunSteps(ctx, r.Out, []progress.Step{
 		{Name: "stop the waiting server", Run: r.stopNactor},
 		{Name: "rejoin the raft groups", Run: func(ctx context.Context) (string, error) {
 			if err := r.survey(ctx); err != nil {
@@ -45,6 +45,10 @@ func (r *rollback) keepJava(ctx context.Context) error {
 			return "bin" + archived, errors.Join(err, machine.Uninstall(r.Home))
 		}},
 	})
+	if err == nil {
+		r.PrintNextBoot()
+	}
+	return err
 }
 
 // compareNodes waits until all nodes that respond list the same instances, and repairs the Java nodes.

@@ -72,6 +72,7 @@ func (sys system) cronJobs() (all []*Launcher) {
 	read := func(name, table string) {
 		sh := shell{file: name}
 		for line := range strings.Lines(table) {
+			sh.line++
 			job := cronJob.FindStringSubmatch(line)
 			if job == nil {
 				sh.assignAll([]string{strings.TrimSpace(line)})

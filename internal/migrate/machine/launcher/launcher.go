@@ -67,13 +67,19 @@ func (s Survey) Find(name string) *Launcher {
 
 // Inspect surveys this machine. pid is the server that runs in the home, or 0.
 func Inspect(home string, pid int) Survey {
-	return system{root: "/", home: home, output: output}.inspect(pid)
+	sys := system{root: "/", home: home, output: output}
+	// Root may run a preflight check, but a replacement runs as the server's user.
+	if status := sys.readProc(pid, "status"); os.Geteuid() != 0 || (status != "" && !strings.Contains(status, rootUID)) {
+		sys.sudo = "sudo -n "
+	}
+	return sys.inspect(pid)
 }
 
 // system is a machine with a home.
 type system struct {
 	root   string // of /proc, /etc and the like
 	home   string
+	sudo   string                         // the prefix of a command that needs root
 	output func(command ...string) string // "" if it fails
 }
 
@@ -85,6 +91,9 @@ func (sys system) inspect(pid int) (s Survey) {
 			s.Owner = l
 			s.Launchers = slices.Insert(s.Launchers, 0, l)
 		} else if len(l.Calls) > 0 {
+			s.Launchers = append(s.Launchers, l)
+		} else if l.Manager == "" && l.Stops && len(l.Searches) > 0 { // a watchdog that restarts a unit
+			l.AtBoot = false
 			s.Launchers = append(s.Launchers, l)
 		}
 	}
@@ -109,12 +118,4 @@ func output(command ...string) string {
 	cmd.WaitDelay = time.Second
 	out, _ := cmd.Output() // the machine may lack the program
 	return string(out)
-}
-
-// asRoot returns the prefix of a command that needs root.
-func asRoot() string {
-	if os.Geteuid() == 0 {
-		return ""
-	}
-	return "sudo -n "
 }

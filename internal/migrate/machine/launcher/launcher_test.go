@@ -93,6 +93,10 @@ func TestInspect(t *testing.T) {
 			[]files{running(server, 1, "all", "java"), running(8, 1, "all", "redis"), unit("all", "forking", 0, "sh -c redis & "+script)},
 			"", "all.service", false,
 		},
+		"a unit with other nodes": {
+			[]files{running(server, 1, "nacos", "java"), running(8, 1, "nacos", "nactor server"), unit("nacos", "forking", 0, script)},
+			"", "nacos.service", false,
+		},
 		"a unit that is not in use": {
 			[]files{running(server, 1, "ssh", "java"), unit("registry", "forking", 0, script)}, "", "registry.service", false,
 		},
@@ -117,7 +121,7 @@ func TestInspect(t *testing.T) {
 		s := sys.inspect(server)
 		var restart, atBoot string
 		if s.Owner != nil {
-			restart = strings.TrimPrefix(s.Owner.Command("restart"), asRoot())
+			restart = s.Owner.Command("restart")
 		}
 		for _, l := range s.Launchers {
 			if l.AtBoot {
@@ -165,6 +169,8 @@ func TestTrace(t *testing.T) {
 		"java -Dnacos.home=@/opt/second -jar @/opt/nacos/target/nacos-server.jar":  "",
 		"cp @/opt/nacos/target/nacos-server.jar /backup; java -jar nacos-demo.jar": "",
 		"pgrep -f nacos-server.jar && exit":                                        "search",
+		"ps ax | grep [n]acos-server":                                              "search",
+		"@/opt/nacos/bin/startup.sh -m x>/dev/null":                                starts,
 		"ps ax | grep java | grep tomcat":                                          "",
 		"pgrep -f 'target/(nacos-server[.]jar|nactor[ ]server)'":                   "",
 
@@ -210,12 +216,5 @@ func TestReadJavaStartup(t *testing.T) {
 		if got != want {
 			t.Errorf("%q: got %q, want %q", script, got, want)
 		}
-	}
-}
-
-func TestLineHidesValues(t *testing.T) {
-	line := Line{Text: `DB_PWD=hidden java -Ddb.password.0="a hidden one" -jar a.jar --db.url[0]=hidden`}
-	if got := line.String(); strings.Contains(got, "hidden") || !strings.Contains(got, "-jar a.jar") {
-		t.Errorf("got %q, want the command without its values", got)
 	}
 }

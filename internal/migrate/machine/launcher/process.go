@@ -15,6 +15,9 @@ type process struct {
 	args               []string
 }
 
+// rootUID is in the status of a process that runs as root.
+const rootUID = "\nUid:\t0\t"
+
 func (sys system) procFile(pid int, name string) string {
 	return filepath.Join(sys.root, "proc", strconv.Itoa(pid), name)
 }

@@ -54,7 +54,7 @@ func (sys system) trace(sh shell, commands ...string) Trace {
 	t := tracer{system: sys}
 	for _, command := range commands {
 		if command != "" {
-			line := Line{File: sh.file, Text: command}
+			line := Line{File: sh.file, Number: sh.line, Text: command}
 			t.Commands = append(t.Commands, line)
 			t.read(&sh, line)
 		}
@@ -90,13 +90,15 @@ var (
 	shebang = regexp.MustCompile(`^#!.*sh\b`)
 	// notACall matches the programs that take a script or a jar as data.
 	notACall    = regexp.MustCompile(`^(\[\[?|test|echo|printf|logger|[ep]?grep|pkill|sed|awk|cat|ls|cp|mv|rm|ln|tar|rsync|chmod|chown)$`)
-	stopCommand = regexp.MustCompile(`shutdown\.sh|\b(kill|pkill|killall)\b`)
+	stopCommand = regexp.MustCompile(`shutdown\.sh|\b(kill|pkill|killall|restart|stop)\b`)
+	// bracketedLetter matches the trick with which grep avoids finding itself.
+	bracketedLetter = regexp.MustCompile(`\[(.)]`)
 	// searchForJava matches a search of the process table for something that only Java's command line has.
 	searchForJava = regexp.MustCompile(`\bjps\b|\b(ps|pgrep|pkill|pidof|killall)\b.*(nacos\\?\.(nacos|home)|nacos-server|\bjava\b)`)
 )
 
 func (t *tracer) read(sh *shell, line Line) {
-	text := sh.expand(line.Text)
+	text := bracketedLetter.ReplaceAllString(sh.expand(line.Text), "$1")
 	if searchForJava.MatchString(text) && t.mentionsHome(sh.file+text) && !strings.Contains(text, "nactor") {
 		t.Searches = append(t.Searches, line)
 	}
@@ -133,7 +135,6 @@ func (t *tracer) target(sh *shell, words []string, i int) Target {
 		}
 		return t.mentionsHome(sh.file + " " + strings.Join(words, " "))
 	}
-	const homeFlag = "-Dnacos.home="
 	namesHome := slices.ContainsFunc(words, func(w string) bool { return strings.HasPrefix(w, homeFlag) })
 	switch {
 	case sameFile(sh.path(word), t.startup()), filepath.Base(word) == startupName && is(word, t.startup()):
@@ -153,6 +154,8 @@ func (t *tracer) target(sh *shell, words []string, i int) Target {
 	}
 	return ""
 }
+
+const homeFlag = "-Dnacos.home="
 
 var homeOption = regexp.MustCompile(`--home[= ](\S+)`)
 

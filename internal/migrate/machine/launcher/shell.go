@@ -13,20 +13,16 @@ import (
 // Line is a line of a script, or the command of a unit, program or job.
 type Line struct {
 	File   string
-	Number int // 0 for a command
+	Number int // 0 for the command of a unit or program
 	Text   string
 }
 
-// propertyValue matches the values of Java's properties, and of variables that may hold a secret.
-var propertyValue = regexp.MustCompile(`((?:-D|--)[\w.\[\]-]+=|(?i:pass|pwd|secret|token|key)[\w.]*=)("[^"]*"|'[^']*'|\S+)`)
-
-// String shows no value of a setting.
+// String says where the line is. Its text may have a password.
 func (l Line) String() string {
-	text := propertyValue.ReplaceAllString(l.Text, "$1…")
 	if l.Number == 0 {
-		return fmt.Sprintf("%s: %s", l.File, text)
+		return "in " + l.File
 	}
-	return fmt.Sprintf("%s, line %d: %s", l.File, l.Number, text)
+	return fmt.Sprintf("line %d of %s", l.Number, l.File)
 }
 
 var shellComment = regexp.MustCompile(`(^|\s)#.*`)
@@ -54,6 +50,7 @@ func lines(file, text string) iter.Seq[Line] {
 // What it cannot resolve keeps its "$".
 type shell struct {
 	file string
+	line int    // of a job in its crontab
 	dir  string // "" if unknown
 	vars map[string]string
 }
@@ -64,7 +61,7 @@ var (
 	backquotes = regexp.MustCompile("`([^`]*)`")
 	// pathCommand matches the substitutions with which scripts find their own directory.
 	pathCommand = regexp.MustCompile(`\$\(\s*(dirname|cd|readlink|realpath)\s+(?:-\S*\s+)*([^\s$();&]+)[^()]*\)`)
-	separator   = regexp.MustCompile(`[;|&()]+`)
+	separator   = regexp.MustCompile(`[;|&()]+|[<>]+\s*[^\s;|&]*`)
 	unquote     = strings.NewReplacer(`"`, "", "'", "")
 )
 

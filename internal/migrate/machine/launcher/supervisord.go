@@ -45,8 +45,8 @@ func (sys system) programsOf(daemon process, server *lineage, processes []proces
 	if config != standard {
 		control += "-c " + config + " "
 	}
-	if sys.readProc(daemon.pid, "environ") == "" { // it runs as another user
-		control = asRoot() + control
+	if strings.Contains(sys.readProc(daemon.pid, "status"), rootUID) {
+		control = sys.sudo + control
 	}
 	sections := readPrograms(config)
 	waits := server.parent.pid == daemon.pid

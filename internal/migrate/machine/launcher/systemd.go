@@ -70,7 +70,7 @@ const unitProperties = "ExecStart,ExecStartPost,Type,PIDFile,MainPID,ActiveState
 
 func (sys system) unit(id unitID, server *lineage) *Launcher {
 	show := []string{"systemctl", "show", "--property=" + unitProperties, id.name}
-	control := asRoot() + "systemctl "
+	control := sys.sudo + "systemctl "
 	if id.ofUser {
 		show = append(show, "--user")
 		control = "systemctl --user "
@@ -110,13 +110,19 @@ func (sys system) unit(id unitID, server *lineage) *Launcher {
 
 // isDedicated reports whether the unit in which the server runs exists for it alone.
 func (sys system) isDedicated(id unitID, l *Launcher, server *lineage) bool {
-	if strings.HasPrefix(id.name, "nacos") || strings.HasPrefix(id.name, "nactor") {
-		return true
+	named := strings.HasPrefix(id.name, "nacos") || strings.HasPrefix(id.name, "nactor")
+	isOtherService := func(p process) bool {
+		switch {
+		case server.has(p.pid), p.parent == server.server.pid, sys.unitOf(p.pid) != id:
+			return false
+		case p.name == "nactor":
+			return slices.Contains(p.args, "server")
+		case named: // anything but another node is its sidecar
+			return slices.ContainsFunc(p.args, func(arg string) bool { return strings.HasPrefix(arg, homeFlag) })
+		}
+		return !p.isAny(wrappers) && !p.isAny(companions)
 	}
-	return len(l.Calls) > 0 && !slices.ContainsFunc(sys.processes(), func(p process) bool {
-		isServers := server.has(p.pid) || p.parent == server.server.pid || p.name == "nactor" || p.isAny(wrappers) || p.isAny(companions)
-		return !isServers && sys.unitOf(p.pid) == id
-	})
+	return (named || len(l.Calls) > 0) && !slices.ContainsFunc(sys.processes(), isOtherService)
 }
 
 // lingers reports whether this user's systemd starts at boot, and not only at a login.
