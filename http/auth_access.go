@@ -71,7 +71,24 @@ var (
 // authRequired reports whether authentication is on for the request's API.
 func (r *request) authRequired() bool {
 	c := &r.s.cfg
-	return c.Access.Required() || r.api.group == adminGroup && c.AdminAPIAuth || r.api.group == consoleGroup && c.ConsoleAPIAuth
+	switch {
+	case c.Access.Required():
+		return true
+	case r.api.group == adminGroup:
+		return c.AdminAPIAuth
+	case r.api.group == consoleGroup:
+		return c.ConsoleAPIAuth
+	}
+	return c.Access.ProtectsManagement() && r.manages()
+}
+
+// manages reports whether a request is an operator's rather than an application's. The console uses
+// routes of applications too, and its users' permissions must apply there.
+func (r *request) manages() bool {
+	c := &r.s.cfg
+	exempt := (c.OpenSDKAdmin && r.op.is(sdkAdmin)) || (c.OpenSDKConsole && r.op.is(sdkConsole))
+	forApplications := r.op.is(clientAPI) || (exempt && !r.sinceV2())
+	return !forApplications || r.fromConsole()
 }
 
 func (r *request) authorize() error {

@@ -23,6 +23,8 @@ func (r *request) explainDenial(err error) string {
 	text = asSentence(text)
 	switch {
 	case !r.authRequired():
+	case r.s.cfg.Access.ProtectsManagement():
+		return text + " This API needs a login because nactor.auth.protect-management is true."
 	case r.api.group == adminGroup:
 		text += " This API needs a login because nacos.core.auth.admin.enabled is true."
 	default:

@@ -22,9 +22,9 @@ import (
 const configsPath = "/v1/cs/configs"
 
 var (
-	opGetConfig     = op(configArea, configRead, (*request).getConfig).with(critical)
-	opPublishConfig = op(configArea, configWrite, (*request).publishConfig).with(contentBody)
-	opRemoveConfig  = op(configArea, configWrite, (*request).removeConfig)
+	opGetConfig     = op(configArea, configRead, (*request).getConfig).with(critical | clientAPI)
+	opPublishConfig = op(configArea, configWrite, (*request).publishConfig).with(contentBody | clientAPI)
+	opRemoveConfig  = op(configArea, configWrite, (*request).removeConfig).with(clientAPI)
 )
 
 func configRows() []row {

@@ -25,7 +25,7 @@ var (
 
 func listenerRows() []row {
 	return []row{
-		{post, listenerPath, op(configArea, configRead, (*request).listenToConfigs).onConfigs((*request).probedConfigs)},
+		{post, listenerPath, op(configArea, configRead, (*request).listenToConfigs).with(clientAPI).onConfigs((*request).probedConfigs)},
 		{get, listenerPath, opConfigListeners},
 		{get, "/v1/cs/listener", opListenedConfigs},
 	}

@@ -19,7 +19,7 @@ import (
 
 var (
 	opShowConfig    = op(configArea, configRead, (*request).showConfig)
-	opSearchConfigs = op(configArea, configRead, (*request).searchConfigs).with(filtered | configSearch).onConfigs((*request).searchedConfigs)
+	opSearchConfigs = op(configArea, configRead, (*request).searchConfigs).with(filtered | configSearch | sdkConsole).onConfigs((*request).searchedConfigs)
 	opShowBeta      = op(configArea, configRead, (*request).showBeta)
 	opRemoveConfigs = op(configArea, configWrite, (*request).removeConfigs).onConfigs((*request).selectedConfigs)
 	opStopBeta      = op(configArea, configWrite, (*request).stopBeta)

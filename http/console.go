@@ -95,10 +95,11 @@ func (r *request) serverState() error {
 	// Later Nacos consoles check whether login is required and whether the first user has yet to be
 	// created.
 	control := r.s.cfg.Access
-	b = fmt.Appendf(b, `,"auth_enabled":"%t","auth_admin_request":"%t"`, control.Required(), control.Required() && !control.Accounts().HasAdmin())
+	login := control.ProtectsManagement()
+	b = fmt.Appendf(b, `,"auth_enabled":"%t","auth_admin_request":"%t"`, control.Required(), login && !control.Accounts().HasAdmin())
 	if !r.emulates142() {
 		b = fmt.Appendf(b, `,"startup_mode":"%s","server_port":"%d","auth_system_type":"%s","login_page_enabled":"%t","console_ui_enabled":"%t","maxContent":"%d"`,
-			mode, r.s.cfg.Members.Self().Port, control.SystemType(), control.Required(), !r.s.cfg.NoConsole, r.s.cfg.Limits.Content)
+			mode, r.s.cfg.Members.Self().Port, control.SystemType(), login, !r.s.cfg.NoConsole, r.s.cfg.Limits.Content)
 	}
 	if r.s.cfg.JavaNodes != nil && r.s.cfg.ContextPath != contextPath { // where commands find the Java nodes
 		b = wire.AppendString(append(b, `,"context_path":`...), r.s.cfg.ContextPath)
@@ -112,7 +113,10 @@ func (r *request) serverState() error {
 		}
 		b = fmt.Appendf(b, `,"token_valid":"%t","default_password":%q,"default_token_key":%q`, err == nil, password, key)
 		b = appendOverloads(b, r.s.cfg.Admission.Status().Episodes, trusted)
-		if trusted || !control.Required() {
+		if !login && (r.s.cfg.AdminAPIAuth || r.s.cfg.ConsoleAPIAuth) {
+			b = append(b, `,"only_v3_protected":"true"`...)
+		}
+		if trusted || !login {
 			b = appendWebhookWarnings(b, r.s.cfg.Webhooks.Warnings())
 		}
 		if unsupported && r.s.cfg.Unsupported != nil && (trusted || r.isAdmin()) {

@@ -10,7 +10,7 @@ import (
 	"nactor/internal/naming/wire"
 )
 
-var opBeat = op(namingArea, clientWrite, (*request).beat).with(heartbeat | critical | servedIsolated)
+var opBeat = op(namingArea, clientWrite, (*request).beat).with(heartbeat | critical | servedIsolated | clientAPI)
 
 func beatRows() []row {
 	return []row{

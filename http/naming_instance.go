@@ -10,11 +10,11 @@ import (
 )
 
 var (
-	opRegisterInstance   = op(namingArea, clientWrite, (*request).registerInstance).with(registration)
-	opDeregisterInstance = op(namingArea, clientWrite, (*request).deregisterInstance).with(registration | critical)
-	opUpdateInstance     = op(namingArea, clientWrite, (*request).updateInstance)
+	opRegisterInstance   = op(namingArea, clientWrite, (*request).registerInstance).with(registration | clientAPI)
+	opDeregisterInstance = op(namingArea, clientWrite, (*request).deregisterInstance).with(registration | critical | clientAPI)
+	opUpdateInstance     = op(namingArea, clientWrite, (*request).updateInstance).with(sdkAdmin)
 	opPatchInstance      = op(namingArea, clientWrite, (*request).patchInstance)
-	opShowInstance       = op(namingArea, clientRead, (*request).showInstance).with(mirrored)
+	opShowInstance       = op(namingArea, clientRead, (*request).showInstance).with(mirrored | sdkAdmin)
 )
 
 func instanceRows() []row {

@@ -12,7 +12,7 @@ import (
 const statusesPath = "/v1/ns/instance/statuses"
 
 var (
-	opListInstances    = op(namingArea, clientRead, (*request).listInstances).with(mirrored)
+	opListInstances    = op(namingArea, clientRead, (*request).listInstances).with(mirrored | clientAPI)
 	opInstanceStatuses = op(namingArea, clientRead, (*request).instanceStatuses).with(calledByNodes).onService((*request).statusesKey)
 )
 

@@ -15,11 +15,11 @@ import (
 )
 
 var (
-	opCreateService = op(namingArea, clientWrite, (*request).createService)
-	opRemoveService = op(namingArea, clientWrite, (*request).removeService)
-	opUpdateService = op(namingArea, clientWrite, (*request).updateService)
-	opShowService   = op(namingArea, clientRead, (*request).showService).with(mirrored)
-	opListServices  = op(namingArea, clientList, (*request).listServices).with(mirrored)
+	opCreateService = op(namingArea, clientWrite, (*request).createService).with(sdkAdmin)
+	opRemoveService = op(namingArea, clientWrite, (*request).removeService).with(sdkAdmin)
+	opUpdateService = op(namingArea, clientWrite, (*request).updateService).with(sdkAdmin)
+	opShowService   = op(namingArea, clientRead, (*request).showService).with(mirrored | sdkAdmin)
+	opListServices  = op(namingArea, clientList, (*request).listServices).with(mirrored | clientAPI)
 	opSelectorTypes = op(namingArea, authenticated, (*request).selectorTypes)
 	opServiceNames  = op(namingArea, clientList, (*request).serviceNames).with(listsAll)
 )

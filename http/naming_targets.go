@@ -17,7 +17,7 @@ import (
 // targetsPath serves Prometheus's HTTP service discovery (http_sd). Each instance is a target.
 const targetsPath = "/prometheus"
 
-var opListTargets = op(namingArea, authenticated, (*request).listTargets).with(basicAuth)
+var opListTargets = op(namingArea, authenticated, (*request).listTargets).with(basicAuth | clientAPI)
 
 func targetRows() []row {
 	const ofNamespace = targetsPath + "/namespaceId/{namespaceId}"

@@ -38,6 +38,9 @@ type route struct {
 func (a *api) routes(rows []row) []route {
 	list := make([]route, len(rows))
 	for i, row := range rows {
+		if a.group != clientGroup { // it is protected as a whole
+			row.traits &^= calledBySDKs
+		}
 		list[i] = route{row, a}
 	}
 	return list

@@ -85,6 +85,13 @@ const (
 	unknownToJava  // rejected while Java nodes store its data
 	exportsMetrics // see [Config].NoMetrics
 	nactorOnly     // Nacos has no such route, so a client's mistake need not be a 500
+
+	// While only management is protected, an operation without one of these needs a login.
+	clientAPI  // applications call it, and Nacos 3 serves it without a login
+	sdkAdmin   // some SDKs call it, but Nacos 3 counts it to its admin API
+	sdkConsole // likewise, to its console API
+
+	calledBySDKs = clientAPI | sdkAdmin | sdkConsole
 )
 
 // op declares an operation.

@@ -107,6 +107,8 @@ type Config struct {
 
 	// These require authentication on /v3/admin and /v3/console, even if Access does not.
 	AdminAPIAuth, ConsoleAPIAuth bool
+	// These leave the operations with [sdkAdmin] and [sdkConsole] open while only management is protected.
+	OpenSDKAdmin, OpenSDKConsole bool
 	// TrustedHosts are the names, beside localhost, under which trusted addresses may call this server.
 	TrustedHosts []string
 	// CompressLists sends large instance lists with gzip to clients that ask for it.

@@ -29,6 +29,7 @@ func dataModelRows() []row {
 	for i := range list {
 		list[i].handle = withDataModel(list[i].handle)
 		list[i].traits &^= mirrored // Java nodes lack these routes
+		list[i].traits &^= calledBySDKs
 	}
 	return list
 }

@@ -3478,6 +3478,7 @@ paths:
                   token_valid: {type: string, enum: ['true', 'false'], description: 'With `checks`: whether the request has a valid token.'}
                   default_password: {type: string, enum: ['true', 'false', unknown], description: 'With `checks`: whether the user `nacos` has the default password.'}
                   default_token_key: {type: string, enum: ['true', 'false', unknown], description: 'With `checks`: whether the default token key of Nacos is accepted.'}
+                  only_v3_protected: {type: string, enum: ['true'], description: 'With `checks`: a part of the v3 API requires a login, but the console does not.'}
                   overloads:
                     type: array
                     description: 'With `checks`: the current overloads of this node. Omitted if there are none.'

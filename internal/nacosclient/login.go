@@ -64,13 +64,21 @@ func (c *Client) HasDefaultPassword(ctx context.Context) bool {
 	return err == nil || errors.Is(err, errNoToken)
 }
 
-// RequiresLogin reports whether the server denies an anonymous caller the list of services. Nacos 3
-// may do so only in its admin API.
+// RequiresLogin reports whether the server denies anonymous applications.
 func (c *Client) RequiresLogin(ctx context.Context) bool {
+	return c.deniesAnonymous(ctx, "/v1/ns/service/list", "/v3/client/ns/instance/list", "/v3/client/cs/config")
+}
+
+// RequiresAdminLogin reports whether the server denies anonymous callers the admin API of Nacos 3.
+func (c *Client) RequiresAdminLogin(ctx context.Context) bool {
+	return c.deniesAnonymous(ctx, "/v3/admin/ns/service/list", "/v3/admin/cs/config/list")
+}
+
+func (c *Client) deniesAnonymous(ctx context.Context, paths ...string) bool {
 	o := c.options
 	o.Token, o.OnDenied, o.Header = nil, nil, nil
 	anonymous := &Client{c.endpoint, o}
-	return slices.ContainsFunc([]string{"/v1/ns/service/list", "/v3/admin/ns/service/list"}, func(path string) bool {
+	return slices.ContainsFunc(paths, func(path string) bool {
 		_, err := anonymous.Get(ctx, path, url.Values{"pageNo": {"1"}, "pageSize": {"1"}})
 		return Denied(err)
 	})

@@ -12,6 +12,7 @@ type State struct {
 	Standalone bool
 	Bridge     string // ID of the server's bridge; "" if it runs none
 	Open       bool   // it reports that authentication is off
+	LoginPage  bool   // its console requires a login
 	// ContextPath is set by Nactor if it has one beside /nacos. The Java nodes of its cluster serve only that.
 	ContextPath string
 }
@@ -43,6 +44,7 @@ func (c *Client) state(ctx context.Context) (State, error) {
 		Bridge         string
 		ContextPath    string `json:"context_path"`
 		AuthEnabled    string `json:"auth_enabled"`
+		LoginPage      string `json:"login_page_enabled"`
 	}
 	err := c.getJSON(ctx, "/v1/console/server/state", nil, &resp)
 	if NoSuchAPI(err) {
@@ -51,7 +53,10 @@ func (c *Client) state(ctx context.Context) (State, error) {
 	if NoSuchAPI(err) {
 		err = fmt.Errorf("%w; if its context path is not /nacos, add the path to the address", err)
 	}
-	return State{resp.Version, cmp.Or(resp.StartupMode, resp.StandaloneMode) == "standalone", resp.Bridge, resp.AuthEnabled == "false", resp.ContextPath}, err
+	return State{
+		Version: resp.Version, Standalone: cmp.Or(resp.StartupMode, resp.StandaloneMode) == "standalone", Bridge: resp.Bridge,
+		Open: resp.AuthEnabled == "false", LoginPage: resp.LoginPage == "true", ContextPath: resp.ContextPath,
+	}, err
 }
 
 // Totals counts a server's data across all namespaces.

@@ -28,7 +28,15 @@ type Access struct {
 	Readings, JavaReadings auth.Readings // of Secret and of JavaSecret
 
 	AdminAPI, ConsoleAPI bool // authentication is required on /v3/admin, and on /v3/console
+
+	// Management requires authentication for the console and for all that applications do not call.
+	Management bool
+	// These exempt from Management what SDKs call of the admin API, and of the console API, of v1.
+	LegacyAdminAPI, LegacyConsoleAPI bool
 }
+
+// NeedsAccounts reports whether the server cannot be managed without a login.
+func (a *Access) NeedsAccounts() bool { return a.Required || a.Management }
 
 // Identity is the header that Nacos servers use to authenticate each other. The zero value means
 // none.
@@ -86,22 +94,8 @@ func (r *reader) access() Access {
 	default:
 		report(keyAuthType, "is not supported: set it to nacos, ldap or oidc")
 	}
-	a.AdminAPI, a.ConsoleAPI = r.v3Auth(keyAdminAuth, "/v3/admin", a.Required), r.v3Auth(keyConsoleAuth, "/v3/console", a.Required)
+	r.management(&a)
 	return a
-}
-
-// v3Auth reads a switch that requires authentication on a part of the v3 API. It cannot open what
-// keyAuth closes. Nacos 3 ships with these switches on and keyAuth off, so that only gets a warning.
-func (r *reader) v3Auth(key, path string, required bool) bool {
-	on := r.boolOr(key, required)
-	switch {
-	case on && !required:
-		r.warn(key, "protects only "+path+": anyone can read and change services and configs through the other APIs "+
-			"and the web console until "+keyAuth+" is true")
-	case !on && required:
-		r.warn(key, "is ignored: "+keyAuth+" covers all APIs and the console")
-	}
-	return on || required
 }
 
 // trustedNetworks parses the trusted networks; "none" means none. The default also includes the

@@ -59,6 +59,7 @@ func readJava(home string, c JavaCommand, reverted bool) *javaSettings {
 	text, _ := j.lookup(inline)
 	j.sources = slices.Insert(j.sources, 1, yamlSources(inline, text)...)
 	j.readFiles(l.jar)
+	j.implyManagementAuth()
 	return j
 }
 

@@ -37,6 +37,9 @@ const (
 	keyOIDCExternalURL = "nactor.auth.oidc.external-url"
 )
 
+// KeyManagementAuth is the setting of [Access.Management].
+const KeyManagementAuth = "nactor.auth.protect-management"
+
 const defaultTokenTTL = "18000"
 
 func authKeys(c *Config) []Key {
@@ -50,6 +53,11 @@ func authKeys(c *Config) []Key {
 			Description: "true: require authentication on `/v3/admin` in any case. The v1 and v2 APIs are not affected.",
 		},
 		{Name: keyConsoleAuth, Default: "false", Description: "The same for `/v3/console`."},
+		{
+			Name: KeyManagementAuth, Default: "false",
+			Description: "true: require a login for [the console and the management APIs](authentication.md#protect-only-management), " +
+				"but not from applications, as Nacos 3 does.",
+		},
 		{
 			Name: keyAuthType, Default: "nacos",
 			Description: "`ldap`: also log in [LDAP users](authentication.md#ldap). `oidc`: also log in with [OpenID " +

@@ -17,7 +17,7 @@ var criticalPrefixes = []string{
 	"db.pool.config.dataSourceProperties.ssl", "db.pool.config.dataSourceProperties.useSSL", "db.pool.config.dataSourceProperties.requireSSL",
 	keyPort, keyAddress, keyContextPath, keyMembers, keyLookup, "nacos.server.", "nacos.inetutils.", "address.server.",
 	"spring.mvc.servlet.path", "nacos.core.member.meta.raftPort",
-	"nacos.core.auth.", "nacos.security.", "spring.security.", "server.ssl.", "tls.", "nacos.remote.server.rpc.tls.",
+	KeyManagementAuth, "nacos.core.auth.", "nacos.security.", "spring.security.", "server.ssl.", "tls.", "nacos.remote.server.rpc.tls.",
 }
 
 // launchPrefixes begin the properties that configure the JVM or locate the other settings, and those

@@ -32,7 +32,7 @@ func (p *Properties) UnappliedAuth() (out []Unapplied) {
 		{keyAdminAuth, "authentication is OFF for /v3/admin"},
 		{keyConsoleAuth, "authentication is OFF for /v3/console"},
 	} {
-		if p.isOn(p.Value(s.key)) {
+		if p.isOn(p.Value(s.key)) || p.isImplied(s.key) {
 			continue
 		}
 		if now.isOn(now.Value(s.key)) {
@@ -59,6 +59,15 @@ func (p *Properties) AuthEnabled() bool { return p.isOn(p.Value(keyAuth)) }
 // isOn reports whether any version of Nacos reads a value as true.
 func (p *Properties) isOn(value string) bool {
 	value, _ = (&expander{p: p}).expand(value, nil)
+	return isTrue(value)
+}
+
+// isImplied reports whether a switch of the v3 API is on without being set.
+func (p *Properties) isImplied(key string) bool {
+	return key != keyAuth && p.Value(key) == "" && p.ProtectsManagement()
+}
+
+func isTrue(value string) bool {
 	return slices.Contains([]string{"true", "on", "yes", "1", "y", "t"}, strings.ToLower(strings.TrimSpace(value)))
 }
 
@@ -67,18 +76,20 @@ func (p *Properties) isOn(value string) bool {
 func (p *Properties) nacos3Defaults() []Unapplied {
 	isSet := func(key string) bool { return p.Value(key) != "" }
 	signs33 := slices.Sorted(maps.Values(newNames))
-	signs := append(signs33, "NACOS_AUTH_TOKEN", keyMainPort, keyContextPath3, keyDeployment, keyNacosConsolePort)
+	signs := slices.Concat(signs33, []string{"NACOS_AUTH_TOKEN"}, nacos3Keys)
 	i := slices.IndexFunc(signs, isSet)
 	switches, suggests := []string{keyAdminAuth, keyConsoleAuth}, "Nacos 3, which requires a login for its admin API and console"
+	advice := ManagementAuthAdvice
 	if i < len(signs33) {
+		advice = EnableAuthAdvice
 		switches, suggests = append(switches, keyAuth), "Nacos 3.3, which requires a login for all of its APIs"
 	}
-	unset := slices.DeleteFunc(switches, isSet)
+	unset := slices.DeleteFunc(switches, func(key string) bool { return isSet(key) || p.isImplied(key) })
 	if i < 0 || len(unset) == 0 {
 		return nil
 	}
 	return []Unapplied{{
 		"authentication is OFF. " + signs[i] + " suggests " + suggests + " by default",
-		EnableAuthAdvice + ". To keep them open without this warning, set " + strings.Join(unset, " and ") + " to false",
+		advice + ". To keep them open without this warning, set " + strings.Join(unset, " and ") + " to false",
 	}}
 }

@@ -81,7 +81,7 @@ func (c *command) javaKey(t copies.JavaTokens) auth.Secret {
 // useTokenOf gives the command's client a token that Java accepts, preferably that of the operator's login.
 func (c *command) useTokenOf(t copies.JavaTokens) {
 	key := c.javaKey(t)
-	if key == nil || !c.Config.Access.Required {
+	if key == nil || !c.Config.Access.NeedsAccounts() {
 		return
 	}
 	c.Client.Token = c.SavedToken(c.Self)

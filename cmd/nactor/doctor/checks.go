@@ -219,6 +219,7 @@ func checkSettings(all []member) []Finding {
 	)
 	return slices.Concat(
 		reportMismatch(all, "settings", Wrong, sameAuth, func(m member) string { return labeled("nacos.core.auth.enabled=", m.AuthEnabled) }),
+		checkManagement(all),
 		reportMismatch(all, "settings", Wrong, sameFunctions, func(m member) string {
 			if !m.hasState {
 				return ""

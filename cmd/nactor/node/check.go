@@ -40,7 +40,7 @@ func Check(ctx context.Context, cfg *settings.Config, others []string) error {
 		return err
 	}
 	if cfg.Storage == settings.External {
-		if err := database.Check(ctx, databaseOptions(cfg.Database), cfg.Access.Required); err != nil {
+		if err := database.Check(ctx, databaseOptions(cfg.Database), cfg.Access.NeedsAccounts()); err != nil {
 			return fmt.Errorf("the database cannot be used with the settings of this home: %w", err)
 		}
 	}

@@ -145,6 +145,7 @@ func (n *Node) openAccess() {
 	a := n.cfg.Access
 	c := access.Config{
 		Required:      a.Required,
+		Management:    a.Management,
 		Events:        n.events,
 		Trusted:       a.Trusted,
 		TTL:           a.TokenTTL,

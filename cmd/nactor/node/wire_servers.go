@@ -135,6 +135,8 @@ func (n *Node) httpConfig(changes backend.Changes) http.Config {
 		Identity:       http.Identity(n.cfg.Access.Identity),
 		AdminAPIAuth:   n.cfg.Access.AdminAPI,
 		ConsoleAPIAuth: n.cfg.Access.ConsoleAPI,
+		OpenSDKAdmin:   n.cfg.Access.LegacyAdminAPI,
+		OpenSDKConsole: n.cfg.Access.LegacyConsoleAPI,
 		CompressLists:  n.cfg.HTTPCompression,
 		TrustedHosts:   n.cfg.Access.TrustedHosts,
 		Admission:      n.admission,

@@ -73,10 +73,12 @@ async function load() {
   renderPage()
 }
 
+const needsLogin = () => server?.auth_enabled === 'true' || server?.login_page_enabled === 'true'
+
 // pageAt returns the page module for a route, or the login or setup page if that must come first.
 function pageAt(page) {
   if (server?.auth_admin_request === 'true' && !session()?.sso) return firstAdminPage
-  if (server?.auth_enabled === 'true' && !session()) return loginPage
+  if (needsLogin() && !session()) return loginPage
   if (page === 'sign-in') return loginPage
   return pages[page] ?? { title: () => t('Page not found'), view: () => html`<p><a href=${link('')}>${t('Overview')}</a></p>` }
 }

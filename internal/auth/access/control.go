@@ -22,6 +22,8 @@ type Config struct {
 	// Required means that clients must authenticate (nacos.core.auth.enabled). Otherwise client
 	// APIs are open to everyone, and only administrative APIs are protected.
 	Required bool
+	// Management means that all but applications must authenticate, even without Required.
+	Management bool
 	// Trusted lists the networks whose callers are administrators, unless Required is set.
 	Trusted []netip.Prefix
 
@@ -91,6 +93,9 @@ func New(cfg Config) *Control {
 
 // Required reports whether clients must authenticate.
 func (c *Control) Required() bool { return c.cfg.Required }
+
+// ProtectsManagement reports whether the console and the management APIs require a login.
+func (c *Control) ProtectsManagement() bool { return c.cfg.Required || c.cfg.Management }
 
 // Accounts returns the current accounts.
 func (c *Control) Accounts() *auth.Accounts { return c.cfg.Store.Accounts() }

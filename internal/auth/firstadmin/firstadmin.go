@@ -60,7 +60,7 @@ func (s Setup) Run(ctx context.Context, state *nodestate.Tracker) {
 	if err != nil {
 		s.Logger.Error("cannot create the administrator", "err", err)
 	}
-	done := func() bool { return !s.Settings.Access.Required || s.Access.Accounts().HasAdmin() }
+	done := func() bool { return !s.Settings.Access.NeedsAccounts() || s.Access.Accounts().HasAdmin() }
 	if change != nil {
 		done = func() bool { return s.apply(context.WithoutCancel(ctx), change) }
 	} else if !done() {

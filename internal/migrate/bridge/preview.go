@@ -79,7 +79,7 @@ func (b *Bridge) Preview(ctx context.Context, body []byte) (out Preview, err err
 func (s *session) unsupported(ctx context.Context) []compat.Finding {
 	findings := append([]compat.Finding{}, compat.UnseenHome(ctx, s.server.Client)...)
 	if !s.cfg.Contents.Access.Required() {
-		findings = append(findings, compat.LostLogin(ctx, s.server.Client)...)
+		findings = append(findings, compat.LostLogin(ctx, s.server.Client, s.cfg.Contents.Access.ProtectsManagement())...)
 	}
 	ctx, cancel := context.WithTimeout(ctx, compat.QuickTimeout)
 	defer cancel()

@@ -127,7 +127,7 @@ func TestUnreadableRemote(t *testing.T) {
 	defer c.Close()
 	expect(t, "contents", Remote(t.Context(), c, false), "selectors could not be checked", "AI registry could not be checked",
 		"permissions could not be checked")
-	expect(t, "login", LostLogin(t.Context(), c), "requires a login")
+	expect(t, "login", LostLogin(t.Context(), c, true), "requires a login")
 	expect(t, "home", UnseenHome(t.Context(), c), "preflight --home")
 }
 
@@ -143,4 +143,17 @@ func TestRegularExpressionsInPermissions(t *testing.T) {
 	for _, resource := range []string{":*:*", "prod-1:A_B:config/*.yaml", "prod:*:naming/providers:a.B::"} {
 		expect(t, resource, findings(resource))
 	}
+}
+
+func TestLoginOfDefaultNacos3(t *testing.T) {
+	s := httptest.NewServer(http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
+		if strings.Contains(r.URL.Path, "/v3/admin/") {
+			w.WriteHeader(http.StatusForbidden)
+		}
+	}))
+	defer s.Close()
+	c := nacosclient.New(s.URL, nacosclient.Options{})
+	defer c.Close()
+	expect(t, "open", LostLogin(t.Context(), c, false), "for its admin API")
+	expect(t, "protected", LostLogin(t.Context(), c, true))
 }

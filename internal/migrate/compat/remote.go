@@ -93,11 +93,15 @@ func UnseenHome(ctx context.Context, c *nacosclient.Client) []Finding {
 		"on its machine, run nactor upgrade preflight --home with its home directory")}
 }
 
-// LostLogin returns a finding if the server requires a login. Call it if its successor does not.
-func LostLogin(ctx context.Context, c *nacosclient.Client) []Finding {
-	if !c.RequiresLogin(ctx) {
-		return nil
+// LostLogin returns a finding if the server requires a login where its successor does not. Call it if
+// that has authentication off.
+func LostLogin(ctx context.Context, c *nacosclient.Client, protectsManagement bool) []Finding {
+	switch {
+	case c.RequiresLogin(ctx):
+		return []Finding{note("sign-in", "the old server requires a login, but authentication is OFF for Nactor", settings.EnableAuthAdvice)}
+	case !protectsManagement && c.RequiresAdminLogin(ctx):
+		return []Finding{note("sign-in", "the old server requires a login for its admin API, but Nactor's console and management APIs need none",
+			settings.ManagementAuthAdvice)}
 	}
-	return []Finding{note("sign-in", "the old server requires a login, but authentication is OFF for Nactor",
-		settings.EnableAuthAdvice)}
+	return nil
 }

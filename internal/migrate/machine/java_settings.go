@@ -135,7 +135,8 @@ func (m *Machine) CheckEdits() error {
 	}
 	var edited []string
 	for _, change := range t.Changes {
-		if change.Source != "" && (change.Critical() || change.Secret()) {
+		readByJava := change.Source != "" && change.Key != settings.KeyManagementAuth
+		if readByJava && (change.Critical() || change.Secret()) {
 			edited = append(edited, change.Key+" (from "+change.Source+")")
 		}
 	}

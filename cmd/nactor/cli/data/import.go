@@ -58,7 +58,7 @@ Exits with 6 if some objects were skipped or rejected; the output lists them.`,
 			m.unsupported = func(ctx context.Context) []compat.Finding {
 				findings := append(contents.Findings(false), compat.UnseenHome(ctx, src.Client)...)
 				if state, err := cli.NewClient(m.server.Address()).State(ctx); err == nil && state.Open {
-					findings = append(findings, compat.LostLogin(ctx, src.Client)...)
+					findings = append(findings, compat.LostLogin(ctx, src.Client, state.LoginPage)...)
 				}
 				return findings
 			}

@@ -67,6 +67,10 @@ Exits with 1 if any finding has the level "stop", and with 0 otherwise.`,
 			if client.ContextPath == "" {
 				client.ContextPath = local.contextPath(cmd.Context(), server)
 			}
+			if local.isAt(server) && client.IdentityKey == "" { // no other server may learn it
+				id := local.cfg.Access.Identity
+				client.IdentityKey, client.IdentityValue = id.Header, id.Value
+			}
 			client.Token = local.token(server, client.ContextPath)
 			members, err := handover.Survey(cmd.Context(), client, server)
 			if err != nil {
@@ -142,6 +146,18 @@ func inspectHome(home string, findJava func(home string) (*machine.Process, erro
 	return h, err
 }
 
+// isAt reports whether an address is that of the home's node, or of a member of its cluster.
+func (h inspectedHome) isAt(server string) bool {
+	if h.cfg == nil {
+		return false
+	}
+	nodes := append([]settings.Peer{h.cfg.Self()}, h.cfg.Peers...)
+	for _, host := range []string{"localhost", "127.0.0.1", "::1"} {
+		nodes = append(nodes, settings.Peer{Host: host, Port: h.cfg.Port})
+	}
+	return slices.ContainsFunc(nodes, func(p settings.Peer) bool { return p.String() == server })
+}
+
 // token returns the token for a server. That of the home's node may have been saved for the loopback address.
 func (h inspectedHome) token(server, contextPath string) string {
 	savedFor := func(address string) string {
@@ -172,7 +188,7 @@ func checkUnsupported(ctx context.Context, c *api.Client, home *settings.Propert
 	}
 	findings := slices.Concat(compat.Remote(ctx, c, compat.Decrypts(home)), compat.Home(home), node.InspectDatabase(ctx, home))
 	if !home.AuthEnabled() {
-		findings = append(findings, compat.LostLogin(ctx, c)...)
+		findings = append(findings, compat.LostLogin(ctx, c, home.ProtectsManagement())...)
 	}
 	return findings
 }

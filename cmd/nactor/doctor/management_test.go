@@ -1,0 +1,28 @@
+package doctor
+
+import (
+	"fmt"
+	"strings"
+	"testing"
+)
+
+func TestManagement(t *testing.T) {
+	open := serverState{AuthEnabled: "false", LoginPage: "false"}
+	onlyV3 := serverState{AuthEnabled: "false", LoginPage: "false", OnlyV3: "true"}
+	protected := serverState{AuthEnabled: "false", LoginPage: "true"}
+	for _, tt := range []struct {
+		a, b serverState
+		want string
+	}{
+		{open, open, "[]"},
+		{protected, protected, "[]"},
+		{open, serverState{AuthEnabled: "true", LoginPage: "true"}, "[]"}, // another check names that
+		{protected, onlyV3, "b:8848"},
+		{onlyV3, onlyV3, "protect-management=true"},
+	} {
+		all := []member{{address: "a:8848", listed: true, serverState: tt.a}, {address: "b:8848", listed: true, serverState: tt.b}}
+		if got := fmt.Sprint(checkManagement(all)); !strings.Contains(got, tt.want) {
+			t.Errorf("%+v and %+v: got %s, want %s", tt.a, tt.b, got, tt.want)
+		}
+	}
+}
