@@ -31,6 +31,7 @@ func (r *request) listWithOverrides(v *naming.View, page []*naming.Instance, tot
 		if o := v.Overrides[in.Addr()]; o != nil {
 			base := in.Base()
 			list[i].Override = overriddenValues(o)
+			list[i].Inferred = o.Guesses.Fields()
 			list[i].Registered = &adminapi.InstanceValues{Enabled: new(!in.RegisteredOffline()), Weight: &base.Weight, Metadata: base.Metadata.Map()}
 		}
 	}

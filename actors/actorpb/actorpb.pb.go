@@ -302,6 +302,7 @@ type Overlay struct {
 	Metadata        []string               `protobuf:"bytes,4,rep,name=metadata,proto3" json:"metadata,omitempty"`
 	InheritsWeight  bool                   `protobuf:"varint,5,opt,name=inherits_weight,json=inheritsWeight,proto3" json:"inherits_weight,omitempty"`
 	InheritsEnabled bool                   `protobuf:"varint,6,opt,name=inherits_enabled,json=inheritsEnabled,proto3" json:"inherits_enabled,omitempty"`
+	Guesses         []string               `protobuf:"bytes,7,rep,name=guesses,proto3" json:"guesses,omitempty"`
 	unknownFields   protoimpl.UnknownFields
 	sizeCache       protoimpl.SizeCache
 }
@@ -376,6 +377,13 @@ func (x *Overlay) GetInheritsEnabled() bool {
 		return x.InheritsEnabled
 	}
 	return false
+}
+
+func (x *Overlay) GetGuesses() []string {
+	if x != nil {
+		return x.Guesses
+	}
+	return nil
 }
 
 type Checker struct {
@@ -2196,6 +2204,7 @@ type Patch struct {
 	HasMetadata   bool                   `protobuf:"varint,4,opt,name=has_metadata,json=hasMetadata,proto3" json:"has_metadata,omitempty"`
 	Metadata      []string               `protobuf:"bytes,5,rep,name=metadata,proto3" json:"metadata,omitempty"`
 	Healthy       *bool                  `protobuf:"varint,6,opt,name=healthy,proto3,oneof" json:"healthy,omitempty"`
+	Guesses       []string               `protobuf:"bytes,7,rep,name=guesses,proto3" json:"guesses,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -2270,6 +2279,13 @@ func (x *Patch) GetHealthy() bool {
 		return *x.Healthy
 	}
 	return false
+}
+
+func (x *Patch) GetGuesses() []string {
+	if x != nil {
+		return x.Guesses
+	}
+	return nil
 }
 
 type ResetOverride struct {
@@ -5619,14 +5635,15 @@ const file_actors_actorpb_actorpb_proto_rawDesc = "" +
 	"\n" +
 	"precedence\x18\r \x01(\x11R\n" +
 	"precedence\x12%\n" +
-	"\x0eedited_offline\x18\x0e \x01(\bR\reditedOffline\"\xd4\x01\n" +
+	"\x0eedited_offline\x18\x0e \x01(\bR\reditedOffline\"\xee\x01\n" +
 	"\aOverlay\x12'\n" +
 	"\x04addr\x18\x01 \x01(\v2\x13.nactor.actors.AddrR\x04addr\x12\x16\n" +
 	"\x06weight\x18\x02 \x01(\x01R\x06weight\x12\x18\n" +
 	"\aenabled\x18\x03 \x01(\bR\aenabled\x12\x1a\n" +
 	"\bmetadata\x18\x04 \x03(\tR\bmetadata\x12'\n" +
 	"\x0finherits_weight\x18\x05 \x01(\bR\x0einheritsWeight\x12)\n" +
-	"\x10inherits_enabled\x18\x06 \x01(\bR\x0finheritsEnabled\"\xba\x01\n" +
+	"\x10inherits_enabled\x18\x06 \x01(\bR\x0finheritsEnabled\x12\x18\n" +
+	"\aguesses\x18\a \x03(\tR\aguesses\"\xba\x01\n" +
 	"\aChecker\x12\x12\n" +
 	"\x04type\x18\x01 \x01(\tR\x04type\x12\x12\n" +
 	"\x04path\x18\x02 \x01(\tR\x04path\x12\x18\n" +
@@ -5767,14 +5784,15 @@ const file_actors_actorpb_actorpb_proto_rawDesc = "" +
 	"\x06Update\x12'\n" +
 	"\x04addr\x18\x01 \x01(\v2\x13.nactor.actors.AddrR\x04addr\x12\x1c\n" +
 	"\tephemeral\x18\x02 \x01(\bR\tephemeral\x120\n" +
-	"\aoverlay\x18\x03 \x01(\v2\x16.nactor.actors.OverlayR\aoverlay\"\xed\x01\n" +
+	"\aoverlay\x18\x03 \x01(\v2\x16.nactor.actors.OverlayR\aoverlay\"\x87\x02\n" +
 	"\x05Patch\x12'\n" +
 	"\x04addr\x18\x01 \x01(\v2\x13.nactor.actors.AddrR\x04addr\x12\x1b\n" +
 	"\x06weight\x18\x02 \x01(\x01H\x00R\x06weight\x88\x01\x01\x12\x1d\n" +
 	"\aenabled\x18\x03 \x01(\bH\x01R\aenabled\x88\x01\x01\x12!\n" +
 	"\fhas_metadata\x18\x04 \x01(\bR\vhasMetadata\x12\x1a\n" +
 	"\bmetadata\x18\x05 \x03(\tR\bmetadata\x12\x1d\n" +
-	"\ahealthy\x18\x06 \x01(\bH\x02R\ahealthy\x88\x01\x01B\t\n" +
+	"\ahealthy\x18\x06 \x01(\bH\x02R\ahealthy\x88\x01\x01\x12\x18\n" +
+	"\aguesses\x18\a \x03(\tR\aguessesB\t\n" +
 	"\a_weightB\n" +
 	"\n" +
 	"\b_enabledB\n" +

@@ -111,14 +111,14 @@ func toInstances(list []*Instance) []*naming.Instance {
 func fromOverride(a naming.Addr, o *naming.Override) *Overlay {
 	return &Overlay{
 		Addr: FromAddr(a), Weight: o.Weight, Enabled: o.Enabled, Metadata: fromMetadata(o.Metadata),
-		InheritsWeight: o.InheritsWeight, InheritsEnabled: o.InheritsEnabled,
+		InheritsWeight: o.InheritsWeight, InheritsEnabled: o.InheritsEnabled, Guesses: o.Guesses.Flat(),
 	}
 }
 
 func (o *Overlay) naming() *naming.Override {
 	return &naming.Override{
 		Weight: o.GetWeight(), Enabled: o.GetEnabled(), Metadata: toMetadata(o.GetMetadata()),
-		InheritsWeight: o.GetInheritsWeight(), InheritsEnabled: o.GetInheritsEnabled(),
+		InheritsWeight: o.GetInheritsWeight(), InheritsEnabled: o.GetInheritsEnabled(), Guesses: naming.GuessesOf(o.GetGuesses()),
 	}
 }
 
@@ -246,6 +246,7 @@ func FromCommand(id uint64, key naming.Key, cmd naming.Command, version naming.V
 		if c.Metadata != nil {
 			p.Metadata = fromMetadata(*c.Metadata)
 		}
+		p.Guesses = c.Guesses.Flat()
 		out.Command = &Command_Patch{p}
 	case naming.Reset:
 		out.Command = &Command_ResetOverride{&ResetOverride{Addr: FromAddr(c.Addr), OfflineOnly: c.OfflineOnly}}
@@ -320,6 +321,7 @@ func (c *Command) unwrapped() naming.Command {
 		return naming.Update{Addr: m.Update.GetAddr().Naming(), Ephemeral: m.Update.GetEphemeral(), Override: *m.Update.GetOverlay().naming()}
 	case *Command_Patch:
 		p := naming.Patch{Addr: m.Patch.GetAddr().Naming(), Weight: m.Patch.Weight, Enabled: m.Patch.Enabled, Healthy: m.Patch.Healthy}
+		p.Guesses = naming.GuessesOf(m.Patch.GetGuesses())
 		if m.Patch.GetHasMetadata() {
 			md := toMetadata(m.Patch.GetMetadata())
 			p.Metadata = &md

@@ -9137,6 +9137,7 @@ components:
         metadata: {type: object, additionalProperties: {type: string}}
         override: {$ref: '#/components/schemas/InstanceValues'}
         registered: {$ref: '#/components/schemas/InstanceValues'}
+        inferred: {type: array, items: {type: string}, description: 'The fields of `override` that were guessed when Nacos was replaced: `weight` or `metadata.KEY`.'}
       additionalProperties: false
     InstanceValues:
       type: object

@@ -16,6 +16,8 @@ type Instance struct {
 	// What an operator has set and what the application has registered, or both nil.
 	Override   *InstanceValues `json:"override,omitempty"`
 	Registered *InstanceValues `json:"registered,omitempty"`
+	// Inferred names the fields of Override that were guessed when Nacos was replaced.
+	Inferred []string `json:"inferred,omitempty"`
 }
 
 // InstanceValues are the fields of an instance that can be overridden. Nil ones are not set.

@@ -299,6 +299,8 @@ type Instance struct {
 	// Of an override: the fields that the registration decides.
 	InheritsWeight  bool `json:"inheritsWeight,omitempty"`
 	InheritsEnabled bool `json:"inheritsEnabled,omitempty"`
+	// Of an override: see [naming.Guesses.Flat].
+	Guesses []string `json:"guesses,omitempty"`
 
 	// Of a persistent instance with an override: the two parts that make up the values above.
 	Registered *Instance `json:"registered,omitempty"`
@@ -316,7 +318,7 @@ func overrideOf(a naming.Addr, o *naming.Override) Instance {
 	return Instance{
 		IP: a.IP, Port: a.Port, Cluster: a.Cluster,
 		Weight: o.Weight, Enabled: o.Enabled, Metadata: metadataMap(o.Metadata),
-		InheritsWeight: o.InheritsWeight, InheritsEnabled: o.InheritsEnabled,
+		InheritsWeight: o.InheritsWeight, InheritsEnabled: o.InheritsEnabled, Guesses: o.Guesses.Flat(),
 	}
 }
 
@@ -324,7 +326,7 @@ func overrideOf(a naming.Addr, o *naming.Override) Instance {
 func (i Instance) AsOverride() naming.Override {
 	return naming.Override{
 		Weight: i.Weight, Enabled: i.Enabled, Metadata: naming.MetadataOf(i.Metadata),
-		InheritsWeight: i.InheritsWeight, InheritsEnabled: i.InheritsEnabled,
+		InheritsWeight: i.InheritsWeight, InheritsEnabled: i.InheritsEnabled, Guesses: naming.GuessesOf(i.Guesses),
 	}
 }
 

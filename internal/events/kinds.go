@@ -18,8 +18,9 @@ var (
 	InstanceUnhealthy  = dampedKind("instance.unhealthy", instances)
 	InstanceHealthy    = dampedKind("instance.healthy", instances)
 	InstanceRemoved    = dampedKind("instance.removed", instances)
-	InstanceHidden     = kind("instance.hidden", changes) // by the switch to 2.0
-	InstanceShown      = kind("instance.shown", changes)  // by a downgrade
+	InstanceHidden     = kind("instance.hidden", changes)            // by the switch to 2.0
+	InstanceShown      = kind("instance.shown", changes)             // by a downgrade
+	OverrideInferred   = kind("instance.override-inferred", changes) // for the Changed fields
 
 	ConfigPublished = dampedKind("config.published", changes)
 	ConfigRemoved   = dampedKind("config.removed", changes)

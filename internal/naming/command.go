@@ -56,6 +56,8 @@ type Patch struct {
 	Enabled  *bool
 	Healthy  *bool
 	Metadata *Metadata
+	// Guesses, if any, say that Weight and Metadata are inferred. They only add to the override.
+	Guesses Guesses
 }
 
 // Reset removes the override of an address (DELETE /instance/override). Neither need exist.

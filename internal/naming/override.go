@@ -1,5 +1,7 @@
 package naming
 
+import "slices"
+
 // Override is an operator's change to one instance (PUT and PATCH /instance, metadata/batch). Like
 // Nacos 2.0's InstanceMetadata, it leaves the registration untouched and survives a
 // re-registration. Immutable.
@@ -13,6 +15,8 @@ type Override struct {
 	InheritsEnabled bool
 
 	Metadata Metadata
+
+	Guesses Guesses // the fields that no operator is known to have set
 }
 
 // Apply returns a copy of base with o applied, or base itself if o is nil.
@@ -20,6 +24,7 @@ func (o *Override) Apply(base *Instance) *Instance {
 	if o == nil {
 		return base
 	}
+	o = o.YieldTo(base, false) // at once; the store follows
 	resolved := o.Inherit(base.Weight, base.Enabled)
 	out := *base
 	out.Weight = resolved.Weight
@@ -55,6 +60,6 @@ func (o *Override) Same(p *Override) bool {
 	if o == nil || p == nil {
 		return o == p
 	}
-	sameFields := o.InheritsWeight == p.InheritsWeight && o.InheritsEnabled == p.InheritsEnabled
+	sameFields := o.InheritsWeight == p.InheritsWeight && o.InheritsEnabled == p.InheritsEnabled && slices.Equal(o.Guesses, p.Guesses)
 	return sameFields && o.Weight == p.Weight && o.Enabled == p.Enabled && o.Metadata.Equal(p.Metadata)
 }

@@ -56,6 +56,13 @@ type (
 		Enabled  bool              `json:"enabled"`
 		Metadata map[string]string `json:"metadata,omitempty"`
 		Inherits inheritsRecord    `json:"inherits,omitzero"`
+		Inferred inferredRecord    `json:"inferred,omitzero"`
+	}
+	// 0.7.0 preserves an inferredRecord when an operator edits the override. So it counts only while
+	// For equals the override's inheritsRecord, which covers all that 0.7.0 writes.
+	inferredRecord struct {
+		Guesses []string       `json:"guesses"` // see [naming.Guesses.Flat]
+		For     inheritsRecord `json:"for"`
 	}
 	// 0.6.0 preserves an inheritsRecord when it rewrites the override, although it then sets all
 	// fields. So the record counts only while Checksum matches them.
@@ -189,9 +196,16 @@ func (r instanceRecord) instance(a naming.Addr) *naming.Instance {
 func fromOverride(o *naming.Override) overrideRecord {
 	r := overrideRecord{Weight: o.Weight, Enabled: o.Enabled, Metadata: fromMetadata(o.Metadata)}
 	if o.InheritsWeight || o.InheritsEnabled {
-		r.Inherits = inheritsRecord{Weight: o.InheritsWeight, Enabled: o.InheritsEnabled, Checksum: overrideChecksum(o)}
+		r.Inherits = inheritsOf(o)
+	}
+	if len(o.Guesses) > 0 {
+		r.Inferred = inferredRecord{Guesses: o.Guesses.Flat(), For: inheritsOf(o)}
 	}
 	return r
+}
+
+func inheritsOf(o *naming.Override) inheritsRecord {
+	return inheritsRecord{Weight: o.InheritsWeight, Enabled: o.InheritsEnabled, Checksum: overrideChecksum(o)}
 }
 
 func (r overrideRecord) override() *naming.Override {
@@ -199,6 +213,9 @@ func (r overrideRecord) override() *naming.Override {
 	if r.Inherits.Checksum == overrideChecksum(o) {
 		o.InheritsWeight = r.Inherits.Weight
 		o.InheritsEnabled = r.Inherits.Enabled
+	}
+	if r.Inferred.For == inheritsOf(o) {
+		o.Guesses = naming.GuessesOf(r.Inferred.Guesses)
 	}
 	return o
 }

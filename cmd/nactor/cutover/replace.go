@@ -11,6 +11,7 @@ import (
 
 	"nactor/bin"
 	"nactor/cmd/nactor/node"
+	"nactor/internal/events"
 	"nactor/internal/migrate/compat"
 	"nactor/internal/migrate/copies"
 	"nactor/internal/migrate/machine"
@@ -222,6 +223,10 @@ func (r *replacement) printSummary(pause time.Duration) {
 			"  since %s, of persistent instances, and offline states, weights or metadata set by an operator\n"+
 			"  since %s, of switches, protection thresholds and health checks\n",
 			pause.Seconds(), clock(r.killedAt.Add(time.Second)), clock(r.plan.Origin.At.Add(-listLag)), clock(r.plan.Began))
+	}
+	if r.hasServices() {
+		fmt.Fprintf(r.Out, "Weights and metadata that applications now register differently are kept as inferred overrides. In a minute, list them:\n"+
+			"  nactor events --kind %s --server %s\n", events.OverrideInferred, r.Config.Self())
 	}
 	if r.plan.Origin.OldTokenKey {
 		fmt.Fprintf(r.Out, "Tokens of Java's key are accepted until %s. Applications get new ones by themselves.\n",

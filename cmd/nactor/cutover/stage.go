@@ -151,6 +151,7 @@ func Install(ctx context.Context, cfg *settings.Config) error {
 		err = errors.Join(
 			recovery.Install(cfg.DataDir(), path(cfg.Home, storeDir), members),
 			ephemeral.Install(cfg.DataDir(), clustered, snapshot),
+			copies.FirstStart{DataDir: cfg.DataDir()}.Begin(),
 			os.RemoveAll(filepath.Join(cfg.DataDir(), settings.GossipFile)), // of an earlier cluster
 		)
 	}

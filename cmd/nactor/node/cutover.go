@@ -9,7 +9,9 @@ import (
 
 	"nactor/internal/auth"
 	"nactor/internal/migrate/copies"
+	"nactor/internal/nodestate"
 	"nactor/internal/settings"
+	"nactor/internal/sys/wake"
 	"nactor/persistence/database"
 )
 
@@ -40,9 +42,28 @@ func (n *Node) adoptCopies() error {
 		n.adoptions = n.newAdoptionBarrier()
 		awaitPeers = n.adoptions.Await
 	}
-	n.adopter = copies.NewAdopter(n.logs.Naming, origin, n.services.Router, n.views, awaitPeers)
+	first := copies.FirstStart{DataDir: n.cfg.DataDir()}
+	n.adopter = copies.NewAdopter(copies.Config{
+		Logger: n.logs.Naming, Record: n.events.Record, Registry: n.services.Router, Reader: n.views,
+		Origin: origin, FirstStart: first.Pending(), AwaitPeers: awaitPeers,
+	})
 	n.background(n.adopter.Run)
+	if first.Pending() {
+		n.background(func(ctx context.Context) { n.endFirstStart(ctx, first) })
+	}
 	return nil
+}
+
+// endFirstStart waits until the node serves, because a start that fails earlier has met no client.
+func (n *Node) endFirstStart(ctx context.Context, first copies.FirstStart) {
+	for !n.state.Up() {
+		if wake.Sleep(ctx, nodestate.PollInterval) != nil {
+			return
+		}
+	}
+	if err := first.End(); err != nil {
+		n.logs.Naming.Warn("cannot record the first start, so a restart within ten minutes may infer overrides again", "err", err)
+	}
 }
 
 // javaTokenKey implements [access.Config.JavaKey]. After a cutover, Java's tokens last one more lifetime.

@@ -31,6 +31,7 @@ const happenings = {
   'instance.removed': (e, v) => [t('Instance {instance} of {what} was removed.', v)],
   'instance.hidden': (e, v) => [t('Instance {instance} of {what} in cluster {cluster} was hidden.', { ...v, cluster: e.cluster })],
   'instance.shown': (e, v) => [t('Instance {instance} of {what} in cluster {cluster} is listed again.', { ...v, cluster: e.cluster })],
+  'instance.override-inferred': (e, v) => [t('Instance {instance} of {what} keeps what Nacos listed, as an inferred override: {fields}.', { ...v, fields: e.changed?.join(', ') ?? '' })],
   'config.published': (e, v) => [publication(e, v), e.md5 === e.previousMd5 && t('The content is the same.')],
   'config.removed': (e, v) => [e.gray ? t('Gray release {gray} of {what} ended.', v) : t('Configuration {what} was deleted.', v)],
   'delivery.service': (e, v) => delivery(e, t('A change of {what} reached {delivered} of {all} subscribers.', v)),

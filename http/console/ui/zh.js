@@ -36,6 +36,7 @@ export default {
   'If it has failed permanently, remove it from the cluster. Run this in the home directory of another node:': '如果它已永久故障，请将其从集群中移除。在另一个节点的主目录中运行：',
   'Instance {instance} of {what} in cluster {cluster} is listed again.': '{what} 在集群 {cluster} 中的实例 {instance} 已重新列出。',
   'Instance {instance} of {what} in cluster {cluster} was hidden.': '{what} 在集群 {cluster} 中的实例 {instance} 已被隐藏。',
+  'Instance {instance} of {what} keeps what Nacos listed, as an inferred override: {fields}.': '{what} 的实例 {instance} 以推断的覆盖值保留了 Nacos 中的值：{fields}。',
   'Instances that 2.0 hides': '2.0 隐藏的实例',
   'Instances that 2.0 would hide': '2.0 将隐藏的实例',
   'Instances that are left: {n} of {all}. Try again to change them.': '{all} 个实例中还有 {n} 个未完成，可以重试。',

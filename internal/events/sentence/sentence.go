@@ -24,6 +24,7 @@ var verbs = map[events.Kind]string{
 	events.InstanceRemoved:    "was removed",
 	events.InstanceHidden:     "was hidden",
 	events.InstanceShown:      "is listed again",
+	events.OverrideInferred:   "keeps what Nacos listed, as an inferred override",
 	events.ConfigPublished:    "was published",
 	events.ConfigRemoved:      "was deleted",
 	events.RolloutProposed:    "was proposed",

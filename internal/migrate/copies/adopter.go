@@ -8,21 +8,31 @@ import (
 	"sync/atomic"
 	"time"
 
+	"nactor/internal/events"
 	"nactor/internal/naming"
 	"nactor/internal/sys/wake"
 )
 
 // Adopter hands the copies over to their clients. Nacos does not show which values an operator has
-// set, so those in which a copy differs from its client's first registration become an override.
+// set, so those in which a copy differs from its client's first registration become a [naming.Guess].
 // A nil Adopter does nothing.
 type Adopter struct {
-	log        *slog.Logger
-	registry   naming.Registry
-	reader     naming.Reader
-	awaitPeers func(context.Context)
-	copied     atomic.Pointer[map[naming.Key]*naming.View] // as the node started; nil once the window is over
-	adopted    sync.Map                                    // of target
-	used       wake.Signal
+	cfg     Config
+	copied  atomic.Pointer[map[naming.Key]*naming.View] // as the node started; nil once the window is over
+	adopted sync.Map                                    // of target
+	used    wake.Signal
+}
+
+// Config configures an [Adopter].
+type Config struct {
+	Logger     *slog.Logger
+	Record     func(events.Event)
+	Registry   naming.Registry
+	Reader     naming.Reader
+	Origin     Origin
+	FirstStart bool // otherwise nothing is guessed; see [FirstStart]
+	// AwaitPeers waits, for a limited time, until the other nodes serve this node's durable writes.
+	AwaitPeers func(context.Context)
 }
 
 type target struct {
@@ -38,16 +48,15 @@ const (
 )
 
 // NewAdopter returns nil unless the cutover is recent. Call it before the node serves.
-// awaitPeers waits, for a limited time, until the other nodes serve this node's durable writes.
-func NewAdopter(log *slog.Logger, origin Origin, registry naming.Registry, reader naming.Reader, awaitPeers func(context.Context)) *Adopter {
-	if time.Since(origin.At) > maxAge {
+func NewAdopter(cfg Config) *Adopter {
+	if time.Since(cfg.Origin.At) > maxAge {
 		return nil
 	}
 	copied := map[naming.Key]*naming.View{}
-	for key := range reader.Services("") {
-		copied[key] = reader.View(key)
+	for key := range cfg.Reader.Services("") {
+		copied[key] = cfg.Reader.View(key)
 	}
-	a := &Adopter{log: log, registry: registry, reader: reader, awaitPeers: awaitPeers, used: wake.New()}
+	a := &Adopter{cfg: cfg, used: wake.New()}
 	a.copied.Store(&copied)
 	return a
 }
@@ -67,29 +76,27 @@ func (a *Adopter) Run(ctx context.Context) {
 	a.adopted.Clear()
 }
 
-// find returns the copies that are listed at an address, and whether they were copied as offline.
-func (a *Adopter) find(t target, ephemeral bool) (listed []*naming.Instance, wasOffline bool) {
+// find returns the copies that are listed at an address, and those that the node started with.
+func (a *Adopter) find(t target, ephemeral bool) (listed, original []*naming.Instance) {
 	copied := a.copied.Load()
 	if copied == nil {
-		return nil, false
+		return nil, nil
 	}
 	a.used.Send()
-	original := copiesAt((*copied)[t.Key], t.Addr, ephemeral)
+	original = copiesAt((*copied)[t.Key], t.Addr, ephemeral)
 	if _, adopted := a.adopted.Load(t); adopted || len(original) == 0 {
-		return nil, false
+		return nil, nil
 	}
-	return copiesAt(a.reader.View(t.Key), t.Addr, ephemeral), offline(original)
+	return copiesAt(a.cfg.Reader.View(t.Key), t.Addr, ephemeral), original
 }
 
-// copiesAt returns the instances at an address that may be copies. A persistent one has no mark.
+// copiesAt returns the instances at an address that may be copies.
 func copiesAt(v *naming.View, addr naming.Addr, ephemeral bool) (found []*naming.Instance) {
 	if v == nil {
 		return nil
 	}
 	for _, in := range naming.AtHost(v.All(), addr.IP, addr.Port) {
-		awaitsClient := in.Client != nil && in.Client.Node == process
-		mayBeCopy := awaitsClient || in.Precedence == naming.ByHeartbeat || !in.Ephemeral
-		if mayBeCopy && in.Cluster == addr.Cluster && in.Ephemeral == ephemeral {
+		if in.MayBeCopy() && in.Cluster == addr.Cluster && in.Ephemeral == ephemeral {
 			found = append(found, in)
 		}
 	}
@@ -104,15 +111,14 @@ func (a *Adopter) adopt(ctx context.Context, key naming.Key, instances []*naming
 	selfDisabled := map[target]bool{}
 	for addr, registered := range byAddr(instances) {
 		t := target{key, addr}
-		listed, wasOffline := a.find(t, ephemeral)
+		listed, original := a.find(t, ephemeral)
 		if len(listed) == 0 {
 			continue
 		}
-		if patch := edits(listed, registered); patch.Weight != nil || patch.Metadata != nil {
-			a.write(ctx, t, patch)
-			a.awaitPeers(ctx) // the registration bypasses raft, and would overtake the override
+		if a.cfg.FirstStart {
+			a.guess(ctx, t, slices.Concat(original, listed), registered)
 		}
-		selfDisabled[t] = wasOffline && offline(registered)
+		selfDisabled[t] = offline(original) && offline(registered)
 	}
 	if err := register(); err != nil {
 		return err
@@ -126,12 +132,33 @@ func (a *Adopter) adopt(ctx context.Context, key naming.Key, instances []*naming
 	return nil
 }
 
+// guess keeps the values of the copies that a registration lacks.
+func (a *Adopter) guess(ctx context.Context, t target, copied, registered []*naming.Instance) {
+	patch := edits(copied, registered)
+	if v := a.cfg.Reader.View(t.Key); v != nil {
+		patch.Guesses = patch.Guesses.Without(v.Overrides[t.Addr].Sets)
+	}
+	if len(patch.Guesses) == 0 || !a.write(ctx, t, patch) {
+		return
+	}
+	fields := patch.Guesses.Fields() // without values, which may be secret
+	a.cfg.Logger.Info("inferred an override: the instance keeps what Nacos listed, until its application changes that or you run nactor instance reset",
+		"service", t.Key, "ip", t.IP, "port", t.Port, "fields", fields)
+	a.cfg.Record(events.Event{
+		Kind: events.OverrideInferred, Resource: events.Service(t.Key),
+		IP: t.IP, Port: t.Port, Cluster: t.Cluster, Persistent: !copied[0].Ephemeral, Details: &events.Details{Changed: fields},
+	})
+	a.cfg.AwaitPeers(ctx) // the registration bypasses raft, and would overtake the override
+}
+
 // write only logs a failure: an instance with another weight is better than none.
-func (a *Adopter) write(ctx context.Context, t target, cmd naming.Command) {
-	if _, err := a.registry.Do(ctx, t.Key, cmd); err != nil {
-		a.log.Warn("cannot carry over the operator's edits of an instance from Nacos; check its values",
+func (a *Adopter) write(ctx context.Context, t target, cmd naming.Command) (ok bool) {
+	_, err := a.cfg.Registry.Do(ctx, t.Key, cmd)
+	if err != nil {
+		a.cfg.Logger.Warn("cannot carry over the operator's edits of an instance from Nacos; check its values",
 			"service", t.Key, "ip", t.IP, "port", t.Port, "err", err)
 	}
+	return err == nil
 }
 
 // revisionKeys are metadata that Dubbo changes with each start or export. If they differ, the copy
@@ -139,27 +166,42 @@ func (a *Adopter) write(ctx context.Context, t target, cmd naming.Command) {
 var revisionKeys = []string{"timestamp", "dubbo.metadata.revision"}
 
 // edits returns the weight and metadata that all copies at an address have, and a registration lacks.
-func edits(listed, registered []*naming.Instance) naming.Patch {
-	first := listed[0]
-	patch := naming.Patch{Addr: first.Addr()}
-	edited := func(lacks func(*naming.Instance) bool) bool {
-		return !slices.ContainsFunc(listed, lacks) && slices.ContainsFunc(registered, lacks)
-	}
-	if edited(func(in *naming.Instance) bool { return in.Weight != first.Weight }) {
+func edits(copied, registered []*naming.Instance) naming.Patch {
+	first := copied[0]
+	patch := naming.Patch{Addr: first.Addr(), Guesses: guessesAbout(naming.WeightField, copied, registered)}
+	if patch.Guesses != nil {
 		patch.Weight = new(first.Weight)
 	}
 	var metadata naming.Metadata
+	var guesses naming.Guesses
 	for _, pair := range first.Metadata {
-		if !edited(func(in *naming.Instance) bool { return !slices.Contains(in.Metadata, pair) }) {
+		found := guessesAbout(naming.MetadataField(pair.Key), copied, registered)
+		if found == nil {
 			continue
 		}
 		if slices.Contains(revisionKeys, pair.Key) {
 			return patch
 		}
 		metadata = append(metadata, pair)
+		guesses = append(guesses, found...)
 	}
 	if metadata != nil {
 		patch.Metadata = &metadata
+		patch.Guesses = append(patch.Guesses, guesses...)
 	}
 	return patch
+}
+
+// guessesAbout returns nil unless the copies agree on a field, and a registration differs.
+func guessesAbout(f naming.Field, copied, registered []*naming.Instance) (guesses naming.Guesses) {
+	differs := func(in *naming.Instance) bool { return f.Of(in) != f.Of(copied[0]) }
+	if slices.ContainsFunc(copied, differs) || !slices.ContainsFunc(registered, differs) {
+		return nil
+	}
+	for _, in := range registered {
+		if g := (naming.Guess{Field: f, First: f.Of(in)}); !slices.Contains(guesses, g) {
+			guesses = append(guesses, g)
+		}
+	}
+	return guesses
 }

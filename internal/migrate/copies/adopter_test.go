@@ -10,6 +10,7 @@ import (
 	"testing/synctest"
 	"time"
 
+	"nactor/internal/events"
 	"nactor/internal/naming"
 )
 
@@ -21,6 +22,7 @@ type recorder struct {
 	naming.Connection
 	view     *naming.View
 	commands []string
+	guessed  []string // the fields in events
 }
 
 func (r *recorder) View(naming.Key) *naming.View { return r.view }
@@ -77,7 +79,10 @@ func adopterOf(listed ...*naming.Instance) (*Adopter, *recorder) {
 		saved.Instances = append(saved.Instances, r.Publication.Instances...)
 	}
 	r := &recorder{view: saved.View(naming.V2)}
-	return NewAdopter(slog.New(slog.DiscardHandler), Origin{At: time.Now()}, r, r, r.awaitPeers), r
+	return NewAdopter(Config{
+		Logger: slog.New(slog.DiscardHandler), Record: func(e events.Event) { r.guessed = append(r.guessed, e.Changed...) },
+		Registry: r, Reader: r, Origin: Origin{At: time.Now()}, FirstStart: true, AwaitPeers: r.awaitPeers,
+	}), r
 }
 
 func instance(weight float64, metadata ...string) *naming.Instance {
@@ -157,4 +162,22 @@ func TestAdoptionEnds(t *testing.T) {
 		a.HTTP(r).Do(t.Context(), key, naming.Register{Instance: instance(1)})
 		r.expect(t, "register 1")
 	})
+}
+
+func TestOnlyTheFirstStartGuesses(t *testing.T) {
+	for first, want := range map[bool][]string{true: {"metadata.a", "weight"}, false: nil} {
+		a, r := adopterOf(instance(5, "a", "1", "b", "1"))
+		a.cfg.FirstStart = first
+		a.HTTP(r).Do(t.Context(), key, naming.Register{Instance: instance(1, "b", "1")})
+		if !slices.Equal(r.guessed, want) {
+			t.Errorf("first start %t: guessed %q, want %q", first, r.guessed, want)
+		}
+	}
+}
+
+func TestRegistrationAtAnotherNodeIsNoCopy(t *testing.T) {
+	a, r := adopterOf(instance(5))
+	r.view = &naming.View{Instances: []*naming.Instance{withHeartbeats(instance(2))}}
+	a.HTTP(r).Do(t.Context(), key, naming.Register{Instance: instance(3)})
+	r.expect(t, "register 3")
 }

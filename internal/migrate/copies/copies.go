@@ -40,9 +40,6 @@ func ReadOrigin(store document.Store) (o Origin, err error) {
 	return o, err
 }
 
-// process is the lost process that holds the connections of all copies.
-const process = "java"
-
 // Of returns the durable records and the ephemeral registrations that reproduce the instances which
 // Java lists for a service. An offline state is taken for an override, so that no registration ends it.
 func Of(key naming.Key, listed []*naming.Instance, at time.Time) (records []naming.Record, registrations []naming.Registration) {
@@ -66,8 +63,8 @@ func Of(key naming.Key, listed []*naming.Instance, at time.Time) (records []nami
 			first.Clock = &naming.BeatClock{}
 			registrations = append(registrations, first.Registration())
 		default:
-			id := fmt.Sprintf("%s_%s_%d_%s", process, addr.IP, addr.Port, addr.Cluster)
-			publication := naming.NewPublication(&naming.Client{ID: id, Node: process}, version, twins)
+			id := fmt.Sprintf("%s_%s_%d_%s", naming.CopyProcess, addr.IP, addr.Port, addr.Cluster)
+			publication := naming.NewPublication(&naming.Client{ID: id, Node: naming.CopyProcess}, version, twins)
 			registrations = append(registrations, publication.Registration())
 		}
 	}

@@ -48,6 +48,9 @@ func (t *step) patch(c naming.Patch) {
 		t.Err = errdefs.NotFound("no ips found for cluster %s in service %s", c.Cluster, t.key.Grouped())
 	case len(at) == 0:
 		t.Err = errdefs.NotFound("no matched ip found!")
+	case t.model != naming.V1 && len(c.Guesses) > 0:
+		t.setOverride(c.Addr, new(t.editBase(at[0])).WithGuesses(c))
+		return
 	case t.model != naming.V1 && c.Weight == nil && c.Enabled == nil && c.Metadata == nil:
 		return // 2.0 ignores Healthy
 	case t.model != naming.V1 && c.Enabled != nil && *c.Enabled:
@@ -58,6 +61,7 @@ func (t *step) patch(c naming.Patch) {
 		if c.Weight != nil {
 			o.Weight = *c.Weight
 			o.InheritsWeight = false
+			o.Guesses = o.Guesses.Without(func(f naming.Field) bool { return f == naming.WeightField })
 		}
 		if c.Enabled != nil {
 			o.Enabled = *c.Enabled
@@ -65,6 +69,7 @@ func (t *step) patch(c naming.Patch) {
 		}
 		if c.Metadata != nil {
 			o.Metadata = *c.Metadata
+			o.Guesses = o.Guesses.Without(func(f naming.Field) bool { return f != naming.WeightField })
 		}
 		if c.Healthy != nil {
 			healthy = *c.Healthy
@@ -118,9 +123,11 @@ func (t *step) reset(c naming.Reset) {
 // editMetadata sets or removes metadata keys of the targets, or of every instance. Keys from the
 // registration itself can be removed only in 1.x.
 func (t *step) editMetadata(c naming.EditMetadata) {
+	edited := &naming.Override{InheritsWeight: true, Metadata: c.Metadata}
 	edit := func(i int) {
 		in := t.instances[i]
 		o := t.editBase(in)
+		o.Guesses = o.Guesses.Without(edited.Sets)
 		if c.Remove {
 			o.Metadata = o.Metadata.Without(c.Metadata)
 		} else {

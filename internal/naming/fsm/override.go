@@ -9,11 +9,11 @@ import (
 
 // setOverride stores o for an address and applies it to the instances there.
 func (t *step) setOverride(addr naming.Addr, o naming.Override) {
+	o = t.inherit(addr, &o)
 	if o.Empty() {
 		t.removeOverride(addr)
 		return
 	}
-	o = t.inherit(addr, &o)
 	if !t.overrides[addr].Same(&o) {
 		t.storeOverride(addr, &o)
 		t.applyOverride(addr, &o)
@@ -88,17 +88,21 @@ func (t *step) adoptOverride(addr naming.Addr) {
 // refreshRetry is how long a refresh yields to a pending write, which it could otherwise undo.
 const refreshRetry = 100 * time.Millisecond
 
-// inherit returns o with the values of the latest registration at an address, if there is one.
+// inherit returns o with the values of the latest registration at an address, if there is one, and
+// without the guesses that a registration there has ended.
 func (s *State) inherit(addr naming.Addr, o *naming.Override) naming.Override {
 	at := s.at(addr)
 	if len(at) == 0 {
 		return *o
 	}
+	for _, in := range at {
+		o = o.YieldTo(in.Base(), in.MayBeCopy())
+	}
 	latest := slices.MaxFunc(at, func(a, b *naming.Instance) int { return a.Version.Compare(b.Version) }).Base()
 	return o.Inherit(latest.Weight, latest.Enabled)
 }
 
-// needsRefresh reports whether an address has an override whose inherited values are outdated.
+// needsRefresh reports whether an address has an override whose inherited values or guesses are outdated.
 func (t *step) needsRefresh(addr naming.Addr) bool {
 	o, ok := t.overrides[addr]
 	return ok && !o.Same(new(t.inherit(addr, o.Override)))
@@ -124,15 +128,30 @@ func (t *step) refreshOverride(addr naming.Addr) {
 		t.scheduleTick(t.env.Now.Add(refreshRetry))
 		return
 	}
-	t.storeOverride(addr, new(t.inherit(addr, t.overrides[addr].Override)))
+	o := t.overrides[addr].Override
+	if len(o.Guesses) > 0 { // their end also changes the other instances at the address
+		t.setOverride(addr, *o)
+		return
+	}
+	t.storeOverride(addr, new(t.inherit(addr, o)))
 	t.emit(naming.InstanceMetadataChanged, nil)
+}
+
+// endGuesses ends the guesses that a persistent registration changes. A refresh could take it for the copy.
+func (t *step) endGuesses(in *naming.Instance) {
+	if o, ok := t.overrides[in.Addr()]; ok && len(o.Guesses) > 0 && !in.Ephemeral && t.Err == nil {
+		t.setOverride(in.Addr(), *o.YieldTo(in, false))
+	}
 }
 
 // RefreshedOverrides returns the records that bring the inherited values of a view's overrides up to date.
 func RefreshedOverrides(v *naming.View) (records []naming.Record) {
 	s := State{instances: v.All()}
 	for addr, o := range v.Overrides {
-		if current := s.inherit(addr, o); !o.Same(&current) {
+		switch current := s.inherit(addr, o); {
+		case current.Empty():
+			records = append(records, naming.Record{Kind: naming.RecordOverride, Key: v.Key, Addr: addr, Delete: true})
+		case !o.Same(&current):
 			records = append(records, naming.Record{Kind: naming.RecordOverride, Key: v.Key, Addr: addr, Override: new(current)})
 		}
 	}

@@ -25,6 +25,7 @@ func (s *State) Step(env naming.Env, cmd naming.Command) naming.Effects {
 		t.beat(c)
 	case naming.Register:
 		t.register(c.Instance)
+		t.endGuesses(c.Instance)
 	case naming.Deregister:
 		t.deregister(c)
 	case naming.Publish:

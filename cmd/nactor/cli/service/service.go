@@ -161,7 +161,11 @@ func printInstances(w io.Writer, list []admin.Instance) {
 	for _, in := range list {
 		kind := map[bool]string{true: "ephemeral", false: "persistent"}[in.Ephemeral]
 		fmt.Fprintf(w, "%s\t%s\t%s\t%g\t%s\t%s", cli.Cell(in.Address()), statusOf(in), cli.Cell(in.Cluster), in.Weight, kind, metadataOf(in))
-		endRow(cli.Cell(describeOverride(in.Override, in.Registered)))
+		override := describeOverride(in.Override, in.Registered)
+		if len(in.Inferred) > 0 {
+			override += "; inferred: " + strings.Join(in.Inferred, ", ")
+		}
+		endRow(cli.Cell(override))
 	}
 }
 

@@ -1,0 +1,28 @@
+package records
+
+import (
+	"testing"
+
+	"nactor/internal/naming"
+)
+
+func TestEditByOldReleaseVoidsGuesses(t *testing.T) {
+	guessed := naming.Override{
+		Weight: 5, Enabled: true, InheritsEnabled: true, Guesses: naming.Guesses{{Field: naming.WeightField, First: "=1"}},
+	}
+	stored := fromOverride(&guessed)
+	if got := stored.override(); !got.Same(&guessed) {
+		t.Errorf("got %+v, want %+v", got, guessed)
+	}
+	for _, edited := range []naming.Override{
+		{Weight: 6, Enabled: true, InheritsEnabled: true},
+		{Weight: 5, Enabled: true, InheritsEnabled: true, Metadata: naming.Metadata{{Key: "k"}}},
+		{Weight: 5, Enabled: true}, // a PUT of the listed values
+	} {
+		r := fromOverride(&edited)
+		r.Inferred = stored.Inferred
+		if got := r.override(); !got.Same(&edited) {
+			t.Errorf("got %+v, want %+v", got, edited)
+		}
+	}
+}
