@@ -133,3 +133,10 @@ func compareListed(a, b *naming.Instance) int {
 	}
 	return strings.Compare(fmt.Sprint(a.Enabled, a.Metadata), fmt.Sprint(b.Enabled, b.Metadata))
 }
+
+// ListsAllInstances reports whether [SyncAPI.Lister] works with a version of Nacos in 2.0 mode. 2.0.0 and
+// 2.0.1 respond with an empty body.
+func ListsAllInstances(version string) bool {
+	v := naming.ParseNacosVersion(version)
+	return v.Major != 2 || v.Minor > 0 || v.Patch > 1
+}

@@ -44,7 +44,29 @@ func (r *reader) platform() string {
 	case "mariadb":
 		return MySQL
 	}
-	r.problem(key, "is not supported: use mysql (also for MariaDB) or postgresql")
+	r.problem(key, "is not supported: use mysql (also for MariaDB) or postgresql. To leave another database, such as Kingbase or Dameng, "+
+		"see "+keepAddressGuide)
+	return ""
+}
+
+const keepAddressGuide = "docs/migration.md#keep-the-address-without-the-database"
+
+// KeepAddressAdvice is for a Nacos whose storage this server cannot take over.
+const KeepAddressAdvice = "a standalone one can keep its address with the steps of " + keepAddressGuide
+
+// UnsupportedPlatform returns the database platform of the Java server of a home, if this server lacks it.
+func (c JavaCommand) UnsupportedPlatform(home string) string {
+	java := readJava(home, c, false)
+	for _, key := range []string{keyPlatform33, keyPlatform22, keyPlatform} {
+		name := java.value(key)
+		r := &reader{p: &Properties{file: map[string]string{keyPlatform: name}}}
+		if r.platform(); len(r.errs) > 0 {
+			return name
+		}
+		if name != "" {
+			break
+		}
+	}
 	return ""
 }
 

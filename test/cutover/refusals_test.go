@@ -8,6 +8,7 @@ import (
 	"slices"
 
 	"nactor/test/harness/javatest"
+	"nactor/test/harness/nacostest"
 	"nactor/test/harness/proctest"
 )
 
@@ -37,7 +38,17 @@ func testRefusals(c *cluster) {
 	}
 	c.run("embedded storage", func(c *cluster) {
 		c.appendLine(n, settingsFile, "spring.sql.init.platform=")
-		refuses(c, "embedded storage", "nactor bridge")
+		refuses(c, "embedded storage", "keep-the-address", "nactor bridge")
+	})
+	c.run("another database", func(c *cluster) {
+		c.appendLine(n, settingsFile, "spring.sql.init.platform=kingbase")
+		refuses(c, "Kingbase", "keep-the-address")
+	})
+	c.run("a version without a listing", func(c *cluster) {
+		c.appendLine(n, settingsFile, "nacos.core.auth.enabled=true") // the version comes before the missing key
+		c.java.Intercept(nacostest.As201)
+		defer c.java.Intercept(nil)
+		refuses(c, "2.0.1 cannot be replaced", "nactor bridge")
 	})
 	c.run("container", func(c *cluster) {
 		env := n.Env

@@ -14,12 +14,45 @@ import (
 	"nactor/internal/auth"
 	"nactor/internal/migrate/copies"
 	"nactor/internal/migrate/machine"
+	"nactor/internal/nacosclient"
 	"nactor/internal/settings"
 )
 
 const bridgeAdvice = "start Nactor beside it, and move the applications with nactor bridge start; see docs/migration.md"
 
-var errEmbedded = machine.Usagef("this Nacos has embedded storage, and can be replaced in place only with an external database: %s", bridgeAdvice)
+var errEmbedded = machine.Usagef("this Nacos has embedded storage, and can be replaced in place only with an external database: %s. Otherwise %s",
+	settings.KeepAddressAdvice, bridgeAdvice)
+
+// checkMethod returns an error if a running Java node needs another method. It precedes the other
+// checks, whose advice would be in vain, and so needs no valid keys.
+func checkMethod(ctx context.Context, m *machine.Machine) error {
+	if err := CheckProcess(m.JavaProc); err != nil {
+		return err
+	}
+	if platform := m.JavaProc.Command.Java().UnsupportedPlatform(m.Home); platform != "" {
+		return machine.Usagef("this Nacos uses the database %s, which Nactor lacks: %s. Otherwise %s", platform, settings.KeepAddressAdvice, bridgeAdvice)
+	}
+	o := m.ServerOptions()
+	o.Set = append(o.Set, "nacos.core.auth.enabled=false")
+	cfg, err := settings.Load(o)
+	if err != nil {
+		return nil // a later check reports it
+	}
+	if cfg.Storage != settings.External {
+		return errEmbedded
+	}
+	java := nacosclient.New(cfg.Self().String(), nacosclient.Options{ContextPath: cfg.ContextPath, Timeout: exchangeTimeout})
+	defer java.Close()
+	state, _ := java.State(ctx) // likewise
+	return checkCopyable(state.Version)
+}
+
+func checkCopyable(version string) error {
+	if nacosclient.ListsAllInstances(version) {
+		return nil
+	}
+	return machine.Usagef("Nacos %s cannot be replaced in place, because it cannot list all its instances: upgrade it to 2.0.4 first, or %s", version, bridgeAdvice)
+}
 
 // CheckProcess returns an error if Nactor cannot take the place of a Java process, whatever its settings.
 func CheckProcess(java *machine.Process) error {

@@ -13,7 +13,7 @@ import (
 
 // Preflight makes the checks of [Replace] that concern a machine, and changes nothing.
 func Preflight(ctx context.Context, m *machine.Machine) []finding.Finding {
-	if err := CheckProcess(m.JavaProc); err != nil {
+	if err := checkMethod(ctx, m); err != nil {
 		return []finding.Finding{{Check: "method", Level: finding.Blocker, Found: err.Error()}}
 	}
 	r := &replacement{}
@@ -56,7 +56,7 @@ func (r *replacement) checkVersion(ctx context.Context) error {
 		return fmt.Errorf("ask the Java node for its version: %w", err)
 	}
 	r.version = state.Version
-	return nil
+	return checkCopyable(r.version)
 }
 
 func (r *replacement) checkGossipPort(ctx context.Context) error {

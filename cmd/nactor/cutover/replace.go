@@ -37,7 +37,7 @@ type replacement struct {
 func Replace(ctx context.Context, o Options) error {
 	java := o.JavaProc
 	if java != nil {
-		if err := CheckProcess(java); err != nil {
+		if err := checkMethod(ctx, o.Machine); err != nil {
 			return err
 		}
 		if err := o.CheckJavaSettings(o.Force); err != nil {

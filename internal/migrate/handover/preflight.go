@@ -19,6 +19,7 @@ import (
 	"nactor/internal/nacosclient"
 	"nactor/internal/naming"
 	"nactor/internal/nodestate"
+	"nactor/internal/settings"
 )
 
 // Preflight checks whether the Java nodes of a cluster can be replaced one by one, and what would
@@ -122,10 +123,15 @@ func (p *preflight) checkVersions() bool {
 		case err != nil:
 			p.add("version", finding.Blocker, "cannot tell whether "+m.Address+" has switched to 2.0: "+err.Error(), "try again when it is ready")
 			return false
+		case later && !nacosclient.ListsAllInstances(m.Version):
+			p.add("version", finding.Blocker, m.Address+" is Nacos "+m.Version+", which cannot be replaced in place",
+				"upgrade it to 2.0.4 first, or use nactor bridge start; see docs/migration.md")
+			return false
 		case later:
 			p.add("version", finding.Warning, mixed.DescribeLaterNacos(m.Address, m.Version),
-				"with an external database, run nactor upgrade replace on all machines, which then switch together. "+
-					"With embedded storage or in containers, use nactor bridge start; see docs/migration.md")
+				"with MySQL or PostgreSQL, run nactor upgrade replace on all machines, which then switch together. "+
+					"With Derby or another database, such as Kingbase or Dameng, "+settings.KeepAddressAdvice+
+					". Otherwise, and in containers, use nactor bridge start; see docs/migration.md")
 			return false
 		case naming.ParseNacosVersion(m.Version).Less(naming.NacosVersion{Major: 1, Minor: 4}):
 			p.add("version", finding.Blocker, m.Address+" is Nacos "+m.Version, "upgrade the Java nodes to 1.4.2 first")

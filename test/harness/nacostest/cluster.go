@@ -138,6 +138,18 @@ func (c *Cluster) ServeHTTP(w http.ResponseWriter, r *http.Request) {
 // Intercept sets the interceptor, or removes it if f is nil.
 func (c *Cluster) Intercept(f Interceptor) { c.intercept.Store(&f) }
 
+// As201 is an [Interceptor] that makes a standalone [Cluster] identify as Nacos 2.0.1.
+func As201(w http.ResponseWriter, r *http.Request) bool {
+	body, differs := map[string]string{
+		"/nacos/v1/console/server/state":   `{"version":"2.0.1","standalone_mode":"standalone"}`,
+		"/nacos/v1/ns/upgrade/ops/metrics": "upgraded = true",
+	}[r.URL.Path]
+	if differs {
+		fmt.Fprint(w, body)
+	}
+	return differs
+}
+
 // metadataGroups has what a service loses if the first node starts without a raft group's directory.
 var metadataGroups = map[string]func(*service){
 	"naming_instance_metadata": func(s *service) { clear(s.overrides) },
