@@ -59,9 +59,8 @@ func (s *site) expect(program string, by launcher) {
 	if by.unit != "" && got.unit != by.unit {
 		s.t.Fatalf("the server is outside of %s: %v", by.unit, got)
 	}
-	lineage := s.lineage(got.pid)
-	if by.owned != "" && !slices.Contains(lineage, s.run(by.owned)) {
-		s.t.Fatalf("%s prints none of %v", by.owned, lineage)
+	if by.owned != "" && !slices.Contains(s.lineage(got.pid), s.run(by.owned)) {
+		s.t.Fatalf("%s prints neither the server nor an ancestor: %v", by.owned, got)
 	}
 	if s.isStandalone(got) != (s.release.mode == "standalone") {
 		s.t.Fatalf("the server is not in %s mode: %v", s.release.mode, got)

@@ -40,7 +40,7 @@ func (s *site) replaceAndReturn() {
 		s.run(s.remedy)
 		s.expect(java, s.launcher)
 	}
-	const listScripts = "cd " + home + "/bin; find . -type f -printf '%p %u %m ' -exec cksum {} ';' | sort"
+	const listScripts = "cd " + home + "/bin; find . -type f ! -name startup.options -printf '%p %u %m ' -exec cksum {} ';' | sort"
 	const listOwnScripts = listScripts + " | sed -E '/.(startup|shutdown).sh /d'"
 	scripts, ownScripts := s.run(listScripts), s.run(listOwnScripts)
 
@@ -56,19 +56,15 @@ func (s *site) replaceAndReturn() {
 	s.stop()
 }
 
-// force overrides the refusal. One server must be left, whichever the launcher allows.
+// force overrides the refusal. Nactor must serve, but the next boot would start Java.
 func (s *site) force() {
-	before := s.servers()
-	out, err := s.followAdvice("replace --force")
-	after := s.servers()
-	switch {
-	case err == nil:
-		s.expect(nactor, launcher{})
-	case len(after) == 0 || after[0] == before[0]:
-		s.t.Fatalf("--force has started no server:\n%s", out)
-	default:
-		s.expect(after[0].program, launcher{})
+	if s.launcher.restart != "" {
+		s.launcher.restart = s.launcher.stop // a restart would bring Java back
 	}
+	if out, err := s.followAdvice("replace --force"); err == nil || strings.Contains(out, "Done") {
+		s.t.Error("the command claims success")
+	}
+	s.expect(nactor, launcher{})
 }
 
 // upgrade runs nactor upgrade as the user of Nacos.
