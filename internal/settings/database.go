@@ -60,7 +60,7 @@ func (c JavaCommand) UnsupportedPlatform(home string) string {
 	for _, key := range []string{keyPlatform33, keyPlatform22, keyPlatform} {
 		name := java.value(key)
 		r := &reader{p: &Properties{file: map[string]string{keyPlatform: name}}}
-		if r.platform(); len(r.errs) > 0 {
+		if r.platform() == "" && len(r.errs) > 0 {
 			return name
 		}
 		if name != "" {

@@ -15,6 +15,7 @@ import (
 	"syscall"
 	"time"
 
+	"nactor/bin"
 	"nactor/cmd/nactor/homedir"
 	"nactor/internal/migrate/machine"
 	"nactor/test/harness/javatest"
@@ -259,7 +260,7 @@ func testJavaDoesNotStop(c *cluster) {
 	c.inject(killed, cmd, n)
 	<-cmd.done
 	must(c.t, os.WriteFile(plan, bytes.Replace(staged, []byte("replace-staged"), []byte("replacing"), 1), 0o600))
-	_, err := machine.Activate(n.Home)
+	_, err := machine.Activate(n.Home, bin.Scripts)
 	must(c.t, err)
 
 	rerun := c.launch(n, "replace")

@@ -42,7 +42,7 @@ func testRefusals(c *cluster) {
 	})
 	c.run("another database", func(c *cluster) {
 		c.appendLine(n, settingsFile, "spring.sql.init.platform=kingbase")
-		refuses(c, "Kingbase", "keep-the-address")
+		refuses(c, "database kingbase", "keep-the-address")
 	})
 	c.run("a version without a listing", func(c *cluster) {
 		c.appendLine(n, settingsFile, "nacos.core.auth.enabled=true") // the version comes before the missing key

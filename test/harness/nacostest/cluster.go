@@ -140,12 +140,9 @@ func (c *Cluster) Intercept(f Interceptor) { c.intercept.Store(&f) }
 
 // As201 is an [Interceptor] that makes a standalone [Cluster] identify as Nacos 2.0.1.
 func As201(w http.ResponseWriter, r *http.Request) bool {
-	body, differs := map[string]string{
-		"/nacos/v1/console/server/state":   `{"version":"2.0.1","standalone_mode":"standalone"}`,
-		"/nacos/v1/ns/upgrade/ops/metrics": "upgraded = true",
-	}[r.URL.Path]
+	differs := r.URL.Path == "/nacos/v1/console/server/state"
 	if differs {
-		fmt.Fprint(w, body)
+		fmt.Fprint(w, `{"version":"2.0.1","standalone_mode":"standalone"}`)
 	}
 	return differs
 }
