@@ -231,7 +231,7 @@ func checkSettings(all []member) []Finding {
 			"Then restart the applications that are denied, so that they log in again",
 			func(m member) string {
 				switch {
-				case m.notReady != "":
+				case m.notReady != "", !m.needsLogin():
 					return ""
 				case m.denied:
 					return "token rejected"

@@ -145,7 +145,7 @@ func probe(ctx context.Context, server string, o nacosclient.Options) member {
 	}
 	m.served = servedExpiry(ctx, server)
 	m.upgrade = probeUpgrade(ctx, c)
-	if m.AuthEnabled == "true" && m.TokenValid == "false" {
+	if m.needsLogin() && m.TokenValid == "false" {
 		m.denied = true // asking would leave a denial in the audit log
 		return m
 	}

@@ -22,3 +22,6 @@ func checkManagement(all []member) []Finding {
 	return []Finding{newFinding("sign-in", Note,
 		"the switches of Nacos 3 protect only /v3: the console and the management routes of v1 and v2 need no login", settings.ManagementAuthAdvice)}
 }
+
+// needsLogin reports whether a node lists its members only to callers with a valid token.
+func (s serverState) needsLogin() bool { return s.AuthEnabled == "true" || s.LoginPage == "true" }

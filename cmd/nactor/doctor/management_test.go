@@ -26,3 +26,13 @@ func TestManagement(t *testing.T) {
 		}
 	}
 }
+
+func TestOpenNodeSaysNothingOfTokenKeys(t *testing.T) {
+	got := checkSettings([]member{
+		{address: "a:8848", listed: true, serverState: serverState{AuthEnabled: "false", LoginPage: "false"}},
+		{address: "b:8848", listed: true, serverState: serverState{AuthEnabled: "false", LoginPage: "true"}, denied: true},
+	})
+	if len(got) != 1 {
+		t.Errorf("got %v, want only the differing setting", got)
+	}
+}
