@@ -5602,6 +5602,59 @@ func (x *UpgradeAnswer) GetActor() *Activation {
 	return nil
 }
 
+// ListenRevocations names configs that clients must listen to again. It has no response; 0.7.0 drops it.
+type ListenRevocations struct {
+	state         protoimpl.MessageState `protogen:"open.v1"`
+	Id            uint64                 `protobuf:"varint,1,opt,name=id,proto3" json:"id,omitempty"`      // unused; every message of its inbox has one
+	Batch         []byte                 `protobuf:"bytes,2,opt,name=batch,proto3" json:"batch,omitempty"` // in the JSON of package grpc
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
+}
+
+func (x *ListenRevocations) Reset() {
+	*x = ListenRevocations{}
+	mi := &file_actors_actorpb_actorpb_proto_msgTypes[75]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *ListenRevocations) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*ListenRevocations) ProtoMessage() {}
+
+func (x *ListenRevocations) ProtoReflect() protoreflect.Message {
+	mi := &file_actors_actorpb_actorpb_proto_msgTypes[75]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use ListenRevocations.ProtoReflect.Descriptor instead.
+func (*ListenRevocations) Descriptor() ([]byte, []int) {
+	return file_actors_actorpb_actorpb_proto_rawDescGZIP(), []int{75}
+}
+
+func (x *ListenRevocations) GetId() uint64 {
+	if x != nil {
+		return x.Id
+	}
+	return 0
+}
+
+func (x *ListenRevocations) GetBatch() []byte {
+	if x != nil {
+		return x.Batch
+	}
+	return nil
+}
+
 var File_actors_actorpb_actorpb_proto protoreflect.FileDescriptor
 
 const file_actors_actorpb_actorpb_proto_rawDesc = "" +
@@ -6061,7 +6114,10 @@ const file_actors_actorpb_actorpb_proto_rawDesc = "" +
 	"\x04kind\x18\x02 \x01(\rR\x04kind\x12\x14\n" +
 	"\x05error\x18\x03 \x01(\tR\x05error\x12 \n" +
 	"\vexplanation\x18\x04 \x01(\fR\vexplanation\x12/\n" +
-	"\x05actor\x18\x05 \x01(\v2\x19.nactor.actors.ActivationR\x05actorB\x17Z\x15nactor/actors/actorpbb\x06proto3"
+	"\x05actor\x18\x05 \x01(\v2\x19.nactor.actors.ActivationR\x05actor\"9\n" +
+	"\x11ListenRevocations\x12\x0e\n" +
+	"\x02id\x18\x01 \x01(\x04R\x02id\x12\x14\n" +
+	"\x05batch\x18\x02 \x01(\fR\x05batchB\x17Z\x15nactor/actors/actorpbb\x06proto3"
 
 var (
 	file_actors_actorpb_actorpb_proto_rawDescOnce sync.Once
@@ -6075,7 +6131,7 @@ func file_actors_actorpb_actorpb_proto_rawDescGZIP() []byte {
 	return file_actors_actorpb_actorpb_proto_rawDescData
 }
 
-var file_actors_actorpb_actorpb_proto_msgTypes = make([]protoimpl.MessageInfo, 75)
+var file_actors_actorpb_actorpb_proto_msgTypes = make([]protoimpl.MessageInfo, 76)
 var file_actors_actorpb_actorpb_proto_goTypes = []any{
 	(*Key)(nil),                   // 0: nactor.actors.Key
 	(*Addr)(nil),                  // 1: nactor.actors.Addr
@@ -6152,6 +6208,7 @@ var file_actors_actorpb_actorpb_proto_goTypes = []any{
 	(*UpgradeStanding)(nil),       // 72: nactor.actors.UpgradeStanding
 	(*UpgradeClose)(nil),          // 73: nactor.actors.UpgradeClose
 	(*UpgradeAnswer)(nil),         // 74: nactor.actors.UpgradeAnswer
+	(*ListenRevocations)(nil),     // 75: nactor.actors.ListenRevocations
 }
 var file_actors_actorpb_actorpb_proto_depIdxs = []int32{
 	2,  // 0: nactor.actors.Instance.registered:type_name -> nactor.actors.Instance
@@ -6273,7 +6330,7 @@ func file_actors_actorpb_actorpb_proto_init() {
 			GoPackagePath: reflect.TypeOf(x{}).PkgPath(),
 			RawDescriptor: unsafe.Slice(unsafe.StringData(file_actors_actorpb_actorpb_proto_rawDesc), len(file_actors_actorpb_actorpb_proto_rawDesc)),
 			NumEnums:      0,
-			NumMessages:   75,
+			NumMessages:   76,
 			NumExtensions: 0,
 			NumServices:   0,
 		},

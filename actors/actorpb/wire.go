@@ -10,7 +10,7 @@ func MessageNames() []string {
 		&ActorsQuery{}, &ActorsAnswer{}, &ActorQuery{}, &ActorAnswer{}, &StructureQuery{}, &StructureAnswer{},
 		&SubscribersQuery{}, &SubscribersAnswer{}, &ClientsQuery{}, &ClientsAnswer{}, &ConfigListenersQuery{},
 		&ConfigListenersAnswer{}, &DiagnosticsQuery{}, &DiagnosticsAnswer{}, &DatabaseChanged{}, &WebhookEvents{}, &WebhookEventsAnswer{},
-		&ConfigsVisibleQuery{}, &ConfigsVisibleAnswer{},
+		&ConfigsVisibleQuery{}, &ConfigsVisibleAnswer{}, &ListenRevocations{},
 		&UpgradeReport{}, &UpgradeAsk{}, &UpgradeDecided{}, &UpgradeExplain{}, &UpgradeClose{}, &UpgradeAnswer{}, &UpgradeInstallation{}} {
 		out = append(out, string(proto.MessageName(m)))
 	}

@@ -159,7 +159,6 @@ func (s *Server) accept(ctx context.Context, in *grpcpb.Payload, turn *admission
 		return reply(h.responseType, response{ErrorCode: codeServerError, Message: mode1XMessage, RequestID: req.RequestID})
 	}
 	if h.action == auth.Write {
-		c.noteCall()
 		ctx = c.attribute(ctx, req)
 	}
 	resp, err := h.handle(c, ctx, req)

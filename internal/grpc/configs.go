@@ -107,7 +107,6 @@ func (c *client) queryConfig(_ context.Context, r *request) (response, error) {
 	if err != nil {
 		return response{}, err
 	}
-	c.noteQuery(r, key)
 	if caller.Tag == "" {
 		c.fetched(key, caller.ClientTag, found)
 	}
@@ -217,11 +216,14 @@ func (c *client) batchListen(_ context.Context, r *request) (response, error) {
 			unchanged = append(unchanged, l.configName)
 		}
 	}
-	withheld := c.withholdConfirmations(changed, unchanged)
+	if err := c.confirm(unchanged, len(changed) > 0); err != nil && len(unchanged) > 0 {
+		rejection = cmp.Or(rejection, err)
+		rejected = append(rejected, unchanged...)
+	}
 	if len(changed) == 0 && rejection != nil {
 		return response{}, rejection
 	}
-	return response{fields: slices.Concat(changed, rejected, withheld)}, nil
+	return response{fields: append(changed, rejected...)}, nil
 }
 
 func (c *client) listen(caller configs.Caller, name configName, md5 string) (differs bool, err error) {

@@ -7,6 +7,7 @@ import (
 	"testing/synctest"
 	"time"
 
+	"nactor/internal/auth/access/accesstest"
 	"nactor/internal/configs"
 )
 
@@ -23,7 +24,7 @@ func (p *peer) listenTo(dataIDs ...string) []string {
 
 // rigWithChange has the config "changed".
 func rigWithChange(t *testing.T, standalone bool) *rig {
-	r := newMemRig(t, func(c *Config) { c.Alone = func() bool { return standalone } })
+	r := newMemRig(t, func(c *Config) { c.Standalone = standalone })
 	change := &configs.Publish{Name: configs.Name{Key: configs.Key{Group: "g", DataID: "changed"}}, Content: "new"}
 	if err := r.server.cfg.Configs.Publish(t.Context(), change); err != nil {
 		t.Fatal(err)
@@ -31,97 +32,43 @@ func rigWithChange(t *testing.T, standalone bool) *rig {
 	return r
 }
 
-func TestConfirmationsAreWithheldAroundAReconnect(t *testing.T) {
-	both := []string{"changed", "same"}
-	rejected := func(r *rig) { r.server.allClients()[0].rejected.Store(true) }
-	for name, tt := range map[string]struct {
-		version     string
-		age         time.Duration
-		before      func(*rig)
-		batch, want []string
-	}{
-		"a new connection":  {javaClient, 0, nil, []string{"same", "changed"}, both},
-		"without a change":  {javaClient, 0, nil, []string{"same"}, nil},
-		"another SDK":       {goClient, 0, nil, both, both[:1]},
-		"an old connection": {javaClient, reconnectTimeout, nil, both, both[:1]},
-		"after a redirect":  {javaClient, reconnectTimeout, func(r *rig) { r.server.Shrink(0, "") }, both, both},
-		"after a rejection": {javaClient, reconnectTimeout, rejected, both, both},
-	} {
-		synctest.Test(t, func(t *testing.T) {
-			r := rigWithChange(t, false)
-			p := r.dialAs(tt.version)
-			time.Sleep(tt.age)
-			synctest.Wait() // for the monitor
-			if tt.before != nil {
-				tt.before(r)
-			}
-			if got := p.listenTo(tt.batch...); !slices.Equal(got, tt.want) {
-				t.Errorf("%s: %q are reported as changed, want %q", name, got, tt.want)
-			}
-		})
-	}
-}
-
-func TestConfirmationIsWithheldOnceOnANewConnection(t *testing.T) {
-	synctest.Test(t, func(t *testing.T) {
-		p := rigWithChange(t, false).dialAs(javaClient)
-		p.listenTo("changed", "same")
-		if got, want := p.listenTo("changed", "same", "added"), []string{"changed", "added"}; !slices.Equal(got, want) {
-			t.Errorf("%q are reported as changed, want %q", got, want)
+// pushed returns the config of each notification so far, and the type of each other push.
+func (p *peer) pushed() (got []string) {
+	synctest.Wait()
+	for len(p.pushes) > 0 {
+		kind, body := p.awaitPush()
+		if kind == typeConfigNotify {
+			kind = body["dataId"].(string)
 		}
+		got = append(got, kind)
+	}
+	return got
+}
+
+func (p *peer) expectPushed(when string, want ...string) {
+	p.t.Helper()
+	if got := p.pushed(); !slices.Equal(got, want) {
+		p.t.Errorf("%s: pushed %q, want %q", when, got, want)
+	}
+}
+
+const listenToSame = `{"listen":true,"configListenContexts":[{"group":"g","dataId":"same","md5":""}]}`
+
+func TestRedirectedJavaClientGetsNoConfirmation(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		r, both := rigWithChange(t, false), []string{"changed", "same"}
+		java, other := r.dialAs(javaClient), r.dialAs(goClient)
+		expect := func(who string, p *peer, want []string) {
+			if got := p.listenTo(both...); !slices.Equal(got, want) {
+				t.Errorf("%s: %q are reported as changed, want %q", who, got, want)
+			}
+		}
+		expect("before the redirect", java, both[:1])
+		r.server.Shrink(0, "")
+		expect("after it", java, both)
+		expect("another SDK", other, both[:1])
+		java.expectCode(typeConfigListen, listenToSame, typeConfigListenResponse, codeServerError)
 	})
-}
-
-// Its SDK may have no snapshot to fall back on.
-func TestQueryOfAListenedConfigIsACall(t *testing.T) {
-	for notify, want := range map[string]bool{"false": true, "true": false} {
-		synctest.Test(t, func(t *testing.T) {
-			r := newMemRig(t, nil)
-			p := r.dialAs(javaClient)
-			p.listenTo("x")
-			time.Sleep(reconnectTimeout)
-			p.call(typeConfigQuery, `{"group":"g","dataId":"x","headers":{"notify":"`+notify+`"}}`)
-			if got := !r.server.allClients()[0].onlyListens(); got != want {
-				t.Errorf("with notify=%s it is a call: %t, want %t", notify, got, want)
-			}
-		})
-	}
-}
-
-// A redirect at a stop keeps calls from failing, but can make a Java client reconnect twice.
-func TestStopRedirectsNoJavaClientThatOnlyListens(t *testing.T) {
-	const publish, query = `{"group":"g","dataId":"x","content":"c"}`, `{"group":"g","dataId":"x"}`
-	for name, tt := range map[string]struct {
-		version, listensTo, kind, body string
-		idle                           time.Duration
-		want                           bool
-	}{
-		"it only listens":           {javaClient, "d", typeHealthCheck, `{}`, 0, false},
-		"it fetches its config":     {javaClient, "x", typeConfigQuery, query, 0, false},
-		"it queries another":        {javaClient, "d", typeConfigQuery, query, 0, true},
-		"it publishes":              {javaClient, "d", typeConfigPublish, publish, 0, true},
-		"it has published long ago": {javaClient, "d", typeConfigPublish, publish, callWindow, false},
-		"it has instances":          {javaClient, "d", typeInstance, instanceRequest(opRegister, 1), callWindow, true},
-		"it has no listener":        {javaClient, "", typeHealthCheck, `{}`, 0, true},
-		"another SDK":               {goClient, "d", typeHealthCheck, `{}`, 0, true},
-	} {
-		synctest.Test(t, func(t *testing.T) {
-			r := newMemRig(t, nil)
-			p := r.dialAs(tt.version)
-			p.listenTo(strings.Fields(tt.listensTo)...)
-			p.call(tt.kind, tt.body)
-			for range 2 { // or it would be ejected
-				time.Sleep(tt.idle / 2)
-				p.call(typeHealthCheck, `{}`)
-			}
-			if err := r.server.Shutdown(t.Context()); err != nil {
-				t.Fatal(err)
-			}
-			if got := p.wasReset(); got != tt.want {
-				t.Errorf("%s: redirected: %t, want %t", name, got, tt.want)
-			}
-		})
-	}
 }
 
 func TestConfirmationsAreRevokedBeforeAReconnect(t *testing.T) {
@@ -133,7 +80,7 @@ func TestConfirmationsAreRevokedBeforeAReconnect(t *testing.T) {
 		want       []string // the config of each notification, and the type of each other push
 	}{
 		"a redirect":                 {false, redirect, []string{"same", typeReset}},
-		"a stop":                     {false, stop, []string{"same"}},
+		"a stop":                     {false, stop, []string{"same", typeReset}},
 		"a standalone server's stop": {true, stop, []string{"same"}},
 		"a request to an unready node": {false, func(r *rig, p *peer) {
 			r.readiness.Store(uint32(Forwarding))
@@ -142,26 +89,75 @@ func TestConfirmationsAreRevokedBeforeAReconnect(t *testing.T) {
 		"a redirect after the next batch": {false, func(r *rig, p *peer) {
 			p.listenTo("other")
 			redirect(r, p)
+		}, []string{"other", typeReset}},
+		"a redirect long after it": {false, func(r *rig, p *peer) {
+			p.call(typeConfigQuery, `{"dataId":"changed","group":"g"}`)
+			p.listenTo("other")
+			for range 3 { // or it would be ejected
+				time.Sleep(markTimeout / 2)
+				p.call(typeHealthCheck, `{}`)
+			}
+			redirect(r, p)
 		}, []string{typeReset}},
 	} {
 		synctest.Test(t, func(t *testing.T) {
 			r := rigWithChange(t, tt.standalone)
 			p := r.dialAs(javaClient)
-			time.Sleep(reconnectTimeout)
 			p.listenTo("changed", "same")
 			tt.cause(r, p)
-			synctest.Wait()
-			var got []string
-			for len(p.pushes) > 0 {
-				kind, body := p.awaitPush()
-				if kind == typeConfigNotify {
-					kind = body["dataId"].(string)
-				}
-				got = append(got, kind)
-			}
-			if !slices.Equal(got, tt.want) {
-				t.Errorf("%s: pushed %q, want %q", name, got, tt.want)
-			}
+			p.expectPushed(name, tt.want...)
 		})
 	}
+}
+
+func TestRevocationFollowsTheClient(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		other := newMemRig(t, nil)
+		r := newMemRig(t, func(c *Config) { c.Announce = other.server.ReceiveRevocations })
+		first, local, remote, stranger := r.dialAs(javaClient), r.dialAs(javaClient), other.dialAs(javaClient), r.dialAs(javaClient+"0")
+		first.listenTo("a", "b")
+		local.listenTo("a")
+		first.conn.Close()
+		time.Sleep(monitorInterval)
+		local.expectPushed("on the same node", "b")
+		remote.expectPushed("on another node", "a", "b")
+		stranger.expectPushed("another client")
+
+		late := other.dialAs(javaClient)
+		time.Sleep(announceDelays[1])
+		late.expectPushed("a late successor", "a", "b")
+
+		if err := r.server.Shutdown(t.Context()); err != nil {
+			t.Fatal(err)
+		}
+		late.expectPushed("after a stop", "a")
+		time.Sleep(maxSuccessorAge)
+		for range announceDelays {
+			r.server.announceRevocations()
+		}
+		if q := &r.server.revocations; len(q.pending) != 0 || q.configs != 0 {
+			t.Errorf("%d revocations with %d configs are left", len(q.pending), q.configs)
+		}
+	})
+}
+
+// Anybody can declare the address and the application of another client.
+func TestRevocationNamesOnlyReadableConfigs(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		control, token := accesstest.Control(t, nil)
+		r := newMemRig(t, func(c *Config) { c.Access = control })
+		reader, silent := r.dialAs(javaClient), r.dialAs(javaClient)
+		names := []configName{{"g", "open", ""}, {"g", "secret", "private"}}
+		revoke := func(hadChanges bool) {
+			r.server.applyRevocations([]revocation{{r.server.allClients()[0].lineage(), names, hadChanges}})
+		}
+		time.Sleep(firstBatchTimeout)
+		revoke(true)
+		reader.expectPushed("before its first request")
+		reader.callWithHeaders(map[string]string{"accessToken": token(accesstest.Reader)}, typeConfigListen, listenToSame)
+		reader.expectPushed("after it", "open")
+		revoke(false)
+		reader.expectPushed("with an account", "open")
+		silent.expectPushed("if no request is to come", typeReset)
+	})
 }

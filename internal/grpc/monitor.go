@@ -39,6 +39,7 @@ func (s *Server) monitor() {
 		now, ready := time.Now(), s.cfg.Readiness() == Ready
 		s.redirects.prune(now, redirectInterval)
 		clients := s.allClients()
+		s.announceRevocations()
 		s.rebalance(clients, ready, now)
 		for _, c := range clients {
 			switch {

@@ -39,7 +39,6 @@ type client struct {
 	ejected        atomic.Bool  // the server has given up on it
 	held           atomic.Bool  // its service pushes wait for [Server.pushing]
 	resetAt        atomic.Int64 // when it was first asked to reconnect, in Unix ns; 0 if never
-	lastCall       atomic.Int64 // in Unix ns; see [client.noteCall]
 	detectingSince atomic.Int64 // when the pending liveness probe was sent, in Unix ns; 0 if none
 	sendingSince   atomic.Int64 // when the send in progress started, in Unix ns; 0 if none
 
@@ -52,7 +51,8 @@ type client struct {
 	subs         map[naming.Key]*subscription
 	configs      map[configs.Key]*subscription
 	listener     *center.Listener         // nil until the client listens to a config
-	confirmed    []configName             // by the last listen response, next to a change
+	confirmed    confirmation             // by the last listen response
+	inherited    []revocation             // of earlier connections, not sent yet
 	acks         map[string]*subscription // subscriptions with an unacknowledged push, by request ID
 	serviceQueue pushQueue
 	configQueue  pushQueue
@@ -97,6 +97,7 @@ func (c *client) close() {
 	c.mu.Lock()
 	c.timer.Stop()
 	c.mu.Unlock()
+	c.server.revocations.add(c)
 	c.closeListener()
 	c.closeWatches()
 	switch {

@@ -40,7 +40,6 @@ type subscription struct {
 	clusters    string
 	user        auth.Identity // the subscriber; empty if authentication is off
 	dirty       bool          // changed since the last push
-	withheld    bool          // a listen response has reported the config although it had not changed
 	fanOut      int           // subscribers of the service on this node, at its last change
 	pendingID   string        // request ID of the unacknowledged push, if any
 	sentAt      time.Time     // when that push was sent

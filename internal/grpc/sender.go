@@ -77,6 +77,9 @@ func (c *client) sendDue() {
 		if m == nil {
 			m = c.nextWatchPush(time.Now())
 		}
+		if m == nil {
+			m = c.nextRevocation()
+		}
 		if sent = m != nil; sent && c.send(stream, m) != nil {
 			c.server.removeClient(c)
 			return

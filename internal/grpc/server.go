@@ -33,8 +33,8 @@ type Config struct {
 	Connections naming.Connections
 	Configs     *center.Service
 	MCP         *mcp.Registry
-	Functions   string      // "naming" or "config" to serve only that; empty for both
-	Alone       func() bool // whether there is no other node for its clients; may be nil
+	Functions   string // "naming" or "config" to serve only that; empty for both
+	Standalone  bool   // there is no other node for its clients
 	Switches    func() *naming.Switches
 	Access      *access.Control
 	Events      *events.Recorder // may be nil
@@ -47,6 +47,9 @@ type Config struct {
 	In1XMode func() bool
 	// Rejections counts those requests. It may be nil.
 	Rejections *Rejections
+
+	// Announce, if not nil, sends a message to [Server.ReceiveRevocations] of the other nodes. It must not block.
+	Announce func([]byte)
 
 	// OnRequest, if not nil, is called with the type and latency of each request. kind is empty for
 	// an unknown type.
@@ -97,7 +100,8 @@ type Server struct {
 	clientsPerIP map[string]int
 	closing      bool
 
-	watches watchIndex
+	watches     watchIndex
+	revocations revocationQueue
 
 	lastRequestID atomic.Uint64 // of server-to-client requests
 	stats         pushStats
@@ -168,8 +172,7 @@ func (s *Server) Serve(l net.Listener) error {
 	return nil
 }
 
-// Shutdown closes all connections after a brief wait. If another node runs, it first redirects
-// their clients, except Java clients that only listen to configs.
+// Shutdown closes all connections after a brief wait. In a cluster, it first redirects their clients.
 func (s *Server) Shutdown(ctx context.Context) error {
 	s.mu.Lock()
 	already := s.closing
@@ -178,9 +181,8 @@ func (s *Server) Shutdown(ctx context.Context) error {
 	if already {
 		return nil
 	}
-	alone := s.cfg.Alone != nil && s.cfg.Alone()
 	for _, c := range s.allClients() {
-		if alone || c.onlyListens() {
+		if s.cfg.Standalone {
 			c.sendControl(c.revokeConfirmations()...)
 		} else {
 			c.reset("", "")
@@ -193,6 +195,7 @@ func (s *Server) Shutdown(ctx context.Context) error {
 		s.removeClient(c)
 	}
 	s.wg.Wait()
+	s.announceRevocations()
 	return nil
 }
 

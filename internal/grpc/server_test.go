@@ -385,7 +385,7 @@ func TestShutdown(t *testing.T) {
 
 func TestStandaloneShutdownRedirectsNobody(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
-		r := newMemRig(t, func(c *Config) { c.Alone = func() bool { return true } })
+		r := newMemRig(t, func(c *Config) { c.Standalone = true })
 		p := r.dial()
 		p.setup()
 		p.call(typeHealthCheck, `{}`)

@@ -92,7 +92,7 @@ func TestClusterConfigs(t *testing.T) {
 	round("when it is back")
 }
 
-// A Java client that makes calls is redirected when its only node stops, and so reconnects twice. It keeps all
+// A Java client is redirected when its only node stops, and so reconnects twice. It keeps all
 // its listeners, although one of them is still applying a change from the first connection.
 func TestListenersSurviveARestart(t *testing.T) {
 	tier.Full(t)
@@ -102,7 +102,6 @@ func TestListenersSurviveARestart(t *testing.T) {
 		listener, publisher := s.Start(t, addrs{nodes[0].Addr}, ""), s.Start(t, addrs{nodes[1].Addr}, "")
 		listener.ListenConfig("during", publisher)
 		listener.ListenConfig("after", publisher)
-		listener.PublishConfig("own", "a call")
 		nodes[0].Stop(proctest.Timeout)
 		publisher.PublishConfig("during", "slow") // the runner's listener takes 2 s for this content
 		nodes[0].Restart()

@@ -60,7 +60,8 @@ func (n *Node) serveGRPC(context.Context) error {
 		In1XMode:       n.upgrading.In1XMode,
 		Rejections:     &n.rejections,
 		Functions:      n.cfg.Functions,
-		Alone:          func() bool { return !n.directory.HasSuccessors() },
+		Standalone:     !n.clustered,
+		Announce:       n.services.Querier.AnnounceRevocations,
 		MaxMessage:     n.cfg.GRPCMaxMessage,
 		Compress:       n.cfg.GRPCCompression,
 		PushWindow:     n.cfg.PushDelay,
@@ -70,6 +71,7 @@ func (n *Node) serveGRPC(context.Context) error {
 		ServiceWatches: grpc.WatchLimits{Patterns: n.cfg.ServiceWatchPatterns, Matches: n.cfg.ServiceWatchMatches},
 		OnRequest:      func(kind string, took time.Duration) { n.grpcRequests.WithLabelValues(kind).Observe(took.Seconds()) },
 	})
+	n.services.Querier.HandleRevocations(n.grpc.ReceiveRevocations)
 	n.views.OnPresence(n.grpc.ServicePresenceChanged)
 	n.configs.OnPresence(n.grpc.ConfigPresenceChanged)
 	local := backend.LocalClients{Server: n.grpc, Limits: limits, Release: n.opts.Version, DataDir: n.cfg.DataDir()}
