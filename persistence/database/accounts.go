@@ -4,7 +4,6 @@ import (
 	"context"
 	"database/sql"
 	"fmt"
-	"slices"
 
 	"nactor/internal/auth"
 	"nactor/internal/errdefs"
@@ -59,23 +58,49 @@ var accountColumns = []column{
 	{"permissions", "role"}, {"permissions", "resource"}, {"permissions", "action"},
 }
 
-func (q session) hasAccounts() bool {
-	return !slices.ContainsFunc(accountColumns, func(c column) bool { return !q.columns.has(c.table, c.name) })
-}
+func (q session) hasAccounts() bool { return q.columns.checkAccounts() == nil }
 
-// checkAccountColumns returns an error if an account table lacks a column. A start creates missing tables.
-func (q session) checkAccountColumns() error {
-	all, err := q.readColumns()
-	if err != nil {
-		return err
-	}
+// checkAccounts names the first account column that is missing. The catalog hides what the user may not access.
+func (all columns) checkAccounts() error {
 	for _, c := range accountColumns {
-		if all.has(c.table) && !all.has(c.table, c.name) {
-			return fmt.Errorf("the table %s has no column %s, so nobody could log in: "+
+		switch {
+		case !all.has(c.table):
+			return fmt.Errorf("the table %s, with the column %s, is missing or not accessible: "+
+				"create it, or grant SELECT, INSERT, UPDATE and DELETE on it", c.table, c.name)
+		case !all.has(c.table, c.name):
+			return fmt.Errorf("the table %s has no column %s, or it is not accessible: "+
 				"if your Nacos has another name for it, add it with a copy of that column's values", c.table, c.name)
 		}
 	}
 	return nil
+}
+
+const unreadableAccounts = "the accounts cannot be read, so nobody could log in: "
+
+// checkAccountsReadable returns an error if a node could not read the accounts.
+func (q session) checkAccountsReadable() (err error) {
+	if q.columns, err = q.readColumns(); err != nil {
+		return err
+	}
+	if isNew := !q.columns.has(mainTable.name) && !q.columns.has("users"); isNew { // a start creates the tables
+		return nil
+	}
+	if err = q.columns.checkAccounts(); err == nil {
+		_, err = q.accounts()
+	}
+	if err != nil {
+		return fmt.Errorf("%s%w", unreadableAccounts, classify(err))
+	}
+	return nil
+}
+
+// AccountsProblem returns why a node that needs accounts has none, neither from the database nor from
+// its local copy, or "".
+func (s *Store) AccountsProblem() string {
+	if problem := s.lists.Load().AccountsProblem; problem != "" && s.opt.NeedsAccounts {
+		return unreadableAccounts + problem
+	}
+	return ""
 }
 
 // accounts reads users, roles and permissions. It skips rows that grant nothing because a column is

@@ -98,7 +98,8 @@ func (s *Store) watchTables(ctx context.Context, m *primary) {
 		defer close(done)
 		defer w.checking.Unlock()
 		err := m.run(ctx, longTimeout, func(q session) error {
-			if time.Since(w.lastColumns) > reconcileInterval { // not every ALTER TABLE changes the version
+			awaitsRepair := s.AccountsProblem() != ""
+			if awaitsRepair || time.Since(w.lastColumns) > reconcileInterval { // not every ALTER TABLE changes the version
 				w.lastColumns = time.Now()
 				if all, err := q.readColumns(); err == nil && !maps.Equal(all, m.columns) {
 					m.unknownTables.Store(new(m.tableVersions.String())) // inspect them again

@@ -23,6 +23,8 @@ type lists struct {
 	Accounts   auth.Tables        `json:"accounts"`
 	Namespaces []naming.Namespace `json:"namespaces"`
 	Capacities []capacity         `json:"capacities"`
+	// AccountsProblem says why there are no accounts, if that is because their tables cannot be read.
+	AccountsProblem string `json:"accountsProblem,omitempty"`
 
 	accounts *auth.Accounts // built from Accounts
 }
@@ -38,11 +40,8 @@ type capacity struct {
 func (q session) lists(old *lists) (l *lists, err error) {
 	l = &lists{Accounts: old.Accounts, Namespaces: old.Namespaces, Capacities: old.Capacities}
 	l.Accounts.Users = slices.Clone(l.Accounts.Users) // setPasswordTimes modifies them
-	if q.hasAccounts() {
-		l.Accounts, err = q.accounts()
-		if err != nil {
-			return nil, err
-		}
+	if err := l.readAccounts(q); err != nil {
+		return nil, err
 	}
 	if q.columns.has("tenant_info", "kp", "tenant_id") {
 		l.Namespaces, err = q.namespaces()
@@ -54,6 +53,26 @@ func (q session) lists(old *lists) (l *lists, err error) {
 		l.Capacities, err = q.capacities()
 	}
 	return l, err
+}
+
+// readAccounts replaces the accounts, if their tables can be read.
+func (l *lists) readAccounts(q session) error {
+	cached := len(l.Accounts.Users)+len(l.Accounts.Roles) > 0
+	if err := q.columns.checkAccounts(); err != nil {
+		if !cached {
+			l.AccountsProblem = err.Error()
+		}
+		return nil
+	}
+	switch read, err := q.accounts(); {
+	case err == nil:
+		l.Accounts = read
+	case !cached && classify(err).kind == permanent: // such as a missing privilege
+		l.AccountsProblem = classify(err).Error()
+	default:
+		return err
+	}
+	return nil
 }
 
 // lengths returns the number of rows of each table.

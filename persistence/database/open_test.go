@@ -9,6 +9,7 @@ import (
 	"nactor/internal/configs"
 	"nactor/persistence/database"
 	"nactor/persistence/database/databasetest"
+	"nactor/test/harness/proctest"
 )
 
 // testOpenErrors checks that a server does not start with an unusable database, and that the error
@@ -71,6 +72,46 @@ func testAccountColumns(t *testing.T, server *databasetest.Server) {
 	const want = "permissions has no column resource"
 	if err := database.Check(t.Context(), o, true); !strings.Contains(fmt.Sprint(err), want) {
 		t.Errorf("got %v, want %q", err, want)
+	}
+}
+
+// Account tables that cannot be read fail the check, and are a problem until their repair.
+func testUnreadableAccounts(t *testing.T, server *databasetest.Server) {
+	for name, tt := range map[string]struct{ damage, repair, want string }{
+		"column":   {"ALTER TABLE roles RENAME COLUMN role TO r", "ALTER TABLE roles RENAME COLUMN r TO role", "roles has no column role"},
+		"table":    {"ALTER TABLE roles RENAME TO r", "ALTER TABLE r RENAME TO roles", "roles, with the column username, is missing"},
+		"hidden":   {"REVOKE ALL ON roles FROM %s", "GRANT ALL ON roles TO %s", "roles, with the column username, is missing"},
+		"noselect": {"REVOKE SELECT ON roles FROM %s", "GRANT SELECT ON roles TO %s", "lacks a privilege.*roles"},
+	} {
+		t.Run(name, func(t *testing.T) {
+			t.Parallel()
+			user := "unreadable_" + name
+			d := createTables(t, server, user)
+			limited := d.AddUser(t, user)
+			for _, table := range strings.Fields("users roles permissions config_info config_info_beta config_info_tag config_tags_relation his_config_info") {
+				d.Exec(t, "GRANT SELECT, INSERT, UPDATE, DELETE ON "+table+" TO "+user)
+			}
+			d.Exec(t, "INSERT INTO users (username, password, enabled) VALUES ('u', 'h', TRUE)", strings.ReplaceAll(tt.damage, "%s", user))
+			o, want := options(t, limited), regexp.MustCompile(tt.want)
+			o.NeedsAccounts = true
+			if err := database.Check(t.Context(), o, true); !want.MatchString(fmt.Sprint(err)) {
+				t.Errorf("the check: got %v, want %q", err, want)
+			}
+			s, stop := open(t, o)
+			if got := s.AccountsProblem(); !want.MatchString(got) {
+				t.Errorf("the problem is %q, want %q", got, want)
+			}
+			d.Exec(t, strings.ReplaceAll(tt.repair, "%s", user))
+			proctest.Eventually(t, proctest.Timeout, "the accounts are read", func() bool { return s.AccountsProblem() == "" })
+			stop()
+
+			d.Exec(t, "ALTER TABLE users RENAME COLUMN password TO p")
+			s, stop = open(t, o)
+			defer stop()
+			if got := s.AccountsProblem(); got != "" {
+				t.Errorf("with cached accounts: %s", got)
+			}
+		})
 	}
 }
 

@@ -41,6 +41,8 @@ type Options struct {
 	// PublicOnly says that Nacos 3 used the database without keeping the public namespace's rows under ""
 	// up to date.
 	PublicOnly bool
+	// NeedsAccounts says that authentication is on; see [Store.AccountsProblem].
+	NeedsAccounts bool
 
 	MaxOpen, MaxIdle int           // connections; default 20 and 2
 	ConnectTimeout   time.Duration // default 3 s
@@ -159,7 +161,7 @@ func Check(ctx context.Context, o Options, needsAccounts bool) error {
 	}
 	server, err := s.chooseServer(ctx)
 	if err == nil && needsAccounts {
-		err = (&primary{server: server}).run(ctx, longTimeout, session.checkAccountColumns)
+		err = (&primary{server: server}).run(ctx, longTimeout, session.checkAccountsReadable)
 	}
 	return errors.Join(err, s.closeServers())
 }

@@ -36,7 +36,7 @@ func testPlatform(t *testing.T, platform string) {
 	server := databasetest.Start(t, platform)
 	t.Run("running", func(t *testing.T) {
 		for name, test := range map[string]func(*testing.T, *databasetest.Server){
-			"primary keys": testPrimaryKeys, "account columns": testAccountColumns,
+			"primary keys": testPrimaryKeys, "account columns": testAccountColumns, "unreadable accounts": testUnreadableAccounts,
 			"configurations": testConfigurations, "open errors": testOpenErrors, "nacos": testNacos, "gray": testGray, "recorded": testRecorded, "clock": testClock, "many rows": testManyRows,
 			"public rows": testPublicRows, "public writes": testPublicWrites, "stays hidden": testStaysHidden,
 			"republished": testRepublished, "half copied": testHalfCopied,

@@ -88,6 +88,26 @@ func TestDatabaseStandalone(t *testing.T) {
 	}
 }
 
+func TestUnreadyWithoutAccounts(t *testing.T) {
+	t.Parallel()
+	d := databasetest.Start(t, databasetest.MySQL).Create(t, "nacos")
+	d.Exec(t, "CREATE TABLE permissions (role text, resources text, action text)")
+	s := proctest.Launch(t, t.TempDir(), append(d.ServerArgs(),
+		"--set", "nacos.core.auth.enabled=true", "--set", "nactor.auth.admin-password=An-example-1234",
+		"--set", "nacos.core.auth.plugin.nacos.token.secret.key=q3Zr8Kx1Vb7mT0sLw5YhNc2EaJ9uPf4GdXi6oRtB1kM=")...)
+	const want = "permissions has no column resource"
+	proctest.Eventually(t, proctest.Timeout, "it names the column", func() bool { return strings.Contains(s.Output(), want) })
+	c := newClient(t, s.Addr)
+	if code, body, err := c.do(http.MethodGet, "/nacos/v1/console/health/readiness", nil); code < 500 {
+		t.Errorf("its readiness: %d %s %v", code, body, err)
+	}
+	d.Exec(t, "ALTER TABLE permissions RENAME COLUMN resources TO resource")
+	if err := s.Ready(proctest.Timeout); err != nil {
+		t.Fatal(err)
+	}
+	c.must(http.MethodPost, "/nacos/v1/auth/login", url.Values{"username": {"nacos"}, "password": {"An-example-1234"}})
+}
+
 // A node notifies the others of what it publishes, and they notify their listeners. While the
 // database is down, all nodes keep serving everything but config writes, even a node that starts
 // during the outage.

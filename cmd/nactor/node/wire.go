@@ -148,6 +148,9 @@ func (n *Node) becomeReady(ctx context.Context) error {
 			return err
 		}
 	}
+	if err := n.awaitAccounts(ctx); err != nil {
+		return err
+	}
 	if !n.clustered {
 		n.upgrading.ReportHidden(n.logs.Naming)
 		n.background(n.services.Resume)

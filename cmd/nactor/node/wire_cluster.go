@@ -149,7 +149,7 @@ func (n *Node) buildReadiness(context.Context) (err error) {
 		Database:      n.databaseProgress,
 		StallChanged:  n.hooks.stallChanged,
 		OnUnready:     n.becameUnready,
-		OnWaiting:     func(reason string) { n.opts.Print("Nacos is not ready yet: " + reason) },
+		OnWaiting:     n.printWaiting,
 	})
 	return nil
 }
@@ -268,7 +268,7 @@ func (n *Node) startGossip(ctx context.Context, c cluster.Config) (err error) {
 func (n *Node) watchHealth(ctx context.Context) error {
 	if n.clustered {
 		n.background(n.readiness.WatchRoutes, n.readiness.WatchProgress)
-	} else {
+	} else if n.accountsProblem() == "" { // otherwise awaitAccounts does it
 		n.readiness.ServeStandalone(ctx)
 	}
 	n.background(n.readiness.LogWritable, func(ctx context.Context) { n.firstAdmin().Run(ctx, n.state) })

@@ -99,6 +99,7 @@ func (n *Node) openEmbedded() (platformData, error) {
 func (n *Node) openDatabase(ctx context.Context) (_ platformData, err error) {
 	o := databaseOptions(n.cfg.Database)
 	o.CopyDir, o.Logger, o.Fatal = DatabaseCopyDir(n.cfg), n.logs.Main, n.diskFailed
+	o.NeedsAccounts = n.cfg.Access.Required
 	o.OnStatus = n.databaseStatusChanged
 	if n.database, err = database.Open(ctx, o); err != nil {
 		return platformData{}, err
