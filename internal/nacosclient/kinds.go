@@ -22,9 +22,11 @@ import (
 // Both are expensive, so they happen only for a list without persistent instances, and all services
 // share the result.
 type kindResolver struct {
-	api           dialect
-	latest        chan *clientSurvey // holds one, except while that is being replaced
-	wasPersistent sync.Map           // the naming.Keys whose last list had persistent instances
+	api    dialect
+	latest chan *clientSurvey // holds one, except while that is being replaced
+	// readsOnce is for a caller that cannot try again later. It gets any failure as [Service.KindsErr].
+	readsOnce     bool
+	wasPersistent sync.Map // the naming.Keys whose last list had persistent instances
 }
 
 // clientSurvey is what a server has reported about its persistent clients.
@@ -107,7 +109,7 @@ func (k *kindResolver) survey(ctx context.Context, notBefore time.Time) (*client
 			err = rebuildErr
 		}
 	}
-	if transient(ctx, err) {
+	if k.failsRead(ctx, err) {
 		return nil, err
 	}
 	if !NoSuchAPI(err) {
@@ -127,13 +129,17 @@ func transient(ctx context.Context, err error) bool {
 	return err != nil && (temporary(err) || ctx.Err() != nil)
 }
 
+func (k *kindResolver) failsRead(ctx context.Context, err error) bool {
+	return transient(ctx, err) && (!k.readsOnce || ctx.Err() != nil)
+}
+
 // correct makes the instances persistent that a persistent client has registered in the service.
 func (k *kindResolver) correct(ctx context.Context, s *Service, survey *clientSurvey) error {
 	s.KindsErr = survey.err
 	var ephemeral []*naming.Instance
 	for _, in := range s.ephemeral {
 		services, err := k.published(ctx, survey, persistentClientID(in.Addr()))
-		if transient(ctx, err) {
+		if k.failsRead(ctx, err) {
 			return err
 		}
 		s.KindsErr = cmp.Or(s.KindsErr, err)

@@ -79,7 +79,7 @@ func TestContentsHaveTrueKinds(t *testing.T) {
 		{"2.5.1", 0, "[db]"},
 		{"3.0.3", 0, "[db]"},
 		{"2.5.1", http.StatusForbidden, "[note]"},
-		{"2.5.1", http.StatusServiceUnavailable, "[failed]"},
+		{"2.5.1", http.StatusServiceUnavailable, "[note]"},
 	} {
 		nacos := &confusedNacos{version: tc.version, clientsStatus: tc.clientsStatus}
 		nacos.confused.Store(true)
@@ -132,5 +132,16 @@ func TestRepeatedReadsHaveTrueKinds(t *testing.T) {
 				t.Errorf("%s, as the cutover reads it: %+v, %v", version, s, err)
 			}
 		}
+	}
+}
+
+// A bridge would take the missing instance for a deregistration.
+func TestRepeatedReadFailsWithTheClientsAPI(t *testing.T) {
+	t.Parallel()
+	nacos := &confusedNacos{version: "2.5.1", clientsStatus: http.StatusServiceUnavailable}
+	nacos.confused.Store(true)
+	api := serve(t, nacos.serveHTTP).SyncAPI(nacos.version)
+	if s, err := api.Service(t.Context(), naming.Key{Namespace: "public", Group: "g", Name: "db"}); err == nil {
+		t.Errorf("got %+v", s)
 	}
 }

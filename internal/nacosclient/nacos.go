@@ -93,7 +93,9 @@ func yieldServices(ctx context.Context, api dialect, yield func(*backup.Object, 
 		return
 	}
 	var kindsErr error
-	for s, err := range readServices(ctx, "reading the services", list, newKindResolver(api).service) {
+	kinds := newKindResolver(api)
+	kinds.readsOnce = true
+	for s, err := range readServices(ctx, "reading the services", list, kinds.service) {
 		if err != nil {
 			yield(nil, err)
 			return
@@ -104,7 +106,7 @@ func yieldServices(ctx context.Context, api dialect, yield func(*backup.Object, 
 		}
 	}
 	if kindsErr != nil {
-		const note = "persistent instances that Nacos lists as ephemeral, if any: only an administrator can find them (%v)"
+		const note = "persistent instances that Nacos lists as ephemeral, if any: only an administrator can find them, while its clients API works (%v)"
 		yield(nil, &backup.OmittedError{What: fmt.Sprintf(note, kindsErr), Unlikely: true})
 	}
 }
