@@ -33,11 +33,13 @@ func (r *request) showHost() error {
 	ctx, cancel := context.WithTimeout(r.s.stopping, inspectTimeout)
 	defer cancel()
 	_ = r.s.cfg.SyncStore(ctx)
+	ctx, cancel = context.WithTimeout(r.s.stopping, inspectTimeout) // for the owners of all services
+	defer cancel()
 	list := []adminapi.HostInstance{}
 	absent := []adminapi.HostInstance{}
 	for key := range r.readable(r.s.cfg.Reader.Services(namespace)) {
 		if v := r.s.cfg.Reader.View(key); v != nil {
-			list = append(list, r.hostInstances(v, address)...)
+			list = append(list, r.hostInstances(ctx, v, address)...)
 			absent = append(absent, r.absentInstances(v, address)...)
 		}
 	}
@@ -66,7 +68,7 @@ func (s *Server) laggingNodes() (stale, down []string) {
 	return stale, down
 }
 
-func (r *request) hostInstances(v *naming.View, address string) (list []adminapi.HostInstance) {
+func (r *request) hostInstances(ctx context.Context, v *naming.View, address string) (list []adminapi.HostInstance) {
 	atHost := func(in *naming.Instance) bool { return ipaddr.Names(address, in.IP, in.Port) }
 	if !slices.ContainsFunc(v.Instances, atHost) {
 		return nil
@@ -84,6 +86,11 @@ func (r *request) hostInstances(v *naming.View, address string) (list []adminapi
 		x.RegisteredOffline = in.RegisteredOffline() && !mayBeEdited
 		x.NeedsOverride = in.Available() && (in.RegisteredOffline() || in.Base().Weight == 0)
 		x.Last = in.Available() && !servedElsewhere
+		if livesByHeartbeats := in.Ephemeral && in.Client == nil; livesByHeartbeats && in.Healthy && ctx.Err() == nil {
+			silence := r.s.cfg.Silence(ctx, v.Key, in.Addr())
+			x.SilentMillis = silence.Milliseconds()
+			x.HeartbeatOverdue = silence > naming.BeatInterval(in.Metadata)*3/2
+		}
 		list = append(list, x)
 	}
 	return slices.Compact(list) // the protocols of a batch

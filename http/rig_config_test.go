@@ -6,6 +6,7 @@ import (
 	"log/slog"
 	"net/netip"
 	"net/url"
+	"time"
 
 	"github.com/prometheus/client_golang/prometheus"
 
@@ -71,6 +72,9 @@ func complete(c Config) Config {
 	}
 	if c.Checks == nil {
 		c.Checks = func() CheckStats { return CheckStats{} }
+	}
+	if c.Silence == nil {
+		c.Silence = func(context.Context, naming.Key, naming.Addr) time.Duration { return 0 }
 	}
 	if c.FailedChecks == nil {
 		c.FailedChecks = func(context.Context, naming.Key) []naming.CheckResult { return nil }

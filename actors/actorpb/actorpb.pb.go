@@ -3576,6 +3576,8 @@ type DiagnosticsQuery struct {
 	Samples       bool                   `protobuf:"varint,4,opt,name=samples,proto3" json:"samples,omitempty"` // send the metrics of the last hour
 	Events        []byte                 `protobuf:"bytes,5,opt,name=events,proto3" json:"events,omitempty"`    // a search of the timeline, in the JSON of package events
 	Outages       []byte                 `protobuf:"bytes,6,opt,name=outages,proto3" json:"outages,omitempty"`  // a request for a report, in the JSON of package outage
+	Silence       *Key                   `protobuf:"bytes,7,opt,name=silence,proto3" json:"silence,omitempty"`  // the service of an instance whose last heartbeat to report
+	Instance      *Addr                  `protobuf:"bytes,8,opt,name=instance,proto3" json:"instance,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -3652,6 +3654,20 @@ func (x *DiagnosticsQuery) GetOutages() []byte {
 	return nil
 }
 
+func (x *DiagnosticsQuery) GetSilence() *Key {
+	if x != nil {
+		return x.Silence
+	}
+	return nil
+}
+
+func (x *DiagnosticsQuery) GetInstance() *Addr {
+	if x != nil {
+		return x.Instance
+	}
+	return nil
+}
+
 type DiagnosticsAnswer struct {
 	state         protoimpl.MessageState `protogen:"open.v1"`
 	Id            uint64                 `protobuf:"varint,1,opt,name=id,proto3" json:"id,omitempty"`
@@ -3660,6 +3676,7 @@ type DiagnosticsAnswer struct {
 	Samples       []byte                 `protobuf:"bytes,4,opt,name=samples,proto3" json:"samples,omitempty"` // JSON
 	Events        []byte                 `protobuf:"bytes,5,opt,name=events,proto3" json:"events,omitempty"`   // empty if the search failed
 	Outages       []byte                 `protobuf:"bytes,6,opt,name=outages,proto3" json:"outages,omitempty"`
+	Silence       int64                  `protobuf:"varint,7,opt,name=silence,proto3" json:"silence,omitempty"` // in ns; 0 unless the instance has sent heartbeats regularly
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -3734,6 +3751,13 @@ func (x *DiagnosticsAnswer) GetOutages() []byte {
 		return x.Outages
 	}
 	return nil
+}
+
+func (x *DiagnosticsAnswer) GetSilence() int64 {
+	if x != nil {
+		return x.Silence
+	}
+	return 0
 }
 
 type CheckResult struct {
@@ -5954,21 +5978,24 @@ const file_actors_actorpb_actorpb_proto_rawDesc = "" +
 	"\x05group\x18\x03 \x01(\tR\x05group\x12\x17\n" +
 	"\adata_id\x18\x04 \x01(\tR\x06dataId\x12\x10\n" +
 	"\x03md5\x18\x05 \x01(\tR\x03md5\x12\x12\n" +
-	"\x04kind\x18\x06 \x01(\x04R\x04kind\"\xb4\x01\n" +
+	"\x04kind\x18\x06 \x01(\x04R\x04kind\"\x93\x02\n" +
 	"\x10DiagnosticsQuery\x12\x0e\n" +
 	"\x02id\x18\x01 \x01(\x04R\x02id\x12*\n" +
 	"\x06checks\x18\x02 \x01(\v2\x12.nactor.actors.KeyR\x06checks\x12\x18\n" +
 	"\achanges\x18\x03 \x01(\bR\achanges\x12\x18\n" +
 	"\asamples\x18\x04 \x01(\bR\asamples\x12\x16\n" +
 	"\x06events\x18\x05 \x01(\fR\x06events\x12\x18\n" +
-	"\aoutages\x18\x06 \x01(\fR\aoutages\"\xd8\x01\n" +
+	"\aoutages\x18\x06 \x01(\fR\aoutages\x12,\n" +
+	"\asilence\x18\a \x01(\v2\x12.nactor.actors.KeyR\asilence\x12/\n" +
+	"\binstance\x18\b \x01(\v2\x13.nactor.actors.AddrR\binstance\"\xf2\x01\n" +
 	"\x11DiagnosticsAnswer\x12\x0e\n" +
 	"\x02id\x18\x01 \x01(\x04R\x02id\x122\n" +
 	"\x06checks\x18\x02 \x03(\v2\x1a.nactor.actors.CheckResultR\x06checks\x123\n" +
 	"\achanges\x18\x03 \x03(\v2\x19.nactor.actors.AuditEntryR\achanges\x12\x18\n" +
 	"\asamples\x18\x04 \x01(\fR\asamples\x12\x16\n" +
 	"\x06events\x18\x05 \x01(\fR\x06events\x12\x18\n" +
-	"\aoutages\x18\x06 \x01(\fR\aoutages\"b\n" +
+	"\aoutages\x18\x06 \x01(\fR\aoutages\x12\x18\n" +
+	"\asilence\x18\a \x01(\x03R\asilence\"b\n" +
 	"\vCheckResult\x12'\n" +
 	"\x04addr\x18\x01 \x01(\v2\x13.nactor.actors.AddrR\x04addr\x12\x12\n" +
 	"\x04time\x18\x02 \x01(\x03R\x04time\x12\x16\n" +
@@ -6268,33 +6295,35 @@ var file_actors_actorpb_actorpb_proto_depIdxs = []int32{
 	45, // 54: nactor.actors.ConfigListenersAnswer.listeners:type_name -> nactor.actors.ConfigListener
 	44, // 55: nactor.actors.ConfigListenersAnswer.exits:type_name -> nactor.actors.ConfigExit
 	0,  // 56: nactor.actors.DiagnosticsQuery.checks:type_name -> nactor.actors.Key
-	48, // 57: nactor.actors.DiagnosticsAnswer.checks:type_name -> nactor.actors.CheckResult
-	49, // 58: nactor.actors.DiagnosticsAnswer.changes:type_name -> nactor.actors.AuditEntry
-	1,  // 59: nactor.actors.CheckResult.addr:type_name -> nactor.actors.Addr
-	0,  // 60: nactor.actors.AuditEntry.target:type_name -> nactor.actors.Key
-	0,  // 61: nactor.actors.DatabaseChanged.configurations:type_name -> nactor.actors.Key
-	40, // 62: nactor.actors.ClientsAnswer.actors:type_name -> nactor.actors.Activation
-	57, // 63: nactor.actors.ClientsAnswer.client:type_name -> nactor.actors.ClientState
-	58, // 64: nactor.actors.ClientState.publications:type_name -> nactor.actors.Publication
-	0,  // 65: nactor.actors.ClientState.subscriptions:type_name -> nactor.actors.Key
-	0,  // 66: nactor.actors.Publication.key:type_name -> nactor.actors.Key
-	1,  // 67: nactor.actors.Publication.addr:type_name -> nactor.actors.Addr
-	0,  // 68: nactor.actors.StructureAnswer.missing:type_name -> nactor.actors.Key
-	7,  // 69: nactor.actors.StructureAnswer.repaired:type_name -> nactor.actors.View
-	0,  // 70: nactor.actors.SubscribersQuery.like:type_name -> nactor.actors.Key
-	63, // 71: nactor.actors.SubscribersAnswer.subscriptions:type_name -> nactor.actors.Subscription
-	0,  // 72: nactor.actors.Subscription.key:type_name -> nactor.actors.Key
-	41, // 73: nactor.actors.ActorAnswer.stats:type_name -> nactor.actors.ActorStats
-	7,  // 74: nactor.actors.ActorAnswer.v1_state:type_name -> nactor.actors.View
-	7,  // 75: nactor.actors.ActorAnswer.v2_state:type_name -> nactor.actors.View
-	67, // 76: nactor.actors.UpgradeReport.differing:type_name -> nactor.actors.UpgradeDiffering
-	72, // 77: nactor.actors.UpgradeInstallation.standing:type_name -> nactor.actors.UpgradeStanding
-	40, // 78: nactor.actors.UpgradeAnswer.actor:type_name -> nactor.actors.Activation
-	79, // [79:79] is the sub-list for method output_type
-	79, // [79:79] is the sub-list for method input_type
-	79, // [79:79] is the sub-list for extension type_name
-	79, // [79:79] is the sub-list for extension extendee
-	0,  // [0:79] is the sub-list for field type_name
+	0,  // 57: nactor.actors.DiagnosticsQuery.silence:type_name -> nactor.actors.Key
+	1,  // 58: nactor.actors.DiagnosticsQuery.instance:type_name -> nactor.actors.Addr
+	48, // 59: nactor.actors.DiagnosticsAnswer.checks:type_name -> nactor.actors.CheckResult
+	49, // 60: nactor.actors.DiagnosticsAnswer.changes:type_name -> nactor.actors.AuditEntry
+	1,  // 61: nactor.actors.CheckResult.addr:type_name -> nactor.actors.Addr
+	0,  // 62: nactor.actors.AuditEntry.target:type_name -> nactor.actors.Key
+	0,  // 63: nactor.actors.DatabaseChanged.configurations:type_name -> nactor.actors.Key
+	40, // 64: nactor.actors.ClientsAnswer.actors:type_name -> nactor.actors.Activation
+	57, // 65: nactor.actors.ClientsAnswer.client:type_name -> nactor.actors.ClientState
+	58, // 66: nactor.actors.ClientState.publications:type_name -> nactor.actors.Publication
+	0,  // 67: nactor.actors.ClientState.subscriptions:type_name -> nactor.actors.Key
+	0,  // 68: nactor.actors.Publication.key:type_name -> nactor.actors.Key
+	1,  // 69: nactor.actors.Publication.addr:type_name -> nactor.actors.Addr
+	0,  // 70: nactor.actors.StructureAnswer.missing:type_name -> nactor.actors.Key
+	7,  // 71: nactor.actors.StructureAnswer.repaired:type_name -> nactor.actors.View
+	0,  // 72: nactor.actors.SubscribersQuery.like:type_name -> nactor.actors.Key
+	63, // 73: nactor.actors.SubscribersAnswer.subscriptions:type_name -> nactor.actors.Subscription
+	0,  // 74: nactor.actors.Subscription.key:type_name -> nactor.actors.Key
+	41, // 75: nactor.actors.ActorAnswer.stats:type_name -> nactor.actors.ActorStats
+	7,  // 76: nactor.actors.ActorAnswer.v1_state:type_name -> nactor.actors.View
+	7,  // 77: nactor.actors.ActorAnswer.v2_state:type_name -> nactor.actors.View
+	67, // 78: nactor.actors.UpgradeReport.differing:type_name -> nactor.actors.UpgradeDiffering
+	72, // 79: nactor.actors.UpgradeInstallation.standing:type_name -> nactor.actors.UpgradeStanding
+	40, // 80: nactor.actors.UpgradeAnswer.actor:type_name -> nactor.actors.Activation
+	81, // [81:81] is the sub-list for method output_type
+	81, // [81:81] is the sub-list for method input_type
+	81, // [81:81] is the sub-list for extension type_name
+	81, // [81:81] is the sub-list for extension extendee
+	0,  // [0:81] is the sub-list for field type_name
 }
 
 func init() { file_actors_actorpb_actorpb_proto_init() }

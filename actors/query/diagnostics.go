@@ -16,6 +16,7 @@ import (
 // Diagnostics has what only this node knows, for operators on any node.
 type Diagnostics struct {
 	Checks  func(naming.Key) []naming.CheckResult // of the unhealthy instances of a service
+	Silence func(naming.Key, naming.Addr) time.Duration
 	Changes func() []*actorpb.AuditEntry
 	Events  func(ctx context.Context, query []byte) ([]byte, error)
 	Samples func() []byte // the metrics of the last hour
@@ -39,6 +40,9 @@ func (d Diagnostics) respond(ctx context.Context, q *actorpb.DiagnosticsQuery) *
 	if d.Outages != nil && len(q.Outages) > 0 {
 		out.Outages = d.Outages(q.Outages)
 	}
+	if q.Silence != nil && q.Instance != nil {
+		out.Silence = int64(d.Silence(q.Silence.Naming(), q.Instance.Naming()))
+	}
 	if q.Checks != nil {
 		checks := d.Checks(q.Checks.Naming())
 		for _, c := range checks[:min(len(checks), maxInstances)] {
@@ -59,6 +63,15 @@ func (a *Querier) Checks(ctx context.Context, key naming.Key) []naming.CheckResu
 		out = append(out, naming.CheckResult{Addr: c.Addr.Naming(), Time: time.Unix(0, c.Time), Output: c.Output})
 	}
 	return out
+}
+
+// Silence returns the time since an instance's last heartbeat. It is 0 if the instance has sent none
+// regularly, or its owner does not say.
+func (a *Querier) Silence(ctx context.Context, key naming.Key, addr naming.Addr) time.Duration {
+	m, _ := One[*actorpb.DiagnosticsAnswer](ctx, a, cmp.Or(a.cfg.Owner(key), a.cfg.Self), func(id uint64) proto.Message {
+		return &actorpb.DiagnosticsQuery{Id: id, Silence: actorpb.FromKey(key), Instance: actorpb.FromAddr(addr)}
+	})
+	return time.Duration(m.GetSilence())
 }
 
 // Samples returns the samples of the other nodes that respond.

@@ -118,3 +118,17 @@ func (h *Host) Beats(key naming.Key, list []Heartbeat) {
 		h.send(e, &beats{rest})
 	}
 }
+
+// Silence returns the time since the last heartbeat of an instance of an owned service, or 0 unless
+// it has sent them regularly.
+func (h *Host) Silence(key naming.Key, addr naming.Addr) time.Duration {
+	v := h.cfg.Views.View(key)
+	if v == nil {
+		return 0
+	}
+	in := naming.V1.Lookup(v.All(), addr, true)
+	if in == nil || in.Clock == nil || !in.Clock.Regular() {
+		return 0
+	}
+	return h.cfg.Clock.Now().Since(in.Clock.LastBeat())
+}

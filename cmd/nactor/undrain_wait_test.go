@@ -9,6 +9,7 @@ import (
 	"strings"
 	"sync/atomic"
 	"testing"
+	"time"
 
 	"nactor/cmd/nactor/cli/clitest"
 	"nactor/cmd/nactor/exit"
@@ -73,6 +74,12 @@ func TestUndrainWait(t *testing.T) {
 		"drained again meanwhile": {
 			before: []string{"POST a 80 weight=0"}, during: []string{drain, "POST a 80"}, flags: "--force --wait 1s", code: exit.Partial,
 		},
+		"killed, and still healthy": {
+			before: []string{"POST a 80", "BEAT a 80", "BEAT a 80", drain}, flags: "--wait 2s", code: exit.Partial, text: "no new heartbeat",
+		},
+		"its next heartbeat comes": {
+			before: []string{"POST a 80", "BEAT a 80", "BEAT a 80", drain}, during: []string{"BEAT a 80"}, flags: "--wait 1m", text: online,
+		},
 		"the server fails at first": {before: []string{"POST a 80", drain}, failsAtFirst: true, flags: "--wait 1m", text: online},
 		"a node lags":               {before: []string{"POST a 80"}, node: lagging, code: exit.Partial, text: "on the node " + lagging},
 		"a node is unready":         {before: []string{"POST a 80"}, node: unready, text: "could not be queried from here: " + unready},
@@ -86,9 +93,14 @@ func TestUndrainWait(t *testing.T) {
 				words := append(strings.Fields(step), "")
 				var err error
 				if words[0] == "POST" || words[0] == "DELETE" {
-					const lasting = "metadata=preserved.heart.beat.timeout%3D3600000,preserved.ip.delete.timeout%3D3600000"
+					const lasting = "metadata=preserved.heart.beat.timeout%3D3600000,preserved.ip.delete.timeout%3D3600000," +
+						"preserved.heart.beat.interval%3D1000"
 					path := fmt.Sprintf("/nacos/v1/ns/instance?%s&ip=%s&serviceName=%s&port=%s&%s", lasting, ip, words[1], words[2], words[3])
 					err = proctest.OK(proctest.Send(addr, "", words[0], path, ""))
+				} else if words[0] == "BEAT" {
+					time.Sleep(600 * time.Millisecond) // a quicker one counts as a repetition
+					path := fmt.Sprintf("/nacos/v1/ns/instance/beat?ip=%s&serviceName=%s&port=%s", ip, words[1], words[2])
+					_, err = proctest.Send(addr, "", "PUT", path, "")
 				} else if code, _, stderr := runCLI(strings.Fields("instance " + step + " " + ip + " --server " + addr)...); code != exit.OK {
 					err = fmt.Errorf("exit code %d: %s", code, stderr)
 				}

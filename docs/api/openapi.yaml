@@ -9107,6 +9107,8 @@ components:
         absent: {type: boolean, description: Only its override is left.}
         registeredOffline: {type: boolean, description: Its application has registered it as offline.}
         needsOverride: {type: boolean, description: It would be unavailable without its override.}
+        silentMillis: {type: integer, description: The time since its last heartbeat. Only for a healthy instance that has sent them regularly.}
+        heartbeatOverdue: {type: boolean, description: That time exceeds its heartbeat interval by half.}
         writable: {type: boolean, description: The caller may change it.}
         last: {type: boolean, description: Without the host its service would have no available instance.}
       additionalProperties: false

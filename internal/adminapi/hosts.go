@@ -20,6 +20,10 @@ type HostInstance struct {
 	RegisteredOffline bool `json:"registeredOffline"` // by its application
 	NeedsOverride     bool `json:"needsOverride"`     // it would be unavailable without its override
 
+	// Only for a healthy instance that has sent heartbeats regularly.
+	SilentMillis     int64 `json:"silentMillis,omitempty"` // since the last one
+	HeartbeatOverdue bool  `json:"heartbeatOverdue,omitempty"`
+
 	Last bool `json:"last"` // without the host, its service has no available instance
 }
 

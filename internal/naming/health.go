@@ -32,6 +32,9 @@ const (
 	takeoverCredit = 10 // one whose earlier heartbeats went to another owner, or came before a restart
 )
 
+// regularCredit is the credit from which heartbeats count as regular.
+const regularCredit = 2
+
 // Receive records a heartbeat, and reports whether it seems to have been queued: it is overdue, and
 // its client is not known to be slow. A client that is always late says nothing about a backlog.
 func (c *BeatClock) Receive(at Instant, timeout time.Duration) (queued bool) {
@@ -67,6 +70,9 @@ func (c *BeatClock) ResetTimeout(now Instant) { c.reset.Store(int64(now)) }
 
 // LastBeat returns the time of the last heartbeat that this owner received, or 0 if there was none.
 func (c *BeatClock) LastBeat() Instant { return Instant(c.lastBeat.Load()) }
+
+// Regular reports whether the client is known to send heartbeats. A script may only register.
+func (c *BeatClock) Regular() bool { return c.credit.Load() >= regularCredit }
 
 // TimeoutStart returns the later of the last heartbeat and the last reset.
 func (c *BeatClock) TimeoutStart() Instant { return Instant(max(c.lastBeat.Load(), c.reset.Load())) }

@@ -97,7 +97,7 @@ func (n *Node) serveHTTP(context.Context) error {
 	n.http = http.New(n.httpConfig(changes))
 	querier.HandleDiagnostics(query.Diagnostics{
 		Checks: n.prober.Failures, Changes: changes.Local, Events: n.events.Answer, Samples: n.http.Samples,
-		Outages: n.outages.Answer,
+		Outages: n.outages.Answer, Silence: n.services.Host.Silence,
 	})
 	n.http.RecordSample()
 	n.background(every(http.SampleInterval, n.http.RecordSample))
@@ -155,6 +155,7 @@ func (n *Node) httpConfig(changes backend.Changes) http.Config {
 		Audience:      querier,
 		Outages:       n.outages,
 		FailedChecks:  querier.Checks,
+		Silence:       querier.Silence,
 		PeerSamples:   querier.Samples,
 		Checks:        func() http.CheckStats { return backend.CheckStats(n.prober.Stats()) },
 		Pushes:        func() http.PushStats { return backend.PushStats(n.push.Stats(), n.grpcPushes()) },

@@ -47,7 +47,7 @@ With --wait, it exits with 0 only once all instances at the address are availabl
 (online, healthy, weight above 0) on every node that it reaches, and those that were
 stopped during the last drain are back, at any port. Instances that start meanwhile
 are undrained too. When the time is up, it exits with 7 if none runs, otherwise with 6.
-An instance that was killed without deregistering is available until it turns unhealthy.`,
+It first waits for the next heartbeat of each 1.x client, which may have been killed.`,
 		Example: `  nactor instance undrain 10.0.0.5
   nactor instance undrain 10.0.0.5 --wait 2m`,
 		Args: cli.OneArg("ADDRESS"),

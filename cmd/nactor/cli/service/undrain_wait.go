@@ -28,6 +28,7 @@ const (
 // undrainWait is undrain --wait. It repeats the undrain until the host is available.
 type undrainWait struct {
 	*undrain
+	began    time.Time
 	started  bool       // the plan was shown and applied
 	host     admin.Host // as last listed
 	steps    []hostStep // the latest of each instance that was ever listed
@@ -35,7 +36,7 @@ type undrainWait struct {
 }
 
 func newUndrainWait(u *undrain) *undrainWait {
-	return &undrainWait{undrain: u, steps: []hostStep{}, expected: expectation{}}
+	return &undrainWait{undrain: u, began: time.Now(), steps: []hostStep{}, expected: expectation{}}
 }
 
 // repeat makes attempts until one succeeds or the time is up, and at least one.
@@ -89,6 +90,7 @@ func (w *undrainWait) attempt(cmd *cobra.Command, deadline time.Time) error {
 	}
 	ctx, cancel := inTime()
 	defer cancel()
+	asked := time.Now()
 	host, err := w.Client().Host(ctx, w.address, w.Namespace)
 	if err != nil {
 		return err
@@ -96,6 +98,9 @@ func (w *undrainWait) attempt(cmd *cobra.Command, deadline time.Time) error {
 	anyRuns := len(host.Instances) > 0
 	host.Instances = w.allInstances(host)
 	w.host = host
+	if err := w.checkHeartbeats(asked, deadline); err != nil {
+		return err
+	}
 	steps := w.planAll(host)
 	w.expected.addListed(host.Instances)
 	if w.started {
