@@ -277,6 +277,8 @@ func (s *Server) stream(_ any, stream grpc.ServerStream) (err error) {
 				c.sendControl(s.setupAck())
 			}
 			c.startSending(stream)
+		case c != nil && kind == typeResetResponse:
+			c.revoking.Store(false)
 		case c != nil && kind != typeSetup:
 			a := ack{}
 			if decode(in, &a) == nil {

@@ -84,3 +84,5 @@ func (c *client) revokeConfirmations() (notifications []*message) {
 func (s *Server) revocationOf(name configName) *message {
 	return name.notification(strconv.FormatUint(s.lastRequestID.Add(1), 10))
 }
+
+func (c *client) readsRevocations() bool { return c.revoking.Load() }

@@ -110,6 +110,24 @@ func TestConfirmationsAreRevokedBeforeAReconnect(t *testing.T) {
 	}
 }
 
+// A slow client's calls would fail if the notifications took from its time to reconnect.
+func TestStopWaitsUntilRevocationsAreRead(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		r := newMemRig(t, nil)
+		p := r.dialAs(javaClient)
+		p.listenTo("a")
+		const reading = shutdownGrace * 9 / 10
+		time.AfterFunc(reading, func() { p.send(typeResetResponse, `{}`) })
+		began := time.Now()
+		if err := r.server.Shutdown(t.Context()); err != nil {
+			t.Fatal(err)
+		}
+		if left := time.Since(began) - reading; left.Round(shutdownGrace/10) != shutdownGrace {
+			t.Errorf("it had %v to reconnect, want %v", left, shutdownGrace)
+		}
+	})
+}
+
 func TestRevocationFollowsTheClient(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		other := newMemRig(t, nil)

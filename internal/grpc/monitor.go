@@ -98,7 +98,11 @@ func (c *client) eject(reason string, now time.Time) {
 // server it knows.
 func (c *client) reset(ip, port string) {
 	c.resetAt.CompareAndSwap(0, time.Now().UnixNano())
-	c.sendControl(append(c.revokeConfirmations(), c.server.resetMessage(ip, port))...)
+	notifications := c.revokeConfirmations()
+	if len(notifications) > 0 {
+		c.revoking.Store(true)
+	}
+	c.sendControl(append(notifications, c.server.resetMessage(ip, port))...)
 }
 
 // sentAway reports whether the server has asked the client to reconnect, or is about to.

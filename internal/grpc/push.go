@@ -36,6 +36,7 @@ type client struct {
 	incomplete     atomic.Bool  // it lacks a registration or subscription, which its SDK repeats only after a reconnect
 	overloads      atomic.Int32 // its registrations and subscriptions that were rejected for overload
 	batched        atomic.Bool  // it has registered a batch
+	revoking       atomic.Bool  // notifications precede its redirect, which it has not acknowledged yet
 	ejected        atomic.Bool  // the server has given up on it
 	held           atomic.Bool  // its service pushes wait for [Server.pushing]
 	resetAt        atomic.Int64 // when it was first asked to reconnect, in Unix ns; 0 if never

@@ -36,6 +36,7 @@ const (
 	typeSetup               = "ConnectionSetupRequest"
 	typeSetupAck            = "SetupAckRequest"
 	typeReset               = "ConnectResetRequest"
+	typeResetResponse       = "ConnectResetResponse"
 	typeDetection           = "ClientDetectionRequest"
 	typeInstance            = "InstanceRequest"
 	typeBatch               = "BatchInstanceRequest"

@@ -6,6 +6,7 @@ import (
 	"fmt"
 	"log/slog"
 	"net"
+	"slices"
 	"sync"
 	"sync/atomic"
 	"time"
@@ -67,6 +68,8 @@ type Config struct {
 const (
 	// shutdownGrace is how long clients have to finish requests and reconnect elsewhere when the server stops.
 	shutdownGrace = time.Second
+	// revokeGrace precedes it while a client reads the notifications that come before its redirect.
+	revokeGrace = 2 * time.Second
 
 	// readBuffer is the size of a connection's read buffer. Where [socket.Direct] is not available,
 	// an idle connection holds one, and gRPC's default is 32 KiB. Larger reads bypass the buffer.
@@ -188,7 +191,8 @@ func (s *Server) Shutdown(ctx context.Context) error {
 			c.reset("", "")
 		}
 	}
-	s.awaitDisconnects(ctx)
+	awaitCondition(ctx, revokeGrace, func() bool { return !slices.ContainsFunc(s.allClients(), (*client).readsRevocations) })
+	awaitCondition(ctx, shutdownGrace, func() bool { return s.Len() == 0 })
 	s.stop()
 	s.grpc.Stop()
 	for _, c := range s.allClients() {
@@ -199,13 +203,13 @@ func (s *Server) Shutdown(ctx context.Context) error {
 	return nil
 }
 
-// awaitDisconnects waits until no client is left, for at most shutdownGrace.
-func (s *Server) awaitDisconnects(ctx context.Context) {
-	grace := time.NewTimer(shutdownGrace)
+// awaitCondition waits until done returns true, for at most limit.
+func awaitCondition(ctx context.Context, limit time.Duration, done func() bool) {
+	grace := time.NewTimer(limit)
 	defer grace.Stop()
 	poll := time.NewTicker(20 * time.Millisecond)
 	defer poll.Stop()
-	for s.Len() > 0 {
+	for !done() {
 		select {
 		case <-poll.C:
 		case <-grace.C:
