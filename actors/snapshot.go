@@ -96,6 +96,40 @@ func (s *Services) ReadSnapshot(src io.Reader) (int, error) {
 		s.cfg.Views.HoldLeases(true)                // there is no node to reconnect to yet
 		s.cfg.Views.SetProcesses(map[string]bool{}) // so that leases continue where they were
 	}
+	return readServices(src, s.cfg.Clock.Now, func(key naming.Key, all []naming.Registration) {
+		for _, r := range all {
+			s.time.Observe(max(r.Version.Time, r.HealthTime))
+		}
+		s.cfg.Views.Merge(key, all, replica.FromOwner, s.time.Timestamp)
+	})
+}
+
+// SnapshotInstances returns the instances that a server in 2.0 mode would restore from a snapshot,
+// whose last entry may be incomplete.
+func SnapshotInstances(src io.Reader) (map[naming.Key][]*naming.Instance, error) {
+	now := func() naming.Instant { return 1 }
+	views := replica.New(now, nil)
+	views.SetDataModel(naming.V2)
+	var latest uint64
+	instances := map[naming.Key][]*naming.Instance{}
+	_, err := readServices(src, now, func(key naming.Key, all []naming.Registration) {
+		for _, r := range all {
+			latest = max(latest, r.Version.Time, r.HealthTime)
+		}
+		views.Merge(key, all, replica.FromOwner, func() uint64 { return latest + 1 })
+		delete(instances, key)
+		if v := views.View(key); v != nil && len(v.Instances) > 0 {
+			instances[key] = v.Instances
+		}
+	})
+	if errors.Is(err, io.ErrUnexpectedEOF) {
+		err = nil
+	}
+	return instances, err
+}
+
+// readServices passes each entry of a snapshot to merge, and returns their number.
+func readServices(src io.Reader, now func() naming.Instant, merge func(naming.Key, []naming.Registration)) (int, error) {
 	in := bufio.NewReader(src)
 	var entry bytes.Buffer
 	for n := 0; ; n++ {
@@ -104,14 +138,11 @@ func (s *Services) ReadSnapshot(src io.Reader) (int, error) {
 		} else if err != nil {
 			return n, fmt.Errorf("read the instances of service %d: %w", n+1, err)
 		}
-		key, all, err := actorpb.DecodeService(entry.Bytes(), s.cfg.Clock.Now())
+		key, all, err := actorpb.DecodeService(entry.Bytes(), now())
 		if err != nil {
 			return n, fmt.Errorf("read the instances of service %d: %w", n+1, err)
 		}
-		for _, r := range all {
-			s.time.Observe(max(r.Version.Time, r.HealthTime))
-		}
-		s.cfg.Views.Merge(key, all, replica.FromOwner, s.time.Timestamp)
+		merge(key, all)
 	}
 }
 

@@ -55,6 +55,8 @@ type Options struct {
 	GRPC bool
 	// GRPCTLS means that the gRPC port requires TLS.
 	GRPCTLS bool
+	// DialGRPC, if set, opens the connections to the gRPC port.
+	DialGRPC func(ctx context.Context, address string) (net.Conn, error)
 }
 
 // Client is a client of one server. It is safe for concurrent use.

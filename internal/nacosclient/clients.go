@@ -37,12 +37,66 @@ func (a clientsAPI) ids(ctx context.Context, suffix string) ([]string, error) {
 	return slices.DeleteFunc(ids, func(id string) bool { return !strings.HasSuffix(id, suffix) }), nil
 }
 
-// published returns the services in which a client has instances: none if it is gone.
-func (a clientsAPI) published(ctx context.Context, id string) (keys []naming.Key, err error) {
-	var list []struct{ Namespace, NamespaceID, Group, GroupName, ServiceName string }
-	err = a.getJSON(ctx, a.path+"/publish/list", url.Values{"clientId": {id}}, &list)
-	for _, s := range list {
-		keys = append(keys, naming.Key{Namespace: cmp.Or(s.Namespace, s.NamespaceID), Group: cmp.Or(s.Group, s.GroupName), Name: s.ServiceName})
+// publication is an instance of a client.
+type publication struct {
+	Namespace, NamespaceID, Group, GroupName, ServiceName string
+	RegisteredInstance, PublisherInfo                     struct { // the second in Nacos 3
+		IP, Cluster, ClusterName string
+		Port                     int
 	}
-	return keys, ignoreNotFound(err)
+}
+
+func (p publication) key() naming.Key {
+	return naming.Key{Namespace: cmp.Or(p.Namespace, p.NamespaceID), Group: cmp.Or(p.Group, p.GroupName), Name: p.ServiceName}
+}
+
+// publications returns none for a client that is gone.
+func (a clientsAPI) publications(ctx context.Context, id string) (list []publication, err error) {
+	err = a.getJSON(ctx, a.path+"/publish/list", url.Values{"clientId": {id}}, &list)
+	return list, ignoreNotFound(err)
+}
+
+// published returns the services in which a client has instances.
+func (a clientsAPI) published(ctx context.Context, id string) (keys []naming.Key, err error) {
+	list, err := a.publications(ctx, id)
+	for _, p := range list {
+		keys = append(keys, p.key())
+	}
+	return keys, err
+}
+
+// Registered counts the registrations of each address. Older versions of Nacos report the zero address for a batch.
+type Registered map[naming.Key]map[naming.Addr]int
+
+// Count returns the number of all registrations.
+func (r Registered) Count() (total int) {
+	for _, service := range r {
+		for _, n := range service {
+			total += n
+		}
+	}
+	return total
+}
+
+// Registered returns the ephemeral instances of the clients with the selected IDs, at one request for each.
+func (s *SyncAPI) Registered(ctx context.Context, selected func(id string) bool) (Registered, error) {
+	ids, err := s.clients().ids(ctx, "")
+	if err != nil {
+		return nil, err
+	}
+	ids = slices.DeleteFunc(ids, func(id string) bool { return strings.HasSuffix(id, persistentClient) || !selected(id) })
+	all := Registered{}
+	for list, err := range inOrder(ctx, listConcurrency, slices.Values(ids), s.clients().publications) {
+		if err != nil {
+			return nil, err
+		}
+		for _, p := range list {
+			if all[p.key()] == nil {
+				all[p.key()] = map[naming.Addr]int{}
+			}
+			in := cmp.Or(p.RegisteredInstance, p.PublisherInfo)
+			all[p.key()][naming.Addr{IP: in.IP, Port: in.Port, Cluster: cmp.Or(in.Cluster, in.ClusterName)}]++
+		}
+	}
+	return all, nil
 }

@@ -97,8 +97,12 @@ func (c *Client) Dial(ctx context.Context, o DialOptions) (*Conn, error) {
 	if c.options.GRPCTLS {
 		creds = credentials.NewTLS(&tls.Config{MinVersion: tls.VersionTLS12})
 	}
+	dialer := network.Of(ctx).GRPC()
+	if c.options.DialGRPC != nil {
+		dialer = grpc.WithContextDialer(c.options.DialGRPC)
+	}
 	limit := c.options.MaxResponse
-	cc, err := grpc.NewClient("passthrough:///"+c.GRPCAddress(), grpc.WithTransportCredentials(creds), network.Of(ctx).GRPC(),
+	cc, err := grpc.NewClient("passthrough:///"+c.GRPCAddress(), grpc.WithTransportCredentials(creds), dialer,
 		grpc.WithDefaultCallOptions(grpc.MaxCallRecvMsgSize(limit), grpc.MaxCallSendMsgSize(limit)))
 	if err != nil {
 		return nil, err

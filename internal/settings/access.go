@@ -16,6 +16,7 @@ import (
 type Access struct {
 	Required      bool        // clients must authenticate
 	Secret        auth.Secret // signs tokens; if nil, the nodes agree on one. Never nil when Required
+	OwnKeyDiffers bool        // Secret comes from a setting that Java does not read, and Java's has another key or none
 	JavaSecret    auth.Secret // signs the tokens of the cluster's Java nodes; nil if they use Secret
 	TokenTTL      time.Duration
 	AdminPassword string         // initial password of the first administrator; if empty, someone has to create one
@@ -59,6 +60,7 @@ func (r *reader) access() Access {
 	if r.string(keyOwnTokenSecret) != "" {
 		javaSecret = secret
 		secret = keyOwnTokenSecret
+		a.OwnKeyDiffers = r.string(secret) != r.string(javaSecret)
 	}
 	key, err := auth.ParseSecret(r.string(secret))
 	switch {

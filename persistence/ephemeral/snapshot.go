@@ -271,6 +271,23 @@ func (s *Files) restoreFrom(path string) error {
 	return nil // the server was killed mid-write, so the last record is lost
 }
 
+// Read returns the snapshot that the server in dir would restore if it were killed now.
+func Read(dir string, clustered bool) (snapshot []byte, err error) {
+	for _, name := range (&Files{Clustered: clustered}).names() {
+		path := filepath.Join(dir, name)
+		var part []byte
+		recent, err := isRecent(path)
+		if recent {
+			part, err = os.ReadFile(path)
+		}
+		if err != nil {
+			return nil, err
+		}
+		snapshot = append(snapshot, part...)
+	}
+	return snapshot, nil
+}
+
 func isRecent(path string) (bool, error) {
 	info, err := os.Stat(path)
 	if errors.Is(err, fs.ErrNotExist) {

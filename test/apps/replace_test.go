@@ -19,6 +19,7 @@ import (
 
 	"golang.org/x/crypto/bcrypt"
 
+	"nactor/test/harness/clienttest"
 	"nactor/test/harness/javatest"
 	"nactor/test/harness/proctest"
 )
@@ -26,6 +27,9 @@ import (
 // settleTime is how long a phase goes on after its commands. By then, a copied instance has expired
 // unless its client is back.
 const settleTime = 40 * time.Second
+
+// overrideTime is how long after a return the overrides must still be there. Java drops them late.
+const overrideTime = 3 * time.Minute
 
 // The baseline keeps about the pace of a return to Nacos 1.x.
 const (
@@ -35,10 +39,24 @@ const (
 
 // TestReplace replaces three real Nacos nodes, returns to them, and replaces them again.
 func TestReplace(t *testing.T) {
+	requireNacos(t)
+	download(t)
+	if !proctest.InOwnNetwork(t) {
+		return
+	}
 	m := newMigration(t)
+	if !m.is1x {
+		m.separateClients(t) // the replacement ends the earlier connections
+	}
 	m.phase("replace", m.replace, true)
-	m.phase("return", m.rollBack, m.is1x) // a later Nacos serves before it has any instances
-	m.phase("replace-again", m.replace, true)
+	for range *roundsFlag {
+		m.phase("return", m.rollBack, true)
+		m.phase("replace-again", m.replace, true)
+	}
+	if !m.is1x && *compareFlag { // a later Nacos serves before it has any instances
+		m.phase("return-without-firewall", func(t *testing.T) { m.upgrade(t, m.homes, "return", "--yes") }, false)
+		m.phase("restart-of-nacos", m.restartAll, false)
+	}
 }
 
 // TestNacosBaseline measures what the same clients see of Nacos without Nactor.
@@ -58,10 +76,37 @@ type migration struct {
 	aborted bool // a phase did not reach its end, so the next cannot begin
 }
 
-func newMigration(t *testing.T) *migration {
+func requireNacos(t *testing.T) {
 	if *replaceFlag == "" {
 		t.Skip("needs a real Nacos: set -apps.replace to an unpacked release")
 	}
+}
+
+func download(t *testing.T) {
+	spring.build(t)
+	dubbo27.build(t)
+	for _, name := range []string{oldSDK, newSDK} {
+		_, err := clienttest.Named(name).Prepare()
+		proctest.Require(t, err)
+	}
+}
+
+// memberGroup runs the commands, and so the servers that they start.
+const memberGroup = 4242
+
+// separateClients makes all other HTTP requests come from an address that is not a member's, as if the
+// applications ran on other machines.
+func (m *migration) separateClients(t *testing.T) {
+	rules := "add table ip clients; add chain ip clients out { type nat hook postrouting priority 100; }"
+	for _, n := range m.homes {
+		_, port, _ := strings.Cut(n.Addr, ":")
+		rules += fmt.Sprintf("; add rule ip clients out meta skgid != %d tcp dport %s snat to 127.0.0.99", memberGroup, port)
+	}
+	must(t, run("nft", rules))
+}
+
+func newMigration(t *testing.T) *migration {
+	requireNacos(t)
 	t.Setenv(javatest.Nacos2, *replaceFlag)
 	m := &migration{binary: testedBinary(t), homes: javatest.Cluster(t, javatest.Nacos2, javatest.Nacos2, javatest.Nacos2)}
 	s := startNacosCluster(t, m.homes)
@@ -167,7 +212,8 @@ func (m *migration) replace(t *testing.T) {
 
 func (m *migration) rollBack(t *testing.T) {
 	if !m.is1x {
-		m.upgrade(t, m.homes, "return", "--yes")
+		m.upgrade(t, m.homes, "return", "--yes", "--firewall")
+		time.Sleep(overrideTime - settleTime)
 		return
 	}
 	for i := len(m.homes); i > 0; i-- {
@@ -186,6 +232,20 @@ func (m *migration) restartNacos(t *testing.T) {
 	}
 }
 
+func (m *migration) restartAll(t *testing.T) {
+	var nodes []node
+	for _, n := range m.homes {
+		nodes = append(nodes, nacosNode{n})
+	}
+	stop(t, nodes, syscall.SIGKILL)
+	for _, n := range m.homes {
+		launchMember(n)
+	}
+	for _, n := range nodes {
+		n.awaitReady(t)
+	}
+}
+
 // upgrade runs a subcommand of nactor upgrade in several homes at once.
 func (m *migration) upgrade(t *testing.T, homes []*javatest.Node, command string, flags ...string) {
 	binary := proctest.Install(m.owner, m.binary)
@@ -197,6 +257,7 @@ func (m *migration) upgrade(t *testing.T, homes []*javatest.Node, command string
 		commands.Go(func() {
 			cmd := exec.CommandContext(ctx, binary, append([]string{"upgrade", command, "--home", n.Home}, flags...)...)
 			cmd.Env = n.Env
+			cmd.SysProcAttr = &syscall.SysProcAttr{Credential: &syscall.Credential{Gid: memberGroup}}
 			out, err := cmd.CombinedOutput()
 			t.Logf("%s on %s, from %s, took %.1f s:\n%s", command, n.Addr, began.Format(clock), time.Since(began).Seconds(), out)
 			if err != nil {

@@ -119,7 +119,7 @@ func (c *command) useTokenOf(t copies.JavaTokens) {
 	}
 	c.Client.Token = c.SavedToken(c.Self)
 	if _, err := key.Verify(c.Client.Token, time.Now()); err != nil {
-		c.Client.Token = machine.AdminToken(key, max(c.Config.Access.TokenTTL, 2*voteTimeout))
+		c.Client.Token = c.adminToken(key)
 	}
 }
 

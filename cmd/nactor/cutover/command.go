@@ -24,9 +24,10 @@ import (
 // Options are common to [Replace] and [Return].
 type Options struct {
 	*machine.Machine
-	Release string    // of this binary
-	In      io.Reader // for the confirmation
-	Yes     bool      // the operator has confirmed
+	Release  string    // of this binary
+	In       io.Reader // for the confirmation
+	Yes      bool      // the operator has confirmed
+	Firewall bool      // a return keeps clients out until Java is complete
 	// Decided replaces the command's context once the switch is decided. A lost terminal does not end
 	// it, because the other machines go on, and nobody may be there to run the command again.
 	Decided context.Context
@@ -212,6 +213,9 @@ func (c *command) connect(ctx context.Context, d direction, decided bool) error 
 	}
 	all := c.members()
 	c.task = fmt.Sprintf("%s %v with %s%s", d.verb, all, c.Release, tokenKeyDigest(c.Config))
+	if c.Firewall {
+		c.task += " and --firewall"
+	}
 	c.peers = &peers{
 		members:     all,
 		self:        slices.Index(all, c.Config.Self()),

@@ -10,6 +10,7 @@ import (
 	"log/slog"
 	"net"
 	"net/http"
+	"net/netip"
 	"slices"
 	"strconv"
 	"sync"
@@ -60,6 +61,9 @@ type peers struct {
 
 	// heard has the time at which each member's command last responded. It is zero if that does not run.
 	heard []time.Time
+
+	// senders has the addresses from which votes have come, as keys.
+	senders sync.Map
 }
 
 // coordinator is the index of the member that sends the batches, and alone decides the switch.
@@ -105,7 +109,12 @@ func (p *peers) open(ctx context.Context, bind string, own vote) (stop func(), e
 		},
 	}}
 	routes := http.NewServeMux()
-	routes.Handle("POST /vote", handle(p.receive))
+	routes.HandleFunc("POST /vote", func(w http.ResponseWriter, r *http.Request) {
+		if from, err := netip.ParseAddrPort(r.RemoteAddr); err == nil {
+			p.senders.Store(from.Addr(), true)
+		}
+		handle(p.receive)(w, r)
+	})
 	routes.Handle("POST /batch", handle(func(b *batch) (bool, error) { return true, p.stage(b) }))
 	server := &http.Server{Handler: routes, ReadHeaderTimeout: silenceTimeout}
 	var running sync.WaitGroup
@@ -257,6 +266,14 @@ func (p *peers) all() []vote {
 	p.mu.Lock()
 	defer p.mu.Unlock()
 	return slices.Clone(p.votes)
+}
+
+// sources returns the addresses from which the other machines send.
+func (p *peers) sources() (all []netip.Addr) {
+	for ip := range p.senders.Range {
+		all = append(all, ip.(netip.Addr))
+	}
+	return all
 }
 
 // runs reports whether a member's command is running.

@@ -19,10 +19,11 @@ import (
 
 // The files of a cutover. They stay until the return, which compares with the staged store.
 const (
-	planFile      = "plan.json"
-	storeDir      = "store"
-	instancesFile = "instances"
-	exportDir     = "export"
+	planFile          = "plan.json"
+	storeDir          = "store"
+	instancesFile     = "instances"
+	lastInstancesFile = "last-instances" // the ephemeral ones, when a return closed the ports
+	exportDir         = "export"
 )
 
 func path(home, name string) string { return filepath.Join(homedir.DataDir(home), "cutover", name) }

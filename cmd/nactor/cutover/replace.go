@@ -209,6 +209,9 @@ func (r *replacement) startNactor(ctx context.Context) (string, error) {
 	if err := r.StartServer(machine.Nactor, r.ServerCommand()); err != nil {
 		return "", err
 	}
+	if err := machine.OpenPorts(r.Home); err != nil { // of a return in which Java did not start
+		return "", err
+	}
 	err := r.AwaitNactor(ctx, 50*time.Millisecond, r.CheckReady)
 	return fmt.Sprintf("process %d is ready", r.NactorPID()), err
 }

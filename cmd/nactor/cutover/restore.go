@@ -1,6 +1,7 @@
 package cutover
 
 import (
+	"bytes"
 	"cmp"
 	"context"
 	"errors"
@@ -15,23 +16,27 @@ import (
 
 	"golang.org/x/sync/errgroup"
 
+	"nactor/actors"
 	"nactor/internal/backup"
 	"nactor/internal/nacosclient"
 	"nactor/internal/naming"
 	"nactor/internal/progress"
 	"nactor/internal/settings"
+	"nactor/internal/sys/files"
 	"nactor/internal/sys/wake"
+	"nactor/persistence/ephemeral"
 	"nactor/persistence/recovery"
 )
 
-// contents is the persistent naming data of a store.
+// contents is the naming data of a server.
 type contents struct {
-	services map[naming.Key]naming.Saved
-	switches *naming.Switches
+	services  map[naming.Key]naming.Saved
+	switches  *naming.Switches
+	ephemeral map[naming.Key][]*naming.Instance // as registered
 }
 
 // readStores returns what Java had when it was replaced, and what the stopped Nactor server has.
-func readStores(cfg *settings.Config) (before, after contents, err error) {
+func readStores(cfg *settings.Config, closed bool) (before, after contents, err error) {
 	export := path(cfg.Home, exportDir)
 	if err := errors.Join(os.RemoveAll(export), os.Mkdir(export, 0o700)); err != nil {
 		return before, after, err
@@ -41,7 +46,42 @@ func readStores(cfg *settings.Config) (before, after contents, err error) {
 	}
 	before, beforeErr := readStore(path(cfg.Home, storeDir))
 	after, afterErr := readStore(export)
-	return before, after, errors.Join(beforeErr, afterErr)
+	var instancesErr error
+	if closed {
+		after.ephemeral, instancesErr = decodeInstances(os.ReadFile(path(cfg.Home, lastInstancesFile)))
+	} else { // they only complete the overrides
+		after.ephemeral, _ = decodeInstances(ephemeral.Read(cfg.DataDir(), cfg.Mode == settings.Cluster))
+	}
+	after.resolveOverrides()
+	return before, after, errors.Join(beforeErr, afterErr, instancesErr)
+}
+
+// saveInstances keeps the ephemeral instances as they are now, because they time out behind closed ports.
+func (r *rollback) saveInstances() error {
+	snapshot, err := ephemeral.Read(r.Config.DataDir(), r.clustered())
+	if err != nil {
+		return fmt.Errorf("read the ephemeral instances: %w", err)
+	}
+	return files.WriteAtomic(path(r.Home, lastInstancesFile), snapshot, 0o600)
+}
+
+func decodeInstances(snapshot []byte, err error) (map[naming.Key][]*naming.Instance, error) {
+	if err != nil {
+		return nil, err
+	}
+	return actors.SnapshotInstances(bytes.NewReader(snapshot))
+}
+
+// resolveOverrides gives each one the registration's current values of what it inherits, because Java's set all fields.
+func (c contents) resolveOverrides() {
+	for key, saved := range c.services {
+		for _, in := range slices.Concat(saved.Instances, c.ephemeral[key]) {
+			if o := saved.Overrides[in.Addr()]; o != nil {
+				resolved := o.Inherit(in.Weight, in.Enabled)
+				saved.Overrides[in.Addr()] = &naming.Override{Weight: resolved.Weight, Enabled: resolved.Enabled, Metadata: resolved.Metadata}
+			}
+		}
+	}
 }
 
 func readStore(dir string) (c contents, err error) {
@@ -54,7 +94,7 @@ func readStore(dir string) (c contents, err error) {
 	if err != nil {
 		return c, err
 	}
-	c = contents{map[naming.Key]naming.Saved{}, switches.Switches()}
+	c = contents{services: map[naming.Key]naming.Saved{}, switches: switches.Switches()}
 	for saved, err := range store.Services() {
 		if err != nil {
 			return c, err
@@ -85,10 +125,19 @@ func giveBack(ctx context.Context, java *nacosclient.SyncAPI, before, after cont
 	keys := maps.Clone(before.services)
 	maps.Copy(keys, after.services)
 	for key := range keys {
-		s := serviceJob{job{name: "service " + key.String()}, java, key}
-		s.restore(after.services[key], before.services[key].Instances)
-		jobs = append(jobs, &s.job)
+		jobs = append(jobs, restoreJob(java, key, before, after))
 	}
+	return completeJobs(ctx, jobs)
+}
+
+func restoreJob(java *nacosclient.SyncAPI, key naming.Key, before, after contents) *job {
+	s := serviceJob{job{name: "service " + key.String()}, java, key}
+	s.restore(after.services[key], before.services[key].Instances)
+	return &s.job
+}
+
+// completeJobs retries jobs for as long as any makes progress.
+func completeJobs(ctx context.Context, jobs []*job) error {
 	total := len(jobs)
 	ctx, cancel := progress.WithTimeout(ctx, restoreStall)
 	defer cancel()
@@ -162,7 +211,18 @@ func (s *serviceJob) write(method string, in *naming.Instance) {
 }
 
 // placeholder creates an ephemeral service, which the v1 API cannot do otherwise. It is offline.
-var placeholder = &naming.Instance{IP: "127.0.0.1", Port: 1, Cluster: naming.DefaultCluster, Weight: 1, Ephemeral: true}
+var placeholder = placeholderAt(1)
+
+func placeholderAt(port int) *naming.Instance {
+	return &naming.Instance{IP: ownSource.String(), Port: port, Cluster: naming.DefaultCluster, Weight: 1, Ephemeral: true}
+}
+
+// register writes a persistent instance. Its override comes later, so an offline one is registered as offline.
+func (s *serviceJob) register(saved naming.Saved, in *naming.Instance) {
+	own := *in
+	own.Enabled = in.Enabled && saved.Overrides[in.Addr()].Apply(in).Enabled
+	s.write(http.MethodPost, &own)
+}
 
 func (s *serviceJob) restore(saved naming.Saved, old []*naming.Instance) {
 	ephemeral := len(saved.Instances)+len(old) == 0
@@ -171,7 +231,7 @@ func (s *serviceJob) restore(saved naming.Saved, old []*naming.Instance) {
 		defer s.write(http.MethodDelete, placeholder)
 	}
 	for _, in := range saved.Instances {
-		s.write(http.MethodPost, in)
+		s.register(saved, in)
 	}
 	gone := s.remove(old, saved.Instances)
 	for addr, o := range saved.Overrides {
@@ -188,21 +248,26 @@ func (s *serviceJob) restore(saved naming.Saved, old []*naming.Instance) {
 	}
 	for _, in := range saved.Instances {
 		if saved.Meta.Unchecked(in.Cluster) { // Java's default check may have changed its health meanwhile
-			s.write(http.MethodPost, in)
+			s.register(saved, in)
 		}
 	}
+}
+
+// removed returns the instances of before whose ip:port after lacks.
+func removed(before, after []*naming.Instance) []*naming.Instance {
+	return slices.DeleteFunc(slices.Clone(before), func(in *naming.Instance) bool {
+		return slices.ContainsFunc(after, func(kept *naming.Instance) bool { return kept.CompareHost(in) == 0 })
+	})
 }
 
 // remove deregisters the instances that are gone. Java ignores that until it has loaded them, so they
 // are first registered as offline, and removed once that shows.
 func (s *serviceJob) remove(before, after []*naming.Instance) (gone []*naming.Instance) {
-	for _, in := range before {
-		if !slices.ContainsFunc(after, func(kept *naming.Instance) bool { return kept.CompareHost(in) == 0 }) {
-			offline := *in
-			offline.Enabled = false
-			gone = append(gone, &offline)
-			s.write(http.MethodPost, &offline)
-		}
+	for _, in := range removed(before, after) {
+		offline := *in
+		offline.Enabled = false
+		gone = append(gone, &offline)
+		s.write(http.MethodPost, &offline)
 	}
 	for _, in := range gone {
 		s.add(func(ctx context.Context) error {

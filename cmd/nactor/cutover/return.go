@@ -14,6 +14,7 @@ import (
 	"nactor/internal/migrate/machine"
 	"nactor/internal/nacosclient"
 	"nactor/internal/progress"
+	"nactor/internal/sys/firewall"
 )
 
 // rollback is one run of nactor upgrade return.
@@ -23,15 +24,21 @@ type rollback struct {
 	version string
 	current bool // this run has voted, and the node's store did not lag then
 	marked  bool // it has found the marker
+
+	tool   firewall.Tool
+	closed bool             // the firewall rule is in effect
+	copies *ephemeralCopies // nil unless this run has registered them
 }
 
 // Return brings back the Java node that [Replace] has replaced, together with all other members.
 func Return(ctx context.Context, o Options) error {
+	r := &rollback{}
+	r.Options = o
+	defer r.reportClosedPorts()
 	p, err := loadPlan(o.Home)
 	if err != nil {
 		return err
 	}
-	r := &rollback{}
 	// A home that has not switched gets its answer without the lock, and without valid settings.
 	do, err := resume(situation{verb: returnVerb, home: o.Home, phase: p.Phase})
 	if do != refuse && do != doNothing {
@@ -47,7 +54,7 @@ func Return(ctx context.Context, o Options) error {
 		return err
 	case doNothing:
 		fmt.Fprintln(o.Out, "Java runs in this home: there is nothing to return.")
-		return nil
+		return machine.OpenPorts(o.Home)
 	case keepJava:
 		return r.keepJava(ctx)
 	}
@@ -56,11 +63,14 @@ func Return(ctx context.Context, o Options) error {
 	}
 	r.java = r.localClient()
 	defer r.java.Close()
-	fmt.Fprintf(r.Out, "Returning %s, in %s, to Java. All of %v switch together.\n"+
-		"No server responds until Java has started, which takes a minute or two. For about a minute after that, lists can be\n"+
-		"incomplete or old, and include offline instances, so calls between applications can fail.\n"+
-		"Change no persistent instances, offline states or weights until this command ends: it may overwrite them.\n",
-		r.Config.Self(), r.Home, r.members())
+	r.closed = machine.FindClosedPorts(r.Home) != nil
+	r.Firewall = r.Firewall || r.closed
+	defer func() {
+		if r.copies != nil {
+			r.copies.close()
+		}
+	}()
+	r.printCost(ctx)
 	err = r.run(ctx, direction{
 		verb: returnVerb, runsTarget: r.runsJava, staged: returnAgreed, undo: r.undo,
 		stage: func(*batch) error { // each machine already has the data
@@ -72,12 +82,7 @@ func Return(ctx context.Context, o Options) error {
 			{Name: "wait for all machines", Run: r.awaitVotes},
 			{Name: "agree on the switch", Run: r.decide},
 		},
-		after: []progress.Step{
-			{Name: "stop Nactor", Run: r.stopNactor},
-			{Name: "start Java", Run: r.startJava},
-			{Name: "give Java the services", Run: r.restore},
-			{Name: "archive Nactor's data", Run: r.archive},
-		},
+		after: r.switchSteps(),
 	}, do)
 	if err != nil {
 		return err
@@ -90,14 +95,36 @@ func Return(ctx context.Context, o Options) error {
 	return err
 }
 
+func (r *rollback) switchSteps() []progress.Step {
+	withFirewall := func(name string, run func(context.Context) (string, error)) []progress.Step {
+		if !r.Firewall {
+			return nil
+		}
+		return []progress.Step{{Name: name, Run: run}}
+	}
+	return slices.Concat(
+		withFirewall("close the ports", r.closePorts),
+		[]progress.Step{
+			{Name: "stop Nactor", Run: r.stopNactor},
+			{Name: "start Java", Run: r.startJava},
+			{Name: "give Java the services", Run: r.restore},
+		},
+		withFirewall("open the ports", r.openPorts),
+		// Before the wait, so that a rerun does not overwrite what clients have written since.
+		[]progress.Step{{Name: "archive Nactor's data", Run: r.archive}},
+		withFirewall("wait for the clients", r.awaitClients),
+	)
+}
+
 // keepJava cleans up a home in which Java was never stopped, or was started by hand. Its data is the newer.
 func (r *rollback) keepJava(ctx context.Context) error {
-	if err := machine.Uninstall(r.Home); err != nil {
+	if err := errors.Join(machine.OpenPorts(r.Home), machine.Uninstall(r.Home)); err != nil {
 		return err
 	}
 	where, err := r.archive(ctx)
 	if err == nil {
 		fmt.Fprintf(r.Out, "Java already runs in this home, and keeps its own services. Nactor's data is %s\n", where)
+		r.PrintNextBoot()
 	}
 	return err
 }
@@ -111,6 +138,9 @@ func (r *rollback) check(ctx context.Context) (string, error) {
 		if err := Install(ctx, r.Config); err != nil {
 			return "", err
 		}
+	}
+	if err := r.checkFirewall(ctx); err != nil {
+		return "", err
 	}
 	err = errors.Join(r.Env.CheckJava(java), r.CheckEdits(), r.checkMembers(ctx), r.checkCurrent(ctx), r.checkTokens())
 	if err != nil && r.Force {
@@ -127,19 +157,6 @@ func (r *rollback) checkCurrent(ctx context.Context) error {
 	if err := r.CheckReady(ctx); err != nil {
 		return fmt.Errorf("this node gives Java the services, and may lack recent changes (%w): make it ready, or add --force", err)
 	}
-	return nil
-}
-
-// checkTokens returns an error if Java would reject the tokens of all applications.
-func (r *rollback) checkTokens() error {
-	if !r.plan.Origin.OldTokenKey || r.Config.Access.JavaSecret == nil {
-		return nil
-	}
-	if time.Since(r.plan.Origin.At) > r.Config.Access.TokenTTL/2 {
-		return errors.New("most applications have tokens of the new key by now, which Java would reject: " +
-			"put that key in the place of the old one in Java's settings on all machines, or add --force and restart the applications")
-	}
-	fmt.Fprint(r.Out, "\n      Java has the old token key: restart the applications that have logged in since the replacement.  ")
 	return nil
 }
 
@@ -173,6 +190,11 @@ func (r *rollback) stopNactor(ctx context.Context) (string, error) {
 	if err := machine.Uninstall(r.Home); err != nil {
 		return "", err
 	}
+	if r.RestartCommand != "" { // now, because a manager may start Java as soon as Nactor has ended
+		if err := machine.SetJavaFlags(r.Home, r.javaFlags()...); err != nil {
+			return "", err
+		}
+	}
 	return "Java's scripts and settings are back", r.KillNactor(ctx) // what it has acknowledged is in its store
 }
 
@@ -191,13 +213,21 @@ func (r *rollback) setMetadataAside() error {
 	return nil
 }
 
+func (r *rollback) javaFlags() []string {
+	if r.closed && r.clustered() {
+		return []string{retrySnapshotSoon}
+	}
+	return nil
+}
+
 func (r *rollback) startJava(ctx context.Context) (string, error) {
 	java, err := machine.LoadCommand(r.Home)
 	if err != nil {
 		return "", err
 	}
 	logged := machine.OutputSize(r.Home)
-	if err := r.StartServer(machine.Java, java); err != nil {
+	defer func() { _ = machine.SetJavaFlags(r.Home) }() // they are harmless
+	if err := r.StartServer(machine.Java, java.WithToolOptions(r.javaFlags()...)); err != nil {
 		return "", err
 	}
 	logged = min(logged, machine.OutputSize(r.Home)) // Java's startup.sh truncates it
@@ -213,6 +243,9 @@ func (r *rollback) startJava(ctx context.Context) (string, error) {
 	})
 	if err := cmp.Or(failure, err); err != nil {
 		return "", fmt.Errorf("%w. If Java starts on no machine, nactor upgrade replace on all starts Nactor again", err)
+	}
+	if r.Firewall {
+		r.awaitCluster(ctx)
 	}
 	return fmt.Sprintf("process %d is ready", r.JavaPID()), nil
 }
@@ -238,11 +271,18 @@ func (r *rollback) restore(ctx context.Context) (string, error) {
 	if skipped, err := r.awaitTurn(ctx); skipped != "" || err != nil {
 		return skipped, err
 	}
-	before, after, err := readStores(r.Config)
+	before, after, err := readStores(r.Config, r.closed)
 	if err == nil {
 		err = giveBack(ctx, r.java.SyncAPI(r.version), before, after)
 	}
 	result := fmt.Sprintf("%d with persistent instances, overrides or settings", len(after.services))
+	checked := r.startedMembers()
+	if r.closed && r.hasServices() && (err == nil || r.Force) {
+		var completeErr error
+		checked, completeErr = r.complete(ctx, before, after)
+		err = errors.Join(err, completeErr)
+		result += fmt.Sprintf(", %d with ephemeral instances", len(after.ephemeral))
+	}
 	switch {
 	case err == nil:
 	case r.Force && ctx.Err() == nil:
@@ -256,7 +296,10 @@ func (r *rollback) restore(ctx context.Context) (string, error) {
 				r.peers.members[coordinator], err)
 		}
 	}
-	r.peers.take(ctx, finished)
+	r.peers.announce(ctx, func(own *vote, _ []vote) {
+		own.Stance = finished
+		own.Complete = checked
+	})
 	return result, nil
 }
 

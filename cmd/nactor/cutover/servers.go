@@ -14,13 +14,17 @@ const maxListing = 1 << 30
 // clientOf returns a client of a member's server. Unlike those of package distro, it does not
 // pose as a server, whose writes Java would not forward to the responsible node.
 func (c *command) clientOf(member settings.Peer) *nacosclient.Client {
+	return nacosclient.New(member.String(), c.clientOptions())
+}
+
+func (c *command) clientOptions() nacosclient.Options {
 	header := http.Header{}
 	if c.Client.IdentityKey != "" {
 		header.Set(c.Client.IdentityKey, c.Client.IdentityValue)
 	}
-	return nacosclient.New(member.String(), nacosclient.Options{
+	return nacosclient.Options{
 		Header: header, Token: func() string { return c.Client.Token }, ContextPath: c.Config.ContextPath, MaxResponse: maxListing,
-	})
+	}
 }
 
 func (c *command) localClient() *nacosclient.Client { return c.clientOf(c.Config.Self()) }

@@ -5,6 +5,8 @@ import (
 	"fmt"
 	"slices"
 	"strings"
+
+	"nactor/internal/settings"
 )
 
 // stance is how far the command on a machine has come.
@@ -17,6 +19,8 @@ const (
 	failed    stance = "failed"    // it has given up; the coordinator no longer decides once it knows
 	lost      stance = "lost"      // it has ended without a final vote; only the others record that
 	switched  stance = "switched"  // the switch is decided, for good
+	closed    stance = "closed"    // in a return with --firewall, clients cannot reach its server
+	started   stance = "started"   // and its Java node is ready for the services
 	finished  stance = "finished"  // in a return, it has given Java the services
 )
 
@@ -41,9 +45,18 @@ type vote struct {
 
 	// Mute says that its command has no input to ask for that. If all are mute, nobody can confirm.
 	Mute bool
+
+	// Complete has the members whose Java nodes it has found complete, once it has finished.
+	Complete []settings.Peer
 }
 
-func (v vote) decided() bool { return v.Stance == switched || v.Stance == finished }
+func (v vote) decided() bool { return v.reached(switched) }
+
+// reached reports whether a command has come as far as a stance that follows the decision.
+func (v vote) reached(s stance) bool {
+	order := []stance{switched, closed, started, finished}
+	return slices.Index(order, v.Stance) >= slices.Index(order, s)
+}
 
 // action is what a machine does next.
 type action uint8

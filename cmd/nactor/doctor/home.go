@@ -52,6 +52,16 @@ func NextBoot(home string, pid int) []Finding {
 	return all
 }
 
+// Firewall reports the rule that an unfinished return has left.
+func Firewall(home string) []Finding {
+	rule := machine.FindClosedPorts(home)
+	if rule == nil {
+		return nil
+	}
+	return []Finding{newFinding("ports", Wrong, "the firewall rule "+rule.Name+" of nactor upgrade return keeps clients from this node",
+		"unless that command is running, run it again, or let them in now: "+rule.OpenLine())}
+}
+
 // logFiles is the number of logs that grow and rotate.
 const logFiles = 5
 

@@ -53,6 +53,19 @@ func (c Command) With(properties ...string) Command {
 	return c
 }
 
+// WithToolOptions is like [Command.With], but passes the flags as [SetJavaFlags] does.
+func (c Command) WithToolOptions(flags ...string) Command {
+	const prefix = "JAVA_TOOL_OPTIONS="
+	variable := prefix
+	if i := slices.IndexFunc(c.Env, func(v string) bool { return strings.HasPrefix(v, prefix) }); i >= 0 {
+		variable = c.Env[i]
+	}
+	if added := strings.Join(flags, " "); !strings.Contains(variable, added) {
+		c.Env = append(slices.Clone(c.Env), variable+" "+added) // the last one counts
+	}
+	return c
+}
+
 // commandFile holds the command of the replaced Java node, relative to the home.
 const commandFile = "data/java-node.json"
 

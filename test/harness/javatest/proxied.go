@@ -14,6 +14,7 @@ import (
 	"path/filepath"
 	"strconv"
 	"testing"
+	"time"
 
 	"github.com/magiconair/properties"
 
@@ -34,7 +35,7 @@ type Backend interface {
 }
 
 // Proxied creates n simulated nodes with external storage, without starting them. Each has a process
-// named java that holds the ports of Nacos 2.x and passes HTTP on to the backend, so that signals
+// named java that holds the ports of Nacos 2.x and passes HTTP and gRPC on to the backend, so that signals
 // act on it as on a real one. TestMain must call [BeJava] first.
 func Proxied(t testing.TB, n int, version string, backend Backend) []*Node {
 	t.Helper()
@@ -53,7 +54,9 @@ func Proxied(t testing.TB, n int, version string, backend Backend) []*Node {
 		w.(http.Flusher).Flush()
 		<-r.Context().Done()
 	})
-	server := &http.Server{Handler: mux}
+	server := &http.Server{Handler: mux, Protocols: new(http.Protocols)}
+	server.Protocols.SetHTTP1(true)
+	server.Protocols.SetUnencryptedHTTP2(true)
 	go server.Serve(l)
 	t.Cleanup(func() { server.Close() })
 	return nodes
@@ -81,6 +84,9 @@ func runProxy(socket string) error {
 			return fmt.Errorf("%s: %w", "Nacos failed to start", err)
 		}
 		defer web.Close()
+		if offset == 1000 {
+			go forward(web, socket)
+		}
 	}
 	client := http.Client{Transport: &http.Transport{DialContext: func(context.Context, string, string) (net.Conn, error) {
 		return net.Dial("unix", socket)
@@ -93,12 +99,18 @@ func runProxy(socket string) error {
 		_, _ = io.Copy(io.Discard, resp.Body)
 		web.Close()
 	}()
+	return forward(web, socket)
+}
+
+// forward connects a listener's clients to the backend, to which its own address shows theirs.
+func forward(l net.Listener, socket string) error {
 	for {
-		conn, err := web.Accept()
+		conn, err := l.Accept()
 		if err != nil {
 			return err
 		}
-		backend, err := net.Dial("unix", socket)
+		from := &net.UnixAddr{Net: "unix", Name: fmt.Sprint("@", time.Now().UnixNano(), "_", conn.RemoteAddr())}
+		backend, err := net.DialUnix("unix", from, &net.UnixAddr{Net: "unix", Name: socket})
 		if err != nil {
 			return err
 		}

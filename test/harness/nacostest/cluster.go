@@ -73,6 +73,9 @@ func NewCluster() *Cluster {
 	for pattern, h := range c.serviceRoutes() {
 		c.handle(pattern, c.secured(h))
 	}
+	rpc := newGRPC(c.handleGRPC, c.stream)
+	c.routes.Handle("POST /Request/", rpc)
+	c.routes.Handle("POST /BiRequestStream/", rpc)
 	return c
 }
 

@@ -6,6 +6,7 @@ import (
 	"fmt"
 	"maps"
 	"net/http"
+	"reflect"
 	"slices"
 	"strconv"
 )
@@ -39,19 +40,21 @@ type service struct {
 func (c *Cluster) serviceRoutes() map[string]handler {
 	const inCatalog, inAPI = http.StatusNotFound, http.StatusBadRequest
 	return map[string]handler{
-		"GET /v1/ns/service/names":     c.serviceNames,
-		"GET /v1/ns/service/list":      c.serviceList,
-		"GET /v1/ns/catalog/services":  c.catalog,
-		"GET /v1/ns/catalog/service":   c.existing(inCatalog, (*service).detail),
-		"GET /v1/ns/catalog/instances": c.existing(inCatalog, (*service).clusterInstances),
-		"GET /v1/ns/instance/list":     c.instanceList,
-		"POST /v1/ns/instance":         c.inRaftIfPersistent(c.register),
-		"DELETE /v1/ns/instance":       c.inRaftIfPersistent(c.deregister),
-		"PUT /v1/ns/instance":          c.inRaft(c.existing(inAPI, (*service).override)),
-		"POST /v1/ns/service":          c.inRaft(c.create),
-		"PUT /v1/ns/service":           c.inRaft(c.existing(inAPI, (*service).update)),
-		"DELETE /v1/ns/service":        c.inRaft(c.existing(inAPI, c.remove)),
-		"PUT /v1/ns/cluster":           c.inRaft(c.existing(inAPI, (*service).updateCluster)),
+		"GET /v1/ns/service/names":       c.serviceNames,
+		"GET /v1/ns/service/list":        c.serviceList,
+		"GET /v1/ns/catalog/services":    c.catalog,
+		"GET /v1/ns/catalog/service":     c.existing(inCatalog, (*service).detail),
+		"GET /v1/ns/catalog/instances":   c.existing(inCatalog, (*service).clusterInstances),
+		"GET /v1/ns/instance/list":       c.instanceList,
+		"GET /v2/ns/client/list":         c.clientIDs,
+		"GET /v2/ns/client/publish/list": c.publications,
+		"POST /v1/ns/instance":           c.inRaftIfPersistent(c.register),
+		"DELETE /v1/ns/instance":         c.inRaftIfPersistent(c.deregister),
+		"PUT /v1/ns/instance":            c.inRaft(c.existing(inAPI, (*service).override)),
+		"POST /v1/ns/service":            c.inRaft(c.create),
+		"PUT /v1/ns/service":             c.inRaft(c.existing(inAPI, (*service).update)),
+		"DELETE /v1/ns/service":          c.inRaft(c.existing(inAPI, c.remove)),
+		"PUT /v1/ns/cluster":             c.inRaft(c.existing(inAPI, (*service).updateCluster)),
 	}
 }
 
@@ -185,7 +188,9 @@ func (s *service) listed() map[string][]Instance {
 			maps.Copy(metadata, o.Metadata)
 		}
 		in.Metadata = metadata
-		all[in.Cluster] = append(all[in.Cluster], in)
+		if !slices.ContainsFunc(all[in.Cluster], func(other Instance) bool { return reflect.DeepEqual(in, other) }) {
+			all[in.Cluster] = append(all[in.Cluster], in)
+		}
 	}
 	return all
 }

@@ -42,8 +42,11 @@ func (c *client) push(s Service, hosts []Instance) {
 	}
 }
 
-func (n *Nacos) newGRPC() *grpc.Server {
-	s := grpc.NewServer(n.grpcOptions...)
+func (n *Nacos) newGRPC() *grpc.Server { return newGRPC(n.handle, n.stream, n.grpcOptions...) }
+
+// newGRPC serves Nacos's two methods. The ID of a connection is its remote address.
+func newGRPC(handle func(id string, m *grpcpb.Payload) *grpcpb.Payload, stream grpc.StreamHandler, options ...grpc.ServerOption) *grpc.Server {
+	s := grpc.NewServer(options...)
 	s.RegisterService(&grpc.ServiceDesc{ServiceName: "Request", HandlerType: (*any)(nil), Methods: []grpc.MethodDesc{{
 		MethodName: "request",
 		Handler: func(_ any, ctx context.Context, read func(any) error, _ grpc.UnaryServerInterceptor) (any, error) {
@@ -52,12 +55,12 @@ func (n *Nacos) newGRPC() *grpc.Server {
 				return nil, err
 			}
 			p, _ := peer.FromContext(ctx)
-			return n.handle(p.Addr.String(), m), nil
+			return handle(p.Addr.String(), m), nil
 		},
-	}}}, n)
+	}}}, nil)
 	s.RegisterService(&grpc.ServiceDesc{ServiceName: "BiRequestStream", HandlerType: (*any)(nil), Streams: []grpc.StreamDesc{{
-		StreamName: "requestBiStream", ServerStreams: true, ClientStreams: true, Handler: n.stream,
-	}}}, n)
+		StreamName: "requestBiStream", ServerStreams: true, ClientStreams: true, Handler: stream,
+	}}}, nil)
 	return s
 }
 

@@ -109,7 +109,7 @@ func checkHome(ctx context.Context, home string) ([]doctor.Finding, error) {
 	if err == nil && known {
 		err = server.CheckRequired(cfg)
 	}
-	findings := slices.Concat(doctor.Home(cfg, err), doctor.NextBoot(home, pid))
+	findings := slices.Concat(doctor.Home(cfg, err), doctor.NextBoot(home, pid), doctor.Firewall(home))
 	if properties, err := settings.LoadProperties(o); err == nil { // also if they are invalid, as a Nacos's often are
 		findings = append(findings, compat.Home(properties)...)
 		if pid == 0 { // a running server reports this itself

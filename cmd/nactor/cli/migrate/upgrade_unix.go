@@ -136,7 +136,9 @@ func upgradeReturnCommand() *cobra.Command {
 
 Nacos 2.x or 3.x: run it on all machines. They switch together once you confirm, and
 no server responds until Java has started. Java then receives the persistent
-instances, overrides, service settings and switches.
+instances, overrides, service settings and switches. Add --firewall, or calls between
+applications can fail: clients then see Java only once it has all instances. That needs
+root, or sudo without a password.
 
 Nacos 1.4: roll back one node at a time, until double write is turned off. Java
 receives all instances and, with embedded storage, the configs and users.
@@ -157,6 +159,7 @@ It is safe to interrupt; run it again to resume.`,
 	f := c.Flags()
 	f.StringVar(&o.Home, "home", "", "home `directory` of the node (default: the one that contains target/nactor)")
 	f.StringVarP(&o.Storage, "storage", "p", "", "storage `type` of the Java node: embedded or external (default: as before)")
+	f.BoolVar(&together.Firewall, "firewall", false, "keep clients out until Java is complete, with nft or iptables (Nacos 2.x and 3.x)")
 	f.StringVar(&o.StopCommand, "stop", "", "`command` that stops such a node; without --restart, Java then runs outside its unit")
 	f.StringVar(&o.RestartCommand, "restart", "", "`command` that restarts the node, if systemd or a supervisor manages it")
 	addYesFlag(c, &together)

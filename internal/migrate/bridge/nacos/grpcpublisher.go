@@ -3,12 +3,14 @@ package nacos
 import (
 	"context"
 	"fmt"
+	"slices"
 	"sync"
 	"time"
 
 	api "nactor/internal/nacosclient"
 	"nactor/internal/naming"
 	"nactor/internal/naming/wire"
+	"nactor/internal/sys/wake"
 )
 
 // maxConns limits the connections to a server that accepts only one instance of a service per
@@ -35,6 +37,18 @@ func (p *grpcPublisher) Wait() { p.wg.Wait() }
 
 // Withdraw implements [Publisher]. It does nothing: closing the connections deregisters everything.
 func (p *grpcPublisher) Withdraw(context.Context) {}
+
+// Flush waits until a gRPC publisher has sent all changes once.
+func Flush(ctx context.Context, publisher Publisher) {
+	p, isGRPC := publisher.(*grpcPublisher)
+	sending := func() bool {
+		p.mu.Lock()
+		defer p.mu.Unlock()
+		return slices.ContainsFunc(p.conns, (*redoConn[[]*naming.Instance]).sending)
+	}
+	for isGRPC && sending() && wake.Sleep(ctx, 20*time.Millisecond) == nil {
+	}
+}
 
 // conn returns the i-th connection, opening it if necessary. mu must be held.
 func (p *grpcPublisher) conn(i int) *redoConn[[]*naming.Instance] {

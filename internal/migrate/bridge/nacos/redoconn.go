@@ -118,6 +118,18 @@ func (rc *redoConn[Value]) retry() {
 	}
 }
 
+// sending reports whether a value is waiting to be sent, or for its response.
+func (rc *redoConn[Value]) sending() bool {
+	rc.mu.Lock()
+	defer rc.mu.Unlock()
+	for _, e := range rc.entries {
+		if e.busy {
+			return true
+		}
+	}
+	return len(rc.dirty) > 0
+}
+
 // has reports whether a service has a value that is not final.
 func (rc *redoConn[Value]) has(key naming.Key) bool {
 	rc.mu.Lock()

@@ -84,6 +84,12 @@ func New(o Options) (*Server, error) {
 	return s, nil
 }
 
+// Of is [New] for a client that has its credentials.
+func Of(c *api.Client) *Server { return &Server{Client: c, Denied: wake.New()} }
+
+// SupportsBatch reports whether a publisher registers the instances of a service together.
+func (s *Server) SupportsBatch() bool { return s.supportsBatch }
+
 // dial opens a gRPC connection. onPush may be nil.
 func (s *Server) dial(ctx context.Context, onPush func(kind string, body []byte)) (*api.Conn, error) {
 	return s.Dial(ctx, api.DialOptions{ClientVersion: "Nactor-Bridge:v1", OnPush: onPush})

@@ -1,0 +1,212 @@
+package cutover
+
+import (
+	"bytes"
+	"context"
+	"errors"
+	"fmt"
+	"hash/crc32"
+	"io"
+	"net"
+	"net/netip"
+	"os"
+	"path/filepath"
+	"slices"
+	"time"
+
+	"nactor/internal/migrate/machine"
+	"nactor/internal/settings"
+	"nactor/internal/sys/firewall"
+	"nactor/internal/sys/network"
+	"nactor/internal/sys/wake"
+)
+
+// The steps of a return that keep clients out until Java is complete.
+
+// ownSource is the address from which this command connects to the local gRPC port. Java's nodes do not
+// use that port, so it is closed to all others, and so to the applications on the members' machines too.
+var ownSource = netip.MustParseAddr("127.78.65.67")
+
+// ruleName differs between the homes of a machine.
+func (r *rollback) ruleName() string {
+	return fmt.Sprintf("nactor_%d_%08x", r.Config.Port, crc32.ChecksumIEEE([]byte(r.Config.IP)))
+}
+
+func (r *rollback) findFirewall() (err error) {
+	if r.tool == "" {
+		r.tool, err = firewall.Find(r.ruleName())
+	}
+	if err != nil {
+		return machine.Usagef("--firewall needs nft, or iptables and ip6tables, as root or by sudo without a password. "+
+			"Install one, and allow it with visudo, as in: %s ALL=(root) NOPASSWD: /usr/sbin/nft\n%w", machine.UserName(os.Geteuid()), err)
+	}
+	return nil
+}
+
+func (r *rollback) rule(ctx context.Context) firewall.Rule {
+	// A machine may send from another address than the listed one.
+	members := append(r.peers.sources(), netip.MustParseAddr("127.0.0.1"), netip.IPv6Loopback())
+	for _, m := range r.peers.members {
+		lookup, cancel := context.WithTimeout(ctx, exchangeTimeout)
+		listed, _ := net.DefaultResolver.LookupNetIP(lookup, "ip", m.Host) // its votes have shown its address too
+		cancel()
+		members = append(members, listed...)
+	}
+	if route, err := net.Dial("udp", r.Config.Self().String()); err == nil { // which sends nothing
+		members = append(members, route.LocalAddr().(*net.UDPAddr).AddrPort().Addr())
+		route.Close()
+	}
+	for i, ip := range members {
+		members[i] = ip.Unmap().WithZone("")
+	}
+	slices.SortFunc(members, netip.Addr.Compare)
+	rule := firewall.Rule{Name: r.ruleName(), Ports: []firewall.Port{
+		{Number: r.Config.Port, Except: slices.Compact(members)},
+		{Number: r.Config.GRPCPort(), Except: []netip.Addr{ownSource}},
+	}}
+	if bound, err := netip.ParseAddr(r.Config.BindAddress); err == nil && !bound.IsUnspecified() {
+		rule.Host = bound.Unmap().WithZone("") // another server may have these ports on another address
+	}
+	return rule
+}
+
+const (
+	// closeTimeout limits the wait for the other machines, because instances time out behind closed ports.
+	closeTimeout = 5 * time.Second
+	// drainTime lets the last acknowledged writes reach the disks of all nodes.
+	drainTime = time.Second
+)
+
+// closePorts returns once no machine accepts clients, so that no write follows the stop of a node.
+func (r *rollback) closePorts(ctx context.Context) (string, error) {
+	switch {
+	case r.closed:
+		r.peers.take(ctx, closed)
+		return "already closed", nil
+	case r.JavaPID() != 0: // as after a reboot; closing would end its clients' registrations
+		return "left open, because Java already runs", nil
+	}
+	if err := errors.Join(r.findFirewall(), r.saveInstances()); err != nil { // for a rerun
+		return "", err
+	}
+	if err := machine.ClosePorts(r.Home, r.tool, r.rule(ctx)); err != nil {
+		return "", err
+	}
+	r.closed = true
+	r.peers.take(ctx, closed)
+	r.awaitOthers(ctx, closeTimeout, closed)
+	if err := wake.Sleep(ctx, drainTime); err != nil {
+		return "", err
+	}
+	return fmt.Sprintf("%d and %d, with %s", r.Config.Port, r.Config.GRPCPort(), r.tool), r.saveInstances()
+}
+
+// awaitOthers waits for a limited time until the commands that still run have reached a stance.
+func (r *rollback) awaitOthers(ctx context.Context, timeout time.Duration, s stance) {
+	ctx, cancel := context.WithTimeout(ctx, timeout)
+	defer cancel()
+	_ = r.peers.changed.WaitUntil(ctx, func() bool { // the others go on without a late machine
+		votes := r.peers.all()
+		return !slices.ContainsFunc(r.peers.others(), func(i int) bool { return r.peers.runs(i) && !votes[i].reached(s) })
+	})
+}
+
+// retrySnapshotSoon is a flag for Java, whose first request for a Distro snapshot fails unless another
+// node is up. The retry overwrites the node's own clients, so it must come before them.
+const retrySnapshotSoon = "-Dnacos.core.protocol.distro.data.load.retryDelayMs=1000"
+
+// lateStartTimeout is how long the other Java nodes may take after the local one.
+const lateStartTimeout = 2 * time.Minute
+
+// awaitCluster waits until the local Java node has its snapshot, and the others have started too.
+func (r *rollback) awaitCluster(ctx context.Context) {
+	wait, cancel := context.WithTimeout(ctx, lateStartTimeout)
+	defer cancel()
+	for r.clustered() && awaitsSnapshot(r.Home) && wake.Sleep(wait, restoreRetry) == nil {
+	}
+	r.peers.take(ctx, started)
+	r.awaitOthers(wait, lateStartTimeout, started)
+}
+
+// awaitsSnapshot reports whether Java's log shows that it has not loaded its first Distro snapshot. No API does.
+func awaitsSnapshot(home string) bool {
+	const tail = 1 << 20
+	log, err := os.Open(filepath.Join(home, "logs", "protocol-distro.log"))
+	if err != nil {
+		return false
+	}
+	defer log.Close()
+	_, _ = log.Seek(-tail, io.SeekEnd) // it may be shorter
+	text, _ := io.ReadAll(log)
+	last := bytes.LastIndex(text, []byte("[DISTRO-INIT]"))
+	return last >= 0 && !bytes.HasPrefix(text[last:], []byte("[DISTRO-INIT] load snapshot data")) // "success", or "failed" for good
+}
+
+// startedMembers returns those that open their ports once this machine has finished.
+func (r *rollback) startedMembers() []settings.Peer {
+	all, votes := []settings.Peer{r.Config.Self()}, r.peers.all()
+	for _, i := range r.peers.others() {
+		if r.peers.runs(i) && votes[i].reached(started) {
+			all = append(all, r.peers.members[i])
+		}
+	}
+	return all
+}
+
+// servesClients reports whether another member runs Java with open ports.
+func (r *rollback) servesClients(ctx context.Context, member settings.Peer) bool {
+	grpc := settings.Peer{Host: member.Host, Port: (&settings.Config{Port: member.Port}).GRPCPort()}
+	conn, err := network.Of(ctx).Dial(ctx, grpc.String(), exchangeTimeout)
+	if err != nil {
+		return false
+	}
+	conn.Close()
+	return member != r.Config.Self() && r.runsJava(ctx, member)
+}
+
+// openPorts opens them at once if the machine that has given Java the services has checked this node.
+// A late one first has to list what a serving node lists.
+func (r *rollback) openPorts(ctx context.Context) (string, error) {
+	isChecked := slices.ContainsFunc(r.peers.all(), func(v vote) bool {
+		return v.Stance == finished && slices.Contains(v.Complete, r.Config.Self())
+	})
+	if r.closed && !isChecked {
+		if err := r.catchUp(ctx); err != nil && (!r.Force || ctx.Err() != nil) {
+			return "", fmt.Errorf("%w\nTo open them regardless, add --force", err)
+		}
+	}
+	return "clients can connect", machine.OpenPorts(r.Home)
+}
+
+func (r *rollback) catchUp(ctx context.Context) error {
+	ctx, cancel := context.WithTimeout(ctx, lateStartTimeout)
+	defer cancel()
+	return wake.Retry(ctx, pollInterval, func() error {
+		i := slices.IndexFunc(r.peers.members, func(m settings.Peer) bool { return r.servesClients(ctx, m) })
+		switch {
+		case i < 0 && r.marked, i >= 0 && !r.hasServices():
+			return nil
+		case i < 0:
+			return fmt.Errorf("no other Java node serves clients yet: run this command on %s too", r.peers.members[coordinator])
+		}
+		other := r.clientOf(r.peers.members[i])
+		defer other.Close()
+		theirs, theirErr := other.SyncAPI(r.version).Lister(ctx)
+		ours, ourErr := r.java.SyncAPI(r.version).Lister(ctx)
+		if err := errors.Join(theirErr, ourErr); err != nil {
+			return err
+		}
+		if err := awaitSubset(ctx, theirs, ours, nil); err != nil {
+			return fmt.Errorf("compare with the Java node %s: %w", r.peers.members[i], err)
+		}
+		return nil
+	})
+}
+
+// reportClosedPorts is for a command that fails. The rule stays, because an incomplete server does more harm than none.
+func (c *command) reportClosedPorts() {
+	if rule := machine.FindClosedPorts(c.Home); rule != nil {
+		fmt.Fprintf(c.Out, "A firewall rule keeps clients from this node until nactor upgrade return or replace succeeds. To let them in now, run:\n  %s\n",
+			rule.OpenLine())
+	}
+}

@@ -1,0 +1,130 @@
+package cutover
+
+import (
+	"context"
+	"fmt"
+	"maps"
+	"net/http"
+	"net/http/httptest"
+	"os"
+	"path/filepath"
+	"slices"
+	"strings"
+	"testing"
+	"testing/synctest"
+	"time"
+
+	"nactor/internal/nacosclient"
+	"nactor/internal/naming"
+)
+
+var shop = naming.Key{Namespace: "public", Group: "G", Name: "shop"}
+
+func online(port int) *naming.Instance {
+	return &naming.Instance{IP: "127.0.0.1", Port: port, Cluster: "C", Weight: 1, Enabled: true, Healthy: true}
+}
+
+func TestOfflineInstanceIsNeverWrittenAsOnline(t *testing.T) {
+	writes := 0
+	java := httptest.NewServer(http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
+		writes++
+		if r.FormValue("enabled") != "false" {
+			t.Errorf("%s brings port %s online", r.Method, r.FormValue("port"))
+		}
+		fmt.Fprint(w, "ok")
+	}))
+	defer java.Close()
+	byItself := online(2)
+	byItself.Enabled = false
+	after := contents{services: map[naming.Key]naming.Saved{shop: {
+		Instances: []*naming.Instance{online(1), byItself},
+		Overrides: map[naming.Addr]*naming.Override{online(1).Addr(): {}, byItself.Addr(): {Enabled: true, InheritsEnabled: true}},
+	}}}
+	after.resolveOverrides()
+	api := nacosclient.New(java.URL, nacosclient.Options{}).SyncAPI("2.2.3")
+	if err := completeJobs(t.Context(), []*job{restoreJob(api, shop, contents{}, after)}); err != nil || writes != 4 {
+		t.Errorf("got %v after %d writes, want a registration and an override for each instance", err, writes)
+	}
+}
+
+func TestOnlyAvailableInstancesAreCopied(t *testing.T) {
+	unhealthy := online(3)
+	unhealthy.Healthy = false
+	want, copies := expect(contents{}, contents{
+		services:  map[naming.Key]naming.Saved{shop: {Overrides: map[naming.Addr]*naming.Override{online(1).Addr(): {Enabled: true, Weight: 5}, online(2).Addr(): {}}}},
+		ephemeral: map[naming.Key][]*naming.Instance{shop: {online(1), online(2), unhealthy}},
+	})
+	if got := copies[shop]; len(got) != 1 || got[0].Port != 1 || want[shop].check(nacosclient.List{Instances: got}) != nil {
+		t.Errorf("got the copies %v, want only port 1, and that to be complete", got)
+	}
+	if want[shop].check(nacosclient.List{Instances: []*naming.Instance{online(1)}}) == nil {
+		t.Error("a list without the override counts as complete")
+	}
+}
+
+func TestCopiesLastUntilTheirClientsAreBack(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		// The port of an instance is the second at which its client is back.
+		const never = 999
+		var all []*naming.Instance
+		for _, port := range []int{2, 28, 36, 44, never} {
+			all = append(all, online(port))
+		}
+		began := time.Now()
+		now := func() int { return int(time.Since(began).Seconds()) }
+		endedAt := map[int]int{}
+		c := &ephemeralCopies{held: map[naming.Key][]*naming.Instance{shop: all}, publish: func(_ naming.Key, left []*naming.Instance) {
+			for _, in := range all {
+				if endedAt[in.Port] == 0 && !slices.Contains(left, in) {
+					endedAt[in.Port] = now()
+				}
+			}
+		}}
+		unseen := c.awaitClients(t.Context(), func(context.Context) (nacosclient.Registered, error) {
+			back := map[naming.Addr]int{}
+			for _, in := range all {
+				if in.Port <= now() {
+					back[in.Addr()]++
+				}
+			}
+			return nacosclient.Registered{shop: back}, nil
+		})
+		if want := map[int]int{2: 3, 28: 29, 36: 37, 44: 45, never: 55}; !maps.Equal(endedAt, want) || len(unseen) != 1 {
+			t.Errorf("the copies ended at %v, and %v are reported; want %v, and the last one", endedAt, unseen, want)
+		}
+	})
+}
+
+func TestAwaitsSnapshot(t *testing.T) {
+	const failed, loaded = "[DISTRO-INIT] load snapshot Nacos:Naming:v2:ClientData from a failed.\n", "[DISTRO-INIT] load snapshot data success\n"
+	home := t.TempDir()
+	if err := os.Mkdir(filepath.Join(home, "logs"), 0o755); err != nil {
+		t.Fatal(err)
+	}
+	for log, want := range map[string]bool{"": false, loaded + failed: true, failed + loaded + "other": false} {
+		if err := os.WriteFile(filepath.Join(home, "logs", "protocol-distro.log"), []byte(log), 0o644); err != nil || awaitsSnapshot(home) != want {
+			t.Errorf("%q: got %t (%v), want %t", log, !want, err, want)
+		}
+	}
+}
+
+func TestTokenKeyAdvice(t *testing.T) {
+	now := time.Now()
+	for _, tt := range []struct {
+		hours           time.Duration
+		javaHasNew      bool
+		advice, refusal string
+	}{
+		{1, false, "Leave the old token key", ""},
+		{1, true, "", "put the old key back"},
+		{4, false, "", "put that key into"},
+		{4, true, "Leave the new token key", ""},
+		{6, false, "", "all applications"},
+		{6, true, "", ""},
+	} {
+		advice, err := keyChoice{now.Add(-tt.hours * time.Hour), 5 * time.Hour, tt.javaHasNew}.advise(now)
+		if !strings.HasPrefix(advice, tt.advice) || (err != nil) != (tt.refusal != "") || !strings.Contains(fmt.Sprint(err), tt.refusal) {
+			t.Errorf("%+v: got %q and %v", tt, advice, err)
+		}
+	}
+}

@@ -1,0 +1,65 @@
+package machine
+
+import (
+	"encoding/json"
+	"errors"
+	"fmt"
+	"os"
+	"path/filepath"
+
+	"nactor/internal/sys/files"
+	"nactor/internal/sys/firewall"
+)
+
+// closedPortsFile exists whenever the rule may, so that a rerun and doctor find it, also without root.
+const closedPortsFile = "data/firewall-rule.json"
+
+// ClosedPorts is a firewall rule that keeps clients from the server of a home.
+type ClosedPorts struct {
+	Tool firewall.Tool `json:"tool"`
+	Name string        `json:"name"`
+	file string
+}
+
+// ClosePorts adds a rule for a home.
+func ClosePorts(home string, tool firewall.Tool, rule firewall.Rule) error {
+	data, err := json.Marshal(ClosedPorts{Tool: tool, Name: rule.Name})
+	if err == nil {
+		err = files.WriteAtomic(filepath.Join(home, closedPortsFile), data, 0o644)
+	}
+	if err != nil {
+		return err
+	}
+	if err := tool.Add(rule); err != nil {
+		return errors.Join(err, OpenPorts(home))
+	}
+	return nil
+}
+
+// FindClosedPorts returns the rule of a home, or nil if there is certainly none, as after a reboot.
+func FindClosedPorts(home string) *ClosedPorts {
+	c := &ClosedPorts{file: filepath.Join(home, closedPortsFile)}
+	data, err := os.ReadFile(c.file)
+	if err != nil || json.Unmarshal(data, c) != nil {
+		return nil
+	}
+	if exists, err := c.Tool.Has(c.Name); err == nil && !exists {
+		return nil
+	}
+	return c
+}
+
+// OpenLine returns the shell commands that remove the rule.
+func (c *ClosedPorts) OpenLine() string {
+	return fmt.Sprintf("%s && rm %q", c.Tool.RemoveLine(c.Name), c.file)
+}
+
+// OpenPorts removes the rule of a home, if it has one.
+func OpenPorts(home string) error {
+	if c := FindClosedPorts(home); c != nil {
+		if err := c.Tool.Remove(c.Name); err != nil {
+			return fmt.Errorf("remove the firewall rule that keeps clients out: %w. Run: %s", err, c.OpenLine())
+		}
+	}
+	return os.RemoveAll(filepath.Join(home, closedPortsFile))
+}

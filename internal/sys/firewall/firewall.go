@@ -1,0 +1,214 @@
+// Package firewall closes TCP ports of this machine, with nft or iptables, as root or by sudo -n. A rule
+// has a table or chain of its own, and only rejects: it never admits what another rule would not.
+package firewall
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"net/netip"
+	"os"
+	"os/exec"
+	"path/filepath"
+	"slices"
+	"strings"
+	"time"
+)
+
+// Rule resets the new and the established connections to some ports, over IPv4 and IPv6.
+type Rule struct {
+	Name  string     // of its table or chain: at most 28 letters, digits and underscores
+	Host  netip.Addr // limits it to a local address, if valid
+	Ports []Port
+}
+
+// Port is closed to all but some addresses.
+type Port struct {
+	Number int
+	Except []netip.Addr
+}
+
+// Tool is the program that changes the firewall.
+type Tool string
+
+// The tools.
+const (
+	NFT      Tool = "nft"
+	IPTables Tool = "iptables"
+)
+
+// Find returns a tool with which this user can add a rule. It tries one that matches no packet.
+func Find(name string) (Tool, error) {
+	trial := Rule{Name: name + "_try", Ports: []Port{{Number: 0}}}
+	var errs []error
+	for _, t := range []Tool{NFT, IPTables} {
+		err := t.Add(trial)
+		removeErr := t.Remove(trial.Name)
+		if err == nil {
+			return t, removeErr
+		}
+		errs = append(errs, err)
+	}
+	return "", errors.Join(errs...)
+}
+
+// Add adds a rule in the place of any with its name. After an error, a part of it may be in effect.
+func (t Tool) Add(r Rule) error {
+	if t == NFT {
+		_, err := run("nft", nftScript(r))
+		return err
+	}
+	if err := t.Remove(r.Name); err != nil {
+		return err
+	}
+	for _, f := range families() {
+		for _, args := range iptablesCommands(r, f) {
+			if _, err := run(f.program, strings.Fields("-w "+args)...); err != nil {
+				return err
+			}
+		}
+	}
+	return nil
+}
+
+// Remove removes a rule, if it exists.
+func (t Tool) Remove(name string) error {
+	var errs []error
+	for _, command := range t.removal(name) {
+		_, err := run(command[0], command[1:]...)
+		errs = append(errs, err)
+	}
+	exists, err := t.Has(name)
+	if exists {
+		return fmt.Errorf("the rule %s still exists: %w", name, errors.Join(errs...))
+	}
+	return err
+}
+
+// Has reports whether a rule exists.
+func (t Tool) Has(name string) (bool, error) {
+	listings := [][]string{{"nft", "list", "tables"}}
+	if t == IPTables {
+		listings = nil
+		for _, f := range families() {
+			listings = append(listings, []string{f.program, "-w", "-S"})
+		}
+	}
+	for _, command := range listings {
+		out, err := run(command[0], command[1:]...)
+		if err != nil || slices.Contains(strings.Fields(out), name) {
+			return err == nil, err
+		}
+	}
+	return false, nil
+}
+
+// RemoveLine returns the shell commands with which this user can remove a rule.
+func (t Tool) RemoveLine(name string) string {
+	var all []string
+	for _, command := range t.removal(name) {
+		if os.Geteuid() != 0 {
+			command = slices.Insert(command, 0, "sudo")
+		}
+		all = append(all, strings.Join(command, " "))
+	}
+	return strings.Join(all, "; ")
+}
+
+func (t Tool) removal(name string) (commands [][]string) {
+	if t == NFT {
+		return [][]string{{"nft", "delete", "table", "inet", name}}
+	}
+	for _, f := range families() {
+		for _, action := range []string{"-D INPUT -j", "-F", "-X"} {
+			commands = append(commands, strings.Fields(f.program+" -w "+action+" "+name))
+		}
+	}
+	return commands
+}
+
+// nftScript returns one transaction.
+func nftScript(r Rule) string {
+	match := func(field string, ip netip.Addr) string {
+		switch {
+		case !ip.IsValid():
+			return ""
+		case ip.Is4():
+			return fmt.Sprintf("ip %s %s ", field, ip)
+		}
+		return fmt.Sprintf("ip6 %s %s ", field, ip)
+	}
+	table := "inet " + r.Name
+	lines := []string{
+		"add table " + table, "delete table " + table, "add table " + table,
+		"add chain " + table + " clients { type filter hook input priority 0; }",
+	}
+	for _, p := range r.Ports {
+		rule := fmt.Sprintf("add rule %s clients %stcp dport %d ", table, match("daddr", r.Host), p.Number)
+		for _, ip := range p.Except {
+			if !r.Host.IsValid() || r.Host.Is4() == ip.Is4() {
+				lines = append(lines, rule+match("saddr", ip)+"accept") // other tables still apply
+			}
+		}
+		lines = append(lines, rule+"reject with tcp reset")
+	}
+	return strings.Join(lines, "; ")
+}
+
+// family is a version of IP, with its iptables.
+type family struct {
+	program string
+	has     func(netip.Addr) bool
+}
+
+func families() []family {
+	all := []family{{"iptables", netip.Addr.Is4}}
+	if addresses, _ := os.ReadFile("/proc/net/if_inet6"); len(addresses) > 0 { // a kernel without IPv6 lacks the file
+		all = append(all, family{"ip6tables", netip.Addr.Is6})
+	}
+	return all
+}
+
+func iptablesCommands(r Rule, f family) []string {
+	commands := []string{"-N " + r.Name}
+	for _, p := range r.Ports {
+		rule := fmt.Sprintf("-A %s -p tcp --dport %d ", r.Name, p.Number)
+		if f.has(r.Host) {
+			rule += fmt.Sprintf("-d %s ", r.Host)
+		} else if r.Host.IsValid() {
+			continue
+		}
+		for _, ip := range p.Except {
+			if f.has(ip) {
+				commands = append(commands, fmt.Sprintf("%s-s %s -j RETURN", rule, ip))
+			}
+		}
+		commands = append(commands, rule+"-j REJECT --reject-with tcp-reset")
+	}
+	return append(commands, "-I INPUT -j "+r.Name)
+}
+
+const commandTimeout = 30 * time.Second
+
+func run(program string, args ...string) (string, error) {
+	command := append([]string{program}, args...)
+	for _, dir := range []string{"", "/usr/sbin", "/sbin"} { // which only root's PATH has
+		if path, err := exec.LookPath(filepath.Join(dir, program)); err == nil {
+			command[0] = path
+			break
+		}
+	}
+	if os.Geteuid() != 0 {
+		command = append([]string{"sudo", "-n", "-k"}, command...) // a cached password may expire before the rule is removed
+	}
+	ctx, cancel := context.WithTimeout(context.Background(), commandTimeout)
+	defer cancel()
+	cmd := exec.CommandContext(ctx, command[0], command[1:]...)
+	cmd.WaitDelay = time.Second
+	out, err := cmd.CombinedOutput()
+	if err != nil {
+		reason, _, _ := strings.Cut(string(out), "\n")
+		return "", fmt.Errorf("%s: %w: %s", program, err, reason)
+	}
+	return string(out), nil
+}
