@@ -92,6 +92,13 @@ elif [ $# -gt 0 ]; then # units have such words, like "&", because Nacos ignores
     set --
 fi
 
+case $storage in
+    "" | embedded | external) ;;
+    *) if [ -d "$BASE_DIR/bin-java" ]; then # Java's script ignored it, or took it for a port, which is in the settings now
+        echo "WARNING: ignoring -p $storage, which is not a storage type" >&2
+        storage=
+    fi ;;
+esac
 if [ "$server" = nacos-server ] || [ -e "$BASE_DIR/target/$server.jar" ]; then server=nactor; fi # the name of Nacos's jar
 PROGRAM=$BASE_DIR/target/$server
 LOG=$BASE_DIR/logs/start.out

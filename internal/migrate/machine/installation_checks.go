@@ -153,7 +153,7 @@ func checkCalls(l *launcher.Launcher, next Server, inUse bool) (all []finding.Fi
 }
 
 // knownOption matches an option of Nactor's startup.sh, joined with a value that it accepts.
-var knownOption = regexp.MustCompile(`^-(m(standalone|cluster)|p(embedded|external)|f(all|naming|config|microservice|ai)|d(merged|server)|[csP].*|F|[mpfd].*[$%].*)$`)
+var knownOption = regexp.MustCompile(`^-(m(standalone|cluster)|f(all|naming|config|microservice|ai)|d(merged|server)|[cpsP].*|F|[mfd].*[$%].*)$`)
 
 // rejectedOption returns the first option that a server's startup.sh would reject, or "". Both ignore
 // everything from the first operand on.

@@ -54,7 +54,7 @@ func TestLauncherFindings(t *testing.T) {
 		env, want string
 	}{
 		"the usual unit":             {owned(calling(launcher.Systemd, launcher.Startup, "-m standalone -p $P . -x")), byStartup, ""},
-		"an option of its own":       {owned(calling(launcher.Systemd, launcher.Startup, "-p 3333")), byStartup, "stop .*-p 3333"},
+		"an option of its own":       {owned(calling(launcher.Systemd, launcher.Startup, "-r 3333")), byStartup, "stop .*-r 3333"},
 		"options of Nactor's script": {owned(calling(launcher.Systemd, launcher.Startup, "-F -P a -- --set a=b")), byStartup, ""},
 		"a unit runs the jar":        {owned(calling(launcher.Systemd, launcher.Jar, "")), otherwise, "stop .*Type=forking and ExecStart=/.*startup.sh -m cluster"},
 		"a program runs the jar":     {owned(calling(launcher.Supervisord, launcher.Jar, "")), otherwise, "stop .*exec.*command="},

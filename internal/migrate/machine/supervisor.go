@@ -70,7 +70,7 @@ func (m *Machine) StartServer(s Server, direct Command) error {
 }
 
 // StartJavaWith starts Java with additional flags, once its unit or program is stopped. Restarts have them
-// too, until [SetJavaFlags] removes them. It does not wait for the restart command, which may wait for Java.
+// too, until [SetJavaFlags] removes them.
 func (m *Machine) StartJavaWith(java Command, flags ...string) (pid int, err error) {
 	if m.RestartCommand == "" || StartsNactor(m.Home) {
 		return m.Launch(java.With(flags...))
@@ -79,9 +79,8 @@ func (m *Machine) StartJavaWith(java Command, flags ...string) (pid int, err err
 		return 0, err
 	}
 	m.beginDetachedRestart()
-	if !m.awaitProcess(Java) {
-		err = m.EnsureServer(Java, java.With(flags...))
-	}
+	err = m.EnsureServer(Java, java.With(flags...))
+	m.ensure = nil // the caller watches this very process
 	if pid = m.JavaPID(); pid == 0 {
 		return 0, cmp.Or(err, fmt.Errorf("the Java node has exited: see %s", outputFile(m.Home)))
 	}
@@ -97,7 +96,7 @@ func (m *Machine) beginDetachedRestart() {
 func (m *Machine) EnsureServer(s Server, direct Command) error {
 	m.ensure = nil
 	if m.RestartCommand != "" {
-		m.awaitRestart()
+		m.awaitRestartOr(func() bool { return m.pid(s) != 0 }) // the command may wait for what the caller does next
 		mayStillStart := m.restartErr == nil || m.Owner() != nil
 		if m.pid(s) != 0 || (mayStillStart && m.awaitProcess(s)) {
 			m.ensure = func() error { return m.EnsureServer(s, direct) }
@@ -159,7 +158,7 @@ func (m *Machine) awaitProcess(s Server) bool {
 }
 
 // BeginRestart starts the restart command with this one's terminal, on which it may ask for a password,
-// and with its output. [Machine.EnsureServer] waits for it.
+// and with its output. [Machine.Confirm] waits for it.
 func (m *Machine) BeginRestart() error {
 	cmd := exec.Command("sh", "-c", ignoreHangup+m.RestartCommand)
 	cmd.Stdout = m.Out
@@ -177,15 +176,17 @@ const restartTimeout = 90 * time.Second
 
 // awaitRestart waits for a restart command that is running. It never kills it, because it may only be
 // waiting for a server that starts slowly.
-func (m *Machine) awaitRestart() {
-	if m.restarting == nil {
-		return
-	}
-	select {
-	case err := <-m.restarting:
-		m.restartEnded(err)
-	case <-time.After(restartTimeout):
-		m.restartEnded(fmt.Errorf("it has not ended within %v", restartTimeout))
+func (m *Machine) awaitRestart() { m.awaitRestartOr(func() bool { return false }) }
+
+func (m *Machine) awaitRestartOr(done func() bool) {
+	for timeout := time.After(restartTimeout); m.restarting != nil && !done(); {
+		select {
+		case err := <-m.restarting:
+			m.restartEnded(err)
+		case <-timeout:
+			m.restartEnded(fmt.Errorf("it has not ended within %v", restartTimeout))
+		case <-time.After(50 * time.Millisecond):
+		}
 	}
 }
 

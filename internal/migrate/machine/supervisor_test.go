@@ -91,7 +91,7 @@ func TestServerRunsWhateverTheRestartDoes(t *testing.T) {
 		"it fails":                  {restartCase{status: failure}, "restart server", direct, 0},
 		"it fails, a server runs":   {restartCase{status: failure, until: time.Hour, unit: unit}, "restart", done, 0},
 		"it hangs":                  {restartCase{hangs: true}, "restart server", direct, restartTimeout},
-		"it waits for the server":   {restartCase{hangs: true, until: time.Hour}, "restart", "could not tell", restartTimeout},
+		"it waits for the server":   {restartCase{hangs: true, until: time.Hour}, "restart", "could not tell", 0},
 		"it restarts another unit":  {restartCase{}, "restart server", direct, settleTime},
 		"it starts Java":            {restartCase{startsJava: true, unit: busy}, "restart kill server", outside, settleTime},
 		"the unit stops the server": {restartCase{until: 2 * time.Second, unit: unit}, "restart server", outside, 0},

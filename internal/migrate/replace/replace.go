@@ -42,11 +42,11 @@ type replacement struct {
 
 func (r *replacement) run(ctx context.Context) (err error) {
 	err = r.prepare(ctx)
-	if errors.As(err, new(*versionError)) {
-		return err
-	}
 	if r.JavaProc == nil {
 		err = r.explainMissingJava(err)
+	}
+	if errors.As(err, new(*versionError)) {
+		return err
 	}
 	if err := cmp.Or(r.CheckJavaSettings(r.Force), err); err != nil { // the findings explain invalid settings
 		return err

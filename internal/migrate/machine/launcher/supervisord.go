@@ -53,6 +53,13 @@ func (sys system) programsOf(daemon process, server *lineage, processes []proces
 	// A script that has forked the server, and then waits for something else, leads its process group.
 	forked := sys.process(server.server.group).parent == daemon.pid
 	own, address := sys.programOf(server.server.pid, sections)
+	if waits && own == "" { // su has dropped the variables
+		for name, s := range sections {
+			if len(sys.traceProgram(s).Calls) > 0 {
+				own, address = name, name
+			}
+		}
+	}
 	if waits {
 		server.supervised = true
 		if sections[own] == nil { // the files may be unreadable
@@ -62,7 +69,7 @@ func (sys system) programsOf(daemon process, server *lineage, processes []proces
 	for name, s := range sections {
 		l := &Launcher{Name: strings.TrimSpace("supervisord's program " + name), Manager: Supervisord}
 		l.AtBoot = s["command"] != "" && !isOff.MatchString(s["autostart"]) && sys.startsAtBoot(daemon)
-		l.Trace = sys.trace(shell{file: s[fileKey], dir: s["directory"]}, s["command"])
+		l.Trace = sys.traceProgram(s)
 		l.Running = slices.ContainsFunc(processes, func(p process) bool {
 			if p.parent != daemon.pid {
 				return false
@@ -82,6 +89,10 @@ func (sys system) programsOf(daemon process, server *lineage, processes []proces
 	}
 	slices.SortFunc(all, func(a, b *Launcher) int { return strings.Compare(a.Name, b.Name) })
 	return all
+}
+
+func (sys system) traceProgram(s section) Trace {
+	return sys.trace(shell{file: s[fileKey], dir: s["directory"]}, s["command"])
 }
 
 // programOf returns the program that has started a process, and how supervisorctl addresses it.
