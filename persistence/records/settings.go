@@ -25,6 +25,8 @@ type Settings struct {
 	stored *naming.Switches // the switches as stored, without debug values
 	debug  [][2]string      // entries set for this node only, in order; guarded by lock
 
+	mayDiffer atomic.Bool // see [Settings.AlignAtNextChange]
+
 	switches   atomic.Pointer[naming.Switches]
 	namespaces atomic.Pointer[[]naming.Namespace]
 }
@@ -133,6 +135,11 @@ func (s *Settings) SetSwitch(ctx context.Context, entry, value string, debug boo
 	if _, err := s.Switches().Set(entry, value); err != nil {
 		return err // an invalid value needs no quorum
 	}
+	if s.mayDiffer.Load() {
+		if err := s.Align(ctx); err != nil {
+			return err
+		}
+	}
 	return s.change(ctx, file.BucketSettings, file.KeySwitches, func(tx *bbolt.Tx) (*file.Change, error) {
 		saved, err := storedSwitches(tx)
 		if err == nil {
@@ -148,6 +155,37 @@ func (s *Settings) SetSwitch(ctx context.Context, entry, value string, debug boo
 		return &file.Change{Bucket: file.BucketSettings, Key: file.KeySwitches, Payload: payload}, nil
 	}, func() { s.dropDebug(entry) })
 }
+
+// alignedKey marks a store in which [Settings.Align] has run.
+var alignedKey = []byte(RevisionPrefix + "aligned")
+
+// Align gives all replicas this one's switches and no revision, once in the life of a store. Replicas that
+// were built separately each have a random revision, and so would reject each other's changes.
+func (s *Settings) Align(ctx context.Context) error {
+	if err := Barrier(ctx, s.log); err != nil {
+		return err
+	}
+	return update(ctx, ctx, s.log, func(tx *bbolt.Tx) (b file.Batch, err error) {
+		bucket := tx.Bucket(file.BucketSettings)
+		if bucket.Get(alignedKey) != nil {
+			return b, nil
+		}
+		var switches []byte
+		if stored := bucket.Get(file.KeySwitches); stored != nil {
+			switches, err = file.Unseal(file.BucketSettings, file.KeySwitches, stored)
+		}
+		b.Expects = []file.Expect{file.Expectation(tx, file.BucketSettings, alignedKey)}
+		b.Changes = []file.Change{
+			{Bucket: file.BucketSettings, Key: file.KeySwitches, Payload: slices.Clone(switches)},
+			{Bucket: file.BucketSettings, Key: settingsRevision},
+			{Bucket: file.BucketSettings, Key: alignedKey, Payload: []byte("1")},
+		}
+		return b, err
+	})
+}
+
+// AlignAtNextChange makes [Settings.Align] precede the next change of a switch.
+func (s *Settings) AlignAtNextChange() { s.mayDiffer.Store(true) }
 
 // dropDebug removes the debug value of an entry. load removes those of other entries that a change
 // overrides.

@@ -10,6 +10,7 @@ import (
 
 	"nactor/internal/errdefs"
 	"nactor/internal/naming"
+	"nactor/persistence/file"
 )
 
 func settings(t *testing.T, l *testLog, onChange ...func(*naming.Switches)) *Settings {
@@ -198,5 +199,36 @@ func TestDebugSwitches(t *testing.T) {
 				t.Errorf("%+v, want %+v", s.Switches(), want)
 			}
 		})
+	}
+}
+
+// replicatedLog applies each batch to a second replica too.
+type replicatedLog struct {
+	*testLog
+	other *testLog
+}
+
+func (l replicatedLog) Submit(b file.Batch, done func(error)) {
+	l.other.Submit(b, func(error) { l.testLog.Submit(b, done) })
+}
+
+func TestChangeReachesReplicaThatWasBuiltSeparately(t *testing.T) {
+	for _, aligns := range []bool{false, true} {
+		log := replicatedLog{open(t, t.TempDir()), open(t, t.TempDir())}
+		for l, times := range map[*testLog]string{log.testLog: "4", log.other: "5"} {
+			if err := settings(t, l).SetSwitch(t.Context(), "healthCheckTimes", times, false); err != nil {
+				t.Fatal(err)
+			}
+		}
+		s, err := NewSettings(log, func(*Settings) {}, nil)
+		if aligns {
+			s.AlignAtNextChange()
+		}
+		if err := errors.Join(err, s.SetSwitch(t.Context(), "check", "false", false)); err != nil {
+			t.Fatal(err)
+		}
+		if equal := reflect.DeepEqual(settings(t, log.other).Switches(), s.Switches()); equal != aligns {
+			t.Errorf("aligned: %t, but the replicas are equal: %t", aligns, equal)
+		}
 	}
 }

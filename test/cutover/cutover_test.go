@@ -99,6 +99,7 @@ func testCycle(c *cluster) {
 	c.send(n, registrations...) // they lack the operator's values
 	c.checkData(want, n)
 	c.send(n, edits...)
+	c.awaitData(c.data(n), c.nodes...)
 	c.goBack()
 	c.replace()
 }

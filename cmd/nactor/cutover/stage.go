@@ -106,6 +106,9 @@ func (s *stagedStore) create(ctx context.Context, first *batch, member int) (err
 	if !s.clustered {
 		return nil
 	}
+	if err := switches.Align(ctx); err != nil {
+		return err
+	}
 	decision := switchover.State{Epoch: 1, Mode: switchover.V2, DecidedAt: first.Plan.Began.UTC(), Cause: "the cluster has replaced a Nacos in 2.0 mode"}
 	if _, err := s.store.PutDocument(ctx, upgrade.Document, 0, decision.Encode()); err != nil {
 		return err

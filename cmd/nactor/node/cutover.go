@@ -37,6 +37,9 @@ func (n *Node) adoptCopies() error {
 	if err != nil {
 		return fmt.Errorf("read the record of the replacement of Nacos: %w", err)
 	}
+	if n.clustered && !origin.At.IsZero() {
+		n.switches.AlignAtNextChange() // a cutover by 0.7.0 has not aligned them
+	}
 	awaitPeers := func(context.Context) {}
 	if n.clustered {
 		n.adoptions = n.newAdoptionBarrier()
