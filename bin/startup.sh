@@ -52,11 +52,13 @@ storage=
 listed=
 foreground=
 pid_file=
+# The operator may have added options to the script of a replaced Nacos. What they have set is in the settings now.
+java_options=$(sed -n 's/^[^#]*getopts[^a-zA-Z]*\([a-zA-Z:]*\).*/\1/p' "$BASE_DIR/bin-java/startup.sh" 2>/dev/null | tr -d '\n')
 # Sets parsed to the number of words that are options.
 parse_options() {
     OPTIND=1
     parsed=0
-    while getopts ":m:f:d:s:c:p:FP:h" opt; do
+    while getopts ":m:f:d:s:c:p:FP:h$java_options" opt; do
         case $opt in
             m) mode=$OPTARG ;;
             f) functions=$OPTARG ;;
@@ -67,7 +69,8 @@ parse_options() {
             F) foreground=yes ;;
             P) pid_file=$OPTARG ;;
             h) usage; exit 0 ;;
-            *) return 1 ;;
+            [?:]) return 1 ;;
+            *) echo "WARNING: ignoring -$opt, an option of Java's script" >&2 ;;
         esac
         parsed=$((OPTIND - 1))
     done
@@ -153,14 +156,20 @@ unit_property() {
     [ -z "$unit" ] || systemctl show "$manager" --property="$1" "$unit" 2>/dev/null | sed -n "s/^$1=//p"
 }
 
+# Succeeds if a process is this script, or a wrapper that names it in its command or its own script.
+is_main() {
+    [ "$1" = $$ ] && return
+    [ "$1" = "$PPID" ] && grep -qs 'startup\.sh' "/proc/$1/cmdline" "$(tr '\0' '\n' <"/proc/$1/cmdline" | sed -n '2{/^\//p;}')"
+}
+
 # Succeeds if this script is part of the start of a systemd unit, which would end the server if it failed.
-# A CI agent is a unit too, but one that has started long before it runs a job.
+# A CI agent is a unit too, but one that has started already, and gets its jobs from elsewhere.
 starts_unit() {
     [ -z "${CI:-}${JENKINS_URL:-}${TEAMCITY_VERSION:-}${TF_BUILD:-}" ] || return
     case $unit:$(unit_property ActiveState) in
         nacos* | nactor* | *:activating) ;;
-        *:) [ -n "${INVOCATION_ID:-}" ] && case ${SYSTEMD_EXEC_PID:-$$} in "$$" | "$PPID") ;; *) false ;; esac ;; # systemd does not respond
-        *) [ "$(unit_property MainPID)" = $$ ] ;;
+        *:) [ -n "${INVOCATION_ID:-}" ] && is_main "${SYSTEMD_EXEC_PID:-$$}" ;; # systemd does not respond
+        *) is_main "$(unit_property MainPID)" ;;
     esac
 }
 

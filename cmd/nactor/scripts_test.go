@@ -319,11 +319,12 @@ func TestStartupOptionsFile(t *testing.T) {
 	if err := os.Mkdir(filepath.Join(h.dir, "bin-java"), 0o755); err != nil {
 		t.Fatal(err)
 	}
+	h.write("bin-java/startup.sh", `while getopts ":m:p:r:" opt`)
 	for _, shell := range []string{"sh", "bash"} {
 		h.write("bin/startup.options", "\uFEFF# 模式\r\n -m \"standalone\" # edited\r\n\r\n-F\t-P pid")
 		for args, want := range map[string]string{
 			"":                "-m standalone",
-			"-p 8848":         "-m standalone",
+			"-r 1 -p 8848":    "-m standalone",
 			"-m cluster":      "-m cluster",
 			"-p embedded & x": "-m standalone -p embedded",
 			"-- --set a=b":    "-m standalone --set a=b",

@@ -40,7 +40,7 @@ func (in installation) findings(next Server) (all []finding.Finding) {
 			found := fmt.Sprintf("%s runs %s itself, and would start %s beside %s (%s)", l.Name, call.Target, next.other(), next, call.Line)
 			all = append(all, bootFinding(blockerIf(inUse || (byScript && isLoose)), found, in.useStartup(l, next)))
 		} else {
-			all = append(all, checkCalls(l, next, inUse)...)
+			all = append(all, in.checkCalls(l, next, inUse)...)
 		}
 	}
 	if next == Java || in.java == nil {
@@ -103,6 +103,9 @@ func (in installation) checkOrigin() []finding.Finding {
 	started, _ := in.startup.Started(in.java.Command.Env)
 	owner := in.Owner
 	switch {
+	case owner != nil && len(owner.Calls) > 0 && owner.Manager == launcher.Supervisord && in.bypassedStartup():
+		return []finding.Finding{bootFinding(finding.Blocker,
+			owner.Name+" has started Java without bin/startup.sh, unlike the command in its file", "run supervisorctl update, which restarts it")}
 	case owner != nil && len(owner.Calls) > 0, started:
 	case owner != nil && (len(owner.Commands) > 0 || in.bypassedStartup()):
 		return []finding.Finding{bootFinding(finding.Blocker,
@@ -133,12 +136,19 @@ func (in installation) checkJavaStartup() (all []finding.Finding) {
 }
 
 // checkCalls reports the lines of a launcher that work only with the other server's script, or its process.
-func checkCalls(l *launcher.Launcher, next Server, inUse bool) (all []finding.Finding) {
+func (in installation) checkCalls(l *launcher.Launcher, next Server, inUse bool) (all []finding.Finding) {
 	for _, call := range l.CallsOf(launcher.Startup) {
-		if option := rejectedOption(next, call.Args); option != "" {
+		if option := in.rejectedOption(next, call.Args); option != "" {
 			all = append(all, bootFinding(blockerIf(inUse), fmt.Sprintf("%s's startup.sh would reject the option %s (%s)", next, option, call.Line),
 				"remove it there. If it sets something, such as the port, put that into conf/application.properties"))
 		}
+	}
+	if l.NeedsReload && inUse {
+		all = append(all, bootFinding(finding.Blocker, "the file of "+l.Name+" has changed since systemd read it", "run systemctl daemon-reload"))
+	}
+	for _, line := range l.Wipes {
+		all = append(all, bootFinding(blockerIf(inUse), "a line deletes the directory data, in which Nactor has its store ("+line.String()+")",
+			"remove it, or limit it to data/protocol"))
 	}
 	if next == Java {
 		return all
@@ -157,7 +167,7 @@ var knownOption = regexp.MustCompile(`^-(m(standalone|cluster)|f(all|naming|conf
 
 // rejectedOption returns the first option that a server's startup.sh would reject, or "". Both ignore
 // everything from the first operand on.
-func rejectedOption(s Server, args []string) string {
+func (in installation) rejectedOption(s Server, args []string) string {
 	for len(args) > 0 && len(args[0]) > 1 && args[0][0] == '-' && args[0] != "--" {
 		n := 1
 		if len(args[0]) == 2 && len(args) > 1 && args[0] != "-F" {
@@ -167,7 +177,8 @@ func rejectedOption(s Server, args []string) string {
 		if s == Java {
 			rejected = args[0] == "-F" || args[0] == "-P"
 		}
-		if rejected {
+		letter := args[0][1:2]
+		if isOperatorsOwn := strings.Contains(in.startup.Options, letter) && !strings.Contains("mfd", letter); rejected && !isOperatorsOwn {
 			return strings.Join(args[:n], " ")
 		}
 		args = args[n:]

@@ -125,6 +125,9 @@ func keepCopy(from, to string) error {
 	if err := errors.Join(os.MkdirAll(dir, 0o755), os.RemoveAll(to)); err != nil {
 		return err
 	}
+	if target, err := os.Readlink(from); err == nil && !filepath.IsAbs(target) {
+		return os.Symlink(filepath.Join("..", "bin", target), to) // which works from both directories
+	}
 	if os.Link(from, to) != nil {
 		return copyFile(from, to)
 	}

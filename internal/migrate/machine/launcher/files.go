@@ -42,7 +42,7 @@ func (sys system) nearbyScripts(pid int) []*Launcher {
 	return sys.scripts(files)
 }
 
-// scripts returns those of the files that start a server, each once.
+// scripts returns those of the files that start a server, or stop Java by its name, each once.
 func (sys system) scripts(files []string) (all []*Launcher) {
 	seen := map[string]bool{}
 	for _, file := range files {
@@ -53,7 +53,7 @@ func (sys system) scripts(files []string) (all []*Launcher) {
 		seen[file] = true
 		t := tracer{system: sys}
 		t.follow(shell{}, file)
-		if len(t.Calls) > 0 {
+		if len(t.Calls) > 0 || (t.Stops && len(t.Searches) > 0) {
 			all = append(all, &Launcher{Name: file, Trace: t.Trace})
 		}
 	}

@@ -25,6 +25,7 @@ type Launcher struct {
 	Trace   // of its start command
 
 	Type, PIDFile string // of a unit
+	NeedsReload   bool   // the unit's file differs from what is described here
 	// Starting says that its manager is starting or stopping it, and Running that it has a live process.
 	Starting, Running bool
 

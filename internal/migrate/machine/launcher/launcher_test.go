@@ -21,6 +21,7 @@ func newSystem(t *testing.T, all ...files) system {
 	for _, home := range []string{"opt/nacos", "opt/second"} {
 		merged[home+"/bin/startup.sh"] = "java -Dnacos.home=$UNKNOWN -jar nacos-server.jar &"
 		merged[home+"/target/nacos-server.jar"] = ""
+		merged[home+"/data/protocol/a"] = ""
 		merged[home+"/conf/application.properties"] = ""
 	}
 	for _, f := range all {
@@ -171,6 +172,8 @@ func TestTrace(t *testing.T) {
 		"pgrep -f nacos-server.jar && exit":                                        "search",
 		"ps ax | grep [n]acos-server":                                              "search",
 		"@/opt/nacos/bin/startup.sh -m x>/dev/null":                                starts,
+		"rm -rf @/opt/nacos/data/*":                                                "wipe",
+		"rm -rf @/opt/nacos/data/protocol":                                         "",
 		"ps ax | grep java | grep tomcat":                                          "",
 		"pgrep -f 'target/(nacos-server[.]jar|nactor[ ]server)'":                   "",
 
@@ -179,7 +182,7 @@ func TestTrace(t *testing.T) {
 	} {
 		sys := newSystem(t, files{"srv/run": "#!/bin/sh\n" + script, "srv/inner.sh": "@/opt/nacos/bin/startup.sh -m $M"})
 		trace := sys.trace(shell{}, sys.root+"/srv/run")
-		got := strings.Repeat("search", len(trace.Searches))
+		got := strings.Repeat("search", len(trace.Searches)) + strings.Repeat("wipe", len(trace.Wipes))
 		for _, c := range trace.Calls {
 			if got += string(c.Target); c.Target == Startup {
 				got += " " + strings.Join(c.Args, " ")

@@ -31,6 +31,7 @@ type Trace struct {
 	Commands []Line // where it begins; empty if unknown
 	Calls    []Call
 	Searches []Line // lines that find Java's process by its name
+	Wipes    []Line // lines that delete the home's data
 	Stops    bool   // it may also stop a server
 }
 
@@ -94,7 +95,7 @@ var (
 	// bracketedLetter matches the trick with which grep avoids finding itself.
 	bracketedLetter = regexp.MustCompile(`\[(.)]`)
 	// searchForJava matches a search of the process table for something that only Java's command line has.
-	searchForJava = regexp.MustCompile(`\bjps\b|\b(ps|pgrep|pkill|pidof|killall)\b.*(nacos\\?\.(nacos|home)|nacos-server|\bjava\b)`)
+	searchForJava = regexp.MustCompile(`\bjps\b|\b(ps|pgrep|pkill|pidof|killall|start-stop-daemon|killproc)\b.*(nacos\\?\.(nacos|home)|nacos-server|\bjava\b)`)
 )
 
 func (t *tracer) read(sh *shell, line Line) {
@@ -104,6 +105,12 @@ func (t *tracer) read(sh *shell, line Line) {
 	}
 	t.Stops = t.Stops || stopCommand.MatchString(text)
 	for words := range sh.commands(line.Text) {
+		isData := func(word string) bool {
+			return sameFile(sh.path(strings.TrimSuffix(word, "*")), filepath.Join(t.home, "data"))
+		}
+		if slices.ContainsFunc(words, func(w string) bool { return filepath.Base(w) == "rm" }) && slices.ContainsFunc(words, isData) {
+			t.Wipes = append(t.Wipes, line)
+		}
 		for i, word := range words {
 			if notACall.MatchString(filepath.Base(word)) {
 				break
@@ -118,6 +125,15 @@ func (t *tracer) read(sh *shell, line Line) {
 			}
 		}
 	}
+}
+
+// isStartup is false for the file that bin/startup.sh links to, which stays Java's.
+func (sys system) isStartup(path string) bool {
+	isLink := func(name string) bool {
+		_, err := os.Readlink(name)
+		return err == nil
+	}
+	return sameFile(path, sys.startup()) && (isLink(path) || !isLink(sys.startup()))
 }
 
 func isStartupOfAHome(path string) bool {
@@ -137,7 +153,7 @@ func (t *tracer) target(sh *shell, words []string, i int) Target {
 	}
 	namesHome := slices.ContainsFunc(words, func(w string) bool { return strings.HasPrefix(w, homeFlag) })
 	switch {
-	case sameFile(sh.path(word), t.startup()), filepath.Base(word) == startupName && is(word, t.startup()):
+	case t.isStartup(sh.path(word)), filepath.Base(word) == startupName && is(word, t.startup()):
 		return Startup
 	case strings.HasPrefix(word, homeFlag) && is(word[len(homeFlag):], t.home):
 		return Jar

@@ -8,6 +8,7 @@ import (
 
 // JavaStartup is what the startup.sh of a Java node does, with the operator's edits.
 type JavaStartup struct {
+	Options    string // the letters that it gives getopts
 	Standalone bool   // without -m
 	Foreground bool   // it certainly does not return while Java runs
 	MayBlock   bool   // one of its branches does not
@@ -27,6 +28,7 @@ var (
 	changesUser    = regexp.MustCompile(`(^|[\s/])(su|sudo|runuser|gosu|setpriv)\s`)
 	writesPID      = regexp.MustCompile(`\b(?:echo|printf)\s[^>]*\$\{?[!$][^>]*>+\s*([^\s;&]+)`)
 	modeAssignment = regexp.MustCompile(`^(?:export\s+)?MODE=["']?(?:\$\{MODE:?-)?(standalone|cluster)`)
+	getopts        = regexp.MustCompile(`getopts[^a-zA-Z]*([a-zA-Z:]*)`)
 	markerExport   = regexp.MustCompile(`^export\s+(MODE|BASE_DIR)=`)
 )
 
@@ -40,6 +42,9 @@ func ReadJavaStartup(file string) (s JavaStartup) {
 		}
 		if m := markerExport.FindStringSubmatch(line.Text); m != nil {
 			s.exports = append(s.exports, m[1])
+		}
+		if m := getopts.FindStringSubmatch(line.Text); m != nil {
+			s.Options += m[1]
 		}
 		isLaunch := javaLaunch.MatchString(line.Text) && !onlyPrints.MatchString(line.Text)
 		launches = launches || isLaunch

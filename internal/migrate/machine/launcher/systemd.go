@@ -65,8 +65,8 @@ func (sys system) mayConcernHome(unitFile string) bool {
 	})
 }
 
-const unitProperties = "ExecStart,ExecStartPost,Type,PIDFile,MainPID,ActiveState,SubState,UnitFileState,WantedBy,RequiredBy," +
-	"FragmentPath,WorkingDirectory,Environment"
+const unitProperties = "ExecStartPre,ExecStart,ExecStartPost,ExecStop,KillMode,NeedDaemonReload,Type,PIDFile,MainPID," +
+	"ActiveState,SubState,UnitFileState,WantedBy,RequiredBy,FragmentPath,WorkingDirectory,Environment"
 
 func (sys system) unit(id unitID, server *lineage) *Launcher {
 	show := []string{"systemctl", "show", "--property=" + unitProperties, id.name}
@@ -82,22 +82,31 @@ func (sys system) unit(id unitID, server *lineage) *Launcher {
 	}
 	enabled := p["UnitFileState"] == "enabled" || p["WantedBy"]+p["RequiredBy"] != ""
 	l := &Launcher{
-		Name:     id.name,
-		Manager:  Systemd,
-		AtBoot:   enabled && (!id.ofUser || sys.lingers()),
-		Type:     p["Type"],
-		PIDFile:  p["PIDFile"],
-		Starting: strings.HasSuffix(p["ActiveState"], "activating") && !strings.HasPrefix(p["SubState"], "auto-restart"),
-		Running:  p["SubState"] == "running",
-		control:  control + verbPlaceholder + " " + id.name,
-	}
-	var commands []string
-	for _, m := range shownCommand.FindAllStringSubmatch(p["ExecStart"]+p["ExecStartPost"], -1) {
-		commands = append(commands, m[1])
+		Name:        id.name,
+		Manager:     Systemd,
+		AtBoot:      enabled && (!id.ofUser || sys.lingers()),
+		NeedsReload: p["NeedDaemonReload"] == "yes",
+		Type:        p["Type"],
+		PIDFile:     p["PIDFile"],
+		Starting:    strings.HasSuffix(p["ActiveState"], "activating") && !strings.HasPrefix(p["SubState"], "auto-restart"),
+		Running:     p["SubState"] == "running",
+		control:     control + verbPlaceholder + " " + id.name,
 	}
 	sh := shell{file: cmp.Or(p["FragmentPath"], id.name), dir: strings.TrimLeft(p["WorkingDirectory"], "-!")}
 	sh.assignAll(strings.Fields(p["Environment"]))
-	l.Trace = sys.trace(sh, commands...)
+	trace := func(shown string) Trace {
+		var commands []string
+		for _, m := range shownCommand.FindAllStringSubmatch(shown, -1) {
+			commands = append(commands, m[1])
+		}
+		return sys.trace(sh, commands...)
+	}
+	l.Trace = trace(p["ExecStart"] + p["ExecStartPost"])
+	l.Wipes = append(l.Wipes, trace(p["ExecStartPre"]).Wipes...)
+	endsLeftovers := p["KillMode"] != "none" && (p["KillMode"] != "process" || p["MainPID"] != "0")
+	if !endsLeftovers && len(l.Searches) == 0 {
+		l.Searches = trace(p["ExecStop"]).Searches
+	}
 
 	mainPID, _ := strconv.Atoi(p["MainPID"])
 	endsWithServer := server.has(mainPID)
