@@ -217,7 +217,10 @@ func (l *springLoader) text(path string) (name, text string, err error) {
 	}
 	path = l.command.path(path)
 	name = InHome(l.home, path)
-	info, _ := os.Stat(path)
+	info, err := os.Stat(path)
+	if _, dirErr := os.Stat(l.command.Dir + "/."); os.IsPermission(err) && os.IsPermission(dirErr) && strings.HasPrefix(path, l.command.Dir+"/") {
+		return name, "", nil // su leaves Java in root's directory, which it cannot read either
+	}
 	main, _ := os.Stat(filepath.Join(l.home, mainFile))
 	if os.SameFile(info, main) { // Java may know the home by a link
 		name = mainFile

@@ -4,9 +4,11 @@ import (
 	"context"
 	"errors"
 	"fmt"
+	"slices"
 	"time"
 
 	"nactor/internal/finding"
+	"nactor/internal/migrate/machine/launcher"
 )
 
 // settleTime is how long a managed server must keep its PID. A manager that takes a service for ended
@@ -40,6 +42,9 @@ func (m *Machine) Confirm(ctx context.Context, s Server) (nextBoot string, err e
 	if owner == nil || now.Owner != nil {
 		if m.restartErr != nil && m.Launched() {
 			return "", fmt.Errorf("%s serves, but was started directly: %w", s, m.restartErr)
+		}
+		if i := slices.IndexFunc(now.Launchers, func(l *launcher.Launcher) bool { return l.AtBoot && l.Manager != "" }); i >= 0 && now.Owner == nil {
+			nextBoot += " Until then it runs outside " + now.Launchers[i].Name + ": run bin/shutdown.sh before you start that."
 		}
 		return nextBoot, nil
 	}

@@ -223,7 +223,7 @@ func (r *rollback) stopNactor(ctx context.Context) (string, error) {
 	}
 	pid, _, err := r.Env.RunningServer(r.Config.DataDir())
 	if err != nil || pid == 0 {
-		return "not running", err
+		return "no process is left", err
 	}
 	return fmt.Sprintf("process %d", pid), r.StopNactor(ctx, pid)
 }
